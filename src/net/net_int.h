@@ -161,6 +161,7 @@ struct conn {
     bool midway : 1;  /* what was sent last ends inside a frame */
     bool over : 1;    /* had more than sendbuf_limit waiting at the last look */
     bool paced : 1;   /* it has been sent pub/sub: pace.c */
+    bool wide : 1;    /* its receive window was widened: window.c */
     bool behind : 1;
     bool stuck_send : 1; /* its send has not ended for long at the last look */
     uint32_t listed;     /* bit per link_kind */
@@ -330,6 +331,10 @@ void conn_address(int fd, bool peer, char *ip, size_t n, uint16_t *port);
 bool conn_client_room(const struct hs_reactor *r);
 bool conn_link_room(const struct hs_reactor *r);
 bool conn_inbound_room(const struct hs_reactor *r);
+
+/* ---- window.c ---- */
+/* Widens the receive window of a link with its first large heartbeat. */
+void window_fit(struct conn *c, const struct hs_view *frame);
 
 /* ---- life.c ---- */
 /* A bus link is up: tells the owner and starts to receive. */

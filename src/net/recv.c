@@ -121,6 +121,7 @@ static void hand_over(struct hs_reactor *r, struct conn *c, struct hs_frame *fra
     if (list_has(c, LINK_SILENT))
         list_remove(r, &r->silent, c);
     c->frame_len = len;
+    window_fit(c, &in.view);
     count_add(r->counts, COUNT_frames, 1);
     r->frames_out++;
     bool pushed = hs_in_ring_push(&r->in, &in);
