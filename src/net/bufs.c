@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <sys/mman.h>
 
-enum { GIVEN_MIN = 8 }; /* in the ring, while there are so many */
+enum { DEPTH_MIN = 2 }; /* one receive fills as many */
 
 static size_t stride(const struct buf_group *g)
 {
@@ -23,45 +23,55 @@ void bufs_unref(struct buf_group *g, uint16_t buf)
         bufs_post(g, buf);
 }
 
-static void give(struct buf_group *g, uint16_t buf)
+void bufs_post(struct buf_group *g, uint16_t buf)
 {
-    io_uring_buf_ring_add(g->ring, bufs_frame(g, buf)->bytes, g->size, buf,
-                          io_uring_buf_ring_mask(g->n), 0);
-    io_uring_buf_ring_advance(g->ring, 1);
-    g->given++;
+    g->posted++;
+    g->next[buf] = g->free;
+    g->free = buf;
 }
 
-static void give_fresh(struct buf_group *g, uint32_t n)
+/* The free one that was used last. */
+static uint16_t pop(struct buf_group *g)
 {
-    for (; n > 0 && g->fresh < g->n; n--)
-        give(g, (uint16_t)g->fresh++);
+    uint16_t buf = g->free;
+
+    HS_ASSERT(g->posted > g->given);
+    if (buf == BUF_NIL)
+        return (uint16_t)g->fresh++;
+    g->free = g->next[buf];
+    return buf;
 }
 
 void bufs_taken(struct buf_group *g)
 {
     g->posted--;
     g->given--;
-    if (g->given < GIVEN_MIN)
-        give_fresh(g, 1);
+    g->wanted++;
 }
 
-bool bufs_more(struct buf_group *g)
+bool bufs_missed(struct buf_group *g)
 {
-    uint32_t fresh = g->fresh;
-
-    give_fresh(g, fresh); /* twice as many */
-    return g->fresh > fresh;
+    g->wanted += DEPTH_MIN;
+    if (g->wanted < 2 * g->depth) /* a single stream may want all */
+        g->wanted = 2 * g->depth;
+    return g->withheld;
 }
 
-void bufs_post(struct buf_group *g, uint16_t buf)
+/* The depth rises at once and falls by a quarter, so that a pause in a flood costs little. */
+void bufs_fill(struct buf_group *g)
 {
-    g->posted++;
-    if (g->ring == NULL) {
-        g->next[buf] = g->free;
-        g->free = buf;
-        return;
+    if (g->wanted > 0) {
+        uint32_t less = g->depth * 3 / 4, needed = g->wanted < g->n ? g->wanted + 1 : g->n;
+        g->depth = needed > less ? needed : less;
+        g->wanted = 0;
     }
-    give(g, buf);
+    for (; g->given < g->depth && g->given < g->posted; g->given++) {
+        uint16_t buf = pop(g);
+        io_uring_buf_ring_add(g->ring, bufs_frame(g, buf)->bytes, g->size, buf,
+                              io_uring_buf_ring_mask(g->n), 0);
+        io_uring_buf_ring_advance(g->ring, 1);
+    }
+    g->withheld = g->given < g->posted;
 }
 
 struct hs_frame *bufs_lend(struct buf_group *g, uint16_t buf)
@@ -76,15 +86,10 @@ struct hs_frame *bufs_lend(struct buf_group *g, uint16_t buf)
 
 uint16_t bufs_take(struct buf_group *g)
 {
-    uint16_t buf = g->free;
-
     HS_ASSERT(g->ring == NULL);
-    if (buf != BUF_NIL)
-        g->free = g->next[buf];
-    else if (g->fresh < g->n)
-        buf = (uint16_t)g->fresh++;
-    else
+    if (g->posted == 0)
         return BUF_NIL;
+    uint16_t buf = pop(g);
     g->posted--;
     return buf;
 }
@@ -114,19 +119,14 @@ static int give_to_kernel(struct io_uring *ring, struct buf_group *g, uint16_t i
 
 int bufs_open(struct io_uring *ring, struct buf_group *g, uint16_t id, uint32_t n, uint32_t size)
 {
-    *g = (struct buf_group){.n = n, .size = size, .posted = n, .free = BUF_NIL};
+    *g = (struct buf_group){.n = n, .size = size, .posted = n, .depth = DEPTH_MIN, .free = BUF_NIL};
     g->mem = map_pages(n * stride(g));
     g->next = hs_alloc(n * sizeof(g->next[0]));
     g->refs = hs_alloc(n * sizeof(g->refs[0]));
     g->len = hs_alloc(n * sizeof(g->len[0]));
     if (g->mem == NULL || g->next == NULL || g->refs == NULL || g->len == NULL)
         return -ENOMEM;
-    if (ring == NULL)
-        return 0;
-    int rc = give_to_kernel(ring, g, id);
-    if (rc == 0)
-        give_fresh(g, GIVEN_MIN);
-    return rc;
+    return ring == NULL ? 0 : give_to_kernel(ring, g, id);
 }
 
 void bufs_close(struct buf_group *g)

@@ -5,8 +5,9 @@
  * bufs_take() without one. Whoever reads what is in it counts, and the last
  * one's end posts it again. Belongs to the reactor's thread.
  *
- * An io_uring uses the buffers of its ring in turn, and so would touch all of them for a
- * few small messages. It is given a few, and more as they turn out to be too few.
+ * An io_uring uses the buffers of its ring in turn: with all of them there, each message would
+ * be copied into memory that no cache has any more. So its ring has only as many as turns have
+ * needed lately, and gets the one first that was used last.
  */
 #ifndef NET_BUFS_H
 #define NET_BUFS_H
@@ -26,8 +27,11 @@ struct buf_group {
     uint32_t posted; /* free to be received into, */
     uint32_t given;  /* so many of them in the ring, */
     uint32_t fresh;  /* and those from here on have no memory yet */
+    uint32_t depth;  /* how many the ring is to have */
+    uint32_t wanted; /* by receives, since it was filled */
+    bool withheld;   /* there were more then */
     uint16_t id, free;
-    uint16_t *next; /* of a held buffer; without a ring, of a free one */
+    uint16_t *next; /* of a held buffer, and of a free one that is not in the ring */
     uint16_t *refs; /* its connection's, and one for each frame in it that is lent */
     uint32_t *len;
 };
@@ -43,8 +47,10 @@ void bufs_post(struct buf_group *g, uint16_t buf);
 uint16_t bufs_take(struct buf_group *g);
 /* The kernel has taken one from the ring. */
 void bufs_taken(struct buf_group *g);
-/* It found none there. False if the group has no more to give. */
-bool bufs_more(struct buf_group *g);
+/* It found none there. False if it had been given all that were free. */
+bool bufs_missed(struct buf_group *g);
+/* Before the kernel is entered. */
+void bufs_fill(struct buf_group *g);
 /* One more frame that lies in it is lent. */
 struct hs_frame *bufs_lend(struct buf_group *g, uint16_t buf);
 /* One of those who need it does so no longer. */

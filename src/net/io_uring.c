@@ -89,8 +89,15 @@ static void free_scratch(struct uring *u)
         u->scratch_n = 0;
 }
 
+static void fill_rings(struct hs_reactor *r)
+{
+    bufs_fill(&r->bufs[0]);
+    bufs_fill(&r->bufs[1]);
+}
+
 static void submit(struct hs_reactor *r)
 {
+    fill_rings(r);
     int rc = io_uring_submit(&r->uring->ring);
 
     /* EBUSY and EAGAIN: the kernel wants its completions looked at first. */
@@ -227,7 +234,7 @@ static void received(struct hs_reactor *r, struct conn *c, const struct io_uring
         buf = (uint16_t)(cqe->flags >> IORING_CQE_BUFFER_SHIFT);
         bufs_taken(recv_group(r, c));
     }
-    if (res == -ENOBUFS && bufs_more(recv_group(r, c)))
+    if (res == -ENOBUFS && bufs_missed(recv_group(r, c)))
         res = -EAGAIN;
     if (res == -EINVAL && c->limited) {
         r->uring->recv_limited = false; /* a kernel before 6.17: without the limit, then */
@@ -296,6 +303,7 @@ static void wait_events(struct hs_reactor *r, int64_t timeout_ms)
     int rc;
 
     arm_wake(r);
+    fill_rings(r);
     if (timeout_ms == 0) {
         rc = io_uring_submit_and_get_events(ring);
     } else {

@@ -232,6 +232,43 @@ START_TEST(links_that_end_inside_a_large_frame_give_its_memory_back)
 }
 END_TEST
 
+/* Which are in a cache then. A burst that needs most of them comes first, and lacks none. */
+START_TEST(frames_that_come_one_by_one_use_the_same_few_buffers)
+{
+    enum { BURST = 40, SINGLE = 200, LOOKED_AT = 50 };
+    int fds[BURST];
+    uint32_t len = peer_frame(frame, KEPT_LEN, 1), buffers_n = 0;
+
+    net_ops.turn = fix_hold_up;
+    start();
+    for (int i = 0; i < BURST; i++)
+        fds[i] = connect_and_wait();
+    fix_hold();
+    for (int i = 0; i < BURST; i++)
+        peer_write(fds[i], frame, len);
+    fix_let_go();
+    FIX_UNTIL(seen.frames_n == BURST);
+    ck_assert_uint_eq(fix_count("enobufs"), 0);
+    seen.frames_n = 0;
+    on_frame = keep;
+    for (uint32_t i = 0; i < SINGLE; i++) {
+        peer_write(fds[i % BURST], frame, len);
+        FIX_UNTIL(seen.frames_n == i + 1);
+        fix_give_back(&kept[i]);
+    }
+    for (uint32_t i = SINGLE - LOOKED_AT, same; i < SINGLE; i++) {
+        for (same = SINGLE - LOOKED_AT; kept[same].frame != kept[i].frame;)
+            same++;
+        buffers_n += same == i;
+    }
+    ck_assert_uint_le(buffers_n, 4);
+    for (int i = 0; i < BURST; i++)
+        close(fds[i]);
+    fix_stop();
+    net_ops.turn = NULL;
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("net lent");
@@ -245,6 +282,7 @@ int main(void)
     tcase_add_test(tc, frames_larger_than_a_buffer_are_received_where_they_are_read);
     tcase_add_test(tc, a_large_frame_may_come_in_small_pieces_and_takes_no_thread);
     tcase_add_test(tc, links_that_end_inside_a_large_frame_give_its_memory_back);
+    tcase_add_test(tc, frames_that_come_one_by_one_use_the_same_few_buffers);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }
