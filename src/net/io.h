@@ -5,8 +5,8 @@
  * io_epoll.c waits until they can be done and does them. Who asks does not know which.
  *
  * What was asked ends in a call of accept_done(), dial_done(), recv_done() or send_done():
- * from take() and send_all(), or from within scratch() and connect() if it is over at once. A
- * connection may be gone after any of them.
+ * from take() and send_all(), or from within scratch(), send() and connect() if it is over at
+ * once. A connection may be gone after any of them.
  */
 #ifndef NET_IO_H
 #define NET_IO_H
@@ -53,5 +53,8 @@ struct io {
 };
 
 extern const struct io io_by_uring, io_by_epoll;
+
+/* 0 if io_by_uring works here, or a negative errno. */
+int io_try_uring(void);
 
 #endif

@@ -8,8 +8,6 @@
 #include <errno.h>
 #include <liburing.h>
 #include <poll.h>
-#include <stdio.h>
-#include <string.h>
 
 enum {
     SQ_ENTRIES = 256,
@@ -182,12 +180,27 @@ static struct scratch *get_scratch(struct hs_reactor *r)
     return &u->scratch[u->scratch_n++];
 }
 
+/* The completion of a send ends the wait that submits it, and the reactor takes a whole turn for
+ * that before it sleeps. Many sends share this turn; a single one is cheaper without the ring.
+ * False if there are others, or the socket has no room. */
+static bool send_alone(struct hs_reactor *r, struct conn *c, const struct msghdr *msg)
+{
+    if (r->flush.n > 0 || r->uring->scratch_n > 1)
+        return false;
+    ssize_t sent = sendmsg(c->fd, msg, MSG_NOSIGNAL | MSG_DONTWAIT);
+    if (sent < 0 && errno == EAGAIN)
+        return false;
+    send_done(r, c, sent < 0 ? -errno : (int)sent);
+    return true;
+}
+
 static void begin_send(struct hs_reactor *r, struct conn *c, struct scratch *s, uint32_t n)
 {
-    struct io_uring_sqe *sqe = get_sqe(r, user_data(OP_SEND, c));
-
-    HS_ASSERT(sqe != NULL); /* it came with the scratch */
     s->msg = (struct msghdr){.msg_iov = s->iov, .msg_iovlen = n};
+    if (send_alone(r, c, &s->msg))
+        return;
+    struct io_uring_sqe *sqe = get_sqe(r, user_data(OP_SEND, c));
+    HS_ASSERT(sqe != NULL); /* it came with the scratch */
     io_uring_prep_sendmsg(sqe, c->fd, &s->msg, MSG_NOSIGNAL | MSG_WAITALL);
 }
 
@@ -336,7 +349,7 @@ const struct io io_by_uring = {
 /* ---- whether there is one ---- */
 
 /* As the reactors do it, and one call to it: a filter may allow the first alone. */
-static int try_it(void)
+int io_try_uring(void)
 {
     struct hs_reactor *r = hs_alloc(sizeof(*r));
     int rc = r == NULL ? -ENOMEM : open_ring(r);
@@ -347,42 +360,4 @@ static int try_it(void)
         close_ring(r);
     hs_free(r);
     return rc < 0 ? rc : 0;
-}
-
-static void explain(int rc, char *why, size_t n)
-{
-    static const char WAYS_OUT[] =
-        "set 'io-backend auto' for epoll instead, or allow it (in a container: a seccomp profile "
-        "with io_uring_setup, io_uring_enter and io_uring_register; on the host: sysctl "
-        "kernel.io_uring_disabled=0).";
-
-    if (rc == -ENOMEM)
-        snprintf(why, n,
-                 "io_uring: no memory for the ring: raise RLIMIT_MEMLOCK (ulimit -l, or "
-                 "LimitMEMLOCK= in a unit), or use fewer reactors");
-    else if (rc == -EMFILE || rc == -ENFILE)
-        snprintf(why, n, "io_uring: %s: raise 'ulimit -n' (systemd: LimitNOFILE)", strerror(-rc));
-    else if (rc == -EPERM || rc == -EACCES)
-        snprintf(why, n, "io_uring is blocked (%s): %s", strerror(-rc), WAYS_OUT);
-    else if (rc == -ENOSYS)
-        snprintf(why, n, "io_uring is missing or hidden by seccomp (%s): %s", strerror(-rc),
-                 WAYS_OUT);
-    else if (rc == -EINVAL)
-        snprintf(
-            why, n,
-            "io_uring here is too old (no single-issuer rings with deferred work or no "
-            "buffer rings): set 'io-backend auto' for epoll instead, or use Linux 6.1 or later");
-    else
-        snprintf(why, n, "io_uring cannot be set up: %s", strerror(-rc));
-}
-
-int hs_net_probe(char *why, size_t why_n)
-{
-    int rc = try_it();
-
-    if (rc == 0)
-        snprintf(why, why_n, "io_uring: single issuer, deferred work, buffer rings");
-    else
-        explain(rc, why, why_n);
-    return rc;
 }

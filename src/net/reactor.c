@@ -2,8 +2,8 @@
  *
  * Every turn does a bounded amount of everything, in an order that lets what
  * frees resources run before what needs them: the owner's returns and entries,
- * then connections that waited, clients last, then deadlines, new receives, one
- * flush for all sends, one post to the owner, and one system call that submits it all.
+ * then connections that waited, clients last, then deadlines, new receives, all
+ * sends together, one post to the owner, and one system call that submits what is left.
  */
 #include "net_int.h"
 
@@ -89,10 +89,9 @@ static void flush(struct hs_reactor *r)
 static void flush_all(struct hs_reactor *r)
 {
     flush(r);
-    if (r->io->send_all == NULL)
-        return;
-    r->io->send_all(r);
-    flush(r); /* most have nothing more, which is cheaper to see now than in another turn */
+    if (r->io->send_all != NULL)
+        r->io->send_all(r);
+    flush(r); /* most whose send has ended have no more: cheaper to see now than in another turn */
 }
 
 /* ---- the owner's turns ---- */

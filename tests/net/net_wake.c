@@ -218,6 +218,37 @@ START_TEST(a_reactor_without_work_turns_a_few_times_a_second)
 }
 END_TEST
 
+static atomic_uint turns_n;
+
+static void count_turn(void *ctx, uint32_t reactor)
+{
+    (void)ctx, (void)reactor;
+    atomic_fetch_add(&turns_n, 1);
+}
+
+START_TEST(a_single_send_needs_no_second_turn)
+{
+    enum { SENDS = 100 };
+
+    net_conf.tune.dial_timeout_ms = 100 * FIX_WAIT_MS; /* it has no other reason to turn */
+    net_ops.turn = count_turn;
+    fix_create();
+    fix_start();
+    int fd = peer_connect(bus_port);
+    FIX_UNTIL(seen.up_n == 1);
+    atomic_store(&turns_n, 0);
+    for (int i = 0; i < SENDS; i++) {
+        send_and_wait(fd, true);
+        hs_doze_end(&owner_wake.doze);
+        fix_play_ms(2);
+    }
+    ck_assert_uint_lt(atomic_load(&turns_n), SENDS * 3 / 2);
+    close(fd);
+    fix_stop();
+    net_ops.turn = NULL;
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("net wake");
@@ -232,6 +263,7 @@ int main(void)
     tcase_add_test(tc, a_stop_that_comes_with_the_owners_turn_ends_links_as_any_other);
     tcase_add_test(tc, a_reactor_that_sleeps_is_told_of_new_limits);
     tcase_add_test(tc, a_reactor_without_work_turns_a_few_times_a_second);
+    tcase_add_test(tc, a_single_send_needs_no_second_turn);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }
