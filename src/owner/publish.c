@@ -14,10 +14,9 @@
 
 enum {
     PACE = 20,
-    SLACK_MS = 100,       /* a refresh is that much sooner or later with a tick, which is a turn */
-    SLACK_SHORT_MS = 500, /* anyway; in a small cluster, where both come once a second, so much */
-    RETRY_MS = 100,       /* after an allocation failed */
-    SHORT_NS = 200000,    /* a copy that a reactor may make: of some hundred nodes */
+    SLACK_MS = 500, /* a short refresh is that much sooner or later, to share a turn with a tick */
+    RETRY_MS = 100, /* after an allocation failed */
+    SHORT_NS = 200000, /* a copy that a reactor may make: of some hundred nodes */
 };
 
 static struct hs_topo *freeze(struct hs_owner *o)
@@ -109,7 +108,7 @@ static bool is_stale(const struct hs_owner *o)
 
 static int64_t slack_ns(const struct hs_owner *o)
 {
-    return (owner_copies_are_short(o) ? SLACK_SHORT_MS : SLACK_MS) * OWNER_NS_PER_MS;
+    return (owner_copies_are_short(o) ? SLACK_MS : 0) * OWNER_NS_PER_MS;
 }
 
 static int64_t publish_due_ns(const struct hs_owner *o)

@@ -6,9 +6,9 @@
  * who holds its lock. That is the owner's thread whenever it is awake; a reactor only tries to
  * get it, and never waits.
  *
- * In a small cluster the first reactor also takes the turns that the clock asks for. The
- * owner's thread then sleeps longer, and sees to it should they not have been taken. In a
- * large one it sleeps until they are due: a copy of the table takes too long for a reactor.
+ * The first reactor also takes the turns that the clock asks for. The owner's thread then sleeps
+ * longer, and sees to it should they not have been taken. But it wakes for each copy of the table
+ * of a large cluster, which takes too long for a reactor.
  */
 #include "owner_int.h"
 
@@ -43,15 +43,25 @@ static bool waits_for_room(const struct hs_owner *o)
     return waits;
 }
 
-/* When the next turn is due, in whole milliseconds: not before what it is for. */
-static int64_t next_due_ms(const struct hs_owner *o, int64_t now_ms)
+/* When turns are due, in whole milliseconds: not before what they are for. */
+struct due {
+    int64_t next_ms;
+    int64_t own_ms; /* the next that no reactor may take; INT64_MAX for none */
+};
+
+static int64_t sooner(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static struct due next_due(const struct hs_owner *o, int64_t now_ms)
 {
     if (waits_for_room(o))
-        return now_ms + OWNER_STARVED_MS;
-    int64_t tick_ms = hs_core_next_tick(o->core).ms;
+        return (struct due){now_ms + OWNER_STARVED_MS, now_ms + OWNER_STARVED_MS};
     int64_t copy_ms = (owner_publish_next_ns(o) + OWNER_NS_PER_MS - 1) / OWNER_NS_PER_MS;
-    int64_t ms = tick_ms < copy_ms ? tick_ms : copy_ms;
-    return ms < now_ms ? now_ms : ms > now_ms + OWNER_REST_MS ? now_ms + OWNER_REST_MS : ms;
+    int64_t ms = sooner(sooner(hs_core_next_tick(o->core).ms, copy_ms), now_ms + OWNER_REST_MS);
+    return (struct due){.next_ms = ms < now_ms ? now_ms : ms,
+                        .own_ms = owner_copies_are_short(o) ? INT64_MAX : copy_ms};
 }
 
 static int64_t relief_ms(const struct hs_owner *o)
@@ -63,13 +73,13 @@ static int64_t relief_ms(const struct hs_owner *o)
 
 /* Tells the first reactor when a turn is due. True if it will be awake by then: it says so, and
  * has done lately what it said. */
-static bool is_relieved(struct hs_owner *o, int64_t now_ms, int64_t due_ms)
+static bool is_relieved(struct hs_owner *o, int64_t now_ms, struct due due)
 {
     const struct hs_port *first = &o->ports[0].ends;
-    bool may = owner_copies_are_short(o) && !waits_for_room(o);
-    atomic_store(first->due_ms, may ? due_ms : INT64_MAX);
+    bool may = due.next_ms < due.own_ms;
+    atomic_store(first->due_ms, may ? due.next_ms : INT64_MAX);
     int64_t turns_ms = atomic_load(first->turns_ms);
-    return may && turns_ms <= due_ms && now_ms - turns_ms < relief_ms(o);
+    return may && turns_ms <= due.next_ms && now_ms - turns_ms < relief_ms(o);
 }
 
 /* The flag is up before the first reactor is relied on: if that may not take the turn after all,
@@ -77,11 +87,11 @@ static bool is_relieved(struct hs_owner *o, int64_t now_ms, int64_t due_ms)
 void owner_rest(struct hs_owner *o)
 {
     hs_doze_begin(&o->wake->doze);
-    int64_t now_ms = hs_clock().mono.ms, due_ms = next_due_ms(o, now_ms);
-    int64_t ms = due_ms - now_ms;
-    if (ms > 0 && is_relieved(o, now_ms, due_ms))
-        ms += relief_ms(o);
-    o->rests_until_ms = now_ms + ms;
+    int64_t now_ms = hs_clock().mono.ms;
+    struct due due = next_due(o, now_ms);
+    bool relieved = due.next_ms > now_ms && is_relieved(o, now_ms, due);
+    o->rests_until_ms = relieved ? sooner(due.next_ms + relief_ms(o), due.own_ms) : due.next_ms;
+    int64_t ms = o->rests_until_ms - now_ms;
     if (ms > 0 && !has_work(o)) {
         hs_lock_release(o->state);
         if (ms >= LONG_MS)
@@ -110,10 +120,11 @@ bool hs_owner_turn(void *ctx, uint32_t reactor)
         o->guest = reactor;
         owner_turn(o);
         o->guest = HS_NIL;
-        int64_t now_ms = hs_clock().mono.ms, due_ms = next_due_ms(o, now_ms);
-        bool relieved = due_ms > now_ms && is_relieved(o, now_ms, due_ms);
+        int64_t now_ms = hs_clock().mono.ms;
+        struct due due = next_due(o, now_ms);
+        bool relieved = due.next_ms > now_ms && is_relieved(o, now_ms, due);
         wake = hs_in_ring_size(o->ports[reactor].ends.in) > 0 ||
-               (due_ms < o->rests_until_ms && !relieved);
+               (relieved ? due.own_ms : due.next_ms) < o->rests_until_ms;
     }
     hs_lock_release(o->state);
     if (wake)

@@ -141,6 +141,37 @@ START_TEST(a_reactor_has_not_stood_still_by_a_timeout_it_was_not_told_of)
 }
 END_TEST
 
+/* When the owner's thread wakes, if it rests with the first reactor told of due_ms; else 0. */
+static int64_t rests_until(int64_t due_ms)
+{
+    hs_lock_take(owner->state);
+    int64_t ms = atomic_load(&reactor_due_ms) == due_ms ? owner->rests_until_ms : 0;
+    hs_lock_release(owner->state);
+    return ms;
+}
+
+START_TEST(in_a_large_cluster_ticks_are_the_first_reactors_and_copies_the_owners)
+{
+    int64_t tick_ms = hs_clock().mono.ms + OWNER_REST_MS;
+
+    owner->conf.node_timeout_ms = 100 * WAIT_MS;
+    owner->publish_cost_ns = WAIT_MS * OWNER_NS_PER_MS;
+    int64_t copy_ms = (owner_publish_next_ns(owner) + OWNER_NS_PER_MS - 1) / OWNER_NS_PER_MS;
+    atomic_store(&next_tick_ms, tick_ms);
+    atomic_store(&reactor_turns_ms, tick_ms);
+    begin(NULL);
+    WAIT_UNTIL(rests_until(tick_ms) == copy_ms);
+
+    uint64_t before = views();
+    hs_lock_take(owner->state);
+    owner->published_ns -= (copy_ms - tick_ms - 1) * OWNER_NS_PER_MS; /* due right after the tick */
+    hs_lock_release(owner->state);
+    WAIT_UNTIL(hs_owner_turn(owner, 0));
+    WAIT_UNTIL(views() > before);
+    end();
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("owner rest");
@@ -152,6 +183,7 @@ int main(void)
     tcase_add_test(t, what_is_due_is_the_first_reactors_to_do_and_the_owners_if_it_was_not_done);
     tcase_add_test(t, a_reactor_that_hangs_is_not_relied_on);
     tcase_add_test(t, a_reactor_has_not_stood_still_by_a_timeout_it_was_not_told_of);
+    tcase_add_test(t, in_a_large_cluster_ticks_are_the_first_reactors_and_copies_the_owners);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
