@@ -61,9 +61,12 @@ struct blacklisted {
 
 /* The copy of the board that our caller holds; see section.c. */
 struct frozen {
-    bool valid;        /* it says what the board says, but for times */
-    int64_t at;        /* mono ms it was frozen */
-    uint32_t copied_n; /* entries copied one by one since then */
+    bool valid;           /* it says what the board says, but for times */
+    int64_t at;           /* mono ms it was frozen */
+    uint32_t copied_n;    /* entries copied one by one since then */
+    uint32_t shared_from; /* the place of the last long window, */
+    uint32_t shared_left; /* which so many more messages may have; */
+    int64_t shared_at;    /* mono ms it was picked */
 };
 
 /* The gossip entry of each node, by its place (board.c). */

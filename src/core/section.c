@@ -15,6 +15,9 @@ enum {
     FROZEN_MS_MAX = 1000,
     FROZEN_TIMEOUT_PART = 16, /* or for this part of a node timeout, if that is between them */
     FROZEN_MIN = 32, /* entries; fewer are copied sooner than sent from elsewhere, by default */
+    LONG_MIN = 128,  /* entries of a window whose board does not stay in a cache */
+    SHARED_MAX = 32, /* messages in a row that have the same long window, */
+    SHARED_MS = 50,  /* within less than a tick: a peer's next PING gets another */
 };
 
 struct window {
@@ -159,8 +162,46 @@ static uint32_t entries_of(const struct hs_core *c, enum gossip_mode mode)
     }
 }
 
+/* Where a window of n picks begins. The kernel copies a long one faster if it has just
+ * done so for another peer, and to each of them it is as random as one of its own. */
+static uint32_t pick_from(struct hs_core *c, uint32_t n)
+{
+    struct frozen *f = &c->board.frozen;
+
+    if (n < LONG_MIN || !can_use_frozen(c))
+        return n > 0 ? hs_prng_below(&c->prng, c->board.healthy_n) : 0;
+    if (f->shared_left == 0 || c->now.mono.ms - f->shared_at >= SHARED_MS) {
+        f->shared_from = hs_prng_below(&c->prng, c->board.healthy_n);
+        f->shared_at = c->now.mono.ms;
+        f->shared_left = SHARED_MAX;
+    }
+    f->shared_left--;
+    return f->shared_from;
+}
+
+/* Names what the frozen copy has of w in one piece, and returns the rest, which is to be copied.
+ * Its receiver cuts a window in two; to take another instead would hide its neighbours from it. */
+static struct window lend(const struct hs_core *c, struct window w, struct section *s)
+{
+    struct window lent = w, rest = {0};
+
+    if (w.n < frozen_min(c) || !can_use_frozen(c) || (w.n < LONG_MIN && meets_skip(w)))
+        return w;
+    if (meets_skip(w)) {
+        struct window before = w, behind = w;
+        before.n = places_on(w, w.skip);
+        behind.from = (w.skip + 1) % w.of;
+        behind.n = w.n - before.n;
+        lent = before.n > behind.n ? before : behind;
+        rest = before.n > behind.n ? behind : before;
+    }
+    s->frozen_off = lent.from * HS_GOSSIP_LEN;
+    s->frozen_n = lent.n;
+    return rest;
+}
+
 /* Writes a gossip section for `except`: as many picks as the mode wants, then all PFAIL nodes,
- * entries_max in all. The picks are not written if the caller's frozen copy has them. */
+ * entries_max in all. Picks that are lent from the caller's frozen copy are not written. */
 struct section core_board_section(struct hs_core *c, uint8_t *dst, uint32_t entries_max,
                                   uint16_t except, enum gossip_mode mode)
 {
@@ -177,17 +218,12 @@ struct section core_board_section(struct hs_core *c, uint8_t *dst, uint32_t entr
     uint32_t missing = newcomers_wanted(picks, mode);
     picks = picks - missing > fresh ? fresh : picks - missing;
     struct window w = {.of = c->board.healthy_n, .n = picks, .skip = skip};
-    w.from = picks > 0 ? hs_prng_below(&c->prng, c->board.healthy_n) : 0;
+    w.from = pick_from(c, picks);
     s.copied_n = copy_newcomers(c, dst, missing, w, mode);
     entries_max -= s.copied_n;
-    if (picks < frozen_min(c) || !can_use_frozen(c) ||
-        meets_skip(w)) { /* not a neighbour instead */
-        s.copied_n += copy_window(c, dst + (size_t)s.copied_n * HS_GOSSIP_LEN, w);
-        c->board.frozen.copied_n += picks;
-    } else {
-        s.frozen_off = w.from * HS_GOSSIP_LEN;
-        s.frozen_n = picks;
-    }
+    struct window rest = lend(c, w, &s);
+    s.copied_n += copy_window(c, dst + (size_t)s.copied_n * HS_GOSSIP_LEN, rest);
+    c->board.frozen.copied_n += rest.n;
     suspects = suspects > entries_max - picks ? entries_max - picks : suspects;
     if (suspects > 0) {
         s.copied_n += copy_window(
