@@ -8,8 +8,10 @@
 #include "core_int.h"
 
 enum {
-    CALM_PER_TIMEOUT = 256, /* times that a healthy node is heard of in a node timeout */
-    CALM_AFTER_MS = 1000,   /* without a new node: while a cluster forms, all is read */
+    CALM_PER_TIMEOUT = 256,    /* times that a healthy node is heard of in a node timeout, */
+    CALM_NODES = 640,          /* among up to so many. More nodes share as many entries, */
+    CALM_PER_TIMEOUT_MIN = 64, /* down to so many for each */
+    CALM_AFTER_MS = 1000,      /* without a new node: while a cluster forms, all is read */
     /* In gossip of stock servers, of healthy nodes too; not in ours. */
     IGNORED_FLAGS = HS_NODE_MIGRATE_TO | HS_NODE_EXTENSIONS | HS_NODE_LIGHT,
 };
@@ -225,15 +227,22 @@ static bool is_calm(const struct message *m)
     return (hs_get16(hs_view_gossip(m->view, m->view->gossip_n - 1U) + HS_G_FLAGS) & ~plain) == 0;
 }
 
+/* Entries of calm gossip that are looked up in a node timeout. */
+static int64_t calm_max(const struct hs_core *c)
+{
+    return later(sooner(c->nodes_n, CALM_NODES) * CALM_PER_TIMEOUT,
+                 (int64_t)c->nodes_n * CALM_PER_TIMEOUT_MIN);
+}
+
 /* How many of the n entries of a section are looked up. All of them while somebody is reported as
  * failing, since it matters then who says otherwise; while nodes are new; and if a hearsayd shows
- * other members than ours, whom it names last. Else each node is heard of so often in a node
- * timeout, whatever the size of the cluster: among fewer than 640 stock servers that is always.
+ * other members than ours, whom it names last. Else calm_max() in a node timeout: among fewer than
+ * CALM_NODES stock servers that is all.
  * Whom a section names first is a matter of chance, so all have the same one. */
 static uint32_t calm_part(struct hs_core *c, const struct message *m, uint32_t n)
 {
     struct calm_gossip *calm = &c->calm_gossip;
-    int64_t now_ms = c->now.mono.ms, max = (int64_t)c->nodes_n * CALM_PER_TIMEOUT;
+    int64_t now_ms = c->now.mono.ms, max = calm_max(c);
 
     if (now_ms - calm->at >= TICK_MS) {
         int64_t ms = sooner(now_ms - calm->at, c->conf.node_timeout_ms);

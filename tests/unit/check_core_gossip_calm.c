@@ -74,6 +74,30 @@ START_TEST(each_node_is_heard_of_so_often_in_a_node_timeout)
 }
 END_TEST
 
+static const struct {
+    uint32_t nodes_n, per_timeout;
+} sizes[] = {{640, 640 * 256}, {1000, 640 * 256}, {2560, 640 * 256}, {3000, 3000 * 64}};
+
+START_TEST(in_large_clusters_each_is_heard_of_less_often)
+{
+    solo_fini(&s);
+    solo_init(&s);
+    s.opts.nodes_max = sizes[_i].nodes_n;
+    s.conf.node_timeout_ms = TIMEOUT_MS;
+    struct hs_topo *boot = solo_voters(sizes[_i].nodes_n);
+    for (uint32_t i = 1; i <= 3; i++)
+        boot->nodes[i].id = solo_id(i);
+    solo_start(&s, boot);
+    l = solo_accept(&s);
+    s.now.mono.ms += 1000;
+    s.now.wall.ms += 1000;
+    hear_of_2(sizes[_i].per_timeout / LONG - 1);
+    ck_assert(hears_of_3());
+    hear_of_2(2);
+    ck_assert(!hears_of_3());
+}
+END_TEST
+
 START_TEST(all_is_read_while_somebody_is_reported)
 {
     struct hs_gossip g = healthy(2);
@@ -137,6 +161,7 @@ int main(void)
 
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_test(tc, each_node_is_heard_of_so_often_in_a_node_timeout);
+    tcase_add_loop_test(tc, in_large_clusters_each_is_heard_of_less_often, 0, 4);
     tcase_add_test(tc, all_is_read_while_somebody_is_reported);
     tcase_add_test(tc, a_section_with_a_suspect_is_read_whole);
     tcase_add_test(tc, all_is_read_while_nodes_are_new);
