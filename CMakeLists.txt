@@ -95,6 +95,18 @@ if(daemon_sources)
   target_link_libraries(hearsayd PRIVATE hs_metrics hs_admin hs_owner hs_net hs_store hs_conf hs_core
                                          Threads::Threads)
 endif()
+
+# A heartbeat passes through these rooms after a sleep, when none of their code is in a cache. In
+# hearsayd they are optimised as one, which makes that way shorter. The archives keep their plain
+# code, too, for all other programs: a hundred such links would take too long.
+if(CMAKE_C_COMPILER_ID STREQUAL GNU AND NOT CMAKE_BUILD_TYPE STREQUAL Debug AND NOT HS_SANITIZE)
+  foreach(room base wire core ring net owner)
+    target_compile_options(hs_${room} PRIVATE -flto -ffat-lto-objects -fno-plt)
+  endforeach()
+  target_link_options(hearsayd PRIVATE -flto=auto)
+  add_link_options(-fno-lto)
+endif()
+
 if(EXISTS ${CMAKE_SOURCE_DIR}/tools/hearsay-decode.c)
   file(GLOB decode_sources CONFIGURE_DEPENDS tools/decode_*.c)
   add_executable(hearsay-decode tools/hearsay-decode.c ${decode_sources})
@@ -119,7 +131,7 @@ target_link_libraries(hearsay-bench PRIVATE hs_bench hs_wire hs_base)
 file(GLOB micro_helpers CONFIGURE_DEPENDS bench/micro/[!b]*.c)
 file(GLOB micro_benches CONFIGURE_DEPENDS bench/micro/bench_*.c)
 set(micro_room_framer net) # a part of that room, reached through its private header
-if(HS_SANITIZE) # they measure what ships
+if(HS_SANITIZE) # they would measure the sanitizer
   set(micro_benches "")
 endif()
 foreach(path ${micro_benches})
@@ -146,7 +158,7 @@ enable_testing()
 
 # There are more than a hundred test programs, so building them takes longer than the product
 # does: they are compiled without optimisation and linked by a faster linker, if it is there and
-# knows what is linked. What they test is compiled as it ships.
+# knows what is linked. What they test is optimised.
 set(test_compile -O0 -g1)
 set(test_link "")
 if(NOT HS_SANITIZE)

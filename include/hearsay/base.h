@@ -16,7 +16,8 @@
 
 /* Always compiled in, release builds too. For broken invariants only: input
  * from a peer, a file or the kernel must never be able to reach one. */
-_Noreturn void hs_assert_fail(const char *cond, const char *file, int line, const char *func);
+__attribute__((cold)) _Noreturn void hs_assert_fail(const char *cond, const char *file, int line,
+                                                    const char *func);
 
 #define HS_ASSERT(cond) ((cond) ? (void)0 : hs_assert_fail(#cond, __FILE__, __LINE__, __func__))
 

@@ -4,7 +4,7 @@
  * event and the current time, updates the state, and appends what has to
  * happen next to a list of actions. It does no I/O, reads no clock, draws no
  * entropy, allocates no memory and never blocks, so the daemon (src/owner) and
- * the simulator (src/sim) run the same object code.
+ * the simulator (src/sim) run the same code.
  *
  * Threads: a struct hs_core belongs to one thread at a time. Nothing locks.
  * Errors:  none. Bad input from a peer is counted and otherwise ignored; a

@@ -46,6 +46,11 @@ class Pure(unittest.TestCase):
         self.assertEqual(done.returncode, 1)
         self.assertIn("uses: read", done.stderr)
 
+    def test_code_for_the_link_time_optimiser_hides_no_call(self):
+        done = self.lint("void *core_f(void) { return __builtin_malloc(1); }",
+                         flags=["-flto", "-ffat-lto-objects", "-fno-plt"])
+        self.assertIn("uses: malloc\n", done.stderr)
+
     def test_weak_calls_count(self):
         done = self.lint("void puts(void) __attribute__((weak)); void core_f(void) { puts(); }")
         self.assertEqual(done.returncode, 1)

@@ -67,6 +67,7 @@ lint_format() {
 lint_clang_tidy() {
     verb_build
     files_of '*.c' src tools bench | xargs -r -P "$JOBS" -n 1 clang-tidy -p build --quiet \
+        --extra-arg=-Wno-ignored-optimization-argument \
         2> >(grep -v 'warnings\? generated' >&2)
 }
 

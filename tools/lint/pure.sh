@@ -5,7 +5,7 @@
 # hs_topo_create() allocates, so the core may fill a topology but not make one.
 set -eu
 
-allowed='mem(cpy|move|set|cmp)|strcmp|__popcountdi2|hs_assert_fail'
+allowed='mem(cpy|move|set|cmp)|strcmp|__popcountdi2|_GLOBAL_OFFSET_TABLE_|hs_assert_fail'
 allowed="$allowed|hs_(wire|core|topo|prng|guard)_[a-z0-9_]+|(wire|core|guard)_[a-z0-9_]+"
 banned='hs_topo_(create|destroy)'
 instrumented='__(asan|ubsan|tsan|sanitizer|llvm_prof)[a-z0-9_]*'
@@ -14,7 +14,8 @@ instrumented='__(asan|ubsan|tsan|sanitizer|llvm_prof)[a-z0-9_]*'
 status=0
 for archive in "$@"; do
     [ -r "$archive" ] || { echo "$archive: no such archive" >&2; exit 2; }
-    used=$(nm -u "$archive" | awk 'NF == 2 { print $2 }' | sort -u)
+    # Not nm: of code for the link-time optimiser it leaves out what the compiler knows, like malloc.
+    used=$(readelf -sW "$archive" | awk '$7 == "UND" && NF == 8 { print $8 }' | sort -u)
     if echo "$used" | grep -Eqx "$instrumented"; then
         echo "$archive: instrumented build, not checked"
         continue
