@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures hearsayd beside redis-server with hearsay-bench, and writes docs/performance.md.
 
-    bench.py compare [PART...]  every budget: met or not, and by how much (at most 12 minutes)
+    bench.py compare [PART...]  every budget: met or not, and by how much (at most 18 minutes)
     bench.py grow [PEERS...]    how cost grows with the number of nodes: a table and plots
     bench.py scaling            what more reactors bring, and where the owner thread saturates
 
@@ -29,8 +29,9 @@ PAGE = ROOT / "docs" / "performance.md"
 PLOTS = ROOT / "docs" / "performance"
 LOG = BUILD / "bench-all.log"
 ROUNDS = int(os.environ.get("ROUNDS", "3"))
+ECHO_ROUNDS = 2 * ROUNDS - 1  # of heartbeats: what a sleep costs differs from run to run
 CORES = os.cpu_count() or 1
-SECONDS = float(os.environ.get("BENCH_SECONDS", "660"))
+SECONDS = float(os.environ.get("BENCH_SECONDS", "1020"))
 SPARE = 0.8  # of that time: from then on a case gets one round
 RUN_S = 60   # of one run, or it is given up
 OURS, REDIS, ECHO = "hearsayd", "redis-server", "echo"
@@ -319,13 +320,14 @@ def steady(table):
                      redis=short(runs.seen("p999_ms", REDIS)))
         return runs
 
-    runs = one("heartbeats, 5,000 peers, 15 s", 5000, 15000, 5, kinds=(OURS, ECHO))
+    runs = one("heartbeats, 5,000 peers, 15 s", 5000, 15000, 5, rounds=ECHO_ROUNDS,
+               kinds=(OURS, ECHO))
     stock = table.case(Runs("heartbeats, 5,000 peers, redis-server", case_of(
         "steady", 5000, "--full-rate", "--duration", "8s"), kinds=(OURS, REDIS), rounds=1))
     peak = runs.values("peak_mb") + stock.values("peak_mb")
-    table.budget("memory at 5,000, at any time, MB", "60", max(peak, default=None), 60, peak,
+    table.budget("memory at 5,000, at any time, MB", "55", max(peak, default=None), 55, peak,
                  redis=short(stock.seen("peak_mb", REDIS)))
-    one(f"heartbeats, {LARGEST:,} peers, 15 s", LARGEST, 15000, 12, rounds=min(ROUNDS, 2),
+    one(f"heartbeats, {LARGEST:,} peers, 15 s", LARGEST, 15000, 12, rounds=ECHO_ROUNDS,
         kinds=(OURS, ECHO), tail_ms=10)
     runs = one("heartbeats, 2,000 peers, 1 s", 2000, 1000, 15, seconds=5)
     wrong = runs.values("wrong_answers")
@@ -430,7 +432,7 @@ def compare(parts):
         except Exception as e:  # one part's mistake must not cost the others' minutes
             table.told(f"{part}", "-", "-", "-", f"could not be measured: {e!r}")
     used = (time.monotonic() - STARTED) / 60
-    between("measured", "end", f"{where} At most {ROUNDS} rounds, {used:.1f} minutes in all; the "
+    between("measured", "end", f"{where} {used:.1f} minutes in all; the "
             "servers on core 0, the tool on the others.\n\n" + table.text())
 
 
