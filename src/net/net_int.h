@@ -17,6 +17,7 @@
 #include "secure.h"
 #include "share.h"
 #include "slab.h"
+#include "slack.h"
 
 #include "hearsay/net.h"
 
@@ -240,6 +241,7 @@ struct hs_reactor {
     bool room_again;     /* for who is parked, since this thread took the owner's turn */
     uint32_t handed_n;   /* frames in this turn, for which it need not be woken if they are few */
     int64_t refused_due; /* a value of due_ms: its turn was not ours to take */
+    struct slack slack;
     enum phase phase;
     int64_t phase_ms;                 /* since when */
     int64_t accept_ms[LISTENERS_MAX]; /* not before */

@@ -270,7 +270,9 @@ static void sleep_or_go_on(struct hs_reactor *r, bool may_receive)
     int64_t wait_ms = work_left ? 0 : idle_ms(r);
 
     atomic_store_explicit(&r->waits, r->parked.n > 0, memory_order_relaxed);
-    wait_ms = promise_turn(r, wait_ms);
+    int64_t turn_ms = promise_turn(r, wait_ms);
+    if (turn_ms < wait_ms) /* it is for the owner */
+        wait_ms = turn_ms == 0 ? 0 : turn_ms + slack_ms(&r->slack, r->now_ms);
     hs_doze_begin(&r->wake.doze);
     r->io->wait(r, has_arrivals(r) ? 0 : wait_ms);
     hs_doze_end(&r->wake.doze);
