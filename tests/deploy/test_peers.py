@@ -186,6 +186,7 @@ class BesideStores(Scripts):
         self.wait(lambda: self.view(b)[second][8:] == ["0-16383"] and
                   self.view(b)[first][3] == second)
         self.assertIn("is the master now", self.hand_over(b, HEARSAY_PEER_PORT=str(a.port)))
+        self.wait(lambda: self.view(a)[second][3] == first)  # b tells it once that is on disk
         self.assertEqual(b.call("config", "set", "requirepass", "secret"), "OK")
         self.assertIn("takes no commands from here: 'NOAUTH", self.hand_over(a))
 
