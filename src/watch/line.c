@@ -25,7 +25,8 @@ static bool is_plain(char c)
 /* Room for the longest field of a node, every byte escaped. */
 enum { VALUE_MAX = 3 * (HS_HOSTNAME_MAX + 1) + 1 };
 
-static void escape(char *dst, const char *value)
+/* Returns its length. */
+static size_t escape(char *dst, const char *value)
 {
     size_t n = 0;
     for (const char *p = value; *p != '\0' && n + 4 < VALUE_MAX; p++)
@@ -33,18 +34,28 @@ static void escape(char *dst, const char *value)
             dst[n++] = *p;
         else
             n += (size_t)snprintf(dst + n, 4, "%%%02X", (unsigned)(unsigned char)*p);
-    dst[n] = '\0';
+    return n;
 }
 
+static void append(struct line *l, const char *p, size_t n)
+{
+    memcpy(l->text + l->n, p, n);
+    l->n += n;
+}
+
+/* Without snprintf(): one look may tell of thousands of links, on the core that answers them. */
 void line_text(struct line *l, const char *key, const char *value)
 {
     HS_ASSERT(watch_has_field(l->kind, key));
     char safe[VALUE_MAX];
-    escape(safe, value[0] != '\0' ? value : "-");
-    size_t room = sizeof(l->text) - l->n;
-    int n = snprintf(l->text + l->n, room, "%s%s=%s", l->n > 0 ? " " : "", key, safe);
-    if (n > 0 && (size_t)n < room)
-        l->n += (size_t)n;
+    size_t blank_len = l->n > 0 ? 1 : 0, key_len = strlen(key);
+    size_t safe_len = escape(safe, value[0] != '\0' ? value : "-");
+    if (blank_len + key_len + 1 + safe_len >= sizeof(l->text) - l->n)
+        return;
+    append(l, " ", blank_len);
+    append(l, key, key_len);
+    append(l, "=", 1);
+    append(l, safe, safe_len);
     l->text[l->n] = '\0';
 }
 
@@ -59,7 +70,7 @@ void line_id(struct line *l, const char *key, const struct hs_node_id *id)
 {
     char text[HS_ID_LEN + 1] = "-";
     if (id != NULL)
-        snprintf(text, sizeof(text), "%.*s", HS_ID_LEN, id->hex);
+        memcpy(text, id->hex, HS_ID_LEN);
     line_text(l, key, text);
 }
 
