@@ -50,6 +50,8 @@ struct io {
     void (*take)(struct hs_reactor *r);
     /* Until something is there to take, or hs_wake_post(), or for timeout_ms; 0: does not wait. */
     void (*wait)(struct hs_reactor *r, int64_t timeout_ms);
+    /* The same until two things are, the ends of sends aside; NULL where the kernel cannot. */
+    void (*wait_pair)(struct hs_reactor *r, int64_t timeout_ms);
 };
 
 extern const struct io io_by_uring, io_by_epoll;
