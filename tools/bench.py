@@ -29,10 +29,10 @@ PAGE = ROOT / "docs" / "performance.md"
 PLOTS = ROOT / "docs" / "performance"
 LOG = BUILD / "bench-all.log"
 ROUNDS = int(os.environ.get("ROUNDS", "3"))
-ECHO_ROUNDS = 2 * ROUNDS - 1  # of heartbeats: what a sleep costs differs from run to run
+ECHO_ROUNDS = 2 * ROUNDS - 1  # what a sleep costs, or a copy between cores, differs from run to run
 CORES = os.cpu_count() or 1
 SECONDS = float(os.environ.get("BENCH_SECONDS", "1020"))
-SPARE = 0.8  # of that time: from then on a case gets one round
+SPARE = 0.95  # of that time: from then on a case gets one round
 RUN_S = 60   # of one run, or it is given up
 OURS, REDIS, ECHO = "hearsayd", "redis-server", "echo"
 LARGEST = 9950  # peers whose two links fit under 20,000 descriptors, the usual hard limit
@@ -160,7 +160,7 @@ def median(values):
 class Runs:
     """The rounds of one case: figures by server, and the medians and ratios of them."""
 
-    def __init__(self, name, case, kinds=(OURS, REDIS), rounds=ROUNDS):
+    def __init__(self, name, case, kinds=(OURS, REDIS), rounds=ROUNDS, redis_rounds=ROUNDS):
         self.name, self.case, self.by = name, case, {k: [] for k in kinds}
         self.why = {}
         for k in range(rounds):
@@ -168,7 +168,7 @@ class Runs:
             if used > SECONDS or (k > 0 and used > SECONDS * SPARE):
                 break
             for kind in kinds:
-                if kind not in self.why:
+                if kind not in self.why and (kind != REDIS or k < redis_rounds):
                     self.one(kind)
         failed = "".join(f"; {kind}: {why}" for kind, why in self.why.items())
         print(f"{time.monotonic() - STARTED:5.0f} s  {name}{failed}", flush=True)
@@ -203,7 +203,8 @@ KEYS = {
     "gb_per_cpu_s": lambda f: (f["bytes_from_target_per_s"] * f["measured_s"] / 1e9
                                / f["target_cpu_s"] if f["target_cpu_s"] > 0 else None),
     "per_cpu_s": lambda f: 1e6 / f["cpu_us_each"] if f["cpu_us_each"] > 0 else None,
-    "both_ways": lambda f: f["rate_per_s"] + f["pings_from_target_per_s"],
+    "heartbeat_us": lambda f: (f["target_cpu_s"] / f["measured_s"] * 1e6
+                               / (f["rate_per_s"] + f["pings_from_target_per_s"])),
 }
 
 
@@ -274,10 +275,10 @@ def ratio_row(table, runs, what, asked, limit, key="cpu_us_each", most=True):
                  f"{short(runs.seen(key))} / {short(runs.seen(key, REDIS))}")
 
 
-def floor_row(table, runs, what, limit, key="cpu_us_each", unit=" us"):
+def floor_row(table, runs, what, limit, key="cpu_us_each"):
     """How many times an echo server's cost, in turn."""
     times = runs.ratios(key, ECHO)
-    table.budget(f"{what} ({short(runs.seen(key, ECHO))}{unit})", str(limit), median(times), limit,
+    table.budget(f"{what} ({short(runs.seen(key, ECHO))} us)", str(limit), median(times), limit,
                  times)
 
 
@@ -311,7 +312,7 @@ def steady(table):
                                              f"{seconds}s", timeout=timeout),
                                kinds=kinds, rounds=rounds))
         if ECHO in kinds:
-            floor_row(table, runs, f"{name}: CPU, of an echo's", 1.2, "core", " % of a core")
+            floor_row(table, runs, f"{name}: CPU each, of an echo's", 1.2, "heartbeat_us")
         core = runs.values("core")
         table.budget(f"{name}: % of a core", str(limit), median(core), limit, core,
                      redis=short(runs.seen("core", REDIS)))
@@ -373,8 +374,8 @@ def topology(table):
                 name = f"CLUSTER {word}, {peers:,}" + (", fragmented" if fragmented else "")
                 runs = table.case(Runs(name, case_of(
                     "topology", peers, *args, *(["--fragmented"] if fragmented else [])),
-                    kinds=(OURS, REDIS, ECHO),
-                    rounds=ROUNDS if peers == 200 and not fragmented else 1))
+                    kinds=(OURS, ECHO, REDIS), rounds=ECHO_ROUNDS if peers == 200 else ROUNDS,
+                    redis_rounds=1))
                 floor_row(table, runs, f"{name}: CPU, of one that writes as many bytes", 1.3)
                 both = f"{short(runs.seen('per_cpu_s'))} / {short(runs.seen('per_cpu_s', REDIS))}"
                 table.told(f"{name}: replies per CPU second, of redis-server's", "-",
