@@ -127,9 +127,15 @@ static void ask(int ix)
     ck_assert(peer_read(client, got, sizeof(got)));
 }
 
+static void connect_anew(int ix)
+{
+    (void)ix;
+    close(peer_connect(client_port));
+}
+
 static void publish_on_a_quiet_link(int ix)
 {
-    publish(links[LINKS - 1 - ix]);
+    publish(links[LINKS - 1 - ix / OTHER_EVERY]);
 }
 
 static void ping_again(int ix)
@@ -139,13 +145,13 @@ static void ping_again(int ix)
 
 START_TEST(nothing_waits_while_there_is_more_than_rare_heartbeats)
 {
-    beat(0, ask);
-    ck_assert_uint_eq(fix_count("pairs_awaited"), 0);
-    beat(BEATS, publish_on_a_quiet_link);
-    ck_assert_uint_eq(fix_count("pairs_awaited"), 0);
-    beat(2 * BEATS, ping_again);
-    ck_assert_uint_eq(fix_count("pairs_awaited"), 0);
-    FIX_STAND_STILL_UNTIL(atomic_load(&taken) == 3 * BEATS + 2 * BEATS / OTHER_EVERY);
+    void (*const others[])(int ix) = {connect_anew, ask, publish_on_a_quiet_link, ping_again};
+
+    for (int i = 0; i < 4; i++) {
+        beat(i * BEATS, others[i]);
+        ck_assert_msg(fix_count("pairs_awaited") == 0, "beside the traffic of others[%d]", i);
+    }
+    FIX_STAND_STILL_UNTIL(atomic_load(&taken) == 4 * BEATS + 2 * BEATS / OTHER_EVERY);
 }
 END_TEST
 
