@@ -8,6 +8,7 @@ enum {
     BEATS = 400,
     OTHER_EVERY = 10, /* heartbeats */
     REST_MS = 2100,
+    LARGE = 500, /* entries: the third such frame ends a link's first receive */
 };
 
 static int links[LINKS];
@@ -28,15 +29,21 @@ static bool take_turn(void *ctx, uint32_t reactor)
     return true;
 }
 
-static void ping(int fd)
+static void gossip(int fd, uint16_t entries)
 {
-    static uint8_t frame[HS_HDR_LEN], slots[HS_SLOTS_BYTES];
+    static uint8_t frame[HS_HDR_LEN + LARGE * HS_GOSSIP_LEN], slots[HS_SLOTS_BYTES];
+    uint32_t len = HS_HDR_LEN + (uint32_t)entries * HS_GOSSIP_LEN;
     struct hs_hdr h = {.slots = slots, .myip = ""};
 
     memset(h.sender.hex, 'a', HS_ID_LEN);
     hs_wire_build_hdr(frame, &h);
-    hs_wire_finish(frame, HS_MSG_PING, 0, 0, HS_HDR_LEN);
-    peer_write(fd, frame, HS_HDR_LEN);
+    hs_wire_finish(frame, HS_MSG_PING, entries, 0, len);
+    peer_write(fd, frame, len);
+}
+
+static void ping(int fd)
+{
+    gossip(fd, 0);
 }
 
 static void publish(int fd)
@@ -155,6 +162,26 @@ START_TEST(nothing_waits_while_there_is_more_than_rare_heartbeats)
 }
 END_TEST
 
+static void large_pings(unsigned n)
+{
+    for (unsigned end = atomic_load(&taken) + n; atomic_load(&taken) < end;) {
+        unsigned before = atomic_load(&taken);
+        gossip(links[0], LARGE);
+        FIX_STAND_STILL_UNTIL(atomic_load(&taken) > before);
+    }
+}
+
+START_TEST(after_a_rare_heartbeat_one_receive_lasts_for_many)
+{
+    large_pings(2);
+    fix_play_ms(REST_MS);
+    large_pings(2); /* the second shows that its next receive was begun */
+    uint64_t begun = fix_count("rearmed");
+    large_pings(12);
+    ck_assert_uint_eq(fix_count("rearmed"), begun);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("net pairs");
@@ -167,6 +194,7 @@ int main(void)
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_test(tc, two_heartbeats_have_one_turn_and_the_last_needs_no_second);
     tcase_add_test(tc, nothing_waits_while_there_is_more_than_rare_heartbeats);
+    tcase_add_test(tc, after_a_rare_heartbeat_one_receive_lasts_for_many);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }
