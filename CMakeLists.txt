@@ -107,15 +107,15 @@ if(CMAKE_C_COMPILER_ID STREQUAL GNU AND NOT CMAKE_BUILD_TYPE STREQUAL Debug AND 
   add_link_options(-fno-lto)
 endif()
 
-if(EXISTS ${CMAKE_SOURCE_DIR}/tools/hearsay-decode.c)
-  file(GLOB decode_sources CONFIGURE_DEPENDS tools/decode_*.c)
-  add_executable(hearsay-decode tools/hearsay-decode.c ${decode_sources})
-  target_include_directories(hearsay-decode PRIVATE tools)
+if(EXISTS ${CMAKE_SOURCE_DIR}/tools/decode/hearsay-decode.c)
+  file(GLOB decode_sources CONFIGURE_DEPENDS tools/decode/decode_*.c)
+  add_executable(hearsay-decode tools/decode/hearsay-decode.c ${decode_sources})
+  target_include_directories(hearsay-decode PRIVATE tools/decode)
   target_link_libraries(hearsay-decode PRIVATE hs_wire hs_resp)
 endif()
 
 if(TARGET hs_metrics) # what `tools/dev docs` runs
-  add_executable(metrics-page tools/metrics-page.c)
+  add_executable(metrics-page tools/metrics-page/metrics-page.c)
   target_link_libraries(metrics-page PRIVATE hs_metrics)
 endif()
 
@@ -145,10 +145,10 @@ foreach(path ${micro_benches})
   target_link_libraries(${name} PRIVATE hs_${room} hs_wire Threads::Threads)
 endforeach()
 
-if(EXISTS ${CMAKE_SOURCE_DIR}/tools/hearsay-sim.c)
-  file(GLOB sim_sources CONFIGURE_DEPENDS tools/sim_*.c)
-  add_executable(hearsay-sim tools/hearsay-sim.c ${sim_sources})
-  target_include_directories(hearsay-sim PRIVATE tools)
+if(EXISTS ${CMAKE_SOURCE_DIR}/tools/sim/hearsay-sim.c)
+  file(GLOB sim_sources CONFIGURE_DEPENDS tools/sim/sim_*.c)
+  add_executable(hearsay-sim tools/sim/hearsay-sim.c ${sim_sources})
+  target_include_directories(hearsay-sim PRIVATE tools/sim)
   target_link_libraries(hearsay-sim PRIVATE hs_sim hs_page hs_resp)
 endif()
 

@@ -75,7 +75,7 @@ class Bench:
         self.includes = [f"-I{root}/{d}" for d in
                          ("include", "src/core", "src/base", "src/wire", "src/resp", "src/sim",
                           "src/page",
-                          "tools", "tests", "tests/unit")]
+                          "tools/sim", "tests", "tests/unit")]
         self.core = {p: self.compile(p) for p in sorted(root.glob("src/core/*.c"))}
         self.library = work / "libmutant.so"
         self.link(["-shared"], self.core.values(), self.library)
@@ -88,7 +88,7 @@ class Bench:
             self.tests[p.stem] = [work / p.stem]
             self.program(work / p.stem, [self.compile(p), *others, *rooms])
         sim = work / "hearsay-sim"
-        parts = [p for d in ("src/sim/*.c", "src/page/*.c", "tools/hearsay-sim.c", "tools/sim_*.c")
+        parts = [p for d in ("src/sim/*.c", "src/page/*.c", "tools/sim/hearsay-sim.c", "tools/sim/sim_*.c")
                  for p in sorted(root.glob(d))]
         self.program(sim, [*map(self.compile, parts), *rooms])
         self.tests["sim_golden"] = ["sh", root / "tests/sim/golden.sh", sim]

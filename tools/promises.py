@@ -28,7 +28,7 @@ class Simulator:
     def __init__(self, root, work, pool):
         self.root, self.work = root, work
         sources = [p for room in ROOMS for p in root.glob(f"src/{room}/*.c")]
-        sources += [root / "tools/hearsay-sim.c", *root.glob("tools/sim_*.c")]
+        sources += [root / "tools/sim/hearsay-sim.c", *root.glob("tools/sim/sim_*.c")]
         shutil.rmtree(work, ignore_errors=True)
         work.mkdir()
         self.objects = dict(zip(sources, pool.map(lambda p: self.compile(p, work), sources)))
@@ -36,7 +36,7 @@ class Simulator:
 
     def compile(self, path, out):
         made = out / f"{path.parent.name}_{path.stem}.o"
-        places = ["include", "tools", *(f"src/{room}" for room in ROOMS)]
+        places = ["include", "tools/sim", *(f"src/{room}" for room in ROOMS)]
         subprocess.run(["cc", *FLAGS, *(f"-I{self.root / d}" for d in places), "-c", path,
                         "-o", made], check=True)
         return made
