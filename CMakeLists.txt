@@ -169,19 +169,19 @@ if(NOT HS_SANITIZE)
   endif()
 endif()
 
-# tests/unit/check_ROOM_WHAT.c tests one file of a room: it links that room and its floors, and
-# may include the room's private header. tests/unit/ROOM_WHAT.c is for all of a room's tests.
-file(GLOB unit_tests CONFIGURE_DEPENDS tests/unit/check_*.c)
+# tests/unit/ROOM/check_ROOM_WHAT.c tests one file of a room: it links that room and its floors, and
+# may include the room's private header. ROOM_WHAT.c beside it is a shared helper.
+file(GLOB unit_tests CONFIGURE_DEPENDS tests/unit/*/check_*.c)
 foreach(path ${unit_tests})
   get_filename_component(name ${path} NAME_WE)
   string(REGEX REPLACE "^check_([a-z]+)(_.*)?$" "\\1" room ${name})
   if(HS_SANITIZE STREQUAL thread AND room MATCHES "^(wire|resp|topo|core|guard|page|sim|bench)$")
     continue() # there are no threads in these rooms
   endif()
-  file(GLOB helpers CONFIGURE_DEPENDS tests/unit/${room}_*.c)
+  file(GLOB helpers CONFIGURE_DEPENDS tests/unit/${room}/${room}_*.c)
   if(helpers AND NOT TARGET test_${room})
     add_library(test_${room} STATIC ${helpers})
-    target_include_directories(test_${room} PRIVATE src/${room} tests tests/unit)
+    target_include_directories(test_${room} PRIVATE src/${room} tests)
     target_link_libraries(test_${room} PUBLIC hs_${room} ${CHECK_LIB})
   endif()
   add_executable(${name} ${path})
@@ -190,7 +190,7 @@ foreach(path ${unit_tests})
       target_link_libraries(${name} PRIVATE ${library})
     endif()
   endforeach()
-  target_include_directories(${name} PRIVATE include src/${room} tests tests/unit)
+  target_include_directories(${name} PRIVATE include src/${room} tests)
   target_compile_definitions(${name} PRIVATE HS_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
   target_compile_options(${name} PRIVATE ${test_compile})
   target_link_options(${name} PRIVATE ${test_link})

@@ -75,16 +75,16 @@ class Bench:
         self.includes = [f"-I{root}/{d}" for d in
                          ("include", "src/core", "src/base", "src/wire", "src/resp", "src/sim",
                           "src/page",
-                          "tools/sim", "tests", "tests/unit")]
+                          "tools/sim", "tests", "tests/unit/core")]
         self.core = {p: self.compile(p) for p in sorted(root.glob("src/core/*.c"))}
         self.library = work / "libmutant.so"
         self.link(["-shared"], self.core.values(), self.library)
         rooms = [p for r in ("base", "wire", "resp", "topo")
                  for p in sorted(root.glob(f"src/{r}/*.c"))]
         rooms = [self.compile(p) for p in rooms]
-        others = [self.compile(p) for p in sorted(root.glob("tests/unit/core_*.c"))]
+        others = [self.compile(p) for p in sorted(root.glob("tests/unit/core/core_*.c"))]
         self.tests = {}  # name: command
-        for p in sorted(root.glob("tests/unit/check_core_*.c")):
+        for p in sorted(root.glob("tests/unit/core/check_core_*.c")):
             self.tests[p.stem] = [work / p.stem]
             self.program(work / p.stem, [self.compile(p), *others, *rooms])
         sim = work / "hearsay-sim"
