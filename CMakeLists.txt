@@ -406,7 +406,7 @@ set_tests_properties(lint_house PROPERTIES LABELS lint TIMEOUT 600)
 
 if(TARGET metrics-page)
   add_test(NAME lint_metrics_page
-           COMMAND sh -c "$<TARGET_FILE:metrics-page> | diff -u ${CMAKE_SOURCE_DIR}/docs/metrics.md -")
+           COMMAND sh -c "$<TARGET_FILE:metrics-page> | diff -u ${CMAKE_SOURCE_DIR}/docs/reference/metrics.md -")
   set_tests_properties(lint_metrics_page PROPERTIES LABELS lint)
 endif()
 

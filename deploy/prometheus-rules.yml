@@ -150,7 +150,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} left a master that seems dead to the servers"
-          runbook: "HEARSAY EVENTS LAST has +guard-held with the reason, or +guard-lost; docs/guard.md has what to do about each. CLUSTER NODES shows whether the servers replaced it."
+          runbook: "HEARSAY EVENTS LAST has +guard-held with the reason, or +guard-lost; docs/guides/failover-guards.md has what to do about each. CLUSTER NODES shows whether the servers replaced it."
       - alert: HearsayGuardNoCandidate
         expr: hearsay_guard_shards_without_candidate > 0
         for: 5m

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Measures hearsayd beside redis-server with hearsay-bench, and writes docs/performance.md.
+"""Measures hearsayd beside redis-server with hearsay-bench, and writes
+docs/reference/performance.md.
 
     bench.py compare [PART...]  every budget: met or not, and by how much (at most 18 minutes)
     bench.py grow [PEERS...]    how cost grows with the number of nodes: a table and plots
@@ -25,8 +26,8 @@ import scale
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
-PAGE = ROOT / "docs" / "performance.md"
-PLOTS = ROOT / "docs" / "performance"
+PAGE = ROOT / "docs/reference/performance.md"
+PLOTS = ROOT / "docs/reference/performance"
 LOG = BUILD / "bench-all.log"
 ROUNDS = int(os.environ.get("ROUNDS", "3"))
 ECHO_ROUNDS = 2 * ROUNDS - 1  # what a sleep costs, or a copy between cores, differs from run to run

@@ -2,7 +2,7 @@
 """What runs of the interop tests found: interop.py [--page] REPORT...
 
 Each REPORT is ctest's for one version, interop-VERSION.xml. Prints a table, a column for
-each version, and the tests that failed; --page also writes it into docs/compatibility.md.
+each version, and the tests that failed; --page also writes it into docs/reference/compatibility.md.
 A cell is the number of tests passed; those about other versions are left out.
 """
 import pathlib
@@ -12,7 +12,7 @@ import xml.etree.ElementTree as tree
 from typing import NamedTuple
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-PAGE = ROOT / "docs" / "compatibility.md"
+PAGE = ROOT / "docs/reference/compatibility.md"
 BEGIN, END = "<!-- interop -->", "<!-- end interop -->"
 
 

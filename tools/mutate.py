@@ -88,7 +88,7 @@ class Bench:
             self.tests[p.stem] = [work / p.stem]
             self.program(work / p.stem, [self.compile(p), *others, *rooms])
         sim = work / "hearsay-sim"
-        parts = [p for d in ("src/sim/*.c", "src/page/*.c", "tools/sim/hearsay-sim.c", "tools/sim/sim_*.c")
+        parts = [p for d in ("src/sim/*.c", "src/page/*.c", "tools/sim/*.c")
                  for p in sorted(root.glob(d))]
         self.program(sim, [*map(self.compile, parts), *rooms])
         self.tests["sim_golden"] = ["sh", root / "tests/sim/golden.sh", sim]

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Large clusters as evidence: runs them, and writes docs/scale.md from what came of it.
+"""Large clusters as evidence: runs them, and writes docs/reference/scale.md from what came of it.
 
     scale.py sim [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...]   in virtual time
     scale.py real KIND [NODES[:NODE_TIMEOUT_S]]   real processes (hearsay or redis) on loopback
     scale.py take FILE                         what tests/interop/scale.py wrote elsewhere
     scale.py page                              the page and its plots again, from what is there
 
-Every run's figures are a line of docs/scale/runs.jsonl; a run replaces the line of an
+Every run's figures are a line of docs/reference/scale/runs.jsonl; a run replaces the line of an
 earlier one of its kind, size and node timeout. The page and its plots are made from these
 lines alone.
 """
@@ -21,9 +21,9 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 SIM = pathlib.Path(os.environ.get("HS_SIM", ROOT / "build" / "hearsay-sim"))
 OUT = ROOT / "build" / "scale"
-DATA = ROOT / "docs" / "scale" / "runs.jsonl"
-PAGE = ROOT / "docs" / "scale.md"
-PLOTS = ROOT / "docs" / "scale"
+DATA = ROOT / "docs/reference/scale" / "runs.jsonl"
+PAGE = ROOT / "docs/reference/scale.md"
+PLOTS = ROOT / "docs/reference/scale"
 SIZES = ("100:3600", "300:3600", "1000:3600", "2000:3600", "5000:3600",
          "300:3600:1", "1000:600:1", "2000:300:1")
 # By then a cluster of that size has come to be, and settled.

@@ -149,7 +149,7 @@ struct hs_cmd {
     bool sharded;
 };
 
-/* Outcomes of commands; the client port owns the texts (docs/stock-servers.md, 10). */
+/* Outcomes of commands; the client port owns the texts (docs/internals/redis-behaviour.md, 10). */
 enum hs_cmd_err {
     HS_CMD_OK,        /* number: epoch, count, receivers, as the command has it */
     HS_CMD_ERR_STILL, /* BUMPEPOCH changed nothing; number: the epoch */

@@ -53,7 +53,7 @@ void hs_metrics_renew(struct hs_metrics *m);
 /* NULL is fine. */
 void hs_metrics_destroy(struct hs_metrics *m);
 
-/* The page docs/metrics.md: every metric there is, from the table that declares
+/* The page docs/reference/metrics.md: every metric there is, from the table that declares
  * them. */
 void hs_metrics_print_page(FILE *out);
 

@@ -40,7 +40,8 @@ struct hs_page_about {
     bool still;         /* without what moves by itself: times, versions, links */
 };
 
-/* docs/events.md has every key. Texts that nodes chose are JSON strings whatever their bytes
+/* docs/reference/events.md has every key.
+ * Texts that nodes chose are JSON strings whatever their bytes
  * are, and nothing in them ends the element of an HTML page that this stands in. */
 void hs_page_put_cluster(struct hs_page_text *out, const struct hs_topo *t,
                          const struct hs_page_about *about);

@@ -4,7 +4,7 @@
  * clock, a virtual network and virtual disks. All that could differ between
  * two runs is drawn from one seed, so a run is repeated by its options and its
  * story, byte for byte, with any compiler. Checkers that share no code with
- * the core watch what it does (docs/simulator.md).
+ * the core watch what it does (docs/internals/simulator.md).
  *
  * Threads: one at a time. Errors: false with a sentence in hs_sim_error(); a
  *          broken invariant of a core stops the process, as everywhere.

@@ -2,7 +2,7 @@
  *
  * bytes -> hs_wire_frame_len() -> hs_wire_check() -> struct hs_view, and the
  * readers that take a view. The writers go the other way. All offsets, sizes
- * and rules are those of Redis 4.0 to 8.0 and Valkey 8.0 to 9.1 (docs/protocol.md).
+ * and rules are those of Redis 4.0 to 8.0 and Valkey 8.0 to 9.1 (docs/internals/protocol.md).
  *
  * Threads: none of this has state. Errors: verdicts, by value; never an
  * assertion on bytes from outside. Memory: borrows, never allocates.

@@ -1,7 +1,7 @@
 /* keys.c - which slot a command's keys are in, and where that sends the client.
  *
  * We keep no keys, so every command on keys ends in a redirection or a refusal;
- * the order of the checks is the stock server's (docs/stock-servers.md, 10.3). */
+ * the order of the checks is the stock server's (docs/internals/redis-behaviour.md, 10.3). */
 #include "admin_int.h"
 
 /* CRC16/XMODEM, four bits at a time: the table is the polynomial 0x1021 times

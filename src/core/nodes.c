@@ -145,7 +145,7 @@ bool core_node_address_is(const struct hs_core *c, uint16_t ix, const char *ip, 
            hs_get16(entry + HS_G_CPORT) == cport && same_ip(entry + HS_G_IP, ip);
 }
 
-/* ip is NUL-terminated. Ports as the wire has them: docs/stock-servers.md, 1.2. */
+/* ip is NUL-terminated. Ports as the wire has them: docs/internals/redis-behaviour.md, 1.2. */
 void core_node_address(struct hs_core *c, uint16_t ix, const char *ip, uint16_t port,
                        uint16_t pport, uint16_t cport)
 {

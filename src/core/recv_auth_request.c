@@ -40,7 +40,7 @@ static bool is_bound(const struct hs_core *c, uint16_t master, uint16_t ix, cons
            c->now.mono.ms - p->voted_at < pause_ms;
 }
 
-/* In the order of stock servers (docs/stock-servers.md, 6.4). */
+/* In the order of stock servers (docs/internals/redis-behaviour.md, 6.4). */
 static enum hs_refusal refusal_of(const struct hs_core *c, uint16_t ix, const struct message *m)
 {
     bool forced = (m->mflags & HS_MFLAG_FORCEACK) != 0;

@@ -1,4 +1,4 @@
-/* docs.c - docs/metrics.md, from the table. */
+/* docs.c - docs/reference/metrics.md, from the table. */
 #include "metrics_int.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* table.c - every metric, declared once: /metrics and docs/metrics.md are both
+/* table.c - every metric, declared once: /metrics and docs/reference/metrics.md are both
  * made from these rows.
  *
  * A name that redis_exporter has for a cluster keeps it. Ours begin with

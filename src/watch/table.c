@@ -1,5 +1,5 @@
 /* table.c - every event, once: from these rows come the names on the channels,
- * the check of each line's keys, and the table in docs/events.md.
+ * the check of each line's keys, and the table in docs/reference/events.md.
  *
  * Urgent are those that ask for a person, or tell that one need not come.
  */

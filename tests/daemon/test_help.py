@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""What docs/operating.md has people send to somebody who helps them: no password is in it, and
+"""What docs/guides/operations.md has people send to somebody who helps them:
+no password is in it, and
 all else is."""
 import os
 import re
@@ -10,7 +11,7 @@ import unittest
 
 from daemon import Node, read_reply
 
-DOCS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/operating.md")
+DOCS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/guides/operations.md")
 
 # SECRET is what may not be left, whatever stands around it.
 CONFIGURATION = b"""\

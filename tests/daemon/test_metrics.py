@@ -12,7 +12,7 @@ from daemon import HEARSAYD, Node, StoppedThread, free_port, run
 from alone import own_network
 from exposition import Page
 
-DOCS = os.path.join(os.path.dirname(__file__), "../../docs/metrics.md")
+DOCS = os.path.join(os.path.dirname(__file__), "../../docs/reference/metrics.md")
 
 
 def pages_names():

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""docs/store/store.py, a store behind hearsayds by docs/store.md: clients are sent to the one that
+"""docs/guides/sidecar/store.py, a store behind hearsayds by docs/guides/sidecar.md:
+clients are sent to the one that
 has the key, a replica takes over with all of it, and redis-cli moves slots and what is in them."""
 import binascii
 import pathlib
@@ -11,7 +12,7 @@ import unittest
 
 from daemon import Error, Node, free_port, meet
 
-PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "docs/store/store.py"
+PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/sidecar/store.py"
 PATIENCE_S = 120
 MOVING = 8  # slots of the first master, which all go elsewhere in the end
 

@@ -3,7 +3,7 @@
  *
  * Every byte string is a script. After each step every invariant of the core
  * is walked, and everything it asks for is held against what a node must never
- * do, as far as its own peers can see it (docs/protocol.md, "What we never
+ * do, as far as its own peers can see it (docs/internals/protocol.md, "What we never
  * send"). Ids of the script are one character repeated, so that a random one,
  * which is what a handshake has, is recognised wherever it shows up.
  */

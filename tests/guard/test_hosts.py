@@ -12,7 +12,7 @@ from guarded import Case, Server, few, formed, harness, process
 
 SHARDS = 3
 PORT = 6379
-# As README.md and docs/guard.md have it, but for the zone.
+# As README.md and docs/guides/failover-guards.md have it, but for the zone.
 COMMAND = "--join 10.0.0.1:6379 --guard yes --guard-zone"
 
 

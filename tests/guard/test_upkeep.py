@@ -41,7 +41,7 @@ def fill(guard: Guard, home: pathlib.Path) -> None:
 
 class Upkeep(Claims):
     def test_servers_are_upgraded_one_by_one_and_no_write_fails_for_long(self) -> None:
-        """As docs/guard.md has it: replicas first; a master hands over before."""
+        """As docs/guides/failover-guards.md has it: replicas first; a master hands over before."""
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
         writers = Writers(cluster)
         for server in [*cluster.replicas, *cluster.masters]:

@@ -1,6 +1,6 @@
 """The bus seen from the other end: frames, links, and a node made of Python.
 
-Frame is the layout of docs/protocol.md, built and read without any help from
+Frame is the layout of docs/internals/protocol.md, built and read without any help from
 the code under test. Link is one connection with everything that arrived on it.
 BusPeer is a node: it listens, dials, answers PING and MEET as a stock node
 does, and otherwise says only what a test tells it to say.

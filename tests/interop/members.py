@@ -5,7 +5,7 @@
 
 Forms that many processes (60) of hearsayd, and then of redis-server, on loopback, lets them
 settle for longer than a node timeout, and prints for a member of each: how often a second one of
-its threads woke up, its CPU, and its own memory. The figures are in docs/performance.md.
+its threads woke up, its CPU, and its own memory. The figures are in docs/reference/performance.md.
 """
 import pathlib
 import re

@@ -279,7 +279,7 @@ class Meets(Case):
         self.assertEqual({n.info()["cluster_state"] for n in c.nodes}, {"ok"})
 
 
-@hearsay_only("7.0 aborts on this (docs/stock-servers.md, 12.18)")
+@hearsay_only("7.0 aborts on this (docs/internals/redis-behaviour.md, 12.18)")
 class TrustedLiar(Case):
     """A known node that gossips what no sane node says."""
 

@@ -89,7 +89,8 @@ class Reset(Case):
             was = n.me()
             self.assertEqual(n.call("CLUSTER", "RESET", "SOFT"), "OK")
             self.assertEqual(n.view(), {n.id: was._replace(slots=())})
-        # A slot without an owner's claim stays bound where it was (docs/stock-servers.md, 2.7).
+        # A slot without an owner's claim stays bound where it was
+        # (docs/internals/redis-behaviour.md, 2.7).
         for n in self.others:
             self.assertEqual([len(n.view()[i.id].slots) for i in self.idle], [1, 1])
         for n in self.idle:

@@ -12,10 +12,10 @@ max min or rate sum time unless without up on ignoring""".split())
 
 
 def known():
-    """Series names of docs/metrics.md, and the labels they have beside those of a scrape."""
+    """Series names of docs/reference/metrics.md, and the labels they have beside those of a scrape."""
     series, labels = set(), {"job", "instance"}
     rows = re.findall(r"^\| `([a-z_]+)(?:\{(\w+)=[^`]*\})?` \| (\w+) \|.*\| ([^|]*) \|$",
-                      (ROOT / "docs/metrics.md").read_text(), re.MULTILINE)
+                      (ROOT / "docs/reference/metrics.md").read_text(), re.MULTILINE)
     for name, label, kind, source in rows:
         endings = ("_bucket", "_sum", "_count") if kind == "histogram" else ("",)
         series |= {name + e for e in endings}

@@ -25,7 +25,7 @@ bench_micro() {
     done
 }
 
-# The comparison and its kin: tables and plots of docs/performance.md.
+# The comparison and its kin: tables and plots of docs/reference/performance.md.
 bench_page() {
     python3 tools/bench.py "$@" || die "no figures (above, and in build/bench-all.log)"
 }

@@ -170,7 +170,7 @@ verb_interop() {
 }
 
 # Clusters in virtual time; a run of many seeds takes all cores.
-# --scale: the large runs of docs/scale.md; --scale-real: its real processes.
+# --scale: the large runs of docs/reference/scale.md; --scale-real: its real processes.
 verb_sim() {
     verb_build
     case ${1:-} in

@@ -56,8 +56,8 @@ verb_clients() {
 
 verb_docs() {
     verb_build
-    build/metrics-page >build/metrics.md && mv build/metrics.md docs/metrics.md
-    echo "docs/metrics.md is that of the table."
+    build/metrics-page >build/metrics.md && mv build/metrics.md docs/reference/metrics.md
+    echo "docs/reference/metrics.md is that of the table."
 }
 
 lint_format() {

@@ -1,4 +1,4 @@
-/* metrics-page.c - prints docs/metrics.md; `tools/dev docs` puts it in its place. */
+/* metrics-page.c - prints docs/reference/metrics.md; `tools/dev docs` puts it in its place. */
 #include "hearsay/metrics.h"
 
 int main(void)

@@ -1,7 +1,7 @@
 # The templates use nothing but Go's own template language, none of Helm's functions.
 
 # How many nodes. Three masters and a replica for each is the least that outlives
-# the loss of a node; slots are given out once, see docs/deploying.md.
+# the loss of a node; slots are given out once, see docs/guides/deployment.md.
 replicas: 6
 
 image:

@@ -2,7 +2,7 @@
  * becomes of connections when rights change. */
 #include "admin_fake.h"
 
-/* As docs/threat-model.md advises for who only looks. */
+/* As docs/guides/security.md advises for who only looks. */
 #define VIEWER "on >pw &* +@all -@dangerous -@write -publish -spublish +info +role"
 
 static const char viewer_commands[] =

@@ -1,4 +1,4 @@
-/* The table of events is whole, and docs/events.md has it as it is. To write it
+/* The table of events is whole, and docs/reference/events.md has it as it is. To write it
  * there after a change: HS_UPDATE_DOCS=1 build/check_watch_table. */
 #include "hs_test.h"
 #include "watch_int.h"
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAGE HS_SOURCE_DIR "/docs/events.md"
+#define PAGE HS_SOURCE_DIR "/docs/reference/events.md"
 #define BEGIN "<!-- events -->\n"
 #define END "<!-- end -->\n"
 

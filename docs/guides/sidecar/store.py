@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A small store that has hearsay for its cluster, as docs/store.md describes it.
+"""A small store that has hearsay for its cluster, as docs/guides/sidecar.md describes it.
 
     hearsayd --port 7200 --cluster-announce-port 6390 ... &
     store.py HOST 6390 7200
