@@ -8,7 +8,7 @@ configure() {
     if ! mkdir -p "$dir" || [ ! -w "$dir" ]; then
         die "$dir/ is not writable for $(id -un); remove it, or run as its owner"
     fi
-    if ! quietly "$dir/configure.log" cmake -S . -B "$dir" -G Ninja "$@"; then
+    if ! quietly "$dir/configure.log" cmake -S . -B "$dir" -G Ninja -DHS_WERROR=ON "$@"; then
         die "cmake failed (above, and in $dir/configure.log)"
     fi
 }

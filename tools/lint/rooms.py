@@ -21,7 +21,8 @@ SYSTEM_ONLY_IN = [
     (r"mimalloc", {"base"}),
     (r"microhttpd\.h$", {"metrics"}),
     (r"pthread\.h$|threads\.h$", {"base", "ring", "store", "daemon"}),
-    (r"sys/socket\.h$|netinet/tcp\.h$|netdb\.h$|sys/un\.h$", {"net", "daemon", "base", "metrics", "probe"}),
+    (r"sys/socket\.h$|netinet/tcp\.h$|netdb\.h$|sys/un\.h$", {"net", "daemon", "base", "metrics", "probe",
+                                                               "monitor", "client"}),
     (r"sys/time\.h$|time\.h$", {"base", "store", "owner", "daemon"}),
 ]
 
@@ -87,8 +88,10 @@ def place(rel, table, cmake):
         room = micro_room(cmake, table, name)
         return None, floors(table, room), pathlib.PurePath("src", room)
     doors = set()
-    for room in linked_rooms(cmake, "hearsay-bench" if top == "bench" else name):
-        doors |= floors(table, room)
+    folder = rel.parts[1]
+    for program in ["hearsay-bench"] if top == "bench" else [name, folder, f"hearsay-{folder}"]:
+        for room in linked_rooms(cmake, program):
+            doors |= floors(table, room)
     return None, doors, None
 
 

@@ -1,0 +1,305 @@
+# Registers every test with CTest. CMakeLists.txt includes this file when BUILD_TESTING is on.
+
+find_library(CHECK_LIB check REQUIRED)
+find_library(SUBUNIT_LIB subunit REQUIRED)
+
+# There are more than a hundred test programs, so building them takes longer than the product
+# does: they are compiled without optimisation and linked by a faster linker, if it is there and
+# knows what is linked. What they test is optimised.
+set(test_compile -O0 -g1)
+set(test_link "")
+if(NOT HS_SANITIZE)
+  include(CheckLinkerFlag)
+  check_linker_flag(C -fuse-ld=gold HS_HAS_GOLD)
+  if(HS_HAS_GOLD)
+    set(test_link -fuse-ld=gold)
+  endif()
+endif()
+
+# tests/unit/ROOM/check_ROOM_WHAT.c tests one file of a room: it links that room and its floors, and
+# may include the room's private header. ROOM_WHAT.c beside it is a shared helper.
+file(GLOB unit_tests CONFIGURE_DEPENDS tests/unit/*/check_*.c)
+foreach(path ${unit_tests})
+  get_filename_component(name ${path} NAME_WE)
+  string(REGEX REPLACE "^check_([a-z]+)(_.*)?$" "\\1" room ${name})
+  if(HS_SANITIZE STREQUAL thread AND room MATCHES "^(wire|resp|topo|core|guard|page|sim|bench)$")
+    continue() # there are no threads in these rooms
+  endif()
+  file(GLOB helpers CONFIGURE_DEPENDS tests/unit/${room}/${room}_*.c)
+  if(helpers AND NOT TARGET test_${room})
+    add_library(test_${room} STATIC ${helpers})
+    target_include_directories(test_${room} PRIVATE src/${room} tests)
+    target_link_libraries(test_${room} PUBLIC hs_${room} ${CHECK_LIB})
+  endif()
+  add_executable(${name} ${path})
+  foreach(library test_${room} hs_${room})
+    if(TARGET ${library})
+      target_link_libraries(${name} PRIVATE ${library})
+    endif()
+  endforeach()
+  target_include_directories(${name} PRIVATE include src/${room} tests)
+  target_compile_definitions(${name} PRIVATE HS_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+  target_compile_options(${name} PRIVATE ${test_compile})
+  target_link_options(${name} PRIVATE ${test_link})
+  target_link_libraries(${name} PRIVATE ${CHECK_LIB} ${SUBUNIT_LIB} m rt Threads::Threads)
+  add_test(NAME ${name} COMMAND ${name})
+  # Check gives each test 4 s, which is little under a sanitizer on a busy machine.
+  set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 600
+                                          ENVIRONMENT CK_DEFAULT_TIMEOUT=120)
+endforeach()
+
+# tests/net/net_WHAT.c: real sockets and rings over loopback.
+file(GLOB net_tests CONFIGURE_DEPENDS tests/net/net_*.c)
+foreach(path ${net_tests})
+  get_filename_component(name ${path} NAME_WE)
+  add_executable(${name} ${path})
+  target_include_directories(${name} PRIVATE tests)
+  target_compile_options(${name} PRIVATE ${test_compile})
+  target_link_options(${name} PRIVATE ${test_link})
+  target_link_libraries(${name} PRIVATE hs_net ${CHECK_LIB} ${SUBUNIT_LIB} m rt Threads::Threads)
+  add_test(NAME ${name} COMMAND ${name})
+  set_tests_properties(${name} PROPERTIES LABELS net TIMEOUT 300 RUN_SERIAL ON SKIP_RETURN_CODE 77)
+endforeach()
+# Those that would notice if the other way to the kernel did something else.
+foreach(name net_clients net_echo net_links net_secure)
+  add_test(NAME ${name}_epoll COMMAND ${name})
+  set_tests_properties(${name}_epoll PROPERTIES LABELS net TIMEOUT 300 RUN_SERIAL ON
+                                                ENVIRONMENT HS_IO_BACKEND=epoll)
+endforeach()
+
+# tests/sim/WHAT.scn: a story with what is expected of it; and small clusters
+# with made-up bad days, those that once failed and a few more.
+if(TARGET hearsay-sim)
+  file(GLOB stories CONFIGURE_DEPENDS tests/sim/*.scn)
+  foreach(path ${stories})
+    get_filename_component(name ${path} NAME_WE)
+    add_test(NAME sim_${name} COMMAND hearsay-sim --quiet --scenario ${path})
+    set_tests_properties(sim_${name} PROPERTIES LABELS sim TIMEOUT 300)
+  endforeach()
+  add_test(NAME sim_seeds COMMAND hearsay-sim --seeds ${CMAKE_SOURCE_DIR}/tests/sim/seeds.txt --whole)
+  add_test(NAME sim_days COMMAND hearsay-sim --many 20 --whole)
+  add_test(NAME sim_reshards COMMAND hearsay-sim --many 10 --seed-from 10000000000000 --whole)
+  add_test(NAME sim_golden COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/golden.sh
+                                   $<TARGET_FILE:hearsay-sim>)
+  add_test(NAME sim_tool COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/tool.sh $<TARGET_FILE:hearsay-sim>)
+  set_tests_properties(sim_seeds sim_days sim_reshards sim_golden sim_tool
+                       PROPERTIES LABELS sim TIMEOUT 600)
+endif()
+
+# ports_for(N): the next N client ports, as HS_PORTS, for one test file. Files run beside each
+# other, so no two have a port in common. Bus ports are 10000 higher.
+set(ports_end 10200)
+macro(ports_for n)
+  set(ports_first ${ports_end})
+  math(EXPR ports_end "${ports_first} + ${n}")
+  set(ports HS_PORTS=${ports_first}-${ports_end})
+  if(ports_end GREATER 20200)
+    message(FATAL_ERROR "there are no ports left for tests: client ports would be bus ports")
+  endif()
+endmacro()
+
+# tests/daemon/test_WHAT.py: the program as a user starts and stops it.
+file(GLOB daemon_tests CONFIGURE_DEPENDS tests/daemon/test_*.py)
+# Those whose claim is that nobody is suspected run alone, since who is kept from the
+# CPU for a node timeout is suspected.
+if(TARGET hearsayd)
+  foreach(name clock_jump exec_probe save_fault slow_log)
+    add_library(${name} MODULE tests/daemon/${name}.c)
+  endforeach()
+  foreach(path ${daemon_tests})
+    get_filename_component(name ${path} NAME_WE)
+    ports_for(100)
+    add_test(NAME daemon_${name} COMMAND python3 ${path})
+    set_tests_properties(daemon_${name} PROPERTIES LABELS daemon TIMEOUT 300
+                         ENVIRONMENT "HEARSAYD=$<TARGET_FILE:hearsayd>;${ports}")
+    if(name MATCHES "_(clock|limits|stall)$")
+      set_tests_properties(daemon_${name} PROPERTIES RUN_SERIAL ON)
+    endif()
+  endforeach()
+endif()
+
+# tests/page/test_WHAT.py: what the metrics port serves to people, in a browser, and to programs.
+file(GLOB page_tests CONFIGURE_DEPENDS tests/page/test_*.py)
+foreach(path ${page_tests})
+  get_filename_component(name ${path} NAME_WE)
+  string(REGEX REPLACE "^test_" "page_" name ${name})
+  ports_for(100)
+  add_test(NAME ${name} COMMAND python3 ${path})
+  set_tests_properties(${name} PROPERTIES LABELS page TIMEOUT 600
+                       ENVIRONMENT "HEARSAYD=$<TARGET_FILE:hearsayd>;${ports}")
+endforeach()
+
+# tests/monitor, tests/ctl and tests/docs: monitor mode, hearsayctl, and the commands of the manual.
+find_program(HS_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
+file(GLOB user_tests CONFIGURE_DEPENDS tests/monitor/test_*.py tests/ctl/test_*.py
+     tests/docs/test_*.py)
+foreach(path ${user_tests})
+  string(REGEX REPLACE ".*/([a-z]+)/test_(.*)\\.py$" "\\1_\\2" name ${path})
+  string(REGEX REPLACE "_.*" "" label ${name})
+  ports_for(100)
+  add_test(NAME ${name} COMMAND ${HS_PYTHON} ${path})
+  set(hearsayd $<TARGET_FILE:hearsayd>)
+  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 300 SKIP_RETURN_CODE 77
+    ENVIRONMENT "HS_BUILD=${CMAKE_BINARY_DIR};HEARSAYD=${hearsayd};HS_HEARSAYD=${hearsayd};${ports}")
+endforeach()
+
+if(TARGET hearsay-decode)
+  add_test(NAME tool_decode COMMAND ${CMAKE_SOURCE_DIR}/tests/tools/decode.py
+                                    $<TARGET_FILE:hearsay-decode>)
+  set_tests_properties(tool_decode PROPERTIES LABELS tools TIMEOUT 600)
+endif()
+
+# tests/interop/test_WHAT.py: processes of ours and of Redis in one cluster. Debian's
+# own Python, because it is the one that finds Debian's python3-redis.
+find_program(HS_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
+file(GLOB interop_tests CONFIGURE_DEPENDS tests/interop/test_*.py)
+if(TARGET hearsayd)
+  set(interop_env HS_HEARSAYD=$<TARGET_FILE:hearsayd>)
+  if(HS_SANITIZE)
+    list(APPEND interop_env HS_SANITIZED=1)
+  endif()
+  # They mostly wait, so they run beside each other, each on ports of its own; but not
+  # those that load a node as far as the machine goes.
+  foreach(path ${interop_tests})
+    get_filename_component(name ${path} NAME_WE)
+    string(REGEX REPLACE "^test_" "interop_" name ${name})
+    ports_for(200)
+    add_test(NAME ${name} COMMAND ${HS_PYTHON} ${path})
+    set_tests_properties(${name} PROPERTIES LABELS interop TIMEOUT 300 SKIP_RETURN_CODE 77
+                         ENVIRONMENT "${interop_env};${ports}")
+    if(name MATCHES "_(hostile|large)$")
+      set_tests_properties(${name} PROPERTIES RUN_SERIAL ON)
+    endif()
+  endforeach()
+endif()
+
+# tests/guard/test_WHAT.py: guards beside real servers, a few of the situations that
+# `tools/dev trials` plays. Each file has a network namespace of its own.
+file(GLOB guard_tests CONFIGURE_DEPENDS tests/guard/test_*.py)
+if(TARGET hearsayd)
+  foreach(path ${guard_tests})
+    file(STRINGS ${path} few REGEX "^    @few")
+    if(NOT few)
+      continue()
+    endif()
+    get_filename_component(name ${path} NAME_WE)
+    string(REGEX REPLACE "^test_" "guard_" name ${name})
+    add_test(NAME ${name} COMMAND ${HS_PYTHON} ${path})
+    set_tests_properties(${name} PROPERTIES LABELS interop TIMEOUT 300 SKIP_RETURN_CODE 77
+                         ENVIRONMENT "${interop_env};HS_FEW=1")
+  endforeach()
+endif()
+
+# tests/deploy/test_WHAT.py: what deploy/ is made of, as far as it needs little.
+# `tools/dev deploy` installs and runs the rest.
+file(GLOB deploy_tests CONFIGURE_DEPENDS tests/deploy/test_*.py)
+foreach(path ${deploy_tests})
+  get_filename_component(name ${path} NAME_WE)
+  string(REGEX REPLACE "^test_" "deploy_" name ${name})
+  ports_for(100)
+  add_test(NAME ${name} COMMAND ${HS_PYTHON} ${path})
+  set_tests_properties(${name} PROPERTIES LABELS deploy TIMEOUT 300
+                       ENVIRONMENT "HS_BUILD=${CMAKE_BINARY_DIR};${ports}")
+endforeach()
+
+# The load tool against ours and against Redis: every answer is right, and both
+# ends are told apart by nothing but their speed.
+if(TARGET hearsayd)
+  set(bench_ours "$<TARGET_FILE:hearsayd> --port {port} --bind 127.0.0.1 --dir {dir}")
+  set(bench_redis "redis-server --port {port} --bind 127.0.0.1 --cluster-enabled yes --save ''")
+  foreach(mode steady flood storm topology join)
+    add_test(NAME bench_${mode}
+             COMMAND hearsay-bench --mode ${mode} --peers 50 --rounds 1 --warmup 500ms
+                     --duration $<IF:$<STREQUAL:${mode},storm>,20s,2s> --node-timeout 2000
+                     --compare "${bench_ours} --cluster-node-timeout 2000"
+                               "${bench_redis} --cluster-node-timeout 2000")
+    set_tests_properties(bench_${mode} PROPERTIES LABELS bench TIMEOUT 300 RUN_SERIAL ON)
+  endforeach()
+  add_test(NAME bench_storm_silent
+           COMMAND hearsay-bench --mode storm --silent --peers 50 --rounds 1 --warmup 500ms
+                   --node-timeout 1500 --compare "${bench_ours} --cluster-node-timeout 1500"
+                                                 "${bench_redis} --cluster-node-timeout 1500")
+  set_tests_properties(bench_storm_silent PROPERTIES LABELS bench TIMEOUT 300 RUN_SERIAL ON)
+  set(bench_echo "$<TARGET_FILE:hearsay-bench> --echo {port}")
+  set(bench_like_flood)
+  set(bench_like_heartbeats --full-rate --node-timeout 1000)
+  set(bench_like_clients --reply 20000)
+  set(bench_server_clients " --reply 20000")
+  foreach(what flood heartbeats clients)
+    add_test(NAME bench_echo_${what}
+             COMMAND hearsay-bench --mode echo --peers 50 --rounds 1 --warmup 200ms --duration 500ms
+                     ${bench_like_${what}}
+                     --compare "${bench_echo}${bench_server_${what}}"
+                               "${bench_echo}${bench_server_${what}}")
+    set_tests_properties(bench_echo_${what} PROPERTIES LABELS bench TIMEOUT 300 RUN_SERIAL ON)
+  endforeach()
+endif()
+
+# tests/fuzz/fuzz_ROOM_WHAT.c: one libFuzzer target each, corpus beside it. Like a unit test it
+# may include the room's private header.
+if(HS_FUZZ)
+  # Its inputs are scripts, not formats: comparing 16,384 slots is not what the fuzzer learns from.
+  target_compile_options(hs_core PRIVATE -fno-sanitize-coverage=trace-cmp)
+  set_source_files_properties(src/core/check.c PROPERTIES COMPILE_OPTIONS
+                                                          -fno-sanitize=fuzzer-no-link)
+  file(GLOB fuzz_targets CONFIGURE_DEPENDS tests/fuzz/fuzz_*.c)
+  foreach(path ${fuzz_targets})
+    get_filename_component(name ${path} NAME_WE)
+    string(REGEX REPLACE "^fuzz_([a-z]+)(_.*)?$" "\\1" room ${name})
+    add_executable(${name} ${path})
+    target_include_directories(${name} PRIVATE src/${room} tests)
+    target_compile_options(${name} PRIVATE -fsanitize=fuzzer)
+    target_link_options(${name} PRIVATE -fsanitize=fuzzer)
+    target_link_libraries(${name} PRIVATE hs_${room})
+  endforeach()
+endif()
+
+add_test(NAME lint_rooms COMMAND ${CMAKE_SOURCE_DIR}/tools/lint/rooms.py ${CMAKE_SOURCE_DIR})
+set_tests_properties(lint_rooms PROPERTIES LABELS lint)
+if(NOT HS_SANITIZE AND NOT HS_COVERAGE AND TARGET hs_core AND TARGET hs_wire AND TARGET hs_guard)
+  add_test(NAME lint_pure COMMAND ${CMAKE_SOURCE_DIR}/tools/lint/pure.sh
+                                  $<TARGET_FILE:hs_core> $<TARGET_FILE:hs_wire>
+                                  $<TARGET_FILE:hs_guard>)
+  set_tests_properties(lint_pure PROPERTIES LABELS lint)
+endif()
+add_test(NAME lint_house COMMAND ${CMAKE_SOURCE_DIR}/tools/lint/tidy.py ${CMAKE_SOURCE_DIR})
+set_tests_properties(lint_house PROPERTIES LABELS lint TIMEOUT 600)
+
+if(TARGET metrics-page)
+  add_test(NAME lint_metrics_page
+           COMMAND sh -c "$<TARGET_FILE:metrics-page> | diff -u ${CMAKE_SOURCE_DIR}/docs/reference/metrics.md -")
+  set_tests_properties(lint_metrics_page PROPERTIES LABELS lint)
+endif()
+
+# tests/lint/test_WHAT.py: each linter is seen to fire on seeded violations.
+file(GLOB lint_tests CONFIGURE_DEPENDS tests/lint/test_*.py)
+foreach(path ${lint_tests})
+  get_filename_component(name ${path} NAME_WE)
+  add_test(NAME lint_${name} COMMAND ${path})
+  set_tests_properties(lint_${name} PROPERTIES LABELS lint TIMEOUT 600)
+endforeach()
+
+# `tools/dev test` is to answer within five minutes, building included. These it leaves to CI, which
+# runs the tests of net, daemon and interop with sanitizers anyway and the others in a step of
+# their own. Not one of those that a sanitizer skips.
+string(CONCAT left_to_ci "^("
+       "net_(.*_epoll|bounds|busy|flood|pairs)|daemon_test_(cluster|events|live|log|metrics|stall)|"
+       "interop_(chaos|debug|digests|events|failure|frames|hostile|intruder|large|membership|"
+       "migration|names|orders|repair|replication|restart|slots|votes|watcher)|"
+       "guard_(alive|hosts|limits|operation|seen)|page_(many|page)|deploy_(peers|seccomp)|"
+       "lint_test_.*|bench_(flood|join|storm.*|topology))$")
+
+# What a test takes of the machine: `tools/dev test` has two places for each core, one
+# for a test that mostly waits and two for one that computes.
+get_property(all_tests DIRECTORY PROPERTY TESTS)
+foreach(name ${all_tests})
+  if(name MATCHES "${left_to_ci}")
+    set_property(TEST ${name} APPEND PROPERTY LABELS ci)
+  endif()
+  if(HS_SANITIZE OR NOT name MATCHES "^(daemon|interop|deploy)_")
+    set_tests_properties(${name} PROPERTIES PROCESSORS 2)
+  endif()
+  if(name MATCHES "^(interop|guard|daemon|page)_") # the long ones first, so that none is waited for
+    set_tests_properties(${name} PROPERTIES COST 100)
+  endif()
+endforeach()
