@@ -104,11 +104,14 @@ struct hs_conf {
     /* guarding a cluster */
     struct hs_conf_host join[HS_JOIN_MAX];
     uint32_t join_n;
+    struct hs_conf_host monitor[HS_JOIN_MAX]; /* seeds of a cluster to follow from outside */
+    uint32_t monitor_n;
     bool watch_only; /* as it was set: ask hs_conf_watches_only() */
     enum hs_guard_mode guard;
     uint32_t guard_quorum; /* 0: a majority of the guards known */
     char guard_zone[256], guard_auth_user[256], guard_auth_pass[513];
-    uint32_t guard_silent_after_ms; /* 0: silence is left to the servers */
+    struct hs_ranges guard_auth_networks; /* ask hs_conf_guard_auth_allows() */
+    uint32_t guard_silent_after_ms;       /* 0: silence is left to the servers */
     char guard_fence_script[HS_PATH_MAX];
     uint32_t guard_block_period_s, guard_max_failovers; /* of one node; a minute */
     /* ours */
@@ -195,12 +198,16 @@ static inline uint16_t hs_conf_bus_port(const struct hs_conf *c)
 /* Whether this node never has slots, a master or replicas: a guard is such a one. */
 static inline bool hs_conf_watches_only(const struct hs_conf *c)
 {
-    return c->watch_only || c->guard != HS_GUARD_NO;
+    return c->watch_only || c->guard != HS_GUARD_NO || c->monitor_n > 0;
 }
 
 /* Whether a bus link from this address is welcome by bus-allow. This host's
  * loopback always is. */
 bool hs_conf_bus_allows(const struct hs_conf *c, const char *ip);
+
+/* Whether guard-auth-networks lets the servers' credentials go to this numeric address.
+ * Loopback must be listed too, or be covered by 'private'. */
+bool hs_conf_guard_auth_allows(const struct hs_conf *c, const char *ip);
 
 /* ---- CONFIG GET and SET ---- */
 

@@ -17,7 +17,7 @@ enum conf_kind {
     CONF_BIND,   /* addresses, several to a line */
     CONF_LIMITS, /* client-output-buffer-limit: groups of four words */
     CONF_RANGES, /* networks, several to a line */
-    CONF_HOSTS,  /* join: servers, several to a line */
+    CONF_HOSTS,  /* servers, several to a line */
     CONF_DEBUG   /* no, yes, local: two flags */
 };
 
@@ -118,10 +118,11 @@ size_t conf_value_get(const struct hs_conf *c, const struct conf_row *row, char 
 /* number.c: a number of that base; a number of bytes, with or without a unit. */
 bool conf_whole(const char *text, int base, int64_t *out);
 bool conf_memory(const char *text, int64_t *out);
-/* hosts.c: join between its text and its fields. */
-bool conf_hosts_set(struct hs_conf *c, const char *text, char *why, size_t why_n);
-void conf_hosts_get(const struct hs_conf *c, char *buf, size_t n);
-/* ranges.c: bus-allow between its text and its field. */
+/* hosts.c: a list of up to HS_JOIN_MAX hosts between its text and its fields. */
+bool conf_hosts_parse(struct hs_conf_host *out, uint32_t *out_n, const char *text, char *why,
+                      size_t why_n);
+void conf_hosts_text(const struct hs_conf_host *hosts, uint32_t hosts_n, char *buf, size_t n);
+/* ranges.c: a list of networks between its text and its field. */
 bool conf_ranges_parse(struct hs_ranges *out, const char *text, char *why, size_t why_n);
 void conf_ranges_text(const struct hs_ranges *r, char *buf, size_t n);
 

@@ -1,4 +1,4 @@
-/* hosts.c - servers by name and client port: join's value.
+/* hosts.c - servers by name and client port: the value of join and monitor.
  *
  * HOST, HOST:PORT, or [ADDRESS]:PORT, as clients write them. A text with several
  * colons and no bracket is an IPv6 address without a port. */
@@ -69,7 +69,8 @@ static bool parse_host(char *word, struct hs_conf_host *host, char *why, size_t 
     return true;
 }
 
-bool conf_hosts_set(struct hs_conf *c, const char *text, char *why, size_t why_n)
+bool conf_hosts_parse(struct hs_conf_host *out, uint32_t *out_n, const char *text, char *why,
+                      size_t why_n)
 {
     struct hs_conf_host list[HS_JOIN_MAX] = {{{0}, 0}};
     char word[WORD_N];
@@ -88,17 +89,17 @@ bool conf_hosts_set(struct hs_conf *c, const char *text, char *why, size_t why_n
             return false;
         text += len;
     }
-    memcpy(c->join, list, sizeof(list));
-    c->join_n = n;
+    memcpy(out, list, sizeof(list));
+    *out_n = n;
     return true;
 }
 
-void conf_hosts_get(const struct hs_conf *c, char *buf, size_t n)
+void conf_hosts_text(const struct hs_conf_host *hosts, uint32_t hosts_n, char *buf, size_t n)
 {
     size_t used = 0;
     buf[0] = '\0';
-    for (uint32_t i = 0; i < c->join_n && used < n; i++) {
-        const struct hs_conf_host *h = &c->join[i];
+    for (uint32_t i = 0; i < hosts_n && used < n; i++) {
+        const struct hs_conf_host *h = &hosts[i];
         bool v6 = strchr(h->name, ':') != NULL;
         used += (size_t)snprintf(buf + used, n - used, "%s%s%s%s:%" PRIu16, i == 0 ? "" : " ",
                                  v6 ? "[" : "", h->name, v6 ? "]" : "", h->port);

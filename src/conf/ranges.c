@@ -1,4 +1,4 @@
-/* Which addresses may be at the other end of a bus link: bus-allow's value.
+/* Lists of networks: the value of bus-allow and guard-auth-networks.
  *
  * IPv4 lives inside IPv6 as ::ffff:a.b.c.d, so one comparison of leading bits
  * serves both families, and 0.0.0.0/0 never means an IPv6 address.
@@ -181,6 +181,21 @@ bool hs_conf_bus_allows(const struct hs_conf *c, const char *ip)
         return true; /* its certificate says who it is */
     if ((r->automatic || r->with_private) &&
         any_has(private_ranges, sizeof(private_ranges) / sizeof(private_ranges[0]), bytes))
+        return true;
+    return any_has(r->v, r->n, bytes);
+}
+
+bool hs_conf_guard_auth_allows(const struct hs_conf *c, const char *ip)
+{
+    const struct hs_ranges *r = &c->guard_auth_networks;
+    uint8_t bytes[16];
+    if (r->automatic)
+        return true;
+    if (!parse_ip(ip, bytes))
+        return false;
+    if (r->with_private &&
+        (any_has(private_ranges, sizeof(private_ranges) / sizeof(private_ranges[0]), bytes) ||
+         any_has(loopback_ranges, sizeof(loopback_ranges) / sizeof(loopback_ranges[0]), bytes)))
         return true;
     return any_has(r->v, r->n, bytes);
 }

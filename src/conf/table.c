@@ -333,6 +333,8 @@ const struct conf_row conf_table[] = {
 
     OTHER(CONF_GUARD, CONF_HOSTS, "join", join, 0, 0, "", "", ONCE,
           "Servers of the cluster to become a member of, by client port; names are looked up."),
+    OTHER(CONF_GUARD, CONF_HOSTS, "monitor", monitor, 0, 0, "", "", ONCE,
+          "Seed addresses of a Redis or Valkey cluster to follow without joining it."),
     YES_NO(CONF_GUARD, "cluster-watch-only", NULL, watch_only, "no", ONCE,
            "Take no slots, no master and no replicas; 'guard' implies it."),
     WORD(CONF_GUARD, "guard", guard, guards, "no", LIVE,
@@ -345,6 +347,8 @@ const struct conf_row conf_table[] = {
          "The servers' user for guards; needs +ping +info +role +cluster|failover."),
     TEXT(CONF_GUARD, "guard-auth-pass", guard_auth_pass, NULL, "", LIVE,
          "Its password, or the servers' requirepass if no user is named."),
+    OTHER(CONF_GUARD, CONF_RANGES, "guard-auth-networks", guard_auth_networks, 0, 0, "auto",
+          "networks", LIVE, "Where the servers' credentials may be sent; auto is any address."),
     NUMBER(CONF_GUARD, "guard-silent-after", NULL, guard_silent_after_ms, 0, INT32_MAX, "0", "ms",
            LIVE, "Replace a master that was silent for so long; 0 leaves it to the servers."),
     TEXT(CONF_GUARD, "guard-fence-script", guard_fence_script, NULL, "", ONCE,

@@ -169,6 +169,14 @@ static bool set_bind(struct hs_conf *c, const char *text, char *why, size_t why_
     return true;
 }
 
+static bool set_hosts(struct hs_conf *c, const struct conf_row *row, const char *text, char *why,
+                      size_t why_n)
+{
+    if (row->off == offsetof(struct hs_conf, join))
+        return conf_hosts_parse(c->join, &c->join_n, text, why, why_n);
+    return conf_hosts_parse(c->monitor, &c->monitor_n, text, why, why_n);
+}
+
 bool conf_value_set(struct hs_conf *c, const struct conf_row *row, const char *text, char *why,
                     size_t why_n)
 {
@@ -184,9 +192,9 @@ bool conf_value_set(struct hs_conf *c, const struct conf_row *row, const char *t
     case CONF_LIMITS:
         return conf_limits_set(c, text, why, why_n);
     case CONF_HOSTS:
-        return conf_hosts_set(c, text, why, why_n);
+        return set_hosts(c, row, text, why, why_n);
     case CONF_RANGES:
-        return conf_ranges_parse(&c->bus_allow, text, why, why_n);
+        return conf_ranges_parse((void *)((char *)c + row->off), text, why, why_n);
     case CONF_DEBUG:
         return set_debug(c, text, why, why_n);
     default:
@@ -234,10 +242,12 @@ size_t conf_value_get(const struct hs_conf *c, const struct conf_row *row, char 
         conf_limits_get(c, buf, n);
         break;
     case CONF_HOSTS:
-        conf_hosts_get(c, buf, n);
+        conf_hosts_text((const void *)field,
+                        row->off == offsetof(struct hs_conf, join) ? c->join_n : c->monitor_n, buf,
+                        n);
         break;
     case CONF_RANGES:
-        conf_ranges_text(&c->bus_allow, buf, n);
+        conf_ranges_text((const void *)field, buf, n);
         break;
     case CONF_DEBUG:
         snprintf(buf, n, "%s",

@@ -122,6 +122,21 @@ START_TEST(with_tls_auto_leaves_it_to_the_certificate_and_a_list_still_counts)
 }
 END_TEST
 
+START_TEST(credentials_go_anywhere_until_networks_are_named_and_loopback_is_no_exception)
+{
+    uint32_t row = hs_conf_find("guard-auth-networks", 19);
+    ck_assert(hs_conf_guard_auth_allows(&conf, "203.0.113.7"));
+    ck_assert_int_eq(hs_conf_set(&conf, row, "10.1.0.0/16", 11, why, sizeof(why)), 0);
+    ck_assert(hs_conf_guard_auth_allows(&conf, "10.1.2.3"));
+    ck_assert(!hs_conf_guard_auth_allows(&conf, "10.2.0.1"));
+    ck_assert(!hs_conf_guard_auth_allows(&conf, "127.0.0.1"));
+    ck_assert(hs_conf_bus_allows(&conf, "10.2.0.1"));
+    ck_assert_int_eq(hs_conf_set(&conf, row, "private", 7, why, sizeof(why)), 0);
+    ck_assert(hs_conf_guard_auth_allows(&conf, "127.0.0.1"));
+    ck_assert(!hs_conf_guard_auth_allows(&conf, "203.0.113.7"));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("conf_ranges");
@@ -134,6 +149,8 @@ int main(void)
     tcase_add_loop_test(t, an_address_is_let_in_by_the_leading_bits, 0,
                         sizeof(cases) / sizeof(cases[0]));
     tcase_add_test(t, with_tls_auto_leaves_it_to_the_certificate_and_a_list_still_counts);
+    tcase_add_test(t,
+                   credentials_go_anywhere_until_networks_are_named_and_loopback_is_no_exception);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -179,6 +179,7 @@ static const struct {
     {"bind", "1.1.1.1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1", NULL, "Too many bind addresses"},
     {"join", "a:7000 b_1  10.0.0.1:1 ::1 [::2] [::3]:7001",
      "a:7000 b_1:6379 10.0.0.1:1 [::1]:6379 [::2]:6379 [::3]:7001", NULL},
+    {"monitor", "a:7000 [::2]", "a:7000 [::2]:6379", NULL},
     {"join", "a:", NULL, "needs a port from 1 to 65535"},
     {"join", "a:0", NULL, "needs a port from 1 to 65535"},
     {"join", "a:65536", NULL, "needs a port from 1 to 65535"},
