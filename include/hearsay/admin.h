@@ -20,9 +20,12 @@
 #define HS_ADMIN_REDIS_VERSION "7.2.4" /* the compatibility level */
 
 struct hs_admin;
+struct hs_monitor;
 
 struct hs_admin_conf {
-    struct hs_snapshot *snapshot; /* of struct hs_published; reader = reactor */
+    struct hs_snapshot *snapshot;  /* of struct hs_published; reader = reactor */
+    struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
+    struct hs_monitor *monitor;    /* NULL without `monitor` */
     uint32_t reactors;
     uint32_t clients_max;    /* that tables were sized for: maxclients goes no higher */
     const char *config_file; /* absolute path, "" if none */

@@ -26,11 +26,14 @@
 #include <stdio.h>
 
 struct hs_metrics;
+struct hs_monitor;
 
 struct hs_metrics_conf {
-    const struct hs_conf *conf;   /* as it was at start; outlives this */
-    struct hs_snapshot *snapshot; /* of struct hs_published */
-    uint32_t reader;              /* which reader of it the thread is */
+    const struct hs_conf *conf;    /* as it was at start; outlives this */
+    struct hs_snapshot *snapshot;  /* of struct hs_published */
+    struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
+    struct hs_monitor *monitor;    /* NULL without `monitor` */
+    uint32_t reader;               /* which reader of it the thread is */
     const struct hs_net *net;
     struct hs_admin *admin;
     struct hs_tls *tls; /* NULL: none */

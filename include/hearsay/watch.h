@@ -54,6 +54,13 @@ enum hs_watch_event_kind {
     HS_WATCH_GUARD_PAUSE,
     HS_WATCH_GUARD_PAUSE_OVER,
     HS_WATCH_GUARD_SWITCHOVER,
+    /* Emitted by the monitor and by `join`. */
+    HS_WATCH_MONITOR_LOST,
+    HS_WATCH_MONITOR_LOST_OVER,
+    HS_WATCH_MONITOR_FOREIGN,
+    HS_WATCH_MONITOR_FOREIGN_OVER,
+    HS_WATCH_MONITOR_RECREATED,
+    HS_WATCH_JOIN_REFUSED,
     HS_WATCH_LOST, /* never in the journal: made for a reader that is late */
     /* Conditions: each has its end right after it. */
     HS_WATCH_SPLIT,
@@ -103,9 +110,10 @@ struct hs_watch;
 struct hs_tls;
 
 struct hs_watch_conf {
-    struct hs_snapshot *snapshot; /* of struct hs_published */
-    struct hs_tls *tls;           /* NULL without TLS */
-    uint32_t reader;              /* which of its readers the watch is */
+    struct hs_snapshot *snapshot;  /* of struct hs_published */
+    struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
+    struct hs_tls *tls;            /* NULL without TLS */
+    uint32_t reader;               /* which of its readers the watch is */
     uint32_t nodes_max;
     void (*told)(void *ctx); /* after events were added; on the watch's thread */
     void *told_ctx;
@@ -117,11 +125,16 @@ void hs_watch_destroy(struct hs_watch *w);
 /* Until hs_watch_stop(), which any thread may call. */
 void hs_watch_run(struct hs_watch *w);
 void hs_watch_stop(struct hs_watch *w);
-/* To be posted after each publication. */
+/* To be posted after each publication, to either snapshot. */
 struct hs_wake *hs_watch_wake(struct hs_watch *w);
 
-/* Adds an event by hand: what another room noticed. Any thread. */
+/* Emits an event that another module detected, and wakes the listeners. The text is key=value
+ * pairs, already escaped. Any thread. */
 void hs_watch_tell(struct hs_watch *w, enum hs_watch_event_kind kind, const char *text);
+/* The same for values that need escaping, such as host names. Each key must be listed in the
+ * event's row of src/watch/table.c. */
+void hs_watch_tell_fields(struct hs_watch *w, enum hs_watch_event_kind kind,
+                          const struct hs_log_field *fields, uint32_t n);
 
 /* A server asked this node for its data, as a replica does: it has none to give. Any thread. */
 void hs_watch_asked_for_data(struct hs_watch *w);

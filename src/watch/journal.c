@@ -42,15 +42,27 @@ static void add(struct journal *j, enum hs_watch_event_kind kind, const char *te
     hs_lock_release(j->lock);
 }
 
+void watch_tell(struct hs_watch *w, const struct line *l)
+{
+    WATCH_COUNT(w, events);
+    add(&w->journal, l->kind, l->text, hs_clock().wall.ms);
+}
+
 void hs_watch_tell(struct hs_watch *w, enum hs_watch_event_kind kind, const char *text)
 {
     WATCH_COUNT(w, events);
     add(&w->journal, kind, text, hs_clock().wall.ms);
+    hs_wake_force(&w->wake);
 }
 
-void watch_tell(struct hs_watch *w, const struct line *l)
+void hs_watch_tell_fields(struct hs_watch *w, enum hs_watch_event_kind kind,
+                          const struct hs_log_field *fields, uint32_t n)
 {
-    hs_watch_tell(w, l->kind, l->text);
+    struct line l;
+    line_begin(&l, kind);
+    for (uint32_t i = 0; i < n; i++)
+        line_text(&l, fields[i].key, fields[i].value);
+    hs_watch_tell(w, kind, l.text);
 }
 
 /* Under the lock. */

@@ -63,6 +63,21 @@ static const struct hs_watch_event_row rows[HS_WATCH_EVENT_KINDS] = {
     [HS_WATCH_GUARD_SWITCHOVER] =
         {"+guard-switchover", ABOUT "replica replica_address result after_ms", false,
          "An operator told a master to hand over: 'ok' if its replica took over, or why not."},
+    [HS_WATCH_MONITOR_LOST] = {"+monitor-lost", "servers silent_ms reason", true,
+                               "No server of the monitored cluster answers, so the view is stale."},
+    [HS_WATCH_MONITOR_LOST_OVER] = {"-monitor-lost", "address lasted_ms", true,
+                                    "A server of the monitored cluster answers again."},
+    [HS_WATCH_MONITOR_FOREIGN] =
+        {"+monitor-foreign", "address node expected", true,
+         "A server of another cluster answers at this address. Its view is ignored."},
+    [HS_WATCH_MONITOR_FOREIGN_OVER] = {"-monitor-foreign", "address lasted_ms", true,
+                                       "The address no longer answers for another cluster."},
+    [HS_WATCH_MONITOR_RECREATED] =
+        {"+monitor-recreated", "address old_nodes new_nodes", true,
+         "The cluster was recreated with new node IDs. The new cluster is monitored from now on."},
+    [HS_WATCH_JOIN_REFUSED] =
+        {"+join-refused", "address node other_address other reason", true,
+         "A `join` address was not used, because it belongs to a different cluster."},
     [HS_WATCH_LOST] = {"+lost", "n", true,
                        "So many events were not told to this listener, who was too slow."},
     [HS_WATCH_SPLIT] = {"+split", ABOUT "other other_name slot epoch", true,

@@ -75,6 +75,7 @@ struct hs_watch *hs_watch_create(const struct hs_watch_conf *conf)
     w->buckets = hs_reserve(w->buckets_n * sizeof(w->buckets[0]));
     /* Microseconds of the clock: more than a run before could have told. */
     uint64_t before_first = (uint64_t)hs_clock().wall.ms * 1000;
+    w->announced = before_first;
     bool ok = journal_init(&w->journal, before_first) && w->was != NULL && w->is != NULL &&
               w->buckets != NULL && hs_wake_init(&w->wake) == 0;
     if (!ok) {
@@ -145,6 +146,15 @@ static const struct hs_published *keep_new(struct hs_watch *w)
     return is_new ? p : NULL;
 }
 
+static void wake_listeners(struct hs_watch *w)
+{
+    uint64_t newest = hs_watch_newest(w);
+    if (newest == w->announced)
+        return;
+    w->announced = newest;
+    w->conf.told(w->conf.told_ctx);
+}
+
 static void take_a_look(struct hs_watch *w)
 {
     int64_t from = clock_ms(), cpu_from = hs_clock_cpu_ns();
@@ -164,12 +174,10 @@ static void take_a_look(struct hs_watch *w)
     };
     if (w->conf.tls != NULL)
         k.refusals_n = hs_tls_refusals(w->conf.tls, k.refusals);
-    uint64_t before = hs_watch_newest(w);
     watch_look(w, &k);
     hs_published_drop(w->seen);
     w->seen = p;
-    if (hs_watch_newest(w) != before)
-        w->conf.told(w->conf.told_ctx);
+    wake_listeners(w);
     int64_t to = clock_ms();
     /* A second without a core must not cost twenty without events. */
     w->next_ms = to + WATCH_PACE * (hs_clock_cpu_ns() - cpu_from) / 1000000;
@@ -191,6 +199,7 @@ void hs_watch_run(struct hs_watch *w)
         int64_t wait_ms = w->next_ms - clock_ms();
         if (wait_ms <= 0)
             take_a_look(w);
+        wake_listeners(w); /* for events from other threads */
         hs_doze_begin(&w->wake.doze);
         if (wait_ms > 0)
             hs_wake_wait(&w->wake, (int)wait_ms);

@@ -118,6 +118,7 @@ struct hs_watch {
     struct journal journal;
     struct hs_wake wake;
     const struct hs_published *seen; /* kept, to compare the next one with */
+    uint64_t announced;              /* the newest event that listeners were woken for */
     int64_t next_ms;                 /* no look before */
     uint64_t sound;                  /* version + 1 of the last view that had none of the
                                         conditions which only a new version can bring; or 0 */
