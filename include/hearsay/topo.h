@@ -48,6 +48,9 @@ struct hs_topo_node {
     uint16_t port;      /* plain client port, 0 if none */
     uint16_t tls_port;  /* TLS client port, 0 if none */
     uint16_t cport;
+    /* Monitored topologies only: the address must not receive the servers' credentials, because
+     * another cluster's server, or another node, answers there. */
+    bool is_foreign;
     uint16_t slots_n;      /* entries of owner[] that name it */
     uint64_t config_epoch; /* a replica's own; show hs_topo_epoch() */
     int64_t link_to_ms;    /* Unix ms the outbound link came up, 0 if down */
@@ -87,8 +90,11 @@ struct hs_topo_second {
 
 struct hs_topo {
     uint64_t version;           /* grows with every topology of one core */
-    struct hs_topo_node *nodes; /* nodes[0] is the local node */
+    struct hs_topo_node *nodes; /* nodes[0] is the local node, unless is_monitored */
     uint32_t nodes_n, nodes_max;
+    /* Combined from servers' replies (monitor.h): there is no local node, nodes_n may be 0, and
+     * links, round-trip times, failure reports and message counts are not observed. */
+    bool is_monitored;
     uint16_t owner[HS_SLOTS];                   /* node index or HS_TOPO_NONE */
     struct hs_topo_open *migrating, *importing; /* ascending slots */
     uint32_t migrating_n, importing_n, open_max;

@@ -1,0 +1,98 @@
+/* monitor.h - follows a Redis or Valkey cluster without being a member of it.
+ *
+ * A thread polls a few servers with CLUSTER NODES, combines their views by config epoch, and
+ * publishes the result as a second snapshot of struct hs_published. In that snapshot
+ * topo->is_monitored is true, no node has HS_NODE_MYSELF, and nodes_n may be 0. Its conf is the
+ * node's own, with the servers' node timeout; its counters are the node's own.
+ *
+ * Threads: hs_monitor_run() on its own thread; everything else from any thread. One lock guards
+ *          the status and the refresh requests. It is never held during I/O.
+ * Errors:  events, log lines, counters and the status. Nothing here stops the node.
+ */
+#ifndef HEARSAY_MONITOR_H
+#define HEARSAY_MONITOR_H
+
+#include "hearsay/base.h"
+#include "hearsay/ring.h"
+#include "hearsay/wire.h"
+
+struct hs_monitor;
+struct hs_tls;
+struct hs_watch;
+
+struct hs_monitor_conf {
+    struct hs_snapshot *snapshot;  /* the node's own; read for its conf and counters */
+    uint32_t reader;               /* which reader of that snapshot the monitor is */
+    struct hs_snapshot *monitored; /* the monitor is its only writer */
+    struct hs_tls *tls;            /* NULL without TLS */
+    struct hs_watch *watch;        /* receives events, and is woken after each publication */
+    const char *state_file;        /* the remembered cluster; outlives the monitor */
+    /* On the monitor's thread, after a publication that changed the topology. May be NULL. */
+    void (*changed)(void *ctx);
+    void *changed_ctx;
+};
+
+/* NULL: no memory, or no descriptors. */
+struct hs_monitor *hs_monitor_create(const struct hs_monitor_conf *conf);
+void hs_monitor_destroy(struct hs_monitor *m);
+/* Once, after the node's own first snapshot and before any reader starts: publishes an empty
+ * topology, so that readers never see NULL. False: no memory. */
+bool hs_monitor_prepare(struct hs_monitor *m);
+/* Until hs_monitor_stop(). */
+void hs_monitor_run(struct hs_monitor *m);
+void hs_monitor_stop(struct hs_monitor *m);
+/* To be posted after each publication of the node's own snapshot. */
+struct hs_wake *hs_monitor_wake(struct hs_monitor *m);
+
+/* Polls this server now, or several servers if id is NULL. Call it when a server's role or epoch
+ * differs from the snapshot. Never blocks; repeated calls are merged and rate-limited. */
+void hs_monitor_refresh(struct hs_monitor *m, const struct hs_node_id *id);
+
+enum hs_monitor_state {
+    HS_MONITOR_SEARCHING, /* no server has described a cluster yet; the topology is empty */
+    HS_MONITOR_FOLLOWING,
+    HS_MONITOR_LOST,      /* no server answers; the topology is the last one known */
+    HS_MONITOR_AMBIGUOUS, /* the seeds belong to different clusters; the topology is empty */
+};
+
+/* "searching", "following", "lost", "ambiguous". */
+const char *hs_monitor_state_name(enum hs_monitor_state state);
+
+enum { HS_MONITOR_PROBLEMS_MAX = 8, HS_MONITOR_PROBLEM_LEN = 384 };
+
+struct hs_monitor_problem {
+    bool is_blocking; /* the topology is missing or stale because of it; otherwise advice */
+    char text[HS_MONITOR_PROBLEM_LEN]; /* sentences with the remedy; one line */
+};
+
+struct hs_monitor_status {
+    enum hs_monitor_state state;
+    char source[HS_IP_LEN + 8]; /* "ip:port" of the server that answered last; "" for none */
+    int64_t age_ms;             /* of the newest view; -1 if there was none */
+    uint32_t views_n;           /* servers whose views are combined now */
+    uint32_t nodes_n;
+    uint32_t foreign_n; /* addresses that now belong to another cluster */
+    int64_t node_timeout_ms;
+    bool is_timeout_from_servers; /* otherwise it is the local cluster-node-timeout */
+    uint32_t problems_n;          /* blocking problems come first */
+    struct hs_monitor_problem problems[HS_MONITOR_PROBLEMS_MAX];
+};
+
+void hs_monitor_status(struct hs_monitor *m, struct hs_monitor_status *out);
+
+enum hs_monitor_counter {
+    HS_MONITOR_POLLS,       /* CLUSTER NODES replies that were read */
+    HS_MONITOR_POLL_ERRORS, /* polls that failed: connection, timeout, login or bad reply */
+    HS_MONITOR_REFRESHES,   /* calls of hs_monitor_refresh() */
+    HS_MONITOR_CHANGES,     /* publications that changed the topology */
+    HS_MONITOR_FOREIGN,     /* replies that described another cluster */
+    HS_MONITOR_RECREATED,   /* times the cluster was replaced by a new one */
+    HS_MONITOR_SAVE_ERRORS, /* failed writes of the state file */
+    HS_MONITOR_COUNTERS,
+};
+
+/* "polls", "poll_errors", ... */
+const char *hs_monitor_counter_name(uint32_t i);
+uint64_t hs_monitor_counter(const struct hs_monitor *m, uint32_t i);
+
+#endif
