@@ -1,7 +1,8 @@
 /* resp.h - RESP2 and RESP3 bytes. A leaf: includes nothing of ours.
  *
  * The parser takes client bytes as they come and gives whole commands; the
- * writer formats replies. Limits are the stock server's.
+ * writer formats replies. Limits are the stock server's. For the client side
+ * there is a command writer and a reply reader.
  *
  * Threads: no state outside the structs. Errors: verdicts. Memory: a parser
  *          holds one incomplete command, in memory it grows and frees itself.
@@ -113,5 +114,80 @@ void hs_resp_array(struct hs_resp_sink *s, size_t n);
 void hs_resp_map(struct hs_resp_sink *s, size_t pairs); /* RESP2: array of 2n */
 void hs_resp_set(struct hs_resp_sink *s, size_t n);
 void hs_resp_push(struct hs_resp_sink *s, size_t n); /* RESP2: array */
+
+/* ---- the client side (RESP2) ---- */
+
+/* Writes a command as an array of bulk strings. */
+void hs_resp_command(struct hs_resp_sink *s, const char *const *words, size_t words_n);
+
+enum hs_reply_status {
+    HS_REPLY_OK,      /* a reply is complete */
+    HS_REPLY_MORE,    /* more bytes are needed */
+    HS_REPLY_INVALID, /* not RESP2; final: close the connection */
+};
+
+enum hs_reply_type {
+    HS_REPLY_SIMPLE = '+',
+    HS_REPLY_ERROR = '-',
+    HS_REPLY_INTEGER = ':',
+    HS_REPLY_BULK = '$',
+    HS_REPLY_ARRAY = '*',
+    HS_REPLY_NIL = '_', /* "$-1" or "*-1" */
+};
+
+/* A view into the reader's buffer. The text is not NUL-terminated. */
+struct hs_reply {
+    enum hs_reply_type type;
+    const char *text; /* the string or the digits; of an array, its encoded elements */
+    size_t n;
+    int64_t number; /* an integer's value, an array's element count, a bulk's full length */
+    bool is_cut;    /* longer than the reader's limit: text holds only the beginning */
+};
+
+/* Finds the end of a reply without storing it. Zero it to begin. It validates every byte once
+ * and needs no stack, because an array only adds to the number of values still expected. */
+struct hs_reply_scan {
+    uint64_t len;      /* bytes of the current reply so far */
+    uint64_t values;   /* values that have not begun yet */
+    uint64_t number;   /* magnitude of the number being read; then bulk bytes left */
+    uint32_t line_len; /* bytes of the current line so far */
+    uint8_t state;
+    char type; /* first byte of the current value */
+    bool is_negative;
+};
+
+/* Consumes bytes up to the end of one reply and stores their count in *used. After HS_REPLY_OK,
+ * s->len is the reply's length, and the next call begins the next reply. Lines are limited to
+ * HS_RESP_INLINE_MAX, bulks to HS_RESP_BULK_MAX, and open elements to INT32_MAX. */
+enum hs_reply_status hs_reply_scan(struct hs_reply_scan *s, const char *p, size_t n, size_t *used);
+
+/* Buffers the replies of one connection. The buffer grows with the bytes received, never with
+ * an announced length, and never beyond max. */
+struct hs_reply_reader {
+    char *buf;
+    size_t cap, max;
+    size_t start, scanned, len; /* offsets into buf, in this order */
+    struct hs_reply_scan scan;
+    bool is_skipping; /* the rest of a reply that was returned cut */
+};
+
+/* max (at least 64) is the number of bytes kept of one reply. Allocates nothing yet. */
+void hs_reply_init(struct hs_reply_reader *r, size_t max);
+/* Frees the buffer. The reader is then ready for a new connection, with the same limit. */
+void hs_reply_fini(struct hs_reply_reader *r);
+/* Where to receive bytes, and how many fit (*n > 0). Call it only when hs_reply_next() has
+ * returned HS_REPLY_MORE, or on a new reader. Invalidates earlier replies. NULL: out of memory. */
+char *hs_reply_room(struct hs_reply_reader *r, size_t *n);
+/* Reports that n bytes were written to the room. */
+void hs_reply_add(struct hs_reply_reader *r, size_t n);
+/* The next reply, valid until hs_reply_room() or hs_reply_fini(). A reply longer than max is
+ * returned with is_cut as soon as max bytes have arrived, and its remainder is discarded. */
+enum hs_reply_status hs_reply_next(struct hs_reply_reader *r, struct hs_reply *out);
+/* Removes the first element from *array. False if none is left, if the element was cut off, or
+ * if *array is not an array. */
+bool hs_reply_shift(struct hs_reply *array, struct hs_reply *element);
+/* Whether the reply's text equals, or begins with, the given string. */
+bool hs_reply_equals(const struct hs_reply *r, const char *text);
+bool hs_reply_starts(const struct hs_reply *r, const char *prefix);
 
 #endif

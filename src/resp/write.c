@@ -136,3 +136,10 @@ void hs_resp_push(struct hs_resp_sink *s, size_t n)
 {
     put_head(s, s->proto < 3 ? '*' : '>', (int64_t)n);
 }
+
+void hs_resp_command(struct hs_resp_sink *s, const char *const *words, size_t words_n)
+{
+    hs_resp_array(s, words_n);
+    for (size_t i = 0; i < words_n; i++)
+        hs_resp_bulk_str(s, words[i]);
+}
