@@ -18,13 +18,18 @@
 #include "hearsay/resp.h"
 #include "hearsay/ring.h"
 
+struct hs_monitor;
 struct hs_probe;
 struct hs_tls;
 struct hs_watch;
 
 struct hs_probe_conf {
     struct hs_snapshot *snapshot; /* of struct hs_published */
-    uint32_t reader;              /* which of its readers the probe is */
+    /* Both NULL without `monitor`. With it, the servers come from `monitored` and the guards from
+     * `snapshot`. */
+    struct hs_snapshot *monitored;
+    struct hs_monitor *monitor;
+    uint32_t reader; /* the probe's reader number in both snapshots */
     uint32_t nodes_max;
     struct hs_tls *tls;     /* NULL without TLS */
     struct hs_watch *watch; /* is told what the guard does */
@@ -55,6 +60,16 @@ void hs_probe_pause(struct hs_probe *p, uint32_t seconds, const char *reason);
 enum { HS_PROBE_SWITCHED_LEN = 384 };
 bool hs_probe_switch(struct hs_probe *p, const struct hs_node_id *master);
 bool hs_probe_switched(struct hs_probe *p, bool *ok, char text[HS_PROBE_SWITCHED_LEN]);
+
+/* A master whose process this guard knows to have exited, and that has not answered since. It
+ * stays listed after its replica was promoted, until it answers or leaves the cluster. */
+struct hs_probe_crash {
+    struct hs_node_id id;
+    int64_t at_ms; /* Unix ms of the first sign */
+};
+enum { HS_PROBE_CRASHES_MAX = 64 }; /* one more evicts the oldest */
+/* Returns how many, oldest first. */
+uint32_t hs_probe_crashes(struct hs_probe *p, struct hs_probe_crash out[HS_PROBE_CRASHES_MAX]);
 
 /* Which server refused this guard's user last, and its words; "" for none. */
 enum { HS_PROBE_REFUSAL_LEN = 192 };

@@ -121,6 +121,7 @@ void probe_reply(struct hs_probe *p, struct conn *c, const struct reply *r)
     c->asked_at = (c->asked_at + 1) % PROBE_ASKED_MAX;
     c->asked_n--;
     c->heard = p->now;
+    probe_crash_remove(p, c->node);
     switch (q.what) {
     case ASKED_AUTH:
     case ASKED_AUTH_AGAIN:

@@ -154,6 +154,7 @@ void probe_note(struct hs_probe *p, const struct hs_guard_action *a)
 {
     switch (a->note) {
     case HS_GUARD_NOTE_DEAD:
+        probe_crash_add(p, a->master, a->after_ms);
         simple(p, a, HS_WATCH_GUARD_DEAD);
         break;
     case HS_GUARD_NOTE_EMPTY:

@@ -136,6 +136,7 @@ void probe_look(struct hs_probe *p)
     }
     hs_snapshot_end(p->conf.snapshot, p->conf.reader);
     act(p);
+    probe_crash_prune(p);
     if (is_set)
         step(p, &(struct hs_guard_event){.type = HS_GUARD_EV_CONF, .conf = &conf});
 }

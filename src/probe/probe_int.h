@@ -153,6 +153,8 @@ struct hs_probe {
     uint64_t saved_pause;          /* what is on disk: its number, */
     uint32_t saved_guards;         /* and how many others are known */
     int64_t save_at;               /* not before: the last time it failed */
+    struct hs_probe_crash crashes[HS_PROBE_CRASHES_MAX]; /* changed under the lock */
+    uint32_t crashes_n;
     _Atomic uint64_t counters[HS_PROBE_COUNTERS];
     _Atomic uint32_t denied; /* servers, as of the last walk */
 };
@@ -248,6 +250,13 @@ struct who probe_who(const struct hs_probe *p, hs_ix node);
 void probe_note(struct hs_probe *p, const struct hs_guard_action *a);
 /* So many servers refuse our user now: a line when that begins, and one when it is over. */
 void probe_note_denied(struct hs_probe *p, uint32_t servers);
+
+/* ---- crashes.c ---- */
+void probe_crash_add(struct hs_probe *p, hs_ix node, int64_t ago_ms);
+/* The node has answered. */
+void probe_crash_remove(struct hs_probe *p, hs_ix node);
+/* Drops the nodes that have left the cluster. */
+void probe_crash_prune(struct hs_probe *p);
 
 /* ---- memory.c: what outlives the process ---- */
 void probe_remember(struct hs_probe *p);
