@@ -51,6 +51,7 @@ enum hs_guard_kind {
     HS_GUARD_MASTER,  /* with slots: it votes, and is watched */
     HS_GUARD_REPLICA, /* of whom it takes over from */
     HS_GUARD_OTHER,   /* without slots: a guard perhaps */
+    HS_GUARD_SPARE,   /* a monitored master without slots: never a guard, never contacted */
 };
 
 struct hs_guard_node {
@@ -112,6 +113,18 @@ struct hs_guard_answer {
 
 /* ---- events ---- */
 
+/* A server's own settings. 0 means that the guard could not read the setting. */
+struct hs_guard_settings {
+    bool knows_no_failover, no_failover; /* cluster-replica-no-failover */
+    bool knows_validity;
+    uint32_t validity_factor;    /* cluster-replica-validity-factor; 0 disables the check */
+    uint32_t ping_period_s;      /* repl-ping-replica-period */
+    uint32_t priority;           /* cluster-replica-priority; lower is preferred */
+    uint32_t min_replicas;       /* min-replicas-to-write; 0 if min-replicas-max-lag is 0 */
+    uint32_t node_timeout_ms;    /* cluster-node-timeout */
+    uint32_t manual_failover_ms; /* cluster-manual-failover-timeout */
+};
+
 /* What INFO says. */
 struct hs_guard_info {
     bool is_replica, link_up, is_syncing, was_synced;
@@ -128,17 +141,24 @@ struct hs_guard_info {
     bool is_hearsayd;          /* without an offset it has nothing, whatever its link is */
     char master_ip[HS_IP_LEN]; /* a replica: whom it follows */
     uint16_t master_port;      /* 0: not said */
+    uint64_t history;          /* hash of master_replid; 0: not reported */
+    int64_t writes;            /* rdb_changes_since_last_save; valid whenever `changes` is */
+    bool is_loading;           /* loading:1; valid whenever `changes` is */
+    bool needs_replicas;       /* min_slaves_good_slaves is present: min-replicas-to-write is on */
+    bool has_settings;         /* the settings were requested together with this reply */
+    struct hs_guard_settings settings;
 };
 
 enum hs_guard_tried {
     HS_GUARD_ACCEPTED,
-    HS_GUARD_REFUSED,   /* by the kernel of its host */
-    HS_GUARD_UNANSWERED /* nothing came, or something else */
+    HS_GUARD_REFUSED,    /* by the kernel of its host */
+    HS_GUARD_UNANSWERED, /* nothing came, or something else */
+    HS_GUARD_CLOSED,     /* accepted, then closed by the peer before either side sent a byte */
 };
 
 enum hs_guard_event_type {
     HS_GUARD_EV_TICK,
-    HS_GUARD_EV_VIEW,    /* topo */
+    HS_GUARD_EV_VIEW,    /* topo; in monitor mode also guards */
     HS_GUARD_EV_CONF,    /* conf */
     HS_GUARD_EV_STANDS,  /* node: a connection on which nothing is said stands */
     HS_GUARD_EV_ENDED,   /* node: the last of those was ended, not by us */
@@ -162,7 +182,8 @@ enum hs_guard_event_type {
 struct hs_guard_event {
     enum hs_guard_event_type type;
     hs_ix node;
-    const struct hs_topo *topo;
+    const struct hs_topo *topo;   /* the servers' cluster */
+    const struct hs_topo *guards; /* the guards' own cluster; NULL if guards are members */
     const struct hs_guard_conf *conf;
     const struct hs_guard_info *info;
     const struct hs_guard_question *question;
@@ -208,6 +229,9 @@ enum hs_guard_hold {
     HS_GUARD_ELECTION,  /* of another replica, by guards */
     HS_GUARD_NOT_TAKEN, /* the order, by the replica */
     HS_GUARD_TIMEOUT,
+    HS_GUARD_BUSY,      /* the master accepts connections but does not answer */
+    HS_GUARD_STALE,     /* the replica's data is older than its validity factor allows */
+    HS_GUARD_NO_WRITES, /* the replica would refuse writes: min-replicas-to-write */
     HS_GUARD_HOLDS,
 };
 
@@ -251,9 +275,11 @@ struct hs_guard_action {
     enum hs_guard_verb verb;
     enum hs_guard_note note;
     enum hs_guard_hold hold;
-    bool acts;         /* false: only told what would have been done */
-    bool is_empty;     /* the master lives, without its data */
-    uint32_t guards_n; /* who agree */
+    bool acts;          /* false: only told what would have been done */
+    bool is_empty;      /* the master lives, without its data */
+    bool with_settings; /* INFO, DATA: read the server's settings in the same round trip */
+    bool reconnect;     /* DATA: use a new connection if the current one is down or unanswered */
+    uint32_t guards_n;  /* who agree */
     /* Since the first sign: when the process was known to have ended, when enough
      * guards agreed, when the replica was told, now. */
     int64_t known_ms, agreed_ms, told_ms, after_ms;
@@ -312,6 +338,27 @@ uint32_t hs_guard_peers(const struct hs_guard *g, struct hs_guard_peer out[HS_GU
 /* Which replica would be told if this master died now; HS_NIL with why not, as far as
  * that is the shard's affair. */
 hs_ix hs_guard_candidate(const struct hs_guard *g, hs_ix master, enum hs_guard_hold *why);
+/* What this guard knows about a master that is in trouble, or was until it was replaced. */
+enum hs_guard_verdict {
+    HS_GUARD_VERDICT_NONE,
+    HS_GUARD_VERDICT_SUSPECT,      /* it does not answer, but no crash is proven */
+    HS_GUARD_VERDICT_CRASHED,      /* its process exited, and it still owns its slots */
+    HS_GUARD_VERDICT_EMPTY,        /* it restarted without data that a replica still has */
+    HS_GUARD_VERDICT_FAILING_OVER, /* it crashed, and a guard is promoting a replica */
+    HS_GUARD_VERDICT_REPLACED,     /* it crashed, was replaced, and has not answered since */
+};
+
+struct hs_guard_incident {
+    enum hs_guard_verdict verdict;
+    hs_mono since;           /* the first sign of trouble */
+    enum hs_guard_hold hold; /* why no replica is promoted; HS_GUARD_FREE if nothing prevents it */
+};
+
+/* False if the verdict is NONE. Constant time. */
+bool hs_guard_incident(const struct hs_guard *g, hs_ix ix, struct hs_guard_incident *out);
+/* "suspect", "crashed", "empty", "failing-over", "replaced" or "none". */
+const char *hs_guard_verdict_name(enum hs_guard_verdict v);
+
 /* Whether that server answers this guard, and has in the last second. */
 bool hs_guard_answers(const struct hs_guard *g, hs_ix ix);
 /* Whether it has refused clients lately, since it takes the cluster for down. */

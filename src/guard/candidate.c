@@ -40,6 +40,11 @@ static const struct {
     [HS_GUARD_DEAD] = {"dead", "its process has ended, and guards see to that by themselves"},
     [HS_GUARD_ELECTION] = {"election", "guards are replacing a dead master"},
     [HS_GUARD_NOT_TAKEN] = {"refused", "its replica did not take the order"},
+    [HS_GUARD_BUSY] = {"busy", "the master accepts connections but does not answer"},
+    [HS_GUARD_STALE] = {"replica-stale", "the replica's data is older than "
+                                         "cluster-replica-validity-factor allows"},
+    [HS_GUARD_NO_WRITES] = {"replica-min-replicas", "the promoted replica would refuse writes "
+                                                    "because of min-replicas-to-write"},
     [HS_GUARD_TIMEOUT] = {"timeout", "its replica has not taken over within six seconds"},
 };
 

@@ -72,7 +72,7 @@ static void handle(struct hs_guard *g, const struct hs_guard_event *e)
     case HS_GUARD_EV_TICK:
         break;
     case HS_GUARD_EV_VIEW:
-        guard_view(g, e->topo);
+        guard_view(g, e->topo, e->guards);
         break;
     case HS_GUARD_EV_CONF:
         g->conf = *e->conf;

@@ -90,6 +90,7 @@ struct node {
     int64_t offset, offset_at; /* a master: its writes, looked at every two seconds; */
     int64_t due_offset;        /* those before that, which its replicas have if they keep up */
     int64_t downs, refused_at; /* it said last; when it said more than before */
+    int64_t crashed_at;        /* first sign of a proven crash; 0 once it answers again */
     bool denied, is_quiet, downs_known;
     struct look look;
 };
@@ -150,7 +151,7 @@ struct hs_guard {
     enum hs_guard_zoning zones, zones_told; /* as seen last; as told last */
     uint32_t zones_lasted;                  /* looks that saw the same */
     hs_ix self;
-    bool has_view;
+    bool has_view, is_monitoring;
     uint32_t members_n;
     int64_t ended;   /* the last silent connection to a master */
     int64_t pinged;  /* when the voters were asked */
@@ -196,7 +197,7 @@ bool guard_is_linked(const struct hs_guard *g, const struct node *r);
 bool guard_has_moved(const struct hs_guard *g, const struct node *r);
 
 /* ---- view.c ---- */
-void guard_view(struct hs_guard *g, const struct hs_topo *t);
+void guard_view(struct hs_guard *g, const struct hs_topo *t, const struct hs_topo *guards);
 
 /* ---- suspects.c ---- */
 void guard_suspect(struct hs_guard *g, hs_ix ix);

@@ -68,6 +68,7 @@ static void answered(struct hs_guard *g, hs_ix ix)
     if (g->now >= g->stalled) /* or else it was said who knows when */
         n->heard = g->now;
     n->is_quiet = false;
+    n->crashed_at = 0;
     /* What was in a socket when the process ended is read before its end is. */
     if (n->suspect != HS_NIL && n->look.ended == 0)
         lives(g, ix);
@@ -276,6 +277,7 @@ static bool look_at(struct hs_guard *g, hs_ix ix)
             if (!n->dead_told) /* after it was replaced its ports refuse, too */
                 guard_note(g, HS_GUARD_NOTE_DEAD, ix, HS_GUARD_FREE);
             n->dead_told = true;
+            n->crashed_at = n->crashed_at != 0 ? n->crashed_at : l->since;
         }
     }
     /* What is not known by now is for the servers. */

@@ -25,3 +25,22 @@ void guard_clear(struct hs_guard *g, hs_ix ix)
     n->suspect = HS_NIL;
     n->look = (struct look){0};
 }
+
+bool hs_guard_incident(const struct hs_guard *g, hs_ix ix, struct hs_guard_incident *out)
+{
+    HS_ASSERT(ix < g->nodes_n);
+    const struct node *n = &g->nodes[ix];
+    *out = (struct hs_guard_incident){.since = {n->crashed_at}, .hold = n->look.held};
+    if (n->crashed_at != 0)
+        out->verdict =
+            n->is.kind == HS_GUARD_MASTER ? HS_GUARD_VERDICT_CRASHED : HS_GUARD_VERDICT_REPLACED;
+    return out->verdict != HS_GUARD_VERDICT_NONE;
+}
+
+const char *hs_guard_verdict_name(enum hs_guard_verdict v)
+{
+    static const char *const names[] = {"none",  "suspect",      "crashed",
+                                        "empty", "failing-over", "replaced"};
+    HS_ASSERT(v <= HS_GUARD_VERDICT_REPLACED);
+    return names[v];
+}

@@ -41,10 +41,17 @@ static void change_kind(struct hs_guard *g, hs_ix ix, enum hs_guard_kind kind)
         g->self = ix;
 }
 
-static void update(struct hs_guard *g, hs_ix ix, const struct hs_topo_node *from)
+static void update(struct hs_guard *g, const struct hs_topo_node *from, enum hs_guard_kind kind)
 {
+    if ((from->flags & HS_NODE_HANDSHAKE) != 0)
+        return;
+    hs_ix ix = hs_guard_find(g, &from->id);
+    if (ix == HS_NIL)
+        ix = guard_node_add(g, &from->id);
+    if (ix == HS_NIL || g->nodes[ix].seen)
+        return;
     struct node *n = &g->nodes[ix];
-    enum hs_guard_kind kind = kind_of(from);
+    n->spoke |= g->is_monitoring && g->members_n > 0;
     if (n->is.kind != kind)
         change_kind(g, ix, kind);
     n->seen = true;
@@ -87,18 +94,29 @@ static void find_masters(struct hs_guard *g, const struct hs_topo *t)
     }
 }
 
-void guard_view(struct hs_guard *g, const struct hs_topo *t)
+/* A former member guard may be in both topologies. Shards take precedence, then guards. */
+static void update_monitored(struct hs_guard *g, const struct hs_topo *t,
+                             const struct hs_topo *guards)
 {
-    for (uint32_t i = 0; i < t->nodes_n; i++) {
-        const struct hs_topo_node *from = &t->nodes[i];
-        if ((from->flags & HS_NODE_HANDSHAKE) != 0)
-            continue;
-        hs_ix ix = hs_guard_find(g, &from->id);
-        if (ix == HS_NIL)
-            ix = guard_node_add(g, &from->id);
-        if (ix != HS_NIL)
-            update(g, ix, from);
+    for (uint32_t i = 0; i < t->nodes_n; i++)
+        if (kind_of(&t->nodes[i]) != HS_GUARD_OTHER)
+            update(g, &t->nodes[i], kind_of(&t->nodes[i]));
+    for (uint32_t i = 0; i < guards->nodes_n; i++) {
+        enum hs_guard_kind kind = kind_of(&guards->nodes[i]);
+        if (kind == HS_GUARD_SELF || kind == HS_GUARD_OTHER)
+            update(g, &guards->nodes[i], kind);
     }
+    for (uint32_t i = 0; i < t->nodes_n; i++)
+        update(g, &t->nodes[i], HS_GUARD_SPARE);
+}
+
+void guard_view(struct hs_guard *g, const struct hs_topo *t, const struct hs_topo *guards)
+{
+    g->is_monitoring = guards != NULL;
+    if (g->is_monitoring)
+        update_monitored(g, t, guards);
+    for (uint32_t i = 0; i < t->nodes_n && !g->is_monitoring; i++)
+        update(g, &t->nodes[i], kind_of(&t->nodes[i]));
     for (hs_ix ix = 0; ix < g->nodes_n; ix++) {
         if (!g->nodes[ix].seen && g->nodes[ix].is.kind != HS_GUARD_NOBODY)
             drop(g, ix);
