@@ -11,20 +11,6 @@ include(GNUInstallDirs)
 
 set(made ${CMAKE_BINARY_DIR}/deploy)
 set(programs hearsayd hearsay-bench hearsay-sim hearsay-decode)
-set(pages ${made}/man/hearsayd.8 ${made}/man/hearsay.conf.5 ${made}/man/hearsay-bench.1
-          ${made}/man/hearsay-sim.1 ${made}/man/hearsay-decode.1)
-
-# The pages and completions say what --help says, so the programs come first.
-set(program_files)
-foreach(program ${programs})
-  list(APPEND program_files $<TARGET_FILE:${program}>)
-endforeach()
-add_custom_command(
-  OUTPUT ${pages}
-  COMMAND ${CMAKE_COMMAND} -E env "HS_EMULATOR=${CMAKE_CROSSCOMPILING_EMULATOR}"
-          ${CMAKE_SOURCE_DIR}/tools/manual.py ${made} ${program_files}
-  DEPENDS ${programs} ${CMAKE_SOURCE_DIR}/tools/manual.py
-  VERBATIM)
 
 # One unit for a host's only node, and one for several: the same but for names.
 set(WHICH ", for a host with one node")
@@ -47,12 +33,14 @@ add_custom_command(
   DEPENDS CHANGELOG.md ${made}/changelog.Debian
   VERBATIM)
 
-set(gzipped)
-foreach(page ${pages})
-  add_custom_command(OUTPUT ${page}.gz COMMAND gzip -9nkf ${page} DEPENDS ${page} VERBATIM)
-  list(APPEND gzipped ${page}.gz)
-endforeach()
-add_custom_target(deploy ALL DEPENDS ${programs} ${gzipped} ${made}/changelog.gz)
+add_custom_target(deploy ALL DEPENDS ${programs} ${made}/changelog.gz)
+
+find_package(Python3 3.9 COMPONENTS Interpreter)
+if(Python3_FOUND)
+  include(deploy/manpages.cmake)
+else()
+  message(STATUS "Python 3 was not found: man pages and shell completions will not be built")
+endif()
 
 set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON) # the target above is enough, without all tests
 install(TARGETS ${programs} DESTINATION ${CMAKE_INSTALL_BINDIR})
@@ -66,14 +54,6 @@ install(PROGRAMS deploy/alive deploy/kubernetes/hand-over deploy/kubernetes/meet
 install(FILES deploy/60-hearsay.conf deploy/seccomp.json deploy/prometheus-rules.yml
               deploy/grafana-dashboard.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/hearsay)
-foreach(page ${gzipped})
-  string(REGEX REPLACE ".*\\.([0-9])\\.gz$" "\\1" section ${page})
-  install(FILES ${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section})
-endforeach()
-foreach(program ${programs})
-  install(FILES ${made}/bash/${program} DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
-  install(FILES ${made}/zsh/_${program} DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
-endforeach()
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay RENAME copyright)
 install(FILES ${made}/changelog.gz ${made}/changelog.Debian.gz
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay)
