@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# deps: Debian packages, only those that are missing.
+# deps: installs the missing Debian packages, and test programs from conda-forge.
 
 COMPILER=(gcc)
 LIBRARIES=(libc6-dev liburing-dev libmimalloc-dev libck-dev libssl-dev check libsubunit-dev
@@ -80,13 +80,28 @@ install_packages() {
 need() {
     local wanted=()
     have dpkg-query ||
-        die "this is not Debian: install the equivalents of $* yourself, they are looked up by name"
+        die "tools/dev needs Debian. On other systems, build with CMake: see docs/install.md."
     mapfile -t wanted < <(missing_packages "$@")
     [ ${#wanted[@]} -gt 0 ] || return 0
     if [ "$(id -u)" != 0 ] && ! have sudo; then
         die "these packages are missing: ${wanted[*]}. Install them as root, or install sudo."
     fi
     install_packages "${wanted[@]}"
+}
+
+# conda_install DIRECTORY PACKAGE: for test programs that Debian does not package. The commands
+# in the README never need this.
+conda_install() {
+    local log status=0
+    if ! have micromamba; then
+        say "$2 comes from conda-forge, and micromamba is not installed."
+        return 1
+    fi
+    log=$(mktemp)
+    quietly "$log" micromamba create -q -y -p "$(realpath -m "$1")" --override-channels \
+        -c conda-forge "$2" || status=1
+    rm -f "$log"
+    return $status
 }
 
 # The mirror that this host uses for its own release.

@@ -2,9 +2,11 @@
 # peers: servers of today for the interop tests, from Debian's newer suites, in
 # peers/. They are unpacked with their own libc and run through their own loader.
 # apt works in peers/.apt with a state of its own; nothing on the machine changes.
+# The Redis versions that Debian does not package come from conda-forge.
 
 # directory, package's family, version it begins with
 PEERS=("redis-8.0 redis 8.0." "valkey-8.1 valkey 8.1." "valkey-9.1 valkey 9.1.")
+CONDA_REDIS=(6.2 7.4 8.8)
 PEER_SUITES=(trixie testing)
 PEER_KEYS=/usr/share/keyrings/debian-archive-keyring.gpg
 
@@ -130,6 +132,24 @@ peer_bring() {
     fi
 }
 
+# peer_from_conda DIRECTORY VERSION
+peer_from_conda() {
+    local name
+    rm -rf "$1"
+    mkdir -p "$1"
+    if ! conda_install "$1/root" "redis-server=$2"; then
+        say "peers: Redis $2 could not be installed (above)"
+        rm -rf "$1"
+        return
+    fi
+    for name in redis-server redis-cli; do
+        # shellcheck disable=SC2016 # the wrapper expands these
+        printf '#!/bin/sh\nexec "${0%%/*}/root/bin/%s" "$@"\n' $name >"$1/$name"
+        chmod 755 "$1/$name"
+    done
+    "$1/redis-server" --version >"$1/version"
+}
+
 # What is there already stays. A server that cannot be had is named, and the others
 # come all the same; it fails only if there is none.
 verb_peers() {
@@ -145,8 +165,13 @@ verb_peers() {
             peers_lists
             peer_bring "peers/$dir" "$family" "$version"
         fi
-        if [ -s "peers/$dir/version" ]; then
-            echo "peers/$dir: $(cat "peers/$dir/version")"
+    done
+    for version in "${CONDA_REDIS[@]}"; do
+        [ -s "peers/redis-$version/version" ] || peer_from_conda "peers/redis-$version" "$version"
+    done
+    for dir in peers/*/; do
+        if [ -s "${dir}version" ]; then
+            echo "${dir%/}: $(cat "${dir}version")"
             there=$((there + 1))
         fi
     done
