@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """tools/dev counts what ctest ran, and touches only processes of its own."""
+import os
 import pathlib
 import shutil
 import subprocess
 import tempfile
 import unittest
+import unittest.mock
 
 TOOLS = pathlib.Path(__file__).resolve().parents[2] / "tools"
 CMAKE = "cmake_minimum_required(VERSION 3.25)\nproject(x NONE)\nenable_testing()\n"
@@ -16,6 +18,7 @@ UNBUILT = "add_test(NAME {} COMMAND no-such-program-here)\n"
 
 class Dev(unittest.TestCase):
     def setUp(self):
+        os.environ.pop("HS_RETRY", None)
         held = tempfile.TemporaryDirectory()
         self.addCleanup(held.cleanup)
         self.root = pathlib.Path(held.name).resolve()
@@ -75,8 +78,23 @@ class Dev(unittest.TestCase):
         (self.root / "CMakeLists.txt").write_text(CMAKE + PASSES.format("a") + flaky.format("b"))
         done = self.dev("test")
         self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (0, "2 passed, 0 failed"))
-        self.assertIn("b: failed beside others and passed alone: ", done.stderr.splitlines()[-1])
+        self.assertIn("b: FLAKY, passed only on retry: ", done.stderr.splitlines()[-1])
         self.assertEqual(self.summary("".join(map(flaky.format, "cde"))), (1, "0 passed, 3 failed"))
+
+    def test_without_retries_a_flaky_test_fails(self):
+        flaky = "add_test(NAME b COMMAND sh -c \"rm b || { touch b; exit 1; }\")\n"
+        with unittest.mock.patch.dict(os.environ, HS_RETRY="0"):
+            self.assertEqual(self.summary(PASSES.format("a") + flaky), (1, "1 passed, 1 failed"))
+
+    def test_interop_fails_when_it_has_no_newer_server(self):
+        (self.root / "CMakeLists.txt").write_text(CMAKE + PASSES.format("interop_x"))
+        for fetch, message in (('die "none could be fetched"', "none could be fetched"),
+                               ("mkdir -p peers/redis-6.2; cp /bin/true peers/redis-6.2/"
+                                "redis-server", "no server newer than")):
+            (self.root / "tools/dev.d/peers.sh").write_text(f"verb_peers() {{ {fetch}; }}\n")
+            done = self.dev("interop", "chosen")
+            self.assertEqual(done.returncode, 1)
+            self.assertIn(message, done.stderr)
 
     def interop(self, test):
         (self.root / "CMakeLists.txt").write_text(CMAKE + test)

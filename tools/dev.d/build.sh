@@ -46,7 +46,7 @@ results() {
 run_alone() {
     local dir=$1
     rm -f "$dir/alone.xml"
-    say "Once more, alone:"
+    say "Running the failed tests again, alone:"
     ctest --test-dir "$dir" --rerun-failed --output-on-failure --output-junit alone.xml \
         --test-output-size-passed 1000000 </dev/null >&2 || true
     if [ -s "$dir/alone.xml" ]; then results "$dir" "$dir/alone.xml"; else results "$dir"; fi
@@ -80,10 +80,11 @@ run_tests() {
     return $status
 }
 
-# The same for a whole suite, of which one or two tests may be run once more. What a
-# sanitizer reported stands: the second run may not show it.
+# run_tests for a whole suite. Up to two failed tests run again, alone. A test that then passes is
+# reported as FLAKY, which is a defect to fix: HS_RETRY=0, as in the nightly job, makes it a
+# failure. A sanitizer report is never retried, because a second run may not show the error.
 run_suite() {
-    local alone_max=2
+    local alone_max=${HS_RETRY:-2}
     run_tests "$@"
 }
 
@@ -139,12 +140,10 @@ verb_interop() {
     arguments=(-E interop_large) # no stock server takes part in it
     case $dir in
     "" | chosen)
-        if ! (verb_peers) && [ "$dir" = chosen ]; then
-            say "interop: no newer server could be had, so this claims nothing about them"
-            echo "0 passed, 0 failed"
-            return 0
-        fi
+        verb_peers
         mapfile -t servers < <(servers_in peers)
+        printf '%s\n' "${servers[@]}" | grep -qv /redis-6 ||
+            die "interop has no server newer than Debian's Redis 7.0 to test (above)"
         ;;
     *)
         [ -d "$dir" ] || die "interop takes nothing, 'chosen', or a directory that holds servers," \

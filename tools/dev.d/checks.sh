@@ -276,7 +276,7 @@ ci_step() {
 # why_failed LOG FAILED: the lines that name what failed, since of a long log only the end may be
 # kept. Or else the last ones, which name a build that broke or a step that took too long.
 why_failed() {
-    grep -E ': failed beside others and passed alone: ' "$1" || true
+    grep -E ': FLAKY, ' "$1" || true
     [ "$2" != 0 ] || return 0
     grep -E ': FAILED|^ *FAILED: |^(FAIL|ERROR): ' "$1" | tail -n 20 | grep . || tail -n 5 "$1"
 }
@@ -320,6 +320,7 @@ verb_nightly() {
     local dev=$ROOT/tools/dev percent=${1:-100} day CI_STEP_S=28800
     [[ $percent =~ ^[1-9][0-9]*$ ]] || die "nightly takes a percentage, not '$percent'"
     day=$(date +%Y%m%d)
+    export HS_RETRY=0
     ci_begin
     ci_step sim "$dev" sim --many $((1000 * percent)) --seed-from "${day}00000"
     ci_step hour build/hearsay-sim --quiet --seed "$day" \

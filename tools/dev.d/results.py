@@ -44,7 +44,7 @@ def put_in_place(report: tree.Element, again: tree.Element) -> None:
         if better is not None:
             report[i] = better
             if better.get("status") == "run":
-                tell(case, "failed beside others and passed alone")
+                tell(case, "FLAKY, passed only on retry")
 
 
 def tell(case: tree.Element, what: str) -> None:
