@@ -1,47 +1,8 @@
-# Made from deploy/kubernetes/chart by tools/dev deploy chart; do not edit.
+# Generated from deploy/kubernetes/chart by tools/dev deploy chart; do not edit.
 #   kubectl apply -f deploy/kubernetes/hearsay.yaml
 ---
-# Source: hearsay/templates/configmap.yaml
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: hearsay
-  labels:
-    app.kubernetes.io/name: hearsay
-    app.kubernetes.io/instance: hearsay
-data:
-  hearsay.conf: |
-    port 6379
-    cluster-port 16379
-    bind * -::*
-    dir /var/lib/hearsay
-    cluster-node-timeout 15000
-    cluster-nodes-max 1000
-    maxclients 1000
-    reactors 1
-    bus-allow auto
-    cluster-preferred-endpoint-type hostname
-    metrics-port 9121
-    metrics-bind 0.0.0.0
-    protected-mode no
----
 # Source: hearsay/templates/policies.yaml
-# One at a time: drains and upgrades of hosts wait until the last node is back.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: hearsay
-  labels:
-    app.kubernetes.io/name: hearsay
-    app.kubernetes.io/instance: hearsay
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels:
-      app.kubernetes.io/name: hearsay
-      app.kubernetes.io/instance: hearsay
----
-# The bus is for nodes only, the other ports are for every pod.
+# Only this release's pods may reach the bus port. Every pod may reach the other ports.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -67,9 +28,48 @@ spec:
         - port: 6379
         - port: 9121
 ---
+# Source: hearsay/templates/policies.yaml
+# A host drain evicts one pod at a time, and waits until that pod is ready again.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: hearsay
+  labels:
+    app.kubernetes.io/name: hearsay
+    app.kubernetes.io/instance: hearsay
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: hearsay
+      app.kubernetes.io/instance: hearsay
+---
+# Source: hearsay/templates/configmap.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: hearsay
+  labels:
+    app.kubernetes.io/name: hearsay
+    app.kubernetes.io/instance: hearsay
+data:
+  hearsay.conf: |
+    port 6379
+    cluster-port 16379
+    bind * -::*
+    dir /var/lib/hearsay
+    cluster-node-timeout 15000
+    cluster-nodes-max 1000
+    maxclients 1000
+    reactors 1
+    bus-allow auto
+    cluster-preferred-endpoint-type hostname
+    metrics-port 9121
+    metrics-bind 0.0.0.0
+    protected-mode no
+---
 # Source: hearsay/templates/services.yaml
-# Each pod's name, from the moment it runs: nodes must find each other before they
-# are ready, because they are ready once they have found each other.
+# Gives each pod a DNS name as soon as the pod runs, so that the nodes can find each other.
 apiVersion: v1
 kind: Service
 metadata:
@@ -91,6 +91,7 @@ spec:
     - name: metrics
       port: 9121
 ---
+# Source: hearsay/templates/services.yaml
 # Any node that is ready, for clients that ask for the topology.
 apiVersion: v1
 kind: Service
@@ -119,9 +120,9 @@ metadata:
 spec:
   serviceName: hearsay-nodes
   replicas: 6
-  # All at once: after an outage nodes have to find each other.
+  # Pods start together, because the nodes must find each other after an outage.
   podManagementPolicy: Parallel
-  # In which a node that was restarted finds the others again, before the next one is.
+  # Time for a restarted node to reconnect before the next pod restarts.
   minReadySeconds: 10
   selector:
     matchLabels:
@@ -133,11 +134,13 @@ spec:
         app.kubernetes.io/name: hearsay
         app.kubernetes.io/instance: hearsay
       annotations:
+        # A change of the configuration changes this value, which restarts the pods.
+        checksum/config: 8900391163d0d8284b9a71dd79cbf4188c7497b01b694099e40ddc22dc7bce15
         prometheus.io/scrape: "true"
         prometheus.io/port: "9121"
     spec:
       automountServiceAccountToken: false
-      # The hand-over below, and the stop itself.
+      # Covers the preStop hook and the shutdown.
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
@@ -146,7 +149,15 @@ spec:
         fsGroup: 10001
         seccompProfile:
           type: RuntimeDefault
-      # Never two of them on one host, if there are hosts enough.
+      # Spread the pods over zones, and then over hosts.
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: hearsay
+              app.kubernetes.io/instance: hearsay
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -161,7 +172,7 @@ spec:
         - name: hearsayd
           image: "hearsay:1.0.0"
           imagePullPolicy: IfNotPresent
-          # A pod comes back with another address and the same name: it tells both.
+          # A restarted pod has a new address and the same name. The node announces both.
           args:
             - /etc/hearsay/hearsay.conf
             - --cluster-announce-ip
@@ -193,8 +204,8 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
-          # Its own state, not the cluster's (/readyz): while that is down hosts must still
-          # be drained and upgrades go on.
+          # The state of this process, not of the cluster (/readyz). Host drains and upgrades
+          # must be able to continue while the cluster is down.
           readinessProbe:
             httpGet: {path: /healthz, port: metrics}
             periodSeconds: 5
@@ -218,8 +229,8 @@ spec:
               mountPath: /var/lib/hearsay
             - name: config
               mountPath: /etc/hearsay
-        # Introduces the node to every pod of the set that it does not know the address
-        # of: that forms the cluster, and heals it when all pods move at once.
+        # Sends CLUSTER MEET for each pod address that the node does not know. This forms the
+        # cluster, and repairs the cluster when all pods get new addresses at once.
         - name: peers
           image: "hearsay:1.0.0"
           imagePullPolicy: IfNotPresent

@@ -1,16 +1,13 @@
-# Three guards beside a cluster that exists already:
+# Three guards that monitor an existing Redis or Valkey cluster:
 #   helm install guard deploy/kubernetes/chart -f deploy/kubernetes/values-guard.yaml
 replicas: 3
 
 guard:
-  # "observe" says in the log what it would do; "yes" does it.
+  # observe: report what the guards would do. yes: promote replicas.
   mode: observe
-  # Any servers of the cluster; the guards find the others. A headless service's name will do.
-  join: redis-cluster-headless.default.svc.cluster.local:6379
+  # Any servers of the cluster, or the name of their headless service.
+  monitor: redis-cluster-headless.default.svc.cluster.local:6379
 
-# The same as the servers have.
-nodeTimeoutMs: 15000
-
-# Its `auth.conf` has requirepass, which all guards share, and guard-auth-user and
-# guard-auth-pass, as whom they speak to the servers.
+# The Secret's `auth.conf` sets requirepass, which all guards share, and guard-auth-user and
+# guard-auth-pass, with which the guards log in to the servers.
 authSecret: guard-auth

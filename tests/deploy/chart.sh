@@ -1,82 +1,120 @@
 #!/usr/bin/env bash
-# chart.sh DIRECTORY [write] - renders the chart with its defaults and with other values,
-# holds what comes out to Kubernetes' schemas, and the plain manifests to the chart.
-# DIRECTORY keeps what npm installs. With "write", the plain manifests are renewed.
+# chart.sh DIRECTORY [write] - renders the chart with Helm, for several sets of values. Checks the
+# manifests against the Kubernetes schemas, and their configuration with hearsayd.
+# DIRECTORY keeps what npm installs. With "write", the plain manifests are regenerated.
 set -euo pipefail
 mkdir -p "$1"
 WORK=$(cd "$1" && pwd)
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 CHART=deploy/kubernetes/chart
 PLAIN=deploy/kubernetes/hearsay.yaml
+GUARDS=deploy/kubernetes/values-guard.yaml
 
 cp tests/deploy/chart/* "$WORK"
 (cd "$WORK" && npm install --no-audit --no-fund --loglevel=error >/dev/null)
-
-render() {
-    node "$WORK/render.js" "$@"
-}
+rm -f "$WORK"/*.out
 
 fail() {
     echo "chart: $*" >&2
     exit 1
 }
 
+# render NAME HELM_ARGUMENTS...: values may also come from standard input, with -f -.
+render() {
+    helm template hearsay $CHART --namespace default "${@:2}" >"$WORK/$1.out"
+}
+
+# has NAME TEXT...
+has() {
+    local text
+    for text in "${@:2}"; do
+        grep -qF -- "$text" "$WORK/$1.out" || fail "the manifests '$1' lack '$text'"
+    done
+}
+
+lacks() {
+    ! grep -qF -- "$2" "$WORK/$1.out" || fail "the manifests '$1' contain '$2'"
+}
+
+# refuses MESSAGE HELM_ARGUMENTS...
+refuses() {
+    ! helm template hearsay $CHART "${@:2}" >/dev/null 2>"$WORK/error" || fail "accepted: ${*:2}"
+    grep -qF "$1" "$WORK/error" || fail "the error for '${*:2}' is: $(cat "$WORK/error")"
+}
+
+helm lint --quiet --strict $CHART
+helm lint --quiet --strict $CHART -f $GUARDS
+
+render defaults
 {
-    echo "# Made from deploy/kubernetes/chart by tools/dev deploy chart; do not edit."
+    echo "# Generated from deploy/kubernetes/chart by tools/dev deploy chart; do not edit."
     echo "#   kubectl apply -f deploy/kubernetes/hearsay.yaml"
-    render $CHART
+    grep . "$WORK/defaults.out" # Helm versions differ in their empty lines
 } >"$WORK/hearsay.yaml"
 [ "${2:-}" != write ] || cp "$WORK/hearsay.yaml" $PLAIN
 diff -u $PLAIN "$WORK/hearsay.yaml" >&2 ||
-    fail "$PLAIN is not what the chart renders to: tests/deploy/chart.sh build-package/chart write"
+    fail "$PLAIN is stale. Run: tests/deploy/chart.sh build-package/chart write"
+has defaults 'topologyKey: topology.kubernetes.io/zone' 'whenUnsatisfiable: ScheduleAnyway'
 
-cat >"$WORK/other.yaml" <<'YAML'
+# Helm reads numbers as floats, and prints a million as 1e+06.
+render other -f - <<'YAML'
 replicas: 3
 authSecret: hearsay-auth
 metricsBind: "::"
+nodeTimeoutMs: 1000000
+requireZoneSpread: true
 extraConfig: |
   loglevel verbose
   cluster-announce-human-nodename "shown"
 storage: {class: fast}
 seccompProfile: profiles/hearsay.json
 YAML
-render $CHART "$WORK/other.yaml" >"$WORK/other.out"
-for line in 'include /etc/hearsay-auth/auth.conf' 'loglevel verbose' 'storageClassName: fast' \
+has other 'include /etc/hearsay-auth/auth.conf' 'loglevel verbose' 'storageClassName: fast' \
     'replicas: 3' 'secretName: hearsay-auth' 'localhostProfile: profiles/hearsay.json' \
-    'metrics-bind ::' 'include /etc/hearsay/extra.conf'; do
-    grep -qF "$line" "$WORK/other.out" || fail "with other values there is no '$line'"
-done
-! grep -q 'protected-mode no' "$WORK/other.out" || fail "protected mode is off despite a password"
+    'metrics-bind ::' 'include /etc/hearsay/extra.conf' 'whenUnsatisfiable: DoNotSchedule' \
+    'cluster-node-timeout 1000000'
+lacks other 'protected-mode no'
 
-render $CHART deploy/kubernetes/values-guard.yaml >"$WORK/guard.out"
-for line in 'guard observe' 'join redis-cluster-headless' '- --guard-zone' 'replicas: 3'; do
-    grep -qF -- "$line" "$WORK/guard.out" || fail "among guards' manifests there is no '$line'"
-done
+render observing -f $GUARDS
+has observing 'guard observe' 'monitor redis-cluster-headless' '- --guard-zone' 'replicas: 3' \
+    'join hearsay-nodes.default.svc.cluster.local:6379' "labels['topology.kubernetes.io/zone']"
+lacks observing meet-peers
 
-# The check is seen to fire: a wrong type, a misspelt name, a function that is Helm's.
+# An unquoted yes or no is a boolean in YAML.
+render acting -f $GUARDS -f - <<<'guard: {mode: yes}'
+has acting 'guard yes'
+lacks acting "$(grep checksum/config "$WORK/observing.out")"
+render dashboard -f - <<<'guard: {mode: no, monitor: ["192.0.2.1:6379", "192.0.2.2:6379"]}'
+has dashboard 'guard no' 'monitor 192.0.2.1:6379 192.0.2.2:6379'
+
+render members -f - <<<'guard: {mode: "yes", join: "192.0.2.1:6379", zoneFrom: host}'
+has members 'guard yes' 'join 192.0.2.1:6379' spec.nodeName meet-peers
+
+refuses 'Use observe, yes or no' -f $GUARDS --set guard.mode=maybe
+refuses 'Use zone or host' -f $GUARDS --set guard.zoneFrom=rack
+refuses 'both set' -f $GUARDS --set guard.join=192.0.2.1:6379
+
+node "$WORK/validate.js" "$WORK"/*.out
+
+# The validator must reject a wrong type and a misspelled field name.
 for change in 's/periodSeconds: 5/periodSeconds: often/' \
-    's/podManagementPolicy/podManagmentPolicy/' \
-    's/{{ .Values.replicas }}/{{ .Values.replicas | quote }}/' 's/serviceName:/service:/'; do
-    rm -rf "$WORK/bad"
-    cp -r $CHART "$WORK/bad"
-    sed -i "$change" "$WORK/bad/templates/statefulset.yaml"
-    ! cmp -s $CHART/templates/statefulset.yaml "$WORK/bad/templates/statefulset.yaml" ||
-        fail "$change changes nothing"
-    ! render "$WORK/bad" >/dev/null 2>&1 || fail "$change was not noticed"
+    's/podManagementPolicy/podManagmentPolicy/'; do
+    sed "$change" "$WORK/defaults.out" >"$WORK/bad.yaml"
+    ! node "$WORK/validate.js" "$WORK/bad.yaml" 2>/dev/null || fail "$change was not noticed"
 done
 
-# The configuration in them is one that hearsayd takes, every line of extraConfig included.
-for kind in hearsay.yaml other.out guard.out; do
-    python3 - "$WORK/$kind" >"$WORK/$kind.conf" <<'PY'
+# hearsayd must accept each configuration. The zone is empty where pods have no zone label.
+for out in "$WORK"/*.out; do
+    /usr/bin/python3 - "$out" >"$out.conf" <<'PY'
 import sys
 import yaml
 
 for one in yaml.safe_load_all(open(sys.argv[1], encoding="utf-8")):
-    if one["kind"] == "ConfigMap":
+    if one and one["kind"] == "ConfigMap":
         print(one["data"]["hearsay.conf"], one["data"].get("extra.conf", ""), sep="\n")
 PY
-    sed -i -E '/^(dir|include) /d' "$WORK/$kind.conf"
-    "${HEARSAYD:-build-package/hearsayd}" "$WORK/$kind.conf" --check-config
+    sed -i -E '/^(dir|include) /d' "$out.conf"
+    "${HEARSAYD:-build-package/hearsayd}" "$out.conf" --guard-zone '' --check-config
 done
 grep -qx 'cluster-announce-human-nodename "shown"' "$WORK/other.out.conf" ||
-    fail "of several lines in extraConfig one is lost"
+    fail "a line of extraConfig is lost"

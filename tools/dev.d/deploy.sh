@@ -29,7 +29,7 @@ verb_package() {
     mkdir -p $PACKAGE_DIR
     rm -f $PACKAGE_DIR/hearsay_*.deb
     CFLAGS="$flags -fPIE" LDFLAGS="$(dpkg-buildflags --get LDFLAGS) -pie" configure $PACKAGE_DIR \
-        -DCMAKE_BUILD_TYPE=Release -DCMAKE_INSTALL_PREFIX=/usr
+        -DCMAKE_BUILD_TYPE=Release -DCMAKE_INSTALL_PREFIX=/usr -DBUILD_TESTING=OFF
     cmake --build $PACKAGE_DIR -j "$JOBS" --target deploy -- --quiet ||
         die "the package's programs do not build (above)"
     (cd $PACKAGE_DIR && quietly cpack.log cpack -G DEB) || die "cpack failed (above)"
@@ -121,9 +121,14 @@ deploy_hosts() {
     as_root unshare --net tests/deploy/hosts.sh play "$(the_package)" $BASE $dir
 }
 
-# Helm's engine and Kubernetes' schemas come from npm, whoever installed that.
+# Helm comes from conda-forge unless it is installed. Kubernetes' schemas come from npm.
 deploy_chart() {
     have npm || need nodejs npm
+    if ! have helm; then
+        [ -x $PACKAGE_DIR/helm/bin/helm ] || conda_install $PACKAGE_DIR/helm kubernetes-helm ||
+            die "the chart test needs Helm"
+        PATH=$ROOT/$PACKAGE_DIR/helm/bin:$PATH
+    fi
     tests/deploy/chart.sh $PACKAGE_DIR/chart
 }
 
@@ -135,7 +140,9 @@ deploy_ansible() {
     ansible all -i localhost, -c local -m ansible.builtin.template -a \
         "src=$ROOT/$role/templates/hearsay.conf.j2 dest=$ROOT/$dir/hearsay.conf" \
         -e "@$role/defaults/main.yml" -e ansible_host=127.0.0.1 \
-        -e '{"hearsay_password": "two words", "hearsay_extra": ["loglevel verbose"]}'
+        -e '{"hearsay_password": "two words", "hearsay_extra": ["loglevel verbose"]}' \
+        -e '{"hearsay_monitor": ["192.0.2.1:6379", "192.0.2.2:6379"]}'
+    grep -qx 'monitor 192.0.2.1:6379 192.0.2.2:6379' $dir/hearsay.conf
     grep -qx 'requirepass "two words"' $dir/hearsay.conf
     grep -qx 'loglevel verbose' $dir/hearsay.conf
     $PACKAGE_DIR/hearsayd $dir/hearsay.conf --check-config

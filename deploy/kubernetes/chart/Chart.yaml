@@ -1,6 +1,6 @@
 apiVersion: v2
 name: hearsay
-description: Nodes of a Redis or Valkey cluster's bus
+description: A cluster of hearsayd nodes, or failover guards for a Redis or Valkey cluster
 type: application
 version: 1.0.0
 appVersion: 1.0.0

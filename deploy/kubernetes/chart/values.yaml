@@ -1,7 +1,5 @@
-# The templates use nothing but Go's own template language, none of Helm's functions.
-
-# How many nodes. Three masters and a replica for each is the least that outlives
-# the loss of a node; slots are given out once, see docs/guides/deployment.md.
+# Number of nodes. Three masters with one replica each is the smallest cluster that survives the
+# loss of a node. You assign the slots once: see docs/guides/deployment.md.
 replicas: 6
 
 image:
@@ -12,51 +10,61 @@ image:
 port: 6379
 busPort: 16379
 metricsPort: 9121
-# "::" where pods have IPv6 addresses only: the probes come to this port.
+# Use "::" if pods have only IPv6 addresses. The Kubernetes probes connect to the metrics port.
 metricsBind: 0.0.0.0
 clusterDomain: cluster.local
 
-# The same on all nodes: how long a pod may be silent before it is failed over. One whose
-# process has ended is after a second (cluster-restart-timeout).
+# How long a pod may be unreachable before it is failed over. A pod whose process has exited is
+# failed over after one second (cluster-restart-timeout).
 nodeTimeoutMs: 15000
-# What tables are sized for: above what the cluster may grow to.
+# Tables are sized for this many nodes. Set it above the largest expected cluster, including a
+# monitored cluster.
 nodesMax: 1000
 maxclients: 1000
-# Threads for the network; with the owner of the state that makes two busy ones.
+# Network threads. The state-owner thread comes in addition.
 reactors: 1
-# Which networks may connect to the bus: "auto" is all private ones, as pods have.
+# Networks that may connect to the bus. "auto" allows all private networks.
 busAllow: auto
-# More lines for hearsay.conf, as many as you like.
+# Additional lines for hearsay.conf.
 extraConfig: ""
 
-# Guards beside a Redis or Valkey cluster that exists already: see values-guard.yaml.
-guard:
-  # observe or yes.
-  mode: observe
-  # Servers of that cluster, HOST:PORT with blanks between; empty: these nodes are no guards.
-  join: ""
+# true: a pod stays pending rather than unbalance the zones. Every host then needs the label
+# topology.kubernetes.io/zone. false: spreading over zones is a preference.
+requireZoneSpread: false
 
-# Name of a Secret with the keys `auth.conf` (a line "requirepass ...") and
-# `password` (the same, alone). Without one, clients of every pod are answered.
+# Guards for an existing Redis or Valkey cluster: see values-guard.yaml.
+guard:
+  # observe: report what the guards would do. yes: promote replicas. no: dashboard only.
+  mode: observe
+  # Seed addresses (HOST:PORT) of the cluster to monitor, as a list or separated by spaces.
+  monitor: ""
+  # Seed addresses for guards that become members of the cluster. Prefer monitor: some clients
+  # and operators treat every member as a server.
+  join: ""
+  # The source of each guard's guard-zone. zone: the pod label topology.kubernetes.io/zone, which
+  # Kubernetes 1.35 and later copy from the host. host: the host's name.
+  zoneFrom: zone
+
+# Name of a Secret with the keys `auth.conf` (a line "requirepass ...") and `password` (the same
+# password alone). Without a Secret, every pod may send commands.
 authSecret: ""
 
-# From `hearsayd --explain --nodes 1000 --cluster-nodes-max 1000`, with room for TLS
-# and for clients. No CPU limit: a throttled node is late with its heartbeats, and
-# late heartbeats are failures to all others.
+# From `hearsayd --explain --nodes 1000 --cluster-nodes-max 1000`, with room for TLS and clients.
+# There is no CPU limit: a throttled node sends its heartbeats late, and its peers then suspect it.
 resources:
   cpu: 100m
   memory: 64Mi
   memoryLimit: 256Mi
 
-# nodes.conf only: a few hundred bytes for each node.
+# The volume holds only state files, a few hundred bytes for each node.
 storage:
   size: 64Mi
   class: ""
 
-# Empty for the runtime's default profile. That refuses io_uring, and nodes run on epoll;
-# for io_uring, where deploy/seccomp.json lies below the kubelet's seccomp directory
-# (/var/lib/kubelet/seccomp) on every host.
+# Empty selects the runtime's default profile, which refuses io_uring, so the nodes use epoll.
+# For io_uring, copy deploy/seccomp.json below /var/lib/kubelet/seccomp on every host and give
+# its relative path here.
 seccompProfile: ""
 
-# How long a node may take to hand its slots to a replica before it stops.
+# How long a master may take to switch over to a replica before its pod stops.
 handOverSeconds: 30

@@ -11,17 +11,22 @@ data:
     cluster-port {{ .Values.busPort }}
     bind * -::*
     dir /var/lib/hearsay
-    cluster-node-timeout {{ .Values.nodeTimeoutMs }}
+    cluster-node-timeout {{ int64 .Values.nodeTimeoutMs | default .Values.nodeTimeoutMs }}
     cluster-nodes-max {{ .Values.nodesMax }}
-    maxclients {{ .Values.maxclients }}
+    maxclients {{ int64 .Values.maxclients }}
     reactors {{ .Values.reactors }}
     bus-allow {{ .Values.busAllow }}
     cluster-preferred-endpoint-type hostname
     metrics-port {{ .Values.metricsPort }}
     metrics-bind {{ or .Values.metricsBind "0.0.0.0" }}
-{{- if .Values.guard.join }}
-    guard {{ .Values.guard.mode }}
-    join {{ .Values.guard.join }}
+{{- if include "hearsay.guards" . }}
+    guard {{ include "hearsay.guardMode" . }}
+{{- end }}
+{{- if .Values.guard.monitor }}
+    monitor {{ include "hearsay.addresses" .Values.guard.monitor }}
+    join {{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:{{ .Values.port }}
+{{- else if .Values.guard.join }}
+    join {{ include "hearsay.addresses" .Values.guard.join }}
 {{- end }}
 {{- if .Values.authSecret }}
     include /etc/hearsay-auth/auth.conf
@@ -30,6 +35,5 @@ data:
 {{- end }}
 {{- if .Values.extraConfig }}
     include /etc/hearsay/extra.conf
-  # Quoted as Go does, which is YAML too: so it may have any number of lines.
-  extra.conf: {{ printf "%q" .Values.extraConfig }}
+  extra.conf: {{ quote .Values.extraConfig }}
 {{- end }}

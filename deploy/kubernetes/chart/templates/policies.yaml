@@ -1,4 +1,4 @@
-# One at a time: drains and upgrades of hosts wait until the last node is back.
+# A host drain evicts one pod at a time, and waits until that pod is ready again.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -14,9 +14,9 @@ spec:
       app.kubernetes.io/instance: {{ .Release.Name }}
 ---
 {{- if .Values.guard.join }}
-# The servers that are guarded connect to the bus; busAllow says from which networks.
+# The guarded servers connect to a member guard's bus port. busAllow limits their networks.
 {{- else }}
-# The bus is for nodes only, the other ports are for every pod.
+# Only this release's pods may reach the bus port. Every pod may reach the other ports.
 {{- end }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -1,5 +1,4 @@
-# Each pod's name, from the moment it runs: nodes must find each other before they
-# are ready, because they are ready once they have found each other.
+# Gives each pod a DNS name as soon as the pod runs, so that the nodes can find each other.
 apiVersion: v1
 kind: Service
 metadata:

@@ -8,9 +8,9 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-nodes
   replicas: {{ .Values.replicas }}
-  # All at once: after an outage nodes have to find each other.
+  # Pods start together, because the nodes must find each other after an outage.
   podManagementPolicy: Parallel
-  # In which a node that was restarted finds the others again, before the next one is.
+  # Time for a restarted node to reconnect before the next pod restarts.
   minReadySeconds: 10
   selector:
     matchLabels:
@@ -22,11 +22,13 @@ spec:
         app.kubernetes.io/name: hearsay
         app.kubernetes.io/instance: {{ .Release.Name }}
       annotations:
+        # A change of the configuration changes this value, which restarts the pods.
+        checksum/config: {{ include (print .Template.BasePath "/configmap.yaml") . | sha256sum }}
         prometheus.io/scrape: "true"
         prometheus.io/port: "{{ .Values.metricsPort }}"
     spec:
       automountServiceAccountToken: false
-      # The hand-over below, and the stop itself.
+      # Covers the preStop hook and the shutdown.
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
@@ -40,7 +42,15 @@ spec:
 {{- else }}
           type: RuntimeDefault
 {{- end }}
-      # Never two of them on one host, if there are hosts enough.
+      # Spread the pods over zones, and then over hosts.
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: {{ if .Values.requireZoneSpread }}DoNotSchedule{{ else }}ScheduleAnyway{{ end }}
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: hearsay
+              app.kubernetes.io/instance: {{ .Release.Name }}
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -55,21 +65,29 @@ spec:
         - name: hearsayd
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          # A pod comes back with another address and the same name: it tells both.
+          # A restarted pod has a new address and the same name. The node announces both.
           args:
             - /etc/hearsay/hearsay.conf
             - --cluster-announce-ip
             - $(POD_IP)
             - --cluster-announce-hostname
             - $(POD_NAME).{{ .Release.Name }}-nodes.$(POD_NAMESPACE).svc.{{ .Values.clusterDomain }}
-{{- if .Values.guard.join }}
+{{- if include "hearsay.guards" . }}
             - --guard-zone
-            - $(NODE_NAME)
+            - $(ZONE)
 {{- end }}
           env:
-{{- if .Values.guard.join }}
-            - name: NODE_NAME
+{{- if include "hearsay.guards" . }}
+            - name: ZONE
+{{- if eq .Values.guard.zoneFrom "zone" }}
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['topology.kubernetes.io/zone']
+{{- else if eq .Values.guard.zoneFrom "host" }}
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+{{- else }}
+{{- fail (printf "guard.zoneFrom is %q. Use zone or host." (toString .Values.guard.zoneFrom)) }}
+{{- end }}
 {{- end }}
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
@@ -99,16 +117,18 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
-          # Its own state, not the cluster's (/readyz): while that is down hosts must still
-          # be drained and upgrades go on.
+          # The state of this process, not of the cluster (/readyz). Host drains and upgrades
+          # must be able to continue while the cluster is down.
           readinessProbe:
             httpGet: {path: /healthz, port: metrics}
             periodSeconds: 5
             timeoutSeconds: 3
+{{- if not .Values.guard.monitor }}
           lifecycle:
             preStop:
               exec:
                 command: [/usr/share/hearsay/hand-over, "{{ .Values.handOverSeconds }}"]
+{{- end }}
           resources:
             requests:
               cpu: {{ .Values.resources.cpu }}
@@ -128,8 +148,9 @@ spec:
             - name: auth
               mountPath: /etc/hearsay-auth
 {{- end }}
-        # Introduces the node to every pod of the set that it does not know the address
-        # of: that forms the cluster, and heals it when all pods move at once.
+{{- if not .Values.guard.monitor }}
+        # Sends CLUSTER MEET for each pod address that the node does not know. This forms the
+        # cluster, and repairs the cluster when all pods get new addresses at once.
         - name: peers
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
@@ -150,6 +171,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
             seccompProfile: {type: RuntimeDefault}
+{{- end }}
       volumes:
         - name: config
           configMap: {name: {{ .Release.Name }}}

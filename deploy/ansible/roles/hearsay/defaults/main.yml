@@ -7,6 +7,8 @@ hearsay_node_timeout_ms: 15000
 # Whose cluster a new node joins: any of its members, HOST:PORT. By default the play's other hosts.
 hearsay_join: "{{ ansible_play_hosts_all | map('extract', hostvars, 'ansible_host')
   | product([hearsay_port]) | map('join', ':') | list }}"
+# Seed addresses (HOST:PORT) of a Redis or Valkey cluster to monitor. The hosts then join each other.
+hearsay_monitor: []
 # 0: as many as hearsayd's own default and the limit of open files allow.
 hearsay_nodes_max: 0
 # Empty: only clients of the host itself are answered.
