@@ -10,37 +10,21 @@
  * busy, and has longer. With TLS on the bus nobody is asked; the others tell of such a twin
  * (+twin). */
 #include "daemon_int.h"
-#include "talk.h"
 
-#include <errno.h>
-#include <poll.h>
+#include "hearsay/client.h"
+
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 enum { CONNECT_MS = 300, ANSWER_MS = 5000, ANSWER_N = HS_OFF_SENDER + HS_ID_LEN };
 
-static bool send_ping(const struct talk *t)
+static bool send_ping(struct hs_remote *peer)
 {
     uint8_t frame[HS_HDR_LEN];
     struct hs_hdr h = {.myip = "", .flags = HS_NODE_MASTER, .state = 1};
     memset(h.sender.hex, '0', sizeof(h.sender.hex));
     hs_wire_build_hdr(frame, &h);
     hs_wire_finish(frame, HS_MSG_PING, 0, 0, sizeof(frame));
-    return send(t->fd, frame, sizeof(frame), MSG_NOSIGNAL) == sizeof(frame);
-}
-
-static bool read_answer(const struct talk *t, uint8_t answer[ANSWER_N])
-{
-    for (size_t n = 0; n < ANSWER_N;) {
-        ssize_t got = recv(t->fd, answer + n, ANSWER_N - n, 0);
-        if (got < 0 && errno == EAGAIN && talk_await(t, POLLIN) == 0)
-            continue;
-        if (got <= 0)
-            return false;
-        n += (size_t)got;
-    }
-    return true;
+    return hs_remote_write(peer, frame, sizeof(frame)) == 0;
 }
 
 bool daemon_who_answers(const char *ip, uint16_t cport, const atomic_bool *stop,
@@ -48,13 +32,14 @@ bool daemon_who_answers(const char *ip, uint16_t cport, const atomic_bool *stop,
 {
     uint8_t answer[ANSWER_N];
     uint32_t len;
-    struct talk t = {.fd = -1, .stop = stop};
-    if (talk_dial(&t, ip, cport, CONNECT_MS) != 0)
+    struct hs_remote peer;
+    struct hs_remote_conf conf = {
+        .host = ip, .port = cport, .connect_ms = CONNECT_MS, .reply_ms = ANSWER_MS, .stop = stop};
+    if (hs_remote_open(&peer, &conf) != 0)
         return false;
-    t.until_ms = hs_clock().mono.ms + ANSWER_MS;
-    bool is_node = send_ping(&t) && read_answer(&t, answer) &&
+    bool is_node = send_ping(&peer) && hs_remote_read(&peer, answer, sizeof(answer)) == 0 &&
                    hs_wire_frame_len(answer, sizeof(answer), UINT32_MAX, &len) == HS_WIRE_OK;
-    close(t.fd);
+    hs_remote_close(&peer);
     if (is_node)
         memcpy(id->hex, answer + HS_OFF_SENDER, HS_ID_LEN);
     return is_node;

@@ -1,0 +1,63 @@
+/* tls.c - the client's TLS context and handshake. */
+#include "client_int.h"
+
+#include <errno.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <stdio.h>
+#include <string.h>
+
+/* NULL, or the file that could not be loaded. */
+static const char *load_files(SSL_CTX *tls, const struct hs_remote_tls_conf *conf)
+{
+    const char *key = conf->key_file != NULL ? conf->key_file : conf->cert_file;
+    if (conf->ca_file == NULL && conf->ca_dir == NULL)
+        SSL_CTX_set_default_verify_paths(tls);
+    else if (SSL_CTX_load_verify_locations(tls, conf->ca_file, conf->ca_dir) != 1)
+        return conf->ca_file != NULL ? conf->ca_file : conf->ca_dir;
+    if (conf->cert_file != NULL && SSL_CTX_use_certificate_chain_file(tls, conf->cert_file) != 1)
+        return conf->cert_file;
+    if (key != NULL && SSL_CTX_use_PrivateKey_file(tls, key, SSL_FILETYPE_PEM) != 1)
+        return key;
+    return NULL;
+}
+
+SSL_CTX *hs_remote_tls_create(const struct hs_remote_tls_conf *conf, char *why, size_t why_n)
+{
+    SSL_CTX *tls = SSL_CTX_new(TLS_client_method());
+    const char *bad = tls == NULL ? "OpenSSL" : load_files(tls, conf);
+    if (bad != NULL) {
+        unsigned long code = ERR_get_error();
+        const char *reason =
+            ERR_SYSTEM_ERROR(code) ? strerror(ERR_GET_REASON(code)) : ERR_reason_error_string(code);
+        snprintf(why, why_n, "cannot load %s: %s", bad, reason != NULL ? reason : "unknown error");
+        ERR_clear_error();
+        SSL_CTX_free(tls);
+        return NULL;
+    }
+    SSL_CTX_set_min_proto_version(tls, TLS1_2_VERSION);
+    SSL_CTX_set_options(tls, SSL_OP_IGNORE_UNEXPECTED_EOF); /* RESP detects truncation itself */
+    SSL_CTX_set_verify(tls, conf->is_insecure ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, NULL);
+    return tls;
+}
+
+void hs_remote_tls_destroy(SSL_CTX *tls)
+{
+    SSL_CTX_free(tls);
+}
+
+int client_handshake(struct hs_remote *r, const struct hs_remote_conf *conf)
+{
+    r->ssl = SSL_new(conf->tls);
+    if (r->ssl == NULL || SSL_set_fd(r->ssl, r->fd) != 1)
+        return client_fail_errno(r, -ENOMEM);
+    if (conf->sni != NULL && SSL_set_tlsext_host_name(r->ssl, conf->sni) != 1)
+        return client_fail(r, -EINVAL, "TLS: invalid server name");
+    client_deadline(r, conf->connect_ms);
+    int err = 0;
+    for (int result; err == 0 && (result = SSL_connect(r->ssl)) != 1;)
+        err = client_await_tls(r, result);
+    if (err == -ETIMEDOUT || err == -ECONNRESET)
+        return client_fail(r, err, "the server did not complete the TLS handshake");
+    return err;
+}
