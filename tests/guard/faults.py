@@ -2,8 +2,10 @@
 core, and what befalls a master and its guards at random.
 
 The rules are nftables' in the network namespace of the test, so they can touch nobody else."""
+import contextlib
 import random
 import socket
+import struct
 import subprocess
 import threading
 import time
@@ -48,17 +50,24 @@ class Wall:
 
 
 class Proxy:
-    """Takes every connection and passes it on. When nobody is behind it any more, it still
-    takes them, and closes them: as port mappings and load balancers do. What comes for the
-    server is shown to `before` first. It hides nobody's address: servers go by it."""
+    """Accepts every connection and forwards it, from the client's own address.
+
+    `dead` says what it does with a new connection when nothing listens behind it: "close" like
+    docker-proxy, "reset" like a mesh sidecar, or "late", a close after some retries like a load
+    balancer. Data for the server is shown to `before` first."""
+
+    RETRIES_S = 0.3
 
     def __init__(self, here: typing.Tuple[str, int], there: typing.Tuple[str, int],
-                 before: typing.Callable[[bytes], None] = lambda data: None) -> None:
-        self.there, self.before = there, before
+                 before: typing.Callable[[bytes], None] = lambda data: None,
+                 dead: str = "close") -> None:
+        self.there, self.before, self.dead = there, before, dead
         self.listener = socket.create_server(here)
         threading.Thread(target=self._accept, daemon=True).start()
 
     def close(self) -> None:
+        with contextlib.suppress(OSError):
+            self.listener.shutdown(socket.SHUT_RDWR)  # ends the accept() in progress
         self.listener.close()
 
     def _accept(self) -> None:
@@ -70,11 +79,20 @@ class Proxy:
             try:
                 far = socket.create_connection(self.there, 5, (source[0], 0))
             except OSError:
-                near.close()
+                self._turn_away(near)
                 continue
             far.settimeout(None)
             for ends in ((near, far, self.before), (far, near, lambda data: None)):
+                ends[1].setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 threading.Thread(target=self._pass_on, args=ends, daemon=True).start()
+
+    def _turn_away(self, near: socket.socket) -> None:
+        if self.dead == "reset":
+            near.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        if self.dead == "late":
+            threading.Timer(self.RETRIES_S, near.close).start()
+        else:
+            near.close()
 
     @staticmethod
     def _pass_on(source: socket.socket, sink: socket.socket,
@@ -90,6 +108,17 @@ class Proxy:
                 end.shutdown(socket.SHUT_RDWR)
             except OSError:
                 pass
+
+
+def behind_proxy(cluster: Guarded, server: Server, **how: typing.Any) -> typing.List[Proxy]:
+    """Puts a proxy before both ports of a server that has not started yet."""
+    host = server.host.replace("127.0.1.", "127.0.3.")
+    proxies = [Proxy((host, mapped), (server.host, real), **how)
+               for real, mapped in ((server.port, 9000), (server.cport, 9001))]
+    for proxy in proxies:
+        cluster.case.addCleanup(proxy.close)
+    server.announce(host, 9000, 9001)
+    return proxies
 
 
 class Starved:

@@ -3,11 +3,14 @@
 
     figures.py [SERVER...] [killed] [restarted] [no-password] [5-of-12] [13-of-40]
 
-SERVER is a redis-server or valkey-server (default: Debian's). HS_GUARDS=0 shows the servers
-alone. Every time is from the signal to the first write that another server of the shard takes.
+SERVER is a redis-server or valkey-server (default: Debian's). Each time runs from the signal to
+the first write that another server of the shard acknowledges. `killed` takes about 20 s for each
+server. HS_GUARDS=0 measures the servers alone, which takes about 20 s for each run; HS_RUNS sets
+the number of runs (10). HS_GUARD_MODE=member measures member guards.
 """
 import datetime
 import os
+import random
 import re
 import statistics
 import subprocess
@@ -16,32 +19,18 @@ import time
 import typing
 
 import guarded
-from guarded import Conf, Guarded, Server
+from guarded import Conf, Guarded, Run, Server
 from writers import Writers
 import process
 
 TIMEOUT_MS = 15000
-RUNS = 10
+SHARDS = 10
+RUNS = min(int(os.environ.get("HS_RUNS", "10")), SHARDS)
 PATIENCE_S = 120
 RESTART_S = 0.1
 SETTLE_S = 5
 SECRET: Conf = {"requirepass": "secret", "masterauth": "secret"}
 TOLD = re.compile(r"^\S+ (.*?) . Forced failover user request accepted", re.M)
-
-
-class Run:
-    """What the harness takes for a test case: who owns the processes."""
-
-    def __init__(self) -> None:
-        self.owned_nodes: typing.List[process.Node] = []
-
-    def __enter__(self) -> "Run":
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        odd = process.end(self.owned_nodes)
-        if odd:
-            print(odd[-2000:], file=sys.stderr)
 
 
 def told_after(replica: Server, killed_at: float) -> typing.Optional[float]:
@@ -58,17 +47,12 @@ def show(what: str, seconds: typing.Sequence[float], more: str = "") -> None:
 
 
 def one_by_one(restart: bool) -> typing.Tuple[typing.List[float], typing.List[float], int]:
-    """Each server of five shards is killed once: the masters first, then those who took their
-    place. How soon the shard took writes, how soon the replica was told, how many writes were
-    lost beyond the one that a dying master may have told nobody."""
+    """Kills one master after the other. Returns how soon each shard took writes, how soon each
+    replica got its order, and the lost writes beyond the last one before each crash."""
     took, told, lost = [], [], 0
     with Run() as run:
-        cluster = Guarded(run, shards=RUNS // 2, timeout_ms=TIMEOUT_MS).start()
-        for turn, server in enumerate(cluster.servers):
-            if turn == len(cluster.masters):
-                cluster.wait(cluster.is_whole, PATIENCE_S, "those who were killed are replicas")
-                cluster.wait(cluster.guards_ready, PATIENCE_S, "the guards would tell them")
-            replica = next(s for s in cluster.shard(server.shard) if s is not server)
+        cluster = Guarded(run, shards=SHARDS, timeout_ms=TIMEOUT_MS).start()
+        for server, replica in zip(cluster.masters[:RUNS], cluster.replicas):
             writers = Writers(cluster, [server.shard], pace_s=0.001)
             since, wall = server.die(), time.time()
             wall -= time.monotonic() - since
@@ -82,7 +66,10 @@ def one_by_one(restart: bool) -> typing.Tuple[typing.List[float], typing.List[fl
                 server.wait_ready()
             else:
                 server.start()
-            time.sleep(1)
+            cluster.wait(lambda s=server: s.fields().get("master_link_status") == "up", PATIENCE_S,
+                         f"{server.name} is a replica")
+            # The servers' timers run ten times a second; the next kill must not keep their phase.
+            time.sleep(random.uniform(0.2, 0.3))
             lost += max(0, writers.stop().lost(server.shard) - 1)
     return took, told, lost
 
@@ -91,7 +78,7 @@ def killed() -> None:
     took, told, _ = one_by_one(restart=False)
     show(f"a master is killed, {len(took)} runs", took)
     if told:
-        show("    its replica is told after", told)
+        show("    its replica gets the order after", told)
 
 
 def restarted() -> None:
@@ -101,10 +88,10 @@ def restarted() -> None:
 
 
 def no_password() -> None:
-    """The guards cannot tell the replica, so they tell the masters over the bus."""
+    """Member guards that cannot send commands report the failure over the bus."""
     took = []
     with Run() as run:
-        cluster = Guarded(run, shards=RUNS // 2, timeout_ms=TIMEOUT_MS, conf=SECRET)
+        cluster = Guarded(run, shards=5, timeout_ms=TIMEOUT_MS, conf=SECRET, mode="member")
         cluster.start(ready=False)
         for master in cluster.masters:
             cluster.settle(SETTLE_S)
@@ -113,7 +100,7 @@ def no_password() -> None:
             writers.stop()
             master.start()
             cluster.wait(cluster.is_whole, PATIENCE_S, f"{master.name} is a replica")
-    show(f"... and guards have no password, {len(took)} runs", took)
+    show(f"... member guards without a password, {len(took)} runs", took)
 
 
 def together(dead: int, shards: int) -> None:
@@ -149,7 +136,8 @@ def main() -> None:
         return
     guarded.alone()
     maker, version = process.Redis.maker, ".".join(map(str, process.Redis.version))
-    print(f"== {maker.capitalize()} {version}{'' if guarded.GUARDED else ' alone'},"
+    guards = f"{guarded.MODE} mode" if guarded.GUARDED else "no guards"
+    print(f"== {maker.capitalize()} {version}, {guards},"
           f" node timeout {TIMEOUT_MS // 1000} s, {os.cpu_count()} cores", flush=True)
     for name in names or FIGURES:
         FIGURES[name]()

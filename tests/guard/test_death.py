@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 """Claims: a master whose process has died is replaced at once, whatever killed it; nothing
 is lost that its replica had, and the other shards notice nothing."""
+import resource
+import signal
 import time
 
-import guarded
+import guarded  # it knows where harness is
 from claims import Claims
 from guarded import Guarded, few
 from writers import Writers
+import harness
 
 
 class Death(Claims):
@@ -19,6 +22,38 @@ class Death(Claims):
         time.sleep(1)
         self.unharmed(writers, [master], lost=1)
         self.assertLessEqual(cluster.told(), 1, "one order is enough")
+
+    @few
+    def test_member_guards_replace_a_killed_master(self) -> None:
+        cluster = Guarded(self, mode="member").start()
+        master, writers = cluster.masters[0], Writers(cluster)
+        self.replaced(cluster, writers, master, master.die())
+        self.unharmed(writers, [master], lost=1)
+
+    def test_a_master_that_is_shut_down_by_command_is_replaced(self) -> None:
+        cluster = Guarded(self).start()
+        writers = Writers(cluster)
+        for master, how in zip(cluster.masters, ("SAVE", "NOSAVE")):
+            since = time.monotonic()
+            with self.assertRaises(ConnectionError):
+                master.call("SHUTDOWN", how)
+            self.replaced(cluster, writers, master, since)
+            master.reap()
+        self.unharmed(writers, cluster.masters[:2])
+
+    def test_a_master_that_segfaults_is_replaced(self) -> None:
+        """The memory test after a crash keeps the sockets open, so the check advises against it."""
+        cluster = Guarded(self).start()
+        cluster.wait_check("crash-memcheck-enabled", "ok, but")
+        master, writers = cluster.masters[0], Writers(cluster)
+        master.configure("crash-memcheck-enabled", "no")
+        master.call("SETRANGE", cluster.key(0, "large"), 100_000_000, "x")
+        resource.prlimit(master.proc.pid, resource.RLIMIT_CORE, (0, 0))
+        since = time.monotonic()
+        master.proc.send_signal(signal.SIGSEGV)
+        self.replaced(cluster, writers, master, since)
+        master.reap()
+        self.unharmed(writers, [master], lost=1)
 
     def test_a_master_killed_while_it_saves_is_replaced(self) -> None:
         """Its child keeps the old connections open for up to two seconds."""
@@ -33,6 +68,7 @@ class Death(Claims):
         time.sleep(1)
         self.unharmed(writers, [master], lost=1)
 
+    @harness.redis_is(since=(7,), why="it does not wait for its replicas at shutdown")
     def test_a_master_that_waits_for_its_replica_loses_nothing(self) -> None:
         """SIGTERM: it takes no writes any more, and ends when its replica has them all."""
         cluster = Guarded(self).start()

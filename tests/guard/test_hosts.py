@@ -13,7 +13,8 @@ from guarded import Case, Server, few, formed, harness, process
 SHARDS = 3
 PORT = 6379
 # As README.md and docs/guides/failover-guards.md have it, but for the zone.
-COMMAND = "--join 10.0.0.1:6379 --guard yes --guard-zone"
+COMMAND = {"monitor": "--monitor 10.0.0.1:6379 --join 10.0.0.101 10.0.0.102 10.0.0.103",
+           "member": "--join 10.0.0.1:6379"}[guarded.MODE] + " --guard yes --guard-zone"
 
 
 def run(command: str) -> None:
@@ -47,7 +48,8 @@ class FarServer(Server):
     """With the port and the node timeout that servers have by default."""
 
     def __init__(self, index: int, host: Host) -> None:
-        super().__init__(index, 15000, {"bind": host.address, "bind-source-addr": host.address})
+        super().__init__(index, 15000, {"bind": host.address})
+        self.conf.pop("bind-source-addr", None)
         self.host, self.inside = host.address, host.inside
         self.move(PORT)
         self.shard = index % SHARDS

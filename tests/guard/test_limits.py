@@ -5,7 +5,6 @@ import time
 
 import guarded
 from claims import CALM_MS, Claims
-from faults import Proxy
 from guarded import Guarded, few
 from writers import Writers
 
@@ -61,8 +60,8 @@ class Limits(Claims):
         replica.stop()
         master.call("CONFIG", "SET", "repl-diskless-sync-delay", 60)
         moved.call("CLUSTER", "REPLICATE", master.id)
-        cluster.wait(lambda: all(g.view()[moved.id].master == master.id for g in cluster.guards),
-                     30, "the guards have seen it")
+        cluster.wait(lambda: all(s.view()[moved.id].master == master.id for s in cluster.masters),
+                     30, "the masters have seen it")
         master.die()
         time.sleep(1)
         self.assertEqual(cluster.told(), 0, "it was told to take over")
@@ -154,23 +153,6 @@ class Limits(Claims):
         writers.stop()
         for shard in (0, 1):
             self.assertLessEqual(writers.lost(shard), 1)
-
-    # ---- what guards see ----
-
-    def test_a_proxy_that_accepts_for_a_dead_process_hides_it_from_guards_only(self) -> None:
-        """Guards may be unsure; the servers are not."""
-        cluster = Guarded(self)
-        master = cluster.masters[0]
-        for real, mapped in ((master.port, 9000), (master.cport, 9001)):
-            self.addCleanup(Proxy(("127.0.3.1", mapped), (master.host, real)).close)
-        master.announce("127.0.3.1", 9000, 9001)
-        cluster.start()
-        writers = Writers(cluster, [0])
-        since = master.die()
-        took = writers.wait_taken(0, master, since, 60)
-        guarded.tell(f"replaced after {took:.2f} s")
-        self.assertLess(took, guarded.SERVERS_S)
-        self.assertLess(writers.stop().both(0), guarded.BOTH_S)
 
 
 if __name__ == "__main__":

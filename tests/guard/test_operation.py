@@ -2,19 +2,20 @@
 """Claims: guards act with the rights and certificates they are given, say so when these do not
 do, leave it to the servers then, and go on when one of them fails in the middle."""
 import pathlib
+import re
 import shutil
 import tempfile
 import time
 
 import guarded  # it knows where certs is
 from claims import CALM_MS, Claims
-from faults import Proxy, Wall
+from faults import Wall, behind_proxy
 from guarded import Guarded, few
 from writers import Writers
 import certs
 
-RIGHTS = "resetkeys resetchannels -@all +ping +info +role +cluster|failover"
-REFUSED = r"127\.0\.1\.\d+:700\d said: WRONGPASS"
+RIGHTS = "resetkeys resetchannels -@all +ping +info +cluster|failover +cluster|nodes +config|get"
+REFUSED = guarded.SERVER_ADDRESS + r".*WRONGPASS"
 
 
 class Operation(Claims):
@@ -46,12 +47,13 @@ class Operation(Claims):
         for guard in cluster.guards:
             self.assertFalse(guard.is_ready())
             self.assertRegex(guard.call("HEARSAY", "GUARD", "CHECK"), REFUSED)
-            self.assertRegex(guard.log_text(),
-                             f"guard-auth-pass are right: {REFUSED}")
+            self.assertTrue(guard.check("BAD"))
+            self.assertRegex(guard.log_text(), "WRONGPASS")
         self.assertLess(self.killed(cluster), guarded.SERVERS_S)
 
-    def test_without_a_password_the_servers_are_told_by_the_bus(self) -> None:
-        cluster = Guarded(self, conf={"requirepass": "secret", "masterauth": "secret"})
+    def test_member_guards_without_a_password_use_the_bus(self) -> None:
+        cluster = Guarded(self, conf={"requirepass": "secret", "masterauth": "secret"},
+                          mode="member")
         cluster.start(ready=False)
         cluster.settle(3)
         self.assertLess(self.killed(cluster), cluster.at_once_s())
@@ -72,14 +74,15 @@ class Operation(Claims):
         cluster = Guarded(self).start()
         first, second, third = cluster.guards
 
-        def check() -> str:
-            return third.call("HEARSAY", "GUARD", "CHECK")
+        def warns(pattern: str) -> bool:
+            return any(re.search(pattern, line) for line in third.check("BAD")
+                       + third.check("ok, but"))
 
-        cluster.wait(lambda: "BAD" not in check(), 10, "all is well")
+        cluster.wait(lambda: not third.check("BAD") and not warns("guard-zone"), 10, "all is well")
         first.call("CONFIG", "SET", "guard-zone", "b")
-        cluster.wait(lambda: "2 of 3 guards stand in zone b" in check(), 10, "it is noticed")
+        cluster.wait(lambda: warns("2 of 3 guards.* zone .?b"), 10, "it is noticed")
         second.call("CONFIG", "SET", "guard-zone", "")
-        cluster.wait(lambda: "1 of 3 guards do not say" in check(), 10, "it is missed")
+        cluster.wait(lambda: warns("1 of 3 guards.*zone"), 10, "it is missed")
 
     # ---- guards that fail ----
 
@@ -120,7 +123,7 @@ class Operation(Claims):
 
     def test_a_guard_without_a_network_neither_acts_nor_hinders(self) -> None:
         cluster = Guarded(self, timeout_ms=CALM_MS).start()
-        wall, lonely = Wall(), cluster.guards[0]
+        wall, lonely = Wall(cluster), cluster.guards[0]
         others = [n.host for n in cluster.nodes if n is not lonely]
         with self.nothing_happens(cluster):
             wall.cut([lonely.host], others)
@@ -145,8 +148,7 @@ class Operation(Claims):
 
     def test_a_pause_reaches_all_guards_and_ends(self) -> None:
         cluster = Guarded(self).start()
-        self.assertIn("a number of seconds",
-                      cluster.guards[0].text("HEARSAY", "GUARD", "PAUSE", "10m"))
+        self.assertRegex(cluster.guards[0].text("HEARSAY", "GUARD", "PAUSE", "soon"), "^-ERR")
         cluster.guards[0].call("HEARSAY", "GUARD", "PAUSE", 60, "new", "kernels")
         cluster.wait(lambda: all("guard_pause_reason:new kernels\r\n" in g.call("HEARSAY", "GUARD")
                                  for g in cluster.guards), 10, "all pause, and say why")
@@ -160,13 +162,12 @@ class Operation(Claims):
     def test_a_master_hands_over_when_an_operator_says_so(self) -> None:
         cluster = Guarded(self).start()
         master, guard = cluster.masters[0], cluster.guards[0]
-        name = f"{master.host}:{master.port}"
 
         def has_handed_over() -> bool:
             """Where some server gets no core for long, it may take a second order."""
-            said = guard.text("HEARSAY", "GUARD", "SWITCHOVER", name)
+            said = guard.text("HEARSAY", "GUARD", "SWITCHOVER", master.endpoint)
             guarded.tell(said)
-            return f" took over from {name} in " in said or f"{name} is a replica already" in said
+            return not said.startswith("-") or "slave" in master.me().flags
         writers = Writers(cluster)
         cluster.wait(has_handed_over, 60, "a replica takes over")
         self.assertIs(cluster.master(0), cluster.replicas[0])
@@ -187,15 +188,13 @@ class Operation(Claims):
             if b"'FAILOVER'" in data or data.endswith(b"FAILOVER\r\n"):
                 replica.pause()
                 stopped.append(data)
-        for real, mapped in ((replica.port, 9000), (replica.cport, 9001)):
-            self.addCleanup(Proxy(("127.0.3.1", mapped), (replica.host, real), before).close)
-        replica.announce("127.0.3.1", 9000, 9001)
+        behind_proxy(cluster, replica, before=before)
         cluster.start()
         with self.nothing_happens(cluster):
             for guard in cluster.guards[:1]:
-                said = guard.text("HEARSAY", "GUARD", "SWITCHOVER", f"{master.host}:{master.port}")
+                said = guard.text("HEARSAY", "GUARD", "SWITCHOVER", master.endpoint)
                 guarded.tell(said)
-                self.assertIn("no switchover", said)
+                self.assertRegex(said, "^-ERR")
                 self.assertEqual(len(stopped), 1, "it was not told")
                 replica.resume()
 
@@ -203,6 +202,7 @@ class Operation(Claims):
         cluster = Guarded(self, guard_conf={"guard": "observe"}).start()
         self.assertGreater(self.killed(cluster), cluster.timeout_ms / 1000)
         self.assertEqual(cluster.told(), 0)
+        self.assertEqual({e["how"] for e in cluster.events("+guard-told")}, {"observe"})
 
 
 if __name__ == "__main__":

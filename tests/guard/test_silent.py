@@ -16,7 +16,7 @@ class Silent(Claims):
     def replaced_after(self, conf: Conf) -> float:
         cluster = Guarded(self, timeout_ms=CALM_MS, guard_conf=conf).start()
         master = cluster.masters[0]
-        writers, wall = Writers(cluster, [0]), Wall()
+        writers, wall = Writers(cluster, [0]), Wall(cluster)
         since = time.monotonic()
         wall.cut([master.host], [n.host for n in cluster.nodes if n is not master])
         took = writers.wait_taken(0, master, since, CALM_MS / 1000)
@@ -41,7 +41,7 @@ class Silent(Claims):
             script.chmod(0o755)
             cluster = Guarded(self, timeout_ms=CALM_MS,
                               guard_conf={"guard-fence-script": script}).start()
-            Wall().cut([cluster.masters[0].host], [g.host for g in cluster.guards[:1]])
+            Wall(cluster).cut([cluster.masters[0].host], [g.host for g in cluster.guards[:1]])
             cluster.settle(8)
             self.assertFalse(calls.exists(), "the script was called")
             self.assertEqual(cluster.told(), 0)

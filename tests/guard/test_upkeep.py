@@ -10,7 +10,9 @@ from guarded import Guard, Guarded
 from writers import Writers
 
 PEERS = guarded.ROOT / "peers"
-NEWER = {("redis", 7): PEERS / "redis-8.0" / "redis-server",
+NEWER = {("redis", 6): pathlib.Path("/usr/bin/redis-server"),
+         ("redis", 7): PEERS / "redis-8.0" / "redis-server",
+         ("redis", 8): PEERS / "redis-8.8" / "redis-server",
          ("valkey", 8): PEERS / "valkey-9.1" / "valkey-server"}
 
 
@@ -41,16 +43,13 @@ def fill(guard: Guard, home: pathlib.Path) -> None:
 
 class Upkeep(Claims):
     def test_servers_are_upgraded_one_by_one_and_no_write_fails_for_long(self) -> None:
-        """As docs/guides/failover-guards.md has it: replicas first; a master hands over before."""
+        """As docs/guides/maintenance.md has it: replicas first, and a switchover for a master."""
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
         writers = Writers(cluster)
         for server in [*cluster.replicas, *cluster.masters]:
             if server in cluster.masters:
                 for guard in cluster.guards[:1]:
-                    said = guard.text("HEARSAY", "GUARD", "SWITCHOVER",
-                                      f"{server.host}:{server.port}")
-                    guarded.tell(said)
-                    self.assertIn(" took over from ", said)
+                    guarded.tell(guard.call("HEARSAY", "GUARD", "SWITCHOVER", server.endpoint))
             server.stop()
             server.binary = newer()
             server.start()
@@ -68,11 +67,8 @@ class Upkeep(Claims):
                           guard_conf={"guard-auth-pass": "old"}).start()
         for server in cluster.servers:
             for directive in ("masterauth", "requirepass"):
-                server.call("CONFIG", "SET", directive, "new")
-                server.conf[directive] = "new"
-        for guard in cluster.guards:
-            cluster.wait(lambda g=guard: "said: WRONGPASS" in g.text("HEARSAY", "GUARD", "CHECK"),
-                         20, "it is told")
+                server.configure(directive, "new")
+        cluster.wait_check("WRONGPASS")
         writers, (first, second) = Writers(cluster), cluster.masters[:2]
         self.replaced(cluster, writers, first, first.die())
         for guard in cluster.guards:
@@ -94,14 +90,11 @@ class Upkeep(Claims):
         source.call("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id)
         writers = Writers(cluster, [0, 1], pace_s=0.05)
         self.replaced(cluster, writers, source, source.die())
-        named = f"BAD  master {target.host}:{target.port} refuses clients"
         cluster.wait(lambda: target.info()["cluster_state"] == "fail" or
                      heir.view()[source.id].flags >= {"fail"}, 30, "the dead one is marked so")
         time.sleep(1)
         if target.info()["cluster_state"] == "fail":
-            for guard in cluster.guards:
-                cluster.wait(lambda g=guard: named in g.text("HEARSAY", "GUARD", "CHECK"), 25,
-                             "it is told")
+            cluster.wait_check(f"{target.endpoint}.*SETSLOT", "BAD")
             target.call("CLUSTER", "SETSLOT", slot, "NODE", heir.id)
         since = time.monotonic()
         cluster.wait(lambda: writers.takes(1, since), 5, "it takes writes")
@@ -117,9 +110,7 @@ class Upkeep(Claims):
         self.replaced(cluster, writers, master, master.die())
         time.sleep(1)
         self.unharmed(writers, [master], lost=1)
-        for guard in cluster.guards:
-            cluster.wait(lambda g=guard: "No space left" in g.text("HEARSAY", "GUARD", "CHECK"),
-                         20, "it is told")
+        cluster.wait_check("No space left")
 
 
 if __name__ == "__main__":

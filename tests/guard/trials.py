@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
-"""Every situation of this folder against one server after the other, and a table.
+"""Runs the tests of this folder against each server in turn, and prints a table.
 
     trials.py [--side-by-side N] [--without-guards] [SERVER...] [WORD...]
 
-SERVER is a redis-server or valkey-server (default: Debian's); of the tests only those are
-run whose name has one of the words. What a failed one printed is in build/trials.
+SERVER is a redis-server or valkey-server (default: Debian's). With WORDs, only the tests whose
+file or name contains one are run. Each test's output is in build/trials. HS_GUARD_MODE=member
+runs the guards as cluster members.
 """
 import argparse
+import collections
 import concurrent.futures
 import os
 import pathlib
@@ -21,7 +23,7 @@ OUT = HERE.parents[1] / "build" / "trials"
 
 
 class Outcome(typing.NamedTuple):
-    passed: bool
+    verdict: str  # passed, FAILED, or n/a for a test about other server versions
     seconds: float
     told: typing.List[str]  # the lines with its figures
 
@@ -42,13 +44,16 @@ def tests(words: typing.Sequence[str]) -> typing.List[typing.Tuple[pathlib.Path,
 
 def run(path: pathlib.Path, name: str, server: str, version: str, guards: bool) -> Outcome:
     begun = time.monotonic()
-    log = OUT / f"{version}{'' if guards else '-alone'}-{name}.log"
+    mode = os.environ.get("HS_GUARD_MODE", "monitor") if guards else "alone"
+    log = OUT / f"{version}-{mode}-{name}.log"
     env = {**os.environ, "HS_REDIS_SERVER": server, "HS_GUARDS": str(int(guards))}
     with open(log, "w", encoding="utf-8") as out:
         status = subprocess.run([sys.executable, str(path), name], stdin=subprocess.DEVNULL,
                                 stdout=out, stderr=out, env=env, check=False).returncode
-    told = re.findall(r"^  = (.*)", log.read_text(errors="replace"), re.M)
-    return Outcome(status == 0, time.monotonic() - begun, [line.strip() for line in told])
+    text = log.read_text(errors="replace")
+    told = re.findall(r"^  = (.*)", text, re.M)
+    verdict = "FAILED" if status else "n/a" if "OK (skipped=" in text else "passed"
+    return Outcome(verdict, time.monotonic() - begun, [line.strip() for line in told])
 
 
 def version_of(server: str) -> str:
@@ -66,9 +71,9 @@ def main() -> int:
     servers = [w for w in wanted.words if "/" in w] or ["/usr/bin/redis-server"]
     chosen = tests([w for w in wanted.words if "/" not in w])
     if not chosen:
-        parser.error("no situation has such a name")
+        parser.error("no test has such a name")
     OUT.mkdir(parents=True, exist_ok=True)
-    passed = failed = 0
+    counts: typing.Counter[str] = collections.Counter()
     for server in servers:
         version = version_of(server)
         print(f"== {version}{' without guards' if wanted.without_guards else ''}", flush=True)
@@ -78,13 +83,14 @@ def main() -> int:
                        for path, name in chosen}
             for done in concurrent.futures.as_completed(running):
                 outcome, name = done.result(), running[done].split(".")[1]
-                passed, failed = passed + outcome.passed, failed + (not outcome.passed)
-                print(f"{'passed' if outcome.passed else 'FAILED'} {outcome.seconds:4.0f} s ",
-                      name.removeprefix("test_").replace("_", " "))
+                counts[outcome.verdict] += 1
+                print(f"{outcome.verdict:6} {outcome.seconds:4.0f} s ",
+                      name.removeprefix("test_").replace("_", " "), flush=True)
                 for line in outcome.told:
                     print(f"{'':15}{line}", flush=True)
-    print(f"{passed} passed, {failed} failed")
-    return int(failed > 0)
+    print(f"{counts['passed']} passed, {counts['FAILED']} failed,"
+          f" {counts['n/a']} for other versions")
+    return int(counts["FAILED"] > 0)
 
 
 if __name__ == "__main__":
