@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
-"""What runs of the interop tests found: interop.py [--page] REPORT...
+"""Summarises runs of the interoperability tests: interop.py [--page] REPORT...
 
-Each REPORT is ctest's for one version, interop-VERSION.xml. Prints a table, a column for
-each version, and the tests that failed; --page also writes it into docs/reference/compatibility.md.
-A cell is the number of tests passed; those about other versions are left out.
+Each REPORT is ctest's JUnit file for one server version, named interop-VERSION.xml. The program
+prints the number of passed tests for each test file and version, and then the failed tests.
+Tests that apply only to other versions are not counted.
+
+--page also rewrites the support matrix in docs/reference/compatibility.md.
 """
 import pathlib
 import re
@@ -14,6 +16,17 @@ from typing import NamedTuple
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PAGE = ROOT / "docs/reference/compatibility.md"
 BEGIN, END = "<!-- interop -->", "<!-- end interop -->"
+
+# The rows of the support matrix, with the test files behind each. OTHER covers all other files.
+FEATURES = {
+    "Membership and gossip": ("calm", "digests", "form", "frames", "membership", "names"),
+    "Failure detection and elections": ("chaos", "failover", "failure", "migration", "votes"),
+    "Slots and `redis-cli --cluster`": ("repair", "slots"),
+    "Pub/sub": ("pubsub",),
+    "TLS and access control": ("hostile", "intruder", "tls"),
+    "Restarts and `nodes.conf`": ("config", "restart"),
+}
+OTHER = "Commands, events and other behaviour"
 
 
 class Result(NamedTuple):
@@ -39,19 +52,29 @@ def result_of(case: tree.Element) -> Result:
     return Result(ran, max(ran - len(failed), 0), failed)
 
 
-def claim(name: str) -> str:
-    """What the file's first comment says it claims, a sentence."""
-    path = ROOT / "tests" / "interop" / f"test_{name}.py"
-    if not path.exists():
-        return name
-    text = " ".join(path.read_text().split('"""')[1].split())
-    text = re.sub(r"^Claims?(:| about)\s*", "", text)
-    return f"[{name}](../tests/interop/{path.name}): " + re.split(r"\. |\.$", text)[0]
-
-
 def order(version: str) -> tuple[str, list[int]]:
     maker, _, number = version.partition("-")
     return maker, [int(n) for n in re.findall(r"\d+", number)]
+
+
+def support(results: list[Result]) -> str:
+    """One cell of the support matrix."""
+    if any(result.failed for result in results):
+        return "**fails**"
+    return "yes" if any(result.passed for result in results) else "not tested"
+
+
+def matrix(results: dict[str, dict[str, Result]]) -> list[str]:
+    """The support matrix: a row for each feature and a column for each version."""
+    versions = sorted(results, key=order)
+    feature_of = {name: feature for feature, names in FEATURES.items() for name in names}
+    titles = [version.replace("-", " ").title() for version in versions]
+    lines = ["| Feature | " + " | ".join(titles) + " |", "|---|" + "---|" * len(versions)]
+    for feature in (*FEATURES, OTHER):
+        cells = [support([result for name, result in results[version].items()
+                          if feature_of.get(name, OTHER) == feature]) for version in versions]
+        lines.append("| " + " | ".join([feature, *cells]) + " |")
+    return lines
 
 
 def main() -> None:
@@ -66,7 +89,7 @@ def main() -> None:
     lines = ["| tests | " + " | ".join(versions) + " |", "|---|" + "---|" * len(versions)]
     for name in names:
         cells = [results[v][name].cell() if name in results[v] else "-" for v in versions]
-        lines.append("| " + " | ".join([claim(name), *cells]) + " |")
+        lines.append("| " + " | ".join([name, *cells]) + " |")
     failed = [f"- {v}, {name}: `{test}`" for v in versions for name in names
               for test in (results[v][name].failed if name in results[v] else [])]
     if failed:
@@ -76,7 +99,7 @@ def main() -> None:
     print(f"\n{passed} passed, {len(failed)} failed")
     if "--page" in sys.argv:
         before, rest = PAGE.read_text().split(BEGIN)
-        PAGE.write_text("\n".join([before + BEGIN, *lines, END]) + rest.split(END)[1])
+        PAGE.write_text("\n".join([before + BEGIN, *matrix(results), END]) + rest.split(END)[1])
 
 
 if __name__ == "__main__":

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
-"""What docs/guides/operations.md has people send to somebody who helps them:
-no password is in it, and
-all else is."""
+"""The diagnostics script in docs/guides/troubleshooting.md removes every password and keeps
+everything else."""
 import os
 import re
 import socket
@@ -11,7 +10,7 @@ import unittest
 
 from daemon import Node, read_reply
 
-DOCS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/guides/operations.md")
+DOCS = os.path.join(os.path.dirname(__file__), "../../docs/guides/troubleshooting.md")
 
 # SECRET is what may not be left, whatever stands around it.
 CONFIGURATION = b"""\
@@ -74,7 +73,7 @@ userless x
 def block():
     """The commands of the page, for a shell."""
     with open(DOCS, encoding="utf-8") as f:
-        found = re.search(r"### Asking somebody for help\n.*?```sh\n(.*?)```", f.read(), re.S)
+        found = re.search(r"## Asking somebody for help\n.*?```sh\n(.*?)```", f.read(), re.S)
     return found.group(1)
 
 
