@@ -70,10 +70,12 @@ static void check_one_way(struct hs_watch *w, const struct look *k, const struct
     if (way == HS_ONE_WAY_NO)
         return;
     int64_t heard_ms = way == HS_ONE_WAY_TO ? n->heard_to_ms : n->heard_from_ms;
+    if (heard_ms == 0) /* never heard: silent since an answer was first due */
+        heard_ms = way == HS_ONE_WAY_TO ? n->ping_sent_ms : n->link_to_ms;
     struct line l;
     begin(&l, HS_WATCH_ONE_WAY, n);
     line_text(&l, "direction", way == HS_ONE_WAY_TO ? "to" : "from");
-    line_int(&l, "silent_ms", heard_ms == 0 ? -1 : k->new->taken_ms - heard_ms);
+    line_int(&l, "silent_ms", heard_ms < k->new->taken_ms ? k->new->taken_ms - heard_ms : 0);
     watch_found(w, k, &l, &n->id, NULL, recent_ms(k));
 }
 
@@ -305,9 +307,9 @@ static void check_shape(struct hs_watch *w, const struct look *k)
     w->sound = found_n == w->found_n ? k->new->version + 1 : 0;
 }
 
-void watch_check(struct hs_watch *w, const struct look *k)
+/* What only a member of the cluster can observe. */
+static void check_bus(struct hs_watch *w, const struct look *k)
 {
-    check_shape(w, k);
     for (uint32_t i = 0; i < k->new->nodes_n; i++) {
         const struct hs_topo_node *n = &k->new->nodes[i];
         if (!is_member(n))
@@ -318,6 +320,13 @@ void watch_check(struct hs_watch *w, const struct look *k)
     check_second_addresses(w, k);
     check_foreign(w, k);
     check_refusals(w, k);
+}
+
+void watch_check(struct hs_watch *w, const struct look *k)
+{
+    check_shape(w, k);
+    if (!k->new->is_monitored)
+        check_bus(w, k);
     check_disk(w, k);
     check_certificate(w, k);
     watch_settle(w, k);

@@ -205,6 +205,8 @@ static void link_end(struct hs_watch *w, const struct look *k, const struct hs_t
 static void links(struct hs_watch *w, const struct look *k, const struct hs_topo_node *o,
                   const struct hs_topo_node *n)
 {
+    if (k->new->is_monitored) /* this node has no links to a monitored server */
+        return;
     link_end(w, k, n, o->link_to_ms, n->link_to_ms, "to");
     link_end(w, k, n, o->link_from_ms, n->link_from_ms, "from");
     if (o->link_from_ms != 0 && n->link_from_ms == 0 && (n->flags & WATCH_DOWN) == 0)

@@ -96,6 +96,41 @@ static bool is_about(const struct hs_watch_event *e, const char *key, const stru
     return at != NULL && strncmp(at + strlen(key), id->hex, HS_ID_LEN) == 0;
 }
 
+/* -1 if the key is missing or its value is empty. */
+static int64_t number_of(const struct hs_watch_event *e, const char *key)
+{
+    const char *at = strstr(e->text, key);
+    return at != NULL && at[strlen(key)] != '-' ? strtoll(at + strlen(key), NULL, 10) : -1;
+}
+
+static bool shows_alive(enum hs_watch_event_kind kind)
+{
+    return kind == HS_WATCH_GUARD_BACK || kind == HS_WATCH_FAIL_OVER ||
+           kind == HS_WATCH_PFAIL_OVER || kind == HS_WATCH_SWITCH_MASTER;
+}
+
+bool journal_find_crash(struct journal *j, const struct hs_node_id *id, struct journal_crash *out)
+{
+    *out = (struct journal_crash){.replaced_after_ms = -1};
+    hs_lock_take(j->lock);
+    for (uint64_t seq = newest(j), from = oldest(j); seq > from; seq--) {
+        const struct hs_watch_event *e = &j->v[seq % HS_JOURNAL_MAX];
+        bool is_death = e->kind == HS_WATCH_GUARD_DEAD || e->kind == HS_WATCH_GUARD_EMPTY;
+        if ((!is_death && e->kind != HS_WATCH_GUARD_REPLACED && !shows_alive(e->kind)) ||
+            !is_about(e, "node=", id))
+            continue;
+        if (e->kind == HS_WATCH_GUARD_REPLACED) {
+            out->replaced_after_ms = number_of(e, " after_ms=");
+            continue;
+        }
+        if (is_death)
+            out->first_sign_ms = e->at_ms - number_of(e, " known_ms=");
+        break;
+    }
+    hs_lock_release(j->lock);
+    return out->first_sign_ms != 0;
+}
+
 bool hs_watch_last_switch(struct hs_watch *w, const struct hs_node_id *id,
                           struct hs_watch_switch *out)
 {
@@ -108,9 +143,8 @@ bool hs_watch_last_switch(struct hs_watch *w, const struct hs_node_id *id,
                 (is_about(e, " old=", id) || is_about(e, " new=", id));
         if (!found)
             continue;
-        const char *ms = strstr(e->text, " no_master_ms=");
         out->at_ms = e->at_ms;
-        out->no_master_ms = ms != NULL && ms[14] != '-' ? strtoll(ms + 14, NULL, 10) : -1;
+        out->no_master_ms = number_of(e, " no_master_ms=");
     }
     hs_lock_release(j->lock);
     return found;

@@ -125,26 +125,55 @@ static int64_t ended_ms(const struct hs_watch *w, const struct look *k,
     return at_ms;
 }
 
+/* When the old master was last known to work. A monitor has only the servers' word: their first
+ * unanswered ping, or else their last pong. */
+static int64_t last_sign_ms(const struct hs_watch *w, const struct look *k,
+                            const struct hs_topo_node *old)
+{
+    if (k->new->is_monitored)
+        return old->ping_sent_ms != 0 ? old->ping_sent_ms : old->pong_received_ms;
+    return newer(newer(old->heard_to_ms, old->heard_from_ms), ended_ms(w, k, old));
+}
+
+static bool is_running(const struct look *k, const struct hs_topo_node *n)
+{
+    int64_t link_ms = k->new->is_monitored ? n->link_to_ms : n->link_from_ms;
+    return (n->flags & HS_NODE_MYSELF) != 0 || ((n->flags & WATCH_DOWN) == 0 && link_ms != 0);
+}
+
+/* For how long the slots had no working master; -1 if unknown. A guard's evidence comes first: it
+ * is exact, and it holds even if the old master was restarted before anyone suspected it. */
+static int64_t outage_ms(struct hs_watch *w, const struct look *k, const struct hs_topo_node *old)
+{
+    struct journal_crash crash;
+    int64_t now = k->new->taken_ms;
+    if (journal_find_crash(&w->journal, &old->id, &crash) &&
+        (!is_running(k, old) || now - crash.first_sign_ms < k->timeout_ms))
+        return crash.replaced_after_ms >= 0 ? crash.replaced_after_ms
+                                            : newer(0, now - crash.first_sign_ms);
+    if (is_running(k, old))
+        return 0;
+    int64_t last = last_sign_ms(w, k, old);
+    return last != 0 ? newer(0, now - last) : -1;
+}
+
 static void tell_gap(struct hs_watch *w, struct line *l, const struct look *k,
                      const struct hs_topo_node *old)
 {
-    int64_t now = k->new->taken_ms, heard = newer(old->heard_to_ms, old->heard_from_ms);
-    int64_t last = newer(heard, ended_ms(w, k, old));
-    bool is_here = (old->flags & HS_NODE_MYSELF) != 0 ||
-                   ((old->flags & WATCH_DOWN) == 0 && old->link_from_ms != 0);
-    int64_t gap = is_here ? 0 : newer(0, now - last);
-    if (is_here || last != 0)
+    int64_t gap = outage_ms(w, k, old);
+    int64_t heard =
+        k->new->is_monitored ? old->pong_received_ms : newer(old->heard_to_ms, old->heard_from_ms);
+    if (gap >= 0)
         line_int(l, "no_master_ms", gap);
     else
         line_text(l, "no_master_ms", "");
     if (heard != 0)
-        line_int(l, "silent_ms", newer(0, now - heard));
+        line_int(l, "silent_ms", newer(0, k->new->taken_ms - heard));
     else
         line_text(l, "silent_ms", "");
     WATCH_COUNT(w, switches);
-    if (last != 0)
-        atomic_fetch_add_explicit(&w->counters[WATCH_no_master_ms], (uint64_t)gap,
-                                  memory_order_relaxed);
+    atomic_fetch_add_explicit(&w->counters[WATCH_no_master_ms], (uint64_t)newer(0, gap),
+                              memory_order_relaxed);
 }
 
 static void tell_switch(struct hs_watch *w, const struct look *k, const struct move *m)

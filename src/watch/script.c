@@ -175,8 +175,9 @@ static void tell_lost(struct hs_script *s)
 
 static void give_up(struct hs_script *s, const struct job *j, const char *why, int code)
 {
-    hs_log(HS_LOG_WARNING, "notification-script %s for %s: %s (%d), tried %" PRIu32 " times.",
-           s->path, hs_watch_event_row(j->event.kind)->name, why, code, j->tries);
+    hs_log(HS_LOG_WARNING,
+           "notification-script %s failed for %s: %s %d, after %" PRIu32 " attempts.", s->path,
+           hs_watch_event_row(j->event.kind)->name, why, code, j->tries);
     WATCH_COUNT(s->watch, script_failures); /* who sees it finds the line */
 }
 
@@ -184,7 +185,7 @@ static void give_up(struct hs_script *s, const struct job *j, const char *why, i
 static bool try_again(struct hs_script *s, struct job *j, int code, int64_t now_ms)
 {
     if (j->tries >= s->conf.tries_max) {
-        give_up(s, j, "given up, it failed every time; last exit code", code);
+        give_up(s, j, "giving up; last exit code", code);
         return false;
     }
     uint32_t doublings = j->tries - 1 < RETRY_DOUBLINGS_MAX ? j->tries - 1 : RETRY_DOUBLINGS_MAX;
@@ -212,7 +213,7 @@ static bool after(struct hs_script *s, struct job *j, int code, int64_t now_ms)
     }
     if (code == 1 || code == -1)
         return try_again(s, j, code, now_ms);
-    give_up(s, j, "not tried again, exit code", code);
+    give_up(s, j, "not retrying; exit code", code);
     return false;
 }
 

@@ -135,15 +135,30 @@ static int64_t clock_ms(void)
     return hs_clock().mono.ms;
 }
 
-/* The published view if it is another than last time; else NULL. */
-static const struct hs_published *keep_new(struct hs_watch *w)
+/* The caller drops it. NULL before the first publication. */
+static const struct hs_published *keep(const struct hs_watch *w, struct hs_snapshot *snapshot)
 {
-    const struct hs_published *p = hs_snapshot_begin(w->conf.snapshot, w->conf.reader);
-    bool is_new = p != NULL && (w->seen == NULL || p->version != w->seen->version);
-    if (is_new)
+    const struct hs_published *p = hs_snapshot_begin(snapshot, w->conf.reader);
+    if (p != NULL)
         hs_published_keep(p);
-    hs_snapshot_end(w->conf.snapshot, w->conf.reader);
-    return is_new ? p : NULL;
+    hs_snapshot_end(snapshot, w->conf.reader);
+    return p;
+}
+
+static uint64_t version_of(const struct hs_watch *w, struct hs_snapshot *snapshot)
+{
+    if (snapshot == NULL)
+        return 0;
+    const struct hs_published *p = hs_snapshot_begin(snapshot, w->conf.reader);
+    uint64_t version = p != NULL ? p->version + 1 : 0;
+    hs_snapshot_end(snapshot, w->conf.reader);
+    return version;
+}
+
+/* Grows with each publication to either snapshot. */
+static uint64_t publications(const struct hs_watch *w)
+{
+    return version_of(w, w->conf.snapshot) + version_of(w, w->conf.monitored);
 }
 
 static void wake_listeners(struct hs_watch *w)
@@ -155,28 +170,50 @@ static void wake_listeners(struct hs_watch *w)
     w->conf.told(w->conf.told_ctx);
 }
 
-static void take_a_look(struct hs_watch *w)
+/* `own` describes this node, and `cluster` is what the events are about. Without `monitor` they
+ * are the same publication. */
+static void compare(struct hs_watch *w, const struct hs_published *own,
+                    const struct hs_published *cluster)
 {
-    int64_t from = clock_ms(), cpu_from = hs_clock_cpu_ns();
-    const struct hs_published *p = keep_new(w);
-    if (p == NULL)
-        return;
+    /* A monitor that knows no cluster has not seen nodes leave, and the first cluster that it
+     * finds is a baseline, not a recovery. */
+    bool is_empty = cluster->topo->nodes_n == 0;
     struct look k = {
-        .old = w->seen != NULL ? w->seen->topo : NULL,
-        .new = p->topo,
+        .old = w->seen != NULL && !is_empty ? w->seen->topo : NULL,
+        .new = cluster->topo,
         .now = hs_clock(),
-        .timeout_ms = p->conf.node_timeout_ms,
-        .watches_only = hs_conf_watches_only(&p->conf),
+        .timeout_ms = cluster->conf.node_timeout_ms,
+        .watches_only = hs_conf_watches_only(&own->conf),
         .asked_for_data_ms = atomic_load_explicit(&w->asked_for_data_ms, memory_order_relaxed),
         .certificate_end_s = w->conf.tls != NULL ? hs_tls_end_s(w->conf.tls) : 0,
-        .save_error = p->save_error,
-        .save_failures = p->save_failures,
+        .save_error = own->save_error,
+        .save_failures = own->save_failures,
     };
     if (w->conf.tls != NULL)
         k.refusals_n = hs_tls_refusals(w->conf.tls, k.refusals);
     watch_look(w, &k);
+    if (is_empty)
+        return;
+    hs_published_keep(cluster);
     hs_published_drop(w->seen);
-    w->seen = p;
+    w->seen = cluster;
+}
+
+static void take_a_look(struct hs_watch *w)
+{
+    int64_t from = clock_ms(), cpu_from = hs_clock_cpu_ns();
+    uint64_t published = publications(w);
+    if (published == w->looked_at)
+        return;
+    w->looked_at = published;
+    const struct hs_published *own = keep(w, w->conf.snapshot);
+    const struct hs_published *monitored =
+        w->conf.monitored != NULL ? keep(w, w->conf.monitored) : NULL;
+    const struct hs_published *cluster = w->conf.monitored != NULL ? monitored : own;
+    if (own != NULL && cluster != NULL)
+        compare(w, own, cluster);
+    hs_published_drop(own);
+    hs_published_drop(monitored);
     wake_listeners(w);
     int64_t to = clock_ms();
     /* A second without a core must not cost twenty without events. */
@@ -187,10 +224,7 @@ static void take_a_look(struct hs_watch *w)
 
 static bool has_work(struct hs_watch *w)
 {
-    const struct hs_published *p = hs_snapshot_begin(w->conf.snapshot, w->conf.reader);
-    bool is_new = p != NULL && (w->seen == NULL || p->version != w->seen->version);
-    hs_snapshot_end(w->conf.snapshot, w->conf.reader);
-    return is_new || atomic_load(&w->stop);
+    return publications(w) != w->looked_at || atomic_load(&w->stop);
 }
 
 void hs_watch_run(struct hs_watch *w)

@@ -54,6 +54,14 @@ struct journal {
 bool journal_init(struct journal *j, uint64_t before_first);
 void journal_fini(struct journal *j);
 
+/* What this node's guard has emitted about the latest crash of a master. */
+struct journal_crash {
+    int64_t first_sign_ms;     /* Unix ms */
+    int64_t replaced_after_ms; /* -1 unless this guard promoted the replica */
+};
+/* False: no crash is in the journal, or the master has recovered since. */
+bool journal_find_crash(struct journal *j, const struct hs_node_id *id, struct journal_crash *out);
+
 /* ---- conditions.c: what should not be, from when to when ---- */
 
 struct condition {
@@ -103,7 +111,7 @@ struct ended {
 struct look {
     const struct hs_topo *old, *new;
     struct hs_now now;
-    int64_t timeout_ms;        /* cluster-node-timeout */
+    int64_t timeout_ms;        /* the node timeout of the compared cluster */
     bool watches_only;         /* this node: it is to have no replicas */
     int64_t asked_for_data_ms; /* mono, when a replica wanted some last; 0 for never */
     int64_t certificate_end_s; /* Unix seconds; 0 for none */
@@ -118,6 +126,7 @@ struct hs_watch {
     struct journal journal;
     struct hs_wake wake;
     const struct hs_published *seen; /* kept, to compare the next one with */
+    uint64_t looked_at;              /* publications() at the last look */
     uint64_t announced;              /* the newest event that listeners were woken for */
     int64_t next_ms;                 /* no look before */
     uint64_t sound;                  /* version + 1 of the last view that had none of the

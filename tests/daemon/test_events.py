@@ -57,7 +57,7 @@ class Script(unittest.TestCase):
         told = next(line for line in self.lines(node) if " +state " in line)
         self.assertTrue(told.startswith("2 +state old=fail new=ok slots_ok=16384 "), told)
         wait(self, lambda: self.counter(node, "watch_script_failures") == 1, node.read_log)
-        self.assertIn("not tried again, exit code (2)", node.read_log())
+        self.assertIn("not retrying; exit code 2,", node.read_log())
         self.assertEqual(self.counter(node, "watch_script_retries"), 0)
         self.assertEqual(node.stop(), 0)
 

@@ -353,6 +353,18 @@ START_TEST(strangers_whose_tls_fails_are_not_told_of)
 }
 END_TEST
 
+START_TEST(a_peer_that_was_never_heard_has_no_negative_silence)
+{
+    for (int i = 0; i < 2; i++) {
+        pass(TIMEOUT_MS);
+        new->nodes[1].heard_to_ms = 0;
+        new->nodes[1].ping_sent_ms = now.wall.ms - 1500;
+        look();
+    }
+    ck_told(HS_WATCH_ONE_WAY, ABOUT_B " direction=to silent_ms=1500");
+}
+END_TEST
+
 int main(void)
 {
     hs_log_set_level(HS_LOG_NOTHING);
@@ -373,6 +385,7 @@ int main(void)
     tcase_add_test(tc, of_nodes_at_one_address_the_one_without_a_link_was_refused);
     tcase_add_test(tc, where_it_cannot_be_told_apart_the_address_is_named);
     tcase_add_test(tc, strangers_whose_tls_fails_are_not_told_of);
+    tcase_add_test(tc, a_peer_that_was_never_heard_has_no_negative_silence);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

@@ -122,7 +122,7 @@ static inline void look_again(void)
     look_once();
 }
 
-static void pass(int64_t ms)
+static inline void pass(int64_t ms)
 {
     now.mono.ms += ms;
     now.wall.ms += ms;
