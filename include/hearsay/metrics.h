@@ -6,10 +6,9 @@
  *
  * Threads: hs_metrics_run() on one of its own; it is one more reader of the
  *          snapshot.
- * Bounds:  64 connections at once, 32 from one address, 32 that listen to events,
- *          8 KiB per request, 10 s without progress; past them the connection is
- *          closed. One rendering is shared by all who ask within 100 ms, or within
- *          ten times what it took.
+ * Bounds:  128 connections of 256 KiB each, 32 event streams, 10 s without progress; see
+ *          src/metrics/limits.c. One rendering is shared by all requests within 100 ms, or
+ *          within ten times what it took.
  * Errors:  negative errno.
  */
 #ifndef HEARSAY_METRICS_H

@@ -1,14 +1,14 @@
-/* access.c - who may read.
+/* access.c - who may read the metrics port.
  *
- * A browser can be made to ask any address it reaches, by any site that is open in it. It
- * shows that site no answer as long as we give no leave (there is no CORS header
- * anywhere) and as long as it does not take us for that site: whose name server
- * answers with our address, once the page is there, would read all. So without a
- * password a request has to call us by an address or by a name that is ours.
+ * Any site that is open in a browser can make it request any address. The site cannot read the
+ * answer, because no CORS header is ever sent, unless the browser takes this port for that site
+ * (DNS rebinding). Without a password, a request must therefore use an address or one of this
+ * node's names, or come from a reverse proxy, which is then responsible for the names it serves.
  */
 #include "server.h"
 
 #include <arpa/inet.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
@@ -26,7 +26,7 @@ static const char *header(struct MHD_Connection *c, const char *name)
 static bool host_name(const char *host, char name[NAME_MAX_N])
 {
     bool in_brackets = host[0] == '[';
-    size_t n = in_brackets ? strcspn(++host, "]") : strcspn(host, ":");
+    size_t n = in_brackets ? strcspn(++host, "]") : strcspn(host, ":/");
     if (n >= NAME_MAX_N)
         return false;
     memcpy(name, host, n);
@@ -51,18 +51,54 @@ static bool is_ours(struct hs_metrics *m, const char *host)
     return is_announced;
 }
 
+/* ---- reverse proxies ---- */
+
+static bool names_our_port(const struct hs_conf *conf, const char *host)
+{
+    const char *rest = host[0] == '[' ? host + strcspn(host, "]") : host;
+    rest += strcspn(rest, ":/");
+    unsigned long port = *rest == ':' ? strtoul(rest + 1, NULL, 10) : 80;
+    return port == conf->metrics_port;
+}
+
+/* A script in a rebound page can add X-Forwarded-For. It cannot change the port in Host, nor the
+ * "Connection: keep-alive" that browsers send, and it cannot set Via. Browsers send Sec-Fetch-Site
+ * to a foreign name only over HTTPS, where rebinding fails on the certificate. */
+static bool is_proxied(const struct hs_conf *conf, struct MHD_Connection *c, const char *host)
+{
+    static const char *const signs[] = {"Forwarded",         "X-Forwarded-For", "X-Forwarded-Host",
+                                        "X-Forwarded-Proto", "X-Real-IP",       "Via"};
+    bool is_forwarded = false;
+    for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]); i++)
+        is_forwarded = is_forwarded || header(c, signs[i]) != NULL;
+    const char *connection = header(c, "Connection");
+    bool may_be_browser = connection != NULL && strcmp(connection, "keep-alive") == 0 &&
+                          header(c, "Via") == NULL && header(c, "Sec-Fetch-Site") == NULL;
+    return is_forwarded && !may_be_browser && !names_our_port(conf, host);
+}
+
 /* ---- other sites ---- */
+
+/* Another site cannot add X-Forwarded-Host: that needs a preflight, and OPTIONS is refused. */
+static bool is_own_origin(struct MHD_Connection *c, const char *origin)
+{
+    const char *name = strstr(origin, "://");
+    const char *host = header(c, "Host"), *forwarded = header(c, "X-Forwarded-Host");
+    return name != NULL && ((host != NULL && strcasecmp(name + 3, host) == 0) ||
+                            (forwarded != NULL && strcasecmp(name + 3, forwarded) == 0));
+}
 
 /* Newer browsers say who asks. A link to the page may stand anywhere. */
 static bool is_from_other_site(struct MHD_Connection *c)
 {
     const char *site = header(c, "Sec-Fetch-Site"), *mode = header(c, "Sec-Fetch-Mode");
-    const char *origin = header(c, "Origin"), *host = header(c, "Host");
-    if (site != NULL && strcmp(site, "same-origin") != 0 && strcmp(site, "none") != 0 &&
+    const char *origin = header(c, "Origin");
+    if (site != NULL && strcmp(site, "same-origin") == 0)
+        return false; /* even if a proxy has rewritten Host */
+    if (site != NULL && strcmp(site, "none") != 0 &&
         (mode == NULL || strcmp(mode, "navigate") != 0))
         return true;
-    const char *name = origin == NULL ? NULL : strstr(origin, "://");
-    return origin != NULL && (name == NULL || host == NULL || strcasecmp(name + 3, host) != 0);
+    return origin != NULL && !is_own_origin(c, origin);
 }
 
 /* ---- the password ---- */
@@ -100,34 +136,35 @@ void access_warn(const struct hs_conf *conf)
         strncmp(conf->metrics_bind, "127.", 4) == 0 || strcmp(conf->metrics_bind, "::1") == 0;
     if (is_here || (has_password(conf) && conf->metrics_tls))
         return;
-    hs_log(HS_LOG_WARNING, "Whoever reaches %s port %u %s. Set %s, or 'metrics-bind 127.0.0.1'.",
+    hs_log(HS_LOG_WARNING,
+           "Anyone who can reach %s port %u %s. Set %s, or 'metrics-bind 127.0.0.1'.",
            conf->metrics_bind, (unsigned)conf->metrics_port,
-           has_password(conf) ? "can read the password on its way" : "sees the whole cluster",
+           has_password(conf) ? "can intercept the password" : "can read the cluster topology",
            has_password(conf)  ? "'metrics-tls yes'"
            : conf->metrics_tls ? "metrics-user and metrics-password"
                                : "metrics-user, metrics-password and 'metrics-tls yes'");
 }
 
-unsigned access_refused(struct hs_metrics *m, struct MHD_Connection *c, const char *url,
+unsigned access_refused(struct hs_metrics *m, struct MHD_Connection *c, const struct target *t,
                         const char **why)
 {
     const struct hs_conf *conf = m->conf.conf;
-    if (strcmp(url, "/healthz") == 0 || strcmp(url, "/readyz") == 0)
+    if (t->is_probe)
         return 0;
     if (has_password(conf) && !knows_password(conf, c)) {
-        *why = "metrics-user and metrics-password are asked for here";
+        *why = "authentication required: use metrics-user and metrics-password";
         return MHD_HTTP_UNAUTHORIZED;
     }
-    if (strcmp(url, "/metrics") == 0)
+    if (strcmp(t->path, "/metrics") == 0)
         return 0;
     if (is_from_other_site(c)) {
-        *why = "another site asks for this; open the page itself";
+        *why = "cross-site request refused; open the dashboard directly";
         return MHD_HTTP_FORBIDDEN;
     }
-    const char *host = header(c, "Host");
-    if (host != NULL && !has_password(conf) && !is_ours(m, host)) {
-        *why = "this node does not know that name for itself: use its address, or set metrics-user "
-               "and metrics-password";
+    if (t->host != NULL && !has_password(conf) && !is_ours(m, t->host) &&
+        !is_proxied(conf, c, t->host)) {
+        *why = "unknown host name: use this node's address, or set metrics-user and "
+               "metrics-password. A reverse proxy should send this node's address as Host";
         return MHD_HTTP_FORBIDDEN;
     }
     return 0;

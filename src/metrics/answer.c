@@ -4,6 +4,7 @@
 #include "hearsay/page.h"
 
 #include <string.h>
+#include <strings.h>
 
 enum {
     TEXT_MAX = 256 * 1024,
@@ -33,6 +34,7 @@ static struct MHD_Response *render_metrics(struct hs_metrics *m)
         return NULL;
     m->now.view = hs_snapshot_begin(m->conf.snapshot, m->conf.reader);
     m->now.now = hs_clock(); /* after the view's own times */
+    m->now.http_refused = m->limits.refused;
     metrics_gather(&m->conf, &m->now);
     metrics_put_all(&t, m->ix, &m->now);
     hs_snapshot_end(m->conf.snapshot, m->conf.reader);
@@ -125,7 +127,7 @@ static enum MHD_Result answer_cluster(struct hs_metrics *m, struct MHD_Connectio
     const char *node = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "node");
     const char *links = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "links");
     if (links != NULL && strcmp(links, "no") != 0)
-        return metrics_answer_text(c, MHD_HTTP_BAD_REQUEST, "links= takes no, or is left out", NULL,
+        return metrics_answer_text(c, MHD_HTTP_BAD_REQUEST, "the only value of links= is no", NULL,
                                    NULL);
     if (node == NULL)
         return links == NULL ? answer_shared(m, c, &m->cluster, render_cluster)
@@ -133,7 +135,7 @@ static enum MHD_Result answer_cluster(struct hs_metrics *m, struct MHD_Connectio
     struct hs_node_id id;
     if (strlen(node) != HS_ID_LEN)
         return metrics_answer_text(c, MHD_HTTP_BAD_REQUEST,
-                                   "node= takes the 40 characters of a node's id", NULL, NULL);
+                                   "node= must be a node ID of 40 characters", NULL, NULL);
     memcpy(id.hex, node, HS_ID_LEN);
     struct MHD_Response *r = render_view(m, &id, links != NULL);
     enum MHD_Result queued = metrics_queue(c, MHD_HTTP_OK, r);
@@ -178,7 +180,8 @@ static enum MHD_Result answer_file(struct MHD_Connection *c, const struct hs_pag
     return queued;
 }
 
-static enum MHD_Result answer_get(struct hs_metrics *m, struct MHD_Connection *c, const char *url)
+static enum MHD_Result answer_get(struct hs_metrics *m, struct MHD_Connection *c, const char *url,
+                                  bool is_head)
 {
     struct hs_page_file file;
     if (strcmp(url, "/metrics") == 0)
@@ -190,12 +193,29 @@ static enum MHD_Result answer_get(struct hs_metrics *m, struct MHD_Connection *c
     if (strcmp(url, "/api/cluster") == 0)
         return answer_cluster(m, c);
     if (strcmp(url, "/api/events") == 0)
-        return stream_open(m, c);
+        return is_head ? stream_head(c) : stream_open(m, c);
     if (hs_page_file(url, &file))
         return answer_file(c, &file);
     return metrics_answer_text(
         c, MHD_HTTP_NOT_FOUND,
-        "there are /, /api/cluster, /api/events, /metrics, /healthz and /readyz", NULL, NULL);
+        "not found; the paths are /, /api/cluster, /api/events, /metrics, /healthz and /readyz",
+        NULL, NULL);
+}
+
+/* A proxy may send the absolute form, "http://host/path", whose host overrides the Host header
+ * (RFC 9112, 3.2.2). One that strips a path prefix may leave a doubled slash. */
+static struct target target_of(struct MHD_Connection *c, const char *url)
+{
+    struct target t = {.path = url,
+                       .host = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Host")};
+    if (strncasecmp(url, "http://", 7) == 0 || strncasecmp(url, "https://", 8) == 0) {
+        t.host = strstr(url, "://") + 3;
+        t.path = strchr(t.host, '/') != NULL ? strchr(t.host, '/') : "/";
+    }
+    while (t.path[0] == '/' && t.path[1] == '/')
+        t.path++;
+    t.is_probe = strcmp(t.path, "/healthz") == 0 || strcmp(t.path, "/readyz") == 0;
+    return t;
 }
 
 enum MHD_Result metrics_answer(void *ctx, struct MHD_Connection *c, const char *url,
@@ -206,8 +226,8 @@ enum MHD_Result metrics_answer(void *ctx, struct MHD_Connection *c, const char *
     const char *why;
     (void)version, (void)body;
     if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
-        return metrics_answer_text(c, MHD_HTTP_METHOD_NOT_ALLOWED, "only GET and HEAD", "Allow",
-                                   "GET, HEAD");
+        return metrics_answer_text(c, MHD_HTTP_METHOD_NOT_ALLOWED,
+                                   "only GET and HEAD are supported", "Allow", "GET, HEAD");
     /* The first call comes before a body: whoever answers then has the connection
      * closed. A body is thrown away piece by piece. */
     bool is_first = *request == NULL;
@@ -216,11 +236,15 @@ enum MHD_Result metrics_answer(void *ctx, struct MHD_Connection *c, const char *
         *body_n = 0;
         return MHD_YES;
     }
-    unsigned refused = access_refused(m, c, url, &why);
+    struct target target = target_of(c, url);
+    enum metrics_limit limit = limits_exceeded(&m->limits, c, target.is_probe);
+    if (limit != METRICS_LIMITS)
+        return limits_refuse(&m->limits, c, limit);
+    unsigned refused = access_refused(m, c, &target, &why);
     if (refused == MHD_HTTP_UNAUTHORIZED)
         return metrics_answer_text(c, refused, why, "WWW-Authenticate",
                                    "Basic realm=\"hearsay\", charset=\"UTF-8\"");
     if (refused != 0)
         return metrics_answer_text(c, refused, why, NULL, NULL);
-    return answer_get(m, c, url);
+    return answer_get(m, c, target.path, strcmp(method, "HEAD") == 0);
 }

@@ -30,6 +30,17 @@ void metrics_put_errors(struct metrics_text *t, const struct metrics_row *row,
                        now->errors[code]);
 }
 
+void metrics_put_http_refused(struct metrics_text *t, const struct metrics_row *row,
+                              const struct metrics_now *now)
+{
+    static const char *const names[METRICS_LIMITS] = {[LIMIT_LISTENERS] = "listeners",
+                                                      [LIMIT_CONNECTIONS] = "connections",
+                                                      [LIMIT_HEADERS] = "headers"};
+    for (uint32_t i = 0; i < METRICS_LIMITS; i++)
+        metrics_printf(t, "%s{limit=\"%s\"} %" PRIu64 "\n", row->name, names[i],
+                       now->http_refused[i]);
+}
+
 void metrics_put_build(struct metrics_text *t, const struct metrics_row *row,
                        const struct metrics_now *now)
 {

@@ -15,7 +15,7 @@ static char *read_file(const char *path, const char *directive)
     size_t n = text == NULL ? 0 : fread(text, 1, FILE_MAX + 1, f);
     const char *why = path[0] == '\0' ? "metrics-tls needs it"
                       : n == 0        ? (errno != 0 ? strerror(errno) : "it is empty")
-                      : n > FILE_MAX  ? "it is too long for one"
+                      : n > FILE_MAX  ? "it is larger than 1 MiB"
                                       : NULL;
     if (why != NULL)
         hs_log(HS_LOG_WARNING, "No TLS for the metrics port: %s '%s': %s.", directive, path, why);

@@ -18,9 +18,9 @@
 #include <unistd.h>
 
 enum {
-    CONNECTIONS_MAX = 64,
-    CONNECTIONS_PER_ADDRESS = 32, /* ten open pages, and who scrapes through the same proxy */
-    REQUEST_MAX = 8 * 1024,       /* a connection's memory: request line, headers and our headers */
+    /* A connection's memory. The library needs room for 64 KiB of headers, for a second copy of
+     * the cookies, and for the response. */
+    REQUEST_MAX = 256 * 1024,
     IDLE_S = 10,
     BACKLOG = 64,
 };
@@ -107,9 +107,9 @@ static struct MHD_Daemon *serve(struct hs_metrics *m, int fd)
     unsigned flags =
         MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | (k->cert != NULL ? MHD_USE_TLS : 0U);
     return MHD_start_daemon(
-        flags, 0, NULL, NULL, metrics_answer, m, MHD_OPTION_LISTEN_SOCKET, fd,
-        MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
-        (unsigned)CONNECTIONS_PER_ADDRESS, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)REQUEST_MAX,
+        flags, 0, limits_accept, &m->limits, metrics_answer, m, MHD_OPTION_LISTEN_SOCKET, fd,
+        MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX, MHD_OPTION_NOTIFY_CONNECTION,
+        limits_track, &m->limits, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)REQUEST_MAX,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_S, MHD_OPTION_ARRAY, more, MHD_OPTION_END);
 }
 

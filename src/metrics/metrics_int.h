@@ -12,6 +12,9 @@ enum {
     DISK_HANGS_MS = 30000,
 };
 
+/* Why the HTTP server refused a request. */
+enum metrics_limit { LIMIT_LISTENERS, LIMIT_CONNECTIONS, LIMIT_HEADERS, METRICS_LIMITS };
+
 /* ---- values.c: where values come from ---- */
 
 enum metrics_source {
@@ -32,6 +35,7 @@ struct metrics_now {
     struct hs_now now;
     uint64_t values[METRICS_SOURCES][VALUES_MAX];
     uint64_t errors[HS_ADMIN_ERROR_CODES];
+    const uint64_t *http_refused; /* by enum metrics_limit */
     bool is_guard;
 };
 
@@ -95,6 +99,8 @@ void metrics_put_messages_received(struct metrics_text *t, const struct metrics_
                                    const struct metrics_now *now);
 void metrics_put_errors(struct metrics_text *t, const struct metrics_row *row,
                         const struct metrics_now *now);
+void metrics_put_http_refused(struct metrics_text *t, const struct metrics_row *row,
+                              const struct metrics_now *now);
 void metrics_put_build(struct metrics_text *t, const struct metrics_row *row,
                        const struct metrics_now *now);
 void metrics_put_instance(struct metrics_text *t, const struct metrics_row *row,

@@ -17,18 +17,26 @@ void metrics_guard_headers(struct MHD_Response *r)
     MHD_add_response_header(r, "Referrer-Policy", "no-referrer");
 }
 
-enum MHD_Result metrics_answer_text(struct MHD_Connection *c, unsigned status, const char *text,
-                                    const char *header, const char *value)
+struct MHD_Response *metrics_text_response(const char *text)
 {
     char line[512];
     int n = snprintf(line, sizeof(line), "%s\n", text);
     size_t len = (size_t)n < sizeof(line) ? (size_t)n : sizeof(line) - 1;
     struct MHD_Response *r = MHD_create_response_from_buffer(len, line, MHD_RESPMEM_MUST_COPY);
     if (r == NULL)
-        return MHD_NO;
+        return NULL;
     MHD_add_response_header(r, "Content-Type", "text/plain; charset=utf-8");
     MHD_add_response_header(r, "Cache-Control", "no-store");
     metrics_guard_headers(r);
+    return r;
+}
+
+enum MHD_Result metrics_answer_text(struct MHD_Connection *c, unsigned status, const char *text,
+                                    const char *header, const char *value)
+{
+    struct MHD_Response *r = metrics_text_response(text);
+    if (r == NULL)
+        return MHD_NO;
     if (header != NULL)
         MHD_add_response_header(r, header, value);
     enum MHD_Result queued = metrics_queue(c, status, r);

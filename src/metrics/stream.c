@@ -11,6 +11,7 @@
 #include "hearsay/page.h"
 
 #include <inttypes.h>
+#include <poll.h>
 #include <string.h>
 
 enum {
@@ -24,6 +25,7 @@ struct listener {
     uint32_t place;   /* in m->listeners */
     uint64_t seq;     /* of the last event it was given */
     bool waits, beat; /* its connection is out of the loop; it is to be sent a comment */
+    bool is_gone;     /* the client hung up, and its place was given away */
     struct hs_page_text text;
     size_t sent_n; /* of the text */
 };
@@ -62,6 +64,8 @@ static ssize_t read_text(void *ctx, uint64_t pos, char *buf, size_t max)
     struct listener *l = ctx;
     size_t n = 0;
     (void)pos;
+    if (l->is_gone)
+        return MHD_CONTENT_READER_END_WITH_ERROR;
     while (n < max && (l->sent_n < l->text.n || refill(l))) {
         size_t left = l->text.n - l->sent_n, part = left < max - n ? left : max - n;
         memcpy(buf + n, l->text.p + l->sent_n, part);
@@ -82,7 +86,8 @@ static ssize_t read_text(void *ctx, uint64_t pos, char *buf, size_t max)
 static void leave(void *ctx)
 {
     struct listener *l = ctx;
-    l->m->listeners[l->place] = NULL;
+    if (!l->is_gone)
+        l->m->listeners[l->place] = NULL;
     hs_page_text_free(&l->text);
     hs_free(l);
 }
@@ -97,11 +102,35 @@ static bool wants_since(struct MHD_Connection *c, uint64_t *since)
     return text != NULL && sscanf(text, "%" SCNu64, since) == 1;
 }
 
+/* The server does not watch a suspended connection, so a client that has hung up would keep its
+ * place until the next write fails. */
+static void evict_if_gone(struct listener *l)
+{
+    struct pollfd p = {
+        .fd = MHD_get_connection_info(l->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
+        .events = POLLRDHUP};
+    if (!l->waits || poll(&p, 1, 0) <= 0)
+        return;
+    l->is_gone = true;
+    l->m->listeners[l->place] = NULL;
+    MHD_resume_connection(l->connection);
+}
+
+/* LISTENERS_MAX if there is none. */
+static uint32_t free_place(struct hs_metrics *m)
+{
+    for (uint32_t place = 0; place < LISTENERS_MAX; place++) {
+        if (m->listeners[place] != NULL)
+            evict_if_gone(m->listeners[place]);
+        if (m->listeners[place] == NULL)
+            return place;
+    }
+    return LISTENERS_MAX;
+}
+
 static struct listener *join(struct hs_metrics *m, struct MHD_Connection *c)
 {
-    uint32_t place = 0;
-    while (place < LISTENERS_MAX && m->listeners[place] != NULL)
-        place++;
+    uint32_t place = free_place(m);
     struct listener *l = place < LISTENERS_MAX ? hs_alloc(sizeof(*l)) : NULL;
     if (l == NULL)
         return NULL;
@@ -121,25 +150,35 @@ static struct listener *join(struct hs_metrics *m, struct MHD_Connection *c)
     return l;
 }
 
+static enum MHD_Result queue_stream(struct MHD_Connection *c, struct MHD_Response *r)
+{
+    if (r == NULL)
+        return MHD_NO;
+    MHD_add_response_header(r, "Content-Type", "text/event-stream");
+    MHD_add_response_header(r, "Cache-Control", "no-store, no-transform");
+    MHD_add_response_header(r, "X-Accel-Buffering", "no"); /* for nginx */
+    metrics_guard_headers(r);
+    enum MHD_Result queued = MHD_queue_response(c, MHD_HTTP_OK, r);
+    MHD_destroy_response(r);
+    return queued;
+}
+
+/* For a response of unknown size, the library would send a last chunk even after HEAD. */
+enum MHD_Result stream_head(struct MHD_Connection *c)
+{
+    return queue_stream(c, MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT));
+}
+
 enum MHD_Result stream_open(struct hs_metrics *m, struct MHD_Connection *c)
 {
     struct listener *l = join(m, c);
     if (l == NULL)
-        return metrics_answer_text(c, MHD_HTTP_SERVICE_UNAVAILABLE,
-                                   "as many listen as there may be; ask /api/cluster instead",
-                                   "Retry-After", "10");
+        return limits_refuse(&m->limits, c, LIMIT_LISTENERS);
     struct MHD_Response *r =
         MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, BLOCK, read_text, l, leave);
-    if (r == NULL) {
+    if (r == NULL)
         leave(l);
-        return MHD_NO;
-    }
-    MHD_add_response_header(r, "Content-Type", "text/event-stream");
-    MHD_add_response_header(r, "Cache-Control", "no-store");
-    MHD_add_response_header(r, "X-Accel-Buffering", "no"); /* a proxy's */
-    enum MHD_Result queued = MHD_queue_response(c, MHD_HTTP_OK, r);
-    MHD_destroy_response(r);
-    return queued;
+    return queue_stream(c, r);
 }
 
 /* ---- news ---- */

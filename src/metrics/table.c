@@ -571,6 +571,8 @@ const struct metrics_row metrics_table[] = {
                "Published messages lost, since a reactor took no more."),
 
     /* Clients and the log. */
+    FAMILY(COUNTER, "hearsay_http_refused_total", metrics_put_http_refused, "limit",
+           "HTTP requests refused at a limit: listeners, connections or headers."),
     FAMILY(COUNTER, "hearsay_error_replies_total", metrics_put_errors, "code",
            "Error replies to clients, by their first word."),
     COUNTER_OF(CLIENTS, "hearsay_admin_renders_total", "", "", "admin_renders", 0,

@@ -154,7 +154,7 @@ class Metrics(unittest.TestCase):
 
     def test_a_request_without_end_is_refused(self):
         self.node()
-        for request in (b"GET /" + b"x" * 9000 + b" HTTP/1.1\r\n\r\n",
+        for request in (b"GET /" + b"x" * 300000 + b" HTTP/1.1\r\n\r\n",
                         b"GET / HTTP/1.1\r\n" + b"a: b\r\n" * 2000 + b"\r\n",
                         b"\x00\xff" * 5000):
             with socket.create_connection(("127.0.0.1", self.port), timeout=30) as s:
@@ -167,21 +167,34 @@ class Metrics(unittest.TestCase):
         self.assertEqual(self.get("/healthz")[0], 200)
 
     def test_connections_of_one_address_are_bounded(self):
-        self.node()
-        held = [socket.create_connection(("127.0.0.1", self.port), timeout=30) for _ in range(32)]
-        try:
-            with socket.create_connection(("127.0.0.1", self.port), timeout=30) as one_more:
-                self.assertEqual(one_more.recv(1), b"")
-            held[0].sendall(b"GET /healthz HTTP/1.0\r\n\r\n")
-            self.assertTrue(held[0].recv(100).startswith(b"HTTP/1"))
-        finally:
-            for s in held:
-                s.close()
+        node = self.node()
+        held = []
+        self.addCleanup(lambda: [s.close() for s in held])
+
+        def hold(n):
+            while len(held) < n:
+                held.append(socket.create_connection(("127.0.0.1", self.port), timeout=30))
+
+        hold(63)
+        self.assertEqual(self.get("/metrics")[0], 200)
+        hold(64)
+        status, body, answer = self.get("/metrics")
+        self.assertEqual((status, answer.headers["Retry-After"]), (503, "10"))
+        self.assertIn(b"64 connections per address", body)
+        self.assertEqual(self.get("/healthz")[0], 200)
+        hold(97)
+        self.assertEqual(held[-1].recv(1), b"")
+        held[0].sendall(b"GET /healthz HTTP/1.0\r\n\r\n")
+        self.assertRegex(held[0].recv(100), rb"^HTTP/1.. 200")
+        for s in held:
+            s.close()
         self.until(lambda: self.answers())
+        self.until(lambda: self.scrape().of("hearsay_http_refused_total", limit="connections") >= 2)
+        self.assertEqual(node.read_log().count("refused a request from 127.0.0.1"), 1)
 
     def answers(self):
         try:
-            return self.get("/healthz")[0] == 200
+            return self.get("/metrics")[0] == 200
         except OSError:
             return False
 
@@ -237,9 +250,9 @@ class Metrics(unittest.TestCase):
             self.skipTest("needs a network namespace")
         secret = ["--metrics-user", "ops", "--metrics-password", "secret"]
         for bind, more, told in (
-                ("0.0.0.0", [], "sees the whole cluster. Set metrics-user, metrics-password and "
-                 "'metrics-tls yes', or 'metrics-bind 127.0.0.1'."),
-                ("0.0.0.0", secret, "can read the password on its way. Set 'metrics-tls yes', or "),
+                ("0.0.0.0", [], "can read the cluster topology. Set metrics-user, "
+                 "metrics-password and 'metrics-tls yes', or 'metrics-bind 127.0.0.1'."),
+                ("0.0.0.0", secret, "can intercept the password. Set 'metrics-tls yes', or "),
                 ("127.0.0.1", [], None)):
             with self.subTest(bind=bind, more=more):
                 port = free_port()
@@ -248,9 +261,9 @@ class Metrics(unittest.TestCase):
                 self.addCleanup(node.close)
                 log = node.start().read_log()
                 if told:
-                    self.assertIn(f"Whoever reaches {bind} port {port} {told}", log)
+                    self.assertIn(f"Anyone who can reach {bind} port {port} {told}", log)
                 else:
-                    self.assertNotIn("Whoever reaches", log)
+                    self.assertNotIn("Anyone who can reach", log)
 
     def test_an_empty_certificate_is_called_empty(self):
         empty = os.path.join(self.empty_dir(), "empty.crt")

@@ -139,13 +139,22 @@ class Api(unittest.TestCase):
             self.assertEqual((event["event"], event["n"]), ("+lost", ""))
 
     def test_listeners_are_bounded_and_leave_room_for_others(self) -> None:
-        self.node()
-        # All but one of the connections an address may have.
-        held = [self.stream() for _ in range(31)]
+        node = self.node()
+        held = [self.stream() for _ in range(32)]
         self.assertEqual({stream.answer.status for stream in held}, {200})
-        self.assertEqual(self.get("/healthz")[0], 200)
-        for stream in held:
-            stream.close()
+        self.assertEqual({self.stream().answer.status for _ in range(40)}, {503})
+        for path in ("/healthz", "/", "/api/cluster"):
+            self.assertEqual(self.get(path)[0], 200, path)
+        self.assertIn(b'hearsay_http_refused_total{limit="listeners"} 40\n',
+                      self.get("/metrics")[1])
+        until(lambda: "from 127.0.0.1: the limit of 32 event streams" in node.read_log())
+        # The place of a client that hung up is free at once, not after the next heartbeat.
+        held[5].close()
+        stream = self.stream()
+        self.assertEqual(stream.answer.status, 200)
+        node.call("CLUSTER", "ADDSLOTS", 1)
+        for listener in (stream, held[0], held[31]):
+            self.assertEqual(listener.until("+slots")[1]["slots"], "1")
 
     def test_other_sites_read_nothing(self) -> None:
         self.node("--cluster-announce-hostname", "node-1.example.com")
