@@ -66,6 +66,7 @@ struct hs_sim_result {
     int64_t last_won_ms, all_ok_ms;     /* last election won, every node ok again; -1 */
     uint32_t false_fails;               /* verdicts about nodes nothing was wrong with */
     uint32_t verdicts, suspicions, elections_won;
+    bool hit_known_limit; /* an expectation failed because a slot move raced with a new epoch */
     uint64_t bytes_max_in_flight;
     uint32_t samples_n;
     const struct hs_sim_sample *samples;

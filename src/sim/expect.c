@@ -79,7 +79,7 @@ static bool never_failed(struct asked *q)
 {
     for (uint32_t i = 0; i < q->s->n; i++) {
         if (q->set[i] != 0 && q->s->accused[i] != 0) {
-            because(q, "was held for failed", i);
+            because(q, "was marked FAIL", i);
             return false;
         }
     }
@@ -297,7 +297,7 @@ bool expect_holds(struct hs_sim *s, const char *text, char *why, size_t n)
     if (!known)
         holds = about_nodes(&q, &known);
     if (!known)
-        snprintf(why, n, "that means nothing here (--help has all)");
+        snprintf(why, n, "this is not a known expectation (see --help)");
     hs_free(q.set);
     return known && holds != negated;
 }

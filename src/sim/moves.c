@@ -36,16 +36,6 @@ static uint32_t owner_of(struct hs_sim *s, uint32_t slot)
     return HS_NIL;
 }
 
-/* The shard a node is in: the number of the node that was born with its id, plus one. */
-static uint32_t shard_of(const struct hs_sim *s, const struct hs_topo *view)
-{
-    uint32_t i = 0;
-
-    while (i < s->n && memcmp(s->nodes[i].shard_id, view->nodes[0].shard_id, HS_ID_LEN) != 0)
-        i++;
-    return i + 1;
-}
-
 /* ---- orders ---- */
 
 static void order(struct hs_sim *s, uint32_t to, enum hs_cmd_type type, uint32_t about)
@@ -65,7 +55,8 @@ static void order(struct hs_sim *s, uint32_t to, enum hs_cmd_type type, uint32_t
     m->asked_life = n->life;
     if (m->step == MOVE_GIVE) {
         uint32_t *perhaps = &s->given[m->slot].perhaps;
-        m->shard = shard_of(s, view_of(s, to));
+        m->shard = races_shard(s, &view_of(s, to)->nodes[0]);
+        races_slot_given(s, m->slot, m->source, to);
         *perhaps = *perhaps == 0 || *perhaps == m->shard ? m->shard : HS_NIL;
     }
     again(s, ROUND_TRIP_US);
@@ -99,7 +90,8 @@ static bool answered(struct hs_sim *s, struct mover *m)
     if (!is_good(m, err))
         return false;
     if (m->step == MOVE_GIVE)
-        s->given[m->slot] = (struct given){.to = m->shard};
+        s->given[m->slot] =
+            (struct given){.to = m->shard, .has_raced = s->given[m->slot].has_raced};
     if (m->step == MOVE_CLOSE)
         m->source = HS_NIL; /* it is told as all others */
     m->step = m->step == MOVE_CLOSE ? MOVE_TELL : m->step + 1;
@@ -253,7 +245,7 @@ bool moves_settled(struct hs_sim *s, char *why, size_t n)
         if (!s->nodes[i].running)
             continue;
         const struct hs_topo *t = view_of(s, i);
-        uint32_t shard = shard_of(s, t);
+        uint32_t shard = races_shard(s, &t->nodes[0]);
         if (t->migrating_n + t->importing_n > 0) {
             snprintf(why, n, "node %u has slot %u open", i,
                      (t->migrating_n > 0 ? t->migrating : t->importing)[0].slot);
@@ -261,8 +253,7 @@ bool moves_settled(struct hs_sim *s, char *why, size_t n)
         }
         for (uint32_t slot = 0; slot < HS_SLOTS; slot++) {
             const struct given *g = &s->given[slot];
-            if (t->owner[slot] == 0 && g->to != 0 && g->to != shard && g->perhaps != shard &&
-                g->perhaps != HS_NIL) {
+            if (t->owner[slot] == 0 && !moves_may_own(g, shard)) {
                 snprintf(why, n, "node %u has slot %u, which was given to the shard of node %u", i,
                          slot, g->to - 1);
                 return false;

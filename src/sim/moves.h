@@ -41,10 +41,26 @@ struct answer {
 struct given {
     uint32_t to;      /* 0: nobody said */
     uint32_t perhaps; /* by an order that was not answered; 0: there is none, HS_NIL: several */
+    bool has_raced;   /* with a new epoch: races.c */
 };
+
+/* Whether the operator's commands allow this shard to own the slot. */
+static inline bool moves_may_own(const struct given *g, uint32_t shard)
+{
+    return g->to == 0 || g->to == shard || g->perhaps == shard || g->perhaps == HS_NIL;
+}
 
 bool moves_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
 void moves_next(struct hs_sim *s, uint64_t token);
 bool moves_settled(struct hs_sim *s, char *why, size_t n);
+
+/* ---- races.c ---- */
+/* The shard of a node: the number of the node that started with its shard id, plus one. */
+uint32_t races_shard(const struct hs_sim *s, const struct hs_topo_node *n);
+void races_election_won(struct hs_sim *s, uint32_t winner);
+void races_epoch_taken(struct hs_sim *s, uint32_t node);
+void races_slot_given(struct hs_sim *s, uint32_t slot, uint32_t source, uint32_t target);
+/* Whether some slots have a wrong or disputed owner, and all of those raced with a new epoch. */
+bool races_explain(struct hs_sim *s);
 
 #endif

@@ -157,20 +157,19 @@ static void explain(const struct hs_sim *s, const struct words *w, char *why, si
     for (uint32_t k = 0; k < FORMS && len < n; k++) {
         words_split(forms[k], &form);
         if (is(form.w[0], w->w[0]) && is(form.w[topic], w->w[topic])) {
-            len += (size_t)snprintf(why + len, n - len, "%s%s",
-                                    len == 0 ? "it has to be " : ", or ", forms[k]);
+            len += (size_t)snprintf(why + len, n - len, "%s%s", len == 0 ? "expected " : ", or ",
+                                    forms[k]);
             nodes = nodes || strstr(forms[k], "SET") != NULL || strstr(forms[k], "LIST") != NULL ||
                     strstr(forms[k], "NODE") != NULL;
         }
     }
     if (len == 0 && w->n <= topic) {
-        snprintf(why, n, "it is not all there (--help has all)");
+        snprintf(why, n, "the statement is incomplete (see --help)");
     } else if (len == 0) {
-        static const char *const verbs[] = {"happen", "be expected", "be commanded"};
-        snprintf(why, n, "\"%s\" is nothing that can %s (--help has all)", w->w[topic],
-                 verbs[topic]);
+        static const char *const topics[] = {"action", "expectation", "command"};
+        snprintf(why, n, "\"%s\" is not a known %s (see --help)", w->w[topic], topics[topic]);
     } else if (nodes && len < n) {
-        snprintf(why + len, n - len, "; there are nodes 0 to %u (--help has all)", s->n - 1);
+        snprintf(why + len, n - len, "; there are nodes 0 to %u (see --help)", s->n - 1);
     }
 }
 

@@ -25,7 +25,12 @@ void stats_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
     case HS_NOTE_STATE_FAIL:
         s->nodes[i].ok = false;
         break;
+    case HS_NOTE_EPOCH_COLLISION:
+    case HS_NOTE_EPOCH_BUMPED:
+        races_epoch_taken(s, i);
+        break;
     case HS_NOTE_ELECTION_WON:
+        races_election_won(s, i);
         r->elections_won++;
         r->last_won_ms = s->now / MS;
         r->all_ok_ms = -1;

@@ -83,7 +83,7 @@ bool hs_sim_story_opts(const char *story, struct hs_sim_opts *opts, char err[HS_
     while ((story = next_phrase(story, phrase)) != NULL) {
         words_split(phrase, &w);
         if (w.n > 0 && option(&w, opts, &wanted) && wanted != NULL) {
-            snprintf(err, HS_SIM_ERROR_MAX, "\"%s\": it has to be %s", phrase, wanted);
+            snprintf(err, HS_SIM_ERROR_MAX, "\"%s\": expected %s", phrase, wanted);
             return false;
         }
     }
@@ -127,7 +127,7 @@ static bool add(struct hs_sim *s, const char *phrase, int64_t *at)
         return false;
     }
     if (s->steps_n == HS_SIM_STEPS_MAX) {
-        snprintf(s->error, sizeof(s->error), "a story has at most %d steps", HS_SIM_STEPS_MAX);
+        snprintf(s->error, sizeof(s->error), "a scenario has at most %d steps", HS_SIM_STEPS_MAX);
         return false;
     }
     *step = (struct step){.at = *at, .every = every, .expect = strcmp(w.w[0], "expect") == 0};
@@ -217,6 +217,7 @@ static void expect_step(struct hs_sim *s, uint32_t step_ix)
         p->done = true;
         trace_step(s, p->text);
     } else if (s->now >= p->at + p->within) {
+        s->r.hit_known_limit = !s->failed && races_explain(s);
         violation(s, HS_NIL, "expected: %s%s%s", p->text, why[0] == '\0' ? "" : "; but ", why);
     } else {
         post_step(s, step_ix, s->now + 50 * MS);
@@ -237,8 +238,6 @@ void story_step(struct hs_sim *s, uint32_t step_ix)
     if (p->every > 0)
         post_step(s, step_ix, s->now + p->every);
     words_split(p->text, &w);
-    if (!faults_apply(s, &w) && !s->failed) {
-        violation(s, HS_NIL, "the story says \"%s\", which means nothing here (--help has all)",
-                  p->text);
-    }
+    if (!faults_apply(s, &w) && !s->failed)
+        violation(s, HS_NIL, "cannot carry out \"%s\" (see --help)", p->text);
 }

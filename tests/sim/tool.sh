@@ -54,24 +54,37 @@ refused() {
     [ ! -s "$work/out" ] || fail "$*: it ran"
     grep -q -- "$wanted" "$work/said" || fail "$*: it said $(cat "$work/said")"
 }
-refused '"kil" is nothing that can happen' --story 'at 5s kil 0'
-refused '"blabla" is nothing' --story 'blabla'
-refused 'has to be a number, 1 to 8192' --nodes 9000
-refused 'has to be a time' --for 5x
+refused '"kil" is not a known action' --story 'at 5s kil 0'
+refused '"blabla" is not a known' --story 'blabla'
+refused 'expected a number, 1 to 8192' --nodes 9000
+refused 'expected a time' --for 5x
 refused '^hearsay-sim: --at 30s' --at 30s
-refused '"nodes 7 for 5s": it has to be one option a phrase' --story 'nodes 7 for 5s'
-refused 'trace has all that' --trace "$work/trace" --notes "$work/notes"
+refused '"nodes 7 for 5s": expected one option a phrase' --story 'nodes 7 for 5s'
+refused 'trace includes the output' --trace "$work/trace" --notes "$work/notes"
 
-refused 'it has to be kill SET; there are nodes 0 to 5' --story 'at 1h kill 9'
-refused '"dance" is nothing' --for 1h --then 'at 2h dance'
-refused '^hearsay-sim: --kill 33%: that is nobody, of 3 masters' --kill 33% --at 60s
-refused 'it has to be a number, 0 to 100' --replicas-per-master 300
+refused 'expected kill SET; there are nodes 0 to 5' --story 'at 1h kill 9'
+refused '"dance" is not a known' --for 1h --then 'at 2h dance'
+refused '^hearsay-sim: --kill 33%: this selects none of the 3 masters' --kill 33% --at 60s
+refused 'expected a number, 0 to 100' --replicas-per-master 300
 
 # A story says the same however an editor saved it.
 printf '\357\273\277# a remark\rnodes 7\rat 1s dance\r' >"$work/story"
-refused '"dance" is nothing' --scenario "$work/story"
+refused '"dance" is not a known' --scenario "$work/story"
 printf '\377\376n\000o\000' >"$work/story"
 refused 'this is UTF-16 text: save it as UTF-8' --scenario "$work/story"
+
+printf 'nodes 7\nat 1s kill 0\000\nat 2s expect failed 1\n' >"$work/story"
+refused 'story: line 2 contains a NUL byte' --scenario "$work/story"
+for text in '' '# only a comment\n\n ;\n'; do
+    printf '%b' "$text" >"$work/story"
+    refused 'contains no statement' --scenario "$work/story"
+done
+refused 'Is a directory' --scenario "$work"
+
+# One seed for each race that the protocol cannot resolve: they are counted, and do not fail.
+printf '1000000000%s\n' 0159 0417 0890 >"$work/seeds"
+"$sim" --seeds "$work/seeds" >"$work/said" || fail "a known limit failed: $(cat "$work/said")"
+grep -qx '3 seeds, 3 hit a known limit, 0 failed' "$work/said" || fail "$(cat "$work/said")"
 
 refused 'none/run: No such file' --for 1h --json "$work/none/run"
 refused 'none/page: No such file' --for 1h --report "$work/none/page"
@@ -79,4 +92,4 @@ refused 'none/page: No such file' --for 1h --report "$work/none/page"
 
 ! small --story 'at 2s expect failed 1' --json "$work/run" 2>"$work/said" >&2 ||
     fail "an expectation that is not met was no failure"
-grep -q '^seed 7; to see it again:' "$work/said" || fail "a failure does not tell its seed"
+grep -q '^seed 7; to reproduce:' "$work/said" || fail "a failure does not tell its seed"

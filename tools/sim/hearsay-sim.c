@@ -23,10 +23,10 @@ static double wall_seconds(void)
     return (double)ts.tv_sec + (double)ts.tv_nsec * 1e-9;
 }
 
-/* An assertion of a core ends the process; the way to see it again comes first. */
+/* An assertion of a core ends the process; the way to reproduce comes first. */
 static void on_abort(int sig)
 {
-    static const char text[] = "A core's invariant is broken. To see it again:\n  ";
+    static const char text[] = "A core's invariant was violated. To reproduce:\n  ";
 
     (void)!write(STDERR_FILENO, text, sizeof(text) - 1);
     (void)!write(STDERR_FILENO, replay, strlen(replay));
@@ -132,7 +132,7 @@ static struct outs open_outs(const struct tool *t)
 static void tell(const struct tool *t, struct hs_sim *s, struct outs to, double took)
 {
     if (hs_sim_error(s)[0] != '\0') {
-        fprintf(stderr, "hearsay-sim: %s\nseed %llu; to see it again:\n  %s\n", hs_sim_error(s),
+        fprintf(stderr, "hearsay-sim: %s\nseed %llu; to reproduce:\n  %s\n", hs_sim_error(s),
                 (unsigned long long)t->sim.seed, replay);
     }
     if (!t->quiet) {
@@ -225,7 +225,8 @@ int main(int argc, char **argv)
     signal(SIGABRT, on_abort);
     t.watcher = t.sim.nodes - 1; /* a replica: masters are killed more often */
     if (t.trace != NULL && t.notes != NULL) {
-        fprintf(stderr, "hearsay-sim: --trace has all that --notes has: one of them will do\n");
+        fprintf(stderr,
+                "hearsay-sim: --trace includes the output of --notes: use only one of them\n");
         return 2;
     }
     if (t.trace != NULL || t.notes != NULL)

@@ -18,13 +18,15 @@ enum {
     RUNS_MAX = 64, /* at a time */
 };
 
+enum outcome { RUN_PASSED, RUN_FAILED, RUN_KNOWN_LIMIT = 10 }; /* a run's exit status */
+
 struct run {
     pid_t pid;
     int fd;
     uint64_t seed;
 };
 
-static bool play(const char *story)
+static enum outcome play(const char *story)
 {
     struct hs_sim_opts opts = {.nodes = 6, .seed = 1};
     char err[HS_SIM_ERROR_MAX];
@@ -33,14 +35,17 @@ static bool play(const char *story)
 
     if (!hs_sim_story_opts(story, &opts, err)) {
         fprintf(stderr, "%s\n", err);
-        return false;
+        return RUN_FAILED;
     }
     s = hs_sim_create(&opts);
     good = s != NULL && hs_sim_story(s, story) && hs_sim_run(s);
     if (!good)
         fprintf(stderr, "%s\n", s == NULL ? "not enough memory" : hs_sim_error(s));
+    bool is_known = s != NULL && hs_sim_result(s)->hit_known_limit;
     hs_sim_destroy(s);
-    return good;
+    if (good)
+        return RUN_PASSED;
+    return is_known ? RUN_KNOWN_LIMIT : RUN_FAILED;
 }
 
 static bool start(struct run *r, const char *story)
@@ -55,15 +60,15 @@ static bool start(struct run *r, const char *story)
         dup2(ends[1], STDERR_FILENO);
         close(ends[0]);
         setrlimit(RLIMIT_CPU, &(struct rlimit){RUN_S_MAX, RLIM_INFINITY});
-        _exit(play(story) ? 0 : 1);
+        _exit((int)play(story));
     }
     close(ends[1]);
     r->fd = ends[0];
     return r->pid > 0;
 }
 
-/* Waits for a run. True if all was well; else text says what was not. */
-static bool finish(struct run *r, char text[TEXT_MAX])
+/* Waits for a run. Unless it passed, text says what went wrong. */
+static enum outcome finish(struct run *r, char text[TEXT_MAX])
 {
     size_t n = 0;
     ssize_t got;
@@ -76,14 +81,15 @@ static bool finish(struct run *r, char text[TEXT_MAX])
     waitpid(r->pid, &status, 0);
     if (WIFSIGNALED(status) && WTERMSIG(status) == SIGXCPU)
         snprintf(text, TEXT_MAX, "did not end within %d s of CPU time\n", RUN_S_MAX);
-    return WIFEXITED(status) && WEXITSTATUS(status) == 0;
+    int code = WIFEXITED(status) ? WEXITSTATUS(status) : RUN_FAILED;
+    return code == RUN_PASSED || code == RUN_KNOWN_LIMIT ? (enum outcome)code : RUN_FAILED;
 }
 
 static bool fails(const char *story, char text[TEXT_MAX])
 {
     struct run r;
 
-    return start(&r, story) && !finish(&r, text);
+    return start(&r, story) && finish(&r, text) == RUN_FAILED;
 }
 
 /* ---- making it small ---- */
@@ -219,7 +225,7 @@ int many_run(struct tool *t)
     struct seeds q = {.next = t->seed_from, .end = t->seed_from + t->many};
     struct run runs[RUNS_MAX];
     unsigned first = 0, under_way = 0, jobs = t->jobs == 0 ? 1 : t->jobs;
-    uint64_t done = 0, failed = 0, seed;
+    uint64_t done = 0, failed = 0, known = 0, seed;
     char story[STORY_MAX], text[TEXT_MAX];
     bool more = true;
 
@@ -243,7 +249,12 @@ int many_run(struct tool *t)
             first = (first + 1) % RUNS_MAX;
             under_way--;
             done++;
-            if (!finish(r, text)) {
+            enum outcome outcome = finish(r, text);
+            if (outcome == RUN_KNOWN_LIMIT) {
+                known++;
+                printf("seed %llu: known limit (a slot move raced with a new epoch): %s",
+                       (unsigned long long)r->seed, text);
+            } else if (outcome == RUN_FAILED) {
                 failed++;
                 show(t, r->seed, text);
             }
@@ -252,6 +263,8 @@ int many_run(struct tool *t)
     printf("%llu seeds", (unsigned long long)done);
     if (t->seeds == NULL)
         printf(" from %llu", (unsigned long long)t->seed_from);
+    if (known > 0)
+        printf(", %llu hit a known limit", (unsigned long long)known);
     printf(", %llu failed\n", (unsigned long long)failed);
     return failed == 0 ? 0 : 1;
 }

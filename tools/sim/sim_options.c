@@ -2,71 +2,72 @@
  */
 #include "hearsay-sim.h"
 
+#include <errno.h>
 #include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
 
 static const char help[] =
-    "hearsay-sim - runs a whole cluster of the shipped core in virtual time\n"
+    "hearsay-sim - simulates a whole cluster of hearsayd cores in virtual time\n"
     "\n"
     "  hearsay-sim [--nodes N] [--seed S] [--for TIME] [--kill 33% --at 60s [--heal-at 90s]]\n"
     "  hearsay-sim --scenario FILE | --story 'TEXT'\n"
     "  hearsay-sim --many COUNT [--seed-from S] [--jobs J] | --seeds FILE\n"
     "\n"
-    "  --nodes N                 how many nodes, 1 to 8192 (default 6); with more than 256 no\n"
-    "                            crash loses what was not on disk, and that is not checked\n"
-    "  --masters M               of them masters (default a third, 3 at least); the rest are "
-    "replicas\n"
-    "  --replicas-per-master R   instead of --masters\n"
+    "  --nodes N                 number of nodes, 1 to 8192 (default 6); above 256, crashes do\n"
+    "                            not lose unsaved state, so durability is not checked\n"
+    "  --masters M               number of masters (default a third, at least 3); the other\n"
+    "                            nodes are replicas\n"
+    "  --replicas-per-master R   an alternative to --masters\n"
     "  --node-timeout MS         cluster-node-timeout (default 15000)\n"
-    "  --seed S                  all that is random follows from it (default 1)\n"
-    "  --for TIME                virtual time to run, such as 10m (default: as the story needs)\n"
-    "  --kill WHAT --at TIME     33% of the masters, or so many of them, die; --heal-at revives "
-    "them\n"
-    "  --scenario FILE           a story of what happens; the command line's options win over its\n"
-    "  --story TEXT              the same, phrases between semicolons\n"
-    "  --then TEXT               goes on with that story where the run has ended; if given more\n"
-    "                            than once, each goes on from there for itself (--json FILE\n"
-    "                            then also writes FILE.1, FILE.2, ...)\n"
-    "  --in-turn                 they follow each other in one cluster, which takes half the "
-    "memory\n"
-    "  --check-every K           walk a core's invariants every K steps (default by size)\n"
-    "  --trace FILE              every event as text; - for standard output\n"
-    "  --notes FILE              only what nodes note and the story's steps\n"
-    "  --report FILE.html        a page to watch the run in, step by step, with curves\n"
-    "  --json FILE               the figures\n"
-    "  --quiet                   print nothing but failures\n"
-    "  --many COUNT              that many small clusters, each with a bad day made up from its "
-    "seed\n"
-    "  --seed-from S --jobs J    the first seed; how many at a time, 64 at most. From seed\n"
-    "                            10000000000000 on slots are moved in each day, too\n"
-    "  --seeds FILE              the same for the seeds in a file, one a line\n"
-    "  --whole                   do not shorten the story of a seed that fails\n"
+    "  --seed S                  the seed for all random choices (default 1)\n"
+    "  --for TIME                virtual run time, such as 10m (default: the scenario's length)\n"
+    "  --kill WHAT --at TIME     kill a number or a percentage of the masters; --heal-at\n"
+    "                            restarts them\n"
+    "  --scenario FILE           read a scenario; command-line options override its settings\n"
+    "  --story TEXT              an inline scenario, with statements separated by semicolons\n"
+    "  --then TEXT               continue with this scenario after the run ends; each further\n"
+    "                            one starts from the same state, and the figures go to\n"
+    "                            FILE.1, FILE.2, ... beside the JSON file\n"
+    "  --in-turn                 run the continuations one after another in one cluster, which\n"
+    "                            halves the memory\n"
+    "  --check-every K           check each core's invariants every K steps (default: by size)\n"
+    "  --trace FILE              write every event as text; - is standard output\n"
+    "  --notes FILE              write only the nodes' state changes and the scenario's steps\n"
+    "  --report FILE.html        write a web page that replays the run, with charts\n"
+    "  --json FILE               write the results as JSON\n"
+    "  --quiet                   print only failures\n"
+    "  --many COUNT              run this many randomized fault scenarios on small clusters\n"
+    "  --seed-from S --jobs J    the first seed, and the number of parallel runs (at most 64);\n"
+    "                            seeds from 10000000000000 include resharding\n"
+    "  --seeds FILE              run the randomized scenarios of the seeds in FILE, one a line\n"
+    "  --whole                   do not minimize the scenario of a failing seed\n"
     "  --help, --version\n"
     "\n";
 
 static const char help_story[] =
-    "A story has a phrase a line (or between semicolons); # begins a remark.\n"
-    "  nodes N; masters N; timeout TIME; seed S; for TIME; alone (nobody is introduced)\n"
-    "  digests N                   clusters of N nodes and more have digests (32)\n"
-    "  frozen N                    gossip of N entries and more comes from a frozen board, as the\n"
-    "                              daemon sends 32 and more; without, all is copied\n"
+    "A scenario has one statement per line, or between semicolons. # starts a comment.\n"
+    "  nodes N; masters N; timeout TIME; seed S; for TIME; alone (nodes do not meet)\n"
+    "  digests N                   clusters of N or more nodes use digests (default 32)\n"
+    "  frozen N                    send gossip sections of N or more entries from the cache,\n"
+    "                              as hearsayd does from 32 (default: always copy)\n"
     "  at TIME kill SET | unplug SET | restart SET | pause SET for TIME | break SET\n"
     "          partition SET [| SET] | cut SET -> SET | heal network | heal\n"
     "          slow SET [-> SET] by TIME | clog SET [-> SET] by NKB/s | flaky SET [-> SET] by P%\n"
     "          lossy SET [-> SET] by P%\n"
     "          slow disk SET TIME | stick disk SET | fix disk SET\n"
     "          clock SET jumps TIME [back] | clock SET runs N ppm [slow]\n"
-    "          move A [to B]       A restarts at a new address, or at the one B had\n"
+    "          move A [to B]       A restarts at a new address, or at B's former address\n"
     "          command SET meet B | forget B | replicate B | failover [force|takeover] | addslots "
     "A-B\n"
     "                      | delslots A-B | flushslots | bumpepoch | reset\n"
     "                      | setslot A-B importing C | setslot A-B migrating C\n"
     "                      | setslot A-B node C | setslot A-B stable\n"
-    "          try SET ...         the same, and a node may refuse\n"
-    "          reshard A-B to SET in TIME    slots go to that master as redis-cli moves them,\n"
-    "                              until a node refuses or dies; fix slots   its --cluster fix\n"
-    "  [at TIME] every TIME ...    it happens again and again\n"
+    "          try SET ...         like command, but a node may refuse\n"
+    "          reshard A-B to SET in TIME    move slots as redis-cli does, until a node\n"
+    "                              refuses or crashes\n"
+    "          fix slots           close open slots as redis-cli --cluster fix does\n"
+    "  [at TIME] every TIME ...    repeat a statement\n"
     "  [at TIME] expect WHAT [within TIME]; WHAT may begin with \"not\":\n"
     "          agree | ok | covered | replaced | joined | sound | no false failures |\n"
     "          settled (no slot is open, each is with the shard it was last given to) |\n"
@@ -78,13 +79,13 @@ static const char help_story[] =
     "       | replicas of 0    (copies of a shard are in different ones of 3 zones, host H in zone "
     "H%3)\n"
     "  TIME: 200ms 20s 10m 1h\n"
-    "  A story has 512 steps at most, those of --then included.\n"
+    "  A scenario has at most 512 steps, including those of --then.\n"
     "\n"
-    "Exit status: 0, or 1 if a checker or an expectation was not content, 2 for wrong usage.\n";
+    "Exit status: 0 on success, 1 if an invariant or an expectation failed, 2 for bad usage.\n";
 
 static void refuse(const char *option, const char *value, const char *wanted)
 {
-    fprintf(stderr, "hearsay-sim: --%s %s: %s; --help explains\n", option, value, wanted);
+    fprintf(stderr, "hearsay-sim: --%s %s: %s (see --help)\n", option, value, wanted);
     exit(2);
 }
 
@@ -95,11 +96,29 @@ static uint64_t number(const char *option, const char *value, uint64_t max)
 
     if (end == value || *end != '\0' || value[0] == '-' || n > max) {
         char wanted[64];
-        snprintf(wanted, sizeof(wanted), "it has to be a number, 0 to %llu",
-                 (unsigned long long)max);
+        snprintf(wanted, sizeof(wanted), "expected a number, 0 to %llu", (unsigned long long)max);
         refuse(option, value, wanted);
     }
     return n;
+}
+
+static const char *nul_error(const char *text, const char *nul)
+{
+    static char error[64];
+    unsigned line = 1;
+
+    for (; text < nul; text++)
+        line += *text == '\n';
+    snprintf(error, sizeof(error), "line %u contains a NUL byte", line);
+    return error;
+}
+
+/* A scenario of only comments and blank lines would pass without testing anything. */
+static bool has_statement(const char *text)
+{
+    for (text += strspn(text, " \t\n;"); *text == '#'; text += strspn(text, " \t\n;"))
+        text += strcspn(text, "\n");
+    return *text != '\0';
 }
 
 /* NULL, or what is wrong. However it was saved, its lines end with a newline then. */
@@ -108,19 +127,25 @@ static const char *read_story(const char *path, char *out, size_t n)
     FILE *f = fopen(path, "r");
 
     if (f == NULL)
-        return "cannot be read, or is too long";
+        return strerror(errno);
     size_t len = fread(out, 1, n - 1, f), mark = hs_resp_text_mark(out, len);
+    int err = ferror(f) ? errno : 0;
     fclose(f);
+    if (err != 0)
+        return strerror(err);
     if (len == n - 1)
-        return "cannot be read, or is too long";
+        return "the file exceeds 64 KiB";
     if (hs_resp_text_is_utf16(out, len))
         return "this is UTF-16 text: save it as UTF-8";
+    const char *nul = memchr(out, '\0', len);
+    if (nul != NULL)
+        return nul_error(out, nul);
     memmove(out, out + mark, len - mark);
     out[len - mark] = '\0';
     for (char *p = out; *p != '\0'; p++)
         if (*p == '\r')
             *p = '\n';
-    return NULL;
+    return has_statement(out) ? NULL : "the file contains no statement";
 }
 
 enum {
@@ -187,7 +212,7 @@ static void append_story(struct tool *t, const char *text)
     size_t n = strlen(t->story);
 
     if (snprintf(t->story + n, sizeof(t->story) - n, "%s\n", text) >= (int)(sizeof(t->story) - n))
-        refuse("story", "...", "it is too long");
+        refuse("story", "...", "the scenario exceeds 64 KiB");
 }
 
 /* Where things go, and what the story is. */
@@ -203,11 +228,13 @@ static void take_place(struct tool *t, int o, const char *value)
             refuse("scenario", value, wrong);
         break;
     case O_STORY:
+        if (!has_statement(value))
+            refuse("story", value, "the scenario contains no statement");
         append_story(t, value);
         break;
     case O_THEN:
         if (t->then_n == THEN_MAX)
-            refuse("then", value, "that is one more than there may be");
+            refuse("then", value, "at most 16 continuations are allowed");
         t->then[t->then_n++] = value;
         break;
     case O_IN_TURN:
@@ -332,7 +359,7 @@ static void kill_story(struct tool *t)
     char line[HS_SIM_LINE_MAX];
 
     if (t->kill == NULL && t->kill_at != NULL)
-        refuse("at", t->kill_at, "it says when --kill happens, which is not there");
+        refuse("at", t->kill_at, "this option needs --kill");
     if (t->kill != NULL) {
         bool part = strchr(t->kill, '%') != NULL;
         snprintf(line, sizeof(line), "at %s kill %s %s", t->kill_at == NULL ? "60s" : t->kill_at,
@@ -353,7 +380,7 @@ static void check_kill(const struct tool *t)
     unsigned long n = t->kill != NULL ? strtoul(t->kill, &end, 10) : 0;
 
     if (end != t->kill && (*end == '%' ? n * masters / 100 : n) == 0) {
-        snprintf(text, sizeof(text), "that is nobody, of %u masters", masters);
+        snprintf(text, sizeof(text), "this selects none of the %u masters", masters);
         refuse("kill", t->kill, text);
     }
 }

@@ -22,9 +22,9 @@ void print_result(FILE *out, const struct tool *t, const struct hs_sim_result *r
             (unsigned long long)t->sim.seed, (double)r->at_ms / 1000);
     moment(out, "joined after", r->joined_ms, 0);
     moment(out, "first FAIL after", r->first_fail_ms, r->fault_ms);
-    moment(out, "all say FAIL after", r->all_fail_ms, r->fault_ms);
+    moment(out, "FAIL everywhere after", r->all_fail_ms, r->fault_ms);
     moment(out, "last election won after", r->last_won_ms, r->fault_ms < 0 ? 0 : r->fault_ms);
-    moment(out, "all well after", r->all_ok_ms, r->fault_ms);
+    moment(out, "converged after", r->all_ok_ms, r->fault_ms);
     fprintf(out, "%-22s %.2f messages, %.0f bytes\n", "per node and second",
             per_node_second(t, r, r->messages), per_node_second(t, r, r->bytes));
     fprintf(out, "%-22s %llu (", "messages", (unsigned long long)r->messages);
@@ -34,8 +34,8 @@ void print_result(FILE *out, const struct tool *t, const struct hs_sim_result *r
                     (unsigned long long)r->sent[k]);
         }
     }
-    fprintf(out, ")\n%-22s %u suspicions, %u verdicts, %u elections won\n", "marks", r->suspicions,
-            r->verdicts, r->elections_won);
+    fprintf(out, ")\n%-22s %u suspicions, %u FAIL marks, %u elections won\n", "marks",
+            r->suspicions, r->verdicts, r->elections_won);
     fprintf(out, "%-22s %u\n", "false failures", r->false_fails);
     fprintf(out, "%-22s %.2f s, %llu events, %llu steps\n", "wall time", wall_s,
             (unsigned long long)r->events, (unsigned long long)r->steps);
@@ -73,7 +73,7 @@ enum curve { MESSAGES, BYTES, SUSPICIONS, VERDICTS, OK, AGREE, CURVES };
 
 static const char *const curve_names[CURVES] = {
     "messages per node and second", "bytes per node and second", "suspicions (PFAIL) per second",
-    "verdicts (FAIL) per second",   "nodes that say ok",         "equal views (1) or not (0)",
+    "FAIL marks per second",        "nodes in state ok",         "equal views (1) or not (0)",
 };
 
 static double value_of(const struct hs_sim_result *r, uint32_t k, enum curve c)
@@ -167,7 +167,7 @@ void print_report(FILE *out, const struct tool *t, const struct hs_sim_result *r
         hs_page_put_film(&page, t->film, curves, curves_n);
     }
     if (to == NULL || page.failed || fwrite(page.p, 1, page.n, out) != page.n)
-        fprintf(stderr, "hearsay-sim: no memory or no room for the report\n");
+        fprintf(stderr, "hearsay-sim: not enough memory or disk space for the report\n");
     hs_page_text_free(&page);
     free(curves);
 }

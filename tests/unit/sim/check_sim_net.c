@@ -237,14 +237,13 @@ START_TEST(what_is_refused_is_named_with_what_it_has_to_be)
 {
     static const char *const cases[][2] = {
         {"at 1s kill 0\nat 2s dance",
-         "\"at 2s dance\": \"dance\" is nothing that can happen (--help has all)"},
-        {"at 1s pause 9 for 5s", "\"at 1s pause 9 for 5s\": it has to be pause SET for TIME; there "
-                                 "are nodes 0 to 5 (--help has all)"},
+         "\"at 2s dance\": \"dance\" is not a known action (see --help)"},
+        {"at 1s pause 9 for 5s", "\"at 1s pause 9 for 5s\": expected pause SET for TIME; there "
+                                 "are nodes 0 to 5 (see --help)"},
         {"expect wonders",
-         "\"expect wonders\": \"wonders\" is nothing that can be expected (--help has all)"},
-        {"command 0 sing",
-         "\"command 0 sing\": \"sing\" is nothing that can be commanded (--help has all)"},
-        {"expect not", "\"expect not\": it is not all there (--help has all)"},
+         "\"expect wonders\": \"wonders\" is not a known expectation (see --help)"},
+        {"command 0 sing", "\"command 0 sing\": \"sing\" is not a known command (see --help)"},
+        {"expect not", "\"expect not\": the statement is incomplete (see --help)"},
     };
 
     begin("alone");
