@@ -109,7 +109,7 @@ static void tell_lost(void)
     if (lost == 0)
         return;
     int n = snprintf(text, sizeof(text),
-                     "%u lines of this log are lost: for a while it could not be written.", lost);
+                     "%u log lines were dropped because the log could not be written.", lost);
     struct base_line l = line_of(HS_LOG_WARNING, text, n, sizeof(text));
     if (!put(&l))
         atomic_fetch_add(&state.lost, lost);
@@ -165,7 +165,7 @@ static void *run(void *unused)
         int err = base_sink_turn();
         if (err != 0)
             hs_log(HS_LOG_WARNING,
-                   "The log file could not be opened again: %s. Logging goes on in the old one.",
+                   "The log file could not be reopened: %s. Logging continues in the old file.",
                    strerror(-err));
         tell_lost();
     }

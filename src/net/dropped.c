@@ -13,13 +13,13 @@ _Static_assert(HS_WIRE_ERRS <= 32, "a bit for each reason");
 
 /* How a sentence about the frame goes on. */
 static const char *const REASONS[HS_WIRE_ERRS] = {
-    [HS_WIRE_SIGNATURE] = "it is no message of a cluster bus: a client, or TLS on one side only",
+    [HS_WIRE_SIGNATURE] = "it is not a cluster bus message (a client, or TLS on only one side)",
     [HS_WIRE_SHORT] = "it is shorter than its header",
-    [HS_WIRE_TOO_LONG] = "it is too long for cluster-nodes-max: if there are more nodes, raise it",
-    [HS_WIRE_VERSION] = "it has another version of the protocol",
+    [HS_WIRE_TOO_LONG] = "it exceeds the size that cluster-nodes-max allows; raise that limit",
+    [HS_WIRE_VERSION] = "its protocol version is not supported",
     [HS_WIRE_LIGHT_TYPE] = "its type cannot have a short header",
-    [HS_WIRE_LENGTH] = "its length is not that of its type",
-    [HS_WIRE_COUNT] = "it is too short for the nodes it says it names",
+    [HS_WIRE_LENGTH] = "its length does not match its type",
+    [HS_WIRE_COUNT] = "it is too short for its gossip entry count",
     [HS_WIRE_EXTENSION] = "the length of an extension is wrong",
     [HS_WIRE_PAYLOAD] = "the lengths of its parts do not add up",
 };
@@ -89,12 +89,12 @@ void dropped(struct hs_reactor *r, const struct conn *c, const uint8_t *frame, s
     remember(r, ip, id, reason);
     const struct hs_log_field fields[] = {{"peer", ip}, {"node", id}};
     hs_log_with(HS_LOG_WARNING, fields, id[0] == '\0' ? 1 : 2,
-                "Dropped a %s from %s%s%s: %s. %s Said once for this peer and reason; "
-                "net_wire_* in INFO hearsay counts them all.%s",
+                "Dropped a %s from %s%s%s: %s. %s This is logged once per peer and reason; "
+                "net_wire_* in INFO hearsay counts every drop.%s",
                 type_of(frame, n, why), ip, id[0] == '\0' ? "" : ", node ", id,
                 REASONS[why] == NULL ? hs_wire_err_str(why) : REASONS[why],
                 closes ? "The connection was closed."
-                       : "What it tells is not known here, and a node of which all messages are "
-                         "dropped is soon taken for failed.",
+                       : "The message was ignored. A node whose messages are all "
+                         "dropped will be marked as failed.",
                 more);
 }

@@ -124,7 +124,7 @@ void secure_expire(struct hs_reactor *r)
     while ((c = list_first(r, &r->shaking)) != NULL &&
            r->now_ms - c->clock_ms >= secure_shake_ms(r)) {
         count_add(r->counts, COUNT_tls_slow, 1);
-        tell(r, c, "the handshake took too long");
+        tell(r, c, "the handshake timed out");
         conn_close(r, c, ETIMEDOUT);
     }
 }
@@ -178,7 +178,7 @@ void secure_work(struct hs_reactor *r, struct conn *c)
         fail(r, c);
     } else if (s->shake_bytes > SHAKE_BYTES_MAX) {
         count_add(r->counts, COUNT_tls_long, 1);
-        tell(r, c, "the handshake has too many bytes");
+        tell(r, c, "the handshake exceeds the size limit");
         conn_close(r, c, EPROTO);
     } else if (result == HS_TLS_CLOSED) {
         conn_close(r, c, ECONNRESET);
@@ -255,7 +255,7 @@ bool secure_is_sender(struct hs_reactor *r, struct conn *c, const struct hs_view
         return true;
     }
     count_add(r->counts, COUNT_tls_not_sender, 1);
-    refuse(r, c, "its certificate does not hold the node id it speaks as");
+    refuse(r, c, "its certificate does not contain the node id that it claims");
     conn_close(r, c, EACCES);
     return false;
 }

@@ -42,8 +42,8 @@ static void tell(struct hs_reactor *r, const char *ip, bool bus, uint32_t max)
 
     if (net_may_log(r, bus ? &r->links_limit : &r->clients_limit, more, sizeof(more)))
         hs_log_with(HS_LOG_WARNING, &(struct hs_log_field){"peer", ip}, 1,
-                    "Refused a %s from %s: this address has %" PRIu32 " already, which is what "
-                    "%s allows.%s",
+                    "Refused a %s from %s: this address has %" PRIu32 " already, the limit that "
+                    "%s sets.%s",
                     bus ? "cluster bus connection" : "client", ip, max,
                     bus ? "cluster-links-per-address" : "maxclients-per-address", more);
 }

@@ -162,13 +162,13 @@ static const char *meaning(int alert)
 {
     switch (alert) {
     case SSL_AD_UNKNOWN_CA:
-        return ": it does not know the authority that signed our certificate";
+        return ": it does not trust the certificate authority that signed our certificate";
     case SSL_AD_CERTIFICATE_EXPIRED:
-        return ": our certificate is out of date by its clock";
+        return ": by its clock, our certificate has expired";
     case SSL_AD_BAD_CERTIFICATE:
     case SSL_AD_CERTIFICATE_UNKNOWN:
     case SSL_AD_UNSUPPORTED_CERTIFICATE:
-        return ": it does not take our certificate";
+        return ": it rejects our certificate";
     default:
         return "";
     }

@@ -20,10 +20,11 @@ void tls_warn_permissions(struct hs_tls_keys *k, const char *directive, const ch
 {
     struct stat st;
     if (stat(file, &st) == 0 && is_open_to_others(&st))
-        snprintf(k->warning, sizeof(k->warning),
-                 "%s '%.120s' can be read or written by others than its owner: chmod 600, or 640 "
-                 "with the group of the service",
-                 directive, file);
+        snprintf(
+            k->warning, sizeof(k->warning),
+            "%s '%.120s' can be read or written by users other than its owner: chmod 600, or 640 "
+            "with the group of the service",
+            directive, file);
 }
 
 /* OpenSSL looks for an authority in a file named after a hash of its name, 0123abcd.0 say, and
@@ -59,7 +60,7 @@ void tls_warn_refusal(struct hs_tls_keys *k, SSL_CTX *ctx, const char *directive
             1 &&
         X509_verify_cert(v) != 1)
         snprintf(k->warning, sizeof(k->warning),
-                 "%s '%.100s' would be refused by nodes with the same authorities "
+                 "%s '%.100s' would be refused by nodes that trust the same CAs "
                  "(tls-ca-cert-file, -dir): %s",
                  directive, file, X509_verify_cert_error_string(X509_STORE_CTX_get_error(v)));
     X509_STORE_CTX_free(v);

@@ -62,7 +62,7 @@ class Sandbox(unittest.TestCase):
 
     def refused(self):
         with open(self.at["log"] + ".1", encoding="utf-8") as f:
-            return "could not be opened again: Permission denied" in f.read()
+            return "could not be reopened: Permission denied" in f.read()
 
     def test_it_writes_its_own_files_and_no_others(self):
         for allowed in (False, True):

@@ -42,9 +42,9 @@ class Slow(unittest.TestCase):
         def known() -> int:
             log = node.read_log()
             return log.count(f"DEBUG LOG: {LONG}") + sum(
-                int(n) for n in re.findall(r"# (\d+) lines of this log are lost", log))
+                int(n) for n in re.findall(r"# (\d+) log lines were dropped", log))
         self.wait(lambda: known() >= MANY, "what was lost")
-        self.assertIn("lines of this log are lost", node.read_log())
+        self.assertIn("log lines were dropped", node.read_log())
 
 
 class Terminal(Slow):

@@ -40,7 +40,7 @@ START_TEST(the_log_says_once_per_peer_and_reason_what_is_dropped)
     /* Another reason has its line, too, as soon as one may be written again. */
     n = peer_frame(frame, 200, 1);
     hs_put16(frame + HS_OFF_VER, 77);
-    FIX_WAIT(log_has(path, "another version of the protocol") > 0, {
+    FIX_WAIT(log_has(path, "protocol version is not supported") > 0, {
         peer_write(fd, frame, n);
         fix_play_ms(100);
     });

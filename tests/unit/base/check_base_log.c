@@ -147,7 +147,7 @@ START_TEST(a_file_that_cannot_be_opened_again_is_told_in_the_old_one)
     hs_log_reopen();
     while (read_lines(rotated, last, sizeof(last)) == 0)
         usleep(1000);
-    ck_assert_ptr_nonnull(strstr(last, "could not be opened again: Is a directory."));
+    ck_assert_ptr_nonnull(strstr(last, "could not be reopened: Is a directory."));
     hs_log(HS_LOG_WARNING, "still here");
     hs_log_flush();
     ck_assert_int_eq(read_lines(rotated, last, sizeof(last)), 2);
@@ -173,7 +173,7 @@ static unsigned count(const char *text, unsigned *lost)
     *lost = 0;
     for (const char *end; (end = strchr(text, '\n')) != NULL; text = end + 1) {
         const char *told = strstr(text, " # ");
-        if (told != NULL && told < end && sscanf(told, " # %u lines of this log are lost", &n) == 1)
+        if (told != NULL && told < end && sscanf(told, " # %u log lines were dropped", &n) == 1)
             *lost += n;
         else
             lines++;
@@ -213,7 +213,7 @@ START_TEST(who_stops_reading_loses_lines_and_holds_up_nobody)
     ck_assert_int_gt(more, 0);
     ck_assert_uint_eq(count(got, &lost) - 1 + lost, MORE_THAN_FIT);
     ck_assert_uint_gt(lost, 0);
-    ck_assert_ptr_nonnull(strstr(strstr(got, "are lost"), "read again\n"));
+    ck_assert_ptr_nonnull(strstr(strstr(got, "were dropped"), "read again\n"));
     close(reader);
 }
 END_TEST
@@ -279,7 +279,7 @@ START_TEST(threads_and_rotations_mix_no_line_and_lose_none_untold)
         lines_n += count(got, &lost) + lost;
         for (char *next = got, *line; (line = strsep(&next, "\n")) != NULL && next != NULL;) {
             const char *text = strstr(line, "writer");
-            ck_assert(strstr(line, "are lost") != NULL ||
+            ck_assert(strstr(line, "were dropped") != NULL ||
                       (text != NULL && strcmp(line + strlen(line) - 4, " end") == 0));
         }
     }

@@ -104,7 +104,7 @@ static const struct {
 } strangers[] = {
     {"stranger", "ca", "unable to get local issuer certificate", ""},
     {"node", "ca2",
-     "the peer refuses: tlsv1 alert unknown ca: it does not know the authority that signed our",
+     "the peer refuses: tlsv1 alert unknown ca: it does not trust the certificate authority",
      "in certificate chain"},
 };
 
