@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
-"""Measures hearsayd beside redis-server with hearsay-bench, and writes
-docs/reference/performance.md.
+"""Measures hearsayd beside redis-server with hearsay-bench.
 
-    bench.py compare [PART...]  every budget: met or not, and by how much (at most 18 minutes)
-    bench.py grow [PEERS...]    how cost grows with the number of nodes: a table and plots
-    bench.py scaling            what more reactors bring, and where the owner thread saturates
+    bench.py report             rewrites the table of docs/reference/performance.md (7 minutes)
+    bench.py compare [PART...]  checks the project's performance targets (at most 18 minutes)
+    bench.py grow [PEERS...]    prints how cost grows with the number of peers
+    bench.py scaling            prints the effect of more reactors, and the owner thread's limit
 
-Servers get core 0 and the tool the others, unless a row says otherwise. Rounds go A B A B, each
-run with a fresh process; what cannot be run is a row that says so, and the rest goes on.
+The server runs on core 0 and the load tool on the other cores, unless a row says otherwise. Rounds
+alternate A B A B, each with a fresh process. A case that cannot run is reported in its row.
 """
 import json
 import os
@@ -27,7 +27,6 @@ import scale
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
 PAGE = ROOT / "docs/reference/performance.md"
-PLOTS = ROOT / "docs/reference/performance"
 LOG = BUILD / "bench-all.log"
 ROUNDS = int(os.environ.get("ROUNDS", "3"))
 ECHO_ROUNDS = 2 * ROUNDS - 1  # what a sleep costs, or a copy between cores, differs from run to run
@@ -418,14 +417,6 @@ def machine():
             f"tcp {congestion}, redis-server {version}.")
 
 
-def between(name, end, body):
-    """Replaces what stands between two markers of the page."""
-    text = PAGE.read_text()
-    head, rest = text.split(f"<!-- {name} -->")
-    tail = rest.split(f"<!-- {end} -->", 1)[1]
-    PAGE.write_text(f"{head}<!-- {name} -->\n\n{body}\n\n<!-- {end} -->{tail}")
-
-
 def compare(parts):
     table, where = Table(), machine()
     for part in parts or PARTS:
@@ -434,17 +425,53 @@ def compare(parts):
         except Exception as e:  # one part's mistake must not cost the others' minutes
             table.told(f"{part}", "-", "-", "-", f"could not be measured: {e!r}")
     used = (time.monotonic() - STARTED) / 60
-    between("measured", "end", f"{where} {used:.1f} minutes in all; the "
-            "servers on core 0, the tool on the others.\n\n" + table.text())
+    print(f"{where} {used:.1f} minutes.\n\n{table.text()}")
+
+
+# ---- the published table ----
+
+def report_rows(name, case, *metrics):
+    """One row for each (title, key), from the same rounds."""
+    runs = Runs(name, case)
+    if runs.why:
+        sys.exit(f"bench.py: {name}: {runs.why}")
+    return [[name, title, short(runs.seen(key)), short(runs.seen(key, REDIS)),
+             spread(runs.ratios(key), "{:.2f}".format)] for title, key in metrics]
+
+
+def report():
+    cpu, tail = ("CPU per PING, µs", "cpu_us_each"), ("p99.9 latency, ms", "p999_ms")
+    brief = ("--warmup", "1s", "--duration", "2s")
+    rows = []
+    for peers, more in ((100, []), (1000, [("PINGs per second", "rate_per_s")]), (5000, [])):
+        rows += report_rows(f"PING flood, {peers:,} peers", case_of("flood", peers, *brief), cpu,
+                            *more)
+    for peers, more in ((1000, []), (5000, [("time to connect to all peers, s", "joined_s")])):
+        rows += report_rows(f"Normal heartbeat rate, {peers:,} peers",
+                            case_of("steady", peers, "--full-rate", "--duration", "8s"),
+                            ("CPU, % of a core", "core"), tail, ("peak memory, MB", "peak_mb"),
+                            *more)
+    rows += report_rows("PUBLISH flood, 200 peers", case_of(
+        "publish", 200, "--full-rate", "--warmup", "2500ms", "--duration", "2s", timeout=2000),
+        ("CPU per delivery, µs", "cpu_us_each"), ("p99.9 heartbeat latency, ms", "p999_ms"))
+    for word in ("SLOTS", "SHARDS", "NODES"):
+        rows += report_rows(f"`CLUSTER {word}`, 2,000 peers",
+                            case_of("topology", 2000, "--command", word, *brief),
+                            ("CPU per reply, µs", "cpu_us_each"))
+    table = scale.table(["case", "measure", "hearsayd", "Redis", "hearsayd / Redis (range)"], rows)
+    head, rest = PAGE.read_text().split("<!-- measured -->")
+    PAGE.write_text(f"{head}<!-- measured -->\n\n{machine()}\nMedians of {ROUNDS} rounds.\n\n"
+                    f"{table}\n\n<!-- end -->{rest.split('<!-- end -->')[1]}")
+    print(table)
 
 
 # ---- growth ----
 
 SIZES = (100, 1000, 3000, 5000, LARGEST)
-GROWTH = (("cpu", "CPU of one PING answered under flood, us", "cpu_us_each", "flood"),
-          ("steady", "% of a core for full-rate heartbeats, 15 s", "core", "steady"),
-          ("memory", "largest memory, joining included, MB", "peak_mb", "steady"),
-          ("join", "seconds from nothing to all peers connected", "joined_s", "steady"))
+GROWTH = (("CPU of one PING answered under flood, us", "cpu_us_each", "flood"),
+          ("% of a core for full-rate heartbeats, 15 s", "core", "steady"),
+          ("largest memory, joining included, MB", "peak_mb", "steady"),
+          ("seconds from nothing to all peers connected", "joined_s", "steady"))
 
 
 def grow(sizes):
@@ -454,26 +481,16 @@ def grow(sizes):
                  "steady": case_of("steady", peers, "--full-rate", "--duration", "8s")}
         for mode, case in cases.items():
             seen[mode, peers] = Runs(f"{mode}, {peers:,} peers", case, rounds=1)
-    rows, plots = [], {name: {OURS: [], REDIS: []} for name, *_ in GROWTH}
+    rows = []
     for peers in sizes:
         row = [f"{peers:,}"]
-        for name, _, key, mode in GROWTH:
+        for _, key, mode in GROWTH:
             pair = [seen[mode, peers].seen(key, kind) for kind in (OURS, REDIS)]
             row.append(" / ".join(short(v) for v in pair))
-            for kind, v in zip((OURS, REDIS), pair):
-                if v is not None:
-                    plots[name][kind].append([peers, v])
         failed = {k: w for mode in ("flood", "steady") for k, w in seen[mode, peers].why.items()}
         rows.append([*row, "; ".join(f"{k}: {w}" for k, w in failed.items()) or "-"])
-    PLOTS.mkdir(exist_ok=True)
-    for name, title, _, _ in GROWTH:
-        if any(plots[name].values()):
-            scale.plot(PLOTS / f"{name}.svg", title, "peers",
-                       {k: p for k, p in plots[name].items() if p}, marks=True)
-    pictures = "\n".join(f"![{title}](performance/{name}.svg)" for name, title, *_ in GROWTH)
-    between("grow", "end grow", f"{where} One run of each; ours / redis-server.\n\n" + scale.table(
-        ["peers", *(title for _, title, *_ in GROWTH), "could not be run"], rows)
-        + "\n\n" + pictures)
+    print(f"{where} One run of each; hearsayd / redis-server.\n\n" + scale.table(
+        ["peers", *(title for title, *_ in GROWTH), "could not be run"], rows))
 
 
 # ---- threads ----
@@ -540,15 +557,6 @@ def confirm(peers, owner_us, share=0.1):
             f"{computed:,.0f} ({seen / computed:.2f})")
 
 
-def saturation(costs, timeout_s=15):
-    """How many nodes keep the owner busy at full rate: 4 N / timeout messages, a + b N us each."""
-    (n1, c1), (n2, c2) = costs[0], costs[-1]
-    b = (c2 - c1) / (n2 - n1)
-    a = max(c1 - b * n1, 0)
-    rate = 4 / timeout_s
-    return (-a + (a * a + 4 * b * 1e6 / rate) ** 0.5) / (2 * b)
-
-
 def scaling():
     where, rows, costs, owners = machine(), [], [], []
     for peers, reactors in ((1000, 1), (1000, 2), (1000, 3), (100, 1), (5000, 1)):
@@ -569,20 +577,18 @@ def scaling():
             costs.append((peers, owner))
     for peers, owner in sorted(costs):
         owners.append([f"{peers:,}", short(1e6 / owner), confirm(peers, owner)])
-    nodes = saturation(sorted(costs)) if len(costs) > 1 else None
-    between("scaling", "end scaling", f"{where}\n\n" + scale.table(
-        ["peers", "reactors", "PINGs/s", "CPU us each", "of it reactors", "of it the owner",
-         "the owner alone would do, PINGs/s"], rows) + "\n\n"
-        + scale.table(["peers", "the owner saturates at, PINGs/s", "confirmed"], owners)
-        + "\n\nAt full-rate heartbeats and a node timeout of 15 s the owner would be busy all the "
-          f"time with {short(nodes)} nodes.")
+    print(f"{where}\n\n" + scale.table(
+        ["peers", "reactors", "PINGs/s", "CPU per PING, us", "in reactors", "in the owner",
+         "owner's limit, PINGs/s (computed)"], rows) + "\n\n"
+        + scale.table(["peers", "owner's limit, PINGs/s (computed)", "check"], owners))
 
 
 def main():
     args = sys.argv[1:]
     sizes = [int(x) for x in args[1:] if x.isdigit()]
     if not ((args[:1] == ["compare"] and not set(args[1:]) - set(PARTS))
-            or (args[:1] == ["grow"] and len(sizes) == len(args) - 1) or args == ["scaling"]):
+            or (args[:1] == ["grow"] and len(sizes) == len(args) - 1)
+            or args in (["scaling"], ["report"])):
         sys.exit(__doc__)
     if shutil.which("redis-server") is None:
         sys.exit("bench.py: redis-server is needed for the comparison: tools/dev deps")
@@ -593,11 +599,13 @@ def main():
     LOG.write_text("")
     if args[0] == "compare":
         compare(args[1:])
+    elif args[0] == "report":
+        report()
     elif args[0] == "grow":
         grow(sizes or SIZES)
     else:
         scaling()
-    print(f"{PAGE.relative_to(ROOT)} is renewed; every run is in {LOG}")
+    print(f"The output of every run is in {LOG}")
 
 
 if __name__ == "__main__":

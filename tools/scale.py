@@ -191,12 +191,10 @@ def table(head, rows):
 def steady_table(runs):
     rows = [[f"{r['nodes']:,}", str(key_of(r)[2]), str(r["masters"]),
              number(r["joined_s"]), f"{r['steady_s']:,}",
-             number(r["messages_node_s"]), number(r["bytes_node_s"] / 1000), str(r["false_fails"]),
-             number(r["rss_mb"], "{:,.0f}"),
-             number(r["cpu_s"], "{:,.0f}")] for r in runs]
-    return table(["nodes", "node timeout, s", "masters", "equal views after, s", "steady for, s",
-                  "messages per node and s", "kB per node and s", "false FAILs", "peak MB",
-                  "CPU s, with its faults"], rows)
+             number(r["messages_node_s"]), number(r["bytes_node_s"] / 1000), str(r["false_fails"])]
+            for r in runs]
+    return table(["nodes", "node timeout, s", "masters", "formed after, s", "observed for, s",
+                  "messages/s per node", "kB/s per node", "false FAILs"], rows)
 
 
 def fault_rows(r, who):
@@ -207,8 +205,7 @@ def fault_rows(r, who):
 
 
 FAULT_HEAD = ["", "nodes", "node timeout, s", "masters killed", "first FAIL",
-              "all hold all for failed",
-              "last election won", "all well", "false FAILs"]
+              "FAIL on all nodes", "last election won", "converged", "false FAILs"]
 
 
 def apart(kind, run, sim, key):
@@ -235,11 +232,11 @@ def real_table(runs):
         faults += [[*x, apart(r["kind"], f, simulated[f["fault"]], "all_fail_s"),
                     number(f.get("load"), "{:.0f}")]
                    for x, f in zip(fault_rows(r, r["kind"]), r["faults"])
-                   if f["fault"] in simulated]
-    return (table(["", "nodes", "node timeout, s", "equal views after, s",
-                   "of it after REPLICATE, s", "messages per node and s", "beside the simulator",
-                   "kB per node and s", "load of the machine"], rows) + "\n\n"
-            + table([*FAULT_HEAD, "all hold all, beside the simulator", "load of the machine"],
+                   if f["fault"] in simulated and r["kind"] != "sim"]
+    return (table(["", "nodes", "node timeout, s", "formed after, s",
+                   "part after REPLICATE, s", "messages/s per node", "difference from simulation",
+                   "kB/s per node", "load average"], rows) + "\n\n"
+            + table([*FAULT_HEAD, "FAIL on all nodes, difference from simulation", "load average"],
                     faults))
 
 
@@ -287,7 +284,7 @@ def plots(sims):
                   if f["fault"] == name and f["all_ok_s"] is not None]
         if points:
             well[f"{name} dead"] = points
-    plot(PLOTS / "well.svg", "seconds until all is well again", "nodes", well, marks=True)
+    plot(PLOTS / "well.svg", "seconds until the cluster has converged", "nodes", well, marks=True)
 
 
 def page():

@@ -25,7 +25,7 @@ bench_micro() {
     done
 }
 
-# The comparison and its kin: tables and plots of docs/reference/performance.md.
+# The measurements beside redis-server.
 bench_page() {
     python3 tools/bench.py "$@" || die "no figures (above, and in build/bench-all.log)"
 }
@@ -34,7 +34,7 @@ bench_page() {
 verb_bench() {
     local name
     case "${1:-}" in
-    compare | grow | scaling)
+    report | compare | grow | scaling)
         need_test
         verb_build
         bench_page "$@"
@@ -55,7 +55,7 @@ verb_bench() {
     for name in "$@"; do
         [[ " wire core ring framer " == *" $name "* ]] ||
             die "there is no benchmark '$name'; there are wire core ring framer compare" \
-                "grow scaling members page"
+                "report grow scaling members page"
     done
     need_test
     verb_build
