@@ -146,7 +146,7 @@ class Dev(unittest.TestCase):
                 self.assertEqual(self.dev(*args).returncode, 1)
 
     def test_an_older_name_of_a_verb_is_still_known(self):
-        self.assertNotIn("no verb", self.dev("guards").stderr)
+        self.assertNotIn("no command", self.dev("guards").stderr)
 
     def test_help_names_every_verb(self):
         done = self.dev("help")

@@ -57,7 +57,8 @@ verb_clients() {
 verb_docs() {
     verb_build
     build/metrics-page >build/metrics.md && mv build/metrics.md docs/reference/metrics.md
-    echo "docs/reference/metrics.md is that of the table."
+    build/config-page >build/config.md && mv build/config.md docs/reference/configuration.md
+    echo "Regenerated docs/reference/metrics.md and docs/reference/configuration.md."
 }
 
 lint_format() {
@@ -243,14 +244,18 @@ verb_mutate() {
     tools/mutate.py . "$@"
 }
 
-# The programs without optimisation; and a seed gives the same run, whichever compiler made the
-# simulator. What clang builds of it here, tools/dev asan does not build again.
+# Builds and installs the programs as a packager would, without Check and Python, and without
+# optimisation. Then checks that a seed gives the same simulation with every compiler.
 verb_other-builds() {
     need_dev
     verb_build
-    CC=gcc configure build-gcc -DCMAKE_BUILD_TYPE=Debug
-    cmake --build build-gcc -j "$JOBS" --target hearsayd hearsay-sim hearsay-bench \
-        hearsay-decode -- --quiet
+    CC=gcc configure build-gcc -DCMAKE_BUILD_TYPE=Debug -DBUILD_TESTING=OFF \
+        -DCMAKE_DISABLE_FIND_PACKAGE_Python3=ON
+    compile build-gcc
+    ! grep -E '^(CHECK_LIB|HS_PYTHON|_?Python3_EXECUTABLE):' build-gcc/CMakeCache.txt ||
+        die "a build without tests looks for Check or Python (above)"
+    quietly build-gcc/install.log cmake --install build-gcc --prefix "$ROOT/build-gcc/prefix"
+    build-gcc/prefix/bin/hearsayd --version
     configure_sanitized build-asan address,undefined
     cmake --build build-asan -j "$JOBS" --target hearsay-sim -- --quiet
     tests/sim/same_hash.sh build/hearsay-sim build-gcc/hearsay-sim build-asan/hearsay-sim
@@ -323,6 +328,7 @@ verb_nightly() {
     export HS_RETRY=0
     ci_begin
     ci_step sim "$dev" sim --many $((1000 * percent)) --seed-from "${day}00000"
+    ci_step reshard "$dev" sim --many $((100 * percent)) --seed-from "1${day}00000"
     ci_step hour build/hearsay-sim --quiet --seed "$day" \
         --scenario tests/sim/long/pauses-and-losses-300-nodes.scn
     ci_step crowd build/hearsay-sim --quiet --seed "$day" \
