@@ -31,6 +31,8 @@ struct tool {
 /* Exits after --help, --version and what it does not understand. */
 void options_read(struct tool *t, int argc, char **argv);
 
+void help_print(void);
+
 void print_result(FILE *out, const struct tool *t, const struct hs_sim_result *r, double wall_s);
 void print_json(FILE *out, const struct tool *t, const struct hs_sim_result *r, double wall_s);
 void print_report(FILE *out, const struct tool *t, const struct hs_sim_result *r, double wall_s);

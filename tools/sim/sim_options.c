@@ -7,82 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char help[] =
-    "hearsay-sim - simulates a whole cluster of hearsayd cores in virtual time\n"
-    "\n"
-    "  hearsay-sim [--nodes N] [--seed S] [--for TIME] [--kill 33% --at 60s [--heal-at 90s]]\n"
-    "  hearsay-sim --scenario FILE | --story 'TEXT'\n"
-    "  hearsay-sim --many COUNT [--seed-from S] [--jobs J] | --seeds FILE\n"
-    "\n"
-    "  --nodes N                 number of nodes, 1 to 8192 (default 6); above 256, crashes do\n"
-    "                            not lose unsaved state, so durability is not checked\n"
-    "  --masters M               number of masters (default a third, at least 3); the other\n"
-    "                            nodes are replicas\n"
-    "  --replicas-per-master R   an alternative to --masters\n"
-    "  --node-timeout MS         cluster-node-timeout (default 15000)\n"
-    "  --seed S                  the seed for all random choices (default 1)\n"
-    "  --for TIME                virtual run time, such as 10m (default: the scenario's length)\n"
-    "  --kill WHAT --at TIME     kill a number or a percentage of the masters; --heal-at\n"
-    "                            restarts them\n"
-    "  --scenario FILE           read a scenario; command-line options override its settings\n"
-    "  --story TEXT              an inline scenario, with statements separated by semicolons\n"
-    "  --then TEXT               continue with this scenario after the run ends; each further\n"
-    "                            one starts from the same state, and the figures go to\n"
-    "                            FILE.1, FILE.2, ... beside the JSON file\n"
-    "  --in-turn                 run the continuations one after another in one cluster, which\n"
-    "                            halves the memory\n"
-    "  --check-every K           check each core's invariants every K steps (default: by size)\n"
-    "  --trace FILE              write every event as text; - is standard output\n"
-    "  --notes FILE              write only the nodes' state changes and the scenario's steps\n"
-    "  --report FILE.html        write a web page that replays the run, with charts\n"
-    "  --json FILE               write the results as JSON\n"
-    "  --quiet                   print only failures\n"
-    "  --many COUNT              run this many randomized fault scenarios on small clusters\n"
-    "  --seed-from S --jobs J    the first seed, and the number of parallel runs (at most 64);\n"
-    "                            seeds from 10000000000000 include resharding\n"
-    "  --seeds FILE              run the randomized scenarios of the seeds in FILE, one a line\n"
-    "  --whole                   do not minimize the scenario of a failing seed\n"
-    "  --help, --version\n"
-    "\n";
-
-static const char help_story[] =
-    "A scenario has one statement per line, or between semicolons. # starts a comment.\n"
-    "  nodes N; masters N; timeout TIME; seed S; for TIME; alone (nodes do not meet)\n"
-    "  digests N                   clusters of N or more nodes use digests (default 32)\n"
-    "  frozen N                    send gossip sections of N or more entries from the cache,\n"
-    "                              as hearsayd does from 32 (default: always copy)\n"
-    "  at TIME kill SET | unplug SET | restart SET | pause SET for TIME | break SET\n"
-    "          partition SET [| SET] | cut SET -> SET | heal network | heal\n"
-    "          slow SET [-> SET] by TIME | clog SET [-> SET] by NKB/s | flaky SET [-> SET] by P%\n"
-    "          lossy SET [-> SET] by P%\n"
-    "          slow disk SET TIME | stick disk SET | fix disk SET\n"
-    "          clock SET jumps TIME [back] | clock SET runs N ppm [slow]\n"
-    "          move A [to B]       A restarts at a new address, or at B's former address\n"
-    "          command SET meet B | forget B | replicate B | failover [force|takeover] | addslots "
-    "A-B\n"
-    "                      | delslots A-B | flushslots | bumpepoch | reset\n"
-    "                      | setslot A-B importing C | setslot A-B migrating C\n"
-    "                      | setslot A-B node C | setslot A-B stable\n"
-    "          try SET ...         like command, but a node may refuse\n"
-    "          reshard A-B to SET in TIME    move slots as redis-cli does, until a node\n"
-    "                              refuses or crashes\n"
-    "          fix slots           close open slots as redis-cli --cluster fix does\n"
-    "  [at TIME] every TIME ...    repeat a statement\n"
-    "  [at TIME] expect WHAT [within TIME]; WHAT may begin with \"not\":\n"
-    "          agree | ok | covered | replaced | joined | sound | no false failures |\n"
-    "          settled (no slot is open, each is with the shard it was last given to) |\n"
-    "          epochs differ | elections N\n"
-    "          suspected SET | failed SET [by SET] | healthy SET [by SET] | never failed SET\n"
-    "          | forgotten SET | knows SET N\n"
-    "          master SET | one master of SET | replica SET of M | owner SLOT NODE\n"
-    "  SET: 3 | 0-4,7 | all | 33% of masters | 2 replicas | host H | zone Z | master of 3\n"
-    "       | replicas of 0    (copies of a shard are in different ones of 3 zones, host H in zone "
-    "H%3)\n"
-    "  TIME: 200ms 20s 10m 1h\n"
-    "  A scenario has at most 512 steps, including those of --then.\n"
-    "\n"
-    "Exit status: 0 on success, 1 if an invariant or an expectation failed, 2 for bad usage.\n";
-
 static void refuse(const char *option, const char *value, const char *wanted)
 {
     fprintf(stderr, "hearsay-sim: --%s %s: %s (see --help)\n", option, value, wanted);
@@ -331,8 +255,7 @@ static void read_all(struct tool *t, int argc, char **argv,
         switch (o) {
         case O_HELP:
         case 'h':
-            fputs(help, stdout);
-            fputs(help_story, stdout);
+            help_print();
             exit(0);
         case O_VERSION:
             puts("hearsay-sim " HS_VERSION);
