@@ -23,7 +23,8 @@ struct ssl_st;
 struct hs_remote_tls_conf {
     const char *ca_file, *ca_dir; /* both NULL: the system's authorities */
     const char *cert_file, *key_file;
-    bool is_insecure; /* do not verify the server's certificate */
+    const char *key_password; /* NULL or "" for none; the terminal is never prompted */
+    bool is_insecure;         /* do not verify the server's certificate */
 };
 
 /* Like redis-cli, the context verifies the certificate chain but not the host name. NULL on

@@ -7,6 +7,22 @@
 #include <stdio.h>
 #include <string.h>
 
+static int give_password(char *buf, int size, int is_writing, void *ctx)
+{
+    const char *password = ctx != NULL ? ctx : "";
+    (void)is_writing;
+    return strlen(password) < (size_t)size ? snprintf(buf, (size_t)size, "%s", password) : -1;
+}
+
+static bool load_key(SSL_CTX *tls, const char *file, const char *password)
+{
+    SSL_CTX_set_default_passwd_cb(tls, give_password);
+    SSL_CTX_set_default_passwd_cb_userdata(tls, (void *)password);
+    bool ok = SSL_CTX_use_PrivateKey_file(tls, file, SSL_FILETYPE_PEM) == 1;
+    SSL_CTX_set_default_passwd_cb_userdata(tls, NULL);
+    return ok;
+}
+
 /* NULL, or the file that could not be loaded. */
 static const char *load_files(SSL_CTX *tls, const struct hs_remote_tls_conf *conf)
 {
@@ -17,7 +33,7 @@ static const char *load_files(SSL_CTX *tls, const struct hs_remote_tls_conf *con
         return conf->ca_file != NULL ? conf->ca_file : conf->ca_dir;
     if (conf->cert_file != NULL && SSL_CTX_use_certificate_chain_file(tls, conf->cert_file) != 1)
         return conf->cert_file;
-    if (key != NULL && SSL_CTX_use_PrivateKey_file(tls, key, SSL_FILETYPE_PEM) != 1)
+    if (key != NULL && !load_key(tls, key, conf->key_password))
         return key;
     return NULL;
 }
