@@ -3,6 +3,12 @@
 
 #include <inttypes.h>
 
+/* A watch-only member's own flags. redis-cli --cluster skips a node that flags itself noaddr, fail
+ * or disconnected, and counts it as an unreachable master unless it is a replica. Lettuce drops a
+ * noaddr line and then rejects the whole cluster for lack of "myself", but ignores unknown flags.
+ */
+static const char watcher_flags[] = "myself,slave,disconnected,nofailover";
+
 static void put_flags(struct text *out, uint16_t flags)
 {
     static const struct {
@@ -42,15 +48,15 @@ void admin_nodes_line(struct text *out, const struct hs_topo *t, uint32_t node,
 {
     const struct hs_topo_node *n = &t->nodes[node];
     bool myself = (n->flags & HS_NODE_MYSELF) != 0;
-    uint16_t flags = n->flags;
-    if (myself && to.from_watcher && n->slots_n == 0)
-        flags = HS_NODE_MYSELF | HS_NODE_SLAVE | HS_NODE_NOADDR | HS_NODE_NOFAILOVER;
     admin_text_printf(out, "%.*s %s:%u@%u", HS_ID_LEN, n->id.hex, admin_topo_ip(n, to),
                       admin_topo_port(n, to.tls), n->cport);
     if (n->hostname[0] != '\0')
         admin_text_printf(out, ",%s", n->hostname);
     admin_text_put(out, " ", 1);
-    put_flags(out, flags);
+    if (myself && to.from_watcher && n->slots_n == 0)
+        admin_text_printf(out, "%s", watcher_flags);
+    else
+        put_flags(out, n->flags);
     if (n->master != HS_TOPO_NONE)
         admin_text_printf(out, " %.*s", HS_ID_LEN, t->nodes[n->master].id.hex);
     else

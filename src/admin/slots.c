@@ -8,7 +8,8 @@ struct reader admin_reader(const struct session *s, const struct hs_published *v
     return (struct reader){.type = view->conf.endpoint_type,
                            .tls = s->info.tls,
                            .ipv6 = s->info.ipv6 && view->topo->client_ips,
-                           .from_watcher = hs_conf_watches_only(&view->conf)};
+                           .from_watcher =
+                               hs_conf_watches_only(&view->conf) && view->conf.monitor_n == 0};
 }
 
 const char *admin_topo_ip(const struct hs_topo_node *n, struct reader to)

@@ -102,6 +102,22 @@ class Tools(Watched):
             self.c.wait(lambda new=new: self.a.view()[new.id].master in (self.a.id, self.b.id), 20,
                         "the new one follows a master with data")
 
+    def test_call_and_del_node_work(self) -> None:
+        self.form([self.a])
+        self.assertEqual(self.cluster("call", "DBSIZE").count(": 0"), 2)
+        gone = self.b.id
+        code, out = redis_cli("--cluster", "del-node", f"127.0.0.1:{self.a.port}", gone)
+        self.assertEqual(code, 0, out)  # valkey-cli 9.1 also sends FORGET to the watcher
+        self.assertNotIn(gone, self.a.view())
+
+    def test_its_own_line_survives_the_filter_of_lettuce(self) -> None:
+        """Lettuce drops lines with noaddr or without an address, and then needs myself."""
+        self.form()
+        own, = [line.split() for line in self.h.text("CLUSTER", "NODES").splitlines()
+                if "myself" in line]
+        self.assertNotIn("noaddr", own[2].split(","))
+        self.assertRegex(own[1], f"^127.0.0.1:{self.h.port}@")
+
     def test_every_way_to_it_is_closed_and_says_what_to_do(self) -> None:
         self.form()
         for args in (("ADDSLOTS", 1), ("SETSLOT", 1, "IMPORTING", self.a.id),

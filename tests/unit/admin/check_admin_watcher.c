@@ -48,8 +48,11 @@ START_TEST(a_watcher_calls_itself_nobodys_replica_unless_it_has_slots)
     fake.topo->nodes[0].slots_n = 0;
     fake.view.version++;
     const char *reply = fake_run("cluster nodes");
-    ck_assert_ptr_nonnull(strstr(reply, " myself,slave,noaddr,nofailover - "));
+    ck_assert_ptr_nonnull(strstr(reply, " myself,slave,disconnected,nofailover - "));
     ck_assert_ptr_nonnull(strstr(reply, B " 127.0.0.1:7001@17001 master - "));
+    fake.view.conf.monitor_n = 1; /* no server's client sees the guards' own cluster */
+    fake.view.version++;
+    ck_assert_ptr_nonnull(strstr(fake_run("cluster nodes"), " myself,master - "));
 }
 END_TEST
 
