@@ -113,6 +113,7 @@ void admin_hearsay_offset(struct call *c);
 void admin_hearsay_events(struct call *c);
 void admin_hearsay_guard(struct call *c);
 void admin_hearsay_links(struct call *c);
+void admin_hearsay_status(struct call *c);
 void admin_hearsay_topology(struct call *c);
 void admin_hearsay_why(struct call *c);
 void admin_function_dump(struct call *c);

@@ -1,0 +1,66 @@
+/* cluster.h - one node's view of a cluster, as hearsayctl holds it. */
+#ifndef HEARSAYCTL_CLUSTER_H
+#define HEARSAYCTL_CLUSTER_H
+
+#include "ctl.h"
+
+#include "hearsay/wire.h"
+
+enum { SHORT_ID = 8, HASH_LEN = 17, NAME_LEN = 256, PROBLEMS_MAX = 8, PROBLEM_LEN = 512 };
+
+/* In order of severity. */
+enum node_state { NODE_OK, NODE_UNREACHABLE, NODE_PFAIL, NODE_CRASHED, NODE_FAIL, NODE_STATES };
+extern const char *const node_state_names[NODE_STATES];
+
+struct range {
+    uint16_t first, last;
+};
+
+struct node {
+    char id[HS_ID_LEN + 1], master_id[HS_ID_LEN + 1]; /* master_id is "" for a master */
+    char ip[HS_IP_LEN], hostname[NAME_LEN], zone[NAME_LEN];
+    char address[ADDRESS_LEN]; /* ip:port */
+    uint16_t port;             /* the TLS port if the connection uses TLS */
+    bool is_replica;
+    enum node_state state;
+    int64_t epoch;
+    struct range *ranges;
+    uint32_t ranges_n, slots_n;
+};
+
+enum cluster_state { CLUSTER_OK, CLUSTER_FAIL, CLUSTER_UNKNOWN };
+
+struct cluster {
+    enum cluster_state state;
+    bool monitors, is_watch_only; /* of the node that answered */
+    char hash[HASH_LEN];
+    int64_t epoch, open_slots, known, handshakes, events_oldest, events_newest;
+    struct {
+        bool is_present, acts, is_ready;
+        int64_t up, known, paused_s;
+    } guard;
+    char problems[PROBLEMS_MAX][PROBLEM_LEN];
+    uint32_t problems_n;
+    struct node *nodes; /* the node that answered comes first, unless it monitors */
+    uint32_t nodes_n;
+};
+
+/* cluster.c. From the reply to HEARSAY STATUS. */
+void cluster_parse(struct cluster *c, const struct server *s, struct hs_reply reply);
+/* Falls back to the standard commands if the server has no HEARSAY STATUS. */
+void cluster_fetch(struct cluster *c, struct server *s);
+void cluster_free(struct cluster *c);
+
+/* node.c */
+void node_set_address(struct node *n, const struct server *s, uint16_t port, uint16_t tls_port);
+void node_add_range(struct node *n, uint16_t first, uint16_t last);
+/* The node that the user named by ID, ID prefix or address; NULL if there is none. */
+const struct node *node_find(const struct node *nodes, uint32_t nodes_n, const char *name);
+_Noreturn void node_reject(const char *name);
+/* By host, then port, with numbers in numeric order. */
+int node_compare(const struct node *a, const struct node *b);
+
+/* stock.c. From CLUSTER INFO and CLUSTER NODES. */
+void stock_fetch(struct cluster *c, struct server *s);
+
+#endif

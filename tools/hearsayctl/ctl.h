@@ -1,0 +1,71 @@
+/* ctl.h - the command line, connections, and the commands of hearsayctl.
+ *
+ * Errors: a function that cannot continue calls die(). Commands return the exit status. */
+#ifndef HEARSAYCTL_CTL_H
+#define HEARSAYCTL_CTL_H
+
+#include "output.h"
+
+#include "hearsay/client.h"
+
+struct options {
+    struct hs_remote_conf remote; /* of the node named on the command line */
+    struct hs_remote_tls_conf tls;
+    const char *user, *password;
+    bool use_tls, all, yes, follow;
+    int64_t replicas, nodes, last, wait_ms;
+    enum exit_status (*run)(const struct options *o);
+    char **args; /* the words after the command */
+    int args_n;
+};
+
+/* options.c. Exits after --help, --version or a usage error. */
+void options_parse(struct options *o, int argc, char **argv);
+
+/* duration.c. A whole number with a unit (ms, s, m, h, d), or several, as in 1h30m. A bare number
+ * means seconds. Returns milliseconds, or -1 if invalid. */
+int64_t duration_parse(const char *text);
+/* "850 ms", "12.3 s", "5 min", "2 h 10 min". Valid until the next call. */
+const char *duration_text(int64_t ms);
+
+/* help.c */
+void help_print(void);
+
+/* server.c */
+enum { ADDRESS_LEN = 272 };
+
+struct server {
+    struct hs_remote remote;
+    char address[ADDRESS_LEN];
+};
+
+/* Connects and authenticates. host NULL: the node named on the command line. */
+void server_open(struct server *s, const struct options *o, const char *host, uint16_t port);
+void server_close(struct server *s);
+/* Returns error replies too, except those that deny access. */
+struct hs_reply server_try(struct server *s, const char *const *words, size_t words_n);
+/* An error reply ends the program with EXIT_REFUSED. */
+struct hs_reply server_call(struct server *s, const char *const *words, size_t words_n);
+#define WORDS(...) \
+    (const char *const[]){__VA_ARGS__}, sizeof((const char *const[]){__VA_ARGS__}) / sizeof(char *)
+/* Ends the program if the reply is an error. */
+void server_require_success(const struct server *s, const struct hs_reply *reply);
+bool reply_is_unknown_command(const struct hs_reply *reply);
+/* The value of a key in a RESP2 map; nil if the key is absent. */
+struct hs_reply reply_field(struct hs_reply map, const char *key);
+/* Copies as much of the text as fits. */
+void reply_copy(const struct hs_reply *reply, char *to, size_t size);
+/* Arguments for "%.*s". */
+#define REPLY_TEXT(r) (int)(r).n, (r).text
+void sleep_ms(int ms);
+
+enum exit_status run_status(const struct options *o);
+enum exit_status run_create(const struct options *o);
+enum exit_status run_why(const struct options *o);
+enum exit_status run_events(const struct options *o);
+enum exit_status run_check(const struct options *o);
+enum exit_status run_switchover(const struct options *o);
+enum exit_status run_pause(const struct options *o);
+enum exit_status run_resume(const struct options *o);
+
+#endif

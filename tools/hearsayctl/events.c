@@ -1,0 +1,113 @@
+/* events.c - the events command.
+ *
+ * Following polls the node's journal by sequence number. Unlike a subscription, that gives every
+ * event its time and leaves no gap between the history and new events. */
+#include "cluster.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { FOLLOW_MS = 100, LINE_LEN = 1024, EVENT_LEN = 64 };
+
+/* Undoes %XX in place. "-" stands for an empty value. */
+static void unescape(char *value)
+{
+    char *to = value;
+    for (const char *p = strcmp(value, "-") == 0 ? "" : value; *p != '\0'; to++) {
+        if (p[0] == '%' && isxdigit((unsigned char)p[1]) && isxdigit((unsigned char)p[2])) {
+            *to = (char)strtol((char[]){p[1], p[2], '\0'}, NULL, 16);
+            p += 3;
+        } else {
+            *to = *p++;
+        }
+    }
+    *to = '\0';
+}
+
+static void print_field(const char *key, const char *value)
+{
+    bool is_id = strlen(value) == HS_ID_LEN && hs_wire_id_valid((const uint8_t *)value);
+    const char *quote = strchr(value, ' ') != NULL ? "\"" : "";
+    if (output_is_json())
+        json_string(key, value);
+    else if (value[0] != '\0')
+        say(PLAIN, " %s=%s%.*s%s", key, quote, is_id ? SHORT_ID : LINE_LEN, value, quote);
+}
+
+static void print_event(struct hs_reply event)
+{
+    enum { SEQ, AT, NAME, TEXT, FIELDS };
+    struct hs_reply f[FIELDS];
+    char at[HS_WALL_TEXT_LEN], name[EVENT_LEN], line[LINE_LEN], *rest = line;
+    for (int i = 0; i < FIELDS; i++)
+        if (!hs_reply_shift(&event, &f[i]) || (i == AT && (uint64_t)f[i].number >> 47 != 0))
+            die(EXIT_CANNOT_ASK, "the node sent a malformed event");
+    hs_wall_text((hs_wall){f[AT].number}, at);
+    reply_copy(&f[NAME], name, sizeof(name));
+    reply_copy(&f[TEXT], line, sizeof(line));
+    if (output_is_json()) {
+        json_open(NULL, '{');
+        json_string("event", name);
+        json_number("at_ms", f[AT].number);
+    } else {
+        say(PLAIN, "%s  ", at);
+        say(BOLD, "%-16s", name);
+    }
+    for (char *value; (value = strsep(&rest, " ")) != NULL;) {
+        const char *key = strsep(&value, "=");
+        if (value != NULL) {
+            unescape(value);
+            print_field(key, value);
+        }
+    }
+    if (output_is_json())
+        json_close('}');
+    else
+        say_end();
+}
+
+static void read_bounds(struct server *s, int64_t *oldest, int64_t *newest)
+{
+    struct cluster self;
+    cluster_parse(&self, s, server_call(s, WORDS("HEARSAY", "STATUS", "MYSELF")));
+    *oldest = self.events_oldest;
+    *newest = self.events_newest;
+    cluster_free(&self);
+}
+
+/* Prints the events after *seq and advances it. False if the journal no longer has them. */
+static bool print_since(struct server *s, int64_t *seq)
+{
+    char since[24];
+    snprintf(since, sizeof(since), "%" PRId64, *seq);
+    struct hs_reply reply = server_call(s, WORDS("HEARSAY", "TOPOLOGY", "SINCE", since));
+    struct hs_reply changes = reply_field(reply, "changes"), event, number;
+    *seq = reply_field(reply, "version").number;
+    while (hs_reply_shift(&changes, &event)) {
+        print_event(event);
+        if (hs_reply_shift(&event, &number) && number.number > *seq)
+            *seq = number.number;
+    }
+    return reply_field(reply, "full").number == 0;
+}
+
+enum exit_status run_events(const struct options *o)
+{
+    struct server s;
+    int64_t oldest, newest;
+    server_open(&s, o, NULL, 0);
+    read_bounds(&s, &oldest, &newest);
+    int64_t seq = newest - o->last > oldest ? newest - o->last : oldest;
+    for (;;) {
+        if (!print_since(&s, &seq))
+            fputs("hearsayctl: some events were overwritten before they could be read\n", stderr);
+        if (!o->follow || fflush(stdout) != 0)
+            break;
+        sleep_ms(FOLLOW_MS);
+    }
+    server_close(&s);
+    return EXIT_OK;
+}

@@ -1,0 +1,140 @@
+/* guard.c - the commands for guards: check, switchover, pause and resume. */
+#include "cluster.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    SWITCHOVER_MS = 60000, /* the guard gives up sooner, and says why */
+    PAUSE_MAX_S = 7 * 24 * 3600,
+    TEXT_LEN = 1024,
+};
+
+/* Removes the first line from the text. */
+static bool shift_line(struct hs_reply *text, char line[TEXT_LEN])
+{
+    const char *newline = memchr(text->text, '\n', text->n);
+    size_t len = newline != NULL ? (size_t)(newline - text->text) + 1 : text->n;
+    snprintf(line, TEXT_LEN, "%.*s", (int)len, text->text);
+    line[strcspn(line, "\r\n")] = '\0';
+    text->text += len;
+    text->n -= len;
+    return len > 0;
+}
+
+static bool starts(const char *line, const char *prefix)
+{
+    return strncmp(line, prefix, strlen(prefix)) == 0;
+}
+
+static void print_finding(const char *line)
+{
+    const char *mark = starts(line, "BAD")       ? "BAD"
+                       : starts(line, "ok, but") ? "ok, but"
+                       : starts(line, "ok")      ? "ok"
+                                                 : "";
+    const char *text = line + strlen(mark);
+    bool is_advice = strcmp(mark, "ok, but") == 0;
+    if (!output_is_json()) {
+        say(mark[0] == 'B' ? RED : is_advice ? YELLOW : GREEN, "%s", mark);
+        say_line(PLAIN, "%s", text);
+        return;
+    }
+    json_open(NULL, '{');
+    json_string("level", mark[0] == 'B'   ? "bad"
+                         : is_advice      ? "advice"
+                         : mark[0] == 'o' ? "ok"
+                                          : "detail");
+    json_string("text", text + strspn(text, " "));
+    json_close('}');
+}
+
+enum exit_status run_check(const struct options *o)
+{
+    struct server s;
+    char line[TEXT_LEN];
+    server_open(&s, o, NULL, 0);
+    struct hs_reply text = server_call(&s, WORDS("HEARSAY", "GUARD", "CHECK"));
+    bool ok = text.n > 0 && memmem(text.text, text.n, "\nBAD", 4) == NULL;
+    shift_line(&text, line);
+    if (output_is_json()) {
+        json_open(NULL, '{');
+        json_bool("ok", ok);
+        json_string("summary", line);
+        json_open("checks", '[');
+    } else {
+        say_line(BOLD, "%s", line);
+    }
+    while (shift_line(&text, line))
+        print_finding(line);
+    if (output_is_json()) {
+        json_close(']');
+        json_close('}');
+    }
+    server_close(&s);
+    return ok ? EXIT_OK : EXIT_REFUSED;
+}
+
+/* Reports an order that the guard accepted. "OK, but" means that too few guards received it. */
+static enum exit_status report(struct server *s, const struct hs_reply *reply, const char *done)
+{
+    char text[TEXT_LEN];
+    bool ok = !hs_reply_starts(reply, "OK, but");
+    reply_copy(reply, text, sizeof(text));
+    server_close(s);
+    const char *message = ok && done != NULL ? done : text;
+    if (output_is_json()) {
+        json_open(NULL, '{');
+        json_bool("ok", ok);
+        json_string("message", message);
+        json_close('}');
+    } else {
+        say_line(ok ? PLAIN : YELLOW, "%s", message);
+    }
+    return ok ? EXIT_OK : EXIT_REFUSED;
+}
+
+enum exit_status run_switchover(const struct options *o)
+{
+    struct server s;
+    struct cluster c;
+    server_open(&s, o, NULL, 0);
+    cluster_fetch(&c, &s);
+    const struct node *n = node_find(c.nodes, c.nodes_n, o->args[0]);
+    if (n == NULL)
+        node_reject(o->args[0]);
+    s.remote.reply_ms += SWITCHOVER_MS;
+    progress("Switching over from %s", n->address);
+    struct hs_reply reply = server_call(&s, WORDS("HEARSAY", "GUARD", "SWITCHOVER", n->id));
+    cluster_free(&c);
+    return report(&s, &reply, NULL);
+}
+
+enum exit_status run_pause(const struct options *o)
+{
+    struct server s;
+    char seconds[24], reason[TEXT_LEN] = "", done[128];
+    int64_t ms = duration_parse(o->args[0]);
+    if (ms < 1000 || ms > PAUSE_MAX_S * INT64_C(1000))
+        die(EXIT_CANNOT_ASK, "pause takes a duration from 1s to 7d, such as 90s or 1h30m, not '%s'",
+            o->args[0]);
+    snprintf(seconds, sizeof(seconds), "%" PRId64, (ms + 999) / 1000);
+    for (int i = 1; i < o->args_n; i++) {
+        size_t used = strlen(reason);
+        snprintf(reason + used, sizeof(reason) - used, "%s%s", i > 1 ? " " : "", o->args[i]);
+    }
+    snprintf(done, sizeof(done), "Guards are paused for %s. 'hearsayctl resume' ends the pause.",
+             duration_text(ms));
+    server_open(&s, o, NULL, 0);
+    struct hs_reply reply = server_call(&s, WORDS("HEARSAY", "GUARD", "PAUSE", seconds, reason));
+    return report(&s, &reply, done);
+}
+
+enum exit_status run_resume(const struct options *o)
+{
+    struct server s;
+    server_open(&s, o, NULL, 0);
+    struct hs_reply reply = server_call(&s, WORDS("HEARSAY", "GUARD", "RESUME"));
+    return report(&s, &reply, "Guards have resumed.");
+}

@@ -1,0 +1,114 @@
+/* server.c - a connection to one node, with errors that say what to do next. */
+#include "ctl.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+
+static void require_reply(const struct server *s, int err)
+{
+    bool may_want_tls = s->remote.ssl == NULL && (err == -ECONNRESET || err == -EPROTO);
+    if (err != 0)
+        die(EXIT_CANNOT_ASK, "no reply from %s: %s%s", s->address, s->remote.error,
+            may_want_tls ? ". Check that this is a client port, and whether it needs --tls." : "");
+}
+
+static void authenticate(struct server *s, const struct options *o)
+{
+    struct hs_reply reply;
+    require_reply(s, hs_remote_auth(&s->remote, o->user, o->password, &reply));
+    /* REDISCLI_AUTH is often set for other servers. A node without a password needs none. */
+    if (reply.type == HS_REPLY_ERROR && !hs_reply_starts(&reply, "ERR AUTH"))
+        die(EXIT_CANNOT_ASK, "%s rejected the login: %.*s", s->address, REPLY_TEXT(reply));
+}
+
+void server_open(struct server *s, const struct options *o, const char *host, uint16_t port)
+{
+    struct hs_remote_conf conf = o->remote;
+    if (host != NULL) {
+        conf.host = host;
+        conf.port = port;
+        conf.socket_path = NULL;
+    }
+    if (conf.socket_path != NULL)
+        snprintf(s->address, sizeof(s->address), "%s", conf.socket_path);
+    else
+        snprintf(s->address, sizeof(s->address), "%s:%u", conf.host, conf.port);
+    int err = hs_remote_open(&s->remote, &conf);
+    if (err != 0)
+        die(EXIT_CANNOT_ASK, "cannot connect to %s: %s%s", s->address, s->remote.error,
+            err == -ECONNREFUSED && host == NULL ? ". Name a running node with -h and -p." : "");
+    if (o->password != NULL)
+        authenticate(s, o);
+}
+
+void server_close(struct server *s)
+{
+    hs_remote_close(&s->remote);
+}
+
+struct hs_reply server_try(struct server *s, const char *const *words, size_t words_n)
+{
+    static const char *const denials[] = {"NOPERM", "DENIED", "ERR max number of clients"};
+    struct hs_reply reply;
+    require_reply(s, hs_remote_call(&s->remote, words, words_n, &reply));
+    if (reply.is_cut)
+        die(EXIT_CANNOT_ASK, "the reply from %s is larger than %zu MiB", s->address,
+            s->remote.reader.max >> 20);
+    if (reply.type != HS_REPLY_ERROR)
+        return reply;
+    if (hs_reply_starts(&reply, "NOAUTH"))
+        die(EXIT_CANNOT_ASK, "%s requires a password: set REDISCLI_AUTH or use --pass", s->address);
+    for (size_t i = 0; i < sizeof(denials) / sizeof(denials[0]); i++)
+        if (hs_reply_starts(&reply, denials[i]))
+            die(EXIT_CANNOT_ASK, "%s denied access: %.*s", s->address, REPLY_TEXT(reply));
+    return reply;
+}
+
+bool reply_is_unknown_command(const struct hs_reply *reply)
+{
+    return reply->type == HS_REPLY_ERROR && (hs_reply_starts(reply, "ERR unknown command") ||
+                                             hs_reply_starts(reply, "ERR unknown subcommand"));
+}
+
+void server_require_success(const struct server *s, const struct hs_reply *reply)
+{
+    if (hs_reply_starts(reply, "ERR unknown subcommand") && reply->type == HS_REPLY_ERROR)
+        die(EXIT_CANNOT_ASK, "the hearsayd at %s is too old for this command", s->address);
+    if (reply_is_unknown_command(reply))
+        die(EXIT_CANNOT_ASK,
+            "%s is not a hearsayd node. Point -h and -p at a guard or another hearsayd node.",
+            s->address);
+    if (reply->type == HS_REPLY_ERROR) {
+        size_t skip = hs_reply_starts(reply, "ERR ") ? 4 : 0;
+        die(EXIT_REFUSED, "%s refused: %.*s", s->address, (int)(reply->n - skip),
+            reply->text + skip);
+    }
+}
+
+struct hs_reply server_call(struct server *s, const char *const *words, size_t words_n)
+{
+    struct hs_reply reply = server_try(s, words, words_n);
+    server_require_success(s, &reply);
+    return reply;
+}
+
+struct hs_reply reply_field(struct hs_reply map, const char *key)
+{
+    struct hs_reply name, value;
+    while (hs_reply_shift(&map, &name) && hs_reply_shift(&map, &value))
+        if (hs_reply_equals(&name, key))
+            return value;
+    return (struct hs_reply){.type = HS_REPLY_NIL, .text = ""};
+}
+
+void reply_copy(const struct hs_reply *reply, char *to, size_t size)
+{
+    snprintf(to, size, "%.*s", REPLY_TEXT(*reply));
+}
+
+void sleep_ms(int ms)
+{
+    poll(NULL, 0, ms);
+}

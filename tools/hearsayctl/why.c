@@ -1,0 +1,136 @@
+/* why.c - the why command: the reply to HEARSAY WHY, as text or as JSON. */
+#include "cluster.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { KEY_LEN = 64, ACCUSERS_SHOWN = 10 };
+
+/* RESP2 has no type for fractions, so they arrive as strings under a key that ends in "ms". */
+static void json_scalar(const char *key, const struct hs_reply *value)
+{
+    size_t n = strlen(key);
+    char text[32];
+    reply_copy(value, text, sizeof(text));
+    if (value->type == HS_REPLY_NIL)
+        json_string(key, NULL);
+    else if (value->type == HS_REPLY_INTEGER)
+        json_number(key, value->number);
+    else if (n > 3 && strcmp(key + n - 3, "_ms") == 0)
+        json_decimal(key, strtod(text, NULL));
+    else
+        json_text(key, value->text, value->n);
+}
+
+static void json_scalars(struct hs_reply map)
+{
+    struct hs_reply name, value;
+    char key[KEY_LEN];
+    while (hs_reply_shift(&map, &name) && hs_reply_shift(&map, &value)) {
+        reply_copy(&name, key, sizeof(key));
+        for (char *dash = key; (dash = strchr(dash, '-')) != NULL;)
+            *dash = '_';
+        if (value.type != HS_REPLY_ARRAY)
+            json_scalar(key, &value);
+    }
+}
+
+static void json_why(struct hs_reply why, bool ok)
+{
+    struct hs_reply accusers = reply_field(why, "accusers"), accuser;
+    json_open(NULL, '{');
+    json_bool("ok", ok);
+    json_scalars(why);
+    json_open("accusers", '[');
+    while (hs_reply_shift(&accusers, &accuser)) {
+        json_open(NULL, '{');
+        json_scalars(accuser);
+        json_close('}');
+    }
+    json_close(']');
+    json_open("link", '{');
+    json_scalars(reply_field(why, "link"));
+    json_close('}');
+    json_close('}');
+}
+
+static void print_time(struct hs_reply map, const char *key, const char *label, const char *suffix)
+{
+    struct hs_reply value = reply_field(map, key);
+    if (value.type == HS_REPLY_INTEGER)
+        say_line(PLAIN, "%-17s%s%s", label, duration_text(value.number), suffix);
+}
+
+static void print_accusers(struct hs_reply accusers, const struct cluster *c)
+{
+    struct table t;
+    struct hs_reply accuser;
+    table_init(&t, WORDS("REPORTED BY", "ADDRESS", "FOR"));
+    for (int i = 0; i < ACCUSERS_SHOWN && hs_reply_shift(&accusers, &accuser); i++) {
+        struct hs_reply id = reply_field(accuser, "node"), since = reply_field(accuser, "since-ms");
+        const char *address = "";
+        for (uint32_t k = 0; k < c->nodes_n; k++)
+            address = hs_reply_equals(&id, c->nodes[k].id) ? c->nodes[k].address : address;
+        table_add(&t, PLAIN, "%.*s", id.n < SHORT_ID ? (int)id.n : SHORT_ID, id.text);
+        table_add(&t, PLAIN, "%s", address);
+        table_add(&t, PLAIN, "%s",
+                  since.type == HS_REPLY_INTEGER ? duration_text(since.number) : "");
+    }
+    say_end();
+    table_print(&t);
+    if (accusers.number > 0)
+        say_line(PLAIN, "... and %" PRId64 " more. Use --json to list them.", accusers.number);
+}
+
+static void print_why(struct hs_reply why, const struct cluster *c, bool ok)
+{
+    struct hs_reply link = reply_field(why, "link"), accusers = reply_field(why, "accusers");
+    struct hs_reply id = reply_field(why, "node"), address = reply_field(why, "address");
+    struct hs_reply role = reply_field(why, "role"), state = reply_field(why, "state");
+    struct hs_reply reason = reply_field(why, "why"), rtt = reply_field(link, "rtt-ms");
+    int64_t reports = reply_field(why, "accusations").number;
+    say_line(PLAIN, "Node:            %.*s", REPLY_TEXT(id));
+    say_line(PLAIN, "Address:         %.*s", REPLY_TEXT(address));
+    say_line(PLAIN, "Role:            %.*s", REPLY_TEXT(role));
+    say(PLAIN, "State:           ");
+    say_line(ok ? GREEN : RED, "%.*s", REPLY_TEXT(state));
+    say_line(PLAIN, "Explanation:     %.*s", REPLY_TEXT(reason));
+    print_time(why, "crashed-ms", "Crashed:", " ago");
+    print_time(why, "pfail-since-ms", "Suspected:", " ago");
+    print_time(why, "fail-since-ms", "Marked failed:", " ago");
+    print_time(why, "switched-ms", "Last failover:", " ago");
+    print_time(why, "no-master-ms", "Outage:", "");
+    print_time(link, "heard-to-ms", "Last reply:", " ago");
+    print_time(link, "unanswered-ms", "Unanswered for:", "");
+    if (rtt.type != HS_REPLY_NIL)
+        say_line(PLAIN, "Round trip:      %.*s ms", REPLY_TEXT(rtt));
+    if (reports > 0)
+        say_line(PLAIN, "Reports:         %" PRId64 " of %" PRId64 " masters (quorum %" PRId64 ")",
+                 reports, reply_field(why, "voters").number, reply_field(why, "quorum").number);
+    if (accusers.type == HS_REPLY_ARRAY && accusers.number > 0)
+        print_accusers(accusers, c);
+}
+
+enum exit_status run_why(const struct options *o)
+{
+    struct server s;
+    struct cluster c;
+    server_open(&s, o, NULL, 0);
+    cluster_fetch(&c, &s);
+    /* A guard's own peers are not in the monitored cluster, but the server can look them up. */
+    const struct node *n = node_find(c.nodes, c.nodes_n, o->args[0]);
+    struct hs_reply why = server_try(&s, WORDS("HEARSAY", "WHY", n != NULL ? n->id : o->args[0]));
+    if (why.type == HS_REPLY_ERROR && hs_reply_starts(&why, "ERR Unknown node"))
+        node_reject(o->args[0]);
+    server_require_success(&s, &why);
+    struct hs_reply state = reply_field(why, "state");
+    bool ok = hs_reply_equals(&state, "ok");
+    if (output_is_json())
+        json_why(why, ok);
+    else
+        print_why(why, &c, ok);
+    cluster_free(&c);
+    server_close(&s);
+    return ok ? EXIT_OK : EXIT_REFUSED;
+}
