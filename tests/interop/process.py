@@ -128,7 +128,12 @@ class Node:
         """SIGTERM; returns the exit status."""
         self._forget_connection()
         self.proc.terminate()
+        self.await_stop()
         return self._reap()
+
+    def await_stop(self):
+        """After SIGTERM; returns the exit status."""
+        return self.proc.wait(STOP_S)
 
     def kill(self):
         self._forget_connection()
@@ -263,6 +268,15 @@ class Redis(Node):
     tls = has_tls(binary)
     refused_by_lock = 1
 
+    def await_stop(self):
+        """A replica ignores SIGTERM while it writes its first AOF, so the signal is repeated."""
+        for _ in range(STOP_S - 1):
+            try:
+                return self.proc.wait(1)
+            except subprocess.TimeoutExpired:
+                self.proc.terminate()
+        return self.proc.wait(1)
+
 
 CLI = os.environ.get("HS_REDIS_CLI") or client_of(Redis.binary)
 
@@ -286,7 +300,7 @@ def end(nodes):
             running.append(n)
     for n in running:
         try:
-            status = n.proc.wait(STOP_S)
+            status = n.await_stop()
         except subprocess.TimeoutExpired:
             n.proc.kill()
             n.proc.wait()
