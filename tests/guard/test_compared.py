@@ -1,166 +1,125 @@
 #!/usr/bin/env python3
-"""Claims: whatever happens, applications see fewer failed writes with guards than without, and
-lose none that the servers alone would have kept.
+"""The differential test: with guards, no step loses more acknowledged writes or has a longer
+outage than without them.
 
-Each trouble is played twice, and in each of them a master dies: while all masters live, guards
-have nothing to gain, and who writes to a silent one waits as long with them as without.
+Two clusters, each in its own network namespace, play the same steps in lockstep (player.py).
+Only one has guards.
 
-HS_SEED: what is drawn (1)."""
+HS_SEED: the first seed (1). HS_SEEDS: how many seeds to play (1).
+"""
+import json
 import os
 import random
-import threading
-import time
+import subprocess
+import sys
 import typing
 
-import guarded  # it knows where harness is
-from applications import Application
-from claims import CALM_MS
-from faults import RESET, Starved, Troubles, Wall
-from guarded import Case, Guarded, Server
+import guarded  # it knows where alone and harness are
+import player
+from guarded import Case, few
+from player import Seen
+import alone
 import harness
-import process
-import resp
 
-SEED = os.environ.get("HS_SEED", "1")
-DOWN_S = 1.0  # until a supervisor has started a dead server again
-Play = typing.Callable[[Guarded], typing.Sequence[Server]]  # returns who has died
-
-
-class Seen(typing.NamedTuple):
-    """What applications saw, one for each shard."""
-
-    failed: typing.List[int]
-    lost: int
-    deaths: int
+FIRST_SEED = int(os.environ.get("HS_SEED", "1"))
+SEEDS = int(os.environ.get("HS_SEEDS", "1"))
+STEPS = 8
+SEED_S = 400  # the most that one seed may take
+# Servers reconnect, start a sync and count their replicas in a job that runs once a second.
+NOISE_S = 1.25
+# Where the servers elect in both clusters, the phase of their pings and their random election
+# delay decide.
+ELECTION_NOISE_S = guarded.TIMEOUT_MS / 2000 + 2
 
 
-def die(cluster: Guarded, master: Server) -> Server:
-    """It is back a moment after a replica has its place."""
-    master.die()
-    return come_back(cluster, master)
-
-
-def come_back(cluster: Guarded, master: Server) -> Server:
-    cluster.wait(lambda: "master" in next(s for s in cluster.shard(master.shard)
-                                          if s is not master).me().flags,
-                 60, f"{master.name} is replaced")
-    time.sleep(DOWN_S)
-    master.start()
-    return master
+class Settings(typing.NamedTuple):
+    persistence: str = "aof"
+    replicas: int = 1
+    min_replicas: int = 0
 
 
 class Compared(Case):
-    def compare(self, play: Play, shards: int = 5, timeout_ms: int = CALM_MS) -> None:
-        beside, alone = (self.seen(play, shards, timeout_ms, guards) for guards in (3, 0))
-        for what, seen in (("with guards", beside), ("without", alone)):
-            each = ", ".join(map(str, seen.failed))
-            guarded.tell(f"{what}: {sum(seen.failed)} failed writes (by shard: {each}),"
-                         f" {seen.lost} lost")
-        # Half of them: the same thing played twice may differ by some anyway.
-        self.assertLess(sum(beside.failed), sum(alone.failed) / 2)
-        # What a dying master acknowledged last, it may have told nobody, guards or not.
-        self.assertLessEqual(beside.lost, beside.deaths)
+    def start_side(self, guards: int, settings: Settings) -> "subprocess.Popen[str]":
+        return subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", *(alone.own_network() or []), sys.executable,
+             player.__file__, str(guards), *map(str, settings)],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
 
-    def seen(self, play: Play, shards: int, timeout_ms: int, guards: int) -> Seen:
-        cluster = Guarded(self, shards=shards, guards=guards, timeout_ms=timeout_ms,
-                          conf=guarded.DURABLE).start()
-        applications = [Application(cluster, shard) for shard in range(shards)]
-        for application in applications:
-            application.start()
-        dead = play(cluster)
-        cluster.wait(cluster.is_whole, 60, "all is well again")
-        time.sleep(1)
-        for application in applications:
-            application.end()
-        for shard in range(shards):
-            if not any(server.shard == shard for server in dead):
-                self.assertIs(cluster.master(shard), cluster.masters[shard], "it lives")
-        seen = Seen([a.failed for a in applications], sum(a.lost() for a in applications),
-                    len(dead))
-        self.assertEqual(process.end(self.owned_nodes), "")
-        self.owned_nodes.clear()
-        return seen
+    def answer(self, side: "subprocess.Popen[str]") -> str:
+        line = side.stdout.readline()
+        self.assertTrue(line, "a cluster did not finish the step (see above)")
+        return line
 
-    # ---- a master is busy, silent or hidden, and another one dies ----
+    def compare(self, actions: typing.Sequence[str], settings: Settings = Settings(),
+                seed: int = FIRST_SEED, faster: bool = False) -> typing.List[Seen]:
+        """Returns the steps with guards. faster: whether they must also halve every outage."""
+        steps = []
+        guarded.tell(f"seed {seed}, {settings}")
+        with self.start_side(3, settings) as first, self.start_side(0, settings) as second:
+            for side in (first, second):
+                self.answer(side)
+            for number, action in enumerate(actions):
+                for side in (first, second):
+                    side.stdin.write(f"{action} {seed}.{number}\n")
+                beside, without = (Seen(*json.loads(self.answer(s))) for s in (first, second))
+                guarded.tell(f"{action}: with guards {describe(beside)};"
+                             f" without {describe(without)}")
+                steps.append(beside)
+                with self.subTest(seed=seed, step=number, action=action):
+                    self.no_worse(beside, without)
+                    if faster:
+                        self.assertLess(max(beside.outages_s), max(without.outages_s) / 2)
+        self.assertEqual((first.returncode, second.returncode), (0, 0))
+        return steps
 
-    def test_while_a_master_sleeps_for_20_seconds(self) -> None:
-        def play(cluster: Guarded) -> typing.Sequence[Server]:
-            with cluster.masters[0].client() as client:
-                client.send(resp.encode("DEBUG", "SLEEP", 20))
-                time.sleep(1)
-                dead = die(cluster, cluster.masters[1])
-                client.read()
-            return [dead]
-        self.compare(play, timeout_ms=25000)
+    def no_worse(self, beside: Seen, without: Seen) -> None:
+        # Replication lag: a master may acknowledge an application's last write and die before it
+        # has sent that write to its replica. At most two applications share a master.
+        self.assertLessEqual(beside.lost, without.lost + 2 * beside.crashes, "more writes are lost")
+        elected = not beside.orders and max(without.outages_s) > guarded.TIMEOUT_MS / 1000
+        noise_s = ELECTION_NOISE_S if elected else NOISE_S
+        for with_s, without_s in zip(beside.outages_s, without.outages_s):
+            self.assertLess(with_s, without_s + noise_s, "the outage is longer")
 
-    def test_while_a_master_is_stopped_for_10_seconds(self) -> None:
-        def play(cluster: Guarded) -> typing.Sequence[Server]:
-            silent = cluster.masters[0]
-            silent.pause()
-            goes_on = threading.Timer(10, silent.resume)
-            goes_on.start()
-            time.sleep(1)
-            dead = die(cluster, cluster.masters[1])
-            goes_on.join()
-            return [dead]
-        self.compare(play)
+    @few
+    def test_a_fast_restart_and_a_resharding(self) -> None:
+        crash, _ = self.compare(["crash_and_restart", "reshard"], Settings("none"))
+        self.assertLessEqual(crash.lost, 2, "the empty master has wiped its replica")
 
-    def test_while_guards_cannot_reach_a_master(self) -> None:
-        def play(cluster: Guarded) -> typing.Sequence[Server]:
-            wall = Wall(cluster)
-            wall.close(RESET, [g.host for g in cluster.guards], [cluster.masters[0].host])
-            time.sleep(1)
-            dead = die(cluster, cluster.masters[1])
-            wall.open()
-            return [dead]
-        self.compare(play)
+    def test_crashes(self) -> None:
+        self.compare(["crash", "crash_with_a_guard"], faster=True)
 
-    # ---- the guards are in trouble ----
+    def test_crashes_among_other_faults(self) -> None:
+        self.compare(["crash_while_another_stalls", "crash_while_another_is_hidden",
+                      "crash_with_starved_guards"])
 
-    def test_while_guards_have_no_core(self) -> None:
-        def play(cluster: Guarded) -> typing.Sequence[Server]:
-            with Starved(cluster.guards):
-                time.sleep(1)
-                cluster.masters[0].die()
-                time.sleep(3)
-            return [come_back(cluster, cluster.masters[0])]
-        self.compare(play, shards=3)
+    def test_fast_restarts(self) -> None:
+        for persistence in player.PERSISTENCE:
+            self.compare(["crash_and_restart", "restart", "crash_while_saving"],
+                         Settings(persistence))
 
-    def test_while_each_guard_dies_in_turn(self) -> None:
-        def play(cluster: Guarded) -> typing.Sequence[Server]:
-            for number, master in enumerate(cluster.masters):
-                for guard in cluster.guards[number:number + 1]:
-                    guard.kill()
-                die(cluster, master)
-                for guard in cluster.guards[number:number + 1]:
-                    guard.start()
-                cluster.wait(cluster.is_whole, 60, "all is well again")
-                cluster.wait(cluster.guards_ready, 60, "the guards are ready")
-            return cluster.masters
-        self.compare(play, shards=3, timeout_ms=guarded.TIMEOUT_MS)
+    def test_min_replicas_to_write(self) -> None:
+        for settings in (Settings("rdb", 1, 1), Settings("aof", 1, 1), Settings("rdb", 2, 1)):
+            self.compare(["restart", "crash_and_restart", "crash"], settings)
 
-    # ---- all of it ----
+    def test_scaling_out_and_in(self) -> None:
+        self.compare(["scale_out", "scale_in", "reshard_and_crash"])
 
-    def test_at_random(self) -> None:
-        """Every server is killed once at most: voters refuse a second time within 30 s."""
-        story = [*(["die"] * 4), *(["trouble"] * 8)]
-        random.Random(SEED).shuffle(story)
+    def test_a_restart_during_a_migration(self) -> None:
+        self.compare(["restart_during_a_migration"])
 
-        def play(cluster: Guarded) -> typing.Sequence[Server]:
-            dead: typing.List[Server] = []
-            for number, what in enumerate(story):
-                rng = random.Random(f"{SEED} {number}")  # the same with guards and without
-                if what == "die":
-                    dead.append(die(cluster, cluster.master(len(dead) % len(cluster.masters))))
-                else:
-                    troubles = Troubles(cluster, rng)
-                    rng.choice(troubles.harmless)(cluster.master(rng.randrange(3)))
-                cluster.wait(cluster.is_whole, 60, "all is well again")
-                cluster.wait(cluster.guards_ready, 90, "the guards are ready")
-            return dead
-        self.compare(play, shards=3, timeout_ms=guarded.TIMEOUT_MS)
+    def test_seeds(self) -> None:
+        for seed in range(FIRST_SEED, FIRST_SEED + SEEDS):
+            rng = random.Random(seed)
+            settings = Settings(rng.choice(list(player.PERSISTENCE)), rng.choice((1, 1, 2)),
+                                rng.choice((0, 0, 1)))
+            self.compare(rng.choices(player.ACTIONS, k=STEPS), settings, seed)
+
+
+def describe(seen: Seen) -> str:
+    return f"{max(seen.outages_s):.2f} s, {seen.failed} failed, {seen.lost} lost"
 
 
 if __name__ == "__main__":
-    harness.WATCHDOG_S *= 2
+    harness.WATCHDOG_S += SEED_S * SEEDS
     guarded.main()
