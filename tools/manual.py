@@ -18,7 +18,8 @@ SECTION = {"hearsayd": 8, "hearsay.conf": 5}
 ABOUT = {
     "hearsayd": "Redis Cluster bus server",
     "hearsay.conf": "configuration of the Redis Cluster bus server",
-    "hearsay-bench": "play a whole cluster to one node and measure it",
+    "hearsayctl": "inspect and manage a cluster through a hearsayd node",
+    "hearsay-bench": "benchmark one node against an emulated cluster",
     "hearsay-sim": "run clusters in virtual time",
     "hearsay-decode": "print Redis Cluster bus frames",
 }
@@ -37,12 +38,15 @@ MORE = {
             ("2", "The environment refuses: a port, io_uring, permissions, a limit."),
             ("3", "A broken invariant; the last line of the log names it.")]),
     ],
-    "hearsay-bench": [
-        ("EXAMPLES", ["hearsay-bench --target 127.0.0.1:7000 --peers 1000 --mode flood"])],
+    "hearsayctl": [
+        ("ENVIRONMENT", [("REDISCLI_AUTH", "The password, unless --pass is given."),
+                         ("NO_COLOR", "If set and not empty, output has no colour.")])],
+    "hearsay-bench": [],
     "hearsay-sim": [
         ("EXAMPLES", ["hearsay-sim --nodes 100 --kill 33% --at 60s --heal-at 90s"])],
     "hearsay-decode": [("EXAMPLES", ["hearsay-decode --gossip bus.pcap"])],
 }
+SECTION_ORDER = ["DIRECTIVES", "SIGNALS", "ENVIRONMENT", "FILES", "EXIT STATUS", "EXAMPLES"]
 CONF_HEAD = ["A file has one directive a line: a name, blanks, and its value. A value with blanks "
              "stands in double or single quotes. A line that begins with # is a remark.",
              "It is a redis.conf: directives of a data store are accepted and ignored, include is "
@@ -50,10 +54,11 @@ CONF_HEAD = ["A file has one directive a line: a name, blanks, and its value. A 
              "over the file. hearsayd FILE --check-config says whether a file is valid.",
              "A directive marked as live can be changed with CONFIG SET while the server runs."]
 EMULATOR = os.environ.get("HS_EMULATOR", "").split()  # runs a PROGRAM for another processor
-FILES = re.compile(r"^(dir|logfile|pidfile|unixsocket|FILE\S*)$|-(file|dir)$")
+FILES = re.compile(r"^(dir|logfile|pidfile|unixsocket|DIR|FILE\S*)$|-(file|dir)$")
 
 ROW = re.compile(r"^  --(\S+)  \[(.*)\]$")
-OPTION = re.compile(r"^  (--[a-z].*?)(?:  +(.*))?$")
+OPTION = re.compile(r"^  ((?:-[a-z], )?--[a-z].*?)(?:  +(.*))?$")
+COMMAND = re.compile(r"^  ([a-z].*?)  +(.*)$")
 
 
 class Option:
@@ -65,7 +70,7 @@ class Option:
         self.words, self.lines = words, [text] if text else []
 
     def names(self):
-        return re.findall(r"--[a-z][a-z0-9-]*", self.words)
+        return re.findall(r"--[a-z][a-z0-9-]*|^-[a-z](?=,)", self.words)
 
     def text(self):
         return " ".join(line.strip() for line in self.lines)
@@ -88,14 +93,25 @@ class Directive:
             and "|" in self.range else []
 
 
+def take_section(text, title):
+    """Removes "Title:" and its indented lines. Returns the remaining text, and those lines."""
+    found = re.search(rf"^{title}:\n((?:  .*\n)+)", text, re.MULTILINE)
+    if not found:
+        return text, []
+    return text[:found.start()] + text[found.end():], found.group(1).splitlines()
+
+
 class Help:
     """What --help says, taken apart; a line that fits nowhere is prose."""
 
     def __init__(self, text):
         self.usage, self.prose, self.options, self.groups, self.rest = [], [], [], [], []
         self.title = ""  # what a first line "PROGRAM - does this" says
+        text, commands = take_section(text, "Commands")
+        self.commands = [COMMAND.match(line).groups() for line in commands]
+        text, self.examples = take_section(text, "Examples")
         part = "usage"
-        for line in text.splitlines():
+        for line in text.replace("\nOptions:\n", "\n").splitlines():
             row, option = ROW.match(line), OPTION.match(line)
             title = re.match(r"^(\S.*) \(live: .*\):$", line)
             if row and self.groups:
@@ -183,6 +199,8 @@ def program_page(name, text, all_names):
     body += [".Sh DESCRIPTION"]
     prose = "\n".join(text.prose).strip() or text.title
     body += paragraph(prose.replace("\n", " "))
+    if text.commands:
+        body += [".Sh COMMANDS"] + items((words, paragraph(what)) for words, what in text.commands)
     body += [".Sh OPTIONS"] + items(
         (o.words, literal(o.table()) if o.is_table() else paragraph(o.text()))
         for o in text.options)
@@ -192,6 +210,10 @@ def program_page(name, text, all_names):
     more = list(MORE[name])
     if status:
         more.insert(0, ("EXIT STATUS", [" ".join(status.split())]))
+    if text.examples:
+        more = [entry for entry in more if entry[0] != "EXAMPLES"]
+        more.append(("EXAMPLES", [line[2:] for line in text.examples]))
+    more.sort(key=lambda entry: SECTION_ORDER.index(entry[0]))
     for title, entries in more:
         body.append(".Sh " + title)
         if title == "EXAMPLES":
@@ -220,7 +242,8 @@ def completed(name, text):
     """(option, one line about it, choices, takes a file, takes a value)."""
     for option in text.options:
         for n in option.names():
-            value = re.search(re.escape(n) + r"[ =]([^ ,-][^ ,]*)", option.words)
+            value = re.search(re.escape(n) + (r"" if n[1] == "-" else r", \S+")
+                              + r"[ =]([^ ,-][^ ,]*)", option.words)
             table = option.table() if option.is_table() else []
             yield (n, table[0] if table else option.text().split(". ")[0],
                    [line.split()[0] for line in table],
@@ -232,6 +255,8 @@ def completed(name, text):
 
 def bash(name, text):
     rows = list(completed(name, text))
+    commands = " ".join(words.split()[0] for words, _ in text.commands)
+    plain = f"-W '{commands}'" if commands else "-f"
     func = "_" + name.replace("-", "_")
     out = [f"# bash completion for {name}, made from its --help", func + "() {",
            '    local word=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD - 1]}',
@@ -248,7 +273,7 @@ def bash(name, text):
     out += ["    esac", '    case "$word" in', "    -*)",
             "        mapfile -t COMPREPLY < <(compgen -W '" + " ".join(r[0] for r in rows)
             + "' -- \"$word\")", "        ;;",
-            '    *) mapfile -t COMPREPLY < <(compgen -f -- "$word") ;;', "    esac", "}",
+            f'    *) mapfile -t COMPREPLY < <(compgen {plain} -- "$word") ;;', "    esac", "}",
             f"complete -o filenames -F {func} {name}"]
     return "\n".join(out) + "\n"
 
@@ -261,6 +286,9 @@ def zsh(name, text):
             str.maketrans({"[": "(", "]": ")", "'": "'\\''", ":": ",", "\\": ""}))
         action = "(" + " ".join(choices) + ")" if choices else "_files" if is_file else " "
         out.append(f"    '{option}[{about}]" + (f":value:{action}" if takes else "") + "' \\")
+    if text.commands:
+        commands = " ".join(words.split()[0] for words, _ in text.commands)
+        return "\n".join(out) + f"\n    '1:command:({commands})' '*:argument: '\n"
     return "\n".join(out) + "\n    '*:file:_files'\n"
 
 
