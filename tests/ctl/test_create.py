@@ -1,0 +1,79 @@
+"""hearsayctl create: placement, resuming, and the clusters that it must leave alone."""
+import collections
+import os
+import unittest
+
+from rig import Case, ctl, report, until
+
+
+class Create(Case):
+    def create(self, nodes, *options):
+        return ctl(nodes[0].port, "create", "--nodes", len(nodes), *options)
+
+    def test_a_cluster_is_created_once_with_distinct_epochs(self):
+        n = int(os.environ.get("HS_NODES", 12))
+        nodes = self.joined(n)
+        self.expect(self.create(nodes, "--replicas", 1), 1, "nothing was changed")
+        self.assertEqual(report(nodes[0].port, "status")["slots_assigned"], 0)
+        self.expect(ctl(nodes[0].port, "create", "--replicas", 1, stdin="yes\n"), 0, "created")
+        status = report(nodes[-1].port, "status")
+        self.assertEqual((status["masters"], status["replicas"], status["slots_assigned"]),
+                         (n // 2, n // 2, 16384))
+        self.assertEqual(len({node["epoch"] for node in status["nodes"]}), n // 2)
+        self.assertEqual(report(nodes[1].port, "create", "--replicas", 1)["changed"], 0)
+        self.expect(self.create(nodes, "--yes"), 1, "already has slots")
+
+    def test_shards_are_spread_over_hosts_and_zones(self):
+        nodes, zones = [], {}
+        for host, zone in enumerate("aabbcc", 1):
+            for _ in range(2):
+                join = ("--join", nodes[0].address) if nodes else ()
+                nodes.append(self.node("--availability-zone", zone, *join, host=f"127.0.0.{host}"))
+                zones[nodes[-1].address] = zone
+        shards = report(nodes[0].port, "create", "--nodes", 12, "--replicas", 1, "--yes")["shards"]
+        self.assertEqual(len({s["master"].split(":")[0] for s in shards}), 6)
+        self.assertEqual(collections.Counter(zones[s["master"]] for s in shards),
+                         {"a": 2, "b": 2, "c": 2})
+        for shard in shards:
+            self.assertNotEqual(zones[shard["master"]], zones[shard["replicas"][0]])
+
+    def test_it_resumes_after_any_number_of_steps(self):
+        for done in (1, 2, 3):
+            with self.subTest(steps=done):
+                nodes = self.joined(4)
+                at = {node.address: node for node in nodes}
+                plan = report(nodes[0].port, "create", "--nodes", 4, "--replicas", 1)["shards"]
+                steps = [(s["master"], "ADDSLOTSRANGE", *s["slots"]) for s in plan]
+                steps += [(s["replicas"][0], "REPLICATE", at[s["master"]].call("CLUSTER", "MYID"))
+                          for s in plan]
+                for address, *words in steps[:done]:
+                    at[address].call("CLUSTER", *words)
+                result = report(nodes[-1].port, "create", "--replicas", 1, "--yes")
+                self.assertEqual((result["changed"], result["shards"]), (4 - done, plan))
+
+    def test_watch_only_nodes_get_no_role(self):
+        nodes = self.joined(2)
+        nodes.append(self.node("--join", nodes[0].address, "--cluster-watch-only", "yes"))
+        self.expect(self.create(nodes, "--yes"), 0, "Skipping 1 watch-only node")
+        self.assertEqual(report(nodes[0].port, "status")["masters"], 2)
+
+    def test_a_cluster_with_a_redis_server_is_refused(self):
+        server = self.redis()
+        self.expect(self.create([server], "--yes"), 1, "not a hearsayd")
+        node = self.node("--join", server.address)
+        self.expect(self.create([node, server], "--yes"), 1, f"{server.address} is not a hearsayd")
+        self.assertEqual(report(node.port, "status")["slots_assigned"], 0)
+
+    def test_incomplete_and_used_clusters_are_refused(self):
+        nodes = self.joined(2)
+        self.expect(self.create(nodes, "--replicas", 2, "--yes"), 1, "at least 3 nodes")
+        self.expect(self.create(nodes * 2, "--wait", "200ms", "--yes"), 1, "2 of 4 nodes")
+        nodes[1].call("CLUSTER", "ADDSLOTS", 5)
+        self.expect(self.create(nodes, "--yes"), 1, f"{nodes[1].address} already has slots")
+        until(lambda: report(nodes[0].port, "status")["slots_assigned"] == 1)
+        nodes[1].kill()
+        self.expect(self.create(nodes, "--yes"), 2, nodes[1].address)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

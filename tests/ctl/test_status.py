@@ -1,0 +1,141 @@
+"""hearsayctl status, why and events, and how the tool connects."""
+import json
+import os
+import pty
+import socket
+import subprocess
+import time
+import unittest
+
+from rig import ENV, Case, command, ctl, encode, free_port, report, until
+
+
+def row(i, slots, master="", state="ok", zone=""):
+    return [f"{i:040x}", f"10.0.{i // 250}.{i % 250}", 6379, 0, "", zone,
+            "replica" if master else "master", master, state, i, slots]
+
+
+def view(nodes, state="ok", **more):
+    return encode({"state": state, "nodes": nodes, **more})
+
+
+class Status(Case):
+    def test_a_crash_shows_in_status_why_and_events(self):
+        nodes = self.joined(6)
+        port = nodes[0].port
+        self.expect(ctl(port, "status"), 1, "no slots are assigned")
+        plan = report(port, "create", "--nodes", 6, "--replicas", 1, "--yes")["shards"]
+        self.expect(ctl(port, "status"), 0, "healthy")
+        victim = next(n for n in nodes[1:] if n.address in [s["master"] for s in plan])
+        name = victim.call("CLUSTER", "MYID")
+        for alias in (name, name[:8], victim.address, f"localhost:{victim.port}"):
+            self.assertEqual(report(port, "why", alias)["node"], name)
+        self.expect(ctl(port, "why", "127.0.0.1:1"), 1, "no node matches")
+        with subprocess.Popen(command(port, "--json", "events", "--follow"), env=ENV, text=True,
+                              stdout=subprocess.PIPE) as follower:
+            try:
+                follower.stdout.readline()
+                victim.kill()
+                until(lambda: report(port, "status")["nodes"][0]["state"] != "ok")
+                self.assertEqual(report(port, "status")["nodes"][0]["id"], name)
+                switch = next(event for event in map(json.loads, follower.stdout)
+                              if event["event"] == "+switch-master")
+            finally:
+                follower.kill()
+        self.assertEqual(switch["old"], name)
+        until(lambda: report(port, "status")["slots_served"] == 16384)
+        self.expect(ctl(port, "status"), 1, "degraded")
+        self.expect(ctl(port, "why", victim.address), 1, "Marked failed")
+        self.assertEqual(len(ctl(port, "events", "--last", 3).stdout.splitlines()), 3)
+
+    def test_a_redis_server_can_be_asked_directly(self):
+        server = self.redis()
+        server.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+        until(lambda: report(server.port, "status")["ok"])
+        self.expect(ctl(server.port, "status"), 0, "0-16383")
+        self.expect(ctl(server.port, "check"), 2, "not a hearsayd")
+
+    def test_a_down_or_stale_view_is_never_healthy(self):
+        for state, health in (("ok", "healthy"), ("fail", "down"), ("unknown", "unknown")):
+            port = self.scripted(view([row(1, [0, 16383])], state))
+            self.assertEqual(report(port, "status")["health"], health)
+        for state in ("unreachable", "pfail", "crashed", "fail"):
+            port = self.scripted(view([row(1, [0, 99]), row(2, [100, 199], state=state),
+                                       row(3, [200, 16383])]))
+            self.expect(ctl(port, "status"), 1, "100 slots have no working master")
+
+    def test_5000_nodes_fit_on_a_screen_within_a_second(self):
+        nodes = [row(i, [i * 6, i * 6 + 5 if i < 2499 else 16383]) for i in range(2500)]
+        nodes += [row(2500 + i, [], f"{i:040x}", "fail" if i == 2000 else "ok")
+                  for i in range(2500)]
+        port = self.scripted(view(nodes))
+        start = time.monotonic()
+        lines = self.expect(ctl(port, "status"), 1, "1 fail").splitlines()
+        self.assertLess(time.monotonic() - start, 1)
+        self.assertLessEqual(len(lines), 24)
+        self.assertIn("12000-12005", lines[6])
+        self.assertEqual(ctl(port, "status", "--all").stdout.count("\n00000000  "), 5000)
+
+    def test_text_from_a_server_cannot_control_the_terminal(self):
+        nasty = b"a\x1b[2J\xc2\x9b\xff\r\"b"
+        port = self.scripted(view([row(1, [0, 16383], zone=nasty)], problems=[nasty]))
+        self.assertEqual(ctl(port, "status").stdout.count('a?[2J????"b'), 2)
+        self.assertNotRegex(ctl(port, "--json", "status").stdout, "[\x1b\x9b]")
+        self.assertEqual(report(port, "status")["warnings"], [nasty.decode(errors="replace")])
+        self.expect(ctl(self.scripted(b"-ERR \x1b[2J\r\n"), "resume"), 1, "refused: ?[2J")
+
+    def test_colour_needs_a_terminal(self):
+        port = self.scripted(view([row(1, [0, 16383])]))
+        self.assertNotIn("\x1b", ctl(port, "status").stdout)
+        for no_colour in ("", "1"):
+            ours, theirs = pty.openpty()
+            subprocess.run(command(port, "status"), stdout=theirs, check=True,
+                           env={**ENV, "TERM": "xterm", "NO_COLOR": no_colour})
+            self.assertEqual(b"\x1b[32m" in os.read(ours, 4096), not no_colour)
+            os.close(ours)
+            os.close(theirs)
+
+
+class Connections(Case):
+    def test_passwords_users_and_unix_sockets(self):
+        path = self.directory() / "socket"
+        port = self.node("--requirepass", "secret", "--unixsocket", path).port
+        self.expect(ctl(port, "events"), 2, "REDISCLI_AUTH")
+        self.expect(ctl(port, "events", REDISCLI_AUTH="wrong"), 2, "rejected the login")
+        self.expect(ctl(port, "-h", "localhost", "events", REDISCLI_AUTH="secret"), 0)
+        self.expect(ctl(1, "-s", path, "--user", "default", "-a", "secret", "events"), 0)
+
+    def test_tls_verifies_the_server(self):
+        place, port = self.directory(), free_port()
+        cert, key = place / "cert", place / "key"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=t",
+                        "-out", cert, "-keyout", key], check=True, capture_output=True)
+        self.node("--tls-port", port, "--tls-cert-file", cert, "--tls-key-file", key,
+                  "--tls-ca-cert-file", cert)
+        client = ("--tls", "--cert", cert, "--key", key)
+        until(lambda: ctl(port, *client, "--cacert", cert, "events").returncode == 0)
+        self.expect(ctl(port, *client, "events"), 2, "not trusted")
+        self.expect(ctl(port, *client, "--insecure", "events"), 0)
+        self.expect(ctl(port, "events"), 2, "--tls")
+        self.expect(ctl(port, "--tls", "--cacert", place / "none", "events"), 2, "cannot load")
+
+    def test_servers_that_cannot_be_asked(self):
+        self.expect(ctl(free_port(), "status"), 2, "Connection refused")
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            self.expect(ctl(silent.getsockname()[1], "-t", "100ms", "status"), 2, "timed out")
+        for reply, text in ((b"HTTP/1.1 400\r\n", "not valid RESP"), (b"$9\r\nab", "closed"),
+                            (b"+OK\r\n", "malformed"), (view([row(1, [5, 16384])]), "malformed")):
+            self.expect(ctl(self.scripted(reply), "status"), 2, text)
+
+    def test_usage_errors(self):
+        port = free_port()
+        for words, text in (((), "no command"), (("state",), "unknown command"),
+                            (("why",), "why NODE"), (("status", "--follow"), "does not apply"),
+                            (("pause", "5x"), "1s to 7d"), (("pause", "8d"), "1s to 7d"),
+                            (("status", "--insecure"), "needs --tls"), (("-h",), "--help")):
+            self.expect(ctl(port, *words), 2, text)
+            self.assertIn(text, report(port, *words)["error"])
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
