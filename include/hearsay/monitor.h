@@ -16,11 +16,13 @@
 #include "hearsay/ring.h"
 #include "hearsay/wire.h"
 
+struct hs_conf;
 struct hs_monitor;
 struct hs_tls;
 struct hs_watch;
 
 struct hs_monitor_conf {
+    const struct hs_conf *conf;    /* as it is at start */
     struct hs_snapshot *snapshot;  /* the node's own; read for its conf and counters */
     uint32_t reader;               /* which reader of that snapshot the monitor is */
     struct hs_snapshot *monitored; /* the monitor is its only writer */
@@ -32,16 +34,13 @@ struct hs_monitor_conf {
     void *changed_ctx;
 };
 
-/* NULL: no memory, or no descriptors. */
+/* Publishes an empty topology, so that readers never see NULL. NULL: no memory or descriptors. */
 struct hs_monitor *hs_monitor_create(const struct hs_monitor_conf *conf);
 void hs_monitor_destroy(struct hs_monitor *m);
-/* Once, after the node's own first snapshot and before any reader starts: publishes an empty
- * topology, so that readers never see NULL. False: no memory. */
-bool hs_monitor_prepare(struct hs_monitor *m);
 /* Until hs_monitor_stop(). */
 void hs_monitor_run(struct hs_monitor *m);
 void hs_monitor_stop(struct hs_monitor *m);
-/* To be posted after each publication of the node's own snapshot. */
+/* To be posted after each publication of the node's own snapshot, instead of the watch's. */
 struct hs_wake *hs_monitor_wake(struct hs_monitor *m);
 
 /* Polls this server now, or several servers if id is NULL. Call it when a server's role or epoch

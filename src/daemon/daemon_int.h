@@ -9,6 +9,7 @@
 #include "hearsay/admin.h"
 #include "hearsay/conf.h"
 #include "hearsay/metrics.h"
+#include "hearsay/monitor.h"
 #include "hearsay/net.h"
 #include "hearsay/owner.h"
 #include "hearsay/probe.h"
@@ -42,6 +43,9 @@ struct daemon {
     bool is_fresh; /* there was no nodes.conf */
     struct hs_store *store;
     struct hs_snapshot *snapshot;
+    struct hs_snapshot *monitored; /* NULL without `monitor` */
+    struct hs_monitor *monitor;    /* NULL without `monitor` */
+    char monitor_file[HS_PATH_MAX + 16];
     struct hs_watch *watch;
     struct hs_script *script; /* NULL: none is configured */
     struct hs_probe *probe;   /* NULL: this is no guard */
@@ -60,6 +64,8 @@ struct daemon {
     uint32_t reactors_started;
     bool owner_started, store_started, watch_started, script_started, probe_started,
         metrics_started;
+    pthread_t monitor_thread;
+    bool monitor_started;
     pthread_t join_thread;
     bool join_started;
     uint32_t join_reader; /* which of the view's it is */

@@ -132,6 +132,8 @@ static int listen_metrics(struct daemon *d)
                                    .admin = d->admin,
                                    .tls = d->tls,
                                    .watch = d->watch,
+                                   .monitored = d->monitored,
+                                   .monitor = d->monitor,
                                    .probe = d->probe};
     struct endpoint e = {NULL, c->metrics_port, "metrics port", "metrics-port"};
     int err = 0;

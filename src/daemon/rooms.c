@@ -105,6 +105,7 @@ static int build_watch(struct daemon *d)
 {
     struct hs_watch_conf conf = {
         .snapshot = d->snapshot,
+        .monitored = d->monitored,
         .tls = d->tls,
         .reader = d->reactors_n,
         .nodes_max = d->conf.nodes_max,
@@ -118,6 +119,24 @@ static int build_watch(struct daemon *d)
         return DAEMON_OK;
     d->script = hs_script_create(d->watch, &HS_SCRIPT_CONF(d->conf.notification_script));
     return d->script != NULL ? DAEMON_OK : no_memory(d, "the notification script");
+}
+
+static int build_monitor(struct daemon *d)
+{
+    if (d->monitored == NULL)
+        return DAEMON_OK;
+    snprintf(d->monitor_file, sizeof(d->monitor_file), "%s.monitor", d->conf.cluster_config_file);
+    struct hs_monitor_conf conf = {
+        .conf = &d->conf,
+        .snapshot = d->snapshot,
+        .reader = d->reactors_n + 4,
+        .monitored = d->monitored,
+        .tls = d->tls,
+        .watch = d->watch,
+        .state_file = d->monitor_file,
+    };
+    d->monitor = hs_monitor_create(&conf);
+    return d->monitor != NULL ? DAEMON_OK : no_memory(d, "the monitor");
 }
 
 /* On the guard's thread: a client waits to hear how its switchover ended. */
@@ -135,6 +154,8 @@ static int build_probe(struct daemon *d)
     snprintf(d->probe_file, sizeof(d->probe_file), "%s.guard", d->conf.cluster_config_file);
     struct hs_probe_conf conf = {
         .snapshot = d->snapshot,
+        .monitored = d->monitored,
+        .monitor = d->monitor,
         .reader = d->reactors_n + 2,
         .nodes_max = d->conf.nodes_max,
         .tls = d->tls,
@@ -180,6 +201,8 @@ static int build_net(struct daemon *d)
 
     struct hs_admin_conf admin = {
         .snapshot = d->snapshot,
+        .monitored = d->monitored,
+        .monitor = d->monitor,
         .reactors = d->reactors_n,
         .clients_max = c->maxclients,
         .config_file = d->loaded.file,
@@ -216,7 +239,7 @@ static int build_owner(struct daemon *d)
         .store = d->store,
         .snapshot = d->snapshot,
         .wake = &d->owner_wake,
-        .published = hs_watch_wake(d->watch),
+        .published = d->monitor != NULL ? hs_monitor_wake(d->monitor) : hs_watch_wake(d->watch),
         .shutdown = daemon_signals_stop,
     };
     if (!draw(&conf.core.seed, sizeof(conf.core.seed)))
@@ -283,11 +306,15 @@ int daemon_build(struct daemon *d)
     if (err != 0)
         return daemon_fail(d, DAEMON_REFUSED, "No eventfd for the owner: %s.", strerror(-err));
     d->has_owner_wake = true;
-    /* The reactors, the watch, whoever scrapes, the guard, and who joins. */
-    d->snapshot = hs_snapshot_create(d->reactors_n + 4, hs_published_destroy);
-    if (d->snapshot == NULL)
-        return no_memory(d, "the published view");
+    /* The readers, in this order: reactors, watch, metrics, probe, join, monitor. */
+    d->snapshot = hs_snapshot_create(d->reactors_n + 5, hs_published_destroy);
+    if (c->monitor_n > 0)
+        d->monitored = hs_snapshot_create(d->reactors_n + 5, hs_published_destroy);
+    if (d->snapshot == NULL || (c->monitor_n > 0 && d->monitored == NULL))
+        return no_memory(d, "the snapshots");
     code = build_watch(d);
+    if (code == DAEMON_OK)
+        code = build_monitor(d);
     if (code == DAEMON_OK)
         code = build_probe(d);
     if (code == DAEMON_OK)
@@ -316,6 +343,7 @@ void daemon_demolish(struct daemon *d)
     hs_owner_destroy(d->owner);
     if (d->net != NULL)
         hs_net_destroy(d->net);
+    hs_monitor_destroy(d->monitor);
     hs_tls_destroy(d->tls);
     hs_admin_destroy(d->admin);
     hs_probe_destroy(d->probe);
@@ -323,6 +351,8 @@ void daemon_demolish(struct daemon *d)
     hs_watch_destroy(d->watch);
     if (d->snapshot != NULL)
         hs_snapshot_destroy(d->snapshot);
+    if (d->monitored != NULL)
+        hs_snapshot_destroy(d->monitored);
     if (d->has_owner_wake)
         hs_wake_fini(&d->owner_wake);
     if (d->store != NULL)

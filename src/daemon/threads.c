@@ -85,6 +85,12 @@ static void *run_probe(void *p)
     return NULL;
 }
 
+static void *run_monitor(void *p)
+{
+    hs_monitor_run(p);
+    return NULL;
+}
+
 static void *run_metrics(void *p)
 {
     hs_metrics_run(p);
@@ -162,6 +168,10 @@ int daemon_start_threads(struct daemon *d)
         code = start(d, &d->probe_thread, "guard", run_probe, d->probe);
         d->probe_started = code == DAEMON_OK;
     }
+    if (code == DAEMON_OK && d->monitor != NULL) {
+        code = start(d, &d->monitor_thread, "monitor", run_monitor, d->monitor);
+        d->monitor_started = code == DAEMON_OK;
+    }
     if (code != DAEMON_OK)
         return code;
     code = start(d, &d->owner_thread, "owner", run_owner, d->owner);
@@ -204,6 +214,10 @@ static bool join_reactors(struct daemon *d)
 
 static void stop_watch(struct daemon *d)
 {
+    if (d->monitor_started) {
+        hs_monitor_stop(d->monitor);
+        pthread_join(d->monitor_thread, NULL);
+    }
     if (d->probe_started) {
         hs_probe_stop(d->probe);
         pthread_join(d->probe_thread, NULL);
