@@ -62,6 +62,7 @@ struct hs_core_conf {
     bool replica_no_failover;
     bool allow_replica_migration;
     bool watch_only; /* no slots and no master, by any way there is */
+    bool is_monitor; /* its peers are other monitors only, never members of a user's cluster */
     bool tls_cluster;
     uint16_t port, tls_port, cport; /* as announced to others */
     char announce_ip[HS_IP_LEN];    /* "": what peers see */

@@ -49,6 +49,7 @@ enum {
     HS_OFF_EXTENSIONS = 2214,
     /* In the middle of the reserved bytes: stock servers took from both ends. */
     HS_OFF_MEMBERS = 2224, /* ours alone: see HS_EXT_DIGEST; stock servers send zeros */
+    HS_OFF_MODE = 2232,    /* ours alone: enum hs_wire_mode */
     HS_OFF_PPORT = 2246,
     HS_OFF_CPORT = 2248,
     HS_OFF_FLAGS = 2250,
@@ -78,6 +79,12 @@ enum {
     HS_X_DIGEST_COUNT = 4,          /* members, 16 bits */
     HS_X_DIGEST_ENTRIES = 8,        /* for each: seconds since its last PONG, 0xffff for none, */
     HS_DIGEST_ENTRY_LEN = 4,        /* and a number for what it said of itself; 16 bits each */
+};
+
+enum hs_wire_mode {
+    HS_MODE_MEMBER,  /* of a cluster that may have slots; stock servers send this */
+    HS_MODE_MONITOR, /* the sender runs with `monitor` */
+    HS_MODE_HEARSAY, /* a member that is no data server; only in answer to an anonymous PING */
 };
 
 enum hs_msg_type {
@@ -264,6 +271,8 @@ static inline void hs_slot_set(uint8_t *bitmap, uint32_t slot)
 
 /* Exactly 40 characters of [0-9a-z]. */
 bool hs_wire_id_valid(const uint8_t *id);
+/* Forty '0': the sender of a PING that only asks who is there. It is never a member. */
+bool hs_wire_id_is_anonymous(const uint8_t *id);
 /* All ids of a section: if one is not, none of it is to be believed. Not part of
  * the check, because who knows all ids of a section knows that they are valid. */
 bool hs_wire_gossip_valid(const struct hs_view *v);

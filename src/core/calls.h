@@ -223,6 +223,7 @@ void core_recv_mfstart(struct hs_core *c, struct hs_link l, uint16_t sender);
 void core_ext_read(struct hs_core *c, uint16_t sender, const struct message *m); /* recv_ext.c */
 
 /* strangers.c */
+const char *core_stranger_ip(struct hs_core *c, const uint8_t *id);
 void core_stranger(struct hs_core *c, struct hs_link l, const struct message *m);
 
 /* addresses.c */

@@ -53,6 +53,18 @@ static bool entry_address(const uint8_t *g, char ip[HS_IP_LEN])
     return hs_get16(g + HS_G_CPORT) != 0 && hs_wire_ip_valid(ip);
 }
 
+/* Servers accept a host name in cluster-announce-ip and gossip it. The core resolves no names.
+ * That server also hears of us and connects, so its source address stands in for the name. */
+static bool named_entry_address(struct hs_core *c, const uint8_t *g, char ip[HS_IP_LEN])
+{
+    const char *source = core_stranger_ip(c, g + HS_G_ID);
+
+    if (source == NULL || ip[0] == '\0' || hs_get16(g + HS_G_CPORT) == 0)
+        return false;
+    memcpy(ip, source, HS_IP_LEN);
+    return true;
+}
+
 /* We cannot reach it and the peer can: perhaps at another address. */
 static void take_address(struct hs_core *c, uint16_t ix, const uint8_t *g)
 {
@@ -142,7 +154,7 @@ static void read_unknown(struct hs_core *c, uint16_t sender, const uint8_t *g)
 
     if ((flags & (HS_NODE_NOADDR | HS_NODE_HANDSHAKE)) != 0 || core_blacklisted(c, g))
         return;
-    if (!entry_address(g, ip)) {
+    if (!entry_address(g, ip) && !named_entry_address(c, g, ip)) {
         COUNT(c, gossip_refused);
         return;
     }
@@ -280,8 +292,8 @@ void core_gossip_read(struct hs_core *c, uint16_t sender, const struct message *
         n = c->opts.nodes_max;
     bool cut = n < m->view->gossip_n;
     c->counters[COUNT_gossip_cut] += m->view->gossip_n - n;
-    c->counters[COUNT_gossip_entries] += n;
     n = calm_part(c, m, n);
+    c->counters[COUNT_gossip_entries] += n;
     core_index_find_all(c, hs_view_gossip(m->view, 0), n, c->found);
     if ((!all_known(c, n) || cut) && !hs_wire_gossip_valid(m->view)) {
         COUNT(c, gossip_skipped);

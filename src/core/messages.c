@@ -62,6 +62,7 @@ uint8_t *core_msg_begin(struct hs_core *c, uint32_t len_max, uint8_t mflags)
     hs_put64(p + HS_OFF_CURRENT_EPOCH, c->sent_epoch);
     hs_put64(p + HS_OFF_MEMBERS, core_members_hash(c));
     hs_put64(p + HS_OFF_OFFSET, (uint64_t)c->cold[SELF].repl_offset);
+    p[HS_OFF_MODE] = c->conf.is_monitor ? HS_MODE_MONITOR : HS_MODE_MEMBER;
     p[HS_OFF_STATE] = c->state.ok ? 0 : 1;
     p[HS_OFF_MFLAGS] = mflags;
     if (i_am_master(c) && c->manual.end_at != 0)

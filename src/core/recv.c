@@ -87,6 +87,16 @@ static void drop_link(struct hs_core *c, struct hs_link l)
     core_act(c, HS_ACT_CLOSE)->link = l;
 }
 
+/* Monitors and cluster members ignore each other, so that no MEET and no stale address can make a
+ * monitor a member. An anonymous PING is still answered: that is how `join` tells them apart. */
+static bool is_of_other_mode(const struct hs_core *c, const struct message *m)
+{
+    if ((m->view->marks & HS_VIEW_LIGHT) != 0)
+        return false; /* its link is bound to a member, or gets closed */
+    return (m->view->frame[HS_OFF_MODE] == HS_MODE_MONITOR) != c->conf.is_monitor &&
+           !(m->type == HS_MSG_PING && hs_wire_id_is_anonymous(m->sender));
+}
+
 void core_recv(struct hs_core *c, struct hs_link l, const struct hs_view *v)
 {
     uint16_t ix;
@@ -106,6 +116,11 @@ void core_recv(struct hs_core *c, struct hs_link l, const struct hs_view *v)
     struct message m = core_read_header(v);
     if (has_wrong_id(c, core_link(c, l), &m)) {
         core_wrong_id(c, core_link(c, l)->node);
+        return;
+    }
+    if (is_of_other_mode(c, &m)) {
+        COUNT(c, unknown_sender);
+        core_stranger(c, l, &m);
         return;
     }
     ix = sender_of(c, l, &m);

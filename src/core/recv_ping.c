@@ -11,7 +11,7 @@ static void learn_own_address(struct hs_core *c, struct hs_link l, const struct 
     const char *local = c->local_ips[core_link(c, l)->local];
 
     if (c->conf.announce_ip[0] != '\0' || (m->type != HS_MSG_MEET && c->own_ip_learned) ||
-        core_link(c, l)->outbound || local[0] == '\0')
+        core_link(c, l)->outbound || local[0] == '\0' || hs_wire_id_is_anonymous(m->sender))
         return;
     c->own_ip_learned = true;
     if (memcmp(mine, local, HS_IP_LEN) == 0)
@@ -155,6 +155,17 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     core_ext_read(c, ix, m);
 }
 
+/* `join` asks anonymously, and treats a fresh data server with more care than a fresh hearsayd. */
+static void answer(struct hs_core *c, struct hs_link l, uint16_t sender, const struct message *m)
+{
+    uint32_t off = c->out->bytes_n;
+
+    core_pong(c, l, sender, m);
+    if (sender == NIL16 && !c->conf.is_monitor && hs_wire_id_is_anonymous(m->sender) &&
+        c->out->bytes_n > off)
+        c->out->bytes[off + HS_OFF_MODE] = HS_MODE_HEARSAY;
+}
+
 void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const struct message *m)
 {
     struct link *link = core_link(c, l);
@@ -164,7 +175,7 @@ void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const 
         if (sender == NIL16 && !link->outbound &&
             memcmp(m->sender, c->hot[SELF].id.hex, HS_ID_LEN) != 0)
             meet(c, l, m);
-        core_pong(c, l, sender, m);
+        answer(c, l, sender, m);
     }
     if (link->outbound && check_identity(c, l, link->node, &sender, m))
         return;

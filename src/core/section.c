@@ -136,10 +136,34 @@ static uint32_t copy_newcomers(struct hs_core *c, uint8_t *dst, uint32_t n, stru
     return copied;
 }
 
+/* redis-cli --cluster del-node sends no FORGET to a watch-only member, which would then gossip the
+ * deleted node back into the cluster. That node was reset or stopped and has no link to us. */
+static bool names_linked_only(const struct hs_core *c)
+{
+    return c->conf.watch_only && c->voters_n > 0 && c->cold[SELF].slots_n == 0;
+}
+
+/* Applies that rule to the n entries at dst. Returns how many are left. */
+static uint32_t drop_unlinked(struct hs_core *c, uint8_t *dst, uint32_t n)
+{
+    uint32_t kept = 0;
+
+    if (!names_linked_only(c))
+        return n;
+    for (uint32_t i = 0; i < n; i++) {
+        const uint8_t *g = dst + (size_t)i * HS_GOSSIP_LEN;
+        if (c->cold[core_index_find(c, g)].has_inbound)
+            memmove(dst + (size_t)kept++ * HS_GOSSIP_LEN, g, HS_GOSSIP_LEN);
+    }
+    return kept;
+}
+
 /* Writes up to NEWEST_MAX entries, and returns how many. */
 uint32_t core_board_newest(struct hs_core *c, uint8_t *dst)
 {
-    return copy_newcomers(c, dst, NEWEST_MAX, (struct window){.skip = UINT32_MAX}, GOSSIP_SHORT);
+    struct window none = {.skip = UINT32_MAX};
+
+    return drop_unlinked(c, dst, copy_newcomers(c, dst, NEWEST_MAX, none, GOSSIP_SHORT));
 }
 
 /* A quarter of the section is for them. */
@@ -221,8 +245,9 @@ struct section core_board_section(struct hs_core *c, uint8_t *dst, uint32_t entr
     w.from = pick_from(c, picks);
     s.copied_n = copy_newcomers(c, dst, missing, w, mode);
     entries_max -= s.copied_n;
-    struct window rest = lend(c, w, &s);
+    struct window rest = names_linked_only(c) ? w : lend(c, w, &s);
     s.copied_n += copy_window(c, dst + (size_t)s.copied_n * HS_GOSSIP_LEN, rest);
+    s.copied_n = drop_unlinked(c, dst, s.copied_n);
     c->board.frozen.copied_n += rest.n;
     suspects = suspects > entries_max - picks ? entries_max - picks : suspects;
     if (suspects > 0) {

@@ -34,7 +34,8 @@ void core_stranger(struct hs_core *c, struct hs_link l, const struct message *m)
     const uint8_t *id = m->sender;
     struct stranger *s;
 
-    if (link->outbound || m->type == HS_MSG_MEET || !hs_wire_id_valid(id))
+    if (link->outbound || m->type == HS_MSG_MEET || !hs_wire_id_valid(id) ||
+        hs_wire_id_is_anonymous(id))
         return;
     s = find(c, id);
     if (s == NULL) {
@@ -51,4 +52,12 @@ void core_stranger(struct hs_core *c, struct hs_link l, const struct message *m)
     memcpy(s->ip, link->peer_ip, HS_IP_LEN);
     s->last_at = c->now.mono.ms;
     s->frames_n++;
+}
+
+/* The address that this stranger's last frame came from, or NULL. */
+const char *core_stranger_ip(struct hs_core *c, const uint8_t *id)
+{
+    const struct stranger *s = find(c, id);
+
+    return s == NULL ? NULL : s->ip;
 }

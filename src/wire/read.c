@@ -213,3 +213,12 @@ void hs_wire_read_hdr(const struct hs_view *v, struct hs_hdr *h, struct hs_node_
     h->state = p[HS_OFF_STATE];
     h->mflags = p[HS_OFF_MFLAGS];
 }
+
+bool hs_wire_id_is_anonymous(const uint8_t *id)
+{
+    size_t n = 0;
+
+    while (n < HS_ID_LEN && id[n] == '0')
+        n++;
+    return n == HS_ID_LEN;
+}
