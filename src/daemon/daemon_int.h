@@ -110,10 +110,6 @@ void daemon_reload_keys(struct daemon *d);
 
 /* twin.c: refuses to be a node that runs elsewhere. */
 int daemon_check_twin(const struct daemon *d);
-/* Which node has that bus port; without TLS on the bus. False: nobody says so. Takes up to 5 s, and
- * less if *stop is set; it may be NULL. */
-bool daemon_who_answers(const char *ip, uint16_t cport, const atomic_bool *stop,
-                        struct hs_node_id *id);
 
 /* listen.c */
 int daemon_listen(struct daemon *d);
@@ -134,6 +130,8 @@ void daemon_stop_threads(struct daemon *d);
 /* join.c: `reader` of the published view is its own. Stop it before the other threads. */
 void daemon_join_start(struct daemon *d, uint32_t reader);
 void daemon_join_stop(struct daemon *d);
+/* Refuses `monitor` with the nodes.conf of a cluster member. Returns an exit code. */
+int daemon_join_check(const struct daemon *d);
 
 /* signals.c */
 void daemon_signals_init(void);

@@ -1,13 +1,11 @@
-/* join.c - `join`: a new node finds its cluster by itself.
+/* join.c - `join`: a node finds its cluster by itself.
  *
- * A thread looks the names up and meets whoever is there, round after round with a
- * growing pause, until the published view shows a cluster with all who answer. Then it
- * ends. Each node that names the same servers ends in one cluster with them: of any
- * two, the one that looks later finds the other.
+ * A thread works in rounds with a growing pause. Each round resolves the names, asks every address
+ * that is not a member yet (join_ask.c), and meets those that are safe to meet (join_plan.c).
+ * Nodes that list each other end up in one cluster: of any two, the later one finds the other.
  *
- * A node that knows others from before looks for them first. If all have moved meanwhile, and it
- * has too, nobody finds anybody by the old addresses. Then it joins anew, but meets only whom it
- * knows by id: another cluster may have got the addresses, and two that meet become one.
+ * The thread ends once the node is a member of a cluster, which for a watch-only node means a
+ * cluster of servers. With `monitor` it never ends, so that any two groups of guards merge.
  */
 #include "join_int.h"
 
@@ -17,228 +15,397 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <time.h>
-#include <unistd.h>
 
 enum {
     FIRST_PAUSE_MS = 250,
-    PAUSE_MAX_MS = 30000,
-    STEP_MS = 20,          /* how often the view is looked at */
-    ADDRESSES_MAX = 64,    /* of one name: it may stand for all pods of a service */
-    MEMBER_ROUNDS_MAX = 6, /* for those who answer, and are not met nevertheless */
+    PAUSE_MAX_MS = 5000,
+    STEP_MS = 50,                     /* between two checks of the view during a pause */
+    MEMBER_ROUNDS_MAX = 8,            /* for seeds that answer and still do not become members */
+    REPORTS_MAX = 2 * JOIN_SEEDS_MAX, /* remembered log lines; the oldest is forgotten */
     STOP_STEP_NS = 1000000,
 };
 
-struct round {
-    bool is_first;
-    uint32_t met; /* servers that answered and were no members */
+/* The thread's own state. */
+struct join {
+    struct daemon *d;
+    struct join_asker asker;
+    struct joiner self;
+    uint32_t others; /* members besides this node */
+    bool is_in_touch, has_handshake;
+    struct hs_node_id chosen; /* the last seed met that settles this node; zeros for none */
+    struct seed seeds[JOIN_SEEDS_MAX];
+    uint32_t seeds_n;
+    uint64_t reports[REPORTS_MAX];
+    uint32_t reports_n;
 };
 
-/* Other members this node knows, and whether the seed is one, or this node itself. One that
- * answers and is held for down is not: it has moved, or somebody else is there. */
-static uint32_t look(const struct daemon *d, const struct seed *s, bool *is_known)
+static bool is_stopped(const struct join *j)
 {
-    struct hs_snapshot *shown = d->snapshot;
-    const struct hs_published *view = hs_snapshot_begin(shown, d->join_reader);
-    uint32_t others = 0;
-    *is_known = false;
-    for (uint32_t i = 0; view != NULL && i < view->topo->nodes_n; i++) {
-        const struct hs_topo_node *n = &view->topo->nodes[i];
-        if ((n->flags & HS_NODE_HANDSHAKE) != 0)
+    return atomic_load(&j->d->join_stop);
+}
+
+/* Rounds repeat, and their findings with them: each is a warning once. Returns whether it is new.
+ */
+static bool report(struct join *j, enum hs_log_level level, const char *subject, const char *text)
+{
+    char line[HS_HOST_LEN + 2 * JOIN_WHY_LEN];
+    uint64_t hash = 0;
+    bool is_new = true;
+    snprintf(line, sizeof(line), "join %s: %s.", subject, text);
+    for (const char *p = line; *p != '\0'; p++)
+        hash = hash * 1000003 + (uint8_t)*p;
+    for (uint32_t i = 0; i < j->reports_n && i < REPORTS_MAX; i++)
+        is_new = is_new && j->reports[i] != hash;
+    if (is_new)
+        j->reports[j->reports_n++ % REPORTS_MAX] = hash;
+    hs_log(is_new ? level : HS_LOG_VERBOSE, "%s", line);
+    return is_new;
+}
+
+/* ---- this node's view ---- */
+
+/* With tls-cluster-verify-node-id a peer accepts only the id in this node's certificate. */
+static void build_ping(struct join *j, const struct hs_topo *t)
+{
+    struct hs_hdr h = {.myip = "", .flags = HS_NODE_MASTER, .state = 1};
+    const struct hs_topo_node *self = &t->nodes[0];
+    memset(h.sender.hex, '0', sizeof(h.sender.hex));
+    if (j->d->conf.tls_cluster && j->d->conf.verify_node_id) {
+        h.sender = self->id;
+        h.flags = self->flags;
+        h.slaveof = self->master == HS_TOPO_NONE ? NULL : &t->nodes[self->master].id;
+    }
+    hs_wire_build_hdr(j->asker.ping, &h);
+    j->asker.ping[HS_OFF_MODE] = j->self.is_monitor ? HS_MODE_MONITOR : HS_MODE_MEMBER;
+    hs_wire_finish(j->asker.ping, HS_MSG_PING, 0, 0, HS_HDR_LEN);
+}
+
+/* A seed that is a member but marked down has moved, or another node has its address. */
+static void mark_members(struct join *j, const struct hs_topo_node *n)
+{
+    bool is_up = n->link_to_ms != 0 || (n->flags & HS_NODE_MYSELF) != 0;
+    if ((n->flags & (HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_NOADDR)) != 0)
+        return;
+    for (struct seed *s = j->seeds; s < j->seeds + j->seeds_n; s++) {
+        bool is_there =
+            is_up && strcmp(n->ip, s->ip) == 0 && (n->port == s->port || n->tls_port == s->port);
+        if (is_there || (s->verdict == JOIN_ASKED && memcmp(&n->id, &s->id, HS_ID_LEN) == 0))
+            s->verdict = JOIN_MEMBER;
+    }
+}
+
+static void read_topo(struct join *j, const struct hs_topo *t)
+{
+    bool has_link = false, has_link_to_slots = false;
+    memset(&j->self.view, 0, sizeof(j->self.view));
+    j->others = 0;
+    j->has_handshake = false;
+    for (uint32_t i = 0; i < t->nodes_n; i++) {
+        const struct hs_topo_node *n = &t->nodes[i];
+        if ((n->flags & HS_NODE_HANDSHAKE) != 0) {
+            j->has_handshake = true;
             continue;
-        others += i > 0;
-        if (s != NULL && (s->id[0] != '\0' ? memcmp(n->id.hex, s->id, HS_ID_LEN) == 0
-                                           : strcmp(n->ip, s->ip) == 0 && n->cport == s->cport))
-            *is_known = (n->flags & (HS_NODE_PFAIL | HS_NODE_FAIL)) == 0;
+        }
+        j->others += i > 0;
+        has_link = has_link || n->link_to_ms != 0;
+        has_link_to_slots = has_link_to_slots || (n->link_to_ms != 0 && n->slots_n > 0);
+        if ((n->flags & HS_NODE_SLAVE) != 0 || memcmp(&n->id, &j->chosen, HS_ID_LEN) == 0)
+            j->self.is_settled = true;
+        join_view_add(&j->self.view, n->id.hex);
+        mark_members(j, n);
     }
-    hs_snapshot_end(shown, d->join_reader);
-    return others;
+    for (uint32_t slot = 0; slot < HS_SLOTS; slot++)
+        if (t->owner[slot] != HS_TOPO_NONE)
+            hs_slot_set(j->self.view.slots, slot);
+    /* Guards reach each other even when they have lost every server. */
+    j->is_in_touch = t->slots_assigned > t->nodes[0].slots_n ? has_link_to_slots : has_link;
+    build_ping(j, t);
 }
 
-/* Whether a link to one of the others is up: to one with slots, if any has some. Guards find each
- * other, and not the servers that they are there for. */
-static bool is_in_touch(const struct daemon *d)
+static void read_view(struct join *j)
 {
-    const struct hs_published *view = hs_snapshot_begin(d->snapshot, d->join_reader);
-    bool with_slots = false, any = false, is_served = false;
-    for (uint32_t i = 1; view != NULL && i < view->topo->nodes_n; i++) {
-        const struct hs_topo_node *n = &view->topo->nodes[i];
-        any = any || n->link_to_ms != 0;
-        with_slots = with_slots || (n->link_to_ms != 0 && n->slots_n > 0);
-        is_served = is_served || n->slots_n > 0;
-    }
-    hs_snapshot_end(d->snapshot, d->join_reader);
-    return is_served ? with_slots : any;
+    const struct hs_published *view = hs_snapshot_begin(j->d->snapshot, j->d->join_reader);
+    read_topo(j, view != NULL ? view->topo : j->d->boot);
+    hs_snapshot_end(j->d->snapshot, j->d->join_reader);
 }
 
-static bool was_member(const struct daemon *d)
+static bool has_joined(const struct join *j)
 {
-    return d->boot->nodes_n > 1;
+    return !j->self.is_monitor && j->is_in_touch &&
+           (!j->self.is_watch_only || j->self.is_settled || join_view_has_slots(&j->self.view));
 }
 
-/* How many others there are, or 0 for a node that has yet to find them. */
-static uint32_t members(const struct daemon *d)
-{
-    bool unused;
-    return was_member(d) && !is_in_touch(d) ? 0 : look(d, NULL, &unused);
-}
+/* ---- one round ---- */
 
-/* What an old member is refused again and again is no news. */
-static enum hs_log_level level(const struct daemon *d, const struct round *round)
+static void add_seed(struct join *j, const struct hs_conf_host *host, const struct addrinfo *a)
 {
-    return was_member(d) && !round->is_first ? HS_LOG_VERBOSE : HS_LOG_WARNING;
-}
-
-/* For a node that was a member: whether the seed is of that cluster. */
-static bool is_of_ours(const struct daemon *d, struct seed *s)
-{
-    struct hs_node_id id;
-    if (s->id[0] == '\0' && !d->conf.tls_cluster &&
-        daemon_who_answers(s->ip, s->cport, &d->join_stop, &id))
-        memcpy(s->id, id.hex, sizeof(s->id));
-    memcpy(id.hex, s->id, sizeof(id.hex));
-    return s->id[0] != '\0' && hs_topo_find(d->boot, &id) != HS_TOPO_NONE;
-}
-
-static void meet(const struct daemon *d, const char *name, struct seed *s, struct round *round)
-{
-    char why[320] = "";
-    bool known = false;
-    struct hs_cmd cmd = {.type = HS_CMD_MEET, .port = s->port};
-    bool is_there = seed_ask(s, &d->conf, &d->join_stop, why, sizeof(why));
-    if (atomic_load(&d->join_stop))
+    char ip[HS_IP_LEN];
+    if (getnameinfo(a->ai_addr, a->ai_addrlen, ip, sizeof(ip), NULL, 0, NI_NUMERICHOST) != 0)
         return;
-    if (!is_there) {
-        hs_log(level(d, round), "join %s: %s: %s.", name, s->ip, why);
+    if (j->seeds_n == JOIN_SEEDS_MAX) {
+        report(j, HS_LOG_NOTICE, host->name, "only the first 128 addresses of join are used");
         return;
     }
-    look(d, s, &known);
-    if (known)
-        return;
-    if (was_member(d) && !is_of_ours(d, s)) {
-        hs_log(level(d, round),
-               "join %s: %s is no node that this one knows from before. If it is of the same "
-               "cluster, say CLUSTER MEET.",
-               name, s->ip);
-        return;
+    struct seed *s = &j->seeds[j->seeds_n++];
+    *s = (struct seed){.name = host->name, .port = host->port, .verdict = JOIN_SILENT};
+    memcpy(s->ip, ip, sizeof(ip));
+}
+
+/* False if it is time to stop. The daemon may be half gone then: see daemon_join_stop(). */
+static bool resolve(struct join *j, const struct hs_conf_host *host)
+{
+    const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
+    struct addrinfo *found = NULL;
+    char text[JOIN_WHY_LEN];
+    atomic_store(&j->d->join_looks_up, true);
+    int err = getaddrinfo(host->name, NULL, &hints, &found);
+    atomic_store(&j->d->join_looks_up, false);
+    bool goes_on = !is_stopped(j);
+    if (goes_on && err != 0) {
+        snprintf(text, sizeof(text), "cannot resolve the name: %s", gai_strerror(err));
+        report(j, HS_LOG_WARNING, host->name, text);
     }
-    round->met++;
+    for (const struct addrinfo *a = found; goes_on && err == 0 && a != NULL; a = a->ai_next)
+        add_seed(j, host, a);
+    if (err == 0)
+        freeaddrinfo(found);
+    return goes_on;
+}
+
+/* Loaded for each round that needs it, so that renewed certificates are used. */
+static bool load_tls(struct join *j)
+{
+    const struct hs_conf *c = &j->d->conf;
+    bool own = c->tls_client_cert_file[0] != '\0';
+    char why[JOIN_WHY_LEN];
+    if (!c->tls_cluster || j->asker.tls != NULL)
+        return true;
+    struct hs_remote_tls_conf conf = {
+        .ca_file = c->tls_ca_cert_file[0] != '\0' ? c->tls_ca_cert_file : NULL,
+        .ca_dir = c->tls_ca_cert_dir[0] != '\0' ? c->tls_ca_cert_dir : NULL,
+        .cert_file = own ? c->tls_client_cert_file : c->tls_cert_file,
+        .key_file = own ? c->tls_client_key_file : c->tls_key_file,
+        .key_password = own ? c->tls_client_key_file_pass : c->tls_key_file_pass};
+    j->asker.tls = hs_remote_tls_create(&conf, why, sizeof(why));
+    if (j->asker.tls == NULL)
+        report(j, HS_LOG_WARNING, "over TLS", why);
+    return j->asker.tls != NULL;
+}
+
+static void ask_all(struct join *j)
+{
+    for (struct seed *s = j->seeds; s < j->seeds + j->seeds_n && !is_stopped(j); s++)
+        if (s->verdict != JOIN_MEMBER && load_tls(j) && join_ask(&j->asker, s))
+            s->verdict = JOIN_ASKED;
+    if (j->asker.tls != NULL)
+        hs_remote_tls_destroy(j->asker.tls);
+    j->asker.tls = NULL;
+}
+
+static void meet(struct join *j, const struct seed *s)
+{
+    struct hs_cmd cmd = {.type = HS_CMD_MEET, .port = s->port, .cport = s->cport};
     memcpy(cmd.ip, s->ip, sizeof(cmd.ip));
-    cmd.cport = s->cport;
-    hs_log(HS_LOG_NOTICE, "join %s: meeting %s, bus port %u%s%s.", name, s->ip, (unsigned)s->cport,
-           why[0] != '\0' ? " as usual: " : "", why);
-    while (!hs_owner_order(d->owner, &cmd) && !atomic_load(&d->join_stop))
+    if (!j->self.is_monitor && join_is_binding(&j->self, s))
+        j->chosen = s->id;
+    while (!hs_owner_order(j->d->owner, &cmd) && !is_stopped(j))
         nanosleep(&(struct timespec){.tv_nsec = STOP_STEP_NS}, NULL);
 }
 
-/* False if it is time to stop: the process may be half gone then. */
-static bool look_up(struct daemon *d, const char *name, struct addrinfo **found, int *err)
+enum { ADDRESS_LEN = HS_IP_LEN + 8 };
+
+static void put_address(const struct seed *s, char address[ADDRESS_LEN], char id[HS_ID_LEN + 1])
 {
-    const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
-    atomic_store(&d->join_looks_up, true);
-    *err = getaddrinfo(name, NULL, &hints, found);
-    atomic_store(&d->join_looks_up, false);
-    if (!atomic_load(&d->join_stop))
-        return true;
-    if (*err == 0)
-        freeaddrinfo(*found);
-    return false;
+    snprintf(address, ADDRESS_LEN, "%s:%u", s->ip, (unsigned)s->port);
+    snprintf(id, HS_ID_LEN + 1, "%.*s", HS_ID_LEN, s->id.hex);
 }
 
-static bool try_host(struct daemon *d, const struct hs_conf_host *host, struct round *round)
+static void refuse(struct join *j, const struct seed *s)
 {
-    struct addrinfo *found = NULL;
-    int err = 0;
-    if (!look_up(d, host->name, &found, &err))
-        return false;
-    if (err != 0) {
-        hs_log(level(d, round), "join %s: the name cannot be looked up: %s.", host->name,
-               gai_strerror(err));
-        return true;
+    char address[ADDRESS_LEN], id[HS_ID_LEN + 1], text[JOIN_WHY_LEN];
+    char other_address[ADDRESS_LEN] = "-", other[HS_ID_LEN + 1] = "-";
+    const char *reason = "other-cluster";
+    const char *detail = "belongs to a different cluster than this node. Remove the address from "
+                         "join. To move this node there, stop it and delete its nodes.conf";
+    if (s->verdict == JOIN_CONFLICT) {
+        put_address(&j->seeds[s->other], other_address, other);
+        reason = "seeds-disagree";
+        detail = "belong to different clusters. Joining both would merge them and destroy data, so "
+                 "neither is joined. Remove the wrong address from join";
+    } else if (s->verdict == JOIN_OTHER_MODE) {
+        reason = s->is_monitor ? "is-monitor" : "not-a-monitor";
+        detail = s->is_monitor ? "runs with 'monitor', and this node does not"
+                               : "does not run with 'monitor'. List the servers in monitor, and "
+                                 "only the other guards in join";
     }
-    uint32_t n = 0;
-    for (struct addrinfo *a = found; a != NULL && n < ADDRESSES_MAX; a = a->ai_next, n++) {
-        struct seed s = {.port = host->port, .was_met = !round->is_first};
-        if (getnameinfo(a->ai_addr, a->ai_addrlen, s.ip, sizeof(s.ip), NULL, 0, NI_NUMERICHOST) ==
-            0)
-            meet(d, host->name, &s, round);
-    }
-    freeaddrinfo(found);
-    return !atomic_load(&d->join_stop);
+    put_address(s, address, id);
+    snprintf(text, sizeof(text), "refused: %s%s%s %s", address, other[0] == '-' ? "" : " and ",
+             other[0] == '-' ? "" : other_address, detail);
+    const struct hs_log_field fields[] = {
+        {"address", address}, {"node", id},       {"other_address", other_address},
+        {"other", other},     {"reason", reason},
+    };
+    if (report(j, HS_LOG_WARNING, s->name, text))
+        hs_watch_tell_fields(j->d->watch, HS_WATCH_JOIN_REFUSED, fields,
+                             sizeof(fields) / sizeof(fields[0]));
 }
 
-/* Until the pause is over, or the first other member is known. */
-static void rest(const struct daemon *d, int64_t ms, bool alone)
+static void act(struct join *j, const struct seed *s)
+{
+    char text[2 * JOIN_WHY_LEN];
+    if (s->verdict == JOIN_MEET) {
+        bool is_guess = s->why[0] != '\0';
+        snprintf(text, sizeof(text), "meeting %s, bus port %u%s%s%s", s->ip, (unsigned)s->cport,
+                 is_guess ? " (assumed, because " : "", s->why, is_guess ? ")" : "");
+        report(j, HS_LOG_NOTICE, s->name, text);
+        meet(j, s);
+    } else if (s->verdict == JOIN_SILENT && s->why[0] != '\0') {
+        snprintf(text, sizeof(text), "%s: %s", s->ip, s->why);
+        report(j, HS_LOG_WARNING, s->name, text);
+    } else if (s->verdict == JOIN_EMPTY) {
+        snprintf(text, sizeof(text), "skipping %s:%u, which is not in a cluster with slots yet",
+                 s->ip, (unsigned)s->port);
+        report(j, HS_LOG_NOTICE, s->name, text);
+    } else if (s->verdict != JOIN_SILENT && s->verdict != JOIN_MEMBER) {
+        refuse(j, s);
+    }
+}
+
+/* Returns how many seeds are still to become members, or HS_NIL if it is time to stop. */
+static uint32_t run_round(struct join *j)
+{
+    uint32_t pending = 0;
+    j->seeds_n = 0;
+    for (uint32_t i = 0; i < j->d->conf.join_n; i++)
+        if (!resolve(j, &j->d->conf.join[i]))
+            return HS_NIL;
+    read_view(j);
+    ask_all(j);
+    if (is_stopped(j))
+        return HS_NIL;
+    read_view(j); /* asking takes time, and other nodes may have met this one meanwhile */
+    /* The view does not show the chosen cluster yet, so another one could not be told from it. */
+    if (j->chosen.hex[0] != '\0' && !j->self.is_settled && j->has_handshake)
+        return 1;
+    join_plan(&j->self, j->seeds, j->seeds_n);
+    for (uint32_t i = 0; i < j->seeds_n; i++) {
+        act(j, &j->seeds[i]);
+        pending += j->seeds[i].verdict == JOIN_MEET;
+    }
+    j->seeds_n = 0;
+    return pending;
+}
+
+/* ---- the thread ---- */
+
+/* Until the time is over or, if asked for, the node has joined. */
+static void pause_for(struct join *j, int64_t ms, bool until_joined)
 {
     int64_t until_ms = hs_clock().mono.ms + ms;
-    while (!atomic_load(&d->join_stop) && hs_clock().mono.ms < until_ms) {
-        if (alone && members(d) > 0)
-            return;
+    while (!is_stopped(j) && hs_clock().mono.ms < until_ms && !(until_joined && has_joined(j))) {
         nanosleep(&(struct timespec){.tv_nsec = STEP_MS * 1000000L}, NULL);
+        if (until_joined)
+            read_view(j);
     }
 }
 
-/* False: none of the others is where it was, or it is time to stop. */
-static bool finds_them_again(const struct daemon *d)
+/* A former member tries the addresses in nodes.conf first. True if there is nothing left to do. */
+static bool finds_old_cluster(struct join *j)
 {
-    rest(d, d->conf.node_timeout_ms, true);
-    if (members(d) > 0)
+    read_view(j);
+    if (j->self.is_monitor || j->d->boot->nodes_n == 1)
+        return false;
+    j->self.is_settled = j->self.is_settled || !j->self.is_watch_only;
+    if (!j->self.is_settled && !join_view_has_slots(&j->self.view))
+        return false; /* it had met other guards only */
+    pause_for(j, j->d->conf.node_timeout_ms, true);
+    if (has_joined(j) || is_stopped(j))
         return true;
-    if (!atomic_load(&d->join_stop))
-        hs_log(HS_LOG_NOTICE, "join: the cluster that this node knows from before does not answer. "
-                              "It looks for its servers anew.");
+    hs_log(HS_LOG_NOTICE, "join: the cluster in nodes.conf does not answer at its old addresses. "
+                          "Trying the join addresses.");
     return false;
+}
+
+static void run_rounds(struct join *j)
+{
+    int64_t pause_ms = FIRST_PAUSE_MS;
+    for (uint32_t member_rounds = 0; member_rounds < MEMBER_ROUNDS_MAX;) {
+        uint32_t pending = run_round(j);
+        if (pending == HS_NIL)
+            return;
+        if (has_joined(j) && pending == 0) {
+            hs_log(HS_LOG_NOTICE, "join: joined a cluster of %" PRIu32 " nodes.", j->others + 1);
+            return;
+        }
+        member_rounds += has_joined(j);
+        pause_for(j, pause_ms, pending > 0 && !j->self.is_monitor && !has_joined(j));
+        if (is_stopped(j))
+            return;
+        pause_ms = 2 * pause_ms < PAUSE_MAX_MS ? 2 * pause_ms : PAUSE_MAX_MS;
+    }
+    hs_log(HS_LOG_WARNING, "join: this node has joined a cluster, but some seeds answer without "
+                           "becoming members. Check their logs.");
 }
 
 static void *run(void *p)
 {
     struct daemon *d = p;
-    const struct hs_conf *c = &d->conf;
+    struct join *j = hs_reserve(sizeof(*j)); /* zeroed; only the seeds in use take memory */
     pthread_setname_np(pthread_self(), "join");
-    if (was_member(d) && finds_them_again(d))
+    if (j == NULL) {
+        hs_log(HS_LOG_WARNING, "join: out of memory. Use CLUSTER MEET.");
         return NULL;
-    int64_t pause_ms = FIRST_PAUSE_MS;
-    for (uint32_t member_rounds = 0; member_rounds < MEMBER_ROUNDS_MAX;) {
-        struct round round = {.is_first = pause_ms == FIRST_PAUSE_MS};
-        for (uint32_t i = 0; i < c->join_n; i++)
-            if (!try_host(d, &c->join[i], &round))
-                return NULL;
-        uint32_t others = members(d);
-        if (others > 0 && round.met == 0) {
-            hs_log(HS_LOG_NOTICE, "join: a member of a cluster of %" PRIu32 " nodes.", others + 1);
-            return NULL;
-        }
-        member_rounds += others > 0;
-        rest(d, pause_ms, others == 0);
-        if (atomic_load(&d->join_stop))
-            return NULL;
-        pause_ms = 2 * pause_ms < PAUSE_MAX_MS ? 2 * pause_ms : PAUSE_MAX_MS;
     }
-    hs_log(HS_LOG_WARNING, "join: this node is a member of a cluster, but some of the servers "
-                           "above answer and do not become members. Look into their logs.");
+    j->d = d;
+    j->asker.conf = &d->conf;
+    j->asker.stop = &d->join_stop;
+    j->self.is_monitor = d->conf.monitor_n > 0;
+    j->self.is_watch_only = hs_conf_watches_only(&d->conf);
+    if (!finds_old_cluster(j))
+        run_rounds(j);
+    hs_free(j);
     return NULL;
+}
+
+int daemon_join_check(const struct daemon *d)
+{
+    const struct hs_topo *t = d->boot;
+    bool is_member = false;
+    for (uint32_t slot = 0; slot < HS_SLOTS; slot++)
+        is_member = is_member || t->owner[slot] != HS_TOPO_NONE;
+    for (uint32_t i = 0; i < t->nodes_n; i++)
+        is_member = is_member || (t->nodes[i].flags & HS_NODE_SLAVE) != 0;
+    if (d->conf.monitor_n == 0 || !is_member)
+        return DAEMON_OK;
+    const char *file = d->conf.cluster_config_file;
+    return daemon_fail(d, DAEMON_REFUSED,
+                       "%s/%s makes this node a member of a cluster with slots, but 'monitor' "
+                       "works from outside the cluster. Run CLUSTER FORGET %.*s on every server, "
+                       "delete %s and %s.guard, and start again.",
+                       d->conf.dir, file, HS_ID_LEN, t->nodes[0].id.hex, file, file);
 }
 
 void daemon_join_start(struct daemon *d, uint32_t reader)
 {
     if (d->conf.join_n == 0) {
-        if (d->conf.guard != HS_GUARD_NO && d->boot->nodes_n == 1)
-            hs_log(HS_LOG_WARNING, "Guard: there is no cluster to guard. Name a server of it with "
-                                   "join, or CLUSTER MEET one.");
+        if (d->conf.guard != HS_GUARD_NO && d->conf.monitor_n == 0 && d->boot->nodes_n == 1)
+            hs_log(HS_LOG_WARNING, "Guard: there is no cluster to guard. Set 'monitor' to the "
+                                   "address of one of its servers.");
         return;
     }
     d->join_reader = reader;
     int err = pthread_create(&d->join_thread, NULL, run, d);
     d->join_started = err == 0;
     if (err != 0)
-        hs_log(HS_LOG_WARNING, "join: no thread for it: %s. Use CLUSTER MEET.", strerror(err));
+        hs_log(HS_LOG_WARNING, "join: cannot start a thread: %s. Use CLUSTER MEET.", strerror(err));
 }
 
 void daemon_join_stop(struct daemon *d)
 {
     atomic_store(&d->join_stop, true);
     while (d->join_started && pthread_tryjoin_np(d->join_thread, NULL) != 0) {
-        /* While it looks a name up it touches nothing of ours, and sees the stop after it:
-         * a name server that hangs keeps nobody. */
+        /* A hung name server must not delay the exit. The thread touches nothing shared while it
+         * resolves a name, and checks the stop flag afterwards. */
         if (atomic_load(&d->join_looks_up)) {
             pthread_detach(d->join_thread);
             break;

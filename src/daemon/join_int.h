@@ -4,18 +4,72 @@
 
 #include "daemon_int.h"
 
-/* A server that `join` leads to. */
-struct seed {
-    char ip[HS_IP_LEN];
-    uint16_t port, cport; /* cport: as it says, or 10000 above the client port */
-    char id[HS_ID_LEN];   /* all NUL: it did not say */
-    bool was_met;         /* in vain: look closer at why */
+#include "hearsay/client.h"
+
+enum {
+    JOIN_SEEDS_MAX = 128, /* addresses asked in one round; further ones are left out and logged */
+    JOIN_WHY_LEN = 400,
+    /* Ids are kept as hashes. Only the first so many of one seed count, which two views of one
+     * cluster of any supported size still share with near certainty. */
+    JOIN_IDS_MAX = 1024,
 };
 
-/* ask.c: who it is, and whether its bus port can be reached. Returns false if there is
- * nothing to meet, with why; a true one may have a why too. Takes a few seconds at most, and
- * ends early when *stop is set. */
-bool seed_ask(struct seed *s, const struct hs_conf *c, const atomic_bool *stop, char *why,
-              size_t why_n);
+/* What one node says about its cluster. */
+struct join_view {
+    uint64_t ids[JOIN_IDS_MAX];
+    uint32_t ids_n;
+    uint8_t slots[HS_SLOTS_BYTES]; /* assigned to any member, as far as is known */
+};
+
+enum join_verdict {
+    JOIN_SILENT,     /* it did not answer: see why */
+    JOIN_MEMBER,     /* this node, or a healthy member of its cluster */
+    JOIN_ASKED,      /* it answered, and join_plan() has yet to decide */
+    JOIN_MEET,       /* safe to meet */
+    JOIN_EMPTY,      /* it has no cluster with slots; it may get one, or join by itself */
+    JOIN_FOREIGN,    /* of another cluster than this node's */
+    JOIN_CONFLICT,   /* of another cluster than seeds[other], and this node has none yet */
+    JOIN_OTHER_MODE, /* a monitor while this node is none, or the reverse */
+};
+
+/* One address that `join` leads to. */
+struct seed {
+    const char *name;
+    char ip[HS_IP_LEN];
+    uint16_t port, cport; /* cport: as it reports, or 10000 above the client port */
+    struct hs_node_id id;
+    bool is_hearsay, is_monitor;
+    struct join_view view;
+    enum join_verdict verdict;
+    uint32_t other;
+    char why[JOIN_WHY_LEN];
+};
+
+/* This node, as far as it matters for the choice of seeds. */
+struct joiner {
+    bool is_monitor, is_watch_only;
+    bool is_settled; /* it has chosen a cluster, whether or not its view shows slots */
+    struct join_view view;
+};
+
+/* join_plan.c, pure. */
+void join_view_add(struct join_view *v, const void *id);
+bool join_view_has_slots(const struct join_view *v);
+/* Whether meeting this seed settles the node. */
+bool join_is_binding(const struct joiner *self, const struct seed *s);
+/* Replaces every JOIN_ASKED by a decision. */
+void join_plan(const struct joiner *self, struct seed *seeds, uint32_t n);
+
+/* join_ask.c */
+struct join_asker {
+    const struct hs_conf *conf;
+    const atomic_bool *stop;
+    struct ssl_ctx_st *tls;   /* NULL: the bus is plain */
+    uint8_t ping[HS_HDR_LEN]; /* the frame that asks */
+};
+
+/* Fills in what the seed says of itself, and returns true; or false with s->why. A true result may
+ * have a why too. Takes a few seconds at most, and ends early when *stop is set. */
+bool join_ask(const struct join_asker *a, struct seed *s);
 
 #endif

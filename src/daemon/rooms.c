@@ -85,7 +85,7 @@ static int open_store(struct daemon *d)
                            ". Raise cluster-nodes-max.",
                            d->conf.dir, d->conf.cluster_config_file, d->boot->nodes_n,
                            d->conf.nodes_max);
-    return DAEMON_OK;
+    return daemon_join_check(d);
 }
 
 /* On the watch's thread: events are there for who wants them. */

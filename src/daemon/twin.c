@@ -27,14 +27,13 @@ static bool send_ping(struct hs_remote *peer)
     return hs_remote_write(peer, frame, sizeof(frame)) == 0;
 }
 
-bool daemon_who_answers(const char *ip, uint16_t cport, const atomic_bool *stop,
-                        struct hs_node_id *id)
+static bool who_answers(const char *ip, uint16_t cport, struct hs_node_id *id)
 {
     uint8_t answer[ANSWER_N];
     uint32_t len;
     struct hs_remote peer;
     struct hs_remote_conf conf = {
-        .host = ip, .port = cport, .connect_ms = CONNECT_MS, .reply_ms = ANSWER_MS, .stop = stop};
+        .host = ip, .port = cport, .connect_ms = CONNECT_MS, .reply_ms = ANSWER_MS};
     if (hs_remote_open(&peer, &conf) != 0)
         return false;
     bool is_node = send_ping(&peer) && hs_remote_read(&peer, answer, sizeof(answer)) == 0 &&
@@ -48,8 +47,7 @@ bool daemon_who_answers(const char *ip, uint16_t cport, const atomic_bool *stop,
 static bool answers_as(const struct hs_topo_node *self)
 {
     struct hs_node_id id;
-    return daemon_who_answers(self->ip, self->cport, NULL, &id) &&
-           memcmp(id.hex, self->id.hex, HS_ID_LEN) == 0;
+    return who_answers(self->ip, self->cport, &id) && memcmp(id.hex, self->id.hex, HS_ID_LEN) == 0;
 }
 
 int daemon_check_twin(const struct daemon *d)

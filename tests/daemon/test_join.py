@@ -89,7 +89,7 @@ class Join(unittest.TestCase):
         while not see_each_other():
             self.assertLess(time.monotonic(), end, "\n".join(n.read_log() for n in nodes))
             time.sleep(0.05)
-        self.assertIn("the cluster that this node knows from before does not answer",
+        self.assertIn("the cluster in nodes.conf does not answer",
                       guard.read_log())
 
     def test_a_node_that_was_a_member_does_not_join_another_cluster(self) -> None:
@@ -101,7 +101,7 @@ class Join(unittest.TestCase):
         stranger = self.keep(Node("--requirepass", "secret")).start()
         nodes[0].start("--join", f"127.0.0.1:{stranger.port}")
         end = time.monotonic() + JOIN_S
-        while "is no node that this one knows from before" not in nodes[0].read_log():
+        while "is not in a cluster with slots yet" not in nodes[0].read_log():
             self.assertLess(time.monotonic(), end, nodes[0].read_log())
             time.sleep(0.05)
         self.assertNotIn("meeting", nodes[0].read_log())
@@ -127,13 +127,13 @@ class Join(unittest.TestCase):
         while len(members(node)) != 2:
             self.assertLess(time.monotonic(), end, node.read_log())
             time.sleep(0.05)
-        self.assertIn("as usual: it says 'NOAUTH", node.read_log())
+        self.assertIn("assumed, because CLUSTER NODES failed with 'NOAUTH", node.read_log())
 
     def test_a_server_without_a_cluster_is_quoted(self) -> None:
         alone = self.keep(Redis(clustered="no")).start()
         node = self.keep(Node("--join", f"127.0.0.1:{alone.port}")).start()
         end = time.monotonic() + JOIN_S
-        while "it says 'ERR This instance has cluster support disabled'" not in node.read_log():
+        while "'ERR This instance has cluster support disabled'" not in node.read_log():
             self.assertLess(time.monotonic(), end, node.read_log())
             time.sleep(0.05)
 
@@ -158,7 +158,7 @@ class Join(unittest.TestCase):
         self.serve((client, b""))
         node = self.keep(Node("--join", f"127.0.0.1:{client.getsockname()[1]}")).start()
         end = time.monotonic() + JOIN_S
-        while "want TLS. Then this node needs 'tls-cluster yes' too" not in node.read_log():
+        while "closes the connection, as a TLS port does" not in node.read_log():
             self.assertLess(time.monotonic(), end, node.read_log())
             time.sleep(0.05)
 
@@ -169,7 +169,7 @@ class Join(unittest.TestCase):
         self.serve((client, f"${len(said)}\r\n{said}\r\n".encode()), (bus, b""))
         node = self.keep(Node("--join", f"127.0.0.1:{client.getsockname()[1]}")).start()
         end = time.monotonic() + JOIN_S
-        while "closes our connections at once" not in node.read_log():
+        while "the seed's 'bus-allow' includes this host" not in node.read_log():
             self.assertLess(time.monotonic(), end, node.read_log())
             time.sleep(0.05)
 

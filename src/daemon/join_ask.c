@@ -1,0 +1,207 @@
+/* join_ask.c - asks a seed who it is and which cluster it belongs to, without becoming a member.
+ *
+ * CLUSTER NODES gives the bus port and the whole cluster, but may need a password. A bus PING needs
+ * none and changes nothing. Its PONG has the seed's id, mode and slots, and a sample of the other
+ * members. It also proves that the bus port is reachable, which a firewall often prevents. */
+#include "join_int.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    BUS_PORT_OFFSET = 10000,
+    CONNECT_MS = 2000,
+    ANSWER_MS = 5000,
+    NODES_REPLY_MAX = 16 << 20, /* of CLUSTER NODES; the rest is not read */
+    PONG_MAX = 4 << 20,
+    /* Each PONG names a tenth of the cluster, and at least three nodes. */
+    SAMPLES = 16,
+    NOTE_LEN = 200,
+    SLOTS_FIELD = 8, /* of a CLUSTER NODES line, from 0 */
+};
+
+static int dial(struct hs_remote *r, const struct join_asker *a, const char *ip, uint16_t port,
+                struct ssl_ctx_st *tls)
+{
+    return hs_remote_open(r, &(struct hs_remote_conf){.host = ip,
+                                                      .port = port,
+                                                      .tls = tls,
+                                                      .connect_ms = CONNECT_MS,
+                                                      .reply_ms = ANSWER_MS,
+                                                      .reply_max = NODES_REPLY_MAX,
+                                                      .stop = a->stop});
+}
+
+/* "5" or "0-5460". */
+static void take_slots(struct join_view *v, const char *word)
+{
+    char *end;
+    unsigned long first = strtoul(word, &end, 10);
+    unsigned long last = *end == '-' ? strtoul(end + 1, NULL, 10) : first;
+    for (unsigned long slot = first; end != word && slot <= last && slot < HS_SLOTS; slot++)
+        hs_slot_set(v->slots, (uint32_t)slot);
+}
+
+/* "id ip:port@cport,... flags master ping pong epoch link slots..." Returns whether the line is
+ * the seed's own. */
+static bool take_line(struct seed *s, char *line)
+{
+    char *rest = NULL;
+    const char *id = strtok_r(line, " ", &rest), *address = strtok_r(NULL, " ", &rest);
+    const char *flags = strtok_r(NULL, " ", &rest), *word;
+    if (flags == NULL || strlen(id) != HS_ID_LEN || strstr(flags, "handshake") != NULL)
+        return false;
+    join_view_add(&s->view, id);
+    for (int field = 3; (word = strtok_r(NULL, " ", &rest)) != NULL; field++)
+        if (field >= SLOTS_FIELD)
+            take_slots(&s->view, word);
+    const char *at = strchr(address, '@');
+    unsigned long cport = at == NULL ? 0 : strtoul(at + 1, NULL, 10);
+    if (strncmp(flags, "myself", 6) != 0 || cport == 0 || cport > UINT16_MAX)
+        return false;
+    s->cport = (uint16_t)cport;
+    return true;
+}
+
+static bool take_nodes(struct seed *s, const struct hs_reply *reply)
+{
+    bool has_own = false;
+    char *text = hs_alloc(reply->n + 1), *rest = NULL;
+    if (text == NULL)
+        return false;
+    memcpy(text, reply->text, reply->n);
+    text[reply->n] = '\0';
+    for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest))
+        has_own = take_line(s, line) || has_own;
+    hs_free(text);
+    return has_own;
+}
+
+/* With `monitor` the seeds are guards, which never get the servers' password. */
+static bool may_authenticate(const struct hs_conf *c, const char *ip)
+{
+    return c->guard_auth_pass[0] != '\0' && c->monitor_n == 0 && hs_conf_guard_auth_allows(c, ip);
+}
+
+/* Leaves note empty if the seed listed its cluster. */
+static void ask_nodes(const struct join_asker *a, struct hs_remote *r, struct seed *s,
+                      char note[NOTE_LEN])
+{
+    const struct hs_conf *c = a->conf;
+    struct hs_reply reply;
+    int err = may_authenticate(c, s->ip)
+                  ? hs_remote_auth(r, c->guard_auth_user, c->guard_auth_pass, &reply)
+                  : 0;
+    if (err == 0)
+        err = HS_REMOTE_CALL(r, &reply, "CLUSTER", "NODES");
+    if (err == -ECONNRESET)
+        snprintf(note, NOTE_LEN, "the client port closes the connection, as a TLS port does");
+    else if (err == 0 && reply.type == HS_REPLY_ERROR)
+        snprintf(note, NOTE_LEN, "CLUSTER NODES failed with '%.*s'",
+                 (int)(reply.n < 100 ? reply.n : 100), reply.text);
+    else if (err != 0 || reply.type != HS_REPLY_BULK || !take_nodes(s, &reply))
+        snprintf(note, NOTE_LEN, "no valid reply to CLUSTER NODES");
+}
+
+/* Without the full list, a cluster that is up or has a replica is assumed to have every slot. */
+static void take_pong(struct seed *s, const struct hs_view *v, bool is_listed)
+{
+    const uint8_t *p = v->frame;
+    uint16_t flags = hs_get16(p + HS_OFF_FLAGS);
+    bool is_served = p[HS_OFF_STATE] == 0 || (flags & HS_NODE_SLAVE) != 0;
+    memcpy(s->id.hex, p + HS_OFF_SENDER, HS_ID_LEN);
+    s->is_hearsay = p[HS_OFF_MODE] != HS_MODE_MEMBER;
+    s->is_monitor = p[HS_OFF_MODE] == HS_MODE_MONITOR;
+    join_view_add(&s->view, s->id.hex);
+    for (uint32_t i = 0; i < v->gossip_n; i++) {
+        const uint8_t *g = hs_view_gossip(v, i);
+        join_view_add(&s->view, g + HS_G_ID);
+        is_served = is_served || (hs_get16(g + HS_G_FLAGS) & HS_NODE_SLAVE) != 0;
+    }
+    for (size_t i = 0; i < HS_SLOTS_BYTES && !is_listed && !s->is_monitor; i++)
+        s->view.slots[i] |= is_served ? UINT8_MAX : p[HS_OFF_SLOTS + i];
+}
+
+static int ping(const struct join_asker *a, struct hs_remote *r, struct seed *s, bool is_listed)
+{
+    uint8_t start[HS_FRAME_PEEK];
+    uint32_t len;
+    struct hs_view v;
+    int err = hs_remote_write(r, a->ping, sizeof(a->ping));
+    if (err != 0 || (err = hs_remote_read(r, start, sizeof(start))) != 0)
+        return err;
+    if (hs_wire_frame_len(start, sizeof(start), PONG_MAX, &len) != HS_WIRE_OK || len < HS_HDR_LEN)
+        return -EPROTO;
+    uint8_t *frame = hs_alloc(len);
+    if (frame == NULL)
+        return -ENOMEM;
+    memcpy(frame, start, sizeof(start));
+    err = hs_remote_read(r, frame + sizeof(start), len - sizeof(start));
+    if (err == 0 && (hs_wire_check(frame, len, &v) != HS_WIRE_OK || v.type != HS_MSG_PONG ||
+                     !hs_wire_id_valid(frame + HS_OFF_SENDER)))
+        err = -EPROTO;
+    if (err == 0)
+        take_pong(s, &v, is_listed);
+    hs_free(frame);
+    return err;
+}
+
+static void explain_closed_bus(struct seed *s, const char *error, const char *note)
+{
+    bool is_guess = note[0] != '\0';
+    int n = snprintf(s->why, sizeof(s->why), "bus port %u%s%s%s: %.100s", (unsigned)s->cport,
+                     is_guess ? " (assumed, because " : "", note, is_guess ? ")" : "", error);
+    if (is_guess && s->port > BUS_PORT_OFFSET && (size_t)n < sizeof(s->why))
+        snprintf(s->why + n, sizeof(s->why) - (size_t)n,
+                 ". If %u is the bus port, give the client port instead, such as %u",
+                 (unsigned)s->port, (unsigned)(s->port - BUS_PORT_OFFSET));
+}
+
+static bool ask_bus(const struct join_asker *a, struct seed *s, const char *note)
+{
+    struct hs_remote r;
+    bool is_listed = note[0] == '\0';
+    if (dial(&r, a, s->ip, s->cport, a->tls) != 0) {
+        explain_closed_bus(s, r.error, note);
+        return false;
+    }
+    int err = ping(a, &r, s, is_listed);
+    for (int i = 1; err == 0 && i < SAMPLES && !is_listed && !s->is_monitor; i++)
+        err = ping(a, &r, s, is_listed);
+    hs_remote_close(&r);
+    if (err == -ECONNRESET || err == -EPIPE)
+        snprintf(s->why, sizeof(s->why),
+                 "bus port %u closes the connection. Check that 'tls-cluster' is the same on both "
+                 "nodes, and that the seed's 'bus-allow' includes this host",
+                 (unsigned)s->cport);
+    else if (err != 0)
+        snprintf(s->why, sizeof(s->why), "bus port %u does not answer a PING: %s",
+                 (unsigned)s->cport, strerror(-err));
+    else
+        snprintf(s->why, sizeof(s->why), "%s", note);
+    return err == 0;
+}
+
+bool join_ask(const struct join_asker *a, struct seed *s)
+{
+    struct hs_remote r;
+    char note[NOTE_LEN] = "";
+    s->cport = s->port <= UINT16_MAX - BUS_PORT_OFFSET ? (uint16_t)(s->port + BUS_PORT_OFFSET) : 0;
+    int err = dial(&r, a, s->ip, s->port, a->tls);
+    if (err == 0) {
+        ask_nodes(a, &r, s, note);
+        hs_remote_close(&r);
+    } else if (a->tls != NULL && err != -ECONNREFUSED) {
+        /* Possibly a plain client port beside a TLS bus. It is not sent a password. */
+        snprintf(note, sizeof(note), "TLS failed on the client port: %.100s", r.error);
+    } else {
+        snprintf(s->why, sizeof(s->why), "client port %u: %s", (unsigned)s->port, strerror(-err));
+        return false;
+    }
+    if (s->cport != 0)
+        return ask_bus(a, s, note);
+    snprintf(s->why, sizeof(s->why), "%s, so the bus port is unknown", note);
+    return false;
+}
