@@ -11,7 +11,7 @@ static void learn_own_address(struct hs_core *c, struct hs_link l, const struct 
     const char *local = c->local_ips[core_link(c, l)->local];
 
     if (c->conf.announce_ip[0] != '\0' || (m->type != HS_MSG_MEET && c->own_ip_learned) ||
-        core_link(c, l)->outbound || local[0] == '\0' || hs_wire_id_is_anonymous(m->sender))
+        core_link(c, l)->outbound || local[0] == '\0')
         return;
     c->own_ip_learned = true;
     if (memcmp(mine, local, HS_IP_LEN) == 0)
@@ -155,14 +155,14 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     core_ext_read(c, ix, m);
 }
 
-/* `join` asks anonymously, and treats a fresh data server with more care than a fresh hearsayd. */
-static void answer(struct hs_core *c, struct hs_link l, uint16_t sender, const struct message *m)
+/* `join` asks this way, and treats a fresh data server with more care than a fresh hearsayd. The
+ * PING changes nothing here, not even our own address: it may have come over loopback. */
+static void answer_anonymous(struct hs_core *c, struct hs_link l, const struct message *m)
 {
     uint32_t off = c->out->bytes_n;
 
-    core_pong(c, l, sender, m);
-    if (sender == NIL16 && !c->conf.is_monitor && hs_wire_id_is_anonymous(m->sender) &&
-        c->out->bytes_n > off)
+    core_pong(c, l, NIL16, m);
+    if (!c->conf.is_monitor)
         c->out->bytes[off + HS_OFF_MODE] = HS_MODE_HEARSAY;
 }
 
@@ -170,12 +170,16 @@ void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const 
 {
     struct link *link = core_link(c, l);
 
+    if (m->type == HS_MSG_PING && sender == NIL16 && hs_wire_id_is_anonymous(m->sender)) {
+        answer_anonymous(c, l, m);
+        return;
+    }
     if (m->type != HS_MSG_PONG) {
         learn_own_address(c, l, m);
         if (sender == NIL16 && !link->outbound &&
             memcmp(m->sender, c->hot[SELF].id.hex, HS_ID_LEN) != 0)
             meet(c, l, m);
-        answer(c, l, sender, m);
+        core_pong(c, l, sender, m);
     }
     if (link->outbound && check_identity(c, l, link->node, &sender, m))
         return;

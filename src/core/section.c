@@ -137,7 +137,7 @@ static uint32_t copy_newcomers(struct hs_core *c, uint8_t *dst, uint32_t n, stru
 }
 
 /* redis-cli --cluster del-node sends no FORGET to a watch-only member, which would then gossip the
- * deleted node back into the cluster. That node was reset or stopped and has no link to us. */
+ * deleted node back into the cluster. That node has no slots, and no link to us. */
 static bool names_linked_only(const struct hs_core *c)
 {
     return c->conf.watch_only && c->voters_n > 0 && c->cold[SELF].slots_n == 0;
@@ -152,7 +152,8 @@ static uint32_t drop_unlinked(struct hs_core *c, uint8_t *dst, uint32_t n)
         return n;
     for (uint32_t i = 0; i < n; i++) {
         const uint8_t *g = dst + (size_t)i * HS_GOSSIP_LEN;
-        if (c->cold[core_index_find(c, g)].has_inbound)
+        const struct cold *node = &c->cold[core_index_find(c, g)];
+        if (node->has_inbound || node->slots_n > 0)
             memmove(dst + (size_t)kept++ * HS_GOSSIP_LEN, g, HS_GOSSIP_LEN);
     }
     return kept;

@@ -92,7 +92,6 @@ START_TEST(a_watch_only_member_gossips_only_about_nodes_that_link_to_it)
     struct hs_hdr h = solo_hdr(2);
 
     boot->owner[1] = 1;
-    boot->owner[2] = 2;
     s.conf.watch_only = _i;
     solo_start(&s, boot);
     ck_assert_uint_eq(named_to_first(), _i ? 0 : 1);

@@ -23,10 +23,11 @@ START_TEST(of_too_many_strangers_the_quietest_is_forgotten)
     struct hs_link l = solo_accept(&s);
     for (uint32_t i = 0; i <= most; i++) {
         if (i == most) { /* the first one is heard again: the second is the quietest now */
-            memset(h.sender.hex, '0', HS_ID_LEN);
+            memset(h.sender.hex, 'a', HS_ID_LEN);
+            memcpy(h.sender.hex, "00", 2);
             solo_ping(&s, l, HS_MSG_PING, &h, NULL);
         }
-        memset(h.sender.hex, '0', HS_ID_LEN);
+        memset(h.sender.hex, 'a', HS_ID_LEN);
         h.sender.hex[0] = (char)('0' + i / 10);
         h.sender.hex[1] = (char)('0' + i % 10);
         s.now.mono.ms += 10;
