@@ -12,6 +12,7 @@
 #define HEARSAY_ADMIN_H
 
 #include "hearsay/base.h"
+#include "hearsay/monitor.h"
 #include "hearsay/net.h"
 #include "hearsay/owner.h"
 #include "hearsay/probe.h"
@@ -20,7 +21,6 @@
 #define HS_ADMIN_REDIS_VERSION "7.2.4" /* the compatibility level */
 
 struct hs_admin;
-struct hs_monitor;
 
 struct hs_admin_conf {
     struct hs_snapshot *snapshot;  /* of struct hs_published; reader = reactor */
@@ -78,6 +78,36 @@ enum hs_admin_counter {
 void hs_admin_counters(struct hs_admin *a, uint64_t values[HS_ADMIN_COUNTERS]);
 /* The name INFO has for it. */
 const char *hs_admin_counter_name(enum hs_admin_counter i);
+
+/* What this node knows about the cluster beyond the flags in its topology. HEARSAY WHY, the
+ * dashboard and the metrics all use it, so that they agree. */
+struct hs_admin_evidence {
+    bool is_stale; /* the monitor has no current view: nothing may be reported as healthy */
+    struct hs_monitor_status monitor; /* zero without `monitor` */
+    struct hs_probe_crash crashes[HS_PROBE_CRASHES_MAX];
+    uint32_t crashes_n;
+};
+
+/* monitor and probe may be NULL. Any thread. */
+void hs_admin_evidence(struct hs_monitor *monitor, struct hs_probe *probe,
+                       struct hs_admin_evidence *out);
+/* Unix ms of the first sign that the node's process exited; 0 if it is not known to have. */
+int64_t hs_admin_crashed_at(const struct hs_admin_evidence *e, const struct hs_node_id *id);
+
+/* The first that applies. */
+enum hs_admin_liveness {
+    HS_ADMIN_NODE_FAIL,
+    HS_ADMIN_NODE_PFAIL,
+    HS_ADMIN_NODE_CRASHED,      /* this guard saw its process exit */
+    HS_ADMIN_NODE_UNKNOWN,      /* the view is stale */
+    HS_ADMIN_NODE_DISCONNECTED, /* the monitored servers have no link to it */
+    HS_ADMIN_NODE_OK,
+    HS_ADMIN_LIVENESSES,
+};
+enum hs_admin_liveness hs_admin_liveness(const struct hs_admin_evidence *e, const struct hs_topo *t,
+                                         const struct hs_topo_node *n);
+/* "fail", "pfail", "crashed", "unknown", "disconnected", "ok". */
+const char *hs_admin_liveness_name(enum hs_admin_liveness l);
 
 /* Error replies by their first word; the last code stands for all others. */
 enum { HS_ADMIN_ERROR_CODES = 13 };

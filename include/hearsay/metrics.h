@@ -25,7 +25,6 @@
 #include <stdio.h>
 
 struct hs_metrics;
-struct hs_monitor;
 
 struct hs_metrics_conf {
     const struct hs_conf *conf;    /* as it was at start; outlives this */

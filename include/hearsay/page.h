@@ -29,15 +29,40 @@ void hs_page_text_free(struct hs_page_text *out);
 
 /* ---- JSON ---- */
 
-/* What it is not the view's to know. */
+/* A node whose process is known to have exited. */
+struct hs_page_crash {
+    struct hs_node_id id;
+    int64_t since_ms; /* how long ago */
+};
+
+struct hs_page_monitor {
+    const char *state;
+    bool is_stale;  /* the view must not be taken for the cluster's present state */
+    int64_t age_ms; /* -1: there has been no view */
+    const char *const *problems;
+    uint32_t problems_n;
+};
+
+struct hs_page_guards {
+    uint32_t known, up, paused_s;
+    bool can_act;
+};
+
+/* What the view itself does not contain. */
 struct hs_page_about {
     uint64_t events; /* the newest event that the view has, or an older one */
     int64_t node_timeout_ms;
     const struct hs_node_id *only;   /* this node and its shard; NULL: all */
     const struct hs_node_id *guards; /* those that are known to be guards */
     uint32_t guards_n;
-    bool without_links; /* nor offsets: nobody reads those of thousands */
-    bool still;         /* without what moves by itself: times, versions, links */
+    const struct hs_page_crash *crashes;
+    uint32_t crashes_n;
+    const struct hs_topo_node *self; /* the node that serves the page; NULL in a film */
+    int64_t uptime_ms;
+    const struct hs_page_monitor *monitor; /* NULL without `monitor` */
+    const struct hs_page_guards *guard;    /* NULL unless this node is a guard */
+    bool without_links;                    /* nor offsets: nobody reads those of thousands */
+    bool still; /* without what moves by itself: times, versions, links */
 };
 
 /* docs/reference/events.md has every key.

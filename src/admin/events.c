@@ -98,7 +98,7 @@ static void last(struct call *c)
     struct text t = {0};
     int64_t n = LAST_N;
     if (c->argc == 4 && (!admin_arg_int(&c->argv[3], &n) || n < 1 || n > HS_JOURNAL_MAX)) {
-        admin_error(c->s, "ERR LAST takes how many events to show, up to %d", HS_JOURNAL_MAX);
+        admin_error(c->s, "ERR the count for LAST must be between 1 and %d", HS_JOURNAL_MAX);
         return;
     }
     uint64_t newest = hs_watch_newest(w), seq = hs_watch_oldest(w), lost = 0;
@@ -125,7 +125,7 @@ static bool join(struct call *c, struct text *patterns)
 {
     for (size_t i = 3; i < c->argc; i++) {
         if (c->argv[i].n == 0 || memchr(c->argv[i].p, ' ', c->argv[i].n) != NULL) {
-            admin_error(c->s, "ERR a pattern of event names is not empty and has no blanks");
+            admin_error(c->s, "ERR an event pattern must not be empty or contain spaces");
             return false;
         }
         if (i > 3)
@@ -155,8 +155,10 @@ void admin_hearsay_events(struct call *c)
         return;
     }
     if (c->s->sink.proto != 3) {
-        admin_error(c->s, "ERR HEARSAY EVENTS sends pushes, which RESP2 has not: say HELLO 3 "
-                          "first, or PSUBSCRIBE " EVENTS_PREFIX "*");
+        admin_error(
+            c->s,
+            "ERR HEARSAY EVENTS ON needs RESP3: send HELLO 3 first, or PSUBSCRIBE " EVENTS_PREFIX
+            "*");
         return;
     }
     struct text patterns = {0};

@@ -1,7 +1,7 @@
-/* why.c - HEARSAY WHY, LINKS and TOPOLOGY: the view, explained.
+/* why.c - HEARSAY WHY and LINKS: the view, explained.
  *
- * All but the accusers of a node stands in the published view. Those are asked
- * of the owner, which walks one row of the core's table. */
+ * Everything but a node's failure reporters is in the published view; the owner is asked for
+ * those. With `monitor`, WHY looks in the monitored cluster first and then among the guards. */
 #include "admin_int.h"
 
 #include <inttypes.h>
@@ -98,6 +98,7 @@ void admin_hearsay_links(struct call *c)
 struct question {
     const struct hs_topo *topo;
     const struct hs_topo_node *node;
+    struct hs_admin_evidence evidence;
     int64_t now_ms, timeout_ms;
     uint32_t others_n, ours, needed; /* who accuses it: other voters, we as one */
 };
@@ -113,50 +114,88 @@ static uint32_t missing(const struct question *q)
     return have < q->needed ? q->needed - have : 0;
 }
 
-static void explain_fail(const struct question *q, char *buf, size_t n)
+static void explain_fail(const struct question *q, struct text *t)
 {
     const struct hs_topo_node *node = q->node;
     int64_t left_ms = node->fail_ms + 2 * q->timeout_ms - q->now_ms;
     bool answers = node->ping_sent_ms == 0 && node->heard_to_ms > node->fail_ms;
-    if (answers && is_voter(node) && left_ms > 0)
-        snprintf(buf, n,
-                 "FAIL stays for %" PRId64 " ms more although it answers: it is a master with "
-                 "slots, and a failover may be under way",
-                 left_ms);
+    if (q->topo->is_monitored)
+        admin_text_printf(t, "FAIL: a majority of the masters agreed that the node is down. The "
+                             "servers clear the flag after it answers again");
+    else if (answers && is_voter(node) && left_ms > 0)
+        admin_text_printf(t,
+                          "FAIL stays for %" PRId64
+                          " ms more although the node answers: it is a master with slots, and a "
+                          "failover may be in progress",
+                          left_ms);
     else if (answers)
-        snprintf(buf, n, "FAIL is lifted with its next answer");
-    else if (node->link_to_ms == 0)
-        snprintf(buf, n,
-                 "FAIL stays: no connection to it can be made (if its TLS is refused, the log says "
-                 "so). It is lifted when it answers a ping of this node");
+        admin_text_printf(t, "FAIL is cleared with the node's next answer");
     else
-        snprintf(buf, n,
-                 "FAIL stays: it is connected but does not answer. It is lifted when it answers a "
-                 "ping of this node");
+        admin_text_printf(
+            t, "FAIL stays: %s. The flag is cleared when the node answers a ping",
+            node->link_to_ms == 0
+                ? "no connection to the node can be made (the log reports TLS failures)"
+                : "the node is connected but does not answer");
 }
 
-static void explain(const struct question *q, char *buf, size_t n)
+static void explain_pfail(const struct question *q, struct text *t)
 {
-    if ((q->node->flags & HS_NODE_MYSELF) != 0)
-        snprintf(buf, n, "this is the node you ask");
-    else if ((q->node->flags & HS_NODE_FAIL) != 0)
-        explain_fail(q, buf, n);
-    else if ((q->node->flags & HS_NODE_PFAIL) != 0 && missing(q) > 0)
-        snprintf(buf, n,
-                 "suspected here, not FAIL: %u more of the %u masters with slots have to say so "
-                 "within two node timeouts",
-                 missing(q), q->topo->size);
-    else if ((q->node->flags & HS_NODE_PFAIL) != 0)
-        snprintf(buf, n, "suspected here; enough say so, FAIL follows with the next report");
-    else if (q->others_n > 0)
-        snprintf(buf, n, "not suspected here: it answers this node, so others' reports wait");
-    else if (q->node->ping_sent_ms != 0 && q->now_ms - q->node->ping_sent_ms >= SILENT_MS)
-        snprintf(buf, n,
-                 "nobody doubts it yet: it has not answered for %" PRId64
-                 " ms, and is suspected after %" PRId64,
-                 q->now_ms - q->node->ping_sent_ms, q->timeout_ms);
+    if (q->topo->is_monitored)
+        admin_text_printf(t,
+                          "suspected (PFAIL): the node does not answer the servers' pings. FAIL "
+                          "needs reports from %u of the %u masters with slots",
+                          q->needed, q->topo->size);
+    else if (missing(q) > 0)
+        admin_text_printf(t,
+                          "suspected here, not FAIL: %u more of the %u masters with slots must "
+                          "report it within two node timeouts",
+                          missing(q), q->topo->size);
     else
-        snprintf(buf, n, "nobody doubts it");
+        admin_text_printf(
+            t, "suspected here; the quorum is reached, so FAIL follows with the next report");
+}
+
+static void explain_ok(const struct question *q, struct text *t)
+{
+    int64_t silent_ms = q->node->ping_sent_ms != 0 ? q->now_ms - q->node->ping_sent_ms : 0;
+    if ((q->node->flags & HS_NODE_MYSELF) != 0)
+        admin_text_printf(t, "this is the node that you are connected to");
+    else if (q->others_n > 0)
+        admin_text_printf(
+            t, "not suspected here: the node is reachable, although %u others report it as failing",
+            q->others_n);
+    else if (silent_ms >= SILENT_MS)
+        admin_text_printf(t,
+                          "not suspected yet: the node has not answered for %" PRId64
+                          " ms, and is suspected after %" PRId64 " ms",
+                          silent_ms, q->timeout_ms);
+    else
+        admin_text_printf(t, "healthy: there are no failure reports");
+}
+
+static void explain(const struct question *q, enum hs_admin_liveness liveness, struct text *t)
+{
+    const struct hs_monitor_status *m = &q->evidence.monitor;
+    if (q->evidence.is_stale && q->topo->is_monitored)
+        admin_text_printf(
+            t,
+            "the view of the cluster is stale: the last answer of a server is %" PRId64 " ms old%s",
+            m->age_ms, liveness == HS_ADMIN_NODE_UNKNOWN ? "" : "; ");
+    if (hs_admin_crashed_at(&q->evidence, &q->node->id) != 0)
+        admin_text_printf(t, "crashed: this guard saw its process exit, and %s; ",
+                          q->node->slots_n > 0 ? "its slots are not served" : "it was replaced");
+    if (liveness == HS_ADMIN_NODE_FAIL)
+        explain_fail(q, t);
+    else if (liveness == HS_ADMIN_NODE_PFAIL)
+        explain_pfail(q, t);
+    else if (liveness == HS_ADMIN_NODE_OK)
+        explain_ok(q, t);
+    else if (liveness != HS_ADMIN_NODE_UNKNOWN)
+        admin_text_printf(t, "%sthe servers flag it after the node timeout of %" PRId64 " ms",
+                          liveness == HS_ADMIN_NODE_CRASHED
+                              ? ""
+                              : "disconnected: the other servers have no link to the node; ",
+                          q->timeout_ms);
 }
 
 static void put_accuser(struct hs_resp_sink *out, const struct question *q,
@@ -170,11 +209,11 @@ static void put_accuser(struct hs_resp_sink *out, const struct question *q,
     put_ago(out, "last-ms", a->last_ms, q->now_ms);
 }
 
-static const char *state_of(const struct hs_topo_node *n)
+static const char *cluster_state(const struct question *q)
 {
-    if ((n->flags & HS_NODE_FAIL) != 0)
-        return "fail";
-    return (n->flags & HS_NODE_PFAIL) != 0 ? "pfail" : "ok";
+    if (q->evidence.is_stale && q->topo->is_monitored)
+        return "unknown";
+    return q->topo->ok ? "ok" : "fail";
 }
 
 enum { SWITCH_PAIRS = 2 };
@@ -198,13 +237,16 @@ static void put_why(struct hs_resp_sink *out, const struct question *q, const st
 {
     const uint16_t down = HS_NODE_PFAIL | HS_NODE_FAIL;
     const struct hs_topo_node *n = q->node;
-    char text[256];
-    explain(q, text, sizeof(text));
-    hs_resp_map(out, 3 + 9 + 2 + SWITCH_PAIRS);
+    enum hs_admin_liveness liveness = hs_admin_liveness(&q->evidence, q->topo, n);
+    struct text why = {0};
+    explain(q, liveness, &why);
+    hs_resp_map(out, 3 + 9 + 2 + SWITCH_PAIRS + 2);
     put_node(out, n);
     put_str(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
-    put_str(out, "state", state_of(n));
-    put_str(out, "why", text);
+    put_str(out, "state", hs_admin_liveness_name(liveness));
+    hs_resp_bulk_str(out, "why");
+    hs_resp_bulk(out, why.failed ? "" : why.p, why.failed ? 0 : why.n);
+    admin_text_free(&why);
     put_ago(out, "pfail-since-ms", (n->flags & down) != 0 ? n->pfail_ms : 0, q->now_ms);
     put_ago(out, "fail-since-ms", (n->flags & HS_NODE_FAIL) != 0 ? n->fail_ms : 0, q->now_ms);
     put_int(out, "voters", q->topo->size);
@@ -219,6 +261,8 @@ static void put_why(struct hs_resp_sink *out, const struct question *q, const st
     hs_resp_map(out, LINK_PAIRS);
     put_link(out, n, q->now_ms, q->timeout_ms);
     put_switch(out, w, &n->id, hs_clock().wall.ms);
+    put_ago(out, "crashed-ms", hs_admin_crashed_at(&q->evidence, &n->id), hs_clock().wall.ms);
+    put_str(out, "cluster-state", cluster_state(q));
 }
 
 static void answer_why(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
@@ -241,14 +285,24 @@ static void answer_why(struct hs_resp_sink *out, struct session *s, struct admin
             .ours = (n->flags & down) != 0 && is_voter(&t->nodes[0]),
             .needed = t->size / 2 + 1,
         };
+        hs_admin_evidence(s->admin->conf.monitor, s->admin->conf.probe, &q.evidence);
         uint32_t told = q.others_n < r->base.accusers_max ? q.others_n : r->base.accusers_max;
         put_why(out, &q, r->base.accusers, told, s->admin->conf.watch);
     }
     hs_snapshot_end(snapshot, s->info.reactor);
 }
 
-/* By its id, or by its address as put_node() shows it, with the bus port or without. Where a
- * node that is gone has been, another may be now. */
+static bool has_host_name(const struct hs_topo_node *n, const struct hs_arg *a)
+{
+    char name[HS_HOSTNAME_MAX + 8];
+    int len =
+        snprintf(name, sizeof(name), "%s:%u", n->hostname, n->port != 0 ? n->port : n->tls_port);
+    return n->hostname[0] != '\0' && (size_t)len == a->n && a->n < sizeof(name) &&
+           memcmp(a->p, name, a->n) == 0;
+}
+
+/* By ID, by ip:port with or without the bus port, or by hostname:port. A node that has lost its
+ * address is skipped, because another may have it now. */
 static uint16_t find_node(const struct hs_topo *t, const struct hs_arg *a)
 {
     char address[HS_IP_LEN + 16];
@@ -256,15 +310,41 @@ static uint16_t find_node(const struct hs_topo *t, const struct hs_arg *a)
     for (uint16_t i = 0; i < t->nodes_n && found == HS_TOPO_NONE; i++) {
         const struct hs_topo_node *n = &t->nodes[i];
         size_t len = format_address(n, address, sizeof(address));
-        if ((n->flags & HS_NODE_NOADDR) == 0 && a->n <= len && memcmp(a->p, address, a->n) == 0 &&
-            (address[a->n] == '@' || address[a->n] == '\0'))
+        bool has_address = a->n <= len && memcmp(a->p, address, a->n) == 0 &&
+                           (address[a->n] == '@' || address[a->n] == '\0');
+        if ((n->flags & HS_NODE_NOADDR) == 0 && (has_address || has_host_name(n, a)))
             found = i;
     }
     return found;
 }
 
+/* False: the monitored cluster has no such node. */
+static bool why_monitored(struct call *c)
+{
+    const struct hs_admin_conf *conf = &c->a->conf;
+    const struct hs_published *view = hs_snapshot_begin(conf->monitored, c->s->info.reactor);
+    const struct hs_topo *t = view->topo;
+    uint16_t ix = find_node(t, &c->argv[2]);
+    if (ix != HS_TOPO_NONE) {
+        struct question q = {
+            .topo = t,
+            .node = &t->nodes[ix],
+            .now_ms = t->taken_ms,
+            .timeout_ms = view->conf.node_timeout_ms,
+            .others_n = t->nodes[ix].reports_n,
+            .needed = t->size / 2 + 1,
+        };
+        hs_admin_evidence(conf->monitor, conf->probe, &q.evidence);
+        put_why(c->out, &q, NULL, 0, conf->watch);
+    }
+    hs_snapshot_end(conf->monitored, c->s->info.reactor);
+    return ix != HS_TOPO_NONE;
+}
+
 void admin_hearsay_why(struct call *c)
 {
+    if (c->a->conf.monitored != NULL && why_monitored(c))
+        return;
     const struct hs_topo *t = c->view->topo;
     uint16_t ix = find_node(t, &c->argv[2]);
     char id[64];
@@ -285,72 +365,4 @@ void admin_hearsay_why(struct call *c)
     r->base.cmd.id = t->nodes[ix].id;
     admin_arg_text(&c->argv[2], r->text, sizeof(r->text));
     r->answer = answer_why;
-}
-
-/* ---- TOPOLOGY ---- */
-
-static void put_hash(struct hs_resp_sink *out, const struct hs_topo *t)
-{
-    char hex[17];
-    snprintf(hex, sizeof(hex), "%016" PRIx64, hs_topo_hash(t));
-    hs_resp_bulk_str(out, hex);
-}
-
-/* The changes are the journal's: they may be told again by a later SINCE, but
- * none is left out. */
-static void put_changes(struct call *c, uint64_t since, uint64_t newest)
-{
-    struct hs_watch_event event;
-    struct text list = {0};
-    struct hs_resp_sink out = admin_text_sink(&list, c->out->proto);
-    uint64_t lost = 0;
-    size_t n = 0;
-    while (since < newest && hs_watch_next(c->a->conf.watch, &since, &event, &lost)) {
-        hs_resp_array(&out, 4);
-        hs_resp_int(&out, (int64_t)event.seq);
-        hs_resp_int(&out, event.at_ms);
-        hs_resp_bulk_str(&out, hs_watch_event_row(event.kind)->name);
-        hs_resp_bulk_str(&out, event.text);
-        n++;
-    }
-    bool whole = lost == 0 && !list.failed;
-    hs_resp_bulk_str(c->out, "full");
-    hs_resp_bool(c->out, !whole);
-    hs_resp_bulk_str(c->out, "changes");
-    hs_resp_array(c->out, whole ? n : 0);
-    if (whole && n > 0)
-        c->out->put(c->out->ctx, list.p, list.n);
-    admin_text_free(&list);
-}
-
-static void topology_since(struct call *c)
-{
-    int64_t since;
-    if (!admin_call_int(c, &c->argv[3], &since))
-        return;
-    uint64_t newest = hs_watch_newest(c->a->conf.watch);
-    bool known = since >= 0 && (uint64_t)since >= hs_watch_oldest(c->a->conf.watch) &&
-                 (uint64_t)since <= newest;
-    hs_resp_map(c->out, 4);
-    put_int(c->out, "version", (int64_t)newest);
-    hs_resp_bulk_str(c->out, "hash");
-    put_hash(c->out, c->view->topo);
-    if (known) {
-        put_changes(c, (uint64_t)since, newest);
-        return;
-    }
-    hs_resp_bulk_str(c->out, "full");
-    hs_resp_bool(c->out, true);
-    hs_resp_bulk_str(c->out, "changes");
-    hs_resp_array(c->out, 0);
-}
-
-void admin_hearsay_topology(struct call *c)
-{
-    if (c->argc == 3 && admin_arg_is(&c->argv[2], "hash"))
-        put_hash(c->out, c->view->topo);
-    else if (c->argc == 4 && admin_arg_is(&c->argv[2], "since"))
-        topology_since(c);
-    else
-        admin_sub_syntax(c);
 }

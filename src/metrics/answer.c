@@ -32,12 +32,11 @@ static struct MHD_Response *render_metrics(struct hs_metrics *m)
     struct metrics_text t = {.p = hs_alloc(TEXT_MAX), .max = TEXT_MAX};
     if (t.p == NULL)
         return NULL;
-    m->now.view = hs_snapshot_begin(m->conf.snapshot, m->conf.reader);
-    m->now.now = hs_clock(); /* after the view's own times */
+    metrics_begin(&m->conf, &m->now);
     m->now.http_refused = m->limits.refused;
     metrics_gather(&m->conf, &m->now);
     metrics_put_all(&t, m->ix, &m->now);
-    hs_snapshot_end(m->conf.snapshot, m->conf.reader);
+    metrics_end(&m->conf);
     HS_ASSERT(!t.cut); /* every line's length is bounded, and so is their number */
     return response_of(t.p, t.n, "text/plain; version=0.0.4; charset=utf-8");
 }
@@ -59,20 +58,61 @@ static uint32_t known_guards(struct hs_probe *p, struct hs_node_id out[HS_GUARDS
     return n;
 }
 
+static struct hs_page_guards guards_state(struct hs_probe *p)
+{
+    uint64_t v[HS_PROBE_VALUES];
+    hs_probe_values(p, v);
+    return (struct hs_page_guards){.known = (uint32_t)v[HS_PROBE_GUARDS_KNOWN],
+                                   .up = (uint32_t)v[HS_PROBE_GUARDS_UP],
+                                   .paused_s = (uint32_t)v[HS_PROBE_PAUSED_S],
+                                   .can_act = v[HS_PROBE_READY] != 0};
+}
+
+/* Completes `about` from the views and the evidence. */
+static void put_view(struct hs_page_text *t, const struct metrics_now *now,
+                     struct hs_page_about about)
+{
+    const struct hs_admin_evidence *e = &now->evidence;
+    struct hs_page_crash crashes[HS_PROBE_CRASHES_MAX];
+    const char *problems[HS_MONITOR_PROBLEMS_MAX];
+    for (uint32_t i = 0; i < e->crashes_n; i++) {
+        int64_t since_ms = now->now.wall.ms - e->crashes[i].at_ms;
+        crashes[i] = (struct hs_page_crash){e->crashes[i].id, since_ms > 0 ? since_ms : 0};
+    }
+    for (uint32_t i = 0; i < e->monitor.problems_n; i++)
+        problems[i] = e->monitor.problems[i].text;
+    struct hs_page_monitor monitor = {.state = hs_monitor_state_name(e->monitor.state),
+                                      .is_stale = e->is_stale,
+                                      .age_ms = e->monitor.age_ms,
+                                      .problems = problems,
+                                      .problems_n = e->monitor.problems_n};
+    about.crashes = crashes;
+    about.crashes_n = e->crashes_n;
+    about.monitor = now->cluster->topo->is_monitored ? &monitor : NULL;
+    about.self = &now->view->topo->nodes[0];
+    about.uptime_ms = now->now.wall.ms - now->view->started_ms;
+    about.node_timeout_ms = now->cluster->conf.node_timeout_ms;
+    hs_page_put_cluster(t, now->cluster->topo, &about);
+}
+
 static struct MHD_Response *render_view(struct hs_metrics *m, const struct hs_node_id *only,
                                         bool without_links)
 {
     struct hs_page_text t = {.p = NULL};
     struct hs_node_id guards[HS_GUARDS_MAX + 1];
+    struct hs_page_guards guard;
     struct hs_page_about about = {.only = only,
                                   .guards = guards,
                                   .guards_n = known_guards(m->conf.probe, guards),
                                   .without_links = without_links,
                                   .events = hs_watch_newest(m->conf.watch)};
-    const struct hs_published *view = hs_snapshot_begin(m->conf.snapshot, m->conf.reader);
-    about.node_timeout_ms = view->conf.node_timeout_ms;
-    hs_page_put_cluster(&t, view->topo, &about);
-    hs_snapshot_end(m->conf.snapshot, m->conf.reader);
+    if (m->conf.probe != NULL) {
+        guard = guards_state(m->conf.probe);
+        about.guard = &guard;
+    }
+    metrics_begin(&m->conf, &m->now);
+    put_view(&t, &m->now, about);
+    metrics_end(&m->conf);
     if (t.failed) {
         hs_page_text_free(&t);
         return NULL;
@@ -147,13 +187,12 @@ static enum MHD_Result answer_cluster(struct hs_metrics *m, struct MHD_Connectio
 /* ---- the others ---- */
 
 static enum MHD_Result answer_verdict(struct hs_metrics *m, struct MHD_Connection *c,
-                                      bool (*judge)(const struct hs_published *, int64_t, char *,
-                                                    size_t))
+                                      bool (*judge)(const struct metrics_now *, char *, size_t))
 {
-    char why[400];
-    const struct hs_published *view = hs_snapshot_begin(m->conf.snapshot, m->conf.reader);
-    bool good = judge(view, hs_clock().mono.ms, why, sizeof(why));
-    hs_snapshot_end(m->conf.snapshot, m->conf.reader);
+    char why[500];
+    metrics_begin(&m->conf, &m->now);
+    bool good = judge(&m->now, why, sizeof(why));
+    metrics_end(&m->conf);
     return metrics_answer_text(c, good ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE, why, NULL,
                                NULL);
 }

@@ -76,26 +76,25 @@ void metrics_put_node(struct metrics_text *t, const struct metrics_row *row,
     metrics_printf(t, "\"} 1\n");
 }
 
-/* Each node in one state, the worst it is in. */
+/* Each node is counted in one state. */
 void metrics_put_nodes(struct metrics_text *t, const struct metrics_row *row,
                        const struct metrics_now *now)
 {
-    static const struct {
-        const char *name;
-        uint16_t flags;
-    } states[] = {
-        {"handshake", HS_NODE_HANDSHAKE}, {"fail", HS_NODE_FAIL}, {"pfail", HS_NODE_PFAIL},
-        {"noaddr", HS_NODE_NOADDR},       {"ok", UINT16_MAX},
-    };
-    enum { STATES = sizeof(states) / sizeof(states[0]) };
-    uint32_t n[STATES] = {0};
-    const struct hs_topo *topo = now->view->topo;
+    uint32_t n[HS_ADMIN_LIVENESSES] = {0}, handshake = 0, noaddr = 0;
+    const struct hs_topo *topo = now->cluster->topo;
     for (uint32_t i = 0; i < topo->nodes_n; i++) {
-        int s = 0;
-        while (s < STATES - 1 && (topo->nodes[i].flags & states[s].flags) == 0)
-            s++;
-        n[s]++;
+        const struct hs_topo_node *node = &topo->nodes[i];
+        enum hs_admin_liveness l = hs_admin_liveness(&now->evidence, topo, node);
+        if ((node->flags & HS_NODE_HANDSHAKE) != 0)
+            handshake++;
+        else if ((node->flags & (HS_NODE_NOADDR | HS_NODE_PFAIL | HS_NODE_FAIL)) == HS_NODE_NOADDR)
+            noaddr++;
+        else
+            n[l]++;
     }
-    for (int s = 0; s < STATES; s++)
-        metrics_printf(t, "%s{state=\"%s\"} %u\n", row->name, states[s].name, n[s]);
+    metrics_printf(t, "%s{state=\"handshake\"} %u\n", row->name, handshake);
+    metrics_printf(t, "%s{state=\"noaddr\"} %u\n", row->name, noaddr);
+    for (uint32_t l = 0; l < HS_ADMIN_LIVENESSES; l++)
+        metrics_printf(t, "%s{state=\"%s\"} %u\n", row->name,
+                       hs_admin_liveness_name((enum hs_admin_liveness)l), n[l]);
 }

@@ -1,24 +1,24 @@
-/* health.c - is this process to be restarted, and may clients be sent to it.
+/* health.c - should this process be restarted, and does the cluster serve clients?
  *
- * /healthz fails when only a restart can help: the owner stands still, or the
- * disk neither takes a save nor refuses it. A full disk is no reason, since it
- * is as full after a restart; it has a metric and a log line. /readyz fails as
- * long as the cluster, as seen from here, is not serving.
+ * /healthz fails only when a restart can help: the owner thread is stalled, or a save hangs. A
+ * full disk is no reason, and neither is the state of the cluster. /readyz fails while the cluster
+ * is down as seen from here, or while a monitor has no current view of it.
  */
 #include "metrics_int.h"
 
 #include <inttypes.h>
 
-bool metrics_is_healthy(const struct hs_published *view, int64_t mono_ms, char *why, size_t n)
+bool metrics_is_healthy(const struct metrics_now *now, char *why, size_t n)
 {
-    int64_t silent_ms = mono_ms - view->published_ms;
+    const struct hs_published *view = now->view;
+    int64_t silent_ms = now->now.mono.ms - view->published_ms;
     if (silent_ms > OWNER_SILENT_MS) {
         snprintf(why, n, "the owner thread has published nothing for %" PRId64 " ms", silent_ms);
         return false;
     }
-    int64_t waits_ms = view->save_waits_ms == 0 ? 0 : mono_ms - view->save_waits_ms;
+    int64_t waits_ms = view->save_waits_ms == 0 ? 0 : now->now.mono.ms - view->save_waits_ms;
     if (waits_ms > DISK_HANGS_MS) {
-        snprintf(why, n, "the disk has been at the same save of %s for %" PRId64 " ms",
+        snprintf(why, n, "a save of %s has been blocked for %" PRId64 " ms",
                  view->conf.cluster_config_file, waits_ms);
         return false;
     }
@@ -27,16 +27,23 @@ bool metrics_is_healthy(const struct hs_published *view, int64_t mono_ms, char *
     return true;
 }
 
-bool metrics_is_ready(const struct hs_published *view, int64_t mono_ms, char *why, size_t n)
+bool metrics_is_ready(const struct metrics_now *now, char *why, size_t n)
 {
-    const struct hs_topo *t = view->topo;
-    if (!metrics_is_healthy(view, mono_ms, why, n))
+    const struct hs_topo *t = now->cluster->topo;
+    const struct hs_monitor_status *m = &now->evidence.monitor;
+    if (!metrics_is_healthy(now, why, n))
         return false;
+    if (now->evidence.is_stale) {
+        snprintf(why, n, "no current view of the monitored cluster (%s)%s%s",
+                 hs_monitor_state_name(m->state), m->problems_n > 0 ? ": " : "",
+                 m->problems_n > 0 ? m->problems[0].text : "");
+        return false;
+    }
     if (t->ok) {
         snprintf(why, n, "ok, %u nodes known", t->nodes_n);
         return true;
     }
-    if (t->nodes_n == 1 && t->slots_assigned < HS_SLOTS)
+    if (t->nodes_n == 1 && !t->is_monitored && t->slots_assigned < HS_SLOTS)
         snprintf(why, n,
                  "cluster state is fail: this node knows no other (CLUSTER MEET), and %u "
                  "of %d slots have no owner",
@@ -48,8 +55,8 @@ bool metrics_is_ready(const struct hs_published *view, int64_t mono_ms, char *wh
         snprintf(why, n, "cluster state is fail: the owners of %u slots are down", t->slots_fail);
     else
         snprintf(why, n,
-                 "cluster state is fail: a majority of the %u masters is not reached, or "
-                 "was not until a moment ago",
+                 "cluster state is fail: a majority of the %u masters is unreachable, or "
+                 "was until a moment ago",
                  t->size);
     return false;
 }

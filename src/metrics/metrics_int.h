@@ -25,13 +25,16 @@ enum metrics_source {
     FROM_OWNER,
     FROM_CORE,
     FROM_WATCH,
-    FROM_GUARD, /* only a guard has it */
+    FROM_GUARD,   /* only a guard has it */
+    FROM_MONITOR, /* only with `monitor` */
     METRICS_SOURCES
 };
 
 /* Everything there is to tell at one moment. */
 struct metrics_now {
-    const struct hs_published *view;
+    const struct hs_published *view;    /* of this node */
+    const struct hs_published *cluster; /* the monitored cluster, or the same as view */
+    struct hs_admin_evidence evidence;
     struct hs_now now;
     uint64_t values[METRICS_SOURCES][VALUES_MAX];
     uint64_t errors[HS_ADMIN_ERROR_CODES];
@@ -39,6 +42,9 @@ struct metrics_now {
     bool is_guard;
 };
 
+/* Fills view, cluster, evidence and now; the views are valid until metrics_end(). */
+void metrics_begin(const struct hs_metrics_conf *conf, struct metrics_now *now);
+void metrics_end(const struct hs_metrics_conf *conf);
 /* Names of a source's values; how many there are. */
 uint32_t metrics_names(const struct hs_metrics_conf *conf, enum metrics_source from,
                        const char **names);
@@ -113,7 +119,7 @@ void metrics_put_nodes(struct metrics_text *t, const struct metrics_row *row,
 /* ---- health.c ---- */
 
 /* True, or false with the reason, one line. */
-bool metrics_is_healthy(const struct hs_published *view, int64_t mono_ms, char *why, size_t n);
-bool metrics_is_ready(const struct hs_published *view, int64_t mono_ms, char *why, size_t n);
+bool metrics_is_healthy(const struct metrics_now *now, char *why, size_t n);
+bool metrics_is_ready(const struct metrics_now *now, char *why, size_t n);
 
 #endif

@@ -159,6 +159,9 @@ const struct metrics_row metrics_table[] = {
     /* The cluster, as seen from here. */
     FAMILY(GAUGE, "hearsay_nodes", metrics_put_nodes, "state",
            "Known nodes by the worst state they are in."),
+    GAUGE_OF(CLUSTER, "hearsay_slots_unavailable", "", "", "states of the slots' owners", 0,
+             "Slots that clients cannot use: unassigned, or owned by a node that is not ok. All "
+             "16384 while the cluster is down or the view is stale."),
     GAUGE_OF(CLUSTER, "hearsay_last_vote_epoch", "", "", "lastVoteEpoch of nodes.conf", 0,
              "The epoch of this node's last vote."),
     GAUGE_OF(CLUSTER, "hearsay_slots_migrating", "", "", "[slot->-node] of CLUSTER NODES", 0,
@@ -230,6 +233,33 @@ const struct metrics_row metrics_table[] = {
                "Events that clients missed, since they read too slowly."),
     COUNTER_OF(CLIENTS, "hearsay_admin_events_forged_total", "", "", "admin_events_forged", 0,
                "Messages of peers to the channel of events, not delivered."),
+
+    /* Only with `monitor`. */
+    GAUGE_OF(MONITOR, "hearsay_monitor_up", "", "", "state of the monitor", 0,
+             "1 while the view of the monitored cluster is current."),
+    GAUGE_OF(MONITOR, "hearsay_monitor_view_age_seconds", "seconds", "", "time of the last reply",
+             1e-3,
+             "Time since a server last described the cluster, or since the start if none has."),
+    GAUGE_OF(MONITOR, "hearsay_monitor_views", "", "", "servers polled", 0,
+             "Servers whose views are combined now."),
+    GAUGE_OF(MONITOR, "hearsay_monitor_foreign_addresses", "", "", "foreign addresses", 0,
+             "Addresses at which a server of another cluster answers."),
+    GAUGE_OF(MONITOR, "hearsay_monitor_problems", "", "", "problems of the monitor", 0,
+             "Problems that the dashboard lists for the monitor."),
+    COUNTER_OF(MONITOR, "hearsay_monitor_polls_total", "", "", "polls", 0,
+               "CLUSTER NODES replies read."),
+    COUNTER_OF(MONITOR, "hearsay_monitor_poll_errors_total", "", "", "poll_errors", 0,
+               "Polls that failed: connection, timeout, login or a bad reply."),
+    COUNTER_OF(MONITOR, "hearsay_monitor_refreshes_total", "", "", "refreshes", 0,
+               "Immediate polls that the guard requested."),
+    COUNTER_OF(MONITOR, "hearsay_monitor_changes_total", "", "", "changes", 0,
+               "Changes of the monitored topology."),
+    COUNTER_OF(MONITOR, "hearsay_monitor_foreign_replies_total", "", "", "foreign_replies", 0,
+               "Replies that described another cluster."),
+    COUNTER_OF(MONITOR, "hearsay_monitor_recreated_total", "", "", "recreated", 0,
+               "Times the monitored cluster was replaced by a new one."),
+    COUNTER_OF(MONITOR, "hearsay_monitor_save_errors_total", "", "", "save_errors", 0,
+               "Failed writes of the monitor's state file."),
 
     /* A guard. Other nodes have none of these. */
     COUNTER_OF(GUARD, "hearsay_guard_told_total", "", "", "told", 0,

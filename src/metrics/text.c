@@ -73,6 +73,8 @@ void metrics_put_all(struct metrics_text *t, const uint16_t *ix, const struct me
         const struct metrics_row *row = &metrics_table[i];
         if (row->from == FROM_GUARD && !now->is_guard)
             continue; /* zeros would look like a guard in trouble */
+        if (row->from == FROM_MONITOR && !now->cluster->topo->is_monitored)
+            continue;
         if (metrics_row_is_first(i))
             put_head(t, row);
         if (row->put != NULL)

@@ -22,6 +22,7 @@ enum cluster_value {
     VIEW_VERSION,
     SHARDS_ON_ONE_HOST,
     MASTERS_ON_ONE_HOST,
+    SLOTS_UNAVAILABLE,
     CLUSTER_VALUES
 };
 
@@ -44,6 +45,25 @@ static const char *const cluster_names[CLUSTER_VALUES] = {
     [VIEW_VERSION] = "version of the view",
     [SHARDS_ON_ONE_HOST] = "addresses of masters and replicas",
     [MASTERS_ON_ONE_HOST] = "addresses of masters",
+    [SLOTS_UNAVAILABLE] = "states of the slots' owners",
+};
+
+/* They follow the monitor's counters. */
+enum monitor_value {
+    FRESH = HS_MONITOR_COUNTERS,
+    AGE_MS,
+    VIEWS,
+    FOREIGN,
+    PROBLEMS,
+    MONITOR_VALUES
+};
+
+static const char *const monitor_names[MONITOR_VALUES] = {
+    [FRESH] = "state of the monitor",
+    [AGE_MS] = "time of the last reply",
+    [VIEWS] = "servers polled",
+    [FOREIGN] = "foreign addresses",
+    [PROBLEMS] = "problems of the monitor",
 };
 
 enum process_value {
@@ -111,6 +131,10 @@ uint32_t metrics_names(const struct hs_metrics_conf *conf, enum metrics_source f
         for (; n < HS_PROBE_VALUES; n++)
             names[n] = hs_probe_value_name(n);
         return n;
+    case FROM_MONITOR:
+        for (; n < MONITOR_VALUES; n++)
+            names[n] = n < HS_MONITOR_COUNTERS ? hs_monitor_counter_name(n) : monitor_names[n];
+        return n;
     case METRICS_SOURCES:
         break;
     }
@@ -125,23 +149,40 @@ static uint64_t sum(const uint64_t *counts)
     return n;
 }
 
-static void gather_cluster(const struct hs_topo *t, uint64_t *v)
+/* A slot whose owner is known not to answer is not ok, even before the cluster flags the owner. */
+static uint32_t slots_unflagged_down(const struct metrics_now *now)
 {
+    const struct hs_topo *t = now->cluster->topo;
+    uint32_t slots = 0;
+    for (uint32_t i = 0; i < t->nodes_n; i++) {
+        enum hs_admin_liveness l = hs_admin_liveness(&now->evidence, t, &t->nodes[i]);
+        if (l != HS_ADMIN_NODE_OK && l != HS_ADMIN_NODE_PFAIL && l != HS_ADMIN_NODE_FAIL)
+            slots += t->nodes[i].slots_n;
+    }
+    return slots < t->slots_ok ? slots : t->slots_ok;
+}
+
+/* Bus traffic, votes and my_epoch are this node's own in both modes. */
+static void gather_cluster(const struct metrics_now *now, uint64_t *v)
+{
+    const struct hs_topo *t = now->cluster->topo, *own = now->view->topo;
+    uint32_t down = slots_unflagged_down(now);
     struct hs_topo_crowd crowd;
     hs_topo_crowd(t, HS_TOPO_HOSTS, &crowd);
-    v[STATE] = t->ok;
+    v[STATE] = t->ok && !now->evidence.is_stale;
     v[SLOTS_ASSIGNED] = t->slots_assigned;
-    v[SLOTS_OK] = t->slots_ok;
-    v[SLOTS_PFAIL] = t->slots_pfail;
+    v[SLOTS_OK] = t->slots_ok - down;
+    v[SLOTS_PFAIL] = t->slots_pfail + down;
+    v[SLOTS_UNAVAILABLE] = v[STATE] != 0 ? HS_SLOTS - v[SLOTS_OK] : HS_SLOTS;
     v[SLOTS_FAIL] = t->slots_fail;
     v[KNOWN_NODES] = t->nodes_n;
     v[SIZE] = t->size;
     v[CURRENT_EPOCH] = t->current_epoch;
-    v[MY_EPOCH] = hs_topo_epoch(t, 0);
-    v[LAST_VOTE_EPOCH] = t->last_vote_epoch;
-    v[MESSAGES_SENT] = sum(t->sent);
-    v[MESSAGES_RECEIVED] = sum(t->received);
-    v[CONNECTIONS] = hs_topo_links(t);
+    v[MY_EPOCH] = hs_topo_epoch(own, 0);
+    v[LAST_VOTE_EPOCH] = own->last_vote_epoch;
+    v[MESSAGES_SENT] = sum(own->sent);
+    v[MESSAGES_RECEIVED] = sum(own->received);
+    v[CONNECTIONS] = hs_topo_links(own);
     v[SLOTS_MIGRATING] = t->migrating_n;
     v[SLOTS_IMPORTING] = t->importing_n;
     v[VIEW_VERSION] = t->version;
@@ -169,12 +210,42 @@ static void gather_process(const struct metrics_now *now, uint64_t *v)
     v[VIEW_AGE_MS] = span(mono_ms - view->published_ms);
 }
 
+static void gather_monitor(const struct hs_monitor *m, const struct metrics_now *now, uint64_t *v)
+{
+    const struct hs_monitor_status *s = &now->evidence.monitor;
+    for (uint32_t i = 0; i < HS_MONITOR_COUNTERS; i++)
+        v[i] = hs_monitor_counter(m, i);
+    v[FRESH] = !now->evidence.is_stale;
+    v[AGE_MS] = span(s->age_ms >= 0 ? s->age_ms : now->now.wall.ms - now->view->started_ms);
+    v[VIEWS] = s->views_n;
+    v[FOREIGN] = s->foreign_n;
+    v[PROBLEMS] = s->problems_n;
+}
+
+void metrics_begin(const struct hs_metrics_conf *conf, struct metrics_now *now)
+{
+    hs_admin_evidence(conf->monitor, conf->probe, &now->evidence);
+    now->view = hs_snapshot_begin(conf->snapshot, conf->reader);
+    now->cluster =
+        conf->monitored != NULL ? hs_snapshot_begin(conf->monitored, conf->reader) : now->view;
+    now->now = hs_clock(); /* after the views' own times */
+}
+
+void metrics_end(const struct hs_metrics_conf *conf)
+{
+    if (conf->monitored != NULL)
+        hs_snapshot_end(conf->monitored, conf->reader);
+    hs_snapshot_end(conf->snapshot, conf->reader);
+}
+
 void metrics_gather(const struct hs_metrics_conf *conf, struct metrics_now *now)
 {
     const char *const *names;
     const struct hs_published *view = now->view;
     memset(now->values, 0, sizeof(now->values));
-    gather_cluster(view->topo, now->values[FROM_CLUSTER]);
+    gather_cluster(now, now->values[FROM_CLUSTER]);
+    if (conf->monitor != NULL)
+        gather_monitor(conf->monitor, now, now->values[FROM_MONITOR]);
     gather_process(now, now->values[FROM_PROCESS]);
     now->values[FROM_PROCESS][TLS_END_S] =
         conf->tls == NULL ? 0 : (uint64_t)hs_tls_end_s(conf->tls);

@@ -49,6 +49,20 @@ static void put_text(struct hs_page_text *out, const char *key, const char *s)
     json_str(out, s);
 }
 
+static void put_bool(struct hs_page_text *out, const char *key, bool v)
+{
+    json_key(out, key);
+    hs_page_printf(out, "%s", v ? "true" : "false");
+}
+
+static void put_address(struct hs_page_text *out, const struct hs_topo_node *n)
+{
+    char address[HS_IP_LEN + 16];
+    snprintf(address, sizeof(address), "%s:%u@%u", n->ip, n->port != 0 ? n->port : n->tls_port,
+             n->cport);
+    put_text(out, "address", address);
+}
+
 static void put_flags(struct hs_page_text *out, uint16_t flags)
 {
     static const struct {
@@ -99,6 +113,17 @@ static void put_guard(struct hs_page_text *out, const struct view *v, const stru
     }
 }
 
+/* Evidence of a failure that the cluster's flags do not show yet. */
+static void put_evidence(struct hs_page_text *out, const struct view *v,
+                         const struct hs_topo_node *n)
+{
+    for (uint32_t i = 0; i < v->about->crashes_n; i++)
+        if (memcmp(n->id.hex, v->about->crashes[i].id.hex, HS_ID_LEN) == 0)
+            put_number(out, "crashed_since_ms", v->about->crashes[i].since_ms);
+    if (v->topo->is_monitored && n->link_to_ms == 0)
+        put_bool(out, "disconnected", true);
+}
+
 /* Who says that it does not answer, this node included, and for how long. */
 static void put_doubts(struct hs_page_text *out, const struct view *v, const struct hs_topo_node *n)
 {
@@ -127,9 +152,6 @@ static void put_doubts(struct hs_page_text *out, const struct view *v, const str
 static void put_node(struct hs_page_text *out, const struct view *v, uint16_t ix)
 {
     const struct hs_topo_node *n = &v->topo->nodes[ix];
-    char address[HS_IP_LEN + 16];
-    snprintf(address, sizeof(address), "%s:%u@%u", n->ip, n->port != 0 ? n->port : n->tls_port,
-             n->cport);
     if (out->n > 0 && out->p[out->n - 1] == '}')
         hs_page_put(out, ",", 1);
     hs_page_put(out, "\n", 1); /* a node a line, for who reads it */
@@ -139,7 +161,7 @@ static void put_node(struct hs_page_text *out, const struct view *v, uint16_t ix
     put_text(out, "name", n->nodename);
     put_text(out, "hostname", n->hostname);
     put_text(out, "zone", n->zone);
-    put_text(out, "address", address);
+    put_address(out, n);
     json_key(out, "shard");
     json_text(out, n->shard_id, n->shard_id[0] == '\0' ? 0 : HS_ID_LEN);
     put_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
@@ -150,9 +172,10 @@ static void put_node(struct hs_page_text *out, const struct view *v, uint16_t ix
     put_guard(out, v, &n->id);
     put_number(out, "epoch", (int64_t)hs_topo_epoch(v->topo, ix));
     put_doubts(out, v, n);
+    put_evidence(out, v, n);
     if (!v->about->still && !v->about->without_links) {
         put_number(out, "offset", n->repl_offset);
-        if ((n->flags & HS_NODE_MYSELF) == 0)
+        if ((n->flags & HS_NODE_MYSELF) == 0 && !v->topo->is_monitored)
             put_link(out, v, n);
     }
     json_close(out, '}');
@@ -214,6 +237,46 @@ static void put_crowd(struct hs_page_text *out, const struct hs_topo *t, const c
     json_close(out, '}');
 }
 
+static void put_self(struct hs_page_text *out, const struct hs_page_about *about)
+{
+    json_key(out, "self");
+    json_open(out, '{');
+    json_key(out, "id");
+    json_id(out, &about->self->id);
+    put_text(out, "name", about->self->nodename);
+    put_address(out, about->self);
+    put_text(out, "version", HS_VERSION);
+    put_number(out, "uptime_ms", about->uptime_ms);
+    json_close(out, '}');
+}
+
+static void put_monitor(struct hs_page_text *out, const struct hs_page_monitor *m)
+{
+    json_key(out, "monitor");
+    json_open(out, '{');
+    put_text(out, "state", m->state);
+    put_bool(out, "stale", m->is_stale);
+    if (m->age_ms >= 0)
+        put_number(out, "age_ms", m->age_ms);
+    json_key(out, "problems");
+    json_open(out, '[');
+    for (uint32_t i = 0; i < m->problems_n; i++)
+        json_str(out, m->problems[i]);
+    json_close(out, ']');
+    json_close(out, '}');
+}
+
+static void put_guards(struct hs_page_text *out, const struct hs_page_guards *g)
+{
+    json_key(out, "guards");
+    json_open(out, '{');
+    put_number(out, "known", g->known);
+    put_number(out, "up", g->up);
+    put_number(out, "paused_s", g->paused_s);
+    put_bool(out, "can_act", g->can_act);
+    json_close(out, '}');
+}
+
 void hs_page_put_cluster(struct hs_page_text *out, const struct hs_topo *t,
                          const struct hs_page_about *about)
 {
@@ -227,7 +290,14 @@ void hs_page_put_cluster(struct hs_page_text *out, const struct hs_topo *t,
         put_number(out, "events", (int64_t)about->events);
         put_number(out, "taken_ms", t->taken_ms);
     }
-    put_text(out, "state", t->ok ? "ok" : "fail");
+    if (about->self != NULL)
+        put_self(out, about);
+    if (about->monitor != NULL)
+        put_monitor(out, about->monitor);
+    if (about->guard != NULL)
+        put_guards(out, about->guard);
+    bool is_stale = about->monitor != NULL && about->monitor->is_stale;
+    put_text(out, "state", t->ok && !is_stale ? "ok" : "fail");
     put_number(out, "epoch", (int64_t)t->current_epoch);
     put_number(out, "node_timeout_ms", about->node_timeout_ms);
     put_number(out, "voters", t->size);

@@ -56,7 +56,8 @@ class Metrics(unittest.TestCase):
         return status, body.decode()
 
     def test_the_page_parses_and_is_the_table_of_the_documentation(self):
-        documented = dict((name, kind) for name, kind, _ in pages_names())
+        documented = {name: kind for name, kind, _ in pages_names()
+                      if not name.startswith("hearsay_monitor_")}  # see tests/page/test_status.py
         self.node()
         self.assertEqual({name: kind for name, kind in documented.items()
                           if not name.startswith("hearsay_guard_")}, self.scrape().types)

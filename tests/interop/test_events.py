@@ -139,7 +139,7 @@ class Failover(Case):
         c = Cluster(self, "hhrr")
         h0, h1, r0, r1 = c.nodes
         c.form().wait_formed()
-        self.assertIn("nobody doubts it", why(h0, r0)["why"])
+        self.assertIn("no failure reports", why(h0, r0)["why"])
         r0.kill()
         c.wait_flag(r0, "fail", True, 4 * T + 5)
         c.wait(lambda: len(why(h0, r0)["accusers"]) == 2, 4 * T + 5, "both others accuse it")

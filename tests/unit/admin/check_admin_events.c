@@ -117,11 +117,11 @@ END_TEST
 
 START_TEST(pushes_need_RESP3_and_patterns_without_blanks)
 {
-    ck_line("HEARSAY EVENTS ON", "-ERR HEARSAY EVENTS sends pushes, which RESP2 has not: say HELLO "
-                                 "3 first, or PSUBSCRIBE __hearsay__:*");
+    ck_line("HEARSAY EVENTS ON",
+            "-ERR HEARSAY EVENTS ON needs RESP3: send HELLO 3 first, or PSUBSCRIBE __hearsay__:*");
     fake_run("HELLO 3");
     ck_line("HEARSAY EVENTS ON \"a b\"",
-            "-ERR a pattern of event names is not empty and has no blanks");
+            "-ERR an event pattern must not be empty or contain spaces");
     ck_assert_str_eq(fake_run("HEARSAY EVENTS MAYBE"),
                      "-ERR unknown subcommand or wrong number of arguments for 'EVENTS'. Try "
                      "HEARSAY HELP.\r\n");
@@ -176,7 +176,7 @@ START_TEST(as_many_last_events_as_the_journal_has)
     for (int i = 0; i < 4; i++) {
         char line[40];
         snprintf(line, sizeof(line), "HEARSAY EVENTS LAST %s", wrong[i]);
-        ck_line(line, "-ERR LAST takes how many events to show, up to 4096");
+        ck_line(line, "-ERR the count for LAST must be between 1 and 4096");
     }
 }
 END_TEST
@@ -303,14 +303,14 @@ START_TEST(why_tells_what_keeps_a_verdict)
     n->fail_ms = 95000;
     n->ping_sent_ms = 80000;
     n->link_to_ms = 0;
-    ck_assert(says(why(B, 0), "FAIL stays: no connection to it can be made"));
+    ck_assert(says(why(B, 0), "FAIL stays: no connection to the node can be made"));
     n->link_to_ms = 96000;
-    ck_assert(says(why(B, 0), "FAIL stays: it is connected but does not answer"));
+    ck_assert(says(why(B, 0), "FAIL stays: the node is connected but does not answer"));
     n->ping_sent_ms = 0;
     n->heard_to_ms = 99000;
-    ck_assert(says(why(B, 0), "FAIL stays for 25000 ms more although it answers"));
+    ck_assert(says(why(B, 0), "FAIL stays for 25000 ms more although the node answers"));
     n->slots_n = 0;
-    ck_assert(says(why(B, 0), "FAIL is lifted with its next answer"));
+    ck_assert(says(why(B, 0), "FAIL is cleared with the node's next answer"));
     ck_assert(says(why(B, 0), "$7\r\nmissing\r\n:0\r\n"));
 }
 END_TEST
@@ -319,14 +319,16 @@ START_TEST(why_of_the_unknown_the_sound_and_oneself)
 {
     ck_line("HEARSAY WHY 1234", "-ERR Unknown node 1234");
     ck_assert_uint_eq(fake.requests_n, 0);
-    ck_assert(says(why(B, 0), "nobody doubts it"));
-    ck_assert(says(why(B, 1), "not suspected here: it answers this node"));
-    ck_assert(says(why("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", 0), "this is the node you ask"));
+    ck_assert(says(why(B, 0), "healthy: there are no failure reports"));
+    ck_assert(says(why(B, 1), "not suspected here: the node is reachable"));
+    ck_assert(
+        says(why("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", 0), "this is the node that you"));
     fake.topo->taken_ms = 100000;
     fake.view.conf.node_timeout_ms = 15000;
     fake.topo->nodes[1].ping_sent_ms = 92000;
-    ck_assert(says(why(B, 0), "doubts it yet: it has not answered for 8000 ms, and is suspected "
-                              "after 15000"));
+    ck_assert(says(why(B, 0),
+                   "not suspected yet: the node has not answered for 8000 ms, and is suspected "
+                   "after 15000"));
 }
 END_TEST
 
