@@ -94,6 +94,7 @@ START_TEST(a_watch_only_member_gossips_only_about_nodes_that_link_to_it)
     boot->owner[1] = 1;
     s.conf.watch_only = _i;
     solo_start(&s, boot);
+    solo_connect(&s, 2);
     ck_assert_uint_eq(named_to_first(), _i ? 0 : 1);
     arrives(HS_MSG_PING, &h, false);
     ck_assert_uint_eq(named_to_first(), 1);
