@@ -138,7 +138,10 @@ bool admin_refused_to_watcher(struct call *c, const char *instead)
     if (!hs_conf_watches_only(&c->view->conf))
         return false;
     admin_error(c->s, "ERR This node only watches the cluster and keeps no data (%s): %s",
-                c->view->conf.watch_only ? "cluster-watch-only yes" : "it is a guard", instead);
+                c->view->conf.watch_only             ? "cluster-watch-only yes"
+                : c->view->conf.guard != HS_GUARD_NO ? "it is a guard"
+                                                     : "it is a monitor",
+                instead);
     return true;
 }
 

@@ -184,6 +184,24 @@ static bool is_served_here(struct call *c, const struct placed *p)
     return false;
 }
 
+/* Lettuce sends a script without keys to the member with the fewest clients, which is usually a
+ * guard. Any master can run it, and cluster clients follow MOVED. */
+static bool is_passed_on(struct call *c)
+{
+    const struct hs_topo *t = c->view->topo;
+    if (!admin_reader(c->s, c->view).from_watcher || strcmp(c->cmd->group, "scripting") != 0)
+        return false;
+    for (uint16_t slot = 0; slot < HS_SLOTS; slot++) {
+        uint16_t owner = t->owner[slot];
+        if (owner != HS_TOPO_NONE && owner != 0 &&
+            (t->nodes[owner].flags & (HS_NODE_PFAIL | HS_NODE_FAIL)) == 0) {
+            redirect(c, "MOVED", slot, owner);
+            return true;
+        }
+    }
+    return false;
+}
+
 void admin_keys_run(struct call *c)
 {
     struct placed p = {0};
@@ -193,6 +211,8 @@ void admin_keys_run(struct call *c)
     }
     c->rejected = true;
     if ((p.keys_n != 0 && !is_served_here(c, &p)) || !admin_allowed_to_subscriber(c))
+        return;
+    if (p.keys_n == 0 && is_passed_on(c))
         return;
     c->rejected = false;
     admin_error(c->s, "ERR hearsay keeps no data");

@@ -56,6 +56,16 @@ START_TEST(a_watcher_calls_itself_nobodys_replica_unless_it_has_slots)
 }
 END_TEST
 
+START_TEST(a_watcher_sends_a_script_without_keys_to_a_master)
+{
+    ck_line("eval return 0", "-ERR hearsay keeps no data");
+    fake.view.conf.watch_only = true;
+    const char *reply = fake_run("eval return 0");
+    ck_assert_int_eq(strncmp(reply, "-MOVED ", 7), 0);
+    ck_assert_ptr_null(strstr(reply, ":7000"));
+}
+END_TEST
+
 START_TEST(who_wants_a_file_only_gets_one_without_keys)
 {
     static const char rdb[] = "$18\r\nREDIS0006\xff\0\0\0\0\0\0\0"; /* and one more zero */
@@ -82,6 +92,7 @@ int main(void)
         a_watcher_takes_no_slots_and_no_master,
         a_guard_is_a_watcher,
         a_watcher_calls_itself_nobodys_replica_unless_it_has_slots,
+        a_watcher_sends_a_script_without_keys_to_a_master,
         who_wants_a_file_only_gets_one_without_keys,
     };
     return hs_test_main(fake_suite("admin_watcher", tests, sizeof(tests) / sizeof(tests[0])));
