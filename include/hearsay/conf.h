@@ -12,7 +12,7 @@
 
 enum { HS_BIND_MAX = 16, HS_PATH_MAX = 1024, HS_RANGES_MAX = 64, HS_RANGE_LEN = 64 };
 enum { HS_JOIN_MAX = 12, HS_HOST_LEN = 256 };
-enum { HS_USERS_MAX = 128, HS_USERS_LEN = 16384 }; /* of all; one more is refused */
+enum { HS_USERS_MAX = 1024, HS_USERS_LEN = 131072 }; /* of all; one more is refused */
 
 enum hs_endpoint_type { HS_ENDPOINT_IP, HS_ENDPOINT_HOSTNAME, HS_ENDPOINT_UNKNOWN };
 
@@ -183,9 +183,13 @@ int hs_conf_check_values(const struct hs_conf *c, char *why, size_t why_n);
 /* As it is from the root, for messages: who reads them is somewhere else. */
 void hs_conf_full_path(const char *path, char *buf, size_t n);
 
+/* A guard or monitor also needs its keys to reach servers that use TLS for clients only. */
 static inline bool hs_conf_has_tls(const struct hs_conf *c)
 {
-    return c->tls_port != 0 || c->tls_cluster;
+    bool dials = (c->guard != HS_GUARD_NO || c->monitor_n > 0) && c->tls_cert_file[0] != '\0' &&
+                 c->tls_key_file[0] != '\0' &&
+                 (c->tls_ca_cert_file[0] != '\0' || c->tls_ca_cert_dir[0] != '\0');
+    return c->tls_port != 0 || c->tls_cluster || dials;
 }
 
 /* Where the cluster bus listens: cluster-port, or 10000 above the client port. */

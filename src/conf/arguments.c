@@ -136,6 +136,26 @@ static void warn_guard(struct conf_loader *l)
                      "in without: set the same requirepass on all guards");
 }
 
+/* As in Redis, the line wins. An operator who set requirepass believes the node is protected. */
+static void warn_default_user(struct conf_loader *l)
+{
+    struct hs_user u;
+    char hash[HS_HASH_LEN];
+    const char *password = l->c->requirepass;
+    if (password[0] == '\0' || hs_conf_user(l->c, "default", 7) == NULL)
+        return;
+    hs_user_get(l->c, "default", 7, &u);
+    hs_conf_hash(password, strlen(password), hash);
+    if (!u.is_on || strstr(u.part[HS_USER_PASSWORDS], hash) != NULL)
+        return;
+    hs_conf_warn(l->r, &l->r->users[conf_user_ix(l->c, "default", 7)],
+                 strstr(u.part[HS_USER_FLAGS], "nopass") != NULL
+                     ? "'user default' overrides requirepass: clients need NO password. Replace "
+                       "'nopass' with '>PASSWORD' in this line"
+                     : "'user default' overrides requirepass: clients cannot log in with that "
+                       "password. Add '>PASSWORD' to this line to accept it");
+}
+
 int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result *r)
 {
     char real[PATH_MAX];
@@ -156,6 +176,7 @@ int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result
     if (argc > first && !options(&l, argc - first, argv + first))
         return -1;
     settle(&l);
+    warn_default_user(&l);
     warn_guard(&l);
     return 0;
 }

@@ -102,6 +102,8 @@ struct conf_loader {
 /* The error, after the place it is about. Returns false. */
 bool conf_refuse(struct conf_loader *l, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void conf_warn(struct conf_loader *l, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* The position of an existing user in c->users. */
+uint32_t conf_user_ix(const struct hs_conf *c, const char *name, size_t n);
 /* A directive and its values. */
 bool conf_load_words(struct conf_loader *l, const struct hs_arg *args, int n);
 bool conf_load_file(struct conf_loader *l, const char *path);
@@ -118,6 +120,13 @@ size_t conf_value_get(const struct hs_conf *c, const struct conf_row *row, char 
 /* number.c: a number of that base; a number of bytes, with or without a unit. */
 bool conf_whole(const char *text, int base, int64_t *out);
 bool conf_memory(const char *text, int64_t *out);
+/* A time as a whole number of `unit` ("us", "ms" or "s"): a plain number, or one with a unit such
+ * as 5s or 1.5m. */
+bool conf_duration(const char *text, const char *unit, int64_t *out);
+/* value.c: whether the row takes a time. */
+bool conf_is_duration(const struct conf_row *row);
+/* Whether values above the maximum are lowered to it, because earlier versions accepted them. */
+bool conf_is_capped(const struct conf_row *row);
 /* hosts.c: a list of up to HS_JOIN_MAX hosts between its text and its fields. */
 bool conf_hosts_parse(struct hs_conf_host *out, uint32_t *out_n, const char *text, char *why,
                       size_t why_n);

@@ -5,7 +5,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -42,15 +41,14 @@ static int group(const char **text, char words[WORDS][WORD_MAX])
 
 static const char *set_group(struct hs_conf_limit *limits, char words[WORDS][WORD_MAX])
 {
-    char *end;
+    int64_t seconds = 0;
     int64_t hard = 0;
     int64_t soft = 0;
     int class = class_of(words[0]);
     if (class < 0)
         return "Invalid client class specified in buffer limit configuration.";
-    unsigned long seconds = strtoul(words[3], &end, 10);
-    if (!conf_memory(words[1], &hard) || !conf_memory(words[2], &soft) || *end != '\0' ||
-        end == words[3] || words[3][0] == '-' || seconds > INT32_MAX)
+    if (!conf_memory(words[1], &hard) || !conf_memory(words[2], &soft) ||
+        !conf_duration(words[3], "s", &seconds) || seconds < 0 || seconds > INT32_MAX)
         return "Error in hard, soft or soft_seconds setting in buffer limit configuration.";
     limits[class] = (struct hs_conf_limit){
         .hard = (uint64_t)hard, .soft = (uint64_t)soft, .soft_s = (uint32_t)seconds};

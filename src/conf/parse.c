@@ -135,6 +135,10 @@ static bool is_list(const struct conf_row *row)
 
 static void warn_of_value(struct conf_loader *l, const struct conf_row *row, const char *value)
 {
+    int64_t v;
+    if (conf_is_capped(row) && conf_duration(value, "s", &v) && v > row->max)
+        conf_warn(l, "'%s %.200s' is above the maximum; using %lld", row->name, value,
+                  (long long)row->max);
     /* Stock servers take a name, and connect to it. */
     if (row->off == offsetof(struct hs_conf, announce_ip) && value[0] != '\0' &&
         !hs_wire_ip_valid(value))
@@ -193,7 +197,7 @@ static void warn_of_first(struct conf_loader *l, uint32_t i, const char *before)
                   row->name, (unsigned)l->line, is_list(row) ? ". Name all in one line" : "");
 }
 
-/* " (1-100 ms; default 50)": "15s" was meant well. */
+/* " (1-100 ms; default 50)" */
 static void put_amounts(const struct conf_row *row, char *buf, size_t n)
 {
     char range[64];
@@ -233,12 +237,12 @@ static bool directive(struct conf_loader *l, const char *name, const char *value
     return true;
 }
 
-/* Which line of all users it is. */
-static uint32_t user_ix(const struct hs_conf *c, const struct hs_arg *name)
+uint32_t conf_user_ix(const struct hs_conf *c, const char *name, size_t n)
 {
     uint32_t ix = 0;
-    for (const char *p = c->users; p < hs_conf_user(c, name->p, name->n); p++)
-        ix += *p == '\n';
+    const char *rules = hs_conf_user(c, name, n);
+    for (const char *p = strchr(c->users, '\n'); p < rules; p = strchr(p + 1, '\n'))
+        ix++;
     return ix;
 }
 
@@ -260,7 +264,7 @@ static bool load_user(struct conf_loader *l, const struct hs_arg *args, int n)
     const char *why = hs_user_put(l->c, args[0].p, args[0].n, &u);
     if (why != NULL)
         return conf_refuse(l, "user '%.100s': %s", args[0].p, why);
-    struct hs_conf_place *place = &l->r->users[user_ix(l->c, &args[0])];
+    struct hs_conf_place *place = &l->r->users[conf_user_ix(l->c, args[0].p, args[0].n)];
     struct conf_loader first = *l;
     first.line = place->line;
     if (!is_new && l->file != 0 && place->file == l->file)

@@ -353,10 +353,10 @@ const struct conf_row conf_table[] = {
            LIVE, "Replace a master that was silent for so long; 0 leaves it to the servers."),
     TEXT(CONF_GUARD, "guard-fence-script", guard_fence_script, NULL, "", ONCE,
          "A program that exits with 0 if a silent master's host is surely off."),
-    NUMBER(CONF_GUARD, "guard-block-period", NULL, guard_block_period_s, 0, INT32_MAX, "60", "s",
+    NUMBER(CONF_GUARD, "guard-block-period", NULL, guard_block_period_s, 0, 2000000, "60", "s",
            LIVE, "How long a node that was replaced is left alone."),
-    NUMBER(CONF_GUARD, "guard-max-failovers", NULL, guard_max_failovers, 1, INT32_MAX, "20",
-           "a minute", LIVE, "The most masters replaced in the cluster; above it the guards hold."),
+    NUMBER(CONF_GUARD, "guard-max-failovers", NULL, guard_max_failovers, 1, 1024, "20", "a minute",
+           LIVE, "The most masters replaced in the cluster; above it the guards hold."),
 
     OTHER(CONF_OURS, CONF_RANGES, "bus-allow", bus_allow, 0, 0, "auto", "networks", LIVE,
           "Who may connect to the bus port: CIDRs, 'private'; auto is private without TLS."),

@@ -334,9 +334,9 @@ const char *hs_user_put(struct hs_conf *c, const char *name, size_t n, const str
     if (!reads_back(text))
         return syntax;
     if (old_n == 0 && users_n(c) == HS_USERS_MAX)
-        return "there is room for 128 users: delete one first (ACL DELUSER, or its 'user' line)";
+        return "there is room for 1024 users: delete one first (ACL DELUSER, or its 'user' line)";
     if (strlen(c->users) - old_n + new_n >= HS_USERS_LEN)
-        return "the names and rules of all users take 16383 characters at most: name categories "
+        return "the names and rules of all users take 131071 characters at most: name categories "
                "(+@read) instead of commands, or delete a user";
     memmove(line + new_n, line + old_n, strlen(line + old_n) + 1);
     memcpy(line, name, n);

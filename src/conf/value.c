@@ -50,6 +50,18 @@ static int64_t load(const struct hs_conf *c, const struct conf_row *row)
     return v;
 }
 
+bool conf_is_duration(const struct conf_row *row)
+{
+    return strcmp(row->unit, "us") == 0 || strcmp(row->unit, "ms") == 0 ||
+           strcmp(row->unit, "s") == 0;
+}
+
+bool conf_is_capped(const struct conf_row *row)
+{
+    return row->off == offsetof(struct hs_conf, guard_max_failovers) ||
+           row->off == offsetof(struct hs_conf, guard_block_period_s);
+}
+
 static bool set_number(struct hs_conf *c, const struct conf_row *row, const char *text, char *why,
                        size_t why_n)
 {
@@ -58,8 +70,11 @@ static bool set_number(struct hs_conf *c, const struct conf_row *row, const char
         return refuse(why, why_n, "argument must be a memory value");
     if (row->kind == CONF_OCTAL && !conf_whole(text, 8, &v))
         return refuse(why, why_n, "argument couldn't be parsed as an octal number");
-    if (row->kind == CONF_INT && !conf_whole(text, 10, &v))
+    if (row->kind == CONF_INT &&
+        !(conf_is_duration(row) ? conf_duration(text, row->unit, &v) : conf_whole(text, 10, &v)))
         return refuse(why, why_n, "argument couldn't be parsed into an integer");
+    if (conf_is_capped(row) && v > row->max && v <= INT32_MAX)
+        v = row->max;
     if (v < row->min || v > row->max) {
         if (row->kind == CONF_OCTAL) {
             snprintf(why, why_n, "argument must be between %" PRIo64 " and %" PRIo64 " inclusive",

@@ -106,7 +106,7 @@ static const struct {
     {"bind\n", "bind takes at least one value"},
     {"port x\n",
      "'port x': argument couldn't be parsed into an integer (0-65535 port; default 6379)"},
-    {"cluster-node-timeout 15s\n", "integer (1-2147483647 ms; default 15000)"},
+    {"cluster-node-timeout 15sec\n", "integer (1-2147483647 ms; default 15000)"},
     {"requirepass \"open\n", "main.conf:1: unbalanced quotes"},
     {"guard-auth-pass my secret\n", "'guard-auth-pass ...': guard-auth-pass takes one value"},
     {"metrics-password my secret\n", "'metrics-password ...': metrics-password takes one"},

@@ -113,7 +113,7 @@ START_TEST(numbers_keep_to_their_ranges_at_both_ends)
             /* One more than the largest has no signed type. */
             snprintf(text, sizeof(text), "%llu",
                      (unsigned long long)row->max + (unsigned long long)d);
-            ck_assert_int_eq(set(row->name, text), d > 0 ? -1 : 0);
+            ck_assert_int_eq(set(row->name, text), d > 0 && !conf_is_capped(row) ? -1 : 0);
         }
         ck_assert_str_ne(why, "");
         snprintf(text, sizeof(text), "%lld", (long long)row->max);
@@ -130,7 +130,19 @@ static const struct {
     {"protected-mode", "NO", "no", NULL},
     {"protected-mode", "1", NULL, "argument must be 'yes' or 'no'"},
     {"cluster-node-timeout", "5000", "5000", NULL},
-    {"cluster-node-timeout", "5s", NULL, "argument couldn't be parsed into an integer"},
+    {"cluster-node-timeout", "5s", "5000", NULL},
+    {"cluster-node-timeout", "1.5M", "90000", NULL},
+    {"cluster-node-timeout", "250ms", "250", NULL},
+    {"cluster-node-timeout", "5x", NULL, "argument couldn't be parsed into an integer"},
+    {"cluster-node-timeout", "1.5", NULL, "argument couldn't be parsed into an integer"},
+    {"cluster-node-timeout", "30d", NULL, "between 1 and 2147483647"},
+    {"cluster-node-timeout", "99999999999999999d", NULL, "couldn't be parsed"},
+    {"cluster-blacklist-ttl", "2h", "7200", NULL},
+    {"cluster-blacklist-ttl", "1500ms", NULL, "couldn't be parsed"},
+    {"slowlog-log-slower-than", "10ms", "10000", NULL},
+    {"maxclients", "5s", NULL, "couldn't be parsed"},
+    {"guard-max-failovers", "2147483647", "1024", NULL},
+    {"guard-block-period", "2147483647", "2000000", NULL},
     {"cluster-node-timeout", "", NULL, "argument couldn't be parsed into an integer"},
     {"bind", "fe80::1%eth0 -FEbf:0::1%2 fe8::1", "fe80::1%eth0 -FEbf:0::1%2 fe8::1", NULL},
     {"bind", "fe80::1", NULL, "a link-local address needs its interface, as in fe80::1%eth0"},
@@ -174,7 +186,7 @@ static const struct {
     {"client-output-buffer-limit", "nosuch 1 2 3", NULL, "Invalid client class"},
     {"client-output-buffer-limit", "pubsub -1 2 3", NULL, "Error in hard, soft"},
     {"client-output-buffer-limit", "pubsub 1 2 -3", NULL, "Error in hard, soft"},
-    {"client-output-buffer-limit", "pubsub 1 2 3s", NULL, "Error in hard, soft"},
+    {"client-output-buffer-limit", "pubsub 1 2 3x", NULL, "Error in hard, soft"},
     {"bind", "local/host", NULL, "host names"},
     {"bind", "1.1.1.1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1", NULL, "Too many bind addresses"},
     {"join", "a:7000 b_1  10.0.0.1:1 ::1 [::2] [::3]:7001",

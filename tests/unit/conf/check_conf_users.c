@@ -122,7 +122,7 @@ START_TEST(there_is_room_for_so_many_users_and_rules)
         snprintf(name, sizeof(name), "user%d", i);
         ck_assert_ptr_null(set_user(name, "on"));
     }
-    ck_assert_ptr_nonnull(strstr(set_user("more", "on"), "room for 128 users"));
+    ck_assert_ptr_nonnull(strstr(set_user("more", "on"), "room for 1024 users"));
     ck_assert_ptr_null(set_user("user5", "on nopass"));
     hs_user_drop(&conf, "user7", 5);
     ck_assert_ptr_null(set_user("more", "on"));
@@ -142,7 +142,7 @@ START_TEST(there_is_room_for_so_many_users_and_rules)
         snprintf(name, sizeof(name), "user%d", 10 + fit++);
         why = set_user(name, rule);
     }
-    ck_assert_ptr_nonnull(strstr(why, "16383 characters"));
+    ck_assert_ptr_nonnull(strstr(why, "131071 characters"));
     ck_assert_int_ge(fit, 5);
     ck_assert_uint_lt(strlen(conf.users), HS_USERS_LEN);
 }
@@ -150,12 +150,12 @@ END_TEST
 
 START_TEST(a_file_with_too_much_is_refused_with_the_line_the_bound_and_what_to_do)
 {
-    static char text[20000];
+    static char text[2 * HS_USERS_LEN];
     char *to = text;
     for (int i = 0; i <= HS_USERS_MAX; i++)
         to += sprintf(to, "user u%d on\n", i);
     ck_assert_int_eq(LOAD((char *)file("main.conf", text)), -1);
-    assert_why("main.conf:129: user 'u128': there is room for 128 users: delete one first");
+    assert_why("main.conf:1025: user 'u1024': there is room for 1024 users: delete one first");
     to = text + sprintf(text, "user u on");
     for (int i = 0; i < 200; i++)
         to += sprintf(to, " ~key:pattern-%d", i);
@@ -163,10 +163,10 @@ START_TEST(a_file_with_too_much_is_refused_with_the_line_the_bound_and_what_to_d
     assert_why("main.conf:1: user 'u', rule '~key:pattern-126': a user's commands take 2047 "
                "characters at most");
     to = text;
-    for (int i = 0; i < 9; i++)
+    for (int i = 0; i < 65; i++)
         to += sprintf(to, "user u%d ~%02000d\n", i, i);
     ck_assert_int_eq(LOAD((char *)file("main.conf", text)), -1);
-    assert_why("main.conf:9: user 'u8': the names and rules of all users take 16383 characters");
+    assert_why("main.conf:65: user 'u64': the names and rules of all users take 131071 characters");
 }
 END_TEST
 
@@ -218,6 +218,12 @@ START_TEST(the_default_user_has_requirepass_until_it_is_given_rules)
     ck_assert_int_eq(LOAD("--user", "default", "on", ">password", "+@read", "--requirepass", "pw"),
                      0);
     ck_assert_str_eq(conf.users, "default on " HASH_PASSWORD " resetchannels -@all +@read\n");
+    ck_assert_uint_eq(result.warnings_n, 1);
+    ck_assert_ptr_nonnull(strstr(result.warnings[0], "'user default' overrides requirepass"));
+    ck_assert_int_eq(LOAD("--user", "default", "on", "nopass", "--requirepass", "pw"), 0);
+    ck_assert_ptr_nonnull(strstr(result.warnings[0], "clients need NO password"));
+    ck_assert_int_eq(LOAD("--user", "default", "on", ">pw", "+@read", "--requirepass", "pw"), 0);
+    ck_assert_uint_eq(result.warnings_n, 0);
     /* From then on CONFIG SET requirepass changes that user's, as in stock servers. */
     uint32_t i = hs_conf_find("requirepass", 11);
     ck_assert_int_eq(hs_conf_set(&conf, i, "pw", 2, why, sizeof(why)), 0);
