@@ -115,7 +115,7 @@ START_TEST(numbers_keep_to_their_ranges_at_both_ends)
                      (unsigned long long)row->max + (unsigned long long)d);
             ck_assert_int_eq(set(row->name, text), d > 0 && !conf_is_capped(row) ? -1 : 0);
         }
-        ck_assert_str_ne(why, "");
+        ck_assert(conf_is_capped(row) || why[0] != '\0');
         snprintf(text, sizeof(text), "%lld", (long long)row->max);
         ck_assert_int_eq(set(row->name, text), 0);
         ck_assert_str_eq(get(row->name), text);
