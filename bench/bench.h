@@ -69,6 +69,7 @@ struct options {
 
 /* Parses argv; false if there is nothing to run, with *status for exit(). */
 bool options_parse(struct options *o, int argc, char **argv, int *status);
+void help_print(void);
 const char *mode_name(enum mode m);
 
 /* ---- what the peers are (world.c); read-only once built ---- */

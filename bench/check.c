@@ -47,7 +47,7 @@ static bool check_entry(struct worker *w, const uint8_t *g)
     uint16_t flags = hs_get16(g + HS_G_FLAGS);
 
     if (peer == HS_NIL) {
-        fault(w, BAD_ENTRY_ID, "gossip about %.40s, who is nobody", (const char *)g);
+        fault(w, BAD_ENTRY_ID, "gossip about unknown node %.40s", (const char *)g);
         return false;
     }
     if (memcmp(g + HS_G_IP, world->entries + (size_t)peer * HS_GOSSIP_LEN + HS_G_IP,
@@ -63,7 +63,7 @@ static bool check_entry(struct worker *w, const uint8_t *g)
     w->seen[peer] = w->serial;
     if ((flags & (HS_NODE_PFAIL | HS_NODE_FAIL)) != 0 &&
         atomic_load_explicit(&w->b->suspected[peer], memory_order_relaxed) == ALIVE)
-        fault(w, BAD_SUSPECT, "peer %u is suspected (flags %u) and answers", peer, flags);
+        fault(w, BAD_SUSPECT, "peer %u is suspected (flags %u) although it replies", peer, flags);
     return (flags & HS_NODE_PFAIL) != 0;
 }
 
@@ -86,14 +86,14 @@ static void check_gossip(struct worker *w, const struct hs_view *v)
     if (atomic_load_explicit(&w->b->phase, memory_order_relaxed) < PHASE_WARM)
         return; /* it does not know everybody yet */
     if (healthy > wanted || healthy < least_entries(w->b))
-        fault(w, BAD_COUNT, "%u gossip entries where a stock node has %u", healthy, wanted);
+        fault(w, BAD_COUNT, "%u gossip entries where Redis sends %u", healthy, wanted);
 }
 
 void check_frame(struct worker *w, struct conn *c, const struct hs_view *v)
 {
     if ((v->marks & HS_VIEW_LIGHT) != 0) {
         if (!w->b->o->light || v->type != HS_MSG_PUBLISH) {
-            fault(w, BAD_FRAME, "a light frame of type %u, to a peer that never said it reads it",
+            fault(w, BAD_FRAME, "a light frame of type %u, to a peer that did not announce support",
                   v->type);
         }
         return; /* it names neither its sender nor anybody else */

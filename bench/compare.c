@@ -170,7 +170,8 @@ static int one(const struct options *given, uint32_t which, uint32_t n, struct f
     pid_t pid;
 
     if (mkdtemp(dir) == NULL) {
-        fprintf(stderr, "hearsay-bench: no directory for a server: %s\n", strerror(errno));
+        fprintf(stderr, "hearsay-bench: cannot create a directory for the server: %s\n",
+                strerror(errno));
         return 2;
     }
     o.port = (uint16_t)(PORT_FIRST + ((uint32_t)getpid() * 16 + n) % PORTS_N);
@@ -183,7 +184,7 @@ static int one(const struct options *given, uint32_t which, uint32_t n, struct f
         status = measure(&o, out);
         stop(pid);
     } else {
-        fprintf(stderr, "hearsay-bench: it does not answer: see %s/log\n", dir);
+        fprintf(stderr, "hearsay-bench: the server did not answer PING. See %s/log\n", dir);
         if (pid > 0)
             stop(pid);
         return 2;

@@ -1,5 +1,6 @@
 /* options.c - the command line, and what a mode means where it says nothing. */
 #include <arpa/inet.h>
+#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -7,62 +8,6 @@
 #include "bench.h"
 
 enum { CLIENTS = 16 }; /* that read the topology */
-
-static const char usage[] =
-    "usage: hearsay-bench --target 127.0.0.1:PORT [options]\n"
-    "       hearsay-bench --compare 'COMMAND A' 'COMMAND B' [options]\n"
-    "\n"
-    "Plays all peers of a cluster to one fresh node (hearsayd, redis-server or\n"
-    "valkey-server) on loopback, checks every answer and measures.\n"
-    "\n"
-    "  --target HOST:PORT   the node's client port; its bus is at port + 10000\n"
-    "  --bus-port PORT      where its bus is instead\n"
-    "  --target-pid PID     its process; found through the port otherwise\n"
-    "  --peers N            virtual peers, 2 to 16000 (1000)\n"
-    "  --mode MODE          steady    each link sends a PING every half node timeout\n"
-    "                       flood     as many PINGs as --links and --window allow\n"
-    "                       storm     --kill percent of the peers die at once\n"
-    "                       publish   clients PUBLISH, the peers count what reaches them\n"
-    "                       topology  clients read CLUSTER SLOTS, SHARDS or NODES\n"
-    "                       join      only from nothing to all peers connected\n"
-    "                       echo      the same bytes to an --echo server: the floor. Those of\n"
-    "                                 a flood, of heartbeats with --full-rate, or of clients\n"
-    "                                 that read the topology with --reply\n"
-    "  --links L            peers with a connection of their own to the target\n"
-    "                       (flood 64, topology 0, else all)\n"
-    "  --window W           PINGs or commands in flight on each, 1 to 64 (flood 4,\n"
-    "                       publish 32, topology 1)\n"
-    "  --clients C          client connections (topology 16, publish 4)\n"
-    "  --threads N          threads of this tool (1)\n"
-    "  --warmup TIME        before measuring (2s; --full-rate: half a node timeout and 1s,\n"
-    "                       when the target's own PINGs are due)\n"
-    "  --duration TIME      of measuring (10s; storm: until all is over, at most five node\n"
-    "                       timeouts and 10s)\n"
-    "  --node-timeout MS    what the target is configured with (15000)\n"
-    "  --form-timeout TIME  for all peers to be connected (120s)\n"
-    "  --full-rate          the peers do not tell when they heard of each other, so\n"
-    "                       the target must PING each every half node timeout\n"
-    "  --kill PERCENT       storm: how many die (33%)\n"
-    "  --silent             storm: no peer reports the dead, so the target suspects them\n"
-    "                       all, and may not call one failed\n"
-    "  --fragmented         the peers' slots lie in turn, so that each is a range of its own\n"
-    "  --light              the peers read light headers, as Valkey 8 does (publish)\n"
-    "  --answer             the peers answer PING and INFO on their client port, 6379: what a\n"
-    "                       target with 'guard yes' asks servers\n"
-    "  --command WORD       topology: SLOTS, SHARDS or NODES (SLOTS)\n"
-    "  --payload BYTES      publish: size of a message, 1 to 4000 (64)\n"
-    "  --seed N             of identities, windows and victims (1)\n"
-    "  --json FILE          the figures, for machines\n"
-    "  --plot FILE.svg      rate and latency over time\n"
-    "  --compare A B        start each command in turn and print ratios; {port} and\n"
-    "                       {dir} in it are replaced\n"
-    "  --rounds N           of --compare (3)\n"
-    "  --echo PORT          be a server that sends back what it gets, for mode echo\n"
-    "  --reply BYTES        echo: every answer has so many bytes, said to both sides\n"
-    "  --help  --version\n"
-    "\n"
-    "TIME is a number with ms, s or m. Exit status: 0 all answers were right, 1 some\n"
-    "were wrong, 2 it could not be run.\n";
 
 static const char *const modes[MODES] = {
     [MODE_STEADY] = "steady",   [MODE_FLOOD] = "flood",       [MODE_STORM] = "storm",
@@ -109,21 +54,35 @@ static bool duration(const char *text, uint32_t *to)
     return true;
 }
 
+/* The emulated peers live on 127.1.0.0/16, so only a target on IPv4 loopback can reach them. */
+static bool resolve_loopback(const char *name, struct options *o)
+{
+    struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM}, *all;
+    bool found = false;
+
+    if (getaddrinfo(name, NULL, &hints, &all) != 0)
+        return false;
+    for (const struct addrinfo *a = all; a != NULL && !found; a = a->ai_next) {
+        struct sockaddr_in address;
+        memcpy(&address, a->ai_addr, sizeof(address));
+        found = ntohl(address.sin_addr.s_addr) >> 24 == 127 &&
+                inet_ntop(AF_INET, &address.sin_addr, o->host, sizeof(o->host)) != NULL;
+    }
+    freeaddrinfo(all);
+    return found;
+}
+
 static bool target(const char *text, struct options *o)
 {
     const char *colon = strchr(text, ':');
-    struct in_addr address;
+    char name[NI_MAXHOST];
     uint32_t port;
 
-    if (colon == NULL || (size_t)(colon - text) >= sizeof(o->host))
+    if (colon == NULL || !number32(colon + 1, 1, 65535, &port))
         return false;
-    memcpy(o->host, text, (size_t)(colon - text));
-    o->host[colon - text] = '\0';
-    if (inet_pton(AF_INET, o->host, &address) != 1 || ntohl(address.s_addr) >> 24 != 127 ||
-        !number32(colon + 1, 1, 65535, &port))
-        return false;
+    snprintf(name, sizeof(name), "%.*s", (int)(colon - text), text);
     o->port = (uint16_t)port;
-    return true;
+    return resolve_loopback(name, o);
 }
 
 static bool one_of(const char *text, const char *const *words, uint32_t n, uint32_t *which)
@@ -221,7 +180,7 @@ static const char *wanted(const char *name, char *buf, size_t n)
     static const struct {
         const char *name, *text;
     } rows[] = {
-        {"--target", "an IPv4 address of loopback and a port, such as 127.0.0.1:7000"},
+        {"--target", "a host on IPv4 loopback and a port, such as localhost:7100"},
         {"--bus-port", "a port, 1 to 65535"},
         {"--target-pid", "a process id"},
         {"--mode", "steady, flood, storm, publish, topology, join or echo"},
@@ -280,7 +239,7 @@ static bool stop(int *status, int code)
 
 static bool complain(int *status, const char *what, const char *about)
 {
-    fprintf(stderr, "hearsay-bench: %s '%s'; --help lists the options\n", what, about);
+    fprintf(stderr, "hearsay-bench: %s '%s'. See --help.\n", what, about);
     return stop(status, 2);
 }
 
@@ -291,8 +250,7 @@ static bool refuse_value(int *status, const char *name, const char *value)
 
     if (text == NULL) {
         return complain(status,
-                        value == NULL ? "an unknown option, or one without its value:"
-                                      : "an unknown option:",
+                        value == NULL ? "unknown option, or missing value for" : "unknown option",
                         name);
     }
     fprintf(stderr, "hearsay-bench: %s needs %s%s%s%s\n", name, text,
@@ -323,7 +281,7 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
                           .payload = payload};
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
-            fputs(usage, stdout);
+            help_print();
             return stop(status, 0);
         }
         if (strcmp(argv[i], "--version") == 0) {
@@ -352,7 +310,8 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
         }
     }
     if (o->port == 0 && o->compare[0] == NULL && o->echo_port == 0)
-        return complain(status, "nothing to measure: it needs", "--target 127.0.0.1:PORT");
+        return complain(status, "no target given. Name a fresh node with",
+                        "--target localhost:PORT");
     memset(payload, 'x', o->payload_len);
     by_mode(o);
     return true;

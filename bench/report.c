@@ -43,17 +43,18 @@ static void text_limits(FILE *f, const struct result *r)
     double cores = (double)sysconf(_SC_NPROCESSORS_ONLN);
     double used = (r->own_cpu_s + r->target_cpu_s) / r->measured_s + r->others;
 
-    fprintf(f, "this tool      %.0f %% of a core, its busiest thread %.0f %%; others %.0f %%\n",
+    fprintf(f,
+            "generator CPU  %.0f %% of a core (busiest thread %.0f %%); other processes %.0f %%\n",
             r->own_cpu_s / r->measured_s * 100, r->busiest * 100, r->others * 100);
     if (r->busiest > NEAR_LIMIT) {
-        fputs("               This tool is at its limit: the rate is its own, not the target's.\n"
+        fputs("               The load generator is saturated, so the target may be faster.\n"
               "               Use --threads, fewer --links or a smaller --window.\n",
               f);
     }
     if (used > NEAR_LIMIT * cores) {
         fprintf(f,
-                "               The machine is full (%.1f of %.0f cores): rate and latency are "
-                "what is left\n               of it; CPU per message still means something.\n",
+                "               The machine is saturated (%.1f of %.0f cores), which limits rate "
+                "and\n               latency. CPU time per message is still valid.\n",
                 used, cores);
     }
 }
@@ -61,14 +62,14 @@ static void text_limits(FILE *f, const struct result *r)
 static void text_storm(FILE *f, const struct options *o, const struct result *r)
 {
     if (o->silent) {
-        fprintf(f, "silent storm   %llu of %llu dead peers suspected, %llu called failed\n",
+        fprintf(f, "silent storm   %llu of %llu crashed peers suspected, %llu marked FAIL\n",
                 (unsigned long long)r->suspected_n, (unsigned long long)r->killed_n,
                 (unsigned long long)r->failed_n);
         return;
     }
     fprintf(f,
-            "storm          %llu of %llu dead peers marked FAIL, %llu of them told to a peer, the "
-            "last %.2f s\n               after their death (node timeout %.2f s)\n",
+            "storm          %llu of %llu crashed peers marked FAIL, %llu announced; the "
+            "last %.2f s\n               after the crash (node timeout %.2f s)\n",
             (unsigned long long)r->failed_n, (unsigned long long)r->killed_n,
             (unsigned long long)r->told_n, r->last_fail_s, o->node_timeout_ms / 1000.0);
 }
@@ -76,26 +77,26 @@ static void text_storm(FILE *f, const struct options *o, const struct result *r)
 static void text_measured(FILE *f, const struct options *o, const struct result *r)
 {
     fprintf(f, "%-14s %.0f/s for %.1f s\n", result_unit(o), result_rate(o, r), r->measured_s);
-    fprintf(f, "to the target  %.0f messages/s, %.0f gossip entries/s, %.1f MB/s\n", per_s(r, N_TX),
+    fprintf(f, "to target      %.0f messages/s, %.0f gossip entries/s, %.1f MB/s\n", per_s(r, N_TX),
             per_s(r, N_TX_ENTRIES), per_s(r, N_TX_BYTES) / 1e6);
-    fprintf(f, "from it        %.0f messages/s (%.0f PINGs), %.0f gossip entries/s, %.1f MB/s\n",
+    fprintf(f, "from target    %.0f messages/s (%.0f PINGs), %.0f gossip entries/s, %.1f MB/s\n",
             per_s(r, N_RX), per_s(r, N_PINGED), per_s(r, N_RX_ENTRIES),
             (per_s(r, N_RX_BYTES) + per_s(r, N_REPLY_BYTES)) / 1e6);
     if (o->answer)
-        fprintf(f, "asked of peers %.0f commands/s\n", per_s(r, N_ASKED));
+        fprintf(f, "peer commands  %.0f commands/s\n", per_s(r, N_ASKED));
     fprintf(f, "%-14s p50 %.0f  p90 %.0f  p99 %.0f  p99.9 %.0f  max %.0f us\n",
-            o->mode == MODE_TOPOLOGY ? "reply" : "PING to PONG", r->p50_us, r->p90_us, r->p99_us,
-            r->p999_us, r->max_us);
+            o->mode == MODE_TOPOLOGY ? "reply time" : "PING to PONG", r->p50_us, r->p90_us,
+            r->p99_us, r->p999_us, r->max_us);
     if (o->mode == MODE_STEADY && o->full_rate &&
         r->counts[N_PINGED] < r->counts[N_ANSWERED] / 4 * 3) {
-        fputs("               The target sent fewer PINGs than it was sent: CPU is less than at "
-              "full\n"
-              "               rate. Measure for half a node timeout, or leave --warmup out.\n",
+        fputs("               The target sent fewer PINGs than it received, so its CPU use "
+              "is\n"
+              "               understated. Measure for half a node timeout, or omit --warmup.\n",
               f);
     }
     if (r->target_known) {
         fprintf(f,
-                "target's CPU   %.1f %% of a core (user %.2f s, system %.2f s), %.2f s per "
+                "target CPU     %.1f %% of a core (user %.2f s, system %.2f s), %.2f s per "
                 "million %s\n",
                 r->target_cpu_s / r->measured_s * 100, r->target_user_s, r->target_system_s,
                 result_cost_us(o, r), result_unit(o));
@@ -112,13 +113,13 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
             mode_name(o->mode), o->peers, o->links, o->window, o->node_timeout_ms, o->threads,
             o->threads == 1 ? "" : "s", machine);
     if (o->mode == MODE_ECHO) {
-        fprintf(f, "echoed         %.0f/s, %.2f us of the server's CPU each\n", result_rate(o, r),
+        fprintf(f, "echoed         %.0f/s, %.2f us of server CPU each\n", result_rate(o, r),
                 result_cost_us(o, r));
         return;
     }
     fprintf(f,
             "joined         %llu peers in %.2f s, at most %llu connections in 100 ms, %.2f s of "
-            "its CPU\n",
+            "target CPU\n",
             (unsigned long long)r->formed, r->form_s, (unsigned long long)r->accept_max,
             r->form_cpu_s);
     if (o->mode != MODE_JOIN)
@@ -126,16 +127,16 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
     if (o->mode == MODE_STORM)
         text_storm(f, o, r);
     if (r->target_known) {
-        fprintf(f, "its memory     %.1f MB, at most %.1f MB\n", (double)r->rss_kb / 1024,
+        fprintf(f, "target memory  %.1f MB, peak %.1f MB\n", (double)r->rss_kb / 1024,
                 (double)r->peak_kb / 1024);
     } else {
-        fputs("its process was not found: no CPU or memory; say --target-pid\n", f);
+        fputs("The target's process was not found. For CPU and memory, use --target-pid.\n", f);
     }
     if (r->counts[N_CLOSED] > 0) {
-        fprintf(f, "links          %llu closed by the target while it was measured\n",
+        fprintf(f, "links          %llu closed by the target during the measurement\n",
                 (unsigned long long)r->counts[N_CLOSED]);
     }
-    fprintf(f, "wrong answers  %llu\n", (unsigned long long)r->faults);
+    fprintf(f, "wrong replies  %llu\n", (unsigned long long)r->faults);
 }
 
 static void json_number(FILE *f, const char *name, double v)

@@ -63,8 +63,8 @@ static int listen_for_all(uint16_t *port)
 static int too_few_files(const char *who, uint64_t allowed, uint64_t needed, uint64_t besides)
 {
     fprintf(stderr,
-            "hearsay-bench: %s may have %llu descriptors open and needs %llu: use --peers %llu at "
-            "most, fewer --links, or raise the limit where it is started (ulimit -n; as root up to "
+            "hearsay-bench: %s is limited to %llu file descriptors but needs %llu. Use at most "
+            "--peers %llu, use fewer --links, or raise the limit (ulimit -n; as root up to "
             "fs.nr_open; systemd: LimitNOFILE)\n",
             who, (unsigned long long)allowed, (unsigned long long)needed,
             (unsigned long long)(allowed > besides ? (allowed - besides) / 2 : 0));
@@ -89,7 +89,7 @@ static int prepare(struct bench *b, pid_t pid)
     if (b->o->answer)
         b->client_fd = listen_for_all(&port);
     if (b->client_fd < -1)
-        return refuse("cannot answer on port 6379 of loopback", strerror(-b->client_fd));
+        return refuse("--answer cannot listen on loopback port 6379", strerror(-b->client_fd));
     b->workers = calloc(b->o->threads, sizeof(*b->workers));
     b->suspected = calloc(b->o->peers, sizeof(*b->suspected));
     if (b->workers == NULL || b->suspected == NULL || !world_create(&b->world, b->o, cport))
@@ -274,7 +274,7 @@ static int phases(struct watch *w)
     }
     atomic_store(&b->phase, PHASE_LINK);
     if (!wait_for(w, N_LINKED, b->o->links, "linked"))
-        return refuse("not every link was answered in time", "see the target's log");
+        return refuse("the target did not reply on every link in time", "see the target's log");
     w->r->linked = count_sum(b, N_LINKED);
     if (b->o->mode == MODE_JOIN) {
         nap(b->o->warmup_ms); /* what it tells last is checked too */
@@ -292,7 +292,7 @@ static void tell_faults(const struct bench *b)
         for (uint32_t f = 0; f < FAULTS; f++) {
             uint64_t n = atomic_load(&b->workers[i].faults[f]);
             if (n > 0) {
-                fprintf(stderr, "wrong answer (%s, %llu times): %s\n", fault_name((enum fault)f),
+                fprintf(stderr, "wrong reply (%s, %llu times): %s\n", fault_name((enum fault)f),
                         (unsigned long long)n, b->workers[i].fault_text[f]);
             }
         }

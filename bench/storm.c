@@ -53,12 +53,13 @@ void storm_heard_fail(struct worker *w, const struct hs_view *v)
     uint8_t expected = DEAD;
 
     if (w->b->o->silent) {
-        fault(w, BAD_SUSPECT, "a FAIL about %.40s, whom nobody has reported",
+        fault(w, BAD_SUSPECT, "a FAIL about %.40s, which no peer reported",
               (const char *)v->frame + HS_HDR_LEN);
         return;
     }
     if (peer == HS_NIL || atomic_load(&w->b->suspected[peer]) == ALIVE) {
-        fault(w, BAD_SUSPECT, "a FAIL about %.40s, who lives", (const char *)v->frame + HS_HDR_LEN);
+        fault(w, BAD_SUSPECT, "a FAIL about %.40s, which is running",
+              (const char *)v->frame + HS_HDR_LEN);
         return;
     }
     if (atomic_compare_exchange_strong(&w->b->suspected[peer], &expected, REPORTED_FAIL)) {

@@ -34,8 +34,13 @@ int target_meet(struct bench *b)
     if (err != 0)
         return refuse("the target does not answer CLUSTER INFO", strerror(-err));
     if (number_after(reply, "cluster_known_nodes:") != 1 ||
-        number_after(reply, "cluster_slots_assigned:") != 0)
-        return refuse("the target is in a cluster already", "start a fresh node without slots");
+        number_after(reply, "cluster_slots_assigned:") != 0) {
+        return refuse("the target is already in a cluster",
+                      "a benchmark would fill that cluster with\nemulated peers. Nothing was "
+                      "changed. Start a fresh node on a free port for each run:\n"
+                      "  hearsayd --port 7100 --dir \"$(mktemp -d)\" --daemonize yes\n"
+                      "  hearsay-bench --target localhost:7100 --mode flood");
+    }
     return 0;
 }
 

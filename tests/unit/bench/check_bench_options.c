@@ -26,7 +26,7 @@ START_TEST(values_have_bounds)
         int status;
     } CASES[] = {
         {{"--target", "127.0.0.1:7000", NULL}, -1},
-        {{"--target", "localhost:7000", NULL}, 2},
+        {{"--target", "localhost:7000", NULL}, -1},
         {{"--target", "10.0.0.1:7000", NULL}, 2},
         {{"--target", "127.0.0.1:7000", "--peers", "2", NULL}, -1},
         {{"--target", "127.0.0.1:7000", "--peers", "1", NULL}, 2},

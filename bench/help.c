@@ -1,0 +1,71 @@
+/* help.c - the text of --help, from which the man page and the completions are generated. */
+#include "bench.h"
+
+static const char options[] =
+    "usage: hearsay-bench --target HOST:PORT [OPTION...]\n"
+    "       hearsay-bench --compare 'COMMAND A' 'COMMAND B' [OPTION...]\n"
+    "\n"
+    "Emulates all other members of a cluster against one fresh node (hearsayd, redis-server or\n"
+    "valkey-server) on loopback. Checks every reply, and reports rate, latency, CPU and memory.\n"
+    "\n"
+    "  --target HOST:PORT   Client port of the node. HOST must resolve to IPv4 loopback.\n"
+    "  --bus-port PORT      Bus port of the node (default: client port + 10000).\n"
+    "  --target-pid PID     Process to measure (default: the one listening on the port).\n"
+    "  --peers N            Emulated peers, 2 to 16000 (default 1000).\n"
+    "  --mode MODE          steady    one PING per link every half node timeout (default)\n"
+    "                       flood     as many PINGs as --links and --window allow\n"
+    "                       storm     --kill percent of the peers crash at once\n"
+    "                       publish   clients publish, and the peers count deliveries\n"
+    "                       topology  clients read CLUSTER SLOTS, SHARDS or NODES\n"
+    "                       join      measure only how long the cluster takes to form\n"
+    "                       echo      similar traffic to an --echo server, as a baseline\n"
+    "  --links N            Peers that also connect to the target (default: 64 in flood\n"
+    "                       mode, 0 in topology mode, otherwise all).\n"
+    "  --window N           Requests in flight per connection, 1 to 64 (default: 4 in flood\n"
+    "                       mode, 32 in publish mode, otherwise 1).\n"
+    "  --clients N          Client connections (default: 16 for topology, 4 for publish).\n"
+    "  --threads N          Threads of the load generator (default 1).\n"
+    "  --warmup TIME        Time before measuring (default 2s; with --full-rate, half a\n"
+    "                       node timeout plus 1s).\n"
+    "  --duration TIME      Time to measure (default 10s). By default a storm runs until all\n"
+    "                       crashes are detected, at most five node timeouts plus 10s.\n"
+    "  --node-timeout MS    The target's cluster-node-timeout (default 15000).\n"
+    "  --form-timeout TIME  Limit for the target to connect to all peers (default 120s).\n"
+    "  --full-rate          Omit timestamps from gossip, so that the target must PING every\n"
+    "                       peer each half node timeout.\n"
+    "  --kill PERCENT       In storm mode, the share of peers that crash (default 33).\n"
+    "  --silent             In storm mode, peers report no failures. The target must suspect\n"
+    "                       the crashed peers but mark none as failed.\n"
+    "  --fragmented         Interleave the peers' slots, so that each slot is its own range.\n"
+    "  --light              In publish mode, peers accept Valkey 8's light message header.\n"
+    "  --answer             Peers answer PING and INFO on port 6379, for measuring a guard.\n"
+    "  --command WORD       In topology mode, SLOTS, SHARDS or NODES (default SLOTS).\n"
+    "  --payload BYTES      In publish mode, the message size, 1 to 4000 (default 64).\n"
+    "  --seed N             Seed for node IDs, gossip and crashed peers (default 1).\n"
+    "  --json FILE          Also write the results as JSON (- for standard output).\n"
+    "  --plot FILE.svg      Plot rate and latency over time.\n"
+    "  --compare A B        Start each command in turn, measure it, and print the ratios.\n"
+    "                       {port} and {dir} in a command are replaced.\n"
+    "  --rounds N           Runs per command with --compare (default 3).\n"
+    "  --echo PORT          Run as the server for echo mode.\n"
+    "  --reply BYTES        In echo mode, the size of each reply. Set it on both sides.\n"
+    "  --help  --version\n"
+    "\n";
+
+static const char notes[] =
+    "TIME is a number followed by ms, s or m. The target keeps the emulated peers after a run,\n"
+    "so start a fresh node for each run.\n"
+    "\n"
+    "Examples:\n"
+    "  hearsayd --port 7100 --dir $(mktemp -d) --daemonize yes\n"
+    "  hearsay-bench --target localhost:7100 --mode flood --duration 3s\n"
+    "  hearsay-bench --mode flood --compare 'hearsayd --port {port}' \\\n"
+    "      'redis-server --port {port} --cluster-enabled yes'\n"
+    "\n"
+    "Exit status: 0 all replies were correct, 1 some were wrong, 2 the benchmark could not run.\n";
+
+void help_print(void)
+{
+    fputs(options, stdout);
+    fputs(notes, stdout);
+}

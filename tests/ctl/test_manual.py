@@ -1,0 +1,46 @@
+"""The pages about hearsayctl and hearsay-bench match the programs."""
+import re
+import subprocess
+import unittest
+
+from rig import BUILD, ROOT, Case, report
+
+
+def run(*words):
+    return subprocess.run(list(map(str, words)), capture_output=True, text=True, check=False,
+                          timeout=120)
+
+
+class Manual(Case):
+    def test_every_option_of_help_is_documented(self):
+        for program, page in (("hearsayctl", "reference/hearsayctl.md"),
+                              ("hearsay-bench", "guides/benchmarking.md")):
+            options = re.findall(r"(?m)^  (?:-\w, )?(--[\w-]+)",
+                                 run(BUILD / program, "--help").stdout)
+            self.assertGreater(len(options), 20)
+            for option in options:
+                self.assertRegex((ROOT / "docs" / page).read_text(), rf"(?m)^\| .*`{option}[ `]")
+
+    def test_commands_are_in_the_man_page_and_the_completions(self):
+        out = self.directory()
+        self.expect(run(ROOT / "tools/manual.py", out, BUILD / "hearsayd", BUILD / "hearsayctl"), 0)
+        self.assertIn(".It switchover NODE", (out / "man/hearsayctl.1").read_text())
+        self.assertIn("switchover pause", (out / "zsh/_hearsayctl").read_text())
+        for words, offered in (("-p 7000 s", "status switchover"), ("-p s", ""),
+                               ("events --fo", "--follow")):
+            done = run("bash", "-c", f'. {out}/bash/hearsayctl; COMP_WORDS=(hearsayctl {words}); '
+                       'COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _hearsayctl; echo "${COMPREPLY[@]}"')
+            self.assertEqual(done.stdout.strip(), offered)
+
+    def test_the_benchmark_takes_a_fresh_node_and_refuses_a_member(self):
+        bench = (BUILD / "hearsay-bench", "--peers", 20, "--warmup", "0s", "--duration", "300ms",
+                 "--mode", "topology", "--target")
+        self.expect(run(*bench, f"localhost:{self.node().port}"), 0, "wrong replies  0")
+        port = self.joined(2)[0].port
+        report(port, "create", "--nodes", 2, "--yes")
+        self.expect(run(*bench, f"localhost:{port}"), 2, "Start a fresh node")
+        self.assertEqual(len(report(port, "status")["nodes"]), 2)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
