@@ -45,6 +45,8 @@ void hs_probe_destroy(struct hs_probe *p);
 /* Until hs_probe_stop(). */
 void hs_probe_run(struct hs_probe *p);
 void hs_probe_stop(struct hs_probe *p);
+/* The monitored topology has changed: the probe reads the snapshot at once. */
+void hs_probe_changed(struct hs_probe *p);
 
 /* What guards ask each other, as arguments of a command and as the text of its reply.
  * False: no question. */
@@ -82,6 +84,34 @@ bool hs_probe_zones(struct hs_probe *p, char text[HS_PROBE_ZONES_LEN]);
 /* The state, for a look; the guard waits meanwhile. */
 const struct hs_guard *hs_probe_begin(struct hs_probe *p);
 void hs_probe_end(struct hs_probe *p);
+
+/* Why the command connection to a node does not work, if the probe knows. */
+enum hs_probe_link {
+    HS_PROBE_LINK_OK,
+    HS_PROBE_LINK_HANGS_UP,   /* the node closes plain connections without a reply */
+    HS_PROBE_LINK_TLS_FAILED, /* the node closes TLS connections without a reply */
+    /* With the following, no connection is attempted. */
+    HS_PROBE_LINK_FOREIGN,    /* the monitor found another node at its address */
+    HS_PROBE_LINK_NO_ADDRESS, /* another node answered at its address on the bus */
+    HS_PROBE_LINK_NEEDS_TLS,  /* it has only a TLS port, and this guard has no certificates */
+};
+
+enum hs_probe_permission { HS_PROBE_UNTRIED, HS_PROBE_GRANTED, HS_PROBE_REFUSED };
+
+/* What the probe knows about a node, beyond what the guard keeps. */
+struct hs_probe_server {
+    enum hs_probe_link link;
+    enum hs_probe_permission config; /* to run CONFIG GET */
+    bool is_hearsayd;
+    bool is_proxied;     /* it listens on another port than the one it announces */
+    bool needs_replicas; /* INFO shows that min-replicas-to-write is on */
+    bool has_settings;   /* the following fields were read */
+    bool is_diskless, has_snapshots, has_aof, has_memcheck;
+    uint32_t diskless_delay_s;
+    struct hs_guard_settings settings;
+};
+/* Only between hs_probe_begin() and hs_probe_end(). */
+const struct hs_probe_server *hs_probe_server(const struct hs_probe *p, hs_ix node);
 
 /* What INFO-like texts and metrics show: counters first, then how it is now. */
 enum hs_probe_value {

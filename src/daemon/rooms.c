@@ -121,6 +121,14 @@ static int build_watch(struct daemon *d)
     return d->script != NULL ? DAEMON_OK : no_memory(d, "the notification script");
 }
 
+/* On the monitor's thread. */
+static void topology_changed(void *ctx)
+{
+    const struct daemon *d = ctx;
+    if (d->probe != NULL)
+        hs_probe_changed(d->probe);
+}
+
 static int build_monitor(struct daemon *d)
 {
     if (d->monitored == NULL)
@@ -134,6 +142,8 @@ static int build_monitor(struct daemon *d)
         .tls = d->tls,
         .watch = d->watch,
         .state_file = d->monitor_file,
+        .changed = topology_changed,
+        .changed_ctx = d,
     };
     d->monitor = hs_monitor_create(&conf);
     return d->monitor != NULL ? DAEMON_OK : no_memory(d, "the monitor");

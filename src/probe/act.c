@@ -18,18 +18,27 @@ static bool is_late(struct hs_probe *p, hs_ix replica)
     return p->is_late;
 }
 
+/* The promoted replica is the first server to know its new epoch. */
+static void refresh_after(struct hs_probe *p, const struct hs_guard_action *a)
+{
+    if (a->note == HS_GUARD_NOTE_TOLD || a->note == HS_GUARD_NOTE_REPLACED ||
+        a->note == HS_GUARD_NOTE_SWITCHED)
+        probe_refresh(p, a->replica);
+    else if (a->note == HS_GUARD_NOTE_EMPTY || a->note == HS_GUARD_NOTE_LOST)
+        probe_refresh(p, HS_NIL);
+}
+
 void probe_act(struct hs_probe *p, const struct hs_guard_action *a)
 {
-    static const char stood_still[] = "this guard stood still, and has not given it";
+    static const char stood_still[] = "this guard stalled and did not send the command";
     switch (a->type) {
     case HS_GUARD_ACT_TRY:
         probe_try(p, a->node);
         break;
     case HS_GUARD_ACT_INFO:
-        probe_poll(p, a->node);
-        break;
     case HS_GUARD_ACT_DATA:
-        probe_poll_data(p, a->node);
+        if (!a->reconnect || !probe_reconnect(p, a->node))
+            probe_inquire(p, a);
         break;
     case HS_GUARD_ACT_PING:
         probe_ask_ping(p, a->node);
@@ -55,6 +64,7 @@ void probe_act(struct hs_probe *p, const struct hs_guard_action *a)
         probe_fence(p, a->node);
         break;
     case HS_GUARD_ACT_NOTE:
+        refresh_after(p, a);
         if (a->note == HS_GUARD_NOTE_SWITCHING)
             probe_note_switching(p, a);
         else if (a->note == HS_GUARD_NOTE_SWITCHED)
@@ -62,4 +72,21 @@ void probe_act(struct hs_probe *p, const struct hs_guard_action *a)
         else if (a->note != HS_GUARD_NOTE_TOLD || !p->is_late)
             probe_note(p, a);
     }
+}
+
+void probe_decide(struct hs_probe *p, const struct hs_guard_event *e)
+{
+    hs_lock_take(p->lock);
+    hs_mono now = hs_clock().mono;
+    hs_guard_step(p->guard, e, now, &p->actions);
+    hs_lock_release(p->lock);
+    p->decided = now.ms;
+    p->is_late = false;
+}
+
+void probe_act_all(struct hs_probe *p)
+{
+    for (uint32_t i = 0; i < p->actions.n; i++)
+        probe_act(p, &p->actions.v[i]);
+    p->actions.n = 0;
 }

@@ -4,18 +4,12 @@
 
 #include <stdio.h>
 
-static bool begins(const struct reply *r, const char *word)
-{
-    size_t n = strlen(word);
-    return r->n >= n && memcmp(r->text, word, n) == 0;
-}
-
-static bool holds(const struct reply *r, const char *words)
+static bool holds(const struct hs_reply *r, const char *words)
 {
     return memmem(r->text, r->n, words, strlen(words)) != NULL;
 }
 
-static void keep_refusal(struct hs_probe *p, const struct conn *c, const struct reply *r)
+static void keep_refusal(struct hs_probe *p, const struct conn *c, const struct hs_reply *r)
 {
     struct who server = probe_who(p, c->node);
     hs_probe_begin(p);
@@ -24,10 +18,10 @@ static void keep_refusal(struct hs_probe *p, const struct conn *c, const struct 
 }
 
 /* Whoever has no password takes any for the default user, and says so. */
-static void got_auth(struct hs_probe *p, struct conn *c, enum asked what, const struct reply *r)
+static void got_auth(struct hs_probe *p, struct conn *c, enum asked what, const struct hs_reply *r)
 {
     struct lane *l = &p->lanes[c->node];
-    bool is_wrong = r->type == '-' && !holds(r, "without any password configured");
+    bool is_wrong = r->type == HS_REPLY_ERROR && !holds(r, "without any password configured");
     if (what == ASKED_AUTH)
         l->wrong_user = is_wrong;
     else
@@ -37,50 +31,78 @@ static void got_auth(struct hs_probe *p, struct conn *c, enum asked what, const 
     probe_emit(p, c->node, HS_GUARD_EV_ALIVE);
 }
 
-/* An unknown command is one that was renamed, which is how rights were taken before users. */
-static bool is_denial(const struct reply *r)
-{
-    return begins(r, "NOAUTH") || begins(r, "NOPERM") || begins(r, "DENIED") ||
-           begins(r, "ERR unknown command");
-}
-
-static void got_right(struct hs_probe *p, struct conn *c, const struct reply *r)
+static void got_right(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
 {
     struct lane *l = &p->lanes[c->node];
-    l->no_right = is_denial(r);
+    l->no_right = probe_is_denial(r);
     if (l->no_right && !l->wrong_user)
         keep_refusal(p, c, r);
     probe_emit(p, c->node, HS_GUARD_EV_ALIVE);
 }
 
-static void got_info(struct hs_probe *p, struct conn *c, enum asked what, const struct reply *r)
+/* A replica may know its master by another address than the view does, so only a change counts. */
+static bool contradicts_view(const struct hs_probe *p, hs_ix node, const struct hs_guard_info *old)
+{
+    const struct hs_guard_info *i = &p->lanes[node].info;
+    return i->is_replica != (hs_guard_node(p->guard, node)->kind == HS_GUARD_REPLICA) ||
+           (old->master_port != 0 &&
+            (i->master_port != old->master_port || strcmp(i->master_ip, old->master_ip) != 0));
+}
+
+static void got_info(struct hs_probe *p, struct conn *c, enum asked what, const struct hs_reply *r)
 {
     struct lane *l = &p->lanes[c->node];
-    if (r->type == '-' || l->wrong_user) {
-        l->denied = l->wrong_user || is_denial(r);
+    if (r->type == HS_REPLY_ERROR || l->wrong_user) {
+        l->denied = l->wrong_user || probe_is_denial(r);
         if (l->denied && !l->wrong_user)
             keep_refusal(p, c, r);
         probe_emit(p, c->node, l->denied ? HS_GUARD_EV_DENIED : HS_GUARD_EV_ALIVE);
         return;
     }
     l->denied = false;
-    reply_info(r, &l->info);
-    struct event e = {.e = {.type = HS_GUARD_EV_INFO, .node = c->node}, .info = l->info};
+    struct info_extra extra;
+    struct hs_guard_info old = l->info;
+    probe_parse_info(r, &l->info, &extra);
+    l->status.is_hearsayd = l->info.is_hearsayd;
+    l->status.needs_replicas = l->info.needs_replicas;
+    if (extra.port != 0) /* tcp_port names the plain port if there is one */
+        l->status.is_proxied = c->tls == NULL && extra.port != l->port;
     if (what == ASKED_MORE)
         return;
+    if (contradicts_view(p, c->node, &old))
+        probe_refresh(p, c->node);
+    struct event e = {.e = {.type = HS_GUARD_EV_INFO, .node = c->node}, .info = l->info};
+    e.info.has_settings = what == ASKED_INFO_SETTINGS;
+    e.info.settings = l->status.settings;
     probe_tell(p, &e);
-    l->info.keys = l->info.changes = l->info.downs = -1; /* the next one may not say it */
+    l->info.keys = l->info.changes = l->info.downs = -1; /* the next reply may lack them */
+    if (l->config.state != HS_PROBE_GRANTED) /* a flag from CLUSTER NODES is not refreshed */
+        l->status.settings = (struct hs_guard_settings){0};
+}
+
+static void got_nodes(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
+{
+    struct lane *l = &p->lanes[c->node];
+    struct listed self;
+    if (probe_is_denial(r))
+        probe_permission_refused(p, &l->listing);
+    if (r->type != HS_REPLY_BULK || !probe_listing_self(r, &self))
+        return;
+    l->listing.state = HS_PROBE_GRANTED;
+    l->status.settings.knows_no_failover = true;
+    l->status.settings.no_failover = self.no_failover;
 }
 
 /* Who has another password, or has just started, may be a guard and goes on counting as one:
  * or each half of them would take itself for all while their password is changed. */
 static void got_answer(struct hs_probe *p, struct conn *c, const struct question *q,
-                       const struct reply *r)
+                       const struct hs_reply *r)
 {
     struct event e = {.e = {.type = HS_GUARD_EV_ANSWER, .node = c->node, .verb = q->verb}};
-    bool is_answer = r->type != '-' && probe_get_answer(r->text, r->n, &e.answer);
+    bool is_answer = r->type != HS_REPLY_ERROR && probe_get_answer(r->text, r->n, &e.answer);
     if (!is_answer)
-        e.e.type = r->type == '-' && begins(r, "ERR ") ? HS_GUARD_EV_NOGUARD : HS_GUARD_EV_ALIVE;
+        e.e.type = r->type == HS_REPLY_ERROR && hs_reply_starts(r, "ERR ") ? HS_GUARD_EV_NOGUARD
+                                                                           : HS_GUARD_EV_ALIVE;
     else if (memcmp(&e.answer.id, &hs_guard_node(p->guard, c->node)->id, HS_ID_LEN) != 0)
         e.e.type = HS_GUARD_EV_NOGUARD;
     e.e.master = hs_guard_find(p->guard, &q->master);
@@ -88,12 +110,12 @@ static void got_answer(struct hs_probe *p, struct conn *c, const struct question
 }
 
 /* Who is no replica any more has won already. */
-static bool takes_order(const struct reply *r)
+static bool takes_order(const struct hs_reply *r)
 {
-    return r->type == '+' || holds(r, "to a replica") || holds(r, "to a slave");
+    return r->type == HS_REPLY_SIMPLE || holds(r, "to a replica") || holds(r, "to a slave");
 }
 
-static void got_order(struct hs_probe *p, struct conn *c, const struct reply *r)
+static void got_order(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
 {
     struct event e = {.e = {.type = HS_GUARD_EV_ORDERED, .node = c->node}};
     e.e.ok = takes_order(r);
@@ -104,17 +126,19 @@ static void got_order(struct hs_probe *p, struct conn *c, const struct reply *r)
 }
 
 /* A text is the script's own: CLUSTER FAILOVER says a status, or an error. */
-static void got_switch(struct hs_probe *p, struct conn *c, const struct reply *r)
+static void got_switch(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
 {
-    static const char late[] = "it stood still, and does not follow the order any more";
-    if (r->type == '$')
+    static const char late[] = "the replica stalled, and the command expired";
+    if (r->type == HS_REPLY_BULK)
         probe_refused(p, c->node, late, strlen(late));
     else if (!takes_order(r))
         probe_refused(p, c->node, r->text, r->n);
 }
 
-void probe_reply(struct hs_probe *p, struct conn *c, const struct reply *r)
+void probe_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
 {
+    c->has_replied = true;
+    p->lanes[c->node].status.link = HS_PROBE_LINK_OK;
     if (c->asked_n == 0) /* it speaks unasked: "max number of clients reached" */
         return;
     struct question q = c->asked[c->asked_at];
@@ -131,8 +155,16 @@ void probe_reply(struct hs_probe *p, struct conn *c, const struct reply *r)
         probe_emit(p, c->node, HS_GUARD_EV_ALIVE);
         break;
     case ASKED_INFO:
+    case ASKED_INFO_SETTINGS:
     case ASKED_MORE:
         got_info(p, c, q.what, r);
+        break;
+    case ASKED_CONFIG:
+    case ASKED_CONFIG_LAST:
+        probe_settings_reply(p, c, r, q.what == ASKED_CONFIG_LAST);
+        break;
+    case ASKED_NODES:
+        got_nodes(p, c, r);
         break;
     case ASKED_RIGHT:
         got_right(p, c, r);
@@ -149,4 +181,5 @@ void probe_reply(struct hs_probe *p, struct conn *c, const struct reply *r)
     case ASKED_SWITCH:
         got_switch(p, c, r);
     }
+    probe_publish(p, c->node);
 }

@@ -74,16 +74,15 @@ void probe_set_due(struct hs_probe *p, struct conn *c, bool due)
         c->next->prev = c->prev;
 }
 
-/* The silent ones need no room for what is said. */
 static struct conn *make(struct hs_probe *p, enum use use, int fd)
 {
-    struct conn *c =
-        hs_alloc(use == USE_ASK || use == USE_TELL ? sizeof(*c) : offsetof(struct conn, tls));
+    struct conn *c = hs_alloc(sizeof(*c));
     if (c == NULL)
         return NULL;
     c->fd = fd;
     c->use = use;
     c->since = p->now;
+    hs_reply_init(&c->replies, PROBE_REPLY_MAX);
     probe_set_due(p, c, true);
     return c;
 }

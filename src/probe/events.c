@@ -2,6 +2,8 @@
  */
 #include "probe_int.h"
 
+#include "hearsay/monitor.h"
+
 #include <stdio.h>
 
 const struct hs_guard *hs_probe_begin(struct hs_probe *p)
@@ -20,6 +22,28 @@ void hs_probe_refusal(struct hs_probe *p, char *buf, size_t n)
     hs_lock_take(p->lock);
     snprintf(buf, n, "%s", p->refusal);
     hs_lock_release(p->lock);
+}
+
+const struct hs_probe_server *hs_probe_server(const struct hs_probe *p, hs_ix node)
+{
+    HS_ASSERT(node < hs_guard_nodes(p->guard));
+    return &p->servers[node];
+}
+
+void probe_publish(struct hs_probe *p, hs_ix node)
+{
+    struct lane *l = &p->lanes[node];
+    l->status.config = l->config.state;
+    hs_lock_take(p->lock);
+    p->servers[node] = l->status;
+    hs_lock_release(p->lock);
+}
+
+void probe_refresh(struct hs_probe *p, hs_ix node)
+{
+    if (p->conf.monitor != NULL)
+        hs_monitor_refresh(p->conf.monitor,
+                           node != HS_NIL ? &hs_guard_node(p->guard, node)->id : NULL);
 }
 
 void probe_tell(struct hs_probe *p, const struct event *e)
@@ -61,12 +85,22 @@ void probe_ended(struct hs_probe *p, struct conn *c, bool refused)
     probe_close(p, c);
     if (!known || c->use == USE_TELL)
         return;
-    if (c->up && c->use == USE_ASK)
+    if (!c->up && c->use == USE_ASK) {
+        p->lanes[node].status.link = HS_PROBE_LINK_OK;
+        probe_publish(p, node);
+    }
+    if (c->up && c->use == USE_ASK) {
+        if (!c->has_replied)
+            p->lanes[node].status.link =
+                c->tls != NULL ? HS_PROBE_LINK_TLS_FAILED : HS_PROBE_LINK_HANGS_UP;
+        probe_publish(p, node);
         probe_emit(p, node, HS_GUARD_EV_LOST);
-    else if (c->up && c->use == USE_SILENT && p->now - c->since >= PROBE_STANDS_MS &&
-             !is_leftover(p, c))
+    } else if (c->up && c->use != USE_SILENT)
+        probe_tried(p, node, bus, HS_GUARD_CLOSED);
+    else if (c->up && p->now - c->since >= PROBE_STANDS_MS && !is_leftover(p, c)) {
         probe_emit(p, node, HS_GUARD_EV_ENDED);
-    else if (!c->up && refused)
+        probe_refresh(p, HS_NIL);
+    } else if (!c->up && refused)
         probe_tried(p, node, bus, HS_GUARD_REFUSED);
     else if (!c->up && c->use == USE_ASK)
         probe_emit(p, node, HS_GUARD_EV_QUIET);

@@ -19,8 +19,8 @@ static uint32_t build(struct hs_probe *p, const struct hs_node_id *about, uint8_
             .config_epoch = self->config_epoch,
             .sender = self->id,
             .myip = p->settings.announce_ip,
-            .port = self->port != 0 ? self->port : self->tls_port,
-            .pport = self->port != 0 && self->tls_port != 0 ? self->port : 0,
+            .port = p->settings.tls_cluster ? self->tls_port : self->port,
+            .pport = p->settings.tls_cluster ? self->port : self->tls_port,
             .cport = self->cport,
             .flags = HS_NODE_MASTER,
         };

@@ -2,28 +2,13 @@
  */
 #include "probe_int.h"
 
-#include "hearsay/owner.h"
-#include "hearsay/watch.h"
-
-#include <stdio.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
-enum { READY_MAX = 128 };
-
-static void conf_of(const struct hs_conf *c, struct hs_guard_conf *out)
-{
-    *out = (struct hs_guard_conf){
-        .acts = c->guard == HS_GUARD_YES,
-        .quorum = c->guard_quorum,
-        .silent_after_ms = c->guard_silent_after_ms,
-        .block_ms = c->guard_block_period_s * 1000,
-        .failovers_max = c->guard_max_failovers,
-        .node_timeout_ms = c->node_timeout_ms,
-        .has_fence = c->guard_fence_script[0] != '\0',
-    };
-    snprintf(out->zone, sizeof(out->zone), "%s", c->guard_zone);
-}
+enum {
+    READY_MAX = 128,
+    GUARD_NODES_MAX = 256, /* extra places for the guards' own cluster in monitor mode */
+};
 
 void hs_probe_destroy(struct hs_probe *p)
 {
@@ -40,6 +25,7 @@ void hs_probe_destroy(struct hs_probe *p)
     hs_lock_destroy(p->lock);
     hs_free(p->guard);
     hs_free(p->lanes);
+    hs_free(p->servers);
     hs_free(p->events);
     hs_free(p);
 }
@@ -49,21 +35,23 @@ struct hs_probe *hs_probe_create(const struct hs_probe_conf *conf)
     struct hs_probe *p = hs_alloc(sizeof(*p));
     if (p == NULL)
         return NULL;
+    uint32_t nodes_max = conf->nodes_max + (conf->monitored != NULL ? GUARD_NODES_MAX : 0);
     p->conf = *conf;
+    p->reap_at = INT64_MAX;
     p->wake.fd = -1;
     p->clock_of = HS_NIL;
     p->epoll = epoll_create1(EPOLL_CLOEXEC);
     p->lock = hs_lock_create();
-    p->lanes = hs_alloc(conf->nodes_max * sizeof(*p->lanes));
+    p->lanes = hs_alloc(nodes_max * sizeof(*p->lanes));
+    p->servers = hs_alloc(nodes_max * sizeof(*p->servers));
     p->events = hs_alloc(PROBE_EVENTS_MAX * sizeof(*p->events));
-    void *memory = hs_alloc(hs_guard_size(conf->nodes_max));
+    void *memory = hs_alloc(hs_guard_size(nodes_max));
     p->guard = memory;
     struct epoll_event wake = {.events = EPOLLIN};
     if (p->epoll >= 0 && p->lock != NULL && p->lanes != NULL && p->events != NULL &&
-        memory != NULL && hs_wake_init(&p->wake) == 0 &&
+        p->servers != NULL && memory != NULL && hs_wake_init(&p->wake) == 0 &&
         epoll_ctl(p->epoll, EPOLL_CTL_ADD, p->wake.fd, &wake) == 0) {
-        p->guard =
-            hs_guard_init(memory, conf->nodes_max, &(struct hs_guard_conf){0}, hs_clock().mono);
+        p->guard = hs_guard_init(memory, nodes_max, &(struct hs_guard_conf){0}, hs_clock().mono);
         probe_remember(p);
         return p;
     }
@@ -73,27 +61,10 @@ struct hs_probe *hs_probe_create(const struct hs_probe_conf *conf)
 
 /* ---- events into the guard ---- */
 
-static void decide(struct hs_probe *p, const struct hs_guard_event *e)
-{
-    hs_lock_take(p->lock);
-    hs_mono now = hs_clock().mono;
-    hs_guard_step(p->guard, e, now, &p->actions);
-    hs_lock_release(p->lock);
-    p->decided = now.ms;
-    p->is_late = false;
-}
-
-static void act(struct hs_probe *p)
-{
-    for (uint32_t i = 0; i < p->actions.n; i++)
-        probe_act(p, &p->actions.v[i]);
-    p->actions.n = 0;
-}
-
 static void step(struct hs_probe *p, const struct hs_guard_event *e)
 {
-    decide(p, e);
-    act(p);
+    probe_decide(p, e);
+    probe_act_all(p);
 }
 
 /* What an action brings about at once comes last, and is told in its turn. */
@@ -109,42 +80,14 @@ static void tell_all(struct hs_probe *p)
     }
 }
 
-/* Who this guard is to servers, and to other guards. */
-static bool is_same_user(const struct hs_conf *a, const struct hs_conf *b)
-{
-    return strcmp(a->guard_auth_user, b->guard_auth_user) == 0 &&
-           strcmp(a->guard_auth_pass, b->guard_auth_pass) == 0 &&
-           strcmp(a->requirepass, b->requirepass) == 0;
-}
-
-/* The view is let go before anything is done that might take time. */
-void probe_look(struct hs_probe *p)
-{
-    struct hs_guard_conf conf;
-    const struct hs_published *view = hs_snapshot_begin(p->conf.snapshot, p->conf.reader);
-    bool is_set = view != NULL && (p->settings_n != view->conf_n || p->view_version == 0);
-    if (is_set) {
-        p->users_n += !is_same_user(&p->settings, &view->conf);
-        p->settings = view->conf;
-        p->settings_n = view->conf_n;
-        atomic_store_explicit(&p->off, view->conf.guard == HS_GUARD_NO, memory_order_relaxed);
-        conf_of(&view->conf, &conf);
-    }
-    if (view != NULL && view->version != p->view_version) {
-        p->view_version = view->version;
-        decide(p, &(struct hs_guard_event){.type = HS_GUARD_EV_VIEW, .topo = view->topo});
-    }
-    hs_snapshot_end(p->conf.snapshot, p->conf.reader);
-    act(p);
-    probe_crash_prune(p);
-    if (is_set)
-        step(p, &(struct hs_guard_event){.type = HS_GUARD_EV_CONF, .conf = &conf});
-}
-
 /* ---- the loop ---- */
 
 static void care(struct hs_probe *p)
 {
+    if (p->now >= p->reap_at)
+        probe_reap(p);
+    if (atomic_exchange(&p->has_changed, false))
+        probe_look(p);
     if (p->now < p->care_at)
         return;
     p->care_at = p->now + PROBE_CARE_MS;
@@ -165,6 +108,7 @@ static int wait_ms(const struct hs_probe *p)
     int64_t due = hs_guard_due(p->guard).ms;
     hs_lock_release(p->lock);
     due = due < p->care_at ? due : p->care_at;
+    due = due < p->reap_at ? due : p->reap_at;
     int64_t ms = due - hs_clock().mono.ms;
     return ms > 0 ? (int)ms : 0;
 }
@@ -204,6 +148,12 @@ void hs_probe_stop(struct hs_probe *p)
 }
 
 /* ---- from other threads ---- */
+
+void hs_probe_changed(struct hs_probe *p)
+{
+    atomic_store(&p->has_changed, true);
+    hs_wake_force(&p->wake);
+}
 
 /* A step of theirs: all it can ask for is a note. */
 static void step_of_others(struct hs_probe *p, const struct hs_guard_event *e)

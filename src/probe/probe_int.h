@@ -1,13 +1,11 @@
-/* probe_int.h - what the files of this room share.
+/* probe_int.h - what the files of this module share.
  *
- * A member has a lane: a connection for questions and, if it is a master, a silent one and
- * the one that is to replace it. What they show becomes an event in a queue; the queue is
- * emptied into the guard, whose actions use the lanes again.
+ * Each node has a lane: a command connection and, for a master, a silent connection and its
+ * successor. What the connections show becomes an event in a queue. The queue is drained into
+ * the guard, whose actions use the lanes again.
  */
 #ifndef HEARSAY_PROBE_INT_H
 #define HEARSAY_PROBE_INT_H
-
-#include "reply.h"
 
 #include "hearsay/conf.h"
 #include "hearsay/probe.h"
@@ -19,8 +17,9 @@
 
 enum {
     PROBE_EVENTS_MAX = 4096, /* what is beyond is lost, counted */
-    PROBE_ASKED_MAX = 16,    /* questions on their way on one connection */
+    PROBE_ASKED_MAX = 32,    /* questions on their way on one connection */
     PROBE_OUT_MAX = 4096,    /* bytes not sent yet; a question more is not asked */
+    PROBE_REPLY_MAX = 16384, /* bytes kept of one reply; the rest is skipped */
     PROBE_FENCES_MAX = 4,    /* runs of the script at one time; one more is for later */
     PROBE_QUIET_MS = 1000,   /* without an answer */
     PROBE_CARE_MS = 50,      /* between walks over all lanes */
@@ -29,6 +28,7 @@ enum {
     PROBE_DIALS_MAX = 64,    /* connections for questions in one walk */
     PROBE_DIAL_MS = 1000,    /* for a connection to stand */
     PROBE_TRY_MS = 300,      /* for one that is only tried */
+    PROBE_HOLD_MS = 40,      /* a trial connection stays open, to see whether a proxy closes it */
     PROBE_GONE_MS = 3000,    /* for a question to be acknowledged, as kernels of the busy do */
     PROBE_TELL_MS = 1000,    /* what was told has been read by then */
     PROBE_STANDS_MS = 100,   /* a silent one counts when it has lasted so long */
@@ -52,7 +52,11 @@ enum asked {
     ASKED_AUTH_AGAIN, /* whether the next connection would be let in, too */
     ASKED_PING,
     ASKED_INFO,
-    ASKED_MORE, /* another part of INFO, which is told with the next ASKED_INFO */
+    ASKED_MORE,          /* another part of INFO, which is told with the next ASKED_INFO */
+    ASKED_INFO_SETTINGS, /* like ASKED_INFO, and the settings were requested just before */
+    ASKED_CONFIG,
+    ASKED_CONFIG_LAST, /* completes a full set of settings */
+    ASKED_NODES,
     ASKED_GUARD,
     ASKED_ORDER,
     ASKED_CLOCK, /* before an order that runs out */
@@ -73,30 +77,44 @@ struct conn {
     uint32_t life;
     bool up, closed; /* closed: freed after the events at hand */
     bool wants_out;  /* epoll is asked for room to send */
-    bool stands;     /* silent: it was told */
-    int64_t since;   /* it was dialed; then: it came up */
-    bool is_due;     /* in the list of those that are */
+    bool has_replied;
+    int64_t since; /* it was dialed; then: it came up */
+    bool is_due;   /* in the list of those that are */
     struct conn *prev, *next;
-    /* Only of those that talk, which are USE_ASK and USE_TELL: */
     struct hs_tls_session *tls;
     bool secured;
     struct question asked[PROBE_ASKED_MAX];
     uint32_t asked_at, asked_n;
     int64_t heard; /* the last answer, or when one was waited for again */
     size_t out_n;
+    struct hs_reply_reader replies;
     uint8_t out[PROBE_OUT_MAX];
-    struct replies replies;
+};
+
+struct address {
+    char ip[HS_IP_LEN];
+    uint16_t port;
+};
+
+struct permission { /* to run an optional command on one server */
+    enum hs_probe_permission state;
+    int64_t retry_at, retry_ms;
 };
 
 struct lane {
+    bool is_used;
+    bool is_foreign, is_failed; /* as the snapshot says */
     uint32_t life;
     enum hs_guard_kind kind; /* by which the connection for questions was opened, */
     uint32_t users_n;        /* as who, */
     char ip[HS_IP_LEN];      /* and to where */
     uint16_t port;
     struct conn *ask, *silent, *fresh, *tries[2];
-    int64_t ask_at, silent_at, poll_at, again_at; /* next */
+    int64_t ask_at, silent_at, poll_at, again_at, settings_at; /* next */
     struct hs_guard_info info;
+    struct hs_probe_server status;     /* other threads see it after probe_publish() */
+    struct permission config, listing; /* CONFIG GET and CLUSTER NODES */
+    uint32_t min_replicas, max_lag_s;
     bool denied, wrong_user;
     bool no_right;    /* it gives its INFO, and would take no order */
     bool old_user;    /* the same: it would not let this user in again */
@@ -133,13 +151,15 @@ struct hs_probe {
     int64_t decided;         /* when the actions at hand were */
     bool is_late;            /* of those: an order was not given */
     struct hs_conf settings; /* of the last view */
-    uint64_t settings_n, view_version;
-    uint32_t users_n; /* how often they named another user or password */
+    uint64_t settings_n, view_version, guards_version, servers_version;
+    atomic_bool has_changed; /* the monitored topology */
+    uint32_t users_n;        /* how often they named another user or password */
     struct lane *lanes;
-    struct conn *due; /* not up yet, only told something, or closed; newest first */
+    struct hs_probe_server *servers; /* under the lock */
+    struct conn *due;                /* not up yet, only told something, or closed; newest first */
     struct event *events;
     uint32_t events_first, events_n;
-    int64_t care_at;
+    int64_t care_at, reap_at;
     struct fence fences[PROBE_FENCES_MAX];
     char refusal[HS_PROBE_REFUSAL_LEN]; /* of our user, by a server; under the lock */
     atomic_int switchover;              /* SWITCH_*; OVER: until a client heard of it, */
@@ -169,7 +189,12 @@ static inline int64_t probe_pace_ms(uint32_t nodes, int64_t least_ms)
     return ms > least_ms ? ms : least_ms;
 }
 
-/* ---- probe.c ---- */
+static inline bool probe_is_server(enum hs_guard_kind kind)
+{
+    return kind == HS_GUARD_MASTER || kind == HS_GUARD_REPLICA;
+}
+
+/* ---- view.c ---- */
 /* Takes over the newest view: who is a member, and the settings. */
 void probe_look(struct hs_probe *p);
 
@@ -190,28 +215,83 @@ void probe_ready(struct hs_probe *p, struct conn *c, uint32_t epoll_events);
 /* Frees what was closed, and gives up what takes too long. */
 void probe_reap(struct hs_probe *p);
 
-/* ---- lanes.c ---- */
+/* ---- peer_conns.c ---- */
+/* After a new view: clears the lanes whose place now belongs to another node. */
+void probe_reset_lanes(struct hs_probe *p);
+/* Replaces a command connection that is down or stuck. False if the current one is kept. */
+bool probe_reconnect(struct hs_probe *p, hs_ix node);
 void probe_care(struct hs_probe *p);
 /* No connections, for as long as this is no guard. */
 void probe_rest(struct hs_probe *p);
 void probe_try(struct hs_probe *p, hs_ix node);
 
+/* ---- send.c ---- */
+/* Queues a command. False if too many are unanswered. */
+bool probe_send(struct hs_probe *p, struct conn *c, enum asked what, const char *const *words,
+                size_t n);
+bool probe_send_args(struct hs_probe *p, struct conn *c, const struct question *q,
+                     const struct hs_arg *args, size_t n);
+/* Sends what is queued, and ends the connection if that fails. */
+void probe_push(struct hs_probe *p, struct conn *c);
+bool probe_is_pending(const struct conn *c, enum asked what);
+/* NULL unless the node's command connection is established. */
+struct conn *probe_command_conn(const struct hs_probe *p, hs_ix node);
+bool probe_is_denial(const struct hs_reply *r);
+
+/* ---- settings.c ---- */
+bool probe_permission_is_due(const struct hs_probe *p, const struct permission *m);
+void probe_permission_refused(const struct hs_probe *p, struct permission *m);
+/* Queues CONFIG GET, unless the server has refused it recently. */
+void probe_settings_request(struct hs_probe *p, struct conn *c);
+void probe_settings_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r,
+                          bool is_last);
+
+/* ---- listing.c ---- */
+struct listed { /* a line of CLUSTER NODES */
+    struct hs_node_id id;
+    struct address address;
+    bool is_myself, has_slots, no_failover;
+};
+/* Queues CLUSTER NODES, unless the server has refused it recently. */
+bool probe_listing_request(struct hs_probe *p, struct conn *c);
+/* Removes the next valid line from *rest. */
+bool probe_listing_next(struct hs_reply *rest, struct listed *out);
+bool probe_listing_self(const struct hs_reply *r, struct listed *out);
+
+/* ---- info.c ---- */
+enum { PROBE_REPLICAS_MAX = 16 }; /* of one master; further ones are ignored */
+struct info_extra {               /* what the probe needs of INFO, and the guard does not */
+    uint16_t port;                /* tcp_port; 0 if the section lacks it */
+    uint32_t replicas_n;
+    struct address replicas[PROBE_REPLICAS_MAX];
+};
+/* Clamped, so that sums and conversions to milliseconds cannot overflow. */
+int64_t probe_number(const char *text, size_t n);
+/* Updates *info with one section of INFO. */
+void probe_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
+                      struct info_extra *extra);
+
 /* ---- questions.c ---- */
 /* What is asked first on a new connection. */
 void probe_greet(struct hs_probe *p, struct conn *c);
 void probe_poll(struct hs_probe *p, hs_ix node);
-void probe_poll_data(struct hs_probe *p, hs_ix node);
+void probe_poll_settings(struct hs_probe *p, hs_ix node);
+/* HS_GUARD_ACT_INFO or HS_GUARD_ACT_DATA. */
+void probe_inquire(struct hs_probe *p, const struct hs_guard_action *a);
 void probe_ask_ping(struct hs_probe *p, hs_ix node);
 /* What changes seldom: whether its user still is one, and whether it serves. */
 void probe_ask_again(struct hs_probe *p, hs_ix node);
 void probe_ask_guard(struct hs_probe *p, const struct hs_guard_action *a);
 void probe_order(struct hs_probe *p, hs_ix replica);
 void probe_switch(struct hs_probe *p, hs_ix replica);
-void probe_got_clock(struct hs_probe *p, hs_ix replica, const struct reply *r);
+void probe_got_clock(struct hs_probe *p, hs_ix replica, const struct hs_reply *r);
 /* Gives up a replica that does not say its time. */
 void probe_look_at_clock(struct hs_probe *p);
 
 /* ---- act.c ---- */
+/* One step of the guard. Its actions wait for probe_act_all(). */
+void probe_decide(struct hs_probe *p, const struct hs_guard_event *e);
+void probe_act_all(struct hs_probe *p);
 void probe_act(struct hs_probe *p, const struct hs_guard_action *a);
 
 /* ---- fail.c ---- */
@@ -223,7 +303,7 @@ void probe_look_at_fences(struct hs_probe *p);
 void probe_end_fences(struct hs_probe *p);
 
 /* ---- answers.c ---- */
-void probe_reply(struct hs_probe *p, struct conn *c, const struct reply *r);
+void probe_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r);
 
 /* ---- text.c: questions and answers between guards ---- */
 enum { QUESTION_ARGS = 7 }; /* verb, asker, master, replica, and three of a pause */
@@ -258,11 +338,15 @@ void probe_crash_remove(struct hs_probe *p, hs_ix node);
 /* Drops the nodes that have left the cluster. */
 void probe_crash_prune(struct hs_probe *p);
 
-/* ---- memory.c: what outlives the process ---- */
+/* ---- state_file.c: what outlives the process ---- */
 void probe_remember(struct hs_probe *p);
 void probe_save_if_new(struct hs_probe *p);
 
 /* ---- events.c ---- */
+/* Makes the lane's status visible to other threads. */
+void probe_publish(struct hs_probe *p, hs_ix node);
+/* Asks the monitor, if there is one, to poll this server now; HS_NIL for several servers. */
+void probe_refresh(struct hs_probe *p, hs_ix node);
 void probe_tell(struct hs_probe *p, const struct event *e);
 void probe_emit(struct hs_probe *p, hs_ix node, enum hs_guard_event_type type);
 void probe_tried(struct hs_probe *p, hs_ix node, bool bus, enum hs_guard_tried how);

@@ -5,75 +5,29 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-static void put(void *ctx, const void *bytes, size_t n)
-{
-    struct conn *c = ctx;
-    if (n <= sizeof(c->out) - c->out_n)
-        memcpy(c->out + c->out_n, bytes, n);
-    c->out_n += n <= sizeof(c->out) - c->out_n ? n : 0;
-}
-
-/* What a command takes on its way, at most. */
-static size_t length(const struct hs_arg *args, size_t n)
-{
-    size_t len = 16;
-    for (size_t i = 0; i < n; i++)
-        len += args[i].n + 16;
-    return len;
-}
-
-/* False if there is no room: it has not answered for long. */
-static bool ask(struct hs_probe *p, struct conn *c, const struct question *q,
-                const struct hs_arg *args, size_t n)
-{
-    if (c->asked_n == PROBE_ASKED_MAX || length(args, n) > sizeof(c->out) - c->out_n) {
-        PROBE_COUNT(p, FULL);
-        return false;
-    }
-    if (c->asked_n == 0)
-        c->heard = p->now;
-    struct hs_resp_sink sink = {.put = put, .ctx = c, .proto = 2};
-    hs_resp_array(&sink, n);
-    for (size_t i = 0; i < n; i++)
-        hs_resp_bulk(&sink, args[i].p, args[i].n);
-    c->asked[(c->asked_at + c->asked_n++) % PROBE_ASKED_MAX] = *q;
-    PROBE_COUNT(p, QUESTIONS);
-    return true;
-}
-
-static bool ask_words(struct hs_probe *p, struct conn *c, enum asked what, const char *const *words,
-                      size_t n)
-{
-    struct hs_arg args[4];
-    HS_ASSERT(n <= 4);
-    for (size_t i = 0; i < n; i++)
-        args[i] = (struct hs_arg){words[i], strlen(words[i])};
-    return ask(p, c, &(struct question){.what = what}, args, n);
-}
-
-static bool is_asked(const struct conn *c, enum asked what)
-{
-    for (uint32_t i = 0; i < c->asked_n; i++)
-        if (c->asked[(c->asked_at + i) % PROBE_ASKED_MAX].what == what)
-            return true;
-    return false;
-}
-
 /* Guards are hearsayds with one password. */
 static void greet_guard(struct hs_probe *p, struct conn *c)
 {
     if (p->settings.requirepass[0] != '\0')
-        ask_words(p, c, ASKED_AUTH, (const char *const[]){"AUTH", p->settings.requirepass}, 2);
-    ask_words(p, c, ASKED_PING, (const char *const[]){"PING"}, 1);
+        probe_send(p, c, ASKED_AUTH, (const char *const[]){"AUTH", p->settings.requirepass}, 2);
+    probe_send(p, c, ASKED_PING, (const char *const[]){"PING"}, 1);
 }
 
-/* What it has, and whom it follows. */
-static void ask_data(struct hs_probe *p, struct conn *c)
+static void ask_section(struct hs_probe *p, struct conn *c, enum asked what, const char *section)
 {
-    static const char *const parts[] = {"persistence", "keyspace", "replication"};
-    for (int i = 0; i < 3; i++)
-        ask_words(p, c, i < 2 ? ASKED_MORE : ASKED_INFO, (const char *const[]){"INFO", parts[i]},
-                  2);
+    probe_send(p, c, what, (const char *const[]){"INFO", section}, 2);
+}
+
+/* The replication section comes last: its reply passes everything before it to the guard. */
+static void ask_state(struct hs_probe *p, struct conn *c, bool with_data, bool with_settings)
+{
+    if (with_settings)
+        probe_settings_request(p, c);
+    if (with_data) {
+        ask_section(p, c, ASKED_MORE, "persistence");
+        ask_section(p, c, ASKED_MORE, "keyspace");
+    }
+    ask_section(p, c, with_settings ? ASKED_INFO_SETTINGS : ASKED_INFO, "replication");
 }
 
 /* Whether the order would be taken, asked before it is needed. No server knows the word: it says
@@ -84,10 +38,10 @@ static void ask_auth(struct hs_probe *p, struct conn *c, enum asked what)
 {
     const struct hs_conf *s = &p->settings;
     if (s->guard_auth_user[0] != '\0')
-        ask_words(p, c, what, (const char *const[]){"AUTH", s->guard_auth_user, s->guard_auth_pass},
-                  3);
+        probe_send(p, c, what,
+                   (const char *const[]){"AUTH", s->guard_auth_user, s->guard_auth_pass}, 3);
     else if (s->guard_auth_pass[0] != '\0')
-        ask_words(p, c, what, (const char *const[]){"AUTH", s->guard_auth_pass}, 2);
+        probe_send(p, c, what, (const char *const[]){"AUTH", s->guard_auth_pass}, 2);
 }
 
 void probe_greet(struct hs_probe *p, struct conn *c)
@@ -98,47 +52,52 @@ void probe_greet(struct hs_probe *p, struct conn *c)
         return;
     }
     ask_auth(p, c, ASKED_AUTH);
-    ask_words(p, c, ASKED_MORE, (const char *const[]){"INFO", "server"}, 2);
-    ask_data(p, c);
-    ask_words(p, c, ASKED_RIGHT, right_words, 3);
-}
-
-static struct conn *asked_on(const struct hs_probe *p, hs_ix node)
-{
-    struct conn *c = p->lanes[node].ask;
-    return c != NULL && c->up ? c : NULL;
-}
-
-static void flush(struct hs_probe *p, struct conn *c)
-{
-    if (!probe_flush(p, c))
-        probe_ended(p, c, false);
+    ask_section(p, c, ASKED_MORE, "server");
+    ask_state(p, c, true, true);
+    probe_send(p, c, ASKED_RIGHT, right_words, 3);
 }
 
 /* Who has not answered the last time is not asked again. */
 static void ask_once(struct hs_probe *p, hs_ix node, enum asked what, const char *const *words,
                      size_t n)
 {
-    struct conn *c = asked_on(p, node);
-    if (c == NULL || is_asked(c, what) || !ask_words(p, c, what, words, n))
+    struct conn *c = probe_command_conn(p, node);
+    if (c == NULL || probe_is_pending(c, what) || !probe_send(p, c, what, words, n))
         return;
-    flush(p, c);
+    probe_push(p, c);
 }
 
 void probe_poll(struct hs_probe *p, hs_ix node)
 {
-    ask_once(p, node, ASKED_INFO, (const char *const[]){"INFO", "replication"}, 2);
+    probe_inquire(p, &(struct hs_guard_action){.type = HS_GUARD_ACT_INFO, .node = node});
     if (p->lanes[node].no_right)
         ask_once(p, node, ASKED_RIGHT, right_words, 3);
 }
 
-void probe_poll_data(struct hs_probe *p, hs_ix node)
+void probe_poll_settings(struct hs_probe *p, hs_ix node)
 {
-    struct conn *c = asked_on(p, node);
-    if (c == NULL || is_asked(c, ASKED_MORE))
+    struct conn *c = probe_command_conn(p, node);
+    if (c == NULL || probe_is_pending(c, ASKED_INFO_SETTINGS))
         return;
-    ask_data(p, c);
-    flush(p, c);
+    ask_state(p, c, false, true);
+    probe_push(p, c);
+}
+
+void probe_inquire(struct hs_probe *p, const struct hs_guard_action *a)
+{
+    struct conn *c = probe_command_conn(p, a->node);
+    if (c == NULL)
+        return;
+    bool with_data = a->type == HS_GUARD_ACT_DATA && !probe_is_pending(c, ASKED_MORE);
+    bool with_settings = a->with_settings && !probe_is_pending(c, ASKED_INFO_SETTINGS);
+    if (!with_data && !with_settings &&
+        (probe_is_pending(c, ASKED_INFO) || probe_is_pending(c, ASKED_INFO_SETTINGS)))
+        return;
+    /* Without CONFIG GET, only a replica's own flags show cluster-replica-no-failover. */
+    if (with_settings && p->lanes[a->node].config.state == HS_PROBE_REFUSED)
+        probe_listing_request(p, c);
+    ask_state(p, c, with_data, with_settings);
+    probe_push(p, c);
 }
 
 void probe_ask_ping(struct hs_probe *p, hs_ix node)
@@ -149,18 +108,18 @@ void probe_ask_ping(struct hs_probe *p, hs_ix node)
 /* Servers go on with who is connected when they get another password. */
 void probe_ask_again(struct hs_probe *p, hs_ix node)
 {
-    struct conn *c = asked_on(p, node);
-    if (c == NULL || is_asked(c, ASKED_AUTH) || is_asked(c, ASKED_AUTH_AGAIN))
+    struct conn *c = probe_command_conn(p, node);
+    if (c == NULL || probe_is_pending(c, ASKED_AUTH) || probe_is_pending(c, ASKED_AUTH_AGAIN))
         return;
     ask_auth(p, c, ASKED_AUTH_AGAIN);
     if (hs_guard_node(p->guard, node)->kind == HS_GUARD_MASTER)
-        ask_words(p, c, ASKED_MORE, (const char *const[]){"INFO", "errorstats"}, 2);
-    flush(p, c);
+        probe_send(p, c, ASKED_MORE, (const char *const[]){"INFO", "errorstats"}, 2);
+    probe_push(p, c);
 }
 
 void probe_ask_guard(struct hs_probe *p, const struct hs_guard_action *a)
 {
-    struct conn *c = asked_on(p, a->node);
+    struct conn *c = probe_command_conn(p, a->node);
     struct hs_guard_question q = {.verb = a->verb};
     struct question_text text;
     struct hs_arg args[3 + QUESTION_ARGS] = {{"HEARSAY", 7}, {"GUARD", 5}, {"ASK", 3}};
@@ -172,18 +131,18 @@ void probe_ask_guard(struct hs_probe *p, const struct hs_guard_action *a)
     probe_put_question(&text, &q);
     memcpy(args + 3, text.args, sizeof(text.args));
     struct question asked = {.what = ASKED_GUARD, .verb = a->verb, .master = q.master};
-    if (ask(p, c, &asked, args, 3 + QUESTION_ARGS))
-        flush(p, c);
+    if (probe_send_args(p, c, &asked, args, 3 + QUESTION_ARGS))
+        probe_push(p, c);
 }
 
 /* If its connection has just ended, it may have died with its master: that is no refusal. */
 void probe_order(struct hs_probe *p, hs_ix replica)
 {
-    struct conn *c = asked_on(p, replica);
+    struct conn *c = probe_command_conn(p, replica);
     struct event e = {.e = {.type = HS_GUARD_EV_LATE, .node = replica}};
     if (c != NULL &&
-        ask_words(p, c, ASKED_ORDER, (const char *const[]){"CLUSTER", "FAILOVER", "FORCE"}, 3))
-        flush(p, c);
+        probe_send(p, c, ASKED_ORDER, (const char *const[]){"CLUSTER", "FAILOVER", "FORCE"}, 3))
+        probe_push(p, c);
     else {
         p->is_late = true;
         probe_tell(p, &e);
@@ -204,10 +163,10 @@ static const char order_script[] = "local t = redis.call('TIME') "
 static void tell(struct hs_probe *p, hs_ix replica, enum asked what, const char *const *words,
                  size_t n)
 {
-    static const char gone[] = "its connection has ended";
-    struct conn *c = asked_on(p, replica);
-    if (c != NULL && ask_words(p, c, what, words, n))
-        flush(p, c);
+    static const char gone[] = "the connection to the replica was closed";
+    struct conn *c = probe_command_conn(p, replica);
+    if (c != NULL && probe_send(p, c, what, words, n))
+        probe_push(p, c);
     else
         probe_refused(p, replica, gone, strlen(gone));
 }
@@ -221,24 +180,24 @@ void probe_switch(struct hs_probe *p, hs_ix replica)
 
 void probe_look_at_clock(struct hs_probe *p)
 {
-    static const char silent[] = "it does not answer, and was not told";
+    static const char silent[] = "the replica does not answer, so the command was not sent";
     if (p->clock_of != HS_NIL && p->now - p->clock_asked > PROBE_ORDER_MS)
         probe_refused(p, p->clock_of, silent, strlen(silent));
 }
 
-void probe_got_clock(struct hs_probe *p, hs_ix replica, const struct reply *r)
+void probe_got_clock(struct hs_probe *p, hs_ix replica, const struct hs_reply *r)
 {
     char until[24];
     probe_look_at_clock(p); /* this guard may have stood still, too */
     if (p->clock_of != replica)
         return;
     p->clock_of = HS_NIL;
-    p->runs_out = r->type == ':';
+    p->runs_out = r->type == HS_REPLY_INTEGER;
     if (!p->runs_out) { /* no scripts for this user, or for nobody */
         tell(p, replica, ASKED_SWITCH, (const char *const[]){"CLUSTER", "FAILOVER"}, 2);
         return;
     }
     int64_t left_ms = PROBE_ORDER_MS - (p->now - p->clock_asked);
-    snprintf(until, sizeof(until), "%" PRId64, reply_number(r) + left_ms);
+    snprintf(until, sizeof(until), "%" PRId64, probe_number(r->text, r->n) + left_ms);
     tell(p, replica, ASKED_SWITCH, (const char *const[]){"EVAL", order_script, "0", until}, 4);
 }

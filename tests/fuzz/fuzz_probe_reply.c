@@ -5,14 +5,19 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void read_all(struct replies *r)
+/* False if the bytes are not RESP. */
+static bool read_all(struct hs_reply_reader *r)
 {
-    struct reply one;
+    struct hs_reply one;
     struct hs_guard_info info = {0};
+    struct info_extra extra;
+    struct listed listed;
     struct hs_guard_answer answer;
     struct hs_guard_question question;
-    while (replies_next(r, &one) > 0) {
-        reply_info(&one, &info);
+    enum hs_reply_status status;
+    while ((status = hs_reply_next(r, &one)) == HS_REPLY_OK) {
+        probe_parse_info(&one, &info, &extra);
+        probe_listing_self(&one, &listed);
         if (!probe_get_answer(one.text, one.n, &answer))
             continue;
         char text[HS_PROBE_ANSWER_LEN];
@@ -20,24 +25,25 @@ static void read_all(struct replies *r)
         struct hs_arg args[QUESTION_ARGS] = {{one.text, one.n}};
         HS_ASSERT(!probe_get_question(args, QUESTION_ARGS, &question));
     }
+    return status == HS_REPLY_MORE;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct replies r;
-    memset(&r, 0, sizeof(r));
+    struct hs_reply_reader r;
+    hs_reply_init(&r, PROBE_REPLY_MAX);
     size_t step = size > 0 ? 1 + data[0] : 1;
     for (size_t off = 1; off < size;) {
         size_t room;
-        char *to = replies_room(&r, &room);
+        char *to = hs_reply_room(&r, &room);
         size_t n = size - off < step ? size - off : step;
         n = n < room ? n : room;
-        if (n == 0)
-            break; /* a line that has no end was refused before */
         memcpy(to, data + off, n);
-        replies_add(&r, n);
+        hs_reply_add(&r, n);
         off += n;
-        read_all(&r);
+        if (!read_all(&r))
+            break;
     }
+    hs_reply_fini(&r);
     return 0;
 }

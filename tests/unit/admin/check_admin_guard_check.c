@@ -20,6 +20,7 @@ static void stand(const char *hosts)
         n->slots_n = i < 3;
         n->hostname = n->nodename = n->client_ipv4 = n->client_ipv6 = n->zone = "";
     }
+    fake_id(&fake.topo->nodes[0].id, '1');
     fake.topo->nodes[0].slots_n = 0;
     fake.topo->nodes_n = 7;
 }
@@ -155,8 +156,8 @@ START_TEST(a_master_that_stands_still_is_named)
     stand("123456");
     step((struct hs_guard_event){.type = HS_GUARD_EV_VIEW, .topo = fake.topo});
     ck_assert(says(silent));
-    for (hs_ix ix = 0; ix < 6; ix++)
-        step((struct hs_guard_event){.type = HS_GUARD_EV_INFO, .node = ix, .info = &info});
+    for (char id = 'a'; id <= 'f'; id++)
+        step((struct hs_guard_event){.type = HS_GUARD_EV_INFO, .node = find(id), .info = &info});
     ck_assert(says("; 3 of 3 masters answer; "));
     ck_assert(!says("does not answer"));
     step((struct hs_guard_event){.type = HS_GUARD_EV_QUIET, .node = find('c')});

@@ -88,17 +88,17 @@ START_TEST(a_replica_is_told_until_when_its_order_holds)
     } rows[] = {
         {":1790000000000\r\n", "$13\r\n1790000000800\r\n", "+OK\r\n", NULL, 0},
         {":1790000000000\r\n", "$13\r\n1790000000800\r\n", "$4\r\nlate\r\n",
-         "it stood still, and does not follow the order any more", 0},
+         "the replica stalled, and the command expired", 0},
         {":1790000000000\r\n", "$13\r\n1790000000800\r\n", "-ERR no\r\n", "ERR no", 0},
         /* Who may run no scripts gets an order that holds for good. */
         {"-NOPERM no 'eval'\r\n", "*2\r\n$7\r\nCLUSTER\r\n$8\r\nFAILOVER\r\n", "+OK\r\n", NULL, 0},
-        {NULL, NULL, NULL, "it does not answer, and was not told", 801},
+        {NULL, NULL, NULL, "the replica does not answer, so the command was not sent", 801},
     };
     int listener = listen_on("127.0.0.1", 0);
     move(MASTER, "127.0.0.1", port_of(listener));
     int fd = next_connection(listener);
     hear(fd, "MAY-I");
-    say(fd, "$0\r\n\r\n$0\r\n\r\n$0\r\n\r\n$0\r\n\r\n-ERR syntax error\r\n");
+    say(fd, GREETING "-ERR syntax error\r\n");
     wait_told(HS_GUARD_EV_INFO);
     p->events_n = 0;
     probe_switch(p, hs_guard_find(p->guard, &topo->nodes[MASTER].id));

@@ -133,6 +133,11 @@ static void hear(int fd, const char *text)
     }
 }
 
+#define EMPTY "$0\r\n\r\n"
+#define NO_CONFIG "-NOPERM no permissions to run 'config|get'\r\n"
+/* The replies to a greeting between AUTH and the test of CLUSTER FAILOVER. */
+#define GREETING EMPTY NO_CONFIG EMPTY EMPTY EMPTY
+
 static void say(int fd, const char *text)
 {
     ck_assert_int_eq(send(fd, text, strlen(text), MSG_NOSIGNAL), (ssize_t)strlen(text));

@@ -1,4 +1,4 @@
-/* check_probe_memory.c - what a guard still knows after a restart. */
+/* check_probe_state_file.c - what a guard still knows after a restart. */
 #include "hs_test.h"
 #include "probe_int.h"
 
@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static const char state_file[] = "check_probe_memory.guard";
+static const char state_file[] = "check_probe_state_file.guard";
 
 /* A pause is known by its number: who is away when the first one begins has to be behind it. */
 START_TEST(a_pause_keeps_its_number_and_none_has_no_number)

@@ -1,4 +1,4 @@
-/* memory.c - what a guard remembers over a restart: the pause, and who the others are.
+/* state_file.c - what a guard remembers over a restart: the pause, and who the others are.
  *
  *     pause NUMBER UNTIL REASON    until: Unix milliseconds
  *     guard ID

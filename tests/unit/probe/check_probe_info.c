@@ -1,92 +1,21 @@
-/* check_probe_reply.c - replies come in any pieces; what is no reply is found out. */
+/* check_probe_info.c - the text of INFO, and of the messages between guards. */
 #include "hs_test.h"
 #include "probe_int.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static struct replies r;
+static struct info_extra extra;
 
-/* Feeds `text` in pieces of n bytes; the types of the replies found, then '!' for an error. */
-static const char *types(const char *text, size_t n)
+static void parse(const char *text, struct hs_guard_info *i)
 {
-    static char found[64];
-    size_t got = 0;
-    memset(&r, 0, sizeof(r));
-    for (size_t len = strlen(text); len > 0;) {
-        size_t room;
-        struct reply one;
-        char *to = replies_room(&r, &room);
-        size_t piece = n < len ? n : len;
-        int more;
-        ck_assert_uint_ge(room, piece);
-        memcpy(to, text, piece);
-        replies_add(&r, piece);
-        text += piece;
-        len -= piece;
-        while ((more = replies_next(&r, &one)) > 0)
-            found[got++] = one.type;
-        if (more < 0) {
-            found[got++] = '!';
-            break;
-        }
-    }
-    found[got] = '\0';
-    return found;
+    probe_parse_info(&(struct hs_reply){.text = text, .n = strlen(text)}, i, &extra);
 }
-
-START_TEST(replies_are_found_in_any_pieces)
-{
-    const char *text = "+PONG\r\n$5\r\na\r\nbc\r\n-ERR no\r\n$-1\r\n$0\r\n\r\n:12\r\n";
-    for (size_t n = 1; n <= strlen(text); n++)
-        ck_assert_str_eq(types(text, n), "+$-$$:");
-}
-END_TEST
-
-START_TEST(what_is_no_reply_is_refused)
-{
-    static const char *const bad[] = {"HTTP/1.1 400\r\n", "$x\r\n", "$-2\r\n",
-                                      "$9999999999\r\n",  "+a\n",   "*1\r\n",
-                                      "\x16\x03\x01"};
-    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-        ck_assert_str_eq(types(bad[i], 64), "!");
-}
-END_TEST
-
-START_TEST(of_a_long_reply_the_beginning_is_kept)
-{
-    struct reply one;
-    size_t room, sent = 0, whole = 3 * REPLY_MAX, left;
-    char head[32];
-    memset(&r, 0, sizeof(r));
-    int n = snprintf(head, sizeof(head), "$%zu\r\n", whole);
-    memcpy(replies_room(&r, &room), head, (size_t)n);
-    replies_add(&r, (size_t)n);
-    while (replies_next(&r, &one) == 0) {
-        char *to = replies_room(&r, &room);
-        memset(to, 'x', room);
-        replies_add(&r, room);
-        sent += room;
-    }
-    ck_assert_uint_eq(one.n, REPLY_MAX - (size_t)n);
-    for (left = whole - sent + 2; left > 0; left -= room) {
-        char *to = replies_room(&r, &room);
-        room = room < left ? room : left;
-        memset(to, 'x', room);
-        replies_add(&r, room);
-        ck_assert_int_eq(replies_next(&r, &one), 0);
-    }
-    memcpy(replies_room(&r, &room), "+OK\r\n", 5);
-    replies_add(&r, 5);
-    ck_assert_int_eq(replies_next(&r, &one), 1);
-    ck_assert_int_eq(one.type, '+');
-}
-END_TEST
 
 static struct hs_guard_info info(const char *text)
 {
     struct hs_guard_info i = {.up_s = -1, .keys = -1, .changes = -1, .downs = -1};
-    reply_info(&(struct reply){'$', text, strlen(text)}, &i);
+    parse(text, &i);
     return i;
 }
 
@@ -130,7 +59,7 @@ START_TEST(a_replica_says_whom_it_follows)
                                   "master_port:6379\r\nmaster_link_status:up\r\n");
     ck_assert_str_eq(i.master_ip, "10.0.0.12");
     ck_assert_uint_eq(i.master_port, 6379);
-    reply_info(&(struct reply){'$', "# Replication\r\nrole:master\r\n", 28}, &i);
+    parse("# Replication\r\nrole:master\r\n", &i);
     ck_assert_uint_eq(i.master_port, 0);
 }
 END_TEST
@@ -185,6 +114,24 @@ START_TEST(a_hearsayd_is_known_by_its_name)
     ck_assert(info("# Server\r\nserver_name:hearsay\r\n").is_hearsayd);
     ck_assert(!info("# Server\r\nserver_name:valkey\r\n").is_hearsayd);
     ck_assert(!info("# Server\r\nredis_version:7.0.15\r\n").is_hearsayd);
+}
+END_TEST
+
+START_TEST(a_master_reports_its_replicas_its_history_and_min_replicas)
+{
+    struct hs_guard_info i = info("# Replication\r\nrole:master\r\nmin_slaves_good_slaves:1\r\n"
+                                  "slave0:ip=10.0.0.2,port=6380,state=online\r\nslave1:port=1\r\n"
+                                  "slave2:ip=::1,port=7\r\nmaster_replid:ab\r\n");
+    ck_assert(i.needs_replicas && i.history != 0);
+    ck_assert_uint_eq(extra.replicas_n, 2);
+    ck_assert_str_eq(extra.replicas[0].ip, "10.0.0.2");
+    ck_assert_uint_eq(extra.replicas[0].port, 6380);
+    ck_assert_str_eq(extra.replicas[1].ip, "::1");
+    uint64_t history = i.history;
+    parse("# Replication\r\nrole:master\r\nmaster_replid:ac\r\n", &i);
+    ck_assert(!i.needs_replicas && i.history != history);
+    i = info("# Persistence\r\nloading:1\r\nrdb_changes_since_last_save:5\r\n");
+    ck_assert(i.is_loading && i.writes == 5);
 }
 END_TEST
 
@@ -261,11 +208,9 @@ END_TEST
 
 static Suite *suite(void)
 {
-    Suite *s = suite_create("probe reply");
+    Suite *s = suite_create("probe info");
     TCase *t = tcase_create("reply");
-    tcase_add_test(t, replies_are_found_in_any_pieces);
-    tcase_add_test(t, what_is_no_reply_is_refused);
-    tcase_add_test(t, of_a_long_reply_the_beginning_is_kept);
+    tcase_add_test(t, a_master_reports_its_replicas_its_history_and_min_replicas);
     tcase_add_test(t, an_empty_replica_is_told_from_a_full_one);
     tcase_add_test(t, what_a_master_has_written_compares_with_what_its_replica_has);
     tcase_add_test(t, a_server_says_how_many_clients_it_refused_for_a_cluster_that_is_down);

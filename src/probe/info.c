@@ -1,93 +1,9 @@
-/* reply.c - the few shapes of reply that a guard gets: a line, or a text of known length.
+/* info.c - reads the sections of INFO that a guard requests.
  */
-#include "reply.h"
+#include "probe_int.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-
-enum { BULK_MAX = 512 * 1024 * 1024, REPLY_LINE_MAX = 1024 };
-
-static void drop(struct replies *r, size_t n)
-{
-    HS_ASSERT(n <= r->n);
-    r->n -= n;
-    memmove(r->buf, r->buf + n, r->n);
-}
-
-char *replies_room(struct replies *r, size_t *n)
-{
-    drop(r, r->taken);
-    r->taken = 0;
-    *n = sizeof(r->buf) - r->n;
-    return r->buf + r->n;
-}
-
-void replies_add(struct replies *r, size_t n)
-{
-    r->n += n;
-    HS_ASSERT(r->n <= sizeof(r->buf));
-}
-
-/* The length of a text, or -2 if it is no number. */
-static int64_t length(const char *p, size_t n)
-{
-    int64_t v = 0;
-    if (n == 2 && p[0] == '-' && p[1] == '1')
-        return -1;
-    if (n == 0 || n > 9)
-        return -2;
-    for (size_t i = 0; i < n; i++) {
-        if (p[i] < '0' || p[i] > '9')
-            return -2;
-        v = v * 10 + (p[i] - '0');
-    }
-    return v;
-}
-
-static int bulk(struct replies *r, size_t head, struct reply *out)
-{
-    int64_t len = length(r->buf + 1, head - 3);
-    if (len < -1 || len > BULK_MAX)
-        return -1;
-    size_t whole = head + (len < 0 ? 0 : (size_t)len + 2);
-    size_t have = r->n < whole ? r->n : whole;
-    if (have < whole && have < sizeof(r->buf))
-        return 0;
-    r->skip = whole - have;
-    r->taken = have;
-    size_t text = have - head;
-    *out = (struct reply){'$', r->buf + head, len < 0 ? 0 : text};
-    if (len >= 0 && out->n > (size_t)len)
-        out->n = (size_t)len;
-    return 1;
-}
-
-int replies_next(struct replies *r, struct reply *out)
-{
-    drop(r, r->taken);
-    r->taken = 0;
-    size_t passed = r->skip < r->n ? (size_t)r->skip : r->n;
-    drop(r, passed);
-    r->skip -= passed;
-    if (r->n == 0)
-        return 0;
-    if (strchr("+-:$", r->buf[0]) == NULL || r->buf[0] == '\0')
-        return -1;
-    const char *end = memchr(r->buf, '\n', r->n);
-    if (end == NULL)
-        return r->n > REPLY_LINE_MAX ? -1 : 0;
-    size_t head = (size_t)(end - r->buf) + 1;
-    if (head < 3 || end[-1] != '\r')
-        return -1;
-    if (r->buf[0] == '$')
-        return bulk(r, head, out);
-    r->taken = head;
-    *out = (struct reply){r->buf[0], r->buf + 1, head - 3};
-    return 1;
-}
-
-/* ---- INFO ---- */
 
 struct field {
     const char *name, *value;
@@ -104,19 +20,18 @@ static bool says(const struct field *f, const char *value)
     return f->value_n == strlen(value) && memcmp(f->value, value, f->value_n) == 0;
 }
 
-/* Small enough for sums and for milliseconds, whatever is said. */
-static int64_t number(const struct field *f)
+int64_t probe_number(const char *text, size_t n)
 {
     const int64_t most = INT64_C(1000000000000000);
     char buf[24] = "";
-    memcpy(buf, f->value, f->value_n < sizeof(buf) ? f->value_n : sizeof(buf) - 1);
-    int64_t n = strtoll(buf, NULL, 10);
-    return n > most ? most : n < -most ? -most : n;
+    memcpy(buf, text, n < sizeof(buf) ? n : sizeof(buf) - 1);
+    int64_t v = strtoll(buf, NULL, 10);
+    return v > most ? most : v < -most ? -most : v;
 }
 
-int64_t reply_number(const struct reply *r)
+static int64_t number(const struct field *f)
 {
-    return number(&(struct field){.value = r->text, .value_n = r->n});
+    return probe_number(f->value, f->value_n);
 }
 
 /* "db0:keys=3,expires=0": how many. Valkey 9 may have several. */
@@ -131,8 +46,8 @@ static int64_t keys(const struct field *f)
     return number(&keys);
 }
 
-/* Forty random digits, as a number that is hardly ever another one's. */
-static uint64_t run(const struct field *f)
+/* FNV-1a of a run id or a replication id. */
+static uint64_t hash(const struct field *f)
 {
     uint64_t h = 0xcbf29ce484222325u;
     for (size_t i = 0; i < f->value_n; i++)
@@ -140,8 +55,31 @@ static uint64_t run(const struct field *f)
     return h;
 }
 
+/* "slave0:ip=10.0.0.2,port=6379,state=online,..." */
+static void take_replica(const struct field *f, struct info_extra *x)
+{
+    const char *port = memmem(f->value, f->value_n, ",port=", 6);
+    if (x->replicas_n == PROBE_REPLICAS_MAX || port == NULL || memcmp(f->value, "ip=", 3) != 0)
+        return;
+    struct address *a = &x->replicas[x->replicas_n++];
+    snprintf(a->ip, sizeof(a->ip), "%.*s", (int)(port - f->value - 3), f->value + 3);
+    a->port = (uint16_t)probe_number(port + 6, f->value_n - (size_t)(port + 6 - f->value));
+}
+
+static void take_extra(const struct field *f, struct info_extra *x)
+{
+    if (is(f, "tcp_port"))
+        x->port = (uint16_t)number(f);
+    else if (f->name_n > 5 && memcmp(f->name, "slave", 5) == 0 && f->name[5] != '_')
+        take_replica(f, x);
+}
+
 static void take(const struct field *f, struct hs_guard_info *i)
 {
+    if (is(f, "loading"))
+        i->is_loading = number(f) != 0;
+    else if (is(f, "rdb_changes_since_last_save"))
+        i->writes = number(f);
     if (is(f, "role"))
         i->is_replica = says(f, "slave");
     else if (is(f, "master_host"))
@@ -167,22 +105,29 @@ static void take(const struct field *f, struct hs_guard_info *i)
     else if (is(f, "errorstat_CLUSTERDOWN") && f->value_n > 6)
         i->downs = number(&(struct field){.value = f->value + 6, .value_n = f->value_n - 6});
     else if (is(f, "run_id"))
-        i->run = run(f);
+        i->run = hash(f);
+    else if (is(f, "master_replid"))
+        i->history = hash(f);
+    else if (is(f, "min_slaves_good_slaves"))
+        i->needs_replicas = true;
     else if (is(f, "uptime_in_seconds"))
         i->up_s = number(f);
-    else if (is(f, "valkey_version")) /* 8.1 was the first that begins anew when told again */
+    else if (is(f, "valkey_version")) /* from 8.1, a second order restarts the election */
         i->restarts_a_vote =
             number(f) > 8 || (number(f) == 8 && f->value_n > 2 && f->value[2] > '0');
     else
         i->keys += keys(f);
 }
 
-void reply_info(const struct reply *r, struct hs_guard_info *info)
+void probe_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
+                      struct info_extra *extra)
 {
     const char *p = r->text, *end = r->text + r->n;
-    /* What a section leaves out while there is nothing to say. */
+    extra->port = 0;
+    extra->replicas_n = 0;
+    /* A section omits the fields that do not apply. */
     if (r->n > 13 && memcmp(p, "# Replication", 13) == 0)
-        info->was_synced = info->is_syncing = info->link_up = false,
+        info->was_synced = info->is_syncing = info->link_up = info->needs_replicas = false,
         info->heard_s = info->down_s = -1, info->master_port = 0;
     if (r->n > 13 && memcmp(p, "# Persistence", 13) == 0)
         info->changes = 0;
@@ -200,6 +145,7 @@ void reply_info(const struct reply *r, struct hs_guard_info *info)
         if (colon != NULL) {
             struct field f = {p, colon + 1, (size_t)(colon - p), (size_t)(stop - colon - 1)};
             take(&f, info);
+            take_extra(&f, extra);
         }
         p = next;
     }

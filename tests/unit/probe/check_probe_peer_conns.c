@@ -1,5 +1,5 @@
-/* check_probe_lanes.c - a connection for questions is opened anew when something changed that it
- * depends on, or may have. */
+/* check_probe_peer_conns.c - a connection for questions is opened anew when something changed that
+ * it depends on, or may have. */
 #include "probe_world.h"
 
 #include <netinet/tcp.h>
@@ -20,7 +20,7 @@ START_TEST(a_user_that_was_refused_is_tried_again)
     pass(10000);
     int second = next_connection(listener);
     hear(second, "AUTH");
-    say(second, "+OK\r\n$0\r\n\r\n$0\r\n\r\n$0\r\n\r\n$0\r\n\r\n");
+    say(second, "+OK\r\n" GREETING);
     wait_told(HS_GUARD_EV_INFO);
     turn();
     ck_assert_uint_eq(atomic_load(&p->denied), 0);
@@ -38,7 +38,7 @@ START_TEST(a_password_that_was_changed_on_a_server_is_noticed_while_the_old_one_
     move(MASTER, "127.0.0.1", port_of(listener));
     int fd = next_connection(listener);
     hear(fd, "MAY-I");
-    say(fd, "+OK\r\n$0\r\n\r\n$0\r\n\r\n$0\r\n\r\n$0\r\n\r\n-ERR syntax error\r\n");
+    say(fd, "+OK\r\n" GREETING "-ERR syntax error\r\n");
     wait_told(HS_GUARD_EV_INFO);
     pass(10000);
     p->events_n = 0;
@@ -68,7 +68,7 @@ START_TEST(a_user_that_may_not_fail_over_is_noticed_before_it_has_to)
     snprintf(refusal, sizeof(refusal), "127.0.0.1:%u said: NOPERM no permissions",
              (unsigned)port_of(listener));
     hear(fd, "FAILOVER\r\n$5\r\nMAY-I");
-    say(fd, "$0\r\n\r\n$0\r\n\r\n$0\r\n\r\n$0\r\n\r\n-NOPERM no permissions\r\n");
+    say(fd, GREETING "-NOPERM no permissions\r\n");
     while (atomic_load(&p->denied) == 0)
         turn();
     ck_assert_str_eq(p->refusal, refusal);
@@ -181,9 +181,55 @@ START_TEST(a_silent_connection_that_could_not_be_renewed_shows_nothing_when_it_e
 }
 END_TEST
 
+START_TEST(a_trial_connection_tells_a_proxy_that_closes_from_a_server_that_stays)
+{
+    int listener = listen_on("127.0.0.1", 0);
+    topo->nodes[MASTER].cport = port_of(listener);
+    move(MASTER, "127.0.0.1", 0);
+    hs_ix node = hs_guard_find(p->guard, &topo->nodes[MASTER].id);
+    p->lanes[node].silent_at = INT64_MAX;
+    probe_try(p, node);
+    int fd = next_connection(listener);
+    while (!p->lanes[node].tries[1]->up)
+        turn();
+    ck_assert(!was_told(HS_GUARD_EV_TRIED));
+    if (_i == 0)
+        shutdown(fd, SHUT_RDWR);
+    else
+        pass(PROBE_HOLD_MS);
+    wait_told(HS_GUARD_EV_TRIED);
+    ck_assert_uint_eq(p->events_n, 1);
+    ck_assert_int_eq(p->events[p->events_first].e.tried,
+                     _i == 0 ? HS_GUARD_CLOSED : HS_GUARD_ACCEPTED);
+    close(fd);
+    close(listener);
+}
+END_TEST
+
+/* A child process that saves keeps the old socket open after the master has crashed. */
+START_TEST(a_stuck_connection_to_a_suspect_is_replaced_without_an_event)
+{
+    int listener = listen_on("127.0.0.1", 0);
+    move(MASTER, "127.0.0.1", port_of(listener));
+    int first = next_connection(listener);
+    hs_ix node = hs_guard_find(p->guard, &topo->nodes[MASTER].id);
+    hear(first, "MAY-I");
+    pass(999);
+    ck_assert(!probe_reconnect(p, node));
+    pass(1);
+    ck_assert(probe_reconnect(p, node));
+    int second = next_connection(listener);
+    hear(second, "server");
+    ck_assert(!was_told(HS_GUARD_EV_LOST));
+    close(first);
+    close(second);
+    close(listener);
+}
+END_TEST
+
 static Suite *suite(void)
 {
-    Suite *s = suite_create("probe_lanes");
+    Suite *s = suite_create("probe_peer_conns");
     TCase *t = tcase_create("lanes");
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, a_user_that_was_refused_is_tried_again);
@@ -195,6 +241,9 @@ static Suite *suite(void)
     tcase_add_test(t, a_vanished_host_is_given_up_and_stays_quiet);
     tcase_add_loop_test(t, a_silent_connection_that_could_not_be_renewed_shows_nothing_when_it_ends,
                         0, 5);
+    tcase_add_loop_test(t, a_trial_connection_tells_a_proxy_that_closes_from_a_server_that_stays, 0,
+                        2);
+    tcase_add_test(t, a_stuck_connection_to_a_suspect_is_replaced_without_an_event);
     suite_add_tcase(s, t);
     return s;
 }
