@@ -13,6 +13,7 @@
     SOURCE("cluster.js") \
     SOURCE("history.js") \
     SOURCE("words.js") \
+    SOURCE("verdict.js") \
     SOURCE("grid.js") \
     SOURCE("panel.js") \
     SOURCE("story.js") \

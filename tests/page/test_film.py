@@ -20,11 +20,11 @@ class Film(PageTest):
             browser = self.browse(f"file://{path}")
             browser.until("!byId('last').hidden")
             self.assertRegex(browser.run("byId('last-story').innerText").replace("\n", " "),
-                             "^10.0.0.1:7000 died .* accused it .* took its 4,096 slots")
+                             "^10.0.0.1:7000 failed .* reported .* took its 4,096 slots")
             failed = "document.querySelectorAll('.tile .node.failed').length"
             self.assertEqual(browser.run(failed), 1)
             # Where there are many of them, the grid stays in sight.
-            self.assertIn("3 masters are dead and replaced", browser.run("""
+            self.assertIn("3 masters are down and were replaced", browser.run("""
                 const [shard] = shardsOf(page.present, past.heirs);
                 drawCards(page.present, Array(3).fill(shard), past.heirs);
                 byId('cards').innerText"""))

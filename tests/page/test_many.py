@@ -42,6 +42,15 @@ class Many(PageTest):
         self.assertTrue(node.call("CLUSTER", "BUMPEPOCH").startswith("BUMPED"))
         browser.until("""[...page.present.nodes.values()].find(
             (node) => node.flags.includes('myself')).epoch > 0""")
+        # In a storm, troubled shards get a row of their own and leave no gap in the squares.
+        self.assertEqual(browser.run("""(() => {
+          [...page.present.nodes.values()].filter((node) => node.slots > 0).slice(0, 28)
+            .forEach((node) => { node.state = 'failed'; });
+          drawAll();
+          const front = document.querySelector('.front'), square = front.nextElementSibling;
+          return [front.children.length, square.children.length,
+                  square.offsetLeft - front.offsetLeft];
+        })()"""), [28, 100, 0])
         self.assertLess(browser.heap() / 2 ** 20, HEAP_MB)
         self.assertEqual(browser.errors, [])
 

@@ -32,9 +32,9 @@ class Page(PageTest):
         cluster.nodes[0].process.kill()
         browser.until(f"({text('#last')}).includes('delta')")
         # A replica may have told the verdict; then the first reports come a moment later.
-        browser.until(f"""/^alpha died .*(beta|gamma).* accused it .*delta took its 5,461/.test(
+        browser.until(f"""/^alpha failed .*(beta|gamma).* reported the .*delta took its 5,461/.test(
             ({text('#last-story')}).replaceAll('\\n', ' '))""")
-        browser.until(f"({text('#cards')}).includes('alpha is dead and replaced')")
+        browser.until(f"({text('#cards')}).includes('alpha is down and was replaced')")
         self.assertIn("1 failed", browser.run(text("#figures")).replace("\n", " "))
         self.assertEqual(browser.run("document.querySelectorAll('.tile .node.new').length"), 1)
 
@@ -89,7 +89,8 @@ class Page(PageTest):
         browser.until("byId('panel').hidden")
         browser.run("document.querySelector('.tile[tabindex=\"0\"]').focus()")
         browser.press("ArrowRight")
-        self.assertIn("gamma, well, slots 10922", browser.run("document.activeElement.ariaLabel"))
+        self.assertIn("gamma, healthy, slots 10922",
+                      browser.run("document.activeElement.ariaLabel"))
         self.assertEqual(browser.run("slotOf('{user1000}.following') === slotOf('user1000')"), True)
         self.assertEqual(browser.run("slotOf('123456789')"), 12739)
         tree = browser.call("Accessibility.getFullAXTree")["nodes"]

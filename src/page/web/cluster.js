@@ -7,14 +7,25 @@ const SLOTS = 16384;
 function readView(json) {
   const view = {...json, nodes: new Map()};
   for (const node of json.nodes) {
-    node.state = stateOf(node.flags);
+    node.state = stateOf(node);
     view.nodes.set(node.id, node);
   }
   return view;
 }
 
-function stateOf(flags) {
-  return flags.includes('fail') ? 'failed' : flags.includes('fail?') ? 'suspected' : 'well';
+const hasCrashed = (node) => node.crashed_since_ms !== undefined;
+
+/* The flags lag behind a crash by a node timeout, so other evidence counts as well. */
+function stateOf(node) {
+  if (node.flags.includes('fail') || hasCrashed(node))
+    return 'failed';
+  return node.flags.includes('fail?') || node.disconnected ? 'suspected' : 'well';
+}
+
+function stateWord(node) {
+  if (node.state === 'well')
+    return isStale() ? 'unknown' : 'healthy';
+  return node.state === 'failed' && hasCrashed(node) ? 'crashed' : node.state;
 }
 
 /* Address without the bus port, which is of no use to anybody who reads. */
@@ -28,7 +39,7 @@ function hostOf(node) {
 
 /* Who is called what: the name a node chose, or else where it is. */
 function nameOf(node) {
-  return node.name || clientAddress(node.address);
+  return node.name || clientAddress(node.address).replace(/^:\d*$/, node.hostname || node.id.slice(0, 8));
 }
 
 /* Who has a node's place now, after all who had it in between. */

@@ -77,7 +77,7 @@ function playFilm(moments) {
   for (const {at_ms, whole, view: rest, nodes} of moments) {
     const next = {...view, ...rest, taken_ms: at_ms, nodes: new Map(whole || !view ? [] : view.nodes)};
     for (const node of nodes)
-      next.nodes.set(node.id, {...node, state: stateOf(node.flags)});
+      next.nodes.set(node.id, {...node, state: stateOf(node)});
     if (view)
       differences(view, next, at_ms).forEach(remember);
     view = next;

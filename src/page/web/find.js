@@ -16,7 +16,7 @@ function search(view, text) {
     const matches = node.id.startsWith(query) ||
       [node.name, node.hostname, node.address].some((field) => field.toLowerCase().includes(query));
     if (matches)
-      found.push([node, `${node.role}, ${stateWords[node.state]}`]);
+      found.push([node, `${node.role}, ${stateWord(node)}`]);
   }
   const slot = slotOf(text.trim());
   found.push([ownerOf(view, slot), `key \u201c${text.trim()}\u201d, slot ${slot}`]);
@@ -48,7 +48,7 @@ function listenToFind(form, input, list) {
     const found = page.present ? search(page.present, input.value) : [];
     list.replaceChildren(...found.map(([node, what], i) =>
       el('li', {role: 'option', id: `found-${i}`, 'data-node': node ? node.id : null},
-        el('b', {}, node ? nameOf(node) : 'Nobody'), ' ', el('span', {}, what))));
+        el('b', {}, node ? nameOf(node) : 'Unassigned'), ' ', el('span', {}, what))));
     list.hidden = found.length === 0;
     input.setAttribute('aria-expanded', `${!list.hidden}`);
     mark(0);

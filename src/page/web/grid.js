@@ -8,15 +8,14 @@ const ROOMY_MAX = 48, DENSE_MAX = 900; // shards; more are drawn smaller
 const SQUARE = 100; // and of those, so many that are well stand together
 const tiles = new Map(); // shard's id -> {element, drawn}
 
-const stateWords = {well: 'well', suspected: 'suspected', failed: 'failed'};
-const guardWords = 'a guard: it watches and has no slots';
+const guardWords = 'guard (monitors the cluster, owns no slots)';
 
 function describe(shard, ranges) {
   const {master, others} = shard;
   const copies = others.length === 0 ? 'no replica' :
-    others.map((node) => `${node.role === 'master' ? 'replaced master' : node.role} ${nameOf(node)} ${stateWords[node.state]}`).join(', ');
+    others.map((node) => `${node.role === 'master' ? 'replaced master' : node.role} ${nameOf(node)} ${stateWord(node)}`).join(', ');
   const slots = master.slots === 0 ? 'no slots' : `slots ${textOfRanges(ranges)}`;
-  return `${nameOf(master)}, ${stateWords[master.state]}, ${master.guard ? guardWords : `${slots}; ${copies}`}`;
+  return `${nameOf(master)}, ${stateWord(master)}, ${master.guard ? guardWords : `${slots}; ${copies}`}`;
 }
 
 function textOfRanges(ranges, max = 3) {
@@ -28,7 +27,7 @@ const classOf = (node, isNew) => `node ${node.guard ? 'guard' : node.role} ${nod
 
 /* Of a small cluster there is room to say who is who. */
 function member(node, isNew, isReplaced) {
-  const word = node.state !== 'well' ? stateWords[node.state] : isNew ? 'new master' : isReplaced && 'replaced';
+  const word = node.state !== 'well' ? stateWord(node) : isNew ? 'new master' : isReplaced && 'replaced';
   return el('span', {class: 'member'}, el('i', {class: classOf(node, isNew)}), el('span', {class: 'name'}, nameOf(node)),
     word && el('em', {}, word));
 }
@@ -60,7 +59,7 @@ function drawTile(shard, ranges, heirs, isRoomy) {
   const nodes = [[shard.master, isNew], ...shard.others.map((node) => [node, false])];
   tile.element.replaceChildren(...isRoomy
     ? [...nodes.map(([node, fresh]) => member(node, fresh, node !== shard.master && node.role === 'master')),
-      el('span', {class: 'slots'}, shard.master.guard ? 'watches' : shard.master.slots ? textOfRanges(ranges) : 'no slots')]
+      el('span', {class: 'slots'}, shard.master.guard ? 'guard' : shard.master.slots ? textOfRanges(ranges) : 'no slots')]
     : nodes.map(([node, fresh]) => el('i', {class: classOf(node, fresh)})));
   return tile.element;
 }
@@ -69,7 +68,7 @@ function groupOf(shard, by) {
   if (shard.master.guard)
     return '\uffffGuards';
   if (shard.master.slots === 0 && shard.others.length === 0)
-    return shard.master.state === 'well' ? '\uffffWithout slots' : '\ufffeGone, without slots';
+    return shard.master.state === 'well' ? '\uffffWithout slots' : '\ufffeDown, without slots';
   return by === 'host' ? hostOf(shard.master) : by === 'zone' ? shard.master.zone || 'no zone' : '';
 }
 
@@ -81,17 +80,20 @@ function place(parent, elements) {
 }
 
 /* Shards in the order of their slots, in squares whose size does not depend on what is in them: the
- * browser draws those that are in sight, and one that is not well leaves a gap in its own only. */
+ * browser draws only those that are in sight. A shard with a problem has its tile in a row above
+ * the squares, and a mark in its place. */
 function inSquares(group, members, tileOf) {
   const inOrder = [...members].sort(bySlots), squares = [];
   for (let i = 0; i < inOrder.length; i += SQUARE) {
     const square = group.squares[i / SQUARE] ||= el('div', {class: 'square'});
-    const calm = inOrder.slice(i, i + SQUARE).filter(({trouble}) => trouble <= 1);
-    place(square, calm.map(tileOf));
-    if (calm.length > 0)
-      squares.push(square);
+    place(square, inOrder.slice(i, i + SQUARE).map((shard) => shard.trouble <= 1 ? tileOf(shard)
+      : el('i', {class: `node spot ${[2, 5].includes(shard.trouble) ? 'suspected' : 'failed'}`})));
+    squares.push(square);
   }
-  return [...members.filter(({trouble}) => trouble > 1).map(tileOf), ...squares];
+  const troubled = members.filter(({trouble}) => trouble > 1).map(tileOf);
+  group.front ||= el('div', {class: 'front'});
+  place(group.front, troubled);
+  return troubled.length > 0 ? [group.front, ...squares] : squares;
 }
 
 function drawGrid(view, shards, heirs, by) {
@@ -112,7 +114,7 @@ function drawGrid(view, shards, heirs, by) {
     const troubled = members.filter((shard) => shard.trouble > 1).length;
     const tileOf = (shard) => drawTile(shard, ranges.get(shard.id) || [], newHeirs, size === 'roomy');
     group.heading.replaceChildren(name.replace(/^[\ufffe\uffff]/, '') || 'All shards', ' ', el('span', {},
-      count(members.length) + (troubled ? `, ${count(troubled)} to look at` : '')));
+      count(members.length) + (troubled ? `, ${count(troubled)} with problems` : '')));
     place(group.tiles, size === 'tiny' ? inSquares(group, members, tileOf) : members.map(tileOf));
     return group.element;
   }));

@@ -9,6 +9,7 @@ const EVENTS_MAX = 20000; // the oldest give way
 const past = {
   events: [], // oldest first
   told: 0, // in all
+  wasUp: false, // whether the cluster state has changed since the node started
   heirs: new Map(), // dead master -> who took its place
   states: new Map(), // of each node, as the events so far tell it
 };
@@ -25,15 +26,22 @@ function inherit(heirs, e) {
   }
 }
 
-/* Notes beside an event what it changed from, where it does not say so itself. */
+const statesAfter = {
+  '+pfail': 'suspected', '+fail': 'failed', '+guard-dead': 'failed',
+  '-pfail': 'well', '-fail': 'well', '+guard-back': 'well',
+};
+
+/* Records with an event the state that it changed from, where the event does not say. */
 function remember(event) {
   const {events, heirs, states} = past;
-  const before = states.get(event.node) || 'well';
-  if (event.event === '+fail')
-    event.before = before === 'suspected' ? before : 'well';
-  const after = {'+pfail': 'suspected', '+fail': 'failed', '-pfail': 'well', '-fail': 'well'}[event.event];
-  if (after)
+  const before = event.before = states.get(event.node) || 'well';
+  const hasRejoined = event.event === '+role' && event.new === 'replica';
+  const after = hasRejoined ? 'well' : statesAfter[event.event];
+  if (after && !(after === 'suspected' && before === 'failed'))
     states.set(event.node, after);
+  // A member learns the cluster after its start. Those events are no recovery from an outage.
+  event.isStartup = !past.wasUp && !page.present?.monitor;
+  past.wasUp ||= event.event === '+state' || event.event === '+lost';
   inherit(heirs, event);
   event.order = past.told++;
   events.push(event);
@@ -46,11 +54,14 @@ const undo = {
   '-node': (view, e) => view.nodes.set(e.node, {
     id: e.node, name: e.name, hostname: '', address: e.address, role: e.role, master: e.master || null,
     slots: +e.slots, flags: [e.role === 'replica' ? 'slave' : 'master'], state: 'well', epoch: 0}),
-  '+pfail': (view, e) => change(view, e.node, {state: 'well'}),
+  '+pfail': (view, e) => change(view, e.node, {state: e.before}),
+  '+guard-dead': (view, e) => change(view, e.node, {state: e.before}),
+  '+guard-back': (view, e) => change(view, e.node, {state: 'failed'}),
   '-pfail': (view, e) => change(view, e.node, {state: 'suspected'}),
   '+fail': (view, e) => change(view, e.node, {state: e.before}),
   '-fail': (view, e) => change(view, e.node, {state: 'failed'}),
-  '+role': (view, e) => change(view, e.node, {role: e.old, master: e.old_master || null}),
+  '+role': (view, e) => change(view, e.node, {role: e.old, master: e.old_master || null,
+    ...e.before === 'well' ? {} : {state: e.before}}),
   '+epoch': (view, e) => change(view, e.node, {epoch: +e.old}),
   '+address': (view, e) => change(view, e.node, {address: e.old}),
   '+name': (view, e) => change(view, e.node, {name: e.old, hostname: e.old_hostname}),

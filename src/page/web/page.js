@@ -73,29 +73,6 @@ function drawAll() {
     tiles.get(shard.id).element.classList.add('chosen');
 }
 
-function drawVerdict(view, shards) {
-  const nodes = [...view.nodes.values()], failed = nodes.filter((node) => node.state === 'failed').length;
-  const suspected = nodes.filter((node) => node.state === 'suspected').length;
-  const guards = nodes.filter((node) => node.guard).length;
-  const served = view.slots.reduce((sum, [first, last, id]) =>
-    sum + (view.nodes.get(id)?.state === 'failed' ? 0 : last - first + 1), 0);
-  const tone = served < SLOTS || view.state !== 'ok' ? 'bad' : shards.some((shard) => shard.trouble > 1) ? 'warn' : 'good';
-  const text = served === SLOTS ? 'All slots are served' : served === 0 ? 'No slot is served'
-    : `${many(SLOTS - served, 'slot')} ${SLOTS - served === 1 ? 'is' : 'are'} not served`;
-  byId('verdict').className = tone;
-  byId('verdict-text').textContent = view.past ? `${text.replace(/\bare\b/, 'were').replace(/\bis\b/, 'was')} at ${clock(view.taken_ms)}` : text;
-  const self = nodes.find((node) => node.flags.includes('myself'));
-  show(byId('figures'), ...[
-    [count(nodes.length), nodes.length === 1 ? 'node' : 'nodes', ''],
-    [count(shards.filter((shard) => shard.master.slots > 0).length), 'shards', ''],
-    ...guards ? [[count(guards), guards === 1 ? 'guard' : 'guards', '']] : [],
-    [count(failed), 'failed', failed ? 'bad' : ''],
-    [count(suspected), 'suspected', suspected ? 'warn' : ''],
-  ].map(([n, word, mark]) => el('li', {class: mark || null}, el('b', {}, n), ` ${word}`)),
-  self && el('li', {class: 'self'}, 'seen by ', link(self.id)));
-  document.title = `${failed ? `${count(failed)} failed` : text} \u2013 ${self ? nameOf(self) : 'hearsay'}`;
-}
-
 /* A line for all to see; empty for none. */
 function tell(text, error) {
   const notice = byId('notice');
@@ -140,8 +117,8 @@ function onClick(event) {
   if (!button)
     return;
   if (button.classList.contains('tile')) {
-    const isByKey = event.detail === 0, isBelow = matchMedia('(max-width: 900px)').matches;
-    if (isByKey || isBelow)
+    const isByKey = event.detail === 0, isOverlay = matchMedia('(max-width: 900px)').matches;
+    if (isByKey || isOverlay)
       openPanel(button.dataset.node);
     else
       go({node: button.dataset.node});

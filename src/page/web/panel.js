@@ -11,23 +11,23 @@ function cli(node, ...words) {
 
 /* [what it is for, command] */
 function commandsFor(node, view) {
-  const self = [...view.nodes.values()].find((other) => other.flags.includes('myself'));
+  const {self} = view, member = [...view.nodes.values()].find((other) => other.state === 'well');
   const id = PLAIN_ID.test(node.id) ? node.id : null;
   const replicas = [...view.nodes.values()].filter((other) => other.master === node.id && other.state === 'well');
   const commands = [];
   if (node.state !== 'well' && id && self)
-    commands.push(['Ask this node why', cli(self, 'hearsay', 'why', id)]);
+    commands.push(['Explain its state', cli(self, 'hearsay', 'why', id)]);
   if (node.role === 'master' && node.slots > 0 && node.state === 'failed')
     commands.push(...replicas.slice(0, 1).map((replica) => [
-      `Let ${nameOf(replica)} take over now: writes it has not copied are lost`, cli(replica, 'cluster', 'failover', 'force')]));
+      `Promote ${nameOf(replica)} now (unreplicated writes are lost)`, cli(replica, 'cluster', 'failover', 'force')]));
   if (node.role === 'replica' && node.state === 'well')
-    commands.push(['Make it the master, without loss', cli(node, 'cluster', 'failover')]);
-  if (node.state === 'failed' && node.slots === 0 && id && self)
-    commands.push(['Forget it, if it will not come back: on every node', cli(self, 'cluster', 'forget', id)]);
+    commands.push(['Switch over to this replica (no writes are lost)', cli(node, 'cluster', 'failover')]);
+  if (node.state === 'failed' && node.slots === 0 && id && member)
+    commands.push(['Remove it permanently (run this on every node)', cli(member, 'cluster', 'forget', id)]);
   if (node.guard && node.state === 'well')
-    commands.push(['What it sees and would do', cli(node, 'hearsay', 'guard')]);
+    commands.push(['Show the state of this guard', cli(node, 'hearsay', 'guard')]);
   if (node.state === 'well')
-    commands.push(['How it sees the cluster', cli(node, 'cluster', 'nodes')]);
+    commands.push(['Show its view of the cluster', cli(node, 'cluster', 'nodes')]);
   return commands.filter(([, command]) => command);
 }
 
@@ -36,7 +36,7 @@ const copyable = (text, label) =>
 
 async function copyBeside(button) {
   const done = await copy(button.previousElementSibling.textContent);
-  byId('notice-read').textContent = done ? 'Copied' : 'It could not be copied; select it';
+  byId('notice-read').textContent = done ? 'Copied' : 'Copying failed; select the text instead';
   button.classList.toggle('done', done);
   setTimeout(() => button.classList.remove('done'), 1500);
 }
@@ -65,10 +65,10 @@ function linkRows({link: l}) {
   const trips = l.rtt_ms === undefined ? [] :
     [['Round trip', `${l.rtt_ms} ms; ${l.rtt_smoothed_ms.toFixed(1)} ms on average, ${l.rtt_min_ms} ms at best`]];
   return [
-    ['From here to it', l.to_up_ms === null ? 'no connection' : `up for ${span(l.to_up_ms)}, last answer ${ago(l.heard_to_ms)}`],
-    ['From it to here', l.from_up_ms === null ? 'no connection' : `up for ${span(l.from_up_ms)}, last heard ${ago(l.heard_from_ms)}`],
+    ['Outbound link', l.to_up_ms === null ? 'no connection' : `up for ${span(l.to_up_ms)}, last answer ${ago(l.heard_to_ms)}`],
+    ['Inbound link', l.from_up_ms === null ? 'no connection' : `up for ${span(l.from_up_ms)}, last heard ${ago(l.heard_from_ms)}`],
     ...trips,
-    ...l.one_way === 'no' ? [] : [['One way only', l.one_way === 'to' ? 'this node does not reach it' : 'it does not reach this node']],
+    ...l.one_way === 'no' ? [] : [['One way only', l.one_way === 'to' ? 'this node cannot reach it' : 'it cannot reach this node']],
   ];
 }
 
@@ -84,26 +84,26 @@ function drawPanel(view, shards, node) {
   const close = el('button', {type: 'button', class: 'close', 'aria-label': 'Close', title: 'Close (Esc)'}, '\u00d7');
   if (!node) {
     show(panel, close, el('h2', {id: 'panel-title'}, 'No such node'),
-      el('p', {}, view.past ? 'It was no member at that moment.' : 'It is no member of the cluster, or not any more.'));
+      el('p', {}, view.past ? 'The node was not a member at that time.' : 'The node is not a member of the cluster.'));
     return;
   }
   const shard = shards.find(({id, others}) => id === node.id || others.includes(node));
   const ranges = rangesOf(view, node.id);
   const members = shard ? [shard.master, ...shard.others].filter((other) => other !== node) : [];
   show(panel, close,
-    el('p', {class: `pill ${node.state}`}, stateWords[node.state]),
+    el('p', {class: `pill ${stateWord(node)}`}, stateWord(node)),
     el('h2', {id: 'panel-title'}, nameOf(node)),
     el('p', {class: 'why'}, ...view.past ? [`As it was at ${clock(view.taken_ms)}.`] : explain(node, view)),
     rows([
       ['Role', node.guard ? guardWords : node.role === 'replica' ? ['replica of ', link(node.master)] : 'master'],
       ...node.role === 'replica' || node.guard ? [] : [['Slots', node.slots ? `${count(node.slots)}: ${textOfRanges(ranges, 8)}` : 'none']],
-      ...members.length ? [['Same shard', members.map((other, i) => [i ? ', ' : '', link(other.id), other.state === 'well' ? '' : ` (${other.state})`])]] : [],
+      ...members.length ? [['Same shard', members.map((other, i) => [i ? ', ' : '', link(other.id), other.state === 'well' ? '' : ` (${stateWord(other)})`])]] : [],
       ['Address', node.address],
       ...node.hostname ? [['Host name', node.hostname]] : [],
       ...node.zone ? [['Zone', node.zone]] : [],
       ['Epoch', `${node.epoch}`],
       ...view.past ? [] : linkRows(node),
-      ['Id', el('span', {class: 'copies'}, copyable(node.id, 'the id'))],
+      ['ID', el('span', {class: 'copies'}, copyable(node.id, 'the ID'))],
     ]),
     ...view.past ? [] : commandsFor(node, view).map(([what, command]) =>
       el('div', {class: 'command'}, el('p', {}, what), el('div', {class: 'copies'}, copyable(command, 'the command')))));

@@ -4,12 +4,15 @@
 
 const SOON_MS = 30;
 const PACE = 4, GAP_MS = 150, GAP_MAX_MS = 600; // between two views: four times what the last one took, within these
-const QUIET_MS = 30000, DETAIL_MS = 2000, RETRY_MS = 2000;
+const DETAIL_MS = 2000, RETRY_MS = 2000, TIMEOUT_MS = 10000;
+
+/* A view can go stale without an event. Large ones are fetched less often. */
+const quietMs = () => Math.min(30000, Math.max(2000, 6 * page.present.nodes.size));
 
 const source = {newest: 0, stream: null, asking: false, timer: 0, gapMs: GAP_MS, askedAt: 0, lostAt: 0};
 
 async function ask(path) {
-  const answer = await fetch(path, {cache: 'no-store'});
+  const answer = await fetch(path, {cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS)});
   if (!answer.ok)
     throw new Error(`${answer.status}: ${(await answer.text()).trim()}`);
   return answer.json();
@@ -53,7 +56,7 @@ async function askCluster() {
       listen();
       draw();
     }
-    askSoon(page.present.events < source.newest ? dueAfterMs() : QUIET_MS);
+    askSoon(page.present.events < source.newest ? dueAfterMs() : quietMs());
   } catch (error) {
     lost(error);
     askSoon(RETRY_MS);
@@ -83,23 +86,25 @@ function listen() {
   source.stream = new EventSource(`api/events?since=${source.newest}`);
   source.stream.onmessage = ({data, lastEventId}) => {
     source.newest = +lastEventId;
-    remember(JSON.parse(data));
+    remember({...JSON.parse(data), seq: source.newest});
     if (source.newest > page.present.events)
       askSoon();
     draw();
   };
   source.stream.onopen = () => askSoon();
   source.stream.onerror = () => {
-    lost();
     if (source.stream.readyState === EventSource.CLOSED)
-      source.stream = null; // it was refused; asking for the view comes back here
+      source.stream = null; // it was refused; fetching the view comes back here
+    else
+      lost();
     askSoon(RETRY_MS);
   };
 }
 
 function lost(error) {
   source.lostAt ||= Date.now();
-  tell(`No connection to this node since ${clock(source.lostAt)}: what you see is from then. Trying again.`, error);
+  tell(`No connection to this node since ${clock(source.lostAt)}: the data shown is from then. Retrying.`, error);
+  draw();
 }
 
 function found() {

@@ -29,24 +29,27 @@ function lastFailover(atMs) {
       found.fail ??= e;
     else if (e.event === '+pfail' || e.event === '+guard-dead')
       found.first = e;
-    else if (/^-p?fail$/.test(e.event) || e.event === '+switch-master')
+    else if (/^(-p?fail|[+]guard-back|[+]switch-master)$/.test(e.event))
       break;
   }
   return found;
 }
 
-const afterSign = (ms) => `${span(+ms)} after the first sign`;
+const chainStep = (tone, title, ...lines) =>
+  el('li', {class: tone}, el('b', {}, ...title), lines.filter(Boolean).map((line) => el('span', {}, line)));
 
-function guardsStep({guards, agreed_ms: agreedMs}) {
-  return el('li', {class: 'plain'}, el('b', {}, guards ? `${many(+guards, 'guard')} agreed` : 'The guards saw'),
-    el('span', {}, 'that its process had ended'),
-    guards ? el('time', {}, afterSign(agreedMs)) : el('span', {}, 'another guard gave the order'));
-}
-
-function mastersStep(fail, accusers) {
-  return el('li', {class: 'plain'}, el('b', {}, ...accusers.length ? accusers.slice(1) : [fail ? 'A majority of the masters' : 'No verdict']),
-    el('span', {}, fail || accusers.length ? 'accused it' : 'a replica was told to take over'),
-    fail && el('time', {}, clock(fail.at_ms)));
+/* Who decided on the failover. */
+function decisionStep({change, fail, first}, node, atMs) {
+  const guards = guardsOf(change, atMs), verdict = fail || first;
+  if (guards?.guards)
+    return chainStep('plain', [many(+guards.guards, 'guard')], 'confirmed the crash');
+  if (guards && !fail)
+    return chainStep('plain', ['This guard'], 'saw the crash', 'it did not order the failover itself');
+  const reporters = verdict && reportedBy(verdict).length ? reportedBy(verdict).slice(1)
+    : node?.accusers ? several(node.accusers.map((a) => a.node), node.reports) : [];
+  if (reporters.length || fail)
+    return chainStep('plain', reporters.length ? reporters : ['A majority of the masters'], 'reported the failure', fail && clock(fail.at_ms));
+  return chainStep('plain', ['CLUSTER FAILOVER'], 'was sent to a replica');
 }
 
 function drawLast(view, atMs) {
@@ -54,24 +57,19 @@ function drawLast(view, atMs) {
   byId('last').hidden = !found;
   if (!found)
     return;
-  const together = past.events.filter((e) => e.event === '+switch-master' && e.at_ms <= atMs && e.at_ms > found.change.at_ms - 30000).length;
-  byId('last-more').textContent = together > 1 ? `of ${count(together)} in half a minute` : '';
   const {change, fail, first} = found, node = view.nodes.get(change.old);
-  const begun = first || fail;
-  const verdict = fail || first;
-  const told = guardsOf(change, atMs), guards = fail && !told?.guards ? null : told;
-  const accusers = guards ? [] : verdict && accusedBy(verdict).length ? accusedBy(verdict)
-    : node && node.accusers ? ['accused by ', ...several(node.accusers.map((a) => a.node), node.reports)] : [];
-  show(byId('last-story'),
-    el('ol', {class: 'chain'},
-      el('li', {class: 'bad'}, el('b', {}, link(change.old, node ? nameOf(node) : clientAddress(change.old_address))),
-        el('span', {}, fail || guards ? 'died' : 'gave up its place'), el('time', {}, clock((begun || change).at_ms))),
-      guards ? guardsStep(guards) : mastersStep(fail, accusers),
-      el('li', {class: 'new'}, el('b', {}, link(change.new, change.name || clientAddress(change.new_address))),
-        el('span', {}, `took its ${many(+change.slots, 'slot')}`),
-        +change.no_master_ms > 0 && el('span', {}, `no master answered for ${span(+change.no_master_ms)}`),
-        el('time', {}, guards?.after_ms ? afterSign(guards.after_ms)
-          : begun ? `${span(Math.max(0, change.at_ms - begun.at_ms))} later` : clock(change.at_ms)))));
+  const together = past.events.filter((e) => e.event === '+switch-master' && e.at_ms <= atMs && e.at_ms > change.at_ms - 30000).length;
+  const isPlanned = change.no_master_ms === '0' || (!fail && !first && !outageOf(change));
+  const oldMaster = [link(change.old, node ? nameOf(node) : clientAddress(change.old_address))];
+  const cause = guardsOf(change, atMs) ? 'crashed' : fail ? 'failed' : 'stopped answering';
+  byId('last-kind').textContent = isPlanned ? 'Last switchover' : 'Last failover';
+  byId('last-more').textContent = together > 1 ? `of ${count(together)} in 30 s` : '';
+  show(byId('last-story'), el('ol', {class: 'chain'},
+    isPlanned ? chainStep('calm', oldMaster, 'handed over', clock(change.at_ms))
+      : chainStep('bad', oldMaster, cause, clock((first || fail || change).at_ms)),
+    isPlanned ? chainStep('plain', ['Planned switchover'], 'the old master was still running') : decisionStep(found, node, atMs),
+    chainStep('new', [link(change.new, change.name || clientAddress(change.new_address))],
+      `took its ${many(+change.slots, 'slot')}`, outageOf(change) || clock(change.at_ms))));
 }
 
 /* ---- what needs a look ---- */
@@ -85,24 +83,24 @@ const replacedIn = (shard, heirs) => shard.trouble >= 3 && shard.trouble < 5 &&
 function cardOf(shard, view, heirs) {
   const {master, others} = shard, dead = others.filter((node) => node.state === 'failed');
   const well = others.filter((node) => node.state === 'well');
-  const since = (node) => node.fail_since_ms ?? node.pfail_since_ms;
+  const since = (node) => node.crashed_since_ms ?? node.fail_since_ms ?? node.pfail_since_ms;
   const forHow = (node) => since(node) ? ` for ${span(since(node))}` : '';
   if (master.guard) {
     const left = [...view.nodes.values()].filter((node) => node.guard && node.state === 'well').length;
     return [master.state === 'failed' ? 'warn' : 'note', ['The guard ', link(master.id), master.state === 'failed' ? ' has failed' : ' does not answer', forHow(master)],
-      [`${many(left, 'other')} ${left === 1 ? 'is' : 'are'} left; most guards have to agree before one acts.`]];
+      [`${many(left, 'other')} ${left === 1 ? 'is' : 'are'} left; a failover needs a majority of the guards.`]];
   }
   if (shard.trouble === 6)
-    return ['bad', [link(master.id), ' has failed', forHow(master)],
-      [`${many(master.slots, 'slot')} without a master. `, well.length ? `${many(well.length, 'replica')} can take over.` : 'No replica is left: start it again.']];
+    return ['bad', [link(master.id), hasCrashed(master) ? ' crashed' : ' has failed'],
+      [`${many(master.slots, 'slot')} without a master${forHow(master)}. `, well.length ? `${many(well.length, 'replica')} can take over.` : 'No replica is left: restart the master.']];
   if (shard.trouble === 5)
-    return ['warn', [link(master.id), ' does not answer', forHow(master)], [...explain(master, view).slice(1)]];
+    return ['warn', [link(master.id), ' does not answer', forHow(master)], view.past ? [] : explain(master, view)];
   const replaced = replacedIn(shard, heirs);
   if (replaced)
-    return ['note', [link(replaced.id), ' is dead and replaced'], [link(shard.id), ` has its slots; ${well.length ? many(well.length, 'replica') + ' left' : 'no replica is left'}.`]];
+    return ['note', [link(replaced.id), ' is down and was replaced'], [link(shard.id), ` has its slots; ${well.length ? many(well.length, 'replica') + ' left' : 'no replica is left'}.`]];
   if (shard.trouble >= 3)
     return [shard.trouble === 4 ? 'warn' : 'note', [`${many(dead.length, 'replica')} of `, link(shard.id), dead.length === 1 ? ' has failed' : ' have failed'],
-      [well.length ? `${many(well.length, 'replica')} left.` : 'None is left: should the master die too, its slots are gone.']];
+      [well.length ? `${many(well.length, 'replica')} left.` : 'None is left: the shard cannot fail over.']];
   const silent = others.find((node) => node.state === 'suspected');
   return ['note', [link(silent.id), ' does not answer', forHow(silent)], ['A replica of ', link(shard.id), '.']];
 }
@@ -116,12 +114,12 @@ function risksOf(view) {
     const master = view.nodes.get(what.master), first = what.first.filter((id) => !seen.has(id));
     if (master)
       cards.push(['note', [`${many(what.masters, 'master')} are ${where}: ${place(master)}`],
-        ['Without it the others elect nobody. Have some hand over to replicas elsewhere.']]);
+        ['If it fails, the other masters have no quorum. Switch some over to replicas elsewhere.']]);
     for (const id of first.slice(0, ALIKE_MAX))
       cards.push(['note', [link(id), ` and its replicas are ${where}: ${place(view.nodes.get(id))}`],
-        ['Their slots would be gone with it. Move a replica elsewhere.']]);
+        ['If it fails, the whole shard is lost. Move a replica elsewhere.']]);
     if (what.shards > ALIKE_MAX && first.length > ALIKE_MAX)
-      cards.push(['note', [`${many(what.shards - ALIKE_MAX, 'more shard')} are ${where} each`], ['HEARSAY GUARD CHECK names them.']]);
+      cards.push(['note', [`${many(what.shards - ALIKE_MAX, 'more shard')} are ${where} each`], ['HEARSAY GUARD CHECK lists them.']]);
     first.forEach((id) => seen.add(id));
   }
   return cards;
@@ -136,8 +134,9 @@ function drawCards(view, shards, heirs) {
   if (single.length > CARDS_MAX)
     cards.push(card('more', [`${many(single.length - CARDS_MAX, 'shard')} more`], ['They come first in each group below.']));
   if (isFolded)
-    cards.push(card('note', [`${count(replaced.length)} masters are dead and replaced`],
+    cards.push(card('note', [`${count(replaced.length)} masters are down and were replaced`],
       several(replaced.slice(0, GROUP_NAMES).map(({id}) => id), replaced.length)));
+  cards.unshift(...ownProblems(view).map((problem) => card(...problem)));
   cards.push(...risksOf(view).map((risk) => card(...risk)));
   byId('trouble').hidden = cards.length === 0;
   show(byId('cards'), ...cards);
@@ -157,7 +156,7 @@ const shownKinds = {
 
 /* Of a failover the new roles and the slots are said already; who joins or restarts tells its name
  * a moment later. */
-const isEcho = (e) => e.event === '+role' || (e.event === '+slots' && past.heirs.get(e.old) === e.new) ||
+const isEcho = (e) => e.event === '+role' || (e.event === '+slots' && (e.isStartup || past.heirs.get(e.old) === e.new)) ||
   (e.event === '+name' && (!e.old || !e.new)) || (e.event === '+address' && e.old.startsWith(':'));
 
 const TOGETHER_MS = 3000, TOGETHER_LOOK = 8;
@@ -167,7 +166,8 @@ function entriesOf(kind, ids, atMs, max) {
   const entries = [];
   for (let i = past.events.length - 1; i >= 0; i--) {
     const e = past.events[i], about = sentenceKind(e);
-    if (e.at_ms > atMs || !shownKinds[kind](about) || (kind === 'main' && isEcho(e)))
+    // An event that is newer than the view waits for the next view, so that their counts agree.
+    if (e.at_ms > atMs || e.seq > page.present.events || !shownKinds[kind](about) || (kind === 'main' && isEcho(e)))
       continue;
     if (ids && !ids.has(e.node) && !ids.has(e.old) && !ids.has(e.new) && !ids.has(e.other))
       continue;
@@ -198,15 +198,18 @@ function entry(group) {
   const [e] = group, [, tone, title, detail] = sentence(e);
   if (group.length === 1)
     return entryElement(e, tone, title, detail);
-  return entryElement(e, tone, [`${count(group.length)} ${groupWords[e.event] || `times ${e.event}`}`],
-    several(group.slice(0, GROUP_NAMES).map((one) => one.node || one.new), group.length));
+  const ids = [...new Set(group.map((one) => one.node || one.new))];
+  const words = e.isStartup && e.event === '+node' ? 'nodes were discovered' : groupWords[e.event] || `times ${e.event}`;
+  const recovered = e.event === '+fail' ? ids.filter((id) => page.present.nodes.get(id)?.state !== 'failed').length : 0;
+  return entryElement(e, tone, [`${count(words.startsWith('nodes') ? ids.length : group.length)} ${words}`],
+    [...several(ids.slice(0, GROUP_NAMES), ids.length), recovered ? `; ${count(recovered)} since recovered or removed` : '']);
 }
 
 const groupWords = {
   '+fail': 'nodes have failed', '-fail': 'nodes are back', '+pfail': 'nodes do not answer', '-pfail': 'nodes answer again',
-  '+switch-master': 'shards have new masters', '+node': 'nodes joined', '-node': 'nodes were forgotten',
-  '+role': 'nodes have new roles', '+slots': 'times slots changed hands', '+epoch': 'nodes have new epochs',
-  '+link': 'connections came up', '-link': 'connections ended', '+name': 'nodes have other names', '+address': 'nodes moved',
+  '+switch-master': 'shards have new masters', '+node': 'nodes joined', '-node': 'nodes were removed',
+  '+role': 'nodes have new roles', '+slots': 'slot moves', '+epoch': 'nodes have new epochs',
+  '+link': 'connections came up', '-link': 'connections closed', '+name': 'nodes were renamed', '+address': 'nodes moved',
 };
 
 function entryElement(e, tone, title, detail) {
@@ -219,7 +222,7 @@ function drawStory(node, shards, atMs, max) {
   const shard = node && shards.find(({id, others}) => id === node.id || others.includes(node));
   const ids = page.state.node ? new Set([page.state.node, ...shard ? [shard.id, ...shard.others.map(({id}) => id)] : []]) : null;
   const [entries, more] = entriesOf(page.state.show, ids, atMs, max);
-  byId('events-title').textContent = ids ? 'Its shard, and why' : 'What happened, and why';
+  byId('events-title').textContent = ids ? 'Events of this shard' : 'Events';
   byId('older').hidden = !more;
   const items = entries.flatMap((group) => group.length < GROUP_MIN ? group.map((e) => [e]) : [group])
     .sort(([a], [b]) => b.order - a.order).map(entry);
@@ -227,6 +230,5 @@ function drawStory(node, shards, atMs, max) {
 }
 
 function nothing(ids) {
-  return ids ? 'Nothing happened to it since this node began to watch.' :
-    'Nothing of that kind since this node began to watch.';
+  return ids ? 'No events for this shard since hearsay started.' : 'No such events since hearsay started.';
 }

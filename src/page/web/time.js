@@ -12,11 +12,14 @@ function eventsOnStrip() {
   return past.events.filter((e) => sentenceKind(e) !== 'links').slice(-POINTS_MAX);
 }
 
+/* It begins at the start of the node, unless earlier events are missing. */
 function layStrip(nowMs) {
+  const {self, taken_ms: takenMs} = page.present, firstMs = (eventsOnStrip()[0]?.at_ms ?? nowMs) - 1;
+  const startMs = self && past.told < POINTS_MAX ? Math.min(firstMs, takenMs - self.uptime_ms) : firstMs;
   let x = 0, before = null;
   strip.points = [];
-  for (const ms of [...eventsOnStrip().map((e) => e.at_ms), nowMs]) {
-    x += before === null ? 1 : Math.log2(1 + Math.max(0, ms - before) / 100);
+  for (const ms of [startMs, ...eventsOnStrip().map((e) => e.at_ms), nowMs]) {
+    x += before === null ? 0 : Math.log2(1 + Math.max(1, ms - before) / 100);
     strip.points.push([ms, x]);
     before = ms;
   }
@@ -36,15 +39,13 @@ function along(value, from, to) {
 
 function drawStrip(view, atMs) {
   const {events} = past, moment = byId('moment');
-  byId('time').hidden = events.length === 0;
-  if (events.length === 0)
-    return;
-  const nowMs = Math.max(page.present.taken_ms, events.at(-1).at_ms) + 1;
-  const key = `${events.length} ${events.at(-1).at_ms}`;
+  const nowMs = Math.max(page.present.taken_ms, events.at(-1)?.at_ms ?? 0) + 1;
+  const key = `${past.told} ${atMs === null && Math.floor(nowMs / 1000)}`;
   if (strip.key !== key) {
     strip.key = key;
     layStrip(nowMs);
     drawMarks();
+    show(byId('ticks'), ...[0, 1, 2, 3, 4].map((i) => el('time', {}, clock(along(STRIP * i / 4, 1, 0)))));
   }
   moment.min = 0;
   moment.max = STRIP;
@@ -62,7 +63,7 @@ const SVG = 'http://www.w3.org/2000/svg', heights = {bad: 1, new: 0.8, warn: 0.6
 function drawMarks() {
   const drawn = new Map(); // column -> tone, the highest wins
   eventsOnStrip().forEach((e, i) => {
-    const column = Math.round(strip.points[i][1] / STRIP * 400), tone = sentence(e)[1];
+    const column = Math.round(strip.points[i + 1][1] / STRIP * 400), tone = sentence(e)[1];
     if (heights[tone] > (heights[drawn.get(column)] || 0))
       drawn.set(column, tone);
   });

@@ -4,11 +4,11 @@
 /* A node as a link to its panel; what a peer chose for a name is shown as it is. */
 function link(id, text) {
   const node = page.present && page.present.nodes.get(id);
-  const shown = text || (node ? nameOf(node) : id ? id.slice(0, 8) : 'nobody');
+  const shown = text || (node ? nameOf(node) : id ? id.slice(0, 8) : 'unassigned');
   return id ? el('a', {href: addressWith({node: id}), 'data-node': id, class: 'who'}, shown) : shown;
 }
 
-const who = (e) => link(e.node, e.name || clientAddress(e.address));
+const who = (e) => link(e.node, e.name || clientAddress(e.address || ''));
 const ofSlots = (n) => n > 0 ? ` of ${many(+n, 'slot')}` : '';
 
 /* "a, b and 830 more", of those an event or a node names and those that are only counted. */
@@ -20,93 +20,95 @@ function several(ids, total) {
   return more > 0 ? [...parts, ids.length ? ` and ${count(more)} more` : many(more, 'master')] : parts;
 }
 
-function accusedBy(e) {
+function reportedBy(e) {
   const ids = (e.accusers || '').split(',').filter(Boolean);
-  return +e.reports > 0 || ids.length > 0 ? ['accused by ', ...several(ids, Math.max(+e.reports || 0, ids.length))] : [];
+  return +e.reports > 0 || ids.length > 0 ? ['reported by ', ...several(ids, Math.max(+e.reports || 0, ids.length))] : [];
 }
 
 function whyFailed(e) {
-  const by = accusedBy(e);
-  const agreed = `${many(+e.quorum, 'master')} ${+e.quorum === 1 ? 'has' : 'have'} to agree`;
-  return by.length ? [...by, '; ', agreed] : ['a majority of the masters said so; ', agreed];
+  const by = reportedBy(e);
+  return [...by.length ? by : ['a majority of the masters agreed'], `; the quorum is ${count(e.quorum)}`];
 }
 
 const lasted = (e) => e.after_ms > 0 ? [`after ${span(+e.after_ms)}`] : [];
 const other = (e) => link(e.other, e.other_name);
 
-/* event: [what it is about, tone, title, detail]. Tones: bad, warn, new, good, plain. */
+/* The one duration of a failover. The guard that promoted the replica has measured it best. */
+function outageOf(change) {
+  const replaced = past.events.findLast((e) => e.event === '+guard-replaced' && e.node === change.old &&
+    Math.abs(e.at_ms - change.at_ms) < 10000);
+  const ms = replaced && change.no_master_ms !== '0' ? +replaced.after_ms : +change.no_master_ms;
+  return ms > 0 ? `without a master for ${span(ms)}` : '';
+}
+
+/* event: [category, tone, title, detail]. Tones: bad, warn, new, good, plain. */
 const sentences = {
   '+fail': (e) => ['failures', 'bad', [who(e), ' has failed'], [`a ${e.role}${ofSlots(e.slots)}; `, ...whyFailed(e)]],
   '-fail': (e) => ['failures', 'good', [who(e), ' is back'], lasted(e)],
   '+pfail': (e) => ['failures', 'warn', [who(e), ' does not answer'],
-    [e.silent_ms ? `silent for ${span(+e.silent_ms)}; ` : '', ...accusedBy(e).length ? accusedBy(e) : ['nobody else says so yet']]],
+    [+e.silent_ms > 0 ? `for ${span(+e.silent_ms)}` : 'suspected', ...reportedBy(e).length ? ['; ', ...reportedBy(e)] : []]],
   '-pfail': (e) => ['failures', 'good', [who(e), ' answers again'], lasted(e)],
-  '+switch-master': (e) => ['failures', 'new', [link(e.new, e.name || clientAddress(e.new_address)), ' is master now'],
-    ['took ', many(+e.slots, 'slot'), ' from ', link(e.old, clientAddress(e.old_address)), `, epoch ${e.epoch}`,
-      +e.no_master_ms > 0 ? `; they had had no master that answered for ${span(+e.no_master_ms)}` : '']],
-  '+state': (e) => ['failures', e.new === 'ok' ? 'good' : 'bad',
-    [e.new === 'ok' ? 'The cluster serves all slots again' : 'The cluster is down'],
-    [`${count(e.slots_ok)} slots served, ${count(e.slots_fail)} of failed masters, ${count(e.slots_pfail)} of suspected ones`]],
-  '+node': (e) => ['changes', 'plain', [who(e), ' joined'], [`as ${e.role}`, ...e.master ? [' of ', link(e.master)] : []]],
-  '-node': (e) => ['changes', 'plain', [who(e), ' was forgotten'], [`a ${e.role}${ofSlots(e.slots)}`]],
+  '+switch-master': (e) => ['failures', 'new', [link(e.new, e.name || clientAddress(e.new_address)), ' is the new master'],
+    ['took ', many(+e.slots, 'slot'), ' from ', link(e.old, clientAddress(e.old_address)), `, epoch ${e.epoch}`]],
+  '+state': (e) => e.new === 'ok'
+    ? ['failures', e.isStartup ? 'plain' : 'good', [e.isStartup ? 'Connected to the cluster' : 'The cluster is up'], [`${count(e.slots_ok)} slots are served`]]
+    : ['failures', 'bad', ['The cluster is down'], [`${count(e.slots_fail)} slots belong to failed masters, ${count(e.slots_pfail)} to suspected ones`]],
+  '+node': (e) => ['changes', 'plain', [who(e), e.isStartup ? ' was discovered' : ' joined'], [`as ${e.role}`, ...e.master ? [' of ', link(e.master)] : []]],
+  '-node': (e) => ['changes', 'plain', [who(e), ' was removed'], [`a ${e.role}${ofSlots(e.slots)}`]],
   '+role': (e) => ['changes', 'plain',
-    [who(e), e.new === 'replica' ? ' is a replica now' : ' is a master now'],
+    [who(e), e.new === 'replica' ? ' is now a replica' : ' is now a master'],
     [...e.new_master ? ['of ', link(e.new_master), '; '] : [], `it was a ${e.old}`, ...e.old_master ? [' of ', link(e.old_master)] : []]],
-  '+slots': (e) => ['changes', 'plain', [`${many(+e.n, 'slot')} changed hands`],
+  '+slots': (e) => ['changes', 'plain', [`${many(+e.n, 'slot')} changed owner`],
     e.slots ? [`${e.slots.replace(/,/g, ', ')}: from `, link(e.old, e.old_name), ' to ', link(e.new, e.new_name)] : []],
   '+epoch': (e) => ['links', 'plain', [who(e), ` has epoch ${e.new}`], [`it was ${e.old}`]],
   '+vote': (e) => ['links', 'plain', [`This node voted in epoch ${e.new}`], []],
   '+address': (e) => ['changes', 'plain', [who(e), ' moved'], [`from ${clientAddress(e.old)} to ${clientAddress(e.new)}`]],
-  '+name': (e) => ['changes', 'plain', [who(e), ' has another name'], [`it was ${e.old || e.old_hostname || 'without one'}`]],
+  '+name': (e) => ['changes', 'plain', [who(e), ' was renamed'], [`it was ${e.old || e.old_hostname || 'unnamed'}`]],
   '+link': (e) => ['links', 'plain', [e.direction === 'to' ? 'Connected to ' : 'Connected from ', who(e)], []],
-  '-link': (e) => ['links', 'plain', [e.direction === 'to' ? 'The connection to ' : 'The connection from ', who(e), ' ended'], lasted(e)],
+  '-link': (e) => ['links', 'plain', [e.direction === 'to' ? 'The connection to ' : 'The connection from ', who(e), ' closed'], lasted(e)],
   '+lost': (e) => ['failures', 'warn', ['Some events are missing here'],
-    [e.n ? `${many(+e.n, 'event')} came faster than they could be told` : 'the node was started again meanwhile']],
-  '+split': (e) => ['failures', 'bad', [who(e), ' and ', other(e), ' both claim slot ' + e.slot], [`with the same epoch, ${e.epoch}: keys are written in two places`]],
-  '+equal-epochs': (e) => ['failures', 'warn', [who(e), ' and ', other(e), ' have the same epoch'], [`${e.epoch}, and do not settle it`]],
-  '+sub-replica': (e) => ['failures', 'warn', [who(e), ' copies a replica'], ['not a master: ', link(e.master)]],
-  '+foreign': (e) => ['failures', 'warn', [`Somebody at ${e.ip} is no member and keeps talking`], []],
-  '+twin': (e) => ['failures', 'warn', [who(e), ' and ', other(e), ' are hard to tell apart'], [e.why]],
-  '+one-way': (e) => ['failures', 'warn', [who(e), e.direction === 'to' ? ' is not reached from here' : ' does not reach this node'], ['though it is heard the other way']],
+    [e.n ? `${many(+e.n, 'event')} could not be delivered in time` : 'this node was restarted']],
+  '+split': (e) => ['failures', 'bad', [who(e), ' and ', other(e), ' both claim slot ' + e.slot], [`with the same epoch, ${e.epoch}: keys can be written in two places`]],
+  '+equal-epochs': (e) => ['failures', 'warn', [who(e), ' and ', other(e), ' have the same epoch'], [`${e.epoch}; the collision is unresolved`]],
+  '+sub-replica': (e) => ['failures', 'warn', [who(e), ' replicates a replica'], [link(e.master), ' is not a master']],
+  '+foreign': (e) => ['failures', 'warn', [`An unknown node at ${e.ip} keeps sending`], []],
+  '+twin': (e) => ['failures', 'warn', [who(e), ' has a duplicate address or ID'], [`${e.why}: ${clientAddress(e.other_address || '')}`]],
+  '+one-way': (e) => ['failures', 'warn', [who(e), e.direction === 'to' ? ' is unreachable from here' : ' cannot reach this node'], ['the other direction works']],
   '+tls-refused': (e) => ['failures', 'warn', ['TLS with ', who(e), ' fails'], [e.reason]],
   '+disk': (e) => ['failures', 'bad', ['This node cannot save its state'], [e.error]],
-  '+certificate-ends': (e) => ['failures', 'warn', [`This node's certificate ends in ${span(e.ends_in_s * 1000)}`], []],
+  '+certificate-ends': (e) => ['failures', 'warn', [`This node's certificate expires in ${span(e.ends_in_s * 1000)}`], []],
   '+certificate-expired': () => ['failures', 'bad', ["This node's certificate has expired"], []],
-  '+guard-dead': (e) => ['failures', 'bad', ['The process of ', who(e), ' has ended'], [`this guard knew ${span(+e.known_ms)} after the first sign`]],
-  '+guard-empty': (e) => ['failures', 'bad', [who(e), ' came back without its data'], [`a replica still has it; this guard knew ${span(+e.known_ms)} after its process had ended`]],
-  '+guard-told': (e) => ['failures', 'new', [replica(e), e.how === 'observe' ? ' would be told to take over' : ' was told to take over'],
-    ['in the place of ', who(e), '; ', evidence(e), toldHow[e.how] ? `; ${toldHow[e.how]}` : '']],
-  '+guard-replaced': (e) => ['failures', 'new', [replica(e), ' has replaced ', who(e)], [`${span(+e.after_ms)} after the first sign that its process had ended`]],
-  '+guard-lost': (e) => ['failures', 'warn', [replica(e), ' did not win'], ['the place of ', who(e), '; the servers go on by themselves; ', evidence(e)]],
-  '+guard-held': (e) => ['failures', 'warn', ['The guards leave ', who(e), ' alone'], [heldFor[e.reason] || e.reason]],
-  '+guard-back': (e) => ['failures', 'good', [who(e), ' was back before the guards did anything'], lasted(e)],
-  '+guard-pause': (e) => ['changes', 'warn', [`Guards pause for ${span(e.left_s * 1000)}`], [e.reason]],
+  '+monitor-lost': (e) => ['failures', 'bad', ['No server answers'], e.reason ? [e.reason] : []],
+  '-monitor-lost': (e) => ['failures', 'good', ['The servers answer again'], e.lasted_ms ? [`after ${span(+e.lasted_ms)}`] : []],
+  '+monitor-foreign': (e) => ['failures', 'warn', [`${e.address} belongs to another cluster`], ['its view is ignored']],
+  '+monitor-recreated': (e) => ['failures', 'warn', ['The cluster was recreated'], [`it now has ${many(+e.new_nodes, 'node')}, with new IDs`]],
+  '+join-refused': (e) => ['failures', 'warn', [`Did not join ${e.address}`], ['it belongs to a different cluster']],
+  '+guard-dead': (e) => ['failures', 'bad', [who(e), ' crashed'], ['this guard saw its process exit']],
+  '+guard-empty': (e) => ['failures', 'bad', [who(e), ' restarted without its data'], ['a replica still has the data']],
+  '+guard-told': (e) => ['failures', 'new', [e.how === 'observe' ? 'Would promote ' : 'Promoting ', replica(e)],
+    ['to replace ', who(e), `; ${many(+e.guards, 'guard')} confirmed the crash`, toldHow[e.how] ? `; ${toldHow[e.how]}` : '']],
+  '+guard-replaced': (e) => ['failures', 'new', [replica(e), ' has replaced ', who(e)], []],
+  '+guard-lost': (e) => ['failures', 'warn', [replica(e), ' did not win its election'], ['the failover of ', who(e), ' is left to the servers']],
+  '+guard-held': (e) => ['failures', 'warn', ['The guards do not fail over ', who(e)], [heldFor[e.reason] || e.reason]],
+  '+guard-back': (e) => ['failures', 'good', [who(e), ' came back before a failover'], lasted(e)],
+  '+guard-pause': (e) => ['changes', 'warn', [`Guards are paused for ${span(e.left_s * 1000)}`], [e.reason]],
   '+guard-switchover': (e) => e.result === 'ok'
-    ? ['changes', 'good', [replica(e), ' changed places with ', who(e)], [`as an operator wanted; it took ${span(+e.after_ms)}`]]
-    : ['changes', 'warn', [who(e), ' did not hand over'], [`though an operator wanted it: ${e.result}`]],
-  '-guard-pause': () => ['changes', 'good', ['Guards watch again'], []],
+    ? ['changes', 'good', ['Switched over from ', who(e), ' to ', replica(e)], [`at an operator's request, in ${span(+e.after_ms)}`]]
+    : ['changes', 'warn', ['The switchover of ', who(e), ' failed'], [e.result]],
+  '-guard-pause': () => ['changes', 'good', ['Guards have resumed'], []],
 };
 
 const replica = (e) => link(e.replica, clientAddress(e.replica_address || ''));
 
-/* Who agreed, and how long after the first sign each step was done. */
-function evidence(e) {
-  const steps = [['known_ms', 'known'], ['agreed_ms', 'agreed'], ['told_ms', 'told']].filter(([key]) => e[key]);
-  return `${many(+e.guards, 'guard')} agreed that its process has ended (${steps.map(([key, word]) => `${word} after ${span(+e[key])}`).join(', ')})`;
-}
+const toldHow = {fail: 'FAIL was sent to the masters', observe: 'this guard only observes'};
 
-const toldHow = {
-  force: 'it needed no verdict of the masters', fail: 'the masters were told that it has failed',
-  observe: "'guard observe' only watches",
-};
-
-/* Why guards do nothing about a master that seems dead; for the rest the reason's own name will do. */
+/* Why guards do not fail over a master; other reasons are shown by name. */
 const heldFor = {
-  unsure: 'not everything says that its process has ended; the servers decide', alive: 'one of them still reaches it',
-  paused: 'an operator paused them', blocked: 'it lost its place a moment ago', 'too-many': 'too many masters were replaced within a minute',
-  'left-to-servers': 'the servers have marked it failed and elect by themselves', 'no-replica': 'it has no replica',
-  'no-rights': 'the replica refuses their commands', 'no-voters': 'most masters are gone', 'no-guards': 'too few of them agree',
-  stalled: 'this guard stood still for half a second and looks anew',
+  unsure: 'the evidence of a crash is incomplete', alive: 'a guard still reaches it',
+  paused: 'an operator paused them', blocked: 'its shard had a failover a moment ago', 'too-many': 'guard-max-failovers is reached',
+  'left-to-servers': 'the servers have marked it FAIL and hold their own election', 'no-replica': 'it has no replica',
+  'no-rights': 'the replica denies their commands', 'no-voters': 'a majority of the masters is unreachable', 'no-guards': 'the guards have no quorum',
+  stalled: 'this guard was stalled and is checking again',
 };
 
 /* Also for events that are newer than this page. */
@@ -117,9 +119,9 @@ function sentence(e) {
   const begun = '+' + e.event.slice(1);
   if (e.event[0] === '-' && sentences[begun]) {
     const [about, , title] = sentences[begun](e);
-    return [about, 'good', ['No longer: ', ...title], e.lasted_ms ? [`it lasted ${span(+e.lasted_ms)}`] : []];
+    return [about, 'good', ['Resolved: ', ...title], e.lasted_ms ? [`it lasted ${span(+e.lasted_ms)}`] : []];
   }
-  const known = ['event', 'at_ms', 'order', 'node', 'name', 'address', 'role'];
+  const known = ['event', 'at_ms', 'order', 'seq', 'before', 'isStartup', 'node', 'name', 'address', 'role'];
   const rest = Object.entries(e).filter(([key]) => !known.includes(key)).map(([key, value]) => `${key} ${value}`);
   return ['failures', 'plain', [e.event, ...e.node ? [' ', who(e)] : []], [rest.join(', ')]];
 }
@@ -134,22 +136,31 @@ function accusersOf({accusers, reports = 0}) {
 
 const SILENT_MS = 1000; // a second without an answer is worth telling
 
-/* Why a node is where it is, for a person. */
+/* Why a node is in its state. */
 function explain(node, view) {
   if (node.flags.includes('myself'))
-    return ['This is the node that shows this page.'];
-  const voters = view.quorum, self = [...view.nodes.values()].find(({flags}) => flags.includes('myself'));
-  const accusers = node.accusers ? ['Accused by ', ...accusersOf(node), '. '] : [];
-  if (node.state === 'failed')
-    return [`Failed${node.fail_since_ms ? ` for ${span(node.fail_since_ms)}` : ''}: at least ${many(voters, 'master')} agreed. `, ...accusers];
-  if (node.state === 'suspected') {
-    const here = self?.slots > 0 ? 1 : 0, missing = Math.max(0, voters - (node.reports || 0) - here);
-    return [`Does not answer this node${node.pfail_since_ms ? ` for ${span(node.pfail_since_ms)}` : ''}. `, ...accusers,
-      missing > 0 ? `${many(missing, 'more master')} must say so before it counts as failed.` : 'Enough say so: the verdict follows.'];
+    return ['This node serves the dashboard.'];
+  const forHow = (ms) => ms ? ` for ${span(ms)}` : '';
+  const stale = isStale() ? ['The view is stale. '] : [];
+  const crash = hasCrashed(node) ? [`Its process exited ${ago(node.crashed_since_ms)}, as seen by this guard. `] : [];
+  const reports = node.accusers ? ['Reported by ', ...accusersOf(node), '. '] : [];
+  const pending = `The servers flag it after the node timeout of ${span(view.node_timeout_ms)}.`;
+  if (node.flags.includes('fail'))
+    return [...stale, ...crash, `Marked FAIL${forHow(node.fail_since_ms)}: at least ${many(view.quorum, 'master')} agreed. `, ...reports];
+  if (node.flags.includes('fail?')) {
+    const self = [...view.nodes.values()].find(({flags}) => flags.includes('myself'));
+    const missing = Math.max(0, view.quorum - (node.reports || 0) - (self?.slots > 0 ? 1 : 0));
+    return [...stale, ...crash, `Suspected (PFAIL)${forHow(node.pfail_since_ms)}. `, ...reports,
+      view.monitor ? `FAIL needs reports from ${many(view.quorum, 'master')}.`
+        : missing > 0 ? `FAIL needs reports from ${many(missing, 'more master')}.` : 'The quorum is reached, so FAIL follows.'];
   }
-  if (accusers.length)
-    return ['It answers this node. ', ...accusers];
+  if (crash.length || node.disconnected)
+    return [...stale, ...crash.length ? crash : ['The other servers have no link to it. '], pending];
+  if (stale.length)
+    return [...stale, 'The state of this node is unknown.'];
+  if (reports.length)
+    return ['It is reachable. ', ...reports];
   const silentMs = node.link?.unanswered_ms;
-  return [silentMs >= SILENT_MS ? `Nobody doubts it yet: it has not answered for ${span(silentMs)}, and is suspected after ${span(view.node_timeout_ms)}.`
-    : 'Well: nobody doubts it.'];
+  return [silentMs >= SILENT_MS ? `Not suspected yet: it has not answered for ${span(silentMs)}, and is suspected after ${span(view.node_timeout_ms)}.`
+    : 'There are no failure reports.'];
 }
