@@ -215,6 +215,8 @@ enum hs_guard_hold {
     HS_GUARD_LINK_DOWN,   /* it lost its master while that still answered */
     HS_GUARD_BEHIND,      /* it could not keep up with it */
     HS_GUARD_SYNCING,     /* a new copy is on its way, or being loaded */
+    HS_GUARD_STALE,       /* the replica's data is older than its validity factor allows */
+    HS_GUARD_NO_WRITES,   /* the replica would refuse writes: min-replicas-to-write */
     HS_GUARD_TOO_NEW,     /* voters may still take it for a master */
     HS_GUARD_LATE,        /* it could be told, but another may have more */
     HS_GUARD_NO_RIGHTS,   /* it gives no INFO: it cannot be told, but the masters can */
@@ -229,9 +231,7 @@ enum hs_guard_hold {
     HS_GUARD_ELECTION,  /* of another replica, by guards */
     HS_GUARD_NOT_TAKEN, /* the order, by the replica */
     HS_GUARD_TIMEOUT,
-    HS_GUARD_BUSY,      /* the master accepts connections but does not answer */
-    HS_GUARD_STALE,     /* the replica's data is older than its validity factor allows */
-    HS_GUARD_NO_WRITES, /* the replica would refuse writes: min-replicas-to-write */
+    HS_GUARD_BUSY, /* the master accepts connections but does not answer */
     HS_GUARD_HOLDS,
 };
 
@@ -295,6 +295,8 @@ void hs_guard_step(struct hs_guard *g, const struct hs_guard_event *e, hs_mono n
                    struct hs_guard_actions *out);
 /* When the next TICK is due. */
 hs_mono hs_guard_due(const struct hs_guard *g);
+/* Asserts every invariant, in time linear in the number of nodes. For tests. */
+void hs_guard_check(const struct hs_guard *g);
 
 /* Fills in who asks about whom, and the pause in force. */
 void hs_guard_question(const struct hs_guard *g, hs_ix master, hs_ix replica,

@@ -1,6 +1,16 @@
-/* actions.c - what a step asks its caller to do, and what it notes.
+/* actions.c - the actions and notes that a step emits, and the words that users read in them.
+ *
+ * The names of hold reasons and verdicts are a stable interface.
  */
 #include "guard_int.h"
+
+uint32_t guard_failover_votes(const struct hs_guard *g)
+{
+    uint32_t n = 1;
+    for (uint32_t i = 0; i < g->peers_n; i++)
+        n += g->peers[i].has_granted;
+    return n;
+}
 
 struct hs_guard_action *guard_act(struct hs_guard *g, enum hs_guard_action_type type, hs_ix node)
 {
@@ -9,6 +19,11 @@ struct hs_guard_action *guard_act(struct hs_guard *g, enum hs_guard_action_type 
     *a = (struct hs_guard_action){
         .type = type, .node = node, .master = HS_NIL, .replica = HS_NIL, .acts = g->conf.acts};
     return a;
+}
+
+static int64_t elapsed_ms(int64_t from, int64_t to)
+{
+    return from != NEVER && to != NEVER ? to - from : 0;
 }
 
 void guard_note(struct hs_guard *g, enum hs_guard_note note, hs_ix master, enum hs_guard_hold hold)
@@ -21,18 +36,87 @@ void guard_note(struct hs_guard *g, enum hs_guard_note note, hs_ix master, enum 
     a->master = master;
     if (master == HS_NIL)
         return;
-    const struct look *l = &g->nodes[master].look;
-    const struct turn *t = &g->turn;
-    a->is_empty = l->is_empty;
-    bool has_turn = t->stage != TURN_NONE && t->master == master;
-    int64_t since = has_turn ? t->since : l->since;
-    a->after_ms = since != 0 ? g->now - since : 0;
-    a->known_ms = l->known != 0 ? l->known - since : 0;
-    if (!has_turn)
+    const struct suspect *s = &g->nodes[master].suspect;
+    const struct failover *f = &g->failover;
+    a->is_empty = is_restarted(&g->nodes[master]);
+    if (f->state == FAILOVER_IDLE || f->master != master) {
+        a->after_ms = elapsed_ms(s->began_at, g->now);
+        a->known_ms = elapsed_ms(s->began_at, s->proven_at);
         return;
-    a->known_ms = t->known - since;
-    a->replica = t->replica;
-    a->guards_n = 1 + (uint32_t)__builtin_popcount(t->agree);
-    a->agreed_ms = t->agreed != 0 ? t->agreed - since : 0;
-    a->told_ms = t->told != 0 ? t->told - since : 0;
+    }
+    a->replica = f->replica;
+    a->guards_n = guard_failover_votes(g);
+    a->after_ms = g->now - f->suspected_at;
+    a->known_ms = f->proven_at - f->suspected_at;
+    a->agreed_ms = a->told_ms = elapsed_ms(f->suspected_at, f->ordered_at);
+}
+
+static const struct {
+    const char *name, *text;
+} holds[HS_GUARD_HOLDS] = {
+    [HS_GUARD_FREE] = {"none", "nothing prevents a failover"},
+    [HS_GUARD_UNSURE] = {"unsure", "the evidence does not prove that the master has crashed"},
+    [HS_GUARD_IS_ALIVE] = {"alive", "the master has shown a sign of life"},
+    [HS_GUARD_PAUSED] = {"paused", "the guards are paused (HEARSAY GUARD RESUME ends the pause)"},
+    [HS_GUARD_BLOCKED] = {"blocked", "the master was failed over recently, and the other masters "
+                                     "would refuse another vote"},
+    [HS_GUARD_TOO_MANY] = {"too-many", "the failovers of the last minute have reached "
+                                       "guard-max-failovers"},
+    [HS_GUARD_SERVERS] = {"left-to-servers", "the servers have marked the master FAIL and run "
+                                             "their own election"},
+    [HS_GUARD_NO_REPLICA] = {"no-replica", "the master has no replica"},
+    [HS_GUARD_NO_ANSWER] = {"replica-silent", "no replica answers this guard"},
+    [HS_GUARD_NO_FAILOVER] =
+        {"replica-nofailover",
+         "its replicas are told not to fail over (cluster-replica-no-failover)"},
+    [HS_GUARD_NO_DATA] = {"replica-empty", "no replica has completed its first sync"},
+    [HS_GUARD_LINK_DOWN] = {"replica-link-down", "the replica lost its link while the master was "
+                                                 "running, and lacks the later writes"},
+    [HS_GUARD_BEHIND] = {"replica-behind", "the replica lags too far behind the master"},
+    [HS_GUARD_SYNCING] = {"replica-syncing", "the replica is syncing or loading data"},
+    [HS_GUARD_STALE] = {"replica-stale", "the replica's data is older than "
+                                         "cluster-replica-validity-factor allows"},
+    [HS_GUARD_NO_WRITES] = {"replica-min-replicas", "the promoted replica would refuse writes "
+                                                    "because of min-replicas-to-write"},
+    [HS_GUARD_TOO_NEW] = {"replica-new", "the replica changed its role so recently that the "
+                                         "masters may refuse to vote for it"},
+    [HS_GUARD_LATE] = {"replica-late", "a replica that may have more data is still busy"},
+    [HS_GUARD_NO_RIGHTS] = {"no-rights", "the replicas deny this guard the INFO command (check "
+                                         "guard-auth-user and its ACL permissions)"},
+    [HS_GUARD_NO_VOTERS] = {"no-voters", "too few masters answer to elect a replica"},
+    [HS_GUARD_NO_GUARDS] = {"no-guards", "too few guards agree to form a quorum"},
+    [HS_GUARD_REPLACED] = {"replaced", "a replica has already been promoted"},
+    [HS_GUARD_STALLED] = {"stalled", "this guard stalled and is checking its evidence again"},
+    [HS_GUARD_OBSERVES] = {"observes", "this guard only observes (guard observe)"},
+    [HS_GUARD_SILENT] = {"silent", "the master does not answer this guard"},
+    [HS_GUARD_DEAD] = {"dead", "the master has crashed, and the guards handle its failover"},
+    [HS_GUARD_ELECTION] = {"election", "the guards are replacing a crashed master"},
+    [HS_GUARD_NOT_TAKEN] = {"refused", "the replica did not accept CLUSTER FAILOVER"},
+    [HS_GUARD_TIMEOUT] = {"timeout", "the replica did not take over within the servers' manual "
+                                     "failover timeout"},
+    [HS_GUARD_BUSY] = {"busy", "the master accepts connections but does not answer"},
+};
+
+const char *hs_guard_hold_name(enum hs_guard_hold h)
+{
+    return h < HS_GUARD_HOLDS ? holds[h].name : "?";
+}
+
+const char *hs_guard_hold_text(enum hs_guard_hold h)
+{
+    return h < HS_GUARD_HOLDS ? holds[h].text : "?";
+}
+
+const char *hs_guard_verdict_name(enum hs_guard_verdict v)
+{
+    static const char *const names[] = {
+        [HS_GUARD_VERDICT_NONE] = "none",
+        [HS_GUARD_VERDICT_SUSPECT] = "suspect",
+        [HS_GUARD_VERDICT_CRASHED] = "crashed",
+        [HS_GUARD_VERDICT_EMPTY] = "empty",
+        [HS_GUARD_VERDICT_FAILING_OVER] = "failing-over",
+        [HS_GUARD_VERDICT_REPLACED] = "replaced",
+    };
+    HS_ASSERT(v <= HS_GUARD_VERDICT_REPLACED);
+    return names[v];
 }

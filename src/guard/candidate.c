@@ -1,230 +1,250 @@
-/* candidate.c - which replica would be told, and what stands in the way.
+/* candidate.c - which replica to promote, and what prevents a promotion.
  *
- * CLUSTER FAILOVER FORCE checks nothing: an empty replica that is told wins as well as a
- * full one, and who cannot win keeps the others from standing for a minute.
+ * CLUSTER FAILOVER FORCE skips every check of an automatic failover, so the guard makes them
+ * instead. An empty replica would win as easily as a full one, and a replica that loses its
+ * election delays the servers' own failover by a minute.
  */
 #include "guard_int.h"
 
-static const struct {
-    const char *name, *text;
-} holds[HS_GUARD_HOLDS] = {
-    [HS_GUARD_FREE] = {"none", "nothing stands in the way"},
-    [HS_GUARD_UNSURE] = {"unsure", "not everything says that its process has ended"},
-    [HS_GUARD_IS_ALIVE] = {"alive", "it gave a sign of life"},
-    [HS_GUARD_PAUSED] = {"paused", "guards are paused (HEARSAY GUARD RESUME ends it)"},
-    [HS_GUARD_BLOCKED] = {"blocked", "it lost its place a moment ago: voters would refuse"},
-    [HS_GUARD_TOO_MANY] = {"too-many", "as many failovers in this minute as guard-max-failovers "
-                                       "allows"},
-    [HS_GUARD_SERVERS] = {"left-to-servers",
-                          "the servers have marked it failed and elect by themselves"},
-    [HS_GUARD_NO_REPLICA] = {"no-replica", "it has no replica"},
-    [HS_GUARD_NO_ANSWER] = {"replica-silent", "no replica of it answers this guard"},
-    [HS_GUARD_NO_FAILOVER] = {"replica-nofailover", "its replicas are told not to fail over "
-                                                    "(cluster-replica-no-failover)"},
-    [HS_GUARD_NO_DATA] = {"replica-empty", "no replica has had a whole copy yet"},
-    [HS_GUARD_LINK_DOWN] = {"replica-link-down", "its replica had lost the link to it before, and "
-                                                 "lacks what was written since"},
-    [HS_GUARD_BEHIND] = {"replica-behind", "its replica is so slow that it lacks the writes of "
-                                           "seconds"},
-    [HS_GUARD_SYNCING] = {"replica-syncing", "its replica is copying or loading data"},
-    [HS_GUARD_TOO_NEW] = {"replica-new", "its replica is so new that voters may refuse it"},
-    [HS_GUARD_LATE] = {"replica-late", "a replica that may have more data is still busy"},
-    [HS_GUARD_NO_RIGHTS] = {"no-rights", "its replicas give this guard no INFO: see "
-                                         "guard-auth-user"},
-    [HS_GUARD_NO_VOTERS] = {"no-voters", "too few masters answer to elect anybody"},
-    [HS_GUARD_NO_GUARDS] = {"no-guards", "too few guards agree"},
-    [HS_GUARD_REPLACED] = {"replaced", "a replica of it is master already"},
-    [HS_GUARD_STALLED] = {"stalled", "this guard stood still and looks anew"},
-    [HS_GUARD_OBSERVES] = {"observes", "this guard only observes (guard observe)"},
-    [HS_GUARD_SILENT] = {"silent", "it does not answer this guard"},
-    [HS_GUARD_DEAD] = {"dead", "its process has ended, and guards see to that by themselves"},
-    [HS_GUARD_ELECTION] = {"election", "guards are replacing a dead master"},
-    [HS_GUARD_NOT_TAKEN] = {"refused", "its replica did not take the order"},
-    [HS_GUARD_BUSY] = {"busy", "the master accepts connections but does not answer"},
-    [HS_GUARD_STALE] = {"replica-stale", "the replica's data is older than "
-                                         "cluster-replica-validity-factor allows"},
-    [HS_GUARD_NO_WRITES] = {"replica-min-replicas", "the promoted replica would refuse writes "
-                                                    "because of min-replicas-to-write"},
-    [HS_GUARD_TIMEOUT] = {"timeout", "its replica has not taken over within six seconds"},
+enum {
+    ROLE_SPREAD_MS = 1000, /* Redis announces a new role to one more member per second */
+    ROLE_SPREAD_MAX_MS = 60000,
+    OTHER_HOST_MS = 500, /* how long a switchover waits for a replica on another host */
+    DEFAULT_VALIDITY_FACTOR = 10,
+    DEFAULT_PING_PERIOD_S = 10,
 };
 
-const char *hs_guard_hold_name(enum hs_guard_hold h)
+/* Whether some voters may not know yet of a change of role or master at that time. */
+static bool is_too_new(const struct hs_guard *g, const struct node *r, int64_t changed_at)
 {
-    return h < HS_GUARD_HOLDS ? holds[h].name : "?";
+    int64_t spread_ms = g->node_timeout_ms / 2;
+    if (!r->report.info.restarts_a_vote)
+        spread_ms =
+            later(spread_ms, sooner((int64_t)g->members_n * ROLE_SPREAD_MS, ROLE_SPREAD_MAX_MS));
+    return g->now - changed_at < spread_ms;
 }
 
-const char *hs_guard_hold_text(enum hs_guard_hold h)
+/* The link stays up until the replica has read everything that its crashed master sent. */
+static bool is_draining(const struct node *master, const struct node *r)
 {
-    return h < HS_GUARD_HOLDS ? holds[h].text : "?";
+    return r->report.info.link_up && is_disconnected(master);
 }
 
-/* When all voters know that it is a replica: only it can tell them, each by itself, and
- * Redis's tells one more in a second. */
-static int64_t known_after_ms(const struct hs_guard *g, const struct hs_guard_info *i)
+/* A hearsayd without a store, or whose store has not reported an offset yet. */
+static bool stores_nothing(const struct node *n)
 {
-    int64_t each = (int64_t)g->members_n * GUARD_KNOWN_MS;
-    int64_t half = g->conf.node_timeout_ms / 2;
-    return i->restarts_a_vote ? half : later(half, sooner(each, GUARD_KNOWN_MAX_MS));
+    return n->report.info.is_hearsayd && n->report.info.offset == 0;
 }
 
-/* Its link is up as long as there is something left that its dead master had sent. */
-static bool still_reads(const struct node *master, const struct node *r)
+/* The rule of the servers' automatic failover. */
+static bool is_stale(const struct hs_guard *g, const struct report *r)
 {
-    return r->info.link_up && master->look.ended != 0 && !master->look.is_empty;
+    const struct hs_guard_settings *s = &r->settings;
+    int64_t factor = s->knows_validity ? s->validity_factor : DEFAULT_VALIDITY_FACTOR;
+    int64_t ping_s = s->ping_period_s != 0 ? s->ping_period_s : DEFAULT_PING_PERIOD_S;
+    int64_t timeout_ms = s->node_timeout_ms != 0 ? s->node_timeout_ms : g->node_timeout_ms;
+    int64_t age_s = r->info.link_up ? r->info.heard_s : r->info.down_s;
+    return factor != 0 && (age_s - ping_s) * 1000 > timeout_ms * sooner(factor + 1, INT32_MAX);
 }
 
-/* A hearsayd that no store stands behind; or behind which one has told nothing yet. */
-static bool keeps_nothing(const struct hs_guard_info *i)
+/* Whether the replica would have enough replicas of its own for min-replicas-to-write. If not,
+ * writes resume only after the old master has returned and copied all data, which takes longer
+ * than the old master's restart alone. */
+static bool would_accept_writes(const struct hs_guard *g, const struct node *master,
+                                const struct node *r)
 {
-    return i->is_hearsayd && i->offset == 0;
+    uint32_t needed = r->report.settings.min_replicas, others = 0;
+    if (needed == 0)
+        needed = r->report.info.needs_replicas;
+    for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
+        const struct node *other = &g->nodes[ix];
+        others += other != r && other->contact == CONTACT_UP && other->replica.has_copy &&
+                  !other->report.info.is_syncing && !guard_has_moved(g, other);
+    }
+    return others >= needed;
+}
+
+/* Whether the replica has the master's data. */
+static enum hs_guard_hold judge_data(const struct hs_guard *g, const struct node *master,
+                                     const struct node *r)
+{
+    const struct hs_guard_info *i = &r->report.info;
+    int64_t parted_at = r->report.info_at - i->down_s * 1000;
+    if (is_draining(master, r))
+        return HS_GUARD_LATE;
+    if ((stores_nothing(r) && !stores_nothing(master)) ||
+        (!i->link_up && (!i->was_synced || !r->replica.has_copy)))
+        return HS_GUARD_NO_DATA;
+    /* A replica that began a full sync had lost its link while the master was running. */
+    if (!i->link_up && !i->is_syncing && !is_restarted(master) &&
+        (r->replica.was_syncing || parted_at + GUARD_LAG_MS < master->alive_at))
+        return HS_GUARD_LINK_DOWN;
+    /* A synced replica can show an offset of 0 or 1 until the master's first write. */
+    if (is_suspect(master) && !is_restarted(master) && i->offset > 1 &&
+        i->offset < master->master.due_offset)
+        return HS_GUARD_BEHIND;
+    if (i->is_syncing ||
+        (is_proven(master) && is_restarted(master) && !guard_has_lost_data(master, r)))
+        return HS_GUARD_SYNCING;
+    return is_stale(g, &r->report) ? HS_GUARD_STALE : HS_GUARD_FREE;
 }
 
 static enum hs_guard_hold judge(const struct hs_guard *g, const struct node *master,
                                 const struct node *r)
 {
-    const struct hs_guard_info *i = &r->info;
-    if (r->is.nofailover)
+    if (r->replica.no_failover)
         return HS_GUARD_NO_FAILOVER;
-    /* What it is sent while it stands still it follows later, when its master may be back. */
-    if (r->answered == 0 || r->is_quiet || r->is_failed)
+    /* A stalled replica would run the command later, when its master may be back. */
+    if (r->contact != CONTACT_UP || r->is_failed)
         return HS_GUARD_NO_ANSWER;
-    if (r->denied) /* what it has is not known, and the living are not called failed */
-        return master->look.is_empty ? HS_GUARD_NO_ANSWER : HS_GUARD_NO_RIGHTS;
-    if (r->info_at == 0 || r->info_at < later(master->look.since, r->back))
+    if (r->report.is_denied) /* the FAIL fallback must not hit a running master */
+        return is_restarted(master) ? HS_GUARD_NO_ANSWER : HS_GUARD_NO_RIGHTS;
+    if (r->report.info_at == NEVER ||
+        r->report.info_at < later(master->suspect.began_at, r->returned_at))
         return HS_GUARD_NO_ANSWER;
-    if (!i->is_replica)
+    if (!r->report.info.is_replica)
         return HS_GUARD_REPLACED;
-    if (still_reads(master, r))
-        return HS_GUARD_LATE;
-    if ((keeps_nothing(i) && !keeps_nothing(&master->info)) ||
-        (!i->link_up && (!i->was_synced || !r->has_copy)))
-        return HS_GUARD_NO_DATA;
-    /* Who began a copy had lost the link while its master lived, if only for a moment. */
-    if (!i->link_up && !i->is_syncing && !master->look.is_empty &&
-        (r->was_copying || r->info_at - i->down_s * 1000 + GUARD_PARTED_MS < master->heard))
-        return HS_GUARD_LINK_DOWN;
-    if (master->suspect != HS_NIL && i->offset > 1 && i->offset < master->due_offset)
-        return HS_GUARD_BEHIND;
-    if (i->is_syncing || (master->look.is_empty && !guard_kept_data(master, r)))
-        return HS_GUARD_SYNCING;
-    if (r->replica_since != 0 && g->now - r->replica_since < known_after_ms(g, i))
+    enum hs_guard_hold why = judge_data(g, master, r);
+    if (why == HS_GUARD_FREE && is_too_new(g, r, r->replica.demoted_at))
         return HS_GUARD_TOO_NEW;
-    return HS_GUARD_FREE;
+    return why;
 }
 
-static bool is_better(const struct node *a, const struct node *b)
+/* Saving the data of an empty master matters more than a longer outage. */
+static enum hs_guard_hold judge_for_failover(const struct hs_guard *g, const struct node *master,
+                                             const struct node *r)
 {
-    if (a->info.offset != b->info.offset)
-        return a->info.offset > b->info.offset;
-    return memcmp(&a->is.id, &b->is.id, sizeof(a->is.id)) < 0;
+    enum hs_guard_hold why = judge(g, master, r);
+    if (why == HS_GUARD_FREE && !is_restarted(master) && !would_accept_writes(g, master, r))
+        return HS_GUARD_NO_WRITES;
+    return why;
 }
 
-/* A command or a fork keeps it from answering, or from reading, and it may have what `best` has
- * not. */
-static bool is_awaited(const struct hs_guard *g, const struct node *master, const struct node *r,
-                       const struct node *best)
+/* A switchover often precedes a shutdown of the master's host. */
+static bool should_wait_for_other_host(const struct hs_guard *g, const struct node *master,
+                                       const struct node *r)
 {
-    int64_t most_ms = r->info.offset > best->info.offset ? GUARD_WIN_MS
-                      : r->is_quiet                      ? 0
-                                                         : GUARD_SLOW_MS;
-    bool is_busy =
-        r->info_at < master->look.since || (still_reads(master, r) && !guard_has_moved(g, r));
-    return r->has_copy && r->answered != 0 && !r->denied && !r->is.nofailover && r->info_at != 0 &&
-           is_busy && g->now - master->look.since < most_ms;
-}
-
-/* Often the master's host is to be taken down: who stands there would go with it. */
-static bool is_too_near(const struct hs_guard *g, const struct node *master, const struct node *r)
-{
-    if (strcmp(r->is.ip, master->is.ip) != 0 || g->now - g->switchover.began >= GUARD_NEAR_MS)
+    if (strcmp(r->is.ip, master->is.ip) != 0 || g->now - g->switchover.began_at >= OTHER_HOST_MS)
         return false;
     hs_ix ix = master->replicas;
     while (ix != HS_NIL && strcmp(g->nodes[ix].is.ip, master->is.ip) == 0)
-        ix = g->nodes[ix].next_replica;
+        ix = g->nodes[ix].replica.next;
     return ix != HS_NIL;
 }
 
-/* While the master lives nothing may be missing, or its writers would wait for it. A voter that
- * takes the replica for that of another master, which lost its place a moment ago, refuses. */
-static enum hs_guard_hold judge_level(const struct hs_guard *g, const struct switchover *s,
-                                      const struct node *master, const struct node *r)
+/* The master blocks its writers until the replica has caught up and won, so both must be quick. */
+static enum hs_guard_hold judge_for_switchover(const struct hs_guard *g, const struct node *master,
+                                               const struct node *r)
 {
-    if (r->info_at < s->began)
+    const struct hs_guard_info *i = &r->report.info;
+    enum hs_guard_hold why = judge(g, master, r);
+    if (why != HS_GUARD_FREE)
+        return why;
+    if (r->report.info_at < g->switchover.began_at)
         return HS_GUARD_NO_ANSWER;
-    if (!r->info.link_up)
-        return r->info.is_syncing ? HS_GUARD_SYNCING : HS_GUARD_LINK_DOWN;
-    if (r->follows_since != 0 && g->now - r->follows_since < known_after_ms(g, &r->info))
+    if (!i->link_up)
+        return HS_GUARD_LINK_DOWN;
+    if (is_too_new(g, r, r->replica.moved_at))
         return HS_GUARD_TOO_NEW;
-    return r->info.offset < s->offset || is_too_near(g, master, r) ? HS_GUARD_BEHIND
-                                                                   : HS_GUARD_FREE;
+    if (i->offset < g->switchover.offset || should_wait_for_other_host(g, master, r))
+        return HS_GUARD_BEHIND;
+    return HS_GUARD_FREE;
 }
 
-/* With a switchover, who could change places with the living master. */
-static enum hs_guard_hold find_replica(const struct hs_guard *g, hs_ix master,
-                                       const struct switchover *s, hs_ix *best)
+/* The servers' own ranking: offset, then cluster-replica-priority, then node ID. */
+static bool is_better(const struct node *a, const struct node *b)
+{
+    if (a->report.info.offset != b->report.info.offset)
+        return a->report.info.offset > b->report.info.offset;
+    if (a->report.settings.priority != b->report.settings.priority)
+        return a->report.settings.priority < b->report.settings.priority;
+    return memcmp(&a->is.id, &b->is.id, sizeof(a->is.id)) < 0;
+}
+
+/* Whether a replica that is busy with a command or a fork may turn out better than `best`. */
+static bool is_worth_waiting_for(const struct hs_guard *g, const struct node *master,
+                                 const struct node *r, const struct node *best)
+{
+    int64_t began_at = master->suspect.began_at;
+    int64_t wait_ms = r->report.info.offset > best->report.info.offset ? GUARD_ELECTION_MS
+                      : r->contact == CONTACT_QUIET                    ? 0
+                                                                       : GUARD_SLOW_REPLY_MS;
+    if (g->now - began_at >= wait_ms || !r->replica.has_copy || r->contact == CONTACT_DOWN ||
+        r->report.is_denied || r->replica.no_failover)
+        return false;
+    return r->report.info_at < began_at || (is_draining(master, r) && !guard_has_moved(g, r));
+}
+
+/* If no replica is eligible, returns the hold of the one that is closest to it. */
+static enum hs_guard_hold choose(const struct hs_guard *g, hs_ix master, bool is_switchover,
+                                 hs_ix *best)
 {
     const struct node *m = &g->nodes[master];
     enum hs_guard_hold why = HS_GUARD_NO_REPLICA;
     *best = HS_NIL;
-    for (hs_ix ix = m->replicas; ix != HS_NIL; ix = g->nodes[ix].next_replica) {
-        if (guard_has_moved(g, &g->nodes[ix]))
+    for (hs_ix ix = m->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
+        const struct node *r = &g->nodes[ix];
+        if (guard_has_moved(g, r))
             continue;
-        enum hs_guard_hold h = judge(g, m, &g->nodes[ix]);
-        if (h == HS_GUARD_FREE && s != NULL)
-            h = judge_level(g, s, m, &g->nodes[ix]);
+        enum hs_guard_hold h =
+            is_switchover ? judge_for_switchover(g, m, r) : judge_for_failover(g, m, r);
         if (h == HS_GUARD_REPLACED)
             return h;
-        if (h == HS_GUARD_FREE &&
-            (why != HS_GUARD_FREE || is_better(&g->nodes[ix], &g->nodes[*best])))
-            *best = ix;
-        else if (h == HS_GUARD_NO_RIGHTS && *best == HS_NIL)
+        if (h == HS_GUARD_FREE ? why != HS_GUARD_FREE || is_better(r, &g->nodes[*best])
+                               : h == HS_GUARD_NO_RIGHTS && *best == HS_NIL)
             *best = ix;
         if (h == HS_GUARD_FREE || (why != HS_GUARD_FREE && h > why))
             why = h;
     }
     for (hs_ix ix = m->replicas; why == HS_GUARD_FREE && ix != HS_NIL;
-         ix = g->nodes[ix].next_replica)
-        if (is_awaited(g, m, &g->nodes[ix], &g->nodes[*best]))
+         ix = g->nodes[ix].replica.next)
+        if (is_worth_waiting_for(g, m, &g->nodes[ix], &g->nodes[*best]))
             why = HS_GUARD_LATE;
     return why;
+}
+
+/* Without permissions a member can still send FAIL on the bus. A monitoring guard cannot. */
+bool guard_may_proceed(const struct hs_guard *g, enum hs_guard_hold why)
+{
+    return why == HS_GUARD_FREE || (why == HS_GUARD_NO_RIGHTS && !g->is_monitoring);
 }
 
 enum hs_guard_hold guard_hold(const struct hs_guard *g, hs_ix master, hs_ix *replica)
 {
     const struct node *m = &g->nodes[master];
-    uint32_t up, guards = 1;
-    enum hs_guard_hold why = find_replica(g, master, NULL, replica);
-    for (uint32_t i = 0; i < g->peers_n; i++)
-        guards += g->peers[i].up;
-    if (g->now < g->stalled)
+    enum hs_guard_hold why = choose(g, master, false, replica);
+    if (why == HS_GUARD_REPLACED)
+        return why;
+    if (is_stalled(g))
         return HS_GUARD_STALLED;
     if (guard_is_paused(g))
         return HS_GUARD_PAUSED;
     if (m->is_failed)
         return HS_GUARD_SERVERS;
-    if (g->now < m->blocked)
+    if (g->now < m->unblocked_at)
         return HS_GUARD_BLOCKED;
-    if (guard_acted_n(g) >= g->conf.failovers_max)
+    if (guard_is_rate_limited(g))
         return HS_GUARD_TOO_MANY;
-    if (why != HS_GUARD_FREE && why != HS_GUARD_NO_RIGHTS)
+    if (!guard_may_proceed(g, why))
         return why;
-    if (guard_voters(g, &up) / 2 >= up)
+    if (!guard_has_voters(g))
         return HS_GUARD_NO_VOTERS;
-    return guards < guard_quorum(g) ? HS_GUARD_NO_GUARDS : why;
+    return guard_guards_up(g) < guard_quorum(g) ? HS_GUARD_NO_GUARDS : why;
 }
 
-enum hs_guard_hold guard_hold_switch(const struct hs_guard *g, hs_ix master, hs_ix *replica)
+enum hs_guard_hold guard_switchover_hold(const struct hs_guard *g, hs_ix master, hs_ix *replica)
 {
-    return find_replica(g, master, &g->switchover, replica);
+    return choose(g, master, true, replica);
 }
 
 hs_ix hs_guard_candidate(const struct hs_guard *g, hs_ix master, enum hs_guard_hold *why)
 {
+    HS_ASSERT(master < g->nodes_n);
     hs_ix replica;
-    *why = find_replica(g, master, NULL, &replica);
+    *why = choose(g, master, false, &replica);
     if (*why == HS_GUARD_FREE && g->nodes[master].is_failed)
         *why = HS_GUARD_SERVERS;
-    else if (*why == HS_GUARD_FREE && g->now < g->nodes[master].blocked)
+    else if (*why == HS_GUARD_FREE && g->now < g->nodes[master].unblocked_at)
         *why = HS_GUARD_BLOCKED;
     return *why == HS_GUARD_FREE ? replica : HS_NIL;
 }

@@ -1,8 +1,13 @@
-/* guard.c - one step: an event goes where it belongs, then what is due is done.
+/* guard.c - one step: dispatch the event, then run whatever is due.
  */
 #include "guard_int.h"
 
 #include <stdalign.h>
+
+enum {
+    STALL_MS = 500,    /* a longer gap between two steps invalidates all evidence */
+    ABSTAIN_MS = 1000, /* time to read what queued up during a stall */
+};
 
 static size_t aligned(size_t n)
 {
@@ -38,35 +43,36 @@ struct hs_guard *hs_guard_init(void *memory, uint32_t nodes_max, const struct hs
     memset(g->buckets, 0xff, g->buckets_n * sizeof(hs_ix));
     g->nodes_max = nodes_max;
     g->conf = *conf;
-    g->now = g->ran = now.ms;
-    g->lease.holder = HS_NIL;
-    g->self = HS_NIL;
-    g->ping_next = HS_NIL;
+    g->node_timeout_ms = conf->node_timeout_ms;
+    g->now = g->ran_at = now.ms;
+    g->trusted_at = g->last_close_at = g->pause_ends_at = NEVER;
+    g->lease = (struct lease){.holder = HS_NIL, .freed_at = NEVER};
+    g->self = g->ping_cursor = HS_NIL;
     return g;
 }
 
-/* These come on other threads, which only wait for an answer. */
-static bool is_of_others(const struct hs_guard_event *e)
+/* These events arrive on client threads, which cannot perform actions. */
+static bool is_from_client(const struct hs_guard_event *e)
 {
     return e->type == HS_GUARD_EV_ASKED || e->type == HS_GUARD_EV_PAUSE ||
            e->type == HS_GUARD_EV_SWITCH;
 }
 
-/* A guard that stood still knows nothing of the time between. Others' questions are no
- * sign that it does not: the thread that looks may be the one that gets no core. */
-static void set_now(struct hs_guard *g, const struct hs_guard_event *e, int64_t now)
+/* A step on a client thread does not show that the probe thread is running. */
+static void advance_clock(struct hs_guard *g, const struct hs_guard_event *e, int64_t now)
 {
     g->now = later(g->now, now);
-    if (g->now - g->ran > GUARD_STALL_MS) {
-        g->stalled = g->now + GUARD_UNSURE_MS;
-        guard_turn_drop(g);
-        guard_forget_looks(g);
+    if (g->now - g->ran_at > STALL_MS) {
+        g->trusted_at = g->now + ABSTAIN_MS;
+        guard_failover_cancel(g);
+        for (uint32_t i = 0; i < g->suspects_n; i++)
+            guard_new_round(g, &g->nodes[g->suspects[i]].suspect);
     }
-    if (!is_of_others(e))
-        g->ran = g->now;
+    if (!is_from_client(e))
+        g->ran_at = g->now;
 }
 
-static void handle(struct hs_guard *g, const struct hs_guard_event *e)
+static void dispatch(struct hs_guard *g, const struct hs_guard_event *e)
 {
     switch (e->type) {
     case HS_GUARD_EV_TICK:
@@ -76,6 +82,7 @@ static void handle(struct hs_guard *g, const struct hs_guard_event *e)
         break;
     case HS_GUARD_EV_CONF:
         g->conf = *e->conf;
+        guard_update_node_timeout(g);
         break;
     case HS_GUARD_EV_STANDS:
     case HS_GUARD_EV_ENDED:
@@ -86,7 +93,7 @@ static void handle(struct hs_guard *g, const struct hs_guard_event *e)
     case HS_GUARD_EV_INFO:
     case HS_GUARD_EV_DENIED:
     case HS_GUARD_EV_FENCED:
-        guard_look_event(g, e);
+        guard_connection_event(g, e);
         break;
     case HS_GUARD_EV_ASKED:
         guard_asked(g, e);
@@ -96,18 +103,28 @@ static void handle(struct hs_guard *g, const struct hs_guard_event *e)
         guard_peer_event(g, e);
         break;
     case HS_GUARD_EV_ORDERED:
-        guard_turn_ordered(g, e->node, e->ok);
-        break;
     case HS_GUARD_EV_LATE:
-        guard_turn_late(g, e->node);
+        guard_failover_event(g, e);
         break;
     case HS_GUARD_EV_PAUSE:
         guard_pause_event(g, e->pause, e->ok);
         break;
     case HS_GUARD_EV_SWITCH:
     case HS_GUARD_EV_REFUSED:
-        guard_switch_event(g, e);
+        guard_switchover_event(g, e);
         break;
+    }
+}
+
+static void investigate(struct hs_guard *g)
+{
+    for (uint32_t i = 0; i < g->suspects_n;) {
+        hs_ix ix = g->suspects[i];
+        if (is_restarted(&g->nodes[ix]))
+            guard_investigate_restart(g, ix);
+        else
+            guard_investigate_crash(g, ix);
+        i += is_suspect(&g->nodes[ix]); /* otherwise another suspect has moved to this position */
     }
 }
 
@@ -116,17 +133,17 @@ void hs_guard_step(struct hs_guard *g, const struct hs_guard_event *e, hs_mono n
 {
     out->n = 0;
     g->out = out;
-    set_now(g, e, now.ms);
-    handle(g, e);
-    g->due = g->now + GUARD_TICK_MS;
-    if (is_of_others(e)) {
-        g->due = g->now;
+    advance_clock(g, e, now.ms);
+    dispatch(g, e);
+    if (is_from_client(e)) {
+        g->due_at = g->now;
     } else {
-        guard_pause_end(g);
-        guard_look(g);
+        g->due_at = g->now + GUARD_TICK_MS;
+        guard_pause_expire(g);
+        investigate(g);
         guard_ping_voters(g);
-        guard_switch(g);
-        guard_turn(g);
+        guard_switchover_step(g);
+        guard_failover_step(g);
         guard_meet(g);
     }
     g->out = NULL;
@@ -134,7 +151,7 @@ void hs_guard_step(struct hs_guard *g, const struct hs_guard_event *e, hs_mono n
 
 hs_mono hs_guard_due(const struct hs_guard *g)
 {
-    return (hs_mono){g->due};
+    return (hs_mono){g->due_at};
 }
 
 void hs_guard_state(const struct hs_guard *g, hs_mono now, struct hs_guard_state *out)
@@ -142,13 +159,11 @@ void hs_guard_state(const struct hs_guard *g, hs_mono now, struct hs_guard_state
     *out = (struct hs_guard_state){
         .conf = g->conf,
         .guards = 1 + g->peers_n,
-        .guards_up = 1,
+        .guards_up = guard_guards_up(g),
         .quorum = guard_quorum(g),
-        .is_stalled = now.ms < g->stalled,
-        .acted = guard_acted_n(g),
+        .is_stalled = now.ms < g->trusted_at,
+        .acted = guard_recent_failovers(g),
     };
-    for (uint32_t i = 0; i < g->peers_n; i++)
-        out->guards_up += g->peers[i].up;
     out->voters = guard_voters(g, &out->voters_up);
-    guard_pause_tell(g, &out->pause);
+    guard_pause_get(g, &out->pause);
 }

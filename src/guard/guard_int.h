@@ -1,9 +1,7 @@
-/* guard_int.h - what the files of this room share.
+/* guard_int.h - the guard's state, and the functions that its files share.
  *
- * A master on which there was a sign of trouble is a suspect: it has a look, which
- * gathers evidence until it is alive, replaced, or left to the servers. Of the suspects
- * that are known to be dead one at a time has the turn: the other guards are asked, its
- * replica is told, and the next follows when the winner is seen.
+ * There are three state machines: one suspect per master (suspect.c), one failover (failover.c)
+ * and one switchover (switchover.c). docs/internals/guard.md has the diagrams.
  */
 #ifndef HEARSAY_GUARD_INT_H
 #define HEARSAY_GUARD_INT_H
@@ -12,158 +10,203 @@
 
 #include <string.h>
 
+/* Every `_at` field is a monotonic time in ms. NEVER is so far in the past that age comparisons
+ * need no special case. */
+#define NEVER (INT64_MIN / 4)
+
 enum {
-    GUARD_TICK_MS = 100,  /* a tick at least so often, or the process stood still */
-    GUARD_STALL_MS = 500, /* then what was gathered is too old: it is gathered anew */
-    GUARD_UNSURE_MS = 1000,
-    GUARD_LOOK_MS = 3000,   /* a child that saves keeps connections open for 2.3 s */
-    GUARD_REFUSALS = 2,     /* in a row, of each port */
-    GUARD_FRESH_MS = 200,   /* what was known before is looked at anew */
-    GUARD_SILENT_MS = 2000, /* the same of silence, which takes most of a second to show */
-    GUARD_CLOSING_MS = 60,  /* a process that ends may accept for so long */
-    GUARD_DOWN_MS = 25000,  /* a master that refuses clients is asked about it every ten seconds */
-    GUARD_EMPTY_MS = 60000, /* after so long a master may stay empty */
-    GUARD_ACCEPTS_MS = 100, /* so long: it lives; a process that ends may do it for a moment */
-    GUARD_FENCE_MS = 1000,  /* between questions whether its host is off */
-    GUARD_ANSWER_MS = 30,   /* so long a replica's word is waited for */
-    GUARD_PARTED_MS = 2000, /* so long a replica may have been without its master */
-    GUARD_VOTER_MS = 2000,  /* servers do not vote at once after their start */
-    GUARD_PING_MS = 300,    /* voters are asked anew */
-    GUARD_HEARD_MS = 1000,  /* who has said nothing for so long may not vote */
-    GUARD_RANK_MS = 25,     /* a guard leaves each one before it so much time to begin */
-    GUARD_ASK_MS = 2,       /* who was unsure is asked again */
-    GUARD_TURN_MS = 60,     /* without a majority the turn is given up for another */
-    GUARD_SLOW_MS = 300,    /* if one has not answered at all: it may be busy */
-    GUARD_LEASE_MS = 500,   /* a grant ends by itself: its holder may be dead */
-    GUARD_RENEW_MS = 150,
-    GUARD_WIN_MS = 2000, /* an election that lasts longer is lost, or left alone */
-    GUARD_NEAR_MS = 500, /* a replica on another host than its master is waited for */
-    GUARD_MEET_MS = 1000,
-    GUARD_KNOWN_MS = 1000, /* a new role reaches one more member in so long */
-    GUARD_KNOWN_MAX_MS = 60000,
-    GUARD_LOST_TIMEOUTS = 4,                 /* replicas do not stand again before */
-    GUARD_VOTE_TIMEOUTS = 2,                 /* nor do voters vote about the same node */
-    GUARD_AGAIN_MS = 3000,                   /* but these do, if told again */
-    GUARD_ACTS_MAX = 1024,                   /* remembered of a minute; the setting's upper bound */
-    GUARD_TURN_ROOM = 2 * HS_GUARDS_MAX + 8, /* actions of one turn */
+    GUARD_TICK_MS = 100,         /* the longest interval between two steps */
+    GUARD_INVESTIGATE_MS = 3000, /* a saving child keeps its parent's sockets open for 2.3 s */
+    GUARD_LAG_MS = 2000,         /* how far a replica may trail its master and stay eligible */
+    GUARD_REPLY_MS = 30,         /* how long the evidence waits for a replica's INFO */
+    GUARD_SLOW_REPLY_MS = 300,   /* how long a failover waits for a busy replica or guard */
+    GUARD_ELECTION_MS = 2000,    /* an election that takes longer counts as lost */
+    GUARD_ACTS_MAX = 1024,       /* failovers remembered; also caps guard-max-failovers */
+    GUARD_FAILOVER_ROOM = 2 * HS_GUARDS_MAX + 8, /* actions that one failover step can emit */
 };
 
-/* What is known of a suspect. Moments are monotonic ms, 0 for none. */
-struct look {
-    int64_t since, ended; /* first sign; end of the silent connection */
-    int64_t known;        /* that its process has ended */
-    int64_t checked;      /* the same, once more: 0 while it is looked at anew */
-    int64_t renewed;      /* it began anew: all has to be shown again */
-    int64_t try_at;
-    int64_t fence_at;                  /* next question whether its host is off */
-    int64_t others_at, others_since;   /* the other guards: next question; asked since, */
-    uint32_t others_silent;            /* bits: they do not reach it either */
-    bool is_off;                       /* so it is said */
-    bool is_empty;                     /* it lives, without its data: back.c */
-    int64_t retry_at;                  /* the turn is not for it before */
-    int64_t accepted;                  /* since when new connections are */
-    uint8_t refused[2], unanswered[2]; /* in a row, of client port and bus port */
-    enum hs_guard_hold held;           /* told last */
+enum port { PORT_CLIENT, PORT_BUS, PORTS };
+
+enum suspect_state {
+    SUSPECT_NONE,
+    SUSPECT_UNRESPONSIVE, /* a sign of trouble, but the idle connection has not closed */
+    SUSPECT_UNREACHABLE,  /* proven: the host is fenced, or guard-silent-after has passed */
+    SUSPECT_DISCONNECTED, /* the idle connection closed */
+    SUSPECT_CRASHED,      /* proven: the process has exited */
+    SUSPECT_RESTARTED,    /* a new process answers; its data is compared with the replicas' */
+    SUSPECT_EMPTY,        /* proven: the new process lacks data that a replica has */
+    SUSPECT_STATES,
+};
+
+/* The latest connection attempts to one port. */
+struct attempts {
+    uint8_t rejected_n;   /* consecutive attempts that were refused, or accepted and closed */
+    uint8_t unanswered_n; /* consecutive attempts that timed out */
+    bool was_closed;      /* the last attempt was accepted and closed, as by a proxy */
+};
+
+struct fence {
+    int64_t poll_began_at, next_poll_at; /* the poll of the other guards */
+    uint32_t witnesses;                  /* bit per peer that cannot reach the master either */
+    int64_t next_script_at;
+    bool is_host_off; /* according to the fence script */
+};
+
+struct suspect {
+    enum suspect_state state;
+    hs_ix list_ix;        /* position in hs_guard.suspects */
+    int64_t began_at;     /* the first sign of trouble */
+    int64_t round_at;     /* only evidence gathered since then counts */
+    int64_t proven_at;    /* entry into a proven state */
+    int64_t confirmed_at; /* when this round's evidence became complete */
+    int64_t accepting_at; /* since when every connection attempt was accepted */
+    int64_t next_probe_at, next_settings_at, next_failover_at;
+    struct attempts ports[PORTS];
+    struct fence fence;
+    enum hs_guard_hold hold, hold_reported;
+};
+
+/* The state of the command connection. */
+enum contact { CONTACT_DOWN, CONTACT_UP, CONTACT_QUIET };
+
+/* What a node last reported about itself. */
+struct report {
+    struct hs_guard_info info;
+    int64_t info_at, data_at; /* the last INFO; the last INFO with key counts */
+    struct hs_guard_settings settings;
+    int64_t settings_at;
+    bool is_denied;     /* it refuses INFO */
+    int64_t downs;      /* its count of CLUSTERDOWN replies, or -1 */
+    int64_t refused_at; /* when that count last grew */
+};
+
+/* Valid while the node is a replica. */
+struct replica_role {
+    hs_ix next;         /* the next replica of the same master */
+    int64_t demoted_at; /* when it became a replica; NEVER if before this guard started */
+    int64_t moved_at;   /* when it changed masters */
+    bool has_copy;      /* it has completed a sync with this shard */
+    bool was_syncing;   /* it began a full sync and has not been linked since */
+    bool no_failover;   /* from its settings or from the view, whichever is newer */
+};
+
+/* Valid while the node is a master. */
+struct master_role {
+    int64_t closed_at;             /* when the idle connection last closed */
+    bool is_idle_closed;           /* and nothing has contradicted that evidence since */
+    bool is_restart_pending;       /* a new process whose data has not been judged yet */
+    int64_t exited_at, started_at; /* last sign of the old process; first sign of the new */
+    int64_t acquitted_at;          /* when an investigation last found it alive */
+    bool is_outage_reported;       /* an event has said that it does not answer */
+    int64_t offset, offset_at;     /* replication offset, sampled every GUARD_LAG_MS */
+    int64_t due_offset;            /* the previous sample, which replicas must have reached */
 };
 
 struct node {
     struct hs_guard_node is;
-    bool spoke;                   /* it told us itself what it is */
-    bool seen;                    /* in this view */
-    bool is_failed;               /* by the servers' own verdict */
-    hs_ix next_replica, replicas; /* of the same master; of this one */
-    hs_ix suspect;                /* its place among the suspects */
-    int64_t replica_since;        /* 0: as long as we know it */
-    int64_t follows_since;        /* this master: the same */
-    bool has_copy;                /* a replica: of what its master has, however old by now */
-    bool was_copying;             /* when it was without its link, and has not had it since */
-    int64_t answered, back;       /* anything, 0 if the connection ended; after it had been gone */
-    int64_t heard;                /* the same, whatever ended since */
-    int64_t met;                  /* when it was asked whether it is a guard */
-    int64_t alive;                /* a look ended well */
-    int64_t blocked;              /* until then nothing is done about it */
-    struct hs_guard_info info;
-    int64_t info_at, data_at;  /* data: when it last spoke of it */
-    int64_t gone, reborn;      /* a master: its silent connection ended; another process answers */
-    int64_t cut;               /* the same, and none stands since */
-    bool dead_told;            /* that its process has ended: the same */
-    int64_t offset, offset_at; /* a master: its writes, looked at every two seconds; */
-    int64_t due_offset;        /* those before that, which its replicas have if they keep up */
-    int64_t downs, refused_at; /* it said last; when it said more than before */
-    int64_t crashed_at;        /* first sign of a proven crash; 0 once it answers again */
-    bool denied, is_quiet, downs_known;
-    struct look look;
+    bool is_in_view;       /* scratch mark of guard_view() */
+    bool is_role_observed; /* a later change of role is real, not a first impression */
+    bool is_failed;        /* the servers have marked it FAIL */
+    hs_ix replicas;        /* the first of its replicas */
+    enum contact contact;
+    int64_t answered_at;  /* its last reply */
+    int64_t alive_at;     /* the last time its process is known to have run */
+    int64_t returned_at;  /* its first reply after a possible restart */
+    int64_t crashed_at;   /* first sign of a proven crash; NEVER once it runs again */
+    int64_t met_at;       /* when it was last asked whether it is a guard */
+    int64_t unblocked_at; /* no failover of this node before then */
+    struct report report;
+    struct replica_role replica;
+    struct master_role master;
+    struct suspect suspect;
 };
 
-struct peer { /* another guard */
+/* Another guard. */
+struct peer {
     hs_ix node;
     bool up, acts, is_hindered;
-    int64_t heard;
-    uint32_t guards; /* it knows */
+    bool has_replied, has_granted; /* in the current failover */
+    bool is_release_due;           /* it holds a lease for us that we no longer need */
+    uint32_t foreign_n;            /* consecutive replies that it monitors another cluster */
+    int64_t heard_at;
+    uint32_t guards_n; /* the number of guards that it knows */
     char zone[HS_GUARD_ZONE_LEN];
 };
 
-enum turn_stage { TURN_NONE, TURN_ASKING, TURN_ORDERED };
+enum failover_state {
+    FAILOVER_IDLE,
+    FAILOVER_REQUESTING, /* collecting leases, and fresh INFO from the candidate */
+    FAILOVER_PROMOTING,  /* the candidate has the command; waiting for the election */
+};
 
-struct turn { /* ours */
-    enum turn_stage stage;
+struct failover {
+    enum failover_state state;
     hs_ix master, replica;
-    int64_t since, known; /* the look's, which may have ended */
-    int64_t began, asked, agreed, told, polled;
-    uint32_t agree, heard; /* bits: peers; heard: those that said anything */
+    int64_t suspected_at, proven_at; /* copied from the suspect, which may end earlier */
+    int64_t began_at, asked_at, polled_at, ordered_at;
 };
 
-struct switchover { /* an operator's */
-    bool runs;
+enum switchover_state {
+    SWITCHOVER_IDLE,
+    SWITCHOVER_PREPARING, /* waiting for a replica that has caught up */
+    SWITCHOVER_PROMOTING, /* that replica has the command */
+};
+
+struct switchover {
+    enum switchover_state state;
     struct hs_node_id master, replica;
-    int64_t began, told, polled;
-    int64_t offset; /* of the master's writes after it began; -1: not said yet */
+    int64_t began_at, polled_at, ordered_at;
+    int64_t offset; /* the master's first offset after began_at, or -1 */
 };
 
-struct lease {    /* what we granted, to ourselves too */
-    hs_ix holder; /* HS_NIL: nobody */
+/* The one lease that this guard has granted, possibly to itself. */
+struct lease {
+    hs_ix holder; /* HS_NIL: none */
     hs_ix master;
-    int64_t until;
+    int64_t expires_at;
+    int64_t freed_at; /* when the previous lease ended */
 };
 
 struct hs_guard {
     struct hs_guard_conf conf;
-    int64_t now;
-    int64_t ran;     /* when what connections show was last looked at */
-    int64_t stalled; /* until then our word counts for nothing */
-    uint32_t nodes_max, nodes_n;
-    hs_ix vacant; /* no place before it is */
+    int64_t node_timeout_ms; /* the servers' longest, or else conf.node_timeout_ms */
+    int64_t now, due_at;
+    int64_t ran_at;               /* the last step of the thread that reads the connections */
+    int64_t trusted_at;           /* after a stall, the guard abstains until then */
+    struct hs_guard_actions *out; /* of the current step */
+
     struct node *nodes;
-    hs_ix *buckets; /* by id; open addressing */
+    uint32_t nodes_max, nodes_n;
+    hs_ix first_free; /* no lower index is free */
+    hs_ix *buckets;   /* by node ID, with open addressing */
     uint32_t buckets_n;
-    hs_ix *suspects;
-    uint32_t suspects_n;
-    struct peer peers[HS_GUARDS_MAX];
-    uint32_t peers_n;
-    struct hs_node_id known[HS_GUARDS_MAX]; /* guards, as an earlier life left them */
-    uint32_t known_n;
-    struct turn turn;
-    struct switchover switchover;
-    struct lease lease;
-    int64_t free_at;  /* when the last grant ended */
-    uint32_t to_free; /* bits: peers whose grant we do not need any more */
-    int64_t meet_at;
-    enum hs_guard_zoning zones, zones_told; /* as seen last; as told last */
-    uint32_t zones_lasted;                  /* looks that saw the same */
     hs_ix self;
     bool has_view, is_monitoring;
-    uint32_t members_n;
-    int64_t ended;   /* the last silent connection to a master */
-    int64_t pinged;  /* when the voters were asked */
-    bool ping_now;   /* they have to be */
-    hs_ix ping_next; /* who of them is still to be asked */
-    struct hs_guard_pause pause;
-    int64_t pause_until;
-    bool pause_is_saved;          /* by an earlier life: its clock may have jumped since */
-    int64_t acts[GUARD_ACTS_MAX]; /* moments of orders, a ring */
+    uint32_t members_n; /* of the servers' cluster */
+
+    hs_ix *suspects;
+    uint32_t suspects_n;
+    int64_t last_close_at; /* of any master's idle connection */
+    int64_t next_ping_at;  /* of the voters */
+    hs_ix ping_cursor;     /* the next voter of the current round, or HS_NIL */
+
+    struct peer peers[HS_GUARDS_MAX];
+    uint32_t peers_n;
+    struct hs_node_id remembered[HS_GUARDS_MAX]; /* the peers before the last restart */
+    uint32_t remembered_n;
+    int64_t next_meet_at;
+    enum hs_guard_zoning zoning, zoning_reported;
+    uint32_t zoning_rounds_n; /* consecutive rounds with the same zoning */
+
+    struct failover failover;
+    struct switchover switchover;
+    struct lease lease;
+    int64_t acts[GUARD_ACTS_MAX]; /* a ring with the times of the cluster's failovers */
     uint32_t acts_n;
-    int64_t due;
-    struct hs_guard_actions *out; /* of this step */
+
+    struct hs_guard_pause pause;
+    int64_t pause_ends_at;
+    bool is_pause_restored; /* from disk, so the wall clock may have jumped */
 };
 
 static inline int64_t later(int64_t a, int64_t b)
@@ -176,126 +219,168 @@ static inline int64_t sooner(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-/* ---- actions.c ---- */
+static inline void wake_at(struct hs_guard *g, int64_t at)
+{
+    g->due_at = sooner(g->due_at, at);
+}
+
+static inline bool is_stalled(const struct hs_guard *g)
+{
+    return g->now < g->trusted_at;
+}
+
 static inline bool has_room(const struct hs_guard *g, uint32_t n)
 {
     return g->out->n + n <= HS_GUARD_ACTIONS_MAX;
 }
 
-/* The action to be filled in. There must be room. */
+static inline bool is_suspect(const struct node *n)
+{
+    return n->suspect.state != SUSPECT_NONE;
+}
+
+/* The evidence justified a failover. guard_is_confirmed() says whether it still does. */
+static inline bool is_proven(const struct node *n)
+{
+    enum suspect_state s = n->suspect.state;
+    return s == SUSPECT_UNREACHABLE || s == SUSPECT_CRASHED || s == SUSPECT_EMPTY;
+}
+
+static inline bool is_disconnected(const struct node *n)
+{
+    return n->suspect.state == SUSPECT_DISCONNECTED || n->suspect.state == SUSPECT_CRASHED;
+}
+
+static inline bool is_restarted(const struct node *n)
+{
+    return n->suspect.state == SUSPECT_RESTARTED || n->suspect.state == SUSPECT_EMPTY;
+}
+
+/* ---- actions.c ---- */
+uint32_t guard_failover_votes(const struct hs_guard *g); /* including this guard's */
+/* Appends an action for the caller to complete. There must be room. */
 struct hs_guard_action *guard_act(struct hs_guard *g, enum hs_guard_action_type type, hs_ix node);
-/* One about a suspect; left out if there is no room. */
+/* Appends a note if there is room. `master` may be HS_NIL. */
 void guard_note(struct hs_guard *g, enum hs_guard_note note, hs_ix master, enum hs_guard_hold hold);
 
 /* ---- nodes.c ---- */
+extern const struct master_role guard_new_master_role;
 struct node *guard_node(struct hs_guard *g, hs_ix ix, enum hs_guard_kind kind); /* or NULL */
-hs_ix guard_node_add(struct hs_guard *g, const struct hs_node_id *id); /* HS_NIL: no place */
+hs_ix guard_node_add(struct hs_guard *g, const struct hs_node_id *id);          /* HS_NIL if full */
 void guard_node_remove(struct hs_guard *g, hs_ix ix);
-/* Whether this replica said last that its link to its master is up. */
-bool guard_is_linked(const struct hs_guard *g, const struct node *r);
-/* Whether this replica follows another member than the view says, which is behind then. */
-bool guard_has_moved(const struct hs_guard *g, const struct node *r);
 
 /* ---- view.c ---- */
-void guard_view(struct hs_guard *g, const struct hs_topo *t, const struct hs_topo *guards);
+void guard_view(struct hs_guard *g, const struct hs_topo *servers, const struct hs_topo *guards);
 
-/* ---- suspects.c ---- */
+/* ---- server.c ---- */
+void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info *info);
+void guard_update_node_timeout(struct hs_guard *g);
+/* Whether the replica last reported a working link to the master that the view names. */
+bool guard_is_linked(const struct hs_guard *g, const struct node *replica);
+/* Whether the replica reports another known node as its master, so that the view is stale. */
+bool guard_has_moved(const struct hs_guard *g, const struct node *replica);
+/* The number of masters with slots; `up` receives how many of them can vote. */
+uint32_t guard_voters(const struct hs_guard *g, uint32_t *up);
+bool guard_has_voters(const struct hs_guard *g);
+void guard_ping_voters(struct hs_guard *g);
+
+/* ---- suspect.c ---- */
+void guard_suspect_enter(struct hs_guard *g, hs_ix ix, enum suspect_state state);
+/* Starts an investigation, unless the node is no master or already a suspect. */
 void guard_suspect(struct hs_guard *g, hs_ix ix);
-void guard_clear(struct hs_guard *g, hs_ix ix);
+/* Ends the investigation, if there is one. */
+void guard_dismiss(struct hs_guard *g, hs_ix ix);
+/* Ends the investigation because the master is alive. */
+void guard_acquit(struct hs_guard *g, hs_ix ix);
+/* Records that this round's evidence is complete. */
+void guard_confirm(struct hs_guard *g, hs_ix ix);
+/* Whether the evidence is complete and recent. Old evidence starts a new round. */
+bool guard_is_confirmed(struct hs_guard *g, hs_ix ix);
+void guard_new_round(struct hs_guard *g, struct suspect *s);
+/* Emits a HELD note, unless the last one about this suspect had the same reason. */
+void guard_report_hold(struct hs_guard *g, hs_ix ix, enum hs_guard_hold why);
+/* Sends INFO or DATA to the master's replicas, and schedules the next probe. */
+void guard_poll_replicas(struct hs_guard *g, hs_ix ix, enum hs_guard_action_type type);
 
-/* ---- looks.c ---- */
-void guard_look_event(struct hs_guard *g, const struct hs_guard_event *e);
-/* Whether it is dead as of now; if that was found a while ago, it is looked at again. */
-bool guard_is_dead(struct hs_guard *g, hs_ix ix);
-/* Whether we have tried new connections to both its ports, and got no answer. */
-bool guard_is_silent(const struct hs_guard *g, hs_ix master);
-/* What is due about suspects. */
-void guard_look(struct hs_guard *g);
-/* After a standstill nothing that was counted holds. */
-void guard_forget_looks(struct hs_guard *g);
+/* ---- evidence.c ---- */
+void guard_connection_event(struct hs_guard *g, const struct hs_guard_event *e);
+/* Whether repeated connection attempts to both ports timed out. */
+bool guard_is_silent(const struct node *master);
+void guard_investigate_crash(struct hs_guard *g, hs_ix ix);
+
+/* ---- empty_restart.c ---- */
+/* Enters SUSPECT_RESTARTED if the master has a new process that has not been judged. */
+void guard_suspect_restart(struct hs_guard *g, hs_ix ix);
+/* Whether the replica holds data of the old process that the new one lacks. */
+bool guard_has_lost_data(const struct node *master, const struct node *replica);
+void guard_investigate_restart(struct hs_guard *g, hs_ix ix);
 
 /* ---- fence.c ---- */
-/* It is silent, and no replica hears it. */
+/* Call while the master is silent and no replica hears it. */
 void guard_fence(struct hs_guard *g, hs_ix ix);
 void guard_fence_answer(struct hs_guard *g, uint32_t peer, enum hs_guard_word word, hs_ix master);
 
-/* ---- back.c: masters that came back without their data ---- */
-void guard_informed(struct hs_guard *g, hs_ix ix, const struct hs_guard_info *info);
-/* Looks at it, if its process ended and another one has nothing. */
-void guard_suspect_empty(struct hs_guard *g, hs_ix ix);
-/* The look's evidence, as of now. */
-enum back { BACK_UNKNOWN, BACK_WELL, BACK_EMPTY };
-enum back guard_back(const struct hs_guard *g, const struct node *master);
-/* Whether this replica still has what such a master had when it ended. */
-bool guard_kept_data(const struct node *master, const struct node *r);
-
-/* ---- voters.c ---- */
-void guard_ping_voters(struct hs_guard *g);
-uint32_t guard_voters(const struct hs_guard *g, uint32_t *up);
-
 /* ---- candidate.c ---- */
-/* Why nothing may be done about this master now; with who would be told. */
+/* What prevents a failover of this master now. `replica` receives the candidate. */
 enum hs_guard_hold guard_hold(const struct hs_guard *g, hs_ix master, hs_ix *replica);
-/* The same of the switchover at hand, as far as it is the replicas' affair. */
-enum hs_guard_hold guard_hold_switch(const struct hs_guard *g, hs_ix master, hs_ix *replica);
+/* Whether a failover can proceed with this result of guard_hold(). */
+bool guard_may_proceed(const struct hs_guard *g, enum hs_guard_hold why);
+/* What prevents the current switchover on the replicas' side. */
+enum hs_guard_hold guard_switchover_hold(const struct hs_guard *g, hs_ix master, hs_ix *replica);
 
 /* ---- peers.c ---- */
-uint32_t guard_peer_place(const struct hs_guard *g, hs_ix node); /* peers_n for none */
-void guard_peer_lost(struct hs_guard *g, hs_ix node);
-/* A new member: perhaps we knew it as a guard. */
-void guard_peer_back(struct hs_guard *g, hs_ix node);
+struct peer *guard_peer(struct hs_guard *g, hs_ix node);     /* or NULL */
+struct peer *guard_peer_add(struct hs_guard *g, hs_ix node); /* NULL if full */
+/* Counts the node as a peer if it was one before this guard restarted. */
+void guard_peer_restore(struct hs_guard *g, hs_ix node);
 void guard_meet(struct hs_guard *g);
+uint32_t guard_guards_up(const struct hs_guard *g); /* including this guard */
 uint32_t guard_quorum(const struct hs_guard *g);
-/* How many guards are to begin before us. */
+/* The number of guards that get to start a failover before this one. */
 uint32_t guard_rank(const struct hs_guard *g);
-bool guard_is_before(const struct hs_guard *g, hs_ix peer);
-/* Those of `peers` (bits) that are up. */
-void guard_ask(struct hs_guard *g, enum hs_guard_verb verb, uint32_t peers, hs_ix master,
+bool guard_precedes_us(const struct hs_guard *g, const struct peer *p);
+/* Does nothing if the peer is down. */
+void guard_ask(struct hs_guard *g, const struct peer *p, enum hs_guard_verb verb, hs_ix master,
                hs_ix replica);
 
-/* ---- answers.c ---- */
+/* ---- messages.c ---- */
 void guard_peer_event(struct hs_guard *g, const struct hs_guard_event *e);
-void guard_peer_gone(struct hs_guard *g, hs_ix node);
-
-/* ---- zones.c ---- */
-/* Told when it has lasted, once. */
-void guard_look_at_zones(struct hs_guard *g);
-
-/* ---- questions.c ---- */
+void guard_peer_remove(struct hs_guard *g, hs_ix node);
 void guard_asked(struct hs_guard *g, const struct hs_guard_event *e);
 
-/* ---- grants.c ---- */
-/* Whether another than `who` has it. */
-bool guard_is_taken(struct hs_guard *g, hs_ix who);
-void guard_grant(struct hs_guard *g, hs_ix who, hs_ix master);
-void guard_free(struct hs_guard *g, hs_ix who);
-/* An order was given about it, by us or another. */
-void guard_acted(struct hs_guard *g, hs_ix master, int64_t block_ms);
-/* The same, but the replica did not win: it is told again later. */
-void guard_not_elected(struct hs_guard *g, hs_ix master);
-uint32_t guard_acted_n(const struct hs_guard *g);
+/* ---- lease.c ---- */
+/* Whether a guard other than `who` holds the lease. */
+bool guard_lease_is_taken(struct hs_guard *g, hs_ix who);
+void guard_lease_grant(struct hs_guard *g, hs_ix who, hs_ix master);
+void guard_lease_free(struct hs_guard *g, hs_ix who);
+/* Records a failover by any guard, and blocks the next one of this master. */
+void guard_record_failover(struct hs_guard *g, hs_ix master, int64_t block_ms);
+/* Records a lost election that the replica can repeat. */
+void guard_record_retry(struct hs_guard *g, hs_ix master);
+uint32_t guard_recent_failovers(const struct hs_guard *g); /* in the last minute */
+bool guard_is_rate_limited(const struct hs_guard *g);
 int64_t guard_block_ms(const struct hs_guard *g);
+
+/* ---- failover.c ---- */
+void guard_failover_step(struct hs_guard *g);
+void guard_failover_answer(struct hs_guard *g, struct peer *p, enum hs_guard_word word,
+                           hs_ix master);
+/* Handles EV_ORDERED and EV_LATE. */
+void guard_failover_event(struct hs_guard *g, const struct hs_guard_event *e);
+/* Cancels a failover that has not sent its command yet. */
+void guard_failover_cancel(struct hs_guard *g);
+/* Ends the failover if it involves this node, which is leaving the cluster. */
+void guard_failover_forget(struct hs_guard *g, hs_ix ix);
 
 /* ---- pause.c ---- */
 bool guard_is_paused(const struct hs_guard *g);
-void guard_pause_heard(struct hs_guard *g, const struct hs_guard_pause *p);
-void guard_pause_event(struct hs_guard *g, const struct hs_guard_pause *p, bool is_saved);
-void guard_pause_tell(const struct hs_guard *g, struct hs_guard_pause *out);
-void guard_pause_end(struct hs_guard *g);
+void guard_pause_merge(struct hs_guard *g, const struct hs_guard_pause *p);
+void guard_pause_event(struct hs_guard *g, const struct hs_guard_pause *p, bool is_restored);
+void guard_pause_get(const struct hs_guard *g, struct hs_guard_pause *out);
+void guard_pause_expire(struct hs_guard *g);
 
 /* ---- switchover.c ---- */
-void guard_switch_event(struct hs_guard *g, const struct hs_guard_event *e);
-void guard_switch(struct hs_guard *g);
-
-/* ---- turn.c ---- */
-void guard_turn(struct hs_guard *g);
-void guard_turn_answer(struct hs_guard *g, uint32_t peer, enum hs_guard_word word, hs_ix master);
-void guard_turn_ordered(struct hs_guard *g, hs_ix replica, bool ok);
-/* Nobody was told. */
-void guard_turn_late(struct hs_guard *g, hs_ix replica);
-/* Gives up what has not got as far as an order. */
-void guard_turn_drop(struct hs_guard *g);
-/* The same for a guard that comes before us; false if it has to wait. */
-bool guard_turn_yield(struct hs_guard *g, hs_ix to);
+void guard_switchover_event(struct hs_guard *g, const struct hs_guard_event *e);
+void guard_switchover_step(struct hs_guard *g);
 
 #endif

@@ -1,7 +1,7 @@
-/* nodes.c - the members of the cluster, each in a place that it keeps.
+/* nodes.c - the node table.
  *
- * A view names nodes by their place in it, which changes with the next one. Connections
- * and evidence belong to a node, so it keeps a place here from its first view to its last.
+ * A node's position differs from one snapshot to the next. Connections and evidence belong to the
+ * node, so it keeps one index here from its first view to its last.
  */
 #include "guard_int.h"
 
@@ -18,7 +18,7 @@ static bool is_id(const struct node *n, const struct hs_node_id *id)
     return memcmp(n->is.id.hex, id->hex, HS_ID_LEN) == 0;
 }
 
-/* Where it is, or where it would be put. */
+/* The bucket that holds the ID, or the free bucket where it belongs. */
 static uint32_t bucket(const struct hs_guard *g, const struct hs_node_id *id)
 {
     uint32_t b = hash(g, id);
@@ -48,7 +48,7 @@ struct node *guard_node(struct hs_guard *g, hs_ix ix, enum hs_guard_kind kind)
     return ix < g->nodes_n && g->nodes[ix].is.kind == kind ? &g->nodes[ix] : NULL;
 }
 
-/* Those behind it in the table may be where they are because it was there. */
+/* Backward-shift deletion keeps every probe sequence unbroken. */
 static void unlink_bucket(struct hs_guard *g, uint32_t b)
 {
     uint32_t mask = g->buckets_n - 1;
@@ -63,54 +63,55 @@ static void unlink_bucket(struct hs_guard *g, uint32_t b)
     g->buckets[hole] = HS_NIL;
 }
 
-void guard_node_remove(struct hs_guard *g, hs_ix ix)
+const struct master_role guard_new_master_role = {.closed_at = NEVER,
+                                                  .exited_at = NEVER,
+                                                  .started_at = NEVER,
+                                                  .acquitted_at = NEVER,
+                                                  .offset_at = NEVER};
+
+/* A free index has no history, except for the number that tells its occupants apart. */
+static void reset_node(struct node *n, uint32_t life)
 {
-    struct node *n = &g->nodes[ix];
-    unlink_bucket(g, bucket(g, &n->is.id));
-    uint32_t life = n->is.life + 1;
-    *n = (struct node){.is = {.life = life}};
-    g->vacant = ix < g->vacant ? ix : g->vacant;
+    *n = (struct node){
+        .is = {.master = HS_NIL, .life = life},
+        .replicas = HS_NIL,
+        .answered_at = NEVER,
+        .alive_at = NEVER,
+        .returned_at = NEVER,
+        .crashed_at = NEVER,
+        .met_at = NEVER,
+        .unblocked_at = NEVER,
+        .report = {.info_at = NEVER,
+                   .data_at = NEVER,
+                   .settings_at = NEVER,
+                   .downs = -1,
+                   .refused_at = NEVER},
+        .replica = {.next = HS_NIL, .demoted_at = NEVER, .moved_at = NEVER},
+        .master = guard_new_master_role,
+        .suspect = {.began_at = NEVER, .proven_at = NEVER},
+    };
 }
 
 hs_ix guard_node_add(struct hs_guard *g, const struct hs_node_id *id)
 {
-    hs_ix ix = g->vacant;
+    hs_ix ix = g->first_free;
     while (ix < g->nodes_n && g->nodes[ix].is.kind != HS_GUARD_NOBODY)
         ix++;
-    g->vacant = ix;
+    g->first_free = ix;
     if (ix == g->nodes_max)
         return HS_NIL;
     if (ix == g->nodes_n)
         g->nodes_n++;
-    struct node *n = &g->nodes[ix];
-    *n = (struct node){.is = {.id = *id, .master = HS_NIL, .life = n->is.life}};
-    n->replicas = HS_NIL;
-    n->suspect = HS_NIL;
+    reset_node(&g->nodes[ix], g->nodes[ix].is.life);
+    g->nodes[ix].is.id = *id;
     g->buckets[bucket(g, id)] = ix;
     return ix;
 }
 
-static bool is_at(const struct node *n, const char *ip, uint16_t port)
+void guard_node_remove(struct hs_guard *g, hs_ix ix)
 {
-    return (n->is.port == port || n->is.tls_port == port) && strcmp(n->is.ip, ip) == 0;
-}
-
-bool guard_is_linked(const struct hs_guard *g, const struct node *r)
-{
-    return r->info_at != 0 && r->info.link_up && r->is.master != HS_NIL &&
-           is_at(&g->nodes[r->is.master], r->info.master_ip, r->info.master_port);
-}
-
-/* An address that nobody here has is one that only the replica knows its master by. */
-bool guard_has_moved(const struct hs_guard *g, const struct node *r)
-{
-    const struct hs_guard_info *i = &r->info;
-    if (i->master_port == 0 || r->is.master == HS_NIL ||
-        is_at(&g->nodes[r->is.master], i->master_ip, i->master_port))
-        return false;
-    hs_ix ix = 0;
-    while (ix < g->nodes_n && (g->nodes[ix].is.kind == HS_GUARD_NOBODY ||
-                               !is_at(&g->nodes[ix], i->master_ip, i->master_port)))
-        ix++;
-    return ix < g->nodes_n;
+    struct node *n = &g->nodes[ix];
+    unlink_bucket(g, bucket(g, &n->is.id));
+    reset_node(n, n->is.life + 1);
+    g->first_free = ix < g->first_free ? ix : g->first_free;
 }

@@ -1,60 +1,55 @@
-/* pause.c - an operator's pause, which all guards take from each other.
+/* pause.c - an operator's pause, which the guards copy from each other.
  *
- * The one with the highest number holds; ending a pause is a new one of no length. The number is
- * the time of the order, or one more than the last that was heard of: so the last word holds, also
- * if it was given to a guard that was cut off from the others.
+ * The pause with the highest number applies, and RESUME is a pause of length zero. The number is
+ * the wall-clock time of the command, or the highest known number plus one. The latest command
+ * therefore wins, even if it was sent to a partitioned guard.
  */
 #include "guard_int.h"
 
-static int64_t left(const struct hs_guard *g)
-{
-    return g->pause_until > g->now ? g->pause_until - g->now : 0;
-}
-
 bool guard_is_paused(const struct hs_guard *g)
 {
-    return left(g) > 0;
+    return g->now < g->pause_ends_at;
 }
 
-void guard_pause_tell(const struct hs_guard *g, struct hs_guard_pause *out)
+void guard_pause_get(const struct hs_guard *g, struct hs_guard_pause *out)
 {
     *out = g->pause;
-    out->left_ms = left(g);
+    out->left_ms = later(g->pause_ends_at - g->now, 0);
 }
 
 static void set(struct hs_guard *g, const struct hs_guard_pause *p)
 {
-    bool was = guard_is_paused(g);
-    g->pause_is_saved = false;
+    bool was_paused = guard_is_paused(g);
+    g->is_pause_restored = false;
     g->pause = *p;
-    g->pause_until = p->left_ms > 0 ? g->now + p->left_ms : 0;
+    g->pause_ends_at = p->left_ms > 0 ? g->now + p->left_ms : NEVER;
     if (p->left_ms > 0)
         guard_note(g, HS_GUARD_NOTE_PAUSE, HS_NIL, HS_GUARD_PAUSED);
-    else if (was)
+    else if (was_paused)
         guard_note(g, HS_GUARD_NOTE_RESUME, HS_NIL, HS_GUARD_FREE);
 }
 
-void guard_pause_heard(struct hs_guard *g, const struct hs_guard_pause *p)
+void guard_pause_merge(struct hs_guard *g, const struct hs_guard_pause *p)
 {
     bool contradicts = (p->left_ms > 0) != guard_is_paused(g);
     if (p->number > g->pause.number ||
-        (p->number == g->pause.number && g->pause_is_saved && contradicts))
+        (p->number == g->pause.number && g->is_pause_restored && contradicts))
         set(g, p);
 }
 
-void guard_pause_event(struct hs_guard *g, const struct hs_guard_pause *p, bool is_saved)
+void guard_pause_event(struct hs_guard *g, const struct hs_guard_pause *p, bool is_restored)
 {
     struct hs_guard_pause next = *p;
     next.number = p->number > g->pause.number ? p->number : g->pause.number + 1;
     set(g, &next);
-    g->pause_is_saved = is_saved;
-    g->meet_at = g->now; /* the others are told at once */
+    g->is_pause_restored = is_restored;
+    g->next_meet_at = g->now; /* MEET carries the pause to the other guards */
 }
 
-void guard_pause_end(struct hs_guard *g)
+void guard_pause_expire(struct hs_guard *g)
 {
-    if (g->pause_until == 0 || guard_is_paused(g))
+    if (g->pause_ends_at == NEVER || guard_is_paused(g))
         return;
-    g->pause_until = 0;
+    g->pause_ends_at = NEVER;
     guard_note(g, HS_GUARD_NOTE_RESUME, HS_NIL, HS_GUARD_FREE);
 }

@@ -1,13 +1,19 @@
-/* peers.c - the other guards: who they are, and who of us begins.
+/* peers.c - the other guards: membership, quorum, rank and zones.
  *
- * A guard is a member without slots that answers as one. It counts from then on until it
- * is no member any more, dead or not: who cannot see the others must not be a majority.
+ * A peer is a node without slots that has answered as a guard of the same cluster. It counts
+ * toward the quorum until it leaves the view, even while it is down. A partitioned guard therefore
+ * never becomes a majority.
  */
 #include "guard_int.h"
 
-enum { HEARD_MS = 3500, OTHERS_MS = 10000 };
+enum {
+    MEET_MS = 1000,
+    MEET_OTHERS_MS = 10000, /* a member without slots may become a guard later */
+    PEER_DOWN_MS = 3500,
+    ZONING_ROUNDS = 5, /* guards meet one by one, so an early zoning is incomplete */
+};
 
-uint32_t guard_peer_place(const struct hs_guard *g, hs_ix node)
+static uint32_t peer_ix(const struct hs_guard *g, hs_ix node)
 {
     uint32_t i = 0;
     while (i < g->peers_n && g->peers[i].node != node)
@@ -15,83 +21,101 @@ uint32_t guard_peer_place(const struct hs_guard *g, hs_ix node)
     return i;
 }
 
-static const struct peer *find(const struct hs_guard *g, hs_ix node)
+struct peer *guard_peer(struct hs_guard *g, hs_ix node)
 {
-    uint32_t i = guard_peer_place(g, node);
+    uint32_t i = peer_ix(g, node);
     return i < g->peers_n ? &g->peers[i] : NULL;
 }
 
-void guard_peer_lost(struct hs_guard *g, hs_ix node)
+struct peer *guard_peer_add(struct hs_guard *g, hs_ix node)
 {
-    uint32_t i = guard_peer_place(g, node);
-    if (i < g->peers_n)
-        g->peers[i].up = false;
+    if (g->peers_n == HS_GUARDS_MAX)
+        return NULL;
+    g->peers[g->peers_n] = (struct peer){.node = node, .heard_at = NEVER};
+    return &g->peers[g->peers_n++];
 }
 
 void hs_guard_know(struct hs_guard *g, const struct hs_node_id *id)
 {
-    if (g->known_n < HS_GUARDS_MAX)
-        g->known[g->known_n++] = *id;
+    if (g->remembered_n < HS_GUARDS_MAX)
+        g->remembered[g->remembered_n++] = *id;
 }
 
-void guard_peer_back(struct hs_guard *g, hs_ix node)
+void guard_peer_restore(struct hs_guard *g, hs_ix node)
 {
-    for (uint32_t i = 0; i < g->known_n && g->peers_n < HS_GUARDS_MAX; i++)
-        if (memcmp(&g->known[i], &g->nodes[node].is.id, HS_ID_LEN) == 0)
-            g->peers[g->peers_n++] = (struct peer){.node = node};
-}
-
-/* Guards once a second; others without slots now and then, as they may become one. */
-void guard_meet(struct hs_guard *g)
-{
-    for (uint32_t i = 0; i < g->peers_n; i++)
-        if (g->now - g->peers[i].heard > HEARD_MS)
-            g->peers[i].up = false;
-    if (g->now >= g->meet_at) {
-        g->meet_at = g->now + GUARD_MEET_MS;
-        guard_look_at_zones(g);
-        for (hs_ix ix = 0; ix < g->nodes_n && has_room(g, 1); ix++) {
-            struct node *n = guard_node(g, ix, HS_GUARD_OTHER);
-            if (n == NULL || n->answered == 0 ||
-                (find(g, ix) == NULL && n->met != 0 && g->now - n->met < OTHERS_MS))
-                continue;
-            n->met = g->now;
-            guard_act(g, HS_GUARD_ACT_ASK, ix)->verb = HS_GUARD_MEET;
+    for (uint32_t i = 0; i < g->remembered_n; i++) {
+        if (memcmp(&g->remembered[i], &g->nodes[node].is.id, HS_ID_LEN) == 0) {
+            guard_peer_add(g, node);
+            return;
         }
     }
-    g->due = sooner(g->due, g->meet_at);
 }
 
+uint32_t guard_guards_up(const struct hs_guard *g)
+{
+    uint32_t n = 1;
+    for (uint32_t i = 0; i < g->peers_n; i++)
+        n += g->peers[i].up;
+    return n;
+}
+
+/* A peer may know more guards than this one does. A single guard is never a quorum. */
 uint32_t guard_quorum(const struct hs_guard *g)
 {
     uint32_t known = 1 + g->peers_n;
     for (uint32_t i = 0; i < g->peers_n; i++)
-        if (g->peers[i].up && g->peers[i].guards > known)
-            known = g->peers[i].guards;
-    uint32_t most = known < 3 ? 2 : known / 2 + 1; /* one alone is no majority of anything */
-    return g->conf.quorum > most ? g->conf.quorum : most;
+        if (g->peers[i].up && g->peers[i].guards_n > known)
+            known = g->peers[i].guards_n;
+    uint32_t majority = known < 3 ? 2 : known / 2 + 1;
+    return g->conf.quorum > majority ? g->conf.quorum : majority;
 }
 
-/* Those that only observe come after those that act. */
-static bool comes_first(const struct hs_guard *g, const struct peer *p)
+/* Guards that act precede observers. The node ID breaks ties. */
+bool guard_precedes_us(const struct hs_guard *g, const struct peer *p)
 {
+    HS_ASSERT(g->self != HS_NIL);
     if (p->acts != g->conf.acts)
         return p->acts;
     return memcmp(&g->nodes[p->node].is.id, &g->nodes[g->self].is.id, HS_ID_LEN) < 0;
 }
 
-bool guard_is_before(const struct hs_guard *g, hs_ix peer)
+uint32_t guard_rank(const struct hs_guard *g)
 {
-    const struct peer *p = find(g, peer);
-    return p != NULL && g->self != HS_NIL && comes_first(g, p);
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < g->peers_n; i++)
+        n += g->peers[i].up && guard_precedes_us(g, &g->peers[i]);
+    return n;
+}
+
+void guard_ask(struct hs_guard *g, const struct peer *p, enum hs_guard_verb verb, hs_ix master,
+               hs_ix replica)
+{
+    if (!p->up)
+        return;
+    struct hs_guard_action *a = guard_act(g, HS_GUARD_ACT_ASK, p->node);
+    a->verb = verb;
+    a->master = master;
+    a->replica = replica;
+}
+
+void hs_guard_question(const struct hs_guard *g, hs_ix master, hs_ix replica,
+                       struct hs_guard_question *out)
+{
+    if (g->self != HS_NIL)
+        out->asker = g->nodes[g->self].is.id;
+    if (master != HS_NIL)
+        out->master = g->nodes[master].is.id;
+    if (replica != HS_NIL)
+        out->replica = g->nodes[replica].is.id;
+    guard_pause_get(g, &out->pause);
 }
 
 bool hs_guard_is_guard(const struct hs_guard *g, hs_ix ix, hs_mono *heard)
 {
-    const struct peer *p = find(g, ix);
-    if (p != NULL)
-        heard->ms = p->heard;
-    return p != NULL;
+    uint32_t i = peer_ix(g, ix);
+    if (i < g->peers_n)
+        heard->ms = later(g->peers[i].heard_at, 0);
+    return i < g->peers_n;
 }
 
 uint32_t hs_guard_peers(const struct hs_guard *g, struct hs_guard_peer out[HS_GUARDS_MAX])
@@ -105,35 +129,86 @@ uint32_t hs_guard_peers(const struct hs_guard *g, struct hs_guard_peer out[HS_GU
     return g->peers_n;
 }
 
-uint32_t guard_rank(const struct hs_guard *g)
+/* ---- zones: a majority of the guards must survive the loss of any one zone ---- */
+
+static void count_zone(const struct hs_guard *g, const char *zone, struct hs_guard_zones *z)
 {
-    uint32_t n = 0;
-    for (uint32_t i = 0; i < g->peers_n && g->self != HS_NIL; i++)
-        n += g->peers[i].up && comes_first(g, &g->peers[i]);
-    return n;
+    uint32_t n = strcmp(zone, g->conf.zone) == 0;
+    if (zone[0] == '\0') {
+        z->unsaid++;
+        return;
+    }
+    for (uint32_t i = 0; i < g->peers_n; i++)
+        n += strcmp(zone, g->peers[i].zone) == 0;
+    if (n <= z->crowd)
+        return;
+    z->crowd = n;
+    memcpy(z->fullest, zone, sizeof(z->fullest));
 }
 
-void guard_ask(struct hs_guard *g, enum hs_guard_verb verb, uint32_t peers, hs_ix master,
-               hs_ix replica)
+void hs_guard_zones(const struct hs_guard *g, struct hs_guard_zones *out)
 {
-    for (uint32_t i = 0; i < g->peers_n && has_room(g, 1); i++) {
-        if (!g->peers[i].up || (peers & 1u << i) == 0)
+    *out = (struct hs_guard_zones){0};
+    count_zone(g, g->conf.zone, out);
+    for (uint32_t i = 0; i < g->peers_n; i++)
+        if (g->peers[i].heard_at != NEVER)
+            count_zone(g, g->peers[i].zone, out);
+    if (out->unsaid > 0)
+        out->verdict = HS_GUARD_ZONES_UNSAID;
+    else if (g->peers_n > 0 && out->crowd > (1 + g->peers_n) / 2)
+        out->verdict = HS_GUARD_ZONES_CROWDED;
+}
+
+static void report_zoning(struct hs_guard *g)
+{
+    struct hs_guard_zones z = {0};
+    if (g->conf.acts)
+        hs_guard_zones(g, &z);
+    g->zoning_rounds_n = z.verdict == g->zoning ? g->zoning_rounds_n + 1 : 0;
+    g->zoning = z.verdict;
+    if (g->zoning_rounds_n < ZONING_ROUNDS || z.verdict == g->zoning_reported || !has_room(g, 1))
+        return;
+    g->zoning_reported = z.verdict;
+    if (z.verdict != HS_GUARD_ZONES_FINE)
+        guard_note(g, HS_GUARD_NOTE_ZONES, HS_NIL, HS_GUARD_FREE);
+}
+
+/* ---- discovery ---- */
+
+/* A server that identifies the monitored cluster. Low indexes tend to be the oldest nodes. */
+static hs_ix witness(const struct hs_guard *g)
+{
+    for (hs_ix ix = 0; ix < g->nodes_n && g->is_monitoring; ix++)
+        if (g->nodes[ix].is.kind == HS_GUARD_MASTER)
+            return ix;
+    return HS_NIL;
+}
+
+static void meet_all(struct hs_guard *g)
+{
+    hs_ix server = witness(g);
+    for (hs_ix ix = 0; ix < g->nodes_n && has_room(g, 1); ix++) {
+        struct node *n = guard_node(g, ix, HS_GUARD_OTHER);
+        if (n == NULL || n->contact == CONTACT_DOWN)
             continue;
-        struct hs_guard_action *a = guard_act(g, HS_GUARD_ACT_ASK, g->peers[i].node);
-        a->verb = verb;
-        a->master = master;
-        a->replica = replica;
+        if (!g->is_monitoring && guard_peer(g, ix) == NULL && g->now - n->met_at < MEET_OTHERS_MS)
+            continue;
+        n->met_at = g->now;
+        struct hs_guard_action *a = guard_act(g, HS_GUARD_ACT_ASK, ix);
+        a->verb = HS_GUARD_MEET;
+        a->master = server;
     }
 }
 
-void hs_guard_question(const struct hs_guard *g, hs_ix master, hs_ix replica,
-                       struct hs_guard_question *out)
+void guard_meet(struct hs_guard *g)
 {
-    if (g->self != HS_NIL)
-        out->asker = g->nodes[g->self].is.id;
-    if (master != HS_NIL)
-        out->master = g->nodes[master].is.id;
-    if (replica != HS_NIL)
-        out->replica = g->nodes[replica].is.id;
-    guard_pause_tell(g, &out->pause);
+    for (uint32_t i = 0; i < g->peers_n; i++)
+        if (g->now - g->peers[i].heard_at > PEER_DOWN_MS)
+            g->peers[i].up = false;
+    if (g->now >= g->next_meet_at) {
+        g->next_meet_at = g->now + MEET_MS;
+        report_zoning(g);
+        meet_all(g);
+    }
+    wake_at(g, g->next_meet_at);
 }

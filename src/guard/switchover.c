@@ -1,169 +1,178 @@
-/* switchover.c - a living master and its replica change places, since an operator says so.
+/* switchover.c - the state machine of a planned switchover from a running master to its replica.
  *
- * By a plain CLUSTER FAILOVER: the master holds its writers back until the replica has
- * everything, so nothing is lost, and nobody has to agree that it is dead. What guards do about
- * the dead goes on meanwhile and comes first.
+ * It uses plain CLUSTER FAILOVER. The master blocks its writers until the replica has caught up,
+ * so no write is lost and no quorum of guards is needed. A failover takes precedence.
  */
 #include "guard_int.h"
 
 enum {
     POLL_MS = 10,
-    LOOK_MS = 3000, /* for what may still come right */
-    MOST_MS = 6000, /* servers give it up after five seconds */
+    PREPARE_MS = 3000,         /* how long a temporary hold is waited out */
+    MANUAL_FAILOVER_MS = 5000, /* the servers' default timeout */
+    TIMEOUT_MARGIN_MS = 1000,
 };
 
 static void report(struct hs_guard *g, enum hs_guard_note what, enum hs_guard_hold why)
 {
     const struct switchover *s = &g->switchover;
+    bool is_ordered = s->state == SWITCHOVER_PROMOTING;
     struct hs_guard_action *a = guard_act(g, HS_GUARD_ACT_NOTE, HS_NIL);
     a->note = what;
     a->hold = why;
     a->master = hs_guard_find(g, &s->master);
-    a->replica = s->told != 0 ? hs_guard_find(g, &s->replica) : HS_NIL;
-    a->after_ms = g->now - (s->told != 0 ? s->told : s->began);
+    a->replica = is_ordered ? hs_guard_find(g, &s->replica) : HS_NIL;
+    a->after_ms = g->now - (is_ordered ? s->ordered_at : s->began_at);
 }
 
-static void end(struct hs_guard *g, enum hs_guard_hold why)
+static void finish(struct hs_guard *g, enum hs_guard_hold why)
 {
-    g->switchover.runs = false;
     report(g, HS_GUARD_NOTE_SWITCHED, why);
+    g->switchover.state = SWITCHOVER_IDLE;
 }
 
-void guard_switch_event(struct hs_guard *g, const struct hs_guard_event *e)
+void guard_switchover_event(struct hs_guard *g, const struct hs_guard_event *e)
 {
     struct switchover *s = &g->switchover;
     if (e->type == HS_GUARD_EV_SWITCH)
-        *s = (struct switchover){.runs = true, .master = *e->id, .began = g->now, .offset = -1};
-    else if (s->runs && s->told != 0 && hs_guard_find(g, &s->replica) == e->node)
-        end(g, HS_GUARD_NOT_TAKEN);
+        *s = (struct switchover){.state = SWITCHOVER_PREPARING,
+                                 .master = *e->id,
+                                 .began_at = g->now,
+                                 .polled_at = NEVER,
+                                 .offset = -1};
+    else if (s->state == SWITCHOVER_PROMOTING && hs_guard_find(g, &s->replica) == e->node)
+        finish(g, HS_GUARD_NOT_TAKEN);
 }
 
-/* What it said before the order came may be old. */
-static bool is_awaited(const struct hs_guard *g, const struct node *n)
+static void poll(struct hs_guard *g, hs_ix ix)
 {
-    return n->answered != 0 && !n->denied && !n->is_quiet && n->info_at < g->switchover.began;
+    if (has_room(g, GUARD_FAILOVER_ROOM + 1))
+        guard_act(g, HS_GUARD_ACT_INFO, ix)->with_settings =
+            g->nodes[ix].report.settings_at < g->switchover.began_at;
 }
 
-static bool has_awaited(const struct hs_guard *g, const struct node *master)
+/* ---- SWITCHOVER_PREPARING ---- */
+
+static bool awaits_replica(const struct hs_guard *g, const struct node *master)
 {
-    for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].next_replica)
-        if (is_awaited(g, &g->nodes[ix]))
+    for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
+        const struct node *r = &g->nodes[ix];
+        if (r->contact == CONTACT_UP && !r->report.is_denied &&
+            r->report.info_at < g->switchover.began_at)
             return true;
+    }
     return false;
 }
 
-/* What stands in the way on the master's side. A pause does not: it is for what guards do by
- * themselves. */
-static enum hs_guard_hold hold(struct hs_guard *g, const struct node *m)
+/* A pause is no hold here: it stops only what the guards do on their own. */
+static enum hs_guard_hold master_hold(struct hs_guard *g, const struct node *m)
 {
-    uint32_t up;
     if (!g->conf.acts)
         return HS_GUARD_OBSERVES;
     if (m->is_failed)
         return HS_GUARD_SERVERS;
-    if (m->look.known != 0)
+    if (is_proven(m))
         return HS_GUARD_DEAD;
-    if (g->now < m->blocked)
+    if (g->now < m->unblocked_at)
         return HS_GUARD_BLOCKED;
-    if (g->now < g->stalled)
+    if (is_stalled(g))
         return HS_GUARD_STALLED;
-    if (g->turn.stage != TURN_NONE || guard_is_taken(g, g->self))
+    if (g->failover.state != FAILOVER_IDLE || guard_lease_is_taken(g, g->self))
         return HS_GUARD_ELECTION;
-    if (m->suspect != HS_NIL || m->info_at < g->switchover.began)
-        return m->denied ? HS_GUARD_NO_RIGHTS : HS_GUARD_SILENT;
-    return guard_voters(g, &up) / 2 >= up ? HS_GUARD_NO_VOTERS : HS_GUARD_FREE;
+    if (is_suspect(m) || m->report.info_at < g->switchover.began_at)
+        return m->report.is_denied ? HS_GUARD_NO_RIGHTS : HS_GUARD_SILENT;
+    return guard_has_voters(g) ? HS_GUARD_FREE : HS_GUARD_NO_VOTERS;
 }
 
-/* A replica that was just restarted comes back, and copies what it missed. */
-static bool may_pass(enum hs_guard_hold why)
+/* For example, a replica that has just restarted reconnects and catches up. */
+static bool is_temporary(enum hs_guard_hold why)
 {
     return why == HS_GUARD_STALLED || why == HS_GUARD_ELECTION || why == HS_GUARD_SILENT ||
            why == HS_GUARD_NO_VOTERS || why == HS_GUARD_NO_ANSWER || why == HS_GUARD_NO_DATA ||
            why == HS_GUARD_LINK_DOWN || why == HS_GUARD_SYNCING || why == HS_GUARD_BEHIND;
 }
 
-static void poll(struct hs_guard *g, hs_ix node)
-{
-    if (has_room(g, GUARD_TURN_ROOM + 1))
-        guard_act(g, HS_GUARD_ACT_INFO, node);
-}
-
-/* The master first: its replicas are to have what it had then. */
-static void poll_shard(struct hs_guard *g, hs_ix master)
-{
-    poll(g, master);
-    for (hs_ix ix = g->nodes[master].replicas; ix != HS_NIL; ix = g->nodes[ix].next_replica)
-        poll(g, ix);
-}
-
-static void tell(struct hs_guard *g, hs_ix replica)
+static void order(struct hs_guard *g, hs_ix replica)
 {
     struct switchover *s = &g->switchover;
+    s->state = SWITCHOVER_PROMOTING;
     s->replica = g->nodes[replica].is.id;
-    s->told = g->now;
+    s->ordered_at = g->now;
     report(g, HS_GUARD_NOTE_SWITCHING, HS_GUARD_FREE);
     guard_act(g, HS_GUARD_ACT_SWITCH, replica);
 }
 
-static void look(struct hs_guard *g, hs_ix master, bool may_poll)
+static void prepare(struct hs_guard *g, hs_ix master, bool may_poll)
 {
     struct switchover *s = &g->switchover;
     const struct node *m = guard_node(g, master, HS_GUARD_MASTER);
-    hs_ix replica;
+    hs_ix replica = HS_NIL;
     if (m == NULL) {
-        end(g, HS_GUARD_REPLACED);
+        finish(g, HS_GUARD_REPLACED);
         return;
     }
-    enum hs_guard_hold why = hold(g, m);
+    enum hs_guard_hold why = master_hold(g, m);
     if (why == HS_GUARD_FREE && s->offset < 0)
-        s->offset = m->info.offset;
+        s->offset = m->report.info.offset;
     if (why == HS_GUARD_FREE)
-        why = guard_hold_switch(g, master, &replica);
-    bool waits = may_pass(why) || has_awaited(g, m);
-    if (waits && g->now - s->began < LOOK_MS) {
-        if (may_poll)
-            poll_shard(g, master);
+        why = guard_switchover_hold(g, master, &replica);
+    if ((is_temporary(why) || awaits_replica(g, m)) && g->now - s->began_at < PREPARE_MS) {
+        if (!may_poll)
+            return;
+        poll(g, master); /* first, because the replicas must reach its offset */
+        for (hs_ix ix = m->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next)
+            poll(g, ix);
     } else if (why == HS_GUARD_FREE) {
-        tell(g, replica);
+        order(g, replica);
     } else {
-        end(g, why);
+        finish(g, why);
     }
 }
 
-static void await_winner(struct hs_guard *g, hs_ix master, bool may_poll)
+/* ---- SWITCHOVER_PROMOTING ---- */
+
+/* Master and replica each give up after their own cluster-manual-failover-timeout. Until both
+ * have, writers may be blocked and the switchover may still succeed. */
+static int64_t timeout_ms(const struct node *master, const struct node *replica)
+{
+    int64_t longest = later(master->report.settings.manual_failover_ms,
+                            replica->report.settings.manual_failover_ms);
+    return later(longest, MANUAL_FAILOVER_MS) + TIMEOUT_MARGIN_MS;
+}
+
+static void await_election(struct hs_guard *g, hs_ix master, bool may_poll)
 {
     const struct switchover *s = &g->switchover;
     hs_ix replica = hs_guard_find(g, &s->replica);
     const struct node *r = replica != HS_NIL ? &g->nodes[replica] : NULL;
-    if (r != NULL &&
-        (r->is.kind == HS_GUARD_MASTER || (r->info_at >= s->told && !r->info.is_replica)))
-        end(g, HS_GUARD_FREE);
+    if (r != NULL && (r->is.kind == HS_GUARD_MASTER ||
+                      (r->report.info_at >= s->ordered_at && !r->report.info.is_replica)))
+        finish(g, HS_GUARD_FREE);
     else if (r == NULL || master == HS_NIL || r->is.master != master)
-        end(g, HS_GUARD_REPLACED);
-    else if (g->nodes[master].look.known != 0)
-        end(g, HS_GUARD_DEAD);
-    else if (g->now - s->told > MOST_MS)
-        end(g, HS_GUARD_TIMEOUT);
+        finish(g, HS_GUARD_REPLACED);
+    else if (is_proven(&g->nodes[master]))
+        finish(g, HS_GUARD_DEAD);
+    else if (g->now - s->ordered_at > timeout_ms(&g->nodes[master], r))
+        finish(g, HS_GUARD_TIMEOUT);
     else if (may_poll)
         poll(g, replica);
 }
 
-void guard_switch(struct hs_guard *g)
+void guard_switchover_step(struct hs_guard *g)
 {
     struct switchover *s = &g->switchover;
-    if (!s->runs)
+    if (s->state == SWITCHOVER_IDLE)
         return;
-    if (!has_room(g, GUARD_TURN_ROOM + 2)) {
-        g->due = g->now;
+    if (!has_room(g, GUARD_FAILOVER_ROOM + 2)) {
+        wake_at(g, g->now);
         return;
     }
-    bool may_poll = g->now - s->polled >= POLL_MS;
+    bool may_poll = g->now - s->polled_at >= POLL_MS;
     if (may_poll)
-        s->polled = g->now;
+        s->polled_at = g->now;
     hs_ix master = hs_guard_find(g, &s->master);
-    if (s->told == 0)
-        look(g, master, may_poll);
+    if (s->state == SWITCHOVER_PREPARING)
+        prepare(g, master, may_poll);
     else
-        await_winner(g, master, may_poll);
-    g->due = sooner(g->due, s->polled + POLL_MS);
+        await_election(g, master, may_poll);
+    wake_at(g, s->polled_at + POLL_MS);
 }

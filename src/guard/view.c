@@ -1,11 +1,15 @@
-/* view.c - who is a member, and as what: taken from each published view.
+/* view.c - applies a topology snapshot: which nodes exist, and in which role.
  */
 #include "guard_int.h"
 
-static void drop(struct hs_guard *g, hs_ix ix)
+static void remove_node(struct hs_guard *g, hs_ix ix)
 {
-    guard_clear(g, ix);
-    guard_peer_gone(g, ix);
+    guard_failover_forget(g, ix);
+    guard_dismiss(g, ix);
+    guard_peer_remove(g, ix);
+    if (g->self == ix)
+        g->self = HS_NIL;
+    guard_lease_free(g, ix);
     guard_node_remove(g, ix);
 }
 
@@ -19,45 +23,53 @@ static enum hs_guard_kind kind_of(const struct hs_topo_node *n)
     return n->slots_n > 0 ? HS_GUARD_MASTER : HS_GUARD_OTHER;
 }
 
-/* A master that lost its place a moment ago was voted about: voters would refuse. */
 static void change_kind(struct hs_guard *g, hs_ix ix, enum hs_guard_kind kind)
 {
     struct node *n = &g->nodes[ix];
     if (n->is.kind == HS_GUARD_MASTER) {
-        guard_clear(g, ix);
-        n->blocked = later(n->blocked, g->now + guard_block_ms(g));
+        /* The voters have just voted about this node, and would refuse to do so again. */
+        guard_dismiss(g, ix);
+        n->unblocked_at = later(n->unblocked_at, g->now + guard_block_ms(g));
     }
-    if (kind == HS_GUARD_REPLICA) /* what it said of itself before was another role */
-        n->replica_since = n->spoke ? g->now : 0;
+    if (kind == HS_GUARD_REPLICA)
+        n->replica.demoted_at = n->is_role_observed ? g->now : NEVER;
     if (kind != HS_GUARD_OTHER)
-        guard_peer_gone(g, ix);
+        guard_peer_remove(g, ix);
     else if (!g->has_view)
-        guard_peer_back(g, ix);
-    n->info_at = n->gone = n->cut = n->reborn = 0;
-    n->has_copy = false;
-    n->offset = n->due_offset = 0;
-    n->is.kind = kind;
-    if (kind == HS_GUARD_SELF)
+        guard_peer_restore(g, ix);
+    if (kind == HS_GUARD_SELF) { /* at start, or after CLUSTER RESET HARD */
+        guard_failover_forget(g, g->self);
         g->self = ix;
+    }
+    n->report.info_at = NEVER;
+    n->replica.has_copy = false;
+    n->master = guard_new_master_role;
+    n->is.kind = kind;
 }
 
-static void update(struct hs_guard *g, const struct hs_topo_node *from, enum hs_guard_kind kind)
+/* If both topologies list a node, the first call for it wins. */
+static void update_node(struct hs_guard *g, const struct hs_topo_node *from,
+                        enum hs_guard_kind kind)
 {
     if ((from->flags & HS_NODE_HANDSHAKE) != 0)
         return;
     hs_ix ix = hs_guard_find(g, &from->id);
     if (ix == HS_NIL)
         ix = guard_node_add(g, &from->id);
-    if (ix == HS_NIL || g->nodes[ix].seen)
+    if (ix == HS_NIL || (g->is_monitoring && g->nodes[ix].is_in_view))
         return;
     struct node *n = &g->nodes[ix];
-    n->spoke |= g->is_monitoring && g->members_n > 0;
+    bool no_failover = (from->flags & HS_NODE_NOFAILOVER) != 0;
+    /* A member learns a node's role from that node. A polled view has all roles at once. */
+    if (g->is_monitoring)
+        n->is_role_observed = g->members_n > 0;
     if (n->is.kind != kind)
         change_kind(g, ix, kind);
-    n->seen = true;
-    n->spoke = from->heard_to_ms != 0 || from->heard_from_ms != 0;
+    n->is_role_observed = from->heard_to_ms != 0 || from->heard_from_ms != 0;
+    n->is_in_view = true;
     n->is_failed = (from->flags & HS_NODE_FAIL) != 0;
-    n->is.nofailover = (from->flags & HS_NODE_NOFAILOVER) != 0;
+    if (n->is.nofailover != no_failover)
+        n->is.nofailover = n->replica.no_failover = no_failover;
     memcpy(n->is.ip, from->ip, sizeof(n->is.ip));
     n->is.port = from->port;
     n->is.tls_port = from->tls_port;
@@ -65,15 +77,31 @@ static void update(struct hs_guard *g, const struct hs_topo_node *from, enum hs_
     n->replicas = HS_NIL;
 }
 
-/* Its replicas go on with what they have when one of them takes the place of a master. */
+/* A former member guard may be in both topologies. Shards take precedence, then guards. */
+static void update_monitored(struct hs_guard *g, const struct hs_topo *servers,
+                             const struct hs_topo *guards)
+{
+    for (uint32_t i = 0; i < servers->nodes_n; i++)
+        if (kind_of(&servers->nodes[i]) != HS_GUARD_OTHER)
+            update_node(g, &servers->nodes[i], kind_of(&servers->nodes[i]));
+    for (uint32_t i = 0; i < guards->nodes_n; i++) {
+        enum hs_guard_kind kind = kind_of(&guards->nodes[i]);
+        if (kind == HS_GUARD_SELF || kind == HS_GUARD_OTHER)
+            update_node(g, &guards->nodes[i], kind);
+    }
+    for (uint32_t i = 0; i < servers->nodes_n; i++)
+        update_node(g, &servers->nodes[i], HS_GUARD_SPARE);
+}
+
+/* After a failover, the shard's other replicas keep their data. */
 static bool took_over(const struct hs_guard *g, hs_ix master, hs_ix old)
 {
     return master != HS_NIL && old != HS_NIL && g->nodes[master].is.master == old &&
            g->nodes[old].is.kind != HS_GUARD_MASTER;
 }
 
-/* The first view names everybody before their masters can be looked up. */
-static void find_masters(struct hs_guard *g, const struct hs_topo *t)
+/* A promoted node keeps its former master in `is.master`. */
+static void link_replicas(struct hs_guard *g, const struct hs_topo *t)
 {
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         const struct hs_topo_node *from = &t->nodes[i];
@@ -82,47 +110,33 @@ static void find_masters(struct hs_guard *g, const struct hs_topo *t)
             continue;
         struct node *n = &g->nodes[ix];
         hs_ix master = hs_guard_find(g, &t->nodes[from->master].id);
-        n->has_copy &= master == n->is.master || took_over(g, master, n->is.master);
+        n->replica.has_copy &= master == n->is.master || took_over(g, master, n->is.master);
         if (n->is.master != HS_NIL && master != n->is.master)
-            n->follows_since = g->now;
+            n->replica.moved_at = g->now;
         n->is.master = master;
-        n->has_copy |= guard_is_linked(g, n); /* it told us before others did */
+        n->replica.has_copy |= guard_is_linked(g, n); /* its INFO was ahead of the view */
         if (master == HS_NIL)
             continue;
-        n->next_replica = g->nodes[master].replicas;
+        n->replica.next = g->nodes[master].replicas;
         g->nodes[master].replicas = ix;
     }
 }
 
-/* A former member guard may be in both topologies. Shards take precedence, then guards. */
-static void update_monitored(struct hs_guard *g, const struct hs_topo *t,
-                             const struct hs_topo *guards)
-{
-    for (uint32_t i = 0; i < t->nodes_n; i++)
-        if (kind_of(&t->nodes[i]) != HS_GUARD_OTHER)
-            update(g, &t->nodes[i], kind_of(&t->nodes[i]));
-    for (uint32_t i = 0; i < guards->nodes_n; i++) {
-        enum hs_guard_kind kind = kind_of(&guards->nodes[i]);
-        if (kind == HS_GUARD_SELF || kind == HS_GUARD_OTHER)
-            update(g, &guards->nodes[i], kind);
-    }
-    for (uint32_t i = 0; i < t->nodes_n; i++)
-        update(g, &t->nodes[i], HS_GUARD_SPARE);
-}
-
-void guard_view(struct hs_guard *g, const struct hs_topo *t, const struct hs_topo *guards)
+void guard_view(struct hs_guard *g, const struct hs_topo *servers, const struct hs_topo *guards)
 {
     g->is_monitoring = guards != NULL;
     if (g->is_monitoring)
-        update_monitored(g, t, guards);
-    for (uint32_t i = 0; i < t->nodes_n && !g->is_monitoring; i++)
-        update(g, &t->nodes[i], kind_of(&t->nodes[i]));
+        update_monitored(g, servers, guards);
+    else
+        for (uint32_t i = 0; i < servers->nodes_n; i++)
+            update_node(g, &servers->nodes[i], kind_of(&servers->nodes[i]));
     for (hs_ix ix = 0; ix < g->nodes_n; ix++) {
-        if (!g->nodes[ix].seen && g->nodes[ix].is.kind != HS_GUARD_NOBODY)
-            drop(g, ix);
-        g->nodes[ix].seen = false;
+        if (!g->nodes[ix].is_in_view && g->nodes[ix].is.kind != HS_GUARD_NOBODY)
+            remove_node(g, ix);
+        g->nodes[ix].is_in_view = false;
     }
-    g->members_n = t->nodes_n;
-    find_masters(g, t);
+    g->members_n = servers->nodes_n;
+    link_replicas(g, servers);
+    guard_update_node_timeout(g);
     g->has_view = true;
 }

@@ -1,5 +1,9 @@
-/* check_guard_days.c - guards beside a simulated cluster. */
+/* check_guard_days.c - guards beside a simulated cluster.
+ *
+ * Length: the random scenarios share their liveness checkers with the tests of those checkers.
+ */
 #include "guard_world.h"
+#include "guard_world_int.h"
 #include "hs_test.h"
 
 #include <stdio.h>
@@ -188,9 +192,10 @@ enum { DAY_MS = 120000, STEP_MS = 50, CALM_MS = 4000 };
 static bool is_usable(const struct server *r)
 {
     int64_t known_ms = WORLD_TIMEOUT_MS + 1000 * (w.servers_n + w.guards_n);
-    return r->up && r->synced && !r->is_strange && !r->rejects && !r->unplugged &&
-           w.now - r->since > 2 * CALM_MS && w.now - r->changed > 2 * CALM_MS &&
-           w.now - r->paused > CALM_MS && w.now - r->demoted > known_ms;
+    return !r->settings.no_failover && r->settings.min_replicas == 0 && r->up && r->synced &&
+           !r->is_strange && !r->rejects && !r->unplugged && w.now - r->since > 2 * CALM_MS &&
+           w.now - r->changed > 2 * CALM_MS && w.now - r->paused > CALM_MS &&
+           w.now - r->demoted > known_ms;
 }
 
 /* One whose host has just vanished may have been told, and nobody else then. */
@@ -241,6 +246,24 @@ static void check_data(void)
     w.emptied = -1;
 }
 
+/* A supervisor restarts it at once, empty or from an old snapshot. */
+static void crash_while_saving(int server, int64_t ms)
+{
+    world_kill_saving(&w, server, 1 + ms / 2, ms % 2 == 0);
+    world_push(&w, (struct occurrence){.what = START, .node = server}, 100);
+}
+
+static void configure_servers(struct hs_prng *r)
+{
+    for (int i = 0; i < w.servers_n; i++) {
+        struct server *s = &w.servers[i];
+        s->has_proxy = hs_prng_below(r, 4) == 0;
+        s->snapshot_keys = hs_prng_below(r, 4) == 0 ? 100 : 0;
+        s->settings.no_failover = hs_prng_below(r, 12) == 0;
+        s->settings.min_replicas = hs_prng_below(r, 12) == 0 ? WORLD_NODES : 0;
+    }
+}
+
 static void trouble(struct hs_prng *r)
 {
     int server = (int)hs_prng_below(r, (uint32_t)w.servers_n);
@@ -248,7 +271,11 @@ static void trouble(struct hs_prng *r)
     int64_t ms = 1 + (int64_t)hs_prng_below(r, 3000);
     struct server *s = &w.servers[server];
     struct sentry *g = &w.guards[guard];
-    switch (hs_prng_below(r, 13)) {
+    switch (hs_prng_below(r, 14)) {
+    case 13:
+        if (s->up && s->has_slots)
+            crash_while_saving(server, ms);
+        break;
     case 0:
     case 1:
         if (s->up)
@@ -311,6 +338,8 @@ static void day(uint64_t seed)
     w.delay_max = (int)hs_prng_below(&r, 12);
     w.loss = (int)hs_prng_below(&r, 50);
     w.valkey = seed % 2 == 0;
+    w.monitors = seed / 2 % 2 == 0;
+    configure_servers(&r);
     world_run(&w, 5000);
     for (int ms = 0; ms < DAY_MS && w.broken[0] == '\0'; ms += STEP_MS) {
         world_run(&w, STEP_MS);
@@ -388,6 +417,8 @@ static Suite *suite(void)
     tcase_add_test(t, each_checker_speaks_when_its_promise_is_broken);
     tcase_add_test(t, data_that_nobody_saves_is_noticed);
     tcase_add_test(t, a_death_that_nobody_answers_is_noticed);
+    suite_add_tcase(s, t);
+    t = tcase_create("random");
     tcase_add_test(t, no_day_breaks_a_promise);
     suite_add_tcase(s, t);
     return s;

@@ -14,6 +14,7 @@ static bool fenced; /* somebody was asked whether a host is off, who may turn it
 static void step(int guard, const struct hs_guard_event *e)
 {
     hs_guard_step(w.guards[guard].g, e, (hs_mono){w.now}, &out);
+    hs_guard_check(w.guards[guard].g);
     for (uint32_t i = 0; i < out.n; i++)
         fenced |= out.v[i].type == HS_GUARD_ACT_FENCE;
 }
@@ -86,11 +87,11 @@ START_TEST(a_replica_reads_first_what_its_master_has_sent)
     world_init(&w, 1, 3, 1, 3);
     world_run(&w, 5000);
     const struct hs_guard *g = w.guards[0].g;
-    struct hs_guard_info info = g->nodes[place(0, 3)].info;
+    struct hs_guard_info info = g->nodes[place(0, 3)].report.info;
     w.servers[3].paused = w.now + 1000;
     world_kill(&w, 0);
     world_run(&w, 60);
-    ck_assert_int_ne(g->nodes[place(0, 0)].look.known, 0);
+    ck_assert(is_proven(&g->nodes[place(0, 0)]));
     info.link_up = true;
     tell(0, HS_GUARD_EV_INFO, 3, &info);
     ck_assert_uint_eq(hs_guard_candidate(g, place(0, 0), &why), HS_NIL);
@@ -111,17 +112,17 @@ START_TEST(a_replica_that_has_more_may_read_it_first)
     world_init(&w, 1, 3, 2, 3);
     world_run(&w, 5000);
     const struct hs_guard *g = w.guards[0].g;
-    struct hs_guard_info info = g->nodes[place(0, 6)].info;
+    struct hs_guard_info info = g->nodes[place(0, 6)].report.info;
     for (int i = 0; i < 3; i++)
         w.guards[i].cut = true;
     w.servers[6].paused = w.now + 1000;
     world_kill(&w, 0);
     world_run(&w, 60);
-    ck_assert_int_ne(g->nodes[place(0, 0)].look.known, 0);
+    ck_assert(is_proven(&g->nodes[place(0, 0)]));
     ck_assert_uint_eq(hs_guard_candidate(g, place(0, 0), &why), HS_NIL);
     ck_assert_int_eq(why, HS_GUARD_LATE);
     info.link_up = true;
-    info.offset = g->nodes[place(0, 3)].info.offset + 100;
+    info.offset = g->nodes[place(0, 3)].report.info.offset + 100;
     tell(0, HS_GUARD_EV_INFO, 6, &info);
     ck_assert_uint_eq(hs_guard_candidate(g, place(0, 0), &why), HS_NIL);
     ck_assert_int_eq(why, HS_GUARD_LATE);
@@ -165,8 +166,10 @@ START_TEST(another_replica_than_the_one_that_was_named_may_win)
     world_fail_over(&w, 6, 1);
     world_run(&w, 1);
     struct hs_guard *g = w.guards[0].g;
-    g->turn = (struct turn){
-        .stage = TURN_ORDERED, .master = place(0, 0), .replica = place(0, 3), .told = g->now};
+    g->failover = (struct failover){.state = FAILOVER_PROMOTING,
+                                    .master = place(0, 0),
+                                    .replica = place(0, 3),
+                                    .ordered_at = g->now};
     step(0, &tick);
     ck_assert_uint_gt(out.n, 0);
     ck_assert_int_eq(out.v[0].type, HS_GUARD_ACT_NOTE);

@@ -20,6 +20,7 @@ static void step(struct hs_guard_event e)
     static struct hs_guard_actions out;
     bool asked[NODES] = {false};
     hs_guard_step(g, &e, (hs_mono){now}, &out);
+    hs_guard_check(g);
     for (uint32_t i = 0; i < out.n; i++) {
         const struct hs_guard_action *a = &out.v[i];
         if (a->type == HS_GUARD_ACT_INFO)
@@ -318,6 +319,23 @@ START_TEST(an_order_that_leads_to_nothing_ends_with_the_reason)
 }
 END_TEST
 
+START_TEST(a_longer_manual_failover_timeout_is_waited_out)
+{
+    static const int nodes[] = {MASTER, REPLICA};
+    for (int i = 0; i < 2; i++) {
+        begin();
+        says[nodes[i]].has_settings = true;
+        says[nodes[i]].settings.manual_failover_ms = 20000;
+        order();
+        pass(20500);
+        ck_assert_int_eq(over.note, HS_GUARD_NOTE_DEAD);
+        pass(1000);
+        ck_over(HS_GUARD_TIMEOUT, "no votes");
+        finish();
+    }
+}
+END_TEST
+
 /* Guards ask each other and tell the replica as if there were no switchover. */
 START_TEST(a_master_that_dies_in_the_middle_is_replaced_as_ever)
 {
@@ -354,6 +372,7 @@ int main(void)
     tcase_add_test(t, a_stopped_replica_does_not_keep_the_other_one);
     tcase_add_test(t, a_shard_is_left_alone_until_voters_know_who_follows_whom);
     tcase_add_test(t, an_order_that_leads_to_nothing_ends_with_the_reason);
+    tcase_add_test(t, a_longer_manual_failover_timeout_is_waited_out);
     tcase_add_test(t, a_master_that_dies_in_the_middle_is_replaced_as_ever);
     suite_add_tcase(s, t);
     return hs_test_main(s);

@@ -106,6 +106,9 @@ static void happen(struct world *w, struct occurrence *o)
     case COPY:
         world_copy(w, o->node, o->run);
         break;
+    case CHILD_EXITS:
+        world_child_exits(w, o->node);
+        break;
     case MISSED:
         world_missed(w, o->node, o->run);
     }
@@ -126,7 +129,8 @@ void world_run(struct world *w, int64_t ms)
 
 void world_init(struct world *w, uint64_t seed, int masters, int replicas, int guards)
 {
-    *w = (struct world){.now = 1000000, .candidate = -1, .emptied = -1, .guards_n = guards};
+    *w = (struct world){
+        .now = 1000000, .candidate = -1, .emptied = -1, .guards_n = guards, .sync_delay_ms = 5000};
     hs_prng_seed(&w->prng, seed);
     w->trace = getenv("GUARD_TRACE") != NULL;
     w->heap = hs_alloc(WORLD_EVENTS * sizeof(*w->heap));
@@ -147,6 +151,7 @@ void world_init(struct world *w, uint64_t seed, int masters, int replicas, int g
             .copied = 1,
             .keys = KEYS,
             .offset = 1000,
+            .settings = {.knows_no_failover = true},
         };
     for (int i = 0; i < guards; i++)
         world_start_guard(w, i);

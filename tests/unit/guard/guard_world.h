@@ -43,12 +43,20 @@ struct server {
     int64_t could_vote;
     int64_t demoted; /* became a replica */
     int64_t promoted;
-    int64_t changed; /* began or ceased to reject */
+    int64_t changed;       /* began or ceased to reject */
+    bool has_proxy;        /* its ports accept and close while it is down */
+    int64_t child_until;   /* the child of its last process holds the old sockets until then */
+    int64_t snapshot_keys; /* what a start without its data loads */
+    int64_t writes;        /* since it started */
+    bool denies;           /* it refuses INFO */
+    bool refuses_orders;
+    struct hs_guard_settings settings; /* gossip never shows them */
 };
 
 struct lane { /* a guard's connections to a server */
     bool stands, asks;
-    int64_t trying; /* until then new ones wait for an answer, and no others are made */
+    bool is_orphaned; /* only the child of a dead process holds the command connection */
+    int64_t trying;   /* until then new ones wait for an answer, and no others are made */
 };
 
 struct sentry {
@@ -56,6 +64,7 @@ struct sentry {
     bool up;
     int64_t paused, tick_at;
     int64_t starved; /* until then only the thread that answers other guards gets a core */
+    int cluster;     /* in monitor mode: 0 for these servers, 1 for others */
     bool cut;        /* from the other guards */
     struct lane lanes[WORLD_NODES];
 };
@@ -71,11 +80,13 @@ struct world {
     struct occurrence *heap;
     uint32_t heap_n;
     uint64_t seq;
-    int delay_max;  /* ms, of each message */
-    int loss;       /* of 1000 messages between guards */
-    bool valkey;    /* from 8.1 on: a replica that is told again asks for votes again */
-    bool strangers; /* guards are not told yet whose replicas there are */
-    int late;       /* so many orders are decided too late to be given */
+    int delay_max;         /* ms, of each message */
+    int loss;              /* of 1000 messages between guards */
+    bool valkey;           /* from 8.1 on: a replica that is told again asks for votes again */
+    bool monitors;         /* guards are outside the cluster, and their views lag */
+    int64_t sync_delay_ms; /* repl-diskless-sync-delay */
+    bool strangers;        /* guards are not told yet whose replicas there are */
+    int late;              /* so many orders are decided too late to be given */
     struct hs_guard_conf conf;
     /* an election under way */
     int candidate, orderer;
@@ -84,12 +95,14 @@ struct world {
     int64_t voters_bad, guards_good, guards_bad;
     /* the outcome */
     int orders, replaced, lost;
-    int emptied;      /* the last master whose replica copied that it had nothing; or -1 */
-    int warned;       /* about the guards' zones */
-    int died;         /* a master's process has ended: so often told */
-    int held;         /* nothing is done about a master: so often told */
-    int64_t slowest;  /* from a death to the order */
-    char broken[256]; /* the first promise that was not kept */
+    int emptied;             /* the last master whose replica copied that it had nothing; or -1 */
+    int warned;              /* about the guards' zones */
+    int died;                /* a master's process has ended: so often told */
+    int held;                /* nothing is done about a master: so often told */
+    enum hs_guard_hold hold; /* the reason of the last of those */
+    int fails;               /* FAIL messages sent */
+    int64_t slowest;         /* from a death to the order */
+    char broken[256];        /* the first promise that was not kept */
     bool trace;
 };
 
@@ -98,6 +111,9 @@ void world_init(struct world *w, uint64_t seed, int masters, int replicas, int g
 void world_fini(struct world *w);
 void world_run(struct world *w, int64_t ms);
 void world_kill(struct world *w, int server);
+/* Its child keeps the old connections open for child_ms. An idle connection that is younger than
+ * the fork closes at once. */
+void world_kill_saving(struct world *w, int server, int64_t child_ms, bool is_idle_younger);
 void world_start(struct world *w, int server, bool with_data);
 /* Kills it; a supervisor starts it again so much later. */
 void world_restart(struct world *w, int server, int64_t after_ms, bool with_data);

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RECONNECT_MS = 1000 };
+enum { RECONNECT_MS = 1000, POLL_MS = 1000 };
 
 static struct hs_node_id id_of(int node, bool is_guard)
 {
@@ -29,36 +29,41 @@ static hs_ix place_of(const struct world *w, int guard, int node, bool is_guard)
     return hs_guard_find(w->guards[guard].g, &id);
 }
 
-static struct hs_topo *view_of(const struct world *w, int guard)
+static void add_guards(const struct world *w, int guard, struct hs_topo *t)
 {
-    uint32_t n = 0;
-    struct hs_topo *t = hs_topo_create((uint32_t)(w->servers_n + w->guards_n), 0, 0);
     for (int k = 0; k < w->guards_n; k++) {
         int i = (guard + k) % w->guards_n;
-        t->nodes[n].id = id_of(i, true);
-        t->nodes[n].flags = (uint16_t)(HS_NODE_MASTER | (i == guard ? HS_NODE_MYSELF : 0));
-        t->nodes[n++].master = HS_TOPO_NONE;
+        struct hs_topo_node *to = &t->nodes[t->nodes_n++];
+        to->id = id_of(i, true);
+        to->flags = (uint16_t)(HS_NODE_MASTER | (i == guard ? HS_NODE_MYSELF : 0));
+        to->master = HS_TOPO_NONE;
     }
+}
+
+/* Another cluster has other node IDs. A polled view has no times of bus traffic. */
+static void add_servers(const struct world *w, int guard, struct hs_topo *t)
+{
+    int first = (int)t->nodes_n;
     for (int i = 0; i < w->servers_n; i++) {
         const struct server *s = &w->servers[i];
-        struct hs_topo_node *to = &t->nodes[n++];
+        struct hs_topo_node *to = &t->nodes[t->nodes_n++];
         bool failed = !s->up && w->now - s->since > FAILED_MS;
         to->id = id_of(i, false);
+        to->id.hex[0] = (char)('a' + w->guards[guard].cluster);
         strcpy(to->ip, WORLD_IP);
         to->port = (uint16_t)(FIRST_PORT + i);
         to->slots_n = s->has_slots;
-        to->heard_to_ms = 1;
-        to->master =
-            s->master >= 0 && !w->strangers ? (uint16_t)(w->guards_n + s->master) : HS_TOPO_NONE;
+        to->heard_to_ms = !w->monitors;
+        to->master = s->master >= 0 && !w->strangers ? (uint16_t)(first + s->master) : HS_TOPO_NONE;
         to->flags = (uint16_t)((s->master >= 0 ? HS_NODE_SLAVE : HS_NODE_MASTER) |
                                (failed ? HS_NODE_FAIL : 0));
     }
-    t->nodes_n = n;
-    return t;
 }
 
 void world_show(struct world *w, uint32_t within_ms)
 {
+    if (w->monitors && within_ms < POLL_MS)
+        within_ms = POLL_MS;
     for (int i = 0; i < w->guards_n; i++)
         world_push(w, (struct occurrence){.what = VIEW, .guard = i},
                    1 + hs_prng_below(&w->prng, within_ms));
@@ -101,6 +106,7 @@ void world_step(struct world *w, int guard, struct hs_guard_event *e)
     static struct hs_guard_actions out;
     struct sentry *s = &w->guards[guard];
     hs_guard_step(s->g, e, (hs_mono){w->now}, &out);
+    hs_guard_check(s->g);
     int64_t due = hs_guard_due(s->g).ms;
     if (s->tick_at <= w->now || due < s->tick_at) {
         s->tick_at = due > w->now ? due : w->now + 1;
@@ -112,7 +118,13 @@ void world_step(struct world *w, int guard, struct hs_guard_event *e)
             trace(w, guard, a);
         w->warned += a->type == HS_GUARD_ACT_NOTE && a->note == HS_GUARD_NOTE_ZONES;
         w->died += a->type == HS_GUARD_ACT_NOTE && a->note == HS_GUARD_NOTE_DEAD;
-        w->held += a->type == HS_GUARD_ACT_NOTE && a->note == HS_GUARD_NOTE_HELD;
+        if (a->type == HS_GUARD_ACT_NOTE && a->note == HS_GUARD_NOTE_HELD) {
+            w->held++;
+            w->hold = a->hold;
+        }
+        w->fails += a->type == HS_GUARD_ACT_FAIL;
+        if (a->type == HS_GUARD_ACT_FAIL && w->monitors)
+            world_breach(w, "a guard outside the cluster sent FAIL", guard);
         if (a->type == HS_GUARD_ACT_ASK)
             ask(w, guard, a);
         else if (a->type == HS_GUARD_ACT_ORDER && w->late > 0)
@@ -122,7 +134,9 @@ void world_step(struct world *w, int guard, struct hs_guard_event *e)
                        (struct occurrence){.what = ARRIVES,
                                            .guard = guard,
                                            .node = number_of(&hs_guard_node(s->g, a->node)->id),
-                                           .action = a->type},
+                                           .action = a->type,
+                                           .with_settings = a->with_settings,
+                                           .reconnect = a->reconnect},
                        world_delay(w));
     }
 }
@@ -155,16 +169,25 @@ void world_heard(struct world *w, struct occurrence *o)
 
 void world_look(struct world *w, int guard)
 {
-    struct hs_topo *t = view_of(w, guard);
-    struct hs_guard_event e = {.type = HS_GUARD_EV_VIEW, .topo = t};
+    struct hs_topo *t = hs_topo_create((uint32_t)(w->servers_n + w->guards_n), 0, 0);
+    struct hs_topo *own = w->monitors ? hs_topo_create((uint32_t)w->guards_n, 0, 0) : NULL;
+    add_guards(w, guard, w->monitors ? own : t);
+    add_servers(w, guard, t);
+    struct hs_guard_event e = {.type = HS_GUARD_EV_VIEW, .topo = t, .guards = own};
     world_step(w, guard, &e);
     hs_topo_destroy(t);
+    hs_topo_destroy(own);
 }
 
 static void poll(struct world *w, int guard, int server, enum hs_guard_action_type how)
 {
-    world_push(
-        w, (struct occurrence){.what = ARRIVES, .guard = guard, .node = server, .action = how}, 1);
+    world_push(w,
+               (struct occurrence){.what = ARRIVES,
+                                   .guard = guard,
+                                   .node = server,
+                                   .action = how,
+                                   .with_settings = how == HS_GUARD_ACT_DATA},
+               1);
 }
 
 /* Once a second a guard asks all servers, and makes what connections it lacks. */
@@ -174,7 +197,7 @@ void world_reconnect(struct world *w, int guard)
     for (int i = 0; i < w->servers_n; i++) {
         struct lane *l = &s->lanes[i];
         struct hs_guard_event e = {.type = HS_GUARD_EV_STANDS};
-        if (w->servers[i].unplugged && l->asks) {
+        if ((w->servers[i].unplugged || w->servers[i].paused > w->now + 60000) && l->asks) {
             e.type = HS_GUARD_EV_QUIET;
             world_hear(w, guard, i, e, 0);
         }
@@ -184,7 +207,9 @@ void world_reconnect(struct world *w, int guard)
             continue;
         if (!w->servers[i].up) {
             e.type = HS_GUARD_EV_TRIED;
-            e.tried = HS_GUARD_REFUSED;
+            e.tried = w->servers[i].has_proxy ? HS_GUARD_CLOSED : HS_GUARD_REFUSED;
+        } else if (l->is_orphaned) {
+            l->stands = true;
         } else {
             *l = (struct lane){.stands = true, .asks = true};
             poll(w, guard, i, HS_GUARD_ACT_DATA);

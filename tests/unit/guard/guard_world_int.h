@@ -8,7 +8,19 @@ enum { FAILED_MS = 20000, FIRST_PORT = 7000 };
 
 #define WORLD_IP "10.0.0.1"
 
-enum happening { TICK, HEARD, ARRIVES, QUESTION, CONNECT, VIEW, ELECTED, START, COPY, MISSED };
+enum happening {
+    TICK,
+    HEARD,
+    ARRIVES,
+    QUESTION,
+    CONNECT,
+    VIEW,
+    ELECTED,
+    START,
+    COPY,
+    MISSED,
+    CHILD_EXITS
+};
 
 struct occurrence {
     int64_t at;
@@ -21,7 +33,7 @@ struct occurrence {
     struct hs_guard_answer answer;
     enum hs_guard_action_type action;
     uint64_t run;
-    bool with_data;
+    bool with_data, with_settings, reconnect;
 };
 
 /* guard_world.c */
@@ -43,6 +55,7 @@ void world_check_order(struct world *w, int guard, int replica);
 /* guard_world_servers.c */
 void world_copy(struct world *w, int master, uint64_t run);
 void world_elected(struct world *w, int replica);
+void world_child_exits(struct world *w, int server);
 void world_missed(struct world *w, int master, uint64_t run);
 void world_arrives(struct world *w, struct occurrence *o);
 

@@ -31,7 +31,21 @@ static void trace_server(const struct world *w, const char *what, int server)
                 s->master, (long long)s->keys);
 }
 
-void world_kill(struct world *w, int server)
+static void close_lane(struct world *w, int guard, int server, bool idle, bool command)
+{
+    struct lane *l = &w->guards[guard].lanes[server];
+    bool is_seen = !w->servers[server].unplugged;
+    if (idle && l->stands && is_seen)
+        world_hear(w, guard, server, (struct hs_guard_event){.type = HS_GUARD_EV_ENDED},
+                   1 + world_delay(w));
+    if (command && l->asks && is_seen)
+        world_hear(w, guard, server, (struct hs_guard_event){.type = HS_GUARD_EV_LOST},
+                   1 + world_delay(w));
+    *l = (struct lane){.asks = l->asks && !command, .is_orphaned = l->asks && !command};
+}
+
+/* An idle connection that the child holds is renewed before the child exits: no close is seen. */
+void world_kill_saving(struct world *w, int server, int64_t child_ms, bool is_idle_younger)
 {
     struct server *s = &w->servers[server];
     trace_server(w, "dies", server);
@@ -39,18 +53,25 @@ void world_kill(struct world *w, int server)
     s->up = false;
     s->since = s->died = w->now;
     s->closing = hs_prng_below(&w->prng, 10);
-    for (int i = 0; i < w->guards_n; i++) {
-        struct lane *l = &w->guards[i].lanes[server];
-        if (l->stands && !s->unplugged)
-            world_hear(w, i, server, (struct hs_guard_event){.type = HS_GUARD_EV_ENDED},
-                       1 + world_delay(w));
-        if (l->asks && !s->unplugged)
-            world_hear(w, i, server, (struct hs_guard_event){.type = HS_GUARD_EV_LOST},
-                       1 + world_delay(w));
-        *l = (struct lane){0};
-    }
+    s->child_until = w->now + child_ms;
+    for (int i = 0; i < w->guards_n; i++)
+        close_lane(w, i, server, is_idle_younger, child_ms == 0);
+    if (child_ms > 0)
+        world_push(w, (struct occurrence){.what = CHILD_EXITS, .node = server}, child_ms);
     world_push(w, (struct occurrence){.what = MISSED, .node = server, .run = s->run},
                FAILED_MS - hs_prng_below(&w->prng, MISSED_MS));
+}
+
+void world_kill(struct world *w, int server)
+{
+    world_kill_saving(w, server, 0, true);
+}
+
+void world_child_exits(struct world *w, int server)
+{
+    for (int i = 0; i < w->guards_n; i++)
+        if (w->guards[i].lanes[server].is_orphaned)
+            close_lane(w, i, server, false, true);
 }
 
 void world_start(struct world *w, int server, bool with_data)
@@ -60,9 +81,11 @@ void world_start(struct world *w, int server, bool with_data)
     s->since = w->now;
     s->run++;
     s->synced = with_data || s->has_slots;
-    s->keys = s->loaded = with_data ? s->keys : 0;
+    s->keys = s->loaded = with_data ? s->keys : s->snapshot_keys;
+    s->writes = 0;
     world_push(w, (struct occurrence){.what = COPY, .node = server, .run = s->run},
-               with_data ? 0 : COPY_MS);
+               (s->child_until > w->now ? s->child_until - w->now : 0) +
+                   (with_data ? 0 : w->sync_delay_ms));
     trace_server(w, "is back", server);
     world_show(w, VIEW_MS);
 }
@@ -82,7 +105,7 @@ void world_copy(struct world *w, int master, uint64_t run)
         struct server *r = &w->servers[i];
         if (r->master != master || r->copied == run)
             continue;
-        if (r->up && r->keys > 0 && m->keys == 0)
+        if (r->up && r->keys > m->keys)
             w->emptied = master;
         r->copied = run;
         r->copied_at = w->now;
@@ -189,64 +212,97 @@ void world_fail_over(struct world *w, int replica, uint32_t seen_ms)
     take_over(w, replica, seen_ms);
 }
 
+/* Stands for the replication ID of a process. */
+static uint64_t history_of(const struct server *s)
+{
+    return s->master >= 0 ? s->copied : s->run;
+}
+
+static struct hs_guard_info info_of(const struct world *w, const struct server *s,
+                                    const struct occurrence *o)
+{
+    const struct server *m = s->master >= 0 ? &w->servers[s->master] : NULL;
+    bool data = o->action == HS_GUARD_ACT_DATA;
+    bool is_linked = world_is_linked(w, s) || (m != NULL && w->now < m->child_until && s->synced &&
+                                               s->parted == 0 && s->since < m->died);
+    bool has_snapshot = m == NULL && s->snapshot_keys != 0 && s->loaded == s->snapshot_keys;
+    int64_t parted = m == NULL || is_linked ? 0 : s->parted != 0 ? s->parted : m->child_until;
+    return (struct hs_guard_info){
+        .is_replica = m != NULL,
+        .link_up = is_linked,
+        .is_syncing = m != NULL && s->parted != 0 && s->copies && m->up,
+        .run = s->run,
+        .history = history_of(s),
+        .keys = data ? s->keys : -1,
+        .changes = data ? s->loaded + s->writes : -1,
+        .writes = s->writes,
+        .down_s = parted != 0 && s->synced ? (w->now - parted) / 1000 : -1,
+        .heard_s = m != NULL && m->unplugged ? 60 : 1,
+        .was_synced = s->synced,
+        .is_hearsayd = s->is_hearsayd,
+        .offset = s->is_hearsayd ? 0
+                  : has_snapshot ? s->offset
+                                 : s->offset + world_written(w, s),
+        .up_s = (w->now - s->since) / 1000,
+        .restarts_a_vote = w->valkey,
+        .master_ip = WORLD_IP,
+        .master_port = (uint16_t)(m != NULL ? FIRST_PORT + s->master : 0),
+        .needs_replicas = s->settings.min_replicas > 0,
+        .has_settings = o->with_settings,
+        .settings = s->settings,
+    };
+}
+
+static bool is_closed(const struct world *w, const struct server *s)
+{
+    return s->rejects || (!s->up && w->now - s->since >= s->closing);
+}
+
+static void try_ports(struct world *w, const struct occurrence *o)
+{
+    const struct server *s = &w->servers[o->node];
+    struct lane *l = &w->guards[o->guard].lanes[o->node];
+    struct hs_guard_event e = {.type = HS_GUARD_EV_TRIED, .tried = HS_GUARD_ACCEPTED};
+    if (s->unplugged) {
+        if (w->now < l->trying)
+            return;
+        l->trying = w->now + TRY_MS;
+        e.tried = HS_GUARD_UNANSWERED;
+    } else if (is_closed(w, s)) {
+        e.tried = s->has_proxy ? HS_GUARD_CLOSED : HS_GUARD_REFUSED;
+    }
+    for (int port = 0; port < 2; port++, e.bus = true)
+        world_hear(w, o->guard, o->node, e, s->unplugged ? TRY_MS : world_delay(w));
+}
+
 /* What a guard sent has come to the server. */
 void world_arrives(struct world *w, struct occurrence *o)
 {
     struct server *s = &w->servers[o->node];
-    struct hs_guard_event e = {.type = HS_GUARD_EV_ALIVE};
     struct lane *l = &w->guards[o->guard].lanes[o->node];
-    if (s->unplugged && o->action == HS_GUARD_ACT_TRY && w->now >= l->trying) {
-        l->trying = w->now + TRY_MS;
-        e.type = HS_GUARD_EV_TRIED;
-        e.tried = HS_GUARD_UNANSWERED;
-        world_hear(w, o->guard, o->node, e, TRY_MS);
-        e.bus = true;
-        world_hear(w, o->guard, o->node, e, TRY_MS);
-    }
-    if (s->unplugged)
-        return;
-    bool refuses = s->rejects || (!s->up && w->now - s->since >= s->closing);
+    struct occurrence back = {.what = HEARD, .guard = o->guard, .node = o->node};
     if (o->action == HS_GUARD_ACT_TRY) {
-        e.type = HS_GUARD_EV_TRIED;
-        e.tried = refuses ? HS_GUARD_REFUSED : HS_GUARD_ACCEPTED;
-        world_hear(w, o->guard, o->node, e, world_delay(w));
-        e.bus = true;
-        world_hear(w, o->guard, o->node, e, world_delay(w));
+        try_ports(w, o);
         return;
     }
-    if (refuses || !s->up || !w->guards[o->guard].lanes[o->node].asks)
+    if (s->unplugged || s->rejects || !s->up)
+        return;
+    if (o->reconnect)
+        *l = (struct lane){.stands = l->stands, .asks = true};
+    if (!l->asks || l->is_orphaned)
         return;
     if (w->now < s->paused) {
         world_push(w, *o, s->paused - w->now);
         return;
     }
-    if (o->action == HS_GUARD_ACT_ORDER)
-        world_order(w, o->guard, o->node);
-    struct occurrence back = {.what = HEARD, .guard = o->guard, .node = o->node, .event = e};
-    if (o->action == HS_GUARD_ACT_INFO || o->action == HS_GUARD_ACT_DATA) {
-        bool data = o->action == HS_GUARD_ACT_DATA;
-        int64_t parted = s->master < 0            ? 0
-                         : s->parted != 0         ? s->parted
-                         : !world_is_linked(w, s) ? w->servers[s->master].died
-                                                  : 0;
-        back.event.type = HS_GUARD_EV_INFO;
-        back.info = (struct hs_guard_info){
-            .is_replica = s->master >= 0,
-            .link_up = world_is_linked(w, s),
-            .is_syncing = s->parted != 0 && s->copies && w->servers[s->master].up,
-            .run = s->run,
-            .keys = data ? s->keys : -1,
-            .changes = data ? s->loaded : -1,
-            .down_s = parted != 0 && s->synced ? (w->now - parted) / 1000 : -1,
-            .heard_s = s->master >= 0 && w->servers[s->master].unplugged ? 60 : 1,
-            .was_synced = s->synced,
-            .is_hearsayd = s->is_hearsayd,
-            .offset = s->is_hearsayd ? 0 : s->offset + world_written(w, s),
-            .up_s = (w->now - s->since) / 1000,
-            .restarts_a_vote = w->valkey,
-            .master_ip = WORLD_IP,
-            .master_port = (uint16_t)(s->master >= 0 ? FIRST_PORT + s->master : 0),
-        };
+    back.event.type = HS_GUARD_EV_ALIVE;
+    if (o->action == HS_GUARD_ACT_ORDER) {
+        back.event = (struct hs_guard_event){.type = HS_GUARD_EV_ORDERED, .ok = !s->refuses_orders};
+        if (!s->refuses_orders)
+            world_order(w, o->guard, o->node);
+    } else if (o->action == HS_GUARD_ACT_INFO || o->action == HS_GUARD_ACT_DATA) {
+        back.event.type = s->denies ? HS_GUARD_EV_DENIED : HS_GUARD_EV_INFO;
+        back.info = info_of(w, s, o);
     }
     world_push(w, back, world_delay(w));
 }

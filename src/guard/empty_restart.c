@@ -1,0 +1,149 @@
+/* empty_restart.c - a master that restarted without its data.
+ *
+ * A supervisor often restarts a crashed master before any failover. If the master comes back empty
+ * or with an old snapshot, its replicas discard their data and copy from it, by default five
+ * seconds later. Until then a promotion saves the data.
+ *
+ * A changed run ID proves the crash. Any doubt favours the master: it must not have taken a write
+ * since it started, and the replica must have followed the old process to its end.
+ */
+#include "guard_int.h"
+
+enum {
+    /* A close can be seen late by GUARD_INVESTIGATE_MS, and INFO counts whole seconds. */
+    PARTED_MS = GUARD_INVESTIGATE_MS + 1000,
+    LOADING_PROBE_MS = 50,
+    GIVE_UP_MS = 60000, /* after this long a master may stay empty */
+};
+
+void guard_suspect_restart(struct hs_guard *g, hs_ix ix)
+{
+    struct node *n = guard_node(g, ix, HS_GUARD_MASTER);
+    if (n == NULL || !n->master.is_restart_pending || n->report.data_at == NEVER || is_restarted(n))
+        return;
+    bool saw_close = g->now - n->master.closed_at < GUARD_INVESTIGATE_MS;
+    guard_dismiss(g, ix);
+    guard_suspect_enter(g, ix, SUSPECT_RESTARTED);
+    n->master.is_idle_closed = false; /* the restart explains the close */
+    if (saw_close)
+        n->suspect.began_at = n->master.closed_at;
+}
+
+/* A full or partial sync gives the replica the replication ID of the new process. */
+static bool has_other_history(const struct hs_guard_info *m, const struct hs_guard_info *r)
+{
+    return m->history != 0 && r->history != 0 && m->history != r->history;
+}
+
+/* Redis 7 and Valkey restore the offset from a snapshot. A snapshot with more keys than the
+ * replica has is left alone, because it may be a backup that an operator is restoring. */
+static bool has_more_data(const struct hs_guard_info *m, const struct hs_guard_info *r)
+{
+    if (m->keys == 0 && m->changes == 0)
+        return r->keys > 0;
+    if (!has_other_history(m, r))
+        return false;
+    if (m->offset > 0)
+        return r->offset > m->offset && r->keys >= m->keys;
+    return r->keys > later(m->keys, m->changes); /* `changes` includes keys that expired on load */
+}
+
+/* A replica that lost its link earlier may have missed a FLUSHALL. A link that is still up ends
+ * at the child of the old process. */
+static bool followed_to_the_end(const struct node *master, const struct node *replica)
+{
+    const struct hs_guard_info *i = &replica->report.info;
+    int64_t parted_at = replica->report.info_at - i->down_s * 1000;
+    if (i->link_up)
+        return has_other_history(&master->report.info, i);
+    return i->down_s >= 0 && parted_at >= master->master.exited_at - PARTED_MS &&
+           parted_at <= master->master.started_at + GUARD_INVESTIGATE_MS;
+}
+
+bool guard_has_lost_data(const struct node *master, const struct node *replica)
+{
+    const struct report *r = &replica->report;
+    return replica->replica.has_copy && r->data_at >= master->suspect.began_at &&
+           !r->info.is_syncing && has_more_data(&master->report.info, &r->info) &&
+           followed_to_the_end(master, replica);
+}
+
+enum comparison {
+    DATA_PENDING,  /* replies are missing */
+    DATA_INTACT,   /* no replica has more than the master */
+    DATA_UNUSABLE, /* a replica has more, but cannot be trusted or is already syncing */
+    DATA_LOST,     /* a replica has what the master lost */
+};
+
+static enum comparison compare(const struct hs_guard *g, const struct node *master)
+{
+    int64_t round_at = master->suspect.round_at;
+    bool is_missing = false, is_lost = false, has_more = false;
+    if (master->report.data_at < round_at || master->report.info.is_loading)
+        return DATA_PENDING;
+    for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
+        const struct node *r = &g->nodes[ix];
+        if (guard_has_moved(g, r))
+            continue;
+        if (r->report.data_at < round_at) {
+            is_missing = true;
+            continue;
+        }
+        is_lost |= guard_has_lost_data(master, r);
+        has_more |= has_more_data(&master->report.info, &r->report.info);
+    }
+    if (is_lost && (!is_missing || g->now - round_at >= GUARD_REPLY_MS))
+        return DATA_LOST;
+    if (is_missing)
+        return DATA_PENDING;
+    return has_more ? DATA_UNUSABLE : DATA_INTACT;
+}
+
+/* The master keeps its slots. `why` is reported unless it is HS_GUARD_FREE. */
+static void accept_restart(struct hs_guard *g, hs_ix ix, enum hs_guard_hold why)
+{
+    if (why != HS_GUARD_FREE)
+        guard_report_hold(g, ix, why);
+    g->nodes[ix].master.is_restart_pending = false;
+    guard_acquit(g, ix);
+}
+
+static bool is_overdue(const struct hs_guard *g, const struct node *n)
+{
+    if (n->suspect.confirmed_at == NEVER)
+        return g->now - n->suspect.round_at > GUARD_INVESTIGATE_MS;
+    return g->now - n->master.started_at > GIVE_UP_MS;
+}
+
+void guard_investigate_restart(struct hs_guard *g, hs_ix ix)
+{
+    struct node *n = &g->nodes[ix];
+    struct suspect *s = &n->suspect;
+    const struct hs_guard_info *m = &n->report.info;
+    if (g->failover.state == FAILOVER_PROMOTING && g->failover.master == ix)
+        return;
+    if (m->is_loading && n->report.data_at > s->round_at) { /* the comparison starts afterwards */
+        s->round_at = n->report.data_at;
+        s->next_probe_at = g->now + LOADING_PROBE_MS;
+    }
+    enum comparison data = compare(g, n);
+    if (m->is_replica) { /* another guard was faster */
+        accept_restart(g, ix, HS_GUARD_FREE);
+    } else if (m->writes > 0 && !m->is_loading) {
+        accept_restart(g, ix, HS_GUARD_IS_ALIVE);
+    } else if (data == DATA_INTACT) {
+        accept_restart(g, ix, is_proven(n) ? HS_GUARD_SYNCING : HS_GUARD_FREE);
+    } else if (guard_is_paused(g) && m->keys > 0) { /* a restore must outlast the pause */
+        accept_restart(g, ix, HS_GUARD_PAUSED);
+    } else if (is_overdue(g, n)) {
+        accept_restart(g, ix, data == DATA_PENDING ? HS_GUARD_NO_ANSWER : HS_GUARD_SYNCING);
+    } else {
+        if (data == DATA_LOST && s->confirmed_at == NEVER && !is_stalled(g))
+            guard_confirm(g, ix);
+        if (g->now >= s->next_probe_at && has_room(g, 1)) {
+            guard_act(g, HS_GUARD_ACT_DATA, ix);
+            guard_poll_replicas(g, ix, HS_GUARD_ACT_DATA);
+        }
+        wake_at(g, s->next_probe_at);
+    }
+}

@@ -1,0 +1,276 @@
+/* evidence.c - whether a master's process has exited.
+ *
+ * Three facts together prove it:
+ *   1. The idle connection closed. Nothing is ever sent on it, so it survives a firewall that
+ *      resets traffic, but not the process.
+ *   2. Both ports rejected two connection attempts in a row.
+ *   3. No replica that answers still has its link to the master.
+ *
+ * If the attempts time out, or a proxy accepts and closes them, a replica must confirm that its
+ * link is down. Silence alone counts only with guard-silent-after or a fence script. A master that
+ * keeps a new connection open is busy, not dead.
+ */
+#include "guard_int.h"
+
+enum {
+    ATTEMPTS = 2,       /* consecutive failures per port */
+    ACCEPTING_MS = 100, /* ports that accept for this long belong to a running process */
+    IN_FLIGHT_MS = 500, /* a reply this soon after a close may predate the exit */
+};
+
+/* Says once per outage why the guard leaves a master that does not answer to the servers. */
+static void report_outage(struct hs_guard *g, hs_ix ix, enum hs_guard_hold why)
+{
+    struct node *n = &g->nodes[ix];
+    if (n->master.is_outage_reported || n->is_failed || n->contact == CONTACT_UP ||
+        g->now - n->answered_at < GUARD_INVESTIGATE_MS)
+        return;
+    n->master.is_outage_reported = true;
+    guard_report_hold(g, ix, why);
+}
+
+static void on_sign_of_life(struct hs_guard *g, hs_ix ix)
+{
+    struct node *n = &g->nodes[ix];
+    if (!is_suspect(n) || is_restarted(n))
+        return;
+    if (n->suspect.state != SUSPECT_UNRESPONSIVE)
+        n->returned_at = g->now;
+    else if (n->contact == CONTACT_QUIET)
+        report_outage(g, ix, HS_GUARD_BUSY);
+    guard_acquit(g, ix);
+}
+
+static void on_accepted(struct hs_guard *g, hs_ix ix)
+{
+    struct suspect *s = &g->nodes[ix].suspect;
+    memset(s->ports, 0, sizeof(s->ports));
+    if (s->accepting_at == NEVER)
+        s->accepting_at = g->now;
+    if (g->now - s->accepting_at >= ACCEPTING_MS)
+        on_sign_of_life(g, ix);
+}
+
+static uint8_t count(uint8_t n)
+{
+    return (uint8_t)(n + (n < ATTEMPTS));
+}
+
+static void on_attempt(struct hs_guard *g, hs_ix ix, enum port port, enum hs_guard_tried outcome)
+{
+    struct node *n = guard_node(g, ix, HS_GUARD_MASTER);
+    if (n == NULL)
+        return;
+    if (outcome == HS_GUARD_ACCEPTED) {
+        if (is_suspect(n))
+            on_accepted(g, ix);
+        return;
+    }
+    guard_suspect(g, ix);
+    struct attempts *a = &n->suspect.ports[port];
+    n->suspect.accepting_at = NEVER;
+    if (outcome == HS_GUARD_UNANSWERED)
+        *a = (struct attempts){.unanswered_n = count(a->unanswered_n)};
+    else
+        *a = (struct attempts){.rejected_n = count(a->rejected_n),
+                               .was_closed = outcome == HS_GUARD_CLOSED};
+}
+
+/* A reply that is read after a stall has an unknown age. */
+static void on_reply(struct hs_guard *g, hs_ix ix)
+{
+    struct node *n = &g->nodes[ix];
+    if (n->contact == CONTACT_DOWN)
+        n->returned_at = g->now;
+    n->contact = CONTACT_UP;
+    n->answered_at = g->now;
+    n->master.is_outage_reported = false;
+    if (!is_stalled(g)) {
+        n->alive_at = g->now;
+        n->master.is_idle_closed &= g->now - n->master.closed_at < IN_FLIGHT_MS;
+    }
+    if (n->master.is_idle_closed)
+        return;
+    on_sign_of_life(g, ix);
+    if (!is_suspect(n))
+        n->crashed_at = NEVER;
+}
+
+static void on_idle_closed(struct hs_guard *g, hs_ix ix)
+{
+    struct node *n = guard_node(g, ix, HS_GUARD_MASTER);
+    if (n == NULL)
+        return;
+    /* Either the new process died too, or the old one's child has exited. Ask again. */
+    if (is_restarted(n))
+        guard_dismiss(g, ix);
+    n->report.data_at = NEVER;
+    n->master.is_idle_closed = true;
+    n->master.closed_at = g->last_close_at = g->next_ping_at = g->now;
+    if (!is_stalled(g)) /* the process ran until now, even if it did not answer */
+        n->alive_at = g->now;
+    if (!is_disconnected(n))
+        guard_suspect_enter(g, ix, is_proven(n) ? SUSPECT_CRASHED : SUSPECT_DISCONNECTED);
+    n->suspect.round_at = n->suspect.next_probe_at = g->now;
+}
+
+static void on_idle_established(struct hs_guard *g, hs_ix ix)
+{
+    struct node *n = &g->nodes[ix];
+    n->master.is_idle_closed = false;
+    on_sign_of_life(g, ix);
+    if (!is_suspect(n))
+        n->crashed_at = NEVER;
+}
+
+static void on_command_closed(struct hs_guard *g, hs_ix ix)
+{
+    struct peer *p = guard_peer(g, ix);
+    if (p != NULL)
+        p->up = false;
+    if (is_restarted(&g->nodes[ix])) /* it may be too young to have an idle connection */
+        on_idle_closed(g, ix);
+    guard_suspect(g, ix);
+    g->nodes[ix].contact = CONTACT_DOWN;
+}
+
+void guard_connection_event(struct hs_guard *g, const struct hs_guard_event *e)
+{
+    HS_ASSERT(e->node < g->nodes_n);
+    struct node *n = &g->nodes[e->node];
+    switch (e->type) {
+    case HS_GUARD_EV_STANDS:
+        on_idle_established(g, e->node);
+        break;
+    case HS_GUARD_EV_ENDED:
+        on_idle_closed(g, e->node);
+        break;
+    case HS_GUARD_EV_LOST:
+        on_command_closed(g, e->node);
+        break;
+    case HS_GUARD_EV_TRIED:
+        on_attempt(g, e->node, e->bus ? PORT_BUS : PORT_CLIENT, e->tried);
+        break;
+    case HS_GUARD_EV_INFO:
+        if (n->contact == CONTACT_DOWN) /* before the uptime, which may correct returned_at */
+            on_reply(g, e->node);
+        guard_record_info(g, e->node, e->info);
+        guard_suspect_restart(g, e->node);
+        on_reply(g, e->node);
+        break;
+    case HS_GUARD_EV_DENIED:
+        n->report.is_denied = true;
+        on_reply(g, e->node);
+        break;
+    case HS_GUARD_EV_QUIET:
+        if (n->contact == CONTACT_UP)
+            n->contact = CONTACT_QUIET;
+        if (!n->is_failed) /* otherwise the servers are already handling it */
+            guard_suspect(g, e->node);
+        break;
+    case HS_GUARD_EV_FENCED:
+        n->suspect.fence.is_host_off = e->ok && is_suspect(n);
+        break;
+    default:
+        on_reply(g, e->node);
+    }
+}
+
+/* What the replicas have reported in this round about their links to the master. */
+enum links { LINKS_PENDING, LINKS_UNKNOWN, LINKS_DOWN, LINKS_UP };
+
+static enum links replica_links(const struct hs_guard *g, const struct node *n)
+{
+    const struct suspect *s = &n->suspect;
+    enum links links = LINKS_UNKNOWN;
+    for (hs_ix ix = n->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
+        const struct node *r = &g->nodes[ix];
+        const struct hs_guard_info *i = &r->report.info;
+        if (r->report.is_denied || guard_has_moved(g, r))
+            continue;
+        if (r->report.info_at < s->round_at) {
+            if (r->contact != CONTACT_DOWN && g->now - s->round_at < GUARD_REPLY_MS)
+                return LINKS_PENDING;
+            continue;
+        }
+        /* The link to a silent host stays up until repl-timeout, so only traffic counts. */
+        bool hears = is_disconnected(n) || i->heard_s < 0 ||
+                     r->report.info_at - (i->heard_s + 1) * 1000 > s->began_at;
+        if (i->is_replica && i->link_up && hears)
+            return LINKS_UP;
+        links = LINKS_DOWN;
+    }
+    return links;
+}
+
+static bool has_failed(const struct attempts *a)
+{
+    return a->rejected_n == ATTEMPTS || a->unanswered_n == ATTEMPTS;
+}
+
+static bool is_refused(const struct attempts *a)
+{
+    return a->rejected_n == ATTEMPTS && !a->was_closed;
+}
+
+bool guard_is_silent(const struct node *master)
+{
+    const struct attempts *ports = master->suspect.ports;
+    return ports[PORT_CLIENT].unanswered_n == ATTEMPTS && ports[PORT_BUS].unanswered_n == ATTEMPTS;
+}
+
+static bool is_evidence_complete(const struct hs_guard *g, const struct node *n)
+{
+    const struct suspect *s = &n->suspect;
+    const struct attempts *client = &s->ports[PORT_CLIENT], *bus = &s->ports[PORT_BUS];
+    if (!has_failed(client) || !has_failed(bus))
+        return false;
+    enum links links = replica_links(g, n);
+    if (links == LINKS_PENDING || links == LINKS_UP)
+        return false;
+    if (is_disconnected(n))
+        return links == LINKS_DOWN || (is_refused(client) && is_refused(bus));
+    return s->fence.is_host_off || (g->conf.silent_after_ms != 0 && guard_is_silent(n) &&
+                                    g->now - s->began_at >= g->conf.silent_after_ms);
+}
+
+/* Silence is investigated for as long as a setting or a script could turn it into proof. */
+static int64_t patience_ms(const struct hs_guard *g, const struct node *n)
+{
+    int64_t extra_ms = g->conf.has_fence ? g->node_timeout_ms : g->conf.silent_after_ms;
+    return GUARD_INVESTIGATE_MS + (guard_is_silent(n) ? extra_ms : 0);
+}
+
+/* Ports that accept again may belong to a new process, which only its run ID can show. The old
+ * command connection does not help: the child of a master that was saving keeps it open. */
+static void probe(struct hs_guard *g, hs_ix ix)
+{
+    const struct node *n = &g->nodes[ix];
+    bool may_be_new =
+        n->suspect.accepting_at != NEVER && (is_disconnected(n) || n->contact == CONTACT_DOWN);
+    guard_act(g, HS_GUARD_ACT_TRY, ix);
+    if (may_be_new || n->master.is_restart_pending)
+        guard_act(g, HS_GUARD_ACT_DATA, ix)->reconnect = may_be_new;
+    guard_poll_replicas(g, ix, HS_GUARD_ACT_INFO);
+}
+
+void guard_investigate_crash(struct hs_guard *g, hs_ix ix)
+{
+    struct node *n = &g->nodes[ix];
+    struct suspect *s = &n->suspect;
+    if (s->confirmed_at == NEVER && !is_stalled(g) && is_evidence_complete(g, n))
+        guard_confirm(g, ix);
+    if (s->confirmed_at == NEVER && is_disconnected(n)) {
+        if (g->now - s->round_at > GUARD_INVESTIGATE_MS)
+            guard_report_hold(g, ix, HS_GUARD_UNSURE);
+    } else if (s->confirmed_at == NEVER && g->now - s->round_at > patience_ms(g, n)) {
+        report_outage(g, ix, guard_is_silent(n) ? HS_GUARD_SILENT : HS_GUARD_UNSURE);
+        guard_dismiss(g, ix);
+        return;
+    }
+    if (guard_is_silent(n) && replica_links(g, n) != LINKS_UP)
+        guard_fence(g, ix);
+    if (g->now >= s->next_probe_at && has_room(g, 2))
+        probe(g, ix);
+    wake_at(g, s->next_probe_at);
+}

@@ -1,0 +1,194 @@
+/* server.c - what servers report about themselves, and which masters can vote.
+ */
+#include "guard_int.h"
+
+enum {
+    VOTER_START_MS = 2000,  /* a restarted master does not vote for this long */
+    VOTER_SILENT_MS = 1000, /* during an investigation, an older reply does not count */
+    VOTER_PING_MS = 300,
+    CLUSTERDOWN_MS = 25000, /* the error counter is read every ten seconds */
+};
+
+static bool has_address(const struct node *n, const struct hs_guard_info *i)
+{
+    return (n->is.port == i->master_port || n->is.tls_port == i->master_port) &&
+           strcmp(n->is.ip, i->master_ip) == 0;
+}
+
+static bool names_its_master(const struct hs_guard *g, const struct node *replica)
+{
+    return replica->is.master != HS_NIL &&
+           has_address(&g->nodes[replica->is.master], &replica->report.info);
+}
+
+bool guard_is_linked(const struct hs_guard *g, const struct node *replica)
+{
+    return replica->report.info_at != NEVER && replica->report.info.link_up &&
+           names_its_master(g, replica);
+}
+
+/* An unknown address may be the replica's own route to its master, as behind NAT. */
+bool guard_has_moved(const struct hs_guard *g, const struct node *replica)
+{
+    const struct hs_guard_info *i = &replica->report.info;
+    if (i->master_port == 0 || replica->is.master == HS_NIL || names_its_master(g, replica))
+        return false;
+    for (hs_ix ix = 0; ix < g->nodes_n; ix++)
+        if (has_address(&g->nodes[ix], i))
+            return true;
+    return false;
+}
+
+void guard_update_node_timeout(struct hs_guard *g)
+{
+    int64_t longest = 0;
+    for (hs_ix ix = 0; ix < g->nodes_n; ix++)
+        longest = later(longest, g->nodes[ix].report.settings.node_timeout_ms);
+    g->node_timeout_ms = longest != 0 ? longest : g->conf.node_timeout_ms;
+}
+
+static void record_settings(struct hs_guard *g, struct node *n, const struct hs_guard_settings *s)
+{
+    bool has_new_timeout = s->node_timeout_ms != n->report.settings.node_timeout_ms;
+    n->report.settings = *s;
+    n->report.settings_at = g->now;
+    n->replica.no_failover = s->knows_no_failover ? s->no_failover : n->is.nofailover;
+    if (has_new_timeout)
+        guard_update_node_timeout(g);
+}
+
+/* The offset starts again in a new process, and may fall after a spell as a replica. */
+static void sample_offset(const struct hs_guard *g, struct master_role *m, int64_t offset,
+                          bool is_new_process)
+{
+    if (offset < m->offset || is_new_process)
+        m->offset = 0;
+    else if (g->now - m->offset_at < GUARD_LAG_MS)
+        return;
+    m->due_offset = m->offset;
+    m->offset = offset;
+    m->offset_at = g->now;
+}
+
+static void record_downs(const struct hs_guard *g, struct report *r, int64_t downs)
+{
+    if (downs < 0)
+        return;
+    if (r->downs >= 0 && downs > r->downs)
+        r->refused_at = g->now;
+    r->downs = downs;
+}
+
+/* A replica that turns to an address outside the view may follow a node that is new to the
+ * cluster. Its data counts again only after its link has come up. */
+static void record_link(const struct hs_guard *g, struct node *n, const struct hs_guard_info *old)
+{
+    const struct hs_guard_info *i = &n->report.info;
+    bool is_redirected =
+        old->master_port != 0 && i->master_port != 0 &&
+        (old->master_port != i->master_port || strcmp(old->master_ip, i->master_ip) != 0);
+    if (is_redirected && !names_its_master(g, n) && !guard_has_moved(g, n))
+        n->replica.has_copy = false;
+    n->replica.has_copy |= i->link_up && !guard_has_moved(g, n);
+    n->replica.was_syncing = !i->link_up && (n->replica.was_syncing || i->is_syncing);
+}
+
+void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info *info)
+{
+    struct node *n = &g->nodes[ix];
+    struct report *r = &n->report;
+    struct hs_guard_info old = r->info;
+    bool is_new_process = old.run != 0 && info->run != 0 && info->run != old.run;
+    if (is_new_process) {
+        n->master.is_restart_pending = true;
+        n->master.exited_at = later(r->info_at, n->master.closed_at);
+        n->master.started_at = n->returned_at = g->now;
+        r->data_at = NEVER;
+    }
+    if (info->up_s * 1000 >= VOTER_START_MS)
+        n->returned_at = NEVER;
+    r->info = *info;
+    r->info_at = g->now;
+    r->is_denied = false;
+    if (info->keys >= 0 && info->changes >= 0) {
+        r->data_at = g->now;
+    } else {
+        r->info.keys = old.keys;
+        r->info.changes = old.changes;
+        r->info.writes = old.writes;
+        r->info.is_loading = old.is_loading;
+    }
+    if (info->has_settings)
+        record_settings(g, n, &info->settings);
+    record_downs(g, r, info->downs);
+    record_link(g, n, &old);
+    sample_offset(g, &n->master, info->offset, is_new_process);
+}
+
+bool hs_guard_refuses(const struct hs_guard *g, hs_ix ix)
+{
+    HS_ASSERT(ix < g->nodes_n);
+    return g->now - g->nodes[ix].report.refused_at < CLUSTERDOWN_MS;
+}
+
+bool hs_guard_answers(const struct hs_guard *g, hs_ix ix)
+{
+    HS_ASSERT(ix < g->nodes_n);
+    return g->nodes[ix].contact == CONTACT_UP;
+}
+
+/* ---- voters ---- */
+
+/* A master that lost its data still votes. */
+static bool is_running(const struct node *n)
+{
+    return !is_suspect(n) || is_restarted(n);
+}
+
+/* Masters often die together, so only a reply since the latest crash shows that one can vote. */
+static bool can_vote(const struct hs_guard *g, const struct node *n)
+{
+    if (!is_running(n) || n->contact != CONTACT_UP || n->is_failed ||
+        g->now - n->returned_at < VOTER_START_MS)
+        return false;
+    return g->suspects_n == 0 ||
+           (n->answered_at >= g->last_close_at && g->now - n->answered_at <= VOTER_SILENT_MS);
+}
+
+uint32_t guard_voters(const struct hs_guard *g, uint32_t *up)
+{
+    uint32_t n = 0;
+    *up = 0;
+    for (hs_ix ix = 0; ix < g->nodes_n; ix++) {
+        if (g->nodes[ix].is.kind != HS_GUARD_MASTER)
+            continue;
+        n++;
+        *up += can_vote(g, &g->nodes[ix]);
+    }
+    return n;
+}
+
+bool guard_has_voters(const struct hs_guard *g)
+{
+    uint32_t up, all = guard_voters(g, &up);
+    return up > all / 2;
+}
+
+/* A large cluster takes several steps per round. */
+void guard_ping_voters(struct hs_guard *g)
+{
+    if (g->suspects_n == 0)
+        return;
+    if (g->ping_cursor == HS_NIL && g->now >= g->next_ping_at) {
+        g->next_ping_at = g->now + VOTER_PING_MS;
+        g->ping_cursor = 0;
+    }
+    while (g->ping_cursor < g->nodes_n && has_room(g, GUARD_FAILOVER_ROOM + 1)) {
+        hs_ix ix = g->ping_cursor++;
+        if (g->nodes[ix].is.kind == HS_GUARD_MASTER && is_running(&g->nodes[ix]))
+            guard_act(g, HS_GUARD_ACT_PING, ix);
+    }
+    if (g->ping_cursor >= g->nodes_n)
+        g->ping_cursor = HS_NIL;
+    wake_at(g, g->ping_cursor == HS_NIL ? g->next_ping_at : g->now);
+}
