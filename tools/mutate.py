@@ -8,6 +8,8 @@ traces, days that once failed, and some more. A mutant that no test notices is p
 test is missing, or the change makes no difference. tests/mutants.txt has those that were looked
 at, with the reason; in a file of which it has any, a survivor that it does not know is a failure.
 
+With --module guard it changes src/guard instead, and runs the tests check_guard_*.
+
 Notes and counters are left alone: nothing depends on them. The sample is drawn
 with a fixed seed, so that two runs compare.
 """
@@ -69,33 +71,37 @@ def mutants(path):
 class Bench:
     """Everything built once, but for the file of the mutant and the library it is in."""
 
-    def __init__(self, root, work):
+    def __init__(self, root, work, module):
         self.root, self.work = root, work
         work.mkdir(parents=True, exist_ok=True)
         self.includes = [f"-I{root}/{d}" for d in
-                         ("include", "src/core", "src/base", "src/wire", "src/resp", "src/sim",
+                         ("include", f"src/{module}", "src/base", "src/wire", "src/resp", "src/sim",
                           "src/page",
-                          "tools/sim", "tests", "tests/unit/core")]
-        self.core = {p: self.compile(p) for p in sorted(root.glob("src/core/*.c"))}
+                          "tools/sim", "tests", f"tests/unit/{module}")]
+        self.core = {p: self.compile(p) for p in sorted(root.glob(f"src/{module}/*.c"))}
         self.library = work / "libmutant.so"
         self.link(["-shared"], self.core.values(), self.library)
         rooms = [p for r in ("base", "wire", "resp", "topo")
                  for p in sorted(root.glob(f"src/{r}/*.c"))]
         rooms = [self.compile(p) for p in rooms]
-        others = [self.compile(p) for p in sorted(root.glob("tests/unit/core/core_*.c"))]
+        others = [self.compile(p) for p in sorted(root.glob(f"tests/unit/{module}/{module}_*.c"))]
         self.tests = {}  # name: command
-        for p in sorted(root.glob("tests/unit/core/check_core_*.c")):
+        for p in sorted(root.glob(f"tests/unit/{module}/check_{module}_*.c")):
             self.tests[p.stem] = [work / p.stem]
             self.program(work / p.stem, [self.compile(p), *others, *rooms])
-        sim = work / "hearsay-sim"
+        if module == "core":
+            self.add_simulator(rooms)
+        self.kills = dict.fromkeys(self.tests, 0)
+        self.cost_s = {}
+
+    def add_simulator(self, rooms):
+        root, sim = self.root, self.work / "hearsay-sim"
         parts = [p for d in ("src/sim/*.c", "src/page/*.c", "tools/sim/*.c")
                  for p in sorted(root.glob(d))]
         self.program(sim, [*map(self.compile, parts), *rooms])
         self.tests["sim_golden"] = ["sh", root / "tests/sim/golden.sh", sim]
         self.tests["sim_seeds"] = [sim, "--seeds", root / "tests/sim/seeds.txt", "--whole"]
         self.tests["sim_days"] = [sim, "--many", "20", "--whole", "--jobs", "1"]
-        self.kills = dict.fromkeys(self.tests, 0)
-        self.cost_s = {}
 
     def compile(self, path, out=None):
         """The object of a source file, or None if it does not compile."""
@@ -151,22 +157,24 @@ class Bench:
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
     parser.add_argument("root", type=Path)
-    parser.add_argument("files", nargs="*", help="names of files in src/core; default: all")
+    parser.add_argument("files", nargs="*", help="names of the module's files; default: all")
+    parser.add_argument("--module", choices=("core", "guard"), default="core")
     parser.add_argument("-n", type=int, default=300, help="how many to draw (default 300)")
     parser.add_argument("--seed", type=int, default=1)
     args = parser.parse_args()
     root = args.root.resolve()
-    paths = [root / "src/core" / Path(f).name for f in args.files]
-    paths = paths or [p for p in sorted(root.glob("src/core/*.c")) if p.stem not in ("check",)]
+    source = root / "src" / args.module
+    paths = [source / Path(f).name for f in args.files]
+    paths = paths or [p for p in sorted(source.glob("*.c")) if p.stem not in ("check",)]
     found = [m for p in paths for m in mutants(p)]
     drawn = random.Random(args.seed).sample(found, min(args.n, len(found)))
-    bench = Bench(root, root / "build-mutate")
+    bench = Bench(root, root / "build-mutate" / args.module, args.module)
     failing = bench.try_out()
     if failing is not None:
         sys.exit(f"{failing} fails without any mutant: repair that first")
-    known = known_to_live(root / "tests/mutants.txt")
+    known = known_to_live(root / "tests/mutants.txt") if args.module == "core" else set()
     gone_through = {name.partition(":")[0] for name in known}
-    old = {name for name in known if root / "src/core" / name.partition(":")[0] in paths}
+    old = {name for name in known if source / name.partition(":")[0] in paths}
     old -= {name for _, _, name, _ in found}
     for name in sorted(old):
         print(f"tests/mutants.txt has {name}, which is no mutant any more", flush=True)

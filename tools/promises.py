@@ -5,6 +5,9 @@ Each patch of tests/promises takes away what keeps one of them, and says on its 
 what hearsay-sim is told to do, and on its `says:` line what it says then. That run has to
 pass with the core as it is, and to fail with the patch, in these words. And there is no
 checker in src/sim that none of them makes speak.
+
+The patches named guard-* seed bugs into src/guard. Their `run:` line gives the first seed and the
+number of random scenarios for the guard's model test.
 """
 import argparse
 import re
@@ -25,18 +28,22 @@ NO_CHECKERS = ("story", "command", "faults", "network_rules")  # they say what i
 class Simulator:
     """Built once; with a patch only the files that it changes are compiled."""
 
+    module = "core"  # the one that patches change
+    rooms = ROOMS
+    drivers = ("tools/sim/hearsay-sim.c", "tools/sim/sim_*.c")
+
     def __init__(self, root, work, pool):
         self.root, self.work = root, work
-        sources = [p for room in ROOMS for p in root.glob(f"src/{room}/*.c")]
-        sources += [root / "tools/sim/hearsay-sim.c", *root.glob("tools/sim/sim_*.c")]
+        sources = [p for room in self.rooms for p in root.glob(f"src/{room}/*.c")]
+        sources += [p for pattern in self.drivers for p in root.glob(pattern)]
         shutil.rmtree(work, ignore_errors=True)
-        work.mkdir()
+        work.mkdir(parents=True)
         self.objects = dict(zip(sources, pool.map(lambda p: self.compile(p, work), sources)))
         self.whole = self.link(self.objects, work)
 
     def compile(self, path, out):
         made = out / f"{path.parent.name}_{path.stem}.o"
-        places = ["include", "tools/sim", *(f"src/{room}" for room in ROOMS)]
+        places = ["include", "tools/sim", "tests", *(f"src/{room}" for room in self.rooms)]
         subprocess.run(["cc", *FLAGS, *(f"-I{self.root / d}" for d in places), "-c", path,
                         "-o", made], check=True)
         return made
@@ -48,16 +55,30 @@ class Simulator:
     def without(self, patch):
         """The program that a patch makes of it."""
         here = self.work / patch.stem
-        shutil.copytree(self.root / "src/core", here / "src/core")
+        shutil.copytree(self.root / "src" / self.module, here / "src" / self.module)
         subprocess.run(["patch", "-s", "-f", "-p1", "-d", here, "-i", patch], check=True)
         changed = re.findall(r"^\+\+\+ b/(\S+)", patch.read_text(), re.MULTILINE)
         return self.link(self.objects | {self.root / name: self.compile(here / name, here)
                                          for name in changed}, here)
 
+    def command(self, program, options):
+        return [program, "--quiet", *options]
 
-def run(program, options, root):
+
+class GuardModel(Simulator):
+    """The randomized model test of the guard."""
+
+    module = "guard"
+    rooms = ("base", "wire", "resp", "topo", "guard")
+    drivers = ("tests/unit/guard/check_guard_days.c", "tests/unit/guard/guard_*.c")
+
+    def command(self, program, options):
+        return ["env", "CK_RUN_CASE=random", "CK_DEFAULT_TIMEOUT=0", *options, program]
+
+
+def run(command, root):
     """(whether it passed, what it said)"""
-    done = subprocess.run(["timeout", str(RUN_S), program, "--quiet", *options], cwd=root,
+    done = subprocess.run(["timeout", str(RUN_S), *command], cwd=root,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     return done.returncode == 0, done.stdout
 
@@ -66,14 +87,14 @@ def fault(sim, patch, heard):
     """What is wrong with a promise's proof; None if nothing is. What was said goes to heard."""
     head = dict(re.findall(r"^(run|says): (.*)$", patch.read_text(), re.MULTILINE))
     options = shlex.split(head["run"])
-    passed, said = run(sim.whole, options, sim.root)
+    passed, said = run(sim.command(sim.whole, options), sim.root)
     if not passed:
         return f"fails with the promise kept: {said}"
     try:
         program = sim.without(patch)
     except subprocess.CalledProcessError:
         return "the patch does not fit the code any more (above)"
-    passed, said = run(program, options, sim.root)
+    passed, said = run(sim.command(program, options), sim.root)
     heard.append(said)
     if passed:
         return "nothing fails without it"
@@ -102,8 +123,11 @@ def main():
     passed = failed = 0
     heard = []
     with ThreadPool() as pool:
-        sim = Simulator(root, root / "build-promises", pool)
-        for patch, why in zip(patches, pool.imap(lambda p: fault(sim, p, heard), patches)):
+        kinds = {p: GuardModel if p.stem.startswith("guard-") else Simulator for p in patches}
+        built = {kind: kind(root, root / "build-promises" / kind.module, pool)
+                 for kind in set(kinds.values())}
+        faults = pool.imap(lambda p: fault(built[kinds[p]], p, heard), patches)
+        for patch, why in zip(patches, faults):
             passed += why is None
             failed += why is not None
             print(f"{patch.stem}: {'seen' if why is None else 'FAILED: ' + why}", flush=True)
