@@ -1,0 +1,164 @@
+#!/usr/bin/env python3
+"""The commands of the README and the tutorial work as printed.
+
+The `sh` blocks of a page run in order in one shell, in a private network namespace. Every command
+must succeed. A `text` block shows output of the `sh` block before it: each of its lines must appear
+in the real output, apart from numbers, IDs and column widths. "..." stands for omitted text.
+"""
+import ctypes
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import typing
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests"))
+from alone import alone  # noqa: E402
+
+BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
+PROGRAMS = ("hearsayd", "hearsayctl", "hearsay-bench")
+PAGE_TIMEOUT_S, EXIT_TIMEOUT_S = 120, 10
+PR_SET_CHILD_SUBREAPER = 36
+SEPARATOR = "=== next block ==="
+COLOUR = re.compile(r"\x1b\[[\d;]*m")
+
+# Blocks that are not run, by their first words, with the reason.
+GUARD_EXAMPLE = "hearsayd --port 7379 --monitor"
+NOT_RUN = {
+    "tools/dev demo": "it rebuilds the tree and starts this test; the nightly job runs it",
+    GUARD_EXAMPLE: "it needs three hosts; its options are checked, and the tutorial runs guards",
+}
+
+
+class Block(typing.NamedTuple):
+    commands: str
+    shown: list[str]
+
+
+def blocks_of(text):
+    blocks = []
+    for language, body in re.findall(r"^```(\w*)\n(.*?)^```", text, re.M | re.S):
+        if language == "sh":
+            blocks.append(Block(body, []))
+        elif language == "text":
+            blocks[-1].shown.extend(line for line in body.splitlines() if line.strip())
+    return blocks
+
+
+def shape(line):
+    """A line without the parts that differ between runs."""
+    return " ".join(re.sub(r"\b[0-9a-f]{8,40}\b|\d+(?:[.,]\d+)*", "#", line).split())
+
+
+def is_shown_in(line, output):
+    pattern = ".*".join(re.escape(shape(part)) for part in line.split("..."))
+    return any(re.fullmatch(pattern, shape(real)) for real in output.splitlines())
+
+
+def running_children():
+    """This process is a subreaper, so daemons that a page started are its children."""
+    try:
+        while os.waitpid(-1, os.WNOHANG)[0] != 0:
+            pass
+    except ChildProcessError:
+        return []
+    pids = []
+    for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
+        try:
+            if int(stat.read_text().rpartition(")")[2].split()[1]) == os.getpid():
+                pids.append(int(stat.parent.name))
+        except OSError:
+            continue  # the process has exited
+    return pids
+
+
+def kill_children():
+    while pids := running_children():
+        for pid in pids:
+            os.kill(pid, signal.SIGKILL)
+            os.waitpid(pid, 0)
+
+
+class Pages(unittest.TestCase):
+    def setUp(self):
+        """Makes a stand-in for a built checkout, so that nothing is written to the real one."""
+        self.home = pathlib.Path(tempfile.mkdtemp(prefix="hearsay-")).resolve()
+        self.addCleanup(shutil.rmtree, self.home)
+        self.addCleanup(kill_children)
+        (self.home / "tools").symlink_to(ROOT / "tools")
+        (self.home / "build").mkdir()
+        for program in PROGRAMS:
+            shutil.copy(BUILD / program, self.home / "build")
+
+    def run_blocks(self, blocks):
+        """Returns the output of each block."""
+        script = f"echo; echo {SEPARATOR}\n".join(block.commands for block in blocks)
+        env = dict(os.environ, HS_BUILD=str(self.home / "build"), TMPDIR=str(self.home))
+        log = self.home / "output"
+        with log.open("w") as out:  # not a pipe, which daemons would keep open
+            try:
+                status = subprocess.run(["bash", "-eo", "pipefail", "-c", script], cwd=self.home,
+                                        env=env, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
+                                        timeout=PAGE_TIMEOUT_S, check=False).returncode
+            except subprocess.TimeoutExpired:
+                status = "timeout"
+        outputs = COLOUR.sub("", log.read_text()).split(SEPARATOR)
+        self.assertEqual(status, 0, f"in:\n{blocks[len(outputs) - 1].commands}{outputs[-1]}")
+        return outputs
+
+    def check(self, text):
+        """Runs a page, and returns all its output."""
+        blocks = [b for b in blocks_of(text) if not b.commands.startswith(tuple(NOT_RUN))]
+        outputs = self.run_blocks(blocks)
+        for block, output in zip(blocks, outputs):
+            for line in block.shown:
+                self.assertTrue(is_shown_in(line, output), f"no line {line!r} in:\n{output}")
+        deadline = time.monotonic() + EXIT_TIMEOUT_S
+        while running_children() and time.monotonic() < deadline:
+            time.sleep(0.05)
+        self.assertEqual(running_children(), [], "the page leaves processes running")
+        return "".join(outputs)
+
+    def test_the_readme(self):
+        text = (ROOT / "README.md").read_text()
+        output = self.check(text)
+        predicted = re.search(r"# FAIL within ([\d.]+ s)", text)[1]
+        self.assertRegex(output, rf"FAIL.*{re.escape(predicted)}")
+        self.assertIn("\n6390\n", output)
+
+    def test_the_tutorial(self):
+        self.check((ROOT / "docs/tutorial.md").read_text())
+
+    def test_the_guard_example_of_the_readme_has_valid_options(self):
+        blocks = blocks_of((ROOT / "README.md").read_text())
+        example = next(b.commands for b in blocks if b.commands.startswith(GUARD_EXAMPLE))
+        self.run_blocks([Block(f"build/{example.partition('#')[0]} --check-config\n", [])])
+
+    def test_every_block_listed_as_not_run_exists(self):
+        blocks = blocks_of((ROOT / "README.md").read_text())
+        for start in NOT_RUN:
+            self.assertEqual(sum(b.commands.startswith(start) for b in blocks), 1, start)
+
+    def test_a_failing_command_fails_the_page(self):
+        with self.assertRaisesRegex(AssertionError, "no-such-flag"):
+            self.check("```sh\nbuild/hearsayctl --no-such-flag\ntrue\n```\n")
+
+    def test_output_may_differ_in_numbers_but_not_in_words(self):
+        page = "```sh\necho took 12 ms in all\n```\n```text\n{}\n```\n"
+        self.check(page.format("took   7 ms ..."))
+        with self.assertRaisesRegex(AssertionError, "no line"):
+            self.check(page.format("needed 12 ms in all"))
+
+
+if __name__ == "__main__":
+    alone()
+    if ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != 0:
+        sys.exit("prctl(PR_SET_CHILD_SUBREAPER) failed")
+    unittest.main()
