@@ -8,12 +8,12 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # What stands in an expression besides metrics.
 WORDS = set("""abs and avg by clamp_max count histogram_quantile increase irate label_values le
-max min or rate sum time unless without up on ignoring""".split())
+max max_over_time min or rate sum time unless without up on ignoring""".split())
 
 
 def known():
     """Series names of docs/reference/metrics.md, and the labels they have beside those of a scrape."""
-    series, labels = set(), {"job", "instance"}
+    series, labels = set(), {"job", "instance", "namespace", "service"}
     rows = re.findall(r"^\| `([a-z_]+)(?:\{(\w+)=[^`]*\})?` \| (\w+) \|.*\| ([^|]*) \|$",
                       (ROOT / "docs/reference/metrics.md").read_text(), re.MULTILINE)
     for name, label, kind, source in rows:
@@ -30,9 +30,10 @@ def mistakes(expr):
     series, labels = known()
     found = [f"label {w}" for inside in re.findall(r"\{([^}]*)\}", expr)
              for w in re.findall(r"(\w+)\s*(?:=~|!~|!=|=)", inside) if w not in labels]
-    for group in re.findall(r"\b(?:by|without)\s*\(([^)]*)\)", expr):
+    for group in re.findall(r"\b(?:by|without|on)\s*\(([^)]*)\)", expr):
         found += [f"label {w}" for w in re.split(r",\s*", group) if w not in labels | {"le"}]
-    bare = re.sub(r"\{[^}]*\}|\[[^\]]*\]|\b(?:by|without)\s*\([^)]*\)|\"[^\"]*\"|\$\w+", " ", expr)
+    bare = re.sub(r"\{[^}]*\}|\[[^\]]*\]|\b(?:by|without|on)\s*\([^)]*\)|\"[^\"]*\"|\$\w+",
+                  " ", expr)
     bare = re.sub(r"label_values\(([^,]*),[^)]*\)", r"\1", bare)
     return found + [w for w in re.findall(r"\b[a-z_][a-z0-9_]*\b", bare)
                     if w not in series and w not in WORDS]
@@ -59,6 +60,10 @@ class Observe(unittest.TestCase):
             self.assertIn("severity", fields["labels"], name)
             self.assertRegex(fields["runbook"], r'^"[A-Z].{30,}\."$', name)
             self.assertIn("summary", fields, name)
+            self.assertNotRegex(fields["expr"], r"job\s*=", name)
+            page, _, anchor = fields["docs"].strip('"').partition("#")
+            headings = re.findall(r"^#+ (.*)$", (ROOT / page).read_text(), re.MULTILINE)
+            self.assertIn(anchor, ["", *(h.lower().replace(" ", "-") for h in headings)], name)
 
     def test_the_dashboard_asks_for_what_there_is(self):
         board = json.loads((ROOT / "deploy/grafana-dashboard.json").read_text())

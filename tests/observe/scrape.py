@@ -54,7 +54,7 @@ class Prometheus(unittest.TestCase):
         config.write_text("global: {scrape_interval: 1s, evaluation_interval: 1s}\n"
                           f"rule_files: ['{RULES}']\n"
                           "scrape_configs:\n"
-                          "  - job_name: hearsay\n"
+                          "  - job_name: any-name\n"
                           f"    static_configs: [{{targets: ['127.0.0.1:{self.metrics_port}']}}]\n",
                           encoding="utf-8")
         self.port = free_port()
@@ -101,6 +101,9 @@ class Prometheus(unittest.TestCase):
         self.assertEqual(self.node.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383), "OK")
         self.until(lambda: self.value("redis_cluster_state") == 1)
         self.until(lambda: not self.ask("alerts")["alerts"])
+        self.node.stop()
+        self.until(lambda: "HearsayNodeGone" in
+                   [a["labels"]["alertname"] for a in self.ask("alerts")["alerts"]])
 
 
 if __name__ == "__main__":
