@@ -84,6 +84,6 @@ function drawVerdict(view, shards) {
     ...guards ? [[count(guards), guards === 1 ? 'guard' : 'guards', '']] : [],
     ...isStale() ? [] : [[count(failed), 'failed', failed ? 'bad' : ''], [count(suspected), 'suspected', suspected ? 'warn' : '']],
   ].map(([n, word, mark]) => el('li', {class: mark || null}, el('b', {}, n), ` ${word}`)),
-  self && el('li', {class: 'self'}, ...view.monitor ? [`monitored by ${self.name || location.host}`] : ['seen by ', link(self.id)]));
+  self && el('li', {class: 'self'}, ...view.monitor ? [self.name ? `monitored by ${self.name}` : 'monitor mode'] : ['seen by ', link(self.id)]));
   document.title = `${tone === 'warn' && failed ? `${count(failed)} failed` : text} \u2013 hearsay${self?.name ? ` ${self.name}` : ''}`;
 }
