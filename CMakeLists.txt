@@ -52,15 +52,10 @@ endif()
 function(hs_room name)
   cmake_parse_arguments(R "" "" "USES;LIBS" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS src/${name}/*.c)
-  if(NOT sources)
-    return()
-  endif()
   add_library(hs_${name} STATIC ${sources})
   target_include_directories(hs_${name} PUBLIC include PRIVATE src/${name})
   foreach(used ${R_USES})
-    if(TARGET hs_${used})
-      target_link_libraries(hs_${name} PUBLIC hs_${used})
-    endif()
+    target_link_libraries(hs_${name} PUBLIC hs_${used})
   endforeach()
   target_link_libraries(hs_${name} PUBLIC ${R_LIBS})
 endfunction()
@@ -95,15 +90,10 @@ set_source_files_properties(src/page/files.c PROPERTIES OBJECT_DEPENDS "${page_f
 
 find_package(Threads REQUIRED)
 file(GLOB daemon_sources CONFIGURE_DEPENDS src/daemon/*.c)
-if(daemon_sources)
-  add_executable(hearsayd ${daemon_sources})
-  target_include_directories(hearsayd PRIVATE src/daemon)
-  if(TARGET hs_client)
-    target_link_libraries(hearsayd PRIVATE hs_client)
-  endif()
-  target_link_libraries(hearsayd PRIVATE hs_metrics hs_admin hs_owner hs_net hs_store hs_conf hs_core
-                                         Threads::Threads)
-endif()
+add_executable(hearsayd ${daemon_sources})
+target_include_directories(hearsayd PRIVATE src/daemon)
+target_link_libraries(hearsayd PRIVATE hs_metrics hs_admin hs_owner hs_net hs_store hs_conf hs_core
+                                       hs_client Threads::Threads)
 
 # A heartbeat passes through these rooms after a sleep, when none of their code is in a cache. In
 # hearsayd they are optimised as one, which makes that way shorter. The archives keep their plain
@@ -116,27 +106,24 @@ if(CMAKE_C_COMPILER_ID STREQUAL GNU AND NOT CMAKE_BUILD_TYPE STREQUAL Debug AND 
   add_link_options(-fno-lto)
 endif()
 
-if(EXISTS ${CMAKE_SOURCE_DIR}/tools/decode/hearsay-decode.c)
-  file(GLOB decode_sources CONFIGURE_DEPENDS tools/decode/decode_*.c)
-  add_executable(hearsay-decode tools/decode/hearsay-decode.c ${decode_sources})
-  target_include_directories(hearsay-decode PRIVATE tools/decode)
-  target_link_libraries(hearsay-decode PRIVATE hs_wire hs_resp)
-endif()
-
-if(TARGET hs_metrics) # what `tools/dev docs` runs
-  add_executable(metrics-page tools/metrics-page/metrics-page.c)
-  target_link_libraries(metrics-page PRIVATE hs_metrics)
-endif()
-
-if(EXISTS ${CMAKE_SOURCE_DIR}/tools/config-page/config-page.c)
-  add_executable(config-page tools/config-page/config-page.c)
-  target_link_libraries(config-page PRIVATE hs_conf)
-endif()
-
 file(GLOB ctl_sources CONFIGURE_DEPENDS tools/hearsayctl/*.c)
-if(ctl_sources)
-  add_executable(hearsayctl ${ctl_sources})
-  target_link_libraries(hearsayctl PRIVATE hs_client hs_page hs_store m)
+add_executable(hearsayctl ${ctl_sources})
+target_link_libraries(hearsayctl PRIVATE hs_client hs_store)
+
+file(GLOB decode_sources CONFIGURE_DEPENDS tools/decode/*.c)
+add_executable(hearsay-decode ${decode_sources})
+target_link_libraries(hearsay-decode PRIVATE hs_wire hs_resp)
+
+file(GLOB sim_sources CONFIGURE_DEPENDS tools/sim/*.c)
+add_executable(hearsay-sim ${sim_sources})
+target_link_libraries(hearsay-sim PRIVATE hs_sim hs_page hs_resp)
+
+# These two generate reference pages for `tools/dev docs`.
+add_executable(metrics-page tools/metrics-page/metrics-page.c)
+target_link_libraries(metrics-page PRIVATE hs_metrics)
+if(EXISTS ${CMAKE_SOURCE_DIR}/tools/config-page/config-page.c)
+add_executable(config-page tools/config-page/config-page.c)
+target_link_libraries(config-page PRIVATE hs_conf)
 endif()
 
 # The load tool, and bench/micro/bench_ROOM.c: one program for each, built by
@@ -145,9 +132,9 @@ file(GLOB bench_sources CONFIGURE_DEPENDS bench/*.c)
 list(REMOVE_ITEM bench_sources ${CMAKE_SOURCE_DIR}/bench/main.c)
 add_library(hs_bench STATIC ${bench_sources}) # no room: apart for its own tests
 target_include_directories(hs_bench PUBLIC bench)
-target_link_libraries(hs_bench PUBLIC hs_wire hs_base hs_resp m Threads::Threads)
+target_link_libraries(hs_bench PUBLIC hs_wire hs_base hs_resp hs_client m Threads::Threads)
 add_executable(hearsay-bench bench/main.c)
-target_link_libraries(hearsay-bench PRIVATE hs_bench hs_wire hs_base hs_resp)
+target_link_libraries(hearsay-bench PRIVATE hs_bench hs_wire hs_base hs_resp hs_client)
 file(GLOB micro_helpers CONFIGURE_DEPENDS bench/micro/[!b]*.c)
 file(GLOB micro_benches CONFIGURE_DEPENDS bench/micro/bench_*.c)
 set(micro_room_framer net) # a part of that room, reached through its private header
@@ -164,13 +151,6 @@ foreach(path ${micro_benches})
   target_include_directories(${name} PRIVATE include src/${room})
   target_link_libraries(${name} PRIVATE hs_${room} hs_wire Threads::Threads)
 endforeach()
-
-if(EXISTS ${CMAKE_SOURCE_DIR}/tools/sim/hearsay-sim.c)
-  file(GLOB sim_sources CONFIGURE_DEPENDS tools/sim/sim_*.c)
-  add_executable(hearsay-sim tools/sim/hearsay-sim.c ${sim_sources})
-  target_include_directories(hearsay-sim PRIVATE tools/sim)
-  target_link_libraries(hearsay-sim PRIVATE hs_sim hs_page hs_resp)
-endif()
 
 include(deploy/install.cmake)
 

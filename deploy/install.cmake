@@ -10,7 +10,7 @@ endif()
 include(GNUInstallDirs)
 
 set(made ${CMAKE_BINARY_DIR}/deploy)
-set(programs hearsayd hearsay-bench hearsay-sim hearsay-decode)
+set(programs hearsayd hearsayctl hearsay-bench hearsay-sim hearsay-decode)
 
 # One unit for a host's only node, and one for several: the same but for names.
 set(WHICH ", for a host with one node")
@@ -70,7 +70,7 @@ set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Redis Cluster bus server")
 set(CPACK_PACKAGE_DESCRIPTION
     "A daemon that takes part in the cluster bus of Redis and Valkey: it meets,
 gossips, marks nodes failed and agrees on who owns which slot, and stores no
-keys. With it come a load tool that plays a whole cluster to one node, a
+keys. With it come hearsayctl, a load tool that plays a whole cluster to one node, a
 simulator of clusters in virtual time, and a decoder of bus frames.")
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_RELEASE 1)

@@ -131,6 +131,9 @@ endforeach()
 
 # tests/monitor, tests/ctl and tests/docs: monitor mode, hearsayctl, and the commands of the manual.
 find_program(HS_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
+if(HS_SANITIZE)
+  set(sanitized HS_SANITIZED=1)
+endif()
 file(GLOB user_tests CONFIGURE_DEPENDS tests/monitor/test_*.py tests/ctl/test_*.py
      tests/docs/test_*.py)
 foreach(path ${user_tests})
@@ -140,7 +143,7 @@ foreach(path ${user_tests})
   add_test(NAME ${name} COMMAND ${HS_PYTHON} ${path})
   set(hearsayd $<TARGET_FILE:hearsayd>)
   set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 300 SKIP_RETURN_CODE 77
-    ENVIRONMENT "HS_BUILD=${CMAKE_BINARY_DIR};HEARSAYD=${hearsayd};HS_HEARSAYD=${hearsayd};${ports}")
+    ENVIRONMENT "HS_BUILD=${CMAKE_BINARY_DIR};HEARSAYD=${hearsayd};HS_HEARSAYD=${hearsayd};${ports};${sanitized}")
 endforeach()
 
 if(TARGET hearsay-decode)
@@ -296,10 +299,10 @@ foreach(name ${all_tests})
   if(name MATCHES "${left_to_ci}")
     set_property(TEST ${name} APPEND PROPERTY LABELS ci)
   endif()
-  if(HS_SANITIZE OR NOT name MATCHES "^(daemon|interop|deploy)_")
+  if(HS_SANITIZE OR NOT name MATCHES "^(daemon|interop|deploy|monitor|ctl|docs)_")
     set_tests_properties(${name} PROPERTIES PROCESSORS 2)
   endif()
-  if(name MATCHES "^(interop|guard|daemon|page)_") # the long ones first, so that none is waited for
+  if(name MATCHES "^(interop|guard|daemon|page|monitor|ctl|docs)_") # the long ones first, so that none is waited for
     set_tests_properties(${name} PROPERTIES COST 100)
   endif()
 endforeach()

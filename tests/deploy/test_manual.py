@@ -9,7 +9,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
-PROGRAMS = ("hearsayd", "hearsay-bench", "hearsay-sim", "hearsay-decode")
+PROGRAMS = ("hearsayd", "hearsayctl", "hearsay-bench", "hearsay-sim", "hearsay-decode")
 
 
 def out(*words, **more):

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # fmt, lint, sanitizers, fuzzing, coverage, and ci, which is all of them.
 
-SANITIZED_TESTS='^(unit|net|daemon|interop)$'
-THREAD_TESTS='^(unit|net|daemon)$'
+SANITIZED_TESTS='^(unit|net|daemon|interop|monitor|ctl)$'
+THREAD_TESTS='^(unit|net|daemon|monitor)$'
 CI_STEP_S=1800 # a dozen steps, so that a run that hangs still ends and says where
 LINTERS="format shell spelling rooms pure house python clang_tidy"
 
@@ -221,7 +221,7 @@ verb_cover() {
     rm -rf build-cover/profiles
     LLVM_PROFILE_FILE="$ROOT/build-cover/profiles/%p-%m.profraw" run_tests build-cover \
         -L '^(unit|sim)$'
-    mapfile -t rooms < <(present src/core src/wire src/resp src/store)
+    mapfile -t rooms < <(present src/core src/wire src/resp src/store src/guard)
     llvm-profdata merge -sparse build-cover/profiles/*.profraw -o build-cover/all.profdata
     for file in build-cover/hearsay-sim build-cover/check_*; do
         [ ! -x "$file" ] || objects+=("-object=$file")
