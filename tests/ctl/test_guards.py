@@ -16,7 +16,7 @@ class Guards(Case):
     def operate(self, port, servers):
         until(lambda: report(port, "check")["ok"])
         until(lambda: report(port, "status")["ok"])
-        self.expect(ctl(port, "status"), 0, "3 of 3 reachable")
+        until(lambda: "3 of 3 reachable, ready" in ctl(port, "status").stdout)
         self.expect(ctl(port, "pause", "1h30m", "kernel", "upgrade"), 0, "1 h 30 min")
         until(lambda: 5300 < report(port, "status")["guards"]["paused_s"] <= 5400)
         self.expect(ctl(port, "check"), 1, "BAD")
