@@ -145,6 +145,7 @@ foreach(path ${user_tests})
   set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 300 SKIP_RETURN_CODE 77
     ENVIRONMENT "HS_BUILD=${CMAKE_BINARY_DIR};HEARSAYD=${hearsayd};HS_HEARSAYD=${hearsayd};${ports};${sanitized}")
 endforeach()
+set_tests_properties(docs_commands PROPERTIES RUN_SERIAL ON) # it starts 50 nodes and floods one
 
 if(TARGET hearsay-decode)
   add_test(NAME tool_decode COMMAND ${CMAKE_SOURCE_DIR}/tests/tools/decode.py
@@ -290,7 +291,7 @@ string(CONCAT left_to_ci "^("
        "interop_(chaos|debug|digests|events|failure|frames|hostile|intruder|large|membership|"
        "migration|names|orders|repair|replication|restart|slots|votes|watcher)|"
        "guard_(alive|hosts|limits|operation|seen)|page_(many|page)|deploy_(peers|seccomp)|"
-       "lint_test_.*|bench_(flood|join|storm.*|topology))$")
+       "docs_commands|lint_test_.*|bench_(flood|join|storm.*|topology))$")
 
 # What a test takes of the machine: `tools/dev test` has two places for each core, one
 # for a test that mostly waits and two for one that computes.

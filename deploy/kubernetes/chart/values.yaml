@@ -4,7 +4,7 @@ replicas: 6
 
 image:
   repository: hearsay
-  tag: 1.0.0
+  tag: 1.1.0
   pullPolicy: IfNotPresent
 
 port: 6379
