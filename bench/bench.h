@@ -18,6 +18,7 @@
 #include <sys/types.h>
 
 #include "hearsay/base.h"
+#include "hearsay/resp.h"
 #include "hearsay/wire.h"
 #include "histogram.h"
 
@@ -284,24 +285,11 @@ void servers_accept(struct worker *w);
 void server_ready(struct worker *w, struct server *s);
 void servers_end(struct worker *w);
 
-struct reply_scan { /* finds where a RESP2 or RESP3 reply ends, in any pieces */
-    uint64_t left;  /* values still to come */
-    uint64_t skip;  /* bytes of a string still to come */
-    uint64_t len;
-    uint64_t top; /* elements of the first array, which is the reply if it is one */
-    char line[32];
-    uint32_t line_n;
-    bool started, error;
-};
-
-/* Bytes of p that belong to this reply; *done when it is whole. */
-size_t reply_feed(struct reply_scan *s, const char *p, size_t n, bool *done);
-/* One command on a connection of its own, for the questions around a run; the
- * reply's text, or a negative errno. */
-int ask(const struct options *o, const char *const *words, uint32_t words_n, char *reply, size_t n);
-
 /* ---- before and after (target.c) ---- */
 
+/* Sends one command on a new connection, and copies as much of the reply's text as fits. Returns
+ * 0, or a negative errno with the reason in reply. An error reply is -EPROTO. */
+int ask(const struct options *o, const char *const *words, uint32_t words_n, char *reply, size_t n);
 /* Says why it cannot be done; 2, for exit(). */
 int refuse(const char *what, const char *why);
 /* Learns the target's id; refuses one that is in a cluster already. */

@@ -23,9 +23,8 @@ struct client {
     struct handle handle;
     int fd;
     bool blocked, dead;
-    struct reply_scan scan;
-    struct bytes known; /* the last reply that was read through, */
-    uint64_t known_top; /* and its number of elements */
+    struct hs_reply_scan scan;
+    struct bytes known; /* the last complete reply */
     size_t same;        /* so much of this one is equal to it */
     bool differs;       /* and the rest is not: it is read through, and kept in text */
     struct bytes text;
@@ -80,14 +79,15 @@ static void fill(struct worker *w, struct client *c)
 }
 
 /* Every peer is a master with slots: it is named, in a shard or a range of its own. */
-static void check_topology(struct worker *w, const struct reply_scan *s)
+static void check_topology(struct worker *w, const struct bytes *reply)
 {
     const struct options *o = w->b->o;
     uint64_t parts = strcmp(o->command, "NODES") == 0 ? 0 : o->peers;
+    uint64_t top = reply->p[0] == '*' ? strtoull(reply->p + 1, NULL, 10) : 0;
 
-    if (s->len < (uint64_t)o->peers * HS_ID_LEN || s->top < parts) {
+    if (reply->n < (uint64_t)o->peers * HS_ID_LEN || top < parts) {
         fault(w, BAD_REPLY, "CLUSTER %s has %llu bytes and %llu parts: too few for %u peers",
-              o->command, (unsigned long long)s->len, (unsigned long long)s->top, o->peers);
+              o->command, (unsigned long long)reply->n, (unsigned long long)top, o->peers);
     }
 }
 
@@ -96,15 +96,14 @@ static void replied(struct worker *w, struct client *c)
     const struct options *o = w->b->o;
     bool settled = atomic_load(&w->b->phase) == PHASE_MEASURE; /* else it may be learning yet */
 
-    if (c->scan.error)
-        fault(w, BAD_REPLY, "a client was answered %s", c->scan.line);
+    if (c->known.p[0] == '-')
+        fault(w, BAD_REPLY, "a client received %.*s", (int)c->known.n - 2, c->known.p);
     else if (o->mode == MODE_TOPOLOGY && settled)
-        check_topology(w, &c->scan);
+        check_topology(w, &c->known);
     if (o->mode == MODE_TOPOLOGY && settled)
         histogram_record(&w->latency, (uint64_t)(w->now_ns - c->flight[c->flight_head]));
     c->flight_head = (c->flight_head + 1) % WINDOW_MAX;
     c->flight_n--;
-    c->scan.started = false;
     count_add(w, N_REPLIES, 1);
 }
 
@@ -113,12 +112,8 @@ static void keep(struct bytes *b, const char *p, size_t n)
     if (b->n + n > b->cap) {
         size_t cap = (b->n + n) * 2;
         char *more = realloc(b->p, cap);
-        if (more == NULL) {
-            b->n = b->cap = 0; /* the next one is read through again, that is all */
-            free(b->p);
-            b->p = NULL;
-            return;
-        }
+        if (more == NULL)
+            _exit(refuse("not enough memory for a reply", "use fewer --clients or --peers"));
         b->p = more;
         b->cap = cap;
     }
@@ -132,37 +127,38 @@ static void keep(struct bytes *b, const char *p, size_t n)
 static bool is_known(struct client *c, const char *p, size_t n, size_t *used, bool *done)
 {
     size_t left = c->known.n - c->same;
-    bool ignored;
+    size_t ignored;
 
     *used = left < n ? left : n;
     if (!c->differs && left > 0 && memcmp(c->known.p + c->same, p, *used) == 0) {
         c->same += *used;
         *done = c->same == c->known.n;
-        c->scan = (struct reply_scan){.len = c->known.n, .top = c->known_top};
         return true;
     }
     if (!c->differs && c->same > 0) {
-        reply_feed(&c->scan, c->known.p, c->same, &ignored);
+        hs_reply_scan(&c->scan, c->known.p, c->same, &ignored);
         keep(&c->text, c->known.p, c->same);
     }
     c->differs = true;
     return false;
 }
 
-/* Some bytes of a reply; how many. */
+/* Consumes bytes of one reply, and returns how many: 0 if they are not valid RESP. */
 static size_t reply_part(struct client *c, const char *p, size_t n, bool *done)
 {
     size_t used;
 
     if (!is_known(c, p, n, &used, done)) {
-        used = reply_feed(&c->scan, p, n, done);
+        enum hs_reply_status status = hs_reply_scan(&c->scan, p, n, &used);
+        *done = status == HS_REPLY_OK;
+        if (status == HS_REPLY_INVALID)
+            return 0;
         keep(&c->text, p, used);
     }
     if (*done) {
-        if (c->differs && !c->scan.error && c->text.n == c->scan.len) {
+        if (c->differs) {
             struct bytes last = c->known;
             c->known = c->text;
-            c->known_top = c->scan.top;
             c->text = last;
         }
         c->text.n = c->same = 0;
@@ -171,23 +167,32 @@ static size_t reply_part(struct client *c, const char *p, size_t n, bool *done)
     return used;
 }
 
+static void give_up(struct worker *w, struct client *c, const char *why)
+{
+    fault(w, BAD_REPLY, "%s", why);
+    (void)epoll_ctl(w->epoll_fd, EPOLL_CTL_DEL, c->fd, NULL);
+    c->dead = true;
+}
+
 static bool read_replies(struct worker *w, struct client *c)
 {
     ssize_t n = recv(c->fd, w->buf, CLIENT_READ, MSG_DONTWAIT);
     size_t off = 0;
 
     if (n <= 0) {
-        if (n == 0 || (errno != EAGAIN && errno != EINTR)) {
-            fault(w, BAD_REPLY, "the target closed a client's connection");
-            (void)epoll_ctl(w->epoll_fd, EPOLL_CTL_DEL, c->fd, NULL);
-            c->dead = true;
-        }
+        if (n == 0 || (errno != EAGAIN && errno != EINTR))
+            give_up(w, c, "the target closed a client's connection");
         return false;
     }
     count_add(w, N_REPLY_BYTES, (uint64_t)n);
     while (off < (size_t)n && c->flight_n > 0) {
         bool done;
-        off += reply_part(c, (const char *)w->buf + off, (size_t)n - off, &done);
+        size_t used = reply_part(c, (const char *)w->buf + off, (size_t)n - off, &done);
+        if (used == 0) {
+            give_up(w, c, "a client received invalid RESP");
+            return false;
+        }
+        off += used;
         if (done)
             replied(w, c);
     }

@@ -15,7 +15,7 @@ enum { ACCEPTS_MAX = 256, ASKED_MAX = 4096 };
 struct server {
     struct handle handle;
     int fd;
-    struct reply_scan scan; /* a command has the form of a reply */
+    struct hs_reply_scan scan; /* a command has the form of a reply */
     bool is_info;
     struct server *next, **place; /* of the worker's list */
 };
@@ -103,13 +103,17 @@ void server_ready(struct worker *w, struct server *s)
         return;
     }
     while (n > 0 && off < (size_t)n) {
-        bool done;
-        size_t used = reply_feed(&s->scan, buf + off, (size_t)n - off, &done);
+        size_t used;
+        enum hs_reply_status status = hs_reply_scan(&s->scan, buf + off, (size_t)n - off, &used);
+        if (status == HS_REPLY_INVALID) {
+            end(s);
+            return;
+        }
         s->is_info |= memmem(buf + off, used, "INFO", 4) != NULL;
         off += used;
-        if (!done)
+        if (status == HS_REPLY_MORE)
             continue;
         answer(w, s);
-        s->scan.started = s->is_info = false;
+        s->is_info = false;
     }
 }

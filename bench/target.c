@@ -1,15 +1,39 @@
 /* target.c - what the target says of itself before and after a run. */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "bench.h"
 
+#include "hearsay/client.h"
+
 enum { NODE_LINE_MAX = 256 }; /* of CLUSTER NODES, for a peer: 150 and its slots */
+enum { ASK_MS = 20000 };      /* a target under load can be slow */
 
 int refuse(const char *what, const char *why)
 {
     fprintf(stderr, "hearsay-bench: %s: %s\n", what, why);
     return 2;
+}
+
+int ask(const struct options *o, const char *const *words, uint32_t words_n, char *reply, size_t n)
+{
+    struct hs_remote_conf conf = {
+        .host = o->host, .port = o->port, .connect_ms = ASK_MS, .reply_ms = ASK_MS, .reply_max = n};
+    struct hs_remote target;
+    struct hs_reply r;
+    int err = hs_remote_open(&target, &conf);
+
+    if (err == 0)
+        err = hs_remote_call(&target, words, words_n, &r);
+    if (err != 0) {
+        snprintf(reply, n, "%s", target.error);
+    } else {
+        snprintf(reply, n, "%.*s", (int)r.n, r.text);
+        err = r.type == HS_REPLY_ERROR ? -EPROTO : 0;
+    }
+    hs_remote_close(&target);
+    return err;
 }
 
 static uint64_t number_after(const char *text, const char *name)
@@ -25,14 +49,11 @@ int target_meet(struct bench *b)
     char reply[4096];
     int err = ask(b->o, myid, 2, reply, sizeof(reply));
 
-    if (err != 0 || strncmp(reply, "$40\r\n", 5) != 0) {
-        return refuse("the target does not answer CLUSTER MYID on its client port",
-                      err != 0 ? strerror(-err) : reply);
-    }
-    memcpy(b->target_id.hex, reply + 5, HS_ID_LEN);
-    err = ask(b->o, info, 2, reply, sizeof(reply));
-    if (err != 0)
-        return refuse("the target does not answer CLUSTER INFO", strerror(-err));
+    if (err != 0 || strlen(reply) != HS_ID_LEN)
+        return refuse("CLUSTER MYID failed on the target's client port", reply);
+    memcpy(b->target_id.hex, reply, HS_ID_LEN);
+    if (ask(b->o, info, 2, reply, sizeof(reply)) != 0)
+        return refuse("CLUSTER INFO failed on the target", reply);
     if (number_after(reply, "cluster_known_nodes:") != 1 ||
         number_after(reply, "cluster_slots_assigned:") != 0) {
         return refuse("the target is already in a cluster",
@@ -47,7 +68,7 @@ int target_meet(struct bench *b)
 static void bad_end(struct bench *b, const char *what, uint64_t is, uint64_t expected)
 {
     if (is != expected) {
-        fault(&b->workers[0], BAD_END, "%s %llu where %llu is right", what, (unsigned long long)is,
+        fault(&b->workers[0], BAD_END, "%s: %llu, expected %llu", what, (unsigned long long)is,
               (unsigned long long)expected);
     }
 }
@@ -96,7 +117,7 @@ void target_check_end(struct bench *b, struct result *r)
     if (b->o->mode == MODE_STORM)
         storm_end(b, r);
     if (ask(b->o, info, 2, reply, sizeof(reply)) != 0) {
-        bad_end(b, "CLUSTER INFO is not answered at the end:", 0, 1);
+        bad_end(b, "replies to the final CLUSTER INFO", 0, 1);
         return;
     }
     bad_end(b, "cluster_known_nodes", number_after(reply, "cluster_known_nodes:"),
