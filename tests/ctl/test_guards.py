@@ -35,6 +35,14 @@ class Guards(Case):
                   for zone in "abc"]
         self.operate(guards[0].port, servers)
 
+    def test_guards_that_monitor(self):
+        servers, guards = self.servers(), []
+        for zone in "abc":
+            join = ("--join", guards[0].address) if guards else ()
+            guards.append(self.node("--guard", "yes", "--guard-zone", zone,
+                                    "--monitor", servers[0].address, *join))
+        self.operate(guards[0].port, servers)
+
     def test_status_describes_the_monitored_cluster(self):
         servers = self.servers()
         port = self.node("--monitor", servers[0].address).port

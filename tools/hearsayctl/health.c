@@ -98,7 +98,7 @@ static void summarise(struct health *h, const struct cluster *c)
     else if (h->slots_assigned == 0)
         snprintf(text, size, "no slots are assigned");
     else if (h->masters_up <= h->masters / 2)
-        snprintf(text, size, "only %u of %u masters are reachable, which is not a majority",
+        snprintf(text, size, "only %u of %u masters can be reached, which is not a majority",
                  h->masters_up, h->masters);
     else if (h->slots_served < h->slots_assigned)
         snprintf(text, size, "%u slots have no working master", HS_SLOTS - h->slots_served);
