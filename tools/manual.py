@@ -113,7 +113,7 @@ class Help:
         part = "usage"
         for line in text.replace("\nOptions:\n", "\n").splitlines():
             row, option = ROW.match(line), OPTION.match(line)
-            title = re.match(r"^(\S.*) \(live: .*\):$", line)
+            title = re.match(r"^(\S.* directives):$", line)
             if row and self.groups:
                 self.groups[-1][1].append(Directive(*row.groups()))
             elif title:

@@ -289,5 +289,7 @@ int hs_conf_rewrite(const struct hs_conf *c, const char *path, char *why, size_t
 void hs_conf_print_help(void);
 void hs_conf_print_version(void);
 void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes);
+/* The generated part of docs/reference/configuration.md, to standard output. */
+void hs_conf_print_reference(void);
 
 #endif

@@ -180,7 +180,7 @@ void admin_acl_genpass(struct call *c)
     }
     size_t digits = (size_t)(bits + 3) / 4;
     if (getrandom(bytes, sizeof(bytes), 0) != (ssize_t)sizeof(bytes)) {
-        admin_error(c->s, "ERR the kernel gives no random bytes now; try again");
+        admin_error(c->s, "ERR cannot get random bytes from the kernel; try again");
         return;
     }
     for (size_t i = 0; 2 * i < digits; i++)

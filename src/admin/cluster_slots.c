@@ -137,6 +137,6 @@ void admin_cluster_flushslot(struct call *c)
  * hands them over speaks to the one that gets them. */
 void admin_cluster_migrateslots(struct call *c)
 {
-    admin_error(c->s, "ERR hearsay keeps no data: slots cannot come here or go from here with "
-                      "their keys. Between nodes with data, ask the one that has the slots");
+    admin_error(c->s, "ERR hearsay keeps no data, so it cannot migrate slots with their keys. Send "
+                      "this command to the server that owns the slots");
 }

@@ -42,9 +42,9 @@ static void put_verdict(struct session *s, const struct admin_request *r)
         admin_error(s, "ERR Invalid node address specified: %s", r->text);
         return;
     case HS_CMD_ERR_CUT_OFF: /* Valkey's word for it */
-        admin_error(s, "NOREPLICAS This master is or was out of touch with most others, and a "
-                       "replica may have replaced it: ask again when cluster_state is ok, or "
-                       "CLUSTER FORGET the replicas that are gone for good");
+        admin_error(s, "NOREPLICAS This master has been partitioned from the majority, and a "
+                       "replica may have replaced it. Retry when cluster_state is ok, or CLUSTER "
+                       "FORGET the replicas that are permanently gone");
         return;
     default:
         break;
@@ -67,9 +67,9 @@ static void put_verdict(struct session *s, const struct admin_request *r)
         [HS_CMD_ERR_FAILOVER_ON_MASTER] = "You should send CLUSTER FAILOVER to a replica",
         [HS_CMD_ERR_MASTER_UNKNOWN] = "I'm a replica but my master is unknown to me",
         [HS_CMD_ERR_NO_VOTERS] =
-            "No master has slots, so there is nobody to vote: use CLUSTER FAILOVER TAKEOVER",
+            "No master has slots, so no node can vote: use CLUSTER FAILOVER TAKEOVER",
         [HS_CMD_ERR_MASTER_DOWN] = "Master is down or failed, please use CLUSTER FAILOVER FORCE",
-        [HS_CMD_ERR_SAVES_WAITING] = "Too many SAVECONFIG wait for the disk",
+        [HS_CMD_ERR_SAVES_WAITING] = "Too many SAVECONFIG commands are waiting for the disk",
         [HS_CMD_ERR_TABLE_FULL] =
             "The table of nodes is full: FORGET what is gone, or raise cluster-nodes-max",
     };
@@ -259,7 +259,7 @@ void admin_cluster_reset(struct call *c)
     struct hs_node_id id;
     char shard_id[HS_ID_LEN];
     if (!random_id(id.hex) || !random_id(shard_id)) {
-        admin_error(c->s, "ERR no random bytes for a new id");
+        admin_error(c->s, "ERR cannot get random bytes for a new node ID");
         return;
     }
     struct admin_request *r = admin_cluster_command(c, HS_CMD_RESET);

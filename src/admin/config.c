@@ -128,7 +128,8 @@ static bool is_whole_ok(const struct call *c, const struct hs_conf *conf, char *
     if (conf->maxclients <= c->a->conf.clients_max)
         return true;
     snprintf(why, why_n,
-             "maxclients can be at most %" PRIu32 " until a restart: tables have that size",
+             "maxclients can be at most %" PRIu32
+             " until a restart, because its tables are sized at start-up",
              c->a->conf.clients_max);
     return false;
 }

@@ -16,7 +16,7 @@ void admin_hearsay_offset(struct call *c)
     if (!admin_call_int(c, &c->argv[2], &offset))
         return;
     if (offset < 0) {
-        admin_error(c->s, "ERR a replication offset is not negative");
+        admin_error(c->s, "ERR the replication offset must not be negative");
         return;
     }
     struct admin_request *r = admin_request_new(c, HS_REQ_COMMAND);

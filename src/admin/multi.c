@@ -64,7 +64,7 @@ bool admin_multi_queue(struct call *c)
     if (s->queue_n < ADMIN_QUEUE_MAX && total <= ADMIN_QUEUE_BYTES_MAX)
         q = copy(c, bytes);
     if (q == NULL) {
-        admin_error(s, "ERR too much between MULTI and EXEC");
+        admin_error(s, "ERR the transaction exceeds the size limit");
         return true;
     }
     *s->queue_end = q;

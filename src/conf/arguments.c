@@ -52,10 +52,9 @@ static int option(struct conf_loader *l, int argc, char **argv)
     for (; used < argc && n < CONF_WORDS_MAX && strncmp(argv[used], "--", 2) != 0; used++)
         args[n++] = (struct hs_arg){argv[used], strlen(argv[used])};
     if (is_file_behind(args, n))
-        return conf_refuse(l,
-                           "'%.200s' is behind --%.100s; a configuration file comes before all "
-                           "options",
-                           args[n - 1].p, args[0].p);
+        return conf_refuse(
+            l, "'%.200s' follows --%.100s; a configuration file comes before all options",
+            args[n - 1].p, args[0].p);
     return conf_load_words(l, args, n) ? used : 0;
 }
 
@@ -97,10 +96,10 @@ static bool options(struct conf_loader *l, int argc, char **argv)
     for (int i = 0; i < argc;) {
         int used = mode(l, argc - i, argv + i);
         if (used == 0 && strncmp(argv[i], "--", 2) != 0)
-            return conf_refuse(
-                l,
-                "'%.200s' is not an option; options start with --, and a file is named before them",
-                argv[i]);
+            return conf_refuse(l,
+                               "'%.200s' is not an option; options start with --, and the "
+                               "configuration file must come first",
+                               argv[i]);
         if (used == 0)
             used = option(l, argc - i, argv + i);
         if (used <= 0)
@@ -110,9 +109,8 @@ static bool options(struct conf_loader *l, int argc, char **argv)
     if (l->r->mode == HS_CONF_EXPLAIN && l->r->explain_nodes == 0)
         return conf_refuse(l, "--explain needs --nodes N");
     if (l->r->mode == HS_CONF_RUN && l->r->explain_nodes != 0)
-        return conf_refuse(l,
-                           "--nodes goes with --explain; nodes that a running one prepares for are "
-                           "cluster-nodes-max");
+        return conf_refuse(
+            l, "--nodes goes with --explain; to size a running node, set cluster-nodes-max");
     return true;
 }
 

@@ -52,8 +52,8 @@ static int check_supported(const struct hs_conf *c, const struct complaint *to)
 {
     if (!c->cluster_enabled) {
         return complain(to, "cluster-enabled",
-                        "cluster-enabled no: hearsay is a cluster bus and nothing else; use "
-                        "'cluster-enabled yes' or leave it out");
+                        "cluster-enabled no: hearsay has no standalone mode; use 'cluster-enabled "
+                        "yes' or leave it out");
     }
     return 0;
 }
@@ -118,11 +118,10 @@ static int check_ports(const struct hs_conf *c, const struct complaint *to)
 static int check_times(const struct hs_conf *c, const struct complaint *to)
 {
     if (c->node_timeout_ms < NODE_TIMEOUT_MIN_MS) {
-        return complain(
-            to, "cluster-node-timeout",
-            "cluster-node-timeout %u: it is in ms, and below %d ms every node would be suspected "
-            "between two pings",
-            c->node_timeout_ms, NODE_TIMEOUT_MIN_MS);
+        return complain(to, "cluster-node-timeout",
+                        "cluster-node-timeout %u: the value is in ms, and below %d ms every node "
+                        "would be suspected between two pings",
+                        c->node_timeout_ms, NODE_TIMEOUT_MIN_MS);
     }
     if (c->ping_interval_ms >= c->node_timeout_ms) {
         return complain(to, "cluster-ping-interval",
@@ -155,7 +154,7 @@ static int check_script(const struct complaint *to, const char *name, const char
     if (path[0] == '\0')
         return 0;
     if (path[0] != '/')
-        return complain(to, name, "%s '%s': give the whole path, from '/'", name, path);
+        return complain(to, name, "%s '%s': give the whole path, starting with '/'", name, path);
     if (stat(path, &st) != 0)
         return complain(to, name, "%s '%s': %s", name, path, strerror(errno));
     if (!S_ISREG(st.st_mode) || access(path, X_OK) != 0)

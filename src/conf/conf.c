@@ -103,8 +103,7 @@ int hs_conf_set(struct hs_conf *c, uint32_t i, const char *value, size_t n, char
              guard == HS_GUARD_NO
                  ? "a running node cannot become a guard: restart it with 'guard observe' or "
                    "'guard yes' in its configuration file"
-                 : "a guard stays one until it is restarted without 'guard'; 'guard observe' keeps "
-                   "it from acting");
+                 : "turning the guard off needs a restart; 'guard observe' stops it from acting");
     c->guard = guard;
     return -1;
 }

@@ -54,6 +54,10 @@ struct conf_row {
 extern const struct conf_row conf_table[];
 extern const uint32_t conf_table_n;
 
+/* help.c */
+extern const char *const conf_group_titles[CONF_GROUPS];
+void conf_print_wrapped(const char *indent, const char *text);
+
 /* Data-store directives, accepted and ignored; ends with NULL. */
 extern const char *const conf_ignored[];
 /* Why one of them deserves a warning: somebody may count on it. NULL if it does not. */

@@ -14,16 +14,19 @@
 #include <stdio.h>
 
 enum {
-    TICK_MS = 100,           /* timers are looked at so often */
-    CLOCK_SLACK_MS = 500,    /* a gossiped pong time may be so far in the future */
-    TURNS = 5,               /* pings of a hearsayd in a node timeout, whatever is due, */
-    TURNS_MAX = 10,          /* and in a second */
-    DIGEST_MS = 7500,        /* with digests no node is due for a ping sooner */
-    SHARD_EXT_LEN = 48,      /* every ping carries the sender's shard id */
-    PROCESS_BYTES = 4 << 20, /* idle, among 60 nodes: measured */
-    REACTOR_BYTES = 5 << 20, /* receive buffers of a burst: 64 of 64 KiB, 64 of 16 KiB */
-    NODE_BYTES = 640,        /* its table entry and its part of three topologies */
-    LINK_BYTES = 4096,       /* our state and the kernel's for an idle connection */
+    TICK_MS = 100,        /* timers are looked at so often */
+    CLOCK_SLACK_MS = 500, /* a gossiped pong time may be so far in the future */
+    TURNS = 5,            /* pings of a hearsayd in a node timeout, whatever is due, */
+    TURNS_MAX = 10,       /* and in a second */
+    DIGEST_MS = 7500,     /* with digests no node is due for a ping sooner */
+    SHARD_EXT_LEN = 48,   /* every ping carries the sender's shard id */
+    /* Resident memory, fitted to `hearsay-bench --mode steady` with 100 to 5,000 peers. The
+     * kernel's socket buffers are not part of it. */
+    PROCESS_BYTES = 10 << 20,
+    REACTOR_BYTES = 1300 << 10, /* for each after the first */
+    NODE_BYTES = 4600,          /* its table entry, its two links and its part of the snapshots */
+    BUFFER_BYTES = 6 << 10,     /* receive buffers that a node's messages touch, */
+    BUFFER_NODES = 1000,        /* until all are in use at this cluster size */
 };
 
 struct estimate {
@@ -91,8 +94,8 @@ static struct estimate estimate(const struct hs_conf *c, uint32_t nodes)
     e.fail_ms = e.pfail_ms + interval_ms + TICK_MS;
 
     uint32_t reactors = c->reactors != 0 ? c->reactors : 1;
-    e.memory_bytes = PROCESS_BYTES + (double)reactors * REACTOR_BYTES + n * NODE_BYTES +
-                     2 * (n - 1) * LINK_BYTES;
+    e.memory_bytes = PROCESS_BYTES + (double)(reactors - 1) * REACTOR_BYTES + n * NODE_BYTES +
+                     at_most(n, BUFFER_NODES) * BUFFER_BYTES;
     return e;
 }
 
@@ -111,15 +114,16 @@ void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes)
     printf("  bytes sent per second        %.0f to %.0f, and as many received\n",
            2 * e.pings_floor * e.ping_bytes, 2 * e.pings_ceiling * e.ping_bytes);
     if (e.own_ceiling < 2 * e.pings_ceiling * e.ping_bytes)
-        printf("    of hearsayds alone         %.0f to %.0f\n", e.own_floor, e.own_ceiling);
+        printf("    with hearsayd peers only   %.0f to %.0f\n", e.own_floor, e.own_ceiling);
     printf("  connections                  %u (one each way per node)\n", 2 * (nodes - 1));
     printf("  memory                       about %.1f MiB%s\n", e.memory_bytes / mib,
-           c->reactors == 0 ? ", and 5 MiB for each reactor after the first" : "");
+           c->reactors == 0 ? ", and 1.3 MiB for each reactor after the first" : "");
     printf("  suspected (PFAIL) after      at most %.1f s\n", e.pfail_ms / 1000);
     printf("  failed (FAIL) after          at most %.1f s, with a majority of masters up\n",
            e.fail_ms / 1000);
-    printf("\nThe upper rates are without what gossip saves; suspects add %d bytes each.\n",
-           HS_GOSSIP_LEN);
+    printf(
+        "\nThe upper rates assume that gossip saves no pings. Each suspected node adds %d bytes.\n",
+        HS_GOSSIP_LEN);
     if (nodes > c->nodes_max)
-        printf("\nThis node would refuse that many: cluster-nodes-max is %u.\n", c->nodes_max);
+        printf("\nThis node cannot hold that many nodes: cluster-nodes-max is %u.\n", c->nodes_max);
 }

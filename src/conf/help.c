@@ -1,13 +1,34 @@
-/* --help and --version: the table, for people. */
+/* --help and --version. tools/manual.py builds the man pages and completions from this text. */
 #include "conf_int.h"
 
 #include <stdio.h>
+#include <string.h>
 
-static const char *const titles[CONF_GROUPS] = {
-    [CONF_LISTEN] = "Listening",    [CONF_CLIENTS] = "Clients", [CONF_PROCESS] = "The process",
-    [CONF_CLUSTER] = "The cluster", [CONF_TLS] = "TLS",         [CONF_GUARD] = "Guarding a cluster",
-    [CONF_OURS] = "hearsay's own",
+enum { TEXT_WIDTH = 92 };
+
+const char *const conf_group_titles[CONF_GROUPS] = {
+    [CONF_LISTEN] = "Listening",
+    [CONF_CLIENTS] = "Client",
+    [CONF_PROCESS] = "Process",
+    [CONF_CLUSTER] = "Cluster",
+    [CONF_TLS] = "TLS",
+    [CONF_GUARD] = "Join, monitor and guard",
+    [CONF_OURS] = "Resource, security and metrics",
 };
+
+void conf_print_wrapped(const char *indent, const char *text)
+{
+    while (*text != '\0') {
+        size_t n = strlen(text);
+        if (n > TEXT_WIDTH) {
+            const char *blank = memrchr(text, ' ', TEXT_WIDTH + 1);
+            HS_ASSERT(blank != NULL);
+            n = (size_t)(blank - text);
+        }
+        printf("%s%.*s\n", indent, (int)n, text);
+        text += n + (text[n] == ' ');
+    }
+}
 
 static void print_row(const struct conf_row *row)
 {
@@ -16,38 +37,54 @@ static void print_row(const struct conf_row *row)
     const char *unit = row->unit[0] == '\0' ? "" : " ";
     printf("  --%s  [%s%s%s; default %s%s]\n", row->name, range, unit, row->unit,
            row->initial[0] == '\0' ? "none" : row->initial, row->live ? "; live" : "");
-    printf("        %s\n", row->help);
+    conf_print_wrapped("        ", row->help);
     if (row->alias != NULL)
-        printf("        Also called %s.\n", row->alias);
+        printf("        Alias: %s.\n", row->alias);
 }
+
+/* Last, because that is the part a terminal shows. */
+static const char examples[] =
+    "\nExamples:\n"
+    "  # Run a cluster: start each node in a directory of its own, then assign the slots.\n"
+    "  hearsayd --port 7000 --dir node0 --join 127.0.0.1:7000\n"
+    "  hearsayd --port 7001 --dir node1 --join 127.0.0.1:7000\n"
+    "  hearsayd --port 7002 --dir node2 --join 127.0.0.1:7000\n"
+    "  hearsayctl -p 7000 create\n\n"
+    "  # Tune: predict traffic, memory and failure detection time.\n"
+    "  hearsayd --explain --nodes 1000 --cluster-node-timeout 5s\n\n"
+    "  # Monitor a Redis or Valkey cluster, with a dashboard at http://127.0.0.1:9121/.\n"
+    "  hearsayd --port 7380 --monitor 10.0.0.1:6379 --metrics-port 9121\n\n"
+    "  # Guard that cluster: run this on three hosts, each with its own zone.\n"
+    "  hearsayd --port 7379 --monitor 10.0.0.1:6379 --guard yes --guard-zone a \\\n"
+    "      --requirepass SECRET --join guard-a:7379 guard-b:7379 guard-c:7379\n\n"
+    "  # Validate a configuration file.\n"
+    "  hearsayd redis.conf --check-config\n";
 
 void hs_conf_print_help(void)
 {
-    printf("usage: hearsayd [CONFIG_FILE] [--directive value ...]\n\n"
-           "Runs one node of a Redis or Valkey cluster's bus. CONFIG_FILE is a redis.conf, '-'\n"
-           "reads it from standard input, and the command line wins over it. Directives of a\n"
-           "data store (save, maxmemory, ...) are accepted and ignored.\n\n"
-           "  --help, -h           this text\n"
-           "  --version, -v        version and compatibility\n"
-           "  --include FILE       reads that one here, and a file in it the same\n"
-           "  --user NAME RULES    who may log in and do what, as in a redis.conf\n"
-           "  --check-config       check the configuration, then exit\n"
-           "  --explain --nodes N  print what this configuration costs in a cluster of N nodes\n");
+    printf(
+        "usage: hearsayd [CONFIG_FILE] [--directive value ...]\n\n"
+        "Runs a gossip node for the Redis Cluster bus, or monitors and guards a Redis or Valkey\n"
+        "cluster. CONFIG_FILE has the syntax of redis.conf, and '-' reads it from standard input.\n"
+        "Options override the file. Data store directives such as save are accepted and ignored.\n"
+        "Times accept a unit: us, ms, s, m, h or d. CONFIG SET can change only the directives\n"
+        "that are marked 'live'.\n\n"
+        "  --help, -h           print this help\n"
+        "  --version, -v        print the version and the supported servers\n"
+        "  --include FILE       read directives from FILE\n"
+        "  --user NAME RULES    define an ACL user, as in redis.conf\n"
+        "  --check-config       validate the configuration and exit\n"
+        "  --explain --nodes N  estimate the cost of this configuration in a cluster of N nodes\n");
     for (enum conf_group g = 0; g < CONF_GROUPS; g++) {
-        printf("\n%s (live: CONFIG SET may change it):\n", titles[g]);
+        printf("\n%s directives:\n", conf_group_titles[g]);
         for (uint32_t i = 0; i < conf_table_n; i++)
             if (conf_table[i].group == g)
                 print_row(&conf_table[i]);
     }
-    /* Where a terminal's reader is, after so many lines. */
-    printf(
-        "\nTo begin with:\n"
-        "  hearsayd redis.conf --check-config             would that file do?\n"
-        "  hearsayd --join 10.0.0.1:6379 --guard observe  what would a guard of that cluster do?\n"
-        "  hearsayd --help | less                         this text from its beginning\n");
+    fputs(examples, stdout);
 }
 
 void hs_conf_print_version(void)
 {
-    printf("hearsayd %s (cluster bus of Redis 4.0 to 8.0 and Valkey 8.0 to 9.1)\n", HS_VERSION);
+    printf("hearsayd %s (cluster bus of Redis 4.0 to 8.8 and Valkey 8.0 to 9.1)\n", HS_VERSION);
 }

@@ -57,14 +57,14 @@ static bool parse_host(char *word, struct hs_conf_host *host, char *why, size_t 
     char *colon = split(&name);
     host->port = CLIENT_PORT;
     if (colon != NULL && (*colon != ':' || !parse_port(colon + 1, &host->port)))
-        return complain(why, why_n, whole, "needs a port from 1 to 65535 behind the colon");
+        return complain(why, why_n, whole, "needs a port from 1 to 65535 after the colon");
     if (colon != NULL)
         *colon = '\0';
     size_t n = strlen(name);
     if (n >= sizeof(host->name) || (!hs_wire_ip_valid(name) && !is_name(name)))
         return complain(why, why_n, whole,
-                        "is no server: HOST, HOST:PORT or [IPV6]:PORT, with its client port, and "
-                        "blanks between several");
+                        "is not an address: use HOST, HOST:PORT or [IPV6]:PORT with the client "
+                        "port, and separate addresses with spaces");
     memcpy(host->name, name, n + 1);
     return true;
 }
@@ -78,11 +78,12 @@ bool conf_hosts_parse(struct hs_conf_host *out, uint32_t *out_n, const char *tex
     for (text += strspn(text, " \t"); *text != '\0'; text += strspn(text, " \t")) {
         size_t len = strcspn(text, " \t");
         if (n == HS_JOIN_MAX) {
-            snprintf(why, why_n, "more than %d servers; one that is up is enough", HS_JOIN_MAX);
+            snprintf(why, why_n, "more than %d servers; one reachable server is enough",
+                     HS_JOIN_MAX);
             return false;
         }
         if (len >= sizeof(word))
-            return complain(why, why_n, "...", "is longer than a host name");
+            return complain(why, why_n, "...", "is too long for a host name");
         memcpy(word, text, len);
         word[len] = '\0';
         if (!parse_host(word, &list[n++], why, why_n))

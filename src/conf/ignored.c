@@ -77,26 +77,23 @@ static const struct {
     const char *name, *warning;
     const char *harmless; /* a value that nobody relies on, or NULL */
 } relied_on[] = {
-    {"aclfile",
-     "no users are read from there. Name that file with 'include': its lines are directives here.",
-     ""},
+    {"aclfile", "no users are read from that file. Load it with 'include' instead.", ""},
     {"acl-pubsub-default", "a new user has no channels. Give it '&*' in its 'user' line.",
      "resetchannels"},
     {"rename-command",
-     "commands keep their names. Say in 'user' lines, 'user default' among them, who may use "
-     "which.",
-     NULL},
-    {"tls-auth-clients-user",
-     "a certificate stands for no user: clients say with AUTH who they are.", "off"},
+     "commands keep their names. Restrict them with 'user' lines, including 'user default'.", NULL},
+    {"tls-auth-clients-user", "a certificate does not log a user in. Clients must send AUTH.",
+     "off"},
     {"unixsocketgroup",
      "the socket has this process's group. Start hearsayd with the group that "
      "may use it, and set unixsocketperm.",
      ""},
-    {"cluster-manual-failover-timeout", "a manual failover has 5000 ms.", "5000"},
-    {"cluster-message-gossip-perc", "a message tells of a tenth of the nodes.", "10"},
+    {"cluster-manual-failover-timeout", "the timeout of a manual failover is always 5000 ms.",
+     "5000"},
+    {"cluster-message-gossip-perc", "a message always gossips about a tenth of the nodes.", "10"},
     {"cluster-bus-port-protected-mode",
-     "bus-allow says who may connect to the bus port: private networks, unless tls-cluster is yes "
-     "or it names others.",
+     "use bus-allow to restrict the bus port. Without tls-cluster, its default is private "
+     "networks.",
      NULL},
     {"tls-auto-reload-interval", "SIGHUP or CONFIG SET tls-cert-file loads new certificates.", "0"},
 };

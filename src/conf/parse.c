@@ -93,7 +93,8 @@ static void note_ignored(struct conf_loader *l, const char *name, const char *va
 }
 
 static const char FILE_FIRST[] = "; a configuration file comes before all options";
-static const char TAKEN_FOR_FILE[] = "; a first word without -- is a configuration file";
+static const char TAKEN_FOR_FILE[] =
+    "; a first argument without -- is read as a configuration file";
 
 static bool include(struct conf_loader *l, const char *pattern)
 {
@@ -142,11 +143,10 @@ static void warn_of_value(struct conf_loader *l, const struct conf_row *row, con
     /* Stock servers take a name, and connect to it. */
     if (row->off == offsetof(struct hs_conf, announce_ip) && value[0] != '\0' &&
         !hs_wire_ip_valid(value))
-        conf_warn(
-            l,
-            "'%s %.200s' is no numeric address: hearsay nodes will take the one that this node's "
-            "connections come from. A name goes into cluster-announce-hostname.",
-            row->name, value);
+        conf_warn(l,
+                  "'%s %.200s' is not an IP address: hearsayd peers will use the source address of "
+                  "this node's connections. Put a host name in cluster-announce-hostname.",
+                  row->name, value);
 }
 
 /* Whether a message may quote what stands behind a name that is like this one. */
@@ -163,7 +163,7 @@ static bool unknown(struct conf_loader *l, const char *name, const char *value, 
     bool in_file = l->line != 0;
     const char *nearest = conf_nearest(name, !in_file, &meant);
     if (!meant && conf_is_newer(name, value, in_file ? values_n : 0)) {
-        conf_warn(l, "'%.100s' is not known here and has no effect; a newer server's, it seems",
+        conf_warn(l, "'%.100s' is unknown and has no effect; it may belong to a newer server",
                   name);
         return true;
     }
@@ -193,8 +193,9 @@ static void warn_of_first(struct conf_loader *l, uint32_t i, const char *before)
         return;
     conf_value_get(l->c, row, now, sizeof(now));
     if (strcmp(before, now) != 0)
-        conf_warn(&first, "this '%s' has no effect: line %u has another, and the last one counts%s",
-                  row->name, (unsigned)l->line, is_list(row) ? ". Name all in one line" : "");
+        conf_warn(
+            &first, "this '%s' has no effect: line %u sets it again, and the last line wins%s",
+            row->name, (unsigned)l->line, is_list(row) ? ". List all values on one line" : "");
 }
 
 /* " (1-100 ms; default 50)" */
@@ -268,7 +269,9 @@ static bool load_user(struct conf_loader *l, const struct hs_arg *args, int n)
     struct conf_loader first = *l;
     first.line = place->line;
     if (!is_new && l->file != 0 && place->file == l->file)
-        conf_warn(&first, "this 'user %.100s' has no effect: line %u has another, which counts",
+        conf_warn(&first,
+                  "this 'user %.100s' has no effect: line %u defines the user again, and the last "
+                  "line wins",
                   args[0].p, (unsigned)l->line);
     *place = (struct hs_conf_place){l->file, l->line, true};
     return true;
@@ -304,7 +307,7 @@ static bool file_line(struct conf_loader *l, const char *text, size_t n)
     name[strcspn(name, " \t\r\n")] = '\0'; /* what is behind it may be a password */
     int args_n = conf_line_split(line, args);
     if (args_n < 0)
-        return conf_refuse(l, "unbalanced quotes, or more than %d words, behind '%s'",
+        return conf_refuse(l, "unbalanced quotes, or more than %d words, after '%s'",
                            CONF_WORDS_MAX, name);
     return args_n == 0 || conf_load_words(l, args, args_n);
 }

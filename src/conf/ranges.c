@@ -108,8 +108,8 @@ static bool parse_range(const char *word, struct hs_range *r, char *why, size_t 
         *slash++ = '\0';
     if (!parse_ip(text, r->ip))
         return complain(why, why_n, word,
-                        "is no network: an address with a prefix length (10.0.0.0/8, fd00::/8), "
-                        "or 'private', or 'auto' alone");
+                        "is not a network: use an address with a prefix length (10.0.0.0/8, "
+                        "fd00::/8), or 'private', or 'auto' alone");
     bool v4 = is_ipv4(r->ip);
     if (!parse_bits(slash, v4 ? IPV4_BITS : IPV6_BITS, &bits))
         return complain(why, why_n, word,
@@ -120,7 +120,7 @@ static bool parse_range(const char *word, struct hs_range *r, char *why, size_t 
     clear_host_bits(&clean);
     if (memcmp(&clean, r, sizeof(clean)) != 0) {
         put_ip(clean.ip, text, sizeof(text));
-        snprintf(why, why_n, "'%s' has bits set behind its prefix; do you mean '%s/%" PRIu32 "'?",
+        snprintf(why, why_n, "'%s' has bits set after its prefix; do you mean '%s/%" PRIu32 "'?",
                  word, text, bits);
         return false;
     }
@@ -143,14 +143,14 @@ bool conf_ranges_parse(struct hs_ranges *out, const char *text, char *why, size_
         } else if (strcasecmp(word, "private") == 0) {
             r.with_private = true;
         } else if (r.n == HS_RANGES_MAX) {
-            snprintf(why, why_n, "more than %d networks; name larger ones", HS_RANGES_MAX);
+            snprintf(why, why_n, "more than %d networks; use wider ranges", HS_RANGES_MAX);
             return false;
         } else if (!parse_range(word, &r.v[r.n++], why, why_n)) {
             return false;
         }
     }
     if (r.automatic && (r.with_private || r.n > 0))
-        return complain(why, why_n, "auto", "stands alone: with networks it would mean nothing");
+        return complain(why, why_n, "auto", "cannot be combined with networks");
     *out = r;
     return true;
 }

@@ -1,8 +1,10 @@
-/* Every directive that means something here, once: from these rows come the
- * parser, --help, CONFIG GET and SET, their ranges and their defaults.
+/* The table of directives. It drives the parser, CONFIG GET and SET, --help, the man page and
+ * docs/reference/configuration.md.
  *
  * Names, units and defaults are redis.conf's; only cluster-enabled differs,
- * because a cluster bus is all that hearsay is.
+ * because hearsay has no standalone mode.
+ *
+ * Length: one row per directive, with its documentation.
  */
 #include "conf_int.h"
 
@@ -129,7 +131,7 @@ static const char *zone(const char *text)
 {
     for (; *text != '\0'; text++)
         if ((uint8_t)*text <= ' ' || strchr(",=\"'\\\x7f", *text) != NULL)
-            return "a zone's name has no blanks, quotes, commas or '='";
+            return "a zone name must not contain spaces, quotes, commas or '='";
     return NULL;
 }
 
@@ -139,7 +141,7 @@ static const char *announced_zone(const char *text)
 {
     return text[0] == '\0' || hs_wire_nodename_valid(text)
                ? NULL
-               : "a zone's name has letters, digits and '-_.:/', no other signs or blanks";
+               : "a zone name may only contain letters, digits and '-_.:/'";
 }
 
 static const char *file_name(const char *text)
@@ -176,221 +178,271 @@ static const char *file_name(const char *text)
 
 const struct conf_row conf_table[] = {
     NUMBER(CONF_LISTEN, "port", NULL, port, 0, 65535, "6379", "port", ONCE,
-           "Where clients connect; 0 for no TCP client port."),
+           "TCP port for clients. 0 disables it."),
     OTHER(CONF_LISTEN, CONF_BIND, "bind", bind, 0, 0, "* -::*", "addresses", ONCE,
-          "Addresses or host names to listen on; one with a leading '-' may be missing."),
+          "Addresses or host names to listen on. An address with a leading '-' is skipped if it "
+          "is unavailable. A name is resolved at start-up to its first IPv4 address."),
     TEXT(CONF_LISTEN, "bind-source-addr", bind_source_addr, numeric, "", ONCE,
-         "The address that connections to other nodes come from."),
+         "Source address of connections to other nodes."),
     TEXT(CONF_LISTEN, "unixsocket", unixsocket, NULL, "", ONCE,
-         "A unix socket for clients, beside or instead of the port."),
+         "Path of a Unix socket for clients."),
     OTHER(CONF_LISTEN, CONF_OCTAL, "unixsocketperm", unixsocketperm, 0, 0777, "0", "octal", ONCE,
-          "The unix socket's permissions; 0 leaves them to the umask."),
+          "Permissions of the Unix socket. 0 leaves them to the umask."),
     NUMBER(CONF_LISTEN, "tcp-backlog", NULL, tcp_backlog, 0, 65535, "511", "connections", ONCE,
-           "How many connections may wait to be accepted."),
+           "Length of the queue of connections that wait to be accepted."),
     NUMBER(CONF_LISTEN, "tls-port", NULL, tls_port, 0, 65535, "0", "port", ONCE,
-           "Where clients connect with TLS; 0 for no such port. 'port' may be 0 then."),
+           "TLS port for clients. 0 disables it. With a TLS port, 'port' may be 0."),
 
     YES_NO(CONF_CLIENTS, "protected-mode", NULL, protected_mode, "yes", LIVE,
-           "Without a password, answer clients of this host only."),
+           "Refuse clients from other hosts while no password is set."),
     TEXT(CONF_CLIENTS, "requirepass", requirepass, NULL, "", LIVE,
-         "The password clients must send with AUTH."),
+         "Password of the default user. A 'user default' line overrides it."),
     NUMBER(CONF_CLIENTS, "maxclients", NULL, maxclients, 1, 1000000, "10000", "connections", LIVE,
-           "The most client connections at once; more are refused."),
+           "Maximum number of client connections. At run time it cannot be raised above its "
+           "value at start-up."),
     NUMBER(CONF_CLIENTS, "timeout", NULL, timeout_s, 0, INT32_MAX, "0", "s", LIVE,
-           "Close a client that was silent for so long; 0 for never."),
+           "Close a client connection after this idle time. 0 disables the timeout."),
     NUMBER(CONF_CLIENTS, "tcp-keepalive", NULL, tcp_keepalive_s, 0, INT32_MAX, "300", "s", LIVE,
-           "How often TCP checks that a silent client is still there; 0 for never."),
+           "Interval of TCP keepalive probes on new client connections. 0 disables them. Bus "
+           "connections are probed after two node timeouts instead."),
     OTHER(CONF_CLIENTS, CONF_LIMITS, "client-output-buffer-limit", outbuf, 0, 0,
           "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60", "bytes, s", LIVE,
-          "Close a client that leaves more unread: at once, or after some seconds."),
+          "Close a client whose unread output exceeds the hard limit, or exceeds the soft limit "
+          "for the given time. 0 disables a limit."),
     NUMBER(CONF_CLIENTS, "slowlog-log-slower-than", "commandlog-execution-slower-than",
            slowlog_slower_us, -1, INT64_MAX, "10000", "us", LIVE,
-           "Keep commands that take this long for SLOWLOG GET; -1 for none."),
+           "Record commands that take at least this long in SLOWLOG. -1 records none."),
     NUMBER(CONF_CLIENTS, "slowlog-max-len", "commandlog-slow-execution-max-len", slowlog_max_len, 0,
-           INT64_MAX, "128", "commands", LIVE, "How many of them to keep, up to 8 kB each."),
+           INT64_MAX, "128", "commands", LIVE,
+           "Number of SLOWLOG entries to keep. Each takes up to 8 kB."),
     NUMBER(CONF_CLIENTS, "acllog-max-len", NULL, acllog_max_len, 0, INT64_MAX, "128", "entries",
-           LIVE, "How much of what users were refused to keep for ACL LOG, some 2 kB each."),
+           LIVE, "Number of ACL LOG entries to keep. Each takes about 2 kB."),
     OTHER(CONF_CLIENTS, CONF_DEBUG, "enable-debug-command", enable_debug_command, 0, 0, "no", "",
-          ONCE, "Whether clients may use DEBUG; 'local': those of this host."),
+          ONCE, "Allow the DEBUG command. 'local' allows it for clients on this host only."),
 
     TEXT(CONF_PROCESS, "dir", dir, not_empty, ".", ONCE,
-         "The working directory, where the cluster-config-file lives."),
+         "Working directory, which holds cluster-config-file."),
     TEXT(CONF_PROCESS, "pidfile", pidfile, NULL, "", ONCE,
-         "A file that holds the process id while the server runs."),
+         "File that holds the process ID while the node runs."),
     TEXT(CONF_PROCESS, "logfile", logfile, NULL, "", ONCE,
-         "Where the log goes; empty for standard output."),
+         "Log file. If it is not set, the log goes to standard output."),
     WORD(CONF_PROCESS, "loglevel", loglevel, loglevels, "notice", LIVE,
-         "The least important messages that are logged."),
+         "Lowest severity that is logged."),
     WORD(CONF_PROCESS, "log-format", log_format, log_formats, "plain", LIVE,
-         "How a line is written: as a stock server does, as key=value, or as JSON."),
+         "Format of log lines. 'plain' and 'legacy' are the format of Redis."),
     YES_NO(CONF_PROCESS, "syslog-enabled", NULL, syslog_enabled, "no", ONCE,
-           "Log to syslog as well."),
+           "Also send the log to syslog."),
     TEXT(CONF_PROCESS, "syslog-ident", syslog_ident, NULL, "hearsay", ONCE,
-         "The name syslog shows."),
+         "Program name in syslog messages."),
     WORD(CONF_PROCESS, "syslog-facility", syslog_facility, facilities, "local0", ONCE,
-         "The syslog facility."),
+         "Facility of syslog messages."),
     YES_NO(CONF_PROCESS, "daemonize", NULL, daemonize, "no", ONCE, "Run in the background."),
     WORD(CONF_PROCESS, "supervised", supervised, supervisors, "no", ONCE,
-         "Who to tell that the server is up: systemd (NOTIFY_SOCKET), upstart, auto."),
+         "Service manager to notify when the node is ready. 'auto' detects it from the "
+         "environment."),
 
     YES_NO(CONF_CLUSTER, "cluster-enabled", NULL, cluster_enabled, "yes", ONCE,
-           "Must be yes: a cluster node is all that hearsay is."),
+           "Must be yes. It is accepted for compatibility with redis.conf."),
     TEXT(CONF_CLUSTER, "cluster-config-file", cluster_config_file, file_name, "nodes.conf", ONCE,
-         "The file in dir where the node keeps what it knows; never edited by hand."),
+         "Name of the file in 'dir' where the node saves its ID and its view of the cluster. "
+         "Do not edit the file."),
     NUMBER(CONF_CLUSTER, "cluster-node-timeout", NULL, node_timeout_ms, 1, INT32_MAX, "15000", "ms",
-           LIVE, "How long a node may be silent before it is suspected."),
-    NUMBER(
-        CONF_CLUSTER, "cluster-restart-timeout", NULL, restart_timeout_ms, 0, INT32_MAX, "1000",
-        "ms", LIVE,
-        "How long a process that has ended may take to be back before it is suspected; 0 for the "
-        "node timeout."),
+           LIVE,
+           "Suspect a node (PFAIL) that has not answered a ping for this long. Use the same "
+           "value on all nodes, and at least 100 ms."),
+    NUMBER(CONF_CLUSTER, "cluster-restart-timeout", NULL, restart_timeout_ms, 0, INT32_MAX, "1000",
+           "ms", LIVE,
+           "Suspect a node whose process has exited and has not restarted within this time. 0 "
+           "waits for the node timeout instead."),
     NUMBER(CONF_CLUSTER, "cluster-ping-interval", NULL, ping_interval_ms, 0, INT32_MAX, "0", "ms",
-           LIVE, "How old a node's last pong may get; 0 for half the node timeout."),
+           LIVE,
+           "Ping a node whose last pong is older than this. 0 means half the node timeout. It "
+           "must be less than the node timeout."),
     NUMBER(CONF_CLUSTER, "cluster-digest-nodes", NULL, digest_nodes, 0, INT32_MAX, "32", "", LIVE,
-           "From so many nodes on, hearsayds tell each other of all at once; 0 for never."),
+           "Cluster size from which hearsayd nodes exchange compact digests of all members "
+           "instead of long gossip sections. 0 disables digests."),
     NUMBER(CONF_CLUSTER, "cluster-blacklist-ttl", NULL, blacklist_ttl_s, 0, INT32_MAX, "60", "s",
-           LIVE, "How long a forgotten node may not come back."),
+           LIVE, "Time after CLUSTER FORGET during which gossip cannot add the node again."),
     NUMBER(CONF_CLUSTER, "cluster-port", NULL, cluster_port, 0, 65535, "0", "port", ONCE,
-           "Where other nodes connect; 0 for port + 10000."),
+           "Port of the cluster bus. 0 means the client port plus 10000."),
     TEXT(CONF_CLUSTER, "cluster-announce-ip", announce_ip, address, "", LIVE,
-         "The address to tell others; empty for the one they see."),
+         "IP address announced to other nodes. By default they use the source address of this "
+         "node's connections."),
     NUMBER(CONF_CLUSTER, "cluster-announce-port", NULL, announce_port, 0, 65535, "0", "port", LIVE,
-           "The client port to tell others; 0 for port."),
+           "Client port announced to other nodes. 0 means 'port'."),
     NUMBER(CONF_CLUSTER, "cluster-announce-tls-port", NULL, announce_tls_port, 0, 65535, "0",
-           "port", LIVE, "The TLS client port to tell others; 0 for tls-port."),
+           "port", LIVE, "TLS client port announced to other nodes. 0 means 'tls-port'."),
     NUMBER(CONF_CLUSTER, "cluster-announce-bus-port", NULL, announce_bus_port, 0, 65535, "0",
-           "port", LIVE, "The bus port to tell others; 0 for cluster-port."),
+           "port", LIVE,
+           "Bus port announced to other nodes. 0 means the port that the bus listens on."),
     TEXT(CONF_CLUSTER, "cluster-announce-hostname", announce_hostname, hostname, "", LIVE,
-         "The host name to tell others and their clients."),
+         "Host name announced to other nodes and their clients."),
     TEXT(CONF_CLUSTER, "cluster-announce-human-nodename", announce_nodename, nodename, "", LIVE,
-         "A name for logs, told to others."),
+         "Name that identifies this node in logs and events."),
     TEXT(CONF_CLUSTER, "cluster-announce-client-ipv4", announce_client_ipv4, ipv4, "", LIVE,
-         "The IPv4 address clients are shown (Valkey 8)."),
+         "IPv4 address shown to clients, if it differs from the one that nodes use (Valkey 8)."),
     TEXT(CONF_CLUSTER, "cluster-announce-client-ipv6", announce_client_ipv6, ipv6, "", LIVE,
-         "The IPv6 address clients are shown (Valkey 8)."),
+         "IPv6 address shown to clients, if it differs from the one that nodes use (Valkey 8)."),
     NUMBER(CONF_CLUSTER, "cluster-announce-client-port", NULL, announce_client_port, 0, 65535, "0",
            "port", LIVE,
-           "The port clients are shown (Valkey 9); 0 for the one that nodes are told."),
+           "Port shown to clients (Valkey 9). 0 means the client port announced to nodes."),
     NUMBER(CONF_CLUSTER, "cluster-announce-client-tls-port", NULL, announce_client_tls_port, 0,
-           65535, "0", "port", LIVE, "The same for clients with TLS."),
+           65535, "0", "port", LIVE,
+           "TLS port shown to clients (Valkey 9). 0 means the TLS port announced to nodes."),
     TEXT(CONF_CLUSTER, "availability-zone", availability_zone, announced_zone, "", LIVE,
-         "Where this node stands, told to others and their clients (Valkey 9)."),
+         "Availability zone announced to other nodes and their clients (Valkey 9)."),
     NUMBER(CONF_CLUSTER, "cluster-databases", NULL, cluster_databases, 1, INT32_MAX, "1",
-           "databases", ONCE, "Always 1 here, whatever is set: tools ask for it."),
+           "databases", ONCE,
+           "Accepted for compatibility with Valkey. The value in effect is always 1."),
     WORD(CONF_CLUSTER, "cluster-preferred-endpoint-type", endpoint_type, endpoints, "ip", LIVE,
-         "What clients are told to connect to."),
+         "Kind of address that clients get in redirections and in CLUSTER SLOTS."),
     YES_NO(CONF_CLUSTER, "cluster-require-full-coverage", NULL, require_full_coverage, "yes", LIVE,
-           "Whether one uncovered slot makes the cluster down."),
+           "Report the cluster as down while any slot has no working master."),
     YES_NO(CONF_CLUSTER, "cluster-allow-reads-when-down", NULL, allow_reads_when_down, "no", LIVE,
-           "Whether reads are redirected while the cluster is down."),
+           "Keep redirecting read commands while the cluster is down."),
     YES_NO(CONF_CLUSTER, "cluster-allow-pubsubshard-when-down", NULL, allow_pubsubshard_when_down,
-           "yes", LIVE, "Whether sharded pub/sub works while the cluster is down."),
+           "yes", LIVE, "Keep serving sharded pub/sub while the cluster is down."),
     NUMBER(CONF_CLUSTER, "cluster-replica-validity-factor", "cluster-slave-validity-factor",
            replica_validity_factor, 0, INT32_MAX, "10", "timeouts", LIVE,
-           "How old a replica's data may be for an election; 0 for any age."),
+           "A replica starts no election if it has been out of contact with its master for about "
+           "this many node timeouts. 0 disables the check."),
     YES_NO(CONF_CLUSTER, "cluster-replica-no-failover", "cluster-slave-no-failover",
-           replica_no_failover, "no", LIVE, "Never start an election on our own."),
+           replica_no_failover, "no", LIVE,
+           "Never start an election automatically. CLUSTER FAILOVER still works."),
     NUMBER(CONF_CLUSTER, "cluster-migration-barrier", NULL, migration_barrier, 0, INT32_MAX, "1",
-           "replicas", LIVE, "How many replicas a master keeps when one moves away."),
+           "replicas", LIVE,
+           "Number of replicas that a master must keep when one of them migrates to another "
+           "master."),
     YES_NO(CONF_CLUSTER, "cluster-allow-replica-migration", NULL, allow_replica_migration, "yes",
-           LIVE, "Whether this replica may move to a master that has none."),
+           LIVE, "Allow this replica to migrate to a master that has lost all its replicas."),
     OTHER(CONF_CLUSTER, CONF_MEMORY, "cluster-link-sendbuf-limit", link_sendbuf_limit, 0, INT64_MAX,
-          "0", "bytes", LIVE, "Close a link with more than this unsent; 0 for no limit."),
+          "0", "bytes", LIVE,
+          "Close a bus connection that has more than this much unsent data. 0 disables the "
+          "limit."),
 
     YES_NO(CONF_TLS, "tls-cluster", NULL, tls_cluster, "no", ONCE,
-           "TLS on the cluster bus, with certificates on both ends; the same on all nodes."),
+           "Use mutual TLS on the cluster bus. Use the same value on all nodes."),
     TEXT(CONF_TLS, "tls-cert-file", tls_cert_file, NULL, "", LIVE,
-         "Our certificate, PEM, with what leads to the authority behind it."),
-    TEXT(CONF_TLS, "tls-key-file", tls_key_file, NULL, "", LIVE, "Its private key, PEM."),
+         "PEM file with this node's certificate, followed by any intermediate certificates."),
+    TEXT(CONF_TLS, "tls-key-file", tls_key_file, NULL, "", LIVE,
+         "PEM file with the private key for tls-cert-file."),
     TEXT(CONF_TLS, "tls-key-file-pass", tls_key_file_pass, NULL, "", LIVE,
-         "The key's password, if it has one."),
+         "Password of tls-key-file, if the key is encrypted."),
     TEXT(CONF_TLS, "tls-client-cert-file", tls_client_cert_file, NULL, "", LIVE,
-         "The certificate for links that we dial; empty for tls-cert-file."),
+         "PEM certificate for outgoing connections. By default tls-cert-file is used."),
     TEXT(CONF_TLS, "tls-client-key-file", tls_client_key_file, NULL, "", LIVE,
-         "Its private key, PEM."),
+         "PEM file with the private key for tls-client-cert-file."),
     TEXT(CONF_TLS, "tls-client-key-file-pass", tls_client_key_file_pass, NULL, "", LIVE,
-         "That key's password, if it has one."),
+         "Password of tls-client-key-file, if the key is encrypted."),
     TEXT(CONF_TLS, "tls-ca-cert-file", tls_ca_cert_file, NULL, "", LIVE,
-         "The authorities whose certificates peers and clients may have, PEM."),
+         "PEM file with the CA certificates that verify peers and clients."),
     TEXT(CONF_TLS, "tls-ca-cert-dir", tls_ca_cert_dir, NULL, "", LIVE,
-         "A directory of them, as openssl rehash leaves it."),
+         "Directory of CA certificates, prepared with 'openssl rehash'."),
     WORD(CONF_TLS, "tls-auth-clients", tls_auth_clients, tls_auths, "yes", LIVE,
-         "Whether clients must have a certificate; nodes always must."),
+         "Require a certificate from clients. Bus peers always need one."),
     TEXT(CONF_TLS, "tls-protocols", tls_protocols, NULL, "", LIVE,
-         "TLSv1 to TLSv1.3, several to a value; empty for TLSv1.2 and TLSv1.3."),
+         "Allowed versions from TLSv1 to TLSv1.3, separated by spaces inside quotes. By "
+         "default TLSv1.2 and TLSv1.3 are allowed."),
     TEXT(CONF_TLS, "tls-ciphers", tls_ciphers, NULL, "", LIVE,
-         "OpenSSL's cipher list up to TLSv1.2; empty for its default."),
+         "OpenSSL cipher list for TLSv1.2 and older. By default OpenSSL chooses."),
     TEXT(CONF_TLS, "tls-ciphersuites", tls_ciphersuites, NULL, "", LIVE,
-         "OpenSSL's cipher suites of TLSv1.3; empty for its default."),
+         "OpenSSL cipher suites for TLSv1.3. By default OpenSSL chooses."),
     YES_NO(CONF_TLS, "tls-prefer-server-ciphers", NULL, tls_prefer_server_ciphers, "no", LIVE,
-           "Choose the cipher by our order, not by the client's."),
+           "Choose the cipher by this node's order of preference instead of the client's."),
     YES_NO(CONF_TLS, "tls-session-caching", NULL, tls_session_caching, "yes", LIVE,
-           "Let clients resume sessions; nodes never do."),
+           "Allow clients to resume TLS sessions. Bus connections never resume."),
     NUMBER(CONF_TLS, "tls-session-cache-size", NULL, tls_session_cache_size, 0, INT32_MAX, "20480",
-           "sessions", LIVE, "The most sessions kept to be resumed; 0 for no limit."),
+           "sessions", LIVE, "Maximum number of cached TLS sessions. 0 disables the limit."),
     NUMBER(CONF_TLS, "tls-session-cache-timeout", NULL, tls_session_cache_timeout, 0, INT32_MAX,
-           "300", "s", LIVE, "How long a session can be resumed."),
+           "300", "s", LIVE, "Time for which a cached TLS session can be resumed."),
 
     OTHER(CONF_GUARD, CONF_HOSTS, "join", join, 0, 0, "", "", ONCE,
-          "Servers of the cluster to become a member of, by client port; names are looked up."),
+          "Client addresses of nodes whose cluster this node joins. With 'monitor', list the "
+          "other guards. The list may include this node. Seeds of different clusters are "
+          "refused."),
     OTHER(CONF_GUARD, CONF_HOSTS, "monitor", monitor, 0, 0, "", "", ONCE,
-          "Seed addresses of a Redis or Valkey cluster to follow without joining it."),
+          "Client addresses of servers in a Redis or Valkey cluster. The node follows that "
+          "cluster without becoming a member. One reachable server is enough."),
     YES_NO(CONF_GUARD, "cluster-watch-only", NULL, watch_only, "no", ONCE,
-           "Take no slots, no master and no replicas; 'guard' implies it."),
+           "Never take slots or become a replica. 'guard' and 'monitor' imply this setting."),
     WORD(CONF_GUARD, "guard", guard, guards, "no", LIVE,
-         "Replace dead masters: 'observe' does everything but the last step, and logs it."),
+         "Promote a replica when a master crashes. 'observe' only logs what it would do. "
+         "CONFIG SET can switch between 'observe' and 'yes', but not from or to 'no'."),
     NUMBER(CONF_GUARD, "guard-quorum", NULL, guard_quorum, 0, 99, "0", "guards", LIVE,
-           "How many guards must agree; 0 for a majority of those known."),
+           "Number of guards that must agree on a failover. 0 means a majority of the known "
+           "guards."),
     TEXT(CONF_GUARD, "guard-zone", guard_zone, zone, "", LIVE,
-         "Where this guard stands: no zone may hold most of the guards."),
+         "Failure domain of this guard, such as its availability zone. No zone should hold a "
+         "majority of the guards."),
     TEXT(CONF_GUARD, "guard-auth-user", guard_auth_user, NULL, "", LIVE,
-         "The servers' user for guards; needs +ping +info +role +cluster|failover."),
+         "ACL user with which a guard or monitor logs in to the servers. It needs +ping +info "
+         "+cluster|nodes and, on a guard, +cluster|failover. +config|get and +cluster|shards "
+         "are optional."),
     TEXT(CONF_GUARD, "guard-auth-pass", guard_auth_pass, NULL, "", LIVE,
-         "Its password, or the servers' requirepass if no user is named."),
+         "Password of guard-auth-user, or the servers' requirepass if no user is set."),
     OTHER(CONF_GUARD, CONF_RANGES, "guard-auth-networks", guard_auth_networks, 0, 0, "auto",
-          "networks", LIVE, "Where the servers' credentials may be sent; auto is any address."),
+          "networks", LIVE,
+          "Networks to which guard-auth-pass may be sent: CIDR ranges or 'private'. 'auto' "
+          "allows any address."),
     NUMBER(CONF_GUARD, "guard-silent-after", NULL, guard_silent_after_ms, 0, INT32_MAX, "0", "ms",
-           LIVE, "Replace a master that was silent for so long; 0 leaves it to the servers."),
+           LIVE,
+           "Fail over a master that has been unreachable for this long. 0 leaves unreachable "
+           "masters to the servers' own failure detection."),
     TEXT(CONF_GUARD, "guard-fence-script", guard_fence_script, NULL, "", ONCE,
-         "A program that exits with 0 if a silent master's host is surely off."),
+         "Absolute path of a program that is run with the ID, address and port of an unreachable "
+         "master. It must exit with 0 only if that host is off and stays off."),
     NUMBER(CONF_GUARD, "guard-block-period", NULL, guard_block_period_s, 0, 2000000, "60", "s",
-           LIVE, "How long a node that was replaced is left alone."),
-    NUMBER(CONF_GUARD, "guard-max-failovers", NULL, guard_max_failovers, 1, 1024, "20", "a minute",
-           LIVE, "The most masters replaced in the cluster; above it the guards hold."),
+           LIVE,
+           "Time after a failover during which the guards leave the replaced node alone. At least "
+           "two node timeouts apply. A larger value than the maximum is lowered to it."),
+    NUMBER(CONF_GUARD, "guard-max-failovers", NULL, guard_max_failovers, 1, 1024, "20",
+           "per minute", LIVE,
+           "Maximum number of failovers per minute in the cluster. Further ones are left to the "
+           "servers. A larger value is lowered to the maximum."),
 
     OTHER(CONF_OURS, CONF_RANGES, "bus-allow", bus_allow, 0, 0, "auto", "networks", LIVE,
-          "Who may connect to the bus port: CIDRs, 'private'; auto is private without TLS."),
+          "Networks that may connect to the bus port: CIDR ranges or 'private'. 'auto' means "
+          "'private', or any address with tls-cluster. Loopback is always allowed."),
     YES_NO(CONF_OURS, "tls-cluster-verify-node-id", NULL, verify_node_id, "no", LIVE,
-           "Whether a peer's certificate must hold its node id, as CN or DNS name."),
+           "Require a peer's certificate to contain its node ID as the CN or a DNS name."),
     NUMBER(CONF_OURS, "cluster-links-per-address", NULL, links_per_address, 0, INT32_MAX, "0",
            "connections", LIVE,
-           "The most bus connections from one address; 0: cluster-nodes-max, but for loopback."),
+           "Maximum number of bus connections from one address. 0 means cluster-nodes-max, with "
+           "no limit for loopback."),
     NUMBER(CONF_OURS, "maxclients-per-address", NULL, clients_per_address, 0, INT32_MAX, "0",
            "connections", LIVE,
-           "The most clients of one address; 0: half of maxclients, but for loopback."),
+           "Maximum number of clients from one address. 0 means half of maxclients, with no "
+           "limit for loopback."),
     NUMBER(CONF_OURS, "cluster-nodes-max", NULL, nodes_max, 2, 16384, "10000", "nodes", ONCE,
-           "The largest cluster to prepare for: tables and bounds come from it."),
+           "Largest cluster that this node can be part of. It sizes the node's tables and its "
+           "file descriptor limit."),
     NUMBER(CONF_OURS, "reactors", NULL, reactors, 0, 64, "0", "threads", ONCE,
-           "Threads for the network; 0 for one per core less the owner's."),
+           "Number of network threads. 0 means the number of cores minus one, and at least one."),
     NUMBER(CONF_OURS, "io-threads", NULL, io_threads, 1, 128, "1", "threads", ONCE,
-           "As in redis.conf. Above 1, the number of reactors if 'reactors' is 0."),
+           "Number of network threads if it is above 1 and 'reactors' is 0. It is accepted for "
+           "compatibility with redis.conf."),
     YES_NO(CONF_OURS, "cpu-pinning", NULL, cpu_pinning, "no", ONCE,
-           "Tie each reactor and the owner to a core of its own."),
+           "Pin each network thread and the state-owner thread to a core of its own."),
     YES_NO(CONF_OURS, "sandbox", NULL, sandbox, "yes", ONCE,
-           "Once up, run no programs, and write only in directories of files named here."),
+           "After start-up, forbid running programs and writing outside the directories of the "
+           "configured files. notification-script and guard-fence-script disable the sandbox."),
     TEXT(CONF_OURS, "notification-script", notification_script, NULL, "", ONCE,
-         "A program to call with each urgent event's name and line; empty for none."),
+         "Absolute path of a program that is run for each urgent event, with the event's name "
+         "and line as arguments."),
     NUMBER(CONF_OURS, "metrics-port", NULL, metrics_port, 0, 65535, "0", "port", ONCE,
-           "Where /metrics, /healthz and /readyz are served over HTTP; 0 for nowhere."),
+           "HTTP port for the dashboard, the API, /metrics, /healthz and /readyz. 0 disables it."),
     TEXT(CONF_OURS, "metrics-bind", metrics_bind, numeric_address, "127.0.0.1", ONCE,
-         "The numeric address of metrics-port; 0.0.0.0 or :: for all of this host's."),
+         "IP address that metrics-port listens on. 0.0.0.0 or :: means all addresses."),
     TEXT(CONF_OURS, "metrics-user", metrics_user, NULL, "", ONCE,
-         "Who may read metrics-port, by HTTP's basic authentication; empty for anybody."),
-    TEXT(CONF_OURS, "metrics-password", metrics_password, NULL, "", ONCE, "That user's password."),
+         "User name for HTTP basic authentication on metrics-port. By default no login is "
+         "required."),
+    TEXT(CONF_OURS, "metrics-password", metrics_password, NULL, "", ONCE,
+         "Password of metrics-user."),
     YES_NO(CONF_OURS, "metrics-tls", NULL, metrics_tls, "no", ONCE,
-           "HTTPS on metrics-port, with tls-cert-file and tls-key-file."),
+           "Serve HTTPS on metrics-port, with tls-cert-file and tls-key-file."),
     WORD(CONF_OURS, "io-backend", io_backend, io_backends, "auto", ONCE,
-         "How the kernel is asked for I/O; 'auto' takes epoll where io_uring is refused."),
+         "Kernel interface for network I/O. 'auto' uses io_uring, and epoll where io_uring is "
+         "unavailable."),
 };
 
 const uint32_t conf_table_n = sizeof(conf_table) / sizeof(conf_table[0]);

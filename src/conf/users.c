@@ -328,7 +328,7 @@ const char *hs_user_put(struct hs_conf *c, const char *name, size_t n, const str
         if (isspace((unsigned char)name[i]) || name[i] == '\0')
             return "Usernames can't contain spaces or null characters";
     if (n == 0 || n >= HS_USER_NAME_LEN)
-        return "a user's name has 1 to 127 characters";
+        return "a user name must have 1 to 127 characters";
     if (!is_whole(u))
         return "Unmatched parenthesis in acl selector";
     if (!reads_back(text))

@@ -171,7 +171,7 @@ static bool set_bind(struct hs_conf *c, const char *text, char *why, size_t why_
         if (n == HS_BIND_MAX)
             return refuse(why, why_n, "Too many bind addresses specified.");
         if (len >= sizeof(list[0]))
-            return refuse(why, why_n, "a name of bind is longer than 255 characters");
+            return refuse(why, why_n, "a bind address is longer than 255 characters");
         memcpy(list[n], text, len);
         const char *wrong = bind_wrong(list[n]);
         if (wrong != NULL)
@@ -307,7 +307,7 @@ void conf_value_range(const struct conf_row *row, char *buf, size_t n)
         snprintf(buf, n, "up to %d HOST[:PORT]", HS_JOIN_MAX);
         break;
     case CONF_RANGES:
-        snprintf(buf, n, "auto, or private and up to %d", HS_RANGES_MAX);
+        snprintf(buf, n, "auto, private, or up to %d", HS_RANGES_MAX);
         break;
     case CONF_OCTAL:
         snprintf(buf, n, "%" PRIo64 "-%" PRIo64, (uint64_t)row->min, (uint64_t)row->max);

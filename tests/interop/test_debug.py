@@ -99,7 +99,7 @@ class Offset(Case):
                 continue  # no CLUSTER SHARDS to ask
             c.wait(lambda n=n: offset(n) == 4711, 5, f"{n.name} knows the offset")
         self.assertEqual(c.h[0].text("HEARSAY", "OFFSET", "-1"),
-                         "-ERR a replication offset is not negative")
+                         "-ERR the replication offset must not be negative")
         self.assertEqual(c.h[0].text("HEARSAY", "NONSENSE"),
                          "-ERR unknown subcommand 'NONSENSE'. Try HEARSAY HELP.")
 

@@ -42,8 +42,8 @@ START_TEST(the_pair_that_breaks_the_whole_is_named)
              FAILED("cluster-node-timeout",
                     "cluster-ping-interval 1000 must be below cluster-node-timeout 1000"));
     ck_reply("config set loglevel verbose maxclients 10001 cluster-node-timeout 3000",
-             FAILED("maxclients", "maxclients can be at most 10000 until a restart: tables have "
-                                  "that size"));
+             FAILED("maxclients", "maxclients can be at most 10000 until a restart, because its "
+                                  "tables are sized at start-up"));
     ck_assert_uint_eq(fake.requests_n, 0);
     /* What is wrong only on the way is not wrong. */
     ck_reply("config set cluster-node-timeout 500 cluster-ping-interval 100", "+OK\r\n");

@@ -195,7 +195,7 @@ START_TEST(commands_without_data_have_fixed_answers)
     ck_reply("cluster getslotmigrations", "*0\r\n");
     ck_reply("cluster cancelslotmigrations", "+OK\r\n");
     ck_assert_ptr_nonnull(strstr(fake_run("cluster migrateslots slotsrange 1 2 node x"),
-                                 "-ERR hearsay keeps no data: slots cannot come here"));
+                                 "-ERR hearsay keeps no data, so it cannot migrate slots"));
     ck_reply("keys *", "*0\r\n");
     ck_reply("scan 0", "*2\r\n$1\r\n0\r\n*0\r\n");
     ck_reply("flushall", "+OK\r\n");

@@ -12,7 +12,7 @@ static const struct {
     {"--port=55536", "the bus port would be 65536"},
     {"--port=0", "no client could connect"},
     {"--cluster-port=6379", "they must differ"},
-    {"--cluster-enabled=no", "hearsay is a cluster bus"},
+    {"--cluster-enabled=no", "no standalone mode"},
     {"--tls-port=6380", "tls-port: TLS needs a certificate and its key, and tls-cert-file is not"},
     {"--tls-port=6379", "tls-port 6379 is the port too"},
     {"--tls-port=16379", "the bus port 16379 is the tls-port too"},

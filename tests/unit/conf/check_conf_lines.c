@@ -73,10 +73,10 @@ START_TEST(a_directive_of_a_newer_server_is_warned_of_and_no_more)
                   "%s", result.why);
     ck_assert_uint_eq(conf.port, 24110);
     ck_assert_uint_eq(result.warnings_n, 4);
-    assert_warning(0, "main.conf:2: 'hll-write-format' is not known here and has no effect");
-    assert_warning(1, "main.conf:3: 'cluster-telepathy-interval' is not known here");
-    assert_warning(2, "main.conf:4: 'telemetry' is not known here");
-    assert_warning(3, "command line: 'search-min-stem-len' is not known here");
+    assert_warning(0, "main.conf:2: 'hll-write-format' is unknown and has no effect");
+    assert_warning(1, "main.conf:3: 'cluster-telepathy-interval' is unknown");
+    assert_warning(2, "main.conf:4: 'telemetry' is unknown");
+    assert_warning(3, "command line: 'search-min-stem-len' is unknown");
 }
 END_TEST
 
@@ -137,7 +137,7 @@ START_TEST(of_a_mistyped_password_nothing_is_shown)
     ck_assert_int_eq(LOAD("--requirepass secret more"), -1);
     assert_why("'requirepass ...': requirepass takes one value");
     ck_assert_int_eq(LOAD((char *)file("main.conf", "requirepass \"secret\n")), -1);
-    assert_why("unbalanced quotes, or more than 256 words, behind 'requirepass'");
+    assert_why("unbalanced quotes, or more than 256 words, after 'requirepass'");
     ck_assert_int_eq(LOAD("--guard-auth-pas secret"), -1);
     ck_assert_ptr_null(strstr(result.why, "secret"));
 }
@@ -153,8 +153,8 @@ START_TEST(the_line_that_counts_no_more_is_named)
     ck_assert_str_eq(conf.bind[0], "::1");
     ck_assert_uint_eq(conf.bind_n, 1);
     ck_assert_uint_eq(result.warnings_n, 1);
-    assert_warning(0, "main.conf:2: this 'bind' has no effect: line 3 has another, and the last "
-                      "one counts. Name all in one line");
+    assert_warning(0, "main.conf:2: this 'bind' has no effect: line 3 sets it again, and the last "
+                      "line wins. List all values on one line");
 }
 END_TEST
 
@@ -177,7 +177,7 @@ START_TEST(a_file_behind_an_option_is_never_left_out)
 {
     char *main_conf = (char *)file("main.conf", "requirepass secret\n");
     ck_assert_int_eq(LOAD("--appendonly", "yes", "/no/such/file"), -1);
-    assert_why("'/no/such/file' is behind --appendonly; a configuration file comes before");
+    assert_why("'/no/such/file' follows --appendonly; a configuration file comes before");
     ck_assert_int_eq(LOAD("--save", "", main_conf), -1);
     assert_why("a configuration file comes before");
     ck_assert_int_eq(LOAD("--appendonly", "yes", "redis"), -1);

@@ -134,7 +134,8 @@ START_TEST(who_relies_on_what_is_ignored_is_warned_once_with_its_place)
     ck_assert_uint_eq(result.warnings_n, 6);
     assert_warning(0,
                    "main.conf:2: 'rename-command' has no effect here: commands keep their names");
-    assert_warning(1, "main.conf:3: 'aclfile' has no effect here: no users are read from there");
+    assert_warning(1,
+                   "main.conf:3: 'aclfile' has no effect here: no users are read from that file");
     assert_warning(2, "main.conf:4: 'cluster-message-gossip-perc' has no effect here: a message");
     assert_warning(3, "command line: 'unixsocketgroup' has no effect here");
     assert_warning(4, "command line: 'acl-pubsub-default'");
@@ -191,7 +192,7 @@ START_TEST(the_command_line_has_errors_of_its_own)
     ck_assert_int_eq(LOAD("/nonexistent.conf"), -1);
     assert_why("/nonexistent.conf: cannot open it: No such file or directory");
     ck_assert_int_eq(LOAD("7000"), -1);
-    assert_why("a first word without -- is a configuration file");
+    assert_why("a first argument without -- is read as a configuration file");
     ck_assert_int_eq(LOAD("--hlep"), -1);
     assert_why("the nearest known name is 'help'");
     ck_assert_int_eq(LOAD("-x"), -1);
@@ -227,7 +228,7 @@ START_TEST(an_announced_address_that_is_none_is_warned_of)
     ck_assert_int_eq(LOAD(main_conf, "--cluster-announce-ip", "10.0.0.1"), 0);
     ck_assert_uint_eq(result.warnings_n, 1);
     assert_warning(0,
-                   "main.conf:1: 'cluster-announce-ip bla' is no numeric address: hearsay nodes");
+                   "main.conf:1: 'cluster-announce-ip bla' is not an IP address: hearsayd peers");
     ck_assert_int_eq(LOAD("--cluster-announce-ip", "::1"), 0);
     ck_assert_int_eq(LOAD("--cluster-announce-ip", ""), 0);
     ck_assert_uint_eq(result.warnings_n, 0);

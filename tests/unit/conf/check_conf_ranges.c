@@ -48,11 +48,11 @@ static const struct {
     {"10.0.0.0/", "'10.0.0.0/' needs a prefix length from 0 to 32"},
     {"10.0.0.0/-1", "'10.0.0.0/-1' needs a prefix length from 0 to 32"},
     {"10.0.0.0/8x", "'10.0.0.0/8x' needs a prefix length from 0 to 32"},
-    {"10.0.0.5/8", "'10.0.0.5/8' has bits set behind its prefix; do you mean '10.0.0.0/8'?"},
-    {"db8::1/16", "'db8::1/16' has bits set behind its prefix; do you mean 'db8::/16'?"},
-    {"host.example", "'host.example' is no network: an address with a prefix length (10.0.0.0/8, "
-                     "fd00::/8), or 'private', or 'auto' alone"},
-    {"auto 10.0.0.0/8", "'auto' stands alone: with networks it would mean nothing"},
+    {"10.0.0.5/8", "'10.0.0.5/8' has bits set after its prefix; do you mean '10.0.0.0/8'?"},
+    {"db8::1/16", "'db8::1/16' has bits set after its prefix; do you mean 'db8::/16'?"},
+    {"host.example", "'host.example' is not a network: use an address with a prefix length "
+                     "(10.0.0.0/8, fd00::/8), or 'private', or 'auto' alone"},
+    {"auto 10.0.0.0/8", "'auto' cannot be combined with networks"},
 };
 
 START_TEST(what_is_no_network_is_refused_with_the_reason_and_changes_nothing)
@@ -74,7 +74,7 @@ START_TEST(there_is_a_bound_on_networks)
     ck_assert_int_eq(set(text), 0);
     strcat(text, " 1.2.3.4");
     ck_assert_int_eq(set(text), -1);
-    ck_assert_str_eq(why, "more than 64 networks; name larger ones");
+    ck_assert_str_eq(why, "more than 64 networks; use wider ranges");
 }
 END_TEST
 

@@ -74,14 +74,16 @@ START_TEST(help_prints_every_directive)
         char name[100];
         snprintf(name, sizeof(name), "  --%s  [", conf_table[i].name);
         ck_assert_ptr_nonnull(strstr(text, name));
-        ck_assert_ptr_nonnull(strstr(text, conf_table[i].help));
+        char begins[60]; /* the text is wrapped after that */
+        snprintf(begins, sizeof(begins), "%s", conf_table[i].help);
+        ck_assert_ptr_nonnull(strstr(text, begins));
     }
     ck_assert_ptr_nonnull(strstr(text, "hearsayd " HS_VERSION));
     ck_assert_ptr_nonnull(strstr(text, "gossip entries per message   10\n"));
     /* 1 + 999 / 2.5 s, twice; 2256 + 100 * 104 + 48 bytes */
     ck_assert_ptr_nonnull(strstr(text, "messages sent per second     2.0 to 801.2,"));
     ck_assert_ptr_nonnull(strstr(text, "bytes sent per second        25408 to 10178445,"));
-    ck_assert_ptr_nonnull(strstr(text, "    of hearsayds alone         "));
+    ck_assert_ptr_nonnull(strstr(text, "    with hearsayd peers only   "));
     /* 15 s: 0.5 + 7.5 + 0.1 + 15 + 0.1 */
     ck_assert_ptr_nonnull(strstr(text, "at most 23.2 s\n"));
 }
@@ -197,15 +199,15 @@ static const struct {
     {"join", "a:65536", NULL, "needs a port from 1 to 65535"},
     {"join", "a:7000@17000", NULL, "needs a port from 1 to 65535"},
     {"join", "[::1]7000", NULL, "needs a port from 1 to 65535"},
-    {"join", ":7000", NULL, "is no server"},
-    {"join", "redis://a:7000", NULL, "is no server"},
-    {"join", "a,b", NULL, "is no server"},
+    {"join", ":7000", NULL, "is not an address"},
+    {"join", "redis://a:7000", NULL, "is not an address"},
+    {"join", "a,b", NULL, "is not an address"},
     {"join", "a a a a a a a a a a a a a", NULL, "more than 12 servers"},
     {"guard", "observe", NULL, "restart it with 'guard observe' or 'guard yes'"},
-    {"guard-zone", "eu west", NULL, "no blanks"},
+    {"guard-zone", "eu west", NULL, "must not contain spaces"},
     {"availability-zone", "eu-west:1/1_a.2", "eu-west:1/1_a.2", NULL},
-    {"availability-zone", "rack(1)", NULL, "a zone's name has letters"},
-    {"availability-zone", "eu west", NULL, "no other signs or blanks"},
+    {"availability-zone", "rack(1)", NULL, "a zone name may only contain"},
+    {"availability-zone", "eu west", NULL, "a zone name may only contain"},
     {"guard-quorum", "100", NULL, "between 0 and 99"},
     {"io-backend", "poll", NULL, "auto, io_uring, epoll"},
     {"cluster-announce-hostname", "a.example-1.com", "a.example-1.com", NULL},

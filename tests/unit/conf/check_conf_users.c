@@ -183,7 +183,8 @@ START_TEST(a_file_has_users_however_it_was_saved)
     ck_assert_uint_eq(conf.port, 7001);
     ck_assert_uint_eq(result.warnings_n, _i == 3);
     if (_i == 3)
-        assert_warning(0, "main.conf:1: this 'user bob' has no effect: line 2 has another");
+        assert_warning(0,
+                       "main.conf:1: this 'user bob' has no effect: line 2 defines the user again");
 }
 END_TEST
 

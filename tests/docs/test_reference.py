@@ -1,0 +1,65 @@
+#!/usr/bin/env python3
+"""The configuration and command references match the program. --write updates the first."""
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
+CONFIGURATION = ROOT / "docs/reference/configuration.md"
+COMMANDS = ROOT / "docs/reference/commands.md"
+
+sys.path.append(str(ROOT / "tests/daemon"))
+from daemon import Node  # noqa: E402  (after the path it is found on)
+
+
+def current_configuration():
+    prose, mark, _ = CONFIGURATION.read_text().partition("--write`. -->\n")
+    return prose + mark + subprocess.check_output([BUILD / "config-page"], text=True)
+
+
+class Reference(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.node = Node("--guard", "observe")
+        cls.addClassCleanup(cls.node.close)
+        cls.node.start()
+        cls.page = COMMANDS.read_text()
+
+    def fields(self, *command):
+        names = re.findall(r"^(\w+):", str(self.node.call(*command)), re.MULTILINE)
+        self.assertGreater(len(names), 10)
+        return names
+
+    def test_the_configuration_page_is_current(self):
+        self.assertTrue(CONFIGURATION.read_text() == current_configuration(),
+                        "run tests/docs/test_reference.py --write")
+
+    def test_every_command_and_subcommand_is_in_the_page(self):
+        names = [name.upper().partition("|") for name in self.node.call("COMMAND", "LIST")]
+        self.assertGreater(len(names), 300)
+        missing = []
+        for command, _, sub in names:
+            lines = re.findall(rf"^.*`{re.escape(command)}[` ].*$", self.page, re.MULTILINE)
+            if not any(sub in ("", "HELP") or re.search(rf"[` ]{sub}[` ]", x) for x in lines):
+                missing.append(f"{command} {sub}")
+        self.assertEqual(missing, [])
+
+    def test_every_field_of_hearsay_guard_is_in_the_page(self):
+        fields = self.fields("HEARSAY", "GUARD")
+        self.assertEqual([name for name in fields if f"`{name}`" not in self.page], [])
+
+    def test_every_field_of_info_hearsay_is_in_the_page_by_name_or_prefix(self):
+        self.assertEqual([name for name in self.fields("INFO", "hearsay")
+                          if f"`{name}`" not in self.page
+                          and f"`{name.split('_')[0]}_*`" not in self.page], [])
+
+
+if __name__ == "__main__":
+    if sys.argv[1:] == ["--write"]:
+        CONFIGURATION.write_text(current_configuration())
+    else:
+        unittest.main(verbosity=2)
