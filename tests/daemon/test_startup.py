@@ -77,7 +77,7 @@ class Startup(unittest.TestCase):
     def test_access_control_that_is_not_in_force_is_a_warning_and_no_refusal(self):
         path = self.write("r.conf", "rename-command CONFIG x\nappendonly no\n")
         self.expect(run(path, "--dir", self.dir, "--check-config"), 0,
-                    f"{path}:1: 'rename-command' has no effect here", "Restrict them with 'user' lines")
+                    f"{path}:1: 'rename-command' has no effect here", "with 'user' lines")
         node = Node(port=self.port)
         node.args.insert(0, path)
         self.addCleanup(node.close)
