@@ -136,6 +136,11 @@ class Pages(unittest.TestCase):
     def test_the_tutorial(self):
         self.check((ROOT / "docs/tutorial.md").read_text())
 
+    def test_the_tuning_guide_shows_what_explain_prints(self):
+        block = blocks_of((ROOT / "docs/guides/tuning.md").read_text())[0]
+        output, = self.run_blocks([Block("build/" + block.commands, [])])
+        self.assertEqual(block.shown, [line for line in output.splitlines() if line])
+
     def test_the_guard_example_of_the_readme_has_valid_options(self):
         blocks = blocks_of((ROOT / "README.md").read_text())
         example = next(b.commands for b in blocks if b.commands.startswith(GUARD_EXAMPLE))
