@@ -108,7 +108,12 @@ const heldFor = {
   paused: 'an operator paused them', blocked: 'its shard had a failover a moment ago', 'too-many': 'guard-max-failovers is reached',
   'left-to-servers': 'the servers have marked it FAIL and hold their own election', 'no-replica': 'it has no replica',
   'no-rights': 'the replica denies their commands', 'no-voters': 'a majority of the masters is unreachable', 'no-guards': 'the guards have no quorum',
-  stalled: 'this guard was stalled and is checking again',
+  stalled: 'this guard was stalled and is checking again', busy: 'it accepts connections but does not respond',
+  silent: 'it is unreachable, which is no proof of a crash', 'replica-silent': 'its replica does not answer',
+  'replica-empty': 'its replica has no data', 'replica-syncing': 'its replica is still synchronising',
+  'replica-nofailover': 'its replica must not fail over', 'replica-link-down': 'its replica lost its link before the crash',
+  'replica-stale': 'its replica lacks writes', 'replica-behind': 'its replica lags too far behind',
+  'replica-late': 'a replica that may have more data is busy', 'replica-min-replicas': 'its replica would refuse writes (min-replicas-to-write)',
 };
 
 /* Also for events that are newer than this page. */
