@@ -85,17 +85,18 @@ static bool may_authenticate(const struct hs_conf *c, const char *ip)
     return c->guard_auth_pass[0] != '\0' && c->monitor_n == 0 && hs_conf_guard_auth_allows(c, ip);
 }
 
-/* Leaves note empty if the seed listed its cluster. */
-static void ask_nodes(const struct join_asker *a, struct hs_remote *r, struct seed *s,
-                      char note[NOTE_LEN])
+/* Leaves note empty if the seed listed its cluster. Returns 0 for any reply, or a negative errno.
+ */
+static int ask_nodes(struct hs_remote *r, const struct hs_conf *auth, struct seed *s,
+                     char note[NOTE_LEN])
 {
-    const struct hs_conf *c = a->conf;
     struct hs_reply reply;
-    int err = may_authenticate(c, s->ip)
-                  ? hs_remote_auth(r, c->guard_auth_user, c->guard_auth_pass, &reply)
+    int err = auth != NULL && may_authenticate(auth, s->ip)
+                  ? hs_remote_auth(r, auth->guard_auth_user, auth->guard_auth_pass, &reply)
                   : 0;
     if (err == 0)
         err = HS_REMOTE_CALL(r, &reply, "CLUSTER", "NODES");
+    note[0] = '\0';
     if (err == -ECONNRESET)
         snprintf(note, NOTE_LEN, "the client port closes the connection, as a TLS port does");
     else if (err == 0 && reply.type == HS_REPLY_ERROR)
@@ -103,6 +104,8 @@ static void ask_nodes(const struct join_asker *a, struct hs_remote *r, struct se
                  (int)(reply.n < 100 ? reply.n : 100), reply.text);
     else if (err != 0 || reply.type != HS_REPLY_BULK || !take_nodes(s, &reply))
         snprintf(note, NOTE_LEN, "no valid reply to CLUSTER NODES");
+    hs_remote_close(r);
+    return err;
 }
 
 /* Without the full list, a cluster that is up or has a replica is assumed to have every slot. */
@@ -189,16 +192,19 @@ bool join_ask(const struct join_asker *a, struct seed *s)
     struct hs_remote r;
     char note[NOTE_LEN] = "";
     s->cport = s->port <= UINT16_MAX - BUS_PORT_OFFSET ? (uint16_t)(s->port + BUS_PORT_OFFSET) : 0;
-    int err = dial(&r, a, s->ip, s->port, a->tls);
-    if (err == 0) {
-        ask_nodes(a, &r, s, note);
-        hs_remote_close(&r);
-    } else if (a->tls != NULL && err != -ECONNREFUSED) {
-        /* Possibly a plain client port beside a TLS bus. It is not sent a password. */
-        snprintf(note, sizeof(note), "TLS failed on the client port: %.100s", r.error);
-    } else {
+    int err = dial(&r, a, s->ip, s->port, NULL);
+    if (err != 0) {
         snprintf(s->why, sizeof(s->why), "client port %u: %s", (unsigned)s->port, strerror(-err));
         return false;
+    }
+    /* Beside a TLS bus the client port may be of either kind. The first request carries no
+     * password, so that none is sent to a TLS port in the clear. */
+    err = ask_nodes(&r, a->tls == NULL ? a->conf : NULL, s, note);
+    if (a->tls != NULL && note[0] != '\0') {
+        if (dial(&r, a, s->ip, s->port, err == 0 ? NULL : a->tls) == 0)
+            ask_nodes(&r, a->conf, s, note);
+        else
+            snprintf(note, sizeof(note), "the client port failed: %.100s", r.error);
     }
     if (s->cport != 0)
         return ask_bus(a, s, note);
