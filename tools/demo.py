@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""What guards are for, shown on real servers. Run by `tools/dev demo`.
+"""Shows a failover on real servers, with and without guards. Run by `tools/dev demo`.
 
-    demo.py [--stay]    three masters and three replicas with data, three guards, and a client
-                        that writes all the time: a master is killed, then another without guards
-    demo.py stop        ends what --stay, or a demo that was killed, has left running; 1 if nothing
+    demo.py [--stay]    starts three masters, three replicas, three guards and a client that writes
+                        continuously; kills a master, then stops the guards and kills another
+    demo.py stop        stops what --stay or a killed demo left running; exits with 1 if nothing ran
 
-Everything about it is in build/demo: a directory for each port, with log and pid file.
+Each process has a directory under build/demo, named after its port, with its log and pid file.
 """
 import argparse
 import contextlib
@@ -30,6 +30,7 @@ HEARSAYD = os.environ.get("HS_HEARSAYD", ROOT / "build" / "hearsayd")
 HOME = ROOT / "build" / "demo"
 HOST = "127.0.0.1"
 SERVERS, GUARDS = range(7000, 7006), range(7100, 7103)
+DASHBOARD = 7200  # the first guard's metrics port
 SHARDS = 3
 KEYS = 30000
 START_S, REPLACE_S, STOP_S = 60, 90, 10
@@ -37,7 +38,7 @@ PACE_S = 0.001
 
 
 class Trouble(Exception):
-    """Why the demo cannot go on, for a person."""
+    """Why the demo cannot continue, as a message for the user."""
 
 
 # ---- processes ----
@@ -67,19 +68,22 @@ def start_server(port: int) -> None:
 
 
 def start_guard(port: int) -> None:
-    launch(port, HEARSAYD, "--port", port, "--bind", HOST, "--guard", "yes",
-           "--guard-zone", "abc"[port - GUARDS[0]], "--join", *(f"{HOST}:{p}" for p in SERVERS))
+    launch(port, HEARSAYD, "--port", port, "--bind", HOST,
+           "--monitor", *(f"{HOST}:{p}" for p in SERVERS[:SHARDS]),
+           "--join", *(f"{HOST}:{p}" for p in GUARDS),
+           "--guard", "yes", "--guard-zone", "abc"[port - GUARDS[0]],
+           "--metrics-port", DASHBOARD + port - GUARDS[0])
 
 
 def kill(port: int) -> None:
     pid = pid_of(HOME / str(port))
     if pid is None:
-        raise Trouble(f"the server on port {port} has ended by itself; see {HOME}/{port}/log")
+        raise Trouble(f"the server on port {port} exited unexpectedly; see {HOME}/{port}/log")
     os.kill(pid, signal.SIGKILL)
 
 
 def stop(ports: typing.Iterable[int]) -> typing.List[int]:
-    """Asks them to end and waits; who it was."""
+    """Stops the processes on these ports. Returns the ports that had one."""
     homes = {port: HOME / str(port) for port in ports if pid_of(HOME / str(port))}
     for how, seconds in ((signal.SIGTERM, STOP_S), (signal.SIGKILL, STOP_S)):
         for home in homes.values():
@@ -107,7 +111,7 @@ def until(done: typing.Callable[[], bool], seconds: float, what: str) -> None:
             if done():
                 return
         if time.monotonic() > end:
-            raise Trouble(f"not within {seconds:.0f} s: {what}. The logs are {HOME}/*/log")
+            raise Trouble(f"waited {seconds:.0f} s until {what}; see {HOME}/*/log")
         time.sleep(0.05)
 
 
@@ -129,12 +133,10 @@ def start_cluster() -> None:
 
 
 def would_act(port: int) -> bool:
-    """Whether this guard would replace any master: it trusts a replica only after half a node
-    timeout, since that is when the servers vote for one that is new to them."""
+    """Whether this guard is ready to replace any of the masters."""
     words = ask(port, "HEARSAY", "GUARD").split()
     return {"guard_ready:yes", f"guard_shards:{SHARDS}", "guard_shards_without_candidate:0",
-            f"guard_voters_up:{SHARDS}"} \
-        <= set(words)
+            f"guard_voters_up:{SHARDS}", f"guard_guards_up:{len(GUARDS)}"} <= set(words)
 
 
 def start_guards() -> None:
@@ -176,17 +178,17 @@ class Client(threading.Thread):
         try:
             self.connections[port].rpush(self.keys[shard], number)
             self.taken[shard].append(number)
-            self.notice(shard, f"port {port} takes the writes")
+            self.notice(shard, f"port {port} accepts writes")
         except redis.ResponseError as e:
             what, *rest = str(e).split()
             if what == "MOVED":
                 self.ports[shard] = int(rest[1].rpartition(":")[2])
                 return
             self.failed += 1
-            self.notice(shard, f"every shard refuses writes ({what})")
+            self.notice(shard, f"all shards refuse writes ({what})")
         except redis.RedisError:
             self.failed += 1
-            self.notice(shard, f"port {port} does not answer")
+            self.notice(shard, f"port {port} does not respond")
             self.ports[shard] = SERVERS[(port - SERVERS[0] + 1) % len(SERVERS)]
 
     def notice(self, shard: int, what: str) -> None:
@@ -212,7 +214,7 @@ def fill() -> None:
         pipe.execute(raise_on_error=False)  # a slot on the border is the neighbour's
 
 
-# ---- the story ----
+# ---- the demonstration ----
 
 class Gap(typing.NamedTuple):
     seconds: float
@@ -223,7 +225,7 @@ class Gap(typing.NamedTuple):
 def kill_and_watch(client: Client, shard: int) -> Gap:
     """Kills the shard's master, and prints what the client notices until writes go on."""
     port, seen, failed = client.ports[shard], len(client.noticed), client.failed
-    print(f"  {'0 s':>9}  kill -9: the master on port {port} is dead", flush=True)
+    print(f"  {'0 s':>9}  kill -9 the master on port {port}", flush=True)
     begun = time.monotonic()
     kill(port)
     while time.monotonic() - begun < REPLACE_S:
@@ -232,11 +234,11 @@ def kill_and_watch(client: Client, shard: int) -> Gap:
             seen += 1
             if whose == shard:
                 print(f"{CLEAR}  {at - begun:7.3f} s  {what}", flush=True)
-                if what.endswith("takes the writes"):
-                    time.sleep(0.5)  # for who is still refused
+                if what.endswith("accepts writes"):
+                    time.sleep(0.5)  # other shards may still be refusing writes
                     return Gap(at - begun, client.failed - failed, client.lost())
         time.sleep(0.01)
-    raise Trouble(f"nobody took the place of port {port} within {REPLACE_S} s; see {HOME}/*/log")
+    raise Trouble(f"no replica replaced port {port} within {REPLACE_S} s; see {HOME}/*/log")
 
 
 CLEAR = "\r\033[K" if sys.stdout.isatty() else ""
@@ -247,41 +249,42 @@ def clock(seconds: float) -> None:
         print(f"{CLEAR}  {seconds:7.1f} s  ...", end="", flush=True)
 
 
-def tell() -> None:
+def compare() -> None:
     client = Client()
     client.start()
-    until(lambda: all(client.last), START_S, "every master takes writes")
+    until(lambda: all(client.last), START_S, "every master accepts writes")
     print("With guards")
     with_guards = kill_and_watch(client, 0)
     start_server(SERVERS[0])
     stop(GUARDS)
-    until(is_whole, START_S, f"port {SERVERS[0]} is back, as a replica")
-    print("\nWithout guards: Redis alone, with its default settings")
+    until(is_whole, START_S, f"port {SERVERS[0]} has rejoined as a replica")
+    print("\nWithout guards (the default cluster-node-timeout of 15 s)")
     without = kill_and_watch(client, 1)
     start_server(SERVERS[1])
     client.ended = True
     client.join()
-    print(f"\n{'':16}{'no writes for':>15}{'failed writes':>15}{'lost writes':>13}")
+    print(f"\n{'':16}{'write outage':>15}{'failed writes':>15}{'lost writes':>13}")
     for name, gap in (("with guards", with_guards), ("without guards", without)):
         print(f"{name:16}{gap.seconds:13.2f} s{gap.failed:15,}{gap.lost:13,}")
 
 
 INTRODUCTION = f"""\
-Three Redis masters, a replica of each, {KEYS:,} keys: ports {SERVERS[0]} to {SERVERS[-1]}.
-Three hearsay guards beside them: ports {GUARDS[0]} to {GUARDS[-1]}.
-A client writes to every master, all the time. This is what it notices.
+A Redis cluster on ports {SERVERS[0]}-{SERVERS[-1]}: 3 masters, 3 replicas, {KEYS:,} keys.
+Three hearsay guards on ports {GUARDS[0]}-{GUARDS[-1]} monitor the cluster without joining it.
+A client writes to every master continuously and reports what it sees.
 """
 STAY = f"""
-All of it stays up. What to try next:
-  redis-cli -p {GUARDS[0]} hearsay guard                  what a guard sees and would do
-  kill -9 $(cat build/demo/{SERVERS[2]}/pid)              then ask it again
-  redis-cli -c -p {SERVERS[0]} set some value             a client that follows the masters
-  tools/dev down"""
+The cluster and the guards are still running. The dashboard is at http://{HOST}:{DASHBOARD}/.
+  build/hearsayctl -p {GUARDS[0]} status         show the cluster's health
+  build/hearsayctl -p {GUARDS[0]} check          check that a failover would work
+  kill -9 $(cat build/demo/{SERVERS[2]}/pid)      crash another master
+  build/hearsayctl -p {GUARDS[0]} events         see what the guards did
+  tools/dev down                          stop everything"""
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="tools/dev demo")
-    parser.add_argument("--stay", action="store_true", help="leave it running, and say what to try")
+    parser.add_argument("--stay", action="store_true", help="leave the cluster running")
     parser.add_argument("what", nargs="?", choices=["stop"], help=argparse.SUPPRESS)
     wanted = parser.parse_args()
     everybody = [*SERVERS, *GUARDS]
@@ -299,7 +302,7 @@ def main() -> int:
         start_cluster()
         fill()
         start_guards()
-        tell()
+        compare()
         if wanted.stay:
             start_guards()
             stay = True

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What guards do for real servers: demo shows it, trials proves it, figures measures it.
+# Guards beside real servers: demo shows a failover, trials runs the tests, figures measures.
 
 DEMO_PORTS="7000 7001 7002 7003 7004 7005 7100 7101 7102"
 
@@ -7,16 +7,16 @@ verb_demo() {
     local port ports=() busy
     case ${1:-} in
     "" | --stay) ;;
-    *) die "demo takes nothing or --stay, not '$1'" ;;
+    *) die "demo: unknown option '$1'; the only option is --stay" ;;
     esac
     need_to_try
     for port in $DEMO_PORTS; do
         ports+=("$port" $((port + 10000)))
     done
-    busy=$(busy_port "${ports[@]}")
+    busy=$(busy_port "${ports[@]}" 7200 7201 7202) # the guards' dashboards
     [ -z "$busy" ] ||
-        die "port $busy is in use. 'tools/dev down' ends a demo or a cluster of this tree;" \
-            "'ss -ltnp sport = :$busy' names any other program."
+        die "port $busy is in use. 'tools/dev down' stops this tree's demo or cluster;" \
+            "'ss -ltnp sport = :$busy' shows any other program that uses the port."
     build_to_try
     /usr/bin/python3 tools/demo.py "$@"
 }
@@ -33,7 +33,7 @@ stock_servers() {
     done < <(command -v redis-server && find -L peers -maxdepth 2 -type f -executable \
         \( -name redis-server -o -name valkey-server \) 2>/dev/null | LC_ALL=C sort)
     [ ${#found[@]} -gt 0 ] ||
-        die "there is no server of version '$wanted'; 'tools/dev peers' unpacks newer ones"
+        die "there is no server of version '$wanted'; 'tools/dev peers' fetches other versions"
     printf '%s\n' "${found[@]}"
 }
 
