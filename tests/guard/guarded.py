@@ -33,7 +33,7 @@ import resp  # noqa: E402
 from alone import alone  # noqa: E402
 
 GUARDED = os.environ.get("HS_GUARDS") != "0"
-MODE = os.environ.get("HS_GUARD_MODE", "member")
+MODE = os.environ.get("HS_GUARD_MODE", "monitor")
 FEW = os.environ.get("HS_FEW") == "1"
 TIMEOUT_MS = 5000
 # The servers alone, with that timeout: 7 to 11 s. An order that was wasted costs 20 s or more.

@@ -82,8 +82,8 @@ class Compared(Case):
             self.assertLess(with_s, without_s + noise_s, "the outage is longer")
 
     @few
-    def test_a_fast_restart_and_a_resharding(self) -> None:
-        crash, _ = self.compare(["crash_and_restart", "reshard"], Settings("none"))
+    def test_a_crash_during_a_save_and_a_resharding(self) -> None:
+        crash, _ = self.compare(["crash_while_saving", "reshard"], Settings("none"))
         self.assertLessEqual(crash.lost, 2, "the empty master has wiped its replica")
 
     def test_crashes(self) -> None:

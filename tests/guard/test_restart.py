@@ -1,0 +1,165 @@
+#!/usr/bin/env python3
+"""Claims: a master that a supervisor restarts at once never takes its replica's data with it,
+whatever it was doing when it died and whatever it loads. A restore under a pause is kept."""
+import shutil
+import time
+
+import guarded
+from claims import CALM_MS, Claims
+from guarded import Guarded, Server, few
+from writers import Writers
+
+SYNC_DELAY_S = 5  # the default of repl-diskless-sync-delay
+KEYS = 3000
+
+
+class Restart(Claims):
+    def filled(self, **settings: object) -> Guarded:
+        cluster = Guarded(self, timeout_ms=CALM_MS, **settings).start()
+        for server in cluster.servers:
+            server.configure("repl-diskless-sync-delay", SYNC_DELAY_S)
+        self.fill(cluster, "first", KEYS)
+        return cluster
+
+    def fill(self, cluster: Guarded, word: str, count: int) -> None:
+        master = cluster.masters[0]
+        master.fill(cluster.key(0, word), count)
+        cluster.wait(lambda: all(s.call("DBSIZE") == master.call("DBSIZE")
+                                 for s in cluster.shard(0)), 30, "the replicas have the keys")
+
+    def restart(self, master: Server, delay_s: float = 0.1) -> None:
+        master.die()
+        time.sleep(delay_s)
+        master.start()
+
+    def keeps(self, cluster: Guarded, keys: int) -> None:
+        """When the shard is in sync again, all its servers have that many keys."""
+        cluster.wait(lambda: len({s.fields()["master_replid"] for s in cluster.shard(0)}) == 1
+                     and cluster.is_whole(), 60, "the shard is in sync")
+        self.assertEqual({s.name: s.call("DBSIZE") for s in cluster.shard(0)},
+                         {s.name: keys for s in cluster.shard(0)})
+
+    # ---- a child holds the old connections open ----
+
+    @few
+    def test_killed_during_a_save_and_back_empty(self) -> None:
+        cluster = self.filled()
+        cluster.masters[0].fork()
+        self.restart(cluster.masters[0])
+        self.keeps(cluster, KEYS)
+
+    def test_killed_during_a_save_and_back_with_an_old_snapshot(self) -> None:
+        cluster = self.filled()
+        master = cluster.masters[0]
+        master.call("SAVE")
+        self.fill(cluster, "second", KEYS)
+        master.fork()
+        self.restart(master)
+        self.keeps(cluster, 2 * KEYS)
+
+    def test_killed_during_a_save_and_back_with_older_values_of_the_same_keys(self) -> None:
+        cluster = self.filled()
+        master, key = cluster.masters[0], cluster.key(0, "first1")
+        master.call("SAVE")
+        master.call("SET", key, "newer")
+        master.call("WAIT", 1, 5000)
+        master.fork()
+        self.restart(master)
+        self.keeps(cluster, KEYS)
+        self.assertEqual(cluster.master(0).call("GET", key), "newer")
+
+    def test_killed_during_an_aof_rewrite(self) -> None:
+        cluster = self.filled(conf=guarded.DURABLE)
+        cluster.masters[0].fork("BGREWRITEAOF")
+        self.restart(cluster.masters[0])
+        self.keeps(cluster, KEYS)
+
+    def test_killed_during_the_full_sync_of_another_replica(self) -> None:
+        cluster = self.filled(replicas=2)
+        master, syncing, complete = cluster.shard(0)
+        syncing.empty()
+        master.call("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+        master.call("CONFIG", "SET", "rdb-key-save-delay", 2000)
+        syncing.start()
+        cluster.wait(lambda: master.fields("persistence")["rdb_bgsave_in_progress"] == "1", 30,
+                     "the full sync has begun")
+        self.restart(master)
+        self.keeps(cluster, KEYS)
+        self.assertIs(cluster.master(0), complete)
+
+    # ---- back before the guards have acted ----
+
+    def test_back_with_an_old_snapshot_while_the_guards_were_stalled(self) -> None:
+        cluster = self.filled()
+        cluster.masters[0].call("SAVE")
+        self.fill(cluster, "second", 10)
+        cluster.settle(1.5)  # a guard reads INFO once a second
+        for guard in cluster.guards:
+            guard.pause()
+        self.restart(cluster.masters[0], 0)
+        for guard in cluster.guards:
+            guard.resume()
+        self.keeps(cluster, KEYS + 10)
+
+    def test_back_empty_at_once(self) -> None:
+        cluster = self.filled()
+        self.restart(cluster.masters[0], 0)
+        self.keeps(cluster, KEYS)
+
+    def test_in_a_crash_loop(self) -> None:
+        cluster = self.filled()
+        for _ in range(4):
+            self.restart(cluster.masters[0], 0.02)
+        self.keeps(cluster, KEYS)
+
+    def test_a_sync_without_a_delay_is_advised_against(self) -> None:
+        """The replica copies an empty master at once, so late guards could not save its data."""
+        cluster = Guarded(self, conf={"repl-diskless-sync": "no"}).start()
+        cluster.wait_check("repl-diskless-sync", "ok, but")
+
+    # ---- the operator means it ----
+
+    def test_a_master_that_is_flushed_stays(self) -> None:
+        cluster = self.filled()
+        cluster.masters[0].call("FLUSHALL")
+        cluster.settle(3)
+        self.keeps(cluster, 0)
+        self.assertEqual(cluster.told(), 0)
+
+    def test_a_backup_that_is_restored_under_a_pause_is_kept(self) -> None:
+        """As docs/guides/maintenance.md has it."""
+        cluster = self.filled()
+        master = cluster.masters[0]
+        master.call("SAVE")
+        shutil.copy(master.dir / "dump.rdb", master.dir / "backup.rdb")
+        self.fill(cluster, "second", KEYS)
+        for guard in cluster.guards[:1]:
+            self.assertEqual(guard.call("HEARSAY", "GUARD", "PAUSE", 600, "restore"), "OK")
+        master.stop()
+        shutil.copy(master.dir / "backup.rdb", master.dir / "dump.rdb")
+        time.sleep(1)
+        master.start()
+        self.keeps(cluster, KEYS)
+        cluster.wait_held("paused")
+        for guard in cluster.guards[:1]:
+            guard.call("HEARSAY", "GUARD", "RESUME")
+        cluster.settle(3)
+        self.keeps(cluster, KEYS)
+        self.assertIs(cluster.master(0), master)
+        self.still_works(cluster, master)
+
+    def test_a_restart_of_the_whole_cluster_keeps_all_data(self) -> None:
+        cluster = self.filled(conf=guarded.DURABLE)
+        for server in cluster.servers:
+            server.proc.terminate()
+        for server in cluster.servers:
+            server.reap()
+        for server in reversed(cluster.servers):
+            server.start()
+        self.keeps(cluster, KEYS)
+        cluster.wait_guards()
+        Writers(cluster).stop()
+
+
+if __name__ == "__main__":
+    guarded.main()
