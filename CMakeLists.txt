@@ -121,10 +121,8 @@ target_link_libraries(hearsay-sim PRIVATE hs_sim hs_page hs_resp)
 # These two generate reference pages for `tools/dev docs`.
 add_executable(metrics-page tools/metrics-page/metrics-page.c)
 target_link_libraries(metrics-page PRIVATE hs_metrics)
-if(EXISTS ${CMAKE_SOURCE_DIR}/tools/config-page/config-page.c)
 add_executable(config-page tools/config-page/config-page.c)
 target_link_libraries(config-page PRIVATE hs_conf)
-endif()
 
 # The load tool, and bench/micro/bench_ROOM.c: one program for each, built by
 # default so that none is forgotten when a door changes.

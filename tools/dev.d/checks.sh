@@ -57,7 +57,7 @@ verb_clients() {
 verb_docs() {
     verb_build
     build/metrics-page >build/metrics.md && mv build/metrics.md docs/reference/metrics.md
-    build/config-page >build/config.md && mv build/config.md docs/reference/configuration.md
+    HS_BUILD=$ROOT/build tests/docs/test_reference.py --write
     echo "Regenerated docs/reference/metrics.md and docs/reference/configuration.md."
 }
 
