@@ -58,16 +58,17 @@ static bool has_views(const struct hs_monitor *m, const struct source *except)
     return false;
 }
 
-static bool lists_tls_ports(const struct source *s)
+/* A password that was meant for TLS is not sent to plain ports, even if no others are listed. */
+static bool lists_tls_ports(const struct hs_monitor *m, const struct source *s)
 {
-    return s->is_tls && !s->session.lists_plain_ports;
+    return s->is_tls && (!s->session.lists_plain_ports || m->own.conf.guard_auth_pass[0] != '\0');
 }
 
 static void accept_view(struct hs_monitor *m, struct source *s, bool is_changed)
 {
     /* A server lists the ports of the transport by which it is asked. */
     if (s->seed != NULL && !has_views(m, s))
-        m->uses_tls = lists_tls_ports(s);
+        m->uses_tls = lists_tls_ports(m, s);
     m->has_news = m->has_news || is_changed || !s->is_ours;
     if (is_changed && s->is_ours)
         panel_confirm(m, s);
@@ -172,7 +173,7 @@ static void combine(struct hs_monitor *m)
     uint32_t n = 0, sources_n = panel_needs_seeds(m) ? m->sources_n : SEATS;
     for (uint32_t i = 0; i < sources_n && n < VIEWS_MAX; i++) {
         const struct source *s = &m->sources[i];
-        if (s->is_ours && lists_tls_ports(s) == m->uses_tls && !has_view_of(views, n, s->view))
+        if (s->is_ours && lists_tls_ports(m, s) == m->uses_tls && !has_view_of(views, n, s->view))
             views[n++] = s->view;
     }
     m->has_news = false;

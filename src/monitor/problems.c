@@ -88,7 +88,15 @@ static void add_access(const struct hs_monitor *m, struct hs_monitor_status *sta
     const struct panel *p = &m->panel;
     bool is_thin = m->views_n < 2 && m->shard_members_n >= VIEWS_ENOUGH &&
                    monitor_since(m, m->found_at) > SETTLE_MS;
-    if (monitor_since(m, p->refused_at) < REFUSAL_SHOWN_MS)
+    bool lacks_tls_ports = false;
+    for (const struct source *s = &m->sources[SEATS]; s < &m->sources[m->sources_n]; s++)
+        lacks_tls_ports = lacks_tls_ports || (s->is_ours && s->session.lists_plain_ports);
+    if (lacks_tls_ports && m->uses_tls)
+        add(status, false,
+            "Without tls-cluster, Redis before 7.2 lists only its plain ports, and the "
+            "password is not sent there. Set 'tls-cluster yes' on the servers, or give 'monitor' a "
+            "plain port.");
+    else if (monitor_since(m, p->refused_at) < REFUSAL_SHOWN_MS)
         add(status, false, "Cannot poll the server %s.", p->why);
     else if (is_thin)
         add(status, false,

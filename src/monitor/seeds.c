@@ -27,6 +27,8 @@ void seeds_failed(struct hs_monitor *m, struct source *s)
 {
     bool lacks_tls = s->is_tls && s->conn.is_connected && !s->conn.is_secured;
     bool was_answering = s->view != NULL;
+    if (s->state == SOURCE_IDLE) /* servers close idle clients; the next attempt tells more */
+        s->why[0] = '\0';
     s->tries_plain = lacks_tls && may_try_plain(m, s);
     s->attempts += !was_answering && !s->tries_plain;
     s->failed_at = m->now.mono;

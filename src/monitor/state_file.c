@@ -23,7 +23,7 @@ enum {
     PATH_LEN = HS_PATH_MAX + 32,
     FILE_MAX = 16 << 20, /* 16,384 nodes take under 4 MiB */
     SAVE_GAP_MS = 1000,
-    FINISH_MS = 500,
+    FINISH_MS = 2000, /* of waiting for the disk at shutdown */
 };
 
 struct save {
