@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 enum {
-    FDS_OWN = 64,        /* log, lock, listeners, temporary files */
-    FDS_METRICS = 72,    /* 64 connections, the listener, what its library opens */
+    FDS_OWN = 64,        /* log, lock, listeners, temporary files, the monitor's 19 connections */
+    FDS_METRICS = 136,   /* 128 connections, the listener, what its library opens */
     FDS_PER_REACTOR = 4, /* ring, doorbell, and what a library may open */
     CLIENTS_MIN = 16,    /* fewer are of no use: redis-cli --cluster needs several */
     NODES_MIN = 16,
@@ -26,10 +26,11 @@ int daemon_enter_dir(struct daemon *d)
     char full[2 * HS_PATH_MAX];
     hs_conf_full_path(dir, full, sizeof(full));
     if (chdir(dir) != 0 || access(".", W_OK | X_OK) != 0)
-        return daemon_fail(d, DAEMON_REFUSED,
-                           "The directory '%s' cannot be used: %s. nodes.conf has to be written "
-                           "there: create it, give this user the right to write, or change 'dir'.",
-                           full, strerror(errno));
+        return daemon_fail(
+            d, DAEMON_REFUSED,
+            "The directory '%s' cannot be used: %s. nodes.conf has to be written there: create the "
+            "directory, give this user write permission, or change 'dir'.",
+            full, strerror(errno));
     /* From here on relative to itself it would be somewhere else. */
     char absolute[HS_PATH_MAX];
     if (getcwd(absolute, sizeof(absolute)) != NULL)
@@ -66,7 +67,8 @@ int daemon_open_log(struct daemon *d)
     if (d->conf.syslog_enabled) {
         err = hs_log_syslog(d->conf.syslog_ident, d->conf.syslog_facility);
         if (err != 0)
-            hs_log(HS_LOG_WARNING, "syslog-enabled is yes, but nobody listens at /dev/log: %s.",
+            hs_log(HS_LOG_WARNING,
+                   "syslog-enabled is yes, but no syslog daemon listens at /dev/log: %s.",
                    strerror(-err));
     }
     return DAEMON_OK;
@@ -118,7 +120,7 @@ void daemon_report(struct daemon *d, int code)
     }
     unsigned char byte = (unsigned char)code;
     if (write(d->parent_fd, &byte, 1) != 1)
-        hs_log(HS_LOG_DEBUG, "Nobody waits for the start of this process any more.");
+        hs_log(HS_LOG_DEBUG, "The parent process no longer waits for the start-up result.");
     close(d->parent_fd);
     d->parent_fd = -1;
 }
@@ -231,7 +233,7 @@ void daemon_write_pidfile(struct daemon *d)
     /* As in the stock server a node without a pid file is still a good node. */
     if (!ok)
         hs_log(HS_LOG_WARNING,
-               "Cannot write the pid file '%s': %s. The node runs without one; make its directory "
-               "with leave for this user to write there, or change 'pidfile'.",
+               "Cannot write the pid file '%s': %s. The node runs without a pid file. Create the "
+               "directory with write permission for this user, or change 'pidfile'.",
                d->conf.pidfile, strerror(errno));
 }

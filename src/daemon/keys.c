@@ -11,7 +11,8 @@ static void tell(const struct hs_tls_keys *k, const char *when)
     time_t t = (time_t)hs_tls_keys_end_s(k);
     struct tm tm;
     strftime(end, sizeof(end), "%Y-%m-%d %H:%M UTC", gmtime_r(&t, &tm));
-    hs_log(HS_LOG_NOTICE, "TLS certificates and keys %s; the first of ours ends %s.", when, end);
+    hs_log(HS_LOG_NOTICE, "TLS certificates and keys %s; the first certificate expires %s.", when,
+           end);
     if (hs_tls_keys_warning(k)[0] != '\0')
         hs_log(HS_LOG_WARNING, "%s.", hs_tls_keys_warning(k));
 }

@@ -29,10 +29,11 @@ struct endpoint {
 static int refuse(const struct daemon *d, const struct endpoint *e, const char *ip, int err)
 {
     if (err == -EADDRINUSE)
-        return daemon_fail(d, DAEMON_REFUSED,
-                           "The %s %u is in use on %s. Stop the process that has it, or change "
-                           "'%s'.",
-                           e->what, (unsigned)e->port, ip, e->directive);
+        return daemon_fail(
+            d, DAEMON_REFUSED,
+            "The %s %u is in use on %s. Stop the process that uses the port, or change "
+            "'%s'.",
+            e->what, (unsigned)e->port, ip, e->directive);
     if (err == -ENODEV)
         return daemon_fail(d, DAEMON_REFUSED,
                            "Cannot listen on %s: this host has no such interface. Correct 'bind'; "

@@ -25,9 +25,9 @@ static bool forbid_dumps(void)
 void daemon_drop_privileges(const struct daemon *d)
 {
     if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0)
-        hs_log(HS_LOG_WARNING, "Cannot give up gaining privileges: %s.", strerror(errno));
+        hs_log(HS_LOG_WARNING, "Cannot set no_new_privs: %s.", strerror(errno));
     if (has_secrets(&d->conf) && !forbid_dumps())
         hs_log(HS_LOG_WARNING,
-               "Cannot forbid core dumps: %s. A crash would write keys and passwords to disk.",
+               "Cannot disable core dumps: %s. A crash would write keys and passwords to disk.",
                strerror(errno));
 }

@@ -78,7 +78,8 @@ static int open_store(struct daemon *d)
     if (d->is_fresh)
         d->boot = fresh_topo();
     if (d->boot == NULL)
-        return daemon_fail(d, DAEMON_REFUSED, "No memory or no randomness for a node id.");
+        return daemon_fail(d, DAEMON_REFUSED,
+                           "Cannot generate a node ID: out of memory, or getrandom() failed.");
     if (d->boot->nodes_n > d->conf.nodes_max)
         return daemon_fail(d, DAEMON_BAD_CONF,
                            "'%s/%s' knows %" PRIu32 " nodes, more than cluster-nodes-max %" PRIu32
@@ -253,8 +254,7 @@ static int build_owner(struct daemon *d)
         .shutdown = daemon_signals_stop,
     };
     if (!draw(&conf.core.seed, sizeof(conf.core.seed)))
-        return daemon_fail(d, DAEMON_REFUSED, "The kernel gave no randomness: %s.",
-                           strerror(errno));
+        return daemon_fail(d, DAEMON_REFUSED, "getrandom() failed: %s.", strerror(errno));
     d->owner = hs_owner_create(&conf);
     if (d->owner == NULL)
         return no_memory(d, "the table");
@@ -271,8 +271,8 @@ static int save_first(struct daemon *d)
         return DAEMON_OK;
     hs_store_error(d->store, why, sizeof(why));
     return daemon_fail(d, DAEMON_REFUSED,
-                       "Cannot save the new node's id in '%s/%s' (%s). Make room or give this "
-                       "user the right to write there, or change 'dir'.",
+                       "Cannot save the new node's id in '%s/%s' (%s). Free disk space, give this "
+                       "user write permission, or change 'dir'.",
                        d->conf.dir, d->conf.cluster_config_file, why);
 }
 
@@ -314,7 +314,7 @@ int daemon_build(struct daemon *d)
         return code;
     int err = hs_wake_init(&d->owner_wake);
     if (err != 0)
-        return daemon_fail(d, DAEMON_REFUSED, "No eventfd for the owner: %s.", strerror(-err));
+        return daemon_fail(d, DAEMON_REFUSED, "Cannot create an eventfd: %s.", strerror(-err));
     d->has_owner_wake = true;
     /* The readers, in this order: reactors, watch, metrics, probe, join, monitor. */
     d->snapshot = hs_snapshot_create(d->reactors_n + 5, hs_published_destroy);

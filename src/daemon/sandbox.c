@@ -48,7 +48,7 @@ static void allow_other(int ruleset, const char *path, uint64_t access)
     int err = allow(ruleset, path, access);
     if (err != 0 && err != -ENOENT && err != -ENOTDIR)
         hs_log(HS_LOG_WARNING,
-               "The sandbox lets this node write nothing in '%s': %s. Correct the directive that "
+               "The sandbox cannot allow writes in '%s': %s. Correct the directive that "
                "names it, or set 'sandbox no'.",
                path, strerror(-err));
 }
@@ -110,14 +110,14 @@ void daemon_enter_sandbox(const struct daemon *d)
     if (!d->conf.sandbox)
         return;
     if (d->script != NULL || d->conf.guard_fence_script[0] != '\0') {
-        hs_log(HS_LOG_NOTICE, "No sandbox: what %s may do is not for us to say.",
+        hs_log(HS_LOG_NOTICE, "No sandbox: the sandbox would prevent %s from running.",
                d->script != NULL ? "notification-script" : "guard-fence-script");
         return;
     }
     int err = enter(d);
     if (err != 0)
-        hs_log(HS_LOG_NOTICE,
-               "No sandbox: %s. The node runs as well without; 'sandbox no' ends this line.",
-               err == -ENOSYS || err == -EOPNOTSUPP ? "this kernel has no Landlock"
-                                                    : strerror(-err));
+        hs_log(
+            HS_LOG_NOTICE,
+            "No sandbox: %s. The node runs without it. Set 'sandbox no' to silence this message.",
+            err == -ENOSYS || err == -EOPNOTSUPP ? "this kernel has no Landlock" : strerror(-err));
 }

@@ -83,8 +83,8 @@ int daemon_check_watchdog(const struct daemon *d)
     if (us == 0 || us >= WATCHDOG_MIN_US)
         return DAEMON_OK;
     return daemon_fail(d, DAEMON_REFUSED,
-                       "WatchdogSec is %llu ms: a quiet node shows that it lives once a second, so "
-                       "systemd would kill one that is well. Set WatchdogSec to %d or more, or 0.",
+                       "WatchdogSec is %llu ms: an idle node reports progress once a second, so "
+                       "systemd would kill a healthy node. Set WatchdogSec to %d or more, or 0.",
                        us / 1000, WATCHDOG_MIN_US / 1000000);
 }
 
@@ -102,8 +102,8 @@ void daemon_watchdog_beat(struct daemon *d)
     if (alive)
         notify("WATCHDOG=1\n");
     else if (d->watchdog_alive)
-        hs_log(HS_LOG_WARNING, "The owner thread stands still: the watchdog is not told that this "
-                               "process lives, and systemd will start it anew if this goes on.");
+        hs_log(HS_LOG_WARNING, "The owner thread is stalled, so the watchdog is not notified. "
+                               "systemd will restart this process if the stall continues.");
     d->watchdog_seen_ms = ticked_ms;
     d->watchdog_alive = alive;
 }

@@ -65,8 +65,8 @@ bool owner_meet_told(struct hs_owner *o, const struct hs_action *a)
     if (m == NULL)
         return false;
     hs_log_with(HS_LOG_NOTICE, &(struct hs_log_field){"peer", m->ip}, 1,
-                "CLUSTER MEET %s %u reached no node: tried its cluster bus at port %u: %s. If "
-                "that is another port, name it as the third argument: CLUSTER MEET %s %u "
+                "CLUSTER MEET %s %u reached no node: tried its cluster bus at port %u: %s. If the "
+                "bus uses another port, give that port as the third argument: CLUSTER MEET %s %u "
                 "BUS-PORT.",
                 m->ip, (unsigned)m->port, (unsigned)m->cport,
                 m->err == 0 ? "no node answered" : strerror(m->err), m->ip, (unsigned)m->port);

@@ -29,7 +29,7 @@ static const struct note_text texts[HS_NOTES] = {
     [HS_NOTE_MEET_UNANSWERED] =
         {HS_LOG_NOTICE,
          "CLUSTER MEET: no node answered at %a within %d ms. If its cluster bus has another port, "
-         "give that one as third argument.",
+         "give that port as the third argument.",
          NULL},
     [HS_NOTE_PFAIL] = {HS_LOG_VERBOSE, "*** NODE %n possibly failing", NULL},
     [HS_NOTE_PFAIL_CLEARED] = {HS_LOG_VERBOSE, "Node %n is back online.", NULL},
@@ -83,21 +83,21 @@ static const struct note_text texts[HS_NOTES] = {
                              "about %o",
                              NULL},
     [HS_NOTE_RESUMED] = {HS_LOG_WARNING,
-                         "This process, or a reactor of it, was held up for %d milliseconds. "
-                         "Failure detection starts afresh.",
+                         "This process, or one of its reactors, was stalled for %d milliseconds. "
+                         "Failure detection restarts.",
                          NULL},
 };
 
 static const char *const refusals[HS_REFUSALS] = {
     [HS_REFUSAL_NONE] = "",
-    [HS_REFUSAL_NOT_A_VOTER] = "this node is no master with slots",
+    [HS_REFUSAL_NOT_A_VOTER] = "this node is not a master with slots",
     [HS_REFUSAL_OLD_EPOCH] = "its epoch is older than the current one",
     [HS_REFUSAL_VOTED_IN_EPOCH] = "already voted for this epoch",
     [HS_REFUSAL_NOT_A_REPLICA] = "it is a master node, or I don't know its master",
     [HS_REFUSAL_MASTER_NOT_FAILED] = "its master is up",
     [HS_REFUSAL_VOTED_FOR_SHARD] = "can't vote about this master before two node timeouts passed",
-    [HS_REFUSAL_SLOT_EPOCH] = "a slot it wants has an owner with a later epoch than it knows",
-    [HS_REFUSAL_BUSY] = "too many votes wait for the disk",
+    [HS_REFUSAL_SLOT_EPOCH] = "a requested slot has an owner with a newer epoch",
+    [HS_REFUSAL_BUSY] = "too many votes are waiting to be saved",
 };
 
 static void put(char *buf, size_t n, size_t *at, const char *s, size_t len)
@@ -116,6 +116,8 @@ static void put_node(char *buf, size_t n, size_t *at, const struct hs_node_id *i
         return;
     }
     put(buf, n, at, id->hex, sizeof(id->hex));
+    if (name[0] == '\0')
+        return;
     put(buf, n, at, " (", 2);
     put(buf, n, at, name, strlen(name));
     put(buf, n, at, ")", 1);

@@ -71,7 +71,7 @@ void owner_save_last(struct hs_owner *o)
 {
     if (!submit(o, true))
         hs_log(HS_LOG_WARNING, "The last state could not be saved: out of memory. The cluster "
-                               "configuration file is as of the last save.");
+                               "configuration file holds the previously saved state.");
 }
 
 static struct hs_published *build(struct hs_owner *o, int64_t from)

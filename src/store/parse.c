@@ -66,8 +66,8 @@ static bool one_line(struct nodesconf *p, char *line, size_t n)
     char *end = line + n - 1;
     bool ended = *end == '\n' || *end == '\r';
     if (memchr(line, '\0', n) != NULL)
-        return nodesconf_refuse(p, "it has NUL bytes, as a file has that was not written to its "
-                                   "end; restore it from a copy");
+        return nodesconf_refuse(
+            p, "it has NUL bytes, probably from an incomplete write; restore it from a copy");
     if (ended)
         *end = '\0';
     int args_n = hs_resp_split(line, p->args, NODESCONF_ARGS_MAX);
@@ -175,14 +175,15 @@ static void say_what_changed(struct nodesconf *p)
 {
     if (p->vote_unsure)
         note(p,
-             "the last newline is missing, and digits of the last vote may be: this node gives "
-             "none up to epoch %" PRIu64,
+             "the last newline is missing, and digits of the last vote may be: this node will not "
+             "vote up to epoch %" PRIu64,
              p->t->current_epoch);
     if (p->shards_mended > 0)
-        note(p, "%u replicas had another shard-id than their master, and have their master's now",
+        note(p,
+             "%u replicas had a different shard-id from their master, and now have their master's",
              (unsigned)p->shards_mended);
     if (p->flags_dropped > 0)
-        note(p, "%u flags are a newer server's, and left out ('%s'%s)", (unsigned)p->flags_dropped,
+        note(p, "%u flags of a newer server were ignored ('%s'%s)", (unsigned)p->flags_dropped,
              p->flag_dropped, p->flags_dropped > 1 ? ", ..." : "");
 }
 

@@ -234,8 +234,8 @@ static void failed(struct hs_store *s, int err, const char *step)
     atomic_fetch_add_explicit(&s->failures, 1, memory_order_release); /* with its reason */
     if (is_new) {
         hs_log(HS_LOG_WARNING,
-               "Cannot save %s (%s). The old file is intact; trying again every "
-               "second, and holding back what must be on disk first.",
+               "Cannot save %s (%s). The old file is intact; trying again every second. Votes and "
+               "epoch changes wait until the save succeeds.",
                s->file.path, reason);
     }
 }

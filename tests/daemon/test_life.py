@@ -126,7 +126,7 @@ class Life(unittest.TestCase):
         if os.path.exists("/dev/log"):
             self.skipTest("this host has a syslog daemon")
         node.start()
-        self.assertEqual(node.read_log().count("nobody listens at /dev/log"), 1)
+        self.assertEqual(node.read_log().count("no syslog daemon listens at /dev/log"), 1)
 
     def test_pid_file_and_unix_socket_go_at_the_stop(self):
         node = self.node()
@@ -185,7 +185,7 @@ class Life(unittest.TestCase):
                 self.assertEqual(s.recv(1000), b"WATCHDOG=1\n")
                 quiet_s, before = time.monotonic() - before, time.monotonic()
             sleeper.join()
-            self.assertIn("owner thread stands still", node.read_log())
+            self.assertIn("owner thread is stalled", node.read_log())
             self.assertEqual(select.select([others], [], [], 0)[0], [])
             self.assertEqual([n.stop() for n in (node, other)], [0, 0])
 

@@ -111,7 +111,7 @@ class Sandbox(unittest.TestCase):
             node = self.node("--pidfile", pidfile)
             self.assertIn(f"Cannot write the pid file '{pidfile}': {why}.", self.text("log"))
             self.assertNotIn("No sandbox", self.text("log"))
-            warned = f"write nothing in '{os.path.dirname(pidfile)}'" in self.text("log")
+            warned = f"cannot allow writes in '{os.path.dirname(pidfile)}'" in self.text("log")
             self.assertEqual(warned, name == "loop")
             self.lead_the_log_elsewhere(node)
             self.until(self.refused, "the kernel refuses elsewhere")
@@ -119,7 +119,7 @@ class Sandbox(unittest.TestCase):
 
     def test_with_a_notification_script_there_is_none_and_the_log_says_so(self):
         self.node("--notification-script", "/bin/true")
-        self.assertIn("No sandbox: what notification-script may do", self.text("log"))
+        self.assertIn("sandbox would prevent notification-script", self.text("log"))
 
 
 class Dumps(unittest.TestCase):

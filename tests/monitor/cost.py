@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures what monitor mode costs in a large cluster: cost.py HEARSAYD [NODES [SECONDS]].
 
-Three real guards follow servers that this process emulates. A real server, started from a
+A real guard follows servers that this process emulates. A real server, started from a
 nodes.conf of that size, then shows what one CLUSTER NODES costs. Uses loopback ports from 21000.
 """
 import asyncio
@@ -10,6 +10,7 @@ import hashlib
 import os
 import pathlib
 import resource
+import signal
 import socket
 import subprocess
 import sys
@@ -17,7 +18,7 @@ import tempfile
 import time
 from typing import Callable
 
-BASE, GUARDS = 21000, (20990, 20991, 20992)
+BASE, GUARD = 21000, 20990
 
 
 def node_id(i: int) -> str:
@@ -80,30 +81,27 @@ class Emulator:
         writer.close()
 
 
-async def measure_guards(hearsayd: str, emulator: Emulator, seconds: float, top: str) -> float:
-    """Prints the guards' cost. Returns the polls per second of the busiest server."""
+async def measure_guard(hearsayd: str, emulator: Emulator, seconds: float, top: str) -> float:
+    """Prints the guard's cost. Returns the polls per second of the busiest server."""
     for i in range(emulator.n):
         for port in (BASE + i, BASE + i + 10000):
             await asyncio.start_server(emulator.serve, "127.0.0.1", port)
-    guards = [subprocess.Popen([
-        hearsayd, "--port", str(port), "--bind", "127.0.0.1", "--dir", tempfile.mkdtemp(dir=top),
-        "--logfile", "log", "--guard", "yes", "--guard-zone", f"z{port}", "--monitor",
-        f"127.0.0.1:{BASE}", "--join", *(f"127.0.0.1:{p}" for p in GUARDS)]) for port in GUARDS]
+    guard = subprocess.Popen([
+        hearsayd, "--port", str(GUARD), "--bind", "127.0.0.1", "--dir", tempfile.mkdtemp(dir=top),
+        "--logfile", "log", "--guard", "yes", "--monitor", f"127.0.0.1:{BASE}"])
     try:
-        await asyncio.sleep(15)
+        await asyncio.sleep(10)
         emulator.polls.clear()
-        before = [(cpu_seconds(g.pid), cpu_seconds(g.pid, "monitor")) for g in guards]
+        total, monitor = cpu_seconds(guard.pid), cpu_seconds(guard.pid, "monitor")
         await asyncio.sleep(seconds)
-        for guard, (total, monitor) in zip(guards, before):
-            print(f"guard: {(cpu_seconds(guard.pid) - total) / seconds:.2%} of a core, monitor "
-                  f"thread {(cpu_seconds(guard.pid, 'monitor') - monitor) / seconds:.2%}")
+        print(f"guard: {(cpu_seconds(guard.pid) - total) / seconds:.2%} of a core, monitor "
+              f"thread {(cpu_seconds(guard.pid, 'monitor') - monitor) / seconds:.2%}")
         check = await asyncio.create_subprocess_shell(
-            f"redis-cli -p {GUARDS[0]} hearsay guard check | head -1")
+            f"redis-cli -p {GUARD} hearsay guard check | head -1")
         await check.wait()
     finally:
-        for guard in guards:
-            guard.terminate()
-            guard.wait()
+        guard.terminate()
+        guard.wait()
     return max(emulator.polls.values()) / seconds
 
 
@@ -139,9 +137,11 @@ def main() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     emulator = Emulator(int(sys.argv[2]) if len(sys.argv) > 2 else 1000)
     seconds = float(sys.argv[3]) if len(sys.argv) > 3 else 60
+    signal.signal(signal.SIGALRM, lambda *_: sys.exit("the emulator is overloaded"))
+    signal.alarm(int(seconds) + 40)
     with tempfile.TemporaryDirectory() as top:
         poll_s = measure_server(emulator, top)
-        busiest = asyncio.run(measure_guards(sys.argv[1], emulator, seconds, top))
+        busiest = asyncio.run(measure_guard(sys.argv[1], emulator, seconds, top))
     mean = sum(emulator.polls.values()) / seconds / emulator.n
     print(f"server: {poll_s * 1000:.2f} ms per CLUSTER NODES; polls take {mean * poll_s:.4%} of a "
           f"core on average, {busiest * poll_s:.3%} on the busiest server")

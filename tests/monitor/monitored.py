@@ -135,6 +135,7 @@ def form(servers: list[Process], ip: str = "127.0.0.1") -> None:
             server.call("cluster", "meet", ip, other.port)
     ids = [server.id() for server in servers]
     until(lambda: all(id in s.call("cluster", "nodes") for s in servers for id in ids))
+    until(lambda: all("slots_assigned:16384" in s.call("cluster", "info") for s in servers))
     for replica in servers[3:]:
         assert replica.call("cluster", "replicate", ids[0]) == "OK"
         until(lambda: "link_status:up" in replica.call("info", "replication"))

@@ -32,7 +32,7 @@ START_TEST(a_failure_told_by_another_names_it)
         .node = &id_a, .node_name = "", .other = &id_b, .other_name = "w"};
     ck_text(HS_NOTE_FAIL, &args,
             "FAIL message received from bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb (w) "
-            "about aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa ()");
+            "about aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa");
 }
 END_TEST
 

@@ -150,7 +150,7 @@ START_TEST(a_last_vote_without_its_end_is_taken_for_the_latest_that_can_be)
     ck_assert_uint_eq(t->last_vote_epoch, 812);
     ck_assert_uint_eq(t->nodes[0].slots_n, 100);
     ck_assert_str_eq(err.text, "the last newline is missing, and digits of the last vote may be: "
-                               "this node gives none up to epoch 812");
+                               "this node will not vote up to epoch 812");
     assert_survives_a_round_trip(t);
     hs_topo_destroy(t);
 }
@@ -440,8 +440,9 @@ START_TEST(a_replica_has_its_masters_shard_whatever_its_line_says)
                  order == 0 ? replica : master);
         struct hs_topo *t = must_parse(text);
         ck_assert_mem_eq(t->nodes[1].shard_id, ID_C, HS_ID_LEN);
-        ck_assert_str_eq(err.text, "1 replicas had another shard-id than their master, and have "
-                                   "their master's now");
+        ck_assert_str_eq(err.text,
+                         "1 replicas had a different shard-id from their master, and now have "
+                         "their master's");
         assert_survives_a_round_trip(t);
         hs_topo_destroy(t);
     }
@@ -455,7 +456,7 @@ START_TEST(a_flag_of_a_newer_server_is_left_out_and_told_of)
                         " slave,read-only,fail? " ID_A " 0 0 0 connected\n" VARS);
     ck_assert_uint_eq(t->nodes[0].flags, HS_NODE_MYSELF | HS_NODE_MASTER);
     ck_assert_uint_eq(t->nodes[1].flags, HS_NODE_SLAVE | HS_NODE_PFAIL);
-    ck_assert_str_eq(err.text, "2 flags are a newer server's, and left out ('draining', ...)");
+    ck_assert_str_eq(err.text, "2 flags of a newer server were ignored ('draining', ...)");
     assert_survives_a_round_trip(t);
     ck_assert_str_eq(err.text, "");
     hs_topo_destroy(t);
