@@ -10,7 +10,8 @@
 #include <string.h>
 
 enum {
-    INTERVAL_MS = 300, /* between two polls of the whole panel, up to 1,000 nodes */
+    INTERVAL_MS = 300, /* between two regular polls; longer in a large cluster: */
+    NODES_PER_MS = 2,
     INTERVAL_MAX_MS = 1000,
     GAP_MS = 10,     /* between two polls of one server */
     FILL_MS = 250,   /* between two attempts to fill the free seats */
@@ -29,7 +30,7 @@ static uint32_t known_size(const struct hs_monitor *m)
 
 int64_t panel_interval_ms(const struct hs_monitor *m)
 {
-    int64_t ms = (int64_t)known_size(m) * INTERVAL_MS / 1000;
+    int64_t ms = known_size(m) / NODES_PER_MS;
     return ms < INTERVAL_MS ? INTERVAL_MS : ms > INTERVAL_MAX_MS ? INTERVAL_MAX_MS : ms;
 }
 
