@@ -1,14 +1,14 @@
-/* guard.h - whether a silent master is dead, and which replica is told to take its
- * place: step(state, event, now) -> actions.
+/* guard.h - decides whether a master has crashed and which replica to promote:
+ * step(state, event, now) -> actions.
  *
- * Every guard of a cluster runs one. It is fed with what its connections show, asks
- * the other guards, and says what is to be done. A master is given up only when its
- * process is known to have ended: silence alone never is enough.
+ * Every guard runs one instance. The caller feeds it what the connections show, and performs the
+ * actions. A master is replaced only when its process is known to have exited or lost its data.
+ * See docs/internals/guard.md.
  *
  * Pure: no clock, no entropy, no allocation, no I/O.
- * Threads: the caller sees to it that there is one at a time.
- * Bounds:  nodes_max nodes, HS_GUARDS_MAX guards; a step adds HS_GUARD_ACTIONS_MAX
- *          actions at most, what is left is due in the next.
+ * Threads: the caller serializes all calls.
+ * Bounds:  nodes_max nodes and HS_GUARDS_MAX other guards. A step emits at most
+ *          HS_GUARD_ACTIONS_MAX actions; the remaining work is due in the next step.
  */
 #ifndef HEARSAY_GUARD_H
 #define HEARSAY_GUARD_H
@@ -17,22 +17,22 @@
 #include "hearsay/topo.h"
 
 enum {
-    HS_GUARDS_MAX = 16, /* one more is not asked, counted */
+    HS_GUARDS_MAX = 16, /* further guards are ignored */
     HS_GUARD_ACTIONS_MAX = 256,
     HS_GUARD_REASON_LEN = 128, /* of a pause */
     HS_GUARD_ZONE_LEN = 256,
-    HS_GUARD_ORDER_MS = 200, /* an order is given in so long, or it was decided on old news */
+    HS_GUARD_ORDER_MS = 200, /* an older order must not be sent */
 };
 
 struct hs_guard_conf {
     bool acts;       /* false: everything but the order */
-    uint32_t quorum; /* guards that must agree; 0: most of those that are known */
+    uint32_t quorum; /* guards that must agree; 0: a majority of the known guards */
     uint32_t silent_after_ms;
-    uint32_t block_ms;      /* after an order about a node, until the next about the same */
-    uint32_t failovers_max; /* a minute, of the whole cluster */
+    uint32_t block_ms;      /* between two failovers of the same node */
+    uint32_t failovers_max; /* per minute, in the whole cluster */
     uint32_t node_timeout_ms;
-    bool has_fence;               /* somebody can be asked whether a silent host is off */
-    char zone[HS_GUARD_ZONE_LEN]; /* where it stands; "": not said */
+    bool has_fence;               /* a fence script is configured */
+    char zone[HS_GUARD_ZONE_LEN]; /* "" if not configured */
 };
 
 struct hs_guard;
@@ -40,17 +40,17 @@ size_t hs_guard_size(uint32_t nodes_max);
 /* In hs_guard_size() bytes of zeroed memory, aligned as hs_alloc() does. */
 struct hs_guard *hs_guard_init(void *memory, uint32_t nodes_max, const struct hs_guard_conf *conf,
                                hs_mono now);
-/* Of an earlier life, before the first view: that node is a guard. */
+/* Before the first view: that node was a guard when this one last ran. */
 void hs_guard_know(struct hs_guard *g, const struct hs_node_id *id);
 
-/* ---- nodes, by the place they keep as long as they are members ---- */
+/* ---- nodes, by an index that is stable while they are in the view ---- */
 
 enum hs_guard_kind {
-    HS_GUARD_NOBODY,  /* an empty place */
-    HS_GUARD_SELF,    /* us */
+    HS_GUARD_NOBODY,  /* a free index */
+    HS_GUARD_SELF,    /* this guard */
     HS_GUARD_MASTER,  /* with slots: it votes, and is watched */
-    HS_GUARD_REPLICA, /* of whom it takes over from */
-    HS_GUARD_OTHER,   /* without slots: a guard perhaps */
+    HS_GUARD_REPLICA, /* a candidate for promotion */
+    HS_GUARD_OTHER,   /* without slots: possibly a guard */
     HS_GUARD_SPARE,   /* a monitored master without slots: never a guard, never contacted */
 };
 
@@ -60,35 +60,35 @@ struct hs_guard_node {
     char ip[HS_IP_LEN];
     uint16_t port, tls_port, cport;
     hs_ix master;    /* of a replica, or HS_NIL */
-    uint32_t life;   /* another number means another node in this place */
-    bool nofailover; /* it does not stand for election */
+    uint32_t life;   /* changes when another node takes this index */
+    bool nofailover; /* the nofailover flag in the view */
 };
 
-uint32_t hs_guard_nodes(const struct hs_guard *g); /* places in use are below this */
+uint32_t hs_guard_nodes(const struct hs_guard *g); /* indexes in use are below this */
 const struct hs_guard_node *hs_guard_node(const struct hs_guard *g, hs_ix ix);
 hs_ix hs_guard_find(const struct hs_guard *g, const struct hs_node_id *id); /* or HS_NIL */
 
 /* ---- what guards ask each other ---- */
 
 enum hs_guard_verb {
-    HS_GUARD_MEET,    /* who are you, and what do you know? */
+    HS_GUARD_MEET,    /* discovery and heartbeat */
     HS_GUARD_GRANT,   /* is this master dead, and may I act? */
-    HS_GUARD_DONE,    /* the replica was told, and won: the next may come */
-    HS_GUARD_RELEASE, /* the next may come; with a master: its replica was told, and lost */
+    HS_GUARD_DONE,    /* the failover has ended: free the lease and block the master */
+    HS_GUARD_RELEASE, /* free the lease; with a master: retry its lost election later */
     HS_GUARD_VERBS,
 };
 
 enum hs_guard_word {
     HS_GUARD_WORD_OK,     /* of all but GRANT */
-    HS_GUARD_WORD_AGREE,  /* dead, and nobody else may act until this grant ends */
+    HS_GUARD_WORD_AGREE,  /* the master is dead, and the asker has the lease */
     HS_GUARD_WORD_UNSURE, /* not known yet; ask again */
     HS_GUARD_WORD_ALIVE,  /* it gave a sign of life */
-    HS_GUARD_WORD_TAKEN,  /* another guard has the grant */
-    HS_GUARD_WORD_HOLD,   /* nothing may be done now: pause, block or limit */
+    HS_GUARD_WORD_TAKEN,  /* another guard has the lease */
+    HS_GUARD_WORD_HOLD,   /* pause, block or rate limit; to MEET: another cluster */
     HS_GUARD_WORDS,
 };
 
-/* The pause in force. Whoever has a higher number is right. */
+/* The pause in force. The highest number wins. */
 struct hs_guard_pause {
     uint64_t number;
     int64_t left_ms; /* 0: there is none */
@@ -105,7 +105,7 @@ struct hs_guard_answer {
     enum hs_guard_word word;
     struct hs_node_id id;
     bool acts;
-    uint32_t guards;  /* it knows, itself included */
+    uint32_t guards;  /* the number it knows, including itself */
     bool is_hindered; /* of MEET: it does not reach the masters, or may not give orders */
     struct hs_guard_pause pause;
     char zone[HS_GUARD_ZONE_LEN];
@@ -128,19 +128,19 @@ struct hs_guard_settings {
 /* What INFO says. */
 struct hs_guard_info {
     bool is_replica, link_up, is_syncing, was_synced;
-    int64_t offset;            /* of its master's writes, or its own */
-    int64_t heard_s;           /* a replica: since its master said something; -1: not said */
-    int64_t up_s;              /* since the process began; -1: not said */
-    uint64_t run;              /* of the process: another one after each start; 0: not said */
+    int64_t offset;            /* replication offset */
+    int64_t heard_s;           /* a replica: since the last traffic from its master, or -1 */
+    int64_t up_s;              /* since the process began; -1: not reported */
+    uint64_t run;              /* hash of run_id; 0: not reported */
     int64_t down_s;            /* a replica: since its link ended; -1: it is up, or never was */
-    int64_t keys;              /* -1: not said */
-    int64_t changes;           /* of its data since it began, loading included; -1: not said */
+    int64_t keys;              /* -1: not reported */
+    int64_t changes;           /* of its data since it began, loading included; -1: not reported */
     int64_t downs;             /* clients it has refused since it takes the cluster for down;
-                                  -1: not said */
+                                  -1: not reported */
     bool restarts_a_vote;      /* a second order is followed (Valkey from 8.1 on) */
     bool is_hearsayd;          /* without an offset it has nothing, whatever its link is */
     char master_ip[HS_IP_LEN]; /* a replica: whom it follows */
-    uint16_t master_port;      /* 0: not said */
+    uint16_t master_port;      /* 0: not reported */
     uint64_t history;          /* hash of master_replid; 0: not reported */
     int64_t writes;            /* rdb_changes_since_last_save; valid whenever `changes` is */
     bool is_loading;           /* loading:1; valid whenever `changes` is */
@@ -160,9 +160,9 @@ enum hs_guard_event_type {
     HS_GUARD_EV_TICK,
     HS_GUARD_EV_VIEW,    /* topo; in monitor mode also guards */
     HS_GUARD_EV_CONF,    /* conf */
-    HS_GUARD_EV_STANDS,  /* node: a connection on which nothing is said stands */
-    HS_GUARD_EV_ENDED,   /* node: the last of those was ended, not by us */
-    HS_GUARD_EV_LOST,    /* node: the connection for questions ended */
+    HS_GUARD_EV_STANDS,  /* node: an idle connection is established */
+    HS_GUARD_EV_ENDED,   /* node: the peer closed the idle connection */
+    HS_GUARD_EV_LOST,    /* node: the command connection closed */
     HS_GUARD_EV_TRIED,   /* node, bus, tried: a new connection */
     HS_GUARD_EV_ALIVE,   /* node: it answered something */
     HS_GUARD_EV_QUIET,   /* node: it has not answered for a second */
@@ -170,13 +170,13 @@ enum hs_guard_event_type {
     HS_GUARD_EV_DENIED,  /* node: it answers, but gives us no INFO */
     HS_GUARD_EV_ASKED,   /* question; answer is filled in */
     HS_GUARD_EV_ANSWER,  /* node, verb, master: a guard's answer */
-    HS_GUARD_EV_NOGUARD, /* node: it is none */
+    HS_GUARD_EV_NOGUARD, /* node: it is not a guard */
     HS_GUARD_EV_ORDERED, /* node, ok: what the replica said to the order */
-    HS_GUARD_EV_LATE,    /* node: it was not told: too late, or its connection ended */
+    HS_GUARD_EV_LATE,    /* node: the order was not sent: too late, or no connection */
     HS_GUARD_EV_FENCED,  /* node, ok: its host is surely off */
-    HS_GUARD_EV_PAUSE,   /* pause, numbered by Unix ms: left_ms 0 ends it; ok: of an earlier life */
+    HS_GUARD_EV_PAUSE,   /* pause, numbered by Unix ms: left_ms 0 ends it; ok: read from disk */
     HS_GUARD_EV_SWITCH,  /* id: an operator wants this master's replica in its place */
-    HS_GUARD_EV_REFUSED, /* node: it does not take it, or was not told */
+    HS_GUARD_EV_REFUSED, /* node: it refused the switchover, or did not get it */
 };
 
 struct hs_guard_event {
@@ -200,17 +200,17 @@ struct hs_guard_event {
 
 /* Why nothing is done, or not yet. */
 enum hs_guard_hold {
-    HS_GUARD_FREE,     /* nothing stands in the way */
-    HS_GUARD_UNSURE,   /* not everything says that the process has ended */
+    HS_GUARD_FREE,     /* nothing prevents a failover */
+    HS_GUARD_UNSURE,   /* the evidence is incomplete */
     HS_GUARD_IS_ALIVE, /* it, or a guard, or a replica says so */
     HS_GUARD_PAUSED,   /* by an operator */
     HS_GUARD_BLOCKED,  /* it was replaced a moment ago: voters would refuse */
     HS_GUARD_TOO_MANY, /* failovers in this minute */
     HS_GUARD_SERVERS,  /* the servers have marked it failed: they elect by themselves */
-    /* About its replicas: the reason of the one that is nearest to being told. */
+    /* About its replicas: in ascending order of closeness to eligibility. */
     HS_GUARD_NO_REPLICA, /* there is none */
     HS_GUARD_NO_ANSWER,
-    HS_GUARD_NO_FAILOVER, /* told not to stand for election */
+    HS_GUARD_NO_FAILOVER, /* cluster-replica-no-failover */
     HS_GUARD_NO_DATA,     /* its first copy has not ended */
     HS_GUARD_LINK_DOWN,   /* it lost its master while that still answered */
     HS_GUARD_BEHIND,      /* it could not keep up with it */
@@ -218,16 +218,16 @@ enum hs_guard_hold {
     HS_GUARD_STALE,       /* the replica's data is older than its validity factor allows */
     HS_GUARD_NO_WRITES,   /* the replica would refuse writes: min-replicas-to-write */
     HS_GUARD_TOO_NEW,     /* voters may still take it for a master */
-    HS_GUARD_LATE,        /* it could be told, but another may have more */
-    HS_GUARD_NO_RIGHTS,   /* it gives no INFO: it cannot be told, but the masters can */
+    HS_GUARD_LATE,        /* it is eligible, but another may have more data */
+    HS_GUARD_NO_RIGHTS,   /* it denies INFO; a member guard falls back to FAIL */
     HS_GUARD_NO_VOTERS,   /* too few masters answer */
     HS_GUARD_NO_GUARDS,   /* too few guards agree */
     HS_GUARD_REPLACED,    /* a replica is master already: the next view will say so */
-    HS_GUARD_STALLED,     /* this guard stood still and looks anew */
-    /* Of a switchover only: */
+    HS_GUARD_STALLED,     /* this guard stalled and checks its evidence again */
+    /* Mainly for switchovers: */
     HS_GUARD_OBSERVES,
     HS_GUARD_SILENT,    /* the master does not answer */
-    HS_GUARD_DEAD,      /* it is for the guards, and for no operator any more */
+    HS_GUARD_DEAD,      /* the master crashed, so a failover takes over */
     HS_GUARD_ELECTION,  /* of another replica, by guards */
     HS_GUARD_NOT_TAKEN, /* the order, by the replica */
     HS_GUARD_TIMEOUT,
@@ -240,10 +240,10 @@ const char *hs_guard_hold_name(enum hs_guard_hold h);
 const char *hs_guard_hold_text(enum hs_guard_hold h);
 
 enum hs_guard_note {
-    HS_GUARD_NOTE_DEAD,     /* master: its process has ended */
+    HS_GUARD_NOTE_DEAD,     /* master: its process has exited */
     HS_GUARD_NOTE_EMPTY,    /* it is back without its data, which a replica still has */
     HS_GUARD_NOTE_AGREED,   /* guards_n of them */
-    HS_GUARD_NOTE_TOLD,     /* replica was told; or would have been */
+    HS_GUARD_NOTE_TOLD,     /* replica was sent the order, or would have been */
     HS_GUARD_NOTE_REPLACED, /* replica is master */
     HS_GUARD_NOTE_LOST,     /* the election was not won in time */
     HS_GUARD_NOTE_HELD,     /* hold: nothing is done */
@@ -251,7 +251,7 @@ enum hs_guard_note {
     HS_GUARD_NOTE_PAUSE,    /* began, or was changed */
     HS_GUARD_NOTE_RESUME,
     HS_GUARD_NOTE_ZONES,     /* they became what hs_guard_zones() says */
-    HS_GUARD_NOTE_SWITCHING, /* master, replica: it was told to change places with it */
+    HS_GUARD_NOTE_SWITCHING, /* master, replica: the switchover was ordered */
     HS_GUARD_NOTE_SWITCHED,  /* it did so, or hold says why not: one for each EV_SWITCH */
     HS_GUARD_NOTES,
 };
@@ -262,11 +262,11 @@ enum hs_guard_action_type {
     HS_GUARD_ACT_DATA,  /* the same, with what it says of its data */
     HS_GUARD_ACT_PING,  /* node */
     HS_GUARD_ACT_ASK,   /* node: a guard; verb, master, replica */
-    HS_GUARD_ACT_ORDER, /* node: a replica: take over */
-    HS_GUARD_ACT_FAIL,  /* master: tell the masters that it failed, since replicas take no orders */
+    HS_GUARD_ACT_ORDER, /* node: a replica: CLUSTER FAILOVER FORCE */
+    HS_GUARD_ACT_FAIL,  /* master: send FAIL on the bus; only in member mode */
     HS_GUARD_ACT_FENCE, /* node: ask whether its host is off */
     HS_GUARD_ACT_NOTE,
-    HS_GUARD_ACT_SWITCH, /* node: a replica: change places with your master, which lives */
+    HS_GUARD_ACT_SWITCH, /* node: a replica: CLUSTER FAILOVER */
 };
 
 struct hs_guard_action {
@@ -275,13 +275,13 @@ struct hs_guard_action {
     enum hs_guard_verb verb;
     enum hs_guard_note note;
     enum hs_guard_hold hold;
-    bool acts;          /* false: only told what would have been done */
+    bool acts;          /* false: this guard only observes */
     bool is_empty;      /* the master lives, without its data */
     bool with_settings; /* INFO, DATA: read the server's settings in the same round trip */
     bool reconnect;     /* DATA: use a new connection if the current one is down or unanswered */
     uint32_t guards_n;  /* who agree */
-    /* Since the first sign: when the process was known to have ended, when enough
-     * guards agreed, when the replica was told, now. */
+    /* Since the first sign: when the crash was proven, when enough
+     * guards agreed, when the order was sent, and now. */
     int64_t known_ms, agreed_ms, told_ms, after_ms;
 };
 
@@ -302,7 +302,7 @@ void hs_guard_check(const struct hs_guard *g);
 void hs_guard_question(const struct hs_guard *g, hs_ix master, hs_ix replica,
                        struct hs_guard_question *out);
 
-/* ---- what it knows, for people ---- */
+/* ---- state for status displays ---- */
 
 struct hs_guard_state {
     struct hs_guard_conf conf;
@@ -315,11 +315,11 @@ struct hs_guard_state {
 
 void hs_guard_state(const struct hs_guard *g, hs_mono now, struct hs_guard_state *out);
 
-/* Where the guards stand. */
+/* How the guards are spread over zones. */
 enum hs_guard_zoning {
     HS_GUARD_ZONES_FINE,
     HS_GUARD_ZONES_UNSAID,  /* by some guards */
-    HS_GUARD_ZONES_CROWDED, /* one has most of the guards: with it, all are gone */
+    HS_GUARD_ZONES_CROWDED, /* one zone has a majority of the guards */
 };
 
 struct hs_guard_zones {
@@ -337,8 +337,8 @@ struct hs_guard_peer {
 };
 uint32_t hs_guard_peers(const struct hs_guard *g, struct hs_guard_peer out[HS_GUARDS_MAX]);
 
-/* Which replica would be told if this master died now; HS_NIL with why not, as far as
- * that is the shard's affair. */
+/* The replica that would be promoted if this master crashed now, or HS_NIL with the reason.
+ * Only conditions of the shard are considered. */
 hs_ix hs_guard_candidate(const struct hs_guard *g, hs_ix master, enum hs_guard_hold *why);
 /* What this guard knows about a master that is in trouble, or was until it was replaced. */
 enum hs_guard_verdict {
@@ -363,7 +363,7 @@ const char *hs_guard_verdict_name(enum hs_guard_verdict v);
 
 /* Whether that server answers this guard, and has in the last second. */
 bool hs_guard_answers(const struct hs_guard *g, hs_ix ix);
-/* Whether it has refused clients lately, since it takes the cluster for down. */
+/* Whether that server has recently answered clients with CLUSTERDOWN. */
 bool hs_guard_refuses(const struct hs_guard *g, hs_ix ix);
 /* Whether that node is a guard, and when it answered last. */
 bool hs_guard_is_guard(const struct hs_guard *g, hs_ix ix, hs_mono *heard);

@@ -36,7 +36,8 @@ static void on_sign_of_life(struct hs_guard *g, hs_ix ix)
         return;
     if (n->suspect.state != SUSPECT_UNRESPONSIVE)
         n->returned_at = g->now;
-    else if (n->contact == CONTACT_QUIET)
+    /* This also covers a proxy that takes too long to close the connections of a dead master. */
+    if (!is_proven(n) && n->answered_at != NEVER)
         report_outage(g, ix, HS_GUARD_BUSY);
     guard_acquit(g, ix);
 }

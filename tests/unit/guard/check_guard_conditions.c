@@ -178,6 +178,18 @@ START_TEST(a_busy_master_is_reported_once_and_replaced_when_it_exits)
 }
 END_TEST
 
+START_TEST(a_proxy_that_keeps_connections_open_leaves_an_event)
+{
+    start(_i, 1, 3);
+    world_kill(&w, 0);
+    w.servers[0].closing = 600000;
+    world_run(&w, 10000);
+    ck_held(HS_GUARD_BUSY);
+    ck_assert_int_eq(w.held, 3);
+    end();
+}
+END_TEST
+
 START_TEST(an_unreachable_master_is_reported_once)
 {
     start(_i, 1, 3);
@@ -314,6 +326,7 @@ int main(void)
     tcase_add_loop_test(t, closed_connections_prove_nothing_without_a_replica_to_confirm, 0, 2);
     tcase_add_loop_test(t, the_investigation_lasts_as_long_as_the_evidence, 0, 2);
     tcase_add_loop_test(t, a_busy_master_is_reported_once_and_replaced_when_it_exits, 0, 2);
+    tcase_add_loop_test(t, a_proxy_that_keeps_connections_open_leaves_an_event, 0, 2);
     tcase_add_loop_test(t, an_unreachable_master_is_reported_once, 0, 2);
     tcase_add_loop_test(t, only_a_member_falls_back_to_fail, 0, 2);
     tcase_add_loop_test(t, the_incident_follows_a_crash_until_the_server_is_back, 0, 2);

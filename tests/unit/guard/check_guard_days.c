@@ -257,6 +257,7 @@ static void configure_servers(struct hs_prng *r)
 {
     for (int i = 0; i < w.servers_n; i++) {
         struct server *s = &w.servers[i];
+        s->synced = s->has_slots || hs_prng_below(r, 12) != 0;
         s->has_proxy = hs_prng_below(r, 4) == 0;
         s->snapshot_keys = hs_prng_below(r, 4) == 0 ? 100 : 0;
         s->settings.no_failover = hs_prng_below(r, 12) == 0;

@@ -95,8 +95,9 @@ void world_check_order(struct world *w, int guard, int replica)
     if (m->unplugged && m->up && w->conf.silent_after_ms == 0)
         world_breach(w, "a silent master was given up", r->master);
     /* One that came back empty may be, as long as the replica has not copied that. */
+    bool has_more = r->keys > m->keys || (r->keys > 0 && r->keys == m->keys && r->copied != m->run);
     bool saves = m->keys == m->snapshot_keys && m->writes == 0 &&
-                 (r->keys > m->keys || w->now - r->copied_at < LATE_MS);
+                 (has_more || w->now - r->copied_at < LATE_MS);
     if (m->up && !m->unplugged && w->now - m->since > LATE_MS && !saves)
         world_breach(w, "a healthy master was given up", r->master);
     if (w->candidate >= 0 && w->candidate != replica && w->now >= w->stands_at)
@@ -111,7 +112,7 @@ void world_check_order(struct world *w, int guard, int replica)
         world_breach(w, "a replica that lacks seconds was told", replica);
     if (r->settings.no_failover)
         world_breach(w, "a replica with cluster-replica-no-failover was promoted", replica);
-    if (!m->up && w->now - m->since > LATE_MS && r->settings.min_replicas >= (uint32_t)w->servers_n)
+    if (!m->up && m->lived > 2 * LACKS_MS && r->settings.min_replicas >= (uint32_t)w->servers_n)
         world_breach(w, "a replica that refuses writes was promoted", replica);
     if (r->is_strange)
         world_breach(w, "a replica with the data of another shard was told", replica);

@@ -201,6 +201,10 @@ void world_reconnect(struct world *w, int guard)
             e.type = HS_GUARD_EV_QUIET;
             world_hear(w, guard, i, e, 0);
         }
+        if (l->asks && w->servers[i].rejects && !w->servers[i].unplugged) {
+            l->asks = l->is_orphaned = false; /* the poll is reset; the idle connection stays */
+            world_hear(w, guard, i, (struct hs_guard_event){.type = HS_GUARD_EV_LOST}, 0);
+        }
         if (l->asks && !w->servers[i].unplugged)
             poll(w, guard, i, HS_GUARD_ACT_INFO);
         if ((l->stands && l->asks) || w->servers[i].rejects || w->servers[i].unplugged)
