@@ -13,9 +13,10 @@ class Follow(Case):
         self.follows(monitor, servers)
         self.assertEqual(monitor.cluster()["node_timeout_ms"], NODE_TIMEOUT_MS)
         for server in servers:
-            for what in ("nodes", "slots", "shards"):
-                self.assertLessEqual(set(re.findall("[0-9a-f]{40}", server.call("cluster", what))),
-                                     set(ids))
+            self.assertEqual(set(re.findall("[0-9a-f]{40}", server.call("cluster", "nodes"))),
+                             set(ids))
+            shards = server.call("cluster", "shards")  # Redis 6.2 lacks it
+            self.assertEqual(shards.split().count("endpoint"), 0 if "ERR" in shards else 4)
             self.assertIn("cluster_known_nodes:4", server.call("cluster", "info"))
 
         slots = monitor.nodes()[b_id]["slots"]
