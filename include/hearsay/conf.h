@@ -10,6 +10,9 @@
 #include "hearsay/base.h"
 #include "hearsay/wire.h"
 
+#include <stddef.h>
+#include <string.h>
+
 enum { HS_BIND_MAX = 16, HS_PATH_MAX = 1024, HS_RANGES_MAX = 64, HS_RANGE_LEN = 64 };
 enum { HS_JOIN_MAX = 12, HS_HOST_LEN = 256 };
 enum { HS_USERS_MAX = 1024, HS_USERS_LEN = 131072 }; /* of all; one more is refused */
@@ -190,6 +193,14 @@ static inline bool hs_conf_has_tls(const struct hs_conf *c)
                  c->tls_key_file[0] != '\0' &&
                  (c->tls_ca_cert_file[0] != '\0' || c->tls_ca_cert_dir[0] != '\0');
     return c->tls_port != 0 || c->tls_cluster || dials;
+}
+
+/* Like an assignment, but skips the unused part of `users`, which is most of the struct. */
+static inline void hs_conf_copy(struct hs_conf *to, const struct hs_conf *from)
+{
+    size_t users_off = offsetof(struct hs_conf, users), rest_off = users_off + HS_USERS_LEN;
+    memcpy(to, from, users_off + strlen(from->users) + 1);
+    memcpy((char *)to + rest_off, (const char *)from + rest_off, sizeof(*to) - rest_off);
 }
 
 /* Where the cluster bus listens: cluster-port, or 10000 above the client port. */

@@ -77,7 +77,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->published = conf->published;
     o->shutdown = conf->shutdown;
     o->shutdown_ctx = conf->shutdown_ctx;
-    o->conf = conf->conf;
+    hs_conf_copy(&o->conf, &conf->conf);
     o->guest = HS_NIL;
     o->answers_end = &o->answers;
     o->publishes_end = &o->publishes;

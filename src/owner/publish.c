@@ -79,7 +79,7 @@ static struct hs_published *build(struct hs_owner *o, int64_t from)
     struct hs_published *p = owner_view_renew(o);
     if (p == NULL)
         return NULL;
-    p->conf = o->conf;
+    hs_conf_copy(&p->conf, &o->conf);
     p->conf_n = o->conf_n;
     p->started_ms = o->started_ms;
     p->version = o->counters[HS_OWNER_PUBLICATIONS] + 1;
