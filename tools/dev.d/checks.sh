@@ -341,6 +341,7 @@ verb_nightly() {
     ci_step cover "$dev" cover
     ci_step promises "$dev" promises
     ci_step mutate "$dev" mutate -n $((3 * percent)) --seed "$day"
+    ci_step mutate-guard "$dev" mutate --module guard -n "$percent" --seed "$day"
     ci_step epoll env HS_IO_BACKEND=epoll "$dev" test ^net_ ^daemon_ ^interop_
     ci_step demo "$dev" on container demo # the README's first two commands
     ci_step container "$dev" on container test
