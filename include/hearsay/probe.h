@@ -1,15 +1,14 @@
 /* probe.h - the thread that holds a guard's connections.
  *
- * It keeps one connection to each server for questions and, to each master, one on which
- * nothing is ever sent; feeds what they show to hs_guard_step(), and does what that asks
- * for. Other guards ask over the client port: those questions are answered on the thread
- * that holds their connection.
+ * The probe keeps a command connection to each server and guard, and a silent connection to each
+ * master. It feeds what they show to hs_guard_step() and carries out the resulting actions. Other
+ * guards ask over the client port, and are answered on the thread that holds their connection.
  *
- * Threads: hs_probe_run() on its own; all else from any. One lock, held for a step or for
- *          a look at the state, never while waiting.
- * Errors:  events, log lines and counters; nothing here stops the node.
- * Bounds:  three connections and 8 KiB for each member; what is opened and asked has a
- *          pace for the whole cluster.
+ * Threads: hs_probe_run() on its own thread; everything else from any thread. One lock protects
+ *          the guard's state. It is never held during I/O.
+ * Errors:  events, log lines and counters. Nothing here stops the node.
+ * Bounds:  five connections for each node, each with 4 KiB to send and 16 KiB for a reply (8 MiB
+ *          for CLUSTER NODES). Connections and polls are paced for the whole cluster.
  */
 #ifndef HEARSAY_PROBE_H
 #define HEARSAY_PROBE_H
@@ -54,6 +53,32 @@ enum { HS_PROBE_ANSWER_LEN = 640 };
 bool hs_probe_ask(struct hs_probe *p, const struct hs_arg *args, size_t args_n,
                   char text[HS_PROBE_ANSWER_LEN]);
 
+/* One connection's state for signed questions. Zero it to begin. */
+enum { HS_PROBE_NONCE_LEN = 32, HS_PROBE_SIGNED_LEN = 64 + HS_PROBE_ANSWER_LEN };
+struct hs_probe_channel {
+    bool is_open;
+    struct hs_node_id asker, answerer;
+    char nonces[2][HS_PROBE_NONCE_LEN]; /* the asker's, the answerer's */
+    uint64_t sequence;                  /* of the next question */
+};
+/* Opens the answering side; the reply is ch->nonces[1]. False: invalid arguments. */
+bool hs_probe_hello(struct hs_probe_channel *ch, const struct hs_node_id *self,
+                    const struct hs_arg *asker, const struct hs_arg *nonce);
+
+enum hs_probe_signed { HS_PROBE_SIGNED_OK, HS_PROBE_SIGNED_FORGED, HS_PROBE_SIGNED_INVALID };
+/* hs_probe_ask() for a signature and a question. The key is requirepass. */
+enum hs_probe_signed hs_probe_ask_signed(struct hs_probe *p, struct hs_probe_channel *ch,
+                                         const char *key, const struct hs_arg args[2],
+                                         char text[HS_PROBE_SIGNED_LEN]);
+
+/* An address of `join` has answered: a server there may receive the credentials. */
+void hs_probe_seed(struct hs_probe *p, const char *ip, uint16_t port);
+/* Tests the permission to fail over again on each replica, soon. The test counts as an error in
+ * the replica's statistics, so it runs only on request and at most every 20 s. */
+void hs_probe_recheck(struct hs_probe *p);
+/* The errno of the last attempt to write the state file; 0 if it succeeded. */
+int hs_probe_save_error(const struct hs_probe *p);
+
 /* An operator's pause; 0 ends it. */
 void hs_probe_pause(struct hs_probe *p, uint32_t seconds, const char *reason);
 
@@ -77,7 +102,7 @@ uint32_t hs_probe_crashes(struct hs_probe *p, struct hs_probe_crash out[HS_PROBE
 enum { HS_PROBE_REFUSAL_LEN = 192 };
 void hs_probe_refusal(struct hs_probe *p, char *buf, size_t n);
 
-/* A sentence about where the guards stand; false if something is to be done. */
+/* A sentence about the guards' zones; false if it is a warning. */
 enum { HS_PROBE_ZONES_LEN = 512 };
 bool hs_probe_zones(struct hs_probe *p, char text[HS_PROBE_ZONES_LEN]);
 
@@ -90,10 +115,19 @@ enum hs_probe_link {
     HS_PROBE_LINK_OK,
     HS_PROBE_LINK_HANGS_UP,   /* the node closes plain connections without a reply */
     HS_PROBE_LINK_TLS_FAILED, /* the node closes TLS connections without a reply */
+    HS_PROBE_LINK_OTHER_KEY,  /* a guard: its requirepass differs */
+    HS_PROBE_LINK_UNSIGNED,   /* a guard: it is an older release that cannot sign */
     /* With the following, no connection is attempted. */
     HS_PROBE_LINK_FOREIGN,    /* the monitor found another node at its address */
     HS_PROBE_LINK_NO_ADDRESS, /* another node answered at its address on the bus */
     HS_PROBE_LINK_NEEDS_TLS,  /* it has only a TLS port, and this guard has no certificates */
+};
+
+/* Whether a server may receive guard-auth-user and guard-auth-pass. */
+enum hs_probe_access {
+    HS_PROBE_ACCESS_OK,
+    HS_PROBE_ACCESS_UNLISTED, /* no authenticated server lists it as part of a shard */
+    HS_PROBE_ACCESS_OUTSIDE,  /* of guard-auth-networks */
 };
 
 enum hs_probe_permission { HS_PROBE_UNTRIED, HS_PROBE_GRANTED, HS_PROBE_REFUSED };
@@ -101,12 +135,13 @@ enum hs_probe_permission { HS_PROBE_UNTRIED, HS_PROBE_GRANTED, HS_PROBE_REFUSED 
 /* What the probe knows about a node, beyond what the guard keeps. */
 struct hs_probe_server {
     enum hs_probe_link link;
-    enum hs_probe_permission config; /* to run CONFIG GET */
+    enum hs_probe_access access;
+    enum hs_probe_permission config, listing; /* to run CONFIG GET and CLUSTER NODES */
     bool is_hearsayd;
     bool is_proxied;     /* it listens on another port than the one it announces */
     bool needs_replicas; /* INFO shows that min-replicas-to-write is on */
     bool has_settings;   /* the following fields were read */
-    bool is_diskless, has_snapshots, has_aof, has_memcheck;
+    bool is_diskless, has_aof, has_memcheck;
     uint32_t diskless_delay_s;
     struct hs_guard_settings settings;
 };

@@ -7,8 +7,8 @@ static void authenticated(struct session *s)
     s->parser.limited = false;
 }
 
-/* Guards ask each other as "default" with requirepass. Whoever took rights from that user
- * did not mean them. */
+/* Guards of older releases log in as "default" with requirepass. Restrictions on that user must
+ * not lock them out. */
 static bool is_guard(const struct hs_conf *conf, const struct hs_arg *user,
                      const struct hs_arg *password)
 {

@@ -40,8 +40,8 @@ static void turn_browser_away(struct call *c)
         return;
     r->browser_told_ms = now_ms;
     hs_log(HS_LOG_WARNING,
-           "Possible SECURITY ATTACK detected: %s sent POST or Host:, as a browser does when a web "
-           "page tries to give commands through it. The connection is closed.",
+           "Possible SECURITY ATTACK detected: %s sent POST or Host:. A web page may be trying to "
+           "send commands through a browser. The connection was closed.",
            c->s->info.peer);
 }
 
@@ -117,21 +117,29 @@ static bool is_for_guests(const struct call *c)
            (c->cmd == c->top || (c->argc > 2 && admin_arg_is(&c->argv[2], "ask")));
 }
 
+/* These carry their own proof, and do not authenticate the connection. */
+static bool is_guard_handshake(const struct call *c)
+{
+    return c->cmd->run == admin_hearsay_guard && c->argc == 5 &&
+           (admin_arg_is(&c->argv[2], "hello") || admin_arg_is(&c->argv[2], "signed"));
+}
+
 static bool allowed(struct call *c)
 {
     struct session *s = c->s;
-    if ((s->is_guest || s->is_guard) && is_for_guests(c))
+    if (is_guard_handshake(c) || ((s->is_guest || s->is_guard) && is_for_guests(c)))
         return true;
     if (s->is_guard && s->is_guest && (c->cmd->flags & NOAUTH) == 0) {
         admin_acl_denied(c, ADMIN_DENIED_CMD, NULL, admin_now_ms());
-        admin_error(s, "NOPERM requirepass lets other guards ask here, and nobody else: 'user "
-                       "default' says who logs in without a name. Use AUTH <user> <password>.");
+        admin_error(s, "NOPERM requirepass is valid only for other guards here, because 'user "
+                       "default' overrides it. Use AUTH <user> <password>.");
         return false;
     }
     if (s->is_guest && !s->is_guard) {
-        admin_error(c->s, "DENIED protected mode: without a password other members may only ask "
-                          "PING and HEARSAY GUARD ASK. Set requirepass, or ask from 127.0.0.1, "
-                          "which 'bind' has to name.");
+        admin_error(c->s,
+                    "DENIED protected mode: without a password, other members may send only PING "
+                    "and HEARSAY GUARD ASK. Set requirepass, or connect from 127.0.0.1, which must "
+                    "be listed in 'bind'.");
         return false;
     }
     if (s->authenticated || (c->cmd->flags & NOAUTH) != 0)
@@ -196,7 +204,7 @@ void admin_reset(struct session *s, const struct hs_published *view)
     s->sink.proto = 2;
     s->flags_proto = 2;
     s->is_guest = s->is_guest && !s->is_guard;
-    s->is_guard = false;
+    s->is_guard = s->guard_channel.is_open = false;
     s->authenticated = admin_begins_authenticated(&view->conf);
     admin_set_user(s, &(struct hs_arg){.p = "default", .n = 7});
     s->parser.limited = !s->authenticated || s->is_guest;

@@ -41,7 +41,7 @@ static void put_shards(struct text *t, struct hs_probe *p)
 static void reply_text(struct call *c, struct text *t)
 {
     if (t->failed)
-        admin_error(c->s, "ERR no memory for the reply");
+        admin_error(c->s, "ERR out of memory");
     else
         hs_resp_verbatim(c->out, t->p, t->n);
     admin_text_free(t);
@@ -102,8 +102,9 @@ static void order(struct call *c, uint32_t seconds, const char *reason)
     hs_probe_end(p);
     uint32_t away = s.guards - s.guards_up;
     snprintf(text, sizeof(text),
-             "OK, but %" PRIu32 " of %" PRIu32 " guards do not answer this one, and hear of it "
-             "when they do: tell one of them, too",
+             "OK, but %" PRIu32 " of %" PRIu32
+             " guards do not answer this guard and have not received "
+             "the command. Send it to one of them too",
              away, s.guards);
     hs_resp_simple(c->out, away < s.quorum ? "OK" : text);
 }
@@ -128,18 +129,51 @@ static void ask(struct call *c)
     if (hs_probe_ask(c->a->conf.probe, c->argv + 3, c->argc - 3, text))
         hs_resp_bulk_str(c->out, text);
     else
-        admin_error(c->s, "ERR this is no question of a guard");
+        admin_error(c->s, "ERR invalid guard request");
+}
+
+static void hello(struct call *c)
+{
+    struct hs_probe_channel *ch = &c->s->guard_channel;
+    if (c->view->conf.requirepass[0] == '\0')
+        admin_error(c->s, "NOKEY this guard has no requirepass");
+    else if (hs_probe_hello(ch, &c->view->topo->nodes[0].id, &c->argv[3], &c->argv[4]))
+        hs_resp_bulk(c->out, ch->nonces[1], HS_PROBE_NONCE_LEN);
+    else
+        admin_error(c->s, "ERR HELLO takes the id of another node and a nonce of %d characters",
+                    HS_PROBE_NONCE_LEN);
+}
+
+static void ask_signed(struct call *c)
+{
+    char text[HS_PROBE_SIGNED_LEN];
+    switch (hs_probe_ask_signed(c->a->conf.probe, &c->s->guard_channel, c->view->conf.requirepass,
+                                c->argv + 3, text)) {
+    case HS_PROBE_SIGNED_OK:
+        hs_resp_bulk_str(c->out, text);
+        break;
+    case HS_PROBE_SIGNED_FORGED:
+        admin_acl_denied(c, ADMIN_DENIED_AUTH, &(struct hs_arg){"default", 7}, admin_now_ms());
+        admin_error(c->s, "WRONGPASS invalid signature: all guards need the same requirepass");
+        break;
+    case HS_PROBE_SIGNED_INVALID:
+        admin_error(c->s, "ERR invalid guard request");
+    }
 }
 
 void admin_hearsay_guard(struct call *c)
 {
     if (c->a->conf.probe == NULL) {
         admin_error(c->s,
-                    "ERR this node is no guard: start it with 'guard observe' or 'guard yes'");
+                    "ERR this node is not a guard: start it with 'guard observe' or 'guard yes'");
     } else if (c->argc == 2) {
         show(c);
     } else if (admin_arg_is(&c->argv[2], "ask")) {
         ask(c);
+    } else if (admin_arg_is(&c->argv[2], "hello") && c->argc == 5) {
+        hello(c);
+    } else if (admin_arg_is(&c->argv[2], "signed") && c->argc == 5) {
+        ask_signed(c);
     } else if (admin_arg_is(&c->argv[2], "check") && c->argc == 3) {
         check(c);
     } else if (admin_arg_is(&c->argv[2], "pause")) {

@@ -1,189 +1,278 @@
-/* guard_check.c - HEARSAY GUARD CHECK: a sentence for each thing that a failover needs, good or
- * not.
+/* guard_check.c - HEARSAY GUARD CHECK: one line for each thing that a failover needs.
  */
-#include "admin_int.h"
+#include "guard_report.h"
 
-#include "hearsay/guard.h"
+#include "hearsay/monitor.h"
 
 #include <inttypes.h>
 
-enum { SILENT_SHOWN = 8, BARE_SHOWN = 8 };
+enum { SHOWN_MAX = 8 }; /* masters with the same problem; the rest are counted */
 
-static void verdict(struct text *t, bool ok, const char *good, const char *bad)
+static void line(struct text *t, const char *verdict, const char *text)
 {
-    admin_text_printf(t, "%s %s\r\n", ok ? "ok  " : "BAD ", ok ? good : bad);
+    admin_text_printf(t, "%s%s\r\n", verdict, text);
+}
+
+static void require(struct text *t, bool ok, const char *good, const char *bad)
+{
+    line(t, ok ? CHECK_OK : CHECK_BAD, ok ? good : bad);
 }
 
 /* ---- the other guards, which have to agree ---- */
 
-static void check_guards(struct text *t, struct hs_probe *p)
+static const char *guard_problem(const struct hs_guard_peer *peer, enum hs_probe_link link)
+{
+    if (peer->up)
+        return "cannot reach or log in to some servers. Run HEARSAY GUARD CHECK there";
+    if (link == HS_PROBE_LINK_OTHER_KEY)
+        return "has a different requirepass. Set the same one on all guards";
+    if (link == HS_PROBE_LINK_UNSIGNED)
+        return "runs an older release that cannot sign its answers. Upgrade it";
+    return "does not answer. Start it and check its TLS settings, or run CLUSTER FORGET on every "
+           "node that knows it if it was removed";
+}
+
+/* A node that has never proved itself does not count as a guard, but may be meant as one. */
+static void check_unproven(struct text *t, struct hs_probe *p, const struct hs_guard *g)
+{
+    char name[CHECK_NAME_LEN];
+    hs_mono heard;
+    uint32_t shown = 0;
+    for (hs_ix ix = 0; ix < hs_guard_nodes(g) && shown < SHOWN_MAX; ix++) {
+        enum hs_probe_link link = hs_probe_server(p, ix)->link;
+        if (hs_guard_node(g, ix)->kind != HS_GUARD_OTHER || hs_guard_is_guard(g, ix, &heard) ||
+            (link != HS_PROBE_LINK_OTHER_KEY && link != HS_PROBE_LINK_UNSIGNED))
+            continue;
+        shown++;
+        admin_text_printf(t,
+                          CHECK_ADVICE "node %s does not count as a guard. If it is one, it needs "
+                                       "the same requirepass and the current release\r\n",
+                          check_name(hs_guard_node(g, ix), name));
+    }
+}
+
+static void check_peers(struct text *t, struct hs_probe *p, uint64_t needed)
 {
     struct hs_guard_peer peers[HS_GUARDS_MAX];
-    bool ok = true;
+    char name[CHECK_NAME_LEN];
     const struct hs_guard *g = hs_probe_begin(p);
-    uint32_t n = hs_guard_peers(g, peers);
-    for (uint32_t i = 0; i < n; i++) {
-        const struct hs_guard_node *to = hs_guard_node(g, peers[i].node);
-        if (peers[i].up && !peers[i].is_hindered)
-            continue;
-        ok = false;
-        admin_text_printf(t, "BAD  guard %s:%u %s\r\n", to->ip,
-                          (unsigned)(to->port != 0 ? to->port : to->tls_port),
-                          peers[i].up
-                              ? "does not reach most masters, or some refuse its user: ask "
-                                "it for its HEARSAY GUARD CHECK"
-                              : "does not answer: start it, see in the log whether its TLS is "
-                                "refused, or CLUSTER FORGET it on every node if it is gone "
-                                "for good");
-    }
+    uint32_t n = hs_guard_peers(g, peers), able = 0;
+    for (uint32_t i = 0; i < n; i++)
+        able += peers[i].up && !peers[i].is_hindered;
+    for (uint32_t i = 0; i < n; i++)
+        if (!peers[i].up || peers[i].is_hindered)
+            admin_text_printf(t, "%sguard %s %s\r\n", able + 1 >= needed ? CHECK_ADVICE : CHECK_BAD,
+                              check_name(hs_guard_node(g, peers[i].node), name),
+                              guard_problem(&peers[i], hs_probe_server(p, peers[i].node)->link));
+    check_unproven(t, p, g);
     hs_probe_end(p);
-    if (ok && n > 0)
-        admin_text_printf(t, "ok   the other guards answer, and nothing hinders them\r\n");
+    if (able == n && n > 0)
+        line(t, CHECK_OK, "the other guards answer and reach the servers");
 }
 
-/* ---- the masters, which have to vote ---- */
-
-/* It answers, and so do all others: only its own clients know. */
-static void check_serving(struct text *t, const struct hs_guard *g, hs_ix ix)
+static void check_guards(struct call *c, struct text *t, const uint64_t *v)
 {
-    const struct hs_guard_node *n = hs_guard_node(g, ix);
-    if (n->kind == HS_GUARD_MASTER && hs_guard_refuses(g, ix))
-        admin_text_printf(
-            t,
-            "BAD  master %s:%u refuses clients, since it takes the cluster for down. If a "
-            "slot was on its way to it, tell it who has that now: CLUSTER SETSLOT "
-            "SLOT NODE ID\r\n",
-            n->ip, (unsigned)(n->port != 0 ? n->port : n->tls_port));
+    char zones[HS_PROBE_ZONES_LEN];
+    const struct hs_conf *conf = &c->view->conf;
+    require(t, conf->guard == HS_GUARD_YES, "this guard promotes replicas",
+            conf->guard == HS_GUARD_NO
+                ? "this guard is turned off. Run CONFIG SET guard yes"
+                : "this guard only observes and promotes no replica. To enable failover, run "
+                  "CONFIG SET guard yes on each guard");
+    require(t, v[HS_PROBE_QUORUM] != 0, "a quorum of guards answers",
+            "too few guards answer for a quorum. Check that they are running, have joined each "
+            "other and have the same requirepass");
+    if (v[HS_PROBE_GUARDS_KNOWN] < 3)
+        line(t, CHECK_ADVICE,
+             "there are fewer than three guards, so no guard may fail. Run at least three");
+    bool is_spread = hs_probe_zones(c->a->conf.probe, zones);
+    line(t, is_spread ? CHECK_OK : CHECK_ADVICE, zones);
+    check_peers(t, c->a->conf.probe, v[HS_PROBE_GUARDS_NEEDED]);
+    if (conf->requirepass[0] == '\0')
+        line(t, CHECK_ADVICE,
+             "guards do not authenticate each other. Set the same requirepass on all guards");
+    else if (strcmp(conf->requirepass, conf->guard_auth_pass) == 0)
+        line(t, CHECK_ADVICE,
+             "requirepass equals guard-auth-pass, so the servers' password also controls the "
+             "guards. Use two different secrets");
 }
 
-/* The servers replace it after their node timeout, so until then nothing else tells of it. */
-static void check_masters(struct text *t, struct hs_probe *p)
+/* ---- the masters, which have to vote, and their replicas ---- */
+
+static const char *silent(const struct hs_guard *g, hs_ix ix)
 {
-    uint32_t silent = 0;
-    const struct hs_guard *g = hs_probe_begin(p);
-    for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
-        const struct hs_guard_node *n = hs_guard_node(g, ix);
-        check_serving(t, g, ix);
-        if (n->kind != HS_GUARD_MASTER || hs_guard_answers(g, ix) || silent++ >= SILENT_SHOWN)
-            continue;
-        admin_text_printf(t,
-                          "BAD  master %s:%u does not answer this guard: it stands still, is cut "
-                          "off, or refuses its TLS (see the log)\r\n",
-                          n->ip, (unsigned)(n->port != 0 ? n->port : n->tls_port));
-    }
-    hs_probe_end(p);
-    if (silent > SILENT_SHOWN)
-        admin_text_printf(t, "     and %" PRIu32 " more masters like these\r\n",
-                          silent - SILENT_SHOWN);
+    return hs_guard_answers(g, ix) ? NULL : "it is down, stalled or unreachable";
 }
 
-/* ---- the replicas, one of which takes over ---- */
+static const char *refusing(const struct hs_guard *g, hs_ix ix)
+{
+    return hs_guard_refuses(g, ix) ? "it considers the cluster down. If it was importing a slot, "
+                                     "name the new owner with CLUSTER SETSLOT SLOT NODE ID"
+                                   : NULL;
+}
 
-static void check_replicas(struct text *t, struct hs_probe *p)
+static const char *irreplaceable(const struct hs_guard *g, hs_ix ix)
 {
     enum hs_guard_hold why;
-    uint32_t bare = 0;
+    return hs_guard_candidate(g, ix, &why) == HS_NIL ? hs_guard_hold_text(why) : NULL;
+}
+
+/* Lists the masters for which reason() is not NULL. Returns how many there are. */
+static uint32_t list_masters(struct text *t, struct hs_probe *p, const char *what,
+                             const char *(*reason)(const struct hs_guard *g, hs_ix ix))
+{
+    char name[CHECK_NAME_LEN];
+    uint32_t n = 0;
     const struct hs_guard *g = hs_probe_begin(p);
     for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
-        const struct hs_guard_node *n = hs_guard_node(g, ix);
-        if (n->kind != HS_GUARD_MASTER || hs_guard_candidate(g, ix, &why) != HS_NIL ||
-            bare++ >= BARE_SHOWN)
-            continue;
-        admin_text_printf(t, "BAD  master %s:%u could not be replaced now: %s\r\n", n->ip,
-                          (unsigned)(n->port != 0 ? n->port : n->tls_port),
-                          hs_guard_hold_text(why));
+        const char *why = hs_guard_node(g, ix)->kind == HS_GUARD_MASTER ? reason(g, ix) : NULL;
+        if (why != NULL && n++ < SHOWN_MAX)
+            admin_text_printf(t, CHECK_BAD "master %s %s: %s\r\n",
+                              check_name(hs_guard_node(g, ix), name), what, why);
     }
     hs_probe_end(p);
-    if (bare > BARE_SHOWN)
-        admin_text_printf(t, "     and %" PRIu32 " more masters like these\r\n", bare - BARE_SHOWN);
-    if (bare == 0)
-        admin_text_printf(t, "ok   every shard has a replica that can be told\r\n");
+    if (n > SHOWN_MAX)
+        admin_text_printf(t, CHECK_BAD "and %" PRIu32 " more like these\r\n", n - SHOWN_MAX);
+    return n;
 }
 
-/* ---- what would be gone with one host, or one zone ---- */
-
-static const char *const places[] = {[HS_TOPO_HOSTS] = "host", [HS_TOPO_ZONES] = "zone"};
-
-static void put_shards(struct text *t, const struct hs_topo *topo, enum hs_topo_places by,
-                       const struct hs_topo_crowd *c)
+static void check_shards(struct call *c, struct text *t, const uint64_t *v)
 {
-    for (uint32_t i = 0; i < c->shards_n && i < HS_TOPO_CROWD_SHOWN; i++) {
-        const struct hs_topo_node *n = &topo->nodes[c->shards[i]];
+    char refusal[HS_PROBE_REFUSAL_LEN];
+    struct hs_probe *p = c->a->conf.probe;
+    if (v[HS_PROBE_VOTERS_KNOWN] == 0)
+        line(t, CHECK_BAD,
+             c->a->conf.monitored != NULL
+                 ? "this guard knows no master: check the addresses in monitor"
+                 : "this guard knows no master: name a server of the cluster in monitor");
+    else
+        require(t, v[HS_PROBE_VOTERS_UP] > v[HS_PROBE_VOTERS_KNOWN] / 2, "most masters answer",
+                "too few masters answer this guard to elect a replica");
+    list_masters(t, p, "does not answer this guard", silent);
+    list_masters(t, p, "refuses clients", refusing);
+    require(t, v[HS_PROBE_VOTERS_KNOWN] >= 3, "there are enough masters",
+            "there are fewer than three masters: if one fails, the others have no majority");
+    hs_probe_refusal(p, refusal, sizeof(refusal));
+    if (v[HS_PROBE_DENIED] > 0)
         admin_text_printf(t,
-                          "BAD  %s:%u and all its replicas share %s %s: their slots are gone with "
-                          "it; move a replica elsewhere\r\n",
-                          n->ip, (unsigned)(n->port != 0 ? n->port : n->tls_port), places[by],
-                          hs_topo_place(n, by));
-    }
-    if (c->shards_n > HS_TOPO_CROWD_SHOWN)
-        admin_text_printf(t, "     and %" PRIu32 " more shards like these\r\n",
-                          c->shards_n - HS_TOPO_CROWD_SHOWN);
+                          CHECK_BAD "servers refuse this guard's user. Check guard-auth-user and "
+                                    "guard-auth-pass, and grant +ping +info +cluster|failover. "
+                                    "%s\r\n",
+                          refusal);
+    else if (v[HS_PROBE_VOTERS_UP] > 0)
+        line(t, CHECK_OK, "no server refuses this guard's user");
+    if (list_masters(t, p, "could not be replaced now", irreplaceable) == 0 &&
+        v[HS_PROBE_SHARDS] > 0)
+        line(t, CHECK_OK, "every shard has a replica that can be promoted");
 }
+
+/* ---- this guard's own state ---- */
+
+static void check_limits(struct call *c, struct text *t)
+{
+    struct hs_guard_state s;
+    struct hs_probe *p = c->a->conf.probe;
+    int err = hs_probe_save_error(p);
+    hs_guard_state(hs_probe_begin(p), hs_clock().mono, &s);
+    hs_probe_end(p);
+    if (s.pause.left_ms > 0)
+        admin_text_printf(t,
+                          CHECK_BAD "guards are paused for another %" PRId64
+                                    " s. HEARSAY GUARD RESUME ends the pause\r\n",
+                          (s.pause.left_ms + 999) / 1000);
+    else
+        line(t, CHECK_OK, "guards are not paused");
+    if (s.acted > 0 && s.acted >= s.conf.failovers_max)
+        line(t, CHECK_BAD,
+             "guard-max-failovers is reached for the last minute. Wait, or raise it on each guard");
+    if (s.is_stalled)
+        line(t, CHECK_BAD, "this guard stalled a moment ago and is re-checking. Give it more CPU");
+    if (c->view->save_error[0] != '\0' || err != 0)
+        admin_text_printf(t,
+                          CHECK_ADVICE "this guard cannot save its state, and may forget a pause "
+                                       "or the cluster when it restarts: %s\r\n",
+                          c->view->save_error[0] != '\0' ? c->view->save_error : strerror(err));
+}
+
+static void check_monitor(struct hs_monitor *monitor, struct text *t)
+{
+    struct hs_monitor_status s;
+    hs_monitor_status(monitor, &s);
+    bool is_blocked = s.problems_n > 0 && s.problems[0].is_blocking;
+    if (s.state == HS_MONITOR_FOLLOWING && !is_blocked)
+        admin_text_printf(t, CHECK_OK "this guard monitors a cluster of %" PRIu32 " nodes\r\n",
+                          s.nodes_n);
+    else if (!is_blocked)
+        admin_text_printf(t, CHECK_BAD "the monitor has no current view of the cluster (%s)\r\n",
+                          hs_monitor_state_name(s.state));
+    for (uint32_t i = 0; i < s.problems_n; i++)
+        line(t, s.problems[i].is_blocking ? CHECK_BAD : CHECK_ADVICE, s.problems[i].text);
+}
+
+/* ---- what would be lost with one host or one zone ---- */
 
 static void check_places(struct text *t, const struct hs_topo *topo, enum hs_topo_places by)
 {
+    const char *place = by == HS_TOPO_HOSTS ? "host" : "zone";
     struct hs_topo_crowd c;
     hs_topo_crowd(topo, by, &c);
-    put_shards(t, topo, by, &c);
+    for (uint32_t i = 0; i < c.shards_n && i < HS_TOPO_CROWD_SHOWN; i++) {
+        const struct hs_topo_node *n = &topo->nodes[c.shards[i]];
+        admin_text_printf(t,
+                          CHECK_ADVICE "%s:%u and all its replicas share %s %s: its failure would "
+                                       "take down the shard. Move a replica elsewhere\r\n",
+                          n->ip, (unsigned)(n->port != 0 ? n->port : n->tls_port), place,
+                          hs_topo_place(n, by));
+    }
+    if (c.shards_n > HS_TOPO_CROWD_SHOWN)
+        admin_text_printf(t, CHECK_ADVICE "%" PRIu32 " more shards each depend on one %s\r\n",
+                          c.shards_n - HS_TOPO_CROWD_SHOWN, place);
     if (c.masters_n > 0)
         admin_text_printf(t,
-                          "BAD  %" PRIu32 " of %" PRIu32 " masters share %s %s: without it the "
-                          "others elect nobody; have some hand over to replicas elsewhere "
-                          "(HEARSAY GUARD SWITCHOVER)\r\n",
-                          c.masters_n, c.voters_n, places[by],
+                          CHECK_ADVICE "%" PRIu32 " of %" PRIu32 " masters share %s %s: its "
+                                       "failure would leave no majority. Spread them with HEARSAY "
+                                       "GUARD SWITCHOVER\r\n",
+                          c.masters_n, c.voters_n, place,
                           hs_topo_place(&topo->nodes[c.master], by));
     else if (c.is_spread && c.shards_n == 0)
-        admin_text_printf(t, "ok   no %s has a whole shard, or half of the masters\r\n",
-                          places[by]);
+        admin_text_printf(t, CHECK_OK "no %s has a whole shard, or half of the masters\r\n", place);
 }
 
-/* ---- all of it ---- */
+static void check_placement(struct call *c, struct text *t)
+{
+    struct hs_snapshot *monitored = c->a->conf.monitored;
+    const struct hs_published *servers =
+        monitored != NULL ? hs_snapshot_begin(monitored, c->s->info.reactor) : c->view;
+    if (servers != NULL) {
+        check_places(t, servers->topo, HS_TOPO_HOSTS);
+        check_places(t, servers->topo, HS_TOPO_ZONES);
+    }
+    if (monitored != NULL)
+        hs_snapshot_end(monitored, c->s->info.reactor);
+}
 
 void admin_guard_check(struct call *c, struct text *t)
 {
-    char refusal[HS_PROBE_REFUSAL_LEN], zones[HS_PROBE_ZONES_LEN];
     uint64_t v[HS_PROBE_VALUES];
-    struct hs_probe *p = c->a->conf.probe;
-    hs_probe_refusal(p, refusal, sizeof(refusal));
-    hs_probe_values(p, v);
+    hs_probe_recheck(c->a->conf.probe);
+    hs_probe_values(c->a->conf.probe, v);
     admin_text_printf(t,
                       "%" PRIu64 " of %" PRIu64 " guards answer, %" PRIu64
                       " have to agree; %" PRIu64 " of %" PRIu64 " masters answer; %" PRIu64
-                      " of %" PRIu64 " shards have no replica that can be told\r\n",
+                      " of %" PRIu64 " shards have no replica that can be promoted\r\n",
                       v[HS_PROBE_GUARDS_UP], v[HS_PROBE_GUARDS_KNOWN], v[HS_PROBE_GUARDS_NEEDED],
                       v[HS_PROBE_VOTERS_UP], v[HS_PROBE_VOTERS_KNOWN], v[HS_PROBE_SHARDS_BARE],
                       v[HS_PROBE_SHARDS]);
-    verdict(t, c->view->conf.guard == HS_GUARD_YES, "this guard acts",
-            "this guard only observes: CONFIG SET guard yes, on each guard");
-    verdict(t, v[HS_PROBE_GUARDS_KNOWN] >= 3, "there are enough guards",
-            "there are fewer than three guards: when one is gone, nobody acts");
-    verdict(t, hs_probe_zones(p, zones), zones, zones);
-    verdict(t, v[HS_PROBE_QUORUM] != 0, "enough guards answer",
-            "too few guards answer: are they up, with the same requirepass, and members of this "
-            "cluster?");
-    check_guards(t, p);
-    verdict(t, v[HS_PROBE_VOTERS_UP] > v[HS_PROBE_VOTERS_KNOWN] / 2, "most masters answer",
-            v[HS_PROBE_VOTERS_KNOWN] == 0
-                ? "this guard knows no master: name a server of the cluster with join, or CLUSTER "
-                  "MEET one"
-                : "too few masters answer this guard to elect anybody");
-    check_masters(t, p);
-    verdict(t, v[HS_PROBE_VOTERS_KNOWN] >= 3, "there are enough masters",
-            "there are fewer than three masters: when one is gone, the others elect nobody");
-    verdict(t, v[HS_PROBE_DENIED] == 0,
-            "all servers give their INFO, and would take the order to fail over",
-            "some servers refuse this guard's user: it needs +ping +info +role +cluster|failover "
-            "(guard-auth-user, guard-auth-pass)");
-    if (v[HS_PROBE_DENIED] > 0)
-        admin_text_printf(t, "     %s\r\n", refusal);
-    check_replicas(t, p);
-    verdict(t, v[HS_PROBE_PAUSED_S] == 0, "no pause is in force",
-            "guards are paused: HEARSAY GUARD RESUME ends it");
-    if (c->view->save_error[0] != '\0')
-        admin_text_printf(t,
-                          "BAD  this guard cannot save what it knows, and may not find the cluster "
-                          "after a restart: %s\r\n",
-                          c->view->save_error);
-    check_places(t, c->view->topo, HS_TOPO_HOSTS);
-    check_places(t, c->view->topo, HS_TOPO_ZONES);
+    if (c->a->conf.monitor != NULL)
+        check_monitor(c->a->conf.monitor, t);
+    check_guards(c, t, v);
+    check_shards(c, t, v);
+    check_limits(c, t);
+    admin_guard_check_servers(c, t);
+    check_placement(c, t);
+    if (c->a->conf.monitored == NULL)
+        line(t, CHECK_ADVICE,
+             "this guard is a cluster member. Clients that contact every master (such as Lettuce) "
+             "and Kubernetes operators take it for a server, and it needs the applications' ACL "
+             "users. Use monitor instead");
 }

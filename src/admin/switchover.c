@@ -50,11 +50,10 @@ static bool find_master(struct call *c, struct hs_node_id *id)
         admin_error(c->s, "ERR %s is a replica already; its master is %s:%u", name, master.ip,
                     (unsigned)(master.port != 0 ? master.port : master.tls_port));
     else if (ix != HS_NIL)
-        admin_error(c->s, "ERR %s is no master with slots", name);
+        admin_error(c->s, "ERR %s is not a master with slots", name);
     else
         admin_error(c->s,
-                    "ERR no master '%s' is known here: name it by its id or as ip:port, as HEARSAY "
-                    "GUARD does",
+                    "ERR unknown master '%s': use a node id or an ip:port that HEARSAY GUARD lists",
                     name);
     return false;
 }

@@ -253,6 +253,8 @@ static void refuse(struct join *j, const struct seed *s)
 static void act(struct join *j, const struct seed *s)
 {
     char text[2 * JOIN_WHY_LEN];
+    if (j->d->probe != NULL && (s->verdict == JOIN_MEET || s->verdict == JOIN_MEMBER))
+        hs_probe_seed(j->d->probe, s->ip, s->port);
     if (s->verdict == JOIN_MEET) {
         bool is_guess = s->why[0] != '\0';
         snprintf(text, sizeof(text), "meeting %s, bus port %u%s%s%s", s->ip, (unsigned)s->cport,

@@ -69,6 +69,7 @@ static void got_info(struct hs_probe *p, struct conn *c, enum asked what, const 
         l->status.is_proxied = c->tls == NULL && extra.port != l->port;
     if (what == ASKED_MORE)
         return;
+    probe_trust_info(p, c->node, &extra);
     if (contradicts_view(p, c->node, &old))
         probe_refresh(p, c->node);
     struct event e = {.e = {.type = HS_GUARD_EV_INFO, .node = c->node}, .info = l->info};
@@ -84,29 +85,16 @@ static void got_nodes(struct hs_probe *p, struct conn *c, const struct hs_reply 
 {
     struct lane *l = &p->lanes[c->node];
     struct listed self;
-    if (probe_is_denial(r))
+    if (probe_is_denial(r)) {
         probe_permission_refused(p, &l->listing);
+        p->trust.is_listing_refused |= !l->wrong_user && !hs_reply_starts(r, "NOAUTH");
+    }
     if (r->type != HS_REPLY_BULK || !probe_listing_self(r, &self))
         return;
     l->listing.state = HS_PROBE_GRANTED;
+    probe_trust_listing(p, c->node, r, &self);
     l->status.settings.knows_no_failover = true;
     l->status.settings.no_failover = self.no_failover;
-}
-
-/* Who has another password, or has just started, may be a guard and goes on counting as one:
- * or each half of them would take itself for all while their password is changed. */
-static void got_answer(struct hs_probe *p, struct conn *c, const struct question *q,
-                       const struct hs_reply *r)
-{
-    struct event e = {.e = {.type = HS_GUARD_EV_ANSWER, .node = c->node, .verb = q->verb}};
-    bool is_answer = r->type != HS_REPLY_ERROR && probe_get_answer(r->text, r->n, &e.answer);
-    if (!is_answer)
-        e.e.type = r->type == HS_REPLY_ERROR && hs_reply_starts(r, "ERR ") ? HS_GUARD_EV_NOGUARD
-                                                                           : HS_GUARD_EV_ALIVE;
-    else if (memcmp(&e.answer.id, &hs_guard_node(p->guard, c->node)->id, HS_ID_LEN) != 0)
-        e.e.type = HS_GUARD_EV_NOGUARD;
-    e.e.master = hs_guard_find(p->guard, &q->master);
-    probe_tell(p, &e);
 }
 
 /* Who is no replica any more has won already. */
@@ -120,7 +108,7 @@ static void got_order(struct hs_probe *p, struct conn *c, const struct hs_reply 
     struct event e = {.e = {.type = HS_GUARD_EV_ORDERED, .node = c->node}};
     e.e.ok = takes_order(r);
     if (!e.e.ok)
-        hs_log(HS_LOG_WARNING, "A replica refused CLUSTER FAILOVER FORCE: %.*s",
+        hs_log(HS_LOG_WARNING, "Guard: a replica refused CLUSTER FAILOVER FORCE: %.*s",
                (int)(r->n < 200 ? r->n : 200), r->text);
     probe_tell(p, &e);
 }
@@ -138,6 +126,7 @@ static void got_switch(struct hs_probe *p, struct conn *c, const struct hs_reply
 void probe_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
 {
     c->has_replied = true;
+    p->trust.has_reply |= p->lanes[c->node].is_trusted && p->lanes[c->node].may_log_in;
     p->lanes[c->node].status.link = HS_PROBE_LINK_OK;
     if (c->asked_n == 0) /* it speaks unasked: "max number of clients reached" */
         return;
@@ -169,8 +158,14 @@ void probe_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
     case ASKED_RIGHT:
         got_right(p, c, r);
         break;
+    case ASKED_ANONYMOUS:
+        probe_emit(p, c->node, HS_GUARD_EV_DENIED);
+        break;
+    case ASKED_HELLO:
+        probe_got_hello(p, c, r);
+        break;
     case ASKED_GUARD:
-        got_answer(p, c, &q, r);
+        probe_got_answer(p, c, &q, r);
         break;
     case ASKED_ORDER:
         got_order(p, c, r);

@@ -34,6 +34,7 @@ void probe_publish(struct hs_probe *p, hs_ix node)
 {
     struct lane *l = &p->lanes[node];
     l->status.config = l->config.state;
+    l->status.listing = l->listing.state;
     hs_lock_take(p->lock);
     p->servers[node] = l->status;
     hs_lock_release(p->lock);

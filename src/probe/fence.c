@@ -40,8 +40,7 @@ void probe_fence(struct hs_probe *p, hs_ix node)
     close(ends[1]);
     if (err == 0)
         return;
-    hs_log(HS_LOG_WARNING, "Guard: guard-fence-script '%s' cannot be run: %s", script,
-           strerror(-err));
+    hs_log(HS_LOG_WARNING, "Guard: cannot run guard-fence-script '%s': %s", script, strerror(-err));
     close(f->fd);
     f->pid = 0;
 }

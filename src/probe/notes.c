@@ -47,12 +47,11 @@ static void told(struct hs_probe *p, const struct hs_guard_action *a)
     else
         PROBE_COUNT(p, WOULD);
     hs_log(HS_LOG_WARNING,
-           "Guard: master %s %s (known after %" PRId64 " ms), %" PRIu32 " guards agree (%" PRId64
-           " ms): replica %s %s (%" PRId64 " ms)",
-           m.address, a->is_empty ? "has lost its data" : "is dead", a->known_ms, a->guards_n,
-           a->agreed_ms, r.address,
-           a->acts ? "is told to take over" : "would be told to take over, were guard not observe",
-           a->told_ms);
+           "Guard: master %s %s (confirmed after %" PRId64 " ms). %" PRIu32
+           " guards agree (%" PRId64 " ms). %s replica %s (%" PRId64 " ms)%s",
+           m.address, a->is_empty ? "has lost its data" : "has crashed", a->known_ms, a->guards_n,
+           a->agreed_ms, a->acts ? "Promoting" : "Would promote", r.address, a->told_ms,
+           a->acts ? "" : ", but this guard is in observe mode");
 }
 
 static void ended(struct hs_probe *p, const struct hs_guard_action *a, bool won)
@@ -63,13 +62,13 @@ static void ended(struct hs_probe *p, const struct hs_guard_action *a, bool won)
     told_steps(p, a, won ? HS_WATCH_GUARD_REPLACED : HS_WATCH_GUARD_LOST, last);
     if (won) {
         PROBE_COUNT(p, REPLACED);
-        hs_log(HS_LOG_NOTICE, "Guard: %s took the place of %s, %" PRId64 " ms after the first sign",
-               r.address, m.address, a->after_ms);
+        hs_log(HS_LOG_NOTICE, "Guard: replica %s replaced master %s in %" PRId64 " ms", r.address,
+               m.address, a->after_ms);
     } else {
         PROBE_COUNT(p, LOST);
         hs_log(HS_LOG_WARNING,
-               "Guard: %s has not won the place of %s within %" PRId64
-               " ms; the servers go on by themselves",
+               "Guard: replica %s did not replace master %s within %" PRId64
+               " ms. The servers' own failover applies.",
                r.address, m.address, a->after_ms);
     }
 }
@@ -83,7 +82,7 @@ static void held(struct hs_probe *p, const struct hs_guard_action *a)
              hs_guard_hold_name(a->hold), a->after_ms);
     event(p, HS_WATCH_GUARD_HELD, text);
     PROBE_COUNT(p, HOLDS);
-    hs_log(HS_LOG_WARNING, "Guard: nothing is done about master %s: %s", m.address,
+    hs_log(HS_LOG_WARNING, "Guard: no failover of master %s: %s", m.address,
            hs_guard_hold_text(a->hold));
 }
 
@@ -96,11 +95,11 @@ static void simple(struct hs_probe *p, const struct hs_guard_action *a,
              m.address, kind == HS_WATCH_GUARD_BACK ? "after_ms" : "known_ms", a->after_ms);
     event(p, kind, text);
     if (kind == HS_WATCH_GUARD_BACK)
-        hs_log(HS_LOG_NOTICE, "Guard: master %s was back after %" PRId64 " ms", m.address,
+        hs_log(HS_LOG_NOTICE, "Guard: master %s answered again after %" PRId64 " ms", m.address,
                a->after_ms);
     else if (kind == HS_WATCH_GUARD_EMPTY)
         hs_log(HS_LOG_WARNING,
-               "Guard: master %s came back without its data, which a replica still has", m.address);
+               "Guard: master %s restarted without its data, which a replica still has", m.address);
 }
 
 static void paused(struct hs_probe *p)
@@ -130,16 +129,18 @@ bool hs_probe_zones(struct hs_probe *p, char text[HS_PROBE_ZONES_LEN])
     hs_probe_end(p);
     if (z.verdict == HS_GUARD_ZONES_UNSAID)
         snprintf(text, HS_PROBE_ZONES_LEN,
-                 "%" PRIu32 " of %" PRIu32 " guards do not say where they stand: give each its "
-                 "guard-zone",
+                 "%" PRIu32 " of %" PRIu32
+                 " guards have no guard-zone: set it to the failure domain "
+                 "of each guard",
                  z.unsaid, s.guards);
     else if (z.verdict == HS_GUARD_ZONES_CROWDED)
         snprintf(text, HS_PROBE_ZONES_LEN,
-                 "%" PRIu32 " of %" PRIu32 " guards stand in zone %s: when it fails, nobody acts; "
-                 "give each a zone of its own",
+                 "%" PRIu32 " of %" PRIu32
+                 " guards are in zone %s: if that zone fails, there is no "
+                 "quorum. Put each guard in a different zone",
                  z.crowd, s.guards, z.fullest);
     else
-        snprintf(text, HS_PROBE_ZONES_LEN, "no zone holds most of the guards");
+        snprintf(text, HS_PROBE_ZONES_LEN, "no zone has a majority of the guards");
     return z.verdict == HS_GUARD_ZONES_FINE;
 }
 
@@ -178,7 +179,7 @@ void probe_note(struct hs_probe *p, const struct hs_guard_action *a)
         break;
     case HS_GUARD_NOTE_RESUME:
         event(p, HS_WATCH_GUARD_PAUSE_OVER, "left_s=0");
-        hs_log(HS_LOG_NOTICE, "Guard: the pause is over");
+        hs_log(HS_LOG_NOTICE, "Guard: the pause has ended");
         break;
     case HS_GUARD_NOTE_ZONES:
         zones(p);
@@ -196,10 +197,10 @@ void probe_note_denied(struct hs_probe *p, uint32_t servers)
     uint32_t before = atomic_load_explicit(&p->denied, memory_order_relaxed);
     if (before == 0 && servers > 0)
         hs_log(HS_LOG_WARNING,
-               "Guard: servers refuse this guard's user, and dead masters take longer to replace "
-               "until guard-auth-user and guard-auth-pass are right: %s",
+               "Guard: servers refuse this guard's user. Failovers are slower until "
+               "guard-auth-user, guard-auth-pass and the user's permissions are correct: %s",
                p->refusal);
     else if (before > 0 && servers == 0)
-        hs_log(HS_LOG_NOTICE, "Guard: no server refuses this guard's user any more");
+        hs_log(HS_LOG_NOTICE, "Guard: all servers accept this guard's user again");
     atomic_store_explicit(&p->denied, servers, memory_order_relaxed);
 }

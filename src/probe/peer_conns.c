@@ -11,8 +11,10 @@ enum {
     OTHERS_RETRY_MS = 3000, /* members without slots that are not known to be guards */
     AGAIN_MS = 10000,       /* between checks of the credentials */
     POLL_MS = 1000,
+    RECHECK_MS = 20000,
     SETTINGS_MS = 2000,
     SETTINGS_WEIGHT = 4, /* reading the settings costs about as much as this many polls */
+    UNLISTED_MS = 2000,  /* a new server is not contacted anonymously while it may get listed */
     STUCK_MS = 50,       /* an unanswered connection to a suspect is replaced after this time, */
     STUCK_AGE_MS = 1000, /* if it is at least this old */
 };
@@ -90,13 +92,27 @@ static enum hs_probe_link obstacle(const struct hs_probe *p, const struct lane *
     return HS_PROBE_LINK_OK;
 }
 
+/* An anonymous connection shows whether a server is alive. A replica is not contacted at all if
+ * its master answers and does not list it. */
+static bool is_worth_connecting(const struct hs_probe *p, const struct lane *l,
+                                const struct hs_guard_node *n)
+{
+    if (l->status.access != HS_PROBE_ACCESS_UNLISTED)
+        return true;
+    const struct lane *master =
+        n->kind == HS_GUARD_REPLICA && n->master != HS_NIL ? &p->lanes[n->master] : NULL;
+    return p->now - l->withheld_at >= UNLISTED_MS &&
+           (master == NULL || !master->may_log_in || master->denied);
+}
+
 /* Whether a new command connection would differ from the open one, or could log in. */
 static bool is_outdated(const struct hs_probe *p, const struct lane *l,
                         const struct hs_guard_node *n)
 {
     bool tls;
     return probe_is_server(l->kind) != probe_is_server(n->kind) || l->users_n != p->users_n ||
-           l->is_foreign || l->port != client_port(p, n, &tls) || strcmp(l->ip, n->ip) != 0 ||
+           l->may_log_in != (l->status.access == HS_PROBE_ACCESS_OK) || l->is_foreign ||
+           l->port != client_port(p, n, &tls) || strcmp(l->ip, n->ip) != 0 ||
            (l->wrong_user && p->now - l->ask->since >= probe_pace_ms(p->servers_n, AGAIN_MS));
 }
 
@@ -111,12 +127,13 @@ static void open_ask(struct hs_probe *p, struct lane *l, hs_ix node)
     if (l->users_n != p->users_n || l->wrong_user)
         l->config = l->listing = (struct permission){0};
     l->kind = n->kind;
+    l->may_log_in = probe_access(p, node) == HS_PROBE_ACCESS_OK;
     l->users_n = p->users_n;
     l->port = client_port(p, n, &tls);
     memcpy(l->ip, n->ip, sizeof(l->ip));
     l->ask_at = p->now + (is_wanted ? RETRY_MS : OTHERS_RETRY_MS);
     l->again_at = p->now + probe_pace_ms(p->servers_n, AGAIN_MS);
-    if (link == HS_PROBE_LINK_OK)
+    if (link == HS_PROBE_LINK_OK && is_worth_connecting(p, l, n))
         l->ask = dial(p, USE_ASK, node);
     if (link != HS_PROBE_LINK_OK || l->status.link >= HS_PROBE_LINK_FOREIGN)
         l->status.link = link;
@@ -135,9 +152,21 @@ bool probe_reconnect(struct hs_probe *p, hs_ix node)
     return true;
 }
 
+void hs_probe_recheck(struct hs_probe *p)
+{
+    atomic_fetch_add_explicit(&p->rechecks_n, 1, memory_order_relaxed);
+}
+
 static void poll_server(struct hs_probe *p, struct lane *l, hs_ix node)
 {
-    if (p->now >= l->settings_at) {
+    uint32_t rechecks_n = atomic_load_explicit(&p->rechecks_n, memory_order_relaxed);
+    if (l->rechecks_n != rechecks_n && p->now >= l->recheck_at && l->may_log_in &&
+        hs_guard_node(p->guard, node)->kind == HS_GUARD_REPLICA) {
+        l->rechecks_n = rechecks_n;
+        l->recheck_at = p->now + RECHECK_MS;
+        probe_ask_right(p, node);
+    }
+    if (l->may_log_in && p->now >= l->settings_at) {
         int64_t pace_ms = probe_pace_ms(p->servers_n * SETTINGS_WEIGHT, SETTINGS_MS);
         l->settings_at =
             l->status.has_settings ? p->now + pace_ms : first(p, node, pace_ms) + POLL_MS;
@@ -149,7 +178,7 @@ static void poll_server(struct hs_probe *p, struct lane *l, hs_ix node)
         l->poll_at = l->poll_at == 0 ? first(p, node, pace_ms) : p->now + pace_ms;
         probe_poll(p, node);
     }
-    if (p->now >= l->again_at) {
+    if (l->may_log_in && p->now >= l->again_at) {
         l->again_at = p->now + probe_pace_ms(p->servers_n, AGAIN_MS);
         probe_ask_again(p, node);
     }
@@ -197,6 +226,7 @@ void probe_reset_lanes(struct hs_probe *p)
 void probe_care(struct hs_probe *p)
 {
     uint32_t dials = 0, servers = 0, masters = 0, denied = 0, nodes_n = hs_guard_nodes(p->guard);
+    probe_trust_update(p);
     for (hs_ix ix = 0; ix < nodes_n; ix++) {
         const struct hs_guard_node *n = hs_guard_node(p->guard, ix);
         struct lane *l = &p->lanes[ix];

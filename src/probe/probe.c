@@ -19,6 +19,7 @@ void hs_probe_destroy(struct hs_probe *p)
     for (struct conn *c = p->due; c != NULL; c = c->next)
         probe_close(p, c);
     probe_reap(p);
+    probe_state_release(p);
     if (p->epoll >= 0)
         close(p->epoll);
     hs_wake_fini(&p->wake);
@@ -52,7 +53,8 @@ struct hs_probe *hs_probe_create(const struct hs_probe_conf *conf)
         p->servers != NULL && memory != NULL && hs_wake_init(&p->wake) == 0 &&
         epoll_ctl(p->epoll, EPOLL_CTL_ADD, p->wake.fd, &wake) == 0) {
         p->guard = hs_guard_init(memory, nodes_max, &(struct hs_guard_conf){0}, hs_clock().mono);
-        probe_remember(p);
+        probe_state_load(p);
+        probe_signature_prepare();
         return p;
     }
     hs_probe_destroy(p);
@@ -98,7 +100,7 @@ static void care(struct hs_probe *p)
         probe_care(p);
     probe_look_at_fences(p);
     probe_look_at_clock(p);
-    probe_save_if_new(p);
+    probe_state_save(p);
     probe_reap(p);
 }
 
@@ -139,6 +141,7 @@ void hs_probe_run(struct hs_probe *p)
         tell_all(p);
     }
     probe_end_fences(p);
+    probe_state_flush(p);
 }
 
 void hs_probe_stop(struct hs_probe *p)
@@ -182,7 +185,8 @@ bool hs_probe_ask(struct hs_probe *p, const struct hs_arg *args, size_t args_n,
         return false;
     step_of_others(
         p, &(struct hs_guard_event){.type = HS_GUARD_EV_ASKED, .question = &q, .answer = &a});
-    a.is_hindered |= atomic_load_explicit(&p->denied, memory_order_relaxed) > 0;
+    a.is_hindered |= atomic_load_explicit(&p->denied, memory_order_relaxed) > 0 ||
+                     atomic_load_explicit(&p->outside, memory_order_relaxed) > 0;
     probe_put_answer(text, &a);
     return true;
 }

@@ -7,6 +7,8 @@
 #ifndef HEARSAY_PROBE_INT_H
 #define HEARSAY_PROBE_INT_H
 
+#include "messages.h"
+
 #include "hearsay/conf.h"
 #include "hearsay/probe.h"
 #include "hearsay/tls.h"
@@ -51,12 +53,14 @@ enum asked {
     ASKED_AUTH,
     ASKED_AUTH_AGAIN, /* whether the next connection would be let in, too */
     ASKED_PING,
+    ASKED_ANONYMOUS, /* a PING to a server that may not receive the credentials */
     ASKED_INFO,
     ASKED_MORE,          /* another part of INFO, which is told with the next ASKED_INFO */
     ASKED_INFO_SETTINGS, /* like ASKED_INFO, and the settings were requested just before */
     ASKED_CONFIG,
     ASKED_CONFIG_LAST, /* completes a full set of settings */
     ASKED_NODES,
+    ASKED_HELLO,
     ASKED_GUARD,
     ASKED_ORDER,
     ASKED_CLOCK, /* before an order that runs out */
@@ -68,6 +72,7 @@ struct question { /* on its way */
     enum asked what;
     enum hs_guard_verb verb;
     struct hs_node_id master;
+    uint64_t sequence; /* of a signed question */
 };
 
 struct conn {
@@ -87,13 +92,9 @@ struct conn {
     uint32_t asked_at, asked_n;
     int64_t heard; /* the last answer, or when one was waited for again */
     size_t out_n;
+    struct hs_probe_channel channel; /* to a guard */
     struct hs_reply_reader replies;
     uint8_t out[PROBE_OUT_MAX];
-};
-
-struct address {
-    char ip[HS_IP_LEN];
-    uint16_t port;
 };
 
 struct permission { /* to run an optional command on one server */
@@ -115,10 +116,38 @@ struct lane {
     struct hs_probe_server status;     /* other threads see it after probe_publish() */
     struct permission config, listing; /* CONFIG GET and CLUSTER NODES */
     uint32_t min_replicas, max_lag_s;
+    uint32_t rechecks_n; /* that it has served */
+    int64_t recheck_at;
+    bool is_trusted, may_log_in;  /* may_log_in: when the command connection was opened */
+    struct hs_guard_node trusted; /* the address that is trusted */
+    int64_t withheld_at;          /* when status.access changed */
     bool denied, wrong_user;
     bool no_right;    /* it gives its INFO, and would take no order */
     bool old_user;    /* the same: it would not let this user in again */
     bool was_refused; /* the connection for questions, by a dead one's host */
+};
+
+enum { PROBE_SEEDS_MAX = 64 }; /* further addresses of `join` are found through the first ones */
+
+struct trust {
+    struct address seeds[PROBE_SEEDS_MAX]; /* under the lock */
+    uint32_t seeds_n;
+    bool is_stale;           /* the lanes' access has to be assessed again */
+    bool was_member;         /* the first view, from nodes.conf, had slots */
+    bool has_all_slots;      /* the current view */
+    bool has_reply;          /* from a trusted server */
+    bool is_listing_refused; /* by a server that accepted the credentials */
+    bool is_settled;         /* trust on first use is over */
+    uint32_t unlisted_n;
+    int64_t waiting_since; /* for some master to be listed; 0 if all are */
+    int64_t list_at, list_ms;
+    hs_ix source; /* of the last listing */
+};
+
+struct saved { /* what the state file holds */
+    uint64_t pause;
+    uint32_t guards_n;
+    struct hs_node_id guards[HS_GUARDS_MAX];
 };
 
 struct fence {    /* a run of the script */
@@ -170,13 +199,18 @@ struct hs_probe {
     int64_t clock_asked;
     bool runs_out;                 /* the order: who reads it later does not follow it */
     uint32_t servers_n, masters_n; /* of the last walk: they set the pace */
-    uint64_t saved_pause;          /* what is on disk: its number, */
-    uint32_t saved_guards;         /* and how many others are known */
-    int64_t save_at;               /* not before: the last time it failed */
+    struct hs_node_id self;
+    struct trust trust;
+    struct saved saved;
+    struct save *save; /* the running save, or NULL */
+    int64_t save_at;   /* no save before then, because the last one failed */
+    atomic_int save_error;
+    _Atomic uint32_t rechecks_n;                         /* calls of hs_probe_recheck() */
     struct hs_probe_crash crashes[HS_PROBE_CRASHES_MAX]; /* changed under the lock */
     uint32_t crashes_n;
     _Atomic uint64_t counters[HS_PROBE_COUNTERS];
-    _Atomic uint32_t denied; /* servers, as of the last walk */
+    _Atomic uint32_t outside; /* servers outside guard-auth-networks */
+    _Atomic uint32_t denied;  /* servers, as of the last walk */
 };
 
 #define PROBE_COUNT(p, name) \
@@ -247,29 +281,8 @@ void probe_settings_reply(struct hs_probe *p, struct conn *c, const struct hs_re
                           bool is_last);
 
 /* ---- listing.c ---- */
-struct listed { /* a line of CLUSTER NODES */
-    struct hs_node_id id;
-    struct address address;
-    bool is_myself, has_slots, no_failover;
-};
 /* Queues CLUSTER NODES, unless the server has refused it recently. */
 bool probe_listing_request(struct hs_probe *p, struct conn *c);
-/* Removes the next valid line from *rest. */
-bool probe_listing_next(struct hs_reply *rest, struct listed *out);
-bool probe_listing_self(const struct hs_reply *r, struct listed *out);
-
-/* ---- info.c ---- */
-enum { PROBE_REPLICAS_MAX = 16 }; /* of one master; further ones are ignored */
-struct info_extra {               /* what the probe needs of INFO, and the guard does not */
-    uint16_t port;                /* tcp_port; 0 if the section lacks it */
-    uint32_t replicas_n;
-    struct address replicas[PROBE_REPLICAS_MAX];
-};
-/* Clamped, so that sums and conversions to milliseconds cannot overflow. */
-int64_t probe_number(const char *text, size_t n);
-/* Updates *info with one section of INFO. */
-void probe_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
-                      struct info_extra *extra);
 
 /* ---- questions.c ---- */
 /* What is asked first on a new connection. */
@@ -278,10 +291,10 @@ void probe_poll(struct hs_probe *p, hs_ix node);
 void probe_poll_settings(struct hs_probe *p, hs_ix node);
 /* HS_GUARD_ACT_INFO or HS_GUARD_ACT_DATA. */
 void probe_inquire(struct hs_probe *p, const struct hs_guard_action *a);
+void probe_ask_right(struct hs_probe *p, hs_ix node);
 void probe_ask_ping(struct hs_probe *p, hs_ix node);
 /* What changes seldom: whether its user still is one, and whether it serves. */
 void probe_ask_again(struct hs_probe *p, hs_ix node);
-void probe_ask_guard(struct hs_probe *p, const struct hs_guard_action *a);
 void probe_order(struct hs_probe *p, hs_ix replica);
 void probe_switch(struct hs_probe *p, hs_ix replica);
 void probe_got_clock(struct hs_probe *p, hs_ix replica, const struct hs_reply *r);
@@ -305,16 +318,21 @@ void probe_end_fences(struct hs_probe *p);
 /* ---- answers.c ---- */
 void probe_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r);
 
-/* ---- text.c: questions and answers between guards ---- */
-enum { QUESTION_ARGS = 7 }; /* verb, asker, master, replica, and three of a pause */
-struct question_text {
-    char pause[2][24];
-    struct hs_arg args[QUESTION_ARGS]; /* they point into it, and into the question */
-};
-void probe_put_question(struct question_text *t, const struct hs_guard_question *q);
-bool probe_get_question(const struct hs_arg *args, size_t args_n, struct hs_guard_question *q);
-void probe_put_answer(char text[HS_PROBE_ANSWER_LEN], const struct hs_guard_answer *a);
-bool probe_get_answer(const char *text, size_t n, struct hs_guard_answer *a);
+/* ---- guard_client.c ---- */
+void probe_greet_guard(struct hs_probe *p, struct conn *c);
+void probe_ask_guard(struct hs_probe *p, const struct hs_guard_action *a);
+void probe_got_hello(struct hs_probe *p, struct conn *c, const struct hs_reply *r);
+void probe_got_answer(struct hs_probe *p, struct conn *c, const struct question *q,
+                      const struct hs_reply *r);
+
+/* ---- trust.c ---- */
+enum hs_probe_access probe_access(const struct hs_probe *p, hs_ix node);
+/* Brings each lane's status.access up to date, and asks for evidence where it is missing. */
+void probe_trust_update(struct hs_probe *p);
+/* A server's reply to CLUSTER NODES, with its own line; and to INFO replication. */
+void probe_trust_listing(struct hs_probe *p, hs_ix source, const struct hs_reply *r,
+                         const struct listed *self);
+void probe_trust_info(struct hs_probe *p, hs_ix source, const struct info_extra *x);
 
 /* ---- switchover.c ---- */
 /* The replica does not take an operator's order, or was not given it. */
@@ -339,8 +357,12 @@ void probe_crash_remove(struct hs_probe *p, hs_ix node);
 void probe_crash_prune(struct hs_probe *p);
 
 /* ---- state_file.c: what outlives the process ---- */
-void probe_remember(struct hs_probe *p);
-void probe_save_if_new(struct hs_probe *p);
+void probe_state_load(struct hs_probe *p);
+/* Starts a save if the state has changed. Never waits. */
+void probe_state_save(struct hs_probe *p);
+/* At shutdown: waits a bounded time until the state is on disk. */
+void probe_state_flush(struct hs_probe *p);
+void probe_state_release(struct hs_probe *p);
 
 /* ---- events.c ---- */
 /* Makes the lane's status visible to other threads. */

@@ -5,14 +5,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* Guards are hearsayds with one password. */
-static void greet_guard(struct hs_probe *p, struct conn *c)
-{
-    if (p->settings.requirepass[0] != '\0')
-        probe_send(p, c, ASKED_AUTH, (const char *const[]){"AUTH", p->settings.requirepass}, 2);
-    probe_send(p, c, ASKED_PING, (const char *const[]){"PING"}, 1);
-}
-
 static void ask_section(struct hs_probe *p, struct conn *c, enum asked what, const char *section)
 {
     probe_send(p, c, what, (const char *const[]){"INFO", section}, 2);
@@ -34,9 +26,17 @@ static void ask_state(struct hs_probe *p, struct conn *c, bool with_data, bool w
  * so, or first that this user may not fail anything over. */
 static const char *const right_words[] = {"CLUSTER", "FAILOVER", "MAY-I"};
 
+/* The only place that sends the credentials. The connection may be older than the view and the
+ * settings, so the verdict must be about the address that was dialed. */
 static void ask_auth(struct hs_probe *p, struct conn *c, enum asked what)
 {
     const struct hs_conf *s = &p->settings;
+    const struct lane *l = &p->lanes[c->node];
+    const struct hs_guard_node *n = hs_guard_node(p->guard, c->node);
+    if (!probe_is_server(n->kind) || l->is_foreign || l->users_n != p->users_n ||
+        strcmp(l->ip, n->ip) != 0 || (l->port != n->port && l->port != n->tls_port) ||
+        probe_access(p, c->node) != HS_PROBE_ACCESS_OK)
+        return;
     if (s->guard_auth_user[0] != '\0')
         probe_send(p, c, what,
                    (const char *const[]){"AUTH", s->guard_auth_user, s->guard_auth_pass}, 3);
@@ -46,9 +46,15 @@ static void ask_auth(struct hs_probe *p, struct conn *c, enum asked what)
 
 void probe_greet(struct hs_probe *p, struct conn *c)
 {
-    p->lanes[c->node].wrong_user = p->lanes[c->node].old_user = false;
-    if (p->lanes[c->node].kind == HS_GUARD_OTHER) {
-        greet_guard(p, c);
+    struct lane *l = &p->lanes[c->node];
+    l->wrong_user = l->old_user = false;
+    if (l->kind == HS_GUARD_OTHER) {
+        probe_greet_guard(p, c);
+        return;
+    }
+    if (!l->may_log_in) {
+        l->denied = l->no_right = false;
+        probe_send(p, c, ASKED_ANONYMOUS, (const char *const[]){"PING"}, 1);
         return;
     }
     ask_auth(p, c, ASKED_AUTH);
@@ -67,11 +73,16 @@ static void ask_once(struct hs_probe *p, hs_ix node, enum asked what, const char
     probe_push(p, c);
 }
 
+void probe_ask_right(struct hs_probe *p, hs_ix node)
+{
+    ask_once(p, node, ASKED_RIGHT, right_words, 3);
+}
+
 void probe_poll(struct hs_probe *p, hs_ix node)
 {
     probe_inquire(p, &(struct hs_guard_action){.type = HS_GUARD_ACT_INFO, .node = node});
     if (p->lanes[node].no_right)
-        ask_once(p, node, ASKED_RIGHT, right_words, 3);
+        probe_ask_right(p, node);
 }
 
 void probe_poll_settings(struct hs_probe *p, hs_ix node)
@@ -88,6 +99,10 @@ void probe_inquire(struct hs_probe *p, const struct hs_guard_action *a)
     struct conn *c = probe_command_conn(p, a->node);
     if (c == NULL)
         return;
+    if (!p->lanes[a->node].may_log_in) {
+        ask_once(p, a->node, ASKED_ANONYMOUS, (const char *const[]){"PING"}, 1);
+        return;
+    }
     bool with_data = a->type == HS_GUARD_ACT_DATA && !probe_is_pending(c, ASKED_MORE);
     bool with_settings = a->with_settings && !probe_is_pending(c, ASKED_INFO_SETTINGS);
     if (!with_data && !with_settings &&
@@ -115,24 +130,6 @@ void probe_ask_again(struct hs_probe *p, hs_ix node)
     if (hs_guard_node(p->guard, node)->kind == HS_GUARD_MASTER)
         probe_send(p, c, ASKED_MORE, (const char *const[]){"INFO", "errorstats"}, 2);
     probe_push(p, c);
-}
-
-void probe_ask_guard(struct hs_probe *p, const struct hs_guard_action *a)
-{
-    struct conn *c = probe_command_conn(p, a->node);
-    struct hs_guard_question q = {.verb = a->verb};
-    struct question_text text;
-    struct hs_arg args[3 + QUESTION_ARGS] = {{"HEARSAY", 7}, {"GUARD", 5}, {"ASK", 3}};
-    if (c == NULL)
-        return;
-    hs_probe_begin(p);
-    hs_guard_question(p->guard, a->master, a->replica, &q);
-    hs_probe_end(p);
-    probe_put_question(&text, &q);
-    memcpy(args + 3, text.args, sizeof(text.args));
-    struct question asked = {.what = ASKED_GUARD, .verb = a->verb, .master = q.master};
-    if (probe_send_args(p, c, &asked, args, 3 + QUESTION_ARGS))
-        probe_push(p, c);
 }
 
 /* If its connection has just ended, it may have died with its master: that is no refusal. */

@@ -8,8 +8,8 @@
 enum { RETRY_FIRST_MS = 30000, RETRY_MAX_MS = 3600000, RETRY_FACTOR = 4 };
 
 /* Redis 6.2 takes one pattern per command. No pattern matches a password. */
-static const char *const patterns[] = {"cluster-*", "repl-*",     "min-replicas-*",
-                                       "save",      "appendonly", "crash-memcheck-enabled"};
+static const char *const patterns[] = {"cluster-*", "repl-*", "min-replicas-*", "appendonly",
+                                       "crash-memcheck-enabled"};
 
 bool probe_permission_is_due(const struct hs_probe *p, const struct permission *m)
 {
@@ -69,8 +69,6 @@ static void take(struct lane *l, const struct hs_reply *name, const struct hs_re
         l->min_replicas = number(value);
     } else if (hs_reply_equals(name, "min-replicas-max-lag")) {
         l->max_lag_s = number(value);
-    } else if (hs_reply_equals(name, "save")) {
-        s->has_snapshots = value->n > 0;
     } else if (hs_reply_equals(name, "appendonly")) {
         s->has_aof = yes;
     } else if (hs_reply_equals(name, "crash-memcheck-enabled")) {

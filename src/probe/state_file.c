@@ -1,43 +1,61 @@
-/* state_file.c - what a guard remembers over a restart: the pause, and who the others are.
+/* state_file.c - what a guard remembers across a restart: the pause, and the other guards.
  *
- *     pause NUMBER UNTIL REASON    until: Unix milliseconds
+ *     pause NUMBER UNTIL REASON    UNTIL is in Unix milliseconds
  *     guard ID
+ *
+ * A short-lived thread writes the file, so a slow or hung disk never delays a decision.
  */
 #include "probe_int.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { LINE_LEN = 512, SAVE_AGAIN_MS = 10000 };
+enum {
+    LINE_LEN = 512,
+    SAVE_AGAIN_MS = 10000, /* after a failure */
+    LAST_SAVE_MS = 2000,   /* shutdown waits this long for the disk */
+};
+
+/* Owned by the writer until is_released is set. Whichever thread sets it second frees the job. */
+struct save {
+    atomic_bool is_released;
+    int err;
+    struct saved content;
+    char path[HS_PATH_MAX + 8];
+    char text[LINE_LEN + HS_GUARDS_MAX * (HS_ID_LEN + 8)];
+};
+
+/* ---- reading, at start ---- */
 
 static void take_pause(struct hs_probe *p, const char *text)
 {
-    struct event e = {.e = {.type = HS_GUARD_EV_PAUSE, .ok = true}};
     struct hs_guard_pause pause = {0};
     char *end;
     pause.number = strtoull(text, &end, 10);
-    if (pause.number == 0) /* there was none yet: the first one is still to be taken from others */
+    if (pause.number == 0) /* there was no pause yet */
         return;
-    pause.left_ms = strtoll(end, &end, 10) - hs_clock().wall.ms;
-    pause.left_ms = pause.left_ms > 0 ? pause.left_ms : 0;
+    int64_t until = strtoll(end, &end, 10), now = hs_clock().wall.ms;
+    pause.left_ms = until > now ? until - now : 0;
     end += *end == ' ';
     snprintf(pause.reason, sizeof(pause.reason), "%.*s", (int)strcspn(end, "\r\n"), end);
-    p->saved_pause = pause.number;
-    e.e.pause = &pause;
-    hs_guard_step(p->guard, &e.e, hs_clock().mono, &p->actions);
+    p->saved.pause = pause.number;
+    struct hs_guard_event e = {.type = HS_GUARD_EV_PAUSE, .ok = true, .pause = &pause};
+    hs_guard_step(p->guard, &e, hs_clock().mono, &p->actions);
 }
 
-void probe_remember(struct hs_probe *p)
+void probe_state_load(struct hs_probe *p)
 {
     char line[LINE_LEN];
-    struct hs_node_id id;
     FILE *f = fopen(p->conf.state_file, "re");
     if (f == NULL) {
         if (errno != ENOENT)
-            hs_log(HS_LOG_WARNING, "Guard: cannot read '%s': %s. A pause from before is not known.",
+            hs_log(HS_LOG_WARNING, "Guard: cannot read '%s': %s. An earlier pause is not restored.",
                    p->conf.state_file, strerror(errno));
         return;
     }
@@ -45,52 +63,142 @@ void probe_remember(struct hs_probe *p)
         if (strncmp(line, "pause ", 6) == 0)
             take_pause(p, line + 6);
         if (strncmp(line, "guard ", 6) == 0 && strlen(line) > 6 + HS_ID_LEN &&
-            hs_wire_id_valid((const uint8_t *)line + 6)) {
-            memcpy(id.hex, line + 6, HS_ID_LEN);
-            hs_guard_know(p->guard, &id);
-            p->saved_guards++;
+            hs_wire_id_valid((const uint8_t *)line + 6) && p->saved.guards_n < HS_GUARDS_MAX) {
+            struct hs_node_id *id = &p->saved.guards[p->saved.guards_n++];
+            memcpy(id->hex, line + 6, HS_ID_LEN);
+            hs_guard_know(p->guard, id);
         }
     }
     fclose(f);
 }
 
-static bool write_all(const struct hs_probe *p, FILE *f, const struct hs_guard_state *s)
+/* ---- the writer's thread; errors are errno values ---- */
+
+static int write_file(const char *path, const char *text)
 {
-    hs_mono heard;
-    int64_t until = s->pause.left_ms > 0 ? hs_clock().wall.ms + s->pause.left_ms : 0;
-    bool ok = fprintf(f, "pause %" PRIu64 " %" PRId64 " %s\n", s->pause.number, until,
-                      s->pause.reason) > 0;
-    for (hs_ix ix = 0; ix < hs_guard_nodes(p->guard) && ok; ix++)
-        if (hs_guard_is_guard(p->guard, ix, &heard))
-            ok = fprintf(f, "guard %.*s\n", HS_ID_LEN, hs_guard_node(p->guard, ix)->id.hex) > 0;
-    return ok && fflush(f) == 0 && fsync(fileno(f)) == 0;
+    FILE *f = fopen(path, "we");
+    if (f == NULL)
+        return errno;
+    int err = fputs(text, f) >= 0 && fflush(f) == 0 && fsync(fileno(f)) == 0 ? 0 : errno;
+    return fclose(f) != 0 && err == 0 ? errno : err;
 }
 
-void probe_save_if_new(struct hs_probe *p)
+/* Modifies path. EINVAL: the file system cannot sync directories. */
+static int sync_directory(char *path)
 {
-    char path[HS_PATH_MAX + 8];
-    struct hs_guard_state s;
-    hs_guard_state(hs_probe_begin(p), hs_clock().mono, &s);
-    hs_probe_end(p);
-    if ((s.pause.number == p->saved_pause && s.guards - 1 == p->saved_guards) ||
-        p->now < p->save_at)
-        return;
-    snprintf(path, sizeof(path), "%s.tmp", p->conf.state_file);
-    FILE *f = fopen(path, "we");
-    bool ok = f != NULL && write_all(p, f, &s);
-    if (f != NULL)
-        ok = fclose(f) == 0 && ok;
-    if (ok && rename(path, p->conf.state_file) == 0) {
-        p->saved_pause = s.pause.number;
-        p->saved_guards = s.guards - 1;
-        if (p->save_at != 0)
-            hs_log(HS_LOG_NOTICE, "Guard: '%s' can be written again", p->conf.state_file);
-        p->save_at = 0;
+    int fd = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0)
+        return errno;
+    int err = fsync(fd) == 0 || errno == EINVAL ? 0 : errno;
+    close(fd);
+    return err;
+}
+
+static void run_save(void *arg)
+{
+    struct save *s = arg;
+    char tmp[sizeof(s->path) + 8];
+    snprintf(tmp, sizeof(tmp), "%s.tmp", s->path);
+    s->err = write_file(tmp, s->text);
+    if (s->err == 0)
+        s->err = rename(tmp, s->path) == 0 ? sync_directory(tmp) : errno;
+    if (atomic_exchange(&s->is_released, true))
+        hs_free(s);
+}
+
+/* ---- the probe's thread ---- */
+
+static void report(struct hs_probe *p, int err)
+{
+    int before = atomic_exchange(&p->save_error, err);
+    p->save_at = err != 0 ? p->now + SAVE_AGAIN_MS : 0;
+    if (err != 0 && before == 0)
+        hs_log(HS_LOG_WARNING,
+               "Guard: cannot write '%s': %s. A pause would not survive a restart of this guard.",
+               p->conf.state_file, strerror(err));
+    else if (err == 0 && before != 0)
+        hs_log(HS_LOG_NOTICE, "Guard: '%s' is writable again", p->conf.state_file);
+}
+
+int hs_probe_save_error(const struct hs_probe *p)
+{
+    return atomic_load(&p->save_error);
+}
+
+/* False while a save is running. */
+static bool collect(struct hs_probe *p)
+{
+    if (p->save == NULL)
+        return true;
+    if (!atomic_load(&p->save->is_released))
+        return false;
+    if (p->save->err == 0)
+        p->saved = p->save->content;
+    report(p, p->save->err);
+    hs_free(p->save);
+    p->save = NULL;
+    return true;
+}
+
+static void begin_save(struct hs_probe *p, const struct saved *content,
+                       const struct hs_guard_pause *pause)
+{
+    struct save *s = hs_alloc(sizeof(*s));
+    int64_t until = pause->left_ms > 0 ? hs_clock().wall.ms + pause->left_ms : 0;
+    if (s == NULL) {
+        report(p, ENOMEM);
         return;
     }
-    if (p->save_at == 0)
-        hs_log(HS_LOG_WARNING,
-               "Guard: cannot write '%s': %s. A pause would not outlast a restart of this guard.",
-               p->conf.state_file, strerror(errno));
-    p->save_at = p->now + SAVE_AGAIN_MS;
+    s->content = *content;
+    snprintf(s->path, sizeof(s->path), "%s", p->conf.state_file);
+    size_t n = (size_t)snprintf(s->text, LINE_LEN, "pause %" PRIu64 " %" PRId64 " %s\n",
+                                pause->number, until, pause->reason);
+    for (uint32_t i = 0; i < content->guards_n; i++)
+        n += (size_t)snprintf(s->text + n, sizeof(s->text) - n, "guard %.*s\n", HS_ID_LEN,
+                              content->guards[i].hex);
+    int err = hs_thread_begin("hs-guard-save", run_save, s);
+    if (err == 0) {
+        p->save = s;
+        return;
+    }
+    hs_free(s);
+    report(p, -err);
+}
+
+void probe_state_save(struct hs_probe *p)
+{
+    struct hs_guard_peer peers[HS_GUARDS_MAX];
+    struct hs_guard_question now = {0};
+    struct saved content = p->saved;
+    if (!collect(p) || p->now < p->save_at)
+        return;
+    const struct hs_guard *g = hs_probe_begin(p);
+    hs_guard_question(g, HS_NIL, HS_NIL, &now); /* for the pause, in constant time */
+    if (p->view_version != 0) {                 /* before that, remembered guards have no place */
+        content.guards_n = hs_guard_peers(g, peers);
+        for (uint32_t i = 0; i < content.guards_n; i++)
+            content.guards[i] = hs_guard_node(g, peers[i].node)->id;
+    }
+    hs_probe_end(p);
+    content.pause = now.pause.number;
+    if (content.pause != p->saved.pause || content.guards_n != p->saved.guards_n ||
+        memcmp(content.guards, p->saved.guards, content.guards_n * sizeof(content.guards[0])) != 0)
+        begin_save(p, &content, &now.pause);
+}
+
+void probe_state_flush(struct hs_probe *p)
+{
+    int64_t until = hs_clock().mono.ms + LAST_SAVE_MS;
+    probe_state_save(p);
+    while (p->save != NULL && hs_clock().mono.ms < until) {
+        poll(NULL, 0, 1);
+        probe_state_save(p);
+    }
+}
+
+void probe_state_release(struct hs_probe *p)
+{
+    if (p->save != NULL && atomic_exchange(&p->save->is_released, true))
+        hs_free(p->save);
+    p->save = NULL;
 }

@@ -31,7 +31,7 @@ void probe_refused(struct hs_probe *p, hs_ix replica, const char *why, size_t n)
 void probe_note_switching(struct hs_probe *p, const struct hs_guard_action *a)
 {
     struct who m = probe_who(p, a->master), r = probe_who(p, a->replica);
-    hs_log(HS_LOG_NOTICE, "Guard: %s is told to change places with master %s, as an operator wants",
+    hs_log(HS_LOG_NOTICE, "Guard: switchover requested: promoting replica %s of master %s",
            r.address, m.address);
 }
 
@@ -42,7 +42,7 @@ void probe_note_switched(struct hs_probe *p, const struct hs_guard_action *a)
     bool ok = a->hold == HS_GUARD_FREE;
     const char *said = a->hold == HS_GUARD_NOT_TAKEN ? p->switch_refusal : "";
     if (a->hold == HS_GUARD_TIMEOUT && !p->runs_out)
-        said = "it may yet do so if it only stands still";
+        said = "a stalled replica may still run the switchover when it resumes";
     p->clock_of = HS_NIL; /* it is not told any more */
     if (ok)
         snprintf(p->switched, sizeof(p->switched), "%s took over from %s in %" PRId64 " ms",

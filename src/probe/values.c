@@ -2,6 +2,8 @@
  */
 #include "probe_int.h"
 
+#include "hearsay/monitor.h"
+
 static const char *const names[HS_PROBE_VALUES] = {
     [HS_PROBE_TOLD] = "told",
     [HS_PROBE_REPLACED] = "replaced",
@@ -44,6 +46,15 @@ static void count_shards(const struct hs_guard *g, uint64_t *v)
     }
 }
 
+static bool has_current_view(struct hs_probe *p)
+{
+    struct hs_monitor_status status;
+    if (p->conf.monitor == NULL)
+        return true;
+    hs_monitor_status(p->conf.monitor, &status);
+    return status.state == HS_MONITOR_FOLLOWING;
+}
+
 void hs_probe_values(struct hs_probe *p, uint64_t values[HS_PROBE_VALUES])
 {
     struct hs_guard_state s;
@@ -65,5 +76,7 @@ void hs_probe_values(struct hs_probe *p, uint64_t values[HS_PROBE_VALUES])
     values[HS_PROBE_ACTED] = s.acted;
     values[HS_PROBE_READY] = values[HS_PROBE_QUORUM] && s.voters >= 3 &&
                              s.voters_up > s.voters / 2 && s.pause.left_ms == 0 && !s.is_stalled &&
-                             values[HS_PROBE_DENIED] == 0;
+                             values[HS_PROBE_DENIED] == 0 && s.acted < s.conf.failovers_max &&
+                             atomic_load_explicit(&p->outside, memory_order_relaxed) == 0 &&
+                             has_current_view(p);
 }

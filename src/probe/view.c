@@ -42,6 +42,7 @@ static bool take_settings(struct hs_probe *p, const struct hs_published *own,
     p->settings = own->conf;
     p->settings.node_timeout_ms = servers->conf.node_timeout_ms;
     p->settings_n = own->conf_n;
+    p->trust.is_stale = true;
     atomic_store_explicit(&p->off, own->conf.guard == HS_GUARD_NO, memory_order_relaxed);
     return true;
 }
@@ -66,6 +67,10 @@ static void take_topology(struct hs_probe *p, const struct hs_published *own,
                   : p->view_version != 0 && own->topo->version == p->guards_version &&
                         servers->version == p->servers_version)
         return;
+    p->trust.was_member |= p->view_version == 0 && own->topo->slots_assigned > 0;
+    p->trust.has_all_slots = servers->topo->slots_assigned == HS_SLOTS;
+    p->trust.is_stale = true;
+    p->self = own->topo->nodes[0].id;
     p->view_version = own->version;
     p->guards_version = own->topo->version;
     p->servers_version = servers->version;

@@ -182,7 +182,8 @@ START_TEST(guards_of_other_hosts_ask_without_a_password_and_no_more)
     fake.session = fake.ops.open(fake.ops.ctx, &info, &fake.out);
     ck_assert_ptr_nonnull(fake.session);
     ck_reply("ping", "+PONG\r\n");
-    ck_assert_int_eq(strncmp(fake_run("hearsay guard ask x"), "-ERR this node is no guard", 26), 0);
+    ck_assert_int_eq(strncmp(fake_run("hearsay guard ask x"), "-ERR this node is not a guard", 29),
+                     0);
     static const char *const refused[] = {"hearsay guard", "hearsay guard pause 5",
                                           "config get *",  "cluster nodes",
                                           "hello 3",       "reset"};

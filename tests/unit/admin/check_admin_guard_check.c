@@ -57,8 +57,8 @@ END_TEST
 START_TEST(a_shard_on_one_host_is_named_with_it)
 {
     stand("123131");
-    ck_assert(says("\r\nBAD  10.0.0.1:6379 and all its replicas share host 10.0.0.1: "));
-    ck_assert(says("\r\nBAD  10.0.0.3:6380 and") == false);
+    ck_assert(says("\r\nok, but 10.0.0.1:6379 and all its replicas share host 10.0.0.1: "));
+    ck_assert(says("\r\nok, but 10.0.0.3:6380 and") == false);
     ck_assert(!says("no host has"));
 }
 END_TEST
@@ -66,7 +66,7 @@ END_TEST
 START_TEST(a_host_with_most_masters_is_named)
 {
     stand("121232");
-    ck_assert(says("\r\nBAD  2 of 3 masters share host 10.0.0.1: "));
+    ck_assert(says("\r\nok, but 2 of 3 masters share host 10.0.0.1: "));
     ck_assert(!says("no host has"));
 }
 END_TEST
@@ -77,15 +77,15 @@ START_TEST(zones_count_where_servers_name_them)
     for (uint32_t i = 1; i < 7; i++)
         fake.topo->nodes[i].zone = i == 2 || i == 5 ? "south" : "north";
     ck_assert(says("\r\nok   no host has"));
-    ck_assert(says("\r\nBAD  10.0.0.2:6380 and all its replicas share zone south: "));
-    ck_assert(says("\r\nBAD  2 of 3 masters share zone north: "));
+    ck_assert(says("\r\nok, but 10.0.0.2:6380 and all its replicas share zone south: "));
+    ck_assert(says("\r\nok, but 2 of 3 masters share zone north: "));
 }
 END_TEST
 
 START_TEST(of_a_cluster_on_one_host_nothing_is_said)
 {
     stand("111111");
-    ck_assert(says("\r\nok   no pause is in force\r\n"));
+    ck_assert(says("\r\nok   guards are not paused\r\n"));
     ck_assert(!says("host"));
 }
 END_TEST
@@ -138,12 +138,12 @@ static void meet(void)
 START_TEST(a_guard_that_could_not_agree_is_named)
 {
     meet();
-    ck_assert(says("\r\nok   the other guards answer, and nothing hinders them\r\n"));
+    ck_assert(says("\r\nok   the other guards answer and reach the servers\r\n"));
     hear('2', HS_GUARD_EV_ANSWER, true);
-    ck_assert(says("\r\nBAD  guard 10.0.0.2:7379 does not reach most masters, or "));
+    ck_assert(says("\r\nok, but guard 10.0.0.2:7379 cannot reach or log in to "));
     ck_assert(!says("10.0.0.3"));
     hear('3', HS_GUARD_EV_LOST, false);
-    ck_assert(says("\r\nBAD  guard 10.0.0.3:7379 does not answer: "));
+    ck_assert(says("\r\nBAD  guard 10.0.0.3:7379 does not answer. "));
     ck_assert(!says("the other guards answer"));
 }
 END_TEST
@@ -176,20 +176,19 @@ START_TEST(a_master_that_could_not_be_replaced_is_named_with_the_reason)
     step((struct hs_guard_event){.type = HS_GUARD_EV_VIEW, .topo = fake.topo});
     for (char id = 'd'; id <= 'f'; id++)
         step((struct hs_guard_event){.type = HS_GUARD_EV_INFO, .node = find(id), .info = &info});
-    ck_assert(says("\r\nBAD  master 10.0.0.3:6381 could not be replaced now: its replicas are told "
-                   "not to fail over "));
+    ck_assert(says("\r\nBAD  master 10.0.0.3:6381 could not be replaced now: "));
     ck_assert(!says("10.0.0.1:6379 could"));
     ck_assert(!says("10.0.0.2:6380 could"));
     fake.topo->nodes[6].flags &= (uint16_t)~HS_NODE_NOFAILOVER;
     step((struct hs_guard_event){.type = HS_GUARD_EV_VIEW, .topo = fake.topo});
-    ck_assert(says("\r\nok   every shard has a replica that can be told\r\n"));
+    ck_assert(says("\r\nok   every shard has a replica that can be promoted\r\n"));
 }
 END_TEST
 
 /* All servers answer it, so it alone knows, and the applications. */
 START_TEST(a_master_that_refuses_clients_is_named_while_it_does)
 {
-    static const char refuses[] = "\r\nBAD  master 10.0.0.2:6380 refuses clients, ";
+    static const char refuses[] = "\r\nBAD  master 10.0.0.2:6380 refuses clients: ";
     static const struct {
         int64_t downs, after_ms;
         bool is_told;
@@ -216,9 +215,8 @@ START_TEST(a_full_disk_is_told)
     stand("123456");
     ck_assert(!says("cannot save"));
     strcpy(fake.view.save_error, "write: No space left on device");
-    ck_assert(
-        says("\r\nBAD  this guard cannot save what it knows, and may not find the cluster after "
-             "a restart: write: No space left on device\r\n"));
+    ck_assert(says("\r\nok, but this guard cannot save its state, "));
+    ck_assert(says(": write: No space left on device\r\n"));
 }
 END_TEST
 
@@ -233,7 +231,7 @@ START_TEST(a_pause_that_the_others_do_not_hear_is_no_plain_ok)
     hear('3', HS_GUARD_EV_LOST, false);
     for (int i = 0; i < 2; i++)
         ck_assert(strstr(fake_run(i == 0 ? "hearsay guard pause 60" : "hearsay guard resume"),
-                         "+OK, but 2 of 3 guards do not answer this one, ") != NULL);
+                         "+OK, but 2 of 3 guards do not answer this guard ") != NULL);
 }
 END_TEST
 

@@ -216,7 +216,7 @@ START_TEST(guards_ask_each_other_whatever_the_default_user_may)
         ck_line("auth secret", "+OK");
         ck_line("ping", "+PONG");
         ck_assert_ptr_nonnull(
-            strstr(fake_run("hearsay guard ask x"), "-ERR this node is no guard"));
+            strstr(fake_run("hearsay guard ask x"), "-ERR this node is not a guard"));
         ck_assert_int_eq(strncmp(fake_run("hearsay guard pause 5 x"), "-NOPERM ", 8), 0);
         ck_assert_int_eq(strncmp(fake_run("cluster forget x"), "-NOPERM ", 8), 0);
     }

@@ -92,7 +92,7 @@ START_TEST(another_password_is_tried_at_once)
     } rows[] = {
         {MASTER, offsetof(struct hs_conf, guard_auth_user), "AUTH\r\n$3\r\nnew\r\n"},
         {MASTER, offsetof(struct hs_conf, guard_auth_pass), "AUTH\r\n$3\r\nnew\r\n"},
-        {GUARD, offsetof(struct hs_conf, requirepass), "AUTH\r\n$3\r\nnew\r\n"},
+        {GUARD, offsetof(struct hs_conf, requirepass), "HELLO"},
     };
     int listener = listen_on("127.0.0.1", 0);
     move(rows[_i].member, "127.0.0.1", port_of(listener));

@@ -2,6 +2,8 @@
 #include "hs_test.h"
 #include "probe_int.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -65,19 +67,45 @@ START_TEST(what_could_not_be_written_is_written_later)
     ck_assert_ptr_nonnull(p);
     p->now = hs_clock().mono.ms;
     hs_probe_pause(p, 60, "new kernels");
-    probe_save_if_new(p);
+    probe_state_flush(p);
     path[strlen(path) - strlen("/guard")] = '\0';
+    ck_assert_int_eq(hs_probe_save_error(p), ENOENT);
     ck_assert_int_eq(mkdir(path, 0700), 0);
     path[strlen(path)] = '/';
-    probe_save_if_new(p);
+    probe_state_flush(p);
     ck_assert_int_ne(access(path, F_OK), 0); /* not at each look */
     p->now += 10000;
-    probe_save_if_new(p);
+    probe_state_flush(p);
     ck_assert_int_eq(access(path, F_OK), 0);
     hs_probe_destroy(p);
     unlink(path);
     path[strlen(path) - strlen("/guard")] = '\0';
     rmdir(path);
+    rmdir(dir);
+}
+END_TEST
+
+/* Opening a FIFO blocks until it has a reader, as a write to a hung disk does. */
+START_TEST(a_hung_disk_does_not_block_the_probe)
+{
+    char dir[] = "/tmp/hearsay-state-XXXXXX", path[64], fifo[72];
+    ck_assert_ptr_nonnull(mkdtemp(dir));
+    snprintf(path, sizeof(path), "%s/guard", dir);
+    snprintf(fifo, sizeof(fifo), "%s.tmp", path);
+    ck_assert_int_eq(mkfifo(fifo, 0600), 0);
+    struct hs_probe *p =
+        hs_probe_create(&(struct hs_probe_conf){.nodes_max = 3, .state_file = path});
+    ck_assert_ptr_nonnull(p);
+    hs_probe_pause(p, 60, "new kernels");
+    probe_state_save(p);
+    probe_state_save(p);
+    ck_assert_ptr_nonnull(p->save);
+    int fd = open(fifo, O_RDONLY | O_CLOEXEC);
+    probe_state_flush(p);
+    ck_assert_int_eq(hs_probe_save_error(p), EINVAL); /* a FIFO cannot be synced */
+    hs_probe_destroy(p);
+    close(fd);
+    unlink(fifo);
     rmdir(dir);
 }
 END_TEST
@@ -89,6 +117,7 @@ int main(void)
     tcase_add_loop_test(t, a_pause_keeps_its_number_and_none_has_no_number, 0, 3);
     tcase_add_test(t, what_could_not_be_written_is_written_later);
     tcase_add_test(t, an_order_is_numbered_by_the_time_it_was_given);
+    tcase_add_test(t, a_hung_disk_does_not_block_the_probe);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -33,7 +33,8 @@ static void setup(void)
         &(struct hs_probe_conf){.snapshot = snapshot, .nodes_max = MEMBERS, .state_file = ""});
     ck_assert(snapshot != NULL && topo != NULL && p != NULL);
     p->now = hs_clock().mono.ms;
-    conf = (struct hs_conf){.guard = HS_GUARD_YES, .node_timeout_ms = 15000};
+    conf = (struct hs_conf){
+        .guard = HS_GUARD_YES, .node_timeout_ms = 15000, .guard_auth_networks.automatic = true};
     topo->nodes_n = MEMBERS;
     for (uint32_t i = 0; i < MEMBERS; i++) {
         struct hs_topo_node *n = &topo->nodes[i];

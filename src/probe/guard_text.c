@@ -1,4 +1,4 @@
-/* text.c - questions and answers between guards, as words.
+/* guard_text.c - questions and answers between guards, as words.
  *
  *     HEARSAY GUARD ASK grant ASKER MASTER REPLICA 0 0 -
  *     agree ID acts 3 0 0 -
@@ -113,18 +113,37 @@ static void get_second_line(const char *p, const char *end, struct hs_guard_answ
     a->is_hindered = left == strlen(hindered) && memcmp(p, hindered, left) == 0;
 }
 
-bool probe_get_answer(const char *text, size_t n, struct hs_guard_answer *a)
+size_t probe_join_question(const struct question_text *t, char out[PROBE_TEXT_LEN])
 {
-    struct hs_arg args[QUESTION_ARGS];
-    const char *line = memrchr(text, '\n', n);
-    const char *p = text, *end = line != NULL ? line : text + n;
-    for (uint32_t i = 0; i < QUESTION_ARGS; i++) { /* the last one may have blanks */
+    size_t n = 0;
+    for (uint32_t i = 0; i < QUESTION_ARGS; i++) {
+        HS_ASSERT(n + t->args[i].n < PROBE_TEXT_LEN);
+        memcpy(out + n, t->args[i].p, t->args[i].n);
+        n += t->args[i].n;
+        out[n++] = ' ';
+    }
+    return n - 1;
+}
+
+bool probe_split(const char *text, size_t n, struct hs_arg args[QUESTION_ARGS])
+{
+    const char *p = text, *end = text + n;
+    for (uint32_t i = 0; i < QUESTION_ARGS; i++) {
         const char *blank = i + 1 < QUESTION_ARGS ? memchr(p, ' ', (size_t)(end - p)) : end;
         if (blank == NULL)
             return false;
         args[i] = (struct hs_arg){p, (size_t)(blank - p)};
         p = blank < end ? blank + 1 : end;
     }
+    return true;
+}
+
+bool probe_get_answer(const char *text, size_t n, struct hs_guard_answer *a)
+{
+    struct hs_arg args[QUESTION_ARGS];
+    const char *line = memrchr(text, '\n', n);
+    if (!probe_split(text, line != NULL ? (size_t)(line - text) : n, args))
+        return false;
     uint64_t guards;
     *a = (struct hs_guard_answer){0};
     if (line != NULL)

@@ -1,0 +1,70 @@
+/* messages.h - parses what servers and guards send, and formats and signs what guards send.
+ *
+ * These functions use no connection and no state of the probe.
+ */
+#ifndef PROBE_MESSAGES_H
+#define PROBE_MESSAGES_H
+
+#include "hearsay/probe.h"
+
+struct address {
+    char ip[HS_IP_LEN];
+    uint16_t port;
+};
+
+/* ---- listing.c ---- */
+struct listed { /* a line of CLUSTER NODES */
+    struct hs_node_id id;
+    struct address address;
+    bool is_myself, has_slots, no_failover;
+};
+/* Removes the next valid line from *rest. */
+bool probe_listing_next(struct hs_reply *rest, struct listed *out);
+bool probe_listing_self(const struct hs_reply *r, struct listed *out);
+
+/* ---- info.c ---- */
+enum { PROBE_REPLICAS_MAX = 16 }; /* of one master; further ones are ignored */
+struct info_extra {               /* what the probe needs of INFO, and the guard does not */
+    uint16_t port;                /* tcp_port; 0 if the section lacks it */
+    uint32_t replicas_n;
+    struct address replicas[PROBE_REPLICAS_MAX];
+};
+/* Clamped, so that sums and conversions to milliseconds cannot overflow. */
+int64_t probe_number(const char *text, size_t n);
+/* Updates *info with one section of INFO. */
+void probe_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
+                      struct info_extra *extra);
+
+/* ---- guard_text.c: questions and answers between guards ---- */
+enum { QUESTION_ARGS = 7 }; /* verb, asker, master, replica, and three of a pause */
+struct question_text {
+    char pause[2][24];
+    struct hs_arg args[QUESTION_ARGS]; /* they point into it, and into the question */
+};
+void probe_put_question(struct question_text *t, const struct hs_guard_question *q);
+bool probe_get_question(const struct hs_arg *args, size_t args_n, struct hs_guard_question *q);
+void probe_put_answer(char text[HS_PROBE_ANSWER_LEN], const struct hs_guard_answer *a);
+bool probe_get_answer(const char *text, size_t n, struct hs_guard_answer *a);
+enum { PROBE_TEXT_LEN = HS_PROBE_ANSWER_LEN }; /* of a question or an answer */
+/* A question as one line, and back. The last word may contain blanks. */
+size_t probe_join_question(const struct question_text *t, char out[PROBE_TEXT_LEN]);
+bool probe_split(const char *text, size_t n, struct hs_arg args[QUESTION_ARGS]);
+
+/* ---- signature.c ---- */
+enum { PROBE_SIGNATURE_LEN = HS_PROBE_SIGNED_LEN - HS_PROBE_ANSWER_LEN };
+enum direction { DIRECTION_QUESTION = 'Q', DIRECTION_ANSWER = 'A' };
+struct message {
+    enum direction direction;
+    uint64_t sequence;
+    struct hs_arg text;
+};
+/* OpenSSL reads its configuration file on first use. This makes it do so now. */
+void probe_signature_prepare(void);
+bool probe_nonce(char out[HS_PROBE_NONCE_LEN]);
+/* False without a key, or if the text is too long. */
+bool probe_sign(const struct hs_probe_channel *ch, const char *key, const struct message *m,
+                char out[PROBE_SIGNATURE_LEN]);
+bool probe_verify(const struct hs_probe_channel *ch, const char *key, const struct message *m,
+                  const struct hs_arg *signature);
+
+#endif

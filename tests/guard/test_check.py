@@ -1,0 +1,45 @@
+#!/usr/bin/env python3
+"""Claims: HEARSAY GUARD CHECK names what would prevent or delay a failover, and guards work with
+the minimal ACL without filling the servers' ACL LOG."""
+import guarded
+from guarded import Guarded, few
+
+
+class Check(guarded.Case):
+    @few
+    def test_settings_and_conditions_are_reported_while_they_last(self):
+        cluster = Guarded(self, mode="monitor").start()
+        guard, master = cluster.guards[0], cluster.masters[0]
+        cluster.wait(lambda: not guard.check("BAD"), 10, "a healthy cluster has no BAD line")
+        cluster.wait_check(r"on 6 servers \(.*, \.\.\.\) crash-memcheck-enabled", "ok, but")
+        for directive, value in (("repl-diskless-sync", "no"), ("min-replicas-to-write", 1),
+                                 ("cluster-replica-validity-factor", 1)):
+            master.call("CONFIG", "SET", directive, value)
+        for name in ("repl-diskless-sync", "min-replicas-to-write", "validity-factor"):
+            cluster.wait_check(f"{master.endpoint}.*{name}", "ok, but")
+        for server in cluster.servers:
+            server.call("CONFIG", "SET", "crash-memcheck-enabled", "no")
+        cluster.wait(lambda: "memcheck" not in str(guard.check()), 10, "the advice ends")
+        guard.call("HEARSAY", "GUARD", "PAUSE", 60)
+        cluster.wait_check("paused", "BAD")
+        guard.call("CONFIG", "SET", "guard", "observe")
+        cluster.wait(lambda: "only observes" in str(guard.check("BAD")), 10, "observe is BAD")
+        for line in guard.check()[1:]:
+            self.assertRegex(line, "^(ok   |ok, but |BAD  )")
+
+    def test_the_minimal_acl_works_and_is_refused_only_once(self):
+        cluster = Guarded(self, conf={"user": "guard on >pw +ping +info +cluster|failover"},
+                          guard_conf={"guard-auth-user": "guard", "guard-auth-pass": "pw"},
+                          mode="member").start()
+        cluster.wait_check(r"\+config\|get", "ok, but")
+        cluster.settle(5)
+        for server in cluster.servers:  # CONFIG GET, CLUSTER NODES, and the same by join
+            refused = server.fields("errorstats")["errorstat_NOPERM"]
+            self.assertLessEqual(int(refused.removeprefix("count=")), 3 * len(cluster.guards))
+        cluster.masters[0].die()
+        cluster.wait(lambda: cluster.replicas[0].fields()["role"] == "master" and cluster.told(),
+                     cluster.at_once_s(), "a guard promotes the replica")
+
+
+if __name__ == "__main__":
+    guarded.main()
