@@ -271,7 +271,10 @@ class Guarded(harness.Cluster):
                    for s in self.servers)
 
     def guards_ready(self) -> bool:
-        return all(g.is_ready() and g.knows(self.size, len(self.replicas), len(self.guards))
+        # A promoted replica needs min-replicas-to-write replicas of its own.
+        spare = len(self.replicas) - len(self.masters) * int(
+            str(self.conf.get("min-replicas-to-write", 0)))
+        return all(g.is_ready() and g.knows(self.size, spare, len(self.guards))
                    for g in self.guards)
 
     def wait_whole(self) -> None:

@@ -91,9 +91,7 @@ class Settings(Claims):
 
     def test_a_replica_that_would_refuse_writes_is_not_promoted(self) -> None:
         cluster = Guarded(self, timeout_ms=CALM_MS, conf={"min-replicas-to-write": 1})
-        cluster.start(ready=False)
-        cluster.wait(lambda: all(g.is_ready() for g in cluster.guards), 30, "the guards agree")
-        cluster.wait_check("min-replicas-to-write")
+        cluster.start().wait_check("min-replicas-to-write")
         self.not_replaced(cluster, cluster.masters[0], "replica-min-replicas")
 
     def test_of_two_replicas_the_one_that_accepts_writes_is_promoted(self) -> None:
