@@ -66,9 +66,8 @@ static const struct {
                                              "their own election"},
     [HS_GUARD_NO_REPLICA] = {"no-replica", "the master has no replica"},
     [HS_GUARD_NO_ANSWER] = {"replica-silent", "no replica answers this guard"},
-    [HS_GUARD_NO_FAILOVER] =
-        {"replica-nofailover",
-         "its replicas are told not to fail over (cluster-replica-no-failover)"},
+    [HS_GUARD_NO_FAILOVER] = {"replica-nofailover",
+                              "the replicas have cluster-replica-no-failover enabled"},
     [HS_GUARD_NO_DATA] = {"replica-empty", "no replica has completed its first sync"},
     [HS_GUARD_LINK_DOWN] = {"replica-link-down", "the replica lost its link while the master was "
                                                  "running, and lacks the later writes"},

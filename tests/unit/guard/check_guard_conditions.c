@@ -190,6 +190,20 @@ START_TEST(a_proxy_that_keeps_connections_open_leaves_an_event)
 }
 END_TEST
 
+/* A firewall rule follows later. Both ports refuse then, and no replica can be asked. */
+START_TEST(a_new_idle_connection_cancels_the_close_of_the_old_one)
+{
+    start(_i, 1, 3);
+    hs_ix master = w.monitors ? 0 : (hs_ix)w.guards_n;
+    world_step(&w, 0, &(struct hs_guard_event){.type = HS_GUARD_EV_ENDED, .node = master});
+    world_step(&w, 0, &(struct hs_guard_event){.type = HS_GUARD_EV_STANDS, .node = master});
+    w.servers[0].rejects = w.servers[3].denies = true;
+    world_run(&w, 5000);
+    ck_assert_int_eq(w.died, 0);
+    end();
+}
+END_TEST
+
 START_TEST(an_unreachable_master_is_reported_once)
 {
     start(_i, 1, 3);
@@ -327,6 +341,7 @@ int main(void)
     tcase_add_loop_test(t, the_investigation_lasts_as_long_as_the_evidence, 0, 2);
     tcase_add_loop_test(t, a_busy_master_is_reported_once_and_replaced_when_it_exits, 0, 2);
     tcase_add_loop_test(t, a_proxy_that_keeps_connections_open_leaves_an_event, 0, 2);
+    tcase_add_loop_test(t, a_new_idle_connection_cancels_the_close_of_the_old_one, 0, 2);
     tcase_add_loop_test(t, an_unreachable_master_is_reported_once, 0, 2);
     tcase_add_loop_test(t, only_a_member_falls_back_to_fail, 0, 2);
     tcase_add_loop_test(t, the_incident_follows_a_crash_until_the_server_is_back, 0, 2);
