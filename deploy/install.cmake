@@ -70,8 +70,9 @@ set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Redis Cluster bus server")
 set(CPACK_PACKAGE_DESCRIPTION
     "A daemon that takes part in the cluster bus of Redis and Valkey: it meets,
 gossips, marks nodes failed and agrees on who owns which slot, and stores no
-keys. With it come hearsayctl, a load tool that plays a whole cluster to one node, a
-simulator of clusters in virtual time, and a decoder of bus frames.")
+keys. It can also guard a Redis or Valkey cluster for sub-second failover.
+The package includes a command-line client, a load tool, a cluster simulator
+and a decoder of bus frames.")
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_RELEASE 1)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)

@@ -11,7 +11,7 @@
 
 enum {
     INTERVAL_MS = 300, /* between two regular polls; longer in a large cluster: */
-    NODES_PER_MS = 2,
+    NODES_PER_MS = 1,
     INTERVAL_MAX_MS = 1000,
     GAP_MS = 10,     /* between two polls of one server */
     FILL_MS = 250,   /* between two attempts to fill the free seats */

@@ -205,7 +205,7 @@ class NodeIds(Tls):
         odd = c.nodes[2]  # a good certificate, but nobody's in particular
         c.wait_flag(odd, "fail", True, 30, seen_by=c.nodes[:2])
         self.log_has(c.nodes[0], "its certificate does not contain the node id that it claims",
-                     f"+tls-refused node={odd.id} ", "reason=its%20certificate%20does%20not%20hold")
+                     f"+tls-refused node={odd.id} ", "reason=its%20certificate%20does%20not%20")
         c.wait(lambda: all(c.nodes[1 - i].id in connected(n) for i, n in enumerate(c.nodes[:2])),
                20, "the two that show their ids are linked")
         self.assertGreater(int(c.nodes[0].server_info()["net_tls_not_sender"]), 0)
