@@ -133,6 +133,13 @@ void probe_close(struct hs_probe *p, struct conn *c)
 
 /* ---- bytes ---- */
 
+bool probe_is_acknowledged(const struct conn *c)
+{
+    struct tcp_info info;
+    socklen_t len = sizeof(info);
+    return getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 && info.tcpi_unacked == 0;
+}
+
 /* How many went; -1: the connection failed. */
 static ssize_t put(const struct conn *c, const uint8_t *bytes, size_t n)
 {

@@ -15,6 +15,7 @@ enum {
     SETTINGS_MS = 2000,
     SETTINGS_WEIGHT = 4, /* reading the settings costs about as much as this many polls */
     UNLISTED_MS = 2000,  /* a new server is not contacted anonymously while it may get listed */
+    UNANSWERED_MS = 250, /* until a master gets a new command connection */
     STUCK_MS = 50,       /* an unanswered connection to a suspect is replaced after this time, */
     STUCK_AGE_MS = 1000, /* if it is at least this old */
 };
@@ -184,6 +185,16 @@ static void poll_server(struct hs_probe *p, struct lane *l, hs_ix node)
     }
 }
 
+/* The child of a master that was killed while saving holds the master's sockets open. Its kernel
+ * acknowledges our commands, and nobody answers them. Only a new connection reaches a restarted
+ * master, and that must happen within the two seconds before the master accepts writes. A master
+ * that is merely busy gets one new connection per stall. */
+static bool may_end_at_child(const struct hs_probe *p, const struct conn *c)
+{
+    return c->has_replied && c->asked_n > 0 && p->now - c->heard >= UNANSWERED_MS &&
+           probe_is_acknowledged(c);
+}
+
 static void care_ask(struct hs_probe *p, struct lane *l, hs_ix node, uint32_t *dials)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
@@ -199,6 +210,8 @@ static void care_ask(struct hs_probe *p, struct lane *l, hs_ix node, uint32_t *d
     }
     struct conn *c = l->ask;
     if (c == NULL || !c->up)
+        return;
+    if (n->kind == HS_GUARD_MASTER && may_end_at_child(p, c) && probe_reconnect(p, node))
         return;
     if (c->asked_n > 0 && p->now - c->heard >= PROBE_QUIET_MS) {
         c->heard = p->now;

@@ -239,6 +239,8 @@ struct conn *probe_dial(struct hs_probe *p, enum use use, hs_ix node, uint16_t p
 void probe_close(struct hs_probe *p, struct conn *c);
 /* Sends what it can; false: the connection is of no use any more. */
 bool probe_flush(struct hs_probe *p, struct conn *c);
+/* Whether the peer's kernel has received everything that was sent. */
+bool probe_is_acknowledged(const struct conn *c);
 /* It is still to come up, to be read by the other end, or to be freed. */
 void probe_set_due(struct hs_probe *p, struct conn *c, bool due);
 /* Not a silent one, and not one that is only tried. */
