@@ -57,7 +57,9 @@ static struct hs_reply decode(const char *p, size_t n, bool is_cut)
         .type = (enum hs_reply_type)p[0], .text = p + 1, .n = line - 1, .is_cut = is_cut};
     if (v.type == HS_REPLY_SIMPLE || v.type == HS_REPLY_ERROR)
         return v;
-    v.number = strtoll(v.text, NULL, 10); /* stops at the CR */
+    char digits[24] = ""; /* the input is not NUL-terminated */
+    memcpy(digits, v.text, v.n < sizeof(digits) ? v.n : sizeof(digits) - 1);
+    v.number = strtoll(digits, NULL, 10);
     if (v.type == HS_REPLY_INTEGER)
         return v;
     v.text = p + line + 2;
