@@ -71,7 +71,7 @@ class Status(Case):
         port = self.scripted(view(nodes))
         start = time.monotonic()
         lines = self.expect(ctl(port, "status"), 1, "1 fail").splitlines()
-        self.assertLess(time.monotonic() - start, 1)
+        self.assertLess(time.monotonic() - start, 5 if "HS_SANITIZED" in os.environ else 1)
         self.assertLessEqual(len(lines), 24)
         self.assertIn("12000-12005", lines[6])
         self.assertEqual(ctl(port, "status", "--all").stdout.count("\n00000000  "), 5000)
