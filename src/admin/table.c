@@ -121,7 +121,7 @@ const struct admin_cmd admin_debug_subs[] = {
     CMD("log", 3, ADMIN | NOSCRIPT | LOADING | STALE, "server", "3.0.0",
         "<message>: a line in the log", admin_debug_log),
     CMD("sleep", 3, ADMIN | NOSCRIPT | LOADING | STALE, "server", "1.0.0",
-        "<seconds>: the state stands still", admin_debug_sleep),
+        "<seconds>: stall the owner thread", admin_debug_sleep),
     {0},
 };
 
