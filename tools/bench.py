@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures hearsayd beside redis-server with hearsay-bench.
 
-    bench.py report             rewrites the table of docs/reference/performance.md (7 minutes)
+    bench.py report             rewrites the table of docs/reference/performance.md (8 minutes)
     bench.py compare [PART...]  checks the project's performance targets (at most 18 minutes)
     bench.py grow [PEERS...]    prints how cost grows with the number of peers
     bench.py scaling            prints the effect of more reactors, and the owner thread's limit
