@@ -16,7 +16,7 @@ static void put_hash(struct call *c)
     hs_resp_bulk_str(c->out, hex);
 }
 
-/* The changes are the journal's: they may be told again by a later SINCE, but
+/* The changes come from the journal: a later SINCE may repeat them, but
  * none is left out. */
 static void put_changes(struct call *c, uint64_t since, uint64_t newest)
 {

@@ -286,7 +286,7 @@ static uint32_t run_round(struct join *j)
     if (is_stopped(j))
         return HS_NIL;
     read_view(j); /* asking takes time, and other nodes may have met this one meanwhile */
-    /* The view does not show the chosen cluster yet, so another one could not be told from it. */
+    /* The view does not show the chosen cluster yet, so other clusters are not recognisable. */
     if (j->chosen.hex[0] != '\0' && !j->self.is_settled && j->has_handshake)
         return 1;
     join_plan(&j->self, j->seeds, j->seeds_n);

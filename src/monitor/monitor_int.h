@@ -73,7 +73,7 @@ struct source {
 struct foreigner {
     char ip[HS_IP_LEN];
     uint16_t port;
-    struct hs_node_id member; /* who was there; zeros if no member was */
+    struct hs_node_id member; /* the previous member there, or zeros */
     hs_mono since;
 };
 

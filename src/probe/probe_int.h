@@ -55,7 +55,7 @@ enum asked {
     ASKED_PING,
     ASKED_ANONYMOUS, /* a PING to a server that may not receive the credentials */
     ASKED_INFO,
-    ASKED_MORE,          /* another part of INFO, which is told with the next ASKED_INFO */
+    ASKED_MORE,          /* an INFO section, reported with the next ASKED_INFO */
     ASKED_INFO_SETTINGS, /* like ASKED_INFO, and the settings were requested just before */
     ASKED_CONFIG,
     ASKED_CONFIG_LAST, /* completes a full set of settings */
