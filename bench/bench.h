@@ -55,7 +55,7 @@ struct options {
     uint32_t peers, threads;
     uint32_t links, window, clients; /* UNSET: what the mode says */
     uint32_t warmup_ms, duration_ms, node_timeout_ms, form_ms;
-    uint32_t kill_percent;
+    uint32_t kill_percent, suspect_percent;
     uint64_t seed;
     bool full_rate, silent, fragmented, light, answer, progress;
     const char *command; /* topology: SLOTS, SHARDS or NODES */
@@ -84,7 +84,8 @@ struct world {
     uint32_t *order;  /* a permutation of the peers */
     uint64_t no_slots_hash;
     uint32_t killed_n;
-    bool *doomed; /* storm: who will die */
+    bool *doomed;         /* by peer: crashes in a storm, or for --suspect */
+    uint32_t reporters_n; /* only the peers below this number report suspects */
 };
 
 bool world_create(struct world *w, const struct options *o, uint16_t cport);
@@ -226,7 +227,7 @@ struct handle { /* the first member of everything an epoll set points to */
 struct out_msg {
     uint8_t prefix[16]; /* the part of a header that differs by message */
     const struct board *board;
-    uint32_t window, len;
+    uint32_t window, suspects_n, len;
 };
 
 struct conn {
@@ -294,6 +295,8 @@ int ask(const struct options *o, const char *const *words, uint32_t words_n, cha
 int refuse(const char *what, const char *why);
 /* Learns the target's id; refuses one that is in a cluster already. */
 int target_meet(struct bench *b);
+/* Counts the nodes that the target suspects or has marked FAIL. */
+void target_count_marked(const struct options *o, struct result *r);
 /* What the target knows at the end, which has one right value. */
 void target_check_end(struct bench *b, struct result *r);
 
@@ -301,6 +304,7 @@ void target_check_end(struct bench *b, struct result *r);
 
 struct usage {
     double cpu_s, user_s, system_s;
+    double owner_s; /* of the owner thread of hearsayd; 0 for other servers */
     uint64_t rss_kb, peak_kb;
 };
 
@@ -325,7 +329,7 @@ struct result {
     uint64_t formed, linked, accept_max, failed_n, suspected_n, killed_n, told_n;
     double p50_us, p90_us, p99_us, p999_us, max_us;
     double target_cpu_s, target_user_s, target_system_s, own_cpu_s, busiest, others;
-    double form_cpu_s;
+    double form_cpu_s, owner_cpu_s;
     uint64_t rss_kb, peak_kb;
     uint32_t samples_n;
 };

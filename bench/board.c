@@ -15,6 +15,8 @@ static bool noticed(const struct worker *w, uint32_t peer)
     int64_t killed = atomic_load(&w->b->killed_at_ns);
     int64_t timeout_ns = (int64_t)w->b->o->node_timeout_ms * 1000000;
 
+    if (w->b->o->suspect_percent > 0)
+        return true;
     return killed != 0 && !w->b->o->silent &&
            w->now_ns >= killed + timeout_ns + timeout_ns / 2 * (peer % STAGES) / STAGES;
 }
@@ -24,7 +26,7 @@ static bool agreed(const struct worker *w)
 {
     int64_t killed = atomic_load(&w->b->killed_at_ns);
 
-    return killed != 0 && !w->b->o->silent &&
+    return killed != 0 && w->b->o->mode == MODE_STORM && !w->b->o->silent &&
            w->now_ns - killed >= 2 * (int64_t)w->b->o->node_timeout_ms * 1000000;
 }
 

@@ -70,7 +70,7 @@ static bool check_entry(struct worker *w, const uint8_t *g)
 /* How few healthy entries a right message may have. */
 static uint32_t least_entries(const struct bench *b)
 {
-    if (b->world.peers_n < FEW || b->o->mode == MODE_STORM)
+    if (b->world.peers_n < FEW || b->world.killed_n > 0)
         return 1;
     return b->world.peers_n < MANY ? b->world.wanted - 1 : b->world.wanted;
 }

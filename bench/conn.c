@@ -161,7 +161,8 @@ static uint32_t random_window(struct worker *w, uint32_t peer)
 void conn_send(struct worker *w, struct conn *c, uint16_t type, uint32_t window)
 {
     const struct board *b = w->board;
-    uint32_t entries_n = b->window_n + b->suspects_n;
+    uint32_t suspects_n = c->peer < w->b->world.reporters_n ? b->suspects_n : 0;
+    uint32_t entries_n = b->window_n + suspects_n;
     struct out_msg *m;
 
     if (c->closed)
@@ -172,6 +173,7 @@ void conn_send(struct worker *w, struct conn *c, uint16_t type, uint32_t window)
     }
     m = &c->out[(c->out_head + c->out_n++) % OUT_MAX];
     m->board = b;
+    m->suspects_n = suspects_n;
     m->window = window == HS_NIL ? random_window(w, c->peer) : window;
     m->len = HS_HDR_LEN + entries_n * HS_GOSSIP_LEN;
     memcpy(m->prefix, "RCmb", 4);
@@ -217,7 +219,7 @@ static int gather(const struct worker *w, const struct conn *c, struct iovec *io
         add_piece(iov, &n, hdr + 16, HS_HDR_LEN - 16, &skip);
         add_piece(iov, &n, m->board->entries + (size_t)m->window * HS_GOSSIP_LEN,
                   (size_t)m->board->window_n * HS_GOSSIP_LEN, &skip);
-        add_piece(iov, &n, m->board->suspects, (size_t)m->board->suspects_n * HS_GOSSIP_LEN, &skip);
+        add_piece(iov, &n, m->board->suspects, (size_t)m->suspects_n * HS_GOSSIP_LEN, &skip);
     }
     return n;
 }

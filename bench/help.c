@@ -36,6 +36,8 @@ static const char options[] =
     "  --kill PERCENT       In storm mode, the share of peers that crash (default 33).\n"
     "  --silent             In storm mode, peers report no failures. The target must suspect\n"
     "                       the crashed peers but mark none as failed.\n"
+    "  --suspect PERCENT    In flood mode, the share of peers that crash first and remain\n"
+    "                       suspected, 0 to 50 (default 0).\n"
     "  --fragmented         Interleave the peers' slots, so that each slot is its own range.\n"
     "  --light              In publish mode, peers accept Valkey 8's light message header.\n"
     "  --answer             Peers answer PING and INFO on port 6379, for measuring a guard.\n"

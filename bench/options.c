@@ -117,6 +117,7 @@ static const struct amount {
     {"--threads", 1, THREADS_MAX, offsetof(struct options, threads)},
     {"--node-timeout", 1, 86400000, offsetof(struct options, node_timeout_ms)},
     {"--kill", 0, 100, offsetof(struct options, kill_percent)},
+    {"--suspect", 0, 50, offsetof(struct options, suspect_percent)},
     {"--payload", 1, 4000, offsetof(struct options, payload_len)},
     {"--rounds", 1, 100, offsetof(struct options, rounds)},
     {"--echo", 1, 65535, offsetof(struct options, echo_port)},
@@ -312,6 +313,8 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
     if (o->port == 0 && o->compare[0] == NULL && o->echo_port == 0)
         return complain(status, "no target given. Name a fresh node with",
                         "--target localhost:PORT");
+    if (o->suspect_percent > 0 && o->mode != MODE_FLOOD)
+        return complain(status, "--suspect needs", "--mode flood");
     memset(payload, 'x', o->payload_len);
     by_mode(o);
     return true;

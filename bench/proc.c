@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/utsname.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "bench.h"
@@ -89,11 +90,36 @@ static uint64_t field_kb(const char *status, const char *name)
     return at == NULL ? 0 : strtoull(at + strlen(name), NULL, 10);
 }
 
+/* CPU seconds of the thread that hearsayd names "owner", or 0. */
+static double owner_cpu_s(pid_t pid)
+{
+    char path[320], text[128];
+    double cpu_s = 0;
+    struct dirent *e;
+    DIR *d;
+
+    snprintf(path, sizeof(path), "/proc/%d/task", (int)pid);
+    d = opendir(path);
+    while (d != NULL && (e = readdir(d)) != NULL) {
+        snprintf(path, sizeof(path), "/proc/%d/task/%s/comm", (int)pid, e->d_name);
+        if (!read_file(path, text, sizeof(text)) || strcmp(text, "owner\n") != 0)
+            continue;
+        snprintf(path, sizeof(path), "/proc/%d/task/%s/schedstat", (int)pid, e->d_name);
+        if (read_file(path, text, sizeof(text)))
+            cpu_s = strtod(text, NULL) / 1e9;
+    }
+    if (d != NULL)
+        closedir(d);
+    return cpu_s;
+}
+
 bool proc_usage(pid_t pid, struct usage *u)
 {
     char path[64], buf[4096];
     unsigned long long user, system;
     const char *after;
+    struct timespec exact;
+    clockid_t clock;
 
     snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
     if (!read_file(path, buf, sizeof(buf)) || (after = strrchr(buf, ')')) == NULL ||
@@ -102,7 +128,10 @@ bool proc_usage(pid_t pid, struct usage *u)
         return false;
     u->user_s = (double)user / (double)sysconf(_SC_CLK_TCK);
     u->system_s = (double)system / (double)sysconf(_SC_CLK_TCK);
-    u->cpu_s = u->user_s + u->system_s;
+    u->cpu_s = u->user_s + u->system_s; /* in steps of 10 ms, unless the clock can be read */
+    if (clock_getcpuclockid(pid, &clock) == 0 && clock_gettime(clock, &exact) == 0)
+        u->cpu_s = (double)exact.tv_sec + (double)exact.tv_nsec / 1e9;
+    u->owner_s = owner_cpu_s(pid);
     snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
     if (!read_file(path, buf, sizeof(buf)))
         return false;

@@ -38,6 +38,11 @@ static double per_s(const struct result *r, enum count c)
     return r->measured_s > 0 ? (double)r->counts[c] / r->measured_s : 0;
 }
 
+static double owner_share(const struct result *r)
+{
+    return r->target_cpu_s > 0 ? r->owner_cpu_s / r->target_cpu_s : 0;
+}
+
 static void text_limits(FILE *f, const struct result *r)
 {
     double cores = (double)sysconf(_SC_NPROCESSORS_ONLN);
@@ -101,6 +106,10 @@ static void text_measured(FILE *f, const struct options *o, const struct result 
                 r->target_cpu_s / r->measured_s * 100, r->target_user_s, r->target_system_s,
                 result_cost_us(o, r), result_unit(o));
     }
+    if (r->owner_cpu_s > 0) {
+        fprintf(f, "owner thread   %.3f of the target's CPU, %.2f s per million %s\n",
+                owner_share(r), owner_share(r) * result_cost_us(o, r), result_unit(o));
+    }
     text_limits(f, r);
 }
 
@@ -126,6 +135,10 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
         text_measured(f, o, r);
     if (o->mode == MODE_STORM)
         text_storm(f, o, r);
+    if (o->suspect_percent > 0) {
+        fprintf(f, "suspected      %llu of %llu crashed peers\n",
+                (unsigned long long)r->suspected_n, (unsigned long long)r->killed_n);
+    }
     if (r->target_known) {
         fprintf(f, "target memory  %.1f MB, peak %.1f MB\n", (double)r->rss_kb / 1024,
                 (double)r->peak_kb / 1024);
@@ -168,6 +181,8 @@ static void json_numbers(FILE *f, const struct options *o, const struct result *
     json_number(f, "target_cpu_s", r->target_cpu_s);
     json_number(f, "target_user_s", r->target_user_s);
     json_number(f, "target_system_s", r->target_system_s);
+    json_number(f, "owner_cpu_s", r->owner_cpu_s);
+    json_number(f, "owner_share", owner_share(r));
     json_number(f, "target_rss_kb", (double)r->rss_kb);
     json_number(f, "target_peak_kb", (double)r->peak_kb);
     json_number(f, "links_closed", (double)r->counts[N_CLOSED]);

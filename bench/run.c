@@ -179,6 +179,21 @@ static void kill_some(struct bench *b)
     atomic_store(&b->killed_at_ns, mono_ns());
 }
 
+/* Crashes the peers of --suspect. The target suspects them about a node timeout later. */
+static bool await_suspicion(struct watch *w)
+{
+    const struct options *o = w->b->o;
+    int64_t until = mono_ns() + (2 * (int64_t)o->node_timeout_ms + o->form_ms) * 1000000;
+
+    kill_some(w->b);
+    while (w->r->suspected_n < w->b->world.killed_n && mono_ns() < until) {
+        nap(2 * SAMPLE_MS);
+        target_count_marked(o, w->r);
+        progress(w, "suspected", w->r->suspected_n, w->b->world.killed_n);
+    }
+    return w->r->suspected_n >= w->b->world.killed_n;
+}
+
 static double own_cpu_s(void)
 {
     struct rusage u;
@@ -240,6 +255,7 @@ static void measure(struct watch *w)
     r->target_cpu_s = after.cpu_s - before.cpu_s;
     r->target_user_s = after.user_s - before.user_s;
     r->target_system_s = after.system_s - before.system_s;
+    r->owner_cpu_s = after.owner_s - before.owner_s;
     r->own_cpu_s = own_cpu_s() - own;
     r->others = (proc_busy_s() - busy - r->own_cpu_s - r->target_cpu_s) / r->measured_s;
     r->others = r->others < 0 ? 0 : r->others;
@@ -280,6 +296,8 @@ static int phases(struct watch *w)
         nap(b->o->warmup_ms); /* what it tells last is checked too */
         return 0;
     }
+    if (b->o->suspect_percent > 0 && !await_suspicion(w))
+        return refuse("the target did not suspect the crashed peers", "check --node-timeout");
     atomic_store(&b->phase, PHASE_WARM);
     nap(b->o->warmup_ms);
     measure(w);

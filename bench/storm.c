@@ -39,7 +39,10 @@ void storm_tick(struct worker *w)
     if (!w->killed) {
         w->killed = true;
         die(w);
+        (void)board_renew(w);
     }
+    if (w->b->o->mode != MODE_STORM)
+        return;
     if (!still_changing(w, w->now_ns - killed, timeout_ns) || w->now_ns < w->renew_at_ns)
         return;
     w->fails_shown = count_sum(w->b, N_FAILS);
@@ -52,8 +55,8 @@ void storm_heard_fail(struct worker *w, const struct hs_view *v)
     uint32_t peer = peer_of_id(&w->b->world, v->frame + HS_HDR_LEN);
     uint8_t expected = DEAD;
 
-    if (w->b->o->silent) {
-        fault(w, BAD_SUSPECT, "a FAIL about %.40s, which no peer reported",
+    if (w->b->o->silent || w->b->o->suspect_percent > 0) {
+        fault(w, BAD_SUSPECT, "a FAIL about %.40s, which no majority reported",
               (const char *)v->frame + HS_HDR_LEN);
         return;
     }

@@ -82,8 +82,7 @@ static uint64_t lines_with(const char *text, const char *flags)
     return n;
 }
 
-/* How many nodes the target has marked, by its own list. */
-static void marked(const struct options *o, struct result *r)
+void target_count_marked(const struct options *o, struct result *r)
 {
     const char *const nodes[] = {"CLUSTER", "NODES"};
     size_t room = ((size_t)o->peers + 1) * NODE_LINE_MAX;
@@ -99,13 +98,14 @@ static void marked(const struct options *o, struct result *r)
 static void storm_end(struct bench *b, struct result *r)
 {
     int64_t last = atomic_load(&b->last_fail_ns);
+    bool has_majority = b->o->mode == MODE_STORM && !b->o->silent;
 
     r->killed_n = b->world.killed_n;
     r->told_n = count_sum(b, N_FAILS);
     r->last_fail_s = last == 0 ? 0 : (double)(last - atomic_load(&b->killed_at_ns)) / 1e9;
-    marked(b->o, r);
-    bad_end(b, "nodes marked FAIL", r->failed_n, b->o->silent ? 0 : r->killed_n);
-    bad_end(b, "nodes suspected", r->suspected_n, b->o->silent ? r->killed_n : 0);
+    target_count_marked(b->o, r);
+    bad_end(b, "nodes marked FAIL", r->failed_n, has_majority ? r->killed_n : 0);
+    bad_end(b, "nodes suspected", r->suspected_n, has_majority ? 0 : r->killed_n);
 }
 
 /* What the target itself says when all is over. */
@@ -114,7 +114,7 @@ void target_check_end(struct bench *b, struct result *r)
     const char *const info[] = {"CLUSTER", "INFO"};
     char reply[4096];
 
-    if (b->o->mode == MODE_STORM)
+    if (b->world.killed_n > 0)
         storm_end(b, r);
     if (ask(b->o, info, 2, reply, sizeof(reply)) != 0) {
         bad_end(b, "replies to the final CLUSTER INFO", 0, 1);
@@ -123,6 +123,6 @@ void target_check_end(struct bench *b, struct result *r)
     bad_end(b, "cluster_known_nodes", number_after(reply, "cluster_known_nodes:"),
             (uint64_t)b->o->peers + 1);
     bad_end(b, "cluster_slots_assigned", number_after(reply, "cluster_slots_assigned:"), HS_SLOTS);
-    if (b->o->mode != MODE_STORM)
+    if (b->world.killed_n == 0)
         bad_end(b, "cluster_slots_ok", number_after(reply, "cluster_slots_ok:"), HS_SLOTS);
 }

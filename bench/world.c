@@ -108,13 +108,25 @@ static void shuffle(struct world *w, struct hs_prng *r)
     }
 }
 
-/* Seeds of the cluster survive, so that a storm is not a join as well. */
+/* With --suspect, only flooding peers report the crashed ones, and with the target they remain a
+ * minority. The suspicion therefore never becomes a FAIL, and lasts for the whole flood. */
+static void choose_suspects(struct world *w, const struct options *o, struct hs_prng *r)
+{
+    uint32_t n = (w->peers_n * o->suspect_percent + 99) / 100;
+    uint32_t minority = w->peers_n / 2 - 1;
+
+    w->reporters_n = o->links < minority ? o->links : minority;
+    while (w->killed_n < n) {
+        uint32_t peer = w->reporters_n + hs_prng_below(r, w->peers_n - w->reporters_n);
+        w->killed_n += !w->doomed[peer];
+        w->doomed[peer] = true;
+    }
+}
+
 static void choose_doomed(struct world *w, const struct options *o, struct hs_prng *r)
 {
     uint32_t n = (uint32_t)((uint64_t)w->peers_n * o->kill_percent / 100);
 
-    if (o->mode != MODE_STORM)
-        return;
     while (w->killed_n < n && w->killed_n + 1 < w->peers_n) {
         uint32_t peer = hs_prng_below(r, w->peers_n);
         if (!w->doomed[peer]) {
@@ -140,6 +152,7 @@ bool world_create(struct world *w, const struct options *o, uint16_t cport)
     *w = (struct world){.peers_n = o->peers,
                         .wanted = stock_entries(o->peers + 1),
                         .cport = cport,
+                        .reporters_n = o->peers,
                         .no_slots_hash = hs_wire_slots_hash(none)};
     w->headers = calloc(o->peers, HS_HDR_LEN);
     w->entries = calloc(o->peers, HS_GOSSIP_LEN);
@@ -150,7 +163,10 @@ bool world_create(struct world *w, const struct options *o, uint16_t cport)
     for (uint32_t i = 0; i < o->peers; i++)
         make_peer(w, i, o, &r);
     shuffle(w, &r);
-    choose_doomed(w, o, &r);
+    if (o->mode == MODE_STORM)
+        choose_doomed(w, o, &r);
+    else if (o->suspect_percent > 0)
+        choose_suspects(w, o, &r);
     return true;
 }
 
