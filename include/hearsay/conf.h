@@ -15,11 +15,16 @@
 
 enum { HS_BIND_MAX = 16, HS_PATH_MAX = 1024, HS_RANGES_MAX = 64, HS_RANGE_LEN = 64 };
 enum { HS_JOIN_MAX = 12, HS_HOST_LEN = 256 };
+enum { HS_AGENT_FOR_MAX = 16 }; /* servers of one agent; a host may run several agents */
 enum { HS_USERS_MAX = 1024, HS_USERS_LEN = 131072 }; /* of all; one more is refused */
 
 enum hs_endpoint_type { HS_ENDPOINT_IP, HS_ENDPOINT_HOSTNAME, HS_ENDPOINT_UNKNOWN };
 
 enum hs_guard_mode { HS_GUARD_NO, HS_GUARD_OBSERVE, HS_GUARD_YES };
+
+enum hs_agent_fence { HS_AGENT_FENCE_NO, HS_AGENT_FENCE_NFTABLES };
+
+enum hs_cluster_mesh { HS_CLUSTER_MESH_AUTO, HS_CLUSTER_MESH_FULL };
 
 enum hs_io_backend { HS_IO_AUTO, HS_IO_URING, HS_IO_EPOLL };
 
@@ -83,6 +88,7 @@ struct hs_conf {
     bool cluster_enabled;
     char cluster_config_file[HS_PATH_MAX];
     uint32_t node_timeout_ms, restart_timeout_ms, ping_interval_ms, digest_nodes, blacklist_ttl_s;
+    enum hs_cluster_mesh cluster_mesh;
     uint16_t cluster_port;
     char announce_ip[HS_IP_LEN], announce_hostname[256], announce_nodename[256];
     char announce_client_ipv4[16], announce_client_ipv6[HS_IP_LEN];
@@ -117,6 +123,11 @@ struct hs_conf {
     uint32_t guard_silent_after_ms;       /* 0: silence is left to the servers */
     char guard_fence_script[HS_PATH_MAX];
     uint32_t guard_block_period_s, guard_max_failovers; /* of one node; a minute */
+    /* the host agent */
+    uint16_t agent_for[HS_AGENT_FOR_MAX]; /* client ports of the local servers */
+    uint32_t agent_for_n;
+    enum hs_agent_fence agent_fence;
+    uint32_t agent_lease_ms;
     /* ours */
     uint32_t nodes_max; /* cluster-nodes-max: the largest cluster to prepare for */
     /* Before this run's limit of open files lowered them; 0: it did not. */
@@ -186,11 +197,17 @@ int hs_conf_check_values(const struct hs_conf *c, char *why, size_t why_n);
 /* As it is from the root, for messages: who reads them is somewhere else. */
 void hs_conf_full_path(const char *path, char *buf, size_t n);
 
-/* A guard or monitor also needs its keys to reach servers that use TLS for clients only. */
+/* Whether this node belongs to the guards' own gossip cluster, and never to the servers'. */
+static inline bool hs_conf_is_outside(const struct hs_conf *c)
+{
+    return c->monitor_n > 0 || c->agent_for_n > 0;
+}
+
+/* A guard, monitor or agent also needs its keys to reach servers that use TLS for clients only. */
 static inline bool hs_conf_has_tls(const struct hs_conf *c)
 {
-    bool dials = (c->guard != HS_GUARD_NO || c->monitor_n > 0) && c->tls_cert_file[0] != '\0' &&
-                 c->tls_key_file[0] != '\0' &&
+    bool dials = (c->guard != HS_GUARD_NO || hs_conf_is_outside(c)) &&
+                 c->tls_cert_file[0] != '\0' && c->tls_key_file[0] != '\0' &&
                  (c->tls_ca_cert_file[0] != '\0' || c->tls_ca_cert_dir[0] != '\0');
     return c->tls_port != 0 || c->tls_cluster || dials;
 }
@@ -213,7 +230,7 @@ static inline uint16_t hs_conf_bus_port(const struct hs_conf *c)
 /* Whether this node never has slots, a master or replicas: a guard is such a one. */
 static inline bool hs_conf_watches_only(const struct hs_conf *c)
 {
-    return c->watch_only || c->guard != HS_GUARD_NO || c->monitor_n > 0;
+    return c->watch_only || c->guard != HS_GUARD_NO || hs_conf_is_outside(c);
 }
 
 /* Whether a bus link from this address is welcome by bus-allow. This host's

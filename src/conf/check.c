@@ -185,11 +185,32 @@ static int check_metrics_user(const struct hs_conf *c, const struct complaint *t
                     c->metrics_user[0] == '\0' ? "metrics-user" : "metrics-password");
 }
 
+static int check_agent(const struct hs_conf *c, const struct complaint *to)
+{
+    if (c->agent_for_n == 0 && c->agent_fence != HS_AGENT_FENCE_NO)
+        return complain(to, "agent-fence",
+                        "agent-fence needs agent-for with the client ports of the local servers");
+    if (c->agent_for_n > 0 && c->guard != HS_GUARD_NO && c->monitor_n == 0)
+        return complain(to, "agent-for",
+                        "agent-for works only with guards outside the cluster; give this guard "
+                        "'monitor' with the address of a server");
+    for (uint32_t i = 0; i < c->agent_for_n; i++) {
+        uint16_t port = c->agent_for[i];
+        if (port == c->port || port == c->tls_port || port == hs_conf_bus_port(c) ||
+            port == c->metrics_port)
+            return complain(to, "agent-for",
+                            "agent-for %u: hearsayd itself would listen on that port; give "
+                            "hearsayd another port, such as 'port 7379'",
+                            port);
+    }
+    return 0;
+}
+
 static int check_values(const struct hs_conf *c, const struct complaint *to)
 {
     if (check_supported(c, to) != 0 || check_ports(c, to) != 0)
         return -1;
-    if (check_metrics_user(c, to) != 0)
+    if (check_metrics_user(c, to) != 0 || check_agent(c, to) != 0)
         return -1;
     return check_times(c, to);
 }

@@ -18,6 +18,7 @@ enum conf_kind {
     CONF_LIMITS, /* client-output-buffer-limit: groups of four words */
     CONF_RANGES, /* networks, several to a line */
     CONF_HOSTS,  /* servers, several to a line */
+    CONF_PORTS,  /* ports, several to a line */
     CONF_DEBUG   /* no, yes, local: two flags */
 };
 
@@ -28,6 +29,7 @@ enum conf_group {
     CONF_CLUSTER,
     CONF_TLS,
     CONF_GUARD,
+    CONF_AGENT,
     CONF_OURS,
     CONF_GROUPS
 };
@@ -135,6 +137,9 @@ bool conf_is_capped(const struct conf_row *row);
 bool conf_hosts_parse(struct hs_conf_host *out, uint32_t *out_n, const char *text, char *why,
                       size_t why_n);
 void conf_hosts_text(const struct hs_conf_host *hosts, uint32_t hosts_n, char *buf, size_t n);
+/* The same for agent-for. */
+bool conf_ports_parse(struct hs_conf *c, const char *text, char *why, size_t why_n);
+void conf_ports_text(const struct hs_conf *c, char *buf, size_t n);
 /* ranges.c: a list of networks between its text and its field. */
 bool conf_ranges_parse(struct hs_ranges *out, const char *text, char *why, size_t why_n);
 void conf_ranges_text(const struct hs_ranges *r, char *buf, size_t n);

@@ -7,13 +7,10 @@
 enum { TEXT_WIDTH = 92 };
 
 const char *const conf_group_titles[CONF_GROUPS] = {
-    [CONF_LISTEN] = "Listening",
-    [CONF_CLIENTS] = "Client",
-    [CONF_PROCESS] = "Process",
-    [CONF_CLUSTER] = "Cluster",
-    [CONF_TLS] = "TLS",
-    [CONF_GUARD] = "Join, monitor and guard",
-    [CONF_OURS] = "Resource, security and metrics",
+    [CONF_LISTEN] = "Listening", [CONF_CLIENTS] = "Client",
+    [CONF_PROCESS] = "Process",  [CONF_CLUSTER] = "Cluster",
+    [CONF_TLS] = "TLS",          [CONF_GUARD] = "Join, monitor and guard",
+    [CONF_AGENT] = "Host agent", [CONF_OURS] = "Resource, security and metrics",
 };
 
 void conf_print_wrapped(const char *indent, const char *text)
@@ -56,6 +53,9 @@ static const char examples[] =
     "  hearsayd --port 7380 --monitor 10.0.0.1:6379 --metrics-port 9121\n\n"
     "  # Guard that cluster: run this on three hosts, each with its own zone.\n"
     "  hearsayd --port 7379 --monitor 10.0.0.1:6379 --guard yes --guard-zone a \\\n"
+    "      --requirepass SECRET --join guard-a:7379 guard-b:7379 guard-c:7379\n\n"
+    "  # Fail over a lost host in under a second: run this beside each server.\n"
+    "  hearsayd --port 7379 --agent-for 6379 --agent-fence nftables \\\n"
     "      --requirepass SECRET --join guard-a:7379 guard-b:7379 guard-c:7379\n\n"
     "  # Validate a configuration file.\n"
     "  hearsayd redis.conf --check-config\n";

@@ -1,4 +1,4 @@
-/* hosts.c - servers by name and client port: the value of join and monitor.
+/* hosts.c - servers by name and client port: the values of join, monitor and agent-for.
  *
  * HOST, HOST:PORT, or [ADDRESS]:PORT, as clients write them. A text with several
  * colons and no bracket is an IPv6 address without a port. */
@@ -105,4 +105,41 @@ void conf_hosts_text(const struct hs_conf_host *hosts, uint32_t hosts_n, char *b
         used += (size_t)snprintf(buf + used, n - used, "%s%s%s%s:%" PRIu16, i == 0 ? "" : " ",
                                  v6 ? "[" : "", h->name, v6 ? "]" : "", h->port);
     }
+}
+
+bool conf_ports_parse(struct hs_conf *c, const char *text, char *why, size_t why_n)
+{
+    uint16_t list[HS_AGENT_FOR_MAX] = {0};
+    char word[WORD_N];
+    uint32_t n = 0;
+    for (text += strspn(text, " \t"); *text != '\0'; text += strspn(text, " \t")) {
+        size_t len = strcspn(text, " \t");
+        if (n == HS_AGENT_FOR_MAX) {
+            snprintf(why, why_n, "more than %d ports; run a second agent for the other servers",
+                     HS_AGENT_FOR_MAX);
+            return false;
+        }
+        snprintf(word, sizeof(word), "%.*s", (int)(len < WORD_N ? len : WORD_N - 1), text);
+        if (!parse_port(word, &list[n]))
+            return complain(why, why_n, word,
+                            "is not a port from 1 to 65535: list the client ports of the servers "
+                            "on this host, separated by spaces");
+        for (uint32_t i = 0; i < n; i++)
+            if (list[i] == list[n])
+                return complain(why, why_n, word, "is listed twice");
+        n++;
+        text += len;
+    }
+    memcpy(c->agent_for, list, sizeof(list));
+    c->agent_for_n = n;
+    return true;
+}
+
+void conf_ports_text(const struct hs_conf *c, char *buf, size_t n)
+{
+    size_t used = 0;
+    buf[0] = '\0';
+    for (uint32_t i = 0; i < c->agent_for_n && used < n; i++)
+        used += (size_t)snprintf(buf + used, n - used, "%s%" PRIu16, i == 0 ? "" : " ",
+                                 c->agent_for[i]);
 }

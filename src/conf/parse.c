@@ -131,7 +131,7 @@ static bool is_secret(const struct conf_row *row)
 static bool is_list(const struct conf_row *row)
 {
     return row->kind == CONF_BIND || row->kind == CONF_RANGES || row->kind == CONF_LIMITS ||
-           row->kind == CONF_HOSTS;
+           row->kind == CONF_HOSTS || row->kind == CONF_PORTS;
 }
 
 static void warn_of_value(struct conf_loader *l, const struct conf_row *row, const char *value)

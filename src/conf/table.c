@@ -57,6 +57,18 @@ static const struct conf_word guards[] = {
     {NULL, 0},
 };
 
+static const struct conf_word fences[] = {
+    {"no", HS_AGENT_FENCE_NO},
+    {"nftables", HS_AGENT_FENCE_NFTABLES},
+    {NULL, 0},
+};
+
+static const struct conf_word meshes[] = {
+    {"auto", HS_CLUSTER_MESH_AUTO},
+    {"full", HS_CLUSTER_MESH_FULL},
+    {NULL, 0},
+};
+
 static const struct conf_word io_backends[] = {
     {"auto", HS_IO_AUTO},
     {"io_uring", HS_IO_URING},
@@ -261,6 +273,9 @@ const struct conf_row conf_table[] = {
     NUMBER(CONF_CLUSTER, "cluster-digest-nodes", NULL, digest_nodes, 0, INT32_MAX, "32", "", LIVE,
            "Cluster size from which hearsayd nodes exchange compact digests of all members "
            "instead of long gossip sections. 0 disables digests."),
+    WORD(CONF_CLUSTER, "cluster-mesh", cluster_mesh, meshes, "auto", ONCE,
+         "With 'auto', hearsayd nodes in a large cluster keep a bounded number of links to each "
+         "other. With 'full', this node keeps two links to every member."),
     NUMBER(CONF_CLUSTER, "cluster-blacklist-ttl", NULL, blacklist_ttl_s, 0, INT32_MAX, "60", "s",
            LIVE, "Time after CLUSTER FORGET during which gossip cannot add the node again."),
     NUMBER(CONF_CLUSTER, "cluster-port", NULL, cluster_port, 0, 65535, "0", "port", ONCE,
@@ -357,14 +372,15 @@ const struct conf_row conf_table[] = {
            "300", "s", LIVE, "Time for which a cached TLS session can be resumed."),
 
     OTHER(CONF_GUARD, CONF_HOSTS, "join", join, 0, 0, "", "", ONCE,
-          "Client addresses of nodes whose cluster this node joins. With 'monitor', list the "
-          "other guards. The list may include this node. Seeds of different clusters are "
-          "refused."),
+          "Client addresses of nodes whose cluster this node joins. With 'monitor' or "
+          "'agent-for', list the guards. The list may include this node. Seeds of different "
+          "clusters are refused."),
     OTHER(CONF_GUARD, CONF_HOSTS, "monitor", monitor, 0, 0, "", "", ONCE,
           "Client addresses of servers in a Redis or Valkey cluster. The node follows that "
           "cluster without becoming a member. One reachable server is enough."),
     YES_NO(CONF_GUARD, "cluster-watch-only", NULL, watch_only, "no", ONCE,
-           "Never take slots or become a replica. 'guard' and 'monitor' imply this setting."),
+           "Never take slots or become a replica. 'guard', 'monitor' and 'agent-for' imply this "
+           "setting."),
     WORD(CONF_GUARD, "guard", guard, guards, "no", LIVE,
          "Promote a replica when a master crashes. 'observe' only logs what it would do. "
          "CONFIG SET can switch between 'observe' and 'yes', but not from or to 'no'."),
@@ -399,6 +415,16 @@ const struct conf_row conf_table[] = {
            "per minute", LIVE,
            "Maximum number of failovers per minute in the cluster. Further ones are left to the "
            "servers. A larger value is lowered to the maximum."),
+
+    OTHER(CONF_AGENT, CONF_PORTS, "agent-for", agent_for, 0, 0, "", "ports", ONCE,
+          "Client ports of the servers on this host, or in this pod. The node reports their exit "
+          "to the guards in 'join'. One port per server is enough: the agent finds the others."),
+    WORD(CONF_AGENT, "agent-fence", agent_fence, fences, "no", ONCE,
+         "With 'nftables', the agent holds a lease for each local master, and the kernel closes "
+         "the master's client ports when the lease expires. This needs CAP_NET_ADMIN."),
+    NUMBER(CONF_AGENT, "agent-lease", NULL, agent_lease_ms, 200, 10000, "500", "ms", ONCE,
+           "Length of the lease. A lost host fails over shortly after this time. A longer lease "
+           "tolerates longer network outages and stalls of the agent."),
 
     OTHER(CONF_OURS, CONF_RANGES, "bus-allow", bus_allow, 0, 0, "auto", "networks", LIVE,
           "Networks that may connect to the bus port: CIDR ranges or 'private'. 'auto' means "

@@ -208,6 +208,8 @@ bool conf_value_set(struct hs_conf *c, const struct conf_row *row, const char *t
         return conf_limits_set(c, text, why, why_n);
     case CONF_HOSTS:
         return set_hosts(c, row, text, why, why_n);
+    case CONF_PORTS:
+        return conf_ports_parse(c, text, why, why_n);
     case CONF_RANGES:
         return conf_ranges_parse((void *)((char *)c + row->off), text, why, why_n);
     case CONF_DEBUG:
@@ -261,6 +263,9 @@ size_t conf_value_get(const struct hs_conf *c, const struct conf_row *row, char 
                         row->off == offsetof(struct hs_conf, join) ? c->join_n : c->monitor_n, buf,
                         n);
         break;
+    case CONF_PORTS:
+        conf_ports_text(c, buf, n);
+        break;
     case CONF_RANGES:
         conf_ranges_text((const void *)field, buf, n);
         break;
@@ -305,6 +310,9 @@ void conf_value_range(const struct conf_row *row, char *buf, size_t n)
         break;
     case CONF_HOSTS:
         snprintf(buf, n, "up to %d HOST[:PORT]", HS_JOIN_MAX);
+        break;
+    case CONF_PORTS:
+        snprintf(buf, n, "up to %d", HS_AGENT_FOR_MAX);
         break;
     case CONF_RANGES:
         snprintf(buf, n, "auto, private, or up to %d", HS_RANGES_MAX);

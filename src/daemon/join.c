@@ -361,7 +361,7 @@ static void *run(void *p)
     j->d = d;
     j->asker.conf = &d->conf;
     j->asker.stop = &d->join_stop;
-    j->self.is_monitor = d->conf.monitor_n > 0;
+    j->self.is_monitor = hs_conf_is_outside(&d->conf);
     j->self.is_watch_only = hs_conf_watches_only(&d->conf);
     if (!finds_old_cluster(j))
         run_rounds(j);

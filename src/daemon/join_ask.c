@@ -82,7 +82,8 @@ static bool take_nodes(struct seed *s, const struct hs_reply *reply)
 /* With `monitor` the seeds are guards, which never get the servers' password. */
 static bool may_authenticate(const struct hs_conf *c, const char *ip)
 {
-    return c->guard_auth_pass[0] != '\0' && c->monitor_n == 0 && hs_conf_guard_auth_allows(c, ip);
+    return c->guard_auth_pass[0] != '\0' && !hs_conf_is_outside(c) &&
+           hs_conf_guard_auth_allows(c, ip);
 }
 
 /* Leaves note empty if the seed listed its cluster. Returns 0 for any reply, or a negative errno.

@@ -21,7 +21,7 @@ int daemon_load_keys(struct daemon *d)
 {
     char why[1024];
     /* A monitor needs keys for the servers' TLS ports, even if it has no TLS port itself. */
-    bool dials_tls = d->conf.monitor_n > 0 && d->conf.tls_cert_file[0] != '\0';
+    bool dials_tls = hs_conf_is_outside(&d->conf) && d->conf.tls_cert_file[0] != '\0';
     if (!hs_conf_has_tls(&d->conf) && !dials_tls)
         return DAEMON_OK;
     d->tls = hs_tls_create();

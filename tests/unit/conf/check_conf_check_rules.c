@@ -27,6 +27,9 @@ static const struct {
     {"--metrics-user=me", "metrics-user and metrics-password go together"},
     {"--metrics-tls=yes", "metrics-tls: TLS needs a certificate"},
     {"--guard-fence-script=fence", "guard-fence-script 'fence': give the whole path"},
+    {"--agent-for=7000", NULL},
+    {"--agent-for=6379", "agent-for 6379: hearsayd itself would listen on that port"},
+    {"--agent-fence=nftables", "agent-fence needs agent-for"},
     {"--notification-script=/bin/sh", NULL},
     {"--notification-script=sh", "give the whole path"},
     {"--notification-script=/nonexistent", "No such file"},
@@ -58,6 +61,7 @@ static const struct {
      "tls-cert-file is not set"},
     {"tls-port 7001\ntls-cert-file /x\ntls-port 7002\n",
      "main.conf:3: tls-port: TLS needs a certificate and its key, and tls-key-file is not set"},
+    {"guard yes\nagent-for 7000\n", "main.conf:2: agent-for works only with guards outside"},
     {"\n\ndir nowhere\n", "main.conf:3: dir '/tmp/check_conf_"},
 };
 
