@@ -59,6 +59,10 @@ struct hs_sim_result {
     uint64_t hash; /* of every event delivered */
     uint64_t events, steps;
     uint64_t messages, bytes, sent[HS_MSG_TYPES];
+    uint64_t connections; /* established in the whole run */
+    uint32_t links_peak;  /* the most links that one node had at any time */
+    uint32_t links_max;   /* the most links of one node at the last sample */
+    uint64_t links_n;     /* the links of all nodes at the last sample; each end counts */
     int64_t at_ms;
     int64_t joined_ms; /* first equal views, with all replicas in place; -1 never */
     int64_t fault_ms;  /* the first kill or unplug of the story; -1 none */

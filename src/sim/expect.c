@@ -201,6 +201,23 @@ static bool suspected(struct asked *q)
     return false;
 }
 
+/* "links of SET below N" */
+static bool has_few_links(struct asked *q)
+{
+    int64_t bound;
+
+    if (!words_number(q->w->w[q->w->n - 1], &bound) ||
+        !sets_read(q->s, q->w->w + 2, q->w->n - 4, q->set))
+        return false;
+    for (uint32_t i = 0; i < q->s->n; i++) {
+        if (q->set[i] != 0 && q->s->nodes[i].ends_n >= bound) {
+            snprintf(q->why, q->why_n, "node %u has %u links", i, q->s->nodes[i].ends_n);
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool about_all(struct asked *q, bool *known)
 {
     int64_t n;
@@ -249,6 +266,10 @@ static bool about_nodes(struct asked *q, bool *known)
     int64_t of;
 
     *known = true;
+    if (word_is(q, 0, "delivered") && set_from(q, 2))
+        return pubsub_complete(q->s, q->set, q->why, q->why_n);
+    if (word_is(q, 0, "links"))
+        return has_few_links(q);
     if (word_is(q, 0, "suspected") && set_from(q, 1))
         return suspected(q);
     if (word_is(q, 0, "failed") && set_and_asked(q, 1))

@@ -146,10 +146,18 @@ static void heal_all(struct hs_sim *s)
 {
     for (uint32_t i = 0; i < s->n; i++) {
         disk_fix(s, i);
+        s->nodes[i].event_cost_us = 0;
         if (!s->nodes[i].running)
             restart(s, i);
     }
     net_heal(s);
+}
+
+/* May this statement break a link, and so lose a PUBLISH? */
+static bool is_fault(const char *verb)
+{
+    return !is(verb, "publish") && !is(verb, "command") && !is(verb, "try") &&
+           !is(verb, "reshard") && !is(verb, "starve");
 }
 
 bool faults_apply(struct hs_sim *s, struct words *w)
@@ -159,7 +167,13 @@ bool faults_apply(struct hs_sim *s, struct words *w)
     bool known;
 
     HS_ASSERT(set != NULL);
-    if (is(verb, "reshard") || is(w->w[1], "slots")) {
+    if (is_fault(verb))
+        pubsub_fault(s);
+    if (is(verb, "publish")) {
+        known = command_publish(s, w, set);
+    } else if (is(verb, "starve")) {
+        known = cpu_starve(s, w, set);
+    } else if (is(verb, "reshard") || is(w->w[1], "slots")) {
         known = moves_apply(s, w, set);
     } else if (is(w->w[1], "disk")) {
         known = on_disks(s, w, set);

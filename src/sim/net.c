@@ -49,6 +49,9 @@ static bool take_end(struct hs_sim *s, uint32_t i, uint32_t peer, struct hs_link
         ix = n->ends_hi++;
     else
         return false;
+    n->ends_n++;
+    if (n->ends_n > s->r.links_peak)
+        s->r.links_peak = n->ends_n;
     struct end *e = &n->ends[ix];
     *e = (struct end){.gen = e->gen + 1, .used = true, .peer = (uint16_t)peer};
     *l = (struct hs_link){ix, e->gen};
@@ -76,6 +79,7 @@ void net_free_end(struct hs_sim *s, uint32_t i, struct hs_link l)
     if (far != NULL)
         far->far_gone = true;
     e->used = false;
+    s->nodes[i].ends_n--;
     e->far.ix = s->nodes[i].free_end;
     s->nodes[i].free_end = l.ix;
 }
@@ -300,6 +304,7 @@ void net_syn(struct hs_sim *s, const struct event *syn_in)
         post_dial_failed(s, i, syn.dial, false, back);
         return;
     }
+    s->r.connections++;
     struct end *from_me = net_end(s, i, mine), *from_them = net_end(s, j, theirs);
     from_me->far = theirs;
     from_them->far = mine;

@@ -13,6 +13,8 @@ static const char *const forms[] = {
     "restart SET",
     "break SET",
     "pause SET for TIME",
+    "starve SET by TIME",
+    "publish COUNT from SET",
     "partition SET",
     "partition SET | SET",
     "cut SET -> SET",
@@ -62,6 +64,8 @@ static const char *const forms[] = {
     "expect no false failures",
     "expect epochs differ",
     "expect elections NUMBER",
+    "expect delivered to SET",
+    "expect links of SET below NUMBER",
     "expect suspected SET",
     "expect failed SET",
     "expect failed SET by SET",
@@ -77,6 +81,7 @@ static const char *const forms[] = {
 };
 
 enum { FORMS = sizeof(forms) / sizeof(forms[0]) };
+enum { PUBLISHES_MAX = 100 }; /* per node and statement: all their frames are in flight at once */
 
 static bool below(const char *word, int64_t bound)
 {
@@ -105,6 +110,8 @@ static bool fits(struct hs_sim *s, const char *what, const struct words *w, uint
         return below(word, HS_SLOTS);
     if (is(what, "SLOTS"))
         return command_slots(word, &range);
+    if (is(what, "COUNT"))
+        return below(word, PUBLISHES_MAX + 1);
     if (is(what, "PPM"))
         return below(word, PPM_MAX);
     return is(what, "NUMBER") ? below(word, INT64_MAX) : is(what, word);

@@ -115,6 +115,7 @@ void hs_sim_destroy(struct hs_sim *s)
     for (uint32_t i = 0; s->nodes != NULL && i < s->n; i++) {
         hs_free(s->nodes[i].mem);
         hs_free(s->nodes[i].board);
+        hs_free(s->nodes[i].publisher.receipts);
         disk_fini(&s->nodes[i].disk);
     }
     for (uint32_t i = 0; s->heap.events != NULL && i < s->heap.events_hi; i++) {

@@ -10,6 +10,7 @@
 #include "hearsay/core.h"
 #include "hearsay/sim.h"
 #include "moves.h"
+#include "pubsub.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -62,7 +63,8 @@ struct event {
     uint32_t node, life; /* for whom; dropped if it started again meanwhile */
     uint8_t type;
     bool outbound;
-    bool refused; /* EV_DIAL_FAILED: by a kernel that has nobody for it */
+    bool refused;    /* EV_DIAL_FAILED: by a kernel that has nobody for it */
+    bool is_charged; /* to the shared processor (cpu.c) */
     struct hs_link link;
     struct hs_dial dial;
     uint32_t peer_addr, local_addr;
@@ -148,6 +150,7 @@ struct node {
     bool running, unplugged;
     uint32_t life;
     int64_t paused_until;
+    int64_t event_cost_us; /* 0 unless the node is starved */
     uint32_t addr;
     int64_t clock_at, clock_mono_us; /* mono then; ppm since */
     int64_t clock_ppm, skew_ms;
@@ -156,7 +159,8 @@ struct node {
     int64_t ticked_at; /* the last one, */
     uint32_t ticks_n;  /* and how many there were at that moment */
     struct end *ends;
-    uint32_t ends_hi, free_end;
+    uint32_t ends_hi, free_end, ends_n;
+    struct publisher publisher;
     struct disk disk;
     struct hs_node_id id;
     char shard_id[HS_ID_LEN]; /* it was born with */
@@ -224,6 +228,7 @@ struct hs_sim {
     struct hs_sim_sample *samples;
     uint32_t samples_max;
     uint64_t in_flight;
+    int64_t cpu_free_at;          /* when the shared processor has drained its backlog */
     uint8_t *killed;              /* by the story and not back */
     uint8_t *accused;             /* somebody's verdict named it, ever */
     int64_t verdict_at;           /* the last one */
@@ -275,6 +280,10 @@ uint32_t addr_new(struct hs_sim *s, uint32_t node);
 struct hs_now clocks_now(const struct hs_sim *s, uint32_t i);
 void clocks_rate(struct hs_sim *s, uint32_t i, int64_t ppm);
 int64_t clocks_when(const struct hs_sim *s, uint32_t i, hs_mono at);
+
+/* cpu.c */
+bool cpu_starve(struct hs_sim *s, const struct words *w, uint8_t *set);
+void cpu_charge(struct hs_sim *s, struct event *e);
 
 /* world.c */
 void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot);
@@ -354,6 +363,7 @@ bool faults_apply(struct hs_sim *s, struct words *w);
 bool paths_amount(const char *verb, const char *word, enum rule_kind *kind, int64_t *amount);
 bool command_slots(const char *word, struct hs_slot_range *r);
 bool command_apply(struct hs_sim *s, struct words *w);
+bool command_publish(struct hs_sim *s, const struct words *w, uint8_t *set);
 bool paths_apply(struct hs_sim *s, const struct words *w, uint8_t *a, uint8_t *b);
 bool expect_holds(struct hs_sim *s, const char *text, char *why, size_t n);
 void join_start(struct hs_sim *s);

@@ -45,7 +45,7 @@ void hs_sim_forget_faults(struct hs_sim *s)
     struct hs_sim_result *r = &s->r;
 
     r->fault_ms = r->first_fail_ms = r->all_fail_ms = r->last_won_ms = r->all_ok_ms = -1;
-    r->elections_won = r->false_fails = 0;
+    r->elections_won = r->false_fails = r->links_peak = 0;
 }
 
 static bool any_killed(const struct hs_sim *s)
@@ -98,7 +98,11 @@ void stats_sample(struct hs_sim *s)
                                 .suspicions = s->r.suspicions - s->seen.suspicions,
                                 .verdicts = s->r.verdicts - s->seen.verdicts};
     s->seen = s->r;
+    s->r.links_n = s->r.links_max = 0;
     for (uint32_t i = 0; i < s->n; i++) {
+        s->r.links_n += s->nodes[i].ends_n;
+        if (s->nodes[i].ends_n > s->r.links_max)
+            s->r.links_max = s->nodes[i].ends_n;
         p->running += s->nodes[i].running;
         p->ok += s->nodes[i].running && s->nodes[i].ok;
     }

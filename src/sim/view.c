@@ -7,12 +7,7 @@
 
 static uint32_t id_slot(const struct hs_sim *s, const void *id)
 {
-    const uint8_t *p = id;
-    uint64_t h = 14695981039346656037U;
-
-    for (int k = 0; k < 16; k++)
-        h = (h ^ p[k]) * 1099511628211U;
-    return (uint32_t)(h >> 16) & s->ids_mask;
+    return (uint32_t)(hs_get64(id) * 0x9e3779b97f4a7c15U >> 40) & s->ids_mask;
 }
 
 void ids_add(struct hs_sim *s, const struct hs_node_id *id, uint32_t node)
@@ -124,7 +119,7 @@ static uint64_t id_hash(const struct hs_node_id *id)
     return h;
 }
 
-enum { AT_ONCE = 32 }; /* slots that are compared together */
+enum { AT_ONCE = 32, LONG_RUN = 512 }; /* slots that are compared together */
 
 /* Without a branch, so that it becomes a few wide instructions. */
 static bool all_are(const uint16_t *owners, uint16_t owner)
@@ -144,6 +139,10 @@ uint32_t view_run_end(const struct hs_topo *t, uint32_t slot)
     for (slot++; slot % AT_ONCE != 0; slot++)
         if (t->owner[slot] != owner)
             return slot;
+    /* Small clusters have long runs, and memcmp() is the fastest way through them. */
+    while (slot + LONG_RUN <= HS_SLOTS &&
+           memcmp(&t->owner[slot - 1], &t->owner[slot], LONG_RUN * sizeof(owner)) == 0)
+        slot += LONG_RUN;
     while (slot < HS_SLOTS && all_are(&t->owner[slot], owner))
         slot += AT_ONCE;
     while (slot < HS_SLOTS && t->owner[slot] == owner)

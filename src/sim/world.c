@@ -67,6 +67,7 @@ void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
     n->life++;
     n->tick_at = NEVER;
     checks_started(s, i, boot);
+    pubsub_started(s, i);
     schedule_tick(s, i);
 }
 
@@ -197,7 +198,7 @@ static void forget_frame(struct hs_sim *s, struct frame *f)
         frame_drop(s, f);
 }
 
-static void act_all(struct hs_sim *s, uint32_t i)
+static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
 {
     struct frame *last = NULL;
     uint32_t last_off = 0;
@@ -237,6 +238,7 @@ static void act_all(struct hs_sim *s, uint32_t i)
             act_note(s, i, a);
             break;
         case HS_ACT_DELIVER:
+            pubsub_delivered(s, i, ev->msg);
             break;
         }
     }
@@ -258,7 +260,7 @@ void world_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
     if (s->r.steps % s->opts.check_every == 0)
         hs_core_check(n->core);
     checks_after(s, i, ev, from);
-    act_all(s, i);
+    act_all(s, i, ev);
     schedule_tick(s, i);
 }
 
@@ -341,6 +343,7 @@ void world_deliver(struct hs_sim *s, struct heap_entry entry)
         event_drop(s, entry.ev);
         return;
     }
+    cpu_charge(s, event_at(s, entry.ev));
     if (n->paused_until > s->now && e.type != EV_SYN) {
         event_push_again(s, entry, n->paused_until);
         return;

@@ -36,6 +36,9 @@ void print_result(FILE *out, const struct tool *t, const struct hs_sim_result *r
     }
     fprintf(out, ")\n%-22s %u suspicions, %u FAIL marks, %u elections won\n", "marks",
             r->suspicions, r->verdicts, r->elections_won);
+    fprintf(out, "%-22s %.1f on average and %u at most in the end, %u at the peak\n",
+            "links per node", (double)r->links_n / t->sim.nodes, r->links_max, r->links_peak);
+    fprintf(out, "%-22s %llu\n", "connections made", (unsigned long long)r->connections);
     fprintf(out, "%-22s %u\n", "false failures", r->false_fails);
     fprintf(out, "%-22s %.2f s, %llu events, %llu steps\n", "wall time", wall_s,
             (unsigned long long)r->events, (unsigned long long)r->steps);
@@ -50,7 +53,7 @@ void print_json(FILE *out, const struct tool *t, const struct hs_sim_result *r, 
             " \"last_won_ms\":%lld,\"all_ok_ms\":%lld,\"false_fails\":%u,\"suspicions\":%u,\n"
             " \"verdicts\":%u,\"elections_won\":%u,\"messages\":%llu,\"bytes\":%llu,\n"
             " \"messages_per_node_s\":%.3f,\"bytes_per_node_s\":%.1f,\"events\":%llu,\n"
-            " \"wall_s\":%.3f,\"hash\":\"%016llx\",\n \"samples\":[",
+            " \"wall_s\":%.3f,\"hash\":\"%016llx\",\n",
             t->sim.nodes, (unsigned long long)t->sim.seed, t->sim.node_timeout_ms,
             (long long)r->at_ms, (long long)r->joined_ms, (long long)r->fault_ms,
             (long long)r->first_fail_ms, (long long)r->all_fail_ms, (long long)r->last_won_ms,
@@ -58,6 +61,11 @@ void print_json(FILE *out, const struct tool *t, const struct hs_sim_result *r, 
             (unsigned long long)r->messages, (unsigned long long)r->bytes,
             per_node_second(t, r, r->messages), per_node_second(t, r, r->bytes),
             (unsigned long long)r->events, wall_s, (unsigned long long)r->hash);
+    fprintf(out,
+            " \"links_per_node\":%.1f,\"links_max\":%u,\"links_peak\":%u,\"connections\":%llu,\n"
+            " \"samples\":[",
+            (double)r->links_n / t->sim.nodes, r->links_max, r->links_peak,
+            (unsigned long long)r->connections);
     for (uint32_t k = 0; k < r->samples_n; k++) {
         const struct hs_sim_sample *p = &r->samples[k];
         fprintf(out, "%s\n  [%lld,%llu,%llu,%u,%u,%u,%u,%d]", k == 0 ? "" : ",",
