@@ -295,7 +295,7 @@ endforeach()
 # runs the tests of net, daemon and interop with sanitizers anyway and the others in a step of
 # their own. Not one of those that a sanitizer skips.
 string(CONCAT left_to_ci "^("
-       "net_(.*_epoll|bounds|busy|flood|pairs)|daemon_test_(cluster|events|live|log|metrics|stall)|"
+       "net_(.*_epoll|bounds|busy|flood)|daemon_test_(cluster|events|live|log|metrics|stall)|"
        "interop_(chaos|debug|digests|events|failure|frames|hostile|intruder|large|membership|"
        "migration|names|orders|repair|replication|restart|slots|votes|watcher)|"
        "guard_(alive|hosts|limits|operation|seen)|page_(many|page)|deploy_(peers|seccomp)|"

@@ -472,7 +472,7 @@ const struct metrics_row metrics_table[] = {
     COUNTER_OF(NET, "hearsay_net_receives_rearmed_total", "", "", "rearmed", 0,
                "Receives started again."),
     COUNTER_OF(NET, "hearsay_net_pairs_awaited_total", "", "", "pairs_awaited", 0,
-               "Times a reactor waited for two heartbeats at once, 3 ms at most."),
+               "Deprecated and always 0; kept for compatibility."),
     COUNTER_OF(NET, "hearsay_net_links_over_limit_total", "", "", "links_over_limit", 0,
                "Links closed for cluster-link-sendbuf-limit."),
     COUNTER_OF(NET, "hearsay_net_links_stalled_total", "", "", "links_stalled", 0,

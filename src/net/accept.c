@@ -180,7 +180,6 @@ void accept_adopt(struct hs_reactor *r, int fd, enum hs_listen kind)
         refuse(r, fd);
         return;
     }
-    slack_hurry(&r->slack, r->now_ms); /* its first words are about to come */
     if (kind != HS_LISTEN_UNIX)
         result = share_take(r, fd, bus, &share);
     if (result == SHARE_GONE) {

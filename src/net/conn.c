@@ -62,7 +62,6 @@ struct conn *conn_open(struct hs_reactor *r, int fd, enum conn_kind kind)
         .ix = (hs_ix)(c - r->conns),
         .gen = gen,
         .kind = (uint8_t)kind,
-        .frame_ms = r->now_ms,
         .held_head = BUF_NIL,
         .held_tail = BUF_NIL,
         .control = {HS_NIL, HS_NIL},

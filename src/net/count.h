@@ -22,7 +22,7 @@
     X(parked)           /* a bus link had to wait for the owner or for memory */ \
     X(enobufs)          /* a receive ended for want of a buffer */ \
     X(rearmed)          /* receives started again */ \
-    X(pairs_awaited)    /* sleeps that the first heartbeat was not to end */ \
+    X(pairs_awaited)    /* deprecated and always 0 */ \
     X(links_over_limit) /* closed: too much waiting to be sent */ \
     X(links_stalled)    /* closed: the peer takes nothing */ \
     X(links_slow_frame) /* closed: a frame took too long to arrive */ \

@@ -5,7 +5,7 @@
  * io_epoll.c waits until they can be done and does them. Who asks does not know which.
  *
  * What was asked ends in a call of accept_done(), dial_done(), recv_done() or send_done():
- * from take() and send_all(), or from within scratch(), send() and connect() if it is over at
+ * from take(), or from within scratch(), send() and connect() if it is over at
  * once. A connection may be gone after any of them.
  */
 #ifndef NET_IO_H
@@ -39,8 +39,6 @@ struct io {
     /* Where the next send() has its pieces from, and leave for it; NULL: no room. */
     struct scratch *(*scratch)(struct hs_reactor *r);
     void (*send)(struct hs_reactor *r, struct conn *c, struct scratch *s, uint32_t n);
-    /* Sends that were begun go out now, and end; NULL where wait() sees to it. */
-    void (*send_all)(struct hs_reactor *r);
 
     /* It ends soon with ECANCELED, or does so now. */
     void (*stop_receive)(struct hs_reactor *r, struct conn *c);
@@ -50,8 +48,6 @@ struct io {
     void (*take)(struct hs_reactor *r);
     /* Until something is there to take, or hs_wake_post(), or for timeout_ms; 0: does not wait. */
     void (*wait)(struct hs_reactor *r, int64_t timeout_ms);
-    /* The same until two things are, the ends of sends aside; NULL where the kernel cannot. */
-    void (*wait_pair)(struct hs_reactor *r, int64_t timeout_ms);
 };
 
 extern const struct io io_by_uring, io_by_epoll;

@@ -2,11 +2,9 @@
  *
  * Every socket is watched edge-triggered from its first use on, so a connection costs one
  * call in its life. An edge says that something has changed, not that it still is so:
- * `readable` keeps it until a receive got less than it had room for. What is to be received and
- * sent in a turn is collected and goes to the kernel together (calls.c), so that nothing but a
- * connect is ever under way there, and what is to end has ended at once.
+ * `readable` keeps it until a receive got less than it had room for. Receives and sends are plain
+ * non-blocking calls, so only a connect is ever in progress in the kernel.
  */
-#include "calls.h"
 #include "net_int.h"
 
 #include <errno.h>
@@ -24,25 +22,11 @@ enum {
 enum of { OF_CONN, OF_WAKE, OF_LISTENER };
 enum { GEN_SHIFT = 32, OF_SHIFT = 56 };
 
-/* A receive or send of this turn. Its connection may end before its call has. */
-struct begun {
-    struct conn *c;
-    uint32_t gen;
-    uint32_t iov_n;         /* of a send */
-    struct buf_group *bufs; /* of a receive, */
-    uint16_t buf;           /* or BUF_NIL if it needs none, */
-    uint32_t wanted;        /* and the bytes asked for */
-};
-
 struct poller {
     int fd;
     int events_n; /* not looked at yet */
     struct epoll_event events[EVENTS_N];
-    struct calls *calls;
-    struct call list[CALLS_MAX];
-    struct begun reads[CALLS_MAX], sends[CALLS_MAX];
-    uint32_t sends_n;
-    struct scratch scratch[CALLS_MAX]; /* of sends; their first pieces of reads */
+    struct scratch scratch;
 };
 
 /* False: the kernel has no memory, or a limit for such watches. */
@@ -61,9 +45,6 @@ static int open_poller(struct hs_reactor *r)
     r->poller->fd = epoll_create1(EPOLL_CLOEXEC);
     if (r->poller->fd < 0)
         return -errno;
-    r->poller->calls = calls_create();
-    if (r->poller->calls == NULL)
-        return -ENOMEM;
     /* Each ring of the bell is an edge, whether or not the one before was read. */
     if (!watch(r, r->wake.fd, EPOLLIN | EPOLLET, (uint64_t)OF_WAKE << OF_SHIFT))
         return -errno;
@@ -75,8 +56,6 @@ static void close_poller(struct hs_reactor *r)
 {
     if (r->poller != NULL && r->poller->fd >= 0)
         close(r->poller->fd);
-    if (r->poller != NULL)
-        calls_destroy(r->poller->calls);
     bufs_close(&r->bufs[0]);
     bufs_close(&r->bufs[1]);
     hs_free(r->poller);
@@ -130,122 +109,54 @@ static bool begin_receive(struct hs_reactor *r, struct conn *c)
     return true;
 }
 
-static bool is_still(const struct begun *b)
+/* A connection with more to read must begin a new receive, behind the other connections. */
+static void receive(struct hs_reactor *r, struct conn *c)
 {
-    return b->c->kind != CONN_FREE && b->c->gen == b->gen;
-}
+    struct recv_wanted w = recv_wanted(r, c);
+    struct buf_group *g = recv_group(r, c);
+    uint16_t buf = w.to == NULL ? bufs_take(g) : BUF_NIL;
 
-static void unused(const struct begun *b)
-{
-    if (b->buf != BUF_NIL)
-        bufs_post(b->bufs, b->buf);
-}
-
-/* Whoever has more to read has to begin again, behind the others. */
-static void received(struct hs_reactor *r, const struct begun *b, int res)
-{
-    struct conn *c = b->c;
-
-    if (!is_still(b) || !c->armed) {
-        unused(b);
+    if (w.to == NULL && buf == BUF_NIL) {
+        recv_done(r, c, -ENOBUFS, BUF_NIL, false);
         return;
     }
-    if (res == -EAGAIN) { /* it stays begun */
+    ssize_t n = recv(c->fd, w.to == NULL ? bufs_frame(g, buf)->bytes : w.to, w.len, MSG_DONTWAIT);
+    int res = n < 0 ? -errno : (int)n;
+    if (res == -EAGAIN) { /* the receive stays armed */
         c->readable = false;
-        unused(b);
+        if (buf != BUF_NIL)
+            bufs_post(g, buf);
         return;
     }
-    c->readable = c->hung_up || res == (int)b->wanted;
-    recv_done(r, c, res, b->buf, !c->readable);
-}
-
-/* The first max that can be read, with a buffer each; fewer if there are not so many. */
-static uint32_t collect_reads(struct hs_reactor *r, uint32_t max)
-{
-    struct poller *p = r->poller;
-
-    for (uint32_t n = 0; n < max; n++) {
-        struct conn *c = list_first(r, &r->readable);
-        if (c == NULL)
-            return n;
-        struct recv_wanted w = recv_wanted(r, c);
-        struct buf_group *g = recv_group(r, c);
-        uint16_t buf = w.to == NULL ? bufs_take(g) : BUF_NIL;
-        if (w.to == NULL && buf == BUF_NIL)
-            return n;
-        list_remove(r, &r->readable, c);
-        struct iovec *iov = p->scratch[n].iov;
-        *iov = (struct iovec){w.to == NULL ? bufs_frame(g, buf)->bytes : w.to, w.len};
-        p->list[n] = (struct call){.fd = c->fd, .iov = iov, .iov_n = 1};
-        p->reads[n] = (struct begun){.c = c, .gen = c->gen, .bufs = g, .buf = buf, .wanted = w.len};
-    }
-    return max;
+    c->readable = c->hung_up || res == (int)w.len;
+    recv_done(r, c, res, buf, !c->readable);
 }
 
 static void receive_all(struct hs_reactor *r)
 {
-    struct poller *p = r->poller;
+    struct conn *c;
 
-    HS_ASSERT(p->sends_n == 0); /* they use the same scratch */
-    for (uint32_t left = r->readable.n; left > 0;) {
-        uint32_t n = collect_reads(r, left < CALLS_MAX ? left : CALLS_MAX);
-        calls_make(p->calls, p->list, n, false);
-        for (uint32_t i = 0; i < n; i++)
-            received(r, &p->reads[i], p->list[i].res);
-        left -= n;
-        struct conn *first = list_first(r, &r->readable);
-        if (first == NULL)
-            return;
-        if (n > 0)
-            continue;
-        list_remove(r, &r->readable, first); /* there is no buffer */
-        recv_done(r, first, -ENOBUFS, BUF_NIL, false);
-        left--;
+    for (uint32_t n = r->readable.n; n > 0 && (c = list_first(r, &r->readable)) != NULL; n--) {
+        list_remove(r, &r->readable, c);
+        receive(r, c);
     }
-}
-
-/* What a socket has no room for is sent in another call, once there is an edge. */
-static void sent(struct hs_reactor *r, const struct begun *b, int res)
-{
-    if (!is_still(b) || !b->c->sending)
-        return;
-    if (res != -EAGAIN)
-        send_done(r, b->c, res);
-    else if (!watch_conn(r, b->c))
-        send_done(r, b->c, -ENOMEM);
-}
-
-static void send_all(struct hs_reactor *r)
-{
-    struct poller *p = r->poller;
-    uint32_t n = 0;
-
-    for (uint32_t i = 0; i < p->sends_n; i++) {
-        if (!is_still(&p->sends[i]) || !p->sends[i].c->sending)
-            continue; /* what it was to send may be somebody else's by now */
-        p->sends[n] = p->sends[i];
-        p->list[n++] = (struct call){
-            .fd = p->sends[i].c->fd, .iov = p->scratch[i].iov, .iov_n = p->sends[i].iov_n};
-    }
-    p->sends_n = 0;
-    calls_make(p->calls, p->list, n, true);
-    for (uint32_t i = 0; i < n; i++)
-        sent(r, &p->sends[i], p->list[i].res);
 }
 
 static struct scratch *get_scratch(struct hs_reactor *r)
 {
-    if (r->poller->sends_n == CALLS_MAX)
-        send_all(r);
-    return &r->poller->scratch[r->poller->sends_n];
+    return &r->poller->scratch;
 }
 
+/* If the socket is full, the send stays in progress until the next edge. */
 static void begin_send(struct hs_reactor *r, struct conn *c, struct scratch *s, uint32_t n)
 {
-    struct poller *p = r->poller;
+    s->msg = (struct msghdr){.msg_iov = s->iov, .msg_iovlen = n};
+    ssize_t sent = sendmsg(c->fd, &s->msg, MSG_NOSIGNAL | MSG_DONTWAIT);
 
-    HS_ASSERT(s == &p->scratch[p->sends_n]);
-    p->sends[p->sends_n++] = (struct begun){.c = c, .gen = c->gen, .iov_n = n};
+    if (sent >= 0 || errno != EAGAIN)
+        send_done(r, c, sent < 0 ? -errno : (int)sent);
+    else if (!watch_conn(r, c))
+        send_done(r, c, -ENOMEM);
 }
 
 static void stop_receive(struct hs_reactor *r, struct conn *c)
@@ -333,9 +244,6 @@ static void take(struct hs_reactor *r)
 static void wait_events(struct hs_reactor *r, int64_t timeout_ms)
 {
     struct poller *p = r->poller;
-
-    if (p->sends_n > 0)
-        send_all(r);
     bool at_once = r->readable.n > 0 || r->flush.n > 0;
     int n = epoll_wait(p->fd, p->events, EVENTS_N, at_once ? 0 : (int)timeout_ms);
 
@@ -352,7 +260,6 @@ const struct io io_by_epoll = {
     .receive = begin_receive,
     .scratch = get_scratch,
     .send = begin_send,
-    .send_all = send_all,
     .stop_receive = stop_receive,
     .end = end,
     .take = take,

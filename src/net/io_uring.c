@@ -13,8 +13,7 @@ enum {
     SQ_ENTRIES = 256,
     CQ_ENTRIES = 4096,
     CQES_PER_TURN = 2048,
-    RECV_BUFS = 2,  /* filled per arming, so that none takes the whole group; */
-    RARE_BUFS = 16, /* after a rare heartbeat: the next one finds its buffer given back */
+    RECV_BUFS = 2,  /* filled per arming, so that none takes the whole group */
     SCRATCH_N = 64, /* sends prepared between two submissions */
     /* Of a frame, received at once. The kernel ends a receive that was woken 128 times in a thread
      * of its own, which then waits for the peer. These bytes are some 90 packets. */
@@ -29,7 +28,6 @@ struct uring {
     struct io_uring ring;
     struct scratch scratch[SCRATCH_N];
     uint32_t scratch_n; /* used since the last submission */
-    uint32_t sends_n;   /* of those, for sends that wait to be submitted */
     bool recv_limited;  /* the kernel takes a byte limit per arming */
     bool wake_armed;
 };
@@ -86,7 +84,7 @@ static void close_ring(struct hs_reactor *r)
 static void free_scratch(struct uring *u)
 {
     if (io_uring_sq_ready(&u->ring) == 0)
-        u->scratch_n = u->sends_n = 0;
+        u->scratch_n = 0;
 }
 
 static void fill_rings(struct hs_reactor *r)
@@ -161,7 +159,7 @@ static bool begin_receive(struct hs_reactor *r, struct conn *c)
     else
         io_uring_prep_recv_multishot(sqe, c->fd, NULL, c->limited ? w.len : 0, 0);
     if (c->limited) /* newer headers call this word optlen */
-        sqe->file_index = (c->rare ? RARE_BUFS : RECV_BUFS) * w.len;
+        sqe->file_index = RECV_BUFS * w.len;
     if (c->straight)
         return true;
     sqe->flags |= IOSQE_BUFFER_SELECT;
@@ -204,7 +202,6 @@ static void begin_send(struct hs_reactor *r, struct conn *c, struct scratch *s, 
     struct io_uring_sqe *sqe = get_sqe(r, user_data(OP_SEND, c));
     HS_ASSERT(sqe != NULL); /* it came with the scratch */
     io_uring_prep_sendmsg(sqe, c->fd, &s->msg, MSG_NOSIGNAL | MSG_WAITALL);
-    r->uring->sends_n++;
 }
 
 static void cancel(struct hs_reactor *r, enum op op, const struct conn *c)
@@ -313,7 +310,7 @@ static void arm_wake(struct hs_reactor *r)
     r->uring->wake_armed = true;
 }
 
-static void wait_for(struct hs_reactor *r, uint32_t completions_n, int64_t timeout_ms)
+static void wait_events(struct hs_reactor *r, int64_t timeout_ms)
 {
     struct io_uring *ring = &r->uring->ring;
     int rc;
@@ -326,23 +323,13 @@ static void wait_for(struct hs_reactor *r, uint32_t completions_n, int64_t timeo
         struct io_uring_cqe *cqe;
         struct __kernel_timespec t = {.tv_sec = timeout_ms / 1000,
                                       .tv_nsec = timeout_ms % 1000 * 1000000};
-        rc = io_uring_submit_and_wait_timeout(ring, &cqe, completions_n, &t, NULL);
+        rc = io_uring_submit_and_wait_timeout(ring, &cqe, 1, &t, NULL);
     }
     if (rc < 0 && rc != -ETIME && rc != -EINTR && rc != -EBUSY && rc != -EAGAIN)
         count_add(r->counts, COUNT_submit_errors, 1);
     free_scratch(r->uring);
     if (io_uring_cq_has_overflow(ring))
         count_add(r->counts, COUNT_cq_overflow, 1);
-}
-
-static void wait_events(struct hs_reactor *r, int64_t timeout_ms)
-{
-    wait_for(r, 1, timeout_ms);
-}
-
-static void wait_pair(struct hs_reactor *r, int64_t timeout_ms)
-{
-    wait_for(r, 2 + r->uring->sends_n, timeout_ms);
 }
 
 const struct io io_by_uring = {
@@ -357,7 +344,6 @@ const struct io io_by_uring = {
     .end = end,
     .take = take,
     .wait = wait_events,
-    .wait_pair = wait_pair,
 };
 
 /* ---- whether there is one ---- */

@@ -17,7 +17,6 @@
 #include "secure.h"
 #include "share.h"
 #include "slab.h"
-#include "slack.h"
 
 #include "hearsay/net.h"
 
@@ -163,7 +162,6 @@ struct conn {
     bool over : 1;    /* had more than sendbuf_limit waiting at the last look */
     bool paced : 1;   /* it has been sent pub/sub: pace.c */
     bool wide : 1;    /* its receive window was widened: window.c */
-    bool rare : 1;    /* its last frame was a rare heartbeat: slack.h */
     bool behind : 1;
     bool stuck_send : 1; /* its send has not ended for long at the last look */
     uint32_t listed;     /* bit per link_kind */
@@ -174,7 +172,6 @@ struct conn {
     uint32_t held_off;                     /* bytes used of the first */
     uint32_t frame_len;                    /* of the last one */
     struct link link[LINKS_N];
-    int64_t frame_ms; /* when its last frame came, or it was opened */
     int64_t clock_ms; /* since when it is on its LINK_CLOCK list */
     int64_t moved_ms; /* when its send last moved */
     uint64_t acked;   /* what the peer had acknowledged then */
@@ -241,10 +238,8 @@ struct hs_reactor {
     int64_t forgot_ms;   /* when unused memory was given back */
     bool wake_owner;     /* at the end of this turn */
     bool room_again;     /* for who is parked, since this thread took the owner's turn */
-    bool left_unread;    /* a receive of this turn failed, and is to be begun again */
     uint32_t handed_n;   /* frames in this turn, for which it need not be woken if they are few */
     int64_t refused_due; /* a value of due_ms: its turn was not ours to take */
-    struct slack slack;
     enum phase phase;
     int64_t phase_ms;                 /* since when */
     int64_t accept_ms[LISTENERS_MAX]; /* not before */
@@ -388,9 +383,8 @@ bool recv_arm_due(struct hs_reactor *r);
  * again. buf may be BUF_NIL then. */
 void recv_done(struct hs_reactor *r, struct conn *c, int res, uint16_t buf, bool more);
 /* What to ask for. A peer's frames on a link are mostly of one length, so as many whole ones as a
- * buffer holds: they are read where they lie. Rare heartbeats come alone, and have all of it. Of a
- * frame that is larger than that, only what tells its length: the rest goes straight into the block
- * in which it is handed on. */
+ * buffer holds: they are read where they lie. Of a frame that is larger than that, only what tells
+ * its length: the rest goes straight into the block in which it is handed on. */
 struct recv_wanted recv_wanted(struct hs_reactor *r, struct conn *c);
 /* Works off what was received, as far as there is room and budget. */
 void recv_work(struct hs_reactor *r, struct conn *c);

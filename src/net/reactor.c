@@ -89,8 +89,6 @@ static void flush(struct hs_reactor *r)
 static void flush_all(struct hs_reactor *r)
 {
     flush(r);
-    if (r->io->send_all != NULL)
-        r->io->send_all(r);
     flush(r); /* most whose send has ended have no more: cheaper to see now than in another turn */
 }
 
@@ -263,14 +261,6 @@ static bool has_arrivals(struct hs_reactor *r)
     return hs_out_ring_size(&r->out) > 0 || hs_frame_ring_size(&r->frames) > 0;
 }
 
-/* Not while a frame is half here, with the owner's thread, or was left in its socket for want of a
- * buffer: that one may have waited once already. */
-static bool may_await_pair(const struct hs_reactor *r)
-{
-    return r->io->wait_pair != NULL && slack_allows_pair(&r->slack, r->now_ms) &&
-           r->partial.n == 0 && r->frames_out == 0 && !r->left_unread;
-}
-
 static void sleep_or_go_on(struct hs_reactor *r, bool may_receive)
 {
     bool work_left = may_receive || r->room_again ||
@@ -278,18 +268,11 @@ static void sleep_or_go_on(struct hs_reactor *r, bool may_receive)
     int64_t wait_ms = work_left ? 0 : idle_ms(r);
 
     atomic_store_explicit(&r->waits, r->parked.n > 0, memory_order_relaxed);
-    int64_t turn_ms = promise_turn(r, wait_ms);
-    if (turn_ms < wait_ms) /* it is for the owner */
-        wait_ms = turn_ms == 0 ? 0 : turn_ms + slack_ms(&r->slack, r->now_ms);
+    wait_ms = promise_turn(r, wait_ms);
     hs_doze_begin(&r->wake.doze);
     if (has_arrivals(r))
         wait_ms = 0;
-    if (wait_ms > 0 && may_await_pair(r)) {
-        count_add(r->counts, COUNT_pairs_awaited, 1);
-        r->io->wait_pair(r, wait_ms < PAIR_MS ? wait_ms : PAIR_MS);
-    } else {
-        r->io->wait(r, wait_ms);
-    }
+    r->io->wait(r, wait_ms);
     hs_doze_end(&r->wake.doze);
 }
 
@@ -303,7 +286,7 @@ static bool turn(struct hs_reactor *r)
 {
     look_at_clock(r);
     r->shakes_left = SHAKES_PER_TURN;
-    r->room_again = r->left_unread = false;
+    r->room_again = false;
     r->io->take(r);
     take_frames(r);
     push_pending(r);

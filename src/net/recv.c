@@ -57,7 +57,7 @@ struct recv_wanted recv_wanted(struct hs_reactor *r, struct conn *c)
     w.once = c->framer.want > 0 && next > 0 && next < size;
     if (w.once)
         w.len = next;
-    else if (c->framer.want == 0 && len > 0 && len < size && !c->rare)
+    else if (c->framer.want == 0 && len > 0 && len < size)
         w.len = size / len * len;
     return w;
 }
@@ -101,17 +101,6 @@ void recv_frame_done(struct hs_reactor *r, struct hs_frame *frame)
     bufs_unref(&r->bufs[0], frame->buf);
 }
 
-static void note_frame(struct hs_reactor *r, struct conn *c, const struct hs_view *frame)
-{
-    bool heartbeat = frame->type == HS_MSG_PING || frame->type == HS_MSG_PONG;
-
-    c->rare = heartbeat && r->now_ms - c->frame_ms >= RARE_MS;
-    c->frame_ms = r->now_ms;
-    slack_frame_came(&r->slack, r->now_ms);
-    if (!c->rare)
-        slack_hurry(&r->slack, r->now_ms);
-}
-
 static void hand_over(struct hs_reactor *r, struct conn *c, struct hs_frame *frame,
                       const uint8_t *bytes, uint32_t len)
 {
@@ -133,7 +122,6 @@ static void hand_over(struct hs_reactor *r, struct conn *c, struct hs_frame *fra
         list_remove(r, &r->silent, c);
     c->frame_len = len;
     window_fit(c, &in.view);
-    note_frame(r, c, &in.view);
     count_add(r->counts, COUNT_frames, 1);
     r->frames_out++;
     bool pushed = hs_in_ring_push(&r->in, &in);
@@ -330,7 +318,6 @@ static void failed(struct hs_reactor *r, struct conn *c, int err)
         conn_close(r, c, err);
         return;
     }
-    r->left_unread = true;
     if (c->run == RUN_NONE && c->held_n == 0)
         recv_work(r, c);
 }

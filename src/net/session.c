@@ -31,7 +31,6 @@ void client_touch(struct hs_reactor *r, struct conn *c)
     list_remove(r, &r->idle, c);
     c->clock_ms = r->now_ms;
     list_append(r, &r->idle, c);
-    slack_hurry(&r->slack, r->now_ms);
 }
 
 void client_end_if_over(struct hs_reactor *r, struct conn *c)
