@@ -157,8 +157,6 @@ struct hs_port {
     /* When its last turn began, monotonic. It turns a few times a second, with nothing to
      * do too: if this is old, it stands still, and its connections are not read. */
     const atomic_int_least64_t *turned_ms;
-    const atomic_int_least64_t *turns_ms; /* and when its next one begins at the latest */
-    atomic_int_least64_t *due_ms; /* owner writes: when it is to take a turn of the owner's */
     uint32_t lent_max; /* entries with a chunk that may be out: pushed, not back in `chunks` */
 };
 
@@ -316,9 +314,6 @@ int hs_net_listen_client(struct hs_net *n, const char *ip, uint16_t port);
 int hs_net_listen_client_tls(struct hs_net *n, const char *ip, uint16_t port);
 int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode);
 struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor);
-/* Before the reactors run: what they call to take a turn of the owner's on their thread,
- * which costs less than to wake it for a few frames. False: its own thread has to. */
-void hs_net_relieve(struct hs_net *n, bool (*owner_turn)(void *ctx, uint32_t reactor), void *ctx);
 /* One thread at a time. Reactors are woken, and see each value on their next turn or before. */
 void hs_net_tune(struct hs_net *n, const struct hs_net_tune *tune);
 /* Which reactor holds this connection. */

@@ -3,11 +3,10 @@
  * Takes what the reactors pushed, applies it to the core, turns the core's
  * actions into entries for the reactors, saves and log lines, and publishes
  * what readers may see. Never waits for a socket, a file or a client, and for a lock
- * only while another thread hands something over or takes a turn.
+ * only while another thread hands something over.
  *
  * Threads: hs_owner_run() on its own thread; hs_owner_stop() from any. The
- *          published view is read through the snapshot. While its thread
- *          sleeps, reactors may take its turns, one at a time.
+ *          published view is read through the snapshot.
  */
 #ifndef HEARSAY_OWNER_H
 #define HEARSAY_OWNER_H
@@ -133,9 +132,6 @@ void hs_owner_destroy(struct hs_owner *o);
  * stop, and it returns. */
 void hs_owner_run(struct hs_owner *o);
 void hs_owner_stop(struct hs_owner *o);
-/* For hs_net_relieve(): a turn of the owner's on a reactor's thread. False: its own thread is
- * awake, or should be. */
-bool hs_owner_turn(void *owner, uint32_t reactor);
 /* From any thread: has the owner carry out a command of this process's own, which has
  * no token: what comes of it shows in the view. Ranges and the like are not copied.
  * False: another one waits still. */

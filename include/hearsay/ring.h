@@ -139,12 +139,6 @@ static inline void hs_doze_end(struct hs_doze *d)
     atomic_store_explicit(&d->asleep, false, memory_order_relaxed);
 }
 
-/* Any thread: whether the consumer waits, or will, and nobody has woken it. */
-static inline bool hs_doze_lasts(const struct hs_doze *d)
-{
-    return atomic_load_explicit(&d->asleep, memory_order_relaxed);
-}
-
 /* Producer, once after a batch of pushes: true if this caller must wake it.
  * At most one producer is told so per sleep. */
 static inline bool hs_doze_must_wake(struct hs_doze *d)
@@ -183,8 +177,6 @@ struct hs_lock *hs_lock_create(void); /* NULL: no memory */
 void hs_lock_destroy(struct hs_lock *l);
 void hs_lock_take(struct hs_lock *l);
 void hs_lock_release(struct hs_lock *l);
-/* False: another thread has it. Does not wait. */
-bool hs_lock_try(struct hs_lock *l);
 
 /* Runs task(arg) on a thread of its own, which nobody waits for. 0, or a negative errno. */
 int hs_thread_begin(const char *name, void (*task)(void *arg), void *arg);

@@ -258,7 +258,6 @@ static int build_owner(struct daemon *d)
     d->owner = hs_owner_create(&conf);
     if (d->owner == NULL)
         return no_memory(d, "the table");
-    hs_net_relieve(d->net, hs_owner_turn, d->owner);
     return DAEMON_OK;
 }
 

@@ -94,7 +94,6 @@ static bool reactor_init(struct hs_net *n, uint32_t ix)
     r->net = n;
     r->ix = ix;
     r->wake.fd = -1;
-    r->due_ms = r->turns_ms = INT64_MAX;
     init_lists(r);
     return hs_wake_init(&r->wake) == 0 &&
            slab_init(&r->slab, n->conf.frame_bytes_max, n->conf.frame_max) == 0 && alloc_rings(r) &&
@@ -303,16 +302,8 @@ struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor)
         .waits = &r->waits,
         .flow = &r->flow,
         .turned_ms = &r->turned_ms,
-        .turns_ms = &r->turns_ms,
-        .due_ms = &r->due_ms,
         .lent_max = r->chunk_slots - 1,
     };
-}
-
-void hs_net_relieve(struct hs_net *n, bool (*owner_turn)(void *ctx, uint32_t reactor), void *ctx)
-{
-    n->owner_turn = owner_turn;
-    n->owner_ctx = ctx;
 }
 
 uint32_t hs_net_reactor_for(const struct hs_net *n, const char *ip)

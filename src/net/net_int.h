@@ -50,7 +50,6 @@ enum {
     STOP_CLOSE_MS = 1000,        /* and then for the kernel to let go */
     WAIT_MIN_MS = 250,           /* a turn at least this often, */
     WAIT_TIMEOUT_PART = 8,       /* or in this part of a node timeout: turned_ms of hs_port */
-    HANDED_MAX = 16,             /* frames of a turn; for more it pays to wake the owner */
     BLOCK_WAIT_MS = 100,         /* a large frame, for memory that the owner has */
     LOOK_AGAIN_MS = 5,           /* while somebody waits for the owner to make room */
     SLOW_FRAME_STALLS = 4,       /* stall timeouts an unfinished frame may take */
@@ -234,12 +233,9 @@ struct hs_reactor {
     };
     struct buf_group bufs[2]; /* bus, client */
     int64_t now_ms;
-    int64_t look_ms;     /* when send_look() is due */
-    int64_t forgot_ms;   /* when unused memory was given back */
-    bool wake_owner;     /* at the end of this turn */
-    bool room_again;     /* for who is parked, since this thread took the owner's turn */
-    uint32_t handed_n;   /* frames in this turn, for which it need not be woken if they are few */
-    int64_t refused_due; /* a value of due_ms: its turn was not ours to take */
+    int64_t look_ms;   /* when send_look() is due */
+    int64_t forgot_ms; /* when unused memory was given back */
+    bool wake_owner;   /* at the end of this turn */
     enum phase phase;
     int64_t phase_ms;                 /* since when */
     int64_t accept_ms[LISTENERS_MAX]; /* not before */
@@ -262,7 +258,7 @@ struct hs_reactor {
     atomic_bool has_subscribers;
     atomic_bool waits; /* as struct hs_port says */
     struct hs_pubsub_flow flow;
-    atomic_int_least64_t turned_ms, turns_ms, due_ms; /* also that */
+    atomic_int_least64_t turned_ms; /* also that */
 };
 
 /* struct hs_net_tune as reactors read it: each value for itself. */
@@ -283,8 +279,6 @@ struct hs_net {
     struct net_tune tune;
     struct hs_client_ops ops;
     struct hs_wake *owner_wake;
-    bool (*owner_turn)(void *ctx, uint32_t reactor); /* NULL: only its own thread takes any */
-    void *owner_ctx;
     struct listener listeners[LISTENERS_MAX];
     uint32_t listeners_n;
     _Atomic uint32_t clients_n; /* of all reactors */

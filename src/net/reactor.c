@@ -92,60 +92,11 @@ static void flush_all(struct hs_reactor *r)
     flush(r); /* most whose send has ended have no more: cheaper to see now than in another turn */
 }
 
-/* ---- the owner's turns ---- */
-
-/* Whether it is for nothing but a few frames, if for anything: the rest may take long, and the
- * owner's thread is awake for it, or is woken at the end of this turn. */
-static bool may_relieve(struct hs_reactor *r)
-{
-    return r->net->owner_turn != NULL && !r->wake_owner && r->handed_n <= HANDED_MAX &&
-           hs_in_ring_size(&r->in) == r->handed_n;
-}
-
-/* For a few frames while the owner sleeps, and for what is due then, this thread takes its
- * turn: to wake it, and be woken for the answer, costs more than the turn. */
-static void relieve_owner(struct hs_reactor *r)
-{
-    int64_t due_ms = atomic_load(&r->due_ms);
-    bool due = due_ms != r->refused_due && due_ms <= r->now_ms;
-
-    if (r->handed_n == 0 && !due)
-        return;
-    if (may_relieve(r) && r->net->owner_turn(r->net->owner_ctx, r->ix)) {
-        r->handed_n = 0;
-        take_frames(r);
-        take_out(r);
-        r->room_again = r->parked.n > 0;
-    } else if (due) {
-        /* It is the owner's own. Its thread may be about to sleep longer, since we said that we
-         * would turn: that is taken back before we look whether it sleeps. */
-        r->refused_due = due_ms;
-        r->wake_owner = true;
-        atomic_store(&r->turns_ms, INT64_MAX);
-    }
-}
-
 static void wake_owner(struct hs_reactor *r)
 {
-    if (r->wake_owner || r->handed_n > 0)
+    if (r->wake_owner)
         hs_wake_post(r->net->owner_wake);
     r->wake_owner = false;
-    r->handed_n = 0;
-}
-
-/* Says when the next turn begins, unless something comes before, and so no later than the
- * owner's is due. It says when that is before it looks whether we said so: one of the two
- * sees the other. */
-static int64_t promise_turn(struct hs_reactor *r, int64_t wait_ms)
-{
-    for (;;) {
-        int64_t due_ms = atomic_load(&r->due_ms), ms = wait_ms;
-        if (due_ms != r->refused_due && due_ms - r->now_ms < ms)
-            ms = due_ms > r->now_ms ? due_ms - r->now_ms : 0;
-        atomic_store(&r->turns_ms, r->now_ms + ms);
-        if (atomic_load(&r->due_ms) == due_ms)
-            return ms;
-    }
 }
 
 /* ---- the end ---- */
@@ -263,12 +214,11 @@ static bool has_arrivals(struct hs_reactor *r)
 
 static void sleep_or_go_on(struct hs_reactor *r, bool may_receive)
 {
-    bool work_left = may_receive || r->room_again ||
-                     r->ready.n + r->queued_clients.n + r->flush.n + r->deliveries_n > 0;
+    bool work_left =
+        may_receive || r->ready.n + r->queued_clients.n + r->flush.n + r->deliveries_n > 0;
     int64_t wait_ms = work_left ? 0 : idle_ms(r);
 
     atomic_store_explicit(&r->waits, r->parked.n > 0, memory_order_relaxed);
-    wait_ms = promise_turn(r, wait_ms);
     hs_doze_begin(&r->wake.doze);
     if (has_arrivals(r))
         wait_ms = 0;
@@ -286,7 +236,6 @@ static bool turn(struct hs_reactor *r)
 {
     look_at_clock(r);
     r->shakes_left = SHAKES_PER_TURN;
-    r->room_again = false;
     r->io->take(r);
     take_frames(r);
     push_pending(r);
@@ -302,9 +251,8 @@ static bool turn(struct hs_reactor *r)
         r->net->ops.turn(r->net->ops.ctx, r->ix);
     accept_arm_due(r);
     bool over = r->phase != RUNNING && stop_progress(r);
-    relieve_owner(r);
     deliver_some(r, DELIVER_NS);
-    bool may_receive = recv_arm_due(r); /* on links that the owner gave us just now, too */
+    bool may_receive = recv_arm_due(r);
     flush_all(r);
     count_set(r->counts, COUNT_frame_bytes_now, r->slab.used);
     wake_owner(r);

@@ -126,7 +126,7 @@ static void hand_over(struct hs_reactor *r, struct conn *c, struct hs_frame *fra
     r->frames_out++;
     bool pushed = hs_in_ring_push(&r->in, &in);
     HS_ASSERT(pushed); /* push_room() said so */
-    r->handed_n++;
+    r->wake_owner = true;
 }
 
 /* The length of a frame that lies whole in a received buffer and may stay there

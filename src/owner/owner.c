@@ -1,5 +1,5 @@
 /* owner.c - creation, and the thread: one turn after the other (turn.c), and sleep when a
- * turn has left nothing to do (rest.c).
+ * turn has left nothing to do (idle.c).
  */
 #include "owner_int.h"
 
@@ -78,15 +78,13 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->shutdown = conf->shutdown;
     o->shutdown_ctx = conf->shutdown_ctx;
     hs_conf_copy(&o->conf, &conf->conf);
-    o->guest = HS_NIL;
     o->answers_end = &o->answers;
     o->publishes_end = &o->publishes;
     owner_look_at_clocks(o);
     o->started_ms = o->now.wall.ms;
-    o->state = hs_lock_create();
     owner_boards_init(&o->boards, hs_core_board_max(&conf->core));
-    if (o->state == NULL || !owner_chunks_init(&o->chunks, hs_core_bytes_max(&conf->core)) ||
-        !create_tables(o, conf) || !create_core(o, conf)) {
+    if (!owner_chunks_init(&o->chunks, hs_core_bytes_max(&conf->core)) || !create_tables(o, conf) ||
+        !create_core(o, conf)) {
         hs_owner_destroy(o);
         return NULL;
     }
@@ -118,19 +116,16 @@ void hs_owner_destroy(struct hs_owner *o)
     hs_free(o->undialed);
     hs_free(o->acts.v);
     hs_free(o->core);
-    hs_lock_destroy(o->state);
     hs_free(o);
 }
 
 void hs_owner_run(struct hs_owner *o)
 {
-    hs_lock_take(o->state);
     while (!atomic_load(&o->stop)) {
         owner_turn(o);
-        owner_rest(o);
+        owner_idle(o);
     }
     owner_wind_down(o);
-    hs_lock_release(o->state);
 }
 
 int64_t hs_owner_ticked_ms(const struct hs_owner *o)

@@ -135,9 +135,6 @@ struct owner_meet {
 };
 
 struct hs_owner {
-    struct hs_lock *state;  /* all below but what other threads may use: see rest.c */
-    uint32_t guest;         /* the reactor that takes this turn, or HS_NIL */
-    int64_t rests_until_ms; /* the owner's thread, unless it is woken */
     struct hs_core *core;
     struct hs_net *net;
     struct hs_tls *tls;
@@ -221,9 +218,9 @@ void owner_give_back_frame(struct owner_port *p, struct hs_frame *frame);
 /* Moves what waits for room, and rings every reactor that was given something. */
 void owner_post_wakes(struct hs_owner *o);
 
-/* rest.c */
+/* idle.c */
 /* Until something is due or there. Others may take turns meanwhile. */
-void owner_rest(struct hs_owner *o);
+void owner_idle(struct hs_owner *o);
 
 /* boards.c: freezes the core's board anew if that is due and a place for it is free. */
 void owner_board_renew(struct hs_owner *o);
@@ -286,8 +283,6 @@ void owner_save_last(struct hs_owner *o);
 void owner_publish_if_due(struct hs_owner *o);
 /* When one of the two wants to be called next. */
 int64_t owner_publish_next_ns(const struct hs_owner *o);
-/* Whether a reactor may make the copies. */
-bool owner_copies_are_short(const struct hs_owner *o);
 
 /* views.c */
 /* One with the topology of now, which nobody reads; NULL: no memory, counted. */

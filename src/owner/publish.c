@@ -16,7 +16,7 @@ enum {
     PACE = 20,
     SLACK_MS = 500, /* a short refresh is that much sooner or later, to share a turn with a tick */
     RETRY_MS = 100, /* after an allocation failed */
-    SHORT_NS = 200000, /* a copy that a reactor may make: of some hundred nodes */
+    SHORT_NS = 200000, /* a short refresh: a few hundred nodes */
 };
 
 static struct hs_topo *freeze(struct hs_owner *o)
@@ -108,7 +108,7 @@ static bool is_stale(const struct hs_owner *o)
 
 static int64_t slack_ns(const struct hs_owner *o)
 {
-    return (owner_copies_are_short(o) ? SLACK_MS : 0) * OWNER_NS_PER_MS;
+    return (o->publish_cost_ns < SHORT_NS ? SLACK_MS : 0) * OWNER_NS_PER_MS;
 }
 
 static int64_t publish_due_ns(const struct hs_owner *o)
@@ -162,9 +162,4 @@ int64_t owner_publish_next_ns(const struct hs_owner *o)
 {
     int64_t publish = publish_due_ns(o), save = save_due_ns(o);
     return publish < save ? publish : save;
-}
-
-bool owner_copies_are_short(const struct hs_owner *o)
-{
-    return o->publish_cost_ns < SHORT_NS; /* one for the disk costs as much, but is rare */
 }

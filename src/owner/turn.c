@@ -1,4 +1,4 @@
-/* turn.c - one turn of the owner's loop, whoever takes it.
+/* turn.c - one turn of the owner's loop.
  *
  * A turn is one batch: clocks are sampled once, every reactor's ring is drained up to a
  * bound, each event goes through the core and its actions are dispatched at once. Then what
@@ -177,19 +177,6 @@ void owner_post_wakes(struct hs_owner *o)
     }
 }
 
-/* A copy for readers or the disk is milliseconds of work in a large cluster, for which no
- * reactor's connections are to wait. What is answered has to be in one. */
-static void copy(struct hs_owner *o)
-{
-    if (o->guest == HS_NIL || owner_copies_are_short(o)) {
-        owner_save_if_due(o);
-        owner_publish_if_due(o);
-    } else if (o->answers_show) {
-        return;
-    }
-    owner_answers_flush(o);
-}
-
 static void forget_unused(struct hs_owner *o)
 {
     if (o->now.mono.ms - o->forgot_ms < OWNER_FORGET_MS)
@@ -210,14 +197,15 @@ void owner_turn(struct hs_owner *o)
     owner_publishes_resume(o);
     owner_board_renew(o);
     for (uint32_t r = 0; r < o->ports_n; r++)
-        if (o->guest == HS_NIL || o->guest == r) /* others may ask for what takes long */
-            drain(o, &o->ports[r]);
+        drain(o, &o->ports[r]);
     take_saved(o);
     if (owner_order_waits(o) && owner_may_step(o))
         owner_order_take(o);
     owner_rewrites_take(o);
     tick(o);
-    copy(o);
+    owner_save_if_due(o);
+    owner_publish_if_due(o);
+    owner_answers_flush(o);
     owner_post_wakes(o);
     forget_unused(o);
     owner_measure(o);

@@ -189,7 +189,7 @@ static struct hs_chunk_ring chunk_ring;
 static struct hs_wake reactor_wake, owner_wake;
 static atomic_bool reactor_waits, has_subscribers;
 static struct hs_pubsub_flow flow;
-static atomic_int_least64_t reactor_turned_ms, reactor_turns_ms = INT64_MAX, reactor_due_ms;
+static atomic_int_least64_t reactor_turned_ms;
 static struct hs_net_tune net_tune;
 
 void hs_net_tune(struct hs_net *n, const struct hs_net_tune *tune)
@@ -210,8 +210,6 @@ struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor)
         .waits = &reactor_waits,
         .flow = &flow,
         .turned_ms = &reactor_turned_ms,
-        .turns_ms = &reactor_turns_ms,
-        .due_ms = &reactor_due_ms,
         .lent_max = BACK_SLOTS - 1,
     };
 }

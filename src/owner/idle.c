@@ -1,0 +1,55 @@
+/* idle.c - when the owner thread sleeps, and for how long. */
+#include "owner_int.h"
+
+enum { LONG_MS = 1000 }; /* unused memory is released before a sleep of this length */
+
+static bool has_work(struct hs_owner *o)
+{
+    if (atomic_load(&o->stop) || owner_rewrites_ready(o) || owner_publishes_ready(o) ||
+        (!o->starved && (owner_order_waits(o) || hs_store_saved(o->store) != o->saved_seq)))
+        return true;
+    for (uint32_t r = 0; r < o->ports_n; r++) {
+        struct owner_port *p = &o->ports[r];
+        if (hs_chunk_ring_size(p->ends.chunks) > 0)
+            return true;
+        if (!o->starved && !owner_port_is_blocked(p) && hs_in_ring_size(p->ends.in) > 0)
+            return true;
+    }
+    return false;
+}
+
+/* Nobody announces room in `out`, and a starved owner is to look often. */
+static bool waits_for_room(const struct hs_owner *o)
+{
+    bool waits = o->starved || o->publishes != NULL;
+    for (uint32_t r = 0; r < o->ports_n; r++)
+        waits = waits || owner_port_is_blocked(&o->ports[r]);
+    return waits;
+}
+
+static int64_t sooner(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* The time until the next tick or snapshot, rounded up to whole milliseconds. */
+static int64_t idle_ms(const struct hs_owner *o)
+{
+    if (waits_for_room(o))
+        return OWNER_STARVED_MS;
+    int64_t copy_ms = (owner_publish_next_ns(o) + OWNER_NS_PER_MS - 1) / OWNER_NS_PER_MS;
+    int64_t due_ms = sooner(hs_core_next_tick(o->core).ms, copy_ms);
+    return sooner(due_ms - hs_clock().mono.ms, OWNER_REST_MS);
+}
+
+void owner_idle(struct hs_owner *o)
+{
+    hs_doze_begin(&o->wake->doze);
+    int64_t ms = idle_ms(o);
+    if (ms > 0 && !has_work(o)) {
+        if (ms >= LONG_MS)
+            hs_forget_freed();
+        hs_wake_wait(o->wake, (int)ms);
+    }
+    hs_doze_end(&o->wake->doze);
+}

@@ -1,0 +1,59 @@
+/* What the owner thread does after it has slept. */
+#include "owner_world.h"
+
+static uint64_t views(void)
+{
+    const struct hs_published *p = hs_snapshot_begin(snapshot, 0);
+    uint64_t n = p->version;
+    hs_snapshot_end(snapshot, 0);
+    return n;
+}
+
+START_TEST(an_idle_owner_wakes_up_to_refresh_the_snapshot)
+{
+    begin(NULL);
+    WAIT_UNTIL(atomic_load(&owner_wake.doze.asleep));
+    uint64_t before = views();
+    WAIT_UNTIL(views() > before);
+    end();
+}
+END_TEST
+
+static atomic_int_least64_t deaf_ms = -1; /* at the last tick */
+
+static void note_tick(const struct hs_event *ev, struct hs_actions *out)
+{
+    (void)out;
+    if (ev->type == HS_EV_TICK)
+        atomic_store(&deaf_ms, ev->deaf_ms);
+}
+
+/* It slept as long as it might until now. */
+START_TEST(a_reactor_has_not_stood_still_by_a_timeout_it_was_not_told_of)
+{
+    enum { SLEPT_MS = 1000000 };
+    static struct hs_conf conf;
+    struct hs_request req = {.kind = HS_REQ_CONF, .conn = {1, 1}, .conf = &conf};
+    struct hs_in in = {.kind = HS_IN_REQUEST, .conn = {1, 1}, .ptr = &req};
+
+    hs_conf_defaults(&conf);
+    atomic_store(&reactor_turned_ms, hs_clock().mono.ms - SLEPT_MS);
+    ck_assert(hs_in_ring_push(&in_ring, &in));
+    atomic_store(&next_tick_ms, 0);
+    begin(note_tick);
+    WAIT_UNTIL(atomic_load(&deaf_ms) >= 0);
+    ck_assert_int_lt(atomic_load(&deaf_ms), SLEPT_MS);
+    end();
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("owner idle");
+    TCase *t = tcase_create("idle");
+    tcase_add_checked_fixture(t, setup, teardown);
+    tcase_add_test(t, an_idle_owner_wakes_up_to_refresh_the_snapshot);
+    tcase_add_test(t, a_reactor_has_not_stood_still_by_a_timeout_it_was_not_told_of);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
