@@ -22,6 +22,13 @@ struct hs_topo_accuser {
     uint16_t for_s; /* UINT16_MAX: longer than can be told */
 };
 
+/* Which links to a node are expected. */
+enum hs_topo_mesh {
+    HS_TOPO_FULL_MESH, /* one in each direction */
+    HS_TOPO_NEIGHBOUR, /* sparse mesh: a standing link, in either direction */
+    HS_TOPO_INDIRECT,  /* sparse mesh: none, or only for the length of an exchange */
+};
+
 struct hs_topo_node {
     /* What moves without a change of the version comes first: hs_core_topology_again(). */
     int64_t ping_sent_ms;     /* Unix ms of the pending ping, 0 for none */
@@ -32,7 +39,10 @@ struct hs_topo_node {
     struct hs_topo_link {
         uint32_t ix, gen; /* of a struct hs_conn_id */
     } link_from;          /* its connection, while it is up */
+    int64_t link_to_ms;   /* Unix ms the outbound link came up, 0 if down */
+    struct hs_topo_link link_to;
     int64_t repl_offset;
+    uint8_t mesh; /* enum hs_topo_mesh */
     bool has_rtt;
     uint32_t rtt_ms, rtt_min_ms, rtt_smooth_8; /* of its pongs; smooth in eighths of a ms */
     uint32_t reports_n;                        /* valid failure reports about it */
@@ -53,9 +63,7 @@ struct hs_topo_node {
     bool is_foreign;
     uint16_t slots_n;      /* entries of owner[] that name it */
     uint64_t config_epoch; /* a replica's own; show hs_topo_epoch() */
-    int64_t link_to_ms;    /* Unix ms the outbound link came up, 0 if down */
-    struct hs_topo_link link_to;
-    const char *hostname; /* never NULL, "" if none */
+    const char *hostname;  /* never NULL, "" if none */
     const char *nodename;
     const char *client_ipv4; /* Valkey's announced client addresses */
     const char *client_ipv6;
@@ -126,6 +134,10 @@ uint64_t hs_topo_hash(const struct hs_topo *t);
 
 /* Copies text into the string area; "" costs nothing. NULL if it is full. */
 const char *hs_topo_string(struct hs_topo *t, const char *text);
+
+/* The link state in CLUSTER NODES and nodes.conf. A healthy member of a sparse mesh is connected
+ * even without a direct link. */
+bool hs_topo_is_connected(const struct hs_topo_node *n);
 
 /* Whether a node is heard in one direction only, as of now_ms (Unix): TO if we
  * do not reach it though it reaches us, FROM if it does not reach us. */

@@ -63,7 +63,7 @@ void admin_nodes_line(struct text *out, const struct hs_topo *t, uint32_t node,
         admin_text_put(out, " -", 2);
     admin_text_printf(out, " %" PRId64 " %" PRId64 " %" PRIu64 " %s", n->ping_sent_ms,
                       n->pong_received_ms, hs_topo_epoch(t, node),
-                      myself || n->link_to_ms != 0 ? "connected" : "disconnected");
+                      hs_topo_is_connected(n) ? "connected" : "disconnected");
     for (int32_t i = r->head[node]; i >= 0; i = r->v[i].next)
         if (r->v[i].first == r->v[i].last)
             admin_text_printf(out, " %u", r->v[i].first);

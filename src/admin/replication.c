@@ -15,7 +15,7 @@ static uint16_t port_of(const struct hs_topo_node *n, bool tls)
 
 static bool is_attached(const struct hs_topo_node *n)
 {
-    return n->master == 0 && (n->flags & HS_NODE_FAIL) == 0 && n->link_to_ms != 0;
+    return n->master == 0 && (n->flags & HS_NODE_FAIL) == 0 && hs_topo_is_connected(n);
 }
 
 static uint32_t attached_n(const struct hs_topo *t)
@@ -34,7 +34,7 @@ static const struct hs_topo_node *our_master(const struct hs_topo *t)
 
 static bool is_up(const struct hs_topo_node *master)
 {
-    return master != NULL && master->link_to_ms != 0;
+    return master != NULL && hs_topo_is_connected(master);
 }
 
 /* Seconds since a node answered, -1 if it never did. */

@@ -42,7 +42,7 @@ static bool is_unreachable(const struct report *r, const struct hs_topo_node *n)
     if (t->is_monitored)
         return n->link_to_ms == 0 || n->is_foreign;
     return n->ping_sent_ms != 0 &&
-           (n->link_to_ms == 0 ||
+           (!hs_topo_is_connected(n) ||
             t->taken_ms - n->ping_sent_ms > (int64_t)r->view->conf.node_timeout_ms / 2);
 }
 

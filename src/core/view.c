@@ -160,6 +160,8 @@ static void show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_nod
     n->heard_from_ms = wall_of(c, cold->data_received[false]);
     n->link_from_ms = cold->has_inbound ? wall_of(c, cold->inbound_at) : 0;
     n->link_from = (struct hs_topo_link){cold->inbound.ix, cold->inbound.gen};
+    n->link_to_ms = cold->link_state == LINK_UP ? wall_of(c, cold->link_up_at) : 0;
+    n->link_to = (struct hs_topo_link){cold->outbound.ix, cold->outbound.gen};
     n->repl_offset = cold->repl_offset;
     n->has_rtt = cold->has_rtt;
     n->rtt_ms = cold->rtt_ms;
@@ -191,8 +193,6 @@ static void show_node(const struct hs_core *c, uint32_t ix, const uint16_t *plac
         .master = cold->master == NIL16 ? HS_TOPO_NONE : place[cold->master],
         .slots_n = cold->slots_n,
         .config_epoch = cold->config_epoch,
-        .link_to_ms = cold->link_state == LINK_UP ? wall_of(c, cold->link_up_at) : 0,
-        .link_to = {cold->outbound.ix, cold->outbound.gen},
         .pfail_ms = wall_of(c, past->pfail_at),
         .fail_ms = wall_of(c, past->fail_at),
         .split_with = split == 0 ? 0 : (uint16_t)(place[split - 1] + 1),

@@ -152,11 +152,10 @@ static void node_line(struct writer *w, uint32_t ix)
     address(w, node);
     add(w, " ");
     flags(w, node->flags);
-    bool connected = node->link_to_ms != 0 || (node->flags & HS_NODE_MYSELF) != 0;
     bool replica = node->master < t->nodes_n;
     add(w, " %.40s %" PRId64 " %" PRId64 " %" PRIu64 " %s",
         replica ? t->nodes[node->master].id.hex : "-", node->ping_sent_ms, node->pong_received_ms,
-        hs_topo_epoch(t, ix), connected ? "connected" : "disconnected");
+        hs_topo_epoch(t, ix), hs_topo_is_connected(node) ? "connected" : "disconnected");
     for (uint16_t r = w->runs->head[ix]; r != HS_TOPO_NONE; r = w->runs->next[r])
         if (w->runs->first[r] == w->runs->last[r])
             add(w, " %u", w->runs->first[r]);

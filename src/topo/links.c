@@ -1,4 +1,4 @@
-/* links.c - what a node's link tells, heard from one side only. */
+/* links.c - what the links to a node tell: whether it is connected, or heard one way only. */
 #include "hearsay/topo.h"
 
 enum { RECENT_MS_MIN = 2000 }; /* a peer sends about once a second, whatever the timeout */
@@ -6,6 +6,16 @@ enum { RECENT_MS_MIN = 2000 }; /* a peer sends about once a second, whatever the
 int64_t hs_topo_recent_ms(int64_t timeout_ms)
 {
     return timeout_ms > RECENT_MS_MIN ? timeout_ms : RECENT_MS_MIN;
+}
+
+bool hs_topo_is_connected(const struct hs_topo_node *n)
+{
+    if (n->link_to_ms != 0 || (n->flags & HS_NODE_MYSELF) != 0)
+        return true;
+    if (n->mesh == HS_TOPO_FULL_MESH ||
+        (n->flags & (HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_NOADDR)) != 0)
+        return false;
+    return n->mesh == HS_TOPO_INDIRECT || n->link_from_ms != 0 || n->ping_sent_ms == 0;
 }
 
 static bool is_since(int64_t at_ms, int64_t now_ms, int64_t ms)
@@ -23,9 +33,9 @@ enum hs_one_way hs_topo_one_way(const struct hs_topo_node *n, int64_t now_ms, in
     if (is_since(n->heard_from_ms, now_ms, recent_ms) && !is_reached && unanswered)
         return HS_ONE_WAY_TO;
     /* Silence alone says nothing: gossip spares pings, and pairs of a sound cluster
-     * have none for minutes. But everybody keeps a connection to everybody: who has
-     * none for so long, though we have one to it, cannot get through. */
-    if (is_reached && n->link_from_ms == 0 && n->link_to_ms != 0 &&
+     * have none for minutes. But in a full mesh everybody keeps a connection to everybody:
+     * who has none for so long, though we have one to it, cannot get through. */
+    if (n->mesh == HS_TOPO_FULL_MESH && is_reached && n->link_from_ms == 0 && n->link_to_ms != 0 &&
         !is_since(n->link_to_ms, now_ms, 2 * recent_ms) &&
         !is_since(n->heard_from_ms, now_ms, 2 * recent_ms))
         return HS_ONE_WAY_FROM;

@@ -207,6 +207,8 @@ static void links(struct hs_watch *w, const struct look *k, const struct hs_topo
 {
     if (k->new->is_monitored) /* this node has no links to a monitored server */
         return;
+    if (n->mesh == HS_TOPO_INDIRECT) /* its links open and close as a matter of routine */
+        return;
     link_end(w, k, n, o->link_to_ms, n->link_to_ms, "to");
     link_end(w, k, n, o->link_from_ms, n->link_from_ms, "from");
     if (o->link_from_ms != 0 && n->link_from_ms == 0 && (n->flags & WATCH_DOWN) == 0)
@@ -224,7 +226,7 @@ static void compare(struct hs_watch *w, const struct look *k, const struct hs_to
     epoch(w, o, n);
 }
 
-/* Nodes have the same places in both, and only who connects to us may be another. */
+/* Nodes have the same places in both, and only their links may differ. */
 void watch_moving(struct hs_watch *w, const struct look *k)
 {
     HS_ASSERT(k->old->nodes_n == k->new->nodes_n);

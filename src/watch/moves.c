@@ -137,8 +137,9 @@ static int64_t last_sign_ms(const struct hs_watch *w, const struct look *k,
 
 static bool is_running(const struct look *k, const struct hs_topo_node *n)
 {
-    int64_t link_ms = k->new->is_monitored ? n->link_to_ms : n->link_from_ms;
-    return (n->flags & HS_NODE_MYSELF) != 0 || ((n->flags & WATCH_DOWN) == 0 && link_ms != 0);
+    bool is_linked = k->new->is_monitored || n->mesh != HS_TOPO_FULL_MESH ? hs_topo_is_connected(n)
+                                                                          : n->link_from_ms != 0;
+    return (n->flags & HS_NODE_MYSELF) != 0 || ((n->flags & WATCH_DOWN) == 0 && is_linked);
 }
 
 /* For how long the slots had no working master; -1 if unknown. A guard's evidence comes first: it
