@@ -38,6 +38,8 @@ find_library(CK_LIB ck REQUIRED)
 find_library(SSL_LIB ssl REQUIRED)
 find_library(CRYPTO_LIB crypto REQUIRED)
 find_library(MICROHTTPD_LIB microhttpd REQUIRED)
+find_library(NFTNL_LIB nftnl REQUIRED)
+find_library(MNL_LIB mnl REQUIRED)
 # Linking mimalloc replaces malloc in the whole process; sanitizers bring their own.
 if(HS_SANITIZE)
   set(MIMALLOC_LIB "")
@@ -52,6 +54,9 @@ endif()
 function(hs_room name)
   cmake_parse_arguments(R "" "" "USES;LIBS" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS src/${name}/*.c)
+  if(NOT sources) # the module is declared before its first file
+    set(sources src/base/utf8.c)
+  endif()
   add_library(hs_${name} STATIC ${sources})
   target_include_directories(hs_${name} PUBLIC include PRIVATE src/${name})
   foreach(used ${R_USES})
@@ -66,9 +71,12 @@ hs_room(resp)
 hs_room(topo USES base wire)
 hs_room(core USES base wire topo)
 hs_room(sim USES base wire topo core)
-hs_room(guard USES base wire topo)
+hs_room(lease USES base wire topo)
+hs_room(guard USES base wire topo lease)
 hs_room(page USES base wire topo)
 hs_room(ring USES base LIBS ${CK_LIB})
+hs_room(save USES base ring)
+hs_room(channel USES base wire resp lease LIBS ${CRYPTO_LIB})
 hs_room(conf USES base wire resp LIBS ${CRYPTO_LIB})
 hs_room(store USES base wire topo ring resp)
 hs_room(tls USES base ring conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
@@ -76,13 +84,15 @@ hs_room(net USES base wire ring tls LIBS ${URING_LIB})
 hs_room(owner USES base wire topo core ring conf store tls net)
 hs_room(watch USES base wire topo core ring conf tls owner)
 hs_room(client USES base resp LIBS ${SSL_LIB} ${CRYPTO_LIB})
-hs_room(monitor USES base wire topo core resp ring conf store tls net owner watch)
-hs_room(probe USES base wire topo core resp guard ring conf store tls net owner watch monitor
-        LIBS ${CRYPTO_LIB})
-hs_room(admin USES base wire topo core resp guard ring conf tls net owner watch monitor probe
-        LIBS ${CRYPTO_LIB})
-hs_room(metrics USES base wire topo core ring conf tls net owner watch monitor probe admin page
-        LIBS ${MICROHTTPD_LIB})
+hs_room(monitor USES base wire topo core resp ring save conf store tls net owner watch)
+hs_room(agent USES base wire topo core resp lease ring save channel conf store tls net owner watch
+        client monitor LIBS ${NFTNL_LIB} ${MNL_LIB})
+hs_room(probe USES base wire topo core resp lease guard ring save channel conf store tls net owner
+        watch monitor agent LIBS ${CRYPTO_LIB})
+hs_room(admin USES base wire topo core resp lease guard ring channel conf tls net owner watch
+        monitor agent probe LIBS ${CRYPTO_LIB})
+hs_room(metrics USES base wire topo core lease ring conf tls net owner watch monitor agent probe
+        admin page LIBS ${MICROHTTPD_LIB})
 
 # The page's sources become part of the program: a change in one of them compiles this again.
 file(GLOB page_files CONFIGURE_DEPENDS src/page/web/*)

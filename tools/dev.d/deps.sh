@@ -3,7 +3,7 @@
 
 COMPILER=(gcc)
 LIBRARIES=(libc6-dev liburing-dev libmimalloc-dev libck-dev libssl-dev check libsubunit-dev
-    libmicrohttpd-dev)
+    libmicrohttpd-dev libnftnl-dev libmnl-dev)
 if [ "${DEB_HOST_ARCH:-amd64}" = arm64 ]; then # `on arm64`
     COMPILER=(gcc-aarch64-linux-gnu qemu-user)
     LIBRARIES=("${LIBRARIES[@]/%/:arm64}")
@@ -13,7 +13,7 @@ TRY_PACKAGES=(python3-redis redis-server redis-tools)
 TEST_PACKAGES=("${TRY_PACKAGES[@]}" openssl iproute2 procps mandoc python3-seccomp nftables
     chromium)
 DEV_PACKAGES=(clang clang-format clang-tidy llvm libclang-rt-14-dev shellcheck codespell
-    util-linux flake8 mypy)
+    util-linux flake8 mypy spin)
 
 OBSERVE_PACKAGES=(prometheus) # promtool is in it
 

@@ -20,9 +20,11 @@ SYSTEM_ONLY_IN = [
     (r"ck_", {"ring"}),
     (r"mimalloc", {"base"}),
     (r"microhttpd\.h$", {"metrics"}),
+    (r"libnftnl/|libmnl/", {"agent"}),
     (r"pthread\.h$|threads\.h$", {"base", "ring", "store", "daemon"}),
     (r"sys/socket\.h$|netinet/tcp\.h$|netdb\.h$|sys/un\.h$", {"net", "daemon", "base", "metrics", "probe",
-                                                               "monitor", "client"}),
+                                                               "monitor", "client", "channel",
+                                                               "agent"}),
     (r"sys/time\.h$|time\.h$", {"base", "store", "owner", "daemon"}),
 ]
 
