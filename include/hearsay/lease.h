@@ -1,0 +1,270 @@
+/* lease.h - the lease that keeps a master's client port open, as pure state machines.
+ *
+ * The holder runs in the agent on the master's host. Grantors run in the guards, and in the agents
+ * on the replicas' hosts, which are called witnesses. A majority of the guards grants the lease,
+ * and so do all witnesses together. A revoker, in a guard, needs a majority of the guards and one
+ * witness. See docs/internals/lease.md.
+ *
+ * Pure: no clock, no entropy, no allocation, no I/O.
+ * Threads: the caller serializes all calls on one object.
+ * Errors:  messages may be lost, delayed, duplicated or reordered. The caller authenticates them,
+ *          and checks that counts and enums are in range.
+ */
+#ifndef HEARSAY_LEASE_H
+#define HEARSAY_LEASE_H
+
+#include "hearsay/base.h"
+#include "hearsay/wire.h"
+
+enum {
+    HS_LEASE_GUARDS_MAX = 17,
+    HS_LEASE_WITNESSES_MAX = 4, /* the agents of further replicas are not asked */
+    HS_LEASE_GRANTORS_MAX = HS_LEASE_GUARDS_MAX + HS_LEASE_WITNESSES_MAX,
+    HS_LEASE_ACTIONS_MAX = HS_LEASE_GRANTORS_MAX + 8,
+    HS_LEASE_TICKETS_MAX = 8, /* unexpired tickets of one holder */
+    HS_LEASE_MS_MAX = 10000,
+};
+
+/* ---- messages ---- */
+
+/* Who grants a lease, and for how long. A holder changes them only by disarming and arming. */
+struct hs_lease_terms {
+    uint32_t lease_ms;
+    uint32_t reopen_ms; /* the kernel opens the port this long after the last grant */
+    uint32_t guards_n, witnesses_n;
+    struct hs_node_id grantors[HS_LEASE_GRANTORS_MAX]; /* the guards, then the witnesses */
+};
+
+enum hs_lease_verb {
+    HS_LEASE_REPORT,  /* agent to every guard: the state of one local server */
+    HS_LEASE_OFFER,   /* holder to grantor: would you grant this lease? */
+    HS_LEASE_RENEW,   /* holder to grantor: the fence is in force; grant the lease */
+    HS_LEASE_DISARM,  /* holder to grantor: never rely on this term again */
+    HS_LEASE_REVOKE,  /* guard to grantor: promise to grant nothing more in this term */
+    HS_LEASE_RELEASE, /* guard to grantor: that promise is no longer needed */
+    HS_LEASE_VERBS,
+};
+
+enum hs_lease_role { HS_LEASE_ROLE_UNKNOWN, HS_LEASE_MASTER, HS_LEASE_REPLICA, HS_LEASE_ROLES };
+
+enum hs_lease_process {
+    HS_LEASE_RUNNING, /* or unknown */
+    HS_LEASE_EXITING, /* it runs no more commands, but its sockets still deliver to replicas */
+    HS_LEASE_EXITED,  /* and the replicas' hosts have acknowledged all that it had sent */
+    HS_LEASE_PROCESSES,
+};
+
+enum hs_lease_fence {
+    HS_LEASE_FENCE_NO,     /* agent-fence no */
+    HS_LEASE_FENCE_BROKEN, /* the rules are missing, or the agent cannot keep its state */
+    HS_LEASE_FENCE_READY,  /* the rules were verified */
+    HS_LEASE_FENCES,
+};
+
+/* What an agent knows about a local server. */
+struct hs_lease_server {
+    enum hs_lease_role role; /* the last role that the server itself reported */
+    enum hs_lease_process process;
+    uint64_t run; /* hs_lease_run() of the process that `process` is about; 0: unknown */
+    enum hs_lease_fence fence;
+    bool has_unix_socket; /* whose clients the fence does not stop */
+};
+
+/* Fields that a verb does not use are zero, so a codec may carry all of them for every verb. */
+struct hs_lease_request {
+    enum hs_lease_verb verb;
+    bool is_for_witness; /* for the receiver's agent; otherwise for its guard */
+    struct hs_node_id from, server;
+    uint64_t term;                /* REPORT: all lower terms have ended */
+    uint64_t number;              /* the holder's ticket, or the revoker's attempt */
+    uint64_t stamp;               /* RENEW: from the last reply; REVOKE, RELEASE: the guard's run */
+    uint32_t fenced_ms;           /* RENEW: the fence stays in force at least this long */
+    struct hs_lease_terms terms;  /* OFFER, RENEW, DISARM */
+    struct hs_lease_server state; /* REPORT */
+    bool is_leaving;              /* REPORT: the agent is stopping */
+};
+
+enum hs_lease_word {
+    HS_LEASE_YES,
+    HS_LEASE_NO,
+    HS_LEASE_WAIT,    /* ask again: too early, not saved yet, or the stamp is too old */
+    HS_LEASE_REVOKED, /* the grantor has promised to grant nothing in this term */
+    HS_LEASE_WORDS,
+};
+
+/* A reply names its request, so the caller need not match them. */
+struct hs_lease_reply {
+    enum hs_lease_verb verb;
+    bool is_from_witness;
+    struct hs_node_id from, server;
+    uint64_t term; /* of the request; NO to OFFER: the grantor's higher term */
+    uint64_t number;
+    enum hs_lease_word word;
+    uint64_t stamp;              /* the grantor's clock */
+    bool is_leaving;             /* the grantor is stopping */
+    struct hs_lease_terms terms; /* YES to REPORT: arm with these; lease_ms is 0 */
+};
+
+/* The hash by which agents and guards name a run_id. */
+uint64_t hs_lease_run(const char *run_id, size_t n);
+
+/* ---- the holder: one for each local server, in any role and with or without a fence ----
+ *
+ * The kernel must implement this rule for the server's client ports. While the fence is in force
+ * (EXTEND, until its timeout or LIFT), clients pass only if the ticket named by the last OPEN has
+ * not expired. A ticket's timeout starts at TICKET, never at OPEN, so a late OPEN opens nothing. */
+
+enum hs_lease_state {
+    HS_LEASE_IDLE,      /* no fence */
+    HS_LEASE_OFFERING,  /* no fence yet; the grantors are asked */
+    HS_LEASE_HELD,      /* fence in force, port open */
+    HS_LEASE_LAPSED,    /* fence in force, port closed */
+    HS_LEASE_DISARMING, /* fence in force until the grantors agree */
+    HS_LEASE_STATES,
+};
+
+struct hs_lease_holder_conf {
+    struct hs_node_id self;
+    uint32_t lease_ms;
+    uint64_t first_term; /* Unix ms, so that terms grow across restarts */
+};
+
+/* What the agent's next process needs in order to disarm a fence that this one leaves behind. */
+struct hs_lease_saved {
+    struct hs_node_id server;
+    uint64_t term;
+    struct hs_lease_terms terms;
+};
+
+enum hs_lease_event_type {
+    HS_LEASE_EV_TICK,
+    HS_LEASE_EV_SERVER,  /* id, server: whenever either changes */
+    HS_LEASE_EV_REPLY,   /* reply */
+    HS_LEASE_EV_RESTORE, /* first, if a fence is in force: left_ms; saved, or NULL if it is lost */
+    HS_LEASE_EV_STOP,    /* disarm for good; done in state IDLE */
+};
+
+struct hs_lease_event {
+    enum hs_lease_event_type type;
+    const struct hs_node_id *id;
+    const struct hs_lease_server *server;
+    const struct hs_lease_reply *reply;
+    const struct hs_lease_saved *saved;
+    uint32_t left_ms;
+};
+
+/* Why the holder changed its state. */
+enum hs_lease_cause {
+    HS_LEASE_CAUSE_ADVISED,   /* a majority of the guards asked for a lease */
+    HS_LEASE_CAUSE_GRANTED,   /* the lease, or the end of the term */
+    HS_LEASE_CAUSE_UNGRANTED, /* too few grantors agreed in time */
+    HS_LEASE_CAUSE_UNADVISED, /* the guards want other terms or none, or do not answer */
+    HS_LEASE_CAUSE_GRANTOR,   /* a grantor is stopping, or keeps refusing */
+    HS_LEASE_CAUSE_DEMOTED,   /* the server is a replica, or another node */
+    HS_LEASE_CAUSE_BROKEN,    /* the fence is not ready */
+    HS_LEASE_CAUSE_STOP,
+    HS_LEASE_CAUSE_RESTORED,
+    HS_LEASE_CAUSE_REOPENED, /* reopen_ms has passed without a grant */
+    HS_LEASE_CAUSES,
+};
+
+/* Perform them in order. If SAVE, TICKET, OPEN or EXTEND fails, drop the remaining actions and
+ * report HS_LEASE_FENCE_BROKEN at once. Consecutive kernel actions may share a transaction. */
+enum hs_lease_action_type {
+    HS_LEASE_ACT_REPORT, /* send hs_lease_holder_request() to every guard */
+    HS_LEASE_ACT_SEND,   /* grantor: send it hs_lease_holder_request() */
+    HS_LEASE_ACT_SAVE,   /* write hs_lease_holder_saved(); no fsync, a reboot ends the fence */
+    HS_LEASE_ACT_TICKET, /* ticket, ms: create a ticket that expires in ms */
+    HS_LEASE_ACT_OPEN,   /* ticket: clients pass while this ticket lasts */
+    HS_LEASE_ACT_EXTEND, /* ms: the fence is in force for ms from now */
+    HS_LEASE_ACT_LIFT,   /* the fence is no longer in force; it may have timed out already */
+    HS_LEASE_ACT_NOTE,   /* from, to, cause: the state changed */
+};
+
+struct hs_lease_action {
+    enum hs_lease_action_type type;
+    struct hs_node_id grantor;
+    uint32_t grantor_ix; /* in the terms */
+    uint64_t ticket;     /* 1, 2, 3, ...: delete an earlier process's tickets before the first */
+    uint32_t ms;
+    enum hs_lease_state from, to;
+    enum hs_lease_cause cause;
+};
+
+struct hs_lease_actions {
+    struct hs_lease_action v[HS_LEASE_ACTIONS_MAX];
+    uint32_t n;
+};
+
+struct hs_lease_holder;
+size_t hs_lease_holder_size(void);
+/* In hs_lease_holder_size() bytes, aligned as hs_alloc() does. */
+struct hs_lease_holder *hs_lease_holder_init(void *memory, const struct hs_lease_holder_conf *conf,
+                                             hs_mono now);
+/* Empties `out` first. Read `now` before the step, and perform the actions before the next. */
+void hs_lease_holder_step(struct hs_lease_holder *h, const struct hs_lease_event *e, hs_mono now,
+                          struct hs_lease_actions *out);
+hs_mono hs_lease_holder_due(const struct hs_lease_holder *h); /* the next TICK */
+/* The message of a REPORT or SEND action of the last step. */
+void hs_lease_holder_request(const struct hs_lease_holder *h, const struct hs_lease_action *a,
+                             struct hs_lease_request *out);
+const struct hs_lease_saved *hs_lease_holder_saved(const struct hs_lease_holder *h);
+enum hs_lease_state hs_lease_holder_state(const struct hs_lease_holder *h);
+const char *hs_lease_state_name(enum hs_lease_state s); /* "idle", "offering", "held", ... */
+const char *hs_lease_cause_text(enum hs_lease_cause c); /* a clause for the log */
+
+/* ---- the grantor: one in each agent, as its witness, and one inside each hs_guard ---- */
+
+struct hs_lease_grantor;
+/* A request about one master more is refused. */
+size_t hs_lease_grantor_size(uint32_t masters_max);
+/* In zeroed memory, aligned as hs_alloc() does. `seed` must differ from one process to the next. */
+struct hs_lease_grantor *hs_lease_grantor_init(void *memory, uint32_t masters_max, uint64_t seed,
+                                               hs_mono now);
+/* Answers any request but REPORT. Afterwards, look at hs_lease_grantor_unsaved(). */
+void hs_lease_grantor_ask(struct hs_lease_grantor *g, const struct hs_node_id *self,
+                          const struct hs_lease_request *q, hs_mono now,
+                          struct hs_lease_reply *out);
+/* Before a clean stop: replies ask the holders to disarm from now on. */
+void hs_lease_grantor_leave(struct hs_lease_grantor *g);
+/* Whether a holder that was heard in the last lease still counts on this grantor. */
+bool hs_lease_grantor_is_needed(const struct hs_lease_grantor *g, hs_mono now);
+
+/* A promise is confirmed only when it is on disk. Until then, REVOKE is answered with WAIT. */
+struct hs_lease_promise {
+    struct hs_node_id server;
+    uint64_t term;
+    uint32_t ms; /* how long it lasts after a restart */
+};
+
+enum { HS_LEASE_PROMISES_MAX = 64 }; /* one more revocation is refused */
+
+/* 0 if the disk is up to date. Otherwise a version: write hs_lease_grantor_promises(), fsync, and
+ * pass the version to hs_lease_grantor_saved(). */
+uint64_t hs_lease_grantor_unsaved(const struct hs_lease_grantor *g);
+uint32_t hs_lease_grantor_promises(const struct hs_lease_grantor *g,
+                                   struct hs_lease_promise out[HS_LEASE_PROMISES_MAX]);
+void hs_lease_grantor_saved(struct hs_lease_grantor *g, uint64_t version);
+/* For each promise on disk, before the first request. */
+void hs_lease_grantor_restore(struct hs_lease_grantor *g, const struct hs_lease_promise *p,
+                              hs_mono now);
+
+/* ---- for status displays: whether a guard can rely on a master's lease ---- */
+
+enum hs_lease_cover {
+    HS_LEASE_COVER_LEASED,
+    HS_LEASE_COVER_NO_AGENT,
+    HS_LEASE_COVER_NO_FENCE,
+    HS_LEASE_COVER_BROKEN,
+    HS_LEASE_COVER_NO_FAILOVER, /* `hold` says why the guards could not replace the master */
+    HS_LEASE_COVER_NO_WITNESS,
+    HS_LEASE_COVER_SHARED_HOST, /* the masters on other hosts are no majority */
+    HS_LEASE_COVER_ARMING,
+    HS_LEASE_COVER_EXPIRED,
+    HS_LEASE_COVERS,
+};
+
+const char *hs_lease_cover_name(enum hs_lease_cover c); /* "leased", "no-agent", ... */
+const char *hs_lease_cover_text(enum hs_lease_cover c); /* a clause about the master */
+
+#endif

@@ -1,0 +1,69 @@
+/* names.c - the names of runs, and the words that users read about leases.
+ *
+ * The names of states and of covers are a stable interface.
+ */
+#include "hearsay/lease.h"
+
+/* FNV-1a. */
+uint64_t hs_lease_run(const char *run_id, size_t n)
+{
+    uint64_t h = 0xcbf29ce484222325u;
+    for (size_t i = 0; i < n; i++)
+        h = (h ^ (uint8_t)run_id[i]) * 0x100000001b3u;
+    return h;
+}
+
+const char *hs_lease_state_name(enum hs_lease_state s)
+{
+    static const char *const names[HS_LEASE_STATES] = {
+        [HS_LEASE_IDLE] = "idle",     [HS_LEASE_OFFERING] = "offering",   [HS_LEASE_HELD] = "held",
+        [HS_LEASE_LAPSED] = "lapsed", [HS_LEASE_DISARMING] = "disarming",
+    };
+    HS_ASSERT(s < HS_LEASE_STATES);
+    return names[s];
+}
+
+const char *hs_lease_cause_text(enum hs_lease_cause c)
+{
+    static const char *const texts[HS_LEASE_CAUSES] = {
+        [HS_LEASE_CAUSE_ADVISED] = "the guards asked for a lease",
+        [HS_LEASE_CAUSE_GRANTED] = "the guards or the replicas' agents agreed",
+        [HS_LEASE_CAUSE_UNGRANTED] = "too few guards and agents agreed in time",
+        [HS_LEASE_CAUSE_UNADVISED] = "the guards no longer ask for this lease, or do not answer",
+        [HS_LEASE_CAUSE_GRANTOR] = "a guard or a replica's agent is stopping, or keeps refusing",
+        [HS_LEASE_CAUSE_DEMOTED] = "the server is no longer a master",
+        [HS_LEASE_CAUSE_BROKEN] = "the fence could not be verified",
+        [HS_LEASE_CAUSE_STOP] = "the agent is stopping",
+        [HS_LEASE_CAUSE_RESTORED] = "the previous agent process left its fence in force",
+        [HS_LEASE_CAUSE_REOPENED] = "the fence timed out, and the node timeout protects the shard",
+    };
+    HS_ASSERT(c < HS_LEASE_CAUSES);
+    return texts[c];
+}
+
+static const struct {
+    const char *name, *text;
+} covers[HS_LEASE_COVERS] = {
+    [HS_LEASE_COVER_LEASED] = {"leased", "the master holds a lease"},
+    [HS_LEASE_COVER_NO_AGENT] = {"no-agent", "no agent reports on the master"},
+    [HS_LEASE_COVER_NO_FENCE] = {"no-fence", "the master's agent has no fence (agent-fence no)"},
+    [HS_LEASE_COVER_BROKEN] = {"fence-broken", "the master's agent cannot verify its fence"},
+    [HS_LEASE_COVER_NO_FAILOVER] = {"no-failover", "the guards could not replace the master now"},
+    [HS_LEASE_COVER_NO_WITNESS] = {"no-witness", "no replica on another host has an agent"},
+    [HS_LEASE_COVER_SHARED_HOST] = {"shared-host", "too few masters run on other hosts to elect "
+                                                   "a replica"},
+    [HS_LEASE_COVER_ARMING] = {"arming", "the master's agent has not obtained the lease yet"},
+    [HS_LEASE_COVER_EXPIRED] = {"expired", "the master's agent has stopped renewing the lease"},
+};
+
+const char *hs_lease_cover_name(enum hs_lease_cover c)
+{
+    HS_ASSERT(c < HS_LEASE_COVERS);
+    return covers[c].name;
+}
+
+const char *hs_lease_cover_text(enum hs_lease_cover c)
+{
+    HS_ASSERT(c < HS_LEASE_COVERS);
+    return covers[c].text;
+}
