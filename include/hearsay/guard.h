@@ -2,8 +2,8 @@
  * step(state, event, now) -> actions.
  *
  * Every guard runs one instance. The caller feeds it what the connections show, and performs the
- * actions. A master is replaced only when its process is known to have exited or lost its data.
- * See docs/internals/guard.md.
+ * actions. A master is replaced only when its process is known to have exited or lost its data,
+ * or when its lease has been revoked. See docs/internals/guard.md.
  *
  * Pure: no clock, no entropy, no allocation, no I/O.
  * Threads: the caller serializes all calls.
@@ -14,6 +14,7 @@
 #define HEARSAY_GUARD_H
 
 #include "hearsay/base.h"
+#include "hearsay/lease.h"
 #include "hearsay/topo.h"
 
 enum {
@@ -145,6 +146,7 @@ struct hs_guard_info {
     int64_t writes;            /* rdb_changes_since_last_save; valid whenever `changes` is */
     bool is_loading;           /* loading:1; valid whenever `changes` is */
     bool needs_replicas;       /* min_slaves_good_slaves is present: min-replicas-to-write is on */
+    int64_t read_offset;       /* slave_read_repl_offset; 0: not reported */
     bool has_settings;         /* the settings were requested together with this reply */
     struct hs_guard_settings settings;
 };
@@ -177,6 +179,8 @@ enum hs_guard_event_type {
     HS_GUARD_EV_PAUSE,   /* pause, numbered by Unix ms: left_ms 0 ends it; ok: read from disk */
     HS_GUARD_EV_SWITCH,  /* id: an operator wants this master's replica in its place */
     HS_GUARD_EV_REFUSED, /* node: it refused the switchover, or did not get it */
+    HS_GUARD_EV_REQUEST, /* request, from an agent or a guard; reply is filled in; no actions */
+    HS_GUARD_EV_REPLY,   /* reply: to an ACT_LEASE */
 };
 
 struct hs_guard_event {
@@ -190,6 +194,8 @@ struct hs_guard_event {
     struct hs_guard_answer *answer;
     const struct hs_guard_pause *pause;
     const struct hs_node_id *id;
+    const struct hs_lease_request *request;
+    struct hs_lease_reply *reply;
     enum hs_guard_verb verb;
     hs_ix master;
     enum hs_guard_tried tried;
@@ -267,16 +273,21 @@ enum hs_guard_action_type {
     HS_GUARD_ACT_FENCE, /* node: ask whether its host is off */
     HS_GUARD_ACT_NOTE,
     HS_GUARD_ACT_SWITCH, /* node: a replica: CLUSTER FAILOVER */
+    HS_GUARD_ACT_LEASE,  /* node: a guard or an agent: send it hs_guard_lease_request() */
 };
 
 struct hs_guard_action {
     enum hs_guard_action_type type;
     hs_ix node, master, replica;
     enum hs_guard_verb verb;
+    enum hs_lease_verb lease_verb;
+    bool is_for_witness; /* LEASE: for the node's agent, which may be this guard's own node */
     enum hs_guard_note note;
     enum hs_guard_hold hold;
     bool acts;          /* false: this guard only observes */
     bool is_empty;      /* the master lives, without its data */
+    bool is_revoked;    /* the proof is a revoked lease: the master may still run */
+    bool is_reported;   /* the proof is the agent's report of the exit */
     bool with_settings; /* INFO, DATA: read the server's settings in the same round trip */
     bool reconnect;     /* DATA: use a new connection if the current one is down or unanswered */
     uint32_t guards_n;  /* who agree */
@@ -302,7 +313,25 @@ void hs_guard_check(const struct hs_guard *g);
 void hs_guard_question(const struct hs_guard *g, hs_ix master, hs_ix replica,
                        struct hs_guard_question *out);
 
+/* The message of an ACT_LEASE, before the next step that is not an EV_REQUEST or EV_ASKED. */
+void hs_guard_lease_request(const struct hs_guard *g, const struct hs_guard_action *a,
+                            struct hs_lease_request *out);
+/* Call once, before the first step, with a number that differs from one process to the next. */
+void hs_guard_seed(struct hs_guard *g, uint64_t seed);
+/* For saving and restoring its promises. Step with a TICK after hs_lease_grantor_saved(). */
+struct hs_lease_grantor *hs_guard_grantor(struct hs_guard *g);
+
 /* ---- state for status displays ---- */
+
+/* What agents add for a server. `cover`, `hold` and `lease_ms` apply to masters only. */
+struct hs_guard_cover {
+    hs_ix agent; /* HS_NIL: none has reported recently */
+    struct hs_lease_server state;
+    enum hs_lease_cover cover;
+    enum hs_guard_hold hold;
+    uint32_t lease_ms, reopen_ms; /* if leased */
+};
+void hs_guard_cover(const struct hs_guard *g, hs_ix ix, struct hs_guard_cover *out);
 
 struct hs_guard_state {
     struct hs_guard_conf conf;

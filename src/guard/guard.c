@@ -76,6 +76,8 @@ static void dispatch(struct hs_guard *g, const struct hs_guard_event *e)
 {
     switch (e->type) {
     case HS_GUARD_EV_TICK:
+    case HS_GUARD_EV_REQUEST:
+    case HS_GUARD_EV_REPLY:
         break;
     case HS_GUARD_EV_VIEW:
         guard_view(g, e->topo, e->guards);

@@ -60,6 +60,8 @@ void probe_act(struct hs_probe *p, const struct hs_guard_action *a)
         else
             probe_switch(p, a->node);
         break;
+    case HS_GUARD_ACT_LEASE:
+        break;
     case HS_GUARD_ACT_FENCE:
         probe_fence(p, a->node);
         break;
