@@ -1,20 +1,35 @@
 /* journal.c - the last HS_JOURNAL_MAX events, for readers that come when they
  * can. The lock is held for the copy of one event; nobody on a frame's way
  * takes it.
+ *
+ * Texts are packed into a ring that has room for the longest ones. They average a fifth of that,
+ * so the part of the ring that no event uses any more is returned to the kernel.
  */
 #include "watch_int.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+enum {
+    BLOCK = 64 * 1024, /* of the ring, returned at once */
+    /* One block is being written and one is partly expired. A text never spans two blocks. */
+    RING = (HS_JOURNAL_MAX / (BLOCK / HS_WATCH_TEXT_MAX) + 3) * BLOCK,
+};
+
+struct journal_entry {
+    int64_t at_ms;
+    uint32_t off; /* of its text in the ring */
+    uint16_t size, kind;
+};
 
 bool journal_init(struct journal *j, uint64_t before_first)
 {
     j->first = before_first + 1;
     atomic_init(&j->newest, before_first);
     j->lock = hs_lock_create();
-    j->v = hs_alloc(HS_JOURNAL_MAX * sizeof(j->v[0]));
-    return j->lock != NULL && j->v != NULL;
+    j->v = hs_reserve(HS_JOURNAL_MAX * sizeof(j->v[0]));
+    j->texts = hs_reserve(RING);
+    return j->lock != NULL && j->v != NULL && j->texts != NULL;
 }
 
 void journal_fini(struct journal *j)
@@ -22,6 +37,7 @@ void journal_fini(struct journal *j)
     if (j->lock != NULL)
         hs_lock_destroy(j->lock);
     hs_free(j->v);
+    hs_free(j->texts);
 }
 
 static uint64_t newest(const struct journal *j)
@@ -29,15 +45,38 @@ static uint64_t newest(const struct journal *j)
     return atomic_load_explicit(&j->newest, memory_order_acquire);
 }
 
+static struct journal_entry *entry_of(const struct journal *j, uint64_t seq)
+{
+    return &j->v[(seq - j->first) % HS_JOURNAL_MAX];
+}
+
+static const char *text_of(const struct journal *j, const struct journal_entry *e)
+{
+    return j->texts + e->off;
+}
+
+static void expire(struct journal *j, uint64_t seq)
+{
+    size_t block = entry_of(j, seq)->off / BLOCK;
+    if (entry_of(j, seq + 1)->off / BLOCK != block)
+        hs_forget(j->texts + block * BLOCK, BLOCK);
+}
+
 static void add(struct journal *j, enum hs_watch_event_kind kind, const char *text, int64_t at_ms)
 {
+    uint32_t len = (uint32_t)strnlen(text, HS_WATCH_TEXT_MAX - 1);
     hs_lock_take(j->lock);
     uint64_t seq = newest(j) + 1;
-    struct hs_watch_event *t = &j->v[seq % HS_JOURNAL_MAX];
-    t->seq = seq;
-    t->at_ms = at_ms;
-    t->kind = kind;
-    snprintf(t->text, sizeof(t->text), "%s", text);
+    if (seq - j->first >= HS_JOURNAL_MAX)
+        expire(j, seq - HS_JOURNAL_MAX);
+    if (j->end % BLOCK + len + 1 > BLOCK)
+        j->end += BLOCK - j->end % BLOCK;
+    j->end %= RING;
+    *entry_of(j, seq) = (struct journal_entry){
+        .at_ms = at_ms, .off = j->end, .size = (uint16_t)(len + 1), .kind = (uint16_t)kind};
+    memcpy(j->texts + j->end, text, len);
+    j->texts[j->end + len] = '\0';
+    j->end += len + 1;
     atomic_store_explicit(&j->newest, seq, memory_order_release);
     hs_lock_release(j->lock);
 }
@@ -90,16 +129,16 @@ uint64_t hs_watch_oldest(struct hs_watch *w)
     return seq;
 }
 
-static bool is_about(const struct hs_watch_event *e, const char *key, const struct hs_node_id *id)
+static bool is_about(const char *text, const char *key, const struct hs_node_id *id)
 {
-    const char *at = strstr(e->text, key);
+    const char *at = strstr(text, key);
     return at != NULL && strncmp(at + strlen(key), id->hex, HS_ID_LEN) == 0;
 }
 
 /* -1 if the key is missing or its value is empty. */
-static int64_t number_of(const struct hs_watch_event *e, const char *key)
+static int64_t number_of(const char *text, const char *key)
 {
-    const char *at = strstr(e->text, key);
+    const char *at = strstr(text, key);
     return at != NULL && at[strlen(key)] != '-' ? strtoll(at + strlen(key), NULL, 10) : -1;
 }
 
@@ -114,17 +153,18 @@ bool journal_find_crash(struct journal *j, const struct hs_node_id *id, struct j
     *out = (struct journal_crash){.replaced_after_ms = -1};
     hs_lock_take(j->lock);
     for (uint64_t seq = newest(j), from = oldest(j); seq > from; seq--) {
-        const struct hs_watch_event *e = &j->v[seq % HS_JOURNAL_MAX];
+        const struct journal_entry *e = entry_of(j, seq);
+        const char *text = text_of(j, e);
         bool is_death = e->kind == HS_WATCH_GUARD_DEAD || e->kind == HS_WATCH_GUARD_EMPTY;
         if ((!is_death && e->kind != HS_WATCH_GUARD_REPLACED && !shows_alive(e->kind)) ||
-            !is_about(e, "node=", id))
+            !is_about(text, "node=", id))
             continue;
         if (e->kind == HS_WATCH_GUARD_REPLACED) {
-            out->replaced_after_ms = number_of(e, " after_ms=");
+            out->replaced_after_ms = number_of(text, " after_ms=");
             continue;
         }
         if (is_death)
-            out->first_sign_ms = e->at_ms - number_of(e, " known_ms=");
+            out->first_sign_ms = e->at_ms - number_of(text, " known_ms=");
         break;
     }
     hs_lock_release(j->lock);
@@ -138,13 +178,14 @@ bool hs_watch_last_switch(struct hs_watch *w, const struct hs_node_id *id,
     bool found = false;
     hs_lock_take(j->lock);
     for (uint64_t seq = newest(j), from = oldest(j); seq > from && !found; seq--) {
-        const struct hs_watch_event *e = &j->v[seq % HS_JOURNAL_MAX];
+        const struct journal_entry *e = entry_of(j, seq);
+        const char *text = text_of(j, e);
         found = e->kind == HS_WATCH_SWITCH_MASTER &&
-                (is_about(e, " old=", id) || is_about(e, " new=", id));
+                (is_about(text, " old=", id) || is_about(text, " new=", id));
         if (!found)
             continue;
         out->at_ms = e->at_ms;
-        out->no_master_ms = number_of(e, " no_master_ms=");
+        out->no_master_ms = number_of(text, " no_master_ms=");
     }
     hs_lock_release(j->lock);
     return found;
@@ -162,8 +203,11 @@ bool hs_watch_next(struct hs_watch *w, uint64_t *seq, struct hs_watch_event *out
         *seq = from;
     }
     ++*seq;
-    *out = j->v[*seq % HS_JOURNAL_MAX];
+    const struct journal_entry *e = entry_of(j, *seq);
+    out->seq = *seq;
+    out->at_ms = e->at_ms;
+    out->kind = (enum hs_watch_event_kind)e->kind;
+    memcpy(out->text, text_of(j, e), e->size);
     hs_lock_release(j->lock);
-    HS_ASSERT(out->seq == *seq);
     return true;
 }
