@@ -3,7 +3,7 @@
  * Text and topology convert into each other in pure functions. The file is
  * locked against other processes, and replaced atomically: a temporary file in
  * the same directory, written, fsynced, locked, renamed over the old one, and
- * the directory fsynced.
+ * the directory fsynced. Only the two epochs can also be overwritten in place.
  *
  * Threads: the pure functions anywhere. A struct hs_store belongs to the owner
  *          (hs_store_submit, hs_store_saved, hs_store_ask) and to its own thread
@@ -53,6 +53,9 @@ struct hs_store *hs_store_open(const char *path, int64_t now_ms, struct hs_topo 
  * submission that was not started yet is replaced, its sync carried over. Every
  * save is flushed; one without sync may wait until the last is 100 ms old. */
 void hs_store_submit(struct hs_store *s, struct hs_topo *t, uint64_t seq, bool sync);
+/* Owner: a synchronous save of the last submitted topology with these epochs. Its cost does not
+ * depend on the number of nodes, except when an epoch gains a digit. */
+void hs_store_submit_epochs(struct hs_store *s, uint64_t current, uint64_t last_vote, uint64_t seq);
 /* Owner: the newest seq that is durable. */
 uint64_t hs_store_saved(const struct hs_store *s);
 /* Saves that failed since start. */

@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 enum { FILE_MODE = 0644, OPEN_TRIES_MAX = 10 };
+enum { SECTOR = 512 }; /* the smallest unit that a disk writes completely or not at all */
 
 static int real_open(const char *path, int flags, mode_t mode)
 {
@@ -31,7 +32,8 @@ static int real_lock(int fd)
     return flock(fd, LOCK_EX | LOCK_NB);
 }
 
-const struct store_io store_io_real = {real_open, real_lock, write, fsync, rename};
+const struct store_io store_io_real = {real_open, real_lock, write,    fsync,
+                                       rename,    pwrite,    fdatasync};
 
 static bool same_file(int fd, const char *path)
 {
@@ -134,7 +136,7 @@ int store_file_read(const struct store_file *f, char **text, size_t *n)
     if (st.st_size > NODESCONF_MAX)
         return -EFBIG;
     size_t size = (size_t)st.st_size;
-    char *buf = hs_alloc(size + 1);
+    char *buf = hs_reserve(size + 1);
     if (buf == NULL)
         return -ENOMEM;
     while (*n < size) {
@@ -212,6 +214,14 @@ int store_file_replace(struct store_file *f, const char *text, size_t n, const c
     f->fd = fd;
     *step = "fsync of the directory";
     return flush_dir(f);
+}
+
+/* The file's size stays the same, so no metadata has to reach the disk. */
+bool store_file_overwrite(struct store_file *f, size_t off, const char *text, size_t n)
+{
+    HS_ASSERT(n > 0);
+    return off / SECTOR == (off + n - 1) / SECTOR && same_file(f->fd, f->path) &&
+           f->io->pwrite(f->fd, text, n, (off_t)off) == (ssize_t)n && f->io->fdatasync(f->fd) == 0;
 }
 
 void store_file_close(struct store_file *f)

@@ -59,6 +59,10 @@ bool nodesconf_node_line(struct nodesconf *p, int args_n);
 /* ip:port[@cport][,hostname[,name=value...]] into node. */
 bool nodesconf_address(struct nodesconf *p, const struct hs_arg *arg, struct hs_topo_node *node);
 
+enum { NODESCONF_EPOCHS_MAX = 80 };
+/* The start of the vars line, up to the last digit of the vote. Returns its length. */
+size_t nodesconf_epochs(char to[NODESCONF_EPOCHS_MAX], uint64_t current, uint64_t last_vote);
+
 /* Characters a host name, a node name or an address may have in the file; a
  * stock loader splits at or refuses the others. */
 bool nodesconf_hostname_valid(const char *text);
@@ -79,6 +83,8 @@ struct store_io {
     ssize_t (*write)(int fd, const void *p, size_t n);
     int (*fsync)(int fd);
     int (*rename)(const char *from, const char *to);
+    ssize_t (*pwrite)(int fd, const void *p, size_t n, off_t off);
+    int (*fdatasync)(int fd);
 };
 
 extern const struct store_io store_io_real;
@@ -100,6 +106,9 @@ int store_file_read(const struct store_file *f, char **text, size_t *n);
 /* Replaces the file by text: all of it, or nothing. 0, or a negative errno with
  * the step that failed in *step. */
 int store_file_replace(struct store_file *f, const char *text, size_t n, const char **step);
+/* Overwrites n bytes of the file: all of them, or none. False if that cannot be guaranteed or the
+ * disk failed. The bytes are then undefined, and the caller must replace the file. */
+bool store_file_overwrite(struct store_file *f, size_t off, const char *text, size_t n);
 void store_file_close(struct store_file *f);
 
 /* ---- kept.c ---- */
@@ -120,13 +129,25 @@ bool store_kept_read(struct store_kept *k, const struct hs_topo *t);
 /* Into what is to be saved. */
 void store_kept_add(const struct store_kept *k, struct hs_topo *t);
 
-/* ---- the thread ---- */
+/* ---- save.c ---- */
 
 struct store_job {
-    struct hs_topo *t; /* NULL: none */
+    struct hs_topo *t;                       /* NULL: only the epochs change */
+    uint64_t current_epoch, last_vote_epoch; /* they override those of t */
     uint64_t seq;
-    bool sync;
+    bool is_pending, sync;
 };
+
+/* Where the file has the text of nodesconf_epochs(). */
+struct store_epochs {
+    size_t off, len;
+    bool is_durable; /* false after a failure: a failed flush may have dropped dirty pages */
+};
+
+/* 0, or a negative errno with the step that failed in *step. */
+int store_save(struct hs_store *s, const struct store_job *job, const char **step);
+
+/* ---- the thread ---- */
 
 struct hs_store {
     struct store_file file;
@@ -143,6 +164,7 @@ struct hs_store {
     char reason[STORE_REASON_MAX]; /* of the last failure, "" after a success */
     /* The store thread's own. */
     int64_t last_save_ms;
+    struct store_epochs epochs;
 };
 
 #endif

@@ -7,9 +7,6 @@
  */
 #include "store_int.h"
 
-#include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 enum {
@@ -35,16 +32,46 @@ struct writer {
     size_t n, cap;
 };
 
-static void add(struct writer *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-
-static void add(struct writer *w, const char *fmt, ...)
+/* Without printf(), which would be nine tenths of the cost of a save. */
+static void put_n(struct writer *w, const char *text, size_t n)
 {
-    va_list ap;
-    va_start(ap, fmt);
-    int n = vsnprintf(w->buf + w->n, w->cap - w->n, fmt, ap);
-    va_end(ap);
-    HS_ASSERT(n >= 0 && (size_t)n < w->cap - w->n);
-    w->n += (size_t)n;
+    HS_ASSERT(n < w->cap - w->n);
+    memcpy(w->buf + w->n, text, n);
+    w->n += n;
+}
+
+static void put(struct writer *w, const char *text)
+{
+    put_n(w, text, strlen(text));
+}
+
+static void put_text(struct writer *w, const char *before, const char *text)
+{
+    put(w, before);
+    put(w, text);
+}
+
+static void put_id(struct writer *w, const char *before, const char *id)
+{
+    put(w, before);
+    put_n(w, id, strnlen(id, HS_ID_LEN));
+}
+
+static void put_number(struct writer *w, const char *before, uint64_t number)
+{
+    char digits[20];
+    size_t at = sizeof(digits);
+    do {
+        digits[--at] = (char)('0' + number % 10);
+        number /= 10;
+    } while (number > 0);
+    put(w, before);
+    put_n(w, digits + at, sizeof(digits) - at);
+}
+
+static void put_time(struct writer *w, int64_t ms)
+{
+    put_number(w, ms < 0 ? " -" : " ", ms < 0 ? -(uint64_t)ms : (uint64_t)ms);
 }
 
 /* From the last slot down, so that each list is ascending. */
@@ -88,27 +115,29 @@ static void address(struct writer *w, const struct hs_topo_node *node)
     const char *kept = node->kept != NULL ? node->kept : "";
     const char *ip = nodesconf_address_valid(node->ip) ? node->ip : "";
 
-    add(w, "%s:%u@%u", ip, node->port, node->cport);
+    put(w, ip);
+    put_number(w, ":", node->port);
+    put_number(w, "@", node->cport);
     if (host || name || ipv4 || ipv6 || node->tls_port != 0 || shard != NULL || zone || ports ||
         kept[0] != '\0')
-        add(w, ",%s", host ? node->hostname : "");
+        put_text(w, ",", host ? node->hostname : "");
     if (zone)
-        add(w, ",availability-zone=%s", node->zone);
+        put_text(w, ",availability-zone=", node->zone);
     if (node->client_tls_port != 0)
-        add(w, ",client-tls-port=%u", node->client_tls_port);
+        put_number(w, ",client-tls-port=", node->client_tls_port);
     if (node->client_port != 0)
-        add(w, ",client-tcp-port=%u", node->client_port);
+        put_number(w, ",client-tcp-port=", node->client_port);
     if (ipv6)
-        add(w, ",client-ipv6=%s", node->client_ipv6);
+        put_text(w, ",client-ipv6=", node->client_ipv6);
     if (ipv4)
-        add(w, ",client-ipv4=%s", node->client_ipv4);
+        put_text(w, ",client-ipv4=", node->client_ipv4);
     if (node->tls_port != 0)
-        add(w, ",tls-port=%u", node->tls_port);
+        put_number(w, ",tls-port=", node->tls_port);
     if (name)
-        add(w, ",nodename=%s", node->nodename);
+        put_text(w, ",nodename=", node->nodename);
     if (shard != NULL)
-        add(w, ",shard-id=%.40s", shard);
-    add(w, "%s", kept);
+        put_id(w, ",shard-id=", shard);
+    put(w, kept);
 }
 
 static void flags(struct writer *w, uint16_t set)
@@ -124,21 +153,22 @@ static void flags(struct writer *w, uint16_t set)
     const char *comma = "";
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
         if ((set & words[i].flag) != 0) {
-            add(w, "%s%s", comma, words[i].word);
+            put_text(w, comma, words[i].word);
             comma = ",";
         }
     }
     if (comma[0] == '\0')
-        add(w, "noflags");
+        put(w, "noflags");
 }
 
-static void open_items(struct writer *w)
+static void open_items(struct writer *w, const struct hs_topo_open *v, uint32_t n,
+                       const char *arrow)
 {
-    const struct hs_topo *t = w->t;
-    for (uint32_t i = 0; i < t->migrating_n; i++)
-        add(w, " [%u->-%.40s]", t->migrating[i].slot, t->nodes[t->migrating[i].node].id.hex);
-    for (uint32_t i = 0; i < t->importing_n; i++)
-        add(w, " [%u-<-%.40s]", t->importing[i].slot, t->nodes[t->importing[i].node].id.hex);
+    for (uint32_t i = 0; i < n; i++) {
+        put_number(w, " [", v[i].slot);
+        put_id(w, arrow, w->t->nodes[v[i].node].id.hex);
+        put(w, "]");
+    }
 }
 
 static void node_line(struct writer *w, uint32_t ix)
@@ -148,22 +178,35 @@ static void node_line(struct writer *w, uint32_t ix)
     /* In handshake its id is made up: nobody could use the line. */
     if ((node->flags & HS_NODE_HANDSHAKE) != 0)
         return;
-    add(w, "%.40s ", node->id.hex);
+    put_id(w, "", node->id.hex);
+    put(w, " ");
     address(w, node);
-    add(w, " ");
+    put(w, " ");
     flags(w, node->flags);
-    bool replica = node->master < t->nodes_n;
-    add(w, " %.40s %" PRId64 " %" PRId64 " %" PRIu64 " %s",
-        replica ? t->nodes[node->master].id.hex : "-", node->ping_sent_ms, node->pong_received_ms,
-        hs_topo_epoch(t, ix), hs_topo_is_connected(node) ? "connected" : "disconnected");
-    for (uint16_t r = w->runs->head[ix]; r != HS_TOPO_NONE; r = w->runs->next[r])
-        if (w->runs->first[r] == w->runs->last[r])
-            add(w, " %u", w->runs->first[r]);
-        else
-            add(w, " %u-%u", w->runs->first[r], w->runs->last[r]);
-    if ((node->flags & HS_NODE_MYSELF) != 0)
-        open_items(w);
-    add(w, "\n");
+    put_id(w, " ", node->master < t->nodes_n ? t->nodes[node->master].id.hex : "-");
+    put_time(w, node->ping_sent_ms);
+    put_time(w, node->pong_received_ms);
+    put_number(w, " ", hs_topo_epoch(t, ix));
+    put(w, hs_topo_is_connected(node) ? " connected" : " disconnected");
+    for (uint16_t r = w->runs->head[ix]; r != HS_TOPO_NONE; r = w->runs->next[r]) {
+        put_number(w, " ", w->runs->first[r]);
+        if (w->runs->first[r] != w->runs->last[r])
+            put_number(w, "-", w->runs->last[r]);
+    }
+    if ((node->flags & HS_NODE_MYSELF) != 0) {
+        open_items(w, t->migrating, t->migrating_n, "->-");
+        open_items(w, t->importing, t->importing_n, "-<-");
+    }
+    put(w, "\n");
+}
+
+size_t nodesconf_epochs(char to[NODESCONF_EPOCHS_MAX], uint64_t current, uint64_t last_vote)
+{
+    struct writer w = {.buf = to, .cap = NODESCONF_EPOCHS_MAX};
+    put_number(&w, "vars currentEpoch ", current);
+    put_number(&w, " lastVoteEpoch ", last_vote);
+    to[w.n] = '\0';
+    return w.n;
 }
 
 static size_t bound(const struct hs_topo *t, const struct runs *r)
@@ -191,8 +234,8 @@ char *hs_nodesconf_text(const struct hs_topo *t, size_t *n)
     if (w.buf != NULL) {
         for (uint32_t i = 0; i < t->nodes_n; i++)
             node_line(&w, i);
-        add(&w, "vars currentEpoch %" PRIu64 " lastVoteEpoch %" PRIu64 "%s\n", t->current_epoch,
-            t->last_vote_epoch, t->kept_vars != NULL ? t->kept_vars : "");
+        w.n += nodesconf_epochs(w.buf + w.n, t->current_epoch, t->last_vote_epoch);
+        put_text(&w, t->kept_vars != NULL ? t->kept_vars : "", "\n");
     }
     hs_free(runs);
     *n = w.n;

@@ -109,15 +109,42 @@ void hs_store_close(struct hs_store *s)
 
 /* ---- the owner's side ---- */
 
-void hs_store_submit(struct hs_store *s, struct hs_topo *t, uint64_t seq, bool sync)
+/* Makes `newer` stand for both jobs. Returns the topology that is no longer needed, or NULL. */
+static struct hs_topo *merge(struct store_job *newer, const struct store_job *older)
 {
-    HS_ASSERT(t != NULL);
+    newer->sync = newer->sync || older->sync;
+    if (newer->t != NULL)
+        return older->t;
+    newer->t = older->t;
+    return NULL;
+}
+
+static void submit(struct hs_store *s, struct store_job job)
+{
+    job.is_pending = true;
     pthread_mutex_lock(&s->lock);
-    struct hs_topo *replaced = s->slot.t;
-    s->slot = (struct store_job){t, seq, sync || (replaced != NULL && s->slot.sync)};
+    struct hs_topo *replaced = merge(&job, &s->slot);
+    s->slot = job;
     pthread_mutex_unlock(&s->lock);
     hs_topo_destroy(replaced);
     hs_wake_post(&s->wake);
+}
+
+void hs_store_submit(struct hs_store *s, struct hs_topo *t, uint64_t seq, bool sync)
+{
+    HS_ASSERT(t != NULL);
+    submit(s, (struct store_job){.t = t,
+                                 .current_epoch = t->current_epoch,
+                                 .last_vote_epoch = t->last_vote_epoch,
+                                 .seq = seq,
+                                 .sync = sync});
+}
+
+void hs_store_submit_epochs(struct hs_store *s, uint64_t current, uint64_t last_vote, uint64_t seq)
+{
+    submit(s,
+           (struct store_job){
+               .current_epoch = current, .last_vote_epoch = last_vote, .seq = seq, .sync = true});
 }
 
 void hs_store_ask(struct hs_store *s, void (*run)(void *ctx), void *ctx)
@@ -169,7 +196,7 @@ static struct store_job take(struct hs_store *s)
 {
     pthread_mutex_lock(&s->lock);
     struct store_job job = s->slot;
-    s->slot.t = NULL;
+    s->slot = (struct store_job){.is_pending = false};
     pthread_mutex_unlock(&s->lock);
     return job;
 }
@@ -177,15 +204,14 @@ static struct store_job take(struct hs_store *s)
 /* A failed save goes back, unless a newer one came meanwhile. */
 static void put_back(struct hs_store *s, struct store_job job)
 {
+    struct hs_topo *replaced = NULL;
     pthread_mutex_lock(&s->lock);
-    bool newer = s->slot.t != NULL;
-    if (newer)
-        s->slot.sync = s->slot.sync || job.sync;
+    if (s->slot.is_pending)
+        replaced = merge(&s->slot, &job);
     else
         s->slot = job;
     pthread_mutex_unlock(&s->lock);
-    if (newer)
-        hs_topo_destroy(job.t);
+    hs_topo_destroy(replaced);
 }
 
 /* What the owner asked for, if it did. */
@@ -207,7 +233,7 @@ static void do_asked(struct hs_store *s)
 static int due_in_ms(struct hs_store *s)
 {
     pthread_mutex_lock(&s->lock);
-    bool empty = s->slot.t == NULL, sync = s->slot.sync;
+    bool empty = !s->slot.is_pending, sync = s->slot.sync;
     pthread_mutex_unlock(&s->lock);
     if (empty)
         return -1;
@@ -250,16 +276,10 @@ static void succeeded(struct hs_store *s, uint64_t seq)
 static bool save(struct hs_store *s)
 {
     struct store_job job = take(s);
-    if (job.t == NULL)
+    if (!job.is_pending)
         return true;
-    const char *step = "text";
-    int err = -ENOMEM;
-    size_t n;
-    store_kept_add(&s->kept, job.t);
-    char *text = hs_nodesconf_text(job.t, &n);
-    if (text != NULL)
-        err = store_file_replace(&s->file, text, n, &step);
-    hs_free(text);
+    const char *step;
+    int err = store_save(s, &job, &step);
     s->last_save_ms = clock_ms();
     if (err != 0) {
         failed(s, err, step);

@@ -96,7 +96,8 @@ static int t_rename(const char *from, const char *to)
     return rename(from, to);
 }
 
-static const struct store_io io_under_test = {t_open, t_lock, t_write, t_fsync, t_rename};
+static const struct store_io io_under_test = {
+    .open = t_open, .lock = t_lock, .write = t_write, .fsync = t_fsync, .rename = t_rename};
 
 static void write_old(void)
 {
