@@ -29,6 +29,9 @@ struct hs_core; /* src/core/state.h */
 
 #define HS_NODES_MAX 16384 /* the largest table: a node is a 16-bit index */
 
+/* hs_core_opts.mesh_nodes for `cluster-mesh auto`. A smaller full mesh is cheap enough. */
+#define HS_MESH_NODES 0
+
 /* A connection, named by whoever owns it: a place below links_max, and a
  * generation, so that a name kept past its connection's end is recognised. */
 struct hs_link {
@@ -46,6 +49,7 @@ struct hs_core_opts {
     uint32_t links_max;    /* every hs_link.ix is below */
     uint32_t connects_max; /* asked for in one tick (256 is plenty) */
     uint32_t frozen_min;   /* gossip entries worth a place in a lent board (below); 0: 32 */
+    uint32_t mesh_nodes;   /* the sparse mesh starts at so many members; 0: never */
     uint64_t seed;         /* all the randomness the core will ever have */
 };
 

@@ -4,6 +4,8 @@
  * readers that take a view. The writers go the other way. All offsets, sizes
  * and rules are those of Redis 4.0 to 8.0 and Valkey 8.0 to 9.1 (docs/internals/protocol.md).
  *
+ * Length: one format, whose offsets, readers and writers are looked up together.
+ *
  * Threads: none of this has state. Errors: verdicts, by value; never an
  * assertion on bytes from outside. Memory: borrows, never allocates.
  */
@@ -50,6 +52,7 @@ enum {
     /* In the middle of the reserved bytes: stock servers took from both ends. */
     HS_OFF_MEMBERS = 2224, /* ours alone: see HS_EXT_DIGEST; stock servers send zeros */
     HS_OFF_MODE = 2232,    /* ours alone: enum hs_wire_mode */
+    HS_OFF_MESH = 2233,    /* ours alone: enum hs_wire_mesh */
     HS_OFF_PPORT = 2246,
     HS_OFF_CPORT = 2248,
     HS_OFF_FLAGS = 2250,
@@ -100,6 +103,9 @@ enum hs_msg_type {
     HS_MSG_MODULE,
     HS_MSG_PUBLISHSHARD,
     HS_MSG_TYPES, /* how many are known; larger ones are tolerated */
+    /* Light frames between hearsayd nodes: see "the sparse mesh" below. */
+    HS_MSG_MESH = 0x6873,
+    HS_MSG_RELAY = 0x6874,
 };
 
 /* The name of the type in CLUSTER INFO ("ping", "auth-req", ...), or NULL. */
@@ -373,5 +379,80 @@ uint32_t hs_wire_publish_len(const struct hs_publish *p, bool light);
 uint32_t hs_wire_build_publish(uint8_t *dst, uint16_t type, const struct hs_publish *p, bool light);
 uint32_t hs_wire_build_module(uint8_t *dst, const uint8_t module_id[8], uint8_t type,
                               const uint8_t *payload, uint32_t payload_len);
+
+/* ---- the sparse mesh (docs/internals/mesh.md) ---- */
+
+enum hs_wire_mesh { HS_MESH_NONE, HS_MESH_CAPABLE, HS_MESH_SPARSE };
+
+enum hs_mesh_status { HS_MESH_ALIVE, HS_MESH_SUSPECT, HS_MESH_GONE, HS_MESH_FAIL };
+
+enum { HS_MESH_ASK = 1, HS_MESH_REPLY = 2, HS_MESH_NEIGHBOUR = 4 }; /* flags of a mesh frame */
+
+enum {
+    HS_OFF_MESH_FLAGS = 16,
+    HS_OFF_MESH_HASH = 24,
+    HS_OFF_MESH_EPOCH = 32,
+    HS_OFF_MESH_OFFSET = 40,
+    HS_MESH_HDR_LEN = 48,
+    HS_OFF_RELAY_ID = 16,
+    HS_OFF_RELAY_NUMBER = 56,
+    HS_RELAY_HDR_LEN = 64,
+    HS_MESH_BUCKETS = 512,
+    HS_RECORD_OFFSET_LEN = 8, /* a record starts with the replication offset */
+    HS_RECORD_FIXED_LEN = 78,
+    HS_RECORD_EXT_MAX = 1536, /* five names at their longest, two ports and a shard ID */
+    HS_RECORD_MAX = HS_RECORD_FIXED_LEN + HS_SLOTS_BYTES + HS_RECORD_EXT_MAX,
+    HS_ITEM_MAX = 128 + HS_RECORD_MAX,
+};
+
+enum hs_item_type {
+    HS_ITEM_MEMBER = 1, /* id, number: version, ip, ports, data: the record */
+    HS_ITEM_STATUS,     /* id, number: version, small: status, age_ms, other: the judge or NULL */
+    HS_ITEM_FORGET,     /* id, number: seconds */
+    HS_ITEM_REPORT,     /* id, number: version, small: 1 to report, 0 to withdraw */
+    HS_ITEM_VOTE,       /* id: the candidate, number: epoch, small: hops, other: the voter */
+    HS_ITEM_SUMMARY,    /* data: HS_MESH_BUCKETS hashes of 4 bytes */
+};
+
+/* One item of a mesh frame. The pointers are borrowed. */
+struct hs_item {
+    const uint8_t *id, *other, *data;
+    uint64_t number;
+    uint32_t data_len;
+    uint16_t type, age_ms, port, pport, cport;
+    uint8_t small;
+    char ip[HS_IP_LEN];
+};
+
+struct hs_mesh_hdr {
+    uint64_t flags, hash, current_epoch, offset;
+};
+
+/* What a record holds besides the fields of an ordinary header. */
+struct hs_record {
+    uint64_t own_epoch, ask_epoch;
+    bool is_forced;
+};
+
+/* Completes a mesh frame of totlen bytes whose items follow HS_MESH_HDR_LEN bytes after dst. */
+void hs_wire_finish_mesh(uint8_t *dst, const struct hs_mesh_hdr *h, uint32_t totlen);
+/* Writes one item and returns its length, at most HS_ITEM_MAX. */
+uint32_t hs_wire_put_item(uint8_t *dst, const struct hs_item *item);
+/* Walks the items of a checked mesh frame; *off starts as HS_MESH_HDR_LEN. False after the last. */
+bool hs_wire_item_next(const struct hs_view *v, uint32_t *off, struct hs_item *item);
+
+uint32_t hs_wire_relay_len(const struct hs_publish *p);
+uint32_t hs_wire_build_relay(uint8_t *dst, const struct hs_node_id *publisher, uint64_t number,
+                             const struct hs_publish *p);
+
+/* Condenses a PONG without gossip into a record and returns the record's length. The PONG has at
+ * most HS_RECORD_EXT_MAX bytes of extensions. A replica's slots are kept only if it asks for votes.
+ */
+uint32_t hs_wire_record_pack(uint8_t dst[HS_RECORD_MAX], const uint8_t *pong,
+                             const struct hs_record *r);
+/* The reverse, for a record from a checked frame. `pong` has room for HS_HDR_LEN +
+ * HS_RECORD_EXT_MAX bytes, and gets no address. Returns the length of the PONG. */
+uint32_t hs_wire_record_unpack(uint8_t *pong, const struct hs_node_id *id, const uint8_t *record,
+                               uint32_t len, struct hs_record *r);
 
 #endif

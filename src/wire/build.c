@@ -161,22 +161,30 @@ uint32_t hs_wire_publish_len(const struct hs_publish *p, bool light)
     return wire_publish_off(light) + WIRE_PUBLISH_LENS + p->channel_len + p->message_len;
 }
 
-uint32_t hs_wire_build_publish(uint8_t *dst, uint16_t type, const struct hs_publish *p, bool light)
+void wire_put_light(uint8_t *dst, uint16_t type, uint32_t totlen)
 {
-    uint32_t totlen = hs_wire_publish_len(p, light);
-    uint8_t *body = dst + wire_publish_off(light);
+    memset(dst, 0, HS_LIGHT_HDR_LEN);
+    put_start(dst, (uint16_t)(type | WIRE_LIGHT_BIT), totlen);
+}
 
-    if (light) {
-        memset(dst, 0, HS_LIGHT_HDR_LEN);
-        put_start(dst, (uint16_t)(type | WIRE_LIGHT_BIT), totlen);
-    } else {
-        hs_wire_finish(dst, type, 0, 0, totlen);
-    }
+void wire_put_publish_body(uint8_t *body, const struct hs_publish *p)
+{
     hs_put32(body, p->channel_len);
     hs_put32(body + 4, p->message_len);
     body += WIRE_PUBLISH_LENS;
     put_bytes(body, p->channel, p->channel_len);
     put_bytes(body + p->channel_len, p->message, p->message_len);
+}
+
+uint32_t hs_wire_build_publish(uint8_t *dst, uint16_t type, const struct hs_publish *p, bool light)
+{
+    uint32_t totlen = hs_wire_publish_len(p, light);
+
+    if (light)
+        wire_put_light(dst, type, totlen);
+    else
+        hs_wire_finish(dst, type, 0, 0, totlen);
+    wire_put_publish_body(dst + wire_publish_off(light), p);
     return totlen;
 }
 

@@ -14,7 +14,7 @@
 
 static enum hs_wire_err check_publish(const struct hs_view *v)
 {
-    uint32_t off = wire_publish_off((v->marks & HS_VIEW_LIGHT) != 0);
+    uint32_t off = wire_body_off(v);
 
     if (v->len < off + WIRE_PUBLISH_LENS)
         return HS_WIRE_PAYLOAD;
@@ -120,7 +120,10 @@ enum hs_wire_err hs_wire_check(const uint8_t *p, uint32_t len, struct hs_view *v
         return HS_WIRE_VERSION;
     if (type & WIRE_LIGHT_BIT) {
         v->marks = HS_VIEW_LIGHT;
-        return wire_is_publish(v->type) ? check_publish(v) : HS_WIRE_LIGHT_TYPE;
+        if (v->type == HS_MSG_MESH)
+            return wire_mesh_valid(v) ? HS_WIRE_OK : HS_WIRE_PAYLOAD;
+        bool has_body = wire_is_publish(v->type) || v->type == HS_MSG_RELAY;
+        return has_body ? check_publish(v) : HS_WIRE_LIGHT_TYPE;
     }
     if (len < HS_HDR_LEN)
         return HS_WIRE_SHORT;

@@ -169,10 +169,11 @@ bool hs_wire_ext_next(const struct hs_view *v, uint32_t *off, struct hs_ext *ext
 
 void hs_wire_publish(const struct hs_view *v, struct hs_publish *out)
 {
-    const uint8_t *p = v->frame + wire_publish_off((v->marks & HS_VIEW_LIGHT) != 0);
+    const uint8_t *p = v->frame + wire_body_off(v);
+    bool is_relay = v->type == HS_MSG_RELAY && (v->marks & HS_VIEW_LIGHT) != 0;
 
     *out = (struct hs_publish){0};
-    if (!wire_is_publish(v->type))
+    if (!wire_is_publish(v->type) && !is_relay)
         return;
     out->channel_len = hs_get32(p);
     out->message_len = hs_get32(p + 4);

@@ -32,6 +32,24 @@ static inline bool wire_is_string_ext(uint32_t type)
            type == HS_EXT_CLIENT_IPV6 || type == HS_EXT_ZONE;
 }
 
+/* Writes the 16 bytes of a light header. */
+void wire_put_light(uint8_t *dst, uint16_t type, uint32_t totlen);
+
+/* Writes the two lengths, the channel and the message. */
+void wire_put_publish_body(uint8_t *body, const struct hs_publish *p);
+
+/* Are all items of this mesh frame well-formed? */
+bool wire_mesh_valid(const struct hs_view *v);
+
+bool wire_record_valid(const uint8_t *record, uint32_t len);
+
+/* Where the publish body of this frame starts. */
+static inline uint32_t wire_body_off(const struct hs_view *v)
+{
+    bool light = (v->marks & HS_VIEW_LIGHT) != 0;
+    return light && v->type == HS_MSG_RELAY ? HS_RELAY_HDR_LEN : wire_publish_off(light);
+}
+
 /* Characters before the NUL, max if there is none in the first max bytes. */
 size_t wire_text_len(const void *text, size_t max);
 
