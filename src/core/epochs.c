@@ -21,6 +21,10 @@ void core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch)
     new_epoch(c);
     COUNT(c, collisions);
     core_note(c, HS_NOTE_EPOCH_COLLISION, HS_NIL, sender, (int64_t)c->current_epoch);
+    /* Peers rank our slot claim by this epoch. Masters without slots stay quiet, because a
+     * cluster that forms without distinct epochs has hundreds of collisions. */
+    if (c->cold[SELF].slots_n > 0)
+        core_announce(c, false);
 }
 
 static uint64_t largest_epoch(const struct hs_core *c)
