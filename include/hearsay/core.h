@@ -210,7 +210,9 @@ enum hs_action_type {
                        lent_len, so many bytes of the lent board go in after the
                        first split bytes, from lent_off on */
     HS_ACT_SAVE,    /* seq, sync: write the topology; HS_EV_SAVED when durable.
-                       Without sync fsync may be skipped, SAVED comes anyhow. */
+                       Without sync fsync may be skipped, SAVED comes anyhow.
+                       With is_deferrable the topology may be written seconds later:
+                       sync then needs only hs_core_epochs() on disk. */
     HS_ACT_REPLY,   /* token, err, number: a command's outcome */
     HS_ACT_DELIVER, /* the event's frame is a PUBLISH for our subscribers;
                        sharded tells which kind */
@@ -272,8 +274,9 @@ struct hs_action {
     uint8_t type; /* enum hs_action_type */
     uint8_t note; /* enum hs_note */
     bool sync, sharded;
-    bool control; /* goes before pub/sub on the same link */
-    uint16_t err; /* enum hs_cmd_err */
+    bool is_deferrable; /* SAVE: only the two epochs and other nodes changed; see HS_ACT_SAVE */
+    bool control;       /* goes before pub/sub on the same link */
+    uint16_t err;       /* enum hs_cmd_err */
     uint16_t port;
     struct hs_link link;
     struct hs_dial dial;
@@ -357,6 +360,9 @@ hs_mono hs_core_next_tick(const struct hs_core *c);
 /* Grows whenever something a topology shows has changed, but for times and for
  * new connections from nodes. */
 uint64_t hs_core_version(const struct hs_core *c);
+
+/* The vars line of nodes.conf. */
+void hs_core_epochs(const struct hs_core *c, uint64_t *current, uint64_t *last_vote);
 
 /* A frozen copy of all this core knows. NULL when out of memory is the
  * caller's affair: t has room for hs_core_topo_need(). */

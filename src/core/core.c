@@ -251,7 +251,7 @@ void hs_core_step(struct hs_core *c, const struct hs_event *ev, struct hs_now no
     apply(c, ev);
     if (c->state.is_due)
         core_state_update(c);
-    core_save(c);
+    core_save(c, ev->type == HS_EV_COMMAND);
     c->out = NULL;
     /* A tick that is due already is not a promise: we do run. */
     int64_t tick_at = hs_core_next_tick(c).ms;

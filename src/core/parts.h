@@ -273,6 +273,11 @@ struct saves {
     uint64_t sync_seq;        /* the last that our header waits for */
     uint64_t done_seq;        /* on disk, with all before it */
     bool wanted, sync_wanted; /* at the end of this step */
+    struct own_line {         /* this node in nodes.conf, as of the last save that was asked for */
+        uint64_t config_epoch;
+        uint32_t slots_ver;
+        uint16_t master, flags;
+    } own;
     uint32_t saveconfigs_n;
     struct saveconfig saveconfigs[SAVECONFIGS_MAX];
 };

@@ -6,8 +6,19 @@
  */
 #include "core_int.h"
 
-/* At the end of a step: one save for all that changed in it. */
-void core_save(struct hs_core *c)
+static bool own_line_changed(struct hs_core *c)
+{
+    const struct cold *self = &c->cold[SELF];
+    struct own_line now = {self->config_epoch, self->slots_ver, self->master, c->hot[SELF].flags};
+    bool changed = memcmp(&now, &c->saves.own, sizeof(now)) != 0;
+
+    c->saves.own = now;
+    return changed;
+}
+
+/* At the end of a step: one save for all that changed in it. What gossip told us about other nodes
+ * can be learned again after a crash, so that save may be deferred. */
+void core_save(struct hs_core *c, bool is_command)
 {
     struct hs_action *a;
 
@@ -16,6 +27,7 @@ void core_save(struct hs_core *c)
     a = core_act(c, HS_ACT_SAVE);
     a->seq = ++c->saves.seq;
     a->sync = c->saves.sync_wanted;
+    a->is_deferrable = !own_line_changed(c) && !is_command && c->announcement.seq != a->seq;
     COUNT(c, saves);
     if (c->saves.sync_wanted) {
         COUNT(c, saves_sync);

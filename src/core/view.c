@@ -7,6 +7,12 @@ uint64_t hs_core_version(const struct hs_core *c)
     return c->version;
 }
 
+void hs_core_epochs(const struct hs_core *c, uint64_t *current, uint64_t *last_vote)
+{
+    *current = c->current_epoch;
+    *last_vote = c->vote.last_epoch;
+}
+
 const struct hs_node_id *hs_core_node_id(const struct hs_core *c, hs_ix node)
 {
     HS_ASSERT(node < c->nodes_hi);
