@@ -76,19 +76,21 @@ hs_room(guard USES base wire topo lease)
 hs_room(page USES base wire topo)
 hs_room(ring USES base LIBS ${CK_LIB})
 hs_room(save USES base ring)
+hs_room(ledger USES base wire lease ring save)
 hs_room(channel USES base wire resp lease LIBS ${CRYPTO_LIB})
 hs_room(conf USES base wire resp LIBS ${CRYPTO_LIB})
 hs_room(store USES base wire topo ring resp)
 hs_room(tls USES base ring conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_room(net USES base wire ring tls LIBS ${URING_LIB})
+hs_room(transport USES base resp tls net)
 hs_room(owner USES base wire topo core ring conf store tls net)
 hs_room(watch USES base wire topo core ring conf tls owner)
 hs_room(client USES base resp LIBS ${SSL_LIB} ${CRYPTO_LIB})
-hs_room(monitor USES base wire topo core resp ring save conf store tls net owner watch)
-hs_room(agent USES base wire topo core resp lease ring save channel conf store tls net owner watch
-        client monitor LIBS ${NFTNL_LIB} ${MNL_LIB})
-hs_room(probe USES base wire topo core resp lease guard ring save channel conf store tls net owner
-        watch monitor agent LIBS ${CRYPTO_LIB})
+hs_room(monitor USES base wire topo core resp ring save conf store tls net transport owner watch)
+hs_room(agent USES base wire topo core resp lease ring save ledger channel conf store tls net
+        transport owner watch client monitor LIBS ${NFTNL_LIB} ${MNL_LIB})
+hs_room(probe USES base wire topo core resp lease guard ring save ledger channel conf store tls net
+        transport owner watch monitor agent LIBS ${CRYPTO_LIB})
 hs_room(admin USES base wire topo core resp lease guard ring channel conf tls net owner watch
         monitor agent probe LIBS ${CRYPTO_LIB})
 hs_room(metrics USES base wire topo core lease ring conf tls net owner watch monitor agent probe

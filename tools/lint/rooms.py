@@ -23,7 +23,7 @@ SYSTEM_ONLY_IN = [
     (r"libnftnl/|libmnl/", {"agent"}),
     (r"pthread\.h$|threads\.h$", {"base", "ring", "store", "daemon"}),
     (r"sys/socket\.h$|netinet/tcp\.h$|netdb\.h$|sys/un\.h$", {"net", "daemon", "base", "metrics", "probe",
-                                                               "monitor", "client", "channel",
+                                                               "monitor", "client", "transport",
                                                                "agent"}),
     (r"sys/time\.h$|time\.h$", {"base", "store", "owner", "daemon"}),
 ]
