@@ -7,7 +7,7 @@ if(CMAKE_INSTALL_PREFIX STREQUAL "/usr")
   set(etc /etc)
 endif()
 file(INSTALL DESTINATION ${etc}/hearsay TYPE FILE FILES ${source}/hearsay.conf
-     ${source}/guard.conf)
+     ${source}/guard.conf ${source}/agent.conf)
 file(INSTALL DESTINATION ${etc}/logrotate.d TYPE FILE RENAME hearsay FILES ${source}/logrotate.conf)
 
 foreach(unit hearsayd.service hearsayd@.service)

@@ -87,6 +87,27 @@ lacks acting "$(grep checksum/config "$WORK/observing.out")"
 render dashboard -f - <<<'guard: {mode: no, monitor: ["192.0.2.1:6379", "192.0.2.2:6379"]}'
 has dashboard 'guard no' 'monitor 192.0.2.1:6379 192.0.2.2:6379'
 
+lacks observing hearsay-agent
+render agents -f $GUARDS --set guard.agents=true
+has agents 'hearsay-agent: "true"'
+
+# The agent's patch must give a valid StatefulSet, and hearsayd must accept its arguments.
+/usr/bin/python3 - deploy/kubernetes/agent-sidecar.yaml "${HEARSAYD:-build-package/hearsayd}" \
+    >"$WORK/sidecar.yaml" <<'PY'
+import subprocess
+import sys
+import yaml
+
+spec = yaml.safe_load(open(sys.argv[1], encoding="utf-8"))["spec"]
+pod = spec["template"]["spec"]
+stand_ins = {"/etc/hearsay-auth/auth.conf": "deploy/agent.conf", "/var/lib/hearsay": "."}
+arguments = [stand_ins.get(word, word) for word in pod["initContainers"][0]["args"]]
+subprocess.run([sys.argv[2], *arguments, "--check-config"], check=True, stdout=sys.stderr)
+pod["containers"] = [{"name": "redis", "image": "redis"}]
+print(yaml.dump({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "redis"},
+                 "spec": {"serviceName": "redis", "selector": {}, **spec}}))
+PY
+
 render members -f - <<<'guard: {mode: "yes", join: "192.0.2.1:6379", zoneFrom: host}'
 has members 'guard yes' 'join 192.0.2.1:6379' spec.nodeName meet-peers
 
@@ -94,7 +115,7 @@ refuses 'Use observe, yes or no' -f $GUARDS --set guard.mode=maybe
 refuses 'Use zone or host' -f $GUARDS --set guard.zoneFrom=rack
 refuses 'both set' -f $GUARDS --set guard.join=192.0.2.1:6379
 
-node "$WORK/validate.js" "$WORK"/*.out
+node "$WORK/validate.js" "$WORK"/*.out "$WORK/sidecar.yaml"
 
 # The validator must reject a wrong type and a misspelled field name.
 for change in 's/periodSeconds: 5/periodSeconds: often/' \

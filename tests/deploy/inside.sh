@@ -177,6 +177,22 @@ a_guard_runs() {
     systemctl stop hearsayd@guard
 }
 
+agent_has_only_net_admin() {
+    grep -qE '^CapEff:\s0+1000$' "/proc/$(systemctl show -P MainPID hearsayd@agent)/status"
+}
+
+an_agent_runs() {
+    local conf=/etc/hearsay/agent.conf
+    cp $conf /tmp/agent.conf
+    printf 'join 127.0.0.1:7379\nagent-for 6390\nagent-fence nftables\n' >>$conf
+    claim "the agent starts with a fence" systemctl start hearsayd@agent
+    claim "it has CAP_NET_ADMIN and no other capability" agent_has_only_net_admin
+    claim "its table exists" within 60 sh -c 'nft list tables | grep -q hearsay'
+    claim "it stops cleanly" systemctl stop hearsayd@agent
+    claim "and removes its table" not sh -c 'nft list tables | grep hearsay'
+    cat /tmp/agent.conf >$conf
+}
+
 # dpkg leaves out what an administrator has deleted.
 an_upgrade_takes_what_it_finds() {
     rm /etc/hearsay/guard.conf
@@ -218,6 +234,7 @@ the_watchdog_bites
 logs_rotate
 instances_run
 a_guard_runs
+an_agent_runs
 an_upgrade_takes_what_it_finds
 it_goes
 echo "$PASSED passed, $FAILED failed"

@@ -3,7 +3,7 @@
 
 DEPLOY_PACKAGES=(dpkg-dev lintian debootstrap systemd-container zsh git ansible-core python3-yaml)
 PACKAGE_DIR=build-package
-BASE_PACKAGES=systemd,systemd-sysv,dbus,logrotate,procps
+BASE_PACKAGES=systemd,systemd-sysv,dbus,logrotate,procps,nftables
 # A Debian to install into, kept for the next time as long as it is to hold the same.
 BASE=$PACKAGE_DIR/base-$(cksum <<<"$BASE_PACKAGES" | cut -d' ' -f1).tar
 BOOT_S=600
@@ -141,7 +141,10 @@ deploy_ansible() {
         "src=$ROOT/$role/templates/hearsay.conf.j2 dest=$ROOT/$dir/hearsay.conf" \
         -e "@$role/defaults/main.yml" -e ansible_host=127.0.0.1 \
         -e '{"hearsay_password": "two words", "hearsay_extra": ["loglevel verbose"]}' \
-        -e '{"hearsay_monitor": ["192.0.2.1:6379", "192.0.2.2:6379"]}'
+        -e '{"hearsay_monitor": ["192.0.2.1:6379", "192.0.2.2:6379"]}' \
+        -e '{"hearsay_port": 7379, "hearsay_agent_for": [6379, 6380], "hearsay_agent_fence": true}'
+    grep -qx 'agent-for 6379 6380' $dir/hearsay.conf
+    grep -qx 'agent-fence nftables' $dir/hearsay.conf
     grep -qx 'monitor 192.0.2.1:6379 192.0.2.2:6379' $dir/hearsay.conf
     grep -qx 'requirepass "two words"' $dir/hearsay.conf
     grep -qx 'loglevel verbose' $dir/hearsay.conf

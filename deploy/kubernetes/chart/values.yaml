@@ -44,6 +44,8 @@ guard:
   # The source of each guard's guard-zone. zone: the pod label topology.kubernetes.io/zone, which
   # Kubernetes 1.35 and later copy from the host. host: the host's name.
   zoneFrom: zone
+  # Lets host agents join the guards: pods of this namespace with the label hearsay-agent: "true".
+  agents: false
 
 # Name of a Secret with the keys `auth.conf` (a line "requirepass ...") and `password` (the same
 # password alone). Without a Secret, every pod may send commands.

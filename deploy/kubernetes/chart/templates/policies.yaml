@@ -41,6 +41,11 @@ spec:
             matchLabels:
               app.kubernetes.io/name: hearsay
               app.kubernetes.io/instance: {{ .Release.Name }}
+{{- if .Values.guard.agents }}
+        - podSelector:
+            matchLabels:
+              hearsay-agent: "true"
+{{- end }}
       ports:
         - port: {{ .Values.busPort }}
 {{- end }}

@@ -9,6 +9,11 @@ hearsay_join: "{{ ansible_play_hosts_all | map('extract', hostvars, 'ansible_hos
   | product([hearsay_port]) | map('join', ':') | list }}"
 # Seed addresses (HOST:PORT) of a Redis or Valkey cluster to monitor. The hosts then join each other.
 hearsay_monitor: []
+# Client ports of the Redis or Valkey servers on this host. The node is then their host agent, and
+# hearsay_join must list the guards.
+hearsay_agent_for: []
+# Whether the agent holds a lease for each local master and fences it with nftables.
+hearsay_agent_fence: false
 # 0: as many as hearsayd's own default and the limit of open files allow.
 hearsay_nodes_max: 0
 # Empty: only clients of the host itself are answered.

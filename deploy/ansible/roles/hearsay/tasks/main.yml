@@ -33,6 +33,20 @@
     validate: /usr/bin/hearsayd %s --check-config
   notify: Restart the node
 
+- name: The unit has a directory for drop-ins
+  ansible.builtin.file:
+    path: /etc/systemd/system/hearsayd.service.d
+    state: directory
+    mode: "0755"
+  when: hearsay_agent_for | length > 0
+
+- name: The unit has an agent's permissions only if the node is an agent
+  ansible.builtin.file:
+    path: /etc/systemd/system/hearsayd.service.d/agent.conf
+    src: "{{ hearsay_agent_drop_in if hearsay_agent_for else omit }}"
+    state: "{{ 'link' if hearsay_agent_for else 'absent' }}"
+  notify: Restart the node
+
 - name: The kernel settings are in place
   ansible.builtin.copy:
     src: /usr/share/hearsay/60-hearsay.conf

@@ -1,0 +1,56 @@
+# Adds a host agent to each pod of an existing Redis or Valkey StatefulSet. Needs Kubernetes 1.29
+# or later. See docs/guides/host-agents.md.
+#
+#   kubectl patch statefulset redis-cluster --patch-file deploy/kubernetes/agent-sidecar.yaml
+#
+# Adapt the image, the server's port, the guards' service and the Secret.
+spec:
+  template:
+    metadata:
+      labels:
+        hearsay-agent: "true" # the guards' NetworkPolicy admits pods with this label
+    spec:
+      shareProcessNamespace: true # the agent reads the state of the server's process
+      initContainers:
+        - name: hearsay-agent
+          restartPolicy: Always # a sidecar, which stops after the server
+          image: hearsay:1.1.0
+          args:
+            - --include
+            - /etc/hearsay-auth/auth.conf
+            - --port
+            - "7379"
+            - --bind
+            - "* -::*"
+            - --dir
+            - /var/lib/hearsay
+            - --reactors
+            - "1"
+            - --join
+            - guard-nodes.default.svc.cluster.local:6379
+            - --agent-for
+            - "6379"
+            - --agent-fence
+            - nftables
+          securityContext:
+            # Kubernetes gives added capabilities to root only. The fence is in the pod's own
+            # network namespace.
+            runAsUser: 0
+            runAsNonRoot: false
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+              add: [NET_ADMIN]
+          # No CPU limit and no probes: a throttled or restarted agent can cause a failover.
+          resources:
+            requests: {cpu: 50m, memory: 16Mi}
+            limits: {memory: 64Mi}
+          volumeMounts:
+            - {name: hearsay-state, mountPath: /var/lib/hearsay}
+            - {name: hearsay-auth, mountPath: /etc/hearsay-auth, readOnly: true}
+      volumes:
+        - name: hearsay-state
+          emptyDir: {}
+        - name: hearsay-auth
+          secret: {secretName: guard-auth}
