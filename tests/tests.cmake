@@ -186,16 +186,15 @@ if(TARGET hearsayd)
 endif()
 
 # tests/guard/test_WHAT.py: guards beside real servers, a few of the situations that
-# `tools/dev trials` plays. Each file has a network namespace of its own.
-file(GLOB guard_tests CONFIGURE_DEPENDS tests/guard/test_*.py)
+# `tools/dev trials` plays. Each file has a network namespace of its own. tests/hosts adds agents.
+file(GLOB guard_tests CONFIGURE_DEPENDS tests/guard/test_*.py tests/hosts/test_*.py)
 if(TARGET hearsayd)
   foreach(path ${guard_tests})
     file(STRINGS ${path} few REGEX "^    @few")
     if(NOT few)
       continue()
     endif()
-    get_filename_component(name ${path} NAME_WE)
-    string(REGEX REPLACE "^test_" "guard_" name ${name})
+    string(REGEX REPLACE ".*/([a-z]+)/test_(.*)\\.py$" "\\1_\\2" name ${path})
     add_test(NAME ${name} COMMAND ${HS_PYTHON} ${path})
     set_tests_properties(${name} PROPERTIES LABELS interop TIMEOUT 300 SKIP_RETURN_CODE 77
                          ENVIRONMENT "${interop_env};HS_FEW=1")
@@ -299,7 +298,7 @@ string(CONCAT left_to_ci "^("
        "interop_(chaos|debug|digests|events|failure|frames|hostile|intruder|large|membership|"
        "migration|names|orders|repair|replication|restart|slots|votes|watcher)|"
        "guard_(alive|hosts|limits|operation|seen)|page_(many|page)|deploy_(peers|seccomp)|"
-       "docs_commands|lint_test_.*|bench_(flood|join|storm.*|topology))$")
+       "hosts_.*|docs_commands|lint_test_.*|bench_(flood|join|storm.*|topology))$")
 
 # What a test takes of the machine: `tools/dev test` has two places for each core, one
 # for a test that mostly waits and two for one that computes.
@@ -311,7 +310,7 @@ foreach(name ${all_tests})
   if(HS_SANITIZE OR NOT name MATCHES "^(daemon|interop|deploy|monitor|ctl|docs)_")
     set_tests_properties(${name} PROPERTIES PROCESSORS 2)
   endif()
-  if(name MATCHES "^(interop|guard|daemon|page|monitor|ctl|docs)_") # the long ones first, so that none is waited for
+  if(name MATCHES "^(interop|guard|hosts|daemon|page|monitor|ctl|docs)_") # the long ones first, so that none is waited for
     set_tests_properties(${name} PROPERTIES COST 100)
   endif()
 endforeach()

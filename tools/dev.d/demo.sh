@@ -57,6 +57,10 @@ verb_trials() {
     for_servers tests/guard/trials.py "$@"
 }
 
+verb_hosts() {
+    for_servers tests/hosts/figures.py "$@"
+}
+
 verb_figures() {
     for_servers tests/guard/figures.py "$@"
 }

@@ -1,0 +1,69 @@
+#!/usr/bin/env python3
+"""With agents, a lost host fails over at once, and two masters never take writes together.
+
+The times here only tell a lease from the node timeout. figures.py measures them.
+"""
+import os
+
+import failures
+import lab
+import network
+from lab import Lab, guarded
+from traffic import Traffic
+
+PROMPT_S = 5 if os.environ.get("HS_SANITIZED") else 3
+Case, few = guarded.Case, guarded.few
+
+
+class LostHost(Case):
+    def play(self, failure, **options):
+        cluster = Lab(self, **options).start()
+        outcome = failure(cluster, Traffic(self, cluster))
+        self.assertLess(outcome.outage_s, PROMPT_S, outcome)
+        self.assertLess(outcome.overlap_s, 0, outcome)
+        self.assertLessEqual(outcome.lost_s, lab.LEASE_S, outcome)
+        return outcome
+
+    @few
+    def test_power_loss(self):
+        # Each client may have one acknowledged write that the replica has not received.
+        self.assertLessEqual(self.play(failures.power).lost, 12)
+
+    def test_a_pod_is_killed_and_its_network_removed(self):
+        self.play(failures.pod_killed_first)
+
+    def test_a_pod_loses_its_network_and_is_killed(self):
+        self.play(failures.pod_network_first)
+
+    def test_a_partition_loses_at_most_one_lease_of_writes(self):
+        self.assertGreater(self.play(failures.partition).lost, 0)
+
+    @few
+    def test_the_kernel_closes_the_port_while_the_agent_is_stopped(self):
+        self.play(failures.partition_agent_stopped)
+
+    @few
+    def test_a_partition_with_ipv6_and_two_servers_per_host(self):
+        self.play(failures.partition, switch=network.Switch(ipv6=True), packed=True)
+
+    def test_a_partition_with_tls_and_two_replicas(self):
+        self.play(failures.partition, tls=True, replicas=2)
+
+    def test_an_exit_is_reported_without_a_fence(self):
+        """The saving child keeps the sockets open for longer than the test allows."""
+        cluster = Lab(self, fence="no").start()
+        traffic = Traffic(self, cluster)
+        traffic.old.fill(traffic.tag + "filler")
+        traffic.wait_replicated()
+        traffic.old.fork(key_us=20000)
+        outcome = failures.kill(cluster, traffic)
+        self.assertLess(outcome.outage_s, PROMPT_S, outcome)
+        self.assertEqual(outcome.lost, 0, outcome)
+
+    def test_without_agents_a_pod_that_exits_before_its_network_goes_is_replaced(self):
+        self.play(lambda cluster, traffic: failures.pod_killed_first(cluster, traffic, 0.02),
+                  agents=False)
+
+
+if __name__ == "__main__":
+    guarded.main()

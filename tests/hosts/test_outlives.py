@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+"""The cluster outlives hearsay: losing, stopping or upgrading its processes leaves the masters
+open to clients."""
+import time
+
+import lab
+from lab import Lab, guarded
+from traffic import Traffic
+
+WATCH_S = 4 * lab.LEASE_S
+REOPEN_S = 1.5 * lab.TIMEOUT_MS / 1000 + 10  # the bound in docs/guides/host-agents.md
+FOREIGN = "table inet other {\n\tchain input {\n\t\ttcp dport 9 drop\n\t}\n}\n"
+Case, few = guarded.Case, guarded.few
+
+
+class Outlives(Case):
+    def begin(self, **options):
+        self.cluster = Lab(self, **options).start()
+        self.traffic = Traffic(self, self.cluster)
+        self.master = self.traffic.old
+        self.agent = self.cluster.agent_of(self.master)
+
+    def assert_undisturbed(self):
+        time.sleep(WATCH_S)
+        outcome = self.traffic.outcome()
+        self.assertEqual(self.traffic.refusals(), [])
+        self.assertEqual(outcome.lost, 0)
+        self.assertIs(self.cluster.master(0), self.master)
+        self.assertEqual(self.cluster.promotions(), 0)
+
+    def rules(self):
+        return self.master.place.run("nft", "list", "ruleset")
+
+    @few
+    def test_upgrades_and_the_loss_of_all_guards_cost_no_write(self):
+        self.begin()
+        self.master.place.run("nft", "-f", "-", text=FOREIGN)
+        for node in [self.agent, self.cluster.agents[lab.SHARDS], self.cluster.guards[0]]:
+            self.assertEqual(node.stop(), 0)
+            if node is self.agent:
+                self.assertEqual(self.rules(), FOREIGN)
+            time.sleep(2 * lab.LEASE_S)
+            node.start()
+            self.cluster.wait_leased(lab.SHARDS)
+        self.assertEqual(self.cluster.promotions(), 0)
+        for guard in self.cluster.guards:
+            guard.kill()
+        self.assert_undisturbed()
+
+    def test_the_loss_of_the_replica_costs_no_write(self):
+        self.begin()
+        place = self.cluster.servers[lab.SHARDS].place
+        self.cluster.switch.unplug(place)
+        for node in self.cluster.kill_all_on(place):
+            node.kill()
+        self.assert_undisturbed()
+
+    def test_a_short_partition_causes_no_failover(self):
+        self.begin()
+        self.cluster.switch.partition(self.master.place)
+        time.sleep(0.1)
+        self.cluster.switch.heal(self.master.place)
+        time.sleep(WATCH_S)
+        self.assertIs(self.cluster.master(0), self.master)
+        self.traffic.wait_writes(time.monotonic())
+
+    def test_a_stalled_server_keeps_its_lease(self):
+        self.begin()
+        self.master.call("DEBUG", "SLEEP", 3)
+        self.assert_undisturbed()
+
+    def test_a_flushed_ruleset_is_repaired(self):
+        self.begin()
+        self.master.place.run("nft", "flush", "ruleset")
+        self.cluster.wait(lambda: "hearsay" in self.rules(), "the table is back")
+        self.cluster.wait_leased(lab.SHARDS)
+        self.assert_undisturbed()
+
+    def test_a_manual_failover_moves_the_lease(self):
+        self.begin()
+        self.cluster.servers[lab.SHARDS].call("CLUSTER", "FAILOVER")
+        self.traffic.wait_promoted()
+        time.sleep(WATCH_S)
+        self.cluster.wait_leased(lab.SHARDS)
+        outcome = self.traffic.outcome()
+        self.assertEqual(outcome.lost, 0)
+        self.assertLess(outcome.outage_s, 1)
+
+    def test_fences_open_after_every_guard_and_agent_is_killed(self):
+        self.begin()
+        nodes = [*self.cluster.agents, *self.cluster.guards]
+        for node in nodes:
+            node.proc.kill()
+        for node in nodes:
+            node.kill()
+        self.traffic.wait_writes(time.monotonic() + WATCH_S)
+        outcome = self.traffic.outcome()
+        self.assertLess(outcome.outage_s, REOPEN_S + 1)
+        self.assertEqual(outcome.lost, 0)
+
+    def test_a_master_that_cannot_be_replaced_is_not_left_fenced(self):
+        """The other masters cannot vote, so the master reopens when the partition heals."""
+        self.begin()
+        for voter in self.cluster.servers[1:lab.SHARDS]:
+            voter.pause()
+        self.cluster.switch.partition(self.master.place)
+        time.sleep(1.5)
+        self.cluster.switch.heal(self.master.place)
+        healed = time.monotonic()
+        self.traffic.wait_writes(healed)
+        self.assertLess(time.monotonic() - healed, 10)
+        self.assertFalse(self.cluster.is_master(self.cluster.servers[lab.SHARDS]))
+
+
+if __name__ == "__main__":
+    guarded.main()
