@@ -6,7 +6,7 @@
 static const char *const intro =
     "# Metrics\n"
     "\n"
-    "`tools/dev docs` generates this page from `src/metrics/table.c`. The\n"
+    "`tools/dev docs` generates this page from `src/metrics/rows_*.c`. The\n"
     "[monitoring guide](../guides/monitoring.md) explains how to scrape and protect the port.\n"
     "\n"
     "- Metrics that redis_exporter also has keep its names, so existing dashboards still work.\n"
@@ -42,8 +42,8 @@ static void print_source(FILE *out, const struct metrics_row *row)
 void hs_metrics_print_page(FILE *out)
 {
     fputs(intro, out);
-    for (uint32_t i = 0; i < metrics_table_n; i++) {
-        const struct metrics_row *row = &metrics_table[i];
+    for (uint32_t i = 0; i < metrics_table_n(); i++) {
+        const struct metrics_row *row = metrics_table_row(i);
         const char *open = row->label[0] != 0 ? "{" : "", *close = row->label[0] != 0 ? "}" : "";
         fprintf(out, "| `%s%s%s%s` | %s | %s | %s | ", row->name, open, row->label, close,
                 type_names[row->type], row->unit, metrics_row_is_first(i) ? row->help : "");

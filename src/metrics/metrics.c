@@ -48,7 +48,7 @@ static int listen_on(const char *ip, uint16_t port)
 
 struct hs_metrics *hs_metrics_create(const struct hs_metrics_conf *conf, int *err)
 {
-    HS_ASSERT(metrics_table_n <= ROWS_MAX);
+    HS_ASSERT(metrics_table_n() <= ROWS_MAX);
     struct hs_metrics *m = hs_alloc(sizeof(*m));
     *err = m == NULL ? -ENOMEM : hs_wake_init(&m->wake);
     if (*err < 0) {

@@ -73,8 +73,8 @@ struct metrics_row {
     const char *help;
 };
 
-extern const struct metrics_row metrics_table[];
-extern const uint32_t metrics_table_n;
+uint32_t metrics_table_n(void);
+const struct metrics_row *metrics_table_row(uint32_t i);
 /* Whether the row begins a metric: HELP and TYPE are told once. */
 bool metrics_row_is_first(uint32_t i);
 

@@ -69,8 +69,8 @@ void metrics_put_histogram(struct metrics_text *t, const struct metrics_row *row
 
 void metrics_put_all(struct metrics_text *t, const uint16_t *ix, const struct metrics_now *now)
 {
-    for (uint32_t i = 0; i < metrics_table_n; i++) {
-        const struct metrics_row *row = &metrics_table[i];
+    for (uint32_t i = 0; i < metrics_table_n(); i++) {
+        const struct metrics_row *row = metrics_table_row(i);
         if (row->from == FROM_GUARD && !now->is_guard)
             continue; /* zeros would look like a guard in trouble */
         if (row->from == FROM_MONITOR && !now->cluster->topo->is_monitored)
@@ -92,8 +92,8 @@ void metrics_resolve(const struct hs_metrics_conf *conf, uint16_t *ix)
     uint32_t names_n[METRICS_SOURCES];
     for (int from = 0; from < METRICS_SOURCES; from++)
         names_n[from] = metrics_names(conf, (enum metrics_source)from, names[from]);
-    for (uint32_t i = 0; i < metrics_table_n; i++) {
-        const struct metrics_row *row = &metrics_table[i];
+    for (uint32_t i = 0; i < metrics_table_n(); i++) {
+        const struct metrics_row *row = metrics_table_row(i);
         if (row->key == NULL)
             continue;
         uint32_t k = 0;

@@ -108,7 +108,7 @@ class Metrics(unittest.TestCase):
         self.assertGreater(len(counted), 80)
         listed = {source.strip("`") for _, _, source in names}
         self.assertEqual([f for f in counted if f not in listed], [],
-                         "counters without a row in src/metrics/table.c")
+                         "counters without a row in src/metrics/rows_*.c")
 
     def test_a_name_that_is_no_utf8_does_not_spoil_the_page(self):
         raw = b"b\xff\xc3\xbcro"

@@ -80,8 +80,8 @@ static bool ends_with(const char *s, const char *end)
 
 START_TEST(every_row_follows_the_conventions_of_its_type)
 {
-    for (uint32_t i = 0; i < metrics_table_n; i++) {
-        const struct metrics_row *row = &metrics_table[i];
+    for (uint32_t i = 0; i < metrics_table_n(); i++) {
+        const struct metrics_row *row = metrics_table_row(i);
         for (const char *p = row->name; *p != 0; p++)
             ck_assert_msg(islower((unsigned char)*p) || *p == '_', "%s", row->name);
         ck_assert_int_eq(ends_with(row->name, "_total"), row->type == COUNTER);
@@ -91,8 +91,8 @@ START_TEST(every_row_follows_the_conventions_of_its_type)
         ck_assert_int_eq((row->key != NULL) + (row->put != NULL) + (row->histogram != NULL), 1);
         ck_assert_int_lt(row->bucket_last, HS_HISTOGRAM_BUCKETS - 1);
         for (uint32_t k = 0; k < i; k++) {
-            bool same = strcmp(metrics_table[k].name, row->name) == 0;
-            ck_assert_msg(!same || strcmp(metrics_table[k].label, row->label) != 0, "%s twice",
+            bool same = strcmp(metrics_table_row(k)->name, row->name) == 0;
+            ck_assert_msg(!same || strcmp(metrics_table_row(k)->label, row->label) != 0, "%s twice",
                           row->name);
             ck_assert_msg(!same || !metrics_row_is_first(i), "%s in two places", row->name);
         }

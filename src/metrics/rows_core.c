@@ -1,0 +1,174 @@
+/* rows_core.c - metrics of the protocol and its disk. */
+#include "rows.h"
+
+static const struct hs_histogram *pong_time(const struct hs_published *v)
+{
+    return &v->core_histograms[HS_CORE_PONG_MS];
+}
+
+static const struct hs_histogram *agree_time(const struct hs_published *v)
+{
+    return &v->core_histograms[HS_CORE_AGREE_MS];
+}
+
+static const struct hs_histogram *settle_time(const struct hs_published *v)
+{
+    return &v->owner_histograms[HS_OWNER_SETTLE_MS];
+}
+
+static const struct hs_histogram *turn_time(const struct hs_published *v)
+{
+    return &v->owner_histograms[HS_OWNER_TURN_NS];
+}
+
+static const struct hs_histogram *step_time(const struct hs_published *v)
+{
+    return &v->owner_histograms[HS_OWNER_STEP_NS];
+}
+
+static const struct hs_histogram *in_depth(const struct hs_published *v)
+{
+    return &v->owner_histograms[HS_OWNER_IN_DEPTH];
+}
+
+static const struct metrics_row rows[] = {
+    /* Time. */
+    DISTRIBUTION("hearsay_pong_seconds", "seconds", pong_time, 0, 16, 1e-3, "core",
+                 "From the first unanswered PING to its PONG, in steps of a millisecond."),
+    DISTRIBUTION("hearsay_failure_agreement_seconds", "seconds", agree_time, 4, 18, 1e-3, "core",
+                 "Time from PFAIL on this node to FAIL."),
+    DISTRIBUTION("hearsay_view_settle_seconds", "seconds", settle_time, 4, 20, 1e-3, "owner",
+                 "Convergence time: from the first to the last topology change of a burst. Two "
+                 "seconds without a change end a burst."),
+    DISTRIBUTION("hearsay_owner_turn_seconds", "seconds", turn_time, 10, 31, 1e-9, "owner",
+                 "Duration of one iteration of the owner's event loop, excluding sleep."),
+    DISTRIBUTION("hearsay_owner_step_seconds", "seconds", step_time, 6, 30, 1e-9, "owner",
+                 "Time to process one event in the core, including its actions."),
+    DISTRIBUTION("hearsay_owner_in_depth", "entries", in_depth, 0, 12, 1, "owner",
+                 "Entries waiting in a reactor's ring, per loop iteration."),
+
+    /* The disk. */
+    COUNTER_OF(PROCESS, "hearsay_save_failures_total", "", "", "hearsay_save_failures", 0,
+               "Saves of the cluster configuration file that failed."),
+    GAUGE_OF(
+        PROCESS, "hearsay_save_failing", "", "", "hearsay_save_error", 0,
+        "1 while the last save failed: votes and epochs wait. INFO persistence has the reason."),
+    GAUGE_OF(PROCESS, "hearsay_save_wait_seconds", "seconds", "", "time at the same save", 1e-3,
+             "Duration so far of the save in progress; 0 if there is none."),
+    COUNTER_OF(CORE, "hearsay_core_saves_total", "", "", "saves", 0, "Saves requested."),
+    COUNTER_OF(CORE, "hearsay_core_sync_saves_total", "", "", "saves_sync", 0,
+               "Saves that messages waited for."),
+
+    /* Messages. */
+    FAMILY(COUNTER, "hearsay_messages_sent_total", metrics_put_messages_sent, "type",
+           "Messages sent over the cluster bus, by type."),
+    FAMILY(COUNTER, "hearsay_messages_received_total", metrics_put_messages_received, "type",
+           "Messages received over the cluster bus, by type."),
+    COUNTER_OF(CORE, "hearsay_core_steps_total", "", "", "steps", 0,
+               "Events processed by the core."),
+    COUNTER_OF(CORE, "hearsay_core_stale_links_total", "", "", "stale_links", 0,
+               "Events for connections that were already closed."),
+    COUNTER_OF(CORE, "hearsay_core_unknown_sender_total", "", "", "unknown_sender", 0,
+               "Frames ignored because the sender is not a member."),
+    COUNTER_OF(CORE, "hearsay_core_strangers_total", "", "", "strangers", 0,
+               "Unknown senders seen."),
+    COUNTER_OF(CORE, "hearsay_core_strangers_replaced_total", "", "", "strangers_replaced", 0,
+               "Unknown senders evicted from their table."),
+    COUNTER_OF(
+        CORE, "hearsay_core_second_addresses_full_total", "", "", "second_addresses_full", 0,
+        "Address changes accepted without delay because the table of second addresses was full."),
+    COUNTER_OF(CORE, "hearsay_core_unknown_type_total", "", "", "unknown_type", 0,
+               "Frames of a type this version does not know."),
+    COUNTER_OF(CORE, "hearsay_core_light_unbound_total", "", "", "light_unbound", 0,
+               "Links closed because an unknown sender used a light header."),
+    COUNTER_OF(CORE, "hearsay_core_module_ignored_total", "", "", "module_ignored", 0,
+               "Module messages ignored."),
+    COUNTER_OF(CORE, "hearsay_core_filtered_total", "", "", "filtered", 0,
+               "Frames dropped by a DEBUG filter."),
+    COUNTER_OF(CORE, "hearsay_core_gossip_entries_total", "", "", "gossip_entries", 0,
+               "Gossip entries received. This includes healthy entries that sampling skips under "
+               "load, so it is not the number examined."),
+    COUNTER_OF(CORE, "hearsay_core_digests_total", "", "", "digests", 0,
+               "Digests processed. A digest is a hearsayd message that summarises all members."),
+    COUNTER_OF(
+        CORE, "hearsay_core_digests_unread_total", "", "", "digests_unread", 0,
+        "Digests ignored because the sender has a different member list, or its clock is ahead."),
+    COUNTER_OF(CORE, "hearsay_core_judges_late_total", "", "", "judges_late", 0,
+               "Failure reports to other masters postponed by the per-tick limit."),
+    COUNTER_OF(CORE, "hearsay_core_roles_unasked_total", "", "", "roles_unasked", 0,
+               "Pings to resolve conflicting roles skipped because of the per-tick limit."),
+    COUNTER_OF(CORE, "hearsay_core_retold_total", "", "", "retold", 0,
+               "FAIL messages repeated to nodes that still reported only PFAIL."),
+    COUNTER_OF(CORE, "hearsay_core_pings_short_total", "", "", "pings_short", 0,
+               "Messages sent with a shortened gossip section during a burst."),
+    COUNTER_OF(CORE, "hearsay_core_gossip_skipped_total", "", "", "gossip_skipped", 0,
+               "Gossip sections skipped for an invalid node id."),
+    COUNTER_OF(CORE, "hearsay_core_gossip_refused_total", "", "", "gossip_refused", 0,
+               "Gossip entries with an unusable address."),
+    COUNTER_OF(CORE, "hearsay_core_gossip_cut_total", "", "", "gossip_cut", 0,
+               "Gossip entries not read, beyond cluster-nodes-max in one message."),
+    COUNTER_OF(CORE, "hearsay_core_pings_delayed_total", "", "", "pings_delayed", 0,
+               "Pings postponed to a later tick to avoid bursts."),
+    COUNTER_OF(CORE, "hearsay_core_updates_sent_total", "", "", "updates_sent", 0,
+               "UPDATE messages to nodes with an old view of a slot."),
+    COUNTER_OF(CORE, "hearsay_core_notes_dropped_total", "", "", "notes_dropped", 0,
+               "Log notes dropped because one step produced too many."),
+
+    /* Membership and links. */
+    COUNTER_OF(CORE, "hearsay_core_nodes_added_total", "", "", "nodes_added", 0,
+               "Nodes added to the table."),
+    COUNTER_OF(CORE, "hearsay_core_nodes_removed_total", "", "", "nodes_removed", 0,
+               "Nodes removed from the table."),
+    COUNTER_OF(CORE, "hearsay_core_table_full_total", "", "", "table_full", 0,
+               "Nodes not added: cluster-nodes-max are known."),
+    COUNTER_OF(CORE, "hearsay_core_handshakes_total", "", "", "handshakes", 0,
+               "Handshakes started."),
+    COUNTER_OF(CORE, "hearsay_core_handshakes_refused_total", "", "", "handshakes_refused", 0,
+               "Handshakes refused because too many were in progress, or one to the same address."),
+    COUNTER_OF(CORE, "hearsay_core_handshake_timeouts_total", "", "", "handshake_timeouts", 0,
+               "Handshakes that timed out."),
+    COUNTER_OF(CORE, "hearsay_core_id_mismatch_total", "", "", "id_mismatch", 0,
+               "Replies with a different node ID than expected at that address."),
+    COUNTER_OF(CORE, "hearsay_core_blacklist_full_total", "", "", "blacklist_full", 0,
+               "Forgotten nodes that may rejoin early because the blacklist was full."),
+    COUNTER_OF(CORE, "hearsay_core_dials_total", "", "", "dials", 0, "Bus connection attempts."),
+    COUNTER_OF(CORE, "hearsay_core_dials_failed_total", "", "", "dials_failed", 0,
+               "Bus connection attempts that failed."),
+    COUNTER_OF(CORE, "hearsay_core_links_reset_total", "", "", "links_reset", 0,
+               "Outbound links reconnected because the peer did not answer."),
+    COUNTER_OF(CORE, "hearsay_core_links_replaced_total", "", "", "links_replaced", 0,
+               "Inbound links replaced by a newer connection."),
+
+    /* Failures, slots and epochs. */
+    COUNTER_OF(CORE, "hearsay_core_pfail_total", "", "", "pfail", 0,
+               "Nodes this node began to suspect."),
+    COUNTER_OF(CORE, "hearsay_core_pfail_refused_total", "", "", "pfail_refused", 0,
+               "Nodes suspected because their host refused connections."),
+    COUNTER_OF(CORE, "hearsay_core_pongs_overdue_total", "", "", "pongs_overdue", 0,
+               "PONGs overdue by one probe interval, and therefore reported to the masters."),
+    COUNTER_OF(CORE, "hearsay_core_pfail_cleared_total", "", "", "pfail_cleared", 0,
+               "Suspicions that ended with an answer."),
+    COUNTER_OF(CORE, "hearsay_core_fail_total", "", "", "fail", 0, "Nodes marked as failed."),
+    COUNTER_OF(CORE, "hearsay_core_fail_cleared_total", "", "", "fail_cleared", 0,
+               "Failed nodes that are reachable again."),
+    COUNTER_OF(CORE, "hearsay_core_reports_added_total", "", "", "reports_added", 0,
+               "Failure reports accepted from other masters."),
+    COUNTER_OF(CORE, "hearsay_core_reports_refused_total", "", "", "reports_refused", 0,
+               "Failure reports not kept: too many suspects at once."),
+    COUNTER_OF(CORE, "hearsay_core_claims_unchanged_total", "", "", "claims_unchanged", 0,
+               "Slot claims found equal to the last one."),
+    COUNTER_OF(CORE, "hearsay_core_claims_walked_total", "", "", "claims_walked", 0,
+               "Slot claims compared slot by slot."),
+    COUNTER_OF(CORE, "hearsay_core_slots_won_total", "", "", "slots_won", 0,
+               "Slots given to another owner, since it claimed them with a larger epoch."),
+    COUNTER_OF(CORE, "hearsay_core_epochs_refused_total", "", "", "epochs_refused", 0,
+               "Epochs ignored as implausibly large."),
+    COUNTER_OF(CORE, "hearsay_core_collisions_total", "", "", "collisions", 0,
+               "Config epoch collisions with another master."),
+    COUNTER_OF(CORE, "hearsay_core_votes_granted_total", "", "", "votes_granted", 0,
+               "Votes given to a replica."),
+    COUNTER_OF(CORE, "hearsay_core_votes_refused_total", "", "", "votes_refused", 0,
+               "Votes refused to a replica; the log has the reason."),
+};
+
+const struct metrics_rows metrics_rows_core = ROWS(rows);
