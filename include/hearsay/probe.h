@@ -13,6 +13,7 @@
 #ifndef HEARSAY_PROBE_H
 #define HEARSAY_PROBE_H
 
+#include "hearsay/channel.h"
 #include "hearsay/guard.h"
 #include "hearsay/resp.h"
 #include "hearsay/ring.h"
@@ -47,29 +48,15 @@ void hs_probe_stop(struct hs_probe *p);
 /* The monitored topology has changed: the probe reads the snapshot at once. */
 void hs_probe_changed(struct hs_probe *p);
 
-/* What guards ask each other, as arguments of a command and as the text of its reply.
- * False: no question. */
-enum { HS_PROBE_ANSWER_LEN = 640 };
+/* Answers another guard's question, given as the arguments of a command. False: it is invalid. */
 bool hs_probe_ask(struct hs_probe *p, const struct hs_arg *args, size_t args_n,
-                  char text[HS_PROBE_ANSWER_LEN]);
+                  char text[HS_CHANNEL_TEXT_LEN]);
+/* The same for a question that arrived as one line, signed by `asker`. */
+bool hs_probe_ask_signed(struct hs_probe *p, const struct hs_node_id *asker, struct hs_arg line,
+                         char text[HS_CHANNEL_TEXT_LEN]);
 
-/* One connection's state for signed questions. Zero it to begin. */
-enum { HS_PROBE_NONCE_LEN = 32, HS_PROBE_SIGNED_LEN = 64 + HS_PROBE_ANSWER_LEN };
-struct hs_probe_channel {
-    bool is_open;
-    struct hs_node_id asker, answerer;
-    char nonces[2][HS_PROBE_NONCE_LEN]; /* the asker's, the answerer's */
-    uint64_t sequence;                  /* of the next question */
-};
-/* Opens the answering side; the reply is ch->nonces[1]. False: invalid arguments. */
-bool hs_probe_hello(struct hs_probe_channel *ch, const struct hs_node_id *self,
-                    const struct hs_arg *asker, const struct hs_arg *nonce);
-
-enum hs_probe_signed { HS_PROBE_SIGNED_OK, HS_PROBE_SIGNED_FORGED, HS_PROBE_SIGNED_INVALID };
-/* hs_probe_ask() for a signature and a question. The key is requirepass. */
-enum hs_probe_signed hs_probe_ask_signed(struct hs_probe *p, struct hs_probe_channel *ch,
-                                         const char *key, const struct hs_arg args[2],
-                                         char text[HS_PROBE_SIGNED_LEN]);
+/* Whether that node is this guard, or counts toward its quorum. An agent is not a guard. */
+bool hs_probe_is_guard(struct hs_probe *p, const struct hs_node_id *id);
 
 /* An address of `join` has answered: a server there may receive the credentials. */
 void hs_probe_seed(struct hs_probe *p, const char *ip, uint16_t port);

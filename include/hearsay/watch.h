@@ -54,6 +54,12 @@ enum hs_watch_event_kind {
     HS_WATCH_GUARD_PAUSE,
     HS_WATCH_GUARD_PAUSE_OVER,
     HS_WATCH_GUARD_SWITCHOVER,
+    /* What a host agent sees. */
+    HS_WATCH_AGENT_EXIT,
+    HS_WATCH_AGENT_FENCED,
+    HS_WATCH_AGENT_FENCED_OVER,
+    HS_WATCH_AGENT_RULES_LOST,
+    HS_WATCH_AGENT_RULES_LOST_OVER,
     /* Emitted by the monitor and by `join`. */
     HS_WATCH_MONITOR_LOST,
     HS_WATCH_MONITOR_LOST_OVER,

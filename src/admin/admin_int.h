@@ -186,9 +186,9 @@ struct session {
     uint64_t free_in; /* one more than the conf_n in which it may do everything */
     bool is_guest;    /* of another host in protected mode: what a guard asks, no more */
     bool is_guard;    /* it knows requirepass here: whatever else, it may ask that */
-    struct hs_probe_channel guard_channel; /* opened by HEARSAY GUARD HELLO */
-    bool is_replica, rdb_only; /* by REPLCONF: it replicates; it wants a file and no more */
-    bool erred;                /* the command being carried out was answered with an error */
+    struct hs_channel guard_channel; /* opened by HEARSAY GUARD HELLO */
+    bool is_replica, rdb_only;       /* by REPLCONF: it replicates; it wants a file and no more */
+    bool erred;                      /* the command being carried out was answered with an error */
     enum reply_mode reply;
     /* MULTI */
     bool multi, multi_failed;

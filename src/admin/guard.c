@@ -125,7 +125,7 @@ static void pause(struct call *c)
 
 static void ask(struct call *c)
 {
-    char text[HS_PROBE_ANSWER_LEN];
+    char text[HS_CHANNEL_TEXT_LEN];
     if (hs_probe_ask(c->a->conf.probe, c->argv + 3, c->argc - 3, text))
         hs_resp_bulk_str(c->out, text);
     else
@@ -134,29 +134,29 @@ static void ask(struct call *c)
 
 static void hello(struct call *c)
 {
-    struct hs_probe_channel *ch = &c->s->guard_channel;
+    struct hs_channel *ch = &c->s->guard_channel;
     if (c->view->conf.requirepass[0] == '\0')
         admin_error(c->s, "NOKEY this guard has no requirepass");
-    else if (hs_probe_hello(ch, &c->view->topo->nodes[0].id, &c->argv[3], &c->argv[4]))
-        hs_resp_bulk(c->out, ch->nonces[1], HS_PROBE_NONCE_LEN);
+    else if (hs_channel_accept(ch, &c->view->topo->nodes[0].id, &c->argv[3], &c->argv[4]))
+        hs_resp_bulk(c->out, ch->nonces[1], HS_CHANNEL_NONCE_LEN);
     else
         admin_error(c->s, "ERR HELLO takes the id of another node and a nonce of %d characters",
-                    HS_PROBE_NONCE_LEN);
+                    HS_CHANNEL_NONCE_LEN);
 }
 
 static void ask_signed(struct call *c)
 {
-    char text[HS_PROBE_SIGNED_LEN];
-    switch (hs_probe_ask_signed(c->a->conf.probe, &c->s->guard_channel, c->view->conf.requirepass,
-                                c->argv + 3, text)) {
-    case HS_PROBE_SIGNED_OK:
-        hs_resp_bulk_str(c->out, text);
-        break;
-    case HS_PROBE_SIGNED_FORGED:
+    struct hs_channel *ch = &c->s->guard_channel;
+    const char *key = c->view->conf.requirepass;
+    char reply[HS_CHANNEL_SIGNATURE_LEN + HS_CHANNEL_TEXT_LEN];
+    char *text = reply + HS_CHANNEL_SIGNATURE_LEN;
+    if (!hs_channel_verify(ch, key, &c->argv[3], c->argv[4])) {
         admin_acl_denied(c, ADMIN_DENIED_AUTH, &(struct hs_arg){"default", 7}, admin_now_ms());
         admin_error(c->s, "WRONGPASS invalid signature: all guards need the same requirepass");
-        break;
-    case HS_PROBE_SIGNED_INVALID:
+    } else if (hs_probe_ask_signed(c->a->conf.probe, &ch->asker, c->argv[4], text) &&
+               hs_channel_sign(ch, key, (struct hs_arg){text, strlen(text)}, reply)) {
+        hs_resp_bulk_str(c->out, reply);
+    } else {
         admin_error(c->s, "ERR invalid guard request");
     }
 }

@@ -1,4 +1,4 @@
-/* job.h - a blocking call on a thread of its own: a DNS lookup, or a write to the disk.
+/* job.h - a blocking call on a thread of its own: a DNS lookup.
  *
  * The monitor polls a job until it is done. The monitor may also abandon a job that hangs; whoever
  * finishes with the job last frees it.

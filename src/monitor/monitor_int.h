@@ -9,10 +9,10 @@
 
 #include "resolver.h"
 #include "shared.h"
-#include "transport.h"
 #include "view.h"
 
 #include "hearsay/owner.h"
+#include "hearsay/transport.h"
 
 enum {
     SEATS = VIEWS_MAX, /* servers that are polled at one time: the panel */
@@ -66,7 +66,7 @@ struct source {
     uint32_t attempts; /* selects one of a name's addresses */
     bool has_spoken_tls, tries_plain;
     hs_mono failed_at;
-    struct transport conn;
+    struct hs_transport conn;
 };
 
 /* An address at which a server of another cluster answers. */
@@ -101,8 +101,8 @@ struct panel {
 };
 
 struct state_file {
-    struct save *save; /* in progress */
-    uint64_t digest;   /* of what was saved last */
+    struct hs_save *save; /* in progress */
+    uint64_t digest;      /* of what was saved last */
     hs_mono saved_at;
     int error; /* errno of the last save */
 };

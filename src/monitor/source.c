@@ -18,7 +18,7 @@ enum {
 
 void source_close(struct source *s)
 {
-    transport_close(&s->conn);
+    hs_transport_close(&s->conn);
     view_destroy(s->view);
     s->view = NULL;
     s->is_ours = s->is_wanted = s->is_urgent = false;
@@ -67,7 +67,7 @@ static void ask(struct source *s, enum request request, const char *a, const cha
     const char *const words[] = {a, b, c};
     HS_ASSERT(s->session.pending_n < REQUESTS_MAX);
     s->session.pending[s->session.pending_n++] = request;
-    transport_command(&s->conn, words, c != NULL ? 3 : b != NULL ? 2 : 1);
+    hs_transport_command(&s->conn, words, c != NULL ? 3 : b != NULL ? 2 : 1);
 }
 
 static void ask_for_view(struct hs_monitor *m, struct source *s)
@@ -107,20 +107,22 @@ static bool dial_client_port(struct hs_monitor *m, struct source *s)
         ask(s, ASK_PING, "PING", NULL, NULL);
     else
         log_in(m, s);
-    return check(m, s, transport_dial(&s->conn, s->ip, s->port, tls, m->own.conf.bind_source_addr));
+    return check(m, s,
+                 hs_transport_dial(&s->conn, s->ip, s->port, tls, m->own.conf.bind_source_addr, 0));
 }
 
 /* Every server answers a PING from an unknown node with a PONG, and does not remember it. */
 static bool dial_bus_port(struct hs_monitor *m, struct source *s, uint16_t cport)
 {
     struct hs_hdr h = {.myip = "", .flags = HS_NODE_MASTER, .state = 1};
-    _Static_assert((size_t)HS_HDR_LEN <= (size_t)TRANSPORT_OUT_MAX, "a PING fits");
+    _Static_assert((size_t)HS_HDR_LEN <= (size_t)HS_TRANSPORT_OUT_MAX, "a PING fits");
     memset(h.sender.hex, '0', sizeof(h.sender.hex));
     hs_wire_build_hdr(s->conn.out, &h);
     hs_wire_finish(s->conn.out, HS_MSG_PING, 0, 0, HS_HDR_LEN);
     s->conn.out_n = HS_HDR_LEN;
     s->state = SOURCE_VERIFYING;
-    return check(m, s, transport_dial(&s->conn, s->ip, cport, NULL, m->own.conf.bind_source_addr));
+    return check(m, s,
+                 hs_transport_dial(&s->conn, s->ip, cport, NULL, m->own.conf.bind_source_addr, 0));
 }
 
 bool source_open(struct hs_monitor *m, struct source *s, uint16_t verify_cport)
@@ -138,7 +140,7 @@ bool source_poll(struct hs_monitor *m, struct source *s)
     s->asked_at = m->now.mono;
     s->is_wanted = s->is_urgent = false;
     ask_for_view(m, s);
-    return check(m, s, transport_flush(&s->conn));
+    return check(m, s, hs_transport_flush(&s->conn));
 }
 
 /* The sender's ID is in the first bytes of the PONG, which arrive in one segment. */
@@ -152,7 +154,7 @@ static bool read_pong(struct hs_monitor *m, struct source *s)
         explain_verification(s, "another program or node answers");
         return false;
     }
-    transport_close(&s->conn);
+    hs_transport_close(&s->conn);
     return dial_client_port(m, s);
 }
 
@@ -161,7 +163,7 @@ static enum outcome read_replies(struct hs_monitor *m, struct source *s, struct 
     struct session *session = &s->session;
     struct hs_reply reply;
     int got;
-    while ((got = transport_reply(&s->conn, &reply)) > 0 && session->pending_n > 0) {
+    while ((got = hs_transport_reply(&s->conn, &reply)) > 0 && session->pending_n > 0) {
         enum request request = session->pending[0];
         memmove(session->pending, session->pending + 1, --session->pending_n * sizeof(request));
         if (request == ASK_PING)
@@ -174,16 +176,16 @@ static enum outcome read_replies(struct hs_monitor *m, struct source *s, struct 
     }
     if (got > 0)
         got = -EBADMSG; /* a reply without a request */
-    return check(m, s, got) && check(m, s, transport_flush(&s->conn)) ? OUTCOME_NONE
-                                                                      : OUTCOME_FAILED;
+    return check(m, s, got) && check(m, s, hs_transport_flush(&s->conn)) ? OUTCOME_NONE
+                                                                         : OUTCOME_FAILED;
 }
 
 static enum outcome handle(struct hs_monitor *m, struct source *s, short revents,
                            struct view **view)
 {
-    if (!s->conn.is_connected && !check(m, s, transport_complete(&s->conn)))
+    if (!s->conn.is_connected && !check(m, s, hs_transport_complete(&s->conn)))
         return OUTCOME_FAILED;
-    if (!check(m, s, transport_flush(&s->conn)))
+    if (!check(m, s, hs_transport_flush(&s->conn)))
         return OUTCOME_FAILED;
     if (revents == POLLOUT)
         return OUTCOME_NONE;

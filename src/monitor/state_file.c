@@ -6,8 +6,9 @@
  * The file is a cache. It is ignored if it is damaged or was written for other seeds, and it is
  * never published: it only says whom to ask.
  */
-#include "job.h"
 #include "monitor_int.h"
+
+#include "hearsay/save.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,18 +21,9 @@
 
 enum {
     HEADER_LEN = 32 + HS_JOIN_MAX * ADDRESS_LEN,
-    PATH_LEN = HS_PATH_MAX + 32,
     FILE_MAX = 16 << 20, /* 16,384 nodes take under 4 MiB */
     SAVE_GAP_MS = 1000,
     FINISH_MS = 2000, /* of waiting for the disk at shutdown */
-};
-
-struct save {
-    struct job job;
-    int error;
-    char path[PATH_LEN];
-    size_t n;
-    char text[];
 };
 
 static void write_header(const struct hs_monitor *m, bool uses_tls, char out[HEADER_LEN])
@@ -99,65 +91,30 @@ void state_file_load(struct hs_monitor *m)
 
 /* ---- writing ---- */
 
-static bool write_all(int fd, const char *p, size_t n)
-{
-    while (n > 0) {
-        ssize_t written = write(fd, p, n);
-        if (written <= 0)
-            return false;
-        p += written;
-        n -= (size_t)written;
-    }
-    return true;
-}
-
-/* On the job's thread. A crash may lose the rename; then the previous file is still whole. */
-static void replace_file(struct job *job)
-{
-    struct save *s = (struct save *)job;
-    char temporary[PATH_LEN + 8];
-    snprintf(temporary, sizeof(temporary), "%s.tmp", s->path);
-    int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    if (fd < 0 || !write_all(fd, s->text, s->n) || fsync(fd) != 0 ||
-        rename(temporary, s->path) != 0) {
-        s->error = errno;
-        unlink(temporary);
-    }
-    if (fd >= 0)
-        close(fd);
-}
-
 static void start_save(struct hs_monitor *m)
 {
     char header[HEADER_LEN];
     size_t n = 0;
     write_header(m, m->uses_tls, header);
     char *text = view_text(m->known, header, &n);
-    struct save *s = text != NULL ? hs_alloc(sizeof(*s) + n) : NULL;
     m->file.saved_at = m->now.mono;
-    if (s != NULL) {
-        snprintf(s->path, sizeof(s->path), "%s", m->wiring.state_file);
-        memcpy(s->text, text, n);
-        s->n = n;
-    }
-    if (s != NULL && job_start(&s->job, "monitor-save", replace_file)) {
-        m->file.save = s;
+    if (text != NULL && hs_save_begin(&m->file.save, m->wiring.state_file, text, n, -1) == 0)
         m->file.digest = m->known->digest;
-    }
     hs_free(text);
 }
 
 static void collect_save(struct hs_monitor *m)
 {
     struct state_file *f = &m->file;
-    if (f->save == NULL || !job_is_done(&f->save->job))
+    int err;
+    if (f->save == NULL || !hs_save_is_done(f->save, &err))
         return;
-    f->error = f->save->error;
+    f->error = -err;
     if (f->error != 0) {
         monitor_count(m, HS_MONITOR_SAVE_ERRORS);
         f->digest = 0;
     }
-    job_release(&f->save->job);
+    hs_save_release(f->save);
     f->save = NULL;
 }
 
@@ -186,6 +143,6 @@ void state_file_finish(struct hs_monitor *m)
         }
         poll(NULL, 0, 1);
     }
-    job_release((struct job *)m->file.save);
+    hs_save_release(m->file.save);
     m->file.save = NULL;
 }

@@ -1,9 +1,7 @@
 /* guard_client.c - asks another guard, and checks who answers.
  *
- *     HEARSAY GUARD HELLO ASKER NONCE           ->  NONCE
- *     HEARSAY GUARD SIGNED SIGNATURE QUESTION   ->  SIGNATURE and ANSWER, as one string
- *
- * Without requirepass there is no key, and questions are sent unsigned with HEARSAY GUARD ASK.
+ * With requirepass, questions are signed (see channel.h). Without it there is no key, and they are
+ * sent with HEARSAY GUARD ASK.
  */
 #include "probe_int.h"
 
@@ -14,18 +12,10 @@ static bool has_key(const struct hs_probe *p)
 
 static void send_hello(struct hs_probe *p, struct conn *c)
 {
-    struct hs_probe_channel *ch = &c->channel;
-    const struct hs_arg args[] = {{"HEARSAY", 7},
-                                  {"GUARD", 5},
-                                  {"HELLO", 5},
-                                  {ch->asker.hex, HS_ID_LEN},
-                                  {ch->nonces[0], HS_PROBE_NONCE_LEN}};
-    if (probe_is_pending(c, ASKED_HELLO))
-        return;
-    *ch = (struct hs_probe_channel){.asker = p->self,
-                                    .answerer = hs_guard_node(p->guard, c->node)->id};
-    if (probe_nonce(ch->nonces[0]))
-        probe_send_args(p, c, &(struct question){.what = ASKED_HELLO}, args, 5);
+    struct hs_channel_command hello;
+    if (!probe_is_pending(c, ASKED_HELLO) &&
+        hs_channel_hello(&c->channel, &p->self, &hs_guard_node(p->guard, c->node)->id, &hello))
+        probe_send_args(p, c, &(struct question){.what = ASKED_HELLO}, hello.args, hello.args_n);
 }
 
 void probe_greet_guard(struct hs_probe *p, struct conn *c)
@@ -36,18 +26,11 @@ void probe_greet_guard(struct hs_probe *p, struct conn *c)
         probe_send(p, c, ASKED_PING, (const char *const[]){"PING"}, 1);
 }
 
-static void send_signed(struct hs_probe *p, struct conn *c, struct question *asked,
+static void send_signed(struct hs_probe *p, struct conn *c, const struct question *asked,
                         const struct question_text *t)
 {
-    char text[PROBE_TEXT_LEN], signature[PROBE_SIGNATURE_LEN];
-    struct message m = {
-        DIRECTION_QUESTION, c->channel.sequence, {text, probe_join_question(t, text)}};
-    const struct hs_arg args[] = {
-        {"HEARSAY", 7}, {"GUARD", 5}, {"SIGNED", 6}, {signature, sizeof(signature)}, m.text};
-    asked->sequence = m.sequence;
-    if (probe_sign(&c->channel, p->settings.requirepass, &m, signature) &&
-        probe_send_args(p, c, asked, args, 5))
-        c->channel.sequence++;
+    char text[HS_CHANNEL_TEXT_LEN];
+    probe_send_request(p, c, asked, (struct hs_arg){text, probe_join_question(t, text)});
 }
 
 static void send_unsigned(struct hs_probe *p, struct conn *c, const struct question *asked,
@@ -94,39 +77,26 @@ static bool is_error(const struct hs_reply *r, const char *prefix)
 
 void probe_got_hello(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
 {
-    if (r->type == HS_REPLY_BULK && r->n == HS_PROBE_NONCE_LEN) {
-        memcpy(c->channel.nonces[1], r->text, r->n);
-        c->channel.is_open = true;
+    if (hs_channel_open(&c->channel, r))
         probe_emit(p, c->node, HS_GUARD_EV_ALIVE);
-    } else if (is_error(r, "NOKEY")) {
+    else if (is_error(r, "NOKEY"))
         refused(p, c, HS_PROBE_LINK_OTHER_KEY);
-    } else if (is_error(r, "ERR ") && !is_error(r, "ERR unknown subcommand")) {
+    else if (is_error(r, "ERR ") && !is_error(r, "ERR unknown subcommand"))
         probe_emit(p, c->node, HS_GUARD_EV_NOGUARD);
-    } else {
+    else
         refused(p, c, HS_PROBE_LINK_UNSIGNED);
-    }
-}
-
-/* Removes the signature from *text. False if it is not valid. */
-static bool unwrap(const struct hs_probe *p, const struct conn *c, const struct question *q,
-                   struct hs_arg *text)
-{
-    struct hs_arg signature = {text->p, PROBE_SIGNATURE_LEN};
-    if (text->n < PROBE_SIGNATURE_LEN)
-        return false;
-    *text = (struct hs_arg){text->p + signature.n, text->n - signature.n};
-    return probe_verify(&c->channel, p->settings.requirepass,
-                        &(struct message){DIRECTION_ANSWER, q->sequence, *text}, &signature);
 }
 
 void probe_got_answer(struct hs_probe *p, struct conn *c, const struct question *q,
                       const struct hs_reply *r)
 {
     struct event e = {.e = {.type = HS_GUARD_EV_ANSWER, .node = c->node, .verb = q->verb}};
-    struct hs_arg text = {r->text, r->n};
-    if (is_error(r, "ERR ")) {
+    struct hs_arg text;
+    enum hs_channel_result result =
+        hs_channel_reply(&c->channel, p->settings.requirepass, r, &text);
+    if (result == HS_CHANNEL_UNSERVED) {
         e.e.type = HS_GUARD_EV_NOGUARD;
-    } else if (r->type != HS_REPLY_BULK || (has_key(p) && !unwrap(p, c, q, &text))) {
+    } else if (result == HS_CHANNEL_REFUSED) {
         refused(p, c, HS_PROBE_LINK_OTHER_KEY);
         return;
     } else if (!probe_get_answer(text.p, text.n, &e.answer)) {

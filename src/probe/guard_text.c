@@ -96,9 +96,9 @@ bool probe_get_question(const struct hs_arg *args, size_t args_n, struct hs_guar
            get_id(&args[3], &q->replica) && get_pause(args + 4, &q->pause);
 }
 
-void probe_put_answer(char text[HS_PROBE_ANSWER_LEN], const struct hs_guard_answer *a)
+void probe_put_answer(char text[HS_CHANNEL_TEXT_LEN], const struct hs_guard_answer *a)
 {
-    snprintf(text, HS_PROBE_ANSWER_LEN, "%s %.*s %s %" PRIu32 " %" PRIu64 " %" PRId64 " %s\n%s%s",
+    snprintf(text, HS_CHANNEL_TEXT_LEN, "%s %.*s %s %" PRIu32 " %" PRIu64 " %" PRId64 " %s\n%s%s",
              words[a->word], HS_ID_LEN, a->id.hex, a->acts ? "acts" : "observes", a->guards,
              a->pause.number, a->pause.left_ms, a->pause.reason[0] != '\0' ? a->pause.reason : "-",
              a->zone, a->is_hindered ? hindered : "");
@@ -113,11 +113,11 @@ static void get_second_line(const char *p, const char *end, struct hs_guard_answ
     a->is_hindered = left == strlen(hindered) && memcmp(p, hindered, left) == 0;
 }
 
-size_t probe_join_question(const struct question_text *t, char out[PROBE_TEXT_LEN])
+size_t probe_join_question(const struct question_text *t, char out[HS_CHANNEL_TEXT_LEN])
 {
     size_t n = 0;
     for (uint32_t i = 0; i < QUESTION_ARGS; i++) {
-        HS_ASSERT(n + t->args[i].n < PROBE_TEXT_LEN);
+        HS_ASSERT(n + t->args[i].n < HS_CHANNEL_TEXT_LEN);
         memcpy(out + n, t->args[i].p, t->args[i].n);
         n += t->args[i].n;
         out[n++] = ' ';

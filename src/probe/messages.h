@@ -1,4 +1,4 @@
-/* messages.h - parses what servers and guards send, and formats and signs what guards send.
+/* messages.h - parses what servers and guards send, and formats what guards send.
  *
  * These functions use no connection and no state of the probe.
  */
@@ -43,28 +43,10 @@ struct question_text {
 };
 void probe_put_question(struct question_text *t, const struct hs_guard_question *q);
 bool probe_get_question(const struct hs_arg *args, size_t args_n, struct hs_guard_question *q);
-void probe_put_answer(char text[HS_PROBE_ANSWER_LEN], const struct hs_guard_answer *a);
+void probe_put_answer(char text[HS_CHANNEL_TEXT_LEN], const struct hs_guard_answer *a);
 bool probe_get_answer(const char *text, size_t n, struct hs_guard_answer *a);
-enum { PROBE_TEXT_LEN = HS_PROBE_ANSWER_LEN }; /* of a question or an answer */
 /* A question as one line, and back. The last word may contain blanks. */
-size_t probe_join_question(const struct question_text *t, char out[PROBE_TEXT_LEN]);
+size_t probe_join_question(const struct question_text *t, char out[HS_CHANNEL_TEXT_LEN]);
 bool probe_split(const char *text, size_t n, struct hs_arg args[QUESTION_ARGS]);
-
-/* ---- signature.c ---- */
-enum { PROBE_SIGNATURE_LEN = HS_PROBE_SIGNED_LEN - HS_PROBE_ANSWER_LEN };
-enum direction { DIRECTION_QUESTION = 'Q', DIRECTION_ANSWER = 'A' };
-struct message {
-    enum direction direction;
-    uint64_t sequence;
-    struct hs_arg text;
-};
-/* OpenSSL reads its configuration file on first use. This makes it do so now. */
-void probe_signature_prepare(void);
-bool probe_nonce(char out[HS_PROBE_NONCE_LEN]);
-/* False without a key, or if the text is too long. */
-bool probe_sign(const struct hs_probe_channel *ch, const char *key, const struct message *m,
-                char out[PROBE_SIGNATURE_LEN]);
-bool probe_verify(const struct hs_probe_channel *ch, const char *key, const struct message *m,
-                  const struct hs_arg *signature);
 
 #endif

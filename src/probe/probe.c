@@ -19,7 +19,7 @@ void hs_probe_destroy(struct hs_probe *p)
     for (struct conn *c = p->due; c != NULL; c = c->next)
         probe_close(p, c);
     probe_reap(p);
-    probe_state_release(p);
+    hs_save_release(p->save);
     if (p->epoll >= 0)
         close(p->epoll);
     hs_wake_fini(&p->wake);
@@ -54,7 +54,7 @@ struct hs_probe *hs_probe_create(const struct hs_probe_conf *conf)
         epoll_ctl(p->epoll, EPOLL_CTL_ADD, p->wake.fd, &wake) == 0) {
         p->guard = hs_guard_init(memory, nodes_max, &(struct hs_guard_conf){0}, hs_clock().mono);
         probe_state_load(p);
-        probe_signature_prepare();
+        hs_channel_prepare();
         return p;
     }
     hs_probe_destroy(p);
@@ -176,7 +176,7 @@ static void step_of_others(struct hs_probe *p, const struct hs_guard_event *e)
 }
 
 bool hs_probe_ask(struct hs_probe *p, const struct hs_arg *args, size_t args_n,
-                  char text[HS_PROBE_ANSWER_LEN])
+                  char text[HS_CHANNEL_TEXT_LEN])
 {
     struct hs_guard_question q;
     struct hs_guard_answer a;
@@ -189,6 +189,15 @@ bool hs_probe_ask(struct hs_probe *p, const struct hs_arg *args, size_t args_n,
                      atomic_load_explicit(&p->outside, memory_order_relaxed) > 0;
     probe_put_answer(text, &a);
     return true;
+}
+
+bool hs_probe_ask_signed(struct hs_probe *p, const struct hs_node_id *asker, struct hs_arg line,
+                         char text[HS_CHANNEL_TEXT_LEN])
+{
+    struct hs_arg words[QUESTION_ARGS];
+    return probe_split(line.p, line.n, words) && words[1].n == HS_ID_LEN &&
+           memcmp(words[1].p, asker->hex, HS_ID_LEN) == 0 &&
+           hs_probe_ask(p, words, QUESTION_ARGS, text);
 }
 
 void hs_probe_pause(struct hs_probe *p, uint32_t seconds, const char *reason)

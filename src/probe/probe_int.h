@@ -11,6 +11,7 @@
 
 #include "hearsay/conf.h"
 #include "hearsay/probe.h"
+#include "hearsay/save.h"
 #include "hearsay/tls.h"
 
 #include <stdatomic.h>
@@ -72,7 +73,6 @@ struct question { /* on its way */
     enum asked what;
     enum hs_guard_verb verb;
     struct hs_node_id master;
-    uint64_t sequence; /* of a signed question */
 };
 
 struct conn {
@@ -92,7 +92,7 @@ struct conn {
     uint32_t asked_at, asked_n;
     int64_t heard; /* the last answer, or when one was waited for again */
     size_t out_n;
-    struct hs_probe_channel channel; /* to a guard */
+    struct hs_channel channel; /* to a guard */
     struct hs_reply_reader replies;
     uint8_t out[PROBE_OUT_MAX];
 };
@@ -201,9 +201,9 @@ struct hs_probe {
     uint32_t servers_n, masters_n; /* of the last walk: they set the pace */
     struct hs_node_id self;
     struct trust trust;
-    struct saved saved;
-    struct save *save; /* the running save, or NULL */
-    int64_t save_at;   /* no save before then, because the last one failed */
+    struct saved saved, saving;
+    struct hs_save *save; /* the running save, or NULL */
+    int64_t save_at;      /* no save before then, because the last one failed */
     atomic_int save_error;
     _Atomic uint32_t rechecks_n;                         /* calls of hs_probe_recheck() */
     struct hs_probe_crash crashes[HS_PROBE_CRASHES_MAX]; /* changed under the lock */
@@ -267,6 +267,9 @@ bool probe_send(struct hs_probe *p, struct conn *c, enum asked what, const char 
                 size_t n);
 bool probe_send_args(struct hs_probe *p, struct conn *c, const struct question *q,
                      const struct hs_arg *args, size_t n);
+/* Queues a request to a guard or an agent, signed if there is a key. */
+void probe_send_request(struct hs_probe *p, struct conn *c, const struct question *q,
+                        struct hs_arg text);
 /* Sends what is queued, and ends the connection if that fails. */
 void probe_push(struct hs_probe *p, struct conn *c);
 bool probe_is_pending(const struct conn *c, enum asked what);
@@ -364,7 +367,6 @@ void probe_state_load(struct hs_probe *p);
 void probe_state_save(struct hs_probe *p);
 /* At shutdown: waits a bounded time until the state is on disk. */
 void probe_state_flush(struct hs_probe *p);
-void probe_state_release(struct hs_probe *p);
 
 /* ---- events.c ---- */
 /* Makes the lane's status visible to other threads. */

@@ -2,6 +2,8 @@
  */
 #include "probe_int.h"
 
+enum { REQUEST_OVERHEAD = 256 }; /* an upper bound of a signed command without its text */
+
 static void put(void *ctx, const void *bytes, size_t n)
 {
     struct conn *c = ctx;
@@ -19,13 +21,19 @@ static size_t length(const struct hs_arg *args, size_t n)
     return len;
 }
 
+static bool has_room(struct hs_probe *p, const struct conn *c, size_t bytes_n)
+{
+    if (c->asked_n < PROBE_ASKED_MAX && bytes_n <= sizeof(c->out) - c->out_n)
+        return true;
+    PROBE_COUNT(p, FULL);
+    return false;
+}
+
 bool probe_send_args(struct hs_probe *p, struct conn *c, const struct question *q,
                      const struct hs_arg *args, size_t n)
 {
-    if (c->asked_n == PROBE_ASKED_MAX || length(args, n) > sizeof(c->out) - c->out_n) {
-        PROBE_COUNT(p, FULL);
+    if (!has_room(p, c, length(args, n)))
         return false;
-    }
     if (c->asked_n == 0)
         c->heard = p->now;
     struct hs_resp_sink sink = {.put = put, .ctx = c, .proto = 2};
@@ -45,6 +53,16 @@ bool probe_send(struct hs_probe *p, struct conn *c, enum asked what, const char 
     for (size_t i = 0; i < n; i++)
         args[i] = (struct hs_arg){words[i], strlen(words[i])};
     return probe_send_args(p, c, &(struct question){.what = what}, args, n);
+}
+
+/* The room is checked first, because a signed request uses up a sequence number. */
+void probe_send_request(struct hs_probe *p, struct conn *c, const struct question *q,
+                        struct hs_arg text)
+{
+    struct hs_channel_command command;
+    if (has_room(p, c, text.n + REQUEST_OVERHEAD) &&
+        hs_channel_request(&c->channel, p->settings.requirepass, text, &command))
+        probe_send_args(p, c, q, command.args, command.args_n);
 }
 
 bool probe_is_pending(const struct conn *c, enum asked what)

@@ -8,27 +8,15 @@
 #include "probe_int.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 enum {
     LINE_LEN = 512,
     SAVE_AGAIN_MS = 10000, /* after a failure */
     LAST_SAVE_MS = 2000,   /* shutdown waits this long for the disk */
-};
-
-/* Owned by the writer until is_released is set. Whichever thread sets it second frees the job. */
-struct save {
-    atomic_bool is_released;
-    int err;
-    struct saved content;
-    char path[HS_PATH_MAX + 8];
-    char text[LINE_LEN + HS_GUARDS_MAX * (HS_ID_LEN + 8)];
 };
 
 /* ---- reading, at start ---- */
@@ -72,41 +60,7 @@ void probe_state_load(struct hs_probe *p)
     fclose(f);
 }
 
-/* ---- the writer's thread; errors are errno values ---- */
-
-static int write_file(const char *path, const char *text)
-{
-    FILE *f = fopen(path, "we");
-    if (f == NULL)
-        return errno;
-    int err = fputs(text, f) >= 0 && fflush(f) == 0 && fsync(fileno(f)) == 0 ? 0 : errno;
-    return fclose(f) != 0 && err == 0 ? errno : err;
-}
-
-/* Modifies path. EINVAL: the file system cannot sync directories. */
-static int sync_directory(char *path)
-{
-    int fd = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0)
-        return errno;
-    int err = fsync(fd) == 0 || errno == EINVAL ? 0 : errno;
-    close(fd);
-    return err;
-}
-
-static void run_save(void *arg)
-{
-    struct save *s = arg;
-    char tmp[sizeof(s->path) + 8];
-    snprintf(tmp, sizeof(tmp), "%s.tmp", s->path);
-    s->err = write_file(tmp, s->text);
-    if (s->err == 0)
-        s->err = rename(tmp, s->path) == 0 ? sync_directory(tmp) : errno;
-    if (atomic_exchange(&s->is_released, true))
-        hs_free(s);
-}
-
-/* ---- the probe's thread ---- */
+/* ---- writing; errors are errno values ---- */
 
 static void report(struct hs_probe *p, int err)
 {
@@ -128,14 +82,15 @@ int hs_probe_save_error(const struct hs_probe *p)
 /* False while a save is running. */
 static bool collect(struct hs_probe *p)
 {
+    int err;
     if (p->save == NULL)
         return true;
-    if (!atomic_load(&p->save->is_released))
+    if (!hs_save_is_done(p->save, &err))
         return false;
-    if (p->save->err == 0)
-        p->saved = p->save->content;
-    report(p, p->save->err);
-    hs_free(p->save);
+    if (err == 0)
+        p->saved = p->saving;
+    report(p, -err);
+    hs_save_release(p->save);
     p->save = NULL;
     return true;
 }
@@ -143,26 +98,17 @@ static bool collect(struct hs_probe *p)
 static void begin_save(struct hs_probe *p, const struct saved *content,
                        const struct hs_guard_pause *pause)
 {
-    struct save *s = hs_alloc(sizeof(*s));
+    char text[LINE_LEN + HS_GUARDS_MAX * (HS_ID_LEN + 8)];
     int64_t until = pause->left_ms > 0 ? hs_clock().wall.ms + pause->left_ms : 0;
-    if (s == NULL) {
-        report(p, ENOMEM);
-        return;
-    }
-    s->content = *content;
-    snprintf(s->path, sizeof(s->path), "%s", p->conf.state_file);
-    size_t n = (size_t)snprintf(s->text, LINE_LEN, "pause %" PRIu64 " %" PRId64 " %s\n",
-                                pause->number, until, pause->reason);
+    size_t n = (size_t)snprintf(text, LINE_LEN, "pause %" PRIu64 " %" PRId64 " %s\n", pause->number,
+                                until, pause->reason);
     for (uint32_t i = 0; i < content->guards_n; i++)
-        n += (size_t)snprintf(s->text + n, sizeof(s->text) - n, "guard %.*s\n", HS_ID_LEN,
+        n += (size_t)snprintf(text + n, sizeof(text) - n, "guard %.*s\n", HS_ID_LEN,
                               content->guards[i].hex);
-    int err = hs_thread_begin("hs-guard-save", run_save, s);
-    if (err == 0) {
-        p->save = s;
-        return;
-    }
-    hs_free(s);
-    report(p, -err);
+    p->saving = *content;
+    int err = hs_save_begin(&p->save, p->conf.state_file, text, n, -1);
+    if (err != 0)
+        report(p, -err);
 }
 
 void probe_state_save(struct hs_probe *p)
@@ -194,11 +140,4 @@ void probe_state_flush(struct hs_probe *p)
         poll(NULL, 0, 1);
         probe_state_save(p);
     }
-}
-
-void probe_state_release(struct hs_probe *p)
-{
-    if (p->save != NULL && atomic_exchange(&p->save->is_released, true))
-        hs_free(p->save);
-    p->save = NULL;
 }

@@ -68,6 +68,18 @@ static const struct hs_watch_event_row rows[HS_WATCH_EVENT_KINDS] = {
                                    ABOUT "replica replica_address result after_ms", false,
                                    "A switchover that an operator requested has finished. 'result' "
                                    "is ok, or the reason for its failure."},
+    [HS_WATCH_AGENT_EXIT] = {"+agent-exit", "port node", true,
+                             "The process of a server on this agent's host has exited."},
+    [HS_WATCH_AGENT_FENCED] =
+        {"+agent-fenced", "port node", true,
+         "The lease of a local master has expired, so the kernel rejects its clients."},
+    [HS_WATCH_AGENT_FENCED_OVER] = {"-agent-fenced", "port node", true,
+                                    "The server accepts clients again."},
+    [HS_WATCH_AGENT_RULES_LOST] =
+        {"+agent-rules-lost", "table", true,
+         "Another program changed or removed the agent's nftables table."},
+    [HS_WATCH_AGENT_RULES_LOST_OVER] = {"-agent-rules-lost", "table", true,
+                                        "The agent has restored its nftables table."},
     [HS_WATCH_MONITOR_LOST] = {"+monitor-lost", "servers silent_ms reason", true,
                                "No server of the monitored cluster answers, so the view is stale."},
     [HS_WATCH_MONITOR_LOST_OVER] = {"-monitor-lost", "address lasted_ms", true,

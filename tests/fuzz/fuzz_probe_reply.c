@@ -20,7 +20,7 @@ static bool read_all(struct hs_reply_reader *r)
         probe_listing_self(&one, &listed);
         if (!probe_get_answer(one.text, one.n, &answer))
             continue;
-        char text[HS_PROBE_ANSWER_LEN];
+        char text[HS_CHANNEL_TEXT_LEN];
         probe_put_answer(text, &answer);
         struct hs_arg args[QUESTION_ARGS] = {{one.text, one.n}};
         HS_ASSERT(!probe_get_question(args, QUESTION_ARGS, &question));

@@ -177,7 +177,7 @@ END_TEST
 
 START_TEST(an_answer_is_understood_as_it_was_meant)
 {
-    char text[HS_PROBE_ANSWER_LEN], again[HS_PROBE_ANSWER_LEN];
+    char text[HS_CHANNEL_TEXT_LEN], again[HS_CHANNEL_TEXT_LEN];
     struct hs_guard_answer to, from = {
                                    .word = HS_GUARD_WORD_ALIVE,
                                    .id = id('c'),

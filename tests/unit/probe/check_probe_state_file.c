@@ -102,7 +102,7 @@ START_TEST(a_hung_disk_does_not_block_the_probe)
     ck_assert_ptr_nonnull(p->save);
     int fd = open(fifo, O_RDONLY | O_CLOEXEC);
     probe_state_flush(p);
-    ck_assert_int_eq(hs_probe_save_error(p), EINVAL); /* a FIFO cannot be synced */
+    ck_assert_int_eq(hs_probe_save_error(p), ESPIPE); /* a FIFO has no offsets */
     hs_probe_destroy(p);
     close(fd);
     unlink(fifo);

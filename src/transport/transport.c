@@ -1,5 +1,5 @@
 /* transport.c - bytes to and from a server. */
-#include "transport.h"
+#include "hearsay/transport.h"
 
 #include "hearsay/net.h"
 
@@ -11,24 +11,36 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-void transport_init(struct transport *c, size_t reply_max)
+enum { FRAMING_MAX = 16 }; /* bytes of RESP around one argument */
+
+void hs_transport_init(struct hs_transport *c, size_t reply_max)
 {
     c->fd = -1;
     hs_reply_init(&c->replies, reply_max);
 }
 
-static int bind_source(int fd, const char *source_ip, int family)
+/* With a fixed source port, a closed connection must not linger: the next one has its addresses. */
+static int bind_source(int fd, const char *ip, uint16_t port, int family)
 {
     struct sockaddr_in6 source;
-    socklen_t len = hs_net_address(source_ip, 0, &source);
-    if (len == 0 || source.sin6_family != family)
-        return 0;
-    setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){1}, sizeof(int));
+    socklen_t len = hs_net_address(ip, port, &source);
+    if (len == 0 || source.sin6_family != family) {
+        if (port == 0)
+            return 0;
+        len = hs_net_address(family == AF_INET ? "0.0.0.0" : "::", port, &source);
+    }
+    if (port == 0) {
+        setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){1}, sizeof(int));
+    } else {
+        setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &(int){1}, sizeof(int));
+        setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1},
+                   sizeof(struct linger));
+    }
     return bind(fd, (struct sockaddr *)&source, len);
 }
 
-int transport_dial(struct transport *c, const char *ip, uint16_t port, struct hs_tls *tls,
-                   const char *source_ip)
+int hs_transport_dial(struct hs_transport *c, const char *ip, uint16_t port, struct hs_tls *tls,
+                      const char *source_ip, uint16_t source_port)
 {
     struct sockaddr_in6 to;
     socklen_t len = hs_net_address(ip, port, &to);
@@ -39,19 +51,19 @@ int transport_dial(struct transport *c, const char *ip, uint16_t port, struct hs
     if (c->fd < 0)
         return -errno;
     setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-    if (bind_source(c->fd, source_ip, to.sin6_family) != 0 ||
+    if (bind_source(c->fd, source_ip, source_port, to.sin6_family) != 0 ||
         (connect(c->fd, (struct sockaddr *)&to, len) != 0 && errno != EINPROGRESS))
         return -errno;
     c->tls = tls != NULL ? hs_tls_open(tls, HS_TLS_BUS_OUT) : NULL;
     return tls != NULL && c->tls == NULL ? -ENOMEM : 0;
 }
 
-void transport_close(struct transport *c)
+void hs_transport_close(struct hs_transport *c)
 {
     if (c->is_secured) { /* without close_notify the server logs an error */
         hs_tls_goodbye(c->tls);
         c->out_n = 0;
-        transport_flush(c);
+        hs_transport_flush(c);
     }
     if (c->tls != NULL)
         hs_tls_close(c->tls);
@@ -64,13 +76,13 @@ void transport_close(struct transport *c)
     c->out_n = c->in_off = c->in_n = 0;
 }
 
-short transport_events(const struct transport *c)
+short hs_transport_events(const struct hs_transport *c)
 {
     bool has_output = c->tls != NULL ? hs_tls_pending(c->tls) > 0 : c->out_n > 0;
     return !c->is_connected || has_output ? POLLIN | POLLOUT : POLLIN;
 }
 
-int transport_complete(struct transport *c)
+int hs_transport_complete(struct hs_transport *c)
 {
     int err = 0;
     size_t used;
@@ -84,25 +96,39 @@ int transport_complete(struct transport *c)
 
 static void put(void *ctx, const void *p, size_t n)
 {
-    struct transport *c = ctx;
+    struct hs_transport *c = ctx;
     HS_ASSERT(n <= sizeof(c->out) - c->out_n);
     memcpy(c->out + c->out_n, p, n);
     c->out_n += n;
 }
 
-void transport_command(struct transport *c, const char *const *words, size_t words_n)
+void hs_transport_command(struct hs_transport *c, const char *const *words, size_t words_n)
 {
     hs_resp_command(&(struct hs_resp_sink){.put = put, .ctx = c}, words, words_n);
 }
 
+bool hs_transport_args(struct hs_transport *c, const struct hs_arg *args, size_t args_n)
+{
+    struct hs_resp_sink sink = {.put = put, .ctx = c, .proto = 2};
+    size_t len = FRAMING_MAX;
+    for (size_t i = 0; i < args_n; i++)
+        len += args[i].n + FRAMING_MAX;
+    if (len > sizeof(c->out) - c->out_n)
+        return false;
+    hs_resp_array(&sink, args_n);
+    for (size_t i = 0; i < args_n; i++)
+        hs_resp_bulk(&sink, args[i].p, args[i].n);
+    return true;
+}
+
 /* How many bytes were sent. */
-static int transmit(const struct transport *c, const uint8_t *p, size_t n)
+static int transmit(const struct hs_transport *c, const uint8_t *p, size_t n)
 {
     ssize_t sent = send(c->fd, p, n, MSG_NOSIGNAL);
     return sent >= 0 ? (int)sent : errno == EAGAIN ? 0 : -errno;
 }
 
-static int flush_tls(struct transport *c)
+static int flush_tls(struct hs_transport *c)
 {
     if (c->is_secured && c->out_n > 0) {
         if (!hs_tls_write(c->tls, c->out, c->out_n))
@@ -120,7 +146,7 @@ static int flush_tls(struct transport *c)
     return 0;
 }
 
-int transport_flush(struct transport *c)
+int hs_transport_flush(struct hs_transport *c)
 {
     if (!c->is_connected)
         return 0;
@@ -135,14 +161,14 @@ int transport_flush(struct transport *c)
 }
 
 /* How many bytes were received. */
-static int receive(const struct transport *c, void *p, size_t n)
+static int receive(const struct hs_transport *c, void *p, size_t n)
 {
     ssize_t got = recv(c->fd, p, n, 0);
     return got > 0 ? (int)got : got == 0 ? -ECONNRESET : errno == EAGAIN ? 0 : -errno;
 }
 
 /* How many bytes of plaintext were received. */
-static int receive_tls(struct transport *c, void *p, size_t n)
+static int receive_tls(struct hs_transport *c, void *p, size_t n)
 {
     for (;;) {
         size_t used = 0, got = 0, left = c->in_n - c->in_off;
@@ -165,7 +191,7 @@ static int receive_tls(struct transport *c, void *p, size_t n)
     }
 }
 
-int transport_reply(struct transport *c, struct hs_reply *reply)
+int hs_transport_reply(struct hs_transport *c, struct hs_reply *reply)
 {
     for (;;) {
         enum hs_reply_status status = hs_reply_next(&c->replies, reply);
