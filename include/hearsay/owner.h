@@ -31,6 +31,7 @@ enum hs_request_kind {
     HS_REQ_ACCUSERS, /* cmd.id; accusers, number: how many accuse that node */
     HS_REQ_PUBLISH,  /* cmd: what is left to publish; receivers */
     HS_REQ_REWRITE,  /* conf, path, why: write the newest values there; number 0, or else why */
+    HS_REQ_REFRESH,  /* answered once the published view is current; see refresh_at_ms */
 };
 
 enum { HS_WHY_MAX = 512 };
@@ -94,6 +95,9 @@ enum hs_owner_histogram {
 /* What readers see: replaced as a whole, and not changed while anybody has it. */
 struct hs_published {
     _Atomic uint32_t keepers; /* the snapshot, who called hs_published_keep(), the owner */
+    /* Monotonic. From then on a client's command must be preceded by HS_REQ_REFRESH. The owner
+     * moves it forward when the state changes. 0: the owner keeps the view current unasked. */
+    _Atomic int64_t refresh_at_ms;
     struct hs_topo *topo;
     struct hs_conf conf;
     uint64_t conf_n; /* how often it was changed */

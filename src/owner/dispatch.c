@@ -114,14 +114,6 @@ static void dial(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_act
     o->undialed[o->undialed_n++] = a->dial;
 }
 
-static void save(struct hs_owner *o, const struct hs_action *a)
-{
-    HS_ASSERT(a->seq >= o->save_seq);
-    o->save_seq = a->seq;
-    o->save_sync = o->save_sync || a->sync;
-    o->save_pending = true;
-}
-
 static void reply(struct hs_owner *o, const struct hs_action *a)
 {
     /* Commands of the owner's own have no request behind them. */
@@ -146,7 +138,7 @@ static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_acti
         send(o, chunk, a);
         break;
     case HS_ACT_SAVE:
-        save(o, a);
+        owner_save_wanted(o, a);
         break;
     case HS_ACT_REPLY:
         reply(o, a);

@@ -22,7 +22,10 @@ enum {
     OWNER_LARGE_MAX = 32,          /* chunks of a single large message, 2 MiB and a bit each */
     OWNER_BOARDS = 4,              /* one in use, others on their way; else gossip is copied */
     OWNER_VIEWS = 4,               /* the published one, the watch's two, one to fill */
-    OWNER_REFRESH_MS = 1000,       /* between two of them, if only times move */
+    OWNER_PACE = 20,               /* copies of the state take this part of the time at most */
+    OWNER_RETRY_MS = 100,          /* after there was no memory for one */
+    OWNER_REFRESH_MS = 1000,       /* between two views, if only times move */
+    OWNER_SMALL_NODES = 64,        /* above, saves are deferred and views are made on demand */
     OWNER_QUEUE_MAX = 4096,        /* entries that wait for room in one reactor's ring */
     OWNER_PUBLISH_MAX = 16,        /* messages of one client in a step */
     OWNER_PUBSUB_N = 4096,         /* entries in one reactor's ring: publishes wait */
@@ -174,7 +177,8 @@ struct hs_owner {
     int64_t tuned_ms; /* and when last: reactors were woken for that */
     int64_t started_ms;
     struct hs_published *views[OWNER_VIEWS];
-    const struct hs_topo *seen; /* the published one: names for the log */
+    struct hs_published *shown; /* the published one */
+    const struct hs_topo *seen; /* its topology: names for the log */
     uint64_t published_version;
     bool published_stale; /* something outside the core's version changed */
     int64_t published_ns, publish_cost_ns;
@@ -183,6 +187,8 @@ struct hs_owner {
     uint64_t save_seq, saved_seq;
     bool save_pending, save_sync;
     int64_t save_ns, save_cost_ns;
+    int64_t save_deferred_ns; /* until when the pending save may wait; 0: it is not deferred */
+    uint32_t saved_nodes_n;   /* in the last topology that the store was given */
 
     struct owner_bucket notes[HS_NOTES];
     struct owner_meet meets[OWNER_MEETS_MAX];
@@ -275,13 +281,17 @@ bool owner_rewrites_ready(const struct hs_owner *o);
 /* Gives up those that the store was not asked for yet: the owner stops. */
 void owner_rewrites_abandon(struct hs_owner *o);
 
-/* publish.c */
+/* saves.c */
+void owner_save_wanted(struct hs_owner *o, const struct hs_action *a);
+int64_t owner_save_due_ns(const struct hs_owner *o); /* INT64_MAX: nothing is pending */
 void owner_save_if_due(struct hs_owner *o);
 /* False: no memory. */
 bool owner_save_first(struct hs_owner *o);
 void owner_save_last(struct hs_owner *o);
+
+/* publish.c */
 void owner_publish_if_due(struct hs_owner *o);
-/* When one of the two wants to be called next. */
+/* When this or owner_save_if_due() wants to be called next. */
 int64_t owner_publish_next_ns(const struct hs_owner *o);
 
 /* views.c */

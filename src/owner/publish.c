@@ -1,78 +1,27 @@
-/* publish.c - frozen copies of the core: for readers and for the disk.
+/* publish.c - when readers get a new copy of the core.
  *
  * A copy is linear in the table, so it must not follow every change. Readers
  * get one when a client's reply waits for it, otherwise after a pause of twenty
  * times what the last copy cost, so that copying stays below 5 % of the owner's
- * time, and once a second so that the times of pings move. Saves that nothing
- * waits for are paced in the same way. The cost is processor time: on a loaded
- * machine a copy may be interrupted for a second, and readers would then see
- * nothing new for twenty.
+ * time, and once a second so that the times of pings move. The cost is processor
+ * time: on a loaded machine a copy may be interrupted for a second, and readers
+ * would then see nothing new for twenty.
+ *
+ * Most members of a large cluster have no reader but the event journal. Their
+ * copies are made on demand: a client asks for one when the pace above would
+ * have made one, and unasked copies are so rare that their cost per second does
+ * not grow with the cluster.
  */
 #include "owner_int.h"
 
 #include <string.h>
 
 enum {
-    PACE = 20,
     SLACK_MS = 500, /* a short refresh is that much sooner or later, to share a turn with a tick */
-    RETRY_MS = 100, /* after an allocation failed */
-    SHORT_NS = 200000, /* a short refresh: a few hundred nodes */
+    SHORT_NS = 200000,     /* a short refresh: a few hundred nodes */
+    UNASKED_CHANGE_MS = 2, /* per node, between two copies on demand: after a change, */
+    UNASKED_IDLE_MS = 15,  /* and if only times move */
 };
-
-static struct hs_topo *freeze(struct hs_owner *o)
-{
-    uint32_t nodes, open, strings;
-    hs_core_topo_need(o->core, &nodes, &open, &strings);
-    struct hs_topo *t = hs_topo_create(nodes, open, strings);
-    if (t == NULL) {
-        o->counters[HS_OWNER_NO_MEMORY]++;
-        return NULL;
-    }
-    hs_core_topology(o->core, o->now, t);
-    return t;
-}
-
-static int64_t save_due_ns(const struct hs_owner *o)
-{
-    if (!o->save_pending)
-        return INT64_MAX;
-    return o->save_sync ? o->save_ns : o->save_ns + PACE * o->save_cost_ns;
-}
-
-static bool submit(struct hs_owner *o, bool sync)
-{
-    int64_t cpu_from = hs_clock_cpu_ns();
-    struct hs_topo *t = freeze(o);
-    if (t == NULL) {
-        o->save_ns = hs_clock_ns() + RETRY_MS * OWNER_NS_PER_MS;
-        return false;
-    }
-    hs_store_submit(o->store, t, o->save_seq, sync);
-    o->save_given_seq = o->save_seq;
-    o->save_pending = false;
-    o->save_sync = false;
-    o->save_ns = hs_clock_ns();
-    o->save_cost_ns = hs_clock_cpu_ns() - cpu_from;
-    return true;
-}
-
-void owner_save_if_due(struct hs_owner *o)
-{
-    if (o->save_pending && save_due_ns(o) <= hs_clock_ns())
-        submit(o, o->save_sync);
-}
-
-bool owner_save_first(struct hs_owner *o)
-{
-    return submit(o, true);
-}
-
-void owner_save_last(struct hs_owner *o)
-{
-    if (!submit(o, true))
-        hs_log(HS_LOG_WARNING, "The last state could not be saved: out of memory. The cluster "
-                               "configuration file holds the previously saved state.");
-}
 
 static struct hs_published *build(struct hs_owner *o, int64_t from)
 {
@@ -81,6 +30,7 @@ static struct hs_published *build(struct hs_owner *o, int64_t from)
         return NULL;
     hs_conf_copy(&p->conf, &o->conf);
     p->conf_n = o->conf_n;
+    atomic_store_explicit(&p->refresh_at_ms, 0, memory_order_relaxed);
     p->started_ms = o->started_ms;
     p->version = o->counters[HS_OWNER_PUBLICATIONS] + 1;
     p->published_ms = from / OWNER_NS_PER_MS;
@@ -111,34 +61,72 @@ static int64_t slack_ns(const struct hs_owner *o)
     return (o->publish_cost_ns < SHORT_NS ? SLACK_MS : 0) * OWNER_NS_PER_MS;
 }
 
+/* Whether anybody follows the view without sending commands. */
+static bool is_followed(const struct hs_owner *o)
+{
+    const struct hs_conf *c = &o->conf;
+    bool is = c->guard != HS_GUARD_NO || hs_conf_is_outside(c) || c->metrics_port != 0 ||
+              c->notification_script[0] != '\0';
+    for (uint32_t r = 0; r < o->ports_n && !is; r++)
+        is = hs_net_has_subscribers(o->net, r);
+    return is;
+}
+
+static bool is_on_demand(const struct hs_owner *o, const struct hs_topo *t)
+{
+    return t->nodes_n > OWNER_SMALL_NODES && !is_followed(o);
+}
+
+static int64_t later(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* From when on the published view is too old for a reader. */
+static int64_t outdated_ns(const struct hs_owner *o)
+{
+    int64_t pace = OWNER_PACE * o->publish_cost_ns;
+    return o->published_ns + (is_stale(o) ? pace : later(pace, OWNER_REFRESH_MS * OWNER_NS_PER_MS));
+}
+
 static int64_t publish_due_ns(const struct hs_owner *o)
 {
     if (o->seen == NULL || (o->answers_show && is_stale(o)))
         return o->published_ns;
-    int64_t pace = PACE * o->publish_cost_ns;
-    int64_t refresh = OWNER_REFRESH_MS * OWNER_NS_PER_MS;
-    return o->published_ns + (is_stale(o) ? pace : (pace > refresh ? pace : refresh) + slack_ns(o));
+    if (o->answers_show)
+        return outdated_ns(o);
+    if (!is_on_demand(o, o->seen))
+        return outdated_ns(o) + (is_stale(o) ? 0 : slack_ns(o));
+    int64_t nodes = o->seen->nodes_n;
+    int64_t ms = is_stale(o) ? nodes * UNASKED_CHANGE_MS
+                             : later(nodes * UNASKED_IDLE_MS, owner_show_after_ms(o));
+    return later(outdated_ns(o), o->published_ns + ms * OWNER_NS_PER_MS);
 }
 
-void owner_publish_if_due(struct hs_owner *o)
+static void set_refresh_time(struct hs_owner *o)
 {
-    int64_t from = hs_clock_ns();
-    bool changed = is_stale(o), early = !changed && o->ticked_at.ms == o->now.mono.ms;
-    if (publish_due_ns(o) > from + (early ? 2 * slack_ns(o) : 0))
-        return;
+    int64_t at_ms = is_on_demand(o, o->seen) ? outdated_ns(o) / OWNER_NS_PER_MS + 1 : 0;
+    if (atomic_load_explicit(&o->shown->refresh_at_ms, memory_order_relaxed) != at_ms)
+        atomic_store_explicit(&o->shown->refresh_at_ms, at_ms, memory_order_relaxed);
+}
+
+static void publish(struct hs_owner *o, int64_t from)
+{
+    bool changed = is_stale(o);
     int64_t cpu_from = hs_clock_cpu_ns();
     struct hs_published *p = build(o, from);
     if (p == NULL) {
-        o->published_ns = from + RETRY_MS * OWNER_NS_PER_MS;
+        o->published_ns = from + OWNER_RETRY_MS * OWNER_NS_PER_MS;
         return;
     }
     const struct hs_topo *topo = p->topo;
     hs_published_keep(p);
     if (!hs_snapshot_publish(o->snapshot, p)) {
         o->counters[HS_OWNER_NO_MEMORY]++;
-        o->published_ns = from + RETRY_MS * OWNER_NS_PER_MS;
+        o->published_ns = from + OWNER_RETRY_MS * OWNER_NS_PER_MS;
         return;
     }
+    o->shown = p;
     o->seen = topo;
     o->published_version = hs_core_version(o->core);
     o->published_stale = false;
@@ -158,8 +146,18 @@ void owner_publish_if_due(struct hs_owner *o)
         o->counters[HS_OWNER_PUBLISH_NS_MAX] = (uint64_t)o->publish_cost_ns;
 }
 
+void owner_publish_if_due(struct hs_owner *o)
+{
+    int64_t from = hs_clock_ns();
+    bool early = !is_stale(o) && o->ticked_at.ms == o->now.mono.ms;
+    if (publish_due_ns(o) <= from + (early ? 2 * slack_ns(o) : 0))
+        publish(o, from);
+    if (o->shown != NULL)
+        set_refresh_time(o);
+}
+
 int64_t owner_publish_next_ns(const struct hs_owner *o)
 {
-    int64_t publish = publish_due_ns(o), save = save_due_ns(o);
+    int64_t publish = publish_due_ns(o), save = owner_save_due_ns(o);
     return publish < save ? publish : save;
 }

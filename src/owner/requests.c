@@ -122,6 +122,9 @@ void owner_request(struct hs_owner *o, struct hs_request *req)
     case HS_REQ_REWRITE:
         owner_rewrite(o, req);
         break;
+    case HS_REQ_REFRESH:
+        owner_answer(o, req);
+        break;
     }
 }
 

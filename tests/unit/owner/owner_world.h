@@ -37,7 +37,7 @@ static atomic_uint_fast64_t saved_seq_seen;
 static atomic_uint_fast64_t boards_due, boards_frozen; /* a board is due so many times */
 static atomic_uint_fast64_t renewals; /* of a view in which only times have moved */
 static atomic_uint copy_stalls_ms;    /* the owner stands still so long in each copy */
-static atomic_uint open_slots;
+static atomic_uint open_slots, known_nodes = 1;
 static atomic_int_least64_t next_tick_ms = INT64_MAX / 2; /* as the core says never */
 
 uint32_t hs_core_actions_max(const struct hs_core_opts *opts)
@@ -102,10 +102,16 @@ uint64_t hs_core_version(const struct hs_core *c)
     return atomic_load(&version);
 }
 
+void hs_core_epochs(const struct hs_core *c, uint64_t *current, uint64_t *last_vote)
+{
+    (void)c;
+    *current = *last_vote = 0;
+}
+
 void hs_core_topo_need(const struct hs_core *c, uint32_t *nodes, uint32_t *open, uint32_t *strings)
 {
     (void)c;
-    *nodes = 1;
+    *nodes = atomic_load(&known_nodes);
     *open = atomic_load(&open_slots);
     *strings = 0;
 }
@@ -114,7 +120,7 @@ void hs_core_topology(const struct hs_core *c, struct hs_now now, struct hs_topo
 {
     (void)c, (void)now;
     usleep(1000 * atomic_load(&copy_stalls_ms));
-    t->nodes_n = 1;
+    t->nodes_n = atomic_load(&known_nodes);
     t->version = atomic_load(&version);
 }
 
@@ -244,6 +250,14 @@ void hs_store_submit(struct hs_store *s, struct hs_topo *t, uint64_t seq, bool s
     atomic_store(&submitted_sync, sync); /* who waits for the number reads this next */
     atomic_store(&submitted_seq, seq);
     atomic_fetch_add(&submitted, 1);
+}
+
+static atomic_uint_fast64_t epochs_seq;
+
+void hs_store_submit_epochs(struct hs_store *s, uint64_t current, uint64_t last_vote, uint64_t seq)
+{
+    (void)s, (void)current, (void)last_vote;
+    atomic_store(&epochs_seq, seq);
 }
 
 uint64_t hs_store_saved(const struct hs_store *s)

@@ -1,0 +1,108 @@
+/* saves.c - when the store gets a copy of the core.
+ *
+ * A save that something waits for is made at once. Others are paced by their CPU time, like views.
+ *
+ * In a large cluster every change reaches every member, and each would rewrite a large file at the
+ * same moment. So a deferrable save waits for a time that grows with the file, and a vote writes
+ * only the epochs. The delay follows the size of the last file: a node that has just joined has a
+ * small one, and saves what it has learned at once.
+ */
+#include "owner_int.h"
+
+enum {
+    DEFER_MS_PER_NODE = 10, /* on average; a save costs about a microsecond per node */
+    DEFER_NODES_MAX = 1000,
+};
+
+/* Half to one and a half times the average, so that members which share a disk take turns. */
+static int64_t deferral_ns(const struct hs_owner *o)
+{
+    uint32_t nodes = o->saved_nodes_n < DEFER_NODES_MAX ? o->saved_nodes_n : DEFER_NODES_MAX;
+    uint32_t average_ms = nodes * DEFER_MS_PER_NODE;
+    struct hs_prng prng;
+    hs_prng_seed(&prng, (uint64_t)o->now_ns);
+    return (average_ms / 2 + hs_prng_below(&prng, average_ms)) * OWNER_NS_PER_MS;
+}
+
+static void submit_epochs(struct hs_owner *o)
+{
+    uint64_t current, last_vote;
+    hs_core_epochs(o->core, &current, &last_vote);
+    hs_store_submit_epochs(o->store, current, last_vote, o->save_seq);
+    o->save_given_seq = o->save_seq;
+}
+
+void owner_save_wanted(struct hs_owner *o, const struct hs_action *a)
+{
+    HS_ASSERT(a->seq >= o->save_seq);
+    bool is_behind_prompt = o->save_pending && o->save_deferred_ns == 0;
+    o->save_seq = a->seq;
+    o->save_pending = true;
+    if (!a->is_deferrable || is_behind_prompt || o->saved_nodes_n <= OWNER_SMALL_NODES) {
+        o->save_sync = o->save_sync || a->sync;
+        o->save_deferred_ns = 0;
+        return;
+    }
+    if (o->save_deferred_ns == 0)
+        o->save_deferred_ns = o->now_ns + deferral_ns(o);
+    if (a->sync)
+        submit_epochs(o);
+}
+
+static struct hs_topo *freeze(struct hs_owner *o)
+{
+    uint32_t nodes, open, strings;
+    hs_core_topo_need(o->core, &nodes, &open, &strings);
+    struct hs_topo *t = hs_topo_create(nodes, open, strings);
+    if (t == NULL) {
+        o->counters[HS_OWNER_NO_MEMORY]++;
+        return NULL;
+    }
+    hs_core_topology(o->core, o->now, t);
+    return t;
+}
+
+int64_t owner_save_due_ns(const struct hs_owner *o)
+{
+    if (!o->save_pending)
+        return INT64_MAX;
+    int64_t due_ns = o->save_sync ? o->save_ns : o->save_ns + OWNER_PACE * o->save_cost_ns;
+    return due_ns > o->save_deferred_ns ? due_ns : o->save_deferred_ns;
+}
+
+static bool submit(struct hs_owner *o, bool sync)
+{
+    int64_t cpu_from = hs_clock_cpu_ns();
+    struct hs_topo *t = freeze(o);
+    if (t == NULL) {
+        o->save_ns = hs_clock_ns() + OWNER_RETRY_MS * OWNER_NS_PER_MS;
+        return false;
+    }
+    o->saved_nodes_n = t->nodes_n;
+    o->save_deferred_ns = 0;
+    hs_store_submit(o->store, t, o->save_seq, sync);
+    o->save_given_seq = o->save_seq;
+    o->save_pending = false;
+    o->save_sync = false;
+    o->save_ns = hs_clock_ns();
+    o->save_cost_ns = hs_clock_cpu_ns() - cpu_from;
+    return true;
+}
+
+void owner_save_if_due(struct hs_owner *o)
+{
+    if (o->save_pending && owner_save_due_ns(o) <= hs_clock_ns())
+        submit(o, o->save_sync);
+}
+
+bool owner_save_first(struct hs_owner *o)
+{
+    return submit(o, true);
+}
+
+void owner_save_last(struct hs_owner *o)
+{
+    if (!submit(o, true))
+        hs_log(HS_LOG_WARNING, "The last state could not be saved: out of memory. The cluster "
+                               "configuration file holds the previously saved state.");
+}

@@ -1,0 +1,137 @@
+/* In a large cluster, saves are deferred and views are made on demand. */
+#include "owner_world.h"
+
+enum { LARGE = 1000 };
+
+static void want(uint64_t seq, bool sync, bool is_deferrable)
+{
+    struct hs_action a = {.seq = seq, .sync = sync, .is_deferrable = is_deferrable};
+    owner_look_at_clocks(owner);
+    owner_save_wanted(owner, &a);
+}
+
+static void save_now(uint64_t seq, bool sync, bool is_deferrable)
+{
+    want(seq, sync, is_deferrable);
+    owner->save_cost_ns = 0;
+    owner_save_if_due(owner);
+}
+
+static void grow(uint32_t nodes)
+{
+    atomic_store(&known_nodes, nodes);
+    atomic_fetch_add(&version, 1);
+    save_now(1, false, true);
+    ck_assert_uint_eq(atomic_load(&submitted_seq), 1); /* a joining node saves at once */
+    owner->published_ns = 0;
+    owner_publish_if_due(owner);
+}
+
+static int64_t in_ms(int64_t at_ns)
+{
+    return (at_ns - owner->now_ns) / OWNER_NS_PER_MS;
+}
+
+static const struct {
+    uint32_t nodes;
+    int64_t soonest_ms, latest_ms;
+} deferrals[] = {{OWNER_SMALL_NODES + 1, 325, 975}, {LARGE, 5000, 15000}, {5 * LARGE, 5000, 15000}};
+
+START_TEST(later_changes_do_not_extend_a_deferral)
+{
+    grow(deferrals[_i].nodes);
+    save_now(2, false, true);
+    int64_t due_ns = owner_save_due_ns(owner);
+    ck_assert_int_ge(in_ms(due_ns), deferrals[_i].soonest_ms);
+    ck_assert_int_le(in_ms(due_ns), deferrals[_i].latest_ms);
+    want(3, false, true);
+    ck_assert_int_eq(owner_save_due_ns(owner), due_ns);
+    ck_assert_uint_eq(atomic_load(&submitted_seq), 1);
+}
+END_TEST
+
+START_TEST(a_small_cluster_saves_a_vote_with_the_whole_topology)
+{
+    grow(OWNER_SMALL_NODES);
+    save_now(2, true, true);
+    ck_assert_uint_eq(atomic_load(&submitted_seq), 2);
+    ck_assert_uint_eq(atomic_load(&epochs_seq), 0);
+}
+END_TEST
+
+START_TEST(a_vote_saves_only_the_epochs_and_an_own_change_everything)
+{
+    grow(LARGE);
+    save_now(2, true, true);
+    ck_assert_uint_eq(atomic_load(&epochs_seq), 2);
+    ck_assert_uint_eq(atomic_load(&submitted_seq), 1);
+    save_now(3, false, false);
+    ck_assert_uint_eq(atomic_load(&submitted_seq), 3);
+    ck_assert_int_eq(owner_save_due_ns(owner), INT64_MAX);
+}
+END_TEST
+
+START_TEST(a_vote_behind_an_unsaved_own_change_saves_everything)
+{
+    grow(LARGE);
+    want(2, false, false);
+    save_now(3, true, true);
+    ck_assert_uint_eq(atomic_load(&epochs_seq), 0);
+    ck_assert_uint_eq(atomic_load(&submitted_seq), 3);
+    ck_assert(atomic_load(&submitted_sync));
+}
+END_TEST
+
+/* The last view is half a second old, and the state has changed since. */
+static void change_later(void)
+{
+    owner->published_ns -= 500 * OWNER_NS_PER_MS;
+    owner->publish_cost_ns = OWNER_NS_PER_MS;
+    atomic_fetch_add(&version, 1);
+    owner_publish_if_due(owner);
+}
+
+START_TEST(without_readers_a_change_is_published_on_request)
+{
+    grow(LARGE);
+    ck_assert_int_gt(atomic_load(&owner->shown->refresh_at_ms), hs_clock().mono.ms);
+    ck_assert_int_ge(in_ms(owner_publish_next_ns(owner)), 15000);
+    change_later();
+    ck_assert_uint_ne(owner->seen->version, atomic_load(&version));
+    ck_assert_int_le(atomic_load(&owner->shown->refresh_at_ms), hs_clock().mono.ms);
+    ck_assert_int_eq(owner_publish_next_ns(owner) - owner->published_ns, 2000 * OWNER_NS_PER_MS);
+    struct hs_request req = {.kind = HS_REQ_REFRESH, .conn = {1, 1}};
+    owner_request(owner, &req);
+    owner_publish_if_due(owner);
+    owner_answers_flush(owner);
+    ck_assert_uint_eq(owner->seen->version, atomic_load(&version));
+}
+END_TEST
+
+START_TEST(a_followed_view_is_kept_current)
+{
+    grow(LARGE);
+    atomic_store(&has_subscribers, _i == 0);
+    owner->conf.metrics_port = _i == 1;
+    owner->conf.guard = _i == 2 ? HS_GUARD_YES : HS_GUARD_NO;
+    owner->conf.notification_script[0] = _i == 3 ? 'x' : '\0';
+    change_later();
+    ck_assert_uint_eq(owner->seen->version, atomic_load(&version));
+    ck_assert_int_eq(atomic_load(&owner->shown->refresh_at_ms), 0);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("owner_publish_large");
+    TCase *t = tcase_create("large");
+    tcase_add_checked_fixture(t, setup, teardown);
+    tcase_add_loop_test(t, later_changes_do_not_extend_a_deferral, 0, 3);
+    tcase_add_test(t, a_small_cluster_saves_a_vote_with_the_whole_topology);
+    tcase_add_test(t, a_vote_saves_only_the_epochs_and_an_own_change_everything);
+    tcase_add_test(t, a_vote_behind_an_unsaved_own_change_saves_everything);
+    tcase_add_test(t, without_readers_a_change_is_published_on_request);
+    tcase_add_loop_test(t, a_followed_view_is_kept_current, 0, 4);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
