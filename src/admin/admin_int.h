@@ -189,6 +189,7 @@ struct session {
     struct hs_channel guard_channel; /* opened by HEARSAY GUARD HELLO */
     bool is_replica, rdb_only;       /* by REPLCONF: it replicates; it wants a file and no more */
     bool erred;                      /* the command being carried out was answered with an error */
+    bool is_refreshed; /* the owner was asked for a current view for the next command */
     enum reply_mode reply;
     /* MULTI */
     bool multi, multi_failed;
@@ -260,6 +261,10 @@ void admin_sub_syntax(struct call *c);
 void admin_wrong_arity(struct call *c);
 /* admin_arg_int(), and the stock error text if it is not one. */
 bool admin_call_int(struct call *c, const struct hs_arg *a, int64_t *v);
+
+/* ---- refresh.c ---- */
+/* True: the parsed command was put back, and the session waits for the owner. */
+bool admin_refresh_asked(struct session *s, const struct hs_published *view);
 
 /* ---- request.c ---- */
 /* A request for the owner; NULL after an error reply. Given to the owner when

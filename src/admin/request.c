@@ -28,7 +28,8 @@ void admin_stopping(struct session *s)
 
 void admin_request_answer(struct session *s, struct admin_request *r)
 {
-    bool has_words = r->base.kind == HS_REQ_PUBLISH || r->base.kind == HS_REQ_SHUTDOWN;
+    bool has_words = r->base.kind == HS_REQ_PUBLISH || r->base.kind == HS_REQ_SHUTDOWN ||
+                     r->base.kind == HS_REQ_REFRESH;
     if (r->base.err == HS_CMD_ERR_STOPPING && !has_words)
         admin_stopping(s);
     else

@@ -197,7 +197,8 @@ static enum hs_client_verdict run_commands(struct session *s, const struct hs_pu
             hs_resp_put_back(&s->parser);
             return HS_CLIENT_MORE;
         }
-        admin_dispatch(s, view, s->parser.args, s->parser.args_n);
+        if (!admin_refresh_asked(s, view))
+            admin_dispatch(s, view, s->parser.args, s->parser.args_n);
     }
     admin_batch_fill(s);
     return s->request != NULL ? HS_CLIENT_WAIT : HS_CLIENT_CLOSE;
