@@ -1,8 +1,7 @@
 /* checks.c - what must never happen, watched from outside.
  *
  * Nothing here calls the code it checks: it reads the frames that leave and
- * arrive, the notes, and the frozen views. What a node has promised is kept
- * over all its lives, so a promise broken by a crash is seen.
+ * arrive, the notes, and the frozen views. This file checks FAIL verdicts.
  */
 #include "sim_int.h"
 
@@ -27,7 +26,7 @@ void violation(struct hs_sim *s, uint32_t i, const char *fmt, ...)
     va_end(ap);
 }
 
-static struct observer *observer_of(struct hs_sim *s, uint32_t i)
+struct observer *checks_observer(struct hs_sim *s, uint32_t i)
 {
     return i % s->checks.stride == 0 ? &s->checks.observers[i / s->checks.stride] : NULL;
 }
@@ -52,7 +51,9 @@ bool checks_init(struct hs_sim *s)
         o->before = hs_alloc(s->n);
         o->accusers_n = hs_alloc(s->n * sizeof(*o->accusers_n));
         o->heard = hs_alloc((size_t)s->n * s->n * sizeof(*o->heard));
-        if (o->marks == NULL || o->before == NULL || o->accusers_n == NULL || o->heard == NULL)
+        o->relayed = hs_alloc(s->n * sizeof(*o->relayed));
+        if (o->marks == NULL || o->before == NULL || o->accusers_n == NULL || o->heard == NULL ||
+            o->relayed == NULL)
             return false;
     }
     return true;
@@ -67,7 +68,10 @@ void checks_fini(struct hs_sim *s)
         hs_free(k->observers[i].before);
         hs_free(k->observers[i].accusers_n);
         hs_free(k->observers[i].heard);
+        hs_free(k->observers[i].relayed);
     }
+    for (uint32_t i = 0; k->promises != NULL && i < s->n; i++)
+        hs_free(k->promises[i].votes);
     hs_free(k->observers);
     hs_free(k->promises);
     hs_free(k->claims);
@@ -105,8 +109,22 @@ static void look(struct hs_sim *s, uint32_t i, struct observer *o)
     }
 }
 
+/* The next failure report of a mesh frame, or its withdrawal. */
+static bool next_report(const struct hs_view *v, uint32_t *off, struct hs_item *item)
+{
+    while (v->type == HS_MSG_MESH && hs_wire_item_next(v, off, item))
+        if (item->type == HS_ITEM_REPORT)
+            return true;
+    return false;
+}
+
 static bool accuses(const struct hs_view *v)
 {
+    uint32_t off = HS_MESH_HDR_LEN;
+    struct hs_item item;
+
+    if (next_report(v, &off, &item))
+        return true;
     if (v->type > HS_MSG_MEET || !hs_wire_gossip_valid(v))
         return false;
     for (uint32_t k = 0; k < v->gossip_n; k++)
@@ -115,24 +133,35 @@ static bool accuses(const struct hs_view *v)
     return false;
 }
 
-/* What one message of `from` says of others, as the protocol counts it: a
- * voter's accusation stands until it is two timeouts old or withdrawn. Where nobody accuses a
+/* A voter's accusation stands until it is two timeouts old or withdrawn. Where nobody accuses a
  * node, its row is not even read: that would take memory. */
-static void hear(struct hs_sim *s, struct observer *o, uint32_t from, const struct hs_view *v)
+static void hear_report(struct hs_sim *s, struct observer *o, uint32_t from, const uint8_t *id,
+                        bool down)
 {
     bool voter = ((o->marks[from] | o->before[from]) & VOTER) != 0;
+    uint32_t about = ids_find(s, id);
 
+    if (about != HS_NIL && (o->accusers_n[about] > 0 || (voter && down))) {
+        int64_t *heard = &o->heard[(size_t)about * s->n + from];
+        uint32_t before = *heard != 0;
+        *heard = voter && down ? s->now : 0;
+        o->accusers_n[about] += (*heard != 0) - before;
+        o->heard_n += (*heard != 0) - before;
+    }
+}
+
+/* What one message of `from` says of others, as the protocol counts it. */
+static void hear(struct hs_sim *s, struct observer *o, uint32_t from, const struct hs_view *v)
+{
+    uint32_t off = HS_MESH_HDR_LEN;
+    struct hs_item item;
+
+    while (next_report(v, &off, &item))
+        hear_report(s, o, from, item.id, item.small != 0);
     for (uint32_t k = 0; k < v->gossip_n; k++) {
         const uint8_t *g = hs_view_gossip(v, k);
-        uint32_t about = ids_find(s, g + HS_G_ID);
-        bool down = (hs_get16(g + HS_G_FLAGS) & (HS_NODE_PFAIL | HS_NODE_FAIL)) != 0;
-        if (about != HS_NIL && (o->accusers_n[about] > 0 || (voter && down))) {
-            int64_t *heard = &o->heard[(size_t)about * s->n + from];
-            uint32_t before = *heard != 0;
-            *heard = voter && down ? s->now : 0;
-            o->accusers_n[about] += (*heard != 0) - before;
-            o->heard_n += (*heard != 0) - before;
-        }
+        hear_report(s, o, from, g + HS_G_ID,
+                    (hs_get16(g + HS_G_FLAGS) & (HS_NODE_PFAIL | HS_NODE_FAIL)) != 0);
     }
 }
 
@@ -140,7 +169,7 @@ static void hear(struct hs_sim *s, struct observer *o, uint32_t from, const stru
  * accusation. */
 void checks_before(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
 {
-    struct observer *o = observer_of(s, i);
+    struct observer *o = checks_observer(s, i);
 
     if (o != NULL) {
         o->attentive = ev->type == HS_EV_RECV && accuses(ev->msg);
@@ -151,8 +180,9 @@ void checks_before(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
 
 void checks_after(struct hs_sim *s, uint32_t i, const struct hs_event *ev, uint32_t from)
 {
-    struct observer *o = observer_of(s, i);
+    struct observer *o = checks_observer(s, i);
 
+    s->checks.step_from = from;
     if (o == NULL)
         return;
     if (o->attentive)
@@ -166,7 +196,7 @@ void checks_after(struct hs_sim *s, uint32_t i, const struct hs_event *ev, uint3
  * older than two timeouts (and the grain they are kept in), itself among them. */
 static void check_verdict(struct hs_sim *s, uint32_t i, uint32_t suspect)
 {
-    struct observer *o = observer_of(s, i);
+    struct observer *o = checks_observer(s, i);
     int64_t timeout = (int64_t)s->opts.node_timeout_ms * MS;
     int64_t oldest = s->now - 2 * timeout - timeout / 8;
     uint32_t voters, votes = 0;
@@ -228,135 +258,20 @@ void checks_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
     }
 }
 
-/* ---- promises ---- */
-
-static uint64_t larger(uint64_t a, uint64_t b)
+void checks_started(struct hs_sim *s, uint32_t i)
 {
-    return a > b ? a : b;
-}
+    struct observer *o = checks_observer(s, i);
 
-void checks_started(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
-{
-    struct observer *o = observer_of(s, i);
-    struct promise *p = &s->checks.promises[i];
-
-    p->boot_config = boot->nodes[0].config_epoch;
-    p->boot_current = boot->current_epoch;
-    p->boot_vote = boot->last_vote_epoch;
-    p->current_epoch = larger(larger(p->config_epoch, p->voted_epoch), p->asked_epoch);
-    if (o != NULL) {
-        if (o->heard_n > 0) {
-            memset(o->heard, 0, (size_t)s->n * s->n * sizeof(*o->heard));
-            memset(o->accusers_n, 0, s->n * sizeof(*o->accusers_n));
-            o->heard_n = 0;
-        }
-        o->version = UINT64_MAX;
-        look(s, i, o);
-        memcpy(o->before, o->marks, s->n);
-        o->voters_before = o->voters;
-    }
-}
-
-/* After a restart: everything the disk had is there again. */
-void checks_restored(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
-{
-    const struct hs_topo *t = view_of(s, i);
-    const struct promise *p = &s->checks.promises[i];
-
-    if (boot->nodes[0].config_epoch < p->config_epoch) {
-        violation(s, i, "was master with epoch %llu, its disk has %llu",
-                  (unsigned long long)p->config_epoch,
-                  (unsigned long long)boot->nodes[0].config_epoch);
-    }
-    if (memcmp(&t->nodes[0].id, &boot->nodes[0].id, sizeof(t->nodes[0].id)) != 0 ||
-        t->nodes[0].config_epoch != boot->nodes[0].config_epoch ||
-        t->current_epoch < boot->current_epoch || t->last_vote_epoch != boot->last_vote_epoch)
-        violation(s, i, "did not take its id or epochs from its disk");
-    for (uint32_t k = 0; k < boot->nodes_n; k++)
-        if (hs_topo_find(t, &boot->nodes[k].id) == HS_TOPO_NONE)
-            violation(s, i, "did not take all nodes from its disk");
-    for (uint32_t slot = 0; slot < HS_SLOTS; slot++) {
-        uint16_t a = boot->owner[slot], b = t->owner[slot];
-        if ((a == HS_TOPO_NONE) != (b == HS_TOPO_NONE) ||
-            (a != HS_TOPO_NONE && memcmp(&boot->nodes[a].id, &t->nodes[b].id, HS_ID_LEN) != 0)) {
-            violation(s, i, "did not take slot %u from its disk", slot);
-            return;
-        }
-    }
-}
-
-static void check_durable(struct hs_sim *s, uint32_t i, const char *what, uint64_t said,
-                          uint64_t boot, uint64_t synced)
-{
-    if (!s->opts.forget_disks && said > larger(boot, synced))
-        violation(s, i, "%s %llu left before it was on disk", what, (unsigned long long)said);
-}
-
-static void sent_vote(struct hs_sim *s, uint32_t i, uint64_t epoch, uint32_t to)
-{
-    struct promise *p = &s->checks.promises[i];
-    const struct snap *k = s->nodes[i].disk.synced;
-
-    if (epoch <= p->voted_epoch) {
-        violation(s, i, "votes for node %u in epoch %llu, and voted in %llu before", to,
-                  (unsigned long long)epoch, (unsigned long long)p->voted_epoch);
-    }
-    p->voted_epoch = larger(p->voted_epoch, epoch);
-    check_durable(s, i, "a vote in epoch", epoch, p->boot_vote, k == NULL ? 0 : k->vote_epoch);
-}
-
-/* Stock servers may count what a master without slots says of others. In a cluster with
- * digests only who is told decides, which is not seen here. */
-static void check_accusations(struct hs_sim *s, uint32_t i, const uint8_t *frame)
-{
-    static const uint8_t none[HS_SLOTS_BYTES];
-
-    if (hs_get64(frame + HS_OFF_MEMBERS) != 0 ||
-        (hs_get16(frame + HS_OFF_FLAGS) & HS_NODE_MASTER) == 0 ||
-        memcmp(frame + HS_OFF_SLOTS, none, sizeof(none)) != 0)
+    if (o == NULL)
         return;
-    for (uint32_t k = 0; k < hs_get16(frame + HS_OFF_COUNT); k++) {
-        const uint8_t *g = frame + HS_HDR_LEN + (size_t)k * HS_GOSSIP_LEN;
-        if ((hs_get16(g + HS_G_FLAGS) & HS_NODE_PFAIL) != 0)
-            violation(s, i, "accuses node %u and has no slots", ids_find(s, g + HS_G_ID));
+    if (o->heard_n > 0) {
+        memset(o->heard, 0, (size_t)s->n * s->n * sizeof(*o->heard));
+        memset(o->accusers_n, 0, s->n * sizeof(*o->accusers_n));
+        o->heard_n = 0;
     }
-}
-
-/* A frame leaves: its header binds the sender. */
-void checks_sent(struct hs_sim *s, uint32_t i, const uint8_t *frame, uint32_t to)
-{
-    struct promise *p = &s->checks.promises[i];
-    const struct snap *k = s->nodes[i].disk.synced;
-    uint16_t type = hs_get16(frame + HS_OFF_TYPE);
-    uint64_t current, config;
-
-    if ((type & 0x8000) != 0)
-        return; /* a light frame promises nothing */
-    current = hs_get64(frame + HS_OFF_CURRENT_EPOCH);
-    config = hs_get64(frame + HS_OFF_CONFIG_EPOCH);
-    if (type <= HS_MSG_MEET)
-        check_accusations(s, i, frame);
-    if (type == HS_MSG_AUTH_ACK) {
-        sent_vote(s, i, current, to);
-        return;
-    }
-    if (type == HS_MSG_AUTH_REQUEST) {
-        p->asked_epoch = larger(p->asked_epoch, current);
-        check_durable(s, i, "an election's epoch", current, p->boot_current,
-                      k == NULL ? 0 : k->current_epoch);
-    }
-    if (current < p->current_epoch) {
-        violation(s, i, "told of current epoch %llu after %llu", (unsigned long long)current,
-                  (unsigned long long)p->current_epoch);
-    }
-    p->current_epoch = larger(p->current_epoch, current);
-    if ((hs_get16(frame + HS_OFF_FLAGS) & HS_NODE_MASTER) != 0) {
-        if (config < p->config_epoch) {
-            violation(s, i, "claims its slots with epoch %llu after %llu",
-                      (unsigned long long)config, (unsigned long long)p->config_epoch);
-        }
-        p->config_epoch = larger(p->config_epoch, config);
-        check_durable(s, i, "a claim with epoch", config, p->boot_config,
-                      k == NULL ? 0 : k->config_epoch);
-    }
+    memset(o->relayed, 0, s->n * sizeof(*o->relayed));
+    o->version = UINT64_MAX;
+    look(s, i, o);
+    memcpy(o->before, o->marks, s->n);
+    o->voters_before = o->voters;
 }

@@ -3,6 +3,7 @@
  * As in the daemon, one save is under way and the newest wish waits behind it;
  * what came between is never written. A process that dies loses what was not
  * written; a machine that loses power also loses what was not forced out.
+ * In a large cluster, a save that may be deferred writes only the epochs at first.
  */
 #include "sim_int.h"
 
@@ -11,11 +12,21 @@ enum { SYNC_US = 2000, SYNC_JITTER_US = 6000, WRITE_US = 100 };
 /* A journaling file system commits by itself this often, renames included. */
 #define COMMIT_US (5 * SECOND)
 
+/* As in the daemon, for clusters of more than DEFER_NODES. A scenario that lowers the threshold of
+ * the sparse mesh lowers this one too. */
+#define DEFER_US (15 * SECOND)
+enum { DEFER_NODES = 64 };
+
 static void drop(struct snap *k)
 {
     if (k != NULL && --k->refs == 0) {
-        hs_free(k->packed);
-        hs_free(k);
+        struct snap *owner = k->base != NULL ? k->base : k;
+        if (owner != k)
+            hs_free(k);
+        if (owner == k || --owner->refs == 0) {
+            hs_free(owner->packed);
+            hs_free(owner);
+        }
     }
 }
 
@@ -94,15 +105,55 @@ static void begin(struct hs_sim *s, uint32_t i)
                                      : WRITE_US));
 }
 
-void disk_save(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync)
+static void submit(struct hs_sim *s, uint32_t i, struct snap *k)
 {
     struct disk *d = &s->nodes[i].disk;
-    bool owed = d->waiting != NULL && d->waiting->sync;
 
+    k->sync = k->sync || (d->waiting != NULL && d->waiting->sync);
     drop(d->waiting);
-    d->waiting = capture(s, i, seq, sync || owed);
+    d->waiting = k;
+    d->seq = k->seq;
     if (d->writing == NULL)
         begin(s, i);
+}
+
+void disk_save(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync)
+{
+    struct snap *k = capture(s, i, seq, sync);
+
+    put(&s->nodes[i].disk.whole, k);
+    submit(s, i, k);
+}
+
+void disk_save_deferrable(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync)
+{
+    struct disk *d = &s->nodes[i].disk;
+    uint32_t small_max = s->opts.mesh_nodes != 0 ? s->opts.mesh_nodes : DEFER_NODES;
+
+    if (d->whole == NULL || s->opts.forget_disks || view_known(s, i) <= small_max) {
+        disk_save(s, i, seq, sync);
+        return;
+    }
+    struct snap *k = hs_alloc(sizeof(*k));
+    HS_ASSERT(k != NULL);
+    *k = (struct snap){.refs = 1,
+                       .sync = sync,
+                       .seq = seq,
+                       .config_epoch = d->whole->config_epoch,
+                       .packed = d->whole->packed};
+    put(&k->base, d->whole);
+    hs_core_epochs(s->nodes[i].core, &k->current_epoch, &k->vote_epoch);
+    submit(s, i, k);
+    if (!d->is_flush_due)
+        event_push(s, event_take(s, EV_FLUSH, i), s->now + DEFER_US);
+    d->is_flush_due = true;
+}
+
+/* Writes the topology that was deferred. */
+void disk_flush(struct hs_sim *s, uint32_t i)
+{
+    s->nodes[i].disk.is_flush_due = false;
+    disk_save(s, i, s->nodes[i].disk.seq, false);
 }
 
 static void commit(struct hs_sim *s, struct disk *d)
@@ -170,7 +221,9 @@ void disk_crash(struct hs_sim *s, uint32_t i, bool power)
         put(&d->written, d->synced);
     drop(d->writing);
     drop(d->waiting);
-    d->writing = d->waiting = NULL;
+    drop(d->whole);
+    d->writing = d->waiting = d->whole = NULL;
+    d->is_flush_due = false;
 }
 
 void disk_fini(struct disk *d)
@@ -179,5 +232,6 @@ void disk_fini(struct disk *d)
     drop(d->waiting);
     drop(d->written);
     drop(d->synced);
+    drop(d->whole);
     *d = (struct disk){.delay_us = 0};
 }

@@ -39,12 +39,15 @@ static void resume(struct hs_sim *s, uint32_t i, int64_t us)
     }
 }
 
-/* "kill|unplug|restart SET", "pause SET for TIME", "break SET" */
+/* "kill|unplug|restart SET", "restart SET as SOFTWARE", "pause SET for TIME", "break SET" */
 static bool on_nodes(struct hs_sim *s, struct words *w, uint8_t *set)
 {
     const char *verb = w->w[0];
     int64_t us = 0;
-    uint32_t n = w->n - 1;
+    enum software software = SOFTWARE_AUTO;
+    bool replaces =
+        w->n > 3 && is(w->w[w->n - 2], "as") && software_read(w->w[w->n - 1], &software);
+    uint32_t n = w->n - (replaces ? 3 : 1);
 
     if (is(verb, "pause")) {
         if (n < 3 || !is(w->w[w->n - 2], "for") || !words_time(w->w[w->n - 1], &us))
@@ -59,6 +62,7 @@ static bool on_nodes(struct hs_sim *s, struct words *w, uint8_t *set)
         if (is(verb, "kill") || is(verb, "unplug")) {
             stop(s, i, is(verb, "unplug"));
         } else if (is(verb, "restart")) {
+            s->nodes[i].software = replaces ? software : s->nodes[i].software;
             restart(s, i);
         } else if (is(verb, "pause")) {
             resume(s, i, us);

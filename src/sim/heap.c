@@ -8,7 +8,7 @@
 
 enum { FAN = 4 }; /* children of a place: a flatter heap misses the cache less */
 
-#define FRAME_MIN 2560 /* a header and the shard id */
+#define FRAME_MIN 160 /* a mesh frame with an item; 16 times as much holds an ordinary PING */
 
 bool heap_init(struct heap *h, uint32_t max)
 {
@@ -151,7 +151,7 @@ static void expect(struct hs_sim *s, const struct event *ev, uint32_t ahead)
         if (f != NULL) {
             __builtin_prefetch(f);
             __builtin_prefetch(f->bytes);
-            __builtin_prefetch(f->bytes + HS_HDR_LEN);
+            __builtin_prefetch(f->bytes + (f->len > HS_HDR_LEN ? HS_HDR_LEN : 0));
         }
         return;
     }

@@ -11,6 +11,7 @@ static const char *const forms[] = {
     "kill SET",
     "unplug SET",
     "restart SET",
+    "restart SET as SOFTWARE",
     "break SET",
     "pause SET for TIME",
     "starve SET by TIME",
@@ -95,6 +96,7 @@ static bool fits(struct hs_sim *s, const char *what, const struct words *w, uint
 {
     struct hs_slot_range range;
     enum rule_kind kind;
+    enum software software;
     const char *word = w->w[k];
     int64_t amount;
 
@@ -110,6 +112,8 @@ static bool fits(struct hs_sim *s, const char *what, const struct words *w, uint
         return below(word, HS_SLOTS);
     if (is(what, "SLOTS"))
         return command_slots(word, &range);
+    if (is(what, "SOFTWARE"))
+        return software_read(word, &software);
     if (is(what, "COUNT"))
         return below(word, PUBLISHES_MAX + 1);
     if (is(what, "PPM"))

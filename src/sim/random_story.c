@@ -25,10 +25,15 @@ enum {
     AGREE_TIMEOUTS = 4,
     LONG_TIMEOUT_MS = 15000,
     FROZEN_FROM = 1000000000,
+    SPARSE_NODES_MIN = 9, /* a node has six neighbours, so a smaller mesh is hardly sparse */
+    SPARSE_NODES_SPREAD = 14,
+    SPARSE_FIRST_S = 8,
+    SPARSE_DAY_S = 20,
+    DELIVERED_MS = 1000,
     FIXED_MS = 3000, /* a few slots are open at most, and a fix takes milliseconds for each */
 };
 
-static const uint64_t RESHARDS_FROM = 10000000000000;
+static const uint64_t RESHARDS_FROM = 10000000000000, SPARSE_FROM = 100000000000000;
 
 struct writer {
     struct hs_prng prng;
@@ -266,14 +271,73 @@ static bool is_frozen(uint64_t seed)
     return seed >= FROZEN_FROM && seed / 16 % 2 == 1;
 }
 
+/* Ends every scenario: heals all faults, and expects a healthy cluster. */
+static void recover(struct writer *w, uint32_t heal_ms, uint32_t timeout_ms, bool reshards)
+{
+    heal_ms = leave_dead(w, heal_ms, timeout_ms, reshards);
+    put(w, "at %ums heal\n", heal_ms);
+    w->at_ms = later(heal_ms, w->paused_ms) + AGREE_MS + AGREE_TIMEOUTS * timeout_ms;
+    if (reshards) {
+        put(w, "at %ums fix slots; expect settled within %ums\n", w->at_ms, FIXED_MS);
+        w->at_ms += FIXED_MS;
+    }
+    put(w, "at %ums expect agree\nexpect ok\nexpect covered\n", w->at_ms);
+    put(w, "expect no false failures\nexpect sound\n");
+}
+
+/* What only matters to a sparse mesh. A third of these scenarios have other software too. */
+static void sparse_event(struct writer *w, uint32_t timeout_ms, bool is_mixed)
+{
+    static const char *const software[] = {"auto", "auto", "full", "redis"};
+    uint32_t kind = below(w, is_mixed ? 6 : 4), which = node(w), amount = 1 + below(w, timeout_ms);
+
+    if (kind == 0)
+        put(w, "at %ums starve all by %uus\n", w->at_ms, 2 * amount);
+    else if (kind < 4)
+        put(w, "at %ums publish %u from 3 nodes\n", w->at_ms, kind);
+    else
+        put(w, "at %ums restart %u as %s\n", w->at_ms, which, software[amount % 4]);
+}
+
+static void sparse_story(struct writer *w, uint64_t seed)
+{
+    static const uint32_t timeouts_ms[] = {1000, 2000, 5000, LONG_TIMEOUT_MS};
+    bool is_mixed = seed % 3 == 0, reshards = seed % 8 == 0;
+
+    w->at_ms = SPARSE_FIRST_S * 1000;
+    w->nodes = SPARSE_NODES_MIN + below(w, SPARSE_NODES_SPREAD);
+    uint32_t masters = 3 + below(w, w->nodes / 2 - 1), timeout_ms = timeouts_ms[below(w, 4)];
+    uint32_t faults_n = FAULTS_MIN + below(w, FAULTS_SPREAD), full = below(w, 50);
+    put(w, "nodes %u\nmasters %u\ntimeout %ums\nseed %llu\nmesh 4\ndigests 1\n", w->nodes, masters,
+        timeout_ms, (unsigned long long)seed & INT64_MAX / 128);
+    if (is_mixed)
+        put(w, "full %u%%\nredis %u%%\n", full, below(w, 30));
+    for (uint32_t k = 0; k < faults_n; k++) {
+        w->at_ms += below(w, 2 * SPARSE_DAY_S * 1000 / faults_n);
+        if (reshards && (k == 0 || below(w, 2) == 0))
+            reshard(w, masters);
+        if (below(w, 2) == 0)
+            sparse_event(w, timeout_ms, is_mixed);
+        fault(w);
+    }
+    w->at_ms += below(w, 20000);
+    put(w, "at %ums starve all by 0us\n", w->at_ms);
+    recover(w, w->at_ms, timeout_ms, reshards);
+    put(w, "publish 2 from all; expect delivered to all within %ums\n", DELIVERED_MS);
+}
+
 void hs_sim_random_story(uint64_t seed, char *out, size_t n)
 {
     static const uint32_t timeouts_ms[] = {500, 1000, 2000, 5000};
     struct writer w = {.out = out, .n = n, .at_ms = FIRST_S * 1000};
-    uint32_t timeout_ms, faults_n, heal_ms, masters, well_ms;
+    uint32_t timeout_ms, faults_n, masters;
     bool reshards = seed >= RESHARDS_FROM;
 
     hs_prng_seed(&w.prng, ~seed);
+    if (seed >= SPARSE_FROM) {
+        sparse_story(&w, seed);
+        return;
+    }
     w.nodes = NODES_MIN + below(&w, NODES_SPREAD);
     masters = 3 + below(&w, w.nodes / 2 - 1);
     timeout_ms = timeouts_ms[below(&w, 4)];
@@ -291,14 +355,5 @@ void hs_sim_random_story(uint64_t seed, char *out, size_t n)
             reshard(&w, masters);
         fault(&w);
     }
-    heal_ms = w.at_ms + below(&w, 20000);
-    heal_ms = leave_dead(&w, heal_ms, timeout_ms, reshards);
-    put(&w, "at %ums heal\n", heal_ms);
-    well_ms = later(heal_ms, w.paused_ms) + AGREE_MS + AGREE_TIMEOUTS * timeout_ms;
-    if (reshards) {
-        put(&w, "at %ums fix slots; expect settled within %ums\n", well_ms, FIXED_MS);
-        well_ms += FIXED_MS;
-    }
-    put(&w, "at %ums expect agree\nexpect ok\nexpect covered\n", well_ms);
-    put(&w, "expect no false failures\nexpect sound\n");
+    recover(&w, w.at_ms + below(&w, 20000), timeout_ms, reshards);
 }

@@ -8,7 +8,8 @@ enum {
     SMALL = 64,
     /* Handshakes take places in the table beside the nodes they are with. */
     SPARE_NODES = 128,
-    RUN_MS = 60000, /* without a story */
+    PUBLISH_BYTES = 4096, /* what a step needs in addition to publish or relay a message */
+    RUN_MS = 60000,       /* without a story */
 };
 
 static uint32_t power_of_two(uint32_t n)
@@ -44,6 +45,7 @@ static void choose(struct hs_sim *s, const struct hs_sim_opts *opts)
     s->core_opts =
         (struct hs_core_opts){.nodes_max = s->n + s->n / 4 + SPARE_NODES, .connects_max = 256};
     s->core_opts.links_max = 4 * s->core_opts.nodes_max;
+    s->core_opts.mesh_nodes = o->mesh_nodes != 0 ? o->mesh_nodes : HS_MESH_NODES;
     s->core_opts.frozen_min = o->frozen_min;
     s->conf = (struct hs_core_conf){.node_timeout_ms = o->node_timeout_ms,
                                     .digest_nodes = o->digest_nodes == 0 ? 32 : o->digest_nodes,
@@ -62,7 +64,7 @@ static bool take_memory(struct hs_sim *s)
     struct hs_actions *a = &s->acts;
 
     a->max = hs_core_actions_max(&s->core_opts);
-    a->bytes_max = hs_core_bytes_max(&s->core_opts);
+    a->bytes_max = hs_core_bytes_max(&s->core_opts) + PUBLISH_BYTES;
     a->v = hs_reserve(a->max * sizeof(*a->v));
     a->bytes = hs_reserve(a->bytes_max);
     s->nodes = hs_alloc(s->n * sizeof(*s->nodes));

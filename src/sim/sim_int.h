@@ -39,6 +39,7 @@ enum event_type {
     EV_DIAL_FAILED,
     EV_SAVED,
     EV_SYN,    /* a connection attempt reaches its address */
+    EV_FLUSH,  /* deferred saves are due */
     EV_STORY,  /* number: the step */
     EV_SAMPLE, /* look at the cluster as a whole */
     EV_JOIN,   /* the set-up's next move */
@@ -124,6 +125,7 @@ struct snap {
     uint64_t seq;
     uint64_t config_epoch, current_epoch, vote_epoch;
     struct packed *packed; /* disk_image.c */
+    struct snap *base;     /* owns `packed` if only the epochs are new; otherwise NULL */
 };
 
 /* What views on disks say of nodes, each text once: disk_image.c. */
@@ -136,6 +138,9 @@ struct identities {
 struct disk {
     struct snap *writing, *waiting; /* under way; the newest after it */
     struct snap *written, *synced;  /* what a restart finds; what power loss leaves */
+    uint64_t seq;                   /* of the newest save */
+    struct snap *whole;             /* the newest save with a topology */
+    bool is_flush_due;              /* an EV_FLUSH is on its way */
     int64_t committed_at;
     int64_t delay_us;
     bool stuck;
@@ -143,10 +148,13 @@ struct disk {
 
 /* ---- nodes ---- */
 
+enum software { SOFTWARE_AUTO, SOFTWARE_FULL, SOFTWARE_REDIS };
+
 struct node {
     struct hs_core *core;
     void *mem;
     uint8_t *board; /* the core's, frozen: its messages have parts of it */
+    enum software software;
     bool running, unplugged;
     uint32_t life;
     int64_t paused_until;
@@ -281,11 +289,17 @@ struct hs_now clocks_now(const struct hs_sim *s, uint32_t i);
 void clocks_rate(struct hs_sim *s, uint32_t i, int64_t ppm);
 int64_t clocks_when(const struct hs_sim *s, uint32_t i, hs_mono at);
 
+/* software.c */
+bool software_read(const char *word, enum software *software);
+enum software software_draw(struct hs_sim *s);
+void software_configure(enum software software, struct hs_core_opts *opts,
+                        struct hs_core_conf *conf);
+
 /* cpu.c */
 bool cpu_starve(struct hs_sim *s, const struct words *w, uint8_t *set);
 void cpu_charge(struct hs_sim *s, struct event *e);
 
-/* world.c */
+/* life.c, world.c */
 void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot);
 void world_fresh(struct hs_sim *s, uint32_t i);
 void world_stop(struct hs_sim *s, uint32_t i, bool power);
@@ -293,10 +307,13 @@ void world_restart(struct hs_sim *s, uint32_t i);
 void world_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev);
 void world_deliver(struct hs_sim *s, struct heap_entry e);
 enum hs_cmd_err world_command(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd);
+void world_schedule_tick(struct hs_sim *s, uint32_t i);
 void world_tick(struct hs_sim *s, uint32_t i);
 
 /* disk.c */
 void disk_save(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync);
+void disk_save_deferrable(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync);
+void disk_flush(struct hs_sim *s, uint32_t i);
 void disk_done(struct hs_sim *s, uint32_t i);
 void disk_crash(struct hs_sim *s, uint32_t i, bool power);
 void disk_fix(struct hs_sim *s, uint32_t i);
@@ -329,21 +346,6 @@ void trace_event(struct hs_sim *s, const struct event *e, const struct frame *f)
 void trace_note(struct hs_sim *s, uint32_t i, const struct hs_action *a);
 void trace_step(struct hs_sim *s, const char *text);
 void trace_hash(struct hs_sim *s, uint64_t word);
-
-/* checks.c, claims.c */
-bool checks_init(struct hs_sim *s);
-void checks_fini(struct hs_sim *s);
-void checks_started(struct hs_sim *s, uint32_t i, const struct hs_topo *boot);
-void checks_before(struct hs_sim *s, uint32_t i, const struct hs_event *ev);
-void checks_after(struct hs_sim *s, uint32_t i, const struct hs_event *ev, uint32_t from);
-void checks_note(struct hs_sim *s, uint32_t i, const struct hs_action *a);
-void checks_sent(struct hs_sim *s, uint32_t i, const uint8_t *frame, uint32_t to);
-void checks_claim(struct hs_sim *s, uint32_t from, const struct hs_view *v);
-void checks_restored(struct hs_sim *s, uint32_t i, const struct hs_topo *boot);
-void checks_sick(struct hs_sim *s, uint32_t i, int add);
-void checks_sick_until(struct hs_sim *s, uint32_t i, int64_t end);
-void violation(struct hs_sim *s, uint32_t i, const char *fmt, ...)
-    __attribute__((format(printf, 3, 4)));
 
 /* words.c, sets.c */
 void words_split(const char *text, struct words *w);

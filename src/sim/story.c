@@ -7,6 +7,8 @@
  */
 #include "sim_int.h"
 
+#include <stdlib.h>
+
 /* Copies the next phrase and returns what follows it; NULL at the end. */
 static const char *next_phrase(const char *p, char out[HS_SIM_LINE_MAX])
 {
@@ -29,6 +31,15 @@ static const char *next_phrase(const char *p, char out[HS_SIM_LINE_MAX])
 }
 
 _Static_assert(HS_SIM_NODES_MAX == 8192, "as option() says");
+
+static bool read_percent(const char *word, uint32_t *percent)
+{
+    char *end;
+    unsigned long n = strtoul(word, &end, 10);
+
+    *percent = (uint32_t)n;
+    return end != word && is(end, "%") && n <= 100;
+}
 
 /* An option's line. False if it is none; *wanted is what its value has to be where
  * it is not, or NULL. */
@@ -54,6 +65,13 @@ static bool option(const struct words *w, struct hs_sim_opts *o, const char **wa
         good = words_number(value, &n) && n >= 1 && n <= UINT32_MAX;
         *wanted = "the fewest gossip entries that come from a frozen board, a number";
         o->frozen_min = (uint32_t)n;
+    } else if (is(name, "mesh")) {
+        good = words_number(value, &n) && n >= 2 && n <= HS_SIM_NODES_MAX;
+        *wanted = "the smallest cluster with a sparse mesh, 2 to 8192";
+        o->mesh_nodes = (uint32_t)n;
+    } else if (is(name, "full") || is(name, "redis")) {
+        good = read_percent(value, is(name, "full") ? &o->full_percent : &o->redis_percent);
+        *wanted = "a share of the nodes, 0% to 100%";
     } else if (strcmp(name, "timeout") == 0) {
         good = words_time(value, &n) && n >= 10 * MS;
         *wanted = "10ms or more, such as 15s";

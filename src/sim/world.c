@@ -12,7 +12,7 @@ enum { TICKS_MAX = 100000 }; /* of a node at one moment */
 
 /* Asks for the core's next tick. A moment that is asked for already, or an
  * earlier one, will do: the core is asked again then. */
-static void schedule_tick(struct hs_sim *s, uint32_t i)
+void world_schedule_tick(struct hs_sim *s, uint32_t i)
 {
     struct node *n = &s->nodes[i];
     int64_t at = clocks_when(s, i, hs_core_next_tick(n->core));
@@ -46,95 +46,7 @@ void world_tick(struct hs_sim *s, uint32_t i)
     if (hs_core_next_tick(n->core).ms <= clocks_now(s, i).mono.ms)
         world_step(s, i, &(struct hs_event){.type = HS_EV_TICK});
     else
-        schedule_tick(s, i);
-}
-
-/* ---- starting and stopping ---- */
-
-void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
-{
-    struct node *n = &s->nodes[i];
-    struct hs_core_opts o = s->core_opts;
-
-    o.seed = hs_prng_next(&s->prng);
-    n->mem = hs_reserve(hs_core_size(&o));
-    HS_ASSERT(n->mem != NULL);
-    n->core = hs_core_init(n->mem, &o, &s->conf, boot, clocks_now(s, i));
-    n->running = true;
-    n->unplugged = false;
-    n->ok = false;
-    n->paused_until = 0;
-    n->life++;
-    n->tick_at = NEVER;
-    checks_started(s, i, boot);
-    pubsub_started(s, i);
-    schedule_tick(s, i);
-}
-
-static void random_id(struct hs_sim *s, char hex[HS_ID_LEN])
-{
-    for (int k = 0; k < HS_ID_LEN; k++)
-        hex[k] = "0123456789abcdef"[hs_prng_below(&s->prng, 16)];
-}
-
-/* A node nobody ever heard of. */
-void world_fresh(struct hs_sim *s, uint32_t i)
-{
-    struct node *n = &s->nodes[i];
-    struct hs_topo *boot = hs_topo_create(1, 0, 1);
-
-    HS_ASSERT(boot != NULL);
-    boot->nodes_n = 1;
-    random_id(s, boot->nodes[0].id.hex);
-    random_id(s, boot->nodes[0].shard_id);
-    boot->nodes[0].flags = HS_NODE_MYSELF | HS_NODE_MASTER;
-    boot->nodes[0].master = HS_TOPO_NONE;
-    n->id = boot->nodes[0].id;
-    ids_add(s, &n->id, i);
-    memcpy(n->shard_id, boot->nodes[0].shard_id, HS_ID_LEN);
-    n->addr = addr_new(s, i);
-    n->clock_mono_us = SECOND + (int64_t)hs_prng_below(&s->prng, 100000000);
-    n->clock_at = s->now;
-    world_start(s, i, boot);
-    hs_topo_destroy(boot);
-}
-
-/* The process dies, or the whole machine: then nobody is told. */
-void world_stop(struct hs_sim *s, uint32_t i, bool power)
-{
-    struct node *n = &s->nodes[i];
-
-    if (n->running) {
-        disk_crash(s, i, power);
-        n->unplugged = power;
-        net_drop_all(s, i, power);
-        hs_free(n->mem);
-        hs_free(n->board);
-        n->mem = NULL;
-        n->board = NULL;
-        n->core = NULL;
-        n->running = false;
-        n->life++;
-        checks_sick(s, i, 1);
-    }
-}
-
-void world_restart(struct hs_sim *s, uint32_t i)
-{
-    struct node *n = &s->nodes[i];
-    struct hs_topo *boot;
-
-    if (n->running)
-        world_stop(s, i, false);
-    if (n->disk.written == NULL) {
-        violation(s, i, "has nothing on its disk: it died before its first save was done");
-        return;
-    }
-    boot = disk_unpack(&s->known, n->disk.written->packed);
-    world_start(s, i, boot);
-    checks_restored(s, i, boot);
-    hs_topo_destroy(boot);
-    checks_sick(s, i, -1);
+        world_schedule_tick(s, i);
 }
 
 /* ---- the step ---- */
@@ -171,6 +83,20 @@ static struct frame *frame_of(struct hs_sim *s, const struct node *n, const stru
     return f;
 }
 
+static bool check_frame(struct hs_sim *s, uint32_t from, struct frame *f)
+{
+    enum hs_wire_err err = hs_wire_check(f->bytes, f->len, &f->view);
+
+    err = err == HS_WIRE_OK ? hs_view_ext_err(&f->view) : err;
+    if (err != HS_WIRE_OK) {
+        violation(s, from, "sent a frame that is not well-formed: %s", hs_wire_err_str(err));
+        return false;
+    }
+    trace_sums(&f->view, f->sums);
+    f->checked = true;
+    return true;
+}
+
 static void act_send(struct hs_sim *s, uint32_t i, const struct hs_action *a, struct frame *f)
 {
     const struct end *e = net_end(s, i, a->link);
@@ -180,8 +106,10 @@ static void act_send(struct hs_sim *s, uint32_t i, const struct hs_action *a, st
     s->r.bytes += f->len;
     if (type < HS_MSG_TYPES)
         s->r.sent[type]++;
-    if (e != NULL)
+    if (e != NULL && type == hs_get16(f->bytes + HS_OFF_TYPE))
         checks_sent(s, i, f->bytes, e->peer);
+    else if (e != NULL && (f->checked || check_frame(s, i, f)))
+        overlay_sent(s, i, &f->view, e->far_gone ? HS_NIL : e->peer);
     net_send(s, i, a->link, f);
 }
 
@@ -190,6 +118,7 @@ static void act_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
     trace_note(s, i, a);
     stats_note(s, i, a);
     checks_note(s, i, a);
+    overlay_note(s, i, a);
 }
 
 static void forget_frame(struct hs_sim *s, struct frame *f)
@@ -225,7 +154,7 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
             break;
         }
         case HS_ACT_SAVE:
-            disk_save(s, i, a->seq, a->sync);
+            (a->is_deferrable ? disk_save_deferrable : disk_save)(s, i, a->seq, a->sync);
             break;
         case HS_ACT_REPLY:
             s->nodes[i].last_err = a->err;
@@ -261,7 +190,7 @@ void world_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
         hs_core_check(n->core);
     checks_after(s, i, ev, from);
     act_all(s, i, ev);
-    schedule_tick(s, i);
+    world_schedule_tick(s, i);
 }
 
 enum hs_cmd_err world_command(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd)
@@ -273,20 +202,6 @@ enum hs_cmd_err world_command(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd)
 }
 
 /* ---- delivery ---- */
-
-static bool check_frame(struct hs_sim *s, uint32_t from, struct frame *f)
-{
-    enum hs_wire_err err = hs_wire_check(f->bytes, f->len, &f->view);
-
-    err = err == HS_WIRE_OK ? hs_view_ext_err(&f->view) : err;
-    if (err != HS_WIRE_OK) {
-        violation(s, from, "sent a frame that is not well-formed: %s", hs_wire_err_str(err));
-        return false;
-    }
-    trace_sums(&f->view, f->sums);
-    f->checked = true;
-    return true;
-}
 
 static void deliver_frame(struct hs_sim *s, const struct event *e)
 {
@@ -370,6 +285,9 @@ void world_deliver(struct hs_sim *s, struct heap_entry entry)
         break;
     case EV_SAVED:
         deliver_saved(s, &e);
+        break;
+    case EV_FLUSH:
+        disk_flush(s, e.node);
         break;
     case EV_SYN:
         net_syn(s, &e);
