@@ -163,7 +163,7 @@ enum hs_guard_event_type {
     HS_GUARD_EV_VIEW,    /* topo; in monitor mode also guards */
     HS_GUARD_EV_CONF,    /* conf */
     HS_GUARD_EV_STANDS,  /* node: an idle connection is established */
-    HS_GUARD_EV_ENDED,   /* node: the peer closed the idle connection */
+    HS_GUARD_EV_ENDED,   /* node: the peer closed the idle connection; ok: by FIN, not RST */
     HS_GUARD_EV_LOST,    /* node: the command connection closed */
     HS_GUARD_EV_TRIED,   /* node, bus, tried: a new connection */
     HS_GUARD_EV_ALIVE,   /* node: it answered something */
@@ -280,7 +280,6 @@ struct hs_guard_action {
     enum hs_guard_action_type type;
     hs_ix node, master, replica;
     enum hs_guard_verb verb;
-    enum hs_lease_verb lease_verb;
     bool is_for_witness; /* LEASE: for the node's agent, which may be this guard's own node */
     enum hs_guard_note note;
     enum hs_guard_hold hold;

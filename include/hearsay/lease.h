@@ -249,6 +249,61 @@ void hs_lease_grantor_saved(struct hs_lease_grantor *g, uint64_t version);
 void hs_lease_grantor_restore(struct hs_lease_grantor *g, const struct hs_lease_promise *p,
                               hs_mono now);
 
+/* ---- the revoker: one in a guard for each expired lease ---- */
+
+/* What a grantor knows about an armed lease. The pointers last until its next request. */
+struct hs_lease_armed {
+    const struct hs_node_id *server;
+    const struct hs_lease_terms *terms;
+    uint64_t term;
+    int64_t heard_at, expires_at; /* the last renewal; from when the lease may be revoked */
+    int64_t fenced_until;         /* the kernel does not reopen the port earlier */
+};
+
+uint32_t hs_lease_grantor_n(const struct hs_lease_grantor *g); /* indexes in use are below this */
+hs_ix hs_lease_grantor_find(const struct hs_lease_grantor *g, const struct hs_node_id *server);
+/* False if no lease is armed at that index, which may be HS_NIL. */
+bool hs_lease_grantor_armed(const struct hs_lease_grantor *g, hs_ix ix, struct hs_lease_armed *out);
+/* Handles a REPORT: the server's terms below this number have ended. */
+void hs_lease_grantor_report(struct hs_lease_grantor *g, const struct hs_node_id *server,
+                             uint64_t term);
+
+enum hs_lease_revoker_state {
+    HS_LEASE_REVOKER_DONE,
+    HS_LEASE_REVOKER_ASKING,
+    HS_LEASE_REVOKER_REVOKED,   /* the port is closed, and stays closed: an order may be sent */
+    HS_LEASE_REVOKER_ORDERED,   /* the order may take effect, so the promises must stand */
+    HS_LEASE_REVOKER_RELEASING, /* no order will take effect */
+};
+
+struct hs_lease_revoker {
+    enum hs_lease_revoker_state state;
+    struct hs_node_id server;
+    struct hs_lease_terms terms;
+    uint64_t term, run, attempt;
+    int64_t order_until, fenced_until;
+    int64_t entered_at, due_at;
+    uint32_t agreed, refused; /* bit per grantor */
+};
+
+/* `r` is zeroed, or holds the previous attempt for this master. `run` names this process, and
+ * `attempt` grows with each call. After an order, the servers need `protect_ms` until the old
+ * master refuses writes by itself. False if the fence may end sooner, or if `r` is still busy. */
+bool hs_lease_revoker_start(struct hs_lease_revoker *r, const struct hs_lease_armed *lease,
+                            uint64_t run, uint64_t attempt, int64_t protect_ms, hs_mono now);
+/* Returns a bit for each grantor that must be sent hs_lease_revoker_request() now. */
+uint32_t hs_lease_revoker_step(struct hs_lease_revoker *r, hs_mono now);
+void hs_lease_revoker_request(const struct hs_lease_revoker *r, const struct hs_node_id *self,
+                              bool is_for_witness, struct hs_lease_request *out);
+void hs_lease_revoker_reply(struct hs_lease_revoker *r, const struct hs_lease_reply *reply,
+                            hs_mono now);
+bool hs_lease_revoker_may_order(const struct hs_lease_revoker *r, hs_mono now);
+void hs_lease_revoker_order(struct hs_lease_revoker *r, hs_mono now);
+/* The order has had no effect, and never will. */
+void hs_lease_revoker_void(struct hs_lease_revoker *r, hs_mono now);
+/* Releases the promises, unless an order relies on them. */
+void hs_lease_revoker_cancel(struct hs_lease_revoker *r, hs_mono now);
+
 /* ---- for status displays: whether a guard can rely on a master's lease ---- */
 
 enum hs_lease_cover {

@@ -39,9 +39,11 @@ void guard_note(struct hs_guard *g, enum hs_guard_note note, hs_ix master, enum 
     const struct suspect *s = &g->nodes[master].suspect;
     const struct failover *f = &g->failover;
     a->is_empty = is_restarted(&g->nodes[master]);
+    a->is_revoked = s->state == SUSPECT_REVOKED;
+    a->is_reported = s->state == SUSPECT_EXITED;
     if (f->state == FAILOVER_IDLE || f->master != master) {
-        a->after_ms = elapsed_ms(s->began_at, g->now);
-        a->known_ms = elapsed_ms(s->began_at, s->proven_at);
+        a->after_ms = elapsed_ms(s->outage_at, g->now);
+        a->known_ms = elapsed_ms(s->outage_at, s->proven_at);
         return;
     }
     a->replica = f->replica;

@@ -10,6 +10,8 @@ enum {
     ROLE_SPREAD_MS = 1000, /* Redis announces a new role to one more member per second */
     ROLE_SPREAD_MAX_MS = 60000,
     OTHER_HOST_MS = 500, /* how long a switchover waits for a replica on another host */
+    STEADY_MS = 5,       /* several turns of the replica's event loop, each of which would read */
+    CATCH_UP_MS = 1000,  /* clients that the fence exempts could keep a replica busy for ever */
     DEFAULT_VALIDITY_FACTOR = 10,
     DEFAULT_PING_PERIOD_S = 10,
 };
@@ -24,10 +26,30 @@ static bool is_too_new(const struct hs_guard *g, const struct node *r, int64_t c
     return g->now - changed_at < spread_ms;
 }
 
-/* The link stays up until the replica has read everything that its crashed master sent. */
-static bool is_draining(const struct node *master, const struct node *r)
+/* After a proof by an agent the link may stay up, so the offsets must show the end of the stream.
+ * A master that only lost its agent still answers, and then no write need be lost. */
+static bool is_receiving(const struct hs_guard *g, const struct node *master,
+                         const struct node *replica)
 {
-    return r->report.info.link_up && is_disconnected(master);
+    int64_t drain_at = master->suspect.drain_at;
+    if (master->suspect.state == SUSPECT_REVOKED) {
+        if (g->now - drain_at >= CATCH_UP_MS)
+            return false;
+        if (master->report.info_at >= drain_at)
+            return replica->report.info.offset < master->report.info.offset;
+    }
+    return !guard_is_steady(replica, STEADY_MS);
+}
+
+/* The link stays up until the replica has read everything that its crashed master sent. */
+static bool is_draining(const struct hs_guard *g, const struct node *master, const struct node *r)
+{
+    if (!r->report.info.link_up)
+        return false;
+    if (is_proven_by_agent(master))
+        return is_receiving(g, master, r);
+    return is_disconnected(master) &&
+           !(has_vanished(master) && guard_is_steady(r, GUARD_VANISHED_MS));
 }
 
 /* A hearsayd without a store, or whose store has not reported an offset yet. */
@@ -70,7 +92,7 @@ static enum hs_guard_hold judge_data(const struct hs_guard *g, const struct node
 {
     const struct hs_guard_info *i = &r->report.info;
     int64_t parted_at = r->report.info_at - i->down_s * 1000;
-    if (is_draining(master, r))
+    if (is_draining(g, master, r))
         return HS_GUARD_LATE;
     if ((stores_nothing(r) && !stores_nothing(master)) ||
         (!i->link_up && (!i->was_synced || !r->replica.has_copy)))
@@ -172,7 +194,7 @@ static bool is_worth_waiting_for(const struct hs_guard *g, const struct node *ma
     if (g->now - began_at >= wait_ms || !r->replica.has_copy || r->contact == CONTACT_DOWN ||
         r->report.is_denied || r->replica.no_failover)
         return false;
-    return r->report.info_at < began_at || (is_draining(master, r) && !guard_has_moved(g, r));
+    return r->report.info_at < began_at || (is_draining(g, master, r) && !guard_has_moved(g, r));
 }
 
 /* If no replica is eligible, returns the hold of the one that is closest to it. */
@@ -209,22 +231,28 @@ bool guard_may_proceed(const struct hs_guard *g, enum hs_guard_hold why)
     return why == HS_GUARD_FREE || (why == HS_GUARD_NO_RIGHTS && !g->is_monitoring);
 }
 
+enum hs_guard_hold guard_policy_hold(const struct hs_guard *g, const struct node *master)
+{
+    if (is_stalled(g))
+        return HS_GUARD_STALLED;
+    if (guard_is_paused(g))
+        return HS_GUARD_PAUSED;
+    if (master->is_failed)
+        return HS_GUARD_SERVERS;
+    if (g->now < master->unblocked_at)
+        return HS_GUARD_BLOCKED;
+    return guard_is_rate_limited(g) ? HS_GUARD_TOO_MANY : HS_GUARD_FREE;
+}
+
 enum hs_guard_hold guard_hold(const struct hs_guard *g, hs_ix master, hs_ix *replica)
 {
     const struct node *m = &g->nodes[master];
     enum hs_guard_hold why = choose(g, master, false, replica);
     if (why == HS_GUARD_REPLACED)
         return why;
-    if (is_stalled(g))
-        return HS_GUARD_STALLED;
-    if (guard_is_paused(g))
-        return HS_GUARD_PAUSED;
-    if (m->is_failed)
-        return HS_GUARD_SERVERS;
-    if (g->now < m->unblocked_at)
-        return HS_GUARD_BLOCKED;
-    if (guard_is_rate_limited(g))
-        return HS_GUARD_TOO_MANY;
+    enum hs_guard_hold policy = guard_policy_hold(g, m);
+    if (policy != HS_GUARD_FREE)
+        return policy;
     if (!guard_may_proceed(g, why))
         return why;
     if (!guard_has_voters(g))

@@ -13,6 +13,7 @@ static void check_suspect(const struct hs_guard *g, hs_ix ix)
     HS_ASSERT(n->is.kind == HS_GUARD_MASTER);
     HS_ASSERT(s->list_ix < g->suspects_n);
     HS_ASSERT(g->suspects[s->list_ix] == ix);
+    HS_ASSERT(s->outage_at <= s->began_at);
     HS_ASSERT(s->began_at <= s->round_at);
     HS_ASSERT(s->round_at <= g->now);
     HS_ASSERT(is_proven(n) || s->confirmed_at == NEVER);

@@ -26,7 +26,7 @@ void guard_suspect_restart(struct hs_guard *g, hs_ix ix)
     guard_suspect_enter(g, ix, SUSPECT_RESTARTED);
     n->master.is_idle_closed = false; /* the restart explains the close */
     if (saw_close)
-        n->suspect.began_at = n->master.closed_at;
+        n->suspect.began_at = n->suspect.outage_at = n->master.closed_at;
 }
 
 /* A full or partial sync gives the replica the replication ID of the new process. */

@@ -7,13 +7,15 @@
  *   3. No replica that answers still has its link to the master.
  *
  * If the attempts time out, or a proxy accepts and closes them, a replica must confirm that its
- * link is down. Silence alone counts only with guard-silent-after or a fence script. A master that
+ * link is down. A deleted pod may lose its network before the replica's link is closed. If the idle
+ * connection got a FIN and the attempts time out, a link on which nothing arrives counts as down.
+ *
+ * Silence alone counts only with guard-silent-after or a fence script. A master that
  * keeps a new connection open is busy, not dead.
  */
 #include "guard_int.h"
 
 enum {
-    ATTEMPTS = 2,       /* consecutive failures per port */
     ACCEPTING_MS = 100, /* ports that accept for this long belong to a running process */
     IN_FLIGHT_MS = 500, /* a reply this soon after a close may predate the exit */
 };
@@ -32,7 +34,8 @@ static void report_outage(struct hs_guard *g, hs_ix ix, enum hs_guard_hold why)
 static void on_sign_of_life(struct hs_guard *g, hs_ix ix)
 {
     struct node *n = &g->nodes[ix];
-    if (!is_suspect(n) || is_restarted(n))
+    n->master.unanswered_at = NEVER;
+    if (!is_suspect(n) || is_restarted(n) || is_proven_by_agent(n))
         return;
     if (n->suspect.state != SUSPECT_UNRESPONSIVE)
         n->returned_at = g->now;
@@ -54,7 +57,7 @@ static void on_accepted(struct hs_guard *g, hs_ix ix)
 
 static uint8_t count(uint8_t n)
 {
-    return (uint8_t)(n + (n < ATTEMPTS));
+    return (uint8_t)(n + (n < GUARD_ATTEMPTS));
 }
 
 static void on_attempt(struct hs_guard *g, hs_ix ix, enum port port, enum hs_guard_tried outcome)
@@ -97,7 +100,7 @@ static void on_reply(struct hs_guard *g, hs_ix ix)
         n->crashed_at = NEVER;
 }
 
-static void on_idle_closed(struct hs_guard *g, hs_ix ix)
+static void on_idle_closed(struct hs_guard *g, hs_ix ix, bool is_orderly)
 {
     struct node *n = guard_node(g, ix, HS_GUARD_MASTER);
     if (n == NULL)
@@ -107,9 +110,13 @@ static void on_idle_closed(struct hs_guard *g, hs_ix ix)
         guard_dismiss(g, ix);
     n->report.data_at = NEVER;
     n->master.is_idle_closed = true;
+    n->master.is_close_orderly = is_orderly;
     n->master.closed_at = g->last_close_at = g->next_ping_at = g->now;
     if (!is_stalled(g)) /* the process ran until now, even if it did not answer */
         n->alive_at = g->now;
+    if (is_proven_by_agent(n))
+        return;
+    guard_watch_streams(g, n);
     if (!is_disconnected(n))
         guard_suspect_enter(g, ix, is_proven(n) ? SUSPECT_CRASHED : SUSPECT_DISCONNECTED);
     n->suspect.round_at = n->suspect.next_probe_at = g->now;
@@ -130,7 +137,7 @@ static void on_command_closed(struct hs_guard *g, hs_ix ix)
     if (p != NULL)
         p->up = false;
     if (is_restarted(&g->nodes[ix])) /* it may be too young to have an idle connection */
-        on_idle_closed(g, ix);
+        on_idle_closed(g, ix, false);
     guard_suspect(g, ix);
     g->nodes[ix].contact = CONTACT_DOWN;
 }
@@ -144,7 +151,7 @@ void guard_connection_event(struct hs_guard *g, const struct hs_guard_event *e)
         on_idle_established(g, e->node);
         break;
     case HS_GUARD_EV_ENDED:
-        on_idle_closed(g, e->node);
+        on_idle_closed(g, e->node, e->ok);
         break;
     case HS_GUARD_EV_LOST:
         on_command_closed(g, e->node);
@@ -197,6 +204,8 @@ static enum links replica_links(const struct hs_guard *g, const struct node *n)
         /* The link to a silent host stays up until repl-timeout, so only traffic counts. */
         bool hears = is_disconnected(n) || i->heard_s < 0 ||
                      r->report.info_at - (i->heard_s + 1) * 1000 > s->began_at;
+        if (has_vanished(n))
+            hears = !guard_is_steady(r, GUARD_VANISHED_MS);
         if (i->is_replica && i->link_up && hears)
             return LINKS_UP;
         links = LINKS_DOWN;
@@ -206,21 +215,15 @@ static enum links replica_links(const struct hs_guard *g, const struct node *n)
 
 static bool has_failed(const struct attempts *a)
 {
-    return a->rejected_n == ATTEMPTS || a->unanswered_n == ATTEMPTS;
+    return a->rejected_n == GUARD_ATTEMPTS || a->unanswered_n == GUARD_ATTEMPTS;
 }
 
 static bool is_refused(const struct attempts *a)
 {
-    return a->rejected_n == ATTEMPTS && !a->was_closed;
+    return a->rejected_n == GUARD_ATTEMPTS && !a->was_closed;
 }
 
-bool guard_is_silent(const struct node *master)
-{
-    const struct attempts *ports = master->suspect.ports;
-    return ports[PORT_CLIENT].unanswered_n == ATTEMPTS && ports[PORT_BUS].unanswered_n == ATTEMPTS;
-}
-
-static bool is_evidence_complete(const struct hs_guard *g, const struct node *n)
+static bool is_evidence_complete(struct hs_guard *g, const struct node *n)
 {
     const struct suspect *s = &n->suspect;
     const struct attempts *client = &s->ports[PORT_CLIENT], *bus = &s->ports[PORT_BUS];
@@ -231,15 +234,14 @@ static bool is_evidence_complete(const struct hs_guard *g, const struct node *n)
         return false;
     if (is_disconnected(n))
         return links == LINKS_DOWN || (is_refused(client) && is_refused(bus));
-    return s->fence.is_host_off || (g->conf.silent_after_ms != 0 && guard_is_silent(n) &&
-                                    g->now - s->began_at >= g->conf.silent_after_ms);
+    return s->fence.is_host_off || (is_silent(n) && guard_is_silent_too_long(g, n));
 }
 
 /* Silence is investigated for as long as a setting or a script could turn it into proof. */
 static int64_t patience_ms(const struct hs_guard *g, const struct node *n)
 {
     int64_t extra_ms = g->conf.has_fence ? g->node_timeout_ms : g->conf.silent_after_ms;
-    return GUARD_INVESTIGATE_MS + (guard_is_silent(n) ? extra_ms : 0);
+    return GUARD_INVESTIGATE_MS + (is_silent(n) ? extra_ms : 0);
 }
 
 /* Ports that accept again may belong to a new process, which only its run ID can show. The old
@@ -265,11 +267,11 @@ void guard_investigate_crash(struct hs_guard *g, hs_ix ix)
         if (g->now - s->round_at > GUARD_INVESTIGATE_MS)
             guard_report_hold(g, ix, HS_GUARD_UNSURE);
     } else if (s->confirmed_at == NEVER && g->now - s->round_at > patience_ms(g, n)) {
-        report_outage(g, ix, guard_is_silent(n) ? HS_GUARD_SILENT : HS_GUARD_UNSURE);
+        report_outage(g, ix, is_silent(n) ? HS_GUARD_SILENT : HS_GUARD_UNSURE);
         guard_dismiss(g, ix);
         return;
     }
-    if (guard_is_silent(n) && replica_links(g, n) != LINKS_UP)
+    if (is_silent(n) && replica_links(g, n) != LINKS_UP)
         guard_fence(g, ix);
     if (g->now >= s->next_probe_at && has_room(g, 2))
         probe(g, ix);

@@ -84,6 +84,7 @@ static void order(struct hs_guard *g, enum hs_guard_hold how)
 {
     struct failover *f = &g->failover;
     enter(g, FAILOVER_PROMOTING);
+    guard_revocation_order(g);
     f->ordered_at = f->polled_at = f->asked_at = g->now;
     guard_note(g, HS_GUARD_NOTE_AGREED, f->master, HS_GUARD_FREE);
     if (g->conf.acts)
@@ -295,7 +296,7 @@ static void begin(struct hs_guard *g)
     g->failover = (struct failover){
         .master = master,
         .replica = HS_NIL,
-        .suspected_at = s->began_at,
+        .suspected_at = s->outage_at,
         .proven_at = s->proven_at,
         .began_at = g->now,
         .asked_at = NEVER,

@@ -6,6 +6,7 @@
 
 enum {
     STALL_MS = 500,    /* a longer gap between two steps invalidates all evidence */
+    DELAY_MS = 200,    /* after a longer gap, renewals may be waiting to be read */
     ABSTAIN_MS = 1000, /* time to read what queued up during a stall */
 };
 
@@ -24,8 +25,9 @@ static uint32_t buckets_for(uint32_t nodes_max)
 
 size_t hs_guard_size(uint32_t nodes_max)
 {
-    return aligned(sizeof(struct hs_guard)) + aligned(nodes_max * sizeof(struct node)) +
-           aligned(nodes_max * sizeof(hs_ix)) + buckets_for(nodes_max) * sizeof(hs_ix);
+    return aligned(sizeof(struct hs_guard)) + aligned(hs_lease_grantor_size(nodes_max)) +
+           aligned(nodes_max * sizeof(struct node)) + aligned(nodes_max * sizeof(hs_ix)) +
+           buckets_for(nodes_max) * sizeof(hs_ix);
 }
 
 struct hs_guard *hs_guard_init(void *memory, uint32_t nodes_max, const struct hs_guard_conf *conf,
@@ -34,6 +36,8 @@ struct hs_guard *hs_guard_init(void *memory, uint32_t nodes_max, const struct hs
     char *p = memory;
     struct hs_guard *g = memory;
     p += aligned(sizeof(*g));
+    g->grantor = hs_lease_grantor_init(p, nodes_max, 0, now);
+    p += aligned(hs_lease_grantor_size(nodes_max));
     g->nodes = (struct node *)(void *)p;
     p += aligned(nodes_max * sizeof(struct node));
     g->suspects = (hs_ix *)(void *)p;
@@ -51,11 +55,23 @@ struct hs_guard *hs_guard_init(void *memory, uint32_t nodes_max, const struct hs
     return g;
 }
 
+void hs_guard_seed(struct hs_guard *g, uint64_t seed)
+{
+    HS_ASSERT(hs_lease_grantor_n(g->grantor) == 0);
+    g->run = seed;
+    hs_lease_grantor_init(g->grantor, g->nodes_max, seed, (hs_mono){g->now});
+}
+
+struct hs_lease_grantor *hs_guard_grantor(struct hs_guard *g)
+{
+    return g->grantor;
+}
+
 /* These events arrive on client threads, which cannot perform actions. */
 static bool is_from_client(const struct hs_guard_event *e)
 {
     return e->type == HS_GUARD_EV_ASKED || e->type == HS_GUARD_EV_PAUSE ||
-           e->type == HS_GUARD_EV_SWITCH;
+           e->type == HS_GUARD_EV_SWITCH || e->type == HS_GUARD_EV_REQUEST;
 }
 
 /* A step on a client thread does not show that the probe thread is running. */
@@ -68,6 +84,8 @@ static void advance_clock(struct hs_guard *g, const struct hs_guard_event *e, in
         for (uint32_t i = 0; i < g->suspects_n; i++)
             guard_new_round(g, &g->nodes[g->suspects[i]].suspect);
     }
+    if (g->now - g->ran_at > DELAY_MS)
+        g->next_expiry_at = g->now + GUARD_TICK_MS;
     if (!is_from_client(e))
         g->ran_at = g->now;
 }
@@ -76,8 +94,12 @@ static void dispatch(struct hs_guard *g, const struct hs_guard_event *e)
 {
     switch (e->type) {
     case HS_GUARD_EV_TICK:
+        break;
     case HS_GUARD_EV_REQUEST:
+        guard_lease_asked(g, e);
+        break;
     case HS_GUARD_EV_REPLY:
+        guard_revocation_reply(g, e->reply);
         break;
     case HS_GUARD_EV_VIEW:
         guard_view(g, e->topo, e->guards);
@@ -96,6 +118,7 @@ static void dispatch(struct hs_guard *g, const struct hs_guard_event *e)
     case HS_GUARD_EV_DENIED:
     case HS_GUARD_EV_FENCED:
         guard_connection_event(g, e);
+        guard_revocation_event(g, e);
         break;
     case HS_GUARD_EV_ASKED:
         guard_asked(g, e);
@@ -106,6 +129,7 @@ static void dispatch(struct hs_guard *g, const struct hs_guard_event *e)
         break;
     case HS_GUARD_EV_ORDERED:
     case HS_GUARD_EV_LATE:
+        guard_revocation_event(g, e);
         guard_failover_event(g, e);
         break;
     case HS_GUARD_EV_PAUSE:
@@ -122,8 +146,11 @@ static void investigate(struct hs_guard *g)
 {
     for (uint32_t i = 0; i < g->suspects_n;) {
         hs_ix ix = g->suspects[i];
+        guard_suspect_by_agent(g, ix);
         if (is_restarted(&g->nodes[ix]))
             guard_investigate_restart(g, ix);
+        else if (is_proven_by_agent(&g->nodes[ix]))
+            guard_investigate_by_agent(g, ix);
         else
             guard_investigate_crash(g, ix);
         i += is_suspect(&g->nodes[ix]); /* otherwise another suspect has moved to this position */
@@ -138,10 +165,13 @@ void hs_guard_step(struct hs_guard *g, const struct hs_guard_event *e, hs_mono n
     advance_clock(g, e, now.ms);
     dispatch(g, e);
     if (is_from_client(e)) {
-        g->due_at = g->now;
+        if (e->type != HS_GUARD_EV_REQUEST) /* most are renewals, which leave nothing to do */
+            g->due_at = g->now;
     } else {
         g->due_at = g->now + GUARD_TICK_MS;
         guard_pause_expire(g);
+        guard_revocations_step(g);
+        guard_watch_silence(g);
         investigate(g);
         guard_ping_voters(g);
         guard_switchover_step(g);

@@ -1,260 +1,9 @@
-/* guard_int.h - the guard's state, and the functions that its files share.
- *
- * There are three state machines: one suspect per master (suspect.c), one failover (failover.c)
- * and one switchover (switchover.c). docs/internals/guard.md has the diagrams.
+/* guard_int.h - the functions that the guard's files share.
  */
 #ifndef HEARSAY_GUARD_INT_H
 #define HEARSAY_GUARD_INT_H
 
-#include "hearsay/guard.h"
-
-#include <string.h>
-
-/* Every `_at` field is a monotonic time in ms. NEVER is so far in the past that age comparisons
- * need no special case. */
-#define NEVER (INT64_MIN / 4)
-
-enum {
-    GUARD_TICK_MS = 100,         /* the longest interval between two steps */
-    GUARD_INVESTIGATE_MS = 3000, /* a saving child keeps its parent's sockets open for 2.3 s */
-    GUARD_LAG_MS = 2000,         /* how far a replica may trail its master and stay eligible */
-    GUARD_REPLY_MS = 30,         /* how long the evidence waits for a replica's INFO */
-    GUARD_SLOW_REPLY_MS = 300,   /* how long a failover waits for a busy replica or guard */
-    GUARD_ELECTION_MS = 2000,    /* an election that takes longer counts as lost */
-    GUARD_ACTS_MAX = 1024,       /* failovers remembered; also caps guard-max-failovers */
-    GUARD_FAILOVER_ROOM = 2 * HS_GUARDS_MAX + 8, /* actions that one failover step can emit */
-};
-
-enum port { PORT_CLIENT, PORT_BUS, PORTS };
-
-enum suspect_state {
-    SUSPECT_NONE,
-    SUSPECT_UNRESPONSIVE, /* a sign of trouble, but the idle connection has not closed */
-    SUSPECT_UNREACHABLE,  /* proven: the host is fenced, or guard-silent-after has passed */
-    SUSPECT_DISCONNECTED, /* the idle connection closed */
-    SUSPECT_CRASHED,      /* proven: the process has exited */
-    SUSPECT_RESTARTED,    /* a new process answers; its data is compared with the replicas' */
-    SUSPECT_EMPTY,        /* proven: the new process lacks data that a replica has */
-    SUSPECT_STATES,
-};
-
-/* The latest connection attempts to one port. */
-struct attempts {
-    uint8_t rejected_n;   /* consecutive attempts that were refused, or accepted and closed */
-    uint8_t unanswered_n; /* consecutive attempts that timed out */
-    bool was_closed;      /* the last attempt was accepted and closed, as by a proxy */
-};
-
-struct fence {
-    int64_t poll_began_at, next_poll_at; /* the poll of the other guards */
-    uint32_t witnesses;                  /* bit per peer that cannot reach the master either */
-    int64_t next_script_at;
-    bool is_host_off; /* according to the fence script */
-};
-
-struct suspect {
-    enum suspect_state state;
-    hs_ix list_ix;        /* position in hs_guard.suspects */
-    int64_t began_at;     /* the first sign of trouble */
-    int64_t round_at;     /* only evidence gathered since then counts */
-    int64_t proven_at;    /* entry into a proven state */
-    int64_t confirmed_at; /* when this round's evidence became complete */
-    int64_t accepting_at; /* since when every connection attempt was accepted */
-    int64_t next_probe_at, next_settings_at, next_failover_at;
-    struct attempts ports[PORTS];
-    struct fence fence;
-    enum hs_guard_hold hold, hold_reported;
-};
-
-/* The state of the command connection. */
-enum contact { CONTACT_DOWN, CONTACT_UP, CONTACT_QUIET };
-
-/* What a node last reported about itself. */
-struct report {
-    struct hs_guard_info info;
-    int64_t info_at, data_at; /* the last INFO; the last INFO with key counts */
-    struct hs_guard_settings settings;
-    int64_t settings_at;
-    bool is_denied;     /* it refuses INFO */
-    int64_t downs;      /* its count of CLUSTERDOWN replies, or -1 */
-    int64_t refused_at; /* when that count last grew */
-};
-
-/* Valid while the node is a replica. */
-struct replica_role {
-    hs_ix next;         /* the next replica of the same master */
-    int64_t demoted_at; /* when it became a replica; NEVER if before this guard started */
-    int64_t moved_at;   /* when it changed masters */
-    bool has_copy;      /* it has completed a sync with this shard */
-    bool was_syncing;   /* it began a full sync and has not been linked since */
-    bool no_failover;   /* from its settings or from the view, whichever is newer */
-};
-
-/* Valid while the node is a master. */
-struct master_role {
-    int64_t closed_at;             /* when the idle connection last closed */
-    bool is_idle_closed;           /* and nothing has contradicted that evidence since */
-    bool is_restart_pending;       /* a new process whose data has not been judged yet */
-    int64_t exited_at, started_at; /* last sign of the old process; first sign of the new */
-    int64_t acquitted_at;          /* when an investigation last found it alive */
-    bool is_outage_reported;       /* an event has said that it does not answer */
-    int64_t offset, offset_at;     /* replication offset, sampled every GUARD_LAG_MS */
-    int64_t due_offset;            /* the previous sample, which replicas must have reached */
-};
-
-struct node {
-    struct hs_guard_node is;
-    bool is_in_view;       /* scratch mark of guard_view() */
-    bool is_role_observed; /* a later change of role is real, not a first impression */
-    bool is_failed;        /* the servers have marked it FAIL */
-    hs_ix replicas;        /* the first of its replicas */
-    enum contact contact;
-    int64_t answered_at;  /* its last reply */
-    int64_t alive_at;     /* the last time its process is known to have run */
-    int64_t returned_at;  /* its first reply after a possible restart */
-    int64_t crashed_at;   /* first sign of a proven crash; NEVER once it runs again */
-    int64_t met_at;       /* when it was last asked whether it is a guard */
-    int64_t unblocked_at; /* no failover of this node before then */
-    struct report report;
-    struct replica_role replica;
-    struct master_role master;
-    struct suspect suspect;
-};
-
-/* Another guard. */
-struct peer {
-    hs_ix node;
-    bool up, acts, is_hindered;
-    bool has_replied, has_granted; /* in the current failover */
-    bool is_release_due;           /* it holds a lease for us that we no longer need */
-    uint32_t foreign_n;            /* consecutive replies that it monitors another cluster */
-    int64_t heard_at;
-    uint32_t guards_n; /* the number of guards that it knows */
-    char zone[HS_GUARD_ZONE_LEN];
-};
-
-enum failover_state {
-    FAILOVER_IDLE,
-    FAILOVER_REQUESTING, /* collecting leases, and fresh INFO from the candidate */
-    FAILOVER_PROMOTING,  /* the candidate has the command; waiting for the election */
-};
-
-struct failover {
-    enum failover_state state;
-    hs_ix master, replica;
-    int64_t suspected_at, proven_at; /* copied from the suspect, which may end earlier */
-    int64_t began_at, asked_at, polled_at, ordered_at;
-};
-
-enum switchover_state {
-    SWITCHOVER_IDLE,
-    SWITCHOVER_PREPARING, /* waiting for a replica that has caught up */
-    SWITCHOVER_PROMOTING, /* that replica has the command */
-};
-
-struct switchover {
-    enum switchover_state state;
-    struct hs_node_id master, replica;
-    int64_t began_at, polled_at, ordered_at;
-    int64_t offset; /* the master's first offset after began_at, or -1 */
-};
-
-/* The one lease that this guard has granted, possibly to itself. */
-struct lease {
-    hs_ix holder; /* HS_NIL: none */
-    hs_ix master;
-    int64_t expires_at;
-    int64_t freed_at; /* when the previous lease ended */
-};
-
-struct hs_guard {
-    struct hs_guard_conf conf;
-    int64_t node_timeout_ms; /* the servers' longest, or else conf.node_timeout_ms */
-    int64_t now, due_at;
-    int64_t ran_at;               /* the last step of the thread that reads the connections */
-    int64_t trusted_at;           /* after a stall, the guard abstains until then */
-    struct hs_guard_actions *out; /* of the current step */
-
-    struct node *nodes;
-    uint32_t nodes_max, nodes_n;
-    hs_ix first_free; /* no lower index is free */
-    hs_ix *buckets;   /* by node ID, with open addressing */
-    uint32_t buckets_n;
-    hs_ix self;
-    bool has_view, is_monitoring;
-    uint32_t members_n; /* of the servers' cluster */
-
-    hs_ix *suspects;
-    uint32_t suspects_n;
-    int64_t last_close_at; /* of any master's idle connection */
-    int64_t next_ping_at;  /* of the voters */
-    hs_ix ping_cursor;     /* the next voter of the current round, or HS_NIL */
-
-    struct peer peers[HS_GUARDS_MAX];
-    uint32_t peers_n;
-    struct hs_node_id remembered[HS_GUARDS_MAX]; /* the peers before the last restart */
-    uint32_t remembered_n;
-    int64_t next_meet_at;
-    enum hs_guard_zoning zoning, zoning_reported;
-    uint32_t zoning_rounds_n; /* consecutive rounds with the same zoning */
-
-    struct failover failover;
-    struct switchover switchover;
-    struct lease lease;
-    int64_t acts[GUARD_ACTS_MAX]; /* a ring with the times of the cluster's failovers */
-    uint32_t acts_n;
-
-    struct hs_guard_pause pause;
-    int64_t pause_ends_at;
-    bool is_pause_restored; /* from disk, so the wall clock may have jumped */
-};
-
-static inline int64_t later(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
-static inline int64_t sooner(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
-static inline void wake_at(struct hs_guard *g, int64_t at)
-{
-    g->due_at = sooner(g->due_at, at);
-}
-
-static inline bool is_stalled(const struct hs_guard *g)
-{
-    return g->now < g->trusted_at;
-}
-
-static inline bool has_room(const struct hs_guard *g, uint32_t n)
-{
-    return g->out->n + n <= HS_GUARD_ACTIONS_MAX;
-}
-
-static inline bool is_suspect(const struct node *n)
-{
-    return n->suspect.state != SUSPECT_NONE;
-}
-
-/* The evidence justified a failover. guard_is_confirmed() says whether it still does. */
-static inline bool is_proven(const struct node *n)
-{
-    enum suspect_state s = n->suspect.state;
-    return s == SUSPECT_UNREACHABLE || s == SUSPECT_CRASHED || s == SUSPECT_EMPTY;
-}
-
-static inline bool is_disconnected(const struct node *n)
-{
-    return n->suspect.state == SUSPECT_DISCONNECTED || n->suspect.state == SUSPECT_CRASHED;
-}
-
-static inline bool is_restarted(const struct node *n)
-{
-    return n->suspect.state == SUSPECT_RESTARTED || n->suspect.state == SUSPECT_EMPTY;
-}
+#include "state.h"
 
 /* ---- actions.c ---- */
 uint32_t guard_failover_votes(const struct hs_guard *g); /* including this guard's */
@@ -279,6 +28,10 @@ void guard_update_node_timeout(struct hs_guard *g);
 bool guard_is_linked(const struct hs_guard *g, const struct node *replica);
 /* Whether the replica reports another known node as its master, so that the view is stale. */
 bool guard_has_moved(const struct hs_guard *g, const struct node *replica);
+/* Starts to observe anew whether data still arrives at the master's replicas. */
+void guard_watch_streams(struct hs_guard *g, const struct node *master);
+/* Whether the replica has since reported for that long that nothing arrives. */
+bool guard_is_steady(const struct node *replica, int64_t ms);
 /* The number of masters with slots; `up` receives how many of them can vote. */
 uint32_t guard_voters(const struct hs_guard *g, uint32_t *up);
 bool guard_has_voters(const struct hs_guard *g);
@@ -304,9 +57,34 @@ void guard_poll_replicas(struct hs_guard *g, hs_ix ix, enum hs_guard_action_type
 
 /* ---- evidence.c ---- */
 void guard_connection_event(struct hs_guard *g, const struct hs_guard_event *e);
-/* Whether repeated connection attempts to both ports timed out. */
-bool guard_is_silent(const struct node *master);
 void guard_investigate_crash(struct hs_guard *g, hs_ix ix);
+
+/* ---- silence.c ---- */
+void guard_watch_silence(struct hs_guard *g);
+/* Whether the master has been silent for guard-silent-after. */
+bool guard_is_silent_too_long(struct hs_guard *g, const struct node *master);
+
+/* ---- agents.c ---- */
+void guard_lease_asked(struct hs_guard *g, const struct hs_guard_event *e);
+bool guard_has_exited(const struct hs_guard *g, const struct node *n);
+/* After an order, the servers need this long until the old master refuses writes by itself. */
+int64_t guard_protect_ms(const struct hs_guard *g, const struct node *master);
+int64_t guard_order_lifetime_ms(const struct node *replica);
+
+/* ---- revocation.c ---- */
+void guard_revocations_step(struct hs_guard *g);
+void guard_revocation_reply(struct hs_guard *g, const struct hs_lease_reply *reply);
+/* Whether an order for this master can rely on its fence now. */
+bool guard_is_revoked(struct hs_guard *g, hs_ix master);
+/* The order of the current failover is being sent. */
+void guard_revocation_order(struct hs_guard *g);
+/* Handles EV_ORDERED, EV_LATE and EV_INFO. */
+void guard_revocation_event(struct hs_guard *g, const struct hs_guard_event *e);
+
+/* ---- agent_evidence.c ---- */
+/* Moves a suspect to SUSPECT_EXITED or SUSPECT_REVOKED if that evidence exists. */
+void guard_suspect_by_agent(struct hs_guard *g, hs_ix ix);
+void guard_investigate_by_agent(struct hs_guard *g, hs_ix ix);
 
 /* ---- empty_restart.c ---- */
 /* Enters SUSPECT_RESTARTED if the master has a new process that has not been judged. */
@@ -323,6 +101,8 @@ void guard_fence_answer(struct hs_guard *g, uint32_t peer, enum hs_guard_word wo
 /* ---- candidate.c ---- */
 /* What prevents a failover of this master now. `replica` receives the candidate. */
 enum hs_guard_hold guard_hold(const struct hs_guard *g, hs_ix master, hs_ix *replica);
+/* The part of guard_hold() that depends on neither replicas nor voters. */
+enum hs_guard_hold guard_policy_hold(const struct hs_guard *g, const struct node *master);
 /* Whether a failover can proceed with this result of guard_hold(). */
 bool guard_may_proceed(const struct hs_guard *g, enum hs_guard_hold why);
 /* What prevents the current switchover on the replicas' side. */

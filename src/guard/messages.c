@@ -28,7 +28,7 @@ static enum hs_guard_word answer_fence_poll(const struct hs_guard *g, hs_ix mast
     if (opinion == HS_GUARD_WORD_ALIVE)
         return opinion;
     bool is_gone =
-        opinion == HS_GUARD_WORD_AGREE || (master != HS_NIL && guard_is_silent(&g->nodes[master]));
+        opinion == HS_GUARD_WORD_AGREE || (master != HS_NIL && is_silent(&g->nodes[master]));
     return is_gone ? HS_GUARD_WORD_UNSURE : HS_GUARD_WORD_HOLD;
 }
 

@@ -64,6 +64,7 @@ static void unlink_bucket(struct hs_guard *g, uint32_t b)
 }
 
 const struct master_role guard_new_master_role = {.closed_at = NEVER,
+                                                  .unanswered_at = NEVER,
                                                   .exited_at = NEVER,
                                                   .started_at = NEVER,
                                                   .acquitted_at = NEVER,
@@ -86,9 +87,10 @@ static void reset_node(struct node *n, uint32_t life)
                    .settings_at = NEVER,
                    .downs = -1,
                    .refused_at = NEVER},
-        .replica = {.next = HS_NIL, .demoted_at = NEVER, .moved_at = NEVER},
+        .agent = {.heard_at = NEVER},
+        .replica = {.next = HS_NIL, .demoted_at = NEVER, .moved_at = NEVER, .steady_at = NEVER},
         .master = guard_new_master_role,
-        .suspect = {.began_at = NEVER, .proven_at = NEVER},
+        .suspect = {.began_at = NEVER, .outage_at = NEVER, .proven_at = NEVER},
     };
 }
 

@@ -93,6 +93,27 @@ static void record_link(const struct hs_guard *g, struct node *n, const struct h
     n->replica.was_syncing = !i->link_up && (n->replica.was_syncing || i->is_syncing);
 }
 
+/* The read offset also moves while a large command arrives. */
+static void record_stream(const struct hs_guard *g, struct node *n, const struct hs_guard_info *old)
+{
+    const struct hs_guard_info *i = &n->report.info;
+    if (n->replica.steady_at == NEVER || i->offset != old->offset ||
+        i->read_offset != old->read_offset)
+        n->replica.steady_at = g->now;
+}
+
+void guard_watch_streams(struct hs_guard *g, const struct node *master)
+{
+    for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next)
+        g->nodes[ix].replica.steady_at = NEVER;
+}
+
+bool guard_is_steady(const struct node *replica, int64_t ms)
+{
+    return replica->replica.steady_at != NEVER &&
+           replica->report.info_at - replica->replica.steady_at >= ms;
+}
+
 void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info *info)
 {
     struct node *n = &g->nodes[ix];
@@ -122,6 +143,7 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         record_settings(g, n, &info->settings);
     record_downs(g, r, info->downs);
     record_link(g, n, &old);
+    record_stream(g, n, &old);
     sample_offset(g, &n->master, info->offset, is_new_process);
 }
 

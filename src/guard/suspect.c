@@ -15,15 +15,18 @@ enum {
 };
 
 #define TO(state) (1u << SUSPECT_##state)
+#define BY_AGENT (TO(EXITED) | TO(REVOKED))
 
 static const unsigned transitions[SUSPECT_STATES] = {
     [SUSPECT_NONE] = TO(UNRESPONSIVE) | TO(DISCONNECTED) | TO(RESTARTED),
-    [SUSPECT_UNRESPONSIVE] = TO(NONE) | TO(UNREACHABLE) | TO(DISCONNECTED),
-    [SUSPECT_UNREACHABLE] = TO(NONE) | TO(CRASHED),
-    [SUSPECT_DISCONNECTED] = TO(NONE) | TO(CRASHED),
-    [SUSPECT_CRASHED] = TO(NONE),
+    [SUSPECT_UNRESPONSIVE] = TO(NONE) | TO(UNREACHABLE) | TO(DISCONNECTED) | BY_AGENT,
+    [SUSPECT_UNREACHABLE] = TO(NONE) | TO(CRASHED) | BY_AGENT,
+    [SUSPECT_DISCONNECTED] = TO(NONE) | TO(CRASHED) | BY_AGENT,
+    [SUSPECT_CRASHED] = TO(NONE) | BY_AGENT,
     [SUSPECT_RESTARTED] = TO(NONE) | TO(EMPTY),
     [SUSPECT_EMPTY] = TO(NONE),
+    [SUSPECT_EXITED] = TO(NONE) | TO(REVOKED),
+    [SUSPECT_REVOKED] = TO(NONE) | TO(EXITED),
 };
 
 /* The interval between probes, by the age of the round. */
@@ -44,6 +47,7 @@ static void open_suspect(struct hs_guard *g, hs_ix ix)
     *s = (struct suspect){
         .list_ix = g->suspects_n,
         .began_at = g->now,
+        .outage_at = g->now,
         .proven_at = NEVER,
         .accepting_at = NEVER,
         .next_settings_at = g->now,
@@ -59,7 +63,7 @@ static void close_suspect(struct hs_guard *g, struct suspect *s)
     hs_ix last = g->suspects[--g->suspects_n];
     g->suspects[s->list_ix] = last;
     g->nodes[last].suspect.list_ix = s->list_ix;
-    *s = (struct suspect){.began_at = NEVER, .proven_at = NEVER};
+    *s = (struct suspect){.began_at = NEVER, .outage_at = NEVER, .proven_at = NEVER};
 }
 
 void guard_suspect_enter(struct hs_guard *g, hs_ix ix, enum suspect_state state)
@@ -104,7 +108,7 @@ void guard_confirm(struct hs_guard *g, hs_ix ix)
 {
     struct node *n = &g->nodes[ix];
     n->suspect.confirmed_at = g->now;
-    if (is_proven(n))
+    if (n->suspect.proven_at != NEVER)
         return;
     n->suspect.proven_at = g->now;
     if (is_restarted(n)) {
@@ -113,10 +117,11 @@ void guard_confirm(struct hs_guard *g, hs_ix ix)
         n->crashed_at = NEVER;
         return;
     }
-    guard_suspect_enter(g, ix, is_disconnected(n) ? SUSPECT_CRASHED : SUSPECT_UNREACHABLE);
+    if (!is_proven_by_agent(n))
+        guard_suspect_enter(g, ix, is_disconnected(n) ? SUSPECT_CRASHED : SUSPECT_UNREACHABLE);
     /* While the view lags behind a failover, the same crash is proven again. */
     if (n->crashed_at == NEVER) {
-        n->crashed_at = n->suspect.began_at;
+        n->crashed_at = n->suspect.outage_at;
         guard_note(g, HS_GUARD_NOTE_DEAD, ix, HS_GUARD_FREE);
     }
 }
@@ -124,7 +129,8 @@ void guard_confirm(struct hs_guard *g, hs_ix ix)
 bool guard_is_confirmed(struct hs_guard *g, hs_ix ix)
 {
     struct suspect *s = &g->nodes[ix].suspect;
-    int64_t fresh_ms = s->state == SUSPECT_UNREACHABLE ? FRESH_SILENCE_MS : FRESH_MS;
+    bool rests_on_silence = s->state == SUSPECT_UNREACHABLE || has_vanished(&g->nodes[ix]);
+    int64_t fresh_ms = rests_on_silence ? FRESH_SILENCE_MS : FRESH_MS;
     HS_ASSERT(s->state != SUSPECT_NONE);
     if (g->now - s->confirmed_at <= fresh_ms)
         return true;

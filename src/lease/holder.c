@@ -1,0 +1,385 @@
+/* holder.c - the state machine of an agent's lease for one local server (rules 1 to 4).
+ *
+ * A term begins with an offer and ends in IDLE. Its grantors and durations never change.
+ */
+#include "lease_int.h"
+
+enum {
+    RENEWALS = 5, /* per lease: three in a row may be lost */
+    REPORT_MS = 1000,
+    REPORT_EXIT_MS = 50,   /* guards act only on a recent report of an exit */
+    EXIT_NEWS_MS = 5000,   /* after that, the closed sockets are the evidence */
+    OFFERS = 2 * RENEWALS, /* then the offer is given up */
+    OFFER_AGAIN_MS = 2000,
+    EXTEND_MS = 500,   /* between two extensions of the fence */
+    REFUSAL_MS = 1000, /* a promise that nobody releases lasts until the term ends */
+};
+
+_Static_assert(RENEWALS < (int)HS_LEASE_TICKETS_MAX, "a ticket expires before its slot is reused");
+
+struct ticket {
+    uint64_t number;
+    int64_t asked_at;
+    uint32_t granted; /* bit per grantor */
+};
+
+/* The newest reply of one grantor. */
+struct contact {
+    uint64_t ticket, stamp;
+    int64_t refusing_at; /* since when it has answered REVOKED; NEVER if it grants */
+};
+
+struct hs_lease_holder {
+    struct hs_lease_holder_conf conf;
+    enum hs_lease_state state;
+    int64_t now;
+    struct hs_lease_actions *out; /* of the current step */
+
+    bool has_server, is_stopping;
+    struct hs_lease_server server;
+    int64_t changed_at, report_at; /* the last change of `server`; the next report */
+    struct advice advice;
+
+    struct hs_lease_saved lease; /* in IDLE, `term` is the next term */
+    uint64_t digest;             /* of the advice that the term follows */
+    struct ticket tickets[HS_LEASE_TICKETS_MAX];
+    uint64_t ticket, opened; /* the last that was issued; the last that opened the port */
+    struct contact contacts[HS_LEASE_GRANTORS_MAX];
+    uint32_t offers_n;
+    uint32_t disarmed; /* bit per grantor */
+    int64_t ask_at;    /* the next round of requests; in IDLE, the earliest next offer */
+    int64_t open_until, fenced_until;
+};
+
+size_t hs_lease_holder_size(void)
+{
+    return sizeof(struct hs_lease_holder);
+}
+
+struct hs_lease_holder *hs_lease_holder_init(void *memory, const struct hs_lease_holder_conf *conf,
+                                             hs_mono now)
+{
+    HS_ASSERT(conf->lease_ms >= RENEWALS);
+    HS_ASSERT(conf->lease_ms <= HS_LEASE_MS_MAX);
+    struct hs_lease_holder *h = memory;
+    *h = (struct hs_lease_holder){
+        .conf = *conf, .now = now.ms, .ask_at = now.ms, .lease.term = conf->first_term};
+    return h;
+}
+
+static struct hs_lease_action *act(struct hs_lease_holder *h, enum hs_lease_action_type type)
+{
+    HS_ASSERT(h->out->n < HS_LEASE_ACTIONS_MAX);
+    struct hs_lease_action *a = &h->out->v[h->out->n++];
+    *a = (struct hs_lease_action){.type = type};
+    return a;
+}
+
+/* ---- transitions ---- */
+
+#define TO(state) (1u << HS_LEASE_##state)
+
+static const unsigned transitions[HS_LEASE_STATES] = {
+    [HS_LEASE_IDLE] = TO(OFFERING) | TO(DISARMING),
+    [HS_LEASE_OFFERING] = TO(IDLE) | TO(HELD),
+    [HS_LEASE_HELD] = TO(IDLE) | TO(LAPSED) | TO(DISARMING),
+    [HS_LEASE_LAPSED] = TO(IDLE) | TO(HELD) | TO(DISARMING),
+    [HS_LEASE_DISARMING] = TO(IDLE),
+};
+
+static void enter(struct hs_lease_holder *h, enum hs_lease_state state, enum hs_lease_cause cause)
+{
+    HS_ASSERT((transitions[h->state] & 1u << state) != 0);
+    struct hs_lease_action *a = act(h, HS_LEASE_ACT_NOTE);
+    a->from = h->state;
+    a->to = h->state = state;
+    a->cause = cause;
+}
+
+static bool is_armed(const struct hs_lease_holder *h)
+{
+    return h->state == HS_LEASE_HELD || h->state == HS_LEASE_LAPSED;
+}
+
+static bool is_fenced(const struct hs_lease_holder *h)
+{
+    return is_armed(h) || h->state == HS_LEASE_DISARMING;
+}
+
+static void end_term(struct hs_lease_holder *h, enum hs_lease_cause cause)
+{
+    if (is_fenced(h))
+        act(h, HS_LEASE_ACT_LIFT);
+    h->ask_at = h->now + (cause == HS_LEASE_CAUSE_UNGRANTED ? OFFER_AGAIN_MS : 0);
+    h->report_at = h->now;
+    h->lease.term = h->lease.term < h->conf.first_term ? h->conf.first_term : h->lease.term + 1;
+    enter(h, HS_LEASE_IDLE, cause);
+}
+
+/* No guard relies on an offer, so an offer can end at once. */
+static void disarm(struct hs_lease_holder *h, enum hs_lease_cause cause)
+{
+    if (h->state == HS_LEASE_OFFERING) {
+        end_term(h, cause);
+    } else if (is_armed(h)) {
+        h->disarmed = 0;
+        h->ask_at = h->now;
+        enter(h, HS_LEASE_DISARMING, cause);
+    }
+}
+
+static void offer(struct hs_lease_holder *h, const struct hs_lease_terms *advised, uint64_t digest)
+{
+    h->lease.terms = *advised;
+    h->lease.terms.lease_ms = h->conf.lease_ms;
+    h->lease.terms.reopen_ms += 2 * h->conf.lease_ms; /* guards wait out the lease first */
+    h->digest = digest;
+    h->offers_n = 0;
+    h->opened = h->ticket;
+    h->fenced_until = NEVER;
+    for (uint32_t i = 0; i < HS_LEASE_GRANTORS_MAX; i++)
+        h->contacts[i] = (struct contact){.refusing_at = NEVER};
+    enter(h, HS_LEASE_OFFERING, HS_LEASE_CAUSE_ADVISED);
+    act(h, HS_LEASE_ACT_SAVE);
+}
+
+static void open_port(struct hs_lease_holder *h, const struct ticket *t)
+{
+    const struct hs_lease_terms *terms = &h->lease.terms;
+    if (h->state == HS_LEASE_OFFERING)
+        h->ask_at = h->now;
+    act(h, HS_LEASE_ACT_OPEN)->ticket = h->opened = t->number;
+    h->open_until = t->asked_at + terms->lease_ms;
+    if (h->now + terms->reopen_ms - h->fenced_until >= EXTEND_MS) {
+        act(h, HS_LEASE_ACT_EXTEND)->ms = terms->reopen_ms;
+        h->fenced_until = h->now + terms->reopen_ms;
+    }
+    if (h->state != HS_LEASE_HELD)
+        enter(h, HS_LEASE_HELD, HS_LEASE_CAUSE_GRANTED);
+}
+
+/* ---- events ---- */
+
+static void on_advice(struct hs_lease_holder *h, const struct hs_lease_reply *r)
+{
+    lease_advice_record(&h->advice, r, h->now);
+    if (h->state != HS_LEASE_IDLE || r->word != HS_LEASE_YES || h->now < h->ask_at ||
+        h->is_stopping || h->server.role != HS_LEASE_MASTER ||
+        h->server.fence != HS_LEASE_FENCE_READY)
+        return;
+    uint64_t digest = lease_digest(&r->terms);
+    if (lease_is_advised(&h->advice, &r->terms, digest, h->now))
+        offer(h, &r->terms, digest);
+}
+
+/* A new term is only begun right after a grant, when the port stays open for longest. */
+static void review_terms(struct hs_lease_holder *h)
+{
+    if (!lease_is_advised(&h->advice, &h->lease.terms, h->digest, h->now))
+        disarm(h, HS_LEASE_CAUSE_UNADVISED);
+    for (uint32_t i = 0; i < HS_LEASE_GRANTORS_MAX; i++)
+        if (h->contacts[i].refusing_at != NEVER && h->now - h->contacts[i].refusing_at > REFUSAL_MS)
+            disarm(h, HS_LEASE_CAUSE_GRANTOR);
+}
+
+/* Arming needs both quorums and a prompt reply, so that no single failure closes the port. */
+static void on_grant(struct hs_lease_holder *h, uint64_t number, hs_ix grantor)
+{
+    const struct hs_lease_terms *terms = &h->lease.terms;
+    struct ticket *t = &h->tickets[number % HS_LEASE_TICKETS_MAX];
+    if (t->number != number || number <= h->opened)
+        return;
+    t->granted |= 1u << grantor;
+    int64_t age_ms = h->now - t->asked_at;
+    if (h->state == HS_LEASE_OFFERING) {
+        if (lease_can_grant_both_ways(terms, t->granted) && age_ms < terms->lease_ms / 2)
+            open_port(h, t);
+    } else if (lease_can_grant(terms, t->granted) && age_ms < terms->lease_ms) {
+        open_port(h, t);
+        review_terms(h);
+    }
+}
+
+static void on_verdict(struct hs_lease_holder *h, const struct hs_lease_reply *r, hs_ix grantor)
+{
+    struct contact *c = &h->contacts[grantor];
+    if (r->number >= c->ticket) {
+        c->ticket = r->number;
+        c->stamp = r->stamp;
+        if (r->word != HS_LEASE_REVOKED)
+            c->refusing_at = NEVER;
+        else if (c->refusing_at == NEVER)
+            c->refusing_at = h->now;
+    }
+    if (r->word == HS_LEASE_NO || r->is_leaving) {
+        if (is_armed(h))
+            disarm(h, HS_LEASE_CAUSE_GRANTOR);
+    } else if (r->word == HS_LEASE_YES) {
+        on_grant(h, r->number, grantor);
+    }
+}
+
+static void on_reply(struct hs_lease_holder *h, const struct hs_lease_reply *r)
+{
+    if (!is_same_id(&r->server, &h->lease.server))
+        return;
+    if (r->verb == HS_LEASE_REPORT) {
+        on_advice(h, r);
+        return;
+    }
+    hs_ix grantor = lease_position(&h->lease.terms, &r->from, r->is_from_witness);
+    if (grantor == HS_NIL)
+        return;
+    if (h->state == HS_LEASE_OFFERING && r->verb == HS_LEASE_OFFER && r->term > h->lease.term) {
+        h->lease.term = r->term; /* the wall clock was set back between two processes */
+        end_term(h, HS_LEASE_CAUSE_UNGRANTED);
+    } else if (r->term != h->lease.term) {
+        return;
+    } else if (h->state == HS_LEASE_DISARMING) {
+        if (r->verb == HS_LEASE_DISARM && r->word == HS_LEASE_YES)
+            h->disarmed |= 1u << grantor;
+        if (lease_can_grant(&h->lease.terms, h->disarmed))
+            end_term(h, HS_LEASE_CAUSE_GRANTED);
+    } else if (h->state != HS_LEASE_IDLE) {
+        on_verdict(h, r, grantor);
+    }
+}
+
+static void on_server(struct hs_lease_holder *h, const struct hs_node_id *id,
+                      const struct hs_lease_server *s)
+{
+    bool is_other = h->lease.server.hex[0] != '\0' && !is_same_id(id, &h->lease.server);
+    if (h->state != HS_LEASE_IDLE && (is_other || s->role == HS_LEASE_REPLICA))
+        end_term(h, HS_LEASE_CAUSE_DEMOTED);
+    if (s->fence != HS_LEASE_FENCE_READY)
+        disarm(h, HS_LEASE_CAUSE_BROKEN);
+    h->lease.server = *id;
+    h->server = *s;
+    h->has_server = true;
+    h->changed_at = h->report_at = h->now;
+}
+
+/* Without the saved terms no grantor can be asked, and the fence stays until it times out. */
+static void on_restore(struct hs_lease_holder *h, const struct hs_lease_event *e)
+{
+    h->lease = e->saved != NULL ? *e->saved : (struct hs_lease_saved){0};
+    h->fenced_until = h->now + e->left_ms;
+    enter(h, HS_LEASE_DISARMING, HS_LEASE_CAUSE_RESTORED);
+}
+
+/* ---- timers ---- */
+
+static void expire(struct hs_lease_holder *h)
+{
+    if (is_fenced(h) && h->now >= h->fenced_until)
+        end_term(h, HS_LEASE_CAUSE_REOPENED);
+    else if (h->state == HS_LEASE_HELD && h->now >= h->open_until)
+        enter(h, HS_LEASE_LAPSED, HS_LEASE_CAUSE_UNGRANTED);
+}
+
+static void ask(struct hs_lease_holder *h)
+{
+    const struct hs_lease_terms *terms = &h->lease.terms;
+    if (h->state == HS_LEASE_OFFERING && h->offers_n++ == OFFERS) {
+        end_term(h, HS_LEASE_CAUSE_UNGRANTED);
+        return;
+    }
+    h->ask_at = h->now + h->conf.lease_ms / RENEWALS;
+    if (h->state != HS_LEASE_DISARMING) {
+        struct hs_lease_action *a = act(h, HS_LEASE_ACT_TICKET);
+        a->ticket = ++h->ticket;
+        a->ms = terms->lease_ms;
+        h->tickets[h->ticket % HS_LEASE_TICKETS_MAX] =
+            (struct ticket){.number = h->ticket, .asked_at = h->now};
+    }
+    for (uint32_t i = 0; i < terms->guards_n + terms->witnesses_n; i++) {
+        struct hs_lease_action *a = act(h, HS_LEASE_ACT_SEND);
+        a->grantor = terms->grantors[i];
+        a->grantor_ix = i;
+    }
+}
+
+static void report(struct hs_lease_holder *h)
+{
+    bool is_news = h->server.process != HS_LEASE_RUNNING && h->now - h->changed_at < EXIT_NEWS_MS;
+    h->report_at = h->now + (is_news ? REPORT_EXIT_MS : REPORT_MS);
+    act(h, HS_LEASE_ACT_REPORT);
+}
+
+void hs_lease_holder_step(struct hs_lease_holder *h, const struct hs_lease_event *e, hs_mono now,
+                          struct hs_lease_actions *out)
+{
+    out->n = 0;
+    h->out = out;
+    h->now = now.ms;
+    expire(h);
+    switch (e->type) {
+    case HS_LEASE_EV_TICK:
+        break;
+    case HS_LEASE_EV_SERVER:
+        on_server(h, e->id, e->server);
+        break;
+    case HS_LEASE_EV_REPLY:
+        on_reply(h, e->reply);
+        break;
+    case HS_LEASE_EV_RESTORE:
+        on_restore(h, e);
+        break;
+    case HS_LEASE_EV_STOP:
+        h->is_stopping = true;
+        h->report_at = h->now;
+        disarm(h, HS_LEASE_CAUSE_STOP);
+        break;
+    }
+    if (h->state != HS_LEASE_IDLE && h->now >= h->ask_at)
+        ask(h);
+    if (h->has_server && h->now >= h->report_at)
+        report(h);
+    h->out = NULL;
+}
+
+hs_mono hs_lease_holder_due(const struct hs_lease_holder *h)
+{
+    int64_t at = h->has_server ? h->report_at : h->now + REPORT_MS;
+    if (h->state != HS_LEASE_IDLE && h->ask_at < at)
+        at = h->ask_at;
+    if (h->state == HS_LEASE_HELD && h->open_until < at)
+        at = h->open_until;
+    return (hs_mono){at};
+}
+
+/* ---- what the caller reads ---- */
+
+void hs_lease_holder_request(const struct hs_lease_holder *h, const struct hs_lease_action *a,
+                             struct hs_lease_request *out)
+{
+    *out = (struct hs_lease_request){
+        .from = h->conf.self, .server = h->lease.server, .term = h->lease.term};
+    if (a->type == HS_LEASE_ACT_REPORT) {
+        out->verb = HS_LEASE_REPORT;
+        out->state = h->server;
+        out->is_leaving = h->is_stopping;
+        return;
+    }
+    HS_ASSERT(a->type == HS_LEASE_ACT_SEND);
+    out->is_for_witness = a->grantor_ix >= h->lease.terms.guards_n;
+    out->terms = h->lease.terms;
+    out->number = h->ticket;
+    if (is_armed(h)) {
+        out->verb = HS_LEASE_RENEW;
+        out->stamp = h->contacts[a->grantor_ix].stamp;
+        out->fenced_ms = (uint32_t)(h->fenced_until - h->now);
+    } else {
+        out->verb = h->state == HS_LEASE_OFFERING ? HS_LEASE_OFFER : HS_LEASE_DISARM;
+    }
+}
+
+const struct hs_lease_saved *hs_lease_holder_saved(const struct hs_lease_holder *h)
+{
+    return &h->lease;
+}
+
+enum hs_lease_state hs_lease_holder_state(const struct hs_lease_holder *h)
+{
+    return h->state;
+}
