@@ -9,11 +9,15 @@ static void answer_nothing(struct hs_resp_sink *out, struct session *s, struct a
     (void)out, (void)s, (void)r;
 }
 
-/* Health checks and publishers read no topology, and should not cause copies of it. */
+/* Health checks and publishers read no topology, and should not cause copies of it. A guard's
+ * request must not wait for the owner. */
 static bool needs_view(const struct session *s)
 {
     const struct hs_arg *name = &s->parser.args[0];
-    return s->authenticated && !admin_arg_is(name, "ping") && !admin_arg_is(name, "publish");
+    bool is_from_guard = s->parser.args_n > 2 && admin_arg_is(name, "hearsay") &&
+                         admin_arg_is(&s->parser.args[1], "guard");
+    return s->authenticated && !is_from_guard && !admin_arg_is(name, "ping") &&
+           !admin_arg_is(name, "publish");
 }
 
 bool admin_refresh_asked(struct session *s, const struct hs_published *view)
