@@ -34,6 +34,7 @@ static void put_details(const struct hs_view *v, char *text)
         hs_wire_ext_text(&ext, text, TEXT_MAX);
         printf("    %s\n", text);
     }
+    decode_mesh_items(v);
 }
 
 static void put_malformed(const struct decode_stream *s, enum hs_wire_err e, uint32_t len)

@@ -24,7 +24,7 @@ static const char usage[] =
     "\n"
     "  --format F   hex: digits, white space ignored; raw: frames back to back;\n"
     "               pcap: a capture file, TCP over IPv4 or IPv6; auto: guess (default)\n"
-    "  --gossip     also print gossip entries and extensions, indented\n"
+    "  --gossip     also print gossip entries, extensions and mesh items, indented\n"
     "  --help       print this and exit\n"
     "  --version    print the version and exit\n"
     "\n"

@@ -85,6 +85,11 @@ void decode_flows_destroy(struct decode_flows *flows);
 bool decode_ip(uint32_t link_type, const uint8_t *p, size_t n, struct decode_packet *out);
 bool decode_link_known(uint32_t link_type);
 
+/* ---- decode_mesh.c ---- */
+
+/* Prints nothing for other types of frames. */
+void decode_mesh_items(const struct hs_view *v);
+
 /* ---- decode_pcap.c ---- */
 
 bool decode_is_pcap(const uint8_t *p, size_t n);
