@@ -180,6 +180,25 @@ START_TEST(one_way_is_heard_in_one_direction_for_long_enough)
 }
 END_TEST
 
+static const struct {
+    struct hs_topo_node node;
+    bool is_connected;
+} connections[] = {
+    {{.mesh = HS_TOPO_FULL_MESH, .link_from_ms = 1}, false},
+    {{.mesh = HS_TOPO_FULL_MESH, .link_to_ms = 1, .flags = HS_NODE_FAIL}, true},
+    {{.mesh = HS_TOPO_INDIRECT}, true},
+    {{.mesh = HS_TOPO_INDIRECT, .flags = HS_NODE_PFAIL}, false},
+    {{.mesh = HS_TOPO_INDIRECT, .flags = HS_NODE_FAIL}, false},
+    {{.mesh = HS_TOPO_NEIGHBOUR, .link_from_ms = 1, .ping_sent_ms = 1}, true},
+    {{.mesh = HS_TOPO_NEIGHBOUR, .ping_sent_ms = 1}, false},
+};
+
+START_TEST(a_healthy_member_of_a_sparse_mesh_needs_no_link)
+{
+    ck_assert_int_eq(hs_topo_is_connected(&connections[_i].node), connections[_i].is_connected);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("topo");
@@ -195,6 +214,8 @@ int main(void)
     tcase_add_test(tc, the_hash_sees_what_nodes_must_agree_on);
     tcase_add_loop_test(tc, one_way_is_heard_in_one_direction_for_long_enough, 0,
                         (int)(sizeof(ways) / sizeof(ways[0])));
+    tcase_add_loop_test(tc, a_healthy_member_of_a_sparse_mesh_needs_no_link, 0,
+                        (int)(sizeof(connections) / sizeof(connections[0])));
     suite_add_tcase(s, tc);
     SRunner *r = srunner_create(s);
     srunner_run_all(r, CK_NORMAL);

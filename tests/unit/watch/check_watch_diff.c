@@ -209,6 +209,15 @@ START_TEST(who_connects_to_us_is_told_without_a_new_version)
 }
 END_TEST
 
+START_TEST(links_that_open_on_demand_are_no_events)
+{
+    new->nodes[1].link_to_ms = new->nodes[1].link_from_ms = 0;
+    new->nodes[1].mesh = HS_TOPO_INDIRECT;
+    look_again();
+    ck_no_more();
+}
+END_TEST
+
 START_TEST(a_late_reader_is_told_how_much_it_missed)
 {
     uint64_t seq = hs_watch_newest(w), first = seq, lost = 0;
@@ -263,6 +272,7 @@ int main(void)
     tcase_add_test(tc, who_comes_and_who_goes_is_told_and_handshakes_are_not);
     tcase_add_test(tc, addresses_names_links_votes_and_state_are_told_with_old_and_new);
     tcase_add_test(tc, who_connects_to_us_is_told_without_a_new_version);
+    tcase_add_test(tc, links_that_open_on_demand_are_no_events);
     tcase_add_test(tc, a_late_reader_is_told_how_much_it_missed);
     tcase_add_test(tc, a_line_never_outgrows_its_event);
     suite_add_tcase(s, tc);
