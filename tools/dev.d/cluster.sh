@@ -6,8 +6,11 @@
 UP_BUILD=${HS_BUILD:-build}
 UP_DIR=$UP_BUILD/up
 UP_PORT=7000
-UP_PAGE=7121 # the first node's dashboard
-UP_NODES_MAX=100
+UP_PAGE=7121 # the first node's dashboard; below the client ports if they reach that far
+UP_NODES_MAX=2000
+UP_SMALL_MAX=100 # more nodes get one reactor each and the default node timeout
+UP_NODE_MB=8
+UP_OPTIONS=(--cluster-node-timeout 5000)
 
 up_ctl() {
     env -u REDISCLI_AUTH "$UP_BUILD/hearsayctl" "$@"
@@ -20,11 +23,11 @@ up_ports() {
 # Whether the pid file names a node that `up` started here. The pid may have been reused.
 is_our_node() {
     local file=$1 pid exe
-    pid=$(cat "$file" 2>/dev/null) || return 1
-    [[ $pid =~ ^[0-9]+$ ]] || return 1
-    exe=$(readlink "/proc/$pid/exe" 2>/dev/null) || return 1
-    [ "${exe% (deleted)}" = "$(realpath -m "$UP_BUILD/hearsayd")" ] || return 1
-    [ "$(readlink "/proc/$pid/cwd")" = "$(realpath -m "$(dirname "$file")")" ]
+    read -r pid 2>/dev/null <"$file" || return 1
+    [[ $pid =~ ^[0-9]+$ && /proc/$pid/cwd -ef ${file%/*} ]] || return 1
+    [[ ! /proc/$pid/exe -ef $UP_BUILD/hearsayd ]] || return 0
+    exe=$(readlink "/proc/$pid/exe" 2>/dev/null) || return 1 # the program was rebuilt since
+    [ "${exe% (deleted)}" = "$(realpath -m "$UP_BUILD/hearsayd")" ]
 }
 
 our_nodes() {
@@ -36,13 +39,13 @@ our_nodes() {
 
 # Stops every node, and adds its port to STOPPED.
 stop_nodes() {
-    local files=() file pid i
+    local files=() pids=() file pid i
     mapfile -t files < <(our_nodes)
+    [ ${#files[@]} != 0 ] || return 0
+    mapfile -t pids < <(cat "${files[@]}")
+    kill -TERM "${pids[@]}" 2>/dev/null || true
     for file in "${files[@]}"; do
-        kill -TERM "$(cat "$file")" 2>/dev/null || true
-    done
-    for file in "${files[@]}"; do
-        pid=$(cat "$file")
+        read -r pid <"$file"
         for ((i = 0; i < 100; i++)); do
             is_our_node "$file" || break
             sleep 0.1
@@ -51,9 +54,10 @@ stop_nodes() {
             kill -KILL "$pid"
             say "The node in $(dirname "$file") did not stop within 10 s and was killed."
         fi
-        rm -f "$file"
-        STOPPED+=("$(basename "$(dirname "$file")")")
+        file=${file%/*}
+        STOPPED+=("${file##*/}")
     done
+    rm -f "${files[@]}"
 }
 
 verb_down() {
@@ -64,6 +68,8 @@ verb_down() {
     stop_nodes
     if [ ${#STOPPED[@]} = 0 ]; then
         echo "No node of this tree is running."
+    elif [ ${#STOPPED[@]} -gt $UP_SMALL_MAX ]; then
+        echo "Stopped ${#STOPPED[@]} nodes. Logs and nodes.conf stay in $UP_DIR/."
     else
         echo "Stopped the nodes on ports ${STOPPED[*]}. Logs and nodes.conf stay in $UP_DIR/."
     fi
@@ -87,7 +93,10 @@ PY
 }
 
 up_check() {
-    local n=$1 busy ports=("$UP_PAGE") p
+    local n=$1 busy ports=("$UP_PAGE") p free_mb
+    free_mb=$(awk '/^MemAvailable:/ { print int($2 / 1024) }' /proc/meminfo)
+    [ "$free_mb" -ge $((n * UP_NODE_MB)) ] ||
+        die "$n nodes need $((n * UP_NODE_MB)) MB of memory, and $free_mb MB are available"
     [ -z "$(our_nodes)" ] ||
         die "a cluster from this tree is already running; stop it with 'tools/dev down'"
     for p in $(up_ports "$n"); do
@@ -98,39 +107,47 @@ up_check() {
         die "port $busy is in use ('ss -ltnp sport = :$busy' names the program). Stop it first."
 }
 
-# start_node PORT [HEARSAYD_OPTION...]
-start_node() {
-    local port=$1 dir program page=0
+# start_nodes COUNT [HEARSAYD_OPTION...]
+start_nodes() {
+    local n=$1 root program port page=$UP_PAGE
     shift
-    [ "$port" != $UP_PORT ] || page=$UP_PAGE
-    dir=$(realpath -m "$UP_DIR/$port")
+    mkdir -p "$UP_DIR"
+    root=$(realpath "$UP_DIR")
     program=$(realpath "$UP_BUILD/hearsayd")
-    mkdir -p "$dir"
-    (cd "$dir" && exec setsid "$program" --port "$port" --bind 127.0.0.1 --dir "$dir" \
-        --cluster-node-timeout 5000 --metrics-port $page --join "127.0.0.1:$UP_PORT" "$@") \
-        </dev/null >"$dir/hearsayd.log" 2>&1 &
-    echo $! >"$dir/hearsayd.pid"
+    (cd "$root" && up_ports "$n" | xargs mkdir)
+    for port in $(up_ports "$n"); do
+        (cd "$root/$port" && exec setsid "$program" --port "$port" --bind 127.0.0.1 \
+            --dir "$root/$port" --metrics-port "$page" --join "127.0.0.1:$UP_PORT" \
+            "${UP_OPTIONS[@]}" "$@") </dev/null >"$root/$port/hearsayd.log" 2>&1 &
+        echo $! >"$root/$port/hearsayd.pid"
+        page=0
+        wait_answers "$port"
+        (((port - UP_PORT + 1) % UP_SMALL_MAX != 0)) ||
+            say "Started $((port - UP_PORT + 1)) of $n nodes."
+    done
 }
 
 # Waits until the node answers. If it exits instead, its log says why.
 wait_answers() {
     local port=$1 dir=$UP_DIR/$1 i error
-    for ((i = 0; i < 100; i++)); do
-        ! error=$(up_ctl -p "$port" events --last 0 2>&1) || return 0
-        if ! kill -0 "$(cat "$dir/hearsayd.pid")" 2>/dev/null; then
+    for ((i = 0; i < 1000; i++)); do
+        sleep 0.01
+        [[ $(<"$dir/hearsayd.log") != *"Ready to accept"* ]] || return 0
+        # The options may have sent the log elsewhere.
+        ((i < 10)) || ! error=$(up_ctl -p "$port" events --last 0 2>&1) || return 0
+        if ! kill -0 "$(<"$dir/hearsayd.pid")" 2>/dev/null; then
             tail -n 5 "$dir/hearsayd.log" >&2
             die "the node on port $port did not start; the end of its log is above"
         fi
-        sleep 0.1
     done
-    die "the node on port $port did not answer within 10 s ($error); see $dir/hearsayd.log"
+    die "the node on port $port does not answer ($error); see $dir/hearsayd.log"
 }
 
 # Six nodes are the fewest that give three masters a replica each.
 form_cluster() {
     local n=$1
-    quietly "$UP_DIR/create.log" \
-        up_ctl -p $UP_PORT create --nodes "$n" --replicas $((n >= 6)) --yes ||
+    up_ctl -p $UP_PORT create --nodes "$n" --replicas $((n >= 6)) --wait 10m --yes \
+        >"$UP_DIR/create.log" ||
         die "hearsayctl create failed (see above). The logs are $UP_DIR/*/hearsayd.log"
 }
 
@@ -161,11 +178,13 @@ up_undo() {
 }
 
 verb_up() {
-    local n=${1:-6} p
-    if ! [[ $n =~ ^[0-9]{1,3}$ ]] || [ "$n" -lt 1 ] || [ "$n" -gt $UP_NODES_MAX ]; then
+    local n=${1:-6}
+    if ! [[ $n =~ ^[0-9]{1,4}$ ]] || [ "$n" -lt 1 ] || [ "$n" -gt $UP_NODES_MAX ]; then
         die "up takes a number of nodes from 1 to $UP_NODES_MAX, not '$n'"
     fi
     shift || true
+    [ $((UP_PORT + n)) -le $UP_PAGE ] || UP_PAGE=$((UP_PORT - 1))
+    [ "$n" -le $UP_SMALL_MAX ] || UP_OPTIONS=(--reactors 1)
     up_check "$n"
     if [ -z "${HS_BUILD:-}" ]; then
         need_to_try
@@ -176,10 +195,7 @@ verb_up() {
     rm -rf "$UP_DIR"
     trap up_undo EXIT
     trap 'exit 130' INT TERM
-    for p in $(up_ports "$n"); do
-        start_node "$p" "$@"
-        wait_answers "$p"
-    done
+    start_nodes "$n" "$@"
     form_cluster "$n"
     print_view "$n"
 }
