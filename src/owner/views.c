@@ -87,7 +87,7 @@ static struct hs_published *take(struct hs_owner *o)
     uint32_t place = 0;
     if (p != NULL)
         return p;
-    p = hs_alloc(sizeof(*p));
+    p = hs_reserve(sizeof(*p)); /* most of the configuration is never touched */
     if (p == NULL)
         return NULL;
     atomic_store_explicit(&p->keepers, 1, memory_order_relaxed);
