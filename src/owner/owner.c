@@ -66,7 +66,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     HS_ASSERT(conf->core.links_max % conf->reactors == 0);
     HS_ASSERT(conf->shutdown != NULL);
 
-    struct hs_owner *o = hs_alloc(sizeof(*o));
+    struct hs_owner *o = hs_reserve(sizeof(*o));
     if (o == NULL)
         return NULL;
     o->net = conf->net;
