@@ -1,10 +1,11 @@
 /* bench.h - what the parts of hearsay-bench share.
  *
- * One process plays every node of a cluster but one, the target. What the
- * peers are (world) is built once and read by all; who talks is split over
- * workers, each with a thread, an epoll set and the links of every
- * threads-th peer, so that workers share nothing they write to but counters.
- * The main thread moves all of them through the phases and takes samples.
+ * One process emulates every node of a cluster except the target. The peers' identities (struct
+ * world) are built once and then only read. The peers are divided among workers, each with its own
+ * thread, epoll set and counters. The main thread moves the workers through the phases, takes
+ * samples and talks to the target's client port.
+ *
+ * The sections below are in call order: a file calls only files of earlier sections.
  */
 #ifndef HEARSAY_BENCH_H
 #define HEARSAY_BENCH_H
@@ -15,70 +16,61 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
-#include <sys/types.h>
+#include <sys/queue.h>
 
 #include "hearsay/base.h"
 #include "hearsay/resp.h"
 #include "hearsay/wire.h"
 #include "histogram.h"
+#include "options.h"
+#include "sys.h"
+#include "target.h"
 
 enum {
-    PEERS_MAX = 16000, /* a slot for each, and below the largest table of any server */
-    THREADS_MAX = 64,
-    WINDOW_MAX = 64,         /* PINGs in flight on one link */
     OUT_MAX = 256,           /* messages queued on one link; more closes it, as a full peer would */
     SEEDS_MAX = 8,           /* peers that MEET the target; it hears of the others from them */
-    PEER_CLIENT_PORT = 6379, /* told to the target; with --answer they listen there */
-    SAMPLE_MS = 100,         /* as often as stock nodes look at their links */
+    PEER_CLIENT_PORT = 6379, /* announced to the target; with --answer the peers listen there */
+    SAMPLE_MS = 100,         /* as often as Redis looks at its links */
     SAMPLES_MAX = 36000,
-    ERROR_TEXT_MAX = 320,
+    FRAME_MAX = 4 << 20,  /* above a message that names every node */
+    RECV_MAX = 256 << 10, /* bytes of one read */
 };
 
-#define UNSET UINT32_MAX
+enum handle_kind { HANDLE_LISTEN, HANDLE_CONN, HANDLE_CLIENT, HANDLE_PORT, HANDLE_SERVER };
 
-enum mode {
-    MODE_STEADY,
-    MODE_FLOOD,
-    MODE_STORM,
-    MODE_PUBLISH,
-    MODE_TOPOLOGY,
-    MODE_JOIN,
-    MODE_ECHO,
-    MODES
+struct handle { /* the first member of everything an epoll set points to */
+    enum handle_kind kind;
 };
 
-struct options {
-    char host[16]; /* numeric IPv4 on loopback */
-    uint16_t port, bus_port;
-    pid_t target_pid; /* 0: found through the listening port */
-    enum mode mode;
-    uint32_t peers, threads;
-    uint32_t links, window, clients; /* UNSET: what the mode says */
-    uint32_t warmup_ms, duration_ms, node_timeout_ms, form_ms;
-    uint32_t kill_percent, suspect_percent;
-    uint64_t seed;
-    bool full_rate, silent, fragmented, light, answer, progress;
-    const char *command; /* topology: SLOTS, SHARDS or NODES */
-    const char *payload; /* publish */
-    uint32_t payload_len;
-    const char *json, *plot;
-    const char *compare[2];
-    uint32_t rounds;
-    uint32_t echo_port; /* be the echo server; 0 for no */
-    uint32_t reply_len; /* of its answers; 0: what it gets */
+/* ---- where the peers listen (endpoints.c) ---- */
+
+struct listener {
+    struct handle handle;
+    int fd;
+    uint16_t port;
 };
 
-/* Parses argv; false if there is nothing to run, with *status for exit(). */
-bool options_parse(struct options *o, int argc, char **argv, int *status);
-void help_print(void);
-const char *mode_name(enum mode m);
+struct endpoints {
+    bool is_loopback; /* one address per peer and one listener, instead of one port per peer */
+    union address local;
+    uint32_t peers_n, listeners_n;
+    struct listener *listeners;
+    struct listener client; /* --answer: the client port of all peers; otherwise its port is 0 */
+};
 
-/* ---- what the peers are (world.c); read-only once built ---- */
+/* Returns 0, or 2 after printing the reason. Call endpoints_close() in either case. */
+int endpoints_open(struct endpoints *e, const struct target *t);
+void endpoints_close(struct endpoints *e);
+union address endpoint_address(const struct endpoints *e, uint32_t peer); /* with port 0 */
+uint16_t endpoint_port(const struct endpoints *e, uint32_t peer);
+/* The peer for which the listener accepted fd, or HS_NIL. */
+uint32_t endpoint_peer(const struct endpoints *e, const struct listener *l, int fd);
+
+/* ---- who the peers are (world.c); read-only once built ---- */
 
 struct world {
     uint32_t peers_n;
-    uint32_t wanted; /* healthy gossip entries in a stock message */
-    uint16_t cport;
+    uint32_t wanted;  /* healthy gossip entries in a stock message */
     uint8_t *headers; /* HS_HDR_LEN for each peer */
     uint8_t *entries; /* HS_GOSSIP_LEN for each peer, as gossiped when healthy */
     uint32_t *order;  /* a permutation of the peers */
@@ -88,14 +80,12 @@ struct world {
     uint32_t reporters_n; /* only the peers below this number report suspects */
 };
 
-bool world_create(struct world *w, const struct options *o, uint16_t cport);
+bool world_create(struct world *w, const struct options *o, const struct endpoints *e);
 void world_destroy(struct world *w);
-uint32_t peer_address(uint32_t peer); /* IPv4, host byte order */
 /* The peer with this id, or HS_NIL. */
 uint32_t peer_of_id(const struct world *w, const uint8_t *id);
-uint32_t peer_of_address(const struct world *w, uint32_t address);
 
-/* ---- counters: one writer each, read by anyone ---- */
+/* ---- counters (counts.c): each has one writer, and any thread reads them ---- */
 
 enum count {
     N_RX, /* messages */
@@ -113,10 +103,11 @@ enum count {
     N_REPLY_BYTES,
     N_ASKED, /* commands on the client ports of peers */
     N_ACCEPTED,
-    N_FORMED, /* peers the target has connected to and pinged */
-    N_LINKED, /* links of ours that had an answer */
-    N_CLOSED, /* links the target closed */
-    N_CPU_NS, /* of the worker's thread */
+    N_FORMED,     /* peers the target has connected to and pinged */
+    N_LINKED,     /* links of ours that had an answer */
+    N_CLOSED,     /* links the target closed */
+    N_TLS_FAILED, /* handshakes */
+    N_CPU_NS,     /* of the worker's thread */
     COUNTS,
 };
 
@@ -146,10 +137,9 @@ enum phase { PHASE_FORM, PHASE_LINK, PHASE_WARM, PHASE_MEASURE, PHASE_STOP };
 struct bench {
     const struct options *o;
     struct world world;
-    struct hs_node_id target_id;
+    struct target target;
+    struct endpoints endpoints;
     struct worker *workers;
-    int listen_fd;
-    int client_fd; /* --answer: of all peers' client ports */
     atomic_int phase;
     _Atomic int64_t killed_at_ns; /* storm: 0 until it breaks */
     _Atomic int64_t last_fail_ns;
@@ -188,7 +178,8 @@ struct worker {
     uint32_t serial;
     uint8_t *buf;               /* what recv() fills */
     struct conn **out;          /* by peer: our link to the target, or NULL */
-    _Atomic(struct conn *) *in; /* by peer: the target's link to us, or NULL */
+    LIST_HEAD(, conn) conns;    /* all links of its peers, in both directions */
+    pthread_mutex_t conns_lock; /* on loopback, the first worker accepts links for all workers */
     bool *formed, *linked;      /* by peer */
     struct conn *dirty;         /* has something to send */
     struct client **clients;
@@ -201,28 +192,18 @@ struct worker {
     bool killed;
 };
 
-int64_t mono_ns(void);
 void count_add(struct worker *w, enum count c, uint64_t n);
 uint64_t count_sum(const struct bench *b, enum count c);
 void fault(struct worker *w, enum fault f, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 uint64_t faults_sum(const struct bench *b);
 
-bool worker_init(struct bench *b, uint32_t ix);
-bool worker_start(struct worker *w);
-void worker_join(struct worker *w);
 static inline bool owns(const struct worker *w, uint32_t peer)
 {
     return peer % w->b->o->threads == w->ix;
 }
 
 /* ---- links (conn.c) ---- */
-
-enum handle_kind { HANDLE_LISTEN, HANDLE_CONN, HANDLE_CLIENT, HANDLE_PORT, HANDLE_SERVER };
-
-struct handle { /* the first member of everything an epoll set points to */
-    enum handle_kind kind;
-};
 
 struct out_msg {
     uint8_t prefix[16]; /* the part of a header that differs by message */
@@ -232,10 +213,11 @@ struct out_msg {
 
 struct conn {
     struct handle handle;
-    int fd;
+    struct stream stream;
     uint32_t peer;
     bool inbound, connecting, blocked, is_dirty, closed, greeted;
     struct conn *next_dirty;
+    LIST_ENTRY(conn) of_worker;
     uint8_t *part; /* the start of a frame that has not all arrived */
     uint32_t part_n, part_max;
     uint32_t out_head, out_n, out_sent; /* out_sent: bytes of the first message */
@@ -247,20 +229,19 @@ struct conn {
 };
 
 struct conn *conn_dial(struct worker *w, uint32_t peer);
-void conn_accept_all(struct worker *w);
+void conn_accept_all(struct worker *w, const struct listener *l);
 void conn_close(struct worker *w, struct conn *c, bool reset);
-void conn_ready(struct worker *w, struct conn *c, uint32_t events);
+/* Resets the worker's links: those of crashed peers, or all of them. */
+void conn_close_crashed(struct worker *w);
+void conn_close_all(struct worker *w);
+/* Handles an epoll event. Returns true if the link is open and may have bytes to read. */
+bool conn_ready(struct worker *w, struct conn *c, uint32_t events);
 void conn_flush_all(struct worker *w);
 /* Queues a PING, PONG or MEET with gossip; window is HS_NIL for a random one. */
 void conn_send(struct worker *w, struct conn *c, uint16_t type, uint32_t window);
 bool conn_ping(struct worker *w, struct conn *c); /* false if WINDOW_MAX are in flight */
 
-/* ---- what arrives (recv.c), and whether it is right (check.c) ---- */
-
-void recv_frame(struct worker *w, struct conn *c, const struct hs_view *v);
-void check_frame(struct worker *w, struct conn *c, const struct hs_view *v);
-
-/* ---- what peers do by themselves (beat.c, storm.c, board.c) ---- */
+/* ---- what peers do by themselves (board.c, storm.c, beat.c) ---- */
 
 void beat_tick(struct worker *w);
 /* Sends the heartbeats that are due. They are spread evenly, as those of real peers are: a
@@ -274,7 +255,13 @@ bool board_renew(struct worker *w);   /* as the peers see each other now */
 void board_refresh(struct worker *w); /* the times in it */
 void board_destroy(struct board *b);
 
-/* ---- clients of the target (clients.c, resp.c) ---- */
+/* ---- whether a message is right (check.c), and the reply to it (recv.c) ---- */
+
+/* Counts the message's faults. Returns false if its sender is not the target. */
+bool check_frame(struct worker *w, struct conn *c, const struct hs_view *v);
+void recv_ready(struct worker *w, struct conn *c);
+
+/* ---- clients of the target (clients.c) ---- */
 
 void clients_start(struct worker *w);
 void clients_stop(struct worker *w);
@@ -286,37 +273,14 @@ void servers_accept(struct worker *w);
 void server_ready(struct worker *w, struct server *s);
 void servers_end(struct worker *w);
 
-/* ---- before and after (target.c) ---- */
+/* ---- the event loop (worker.c) ---- */
 
-/* Sends one command on a new connection, and copies as much of the reply's text as fits. Returns
- * 0, or a negative errno with the reason in reply. An error reply is -EPROTO. */
-int ask(const struct options *o, const char *const *words, uint32_t words_n, char *reply, size_t n);
-/* Says why it cannot be done; 2, for exit(). */
-int refuse(const char *what, const char *why);
-/* Learns the target's id; refuses one that is in a cluster already. */
-int target_meet(struct bench *b);
-/* Counts the nodes that the target suspects or has marked FAIL. */
-void target_count_marked(const struct options *o, struct result *r);
-/* What the target knows at the end, which has one right value. */
-void target_check_end(struct bench *b, struct result *r);
+bool worker_init(struct bench *b, uint32_t ix);
+bool worker_start(struct worker *w);
+void worker_join(struct worker *w);
+void worker_fini(struct worker *w); /* after all workers were joined */
 
-/* ---- the machine (proc.c) ---- */
-
-struct usage {
-    double cpu_s, user_s, system_s;
-    double owner_s; /* of the owner thread of hearsayd; 0 for other servers */
-    uint64_t rss_kb, peak_kb;
-};
-
-pid_t proc_listening_on(uint16_t port);
-bool proc_usage(pid_t pid, struct usage *u);
-double proc_busy_s(void); /* of all cores, since boot */
-/* Descriptors allowed after raising the limit as far as it goes. */
-uint64_t proc_raise_files(uint64_t wanted);
-uint64_t proc_files_of(pid_t pid); /* allowed to another process; 0 if that is not known */
-void proc_machine(char *buf, size_t n);
-
-/* ---- a run (run.c) and what is told of it ---- */
+/* ---- results (report.c, svg.c, measure.c) and runs (run.c, echo.c, compare.c) ---- */
 
 struct sample {
     float at_s, rate, p50_us, p99_us;
@@ -324,7 +288,10 @@ struct sample {
 
 struct result {
     double form_s, measured_s, last_fail_s;
-    bool target_known; /* its process was found */
+    bool is_complete;  /* the figures are valid, even if the cleanup failed */
+    bool target_known; /* the target's CPU time and memory were measured */
+    bool is_from_info; /* they come from INFO, because no local process was found */
+    bool is_bus_tls;
     uint64_t counts[COUNTS], faults;
     uint64_t formed, linked, accept_max, failed_n, suspected_n, killed_n, told_n;
     double p50_us, p90_us, p99_us, p999_us, max_us;
@@ -334,7 +301,11 @@ struct result {
     uint32_t samples_n;
 };
 
-/* 0 all well, 1 wrong answers, 2 it could not be run. */
+/* The phases of a run, with the workers running. Returns 0, or 2 after printing the reason. */
+int measure_run(struct bench *b, struct result *r, struct sample *samples);
+/* Checks what the target knows at the end of a run. */
+void outcome_check(struct bench *b, struct result *r);
+/* Returns the exit status: 0 all replies were correct, 1 some were wrong, 2 it could not run. */
 int run(const struct options *o, struct result *r, struct sample *samples);
 void report_text(FILE *f, const struct options *o, const struct result *r);
 bool report_json(const struct options *o, const struct result *r);
@@ -345,10 +316,7 @@ const char *result_unit(const struct options *o);
 double result_rate(const struct options *o, const struct result *r);
 double result_cost_us(const struct options *o, const struct result *r);
 enum count result_counts(const struct options *o);
-int compare(const struct options *o);
-
-/* ---- the floor (echo.c) ---- */
-
+int compare_run(const struct options *o);
 int echo_serve(uint16_t port, uint32_t reply_len); /* returns only if it cannot */
 int echo_run(const struct options *o, struct result *r);
 

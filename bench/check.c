@@ -19,9 +19,8 @@ static void check_header(struct worker *w, struct conn *c, const struct hs_view 
     uint64_t current = hs_get64(p + HS_OFF_CURRENT_EPOCH);
     uint64_t config = hs_get64(p + HS_OFF_CONFIG_EPOCH);
     uint16_t flags = hs_get16(p + HS_OFF_FLAGS);
+    const struct members *self = &w->b->target.self;
 
-    if (memcmp(p + HS_OFF_SENDER, w->b->target_id.hex, HS_ID_LEN) != 0)
-        fault(w, BAD_SENDER, "a header names the sender %.40s", (const char *)p + HS_OFF_SENDER);
     if (v->slots_hash != w->b->world.no_slots_hash)
         fault(w, BAD_SLOTS, "a header claims slots, and the target has none");
     if (current < c->epoch || config > current) {
@@ -29,8 +28,8 @@ static void check_header(struct worker *w, struct conn *c, const struct hs_view 
               (unsigned long long)config, (unsigned long long)c->epoch);
     }
     c->epoch = current;
-    if (hs_get16(p + HS_OFF_CPORT) != w->b->o->bus_port ||
-        hs_get16(p + HS_OFF_PORT) != w->b->o->port) {
+    if (hs_get16(p + HS_OFF_CPORT) != self->bus_port ||
+        (hs_get16(p + HS_OFF_PORT) != self->port && hs_get16(p + HS_OFF_PPORT) != self->port)) {
         fault(w, BAD_PORTS, "a header has the ports %u and %u", hs_get16(p + HS_OFF_PORT),
               hs_get16(p + HS_OFF_CPORT));
     }
@@ -89,18 +88,24 @@ static void check_gossip(struct worker *w, const struct hs_view *v)
         fault(w, BAD_COUNT, "%u gossip entries where Redis sends %u", healthy, wanted);
 }
 
-void check_frame(struct worker *w, struct conn *c, const struct hs_view *v)
+bool check_frame(struct worker *w, struct conn *c, const struct hs_view *v)
 {
     if ((v->marks & HS_VIEW_LIGHT) != 0) {
         if (!w->b->o->light || v->type != HS_MSG_PUBLISH) {
             fault(w, BAD_FRAME, "a light frame of type %u, to a peer that did not announce support",
                   v->type);
         }
-        return; /* it names neither its sender nor anybody else */
+        return true; /* it names neither its sender nor anybody else */
+    }
+    if (memcmp(v->frame + HS_OFF_SENDER, w->b->target.self.id.hex, HS_ID_LEN) != 0) {
+        fault(w, BAD_SENDER, "a header names the sender %.40s",
+              (const char *)v->frame + HS_OFF_SENDER);
+        return false;
     }
     check_header(w, c, v);
     if ((v->marks & HS_VIEW_UNKNOWN) != 0 || !hs_wire_gossip_valid(v))
         fault(w, BAD_FRAME, "a frame of type %u with marks %u", v->type, v->marks);
     else if (v->type <= HS_MSG_MEET)
         check_gossip(w, v);
+    return true;
 }

@@ -1,18 +1,16 @@
 /* clients.c - clients on keep-alive connections: they read the topology, or
  * publish. Each repeats one command, a window of them unanswered.
  */
-#include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "bench.h"
 
-enum { COMMAND_MAX = 8192, CLIENT_READ = 256 << 10, READS_MAX = 8 };
+enum { COMMAND_MAX = 8192, READS_MAX = 8, DIALS_PER_TICK = 8 };
 
 struct bytes {
     char *p;
@@ -21,8 +19,8 @@ struct bytes {
 
 struct client {
     struct handle handle;
-    int fd;
-    bool blocked, dead;
+    struct stream stream;
+    bool is_started, blocked, dead, lacks_memory;
     struct hs_reply_scan scan;
     struct bytes known; /* the last complete reply */
     size_t same;        /* so much of this one is equal to it */
@@ -54,16 +52,17 @@ static void push_out(struct worker *w, struct client *c)
     while (c->to_send > 0 && !c->blocked && !c->dead) {
         size_t batch = COMMAND_MAX / c->one_len * c->one_len;
         size_t n = batch - c->off < c->to_send ? batch - (size_t)c->off : (size_t)c->to_send;
-        ssize_t sent = send(c->fd, c->command + c->off, n, MSG_NOSIGNAL | MSG_DONTWAIT);
+        struct iovec iov = {c->command + c->off, n};
+        ssize_t sent = stream_write(&c->stream, &iov, 1);
         if (sent > 0) {
             c->to_send -= (uint64_t)sent;
             c->off = (c->off + (uint64_t)sent) % c->one_len;
             count_add(w, N_TX_BYTES, (uint64_t)sent);
-        } else if (errno == EAGAIN) {
+        } else if (sent == -EAGAIN) {
             struct epoll_event ev = {.events = EPOLLIN | EPOLLOUT, .data.ptr = c};
             c->blocked = true;
-            (void)epoll_ctl(w->epoll_fd, EPOLL_CTL_MOD, c->fd, &ev);
-        } else if (errno != EINTR) {
+            (void)epoll_ctl(w->epoll_fd, EPOLL_CTL_MOD, c->stream.fd, &ev);
+        } else {
             c->dead = true;
         }
     }
@@ -71,6 +70,7 @@ static void push_out(struct worker *w, struct client *c)
 
 static void fill(struct worker *w, struct client *c)
 {
+    c->is_started = true;
     while (c->flight_n < w->b->o->window) {
         c->flight[(c->flight_head + c->flight_n++) % WINDOW_MAX] = w->now_ns;
         c->to_send += c->one_len;
@@ -107,19 +107,20 @@ static void replied(struct worker *w, struct client *c)
     count_add(w, N_REPLIES, 1);
 }
 
-static void keep(struct bytes *b, const char *p, size_t n)
+static bool keep(struct bytes *b, const char *p, size_t n)
 {
     if (b->n + n > b->cap) {
         size_t cap = (b->n + n) * 2;
         char *more = realloc(b->p, cap);
         if (more == NULL)
-            _exit(refuse("not enough memory for a reply", "use fewer --clients or --peers"));
+            return false;
         b->p = more;
         b->cap = cap;
     }
     if (n > 0)
         memcpy(b->p + b->n, p, n);
     b->n += n;
+    return true;
 }
 
 /* What is equal to the last reply is as right as that one was, and comparing costs a
@@ -137,13 +138,13 @@ static bool is_known(struct client *c, const char *p, size_t n, size_t *used, bo
     }
     if (!c->differs && c->same > 0) {
         hs_reply_scan(&c->scan, c->known.p, c->same, &ignored);
-        keep(&c->text, c->known.p, c->same);
+        c->lacks_memory |= !keep(&c->text, c->known.p, c->same);
     }
     c->differs = true;
     return false;
 }
 
-/* Consumes bytes of one reply, and returns how many: 0 if they are not valid RESP. */
+/* Consumes bytes of one reply, and returns how many: 0 for invalid RESP or no memory. */
 static size_t reply_part(struct client *c, const char *p, size_t n, bool *done)
 {
     size_t used;
@@ -151,9 +152,9 @@ static size_t reply_part(struct client *c, const char *p, size_t n, bool *done)
     if (!is_known(c, p, n, &used, done)) {
         enum hs_reply_status status = hs_reply_scan(&c->scan, p, n, &used);
         *done = status == HS_REPLY_OK;
-        if (status == HS_REPLY_INVALID)
+        c->lacks_memory |= status != HS_REPLY_INVALID && !keep(&c->text, p, used);
+        if (status == HS_REPLY_INVALID || c->lacks_memory)
             return 0;
-        keep(&c->text, p, used);
     }
     if (*done) {
         if (c->differs) {
@@ -170,17 +171,17 @@ static size_t reply_part(struct client *c, const char *p, size_t n, bool *done)
 static void give_up(struct worker *w, struct client *c, const char *why)
 {
     fault(w, BAD_REPLY, "%s", why);
-    (void)epoll_ctl(w->epoll_fd, EPOLL_CTL_DEL, c->fd, NULL);
+    (void)epoll_ctl(w->epoll_fd, EPOLL_CTL_DEL, c->stream.fd, NULL);
     c->dead = true;
 }
 
 static bool read_replies(struct worker *w, struct client *c)
 {
-    ssize_t n = recv(c->fd, w->buf, CLIENT_READ, MSG_DONTWAIT);
+    ssize_t n = stream_read(&c->stream, w->buf, RECV_MAX);
     size_t off = 0;
 
     if (n <= 0) {
-        if (n == 0 || (errno != EAGAIN && errno != EINTR))
+        if (n != -EAGAIN)
             give_up(w, c, "the target closed a client's connection");
         return false;
     }
@@ -189,14 +190,16 @@ static bool read_replies(struct worker *w, struct client *c)
         bool done;
         size_t used = reply_part(c, (const char *)w->buf + off, (size_t)n - off, &done);
         if (used == 0) {
-            give_up(w, c, "a client received invalid RESP");
+            give_up(w, c,
+                    c->lacks_memory ? "not enough memory for a reply"
+                                    : "a client received invalid RESP");
             return false;
         }
         off += used;
         if (done)
             replied(w, c);
     }
-    return n == CLIENT_READ;
+    return n == RECV_MAX;
 }
 
 void client_ready(struct worker *w, struct client *c, uint32_t events)
@@ -206,18 +209,18 @@ void client_ready(struct worker *w, struct client *c, uint32_t events)
     if ((events & EPOLLOUT) != 0 && c->blocked) {
         struct epoll_event ev = {.events = EPOLLIN, .data.ptr = c};
         c->blocked = false;
-        (void)epoll_ctl(w->epoll_fd, EPOLL_CTL_MOD, c->fd, &ev);
+        (void)epoll_ctl(w->epoll_fd, EPOLL_CTL_MOD, c->stream.fd, &ev);
     }
     for (uint32_t i = 0; i < READS_MAX && read_replies(w, c); i++) {
     }
-    if (!c->dead)
+    if (!c->dead && c->is_started)
         fill(w, c);
 }
 
 static struct client *client_new(struct worker *w)
 {
     const struct options *o = w->b->o;
-    struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(o->port)};
+    char why[ERROR_TEXT_MAX] = "too many descriptors in the epoll set";
     struct client *c = calloc(1, sizeof(*c));
     struct epoll_event ev = {.events = EPOLLIN, .data.ptr = c};
     int one = 1;
@@ -228,38 +231,45 @@ static struct client *client_new(struct worker *w)
     c->one_len = one_command(o, c->command, sizeof(c->command));
     for (uint32_t at = c->one_len; at + c->one_len <= COMMAND_MAX; at += c->one_len)
         memcpy(c->command + at, c->command, c->one_len);
-    (void)inet_pton(AF_INET, o->host, &to.sin_addr);
-    c->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (c->fd < 0 || connect(c->fd, (struct sockaddr *)&to, sizeof(to)) != 0 ||
-        setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one)) != 0 ||
-        epoll_ctl(w->epoll_fd, EPOLL_CTL_ADD, c->fd, &ev) != 0) {
-        fault(w, BAD_REPLY, "a client cannot connect: %s", strerror(errno));
+    c->stream.fd = -1;
+    if (!target_dial(&w->b->target, &c->stream, why) ||
+        epoll_ctl(w->epoll_fd, EPOLL_CTL_ADD, c->stream.fd, &ev) != 0) {
+        fault(w, BAD_REPLY, "a client cannot connect: %s", why);
         c->dead = true;
     }
+    (void)setsockopt(c->stream.fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
     return c;
 }
 
+/* Connecting blocks the worker, so a tick opens only a few clients. The load starts when the
+ * worker's last client has connected. */
 void clients_start(struct worker *w)
 {
     const struct options *o = w->b->o;
     enum phase phase = (enum phase)atomic_load(&w->b->phase);
+    uint32_t wanted = (o->clients + o->threads - 1 - w->ix) / o->threads;
 
-    if (phase < PHASE_WARM || phase == PHASE_STOP || w->clients != NULL || o->clients == 0)
+    if (phase < PHASE_WARM || phase == PHASE_STOP || w->clients_n == wanted)
         return;
-    w->clients_n = (o->clients + o->threads - 1 - w->ix) / o->threads;
-    w->clients = calloc(w->clients_n + 1, sizeof(*w->clients));
-    for (uint32_t i = 0; w->clients != NULL && i < w->clients_n; i++) {
-        w->clients[i] = client_new(w);
+    if (w->clients == NULL && (w->clients = calloc(wanted, sizeof(struct client *))) == NULL)
+        return;
+    for (uint32_t i = 0; i < DIALS_PER_TICK && w->clients_n < wanted; i++) {
+        struct client *c = client_new(w);
+        w->clients[w->clients_n++] = c;
+        if (c == NULL || c->dead)
+            break;
+    }
+    w->now_ns = mono_ns();
+    for (uint32_t i = 0; w->clients_n == wanted && i < wanted; i++)
         if (w->clients[i] != NULL && !w->clients[i]->dead)
             fill(w, w->clients[i]);
-    }
 }
 
 void clients_stop(struct worker *w)
 {
     for (uint32_t i = 0; w->clients != NULL && i < w->clients_n; i++) {
         if (w->clients[i] != NULL) {
-            close(w->clients[i]->fd);
+            stream_close(&w->clients[i]->stream);
             free(w->clients[i]->known.p);
             free(w->clients[i]->text.p);
         }

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "bench.h"
@@ -18,19 +17,11 @@ enum {
     PORTS_N = 1000,
     START_MS = 15000, /* for a server to answer, and to stop */
     STEP_MS = 50,
-    ROUNDS_MAX = 100,
 };
 
 struct figures { /* of one run */
     double rate, cost_us, core, p50_us, p99_us, p999_us, rss_mb, peak_mb, joined_s, failed_s;
 };
-
-static void nap(void)
-{
-    struct timespec ts = {.tv_nsec = STEP_MS * 1000000};
-
-    (void)nanosleep(&ts, NULL);
-}
 
 /* The command with its places filled; false if it is too long. */
 static bool fill_in(const char *from, uint16_t port, const char *dir, char *to, size_t n)
@@ -73,20 +64,24 @@ static pid_t start(const char *command, uint16_t port, const char *dir)
     return pid;
 }
 
-static bool answers(struct options *o, pid_t pid)
+static bool answers(const struct options *o, pid_t pid)
 {
-    const char *const words[] = {"PING"};
-    char reply[256];
+    siginfo_t exited = {0};
+    bool has_replied = false;
 
-    for (uint32_t ms = 0; ms < START_MS; ms += STEP_MS) {
-        int status;
-        if (waitpid(pid, &status, WNOHANG) == pid)
+    for (uint32_t ms = 0; ms < START_MS && !has_replied && !is_interrupted; ms += STEP_MS) {
+        struct target t;
+        sleep_ms(STEP_MS);
+        if (waitid(P_PID, (id_t)pid, &exited, WEXITED | WNOHANG | WNOWAIT) != 0 ||
+            exited.si_pid != 0)
             return false;
-        if (ask(o, words, 1, reply, sizeof(reply)) == 0)
-            return true;
-        nap();
+        /* The echo server only has to listen. The run reports a missing password itself. */
+        has_replied =
+            target_open(&t, o) && (o->mode == MODE_ECHO || TARGET_CALL(&t, "PING") != NULL ||
+                                   strncmp(t.error, "NOAUTH", 6) == 0);
+        target_close(&t);
     }
-    return false;
+    return has_replied;
 }
 
 static void stop(pid_t pid)
@@ -97,7 +92,7 @@ static void stop(pid_t pid)
     for (uint32_t ms = 0; ms < START_MS; ms += STEP_MS) {
         if (waitpid(pid, &status, WNOHANG) != 0)
             return;
-        nap();
+        sleep_ms(STEP_MS);
     }
     kill(pid, SIGKILL);
     (void)waitpid(pid, &status, 0);
@@ -144,7 +139,10 @@ static int measure(const struct options *o, struct figures *out)
     close(ends[1]);
     ssize_t got = read(ends[0], out, sizeof(*out));
     close(ends[0]);
-    if (waitpid(pid, &status, 0) != pid || !WIFEXITED(status) || got != sizeof(*out))
+    if (is_interrupted)
+        kill(pid, SIGTERM);
+    if (TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) != pid || !WIFEXITED(status) ||
+        got != sizeof(*out))
         return 2;
     return WEXITSTATUS(status);
 }
@@ -174,22 +172,20 @@ static int one(const struct options *given, uint32_t which, uint32_t n, struct f
                 strerror(errno));
         return 2;
     }
-    o.port = (uint16_t)(PORT_FIRST + ((uint32_t)getpid() * 16 + n) % PORTS_N);
-    o.bus_port = (uint16_t)(o.port + 10000);
+    o.port = PORT_FIRST + ((uint32_t)getpid() * 16 + n) % PORTS_N;
+    o.bus_port = 0;
     memcpy(o.host, "127.0.0.1", 10);
     printf("--- %c, run %u: %s\n", 'A' + (int)which, n / 2 + 1, given->compare[which]);
-    pid = start(given->compare[which], o.port, dir);
+    pid = start(given->compare[which], (uint16_t)o.port, dir);
     if (pid > 0 && answers(&o, pid)) {
-        o.target_pid = pid;
+        o.target_pid = (uint32_t)pid;
         status = measure(&o, out);
-        stop(pid);
-    } else {
-        fprintf(stderr, "hearsay-bench: the server did not answer PING. See %s/log\n", dir);
-        if (pid > 0)
-            stop(pid);
-        return 2;
+    } else if (!is_interrupted) {
+        (void)refuse("the server did not answer PING. See %s/log", dir);
     }
-    if (status == 0) /* kept where something was wrong */
+    if (pid > 0)
+        stop(pid);
+    if (status == 0 || is_interrupted) /* otherwise the server's log is needed */
         clear(dir);
     return status;
 }
@@ -220,14 +216,14 @@ static void line(const char *name, const struct figures *f, uint32_t rounds, siz
            ratio[rounds / 2], ratio[0], ratio[rounds - 1]);
 }
 
-int compare(const struct options *o)
+int compare_run(const struct options *o)
 {
     struct figures f[2 * ROUNDS_MAX];
     int status = 0;
 
     for (uint32_t i = 0; i < 2 * o->rounds; i++) {
         int s = one(o, i % 2, i, &f[i]);
-        if (s == 2)
+        if (s == 2 || is_interrupted)
             return 2;
         status = s > status ? s : status;
     }

@@ -1,9 +1,8 @@
-/* conn.c - a link between a peer and the target: sockets, frames in, messages
- * out.
+/* conn.c - a link between a peer and the target: connecting, closing and sending.
  *
- * A message is never put together: it is three or four pieces of memory that
- * exist already (what differs by message, the peer's header, a window of the
- * shuffled board, the suspects) and one sendmsg() takes all that is queued.
+ * A message is never assembled. It consists of three or four pieces of memory that exist already:
+ * the prefix, the peer's header, a window of the shuffled board, and the suspects. One sendmsg()
+ * takes all queued messages.
  */
 #include <errno.h>
 #include <netinet/in.h>
@@ -18,9 +17,6 @@
 #include "bench.h"
 
 enum {
-    RECV_MAX = 256 << 10, /* one recv(); with a frame's start before it */
-    FRAME_MAX = 4 << 20,  /* above a message that names every node */
-    RECVS_MAX = 4,        /* for one event, so that no link starves the others */
     ACCEPTS_MAX = 512,
     PIECES = 4,
     IOV_BATCH = 64 * PIECES,
@@ -30,89 +26,86 @@ static bool watch(struct worker *w, struct conn *c, int op, uint32_t events)
 {
     struct epoll_event ev = {.events = events, .data.ptr = c};
 
-    return epoll_ctl(w->epoll_fd, op, c->fd, &ev) == 0;
+    return epoll_ctl(w->epoll_fd, op, c->stream.fd, &ev) == 0;
 }
 
-static struct conn *conn_new(int fd, uint32_t peer, bool inbound)
+/* Gives the socket to the worker that owns the peer. Closes the socket on failure. */
+static struct conn *conn_new(struct bench *b, int fd, uint32_t peer, bool inbound)
 {
+    struct worker *w = &b->workers[peer % b->o->threads];
+    struct stream stream = {.fd = fd};
     struct conn *c = calloc(1, sizeof(*c));
     int one = 1;
 
-    if (c == NULL)
-        return NULL;
-    c->handle.kind = HANDLE_CONN;
-    c->fd = fd;
-    c->peer = peer;
-    c->inbound = inbound;
-    c->opened_at_ns = mono_ns();
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
-    return c;
+    bool ok =
+        c != NULL && (!b->target.is_bus_tls || stream_start_tls(&stream, b->target.tls, inbound));
+    if (ok) {
+        c->handle.kind = HANDLE_CONN;
+        c->stream = stream;
+        c->peer = peer;
+        c->inbound = inbound;
+        c->opened_at_ns = mono_ns();
+        c->connecting = c->blocked = !inbound || stream.ssl != NULL;
+        pthread_mutex_lock(&w->conns_lock);
+        ok = watch(w, c, EPOLL_CTL_ADD, inbound ? EPOLLIN : EPOLLIN | EPOLLOUT);
+        if (ok)
+            LIST_INSERT_HEAD(&w->conns, c, of_worker);
+        pthread_mutex_unlock(&w->conns_lock);
+    }
+    if (ok)
+        return c;
+    stream_close(&stream);
+    free(c);
+    return NULL;
 }
 
 struct conn *conn_dial(struct worker *w, uint32_t peer)
 {
-    const struct options *o = w->b->o;
-    struct sockaddr_in from = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(peer_address(peer))};
-    struct sockaddr_in to = {.sin_family = AF_INET,
-                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK),
-                             .sin_port = htons(o->bus_port)};
+    const struct target *t = &w->b->target;
+    union address from = endpoint_address(&w->b->endpoints, peer);
+    union address to = address_with_port(&t->address, t->bus_port);
     int one = 1;
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    struct conn *c = NULL;
+    int fd = socket(to.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
     if (fd < 0)
         return NULL;
     (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
     (void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &one, sizeof(one));
-    if (bind(fd, (struct sockaddr *)&from, sizeof(from)) == 0 &&
-        (connect(fd, (struct sockaddr *)&to, sizeof(to)) == 0 || errno == EINPROGRESS))
-        c = conn_new(fd, peer, false);
-    if (c == NULL || !watch(w, c, EPOLL_CTL_ADD, EPOLLIN | EPOLLOUT)) {
-        free(c);
+    if (bind(fd, &from.any, address_len(&from)) != 0 ||
+        (connect(fd, &to.any, address_len(&to)) != 0 && errno != EINPROGRESS)) {
         close(fd);
         return NULL;
     }
-    c->connecting = true;
-    c->blocked = true;
-    w->out[peer] = c;
-    return c;
+    w->out[peer] = conn_new(w->b, fd, peer, false);
+    return w->out[peer];
 }
 
-static void take(struct worker *w, int fd)
+static void reset_on_close(int fd)
 {
-    struct bench *b = w->b;
-    struct sockaddr_in self = {0};
-    socklen_t len = sizeof(self);
-    struct linger reset = {.l_onoff = 1};
-    uint32_t peer = HS_NIL;
-    struct conn *c = NULL;
+    struct linger now = {.l_onoff = 1};
 
-    if (getsockname(fd, (struct sockaddr *)&self, &len) == 0)
-        peer = peer_of_address(&b->world, ntohl(self.sin_addr.s_addr));
-    if (peer != HS_NIL && atomic_load(&b->suspected[peer]) == ALIVE)
-        c = conn_new(fd, peer, true);
-    if (c == NULL) { /* as a host whose process has died */
-        (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
-        close(fd);
-        return;
-    }
-    count_add(w, N_ACCEPTED, 1);
-    w = &b->workers[peer % b->o->threads]; /* c is its own from here on */
-    atomic_store(&w->in[peer], c);
-    if (!watch(w, c, EPOLL_CTL_ADD, EPOLLIN)) {
-        atomic_store(&w->in[peer], NULL);
-        close(fd);
-        free(c);
-    }
+    (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &now, sizeof(now));
 }
 
-void conn_accept_all(struct worker *w)
+static bool has_crashed(const struct bench *b, uint32_t peer)
+{
+    return atomic_load(&b->suspected[peer]) != ALIVE;
+}
+
+void conn_accept_all(struct worker *w, const struct listener *l)
 {
     for (uint32_t i = 0; i < ACCEPTS_MAX; i++) {
-        int fd = accept4(w->b->listen_fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        int fd = accept4(l->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd < 0)
             return;
-        take(w, fd);
+        uint32_t peer = endpoint_peer(&w->b->endpoints, l, fd);
+        if (peer == HS_NIL || has_crashed(w->b, peer)) {
+            reset_on_close(fd);
+            close(fd);
+        } else if (conn_new(w->b, fd, peer, true) != NULL) {
+            count_add(w, N_ACCEPTED, 1);
+        }
     }
 }
 
@@ -125,26 +118,65 @@ static void mark_dirty(struct worker *w, struct conn *c)
     }
 }
 
-/* It is freed when the dirty ones are next walked: events may still name it. */
+/* Pending events may still name the link, so conn_flush_all() frees it. */
 void conn_close(struct worker *w, struct conn *c, bool reset)
 {
-    struct linger now = {.l_onoff = 1};
-    struct conn *self = c;
-
     if (c->closed)
         return;
     if (reset)
-        (void)setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &now, sizeof(now));
-    close(c->fd);
+        reset_on_close(c->stream.fd);
+    stream_close(&c->stream);
     c->closed = true;
-    if (c->inbound)
-        (void)atomic_compare_exchange_strong(&w->in[c->peer], &self, NULL);
-    else
+    if (!c->inbound)
         w->out[c->peer] = NULL;
     mark_dirty(w, c);
 }
 
-/* ---- out ---- */
+void conn_close_crashed(struct worker *w)
+{
+    pthread_mutex_lock(&w->conns_lock);
+    for (struct conn *c = LIST_FIRST(&w->conns); c != NULL; c = LIST_NEXT(c, of_worker))
+        if (has_crashed(w->b, c->peer))
+            conn_close(w, c, true);
+    pthread_mutex_unlock(&w->conns_lock);
+}
+
+void conn_close_all(struct worker *w)
+{
+    for (struct conn *c = LIST_FIRST(&w->conns); c != NULL; c = LIST_NEXT(c, of_worker))
+        conn_close(w, c, true);
+}
+
+/* Returns true once the TCP connection and the TLS handshake are complete. */
+static bool finish_connecting(struct worker *w, struct conn *c)
+{
+    int awaited = stream_handshake(&c->stream);
+
+    if (awaited < 0) {
+        count_add(w, N_TLS_FAILED, 1);
+        conn_close(w, c, true);
+    } else if (awaited > 0) {
+        (void)watch(w, c, EPOLL_CTL_MOD, (uint32_t)awaited);
+    }
+    c->connecting = awaited != 0;
+    return !c->connecting;
+}
+
+bool conn_ready(struct worker *w, struct conn *c, uint32_t events)
+{
+    bool is_writable = (events & EPOLLOUT) != 0 || c->connecting;
+
+    if (c->inbound && has_crashed(w->b, c->peer))
+        conn_close(w, c, true); /* it was accepted while its peer crashed */
+    if (c->closed || (c->connecting && !finish_connecting(w, c)))
+        return false;
+    if (c->blocked && is_writable) {
+        c->blocked = false;
+        (void)watch(w, c, EPOLL_CTL_MOD, EPOLLIN);
+        mark_dirty(w, c);
+    }
+    return (events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0;
+}
 
 /* A window that does not name the sender. */
 static uint32_t random_window(struct worker *w, uint32_t peer)
@@ -243,14 +275,13 @@ static void flush(struct worker *w, struct conn *c)
 {
     while (!c->closed && !c->blocked && c->out_n > 0) {
         struct iovec iov[IOV_BATCH];
-        struct msghdr msg = {.msg_iov = iov, .msg_iovlen = (size_t)gather(w, c, iov)};
-        ssize_t n = sendmsg(c->fd, &msg, MSG_NOSIGNAL | MSG_DONTWAIT);
+        ssize_t n = stream_write(&c->stream, iov, (size_t)gather(w, c, iov));
         if (n > 0) {
             sent(c, (size_t)n);
-        } else if (n < 0 && errno == EAGAIN) {
+        } else if (n == -EAGAIN) {
             c->blocked = true;
             (void)watch(w, c, EPOLL_CTL_MOD, EPOLLIN | EPOLLOUT);
-        } else if (n < 0 && errno != EINTR) {
+        } else {
             count_add(w, N_CLOSED, 1);
             conn_close(w, c, false);
         }
@@ -267,98 +298,12 @@ void conn_flush_all(struct worker *w)
         flush(w, c);
         c->is_dirty = false;
         if (c->closed) {
+            pthread_mutex_lock(&w->conns_lock);
+            LIST_REMOVE(c, of_worker);
+            pthread_mutex_unlock(&w->conns_lock);
             free(c->part);
             free(c);
         }
         c = next;
-    }
-}
-
-/* ---- in ---- */
-
-/* The frames in p; returns how many bytes they were. */
-static size_t frames(struct worker *w, struct conn *c, const uint8_t *p, size_t n)
-{
-    size_t off = 0;
-
-    while (!c->closed && off < n) {
-        struct hs_view v;
-        uint32_t len;
-        enum hs_wire_err err = hs_wire_frame_len(p + off, n - off, FRAME_MAX, &len);
-        if (err == HS_WIRE_MORE || (err == HS_WIRE_OK && len > n - off))
-            break;
-        if (err == HS_WIRE_OK) {
-            err = hs_wire_check(p + off, len, &v);
-            err = err == HS_WIRE_OK ? hs_view_ext_err(&v) : err;
-        }
-        if (err != HS_WIRE_OK) {
-            fault(w, BAD_FRAME, "a frame the target sent is malformed: %s", hs_wire_err_str(err));
-            conn_close(w, c, true);
-            break;
-        }
-        count_add(w, N_RX, 1);
-        count_add(w, N_RX_BYTES, len);
-        count_add(w, N_RX_ENTRIES, v.gossip_n);
-        recv_frame(w, c, &v);
-        off += len;
-    }
-    return off;
-}
-
-static void keep(struct worker *w, struct conn *c, const uint8_t *p, size_t n)
-{
-    if (n > c->part_max) {
-        uint8_t *more = realloc(c->part, n);
-        if (more == NULL) {
-            conn_close(w, c, true);
-            return;
-        }
-        c->part = more;
-        c->part_max = (uint32_t)n;
-    }
-    if (n > 0)
-        memcpy(c->part, p, n);
-    c->part_n = (uint32_t)n;
-}
-
-static bool read_once(struct worker *w, struct conn *c)
-{
-    size_t used, all;
-    ssize_t n = recv(c->fd, w->buf + FRAME_MAX, RECV_MAX, 0);
-
-    if (n < 0 && (errno == EAGAIN || errno == EINTR))
-        return false;
-    if (n <= 0) { /* a guard's silent connections come and go */
-        if (!c->inbound || !w->b->o->answer)
-            count_add(w, N_CLOSED, 1);
-        conn_close(w, c, false);
-        return false;
-    }
-    /* The start of the first frame goes right before what has just come. */
-    uint8_t *p = w->buf + FRAME_MAX - c->part_n;
-    if (c->part_n > 0)
-        memcpy(p, c->part, c->part_n);
-    all = c->part_n + (size_t)n;
-    used = frames(w, c, p, all);
-    if (!c->closed)
-        keep(w, c, p + used, all - used);
-    return !c->closed && n == RECV_MAX;
-}
-
-void conn_ready(struct worker *w, struct conn *c, uint32_t events)
-{
-    if (c->inbound && atomic_load(&w->b->suspected[c->peer]) != ALIVE)
-        conn_close(w, c, true); /* accepted while its peer died */
-    if (c->closed)
-        return;
-    if ((events & EPOLLOUT) != 0 && c->blocked) {
-        c->blocked = false;
-        c->connecting = false;
-        (void)watch(w, c, EPOLL_CTL_MOD, EPOLLIN);
-        mark_dirty(w, c);
-    }
-    if ((events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0) {
-        for (uint32_t i = 0; i < RECVS_MAX && read_once(w, c); i++) {
-        }
     }
 }

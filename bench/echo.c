@@ -6,6 +6,7 @@
  * the same bytes in messages of the same size.
  */
 #include <errno.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -89,7 +90,7 @@ int echo_serve(uint16_t port, uint32_t reply_len)
     if (buf == NULL || bind(fd, (struct sockaddr *)&here, sizeof(here)) != 0 ||
         listen(fd, BACKLOG) != 0 || !watch(epoll_fd, fd, EPOLLIN, (uint64_t)fd)) {
         free(buf);
-        return refuse("cannot listen on this port", strerror(errno));
+        return refuse("cannot listen on port %u: %s", port, strerror(errno));
     }
     for (;;) { /* until a signal ends the process */
         int n = epoll_wait(epoll_fd, events, EVENTS_MAX, -1);
@@ -148,7 +149,7 @@ static bool pull(struct load *l, struct pipe_end *e)
 
 static bool connect_all(struct load *l)
 {
-    struct sockaddr_in there = loopback(l->o->port);
+    struct sockaddr_in there = loopback((uint16_t)l->o->port);
     int one = 1;
 
     for (uint32_t i = 0; i < l->o->links; i++) {
@@ -186,7 +187,7 @@ static bool drive(struct load *l, uint32_t ms)
     int64_t until = mono_ns() + (int64_t)ms * 1000000;
     struct epoll_event events[EVENTS_MAX];
 
-    while (mono_ns() < until) {
+    while (mono_ns() < until && !is_interrupted) {
         struct timespec rest = beat(l);
         int n = epoll_pwait2(l->epoll_fd, events, EVENTS_MAX, &rest, NULL);
         for (int i = 0; i < n; i++)
@@ -217,14 +218,29 @@ static bool measure(struct load *l, struct result *r, pid_t pid)
     return ok && r->counts[N_ANSWERED] > 0;
 }
 
+static bool is_loopback(const char *host)
+{
+    struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM}, *all;
+    union address first;
+
+    if (getaddrinfo(host, NULL, &hints, &all) != 0)
+        return false;
+    memcpy(&first, all->ai_addr, sizeof(first.v4));
+    freeaddrinfo(all);
+    return address_is_ipv4_loopback(&first);
+}
+
 int echo_run(const struct options *o, struct result *r)
 {
-    struct load l = {.o = o, .epoll_fd = epoll_create1(EPOLL_CLOEXEC)};
-    (void)proc_raise_files(FILES);
+    struct load l = {.o = o};
     uint32_t entries = (o->peers + 1) / 10 < 3 ? 3 : (o->peers + 1) / 10;
     bool ok = false;
 
     *r = (struct result){0};
+    if (!is_loopback(o->host))
+        return refuse("echo mode needs a target on IPv4 loopback, where the echo server listens");
+    (void)proc_raise_files(FILES);
+    l.epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     l.len = l.answer_len = HS_HDR_LEN + entries * HS_GOSSIP_LEN;
     if (o->reply_len > 0) {
         l.len = COMMAND_LEN;
@@ -235,11 +251,14 @@ int echo_run(const struct options *o, struct result *r)
     l.buf = calloc(1, CHUNK);
     l.ends = calloc(o->links, sizeof(*l.ends));
     if (l.buf != NULL && l.ends != NULL)
-        ok = measure(&l, r, o->target_pid != 0 ? o->target_pid : proc_listening_on(o->port));
+        ok = measure(&l, r, o->target_pid != 0 ? (pid_t)o->target_pid : proc_listening_on(o->port));
     for (uint32_t i = 0; l.ends != NULL && i < o->links && l.ends[i].fd > 0; i++)
         close(l.ends[i].fd);
     close(l.epoll_fd);
     free(l.ends);
     free(l.buf);
-    return ok ? 0 : refuse("the echo server does not answer", "is hearsay-bench --echo running?");
+    if (is_interrupted)
+        return 2;
+    r->is_complete = ok;
+    return ok ? 0 : refuse("the echo server does not answer. Is hearsay-bench --echo running?");
 }

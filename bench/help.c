@@ -1,16 +1,31 @@
 /* help.c - the text of --help, from which the man page and the completions are generated. */
-#include "bench.h"
+#include <stdio.h>
+
+#include "options.h"
 
 static const char options[] =
     "usage: hearsay-bench --target HOST:PORT [OPTION...]\n"
     "       hearsay-bench --compare 'COMMAND A' 'COMMAND B' [OPTION...]\n"
     "\n"
     "Emulates all other members of a cluster against one fresh node (hearsayd, redis-server or\n"
-    "valkey-server) on loopback. Checks every reply, and reports rate, latency, CPU and memory.\n"
+    "valkey-server). Checks every reply, and reports rate, latency, CPU and memory.\n"
     "\n"
-    "  --target HOST:PORT   Client port of the node. HOST must resolve to IPv4 loopback.\n"
-    "  --bus-port PORT      Bus port of the node (default: client port + 10000).\n"
+    "  --target HOST:PORT   Client port of the node. HOST is a name, IPv4 or [IPv6].\n"
+    "  --bus-port PORT      Bus port of the node (default: the port that it announces).\n"
     "  --target-pid PID     Process to measure (default: the one listening on the port).\n"
+    "  --peer-port PORT     First bus port of the peers, unless the target is on IPv4\n"
+    "                       loopback (default 20000).\n"
+    "  -a, --pass PASSWORD  Password. The variable REDISCLI_AUTH is safer.\n"
+    "  --user NAME          ACL user name.\n"
+    "  --tls                Connect to the client port with TLS.\n"
+    "  --cacert FILE        Certificate authority to trust (default: the system's).\n"
+    "  --cacertdir DIR      Directory of certificate authorities to trust.\n"
+    "  --cert FILE          Certificate for the client port, and for a bus that uses TLS.\n"
+    "  --key FILE           Private key of the certificate.\n"
+    "  --sni NAME           Server name to send in the TLS handshake on the client port.\n"
+    "  --insecure           Do not verify the target's certificate.\n";
+
+static const char load[] =
     "  --peers N            Emulated peers, 2 to 16000 (default 1000).\n"
     "  --mode MODE          steady    one PING per link every half node timeout (default)\n"
     "                       flood     as many PINGs as --links and --window allow\n"
@@ -55,8 +70,12 @@ static const char options[] =
     "\n";
 
 static const char notes[] =
-    "TIME is a number followed by ms, s or m. The target keeps the emulated peers after a run,\n"
-    "so start a fresh node for each run.\n"
+    "TIME is a number followed by ms, s or m.\n"
+    "\n"
+    "A node that belongs to a cluster, holds data or is a guard is refused. Any other node gets\n"
+    "CLUSTER RESET HARD before and after the run, also after SIGINT or SIGTERM. If the tool is\n"
+    "killed, send that command yourself. A target on another machine must be able to connect to\n"
+    "this machine, on one port per peer.\n"
     "\n"
     "Examples:\n"
     "  hearsayd --port 7100 --dir $(mktemp -d) --daemonize yes\n"
@@ -69,5 +88,6 @@ static const char notes[] =
 void help_print(void)
 {
     fputs(options, stdout);
+    fputs(load, stdout);
     fputs(notes, stdout);
 }

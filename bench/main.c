@@ -4,11 +4,27 @@
 
 #include "bench.h"
 
+static int run_once(const struct options *o)
+{
+    struct sample *samples = calloc(SAMPLES_MAX, sizeof(*samples));
+    struct result r;
+
+    if (samples == NULL)
+        return refuse("not enough memory");
+    int status = o->mode == MODE_ECHO ? echo_run(o, &r) : run(o, &r, samples);
+    if (r.is_complete) {
+        report_text(stdout, o, &r);
+        if ((o->json != NULL && !report_json(o, &r)) ||
+            (o->plot != NULL && !report_svg(o, &r, samples)))
+            status = 2;
+    }
+    free(samples);
+    return status;
+}
+
 int main(int argc, char **argv)
 {
-    struct sample *samples;
     struct options o;
-    struct result r;
     int status;
 
     if (!options_parse(&o, argc, argv, &status))
@@ -16,18 +32,9 @@ int main(int argc, char **argv)
     (void)signal(SIGPIPE, SIG_IGN);
     if (o.echo_port != 0)
         return echo_serve((uint16_t)o.echo_port, o.reply_len);
-    if (o.compare[0] != NULL)
-        return compare(&o);
-    samples = calloc(SAMPLES_MAX, sizeof(*samples));
-    if (samples == NULL)
-        return 2;
-    status = o.mode == MODE_ECHO ? echo_run(&o, &r) : run(&o, &r, samples);
-    if (status != 2) {
-        report_text(stdout, &o, &r);
-        if ((o.json != NULL && !report_json(&o, &r)) ||
-            (o.plot != NULL && !report_svg(&o, &r, samples)))
-            status = 2;
-    }
-    free(samples);
+    if (o.compare[0] != NULL || o.mode != MODE_ECHO)
+        interrupt_catch();
+    status = o.compare[0] != NULL ? compare_run(&o) : run_once(&o);
+    interrupt_raise();
     return status;
 }

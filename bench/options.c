@@ -1,45 +1,119 @@
-/* options.c - the command line, and what a mode means where it says nothing. */
-#include <arpa/inet.h>
-#include <netdb.h>
+/* options.c - parses the command line from one table, and fills in the defaults of each mode. */
+#include "options.h"
+
+#include <errno.h>
+#include <getopt.h>
+#include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "bench.h"
+enum {
+    TOPOLOGY_CLIENTS = 16,
+    PAYLOAD_MAX = 4000, /* two commands fit into a client's send buffer */
+    DAY_MS = 86400000,
+    ROW_FIRST = 256, /* getopt_long() returns this plus the row, above every short option */
+};
 
-enum { CLIENTS = 16 }; /* that read the topology */
-
-static const char *const modes[MODES] = {
+static const char *const modes[MODES + 1] = {
     [MODE_STEADY] = "steady",   [MODE_FLOOD] = "flood",       [MODE_STORM] = "storm",
     [MODE_PUBLISH] = "publish", [MODE_TOPOLOGY] = "topology", [MODE_JOIN] = "join",
     [MODE_ECHO] = "echo",
 };
+static const char *const commands[] = {"SLOTS", "SHARDS", "NODES", NULL};
+
+enum kind { FLAG, TEXT, NUMBER, TIME, SEED, TARGET, MODE, COMMAND, COMPARE, HELP, VERSION };
+
+/* What a value has to look like, for error messages. */
+static const char *const formats[] = {
+    [TEXT] = "a value",
+    [TIME] = "a time such as 500ms, 5s or 2m",
+    [SEED] = "a number",
+    [TARGET] = "a host and a port, such as localhost:7100 or [::1]:7100",
+    [MODE] = "steady, flood, storm, publish, topology, join or echo",
+    [COMMAND] = "SLOTS, SHARDS or NODES",
+    [COMPARE] = "two commands",
+};
+
+#define AT(field) offsetof(struct options, field)
+
+static const struct row {
+    const char *name;
+    enum kind kind;
+    size_t off;
+    uint32_t min, max; /* of a NUMBER */
+} rows[] = {
+    {"pass", TEXT, AT(password), 0, 0}, /* the first row is also -a */
+    {"user", TEXT, AT(user), 0, 0},
+    {"target", TARGET, 0, 0, 0},
+    {"bus-port", NUMBER, AT(bus_port), 1, 65535},
+    {"peer-port", NUMBER, AT(peer_port), 1024, 65535},
+    {"target-pid", NUMBER, AT(target_pid), 1, INT32_MAX},
+    {"tls", FLAG, AT(use_tls), 0, 0},
+    {"cacert", TEXT, AT(tls.ca_file), 0, 0},
+    {"cacertdir", TEXT, AT(tls.ca_dir), 0, 0},
+    {"cert", TEXT, AT(tls.cert_file), 0, 0},
+    {"key", TEXT, AT(tls.key_file), 0, 0},
+    {"sni", TEXT, AT(sni), 0, 0},
+    {"insecure", FLAG, AT(tls.is_insecure), 0, 0},
+    {"mode", MODE, 0, 0, 0},
+    {"peers", NUMBER, AT(peers), 2, PEERS_MAX},
+    {"links", NUMBER, AT(links), 0, PEERS_MAX},
+    {"window", NUMBER, AT(window), 1, WINDOW_MAX},
+    {"clients", NUMBER, AT(clients), 1, 10000},
+    {"threads", NUMBER, AT(threads), 1, THREADS_MAX},
+    {"warmup", TIME, AT(warmup_ms), 0, 0},
+    {"duration", TIME, AT(duration_ms), 0, 0},
+    {"form-timeout", TIME, AT(form_ms), 0, 0},
+    {"node-timeout", NUMBER, AT(node_timeout_ms), 1, DAY_MS},
+    {"full-rate", FLAG, AT(full_rate), 0, 0},
+    {"kill", NUMBER, AT(kill_percent), 0, 100},
+    {"silent", FLAG, AT(silent), 0, 0},
+    {"suspect", NUMBER, AT(suspect_percent), 0, 50},
+    {"fragmented", FLAG, AT(fragmented), 0, 0},
+    {"light", FLAG, AT(light), 0, 0},
+    {"answer", FLAG, AT(answer), 0, 0},
+    {"command", COMMAND, 0, 0, 0},
+    {"payload", NUMBER, AT(payload_len), 1, PAYLOAD_MAX},
+    {"seed", SEED, 0, 0, 0},
+    {"json", TEXT, AT(json), 0, 0},
+    {"plot", TEXT, AT(plot), 0, 0},
+    {"compare", COMPARE, 0, 0, 0},
+    {"rounds", NUMBER, AT(rounds), 1, ROUNDS_MAX},
+    {"echo", NUMBER, AT(echo_port), 1, 65535},
+    {"reply", NUMBER, AT(reply_len), 1, 1 << 28},
+    {"help", HELP, 0, 0, 0},
+    {"version", VERSION, 0, 0, 0},
+};
+
+enum { ROWS = sizeof(rows) / sizeof(rows[0]) };
 
 const char *mode_name(enum mode m)
 {
     return modes[m];
 }
 
-static bool number(const char *text, uint64_t min, uint64_t max, uint64_t *to)
+static bool parse_number(const char *text, uint64_t *to)
 {
     char *end;
-    unsigned long long v = strtoull(text, &end, 10);
 
-    *to = v;
-    return end != text && (*end == '\0' || (*end == '%' && end[1] == '\0')) && v >= min && v <= max;
+    errno = 0;
+    *to = strtoull(text, &end, 10);
+    return errno == 0 && end != text && (*end == '\0' || strcmp(end, "%") == 0);
 }
 
-static bool number32(const char *text, uint32_t min, uint32_t max, uint32_t *to)
+static bool parse_range(const char *text, uint32_t min, uint32_t max, uint32_t *to)
 {
     uint64_t v;
 
-    if (!number(text, min, max, &v))
+    if (!parse_number(text, &v) || v < min || v > max)
         return false;
     *to = (uint32_t)v;
     return true;
 }
 
-static bool duration(const char *text, uint32_t *to)
+static bool parse_time(const char *text, uint32_t *to)
 {
     char *end;
     double v = strtod(text, &end);
@@ -48,169 +122,79 @@ static bool duration(const char *text, uint32_t *to)
                   : strcmp(end, "m") == 0 ? 60000
                                           : -1;
 
-    if (end == text || unit < 0 || v < 0 || v * unit > 86400000)
+    if (end == text || unit < 0 || !(v >= 0 && v * unit <= DAY_MS))
         return false;
     *to = (uint32_t)(v * unit);
     return true;
 }
 
-/* The emulated peers live on 127.1.0.0/16, so only a target on IPv4 loopback can reach them. */
-static bool resolve_loopback(const char *name, struct options *o)
+/* HOST:PORT. An IPv6 address may stand in brackets. */
+static bool parse_target(const char *text, struct options *o)
 {
-    struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM}, *all;
-    bool found = false;
+    const char *colon = strrchr(text, ':');
 
-    if (getaddrinfo(name, NULL, &hints, &all) != 0)
+    if (colon == NULL || !parse_range(colon + 1, 1, 65535, &o->port))
         return false;
-    for (const struct addrinfo *a = all; a != NULL && !found; a = a->ai_next) {
-        struct sockaddr_in address;
-        memcpy(&address, a->ai_addr, sizeof(address));
-        found = ntohl(address.sin_addr.s_addr) >> 24 == 127 &&
-                inet_ntop(AF_INET, &address.sin_addr, o->host, sizeof(o->host)) != NULL;
+    size_t len = (size_t)(colon - text);
+    if (len >= 2 && text[0] == '[' && text[len - 1] == ']') {
+        text++;
+        len -= 2;
     }
-    freeaddrinfo(all);
-    return found;
+    snprintf(o->host, sizeof(o->host), "%.*s", (int)len, text);
+    return len > 0 && len < sizeof(o->host);
 }
 
-static bool target(const char *text, struct options *o)
+/* The index of text in words, or of the NULL that ends them. */
+static uint32_t find_word(const char *text, const char *const *words)
 {
-    const char *colon = strchr(text, ':');
-    char name[NI_MAXHOST];
-    uint32_t port;
+    uint32_t i = 0;
 
-    if (colon == NULL || !number32(colon + 1, 1, 65535, &port))
+    while (words[i] != NULL && strcasecmp(text, words[i]) != 0)
+        i++;
+    return i;
+}
+
+static bool set(struct options *o, const struct row *row, const char *value, const char *next)
+{
+    void *field = (char *)o + row->off;
+
+    switch (row->kind) {
+    case FLAG:
+        *(bool *)field = true;
+        return true;
+    case TEXT:
+        *(const char **)field = value;
+        return true;
+    case NUMBER:
+        return parse_range(value, row->min, row->max, field);
+    case TIME:
+        return parse_time(value, field);
+    case SEED:
+        return parse_number(value, &o->seed);
+    case TARGET:
+        return parse_target(value, o);
+    case MODE:
+        o->mode = (enum mode)find_word(value, modes);
+        return o->mode != MODES;
+    case COMMAND:
+        o->command = commands[find_word(value, commands)];
+        return o->command != NULL;
+    case COMPARE:
+        o->compare[0] = value;
+        o->compare[1] = next;
+        return next != NULL;
+    default:
         return false;
-    snprintf(name, sizeof(name), "%.*s", (int)(colon - text), text);
-    o->port = (uint16_t)port;
-    return resolve_loopback(name, o);
-}
-
-static bool one_of(const char *text, const char *const *words, uint32_t n, uint32_t *which)
-{
-    for (*which = 0; *which < n; (*which)++)
-        if (strcasecmp(text, words[*which]) == 0)
-            return true;
-    return false;
-}
-
-static bool topology_command(const char *text, struct options *o)
-{
-    static const char *const words[] = {"SLOTS", "SHARDS", "NODES"};
-    uint32_t which;
-
-    if (!one_of(text, words, 3, &which))
-        return false;
-    o->command = words[which];
-    return true;
-}
-
-/* Options that say how much. */
-static const struct amount {
-    const char *name;
-    uint32_t min, max;
-    size_t off;
-} amounts[] = {
-    {"--peers", 2, PEERS_MAX, offsetof(struct options, peers)},
-    {"--links", 0, PEERS_MAX, offsetof(struct options, links)},
-    {"--window", 1, WINDOW_MAX, offsetof(struct options, window)},
-    {"--clients", 1, 10000, offsetof(struct options, clients)},
-    {"--threads", 1, THREADS_MAX, offsetof(struct options, threads)},
-    {"--node-timeout", 1, 86400000, offsetof(struct options, node_timeout_ms)},
-    {"--kill", 0, 100, offsetof(struct options, kill_percent)},
-    {"--suspect", 0, 50, offsetof(struct options, suspect_percent)},
-    {"--payload", 1, 4000, offsetof(struct options, payload_len)},
-    {"--rounds", 1, 100, offsetof(struct options, rounds)},
-    {"--echo", 1, 65535, offsetof(struct options, echo_port)},
-    {"--reply", 1, 1 << 28, offsetof(struct options, reply_len)},
-};
-
-static const struct amount *amount(const char *name)
-{
-    for (size_t i = 0; i < sizeof(amounts) / sizeof(amounts[0]); i++)
-        if (strcmp(name, amounts[i].name) == 0)
-            return &amounts[i];
-    return NULL;
-}
-
-static bool set_number(struct options *o, const char *name, const char *value)
-{
-    const struct amount *a = amount(name);
-
-    return a != NULL && number32(value, a->min, a->max, (uint32_t *)(void *)((char *)o + a->off));
-}
-
-static bool set(struct options *o, const char *name, const char *value)
-{
-    uint32_t n = 0;
-    bool ok = true;
-
-    if (strcmp(name, "--target") == 0) {
-        ok = target(value, o);
-    } else if (strcmp(name, "--bus-port") == 0) {
-        ok = number32(value, 1, 65535, &n);
-        o->bus_port = (uint16_t)n;
-    } else if (strcmp(name, "--target-pid") == 0) {
-        ok = number32(value, 1, INT32_MAX, &n);
-        o->target_pid = (pid_t)n;
-    } else if (strcmp(name, "--mode") == 0) {
-        ok = one_of(value, modes, MODES, &n);
-        o->mode = (enum mode)n;
-    } else if (strcmp(name, "--warmup") == 0) {
-        ok = duration(value, &o->warmup_ms);
-    } else if (strcmp(name, "--duration") == 0) {
-        ok = duration(value, &o->duration_ms);
-    } else if (strcmp(name, "--form-timeout") == 0) {
-        ok = duration(value, &o->form_ms);
-    } else if (strcmp(name, "--seed") == 0) {
-        ok = number(value, 0, UINT64_MAX, &o->seed);
-    } else if (strcmp(name, "--command") == 0) {
-        ok = topology_command(value, o);
-    } else if (strcmp(name, "--json") == 0) {
-        o->json = value;
-    } else if (strcmp(name, "--plot") == 0) {
-        o->plot = value;
-    } else {
-        ok = set_number(o, name, value);
     }
-    return ok;
 }
 
-/* What that option's value has to be; NULL for what is no option. */
-static const char *wanted(const char *name, char *buf, size_t n)
-{
-    static const struct {
-        const char *name, *text;
-    } rows[] = {
-        {"--target", "a host on IPv4 loopback and a port, such as localhost:7100"},
-        {"--bus-port", "a port, 1 to 65535"},
-        {"--target-pid", "a process id"},
-        {"--mode", "steady, flood, storm, publish, topology, join or echo"},
-        {"--warmup", "a time such as 500ms, 5s or 2m"},
-        {"--duration", "a time such as 500ms, 5s or 2m"},
-        {"--form-timeout", "a time such as 500ms, 5s or 2m"},
-        {"--seed", "a number"},
-        {"--command", "SLOTS, SHARDS or NODES"},
-        {"--compare", "two commands"},
-    };
-    const struct amount *a = amount(name);
-
-    if (a != NULL) {
-        snprintf(buf, n, "a number, %u to %u", a->min, a->max);
-        return buf;
-    }
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
-        if (strcmp(name, rows[i].name) == 0)
-            return rows[i].text;
-    return NULL;
-}
-
-static void by_mode(struct options *o)
+static void apply_mode_defaults(struct options *o)
 {
     bool clients = o->mode == MODE_TOPOLOGY || o->mode == MODE_PUBLISH;
     bool flood = o->mode == MODE_FLOOD || (o->mode == MODE_ECHO && !o->full_rate);
 
     if (o->mode == MODE_ECHO && o->reply_len > 0 && o->links == UNSET)
-        o->links = CLIENTS;
+        o->links = TOPOLOGY_CLIENTS;
     if (o->mode == MODE_ECHO && o->reply_len > 0 && o->window == UNSET)
         o->window = 1;
     if (o->links == UNSET)
@@ -220,7 +204,7 @@ static void by_mode(struct options *o)
     if (o->window == UNSET)
         o->window = flood ? 4 : o->mode == MODE_PUBLISH ? 32 : 1;
     if (o->clients == UNSET || !clients)
-        o->clients = o->mode == MODE_TOPOLOGY ? CLIENTS : clients ? 4 : 0;
+        o->clients = o->mode == MODE_TOPOLOGY ? TOPOLOGY_CLIENTS : clients ? 4 : 0;
     if (o->duration_ms == UNSET) { /* twice what a storm should take; a silent one has no end */
         o->duration_ms = o->mode != MODE_STORM ? 10000
                          : o->silent           ? 3 * o->node_timeout_ms + 1000
@@ -228,42 +212,91 @@ static void by_mode(struct options *o)
     }
     if (o->warmup_ms == UNSET)
         o->warmup_ms = o->full_rate ? o->node_timeout_ms / 2 + 1000 : 2000;
-    if (o->bus_port == 0)
-        o->bus_port = (uint16_t)(o->port + 10000);
 }
 
-static bool stop(int *status, int code)
+/* What is wrong with the combination of options, or NULL. */
+static const char *conflict(const struct options *o)
 {
-    *status = code;
-    return false;
+    bool has_tls_option = o->tls.ca_file != NULL || o->tls.ca_dir != NULL || o->sni != NULL ||
+                          o->tls.key_file != NULL || o->tls.is_insecure;
+
+    if (o->port == 0 && o->compare[0] == NULL && o->echo_port == 0)
+        return "no target given. Name a fresh node with --target HOST:PORT";
+    if (o->suspect_percent > 0 && o->mode != MODE_FLOOD)
+        return "--suspect needs --mode flood";
+    if (o->user != NULL && o->password == NULL)
+        return "--user needs a password: set REDISCLI_AUTH or use --pass";
+    if (has_tls_option && !o->use_tls && o->tls.cert_file == NULL)
+        return "the TLS options need --tls for the client port, or --cert for the bus";
+    if (o->mode == MODE_ECHO && (o->use_tls || o->tls.cert_file != NULL))
+        return "echo mode does not support TLS";
+    return NULL;
 }
 
-static bool complain(int *status, const char *what, const char *about)
+static void print_bad_value(const struct row *row, const char *value)
 {
-    fprintf(stderr, "hearsay-bench: %s '%s'. See --help.\n", what, about);
-    return stop(status, 2);
+    fprintf(stderr, "hearsay-bench: --%s needs ", row->name);
+    if (row->kind == NUMBER)
+        fprintf(stderr, "a number, %u to %u", row->min, row->max);
+    else
+        fputs(formats[row->kind], stderr);
+    if (value != NULL)
+        fprintf(stderr, ", not '%s'", value);
+    fputc('\n', stderr);
 }
 
-static bool refuse_value(int *status, const char *name, const char *value)
+static bool takes_value(const struct row *row)
 {
-    char buf[64];
-    const char *text = wanted(name, buf, sizeof(buf));
+    return row->kind != FLAG && row->kind != HELP && row->kind != VERSION;
+}
 
-    if (text == NULL) {
-        return complain(status,
-                        value == NULL ? "unknown option, or missing value for" : "unknown option",
-                        name);
+static const struct row *row_of(int code)
+{
+    return code == 'a' ? &rows[0] : code >= ROW_FIRST ? &rows[code - ROW_FIRST] : NULL;
+}
+
+/* Returns the exit status, or -1 if the options were read. */
+static int read_arguments(struct options *o, int argc, char **argv)
+{
+    struct option longs[ROWS + 1] = {0};
+
+    for (int i = 0; i < ROWS; i++)
+        longs[i] = (struct option){rows[i].name, takes_value(&rows[i]), NULL, ROW_FIRST + i};
+    optind = 0;
+    for (int code; (code = getopt_long(argc, argv, "+:a:h", longs, NULL)) != -1;) {
+        const struct row *row = row_of(code == ':' ? optopt : code);
+        if (code == 'h' || (row != NULL && row->kind == HELP)) {
+            help_print();
+            return 0;
+        }
+        if (row == NULL) {
+            fprintf(stderr, "hearsay-bench: unknown option '%s'. See --help.\n", argv[optind - 1]);
+            return 2;
+        }
+        if (row->kind == VERSION) {
+            puts("hearsay-bench " HS_VERSION);
+            return 0;
+        }
+        if (code == ':' || !set(o, row, optarg, argv[optind])) {
+            print_bad_value(row, code == ':' ? NULL : optarg);
+            return 2;
+        }
+        optind += row->kind == COMPARE;
     }
-    fprintf(stderr, "hearsay-bench: %s needs %s%s%s%s\n", name, text,
-            value == NULL ? "" : ", not '", value == NULL ? "" : value, value == NULL ? "" : "'");
-    return stop(status, 2);
+    if (optind == argc)
+        return -1;
+    fprintf(stderr, "hearsay-bench: unexpected argument '%s'. See --help.\n", argv[optind]);
+    return 2;
 }
 
 bool options_parse(struct options *o, int argc, char **argv, int *status)
 {
-    static char payload[4001];
+    static char payload[PAYLOAD_MAX + 1];
+    const char *password = getenv("REDISCLI_AUTH");
 
-    *o = (struct options){.peers = 1000,
+    *o = (struct options){.peer_port = 20000,
+                          .password = password != NULL && password[0] != '\0' ? password : NULL,
+                          .peers = 1000,
                           .threads = 1,
                           .links = UNSET,
                           .window = UNSET,
@@ -280,42 +313,15 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
                           .mode = MODE_STEADY,
                           .progress = isatty(2) != 0,
                           .payload = payload};
-    for (int i = 1; i < argc; i++) {
-        if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
-            help_print();
-            return stop(status, 0);
-        }
-        if (strcmp(argv[i], "--version") == 0) {
-            puts("hearsay-bench " HS_VERSION);
-            return stop(status, 0);
-        }
-        if (strcmp(argv[i], "--full-rate") == 0) {
-            o->full_rate = true;
-        } else if (strcmp(argv[i], "--silent") == 0) {
-            o->silent = true;
-        } else if (strcmp(argv[i], "--fragmented") == 0) {
-            o->fragmented = true;
-        } else if (strcmp(argv[i], "--light") == 0) {
-            o->light = true;
-        } else if (strcmp(argv[i], "--answer") == 0) {
-            o->answer = true;
-        } else if (strcmp(argv[i], "--compare") == 0 && i + 2 < argc) {
-            o->compare[0] = argv[++i];
-            o->compare[1] = argv[++i];
-        } else if (i + 1 == argc) {
-            return refuse_value(status, argv[i], NULL);
-        } else if (!set(o, argv[i], argv[i + 1])) {
-            return refuse_value(status, argv[i], argv[i + 1]);
-        } else {
-            i++;
-        }
+    *status = read_arguments(o, argc, argv);
+    if (*status >= 0)
+        return false;
+    if (conflict(o) != NULL) {
+        fprintf(stderr, "hearsay-bench: %s. See --help.\n", conflict(o));
+        *status = 2;
+        return false;
     }
-    if (o->port == 0 && o->compare[0] == NULL && o->echo_port == 0)
-        return complain(status, "no target given. Name a fresh node with",
-                        "--target localhost:PORT");
-    if (o->suspect_percent > 0 && o->mode != MODE_FLOOD)
-        return complain(status, "--suspect needs", "--mode flood");
     memset(payload, 'x', o->payload_len);
-    by_mode(o);
+    apply_mode_defaults(o);
     return true;
 }

@@ -1,6 +1,7 @@
 /* proc.c - what the kernel knows of the target, of us and of the machine. */
 #include <ctype.h>
 #include <dirent.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -8,17 +9,17 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "bench.h"
+#include "sys.h"
 
-static bool listening_inode(uint16_t port, unsigned long *inode)
+static bool listening_inode(const char *table, uint32_t port, unsigned long *inode)
 {
-    FILE *f = fopen("/proc/net/tcp", "r");
+    FILE *f = fopen(table, "r");
     char line[512];
     bool found = false;
 
     while (f != NULL && !found && fgets(line, sizeof(line), f) != NULL) {
         unsigned int local, state;
-        if (sscanf(line, " %*u: %*x:%x %*x:%*x %x %*x:%*x %*x:%*x %*x %*u %*u %lu", &local, &state,
+        if (sscanf(line, " %*u: %*[0-9A-F]:%x %*s %x %*s %*s %*s %*u %*u %lu", &local, &state,
                    inode) == 3)
             found = local == port && state == 10; /* TCP_LISTEN */
     }
@@ -50,7 +51,7 @@ static bool holds(const char *pid, const char *wanted)
     return found;
 }
 
-pid_t proc_listening_on(uint16_t port)
+pid_t proc_listening_on(uint32_t port)
 {
     unsigned long inode;
     char wanted[64];
@@ -58,7 +59,8 @@ pid_t proc_listening_on(uint16_t port)
     pid_t pid = 0;
     DIR *d;
 
-    if (!listening_inode(port, &inode))
+    if (!listening_inode("/proc/net/tcp", port, &inode) &&
+        !listening_inode("/proc/net/tcp6", port, &inode))
         return 0;
     snprintf(wanted, sizeof(wanted), "socket:[%lu]", inode);
     d = opendir("/proc");

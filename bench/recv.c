@@ -1,7 +1,11 @@
-/* recv.c - what a peer does with a frame, once it is checked. */
+/* recv.c - splits a link's bytes into frames, and reacts to each frame as a peer would. */
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "bench.h"
+
+enum { RECVS_MAX = 4 }; /* for one event, so that no link starves the others */
 
 static void pong(struct worker *w, struct conn *c)
 {
@@ -46,11 +50,12 @@ static void publish(struct worker *w, const struct hs_view *v)
     count_add(w, N_PUBLISHED, 1);
 }
 
-void recv_frame(struct worker *w, struct conn *c, const struct hs_view *v)
+static void recv_frame(struct worker *w, struct conn *c, const struct hs_view *v)
 {
-    check_frame(w, c, v);
-    if (c->closed)
+    if (!check_frame(w, c, v)) { /* a real node must never hear from an emulated peer */
+        conn_close(w, c, true);
         return;
+    }
     switch (v->type) {
     case HS_MSG_PING:
     case HS_MSG_MEET:
@@ -70,5 +75,80 @@ void recv_frame(struct worker *w, struct conn *c, const struct hs_view *v)
         break;
     default:
         break;
+    }
+}
+
+/* The frames in p; returns how many bytes they were. */
+static size_t frames(struct worker *w, struct conn *c, const uint8_t *p, size_t n)
+{
+    size_t off = 0;
+
+    while (!c->closed && off < n) {
+        struct hs_view v;
+        uint32_t len;
+        enum hs_wire_err err = hs_wire_frame_len(p + off, n - off, FRAME_MAX, &len);
+        if (err == HS_WIRE_MORE || (err == HS_WIRE_OK && len > n - off))
+            break;
+        if (err == HS_WIRE_OK) {
+            err = hs_wire_check(p + off, len, &v);
+            err = err == HS_WIRE_OK ? hs_view_ext_err(&v) : err;
+        }
+        if (err != HS_WIRE_OK) {
+            fault(w, BAD_FRAME, "a frame the target sent is malformed: %s", hs_wire_err_str(err));
+            conn_close(w, c, true);
+            break;
+        }
+        count_add(w, N_RX, 1);
+        count_add(w, N_RX_BYTES, len);
+        count_add(w, N_RX_ENTRIES, v.gossip_n);
+        recv_frame(w, c, &v);
+        off += len;
+    }
+    return off;
+}
+
+static void keep(struct worker *w, struct conn *c, const uint8_t *p, size_t n)
+{
+    if (n > c->part_max) {
+        uint8_t *more = realloc(c->part, n);
+        if (more == NULL) {
+            conn_close(w, c, true);
+            return;
+        }
+        c->part = more;
+        c->part_max = (uint32_t)n;
+    }
+    if (n > 0)
+        memcpy(c->part, p, n);
+    c->part_n = (uint32_t)n;
+}
+
+static bool read_once(struct worker *w, struct conn *c)
+{
+    size_t used, all;
+    ssize_t n = stream_read(&c->stream, w->buf + FRAME_MAX, RECV_MAX);
+
+    if (n == -EAGAIN)
+        return false;
+    if (n <= 0) { /* a guard's silent connections come and go */
+        if (!c->inbound || !w->b->o->answer)
+            count_add(w, N_CLOSED, 1);
+        conn_close(w, c, false);
+        return false;
+    }
+    /* The start of the first frame goes right before what has just come. */
+    uint8_t *p = w->buf + FRAME_MAX - c->part_n;
+    if (c->part_n > 0)
+        memcpy(p, c->part, c->part_n);
+    all = c->part_n + (size_t)n;
+    used = frames(w, c, p, all);
+    if (!c->closed)
+        keep(w, c, p + used, all - used);
+    return !c->closed && n == RECV_MAX;
+}
+
+void recv_ready(struct worker *w, struct conn *c)
+{
+    for (uint32_t i = 0; i < RECVS_MAX && read_once(w, c); i++) {
     }
 }

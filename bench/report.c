@@ -46,7 +46,8 @@ static double owner_share(const struct result *r)
 static void text_limits(FILE *f, const struct result *r)
 {
     double cores = (double)sysconf(_SC_NPROCESSORS_ONLN);
-    double used = (r->own_cpu_s + r->target_cpu_s) / r->measured_s + r->others;
+    double used =
+        (r->own_cpu_s + (r->is_from_info ? 0 : r->target_cpu_s)) / r->measured_s + r->others;
 
     fprintf(f,
             "generator CPU  %.0f %% of a core (busiest thread %.0f %%); other processes %.0f %%\n",
@@ -126,6 +127,12 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
                 result_cost_us(o, r));
         return;
     }
+    if (o->use_tls || r->is_bus_tls) {
+        fprintf(f, "TLS            %s\n",
+                !r->is_bus_tls ? "client port only"
+                : o->use_tls   ? "client port and bus"
+                               : "bus only");
+    }
     fprintf(f,
             "joined         %llu peers in %.2f s, at most %llu connections in 100 ms, %.2f s of "
             "target CPU\n",
@@ -140,10 +147,10 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
                 (unsigned long long)r->suspected_n, (unsigned long long)r->killed_n);
     }
     if (r->target_known) {
-        fprintf(f, "target memory  %.1f MB, peak %.1f MB\n", (double)r->rss_kb / 1024,
-                (double)r->peak_kb / 1024);
+        fprintf(f, "target memory  %.1f MB, peak %.1f MB%s\n", (double)r->rss_kb / 1024,
+                (double)r->peak_kb / 1024, r->is_from_info ? " (CPU and memory from INFO)" : "");
     } else {
-        fputs("The target's process was not found. For CPU and memory, use --target-pid.\n", f);
+        fputs("The target's CPU time and memory could not be read.\n", f);
     }
     if (r->counts[N_CLOSED] > 0) {
         fprintf(f, "links          %llu closed by the target during the measurement\n",

@@ -64,7 +64,7 @@ static void add(struct worker *w, int fd)
 void servers_accept(struct worker *w)
 {
     for (uint32_t i = 0; i < ACCEPTS_MAX; i++) {
-        int fd = accept4(w->b->client_fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        int fd = accept4(w->b->endpoints.client.fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd < 0)
             return;
         add(w, fd);

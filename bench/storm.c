@@ -6,20 +6,6 @@
 
 enum { RENEW_MS = 50 };
 
-static void die(struct worker *w)
-{
-    for (uint32_t peer = 0; peer < w->b->world.peers_n; peer++) {
-        struct conn *c;
-        if (!owns(w, peer) || !w->b->world.doomed[peer])
-            continue;
-        if (w->out[peer] != NULL)
-            conn_close(w, w->out[peer], true);
-        c = atomic_load(&w->in[peer]);
-        if (c != NULL)
-            conn_close(w, c, true);
-    }
-}
-
 /* More are noticed until one and a half timeouts have passed, all are agreed
  * upon after two, and more are FAIL whenever the target says so. */
 static bool still_changing(const struct worker *w, int64_t since_ns, int64_t timeout_ns)
@@ -38,7 +24,7 @@ void storm_tick(struct worker *w)
         return;
     if (!w->killed) {
         w->killed = true;
-        die(w);
+        conn_close_crashed(w);
         (void)board_renew(w);
     }
     if (w->b->o->mode != MODE_STORM)

@@ -1,128 +1,230 @@
-/* target.c - what the target says of itself before and after a run. */
+/* target.c - the control connection to the target, and the parsing of its replies. */
+#include "target.h"
+
 #include <errno.h>
+#include <netdb.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "bench.h"
+enum {
+    CONNECT_MS = 5000,
+    REPLY_MS = 20000,     /* a target under load can be slow */
+    REPLY_MAX = 16 << 20, /* above CLUSTER NODES for the largest cluster */
+};
 
-#include "hearsay/client.h"
-
-enum { NODE_LINE_MAX = 256 }; /* of CLUSTER NODES, for a peer: 150 and its slots */
-enum { ASK_MS = 20000 };      /* a target under load can be slow */
-
-int refuse(const char *what, const char *why)
+static const char *hint(const struct target *t, int err)
 {
-    fprintf(stderr, "hearsay-bench: %s: %s\n", what, why);
-    return 2;
+    bool may_want_tls = !t->o->use_tls && (err == -ECONNRESET || err == -EPROTO);
+
+    return may_want_tls ? ". Check that this is a client port, and whether it needs --tls" : "";
 }
 
-int ask(const struct options *o, const char *const *words, uint32_t words_n, char *reply, size_t n)
+static bool dial(const struct target *t, struct hs_remote *r, char why[ERROR_TEXT_MAX])
 {
-    struct hs_remote_conf conf = {
-        .host = o->host, .port = o->port, .connect_ms = ASK_MS, .reply_ms = ASK_MS, .reply_max = n};
-    struct hs_remote target;
-    struct hs_reply r;
-    int err = hs_remote_open(&target, &conf);
+    const struct options *o = t->o;
+    char ip[NI_MAXHOST] = "";
+    struct hs_remote_conf conf = {.host = ip,
+                                  .port = (uint16_t)o->port,
+                                  .tls = o->use_tls ? t->tls : NULL,
+                                  .sni = o->sni,
+                                  .connect_ms = CONNECT_MS,
+                                  .reply_ms = REPLY_MS,
+                                  .reply_max = REPLY_MAX,
+                                  .stop = t->cancel};
+    struct hs_reply reply = {.type = HS_REPLY_SIMPLE};
 
-    if (err == 0)
-        err = hs_remote_call(&target, words, words_n, &r);
+    (void)getnameinfo(&t->address.any, address_len(&t->address), ip, sizeof(ip), NULL, 0,
+                      NI_NUMERICHOST);
+    int err = hs_remote_open(r, &conf);
+    if (err == 0 && o->password != NULL)
+        err = hs_remote_auth(r, o->user, o->password, &reply);
+    /* REDISCLI_AUTH is often set for other servers. A node without a password needs none. */
+    if (err == 0 && (reply.type != HS_REPLY_ERROR || hs_reply_starts(&reply, "ERR AUTH")))
+        return true;
+    if (err != 0)
+        snprintf(why, ERROR_TEXT_MAX, "%s%s", r->error, hint(t, err));
+    else
+        snprintf(why, ERROR_TEXT_MAX, "%.*s", (int)reply.n, reply.text);
+    hs_remote_close(r);
+    return false;
+}
+
+bool target_dial(const struct target *t, struct stream *s, char why[ERROR_TEXT_MAX])
+{
+    struct hs_remote r;
+
+    if (!dial(t, &r, why))
+        return false;
+    *s = (struct stream){r.fd, r.ssl};
+    hs_reply_fini(&r.reader);
+    return true;
+}
+
+/* Of the errors, the first one is kept: it belongs to the preferred address. */
+static bool dial_any(struct target *t, const struct addrinfo *all, int family)
+{
+    char why[ERROR_TEXT_MAX];
+
+    for (const struct addrinfo *a = all; a != NULL; a = a->ai_next) {
+        if (a->ai_family != family)
+            continue;
+        memcpy(&t->address, a->ai_addr, a->ai_addrlen);
+        if (dial(t, &t->control, t->error[0] == '\0' ? t->error : why))
+            return true;
+    }
+    return false;
+}
+
+bool target_open(struct target *t, const struct options *o)
+{
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *all;
+    socklen_t len = sizeof(t->local);
+
+    *t = (struct target){.o = o, .control.fd = -1, .cancel = &is_interrupted};
+    if (o->use_tls || o->tls.cert_file != NULL) {
+        t->tls = hs_remote_tls_create(&o->tls, t->error, sizeof(t->error));
+        if (t->tls == NULL)
+            return false;
+    }
+    int code = getaddrinfo(o->host, NULL, &hints, &all);
+    if (code != 0) {
+        snprintf(t->error, sizeof(t->error), "%s", gai_strerror(code));
+        return false;
+    }
+    /* IPv4 comes first, because peers on IPv4 loopback need fewer descriptors. */
+    bool is_open = dial_any(t, all, AF_INET) || dial_any(t, all, AF_INET6);
+    freeaddrinfo(all);
+    return is_open && getsockname(t->control.fd, &t->local.any, &len) == 0;
+}
+
+void target_close(struct target *t)
+{
+    hs_remote_close(&t->control);
+    hs_remote_tls_destroy(t->tls);
+    free(t->reply);
+}
+
+const char *target_call(struct target *t, const char *const *words, size_t words_n)
+{
+    struct hs_reply reply;
+    int err = t->control.fd < 0 ? -ENOTCONN : hs_remote_call(&t->control, words, words_n, &reply);
+
+    if (err == -ENOTCONN || err == -ECONNRESET || err == -EPIPE) { /* idle clients may be closed */
+        hs_remote_close(&t->control);
+        if (!dial(t, &t->control, t->error))
+            return NULL;
+        err = hs_remote_call(&t->control, words, words_n, &reply);
+    }
     if (err != 0) {
-        snprintf(reply, n, "%s", target.error);
-    } else {
-        snprintf(reply, n, "%.*s", (int)r.n, r.text);
-        err = r.type == HS_REPLY_ERROR ? -EPROTO : 0;
+        snprintf(t->error, sizeof(t->error), "%s%s", t->control.error, hint(t, err));
+        hs_remote_close(&t->control);
+        return NULL;
     }
-    hs_remote_close(&target);
-    return err;
+    if (reply.is_cut) {
+        snprintf(t->error, sizeof(t->error), "the reply exceeds %d bytes", REPLY_MAX);
+        return NULL;
+    }
+    if (reply.type == HS_REPLY_ERROR) {
+        snprintf(t->error, sizeof(t->error), "%.*s", (int)reply.n, reply.text);
+        return NULL;
+    }
+    struct hs_reply array = reply;
+    for (struct hs_reply element; hs_reply_shift(&array, &element);)
+        reply = element;
+    free(t->reply);
+    t->reply = strndup(reply.n > 0 ? reply.text : "", reply.n);
+    return t->reply;
 }
 
-static uint64_t number_after(const char *text, const char *name)
+double info_number(const char *info, const char *name)
 {
-    const char *at = strstr(text, name);
+    size_t len = strlen(name);
 
-    return at == NULL ? 0 : strtoull(at + strlen(name), NULL, 10);
-}
-
-int target_meet(struct bench *b)
-{
-    const char *const myid[] = {"CLUSTER", "MYID"}, *const info[] = {"CLUSTER", "INFO"};
-    char reply[4096];
-    int err = ask(b->o, myid, 2, reply, sizeof(reply));
-
-    if (err != 0 || strlen(reply) != HS_ID_LEN)
-        return refuse("CLUSTER MYID failed on the target's client port", reply);
-    memcpy(b->target_id.hex, reply, HS_ID_LEN);
-    if (ask(b->o, info, 2, reply, sizeof(reply)) != 0)
-        return refuse("CLUSTER INFO failed on the target", reply);
-    if (number_after(reply, "cluster_known_nodes:") != 1 ||
-        number_after(reply, "cluster_slots_assigned:") != 0) {
-        return refuse("the target is already in a cluster",
-                      "a benchmark would fill that cluster with\nemulated peers. Nothing was "
-                      "changed. Start a fresh node on a free port for each run:\n"
-                      "  hearsayd --port 7100 --dir \"$(mktemp -d)\" --daemonize yes\n"
-                      "  hearsay-bench --target localhost:7100 --mode flood");
-    }
+    for (const char *at = info; (at = strstr(at, name)) != NULL; at++)
+        if ((at == info || at[-1] == '\n') && at[len] == ':')
+            return strtod(at + len + 1, NULL);
     return 0;
 }
 
-static void bad_end(struct bench *b, const char *what, uint64_t is, uint64_t expected)
+static bool has_flag(const char *flags, const char *flag)
 {
-    if (is != expected) {
-        fault(&b->workers[0], BAD_END, "%s: %llu, expected %llu", what, (unsigned long long)is,
-              (unsigned long long)expected);
-    }
+    size_t len = strlen(flag);
+
+    for (const char *at = flags; (at = strstr(at, flag)) != NULL; at++)
+        if ((at == flags || at[-1] == ',') && (at[len] == ',' || at[len] == '\0'))
+            return true;
+    return false;
 }
 
-static uint64_t lines_with(const char *text, const char *flags)
+/* "ip:port@bus-port,more" */
+static void read_ports(char *address, struct members *m)
 {
-    uint64_t n = 0;
+    char *at = strchr(address, '@');
 
-    for (const char *at = text; (at = strstr(at, flags)) != NULL; at++)
-        n++;
-    return n;
-}
-
-void target_count_marked(const struct options *o, struct result *r)
-{
-    const char *const nodes[] = {"CLUSTER", "NODES"};
-    size_t room = ((size_t)o->peers + 1) * NODE_LINE_MAX;
-    char *reply = malloc(room);
-
-    if (reply != NULL && ask(o, nodes, 2, reply, room) == 0) {
-        r->failed_n = lines_with(reply, "master,fail ");
-        r->suspected_n = lines_with(reply, "master,fail? ");
-    }
-    free(reply);
-}
-
-static void storm_end(struct bench *b, struct result *r)
-{
-    int64_t last = atomic_load(&b->last_fail_ns);
-    bool has_majority = b->o->mode == MODE_STORM && !b->o->silent;
-
-    r->killed_n = b->world.killed_n;
-    r->told_n = count_sum(b, N_FAILS);
-    r->last_fail_s = last == 0 ? 0 : (double)(last - atomic_load(&b->killed_at_ns)) / 1e9;
-    target_count_marked(b->o, r);
-    bad_end(b, "nodes marked FAIL", r->failed_n, has_majority ? r->killed_n : 0);
-    bad_end(b, "nodes suspected", r->suspected_n, has_majority ? 0 : r->killed_n);
-}
-
-/* What the target itself says when all is over. */
-void target_check_end(struct bench *b, struct result *r)
-{
-    const char *const info[] = {"CLUSTER", "INFO"};
-    char reply[4096];
-
-    if (b->world.killed_n > 0)
-        storm_end(b, r);
-    if (ask(b->o, info, 2, reply, sizeof(reply)) != 0) {
-        bad_end(b, "replies to the final CLUSTER INFO", 0, 1);
+    if (at == NULL)
         return;
+    *at = '\0';
+    const char *colon = strrchr(address, ':');
+    m->port = colon == NULL ? 0 : (uint32_t)strtoul(colon + 1, NULL, 10);
+    m->bus_port = (uint32_t)strtoul(at + 1, NULL, 10);
+}
+
+static bool read_member(char *line, struct members *m)
+{
+    enum { ID, ADDRESS, FLAGS, MASTER, FIRST_SLOT = 8, FIELDS };
+    char *field[FIELDS];
+
+    for (uint32_t i = 0; i < FIELDS; i++)
+        field[i] = strsep(&line, " ");
+    if (field[FIRST_SLOT - 1] == NULL || strlen(field[ID]) != HS_ID_LEN)
+        return false;
+    m->suspected_n += has_flag(field[FLAGS], "fail?");
+    m->failed_n += has_flag(field[FLAGS], "fail");
+    if (has_flag(field[FLAGS], "myself")) {
+        memcpy(m->id.hex, field[ID], HS_ID_LEN);
+        m->has_master = strcmp(field[MASTER], "-") != 0;
+        m->has_slots = field[FIRST_SLOT] != NULL;
+        read_ports(field[ADDRESS], m);
+    } else if (has_flag(field[FLAGS], "handshake")) {
+        m->handshake_n++;
+    } else if (strcmp(field[ID] + HS_ID_LEN - PEER_ID_MARK_LEN, PEER_ID_MARK) == 0) {
+        m->emulated_n++;
+    } else {
+        m->real_n++;
     }
-    bad_end(b, "cluster_known_nodes", number_after(reply, "cluster_known_nodes:"),
-            (uint64_t)b->o->peers + 1);
-    bad_end(b, "cluster_slots_assigned", number_after(reply, "cluster_slots_assigned:"), HS_SLOTS);
-    if (b->world.killed_n == 0)
-        bad_end(b, "cluster_slots_ok", number_after(reply, "cluster_slots_ok:"), HS_SLOTS);
+    return true;
+}
+
+bool target_members(struct target *t, struct members *m)
+{
+    bool is_valid = true;
+
+    *m = (struct members){0};
+    if (TARGET_CALL(t, "CLUSTER", "NODES") == NULL)
+        return false;
+    for (char *rest = t->reply, *line; is_valid && (line = strsep(&rest, "\n")) != NULL;)
+        is_valid = line[0] == '\0' || read_member(line, m);
+    if (is_valid && m->id.hex[0] != '\0')
+        return true;
+    snprintf(t->error, sizeof(t->error), "the reply is not a list of nodes");
+    return false;
+}
+
+bool target_usage(struct target *t, struct usage *u)
+{
+    const char *info;
+
+    if (t->pid != 0)
+        return proc_usage(t->pid, u);
+    if ((info = TARGET_CALL(t, "INFO")) == NULL)
+        return false;
+    *u = (struct usage){.user_s = info_number(info, "used_cpu_user"),
+                        .system_s = info_number(info, "used_cpu_sys"),
+                        .rss_kb = (uint64_t)(info_number(info, "used_memory_rss") / 1024),
+                        .peak_kb = (uint64_t)(info_number(info, "used_memory_peak") / 1024)};
+    u->cpu_s = u->user_s + u->system_s;
+    if (u->peak_kb < u->rss_kb) /* Redis reports the peak of its allocator */
+        u->peak_kb = u->rss_kb;
+    return true;
 }

@@ -4,27 +4,10 @@
  * A peer's id begins with its number, so that finding the peer of an id is one
  * comparison and the tool stays cheaper than what it measures.
  */
-#include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "bench.h"
-
-#define FIRST_ADDRESS 0x7f010000u /* 127.1.0.0 */
-#define HOSTS_PER_NET 250u        /* .1 to .250 */
-
-uint32_t peer_address(uint32_t peer)
-{
-    return FIRST_ADDRESS + (peer / HOSTS_PER_NET << 8) + peer % HOSTS_PER_NET + 1;
-}
-
-uint32_t peer_of_address(const struct world *w, uint32_t address)
-{
-    uint32_t off = address - FIRST_ADDRESS;
-    uint32_t peer = (off >> 8) * HOSTS_PER_NET + (off & 255u) - 1;
-
-    return off < 1u << 16 && peer < w->peers_n && peer_address(peer) == address ? peer : HS_NIL;
-}
 
 static uint32_t hex_digit(uint8_t c)
 {
@@ -47,9 +30,9 @@ static void make_id(struct hs_node_id *id, uint32_t peer, struct hs_prng *r)
 {
     char text[HS_ID_LEN + 9];
 
-    snprintf(text, sizeof(text), "%04x%016llx%016llx%08x", peer,
-             (unsigned long long)hs_prng_next(r), (unsigned long long)hs_prng_next(r),
-             (uint32_t)hs_prng_next(r));
+    snprintf(text, sizeof(text), "%04x%016llx%016llx", peer, (unsigned long long)hs_prng_next(r),
+             (unsigned long long)hs_prng_next(r));
+    memcpy(text + HS_ID_LEN - PEER_ID_MARK_LEN, PEER_ID_MARK, sizeof(PEER_ID_MARK));
     memcpy(id->hex, text, HS_ID_LEN);
 }
 
@@ -72,14 +55,18 @@ static void make_slots_apart(uint8_t slots[HS_SLOTS_BYTES], uint32_t peer, uint3
         hs_slot_set(slots, s);
 }
 
-static void make_peer(struct world *w, uint32_t peer, const struct options *o, struct hs_prng *r)
+static void make_peer(struct world *w, uint32_t peer, const struct options *o,
+                      const struct endpoints *e, struct hs_prng *r)
 {
-    struct in_addr address = {.s_addr = htonl(peer_address(peer))};
+    union address address = endpoint_address(e, peer);
     uint8_t slots[HS_SLOTS_BYTES];
-    struct hs_gossip g = {.port = PEER_CLIENT_PORT, .cport = w->cport, .flags = HS_NODE_MASTER};
+    struct hs_gossip g = {
+        .port = PEER_CLIENT_PORT, .cport = endpoint_port(e, peer), .flags = HS_NODE_MASTER};
     char ip[HS_IP_LEN];
 
     make_id(&g.id, peer, r);
+    if (o->use_tls || o->tls.cert_file != NULL) /* clients see only peers with their kind of port */
+        g.pport = PEER_CLIENT_PORT;
     if (o->fragmented)
         make_slots_apart(slots, peer, w->peers_n);
     else
@@ -92,10 +79,11 @@ static void make_peer(struct world *w, uint32_t peer, const struct options *o, s
                           .slots = slots,
                           .myip = "",
                           .port = PEER_CLIENT_PORT,
-                          .cport = w->cport,
+                          .pport = g.pport,
+                          .cport = g.cport,
                           .flags = HS_NODE_MASTER | HS_NODE_MYSELF | (o->light ? HS_NODE_LIGHT : 0),
                       });
-    g.ip = inet_ntop(AF_INET, &address, ip, sizeof(ip));
+    g.ip = address_ip(&address, ip);
     hs_wire_put_gossip(w->entries + (size_t)peer * HS_GOSSIP_LEN, &g);
 }
 
@@ -143,7 +131,7 @@ static uint32_t stock_entries(uint32_t nodes_n)
     return wanted > nodes_n - 2 ? nodes_n - 2 : wanted;
 }
 
-bool world_create(struct world *w, const struct options *o, uint16_t cport)
+bool world_create(struct world *w, const struct options *o, const struct endpoints *e)
 {
     const uint8_t none[HS_SLOTS_BYTES] = {0};
     struct hs_prng r;
@@ -151,7 +139,6 @@ bool world_create(struct world *w, const struct options *o, uint16_t cport)
     hs_prng_seed(&r, o->seed);
     *w = (struct world){.peers_n = o->peers,
                         .wanted = stock_entries(o->peers + 1),
-                        .cport = cport,
                         .reporters_n = o->peers,
                         .no_slots_hash = hs_wire_slots_hash(none)};
     w->headers = calloc(o->peers, HS_HDR_LEN);
@@ -161,7 +148,7 @@ bool world_create(struct world *w, const struct options *o, uint16_t cport)
     if (w->headers == NULL || w->entries == NULL || w->order == NULL || w->doomed == NULL)
         return false;
     for (uint32_t i = 0; i < o->peers; i++)
-        make_peer(w, i, o, &r);
+        make_peer(w, i, o, e, &r);
     shuffle(w, &r);
     if (o->mode == MODE_STORM)
         choose_doomed(w, o, &r);

@@ -10,6 +10,8 @@
 
 enum { PEERS = 100, BUS_PORT = 17000, PORT = 7000 };
 
+static struct listener listener = {.port = 4000};
+static const struct endpoints endpoints = {.is_loopback = true, .listeners = &listener};
 static struct options options;
 static struct bench bench;
 static struct worker worker;
@@ -19,24 +21,20 @@ static uint32_t entries_n;
 
 static void set_up_peers(uint32_t peers)
 {
-    options = (struct options){.peers = peers,
-                               .threads = 1,
-                               .seed = 1,
-                               .port = PORT,
-                               .bus_port = BUS_PORT,
-                               .node_timeout_ms = 1000};
+    options = (struct options){.peers = peers, .threads = 1, .seed = 1, .node_timeout_ms = 1000};
     bench = (struct bench){.o = &options, .workers = &worker, .phase = PHASE_MEASURE};
     memset(&worker, 0, sizeof(worker));
     worker.b = &bench;
     worker.seen = calloc(peers, sizeof(*worker.seen));
     conn = (struct conn){.epoch = 3};
     bench.suspected = calloc(peers, sizeof(*bench.suspected));
-    ck_assert(world_create(&bench.world, &options, 4000));
-    memset(bench.target_id.hex, 'e', HS_ID_LEN);
+    ck_assert(world_create(&bench.world, &options, &endpoints));
+    bench.target.self = (struct members){.port = PORT, .bus_port = BUS_PORT};
+    memset(bench.target.self.id.hex, 'e', HS_ID_LEN);
 
     entries_n = bench.world.wanted;
     hs_wire_build_hdr(frame, &(struct hs_hdr){.current_epoch = 5,
-                                              .sender = bench.target_id,
+                                              .sender = bench.target.self.id,
                                               .myip = "",
                                               .port = PORT,
                                               .cport = BUS_PORT,

@@ -1,5 +1,8 @@
 /* The command line of hearsay-bench: what is taken, and what is refused. */
 #include "bench.h"
+
+#include <stdlib.h>
+
 #include "hs_test.h"
 
 enum { ARGS_MAX = 8 };
@@ -11,6 +14,7 @@ static int parse(const char *const *args, struct options *o)
     char *argv[ARGS_MAX] = {words[0]};
     int argc = 1, status = -1;
 
+    unsetenv("REDISCLI_AUTH");
     for (; args[argc - 1] != NULL; argc++) {
         ck_assert_int_lt(argc, ARGS_MAX);
         snprintf(words[argc], sizeof(words[argc]), "%s", args[argc - 1]);
@@ -27,7 +31,21 @@ START_TEST(values_have_bounds)
     } CASES[] = {
         {{"--target", "127.0.0.1:7000", NULL}, -1},
         {{"--target", "localhost:7000", NULL}, -1},
-        {{"--target", "10.0.0.1:7000", NULL}, 2},
+        {{"--target", "node.example:7000", NULL}, -1},
+        {{"--target", "node.example", NULL}, 2},
+        {{"--target", ":7000", NULL}, 2},
+        {{"--target", "[]:7000", NULL}, 2},
+        {{"--target", "localhost:65536", NULL}, 2},
+        {{"--target", "localhost:7000", "flood", NULL}, 2},
+        {{"--target", "localhost:7000", "--suspect", "10", NULL}, 2},
+        {{"--target", "localhost:7000", "--mode", "flood", "--suspect", "50%", NULL}, -1},
+        {{"--target", "localhost:7000", "--mode", "flood", "--suspect", "51", NULL}, 2},
+        {{"--target", "localhost:7000", "--user", "bench", NULL}, 2},
+        {{"--target", "localhost:7000", "--user", "bench", "-a", "secret", NULL}, -1},
+        {{"--target", "localhost:7000", "-a", NULL}, 2},
+        {{"--target", "localhost:7000", "--cacert", "ca.crt", NULL}, 2},
+        {{"--target", "localhost:7000", "--cacert", "ca.crt", "--tls", NULL}, -1},
+        {{"--target", "localhost:7000", "--duration", "nans", NULL}, 2},
         {{"--target", "127.0.0.1:7000", "--peers", "2", NULL}, -1},
         {{"--target", "127.0.0.1:7000", "--peers", "1", NULL}, 2},
         {{"--target", "127.0.0.1:7000", "--peers", NULL}, 2},
@@ -57,9 +75,18 @@ START_TEST(a_mode_says_what_the_command_line_does_not)
         parse((const char *[]){"--target", "127.0.0.9:7001", "--mode", "flood", NULL}, &o), -1);
     ck_assert_str_eq(o.host, "127.0.0.9");
     ck_assert_uint_eq(o.port, 7001);
-    ck_assert_uint_eq(o.bus_port, 17001);
     ck_assert_uint_eq(o.links, 64);
     ck_assert_uint_eq(o.window, 4);
+}
+END_TEST
+
+START_TEST(an_ipv6_address_loses_its_brackets)
+{
+    struct options o;
+
+    ck_assert_int_eq(parse((const char *[]){"--target", "[fd00::2]:7001", NULL}, &o), -1);
+    ck_assert_str_eq(o.host, "fd00::2");
+    ck_assert_uint_eq(o.port, 7001);
 }
 END_TEST
 
@@ -70,6 +97,7 @@ int main(void)
 
     tcase_add_test(tc, values_have_bounds);
     tcase_add_test(tc, a_mode_says_what_the_command_line_does_not);
+    tcase_add_test(tc, an_ipv6_address_loses_its_brackets);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }

@@ -1,0 +1,261 @@
+/* measure.c - the phases of a run: form the cluster, open the links, warm up and measure. */
+#include <stdlib.h>
+#include <sys/resource.h>
+
+#include "bench.h"
+
+enum {
+    KILL_AFTER_MS = 1000, /* of measuring, so that the plot shows a healthy cluster first */
+    /* A target that has not connected to any peer by then cannot reach this machine. */
+    FIRST_PEER_MS = 15000,
+};
+
+/* What the samples of a run are differences of. */
+struct watch {
+    struct bench *b;
+    struct result *r;
+    struct sample *samples;
+    struct histogram_copy *last;
+    int64_t from_ns, last_ns;
+    uint64_t last_n, accepted;
+};
+
+/* Sleeps in short steps. Returns false if the run was interrupted. */
+static bool pause_ms(uint32_t ms)
+{
+    for (uint32_t step; ms > 0 && !is_interrupted; ms -= step) {
+        step = ms < SAMPLE_MS ? ms : SAMPLE_MS;
+        sleep_ms(step);
+    }
+    return !is_interrupted;
+}
+
+static void progress(const struct watch *w, const char *what, uint64_t n, uint64_t of)
+{
+    if (w->b->o->progress) {
+        fprintf(stderr, "\r%-9s %10llu of %llu   ", what, (unsigned long long)n,
+                (unsigned long long)of);
+    }
+}
+
+static void see_accepts(struct watch *w)
+{
+    uint64_t n = count_sum(w->b, N_ACCEPTED);
+
+    if (n - w->accepted > w->r->accept_max)
+        w->r->accept_max = n - w->accepted;
+    w->accepted = n;
+}
+
+/* Waits until a counter reaches n. Returns false after limit_ms, or if interrupted. */
+static bool wait_for(struct watch *w, enum count c, uint64_t n, uint32_t limit_ms, const char *what)
+{
+    int64_t until = mono_ns() + (int64_t)limit_ms * 1000000;
+    uint32_t steps = 0;
+
+    while (count_sum(w->b, c) < n) {
+        if (mono_ns() > until || !pause_ms(SAMPLE_MS / 10))
+            return false;
+        if (++steps % 10 == 0) {
+            see_accepts(w);
+            progress(w, what, count_sum(w->b, c), n);
+        }
+    }
+    see_accepts(w);
+    return true;
+}
+
+static void latencies(const struct bench *b, struct histogram_copy *h)
+{
+    *h = (struct histogram_copy){0};
+    for (uint32_t i = 0; i < b->o->threads; i++)
+        histogram_add(h, &b->workers[i].latency);
+}
+
+static void take_sample(struct watch *w)
+{
+    struct histogram_copy *h = calloc(1, sizeof(*h));
+    uint64_t n = count_sum(w->b, result_counts(w->b->o));
+    int64_t now = mono_ns();
+
+    if (h == NULL || w->r->samples_n == SAMPLES_MAX) {
+        free(h);
+        return;
+    }
+    latencies(w->b, h);
+    struct histogram_copy all = *h;
+    histogram_subtract(h, w->last);
+    w->samples[w->r->samples_n++] = (struct sample){
+        .at_s = (float)((double)(now - w->from_ns) / 1e9),
+        .rate = (float)((double)(n - w->last_n) * 1e9 / (double)(now - w->last_ns)),
+        .p50_us = (float)(histogram_quantile(h, 0.5) / 1000),
+        .p99_us = (float)(histogram_quantile(h, 0.99) / 1000),
+    };
+    *w->last = all;
+    w->last_n = n;
+    w->last_ns = now;
+    free(h);
+}
+
+static void kill_some(struct bench *b)
+{
+    for (uint32_t peer = 0; peer < b->world.peers_n; peer++)
+        if (b->world.doomed[peer])
+            atomic_store(&b->suspected[peer], DEAD);
+    atomic_store(&b->killed_at_ns, mono_ns());
+}
+
+/* Crashes the peers of --suspect. The target suspects them about a node timeout later. */
+static bool await_suspicion(struct watch *w)
+{
+    struct bench *b = w->b;
+    int64_t until = mono_ns() + (2 * (int64_t)b->o->node_timeout_ms + b->o->form_ms) * 1000000;
+    struct members m = {0};
+
+    kill_some(b);
+    while (m.suspected_n < b->world.killed_n) {
+        if (mono_ns() > until || !pause_ms(2 * SAMPLE_MS) || !target_members(&b->target, &m))
+            return false;
+        progress(w, "suspected", m.suspected_n, b->world.killed_n);
+    }
+    return true;
+}
+
+static double own_cpu_s(void)
+{
+    struct rusage u;
+
+    getrusage(RUSAGE_SELF, &u);
+    return (double)(u.ru_utime.tv_sec + u.ru_stime.tv_sec) +
+           (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec) / 1e6;
+}
+
+static void sampling(struct watch *w)
+{
+    const struct options *o = w->b->o;
+    int64_t end = w->from_ns + (int64_t)o->duration_ms * 1000000;
+    bool storm = o->mode == MODE_STORM;
+
+    for (uint32_t steps = 1; mono_ns() < end && pause_ms(SAMPLE_MS); steps++) {
+        take_sample(w);
+        see_accepts(w);
+        if (storm && steps == KILL_AFTER_MS / SAMPLE_MS)
+            kill_some(w->b);
+        if (storm && steps % 10 == 0 && count_sum(w->b, N_FAILS) == w->b->world.killed_n)
+            break;
+        if (steps % 10 == 0 && o->progress && w->r->samples_n > 0) {
+            fprintf(stderr, "\r%5.1f s  %10.0f /s   p99 %8.0f us   ",
+                    (double)w->samples[w->r->samples_n - 1].at_s,
+                    (double)w->samples[w->r->samples_n - 1].rate,
+                    (double)w->samples[w->r->samples_n - 1].p99_us);
+        }
+    }
+}
+
+/* INFO can be slow under load, so the counters are read after each reply. */
+static void measure(struct watch *w)
+{
+    struct bench *b = w->b;
+    struct result *r = w->r;
+    struct usage before = {0}, after = {0};
+    uint64_t counts[COUNTS], cpu[THREADS_MAX];
+    bool has_before = target_usage(&b->target, &before);
+    double own = own_cpu_s(), busy = proc_busy_s();
+
+    for (uint32_t c = 0; c < COUNTS; c++)
+        counts[c] = count_sum(b, (enum count)c);
+    for (uint32_t i = 0; i < b->o->threads; i++)
+        cpu[i] = atomic_load(&b->workers[i].counts[N_CPU_NS]);
+    w->from_ns = w->last_ns = mono_ns();
+    w->last_n = counts[result_counts(b->o)];
+    atomic_store(&b->phase, PHASE_MEASURE);
+    sampling(w);
+    if (!target_usage(&b->target, &after) || !has_before)
+        after = before;
+    r->measured_s = (double)(mono_ns() - w->from_ns) / 1e9;
+    for (uint32_t c = 0; c < COUNTS; c++)
+        r->counts[c] = count_sum(b, (enum count)c) - counts[c];
+    for (uint32_t i = 0; i < b->o->threads; i++) {
+        double share = (double)(atomic_load(&b->workers[i].counts[N_CPU_NS]) - cpu[i]) / 1e9;
+        r->busiest = share / r->measured_s > r->busiest ? share / r->measured_s : r->busiest;
+    }
+    r->target_cpu_s = after.cpu_s - before.cpu_s;
+    r->target_user_s = after.user_s - before.user_s;
+    r->target_system_s = after.system_s - before.system_s;
+    r->owner_cpu_s = after.owner_s - before.owner_s;
+    r->own_cpu_s = own_cpu_s() - own;
+    r->others = (proc_busy_s() - busy - r->own_cpu_s - (r->is_from_info ? 0 : r->target_cpu_s)) /
+                r->measured_s;
+    r->others = r->others < 0 ? 0 : r->others;
+}
+
+static void read_latencies(const struct bench *b, struct result *r, struct histogram_copy *h)
+{
+    latencies(b, h);
+    r->p50_us = histogram_quantile(h, 0.5) / 1000;
+    r->p90_us = histogram_quantile(h, 0.9) / 1000;
+    r->p99_us = histogram_quantile(h, 0.99) / 1000;
+    r->p999_us = histogram_quantile(h, 0.999) / 1000;
+    r->max_us = histogram_quantile(h, 1) / 1000;
+}
+
+static int refuse_unreachable(const struct bench *b)
+{
+    const struct endpoints *e = &b->endpoints;
+    union address first = endpoint_address(e, 0);
+    char ip[HS_IP_LEN];
+
+    if (count_sum(b, N_TLS_FAILED) > 0) {
+        return refuse("TLS handshakes on the bus failed. The certificate of --cert must be valid "
+                      "for servers as well as for clients. See the target's log.");
+    }
+    return refuse("the target did not connect to any peer. It must be able to reach %s, ports %u "
+                  "to %u, without address translation. Check firewalls and the target's log.",
+                  address_ip(&first, ip), endpoint_port(e, 0), endpoint_port(e, e->peers_n - 1));
+}
+
+static int form(struct watch *w)
+{
+    struct bench *b = w->b;
+    struct usage before = {0}, after = {0};
+    uint32_t limit_ms = b->o->form_ms;
+    int64_t from = mono_ns();
+
+    (void)target_usage(&b->target, &before);
+    if (!wait_for(w, N_FORMED, 1, limit_ms < FIRST_PEER_MS ? limit_ms : FIRST_PEER_MS, "joined"))
+        return is_interrupted ? 2 : refuse_unreachable(b);
+    bool is_formed = wait_for(w, N_FORMED, b->o->peers, limit_ms, "joined");
+    w->r->form_s = (double)(mono_ns() - from) / 1e9;
+    w->r->formed = count_sum(b, N_FORMED);
+    if (!is_formed) {
+        return is_interrupted ? 2
+                              : refuse("the target connected to only %llu of %u peers in time. "
+                                       "Check its log, its descriptor limit and firewalls.",
+                                       (unsigned long long)w->r->formed, b->o->peers);
+    }
+    if (target_usage(&b->target, &after))
+        w->r->form_cpu_s = after.cpu_s - before.cpu_s;
+    atomic_store(&b->phase, PHASE_LINK);
+    if (!wait_for(w, N_LINKED, b->o->links, limit_ms, "linked"))
+        return is_interrupted ? 2 : refuse("the target did not reply on every link. See its log.");
+    w->r->linked = count_sum(b, N_LINKED);
+    return 0;
+}
+
+int measure_run(struct bench *b, struct result *r, struct sample *samples)
+{
+    struct histogram_copy last = {0};
+    struct watch w = {.b = b, .r = r, .samples = samples, .last = &last};
+
+    if (form(&w) != 0)
+        return 2;
+    if (b->o->suspect_percent > 0 && !await_suspicion(&w))
+        return is_interrupted ? 2 : refuse("the target did not suspect the crashed peers in time");
+    if (b->o->mode != MODE_JOIN)
+        atomic_store(&b->phase, PHASE_WARM);
+    /* In join mode, this pause lets the workers check the target's last messages. */
+    if (pause_ms(b->o->warmup_ms) && b->o->mode != MODE_JOIN)
+        measure(&w);
+    read_latencies(b, r, &last);
+    return is_interrupted ? 2 : 0;
+}

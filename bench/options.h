@@ -1,0 +1,62 @@
+/* options.h - the command line of hearsay-bench. */
+#ifndef HEARSAY_BENCH_OPTIONS_H
+#define HEARSAY_BENCH_OPTIONS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "hearsay/client.h"
+
+enum {
+    PEERS_MAX = 16000, /* a slot for each, and below the largest table of any server */
+    THREADS_MAX = 64,
+    WINDOW_MAX = 64, /* requests in flight on one connection */
+    ROUNDS_MAX = 100,
+    HOST_MAX = 256, /* the longest DNS name, with its NUL */
+};
+
+#define UNSET UINT32_MAX
+
+enum mode {
+    MODE_STEADY,
+    MODE_FLOOD,
+    MODE_STORM,
+    MODE_PUBLISH,
+    MODE_TOPOLOGY,
+    MODE_JOIN,
+    MODE_ECHO,
+    MODES
+};
+
+struct options {
+    char host[HOST_MAX]; /* a name or a numeric address */
+    uint32_t port;
+    uint32_t bus_port;   /* 0: the port that the target announces */
+    uint32_t target_pid; /* 0: found through the listening port */
+    uint32_t peer_port;  /* the first bus port of peers that share an address */
+    const char *user, *password, *sni;
+    bool use_tls; /* on the client port */
+    struct hs_remote_tls_conf tls;
+    enum mode mode;
+    uint32_t peers, threads;
+    uint32_t links, window, clients;
+    uint32_t warmup_ms, duration_ms, node_timeout_ms, form_ms;
+    uint32_t kill_percent, suspect_percent;
+    uint64_t seed;
+    bool full_rate, silent, fragmented, light, answer, progress;
+    const char *command; /* topology: SLOTS, SHARDS or NODES */
+    const char *payload; /* publish */
+    uint32_t payload_len;
+    const char *json, *plot;
+    const char *compare[2]; /* if set, the tool starts and stops the targets itself */
+    uint32_t rounds;
+    uint32_t echo_port; /* if not 0, run as the echo server */
+    uint32_t reply_len; /* of the echo server's replies; 0: as long as the request */
+};
+
+/* Parses argv. Returns false if there is nothing to run, with *status for exit(). */
+bool options_parse(struct options *o, int argc, char **argv, int *status);
+void help_print(void);
+const char *mode_name(enum mode m);
+
+#endif

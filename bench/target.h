@@ -1,0 +1,76 @@
+/* target.h - the node under test: the control connection, admission and cleanup.
+ *
+ * Functions that return an int return 0, or the exit status 2 after printing the reason.
+ */
+#ifndef HEARSAY_BENCH_TARGET_H
+#define HEARSAY_BENCH_TARGET_H
+
+#include "hearsay/client.h"
+#include "options.h"
+#include "sys.h"
+
+/* Every emulated peer's ID ends with this mark, so that leftovers of any run are recognized. */
+#define PEER_ID_MARK "be0c4be0"
+
+enum {
+    PEER_ID_MARK_LEN = sizeof(PEER_ID_MARK) - 1,
+    ERROR_TEXT_MAX = 320,
+};
+
+/* A summary of the target's CLUSTER NODES. */
+struct members {
+    struct hs_node_id id; /* the first fields describe the target itself */
+    uint32_t port, bus_port;
+    bool has_master, has_slots;
+    uint32_t emulated_n, handshake_n, real_n; /* the other nodes */
+    uint32_t suspected_n, failed_n;
+};
+
+struct target {
+    const struct options *o;
+    union address address; /* resolved once, so that all connections reach one node */
+    union address local;   /* this machine's address on the route to the target */
+    struct ssl_ctx_st *tls;
+    bool is_bus_tls, is_hearsay;
+    uint32_t bus_port;
+    struct members self; /* as of the start of the run */
+    pid_t pid;           /* 0: CPU time and memory come from INFO */
+    /* Stays open for the whole run, because Redis counts bus links against maxclients. */
+    struct hs_remote control;
+    const atomic_bool *cancel; /* ends waits for the target; NULL once cleanup is needed */
+    char *reply;               /* the last reply as text */
+    char error[ERROR_TEXT_MAX];
+};
+
+/* ---- target.c ---- */
+
+/* Connects and authenticates. On failure, returns false with the reason in t->error. Call
+ * target_close() in either case. */
+bool target_open(struct target *t, const struct options *o);
+void target_close(struct target *t);
+/* Opens another authenticated client connection. Any thread may call it. */
+bool target_dial(const struct target *t, struct stream *s, char why[ERROR_TEXT_MAX]);
+/* Sends a command. Returns the reply's text, or the last element of an array, which is valid until
+ * the next command. Returns NULL with the reason in t->error for an error reply or a failure. */
+const char *target_call(struct target *t, const char *const *words, size_t words_n);
+#define TARGET_CALL(t, ...) \
+    target_call(t, (const char *const[]){__VA_ARGS__}, \
+                sizeof((const char *const[]){__VA_ARGS__}) / sizeof(const char *))
+/* The number in the line "name:number" of an INFO reply, or 0. */
+double info_number(const char *info, const char *name);
+bool target_members(struct target *t, struct members *m);
+bool target_usage(struct target *t, struct usage *u);
+
+/* ---- admit.c ---- */
+
+/* Checks that the target is an empty node that nobody depends on. Changes nothing. */
+int target_admit(struct target *t);
+
+/* ---- reset.c ---- */
+
+/* The first change to an admitted target. It proves that target_clean() will be permitted. */
+int target_claim(struct target *t);
+/* Removes the emulated peers. Their links must be closed. */
+int target_clean(struct target *t);
+
+#endif
