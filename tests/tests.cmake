@@ -213,6 +213,15 @@ foreach(path ${deploy_tests})
                        ENVIRONMENT "HS_BUILD=${CMAKE_BINARY_DIR};${ports}")
 endforeach()
 
+# tests/bench/test_WHAT.py: the load tool and the report. Each file makes its own network namespaces.
+file(GLOB bench_tests CONFIGURE_DEPENDS tests/bench/test_*.py)
+foreach(path ${bench_tests})
+  string(REGEX REPLACE ".*/test_(.*)\\.py$" "bench_\\1" name ${path})
+  add_test(NAME ${name} COMMAND ${HS_PYTHON} ${path})
+  set_tests_properties(${name} PROPERTIES LABELS bench TIMEOUT 300 SKIP_RETURN_CODE 77
+                       ENVIRONMENT "HS_BUILD=${CMAKE_BINARY_DIR};${sanitized}")
+endforeach()
+
 # The load tool against ours and against Redis: every answer is right, and both
 # ends are told apart by nothing but their speed.
 if(TARGET hearsayd)
@@ -298,7 +307,7 @@ string(CONCAT left_to_ci "^("
        "interop_(chaos|debug|digests|events|failure|frames|hostile|intruder|large|membership|"
        "migration|names|orders|repair|replication|restart|slots|votes|watcher)|"
        "guard_(alive|hosts|limits|operation|seen)|page_(many|page)|deploy_(peers|seccomp)|"
-       "hosts_.*|docs_commands|lint_test_.*|bench_(flood|join|storm.*|topology))$")
+       "hosts_.*|docs_commands|lint_test_.*|bench_(flood|join|remote|report|storm.*|topology))$")
 
 # What a test takes of the machine: `tools/dev test` has two places for each core, one
 # for a test that mostly waits and two for one that computes.

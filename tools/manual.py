@@ -41,7 +41,8 @@ MORE = {
     "hearsayctl": [
         ("ENVIRONMENT", [("REDISCLI_AUTH", "The password, unless --pass is given."),
                          ("NO_COLOR", "If set and not empty, output has no colour.")])],
-    "hearsay-bench": [],
+    "hearsay-bench": [
+        ("ENVIRONMENT", [("REDISCLI_AUTH", "The password, unless --pass is given.")])],
     "hearsay-sim": [
         ("EXAMPLES", ["hearsay-sim --nodes 100 --kill 33% --at 60s --heal-at 90s"])],
     "hearsay-decode": [("EXAMPLES", ["hearsay-decode --gossip bus.pcap"])],

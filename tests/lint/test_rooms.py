@@ -153,6 +153,13 @@ class Rooms(unittest.TestCase):
         self.assertEqual(code, 1)
         self.assertIn("c.c calls a() of a.c", out)
 
+    def test_files_of_the_load_tool_call_each_other_one_way(self):
+        self.accepts("bench/a.c", "int a(void)\n{\n    return b();\n}\n")
+        self.put("bench/b.c", "int b(void)\n{\n    return a();\n}\n")
+        code, out = self.lint()
+        self.assertEqual(code, 1)
+        self.assertIn("bench: files call each other in a circle", out)
+
     def test_a_table_of_functions_is_no_call(self):
         self.put("src/core/a.c", "int a(void)\n{\n    return b();\n}\n")
         self.accepts("src/core/b.c", "int (*const table[])(void) = {a};\n\n"

@@ -163,9 +163,9 @@ def main(root):
     for top in ("include", "src", "tests", "tools", "bench"):
         for path in sorted((root / top).rglob("*.[ch]")):
             bad += check_file(root, path.relative_to(root), table, cmake)
-    for room in sorted(table):
-        found = circle(root / "src" / room)
-        bad += [f"src/{room}: files call each other in a circle: {found}"] if found else []
+    for folder in [*(f"src/{room}" for room in sorted(table)), "bench"]:
+        found = circle(root / folder)
+        bad += [f"{folder}: files call each other in a circle: {found}"] if found else []
     for line in bad:
         print(line)
     return 1 if bad else 0
