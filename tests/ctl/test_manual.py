@@ -33,9 +33,8 @@ class Manual(Case):
             self.assertEqual(done.stdout.strip(), offered)
 
     def test_the_benchmark_takes_a_fresh_node_and_refuses_a_member(self):
-        # The load tool leaves links on which no message has arrived to the process's exit.
-        bench = ("env", "LSAN_OPTIONS=detect_leaks=0", BUILD / "hearsay-bench", "--peers", 20,
-                 "--warmup", "0s", "--duration", "300ms", "--mode", "topology", "--target")
+        bench = (BUILD / "hearsay-bench", "--peers", 20, "--warmup", "0s", "--duration", "300ms",
+                 "--mode", "topology", "--target")
         self.expect(run(*bench, f"localhost:{self.node().port}"), 0, "wrong replies  0")
         port = self.joined(2)[0].port
         report(port, "create", "--nodes", 2, "--yes")
