@@ -30,10 +30,12 @@ struct hs_admin_conf {
     uint32_t clients_max;    /* that tables were sized for: maxclients goes no higher */
     const char *config_file; /* absolute path, "" if none */
     const char *executable;
-    struct hs_net *const *net; /* *net is set before reactors run */
-    struct hs_tls *tls;        /* NULL without TLS */
-    struct hs_watch *watch;    /* what happens, and HEARSAY TOPOLOGY SINCE */
-    struct hs_probe *probe;    /* NULL: this is no guard */
+    struct hs_net *const *net;   /* *net is set before reactors run */
+    struct hs_tls *tls;          /* NULL without TLS */
+    struct hs_watch *watch;      /* what happens, and HEARSAY TOPOLOGY SINCE */
+    struct hs_probe *probe;      /* NULL: this is no guard */
+    hs_channel_witness *witness; /* NULL: this is no agent */
+    void *witness_ctx;
     /* CONFIG SET named files of TLS, and the view has them. On a reactor; NULL: nobody asks. */
     void (*renewed)(void *ctx);
     void *renewed_ctx;

@@ -37,6 +37,9 @@ struct hs_probe_conf {
     /* On the probe's thread: hs_probe_switched() has something. NULL for nobody. */
     void (*switched)(void *ctx);
     void *switched_ctx;
+    /* The agent in this process, as a witness. NULL if there is none. */
+    hs_channel_witness *witness;
+    void *witness_ctx;
 };
 
 /* NULL: no memory, or no descriptors. */
@@ -54,6 +57,12 @@ bool hs_probe_ask(struct hs_probe *p, const struct hs_arg *args, size_t args_n,
 /* The same for a question that arrived as one line, signed by `asker`. */
 bool hs_probe_ask_signed(struct hs_probe *p, const struct hs_node_id *asker, struct hs_arg line,
                          char text[HS_CHANNEL_TEXT_LEN]);
+
+/* Answers an authenticated lease request. False: this guard is turned off, or has no `monitor`. */
+bool hs_probe_lease(struct hs_probe *p, const struct hs_lease_request *q,
+                    struct hs_lease_reply *out);
+/* The errno of the last attempt to write the promises file; 0 if it succeeded. */
+int hs_probe_promises_error(struct hs_probe *p);
 
 /* Whether that node is this guard, or counts toward its quorum. An agent is not a guard. */
 bool hs_probe_is_guard(struct hs_probe *p, const struct hs_node_id *id);
@@ -79,7 +88,8 @@ bool hs_probe_switched(struct hs_probe *p, bool *ok, char text[HS_PROBE_SWITCHED
  * stays listed after its replica was promoted, until it answers or leaves the cluster. */
 struct hs_probe_crash {
     struct hs_node_id id;
-    int64_t at_ms; /* Unix ms of the first sign */
+    int64_t at_ms;   /* Unix ms of the first sign */
+    bool is_revoked; /* its lease was revoked; the process may still run behind its fence */
 };
 enum { HS_PROBE_CRASHES_MAX = 64 }; /* one more evicts the oldest */
 /* Returns how many, oldest first. */
@@ -145,8 +155,12 @@ enum hs_probe_value {
     HS_PROBE_SWITCHED, /* masters that handed over, as an operator wanted */
     HS_PROBE_NOT_SWITCHED,
     HS_PROBE_DIALS,
-    HS_PROBE_QUESTIONS, /* sent to servers and guards */
-    HS_PROBE_FULL,      /* left out for want of room */
+    HS_PROBE_QUESTIONS,      /* sent to servers and guards */
+    HS_PROBE_FULL,           /* left out for want of room */
+    HS_PROBE_DIALS_DEFERRED, /* probes of a suspect that the cluster-wide limit postponed */
+    HS_PROBE_LEASE_REQUESTS, /* answered */
+    HS_PROBE_REVOKED,        /* masters whose lease was revoked */
+    HS_PROBE_EXITS_REPORTED, /* crashes that an agent's report proved */
     HS_PROBE_COUNTERS,
     HS_PROBE_DENIED = HS_PROBE_COUNTERS, /* servers that refuse this guard's user */
     HS_PROBE_GUARDS_KNOWN,               /* this one included */
@@ -160,6 +174,8 @@ enum hs_probe_value {
     HS_PROBE_PAUSED_S,
     HS_PROBE_ACTED, /* failovers of the last minute, of all guards */
     HS_PROBE_READY, /* 1: it could act now */
+    HS_PROBE_MASTERS_LEASED,
+    HS_PROBE_SERVERS_WITH_AGENT,
     HS_PROBE_VALUES,
 };
 /* "told", "guards_known", ... */

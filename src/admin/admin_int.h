@@ -497,6 +497,10 @@ void admin_put_filtered(struct call *c, const struct hs_arg *by, const struct hs
 bool admin_multi_queue(struct call *c);
 void admin_multi_free(struct session *s);
 
+/* ---- guard_peers.c ---- */
+/* False: this is not a request of a guard or an agent, and nothing was replied. */
+bool admin_guard_serve_peer(struct call *c);
+
 /* ---- guard_check.c ---- */
 void admin_guard_check(struct call *c, struct text *t);
 

@@ -110,11 +110,12 @@ static bool resolve(struct call *c)
     return true;
 }
 
-/* PING, and of HEARSAY GUARD what guards ask. */
+/* PING, and the unsigned requests of guards and agents. */
 static bool is_for_guests(const struct call *c)
 {
     return (c->cmd->flags & GUESTS) != 0 &&
-           (c->cmd == c->top || (c->argc > 2 && admin_arg_is(&c->argv[2], "ask")));
+           (c->cmd == c->top || (c->argc > 2 && (admin_arg_is(&c->argv[2], "ask") ||
+                                                 admin_arg_is(&c->argv[2], "lease"))));
 }
 
 /* These carry their own proof, and do not authenticate the connection. */
@@ -138,7 +139,8 @@ static bool allowed(struct call *c)
     if (s->is_guest && !s->is_guard) {
         admin_error(c->s,
                     "DENIED protected mode: without a password, other members may send only PING "
-                    "and HEARSAY GUARD ASK. Set requirepass, or connect from 127.0.0.1, which must "
+                    "and the requests of guards and agents. Set requirepass, or connect from "
+                    "127.0.0.1, which must "
                     "be listed in 'bind'.");
         return false;
     }

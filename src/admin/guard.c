@@ -1,5 +1,4 @@
-/* guard.c - HEARSAY GUARD: what the guard of this node sees and may do, its pause, and
- * the questions of other guards.
+/* guard.c - HEARSAY GUARD: what the guard of this node sees and may do, and its pause.
  *
  * The state is text as INFO's, a field a line, so that people and scripts read the same. */
 #include "admin_int.h"
@@ -23,6 +22,7 @@ static void put_shards(struct text *t, struct hs_probe *p)
     for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
         const struct hs_guard_node *n = hs_guard_node(g, ix);
         enum hs_guard_hold why;
+        struct hs_guard_cover cover;
         if (n->kind != HS_GUARD_MASTER)
             continue;
         hs_ix replica = hs_guard_candidate(g, ix, &why);
@@ -33,6 +33,9 @@ static void put_shards(struct text *t, struct hs_probe *p)
             put_address(t, hs_guard_node(g, replica));
         else
             admin_text_printf(t, "-,reason=%s", hs_guard_hold_name(why));
+        hs_guard_cover(g, ix, &cover);
+        if (cover.cover != HS_LEASE_COVER_NO_AGENT)
+            admin_text_printf(t, ",lease=%s", hs_lease_cover_name(cover.cover));
         admin_text_printf(t, "\r\n");
     }
     hs_probe_end(p);
@@ -73,7 +76,7 @@ static void check(struct call *c)
     reply_text(c, &t);
 }
 
-/* ---- PAUSE, RESUME, and what guards ask ---- */
+/* ---- PAUSE and RESUME ---- */
 
 /* All words behind the seconds, so that nobody needs quotes; what does not fit is left out. */
 static void put_reason(const struct call *c, char reason[HS_GUARD_REASON_LEN])
@@ -123,57 +126,15 @@ static void pause(struct call *c)
     order(c, (uint32_t)seconds, reason);
 }
 
-static void ask(struct call *c)
-{
-    char text[HS_CHANNEL_TEXT_LEN];
-    if (hs_probe_ask(c->a->conf.probe, c->argv + 3, c->argc - 3, text))
-        hs_resp_bulk_str(c->out, text);
-    else
-        admin_error(c->s, "ERR invalid guard request");
-}
-
-static void hello(struct call *c)
-{
-    struct hs_channel *ch = &c->s->guard_channel;
-    if (c->view->conf.requirepass[0] == '\0')
-        admin_error(c->s, "NOKEY this guard has no requirepass");
-    else if (hs_channel_accept(ch, &c->view->topo->nodes[0].id, &c->argv[3], &c->argv[4]))
-        hs_resp_bulk(c->out, ch->nonces[1], HS_CHANNEL_NONCE_LEN);
-    else
-        admin_error(c->s, "ERR HELLO takes the id of another node and a nonce of %d characters",
-                    HS_CHANNEL_NONCE_LEN);
-}
-
-static void ask_signed(struct call *c)
-{
-    struct hs_channel *ch = &c->s->guard_channel;
-    const char *key = c->view->conf.requirepass;
-    char reply[HS_CHANNEL_SIGNATURE_LEN + HS_CHANNEL_TEXT_LEN];
-    char *text = reply + HS_CHANNEL_SIGNATURE_LEN;
-    if (!hs_channel_verify(ch, key, &c->argv[3], c->argv[4])) {
-        admin_acl_denied(c, ADMIN_DENIED_AUTH, &(struct hs_arg){"default", 7}, admin_now_ms());
-        admin_error(c->s, "WRONGPASS invalid signature: all guards need the same requirepass");
-    } else if (hs_probe_ask_signed(c->a->conf.probe, &ch->asker, c->argv[4], text) &&
-               hs_channel_sign(ch, key, (struct hs_arg){text, strlen(text)}, reply)) {
-        hs_resp_bulk_str(c->out, reply);
-    } else {
-        admin_error(c->s, "ERR invalid guard request");
-    }
-}
-
 void admin_hearsay_guard(struct call *c)
 {
+    if (admin_guard_serve_peer(c))
+        return;
     if (c->a->conf.probe == NULL) {
         admin_error(c->s,
                     "ERR this node is not a guard: start it with 'guard observe' or 'guard yes'");
     } else if (c->argc == 2) {
         show(c);
-    } else if (admin_arg_is(&c->argv[2], "ask")) {
-        ask(c);
-    } else if (admin_arg_is(&c->argv[2], "hello") && c->argc == 5) {
-        hello(c);
-    } else if (admin_arg_is(&c->argv[2], "signed") && c->argc == 5) {
-        ask_signed(c);
     } else if (admin_arg_is(&c->argv[2], "check") && c->argc == 3) {
         check(c);
     } else if (admin_arg_is(&c->argv[2], "pause")) {

@@ -6,8 +6,6 @@
 
 #include <inttypes.h>
 
-enum { SHOWN_MAX = 8 }; /* masters with the same problem; the rest are counted */
-
 static void line(struct text *t, const char *verdict, const char *text)
 {
     admin_text_printf(t, "%s%s\r\n", verdict, text);
@@ -38,15 +36,16 @@ static void check_unproven(struct text *t, struct hs_probe *p, const struct hs_g
     char name[CHECK_NAME_LEN];
     hs_mono heard;
     uint32_t shown = 0;
-    for (hs_ix ix = 0; ix < hs_guard_nodes(g) && shown < SHOWN_MAX; ix++) {
+    for (hs_ix ix = 0; ix < hs_guard_nodes(g) && shown < CHECK_SHOWN_MAX; ix++) {
         enum hs_probe_link link = hs_probe_server(p, ix)->link;
         if (hs_guard_node(g, ix)->kind != HS_GUARD_OTHER || hs_guard_is_guard(g, ix, &heard) ||
             (link != HS_PROBE_LINK_OTHER_KEY && link != HS_PROBE_LINK_UNSIGNED))
             continue;
         shown++;
         admin_text_printf(t,
-                          CHECK_ADVICE "node %s does not count as a guard. If it is one, it needs "
-                                       "the same requirepass and the current release\r\n",
+                          CHECK_ADVICE
+                          "node %s does not count as a guard or an agent. If it is one, it needs "
+                          "the same requirepass and the current release\r\n",
                           check_name(hs_guard_node(g, ix), name));
     }
 }
@@ -126,13 +125,13 @@ static uint32_t list_masters(struct text *t, struct hs_probe *p, const char *wha
     const struct hs_guard *g = hs_probe_begin(p);
     for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
         const char *why = hs_guard_node(g, ix)->kind == HS_GUARD_MASTER ? reason(g, ix) : NULL;
-        if (why != NULL && n++ < SHOWN_MAX)
+        if (why != NULL && n++ < CHECK_SHOWN_MAX)
             admin_text_printf(t, CHECK_BAD "master %s %s: %s\r\n",
                               check_name(hs_guard_node(g, ix), name), what, why);
     }
     hs_probe_end(p);
-    if (n > SHOWN_MAX)
-        admin_text_printf(t, CHECK_BAD "and %" PRIu32 " more like these\r\n", n - SHOWN_MAX);
+    if (n > CHECK_SHOWN_MAX)
+        admin_text_printf(t, CHECK_BAD "and %" PRIu32 " more like these\r\n", n - CHECK_SHOWN_MAX);
     return n;
 }
 
@@ -270,7 +269,9 @@ void admin_guard_check(struct call *c, struct text *t)
     check_limits(c, t);
     admin_guard_check_servers(c, t);
     check_placement(c, t);
-    if (c->a->conf.monitored == NULL)
+    if (c->a->conf.monitored != NULL)
+        admin_guard_check_leases(c, t);
+    else
         line(t, CHECK_ADVICE,
              "this guard is a cluster member. Clients that contact every master (such as Lettuce) "
              "and Kubernetes operators take it for a server, and it needs the applications' ACL "

@@ -10,7 +10,10 @@
 #define CHECK_ADVICE "ok, but "
 #define CHECK_BAD "BAD  "
 
-enum { CHECK_NAME_LEN = HS_IP_LEN + 8 };
+enum {
+    CHECK_NAME_LEN = HS_IP_LEN + 8,
+    CHECK_SHOWN_MAX = 8, /* nodes with the same problem; the rest are counted */
+};
 
 /* "ip:port", or the id of a node without an address. */
 static inline const char *check_name(const struct hs_guard_node *n, char out[CHECK_NAME_LEN])
@@ -25,5 +28,7 @@ static inline const char *check_name(const struct hs_guard_node *n, char out[CHE
 
 /* One line for each setting or condition that some servers have. */
 void admin_guard_check_servers(struct call *c, struct text *t);
+/* Which masters a lease protects, and why the others have none. */
+void admin_guard_check_leases(struct call *c, struct text *t);
 
 #endif

@@ -80,11 +80,11 @@ static bool is_from_member(const struct hs_topo *t, const char *peer)
     return false;
 }
 
-/* Guards have to ask each other, and members need no password on the bus either. */
+/* Guards and agents have to ask each other, and members need no password on the bus either. */
 static bool is_guest(const struct hs_published *view, const struct hs_client_info *info)
 {
-    return view->conf.guard != HS_GUARD_NO && is_protected_from(view, info) &&
-           is_from_member(view->topo, info->peer);
+    return (view->conf.guard != HS_GUARD_NO || view->conf.agent_for_n > 0) &&
+           is_protected_from(view, info) && is_from_member(view->topo, info->peer);
 }
 
 /* What a connection is told before it may say anything; NULL if it is welcome. */

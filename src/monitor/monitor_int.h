@@ -88,7 +88,7 @@ struct settings {
 };
 
 struct panel {
-    hs_mono polled_at, filled_at, rotated_at, credited_at;
+    hs_mono polled_at, filled_at, rotated_at, credited_at, failed_at;
     int64_t credit; /* lines that polls ahead of their turn may still read */
     struct {
         struct hs_node_id id;

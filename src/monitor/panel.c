@@ -14,6 +14,7 @@ enum {
     NODES_PER_MS = 1,
     INTERVAL_MAX_MS = 1000,
     GAP_MS = 10,     /* between two polls of one server */
+    QUIET_MS = 50,   /* after a member has failed, so that polls do not slow down its failover */
     FILL_MS = 250,   /* between two attempts to fill the free seats */
     AVOID_MS = 2000, /* a member that failed */
     ROTATE_MS = 10000,
@@ -72,8 +73,10 @@ void panel_failed(struct hs_monitor *m, struct source *s)
         p->refused_at = m->now.mono;
     /* The other servers lose their links to a crashed server at the same moment. */
     s->asked_at = m->now.mono;
-    if (s->is_ours)
+    if (s->is_ours) {
         panel_confirm(m, s);
+        p->failed_at = m->now.mono;
+    }
     monitor_count(m, HS_MONITOR_POLL_ERRORS);
     source_close(s);
 }
@@ -207,6 +210,8 @@ static bool spend(struct hs_monitor *m, bool is_urgent)
 bool panel_poll_wanted(struct hs_monitor *m, struct source *s)
 {
     if (!s->is_wanted || s->state != SOURCE_IDLE || monitor_since(m, s->asked_at) < GAP_MS)
+        return true;
+    if (!s->is_urgent && monitor_since(m, m->panel.failed_at) < QUIET_MS)
         return true;
     bool is_urgent = s->is_urgent;
     s->is_wanted = s->is_urgent = false;

@@ -21,8 +21,7 @@ static bool is_late(struct hs_probe *p, hs_ix replica)
 /* The promoted replica is the first server to know its new epoch. */
 static void refresh_after(struct hs_probe *p, const struct hs_guard_action *a)
 {
-    if (a->note == HS_GUARD_NOTE_TOLD || a->note == HS_GUARD_NOTE_REPLACED ||
-        a->note == HS_GUARD_NOTE_SWITCHED)
+    if (a->note == HS_GUARD_NOTE_REPLACED || a->note == HS_GUARD_NOTE_SWITCHED)
         probe_refresh(p, a->replica);
     else if (a->note == HS_GUARD_NOTE_EMPTY || a->note == HS_GUARD_NOTE_LOST)
         probe_refresh(p, HS_NIL);
@@ -61,6 +60,7 @@ void probe_act(struct hs_probe *p, const struct hs_guard_action *a)
             probe_switch(p, a->node);
         break;
     case HS_GUARD_ACT_LEASE:
+        probe_lease_send(p, a);
         break;
     case HS_GUARD_ACT_FENCE:
         probe_fence(p, a->node);

@@ -67,6 +67,8 @@ static void got_info(struct hs_probe *p, struct conn *c, enum asked what, const 
     l->status.needs_replicas = l->info.needs_replicas;
     if (extra.port != 0) /* tcp_port names the plain port if there is one */
         l->status.is_proxied = c->tls == NULL && extra.port != l->port;
+    if (extra.major_version != 0)
+        l->major_version = extra.major_version;
     if (what == ASKED_MORE)
         return;
     probe_trust_info(p, c->node, &extra);
@@ -166,6 +168,9 @@ void probe_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
         break;
     case ASKED_GUARD:
         probe_got_answer(p, c, &q, r);
+        break;
+    case ASKED_LEASE:
+        probe_lease_reply(p, c, r);
         break;
     case ASKED_ORDER:
         got_order(p, c, r);

@@ -31,13 +31,15 @@ static uint32_t find(const struct hs_probe *p, hs_ix node)
     return i;
 }
 
-void probe_crash_add(struct hs_probe *p, hs_ix node, int64_t ago_ms)
+void probe_crash_add(struct hs_probe *p, const struct hs_guard_action *dead)
 {
+    hs_ix node = dead->master;
     if (find(p, node) < p->crashes_n)
         return;
     if (p->crashes_n == HS_PROBE_CRASHES_MAX)
         remove_at(p, 0);
-    struct hs_probe_crash crash = {hs_guard_node(p->guard, node)->id, hs_clock().wall.ms - ago_ms};
+    struct hs_probe_crash crash = {hs_guard_node(p->guard, node)->id,
+                                   hs_clock().wall.ms - dead->after_ms, dead->is_revoked};
     hs_lock_take(p->lock);
     p->crashes[p->crashes_n++] = crash;
     hs_lock_release(p->lock);

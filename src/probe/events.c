@@ -6,6 +6,10 @@
 
 #include <stdio.h>
 
+/* Most failovers are over by then. Earlier polls would compete with the election for the servers'
+ * time, and would show nothing new. */
+enum { REFRESH_DELAY_MS = 50 };
+
 const struct hs_guard *hs_probe_begin(struct hs_probe *p)
 {
     hs_lock_take(p->lock);
@@ -110,8 +114,11 @@ void probe_ended(struct hs_probe *p, struct conn *c, bool refused)
     } else if (c->up && c->use != USE_SILENT)
         probe_tried(p, node, bus, HS_GUARD_CLOSED);
     else if (c->up && p->now - c->since >= PROBE_STANDS_MS && !is_leftover(p, c)) {
-        probe_emit(p, node, HS_GUARD_EV_ENDED);
-        probe_refresh(p, HS_NIL);
+        struct event e = {.e = {.type = HS_GUARD_EV_ENDED, .node = node, .ok = c->has_fin}};
+        probe_tell(p, &e);
+        probe_trials_classify(p, node, TRIAL_CLOSED);
+        if (p->refresh_at == 0)
+            p->refresh_at = p->now + REFRESH_DELAY_MS;
     } else if (!c->up && refused)
         probe_tried(p, node, bus, HS_GUARD_REFUSED);
     else if (!c->up && c->use == USE_ASK)

@@ -18,6 +18,14 @@ static void send_hello(struct hs_probe *p, struct conn *c)
         probe_send_args(p, c, &(struct question){.what = ASKED_HELLO}, hello.args, hello.args_n);
 }
 
+bool probe_open_channel(struct hs_probe *p, struct conn *c)
+{
+    if (!has_key(p) || c->channel.is_open)
+        return true;
+    send_hello(p, c);
+    return false;
+}
+
 void probe_greet_guard(struct hs_probe *p, struct conn *c)
 {
     if (has_key(p))
@@ -55,10 +63,8 @@ void probe_ask_guard(struct hs_probe *p, const struct hs_guard_action *a)
     struct question asked = {.what = ASKED_GUARD, .verb = a->verb, .master = q.master};
     if (!has_key(p))
         send_unsigned(p, c, &asked, &text);
-    else if (c->channel.is_open)
+    else if (probe_open_channel(p, c)) /* otherwise the guard repeats its question */
         send_signed(p, c, &asked, &text);
-    else
-        send_hello(p, c); /* the guard repeats its question */
     probe_push(p, c);
 }
 

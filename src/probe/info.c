@@ -46,7 +46,7 @@ static int64_t keys(const struct field *f)
     return number(&keys);
 }
 
-/* FNV-1a of a run id or a replication id. */
+/* FNV-1a of a replication ID. */
 static uint64_t hash(const struct field *f)
 {
     uint64_t h = 0xcbf29ce484222325u;
@@ -70,6 +70,8 @@ static void take_extra(const struct field *f, struct info_extra *x)
 {
     if (is(f, "tcp_port"))
         x->port = (uint16_t)number(f);
+    else if (is(f, "redis_version"))
+        x->major_version = (uint32_t)number(f);
     else if (f->name_n > 5 && memcmp(f->name, "slave", 5) == 0 && f->name[5] != '_')
         take_replica(f, x);
 }
@@ -95,6 +97,8 @@ static void take(const struct field *f, struct hs_guard_info *i)
         i->was_synced = i->down_s >= 0;
     } else if (is(f, i->is_replica ? "slave_repl_offset" : "master_repl_offset"))
         i->offset = number(f);
+    else if (is(f, "slave_read_repl_offset"))
+        i->read_offset = number(f);
     else if (is(f, "master_last_io_seconds_ago"))
         i->heard_s = number(f);
     else if (is(f, "server_name"))
@@ -105,7 +109,7 @@ static void take(const struct field *f, struct hs_guard_info *i)
     else if (is(f, "errorstat_CLUSTERDOWN") && f->value_n > 6)
         i->downs = number(&(struct field){.value = f->value + 6, .value_n = f->value_n - 6});
     else if (is(f, "run_id"))
-        i->run = hash(f);
+        i->run = hs_lease_run(f->value, f->value_n);
     else if (is(f, "master_replid"))
         i->history = hash(f);
     else if (is(f, "min_slaves_good_slaves"))
@@ -124,11 +128,12 @@ void probe_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
 {
     const char *p = r->text, *end = r->text + r->n;
     extra->port = 0;
+    extra->major_version = 0;
     extra->replicas_n = 0;
     /* A section omits the fields that do not apply. */
     if (r->n > 13 && memcmp(p, "# Replication", 13) == 0)
         info->was_synced = info->is_syncing = info->link_up = info->needs_replicas = false,
-        info->heard_s = info->down_s = -1, info->master_port = 0;
+        info->heard_s = info->down_s = -1, info->master_port = 0, info->read_offset = 0;
     if (r->n > 13 && memcmp(p, "# Persistence", 13) == 0)
         info->changes = 0;
     if (r->n > 12 && memcmp(p, "# Errorstats", 12) == 0)

@@ -26,6 +26,7 @@ bool probe_listing_self(const struct hs_reply *r, struct listed *out);
 enum { PROBE_REPLICAS_MAX = 16 }; /* of one master; further ones are ignored */
 struct info_extra {               /* what the probe needs of INFO, and the guard does not */
     uint16_t port;                /* tcp_port; 0 if the section lacks it */
+    uint32_t major_version;       /* of redis_version; 0 if the section lacks it */
     uint32_t replicas_n;
     struct address replicas[PROBE_REPLICAS_MAX];
 };

@@ -37,6 +37,15 @@ static void told_steps(struct hs_probe *p, const struct hs_guard_action *a,
     event(p, kind, text);
 }
 
+static const char *proof(const struct hs_guard_action *a)
+{
+    if (a->is_revoked)
+        return "is unreachable, and its lease is revoked";
+    if (a->is_reported)
+        return "has crashed, as its agent reports";
+    return a->is_empty ? "has lost its data" : "has crashed";
+}
+
 static void told(struct hs_probe *p, const struct hs_guard_action *a)
 {
     struct who m = probe_who(p, a->master), r = probe_who(p, a->replica);
@@ -49,8 +58,8 @@ static void told(struct hs_probe *p, const struct hs_guard_action *a)
     hs_log(HS_LOG_WARNING,
            "Guard: master %s %s (confirmed after %" PRId64 " ms). %" PRIu32
            " guards agree (%" PRId64 " ms). %s replica %s (%" PRId64 " ms)%s",
-           m.address, a->is_empty ? "has lost its data" : "has crashed", a->known_ms, a->guards_n,
-           a->agreed_ms, a->acts ? "Promoting" : "Would promote", r.address, a->told_ms,
+           m.address, proof(a), a->known_ms, a->guards_n, a->agreed_ms,
+           a->acts ? "Promoting" : "Would promote", r.address, a->told_ms,
            a->acts ? "" : ", but this guard is in observe mode");
 }
 
@@ -100,6 +109,33 @@ static void simple(struct hs_probe *p, const struct hs_guard_action *a,
     else if (kind == HS_WATCH_GUARD_EMPTY)
         hs_log(HS_LOG_WARNING,
                "Guard: master %s restarted without its data, which a replica still has", m.address);
+}
+
+static void dead(struct hs_probe *p, const struct hs_guard_action *a)
+{
+    probe_crash_add(p, a);
+    simple(p, a, a->is_revoked ? HS_WATCH_GUARD_REVOKED : HS_WATCH_GUARD_DEAD);
+    if (a->is_revoked)
+        PROBE_COUNT(p, REVOKED);
+    else if (a->is_reported)
+        PROBE_COUNT(p, EXITS_REPORTED);
+}
+
+void probe_note_cover(struct hs_probe *p, hs_ix master, const struct hs_guard_cover *c)
+{
+    char text[HS_WATCH_TEXT_MAX];
+    struct who m = probe_who(p, master);
+    if (c->cover == HS_LEASE_COVER_LEASED) {
+        snprintf(text, sizeof(text), "node=%s name=- address=%s role=master lease_ms=%" PRIu32,
+                 m.id, m.address, c->lease_ms);
+        event(p, HS_WATCH_GUARD_LEASED, text);
+        return;
+    }
+    snprintf(text, sizeof(text), "node=%s name=- address=%s role=master reason=%s", m.id, m.address,
+             hs_lease_cover_name(c->cover));
+    event(p, HS_WATCH_GUARD_LEASED_OVER, text);
+    hs_log(HS_LOG_NOTICE, "Guard: master %s no longer has a lease: %s", m.address,
+           hs_lease_cover_text(c->cover));
 }
 
 static void paused(struct hs_probe *p)
@@ -155,8 +191,7 @@ void probe_note(struct hs_probe *p, const struct hs_guard_action *a)
 {
     switch (a->note) {
     case HS_GUARD_NOTE_DEAD:
-        probe_crash_add(p, a->master, a->after_ms);
-        simple(p, a, HS_WATCH_GUARD_DEAD);
+        dead(p, a);
         break;
     case HS_GUARD_NOTE_EMPTY:
         simple(p, a, HS_WATCH_GUARD_EMPTY);

@@ -44,6 +44,8 @@ static struct conn *dial(struct hs_probe *p, enum use use, hs_ix node)
 void probe_try(struct hs_probe *p, hs_ix node)
 {
     struct lane *l = &p->lanes[node];
+    if (!probe_trials_allow(p, node))
+        return;
     for (int bus = 0; bus < 2; bus++)
         if (l->tries[bus] == NULL)
             l->tries[bus] = dial(p, bus == 0 ? USE_TRY_CLIENT : USE_TRY_BUS, node);
@@ -69,6 +71,7 @@ static void care_silent(struct hs_probe *p, struct lane *l, hs_ix node)
     if (l->fresh != NULL && l->fresh->up && p->now - l->fresh->since >= PROBE_STANDS_MS) {
         if (l->silent == NULL)
             probe_emit(p, node, HS_GUARD_EV_STANDS);
+        probe_trials_classify(p, node, TRIAL_STALLED);
         probe_close(p, l->silent);
         l->silent = l->fresh;
         l->fresh = NULL;
@@ -240,6 +243,7 @@ void probe_care(struct hs_probe *p)
 {
     uint32_t dials = 0, servers = 0, masters = 0, denied = 0, nodes_n = hs_guard_nodes(p->guard);
     probe_trust_update(p);
+    probe_trials_count(p);
     for (hs_ix ix = 0; ix < nodes_n; ix++) {
         const struct hs_guard_node *n = hs_guard_node(p->guard, ix);
         struct lane *l = &p->lanes[ix];

@@ -5,10 +5,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-enum {
-    READY_MAX = 128,
-    GUARD_NODES_MAX = 256, /* extra places for the guards' own cluster in monitor mode */
-};
+enum { READY_MAX = 128 };
 
 void hs_probe_destroy(struct hs_probe *p)
 {
@@ -20,6 +17,7 @@ void hs_probe_destroy(struct hs_probe *p)
         probe_close(p, c);
     probe_reap(p);
     hs_save_release(p->save);
+    hs_ledger_close(p->ledger);
     if (p->epoll >= 0)
         close(p->epoll);
     hs_wake_fini(&p->wake);
@@ -36,7 +34,8 @@ struct hs_probe *hs_probe_create(const struct hs_probe_conf *conf)
     struct hs_probe *p = hs_alloc(sizeof(*p));
     if (p == NULL)
         return NULL;
-    uint32_t nodes_max = conf->nodes_max + (conf->monitored != NULL ? GUARD_NODES_MAX : 0);
+    /* With `monitor`, guards and agents form a second cluster of up to nodes_max nodes. */
+    uint32_t nodes_max = conf->nodes_max * (conf->monitored != NULL ? 2 : 1);
     p->conf = *conf;
     p->reap_at = INT64_MAX;
     p->wake.fd = -1;
@@ -53,9 +52,11 @@ struct hs_probe *hs_probe_create(const struct hs_probe_conf *conf)
         p->servers != NULL && memory != NULL && hs_wake_init(&p->wake) == 0 &&
         epoll_ctl(p->epoll, EPOLL_CTL_ADD, p->wake.fd, &wake) == 0) {
         p->guard = hs_guard_init(memory, nodes_max, &(struct hs_guard_conf){0}, hs_clock().mono);
-        probe_state_load(p);
         hs_channel_prepare();
-        return p;
+        if (probe_leases_open(p)) {
+            probe_state_load(p);
+            return p;
+        }
     }
     hs_probe_destroy(p);
     return NULL;
@@ -78,8 +79,10 @@ static void tell_all(struct hs_probe *p)
         p->events_n--;
         next.e.info = &next.info;
         next.e.answer = &next.answer;
+        next.e.reply = &next.reply;
         step(p, &next.e);
     }
+    p->events_first = 0; /* so that most of the queue's memory is never touched */
 }
 
 /* ---- the loop ---- */
@@ -98,6 +101,11 @@ static void care(struct hs_probe *p)
         probe_rest(p);
     else
         probe_care(p);
+    if (p->refresh_at != 0 && p->now >= p->refresh_at) {
+        p->refresh_at = 0;
+        probe_refresh(p, HS_NIL);
+    }
+    probe_leases_watch(p);
     probe_look_at_fences(p);
     probe_look_at_clock(p);
     probe_state_save(p);
@@ -137,7 +145,8 @@ void hs_probe_run(struct hs_probe *p)
         tell_all(p);
         step(p, &(struct hs_guard_event){.type = HS_GUARD_EV_TICK});
         tell_all(p);
-        wait(p);
+        if (!probe_leases_save(p))
+            wait(p);
         tell_all(p);
     }
     probe_end_fences(p);

@@ -7,12 +7,13 @@
 #ifndef HEARSAY_PROBE_INT_H
 #define HEARSAY_PROBE_INT_H
 
+#include "conn.h"
 #include "messages.h"
 
 #include "hearsay/conf.h"
+#include "hearsay/ledger.h"
 #include "hearsay/probe.h"
 #include "hearsay/save.h"
-#include "hearsay/tls.h"
 
 #include <stdatomic.h>
 #include <string.h>
@@ -20,9 +21,6 @@
 
 enum {
     PROBE_EVENTS_MAX = 4096, /* what is beyond is lost, counted */
-    PROBE_ASKED_MAX = 32,    /* questions on their way on one connection */
-    PROBE_OUT_MAX = 4096,    /* bytes not sent yet; a question more is not asked */
-    PROBE_REPLY_MAX = 16384, /* bytes kept of one reply; the rest is skipped */
     PROBE_FENCES_MAX = 4,    /* runs of the script at one time; one more is for later */
     PROBE_QUIET_MS = 1000,   /* without an answer */
     PROBE_CARE_MS = 50,      /* between walks over all lanes */
@@ -39,63 +37,9 @@ enum {
                                 after 5 s, before the guard does */
 };
 
-enum use {
-    USE_ASK,
-    USE_TELL,
-    USE_SILENT,
-    USE_TRY_CLIENT,
-    USE_TRY_BUS,
-    USES
-}; /* TELL: once, to a bus port */
+enum trial_class { TRIAL_STALLED, TRIAL_CLOSED, TRIAL_CLASSES }; /* by the idle connection */
 
 enum { SWITCH_FREE, SWITCH_RUNS, SWITCH_OVER }; /* an operator's switchover */
-
-enum asked {
-    ASKED_AUTH,
-    ASKED_AUTH_AGAIN, /* whether the next connection would be let in, too */
-    ASKED_PING,
-    ASKED_ANONYMOUS, /* a PING to a server that may not receive the credentials */
-    ASKED_INFO,
-    ASKED_MORE,          /* an INFO section, reported with the next ASKED_INFO */
-    ASKED_INFO_SETTINGS, /* like ASKED_INFO, and the settings were requested just before */
-    ASKED_CONFIG,
-    ASKED_CONFIG_LAST, /* completes a full set of settings */
-    ASKED_NODES,
-    ASKED_HELLO,
-    ASKED_GUARD,
-    ASKED_ORDER,
-    ASKED_CLOCK, /* before an order that runs out */
-    ASKED_SWITCH,
-    ASKED_RIGHT, /* to give that order */
-};
-
-struct question { /* on its way */
-    enum asked what;
-    enum hs_guard_verb verb;
-    struct hs_node_id master;
-};
-
-struct conn {
-    int fd;
-    enum use use;
-    hs_ix node;
-    uint32_t life;
-    bool up, closed; /* closed: freed after the events at hand */
-    bool wants_out;  /* epoll is asked for room to send */
-    bool has_replied;
-    int64_t since; /* it was dialed; then: it came up */
-    bool is_due;   /* in the list of those that are */
-    struct conn *prev, *next;
-    struct hs_tls_session *tls;
-    bool secured;
-    struct question asked[PROBE_ASKED_MAX];
-    uint32_t asked_at, asked_n;
-    int64_t heard; /* the last answer, or when one was waited for again */
-    size_t out_n;
-    struct hs_channel channel; /* to a guard */
-    struct hs_reply_reader replies;
-    uint8_t out[PROBE_OUT_MAX];
-};
 
 struct permission { /* to run an optional command on one server */
     enum hs_probe_permission state;
@@ -112,9 +56,13 @@ struct lane {
     uint16_t port;
     struct conn *ask, *silent, *fresh, *tries[2];
     int64_t ask_at, silent_at, poll_at, again_at, settings_at; /* next */
+    int64_t trial_wanted_at, tried_at;
+    enum trial_class trial_class;
+    bool is_leased; /* as last reported in an event */
     struct hs_guard_info info;
     struct hs_probe_server status;     /* other threads see it after probe_publish() */
     struct permission config, listing; /* CONFIG GET and CLUSTER NODES */
+    uint32_t major_version;            /* of Redis, on this connection; 0 until it is known */
     uint32_t min_replicas, max_lag_s;
     uint32_t rechecks_n; /* that it has served */
     int64_t recheck_at;
@@ -164,6 +112,7 @@ struct event { /* with what it points to */
     union {
         struct hs_guard_info info;
         struct hs_guard_answer answer;
+        struct hs_lease_reply reply;
     };
 };
 
@@ -188,7 +137,10 @@ struct hs_probe {
     struct conn *due;                /* not up yet, only told something, or closed; newest first */
     struct event *events;
     uint32_t events_first, events_n;
-    int64_t care_at, reap_at;
+    int64_t care_at, reap_at, cover_at;
+    int64_t refresh_at;               /* of the monitor, after a crash; 0: none is due */
+    uint32_t trials_n[TRIAL_CLASSES]; /* masters that share each budget of connections */
+    struct hs_ledger *ledger;         /* NULL without `monitor`; used under the lock */
     struct fence fences[PROBE_FENCES_MAX];
     char refusal[HS_PROBE_REFUSAL_LEN]; /* of our user, by a server; under the lock */
     atomic_int switchover;              /* SWITCH_*; OVER: until a client heard of it, */
@@ -261,6 +213,21 @@ void probe_care(struct hs_probe *p);
 void probe_rest(struct hs_probe *p);
 void probe_try(struct hs_probe *p, hs_ix node);
 
+/* ---- trials.c ---- */
+/* Whether the node's ports may be tried now. If not, the guard repeats its request. */
+bool probe_trials_allow(struct hs_probe *p, hs_ix node);
+void probe_trials_classify(struct hs_probe *p, hs_ix node, enum trial_class class);
+void probe_trials_count(struct hs_probe *p);
+
+/* ---- leases.c ---- */
+/* Restores the promises. False: out of memory. */
+bool probe_leases_open(struct hs_probe *p);
+/* Starts or collects a save. True: promises were confirmed, so the guard needs a step. */
+bool probe_leases_save(struct hs_probe *p);
+void probe_leases_watch(struct hs_probe *p);
+void probe_lease_send(struct hs_probe *p, const struct hs_guard_action *a);
+void probe_lease_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r);
+
 /* ---- send.c ---- */
 /* Queues a command. False if too many are unanswered. */
 bool probe_send(struct hs_probe *p, struct conn *c, enum asked what, const char *const *words,
@@ -325,6 +292,8 @@ void probe_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r);
 
 /* ---- guard_client.c ---- */
 void probe_greet_guard(struct hs_probe *p, struct conn *c);
+/* Whether requests can be sent. If not, queues the handshake. */
+bool probe_open_channel(struct hs_probe *p, struct conn *c);
 void probe_ask_guard(struct hs_probe *p, const struct hs_guard_action *a);
 void probe_got_hello(struct hs_probe *p, struct conn *c, const struct hs_reply *r);
 void probe_got_answer(struct hs_probe *p, struct conn *c, const struct question *q,
@@ -351,11 +320,13 @@ struct who { /* "-" for nobody */
 };
 struct who probe_who(const struct hs_probe *p, hs_ix node);
 void probe_note(struct hs_probe *p, const struct hs_guard_action *a);
+/* A master has gained or lost its lease. */
+void probe_note_cover(struct hs_probe *p, hs_ix master, const struct hs_guard_cover *c);
 /* So many servers refuse our user now: a line when that begins, and one when it is over. */
 void probe_note_denied(struct hs_probe *p, uint32_t servers);
 
 /* ---- crashes.c ---- */
-void probe_crash_add(struct hs_probe *p, hs_ix node, int64_t ago_ms);
+void probe_crash_add(struct hs_probe *p, const struct hs_guard_action *dead);
 /* The node has answered. */
 void probe_crash_remove(struct hs_probe *p, hs_ix node);
 /* Drops the nodes that have left the cluster. */

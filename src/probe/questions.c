@@ -48,6 +48,7 @@ void probe_greet(struct hs_probe *p, struct conn *c)
 {
     struct lane *l = &p->lanes[c->node];
     l->wrong_user = l->old_user = false;
+    l->major_version = 0;
     if (l->kind == HS_GUARD_OTHER) {
         probe_greet_guard(p, c);
         return;

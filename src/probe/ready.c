@@ -96,6 +96,7 @@ static int receive(struct hs_probe *p, struct conn *c)
     if (to == NULL)
         return -1;
     ssize_t n = recv(c->fd, to, room, 0);
+    c->has_fin = n == 0;
     if (n == 0 || (n < 0 && errno != EAGAIN))
         return -1;
     if (n > 0 && is_trial(c))

@@ -2,7 +2,10 @@
  */
 #include "probe_int.h"
 
-enum { REQUEST_OVERHEAD = 256 }; /* an upper bound of a signed command without its text */
+enum {
+    WORDS_MAX = 16,
+    REQUEST_OVERHEAD = 256, /* an upper bound of a signed command without its text */
+};
 
 static void put(void *ctx, const void *bytes, size_t n)
 {
@@ -48,8 +51,8 @@ bool probe_send_args(struct hs_probe *p, struct conn *c, const struct question *
 bool probe_send(struct hs_probe *p, struct conn *c, enum asked what, const char *const *words,
                 size_t n)
 {
-    struct hs_arg args[4];
-    HS_ASSERT(n <= 4);
+    struct hs_arg args[WORDS_MAX];
+    HS_ASSERT(n <= WORDS_MAX);
     for (size_t i = 0; i < n; i++)
         args[i] = (struct hs_arg){words[i], strlen(words[i])};
     return probe_send_args(p, c, &(struct question){.what = what}, args, n);

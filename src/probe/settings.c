@@ -7,9 +7,26 @@
 
 enum { RETRY_FIRST_MS = 30000, RETRY_MAX_MS = 3600000, RETRY_FACTOR = 4 };
 
-/* Redis 6.2 takes one pattern per command. No pattern matches a password. */
+/* A pattern makes the server scan all its settings, which delays a failover by a millisecond or
+ * two. Redis 6.2 takes only one name or pattern per command. No pattern matches a password. */
 static const char *const patterns[] = {"cluster-*", "repl-*", "min-replicas-*", "appendonly",
                                        "crash-memcheck-enabled"};
+static const char *const by_name[] = {
+    "CONFIG",
+    "GET",
+    "cluster-replica-no-failover",
+    "cluster-replica-validity-factor",
+    "cluster-replica-priority",
+    "cluster-node-timeout",
+    "cluster-manual-failover-timeout",
+    "repl-ping-replica-period",
+    "repl-diskless-sync",
+    "repl-diskless-sync-delay",
+    "min-replicas-to-write",
+    "min-replicas-max-lag",
+    "appendonly",
+    "crash-memcheck-enabled",
+};
 
 bool probe_permission_is_due(const struct hs_probe *p, const struct permission *m)
 {
@@ -32,6 +49,10 @@ void probe_settings_request(struct hs_probe *p, struct conn *c)
     size_t n = l->config.state == HS_PROBE_GRANTED ? sizeof(patterns) / sizeof(patterns[0]) : 1;
     if (l->wrong_user || !probe_permission_is_due(p, &l->config))
         return;
+    if (l->major_version >= 7) {
+        probe_send(p, c, ASKED_CONFIG_LAST, by_name, sizeof(by_name) / sizeof(by_name[0]));
+        return;
+    }
     for (size_t i = 0; i < n; i++)
         probe_send(p, c, i + 1 < n || n == 1 ? ASKED_CONFIG : ASKED_CONFIG_LAST,
                    (const char *const[]){"CONFIG", "GET", patterns[i]}, 3);

@@ -15,6 +15,10 @@ static const char *const names[HS_PROBE_VALUES] = {
     [HS_PROBE_DIALS] = "dials",
     [HS_PROBE_QUESTIONS] = "questions",
     [HS_PROBE_FULL] = "left_out",
+    [HS_PROBE_DIALS_DEFERRED] = "dials_deferred",
+    [HS_PROBE_LEASE_REQUESTS] = "lease_requests",
+    [HS_PROBE_REVOKED] = "revocations",
+    [HS_PROBE_EXITS_REPORTED] = "exits_reported",
     [HS_PROBE_DENIED] = "servers_denied",
     [HS_PROBE_GUARDS_KNOWN] = "guards_known",
     [HS_PROBE_GUARDS_UP] = "guards_up",
@@ -27,6 +31,8 @@ static const char *const names[HS_PROBE_VALUES] = {
     [HS_PROBE_PAUSED_S] = "paused_s",
     [HS_PROBE_ACTED] = "failovers_last_minute",
     [HS_PROBE_READY] = "can_act",
+    [HS_PROBE_MASTERS_LEASED] = "masters_leased",
+    [HS_PROBE_SERVERS_WITH_AGENT] = "servers_with_agent",
 };
 
 const char *hs_probe_value_name(uint32_t i)
@@ -39,8 +45,15 @@ static void count_shards(const struct hs_guard *g, uint64_t *v)
 {
     enum hs_guard_hold why;
     for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
-        if (hs_guard_node(g, ix)->kind != HS_GUARD_MASTER)
+        enum hs_guard_kind kind = hs_guard_node(g, ix)->kind;
+        struct hs_guard_cover c;
+        if (!probe_is_server(kind))
             continue;
+        hs_guard_cover(g, ix, &c);
+        v[HS_PROBE_SERVERS_WITH_AGENT] += c.agent != HS_NIL;
+        if (kind != HS_GUARD_MASTER)
+            continue;
+        v[HS_PROBE_MASTERS_LEASED] += c.cover == HS_LEASE_COVER_LEASED;
         v[HS_PROBE_SHARDS]++;
         v[HS_PROBE_SHARDS_BARE] += hs_guard_candidate(g, ix, &why) == HS_NIL;
     }

@@ -68,6 +68,13 @@ static const struct hs_watch_event_row rows[HS_WATCH_EVENT_KINDS] = {
                                    ABOUT "replica replica_address result after_ms", false,
                                    "A switchover that an operator requested has finished. 'result' "
                                    "is ok, or the reason for its failure."},
+    [HS_WATCH_GUARD_LEASED] = {"+guard-leased", ABOUT "lease_ms", false,
+                               "A lease now protects this master against the loss of its host."},
+    [HS_WATCH_GUARD_LEASED_OVER] = {"-guard-leased", ABOUT "reason", true,
+                                    "The master no longer has a lease; 'reason' says why."},
+    [HS_WATCH_GUARD_REVOKED] = {"+guard-revoked", ABOUT "known_ms", true,
+                                "The lease of an unreachable master was revoked, so its clients "
+                                "are locked out and it can be replaced."},
     [HS_WATCH_AGENT_EXIT] = {"+agent-exit", "port node", true,
                              "The process of a server on this agent's host has exited."},
     [HS_WATCH_AGENT_FENCED] =
