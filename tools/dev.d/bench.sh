@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# bench: the micro benchmarks, and the comparison with redis-server.
+# bench: the micro benchmarks, and the comparison with Redis and Valkey.
 
 COUNTED=200 # calls that callgrind looks at; one of them is a whole message
 
@@ -25,7 +25,7 @@ bench_micro() {
     done
 }
 
-# The measurements beside redis-server.
+# The measurements beside Redis and Valkey.
 bench_page() {
     python3 tools/bench.py "$@" || die "no figures (above, and in build/bench-all.log)"
 }
@@ -37,6 +37,7 @@ verb_bench() {
     report | compare | grow | scaling)
         need_test
         verb_build
+        [ "$1" = scaling ] || [[ " $* " == *" --peer "* ]] || verb_peers ""
         bench_page "$@"
         return
         ;;
@@ -47,8 +48,7 @@ verb_bench() {
         return
         ;;
     members)
-        verb_build
-        python3 tests/interop/members.py "${@:2}"
+        verb_bench compare idle
         return
         ;;
     esac
@@ -62,5 +62,5 @@ verb_bench() {
     for name in wire core ring framer; do
         [ $# -gt 0 ] && [[ " $* " != *" $name "* ]] || bench_micro "bench_$name"
     done
-    [ $# -gt 0 ] || bench_page compare
+    [ $# -gt 0 ] || verb_bench compare
 }

@@ -1,0 +1,96 @@
+"""tools/bench.py picks the right baseline, fills every row, and keeps partial results."""
+import pathlib
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests"), str(ROOT / "tools")]
+import bench  # noqa: E402
+import bench_table  # noqa: E402
+from alone import alone  # noqa: E402
+from bench_runs import Server  # noqa: E402
+
+
+def runs(name, *values):
+    return [{name: value} for value in values]
+
+
+class Rows(unittest.TestCase):
+    def test_the_ratio_is_to_the_best_peer_of_each_row_round_by_round(self):
+        rounds = {"hearsayd": runs("cpu_us_each", 1, 3, 2), "A": runs("cpu_us_each", 40),
+                  "B": runs("cpu_us_each", 10, 20, 10)}
+        self.assertEqual(
+            bench_table.row(bench.CPU._replace(ratio_most=0.12), rounds, ["A", "B"])[1:],
+            ["2 (1 to 3)", "40", "**10 (10 to 20)**", "0.150 (0.100 to 0.20)",
+             "ratio ≤ 0.12: missed"])
+        rates = {"A": runs("rate_per_s", 40), "B": runs("rate_per_s", 10)}
+        self.assertEqual(bench_table.best_peer(bench.RATE, rates, ["A", "B"]), "A")
+
+    def test_later_rounds_run_only_the_best_peer(self):
+        results = bench.Results([Server("A", "a"), Server("B", "b")], bench.TINY, None)
+        flood = bench.all_cases(bench.TINY)[0]
+        self.assertEqual([s.name for s in results.servers(flood)],
+                         ["hearsayd", "A", "B", "echo server"])
+        results.rounds[flood.name] = {"A": runs("cpu_us_each", 9), "B": runs("cpu_us_each", 8)}
+        self.assertEqual([s.name for s in results.servers(flood)], ["hearsayd", "B", "echo server"])
+
+    def test_skipped_gossip_and_wrong_replies_are_noted(self):
+        run = {"entries_to_target_per_s": 100, "measured_s": 2, "entries_examined": 200}
+        self.assertEqual(bench_table.caveats({"hearsayd": [run]}), [])
+        self.assertEqual(bench_table.caveats({"hearsayd": [{**run, "entries_examined": 199}],
+                                              "A": runs("wrong_answers", 2, 3)}),
+                         ["A sent 5 wrong replies", "hearsayd did not examine every gossip entry"])
+
+    def test_scaling_separates_the_server_from_the_generator_if_cores_allow(self):
+        load = bench.scaling_load(3, 1000, range(8), bench.TINY)
+        self.assertEqual((load.server_cores, load.tool_cores), (range(4), range(4, 8)))
+        load = bench.scaling_load(3, 1000, range(6), bench.TINY)
+        self.assertEqual((load.server_cores, load.tool_cores), (range(6), range(6)))
+
+
+class Program(unittest.TestCase):
+    def setUp(self):
+        held = tempfile.TemporaryDirectory()
+        self.addCleanup(held.cleanup)
+        self.page = pathlib.Path(held.name, "page.md")
+        self.page.write_text(f"before\n{bench.BEGIN}\nold\n{bench.END}\nafter\n")
+        self.command = ["env", "--default-signal", sys.executable, ROOT / "tools/bench.py",
+                        "--tiny", "--rounds", "1", "--peer", "redis-server", "--page", self.page,
+                        "--log", self.page.with_name("log")]
+
+    def ours(self):
+        """The cells of hearsayd's column."""
+        lines = [line for line in self.page.read_text().splitlines() if line.startswith("| ")]
+        return [line.split("|")[3].strip() for line in lines[1:]]
+
+    def test_an_interrupted_report_is_completed_by_naming_the_other_cases(self):
+        first, *others = bench.all_cases(bench.TINY)
+        with subprocess.Popen([*self.command, "report"], stdout=subprocess.PIPE, text=True) as p:
+            self.assertIn(first.name, p.stdout.readline())
+            p.send_signal(signal.SIGINT)
+            p.communicate(timeout=60)
+        self.assertEqual(p.returncode, 130)
+        kept = self.ours()[:len(first.measures)]
+        self.assertNotIn("-", kept)
+        self.assertEqual(self.ours()[-1], "-")
+
+        subprocess.run([*self.command, "report", *(case.name for case in others)], check=True,
+                       stdout=subprocess.DEVNULL, timeout=250)
+        text = self.page.read_text()
+        self.assertEqual(self.ours()[:len(kept)], kept)
+        self.assertRegex(text, r"(?s)\Abefore\n.*\nafter\n\Z")
+        for missing in ("| - |", "not measured", "failed"):
+            self.assertNotIn(missing, text)
+
+    def test_scaling_has_a_row_for_each_number_of_reactors(self):
+        text = subprocess.check_output([*self.command, "scaling", "20"], text=True, timeout=120)
+        for reactors in (1, 2, 3):
+            self.assertRegex(text, rf"\n\| {reactors} \| (shared|dedicated) \| [1-9]")
+
+
+if __name__ == "__main__":
+    alone()
+    unittest.main(verbosity=2)

@@ -1,0 +1,193 @@
+"""Starts servers and measures them, for bench.py. A measurement is a dictionary of numbers."""
+import contextlib
+import json
+import os
+import pathlib
+import re
+import socket
+import subprocess
+import tempfile
+import time
+from typing import Callable, Iterator, NamedTuple, Sequence
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build")).resolve()
+TOOL = str(BUILD / "hearsay-bench")
+CORES = sorted(os.sched_getaffinity(0))
+SLOTS = 16384
+RUN_S = 90  # the limit of one run
+
+Figures = dict[str, float]
+
+
+class Failure(Exception):
+    """A run produced no figures."""
+
+
+class Server(NamedTuple):
+    name: str
+    program: str
+
+
+HEARSAYD = Server("hearsayd", str(BUILD / "hearsayd"))
+ECHO = Server("echo server", TOOL)
+
+
+class Load(NamedTuple):
+    """A run of hearsay-bench. By default the server gets one core, and the tool all others."""
+    mode: str
+    peers: int
+    options: tuple[str, ...]
+    timeout_ms: int = 15000
+    server_cores: Sequence[int] = CORES[:1]
+    tool_cores: Sequence[int] = CORES[1:] or CORES
+
+
+def peer_server(program: str) -> Server:
+    text = subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout
+    found = re.search(r"(\w+) server v=(\d+\.\d+)", text, re.I)
+    if found is None:
+        raise Failure(f"{program} is neither Redis nor Valkey")
+    return Server(f"{found[1]} {found[2]}", os.path.abspath(program) if "/" in program else program)
+
+
+def call(port: int, command: str) -> str:
+    """The reply to an inline command, which must be a single string or number."""
+    with socket.create_connection(("127.0.0.1", port), 20) as s, s.makefile("rb") as replies:
+        s.sendall(command.encode() + b"\r\n")
+        line = replies.readline().decode()
+        if not line or line[0] == "-":
+            raise Failure(f"{command}: {line.strip() or 'no reply'}")
+        return replies.read(int(line[1:])).decode() if line[0] == "$" else line[1:].strip()
+
+
+def field(text: str, name: str) -> float:
+    found = re.search(rf"^{name}:\s*([\d.]+)", text, re.M)
+    return float(found[1]) if found else 0
+
+
+def listens(port: int) -> bool:
+    with socket.socket() as s:
+        return s.connect_ex(("127.0.0.1", port)) == 0
+
+
+def until(condition: Callable[[], bool], what: str) -> None:
+    deadline = time.monotonic() + 60
+    while not condition():
+        if time.monotonic() > deadline:
+            raise Failure(f"timed out waiting for {what}")
+        time.sleep(0.02)
+
+
+def free_ports() -> Iterator[int]:
+    """Client ports whose bus ports are free too, below the ports that the kernel assigns."""
+    for port in range(21000, 22700):
+        with contextlib.suppress(OSError):
+            socket.create_server(("127.0.0.1", port)).close()
+            socket.create_server(("127.0.0.1", port + 10000)).close()
+            yield port
+
+
+PORTS = free_ports()
+
+
+def pinned(cores: Sequence[int]) -> list[str]:
+    return ["taskset", "-c", ",".join(map(str, cores))]
+
+
+class Node(NamedTuple):
+    port: int
+    pid: int
+
+
+@contextlib.contextmanager
+def started(server: Server, timeout_ms: int, cores: Sequence[int],
+            options: Sequence[str] = ()) -> Iterator[Node]:
+    port = next(PORTS)
+    words = ["--echo", str(port)] if server == ECHO else [
+        "--port", str(port), "--bind", "127.0.0.1", "--cluster-node-timeout", str(timeout_ms)]
+    if server not in (ECHO, HEARSAYD):  # Redis counts bus links as clients
+        words += ["--cluster-enabled", "yes", "--save", "", "--maxclients", "19000"]
+    with tempfile.TemporaryDirectory(prefix="hearsay-bench-") as directory:
+        log = pathlib.Path(directory, "log")
+        with log.open("wb") as out:
+            process = subprocess.Popen([*pinned(cores), server.program, *words, *options],
+                                       cwd=directory, stdout=out, stderr=out)
+        try:
+            until(lambda: process.poll() is not None or listens(port), f"{server.name} to start")
+            if process.poll() is not None:
+                raise Failure(f"the server exited: {log.read_text()[-200:].strip()}")
+            yield Node(port, process.pid)
+        finally:
+            process.kill()
+            process.wait()
+
+
+def measure(server: Server, load: Load, log: pathlib.Path, options: Sequence[str] = ()) -> Figures:
+    """Runs hearsay-bench against a fresh process, and appends the tool's report to the log."""
+    if server == HEARSAYD and load.peers > 7000:  # to stay within 20,000 descriptors
+        options = [*options, "--cluster-nodes-max", str(load.peers + 5), "--maxclients", "32"]
+    with started(server, load.timeout_ms, load.server_cores, options) as node:
+        words = ["--target", f"127.0.0.1:{node.port}", "--target-pid", str(node.pid), "--mode",
+                 "echo" if server == ECHO else load.mode, "--peers", str(load.peers),
+                 "--node-timeout", str(load.timeout_ms), "--form-timeout", "40s", *load.options]
+        try:
+            done = subprocess.run([*pinned(load.tool_cores), TOOL, *words, "--json", "-"],
+                                  capture_output=True, text=True, timeout=RUN_S, check=False)
+        except subprocess.TimeoutExpired as e:
+            raise Failure(f"the run took more than {RUN_S} s") from e
+        text, brace, rest = done.stdout.partition("{\n")
+        with log.open("a") as out:
+            out.write(f"{server.name}: {' '.join(words)}\n{text}{done.stderr}\n")
+        if not brace:
+            raise Failure((done.stderr.strip().splitlines() or ["no figures"])[0])
+        figures: Figures = {k: v for k, v in json.loads(brace + rest).items()
+                            if not isinstance(v, str)}
+        if server == HEARSAYD:
+            figures["entries_examined"] = field(call(node.port, "INFO hearsay"),
+                                                "core_gossip_entries")
+        return figures
+
+
+def form(nodes: list[Node]) -> None:
+    """Makes every node a master with an equal share of the slots."""
+    for i, node in enumerate(nodes):
+        call(node.port, f"CLUSTER SET-CONFIG-EPOCH {i + 1}")
+        call(node.port, f"CLUSTER ADDSLOTSRANGE {i * SLOTS // len(nodes)} "
+                        f"{(i + 1) * SLOTS // len(nodes) - 1}")
+    for node in nodes[1:]:
+        call(node.port, f"CLUSTER MEET 127.0.0.1 {nodes[0].port}")
+
+
+def activity(nodes: list[Node]) -> tuple[float, float, float]:
+    """The time, and the nodes' total wake-ups and CPU milliseconds."""
+    tasks = [task for node in nodes for task in pathlib.Path(f"/proc/{node.pid}/task").iterdir()]
+    return (time.monotonic(),
+            sum(field((task / "status").read_text(), "voluntary_ctxt_switches") for task in tasks),
+            sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e6)
+
+
+def measure_idle(servers: Sequence[Server], size: int, settle_s: float,
+                 watch_s: float) -> list[Figures]:
+    """Means per member of one real cluster for each server. The clusters run at the same time."""
+    results = []
+    with contextlib.ExitStack() as stack:
+        clusters = [[stack.enter_context(started(server, 15000, CORES, (
+            ("--reactors", "1") if server == HEARSAYD else ("--maxclients", str(4 * size + 200)))))
+            for _ in range(size)] for server in servers]
+        for nodes in clusters:
+            form(nodes)
+        for node in (node for nodes in clusters for node in nodes):
+            until(lambda: field(call(node.port, "CLUSTER INFO"), "cluster_slots_ok") == SLOTS,
+                  "the clusters to form")
+        time.sleep(settle_s)
+        before = [activity(nodes) for nodes in clusters]
+        time.sleep(watch_s)
+        for nodes, (began, wakes, cpu_ms) in zip(clusters, before):
+            ended, wakes_after, cpu_ms_after = activity(nodes)
+            private_kb = sum(field(pathlib.Path(f"/proc/{node.pid}/smaps_rollup").read_text(),
+                                   "Private_Dirty") for node in nodes)
+            results.append({"wakes_per_s": (wakes_after - wakes) / size / (ended - began),
+                            "cpu_ms_per_s": (cpu_ms_after - cpu_ms) / size / (ended - began),
+                            "private_mb": private_kb / 1024 / size})
+    return results
