@@ -39,7 +39,9 @@ struct daemon {
     char net_offers[512]; /* what the probe found */
     bool epoll;           /* and so it is not io_uring */
 
-    struct hs_topo *boot;
+    struct hs_topo *boot; /* until the owner has copied it; these two stay: */
+    struct hs_node_id boot_id;
+    uint32_t boot_nodes_n;
     bool is_fresh; /* there was no nodes.conf */
     struct hs_store *store;
     struct hs_snapshot *snapshot;

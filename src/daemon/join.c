@@ -108,7 +108,8 @@ static void read_topo(struct join *j, const struct hs_topo *t)
         }
         j->others += i > 0;
         has_link = has_link || n->link_to_ms != 0;
-        has_link_to_slots = has_link_to_slots || (n->link_to_ms != 0 && n->slots_n > 0);
+        bool leads_to_slots = n->slots_n > 0 || n->mesh != HS_TOPO_FULL_MESH;
+        has_link_to_slots = has_link_to_slots || (n->link_to_ms != 0 && leads_to_slots);
         if ((n->flags & HS_NODE_SLAVE) != 0 || memcmp(&n->id, &j->chosen, HS_ID_LEN) == 0)
             j->self.is_settled = true;
         join_view_add(&j->self.view, n->id.hex);
@@ -125,7 +126,7 @@ static void read_topo(struct join *j, const struct hs_topo *t)
 static void read_view(struct join *j)
 {
     const struct hs_published *view = hs_snapshot_begin(j->d->snapshot, j->d->join_reader);
-    read_topo(j, view != NULL ? view->topo : j->d->boot);
+    read_topo(j, view->topo);
     hs_snapshot_end(j->d->snapshot, j->d->join_reader);
 }
 
@@ -315,7 +316,7 @@ static void pause_for(struct join *j, int64_t ms, bool until_joined)
 static bool finds_old_cluster(struct join *j)
 {
     read_view(j);
-    if (j->self.is_monitor || j->d->boot->nodes_n == 1)
+    if (j->self.is_monitor || j->d->boot_nodes_n == 1)
         return false;
     j->self.is_settled = j->self.is_settled || !j->self.is_watch_only;
     if (!j->self.is_settled && !join_view_has_slots(&j->self.view))
@@ -372,7 +373,7 @@ static void *run(void *p)
 void daemon_join_start(struct daemon *d, uint32_t reader)
 {
     if (d->conf.join_n == 0) {
-        if (d->conf.guard != HS_GUARD_NO && d->conf.monitor_n == 0 && d->boot->nodes_n == 1)
+        if (d->conf.guard != HS_GUARD_NO && d->conf.monitor_n == 0 && d->boot_nodes_n == 1)
             hs_log(HS_LOG_WARNING, "Guard: there is no cluster to guard. Set 'monitor' to the "
                                    "address of one of its servers.");
         return;

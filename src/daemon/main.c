@@ -42,19 +42,18 @@ static void announce_node(const struct daemon *d)
     const struct hs_conf *c = &d->conf;
     const char *name = c->announce_nodename;
     char id[HS_ID_LEN + 1];
-    snprintf(id, sizeof(id), "%.*s", HS_ID_LEN, d->boot->nodes[0].id.hex);
+    snprintf(id, sizeof(id), "%.*s", HS_ID_LEN, d->boot_id.hex);
     const struct hs_log_field self[] = {{"node", id}, {"node_name", name}};
     hs_log_with(HS_LOG_NOTICE, self, name[0] != '\0' ? 2 : 1,
                 "Node %s%s%s%s, %s, kept in %s/%s, %" PRIu32 " nodes known", id,
                 name[0] != '\0' ? " (" : "", name, name[0] != '\0' ? ")" : "",
                 d->is_fresh ? "new" : "known from before", c->dir, c->cluster_config_file,
-                d->boot->nodes_n);
+                d->boot_nodes_n);
 }
 
 static void announce(const struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
-    HS_ASSERT(d->boot != NULL);
     hs_log(HS_LOG_NOTICE, "hearsayd %s started, pid %ld%s%s", HS_VERSION, (long)getpid(),
            d->loaded.file[0] != 0 ? ", configuration " : ", no configuration file", d->loaded.file);
     if (d->loaded.ignored[0] != 0)

@@ -242,6 +242,7 @@ static int build_owner(struct daemon *d)
                 .nodes_max = d->conf.nodes_max,
                 .links_max = d->reactors_n * d->conns_max,
                 .connects_max = CONNECTS,
+                .mesh_nodes = d->conf.cluster_mesh == HS_CLUSTER_MESH_AUTO ? HS_MESH_NODES : 0,
             },
         .boot = d->boot,
         .net = d->net,
@@ -256,6 +257,10 @@ static int build_owner(struct daemon *d)
     if (!draw(&conf.core.seed, sizeof(conf.core.seed)))
         return daemon_fail(d, DAEMON_REFUSED, "getrandom() failed: %s.", strerror(errno));
     d->owner = hs_owner_create(&conf);
+    d->boot_id = d->boot->nodes[0].id;
+    d->boot_nodes_n = d->boot->nodes_n;
+    hs_topo_destroy(d->boot);
+    d->boot = NULL;
     if (d->owner == NULL)
         return no_memory(d, "the table");
     return DAEMON_OK;
