@@ -17,6 +17,7 @@
  * a save (HS_ACT_SAVE with sync), keeps sending what is already durable, and
  * changes its header and answers the vote when HS_EV_SAVED reports that save.
  * So nothing else ever waits for the disk.
+ * Length: one interface, of which most is the list of events, commands and actions.
  */
 #ifndef HEARSAY_CORE_H
 #define HEARSAY_CORE_H
@@ -25,7 +26,8 @@
 #include "hearsay/topo.h"
 #include "hearsay/wire.h"
 
-struct hs_core; /* src/core/state.h */
+struct hs_core;        /* src/core/state.h */
+struct hs_parse_table; /* parse.h, as hs_parsed and hs_outline */
 
 #define HS_NODES_MAX 16384 /* the largest table: a node is a 16-bit index */
 
@@ -197,6 +199,7 @@ struct hs_event {
     int64_t deaf_ms; /* TICK: what came on some connections so long ago may not be read yet */
     const struct hs_link_up *up;
     const struct hs_view *msg;
+    const struct hs_parsed *parsed; /* RECV: hs_parse_gossip() of msg, or NULL */
     const struct hs_cmd *cmd;
 };
 
@@ -206,9 +209,9 @@ enum hs_action_type {
     HS_ACT_CONNECT, /* dial, ip, port: LINK_UP or DIAL_FAILED follows */
     HS_ACT_CLOSE,   /* link: forgotten here already; its LINK_DOWN is ignored */
     HS_ACT_SEND,    /* link, off, len, control; several actions may share bytes. Not
-                       control: number is how many messages of pub/sub it is. With
-                       lent_len, so many bytes of the lent board go in after the
-                       first split bytes, from lent_off on */
+                       control: number is how many messages of pub/sub it is. With an
+                       outline, that has the frame of len bytes; it lies in the bytes
+                       from off on, and borrows from the lent board */
     HS_ACT_SAVE,    /* seq, sync: write the topology; HS_EV_SAVED when durable.
                        Without sync fsync may be skipped, SAVED comes anyhow.
                        With is_deferrable the topology may be written seconds later:
@@ -282,10 +285,8 @@ struct hs_action {
     struct hs_dial dial;
     uint32_t off, len; /* into hs_actions.bytes; of the ip text for CONNECT */
     union {
-        struct {
-            uint32_t split, frozen_off, frozen_len;
-        };
-        uint32_t rank; /* of ELECTION_PLANNED */
+        struct hs_outline *outline; /* of SEND, or NULL */
+        uint32_t rank;              /* of ELECTION_PLANNED */
     };
     hs_ix node, other; /* of notes; HS_NIL for none */
     union {
@@ -326,6 +327,11 @@ bool hs_core_board_due(const struct hs_core *c);
 /* Writes the table to `to`. SENDs of later steps are of this copy, until the
  * next. Returns its length. */
 uint32_t hs_core_board_freeze(struct hs_core *c, uint8_t *to);
+
+/* The same for the table of hs_parse_gossip(). Results of an old table are safe to pass in. */
+bool hs_core_table_due(const struct hs_core *c);
+size_t hs_core_table_size(const struct hs_core *c);
+void hs_core_table_write(struct hs_core *c, struct hs_parse_table *t);
 
 /* ---- life ---- */
 
@@ -401,5 +407,7 @@ const struct hs_histogram *hs_core_histogram(const struct hs_core *c, enum hs_co
 
 /* Walks every invariant; HS_ASSERTs. For tests and the simulator. */
 void hs_core_check(const struct hs_core *c);
+/* Asserts that `copy` equals c's memory, apart from the parsing stage's records. Changes `copy`. */
+void hs_core_check_same(const struct hs_core *c, void *copy);
 
 #endif

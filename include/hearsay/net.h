@@ -17,6 +17,7 @@
 #define HEARSAY_NET_H
 
 #include "hearsay/base.h"
+#include "hearsay/parse.h"
 #include "hearsay/ring.h"
 #include "hearsay/wire.h"
 
@@ -50,7 +51,7 @@ struct hs_chunk {
 };
 
 enum hs_in_kind {
-    HS_IN_FRAME,       /* conn, view, frame */
+    HS_IN_FRAME,       /* conn, view, parsed, frame */
     HS_IN_UP,          /* conn, up: freed by the owner with hs_free() */
     HS_IN_DOWN,        /* conn, number: errno (positive), or 0 for the peer's FIN;
                           once per HS_IN_UP, after HS_OUT_CLOSE too */
@@ -81,11 +82,12 @@ struct hs_in {
     uint8_t kind; /* enum hs_in_kind */
     uint32_t dial;
     int32_t number;
+    struct hs_parsed parsed;
 };
 
 enum hs_out_kind {
     HS_OUT_SEND,    /* conn, chunk, off, len: one or more whole frames; dial: 1 if the
-                       last of them goes on in the next entry, which is as control;
+                       struct hs_outline of one frame is at off instead;
                        messages: not control: how many of pub/sub they are */
     HS_OUT_CLOSE,   /* conn: what is not in flight is not sent */
     HS_OUT_DIAL,    /* dial, addr in chunk bytes at off: NUL-terminated ip; port.
@@ -122,7 +124,7 @@ static inline bool hs_out_is_pubsub(const struct hs_out *out)
     return out->kind == HS_OUT_DELIVER || (out->kind == HS_OUT_SEND && !out->control);
 }
 
-_Static_assert(sizeof(struct hs_in) == 64, "one cache line");
+_Static_assert(sizeof(struct hs_in) == 128, "two cache lines");
 _Static_assert(sizeof(struct hs_out) == 32, "half a cache line");
 
 HS_RING(hs_in_ring, hs_in)
@@ -133,8 +135,9 @@ struct hs_frame_ref {
 };
 struct hs_chunk_ref {
     struct hs_chunk *chunk;
-    void *tag;       /* of a DELIVER that had one */
-    uint32_t number; /* clients it was delivered to */
+    struct hs_chunk *lender; /* of a SEND with an outline */
+    void *tag;               /* of a DELIVER that had one */
+    uint32_t number;         /* clients it was delivered to */
 };
 HS_RING(hs_frame_ring, hs_frame_ref)
 HS_RING(hs_chunk_ring, hs_chunk_ref)
@@ -314,6 +317,9 @@ int hs_net_listen_client(struct hs_net *n, const char *ip, uint16_t port);
 int hs_net_listen_client_tls(struct hs_net *n, const char *ip, uint16_t port);
 int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode);
 struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor);
+/* From one thread: the table that reactors compare gossip with from now on. They need no wake-up
+ * for it. It is from hs_alloc() or hs_reserve(), and the net frees it. False: no memory. */
+bool hs_net_publish_table(struct hs_net *n, struct hs_parse_table *t);
 /* One thread at a time. Reactors are woken, and see each value on their next turn or before. */
 void hs_net_tune(struct hs_net *n, const struct hs_net_tune *tune);
 /* Which reactor holds this connection. */

@@ -118,12 +118,17 @@ void core_board_sync(struct hs_core *c, uint16_t ix)
     bool is_usual = (n->flags & unusual) == 0 && n->ping_sent == 0 && n->row == NIL16 &&
                     !shares_our_master(c, ix) && !is_out_of_reach(c, ix);
 
-    if (hs_get16(entry + HS_G_FLAGS) != (n->flags & gossiped))
+    if (hs_get16(entry + HS_G_FLAGS) != (n->flags & gossiped)) {
         c->board.frozen.valid = false;
+        core_repeats_void(c);
+    }
     hs_put32(entry + HS_G_PING_SENT, wall_s(c, n->ping_sent));
     hs_put16(entry + HS_G_FLAGS, n->flags & gossiped);
     n->pong_received = pong_at(c, ix);
+    if (wall_s(c, n->pong_received) < b->pong_s)
+        core_table_void(c);
     b->pong_s = wall_s(c, n->pong_received);
+    core_table_sync(c, ix);
     b->expected_flags = is_usual ? n->flags & gossiped : 0;
 }
 
@@ -138,6 +143,7 @@ void core_board_wall(struct hs_core *c, int64_t ahead_ms)
     }
     c->wall_ahead_ms = ahead_ms;
     c->board.frozen.valid = false;
+    core_table_void(c);
     core_changed(c); /* all moments that a view shows */
     for (uint32_t pos = 0; pos < c->nodes_n; pos++)
         core_board_sync(c, c->board.nodes[pos]);
@@ -173,11 +179,15 @@ void core_board_remove(struct hs_core *c, uint16_t ix)
     HS_ASSERT(current(c, c->hot[ix].board_pos) == REST);
     swap(c, c->hot[ix].board_pos, c->nodes_n - 1);
     core_index_remove(c, c->nodes_n - 1);
+    core_table_void(c);
+    core_repeats_void(c);
 }
 
 /* It turned out to have another id. */
 void core_board_rename(struct hs_core *c, uint16_t ix)
 {
     core_index_remove(c, c->hot[ix].board_pos);
+    core_table_void(c);
+    core_repeats_void(c);
     put_id(c, ix);
 }

@@ -161,6 +161,22 @@ void hs_core_check(const struct hs_core *c)
     check_board(c);
     check_members(c);
     core_reports_check(c);
+    core_table_check(c);
     check_slots(c);
     check_replicas(c);
+}
+
+/* Makes the copy agree with n bytes at p, which lie inside the core. */
+static void ignore(const struct hs_core *c, uint8_t *copy, const void *p, size_t n)
+{
+    memcpy(copy + ((const uint8_t *)p - (const uint8_t *)c), p, n);
+}
+
+void hs_core_check_same(const struct hs_core *c, void *copy)
+{
+    ignore(c, copy, c->found, c->opts.nodes_max * sizeof(c->found[0]));
+    ignore(c, copy, c->parsing.repeats, c->opts.nodes_max * sizeof(struct repeat));
+    ignore(c, copy, &c->parsing.avoidable_n, sizeof(c->parsing.avoidable_n));
+    ignore(c, copy, &c->counters[COUNT_gossip_unchanged], sizeof(c->counters[0]));
+    HS_ASSERT(memcmp(copy, (const void *)c, hs_core_size(&c->opts)) == 0);
 }

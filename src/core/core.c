@@ -222,7 +222,7 @@ static void apply(struct hs_core *c, const struct hs_event *ev)
         core_dial_failed(c, ev->dial, ev->refused);
         break;
     case HS_EV_RECV:
-        core_recv(c, ev->link, ev->msg);
+        core_recv(c, ev->link, ev->msg, ev->parsed);
         break;
     case HS_EV_COMMAND:
         core_command(c, ev->cmd);

@@ -17,14 +17,15 @@
     X(module_ignored) \
     X(filtered) /* dropped because DEBUG said so */ \
     X(gossip_entries) \
-    X(digests)        /* read */ \
-    X(digests_unread) /* of other members than ours, or from a clock ahead */ \
-    X(judges_late)    /* PFAIL nodes whose reports found no place in the ping queue */ \
-    X(roles_unasked)  /* the same for nodes that changed their role on both links */ \
-    X(retold)         /* messages that showed a FAIL missed, and were answered with it */ \
-    X(pings_short)    /* with little gossip, since many in that tick had all of it */ \
-    X(gossip_skipped) /* sections with an invalid id */ \
-    X(gossip_refused) /* entries with an unusable address */ \
+    X(gossip_unchanged) /* of them, settled by the parsing stage */ \
+    X(digests)          /* read */ \
+    X(digests_unread)   /* of other members than ours, or from a clock ahead */ \
+    X(judges_late)      /* PFAIL nodes whose reports found no place in the ping queue */ \
+    X(roles_unasked)    /* the same for nodes that changed their role on both links */ \
+    X(retold)           /* messages that showed a FAIL missed, and were answered with it */ \
+    X(pings_short)      /* with little gossip, since many in that tick had all of it */ \
+    X(gossip_skipped)   /* sections with an invalid id */ \
+    X(gossip_refused)   /* entries with an unusable address */ \
     X(nodes_added) \
     X(nodes_removed) \
     X(handshakes) \

@@ -1,17 +1,12 @@
 /* gossip.c - reads the gossip section of a PING, PONG or MEET.
  *
- * Most entries say that a node known and healthy here answered a moment ago. That
- * path is kept to one look-up and its struct summary, with a store in it when the
- * PONG is newer. In a large cluster thousands of peers say so of the same node, and
- * most of that need not be looked up at all: see calm_part().
+ * Most entries say that a node known and healthy here answered a moment ago. The parsing stage
+ * (hearsay/parse.h) hides those that bring no newer PONG time, and summarises the sender's
+ * suspects. Without a current result of that stage, the same code reads every entry.
  */
 #include "core_int.h"
 
 enum {
-    CALM_PER_TIMEOUT = 256,    /* times that a healthy node is heard of in a node timeout, */
-    CALM_NODES = 640,          /* among up to so many. More nodes share as many entries, */
-    CALM_PER_TIMEOUT_MIN = 64, /* down to so many for each */
-    CALM_AFTER_MS = 1000,      /* without a new node: while a cluster forms, all is read */
     /* In gossip of stock servers, of healthy nodes too; not in ours. */
     IGNORED_FLAGS = HS_NODE_MIGRATE_TO | HS_NODE_EXTENSIONS | HS_NODE_LIGHT,
 };
@@ -173,28 +168,55 @@ static void read_unknown(struct hs_core *c, uint16_t sender, const uint8_t *g)
     core_want_save(c);
 }
 
-/* Takes the PONG times of usual entries, and puts nodes for places in c->found: NIL16 for an
- * unknown node, SELF for entries that are done with. Returns how many are not. */
-static uint32_t read_expected(struct hs_core *c, const struct message *m, uint32_t n)
-{
-    bool times = has_pong_times(c, m);
-    uint32_t left = 0;
+/* One section while it is read. c->found has an element for each of its entries. */
+struct reading {
+    const struct hs_view *view;
+    struct gossip_sender by;
+    uint32_t avoidable_n;            /* entries that a new table would have hidden */
+    uint16_t missed[FAIL_BATCH_MAX]; /* the sender missed their FAIL; more with its next message */
+    uint32_t missed_n;
+};
 
-    for (uint32_t i = 0; i < n; i++) {
-        const uint8_t *g = hs_view_gossip(m->view, i);
-        if (c->found[i] == NIL16) {
-            left++;
+/* Puts the places of the entries' nodes into c->found. False if a node is unknown. */
+static bool look_up(struct hs_core *c, const struct reading *r, struct hs_entries e)
+{
+    bool known = true;
+
+    core_index_find_all(c, hs_view_gossip(r->view, e.from), e.n, c->found + e.from);
+    for (uint32_t i = e.from; i < e.from + e.n; i++)
+        known &= c->found[i] != NIL16;
+    return known;
+}
+
+/* Reads the entries that can only advance a PONG time, which moves no node. Replaces places by
+ * nodes in c->found: NIL16 for an unknown node, SELF for an entry that is done with. Returns
+ * whether any entry is left. */
+static bool read_healthy(struct hs_core *c, struct reading *r, struct hs_entries e)
+{
+    bool left = false;
+
+    for (uint32_t i = e.from; i < e.from + e.n; i++) {
+        const uint8_t *g = hs_view_gossip(r->view, i);
+        uint16_t pos = c->found[i], flags = hs_get16(g + HS_G_FLAGS);
+        uint32_t pong_s = hs_get32(g + HS_G_PONG_RECEIVED);
+        if (pos == NIL16) {
+            left = true;
             continue;
         }
-        struct summary *b = &c->board.summaries[c->found[i]];
-        if (b->expected_flags == 0 ||
-            b->expected_flags != (hs_get16(g + HS_G_FLAGS) & ~IGNORED_FLAGS)) {
-            c->found[i] = c->board.nodes[c->found[i]];
-            left += c->found[i] != SELF;
-        } else {
-            take_pong_time(c, b, times ? hs_get32(g + HS_G_PONG_RECEIVED) : 0);
-            c->found[i] = SELF;
+        struct summary *b = &c->board.summaries[pos];
+        bool usual = b->expected_flags != 0 && b->expected_flags == (flags & ~IGNORED_FLAGS);
+        if (!usual &&
+            ((flags & HS_PARSE_TROUBLE) != 0 || core_is_troubled(c, c->board.nodes[pos]))) {
+            c->found[i] = c->board.nodes[pos];
+            left = true;
+            continue;
         }
+        r->avoidable_n += pong_s <= b->pong_s;
+        if (usual)
+            take_pong_time(c, b, r->by.times ? pong_s : 0);
+        else if (c->board.nodes[pos] != SELF && c->board.nodes[pos] != r->by.ix)
+            read_known(c, r->by, c->board.nodes[pos], g);
+        c->found[i] = SELF;
     }
     return left;
 }
@@ -204,101 +226,100 @@ static bool is_only_pfail(const uint8_t *g)
     return (hs_get16(g + HS_G_FLAGS) & (HS_NODE_PFAIL | HS_NODE_FAIL)) == HS_NODE_PFAIL;
 }
 
-static void read_unexpected(struct hs_core *c, uint16_t sender, const struct message *m, uint32_t n)
+/* Reads what read_healthy() left. */
+static void read_others(struct hs_core *c, struct reading *r, struct hs_entries e)
 {
-    struct gossip_sender by = {
-        .ix = sender, .voter = is_voter(c, sender), .times = has_pong_times(c, m)};
-    uint16_t
-        missed[FAIL_BATCH_MAX]; /* the peer missed their FAIL; more of them with its next message */
-    uint32_t missed_n = 0;
-
-    for (uint32_t i = 0; i < n; i++) {
-        const uint8_t *g = hs_view_gossip(m->view, i);
+    for (uint32_t i = e.from; i < e.from + e.n; i++) {
+        const uint8_t *g = hs_view_gossip(r->view, i);
         uint16_t ix = c->found[i];
-        if (ix == NIL16)
-            ix = core_index_find(c, g); /* an entry before it may have added it */
+        if (ix == NIL16) /* an entry before it may have added it */
+            ix = c->found[i] = core_index_find(c, g);
         if (ix == NIL16) {
-            read_unknown(c, sender, g);
-        } else if (ix != SELF &&
-                   ix != sender) { /* the sender's own header has what it says of itself */
-            read_known(c, by, ix, g);
-            if (missed_n < FAIL_BATCH_MAX && is_only_pfail(g) && core_is_long_failed(c, ix))
-                missed[missed_n++] = ix;
+            read_unknown(c, r->by.ix, g);
+        } else if (ix != SELF && ix != r->by.ix) { /* the sender's header speaks for the sender */
+            read_known(c, r->by, ix, g);
+            if (r->missed_n < FAIL_BATCH_MAX && is_only_pfail(g) && core_is_long_failed(c, ix))
+                r->missed[r->missed_n++] = ix;
         }
     }
-    if (missed_n > 0)
-        core_resend_old_fails(c, sender, missed, missed_n);
 }
 
-/* Does the section accuse nobody? PFAIL nodes come last in it. A FAIL one may stand before them,
- * but its FAIL was told to all. */
-static bool is_calm(const struct message *m)
+/* Applies the sender's suspects, and records for how long a repetition can be skipped. */
+static void read_suspects(struct hs_core *c, struct reading *r, const struct hs_parsed *p,
+                          struct hs_entries e)
 {
-    const uint16_t plain = HS_NODE_MASTER | HS_NODE_SLAVE | HS_NODE_NOFAILOVER | IGNORED_FLAGS;
+    struct repeat record = core_repeat_begin(c, r->by.ix, p);
+    uint64_t added = c->counters[COUNT_reports_added], refused = c->counters[COUNT_reports_refused];
 
-    return (hs_get16(hs_view_gossip(m->view, m->view->gossip_n - 1U) + HS_G_FLAGS) & ~plain) == 0;
-}
-
-/* Entries of calm gossip that are looked up in a node timeout. */
-static int64_t calm_max(const struct hs_core *c)
-{
-    return later(sooner(c->nodes_n, CALM_NODES) * CALM_PER_TIMEOUT,
-                 (int64_t)c->nodes_n * CALM_PER_TIMEOUT_MIN);
-}
-
-/* How many of the n entries of a section are looked up. All of them while somebody is reported as
- * failing, since it matters then who says otherwise; while nodes are new; and if a hearsayd shows
- * other members than ours, whom it names last. Else calm_max() in a node timeout: among fewer than
- * CALM_NODES stock servers that is all.
- * Whom a section names first is a matter of chance, so all have the same one. */
-static uint32_t calm_part(struct hs_core *c, const struct message *m, uint32_t n)
-{
-    struct calm_gossip *calm = &c->calm_gossip;
-    int64_t now_ms = c->now.mono.ms, max = calm_max(c);
-
-    if (now_ms - calm->at >= TICK_MS) {
-        int64_t ms = sooner(now_ms - calm->at, c->conf.node_timeout_ms);
-        calm->left = (uint32_t)sooner(calm->left + max * ms / c->conf.node_timeout_ms, max);
-        calm->at = now_ms;
-    }
-    if (c->reports.suspects_n > 0 || now_ms - calm->unknown_at < CALM_AFTER_MS ||
-        core_gossip_mode(c, m->members_hash) == GOSSIP_MEMBERS_DIFFER)
-        return n;
-    uint32_t part = n < calm->left ? n : calm->left;
-    if (part < n && !is_calm(m))
-        return n;
-    calm->left -= part;
-    return part;
-}
-
-static bool all_known(const struct hs_core *c, uint32_t n)
-{
-    for (uint32_t i = 0; i < n; i++)
-        if (c->found[i] == NIL16)
-            return false;
-    return true;
-}
-
-/* Sections are looked up whole before any of it is believed: one with an id
- * that cannot be an id is skipped. Ids in our table are valid, so only a section
- * that names somebody unknown has to be checked for that. */
-void core_gossip_read(struct hs_core *c, uint16_t sender, const struct message *m)
-{
-    uint32_t n = m->view->gossip_n;
-
-    if (n == 0)
+    read_others(c, r, e);
+    record.reports_n = (uint32_t)(c->counters[COUNT_reports_added] - added);
+    if (c->counters[COUNT_reports_refused] != refused)
         return;
-    if (n > c->opts.nodes_max) /* nobody can know so many: repetitions */
-        n = c->opts.nodes_max;
-    bool cut = n < m->view->gossip_n;
-    c->counters[COUNT_gossip_cut] += m->view->gossip_n - n;
-    n = calm_part(c, m, n);
-    c->counters[COUNT_gossip_entries] += n;
-    core_index_find_all(c, hs_view_gossip(m->view, 0), n, c->found);
-    if ((!all_known(c, n) || cut) && !hs_wire_gossip_valid(m->view)) {
+    for (uint32_t i = e.from; i < e.from + e.n; i++) {
+        if (c->found[i] == NIL16)
+            return;
+        core_repeat_limit(c, &record, c->found[i]);
+    }
+    c->parsing.repeats[r->by.ix] = record;
+}
+
+/* Reads the marked entries and the suspects of a section of n entries. Everything is looked up
+ * before any of it is believed, because a section with an invalid ID is skipped. IDs in our table
+ * are valid, so only a section that names an unknown node has to be checked. */
+static void read_section(struct hs_core *c, struct reading *r, const struct hs_parsed *p,
+                         uint32_t n)
+{
+    struct hs_entries suspects = {p->suspects_from, n - p->suspects_from};
+    bool repeated = suspects.n > 0 && core_is_repeat(c, r->by.ix, p);
+    bool fresh = suspects.n > 0 && !repeated, left = false;
+    bool known = n == r->view->gossip_n && (!fresh || look_up(c, r, suspects));
+    uint32_t unchanged_n = p->suspects_from;
+
+    for (struct hs_entries e = {0}; hs_parse_next(p, &e); unchanged_n -= e.n)
+        known = look_up(c, r, e) && known;
+    if (!known && !hs_wire_gossip_valid(r->view)) {
         COUNT(c, gossip_skipped);
         return;
     }
-    if (read_expected(c, m, n) > 0)
-        read_unexpected(c, sender, m, n);
+    for (struct hs_entries e = {0}; hs_parse_next(p, &e);)
+        left = read_healthy(c, r, e) || left;
+    if (fresh)
+        read_healthy(c, r, suspects);
+    for (struct hs_entries e = {0}; left && hs_parse_next(p, &e);)
+        read_others(c, r, e);
+    if (repeated && core_is_repeat(c, r->by.ix, p)) {
+        c->counters[COUNT_reports_added] += c->parsing.repeats[r->by.ix].reports_n;
+        unchanged_n += suspects.n;
+    } else if (suspects.n > 0) {
+        for (uint32_t i = suspects.from; repeated && i < n; i++)
+            c->found[i] = NIL16; /* an earlier entry voided the record: look them up after all */
+        read_suspects(c, r, p, suspects);
+    }
+    c->counters[COUNT_gossip_unchanged] += unchanged_n;
+}
+
+void core_gossip_read(struct hs_core *c, uint16_t sender, const struct message *m)
+{
+    /* Nobody can know more than nodes_max: the rest are repetitions. */
+    uint32_t n = (uint32_t)sooner(m->view->gossip_n, c->opts.nodes_max);
+    struct hs_parsed all;
+    const struct hs_parsed *p = m->parsed;
+
+    if (n == 0)
+        return;
+    struct reading r = {
+        .view = m->view,
+        .by = {.ix = sender, .voter = is_voter(c, sender), .times = has_pong_times(c, m)}};
+    if (n < m->view->gossip_n || !core_table_is_current(c, p)) {
+        all = hs_parse_all((uint16_t)n);
+        p = &all;
+    }
+    c->counters[COUNT_gossip_cut] += m->view->gossip_n - n;
+    c->counters[COUNT_gossip_entries] += n;
+    core_repeats_refresh(c);
+    read_section(c, &r, p, n);
+    if (r.missed_n > 0)
+        core_resend_old_fails(c, sender, r.missed, r.missed_n);
+    if (core_gossip_mode(c, m->members_hash) == GOSSIP_FULL)
+        core_table_missed(c, r.avoidable_n);
 }

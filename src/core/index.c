@@ -19,27 +19,9 @@ enum {
     STRAYS_ALWAYS = 1, /* and its first one */
 };
 
-/* Both halves of the product, so that every bit of either counts everywhere. */
-static uint64_t mix(uint64_t a, uint64_t b)
-{
-    __extension__ typedef unsigned __int128 wide;
-    wide product = (wide)a * b;
-
-    return (uint64_t)product ^ (uint64_t)(product >> 64);
-}
-
-/* Of all 40 digits: ids that somebody numbered differ in their last ones. Seed 0 is
- * for what nodes show each other: a change of it is one of the protocol. */
 uint64_t core_id_hash(uint64_t seed, const void *id)
 {
-    const uint64_t k[] = {UINT64_C(0x9e3779b97f4a7c15), UINT64_C(0xd6e8feb86659fd93),
-                          UINT64_C(0xa0761d6478bd642f), UINT64_C(0xe7037ed1a0b428db),
-                          UINT64_C(0x8ebc6af09c88c6e3)};
-    const uint8_t *p = id;
-    uint64_t a = mix(hs_get64(p) ^ seed ^ k[0], hs_get64(p + 8) ^ k[1]);
-    uint64_t b = mix(hs_get64(p + 16) ^ seed ^ k[2], hs_get64(p + 24) ^ k[3]);
-
-    return mix(a ^ k[4], b ^ hs_get64(p + 32) ^ seed);
+    return hs_parse_id_hash(seed, id);
 }
 
 uint64_t core_index_hash(const struct hs_core *c, const void *id)

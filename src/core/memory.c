@@ -49,6 +49,7 @@ enum part {
     FREE,
     FAIL_QUEUE,
     FOUND,
+    REPEATS,
     LINKS,
     UNBOUND_SENDERS,
     ROWS,
@@ -89,6 +90,8 @@ static size_t part_size(const struct hs_core_opts *o, enum part part)
     case FAIL_QUEUE:
     case FOUND:
         return o->nodes_max * sizeof(uint16_t);
+    case REPEATS:
+        return o->nodes_max * sizeof(struct repeat);
     case INDEX:
         return index_slots(o) * sizeof(uint32_t);
     case LINKS:
@@ -143,6 +146,7 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->free_nodes = (uint16_t *)(void *)at[FREE];
     c->fails.queue = (uint16_t *)(void *)at[FAIL_QUEUE];
     c->found = (uint16_t *)(void *)at[FOUND];
+    c->parsing.repeats = (struct repeat *)(void *)at[REPEATS];
     c->links = (struct link *)(void *)at[LINKS];
     c->unbound_senders = (struct unbound_sender *)(void *)at[UNBOUND_SENDERS];
     c->reports.rows = (struct row *)(void *)at[ROWS];

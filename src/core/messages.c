@@ -24,6 +24,7 @@ void core_hdr_build(struct hs_core *c)
     uint8_t slots[HS_SLOTS_BYTES];
 
     c->hdr_due = false;
+    c->board.frozen.valid = false; /* it has the slot bitmap */
     core_slots_bitmap(c, master == NIL16 ? SELF : master, false, slots);
     hs_wire_build_hdr(c->hdr, &(struct hs_hdr){
                                   .current_epoch = c->current_epoch,
@@ -48,14 +49,14 @@ void core_hdr_refresh(struct hs_core *c)
 
 /* ---- messages ---- */
 
-/* Starts a message: our header, with what changes from one to the next. */
-uint8_t *core_msg_begin(struct hs_core *c, uint32_t len_max, uint8_t mflags)
+uint8_t *core_msg_begin_without_slots(struct hs_core *c, uint32_t len_max, uint8_t mflags)
 {
     uint8_t *p = c->out->bytes + c->out->bytes_n;
 
     HS_ASSERT(len_max <= core_bytes_left(c));
     core_hdr_refresh(c);
-    memcpy(p, c->hdr, HS_HDR_LEN);
+    memcpy(p, c->hdr, HS_OFF_SLOTS);
+    memcpy(p + HS_OFF_SLAVEOF, c->hdr + HS_OFF_SLAVEOF, HS_HDR_LEN - HS_OFF_SLAVEOF);
     /* What others sent needs no save; what we sent is not taken back. */
     if (!waits_for_disk(c) && c->now.mono.ms >= c->election.held_until)
         c->sent_epoch = c->current_epoch;
@@ -67,6 +68,15 @@ uint8_t *core_msg_begin(struct hs_core *c, uint32_t len_max, uint8_t mflags)
     p[HS_OFF_MFLAGS] = mflags;
     if (i_am_master(c) && c->manual.end_at != 0)
         p[HS_OFF_MFLAGS] |= HS_MFLAG_PAUSED;
+    return p;
+}
+
+/* Starts a message: our header, with what changes from one to the next. */
+uint8_t *core_msg_begin(struct hs_core *c, uint32_t len_max, uint8_t mflags)
+{
+    uint8_t *p = core_msg_begin_without_slots(c, len_max, mflags);
+
+    memcpy(p + HS_OFF_SLOTS, c->hdr + HS_OFF_SLOTS, HS_SLOTS_BYTES);
     return p;
 }
 

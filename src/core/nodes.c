@@ -102,7 +102,6 @@ uint16_t core_node_add(struct hs_core *c, const struct hs_node_id *id, uint16_t 
     core_board_add(c, ix);
     if ((flags & HS_NODE_HANDSHAKE) == 0)
         core_member_add(c, ix);
-    c->calm_gossip.unknown_at = c->now.mono.ms;
     COUNT(c, nodes_added);
     core_changed(c);
     return ix;

@@ -13,6 +13,7 @@
  * `view` and `type` are set. */
 struct message {
     const struct hs_view *view;              /* for what follows the header */
+    const struct hs_parsed *parsed;          /* its gossip section, or NULL */
     const uint8_t *sender, *slaveof, *slots; /* in the frame */
     uint64_t current_epoch, config_epoch;    /* 0 if they were refused */
     uint64_t members_hash;
@@ -61,6 +62,9 @@ struct blacklisted {
 
 /* The copy of the board that our caller holds; see section.c. */
 struct frozen {
+    uint8_t *bytes;       /* our slot bitmap, then the entries */
+    uint32_t wanted_n;    /* entries of sections since then that were worth lending */
+    bool has_unlinked;    /* see names_linked_only() */
     bool valid;           /* it says what the board says, but for times */
     int64_t at;           /* mono ms it was frozen */
     uint32_t copied_n;    /* entries copied one by one since then */
@@ -126,17 +130,14 @@ struct full_gossip {
     uint32_t n;
 };
 
-/* How many gossip entries of healthy nodes are still looked up, as of `at`: gossip.c. */
-struct calm_gossip {
-    int64_t at;         /* mono ms */
-    int64_t unknown_at; /* mono ms a node was last added */
-    uint32_t left;
-};
-
-/* A gossip section: entries that were copied, after a window that was not. */
+/* A gossip section: entries that were copied, and then ranges of the frozen copy. */
+enum { LENT_RANGES_MAX = 6 }; /* two windows, each cut by its region's end and by the receiver */
 struct section {
-    uint32_t frozen_off, frozen_n;
-    uint32_t copied_n;
+    uint32_t copied_n, frozen_n;
+    uint32_t ranges_n;
+    struct {
+        uint16_t pos, n;
+    } ranges[LENT_RANGES_MAX];
 };
 
 /* Our own extensions, encoded, without forgotten nodes (ext.c). */

@@ -13,14 +13,14 @@ struct kind {
 
 /* A PING, PONG or MEET: header, gossip, extensions. `except` is whom it is for
  * (no node gets gossip about itself), NIL16 for a stranger. Returns its length here;
- * core_msg_end() it. What it does not have of its gossip is in *s. */
+ * core_board_outline() and core_msg_end() it. What it does not have of its gossip is in *s. */
 static uint32_t build_ping(struct hs_core *c, uint16_t type, uint16_t except, struct kind kind,
                            struct section *s)
 {
     bool digest = kind.gossip == GOSSIP_WITH_DIGEST;
     uint32_t digest_len = digest ? hs_wire_ext_digest_len(c->members.n) : 0;
     uint32_t fixed = HS_HDR_LEN + EXT_BYTES_MAX + digest_len;
-    uint8_t *p = core_msg_begin(c, fixed, HS_MFLAG_EXT_DATA);
+    uint8_t *p = core_msg_begin_without_slots(c, fixed, HS_MFLAG_EXT_DATA);
     uint32_t room = (core_bytes_left(c) - fixed) / HS_GOSSIP_LEN;
     uint32_t len = HS_HDR_LEN;
     uint16_t ext_n;
@@ -75,11 +75,10 @@ static void send_ping(struct hs_core *c, struct hs_link l, uint16_t type, uint16
 {
     struct section s;
     uint32_t len = build_ping(c, type, ix, kind, &s);
-    struct hs_action *a = core_send(c, l, core_msg_end(c, len), len, type);
+    uint32_t off = core_msg_end(c, len);
+    struct hs_action *a = core_send(c, l, off, len + s.frozen_n * HS_GOSSIP_LEN, type);
 
-    a->split = HS_HDR_LEN;
-    a->frozen_off = s.frozen_off;
-    a->frozen_len = s.frozen_n * HS_GOSSIP_LEN;
+    a->outline = core_board_outline(c, c->out->bytes + off, len, &s);
 }
 
 /* What it has shown to understand, or has on our present connection. */

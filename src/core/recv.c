@@ -97,7 +97,8 @@ static bool is_of_other_mode(const struct hs_core *c, const struct message *m)
            !(m->type == HS_MSG_PING && hs_wire_id_is_anonymous(m->sender));
 }
 
-void core_recv(struct hs_core *c, struct hs_link l, const struct hs_view *v)
+void core_recv(struct hs_core *c, struct hs_link l, const struct hs_view *v,
+               const struct hs_parsed *parsed)
 {
     uint16_t ix;
 
@@ -114,6 +115,7 @@ void core_recv(struct hs_core *c, struct hs_link l, const struct hs_view *v)
         return;
     }
     struct message m = core_read_header(v);
+    m.parsed = parsed;
     if (has_wrong_id(c, core_link(c, l), &m)) {
         core_wrong_id(c, core_link(c, l)->node);
         return;

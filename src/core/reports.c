@@ -45,7 +45,7 @@ size_t core_rows_max(const struct hs_core_opts *opts)
     return opts->nodes_max / 2 + 1;
 }
 
-static uint32_t span_ms(const struct hs_core *c)
+uint32_t core_span_ms(const struct hs_core *c)
 {
     uint32_t ms = c->conf.node_timeout_ms / SPANS_PER_TIMEOUT;
 
@@ -54,7 +54,7 @@ static uint32_t span_ms(const struct hs_core *c)
 
 static uint32_t span_at(const struct hs_core *c, hs_mono at)
 {
-    return (uint32_t)(at.ms / span_ms(c) % SPAN_CYCLE);
+    return (uint32_t)(at.ms / core_span_ms(c) % SPAN_CYCLE);
 }
 
 static uint32_t span_now(const struct hs_core *c)
@@ -272,6 +272,8 @@ bool core_report_drop(struct hs_core *c, uint16_t suspect, uint16_t by)
         unstamp(row, &c->reports.stamps[place_of(c, row, c->reports.accuser_no[by] - 1U)]);
     if (row->valid_n == 0)
         free_row(c, row);
+    if (was_valid)
+        core_repeats_void(c);
     return was_valid;
 }
 
@@ -328,7 +330,7 @@ uint32_t hs_core_accusers(const struct hs_core *c, const struct hs_node_id *susp
             out[n] = (struct hs_accuser){
                 .id = c->hot[c->reports.accusers[no]].id,
                 .since_ms = c->reports.since[i] == 0 ? 0 : now.wall.ms - since_ms,
-                .last_ms = now.wall.ms - (int64_t)age * span_ms(c),
+                .last_ms = now.wall.ms - (int64_t)age * core_span_ms(c),
             };
         }
         n++;
@@ -338,6 +340,7 @@ uint32_t hs_core_accusers(const struct hs_core *c, const struct hs_node_id *susp
 
 void core_reports_about(struct hs_core *c, uint16_t suspect)
 {
+    core_repeats_void(c);
     if (c->hot[suspect].row != NIL16)
         free_row(c, &c->reports.rows[c->hot[suspect].row]);
 }

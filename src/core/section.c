@@ -3,9 +3,10 @@
  * A section is a window of the board's first region at a random place, so that every
  * node has the same chance, and all of the second.
  *
- * While our caller holds a frozen copy of the first region, a window need not be
- * copied: its place is named. Such a copy lives until an entry or its place
- * changes; of times it may be frozen_ms() behind, which speak in seconds.
+ * While our caller holds a frozen copy of both regions and of our slot bitmap, those bytes are
+ * not copied: the message becomes an outline that names them (hearsay/parse.h). A frozen copy is
+ * valid until an entry, its place or our header changes. Its times, which count in seconds, may be
+ * frozen_ms() behind.
  */
 #include "core_int.h"
 
@@ -35,8 +36,9 @@ static void copy(const struct hs_core *c, uint8_t *dst, uint32_t from, uint32_t 
                  c->board.summaries[from + i].pong_s);
 }
 
-/* Returns how many were copied: n. */
-static uint32_t copy_window(const struct hs_core *c, uint8_t *dst, struct window w)
+/* Adds a window to the section at dst: as ranges of the frozen copy if it is lent. */
+static void add_window(struct hs_core *c, uint8_t *dst, struct section *s, struct window w,
+                       bool lent)
 {
     uint32_t end = w.base + w.of;
 
@@ -45,11 +47,18 @@ static uint32_t copy_window(const struct hs_core *c, uint8_t *dst, struct window
         run = end - w.from > w.n - done ? w.n - done : end - w.from;
         meets_skip = w.skip >= w.from && w.skip < w.from + run;
         run = meets_skip ? w.skip - w.from : run;
-        copy(c, dst + (size_t)done * HS_GOSSIP_LEN, w.from, run);
+        if (!lent) {
+            copy(c, dst + (size_t)s->copied_n * HS_GOSSIP_LEN, w.from, run);
+            s->copied_n += run;
+        } else if (run > 0) {
+            HS_ASSERT(s->ranges_n < LENT_RANGES_MAX);
+            s->ranges[s->ranges_n].pos = (uint16_t)w.from;
+            s->ranges[s->ranges_n++].n = (uint16_t)run;
+            s->frozen_n += run;
+        }
         w.from += run + (meets_skip ? 1 : 0);
         w.from = w.from >= end ? w.base : w.from;
     }
-    return w.n;
 }
 
 /* Picks per section: a tenth of the nodes, at least 3. */
@@ -143,6 +152,11 @@ static bool names_linked_only(const struct hs_core *c)
     return c->conf.watch_only && c->voters_n > 0 && c->cold[SELF].slots_n == 0;
 }
 
+static bool is_linked(const struct hs_core *c, uint16_t ix)
+{
+    return c->cold[ix].has_inbound || c->cold[ix].slots_n > 0;
+}
+
 /* Applies that rule to the n entries at dst. Returns how many are left. */
 static uint32_t drop_unlinked(struct hs_core *c, uint8_t *dst, uint32_t n)
 {
@@ -152,8 +166,7 @@ static uint32_t drop_unlinked(struct hs_core *c, uint8_t *dst, uint32_t n)
         return n;
     for (uint32_t i = 0; i < n; i++) {
         const uint8_t *g = dst + (size_t)i * HS_GOSSIP_LEN;
-        const struct cold *node = &c->cold[core_index_find(c, g)];
-        if (node->has_inbound || node->slots_n > 0)
+        if (is_linked(c, core_index_find(c, g)))
             memmove(dst + (size_t)kept++ * HS_GOSSIP_LEN, g, HS_GOSSIP_LEN);
     }
     return kept;
@@ -204,27 +217,6 @@ static uint32_t pick_from(struct hs_core *c, uint32_t n)
     return f->shared_from;
 }
 
-/* Names what the frozen copy has of w in one piece, and returns the rest, which is to be copied.
- * Its receiver cuts a window in two; to take another instead would hide its neighbours from it. */
-static struct window lend(const struct hs_core *c, struct window w, struct section *s)
-{
-    struct window lent = w, rest = {0};
-
-    if (w.n < frozen_min(c) || !can_use_frozen(c) || (w.n < LONG_MIN && meets_skip(w)))
-        return w;
-    if (meets_skip(w)) {
-        struct window before = w, behind = w;
-        before.n = places_on(w, w.skip);
-        behind.from = (w.skip + 1) % w.of;
-        behind.n = w.n - before.n;
-        lent = before.n > behind.n ? before : behind;
-        rest = before.n > behind.n ? behind : before;
-    }
-    s->frozen_off = lent.from * HS_GOSSIP_LEN;
-    s->frozen_n = lent.n;
-    return rest;
-}
-
 /* Writes a gossip section for `except`: as many picks as the mode wants, then all PFAIL nodes,
  * entries_max in all. Picks that are lent from the caller's frozen copy are not written. */
 struct section core_board_section(struct hs_core *c, uint8_t *dst, uint32_t entries_max,
@@ -246,48 +238,76 @@ struct section core_board_section(struct hs_core *c, uint8_t *dst, uint32_t entr
     w.from = pick_from(c, picks);
     s.copied_n = copy_newcomers(c, dst, missing, w, mode);
     entries_max -= s.copied_n;
-    struct window rest = names_linked_only(c) ? w : lend(c, w, &s);
-    s.copied_n += copy_window(c, dst + (size_t)s.copied_n * HS_GOSSIP_LEN, rest);
-    s.copied_n = drop_unlinked(c, dst, s.copied_n);
-    c->board.frozen.copied_n += rest.n;
     suspects = suspects > entries_max - picks ? entries_max - picks : suspects;
+    bool wanted = picks + suspects >= frozen_min(c), lends = wanted && can_use_frozen(c);
+    bool lends_picks = lends && !(names_linked_only(c) && c->board.frozen.has_unlinked);
+    add_window(c, dst, &s, w, lends_picks);
+    s.copied_n = drop_unlinked(c, dst, s.copied_n);
+    c->board.frozen.copied_n += lends ? 0 : picks;
+    c->board.frozen.wanted_n += wanted ? picks + suspects : 0;
     if (suspects > 0) {
-        s.copied_n += copy_window(
-            c, dst + (size_t)s.copied_n * HS_GOSSIP_LEN,
-            (struct window){.base = c->board.healthy_n,
-                            .of = c->board.pfail_n,
-                            .from = c->board.healthy_n + hs_prng_below(&c->prng, c->board.pfail_n),
-                            .n = suspects,
-                            .skip = skip});
+        uint32_t from = c->board.healthy_n + hs_prng_below(&c->prng, c->board.pfail_n);
+        add_window(c, dst, &s,
+                   (struct window){c->board.healthy_n, c->board.pfail_n, from, suspects, skip},
+                   lends);
     }
     return s;
 }
 
+/* The outline takes the place of the slot bitmap, which it borrows. */
+struct hs_outline *core_board_outline(struct hs_core *c, uint8_t *p, uint32_t len,
+                                      const struct section *s)
+{
+    uint8_t *slots = p + HS_OFF_SLOTS, *entries = c->board.frozen.bytes;
+    uint32_t copied_end = HS_HDR_LEN + s->copied_n * HS_GOSSIP_LEN;
+
+    if (s->frozen_n == 0) {
+        memcpy(slots, c->hdr + HS_OFF_SLOTS, HS_SLOTS_BYTES);
+        return NULL;
+    }
+    struct hs_outline *o = (void *)(slots + -(uintptr_t)slots % _Alignof(struct hs_outline));
+    o->pieces_n = 0;
+    hs_parse_outline_add(o, p, HS_OFF_SLOTS);
+    hs_parse_outline_add(o, entries, HS_SLOTS_BYTES);
+    hs_parse_outline_add(o, p + HS_OFF_SLAVEOF, copied_end - HS_OFF_SLAVEOF);
+    entries += HS_SLOTS_BYTES;
+    for (uint32_t i = 0; i < s->ranges_n; i++) {
+        hs_parse_outline_add(o, entries + (size_t)s->ranges[i].pos * HS_GOSSIP_LEN,
+                             (size_t)s->ranges[i].n * HS_GOSSIP_LEN);
+    }
+    hs_parse_outline_add(o, p + copied_end, len - copied_end);
+    return o;
+}
+_Static_assert(LENT_RANGES_MAX + 4 <= HS_OUTLINE_PIECES, "an outline has room for every piece");
+
 /* ---- the frozen copy ---- */
 
-/* The picks that a window at the end goes on with follow the region again. */
 uint32_t hs_core_board_max(const struct hs_core_opts *opts)
 {
-    return (opts->nodes_max + opts->nodes_max / 10 + 3) * HS_GOSSIP_LEN;
+    return HS_SLOTS_BYTES + opts->nodes_max * HS_GOSSIP_LEN;
 }
 
-/* As much was copied since the last one as a new one costs. It is not waited until that one is
- * too old: a tick may then have PINGs for dozens of nodes, and would copy for each. */
+/* Sections have wanted as many entries since the last copy as a new one costs. A copy is renewed
+ * before it is too old: a tick may then have PINGs for dozens of nodes, and would copy for each. */
 bool hs_core_board_due(const struct hs_core *c)
 {
     const struct frozen *f = &c->board.frozen;
 
-    return full_entries(c) >= frozen_min(c) && f->copied_n >= c->board.healthy_n &&
+    return f->wanted_n > 0 && f->wanted_n >= c->board.healthy_n + c->board.pfail_n &&
            (!f->valid || c->now.mono.ms - f->at >= frozen_ms(c) / 2);
 }
 
 uint32_t hs_core_board_freeze(struct hs_core *c, uint8_t *to)
 {
-    uint32_t again = full_entries(c) < c->board.healthy_n ? full_entries(c) : c->board.healthy_n;
+    uint32_t n = c->board.healthy_n + c->board.pfail_n;
+    bool has_unlinked = !names_linked_only(c); /* not looked at: as if there were */
 
     core_board_sort(c);
-    copy(c, to, 0, c->board.healthy_n);
-    memcpy(to + (size_t)c->board.healthy_n * HS_GOSSIP_LEN, to, (size_t)again * HS_GOSSIP_LEN);
-    c->board.frozen = (struct frozen){.valid = true, .at = c->now.mono.ms};
-    return (c->board.healthy_n + again) * HS_GOSSIP_LEN;
+    memcpy(to, c->hdr + HS_OFF_SLOTS, HS_SLOTS_BYTES);
+    copy(c, to + HS_SLOTS_BYTES, 0, n);
+    for (uint32_t pos = 0; pos < c->board.healthy_n && !has_unlinked; pos++)
+        has_unlinked = !is_linked(c, c->board.nodes[pos]);
+    c->board.frozen = (struct frozen){
+        .bytes = to, .has_unlinked = has_unlinked, .valid = true, .at = c->now.mono.ms};
+    return HS_SLOTS_BYTES + n * HS_GOSSIP_LEN;
 }

@@ -6,6 +6,7 @@
 #define HEARSAY_CORE_STATE_H
 
 #include "counters.h"
+#include "parsing.h"
 #include "parts.h"
 
 #include <string.h>
@@ -65,7 +66,6 @@ struct hs_core {
     struct index index;
     struct members members;
     struct full_gossip full_gossip;
-    struct calm_gossip calm_gossip;
     uint16_t *found; /* the places, then the nodes, of the section that is being read (gossip.c) */
     struct link *links;
     struct unbound_sender *unbound_senders; /* without gaps */
@@ -107,6 +107,7 @@ struct hs_core {
 
     struct hs_core_conf conf;
     struct saves saves;
+    struct parsing parsing;
     struct announcement announcement;
     struct wheel wheel;
     struct vote vote;

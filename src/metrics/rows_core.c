@@ -86,8 +86,10 @@ static const struct metrics_row rows[] = {
     COUNTER_OF(CORE, "hearsay_core_filtered_total", "", "", "filtered", 0,
                "Frames dropped by a DEBUG filter."),
     COUNTER_OF(CORE, "hearsay_core_gossip_entries_total", "", "", "gossip_entries", 0,
-               "Gossip entries received. This includes healthy entries that sampling skips under "
-               "load, so it is not the number examined."),
+               "Gossip entries examined."),
+    COUNTER_OF(CORE, "hearsay_core_gossip_unchanged_total", "", "", "gossip_unchanged", 0,
+               "Examined gossip entries that the owner thread did not have to read, because a "
+               "reactor found nothing new in them."),
     COUNTER_OF(CORE, "hearsay_core_digests_total", "", "", "digests", 0,
                "Digests processed. A digest is a hearsayd message that summarises all members."),
     COUNTER_OF(

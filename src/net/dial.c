@@ -74,7 +74,7 @@ void dial_start(struct hs_reactor *r, const struct hs_out *out)
     char ip[HS_IP_LEN];
 
     snprintf(ip, sizeof(ip), "%s", (const char *)out->chunk->bytes + out->off);
-    push_chunk(r, out->chunk, true);
+    push_chunk(r, out->chunk, NULL, true);
     int rc = start(r, ip, out->port, out->dial);
     if (rc < 0)
         push_dial_failed(r, out->dial, -rc);

@@ -167,6 +167,14 @@ void hs_net_tune(struct hs_net *n, const struct hs_net_tune *tune)
         hs_net_wake(n, i); /* it sleeps by the old ones */
 }
 
+bool hs_net_publish_table(struct hs_net *n, struct hs_parse_table *t)
+{
+    bool published = hs_snapshot_publish(n->tables, t);
+
+    hs_snapshot_reclaim(n->tables);
+    return published;
+}
+
 static bool alloc_shares(struct hs_net *n)
 {
     n->shares = hs_reserve((size_t)SHARE_TABLES * SHARE_SLOTS * sizeof(n->shares[0]));
@@ -190,7 +198,8 @@ struct hs_net *hs_net_create(const struct hs_net_conf *conf, const struct hs_cli
     n->owner_wake = owner_wake;
     sem_init(&n->opened, 0, 0);
     n->reactors = hs_alloc(conf->reactors * sizeof(n->reactors[0]));
-    bool ok = n->reactors != NULL && alloc_shares(n);
+    n->tables = hs_snapshot_create(conf->reactors, hs_free);
+    bool ok = n->reactors != NULL && n->tables != NULL && alloc_shares(n);
     for (uint32_t i = 0; ok && i < conf->reactors; i++)
         ok = reactor_init(n, i);
     if (ok)
@@ -214,6 +223,7 @@ void hs_net_destroy(struct hs_net *n)
         close(n->listeners[i].fd);
     hs_free(n->reactors);
     hs_free(n->shares);
+    hs_snapshot_destroy(n->tables);
     sem_destroy(&n->opened);
     hs_free(n);
 }

@@ -102,9 +102,10 @@ struct list {
 /* One entry of `out` that waits or flies. */
 struct send_node {
     struct hs_chunk *chunk;
-    uint32_t off, len;
+    const struct hs_outline *outline; /* in the chunk, or NULL */
+    uint32_t off, len;                /* what is unsent: of the outline's frame, or of the chunk */
     hs_ix next;
-    bool control, goes_on; /* as in struct hs_out */
+    bool control;
 };
 
 struct send_queue {
@@ -157,7 +158,6 @@ struct conn {
     bool told : 1;    /* the owner knows it: it is up */
     bool stuck : 1;   /* was counted as parked, and has not moved since */
     bool eof : 1;     /* the peer has sent its last byte */
-    bool midway : 1;  /* what was sent last ends inside a frame */
     bool over : 1;    /* had more than sendbuf_limit waiting at the last look */
     bool paced : 1;   /* it has been sent pub/sub: pace.c */
     bool wide : 1;    /* its receive window was widened: window.c */
@@ -284,6 +284,7 @@ struct hs_net {
     _Atomic uint32_t clients_n; /* of all reactors */
     _Atomic uint32_t *shares;   /* connections, by a hash of the peer's address */
     uint64_t share_key;
+    struct hs_snapshot *tables; /* of struct hs_parse_table; each reactor is a reader */
     struct hs_reactor *reactors;
     sem_t opened; /* posted by each reactor once it runs, or cannot: open_error */
     atomic_int open_error;
@@ -345,7 +346,8 @@ void push_in(struct hs_reactor *r, const struct hs_in *in);
 bool push_room(struct hs_reactor *r);
 void push_pending(struct hs_reactor *r);
 /* An entry that is done with; control as in struct hs_out. */
-void push_chunk(struct hs_reactor *r, struct hs_chunk *chunk, bool control);
+void push_chunk(struct hs_reactor *r, struct hs_chunk *chunk, const struct hs_outline *outline,
+                bool control);
 void push_delivered(struct hs_reactor *r, const struct hs_out *out, uint32_t clients_n);
 void push_dial_failed(struct hs_reactor *r, uint32_t dial, int err);
 
@@ -405,9 +407,13 @@ void pace_look(struct hs_reactor *r, struct conn *c);
 void pace_end(struct hs_reactor *r, struct conn *c);
 
 /* ---- send_queue.c ---- */
+/* NULL if the entry has none. */
+const struct hs_outline *send_outline(const struct hs_out *out);
 void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out *out);
 /* Puts what is to be sent next into c->flight. */
 void send_fill_flight(struct hs_reactor *r, struct conn *c);
+/* Lists its bytes, as far as IOV_MAX_N pieces go. Returns the number of pieces. */
+uint32_t send_pieces(const struct hs_reactor *r, const struct conn *c, struct iovec *iov);
 /* Copies it, at most max bytes; send_advance() when that was sent. */
 size_t send_gather(struct hs_reactor *r, struct conn *c, uint8_t *to, size_t max);
 void send_advance(struct hs_reactor *r, struct conn *c, uint32_t sent);

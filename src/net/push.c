@@ -52,9 +52,12 @@ static void give_back(struct hs_reactor *r, const struct hs_chunk_ref *ref, bool
     r->wake_owner = r->wake_owner || awaited;
 }
 
-void push_chunk(struct hs_reactor *r, struct hs_chunk *chunk, bool control)
+void push_chunk(struct hs_reactor *r, struct hs_chunk *chunk, const struct hs_outline *outline,
+                bool control)
 {
-    give_back(r, &(struct hs_chunk_ref){.chunk = chunk}, !control);
+    struct hs_chunk_ref ref = {.chunk = chunk, .lender = outline == NULL ? NULL : outline->lender};
+
+    give_back(r, &ref, !control);
 }
 
 void push_delivered(struct hs_reactor *r, const struct hs_out *out, uint32_t clients_n)

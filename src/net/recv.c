@@ -122,6 +122,10 @@ static void hand_over(struct hs_reactor *r, struct conn *c, struct hs_frame *fra
         list_remove(r, &r->silent, c);
     c->frame_len = len;
     window_fit(c, &in.view);
+    if (in.view.gossip_n > 0) {
+        hs_parse_gossip(hs_snapshot_begin(r->net->tables, r->ix), &in.view, &in.parsed);
+        hs_snapshot_end(r->net->tables, r->ix);
+    }
     count_add(r->counts, COUNT_frames, 1);
     r->frames_out++;
     bool pushed = hs_in_ring_push(&r->in, &in);

@@ -41,17 +41,17 @@ void send_queue_entry(struct hs_reactor *r, const struct hs_out *out)
 
     if (c == NULL || c->closing || c->kind != CONN_BUS) {
         count_add(r->counts, COUNT_sends_stale, 1);
-        push_chunk(r, out->chunk, out->control);
+        push_chunk(r, out->chunk, send_outline(out), out->control);
         return;
     }
     if (!out->control && is_dropped(r, c, out->len)) {
         count_add(r->counts, COUNT_pubsub_dropped, out->messages);
-        push_chunk(r, out->chunk, out->control);
+        push_chunk(r, out->chunk, send_outline(out), out->control);
         return;
     }
     if (is_full(r, c)) {
         count_add(r->counts, COUNT_links_over_limit, 1);
-        push_chunk(r, out->chunk, out->control);
+        push_chunk(r, out->chunk, send_outline(out), out->control);
         conn_close(r, c, ENOBUFS);
         return;
     }
@@ -63,8 +63,6 @@ void send_queue_entry(struct hs_reactor *r, const struct hs_out *out)
 
 static void flush_bus(struct hs_reactor *r, struct conn *c)
 {
-    uint32_t n = 0;
-
     send_fill_flight(r, c);
     if (c->flight.head == HS_NIL) {
         if (c->ending)
@@ -76,12 +74,7 @@ static void flush_bus(struct hs_reactor *r, struct conn *c)
         conn_want_flush(r, c); /* next turn */
         return;
     }
-    for (hs_ix ix = c->flight.head; ix != HS_NIL; ix = r->nodes[ix].next) {
-        const struct send_node *node = &r->nodes[ix];
-        s->iov[n++] =
-            (struct iovec){.iov_base = node->chunk->bytes + node->off, .iov_len = node->len};
-    }
-    send_begin(r, c, s, n);
+    send_begin(r, c, s, send_pieces(r, c, s->iov));
 }
 
 void send_flush(struct hs_reactor *r, struct conn *c)

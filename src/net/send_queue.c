@@ -2,13 +2,10 @@
  *
  * One send per connection is in flight, so bytes cannot overtake each other;
  * what comes meanwhile queues and rides on the next one. Control entries go
- * before the others as long as those are not in flight. An entry is whole frames
- * or says that the next one goes on with its last, and then nothing comes between.
+ * before the others as long as those are not in flight. An entry is whole frames.
  * Whatever happens to a link, each entry's chunk goes back exactly once.
  */
 #include "net_int.h"
-
-#include <string.h>
 
 static void append(struct hs_reactor *r, struct send_queue *q, hs_ix ix)
 {
@@ -63,7 +60,7 @@ static void finish(struct hs_reactor *r, struct conn *c, hs_ix ix)
 {
     struct send_node *n = &r->nodes[ix];
 
-    push_chunk(r, n->chunk, n->control);
+    push_chunk(r, n->chunk, n->outline, n->control);
     *(n->control ? &c->queued_n : &c->pubsub_n) -= 1;
     take_off(r, c, n, n->len);
     n->next = r->nodes_free;
@@ -98,14 +95,19 @@ static hs_ix take_node(struct hs_reactor *r)
     return ix;
 }
 
+const struct hs_outline *send_outline(const struct hs_out *out)
+{
+    return out->dial == 0 ? NULL : (const void *)(out->chunk->bytes + out->off);
+}
+
 void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out *out)
 {
     hs_ix ix = take_node(r);
     r->nodes[ix] = (struct send_node){.chunk = out->chunk,
-                                      .off = out->off,
+                                      .outline = send_outline(out),
+                                      .off = out->dial == 0 ? out->off : 0,
                                       .len = out->len,
-                                      .control = out->control,
-                                      .goes_on = out->dial != 0};
+                                      .control = out->control};
     append(r, out->control ? &c->control : &c->normal, ix);
     *(out->control ? &c->queued_n : &c->pubsub_n) += 1;
     if (!out->control)
@@ -118,8 +120,7 @@ void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out *out)
 /* From here on no pub/sub is added to a send: control would wait behind it. */
 enum { PUBSUB_FLIGHT = 64 * 1024 };
 
-/* What a short send left comes first, then control, then the rest; if c->midway, the
- * rest of a frame is on its way to us. */
+/* What a short send left comes first, then control, then the rest. */
 void send_fill_flight(struct hs_reactor *r, struct conn *c)
 {
     uint32_t n = 0;
@@ -132,29 +133,38 @@ void send_fill_flight(struct hs_reactor *r, struct conn *c)
     }
     while (n < IOV_MAX_N && bytes < FLIGHT_MAX) {
         bool control = c->control.head != HS_NIL;
-        bool wait = !control && (c->midway || bytes >= PUBSUB_FLIGHT);
+        bool wait = !control && bytes >= PUBSUB_FLIGHT;
         ix = wait ? HS_NIL : take(r, control ? &c->control : &c->normal);
         if (ix == HS_NIL)
             return;
-        c->midway = r->nodes[ix].goes_on;
         append(r, &c->flight, ix);
         n++;
         bytes += r->nodes[ix].len;
     }
 }
 
-size_t send_gather(struct hs_reactor *r, struct conn *c, uint8_t *to, size_t max)
+uint32_t send_pieces(const struct hs_reactor *r, const struct conn *c, struct iovec *iov)
 {
-    size_t n = 0;
+    uint32_t n = 0;
 
-    send_fill_flight(r, c);
-    for (hs_ix ix = c->flight.head; ix != HS_NIL && n < max; ix = r->nodes[ix].next) {
+    for (hs_ix ix = c->flight.head; ix != HS_NIL; ix = r->nodes[ix].next) {
         const struct send_node *node = &r->nodes[ix];
-        size_t len = node->len < max - n ? node->len : max - n;
-        memcpy(to + n, node->chunk->bytes + node->off, len);
-        n += len;
+        if (n + (node->outline == NULL ? 1 : node->outline->pieces_n) > IOV_MAX_N)
+            break;
+        if (node->outline == NULL)
+            iov[n++] = (struct iovec){node->chunk->bytes + node->off, node->len};
+        else
+            n += hs_parse_gather(node->outline, node->off, iov + n);
     }
     return n;
+}
+
+size_t send_gather(struct hs_reactor *r, struct conn *c, uint8_t *to, size_t max)
+{
+    struct iovec iov[IOV_MAX_N];
+
+    send_fill_flight(r, c);
+    return hs_parse_assemble(iov, send_pieces(r, c, iov), to, max);
 }
 
 void send_advance(struct hs_reactor *r, struct conn *c, uint32_t sent)

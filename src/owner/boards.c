@@ -56,6 +56,17 @@ void owner_board_renew(struct hs_owner *o)
     p->current = b;
 }
 
+void owner_table_renew(struct hs_owner *o)
+{
+    if (!hs_core_table_due(o->core))
+        return;
+    struct hs_parse_table *t = hs_alloc(hs_core_table_size(o->core));
+    if (t != NULL)
+        hs_core_table_write(o->core, t);
+    if (t == NULL || !hs_net_publish_table(o->net, t))
+        o->counters[HS_OWNER_NO_MEMORY]++; /* the core goes on reading whole sections */
+}
+
 uint64_t owner_boards_out(const struct owner_boards *p)
 {
     uint64_t n = 0;

@@ -230,6 +230,8 @@ void owner_idle(struct hs_owner *o);
 
 /* boards.c: freezes the core's board anew if that is due and a place for it is free. */
 void owner_board_renew(struct hs_owner *o);
+/* Publishes a new table for the parsing stage if that is due. */
+void owner_table_renew(struct hs_owner *o);
 
 /* orders.c */
 bool owner_order_waits(struct hs_owner *o);

@@ -142,7 +142,7 @@ void hs_owner_core_conf(const struct hs_conf *conf, struct hs_core_conf *out)
         .replica_no_failover = conf->replica_no_failover,
         .allow_replica_migration = conf->allow_replica_migration,
         .watch_only = hs_conf_watches_only(conf),
-        .is_monitor = conf->monitor_n > 0,
+        .is_monitor = hs_conf_is_outside(conf),
         .tls_cluster = conf->tls_cluster,
         .port = conf->announce_port != 0 ? conf->announce_port : conf->port,
         .tls_port = conf->announce_tls_port != 0 ? conf->announce_tls_port : conf->tls_port,

@@ -52,6 +52,7 @@ static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs
         .type = HS_EV_RECV,
         .link = {.ix = in->conn.ix, .gen = in->conn.gen},
         .msg = &in->view,
+        .parsed = &in->parsed,
     };
     owner_step(o, &ev);
     if (o->deliver)
@@ -96,6 +97,8 @@ void owner_take_back_chunks(struct hs_owner *o)
         while (hs_chunk_ring_pop(o->ports[r].ends.chunks, &ref)) {
             owner_port_took_back(&o->ports[r]);
             owner_chunks_done(&o->chunks, ref.chunk);
+            if (ref.lender != NULL)
+                owner_chunks_done(&o->chunks, ref.lender);
             if (ref.tag != NULL)
                 owner_delivered(o, ref.tag, ref.number);
         }
@@ -198,6 +201,7 @@ void owner_turn(struct hs_owner *o)
     owner_board_renew(o);
     for (uint32_t r = 0; r < o->ports_n; r++)
         drain(o, &o->ports[r]);
+    owner_table_renew(o);
     take_saved(o);
     if (owner_order_waits(o) && owner_may_step(o))
         owner_order_take(o);

@@ -6,6 +6,8 @@
  */
 #include "sim_int.h"
 
+#include "hearsay/parse.h"
+
 enum { TICKS_MAX = 100000 }; /* of a node at one moment */
 
 /* ---- ticks ---- */
@@ -63,23 +65,20 @@ static void renew_board(struct hs_sim *s, struct node *n)
 }
 
 /* Broadcasts name the same bytes many times: they become one frame. */
-static struct frame *frame_of(struct hs_sim *s, const struct node *n, const struct hs_action *a,
-                              struct frame *last, uint32_t last_off)
+static struct frame *frame_of(struct hs_sim *s, const struct hs_action *a, struct frame *last,
+                              uint32_t last_off)
 {
-    const uint8_t *bytes = s->acts.bytes + a->off;
-    uint32_t head = a->frozen_len > 0 ? a->split : a->len;
     struct frame *f;
 
-    if (last != NULL && last_off == a->off && last->len == a->len + a->frozen_len) {
+    if (last != NULL && last_off == a->off && last->len == a->len) {
         last->refs++;
         return last;
     }
-    f = frame_take(s, a->len + a->frozen_len);
-    memcpy(f->bytes, bytes, head);
-    if (a->frozen_len > 0) {
-        memcpy(f->bytes + head, n->board + a->frozen_off, a->frozen_len);
-        memcpy(f->bytes + head + a->frozen_len, bytes + head, a->len - head);
-    }
+    f = frame_take(s, a->len);
+    if (a->outline != NULL)
+        hs_parse_assemble(a->outline->pieces, a->outline->pieces_n, f->bytes, a->len);
+    else
+        memcpy(f->bytes, s->acts.bytes + a->off, a->len);
     return f;
 }
 
@@ -145,7 +144,7 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
             net_close(s, i, a->link, false);
             break;
         case HS_ACT_SEND: {
-            struct frame *f = frame_of(s, &s->nodes[i], a, last, last_off);
+            struct frame *f = frame_of(s, a, last, last_off);
             f->refs++; /* kept here, in case the next action has the same bytes */
             act_send(s, i, a, f);
             forget_frame(s, last);

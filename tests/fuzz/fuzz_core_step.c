@@ -9,8 +9,11 @@
  */
 #include "fuzz_core_input.h"
 #include "same_topo.h"
+#include "split_step.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static struct hs_parse_table *table; /* as a reactor has it */
 
 /* ---- what comes out ---- */
 
@@ -155,12 +158,25 @@ static void check_action(struct run *r, const struct hs_action *a)
     }
 }
 
+/* A heartbeat also goes through the parsing stage. The sender's offset, which is a byte of the
+ * script, decides whether the stage gets a new table or keeps one of any age. */
+static void step_core(struct run *r, const struct hs_event *ev)
+{
+    if (ev->type != HS_EV_RECV || ev->msg->gossip_n == 0) {
+        hs_core_step(r->core, ev, r->now, &r->acts);
+        return;
+    }
+    if (hs_get64(ev->msg->frame + HS_OFF_OFFSET) % 3 == 0)
+        split_publish(r->core, &table);
+    split_step(r->core, &r->opts, table, *ev, r->now, &r->acts);
+}
+
 static void step(struct run *r, const struct hs_event *ev)
 {
     r->acts.bytes_max = hs_core_bytes_need(r->core);
     HS_ASSERT(r->acts.bytes_max <= hs_core_bytes_max(&r->opts));
     r->replies = r->delivers = 0;
-    hs_core_step(r->core, ev, r->now, &r->acts);
+    step_core(r, ev);
     hs_core_check(r->core);
     HS_ASSERT(r->acts.n <= r->acts.max && r->acts.bytes_n <= r->acts.bytes_max);
     HS_ASSERT(hs_core_next_tick(r->core).ms <= r->now.mono.ms + 2000);
@@ -274,6 +290,7 @@ static void start(struct run *r, const struct hs_topo *boot)
     hs_core_check(r->core);
     hs_topo_destroy(r->seen);
     r->seen = NULL;
+    split_publish(r->core, &table);
     r->save_seq = r->saved_seq = 0;
     r->votes_n = r->dials_n = 0;
     for (uint32_t i = 0; i < LINKS; i++)
@@ -352,6 +369,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     hs_topo_destroy(r.seen);
     free(r.core);
+    free(table);
+    table = NULL;
     free(r.acts.v);
     free(r.acts.bytes);
     return 0;

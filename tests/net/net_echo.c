@@ -174,26 +174,18 @@ START_TEST(control_goes_first_and_frames_do_not_mix)
 }
 END_TEST
 
-/* Its second half comes when the reactor has long taken the first, and other
- * frames wait that could go. */
-START_TEST(nothing_comes_between_the_entries_of_one_frame)
+/* They are more than the socket takes, so sends end in the middle of pieces. */
+START_TEST(outlines_arrive_whole_and_in_order)
 {
-    enum { HALF = BIG / 2, PLAIN_SEED = 7, SPLIT_SEED = 8, ROUNDS = 20 };
+    enum { ROUNDS = 16 };
     int fd = connect_and_wait();
 
-    for (int i = 0; i < ROUNDS; i++) {
-        peer_frame(frame, BIG, SPLIT_SEED);
-        fix_send_part(seen.last_up, frame, HALF, true, true, fix_chunk());
-        peer_frame(frame, BIG, PLAIN_SEED);
-        fix_send(seen.last_up, frame, BIG, false, fix_chunk());
-        for (int turns = 0; turns < i; turns++)
-            fix_poll(0);
-        usleep(i % 4 == 0 ? 2000 : 0);
-        peer_frame(frame, BIG, SPLIT_SEED);
-        fix_send_part(seen.last_up, frame + HALF, BIG - HALF, true, false, fix_chunk());
-        ck_assert(read_is(fd, SPLIT_SEED, true));
-        ck_assert(read_is(fd, PLAIN_SEED, true));
+    for (uint32_t i = 0; i < ROUNDS; i++) {
+        peer_frame(frame, BIG, i);
+        fix_send_outline(seen.last_up, frame, BIG, fix_chunk());
     }
+    for (uint32_t i = 0; i < ROUNDS; i++)
+        ck_assert(read_is(fd, i, true));
     close(fd);
 }
 END_TEST
@@ -210,7 +202,7 @@ int main(void)
     tcase_add_test(tc, a_frame_may_be_split_at_every_byte);
     tcase_add_test(tc, many_frames_in_one_segment_keep_their_order);
     tcase_add_test(tc, control_goes_first_and_frames_do_not_mix);
-    tcase_add_test(tc, nothing_comes_between_the_entries_of_one_frame);
+    tcase_add_test(tc, outlines_arrive_whole_and_in_order);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

@@ -285,8 +285,8 @@ static inline uint64_t fix_count(const char *name)
     ck_abort_msg("no counter %s", name);
 }
 
-static inline void fix_send_part(struct hs_conn_id conn, const void *p, size_t n, bool control,
-                                 bool goes_on, struct hs_chunk *chunk)
+static inline void fix_send(struct hs_conn_id conn, const void *p, size_t n, bool control,
+                            struct hs_chunk *chunk)
 {
     ck_assert_uint_le(chunk->used + n, chunk->size);
     memcpy(chunk->bytes + chunk->used, p, n);
@@ -295,17 +295,37 @@ static inline void fix_send_part(struct hs_conn_id conn, const void *p, size_t n
                          .chunk = chunk,
                          .off = chunk->used,
                          .len = (uint32_t)n,
-                         .dial = goes_on,
                          .control = control};
     chunk->used += (uint32_t)n;
     chunk->refs++;
     fix_push(hs_net_reactor_of(net, conn), &out);
 }
 
-static inline void fix_send(struct hs_conn_id conn, const void *p, size_t n, bool control,
-                            struct hs_chunk *chunk)
+/* The same frame as an outline whose pieces lie in reverse order in the chunk. */
+static inline void fix_send_outline(struct hs_conn_id conn, const uint8_t *p, size_t n,
+                                    struct hs_chunk *chunk)
 {
-    fix_send_part(conn, p, n, control, false, chunk);
+    size_t piece = n / HS_OUTLINE_PIECES + 1;
+    chunk->used = (chunk->used + 7) / 8 * 8;
+    struct hs_outline *o = (void *)(chunk->bytes + chunk->used);
+    struct hs_out out = {.kind = HS_OUT_SEND,
+                         .conn = conn,
+                         .chunk = chunk,
+                         .off = chunk->used,
+                         .len = (uint32_t)n,
+                         .dial = 1,
+                         .control = true};
+
+    ck_assert_uint_le(chunk->used + sizeof(*o) + n, chunk->size);
+    chunk->used += (uint32_t)(sizeof(*o) + n);
+    *o = (struct hs_outline){0};
+    for (size_t done = 0, len; done < n; done += len) {
+        len = n - done < piece ? n - done : piece;
+        hs_parse_outline_add(o, memcpy(chunk->bytes + chunk->used - done - len, p + done, len),
+                             len);
+    }
+    chunk->refs++;
+    fix_push(hs_net_reactor_of(net, conn), &out);
 }
 
 /* A chunk of which everything has come back, emptied. */

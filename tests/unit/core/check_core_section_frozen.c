@@ -2,6 +2,7 @@
  *
  * Whoever sends for the core puts the message together; here the tests do.
  */
+#include "core_section.h"
 #include "core_world.h"
 #include "hs_test.h"
 
@@ -42,8 +43,7 @@ static struct section section_for(uint16_t except)
 /* Entry i of it, wherever it is. */
 static const uint8_t *entry_of(const struct section *s, uint32_t i)
 {
-    return i < s->frozen_n ? frozen + s->frozen_off + (size_t)i * HS_GOSSIP_LEN
-                           : copied + (size_t)(i - s->frozen_n) * HS_GOSSIP_LEN;
+    return section_entry(s, copied, frozen, i);
 }
 
 /* As the owner does once in a while. True if it was due. */
@@ -107,7 +107,7 @@ START_TEST(a_lent_section_has_the_stock_size_and_every_node_the_same_chance)
         }
     }
     ck_assert_uint_eq(wrong, 0);
-    ck_assert_uint_gt(lent, ROUNDS / 10 * 8); /* but where the receiver is among the picks */
+    ck_assert_uint_gt(lent, ROUNDS / 100 * 99);
     for (uint32_t i = 1; i <= PEERS; i++) {
         ck_assert_uint_gt(seen[i], EXPECTED - 6 * DEVIATION);
         ck_assert_uint_lt(seen[i], EXPECTED + 6 * DEVIATION);
@@ -226,7 +226,7 @@ START_TEST(a_copy_that_is_wanted_is_renewed_before_it_is_too_old)
 {
     make_due();
     ck_assert(renew());
-    c->board.frozen.copied_n = PEERS; /* for those who are in the window themselves */
+    c->board.frozen.wanted_n = PEERS;
     c->now.mono.ms += 99;
     ck_assert(!hs_core_board_due(c));
     c->now.mono.ms += 1;
@@ -293,7 +293,7 @@ START_TEST(who_lost_everybody_connects_to_all_again)
 }
 END_TEST
 
-START_TEST(suspects_are_copied_behind_what_is_lent)
+START_TEST(suspects_are_lent_behind_the_picks)
 {
     core_slot_set(c, 0, SELF); /* a voter: its suspicions are told */
     for (uint16_t ix = 1; ix <= 5; ix++)
@@ -301,8 +301,8 @@ START_TEST(suspects_are_copied_behind_what_is_lent)
     make_due();
     ck_assert(renew());
     struct section s = section_for(NIL16);
-    ck_assert_uint_eq(s.frozen_n, PICKS);
-    ck_assert_uint_eq(s.copied_n, 5);
+    ck_assert_uint_eq(s.frozen_n, PICKS + 5);
+    ck_assert_uint_eq(s.copied_n, 0);
     for (uint32_t i = 0; i < 5; i++)
         ck_assert_uint_le(core_index_find(c, entry_of(&s, PICKS + i)), 5);
 }
@@ -333,16 +333,23 @@ START_TEST(an_answer_around_a_window_is_a_whole_message)
         while (a->type != HS_ACT_SEND && a < w.acts.v + w.acts.n)
             a++;
         ck_assert(a < w.acts.v + w.acts.n);
-        ck_assert_uint_le(a->split, a->len);
-        memcpy(pong, w.acts.bytes + a->off, a->split);
-        memcpy(pong + a->split, frozen + a->frozen_off, a->frozen_len);
-        memcpy(pong + a->split + a->frozen_len, w.acts.bytes + a->off + a->split,
-               a->len - a->split);
-        ck_assert_int_eq(hs_wire_check(pong, a->len + a->frozen_len, &answer), HS_WIRE_OK);
+        if (a->outline != NULL)
+            hs_parse_assemble(a->outline->pieces, a->outline->pieces_n, pong, sizeof(pong));
+        else
+            memcpy(pong, w.acts.bytes + a->off, a->len);
+        ck_assert_int_eq(hs_wire_check(pong, a->len, &answer), HS_WIRE_OK);
+        ck_assert_int_eq(hs_view_ext_err(&answer), HS_WIRE_OK);
+        ck_assert_uint_eq(hs_get32(pong + HS_OFF_TOTLEN), a->len);
+        ck_assert_mem_eq(pong + HS_OFF_SENDER, c->hdr + HS_OFF_SENDER,
+                         HS_OFF_EXTENSIONS - HS_OFF_SENDER);
+        if (i == 50) { /* the frozen copy has the bitmap of before */
+            core_slot_set(c, 77, SELF);
+            core_hdr_build(c);
+        }
         ck_assert_int_eq(answer.type, HS_MSG_PONG);
         ck_assert_uint_eq(answer.gossip_n, PICKS);
         ck_assert(hs_wire_gossip_valid(&answer));
-        lent += a->frozen_len > 0;
+        lent += a->outline != NULL;
     }
     ck_assert_uint_gt(lent, 50);
     c->out = &w.acts;
@@ -364,7 +371,7 @@ int main(void)
     tcase_add_test(tc, a_copy_that_is_wanted_is_renewed_before_it_is_too_old);
     tcase_add_test(tc, a_step_copies_no_more_gossip_than_there_is);
     tcase_add_test(tc, who_lost_everybody_connects_to_all_again);
-    tcase_add_test(tc, suspects_are_copied_behind_what_is_lent);
+    tcase_add_test(tc, suspects_are_lent_behind_the_picks);
     tcase_add_test(tc, an_answer_around_a_window_is_a_whole_message);
     suite_add_tcase(s, tc);
     return hs_test_main(s);

@@ -1,11 +1,12 @@
-/* Long windows of a frozen board: several messages have the same one, and none copies it whole. */
+/* Long windows of a frozen board: several messages have the same one, and none copies it. */
+#include "core_section.h"
 #include "core_solo.h"
 #include "hs_test.h"
 
 enum { NODES = 1280, PICKS = NODES / 10, SHARED = 32, SHARED_MS = 50 };
 
 static struct solo s;
-static uint8_t frozen[(NODES + PICKS) * HS_GOSSIP_LEN], copied[PICKS * HS_GOSSIP_LEN];
+static uint8_t frozen[HS_SLOTS_BYTES + NODES * HS_GOSSIP_LEN], copied[PICKS * HS_GOSSIP_LEN];
 
 static void setup(void)
 {
@@ -27,29 +28,29 @@ static struct section section_for(uint16_t receiver)
 
 START_TEST(a_window_serves_so_many_messages)
 {
-    uint32_t first = section_for(NIL16).frozen_off;
+    uint32_t first = section_for(NIL16).ranges[0].pos;
 
     for (int i = 1; i < SHARED; i++)
-        ck_assert_uint_eq(section_for(NIL16).frozen_off, first);
-    ck_assert_uint_ne(section_for(NIL16).frozen_off, first);
+        ck_assert_uint_eq(section_for(NIL16).ranges[0].pos, first);
+    ck_assert_uint_ne(section_for(NIL16).ranges[0].pos, first);
 }
 END_TEST
 
 START_TEST(a_window_serves_for_so_long)
 {
-    uint32_t first = section_for(NIL16).frozen_off;
+    uint32_t first = section_for(NIL16).ranges[0].pos;
 
     s.core->now.mono.ms += SHARED_MS - 1;
-    ck_assert_uint_eq(section_for(NIL16).frozen_off, first);
+    ck_assert_uint_eq(section_for(NIL16).ranges[0].pos, first);
     s.core->now.mono.ms += 1;
-    ck_assert_uint_ne(section_for(NIL16).frozen_off, first);
+    ck_assert_uint_ne(section_for(NIL16).ranges[0].pos, first);
 }
 END_TEST
 
 /* At either end of the board, where windows wrap, and in its middle. */
 static const uint16_t receivers[] = {1, NODES / 2, NODES - 1};
 
-START_TEST(a_receiver_hears_of_all_others_alike_and_at_most_half_is_copied)
+START_TEST(a_receiver_hears_of_all_others_alike_and_nothing_is_copied)
 {
     enum { ROUNDS = 10000, EXPECTED = ROUNDS * PICKS / (NODES - 2), DEVIATION = 30 };
     uint32_t named_n[NODES] = {0}, named_in[NODES] = {0}, wrong_n = 0;
@@ -58,10 +59,9 @@ START_TEST(a_receiver_hears_of_all_others_alike_and_at_most_half_is_copied)
         for (int i = 1; i < SHARED; i++)
             section_for(NIL16);
         struct section got = section_for(receivers[_i]);
-        wrong_n += got.frozen_n + got.copied_n != PICKS || got.copied_n > PICKS / 2;
-        for (size_t i = 0; i < PICKS; i++) {
-            const uint8_t *entry = i < got.frozen_n ? frozen + got.frozen_off + i * HS_GOSSIP_LEN
-                                                    : copied + (i - got.frozen_n) * HS_GOSSIP_LEN;
+        wrong_n += got.frozen_n != PICKS || got.copied_n != 0;
+        for (uint32_t i = 0; i < PICKS; i++) {
+            const uint8_t *entry = section_entry(&got, copied, frozen, i);
             uint16_t ix = core_index_find(s.core, entry);
             ix = ix == NIL16 ? SELF : ix;
             wrong_n += ix == SELF || ix == receivers[_i] || named_in[ix] == round;
@@ -84,7 +84,7 @@ int main(void)
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_test(tc, a_window_serves_so_many_messages);
     tcase_add_test(tc, a_window_serves_for_so_long);
-    tcase_add_loop_test(tc, a_receiver_hears_of_all_others_alike_and_at_most_half_is_copied, 0, 3);
+    tcase_add_loop_test(tc, a_receiver_hears_of_all_others_alike_and_nothing_is_copied, 0, 3);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }

@@ -175,6 +175,35 @@ uint32_t hs_core_board_freeze(struct hs_core *c, uint8_t *to)
     return BOARD_BYTES;
 }
 
+static atomic_uint tables_due, tables_published;
+
+bool hs_core_table_due(const struct hs_core *c)
+{
+    (void)c;
+    return atomic_load(&tables_due) > 0;
+}
+
+size_t hs_core_table_size(const struct hs_core *c)
+{
+    (void)c;
+    return hs_parse_table_size(1);
+}
+
+void hs_core_table_write(struct hs_core *c, struct hs_parse_table *t)
+{
+    (void)c;
+    atomic_fetch_sub(&tables_due, 1);
+    hs_parse_table_init(t, &(struct hs_parse_table_opts){.nodes_max = 1, .generation = 1});
+}
+
+bool hs_net_publish_table(struct hs_net *n, struct hs_parse_table *t)
+{
+    (void)n;
+    hs_free(t);
+    atomic_fetch_add(&tables_published, 1);
+    return true;
+}
+
 const struct hs_histogram *hs_core_histogram(const struct hs_core *c, enum hs_core_histogram which)
 {
     static const struct hs_histogram none;

@@ -1,0 +1,54 @@
+/* repeats.c - recognises failure reports that merely repeat.
+ *
+ * A sender lists all its suspects in every heartbeat. Applying the same list again renews time
+ * stamps that have the resolution of a span (reports.c), and counts the reports for a quorum. The
+ * core remembers the hash of each sender's last list, and skips the list while that would have no
+ * effect. A record lasts for one span at most, which is a 32nd of the node timeout.
+ */
+#include "core_int.h"
+
+void core_repeats_refresh(struct hs_core *c)
+{
+    struct quorum_terms *t = &c->parsing.terms;
+
+    if (t->size == c->state.size && t->node_timeout_ms == c->conf.node_timeout_ms &&
+        t->self_votes == is_voter(c, SELF))
+        return;
+    *t = (struct quorum_terms){c->state.size, c->conf.node_timeout_ms, is_voter(c, SELF)};
+    core_repeats_void(c);
+}
+
+/* A voter's list adds reports, and any other sender's list withdraws them. */
+static uint64_t list_hash(const struct hs_core *c, uint16_t sender, const struct hs_parsed *p)
+{
+    return p->suspects_hash + is_voter(c, sender);
+}
+
+bool core_is_repeat(const struct hs_core *c, uint16_t sender, const struct hs_parsed *p)
+{
+    const struct repeat *r = &c->parsing.repeats[sender];
+
+    return c->now.mono.ms < r->until && r->context == c->parsing.context &&
+           r->suspects_hash == list_hash(c, sender, p);
+}
+
+struct repeat core_repeat_begin(const struct hs_core *c, uint16_t sender, const struct hs_parsed *p)
+{
+    int64_t until = (c->now.mono.ms / core_span_ms(c) + 1) * core_span_ms(c);
+
+    if (c->now.mono.ms < c->pause.pfail_after) /* reports are counted from then on */
+        until = sooner(until, c->pause.pfail_after);
+    return (struct repeat){
+        .suspects_hash = list_hash(c, sender, p), .until = until, .context = c->parsing.context};
+}
+
+/* The sender is told of a FAIL that it missed once core_is_long_failed() holds. */
+void core_repeat_limit(const struct hs_core *c, struct repeat *r, uint16_t suspect)
+{
+    const struct past *past = &c->past[suspect];
+
+    if (has_flag(c, suspect, HS_NODE_FAIL) && c->hot[suspect].pong_received <= past->fail_at) {
+        int64_t since = later(past->fail_at, past->reported_healthy_at);
+        r->until = sooner(r->until, since + c->conf.node_timeout_ms);
+    }
+}
