@@ -199,6 +199,11 @@ static void field_slots(struct text *t, const char *name, const uint8_t *bitmap)
         put_char(t, '-');
 }
 
+static bool is_mesh(const struct hs_view *v, uint16_t type)
+{
+    return v->type == type && (v->marks & HS_VIEW_LIGHT) != 0;
+}
+
 static void put_type(struct text *t, const struct hs_view *v)
 {
     const char *name = hs_wire_type_name(v->type);
@@ -206,6 +211,8 @@ static void put_type(struct text *t, const struct hs_view *v)
     field(t, "type");
     if (name)
         put_str(t, name);
+    else if (is_mesh(v, HS_MSG_MESH) || is_mesh(v, HS_MSG_RELAY))
+        put_str(t, v->type == HS_MSG_MESH ? "mesh" : "relay");
     else
         put_num(t, v->type);
     if (v->marks & HS_VIEW_LIGHT)
@@ -259,12 +266,34 @@ static void put_module(struct text *t, const struct hs_view *v)
     put_quoted(t, p + HS_OFF_MODULE_DATA, len);
 }
 
+static void put_mesh(struct text *t, const struct hs_view *v)
+{
+    static const char *const names[] = {"ask", "reply", "neighbour"};
+    uint32_t off = HS_MESH_HDR_LEN, items = 0;
+    struct hs_item item;
+
+    while (hs_wire_item_next(v, &off, &item))
+        items++;
+    field_bits(t, "flags", (uint32_t)hs_get64(v->frame + HS_OFF_MESH_FLAGS), names, 3);
+    field(t, "hash");
+    put_hex(t, v->frame + HS_OFF_MESH_HASH, 8);
+    field_num(t, "current_epoch", hs_get64(v->frame + HS_OFF_MESH_EPOCH));
+    field_num(t, "offset", hs_get64(v->frame + HS_OFF_MESH_OFFSET));
+    field_num(t, "items", items);
+}
+
 static void put_body(struct text *t, const struct hs_view *v)
 {
     const uint8_t *p = v->frame;
 
     if (wire_is_publish(v->type)) {
         put_publish(t, v);
+    } else if (is_mesh(v, HS_MSG_RELAY)) {
+        field_id(t, "publisher", p + HS_OFF_RELAY_ID);
+        field_num(t, "number", hs_get64(p + HS_OFF_RELAY_NUMBER));
+        put_publish(t, v);
+    } else if (is_mesh(v, HS_MSG_MESH)) {
+        put_mesh(t, v);
     } else if (v->type == HS_MSG_MODULE) {
         put_module(t, v);
     } else if (v->type == HS_MSG_FAIL) {
