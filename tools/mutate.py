@@ -81,7 +81,7 @@ class Bench:
         self.core = {p: self.compile(p) for p in sorted(root.glob(f"src/{module}/*.c"))}
         self.library = work / "libmutant.so"
         self.link(["-shared"], self.core.values(), self.library)
-        rooms = [p for r in ("base", "wire", "resp", "topo")
+        rooms = [p for r in ("base", "wire", "resp", "topo", "lease")
                  for p in sorted(root.glob(f"src/{r}/*.c"))]
         rooms = [self.compile(p) for p in rooms]
         others = [self.compile(p) for p in sorted(root.glob(f"tests/unit/{module}/{module}_*.c"))]

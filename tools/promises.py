@@ -7,7 +7,8 @@ pass with the core as it is, and to fail with the patch, in these words. And the
 checker in src/sim that none of them makes speak.
 
 The patches named guard-* seed bugs into src/guard. Their `run:` line gives the first seed and the
-number of random scenarios for the guard's model test.
+number of random scenarios for the guard's model test. Those named lease-* seed bugs into src/lease,
+for the simulation of hosts. tests/models/lease.pml has the same bugs.
 """
 import argparse
 import re
@@ -69,11 +70,21 @@ class GuardModel(Simulator):
     """The randomized model test of the guard."""
 
     module = "guard"
-    rooms = ("base", "wire", "resp", "topo", "guard")
-    drivers = ("tests/unit/guard/check_guard_days.c", "tests/unit/guard/guard_*.c")
+    rooms = ("base", "wire", "resp", "topo", "lease", "guard")
+    drivers = ("tests/unit/guard/check_guard_days.c", "tests/unit/guard/guard_world*.c")
 
     def command(self, program, options):
         return ["env", "CK_RUN_CASE=random", "CK_DEFAULT_TIMEOUT=0", *options, program]
+
+
+class LeaseModel(GuardModel):
+    """The randomized simulation of hosts with leases."""
+
+    module = "lease"
+    drivers = ("tests/unit/guard/check_guard_leases_random.c", "tests/unit/guard/guard_hosts*.c")
+
+
+MODELS = {"guard": GuardModel, "lease": LeaseModel}  # by the first word of a patch's name
 
 
 def run(command, root):
@@ -123,7 +134,7 @@ def main():
     passed = failed = 0
     heard = []
     with ThreadPool() as pool:
-        kinds = {p: GuardModel if p.stem.startswith("guard-") else Simulator for p in patches}
+        kinds = {p: MODELS.get(p.stem.split("-")[0], Simulator) for p in patches}
         built = {kind: kind(root, root / "build-promises" / kind.module, pool)
                  for kind in set(kinds.values())}
         faults = pool.imap(lambda p: fault(built[kinds[p]], p, heard), patches)

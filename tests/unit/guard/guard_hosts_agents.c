@@ -1,0 +1,188 @@
+/* guard_hosts_agents.c - the simulated agents, their kernels, and the grantors' disks. */
+#include "guard_hosts_int.h"
+
+enum { OBSERVE_MS = 100 };
+
+bool hosts_is_open(const struct hosts *w, int server)
+{
+    const struct port *p = &w->servers[server].port;
+    return w->now >= p->fenced_until ||
+           (p->tickets[p->opened % HOSTS_TICKETS].number == p->opened &&
+            w->now < p->tickets[p->opened % HOSTS_TICKETS].until);
+}
+
+static void send_request(struct hosts *w, const struct redis *s, const struct hs_lease_action *a,
+                         int to)
+{
+    hs_lease_holder_request(s->holder, a, &hosts_send(w, REQUEST, s->host, to)->request);
+}
+
+/* The kernel rounds a timeout up to its next tick. */
+static int64_t timeout_at(struct hosts *w, int host, uint32_t ms)
+{
+    return w->now + hosts_true_ms(w, host, ms + hosts_random(w, 11));
+}
+
+static void perform(struct hosts *w, int server, const struct hs_lease_action *a)
+{
+    struct redis *s = &w->servers[server];
+    switch (a->type) {
+    case HS_LEASE_ACT_REPORT:
+        for (int i = 0; i < w->hosts_n; i++)
+            if (w->hosts[i].has_guard && w->hosts[i].is_member)
+                send_request(w, s, a, i);
+        break;
+    case HS_LEASE_ACT_SEND:
+        send_request(w, s, a, hosts_number(&a->grantor));
+        break;
+    case HS_LEASE_ACT_SAVE:
+        s->saved = *hs_lease_holder_saved(s->holder);
+        s->has_saved = true;
+        break;
+    case HS_LEASE_ACT_TICKET:
+        s->port.tickets[a->ticket % HOSTS_TICKETS].number = a->ticket;
+        s->port.tickets[a->ticket % HOSTS_TICKETS].until = timeout_at(w, s->host, a->ms);
+        break;
+    case HS_LEASE_ACT_OPEN:
+        s->port.opened = a->ticket;
+        break;
+    case HS_LEASE_ACT_EXTEND:
+        s->port.fenced_until = timeout_at(w, s->host, a->ms);
+        break;
+    case HS_LEASE_ACT_LIFT:
+        s->port.fenced_until = 0;
+        break;
+    case HS_LEASE_ACT_NOTE:
+        w->lapses += a->to == HS_LEASE_LAPSED;
+        hosts_trace(w, "server %d: lease %s: %s", server, hs_lease_state_name(a->to),
+                    hs_lease_cause_text(a->cause));
+        break;
+    }
+}
+
+void hosts_agent_resume(struct hosts *w, int host)
+{
+    struct host *h = &w->hosts[host];
+    for (uint32_t i = 0; h->trapped >= 0 && i < h->pending.n; i++)
+        perform(w, h->trapped, &h->pending.v[i]);
+    h->trapped = -1;
+}
+
+static void step(struct hosts *w, int server, const struct hs_lease_event *e)
+{
+    struct redis *s = &w->servers[server];
+    struct host *h = &w->hosts[s->host];
+    hs_lease_holder_step(s->holder, e, hosts_clock(w, s->host), &h->pending);
+    hosts_wake(w, s->host, hs_lease_holder_due(s->holder));
+    h->trapped = server;
+    if (h->trap_ms > 0 && h->pending.n > 0 && h->pending.v[0].type == HS_LEASE_ACT_OPEN) {
+        h->stalled_until = w->now + h->trap_ms;
+        h->trap_ms = 0;
+        return;
+    }
+    hosts_agent_resume(w, s->host);
+}
+
+void hosts_agent_step(struct hosts *w, int host, const struct hs_lease_event *e)
+{
+    for (int i = 0; i < w->servers_n && w->hosts[host].trapped < 0; i++)
+        if (w->servers[i].host == host)
+            step(w, i, e);
+}
+
+/* The replicas' kernels have all the data at once; the replicas themselves read it later. */
+void hosts_agent_observe(struct hosts *w, int host)
+{
+    for (int i = 0; i < w->servers_n; i++) {
+        struct redis *s = &w->servers[i];
+        struct hs_node_id id = hosts_id('a', i);
+        struct hs_lease_server is = {
+            .role = s->is_master ? HS_LEASE_MASTER : HS_LEASE_REPLICA,
+            .process = s->up ? HS_LEASE_RUNNING : HS_LEASE_EXITED,
+            .run = s->run,
+            .fence = w->hosts[host].fence,
+        };
+        if (s->host != host)
+            continue;
+        bool is_same = is.role == s->told.role && is.process == s->told.process &&
+                       is.run == s->told.run && is.fence == s->told.fence;
+        s->told = is;
+        step(w, i,
+             &(struct hs_lease_event){.type = is_same ? HS_LEASE_EV_TICK : HS_LEASE_EV_SERVER,
+                                      .id = &id,
+                                      .server = &is});
+    }
+    hosts_wake(w, host, (hs_mono){hosts_clock(w, host).ms + OBSERVE_MS});
+}
+
+/* A wall clock may have been set back since the last start. */
+void hosts_agent_start(struct hosts *w, int host)
+{
+    struct host *h = &w->hosts[host];
+    struct hs_lease_holder_conf conf = {.self = hosts_id('f', host),
+                                        .lease_ms = HOSTS_LEASE_MS,
+                                        .first_term = (uint64_t)w->now -
+                                                      (hosts_random(w, 4) == 0 ? 500000 : 0)};
+    hs_free(h->witness);
+    h->witness =
+        hs_lease_grantor_init(hs_alloc(hs_lease_grantor_size(HOSTS_SERVERS_MAX)), HOSTS_SERVERS_MAX,
+                              hs_prng_next(&w->prng), hosts_clock(w, host));
+    for (int i = 0; i < w->servers_n; i++) {
+        struct redis *s = &w->servers[i];
+        if (s->host != host)
+            continue;
+        hs_free(s->holder);
+        s->holder =
+            hs_lease_holder_init(hs_alloc(hs_lease_holder_size()), &conf, hosts_clock(w, host));
+        s->told = (struct hs_lease_server){0};
+        s->port = (struct port){.fenced_until = s->port.fenced_until};
+        if (w->now < s->port.fenced_until)
+            step(w, i,
+                 &(struct hs_lease_event){
+                     .type = HS_LEASE_EV_RESTORE,
+                     .saved = s->has_saved ? &s->saved : NULL,
+                     .left_ms = (uint32_t)((s->port.fenced_until - w->now) * h->rate / 1000)});
+    }
+}
+
+/* ---- disks ---- */
+
+static struct hs_lease_grantor *grantor(struct host *h, int disk)
+{
+    if (disk == 0)
+        return h->has_guard ? hs_guard_grantor(h->guard) : NULL;
+    return h->has_agent ? h->witness : NULL;
+}
+
+void hosts_save(struct hosts *w, int host)
+{
+    for (int i = 0; i < 2; i++) {
+        struct disk *d = &w->hosts[host].disks[i];
+        const struct hs_lease_grantor *g = grantor(&w->hosts[host], i);
+        if (g == NULL || d->version != 0 || hs_lease_grantor_unsaved(g) == 0)
+            continue;
+        d->version = hs_lease_grantor_unsaved(g);
+        d->writing_n = hs_lease_grantor_promises(g, d->writing);
+        hosts_push(w, WRITTEN, host, i, 1 + hosts_random(w, (uint32_t)w->disk_ms));
+    }
+}
+
+void hosts_written(struct hosts *w, int host, int disk)
+{
+    struct disk *d = &w->hosts[host].disks[disk];
+    memcpy(d->promises, d->writing, sizeof(d->promises));
+    d->promises_n = d->writing_n;
+    hs_lease_grantor_saved(grantor(&w->hosts[host], disk), d->version);
+    d->version = 0;
+}
+
+void hosts_restore(struct hosts *w, int host)
+{
+    for (int i = 0; i < 2; i++) {
+        struct disk *d = &w->hosts[host].disks[i];
+        d->version = 0;
+        for (uint32_t k = 0; k < d->promises_n; k++)
+            hs_lease_grantor_restore(grantor(&w->hosts[host], i), &d->promises[k],
+                                     hosts_clock(w, host));
+    }
+}
