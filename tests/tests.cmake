@@ -22,7 +22,7 @@ file(GLOB unit_tests CONFIGURE_DEPENDS tests/unit/*/check_*.c)
 foreach(path ${unit_tests})
   get_filename_component(name ${path} NAME_WE)
   string(REGEX REPLACE "^check_([a-z]+)(_.*)?$" "\\1" room ${name})
-  if(HS_SANITIZE STREQUAL thread AND room MATCHES "^(wire|parse|resp|topo|core|guard|page|sim|bench)$")
+  if(HS_SANITIZE STREQUAL thread AND room MATCHES "^(wire|parse|resp|topo|core|lease|guard|page|sim|bench)$")
     continue() # there are no threads in these rooms
   endif()
   file(GLOB helpers CONFIGURE_DEPENDS tests/unit/${room}/${room}_*.c)
@@ -274,12 +274,18 @@ if(HS_FUZZ)
   endforeach()
 endif()
 
+# The Spin models do not depend on the build, so one build searches them.
+if(NOT HS_SANITIZE AND NOT HS_COVERAGE)
+  add_test(NAME models COMMAND ${CMAKE_SOURCE_DIR}/tests/models/run.sh)
+  set_tests_properties(models PROPERTIES LABELS lint TIMEOUT 300)
+endif()
+
 add_test(NAME lint_rooms COMMAND ${CMAKE_SOURCE_DIR}/tools/lint/rooms.py ${CMAKE_SOURCE_DIR})
 set_tests_properties(lint_rooms PROPERTIES LABELS lint)
 if(NOT HS_SANITIZE AND NOT HS_COVERAGE AND TARGET hs_core AND TARGET hs_wire AND TARGET hs_guard)
   add_test(NAME lint_pure COMMAND ${CMAKE_SOURCE_DIR}/tools/lint/pure.sh
                                   $<TARGET_FILE:hs_core> $<TARGET_FILE:hs_wire>
-                                  $<TARGET_FILE:hs_parse> $<TARGET_FILE:hs_guard>)
+                                  $<TARGET_FILE:hs_parse> $<TARGET_FILE:hs_guard> $<TARGET_FILE:hs_lease>)
   set_tests_properties(lint_pure PROPERTIES LABELS lint)
 endif()
 add_test(NAME lint_house COMMAND ${CMAKE_SOURCE_DIR}/tools/lint/tidy.py ${CMAKE_SOURCE_DIR})

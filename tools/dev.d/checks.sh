@@ -221,7 +221,7 @@ verb_cover() {
     rm -rf build-cover/profiles
     LLVM_PROFILE_FILE="$ROOT/build-cover/profiles/%p-%m.profraw" run_tests build-cover \
         -L '^(unit|sim)$'
-    mapfile -t rooms < <(present src/core src/wire src/resp src/store src/guard)
+    mapfile -t rooms < <(present src/core src/wire src/resp src/store src/lease src/guard)
     llvm-profdata merge -sparse build-cover/profiles/*.profraw -o build-cover/all.profdata
     for file in build-cover/hearsay-sim build-cover/check_*; do
         [ ! -x "$file" ] || objects+=("-object=$file")
