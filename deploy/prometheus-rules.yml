@@ -181,6 +181,14 @@ groups:
           summary: "{{ $value }} shards have no replica eligible for promotion, as seen from {{ $labels.instance }}"
           runbook: "HEARSAY GUARD CHECK lists them with the reason. The guards cannot fail over these shards."
           docs: "docs/guides/failover-guards.md#hold-reasons"
+      - alert: HearsayMasterUnleased
+        expr: hearsay_guard_master_unleased{reason!="no-fence"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The master {{ $labels.address }} has no lease: {{ $labels.reason }}"
+          runbook: "HEARSAY GUARD CHECK gives the remedy. Until then a loss of this master's host waits for the node timeout."
+          docs: "docs/guides/host-agents.md#which-masters-are-protected"
       - alert: HearsayMasterSilent
         expr: hearsay_guard_voters_up < hearsay_guard_voters_known
         for: 1m

@@ -35,6 +35,12 @@ struct hs_page_crash {
     int64_t since_ms; /* how long ago */
 };
 
+/* Whether a master is protected by a lease, and if not, why. */
+struct hs_page_lease {
+    struct hs_node_id id;
+    const char *state, *text;
+};
+
 struct hs_page_monitor {
     const char *state;
     bool is_stale;  /* the view must not be taken for the cluster's present state */
@@ -57,6 +63,8 @@ struct hs_page_about {
     uint32_t guards_n;
     const struct hs_page_crash *crashes;
     uint32_t crashes_n;
+    const struct hs_page_lease *leases; /* empty unless the cluster has agents */
+    uint32_t leases_n;
     const struct hs_topo_node *self; /* the node that serves the page; NULL in a film */
     int64_t uptime_ms;
     const struct hs_page_monitor *monitor; /* NULL without `monitor` */

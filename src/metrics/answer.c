@@ -32,6 +32,7 @@ static struct MHD_Response *render_metrics(struct hs_metrics *m)
     struct metrics_text t = {.p = hs_alloc(TEXT_MAX), .max = TEXT_MAX};
     if (t.p == NULL)
         return NULL;
+    m->now.unleased_n = metrics_unleased(m->conf.probe, m->now.unleased);
     metrics_begin(&m->conf, &m->now);
     m->now.http_refused = m->limits.refused;
     metrics_gather(&m->conf, &m->now);
@@ -110,9 +111,12 @@ static struct MHD_Response *render_view(struct hs_metrics *m, const struct hs_no
         guard = guards_state(m->conf.probe);
         about.guard = &guard;
     }
+    struct hs_page_lease *leases = metrics_leases(m->conf.probe, &about.leases_n);
+    about.leases = leases;
     metrics_begin(&m->conf, &m->now);
     put_view(&t, &m->now, about);
     metrics_end(&m->conf);
+    hs_free(leases);
     if (t.failed) {
         hs_page_text_free(&t);
         return NULL;

@@ -2,6 +2,8 @@
 #ifndef METRICS_INT_H
 #define METRICS_INT_H
 
+#include "leases.h"
+
 #include "hearsay/metrics.h"
 
 #include "hearsay/owner.h"
@@ -38,6 +40,8 @@ struct metrics_now {
     struct hs_now now;
     uint64_t values[METRICS_SOURCES][VALUES_MAX];
     uint64_t errors[HS_ADMIN_ERROR_CODES];
+    struct metrics_unleased unleased[UNLEASED_MAX];
+    uint32_t unleased_n;
     const uint64_t *http_refused; /* by enum metrics_limit */
     bool is_guard;
 };
@@ -115,6 +119,10 @@ void metrics_put_node(struct metrics_text *t, const struct metrics_row *row,
                       const struct metrics_now *now);
 void metrics_put_nodes(struct metrics_text *t, const struct metrics_row *row,
                        const struct metrics_now *now);
+
+/* leases.c */
+void metrics_put_unleased(struct metrics_text *t, const struct metrics_row *row,
+                          const struct metrics_now *now);
 
 /* ---- health.c ---- */
 

@@ -113,6 +113,17 @@ static void put_guard(struct hs_page_text *out, const struct view *v, const stru
     }
 }
 
+static void put_lease(struct hs_page_text *out, const struct view *v, const struct hs_node_id *id)
+{
+    for (uint32_t i = 0; i < v->about->leases_n; i++) {
+        const struct hs_page_lease *lease = &v->about->leases[i];
+        if (memcmp(id->hex, lease->id.hex, HS_ID_LEN) == 0) {
+            put_text(out, "lease", lease->state);
+            put_text(out, "lease_text", lease->text);
+        }
+    }
+}
+
 /* Evidence of a failure that the cluster's flags do not show yet. */
 static void put_evidence(struct hs_page_text *out, const struct view *v,
                          const struct hs_topo_node *n)
@@ -170,6 +181,7 @@ static void put_node(struct hs_page_text *out, const struct view *v, uint16_t ix
     put_number(out, "slots", n->slots_n);
     put_flags(out, n->flags);
     put_guard(out, v, &n->id);
+    put_lease(out, v, &n->id);
     put_number(out, "epoch", (int64_t)hs_topo_epoch(v->topo, ix));
     put_doubts(out, v, n);
     put_evidence(out, v, n);

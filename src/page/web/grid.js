@@ -10,12 +10,15 @@ const tiles = new Map(); // shard's id -> {element, drawn}
 
 const guardWords = 'guard (monitors the cluster, owns no slots)';
 
+/* Only a guard of a cluster with agents knows about leases. */
+const leaseWord = (master) => !master.lease ? '' : master.lease === 'leased' ? ', leased' : ', no lease';
+
 function describe(shard, ranges) {
   const {master, others} = shard;
   const copies = others.length === 0 ? 'no replica' :
     others.map((node) => `${node.role === 'master' ? 'replaced master' : node.role} ${nameOf(node)} ${stateWord(node)}`).join(', ');
   const slots = master.slots === 0 ? 'no slots' : `slots ${textOfRanges(ranges)}`;
-  return `${nameOf(master)}, ${stateWord(master)}, ${master.guard ? guardWords : `${slots}; ${copies}`}`;
+  return `${nameOf(master)}, ${stateWord(master)}, ${master.guard ? guardWords : `${slots}; ${copies}`}${leaseWord(master)}`;
 }
 
 function textOfRanges(ranges, max = 3) {
@@ -59,7 +62,7 @@ function drawTile(shard, ranges, heirs, isRoomy) {
   const nodes = [[shard.master, isNew], ...shard.others.map((node) => [node, false])];
   tile.element.replaceChildren(...isRoomy
     ? [...nodes.map(([node, fresh]) => member(node, fresh, node !== shard.master && node.role === 'master')),
-      el('span', {class: 'slots'}, shard.master.guard ? 'guard' : shard.master.slots ? textOfRanges(ranges) : 'no slots')]
+      el('span', {class: 'slots'}, shard.master.guard ? 'guard' : shard.master.slots ? textOfRanges(ranges) + leaseWord(shard.master) : 'no slots')]
     : nodes.map(([node, fresh]) => el('i', {class: classOf(node, fresh)})));
   return tile.element;
 }

@@ -27,7 +27,7 @@ function inherit(heirs, e) {
 }
 
 const statesAfter = {
-  '+pfail': 'suspected', '+fail': 'failed', '+guard-dead': 'failed',
+  '+pfail': 'suspected', '+fail': 'failed', '+guard-dead': 'failed', '+guard-revoked': 'failed',
   '-pfail': 'well', '-fail': 'well', '+guard-back': 'well',
 };
 
@@ -56,6 +56,7 @@ const undo = {
     slots: +e.slots, flags: [e.role === 'replica' ? 'slave' : 'master'], state: 'well', epoch: 0}),
   '+pfail': (view, e) => change(view, e.node, {state: e.before}),
   '+guard-dead': (view, e) => change(view, e.node, {state: e.before}),
+  '+guard-revoked': (view, e) => change(view, e.node, {state: e.before}),
   '+guard-back': (view, e) => change(view, e.node, {state: 'failed'}),
   '-pfail': (view, e) => change(view, e.node, {state: 'suspected'}),
   '+fail': (view, e) => change(view, e.node, {state: e.before}),

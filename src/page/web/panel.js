@@ -98,6 +98,7 @@ function drawPanel(view, shards, node) {
       ['Role', node.guard ? guardWords : node.role === 'replica' ? ['replica of ', link(node.master)] : 'master'],
       ...node.role === 'replica' || node.guard ? [] : [['Slots', node.slots ? `${count(node.slots)}: ${textOfRanges(ranges, 8)}` : 'none']],
       ...members.length ? [['Same shard', members.map((other, i) => [i ? ', ' : '', link(other.id), other.state === 'well' ? '' : ` (${stateWord(other)})`])]] : [],
+      ...node.lease && !view.past ? [['Lease', node.lease === 'leased' ? 'held: a loss of the host fails over at once' : `none: ${node.lease_text}`]] : [],
       ['Address', node.address],
       ...node.hostname ? [['Host name', node.hostname]] : [],
       ...node.zone ? [['Zone', node.zone]] : [],

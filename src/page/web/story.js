@@ -8,8 +8,8 @@ const STORY_STEP = 60; // entries shown at first, and more with each "Older"
 /* What the guards told of it: only the one that sent the order knows who agreed and how long it took. */
 function guardsOf(change, atMs) {
   const told = past.events.filter((e) => e.node === change.old && e.at_ms <= atMs &&
-    Math.abs(e.at_ms - change.at_ms) < 10000 && /^[+]guard-(dead|told|replaced)$/.test(e.event) && e.how !== 'observe');
-  return told.length ? Object.assign({}, ...told) : null;
+    Math.abs(e.at_ms - change.at_ms) < 10000 && /^[+]guard-(dead|revoked|told|replaced)$/.test(e.event) && e.how !== 'observe');
+  return told.length ? Object.assign({isRevoked: told.some((e) => e.event === '+guard-revoked')}, ...told) : null;
 }
 
 /* Which master died last, who accused it, and who took its place. */
@@ -27,7 +27,7 @@ function lastFailover(atMs) {
       continue;
     if (e.event === '+fail')
       found.fail ??= e;
-    else if (e.event === '+pfail' || e.event === '+guard-dead')
+    else if (/^[+](pfail|guard-dead|guard-revoked)$/.test(e.event))
       found.first = e;
     else if (/^(-p?fail|[+]guard-back|[+]switch-master)$/.test(e.event))
       break;
@@ -42,9 +42,9 @@ const chainStep = (tone, title, ...lines) =>
 function decisionStep({change, fail, first}, node, atMs) {
   const guards = guardsOf(change, atMs), verdict = fail || first;
   if (guards?.guards)
-    return chainStep('plain', [many(+guards.guards, 'guard')], 'confirmed the crash');
+    return chainStep('plain', [many(+guards.guards, 'guard')], guards.isRevoked ? 'revoked its lease' : 'confirmed the crash');
   if (guards && !fail)
-    return chainStep('plain', ['This guard'], 'saw the crash', 'it did not order the failover itself');
+    return chainStep('plain', ['This guard'], guards.isRevoked ? 'revoked its lease' : 'saw the crash', 'it did not order the failover itself');
   const reporters = verdict && reportedBy(verdict).length ? reportedBy(verdict).slice(1)
     : node?.accusers ? several(node.accusers.map((a) => a.node), node.reports) : [];
   if (reporters.length || fail)
@@ -61,7 +61,7 @@ function drawLast(view, atMs) {
   const together = past.events.filter((e) => e.event === '+switch-master' && e.at_ms <= atMs && e.at_ms > change.at_ms - 30000).length;
   const isPlanned = change.no_master_ms === '0' || (!fail && !first && !outageOf(change));
   const oldMaster = [link(change.old, node ? nameOf(node) : clientAddress(change.old_address))];
-  const cause = guardsOf(change, atMs) ? 'crashed' : fail ? 'failed' : 'stopped answering';
+  const cause = guardsOf(change, atMs)?.isRevoked === false ? 'crashed' : fail ? 'failed' : 'stopped answering';
   byId('last-kind').textContent = isPlanned ? 'Last switchover' : 'Last failover';
   byId('last-more').textContent = together > 1 ? `of ${count(together)} in 30 s` : '';
   show(byId('last-story'), el('ol', {class: 'chain'},

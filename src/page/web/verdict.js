@@ -51,7 +51,7 @@ function verdictOf(view, shards) {
 }
 
 /* Cards about the monitor and the guards: [tone, title, detail]. */
-function ownProblems({past: isPast, monitor, guards, self}) {
+function ownProblems({past: isPast, monitor, guards, self, nodes}) {
   const cards = [];
   if (isPast || isStarting({self}))
     return cards;
@@ -65,7 +65,16 @@ function ownProblems({past: isPast, monitor, guards, self}) {
     cards.push(['warn', ['The guards cannot fail over now'], ['HEARSAY GUARD CHECK says why.']]);
   else if (monitor && guards?.up < guards?.known)
     cards.push(['warn', [`${guards.known - guards.up} of ${guards.known} guards unreachable`], ['The others still have a quorum.']]);
-  return cards;
+  return [...cards, ...leaseProblems([...nodes.values()])];
+}
+
+/* Masters whose agents have no fence are unprotected by the operator's choice. */
+function leaseProblems(nodes) {
+  const unleased = nodes.filter(({lease}) => lease && !['leased', 'no-fence', 'arming'].includes(lease));
+  if (unleased.length === 0)
+    return [];
+  return [['note', [`${many(unleased.length, 'master')} without a lease`],
+    [link(unleased[0].id), `: ${unleased[0].lease_text}. A loss of the host would wait for the node timeout.`]]];
 }
 
 function drawVerdict(view, shards) {
@@ -82,6 +91,7 @@ function drawVerdict(view, shards) {
     [count(nodes.length), nodes.length === 1 ? 'node' : 'nodes', ''],
     [count(slotted), slotted === 1 ? 'shard' : 'shards', ''],
     ...guards ? [[count(guards), guards === 1 ? 'guard' : 'guards', '']] : [],
+    ...nodes.some((node) => node.lease) && !view.past ? [[count(nodes.filter((node) => node.lease === 'leased').length), 'leased', '']] : [],
     ...isStale() ? [] : [[count(failed), 'failed', failed ? 'bad' : ''], [count(suspected), 'suspected', suspected ? 'warn' : '']],
   ].map(([n, word, mark]) => el('li', {class: mark || null}, el('b', {}, n), ` ${word}`)),
   self && el('li', {class: 'self'}, ...view.monitor ? [self.name ? `monitored by ${self.name}` : 'monitor mode'] : ['seen by ', link(self.id)]));
