@@ -33,6 +33,7 @@ void hs_page_text_free(struct hs_page_text *out);
 struct hs_page_crash {
     struct hs_node_id id;
     int64_t since_ms; /* how long ago */
+    bool is_revoked;  /* it lost its lease instead, and may still run behind its fence */
 };
 
 /* Whether a master is protected by a lease, and if not, why. */

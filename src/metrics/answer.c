@@ -78,7 +78,8 @@ static void put_view(struct hs_page_text *t, const struct metrics_now *now,
     const char *problems[HS_MONITOR_PROBLEMS_MAX];
     for (uint32_t i = 0; i < e->crashes_n; i++) {
         int64_t since_ms = now->now.wall.ms - e->crashes[i].at_ms;
-        crashes[i] = (struct hs_page_crash){e->crashes[i].id, since_ms > 0 ? since_ms : 0};
+        crashes[i] = (struct hs_page_crash){e->crashes[i].id, since_ms > 0 ? since_ms : 0,
+                                            e->crashes[i].is_revoked};
     }
     for (uint32_t i = 0; i < e->monitor.problems_n; i++)
         problems[i] = e->monitor.problems[i].text;

@@ -7,7 +7,7 @@ static bool has_agents(struct hs_probe *p)
     if (p == NULL)
         return false;
     hs_probe_values(p, v);
-    return v[HS_PROBE_AGENTS_UP] > 0;
+    return v[HS_PROBE_SERVERS_WITH_AGENT] > 0;
 }
 
 static enum hs_lease_cover cover_of(const struct hs_guard *g, hs_ix ix)

@@ -130,7 +130,9 @@ static void put_evidence(struct hs_page_text *out, const struct view *v,
 {
     for (uint32_t i = 0; i < v->about->crashes_n; i++)
         if (memcmp(n->id.hex, v->about->crashes[i].id.hex, HS_ID_LEN) == 0)
-            put_number(out, "crashed_since_ms", v->about->crashes[i].since_ms);
+            put_number(out,
+                       v->about->crashes[i].is_revoked ? "fenced_since_ms" : "crashed_since_ms",
+                       v->about->crashes[i].since_ms);
     if (v->topo->is_monitored && n->link_to_ms == 0)
         put_bool(out, "disconnected", true);
 }

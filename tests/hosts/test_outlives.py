@@ -8,7 +8,7 @@ from lab import Lab, guarded
 from traffic import Traffic
 
 WATCH_S = 4 * lab.LEASE_S
-REOPEN_S = 1.5 * lab.TIMEOUT_MS / 1000 + 10  # the bound in docs/guides/host-agents.md
+REOPEN_S = 34  # the bound in docs/guides/host-agents.md
 FOREIGN = "table inet other {\n\tchain input {\n\t\ttcp dport 9 drop\n\t}\n}\n"
 Case, few = guarded.Case, guarded.few
 

@@ -14,10 +14,11 @@ function readView(json) {
 }
 
 const hasCrashed = (node) => node.crashed_since_ms !== undefined;
+const isFenced = (node) => node.fenced_since_ms !== undefined;
 
 /* The flags lag behind a crash by a node timeout, so other evidence counts as well. */
 function stateOf(node) {
-  if (node.flags.includes('fail') || hasCrashed(node))
+  if (node.flags.includes('fail') || hasCrashed(node) || isFenced(node))
     return 'failed';
   return node.flags.includes('fail?') || node.disconnected ? 'suspected' : 'well';
 }
@@ -25,7 +26,7 @@ function stateOf(node) {
 function stateWord(node) {
   if (node.state === 'well')
     return isStale() ? 'unknown' : 'healthy';
-  return node.state === 'failed' && hasCrashed(node) ? 'crashed' : node.state;
+  return node.state === 'failed' && hasCrashed(node) ? 'crashed' : node.state === 'failed' && isFenced(node) ? 'fenced' : node.state;
 }
 
 /* Address without the bus port, which is of no use to anybody who reads. */

@@ -83,7 +83,7 @@ const replacedIn = (shard, heirs) => shard.trouble >= 3 && shard.trouble < 5 &&
 function cardOf(shard, view, heirs) {
   const {master, others} = shard, dead = others.filter((node) => node.state === 'failed');
   const well = others.filter((node) => node.state === 'well');
-  const since = (node) => node.crashed_since_ms ?? node.fail_since_ms ?? node.pfail_since_ms;
+  const since = (node) => node.crashed_since_ms ?? node.fenced_since_ms ?? node.fail_since_ms ?? node.pfail_since_ms;
   const forHow = (node) => since(node) ? ` for ${span(since(node))}` : '';
   if (master.guard) {
     const left = [...view.nodes.values()].filter((node) => node.guard && node.state === 'well').length;

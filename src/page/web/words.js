@@ -155,7 +155,8 @@ function explain(node, view) {
     return ['This node serves the dashboard.'];
   const forHow = (ms) => ms ? ` for ${span(ms)}` : '';
   const stale = isStale() ? ['The view is stale. '] : [];
-  const crash = hasCrashed(node) ? [`Its process exited ${ago(node.crashed_since_ms)}, as seen by this guard. `] : [];
+  const crash = hasCrashed(node) ? [`Its process exited ${ago(node.crashed_since_ms)}, as seen by this guard. `]
+    : isFenced(node) ? [`Its lease was revoked ${ago(node.fenced_since_ms)}, and its host has closed it to clients. `] : [];
   const reports = node.accusers ? ['Reported by ', ...accusersOf(node), '. '] : [];
   const pending = `The servers flag it after the node timeout of ${span(view.node_timeout_ms)}.`;
   if (node.flags.includes('fail'))
