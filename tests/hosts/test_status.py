@@ -1,0 +1,57 @@
+#!/usr/bin/env python3
+"""GUARD CHECK, the metrics and the dashboard show which masters a lease protects."""
+import json
+import os
+import sys
+import urllib.request
+
+import failures
+import network
+from lab import Lab, guarded
+from traffic import Traffic
+
+sys.path.append(str(guarded.ROOT / "tests" / "page"))
+from browser import Browser  # noqa: E402  (after the path it is found on)
+
+TEXT = "document.body.innerText"
+
+
+class Status(guarded.Case):
+    def get(self, path):
+        with urllib.request.urlopen(self.url + path, timeout=30) as reply:
+            return reply.read().decode()
+
+    def leases(self):
+        nodes = json.loads(self.get("/api/cluster"))["nodes"]
+        return {node["id"]: node["lease"] for node in nodes if "lease" in node}
+
+    @guarded.few
+    def test_a_master_without_an_agent_is_named(self):
+        cluster = Lab(self, guard_conf={"metrics-port": 9121, "metrics-bind": "0.0.0.0"}).start()
+        network.ip("address add 10.0.0.254/24 dev majority")
+        guard, masters = cluster.guards[0], cluster.servers[:3]
+        self.url = f"http://{guard.host}:9121"
+        cluster.wait(lambda: self.leases() == {m.id: "leased" for m in masters}, "all are leased")
+        self.assertNotIn("hearsay_guard_master_unleased{", self.get("/metrics"))
+
+        cluster.agent_of(masters[1]).stop()
+        series = (f'hearsay_guard_master_unleased{{node="{masters[1].id}",'
+                  f'address="{masters[1].endpoint}",reason="no-agent"}} 1\n')
+        cluster.wait(lambda: series in self.get("/metrics"), "the metrics name the master")
+        self.assertIn("hearsay_guard_masters_leased 2\n", self.get("/metrics"))
+        self.assertEqual(self.leases()[masters[1].id], "no-agent")
+        self.assertIn(masters[1].endpoint, "".join(guard.check("ok, but")))
+        self.assertEqual(guard.check("BAD"), [])
+
+        browser = Browser()
+        self.addCleanup(browser.close)
+        browser.open(self.url)
+        browser.until(f"{TEXT}.includes('1 master without a lease')")
+        failures.power(cluster, Traffic(self, cluster))
+        browser.until(f"{TEXT}.includes('revoked its lease')")
+        if "HS_SCREENSHOT" in os.environ:
+            browser.screenshot(os.environ["HS_SCREENSHOT"])
+
+
+if __name__ == "__main__":
+    guarded.main()
