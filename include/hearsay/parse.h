@@ -17,6 +17,7 @@
 
 #include "hearsay/wire.h"
 
+#include <string.h>
 #include <sys/uio.h>
 
 /* ---- node IDs ---- */
@@ -28,17 +29,24 @@ static inline uint64_t hs_parse_mix(uint64_t a, uint64_t b)
     return (uint64_t)product ^ (uint64_t)(product >> 64);
 }
 
-/* Covers all 40 characters, because numbered IDs differ only in their last ones. Nodes exchange
- * hashes with seed 0, so a change to this function changes the protocol. */
+static inline uint64_t hs_parse_word(const uint8_t *p)
+{
+    uint64_t word;
+
+    memcpy(&word, p, sizeof(word));
+    return word;
+}
+
+/* Covers all 40 characters, because numbered IDs differ only in their last ones. The value depends
+ * on the byte order, so it must not leave the process. */
 static inline uint64_t hs_parse_id_hash(uint64_t seed, const uint8_t *id)
 {
-    const uint64_t k[] = {UINT64_C(0x9e3779b97f4a7c15), UINT64_C(0xd6e8feb86659fd93),
-                          UINT64_C(0xa0761d6478bd642f), UINT64_C(0xe7037ed1a0b428db),
-                          UINT64_C(0x8ebc6af09c88c6e3)};
-    uint64_t a = hs_parse_mix(hs_get64(id) ^ seed ^ k[0], hs_get64(id + 8) ^ k[1]);
-    uint64_t b = hs_parse_mix(hs_get64(id + 16) ^ seed ^ k[2], hs_get64(id + 24) ^ k[3]);
+    uint64_t w[] = {hs_parse_word(id), hs_parse_word(id + 8), hs_parse_word(id + 16),
+                    hs_parse_word(id + 24), hs_parse_word(id + 32)};
 
-    return hs_parse_mix(a ^ k[4], b ^ hs_get64(id + 32) ^ seed);
+    return hs_parse_mix(hs_parse_mix(w[0] ^ seed, w[1] ^ UINT64_C(0xd6e8feb86659fd93)) ^ w[4],
+                        hs_parse_mix(w[2] ^ seed, w[3] ^ UINT64_C(0xe7037ed1a0b428db)) ^
+                            UINT64_C(0x8ebc6af09c88c6e3));
 }
 
 /* ---- the published table ---- */

@@ -19,14 +19,23 @@ enum {
     STRAYS_ALWAYS = 1, /* and its first one */
 };
 
+/* Of all 40 digits: ids that somebody numbered differ in their last ones. Seed 0 is
+ * for what nodes show each other: a change of it is one of the protocol. */
 uint64_t core_id_hash(uint64_t seed, const void *id)
 {
-    return hs_parse_id_hash(seed, id);
+    const uint64_t k[] = {UINT64_C(0x9e3779b97f4a7c15), UINT64_C(0xd6e8feb86659fd93),
+                          UINT64_C(0xa0761d6478bd642f), UINT64_C(0xe7037ed1a0b428db),
+                          UINT64_C(0x8ebc6af09c88c6e3)};
+    const uint8_t *p = id;
+    uint64_t a = hs_parse_mix(hs_get64(p) ^ seed ^ k[0], hs_get64(p + 8) ^ k[1]);
+    uint64_t b = hs_parse_mix(hs_get64(p + 16) ^ seed ^ k[2], hs_get64(p + 24) ^ k[3]);
+
+    return hs_parse_mix(a ^ k[4], b ^ hs_get64(p + 32) ^ seed);
 }
 
 uint64_t core_index_hash(const struct hs_core *c, const void *id)
 {
-    return core_id_hash(c->index.seed, id);
+    return hs_parse_id_hash(c->index.seed, id);
 }
 
 /* Where it is looked for first. */
@@ -179,7 +188,8 @@ void hs_core_expect(const struct hs_core *c, struct hs_link l, const uint8_t *fr
         return;
     }
     uint16_t ix = c->links[l.ix].node;
-    expect(c, h);
+    if (has_gossip)
+        expect(c, h);
     if (ix != NIL16) {
         __builtin_prefetch(&c->hot[ix]);
         prefetch(&c->cold[ix], sizeof(*c->cold));

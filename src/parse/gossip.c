@@ -6,7 +6,7 @@
  */
 #include "table.h"
 
-enum { BATCH = 32 }; /* entries whose slots are fetched from memory at the same time */
+enum { BATCH = 64 }; /* entries whose slots are fetched from memory at the same time */
 
 static uint16_t per_mark(uint32_t entries_n)
 {
@@ -41,14 +41,15 @@ static bool differs(const struct hs_parse_table *t, const uint8_t *entry, uint64
 static void mark_batch(const struct hs_parse_table *t, const struct hs_view *v, struct hs_entries e,
                        struct hs_parsed *p)
 {
+    const uint8_t *first = hs_view_gossip(v, e.from);
     uint64_t hashes[BATCH];
 
-    for (uint32_t i = 0; i < e.n; i++) {
-        hashes[i] = hs_parse_id_hash(t->seed, hs_view_gossip(v, e.from + i) + HS_G_ID);
+    for (size_t i = 0; i < e.n; i++) {
+        hashes[i] = hs_parse_id_hash(t->seed, first + i * HS_GOSSIP_LEN + HS_G_ID);
         __builtin_prefetch(&t->slots[hashes[i] & t->mask]);
     }
     for (uint32_t i = 0; i < e.n; i++) {
-        if (differs(t, hs_view_gossip(v, e.from + i), hashes[i])) {
+        if (__builtin_expect(differs(t, first + (size_t)i * HS_GOSSIP_LEN, hashes[i]), false)) {
             uint32_t mark = (e.from + i) / p->per_mark;
             p->marks[mark / 64] |= UINT64_C(1) << mark % 64;
         }
@@ -87,7 +88,11 @@ static uint32_t next_mark(const struct hs_parsed *p, uint32_t from, bool set)
 
 bool hs_parse_next(const struct hs_parsed *p, struct hs_entries *e)
 {
-    if (e->from + e->n >= p->suspects_from)
+    uint64_t any = 0;
+
+    for (uint32_t i = 0; i < HS_PARSE_MARKS / 64; i++)
+        any |= p->marks[i];
+    if (any == 0 || e->from + e->n >= p->suspects_from)
         return false;
     uint32_t first = next_mark(p, (e->from + e->n) / p->per_mark, true);
     if (first == HS_PARSE_MARKS)

@@ -27,7 +27,11 @@ struct hs_parse_table {
 static inline uint64_t table_find(const struct hs_parse_table *t, uint64_t hash)
 {
     uint32_t i = (uint32_t)hash & t->mask;
+    uint64_t first = t->slots[i] ^ hash, second = t->slots[(i + 1) & t->mask] ^ hash;
+    uint64_t nearest = first < second ? first : second;
 
+    if (__builtin_expect(nearest <= TIME_MASK, true)) /* one predictable branch for both probes */
+        return nearest ^ hash;
     while ((t->slots[i] ^ hash) > TIME_MASK && t->slots[i] != 0)
         i = (i + 1) & t->mask;
     return t->slots[i];
