@@ -3,7 +3,8 @@
  * HS_RING(name, type) declares struct name and name_init(), name_push(),
  * name_pop() for a bounded queue of `type` by value. Exactly one thread may
  * push and exactly one may pop. Neither ever blocks; push says false when the
- * queue is full and the caller decides what that means.
+ * queue is full and the caller decides what that means. name_peek() shows the
+ * consumer the entry that it will pop next, or NULL.
  *
  * Normal builds use Concurrency Kit. Thread-sanitizer builds use the same
  * algorithm on C11 atomics, because the sanitizer cannot see through CK's
@@ -71,6 +72,12 @@
         atomic_store_explicit(&r->head, head + 1, memory_order_release); \
         return true; \
     } \
+    static inline __attribute__((unused)) const struct type *name##_peek(struct name *r) \
+    { \
+        uint32_t head = atomic_load_explicit(&r->head, memory_order_relaxed); \
+        uint32_t tail = atomic_load_explicit(&r->tail, memory_order_acquire); \
+        return head == tail ? NULL : &r->slots[head & r->mask]; \
+    } \
     static inline uint32_t name##_size(struct name *r) \
     { \
         return atomic_load_explicit(&r->tail, memory_order_relaxed) - \
@@ -109,6 +116,13 @@
     { \
         HS_RING_STORES(v); \
         return ck_ring_dequeue_spsc_##name(&r->ck, r->slots, v); \
+    } \
+    static inline __attribute__((unused)) const struct type *name##_peek(struct name *r) \
+    { \
+        if (ck_ring_size(&r->ck) == 0) \
+            return NULL; \
+        ck_pr_fence_load(); \
+        return &r->slots[r->ck.c_head & r->ck.mask]; \
     } \
     static inline uint32_t name##_size(struct name *r) /* a hint from any third thread */ \
     { \

@@ -144,10 +144,12 @@ struct hs_owner {
     struct hs_store *store;
     struct hs_snapshot *snapshot;
     struct hs_wake *wake, *published;
-    struct hs_now now; /* sampled once per batch */
-    hs_mono ticked_at; /* the last tick the core was given */
-    int64_t now_ns;    /* the same moment */
-    int64_t forgot_ms; /* when unused memory was given back */
+    struct hs_now now;  /* sampled once per batch */
+    hs_mono ticked_at;  /* the last tick the core was given */
+    int64_t now_ns;     /* the same moment */
+    int64_t forgot_ms;  /* when unused memory was given back */
+    int64_t stepped_ns; /* when the last step ended */
+    bool in_frames;     /* one frame follows another: its step is timed from stepped_ns */
     struct hs_actions acts;
     struct owner_chunks chunks;
     struct owner_boards boards;

@@ -21,12 +21,13 @@ void owner_step_into(struct hs_owner *o, struct hs_chunk *chunk, const struct hs
 {
     o->acts.bytes = chunk->bytes + chunk->used;
     o->acts.bytes_max = chunk->size - chunk->used;
-    int64_t from = hs_clock_ns();
+    int64_t from = o->in_frames ? o->stepped_ns : hs_clock_ns();
     hs_core_step(o->core, ev, o->now, &o->acts);
     owner_dispatch(o, chunk);
     owner_chunks_filled(chunk, o->acts.bytes_n);
 
-    uint64_t ns = (uint64_t)(hs_clock_ns() - from);
+    o->stepped_ns = hs_clock_ns();
+    uint64_t ns = (uint64_t)(o->stepped_ns - from);
     o->counters[HS_OWNER_STEPS]++;
     hs_histogram_add(&o->histograms[HS_OWNER_STEP_NS], ns);
     if (ns > o->counters[HS_OWNER_STEP_NS_MAX])

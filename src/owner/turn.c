@@ -104,6 +104,23 @@ void owner_take_back_chunks(struct hs_owner *o)
         }
 }
 
+/* The reactor read these lines of the next frame a whole batch ago, perhaps on another core. */
+static void prefetch_step(const struct hs_owner *o, const struct hs_in *next)
+{
+    if (next == NULL || next->kind != HS_IN_FRAME || next->view.len < HS_HDR_LEN)
+        return;
+    const uint8_t *frame = next->view.frame;
+    __builtin_prefetch(frame);
+    __builtin_prefetch(frame + HS_OFF_SLOTS - 1);
+    for (uint32_t off = HS_OFF_SLAVEOF; off < HS_HDR_LEN; off += HS_CACHE_LINE)
+        __builtin_prefetch(frame + off);
+    __builtin_prefetch(frame + HS_HDR_LEN - 1);
+    __builtin_prefetch(frame + next->view.ext_off);
+    __builtin_prefetch(frame + next->view.len - 1);
+    __builtin_prefetch(next + 1);
+    hs_core_expect(o->core, (struct hs_link){next->conn.ix, next->conn.gen}, NULL, 0, 0);
+}
+
 static void drain(struct hs_owner *o, struct owner_port *p)
 {
     uint32_t depth = hs_in_ring_size(p->ends.in);
@@ -113,9 +130,13 @@ static void drain(struct hs_owner *o, struct owner_port *p)
     struct hs_in in;
     for (uint32_t i = 0; i < OWNER_BATCH; i++) {
         if (owner_port_is_blocked(p) || !owner_may_step(o) || !hs_in_ring_pop(p->ends.in, &in))
-            return;
+            break;
+        prefetch_step(o, hs_in_ring_peek(p->ends.in));
+        o->in_frames = o->in_frames && in.kind == HS_IN_FRAME;
         take(o, p, &in);
+        o->in_frames = in.kind == HS_IN_FRAME;
     }
+    o->in_frames = false;
 }
 
 static void take_saved(struct hs_owner *o)

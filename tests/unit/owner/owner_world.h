@@ -175,6 +175,12 @@ uint32_t hs_core_board_freeze(struct hs_core *c, uint8_t *to)
     return BOARD_BYTES;
 }
 
+void hs_core_expect(const struct hs_core *c, struct hs_link link, const uint8_t *frame,
+                    uint32_t len, uint32_t ahead)
+{
+    (void)c, (void)link, (void)frame, (void)len, (void)ahead;
+}
+
 static atomic_uint tables_due, tables_published;
 
 bool hs_core_table_due(const struct hs_core *c)
