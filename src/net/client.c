@@ -159,7 +159,7 @@ void client_expire(struct hs_reactor *r)
  * their turn, each has a share. */
 static size_t flight_max(const struct hs_reactor *r)
 {
-    size_t share = ALONE_MAX / (r->flush.n + 1);
+    size_t share = ALONE_MAX / (r->flush.n + r->bulk[1].n + 1);
 
     return share > FLIGHT_MAX ? share : FLIGHT_MAX;
 }

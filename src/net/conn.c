@@ -190,6 +190,13 @@ void conn_set_run(struct hs_reactor *r, struct conn *c, enum run_state run)
 
 void conn_want_flush(struct hs_reactor *r, struct conn *c)
 {
+    c->bulk = false;
     if (!list_has(c, LINK_FLUSH))
         list_append(r, &r->flush, c);
+}
+
+void conn_want_bulk(struct hs_reactor *r, struct conn *c)
+{
+    if (!list_has(c, LINK_BULK) && !c->sending) /* or send_done() asks */
+        list_append(r, &r->bulk[c->kind == CONN_CLIENT], c);
 }

@@ -5,8 +5,8 @@
  * much memory; until then it costs the others nothing.
  *
  * One message may be for thousands of clients. So messages wait in a queue of their own, of
- * which each turn has DELIVER_NS: a node that could not answer heartbeats meanwhile would be
- * suspected. Bound: out_slots messages; one more is dropped, counted.
+ * which each turn delivers a slice (bulk.c).
+ * Bound: out_slots messages; one more is dropped, counted.
  */
 #include "net_int.h"
 
@@ -117,7 +117,7 @@ bool hs_client_push(struct hs_net *n, struct hs_conn_id id, const void *p, size_
         bool hold = c->client->waiting || c->client->amid;
         hs_outbuf_put(hold ? &c->client->held : &c->client->out, p, len);
     }
-    conn_want_flush(r, c);
+    (c->doomed ? conn_want_flush : conn_want_bulk)(r, c);
     return true;
 }
 
@@ -163,7 +163,8 @@ uint32_t hs_client_cut(struct hs_net *n, uint32_t reactor, const struct hs_share
 
     HS_ASSERT(reactor < n->conf.reactors);
     /* Who has something to be sent is on one of these. */
-    return cut_listed(r, &r->flush, s) + cut_listed(r, &r->sends, s);
+    return cut_listed(r, &r->flush, s) + cut_listed(r, &r->bulk[1], s) +
+           cut_listed(r, &r->sends, s);
 }
 
 void hs_net_wake(struct hs_net *n, uint32_t reactor)

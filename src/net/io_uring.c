@@ -185,7 +185,7 @@ static struct scratch *get_scratch(struct hs_reactor *r)
  * False if there are others, or the socket has no room. */
 static bool send_alone(struct hs_reactor *r, struct conn *c, const struct msghdr *msg)
 {
-    if (r->flush.n > 0 || r->uring->scratch_n > 1)
+    if (r->flush.n + r->bulk[0].n + r->bulk[1].n > 0 || r->uring->scratch_n > 1)
         return false;
     ssize_t sent = sendmsg(c->fd, msg, MSG_NOSIGNAL | MSG_DONTWAIT);
     if (sent < 0 && errno == EAGAIN)

@@ -54,6 +54,8 @@ static void leave_lists(struct hs_reactor *r, struct conn *c)
         list_remove(r, &r->silent, c);
     if (list_has(c, LINK_FLUSH))
         list_remove(r, &r->flush, c);
+    if (list_has(c, LINK_BULK))
+        list_remove(r, &r->bulk[c->kind == CONN_CLIENT], c);
 }
 
 /* What the kernel still receives into comes back once it has let go. */

@@ -84,6 +84,8 @@ static void init_lists(struct hs_reactor *r)
     list_init(&r->sends, LINK_SEND);
     list_init(&r->silent, LINK_SILENT);
     list_init(&r->flush, LINK_FLUSH);
+    list_init(&r->bulk[0], LINK_BULK);
+    list_init(&r->bulk[1], LINK_BULK);
     list_init(&r->readable, LINK_IO);
 }
 

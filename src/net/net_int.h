@@ -26,18 +26,18 @@
 #include <sys/socket.h>
 
 enum {
-    BUS_BUF = 64 * 1024,     /* bytes: most frames lie whole in one, and stay there */
-    CLIENT_BUF = 16 * 1024,  /* bytes */
-    BUS_BUFS = 64,           /* powers of two; a group each, so that parked links, */
-    CLIENT_BUFS = 64,        /* which keep their buffers, never starve a client */
-    LENT_MAX = 2048,         /* frames with the owner that lie in receive buffers */
-    LENT_PART = 4,           /* of a group's buffers, what stays with the kernel */
-    FLIGHT_MAX = 256 * 1024, /* bytes in one send, but for a single larger entry */
-    FRAMES_PER_TURN = 64,    /* of one connection, then the others have their turn */
-    CLIENT_NS = 1000000,     /* the same of a client, each time it is fed */
-    CLIENTS_NS = 5000000,    /* of all for what comes in a turn, and again for what was left */
-    DELIVER_NS = 10000000,   /* of a turn, to hand out what was published: less costs more sends */
-    OUT_PER_TURN = 4096,     /* entries of `out` looked at in a turn */
+    BUS_BUF = 64 * 1024,       /* bytes: most frames lie whole in one, and stay there */
+    CLIENT_BUF = 16 * 1024,    /* bytes */
+    BUS_BUFS = 64,             /* powers of two; a group each, so that parked links, */
+    CLIENT_BUFS = 64,          /* which keep their buffers, never starve a client */
+    LENT_MAX = 2048,           /* frames with the owner that lie in receive buffers */
+    LENT_PART = 4,             /* of a group's buffers, what stays with the kernel */
+    FLIGHT_MAX = 256 * 1024,   /* bytes in one send, but for a single larger entry */
+    FRAMES_PER_TURN = 64,      /* of one connection, then the others have their turn */
+    CLIENT_NS = 1000000,       /* the same of a client, each time it is fed */
+    CLIENTS_NS = 5000000,      /* of all for what comes in a turn, and again for what was left */
+    PUBSUB_FLIGHT = 64 * 1024, /* from here on no pub/sub joins a send: control would wait */
+    OUT_PER_TURN = 4096,       /* entries of `out` looked at in a turn */
     IN_SLOTS = 4096,
     OUT_SLOTS_MIN = 1024, /* or one per connection */
     NODES_PER_SLOT = 4,   /* entries of `out` that may wait on all connections together */
@@ -85,6 +85,7 @@ enum link_kind {
     LINK_SEND,   /* sends in flight, by when they last moved */
     LINK_SILENT, /* accepted links that have not sent a frame yet */
     LINK_FLUSH,  /* something to send, or to end, at the end of the turn */
+    LINK_BULK,   /* bulk.c: only pub/sub to send */
     LINK_IO,     /* io_epoll.c: a receive has begun, and there is something */
     LINKS_N
 };
@@ -161,6 +162,7 @@ struct conn {
     bool over : 1;    /* had more than sendbuf_limit waiting at the last look */
     bool paced : 1;   /* it has been sent pub/sub: pace.c */
     bool wide : 1;    /* its receive window was widened: window.c */
+    bool bulk : 1;    /* nothing but pub/sub was added since bulk.c served it */
     bool behind : 1;
     bool stuck_send : 1; /* its send has not ended for long at the last look */
     uint32_t listed;     /* bit per link_kind */
@@ -244,6 +246,8 @@ struct hs_reactor {
     struct list rearm[2];                        /* LINK_RUN: bus, client */
     struct list ready, parked, queued_clients;   /* LINK_RUN */
     struct list dialing, shaking, partial, idle; /* LINK_CLOCK, oldest first */
+    struct list bulk[2];                         /* LINK_BULK: bus, client */
+    int64_t delivered_ns;                        /* of the current phase: see bulk.c */
     struct list sends, silent, flush, readable;
     uint32_t conns_n, clients_n, inbound_n; /* inbound_n: links that peers dialed */
     uint8_t plain[HS_TLS_RECORD_MAX];       /* one record, of whom we are working for */
@@ -319,6 +323,8 @@ struct hs_conn_id conn_id(const struct hs_reactor *r, const struct conn *c);
 void conn_give_back(struct hs_reactor *r, struct conn *c);
 void conn_set_run(struct hs_reactor *r, struct conn *c, enum run_state run);
 void conn_want_flush(struct hs_reactor *r, struct conn *c);
+/* As conn_want_flush() for pub/sub, which may wait for some turns. */
+void conn_want_bulk(struct hs_reactor *r, struct conn *c);
 /* TCP_NODELAY and keepalive, by the connection's kind. */
 void conn_tune(const struct hs_reactor *r, const struct conn *c);
 void conn_address(int fd, bool peer, char *ip, size_t n, uint16_t *port);
@@ -405,6 +411,11 @@ void pace_gone(struct hs_reactor *r, struct conn *c, uint32_t bytes);
 /* Now and then, and when a send of its has ended. */
 void pace_look(struct hs_reactor *r, struct conn *c);
 void pace_end(struct hs_reactor *r, struct conn *c);
+
+/* ---- bulk.c ---- */
+/* Once per turn each: before the other sends, and after them. */
+void bulk_deliver(struct hs_reactor *r);
+void bulk_send(struct hs_reactor *r);
 
 /* ---- send_queue.c ---- */
 /* NULL if the entry has none. */

@@ -89,6 +89,7 @@ static void flush(struct hs_reactor *r)
 static void flush_all(struct hs_reactor *r)
 {
     flush(r);
+    bulk_send(r);
     flush(r); /* most whose send has ended have no more: cheaper to see now than in another turn */
 }
 
@@ -214,8 +215,9 @@ static bool has_arrivals(struct hs_reactor *r)
 
 static void sleep_or_go_on(struct hs_reactor *r, bool may_receive)
 {
-    bool work_left =
-        may_receive || r->ready.n + r->queued_clients.n + r->flush.n + r->deliveries_n > 0;
+    bool work_left = may_receive || r->ready.n + r->queued_clients.n + r->flush.n + r->bulk[0].n +
+                                            r->bulk[1].n + r->deliveries_n >
+                                        0;
     int64_t wait_ms = work_left ? 0 : idle_ms(r);
 
     atomic_store_explicit(&r->waits, r->parked.n > 0, memory_order_relaxed);
@@ -251,7 +253,7 @@ static bool turn(struct hs_reactor *r)
         r->net->ops.turn(r->net->ops.ctx, r->ix);
     accept_arm_due(r);
     bool over = r->phase != RUNNING && stop_progress(r);
-    deliver_some(r, DELIVER_NS);
+    bulk_deliver(r);
     bool may_receive = recv_arm_due(r);
     flush_all(r);
     count_set(r->counts, COUNT_frame_bytes_now, r->slab.used);

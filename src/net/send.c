@@ -56,7 +56,7 @@ void send_queue_entry(struct hs_reactor *r, const struct hs_out *out)
         return;
     }
     send_append(r, c, out);
-    conn_want_flush(r, c);
+    (out->control ? conn_want_flush : conn_want_bulk)(r, c);
 }
 
 /* ---- out ---- */
@@ -95,6 +95,14 @@ void send_flush(struct hs_reactor *r, struct conn *c)
 
 /* ---- completions ---- */
 
+/* Whether nothing but pub/sub waits for the connection. */
+static bool is_bulk(const struct conn *c)
+{
+    if (c->ending || c->doomed)
+        return false;
+    return c->kind == CONN_CLIENT ? c->bulk : c->queued_n == 0 && c->pubsub_n > 0;
+}
+
 void send_done(struct hs_reactor *r, struct conn *c, int res)
 {
     c->sending = false;
@@ -116,7 +124,7 @@ void send_done(struct hs_reactor *r, struct conn *c, int res)
             send_advance(r, c, (uint32_t)res);
         c->over = c->over && is_over_limit(r, c);
         pace_look(r, c);
-        conn_want_flush(r, c);
+        (is_bulk(c) ? conn_want_bulk : conn_want_flush)(r, c);
     }
 }
 

@@ -117,9 +117,6 @@ void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out *out)
 
 /* ---- out ---- */
 
-/* From here on no pub/sub is added to a send: control would wait behind it. */
-enum { PUBSUB_FLIGHT = 64 * 1024 };
-
 /* What a short send left comes first, then control, then the rest. */
 void send_fill_flight(struct hs_reactor *r, struct conn *c)
 {
