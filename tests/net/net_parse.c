@@ -1,0 +1,85 @@
+/* Reactors compare gossip with the table that the owner published last. */
+#include "net_fixture.h"
+
+enum { ENTRIES = 3, LEN = HS_HDR_LEN + ENTRIES * HS_GOSSIP_LEN, NOW_S = 1700000000, PEERS = 8 };
+
+static uint8_t frame[LEN];
+static uint32_t newest; /* generation */
+
+static const uint8_t *id_at(uint32_t i)
+{
+    return frame + HS_HDR_LEN + (size_t)i * HS_GOSSIP_LEN;
+}
+
+static void build_ping(void)
+{
+    hs_wire_build_hdr(frame, &(struct hs_hdr){.myip = ""});
+    for (size_t i = 0; i < ENTRIES; i++) {
+        struct hs_gossip g = {.pong_received = NOW_S, .ip = "", .flags = HS_NODE_MASTER};
+        memset(g.id.hex, (int)('a' + i), HS_ID_LEN);
+        hs_wire_put_gossip(frame + HS_HDR_LEN + i * HS_GOSSIP_LEN, &g);
+    }
+    hs_wire_finish(frame, HS_MSG_PING, ENTRIES, 0, LEN);
+}
+
+/* Each generation lacks another node. */
+static void publish(void)
+{
+    struct hs_parse_table *t = hs_alloc(hs_parse_table_size(ENTRIES));
+
+    newest++;
+    hs_parse_table_init(t, &(struct hs_parse_table_opts){ENTRIES, newest, NOW_S, newest});
+    for (uint32_t i = 0; i < ENTRIES; i++)
+        if (i != newest % ENTRIES)
+            hs_parse_table_add(t, hs_parse_id_hash(newest, id_at(i)), NOW_S);
+    ck_assert(hs_net_publish_table(net, t));
+}
+
+static uint32_t oldest; /* generation that a frame may have been parsed with */
+
+static void check_parsed(struct hs_in *in)
+{
+    uint32_t generation = in->parsed.generation;
+
+    ck_assert(generation >= oldest && generation <= newest);
+    ck_assert_uint_eq(in->parsed.marks[0], generation == 0 ? 0 : 1U << generation % ENTRIES);
+    fix_give_back(in);
+}
+
+START_TEST(tables_are_replaced_while_reactors_read_them)
+{
+    int fds[PEERS];
+
+    build_ping();
+    net_conf.reactors = 2;
+    fix_create();
+    fix_start();
+    on_frame = check_parsed;
+    for (int i = 0; i < PEERS; i++)
+        fds[i] = peer_connect_from(i % 2 == 0 ? "127.0.0.1" : "127.0.0.2", bus_port);
+    for (uint32_t round = 1; round <= 200; round++) {
+        oldest = newest;
+        for (int i = 0; i < PEERS; i++) {
+            peer_write(fds[i], frame, LEN);
+            if (round > 1) /* the first round has no table */
+                publish();
+        }
+        FIX_UNTIL(seen.frames_n == round * PEERS);
+    }
+    for (int i = 0; i < PEERS; i++)
+        close(fds[i]);
+    fix_stop();
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("net parse");
+    TCase *tc = tcase_create("parse");
+
+    tcase_add_checked_fixture(tc, fix_conf, NULL);
+    tcase_set_timeout(tc, 120);
+    tcase_add_test(tc, tables_are_replaced_while_reactors_read_them);
+    suite_add_tcase(s, tc);
+    return hs_test_main(s);
+}
