@@ -21,11 +21,11 @@ SYSTEM_ONLY_IN = [
     (r"mimalloc", {"base"}),
     (r"microhttpd\.h$", {"metrics"}),
     (r"libnftnl/|libmnl/", {"agent"}),
-    (r"pthread\.h$|threads\.h$", {"base", "ring", "store", "daemon"}),
+    (r"pthread\.h$|threads\.h$", {"agent", "base", "ring", "store", "daemon"}),
     (r"sys/socket\.h$|netinet/tcp\.h$|netdb\.h$|sys/un\.h$", {"net", "daemon", "base", "metrics", "probe",
                                                                "monitor", "client", "transport",
                                                                "agent"}),
-    (r"sys/time\.h$|time\.h$", {"base", "store", "owner", "daemon"}),
+    (r"sys/time\.h$|time\.h$", {"agent", "base", "store", "owner", "daemon"}),
 ]
 
 ROOM_LINE = re.compile(r"^hs_room\(\s*([a-z]+)([^)]*)\)", re.MULTILINE)
