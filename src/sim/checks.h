@@ -34,6 +34,7 @@ enum { VOTES_KEPT = 2048 }; /* twice as many as a sparse voter remembers */
 
 struct promise {                                   /* what a node has said, over all its lives */
     uint64_t config_epoch;                         /* largest as a master */
+    uint64_t record_epoch;                         /* the same, of its records alone */
     uint64_t current_epoch;                        /* of this life */
     uint64_t voted_epoch;                          /* largest of its votes */
     uint64_t asked_epoch;                          /* largest it asked for votes in */
@@ -81,7 +82,7 @@ void promises_started(struct hs_sim *s, uint32_t i, const struct hs_topo *boot);
 void promises_request(struct hs_sim *s, uint32_t i, uint64_t epoch);
 void promises_relayed_vote(struct hs_sim *s, uint32_t i, uint64_t epoch, uint32_t candidate);
 void promises_current_epoch(struct hs_sim *s, uint32_t i, uint64_t current);
-void promises_config_epoch(struct hs_sim *s, uint32_t i, const uint8_t *header);
+void promises_config_epoch(struct hs_sim *s, uint32_t i, const uint8_t *header, bool is_record);
 void violation(struct hs_sim *s, uint32_t i, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 

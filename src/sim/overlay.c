@@ -19,7 +19,7 @@ static void own_record(struct hs_sim *s, uint32_t i, const struct hs_item *item)
     HS_ASSERT(hs_wire_check(pong, len, &v) == HS_WIRE_OK);
     if (record.ask_epoch != 0)
         promises_request(s, i, record.ask_epoch);
-    promises_config_epoch(s, i, pong);
+    promises_config_epoch(s, i, pong, true);
     checks_claim(s, i, &v);
 }
 
@@ -36,10 +36,10 @@ static void own_entry(struct hs_sim *s, uint32_t i, const struct hs_item *item)
 
 /* ---- what a node relays ---- */
 
-/* A stub may be one version above the member's last record. */
+/* Records have even versions. Any node may write a stub, which has an odd version. */
 static void check_author(struct hs_sim *s, uint32_t i, uint32_t about, uint64_t version)
 {
-    if (version > (s->checks.promises[about].version | 1))
+    if (version % 2 == 0 && version > s->checks.promises[about].version)
         violation(s, i, "relays a version that node %u never wrote", about);
 }
 

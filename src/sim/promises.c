@@ -133,19 +133,22 @@ void promises_current_epoch(struct hs_sim *s, uint32_t i, uint64_t current)
     p->current_epoch = larger(p->current_epoch, current);
 }
 
-/* `header` is an ordinary header or an expanded record. */
-void promises_config_epoch(struct hs_sim *s, uint32_t i, const uint8_t *header)
+/* `header` is an ordinary header or an expanded record. Records are batched and may lag behind
+ * headers, so a record is compared with earlier records. */
+void promises_config_epoch(struct hs_sim *s, uint32_t i, const uint8_t *header, bool is_record)
 {
     struct promise *p = &s->checks.promises[i];
     const struct snap *k = s->nodes[i].disk.synced;
     uint64_t config = hs_get64(header + HS_OFF_CONFIG_EPOCH);
+    uint64_t before = is_record ? p->record_epoch : p->config_epoch;
 
     if ((hs_get16(header + HS_OFF_FLAGS) & HS_NODE_MASTER) == 0)
         return;
-    if (config < p->config_epoch) {
+    if (config < before) {
         violation(s, i, "claims its slots with epoch %llu after %llu", (unsigned long long)config,
-                  (unsigned long long)p->config_epoch);
+                  (unsigned long long)before);
     }
+    p->record_epoch = is_record ? config : p->record_epoch;
     p->config_epoch = larger(p->config_epoch, config);
     check_durable(s, i, "a claim with epoch", config, p->boot_config,
                   k == NULL ? 0 : k->config_epoch);
@@ -167,5 +170,5 @@ void checks_sent(struct hs_sim *s, uint32_t i, const uint8_t *frame, uint32_t to
     if (type == HS_MSG_AUTH_REQUEST)
         promises_request(s, i, current);
     promises_current_epoch(s, i, current);
-    promises_config_epoch(s, i, frame);
+    promises_config_epoch(s, i, frame, false);
 }
