@@ -152,6 +152,46 @@ START_TEST(without_a_free_chunk_frames_wait_until_one_comes_back)
 }
 END_TEST
 
+static atomic_uint seen_generation, seen_room;
+
+static void note_frame(const struct hs_event *ev, struct hs_actions *out)
+{
+    if (ev->type != HS_EV_RECV)
+        return;
+    atomic_store(&seen_generation, ev->parsed->generation);
+    atomic_store(&seen_room, out->bytes_max);
+}
+
+START_TEST(a_table_is_published_when_it_is_due_and_results_reach_the_core)
+{
+    struct hs_in in = frame_in();
+
+    begin(note_frame);
+    atomic_store(&tables_due, 1);
+    in.parsed.generation = 7;
+    give(&in);
+    wait_for(&steps[HS_EV_RECV], 1);
+    wait_for(&tables_published, 1);
+    end();
+    ck_assert_uint_eq(atomic_load(&seen_generation), 7);
+    ck_assert_uint_eq(atomic_load(&tables_published), 1);
+}
+END_TEST
+
+START_TEST(the_step_of_a_relayed_publish_has_room_for_a_copy)
+{
+    static const uint8_t frame[HS_FRAME_FLOOR];
+    struct hs_in in = frame_in();
+
+    begin(note_frame);
+    in.view = (struct hs_view){.frame = frame, .len = sizeof(frame), .type = HS_MSG_RELAY};
+    give(&in);
+    wait_for(&steps[HS_EV_RECV], 1);
+    end();
+    ck_assert_uint_gt(atomic_load(&seen_room), sizeof(frame));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("owner_turn");
@@ -161,6 +201,8 @@ int main(void)
     tcase_add_test(t, a_frame_becomes_a_step_and_its_sends_and_goes_back);
     tcase_add_test(t, an_outline_keeps_its_board_as_it_was);
     tcase_add_test(t, without_a_free_chunk_frames_wait_until_one_comes_back);
+    tcase_add_test(t, a_table_is_published_when_it_is_due_and_results_reach_the_core);
+    tcase_add_test(t, the_step_of_a_relayed_publish_has_room_for_a_copy);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

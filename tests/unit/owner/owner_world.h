@@ -181,7 +181,7 @@ void hs_core_expect(const struct hs_core *c, struct hs_link link, const uint8_t 
     (void)c, (void)link, (void)frame, (void)len, (void)ahead;
 }
 
-static atomic_uint tables_due, tables_published;
+static atomic_uint_fast64_t tables_due, tables_published;
 
 bool hs_core_table_due(const struct hs_core *c)
 {
