@@ -15,6 +15,7 @@
 #define HEARSAY_METRICS_H
 
 #include "hearsay/admin.h"
+#include "hearsay/agent.h"
 #include "hearsay/base.h"
 #include "hearsay/net.h"
 #include "hearsay/probe.h"
@@ -37,6 +38,7 @@ struct hs_metrics_conf {
     struct hs_tls *tls; /* NULL: none */
     struct hs_watch *watch;
     struct hs_probe *probe; /* NULL: this is no guard */
+    struct hs_agent *agent; /* NULL: this is no agent */
 };
 
 /* Binds and listens. NULL with *err: a negative errno. */

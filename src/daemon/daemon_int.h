@@ -7,6 +7,7 @@
 #define HEARSAY_DAEMON_INT_H
 
 #include "hearsay/admin.h"
+#include "hearsay/agent.h"
 #include "hearsay/conf.h"
 #include "hearsay/metrics.h"
 #include "hearsay/monitor.h"
@@ -52,6 +53,7 @@ struct daemon {
     struct hs_script *script; /* NULL: none is configured */
     struct hs_probe *probe;   /* NULL: this is no guard */
     char probe_file[HS_PATH_MAX + 8];
+    struct hs_agent *agent; /* NULL without `agent-for` */
     struct hs_admin *admin;
     struct hs_wake owner_wake;
     bool has_owner_wake;
@@ -104,6 +106,11 @@ void daemon_demolish(struct daemon *d);
 /* The pid file and the socket. */
 void daemon_remove_files(struct daemon *d);
 
+/* agent.c */
+int daemon_build_agent(struct daemon *d, uint32_t reader);
+/* An hs_channel_witness whose context is the agent. */
+bool daemon_witness(void *agent, const struct hs_lease_request *q, struct hs_lease_reply *out);
+
 /* keys.c */
 /* Loads what TLS needs, if it is asked for. */
 int daemon_load_keys(struct daemon *d);
@@ -134,6 +141,8 @@ void daemon_join_start(struct daemon *d, uint32_t reader);
 void daemon_join_stop(struct daemon *d);
 /* Refuses `monitor` with the nodes.conf of a cluster member. Returns an exit code. */
 int daemon_join_check(const struct daemon *d);
+/* For a node without `join` that needs other nodes. */
+void daemon_join_warn(const struct daemon *d);
 
 /* signals.c */
 void daemon_signals_init(void);

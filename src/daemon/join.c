@@ -5,7 +5,8 @@
  * Nodes that list each other end up in one cluster: of any two, the later one finds the other.
  *
  * The thread ends once the node is a member of a cluster, which for a watch-only node means a
- * cluster of servers. With `monitor` it never ends, so that any two groups of guards merge.
+ * cluster of servers. With `monitor` or `agent-for` it never ends, so that any two groups of guards
+ * merge, and an agent that was forgotten returns.
  */
 #include "join_int.h"
 
@@ -19,9 +20,8 @@
 enum {
     FIRST_PAUSE_MS = 250,
     PAUSE_MAX_MS = 5000,
-    STEP_MS = 50,                     /* between two checks of the view during a pause */
-    MEMBER_ROUNDS_MAX = 8,            /* for seeds that answer and still do not become members */
-    REPORTS_MAX = 2 * JOIN_SEEDS_MAX, /* remembered log lines; the oldest is forgotten */
+    STEP_MS = 50,          /* between two checks of the view during a pause */
+    MEMBER_ROUNDS_MAX = 8, /* for seeds that answer and still do not become members */
     STOP_STEP_NS = 1000000,
 };
 
@@ -35,31 +35,12 @@ struct join {
     struct hs_node_id chosen; /* the last seed met that settles this node; zeros for none */
     struct seed seeds[JOIN_SEEDS_MAX];
     uint32_t seeds_n;
-    uint64_t reports[REPORTS_MAX];
-    uint32_t reports_n;
+    struct join_reports reports;
 };
 
 static bool is_stopped(const struct join *j)
 {
     return atomic_load(&j->d->join_stop);
-}
-
-/* Rounds repeat, and their findings with them: each is a warning once. Returns whether it is new.
- */
-static bool report(struct join *j, enum hs_log_level level, const char *subject, const char *text)
-{
-    char line[HS_HOST_LEN + 2 * JOIN_WHY_LEN];
-    uint64_t hash = 0;
-    bool is_new = true;
-    snprintf(line, sizeof(line), "join %s: %s.", subject, text);
-    for (const char *p = line; *p != '\0'; p++)
-        hash = hash * 1000003 + (uint8_t)*p;
-    for (uint32_t i = 0; i < j->reports_n && i < REPORTS_MAX; i++)
-        is_new = is_new && j->reports[i] != hash;
-    if (is_new)
-        j->reports[j->reports_n++ % REPORTS_MAX] = hash;
-    hs_log(is_new ? level : HS_LOG_VERBOSE, "%s", line);
-    return is_new;
 }
 
 /* ---- this node's view ---- */
@@ -80,11 +61,14 @@ static void build_ping(struct join *j, const struct hs_topo *t)
     hs_wire_finish(j->asker.ping, HS_MSG_PING, 0, 0, HS_HDR_LEN);
 }
 
-/* A seed that is a member but marked down has moved, or another node has its address. */
+/* A seed that is a member but marked down has moved, or another node has its address. A guard that
+ * has forgotten this node still answers its pings, but opens no link of its own. */
 static void mark_members(struct join *j, const struct hs_topo_node *n)
 {
     bool is_up = n->link_to_ms != 0 || (n->flags & HS_NODE_MYSELF) != 0;
-    if ((n->flags & (HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_NOADDR)) != 0)
+    bool is_one_way = j->self.is_monitor && n->mesh == HS_TOPO_FULL_MESH && n->link_to_ms != 0 &&
+                      n->link_from_ms == 0;
+    if ((n->flags & (HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_NOADDR)) != 0 || is_one_way)
         return;
     for (struct seed *s = j->seeds; s < j->seeds + j->seeds_n; s++) {
         bool is_there =
@@ -144,7 +128,8 @@ static void add_seed(struct join *j, const struct hs_conf_host *host, const stru
     if (getnameinfo(a->ai_addr, a->ai_addrlen, ip, sizeof(ip), NULL, 0, NI_NUMERICHOST) != 0)
         return;
     if (j->seeds_n == JOIN_SEEDS_MAX) {
-        report(j, HS_LOG_NOTICE, host->name, "only the first 128 addresses of join are used");
+        join_report(&j->reports, HS_LOG_NOTICE, host->name,
+                    "only the first 128 addresses of join are used");
         return;
     }
     struct seed *s = &j->seeds[j->seeds_n++];
@@ -164,7 +149,7 @@ static bool resolve(struct join *j, const struct hs_conf_host *host)
     bool goes_on = !is_stopped(j);
     if (goes_on && err != 0) {
         snprintf(text, sizeof(text), "cannot resolve the name: %s", gai_strerror(err));
-        report(j, HS_LOG_WARNING, host->name, text);
+        join_report(&j->reports, HS_LOG_WARNING, host->name, text);
     }
     for (const struct addrinfo *a = found; goes_on && err == 0 && a != NULL; a = a->ai_next)
         add_seed(j, host, a);
@@ -189,7 +174,7 @@ static bool load_tls(struct join *j)
         .key_password = own ? c->tls_client_key_file_pass : c->tls_key_file_pass};
     j->asker.tls = hs_remote_tls_create(&conf, why, sizeof(why));
     if (j->asker.tls == NULL)
-        report(j, HS_LOG_WARNING, "over TLS", why);
+        join_report(&j->reports, HS_LOG_WARNING, "over TLS", why);
     return j->asker.tls != NULL;
 }
 
@@ -213,64 +198,29 @@ static void meet(struct join *j, const struct seed *s)
         nanosleep(&(struct timespec){.tv_nsec = STOP_STEP_NS}, NULL);
 }
 
-enum { ADDRESS_LEN = HS_IP_LEN + 8 };
-
-static void put_address(const struct seed *s, char address[ADDRESS_LEN], char id[HS_ID_LEN + 1])
-{
-    snprintf(address, ADDRESS_LEN, "%s:%u", s->ip, (unsigned)s->port);
-    snprintf(id, HS_ID_LEN + 1, "%.*s", HS_ID_LEN, s->id.hex);
-}
-
-static void refuse(struct join *j, const struct seed *s)
-{
-    char address[ADDRESS_LEN], id[HS_ID_LEN + 1], text[JOIN_WHY_LEN];
-    char other_address[ADDRESS_LEN] = "-", other[HS_ID_LEN + 1] = "-";
-    const char *reason = "other-cluster";
-    const char *detail = "belongs to a different cluster than this node. Remove the address from "
-                         "join. To move this node there, stop it and delete its nodes.conf";
-    if (s->verdict == JOIN_CONFLICT) {
-        put_address(&j->seeds[s->other], other_address, other);
-        reason = "seeds-disagree";
-        detail = "belong to different clusters. Joining both would merge them and destroy data, so "
-                 "neither is joined. Remove the wrong address from join";
-    } else if (s->verdict == JOIN_OTHER_MODE) {
-        reason = s->is_monitor ? "is-monitor" : "not-a-monitor";
-        detail = s->is_monitor ? "runs with 'monitor', and this node does not"
-                               : "does not run with 'monitor'. List the servers in monitor, and "
-                                 "only the other guards in join";
-    }
-    put_address(s, address, id);
-    snprintf(text, sizeof(text), "refused: %s%s%s %s", address, other[0] == '-' ? "" : " and ",
-             other[0] == '-' ? "" : other_address, detail);
-    const struct hs_log_field fields[] = {
-        {"address", address}, {"node", id},       {"other_address", other_address},
-        {"other", other},     {"reason", reason},
-    };
-    if (report(j, HS_LOG_WARNING, s->name, text))
-        hs_watch_tell_fields(j->d->watch, HS_WATCH_JOIN_REFUSED, fields,
-                             sizeof(fields) / sizeof(fields[0]));
-}
-
 static void act(struct join *j, const struct seed *s)
 {
     char text[2 * JOIN_WHY_LEN];
-    if (j->d->probe != NULL && (s->verdict == JOIN_MEET || s->verdict == JOIN_MEMBER))
+    bool is_welcome = s->verdict == JOIN_MEET || s->verdict == JOIN_MEMBER;
+    if (j->d->probe != NULL && is_welcome)
         hs_probe_seed(j->d->probe, s->ip, s->port);
+    if (j->d->agent != NULL && is_welcome)
+        hs_agent_seed(j->d->agent, s->ip, s->port);
     if (s->verdict == JOIN_MEET) {
         bool is_guess = s->why[0] != '\0';
         snprintf(text, sizeof(text), "meeting %s, bus port %u%s%s%s", s->ip, (unsigned)s->cport,
                  is_guess ? " (assumed, because " : "", s->why, is_guess ? ")" : "");
-        report(j, HS_LOG_NOTICE, s->name, text);
+        join_report(&j->reports, HS_LOG_NOTICE, s->name, text);
         meet(j, s);
     } else if (s->verdict == JOIN_SILENT && s->why[0] != '\0') {
         snprintf(text, sizeof(text), "%s: %s", s->ip, s->why);
-        report(j, HS_LOG_WARNING, s->name, text);
+        join_report(&j->reports, HS_LOG_WARNING, s->name, text);
     } else if (s->verdict == JOIN_EMPTY) {
         snprintf(text, sizeof(text), "skipping %s:%u, which is not in a cluster with slots yet",
                  s->ip, (unsigned)s->port);
-        report(j, HS_LOG_NOTICE, s->name, text);
+        join_report(&j->reports, HS_LOG_NOTICE, s->name, text);
     } else if (s->verdict != JOIN_SILENT && s->verdict != JOIN_MEMBER) {
-        refuse(j, s);
+        join_refuse(&j->reports, j->d->watch, j->seeds, s);
     }
 }
 
@@ -373,9 +323,7 @@ static void *run(void *p)
 void daemon_join_start(struct daemon *d, uint32_t reader)
 {
     if (d->conf.join_n == 0) {
-        if (d->conf.guard != HS_GUARD_NO && d->conf.monitor_n == 0 && d->boot_nodes_n == 1)
-            hs_log(HS_LOG_WARNING, "Guard: there is no cluster to guard. Set 'monitor' to the "
-                                   "address of one of its servers.");
+        daemon_join_warn(d);
         return;
     }
     d->join_reader = reader;

@@ -1,4 +1,4 @@
-/* join_check.c - a former cluster member must not start as a monitor under its old id.
+/* join_check.c - a former cluster member must not start as a monitor or agent under its old id.
  *
  * The servers would go on listing that id as a failed member, and the guard would count the
  * servers in its nodes.conf among its peers. */
@@ -12,12 +12,24 @@ int daemon_join_check(const struct daemon *d)
         is_member = is_member || t->owner[slot] != HS_TOPO_NONE;
     for (uint32_t i = 0; i < t->nodes_n; i++)
         is_member = is_member || (t->nodes[i].flags & HS_NODE_SLAVE) != 0;
-    if (d->conf.monitor_n == 0 || !is_member)
+    if (!hs_conf_is_outside(&d->conf) || !is_member)
         return DAEMON_OK;
     const char *file = d->conf.cluster_config_file;
     return daemon_fail(d, DAEMON_REFUSED,
-                       "%s/%s makes this node a member of a cluster with slots, but 'monitor' "
+                       "%s/%s makes this node a member of a cluster with slots, but '%s' "
                        "works from outside the cluster. Run CLUSTER FORGET %.*s on every server, "
                        "delete %s and %s.guard, and start again.",
-                       d->conf.dir, file, HS_ID_LEN, t->nodes[0].id.hex, file, file);
+                       d->conf.dir, file, d->conf.monitor_n > 0 ? "monitor" : "agent-for",
+                       HS_ID_LEN, t->nodes[0].id.hex, file, file);
+}
+
+void daemon_join_warn(const struct daemon *d)
+{
+    if (d->boot_nodes_n > 1)
+        return;
+    if (d->probe != NULL && d->conf.monitor_n == 0)
+        hs_log(HS_LOG_WARNING, "Guard: there is no cluster to guard. Set 'monitor' to the "
+                               "address of one of its servers.");
+    if (d->agent != NULL && d->probe == NULL)
+        hs_log(HS_LOG_WARNING, "Agent: no guard is known. Set 'join' to the guards' addresses.");
 }

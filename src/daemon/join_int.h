@@ -72,4 +72,20 @@ struct join_asker {
  * have a why too. Takes a few seconds at most, and ends early when *stop is set. */
 bool join_ask(const struct join_asker *a, struct seed *s);
 
+/* ---- join_report.c ---- */
+
+enum { JOIN_REPORTS_MAX = 2 * JOIN_SEEDS_MAX }; /* remembered log lines; the oldest is forgotten */
+
+struct join_reports {
+    uint64_t hashes[JOIN_REPORTS_MAX];
+    uint32_t n;
+};
+
+/* Logs a finding at this level once, and later only verbosely. Returns whether it is new. */
+bool join_report(struct join_reports *r, enum hs_log_level level, const char *subject,
+                 const char *text);
+/* Explains why `s`, which is one of `seeds`, is not met. */
+void join_refuse(struct join_reports *r, struct hs_watch *watch, const struct seed *seeds,
+                 const struct seed *s);
+
 #endif

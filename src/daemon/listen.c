@@ -135,7 +135,8 @@ static int listen_metrics(struct daemon *d)
                                    .watch = d->watch,
                                    .monitored = d->monitored,
                                    .monitor = d->monitor,
-                                   .probe = d->probe};
+                                   .probe = d->probe,
+                                   .agent = d->agent};
     struct endpoint e = {NULL, c->metrics_port, "metrics port", "metrics-port"};
     int err = 0;
     d->metrics = hs_metrics_create(&conf, &err);

@@ -174,6 +174,8 @@ static int build_probe(struct daemon *d)
         .state_file = d->probe_file,
         .switched = switched,
         .switched_ctx = d,
+        .witness = d->agent != NULL ? daemon_witness : NULL,
+        .witness_ctx = d->agent,
     };
     d->probe = hs_probe_create(&conf);
     return d->probe != NULL ? DAEMON_OK : no_memory(d, "the guard");
@@ -222,6 +224,8 @@ static int build_net(struct daemon *d)
         .tls = d->tls,
         .watch = d->watch,
         .probe = d->probe,
+        .witness = d->agent != NULL ? daemon_witness : NULL,
+        .witness_ctx = d->agent,
         .renewed = renewed,
         .renewed_ctx = d,
     };
@@ -320,8 +324,8 @@ int daemon_build(struct daemon *d)
     if (err != 0)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot create an eventfd: %s.", strerror(-err));
     d->has_owner_wake = true;
-    /* The readers, in this order: reactors, watch, metrics, probe, join, monitor. */
-    d->snapshot = hs_snapshot_create(d->reactors_n + 5, hs_published_destroy);
+    /* The readers, in this order: reactors, watch, metrics, probe, join, monitor, the agent's. */
+    d->snapshot = hs_snapshot_create(d->reactors_n + 6 + c->agent_for_n, hs_published_destroy);
     if (c->monitor_n > 0)
         d->monitored = hs_snapshot_create(d->reactors_n + 5, hs_published_destroy);
     if (d->snapshot == NULL || (c->monitor_n > 0 && d->monitored == NULL))
@@ -329,6 +333,8 @@ int daemon_build(struct daemon *d)
     code = build_watch(d);
     if (code == DAEMON_OK)
         code = build_monitor(d);
+    if (code == DAEMON_OK)
+        code = daemon_build_agent(d, d->reactors_n + 5);
     if (code == DAEMON_OK)
         code = build_probe(d);
     if (code == DAEMON_OK)
@@ -358,6 +364,7 @@ void daemon_demolish(struct daemon *d)
     if (d->net != NULL)
         hs_net_destroy(d->net);
     hs_monitor_destroy(d->monitor);
+    hs_agent_destroy(d->agent);
     hs_tls_destroy(d->tls);
     hs_admin_destroy(d->admin);
     hs_probe_destroy(d->probe);

@@ -178,7 +178,11 @@ int daemon_start_threads(struct daemon *d)
     d->owner_started = code == DAEMON_OK;
     if (d->owner_started && d->conf.cpu_pinning)
         pin(d->owner_thread, 0);
-    int err = code == DAEMON_OK && d->metrics != NULL ? hs_metrics_start(d->metrics) : 0;
+    int err = code == DAEMON_OK && d->agent != NULL ? hs_agent_start(d->agent) : 0;
+    if (err != 0)
+        return daemon_fail(d, DAEMON_REFUSED, "Cannot start the agent's threads: %s.",
+                           strerror(-err));
+    err = code == DAEMON_OK && d->metrics != NULL ? hs_metrics_start(d->metrics) : 0;
     if (err != 0)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot serve metrics: %s. Set 'metrics-port 0'.",
                            strerror(-err));
@@ -235,6 +239,8 @@ static void stop_watch(struct daemon *d)
 void daemon_stop_threads(struct daemon *d)
 {
     bool stopped = true;
+    if (d->agent != NULL) /* ending the leases needs the other threads */
+        hs_agent_stop(d->agent);
     if (d->metrics_started) {
         hs_metrics_stop(d->metrics);
         pthread_join(d->metrics_thread, NULL);

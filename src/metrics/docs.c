@@ -10,7 +10,8 @@ static const char *const intro =
     "[monitoring guide](../guides/monitoring.md) explains how to scrape and protect the port.\n"
     "\n"
     "- Metrics that redis_exporter also has keep its names, so existing dashboards still work.\n"
-    "- `hearsay_guard_*` exist only on guards, and `hearsay_monitor_*` only with `monitor`.\n"
+    "- `hearsay_guard_*` exist only on guards, `hearsay_agent_*` only on agents, and\n"
+    "  `hearsay_monitor_*` only with `monitor`.\n"
     "- With `monitor`, the cluster's state, slots, nodes, size and current epoch describe the\n"
     "  monitored cluster. Bus traffic and `redis_cluster_my_epoch` are the node's own.\n"
     "- `CONFIG RESETSTAT` resets the counters that `CLUSTER INFO` and `INFO` also show.\n"
@@ -29,6 +30,7 @@ static void print_source(FILE *out, const struct metrics_row *row)
         [FROM_CLUSTER] = "",     [FROM_CLIENTS] = "",     [FROM_PROCESS] = "",
         [FROM_NET] = "net_",     [FROM_OWNER] = "owner_", [FROM_CORE] = "core_",
         [FROM_WATCH] = "watch_", [FROM_GUARD] = "guard_", [FROM_MONITOR] = "",
+        [FROM_AGENT] = "agent_",
     };
     if (row->histogram != NULL)
         fprintf(out, "histogram of %s", row->where);

@@ -28,6 +28,7 @@ enum metrics_source {
     FROM_CORE,
     FROM_WATCH,
     FROM_GUARD,   /* only a guard has it */
+    FROM_AGENT,   /* only an agent has it */
     FROM_MONITOR, /* only with `monitor` */
     METRICS_SOURCES
 };
@@ -43,7 +44,7 @@ struct metrics_now {
     struct metrics_unleased unleased[UNLEASED_MAX];
     uint32_t unleased_n;
     const uint64_t *http_refused; /* by enum metrics_limit */
-    bool is_guard;
+    bool is_guard, is_agent;
 };
 
 /* Fills view, cluster, evidence and now; the views are valid until metrics_end(). */

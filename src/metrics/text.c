@@ -71,7 +71,8 @@ void metrics_put_all(struct metrics_text *t, const uint16_t *ix, const struct me
 {
     for (uint32_t i = 0; i < metrics_table_n(); i++) {
         const struct metrics_row *row = metrics_table_row(i);
-        if (row->from == FROM_GUARD && !now->is_guard)
+        if ((row->from == FROM_GUARD && !now->is_guard) ||
+            (row->from == FROM_AGENT && !now->is_agent))
             continue; /* zeros would look like a guard in trouble */
         if (row->from == FROM_MONITOR && !now->cluster->topo->is_monitored)
             continue;

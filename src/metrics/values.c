@@ -131,6 +131,10 @@ uint32_t metrics_names(const struct hs_metrics_conf *conf, enum metrics_source f
         for (; n < HS_PROBE_VALUES; n++)
             names[n] = hs_probe_value_name(n);
         return n;
+    case FROM_AGENT:
+        for (; n < HS_AGENT_VALUES; n++)
+            names[n] = hs_agent_value_name(n);
+        return n;
     case FROM_MONITOR:
         for (; n < MONITOR_VALUES; n++)
             names[n] = n < HS_MONITOR_COUNTERS ? hs_monitor_counter_name(n) : monitor_names[n];
@@ -260,6 +264,9 @@ void metrics_gather(const struct hs_metrics_conf *conf, struct metrics_now *now)
     now->is_guard = conf->probe != NULL;
     if (now->is_guard)
         hs_probe_values(conf->probe, now->values[FROM_GUARD]);
+    now->is_agent = conf->agent != NULL;
+    if (now->is_agent)
+        hs_agent_values(conf->agent, now->values[FROM_AGENT]);
     memcpy(now->values[FROM_CORE], view->core_counters,
            view->core_counters_n * sizeof(view->core_counters[0]));
 }

@@ -1,0 +1,39 @@
+/* address.h - IP addresses in one comparable form, and sets of a few ports. */
+#ifndef HEARSAY_AGENT_ADDRESS_H
+#define HEARSAY_AGENT_ADDRESS_H
+
+#include "hearsay/base.h"
+#include "hearsay/wire.h"
+
+#include <netinet/in.h>
+
+enum {
+    ADDRESSES_MAX = 32, /* further ones are ignored */
+    PORTS_MAX = 4,      /* plain and TLS, and room for the announced ones */
+};
+
+/* IPv4 addresses are stored as ::ffff:a.b.c.d. Both sets hold each value once. */
+struct addresses {
+    struct in6_addr v[ADDRESSES_MAX];
+    uint32_t n;
+};
+
+struct ports {
+    uint16_t v[PORTS_MAX];
+    uint32_t n;
+};
+
+/* False unless the text is a numeric address. */
+bool ip_parse(const char *text, size_t n, struct in6_addr *out);
+/* From the 4 or 16 bytes of AF_INET or AF_INET6. */
+struct in6_addr ip_from(int family, const void *bytes);
+void ip_text(const struct in6_addr *a, char text[HS_IP_LEN]);
+bool ip_is_loopback(const struct in6_addr *a);
+
+/* The position of the address, or HS_NIL. */
+uint32_t addresses_find(const struct addresses *set, const struct in6_addr *a);
+void addresses_add(struct addresses *set, const struct in6_addr *a);
+/* Ignores 0, and what is no port. */
+void ports_add(struct ports *set, int64_t port);
+
+#endif

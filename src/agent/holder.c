@@ -1,0 +1,326 @@
+/* holder.c - runs the lease state machine of one local server, and carries out its actions.
+ *
+ * A save is the only action that takes time. It comes while no fence is enforced, so the machine
+ * can stand still until the file is written.
+ */
+#include "agent_int.h"
+#include "terms_file.h"
+
+#include <errno.h>
+
+enum {
+    SAVE_MS = 2000,        /* then the disk counts as broken */
+    SAVE_AGAIN_MS = 10000, /* after a failure */
+};
+
+struct holder {
+    struct server *server;
+    struct hs_lease_holder *machine;
+    struct hs_lease_actions actions;
+    uint32_t done_n; /* of the actions; fewer than all only during a save */
+
+    struct facts facts;
+    struct ports ports;         /* all that may be enforced */
+    struct hs_node_id id;       /* as the machine was last told, */
+    struct hs_lease_server fed; /* with this state */
+    uint32_t rules_epoch;
+    bool is_stopping;
+    bool is_alias; /* an earlier port of agent-for belongs to the same process */
+
+    char path[TERMS_PATH_LEN];
+    struct hs_save *save;
+    int64_t save_until, unsavable_until;
+};
+
+static enum hs_lease_state state_of(const struct holder *h)
+{
+    return hs_lease_holder_state(h->machine);
+}
+
+static bool is_waiting(const struct holder *h)
+{
+    return h->done_n < h->actions.n;
+}
+
+/* ---- actions ---- */
+
+static void note(struct holder *h, const struct hs_lease_action *n)
+{
+    struct server *s = h->server;
+    const char *cause = hs_lease_cause_text(n->cause);
+    hs_lock_take(s->agent->lock);
+    s->lease = n->to;
+    hs_lock_release(s->agent->lock);
+    bool is_closing = n->to == HS_LEASE_LAPSED || n->to == HS_LEASE_DISARMING;
+    if (atomic_exchange(&s->is_hurried, is_closing) != is_closing)
+        hs_wake_force(&s->observer.wake);
+    if (n->to == HS_LEASE_LAPSED) {
+        AGENT_COUNT(s->agent, EXPIRIES);
+        hs_log(HS_LOG_WARNING,
+               "Agent: the lease of the master on port %u has expired: %s. Its client ports are "
+               "closed.",
+               s->port, cause);
+        agent_tell(s, HS_WATCH_AGENT_FENCED);
+    } else if (n->to == HS_LEASE_HELD) {
+        hs_log(HS_LOG_NOTICE, "Agent: the master on port %u holds a lease%s.", s->port,
+               n->from == HS_LEASE_LAPSED ? " again. Its client ports are open" : "");
+    } else if (n->to == HS_LEASE_DISARMING) {
+        hs_log(HS_LOG_NOTICE, "Agent: ending the lease of the server on port %u: %s.", s->port,
+               cause);
+    } else if (n->to == HS_LEASE_IDLE && n->from != HS_LEASE_OFFERING) {
+        hs_log(HS_LOG_NOTICE, "Agent: the server on port %u has no lease and no fence now: %s.",
+               s->port, cause);
+    } else {
+        hs_log(HS_LOG_VERBOSE, "Agent: the lease for port %u is %s: %s.", s->port,
+               hs_lease_state_name(n->to), cause);
+    }
+    if (n->from == HS_LEASE_LAPSED)
+        agent_tell(s, HS_WATCH_AGENT_FENCED_OVER);
+}
+
+static void give_up_saving(struct holder *h, int err)
+{
+    hs_log(HS_LOG_WARNING,
+           "Agent: cannot write '%s': %s. The master on port %u gets no lease until that works.",
+           h->path, strerror(-err), h->server->port);
+    h->unsavable_until = hs_clock().mono.ms + SAVE_AGAIN_MS;
+    h->done_n = h->actions.n;
+}
+
+static void save(struct holder *h)
+{
+    struct hs_agent *a = h->server->agent;
+    HS_ASSERT(h->save == NULL); /* the fence counts as broken until a save has ended */
+    int err = terms_file_write(&h->save, h->path, &a->conf.self, hs_lease_holder_saved(h->machine),
+                               a->leases.wake.fd);
+    h->save_until = hs_clock().mono.ms + SAVE_MS;
+    if (err != 0)
+        give_up_saving(h, err);
+}
+
+static void send_request(struct holder *h, const struct hs_lease_action *action)
+{
+    struct peers *peers = h->server->agent->peers;
+    struct hs_lease_request q;
+    hs_lease_holder_request(h->machine, action, &q);
+    if (action->type == HS_LEASE_ACT_REPORT)
+        peers_report(peers, h->server->ix, &q);
+    else
+        peers_send(peers, &action->grantor, &q);
+}
+
+/* False: a command failed, so no grantor may be told that the fence is enforced. */
+static bool perform(struct holder *h, const struct hs_lease_action *action, bool is_sound)
+{
+    struct hs_agent *a = h->server->agent;
+    uint32_t ix = h->server->ix;
+    switch (action->type) {
+    case HS_LEASE_ACT_NOTE:
+        note(h, action);
+        return is_sound;
+    case HS_LEASE_ACT_LIFT:
+        return (h->is_alias || fence_lift(a->fence, &h->ports)) && is_sound;
+    case HS_LEASE_ACT_TICKET:
+        return is_sound && fence_ticket(a->fence, ix, action->ticket);
+    case HS_LEASE_ACT_OPEN:
+        AGENT_COUNT(a, RENEWALS);
+        return is_sound && fence_open(a->fence, ix, action->ticket, &h->ports);
+    case HS_LEASE_ACT_EXTEND:
+        return is_sound && fence_extend(a->fence, ix, action->ms, &h->ports);
+    case HS_LEASE_ACT_SAVE:
+        save(h);
+        return is_sound;
+    default:
+        if (is_sound)
+            send_request(h, action);
+        return is_sound;
+    }
+}
+
+static void perform_all(struct holder *h)
+{
+    bool is_sound = true;
+    while (is_waiting(h)) {
+        const struct hs_lease_action *action = &h->actions.v[h->done_n++];
+        is_sound = perform(h, action, is_sound);
+        if (action->type == HS_LEASE_ACT_SAVE)
+            break;
+    }
+    if (!is_sound)
+        agent_lose_rules(h->server->agent);
+}
+
+/* ---- events ---- */
+
+static void step(struct holder *h, const struct hs_lease_event *e)
+{
+    HS_ASSERT(!is_waiting(h));
+    hs_lease_holder_step(h->machine, e, hs_clock().mono, &h->actions);
+    h->done_n = 0;
+    perform_all(h);
+}
+
+/* False while the machine stands still. */
+static bool finish_save(struct holder *h, int64_t now)
+{
+    int err = 0;
+    if (h->save == NULL)
+        return true;
+    if (hs_save_is_done(h->save, &err)) {
+        hs_save_release(h->save);
+        h->save = NULL;
+    } else if (is_waiting(h) && now >= h->save_until) {
+        err = -ETIMEDOUT;
+    } else {
+        return !is_waiting(h);
+    }
+    if (err != 0)
+        give_up_saving(h, err);
+    perform_all(h);
+    return true;
+}
+
+/* The machine learns of every loss of the rules, even if they are restored already. */
+static enum hs_lease_fence fence_state(struct holder *h, int64_t now)
+{
+    const struct hs_agent *a = h->server->agent;
+    uint32_t epoch = atomic_load(&a->rules_epoch);
+    bool is_intact = epoch == h->rules_epoch && (epoch & 1) == 0;
+    h->rules_epoch = epoch;
+    if (a->fence == NULL)
+        return HS_LEASE_FENCE_NO;
+    return is_intact && !h->facts.is_proxied && h->save == NULL && now >= h->unsavable_until
+               ? HS_LEASE_FENCE_READY
+               : HS_LEASE_FENCE_BROKEN;
+}
+
+static void feed_server(struct holder *h, int64_t now)
+{
+    if (is_waiting(h) || h->is_alias || h->facts.id.hex[0] == '\0')
+        return;
+    struct hs_lease_server s = h->facts.state;
+    s.fence = fence_state(h, now);
+    if (agent_is_same(&h->id, &h->facts.id) && s.role == h->fed.role && s.run == h->fed.run &&
+        s.process == h->fed.process && s.fence == h->fed.fence &&
+        s.has_unix_socket == h->fed.has_unix_socket)
+        return;
+    h->id = h->facts.id;
+    h->fed = s;
+    hs_lock_take(h->server->agent->lock);
+    h->server->fence = s.fence;
+    hs_lock_release(h->server->agent->lock);
+    step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_SERVER, .id = &h->id, .server = &s});
+}
+
+static void start_machine(struct holder *h)
+{
+    const struct hs_agent_conf *c = &h->server->agent->conf;
+    struct hs_now now = hs_clock();
+    struct hs_lease_holder_conf conf = {c->self, c->conf->agent_lease_ms, (uint64_t)now.wall.ms};
+    h->machine = hs_lease_holder_init(h->machine, &conf, now.mono);
+    h->id = (struct hs_node_id){0};
+    h->is_stopping = h->is_alias = false;
+}
+
+/* agent-for may list both ports of one server. The first of them then holds the lease for both. */
+static void read_facts(struct holder *h)
+{
+    struct hs_agent *a = h->server->agent;
+    struct ports before = h->ports;
+    bool is_alias = false;
+    h->facts = agent_facts(h->server);
+    if (state_of(h) == HS_LEASE_IDLE)
+        h->ports = (struct ports){{h->server->port}, 1};
+    for (uint32_t i = 0; i < a->servers_n && h->facts.state.run != 0; i++) {
+        struct facts other = agent_facts(&a->servers[i]);
+        if (other.state.run != h->facts.state.run)
+            continue;
+        is_alias = is_alias || i < h->server->ix;
+        for (uint32_t k = 0; k < other.ports.n; k++)
+            ports_add(&h->ports, other.ports.v[k]);
+    }
+    if (h->is_alias && !is_alias && h->facts.state.run != 0 && state_of(h) == HS_LEASE_IDLE)
+        start_machine(h);
+    h->is_alias = h->is_alias || is_alias;
+    /* An earlier process may have enforced a port that has only now become known. */
+    if (a->fence != NULL && state_of(h) == HS_LEASE_IDLE && !h->is_alias && h->ports.n > before.n)
+        fence_lift(a->fence, &h->ports);
+}
+
+int64_t holder_advance(struct holder *h, bool has_news)
+{
+    int64_t now = hs_clock().mono.ms;
+    if (has_news)
+        read_facts(h);
+    if (!finish_save(h, now))
+        return h->save_until;
+    if (h->is_alias && state_of(h) == HS_LEASE_IDLE)
+        return INT64_MAX;
+    feed_server(h, now);
+    if (!h->is_stopping && (h->is_alias || atomic_load(&h->server->agent->is_leaving))) {
+        h->is_stopping = true;
+        step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_STOP});
+    }
+    if (hs_lease_holder_due(h->machine).ms <= now)
+        step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_TICK});
+    return hs_lease_holder_due(h->machine).ms;
+}
+
+void holder_reply(struct holder *h, const struct hs_lease_reply *r)
+{
+    if (!agent_is_same(&r->server, &hs_lease_holder_saved(h->machine)->server) ||
+        (h->is_alias && state_of(h) == HS_LEASE_IDLE))
+        return;
+    feed_server(h, hs_clock().mono.ms); /* a grant must not arm a fence that was lost */
+    if (!is_waiting(h))
+        step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_REPLY, .reply = r});
+}
+
+bool holder_is_idle(const struct holder *h)
+{
+    return state_of(h) == HS_LEASE_IDLE || state_of(h) == HS_LEASE_OFFERING;
+}
+
+/* ---- start and end ---- */
+
+static void restore(struct holder *h, uint32_t left_ms)
+{
+    struct hs_lease_saved saved;
+    bool has_terms = terms_file_read(h->path, &saved);
+    if (!has_terms)
+        hs_log(HS_LOG_WARNING,
+               "Agent: an earlier agent left port %u fenced, and '%s' is missing or damaged. The "
+               "port opens when its server is a replica, or in %u s.",
+               h->server->port, h->path, left_ms / 1000 + 1);
+    step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_RESTORE,
+                                     .saved = has_terms ? &saved : NULL,
+                                     .left_ms = left_ms});
+}
+
+struct holder *holder_create(struct server *s)
+{
+    struct holder *h = hs_alloc(sizeof(*h));
+    if (h != NULL)
+        h->machine = hs_alloc(hs_lease_holder_size());
+    if (h == NULL || h->machine == NULL) {
+        hs_free(h);
+        return NULL;
+    }
+    h->server = s;
+    h->ports = (struct ports){{s->port}, 1};
+    terms_file_path(s->agent->conf.conf, s->port, h->path);
+    start_machine(h);
+    uint32_t left_ms = s->agent->fence != NULL ? fence_enforced_ms(s->agent->fence, s->port) : 0;
+    if (left_ms > 0)
+        restore(h, left_ms);
+    return h;
+}
+
+void holder_destroy(struct holder *h)
+{
+    if (h == NULL)
+        return;
+    hs_save_release(h->save);
+    hs_free(h->machine);
+    hs_free(h);
+}

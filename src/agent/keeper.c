@@ -1,0 +1,91 @@
+/* keeper.c - the thread that verifies and repairs the nftables table, and sets its exemptions.
+ *
+ * A transaction waits for those of other programs, which can take seconds on a Kubernetes node.
+ */
+#include "agent_int.h"
+
+#include <stdio.h>
+
+enum {
+    VERIFY_MS = 1000,
+    REPAIR_PAUSE_MS = 250, /* so that a program that keeps deleting the table costs little */
+};
+
+static void add_all(struct addresses *to, const struct addresses *from)
+{
+    for (uint32_t i = 0; i < from->n; i++)
+        addresses_add(to, &from->v[i]);
+}
+
+/* Until a server has answered, the exemptions that an earlier process has left are the best. */
+static void exempt(struct hs_agent *a)
+{
+    struct exemption v[HS_AGENT_FOR_MAX] = {0};
+    bool is_any_known = false;
+    hs_lock_take(a->lock);
+    for (uint32_t i = 0; i < a->servers_n; i++) {
+        const struct facts *f = &a->servers[i].facts;
+        is_any_known = is_any_known || f->id.hex[0] != '\0';
+        v[i].ports = f->ports;
+        add_all(&v[i].addresses, &f->shard);
+        add_all(&v[i].addresses, &f->replicas);
+        add_all(&v[i].addresses, &a->guards);
+    }
+    hs_lock_release(a->lock);
+    if (is_any_known)
+        fence_exempt(a->fence, v); /* after a failure, the verification fails too */
+}
+
+static void tell(struct hs_agent *a, enum hs_watch_event_kind kind)
+{
+    hs_watch_tell_fields(a->conf.watch, kind,
+                         &(struct hs_log_field){"table", fence_table(a->fence)}, 1);
+}
+
+static void pause_until(struct hs_agent *a, int64_t until)
+{
+    int64_t left;
+    while (!atomic_load(&a->is_stopped) && (left = until - hs_clock().mono.ms) > 0)
+        hs_wake_wait(&a->keeper.wake, (int)left);
+}
+
+static void repair(struct hs_agent *a)
+{
+    const char *table = fence_table(a->fence);
+    int err, reported = 0;
+    AGENT_COUNT(a, RULES_LOST);
+    hs_log(HS_LOG_WARNING,
+           "Agent: another program changed or removed the nftables table 'inet %s'. No local "
+           "master is protected until the table is restored.",
+           table);
+    tell(a, HS_WATCH_AGENT_RULES_LOST);
+    while ((err = fence_repair(a->fence)) != 0) {
+        if (err != reported)
+            hs_log(HS_LOG_WARNING, "Agent: cannot restore the nftables table 'inet %s': %s.", table,
+                   strerror(-err));
+        reported = err;
+        pause_until(a, hs_clock().mono.ms + VERIFY_MS);
+        if (atomic_load(&a->is_stopped))
+            return;
+    }
+    atomic_fetch_add(&a->rules_epoch, 1);
+    agent_announce(a);
+    hs_log(HS_LOG_NOTICE, "Agent: restored the nftables table 'inet %s'.", table);
+    tell(a, HS_WATCH_AGENT_RULES_LOST_OVER);
+    pause_until(a, hs_clock().mono.ms + REPAIR_PAUSE_MS);
+}
+
+void *keeper_run(void *agent)
+{
+    struct hs_agent *a = agent;
+    while (!atomic_load(&a->is_stopped)) {
+        exempt(a);
+        if (!fence_verify(a->fence))
+            agent_lose_rules(a);
+        if ((atomic_load(&a->rules_epoch) & 1) != 0)
+            repair(a);
+        else
+            hs_wake_wait(&a->keeper.wake, VERIFY_MS);
+    }
+    return NULL;
+}

@@ -1,0 +1,143 @@
+/* link.c - dials a peer's client port, and exchanges lease messages with that peer. */
+#include "link.h"
+
+#include <string.h>
+
+enum {
+    /* After a partition, TCP retransmits ever more rarely. A new connection is faster. */
+    SILENCE_MS = 1500,
+    REDIAL_MS = 200,
+    REFUSED_MS = 3000,
+    PENDING_MAX = 64,
+    REPLY_MAX = 2 * HS_CHANNEL_TEXT_LEN,
+};
+
+void link_init(struct link *l, const struct link_settings *settings, const struct hs_node_id *peer)
+{
+    l->settings = settings;
+    l->peer = *peer;
+    hs_transport_init(&l->transport, REPLY_MAX);
+}
+
+void link_close(struct link *l, int64_t now)
+{
+    hs_transport_close(&l->transport);
+    l->is_ready = false;
+    l->pending_n = 0;
+    l->pending_reports = 0;
+    l->channel = (struct hs_channel){0};
+    l->dial_at = now + REDIAL_MS;
+}
+
+static void dial(struct link *l, int64_t now)
+{
+    const struct link_settings *s = l->settings;
+    struct hs_channel_command hello;
+    l->waiting_since = now;
+    bool ok = hs_transport_dial(&l->transport, l->ip, l->port, l->uses_tls ? s->tls : NULL,
+                                s->source_ip, 0) == 0;
+    if (ok && s->key[0] != '\0')
+        ok = hs_channel_hello(&l->channel, &s->self, &l->peer, &hello) &&
+             hs_transport_args(&l->transport, hello.args, hello.args_n);
+    if (!ok)
+        link_close(l, now);
+}
+
+int64_t link_advance(struct link *l, int64_t now)
+{
+    bool is_waiting = l->transport.fd >= 0 && (!l->is_ready || l->pending_n > 0);
+    if (is_waiting && now - l->waiting_since < SILENCE_MS)
+        return l->waiting_since + SILENCE_MS;
+    if (is_waiting) {
+        link_close(l, now);
+        l->dial_at = now;
+    }
+    if (l->transport.fd >= 0 || l->ip[0] == '\0')
+        return INT64_MAX;
+    if (now >= l->dial_at)
+        dial(l, now);
+    return l->transport.fd >= 0 ? now + SILENCE_MS : l->dial_at;
+}
+
+void link_flush(struct link *l, int64_t now)
+{
+    if (hs_transport_flush(&l->transport) != 0)
+        link_close(l, now);
+}
+
+bool link_send(struct link *l, const struct hs_lease_request *q, int64_t now)
+{
+    char text[HS_CHANNEL_TEXT_LEN];
+    struct hs_channel_command c;
+    if (l->transport.out_n > HS_TRANSPORT_OUT_MAX - 2 * HS_CHANNEL_TEXT_LEN)
+        link_flush(l, now);
+    if (!l->is_ready || l->pending_n == PENDING_MAX)
+        return false;
+    if (!hs_channel_request(&l->channel, l->settings->key, hs_channel_put_request(q, text), &c) ||
+        !hs_transport_args(&l->transport, c.args, c.args_n)) {
+        link_close(l, now); /* a sequence number is used up */
+        return false;
+    }
+    if (l->pending_n == 0)
+        l->waiting_since = now;
+    l->pending_reports |= (uint64_t)(q->verb == HS_LEASE_REPORT) << l->pending_n++;
+    return true;
+}
+
+static enum link_event refuse(struct link *l, enum link_event why, int64_t now)
+{
+    link_close(l, now);
+    l->dial_at = now + REFUSED_MS;
+    return why;
+}
+
+static enum link_event take_hello(struct link *l, const struct hs_reply *r, int64_t now)
+{
+    l->is_ready = hs_channel_open(&l->channel, r);
+    if (l->is_ready)
+        return LINK_READY;
+    return refuse(l, hs_reply_starts(r, "ERR") ? LINK_NO_GUARD : LINK_REFUSED, now);
+}
+
+static enum link_event take_reply(struct link *l, const struct hs_reply *r,
+                                  struct hs_lease_reply *out, int64_t now)
+{
+    struct hs_arg text;
+    if (l->pending_n == 0)
+        return refuse(l, LINK_REFUSED, now);
+    bool was_report = (l->pending_reports & 1) != 0;
+    l->pending_reports >>= 1;
+    l->pending_n--;
+    l->waiting_since = now;
+    enum hs_channel_result result = hs_channel_reply(&l->channel, l->settings->key, r, &text);
+    if (result == HS_CHANNEL_UNSERVED)
+        return was_report ? LINK_NO_GUARD : LINK_NOTHING;
+    if (result != HS_CHANNEL_OK)
+        return refuse(l, LINK_REFUSED, now);
+    /* Without a key, nothing else notices that another node has taken the peer's address. */
+    if (!hs_channel_get_reply(text, out) || memcmp(&out->from, &l->peer, sizeof(l->peer)) != 0)
+        return refuse(l, LINK_NOTHING, now);
+    return LINK_REPLY;
+}
+
+enum link_event link_receive(struct link *l, struct hs_lease_reply *out, int64_t now)
+{
+    struct hs_transport *t = &l->transport;
+    enum link_event event = LINK_NOTHING;
+    if (t->fd >= 0 && !t->is_connected) {
+        if (hs_transport_complete(t) != 0)
+            link_close(l, now);
+        l->is_ready = t->is_connected && l->settings->key[0] == '\0';
+        return l->is_ready ? LINK_READY : LINK_NOTHING;
+    }
+    while (event == LINK_NOTHING && t->fd >= 0) {
+        struct hs_reply r;
+        int got = hs_transport_reply(t, &r);
+        if (got < 0)
+            link_close(l, now);
+        if (got <= 0)
+            break;
+        event = l->is_ready ? take_reply(l, &r, out, now) : take_hello(l, &r, now);
+    }
+    return event;
+}

@@ -1,0 +1,252 @@
+/* ruleset.c - the sets, chains and rules of the agent's table. */
+#include "ruleset.h"
+
+#include "batch.h"
+
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+
+enum {
+    /* Before connection tracking and the usual filters, which must never see a command. */
+    PRIORITY = -450,
+    LOOPBACK_INDEX = 1,
+    /* nft's numbers for the types of keys. The kernel stores them only for listings. */
+    TYPE_IPV4 = 7,
+    TYPE_IPV6 = 8,
+    TYPE_PORT = 13,
+    TYPE_MARK = 19,
+    TYPE_BITS = 6,
+    /* Positions in the headers. */
+    SOURCE_PORT_OFF = 0,
+    DESTINATION_PORT_OFF = 2,
+    TCP_FLAGS_OFF = 13,
+    TCP_RST = 0x04,
+    UDP_HEADER_LEN = 8,
+    WORD_LEN = 4,
+};
+
+/* The kernel cannot open a port until a point in time, only for a duration. So a ticket is one
+ * element per tier, which lasts this many twentieths of the lease. OPEN finds the shortest tier
+ * that has not expired, and opens the port for the rest of the lease. */
+static const uint32_t tiers[RULESET_TIERS] = {1, 2, 4, 8, 12, 16};
+
+static const struct family {
+    uint8_t protocol;
+    const char *set;
+    uint32_t type, address_n;
+} families[2] = {
+    {NFPROTO_IPV4, "exempt4", TYPE_IPV4, 4},
+    {NFPROTO_IPV6, "exempt6", TYPE_IPV6, 16},
+};
+
+static const struct direction {
+    const char *chain, *closed_chain;
+    int hook;
+    uint32_t interface;
+    size_t server_port_off, peer_port_off;
+    size_t peer_address_off[2]; /* by family */
+} directions[2] = {
+    {"input",
+     "closed_in",
+     NF_INET_LOCAL_IN,
+     NFT_META_IIF,
+     DESTINATION_PORT_OFF,
+     SOURCE_PORT_OFF,
+     {12, 8}},
+    /* A stalled server may still hold requests from before the expiry. It must not answer them. */
+    {"output",
+     "closed_out",
+     NF_INET_LOCAL_OUT,
+     NFT_META_OIF,
+     SOURCE_PORT_OFF,
+     DESTINATION_PORT_OFF,
+     {16, 24}},
+};
+
+static void match_meta(struct batch *b, uint32_t key, const void *value, size_t n)
+{
+    rule_load_meta(b, key);
+    rule_equals(b, value, n);
+}
+
+static void begin_protocol(struct batch *b, const char *chain, uint8_t protocol)
+{
+    rule_begin(b, chain);
+    match_meta(b, NFT_META_L4PROTO, &protocol, 1);
+}
+
+static void load_port(struct batch *b, size_t off)
+{
+    rule_load(b, NFT_PAYLOAD_TRANSPORT_HEADER, off, sizeof(uint16_t), 0);
+}
+
+static void match_local_port(struct batch *b, uint32_t interface, size_t off, uint16_t port)
+{
+    match_meta(b, interface, &(uint32_t){LOOPBACK_INDEX}, sizeof(uint32_t));
+    load_port(b, off);
+    rule_equals(b, &(uint16_t){htons(port)}, sizeof(port));
+}
+
+static void add_direction(struct batch *b, const struct ruleset *r, const struct direction *d)
+{
+    /* The only rule that a leased server's packets meet. It costs them one lookup. */
+    begin_protocol(b, d->chain, IPPROTO_TCP);
+    load_port(b, d->server_port_off);
+    rule_lookup(b, "open", false);
+    load_port(b, d->server_port_off);
+    rule_lookup(b, "enforced", true);
+    rule_verdict(b, NFT_GOTO, d->closed_chain);
+
+    /* The resets that the last rule sends pass through these chains too. */
+    begin_protocol(b, d->closed_chain, IPPROTO_TCP);
+    rule_load(b, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_OFF, 1, 0);
+    rule_has_bit(b, TCP_RST);
+    rule_verdict(b, NF_ACCEPT, NULL);
+
+    begin_protocol(b, d->closed_chain, IPPROTO_TCP);
+    match_local_port(b, d->interface, d->peer_port_off, r->own_port);
+    rule_verdict(b, NF_ACCEPT, NULL);
+
+    for (size_t i = 0; i < 2; i++) {
+        rule_begin(b, d->closed_chain);
+        match_meta(b, NFT_META_NFPROTO, &families[i].protocol, 1);
+        match_meta(b, NFT_META_L4PROTO, &(uint8_t){IPPROTO_TCP}, 1);
+        load_port(b, d->server_port_off);
+        rule_load(b, NFT_PAYLOAD_NETWORK_HEADER, d->peer_address_off[i], families[i].address_n, 1);
+        rule_lookup(b, families[i].set, true);
+        rule_verdict(b, NF_ACCEPT, NULL);
+    }
+
+    begin_protocol(b, d->closed_chain, IPPROTO_TCP);
+    rule_reset(b);
+}
+
+/* ---- commands ---- */
+
+static void load_field(struct batch *b, size_t off, size_t n)
+{
+    rule_load(b, NFT_PAYLOAD_TRANSPORT_HEADER, UDP_HEADER_LEN + off, n, 0);
+}
+
+static void load_ticket(struct batch *b, size_t tier)
+{
+    load_field(b, offsetof(struct command, tickets) + tier * sizeof(uint32_t), sizeof(uint32_t));
+}
+
+static void begin_command(struct batch *b, enum command_verb verb, uint32_t server)
+{
+    rule_begin(b, "commands");
+    load_field(b, offsetof(struct command, verb), 2);
+    rule_equals(b, (uint8_t[]){(uint8_t)verb, (uint8_t)server}, 2);
+}
+
+/* A dropped datagram fails with EPERM, which tells the sender that the rule has run. */
+static void end_command(struct batch *b, const char *set, uint32_t timeout_ms)
+{
+    load_field(b, offsetof(struct command, port), sizeof(uint16_t));
+    rule_update(b, set, timeout_ms);
+    rule_verdict(b, NF_DROP, NULL);
+}
+
+static uint32_t tier_ms(const struct ruleset *r, size_t tier)
+{
+    return r->lease_ms * tiers[tier] / 20;
+}
+
+/* The output hook runs inside send(). A later hook might run after the request has left. */
+static void add_commands(struct batch *b, const struct ruleset *r)
+{
+    begin_protocol(b, "output", IPPROTO_UDP);
+    match_local_port(b, NFT_META_OIF, DESTINATION_PORT_OFF, r->command_port);
+    load_field(b, offsetof(struct command, secret), sizeof(r->secret));
+    rule_equals(b, r->secret, sizeof(r->secret));
+    rule_verdict(b, NFT_GOTO, "commands");
+
+    begin_command(b, COMMAND_TICKET, 0);
+    for (size_t tier = 0; tier < RULESET_TIERS; tier++) {
+        load_ticket(b, tier);
+        rule_update(b, "tickets", tier_ms(r, tier));
+    }
+    rule_verdict(b, NF_DROP, NULL);
+
+    for (size_t tier = 0; tier < RULESET_TIERS; tier++) {
+        begin_command(b, COMMAND_OPEN, 0);
+        load_ticket(b, tier);
+        rule_lookup(b, "tickets", true);
+        end_command(b, "open", r->lease_ms - tier_ms(r, tier));
+    }
+    begin_command(b, COMMAND_OPEN, 0); /* too late */
+    rule_verdict(b, NF_DROP, NULL);
+
+    for (uint32_t server = 0; server < HS_AGENT_FOR_MAX; server++) {
+        if (r->extend_ms[server] == 0)
+            continue;
+        begin_command(b, COMMAND_EXTEND, server);
+        end_command(b, "enforced", r->extend_ms[server]);
+    }
+
+    begin_command(b, COMMAND_LIFT, 0);
+    end_command(b, "enforced", 0);
+}
+
+/* ---- transactions ---- */
+
+static void add_removal(struct batch *b)
+{
+    batch_table(b, NFT_MSG_NEWTABLE); /* deleting a missing table would be an error */
+    batch_table(b, NFT_MSG_DELTABLE);
+}
+
+int ruleset_install(struct mnl_socket *nl, const struct ruleset *r, bool anew)
+{
+    const uint32_t timed = NFT_SET_TIMEOUT | NFT_SET_EVAL;
+    struct batch b;
+    batch_begin(&b, r->name);
+    if (anew)
+        add_removal(&b);
+    batch_table(&b, NFT_MSG_NEWTABLE);
+    batch_table(&b, NFT_MSG_DELRULE);
+    batch_set(&b, "enforced", TYPE_PORT, sizeof(uint16_t), timed);
+    batch_set(&b, "open", TYPE_PORT, sizeof(uint16_t), timed);
+    batch_set(&b, "tickets", TYPE_MARK, sizeof(uint32_t), timed);
+    for (const struct family *f = families; f < families + 2; f++)
+        batch_set(&b, f->set, TYPE_PORT << TYPE_BITS | f->type, WORD_LEN + f->address_n, 0);
+    for (const struct direction *d = directions; d < directions + 2; d++) {
+        batch_chain(&b, d->chain, d->hook, PRIORITY);
+        batch_chain(&b, d->closed_chain, -1, 0);
+        add_direction(&b, r, d);
+    }
+    batch_chain(&b, "commands", -1, 0);
+    add_commands(&b, r);
+    return batch_commit(&b, nl);
+}
+
+static void add_exemption(struct batch *b, uint16_t port, const struct in6_addr *a)
+{
+    const struct family *f = &families[IN6_IS_ADDR_V4MAPPED(a) ? 0 : 1];
+    uint8_t key[WORD_LEN + sizeof(*a)] = {(uint8_t)(port >> 8), (uint8_t)port};
+    memcpy(key + WORD_LEN, a->s6_addr + sizeof(*a) - f->address_n, f->address_n);
+    batch_element(b, f->set, key, WORD_LEN + f->address_n);
+}
+
+int ruleset_exempt(struct mnl_socket *nl, const struct ruleset *r, const struct exemption *v,
+                   uint32_t n)
+{
+    struct batch b;
+    batch_begin(&b, r->name);
+    for (const struct family *f = families; f < families + 2; f++)
+        batch_element(&b, f->set, NULL, 0);
+    for (const struct exemption *e = v; e < v + n; e++)
+        for (uint32_t i = 0; i < e->ports.n; i++)
+            for (uint32_t k = 0; k < e->addresses.n; k++)
+                add_exemption(&b, e->ports.v[i], &e->addresses.v[k]);
+    return batch_commit(&b, nl);
+}
+
+int ruleset_remove(struct mnl_socket *nl, const struct ruleset *r)
+{
+    struct batch b;
+    batch_begin(&b, r->name);
+    add_removal(&b);
+    return batch_commit(&b, nl);
+}

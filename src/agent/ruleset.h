@@ -1,0 +1,59 @@
+/* ruleset.h - the agent's nftables table: its sets and rules, and how to read them back.
+ *
+ * A port is closed while it is in the set `enforced` and not in the set `open`. The elements of
+ * both sets have timeouts. The agent refreshes them with commands: datagrams to itself, which the
+ * table's own rules execute and then drop. See docs/internals/agent.md.
+ *
+ * Errors: 0 or a negative errno.
+ */
+#ifndef HEARSAY_AGENT_RULESET_H
+#define HEARSAY_AGENT_RULESET_H
+
+#include "address.h"
+#include "netlink.h"
+
+#include "hearsay/conf.h"
+
+enum { RULESET_NAME_LEN = 16, RULESET_TIERS = 6 };
+
+enum command_verb { COMMAND_TICKET = 1, COMMAND_OPEN, COMMAND_EXTEND, COMMAND_LIFT };
+
+struct command { /* the payload of a datagram */
+    uint8_t secret[8];
+    uint8_t verb, server; /* server: EXTEND only */
+    uint16_t port;        /* in network order */
+    uint32_t tickets[RULESET_TIERS];
+};
+
+struct ruleset { /* everything that the rules depend on */
+    char name[RULESET_NAME_LEN];
+    uint8_t secret[8];
+    uint16_t command_port; /* UDP */
+    uint16_t own_port;     /* TCP: the source of the agent's connections to the servers */
+    uint32_t lease_ms;
+    uint32_t extend_ms[HS_AGENT_FOR_MAX]; /* 0: no rule yet */
+};
+
+struct exemption { /* who may use a server's ports while they are closed */
+    struct ports ports;
+    struct addresses addresses;
+};
+
+/* Creates what is missing and replaces all rules, in one transaction. The sets keep their
+ * elements, unless `anew` deletes the table first. */
+int ruleset_install(struct mnl_socket *nl, const struct ruleset *r, bool anew);
+/* Replaces the exemptions of all servers. */
+int ruleset_exempt(struct mnl_socket *nl, const struct ruleset *r, const struct exemption *v,
+                   uint32_t n);
+int ruleset_remove(struct mnl_socket *nl, const struct ruleset *r);
+
+/* ---- readback.c ---- */
+
+/* A number that changes with every transaction on any table of this network namespace. */
+int readback_generation(struct mnl_socket *nl, uint32_t *out);
+/* A hash of the table's flags, base chains, rules and exemptions. */
+int readback_fingerprint(struct mnl_socket *nl, const struct ruleset *r, uint64_t *out);
+/* For how long the port remains in `enforced`; 0 if it is not there. */
+uint32_t readback_enforced_ms(struct mnl_socket *nl, const struct ruleset *r, uint16_t port);
+
+#endif

@@ -1,0 +1,39 @@
+/* session.h - an observer's blocking connection to its local server.
+ *
+ * Errors: false. A problem that the operator can fix is logged once, until another one replaces it.
+ */
+#ifndef HEARSAY_AGENT_SESSION_H
+#define HEARSAY_AGENT_SESSION_H
+
+#include "agent_int.h"
+
+#include "hearsay/transport.h"
+
+enum { SESSION_PROBLEM_LEN = 256 };
+
+struct session {
+    struct server *server;
+    bool uses_tls;
+    int64_t deadline;
+    char ip[HS_IP_LEN];
+    char problem[SESSION_PROBLEM_LEN];
+    struct hs_transport transport;
+};
+
+void session_init(struct session *s, struct server *server);
+/* Connects, and waits for the answer to a PING. */
+bool session_open(struct session *s);
+bool session_log_in(struct session *s);
+void session_close(struct session *s);
+/* Waits for as long as the server stalls. The reply is valid until the next call. */
+bool session_call(struct session *s, const char *const *words, size_t n, struct hs_reply *reply);
+#define SESSION_CALL(s, reply, ...) \
+    session_call(s, (const char *const[]){__VA_ARGS__}, \
+                 sizeof((const char *const[]){__VA_ARGS__}) / sizeof(const char *), reply)
+/* The source port of the connection. */
+uint16_t session_port(const struct session *s);
+/* Logs "Agent: the server on port N " and the text. Returns false. */
+bool session_complain(struct session *s, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+
+#endif

@@ -1,0 +1,43 @@
+/* terms_file.c - reads and writes nodes.conf.lease-PORT. */
+#include "terms_file.h"
+
+#include "hearsay/channel.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+void terms_file_path(const struct hs_conf *c, uint16_t port, char path[TERMS_PATH_LEN])
+{
+    snprintf(path, TERMS_PATH_LEN, "%s.lease-%u", c->cluster_config_file, port);
+}
+
+bool terms_file_read(const char *path, struct hs_lease_saved *out)
+{
+    char text[HS_CHANNEL_TEXT_LEN];
+    struct hs_lease_request q;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    ssize_t n = read(fd, text, sizeof(text));
+    close(fd);
+    if (n <= 0 || text[n - 1] != '\n' ||
+        !hs_channel_get_request((struct hs_arg){text, (size_t)n - 1}, &q))
+        return false;
+    *out = (struct hs_lease_saved){.server = q.server, .term = q.term, .terms = q.terms};
+    return true;
+}
+
+int terms_file_write(struct hs_save **out, const char *path, const struct hs_node_id *self,
+                     const struct hs_lease_saved *saved, int done_fd)
+{
+    char text[HS_CHANNEL_TEXT_LEN];
+    struct hs_lease_request q = {.verb = HS_LEASE_DISARM,
+                                 .from = *self,
+                                 .server = saved->server,
+                                 .term = saved->term,
+                                 .terms = saved->terms};
+    size_t n = hs_channel_put_request(&q, text).n;
+    text[n] = '\n';
+    return hs_save_begin(out, path, text, n + 1, done_fd);
+}

@@ -1,0 +1,32 @@
+/* agent.c - builds the host agent, and connects it to a guard in the same process. */
+#include "daemon_int.h"
+
+static bool ask_guard(void *daemon, const struct hs_lease_request *q, struct hs_lease_reply *out)
+{
+    const struct daemon *d = daemon;
+    return d->probe != NULL && hs_probe_lease(d->probe, q, out);
+}
+
+bool daemon_witness(void *agent, const struct hs_lease_request *q, struct hs_lease_reply *out)
+{
+    return hs_agent_answer(agent, q, out);
+}
+
+int daemon_build_agent(struct daemon *d, uint32_t reader)
+{
+    char why[512];
+    if (d->conf.agent_for_n == 0)
+        return DAEMON_OK;
+    struct hs_agent_conf conf = {
+        .conf = &d->conf,
+        .self = d->boot->nodes[0].id,
+        .snapshot = d->snapshot,
+        .reader = reader,
+        .tls = d->tls,
+        .watch = d->watch,
+        .ask_guard = ask_guard,
+        .ask_guard_ctx = d,
+    };
+    d->agent = hs_agent_create(&conf, why, sizeof(why));
+    return d->agent != NULL ? DAEMON_OK : daemon_fail(d, DAEMON_REFUSED, "%s", why);
+}
