@@ -5,6 +5,8 @@
 #include "guard_hosts.h"
 #include "hs_test.h"
 
+#include <string.h>
+
 enum { SEEDS = 8, ARM_MS = 5000, REPLICA = HOSTS_SHARDS };
 
 static struct hosts w;
@@ -58,6 +60,18 @@ static void expect_failover(int64_t min_ms, int64_t max_ms)
     ck_assert_int_ge(w.promoted_at - fault_at, min_ms);
     ck_assert_int_le(w.promoted_at - fault_at, max_ms);
     ck_assert_int_eq(w.servers[w.owners[0]].closed_ms, 0);
+}
+
+/* The step's actions are dropped. */
+static void tell(int guard, struct hs_guard_event e)
+{
+    static struct hs_guard_actions out;
+    hs_guard_step(w.hosts[guard].guard, &e, (hs_mono){w.now + w.hosts[guard].clock_offset}, &out);
+}
+
+static struct hs_node_id server_id(int server)
+{
+    return hs_guard_node(w.hosts[w.first_guard].guard, (hs_ix)server)->id;
 }
 
 static void each_guard(void (*fault)(struct hosts *, int))
@@ -145,14 +159,11 @@ START_TEST(a_report_about_another_process_proves_nothing)
     struct hs_lease_request q = {.verb = HS_LEASE_REPORT,
                                  .state = {.process = HS_LEASE_EXITED, .run = (uint64_t)_i * 2}};
     struct hs_lease_reply reply;
-    static struct hs_guard_actions out;
-    q.server = hs_guard_node(w.hosts[w.first_guard].guard, 0)->id;
+    q.server = server_id(0);
     for (int round = 0; round < 20; round++, hosts_run(&w, 50))
         for (int i = w.first_guard; i < w.hosts_n; i++)
-            hs_guard_step(w.hosts[i].guard,
-                          &(struct hs_guard_event){
-                              .type = HS_GUARD_EV_REQUEST, .request = &q, .reply = &reply},
-                          (hs_mono){w.now + w.hosts[i].clock_offset}, &out);
+            tell(i, (struct hs_guard_event){
+                        .type = HS_GUARD_EV_REQUEST, .request = &q, .reply = &reply});
     end_unharmed();
 }
 END_TEST
@@ -358,6 +369,65 @@ START_TEST(a_host_with_most_of_the_masters_is_not_fenced)
 }
 END_TEST
 
+START_TEST(guards_that_only_observe_ask_for_no_lease)
+{
+    begin_leased(1, plain);
+    w.conf.acts = false;
+    for (int i = w.first_guard; i < w.hosts_n; i++)
+        tell(i, (struct hs_guard_event){.type = HS_GUARD_EV_CONF, .conf = &w.conf});
+    if (_i == 1)
+        hosts_isolate(&w, 0, true);
+    hosts_run(&w, 2000);
+    ck_assert_int_eq(hosts_cover(&w, w.first_guard, 0).hold, HS_GUARD_OBSERVES);
+    ck_assert_int_eq(cover(0), _i == 1 ? HS_LEASE_COVER_EXPIRED : HS_LEASE_COVER_NO_FAILOVER);
+    ck_assert_int_eq(hs_lease_holder_state(w.servers[1].holder), HS_LEASE_IDLE);
+    ck_assert_int_eq(w.orders, 0);
+    end();
+}
+END_TEST
+
+/* The replicas report through the agents that the table names; 'a' is the master's own. */
+START_TEST(the_terms_name_each_other_agent_once)
+{
+    static const char *const agents[] = {"cbd", "cbc", "aba", "aaa"};
+    static const char *const witnesses[] = {"bcd", "bc", "b", ""};
+    struct hs_lease_reply reply;
+    begin(1, (struct hosts_layout){.replicas = 3, .guards = 3, .has_no_agents = true});
+    for (int i = 3; i >= 0; i--) {
+        struct hs_lease_request q = {.verb = HS_LEASE_REPORT,
+                                     .server = server_id(i * HOSTS_SHARDS),
+                                     .state.fence = HS_LEASE_FENCE_READY};
+        q.from.hex[0] = i > 0 ? agents[_i][i - 1] : 'a';
+        tell(w.first_guard,
+             (struct hs_guard_event){.type = HS_GUARD_EV_REQUEST, .request = &q, .reply = &reply});
+    }
+    ck_assert_int_eq(reply.word, _i < 3 ? HS_LEASE_YES : HS_LEASE_NO);
+    ck_assert_uint_eq(reply.terms.witnesses_n, strlen(witnesses[_i]));
+    for (uint32_t i = 0; i < reply.terms.witnesses_n; i++)
+        ck_assert_int_eq(reply.terms.grantors[3 + i].hex[0], witnesses[_i][i]);
+    ck_assert_int_eq(hosts_cover(&w, w.first_guard, REPLICA).state.fence, HS_LEASE_FENCE_READY);
+    end();
+}
+END_TEST
+
+START_TEST(a_master_that_leaves_the_view_ends_its_revocation)
+{
+    begin_leased(1, plain);
+    w.servers[REPLICA].busy_until = w.now + 1500;
+    hosts_power(&w, 0, false);
+    hosts_run(&w, 1000);
+    w.views[0]->nodes_n = 0;
+    for (int i = w.first_guard; i < w.hosts_n; i++) {
+        hosts_isolate(&w, i, true);
+        tell(i, (struct hs_guard_event){
+                    .type = HS_GUARD_EV_VIEW, .topo = w.views[0], .guards = w.views[1]});
+    }
+    hosts_run(&w, 2000);
+    ck_assert_int_eq(w.orders, 0);
+    end();
+}
+END_TEST
+
 START_TEST(the_lease_follows_changes_of_roles_and_guards)
 {
     begin_leased(1, layouts[1]);
@@ -399,16 +469,13 @@ END_TEST
 /* A reset, or a FIN from a proxy while the master still writes to its replica. */
 START_TEST(other_closes_followed_by_silence_prove_nothing)
 {
-    static struct hs_guard_actions out;
     begin(1, (struct hosts_layout){.replicas = 1, .guards = 3, .has_no_agents = true});
     hosts_isolate(&w, 0, true);
     for (int i = 0; _i == 1 && i < w.first_guard; i++)
         w.cut[0][i] = w.cut[i][0] = false;
     hosts_run(&w, 10);
     for (int i = w.first_guard; i < w.hosts_n; i++)
-        hs_guard_step(w.hosts[i].guard,
-                      &(struct hs_guard_event){.type = HS_GUARD_EV_ENDED, .ok = _i == 1},
-                      (hs_mono){w.now + w.hosts[i].clock_offset}, &out);
+        tell(i, (struct hs_guard_event){.type = HS_GUARD_EV_ENDED, .ok = _i == 1});
     hosts_run(&w, 6000);
     end_unharmed();
 }
@@ -455,6 +522,9 @@ int main(void)
     tcase_add_loop_test(t, a_revocation_survives_the_restart_of_every_grantor, 0, 2);
     tcase_add_loop_test(t, a_master_that_no_guard_could_replace_is_not_fenced, 0, 7);
     tcase_add_test(t, a_host_with_most_of_the_masters_is_not_fenced);
+    tcase_add_loop_test(t, guards_that_only_observe_ask_for_no_lease, 0, 2);
+    tcase_add_loop_test(t, the_terms_name_each_other_agent_once, 0, 4);
+    tcase_add_test(t, a_master_that_leaves_the_view_ends_its_revocation);
     tcase_add_test(t, the_lease_follows_changes_of_roles_and_guards);
     tcase_add_test(t, a_deleted_pod_is_replaced_after_an_orderly_close);
     tcase_add_loop_test(t, other_closes_followed_by_silence_prove_nothing, 0, 2);

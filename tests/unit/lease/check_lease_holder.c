@@ -1,0 +1,220 @@
+/* check_lease_holder.c - the holder's actions, and their order. */
+#include "hs_test.h"
+#include "lease_fixture.h"
+
+#define SET(a, b) (1u << (a) | 1u << (b))
+
+static struct hs_lease_holder *h;
+static struct hs_lease_actions out;
+static struct hs_lease_request sent; /* the last message to a grantor */
+static hs_mono now = {100000};
+static char done[200]; /* one letter for each action but REPORT and NOTE */
+
+static void step(struct hs_lease_event e)
+{
+    hs_lease_holder_step(h, &e, now, &out);
+    for (uint32_t i = 0; i < out.n; i++) {
+        if (out.v[i].type == HS_LEASE_ACT_SEND)
+            hs_lease_holder_request(h, &out.v[i], &sent);
+        if (out.v[i].type != HS_LEASE_ACT_REPORT && out.v[i].type != HS_LEASE_ACT_NOTE)
+            done[strlen(done) % (sizeof(done) - 1)] = "?sWTOEL"[out.v[i].type];
+    }
+}
+
+static void expect(enum hs_lease_state state, const char *actions)
+{
+    ck_assert_str_eq(hs_lease_state_name(hs_lease_holder_state(h)), hs_lease_state_name(state));
+    if (actions != NULL)
+        ck_assert_str_eq(done, actions);
+    memset(done, 0, sizeof(done));
+}
+
+static void wait_ms(int64_t ms)
+{
+    int64_t until = now.ms + ms;
+    while (hs_lease_holder_due(h).ms <= until) {
+        now = hs_lease_holder_due(h);
+        step((struct hs_lease_event){.type = HS_LEASE_EV_TICK});
+    }
+    now.ms = until;
+}
+
+static void see(int server, enum hs_lease_role role)
+{
+    struct hs_node_id node = id(server);
+    struct hs_lease_server s = {.role = role, .fence = HS_LEASE_FENCE_READY};
+    step((struct hs_lease_event){.type = HS_LEASE_EV_SERVER, .id = &node, .server = &s});
+}
+
+static void advise(int guard)
+{
+    struct hs_lease_reply r = {
+        .verb = HS_LEASE_REPORT, .from = id(guard), .server = id(SERVER), .terms = terms()};
+    step((struct hs_lease_event){.type = HS_LEASE_EV_REPLY, .reply = &r});
+}
+
+static void answer(struct hs_lease_request q, uint32_t grantors, enum hs_lease_word word)
+{
+    for (int i = 0; i <= STRANGER; i++) {
+        struct hs_lease_reply r = {.verb = q.verb,
+                                   .is_from_witness = i >= W0,
+                                   .from = id(i),
+                                   .server = q.server,
+                                   .term = q.term,
+                                   .number = q.number,
+                                   .word = word};
+        if ((grantors & 1u << i) != 0)
+            step((struct hs_lease_event){.type = HS_LEASE_EV_REPLY, .reply = &r});
+    }
+}
+
+static void start(void)
+{
+    struct hs_lease_holder_conf conf = {id(HOLDER), LEASE_MS, TERM};
+    h = hs_lease_holder_init(hs_alloc(hs_lease_holder_size()), &conf, now);
+}
+
+static void offer(void)
+{
+    start();
+    see(SERVER, HS_LEASE_MASTER);
+    for (int i = STRANGER; i < STRANGER + 2 * HS_LEASE_GUARDS_MAX; i++)
+        advise(i);
+    now.ms++;
+    advise(G0);
+    expect(HS_LEASE_IDLE, "");
+    advise(G1);
+    expect(HS_LEASE_OFFERING, "WTsssss");
+}
+
+static void arm(void)
+{
+    offer();
+    answer(sent, SET(G0, G1) | SET(W0, STRANGER), HS_LEASE_YES);
+    expect(HS_LEASE_OFFERING, "");
+    answer(sent, SET(W1, W1), HS_LEASE_YES);
+    expect(HS_LEASE_HELD, "OETsssss");
+    ck_assert_uint_eq(sent.fenced_ms, REOPEN_MS + 2 * LEASE_MS);
+}
+
+START_TEST(most_guards_or_all_witnesses_grant)
+{
+    static const uint32_t sets[] = {SET(G0, G2), SET(W0, W1), SET(G0, W0), SET(G1, STRANGER)};
+    arm();
+    answer(sent, sets[_i], HS_LEASE_YES);
+    expect(HS_LEASE_HELD, _i < 2 ? "O" : "");
+}
+END_TEST
+
+START_TEST(a_grant_counts_until_its_ticket_expires)
+{
+    arm();
+    struct hs_lease_request first = sent;
+    wait_ms(LEASE_MS - 1);
+    struct hs_lease_request last = sent;
+    expect(HS_LEASE_HELD, NULL);
+    wait_ms(1);
+    expect(HS_LEASE_LAPSED, "Tsssss");
+    answer(first, SET(W0, W1), HS_LEASE_YES);
+    expect(HS_LEASE_LAPSED, "");
+    answer(last, SET(W0, W1), HS_LEASE_YES);
+    expect(HS_LEASE_HELD, "OE");
+}
+END_TEST
+
+START_TEST(slow_grants_do_not_arm)
+{
+    offer();
+    struct hs_lease_request first = sent;
+    wait_ms(LEASE_MS / 2);
+    answer(first, SET(G0, G1) | SET(W0, W1), HS_LEASE_YES);
+    expect(HS_LEASE_OFFERING, NULL);
+    wait_ms(2 * LEASE_MS);
+    advise(G0);
+    expect(HS_LEASE_IDLE, NULL);
+}
+END_TEST
+
+START_TEST(a_stop_lifts_the_fence_only_with_a_quorum)
+{
+    arm();
+    struct hs_lease_request renewal = sent;
+    step((struct hs_lease_event){.type = HS_LEASE_EV_STOP});
+    answer(renewal, SET(G0, G1), HS_LEASE_YES);
+    answer(sent, SET(G0, W0), HS_LEASE_YES);
+    answer(sent, SET(G1, W1), HS_LEASE_REVOKED);
+    expect(HS_LEASE_DISARMING, "sssss");
+    answer(sent, SET(G2, G2), HS_LEASE_YES);
+    advise(G0);
+    expect(HS_LEASE_IDLE, "L");
+}
+END_TEST
+
+START_TEST(a_replica_or_another_node_is_not_fenced)
+{
+    arm();
+    see(SERVER, HS_LEASE_ROLE_UNKNOWN);
+    expect(HS_LEASE_HELD, "");
+    see(_i == 0 ? SERVER : STRANGER, _i == 0 ? HS_LEASE_REPLICA : HS_LEASE_MASTER);
+    advise(G0);
+    expect(HS_LEASE_IDLE, "L");
+}
+END_TEST
+
+START_TEST(a_grantor_that_has_ended_the_term_makes_the_holder_disarm)
+{
+    arm();
+    answer(sent, SET(G0, G0), HS_LEASE_NO);
+    expect(HS_LEASE_DISARMING, "sssss");
+}
+END_TEST
+
+START_TEST(a_fence_without_saved_terms_stays_until_its_timeout)
+{
+    start();
+    step((struct hs_lease_event){.type = HS_LEASE_EV_RESTORE, .left_ms = 3000});
+    see(SERVER, HS_LEASE_MASTER);
+    wait_ms(2999);
+    expect(HS_LEASE_DISARMING, "");
+    wait_ms(LEASE_MS / 5);
+    expect(HS_LEASE_IDLE, "L");
+    ck_assert_uint_eq(hs_lease_holder_saved(h)->term, TERM);
+}
+END_TEST
+
+START_TEST(every_cause_and_cover_has_its_own_words)
+{
+    for (enum hs_lease_cause a = 0; a < HS_LEASE_CAUSES; a++)
+        for (enum hs_lease_cause b = 0; b < a; b++)
+            ck_assert_str_ne(hs_lease_cause_text(a), hs_lease_cause_text(b));
+    for (enum hs_lease_cover a = 0; a < HS_LEASE_COVERS; a++)
+        for (enum hs_lease_cover b = 0; b < a; b++) {
+            ck_assert_str_ne(hs_lease_cover_name(a), hs_lease_cover_name(b));
+            ck_assert_str_ne(hs_lease_cover_text(a), hs_lease_cover_text(b));
+        }
+}
+END_TEST
+
+/* Agents and guards of different releases must agree on it. */
+START_TEST(a_run_is_named_by_fnv_1a)
+{
+    ck_assert_uint_eq(hs_lease_run("a", 1), 0xaf63dc4c8601ec8cu);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("lease holder");
+    TCase *t = tcase_create("holder");
+    tcase_add_loop_test(t, most_guards_or_all_witnesses_grant, 0, 4);
+    tcase_add_test(t, a_grant_counts_until_its_ticket_expires);
+    tcase_add_test(t, slow_grants_do_not_arm);
+    tcase_add_test(t, a_stop_lifts_the_fence_only_with_a_quorum);
+    tcase_add_loop_test(t, a_replica_or_another_node_is_not_fenced, 0, 2);
+    tcase_add_test(t, a_grantor_that_has_ended_the_term_makes_the_holder_disarm);
+    tcase_add_test(t, a_fence_without_saved_terms_stays_until_its_timeout);
+    tcase_add_test(t, every_cause_and_cover_has_its_own_words);
+    tcase_add_test(t, a_run_is_named_by_fnv_1a);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
