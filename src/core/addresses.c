@@ -58,7 +58,7 @@ void core_address_forget(struct hs_core *c, uint16_t ix)
         forget(c, s);
 }
 
-static void move_to(struct hs_core *c, uint16_t ix, const struct address *a)
+void core_address_move(struct hs_core *c, uint16_t ix, const struct address *a)
 {
     core_close_outbound(c, ix, c->now.mono.ms);
     core_node_address(c, ix, a->ip, a->port, a->pport, a->cport);
@@ -75,7 +75,7 @@ static void follow(struct hs_core *c, struct second_address *s)
     uint16_t ix = s->node;
 
     forget(c, s);
-    move_to(c, ix, &a);
+    core_address_move(c, ix, &a);
 }
 
 /* It has none, or the last attempt to connect there failed; or it is the same bus port, which
@@ -129,7 +129,7 @@ void core_address_heard(struct hs_core *c, struct hs_link l, uint16_t ix, const 
         COUNT(c, second_addresses_full);
     if (is_full || is_free_to_move(c, ix, &a)) {
         core_address_forget(c, ix);
-        move_to(c, ix, &a);
+        core_address_move(c, ix, &a);
         return;
     }
     if (s == NULL) {

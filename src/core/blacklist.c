@@ -30,6 +30,9 @@ void core_blacklist_add(struct hs_core *c, const void *id, int64_t ttl_ms)
         memcpy(b->id.hex, id, HS_ID_LEN);
     }
     b->until = c->now.mono.ms + ttl_ms;
+    uint16_t ix = core_index_find(c, id);
+    b->version = c->mesh.is_sparse && ix != NIL16 ? c->mesh.entries[ix].version : 0;
+    core_owe_bans(c);
 }
 
 bool core_blacklisted(struct hs_core *c, const void *id)
@@ -37,4 +40,12 @@ bool core_blacklisted(struct hs_core *c, const void *id)
     const struct blacklisted *b = find_blacklisted(c, id);
 
     return b != NULL && b->until > c->now.mono.ms;
+}
+
+/* Was the node forgotten after it wrote this version? That holds beyond the end of the ban. */
+bool core_blacklist_outlives(struct hs_core *c, const void *id, uint64_t version)
+{
+    const struct blacklisted *b = find_blacklisted(c, id);
+
+    return b != NULL && b->version != 0 && version <= b->version;
 }

@@ -59,7 +59,8 @@ static enum region wanted(const struct hs_core *c, uint16_t ix)
          * and was just being connected to anew, has to learn of it from reports. */
         return (flags & HS_NODE_FAIL) != 0 && c->cold[ix].slots_n > 0 ? IN_PFAIL : REST;
     }
-    if (c->cold[ix].link_state != LINK_UP && c->cold[ix].slots_n == 0)
+    if (c->cold[ix].link_state != LINK_UP && c->cold[ix].slots_n == 0 &&
+        (!is_overlay(c, ix) || (flags & HS_NODE_FAIL) != 0))
         return REST;
     return HEALTHY;
 }

@@ -39,6 +39,8 @@ bool core_same_shard(const struct hs_core *c, uint16_t a, uint16_t b);
 void core_node_remove(struct hs_core *c, uint16_t ix);
 void core_blacklist_add(struct hs_core *c, const void *id, int64_t ttl_ms);
 bool core_blacklisted(struct hs_core *c, const void *id);
+bool core_blacklist_outlives(struct hs_core *c, const void *id, uint64_t version);
+void core_forget_heard(struct hs_core *c, uint16_t sender, const uint8_t *id, uint64_t ttl_s);
 
 /* handshake.c */
 uint16_t core_handshake_start(struct hs_core *c, const char *ip, uint16_t port, uint16_t cport,
@@ -118,6 +120,7 @@ void core_close_outbound(struct hs_core *c, uint16_t ix, int64_t reconnect_at);
 void core_close_inbound(struct hs_core *c, uint16_t ix);
 void core_close(struct hs_core *c, struct hs_link l);
 void core_dial(struct hs_core *c, uint16_t ix);
+bool core_connect_due(struct hs_core *c, uint16_t ix);
 
 /* slots.c, claims.c */
 void core_slot_set(struct hs_core *c, uint32_t slot, uint16_t ix);
@@ -149,7 +152,10 @@ uint32_t core_report_peek(const struct hs_core *c, uint16_t suspect);
 /* And the first who made them, as many as looks allow: it is less by the stamps looked at. */
 uint32_t core_report_names(const struct hs_core *c, uint16_t suspect,
                            struct hs_topo_accuser out[HS_TOPO_ACCUSERS], uint32_t *looks);
+void core_set_pfail(struct hs_core *c, uint16_t ix, int64_t silent_since);
 void core_mark_pfail(struct hs_core *c, uint16_t ix);
+int64_t core_fail_held_until(const struct hs_core *c, uint16_t ix);
+uint32_t core_collectors_of(const struct hs_core *c, uint16_t suspect, uint16_t picked[COLLECTORS]);
 bool core_gossips_pfail(const struct hs_core *c, uint16_t to);
 void core_fail_if_majority(struct hs_core *c, uint16_t ix);
 void core_mark_fail(struct hs_core *c, uint16_t ix, uint16_t by, uint32_t reports);
@@ -194,6 +200,7 @@ uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd);
 /* messages.c */
 void core_hdr_build(struct hs_core *c);
 void core_hdr_refresh(struct hs_core *c);
+uint64_t core_epoch_to_send(struct hs_core *c);
 uint8_t *core_msg_begin(struct hs_core *c, uint32_t len_max, uint8_t mflags);
 struct hs_action *core_send(struct hs_core *c, struct hs_link l, uint32_t off, uint32_t len,
                             uint16_t type);
@@ -215,6 +222,7 @@ uint64_t core_read_epoch(const uint8_t *p);
 void core_recv_header(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m);
 void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const struct message *m);
 void core_wrong_id(struct hs_core *c, uint16_t node);
+void core_answered(struct hs_core *c, uint16_t ix);
 void core_recv_fail(struct hs_core *c, uint16_t sender, const struct message *m);
 void core_recv_update(struct hs_core *c, uint16_t sender, const struct message *m);
 void core_recv_publish(struct hs_core *c, uint16_t sender, const struct message *m);
@@ -239,6 +247,7 @@ void core_address_answered(struct hs_core *c, struct hs_link l, uint16_t ix,
                            const struct message *m);
 void core_address_lost(struct hs_core *c, uint16_t ix); /* somebody else answers there */
 void core_address_forget(struct hs_core *c, uint16_t ix);
+void core_address_move(struct hs_core *c, uint16_t ix, const struct address *a);
 void core_addresses(struct hs_core *c); /* in every tick */
 
 /* announce.c */
@@ -258,6 +267,8 @@ void core_state_update(struct hs_core *c);
 /* election.c, manual.c, migrate.c */
 void core_election(struct hs_core *c);
 void core_election_request(struct hs_core *c);
+uint64_t core_election_asks(const struct hs_core *c);
+void core_election_got_vote(struct hs_core *c);
 int64_t core_election_at(const struct hs_core *c);
 int64_t core_shard_wait_ms(const struct hs_core *c);
 void core_resend_auth_request(struct hs_core *c, uint16_t ix);
@@ -299,6 +310,7 @@ void core_wheel_remove(struct hs_core *c, uint16_t ix);
 uint16_t core_wheel_take(struct hs_core *c, uint32_t slot);
 int64_t core_wheel_next(const struct hs_core *c, int64_t limit);
 void core_reschedule(struct hs_core *c, uint16_t ix);
+
 void core_tick(struct hs_core *c);
 
 /* cmd.c, cmd_slots.c */

@@ -16,7 +16,8 @@ static bool will_be_looked_at(const struct hs_core *c, uint16_t ix)
     uint8_t to = c->cold[ix].link_state;
     bool down = has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
 
-    if (ix == SELF || has_flag(c, ix, HS_NODE_NOADDR) || c->wheel.places[ix].slot != NIL16)
+    if (ix == SELF || is_overlay(c, ix) || has_flag(c, ix, HS_NODE_NOADDR) ||
+        c->wheel.places[ix].slot != NIL16)
         return true;
     return !has_flag(c, ix, HS_NODE_HANDSHAKE) &&
            ((to != LINK_NONE && c->hot[ix].ping_sent == 0) || (to == LINK_CONNECTING && down));
@@ -164,6 +165,7 @@ void hs_core_check(const struct hs_core *c)
     core_table_check(c);
     check_slots(c);
     check_replicas(c);
+    core_mesh_check(c);
 }
 
 /* Makes the copy agree with n bytes at p, which lie inside the core. */

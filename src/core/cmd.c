@@ -57,6 +57,7 @@ static enum hs_cmd_err meet(struct hs_core *c, const struct hs_cmd *cmd)
         return HS_CMD_ERR_BAD_ADDRESS;
     if (c->nodes_n == c->opts.nodes_max)
         return HS_CMD_ERR_TABLE_FULL;
+    c->mesh.must_refute = true; /* the peer may have forgotten our present record */
     core_handshake_start(c, cmd->ip, cmd->port, cmd->cport, HS_NODE_MEET);
     return HS_CMD_OK; /* also when one to that address is under way */
 }
@@ -112,6 +113,7 @@ static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
     for (uint32_t i = 0; i < c->opts.links_max && cmd->hard; i++)
         if (c->links[i].up) /* they know us by the id we give up */
             core_close(c, (struct hs_link){i, c->links[i].gen});
+    core_mesh_stop(c);
     c->blacklist_n = 0;
     memset(c->failed_handshakes, 0, sizeof(c->failed_handshakes));
     if (cmd->hard) {

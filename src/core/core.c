@@ -140,6 +140,8 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     c->sent_epoch = c->current_epoch;
     c->saves.sync_wanted = false;
     core_hdr_refresh(c);
+    if (c->members.n >= opts->mesh_nodes)
+        core_mesh_start(c, true);
     core_want_sync(c); /* who we are is on disk before anybody relies on it */
     return c;
 }
@@ -170,6 +172,8 @@ static void notice_pause(struct hs_core *c)
 {
     int64_t late_ms = c->now.mono.ms - c->pause.next_tick_at;
 
+    if (c->mesh.is_sparse)
+        core_mesh_delayed(c, late_ms, true);
     if (is_pause(c, late_ms)) {
         c->pause.resumed_at = c->now.mono.ms;
         if (late_ms >= (int64_t)c->conf.node_timeout_ms)
@@ -249,6 +253,7 @@ void hs_core_step(struct hs_core *c, const struct hs_event *ev, struct hs_now no
     follow_wall(c);
     notice_pause(c);
     apply(c, ev);
+    core_mesh_step_end(c);
     if (c->state.is_due)
         core_state_update(c);
     core_save(c, ev->type == HS_EV_COMMAND);

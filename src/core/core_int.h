@@ -1,6 +1,7 @@
 /* core_int.h - what the files of this room include. Nobody else may.
  *
  *     node.h      a node and a connection
+ * mesh.h      the sparse mesh; mesh_calls.h has its functions
  *     parts.h     what single parts keep: elections, votes, failure reports, the tick
  *     state.h     struct hs_core, which holds it all, and the bounds
  *     counters.h  what is counted
@@ -10,5 +11,6 @@
 #define HEARSAY_CORE_INT_H
 
 #include "calls.h"
+#include "mesh_calls.h"
 
 #endif

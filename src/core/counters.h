@@ -56,6 +56,16 @@
     X(id_mismatch) \
     X(votes_granted) \
     X(votes_refused) \
+    X(mesh_frames_sent) \
+    X(mesh_records) \
+    X(mesh_records_written) \
+    X(mesh_records_refused) \
+    X(mesh_summaries) \
+    X(mesh_suspicions) \
+    X(mesh_probes) \
+    X(mesh_neighbours_full) \
+    X(mesh_votes_dropped) \
+    X(mesh_relays_dropped) \
     X(blacklist_full) \
     X(resumed) /* times we had not been running for a while */ \
     X(saves) \

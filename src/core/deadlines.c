@@ -122,7 +122,7 @@ void core_reschedule(struct hs_core *c, uint16_t ix)
     bool no_address = has_flag(c, ix, HS_NODE_NOADDR);
     bool down = has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
 
-    if (ix == SELF || (no_address && (down || h->ping_sent == 0))) {
+    if (ix == SELF || is_indirect(c, ix) || (no_address && (down || h->ping_sent == 0))) {
         core_wheel_remove(c, ix); /* nothing to do until it is heard from */
         return;
     }
@@ -133,7 +133,7 @@ void core_reschedule(struct hs_core *c, uint16_t ix)
     } else if (h->ping_sent != 0) {
         due = down ? due : sooner(due, core_pfail_at(c, ix));
         due = n->link_state == LINK_UP ? sooner(due, core_reconnect_at(c, ix)) : due;
-    } else {
+    } else if (!is_overlay(c, ix)) {
         c->tick.pass_at =
             sooner(c->tick.pass_at, core_last_pong_at(c, ix) + core_node_ping_after_ms(c, ix) + 1);
     }

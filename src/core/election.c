@@ -5,6 +5,8 @@
  * slots under that epoch. What has to be on disk first is awaited like every
  * such change: the request leaves when the epoch is durable, the announcement
  * when the takeover is.
+ *
+ * Length: one state machine, with the rules that keep candidates out of each other's way.
  */
 #include "core_int.h"
 
@@ -155,6 +157,8 @@ static struct crowd crowd(const struct hs_core *c)
     const struct hot *ours = &c->hot[c->cold[SELF].master];
     int64_t failed_n = 0, before_n = 0;
 
+    if (core_mesh_relays_election(c))
+        return (struct crowd){0};
     for (uint16_t i = 1; i < c->nodes_hi && core_digests(c); i++) {
         if (!is_used(c, i) || !has_flag(c, i, HS_NODE_FAIL) || !has_flag(c, i, HS_NODE_MASTER) ||
             c->now.mono.ms - c->past[i].fail_at > CROWD_MS)
@@ -168,6 +172,12 @@ static struct crowd crowd(const struct hs_core *c)
     return (struct crowd){round_ms, before_n * round_ms / failed_n};
 }
 
+/* Over the sparse mesh, candidates of different shards take different epochs instead of turns. */
+static bool has_shard_epoch(const struct hs_core *c)
+{
+    return core_mesh_relays_election(c) && c->voters_down_n > 1 && c->manual.end_at == 0;
+}
+
 /* Those whose turn came before ours have taken epochs that we do not know yet. The wall clock
  * counts the turns, so we leave theirs out; and as all hold their requests for the same time,
  * voters get them in this order, however long each one's save takes. */
@@ -178,6 +188,9 @@ static void take_epoch(struct hs_core *c)
 
     if (has_turn)
         epoch += ((uint64_t)c->now.wall.ms / TURN_MS - epoch) % EPOCH_TURNS;
+    c->election.has_shard_epoch = has_shard_epoch(c);
+    if (c->election.has_shard_epoch)
+        epoch = core_mesh_shard_epoch(c);
     c->election.epoch = c->current_epoch = epoch;
     c->election.held_until = c->now.mono.ms + (has_turn ? HELD_MS : 0);
 }
@@ -237,7 +250,7 @@ void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch)
     uint16_t master = c->cold[SELF].master;
 
     c->election.rival_epoch = epoch > c->election.rival_epoch ? epoch : c->election.rival_epoch;
-    if (!core_digests(c))
+    if (!core_digests(c) && !c->mesh.is_sparse)
         return;
     if (c->election.phase == ELECTION_ASKED && epoch >= c->election.epoch &&
         c->now.mono.ms - c->election.sent_at < AGAIN_MS / 2)
@@ -269,8 +282,10 @@ void core_election_request(struct hs_core *c)
 {
     if (c->now.mono.ms < c->election.held_until || !may_start_election(c))
         return;
-    if (c->election.rival_epoch >= c->election.epoch || c->current_epoch > c->election.epoch ||
-        is_shard_turn_of_other(c)) {
+    bool is_overtaken =
+        c->election.rival_epoch >= c->election.epoch || c->current_epoch > c->election.epoch;
+
+    if ((is_overtaken && !c->election.has_shard_epoch) || is_shard_turn_of_other(c)) {
         c->election.phase = ELECTION_PLANNED;
         c->election.ask_at = next_attempt_at(c, c->now.mono.ms);
     } else {
@@ -278,8 +293,27 @@ void core_election_request(struct hs_core *c)
         c->election.sent_at = c->now.mono.ms;
         c->election.ask_at = next_attempt_at(c, c->election.sent_at + pause_ms(c));
         c->election.asks_n++;
+        if (core_mesh_relays_election(c)) { /* a relay may lose votes */
+            c->election.is_crowded = true;
+            c->election.ask_at += core_mesh_patience_ms(c);
+        }
         core_send_auth_request(c, c->election.epoch, c->election.is_forced, NIL16);
     }
+}
+
+/* The epoch in which our record requests votes; 0 for none. */
+uint64_t core_election_asks(const struct hs_core *c)
+{
+    return c->election.phase == ELECTION_ASKED && may_start_election(c) ? c->election.epoch : 0;
+}
+
+/* While relayed votes keep arriving, a new epoch would only discard them. */
+void core_election_got_vote(struct hs_core *c)
+{
+    c->election.votes_n++;
+    if (core_mesh_relays_election(c))
+        c->election.ask_at = later(c->election.ask_at, c->now.mono.ms + core_mesh_patience_ms(c));
+    core_election(c);
 }
 
 /* We are connected to ix, and may not have been when we asked: its vote may be the one
@@ -289,7 +323,7 @@ void core_resend_auth_request(struct hs_core *c, uint16_t ix)
 {
     bool waits = c->election.phase == ELECTION_ASKED && may_start_election(c);
 
-    if (waits && c->current_epoch == c->election.epoch && is_voter(c, ix))
+    if (waits && c->current_epoch == c->election.epoch && is_voter(c, ix) && !is_overlay(c, ix))
         core_send_auth_request(c, c->election.epoch, c->election.is_forced, ix);
 }
 

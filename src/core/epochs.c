@@ -18,6 +18,9 @@ void core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch)
     if (epoch != c->cold[SELF].config_epoch || (c->conf.watch_only && c->cold[SELF].slots_n == 0) ||
         memcmp(c->hot[SELF].id.hex, c->hot[sender].id.hex, HS_ID_LEN) > 0)
         return;
+    /* In a sparse mesh all masters collide at once, and would all take the same next epoch. */
+    if (c->mesh.is_sparse)
+        c->current_epoch += hs_prng_below(&c->prng, 4 * c->members.n);
     new_epoch(c);
     COUNT(c, collisions);
     core_note(c, HS_NOTE_EPOCH_COLLISION, HS_NIL, sender, (int64_t)c->current_epoch);

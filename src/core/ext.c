@@ -36,6 +36,8 @@ void core_ext_build(struct hs_core *c)
     const struct names *mine = &c->names[SELF];
     uint8_t *p = c->ext.bytes;
 
+    c->mesh.is_own_due = true;
+
     c->ext.hostname_len = put_string(p, HS_EXT_HOSTNAME, mine->hostname);
     p += c->ext.hostname_len;
     c->ext.common_len = c->ext.hostname_len + put_string(p, HS_EXT_HUMAN_NODENAME, mine->nodename);

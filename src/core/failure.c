@@ -12,16 +12,19 @@
 #define FAIL_UNDO_TIMEOUTS 2
 
 enum {
-    REPORT_VOTERS = 3, /* one may die, or be wrong */
+
     REPORT_PARTS = 16, /* of the order of ids, each with voters of its own */
 };
-_Static_assert((int)REPORT_VOTERS *(int)REPORT_PARTS < (int)PING_QUEUE_MAX,
+_Static_assert((int)COLLECTORS *(int)REPORT_PARTS < (int)PING_QUEUE_MAX,
                "a tick has room for all of them");
 
 /* It will read our report, and is not about to be PFAIL itself. */
 static bool can_take_reports(const struct hs_core *c, uint16_t ix)
 {
     int64_t pinged_at = c->hot[ix].ping_sent;
+
+    if (is_overlay(c, ix))
+        return is_voter(c, ix) && core_mesh_is_alive(c, ix) && c->mesh.entries[ix].strikes < 2;
 
     return ix != SELF && is_voter(c, ix) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
            c->cold[ix].link_state == LINK_UP &&
@@ -36,43 +39,57 @@ static bool was_refused(const struct hs_core *c, uint16_t suspect)
     return ended_at != 0 && c->hot[suspect].ping_sent == ended_at;
 }
 
-/* With digests few messages carry failure reports from voter to voter, and a process that has
- * ended need not wait for them. So every voter that has a node as PFAIL sends its report to the
- * same ones at once. They are the first healthy voters, in the order of ids, of the part of it
- * that the suspect is in: where hundreds die together, few messages name them all. A PING to
- * each is queued; false if the queue is full. */
+/* With digests or the sparse mesh, few messages carry failure reports from voter to voter. So every
+ * voter sends its report to the same collectors at once. They are the first healthy voters, in the
+ * order of IDs, of the part that the suspect is in. Where all members use the overlay, there is
+ * only one part, because each collector costs a connection. Returns how many were picked. */
+uint32_t core_collectors_of(const struct hs_core *c, uint16_t suspect, uint16_t picked[COLLECTORS])
+{
+    uint32_t part = c->members.n / REPORT_PARTS + 1, n = 0;
+    uint32_t at = has_direct_members(c) ? core_member_rank(c, suspect) / part * part : 0;
+
+    for (uint32_t k = 0; k < c->members.n && n < COLLECTORS; k++, at++) {
+        uint16_t ix = c->members.nodes[at % c->members.n];
+        if (can_take_reports(c, ix))
+            picked[n++] = ix;
+    }
+    return n;
+}
+
+/* Queues a PING to each direct collector; false if the queue is full. */
 bool core_report_to_voters(struct hs_core *c, uint16_t suspect)
 {
-    uint32_t part = c->members.n / REPORT_PARTS + 1, wanted = REPORT_VOTERS;
-    uint32_t at = core_member_rank(c, suspect) / part * part;
+    uint16_t picked[COLLECTORS];
 
-    if (!is_voter(c, SELF) || (!core_digests(c) && !was_refused(c, suspect)))
+    if (!is_voter(c, SELF) || !has_direct_members(c) ||
+        (!core_digests(c) && !c->mesh.is_sparse && !was_refused(c, suspect)))
         return true;
-    for (uint32_t k = 0; k < c->members.n && wanted > 0; k++, at++) {
-        uint16_t ix = c->members.nodes[at % c->members.n];
-        if (!can_take_reports(c, ix))
-            continue;
-        if (!core_queue_ping(c, ix, PING_QUEUE_MAX))
+    for (uint32_t k = 0, n = core_collectors_of(c, suspect, picked); k < n; k++)
+        if (!is_overlay(c, picked[k]) && !core_queue_ping(c, picked[k], PING_QUEUE_MAX))
             return false;
-        wanted--;
-    }
     return true;
 }
 
-/* No answer for a node timeout: our own opinion. */
-void core_mark_pfail(struct hs_core *c, uint16_t ix)
+void core_set_pfail(struct hs_core *c, uint16_t ix, int64_t silent_since)
 {
     HS_ASSERT(!has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_MYSELF));
     core_node_flags(c, ix, HS_NODE_PFAIL, 0);
     c->past[ix].pfail_at = c->now.mono.ms;
     COUNT(c, pfail);
-    core_note(c, HS_NOTE_PFAIL, ix, HS_NIL, c->now.mono.ms - c->hot[ix].ping_sent);
+    core_note(c, HS_NOTE_PFAIL, ix, HS_NIL, c->now.mono.ms - silent_since);
     c->state.is_due = true;
     core_want_save(c);
+}
+
+/* No answer for a node timeout: our own opinion. */
+void core_mark_pfail(struct hs_core *c, uint16_t ix)
+{
+    core_set_pfail(c, ix, c->hot[ix].ping_sent);
+    core_mesh_pfail(c, ix);
     c->counters[COUNT_judges_late] += !core_report_to_voters(c, ix); /* repeat_report() does */
     /* With one voter no other report will come, and with digests they may all be here. Else
      * the next message brings one, and until then the node is seen to be PFAIL. */
-    if (core_digests(c) || (c->state.size == 1 && is_voter(c, SELF)))
+    if (core_digests(c) || c->mesh.is_sparse || (c->state.size == 1 && is_voter(c, SELF)))
         core_fail_if_majority(c, ix);
 }
 
@@ -97,6 +114,7 @@ void core_mark_fail(struct hs_core *c, uint16_t ix, uint16_t by, uint32_t report
     core_node_flags(c, ix, HS_NODE_FAIL, HS_NODE_PFAIL);
     c->past[ix].fail_at = c->now.mono.ms;
     c->past[ix].failed_by = (uint16_t)((by == NIL16 ? SELF : by) + 1);
+    core_mesh_raise(c, ix, HS_MESH_FAIL);
     COUNT(c, fail);
     core_note(c, HS_NOTE_FAIL, ix, by == NIL16 ? HS_NIL : by, reports);
     c->state.is_due = true;
@@ -118,7 +136,7 @@ void core_fail_if_majority(struct hs_core *c, uint16_t ix)
         return;
     core_mark_fail(c, ix, NIL16, votes);
     c->fails.last_at = c->now.mono.ms;
-    if (!c->cold[ix].fail_queued) {
+    if (!c->cold[ix].fail_queued && has_direct_members(c)) {
         c->cold[ix].fail_queued = true;
         c->fails.queue[(c->fails.queue_head + c->fails.queue_n++) % c->opts.nodes_max] = ix;
     }
@@ -209,7 +227,7 @@ void core_resend_recent_fails(struct hs_core *c, uint16_t ix)
     uint32_t n = 0;
 
     if (c->fails.last_at == 0 || c->now.mono.ms - c->fails.last_at > c->conf.node_timeout_ms ||
-        has_flag(c, ix, HS_NODE_HANDSHAKE))
+        has_flag(c, ix, HS_NODE_HANDSHAKE) || is_overlay(c, ix))
         return; /* nearly always */
     if (master != NIL16 && is_recent_fail(c, master))
         about[n++] = master;
@@ -240,26 +258,35 @@ void core_resend_old_fails(struct hs_core *c, uint16_t ix, const uint16_t *about
 {
     uint16_t at = ix;
 
-    if (c->cold[ix].link_state == LINK_UP &&
+    if (core_gets_broadcasts(c, ix) &&
         c->now.mono.ms - c->cold[ix].link_up_at >= c->conf.node_timeout_ms) {
         core_send_fails(c, about, n, &at, n);
         COUNT(c, retold);
     }
 }
 
-/* A PONG on our own link: ends PFAIL at once, and FAIL when nobody needs it any more. */
-void core_clear_failure(struct hs_core *c, uint16_t ix)
+/* A master that still has slots was not replaced; an election may be under way. */
+int64_t core_fail_held_until(const struct hs_core *c, uint16_t ix)
 {
     int64_t undo_ms = (int64_t)c->conf.node_timeout_ms * FAIL_UNDO_TIMEOUTS;
+
+    return is_voter(c, ix) ? c->past[ix].fail_at + undo_ms + 1 : 0;
+}
+
+/* A PONG on our own link, or a newer record: ends PFAIL at once, and FAIL when nobody needs it any
+ * more. An overlay member has to refute its FAIL first, so that all nodes lift it. */
+void core_clear_failure(struct hs_core *c, uint16_t ix)
+{
 
     if (has_flag(c, ix, HS_NODE_PFAIL)) {
         core_node_flags(c, ix, 0, HS_NODE_PFAIL);
         COUNT(c, pfail_cleared);
         core_note(c, HS_NOTE_PFAIL_CLEARED, ix, HS_NIL, 0);
     } else if (has_flag(c, ix, HS_NODE_FAIL)) {
-        /* A master that still has slots was not replaced; an election may be under way. */
-        if (is_voter(c, ix) && c->now.mono.ms - c->past[ix].fail_at <= undo_ms)
+        if (c->now.mono.ms < core_fail_held_until(c, ix) ||
+            (is_overlay(c, ix) && c->mesh.entries[ix].status == HS_MESH_FAIL))
             return;
+        core_mesh_fail_cleared(c, ix);
         core_node_flags(c, ix, 0, HS_NODE_FAIL);
         COUNT(c, fail_cleared);
         core_note(c, HS_NOTE_FAIL_CLEARED, ix, HS_NIL, is_voter(c, ix));
@@ -277,7 +304,7 @@ void core_fail_to_pfail(struct hs_core *c, uint16_t ix, uint16_t by)
 {
     int64_t undo_ms = (int64_t)c->conf.node_timeout_ms * FAIL_UNDO_TIMEOUTS;
 
-    if (core_gossips_pfail(c, NIL16) || !is_voter(c, by) ||
+    if (core_gossips_pfail(c, NIL16) || !is_voter(c, by) || is_overlay(c, ix) ||
         c->now.mono.ms - c->past[ix].fail_at <= undo_ms || core_report_count(c, ix) > 0)
         return;
     core_node_flags(c, ix, HS_NODE_PFAIL, HS_NODE_FAIL);

@@ -68,6 +68,13 @@ void core_close(struct hs_core *c, struct hs_link l)
     core_act(c, HS_ACT_CLOSE)->link = l;
 }
 
+static void link_lost(struct hs_core *c, uint16_t ix)
+{
+    if (has_standing_link(c, ix))
+        core_changed(c);
+    core_mesh_relink(c, ix);
+}
+
 /* A master in the middle of losing its connection is asked again at once. */
 static void lost_outbound(struct hs_core *c, uint16_t ix, int64_t reconnect_at)
 {
@@ -77,7 +84,7 @@ static void lost_outbound(struct hs_core *c, uint16_t ix, int64_t reconnect_at)
     n->link_up_at = 0;
     n->reconnect_at = reconnect_at;
     core_board_move(c, ix);
-    core_changed(c);
+    link_lost(c, ix);
     core_reschedule(c, ix);
 }
 
@@ -98,7 +105,7 @@ void core_link_down(struct hs_core *c, struct hs_link l)
     } else {
         c->cold[ix].has_inbound = false;
         c->cold[ix].inbound_at = 0;
-        core_changed(c);
+        link_lost(c, ix);
     }
 }
 
@@ -204,6 +211,20 @@ void core_close_inbound(struct hs_core *c, uint16_t ix)
         core_close(c, c->cold[ix].inbound);
         c->cold[ix].has_inbound = false;
         c->cold[ix].inbound_at = 0;
-        core_changed(c);
+        link_lost(c, ix);
     }
+}
+
+/* True if the node was handled; false if a bound puts it off. */
+bool core_connect_due(struct hs_core *c, uint16_t ix)
+{
+    if (c->cold[ix].link_state != LINK_NONE || c->now.mono.ms < c->cold[ix].reconnect_at ||
+        has_flag(c, ix, HS_NODE_NOADDR))
+        return true;
+    if (c->tick.dials_n == c->opts.connects_max)
+        return false;
+    c->tick.dials_n++;
+    c->tick.slice_dials_n++;
+    core_dial(c, ix);
+    return true;
 }

@@ -56,8 +56,40 @@ enum part {
     ACCUSERS,
     STAMPS_,
     SINCE,
+    ENTRIES,
+    MESH_BUCKETS,
+    OWN_RECORD,
+    NEIGHBOURS,
+    OWED,
+    ARENA,
+    BALLOTS,
+    VOTED,
     PARTS
 };
+
+static size_t mesh_part_size(const struct hs_core_opts *o, enum part part)
+{
+    switch (part) {
+    case ENTRIES:
+        return o->nodes_max * sizeof(struct entry);
+    case MESH_BUCKETS:
+        return HS_MESH_BUCKETS * sizeof(uint32_t);
+    case OWN_RECORD:
+        return HS_RECORD_MAX;
+    case NEIGHBOURS:
+        return NEIGHBOURS_MAX * sizeof(struct neighbour);
+    case OWED:
+        return (size_t)NEIGHBOURS_MAX * core_owed_stride(o);
+    case ARENA:
+        return core_arena_size(o);
+    case BALLOTS:
+        return BALLOTS_MAX * sizeof(struct ballot);
+    case VOTED:
+        return VOTED_MAX * sizeof(uint64_t);
+    default:
+        return 0;
+    }
+}
 
 static size_t part_size(const struct hs_core_opts *o, enum part part)
 {
@@ -107,7 +139,7 @@ static size_t part_size(const struct hs_core_opts *o, enum part part)
     case SINCE:
         return core_reports_max(o) * sizeof(uint16_t);
     default:
-        return 0;
+        return o->mesh_nodes == 0 ? 0 : mesh_part_size(o, part);
     }
 }
 
@@ -155,6 +187,14 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->reports.accuser_no = c->reports.accusers + o->nodes_max;
     c->reports.stamps = at[STAMPS_];
     c->reports.since = (uint16_t *)(void *)at[SINCE];
+    c->mesh.entries = (struct entry *)(void *)at[ENTRIES];
+    c->mesh.buckets = (uint32_t *)(void *)at[MESH_BUCKETS];
+    c->mesh.own = at[OWN_RECORD];
+    c->mesh.neighbours = (struct neighbour *)(void *)at[NEIGHBOURS];
+    c->mesh.owed = at[OWED];
+    c->mesh.arena = at[ARENA];
+    c->mesh.ballots = (struct ballot *)(void *)at[BALLOTS];
+    c->mesh.voted = (uint64_t *)(void *)at[VOTED];
 }
 
 /* Actions a step can add: to every node at most two messages, every connection

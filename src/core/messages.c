@@ -24,6 +24,8 @@ void core_hdr_build(struct hs_core *c)
     uint8_t slots[HS_SLOTS_BYTES];
 
     c->hdr_due = false;
+    c->mesh.is_own_due = true;
+    c->mesh.own_epoch = c->cold[SELF].config_epoch;
     c->board.frozen.valid = false; /* it has the slot bitmap */
     core_slots_bitmap(c, master == NIL16 ? SELF : master, false, slots);
     hs_wire_build_hdr(c->hdr, &(struct hs_hdr){
@@ -47,6 +49,14 @@ void core_hdr_refresh(struct hs_core *c)
         core_hdr_build(c);
 }
 
+/* What others sent needs no save; what we sent is not taken back. */
+uint64_t core_epoch_to_send(struct hs_core *c)
+{
+    if (!waits_for_disk(c) && c->now.mono.ms >= c->election.held_until)
+        c->sent_epoch = c->current_epoch;
+    return c->sent_epoch;
+}
+
 /* ---- messages ---- */
 
 uint8_t *core_msg_begin_without_slots(struct hs_core *c, uint32_t len_max, uint8_t mflags)
@@ -57,10 +67,8 @@ uint8_t *core_msg_begin_without_slots(struct hs_core *c, uint32_t len_max, uint8
     core_hdr_refresh(c);
     memcpy(p, c->hdr, HS_OFF_SLOTS);
     memcpy(p + HS_OFF_SLAVEOF, c->hdr + HS_OFF_SLAVEOF, HS_HDR_LEN - HS_OFF_SLAVEOF);
-    /* What others sent needs no save; what we sent is not taken back. */
-    if (!waits_for_disk(c) && c->now.mono.ms >= c->election.held_until)
-        c->sent_epoch = c->current_epoch;
-    hs_put64(p + HS_OFF_CURRENT_EPOCH, c->sent_epoch);
+    hs_put64(p + HS_OFF_CURRENT_EPOCH, core_epoch_to_send(c));
+    p[HS_OFF_MESH] = (uint8_t)core_mesh_mark(c);
     hs_put64(p + HS_OFF_MEMBERS, core_members_hash(c));
     hs_put64(p + HS_OFF_OFFSET, (uint64_t)c->cold[SELF].repl_offset);
     p[HS_OFF_MODE] = c->conf.is_monitor ? HS_MODE_MONITOR : HS_MODE_MEMBER;
@@ -107,11 +115,11 @@ bool core_can_ping(const struct hs_core *c)
            2 * (HS_HDR_LEN + EXT_BYTES_MAX) + HS_UPDATE_LEN + entries * HS_GOSSIP_LEN;
 }
 
-/* Does it get what is broadcast? */
+/* Does it get what is broadcast? Overlay members get entries instead. */
 bool core_gets_broadcasts(const struct hs_core *c, uint16_t ix)
 {
     return is_used(c, ix) && c->cold[ix].link_state == LINK_UP &&
-           !has_flag(c, ix, HS_NODE_HANDSHAKE);
+           !has_flag(c, ix, HS_NODE_HANDSHAKE) && !is_overlay(c, ix);
 }
 
 /* Whether a step has room for an action about every node, and for small ones. */
@@ -182,6 +190,8 @@ void core_send_update(struct hs_core *c, uint16_t to, uint16_t about)
 
     if (c->cold[to].link_state != LINK_UP || (about == SELF && waits_for_disk(c)))
         return;
+    if (is_overlay(c, to) && (about == SELF || is_overlay(c, about) || !core_can_ping(c)))
+        return; /* it gets the owner's record */
     core_slots_bitmap(c, about, true, slots);
     len = hs_wire_build_update(core_msg_begin(c, HS_UPDATE_LEN, 0), c->cold[about].config_epoch,
                                &c->hot[about].id, slots);

@@ -60,6 +60,8 @@ void core_node_flags(struct hs_core *c, uint16_t ix, uint16_t set, uint16_t clea
         core_member_add(c, ix);
     if (((new ^ old) & (HS_NODE_PFAIL | HS_NODE_FAIL)) != 0)
         c->tick.pass_at = 0; /* voters may have to be asked now */
+    if (((new ^ old) & ~HS_NODE_MIGRATE_TO) != 0)
+        c->mesh.is_review_due = true;
     if (ix == SELF)
         c->hdr_due = true;
 }
@@ -178,6 +180,7 @@ void core_node_set_master(struct hs_core *c, uint16_t ix, uint16_t master)
     if (old == master)
         return;
     c->cold[ix].master = master;
+    c->mesh.is_review_due = true;
     c->survey_at = 0;
     if (old != NIL16)
         count_replica(c, old, -1);

@@ -21,6 +21,7 @@ struct message {
     uint16_t type, flags;
     uint8_t mflags;
     bool epochs_refused;
+    bool is_relayed; /* it is an expanded record (mesh_records.c) */
 };
 
 /* As a message's header and connection tell it. */
@@ -57,7 +58,8 @@ struct failed_handshake {
 /* A forgotten node, which gossip may not bring back: blacklist.c. */
 struct blacklisted {
     struct hs_node_id id;
-    int64_t until; /* mono ms */
+    int64_t until;    /* mono ms */
+    uint64_t version; /* of its entry in the sparse mesh when it was forgotten */
 };
 
 /* The copy of the board that our caller holds; see section.c. */
@@ -122,6 +124,7 @@ enum gossip_mode {
     GOSSIP_WITH_DIGEST,    /* few nodes: the digest has the rest */
     GOSSIP_MEMBERS_DIFFER, /* the peer lacks members, or we do: full, the newest first */
     GOSSIP_SHORT,          /* three nodes */
+    GOSSIP_NONE,           /* the peer gets entries of the sparse mesh instead */
 };
 
 /* Messages with all their gossip, in the tick `at`: core_limit_full_gossip(). */
@@ -328,9 +331,10 @@ enum election_phase {
 
 struct election {
     enum election_phase phase;
-    bool is_forced;  /* an operator wants it */
-    bool is_crowded; /* others asked just after us: we ask again at `ask_at` */
-    int64_t at;      /* mono ms it begins or began */
+    bool has_shard_epoch; /* core_mesh_shard_epoch() */
+    bool is_forced;       /* an operator wants it */
+    bool is_crowded;      /* others asked just after us: we ask again at `ask_at` */
+    int64_t at;           /* mono ms it begins or began */
     uint64_t epoch;
     uint64_t save_seq;
     int64_t held_until;   /* mono ms before which nobody hears of the epoch */

@@ -25,8 +25,10 @@ static uint32_t build_ping(struct hs_core *c, uint16_t type, uint16_t except, st
     uint32_t len = HS_HDR_LEN;
     uint16_t ext_n;
 
-    *s = core_board_section(c, p + len, room > UINT16_MAX - 1 ? UINT16_MAX - 1 : room, except,
-                            kind.gossip);
+    *s = kind.gossip == GOSSIP_NONE
+             ? (struct section){0}
+             : core_board_section(c, p + len, room > UINT16_MAX - 1 ? UINT16_MAX - 1 : room, except,
+                                  kind.gossip);
     len += s->copied_n * HS_GOSSIP_LEN;
     len += core_ext_put(c, kind.level, kind.valkey, p + len, &ext_n);
     if (digest) {
@@ -74,6 +76,9 @@ static void send_ping(struct hs_core *c, struct hs_link l, uint16_t type, uint16
                       struct kind kind)
 {
     struct section s;
+
+    if (c->mesh.is_sparse && (c->links[l.ix].reads_mesh || (ix != NIL16 && is_overlay(c, ix))))
+        kind.gossip = GOSSIP_NONE;
     uint32_t len = build_ping(c, type, ix, kind, &s);
     uint32_t off = core_msg_end(c, len);
     struct hs_action *a = core_send(c, l, off, len + s.frozen_n * HS_GOSSIP_LEN, type);

@@ -7,7 +7,7 @@ enum { DISCOVERY_PINGS_MAX = 128 }; /* one more with every second */
 bool core_can_ping_node(const struct hs_core *c, uint16_t ix)
 {
     return ix != SELF && c->cold[ix].link_state == LINK_UP && c->hot[ix].ping_sent == 0 &&
-           !has_flag(c, ix, HS_NODE_HANDSHAKE);
+           !has_flag(c, ix, HS_NODE_HANDSHAKE) && !is_overlay(c, ix);
 }
 
 /* Queues a PING to ix for this tick, unless `max` are queued: to send it our failure reports,

@@ -4,15 +4,17 @@
 
 uint32_t hs_core_publish_need(const struct hs_publish *p)
 {
-    return hs_wire_publish_len(p, false) + hs_wire_publish_len(p, true);
+    return hs_wire_publish_len(p, false) + hs_wire_publish_len(p, true) + HS_RELAY_HDR_LEN;
 }
 
 /* Whom a message of ours is for. A shard is one by its shard id or, as peers
  * without ids see it, by having one master. */
 static bool hears_publish(const struct hs_core *c, uint16_t ix, bool sharded)
 {
-    if (!core_gets_broadcasts(c, ix))
+    if (!is_used(c, ix) || c->cold[ix].link_state != LINK_UP || has_flag(c, ix, HS_NODE_HANDSHAKE))
         return false;
+    if (!sharded && c->mesh.is_sparse && (is_overlay(c, ix) || c->mesh.entries[ix].neighbour != 0))
+        return false; /* it gets the relayed copy */
     if (!sharded || shares_our_master(c, ix))
         return true;
     return core_same_shard(c, ix, SELF);
@@ -62,6 +64,12 @@ uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
 
     HS_ASSERT(core_bytes_left(c) >= need);
     bool may_ping = core_bytes_left(c) >= hs_core_bytes_need(c) + need;
+    bool is_relayed = !cmd->sharded && c->mesh.neighbours_hi > 0;
+
+    if (is_relayed) {
+        core_mesh_publish(c, cmd);
+        n = c->mesh.overlay_n > c->mesh.down_n ? c->mesh.overlay_n - c->mesh.down_n : 0;
+    }
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
         if (!hears_publish(c, i, cmd->sharded))
             continue;
@@ -69,7 +77,8 @@ uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
             core_ping(c, i, HS_MSG_PING);
             may_ping = false;
         }
-        bool light = has_flag(c, i, HS_NODE_LIGHT) && c->cold[i].light_ok;
+        /* The relayed copy takes the room of the light one. */
+        bool light = !is_relayed && has_flag(c, i, HS_NODE_LIGHT) && c->cold[i].light_ok;
         if (len[light] == 0) {
             off[light] = c->out->bytes_n;
             len[light] = build_publishes(c, cmd, type, light);

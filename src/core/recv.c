@@ -97,6 +97,35 @@ static bool is_of_other_mode(const struct hs_core *c, const struct message *m)
            !(m->type == HS_MSG_PING && hs_wire_id_is_anonymous(m->sender));
 }
 
+/* A stranger's first mesh frame is remembered, because its record may be about to arrive. */
+static void recv_overlay(struct hs_core *c, struct hs_link l, uint16_t ix, const struct hs_view *v)
+{
+    struct link *link = core_link(c, l);
+
+    if (ix == NIL16 || link->node != ix || has_flag(c, ix, HS_NODE_HANDSHAKE) ||
+        !core_mesh_is_enabled(c)) {
+        COUNT(c, unknown_sender);
+        if (v->type == HS_MSG_MESH && !link->outbound)
+            link->was_greeted = (hs_get64(v->frame + HS_OFF_MESH_FLAGS) & HS_MESH_NEIGHBOUR) != 0;
+        return;
+    }
+    core_mesh_start(c, false);
+    c->cold[ix].data_received[link->outbound] = c->now.mono.ms;
+    if (v->type == HS_MSG_MESH)
+        core_recv_mesh(c, l, ix, v);
+    else
+        core_recv_relay(c, ix, v);
+}
+
+/* For statistics and DEBUG, a mesh frame counts as a PING if it asks for a reply, else as a PONG.
+ */
+static uint16_t counted_type(const struct hs_view *v)
+{
+    if (v->type != HS_MSG_MESH || (v->marks & HS_VIEW_LIGHT) == 0)
+        return v->type;
+    return hs_get64(v->frame + HS_OFF_MESH_FLAGS) & HS_MESH_ASK ? HS_MSG_PING : HS_MSG_PONG;
+}
+
 void core_recv(struct hs_core *c, struct hs_link l, const struct hs_view *v,
                const struct hs_parsed *parsed)
 {
@@ -106,9 +135,10 @@ void core_recv(struct hs_core *c, struct hs_link l, const struct hs_view *v,
         COUNT(c, stale_links);
         return;
     }
-    if (v->type < HS_MSG_TYPES)
-        c->received[v->type]++;
-    if (c->drop.type == v->type || c->drop.type == -2) {
+    uint16_t type = counted_type(v);
+    if (type < HS_MSG_TYPES)
+        c->received[type]++;
+    if (c->drop.type == type || c->drop.type == -2) {
         COUNT(c, filtered);
         if (c->drop.closes_link)
             drop_link(c, l);
@@ -126,6 +156,10 @@ void core_recv(struct hs_core *c, struct hs_link l, const struct hs_view *v,
         return;
     }
     ix = sender_of(c, l, &m);
+    if ((v->marks & HS_VIEW_LIGHT) != 0 && (v->type == HS_MSG_MESH || v->type == HS_MSG_RELAY)) {
+        recv_overlay(c, l, ix, v);
+        return;
+    }
     if ((v->marks & HS_VIEW_LIGHT) != 0) {
         if (ix == NIL16 || has_flag(c, ix, HS_NODE_HANDSHAKE)) { /* from nobody we know */
             COUNT(c, light_unbound);

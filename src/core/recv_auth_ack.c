@@ -9,6 +9,5 @@ void core_recv_auth_ack(struct hs_core *c, uint16_t sender, const struct message
         m->current_epoch < c->election.epoch || c->past[sender].ack_epoch == c->election.epoch)
         return;
     c->past[sender].ack_epoch = c->election.epoch;
-    c->election.votes_n++;
-    core_election(c);
+    core_election_got_vote(c);
 }

@@ -29,7 +29,7 @@ static bool knows_latest_owners(const struct hs_core *c, const struct message *m
 static bool is_bound(const struct hs_core *c, uint16_t master, uint16_t ix, const struct message *m)
 {
     const struct past *p = &c->past[master];
-    bool is_hearsayd = core_gossip_mode(c, m->members_hash) != GOSSIP_FULL;
+    bool is_hearsayd = m->is_relayed || core_gossip_mode(c, m->members_hash) != GOSSIP_FULL;
     uint16_t flags = m->flags;
     bool forced = (m->mflags & HS_MFLAG_FORCEACK) != 0;
     int64_t pause_ms = is_hearsayd ? core_shard_wait_ms(c) : 2 * (int64_t)c->conf.node_timeout_ms;
@@ -48,9 +48,10 @@ static enum hs_refusal refusal_of(const struct hs_core *c, uint16_t ix, const st
 
     if (!is_voter(c, SELF))
         return HS_REFUSAL_NOT_A_VOTER;
-    if (m->current_epoch < c->current_epoch)
+    if (m->is_relayed ? m->current_epoch <= m->config_epoch : m->current_epoch < c->current_epoch)
         return HS_REFUSAL_OLD_EPOCH;
-    if (c->vote.last_epoch == c->current_epoch)
+    if (m->is_relayed ? !core_mesh_may_vote(c, master, m->current_epoch)
+                      : c->vote.last_epoch == c->current_epoch)
         return HS_REFUSAL_VOTED_IN_EPOCH;
     if (has_flag(c, ix, HS_NODE_MASTER) || master == NIL16)
         return HS_REFUSAL_NOT_A_REPLICA;
@@ -60,7 +61,8 @@ static enum hs_refusal refusal_of(const struct hs_core *c, uint16_t ix, const st
         return HS_REFUSAL_VOTED_FOR_SHARD;
     if (!knows_latest_owners(c, m))
         return HS_REFUSAL_SLOT_EPOCH;
-    return c->vote.pending_n == VOTES_PENDING_MAX ? HS_REFUSAL_BUSY : HS_REFUSAL_NONE;
+    return !m->is_relayed && c->vote.pending_n == VOTES_PENDING_MAX ? HS_REFUSAL_BUSY
+                                                                    : HS_REFUSAL_NONE;
 }
 
 void core_recv_auth_request(struct hs_core *c, uint16_t sender, const struct message *m)
@@ -73,13 +75,21 @@ void core_recv_auth_request(struct hs_core *c, uint16_t sender, const struct mes
         core_note(c, HS_NOTE_VOTE_REFUSED, sender, HS_NIL, (int64_t)why);
         return;
     }
-    c->vote.last_epoch = c->current_epoch;
-    c->past[c->cold[sender].master].voted_at = c->now.mono.ms;
-    c->past[c->cold[sender].master].voted_for = (uint16_t)(sender + 1);
+    uint64_t epoch = m->current_epoch;
+    uint16_t master = c->cold[sender].master;
+
+    c->vote.last_epoch = epoch > c->vote.last_epoch ? epoch : c->vote.last_epoch;
+    c->past[master].voted_at = c->now.mono.ms;
+    c->past[master].voted_for = (uint16_t)(sender + 1);
+    core_mesh_voted(c, master, epoch);
     core_want_sync(c);
-    c->vote.pending[c->vote.pending_n++] = (struct vote_pending){.seq = c->saves.seq + 1,
-                                                                 .epoch = c->current_epoch,
-                                                                 .node = sender,
-                                                                 .gen = c->hot[sender].gen};
-    core_note(c, HS_NOTE_VOTE_GRANTED, sender, HS_NIL, (int64_t)c->current_epoch);
+    uint64_t seq = c->saves.seq + 1;
+    if (m->is_relayed) {
+        core_ballot_add(
+            c, (struct ballot){.epoch = epoch, .seq = seq, .candidate = sender, .voter = SELF});
+    } else {
+        c->vote.pending[c->vote.pending_n++] = (struct vote_pending){
+            .seq = seq, .epoch = epoch, .node = sender, .gen = c->hot[sender].gen};
+    }
+    core_note(c, HS_NOTE_VOTE_GRANTED, sender, HS_NIL, (int64_t)epoch);
 }

@@ -28,17 +28,17 @@ static void set_text(struct hs_core *c, uint16_t ix, struct text t, const char *
     core_want_save(c);
 }
 
-static void read_forgotten(struct hs_core *c, uint16_t sender, const uint8_t *data)
+void core_forget_heard(struct hs_core *c, uint16_t sender, const uint8_t *id, uint64_t ttl_s)
 {
-    uint64_t ttl_s = hs_get64(data + HS_ID_LEN);
-    uint16_t ix = core_index_find(c, data);
+    uint16_t ix = core_index_find(c, id);
 
     if (ix == NIL16 || ix == SELF || ix == sender || ix == c->cold[SELF].master)
         return;                          /* the sender itself is what we are reading from: never */
     ttl_s = ttl_s > 3600 ? 3600 : ttl_s; /* an hour bounds what a peer can impose */
-    core_blacklist_add(c, data, (int64_t)ttl_s * 1000);
-    core_note_id(c, HS_NOTE_FORGOTTEN, data, sender, (int64_t)ttl_s);
+    core_blacklist_add(c, id, (int64_t)ttl_s * 1000);
+    core_note_id(c, HS_NOTE_FORGOTTEN, id, sender, (int64_t)ttl_s);
     core_node_remove(c, ix);
+    c->state.is_due = true;
 }
 
 /* A replica's shard is its master's; sent or, from peers without the
@@ -125,7 +125,8 @@ static void read_ext(struct hs_core *c, uint16_t sender, const struct message *m
         x->shard = ext->data;
         break;
     case HS_EXT_FORGOTTEN_NODE:
-        read_forgotten(c, sender, ext->data);
+        if (!m->is_relayed)
+            core_forget_heard(c, sender, ext->data, hs_get64(ext->data + HS_X_FORGOTTEN_TTL));
         break;
     case HS_EXT_DIGEST:
         core_digest_read(c, sender, m, ext);

@@ -61,7 +61,8 @@ static bool finish_handshake(struct hs_core *c, struct hs_link l, uint16_t node,
     c->cold[node].data_received[true] = c->now.mono.ms;
     core_note(c, HS_NOTE_HANDSHAKE_DONE, node, HS_NIL, 0);
     core_want_save(c);
-    if (c->members.n > 2) /* the others, who know only us */
+    if (c->members.n > 2 && (!c->mesh.is_sparse || c->stock_n > 0 ||
+                             !core_link(c, l)->reads_mesh)) /* the others, who know only us */
         core_introduce(c);
     return false;
 }
@@ -117,8 +118,10 @@ static void measure(struct hs_core *c, uint16_t ix)
     n->has_rtt = true;
 }
 
-static void answered(struct hs_core *c, uint16_t ix)
+/* A PONG, or the reply to a heartbeat of the sparse mesh, on our own link. */
+void core_answered(struct hs_core *c, uint16_t ix)
 {
+    core_mesh_answered(c, ix);
     measure(c, ix);
     if (c->hot[ix].ping_sent != 0 && !c->cold[ix].has_inbound)
         core_link_bind_waiting(c, ix); /* linear in the connections, so only after a ping of ours */
@@ -127,7 +130,6 @@ static void answered(struct hs_core *c, uint16_t ix)
     core_board_sync(c, ix);
     core_clear_failure(c, ix);
     core_reschedule(c, ix); /* it is not waited for any more */
-    core_probe(c, ix);
 }
 
 /* What a known sender says of itself, in the order of the reference. */
@@ -137,21 +139,35 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     bool was_replica = has_flag(c, ix, HS_NODE_SLAVE);
     uint16_t flags = m->flags;
 
-    core_node_flags(c, ix, flags & HS_NODE_NOFAILOVER, (uint16_t)(HS_NODE_NOFAILOVER & ~flags));
+    core_mesh_header(c, l, ix, m);
+    bool is_sparse_peer = c->mesh.is_sparse && m->view->frame[HS_OFF_MESH] == HS_MESH_SPARSE;
+    bool has_record = c->mesh.is_sparse && c->mesh.entries[ix].record_len > 0;
+
+    if (!has_record)
+        core_node_flags(c, ix, flags & HS_NODE_NOFAILOVER, (uint16_t)(HS_NODE_NOFAILOVER & ~flags));
     if (m->type == HS_MSG_PING && !on_our_link)
         core_address_heard(c, l, ix, m);
     if (m->type == HS_MSG_PONG && on_our_link) {
-        answered(c, ix);
+        core_answered(c, ix);
+        core_probe(c, ix);
+        core_link(c, l)->was_greeted = false;
+        core_mesh_greet(c, ix);
         core_address_answered(c, l, ix, m);
     }
     if (m->epochs_refused)
         return; /* refused and counted with the header: nothing built on it is believed */
+    if (has_record)
+        return; /* a header has no version, so it could undo a newer record */
     core_recv_role(c, ix, m);
     core_claim_check(c, ix, was_replica && has_flag(c, ix, HS_NODE_MASTER), m);
     if (i_am_master(c) && has_flag(c, ix, HS_NODE_MASTER))
         core_epoch_collision(c, ix, m->config_epoch);
-    core_digest_header(c, ix, m);
-    core_gossip_read(c, ix, m);
+    if (is_sparse_peer) {
+        core_node_peer(c, ix, PEER_HEARSAY);
+    } else {
+        core_digest_header(c, ix, m);
+        core_gossip_read(c, ix, m);
+    }
     core_ext_read(c, ix, m);
 }
 
@@ -174,6 +190,11 @@ void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const 
         answer_anonymous(c, l, m);
         return;
     }
+    link->reads_mesh = m->view->frame[HS_OFF_MESH] != HS_MESH_NONE;
+    if (sender != NIL16 && m->view->frame[HS_OFF_MESH] == HS_MESH_SPARSE)
+        core_mesh_start(c, false); /* before we answer: see core_mesh_header() */
+    if (sender != NIL16 && m->type == HS_MSG_MEET)
+        c->mesh.must_refute = true; /* it may have forgotten our present record */
     if (m->type != HS_MSG_PONG) {
         learn_own_address(c, l, m);
         if (sender == NIL16 && !link->outbound &&
@@ -187,6 +208,7 @@ void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const 
         read_sender(c, l, sender, m);
     else
         COUNT(c, unknown_sender);
-    if (m->type == HS_MSG_PING && core_gossip_mode(c, m->members_hash) == GOSSIP_WITH_DIGEST)
+    if (m->type == HS_MSG_PING && has_direct_members(c) &&
+        core_gossip_mode(c, m->members_hash) == GOSSIP_WITH_DIGEST)
         core_turn_hasten(c);
 }

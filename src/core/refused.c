@@ -29,7 +29,8 @@ static bool is_replaceable(const struct hs_core *c, uint16_t master)
     const uint16_t unfit = HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_NOFAILOVER;
 
     for (uint16_t i = 1; i < c->nodes_hi; i++)
-        if (is_used(c, i) && c->cold[i].master == master && c->cold[i].link_state == LINK_UP &&
+        if (is_used(c, i) && c->cold[i].master == master &&
+            (is_overlay(c, i) ? core_mesh_is_alive(c, i) : c->cold[i].link_state == LINK_UP) &&
             !has_flag(c, i, unfit))
             return true;
     return false;
@@ -41,9 +42,17 @@ static bool is_replaceable(const struct hs_core *c, uint16_t master)
 int64_t core_link_refused(struct hs_core *c, uint16_t ix, int64_t dialled_at)
 {
     const uint16_t done = HS_NODE_HANDSHAKE | HS_NODE_PFAIL | HS_NODE_FAIL;
-    int64_t enough_at = c->past[ix].ended_at + c->conf.restart_timeout_ms;
+    int64_t ended_at = c->past[ix].ended_at;
+    bool has_ended = links_ended(c, ix);
 
-    if (c->conf.restart_timeout_ms == 0 || !is_voter(c, SELF) || !links_ended(c, ix) ||
+    if (is_overlay(c, ix)) { /* a neighbour of the member saw the first refusal */
+        core_mesh_refused(c, ix);
+        ended_at = c->mesh.entries[ix].since;
+        has_ended = c->mesh.entries[ix].status == HS_MESH_GONE;
+    }
+    int64_t enough_at = ended_at + c->conf.restart_timeout_ms;
+
+    if (c->conf.restart_timeout_ms == 0 || !is_voter(c, SELF) || !has_ended ||
         c->cold[ix].has_inbound || has_flag(c, ix, done))
         return INT64_MAX;
     if (dialled_at < enough_at)
@@ -53,7 +62,7 @@ int64_t core_link_refused(struct hs_core *c, uint16_t ix, int64_t dialled_at)
     if (is_voter(c, ix) && !is_replaceable(c, ix))
         return INT64_MAX;
     COUNT(c, pfail_refused);
-    c->hot[ix].ping_sent = c->past[ix].ended_at; /* was_refused() knows it by that */
+    c->hot[ix].ping_sent = ended_at; /* was_refused() knows it by that */
     core_mark_pfail(c, ix);
     return INT64_MAX;
 }

@@ -47,6 +47,7 @@ void core_slot_set(struct hs_core *c, uint32_t slot, uint16_t ix)
         }
         mine_changed(c, ix);
     }
+    c->mesh.is_review_due = true;
     c->state.is_due = true;
     core_want_save(c);
 }

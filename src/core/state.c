@@ -27,7 +27,7 @@ static int64_t rejoin_delay_ms(const struct hs_core *c)
 
 static bool sees_majority(const struct hs_core *c)
 {
-    return c->voters_n - c->voters_down_n >= c->voters_n / 2 + 1;
+    return c->voters_n - c->voters_down_n >= c->voters_n / 2 + 1 && !c->mesh.is_cut_off;
 }
 
 static bool is_rejoining(const struct hs_core *c)

@@ -6,6 +6,7 @@
 #define HEARSAY_CORE_STATE_H
 
 #include "counters.h"
+#include "mesh.h"
 #include "parsing.h"
 #include "parts.h"
 
@@ -94,6 +95,7 @@ struct hs_core {
     struct ping_queue ping_queue;
 
     struct drop drop;
+    struct mesh mesh;
     uint64_t version;
     uint64_t sent[HS_MSG_TYPES], received[HS_MSG_TYPES];
     uint64_t counters[COUNTERS_N];

@@ -56,20 +56,6 @@ static bool step_is_full(const struct hs_core *c)
     return slice_is_full(c) || !core_can_ping(c) || copied_much(c);
 }
 
-/* True if the node was handled; false if a bound puts it off. */
-static bool connect_due(struct hs_core *c, uint16_t ix)
-{
-    if (c->cold[ix].link_state != LINK_NONE || c->now.mono.ms < c->cold[ix].reconnect_at ||
-        has_flag(c, ix, HS_NODE_NOADDR))
-        return true;
-    if (c->tick.dials_n == c->opts.connects_max)
-        return false;
-    c->tick.dials_n++;
-    c->tick.slice_dials_n++;
-    core_dial(c, ix);
-    return true;
-}
-
 static bool ping_due(struct hs_core *c, uint16_t ix)
 {
     struct hot *n = &c->hot[ix];
@@ -113,10 +99,10 @@ static void look_at(struct hs_core *c, uint16_t ix)
             core_handshake_give_up(c, ix);
             return;
         }
-        done = connect_due(c, ix);
+        done = core_connect_due(c, ix);
     } else {
         silence_due(c, ix);
-        done = connect_due(c, ix) && ping_due(c, ix); /* not dialed: not waited for yet */
+        done = core_connect_due(c, ix) && ping_due(c, ix); /* not dialed: not waited for yet */
     }
     if (done)
         core_reschedule(c, ix);
@@ -176,7 +162,7 @@ static bool run_pass(struct hs_core *c)
     /* Whom it passed before it met a bound may be due soon: it is not kept when. */
     int64_t first = c->tick.pass_pos == 0 ? c->now.mono.ms : since;
 
-    if (c->now.mono.ms < c->tick.pass_at)
+    if (c->now.mono.ms < c->tick.pass_at || !has_direct_members(c))
         return true;
     core_board_sort(c); /* or the first PING does, and moves who was not looked at yet */
     for (; c->tick.pass_pos < c->nodes_n; c->tick.pass_pos++) {
@@ -186,7 +172,7 @@ static bool run_pass(struct hs_core *c)
             break;
         uint16_t ix = c->board.nodes[c->tick.pass_pos];
         if (ix == SELF || has_flag(c, ix, HS_NODE_HANDSHAKE | HS_NODE_NOADDR) ||
-            was_not_tried(c, ix) || c->hot[ix].ping_sent != 0)
+            was_not_tried(c, ix) || is_overlay(c, ix) || c->hot[ix].ping_sent != 0)
             continue;
         if (step_is_full(c))
             return false;
@@ -282,12 +268,13 @@ void core_tick(struct hs_core *c)
     core_announce_due(c);
     core_broadcast_fails(c);
     c->tick.is_behind = !run_wheel(c) || !run_pass(c) || !send_queued_pings(c);
-    if (!c->tick.is_behind && c->now.mono.ms >= core_turn_at(c))
+    if (!c->tick.is_behind && has_direct_members(c) && c->now.mono.ms >= core_turn_at(c))
         take_turn(c);
     core_addresses(c);
     core_manual(c);
     core_election(c);
     core_migrate(c);
+    core_mesh_tick(c);
     if (!c->state.ok)
         c->state.is_due = true; /* delays end without an event of their own */
 }
@@ -297,13 +284,19 @@ static bool is_busy(const struct hs_core *c)
 {
     uint16_t master = c->cold[SELF].master;
 
-    return !c->state.ok || c->ping_queue.n > 0 || c->manual.end_at != 0 ||
+    /* Unassigned slots end with an event, and a large cluster that forms cannot afford to poll. */
+    bool lacks_slots = core_mesh_is_enabled(c) && c->conf.require_full_coverage &&
+                       c->slots.assigned_n < HS_SLOTS && !core_is_cut_off(c);
+
+    return (!c->state.ok && !lacks_slots) || c->ping_queue.n > 0 || c->manual.end_at != 0 ||
            c->second_addresses_n > 0 || (master != NIL16 && has_flag(c, master, HS_NODE_FAIL));
 }
 
 hs_mono hs_core_next_tick(const struct hs_core *c)
 {
-    int64_t at = sooner(sooner(core_turn_at(c), c->tick.pass_at), core_migrate_at(c));
+    int64_t at = has_direct_members(c) ? sooner(core_turn_at(c), c->tick.pass_at) : NEVER;
+
+    at = sooner(at, core_migrate_at(c));
 
     at = sooner(at, core_announce_at(c));
     at = is_busy(c) ? sooner(at, c->wheel.at + TICK_MS) : at;
@@ -314,5 +307,6 @@ hs_mono hs_core_next_tick(const struct hs_core *c)
     if (core_has_fails_to_send(c) || c->tick.is_behind)
         return (hs_mono){later(c->tick.slice_end, c->now.mono.ms)};
     at = core_wheel_next(c, later(at, c->wheel.at + TICK_MS));
+    at = sooner(at, core_mesh_tick_at(c));
     return (hs_mono){sooner(at, later(core_election_at(c), c->now.mono.ms))};
 }

@@ -132,7 +132,7 @@ void core_random_ping(struct hs_core *c)
         report_overdue(c, c->turn.ix);
     else if (is_awaited(c) && !with_digest)
         return; /* this turn is for that node, too */
-    c->turn.ix = c->cold[ix].peer == PEER_HEARSAY ? ix : SELF;
+    c->turn.ix = c->cold[ix].peer == PEER_HEARSAY && !is_overlay(c, ix) ? ix : SELF;
     c->turn.gen = c->hot[ix].gen;
     c->turn.at = c->now.mono.ms;
     if (with_digest) {
@@ -161,6 +161,10 @@ void core_ping_overdue(struct hs_core *c, uint16_t ix)
     const uint16_t done = HS_NODE_HANDSHAKE | HS_NODE_PFAIL | HS_NODE_FAIL;
 
     c->overdue[ix % OVERDUE_MAX] = (struct overdue){.ix = ix, .told_at = c->now.mono.ms};
+    if (is_overlay(c, ix)) {
+        core_mesh_raise(c, ix, HS_MESH_SUSPECT);
+        return;
+    }
     if (!is_voter(c, SELF) || c->hot[ix].ping_sent != 0 || has_flag(c, ix, done))
         return;
     if (c->cold[ix].link_state != LINK_UP)

@@ -169,6 +169,9 @@ static void show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_nod
     n->link_to_ms = cold->link_state == LINK_UP ? wall_of(c, cold->link_up_at) : 0;
     n->link_to = (struct hs_topo_link){cold->outbound.ix, cold->outbound.gen};
     n->repl_offset = cold->repl_offset;
+    n->mesh = !is_overlay(c, ix)         ? HS_TOPO_FULL_MESH
+              : has_standing_link(c, ix) ? HS_TOPO_NEIGHBOUR
+                                         : HS_TOPO_INDIRECT;
     n->has_rtt = cold->has_rtt;
     n->rtt_ms = cold->rtt_ms;
     n->rtt_min_ms = cold->rtt_min_ms;

@@ -1,0 +1,161 @@
+/* mesh.c - when a node is sparse, which members are direct, and the timers of the overlay.
+ */
+#include "core_int.h"
+
+enum {
+    CREDITS_PER_DIRECT = 8, /* rule 5 */
+    REVIEW_NODES_PER_MS = 100,
+    REAPPLIED_PER_BEAT = 4,
+};
+
+void core_mesh_start(struct hs_core *c, bool presumes_overlay)
+{
+    struct mesh *m = &c->mesh;
+
+    if (m->is_sparse || !core_mesh_is_enabled(c))
+        return;
+    m->is_sparse = m->must_refute = m->is_review_due = true;
+    m->vote_floor = c->vote.last_epoch;
+    m->beat_at = c->now.mono.ms + hs_prng_below(&c->prng, (uint32_t)core_mesh_beat_ms(c));
+    for (uint32_t i = 0; i < c->members.n; i++) {
+        uint16_t ix = c->members.nodes[i];
+        core_entry_add(c, ix);
+        if (presumes_overlay && ix != SELF)
+            core_entry_set_overlay(c, ix, true);
+    }
+    core_record_write(c);
+}
+
+/* After CLUSTER RESET has removed all other members. */
+void core_mesh_stop(struct hs_core *c)
+{
+    struct mesh *m = &c->mesh;
+
+    if (!m->is_sparse)
+        return;
+    m->heard_version = m->entries[SELF].version;
+    core_entry_remove(c, SELF);
+    m->is_sparse = m->is_cut_off = false;
+    m->majority_suspect_at = 0;
+    m->credits = m->voted_n = 0;
+}
+
+/* Reads the mark in a member's PING, PONG or MEET (rules 1, 4 and 5). A capable member becomes
+ * sparse before it answers a sparse one. If it has not, it does not know us: it was reset. */
+void core_mesh_header(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m)
+{
+    struct link *link = core_link(c, l);
+    uint8_t mark = m->view->frame[HS_OFF_MESH];
+
+    if (mark == HS_MESH_SPARSE)
+        core_mesh_start(c, false);
+    if (!c->mesh.is_sparse || mark == HS_MESH_SPARSE)
+        return;
+    const struct entry *e = &c->mesh.entries[ix];
+    bool is_reset = link->outbound && m->type == HS_MSG_PONG && e->is_overlay;
+
+    if (e->version % 2 == 1 || (mark != HS_MESH_NONE && !is_reset))
+        return;
+    if (e->version == 0)
+        c->mesh.credits += CREDITS_PER_DIRECT;
+    if (mark != HS_MESH_NONE && e->version == 0)
+        core_entry_set_overlay(c, ix, false); /* it may be joining */
+    else
+        core_entry_set_stub(c, ix, e->version + 1);
+}
+
+/* ---- time ---- */
+
+static int64_t review_at(const struct hs_core *c)
+{
+    const struct mesh *m = &c->mesh;
+    int64_t pause_ms = later(core_mesh_batch_ms(c), c->members.n / REVIEW_NODES_PER_MS);
+
+    return later(m->is_review_due ? 0 : m->review_at, m->reviewed_at + pause_ms);
+}
+
+/* A header that waits for the disk is about to change, so only a refutation goes ahead of it. */
+static int64_t own_at(const struct hs_core *c)
+{
+    const struct mesh *m = &c->mesh;
+
+    return m->must_refute || (m->is_own_due && !c->hdr_due) ? m->own_at : NEVER;
+}
+
+int64_t core_mesh_tick_at(const struct hs_core *c)
+{
+    const struct mesh *m = &c->mesh;
+
+    if (!m->is_sparse)
+        return NEVER;
+    int64_t at = sooner(sooner(m->beat_at, review_at(c)), own_at(c));
+    return later(m->is_flush_due ? sooner(at, m->flush_at) : at, c->now.mono.ms);
+}
+
+void core_mesh_step_end(struct hs_core *c)
+{
+    if (c->members.n >= c->opts.mesh_nodes)
+        core_mesh_start(c, false);
+    if (!c->mesh.is_sparse)
+        return;
+    core_hdr_refresh(c);
+    if (core_election_asks(c) != c->mesh.own_ask)
+        c->mesh.is_own_due = true;
+}
+
+static void beat(struct hs_core *c)
+{
+    struct mesh *m = &c->mesh;
+
+    m->beat_at = c->now.mono.ms + core_mesh_beat_ms(c);
+    m->late_ms /= 2;
+    m->delay_ms = m->delay_ms * 3 / 4;
+    core_mesh_beat(c);
+    for (int k = 0; k < REAPPLIED_PER_BEAT; k++) {
+        m->reapply_ix = (m->reapply_ix + 1) % c->nodes_hi;
+        core_record_reapply(c, (uint16_t)m->reapply_ix);
+    }
+}
+
+void core_mesh_tick(struct hs_core *c)
+{
+    struct mesh *m = &c->mesh;
+    int64_t now = c->now.mono.ms;
+
+    if (!m->is_sparse)
+        return;
+    if (now >= m->beat_at)
+        beat(c);
+    if (now >= review_at(c))
+        core_mesh_review(c);
+    if (now >= own_at(c))
+        core_record_write(c);
+    if (m->is_flush_due && now >= m->flush_at)
+        core_mesh_flush(c);
+}
+
+/* ---- invariants ---- */
+
+void core_mesh_check(const struct hs_core *c)
+{
+    const struct mesh *m = &c->mesh;
+    uint64_t hash = 0;
+    uint32_t overlay_n = 0;
+
+    for (uint16_t i = 0; m->is_sparse && i < c->nodes_hi; i++) {
+        const struct entry *e = &m->entries[i];
+        HS_ASSERT((e->key != 0) == (is_used(c, i) && !has_flag(c, i, HS_NODE_HANDSHAKE)));
+        HS_ASSERT(i == SELF || (e->record_len > 0) == is_record_version(e->version));
+        HS_ASSERT(!e->is_overlay || e->version % 2 == 0);
+        HS_ASSERT(!is_indirect(c, i) || c->wheel.places[i].slot == NIL16);
+        if (e->neighbour != 0) {
+            const struct neighbour *n = core_neighbour_of(c, i);
+            HS_ASSERT(n->node == i);
+            HS_ASSERT(c->links[n->link.ix].up && c->links[n->link.ix].gen == n->link.gen);
+        }
+        hash += e->key != 0 ? core_entry_hash(e) : 0;
+        overlay_n += e->is_overlay;
+    }
+    HS_ASSERT(hash == m->hash);
+    HS_ASSERT(overlay_n == m->overlay_n);
+}

@@ -1,0 +1,121 @@
+/* mesh.h - the state of the sparse mesh. docs/internals/mesh.md has the numbered rules.
+ *
+ * Every member has an entry that the nodes replicate among themselves. Links, probes and flags are
+ * derived from the entries by one scan, the review (mesh_links.c), which runs after a change.
+ */
+#ifndef HEARSAY_CORE_MESH_H
+#define HEARSAY_CORE_MESH_H
+
+#include <hearsay/core.h>
+#include <hearsay/wire.h>
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum {
+    RINGS = 3,            /* six neighbours: half of all nodes may fail at once */
+    NEIGHBOURS_MAX = 256, /* a seed has one for each node that is joining; more have to retry */
+    BALLOTS_MAX = 4096,   /* votes that wait for a flush; more are dropped and counted */
+    HOPS_MAX = 64,        /* of a vote, in case the paths form a loop */
+    VOTED_MAX = 1024,     /* rule 26 */
+    COLLECTORS = 3,       /* one may die, or be wrong */
+};
+
+/* Why this node keeps a connection to an overlay member. */
+enum {
+    WANT_RING = 1,
+    WANT_SHARD = 2,
+    WANT_PROBE = 4,
+    WANT_COLLECTOR = 8,
+    WANT_HEAL = 16,
+};
+
+struct entry {
+    uint64_t key; /* a hash of the ID; 0 if this is no member */
+    uint64_t version;
+    uint64_t published;   /* the number of its last PUBLISH */
+    uint64_t voted_epoch; /* of our last vote for one of its replicas */
+    int64_t since;        /* mono ms from which the wait for a refutation counts */
+    int64_t keep_until;   /* mono ms until which an unwanted link stays */
+    uint32_t record_off;  /* in mesh.arena */
+    uint16_t record_len;  /* 0 for none */
+    uint16_t via;         /* the neighbour that sent this version */
+    uint16_t neighbour;   /* index into mesh.neighbours + 1; 0 for none */
+    uint8_t status;       /* enum hs_mesh_status */
+    uint8_t wants;
+    uint8_t strikes; /* our own suspicions since its last reply */
+    uint8_t told;    /* of a collector: the last mesh.reports_round that it was sent */
+    bool is_overlay : 1;
+    bool is_unsettled : 1; /* a part of the record could not be applied yet */
+    bool asks : 1;         /* its request for votes waits for its master's FAIL */
+    bool is_old_fail : 1;  /* the verdict is not fresh, so the member may be back */
+    bool is_fail_due : 1;  /* the status is fail and the flag is not set yet */
+    bool is_observed : 1;  /* its PFAIL comes from a probe of ours */
+    bool is_reported : 1;  /* the collectors hold our report */
+    bool collects : 1;
+};
+_Static_assert(sizeof(struct entry) == 64, "one cache line");
+
+enum { OWES_STATUS = 1, OWES_RECORD = 2 }; /* two bits per member and neighbour */
+
+struct neighbour {
+    struct hs_link link;
+    int64_t opened_at; /* mono ms */
+    uint32_t owed_n;   /* members with a bit set */
+    uint16_t node;     /* SELF if the place is free */
+    bool owes_summary, owes_bans;
+};
+
+/* A vote on its way to the candidate. Our own waits for the save `seq`. */
+struct ballot {
+    uint64_t epoch, seq;
+    uint16_t candidate, voter;
+    uint8_t hops;
+};
+
+struct ring {
+    uint16_t first;    /* our successor; SELF for none */
+    uint8_t misses;    /* successors in a row that never replied */
+    bool has_answered; /* the present one did */
+};
+
+struct mesh {
+    bool is_sparse;
+    bool is_review_due, is_flush_due;
+    bool is_own_due;  /* our record may have changed */
+    bool must_refute; /* we write a record even if nothing changed */
+    bool is_cut_off;  /* rule 24 */
+    uint8_t reports_round;
+    uint16_t healed; /* rule 14; SELF for none */
+    uint16_t own_len;
+    uint32_t overlay_n;
+    uint32_t credits; /* rule 5 */
+    uint32_t beats_n, reapply_ix;
+    uint32_t neighbours_hi, flush_ix;
+    uint32_t ballots_n, voted_n;
+    uint32_t arena_n, arena_live;
+    uint32_t down_n;  /* overlay members that are not alive, as of the last review */
+    int64_t late_ms;  /* how late our timers ran recently */
+    int64_t delay_ms; /* the same, or the longest recent round trip */
+    int64_t beat_at, flush_at, own_at, summary_at, reports_at, probes_at; /* mono ms, the next */
+    int64_t reviewed_at, review_at; /* mono ms: the last review, and the next without a change */
+    int64_t healed_at;              /* mono ms */
+    int64_t majority_suspect_at;    /* mono ms since when; 0 if not */
+    uint64_t hash;                  /* of all entries */
+    uint64_t summary_diff;          /* of the two hashes at our last summary */
+    uint64_t heard_version;         /* the highest of ours that others hold */
+    uint64_t own_epoch;             /* our own config epoch as of c->hdr */
+    uint64_t own_ask;               /* the epoch that our record asks for */
+    uint64_t vote_floor;            /* rule 26 */
+    struct ring rings[RINGS];
+    struct entry *entries; /* by node */
+    struct neighbour *neighbours;
+    uint8_t *owed;  /* for each neighbour, OWES_* of every node */
+    uint8_t *arena; /* the records of other members */
+    struct ballot *ballots;
+    uint64_t *voted; /* a ring of VOTED_MAX epochs */
+    uint32_t *buckets;
+    uint8_t *own; /* our record */
+};
+
+#endif

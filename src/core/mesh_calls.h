@@ -1,0 +1,143 @@
+/* mesh_calls.h - what the files of the sparse mesh offer each other and the rest of the core.
+ */
+#ifndef HEARSAY_CORE_MESH_CALLS_H
+#define HEARSAY_CORE_MESH_CALLS_H
+
+#include "state.h"
+
+/* Do we reach this member through the overlay (rule 2)? */
+static inline bool is_overlay(const struct hs_core *c, uint32_t ix)
+{
+    return c->mesh.is_sparse && c->mesh.entries[ix].is_overlay;
+}
+
+/* An overlay member that is neither dialled nor pinged. */
+static inline bool is_indirect(const struct hs_core *c, uint32_t ix)
+{
+    return is_overlay(c, ix) && c->mesh.entries[ix].wants == 0;
+}
+
+static inline bool has_standing_link(const struct hs_core *c, uint32_t ix)
+{
+    return !is_overlay(c, ix) || (c->mesh.entries[ix].wants & (WANT_RING | WANT_SHARD)) != 0;
+}
+
+static inline bool has_direct_members(const struct hs_core *c)
+{
+    return !c->mesh.is_sparse || c->mesh.overlay_n + 1 < c->members.n;
+}
+
+static inline bool is_record_version(uint64_t version)
+{
+    return version != 0 && version % 2 == 0;
+}
+
+static inline bool core_mesh_is_enabled(const struct hs_core *c)
+{
+    return c->opts.mesh_nodes != 0 && !c->conf.is_monitor;
+}
+
+static inline enum hs_wire_mesh core_mesh_mark(const struct hs_core *c)
+{
+    if (c->mesh.is_sparse)
+        return HS_MESH_SPARSE;
+    return core_mesh_is_enabled(c) ? HS_MESH_CAPABLE : HS_MESH_NONE;
+}
+
+static inline bool core_mesh_is_alive(const struct hs_core *c, uint16_t ix)
+{
+    return c->mesh.entries[ix].status == HS_MESH_ALIVE &&
+           !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
+}
+
+/* mesh_time.c */
+void core_mesh_delayed(struct hs_core *c, int64_t ms, bool is_own_timer);
+int64_t core_mesh_beat_ms(const struct hs_core *c);
+int64_t core_mesh_patience_ms(const struct hs_core *c);
+int64_t core_mesh_batch_ms(const struct hs_core *c);
+int64_t core_mesh_overdue_at(const struct hs_core *c, uint16_t ix);
+
+/* mesh_status.c */
+void core_entry_set_overlay(struct hs_core *c, uint16_t ix, bool is_on);
+void core_entry_set_stub(struct hs_core *c, uint16_t ix, uint64_t version);
+void core_mesh_raise(struct hs_core *c, uint16_t ix, enum hs_mesh_status status);
+void core_mesh_pfail(struct hs_core *c, uint16_t ix);
+void core_mesh_fail_cleared(struct hs_core *c, uint16_t ix);
+void core_mesh_refused(struct hs_core *c, uint16_t ix);
+void core_next_reports_round(struct mesh *m);
+
+/* mesh.c */
+void core_mesh_start(struct hs_core *c, bool presumes_overlay);
+void core_mesh_stop(struct hs_core *c);
+void core_mesh_header(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m);
+void core_mesh_step_end(struct hs_core *c);
+void core_mesh_tick(struct hs_core *c);
+int64_t core_mesh_tick_at(const struct hs_core *c);
+void core_mesh_check(const struct hs_core *c);
+
+/* mesh_entries.c */
+uint64_t core_mesh_mix(uint64_t a, uint64_t b);
+uint64_t core_entry_hash(const struct entry *e);
+void core_entry_add(struct hs_core *c, uint16_t ix);
+void core_entry_remove(struct hs_core *c, uint16_t ix);
+void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_mesh_status status);
+size_t core_arena_size(const struct hs_core_opts *opts);
+bool core_entry_store(struct hs_core *c, uint16_t ix, const uint8_t *record, uint32_t len);
+const uint8_t *core_entry_record(const struct hs_core *c, uint16_t ix);
+
+/* mesh_records.c */
+void core_record_write(struct hs_core *c);
+void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale);
+void core_record_reapply(struct hs_core *c, uint16_t ix);
+
+/* mesh_links.c */
+void core_mesh_review(struct hs_core *c);
+void core_mesh_beat(struct hs_core *c);
+void core_mesh_greet(struct hs_core *c, uint16_t ix);
+void core_mesh_answered(struct hs_core *c, uint16_t ix);
+
+/* mesh_neighbours.c */
+uint32_t core_owed_stride(const struct hs_core_opts *opts);
+void core_mesh_relink(struct hs_core *c, uint16_t ix);
+void core_mesh_accept(struct hs_core *c, struct hs_link l);
+struct neighbour *core_neighbour_of(const struct hs_core *c, uint16_t ix);
+uint8_t *core_owed_of(const struct hs_core *c, const struct neighbour *n);
+void core_owe(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what);
+void core_owe_all(struct hs_core *c, uint16_t ix, uint32_t what);
+void core_owe_no_more(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what);
+void core_owe_bans(struct hs_core *c);
+
+/* mesh_send.c, recv_mesh.c */
+enum { MESH_FRAME_MAX = 32 * 1024 }; /* fewer status items than a step has notes */
+uint8_t *core_mesh_frame(struct hs_core *c);
+void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_t len);
+void core_mesh_flush(struct hs_core *c);
+void core_recv_mesh(struct hs_core *c, struct hs_link l, uint16_t sender, const struct hs_view *v);
+
+/* mesh_failure.c */
+struct review {
+    int64_t next_at;     /* mono ms of the earliest deadline found */
+    uint32_t probes_max; /* that may still begin */
+    uint32_t suspect_voters_n, reports_n;
+};
+void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was);
+bool core_mesh_judge(struct hs_core *c, uint16_t ix, struct review *r);
+void core_mesh_count_majority(struct hs_core *c, struct review *r);
+void core_mesh_pick_collectors(struct hs_core *c);
+void core_mesh_report(struct hs_core *c, struct review *r);
+
+/* mesh_votes.c */
+bool core_mesh_relays_election(const struct hs_core *c);
+uint64_t core_mesh_shard_epoch(const struct hs_core *c);
+bool core_mesh_may_vote(const struct hs_core *c, uint16_t master, uint64_t epoch);
+void core_mesh_voted(struct hs_core *c, uint16_t master, uint64_t epoch);
+void core_ballot_add(struct hs_core *c, struct ballot b);
+uint32_t core_ballots_put(struct hs_core *c, const struct neighbour *n, uint8_t *dst,
+                          uint32_t room);
+void core_ballots_sweep(struct hs_core *c, uint16_t removed);
+
+/* mesh_publish.c */
+void core_mesh_publish(struct hs_core *c, const struct hs_cmd *cmd);
+void core_recv_relay(struct hs_core *c, uint16_t sender, const struct hs_view *v);
+
+#endif

@@ -1,0 +1,145 @@
+/* mesh_entries.c - the replicated table: one entry per member, its hashes, and the stored records.
+ *
+ * Records differ in length, so they lie one after the other in an arena. Each has a prefix with its
+ * node and length. The arena is compacted when a third of it is garbage.
+ */
+#include "core_int.h"
+
+enum {
+    PREFIX_LEN = 4,
+    ARENA_PER_NODE = 1100,    /* a record with all names at their longest */
+    ARENA_SLOTS = 256 * 1024, /* four claims for every slot, in the worst order */
+    GARBAGE_MIN = 4096,
+};
+
+uint64_t core_mesh_mix(uint64_t a, uint64_t b)
+{
+    uint64_t h = (a ^ b * UINT64_C(0x9e3779b97f4a7c15)) * UINT64_C(0xd6e8feb86659fd93);
+
+    h = (h ^ h >> 32) * UINT64_C(0xd6e8feb86659fd93);
+    return h ^ h >> 32;
+}
+
+uint64_t core_entry_hash(const struct entry *e)
+{
+    return core_mesh_mix(e->key, e->version * 4 + e->status);
+}
+
+static void account(struct hs_core *c, const struct entry *e, bool adds)
+{
+    uint64_t hash = core_entry_hash(e);
+
+    c->mesh.hash += adds ? hash : 0 - hash;
+    c->mesh.buckets[e->key % HS_MESH_BUCKETS] ^= (uint32_t)hash;
+    c->mesh.is_review_due = true;
+}
+
+void core_entry_add(struct hs_core *c, uint16_t ix)
+{
+    if (!c->mesh.is_sparse)
+        return;
+    uint64_t key = core_id_hash(0, c->hot[ix].id.hex);
+
+    c->mesh.entries[ix] = (struct entry){.key = key != 0 ? key : 1};
+    account(c, &c->mesh.entries[ix], true);
+}
+
+static void drop_record(struct hs_core *c, struct entry *e)
+{
+    c->mesh.arena_live -= e->record_len > 0 ? PREFIX_LEN + (uint32_t)e->record_len : 0;
+    e->record_len = 0;
+    e->asks = e->is_unsettled = false;
+}
+
+/* The member's links are closed already. */
+void core_entry_remove(struct hs_core *c, uint16_t ix)
+{
+    struct mesh *m = &c->mesh;
+
+    if (!m->is_sparse)
+        return;
+    struct entry *e = &m->entries[ix];
+
+    HS_ASSERT(e->neighbour == 0);
+    account(c, e, false);
+    drop_record(c, e);
+    m->overlay_n -= e->is_overlay;
+    *e = (struct entry){0};
+    core_ballots_sweep(c, ix);
+    m->healed = m->healed == ix ? SELF : m->healed;
+    for (int k = 0; k < RINGS; k++)
+        m->rings[k].first = m->rings[k].first == ix ? SELF : m->rings[k].first;
+}
+
+/* The only way to change a version or a status. All neighbours are owed the change. */
+void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_mesh_status status)
+{
+    struct entry *e = &c->mesh.entries[ix];
+
+    HS_ASSERT(version > e->version || (version == e->version && status > e->status));
+    core_owe_all(c, ix, version > e->version ? OWES_RECORD : OWES_STATUS);
+    if (version % 2 == 1)
+        drop_record(c, e);
+    account(c, e, false);
+    e->version = version;
+    e->status = (uint8_t)status;
+    e->since = c->now.mono.ms;
+    e->is_fail_due = e->is_old_fail = false;
+    account(c, e, true);
+}
+
+/* ---- records ---- */
+
+size_t core_arena_size(const struct hs_core_opts *opts)
+{
+    return (size_t)opts->nodes_max * ARENA_PER_NODE + ARENA_SLOTS;
+}
+
+static void compact(struct mesh *m)
+{
+    uint32_t to = 0;
+
+    for (uint32_t from = 0, len; from < m->arena_n; from += len) {
+        struct entry *e = &m->entries[hs_get16(m->arena + from)];
+        len = PREFIX_LEN + (uint32_t)hs_get16(m->arena + from + 2);
+        if (e->record_len > 0 && e->record_off == from + PREFIX_LEN) {
+            memmove(m->arena + to, m->arena + from, len);
+            e->record_off = to + PREFIX_LEN;
+            to += len;
+        }
+    }
+    HS_ASSERT(to == m->arena_live);
+    m->arena_n = to;
+}
+
+/* False if the arena is full; the old record stays then. */
+bool core_entry_store(struct hs_core *c, uint16_t ix, const uint8_t *record, uint32_t len)
+{
+    struct mesh *m = &c->mesh;
+    struct entry *e = &m->entries[ix];
+    size_t size = core_arena_size(&c->opts);
+
+    if (len != e->record_len) {
+        if (m->arena_live + PREFIX_LEN + len > size) {
+            COUNT(c, mesh_records_refused);
+            return false;
+        }
+        drop_record(c, e);
+        if (m->arena_n - m->arena_live > m->arena_live / 2 + GARBAGE_MIN ||
+            m->arena_n + PREFIX_LEN + len > size)
+            compact(m);
+        hs_put16(m->arena + m->arena_n, ix);
+        hs_put16(m->arena + m->arena_n + 2, (uint16_t)len);
+        e->record_off = m->arena_n + PREFIX_LEN;
+        e->record_len = (uint16_t)len;
+        m->arena_n += PREFIX_LEN + len;
+        m->arena_live += PREFIX_LEN + len;
+    }
+    memcpy(m->arena + e->record_off, record, len);
+    return true;
+}
+
+const uint8_t *core_entry_record(const struct hs_core *c, uint16_t ix)
+{
+    return ix == SELF ? c->mesh.own : c->mesh.arena + c->mesh.entries[ix].record_off;
+}

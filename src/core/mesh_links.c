@@ -1,0 +1,313 @@
+/* mesh_links.c - which overlay members we connect to, and the heartbeats (rules 11 to 16).
+ *
+ * The review computes the wanted links from the entries. A wanted member is dialled, pinged and
+ * marked PFAIL by the same code as a direct member (tick.c).
+ */
+#include "core_int.h"
+
+enum {
+    WIDTH_MAX = 256,    /* rule 13 */
+    HEAL_DIALS = 4,     /* rule 14 */
+    STRIKES_MAX = 2,    /* a member that refutes so many of our suspicions is out of our reach */
+    STRIKES_BEATS = 64, /* after which we try it again */
+    PROBES_MAX = 128,   /* that begin in one review */
+    CUT_OFF_PROBES = 8, /* in one beat, while no majority could agree anyway */
+};
+
+static uint64_t distance(const struct hs_core *c, uint16_t ix, uint32_t ring)
+{
+    return core_mesh_mix(c->mesh.entries[ix].key, ring + 1) -
+           core_mesh_mix(c->mesh.entries[SELF].key, ring + 1);
+}
+
+static bool is_on_rings(const struct hs_core *c, uint16_t ix)
+{
+    const struct entry *e = &c->mesh.entries[ix];
+
+    return e->is_overlay && e->status == HS_MESH_ALIVE && e->strikes < STRIKES_MAX;
+}
+
+static void set_successor(struct hs_core *c, struct ring *ring, uint16_t first)
+{
+    if (first == ring->first)
+        return;
+    if (ring->first != SELF && !ring->has_answered && !is_on_rings(c, ring->first) &&
+        ring->misses < UINT8_MAX)
+        ring->misses++;
+    ring->first = first;
+    ring->has_answered = c->cold[first].link_state == LINK_UP && c->hot[first].ping_sent == 0;
+    ring->misses = ring->has_answered ? 0 : ring->misses;
+}
+
+/* Finds the successors. Members up to reach[k] away on ring k are probed too; 0 for none. */
+static void find_successors(struct hs_core *c, uint64_t reach[RINGS])
+{
+    uint16_t first[RINGS] = {SELF};
+    uint64_t best[RINGS], step = UINT64_MAX / c->members.n;
+
+    for (uint32_t k = 0; k < RINGS; k++)
+        best[k] = UINT64_MAX;
+    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        for (uint32_t k = 0; k < RINGS && is_on_rings(c, i); k++) {
+            uint64_t d = distance(c, i, k);
+            first[k] = d < best[k] ? i : first[k];
+            best[k] = d < best[k] ? d : best[k];
+        }
+    }
+    for (uint32_t k = 0; k < RINGS; k++) {
+        struct ring *ring = &c->mesh.rings[k];
+        uint64_t width = 1;
+        set_successor(c, ring, first[k]);
+        for (uint32_t miss = 0; miss < ring->misses && width < WIDTH_MAX; miss++)
+            width *= 4;
+        bool wraps = width > (UINT64_MAX - best[k]) / step;
+        reach[k] = width == 1 ? 0 : wraps ? UINT64_MAX : best[k] + width * step;
+    }
+}
+
+static uint32_t wants_of(struct hs_core *c, uint16_t ix, const uint64_t reach[RINGS])
+{
+    const struct entry *e = &c->mesh.entries[ix];
+    uint32_t wants = (e->collects ? WANT_COLLECTOR : 0U) | (c->mesh.healed == ix ? WANT_HEAL : 0U);
+
+    for (uint32_t k = 0; k < RINGS; k++)
+        if (c->mesh.rings[k].first == ix)
+            wants |= WANT_RING;
+        else if (reach[k] != 0 && is_on_rings(c, ix) && distance(c, ix, k) <= reach[k])
+            wants |= WANT_PROBE;
+    if (shares_our_master(c, ix) || core_same_shard(c, ix, SELF))
+        wants |= WANT_SHARD;
+    return wants;
+}
+
+/* A compact heartbeat once the peer has sent a mesh frame on this link, and a PING before. */
+static void heartbeat(struct hs_core *c, uint16_t ix)
+{
+    const struct cold *n = &c->cold[ix];
+
+    if (ix == SELF || c->hot[ix].ping_sent != 0)
+        return;
+    if (n->link_state == LINK_UP && c->links[n->outbound.ix].is_meshed) {
+        c->links[n->outbound.ix].was_greeted = false;
+        core_mesh_greet(c, ix);
+    } else if (n->link_state == LINK_UP) {
+        if (!core_can_ping(c))
+            return;
+        core_ping_short(c, ix);
+    }
+    core_await_pong(c, ix);
+}
+
+static bool needs_neighbour(const struct hs_core *c, uint16_t ix)
+{
+    const struct entry *e = &c->mesh.entries[ix];
+
+    return !e->is_overlay || (e->wants & (WANT_RING | WANT_HEAL)) != 0;
+}
+
+/* Sends the mesh frame that asks for a reply, unless this link has had one. A capable member whose
+ * record we lack becomes a neighbour too: that is how a node joins. */
+void core_mesh_greet(struct hs_core *c, uint16_t ix)
+{
+    const struct cold *n = &c->cold[ix];
+
+    if (!c->mesh.is_sparse || n->link_state != LINK_UP)
+        return;
+    struct link *link = &c->links[n->outbound.ix];
+    bool is_needed = needs_neighbour(c, ix) || link->is_meshed ||
+                     (c->mesh.entries[ix].wants & (WANT_SHARD | WANT_COLLECTOR)) != 0;
+
+    if (!link->reads_mesh || link->was_greeted || !is_needed)
+        return;
+    link->was_greeted = true;
+    core_mesh_send(c, n->outbound, HS_MESH_ASK | (needs_neighbour(c, ix) ? HS_MESH_NEIGHBOUR : 0U),
+                   HS_MESH_HDR_LEN);
+}
+
+/* A reply came on our own link. */
+void core_mesh_answered(struct hs_core *c, uint16_t ix)
+{
+    struct mesh *m = &c->mesh;
+
+    if (!is_overlay(c, ix))
+        return;
+    struct entry *e = &m->entries[ix];
+
+    if (c->hot[ix].ping_sent != 0 && e->status == HS_MESH_ALIVE)
+        core_mesh_delayed(c, c->now.mono.ms - later(c->hot[ix].ping_sent, c->cold[ix].link_up_at),
+                          false);
+    e->strikes = 0;
+    if (e->status == HS_MESH_SUSPECT || e->status == HS_MESH_GONE) {
+        e->since =
+            c->now.mono.ms + c->conf.node_timeout_ms; /* the next probe, if it never refutes */
+        m->is_review_due = true;
+    }
+    for (int k = 0; k < RINGS; k++) {
+        if (m->rings[k].first == ix) {
+            m->is_review_due = m->is_review_due || m->rings[k].misses > 0;
+            m->rings[k] = (struct ring){.first = ix, .has_answered = true};
+        }
+    }
+}
+
+static void set_wants(struct hs_core *c, uint16_t ix, uint32_t wants)
+{
+    struct entry *e = &c->mesh.entries[ix];
+    struct cold *n = &c->cold[ix];
+    uint32_t added = wants & ~(uint32_t)e->wants;
+
+    if (wants == e->wants)
+        return;
+    if (e->wants == 0 && n->link_state == LINK_NONE)
+        n->reconnect_at = c->now.mono.ms;
+    if (added != 0 && n->link_state == LINK_UP)
+        c->links[n->outbound.ix].was_greeted = false;
+    e->wants = (uint8_t)wants;
+    if (wants == 0) {
+        e->keep_until = c->now.mono.ms + 2 * core_mesh_beat_ms(c);
+        c->hot[ix].ping_sent = 0;
+        core_board_sync(c, ix);
+    } else if ((added & WANT_PROBE) != 0) {
+        heartbeat(c, ix);
+    }
+    core_reschedule(c, ix);
+}
+
+/* A neighbour link outlives its purpose, so that news and PUBLISH always have a path (rule 30). */
+static void close_unwanted(struct hs_core *c, uint16_t ix, bool has_successor, struct review *r)
+{
+    const struct cold *n = &c->cold[ix];
+    int64_t until = c->mesh.entries[ix].keep_until;
+    bool lingers = n->link_state == LINK_UP && c->links[n->outbound.ix].was_greeted &&
+                   core_mesh_is_alive(c, ix);
+
+    if (lingers && c->now.mono.ms < until)
+        r->next_at = sooner(r->next_at, until);
+    else if (!lingers || has_successor)
+        core_close_outbound(c, ix, c->now.mono.ms);
+}
+
+static void keep_link(struct hs_core *c, uint16_t ix, struct review *r)
+{
+    const struct entry *e = &c->mesh.entries[ix];
+
+    if (c->cold[ix].link_state != LINK_UP) {
+        core_connect_due(c, ix);
+        heartbeat(c, ix);
+        core_reschedule(c, ix);
+    } else if ((e->wants & WANT_SHARD) != 0 &&
+               c->now.mono.ms - c->hot[ix].pong_received >= core_node_ping_after_ms(c, ix) / 2) {
+        heartbeat(c, ix);
+        return; /* the watchers on the rings notice its silence, so this needs no timer */
+    }
+    core_mesh_greet(c, ix);
+    if (c->hot[ix].ping_sent != 0 && e->status == HS_MESH_ALIVE)
+        r->next_at = sooner(r->next_at, core_mesh_overdue_at(c, ix));
+}
+
+static bool has_open_successor(const struct hs_core *c)
+{
+    for (int k = 0; k < RINGS; k++)
+        if (c->mesh.entries[c->mesh.rings[k].first].neighbour != 0)
+            return true;
+    return false;
+}
+
+/* Updates flags and statuses. c->found then says which members this voter probes. */
+static void review_entries(struct hs_core *c, struct review *r)
+{
+    struct mesh *m = &c->mesh;
+
+    m->down_n = 0;
+    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        struct entry *e = &m->entries[i];
+        if (e->key == 0)
+            continue;
+        if (m->credits > 0 && e->is_overlay && e->version == 0 && e->status == HS_MESH_ALIVE) {
+            m->credits--;
+            core_entry_set_overlay(c, i, false);
+        }
+        e->collects = false;
+        c->found[i] = core_mesh_judge(c, i, r);
+        if (e->is_unsettled || e->asks)
+            core_record_reapply(c, i);
+        m->down_n += e->is_overlay && e->status != HS_MESH_ALIVE;
+    }
+    m->credits = 0;
+}
+
+void core_mesh_review(struct hs_core *c)
+{
+    struct mesh *m = &c->mesh;
+    int64_t now = c->now.mono.ms;
+    uint64_t reach[RINGS];
+    struct review r = {.next_at = NEVER, .probes_max = PROBES_MAX};
+
+    if (m->majority_suspect_at != 0) {
+        r.probes_max = now >= m->probes_at ? CUT_OFF_PROBES : 0;
+        m->probes_at = now >= m->probes_at ? now + core_mesh_beat_ms(c) : m->probes_at;
+    }
+    review_entries(c, &r);
+    core_mesh_count_majority(c, &r);
+    if (r.reports_n > 0)
+        core_mesh_pick_collectors(c);
+    find_successors(c, reach);
+    m->is_review_due = false;
+    bool has_successor = has_open_successor(c);
+    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        if (!m->entries[i].is_overlay) {
+            if (m->entries[i].key != 0)
+                core_mesh_greet(c, i);
+            continue;
+        }
+        set_wants(c, i, wants_of(c, i, reach) | (c->found[i] != 0 ? WANT_PROBE : 0U));
+        if (m->entries[i].wants != 0)
+            keep_link(c, i, &r);
+        else if (c->cold[i].link_state != LINK_NONE)
+            close_unwanted(c, i, has_successor, &r);
+    }
+    if (r.reports_n > 0)
+        core_mesh_report(c, &r);
+    m->reviewed_at = now;
+    m->review_at = r.next_at;
+}
+
+/* Rule 14. A member that is being dialled keeps its turn for as long as a reply may take. */
+static void pick_healed(struct hs_core *c)
+{
+    struct mesh *m = &c->mesh;
+    uint16_t healed = SELF;
+
+    if (m->healed != SELF && c->now.mono.ms - m->healed_at < 2 * core_mesh_patience_ms(c) &&
+        c->cold[m->healed].link_state != LINK_NONE && m->entries[m->healed].status != HS_MESH_ALIVE)
+        return;
+    if (m->down_n > 0 && hs_prng_below(&c->prng, c->members.n) < HEAL_DIALS * m->down_n) {
+        uint32_t left = hs_prng_below(&c->prng, m->down_n);
+        for (uint16_t i = 1; i < c->nodes_hi && healed == SELF; i++)
+            if (m->entries[i].is_overlay && m->entries[i].status != HS_MESH_ALIVE && left-- == 0)
+                healed = i;
+    }
+    m->is_review_due = m->is_review_due || healed != m->healed;
+    m->healed = healed;
+    m->healed_at = c->now.mono.ms;
+}
+
+void core_mesh_beat(struct hs_core *c)
+{
+    struct mesh *m = &c->mesh;
+    int64_t shard_ms = later(core_shortest_ping_after_ms(c), core_mesh_beat_ms(c));
+
+    m->beats_n++;
+    for (int k = 0; k < RINGS; k++)
+        if (c->hot[m->rings[k].first].ping_sent != 0)
+            m->is_review_due = true;
+    if (c->now.mono.ms - m->reviewed_at >= shard_ms)
+        m->is_review_due = true; /* it sends the heartbeats within our shard */
+    for (uint16_t i = 1; m->beats_n % STRIKES_BEATS == 0 && i < c->nodes_hi; i++)
+        if (m->entries[i].strikes >= STRIKES_MAX)
+            m->entries[i].strikes = STRIKES_MAX - 1;
+    uint16_t first = m->rings[m->beats_n % RINGS].first;
+    if (is_overlay(c, first) && !is_indirect(c, first))
+        heartbeat(c, first);
+    pick_healed(c);
+}

@@ -1,0 +1,142 @@
+/* mesh_neighbours.c - the members that we exchange news with, and what each of them is owed.
+ *
+ * Two bits per neighbour and member say that the member's status or record has to be sent. Any
+ * number of changes between two flushes therefore costs one item, and no queue can overflow.
+ */
+#include "core_int.h"
+
+enum { OWED_PER_BYTE = 4, OWES_BOTH = OWES_STATUS | OWES_RECORD };
+
+uint32_t core_owed_stride(const struct hs_core_opts *opts)
+{
+    return opts->nodes_max / OWED_PER_BYTE + 1;
+}
+
+uint8_t *core_owed_of(const struct hs_core *c, const struct neighbour *n)
+{
+    return c->mesh.owed + (size_t)(n - c->mesh.neighbours) * core_owed_stride(&c->opts);
+}
+
+/* NULL if the member is no neighbour. */
+struct neighbour *core_neighbour_of(const struct hs_core *c, uint16_t ix)
+{
+    uint16_t place = c->mesh.entries[ix].neighbour;
+
+    return place == 0 ? NULL : &c->mesh.neighbours[place - 1];
+}
+
+/* `n` may be NULL. A record is always sent together with its status. */
+void core_owe(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what)
+{
+    if (n == NULL)
+        return;
+    uint8_t *byte = core_owed_of(c, n) + ix / OWED_PER_BYTE;
+    uint32_t shift = 2U * (ix % OWED_PER_BYTE);
+
+    n->owed_n += (*byte >> shift & OWES_BOTH) == 0;
+    *byte = (uint8_t)(*byte | what << shift);
+    c->mesh.is_flush_due = true;
+}
+
+void core_owe_no_more(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what)
+{
+    if (n == NULL)
+        return;
+    uint8_t *byte = core_owed_of(c, n) + ix / OWED_PER_BYTE;
+    uint32_t shift = 2U * (ix % OWED_PER_BYTE), had = *byte >> shift & OWES_BOTH;
+
+    n->owed_n -= had != 0 && (had & ~what) == 0;
+    *byte = (uint8_t)(*byte & ~(what << shift));
+}
+
+void core_owe_all(struct hs_core *c, uint16_t ix, uint32_t what)
+{
+    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++)
+        if (c->mesh.neighbours[i].node != SELF)
+            core_owe(c, &c->mesh.neighbours[i], ix, what);
+}
+
+void core_owe_bans(struct hs_core *c)
+{
+    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
+        c->mesh.neighbours[i].owes_bans = true;
+        c->mesh.is_flush_due = true;
+    }
+}
+
+static struct neighbour *take_place(struct hs_core *c, uint16_t ix)
+{
+    struct mesh *m = &c->mesh;
+    uint32_t i = 0;
+
+    while (i < m->neighbours_hi && m->neighbours[i].node != SELF)
+        i++;
+    if (i == NEIGHBOURS_MAX) {
+        COUNT(c, mesh_neighbours_full);
+        return NULL;
+    }
+    m->neighbours_hi += i == m->neighbours_hi;
+    m->neighbours[i] = (struct neighbour){.node = ix};
+    m->entries[ix].neighbour = (uint16_t)(i + 1);
+    return &m->neighbours[i];
+}
+
+static void free_place(struct hs_core *c, struct neighbour *n)
+{
+    struct mesh *m = &c->mesh;
+
+    if (n->owed_n > 0)
+        memset(core_owed_of(c, n), 0, c->nodes_hi / OWED_PER_BYTE + 1U);
+    m->entries[n->node].neighbour = 0;
+    *n = (struct neighbour){.node = SELF};
+    while (m->neighbours_hi > 0 && m->neighbours[m->neighbours_hi - 1].node == SELF)
+        m->neighbours_hi--;
+}
+
+static void use_link(struct hs_core *c, struct neighbour *n, struct hs_link l)
+{
+    n->link = l;
+    n->opened_at = c->now.mono.ms;
+    n->owes_summary = true;
+    core_owe(c, n, SELF, OWES_RECORD);
+}
+
+/* The peer wants this link to join neighbours. Of two such links, the first one carries our news.
+ */
+void core_mesh_accept(struct hs_core *c, struct hs_link l)
+{
+    struct link *link = &c->links[l.ix];
+    struct neighbour *n = core_neighbour_of(c, link->node);
+
+    if (n == NULL) {
+        n = take_place(c, link->node);
+        if (n == NULL)
+            return;
+        use_link(c, n, l);
+    }
+    c->mesh.is_review_due = c->mesh.is_review_due || (link->outbound && !link->joins_neighbours);
+    link->joins_neighbours = true;
+}
+
+/* One of the member's links has closed. */
+void core_mesh_relink(struct hs_core *c, uint16_t ix)
+{
+    if (!c->mesh.is_sparse)
+        return;
+    const struct cold *node = &c->cold[ix];
+    struct entry *e = &c->mesh.entries[ix];
+    struct neighbour *n = core_neighbour_of(c, ix);
+
+    if (e->wants != 0 && node->link_state != LINK_UP) {
+        e->told = 0;
+        c->mesh.is_review_due = c->mesh.is_review_due || c->hot[ix].ping_sent == 0;
+    }
+    if (n == NULL || c->links[n->link.ix].up)
+        return;
+    if (node->link_state == LINK_UP && c->links[node->outbound.ix].joins_neighbours)
+        use_link(c, n, node->outbound);
+    else if (node->has_inbound && c->links[node->inbound.ix].joins_neighbours)
+        use_link(c, n, node->inbound);
+    else
+        free_place(c, n);
+}

@@ -1,0 +1,170 @@
+/* mesh_send.c - mesh frames that we send: heartbeats, and the batches of news (rules 15 to 17).
+ *
+ * A flush gives every neighbour what it is owed, up to a limit. A step that runs out of room leaves
+ * the remaining neighbours to the next step.
+ */
+#include "core_int.h"
+
+enum {
+    FLUSH_FRAMES_MAX = 4,     /* for one neighbour, which bounds the queue of its link */
+    STEP_RESERVE = 32 * 1024, /* what the rest of a step may need */
+    STATUS_ITEM_MAX = 128,
+    FRAME_NOTES_MAX = 160, /* entries in a frame: the receiver has a note for most of them */
+};
+
+/* Where the next frame goes; NULL if this step has no room for MESH_FRAME_MAX more bytes. */
+uint8_t *core_mesh_frame(struct hs_core *c)
+{
+    bool has_room = core_bytes_left(c) >= MESH_FRAME_MAX + STEP_RESERVE && core_can_broadcast(c);
+
+    return has_room ? c->out->bytes + c->out->bytes_n : NULL;
+}
+
+/* Sends the frame of `len` bytes that starts at the end of this step's bytes. */
+void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_t len)
+{
+    if (core_bytes_left(c) < len + HS_HDR_LEN)
+        return; /* a heartbeat in a step that is full; the next beat repeats it */
+    struct hs_mesh_hdr h = {
+        .flags = flags | (c->links[l.ix].joins_neighbours ? HS_MESH_NEIGHBOUR : 0U),
+        .hash = c->mesh.hash,
+        .current_epoch = core_epoch_to_send(c),
+        .offset = (uint64_t)c->cold[SELF].repl_offset,
+    };
+
+    hs_wire_finish_mesh(c->out->bytes + c->out->bytes_n, &h, len);
+    core_send(c, l, core_msg_end(c, len), len, flags & HS_MESH_ASK ? HS_MSG_PING : HS_MSG_PONG);
+    COUNT(c, mesh_frames_sent);
+}
+
+/* Our own address is left to the receiver, who sees the connection, unless we announce one. */
+static uint32_t put_member(const struct hs_core *c, uint16_t ix, uint8_t *dst)
+{
+    const struct entry *e = &c->mesh.entries[ix];
+    const uint8_t *address = board_of(c, ix);
+    struct hs_item item = {
+        .type = HS_ITEM_MEMBER,
+        .id = (const uint8_t *)c->hot[ix].id.hex,
+        .number = e->version,
+        .port = hs_get16(address + HS_G_PORT),
+        .pport = hs_get16(address + HS_G_PPORT),
+        .cport = hs_get16(address + HS_G_CPORT),
+        .data = core_entry_record(c, ix),
+        .data_len = ix == SELF ? c->mesh.own_len : e->record_len,
+    };
+
+    hs_wire_ip(ix == SELF ? (const uint8_t *)c->conf.announce_ip : address + HS_G_IP, item.ip);
+    return hs_wire_put_item(dst, &item);
+}
+
+static uint32_t put_status(const struct hs_core *c, uint16_t ix, uint8_t *dst)
+{
+    const struct entry *e = &c->mesh.entries[ix];
+    uint16_t judge = e->status == HS_MESH_FAIL ? c->past[ix].failed_by : 0;
+    int64_t age_ms = e->is_old_fail ? UINT16_MAX : later(c->now.mono.ms - e->since, 0);
+    struct hs_item item = {
+        .type = HS_ITEM_STATUS,
+        .id = (const uint8_t *)c->hot[ix].id.hex,
+        .number = e->version,
+        .small = e->status,
+        .age_ms = (uint16_t)sooner(age_ms, UINT16_MAX),
+        .other = judge == 0 ? NULL : (const uint8_t *)c->hot[judge - 1].id.hex,
+    };
+
+    return hs_wire_put_item(dst, &item);
+}
+
+static uint32_t put_entries(struct hs_core *c, struct neighbour *n, uint8_t *dst, uint32_t room)
+{
+    const uint8_t *owed = core_owed_of(c, n);
+    uint32_t len = 0, put_n = 0;
+
+    for (uint16_t ix = 0; n->owed_n > 0 && put_n < FRAME_NOTES_MAX; ix++) {
+        while (owed[ix / 4] == 0)
+            ix = (uint16_t)((ix | 3) + 1);
+        uint32_t what = owed[ix / 4] >> 2 * (ix % 4) & 3U;
+        const struct entry *e = &c->mesh.entries[ix];
+        if (what == 0)
+            continue;
+        if (len + HS_ITEM_MAX + STATUS_ITEM_MAX > room)
+            break;
+        core_owe_no_more(c, n, ix, what);
+        if (e->key == 0)
+            continue; /* forgotten meanwhile */
+        if ((what & OWES_RECORD) != 0)
+            len += put_member(c, ix, dst + len);
+        if (e->status != HS_MESH_ALIVE)
+            len += put_status(c, ix, dst + len);
+        put_n++;
+    }
+    return len;
+}
+
+static uint32_t put_bans(const struct hs_core *c, uint8_t *dst)
+{
+    uint32_t len = 0;
+
+    for (uint32_t i = 0; i < c->blacklist_n; i++) {
+        int64_t left_s = (c->blacklist[i].until - c->now.mono.ms) / 1000;
+        struct hs_item item = {.type = HS_ITEM_FORGET,
+                               .id = (const uint8_t *)c->blacklist[i].id.hex,
+                               .number = (uint64_t)sooner(left_s, UINT32_MAX)};
+        len += left_s > 0 ? hs_wire_put_item(dst + len, &item) : 0;
+    }
+    return len;
+}
+
+static uint32_t put_summary(struct hs_core *c, uint8_t *dst)
+{
+    uint8_t buckets[HS_MESH_BUCKETS * 4];
+
+    for (size_t i = 0; i < HS_MESH_BUCKETS; i++)
+        hs_put32(buckets + 4 * i, c->mesh.buckets[i]);
+    COUNT(c, mesh_summaries);
+    return hs_wire_put_item(dst, &(struct hs_item){.type = HS_ITEM_SUMMARY, .data = buckets});
+}
+
+/* Entries come before votes, which may name a member that the neighbour does not know yet. */
+static uint32_t put_items(struct hs_core *c, struct neighbour *n, uint8_t *frame)
+{
+    uint32_t len = HS_MESH_HDR_LEN;
+
+    len += n->owes_bans ? put_bans(c, frame + len) : 0;
+    len += n->owes_summary ? put_summary(c, frame + len) : 0;
+    n->owes_bans = n->owes_summary = false;
+    len += put_entries(c, n, frame + len, MESH_FRAME_MAX - len);
+    return len + core_ballots_put(c, n, frame + len, MESH_FRAME_MAX - len);
+}
+
+/* False if the step has no room for this neighbour. */
+static bool flush_to(struct hs_core *c, struct neighbour *n)
+{
+    for (int k = 0; k < FLUSH_FRAMES_MAX; k++) {
+        uint8_t *frame = core_mesh_frame(c);
+        if (frame == NULL)
+            return k > 0;
+        uint32_t len = put_items(c, n, frame);
+        if (len == HS_MESH_HDR_LEN)
+            break;
+        core_mesh_send(c, n->link, 0, len);
+    }
+    return true;
+}
+
+void core_mesh_flush(struct hs_core *c)
+{
+    struct mesh *m = &c->mesh;
+
+    for (; m->flush_ix < m->neighbours_hi; m->flush_ix++)
+        if (m->neighbours[m->flush_ix].node != SELF && !flush_to(c, &m->neighbours[m->flush_ix]))
+            return;
+    m->flush_ix = 0;
+    m->flush_at = c->now.mono.ms + core_mesh_batch_ms(c);
+    m->is_flush_due = false;
+    core_ballots_sweep(c, NIL16);
+    for (uint32_t i = 0; i < m->neighbours_hi; i++) {
+        const struct neighbour *n = &m->neighbours[i];
+        if (n->node != SELF && (n->owed_n > 0 || n->owes_summary || n->owes_bans))
+            m->is_flush_due = true;
+    }
+}

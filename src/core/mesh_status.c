@@ -1,0 +1,80 @@
+/* mesh_status.c - how this node's own observations change an entry, and what the rest of the core
+ * has to do when a member becomes direct or an overlay member.
+ */
+#include "core_int.h"
+
+void core_entry_set_overlay(struct hs_core *c, uint16_t ix, bool is_on)
+{
+    struct entry *e = &c->mesh.entries[ix];
+
+    if (e->is_overlay == is_on)
+        return;
+    e->is_overlay = is_on;
+    e->wants = 0;
+    e->keep_until = c->now.mono.ms + 2 * core_mesh_beat_ms(c);
+    c->mesh.overlay_n += is_on ? 1 : UINT32_MAX;
+    c->mesh.is_review_due = true;
+    if (is_on) {
+        c->hot[ix].ping_sent = 0;
+        core_node_peer(c, ix, PEER_HEARSAY);
+    } else if (c->cold[ix].link_state == LINK_NONE) {
+        c->cold[ix].reconnect_at = c->now.mono.ms;
+    }
+    core_board_sync(c, ix);
+    core_board_move(c, ix);
+    core_reschedule(c, ix);
+    core_changed(c);
+}
+
+void core_entry_set_stub(struct hs_core *c, uint16_t ix, uint64_t version)
+{
+    HS_ASSERT(version % 2 == 1);
+
+    core_entry_set(c, ix, version, HS_MESH_ALIVE);
+    core_entry_set_overlay(c, ix, false);
+}
+
+void core_mesh_raise(struct hs_core *c, uint16_t ix, enum hs_mesh_status status)
+{
+    if (!c->mesh.is_sparse)
+        return;
+    const struct entry *e = &c->mesh.entries[ix];
+
+    if (e->key != 0 && status > e->status && (e->is_overlay || status == HS_MESH_FAIL))
+        core_entry_set(c, ix, e->version, status);
+}
+
+void core_next_reports_round(struct mesh *m)
+{
+    m->reports_round = (uint8_t)(m->reports_round % UINT8_MAX + 1);
+    m->is_review_due = true;
+}
+
+/* A probe of ours has failed. */
+void core_mesh_pfail(struct hs_core *c, uint16_t ix)
+{
+    if (!c->mesh.is_sparse)
+        return;
+    c->mesh.entries[ix].is_observed = true;
+    core_next_reports_round(&c->mesh);
+    core_mesh_raise(c, ix, HS_MESH_SUSPECT);
+}
+
+/* A direct member cannot refute its entry, so whoever gets its PONG does. */
+void core_mesh_fail_cleared(struct hs_core *c, uint16_t ix)
+{
+    if (c->mesh.is_sparse && !is_overlay(c, ix) && c->mesh.entries[ix].status == HS_MESH_FAIL)
+        core_entry_set_stub(c, ix, (c->mesh.entries[ix].version + 1) | 1);
+}
+
+/* The member's host refused a connection. Without a record we do not know that it ever ran. */
+void core_mesh_refused(struct hs_core *c, uint16_t ix)
+{
+    struct entry *e = &c->mesh.entries[ix];
+
+    if (e->version == 0 || c->conf.restart_timeout_ms == 0)
+        return;
+    if (e->status == HS_MESH_ALIVE && e->strikes < UINT8_MAX)
+        e->strikes++;
+    core_mesh_raise(c, ix, HS_MESH_GONE);
+}

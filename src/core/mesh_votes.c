@@ -1,0 +1,113 @@
+/* mesh_votes.c - elections over the overlay: which epochs a voter has used, and the way of a vote
+ * to its candidate (rules 25 to 27).
+ */
+#include "core_int.h"
+
+enum { VOTE_ITEM_MAX = 128 };
+
+/* Do so many voters accept requests in any order that candidates need not take turns? */
+bool core_mesh_relays_election(const struct hs_core *c)
+{
+    return c->mesh.is_sparse && 4 * (c->mesh.overlay_n + 1) > 3 * c->members.n;
+}
+
+/* Rule 27: the next epoch that no replica of another master takes. */
+uint64_t core_mesh_shard_epoch(const struct hs_core *c)
+{
+    uint64_t epoch = c->current_epoch + 1, slot = 0;
+
+    while (slot < HS_SLOTS - 1 && c->slots.owner[slot] != c->cold[SELF].master)
+        slot++;
+    return epoch + (slot - epoch) % HS_SLOTS;
+}
+
+/* Rule 26. */
+bool core_mesh_may_vote(const struct hs_core *c, uint16_t master, uint64_t epoch)
+{
+    const struct mesh *m = &c->mesh;
+
+    if (epoch <= m->vote_floor || (master != NIL16 && epoch <= m->entries[master].voted_epoch))
+        return false;
+    for (uint32_t i = 0; i < m->voted_n && i < VOTED_MAX; i++)
+        if (m->voted[i] == epoch)
+            return false;
+    return true;
+}
+
+/* Every vote of a sparse node is remembered, also one for a direct candidate. */
+void core_mesh_voted(struct hs_core *c, uint16_t master, uint64_t epoch)
+{
+    struct mesh *m = &c->mesh;
+
+    if (!m->is_sparse)
+        return;
+    uint64_t *place = &m->voted[m->voted_n % VOTED_MAX];
+
+    if (m->voted_n >= VOTED_MAX && *place > m->vote_floor)
+        m->vote_floor = *place;
+    *place = epoch;
+    m->voted_n = m->voted_n + 1 == 2 * VOTED_MAX ? VOTED_MAX : m->voted_n + 1;
+    m->entries[master].voted_epoch = epoch;
+}
+
+void core_ballot_add(struct hs_core *c, struct ballot b)
+{
+    if (c->mesh.ballots_n == BALLOTS_MAX || b.hops >= HOPS_MAX) {
+        COUNT(c, mesh_votes_dropped);
+        return;
+    }
+    c->mesh.ballots[c->mesh.ballots_n++] = b;
+    c->mesh.is_flush_due = c->mesh.is_flush_due || b.seq == 0;
+}
+
+/* The candidate itself, or the neighbour that sent its request; NULL if neither is a neighbour. */
+static const struct neighbour *next_hop(const struct hs_core *c, const struct ballot *b)
+{
+    const struct neighbour *n = core_neighbour_of(c, b->candidate);
+
+    return n != NULL ? n : core_neighbour_of(c, c->mesh.entries[b->candidate].via);
+}
+
+/* Writes the durable votes that go to this neighbour. Returns their length. */
+uint32_t core_ballots_put(struct hs_core *c, const struct neighbour *n, uint8_t *dst, uint32_t room)
+{
+    struct mesh *m = &c->mesh;
+    uint32_t len = 0, kept = 0;
+
+    for (uint32_t i = 0; i < m->ballots_n; i++) {
+        struct ballot b = m->ballots[i];
+        if (b.seq > c->saves.done_seq || next_hop(c, &b) != n || len + VOTE_ITEM_MAX > room) {
+            m->ballots[kept++] = b;
+            continue;
+        }
+        struct hs_item item = {.type = HS_ITEM_VOTE,
+                               .id = (const uint8_t *)c->hot[b.candidate].id.hex,
+                               .number = b.epoch,
+                               .small = b.hops,
+                               .other = (const uint8_t *)c->hot[b.voter].id.hex};
+        len += hs_wire_put_item(dst + len, &item);
+        c->counters[COUNT_votes_granted] += b.voter == SELF;
+        c->sent[HS_MSG_AUTH_ACK] += b.voter == SELF;
+    }
+    m->ballots_n = kept;
+    return len;
+}
+
+/* Drops the votes that name a removed member, or that have no next hop. */
+void core_ballots_sweep(struct hs_core *c, uint16_t removed)
+{
+    struct mesh *m = &c->mesh;
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < m->ballots_n; i++) {
+        struct ballot b = m->ballots[i];
+        bool is_ready = b.seq <= c->saves.done_seq;
+        if (b.candidate == removed || b.voter == removed || (is_ready && next_hop(c, &b) == NULL)) {
+            COUNT(c, mesh_votes_dropped);
+            continue;
+        }
+        m->ballots[kept++] = b;
+        m->is_flush_due = m->is_flush_due || is_ready;
+    }
+    m->ballots_n = kept;
+}

@@ -1,0 +1,285 @@
+/* recv_mesh.c - a mesh frame: a heartbeat, and items that are merged into our entries.
+ *
+ * The higher version wins, and then the worse status. A sender that is behind is owed our entry.
+ */
+#include "core_int.h"
+
+enum { FUTILE_SUMMARY_BEATS = 8 }; /* the pause while two hashes keep the same difference */
+
+/* Beyond this, a version could wrap or overflow the numbers of PUBLISH. It is 270 years of clock.
+ */
+#define VERSION_MAX ((uint64_t)1 << 44)
+
+struct source {
+    const struct link *link;
+    struct neighbour *neighbour; /* or NULL */
+    uint16_t ix;
+};
+
+static void heard_of_us(struct hs_core *c, struct source from, uint64_t version, bool is_accused)
+{
+    struct mesh *m = &c->mesh;
+    uint64_t ours = m->entries[SELF].version;
+
+    if (version < ours) {
+        core_owe(c, from.neighbour, SELF, OWES_RECORD);
+    } else if (version > ours || is_accused) {
+        m->heard_version = version > m->heard_version ? version : m->heard_version;
+        m->must_refute = true;
+    }
+}
+
+/* Rule 10. */
+static bool is_forgotten(struct hs_core *c, struct source from, const struct hs_item *item)
+{
+    if (!core_blacklisted(c, item->id))
+        return item->number % 2 == 0 && core_blacklist_outlives(c, item->id, item->number);
+    if (from.neighbour != NULL) {
+        from.neighbour->owes_bans = true;
+        c->mesh.is_flush_due = true;
+    }
+    return true;
+}
+
+static bool has_address(const struct hs_item *item)
+{
+    return item->cport != 0 && hs_wire_ip_valid(item->ip);
+}
+
+/* A new member is a master without slots until its record or its header says otherwise. */
+static uint16_t add_member(struct hs_core *c, struct source from, const struct hs_item *item)
+{
+    struct hs_node_id id;
+    bool is_placed = has_address(item);
+
+    memcpy(id.hex, item->id, HS_ID_LEN);
+    uint16_t ix = core_node_add(c, &id, HS_NODE_MASTER | (is_placed ? 0 : HS_NODE_NOADDR));
+    if (ix == NIL16) {
+        core_note_id(c, HS_NOTE_TABLE_FULL, id.hex, from.ix, 0);
+        return NIL16;
+    }
+    if (is_placed)
+        core_node_address(c, ix, item->ip, item->port, item->pport, item->cport);
+    core_note(c, HS_NOTE_NODE_ADDED, ix, from.ix, 0);
+    core_want_save(c);
+    core_entry_set_overlay(c, ix, true);
+    core_link_bind_waiting(c, ix);
+    if (c->cold[ix].has_inbound && c->links[c->cold[ix].inbound.ix].was_greeted)
+        core_mesh_accept(c, c->cold[ix].inbound);
+    return ix;
+}
+
+/* A member's own item has no address unless it announces one. Its connection to us shows it. */
+static void take_address(struct hs_core *c, struct source from, uint16_t ix, struct hs_item *item)
+{
+    if (ix == from.ix && item->ip[0] == '\0' && !from.link->outbound)
+        memcpy(item->ip, from.link->peer_ip, HS_IP_LEN);
+    if (core_node_address_is(c, ix, item->ip, item->port, item->pport, item->cport) ||
+        !has_address(item))
+        return;
+    struct address a = {.port = item->port, .pport = item->pport, .cport = item->cport};
+
+    memcpy(a.ip, item->ip, HS_IP_LEN);
+    /* The frame's own link must outlive the frame. */
+    if (ix != from.ix || !from.link->outbound)
+        core_address_move(c, ix, &a);
+}
+
+static void take_record(struct hs_core *c, struct source from, uint16_t ix, struct hs_item *item)
+{
+    struct entry *e = &c->mesh.entries[ix];
+    enum hs_mesh_status was = (enum hs_mesh_status)e->status;
+    bool is_stale = e->version == 0 && has_flag(c, ix, HS_NODE_FAIL);
+
+    if (!core_entry_store(c, ix, item->data, item->data_len))
+        return;
+    core_entry_set(c, ix, item->number, HS_MESH_ALIVE);
+    core_entry_set_overlay(c, ix, true);
+    e->via = from.ix;
+    take_address(c, from, ix, item);
+    core_mesh_refuted(c, ix, was);
+    core_record_apply(c, ix, is_stale);
+    COUNT(c, mesh_records);
+}
+
+static void read_member(struct hs_core *c, struct source from, struct hs_item *item)
+{
+    uint16_t ix = core_index_find(c, item->id);
+
+    if (ix == SELF) {
+        heard_of_us(c, from, item->number, false);
+        return;
+    }
+    if (ix == NIL16 && !hs_wire_id_is_anonymous(item->id) && !is_forgotten(c, from, item))
+        ix = add_member(c, from, item);
+    if (ix == NIL16 || c->mesh.entries[ix].key == 0)
+        return;
+    const struct entry *e = &c->mesh.entries[ix];
+
+    if (item->number < e->version) {
+        core_owe(c, from.neighbour, ix, OWES_RECORD);
+        return;
+    }
+    if (item->number > e->version && is_record_version(item->number))
+        take_record(c, from, ix, item);
+    else if (item->number > e->version)
+        core_entry_set_stub(c, ix, item->number);
+    core_owe_no_more(c, from.neighbour, ix, OWES_RECORD);
+    if (e->status != HS_MESH_ALIVE)
+        core_owe(c, from.neighbour, ix, OWES_STATUS); /* unless the same status follows */
+}
+
+/* A fresh verdict takes effect at once. An old one may have crossed a partition that has just
+ * healed, so the member gets time to refute it: see core_mesh_judge(). */
+static void take_fail(struct hs_core *c, struct source from, uint16_t ix,
+                      const struct hs_item *item)
+{
+    struct entry *e = &c->mesh.entries[ix];
+    uint16_t judge = item->other == NULL ? NIL16 : core_index_find(c, item->other);
+
+    judge = judge == NIL16 || judge == SELF ? from.ix : judge;
+    e->is_old_fail = item->age_ms > core_mesh_patience_ms(c);
+    if (has_flag(c, ix, HS_NODE_FAIL))
+        return;
+    if (e->is_old_fail) {
+        e->is_fail_due = true;
+        c->past[ix].failed_by = (uint16_t)(judge + 1);
+    } else {
+        core_mark_fail(c, ix, judge, 0);
+    }
+}
+
+static void read_status(struct hs_core *c, struct source from, const struct hs_item *item)
+{
+    uint16_t ix = core_index_find(c, item->id);
+
+    if (ix == SELF)
+        heard_of_us(c, from, item->number, item->small != HS_MESH_ALIVE);
+    if (ix == SELF || ix == NIL16 || c->mesh.entries[ix].key == 0)
+        return;
+    struct entry *e = &c->mesh.entries[ix];
+
+    if (item->number < e->version)
+        core_owe(c, from.neighbour, ix, OWES_RECORD);
+    if (item->number != e->version)
+        return; /* the next summary fetches a version that we lack */
+    if (item->small > e->status) {
+        core_entry_set(c, ix, e->version, (enum hs_mesh_status)item->small);
+        if (item->small == HS_MESH_FAIL)
+            take_fail(c, from, ix, item);
+        if (item->small != HS_MESH_SUSPECT && item->age_ms <= core_mesh_patience_ms(c))
+            e->since -= item->age_ms;
+    }
+    if (item->small == e->status)
+        core_owe_no_more(c, from.neighbour, ix, OWES_STATUS);
+}
+
+static void read_report(struct hs_core *c, struct source from, const struct hs_item *item)
+{
+    uint16_t ix = core_index_find(c, item->id);
+
+    if (ix == NIL16 || ix == SELF || ix == from.ix || c->mesh.entries[ix].key == 0)
+        return;
+    if (item->small == 0) {
+        core_report_drop(c, ix, from.ix);
+    } else if (!is_overlay(c, ix) || item->number >= c->mesh.entries[ix].version) {
+        if (core_report_add(c, ix, from.ix) && c->notes_n < REPORT_NOTES_MAX)
+            core_note(c, HS_NOTE_REPORTED, ix, from.ix, 0);
+        core_fail_if_majority(c, ix);
+    }
+}
+
+static void read_vote(struct hs_core *c, const struct hs_item *item)
+{
+    uint16_t candidate = core_index_find(c, item->id), voter = core_index_find(c, item->other);
+
+    if (candidate == NIL16 || voter == NIL16 || voter == SELF || item->small >= HOPS_MAX) {
+        COUNT(c, mesh_votes_dropped);
+    } else if (candidate != SELF) {
+        core_ballot_add(c, (struct ballot){.epoch = item->number,
+                                           .candidate = candidate,
+                                           .voter = voter,
+                                           .hops = (uint8_t)(item->small + 1)});
+    } else if (item->number == c->election.epoch) {
+        c->received[HS_MSG_AUTH_ACK]++;
+        core_recv_auth_ack(c, voter, &(struct message){.current_epoch = item->number});
+    }
+}
+
+static void read_summary(struct hs_core *c, struct source from, const uint8_t *buckets)
+{
+    for (uint16_t i = 0; i < c->nodes_hi; i++) {
+        uint64_t key = c->mesh.entries[i].key, bucket = key % HS_MESH_BUCKETS;
+        if (key != 0 && hs_get32(buckets + 4 * bucket) != c->mesh.buckets[bucket])
+            core_owe(c, from.neighbour, i, OWES_RECORD);
+    }
+}
+
+static void read_item(struct hs_core *c, struct source from, struct hs_item *item)
+{
+    if (item->type == HS_ITEM_MEMBER && item->number < VERSION_MAX)
+        read_member(c, from, item);
+    else if (item->type == HS_ITEM_STATUS && item->number < VERSION_MAX)
+        read_status(c, from, item);
+    else if (item->type == HS_ITEM_FORGET)
+        core_forget_heard(c, from.ix, item->id, item->number);
+    else if (item->type == HS_ITEM_REPORT)
+        read_report(c, from, item);
+    else if (item->type == HS_ITEM_VOTE)
+        read_vote(c, item);
+    else if (item->type == HS_ITEM_SUMMARY)
+        read_summary(c, from, item->data);
+}
+
+/* Rule 17. Hashes also differ while news is under way, so one summary per beat is the limit. */
+static void compare_hash(struct hs_core *c, struct neighbour *n, uint64_t hash)
+{
+    struct mesh *m = &c->mesh;
+    uint64_t diff = hash - m->hash;
+    int64_t beat_ms = core_mesh_beat_ms(c);
+
+    if (n == NULL || diff == 0 ||
+        c->now.mono.ms <
+            m->summary_at + (diff == m->summary_diff ? FUTILE_SUMMARY_BEATS * beat_ms : 0))
+        return;
+    m->summary_at = c->now.mono.ms + beat_ms;
+    m->summary_diff = diff;
+    n->owes_summary = m->is_flush_due = true;
+}
+
+static void read_heartbeat(struct hs_core *c, struct hs_link l, uint16_t ix, const uint8_t *frame)
+{
+    struct link *link = core_link(c, l);
+    uint64_t flags = hs_get64(frame + HS_OFF_MESH_FLAGS);
+    uint64_t epoch = core_read_epoch(frame + HS_OFF_MESH_EPOCH);
+
+    if (!link->is_meshed && (c->mesh.entries[ix].wants & WANT_COLLECTOR) != 0)
+        c->mesh.is_review_due = true;
+    link->is_meshed = link->reads_mesh = true;
+    if (epoch > c->current_epoch) {
+        c->current_epoch = epoch;
+        core_changed(c);
+    }
+    c->cold[ix].repl_offset = (int64_t)hs_get64(frame + HS_OFF_MESH_OFFSET);
+    if ((flags & HS_MESH_NEIGHBOUR) != 0)
+        core_mesh_accept(c, l);
+    if ((flags & HS_MESH_ASK) != 0)
+        core_mesh_send(c, l, HS_MESH_REPLY, HS_MESH_HDR_LEN);
+    if ((flags & HS_MESH_REPLY) != 0 && link->outbound)
+        core_answered(c, ix);
+    if ((flags & (HS_MESH_ASK | HS_MESH_REPLY)) != 0)
+        compare_hash(c, core_neighbour_of(c, ix), hs_get64(frame + HS_OFF_MESH_HASH));
+}
+
+void core_recv_mesh(struct hs_core *c, struct hs_link l, uint16_t sender, const struct hs_view *v)
+{
+    struct hs_item item;
+    uint32_t off = HS_MESH_HDR_LEN;
+
+    read_heartbeat(c, l, sender, v->frame);
+    while (hs_wire_item_next(v, &off, &item)) {
+        struct source from = {core_link(c, l), core_neighbour_of(c, sender), sender};
+        HS_ASSERT(from.link != NULL);
+        read_item(c, from, &item);
+    }
+}
