@@ -211,25 +211,27 @@ bool owner_bucket_take(struct owner_bucket *b, int64_t now_ms, uint32_t *dropped
     return true;
 }
 
-static const char *name_of(const struct hs_owner *o, const struct hs_node_id *id)
+/* The node in the published view, or NULL. It has the core's index there until a node leaves. */
+static const struct hs_topo_node *seen_as(const struct hs_owner *o, const struct hs_node_id *id,
+                                          hs_ix node)
 {
     if (id == NULL || o->seen == NULL)
-        return "";
+        return NULL;
+    if (node < o->seen->nodes_n && memcmp(&o->seen->nodes[node].id, id, sizeof(*id)) == 0)
+        return &o->seen->nodes[node];
     uint16_t ix = hs_topo_find(o->seen, id);
-    return ix == HS_TOPO_NONE ? "" : o->seen->nodes[ix].nodename;
+    return ix == HS_TOPO_NONE ? NULL : &o->seen->nodes[ix];
 }
 
 enum { ADDRESS_N = HS_IP_LEN + sizeof(":65535") };
 
 /* What stands beside an id in a line: of a node without a name its address, by which people know
  * it. */
-static const char *name_or_address(const struct hs_owner *o, const struct hs_node_id *id,
-                                   const char *name, char address[ADDRESS_N])
+static const char *name_or_address(const struct hs_topo_node *n, const char *name,
+                                   char address[ADDRESS_N])
 {
-    uint16_t ix = id == NULL || o->seen == NULL ? HS_TOPO_NONE : hs_topo_find(o->seen, id);
-    if (name[0] != 0 || ix == HS_TOPO_NONE || o->seen->nodes[ix].ip[0] == 0)
+    if (name[0] != 0 || n == NULL || n->ip[0] == 0)
         return name;
-    const struct hs_topo_node *n = &o->seen->nodes[ix];
     snprintf(address, ADDRESS_N, "%s:%u", n->ip, (unsigned)(n->port != 0 ? n->port : n->tls_port));
     return address;
 }
@@ -289,14 +291,16 @@ void owner_note(struct hs_owner *o, const struct hs_action *a)
     args.node = a->node != HS_NIL ? hs_core_node_id(o->core, a->node) : &a->id;
     if (a->other != HS_NIL)
         args.other = hs_core_node_id(o->core, a->other);
-    args.node_name = name_of(o, args.node);
-    args.other_name = name_of(o, args.other);
+    const struct hs_topo_node *node = seen_as(o, args.node, a->node);
+    const struct hs_topo_node *other = seen_as(o, args.other, a->other);
+    args.node_name = node != NULL ? node->nodename : "";
+    args.other_name = other != NULL ? other->nodename : "";
 
     struct hs_log_field fields[FIELDS_MAX];
     char ids[2][HS_ID_LEN + 1], addresses[2][ADDRESS_N], line[512];
     uint32_t n = fields_of(&args, ids, fields);
-    args.node_name = name_or_address(o, args.node, args.node_name, addresses[0]);
-    args.other_name = name_or_address(o, args.other, args.other_name, addresses[1]);
+    args.node_name = name_or_address(node, args.node_name, addresses[0]);
+    args.other_name = name_or_address(other, args.other_name, addresses[1]);
     enum hs_log_level level = owner_note_text(a->note, &args, line, sizeof(line));
     if (dropped > 0)
         hs_log_with(level, fields, n, "%s [%" PRIu32 " more of this kind were not logged]", line,

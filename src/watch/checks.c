@@ -110,11 +110,6 @@ earlier(struct hs_watch *w, const struct hs_topo *t, uint32_t ix, uint64_t hash,
     return NULL;
 }
 
-static void clear(struct hs_watch *w)
-{
-    memset(w->buckets, 0, w->buckets_n * sizeof(w->buckets[0]));
-}
-
 static bool same_epoch(const struct hs_topo_node *a, const struct hs_topo_node *b)
 {
     return a->config_epoch == b->config_epoch;
@@ -131,7 +126,7 @@ static bool settles_epochs(const struct hs_topo_node *n)
 static void check_epochs(struct hs_watch *w, const struct look *k)
 {
     const struct hs_topo *t = k->new;
-    clear(w);
+    watch_clear_buckets(w, t);
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         const struct hs_topo_node *n = &t->nodes[i];
         if (!settles_epochs(n))
@@ -158,7 +153,7 @@ static bool same_address(const struct hs_topo_node *a, const struct hs_topo_node
 static void check_addresses(struct hs_watch *w, const struct look *k)
 {
     const struct hs_topo *t = k->new;
-    clear(w);
+    watch_clear_buckets(w, t);
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         const struct hs_topo_node *n = &t->nodes[i];
         if (!is_member(n) || (n->flags & HS_NODE_NOADDR) != 0 || n->ip[0] == '\0')

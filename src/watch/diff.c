@@ -16,6 +16,13 @@ uint64_t watch_hash(const void *p, size_t n, uint64_t seed)
     return h ^ h >> 29;
 }
 
+void watch_clear_buckets(struct hs_watch *w, const struct hs_topo *t)
+{
+    for (w->buckets_n = 16; w->buckets_n < 2 * t->nodes_n;)
+        w->buckets_n *= 2;
+    memset(w->buckets, 0, w->buckets_n * sizeof(w->buckets[0]));
+}
+
 static uint16_t *bucket_of(struct hs_watch *w, const struct hs_topo *t, const struct hs_node_id *id)
 {
     uint32_t mask = w->buckets_n - 1;
@@ -26,15 +33,30 @@ static uint16_t *bucket_of(struct hs_watch *w, const struct hs_topo *t, const st
     return &w->buckets[at];
 }
 
+/* Nodes keep their places until one leaves, so usually no node has to be looked up. */
+static uint32_t count_unmoved(const struct look *k)
+{
+    uint32_t n = 0;
+    while (n < k->old->nodes_n &&
+           n < k->new->nodes_n &&memcmp(&k->old->nodes[n].id, &k->new->nodes[n].id, HS_ID_LEN) == 0)
+        n++;
+    return n;
+}
+
 void watch_match(struct hs_watch *w, const struct look *k)
 {
-    memset(w->buckets, 0, w->buckets_n * sizeof(w->buckets[0]));
-    for (uint32_t i = 0; i < k->old->nodes_n; i++) {
+    uint32_t unmoved_n = count_unmoved(k);
+    for (uint32_t i = 0; i < unmoved_n; i++) {
+        bool stays = is_member(&k->old->nodes[i]) && is_member(&k->new->nodes[i]);
+        w->was[i] = w->is[i] = stays ? (uint16_t)i : HS_TOPO_NONE;
+    }
+    watch_clear_buckets(w, k->old);
+    for (uint32_t i = unmoved_n; i < k->old->nodes_n; i++) {
         w->is[i] = HS_TOPO_NONE;
         if (is_member(&k->old->nodes[i]))
             *bucket_of(w, k->old, &k->old->nodes[i].id) = (uint16_t)(i + 1);
     }
-    for (uint32_t i = 0; i < k->new->nodes_n; i++) {
+    for (uint32_t i = unmoved_n; i < k->new->nodes_n; i++) {
         w->was[i] = HS_TOPO_NONE;
         if (!is_member(&k->new->nodes[i]))
             continue;

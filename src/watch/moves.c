@@ -192,16 +192,30 @@ static void tell_switch(struct hs_watch *w, const struct look *k, const struct m
     watch_tell(w, &l);
 }
 
+/* The end of the slots that have the same owner as this one in both views. Most runs are long. */
+static uint32_t run_end(const struct look *k, uint32_t slot)
+{
+    enum { STRIDE = 4 };
+    const uint16_t *old = k->old->owner, *new = k->new->owner;
+    while (slot + STRIDE < HS_SLOTS &&
+           memcmp(old + slot, old + slot + 1, STRIDE * sizeof(*old)) == 0 &&
+           memcmp(new + slot, new + slot + 1, STRIDE * sizeof(*new)) == 0)
+        slot += STRIDE;
+    return slot + 1;
+}
+
 void watch_moves(struct hs_watch *w, const struct look *k)
 {
-    struct moves all = {.n = 0};
-    for (uint32_t s = 0; s < HS_SLOTS; s++) {
+    struct moves all;
+    all.n = all.beyond_n = 0;
+    for (uint32_t s = 0, end; s < HS_SLOTS; s = end) {
         uint16_t old = k->old->owner[s], new = k->new->owner[s];
         uint16_t kept = old == HS_TOPO_NONE ? HS_TOPO_NONE : w->is[old];
         bool same = old == HS_TOPO_NONE ? new == HS_TOPO_NONE : kept != HS_TOPO_NONE &&kept == new;
-        if (!same)
+        end = run_end(k, s);
+        for (uint32_t moved = s; !same && moved < end; moved++)
             add(&all, old == HS_TOPO_NONE ? NULL : &k->old->nodes[old],
-                new == HS_TOPO_NONE ? NULL : &k->new->nodes[new], (uint16_t)s);
+                new == HS_TOPO_NONE ? NULL : &k->new->nodes[new], (uint16_t)moved);
     }
     for (uint32_t i = 0; i < all.n; i++) {
         tell_move(w, &all.v[i]);

@@ -68,11 +68,9 @@ struct hs_watch *hs_watch_create(const struct hs_watch_conf *conf)
         return NULL;
     w->conf = *conf;
     w->wake.fd = -1;
-    for (w->buckets_n = 16; w->buckets_n < 2 * conf->nodes_max;)
-        w->buckets_n *= 2;
     w->was = hs_reserve(conf->nodes_max * sizeof(w->was[0]));
     w->is = hs_reserve(conf->nodes_max * sizeof(w->is[0]));
-    w->buckets = hs_reserve(w->buckets_n * sizeof(w->buckets[0]));
+    w->buckets = hs_reserve((4 * (size_t)conf->nodes_max + 16) * sizeof(w->buckets[0]));
     /* Microseconds of the clock: more than a run before could have told. */
     uint64_t before_first = (uint64_t)hs_clock().wall.ms * 1000;
     w->announced = before_first;

@@ -170,6 +170,8 @@ void watch_diff(struct hs_watch *w, const struct look *k);
 void watch_moves(struct hs_watch *w, const struct look *k);
 /* Of two views of one version. */
 void watch_moving(struct hs_watch *w, const struct look *k);
+/* Empties w->buckets, and sizes it for the nodes of t. */
+void watch_clear_buckets(struct hs_watch *w, const struct hs_topo *t);
 /* Fills w->was and w->is. */
 void watch_match(struct hs_watch *w, const struct look *k);
 
