@@ -146,6 +146,7 @@ struct hs_guard_info {
     int64_t writes;            /* rdb_changes_since_last_save; valid whenever `changes` is */
     bool is_loading;           /* loading:1; valid whenever `changes` is */
     bool needs_replicas;       /* min_slaves_good_slaves is present: min-replicas-to-write is on */
+    bool refuses_writes;       /* as a master it would answer MISCONF or OOM */
     int64_t read_offset;       /* slave_read_repl_offset; 0: not reported */
     bool has_settings;         /* the settings were requested together with this reply */
     struct hs_guard_settings settings;

@@ -173,9 +173,12 @@ static enum hs_guard_hold judge_for_switchover(const struct hs_guard *g, const s
     return HS_GUARD_FREE;
 }
 
-/* The servers' own ranking: offset, then cluster-replica-priority, then node ID. */
+/* A replica that would accept writes comes first. Then the servers' own ranking applies: offset,
+ * cluster-replica-priority, node ID. */
 static bool is_better(const struct node *a, const struct node *b)
 {
+    if (a->report.info.refuses_writes != b->report.info.refuses_writes)
+        return b->report.info.refuses_writes;
     if (a->report.info.offset != b->report.info.offset)
         return a->report.info.offset > b->report.info.offset;
     if (a->report.settings.priority != b->report.settings.priority)

@@ -248,6 +248,7 @@ static struct hs_guard_info info_of(const struct world *w, const struct server *
         .master_ip = WORLD_IP,
         .master_port = (uint16_t)(m != NULL ? FIRST_PORT + s->master : 0),
         .needs_replicas = s->settings.min_replicas > 0,
+        .refuses_writes = s->refuses_writes,
         .has_settings = o->with_settings,
         .settings = s->settings,
     };
