@@ -190,6 +190,7 @@ struct hs_owner {
     bool save_pending, save_sync;
     int64_t save_ns, save_cost_ns;
     int64_t save_deferred_ns; /* until when the pending save may wait; 0: it is not deferred */
+    int64_t save_latest_ns;   /* the limit of that time */
     uint32_t saved_nodes_n;   /* in the last topology that the store was given */
 
     struct owner_bucket notes[HS_NOTES];

@@ -19,7 +19,7 @@
 enum {
     SLACK_MS = 500, /* a short refresh is that much sooner or later, to share a turn with a tick */
     SHORT_NS = 200000,     /* a short refresh: a few hundred nodes */
-    UNASKED_CHANGE_MS = 2, /* per node, between two copies on demand: after a change, */
+    UNASKED_CHANGE_MS = 5, /* per node, between two copies on demand: after a change, */
     UNASKED_IDLE_MS = 15,  /* and if only times move */
 };
 

@@ -3,25 +3,32 @@
  * A save that something waits for is made at once. Others are paced by their CPU time, like views.
  *
  * In a large cluster every change reaches every member, and each would rewrite a large file at the
- * same moment. So a deferrable save waits for a time that grows with the file, and a vote writes
- * only the epochs. The delay follows the size of the last file: a node that has just joined has a
- * small one, and saves what it has learned at once.
+ * same moment. So a deferrable save waits for a quiet spell that grows with the file, and a vote
+ * writes only the epochs. The delay follows the size of the last file: a node that has just joined
+ * has a small one, and saves what it has learned at once.
  */
 #include "owner_int.h"
 
 enum {
     DEFER_MS_PER_NODE = 10, /* on average; a save costs about a microsecond per node */
     DEFER_NODES_MAX = 1000,
+    DEFERRALS_MAX = 4, /* quiet spells that a save waits at most, if the changes never pause */
 };
 
-/* Half to one and a half times the average, so that members which share a disk take turns. */
-static int64_t deferral_ns(const struct hs_owner *o)
+/* Each member scales its times by a half to one and a half, so that those which share a disk take
+ * turns. */
+static void defer(struct hs_owner *o)
 {
     uint32_t nodes = o->saved_nodes_n < DEFER_NODES_MAX ? o->saved_nodes_n : DEFER_NODES_MAX;
     uint32_t average_ms = nodes * DEFER_MS_PER_NODE;
     struct hs_prng prng;
-    hs_prng_seed(&prng, (uint64_t)o->now_ns);
-    return (average_ms / 2 + hs_prng_below(&prng, average_ms)) * OWNER_NS_PER_MS;
+    hs_prng_seed(&prng, (uint64_t)o->save_ns);
+    int64_t quiet_ns = (average_ms / 2 + hs_prng_below(&prng, average_ms)) * OWNER_NS_PER_MS;
+    if (o->save_deferred_ns == 0)
+        o->save_latest_ns = o->now_ns + DEFERRALS_MAX * quiet_ns;
+    o->save_deferred_ns = o->now_ns + quiet_ns;
+    if (o->save_deferred_ns > o->save_latest_ns)
+        o->save_deferred_ns = o->save_latest_ns;
 }
 
 static void submit_epochs(struct hs_owner *o)
@@ -43,8 +50,7 @@ void owner_save_wanted(struct hs_owner *o, const struct hs_action *a)
         o->save_deferred_ns = 0;
         return;
     }
-    if (o->save_deferred_ns == 0)
-        o->save_deferred_ns = o->now_ns + deferral_ns(o);
+    defer(o);
     if (a->sync)
         submit_epochs(o);
 }

@@ -37,15 +37,19 @@ static const struct {
     int64_t soonest_ms, latest_ms;
 } deferrals[] = {{OWNER_SMALL_NODES + 1, 325, 975}, {LARGE, 5000, 15000}, {5 * LARGE, 5000, 15000}};
 
-START_TEST(later_changes_do_not_extend_a_deferral)
+START_TEST(changes_extend_a_deferral_up_to_a_limit)
 {
     grow(deferrals[_i].nodes);
     save_now(2, false, true);
     int64_t due_ns = owner_save_due_ns(owner);
     ck_assert_int_ge(in_ms(due_ns), deferrals[_i].soonest_ms);
     ck_assert_int_le(in_ms(due_ns), deferrals[_i].latest_ms);
-    want(3, false, true);
-    ck_assert_int_eq(owner_save_due_ns(owner), due_ns);
+    int64_t first_ns = owner->now_ns;
+    for (uint64_t seq = 3; seq < 10; seq++) {
+        owner->now_ns = owner_save_due_ns(owner) - 1;
+        owner_save_wanted(owner, &(struct hs_action){.seq = seq, .is_deferrable = true});
+    }
+    ck_assert_int_eq(owner_save_due_ns(owner) - first_ns, 4 * (due_ns - first_ns));
     ck_assert_uint_eq(atomic_load(&submitted_seq), 1);
 }
 END_TEST
@@ -99,7 +103,7 @@ START_TEST(without_readers_a_change_is_published_on_request)
     change_later();
     ck_assert_uint_ne(owner->seen->version, atomic_load(&version));
     ck_assert_int_le(atomic_load(&owner->shown->refresh_at_ms), hs_clock().mono.ms);
-    ck_assert_int_eq(owner_publish_next_ns(owner) - owner->published_ns, 2000 * OWNER_NS_PER_MS);
+    ck_assert_int_eq(owner_publish_next_ns(owner) - owner->published_ns, 5000 * OWNER_NS_PER_MS);
     struct hs_request req = {.kind = HS_REQ_REFRESH, .conn = {1, 1}};
     owner_request(owner, &req);
     owner_publish_if_due(owner);
@@ -126,7 +130,7 @@ int main(void)
     Suite *s = suite_create("owner_publish_large");
     TCase *t = tcase_create("large");
     tcase_add_checked_fixture(t, setup, teardown);
-    tcase_add_loop_test(t, later_changes_do_not_extend_a_deferral, 0, 3);
+    tcase_add_loop_test(t, changes_extend_a_deferral_up_to_a_limit, 0, 3);
     tcase_add_test(t, a_small_cluster_saves_a_vote_with_the_whole_topology);
     tcase_add_test(t, a_vote_saves_only_the_epochs_and_an_own_change_everything);
     tcase_add_test(t, a_vote_behind_an_unsaved_own_change_saves_everything);
