@@ -80,9 +80,14 @@ static void unpack_slots(uint8_t *bitmap, const uint8_t *p, uint32_t len)
         memcpy(bitmap, p, HS_SLOTS_BYTES);
         return;
     }
-    for (uint32_t off = 0; off < len; off += RANGE_LEN)
-        for (uint32_t s = hs_get16(p + off), last = hs_get16(p + off + 2); s <= last; s++)
+    for (uint32_t off = 0; off < len; off += RANGE_LEN) {
+        uint32_t s = hs_get16(p + off), end = hs_get16(p + off + 2) + 1U;
+        for (; s < end && s % 8 != 0; s++)
             hs_slot_set(bitmap, s);
+        for (; end > s && end % 8 != 0; end--)
+            hs_slot_set(bitmap, end - 1);
+        memset(bitmap + s / 8, 0xff, (end - s) / 8);
+    }
 }
 
 uint32_t hs_wire_record_pack(uint8_t dst[HS_RECORD_MAX], const uint8_t *pong,
