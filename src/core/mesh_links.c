@@ -158,6 +158,8 @@ static void set_wants(struct hs_core *c, uint16_t ix, uint32_t wants)
 
     if (wants == e->wants)
         return;
+    if (e->wants == 0) /* the PING of a link that came up unwanted is no probe */
+        c->hot[ix].ping_sent = 0;
     if (e->wants == 0 && n->link_state == LINK_NONE)
         n->reconnect_at = c->now.mono.ms;
     if (added != 0 && n->link_state == LINK_UP)
@@ -181,10 +183,13 @@ static void close_unwanted(struct hs_core *c, uint16_t ix, bool has_successor, s
     bool lingers = n->link_state == LINK_UP && c->links[n->outbound.ix].was_greeted &&
                    core_mesh_is_alive(c, ix);
 
-    if (lingers && c->now.mono.ms < until)
+    if (lingers && c->now.mono.ms < until) {
         r->next_at = sooner(r->next_at, until);
-    else if (!lingers || has_successor)
+    } else if (!lingers || has_successor) {
         core_close_outbound(c, ix, c->now.mono.ms);
+        c->hot[ix].ping_sent = 0;
+        core_board_sync(c, ix);
+    }
 }
 
 static void keep_link(struct hs_core *c, uint16_t ix, struct review *r)
