@@ -59,6 +59,13 @@ int64_t core_handshake_timeout_ms(const struct hs_core *c)
     return timeout_ms(c) < HANDSHAKE_MS_MIN ? HANDSHAKE_MS_MIN : timeout_ms(c);
 }
 
+/* After a stall of ours the reply may be waiting, as for PFAIL. A starved seed would otherwise give
+ * up on most of the nodes that join. */
+int64_t core_handshake_ends_at(const struct hs_core *c, uint16_t ix)
+{
+    return later(c->cold[ix].created_at + core_handshake_timeout_ms(c) + 1, c->pause.pfail_after);
+}
+
 /* When the silence of a pinged node would be too long. */
 int64_t core_pfail_at(const struct hs_core *c, uint16_t ix)
 {
@@ -129,7 +136,7 @@ void core_reschedule(struct hs_core *c, uint16_t ix)
     if (n->link_state == LINK_NONE && !no_address)
         due = n->reconnect_at;
     if (has_flag(c, ix, HS_NODE_HANDSHAKE)) {
-        due = sooner(due, n->created_at + core_handshake_timeout_ms(c) + 1);
+        due = sooner(due, core_handshake_ends_at(c, ix));
     } else if (h->ping_sent != 0) {
         due = down ? due : sooner(due, core_pfail_at(c, ix));
         due = n->link_state == LINK_UP ? sooner(due, core_reconnect_at(c, ix)) : due;

@@ -95,7 +95,7 @@ static void look_at(struct hs_core *c, uint16_t ix)
     bool done;
 
     if (has_flag(c, ix, HS_NODE_HANDSHAKE)) {
-        if (c->now.mono.ms - c->cold[ix].created_at > core_handshake_timeout_ms(c)) {
+        if (c->now.mono.ms >= core_handshake_ends_at(c, ix)) {
             core_handshake_give_up(c, ix);
             return;
         }
