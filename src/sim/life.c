@@ -65,6 +65,8 @@ void world_stop(struct hs_sim *s, uint32_t i, bool power)
         net_drop_all(s, i, power);
         hs_free(n->mem);
         hs_free(n->board);
+        hs_free(n->table);
+        n->table = NULL;
         n->mem = NULL;
         n->board = NULL;
         n->core = NULL;

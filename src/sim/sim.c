@@ -117,6 +117,7 @@ void hs_sim_destroy(struct hs_sim *s)
     for (uint32_t i = 0; s->nodes != NULL && i < s->n; i++) {
         hs_free(s->nodes[i].mem);
         hs_free(s->nodes[i].board);
+        hs_free(s->nodes[i].table);
         hs_free(s->nodes[i].publisher.receipts);
         disk_fini(&s->nodes[i].disk);
     }
@@ -187,7 +188,8 @@ bool hs_sim_run_until(struct hs_sim *s, int64_t at_ms)
             break;
         }
         s->now = e.at;
-        event_expect(s);
+        if (s->n > SMALL) /* a small cluster stays in the caches */
+            event_expect(s);
         handle(s, e);
     }
     if (!s->stop)

@@ -153,7 +153,8 @@ enum software { SOFTWARE_AUTO, SOFTWARE_FULL, SOFTWARE_REDIS };
 struct node {
     struct hs_core *core;
     void *mem;
-    uint8_t *board; /* the core's, frozen: its messages have parts of it */
+    uint8_t *board;               /* the core's, frozen: its messages have parts of it */
+    struct hs_parse_table *table; /* as its reactors would have it, or NULL */
     enum software software;
     bool running, unplugged;
     uint32_t life;

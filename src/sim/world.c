@@ -174,6 +174,30 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
         frame_drop(s, last);
 }
 
+/* A heartbeat passes through the parsing stage, as on a reactor. Small clusters never need a table,
+ * so they get one now and then, which is stale more often than the daemon's. */
+static void step_core(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
+{
+    enum { SMALL_NODES = 64, STEPS_PER_TABLE = 8 };
+    struct node *n = &s->nodes[i];
+    struct hs_event with = *ev;
+    struct hs_parsed parsed;
+
+    if (ev->type == HS_EV_RECV) {
+        hs_parse_gossip(n->table, ev->msg, &parsed);
+        with.parsed = &parsed;
+    }
+    hs_core_step(n->core, &with, clocks_now(s, i), &s->acts);
+    bool has_gossip = ev->type == HS_EV_RECV && ev->msg->gossip_n > 0;
+    bool unasked = s->n <= SMALL_NODES && has_gossip && s->r.steps % STEPS_PER_TABLE == 0;
+    if (unasked || (s->opts.frozen_min != 0 && hs_core_table_due(n->core))) {
+        hs_free(n->table);
+        n->table = hs_alloc(hs_core_table_size(n->core));
+        HS_ASSERT(n->table != NULL);
+        hs_core_table_write(n->core, n->table);
+    }
+}
+
 void world_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
 {
     struct node *n = &s->nodes[i];
@@ -184,7 +208,7 @@ void world_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
     checks_before(s, i, ev);
     s->r.steps++;
     renew_board(s, n);
-    hs_core_step(n->core, ev, clocks_now(s, i), &s->acts);
+    step_core(s, i, ev);
     if (s->r.steps % s->opts.check_every == 0)
         hs_core_check(n->core);
     checks_after(s, i, ev, from);
