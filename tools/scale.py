@@ -2,6 +2,7 @@
 """Large clusters as evidence: runs them, and writes docs/reference/scale.md from what came of it.
 
     scale.py sim [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...]   in virtual time
+    scale.py full [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...]  the same with cluster-mesh full
     scale.py real KIND [NODES[:NODE_TIMEOUT_S]]   real processes (hearsay or redis) on loopback
     scale.py take FILE                         what tests/interop/scale.py wrote elsewhere
     scale.py page                              the page and its plots again, from what is there
@@ -24,15 +25,14 @@ OUT = ROOT / "build" / "scale"
 DATA = ROOT / "docs/reference/scale" / "runs.jsonl"
 PAGE = ROOT / "docs/reference/scale.md"
 PLOTS = ROOT / "docs/reference/scale"
-SIZES = ("100:3600", "300:3600", "1000:3600", "2000:3600", "5000:3600",
-         "300:3600:1", "1000:600:1", "2000:300:1")
-# By then a cluster of that size has come to be, and settled.
-FORM_S = ((100, 60), (300, 90), (1000, 60), (2000, 60), (5000, 60))
-AFTER_S = 150  # of virtual time after a kill
+SIZES = tuple(f"{nodes}:60:{timeout_s}" for nodes in (100, 300, 1000, 2000, 5000)
+              for timeout_s in (15, 1))
+FORM_S = 60  # by then a cluster has formed and settled
+AFTER_S = 45  # of virtual time after a kill, at the default node timeout
 # Of so many nodes there is no room for a copy: they see one fault after the other, and
 # have so long to be whole again in between.
 ONCE_FROM = 5000
-HEAL_S = 90
+HEAL_S = 60
 TIMEOUT_S = 15
 FAULTS = ("one", "10 %", "33 %", "50 % less one")
 SILENT = "33 %, hosts vanish"
@@ -88,7 +88,7 @@ def fault_of(path, name, killed):
     return {"fault": name, "killed": killed, "first_fail_s": since(out, "first_fail_ms"),
             "all_fail_s": since(out, "all_fail_ms"), "last_won_s": since(out, "last_won_ms"),
             "all_ok_s": since(out, "all_ok_ms"), "elections": out["elections_won"],
-            "false_fails": out["false_fails"]}
+            "false_fails": out["false_fails"], "links_peak": out["links_peak"]}
 
 
 def thinned(points, n=200):
@@ -108,16 +108,17 @@ def curve(out, nodes, until_s):
     return thinned(points)
 
 
-def run_sim(nodes, steady_s, timeout_s):
+def run_sim(kind, nodes, steady_s, timeout_s):
     """One process: it forms the cluster and lets it be. The last fault goes on from there
     in it, those before each in a copy of it; a very large cluster has them in turn."""
     masters = masters_of(nodes)
-    formed_s = next(s for n, s in FORM_S if nodes <= n)
-    end_s = formed_s + steady_s
+    end_s = FORM_S + steady_s
     faults = faults_to_play(masters, timeout_s)
-    path = OUT / f"sim-{nodes}-{timeout_s}.json"
+    path = OUT / f"{kind}-{nodes}-{timeout_s}.json"
     command = [str(SIM), "--nodes", str(nodes), "--masters", str(masters), "--for",
                f"{end_s}s", "--node-timeout", str(timeout_s * 1000), "--json", str(path)]
+    if kind == "full":
+        command += ["--story", "full 100%"]
     if nodes >= ONCE_FROM:
         command.append("--in-turn")
     at = end_s
@@ -137,21 +138,21 @@ def run_sim(nodes, steady_s, timeout_s):
     seen = [fault_of(pathlib.Path(f"{path}.{k + 1}"), name, n)
             for k, (name, _, n) in enumerate(faults)]
     keep(summary(nodes, masters, steady_s, out, seen,
-                 {"timeout_s": timeout_s, "cpu_s": used.ru_utime,
+                 {"kind": kind, "timeout_s": timeout_s, "cpu_s": used.ru_utime,
                   "rss_mb": used.ru_maxrss / 1024}))
 
 
 def summary(nodes, masters, steady_s, out, faults, cost):
     """What is kept of a run."""
-    formed_s = next(s for n, s in FORM_S if nodes <= n)
-    end_s = formed_s + steady_s
-    return {"kind": "sim", "nodes": nodes, "masters": masters, "hash": out["hash"],
+    end_s = FORM_S + steady_s
+    return {"nodes": nodes, "masters": masters, "hash": out["hash"],
             "joined_s": None if out["joined_ms"] < 0 else out["joined_ms"] / 1000,
             "steady_s": steady_s, "false_fails": out["false_fails"],
-            "messages_node_s": rate(out["samples"], 1, formed_s * 1000, end_s * 1000, nodes),
-            "bytes_node_s": rate(out["samples"], 2, formed_s * 1000, end_s * 1000, nodes),
+            "messages_node_s": rate(out["samples"], 1, FORM_S * 1000, end_s * 1000, nodes),
+            "bytes_node_s": rate(out["samples"], 2, FORM_S * 1000, end_s * 1000, nodes),
+            "links_per_node": out["links_per_node"], "links_max": out["links_max"],
             "first_wall_s": out["wall_s"], "virtual_s": end_s, "messages": out["messages"],
-            "faults": faults, "curve": curve(out, nodes, min(end_s, 240)),
+            "faults": faults, "curve": curve(out, nodes, FORM_S),
             "date": time.strftime("%Y-%m-%d"), **cost}
 
 
@@ -188,13 +189,33 @@ def table(head, rows):
     return "\n".join(lines + ["| " + " | ".join(row) + " |" for row in rows])
 
 
-def steady_table(runs):
-    rows = [[f"{r['nodes']:,}", str(key_of(r)[2]), str(r["masters"]),
-             number(r["joined_s"]), f"{r['steady_s']:,}",
-             number(r["messages_node_s"]), number(r["bytes_node_s"] / 1000), str(r["false_fails"])]
-            for r in runs]
-    return table(["nodes", "node timeout, s", "masters", "formed after, s", "observed for, s",
-                  "messages/s per node", "kB/s per node", "false FAILs"], rows)
+def full_mesh_of(runs, run):
+    """The run of the same size and node timeout with cluster-mesh full; {} if there is none."""
+    return next((r for r in runs if key_of(r) == ("full", *key_of(run)[1:])), {})
+
+
+def steady_table(runs, sims):
+    rows = []
+    for r in sims:
+        full = full_mesh_of(runs, r)
+        rows.append([f"{r['nodes']:,}", str(key_of(r)[2]), number(r["joined_s"]),
+                     f"{r['links_per_node']:.0f} ({r['links_max']})", number(r["messages_node_s"]),
+                     number(r["bytes_node_s"] / 1000, "{:.2f}"), str(r["false_fails"]),
+                     number(full.get("joined_s")),
+                     number(full["bytes_node_s"] / 1000 if full else None)])
+    return table(["nodes", "node timeout, s", "formed after, s", "links per node (most)",
+                  "messages/s per node", "kB/s per node", "false FAILs",
+                  "full mesh: formed after, s", "full mesh: kB/s per node"], rows)
+
+
+def fault_table(runs, sims):
+    rows = []
+    for r in sims:
+        full = {f["fault"]: f for f in full_mesh_of(runs, r).get("faults", [])}
+        for row, f in zip(fault_rows(r, ""), r["faults"]):
+            other = full.get(f["fault"], {})
+            rows.append([*row[1:], number(other.get("all_fail_s")), number(other.get("all_ok_s"))])
+    return table([*FAULT_HEAD[1:], "full mesh: FAIL on all nodes", "full mesh: converged"], rows)
 
 
 def fault_rows(r, who):
@@ -216,8 +237,10 @@ def apart(kind, run, sim, key):
 
 
 def real_table(runs):
-    sims = {key_of(r)[1:]: r for r in runs if r["kind"] == "sim"}
-    shown = {key_of(r)[1:] for r in runs if r["kind"] != "sim"} & set(sims)
+    """Real processes in a full mesh, beside the simulated full mesh."""
+    runs = [r for r in runs if r["kind"] != "sim"]
+    sims = {key_of(r)[1:]: r for r in runs if r["kind"] == "full"}
+    shown = {key_of(r)[1:] for r in runs if r["kind"] != "full"} & set(sims)
     rows, faults = [], []
     for r in sorted(runs, key=lambda r: (key_of(r)[1:], r["kind"])):
         if key_of(r)[1:] not in shown:
@@ -232,7 +255,7 @@ def real_table(runs):
         faults += [[*x, apart(r["kind"], f, simulated[f["fault"]], "all_fail_s"),
                     number(f.get("load"), "{:.0f}")]
                    for x, f in zip(fault_rows(r, r["kind"]), r["faults"])
-                   if f["fault"] in simulated and r["kind"] != "sim"]
+                   if f["fault"] in simulated and r["kind"] != "full"]
     return (table(["", "nodes", "node timeout, s", "formed after, s",
                    "part after REPLICATE, s", "messages/s per node", "difference from simulation",
                    "kB/s per node", "load average"], rows) + "\n\n"
@@ -294,9 +317,8 @@ def page():
         sys.exit("scale.py: no simulated run yet; `tools/dev sim --scale` makes them")
     plots([r for r in sims if key_of(r)[2] == TIMEOUT_S])
     text = PAGE.read_text()
-    faults = [row for r in sims for row in fault_rows(r, "")]
-    for name, body in (("steady", steady_table(sims)),
-                       ("faults", table(FAULT_HEAD[1:], [row[1:] for row in faults])),
+    for name, body in (("steady", steady_table(runs, sims)),
+                       ("faults", fault_table(runs, sims)),
                        ("real", real_table(runs))):
         begin, end = f"<!-- {name} -->", f"<!-- end {name} -->"
         head, rest = text.split(begin)
@@ -307,10 +329,10 @@ def page():
 
 def main():
     args = sys.argv[1:]
-    if args[:1] == ["sim"]:
+    if args[:1] in (["sim"], ["full"]):
         for size in args[1:] or SIZES:
             nodes, *given = map(int, size.split(":"))
-            run_sim(nodes, *given, *(60, TIMEOUT_S)[len(given):])
+            run_sim(args[0], nodes, *given, *(60, TIMEOUT_S)[len(given):])
     elif args[:1] == ["real"] and len(args) in (2, 3) and args[1] in ("hearsay", "redis"):
         run_real(args[1], *map(int, args[2].split(":") if len(args) == 3 else [100]))
     elif args[:1] == ["take"] and len(args) == 2:
