@@ -155,7 +155,8 @@ bool journal_find_crash(struct journal *j, const struct hs_node_id *id, struct j
     for (uint64_t seq = newest(j), from = oldest(j); seq > from; seq--) {
         const struct journal_entry *e = entry_of(j, seq);
         const char *text = text_of(j, e);
-        bool is_death = e->kind == HS_WATCH_GUARD_DEAD || e->kind == HS_WATCH_GUARD_EMPTY;
+        bool is_death = e->kind == HS_WATCH_GUARD_DEAD || e->kind == HS_WATCH_GUARD_EMPTY ||
+                        e->kind == HS_WATCH_GUARD_REVOKED;
         if ((!is_death && e->kind != HS_WATCH_GUARD_REPLACED && !shows_alive(e->kind)) ||
             !is_about(text, "node=", id))
             continue;

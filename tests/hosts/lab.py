@@ -110,7 +110,7 @@ class Lab:
         self.wait(lambda: all(s.info()["cluster_state"] == "ok" and s.in_sync()
                               for s in self.servers), "the cluster is whole")
         self.wait(lambda: all(g.is_ready() and g.knows(SHARDS, self.replicas, GUARDS)
-                              for g in self.guards), "the guards are ready")
+                              and not g.check("BAD") for g in self.guards), "the guards are ready")
         self.wait_leased(SHARDS if self.fence == "nftables" else 0)
         return self
 

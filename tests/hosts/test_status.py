@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """GUARD CHECK, the metrics and the dashboard show which masters a lease protects."""
 import json
-import os
 import sys
 import urllib.request
 
@@ -49,8 +48,7 @@ class Status(guarded.Case):
         browser.until(f"{TEXT}.includes('1 master without a lease')")
         failures.power(cluster, Traffic(self, cluster))
         browser.until(f"{TEXT}.includes('revoked its lease')")
-        if "HS_SCREENSHOT" in os.environ:
-            browser.screenshot(os.environ["HS_SCREENSHOT"])
+        self.assertGreater(int(guard.events("+switch-master")[0]["no_master_ms"]), 400)
 
 
 if __name__ == "__main__":
