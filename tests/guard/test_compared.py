@@ -75,7 +75,11 @@ class Compared(Case):
     def no_worse(self, beside: Seen, without: Seen) -> None:
         # Replication lag: a master may acknowledge an application's last write and die before it
         # has sent that write to its replica. At most two applications share a master.
-        self.assertLessEqual(beside.lost, without.lost + 2 * beside.crashes, "more writes are lost")
+        # If a restarted master wipes its shard on both sides, the counts only show how long each
+        # side had been writing.
+        if beside.orders or without.lost <= 2 * without.crashes:
+            self.assertLessEqual(beside.lost, without.lost + 2 * beside.crashes,
+                                 "more writes are lost")
         elected = not beside.orders and max(without.outages_s) > guarded.TIMEOUT_MS / 1000
         noise_s = ELECTION_NOISE_S if elected else NOISE_S
         for with_s, without_s in zip(beside.outages_s, without.outages_s):

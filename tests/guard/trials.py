@@ -34,7 +34,7 @@ def tests(words: typing.Sequence[str]) -> typing.List[typing.Tuple[pathlib.Path,
     for path in sorted(HERE.glob("test_*.py")):
         case = ""
         for line in path.read_text().splitlines():
-            if match := re.match(r"class (\w+)\((?:Claims|Case)\)", line):
+            if match := re.match(r"class (\w+)\(", line):
                 case = match[1]
             elif match := re.match(r"    def (test_\w+)\(", line):
                 found.append((path, f"{case}.{match[1]}"))
