@@ -49,7 +49,7 @@ class Silent(Claims):
     def test_silence_counts_after_the_time_that_was_set(self) -> None:
         took = self.replaced_after({"guard-silent-after": 3000})
         self.assertGreater(took, 3)
-        self.assertLess(took, 15)
+        self.assertLess(took, 3.8)  # a tenth more, and the election
 
 
 if __name__ == "__main__":

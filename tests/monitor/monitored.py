@@ -45,6 +45,12 @@ class Process:
         self.process.kill()
         self.process.wait()
 
+    def move(self, port: int) -> None:
+        """Restarts the server on another port, with its files."""
+        self.kill()
+        self.port = self.command[self.command.index("--port") + 1] = port
+        self.start()
+
     def wipe(self) -> None:
         self.kill()
         shutil.rmtree(self.dir)

@@ -2,7 +2,7 @@
 import re
 import unittest
 
-from monitored import NODE_TIMEOUT_MS, Case, form, until
+from monitored import NODE_TIMEOUT_MS, Case, form, free_port, until
 
 
 class Follow(Case):
@@ -45,6 +45,23 @@ class Follow(Case):
         monitor.stop()
         monitor.start()
         self.shows(monitor, set(ids))
+
+    def test_servers_are_followed_to_new_addresses(self):
+        servers = self.cluster(3)
+        monitor = self.monitor(servers[:1])
+        self.follows(monitor, servers)
+        for server in servers:  # one by one, until no address of the start is left
+            id = server.id()
+            server.move(free_port())
+            until(lambda: f":{server.port}" in monitor.nodes()[id]["address"])
+            until(lambda: all(f":{server.port}@" in s.call("cluster", "nodes") for s in servers))
+        self.assertEqual(monitor.events().count("+address"), len(servers))
+        self.assertNotRegex(monitor.events(), r"\+monitor-")
+        state = monitor.dir / "nodes.conf.monitor"
+        until(lambda: all(f":{s.port}@" in state.read_text() for s in servers))
+        monitor.stop()
+        monitor.start()
+        self.follows(monitor, servers)
 
     def test_a_recreated_cluster_is_followed(self):
         servers = self.cluster(3)
