@@ -64,8 +64,8 @@ bool hs_probe_lease(struct hs_probe *p, const struct hs_lease_request *q,
 /* The errno of the last attempt to write the promises file; 0 if it succeeded. */
 int hs_probe_promises_error(struct hs_probe *p);
 
-/* Whether that node is this guard, or counts toward its quorum. An agent is not a guard. */
-bool hs_probe_is_guard(struct hs_probe *p, const struct hs_node_id *id);
+/* Whether that node's last answer said that it is not a guard. That stays true while it is down. */
+bool hs_probe_is_no_guard(struct hs_probe *p, const struct hs_node_id *id);
 
 /* An address of `join` has answered: a server there may receive the credentials. */
 void hs_probe_seed(struct hs_probe *p, const char *ip, uint16_t port);
@@ -134,9 +134,12 @@ struct hs_probe_server {
     enum hs_probe_link link;
     enum hs_probe_access access;
     enum hs_probe_permission config, listing; /* to run CONFIG GET and CLUSTER NODES */
+    bool is_no_guard;                         /* by its last answer */
+    bool is_unwatched; /* a master that answers, but has no idle connection yet */
     bool is_hearsayd;
     bool is_proxied;     /* it listens on another port than the one it announces */
     bool needs_replicas; /* INFO shows that min-replicas-to-write is on */
+    bool refuses_writes; /* a replica that would answer MISCONF or OOM as a master */
     bool has_settings;   /* the following fields were read */
     bool is_diskless, has_aof, has_memcheck;
     uint32_t diskless_delay_s;

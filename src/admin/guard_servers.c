@@ -46,6 +46,11 @@ static bool hangs_up(const struct server *s)
     return s->is->link == HS_PROBE_LINK_HANGS_UP;
 }
 
+static bool is_unwatched(const struct server *s)
+{
+    return s->is->is_unwatched && s->node->kind == HS_GUARD_MASTER;
+}
+
 static bool is_outside(const struct server *s)
 {
     return s->is->access == HS_PROBE_ACCESS_OUTSIDE && s->node->ip[0] != '\0';
@@ -90,6 +95,11 @@ static bool syncs_at_once(const struct server *s)
 static bool needs_replicas(const struct server *s)
 {
     return s->is->needs_replicas || s->is->settings.min_replicas > 0;
+}
+
+static bool refuses_writes(const struct server *s)
+{
+    return s->is->refuses_writes;
 }
 
 static bool tests_memory(const struct server *s)
@@ -138,6 +148,9 @@ static const struct finding {
     {CHECK_ADVICE, hangs_up, "connections end before the first reply",
      "Either a proxy accepts for a server that is down, or the port is a tls-port and this guard "
      "needs tls-cert-file, tls-key-file and tls-ca-cert-file"},
+    {CHECK_BAD, is_unwatched, "this guard has no connection to the bus port",
+     "It cannot see such a master exit. That is normal for the first 0.2 s of a new master. "
+     "Otherwise open the bus port to the guards"},
     {CHECK_BAD, is_outside, "the address is outside guard-auth-networks",
      "This guard does not log in there. Add the address to guard-auth-networks if it is yours"},
     {CHECK_BAD, is_unlisted_master, "no authenticated server confirms the claimed slots",
@@ -157,6 +170,9 @@ static const struct finding {
     {CHECK_ADVICE, needs_replicas, "min-replicas-to-write is set",
      "A promoted replica refuses writes until that many replicas follow it. Give each master one "
      "replica more than min-replicas-to-write"},
+    {CHECK_ADVICE, refuses_writes, "the last save failed, or maxmemory is exceeded",
+     "Such a replica would refuse writes, so guards promote it only if there is no other. Fix its "
+     "disk, or raise maxmemory"},
     {CHECK_ADVICE, tests_memory, "crash-memcheck-enabled is on",
      "After a segmentation fault the server tests its memory with its ports open, which delays "
      "the failover by seconds per GB. Set crash-memcheck-enabled no"},

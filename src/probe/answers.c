@@ -71,6 +71,9 @@ static void got_info(struct hs_probe *p, struct conn *c, enum asked what, const 
         l->major_version = extra.major_version;
     if (what == ASKED_MORE)
         return;
+    if (!l->info.is_replica) /* only replicas are asked, so the facts would grow old */
+        l->health = (struct health){0};
+    l->status.refuses_writes = l->info.refuses_writes = probe_refuses_writes(&l->health);
     probe_trust_info(p, c->node, &extra);
     if (contradicts_view(p, c->node, &old))
         probe_refresh(p, c->node);
@@ -149,6 +152,9 @@ void probe_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
     case ASKED_INFO_SETTINGS:
     case ASKED_MORE:
         got_info(p, c, q.what, r);
+        break;
+    case ASKED_HEALTH:
+        probe_parse_health(r, &p->lanes[c->node].health);
         break;
     case ASKED_CONFIG:
     case ASKED_CONFIG_LAST:

@@ -21,15 +21,16 @@ void hs_probe_end(struct hs_probe *p)
     hs_lock_release(p->lock);
 }
 
-bool hs_probe_is_guard(struct hs_probe *p, const struct hs_node_id *id)
+bool hs_probe_is_no_guard(struct hs_probe *p, const struct hs_node_id *id)
 {
     hs_mono heard;
     const struct hs_guard *g = hs_probe_begin(p);
     hs_ix ix = hs_guard_find(g, id);
-    bool is_guard = ix != HS_NIL && (hs_guard_node(g, ix)->kind == HS_GUARD_SELF ||
-                                     hs_guard_is_guard(g, ix, &heard));
+    bool is_no_guard = ix != HS_NIL && p->servers[ix].is_no_guard &&
+                       hs_guard_node(g, ix)->kind == HS_GUARD_OTHER &&
+                       !hs_guard_is_guard(g, ix, &heard);
     hs_probe_end(p);
-    return is_guard;
+    return is_no_guard;
 }
 
 void hs_probe_refusal(struct hs_probe *p, char *buf, size_t n)

@@ -83,14 +83,16 @@ static bool is_error(const struct hs_reply *r, const char *prefix)
 
 void probe_got_hello(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
 {
-    if (hs_channel_open(&c->channel, r))
+    if (hs_channel_open(&c->channel, r)) {
         probe_emit(p, c->node, HS_GUARD_EV_ALIVE);
-    else if (is_error(r, "NOKEY"))
+    } else if (is_error(r, "NOKEY")) {
         refused(p, c, HS_PROBE_LINK_OTHER_KEY);
-    else if (is_error(r, "ERR ") && !is_error(r, "ERR unknown subcommand"))
+    } else if (is_error(r, "ERR ") && !is_error(r, "ERR unknown subcommand")) {
+        p->lanes[c->node].status.is_no_guard = true;
         probe_emit(p, c->node, HS_GUARD_EV_NOGUARD);
-    else
+    } else {
         refused(p, c, HS_PROBE_LINK_UNSIGNED);
+    }
 }
 
 void probe_got_answer(struct hs_probe *p, struct conn *c, const struct question *q,
@@ -100,6 +102,7 @@ void probe_got_answer(struct hs_probe *p, struct conn *c, const struct question 
     struct hs_arg text;
     enum hs_channel_result result =
         hs_channel_reply(&c->channel, p->settings.requirepass, r, &text);
+    p->lanes[c->node].status.is_no_guard = result == HS_CHANNEL_UNSERVED;
     if (result == HS_CHANNEL_UNSERVED) {
         e.e.type = HS_GUARD_EV_NOGUARD;
     } else if (result == HS_CHANNEL_REFUSED) {

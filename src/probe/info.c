@@ -123,6 +123,24 @@ static void take(const struct field *f, struct hs_guard_info *i)
         i->keys += keys(f);
 }
 
+/* Reads the next "name:value" line from *p. */
+static bool next_field(const char **p, const char *end, struct field *f)
+{
+    while (*p < end) {
+        const char *line = *p, *newline = memchr(line, '\n', (size_t)(end - line));
+        const char *stop = newline != NULL ? newline : end;
+        *p = newline != NULL ? newline + 1 : end;
+        stop -= newline != NULL && stop > line && stop[-1] == '\r';
+        const char *colon = memchr(line, ':', (size_t)(stop - line));
+        if (colon != NULL) {
+            *f =
+                (struct field){line, colon + 1, (size_t)(colon - line), (size_t)(stop - colon - 1)};
+            return true;
+        }
+    }
+    return false;
+}
+
 void probe_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
                       struct info_extra *extra)
 {
@@ -140,18 +158,35 @@ void probe_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
         info->downs = 0;
     if (r->n > 10 && memcmp(p, "# Keyspace", 10) == 0)
         info->keys = 0;
-    while (p < end) {
-        const char *line = memchr(p, '\n', (size_t)(end - p));
-        const char *next = line != NULL ? line + 1 : end;
-        const char *stop = line != NULL && line > p && line[-1] == '\r' ? line - 1
-                           : line != NULL                               ? line
-                                                                        : end;
-        const char *colon = memchr(p, ':', (size_t)(stop - p));
-        if (colon != NULL) {
-            struct field f = {p, colon + 1, (size_t)(colon - p), (size_t)(stop - colon - 1)};
-            take(&f, info);
-            take_extra(&f, extra);
-        }
-        p = next;
+    for (struct field f; next_field(&p, end, &f);) {
+        take(&f, info);
+        take_extra(&f, extra);
     }
+}
+
+void probe_parse_health(const struct hs_reply *r, struct health *h)
+{
+    const char *p = r->text;
+    for (struct field f; next_field(&p, r->text + r->n, &f);)
+        if (is(&f, "rdb_last_bgsave_status"))
+            h->has_rdb_error = !says(&f, "ok");
+        else if (is(&f, "aof_enabled")) /* it precedes the status */
+            h->has_aof_error = number(&f) != 0;
+        else if (is(&f, "aof_last_write_status"))
+            h->has_aof_error &= !says(&f, "ok");
+        else if (is(&f, "used_memory"))
+            h->used_memory = number(&f);
+        else if (is(&f, "mem_not_counted_for_evict"))
+            h->uncounted_memory = number(&f);
+        else if (is(&f, "maxmemory"))
+            h->maxmemory = number(&f);
+        else if (is(&f, "maxmemory_policy"))
+            h->evicts = !says(&f, "noeviction");
+}
+
+/* The servers' rules for MISCONF and OOM. A replica ignores maxmemory until it is promoted. */
+bool probe_refuses_writes(const struct health *h)
+{
+    return (h->has_rdb_error && !h->never_saves && !h->ignores_rdb_error) || h->has_aof_error ||
+           (h->maxmemory > 0 && !h->evicts && h->used_memory - h->uncounted_memory > h->maxmemory);
 }

@@ -224,6 +224,16 @@ static void care_ask(struct hs_probe *p, struct lane *l, hs_ix node, uint32_t *d
         poll_server(p, l, node);
 }
 
+static void publish_watch(struct hs_probe *p, struct lane *l, hs_ix node)
+{
+    bool is_unwatched = hs_guard_node(p->guard, node)->kind == HS_GUARD_MASTER &&
+                        l->silent == NULL && l->ask != NULL && l->ask->has_replied;
+    if (l->status.is_unwatched == is_unwatched)
+        return;
+    l->status.is_unwatched = is_unwatched;
+    probe_publish(p, node);
+}
+
 void probe_reset_lanes(struct hs_probe *p)
 {
     for (hs_ix ix = 0; ix < hs_guard_nodes(p->guard); ix++) {
@@ -261,6 +271,7 @@ void probe_care(struct hs_probe *p)
             probe_close(p, l->silent);
             probe_close(p, l->fresh);
         }
+        publish_watch(p, l, ix);
     }
     p->servers_n = servers;
     p->masters_n = masters;

@@ -10,6 +10,21 @@ static void ask_section(struct hs_probe *p, struct conn *c, enum asked what, con
     probe_send(p, c, what, (const char *const[]){"INFO", section}, 2);
 }
 
+static void ask_health(struct hs_probe *p, struct conn *c)
+{
+    if (hs_guard_node(p->guard, c->node)->kind != HS_GUARD_REPLICA)
+        return;
+    ask_section(p, c, ASKED_HEALTH, "persistence");
+    ask_section(p, c, ASKED_HEALTH, "memory");
+}
+
+/* During a failover, a replica's health matters only if there is another replica to choose. */
+static bool has_rival(const struct hs_probe *p, hs_ix replica)
+{
+    hs_ix master = hs_guard_node(p->guard, replica)->master;
+    return master != HS_NIL && p->lanes[master].replicas_n > 1;
+}
+
 /* The replication section comes last: its reply passes everything before it to the guard. */
 static void ask_state(struct hs_probe *p, struct conn *c, bool with_data, bool with_settings)
 {
@@ -91,6 +106,7 @@ void probe_poll_settings(struct hs_probe *p, hs_ix node)
     struct conn *c = probe_command_conn(p, node);
     if (c == NULL || probe_is_pending(c, ASKED_INFO_SETTINGS))
         return;
+    ask_health(p, c);
     ask_state(p, c, false, true);
     probe_push(p, c);
 }
@@ -112,6 +128,8 @@ void probe_inquire(struct hs_probe *p, const struct hs_guard_action *a)
     /* Without CONFIG GET, only a replica's own flags show cluster-replica-no-failover. */
     if (with_settings && p->lanes[a->node].config.state == HS_PROBE_REFUSED)
         probe_listing_request(p, c);
+    if (with_settings && has_rival(p, a->node))
+        ask_health(p, c);
     ask_state(p, c, with_data, with_settings);
     probe_push(p, c);
 }

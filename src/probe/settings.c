@@ -9,8 +9,9 @@ enum { RETRY_FIRST_MS = 30000, RETRY_MAX_MS = 3600000, RETRY_FACTOR = 4 };
 
 /* A pattern makes the server scan all its settings, which delays a failover by a millisecond or
  * two. Redis 6.2 takes only one name or pattern per command. No pattern matches a password. */
-static const char *const patterns[] = {"cluster-*", "repl-*", "min-replicas-*", "appendonly",
-                                       "crash-memcheck-enabled"};
+static const char *const patterns[] = {
+    "cluster-*", "repl-*",       "min-replicas-*", "appendonly", "crash-memcheck-enabled",
+    "save",      "stop-writes-*"};
 static const char *const by_name[] = {
     "CONFIG",
     "GET",
@@ -26,6 +27,8 @@ static const char *const by_name[] = {
     "min-replicas-max-lag",
     "appendonly",
     "crash-memcheck-enabled",
+    "save",
+    "stop-writes-on-bgsave-error",
 };
 
 bool probe_permission_is_due(const struct hs_probe *p, const struct permission *m)
@@ -94,6 +97,10 @@ static void take(struct lane *l, const struct hs_reply *name, const struct hs_re
         s->has_aof = yes;
     } else if (hs_reply_equals(name, "crash-memcheck-enabled")) {
         s->has_memcheck = yes;
+    } else if (hs_reply_equals(name, "save")) {
+        l->health.never_saves = value->n == 0;
+    } else if (hs_reply_equals(name, "stop-writes-on-bgsave-error")) {
+        l->health.ignores_rdb_error = !yes;
     }
 }
 

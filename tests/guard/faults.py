@@ -33,6 +33,12 @@ class Wall:
             self._nft("add rule ip wall in ip saddr { %s } ip daddr { %s } meta l4proto tcp %s"
                       % (", ".join(sources), ", ".join(targets), how))
 
+    def close_port(self, sources: typing.Sequence[str], port: int) -> None:
+        """Drops what these addresses send to that port."""
+        if sources:
+            self._nft("add rule ip wall in ip saddr { %s } tcp dport %d drop"
+                      % (", ".join(sources), port))
+
     def cut(self, some: typing.Sequence[str], others: typing.Sequence[str]) -> None:
         """Nothing goes in either direction."""
         self.close(DROP, some, others)

@@ -2,6 +2,7 @@
 """Claims: HEARSAY GUARD CHECK names what would prevent or delay a failover, and guards work with
 the minimal ACL without filling the servers' ACL LOG."""
 import guarded
+from faults import Wall
 from guarded import Guarded, few
 
 
@@ -39,6 +40,14 @@ class Check(guarded.Case):
         cluster.masters[0].die()
         cluster.wait(lambda: cluster.replicas[0].fields()["role"] == "master" and cluster.told(),
                      cluster.at_once_s(), "a guard promotes the replica")
+
+    def test_a_bus_port_that_is_closed_to_the_guards_is_reported(self) -> None:
+        cluster = guarded.Guarded(self)
+        wall = Wall(cluster)
+        wall.close_port([g.host for g in cluster.guards], cluster.masters[0].cport)
+        cluster.start().wait_check(f"{cluster.masters[0].endpoint}.*bus port", "BAD")
+        wall.open()
+        cluster.wait(lambda: not any(g.check("BAD") for g in cluster.guards), 30, "all is well")
 
 
 if __name__ == "__main__":

@@ -111,6 +111,7 @@ class Outside(Claims):
                                  cluster.replicas[0].endpoint in g.call("HEARSAY", "GUARD")
                                  for g in cluster.guards), 30, "all guards report it")
         cluster.wait_guards()
+        cluster.wait(lambda: not any(g.check("BAD") for g in cluster.guards), 30, "all is well")
         self.assertEqual(cluster.told(), 0)
         self.still_works(cluster, cluster.masters[0])
 

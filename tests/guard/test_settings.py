@@ -105,6 +105,32 @@ class Settings(Claims):
         cluster = Guarded(self, replicas=2, timeout_ms=CALM_MS, conf={"min-replicas-to-write": 1})
         self.still_works(cluster.start(), cluster.masters[0])
 
+    # ---- MISCONF and OOM ----
+
+    def test_a_replica_above_maxmemory_is_passed_over(self) -> None:
+        cluster = Guarded(self, replicas=2, timeout_ms=CALM_MS).start()
+        for shard in (0, 1):
+            replicas = cluster.shard(shard)[1:]
+            replicas[shard].call("CONFIG", "SET", "maxmemory", 1)
+            self.promotes(cluster, replicas[1 - shard])
+        cluster.wait_check("maxmemory is exceeded", "ok, but")
+
+    def test_a_replica_whose_save_failed_is_passed_over(self) -> None:
+        """By default, such a replica of Redis 7.0 or later aborts at the master's next write."""
+        conf = {"replica-ignore-disk-write-errors": "yes"} if Server.version >= (7,) else {}
+        cluster = Guarded(self, replicas=2, timeout_ms=CALM_MS, conf=conf).start()
+        for shard in (0, 1):
+            replicas = cluster.shard(shard)[1:]
+            broken = replicas[shard]
+            (broken.dir / "dump.rdb").unlink(missing_ok=True)
+            (broken.dir / "dump.rdb").mkdir()  # the save cannot rename its file
+            broken.call("CONFIG", "SET", "save", "3600 1")
+            broken.call("BGSAVE")
+            cluster.wait(lambda s=broken: "bgsave_status:err" in s.call("INFO", "persistence"), 10,
+                         "the save has failed")
+            self.promotes(cluster, replicas[1 - shard])
+            broken.call("CONFIG", "SET", "save", "")  # or it would refuse to shut down
+
     # ---- permissions ----
 
     def test_a_revoked_permission_is_reported_and_a_restored_one_is_used(self) -> None:

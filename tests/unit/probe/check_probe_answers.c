@@ -74,6 +74,7 @@ START_TEST(a_guard_that_refuses_us_is_a_guard_all_the_same)
     say(fd, rows[_i].reply);
     wait_told(rows[_i].is_none ? HS_GUARD_EV_NOGUARD : HS_GUARD_EV_ALIVE);
     ck_assert(was_told(HS_GUARD_EV_NOGUARD) == rows[_i].is_none);
+    ck_assert(hs_probe_is_no_guard(p, &topo->nodes[GUARD].id) == rows[_i].is_none);
     close(fd);
     close(listener);
 }
