@@ -12,6 +12,10 @@ from lab import Lab, guarded
 from traffic import Traffic
 
 PROMPT_S = 5 if os.environ.get("HS_SANITIZED") else 3
+DROP_CONNECTS = """table inet pod {
+    chain input { type filter hook input priority 0; tcp flags syn drop; }
+}
+"""
 Case, few = guarded.Case, guarded.few
 
 
@@ -63,6 +67,15 @@ class LostHost(Case):
     def test_without_agents_a_pod_that_exits_before_its_network_goes_is_replaced(self):
         self.play(lambda cluster, traffic: failures.pod_killed_first(cluster, traffic, 0.02),
                   agents=False)
+
+    def test_without_agents_a_pod_is_replaced_although_its_replica_misses_the_close(self):
+        def fail(cluster, traffic):
+            replica = cluster.servers[lab.SHARDS]
+            traffic.old.pause()
+            traffic.old.place.run("ip", "route", "add", "blackhole", replica.place.address)
+            traffic.old.place.run("nft", "-f", "-", text=DROP_CONNECTS)
+            return failures.pod_killed_first(cluster, traffic, 0.1)
+        self.play(fail, agents=False)
 
 
 if __name__ == "__main__":

@@ -111,6 +111,21 @@ class Outlives(Case):
         self.assertLess(time.monotonic() - healed, 10)
         self.assertFalse(self.cluster.is_master(self.cluster.servers[lab.SHARDS]))
 
+    def test_a_lost_election_reopens_the_old_master(self):
+        """The guards reach the other masters, but the replica does not."""
+        self.begin()
+        replica = self.cluster.servers[lab.SHARDS]
+        for voter in self.cluster.servers[1:lab.SHARDS]:
+            replica.place.run("ip", "route", "add", "blackhole", voter.place.address)
+        self.cluster.switch.partition(self.master.place)
+        self.cluster.wait(self.cluster.promotions, "a guard sends the order")
+        ordered = time.monotonic()
+        self.cluster.switch.heal(self.master.place)
+        self.traffic.wait_writes(ordered + lab.LEASE_S)
+        self.assertGreater(time.monotonic() - ordered, 5)  # so long the replica could win
+        self.assertLess(time.monotonic() - ordered, 10)
+        self.assertFalse(self.cluster.is_master(replica))
+
 
 if __name__ == "__main__":
     guarded.main()
