@@ -139,6 +139,8 @@ static int check_bus(struct target *t)
     }
     if (memcmp(frame + HS_OFF_SENDER, t->self.id.hex, HS_ID_LEN) != 0)
         return refuse("bus port %u belongs to another node. Check --bus-port.", t->bus_port);
+    if (t->o->is_overlay && frame[HS_OFF_MESH] == HS_MESH_NONE)
+        return refuse("--peer-type hearsayd needs a hearsayd target with cluster-mesh auto");
     return 0;
 }
 

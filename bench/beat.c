@@ -43,11 +43,12 @@ static void spread(struct worker *w, struct conn *c)
 
 static void form(struct worker *w)
 {
-    bool gossip = w->now_ns >= w->gossip_at_ns;
+    bool gossip = !w->b->o->is_overlay && w->now_ns >= w->gossip_at_ns;
+    uint32_t seeds_n = w->b->o->is_overlay ? 1 : SEEDS_MAX;
 
     if (gossip)
         w->gossip_at_ns = w->now_ns + GOSSIP_EVERY_MS * 1000000;
-    for (uint32_t peer = 0; peer < SEEDS_MAX && peer < w->b->world.peers_n; peer++) {
+    for (uint32_t peer = 0; peer < seeds_n && peer < w->b->world.peers_n; peer++) {
         if (!owns(w, peer))
             continue;
         meet(w, peer);
@@ -96,7 +97,8 @@ static uint32_t owned_links(const struct worker *w)
 /* When so many have been sent, since the first was due. */
 static int64_t beats_end_ns(const struct worker *w, uint64_t beats)
 {
-    double interval_ns = (double)w->b->o->node_timeout_ms * 500000;
+    const struct options *o = w->b->o;
+    double interval_ns = o->is_overlay ? overlay_interval_ms(o) * 1e6 : o->node_timeout_ms * 5e5;
 
     return (int64_t)((double)beats * interval_ns / owned_links(w));
 }

@@ -66,7 +66,7 @@ uint16_t endpoint_port(const struct endpoints *e, uint32_t peer);
 /* The peer for which the listener accepted fd, or HS_NIL. */
 uint32_t endpoint_peer(const struct endpoints *e, const struct listener *l, int fd);
 
-/* ---- who the peers are (world.c); read-only once built ---- */
+/* ---- who the peers are (overlay.c, world.c); read-only once built ---- */
 
 struct world {
     uint32_t peers_n;
@@ -78,8 +78,14 @@ struct world {
     uint32_t killed_n;
     bool *doomed;         /* by peer: crashes in a storm, or for --suspect */
     uint32_t reporters_n; /* only the peers below this number report suspects */
+    uint8_t *records;     /* hearsayd peers: mesh frames with the records of all peers */
+    uint32_t records_len;
+    uint8_t heartbeat[HS_MESH_HDR_LEN]; /* hearsayd peers: all of it but the flags and the hash */
 };
 
+bool overlay_build(struct world *w);
+/* The time between two heartbeats on one link of the sparse mesh. */
+uint32_t overlay_interval_ms(const struct options *o);
 bool world_create(struct world *w, const struct options *o, const struct endpoints *e);
 void world_destroy(struct world *w);
 /* The peer with this id, or HS_NIL. */
@@ -143,6 +149,7 @@ struct bench {
     atomic_int phase;
     _Atomic int64_t killed_at_ns; /* storm: 0 until it breaks */
     _Atomic int64_t last_fail_ns;
+    _Atomic uint64_t mesh_hash; /* the latest one that the target sent */
     _Atomic uint8_t *suspected; /* by peer: enum suspicion */
 };
 
@@ -205,10 +212,13 @@ static inline bool owns(const struct worker *w, uint32_t peer)
 
 /* ---- links (conn.c) ---- */
 
+enum out_kind { OUT_GOSSIP, OUT_HEARTBEAT, OUT_RECORDS };
+
 struct out_msg {
-    uint8_t prefix[16]; /* the part of a header that differs by message */
+    uint8_t own[16]; /* the part of a header that differs by message */
     const struct board *board;
     uint32_t window, suspects_n, len;
+    enum out_kind kind;
 };
 
 struct conn {
@@ -216,6 +226,7 @@ struct conn {
     struct stream stream;
     uint32_t peer;
     bool inbound, connecting, blocked, is_dirty, closed, greeted;
+    bool is_meshed; /* mesh frames may be sent, and on an inbound link have been sent */
     struct conn *next_dirty;
     LIST_ENTRY(conn) of_worker;
     uint8_t *part; /* the start of a frame that has not all arrived */
@@ -239,6 +250,9 @@ bool conn_ready(struct worker *w, struct conn *c, uint32_t events);
 void conn_flush_all(struct worker *w);
 /* Queues a PING, PONG or MEET with gossip; window is HS_NIL for a random one. */
 void conn_send(struct worker *w, struct conn *c, uint16_t type, uint32_t window);
+/* These two queue a heartbeat of the sparse mesh, and the records of all peers. */
+void conn_send_heartbeat(struct worker *w, struct conn *c, uint64_t flags);
+void conn_send_records(struct worker *w, struct conn *c);
 bool conn_ping(struct worker *w, struct conn *c); /* false if WINDOW_MAX are in flight */
 
 /* ---- what peers do by themselves (board.c, storm.c, beat.c) ---- */
@@ -257,7 +271,7 @@ void board_destroy(struct board *b);
 
 /* ---- whether a message is right (check.c), and the reply to it (recv.c) ---- */
 
-/* Counts the message's faults. Returns false if its sender is not the target. */
+/* Counts the message's faults. Returns false if it is unreadable or not from the target. */
 bool check_frame(struct worker *w, struct conn *c, const struct hs_view *v);
 void recv_ready(struct worker *w, struct conn *c);
 

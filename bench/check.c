@@ -84,19 +84,48 @@ static void check_gossip(struct worker *w, const struct hs_view *v)
         healthy += !check_entry(w, hs_view_gossip(v, i));
     if (atomic_load_explicit(&w->b->phase, memory_order_relaxed) < PHASE_WARM)
         return; /* it does not know everybody yet */
+    if (w->b->o->is_overlay)
+        return; /* gossip only opens a link of the sparse mesh, and may have any length */
     if (healthy > wanted || healthy < least_entries(w->b))
         fault(w, BAD_COUNT, "%u gossip entries where Redis sends %u", healthy, wanted);
 }
 
+/* In a healthy cluster, the target has only its own record to tell, and records that it relays. */
+static void check_items(struct worker *w, const struct hs_view *v)
+{
+    struct hs_item item;
+
+    for (uint32_t off = HS_MESH_HDR_LEN; hs_wire_item_next(v, &off, &item);) {
+        if (item.id == NULL)
+            continue;
+        const char *id = (const char *)item.id;
+        if (peer_of_id(&w->b->world, item.id) == HS_NIL &&
+            memcmp(id, w->b->target.self.id.hex, HS_ID_LEN) != 0)
+            fault(w, BAD_ENTRY_ID, "a mesh item about unknown node %.40s", id);
+        else if (item.type != HS_ITEM_MEMBER)
+            fault(w, BAD_SUSPECT, "a mesh item of type %u about healthy node %.40s", item.type, id);
+    }
+}
+
+static bool check_light(struct worker *w, const struct hs_view *v)
+{
+    bool is_accepted = v->type == HS_MSG_MESH || v->type == HS_MSG_RELAY
+                           ? w->b->o->is_overlay
+                           : w->b->o->light && v->type == HS_MSG_PUBLISH;
+
+    if (!is_accepted) {
+        fault(w, BAD_FRAME, "a light frame of type %u, to a peer that did not announce support",
+              v->type);
+    } else if (v->type == HS_MSG_MESH) {
+        check_items(w, v);
+    }
+    return is_accepted;
+}
+
 bool check_frame(struct worker *w, struct conn *c, const struct hs_view *v)
 {
-    if ((v->marks & HS_VIEW_LIGHT) != 0) {
-        if (!w->b->o->light || v->type != HS_MSG_PUBLISH) {
-            fault(w, BAD_FRAME, "a light frame of type %u, to a peer that did not announce support",
-                  v->type);
-        }
-        return true; /* it names neither its sender nor anybody else */
-    }
+    if ((v->marks & HS_VIEW_LIGHT) != 0)
+        return check_light(w, v);
     if (memcmp(v->frame + HS_OFF_SENDER, w->b->target.self.id.hex, HS_ID_LEN) != 0) {
         fault(w, BAD_SENDER, "a header names the sender %.40s",
               (const char *)v->frame + HS_OFF_SENDER);
@@ -107,5 +136,5 @@ bool check_frame(struct worker *w, struct conn *c, const struct hs_view *v)
         fault(w, BAD_FRAME, "a frame of type %u with marks %u", v->type, v->marks);
     else if (v->type <= HS_MSG_MEET)
         check_gossip(w, v);
-    return true;
+    return (v->marks & HS_VIEW_UNKNOWN) == 0;
 }

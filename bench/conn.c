@@ -190,34 +190,56 @@ static uint32_t random_window(struct worker *w, uint32_t peer)
     return from;
 }
 
+/* Returns NULL if the link is closed. */
+static struct out_msg *enqueue(struct worker *w, struct conn *c, enum out_kind kind, uint32_t len)
+{
+    if (c->out_n == OUT_MAX)
+        conn_close(w, c, true);
+    if (c->closed)
+        return NULL;
+    struct out_msg *m = &c->out[(c->out_head + c->out_n++) % OUT_MAX];
+    m->kind = kind;
+    m->len = len;
+    count_add(w, N_TX, 1);
+    count_add(w, N_TX_BYTES, len);
+    mark_dirty(w, c);
+    return m;
+}
+
+void conn_send_heartbeat(struct worker *w, struct conn *c, uint64_t flags)
+{
+    struct out_msg *m = enqueue(w, c, OUT_HEARTBEAT, HS_MESH_HDR_LEN);
+
+    if (m == NULL)
+        return;
+    hs_put64(m->own, flags);
+    hs_put64(m->own + HS_OFF_MESH_HASH - HS_OFF_MESH_FLAGS, atomic_load(&w->b->mesh_hash));
+}
+
+void conn_send_records(struct worker *w, struct conn *c)
+{
+    (void)enqueue(w, c, OUT_RECORDS, w->b->world.records_len);
+}
+
 void conn_send(struct worker *w, struct conn *c, uint16_t type, uint32_t window)
 {
     const struct board *b = w->board;
     uint32_t suspects_n = c->peer < w->b->world.reporters_n ? b->suspects_n : 0;
     uint32_t entries_n = b->window_n + suspects_n;
-    struct out_msg *m;
+    struct out_msg *m = enqueue(w, c, OUT_GOSSIP, HS_HDR_LEN + entries_n * HS_GOSSIP_LEN);
 
-    if (c->closed)
+    if (m == NULL)
         return;
-    if (c->out_n == OUT_MAX) {
-        conn_close(w, c, true);
-        return;
-    }
-    m = &c->out[(c->out_head + c->out_n++) % OUT_MAX];
     m->board = b;
     m->suspects_n = suspects_n;
     m->window = window == HS_NIL ? random_window(w, c->peer) : window;
-    m->len = HS_HDR_LEN + entries_n * HS_GOSSIP_LEN;
-    memcpy(m->prefix, "RCmb", 4);
-    hs_put32(m->prefix + HS_OFF_TOTLEN, m->len);
-    hs_put16(m->prefix + HS_OFF_VER, 1);
-    hs_put16(m->prefix + HS_OFF_PORT, PEER_CLIENT_PORT);
-    hs_put16(m->prefix + HS_OFF_TYPE, type);
-    hs_put16(m->prefix + HS_OFF_COUNT, (uint16_t)entries_n);
-    count_add(w, N_TX, 1);
-    count_add(w, N_TX_BYTES, m->len);
+    memcpy(m->own, "RCmb", 4);
+    hs_put32(m->own + HS_OFF_TOTLEN, m->len);
+    hs_put16(m->own + HS_OFF_VER, 1);
+    hs_put16(m->own + HS_OFF_PORT, PEER_CLIENT_PORT);
+    hs_put16(m->own + HS_OFF_TYPE, type);
+    hs_put16(m->own + HS_OFF_COUNT, (uint16_t)entries_n);
     count_add(w, N_TX_ENTRIES, entries_n);
-    mark_dirty(w, c);
 }
 
 bool conn_ping(struct worker *w, struct conn *c)
@@ -225,7 +247,10 @@ bool conn_ping(struct worker *w, struct conn *c)
     if (c->closed || c->flight_n == WINDOW_MAX)
         return false;
     c->flight[(c->flight_head + c->flight_n++) % WINDOW_MAX] = w->now_ns;
-    conn_send(w, c, HS_MSG_PING, HS_NIL);
+    if (!c->is_meshed)
+        conn_send(w, c, HS_MSG_PING, HS_NIL);
+    else /* the first peers stand for the target's predecessors */
+        conn_send_heartbeat(w, c, HS_MESH_ASK | (c->peer < OVERLAY_RINGS ? HS_MESH_NEIGHBOUR : 0));
     return true;
 }
 
@@ -241,13 +266,25 @@ static void add_piece(struct iovec *iov, int *n, const uint8_t *p, size_t len, s
 
 static int gather(const struct worker *w, const struct conn *c, struct iovec *iov)
 {
-    const uint8_t *hdr = w->b->world.headers + (size_t)c->peer * HS_HDR_LEN;
+    const struct world *world = &w->b->world;
+    const uint8_t *hdr = world->headers + (size_t)c->peer * HS_HDR_LEN;
     size_t skip = c->out_sent;
     int n = 0;
 
     for (uint32_t i = 0; i < c->out_n && n + PIECES <= IOV_BATCH; i++) {
         const struct out_msg *m = &c->out[(c->out_head + i) % OUT_MAX];
-        add_piece(iov, &n, m->prefix, 16, &skip);
+        if (m->kind == OUT_RECORDS) {
+            add_piece(iov, &n, world->records, m->len, &skip);
+            continue;
+        }
+        if (m->kind == OUT_HEARTBEAT) {
+            add_piece(iov, &n, world->heartbeat, HS_OFF_MESH_FLAGS, &skip);
+            add_piece(iov, &n, m->own, sizeof(m->own), &skip);
+            add_piece(iov, &n, world->heartbeat + HS_OFF_MESH_EPOCH,
+                      HS_MESH_HDR_LEN - HS_OFF_MESH_EPOCH, &skip);
+            continue;
+        }
+        add_piece(iov, &n, m->own, 16, &skip);
         add_piece(iov, &n, hdr + 16, HS_HDR_LEN - 16, &skip);
         add_piece(iov, &n, m->board->entries + (size_t)m->window * HS_GOSSIP_LEN,
                   (size_t)m->board->window_n * HS_GOSSIP_LEN, &skip);

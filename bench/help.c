@@ -27,6 +27,8 @@ static const char options[] =
 
 static const char load[] =
     "  --peers N            Emulated peers, 2 to 16000 (default 1000).\n"
+    "  --peer-type TYPE     redis     a full mesh of Redis servers (default)\n"
+    "                       hearsayd  a sparse mesh of hearsayd nodes\n"
     "  --mode MODE          steady    one PING per link every half node timeout (default)\n"
     "                       flood     as many PINGs as --links and --window allow\n"
     "                       storm     --kill percent of the peers crash at once\n"
@@ -35,7 +37,7 @@ static const char load[] =
     "                       join      measure only how long the cluster takes to form\n"
     "                       echo      similar traffic to an --echo server, as a baseline\n"
     "  --links N            Peers that also connect to the target (default: 64 in flood\n"
-    "                       mode, 0 in topology mode, otherwise all).\n"
+    "                       mode, 0 in topology mode, otherwise all, or 3 hearsayd peers).\n"
     "  --window N           Requests in flight per connection, 1 to 64 (default: 4 in flood\n"
     "                       mode, 32 in publish mode, otherwise 1).\n"
     "  --clients N          Client connections (default: 16 for topology, 4 for publish).\n"

@@ -214,6 +214,25 @@ static int refuse_unreachable(const struct bench *b)
                   address_ip(&first, ip), endpoint_port(e, 0), endpoint_port(e, e->peers_n - 1));
 }
 
+/* A sparse target connects to few peers, so its own count shows which peers it knows. */
+static uint64_t wait_for_members(struct watch *w, uint32_t limit_ms)
+{
+    struct bench *b = w->b;
+    int64_t until = mono_ns() + (int64_t)limit_ms * 1000000;
+    uint64_t known = 0;
+
+    if (!b->o->is_overlay) {
+        (void)wait_for(w, N_FORMED, b->o->peers, limit_ms, "joined");
+        return count_sum(b, N_FORMED);
+    }
+    while (known < b->o->peers && mono_ns() < until && pause_ms(SAMPLE_MS / 10)) {
+        const char *info = TARGET_CALL(&b->target, "CLUSTER", "INFO");
+        known = info == NULL ? 0 : (uint64_t)info_number(info, "cluster_size");
+    }
+    see_accepts(w);
+    return known;
+}
+
 static int form(struct watch *w)
 {
     struct bench *b = w->b;
@@ -224,12 +243,11 @@ static int form(struct watch *w)
     (void)target_usage(&b->target, &before);
     if (!wait_for(w, N_FORMED, 1, limit_ms < FIRST_PEER_MS ? limit_ms : FIRST_PEER_MS, "joined"))
         return is_interrupted ? 2 : refuse_unreachable(b);
-    bool is_formed = wait_for(w, N_FORMED, b->o->peers, limit_ms, "joined");
+    w->r->formed = wait_for_members(w, limit_ms);
     w->r->form_s = (double)(mono_ns() - from) / 1e9;
-    w->r->formed = count_sum(b, N_FORMED);
-    if (!is_formed) {
+    if (w->r->formed < b->o->peers) {
         return is_interrupted ? 2
-                              : refuse("the target connected to only %llu of %u peers in time. "
+                              : refuse("the target joined only %llu of %u peers in time. "
                                        "Check its log, its descriptor limit and firewalls.",
                                        (unsigned long long)w->r->formed, b->o->peers);
     }

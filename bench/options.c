@@ -23,7 +23,20 @@ static const char *const modes[MODES + 1] = {
 };
 static const char *const commands[] = {"SLOTS", "SHARDS", "NODES", NULL};
 
-enum kind { FLAG, TEXT, NUMBER, TIME, SEED, TARGET, MODE, COMMAND, COMPARE, HELP, VERSION };
+enum kind {
+    FLAG,
+    TEXT,
+    NUMBER,
+    TIME,
+    SEED,
+    TARGET,
+    MODE,
+    PEER_TYPE,
+    COMMAND,
+    COMPARE,
+    HELP,
+    VERSION
+};
 
 /* What a value has to look like, for error messages. */
 static const char *const formats[] = {
@@ -32,6 +45,7 @@ static const char *const formats[] = {
     [SEED] = "a number",
     [TARGET] = "a host and a port, such as localhost:7100 or [::1]:7100",
     [MODE] = "steady, flood, storm, publish, topology, join or echo",
+    [PEER_TYPE] = "redis or hearsayd",
     [COMMAND] = "SLOTS, SHARDS or NODES",
     [COMPARE] = "two commands",
 };
@@ -58,6 +72,7 @@ static const struct row {
     {"sni", TEXT, AT(sni), 0, 0},
     {"insecure", FLAG, AT(tls.is_insecure), 0, 0},
     {"mode", MODE, 0, 0, 0},
+    {"peer-type", PEER_TYPE, 0, 0, 0},
     {"peers", NUMBER, AT(peers), 2, PEERS_MAX},
     {"links", NUMBER, AT(links), 0, PEERS_MAX},
     {"window", NUMBER, AT(window), 1, WINDOW_MAX},
@@ -176,6 +191,9 @@ static bool set(struct options *o, const struct row *row, const char *value, con
     case MODE:
         o->mode = (enum mode)find_word(value, modes);
         return o->mode != MODES;
+    case PEER_TYPE:
+        o->is_overlay = strcasecmp(value, "hearsayd") == 0;
+        return o->is_overlay || strcasecmp(value, "redis") == 0;
     case COMMAND:
         o->command = commands[find_word(value, commands)];
         return o->command != NULL;
@@ -198,7 +216,10 @@ static void apply_mode_defaults(struct options *o)
     if (o->mode == MODE_ECHO && o->reply_len > 0 && o->window == UNSET)
         o->window = 1;
     if (o->links == UNSET)
-        o->links = flood ? 64 : o->mode == MODE_TOPOLOGY ? 0 : o->peers;
+        o->links = flood                      ? 64
+                   : o->mode == MODE_TOPOLOGY ? 0
+                   : o->is_overlay            ? OVERLAY_RINGS
+                                              : o->peers;
     if (o->links > o->peers)
         o->links = o->peers;
     if (o->window == UNSET)
@@ -224,6 +245,9 @@ static const char *conflict(const struct options *o)
         return "no target given. Name a fresh node with --target HOST:PORT";
     if (o->suspect_percent > 0 && o->mode != MODE_FLOOD)
         return "--suspect needs --mode flood";
+    if (o->is_overlay &&
+        (o->mode == MODE_STORM || o->mode == MODE_ECHO || o->full_rate || o->suspect_percent > 0))
+        return "storm mode, echo mode, --suspect and --full-rate need --peer-type redis";
     if (o->user != NULL && o->password == NULL)
         return "--user needs a password: set REDISCLI_AUTH or use --pass";
     if (has_tls_option && !o->use_tls && o->tls.cert_file == NULL)

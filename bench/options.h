@@ -12,7 +12,8 @@ enum {
     THREADS_MAX = 64,
     WINDOW_MAX = 64, /* requests in flight on one connection */
     ROUNDS_MAX = 100,
-    HOST_MAX = 256, /* the longest DNS name, with its NUL */
+    OVERLAY_RINGS = 3, /* a hearsayd node has a predecessor and a successor on each ring */
+    HOST_MAX = 256,    /* the longest DNS name, with its NUL */
 };
 
 #define UNSET UINT32_MAX
@@ -38,6 +39,7 @@ struct options {
     bool use_tls; /* on the client port */
     struct hs_remote_tls_conf tls;
     enum mode mode;
+    bool is_overlay; /* the peers are hearsayd nodes in a sparse mesh, not Redis servers */
     uint32_t peers, threads;
     uint32_t links, window, clients;
     uint32_t warmup_ms, duration_ms, node_timeout_ms, form_ms;

@@ -18,6 +18,11 @@ static void pong(struct worker *w, struct conn *c)
     c->flight_head = (c->flight_head + 1) % WINDOW_MAX;
     c->flight_n--;
     count_add(w, N_ANSWERED, 1);
+    if (w->b->o->is_overlay && !c->is_meshed && phase >= PHASE_LINK) {
+        c->is_meshed = true; /* the target now knows whose link this is */
+        (void)conn_ping(w, c);
+        return;
+    }
     if (!w->linked[c->peer] && phase >= PHASE_LINK) {
         w->linked[c->peer] = true;
         count_add(w, N_LINKED, 1);
@@ -35,6 +40,23 @@ static void ping(struct worker *w, struct conn *c)
         count_add(w, N_FORMED, 1);
     }
     conn_send(w, c, HS_MSG_PONG, HS_NIL);
+}
+
+static void mesh(struct worker *w, struct conn *c, const struct hs_view *v)
+{
+    uint64_t flags = hs_get64(v->frame + HS_OFF_MESH_FLAGS);
+
+    atomic_store(&w->b->mesh_hash, hs_get64(v->frame + HS_OFF_MESH_HASH));
+    if ((flags & HS_MESH_REPLY) != 0)
+        pong(w, c);
+    if ((flags & HS_MESH_ASK) == 0)
+        return;
+    count_add(w, N_PINGED, 1);
+    conn_send_heartbeat(w, c, HS_MESH_REPLY | (flags & HS_MESH_NEIGHBOUR));
+    /* The target has finished its handshake with the seed, and learns the cluster from it. */
+    if (c->inbound && !c->is_meshed && c->peer == 0 && atomic_load(&w->b->phase) == PHASE_FORM)
+        conn_send_records(w, c);
+    c->is_meshed = true;
 }
 
 static void publish(struct worker *w, const struct hs_view *v)
@@ -67,7 +89,11 @@ static void recv_frame(struct worker *w, struct conn *c, const struct hs_view *v
     case HS_MSG_FAIL:
         storm_heard_fail(w, v);
         break;
+    case HS_MSG_MESH:
+        mesh(w, c, v);
+        break;
     case HS_MSG_PUBLISH:
+    case HS_MSG_RELAY:
         publish(w, v);
         break;
     case HS_MSG_UPDATE:
@@ -130,8 +156,8 @@ static bool read_once(struct worker *w, struct conn *c)
 
     if (n == -EAGAIN)
         return false;
-    if (n <= 0) { /* a guard's silent connections come and go */
-        if (!c->inbound || !w->b->o->answer)
+    if (n <= 0) { /* guards and sparse nodes close connections that they no longer need */
+        if (!c->inbound || !(w->b->o->answer || w->b->o->is_overlay))
             count_add(w, N_CLOSED, 1);
         conn_close(w, c, false);
         return false;

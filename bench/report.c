@@ -119,9 +119,9 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
     char machine[256];
 
     proc_machine(machine, sizeof(machine));
-    fprintf(f, "%s, %u peers, %u links, window %u, node timeout %u ms, %u thread%s; %s\n",
-            mode_name(o->mode), o->peers, o->links, o->window, o->node_timeout_ms, o->threads,
-            o->threads == 1 ? "" : "s", machine);
+    fprintf(f, "%s, %u %speers, %u links, window %u, node timeout %u ms, %u thread%s; %s\n",
+            mode_name(o->mode), o->peers, o->is_overlay ? "hearsayd " : "", o->links, o->window,
+            o->node_timeout_ms, o->threads, o->threads == 1 ? "" : "s", machine);
     if (o->mode == MODE_ECHO) {
         fprintf(f, "echoed         %.0f/s, %.2f us of server CPU each\n", result_rate(o, r),
                 result_cost_us(o, r));
@@ -217,6 +217,7 @@ bool report_json(const struct options *o, const struct result *r)
     proc_machine(machine, sizeof(machine));
     fprintf(f, "{\n  \"mode\": \"%s\",\n  \"machine\": \"%s\",\n  \"unit\": \"%s\"",
             mode_name(o->mode), machine, result_unit(o));
+    fprintf(f, ",\n  \"peer_type\": \"%s\"", o->is_overlay ? "hearsayd" : "redis");
     json_number(f, "peers", o->peers);
     json_number(f, "links", o->links);
     json_number(f, "window", o->window);

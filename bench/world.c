@@ -83,6 +83,8 @@ static void make_peer(struct world *w, uint32_t peer, const struct options *o,
                           .cport = g.cport,
                           .flags = HS_NODE_MASTER | HS_NODE_MYSELF | (o->light ? HS_NODE_LIGHT : 0),
                       });
+    if (o->is_overlay)
+        w->headers[(size_t)peer * HS_HDR_LEN + HS_OFF_MESH] = HS_MESH_SPARSE;
     g.ip = address_ip(&address, ip);
     hs_wire_put_gossip(w->entries + (size_t)peer * HS_GOSSIP_LEN, &g);
 }
@@ -138,7 +140,7 @@ bool world_create(struct world *w, const struct options *o, const struct endpoin
 
     hs_prng_seed(&r, o->seed);
     *w = (struct world){.peers_n = o->peers,
-                        .wanted = stock_entries(o->peers + 1),
+                        .wanted = o->is_overlay ? 0 : stock_entries(o->peers + 1),
                         .reporters_n = o->peers,
                         .no_slots_hash = hs_wire_slots_hash(none)};
     w->headers = calloc(o->peers, HS_HDR_LEN);
@@ -154,7 +156,7 @@ bool world_create(struct world *w, const struct options *o, const struct endpoin
         choose_doomed(w, o, &r);
     else if (o->suspect_percent > 0)
         choose_suspects(w, o, &r);
-    return true;
+    return !o->is_overlay || overlay_build(w);
 }
 
 void world_destroy(struct world *w)
@@ -163,4 +165,5 @@ void world_destroy(struct world *w)
     free(w->entries);
     free(w->order);
     free(w->doomed);
+    free(w->records);
 }

@@ -36,6 +36,7 @@ class Refusals(Case):
         nobody = f"{THERE4}:6999"
         for text, *options in (("is a guard", "--guard", "observe"),
                                ("monitors", "--monitor", nobody),
+                               ("host agent", "--agent-for", 6999, "--join", nobody),
                                ("configured to join", "--join", nobody)):
             with self.subTest(text):
                 self.refused(self.node(HEARSAYD, *options), text)
