@@ -257,6 +257,8 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=510,
                         help="start no round that would end later (default 510)")
+    parser.add_argument("--members", type=int, default=Sizes().members,
+                        help="size of the idle clusters (default %(default)s)")
     parser.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/performance.md")
     parser.add_argument("--log", type=pathlib.Path, default=BUILD / "bench-all.log")
     parser.add_argument("--tiny", action="store_true", help="use tiny sizes, to test this program")
@@ -271,7 +273,7 @@ def main() -> None:
     args.log.write_text("")
     programs = [] if args.verb == "scaling" else args.peer or PEER_PROGRAMS
     results = Results([bench_runs.peer_server(program) for program in programs],
-                      TINY if args.tiny else Sizes(), args.log)
+                      TINY if args.tiny else Sizes(members=args.members), args.log)
     if args.verb == "scaling":
         scaling(int(args.names[0]) if args.names else 1000, args.rounds, results)
     elif args.verb == "grow":

@@ -48,7 +48,7 @@ verb_bench() {
         return
         ;;
     members)
-        verb_bench compare idle
+        verb_bench compare idle --members "${2:-60}"
         return
         ;;
     esac

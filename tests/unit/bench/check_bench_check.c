@@ -212,6 +212,41 @@ START_TEST(a_dead_peer_may_be_suspected_beside_the_healthy_ones)
 }
 END_TEST
 
+/* Checks a mesh frame with one item about this ID. Returns whether the frame may be read. */
+static bool check_item(uint16_t type, const uint8_t *id)
+{
+    struct hs_item item = {.type = type, .id = id, .number = 1};
+    uint32_t len = HS_MESH_HDR_LEN + hs_wire_put_item(frame + HS_MESH_HDR_LEN, &item);
+    struct hs_view v;
+
+    hs_wire_finish_mesh(frame, &(struct hs_mesh_hdr){0}, len);
+    ck_assert_int_eq(hs_wire_check(frame, len, &v), HS_WIRE_OK);
+    return check_frame(&worker, &conn, &v);
+}
+
+START_TEST(a_mesh_frame_to_a_redis_peer_is_seen)
+{
+    ck_assert(!check_item(HS_ITEM_MEMBER, bench.world.entries));
+    ck_assert_uint_eq(worker.faults[BAD_FRAME], 1);
+}
+END_TEST
+
+START_TEST(only_records_of_known_members_are_right_in_the_mesh)
+{
+    uint8_t stranger[HS_ID_LEN];
+
+    options.is_overlay = true;
+    ck_assert(check_item(HS_ITEM_MEMBER, bench.world.entries));
+    ck_assert(check_item(HS_ITEM_MEMBER, (const uint8_t *)bench.target.self.id.hex));
+    ck_assert_uint_eq(faults_sum(&bench), 0);
+    check_item(HS_ITEM_STATUS, bench.world.entries);
+    ck_assert_uint_eq(worker.faults[BAD_SUSPECT], 1);
+    memset(stranger, 'f', sizeof(stranger));
+    check_item(HS_ITEM_MEMBER, stranger);
+    ck_assert_uint_eq(worker.faults[BAD_ENTRY_ID], 1);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("bench check");
@@ -234,6 +269,8 @@ int main(void)
     tcase_add_test(t, a_node_named_twice_is_seen);
     tcase_add_test(t, a_living_peer_marked_fail_is_seen);
     tcase_add_test(t, a_dead_peer_may_be_suspected_beside_the_healthy_ones);
+    tcase_add_test(t, a_mesh_frame_to_a_redis_peer_is_seen);
+    tcase_add_test(t, only_records_of_known_members_are_right_in_the_mesh);
     suite_add_tcase(s, t);
 
     t = tcase_create("fifty peers");
