@@ -246,10 +246,11 @@ static int form(struct watch *w)
     w->r->formed = wait_for_members(w, limit_ms);
     w->r->form_s = (double)(mono_ns() - from) / 1e9;
     if (w->r->formed < b->o->peers) {
-        return is_interrupted ? 2
-                              : refuse("the target joined only %llu of %u peers in time. "
-                                       "Check its log, its descriptor limit and firewalls.",
-                                       (unsigned long long)w->r->formed, b->o->peers);
+        return is_interrupted
+                   ? 2
+                   : refuse("the target joined only %llu of %u peers in time. "
+                            "Check its log, cluster-nodes-max, its descriptor limit and firewalls.",
+                            (unsigned long long)w->r->formed, b->o->peers);
     }
     if (target_usage(&b->target, &after))
         w->r->form_cpu_s = after.cpu_s - before.cpu_s;
