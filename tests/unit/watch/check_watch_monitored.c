@@ -1,7 +1,7 @@
 /* Events about a monitored cluster, and the duration of a failover that a guard has seen. */
-#include "watch_views.h"
-
 #include "hearsay/owner.h"
+
+#include "watch_views.h"
 
 static void make_monitored(struct hs_topo *t)
 {
