@@ -218,8 +218,8 @@ class Hearsay(Crowd):
 
     def measure_failure(self) -> None:
         self.epoch = fields(0, "HEARSAY", "STATUS", "MYSELF")["epoch"]
-        began = self.kill_a_tenth()
         cpu_ms = self.cpu_ms()
+        began = self.kill_a_tenth()
         self.wait_each(self.sample, self.is_repaired, "every shard has a master again")
         repaired, cpu_ms = time.monotonic(), self.cpu_ms() - cpu_ms
         self.agree()
