@@ -1,0 +1,66 @@
+#!/usr/bin/env python3
+"""Leases work with a password, in protected mode, and on nodes that are guard and agent at once."""
+import socket
+
+import failures
+import lab
+from lab import Lab, guarded
+from test_lost_host import PROMPT_S
+from traffic import Traffic
+
+Case, few = guarded.Case, guarded.few
+
+
+def local_client(node):
+    with node.place.entered():
+        return guarded.Client(socket.create_connection(("127.0.0.1", node.port), 30))
+
+
+class Access(Case):
+    def lose_power(self, cluster):
+        outcome = failures.power(cluster, Traffic(self, cluster))
+        self.assertLess(outcome.outage_s, PROMPT_S, outcome)
+        self.assertLess(outcome.overlap_s, 0, outcome)
+        self.assertTrue(any(g.events("+guard-revoked") for g in cluster.guards if g.alive()))
+
+    def test_a_password_signs_the_leases_and_another_password_gets_none(self):
+        cluster = Lab(self)
+        for node in (*cluster.guards, *cluster.agents):
+            node.conf["requirepass"] = "secret"
+        cluster.start()
+        master, guard = cluster.servers[1], cluster.guards[0]
+        self.assertEqual(guard.says()["guard_guards_known"], "3")
+        cluster.wait(lambda: len(guard.events("+guard-leased")) >= 3, "the leases are reported")
+        agent = cluster.agent_of(master)
+        agent.stop()
+        agent.conf["requirepass"] = "another"
+        agent.start()
+        cluster.wait(lambda: guard.check(f"ok, but node {agent.endpoint} does not count"),
+                     "the agent is named")
+        cluster.wait(lambda: guard.check(f"ok, but master {master.endpoint} has no lease"),
+                     "its master is named")
+        cluster.wait(lambda: guard.events("-guard-leased"), "the loss of the lease is reported")
+        self.lose_power(cluster)
+
+    def test_protected_mode_admits_guards_and_agents(self):
+        cluster = Lab(self)
+        for node in (*cluster.guards, *cluster.agents):
+            node.conf |= {"protected-mode": "yes", "bind": f"{node.host} 127.0.0.1"}
+            node.client = lambda n=node: local_client(n)
+        self.lose_power(cluster.start())
+
+    @few
+    def test_three_hosts_that_each_run_one_node_as_guard_and_agent(self):
+        cluster = Lab(self, packed=True)
+        join = " ".join(lab.endpoint(a.place, a.port) for a in cluster.agents)
+        for guard, agent in zip(cluster.guards, cluster.agents):
+            agent.conf |= {name: guard.conf[name] for name in ("guard", "guard-zone", "monitor")}
+            agent.conf |= {"join": join, "requirepass": "secret"}
+            cluster.nodes.remove(guard)
+            self.owned_nodes.append(guard)  # it never starts
+        cluster.guards = cluster.agents
+        self.lose_power(cluster.start())
+
+
+if __name__ == "__main__":
+    guarded.main()
