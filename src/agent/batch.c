@@ -11,7 +11,7 @@
 #include <linux/netfilter/nf_tables.h>
 
 enum {
-    BATCH_MAX = 192 * 1024, /* below the default size of a socket's send buffer */
+    BATCH_MAX = 200 * 1024, /* below the default size of a socket's send buffer */
     MESSAGE_MAX = 2048,     /* the longest rule has about 1 KiB */
 };
 

@@ -95,8 +95,10 @@ static void take_field(struct hs_arg key, struct hs_arg value, struct info *out)
         ports_add(&out->ports, number(value));
     } else if (is(key, "used_cpu_sys") || is(key, "used_cpu_user")) {
         out->cpu_us = (out->cpu_us + microseconds(value)) % (INT64_MAX / 2);
-    } else if (is(key, "role")) {
-        out->role = is(value, "master") ? HS_LEASE_MASTER : HS_LEASE_REPLICA;
+    } else if (is(key, "role") && is(value, "master")) {
+        out->role = HS_LEASE_MASTER;
+    } else if (is(key, "role") && (is(value, "slave") || is(value, "replica"))) {
+        out->role = HS_LEASE_REPLICA;
     } else if (is_numbered(key, "slave")) {
         add_address(&out->replicas, value_of(value, ',', "ip"));
     } else if (is_numbered(key, "listener")) {

@@ -1,0 +1,334 @@
+/* The fence in the kernel, with real connections. Each test has a network namespace of its own. */
+#include "batch.h"
+#include "fence.h"
+#include "hs_test.h"
+#include "sockets.h"
+
+#include <errno.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <net/if.h>
+#include <poll.h>
+#include <sched.h>
+#include <stdio.h>
+#include <sys/ioctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum { PORT = 6379, TLS_PORT = 6380, OTHER_PORT = 7000, LEASE_MS = 400, LONG_MS = 60000 };
+enum { SKIPPED = 77 };
+
+static const struct ports ports = {{PORT, TLS_PORT}, 2};
+static struct fence *fence;
+static int listeners[UINT16_MAX];
+static char why[256];
+
+static bool isolate(void)
+{
+    struct ifreq lo = {.ifr_name = "lo", .ifr_flags = IFF_UP};
+    if (unshare(CLONE_NEWNET) != 0 && unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0)
+        return false;
+    int fd = socket(AF_INET, SOCK_DGRAM, 0);
+    return ioctl(fd, SIOCSIFFLAGS, &lo) == 0 && close(fd) == 0;
+}
+
+static struct sockaddr_in6 at(const char *ip, uint16_t port)
+{
+    struct sockaddr_in6 a = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+    ck_assert(ip_parse(ip, strlen(ip), &a.sin6_addr));
+    return a;
+}
+
+static int bound(const char *ip, uint16_t port)
+{
+    struct sockaddr_in6 a = at(ip, port);
+    int fd = socket(AF_INET6, SOCK_STREAM, 0);
+    setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &(int){1}, sizeof(int));
+    ck_assert_int_eq(bind(fd, (struct sockaddr *)&a, sizeof(a)), 0);
+    return fd;
+}
+
+/* -1: refused. */
+static int dial(const char *ip, uint16_t source_port, uint16_t port)
+{
+    struct sockaddr_in6 to = at(strchr(ip, ':') != NULL ? "::1" : "127.0.0.1", port);
+    int fd = bound(ip, source_port);
+    if (connect(fd, (struct sockaddr *)&to, sizeof(to)) == 0)
+        return fd;
+    ck_assert_int_eq(errno, ECONNREFUSED);
+    close(fd);
+    return -1;
+}
+
+static bool passes(const char *ip, uint16_t port)
+{
+    int fd = dial(ip, 0, port);
+    return fd >= 0 && close(fd) == 0 && close(accept(listeners[port], NULL, NULL)) == 0;
+}
+
+static bool is_open(void)
+{
+    return passes("127.0.0.1", PORT);
+}
+
+static struct fence *create(uint16_t port)
+{
+    return fence_create(&port, 1, LEASE_MS, why, sizeof(why));
+}
+
+static void setup(void)
+{
+    static const uint16_t all[] = {PORT, TLS_PORT, OTHER_PORT};
+    ck_assert(isolate());
+    for (size_t i = 0; i < 3; i++) {
+        listeners[all[i]] = bound("::", all[i]);
+        ck_assert_int_eq(listen(listeners[all[i]], 16), 0);
+    }
+    fence = create(PORT);
+    ck_assert_msg(fence != NULL, "%s", why);
+}
+
+static void teardown(void)
+{
+    fence_destroy(fence);
+}
+
+static int64_t now_ms(void)
+{
+    return hs_clock().mono.ms;
+}
+
+static void sleep_until(int64_t ms)
+{
+    while (now_ms() < ms)
+        usleep(1000);
+}
+
+static void enforce(uint32_t ms)
+{
+    ck_assert(fence_extend(fence, 0, ms, &ports));
+}
+
+START_TEST(an_enforced_fence_closes_all_ports_of_the_server_and_no_other)
+{
+    ck_assert(is_open());
+    enforce(LONG_MS);
+    ck_assert(!is_open() && !passes("::1", PORT) && !passes("127.0.0.1", TLS_PORT));
+    ck_assert(passes("127.0.0.1", OTHER_PORT));
+    ck_assert(fence_lift(fence, &ports));
+    ck_assert(is_open() && passes("::1", TLS_PORT));
+    ck_assert(fence_lift(fence, &ports));
+}
+END_TEST
+
+/* The delay of the grant, in tenths of the lease. */
+START_TEST(a_port_closes_one_lease_after_the_ticket_however_late_the_grant_is)
+{
+    enforce(LONG_MS);
+    int64_t before = now_ms();
+    ck_assert(fence_ticket(fence, 0, 1));
+    int64_t after = now_ms() + 1;
+    sleep_until(before + _i * LEASE_MS / 10);
+    ck_assert(fence_open(fence, 0, 1, &ports));
+    bool was_open = is_open();
+    ck_assert(was_open || now_ms() - before > LEASE_MS * 3 / 4);
+    ck_assert(!was_open || _i < 9);
+    sleep_until(after + LEASE_MS + 10); /* the kernel's clock ticks at least every 10 ms */
+    ck_assert(!is_open());
+}
+END_TEST
+
+START_TEST(a_ticket_of_another_server_or_number_opens_nothing)
+{
+    enforce(LONG_MS);
+    ck_assert(fence_ticket(fence, 1, 1) && fence_ticket(fence, 0, 2));
+    ck_assert(fence_open(fence, 0, 1, &ports));
+    ck_assert(!is_open());
+}
+END_TEST
+
+START_TEST(a_closed_port_delivers_neither_a_request_nor_a_late_reply)
+{
+    char byte;
+    int asker = dial("127.0.0.1", 0, PORT), asked = accept(listeners[PORT], NULL, NULL);
+    int waiter = dial("::1", 0, PORT), answerer = accept(listeners[PORT], NULL, NULL);
+    enforce(LONG_MS);
+    ck_assert_int_eq(send(asker, "q", 1, 0), 1);
+    ck_assert(recv(asker, &byte, 1, 0) < 0 && errno == ECONNRESET);
+    ck_assert(recv(asked, &byte, 1, MSG_DONTWAIT) < 0);
+    ck_assert_int_eq(send(answerer, "a", 1, 0), 1);
+    ck_assert(recv(answerer, &byte, 1, 0) < 0 && errno == ECONNRESET); /* so it is never resent */
+    ck_assert(recv(waiter, &byte, 1, MSG_DONTWAIT) < 0);
+}
+END_TEST
+
+START_TEST(exempt_addresses_and_the_agent_pass)
+{
+    static struct exemption v[HS_AGENT_FOR_MAX];
+    struct sockaddr_in6 replica = at("127.0.0.2", 0), guard = at("::1", 0);
+    v[0] = (struct exemption){ports, {{replica.sin6_addr, guard.sin6_addr}, 2}};
+    v[1] = (struct exemption){{{OTHER_PORT}, 1}, {{at("127.0.0.3", 0).sin6_addr}, 1}};
+    ck_assert_int_eq(fence_exempt(fence, v), 0);
+    enforce(LONG_MS);
+    ck_assert(passes("127.0.0.2", PORT) && passes("::1", TLS_PORT));
+    ck_assert(!passes("127.0.0.3", PORT) && !is_open());
+    ck_assert_int_ge(dial("127.0.0.1", fence_own_port(fence), PORT), 0);
+    v[0].addresses.n = 1;
+    ck_assert_int_eq(fence_exempt(fence, v), 0);
+    ck_assert(!passes("::1", PORT) && fence_verify(fence));
+}
+END_TEST
+
+START_TEST(the_largest_set_of_exemptions_fits)
+{
+    static struct exemption v[HS_AGENT_FOR_MAX];
+    for (int i = 0; i < HS_AGENT_FOR_MAX; i++) {
+        for (int k = 0; k < PORTS_MAX; k++)
+            ports_add(&v[i].ports, 1000 + i * PORTS_MAX + k);
+        for (uint8_t k = 0; k < ADDRESSES_MAX; k++)
+            addresses_add(&v[i].addresses, &(struct in6_addr){.s6_addr = {0xfd, k}});
+    }
+    ck_assert_int_eq(fence_exempt(fence, v), 0);
+    fence_destroy(create(OTHER_PORT));
+    ck_assert(fence_verify(fence));
+}
+END_TEST
+
+START_TEST(the_fence_outlives_its_agent_and_then_opens_by_itself)
+{
+    enforce(LEASE_MS);
+    int64_t after = now_ms() + 1;
+    fence_destroy(fence);
+    fence = NULL;
+    ck_assert(!is_open() || now_ms() - after > LEASE_MS / 2);
+    sleep_until(after + LEASE_MS + 10);
+    ck_assert(is_open());
+}
+END_TEST
+
+START_TEST(the_next_agent_takes_a_closed_fence_over)
+{
+    enforce(LONG_MS);
+    ck_assert(fence_ticket(fence, 0, 1));
+    fence_destroy(fence);
+    fence = create(PORT);
+    ck_assert_uint_gt(fence_enforced_ms(fence, PORT), LONG_MS / 2);
+    ck_assert_uint_eq(fence_enforced_ms(fence, OTHER_PORT), 0);
+    ck_assert(fence_open(fence, 0, 1, &ports));
+    ck_assert(!is_open());
+    ck_assert_int_eq(fence_remove(fence), 0);
+    ck_assert(is_open());
+}
+END_TEST
+
+START_TEST(agents_share_a_namespace_but_not_a_port)
+{
+    ck_assert_ptr_null(create(PORT));
+    ck_assert_msg(strstr(why, "another agent already fences port 6379") != NULL, "%s", why);
+    struct fence *other = create(OTHER_PORT);
+    enforce(LONG_MS);
+    ck_assert(fence_lift(other, &ports) && fence_remove(other) == 0);
+    ck_assert(!is_open() && fence_verify(fence));
+    fence_destroy(other);
+}
+END_TEST
+
+enum { DELETE_TABLE, FLUSH_RULES, ADD_RULE, ADD_EXEMPTION, REPLACE_SET, DAMAGES };
+
+static void damage(int how)
+{
+    struct batch b;
+    struct mnl_socket *nl = netlink_open(NETLINK_NETFILTER);
+    batch_begin(&b, fence_table(fence));
+    if (how == DELETE_TABLE || how == REPLACE_SET)
+        batch_table(&b, NFT_MSG_DELTABLE);
+    if (how == REPLACE_SET) {
+        batch_table(&b, NFT_MSG_NEWTABLE);
+        batch_set(&b, "open", 7, 4, 0);
+    } else if (how == FLUSH_RULES) {
+        batch_table(&b, NFT_MSG_DELRULE);
+    } else if (how == ADD_RULE) {
+        rule_begin(&b, "input");
+        rule_verdict(&b, NF_ACCEPT, NULL);
+    } else if (how == ADD_EXEMPTION) {
+        batch_element(&b, "exempt4", (uint8_t[8]){PORT >> 8, PORT & 0xff, 0, 0, 127, 0, 0, 1}, 8);
+    }
+    ck_assert_int_eq(batch_commit(&b, nl), 0);
+    mnl_socket_close(nl);
+}
+
+START_TEST(damage_is_noticed_and_repaired)
+{
+    static struct exemption v[HS_AGENT_FOR_MAX] = {{.ports = {{PORT}, 1}}};
+    addresses_add(&v[0].addresses, &in6addr_loopback);
+    ck_assert_int_eq(fence_exempt(fence, v), 0);
+    enforce(LONG_MS);
+    damage(_i);
+    ck_assert(fence_ticket(fence, 0, 1) == (_i == ADD_RULE || _i == ADD_EXEMPTION));
+    ck_assert(!fence_verify(fence));
+    ck_assert_int_eq(fence_repair(fence), 0);
+    ck_assert(fence_verify(fence));
+    ck_assert(is_open() == (_i == DELETE_TABLE || _i == REPLACE_SET));
+    enforce(LONG_MS);
+    ck_assert(!is_open() && passes("::1", PORT));
+}
+END_TEST
+
+START_TEST(unacknowledged_bytes_are_counted_by_replica)
+{
+    static const char block[65536];
+    char ip[HS_IP_LEN];
+    struct backlog b;
+    struct addresses replicas = {{at("127.0.0.2", 0).sin6_addr}, 1};
+    ck_assert_int_eq(sockets_listener(PORT, ip), 0);
+    ck_assert_str_eq(ip, "::1");
+    ck_assert_int_eq(sockets_listener(1, ip), -ECONNREFUSED);
+    dial("127.0.0.2", 0, TLS_PORT);
+    int fd = accept(listeners[TLS_PORT], NULL, NULL);
+    ck_assert_int_eq(sockets_backlog(&ports, &replicas, &b), 0);
+    ck_assert(b.is_found[0] && b.of[0] == 0);
+    while (send(fd, block, sizeof(block), MSG_DONTWAIT) > 0)
+        ;
+    ck_assert_int_eq(sockets_backlog(&ports, &replicas, &b), 0);
+    ck_assert(b.of[0] > 0 && b.others == 0);
+}
+END_TEST
+
+/* Only the environment is a reason to skip. A kernel that refuses the rules fails the tests. */
+static bool has_nftables(void)
+{
+    int status = 1;
+    pid_t pid = fork();
+    if (pid == 0) {
+        uint32_t generation;
+        struct mnl_socket *nl = isolate() ? netlink_open(NETLINK_NETFILTER) : NULL;
+        _exit(nl == NULL || readback_generation(nl, &generation) != 0);
+    }
+    waitpid(pid, &status, 0);
+    return status == 0;
+}
+
+int main(void)
+{
+    if (!has_nftables()) {
+        puts("skipped: cannot create a network namespace with nftables");
+        return SKIPPED;
+    }
+    Suite *s = suite_create("agent_fence");
+    TCase *tc = tcase_create("fence");
+    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_test(tc, an_enforced_fence_closes_all_ports_of_the_server_and_no_other);
+    tcase_add_loop_test(tc, a_port_closes_one_lease_after_the_ticket_however_late_the_grant_is, 0,
+                        10);
+    tcase_add_test(tc, a_ticket_of_another_server_or_number_opens_nothing);
+    tcase_add_test(tc, a_closed_port_delivers_neither_a_request_nor_a_late_reply);
+    tcase_add_test(tc, exempt_addresses_and_the_agent_pass);
+    tcase_add_test(tc, the_largest_set_of_exemptions_fits);
+    tcase_add_test(tc, the_fence_outlives_its_agent_and_then_opens_by_itself);
+    tcase_add_test(tc, the_next_agent_takes_a_closed_fence_over);
+    tcase_add_test(tc, agents_share_a_namespace_but_not_a_port);
+    tcase_add_loop_test(tc, damage_is_noticed_and_repaired, 0, DAMAGES);
+    tcase_add_test(tc, unacknowledged_bytes_are_counted_by_replica);
+    suite_add_tcase(s, tc);
+    return hs_test_main(s);
+}

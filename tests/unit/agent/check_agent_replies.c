@@ -1,0 +1,115 @@
+/* What the agent reads from INFO, CLUSTER NODES, CONFIG GET and CLIENT INFO. */
+#include "hs_test.h"
+#include "replies.h"
+
+#include <string.h>
+
+#define A "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
+#define B "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
+#define C "cccccccccccccccccccccccccccccccccccccccc"
+#define D "dddddddddddddddddddddddddddddddddddddddd"
+#define BULK(s) (&(struct hs_reply){.type = HS_REPLY_BULK, .text = (s), .n = strlen(s)})
+#define ARRAY(s) \
+    (&(struct hs_reply){.type = HS_REPLY_ARRAY, .text = (s), .n = strlen(s), .number = 2})
+
+static bool has(const struct addresses *set, const char *ip)
+{
+    struct in6_addr a;
+    ck_assert(ip_parse(ip, strlen(ip), &a));
+    return addresses_find(set, &a) != HS_NIL;
+}
+
+START_TEST(info_names_the_process_and_every_port)
+{
+    struct info info;
+    replies_info(BULK("# Server\r\nprocess_id:17\r\nrun_id:" A "\r\ntcp_port:6379\r\n"
+                      "listener0:name=tcp,bind=*,bind=-::*,port=6379\r\n"
+                      "listener1:name=unix,bind=/run/s\r\nlistener2:name=tls,bind=*,port=6380\r\n"
+                      "listener3:name=rdma,bind=*,port=6381\r\nused_cpu_sys:1.000002\r\n"
+                      "used_cpu_user:0.500000\r\nused_cpu_sys_children:9.000000\r\n"),
+                 &info);
+    ck_assert_int_eq(info.pid, 17);
+    ck_assert(info.run == hs_lease_run(A, HS_ID_LEN));
+    ck_assert_int_eq(info.cpu_us, 1500002);
+    ck_assert_uint_eq(info.ports.n, 2);
+    ck_assert_uint_eq(info.ports.v[1], 6380);
+    ck_assert(info.has_listeners && info.has_unix_socket);
+    ck_assert_int_eq(info.role, HS_LEASE_ROLE_UNKNOWN);
+}
+END_TEST
+
+START_TEST(info_lists_the_replicas_that_have_a_numeric_address)
+{
+    struct info info;
+    replies_info(BULK("role:master\r\nslave0:ip=10.0.0.2,port=1\r\nslave1:ip=fd00::2,port=1\r\n"
+                      "slave2:ip=name.test,port=1\r\nslave3:ip=::ffff:10.0.0.2,port=2\r\n"
+                      "slave_priority:ip=10.0.0.9\r\n"),
+                 &info);
+    ck_assert_int_eq(info.role, HS_LEASE_MASTER);
+    ck_assert_uint_eq(info.replicas.n, 2);
+    ck_assert(has(&info.replicas, "10.0.0.2") && has(&info.replicas, "fd00::2"));
+}
+END_TEST
+
+/* A role that is taken for "replica" lifts the fence. */
+START_TEST(only_a_known_word_is_a_role)
+{
+    struct info info;
+    replies_info(BULK("role:slave\r\n"), &info);
+    ck_assert_int_eq(info.role, HS_LEASE_REPLICA);
+    replies_info(BULK("role:replica\r\n"), &info);
+    ck_assert_int_eq(info.role, HS_LEASE_REPLICA);
+    replies_info(BULK("role:mas"), &info);
+    ck_assert_int_eq(info.role, HS_LEASE_ROLE_UNKNOWN);
+}
+END_TEST
+
+START_TEST(a_shard_is_the_master_and_its_replicas_without_the_server_itself)
+{
+    struct shard shard;
+    ck_assert(replies_shard(BULK(A " fd00::1:6379@16379,host master - 0 0 1 connected 0-9\n"   //
+                                 B " 10.0.0.2:6379@16379 myself,slave " A " 0 0 1 connected\n" //
+                                 C " 10.0.0.3:6379@16379 slave,fail " A " 0 0 1 connected\n"   //
+                                 D " 10.0.0.4:6379@16379 master - 0 0 2 connected 10-99\n"),
+                            &shard));
+    ck_assert_mem_eq(shard.self.hex, B, HS_ID_LEN);
+    ck_assert_uint_eq(shard.nodes_n, 4);
+    ck_assert_uint_eq(shard.members.n, 2);
+    ck_assert(has(&shard.members, "fd00::1") && has(&shard.members, "10.0.0.3"));
+    ck_assert(!replies_shard(BULK(A " :0@0 master - 0 0 1 connected\n"), &shard));
+    ck_assert(!replies_shard(BULK("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa= :0@0 myself"), &shard));
+}
+END_TEST
+
+START_TEST(config_adds_ports_that_are_in_use)
+{
+    struct ports ports = {0};
+    bool has_socket = false;
+    ck_assert(replies_config(ARRAY("$4\r\nport\r\n$1\r\n0\r\n"), &ports, &has_socket));
+    ck_assert(replies_config(ARRAY("$8\r\ntls-port\r\n$4\r\n6380\r\n"), &ports, &has_socket));
+    ck_assert(replies_config(ARRAY("$10\r\nunixsocket\r\n$1\r\n7\r\n"), &ports, &has_socket));
+    ck_assert(ports.n == 1 && ports.v[0] == 6380 && has_socket);
+    ck_assert(!replies_config(&(struct hs_reply){.type = HS_REPLY_ERROR}, &ports, &has_socket));
+}
+END_TEST
+
+START_TEST(client_info_shows_the_source_port)
+{
+    ck_assert_int_eq(replies_client_port(BULK("id=3 laddr=[::1]:6379 addr=[::1]:4242 fd=8")), 4242);
+    ck_assert_int_eq(replies_client_port(BULK("id=3")), 0);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("agent_replies");
+    TCase *tc = tcase_create("replies");
+    tcase_add_test(tc, info_names_the_process_and_every_port);
+    tcase_add_test(tc, info_lists_the_replicas_that_have_a_numeric_address);
+    tcase_add_test(tc, only_a_known_word_is_a_role);
+    tcase_add_test(tc, a_shard_is_the_master_and_its_replicas_without_the_server_itself);
+    tcase_add_test(tc, config_adds_ports_that_are_in_use);
+    tcase_add_test(tc, client_info_shows_the_source_port);
+    suite_add_tcase(s, tc);
+    return hs_test_main(s);
+}
