@@ -164,13 +164,23 @@ static struct nftnl_expr *expression(struct batch *b, const char *name)
     return accepts(b, e) ? e : NULL;
 }
 
-void rule_load_meta(struct batch *b, uint32_t key)
+static void add_meta(struct batch *b, uint32_t key, uint16_t direction)
 {
     struct nftnl_expr *e = expression(b, "meta");
     if (e == NULL)
         return;
     nftnl_expr_set_u32(e, NFTNL_EXPR_META_KEY, key);
-    nftnl_expr_set_u32(e, NFTNL_EXPR_META_DREG, NFT_REG32_00);
+    nftnl_expr_set_u32(e, direction, NFT_REG32_00);
+}
+
+void rule_load_meta(struct batch *b, uint32_t key)
+{
+    add_meta(b, key, NFTNL_EXPR_META_DREG);
+}
+
+void rule_store_meta(struct batch *b, uint32_t key)
+{
+    add_meta(b, key, NFTNL_EXPR_META_SREG);
 }
 
 void rule_load(struct batch *b, uint32_t base, size_t off, size_t n, uint32_t word)

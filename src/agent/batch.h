@@ -34,6 +34,7 @@ void batch_element(struct batch *b, const char *set, const void *key, uint32_t k
  * register at `word`, counted in 32 bits; matches and updates read from word 0. */
 void rule_begin(struct batch *b, const char *chain);
 void rule_load_meta(struct batch *b, uint32_t key);
+void rule_store_meta(struct batch *b, uint32_t key);
 void rule_load(struct batch *b, uint32_t base, size_t off, size_t n, uint32_t word);
 void rule_equals(struct batch *b, const void *value, size_t n);
 void rule_has_bit(struct batch *b, uint8_t bit);

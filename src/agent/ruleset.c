@@ -172,6 +172,9 @@ static void add_commands(struct batch *b, const struct ruleset *r)
     for (size_t tier = 0; tier < RULESET_TIERS; tier++) {
         begin_command(b, COMMAND_OPEN, 0);
         load_ticket(b, tier);
+        /* nft could not load a saved ruleset that looks raw bytes up in a set. */
+        rule_store_meta(b, NFT_META_MARK);
+        rule_load_meta(b, NFT_META_MARK);
         rule_lookup(b, "tickets", true);
         end_command(b, "open", r->lease_ms - tier_ms(r, tier));
     }
