@@ -188,14 +188,31 @@ static void ask_all(struct join *j)
     j->asker.tls = NULL;
 }
 
+static void order(const struct join *j, const struct hs_cmd *cmd)
+{
+    while (!hs_owner_order(j->d->owner, cmd) && !is_stopped(j))
+        nanosleep(&(struct timespec){.tv_nsec = STOP_STEP_NS}, NULL);
+}
+
+static void forget_gone(const struct join *j)
+{
+    struct hs_node_id gone[JOIN_GONE_MAX];
+    for (uint32_t i = 0, n = join_find_gone(j->d, gone); i < n; i++) {
+        hs_log(HS_LOG_NOTICE,
+               "join: forgetting node %.*s, which is not a guard and has been unreachable for "
+               "several node timeouts.",
+               HS_ID_LEN, gone[i].hex);
+        order(j, &(struct hs_cmd){.type = HS_CMD_FORGET, .id = gone[i]});
+    }
+}
+
 static void meet(struct join *j, const struct seed *s)
 {
     struct hs_cmd cmd = {.type = HS_CMD_MEET, .port = s->port, .cport = s->cport};
     memcpy(cmd.ip, s->ip, sizeof(cmd.ip));
     if (!j->self.is_monitor && join_is_binding(&j->self, s))
         j->chosen = s->id;
-    while (!hs_owner_order(j->d->owner, &cmd) && !is_stopped(j))
-        nanosleep(&(struct timespec){.tv_nsec = STOP_STEP_NS}, NULL);
+    order(j, &cmd);
 }
 
 static void act(struct join *j, const struct seed *s)
@@ -291,6 +308,7 @@ static void run_rounds(struct join *j)
             return;
         }
         member_rounds += has_joined(j);
+        forget_gone(j);
         pause_for(j, pause_ms, pending > 0 && !j->self.is_monitor && !has_joined(j));
         if (is_stopped(j))
             return;
@@ -322,10 +340,10 @@ static void *run(void *p)
 
 void daemon_join_start(struct daemon *d, uint32_t reader)
 {
-    if (d->conf.join_n == 0) {
+    if (d->conf.join_n == 0)
         daemon_join_warn(d);
-        return;
-    }
+    if (d->conf.join_n == 0 && (d->probe == NULL || d->conf.monitor_n == 0))
+        return; /* a single guard has nobody to join, but has agents to forget */
     d->join_reader = reader;
     int err = pthread_create(&d->join_thread, NULL, run, d);
     d->join_started = err == 0;

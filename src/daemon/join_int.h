@@ -72,6 +72,13 @@ struct join_asker {
  * have a why too. Takes a few seconds at most, and ends early when *stop is set. */
 bool join_ask(const struct join_asker *a, struct seed *s);
 
+/* ---- join_forget.c ---- */
+
+enum { JOIN_GONE_MAX = 64 }; /* per round */
+
+/* On a guard: the members to forget. Returns how many. */
+uint32_t join_find_gone(const struct daemon *d, struct hs_node_id out[JOIN_GONE_MAX]);
+
 /* ---- join_report.c ---- */
 
 enum { JOIN_REPORTS_MAX = 2 * JOIN_SEEDS_MAX }; /* remembered log lines; the oldest is forgotten */

@@ -1,0 +1,180 @@
+#!/usr/bin/env python3
+"""The agent on its host: start-up, finding the server, taking over and leaving."""
+import os
+import re
+import signal
+import subprocess
+import time
+
+import lab
+import network
+from lab import Hearsayd, Lab, Server, guarded, harness, process
+from traffic import Traffic
+
+Case, few = guarded.Case, guarded.few
+CONTAINER = ["unshare", "--pid", "--kill-child", "--mount-proc"]
+
+
+class OneHost(Case):
+    """A server and its agent, without guards."""
+
+    def setUp(self):
+        self.switch = network.Switch()
+        self.addCleanup(self.switch.close)
+        self.place = self.switch.host()
+
+    def own(self, node, *wrapper):
+        node.inside = [*node.inside, *wrapper]
+        self.addCleanup(process.discard, node.dir)
+        self.addCleanup(lambda: node.alive() and node.kill())
+        return node
+
+    def server(self, *wrapper, port=lab.SERVER_PORT, **conf):
+        return self.own(Server(0, self.place, port, conf), *wrapper).start()
+
+    def agent(self, *wrapper, **conf):
+        conf = {"agent-for": lab.SERVER_PORT, "agent-fence": "nftables", **conf}
+        return self.own(Hearsayd("agent", self.place, conf), *wrapper)
+
+    def wait_log(self, node, pattern, times=1):
+        harness.wait_until(lambda: len(re.findall(pattern, node.log_text())) >= times, 30, pattern,
+                           [node])
+
+    def refusal(self, node):
+        self.assertEqual(node.spawn().wait(30), 2)
+        return node.log_text()
+
+    @few
+    def test_a_fence_needs_cap_net_admin_and_nothing_else(self):
+        self.assertIn("lacks CAP_NET_ADMIN",
+                      self.refusal(self.agent("setpriv", "--bounding-set=-net_admin")))
+        server = self.server()
+        agent = self.agent("setpriv", "--bounding-set=-all,+net_admin").start()
+        self.wait_log(agent, f"is node {server.id}, a master")
+        self.assertIn("already fences port 6379", self.refusal(self.agent(port=7380)))
+        rules = self.place.run("nft", "list", "ruleset")
+        self.place.run("nft", "--check", "-f", "-", text=rules)  # a saved ruleset must load
+        server.kill()
+        self.wait_log(agent, "has exited")
+        self.assertEqual(agent.stop(), 0)
+        self.assertEqual(self.place.run("nft", "list", "ruleset"), "")
+
+    @few
+    def test_a_server_is_told_from_another_with_the_same_pid(self):
+        server, other = self.server(*CONTAINER), self.server(*CONTAINER, port=6380)
+        self.assertEqual([s.server_info()["process_id"] for s in (server, other)], ["1", "1"])
+        agent = self.agent().start()
+        self.wait_log(agent, "is node")
+        other.kill()
+        server.call("DEBUG", "SLEEP", 0.3)
+        self.assertNotIn("has exited", agent.log_text())
+        for run in (1, 2):
+            self.wait_log(agent, "is node", run)
+            with open(f"/proc/{server.proc.pid}/task/{server.proc.pid}/children") as children:
+                pid = int(children.read())
+            os.kill(pid, signal.SIGKILL)
+            self.wait_log(agent, rf"\(pid {pid}\) has exited")
+            server.kill()
+            server.start()
+        self.assertEqual(len(agent.events("+agent-exit")), 2)
+
+    @few
+    def test_an_agent_says_what_it_cannot_do(self):
+        server = self.server()
+        server.call("CONFIG", "SET", "requirepass", "secret")
+        agent = self.agent(*CONTAINER).start()
+        self.wait_log(agent, r"refuses INFO server \(NOAUTH")
+        agent.call("CONFIG", "SET", "guard-auth-pass", "secret")
+        self.wait_log(agent, "is not visible")
+        self.wait_log(agent, "has a Unix socket, whose clients are not fenced")
+        server.kill()
+        self.wait_log(agent, "is not running")
+        self.assertNotIn("has exited", agent.log_text())
+
+    def test_a_server_behind_a_proxy_is_not_taken_for_fenced(self):
+        far = self.switch.host()
+        self.own(Server(0, far, lab.SERVER_PORT, {})).start()
+        proxy = subprocess.Popen([*self.place.inside, "python3", "-c", f"""if True:
+            import select, socket
+            near, _ = socket.create_server(("127.0.0.1", 6379)).accept()
+            far = socket.create_connection(("{far.address}", 6379))
+            while data := (ready := select.select([near, far], [], [])[0][0]).recv(65536):
+                (far if ready is near else near).sendall(data)"""], stderr=subprocess.DEVNULL)
+        self.addCleanup(proxy.wait)
+        self.addCleanup(proxy.kill)
+        self.wait_log(self.agent().start(), "in another network namespace")
+
+
+class InACluster(Case):
+    def members(self, node):
+        return set(re.findall(r"^\w{40}", node.call("CLUSTER", "NODES"), re.MULTILINE))
+
+    def test_the_next_agent_reopens_a_master_that_no_guard_has_replaced(self):
+        cluster = Lab(self).start()
+        traffic, agent = Traffic(self, cluster), cluster.agents[0]
+        for guard in cluster.guards:
+            guard.kill()
+        agent.kill()
+        time.sleep(2 * lab.LEASE_S)
+        with cluster.far.entered(), self.assertRaises(ConnectionRefusedError):
+            traffic.old.connect()
+        agent.start()
+        traffic.wait_writes(time.monotonic(), seconds=10)
+        self.assertIs(cluster.master(0), traffic.old)
+
+    def test_an_agent_that_restarts_within_the_lease_costs_no_write(self):
+        cluster = Lab(self).start()
+        traffic, agent = Traffic(self, cluster), cluster.agents[0]
+        agent.kill()
+        agent.start()
+        time.sleep(2 * lab.LEASE_S)
+        cluster.wait_leased(lab.SHARDS)
+        self.assertEqual((traffic.outcome().lost, traffic.refusals()), (0, []))
+        self.assertEqual(cluster.promotions(), 0)
+
+    def test_signed_leases_and_guards_that_are_agents_too(self):
+        cluster = Lab(self, packed=True)
+        joined = " ".join(a.endpoint for a in cluster.agents)
+        for agent, guard in zip(cluster.agents, cluster.guards):
+            agent.conf |= {key: guard.conf[key] for key in ("guard", "guard-zone", "monitor")}
+            agent.conf |= {"join": joined, "requirepass": "secret", "protected-mode": "yes"}
+            cluster.nodes.remove(guard)
+            process.discard(guard.dir)
+        cluster.guards, cluster.agents = cluster.agents, []
+        traffic = Traffic(self, cluster.start())
+        cluster.switch.partition(traffic.old.place)
+        traffic.wait_promoted()
+        self.assertEqual(len(cluster.guards[0].events("+agent-fenced")), 1)
+        self.assertLess(traffic.outcome().outage_s, 5)
+
+    def test_both_ports_of_a_server_are_fenced_under_one_lease(self):
+        cluster = Lab(self, tls=True)
+        master, agent = cluster.servers[0], cluster.agents[0]
+        master.conf["port"] = 6378
+        agent.conf["agent-for"] = "6378 6379"
+        cluster.start()
+        enforced = master.place.run("nft", "list", "set", "inet", "hearsay_6378", "enforced")
+        self.assertEqual(sorted(re.findall(r"(\d+) timeout", enforced)), ["6378", "6379"])
+        self.assertNotIn("port 6379 holds a lease", agent.log_text())
+
+    def test_agents_that_are_gone_are_forgotten_and_guards_are_not(self):
+        cluster = Lab(self)
+        for node in (*cluster.guards, *cluster.agents):
+            node.conf |= {"cluster-node-timeout": 1000, "cluster-blacklist-ttl": 3}
+        cluster.start()
+        gone, replaced = cluster.agents[3:5]
+        ids = {gone.id, replaced.id}
+        for node in (gone, replaced, cluster.guards[2]):
+            node.kill()
+        replaced.nodes_conf.unlink()
+        replaced.start()
+        others = [n for n in (*cluster.guards, *cluster.agents) if n.alive()]
+        cluster.wait(lambda: not any(ids & self.members(n) for n in others), "both are forgotten")
+        self.assertIn(cluster.guards[2].id, self.members(cluster.guards[0]))
+        self.assertEqual(cluster.guards[0].says()["guard_guards_known"], "3")
+        gone.start()
+        cluster.wait_leased(lab.SHARDS)
+
+
+if __name__ == "__main__":
+    guarded.main()
