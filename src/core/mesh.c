@@ -89,7 +89,7 @@ int64_t core_mesh_tick_at(const struct hs_core *c)
     if (!m->is_sparse)
         return NEVER;
     int64_t at = sooner(sooner(m->beat_at, review_at(c)), own_at(c));
-    return later(m->is_flush_due ? sooner(at, m->flush_at) : at, c->now.mono.ms);
+    return later(sooner(at, core_mesh_flush_at(c)), c->now.mono.ms);
 }
 
 void core_mesh_step_end(struct hs_core *c)
@@ -130,7 +130,7 @@ void core_mesh_tick(struct hs_core *c)
         core_mesh_review(c);
     if (now >= own_at(c))
         core_record_write(c);
-    if (m->is_flush_due && now >= m->flush_at)
+    if (now >= core_mesh_flush_at(c))
         core_mesh_flush(c);
 }
 

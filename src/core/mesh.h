@@ -13,12 +13,12 @@
 #include <stdint.h>
 
 enum {
-    RINGS = 3,            /* six neighbours: half of all nodes may fail at once */
-    NEIGHBOURS_MAX = 256, /* a seed has one for each node that is joining; more have to retry */
-    BALLOTS_MAX = 4096,   /* votes that wait for a flush; more are dropped and counted */
-    HOPS_MAX = 64,        /* of a vote, in case the paths form a loop */
-    VOTED_MAX = 1024,     /* rule 26 */
-    COLLECTORS = 3,       /* one may die, or be wrong */
+    RINGS = 3,             /* six neighbours: half of all nodes may fail at once */
+    NEIGHBOURS_MAX = 1024, /* a seed has one for each node that is joining; more have to retry */
+    BALLOTS_MAX = 4096,    /* votes that wait for a flush; more are dropped and counted */
+    HOPS_MAX = 64,         /* of a vote, in case the paths form a loop */
+    VOTED_MAX = 1024,      /* rule 26 */
+    COLLECTORS = 3,        /* one may die, or be wrong */
 };
 
 /* Why this node keeps a connection to an overlay member. */
@@ -64,6 +64,7 @@ struct neighbour {
     uint32_t owed_n;   /* members with a bit set */
     uint16_t node;     /* SELF if the place is free */
     bool owes_summary, owes_bans;
+    bool is_urgent; /* what it is owed does not wait for the routine flush */
 };
 
 /* A vote on its way to the candidate. Our own waits for the save `seq`. */
@@ -71,6 +72,13 @@ struct ballot {
     uint64_t epoch, seq;
     uint16_t candidate, voter;
     uint8_t hops;
+};
+
+/* A pause between flushes that grows while they follow each other (mesh_time.c). */
+struct pace {
+    int64_t at; /* mono ms before which there is no flush */
+    int64_t pause_ms;
+    bool is_due;
 };
 
 struct ring {
@@ -81,7 +89,7 @@ struct ring {
 
 struct mesh {
     bool is_sparse;
-    bool is_review_due, is_flush_due;
+    bool is_review_due;
     bool is_own_due;  /* our record may have changed */
     bool must_refute; /* we write a record even if nothing changed */
     bool is_cut_off;  /* rule 24 */
@@ -97,7 +105,7 @@ struct mesh {
     uint32_t down_n;  /* overlay members that are not alive, as of the last review */
     int64_t late_ms;  /* how late our timers ran recently */
     int64_t delay_ms; /* the same, or the longest recent round trip */
-    int64_t beat_at, flush_at, own_at, summary_at, reports_at, probes_at; /* mono ms, the next */
+    int64_t beat_at, own_at, summary_at, reports_at, probes_at; /* mono ms, the next */
     int64_t reviewed_at, review_at; /* mono ms: the last review, and the next without a change */
     int64_t healed_at;              /* mono ms */
     int64_t majority_suspect_at;    /* mono ms since when; 0 if not */
@@ -107,6 +115,8 @@ struct mesh {
     uint64_t own_epoch;             /* our own config epoch as of c->hdr */
     uint64_t own_ask;               /* the epoch that our record asks for */
     uint64_t vote_floor;            /* rule 26 */
+    int64_t changed_at;             /* mono ms of the last change of an entry */
+    struct pace urgent, routine;
     struct ring rings[RINGS];
     struct entry *entries; /* by node */
     struct neighbour *neighbours;

@@ -55,6 +55,8 @@ void core_mesh_delayed(struct hs_core *c, int64_t ms, bool is_own_timer);
 int64_t core_mesh_beat_ms(const struct hs_core *c);
 int64_t core_mesh_patience_ms(const struct hs_core *c);
 int64_t core_mesh_batch_ms(const struct hs_core *c);
+void core_mesh_flushed(struct hs_core *c, bool is_routine);
+int64_t core_mesh_flush_at(const struct hs_core *c);
 int64_t core_mesh_overdue_at(const struct hs_core *c, uint16_t ix);
 
 /* mesh_status.c */
@@ -106,6 +108,8 @@ void core_owe(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what
 void core_owe_all(struct hs_core *c, uint16_t ix, uint32_t what);
 void core_owe_no_more(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what);
 void core_owe_bans(struct hs_core *c);
+void core_hurry(struct hs_core *c, struct neighbour *n);
+void core_hurry_all(struct hs_core *c);
 
 /* mesh_send.c, recv_mesh.c */
 enum { MESH_FRAME_MAX = 32 * 1024 }; /* fewer status items than a step has notes */

@@ -78,6 +78,9 @@ void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_me
 
     HS_ASSERT(version > e->version || (version == e->version && status > e->status));
     core_owe_all(c, ix, version > e->version ? OWES_RECORD : OWES_STATUS);
+    if (status != HS_MESH_ALIVE || e->status != HS_MESH_ALIVE)
+        core_hurry_all(c);
+    c->mesh.changed_at = c->now.mono.ms;
     if (version % 2 == 1)
         drop_record(c, e);
     account(c, e, false);

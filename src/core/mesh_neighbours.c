@@ -35,7 +35,7 @@ void core_owe(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what
 
     n->owed_n += (*byte >> shift & OWES_BOTH) == 0;
     *byte = (uint8_t)(*byte | what << shift);
-    c->mesh.is_flush_due = true;
+    c->mesh.routine.is_due = true;
 }
 
 void core_owe_no_more(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what)
@@ -56,12 +56,24 @@ void core_owe_all(struct hs_core *c, uint16_t ix, uint32_t what)
             core_owe(c, &c->mesh.neighbours[i], ix, what);
 }
 
+/* `n` may be NULL. */
+void core_hurry(struct hs_core *c, struct neighbour *n)
+{
+    if (n != NULL)
+        n->is_urgent = c->mesh.urgent.is_due = true;
+}
+
+void core_hurry_all(struct hs_core *c)
+{
+    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++)
+        core_hurry(c, &c->mesh.neighbours[i]);
+}
+
 void core_owe_bans(struct hs_core *c)
 {
-    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
+    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++)
         c->mesh.neighbours[i].owes_bans = true;
-        c->mesh.is_flush_due = true;
-    }
+    core_hurry_all(c);
 }
 
 static struct neighbour *take_place(struct hs_core *c, uint16_t ix)
@@ -99,6 +111,7 @@ static void use_link(struct hs_core *c, struct neighbour *n, struct hs_link l)
     n->opened_at = c->now.mono.ms;
     n->owes_summary = true;
     core_owe(c, n, SELF, OWES_RECORD);
+    core_hurry(c, n);
 }
 
 /* The peer wants this link to join neighbours. Of two such links, the first one carries our news.

@@ -46,6 +46,7 @@ void core_record_write(struct hs_core *c)
     m->own_len = (uint16_t)len;
     version = ((is_outbid ? m->heard_version : version) | 1) + 1;
     core_entry_set(c, SELF, version > by_clock ? version : by_clock, HS_MESH_ALIVE);
+    core_hurry_all(c);
     COUNT(c, mesh_records_written);
 }
 
@@ -136,7 +137,10 @@ void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale)
     c->cold[ix].ext_level = EXT_FULL;
     if (c->cold[ix].link_state != LINK_UP) /* heartbeats bring a fresher one */
         c->cold[ix].repl_offset = m->repl_offset;
+    bool was_replica = has_flag(c, ix, HS_NODE_SLAVE);
     e->is_unsettled = is_stale || !apply_role(c, ix, &x);
+    if (x.record.ask_epoch != 0 || (was_replica && is_voter(c, ix)))
+        core_hurry_all(c); /* a failover */
     core_ext_read(c, ix, m);
     if (x.record.ask_epoch != 0) {
         core_election_rival(c, ix, m->current_epoch);

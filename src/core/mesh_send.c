@@ -144,6 +144,7 @@ static bool flush_to(struct hs_core *c, struct neighbour *n)
         if (frame == NULL)
             return k > 0;
         uint32_t len = put_items(c, n, frame);
+        n->is_urgent = n->is_urgent && n->owed_n > 0;
         if (len == HS_MESH_HDR_LEN)
             break;
         core_mesh_send(c, n->link, 0, len);
@@ -154,17 +155,21 @@ static bool flush_to(struct hs_core *c, struct neighbour *n)
 void core_mesh_flush(struct hs_core *c)
 {
     struct mesh *m = &c->mesh;
+    bool is_routine = m->routine.is_due && c->now.mono.ms >= m->routine.at;
 
-    for (; m->flush_ix < m->neighbours_hi; m->flush_ix++)
-        if (m->neighbours[m->flush_ix].node != SELF && !flush_to(c, &m->neighbours[m->flush_ix]))
+    for (; m->flush_ix < m->neighbours_hi; m->flush_ix++) {
+        struct neighbour *n = &m->neighbours[m->flush_ix];
+        if (n->node != SELF && (is_routine || n->is_urgent) && !flush_to(c, n))
             return;
+    }
     m->flush_ix = 0;
-    m->flush_at = c->now.mono.ms + core_mesh_batch_ms(c);
-    m->is_flush_due = false;
+    core_mesh_flushed(c, is_routine);
     core_ballots_sweep(c, NIL16);
     for (uint32_t i = 0; i < m->neighbours_hi; i++) {
         const struct neighbour *n = &m->neighbours[i];
+        if (n->node != SELF && n->is_urgent)
+            m->urgent.is_due = true;
         if (n->node != SELF && (n->owed_n > 0 || n->owes_summary || n->owes_bans))
-            m->is_flush_due = true;
+            m->routine.is_due = true;
     }
 }

@@ -10,6 +10,11 @@ enum {
     BEAT_MS_MAX = 1500,
     BATCH_MS_MIN = 20,
     BATCH_MS_MAX = 400,
+    URGENT_NODES_PER_MS = 8, /* the longest pause is proportional to the cost of one broadcast */
+    ROUTINE_MS_PER_NODE = 2,
+    ROUTINE_MS_MAX = 1500,
+    URGENT_HALF_LIFE_MS = 100, /* of a pause, while nothing is sent */
+    ROUTINE_HALF_LIFE_MS = 1000,
     DELAY_PART = 4, /* of a node timeout: a longer delay is an outage */
 };
 
@@ -44,4 +49,34 @@ int64_t core_mesh_overdue_at(const struct hs_core *c, uint16_t ix)
     int64_t silent_since = later(c->hot[ix].ping_sent, last_data_received(c, ix));
 
     return later(silent_since + core_mesh_patience_ms(c), c->pause.pfail_after);
+}
+
+static void pace(struct hs_core *c, struct pace *p, int64_t half_life_ms, int64_t max_ms)
+{
+    int64_t halvings = sooner(later(c->now.mono.ms - p->at, 0) / half_life_ms, 32);
+
+    p->pause_ms = later(sooner(2 * p->pause_ms >> halvings, max_ms), core_mesh_batch_ms(c));
+    p->at = c->now.mono.ms + p->pause_ms;
+    p->is_due = false;
+}
+
+/* Rule 15. Without growing pauses, a thousand joins would cost a thousand broadcasts. */
+void core_mesh_flushed(struct hs_core *c, bool is_routine)
+{
+    int64_t n = c->members.n;
+
+    if (is_routine)
+        pace(c, &c->mesh.routine, ROUTINE_HALF_LIFE_MS,
+             sooner(n * ROUTINE_MS_PER_NODE, ROUTINE_MS_MAX));
+    if (c->mesh.urgent.is_due)
+        pace(c, &c->mesh.urgent, URGENT_HALF_LIFE_MS,
+             sooner(n / URGENT_NODES_PER_MS, BATCH_MS_MAX / 2));
+}
+
+int64_t core_mesh_flush_at(const struct hs_core *c)
+{
+    const struct mesh *m = &c->mesh;
+
+    return sooner(m->urgent.is_due ? m->urgent.at : NEVER,
+                  m->routine.is_due ? m->routine.at : NEVER);
 }

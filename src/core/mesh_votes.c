@@ -50,6 +50,14 @@ void core_mesh_voted(struct hs_core *c, uint16_t master, uint64_t epoch)
     m->entries[master].voted_epoch = epoch;
 }
 
+/* The candidate itself, or the neighbour that sent its request; NULL if neither is a neighbour. */
+static struct neighbour *next_hop(const struct hs_core *c, const struct ballot *b)
+{
+    struct neighbour *n = core_neighbour_of(c, b->candidate);
+
+    return n != NULL ? n : core_neighbour_of(c, c->mesh.entries[b->candidate].via);
+}
+
 void core_ballot_add(struct hs_core *c, struct ballot b)
 {
     if (c->mesh.ballots_n == BALLOTS_MAX || b.hops >= HOPS_MAX) {
@@ -57,15 +65,9 @@ void core_ballot_add(struct hs_core *c, struct ballot b)
         return;
     }
     c->mesh.ballots[c->mesh.ballots_n++] = b;
-    c->mesh.is_flush_due = c->mesh.is_flush_due || b.seq == 0;
-}
-
-/* The candidate itself, or the neighbour that sent its request; NULL if neither is a neighbour. */
-static const struct neighbour *next_hop(const struct hs_core *c, const struct ballot *b)
-{
-    const struct neighbour *n = core_neighbour_of(c, b->candidate);
-
-    return n != NULL ? n : core_neighbour_of(c, c->mesh.entries[b->candidate].via);
+    if (b.seq == 0)
+        core_hurry(c, next_hop(c, &b));
+    c->mesh.routine.is_due = true; /* which sweeps a vote without a next hop */
 }
 
 /* Writes the durable votes that go to this neighbour. Returns their length. */
@@ -107,7 +109,8 @@ void core_ballots_sweep(struct hs_core *c, uint16_t removed)
             continue;
         }
         m->ballots[kept++] = b;
-        m->is_flush_due = m->is_flush_due || is_ready;
+        if (is_ready)
+            core_hurry(c, next_hop(c, &b));
     }
     m->ballots_n = kept;
 }

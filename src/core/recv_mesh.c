@@ -4,7 +4,7 @@
  */
 #include "core_int.h"
 
-enum { FUTILE_SUMMARY_BEATS = 8 }; /* the pause while two hashes keep the same difference */
+enum { FUTILE_SUMMARY_BEATS = 4 }; /* the pause while news flows, or a difference stays */
 
 /* Beyond this, a version could wrap or overflow the numbers of PUBLISH. It is 270 years of clock.
  */
@@ -36,7 +36,7 @@ static bool is_forgotten(struct hs_core *c, struct source from, const struct hs_
         return item->number % 2 == 0 && core_blacklist_outlives(c, item->id, item->number);
     if (from.neighbour != NULL) {
         from.neighbour->owes_bans = true;
-        c->mesh.is_flush_due = true;
+        c->mesh.routine.is_due = true;
     }
     return true;
 }
@@ -208,6 +208,7 @@ static void read_vote(struct hs_core *c, const struct hs_item *item)
 
 static void read_summary(struct hs_core *c, struct source from, const uint8_t *buckets)
 {
+    core_hurry(c, from.neighbour);
     for (uint16_t i = 0; i < c->nodes_hi; i++) {
         uint64_t key = c->mesh.entries[i].key, bucket = key % HS_MESH_BUCKETS;
         if (key != 0 && hs_get32(buckets + 4 * bucket) != c->mesh.buckets[bucket])
@@ -238,13 +239,15 @@ static void compare_hash(struct hs_core *c, struct neighbour *n, uint64_t hash)
     uint64_t diff = hash - m->hash;
     int64_t beat_ms = core_mesh_beat_ms(c);
 
+    bool is_futile = diff == m->summary_diff || c->now.mono.ms - m->changed_at < beat_ms;
+
     if (n == NULL || diff == 0 ||
-        c->now.mono.ms <
-            m->summary_at + (diff == m->summary_diff ? FUTILE_SUMMARY_BEATS * beat_ms : 0))
+        c->now.mono.ms < m->summary_at + (is_futile ? FUTILE_SUMMARY_BEATS * beat_ms : 0))
         return;
     m->summary_at = c->now.mono.ms + beat_ms;
     m->summary_diff = diff;
-    n->owes_summary = m->is_flush_due = true;
+    n->owes_summary = true;
+    core_hurry(c, n);
 }
 
 static void read_heartbeat(struct hs_core *c, struct hs_link l, uint16_t ix, const uint8_t *frame)

@@ -186,7 +186,7 @@ static const struct metrics_row rows[] = {
     COUNTER_OF(CORE, "hearsay_core_mesh_probes_total", "", "", "mesh_probes", 0,
                "Suspect members that this node probed as a voter."),
     COUNTER_OF(CORE, "hearsay_core_mesh_neighbours_full_total", "", "", "mesh_neighbours_full", 0,
-               "Neighbour links refused because this node had 256 neighbours."),
+               "Neighbour links refused because this node had 1,024 neighbours."),
     COUNTER_OF(CORE, "hearsay_core_mesh_votes_dropped_total", "", "", "mesh_votes_dropped", 0,
                "Relayed votes dropped for lack of room or of a path to the candidate."),
     COUNTER_OF(CORE, "hearsay_core_mesh_relays_dropped_total", "", "", "mesh_relays_dropped", 0,
