@@ -91,7 +91,7 @@ static void remove_fence(struct hs_agent *a)
     const char *table = fence_table(a->fence);
     bool is_idle = true;
     for (uint32_t i = 0; i < a->servers_n; i++)
-        is_idle = is_idle && a->holders[i] != NULL && holder_is_idle(a->holders[i]);
+        is_idle = is_idle && a->holders[i] != NULL && holder_state(a->holders[i]) == HS_LEASE_IDLE;
     int err = is_idle ? fence_remove(a->fence) : 0;
     if (!is_idle)
         hs_log(HS_LOG_WARNING,

@@ -118,7 +118,9 @@ void holder_destroy(struct holder *h);
 /* Feeds the holder what has changed, and the time. Returns when to call again. */
 int64_t holder_advance(struct holder *h, bool has_news);
 void holder_reply(struct holder *h, const struct hs_lease_reply *r);
-bool holder_is_idle(const struct holder *h);
+enum hs_lease_state holder_state(const struct holder *h);
+/* Whether its last request is granted, so that no reply is urgent before the next request. */
+bool holder_is_renewed(const struct holder *h);
 
 /* ---- peers.c: guards and witnesses ---- */
 struct peers *peers_create(struct hs_agent *a);
@@ -128,8 +130,9 @@ int64_t peers_advance(struct peers *all, bool has_news);
 /* To every guard. `server` is a position in agent-for. */
 void peers_report(struct peers *all, uint32_t server, const struct hs_lease_request *q);
 void peers_send(struct peers *all, const struct hs_node_id *to, const struct hs_lease_request *q);
-/* Sends what is queued, and waits until `until` or until something arrives or `wake` is posted. */
-void peers_wait(struct peers *all, struct hs_wake *wake, int64_t until);
+/* Sends what is queued, and waits until `until` or until `wake` is posted. With `is_eager`, the
+ * wait also ends when something arrives. */
+void peers_wait(struct peers *all, struct hs_wake *wake, int64_t until, bool is_eager);
 /* The next reply that has arrived. */
 bool peers_next(struct peers *all, struct hs_lease_reply *out);
 

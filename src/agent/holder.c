@@ -24,6 +24,7 @@ struct holder {
     struct hs_node_id id;       /* as the machine was last told, */
     struct hs_lease_server fed; /* with this state */
     uint32_t rules_epoch;
+    uint64_t ticket, opened; /* the last of each */
     bool is_stopping;
     bool is_alias; /* an earlier port of agent-for belongs to the same process */
 
@@ -32,7 +33,7 @@ struct holder {
     int64_t save_until, unsavable_until;
 };
 
-static enum hs_lease_state state_of(const struct holder *h)
+enum hs_lease_state holder_state(const struct holder *h)
 {
     return hs_lease_holder_state(h->machine);
 }
@@ -121,9 +122,11 @@ static bool perform(struct holder *h, const struct hs_lease_action *action, bool
     case HS_LEASE_ACT_LIFT:
         return (h->is_alias || fence_lift(a->fence, &h->ports)) && is_sound;
     case HS_LEASE_ACT_TICKET:
+        h->ticket = action->ticket;
         return is_sound && fence_ticket(a->fence, ix, action->ticket);
     case HS_LEASE_ACT_OPEN:
         AGENT_COUNT(a, RENEWALS);
+        h->opened = action->ticket;
         return is_sound && fence_open(a->fence, ix, action->ticket, &h->ports);
     case HS_LEASE_ACT_EXTEND:
         return is_sound && fence_extend(a->fence, ix, action->ms, &h->ports);
@@ -229,7 +232,7 @@ static void read_facts(struct holder *h)
     struct ports before = h->ports;
     bool is_alias = false;
     h->facts = agent_facts(h->server);
-    if (state_of(h) == HS_LEASE_IDLE)
+    if (holder_state(h) == HS_LEASE_IDLE)
         h->ports = (struct ports){{h->server->port}, 1};
     for (uint32_t i = 0; i < a->servers_n && h->facts.state.run != 0; i++) {
         struct facts other = agent_facts(&a->servers[i]);
@@ -239,11 +242,12 @@ static void read_facts(struct holder *h)
         for (uint32_t k = 0; k < other.ports.n; k++)
             ports_add(&h->ports, other.ports.v[k]);
     }
-    if (h->is_alias && !is_alias && h->facts.state.run != 0 && state_of(h) == HS_LEASE_IDLE)
+    if (h->is_alias && !is_alias && h->facts.state.run != 0 && holder_state(h) == HS_LEASE_IDLE)
         start_machine(h);
     h->is_alias = h->is_alias || is_alias;
     /* An earlier process may have enforced a port that has only now become known. */
-    if (a->fence != NULL && state_of(h) == HS_LEASE_IDLE && !h->is_alias && h->ports.n > before.n)
+    if (a->fence != NULL && holder_state(h) == HS_LEASE_IDLE && !h->is_alias &&
+        h->ports.n > before.n)
         fence_lift(a->fence, &h->ports);
 }
 
@@ -254,7 +258,7 @@ int64_t holder_advance(struct holder *h, bool has_news)
         read_facts(h);
     if (!finish_save(h, now))
         return h->save_until;
-    if (h->is_alias && state_of(h) == HS_LEASE_IDLE)
+    if (h->is_alias && holder_state(h) == HS_LEASE_IDLE)
         return INT64_MAX;
     feed_server(h, now);
     if (!h->is_stopping && (h->is_alias || atomic_load(&h->server->agent->is_leaving))) {
@@ -269,16 +273,16 @@ int64_t holder_advance(struct holder *h, bool has_news)
 void holder_reply(struct holder *h, const struct hs_lease_reply *r)
 {
     if (!agent_is_same(&r->server, &hs_lease_holder_saved(h->machine)->server) ||
-        (h->is_alias && state_of(h) == HS_LEASE_IDLE))
+        (h->is_alias && holder_state(h) == HS_LEASE_IDLE))
         return;
     feed_server(h, hs_clock().mono.ms); /* a grant must not arm a fence that was lost */
     if (!is_waiting(h))
         step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_REPLY, .reply = r});
 }
 
-bool holder_is_idle(const struct holder *h)
+bool holder_is_renewed(const struct holder *h)
 {
-    return state_of(h) == HS_LEASE_IDLE || state_of(h) == HS_LEASE_OFFERING;
+    return holder_state(h) == HS_LEASE_HELD && h->opened == h->ticket;
 }
 
 /* ---- start and end ---- */

@@ -21,10 +21,23 @@ static int64_t advance(struct hs_agent *a)
     return due;
 }
 
+/* One quorum's grant renews a lease. Waking up for each further reply would cost a third of the
+ * agent's CPU time, so those replies wait until the next renewal is due. */
+static bool may_doze(const struct hs_agent *a)
+{
+    uint32_t renewed = 0, idle = 0;
+    for (uint32_t i = 0; i < a->servers_n; i++) {
+        renewed += holder_is_renewed(a->holders[i]);
+        idle += holder_state(a->holders[i]) == HS_LEASE_IDLE;
+    }
+    return renewed > 0 && renewed + idle == a->servers_n;
+}
+
 static void serve(struct hs_agent *a, int64_t until)
 {
     struct hs_lease_reply reply;
-    peers_wait(a->peers, &a->leases.wake, agent_earlier(advance(a), until));
+    until = agent_earlier(advance(a), until);
+    peers_wait(a->peers, &a->leases.wake, until, !may_doze(a));
     while (peers_next(a->peers, &reply))
         for (uint32_t i = 0; i < a->servers_n; i++)
             holder_reply(a->holders[i], &reply);
@@ -36,7 +49,7 @@ static bool is_needed(struct hs_agent *a)
     bool is_needed = hs_lease_grantor_is_needed(a->grantor, hs_clock().mono);
     hs_lock_release(a->lock);
     for (uint32_t i = 0; i < a->servers_n; i++)
-        is_needed = is_needed || !holder_is_idle(a->holders[i]);
+        is_needed = is_needed || holder_state(a->holders[i]) != HS_LEASE_IDLE;
     return is_needed;
 }
 
@@ -54,6 +67,6 @@ void *loop_run(void *agent)
         serve(a, hs_clock().mono.ms + LEAVE_STEP_MS);
     } while (is_needed(a) && hs_clock().mono.ms < until);
     advance(a); /* the last reports */
-    peers_wait(a->peers, &a->leases.wake, 0);
+    peers_wait(a->peers, &a->leases.wake, 0, true);
     return NULL;
 }

@@ -7,7 +7,7 @@
 #include "session.h"
 
 enum {
-    ROLE_MS = 250,
+    ROLE_MS = 500,
     HURRIED_MS = 20,
     REDIAL_MS = 100, /* doubles while the server refuses the agent */
     REDIAL_MAX_MS = 3200,

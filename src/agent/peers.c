@@ -271,7 +271,7 @@ int64_t peers_advance(struct peers *all, bool has_news)
 
 /* ---- receiving ---- */
 
-void peers_wait(struct peers *all, struct hs_wake *wake, int64_t until)
+void peers_wait(struct peers *all, struct hs_wake *wake, int64_t until, bool is_eager)
 {
     struct pollfd fds[PEERS_MAX + 1];
     int64_t now = hs_clock().mono.ms;
@@ -282,7 +282,9 @@ void peers_wait(struct peers *all, struct hs_wake *wake, int64_t until)
     }
     fds[all->n] = (struct pollfd){wake->fd, POLLIN, 0};
     int64_t left = all->local_n > 0 ? 0 : until - hs_clock().mono.ms;
-    poll(fds, all->n + 1, left > 0 ? (int)left : 0);
+    if (!is_eager && left > 0)
+        poll(&fds[all->n], 1, (int)left);
+    poll(fds, all->n + 1, is_eager && left > 0 ? (int)left : 0);
     if (fds[all->n].revents != 0)
         hs_wake_clear(wake);
     for (uint32_t i = 0; i < all->n; i++)

@@ -72,7 +72,8 @@ struct daemon {
     bool monitor_started;
     pthread_t join_thread;
     bool join_started;
-    uint32_t join_reader; /* which of the view's it is */
+    struct hs_wake join_wake; /* while the thread runs */
+    uint32_t join_reader;     /* which of the view's it is */
     atomic_bool join_stop, join_looks_up;
     int64_t watchdog_seen_ms; /* the owner's tick at the last beat */
     bool watchdog_alive;

@@ -272,8 +272,9 @@ static uint32_t run_round(struct join *j)
 static void pause_for(struct join *j, int64_t ms, bool until_joined)
 {
     int64_t until_ms = hs_clock().mono.ms + ms;
-    while (!is_stopped(j) && hs_clock().mono.ms < until_ms && !(until_joined && has_joined(j))) {
-        nanosleep(&(struct timespec){.tv_nsec = STEP_MS * 1000000L}, NULL);
+    for (; ms > 0 && !is_stopped(j) && !(until_joined && has_joined(j));
+         ms = until_ms - hs_clock().mono.ms) {
+        hs_wake_wait(&j->d->join_wake, until_joined ? STEP_MS : (int)ms);
         if (until_joined)
             read_view(j);
     }
@@ -345,7 +346,9 @@ void daemon_join_start(struct daemon *d, uint32_t reader)
     if (d->conf.join_n == 0 && (d->probe == NULL || d->conf.monitor_n == 0))
         return; /* a single guard has nobody to join, but has agents to forget */
     d->join_reader = reader;
-    int err = pthread_create(&d->join_thread, NULL, run, d);
+    int err = -hs_wake_init(&d->join_wake);
+    if (err == 0 && (err = pthread_create(&d->join_thread, NULL, run, d)) != 0)
+        hs_wake_fini(&d->join_wake);
     d->join_started = err == 0;
     if (err != 0)
         hs_log(HS_LOG_WARNING, "join: cannot start a thread: %s. Use CLUSTER MEET.", strerror(err));
@@ -353,8 +356,11 @@ void daemon_join_start(struct daemon *d, uint32_t reader)
 
 void daemon_join_stop(struct daemon *d)
 {
+    if (!d->join_started)
+        return;
     atomic_store(&d->join_stop, true);
-    while (d->join_started && pthread_tryjoin_np(d->join_thread, NULL) != 0) {
+    hs_wake_force(&d->join_wake);
+    while (pthread_tryjoin_np(d->join_thread, NULL) != 0) {
         /* A hung name server must not delay the exit. The thread touches nothing shared while it
          * resolves a name, and checks the stop flag afterwards. */
         if (atomic_load(&d->join_looks_up)) {
@@ -363,4 +369,5 @@ void daemon_join_stop(struct daemon *d)
         }
         nanosleep(&(struct timespec){.tv_nsec = STOP_STEP_NS}, NULL);
     }
+    hs_wake_fini(&d->join_wake);
 }
