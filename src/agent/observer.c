@@ -182,7 +182,6 @@ static bool begin(struct observer *o)
         return false;
     f->state.run = 0; /* a process answers, and it may be a new one */
     f->pid = 0;
-    f->is_proxied = false;
     o->may_config = true;
     publish(o);
     if (!session_log_in(&o->session) || !read_settings(o) || !read_role(o) || !read_shard(o))
