@@ -109,11 +109,27 @@ static void first_is_there(struct hs_core *c, struct second_address *s)
     s->is_twin = true;
 }
 
+/* The usual case, decided without copying or validating any text. An address that we are connected
+ * to is valid. */
+static bool is_where_we_reach_it(struct hs_core *c, struct hs_link l, uint16_t ix,
+                                 const uint8_t *frame)
+{
+    const uint8_t *entry = board_of(c, ix), *announced = frame + HS_OFF_MYIP;
+    const void *ip = announced[0] != '\0' ? (const void *)announced : core_link(c, l)->peer_ip;
+
+    return c->cold[ix].link_state == LINK_UP && memcmp(entry + HS_G_IP, ip, HS_IP_LEN) == 0 &&
+           hs_get16(entry + HS_G_PORT) == hs_get16(frame + HS_OFF_PORT) &&
+           hs_get16(entry + HS_G_PPORT) == hs_get16(frame + HS_OFF_PPORT) &&
+           hs_get16(entry + HS_G_CPORT) == hs_get16(frame + HS_OFF_CPORT);
+}
+
 void core_address_heard(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m)
 {
     struct second_address *s = find(c, ix);
     struct address a;
 
+    if (s == NULL && is_where_we_reach_it(c, l, ix, m->view->frame))
+        return;
     core_address_of(c, l, m, &a);
     if (a.cport == 0)
         return;

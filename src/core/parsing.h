@@ -62,9 +62,10 @@ void core_repeat_limit(const struct hs_core *c, struct repeat *r, uint16_t suspe
 uint32_t core_span_ms(const struct hs_core *c);
 
 /* section.c */
-/* Completes the PING, PONG or MEET at p, of which len bytes are written without the slot bitmap
- * and without the lent entries of s. Returns its outline, or NULL if all of it is at p now. */
-struct hs_outline *core_board_outline(struct hs_core *c, uint8_t *p, uint32_t len,
+/* Completes the PING, PONG or MEET at p, of which *len bytes are written without the slot bitmap
+ * and without the lent entries of s. Returns its outline, or NULL if all of it is at p now. *len
+ * becomes the number of bytes that are in use at p. */
+struct hs_outline *core_board_outline(struct hs_core *c, uint8_t *p, uint32_t *len,
                                       const struct section *s);
 
 /* messages.c */

@@ -8,6 +8,7 @@
 struct kind {
     enum ext_level level;
     bool valkey;
+    bool asks_mode; /* it sent an anonymous PING */
     enum gossip_mode gossip;
 };
 
@@ -25,6 +26,8 @@ static uint32_t build_ping(struct hs_core *c, uint16_t type, uint16_t except, st
     uint32_t len = HS_HDR_LEN;
     uint16_t ext_n;
 
+    if (kind.asks_mode && !c->conf.is_monitor)
+        p[HS_OFF_MODE] = HS_MODE_HEARSAY;
     *s = kind.gossip == GOSSIP_NONE
              ? (struct section){0}
              : core_board_section(c, p + len, room > UINT16_MAX - 1 ? UINT16_MAX - 1 : room, except,
@@ -80,10 +83,10 @@ static void send_ping(struct hs_core *c, struct hs_link l, uint16_t type, uint16
     if (c->mesh.is_sparse && (c->links[l.ix].reads_mesh || (ix != NIL16 && is_overlay(c, ix))))
         kind.gossip = GOSSIP_NONE;
     uint32_t len = build_ping(c, type, ix, kind, &s);
-    uint32_t off = core_msg_end(c, len);
-    struct hs_action *a = core_send(c, l, off, len + s.frozen_n * HS_GOSSIP_LEN, type);
+    uint32_t frame_len = len + s.frozen_n * HS_GOSSIP_LEN;
+    struct hs_outline *outline = core_board_outline(c, c->out->bytes + c->out->bytes_n, &len, &s);
 
-    a->outline = core_board_outline(c, c->out->bytes + off, len, &s);
+    core_send(c, l, core_msg_end(c, len), frame_len, type)->outline = outline;
 }
 
 /* What it has shown to understand, or has on our present connection. */
@@ -179,6 +182,7 @@ void core_pong(struct hs_core *c, struct hs_link l, uint16_t ix, const struct me
     struct kind kind = {
         .level = ix != NIL16 ? level_of(c, ix) : core_ext_level(m),
         .valkey = (m->flags & HS_NODE_LIGHT) != 0,
+        .asks_mode = ix == NIL16 && m->type == HS_MSG_PING && hs_wire_id_is_anonymous(m->sender),
         .gossip =
             ix != NIL16 ? core_gossip_mode(c, m->members_hash) : core_gossip_mode_stranger(c, m),
     };

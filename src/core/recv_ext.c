@@ -82,7 +82,11 @@ static void set_ports(struct hs_core *c, uint16_t ix, uint16_t port, uint16_t tl
 static void set_names(struct hs_core *c, uint16_t ix, const struct ext_values *x)
 {
     struct names *n = &c->names[ix];
+    int any =
+        x->host[0] | x->node[0] | x->ipv4[0] | x->ipv6[0] | x->zone[0] | x->port | x->tls_port;
 
+    if (any == 0 && (c->cold[ix].name_bits & NAME_NAMES) == 0)
+        return;
     set_text(c, ix, (struct text){NAME_HOST, n->hostname, sizeof(n->hostname)},
              hs_wire_hostname_valid(x->host) ? x->host : "");
     set_text(c, ix, (struct text){NAME_NODE, n->nodename, sizeof(n->nodename)},

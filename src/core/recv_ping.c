@@ -171,23 +171,15 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     core_ext_read(c, ix, m);
 }
 
-/* `join` asks this way, and treats a fresh data server with more care than a fresh hearsayd. The
- * PING changes nothing here, not even our own address: it may have come over loopback. */
-static void answer_anonymous(struct hs_core *c, struct hs_link l, const struct message *m)
-{
-    uint32_t off = c->out->bytes_n;
-
-    core_pong(c, l, NIL16, m);
-    if (!c->conf.is_monitor)
-        c->out->bytes[off + HS_OFF_MODE] = HS_MODE_HEARSAY;
-}
-
 void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const struct message *m)
 {
     struct link *link = core_link(c, l);
 
     if (m->type == HS_MSG_PING && sender == NIL16 && hs_wire_id_is_anonymous(m->sender)) {
-        answer_anonymous(c, l, m);
+        /* `join` asks this way, and treats a fresh data server with more care than a fresh
+         * hearsayd. The PING changes nothing, not even our own address: it may have come over
+         * loopback. */
+        core_pong(c, l, NIL16, m);
         return;
     }
     link->reads_mesh = m->view->frame[HS_OFF_MESH] != HS_MESH_NONE;

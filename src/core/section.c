@@ -16,7 +16,7 @@ enum {
     FROZEN_MS_MAX = 1000,
     FROZEN_TIMEOUT_PART = 16, /* or for this part of a node timeout, if that is between them */
     FROZEN_MIN = 32, /* entries; fewer are copied sooner than sent from elsewhere, by default */
-    LONG_MIN = 128,  /* entries of a window whose board does not stay in a cache */
+    LONG_MIN = 64,   /* entries of a window whose board does not stay in a cache */
     SHARED_MAX = 32, /* messages in a row that have the same long window, */
     SHARED_MS = 50,  /* within less than a tick: a peer's next PING gets another */
 };
@@ -37,27 +37,27 @@ static void copy(const struct hs_core *c, uint8_t *dst, uint32_t from, uint32_t 
 }
 
 /* Adds a window to the section at dst: as ranges of the frozen copy if it is lent. */
-static void add_window(struct hs_core *c, uint8_t *dst, struct section *s, struct window w,
+static void add_window(struct hs_core *c, uint8_t *dst, struct section *s, const struct window *w,
                        bool lent)
 {
-    uint32_t end = w.base + w.of;
+    uint32_t end = w->base + w->of, from = w->from;
 
-    for (uint32_t done = 0, run; done < w.n; done += run) {
+    for (uint32_t done = 0, run; done < w->n; done += run) {
         bool meets_skip;
-        run = end - w.from > w.n - done ? w.n - done : end - w.from;
-        meets_skip = w.skip >= w.from && w.skip < w.from + run;
-        run = meets_skip ? w.skip - w.from : run;
+        run = end - from > w->n - done ? w->n - done : end - from;
+        meets_skip = w->skip >= from && w->skip < from + run;
+        run = meets_skip ? w->skip - from : run;
         if (!lent) {
-            copy(c, dst + (size_t)s->copied_n * HS_GOSSIP_LEN, w.from, run);
+            copy(c, dst + (size_t)s->copied_n * HS_GOSSIP_LEN, from, run);
             s->copied_n += run;
         } else if (run > 0) {
             HS_ASSERT(s->ranges_n < LENT_RANGES_MAX);
-            s->ranges[s->ranges_n].pos = (uint16_t)w.from;
+            s->ranges[s->ranges_n].pos = (uint16_t)from;
             s->ranges[s->ranges_n++].n = (uint16_t)run;
             s->frozen_n += run;
         }
-        w.from += run + (meets_skip ? 1 : 0);
-        w.from = w.from >= end ? w.base : w.from;
+        from += run + (meets_skip ? 1 : 0);
+        from = from >= end ? w->base : from;
     }
 }
 
@@ -236,46 +236,49 @@ struct section core_board_section(struct hs_core *c, uint8_t *dst, uint32_t entr
     picks = picks - missing > fresh ? fresh : picks - missing;
     struct window w = {.of = c->board.healthy_n, .n = picks, .skip = skip};
     w.from = pick_from(c, picks);
-    s.copied_n = copy_newcomers(c, dst, missing, w, mode);
+    s.copied_n = missing == 0 ? 0 : copy_newcomers(c, dst, missing, w, mode);
     entries_max -= s.copied_n;
     suspects = suspects > entries_max - picks ? entries_max - picks : suspects;
     bool wanted = picks + suspects >= frozen_min(c), lends = wanted && can_use_frozen(c);
     bool lends_picks = lends && !(names_linked_only(c) && c->board.frozen.has_unlinked);
-    add_window(c, dst, &s, w, lends_picks);
+    add_window(c, dst, &s, &w, lends_picks);
     s.copied_n = drop_unlinked(c, dst, s.copied_n);
     c->board.frozen.copied_n += lends ? 0 : picks;
     c->board.frozen.wanted_n += wanted ? picks + suspects : 0;
     if (suspects > 0) {
         uint32_t from = c->board.healthy_n + hs_prng_below(&c->prng, c->board.pfail_n);
         add_window(c, dst, &s,
-                   (struct window){c->board.healthy_n, c->board.pfail_n, from, suspects, skip},
+                   &(struct window){c->board.healthy_n, c->board.pfail_n, from, suspects, skip},
                    lends);
     }
     return s;
 }
 
-/* The outline takes the place of the slot bitmap, which it borrows. */
-struct hs_outline *core_board_outline(struct hs_core *c, uint8_t *p, uint32_t len,
+/* The outline and the rest of the message move into the gap that the slot bitmap leaves. Replies
+ * then follow each other closely, which spares the owner most cache misses of its stores. */
+struct hs_outline *core_board_outline(struct hs_core *c, uint8_t *p, uint32_t *len,
                                       const struct section *s)
 {
-    uint8_t *slots = p + HS_OFF_SLOTS, *entries = c->board.frozen.bytes;
-    uint32_t copied_end = HS_HDR_LEN + s->copied_n * HS_GOSSIP_LEN;
+    uint8_t *slots = p + HS_OFF_SLOTS, *frozen = c->board.frozen.bytes;
+    uint32_t rest_len = *len - HS_OFF_SLAVEOF;
+    uint32_t before_len = HS_HDR_LEN - HS_OFF_SLAVEOF + s->copied_n * HS_GOSSIP_LEN;
 
     if (s->frozen_n == 0) {
         memcpy(slots, c->hdr + HS_OFF_SLOTS, HS_SLOTS_BYTES);
         return NULL;
     }
     struct hs_outline *o = (void *)(slots + -(uintptr_t)slots % _Alignof(struct hs_outline));
+    uint8_t *rest = memmove(o + 1, p + HS_OFF_SLAVEOF, rest_len);
+    *len = (uint32_t)(rest - p) + rest_len;
     o->pieces_n = 0;
     hs_parse_outline_add(o, p, HS_OFF_SLOTS);
-    hs_parse_outline_add(o, entries, HS_SLOTS_BYTES);
-    hs_parse_outline_add(o, p + HS_OFF_SLAVEOF, copied_end - HS_OFF_SLAVEOF);
-    entries += HS_SLOTS_BYTES;
+    hs_parse_outline_add(o, frozen, HS_SLOTS_BYTES);
+    hs_parse_outline_add(o, rest, before_len);
     for (uint32_t i = 0; i < s->ranges_n; i++) {
-        hs_parse_outline_add(o, entries + (size_t)s->ranges[i].pos * HS_GOSSIP_LEN,
+        hs_parse_outline_add(o, frozen + HS_SLOTS_BYTES + (size_t)s->ranges[i].pos * HS_GOSSIP_LEN,
                              (size_t)s->ranges[i].n * HS_GOSSIP_LEN);
     }
-    hs_parse_outline_add(o, p + copied_end, len - copied_end);
+    hs_parse_outline_add(o, rest + before_len, rest_len - before_len);
     return o;
 }
 _Static_assert(LENT_RANGES_MAX + 4 <= HS_OUTLINE_PIECES, "an outline has room for every piece");
