@@ -5,7 +5,7 @@
 enum {
     CREDITS_PER_DIRECT = 8, /* rule 5 */
     REVIEW_NODES_PER_MS = 100,
-    REAPPLIED_PER_BEAT = 4,
+    REAPPLIED_PER_BEAT = 1,
 };
 
 void core_mesh_start(struct hs_core *c, bool presumes_overlay)
