@@ -126,6 +126,8 @@ bool core_mesh_judge(struct hs_core *c, uint16_t ix, struct review *r)
     struct entry *e = &c->mesh.entries[ix];
     bool is_probed = false;
 
+    if (e->wants == 0 && !e->is_reported && core_mesh_is_alive(c, ix))
+        return false; /* nearly every member */
     if (e->status == HS_MESH_ALIVE && e->is_overlay)
         judge_alive(c, ix, r);
     if (e->status == HS_MESH_FAIL)
