@@ -282,6 +282,7 @@ struct saves {
         uint32_t slots_ver;
         uint16_t master, flags;
     } own;
+    uint32_t members_n; /* as of the last save that could not be deferred */
     uint32_t saveconfigs_n;
     struct saveconfig saveconfigs[SAVECONFIGS_MAX];
 };

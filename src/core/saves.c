@@ -16,6 +16,13 @@ static bool own_line_changed(struct hs_core *c)
     return changed;
 }
 
+/* A node that restarts without its peers ignores them until the next MEET. So a node that is
+ * joining saves its members whenever their number has doubled. */
+static bool is_joining(const struct hs_core *c)
+{
+    return c->members.n >= 2 * c->saves.members_n;
+}
+
 /* At the end of a step: one save for all that changed in it. What gossip told us about other nodes
  * can be learned again after a crash, so that save may be deferred. */
 void core_save(struct hs_core *c, bool is_command)
@@ -27,7 +34,10 @@ void core_save(struct hs_core *c, bool is_command)
     a = core_act(c, HS_ACT_SAVE);
     a->seq = ++c->saves.seq;
     a->sync = c->saves.sync_wanted;
-    a->is_deferrable = !own_line_changed(c) && !is_command && c->announcement.seq != a->seq;
+    a->is_deferrable =
+        !own_line_changed(c) && !is_command && c->announcement.seq != a->seq && !is_joining(c);
+    if (!a->is_deferrable)
+        c->saves.members_n = c->members.n;
     COUNT(c, saves);
     if (c->saves.sync_wanted) {
         COUNT(c, saves_sync);
