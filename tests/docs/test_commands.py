@@ -31,9 +31,11 @@ COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
 # Blocks that are not run, by their first words, with the reason.
 GUARD_EXAMPLE = "hearsayd --port 7379 --monitor"
+AGENT_EXAMPLE = "hearsayd --port 7379 --join"
 NOT_RUN = {
     "tools/dev demo": "it rebuilds the tree and starts this test; the nightly job runs it",
     GUARD_EXAMPLE: "it needs three hosts; its options are checked, and the tutorial runs guards",
+    AGENT_EXAMPLE: "it needs several hosts; its options are checked, and tests/hosts runs agents",
 }
 
 
@@ -145,6 +147,11 @@ class Pages(unittest.TestCase):
         blocks = blocks_of((ROOT / "README.md").read_text())
         example = next(b.commands for b in blocks if b.commands.startswith(GUARD_EXAMPLE))
         self.run_blocks([Block(f"build/{example.partition('#')[0]} --check-config\n", [])])
+
+    def test_the_agent_example_of_the_readme_has_valid_options(self):
+        blocks = blocks_of((ROOT / "README.md").read_text())
+        example = next(b.commands for b in blocks if b.commands.startswith(AGENT_EXAMPLE))
+        self.run_blocks([Block(f"build/{example.rstrip()} --check-config\n", [])])
 
     def test_every_block_listed_as_not_run_exists(self):
         blocks = blocks_of((ROOT / "README.md").read_text())
