@@ -54,13 +54,8 @@ void guard_watch_silence(struct hs_guard *g)
 
 bool guard_is_silent_too_long(struct hs_guard *g, const struct node *master)
 {
-    int64_t since = master->suspect.began_at;
-    if (g->conf.silent_after_ms == 0)
-        return false;
-    if (master->master.unanswered_at != NEVER)
-        since = sooner(since, master->master.unanswered_at);
-    if (g->now - since >= g->conf.silent_after_ms)
-        return true;
-    wake_at(g, since + g->conf.silent_after_ms);
-    return false;
+    int64_t due_at = master->suspect.outage_at + g->conf.silent_after_ms;
+    if (g->now < due_at)
+        wake_at(g, due_at);
+    return g->conf.silent_after_ms != 0 && g->now >= due_at;
 }

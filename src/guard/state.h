@@ -60,7 +60,7 @@ struct suspect {
     enum suspect_state state;
     hs_ix list_ix;        /* position in hs_guard.suspects */
     int64_t began_at;     /* the first sign of trouble */
-    int64_t outage_at;    /* for reports: began_at, or the last renewal of a revoked lease */
+    int64_t outage_at;    /* began_at, the first unanswered PING, or the last lease renewal */
     int64_t round_at;     /* only evidence gathered since then counts */
     int64_t proven_at;    /* entry into a proven state */
     int64_t confirmed_at; /* when this round's evidence became complete */

@@ -44,10 +44,11 @@ void guard_new_round(struct hs_guard *g, struct suspect *s)
 static void open_suspect(struct hs_guard *g, hs_ix ix)
 {
     struct suspect *s = &g->nodes[ix].suspect;
+    int64_t unanswered_at = g->nodes[ix].master.unanswered_at;
     *s = (struct suspect){
         .list_ix = g->suspects_n,
         .began_at = g->now,
-        .outage_at = g->now,
+        .outage_at = unanswered_at != NEVER ? unanswered_at : g->now,
         .proven_at = NEVER,
         .accepting_at = NEVER,
         .next_settings_at = g->now,
