@@ -101,7 +101,7 @@ struct hs_lease_reply {
     uint64_t number;
     enum hs_lease_word word;
     uint64_t stamp;              /* the grantor's clock */
-    bool is_leaving;             /* the grantor is stopping */
+    bool is_leaving;             /* the grantor is stopping or paused: disarm */
     struct hs_lease_terms terms; /* YES to REPORT: arm with these; lease_ms is 0 */
 };
 
@@ -159,7 +159,7 @@ enum hs_lease_cause {
     HS_LEASE_CAUSE_GRANTED,   /* the lease, or the end of the term */
     HS_LEASE_CAUSE_UNGRANTED, /* too few grantors agreed in time */
     HS_LEASE_CAUSE_UNADVISED, /* the guards want other terms or none, or do not answer */
-    HS_LEASE_CAUSE_GRANTOR,   /* a grantor is stopping, or keeps refusing */
+    HS_LEASE_CAUSE_GRANTOR,   /* a grantor is stopping, is paused, or keeps refusing */
     HS_LEASE_CAUSE_DEMOTED,   /* the server is a replica, or another node */
     HS_LEASE_CAUSE_BROKEN,    /* the fence is not ready */
     HS_LEASE_CAUSE_STOP,

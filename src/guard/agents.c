@@ -163,6 +163,7 @@ void guard_lease_asked(struct hs_guard *g, const struct hs_guard_event *e)
     }
     hs_lease_grantor_ask(g->grantor, &g->nodes[g->self].is.id, e->request, (hs_mono){g->now},
                          e->reply);
+    e->reply->is_leaving = guard_is_paused(g); /* maintenance follows sooner than the next report */
     if (e->request->verb == HS_LEASE_REPORT)
         on_report(g, e->request, e->reply);
 }

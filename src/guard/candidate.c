@@ -48,8 +48,9 @@ static bool is_draining(const struct hs_guard *g, const struct node *master, con
         return false;
     if (is_proven_by_agent(master))
         return is_receiving(g, master, r);
-    return is_disconnected(master) &&
-           !(has_vanished(master) && guard_is_steady(r, GUARD_VANISHED_MS));
+    /* The crash of a vanished master is proven although its links stay up. */
+    return is_disconnected(master) && !(is_proven(master) && master->master.is_close_orderly &&
+                                        guard_is_steady(r, GUARD_VANISHED_MS));
 }
 
 /* A hearsayd without a store, or whose store has not reported an offset yet. */

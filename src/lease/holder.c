@@ -10,7 +10,8 @@ enum {
     REPORT_EXIT_MS = 50,   /* guards act only on a recent report of an exit */
     EXIT_NEWS_MS = 5000,   /* after that, the closed sockets are the evidence */
     OFFERS = 2 * RENEWALS, /* then the offer is given up */
-    OFFER_AGAIN_MS = 2000,
+    OFFER_AGAIN_MS = 2000, /* after a failed offer */
+    TERM_MS = 500,     /* between two offers, so that grantors that disagree cause no busy loop */
     EXTEND_MS = 500,   /* between two extensions of the fence */
     REFUSAL_MS = 1000, /* a promise that nobody releases lasts until the term ends */
 };
@@ -47,7 +48,8 @@ struct hs_lease_holder {
     struct contact contacts[HS_LEASE_GRANTORS_MAX];
     uint32_t offers_n;
     uint32_t disarmed; /* bit per grantor */
-    int64_t ask_at;    /* the next round of requests; in IDLE, the earliest next offer */
+    int64_t ask_at;    /* the next round of requests */
+    int64_t offer_at;  /* the earliest next offer */
     int64_t open_until, fenced_until;
 };
 
@@ -62,8 +64,11 @@ struct hs_lease_holder *hs_lease_holder_init(void *memory, const struct hs_lease
     HS_ASSERT(conf->lease_ms >= RENEWALS);
     HS_ASSERT(conf->lease_ms <= HS_LEASE_MS_MAX);
     struct hs_lease_holder *h = memory;
-    *h = (struct hs_lease_holder){
-        .conf = *conf, .now = now.ms, .ask_at = now.ms, .lease.term = conf->first_term};
+    *h = (struct hs_lease_holder){.conf = *conf,
+                                  .now = now.ms,
+                                  .ask_at = now.ms,
+                                  .offer_at = now.ms,
+                                  .lease.term = conf->first_term};
     return h;
 }
 
@@ -110,7 +115,8 @@ static void end_term(struct hs_lease_holder *h, enum hs_lease_cause cause)
 {
     if (is_fenced(h))
         act(h, HS_LEASE_ACT_LIFT);
-    h->ask_at = h->now + (cause == HS_LEASE_CAUSE_UNGRANTED ? OFFER_AGAIN_MS : 0);
+    if (cause == HS_LEASE_CAUSE_UNGRANTED)
+        h->offer_at = h->now + OFFER_AGAIN_MS;
     h->report_at = h->now;
     h->lease.term = h->lease.term < h->conf.first_term ? h->conf.first_term : h->lease.term + 1;
     enter(h, HS_LEASE_IDLE, cause);
@@ -135,6 +141,8 @@ static void offer(struct hs_lease_holder *h, const struct hs_lease_terms *advise
     h->lease.terms.reopen_ms += 2 * h->conf.lease_ms; /* guards wait out the lease first */
     h->digest = digest;
     h->offers_n = 0;
+    h->ask_at = h->now;
+    h->offer_at = h->now + TERM_MS;
     h->opened = h->ticket;
     h->fenced_until = NEVER;
     for (uint32_t i = 0; i < HS_LEASE_GRANTORS_MAX; i++)
@@ -163,7 +171,7 @@ static void open_port(struct hs_lease_holder *h, const struct ticket *t)
 static void on_advice(struct hs_lease_holder *h, const struct hs_lease_reply *r)
 {
     lease_advice_record(&h->advice, r, h->now);
-    if (h->state != HS_LEASE_IDLE || r->word != HS_LEASE_YES || h->now < h->ask_at ||
+    if (h->state != HS_LEASE_IDLE || r->word != HS_LEASE_YES || h->now < h->offer_at ||
         h->is_stopping || h->server.role != HS_LEASE_MASTER ||
         h->server.fence != HS_LEASE_FENCE_READY)
         return;

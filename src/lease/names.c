@@ -30,7 +30,8 @@ const char *hs_lease_cause_text(enum hs_lease_cause c)
         [HS_LEASE_CAUSE_GRANTED] = "the guards or the replicas' agents agreed",
         [HS_LEASE_CAUSE_UNGRANTED] = "too few guards and agents agreed in time",
         [HS_LEASE_CAUSE_UNADVISED] = "the guards no longer ask for this lease, or do not answer",
-        [HS_LEASE_CAUSE_GRANTOR] = "a guard or a replica's agent is stopping, or keeps refusing",
+        [HS_LEASE_CAUSE_GRANTOR] =
+            "a guard or a replica's agent is stopping, is paused, or refuses",
         [HS_LEASE_CAUSE_DEMOTED] = "the server is no longer a master",
         [HS_LEASE_CAUSE_BROKEN] = "the fence could not be verified",
         [HS_LEASE_CAUSE_STOP] = "the agent is stopping",

@@ -357,6 +357,18 @@ START_TEST(a_master_that_no_guard_could_replace_is_not_fenced)
 }
 END_TEST
 
+START_TEST(a_pause_disarms_within_one_renewal)
+{
+    begin_leased((uint64_t)_i, plain);
+    hosts_pause(&w, w.first_guard, 60000);
+    hosts_run(&w, HOSTS_LEASE_MS / 5 + 10);
+    for (int i = 0; i < w.hosts_n; i++)
+        hosts_kill(&w, i);
+    hosts_run(&w, 2000);
+    end_unharmed();
+}
+END_TEST
+
 START_TEST(a_host_with_most_of_the_masters_is_not_fenced)
 {
     begin(1, (struct hosts_layout){.replicas = 1, .guards = 3, .masters_per_host = 2});
@@ -521,6 +533,7 @@ int main(void)
     tcase_add_loop_test(t, a_master_that_returns_before_an_order_is_taken_reopens_at_once, 0, 2);
     tcase_add_loop_test(t, a_revocation_survives_the_restart_of_every_grantor, 0, 2);
     tcase_add_loop_test(t, a_master_that_no_guard_could_replace_is_not_fenced, 0, 7);
+    tcase_add_loop_test(t, a_pause_disarms_within_one_renewal, 0, SEEDS);
     tcase_add_test(t, a_host_with_most_of_the_masters_is_not_fenced);
     tcase_add_loop_test(t, guards_that_only_observe_ask_for_no_lease, 0, 2);
     tcase_add_loop_test(t, the_terms_name_each_other_agent_once, 0, 4);
