@@ -11,6 +11,7 @@ number of random scenarios for the guard's model test. Those named lease-* seed 
 for the simulation of hosts. tests/models/lease.pml has the same bugs.
 """
 import argparse
+import functools
 import re
 import shlex
 import shutil
@@ -94,11 +95,17 @@ def run(command, root):
     return done.returncode == 0, done.stdout
 
 
+@functools.cache
+def run_unpatched(sim, options):
+    """Patches with the same options share one run."""
+    return run(sim.command(sim.whole, options), sim.root)
+
+
 def fault(sim, patch, heard):
     """What is wrong with a promise's proof; None if nothing is. What was said goes to heard."""
     head = dict(re.findall(r"^(run|says): (.*)$", patch.read_text(), re.MULTILINE))
     options = shlex.split(head["run"])
-    passed, said = run(sim.command(sim.whole, options), sim.root)
+    passed, said = run_unpatched(sim, tuple(options))
     if not passed:
         return f"fails with the promise kept: {said}"
     try:

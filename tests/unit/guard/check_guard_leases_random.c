@@ -234,7 +234,8 @@ START_TEST(two_masters_are_never_open_and_every_master_is_leased_again)
     for (uint64_t seed = first; seed < first + runs; seed++) {
         play(seed);
         settle(seed);
-        ck_assert_msg(w.broken[0] == '\0', "seed %llu: %s", (unsigned long long)seed, w.broken);
+        ck_assert_msg(w.broken[0] == '\0', "seed %llu is unsafe: %s", (unsigned long long)seed,
+                      w.broken);
         orders += (uint64_t)w.orders;
         failovers += (uint64_t)w.failovers;
         hosts_fini(&w);
