@@ -9,6 +9,7 @@
 enum {
     MEET_MS = 1000,
     MEET_OTHERS_MS = 10000, /* a member without slots may become a guard later */
+    MEET_OTHERS_MAX = 64,   /* per round */
     PEER_DOWN_MS = 3500,
     ZONING_ROUNDS = 5, /* guards meet one by one, so an early zoning is incomplete */
 };
@@ -184,19 +185,31 @@ static hs_ix witness(const struct hs_guard *g)
     return HS_NIL;
 }
 
+static void meet(struct hs_guard *g, hs_ix ix, hs_ix server)
+{
+    struct hs_guard_action *a = guard_act(g, HS_GUARD_ACT_ASK, ix);
+    g->nodes[ix].met_at = g->now;
+    a->verb = HS_GUARD_MEET;
+    a->master = server;
+}
+
+/* Every peer is asked in every round. The other nodes, mostly agents, take turns. */
 static void meet_all(struct hs_guard *g)
 {
     hs_ix server = witness(g);
-    for (hs_ix ix = 0; ix < g->nodes_n && has_room(g, 1); ix++) {
-        struct node *n = guard_node(g, ix, HS_GUARD_OTHER);
-        if (n == NULL || n->contact == CONTACT_DOWN)
+    for (uint32_t i = 0; i < g->peers_n && has_room(g, 1); i++)
+        if (g->nodes[g->peers[i].node].contact != CONTACT_DOWN)
+            meet(g, g->peers[i].node, server);
+    uint32_t left = MEET_OTHERS_MAX;
+    for (uint32_t i = 0; i < g->nodes_n && left > 0 && has_room(g, 1); i++) {
+        hs_ix ix = g->meet_cursor % g->nodes_n;
+        const struct node *n = guard_node(g, ix, HS_GUARD_OTHER);
+        g->meet_cursor = ix + 1;
+        if (n == NULL || n->contact == CONTACT_DOWN || guard_peer(g, ix) != NULL ||
+            (!g->is_monitoring && g->now - n->met_at < MEET_OTHERS_MS))
             continue;
-        if (!g->is_monitoring && guard_peer(g, ix) == NULL && g->now - n->met_at < MEET_OTHERS_MS)
-            continue;
-        n->met_at = g->now;
-        struct hs_guard_action *a = guard_act(g, HS_GUARD_ACT_ASK, ix);
-        a->verb = HS_GUARD_MEET;
-        a->master = server;
+        meet(g, ix, server);
+        left--;
     }
 }
 

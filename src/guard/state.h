@@ -231,6 +231,7 @@ struct hs_guard {
     struct hs_node_id remembered[HS_GUARDS_MAX]; /* the peers before the last restart */
     uint32_t remembered_n;
     int64_t next_meet_at;
+    hs_ix meet_cursor;
     enum hs_guard_zoning zoning, zoning_reported;
     uint32_t zoning_rounds_n; /* consecutive rounds with the same zoning */
 
