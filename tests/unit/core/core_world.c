@@ -76,7 +76,9 @@ static void connect_to(struct world *w, int i, const struct hs_action *a)
     int j = listener(w, a->port);
 
     if (j < 0) {
-        post(w, i, DELAY_MS, HS_EV_DIAL_FAILED)->dial = a->dial;
+        struct world_event *e = post(w, i, DELAY_MS, HS_EV_DIAL_FAILED);
+        e->dial = a->dial;
+        e->refused = !w->node[i].deaf && !w->node[a->port % 1000 % WORLD_MAX].deaf;
         return;
     }
     struct hs_link mine = take_link(w, i, j), theirs = take_link(w, j, i);
@@ -209,8 +211,12 @@ static void step(struct world *w, int i, const struct hs_event *ev)
 static void deliver(struct world *w, struct world_event *e)
 {
     struct world_node *n = &w->node[e->to];
-    struct hs_event ev = {
-        .type = e->type, .link = e->link, .dial = e->dial, .up = &e->up, .saved_seq = e->saved_seq};
+    struct hs_event ev = {.type = e->type,
+                          .link = e->link,
+                          .dial = e->dial,
+                          .refused = e->refused,
+                          .up = &e->up,
+                          .saved_seq = e->saved_seq};
     struct hs_view v;
 
     if (n->running && n->life == e->life) {
@@ -290,6 +296,7 @@ static void start(struct world *w, int i, const struct hs_topo *boot)
 {
     struct hs_core_opts o = {.nodes_max = w->nodes_max,
                              .links_max = WORLD_LINKS,
+                             .mesh_nodes = w->mesh_nodes,
                              .connects_max = 256,
                              .seed = (uint64_t)i + 1 + w->seq};
     struct hs_core_conf conf = w->conf;

@@ -21,6 +21,7 @@ struct world_event {
     enum hs_event_type type;
     struct hs_link link;
     struct hs_dial dial;
+    bool refused;
     struct hs_link_up up;
     uint64_t saved_seq;
     uint8_t *bytes; /* of a frame */
@@ -66,6 +67,7 @@ struct world {
     void (*tap)(struct world *w, int from, int to, const struct hs_view *v);
     struct hs_core_conf conf; /* for world_add() */
     uint32_t nodes_max;
+    uint32_t mesh_nodes; /* for nodes that start from now on */
 };
 
 void world_init(struct world *w, uint32_t timeout_ms);

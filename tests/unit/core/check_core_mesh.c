@@ -1,0 +1,252 @@
+/* Twelve cores on a sparse mesh: four masters, each with two replicas. */
+#include "core_world.h"
+#include "hs_test.h"
+
+enum { N = WORLD_MAX, MASTERS = 4, T = 2000, SHARE = HS_SLOTS / MASTERS };
+
+static struct world w;
+static struct hs_node_id ids[N];
+static uint32_t mesh_frames_to[N], ordinary_n;
+
+static struct hs_core *core(int i)
+{
+    return w.node[i].core;
+}
+
+static void tap(struct world *world, int from, int to, const struct hs_view *v)
+{
+    (void)world;
+    (void)from;
+    mesh_frames_to[to] += v->type == HS_MSG_MESH || v->type == HS_MSG_RELAY;
+    ordinary_n += (v->marks & HS_VIEW_LIGHT) == 0;
+}
+
+static void setup(void)
+{
+    world_init(&w, T);
+    w.mesh_nodes = 4;
+    w.conf.restart_timeout_ms = 300;
+    w.tap = tap;
+    for (int i = 0; i < N; i++)
+        ids[i] = core(world_add(&w))->hot[SELF].id;
+    for (int i = 0; i < MASTERS; i++)
+        world_slots(&w, i, (uint16_t)(i * SHARE), (uint16_t)((i + 1) * SHARE - 1));
+    for (int i = 1; i < N; i++)
+        world_meet(&w, i, 0);
+    world_run(&w, 3000);
+    for (int i = MASTERS; i < N; i++) {
+        struct hs_cmd cmd = {.type = HS_CMD_REPLICATE, .id = core(i % MASTERS)->hot[SELF].id};
+        world_command(&w, i, cmd);
+    }
+    world_run(&w, 3000);
+    ck_assert(world_agrees(&w));
+}
+
+static void teardown(void)
+{
+    world_fini(&w);
+}
+
+/* How many running nodes give that node one of these flags. */
+static int flagged_by(int node, uint16_t flags)
+{
+    int n = 0;
+
+    for (int i = 0; i < N; i++)
+        n += i != node && w.node[i].running &&
+             has_flag(core(i), core_index_find(core(i), ids[node].hex), flags);
+    return n;
+}
+
+static uint64_t total(enum counter which)
+{
+    uint64_t n = 0;
+
+    for (int i = 0; i < N; i++)
+        n += w.node[i].running ? core(i)->counters[which] : 0;
+    return n;
+}
+
+static int promoted_replicas_of(int master)
+{
+    return is_voter(core(master + MASTERS), SELF) + is_voter(core(master + 2 * MASTERS), SELF);
+}
+
+START_TEST(a_calm_cluster_has_few_links_small_heartbeats_and_no_new_versions)
+{
+    uint64_t written = total(COUNT_mesh_records_written), version = core(0)->version;
+
+    ordinary_n = 0;
+    world_run(&w, 20000);
+    ck_assert_uint_eq(ordinary_n, 0);
+    ck_assert_uint_eq(total(COUNT_mesh_records_written), written);
+    ck_assert_uint_eq(core(0)->version, version);
+    for (int i = 0; i < N; i++) {
+        uint32_t dialled_n = 0;
+        for (uint16_t ix = 1; ix < N; ix++)
+            dialled_n += core(i)->cold[ix].link_state != LINK_NONE;
+        ck_assert_uint_le(dialled_n, RINGS + 2);
+        ck_assert_uint_eq(core(i)->mesh.overlay_n, N - 1);
+        ck_assert_uint_eq(core(i)->mesh.hash, core(0)->mesh.hash);
+    }
+}
+END_TEST
+
+START_TEST(a_crashed_master_is_replaced_before_the_node_timeout_and_returns_as_a_replica)
+{
+    world_kill(&w, 1);
+    world_run(&w, T / 2);
+    ck_assert_int_eq(flagged_by(1, HS_NODE_FAIL), N - 1);
+    world_run(&w, T);
+    ck_assert_int_eq(promoted_replicas_of(1), 1);
+    world_restart(&w, 1);
+    world_run(&w, T);
+    ck_assert_int_eq(flagged_by(1, HS_NODE_FAIL | HS_NODE_PFAIL), 0);
+    ck_assert(has_flag(core(1), SELF, HS_NODE_SLAVE));
+    ck_assert(world_agrees(&w));
+}
+END_TEST
+
+START_TEST(a_silent_master_fails_after_the_node_timeout_and_knows_that_it_is_cut_off)
+{
+    w.node[2].deaf = true;
+    world_run(&w, T);
+    ck_assert_int_eq(flagged_by(2, HS_NODE_FAIL | HS_NODE_PFAIL), 0);
+    world_run(&w, T);
+    ck_assert_int_eq(flagged_by(2, HS_NODE_FAIL), N - 1);
+    ck_assert(!core(2)->state.ok);
+    world_run(&w, 3 * T);
+    w.node[2].deaf = false;
+    world_run(&w, 4 * T);
+    ck_assert_int_eq(promoted_replicas_of(2), 1);
+    ck_assert(world_agrees(&w));
+    ck_assert_uint_eq(core(2)->counters[COUNT_fail], 0);
+}
+END_TEST
+
+START_TEST(a_restart_within_the_restart_timeout_is_no_failure)
+{
+    world_kill(&w, 3);
+    world_run(&w, 150);
+    world_restart(&w, 3);
+    world_run(&w, 3 * T);
+    ck_assert_uint_eq(total(COUNT_fail), 0);
+    ck_assert(world_agrees(&w));
+}
+END_TEST
+
+START_TEST(a_node_whose_clock_went_back_outbids_its_old_record)
+{
+    uint64_t version = core(5)->mesh.entries[SELF].version;
+
+    world_kill(&w, 5);
+    w.node[5].skew_ms = -3600 * 1000;
+    world_run(&w, T);
+    world_restart(&w, 5);
+    world_run(&w, T);
+    ck_assert_uint_gt(core(5)->mesh.entries[SELF].version, version);
+    ck_assert_int_eq(flagged_by(5, HS_NODE_FAIL | HS_NODE_PFAIL), 0);
+}
+END_TEST
+
+START_TEST(a_downgraded_node_gets_both_links_of_everybody_and_no_mesh_frame)
+{
+    world_kill(&w, 6);
+    w.mesh_nodes = 0;
+    world_restart(&w, 6);
+    mesh_frames_to[6] = 0;
+    world_run(&w, 3 * T);
+    for (uint16_t ix = 1; ix < N; ix++) {
+        ck_assert_uint_eq(core(6)->cold[ix].link_state, LINK_UP);
+        ck_assert(core(6)->cold[ix].has_inbound);
+    }
+    ck_assert_uint_eq(mesh_frames_to[6], 0);
+    ck_assert_uint_eq(total(COUNT_fail), 0);
+
+    world_kill(&w, 6);
+    world_run(&w, T);
+    ck_assert_int_eq(flagged_by(6, HS_NODE_FAIL), N - 1);
+    world_restart(&w, 6);
+    world_run(&w, T);
+    ck_assert_int_eq(flagged_by(6, HS_NODE_FAIL), 0);
+
+    world_kill(&w, 6);
+    w.mesh_nodes = 4;
+    world_restart(&w, 6);
+    world_run(&w, T);
+    for (int i = 0; i < N; i++)
+        ck_assert_uint_eq(core(i)->mesh.overlay_n, N - 1);
+}
+END_TEST
+
+START_TEST(a_forgotten_node_stays_out_after_its_ban_until_it_is_met_again)
+{
+    world_command(&w, 0, (struct hs_cmd){.type = HS_CMD_FORGET, .id = core(7)->hot[SELF].id});
+    world_run(&w, 70000);
+    for (int i = 0; i < N; i++)
+        ck_assert_uint_eq(core(i)->nodes_n, i == 7 ? N : N - 1);
+    world_meet(&w, 0, 7);
+    world_run(&w, 3 * T);
+    for (int i = 0; i < N; i++)
+        ck_assert_uint_eq(core(i)->nodes_n, N);
+}
+END_TEST
+
+START_TEST(a_reset_node_is_not_failed_and_can_join_again)
+{
+    world_command(&w, 8, (struct hs_cmd){.type = HS_CMD_RESET});
+    ck_assert(!core(8)->mesh.is_sparse);
+    world_run(&w, 3 * T);
+    ck_assert_uint_eq(core(8)->nodes_n, 1);
+    ck_assert_int_eq(flagged_by(8, HS_NODE_MASTER), N - 1);
+    ck_assert_uint_eq(total(COUNT_fail), 0);
+    world_meet(&w, 8, 1);
+    world_run(&w, 3 * T);
+    ck_assert_uint_eq(core(8)->mesh.overlay_n, N - 1);
+    ck_assert(world_agrees(&w));
+}
+END_TEST
+
+START_TEST(a_manual_failover_swaps_the_roles)
+{
+    world_command(&w, 4, (struct hs_cmd){.type = HS_CMD_FAILOVER});
+    ck_assert_int_eq(w.node[4].err, HS_CMD_OK);
+    world_run(&w, 1000);
+    ck_assert(is_voter(core(4), SELF));
+    ck_assert_int_eq(flagged_by(0, HS_NODE_SLAVE), N - 1);
+}
+END_TEST
+
+START_TEST(a_publish_is_delivered_once_on_every_other_node)
+{
+    struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
+    struct hs_publish two[] = {p, p};
+
+    world_command(&w, 9, (struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = two, .publish_n = 2});
+    world_run(&w, 100);
+    for (int i = 0; i < N; i++)
+        ck_assert_uint_eq(core(i)->received[HS_MSG_PUBLISH], i == 9 ? 0 : 2);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core/mesh");
+    TCase *tc = tcase_create("mesh");
+
+    tcase_set_timeout(tc, 60);
+    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_test(tc, a_calm_cluster_has_few_links_small_heartbeats_and_no_new_versions);
+    tcase_add_test(tc,
+                   a_crashed_master_is_replaced_before_the_node_timeout_and_returns_as_a_replica);
+    tcase_add_test(tc, a_silent_master_fails_after_the_node_timeout_and_knows_that_it_is_cut_off);
+    tcase_add_test(tc, a_restart_within_the_restart_timeout_is_no_failure);
+    tcase_add_test(tc, a_node_whose_clock_went_back_outbids_its_old_record);
+    tcase_add_test(tc, a_downgraded_node_gets_both_links_of_everybody_and_no_mesh_frame);
+    tcase_add_test(tc, a_forgotten_node_stays_out_after_its_ban_until_it_is_met_again);
+    tcase_add_test(tc, a_reset_node_is_not_failed_and_can_join_again);
+    tcase_add_test(tc, a_manual_failover_swaps_the_roles);
+    tcase_add_test(tc, a_publish_is_delivered_once_on_every_other_node);
+    suite_add_tcase(suite, tc);
+    return hs_test_main(suite);
+}

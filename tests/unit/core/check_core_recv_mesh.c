@@ -1,0 +1,310 @@
+/* The merge rules of the sparse mesh, with one neighbour played item by item. */
+#include "core_solo.h"
+#include "hs_test.h"
+
+/* As solo_members(): we, node 1 and node 2 own a slot each, and node 3 is a replica of node 2. */
+enum { PEER = 1, MASTER = 2, REPLICA = 3, NEW = 9, V = 100 };
+
+static struct solo s;
+static struct hs_link peer;
+static struct hs_node_id ids[NEW + 1];
+
+static const uint8_t *id_of(uint32_t i)
+{
+    ids[i] = solo_id(i);
+    return (const uint8_t *)ids[i].hex;
+}
+
+static void item_arrives(struct hs_item item)
+{
+    uint32_t len = HS_MESH_HDR_LEN + hs_wire_put_item(s.frame + HS_MESH_HDR_LEN, &item);
+
+    hs_wire_finish_mesh(s.frame, &(struct hs_mesh_hdr){.flags = HS_MESH_NEIGHBOUR}, len);
+    solo_frame(&s, peer, len);
+}
+
+static void record_arrives(uint32_t i, uint64_t version, const struct hs_hdr *h, struct hs_record r)
+{
+    uint8_t pong[HS_HDR_LEN], record[HS_RECORD_MAX];
+    struct hs_item item = {.type = HS_ITEM_MEMBER,
+                           .id = id_of(i),
+                           .number = version,
+                           .ip = "127.0.0.1",
+                           .port = 7000,
+                           .cport = (uint16_t)(17000 + i),
+                           .data = record};
+
+    hs_wire_build_hdr(pong, h);
+    hs_wire_finish(pong, HS_MSG_PONG, 0, 0, HS_HDR_LEN);
+    item.data_len = hs_wire_record_pack(record, pong, &r);
+    item_arrives(item);
+}
+
+static void master_record(uint32_t i, uint64_t version, uint64_t epoch, uint32_t slot)
+{
+    uint8_t slots[HS_SLOTS_BYTES] = {0};
+    struct hs_hdr h = solo_hdr(i);
+
+    hs_slot_set(slots, slot);
+    h.slots = slots;
+    h.config_epoch = epoch;
+    record_arrives(i, version, &h, (struct hs_record){.own_epoch = epoch});
+}
+
+static void replica_record(uint32_t i, uint64_t version, uint32_t master, uint64_t ask_epoch)
+{
+    struct hs_node_id id = solo_id(master);
+    struct hs_hdr h = solo_hdr(i);
+
+    h.flags = HS_NODE_MYSELF | HS_NODE_SLAVE;
+    h.slaveof = &id;
+    record_arrives(i, version, &h, (struct hs_record){.ask_epoch = ask_epoch});
+}
+
+static void status_arrives(uint32_t i, uint64_t version, enum hs_mesh_status status, uint16_t age)
+{
+    item_arrives((struct hs_item){.type = HS_ITEM_STATUS,
+                                  .id = id_of(i),
+                                  .number = version,
+                                  .small = (uint8_t)status,
+                                  .age_ms = age});
+}
+
+static void setup(void)
+{
+    struct hs_topo *boot = solo_shards(MASTER);
+    struct hs_hdr h = solo_hdr(PEER);
+
+    boot->owner[0] = 0;
+    solo_init(&s);
+    s.opts.mesh_nodes = 2;
+    solo_start(&s, boot);
+    solo_saved(&s);
+    peer = solo_accept(&s);
+    h.cport = 17000 + PEER;
+    hs_wire_build_hdr(s.frame, &h);
+    s.frame[HS_OFF_MESH] = HS_MESH_SPARSE;
+    solo_frame(&s, peer, hs_wire_build_plain(s.frame, HS_MSG_PING));
+    master_record(PEER, V, 5, PEER);
+    master_record(MASTER, V, 6, MASTER);
+    replica_record(REPLICA, V, MASTER, 0);
+}
+
+static void teardown(void)
+{
+    solo_fini(&s);
+}
+
+/* How many items of that type the last step sent. */
+static uint32_t items_sent(uint16_t type)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < s.acts.n; i++) {
+        const struct hs_action *a = &s.acts.v[i];
+        struct hs_view v;
+        struct hs_item item;
+        if (a->type != HS_ACT_SEND || a->len >= HS_HDR_LEN + 4096 ||
+            hs_wire_check(s.acts.bytes + a->off, a->len, &v) != HS_WIRE_OK || v.type != HS_MSG_MESH)
+            continue;
+        for (uint32_t off = HS_MESH_HDR_LEN; hs_wire_item_next(&v, &off, &item);)
+            n += item.type == type;
+    }
+    return n;
+}
+
+START_TEST(an_older_record_never_overrules_a_newer_one)
+{
+    replica_record(MASTER, V - 2, PEER, 0);
+    ck_assert(is_voter(s.core, MASTER));
+    ck_assert_uint_eq(s.core->mesh.entries[MASTER].version, V);
+}
+END_TEST
+
+START_TEST(a_record_from_before_a_known_promotion_does_not_demote)
+{
+    replica_record(MASTER, V + 2, PEER, 0);
+    ck_assert(is_voter(s.core, MASTER));
+}
+END_TEST
+
+START_TEST(only_a_newer_record_lifts_fail)
+{
+    status_arrives(REPLICA, V, HS_MESH_FAIL, 0);
+    replica_record(REPLICA, V, MASTER, 0);
+    status_arrives(REPLICA, V, HS_MESH_ALIVE, 0);
+    solo_ticks(&s, 2);
+    ck_assert(has_flag(s.core, REPLICA, HS_NODE_FAIL));
+    replica_record(REPLICA, V + 2, MASTER, 0);
+    status_arrives(REPLICA, V, HS_MESH_FAIL, 0);
+    solo_ticks(&s, 1);
+    ck_assert(!has_flag(s.core, REPLICA, HS_NODE_FAIL));
+}
+END_TEST
+
+START_TEST(an_old_verdict_waits_for_a_refutation)
+{
+    status_arrives(MASTER, V, HS_MESH_FAIL, UINT16_MAX);
+    ck_assert(!has_flag(s.core, MASTER, HS_NODE_FAIL));
+    if (_i == 1)
+        master_record(MASTER, V + 2, 6, MASTER);
+    for (int i = 0; i < 30; i++)
+        solo_tick(&s, 20);
+    ck_assert_int_eq(has_flag(s.core, MASTER, HS_NODE_FAIL), _i == 0);
+}
+END_TEST
+
+START_TEST(a_replica_finds_a_master_whose_record_came_later)
+{
+    replica_record(REPLICA, V + 2, NEW, 0);
+    master_record(NEW, V, 7, NEW);
+    solo_ticks(&s, 1);
+    ck_assert_uint_eq(s.core->cold[REPLICA].master, core_index_find(s.core, id_of(NEW)));
+}
+END_TEST
+
+START_TEST(a_claim_that_lost_wins_when_the_owner_gives_up_the_slot)
+{
+    master_record(PEER, V + 2, 5, MASTER);
+    ck_assert_uint_eq(s.core->slots.owner[MASTER], MASTER);
+    master_record(MASTER, V + 2, 6, NEW);
+    solo_ticks(&s, 1);
+    ck_assert_uint_eq(s.core->slots.owner[MASTER], PEER);
+}
+END_TEST
+
+START_TEST(a_request_waits_for_fail_and_the_vote_for_the_disk)
+{
+    replica_record(REPLICA, V + 2, MASTER, 50);
+    solo_tick(&s, 20);
+    ck_assert_uint_eq(s.core->vote.last_epoch, 0);
+    status_arrives(MASTER, V, HS_MESH_FAIL, 0);
+    for (int i = 0; i < 3; i++) {
+        solo_tick(&s, 20);
+        ck_assert_uint_eq(items_sent(HS_ITEM_VOTE), 0);
+    }
+    ck_assert_uint_eq(s.core->vote.last_epoch, 50);
+    solo_saved(&s);
+    solo_tick(&s, 50);
+    ck_assert_uint_eq(items_sent(HS_ITEM_VOTE), 1);
+}
+END_TEST
+
+static const struct {
+    uint32_t master;
+    uint64_t epoch;
+    bool is_granted;
+} seconds[] = {{PEER, 40, true}, {PEER, 50, false}, {MASTER, 40, false}, {MASTER, 60, true}};
+
+START_TEST(a_lower_epoch_gets_a_vote_only_if_it_is_unused_and_for_another_shard)
+{
+    status_arrives(MASTER, V, HS_MESH_FAIL, 0);
+    status_arrives(PEER, V, HS_MESH_FAIL, 0);
+    replica_record(REPLICA, V + 2, MASTER, 50);
+    replica_record(REPLICA, V + 4, seconds[_i].master, seconds[_i].epoch);
+    ck_assert_uint_eq(s.core->mesh.ballots_n, 1 + seconds[_i].is_granted);
+    ck_assert_uint_ge(s.core->vote.last_epoch, 50);
+}
+END_TEST
+
+START_TEST(epochs_that_the_voter_forgot_stay_used)
+{
+    for (uint64_t epoch = 10; epoch < 10 + 2 * 3 * VOTED_MAX; epoch += 2)
+        core_mesh_voted(s.core, MASTER, epoch);
+    for (uint64_t epoch = 10; epoch < 10 + 2 * 3 * VOTED_MAX; epoch += 2)
+        ck_assert(!core_mesh_may_vote(s.core, PEER, epoch));
+    ck_assert(core_mesh_may_vote(s.core, PEER, 9 + 2 * 3 * VOTED_MAX - 2));
+}
+END_TEST
+
+START_TEST(reports_count_for_their_version_only_and_can_be_withdrawn)
+{
+    struct hs_item report = {
+        .type = HS_ITEM_REPORT, .id = id_of(MASTER), .number = V - 2, .small = 1};
+
+    item_arrives(report);
+    ck_assert_uint_eq(core_report_peek(s.core, MASTER), 0);
+    report.number = V;
+    item_arrives(report);
+    ck_assert_uint_eq(core_report_peek(s.core, MASTER), 1);
+    report.small = 0;
+    item_arrives(report);
+    ck_assert_uint_eq(core_report_peek(s.core, MASTER), 0);
+}
+END_TEST
+
+START_TEST(a_forgotten_member_returns_only_with_a_new_record_after_the_ban)
+{
+    item_arrives((struct hs_item){.type = HS_ITEM_FORGET, .id = id_of(REPLICA), .number = 2});
+    replica_record(REPLICA, V + 2, MASTER, 0);
+    ck_assert_uint_eq(s.core->nodes_n, 3);
+    solo_tick(&s, 20);
+    ck_assert_uint_eq(items_sent(HS_ITEM_FORGET), 1);
+    solo_ticks(&s, 21);
+    replica_record(REPLICA, V, MASTER, 0);
+    ck_assert_uint_eq(s.core->nodes_n, 3);
+    replica_record(REPLICA, V + 2, MASTER, 0);
+    ck_assert_uint_eq(s.core->nodes_n, 4);
+}
+END_TEST
+
+START_TEST(records_survive_the_compaction_of_their_arena)
+{
+    for (uint64_t version = V + 2; version < V + 400; version += 4) {
+        master_record(NEW, version, 0, MASTER);
+        replica_record(NEW, version + 2, PEER, 0);
+    }
+    ck_assert_uint_lt(s.core->mesh.arena_n, 8192);
+    core_record_reapply(s.core, REPLICA);
+    ck_assert_uint_eq(s.core->cold[REPLICA].master, MASTER);
+    ck_assert(!s.core->mesh.entries[REPLICA].is_unsettled);
+}
+END_TEST
+
+START_TEST(implausible_versions_and_epochs_change_nothing)
+{
+    master_record(MASTER, UINT64_MAX - 1, 9, PEER);
+    status_arrives(SELF, UINT64_MAX, HS_MESH_FAIL, 0);
+    master_record(MASTER, V + 2, UINT64_MAX, PEER);
+    ck_assert_uint_eq(s.core->slots.owner[PEER], PEER);
+    ck_assert_uint_eq(s.core->mesh.heard_version, 0);
+}
+END_TEST
+
+START_TEST(a_relayed_message_is_delivered_once_and_never_after_a_later_one)
+{
+    static const uint64_t numbers[] = {7, 7, 9, 8};
+    struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
+    struct hs_node_id id = solo_id(MASTER);
+
+    for (uint32_t i = 0; i < 4; i++) {
+        solo_frame(&s, peer, hs_wire_build_relay(s.frame, &id, numbers[i], &p));
+        ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), i % 2 == 0);
+    }
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core/recv_mesh");
+    TCase *tc = tcase_create("recv_mesh");
+
+    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_test(tc, an_older_record_never_overrules_a_newer_one);
+    tcase_add_test(tc, a_record_from_before_a_known_promotion_does_not_demote);
+    tcase_add_test(tc, only_a_newer_record_lifts_fail);
+    tcase_add_loop_test(tc, an_old_verdict_waits_for_a_refutation, 0, 2);
+    tcase_add_test(tc, a_replica_finds_a_master_whose_record_came_later);
+    tcase_add_test(tc, a_claim_that_lost_wins_when_the_owner_gives_up_the_slot);
+    tcase_add_test(tc, a_request_waits_for_fail_and_the_vote_for_the_disk);
+    tcase_add_loop_test(tc, a_lower_epoch_gets_a_vote_only_if_it_is_unused_and_for_another_shard, 0,
+                        4);
+    tcase_add_test(tc, epochs_that_the_voter_forgot_stay_used);
+    tcase_add_test(tc, reports_count_for_their_version_only_and_can_be_withdrawn);
+    tcase_add_test(tc, a_forgotten_member_returns_only_with_a_new_record_after_the_ban);
+    tcase_add_test(tc, records_survive_the_compaction_of_their_arena);
+    tcase_add_test(tc, implausible_versions_and_epochs_change_nothing);
+    tcase_add_test(tc, a_relayed_message_is_delivered_once_and_never_after_a_later_one);
+    suite_add_tcase(suite, tc);
+    return hs_test_main(suite);
+}
