@@ -94,7 +94,8 @@ int64_t core_mesh_tick_at(const struct hs_core *c)
 
 void core_mesh_step_end(struct hs_core *c)
 {
-    if (c->members.n >= c->opts.mesh_nodes)
+    /* Handshakes count, or a seed would gossip its first members to every node that meets it. */
+    if (c->nodes_n >= c->opts.mesh_nodes)
         core_mesh_start(c, false);
     if (!c->mesh.is_sparse)
         return;

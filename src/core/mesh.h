@@ -83,8 +83,8 @@ struct pace {
 
 struct ring {
     uint16_t first;    /* our successor; SELF for none */
-    uint8_t misses;    /* successors in a row that never replied */
-    bool has_answered; /* the present one did */
+    uint8_t misses;    /* successors in a row whose hosts were out of reach */
+    bool is_reachable; /* the host of the present one accepted our connection */
 };
 
 struct mesh {

@@ -32,14 +32,17 @@ static bool is_on_rings(const struct hs_core *c, uint16_t ix)
 
 static void set_successor(struct hs_core *c, struct ring *ring, uint16_t first)
 {
+    /* A slow process is no sign of a partition, and more probes would only add to the load. */
+    if (c->cold[ring->first].link_state == LINK_UP)
+        *ring = (struct ring){.first = ring->first, .is_reachable = true};
     if (first == ring->first)
         return;
-    if (ring->first != SELF && !ring->has_answered && !is_on_rings(c, ring->first) &&
+    if (ring->first != SELF && !ring->is_reachable && !is_on_rings(c, ring->first) &&
         ring->misses < UINT8_MAX)
         ring->misses++;
     ring->first = first;
-    ring->has_answered = c->cold[first].link_state == LINK_UP && c->hot[first].ping_sent == 0;
-    ring->misses = ring->has_answered ? 0 : ring->misses;
+    ring->is_reachable = c->cold[first].link_state == LINK_UP && c->hot[first].ping_sent == 0;
+    ring->misses = ring->is_reachable ? 0 : ring->misses;
 }
 
 /* Finds the successors. Members up to reach[k] away on ring k are probed too; 0 for none. */
@@ -148,7 +151,7 @@ void core_mesh_answered(struct hs_core *c, uint16_t ix)
     for (int k = 0; k < RINGS; k++) {
         if (m->rings[k].first == ix) {
             m->is_review_due = m->is_review_due || m->rings[k].misses > 0;
-            m->rings[k] = (struct ring){.first = ix, .has_answered = true};
+            m->rings[k] = (struct ring){.first = ix, .is_reachable = true};
         }
     }
 }

@@ -5,7 +5,7 @@
  */
 #include "core_int.h"
 
-enum { OWED_PER_BYTE = 4, OWES_BOTH = OWES_STATUS | OWES_RECORD };
+enum { BUSY_PAUSE_MS = 500, OWED_PER_BYTE = 4, OWES_BOTH = OWES_STATUS | OWES_RECORD };
 
 uint32_t core_owed_stride(const struct hs_core_opts *opts)
 {
@@ -107,9 +107,15 @@ static void free_place(struct hs_core *c, struct neighbour *n)
 
 static void use_link(struct hs_core *c, struct neighbour *n, struct hs_link l)
 {
+    const struct mesh *m = &c->mesh;
+
     n->link = l;
     n->opened_at = c->now.mono.ms;
-    n->owes_summary = true;
+    /* While routine news floods in, most differences are already on their way. */
+    bool is_busy = m->routine.pause_ms >= BUSY_PAUSE_MS &&
+                   c->now.mono.ms < m->routine.at + m->routine.pause_ms;
+
+    n->owes_summary = !is_busy || m->neighbours_hi == 1 || !core_mesh_is_alive(c, n->node);
     core_owe(c, n, SELF, OWES_RECORD);
     core_hurry(c, n);
 }

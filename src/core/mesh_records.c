@@ -137,9 +137,11 @@ void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale)
     c->cold[ix].ext_level = EXT_FULL;
     if (c->cold[ix].link_state != LINK_UP) /* heartbeats bring a fresher one */
         c->cold[ix].repl_offset = m->repl_offset;
-    bool was_replica = has_flag(c, ix, HS_NODE_SLAVE);
+    uint16_t old_master = c->cold[ix].master;
     e->is_unsettled = is_stale || !apply_role(c, ix, &x);
-    if (x.record.ask_epoch != 0 || (was_replica && is_voter(c, ix)))
+    if (x.record.ask_epoch != 0 ||
+        (old_master != NIL16 && (is_voter(c, ix) || c->cold[old_master].slots_n == 0 ||
+                                 has_flag(c, old_master, HS_NODE_FAIL))))
         core_hurry_all(c); /* a failover */
     core_ext_read(c, ix, m);
     if (x.record.ask_epoch != 0) {

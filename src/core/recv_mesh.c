@@ -62,6 +62,7 @@ static uint16_t add_member(struct hs_core *c, struct source from, const struct h
         core_node_address(c, ix, item->ip, item->port, item->pport, item->cport);
     core_note(c, HS_NOTE_NODE_ADDED, ix, from.ix, 0);
     core_want_save(c);
+    core_mesh_delayed(c, c->mesh.routine.pause_ms / 2, false); /* a growing cluster is busy */
     core_entry_set_overlay(c, ix, true);
     core_link_bind_waiting(c, ix);
     if (c->cold[ix].has_inbound && c->links[c->cold[ix].inbound.ix].was_greeted)
