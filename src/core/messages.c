@@ -128,13 +128,21 @@ bool core_can_broadcast(const struct hs_core *c)
     return c->out->max - c->out->n >= c->nodes_n + 64;
 }
 
-/* The same bytes to every node we are connected to. */
+/* Another replica of our master holds back once it sees our request. Over a busy overlay it would
+ * see the request too late, and split the votes. */
+static bool is_linked_sibling(const struct hs_core *c, uint16_t ix)
+{
+    return is_overlay(c, ix) && c->cold[ix].link_state == LINK_UP &&
+           c->cold[ix].master == c->cold[SELF].master;
+}
+
+/* The same bytes to every direct member that we are connected to, and to our fellow replicas. */
 static void send_all(struct hs_core *c, uint32_t len, uint16_t type)
 {
     uint32_t off = core_msg_end(c, len);
 
     for (uint16_t i = 1; i < c->nodes_hi; i++)
-        if (core_gets_broadcasts(c, i))
+        if (core_gets_broadcasts(c, i) || is_linked_sibling(c, i))
             core_send(c, c->cold[i].outbound, off, len, type);
 }
 

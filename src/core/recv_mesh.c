@@ -111,7 +111,7 @@ static void read_member(struct hs_core *c, struct source from, struct hs_item *i
         heard_of_us(c, from, item->number, false);
         return;
     }
-    if (ix == NIL16 && !hs_wire_id_is_anonymous(item->id) && !is_forgotten(c, from, item))
+    if (ix == NIL16 && !is_forgotten(c, from, item))
         ix = add_member(c, from, item);
     if (ix == NIL16 || c->mesh.entries[ix].key == 0)
         return;

@@ -185,7 +185,7 @@ START_TEST(a_request_waits_for_fail_and_the_vote_for_the_disk)
     }
     ck_assert_uint_eq(s.core->vote.last_epoch, 50);
     solo_saved(&s);
-    solo_tick(&s, 50);
+    solo_ticks(&s, 1);
     ck_assert_uint_eq(items_sent(HS_ITEM_VOTE), 1);
 }
 END_TEST
