@@ -44,7 +44,7 @@ foreach(path ${unit_tests})
   target_link_libraries(${name} PRIVATE ${CHECK_LIB} ${SUBUNIT_LIB} m rt Threads::Threads)
   add_test(NAME ${name} COMMAND ${name})
   # Check gives each test 4 s, which is little under a sanitizer on a busy machine.
-  set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 600
+  set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 600 SKIP_RETURN_CODE 77
                                           ENVIRONMENT CK_DEFAULT_TIMEOUT=120)
 endforeach()
 
