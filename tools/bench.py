@@ -93,6 +93,11 @@ def all_cases(s: Sizes) -> list[Case]:
         Case("heartbeats", f"Normal heartbeat rate, {large:,} peers",
              Load("steady", large, ("--full-rate", *s.heartbeats), s.timeout_ms),
              (CORE._replace(ratio_most=0.15), TAIL._replace(most=2), PEAK, JOINED)),
+        Case("mesh", f"Normal heartbeat rate, {large:,} hearsayd peers",
+             Load("steady", large, ("--peer-type", "hearsayd", *s.heartbeats), s.timeout_ms),
+             tuple(measure._replace(baseline="none") for measure in (
+                 CORE, PEAK, JOINED._replace(title="time to learn all peers, s"))),
+             is_repeated=False),
         Case("publish", f"PUBLISH flood, {fanout:,} peers",
              Load("publish", fanout, ("--full-rate", *s.publish), 2000),
              (TAIL._replace(most=5), CPU._replace(title="CPU per delivery, µs"))),

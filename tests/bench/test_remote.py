@@ -38,6 +38,18 @@ class Remote(Case):
         pings = figures["rate_per_s"]
         self.assertGreater(figures["entries_to_target_per_s"], 0.95 * pings * (10 + 10))
 
+    def test_among_hearsayd_peers_a_node_keeps_few_links(self):
+        node = self.node(HEARSAYD)
+        overlay = ("--peer-type", "hearsayd", "--peers", 500)
+        figures = self.measure(node.target, *overlay, *FLOOD, "--links", 8)
+        self.assertLess(figures["connections_per_100ms_max"], 10)
+        self.assertLess(figures["bytes_from_target_per_s"], 100 * figures["rate_per_s"])
+        for mode in ("publish", "topology"):
+            self.measure(node.target, *overlay, "--mode", mode)
+        self.assert_fresh(node)
+        for other in (self.node(REDIS), self.node(HEARSAYD, "--cluster-mesh", "full")):
+            self.finish(self.start(other.target, *overlay), 2, "cluster-mesh auto")
+
     def test_tls_and_a_user_on_the_client_port_and_the_bus(self):
         authority = Authority(self.directory() / "ca")
         (crt, key), (our_crt, our_key) = authority.sign("node"), authority.sign("bench")
