@@ -119,7 +119,8 @@ void owner_take_back_chunks(struct hs_owner *o)
 }
 
 /* The reactor read these lines of the next frame a whole batch ago, perhaps on another core. */
-static void prefetch_step(const struct hs_owner *o, const struct hs_in *next)
+static void prefetch_step(const struct hs_owner *o, const struct hs_in *in,
+                          const struct hs_in *next)
 {
     if (next == NULL || next->kind != HS_IN_FRAME || next->view.len < HS_HDR_LEN)
         return;
@@ -131,8 +132,8 @@ static void prefetch_step(const struct hs_owner *o, const struct hs_in *next)
     __builtin_prefetch(frame + HS_HDR_LEN - 1);
     __builtin_prefetch(frame + next->view.ext_off);
     __builtin_prefetch(frame + next->view.len - 1);
-    __builtin_prefetch(next + 1);
-    hs_core_expect(o->core, (struct hs_link){next->conn.ix, next->conn.gen}, NULL, 0, 0);
+    if (next->conn.ix != in->conn.ix)
+        hs_core_expect(o->core, (struct hs_link){next->conn.ix, next->conn.gen}, NULL, 0, 0);
 }
 
 static void drain(struct hs_owner *o, struct owner_port *p)
@@ -145,7 +146,7 @@ static void drain(struct hs_owner *o, struct owner_port *p)
     for (uint32_t i = 0; i < OWNER_BATCH; i++) {
         if (owner_port_is_blocked(p) || !owner_may_step(o) || !hs_in_ring_pop(p->ends.in, &in))
             break;
-        prefetch_step(o, hs_in_ring_peek(p->ends.in));
+        prefetch_step(o, &in, hs_in_ring_peek(p->ends.in));
         o->in_frames = o->in_frames && in.kind == HS_IN_FRAME;
         take(o, p, &in);
         o->in_frames = in.kind == HS_IN_FRAME;
