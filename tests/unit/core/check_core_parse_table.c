@@ -2,7 +2,7 @@
 #include "core_solo.h"
 #include "split_step.h"
 
-enum { NODES = 14, SENDERS = 9, IDS = NODES + 2, ENTRIES = 8, TABLES = 3 };
+enum { NODES = 14, SENDERS = 9, IDS = NODES + 2, ENTRIES = 8, TABLES = 3, SPAN_MS = 100 };
 
 static struct solo s;
 static struct hs_prng prng;
@@ -137,8 +137,6 @@ END_TEST
 
 START_TEST(the_same_suspects_are_applied_once_per_span)
 {
-    enum { SPAN_MS = 100 };
-
     suspects[1] = 1U << 2 | 1U << 3;
     ping(1);
     split_publish(s.core, &tables[0]);
@@ -151,6 +149,55 @@ START_TEST(the_same_suspects_are_applied_once_per_span)
     ck_assert_uint_eq(ping(1), 2);
     suspects[1] = 1U << 2;
     ck_assert_uint_eq(ping(1), 0);
+}
+END_TEST
+
+START_TEST(a_table_from_before_a_removal_does_not_hide_the_node)
+{
+    split_publish(s.core, &tables[0]);
+    s.conf.blacklist_ttl_s = 0;
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_FORGET, .id = solo_id(2)});
+    pass(1);
+    entry(2, HS_NODE_MASTER, 0);
+    ping(1);
+    ck_assert_uint_ne(core_index_find(s.core, solo_id(2).hex), NIL16);
+}
+END_TEST
+
+/* The last node takes the sender's slot, so the number of voters stays the same. */
+START_TEST(the_same_suspects_withdraw_the_reports_of_a_former_voter)
+{
+    struct hs_slot_range last = {NODES - 1, NODES - 1};
+
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_DELSLOTS, .ranges = &last, .ranges_n = 1});
+    suspects[1] = 1U << 2;
+    ping(1);
+    split_publish(s.core, &tables[0]);
+    ping(1);
+    ck_assert_uint_eq(ping(1), 1);
+    solo_command(&s,
+                 (struct hs_cmd){.type = HS_CMD_SETSLOT_NODE, .slot = 1, .id = solo_id(NODES - 1)});
+    ping(1);
+    ck_assert_uint_eq(core_report_peek(s.core, 2), 0);
+}
+END_TEST
+
+START_TEST(the_same_suspects_complete_a_quorum_as_soon_as_a_stall_is_over)
+{
+    pass(SPAN_MS - s.now.mono.ms % SPAN_MS);
+    s.core->pause.pfail_after = s.now.mono.ms + SPAN_MS / 2;
+    core_node_flags(s.core, NODES - 1, HS_NODE_PFAIL, 0);
+    split_publish(s.core, &tables[0]);
+    for (uint32_t from = 1; from <= SENDERS; from++) {
+        suspects[from] = 1U << (NODES - 1);
+        ping(from);
+    }
+    ck_assert_uint_eq(ping(SENDERS), 1);
+    ck_assert(!has_flag(s.core, NODES - 1, HS_NODE_FAIL));
+    pass(SPAN_MS / 2);
+    ping(SENDERS);
+    ck_assert(has_flag(s.core, NODES - 1, HS_NODE_FAIL));
 }
 END_TEST
 
@@ -274,6 +321,9 @@ int main(void)
     tcase_add_test(tc, only_a_newer_pong_reaches_the_owner);
     tcase_add_test(tc, a_table_from_before_a_report_does_not_hide_its_withdrawal);
     tcase_add_test(tc, the_same_suspects_are_applied_once_per_span);
+    tcase_add_test(tc, a_table_from_before_a_removal_does_not_hide_the_node);
+    tcase_add_test(tc, the_same_suspects_withdraw_the_reports_of_a_former_voter);
+    tcase_add_test(tc, the_same_suspects_complete_a_quorum_as_soon_as_a_stall_is_over);
     tcase_add_loop_test(tc, a_table_is_due_after_2048_avoidable_entries_within_a_second, 0, 2);
     tcase_add_loop_test(tc, a_table_of_any_age_gives_the_result_of_reading_everything, 0,
                         seeds == NULL ? 8 : (int)strtol(seeds, NULL, 10));
