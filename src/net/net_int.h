@@ -38,6 +38,8 @@ enum {
     CLIENTS_NS = 5000000,      /* of all for what comes in a turn, and again for what was left */
     PUBSUB_FLIGHT = 64 * 1024, /* from here on no pub/sub joins a send: control would wait */
     OUT_PER_TURN = 4096,       /* entries of `out` looked at in a turn */
+    BURST_MIN = 4,             /* heartbeats in one turn: more are likely to follow at once */
+    BATCH_MAX = 128,           /* heartbeats that are collected before the owner is woken */
     IN_SLOTS = 4096,
     OUT_SLOTS_MIN = 1024, /* or one per connection */
     NODES_PER_SLOT = 4,   /* entries of `out` that may wait on all connections together */
@@ -235,9 +237,11 @@ struct hs_reactor {
     };
     struct buf_group bufs[2]; /* bus, client */
     int64_t now_ms;
-    int64_t look_ms;   /* when send_look() is due */
-    int64_t forgot_ms; /* when unused memory was given back */
-    bool wake_owner;   /* at the end of this turn */
+    int64_t look_ms;        /* when send_look() is due */
+    int64_t forgot_ms;      /* when unused memory was given back */
+    bool wake_owner;        /* at the end of this turn */
+    uint32_t heartbeats_n;  /* handed over in this turn, */
+    uint32_t unannounced_n; /* and since the owner was last woken */
     enum phase phase;
     int64_t phase_ms;                 /* since when */
     int64_t accept_ms[LISTENERS_MAX]; /* not before */

@@ -93,11 +93,22 @@ static void flush_all(struct hs_reactor *r)
     flush(r); /* most whose send has ended have no more: cheaper to see now than in another turn */
 }
 
+/* A wake-up costs the owner as much as many heartbeats. While heartbeats keep arriving in bursts
+ * and memory for frames is plentiful, the reactor collects a batch first. It does not sleep
+ * meanwhile. */
 static void wake_owner(struct hs_reactor *r)
 {
-    if (r->wake_owner)
+    uint32_t burst_n = r->heartbeats_n;
+    bool has_room = r->bufs[0].posted >= BUS_BUFS / 2 && slab_is_ample(&r->slab);
+
+    r->heartbeats_n = 0;
+    r->unannounced_n += burst_n;
+    if (!r->wake_owner && burst_n >= BURST_MIN && r->unannounced_n < BATCH_MAX && has_room)
+        return;
+    if (r->wake_owner || r->unannounced_n > 0)
         hs_wake_post(r->net->owner_wake);
     r->wake_owner = false;
+    r->unannounced_n = 0;
 }
 
 /* ---- the end ---- */
@@ -215,9 +226,10 @@ static bool has_arrivals(struct hs_reactor *r)
 
 static void sleep_or_go_on(struct hs_reactor *r, bool may_receive)
 {
-    bool work_left = may_receive || r->ready.n + r->queued_clients.n + r->flush.n + r->bulk[0].n +
-                                            r->bulk[1].n + r->deliveries_n >
-                                        0;
+    bool work_left = may_receive || r->unannounced_n > 0 ||
+                     r->ready.n + r->queued_clients.n + r->flush.n + r->bulk[0].n + r->bulk[1].n +
+                             r->deliveries_n >
+                         0;
     int64_t wait_ms = work_left ? 0 : idle_ms(r);
 
     atomic_store_explicit(&r->waits, r->parked.n > 0, memory_order_relaxed);

@@ -130,7 +130,8 @@ static void hand_over(struct hs_reactor *r, struct conn *c, struct hs_frame *fra
     r->frames_out++;
     bool pushed = hs_in_ring_push(&r->in, &in);
     HS_ASSERT(pushed); /* push_room() said so */
-    r->wake_owner = true;
+    r->heartbeats_n++;
+    r->wake_owner = r->wake_owner || in.view.type > HS_MSG_PONG;
 }
 
 /* The length of a frame that lies whole in a received buffer and may stay there

@@ -72,6 +72,34 @@ START_TEST(tables_are_replaced_while_reactors_read_them)
 }
 END_TEST
 
+/* The reactor has no timer for minutes, so a batch that it kept to itself would stay unnoticed. */
+START_TEST(the_owner_is_woken_when_a_burst_of_heartbeats_ends)
+{
+    enum { BURST = 10 };
+
+    build_ping();
+    net_conf.tune.dial_timeout_ms = 1000 * 1000;
+    net_ops.turn = fix_hold_up;
+    fix_create();
+    fix_start();
+    int fd = peer_connect(bus_port);
+    FIX_UNTIL(seen.up_n == 1);
+    fix_hold();
+    fix_let_go();
+    fix_hold(); /* the wake-up for the link has been posted */
+    for (int i = 0; i < BURST; i++)
+        peer_write(fd, frame, LEN);
+    hs_wake_clear(&owner_wake);
+    hs_doze_begin(&owner_wake.doze);
+    fix_let_go();
+    ck_assert_int_eq(poll(&(struct pollfd){.fd = owner_wake.fd, .events = POLLIN}, 1, 10000), 1);
+    hs_doze_end(&owner_wake.doze);
+    FIX_UNTIL(seen.frames_n == BURST);
+    close(fd);
+    fix_stop();
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("net parse");
@@ -80,6 +108,7 @@ int main(void)
     tcase_add_checked_fixture(tc, fix_conf, NULL);
     tcase_set_timeout(tc, 120);
     tcase_add_test(tc, tables_are_replaced_while_reactors_read_them);
+    tcase_add_test(tc, the_owner_is_woken_when_a_burst_of_heartbeats_ends);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }
