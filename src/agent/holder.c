@@ -230,7 +230,7 @@ static void read_facts(struct holder *h)
 {
     struct hs_agent *a = h->server->agent;
     struct ports before = h->ports;
-    bool is_alias = false;
+    bool is_alias = false, is_leased = holder_state(h) != HS_LEASE_IDLE;
     h->facts = agent_facts(h->server);
     if (holder_state(h) == HS_LEASE_IDLE)
         h->ports = (struct ports){{h->server->port}, 1};
@@ -239,6 +239,7 @@ static void read_facts(struct holder *h)
         if (other.state.run != h->facts.state.run)
             continue;
         is_alias = is_alias || i < h->server->ix;
+        is_leased = is_leased || holder_state(a->holders[i]) != HS_LEASE_IDLE;
         for (uint32_t k = 0; k < other.ports.n; k++)
             ports_add(&h->ports, other.ports.v[k]);
     }
@@ -246,8 +247,7 @@ static void read_facts(struct holder *h)
         start_machine(h);
     h->is_alias = h->is_alias || is_alias;
     /* An earlier process may have enforced a port that has only now become known. */
-    if (a->fence != NULL && holder_state(h) == HS_LEASE_IDLE && !h->is_alias &&
-        h->ports.n > before.n)
+    if (a->fence != NULL && !is_leased && h->ports.n > before.n)
         fence_lift(a->fence, &h->ports);
 }
 

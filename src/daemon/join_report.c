@@ -43,7 +43,7 @@ void join_refuse(struct join_reports *r, struct hs_watch *watch, const struct se
                  "neither is joined. Remove the wrong address from join";
     } else if (s->verdict == JOIN_OTHER_MODE) {
         reason = s->is_monitor ? "is-monitor" : "not-a-monitor";
-        detail = s->is_monitor ? "runs with 'monitor' or 'agent-for', and this node does not"
+        detail = s->is_monitor ? "runs with 'monitor', and this node does not; or it is an agent"
                                : "does not run with 'monitor'. List only guards that run with "
                                  "'monitor' in join, and never the servers";
     }

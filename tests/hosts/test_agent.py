@@ -153,9 +153,13 @@ class InACluster(Case):
         master.conf["port"] = 6378
         agent.conf["agent-for"] = "6378 6379"
         cluster.start()
+        cluster.wait(lambda: "port 6378 holds a lease" in agent.log_text(), "the first port holds")
+        time.sleep(2 * lab.LEASE_S)
+        cluster.wait_leased(lab.SHARDS)
         enforced = master.place.run("nft", "list", "set", "inet", "hearsay_6378", "enforced")
         self.assertEqual(sorted(re.findall(r"(\d+) timeout", enforced)), ["6378", "6379"])
-        self.assertNotIn("port 6379 holds a lease", agent.log_text())
+        log = agent.log_text()  # the second port may have answered first
+        self.assertEqual(log.count("6379 holds a lease"), log.count("6379 has no lease"))
 
     def test_agents_that_are_gone_are_forgotten_and_guards_are_not(self):
         cluster = Lab(self)
