@@ -54,9 +54,6 @@ endif()
 function(hs_room name)
   cmake_parse_arguments(R "" "" "USES;LIBS" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS src/${name}/*.c)
-  if(NOT sources) # the module is declared before its first file
-    set(sources src/base/utf8.c)
-  endif()
   add_library(hs_${name} STATIC ${sources})
   target_include_directories(hs_${name} PUBLIC include PRIVATE src/${name})
   foreach(used ${R_USES})
@@ -72,7 +69,7 @@ hs_room(topo USES base wire)
 hs_room(parse USES base wire)
 hs_room(core USES base wire topo parse)
 hs_room(sim USES base wire topo parse core)
-hs_room(lease USES base wire topo)
+hs_room(lease USES base wire)
 hs_room(guard USES base wire topo lease)
 hs_room(page USES base wire topo)
 hs_room(ring USES base LIBS ${CK_LIB})
@@ -88,14 +85,14 @@ hs_room(owner USES base wire topo parse core ring conf store tls net)
 hs_room(watch USES base wire topo core ring conf tls owner)
 hs_room(client USES base resp LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_room(monitor USES base wire topo core resp ring save conf store tls net transport owner watch)
-hs_room(agent USES base wire topo core resp lease ring save ledger channel conf store tls net
-        transport owner watch client monitor LIBS ${NFTNL_LIB} ${MNL_LIB})
+hs_room(agent USES base wire topo resp lease ring save ledger channel conf tls transport owner watch
+        LIBS ${NFTNL_LIB} ${MNL_LIB})
 hs_room(probe USES base wire topo core resp lease guard ring save ledger channel conf store tls net
-        transport owner watch monitor agent LIBS ${CRYPTO_LIB})
+        transport owner watch monitor)
 hs_room(admin USES base wire topo core resp lease guard ring channel conf tls net owner watch
-        monitor agent probe LIBS ${CRYPTO_LIB})
-hs_room(metrics USES base wire topo core lease ring conf tls net owner watch monitor agent probe
-        admin page LIBS ${MICROHTTPD_LIB})
+        monitor probe LIBS ${CRYPTO_LIB})
+hs_room(metrics USES base wire topo core ring conf tls net owner watch monitor agent probe admin
+        page LIBS ${MICROHTTPD_LIB})
 
 # The page's sources become part of the program: a change in one of them compiles this again.
 file(GLOB page_files CONFIGURE_DEPENDS src/page/web/*)
