@@ -8,9 +8,9 @@ UP_DIR=$UP_BUILD/up
 UP_PORT=7000
 UP_PAGE=7121 # the first node's dashboard; below the client ports if they reach that far
 UP_NODES_MAX=2000
-UP_SMALL_MAX=100 # more nodes get one reactor each and the default node timeout
+UP_SMALL_MAX=64 # more nodes get one reactor each and the default node timeout, and meet at once
 UP_NODE_MB=8
-UP_OPTIONS=(--cluster-node-timeout 5000)
+UP_OPTIONS=(--cluster-node-timeout 5000 --join "127.0.0.1:$UP_PORT")
 
 up_ctl() {
     env -u REDISCLI_AUTH "$UP_BUILD/hearsayctl" "$@"
@@ -117,12 +117,12 @@ start_nodes() {
     (cd "$root" && up_ports "$n" | xargs mkdir)
     for port in $(up_ports "$n"); do
         (cd "$root/$port" && exec setsid "$program" --port "$port" --bind 127.0.0.1 \
-            --dir "$root/$port" --metrics-port "$page" --join "127.0.0.1:$UP_PORT" \
-            "${UP_OPTIONS[@]}" "$@") </dev/null >"$root/$port/hearsayd.log" 2>&1 &
+            --dir "$root/$port" --metrics-port "$page" "${UP_OPTIONS[@]}" "$@") \
+            </dev/null >"$root/$port/hearsayd.log" 2>&1 &
         echo $! >"$root/$port/hearsayd.pid"
         page=0
         wait_answers "$port"
-        (((port - UP_PORT + 1) % UP_SMALL_MAX != 0)) ||
+        (((port - UP_PORT + 1) % 100 != 0)) ||
             say "Started $((port - UP_PORT + 1)) of $n nodes."
     done
 }
@@ -141,6 +141,24 @@ wait_answers() {
         fi
     done
     die "the node on port $port does not answer ($error); see $dir/hearsayd.log"
+}
+
+# News of joins is batched only if the joins come together. Distinct epochs spare the collisions.
+meet_at_once() {
+    python3 - $UP_PORT "$1" <<'PY'
+import socket
+import sys
+
+first, n = map(int, sys.argv[1:])
+commands = [(first + i, f"CLUSTER SET-CONFIG-EPOCH {i + 1}") for i in range(n)]
+commands += [(first + i, f"CLUSTER MEET 127.0.0.1 {first}") for i in range(1, n)]
+for port, command in commands:
+    with socket.create_connection(("127.0.0.1", port), 60) as s:
+        s.sendall(command.encode() + b"\r\n")
+        reply = s.makefile().readline().strip()
+    if reply != "+OK":
+        sys.exit(f"The node on port {port} answered {command} with: {reply}")
+PY
 }
 
 # Six nodes are the fewest that give three masters a replica each.
@@ -196,6 +214,7 @@ verb_up() {
     trap up_undo EXIT
     trap 'exit 130' INT TERM
     start_nodes "$n" "$@"
+    [ "$n" -le $UP_SMALL_MAX ] || meet_at_once "$n" || die "the nodes could not be introduced"
     form_cluster "$n"
     print_view "$n"
 }

@@ -7,11 +7,12 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { EPOCH_WAIT_MS = 1000 };
+enum { EPOCH_WAIT_MS = 1000, EPOCH_NODES_MAX = 64 };
 
 /* A master takes its epoch after it has heard of the previous master's, so that the epochs differ
  * and are announced at once. A collision is not an error, because the protocol resolves it, but
- * that takes several heartbeats. */
+ * that takes several heartbeats. In a large cluster each master would wait for a broadcast, so
+ * the masters keep the epochs that they got while joining. */
 static void make_master(const struct plan *p, const struct options *o, uint32_t shard,
                         int64_t *epoch)
 {
@@ -20,8 +21,9 @@ static void make_master(const struct plan *p, const struct options *o, uint32_t 
     struct range slots = plan_range(p, shard);
     char first[8], last[8];
     int64_t until = hs_clock().mono.ms + EPOCH_WAIT_MS;
+    bool takes_epoch = p->seats_n <= EPOCH_NODES_MAX;
     member_open(&s, o, p->masters[shard]->node, &self);
-    while (self.epoch < *epoch && hs_clock().mono.ms < until) {
+    while (takes_epoch && self.epoch < *epoch && hs_clock().mono.ms < until) {
         sleep_ms(2);
         member_reload(&s, &self);
     }
@@ -30,7 +32,8 @@ static void make_master(const struct plan *p, const struct options *o, uint32_t 
         die(EXIT_REFUSED, "%s was given a role by someone else. Run create again.", s.address);
     snprintf(first, sizeof(first), "%u", slots.first);
     snprintf(last, sizeof(last), "%u", slots.last);
-    server_call(&s, WORDS("CLUSTER", "BUMPEPOCH"));
+    if (takes_epoch)
+        server_call(&s, WORDS("CLUSTER", "BUMPEPOCH"));
     server_call(&s, WORDS("CLUSTER", "ADDSLOTSRANGE", first, last));
     member_reload(&s, &self);
     *epoch = self.epoch;
