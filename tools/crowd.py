@@ -163,8 +163,8 @@ class Hearsay(Crowd):
                        "--cluster-node-timeout", str(self.options.timeout), "--reactors", "1"])
 
     def is_formed(self, i: int) -> bool:
-        status = fields(i, "HEARSAY", "STATUS", "MYSELF")
-        return (status["state"], status["known"], status["handshakes"]) == ("ok", self.n, 0)
+        wanted = {"cluster_state:ok", f"cluster_known_nodes:{self.n}"}
+        return wanted <= set(call(i, "CLUSTER", "INFO").split())
 
     def form(self, binary: str) -> None:
         for i in range(self.n):
@@ -181,6 +181,7 @@ class Hearsay(Crowd):
             call(i, "CLUSTER", "MEET", host(0), PORT)
         self.wait_each([*self.sample, *range(self.n)], self.is_formed, "the cluster forms",
                        self.options.form)
+        self.agree()
         report("formed, on every node", f"{time.monotonic() - began:.1f} s")
         report("CPU per member until then", f"{self.cpu_ms():.0f} ms")
         began = time.monotonic()
@@ -193,7 +194,7 @@ class Hearsay(Crowd):
 
     def agree(self) -> None:
         def view(i: int) -> Reply:
-            return fields(i, "HEARSAY", "STATUS", "MYSELF")["hash"]
+            return call(i, "HEARSAY", "TOPOLOGY", "HASH")
         wanted = [view(0)]
 
         def agrees(i: int) -> bool:
