@@ -118,6 +118,45 @@ class Formats(unittest.TestCase):
         self.assertEqual(decode(b""), (0, "", ""))
 
 
+class Mesh(unittest.TestCase):
+    ONE, OTHER = "a" * 40, "b" * 40
+
+    @staticmethod
+    def light(kind, body):
+        return struct.pack(">4sIHHH", b"RCmb", 16 + len(body), 1, 0, 0x8000 | kind) + bytes(2) + body
+
+    def item(self, kind, rest):
+        return struct.pack(">HH40s", kind, 44 + len(rest), self.ONE.encode()) + rest
+
+    def test_items_are_shown_one_per_line(self):
+        record = struct.pack(">QHBQQQ40sBHHH", 0, 1, 0, 7, 7, 0, b"", 0, 4, 0, 99)
+        address = struct.pack(">HHHB", 7000, 0, 17000, 8) + b"10.0.0.\n"
+        items = [self.item(1, struct.pack(">Q", 4) + address + record),
+                 self.item(2, struct.pack(">QBH40s", 4, 2, 30, b"")),
+                 self.item(3, struct.pack(">I", 60)),
+                 self.item(4, struct.pack(">QB", 4, 1)),
+                 self.item(5, struct.pack(">QB40s", 9, 3, self.OTHER.encode())),
+                 struct.pack(">HH", 77, 4)]
+        frame = self.light(0x6873, struct.pack(">QQQQ", 5, 0xabc, 9, 0) + b"".join(items))
+        status, out, _ = decode(frame, "--gossip")
+        self.assertEqual((status, out.splitlines()), (0, [
+            f"@0 type=mesh light len={len(frame)} flags=ask,neighbour hash=0000000000000abc "
+            "current_epoch=9 offset=0 items=6",
+            f"    item=member id={self.ONE} version=4 ip=10.0.0.? port=7000 pport=0 cport=17000 "
+            "slaveof=- config_epoch=7 ask_epoch=0 slots_n=100",
+            f"    item=status id={self.ONE} version=4 status=gone age_ms=30 judge=-",
+            f"    item=forget id={self.ONE} ttl=60",
+            f"    item=report id={self.ONE} version=4 failing=1",
+            f"    item=vote id={self.ONE} epoch=9 hops=3 voter={self.OTHER}",
+            "    item=77"]))
+
+    def test_a_relayed_message_names_its_publisher(self):
+        frame = self.light(0x6874, struct.pack(">40sQII", self.ONE.encode(), 3, 1, 2) + b"chi")
+        self.assertEqual(decode(frame)[:2], (0, (
+            f"@0 type=relay light len=75 publisher={self.ONE} number=3 channel_len=1 "
+            'message_len=2 channel="c" message="hi"\n')))
+
+
 class Malformed(unittest.TestCase):
     def setUp(self):
         self.light = golden("valkey-8.0-PUBLISH-LIGHT")
