@@ -123,7 +123,7 @@ class Mesh(unittest.TestCase):
 
     @staticmethod
     def light(kind, body):
-        return struct.pack(">4sIHHH", b"RCmb", 16 + len(body), 1, 0, 0x8000 | kind) + bytes(2) + body
+        return struct.pack(">4sIHHH2x", b"RCmb", 16 + len(body), 1, 0, 0x8000 | kind) + body
 
     def item(self, kind, rest):
         return struct.pack(">HH40s", kind, 44 + len(rest), self.ONE.encode()) + rest
