@@ -173,6 +173,15 @@ static void explain_ok(const struct question *q, struct text *t)
         admin_text_printf(t, "healthy: there are no failure reports");
 }
 
+static const char *crash_proof(const struct question *q)
+{
+    for (uint32_t i = 0; i < q->evidence.crashes_n; i++)
+        if (q->evidence.crashes[i].is_revoked &&
+            memcmp(&q->evidence.crashes[i].id, &q->node->id, HS_ID_LEN) == 0)
+            return "lost: it is unreachable, the guards revoked its lease";
+    return "crashed: this guard saw its process exit";
+}
+
 static void explain(const struct question *q, enum hs_admin_liveness liveness, struct text *t)
 {
     const struct hs_monitor_status *m = &q->evidence.monitor;
@@ -182,7 +191,7 @@ static void explain(const struct question *q, enum hs_admin_liveness liveness, s
             "the view of the cluster is stale: the last answer of a server is %" PRId64 " ms old%s",
             m->age_ms, liveness == HS_ADMIN_NODE_UNKNOWN ? "" : "; ");
     if (hs_admin_crashed_at(&q->evidence, &q->node->id) != 0)
-        admin_text_printf(t, "crashed: this guard saw its process exit, and %s; ",
+        admin_text_printf(t, "%s, and %s; ", crash_proof(q),
                           q->node->slots_n > 0 ? "its slots are not served" : "it was replaced");
     if (liveness == HS_ADMIN_NODE_FAIL)
         explain_fail(q, t);
