@@ -82,6 +82,8 @@ uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
         if (len[light] == 0) {
             off[light] = c->out->bytes_n;
             len[light] = build_publishes(c, cmd, type, light);
+            if (is_relayed)
+                core_mesh_number(c, c->out->bytes + off[light], cmd->publish_n);
         }
         core_send(c, c->cold[i].outbound, off[light], len[light], type)->number = cmd->publish_n;
         c->sent[type] += cmd->publish_n - 1;

@@ -5,6 +5,8 @@
 /* Never forwarded: the publisher's node sends it to everybody itself. */
 void core_recv_publish(struct hs_core *c, uint16_t sender, const struct message *m)
 {
+    if (core_mesh_is_duplicate(c, sender, m->view))
+        return;
     struct hs_action *a = core_act(c, HS_ACT_DELIVER);
 
     a->node = sender;
