@@ -189,19 +189,22 @@ def table(head, rows):
     return "\n".join(lines + ["| " + " | ".join(row) + " |" for row in rows])
 
 
-def full_mesh_of(runs, run):
-    """The run of the same size and node timeout with cluster-mesh full; {} if there is none."""
-    return next((r for r in runs if key_of(r) == ("full", *key_of(run)[1:])), {})
+def full_mesh_of(runs, size):
+    """The run of this (nodes, node timeout) with cluster-mesh full; {} if there is none."""
+    return next((r for r in runs if key_of(r) == ("full", *size)), {})
 
 
-def steady_table(runs, sims):
+def steady_table(runs):
+    """A row for every size that either mesh was measured at."""
     rows = []
-    for r in sims:
-        full = full_mesh_of(runs, r)
-        rows.append([f"{r['nodes']:,}", str(key_of(r)[2]), number(r["joined_s"]),
-                     f"{r['links_per_node']:.0f} ({r['links_max']})", number(r["messages_node_s"]),
-                     number(r["bytes_node_s"] / 1000, "{:.2f}"), str(r["false_fails"]),
-                     number(full.get("joined_s")),
+    sims = {key_of(r)[1:]: r for r in runs if r["kind"] == "sim"}
+    for size in sorted({key_of(r)[1:] for r in runs if r["kind"] in ("sim", "full")}):
+        r, full = sims.get(size), full_mesh_of(runs, size)
+        sparse = ["-"] * 5 if r is None else [
+            number(r["joined_s"]), f"{r['links_per_node']:.0f} ({r['links_max']})",
+            number(r["messages_node_s"]), number(r["bytes_node_s"] / 1000, "{:.2f}"),
+            str(r["false_fails"])]
+        rows.append([f"{size[0]:,}", str(size[1]), *sparse, number(full.get("joined_s")),
                      number(full["bytes_node_s"] / 1000 if full else None)])
     return table(["nodes", "node timeout, s", "formed after, s", "links per node (most)",
                   "messages/s per node", "kB/s per node", "false FAILs",
@@ -211,7 +214,7 @@ def steady_table(runs, sims):
 def fault_table(runs, sims):
     rows = []
     for r in sims:
-        full = {f["fault"]: f for f in full_mesh_of(runs, r).get("faults", [])}
+        full = {f["fault"]: f for f in full_mesh_of(runs, key_of(r)[1:]).get("faults", [])}
         for row, f in zip(fault_rows(r, ""), r["faults"]):
             other = full.get(f["fault"], {})
             rows.append([*row[1:], number(other.get("all_fail_s")), number(other.get("all_ok_s"))])
@@ -317,7 +320,7 @@ def page():
         sys.exit("scale.py: no simulated run yet; `tools/dev sim --scale` makes them")
     plots([r for r in sims if key_of(r)[2] == TIMEOUT_S])
     text = PAGE.read_text()
-    for name, body in (("steady", steady_table(runs, sims)),
+    for name, body in (("steady", steady_table(runs)),
                        ("faults", fault_table(runs, sims)),
                        ("real", real_table(runs))):
         begin, end = f"<!-- {name} -->", f"<!-- end {name} -->"
