@@ -125,10 +125,9 @@ static void use_link(struct hs_core *c, struct neighbour *n, struct hs_link l)
 void core_mesh_accept(struct hs_core *c, struct hs_link l)
 {
     struct link *link = &c->links[l.ix];
-    struct neighbour *n = core_neighbour_of(c, link->node);
 
-    if (n == NULL) {
-        n = take_place(c, link->node);
+    if (c->mesh.entries[link->node].neighbour == 0) {
+        struct neighbour *n = take_place(c, link->node);
         if (n == NULL)
             return;
         use_link(c, n, l);
