@@ -22,7 +22,7 @@ from pathlib import Path
 
 from mutate import FLAGS, LIBS
 
-ROOMS = ("base", "wire", "resp", "topo", "core", "sim", "page")
+ROOMS = ("base", "wire", "resp", "topo", "parse", "core", "sim", "page")
 RUN_S = 300
 NO_CHECKERS = ("story", "command", "faults", "network_rules")  # they say what is wrong with a story
 
