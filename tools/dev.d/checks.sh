@@ -322,7 +322,7 @@ verb_ci() {
 # What finds more the longer it runs, on seeds that each day has for itself. PERCENT of a
 # night, which is seven hours of two cores.
 verb_nightly() {
-    local dev=$ROOT/tools/dev percent=${1:-100} day CI_STEP_S=28800
+    local dev=$ROOT/tools/dev percent=${1:-100} day file CI_STEP_S=28800
     [[ $percent =~ ^[1-9][0-9]*$ ]] || die "nightly takes a percentage, not '$percent'"
     day=$(date +%Y%m%d)
     export HS_RETRY=0
@@ -341,8 +341,9 @@ verb_nightly() {
     ci_step trials "$dev" trials all
     ci_step members env HS_GUARD_MODE=member "$dev" trials
     ci_step compared env HS_SEED="${day}00" HS_SEEDS=$(((percent + 4) / 5)) "$dev" trials seeds
-    ci_step lost-host tests/hosts/test_lost_host.py
-    ci_step outlives tests/hosts/test_outlives.py
+    for file in tests/hosts/test_*.py; do # CI runs only the marked tests
+        ci_step "$(basename "$file" .py)" "$file"
+    done
     ci_step soak env HS_SOAK_S=$((108 * percent)) "$dev" hosts soak
     ci_step orders tests/interop/test_orders.py --seed "$day" --seeds $(((percent + 9) / 10)) \
         --rounds 6
