@@ -310,6 +310,7 @@ verb_ci() {
     # Whether a change passes is not to be a matter of luck: the days and inputs are the same
     # each time, and new ones are tried at night.
     ci_step sim "$dev" sim --many 300 --seed-from 1000
+    ci_step mesh "$dev" sim --many 100 --seed-from 100000000000000
     ci_step promises "$dev" promises
     ci_step fuzz "$dev" fuzz all 0
     ci_step deploy "$dev" deploy
@@ -329,6 +330,9 @@ verb_nightly() {
     ci_begin
     ci_step sim "$dev" sim --many $((1000 * percent)) --seed-from "${day}00000"
     ci_step reshard "$dev" sim --many $((100 * percent)) --seed-from "1${day}00000"
+    ci_step mesh "$dev" sim --many $((100 * percent)) --seed-from "10${day}00000"
+    ci_step overlay build/hearsay-sim --quiet --seed "$day" \
+        --scenario tests/sim/long/mesh-pauses-and-losses.scn
     ci_step hour build/hearsay-sim --quiet --seed "$day" \
         --scenario tests/sim/long/pauses-and-losses-300-nodes.scn
     ci_step crowd build/hearsay-sim --quiet --seed "$day" \
