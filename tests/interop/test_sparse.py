@@ -177,20 +177,32 @@ class WithRedis(Sparse):
 class WithTls(Sparse):
     """Only a few of the members in nodes.conf run, which saves thousands of handshakes."""
 
-    def test_news_votes_and_messages_are_relayed(self):
+    def restart_large(self, count, verify=False):
         folder = pathlib.Path(tempfile.mkdtemp(prefix="hearsay-certs-"))
         self.addCleanup(shutil.rmtree, folder, ignore_errors=True)
         authority = certs.Authority(folder / "ca")
         conf = tls_conf(authority, authority.sign("node"), **QUIET, **OWN)
-        self.c = Cluster(self, "h" * 8, CALM_MS, conf).form()
+        self.c = Cluster(self, "h" * count, CALM_MS, conf).form()
         self.c.wait_formed()
         absent = "".join(f"{bus.new_id()} 127.0.0.1:{i}@{process.free_port()} master,fail - 0 0 0 "
                          "disconnected\n" for i in range(1, NODES))
         for n in self.c.nodes:
             n.stop()
             n.nodes_conf.write_text(absent + n.nodes_conf.read_text())
+            if verify:
+                n.conf |= {"tls-cluster-verify-node-id": "yes",
+                           **certs.directives(authority, authority.sign(n.id))}
         for n in self.c.nodes:
             n.start()
+
+    def test_nodes_that_verify_node_ids_relay_nothing(self):
+        self.restart_large(3, verify=True)
+        self.c.wait(lambda: all(len(linked(n)) == 2 for n in self.c.h), 60, "a full mesh")
+        self.assert_publish_reaches_all_once([self.c.h[0]])
+        self.assertEqual([n.server_info()["core_mesh_records"] for n in self.c.h], ["0"] * 3)
+
+    def test_news_votes_and_messages_are_relayed(self):
+        self.restart_large(8)
         master, replica = self.c.h[:2]
         self.c.wait(lambda: all(int(n.server_info()["core_mesh_records"]) >= 7 for n in self.c.h),
                     60, "all records are known")
