@@ -55,7 +55,7 @@ class Program(unittest.TestCase):
     def setUp(self):
         held = tempfile.TemporaryDirectory()
         self.addCleanup(held.cleanup)
-        self.page = pathlib.Path(held.name, "page.md")
+        self.page = pathlib.Path(held.name, "page")
         self.page.write_text(f"before\n{bench.BEGIN}\nold\n{bench.END}\nafter\n")
         self.command = ["env", "--default-signal", sys.executable, ROOT / "tools/bench.py",
                         "--tiny", "--rounds", "1", "--peer", "redis-server", "--page", self.page,
