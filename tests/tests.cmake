@@ -311,7 +311,7 @@ endforeach()
 string(CONCAT left_to_ci "^("
        "net_(.*_epoll|bounds|busy|flood)|daemon_test_(cluster|events|live|log|metrics|stall)|"
        "interop_(chaos|debug|digests|events|failure|frames|hostile|intruder|large|membership|"
-       "migration|names|orders|repair|replication|restart|slots|votes|watcher)|"
+       "migration|names|orders|repair|replication|restart|slots|sparse|votes|watcher)|"
        "guard_(alive|hosts|limits|operation|seen)|page_(many|page)|deploy_(peers|seccomp)|"
        "hosts_.*|docs_commands|lint_test_.*|bench_(flood|join|remote|report|storm.*|topology))$")
 

@@ -197,7 +197,8 @@ class WithTls(Sparse):
 
     def test_nodes_that_verify_node_ids_relay_nothing(self):
         self.restart_large(3, verify=True)
-        self.c.wait(lambda: all(len(linked(n)) == 2 for n in self.c.h), 60, "a full mesh")
+        self.c.wait(lambda: all(len(n.call("CLUSTER", "LINKS")) == 4 for n in self.c.h), 60,
+                    "a full mesh")
         self.assert_publish_reaches_all_once([self.c.h[0]])
         self.assertEqual([n.server_info()["core_mesh_records"] for n in self.c.h], ["0"] * 3)
 

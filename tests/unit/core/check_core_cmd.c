@@ -310,10 +310,14 @@ START_TEST(a_meet_that_nobody_answers_is_told_with_its_address)
     const struct hs_action *told = NULL;
 
     ck_assert_int_eq(meet("127.0.0.9", 7000, 17050), HS_CMD_OK);
-    solo_tick(&s, core_handshake_timeout_ms(s.core) + 2 * TICK_MS);
-    for (uint32_t i = 0; i < s.acts.n; i++) {
-        const struct hs_action *a = &s.acts.v[i];
-        told = a->type == HS_ACT_NOTE && a->note == HS_NOTE_MEET_UNANSWERED ? a : told;
+    /* One long tick would be a stall, which extends the handshake. */
+    for (int64_t ms = 0; told == NULL && ms <= core_handshake_timeout_ms(s.core) + TICK_MS;
+         ms += TICK_MS) {
+        solo_tick(&s, TICK_MS);
+        for (uint32_t i = 0; i < s.acts.n; i++) {
+            const struct hs_action *a = &s.acts.v[i];
+            told = a->type == HS_ACT_NOTE && a->note == HS_NOTE_MEET_UNANSWERED ? a : told;
+        }
     }
     ck_assert_ptr_nonnull(told);
     ck_assert_str_eq((const char *)s.acts.bytes + told->off, "127.0.0.9");
