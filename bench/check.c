@@ -74,7 +74,7 @@ static uint32_t least_entries(const struct bench *b)
     return b->world.peers_n < MANY ? b->world.wanted - 1 : b->world.wanted;
 }
 
-static void check_gossip(struct worker *w, const struct hs_view *v)
+static void check_gossip(struct worker *w, const struct conn *c, const struct hs_view *v)
 {
     uint32_t wanted = w->b->world.wanted;
     uint32_t healthy = 0;
@@ -86,6 +86,8 @@ static void check_gossip(struct worker *w, const struct hs_view *v)
         return; /* it does not know everybody yet */
     if (w->b->o->is_overlay)
         return; /* gossip only opens a link of the sparse mesh, and may have any length */
+    if (c->inbound && v->type == HS_MSG_PONG && healthy > wanted)
+        return; /* hearsayd announces the members that have just joined */
     if (healthy > wanted || healthy < least_entries(w->b))
         fault(w, BAD_COUNT, "%u gossip entries where Redis sends %u", healthy, wanted);
 }
@@ -135,6 +137,6 @@ bool check_frame(struct worker *w, struct conn *c, const struct hs_view *v)
     if ((v->marks & HS_VIEW_UNKNOWN) != 0 || !hs_wire_gossip_valid(v))
         fault(w, BAD_FRAME, "a frame of type %u with marks %u", v->type, v->marks);
     else if (v->type <= HS_MSG_MEET)
-        check_gossip(w, v);
+        check_gossip(w, c, v);
     return (v->marks & HS_VIEW_UNKNOWN) == 0;
 }
