@@ -81,8 +81,8 @@ for text in '' '# only a comment\n\n ;\n'; do
 done
 refused 'Is a directory' --scenario "$work"
 
-# One seed for each race that the protocol cannot resolve: they are counted, and do not fail.
-printf '1000000000%s\n' 0159 0417 0890 >"$work/seeds"
+# Seeds with races that the protocol cannot resolve are counted, and do not fail.
+printf '1000000000%s\n' 0128 0306 0417 >"$work/seeds"
 "$sim" --seeds "$work/seeds" >"$work/said" || fail "a known limit failed: $(cat "$work/said")"
 grep -qx '3 seeds, 3 hit a known limit, 0 failed' "$work/said" || fail "$(cat "$work/said")"
 
