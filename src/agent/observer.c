@@ -25,6 +25,18 @@ struct observer {
     struct session session;
 };
 
+static bool is_same(const struct facts *a, const struct facts *b)
+{
+    const struct hs_lease_server *x = &a->state, *y = &b->state;
+    return memcmp(&a->id, &b->id, sizeof(a->id)) == 0 && x->role == y->role &&
+           x->process == y->process && x->run == y->run &&
+           x->has_unix_socket == y->has_unix_socket && a->is_connected == b->is_connected &&
+           a->is_proxied == b->is_proxied && a->pid == b->pid &&
+           memcmp(&a->ports, &b->ports, sizeof(a->ports)) == 0 &&
+           memcmp(&a->replicas, &b->replicas, sizeof(a->replicas)) == 0 &&
+           memcmp(&a->shard, &b->shard, sizeof(a->shard)) == 0;
+}
+
 static void publish(struct observer *o)
 {
     struct server *s = o->session.server;
@@ -32,8 +44,8 @@ static void publish(struct observer *o)
     /* `process` is the exit watcher's, for as long as the run is the same. */
     bool is_same_run = o->facts.state.run == s->facts.state.run;
     o->facts.state.process = is_same_run ? s->facts.state.process : HS_LEASE_RUNNING;
-    bool is_news = memcmp(&s->facts, &o->facts, sizeof(o->facts)) != 0;
-    memcpy(&s->facts, &o->facts, sizeof(o->facts));
+    bool is_news = !is_same(&s->facts, &o->facts);
+    s->facts = o->facts;
     hs_lock_release(s->agent->lock);
     if (is_news)
         agent_announce(s->agent);
