@@ -47,8 +47,9 @@ class Guards(Case):
         servers = self.servers()
         port = self.node("--monitor", servers[0].address).port
         until(lambda: report(port, "status")["ok"])
-        self.assertEqual({n["address"] for n in report(port, "status")["nodes"]},
-                         {s.address for s in servers})
+        # The seed may be healthy before it has learned of the last replica.
+        until(lambda: {n["address"] for n in report(port, "status")["nodes"]} ==
+              {s.address for s in servers})
         self.expect(ctl(port, "why", servers[1].address), 0, servers[1].call("CLUSTER", "MYID"))
         self.expect(ctl(port, "create", "--yes"), 1, "monitors another cluster")
         for server in servers[:2]:

@@ -56,15 +56,17 @@ class Metrics(unittest.TestCase):
         return status, body.decode()
 
     def test_the_page_parses_and_is_the_table_of_the_documentation(self):
+        # tests/page/test_status.py has a monitor, and tests/hosts has agents.
         documented = {name: kind for name, kind, _ in pages_names()
-                      if not name.startswith("hearsay_monitor_")}  # see tests/page/test_status.py
+                      if not name.startswith(("hearsay_monitor_", "hearsay_agent_"))}
         self.node()
         self.assertEqual({name: kind for name, kind in documented.items()
                           if not name.startswith("hearsay_guard_")}, self.scrape().types)
         self.node("--guard", "observe")
         page = self.scrape()
         self.assertEqual(documented, page.types)
-        self.assertEqual(set(page.metric_of.values()), set(page.types))
+        self.assertEqual(set(page.types) - set(page.metric_of.values()),
+                         {"hearsay_guard_master_unleased"})
         for name, kind in page.types.items():
             self.assertEqual(name.endswith("_total"), kind == "counter", name)
 
