@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """GUARD CHECK, the metrics and the dashboard show which masters a lease protects."""
 import json
+import re
 import sys
 import urllib.request
 
@@ -12,6 +13,7 @@ from traffic import Traffic
 sys.path.append(str(guarded.ROOT / "tests" / "page"))
 from browser import Browser  # noqa: E402  (after the path it is found on)
 
+METRICS = {"metrics-port": 9121, "metrics-bind": "0.0.0.0"}
 TEXT = "document.body.innerText"
 
 
@@ -26,8 +28,14 @@ class Status(guarded.Case):
 
     @guarded.few
     def test_a_master_without_an_agent_is_named(self):
-        cluster = Lab(self, guard_conf={"metrics-port": 9121, "metrics-bind": "0.0.0.0"}).start()
+        cluster = Lab(self, guard_conf=METRICS)
+        cluster.agents[0].conf |= METRICS
+        cluster.start()
         network.ip("address add 10.0.0.254/24 dev majority")
+        self.url = f"http://{cluster.agents[0].host}:9121"
+        manual = (guarded.ROOT / "docs/reference/metrics.md").read_text()
+        self.assertEqual(set(re.findall(r"(?m)^hearsay_agent_\w+", self.get("/metrics"))),
+                         set(re.findall(r"`(hearsay_agent_\w*[a-z])[`{]", manual)))
         guard, masters = cluster.guards[0], cluster.servers[:3]
         self.url = f"http://{guard.host}:9121"
         cluster.wait(lambda: self.leases() == {m.id: "leased" for m in masters}, "all are leased")
