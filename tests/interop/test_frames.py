@@ -22,7 +22,8 @@ def complaints(frame, slots_of_sender=None):
         bad.append(f"signature {frame.sig} version {frame.ver}")
     if frame.totlen != 2256 + len(frame.body):
         bad.append(f"totlen {frame.totlen}")
-    if any(frame.reserved):
+    mark = 2233 - 2216  # hearsayd says here that it reads mesh frames; servers ignore the byte
+    if any(frame.reserved[:mark] + frame.reserved[mark + 1:]) or frame.reserved[mark] > 1:
         bad.append("reserved bytes are not zero")
     if not bus.ID.match(frame.sender.encode()):
         bad.append(f"sender {frame.sender}")

@@ -35,8 +35,10 @@ class Migration(Case):
             c.meet()
             c.wait_formed()
             c.replicate(replica, giver)
-            for n in (taker, giver):
-                n.call("CLUSTER", "SETSLOT", 0, "NODE", taker.id)
+            taker.call("CLUSTER", "SETSLOT", 0, "NODE", taker.id)
+            # The giver may have heard of the move, and be a replica already.
+            self.assertRegex(giver.text("CLUSTER", "SETSLOT", 0, "NODE", taker.id),
+                             "^OK|only with masters")
             c.wait(lambda c=c, g=giver, s=replica, t=taker: all(
                 n.view()[x.id].master == t.id for n in c.nodes for x in (g, s)), 10,
                 f"{giver.name} and {replica.name} follow {taker.name}")
