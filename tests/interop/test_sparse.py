@@ -184,7 +184,8 @@ class WithTls(Sparse):
         conf = tls_conf(authority, authority.sign("node"), **QUIET, **OWN)
         self.c = Cluster(self, "h" * count, CALM_MS, conf).form()
         self.c.wait_formed()
-        absent = "".join(f"{bus.new_id()} 127.0.0.1:{i}@{process.free_port()} master,fail - 0 0 0 "
+        closed = process.free_port()
+        absent = "".join(f"{bus.new_id()} 127.0.1.{i}:{closed}@{closed} master,fail - 0 0 0 "
                          "disconnected\n" for i in range(1, NODES))
         for n in self.c.nodes:
             n.stop()
