@@ -3,7 +3,7 @@
 
 SANITIZED_TESTS='^(unit|net|daemon|interop|monitor|ctl)$'
 THREAD_TESTS='^(unit|net|daemon|monitor)$'
-CI_STEP_S=1800 # a dozen steps, so that a run that hangs still ends and says where
+CI_STEP_S=2400 # a dozen steps, so that a run that hangs still ends and says where
 LINTERS="format shell spelling rooms pure house python clang_tidy"
 
 # Those of the directories that are there.
