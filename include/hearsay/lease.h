@@ -141,7 +141,7 @@ enum hs_lease_event_type {
     HS_LEASE_EV_SERVER,  /* id, server: whenever either changes */
     HS_LEASE_EV_REPLY,   /* reply */
     HS_LEASE_EV_RESTORE, /* first, if a fence is in force: left_ms; saved, or NULL if it is lost */
-    HS_LEASE_EV_STOP,    /* disarm for good; done in state IDLE */
+    HS_LEASE_EV_STOP,    /* disarm permanently; done in state IDLE */
 };
 
 struct hs_lease_event {

@@ -32,7 +32,7 @@ struct process {
 /* False if the process is gone. */
 bool process_open(struct process *p, pid_t pid);
 void process_close(struct process *p);
-/* Opens `threads` anew. True: one of them becomes readable as soon as the process begins to exit.
+/* Reopens `threads`. True: one of them becomes readable as soon as the process begins to exit.
  * False: the caller must poll, because Linux is older than 6.9 or there are too few threads. */
 bool process_subscribe(struct process *p);
 /* Whether every thread has entered the kernel's exit path, from which none returns. */

@@ -200,12 +200,12 @@ static void add_removal(struct batch *b)
     batch_table(b, NFT_MSG_DELTABLE);
 }
 
-int ruleset_install(struct mnl_socket *nl, const struct ruleset *r, bool anew)
+int ruleset_install(struct mnl_socket *nl, const struct ruleset *r, bool recreate)
 {
     const uint32_t timed = NFT_SET_TIMEOUT | NFT_SET_EVAL;
     struct batch b;
     batch_begin(&b, r->name);
-    if (anew)
+    if (recreate)
         add_removal(&b);
     batch_table(&b, NFT_MSG_NEWTABLE);
     batch_table(&b, NFT_MSG_DELRULE);

@@ -40,8 +40,8 @@ struct exemption { /* who may use a server's ports while they are closed */
 };
 
 /* Creates what is missing and replaces all rules, in one transaction. The sets keep their
- * elements, unless `anew` deletes the table first. */
-int ruleset_install(struct mnl_socket *nl, const struct ruleset *r, bool anew);
+ * elements, unless `recreate` deletes the table first. */
+int ruleset_install(struct mnl_socket *nl, const struct ruleset *r, bool recreate);
 /* Replaces the exemptions of all servers. */
 int ruleset_exempt(struct mnl_socket *nl, const struct ruleset *r, const struct exemption *v,
                    uint32_t n);

@@ -1,4 +1,4 @@
-/* join_forget.c - a guard removes the agents that are gone for good from the guards' cluster.
+/* join_forget.c - a guard removes agents that stay silent from the guards' cluster.
  *
  * Every replaced pod leaves an agent's ID behind. The removal spreads by gossip, so a guard removes
  * only a member that has itself said that it is no guard: anything else could shrink the quorum.
