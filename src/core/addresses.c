@@ -58,15 +58,31 @@ void core_address_forget(struct hs_core *c, uint16_t ix)
         forget(c, s);
 }
 
-void core_address_move(struct hs_core *c, uint16_t ix, const struct address *a)
+static bool has_bus_at(const struct hs_core *c, uint16_t ix, const struct address *a)
 {
-    core_close_outbound(c, ix, c->now.mono.ms);
+    const uint8_t *entry = board_of(c, ix);
+
+    return core_node_address_is(c, ix, a->ip, hs_get16(entry + HS_G_PORT),
+                                hs_get16(entry + HS_G_PPORT), a->cport);
+}
+
+/* Changes the address, and keeps our connection to the node. */
+void core_address_set(struct hs_core *c, uint16_t ix, const struct address *a)
+{
     core_node_address(c, ix, a->ip, a->port, a->pport, a->cport);
     core_node_flags(c, ix, 0, HS_NODE_NOADDR);
     core_note(c, HS_NOTE_ADDRESS_CHANGED, ix, HS_NIL, 0);
     core_reschedule(c, ix);
     c->state.is_due = true;
     core_want_save(c);
+}
+
+/* Every handshake with a node that has two client ports ends here, because MEET names only one. */
+void core_address_move(struct hs_core *c, uint16_t ix, const struct address *a)
+{
+    if (!has_bus_at(c, ix, a))
+        core_close_outbound(c, ix, c->now.mono.ms);
+    core_address_set(c, ix, a);
 }
 
 static void follow(struct hs_core *c, struct second_address *s)
@@ -82,13 +98,8 @@ static void follow(struct hs_core *c, struct second_address *s)
  * no other process can have. */
 static bool is_free_to_move(struct hs_core *c, uint16_t ix, const struct address *a)
 {
-    const uint8_t *entry = board_of(c, ix);
-    char ip[HS_IP_LEN];
-
-    hs_wire_ip(entry + HS_G_IP, ip);
-    return has_flag(c, ix, HS_NODE_NOADDR) || ip[0] == '\0' || is_out_of_reach(c, ix) ||
-           core_node_address_is(c, ix, a->ip, hs_get16(entry + HS_G_PORT),
-                                hs_get16(entry + HS_G_PPORT), a->cport);
+    return has_flag(c, ix, HS_NODE_NOADDR) || board_of(c, ix)[HS_G_IP] == '\0' ||
+           is_out_of_reach(c, ix) || has_bus_at(c, ix, a);
 }
 
 static void ask_first(struct hs_core *c, struct second_address *s)

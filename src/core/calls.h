@@ -247,6 +247,7 @@ void core_address_answered(struct hs_core *c, struct hs_link l, uint16_t ix,
                            const struct message *m);
 void core_address_lost(struct hs_core *c, uint16_t ix); /* somebody else answers there */
 void core_address_forget(struct hs_core *c, uint16_t ix);
+void core_address_set(struct hs_core *c, uint16_t ix, const struct address *a);
 void core_address_move(struct hs_core *c, uint16_t ix, const struct address *a);
 void core_addresses(struct hs_core *c); /* in every tick */
 

@@ -7,13 +7,16 @@ void core_conf_apply(struct hs_core *c)
 {
     const struct hs_core_conf *k = &c->conf;
     struct names *mine = &c->names[SELF];
+    uint16_t port = k->tls_cluster ? k->tls_port : k->port;
+    uint16_t pport = k->tls_cluster ? k->port : k->tls_port;
     char ip[HS_IP_LEN];
 
     hs_wire_ip((const uint8_t *)k->announce_ip, ip);
     if (ip[0] == '\0')
         hs_wire_ip(board_of(c, SELF) + HS_G_IP, ip); /* as learned, or loaded */
-    core_node_address(c, SELF, ip, k->tls_cluster ? k->tls_port : k->port,
-                      k->tls_cluster ? k->port : k->tls_port, k->cport);
+    if (!core_node_address_is(c, SELF, ip, port, pport, k->cport))
+        c->mesh.must_refute = true; /* an address is relayed only with a new record */
+    core_node_address(c, SELF, ip, port, pport, k->cport);
     memcpy(mine->hostname, k->hostname, sizeof(mine->hostname));
     memcpy(mine->nodename, k->nodename, sizeof(mine->nodename));
     memcpy(mine->client_ipv4, k->client_ipv4, sizeof(mine->client_ipv4));

@@ -70,11 +70,13 @@ static uint16_t add_member(struct hs_core *c, struct source from, const struct h
     return ix;
 }
 
-/* A member's own item has no address unless it announces one. Its connection to us shows it. */
+/* A member's own item has no address unless it announces one. The connection shows it. */
 static void take_address(struct hs_core *c, struct source from, uint16_t ix, struct hs_item *item)
 {
-    if (ix == from.ix && item->ip[0] == '\0' && !from.link->outbound)
-        memcpy(item->ip, from.link->peer_ip, HS_IP_LEN);
+    if (ix == from.ix && item->ip[0] == '\0')
+        hs_wire_ip(from.link->outbound ? board_of(c, ix) + HS_G_IP
+                                       : (const uint8_t *)from.link->peer_ip,
+                   item->ip);
     if (core_node_address_is(c, ix, item->ip, item->port, item->pport, item->cport) ||
         !has_address(item))
         return;
@@ -82,7 +84,9 @@ static void take_address(struct hs_core *c, struct source from, uint16_t ix, str
 
     memcpy(a.ip, item->ip, HS_IP_LEN);
     /* The frame's own link must outlive the frame. */
-    if (ix != from.ix || !from.link->outbound)
+    if (ix == from.ix && from.link->outbound)
+        core_address_set(c, ix, &a);
+    else
         core_address_move(c, ix, &a);
 }
 
