@@ -62,6 +62,12 @@ static void expire(struct journal *j, uint64_t seq)
         hs_forget(j->texts + block * BLOCK, BLOCK);
 }
 
+static bool is_crash(enum hs_watch_event_kind kind)
+{
+    return kind == HS_WATCH_GUARD_DEAD || kind == HS_WATCH_GUARD_EMPTY ||
+           kind == HS_WATCH_GUARD_REVOKED;
+}
+
 static void add(struct journal *j, enum hs_watch_event_kind kind, const char *text, int64_t at_ms)
 {
     uint32_t len = (uint32_t)strnlen(text, HS_WATCH_TEXT_MAX - 1);
@@ -77,6 +83,7 @@ static void add(struct journal *j, enum hs_watch_event_kind kind, const char *te
     memcpy(j->texts + j->end, text, len);
     j->texts[j->end + len] = '\0';
     j->end += len + 1;
+    j->has_crash = j->has_crash || is_crash(kind);
     atomic_store_explicit(&j->newest, seq, memory_order_release);
     hs_lock_release(j->lock);
 }
@@ -152,11 +159,10 @@ bool journal_find_crash(struct journal *j, const struct hs_node_id *id, struct j
 {
     *out = (struct journal_crash){.replaced_after_ms = -1};
     hs_lock_take(j->lock);
-    for (uint64_t seq = newest(j), from = oldest(j); seq > from; seq--) {
+    for (uint64_t seq = newest(j), from = oldest(j); j->has_crash && seq > from; seq--) {
         const struct journal_entry *e = entry_of(j, seq);
         const char *text = text_of(j, e);
-        bool is_death = e->kind == HS_WATCH_GUARD_DEAD || e->kind == HS_WATCH_GUARD_EMPTY ||
-                        e->kind == HS_WATCH_GUARD_REVOKED;
+        bool is_death = is_crash(e->kind);
         if ((!is_death && e->kind != HS_WATCH_GUARD_REPLACED && !shows_alive(e->kind)) ||
             !is_about(text, "node=", id))
             continue;

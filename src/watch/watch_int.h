@@ -49,6 +49,7 @@ struct journal {
     struct journal_entry *v; /* HS_JOURNAL_MAX, by seq */
     char *texts;             /* a ring */
     uint32_t end;            /* of the newest text */
+    bool has_crash;          /* a guard has reported a crash in this run */
     uint64_t first;          /* seq of the first event of this run */
     _Atomic uint64_t newest; /* seq of the last one; first - 1 for none */
 };
