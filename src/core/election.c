@@ -54,20 +54,24 @@ static bool data_is_fresh(const struct hs_core *c)
     return age_ms <= REPL_PING_MS + t * c->conf.replica_validity_factor;
 }
 
-/* How many other replicas of our master are better placed: newer data, or the
- * same and a smaller id. */
+/* Newer data, or the same data and a smaller ID. */
+static bool is_better_placed(const struct hs_core *c, uint16_t ix)
+{
+    int64_t theirs = c->cold[ix].repl_offset, ours = c->cold[SELF].repl_offset;
+
+    return theirs > ours ||
+           (theirs == ours && memcmp(c->hot[ix].id.hex, c->hot[SELF].id.hex, HS_ID_LEN) < 0);
+}
+
+/* How many other replicas of our master are better placed. */
 static uint32_t rank_of_us(const struct hs_core *c)
 {
     uint16_t master = c->cold[SELF].master;
     uint32_t rank = 0;
 
-    for (uint16_t i = 1; i < c->nodes_hi; i++) {
-        if (!is_used(c, i) || c->cold[i].master != master || has_flag(c, i, HS_NODE_NOFAILOVER))
-            continue;
-        int64_t theirs = c->cold[i].repl_offset, ours = c->cold[SELF].repl_offset;
-        rank += theirs > ours ||
-                (theirs == ours && memcmp(c->hot[i].id.hex, c->hot[SELF].id.hex, HS_ID_LEN) < 0);
-    }
+    for (uint16_t i = 1; i < c->nodes_hi; i++)
+        rank += c->cold[i].master == master && is_used(c, i) &&
+                !has_flag(c, i, HS_NODE_NOFAILOVER) && is_better_placed(c, i);
     return rank;
 }
 
@@ -255,7 +259,17 @@ void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch)
     if (c->election.phase == ELECTION_ASKED && epoch >= c->election.epoch &&
         c->now.mono.ms - c->election.sent_at < AGAIN_MS / 2)
         c->election.is_crowded = true;
-    if (master != NIL16 && c->cold[ix].master == master && c->voters_down_n > 1)
+    if (master == NIL16 || c->cold[ix].master != master)
+        return;
+    bool have_crossed = core_mesh_relays_election(c) && c->election.phase == ELECTION_ASKED;
+
+    if (have_crossed && (c->manual.end_at != 0 || !is_better_placed(c, ix)))
+        return;
+    if (have_crossed) { /* withdrawing releases our voters (rule 29) */
+        c->election.phase = ELECTION_PLANNED;
+        c->election.votes_n = 0;
+    }
+    if (core_mesh_relays_election(c) || c->voters_down_n > 1)
         c->election.shard_wait_until =
             c->now.mono.ms + core_shard_wait_ms(c) + delay_ms(c, rank_of_us(c));
 }
@@ -339,7 +353,11 @@ int64_t core_election_at(const struct hs_core *c)
         return NEVER;
     if (is_held)
         return e->held_until;
-    return later(later(e->at, e->ask_at), c->manual.end_at == 0 ? e->shard_wait_until : 0);
+    /* On a starved machine, the best replica's request can take longer than RANK_MS. */
+    bool defers = e->rank > 0 && e->asks_n == 0 && core_mesh_relays_election(c);
+    int64_t at = e->at + (defers ? core_mesh_patience_ms(c) : 0);
+
+    return later(later(at, e->ask_at), c->manual.end_at == 0 ? e->shard_wait_until : 0);
 }
 
 /* ---- the election ---- */

@@ -24,7 +24,7 @@ static bool can_take_reports(const struct hs_core *c, uint16_t ix)
     int64_t pinged_at = c->hot[ix].ping_sent;
 
     if (is_overlay(c, ix))
-        return is_voter(c, ix) && core_mesh_is_alive(c, ix) && c->mesh.entries[ix].strikes < 2;
+        return core_mesh_may_collect(c, ix);
 
     return ix != SELF && is_voter(c, ix) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
            c->cold[ix].link_state == LINK_UP &&

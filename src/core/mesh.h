@@ -19,6 +19,7 @@ enum {
     HOPS_MAX = 64,         /* of a vote, in case the paths form a loop */
     VOTED_MAX = 1024,      /* rule 26 */
     COLLECTORS = 3,        /* one may die, or be wrong */
+    STRIKES_MAX = 2,       /* a member that refutes so many of our suspicions is out of our reach */
 };
 
 /* Why this node keeps a connection to an overlay member. */
@@ -47,6 +48,7 @@ struct entry {
     uint8_t told;    /* of a collector: the last mesh.reports_round that it was sent */
     bool is_overlay : 1;
     bool is_unsettled : 1; /* a part of the record could not be applied yet */
+    bool is_candidate : 1; /* its record requests votes */
     bool asks : 1;         /* its request for votes waits for its master's FAIL */
     bool is_old_fail : 1;  /* the verdict is not fresh, so the member may be back */
     bool is_fail_due : 1;  /* the status is fail and the flag is not set yet */

@@ -48,7 +48,7 @@ static void drop_record(struct hs_core *c, struct entry *e)
 {
     c->mesh.arena_live -= e->record_len > 0 ? PREFIX_LEN + (uint32_t)e->record_len : 0;
     e->record_len = 0;
-    e->asks = e->is_unsettled = false;
+    e->is_candidate = e->asks = e->is_unsettled = false;
 }
 
 /* The member's links are closed already. */

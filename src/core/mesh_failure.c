@@ -39,11 +39,21 @@ static bool is_due(const struct hs_core *c, struct review *r, int64_t at)
     return c->now.mono.ms >= at;
 }
 
+/* Whether the lack of a reply would be a suspicion. A collector that has accepted our connection is
+ * left to its ring neighbours. */
+bool core_mesh_awaits_reply(const struct hs_core *c, uint16_t ix)
+{
+    uint32_t wants = c->mesh.entries[ix].wants;
+
+    return wants != 0 && c->hot[ix].ping_sent != 0 &&
+           (wants != WANT_COLLECTOR || c->cold[ix].link_state != LINK_UP);
+}
+
 static void judge_alive(struct hs_core *c, uint16_t ix, struct review *r)
 {
     struct entry *e = &c->mesh.entries[ix];
 
-    if (e->wants != 0 && c->hot[ix].ping_sent != 0 && is_due(c, r, core_mesh_overdue_at(c, ix))) {
+    if (core_mesh_awaits_reply(c, ix) && is_due(c, r, core_mesh_overdue_at(c, ix))) {
         if (e->strikes < UINT8_MAX)
             e->strikes++;
         COUNT(c, mesh_suspicions);
@@ -160,6 +170,18 @@ void core_mesh_count_majority(struct hs_core *c, struct review *r)
 
 /* ---- reports ---- */
 
+/* Rule 21. Hundreds of connections make a starved collector late. If the voters left it for that,
+ * they would overload one collector after the other, and none would count a majority. */
+bool core_mesh_may_collect(const struct hs_core *c, uint16_t ix)
+{
+    const struct entry *e = &c->mesh.entries[ix];
+    bool may_be_busy =
+        e->status == HS_MESH_SUSPECT && c->now.mono.ms - e->since < c->conf.node_timeout_ms / 2;
+
+    return is_voter(c, ix) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
+           e->strikes < STRIKES_MAX && (e->status == HS_MESH_ALIVE || may_be_busy);
+}
+
 void core_mesh_pick_collectors(struct hs_core *c)
 {
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
@@ -220,7 +242,7 @@ void core_mesh_report(struct hs_core *c, struct review *r)
         struct entry *e = &m->entries[i];
         const struct cold *n = &c->cold[i];
         if (!e->collects || !e->is_overlay || e->told == m->reports_round ||
-            n->link_state != LINK_UP || !c->links[n->outbound.ix].is_meshed)
+            n->link_state != LINK_UP || !c->links[n->outbound.ix].reads_mesh)
             continue;
         if (send_reports(c, n->outbound))
             e->told = m->reports_round;

@@ -8,8 +8,7 @@
 enum {
     WIDTH_MAX = 256,    /* rule 13 */
     HEAL_DIALS = 4,     /* rule 14 */
-    STRIKES_MAX = 2,    /* a member that refutes so many of our suspicions is out of our reach */
-    STRIKES_BEATS = 64, /* after which we try it again */
+    STRIKES_BEATS = 64, /* after which a member with STRIKES_MAX is tried again */
     PROBES_MAX = 128,   /* that begin in one review */
     CUT_OFF_PROBES = 8, /* in one beat, while no majority could agree anyway */
 };
@@ -120,8 +119,8 @@ void core_mesh_greet(struct hs_core *c, uint16_t ix)
     if (!c->mesh.is_sparse || n->link_state != LINK_UP)
         return;
     struct link *link = &c->links[n->outbound.ix];
-    bool is_needed = needs_neighbour(c, ix) || link->is_meshed ||
-                     (c->mesh.entries[ix].wants & (WANT_SHARD | WANT_COLLECTOR)) != 0;
+    bool is_needed =
+        needs_neighbour(c, ix) || link->is_meshed || (c->mesh.entries[ix].wants & WANT_SHARD) != 0;
 
     if (!link->reads_mesh || link->was_greeted || !is_needed)
         return;
@@ -143,6 +142,8 @@ void core_mesh_answered(struct hs_core *c, uint16_t ix)
         core_mesh_delayed(c, c->now.mono.ms - later(c->hot[ix].ping_sent, c->cold[ix].link_up_at),
                           false);
     e->strikes = 0;
+    if ((e->wants & WANT_COLLECTOR) != 0 && e->told != m->reports_round)
+        m->is_review_due = true;
     if (e->status == HS_MESH_SUSPECT || e->status == HS_MESH_GONE) {
         e->since =
             c->now.mono.ms + c->conf.node_timeout_ms; /* the next probe, if it never refutes */
@@ -212,7 +213,7 @@ static void keep_link(struct hs_core *c, uint16_t ix, struct review *r)
         return; /* the watchers on the rings notice its silence, so this needs no timer */
     }
     core_mesh_greet(c, ix);
-    if (c->hot[ix].ping_sent != 0 && e->status == HS_MESH_ALIVE)
+    if (core_mesh_awaits_reply(c, ix) && e->status == HS_MESH_ALIVE)
         r->next_at = sooner(r->next_at, core_mesh_overdue_at(c, ix));
 }
 

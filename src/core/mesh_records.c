@@ -125,6 +125,7 @@ void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale)
     expand(c, ix, &x);
     const struct message *m = &x.message;
     e->asks = e->is_unsettled = false;
+    e->is_candidate = x.record.ask_epoch != 0;
     if (m->epochs_refused) {
         COUNT(c, epochs_refused);
         return;

@@ -50,12 +50,22 @@ void core_mesh_voted(struct hs_core *c, uint16_t master, uint64_t epoch)
     m->entries[master].voted_epoch = epoch;
 }
 
-/* The candidate itself, or the neighbour that sent its request; NULL if neither is a neighbour. */
+/* The candidate itself, or the neighbour that sent its request. If that link has closed, another
+ * neighbour has a path of its own. Its path may lead back here, so each hop picks anew. NULL if
+ * there is no neighbour. */
 static struct neighbour *next_hop(const struct hs_core *c, const struct ballot *b)
 {
+    const struct mesh *m = &c->mesh;
     struct neighbour *n = core_neighbour_of(c, b->candidate);
 
-    return n != NULL ? n : core_neighbour_of(c, c->mesh.entries[b->candidate].via);
+    if (n == NULL)
+        n = core_neighbour_of(c, m->entries[b->candidate].via);
+    if (n != NULL || m->neighbours_hi == 0)
+        return n;
+    n = &m->neighbours[core_mesh_mix(b->epoch, b->hops) % m->neighbours_hi];
+    while (n->node == SELF) /* the last place is never free */
+        n++;
+    return n;
 }
 
 void core_ballot_add(struct hs_core *c, struct ballot b)

@@ -8,16 +8,28 @@
  * claim; otherwise it would take slots by an old view. */
 static bool knows_latest_owners(const struct hs_core *c, const struct message *m)
 {
-    const uint8_t *wanted = m->slots;
-    uint64_t epoch = m->config_epoch;
-
-    for (uint32_t s = 0; s < HS_SLOTS; s++) {
-        uint16_t owner = c->slots.owner[s];
-        if (hs_slot_test(wanted, s) && owner != NIL16 && !hs_slot_test(c->slots.abandoned, s) &&
-            c->cold[owner].config_epoch > epoch)
-            return false;
+    for (uint32_t s = 0; s < HS_SLOTS; s += 64) {
+        uint64_t wanted = core_slots_word(m->slots, s);
+        if (wanted != 0)
+            wanted &= ~core_slots_word(c->slots.abandoned, s);
+        for (; wanted != 0; wanted &= wanted - 1) {
+            uint16_t owner = c->slots.owner[s + (uint32_t)__builtin_ctzll(wanted)];
+            if (owner != NIL16 && c->cold[owner].config_epoch > m->config_epoch)
+                return false;
+        }
     }
     return true;
+}
+
+/* How long a vote for one hearsayd blocks the other replicas of its shard. Relayed votes can be
+ * under way for seconds, so a candidate may still win until its record says otherwise (rule 29). */
+static int64_t binding_ms(const struct hs_core *c, const struct past *p)
+{
+    uint16_t candidate = (uint16_t)(p->voted_for - 1);
+    bool may_win = p->voted_for != 0 && is_overlay(c, candidate) &&
+                   c->mesh.entries[candidate].is_candidate && core_mesh_is_alive(c, candidate);
+
+    return may_win ? c->conf.node_timeout_ms : core_shard_wait_ms(c);
 }
 
 /* Stock servers vote for nobody of a shard for two node timeouts after a vote, so that not
@@ -32,7 +44,7 @@ static bool is_bound(const struct hs_core *c, uint16_t master, uint16_t ix, cons
     bool is_hearsayd = m->is_relayed || core_gossip_mode(c, m->members_hash) != GOSSIP_FULL;
     uint16_t flags = m->flags;
     bool forced = (m->mflags & HS_MFLAG_FORCEACK) != 0;
-    int64_t pause_ms = is_hearsayd ? core_shard_wait_ms(c) : 2 * (int64_t)c->conf.node_timeout_ms;
+    int64_t pause_ms = is_hearsayd ? binding_ms(c, p) : 2 * (int64_t)c->conf.node_timeout_ms;
 
     if ((flags & HS_NODE_MULTI_MEET) != 0 || (forced && (flags & HS_NODE_LIGHT) != 0))
         return false;

@@ -261,8 +261,6 @@ static void read_heartbeat(struct hs_core *c, struct hs_link l, uint16_t ix, con
     uint64_t flags = hs_get64(frame + HS_OFF_MESH_FLAGS);
     uint64_t epoch = core_read_epoch(frame + HS_OFF_MESH_EPOCH);
 
-    if (!link->is_meshed && (c->mesh.entries[ix].wants & WANT_COLLECTOR) != 0)
-        c->mesh.is_review_due = true;
     link->is_meshed = link->reads_mesh = true;
     if (epoch > c->current_epoch) {
         c->current_epoch = epoch;

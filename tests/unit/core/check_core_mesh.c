@@ -229,6 +229,43 @@ START_TEST(a_publish_is_delivered_once_on_every_other_node)
 }
 END_TEST
 
+/* The ring neighbours read the new record on a link of their own, and relay the address. */
+START_TEST(a_new_announced_port_reaches_every_node)
+{
+    struct hs_core_conf conf = core(5)->conf;
+    uint64_t dials = total(COUNT_dials);
+
+    conf.port = 6390;
+    conf.tls_port = 6391;
+    world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_CONF, .conf = &conf});
+    world_run(&w, T);
+    for (int i = 0; i < N; i++) {
+        const uint8_t *address = board_of(core(i), core_index_find(core(i), ids[5].hex));
+        ck_assert_uint_eq(hs_get16(address + HS_G_PORT), 6390);
+        ck_assert_uint_eq(hs_get16(address + HS_G_PPORT), 6391);
+    }
+    ck_assert_uint_eq(total(COUNT_dials), dials);
+}
+END_TEST
+
+/* The better replica's save is slower than the second by which the other replica waits. */
+START_TEST(a_slow_best_replica_keeps_its_turn)
+{
+    int first = 1 + MASTERS, second = 1 + 2 * MASTERS;
+    int best = memcmp(ids[first].hex, ids[second].hex, HS_ID_LEN) < 0 ? first : second;
+
+    w.node[best].disk_stuck = true;
+    world_kill(&w, 1);
+    while (core(best)->election.phase != ELECTION_SAVING)
+        world_run(&w, 10);
+    struct hs_core *other = core(first + second - best);
+
+    ck_assert_int_eq(core_election_at(other), other->election.at + core_mesh_patience_ms(other));
+    world_run(&w, 2 * T);
+    ck_assert(is_voter(other, SELF));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/mesh");
@@ -247,6 +284,8 @@ int main(void)
     tcase_add_test(tc, a_reset_node_is_not_failed_and_can_join_again);
     tcase_add_test(tc, a_manual_failover_swaps_the_roles);
     tcase_add_test(tc, a_publish_is_delivered_once_on_every_other_node);
+    tcase_add_test(tc, a_new_announced_port_reaches_every_node);
+    tcase_add_test(tc, a_slow_best_replica_keeps_its_turn);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }

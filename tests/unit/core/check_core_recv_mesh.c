@@ -8,6 +8,7 @@ enum { PEER = 1, MASTER = 2, REPLICA = 3, NEW = 9, V = 100 };
 static struct solo s;
 static struct hs_link peer;
 static struct hs_node_id ids[NEW + 1];
+static uint64_t offset; /* in the records of replicas */
 
 static const uint8_t *id_of(uint32_t i)
 {
@@ -58,6 +59,7 @@ static void replica_record(uint32_t i, uint64_t version, uint32_t master, uint64
 
     h.flags = HS_NODE_MYSELF | HS_NODE_SLAVE;
     h.slaveof = &id;
+    h.offset = offset;
     record_arrives(i, version, &h, (struct hs_record){.ask_epoch = ask_epoch});
 }
 
@@ -70,12 +72,10 @@ static void status_arrives(uint32_t i, uint64_t version, enum hs_mesh_status sta
                                   .age_ms = age});
 }
 
-static void setup(void)
+static void start(struct hs_topo *boot)
 {
-    struct hs_topo *boot = solo_shards(MASTER);
     struct hs_hdr h = solo_hdr(PEER);
 
-    boot->owner[0] = 0;
     solo_init(&s);
     s.opts.mesh_nodes = 2;
     solo_start(&s, boot);
@@ -85,6 +85,15 @@ static void setup(void)
     hs_wire_build_hdr(s.frame, &h);
     s.frame[HS_OFF_MESH] = HS_MESH_SPARSE;
     solo_frame(&s, peer, hs_wire_build_plain(s.frame, HS_MSG_PING));
+}
+
+static void setup(void)
+{
+    struct hs_topo *boot = solo_shards(MASTER);
+
+    boot->owner[0] = 0;
+    offset = 0;
+    start(boot);
     master_record(PEER, V, 5, PEER);
     master_record(MASTER, V, 6, MASTER);
     replica_record(REPLICA, V, MASTER, 0);
@@ -207,6 +216,78 @@ START_TEST(a_lower_epoch_gets_a_vote_only_if_it_is_unused_and_for_another_shard)
 }
 END_TEST
 
+static const struct {
+    uint64_t still_asks;
+    int64_t after_ms;
+    bool is_granted;
+} rivals[] = {{50, 6000, false}, {50, 16000, true}, {0, 4000, false}, {0, 6000, true}};
+
+/* The votes for the first replica may still be under way, and then both replicas would win. */
+START_TEST(a_voter_is_bound_to_a_candidate_for_as_long_as_its_record_asks)
+{
+    struct hs_core_conf conf = s.core->conf;
+
+    conf.node_timeout_ms = 15000;
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_CONF, .conf = &conf});
+    status_arrives(MASTER, V, HS_MESH_FAIL, 0);
+    replica_record(REPLICA, V + 2, MASTER, 50);
+    ck_assert_uint_eq(s.core->vote.last_epoch, 50);
+    s.core->past[MASTER].voted_at -= rivals[_i].after_ms;
+    replica_record(REPLICA, V + 4, MASTER, rivals[_i].still_asks);
+    replica_record(NEW, V, MASTER, 60);
+    ck_assert_uint_eq(s.core->vote.last_epoch, rivals[_i].is_granted ? 60 : 50);
+}
+END_TEST
+
+START_TEST(a_candidate_withdraws_only_for_a_better_replica)
+{
+    struct hs_topo *boot = solo_replica();
+    bool is_better = _i == 1;
+
+    solo_fini(&s);
+    start(boot);
+    master_record(PEER, V, 5, PEER);
+    uint16_t master = s.core->cold[SELF].master;
+
+    s.core->conf.replica_validity_factor = 0;
+    s.core->cold[SELF].repl_offset = 5;
+    master_record(master, V, 6, master);
+    status_arrives(master, V, HS_MESH_FAIL, 0);
+    while (core_election_asks(s.core) == 0) {
+        solo_ticks(&s, 1);
+        solo_saved(&s);
+    }
+    offset = is_better ? 6 : 4;
+    replica_record(NEW, V, master, 60);
+    ck_assert_int_eq(core_election_asks(s.core) == 0, is_better);
+}
+END_TEST
+
+START_TEST(a_vote_takes_another_neighbour_if_the_path_of_the_request_has_closed)
+{
+    status_arrives(MASTER, V, HS_MESH_FAIL, 0);
+    replica_record(REPLICA, V + 2, MASTER, 50);
+    solo_tick(&s, 20);
+    s.core->mesh.entries[REPLICA].via = MASTER;
+    solo_saved(&s);
+    solo_ticks(&s, 1);
+    ck_assert_uint_eq(items_sent(HS_ITEM_VOTE), 1);
+    ck_assert_uint_eq(s.core->counters[COUNT_mesh_votes_dropped], 0);
+}
+END_TEST
+
+START_TEST(a_suspect_collector_is_kept_for_half_a_node_timeout)
+{
+    uint16_t picked[COLLECTORS];
+
+    status_arrives(MASTER, V, HS_MESH_SUSPECT, 0);
+    ck_assert_uint_eq(core_collectors_of(s.core, REPLICA, picked), 2);
+    s.core->mesh.entries[MASTER].since -= s.core->conf.node_timeout_ms / 2;
+    ck_assert_uint_eq(core_collectors_of(s.core, REPLICA, picked), 1);
+    ck_assert_uint_eq(picked[0], PEER);
+}
+END_TEST
+
 START_TEST(epochs_that_the_voter_forgot_stay_used)
 {
     for (uint64_t epoch = 10; epoch < 10 + 2 * 3 * VOTED_MAX; epoch += 2)
@@ -299,6 +380,10 @@ int main(void)
     tcase_add_test(tc, a_request_waits_for_fail_and_the_vote_for_the_disk);
     tcase_add_loop_test(tc, a_lower_epoch_gets_a_vote_only_if_it_is_unused_and_for_another_shard, 0,
                         4);
+    tcase_add_loop_test(tc, a_voter_is_bound_to_a_candidate_for_as_long_as_its_record_asks, 0, 4);
+    tcase_add_loop_test(tc, a_candidate_withdraws_only_for_a_better_replica, 0, 2);
+    tcase_add_test(tc, a_vote_takes_another_neighbour_if_the_path_of_the_request_has_closed);
+    tcase_add_test(tc, a_suspect_collector_is_kept_for_half_a_node_timeout);
     tcase_add_test(tc, epochs_that_the_voter_forgot_stay_used);
     tcase_add_test(tc, reports_count_for_their_version_only_and_can_be_withdrawn);
     tcase_add_test(tc, a_forgotten_member_returns_only_with_a_new_record_after_the_ban);
