@@ -95,8 +95,15 @@ class Crowd:
     def spawn(self, i: int, command: typing.List[str]) -> None:
         (self.folder / str(i)).mkdir(exist_ok=True)
         with open(self.folder / str(i) / "log", "ab") as log:
-            self.processes[i] = subprocess.Popen(command + shlex.split(self.options.args),
-                                                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.processes[i] = subprocess.Popen(
+                command + shlex.split(self.options.args), stdin=subprocess.DEVNULL, stdout=log,
+                stderr=log, process_group=self.group_of(i))
+
+    def group_of(self, i: int) -> typing.Optional[int]:
+        """One signal kills the tenth. A loop would be starved by the survivors' reaction."""
+        if i not in self.dead or self.options.upgrade_from:
+            return None
+        return 0 if i == self.dead[0] else self.processes[self.dead[0]].pid
 
     def wait(self, holds: typing.Callable[[], object], what: str,
              seconds: float = PATIENCE_S, pause: float = 0.1) -> None:
@@ -141,8 +148,7 @@ class Crowd:
     def kill_a_tenth(self) -> float:
         """Returns the moment of the first kill."""
         began = time.monotonic()
-        for i in self.dead:
-            self.processes[i].kill()
+        os.killpg(self.processes[self.dead[0]].pid, signal.SIGKILL)
         for i in self.dead:
             self.processes.pop(i).wait()
         return began
