@@ -125,7 +125,7 @@ FIGURES: typing.Dict[str, typing.Callable[[], None]] = {
 
 def main() -> None:
     names = [word for word in sys.argv[1:] if "/" not in word]
-    servers = [word for word in sys.argv[1:] if "/" in word]
+    servers = [os.path.abspath(word) for word in sys.argv[1:] if "/" in word]
     unknown = [name for name in names if name not in FIGURES]
     if unknown:
         sys.exit(f"there is no figure '{unknown[0]}'; there are {', '.join(FIGURES)}")

@@ -128,7 +128,7 @@ def soak():
 def main():
     others = {"cost": cost, "soak": soak}
     names = [word for word in sys.argv[1:] if "/" not in word] or list(FAILURES)[:5]
-    servers = [word for word in sys.argv[1:] if "/" in word]
+    servers = [os.path.abspath(word) for word in sys.argv[1:] if "/" in word]
     for name in set(names) - {*FAILURES, *others}:
         sys.exit(f"there is no figure '{name}'; there are {', '.join([*FAILURES, *others])}")
     if servers:  # the harness reads the server's version once per process
