@@ -287,8 +287,10 @@ static bool is_busy(const struct hs_core *c)
     /* Unassigned slots end with an event, and a large cluster that forms cannot afford to poll. */
     bool lacks_slots = core_mesh_is_enabled(c) && c->conf.require_full_coverage &&
                        c->slots.assigned_n < HS_SLOTS && !core_is_cut_off(c);
+    /* A cluster of guards and agents has no voter, so its state is never ok. */
+    bool may_recover = !c->state.ok && !lacks_slots && c->voters_n > 0;
 
-    return (!c->state.ok && !lacks_slots) || c->ping_queue.n > 0 || c->manual.end_at != 0 ||
+    return may_recover || c->ping_queue.n > 0 || c->manual.end_at != 0 ||
            c->second_addresses_n > 0 || (master != NIL16 && has_flag(c, master, HS_NODE_FAIL));
 }
 

@@ -180,6 +180,18 @@ END_TEST
 
 /* ---- places ---- */
 
+START_TEST(a_monitor_does_not_poll_the_state_of_a_cluster_without_voters)
+{
+    solo_init(&s);
+    s.conf.is_monitor = true;
+    solo_start(&s, solo_topo(1));
+    solo_ticks(&s, 30);
+    ck_assert(!s.core->state.ok);
+    ck_assert_int_gt(hs_core_next_tick(s.core).ms, s.now.mono.ms + TICK_MS);
+    solo_fini(&s);
+}
+END_TEST
+
 START_TEST(a_hole_in_the_table_is_stepped_over)
 {
     struct hs_topo *boot = solo_topo(5);
@@ -365,6 +377,7 @@ int main(void)
     tcase_add_test(tc, connections_of_any_tick_long_stretch_are_bounded);
     tcase_add_test(tc, a_handshake_has_a_second_however_short_the_node_timeout_is);
     tcase_add_test(tc, the_wait_before_serving_again_is_bounded_on_both_sides);
+    tcase_add_test(tc, a_monitor_does_not_poll_the_state_of_a_cluster_without_voters);
     tcase_add_test(tc, a_hole_in_the_table_is_stepped_over);
     tcase_add_test(tc, no_more_saves_wait_for_the_disk_than_there_is_room_for);
     tcase_add_test(tc, of_more_local_addresses_than_a_host_has_no_more_are_learned);
