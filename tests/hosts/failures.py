@@ -3,6 +3,7 @@ import time
 
 AFTER_S = 0.5  # the clients go on, in case the old master takes another write
 VALUE_BYTES = 1000
+FILL_KEYS = 100000
 
 
 def _finish(traffic, killed):
@@ -65,6 +66,9 @@ def kill_saving(cluster, traffic):
 
 
 def fill(server, gigabytes):
-    """DEBUG POPULATE is not replicated, so only the master grows."""
-    server.call("DEBUG", "POPULATE", int(gigabytes * 2**30) // (VALUE_BYTES + 100), "filler",
-                VALUE_BYTES)
+    """DEBUG POPULATE is not replicated, so only the master grows. A single command would stall the
+    master for longer than the node timeout."""
+    keys = int(gigabytes * 2**30) // (VALUE_BYTES + 100)
+    for first in range(0, keys, FILL_KEYS):
+        server.call("DEBUG", "POPULATE", min(FILL_KEYS, keys - first), f"filler{first}",
+                    VALUE_BYTES)

@@ -51,7 +51,8 @@ def play(name):
                     and int(g.says()["guard_masters_leased"]) >= lab.SHARDS - s
                     for g in cluster.guards), "the guards are ready again")
                 if name.startswith("large"):
-                    failures.fill(cluster.master(shard), GB)
+                    failures.fill(cluster.servers[shard], GB)
+                assert cluster.master(shard) is cluster.servers[shard], "a failover came too early"
                 traffic = Traffic(run, cluster, shard)
                 time.sleep(random.uniform(1, 1.5))  # out of step with the servers' timers
                 outcomes.append(FAILURES[name](cluster, traffic))
