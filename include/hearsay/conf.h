@@ -203,6 +203,13 @@ static inline bool hs_conf_is_outside(const struct hs_conf *c)
     return c->monitor_n > 0 || c->agent_for_n > 0;
 }
 
+/* Whether this node may use the sparse mesh. A certificate proves who sent a frame, but not who
+ * wrote a relayed record or vote. */
+static inline bool hs_conf_may_relay(const struct hs_conf *c)
+{
+    return c->cluster_mesh == HS_CLUSTER_MESH_AUTO && !c->verify_node_id;
+}
+
 /* A guard, monitor or agent also needs its keys to reach servers that use TLS for clients only. */
 static inline bool hs_conf_has_tls(const struct hs_conf *c)
 {

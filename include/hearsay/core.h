@@ -31,9 +31,6 @@ struct hs_parse_table; /* parse.h, as hs_parsed and hs_outline */
 
 #define HS_NODES_MAX 16384 /* the largest table: a node is a 16-bit index */
 
-/* hs_core_opts.mesh_nodes for `cluster-mesh auto`. A smaller full mesh is cheap enough. */
-#define HS_MESH_NODES 64
-
 /* A connection, named by whoever owns it: a place below links_max, and a
  * generation, so that a name kept past its connection's end is recognised. */
 struct hs_link {

@@ -398,6 +398,7 @@ enum {
     HS_OFF_RELAY_NUMBER = 56,
     HS_RELAY_HDR_LEN = 64,
     HS_MESH_BUCKETS = 512,
+    HS_MESH_NODES = 64, /* from which `cluster-mesh auto` is sparse; a smaller full mesh is cheap */
     HS_RECORD_OFFSET_LEN = 8, /* a record starts with the replication offset */
     HS_RECORD_FIXED_LEN = 78,
     HS_RECORD_EXT_MAX = 1536, /* five names at their longest, two ports and a shard ID */

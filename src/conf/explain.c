@@ -20,6 +20,9 @@ enum {
     TURNS_MAX = 10,       /* and in a second */
     DIGEST_MS = 7500,     /* with digests no node is due for a ping sooner */
     SHARD_EXT_LEN = 48,   /* every ping carries the sender's shard id */
+    BEAT_PART = 10,       /* of a node timeout, */
+    BEAT_MS_MAX = 1500,   /* in the sparse mesh */
+    SPARSE_LINKS = 10,    /* three rings, and two replicas per master */
     /* Resident memory, fitted to `hearsay-bench --mode steady` with 100 to 5,000 peers. The
      * kernel's socket buffers are not part of it. */
     PROCESS_BYTES = 10 << 20,
@@ -99,6 +102,27 @@ static struct estimate estimate(const struct hs_conf *c, uint32_t nodes)
     return e;
 }
 
+/* The rules are those of docs/internals/mesh.md. A node sends one heartbeat per beat on the rings,
+ * and answers one. It does the same with the two other nodes of its shard, less often. */
+static void print_sparse(const struct hs_conf *c, uint32_t nodes)
+{
+    double timeout_ms = c->node_timeout_ms;
+    double interval_ms = c->ping_interval_ms != 0 ? c->ping_interval_ms : timeout_ms / 2;
+    double beat_ms = at_least(at_most(timeout_ms / BEAT_PART, BEAT_MS_MAX), TICK_MS);
+    double shard_ms =
+        at_least(at_least(interval_ms, c->ping_interval_ms != 0 ? 0 : DIGEST_MS), beat_ms);
+    double messages = 2 * (1000 / beat_ms + 2 * 1000 / shard_ms);
+
+    printf("\nIf all %u nodes are hearsayd, they form a sparse mesh, which costs less:\n\n", nodes);
+    printf("  heartbeats per second        about %.1f, of %d bytes each\n", messages,
+           HS_MESH_HDR_LEN);
+    printf("  links to other nodes         about %d\n", SPARSE_LINKS);
+    /* The turn of a ring, the wait for a reply, the wait for a refutation, and the voters' probe.
+     */
+    printf("  a silent node is FAIL after  about %.1f s, with a majority of masters up\n",
+           (3 * beat_ms + timeout_ms) / 1000);
+}
+
 void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes)
 {
     struct estimate e = estimate(c, nodes);
@@ -124,6 +148,8 @@ void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes)
     printf(
         "\nThe upper rates assume that gossip saves no pings. Each suspected node adds %d bytes.\n",
         HS_GOSSIP_LEN);
+    if (nodes >= HS_MESH_NODES && hs_conf_may_relay(c) && !hs_conf_is_outside(c))
+        print_sparse(c, nodes);
     if (nodes > c->nodes_max)
         printf("\nThis node cannot hold that many nodes: cluster-nodes-max is %u.\n", c->nodes_max);
 }

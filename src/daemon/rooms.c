@@ -237,12 +237,6 @@ static int build_net(struct daemon *d)
     return d->net != NULL ? DAEMON_OK : no_memory(d, "the connections");
 }
 
-/* A certificate proves who sent a frame, but not who wrote a relayed record or vote. */
-static bool may_relay(const struct hs_conf *c)
-{
-    return c->cluster_mesh == HS_CLUSTER_MESH_AUTO && !c->verify_node_id;
-}
-
 static int build_owner(struct daemon *d)
 {
     struct hs_owner_conf conf = {
@@ -252,7 +246,7 @@ static int build_owner(struct daemon *d)
                 .nodes_max = d->conf.nodes_max,
                 .links_max = d->reactors_n * d->conns_max,
                 .connects_max = CONNECTS,
-                .mesh_nodes = may_relay(&d->conf) ? HS_MESH_NODES : 0,
+                .mesh_nodes = hs_conf_may_relay(&d->conf) ? HS_MESH_NODES : 0,
             },
         .boot = d->boot,
         .net = d->net,

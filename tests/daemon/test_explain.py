@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The memory that --explain predicts is what a node uses."""
+"""What --explain predicts is what a node uses."""
 
 import os
 import re
@@ -11,13 +11,34 @@ from daemon import HEARSAYD, Node, sanitized
 PEERS = 1000
 
 
+def number(pattern, text):
+    return float(re.search(pattern + r" +(?:about )?([\d.]+)", text)[1])
+
+
+def explain(*options):
+    return subprocess.check_output([HEARSAYD, "--explain", *options], text=True)
+
+
 class Explain(unittest.TestCase):
+    def test_the_sparse_mesh_is_predicted_as_simulated(self):
+        predicted = explain("--nodes", "64", "--cluster-node-timeout", "2000")
+        simulated = subprocess.check_output(
+            [os.path.join(os.path.dirname(HEARSAYD), "hearsay-sim"), "--story",
+             "nodes 64; masters 21; timeout 2s; for 40s; at 35s unplug 1 masters"], text=True)
+        for ours, theirs in (("heartbeats per second", "per node and second"),
+                             ("links to other nodes", "links per node"),
+                             ("a silent node is FAIL after", "FAIL everywhere after")):
+            expected = number(theirs, simulated)
+            self.assertAlmostEqual(number(ours, predicted), expected, delta=expected / 4, msg=ours)
+
+    def test_a_full_mesh_has_no_sparse_prediction(self):
+        self.assertNotIn("sparse", explain("--nodes", "63"))
+        self.assertNotIn("sparse", explain("--nodes", "64", "--cluster-mesh", "full"))
+
     @unittest.skipIf(sanitized(), "a sanitizer's memory is not the program's")
     def test_the_estimate_is_within_a_third_of_the_resident_memory(self):
         options = ("--reactors", "1", "--cluster-node-timeout", "15s")
-        text = subprocess.check_output([HEARSAYD, "--explain", "--nodes", str(PEERS), *options],
-                                       text=True)
-        estimate = float(re.search(r"memory +about ([\d.]+) MiB", text)[1])
+        estimate = number("memory", explain("--nodes", str(PEERS), *options))
         node = Node(*options)
         self.addCleanup(node.close)
         node.start()
