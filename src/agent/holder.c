@@ -1,7 +1,7 @@
 /* holder.c - runs the lease state machine of one local server, and carries out its actions.
  *
  * A save is the only action that takes time. It comes while no fence is enforced, so the machine
- * can stand still until the file is written.
+ * can wait until the file is written.
  */
 #include "agent_int.h"
 #include "terms_file.h"
@@ -163,7 +163,7 @@ static void step(struct holder *h, const struct hs_lease_event *e)
     perform_all(h);
 }
 
-/* False while the machine stands still. */
+/* False while the machine waits for the disk. */
 static bool finish_save(struct holder *h, int64_t now)
 {
     int err = 0;

@@ -265,7 +265,7 @@ void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch)
 
     if (have_crossed && (c->manual.end_at != 0 || !is_better_placed(c, ix)))
         return;
-    if (have_crossed) { /* withdrawing releases our voters (rule 29) */
+    if (have_crossed) { /* withdrawing releases our voters (rule 28) */
         c->election.phase = ELECTION_PLANNED;
         c->election.votes_n = 0;
     }

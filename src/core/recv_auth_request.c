@@ -22,7 +22,7 @@ static bool knows_latest_owners(const struct hs_core *c, const struct message *m
 }
 
 /* How long a vote for one hearsayd blocks the other replicas of its shard. Relayed votes can be
- * under way for seconds, so a candidate may still win until its record says otherwise (rule 29). */
+ * under way for seconds, so a candidate may still win until its record says otherwise (rule 28). */
 static int64_t binding_ms(const struct hs_core *c, const struct past *p)
 {
     uint16_t candidate = (uint16_t)(p->voted_for - 1);

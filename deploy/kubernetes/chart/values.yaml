@@ -4,7 +4,7 @@ replicas: 6
 
 image:
   repository: hearsay
-  tag: 1.2.0
+  tag: 1.2.1
   pullPolicy: IfNotPresent
 
 port: 6379
