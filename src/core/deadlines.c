@@ -66,10 +66,17 @@ int64_t core_handshake_ends_at(const struct hs_core *c, uint16_t ix)
     return later(c->cold[ix].created_at + core_handshake_timeout_ms(c) + 1, c->pause.pfail_after);
 }
 
+/* A probe of an overlay member starts with a new connection, so it waits for the CPU four times
+ * (rule 19). */
+static int64_t silence_ms(const struct hs_core *c, uint16_t ix)
+{
+    return timeout_ms(c) + (is_overlay(c, ix) ? 4 * c->mesh.late_ms : 0);
+}
+
 /* When the silence of a pinged node would be too long. */
 int64_t core_pfail_at(const struct hs_core *c, uint16_t ix)
 {
-    return later(later(c->hot[ix].ping_sent, last_data_received(c, ix)) + timeout_ms(c) + 1,
+    return later(later(c->hot[ix].ping_sent, last_data_received(c, ix)) + silence_ms(c, ix) + 1,
                  c->pause.pfail_after);
 }
 
@@ -84,7 +91,7 @@ int64_t core_reconnect_at(const struct hs_core *c, uint16_t ix)
     int64_t silent = later(c->hot[ix].ping_sent, last_data_received(c, ix)) + timeout_ms(c) / 2;
     int64_t no_answer = later(asked, n->data_received[true]) + NO_ANSWER_TIMEOUTS * timeout_ms(c);
 
-    return sooner(later(silent, n->link_up_at + timeout_ms(c)), no_answer) + 1;
+    return sooner(later(silent, n->link_up_at + silence_ms(c, ix)), no_answer) + 1;
 }
 
 /* A node is PFAIL, and so many voters are down that FAIL needs the reports of nearly all the

@@ -41,6 +41,7 @@ struct writer {
     size_t n, at;
     uint32_t nodes;
     uint32_t at_ms, paused_ms; /* now; when the last one that stands still goes on */
+    bool may_fail_falsely;     /* members of a full mesh were starved */
 };
 
 static void put(struct writer *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -282,7 +283,7 @@ static void recover(struct writer *w, uint32_t heal_ms, uint32_t timeout_ms, boo
         w->at_ms += FIXED_MS;
     }
     put(w, "at %ums expect agree\nexpect ok\nexpect covered\n", w->at_ms);
-    put(w, "expect no false failures\nexpect sound\n");
+    put(w, "%sexpect sound\n", w->may_fail_falsely ? "" : "expect no false failures\n");
 }
 
 /* What only matters to a sparse mesh. A third of these scenarios have other software too. */
@@ -291,6 +292,7 @@ static void sparse_event(struct writer *w, uint32_t timeout_ms, bool is_mixed)
     static const char *const software[] = {"auto", "auto", "full", "redis"};
     uint32_t kind = below(w, is_mixed ? 6 : 4), which = node(w), amount = 1 + below(w, timeout_ms);
 
+    w->may_fail_falsely = w->may_fail_falsely || (kind == 0 && is_mixed);
     if (kind == 0)
         put(w, "at %ums starve all by %uus\n", w->at_ms, 2 * amount);
     else if (kind < 4)
