@@ -144,7 +144,7 @@ static void replan(struct hs_core *c)
  * it anew, and their pauses grow beyond it, so the others have their turn. */
 int64_t core_shard_wait_ms(const struct hs_core *c)
 {
-    return sooner(SHARD_MS, c->conf.node_timeout_ms);
+    return sooner(SHARD_MS, c->conf.node_timeout_ms) + core_mesh_slack_ms(c);
 }
 
 /* Who takes an epoch while somebody else's is being saved has to take another one. So where

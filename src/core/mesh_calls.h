@@ -53,6 +53,7 @@ static inline bool core_mesh_is_alive(const struct hs_core *c, uint16_t ix)
 /* mesh_time.c */
 void core_mesh_delayed(struct hs_core *c, int64_t ms, bool is_own_timer);
 int64_t core_mesh_beat_ms(const struct hs_core *c);
+int64_t core_mesh_slack_ms(const struct hs_core *c);
 int64_t core_mesh_patience_ms(const struct hs_core *c);
 int64_t core_mesh_batch_ms(const struct hs_core *c);
 void core_mesh_flushed(struct hs_core *c, bool is_routine);

@@ -34,10 +34,16 @@ void core_mesh_delayed(struct hs_core *c, int64_t ms, bool is_own_timer)
         m->late_ms = later(m->late_ms, ms);
 }
 
+/* What a slow machine or network adds to a period: at most a node timeout. */
+int64_t core_mesh_slack_ms(const struct hs_core *c)
+{
+    return c->mesh.is_sparse ? 4 * c->mesh.delay_ms : 0;
+}
+
 /* How long a reply or a refutation may take (rule 18). */
 int64_t core_mesh_patience_ms(const struct hs_core *c)
 {
-    return core_mesh_beat_ms(c) + 4 * c->mesh.delay_ms;
+    return core_mesh_beat_ms(c) + core_mesh_slack_ms(c);
 }
 
 int64_t core_mesh_batch_ms(const struct hs_core *c)

@@ -29,7 +29,7 @@ static int64_t binding_ms(const struct hs_core *c, const struct past *p)
     bool may_win = p->voted_for != 0 && is_overlay(c, candidate) &&
                    c->mesh.entries[candidate].is_candidate && core_mesh_is_alive(c, candidate);
 
-    return may_win ? c->conf.node_timeout_ms : core_shard_wait_ms(c);
+    return may_win ? c->conf.node_timeout_ms + core_mesh_slack_ms(c) : core_shard_wait_ms(c);
 }
 
 /* Stock servers vote for nobody of a shard for two node timeouts after a vote, so that not

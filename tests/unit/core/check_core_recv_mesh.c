@@ -218,9 +218,10 @@ END_TEST
 
 static const struct {
     uint64_t still_asks;
-    int64_t after_ms;
+    int64_t after_ms, delay_ms;
     bool is_granted;
-} rivals[] = {{50, 6000, false}, {50, 16000, true}, {0, 4000, false}, {0, 6000, true}};
+} rivals[] = {{50, 6000, 0, false}, {50, 16000, 0, true}, {50, 16000, 1000, false},
+              {0, 4000, 0, false},  {0, 6000, 0, true},   {0, 6000, 1000, false}};
 
 /* The votes for the first replica may still be under way, and then both replicas would win. */
 START_TEST(a_voter_is_bound_to_a_candidate_for_as_long_as_its_record_asks)
@@ -232,6 +233,7 @@ START_TEST(a_voter_is_bound_to_a_candidate_for_as_long_as_its_record_asks)
     status_arrives(MASTER, V, HS_MESH_FAIL, 0);
     replica_record(REPLICA, V + 2, MASTER, 50);
     ck_assert_uint_eq(s.core->vote.last_epoch, 50);
+    s.core->mesh.delay_ms = rivals[_i].delay_ms;
     s.core->past[MASTER].voted_at -= rivals[_i].after_ms;
     replica_record(REPLICA, V + 4, MASTER, rivals[_i].still_asks);
     replica_record(NEW, V, MASTER, 60);
@@ -380,7 +382,7 @@ int main(void)
     tcase_add_test(tc, a_request_waits_for_fail_and_the_vote_for_the_disk);
     tcase_add_loop_test(tc, a_lower_epoch_gets_a_vote_only_if_it_is_unused_and_for_another_shard, 0,
                         4);
-    tcase_add_loop_test(tc, a_voter_is_bound_to_a_candidate_for_as_long_as_its_record_asks, 0, 4);
+    tcase_add_loop_test(tc, a_voter_is_bound_to_a_candidate_for_as_long_as_its_record_asks, 0, 6);
     tcase_add_loop_test(tc, a_candidate_withdraws_only_for_a_better_replica, 0, 2);
     tcase_add_test(tc, a_vote_takes_another_neighbour_if_the_path_of_the_request_has_closed);
     tcase_add_test(tc, a_suspect_collector_is_kept_for_half_a_node_timeout);
