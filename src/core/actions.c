@@ -14,9 +14,11 @@ struct hs_action *core_act(struct hs_core *c, enum hs_action_type type)
 
 static struct hs_action *note(struct hs_core *c, enum hs_note what, hs_ix other, int64_t number)
 {
+    /* A step ends with at most one change of the state, and no later note would repeat it. */
+    bool is_state = what == HS_NOTE_STATE_OK || what == HS_NOTE_STATE_FAIL;
     struct hs_action *a;
 
-    if (c->notes_n == NOTES_MAX) {
+    if (c->notes_n >= NOTES_MAX && !is_state) {
         COUNT(c, notes_dropped);
         return NULL;
     }

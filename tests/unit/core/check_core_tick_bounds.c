@@ -279,6 +279,19 @@ END_TEST
 
 /* ---- tests' own commands ---- */
 
+START_TEST(a_change_of_the_state_is_noted_even_in_a_full_step)
+{
+    solo_init(&s);
+    solo_start(&s, solo_topo(1));
+    s.core->out = &s.acts;
+    s.core->notes_n = NOTES_MAX;
+    ck_assert_ptr_null(core_note(s.core, HS_NOTE_RESUMED, HS_NIL, HS_NIL, 0));
+    ck_assert_ptr_nonnull(core_note(s.core, HS_NOTE_STATE_OK, HS_NIL, HS_NIL, 0));
+    ck_assert_ptr_null(core_note(s.core, HS_NOTE_RESUMED, HS_NIL, HS_NIL, 0));
+    solo_fini(&s);
+}
+END_TEST
+
 START_TEST(a_filter_drops_all_and_may_close_the_links)
 {
     struct hs_hdr h = solo_hdr(1);
@@ -382,6 +395,7 @@ int main(void)
     tcase_add_test(tc, no_more_saves_wait_for_the_disk_than_there_is_room_for);
     tcase_add_test(tc, of_more_local_addresses_than_a_host_has_no_more_are_learned);
     tcase_add_test(tc, of_endless_notes_a_step_keeps_so_many_and_counts_the_rest);
+    tcase_add_test(tc, a_change_of_the_state_is_noted_even_in_a_full_step);
     tcase_add_test(tc, a_filter_drops_all_and_may_close_the_links);
     tcase_add_test(tc, either_link_of_a_node_can_be_killed_and_ours_to_ourselves_is_none);
     tcase_add_test(tc, what_is_no_longer_forgotten_is_told_nobody);
