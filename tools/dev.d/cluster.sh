@@ -116,6 +116,7 @@ start_nodes() {
     program=$(realpath "$UP_BUILD/hearsayd")
     (cd "$root" && up_ports "$n" | xargs mkdir)
     for port in $(up_ports "$n"); do
+        : >"$root/$port/hearsayd.log" # wait_answers may run before the node's shell does
         (cd "$root/$port" && exec setsid "$program" --port "$port" --bind 127.0.0.1 \
             --dir "$root/$port" --metrics-port "$page" "${UP_OPTIONS[@]}" "$@") \
             </dev/null >"$root/$port/hearsayd.log" 2>&1 &
