@@ -18,13 +18,25 @@ enum {
 _Static_assert((int)COLLECTORS *(int)REPORT_PARTS < (int)PING_QUEUE_MAX,
                "a tick has room for all of them");
 
+/* Rule 21 of the sparse mesh. Hundreds of connections make a starved collector late. If the voters
+ * left it for that, they would overload one collector after the other, and reach no majority. */
+static bool may_collect_in_overlay(const struct hs_core *c, uint16_t ix)
+{
+    const struct entry *e = &c->mesh.entries[ix];
+    bool may_be_busy =
+        e->status == HS_MESH_SUSPECT && c->now.mono.ms - e->since < c->conf.node_timeout_ms / 2;
+
+    return is_voter(c, ix) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
+           e->strikes < STRIKES_MAX && (e->status == HS_MESH_ALIVE || may_be_busy);
+}
+
 /* It will read our report, and is not about to be PFAIL itself. */
 static bool can_take_reports(const struct hs_core *c, uint16_t ix)
 {
     int64_t pinged_at = c->hot[ix].ping_sent;
 
     if (is_overlay(c, ix))
-        return core_mesh_may_collect(c, ix);
+        return may_collect_in_overlay(c, ix);
 
     return ix != SELF && is_voter(c, ix) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
            c->cold[ix].link_state == LINK_UP &&

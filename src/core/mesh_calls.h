@@ -129,7 +129,6 @@ void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was);
 bool core_mesh_awaits_reply(const struct hs_core *c, uint16_t ix);
 bool core_mesh_judge(struct hs_core *c, uint16_t ix, struct review *r);
 void core_mesh_count_majority(struct hs_core *c, struct review *r);
-bool core_mesh_may_collect(const struct hs_core *c, uint16_t ix);
 void core_mesh_pick_collectors(struct hs_core *c);
 void core_mesh_report(struct hs_core *c, struct review *r);
 

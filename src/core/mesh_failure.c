@@ -170,18 +170,6 @@ void core_mesh_count_majority(struct hs_core *c, struct review *r)
 
 /* ---- reports ---- */
 
-/* Rule 21. Hundreds of connections make a starved collector late. If the voters left it for that,
- * they would overload one collector after the other, and none would count a majority. */
-bool core_mesh_may_collect(const struct hs_core *c, uint16_t ix)
-{
-    const struct entry *e = &c->mesh.entries[ix];
-    bool may_be_busy =
-        e->status == HS_MESH_SUSPECT && c->now.mono.ms - e->since < c->conf.node_timeout_ms / 2;
-
-    return is_voter(c, ix) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
-           e->strikes < STRIKES_MAX && (e->status == HS_MESH_ALIVE || may_be_busy);
-}
-
 void core_mesh_pick_collectors(struct hs_core *c)
 {
     for (uint16_t i = 1; i < c->nodes_hi; i++) {

@@ -180,18 +180,6 @@ END_TEST
 
 /* ---- places ---- */
 
-START_TEST(a_monitor_does_not_poll_the_state_of_a_cluster_without_voters)
-{
-    solo_init(&s);
-    s.conf.is_monitor = true;
-    solo_start(&s, solo_topo(1));
-    solo_ticks(&s, 30);
-    ck_assert(!s.core->state.ok);
-    ck_assert_int_gt(hs_core_next_tick(s.core).ms, s.now.mono.ms + TICK_MS);
-    solo_fini(&s);
-}
-END_TEST
-
 START_TEST(a_hole_in_the_table_is_stepped_over)
 {
     struct hs_topo *boot = solo_topo(5);
@@ -281,14 +269,12 @@ END_TEST
 
 START_TEST(a_change_of_the_state_is_noted_even_in_a_full_step)
 {
-    solo_init(&s);
     solo_start(&s, solo_topo(1));
     s.core->out = &s.acts;
     s.core->notes_n = NOTES_MAX;
     ck_assert_ptr_null(core_note(s.core, HS_NOTE_RESUMED, HS_NIL, HS_NIL, 0));
     ck_assert_ptr_nonnull(core_note(s.core, HS_NOTE_STATE_OK, HS_NIL, HS_NIL, 0));
     ck_assert_ptr_null(core_note(s.core, HS_NOTE_RESUMED, HS_NIL, HS_NIL, 0));
-    solo_fini(&s);
 }
 END_TEST
 
@@ -390,7 +376,6 @@ int main(void)
     tcase_add_test(tc, connections_of_any_tick_long_stretch_are_bounded);
     tcase_add_test(tc, a_handshake_has_a_second_however_short_the_node_timeout_is);
     tcase_add_test(tc, the_wait_before_serving_again_is_bounded_on_both_sides);
-    tcase_add_test(tc, a_monitor_does_not_poll_the_state_of_a_cluster_without_voters);
     tcase_add_test(tc, a_hole_in_the_table_is_stepped_over);
     tcase_add_test(tc, no_more_saves_wait_for_the_disk_than_there_is_room_for);
     tcase_add_test(tc, of_more_local_addresses_than_a_host_has_no_more_are_learned);

@@ -35,7 +35,6 @@ static void start(uint16_t peers)
         to[ix] = solo_connect(&s, ix);
     for (uint16_t ix = 1; ix <= peers; ix++)
         answer(ix);
-    s.core->state.ok = true; /* or every tick would be asked for */
     s.core->tick.random_ping_at = s.now.mono.ms + 100000;
 }
 
@@ -64,10 +63,15 @@ START_TEST(who_is_not_heard_of_for_half_a_timeout_is_pinged_within_a_pause)
 
     start(PEERS);
     for (int64_t end = s.now.mono.ms + 20000; s.now.mono.ms < end;) {
-        bool before[PEERS + 1];
-        for (uint16_t ix = 1; ix <= PEERS; ix++)
+        bool before[PEERS + 1], is_reply_due = false;
+        for (uint16_t ix = 1; ix <= PEERS; ix++) {
             before[ix] = is_asked(ix);
-        go_on();
+            is_reply_due = is_reply_due || before[ix];
+        }
+        if (is_reply_due)
+            solo_tick(&s, sooner(hs_core_next_tick(s.core).ms - s.now.mono.ms, TICK_MS));
+        else
+            go_on();
         for (uint16_t ix = 1; ix <= PEERS; ix++) {
             int64_t silent_ms = s.now.mono.ms - heard_ms[ix];
             ck_assert(before[ix] || !is_asked(ix) || silent_ms > half_timeout_ms());

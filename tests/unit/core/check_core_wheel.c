@@ -85,6 +85,16 @@ START_TEST(the_next_tick_is_when_the_next_node_is_due)
 }
 END_TEST
 
+START_TEST(a_monitor_does_not_poll_the_state_of_a_cluster_without_voters)
+{
+    s.conf.is_monitor = true;
+    solo_start(&s, solo_topo(1));
+    solo_ticks(&s, 30);
+    ck_assert(!s.core->state.ok);
+    ck_assert_int_gt(hs_core_next_tick(s.core).ms, s.now.mono.ms + TICK_MS);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/wheel");
@@ -94,6 +104,7 @@ int main(void)
     tcase_add_test(tc, the_wheels_next_tick_is_the_first_that_has_somebody);
     tcase_add_test(tc, nobody_is_tried_again_before_all_were_tried_once);
     tcase_add_test(tc, the_next_tick_is_when_the_next_node_is_due);
+    tcase_add_test(tc, a_monitor_does_not_poll_the_state_of_a_cluster_without_voters);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
