@@ -50,6 +50,14 @@ static inline bool core_mesh_is_alive(const struct hs_core *c, uint16_t ix)
            !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
 }
 
+static inline uint64_t core_mesh_mix(uint64_t a, uint64_t b)
+{
+    uint64_t h = (a ^ b * UINT64_C(0x9e3779b97f4a7c15)) * UINT64_C(0xd6e8feb86659fd93);
+
+    h = (h ^ h >> 32) * UINT64_C(0xd6e8feb86659fd93);
+    return h ^ h >> 32;
+}
+
 /* mesh_time.c */
 void core_mesh_delayed(struct hs_core *c, int64_t ms, bool is_own_timer);
 int64_t core_mesh_beat_ms(const struct hs_core *c);
@@ -79,7 +87,6 @@ int64_t core_mesh_tick_at(const struct hs_core *c);
 void core_mesh_check(const struct hs_core *c);
 
 /* mesh_entries.c */
-uint64_t core_mesh_mix(uint64_t a, uint64_t b);
 uint64_t core_entry_hash(const struct entry *e);
 void core_entry_add(struct hs_core *c, uint16_t ix);
 void core_entry_remove(struct hs_core *c, uint16_t ix);

@@ -12,14 +12,6 @@ enum {
     GARBAGE_MIN = 4096,
 };
 
-uint64_t core_mesh_mix(uint64_t a, uint64_t b)
-{
-    uint64_t h = (a ^ b * UINT64_C(0x9e3779b97f4a7c15)) * UINT64_C(0xd6e8feb86659fd93);
-
-    h = (h ^ h >> 32) * UINT64_C(0xd6e8feb86659fd93);
-    return h ^ h >> 32;
-}
-
 uint64_t core_entry_hash(const struct entry *e)
 {
     return core_mesh_mix(e->key, e->version * 4 + e->status);
