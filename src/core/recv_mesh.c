@@ -185,7 +185,7 @@ static void read_report(struct hs_core *c, struct source from, const struct hs_i
 
     if (ix == NIL16 || ix == SELF || ix == from.ix || c->mesh.entries[ix].key == 0)
         return;
-    if (item->small == 0) {
+    if (item->small == 0 || !is_voter(c, from.ix)) { /* as in gossip */
         core_report_drop(c, ix, from.ix);
     } else if (!is_overlay(c, ix) || item->number >= c->mesh.entries[ix].version) {
         if (core_report_add(c, ix, from.ix) && c->notes_n < REPORT_NOTES_MAX)
