@@ -50,9 +50,9 @@ void core_mesh_voted(struct hs_core *c, uint16_t master, uint64_t epoch)
     m->entries[master].voted_epoch = epoch;
 }
 
-/* The candidate itself, or the neighbour that sent its request. If that link has closed, another
- * neighbour has a path of its own. Its path may lead back here, so each hop picks anew. NULL if
- * there is no neighbour. */
+/* The candidate, or the neighbour that sent the candidate's request. If that link has closed, the
+ * vote goes to another neighbour. That neighbour may send the vote back, so the choice depends on
+ * the hop count. Returns NULL if this node has no neighbour. */
 static struct neighbour *next_hop(const struct hs_core *c, const struct ballot *b)
 {
     const struct mesh *m = &c->mesh;
