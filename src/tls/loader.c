@@ -6,6 +6,7 @@
 #include "tls_int.h"
 
 #include <errno.h>
+#include <openssl/crypto.h>
 #include <stdio.h>
 
 struct hs_tls_loader {
@@ -18,6 +19,13 @@ struct hs_tls_loader {
     struct hs_tls_keys *keys;
     char why[HS_TLS_LOAD_WHY_LEN];
 };
+
+/* A read may still run when the process exits, so OpenSSL must not free its state in an exit
+ * handler. OpenSSL accepts this option only before its first use. */
+__attribute__((constructor)) static void keep_openssl_until_exit(void)
+{
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
+}
 
 struct hs_tls_loader *hs_tls_loader_create(void)
 {

@@ -92,14 +92,41 @@ START_TEST(one_read_hangs_at_most_and_is_forgotten_when_nobody_waits)
 }
 END_TEST
 
+static struct hs_tls_loader *loader_at_exit;
+static int pipe_at_exit;
+
+/* main() registers this handler first, so it runs after any exit handler of OpenSSL. */
+static void finish_read_at_exit(void)
+{
+    if (loader_at_exit == NULL)
+        return;
+    close(pipe_at_exit);
+    sem_wait(&read_n);
+    if (!hs_tls_loader_take(loader_at_exit, &(struct hs_tls_keys *){NULL}, why, sizeof(why)) ||
+        strstr(why, "no start line") == NULL)
+        _exit(EXIT_FAILURE);
+    hs_tls_loader_destroy(loader_at_exit);
+}
+
+START_TEST(a_read_may_end_while_the_process_exits)
+{
+    loader_at_exit = hs_tls_loader_create();
+    begin_hanging(loader_at_exit);
+    pipe_at_exit = open(pipe_path, O_WRONLY | O_CLOEXEC);
+    ck_assert_int_ge(pipe_at_exit, 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("tls_loader");
     TCase *t = tcase_create("tls_loader");
+    atexit(finish_read_at_exit);
     tcase_set_timeout(t, 120);
     tcase_add_checked_fixture(t, set_up_loader, teardown);
     tcase_add_test(t, keys_are_there_once_when_they_are_read);
     tcase_add_test(t, one_read_hangs_at_most_and_is_forgotten_when_nobody_waits);
+    tcase_add_test(t, a_read_may_end_while_the_process_exits);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
