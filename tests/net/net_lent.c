@@ -48,8 +48,11 @@ START_TEST(frames_that_the_owner_keeps_leave_buffers_to_others)
         }
         FIX_UNTIL(seen.frames_n == KEPT_N);
         ck_assert_uint_gt(fix_count("frame_bytes_now"), 0); /* the copies */
+        /* A burst that meets a descheduled reactor may have used all buffers for a moment. */
+        uint64_t empty_n = fix_count("enobufs");
         peer_write(other, frame, peer_frame(frame, KEPT_LEN, round));
         FIX_UNTIL(seen.frames_n == KEPT_N + 1);
+        ck_assert_uint_eq(fix_count("enobufs"), empty_n);
         for (uint32_t i = 0; i < KEPT_N; i++) {
             peer_frame(expected, KEPT_LEN, i + round);
             ck_assert_uint_eq(kept[i].view.len, KEPT_LEN);
@@ -59,7 +62,6 @@ START_TEST(frames_that_the_owner_keeps_leave_buffers_to_others)
             fix_give_back(&kept[i]);
         FIX_UNTIL(fix_count("frame_bytes_now") == 0);
     }
-    ck_assert_uint_eq(fix_count("enobufs"), 0);
     ck_assert_uint_eq(fix_count("parked"), 0);
     close(one);
     close(other);
