@@ -74,38 +74,25 @@ void core_slots_move(struct hs_core *c, uint16_t from, uint16_t to)
 
 typedef uint16_t owners8 __attribute__((vector_size(16)));
 
-/* Is one of the 64 slots from `s` on this node's? */
-static bool owns_any(const struct hs_core *c, uint16_t ix, uint32_t s)
+/* Which of the 64 slots from `s` on are this node's, as bits: nearly always none or all. */
+uint64_t core_slots_owned(const struct hs_core *c, uint16_t ix, uint32_t s)
 {
-    owners8 found = {0}, eight;
-    uint64_t halves[2];
+    owners8 some = {0}, all = ~some, eight;
+    uint64_t halves[2], word = 0;
 
     for (uint32_t k = 0; k < 64; k += 8) {
         memcpy(&eight, &c->slots.owner[s + k], sizeof(eight));
-        found |= (owners8)(eight == ix);
+        some |= (owners8)(eight == ix);
+        all &= (owners8)(eight == ix);
     }
-    memcpy(halves, &found, sizeof(halves));
-    return (halves[0] | halves[1]) != 0;
-}
-
-/* Which of the 64 slots from `s` on are this node's, as bits: nearly always none.
- * Otherwise four owners are compared at a time. */
-uint64_t core_slots_owned(const struct hs_core *c, uint16_t ix, uint32_t s)
-{
-    const uint64_t ones = UINT64_C(0x0001000100010001), highs = UINT64_C(0x8000800080008000);
-    uint64_t word = 0;
-
-    if (!owns_any(c, ix, s))
+    memcpy(halves, &some, sizeof(halves));
+    if ((halves[0] | halves[1]) == 0)
         return 0;
-    for (uint32_t k = 0; k < 64; k += 4) {
-        uint64_t four;
-        memcpy(&four, &c->slots.owner[s + k], sizeof(four));
-        four ^= ones * ix;
-        if (((four - ones) & ~four & highs) == 0)
-            continue; /* no 16 bits of it are 0 */
-        for (uint32_t j = k; j < k + 4; j++)
-            word |= (uint64_t)(c->slots.owner[s + j] == ix) << j;
-    }
+    memcpy(halves, &all, sizeof(halves));
+    if ((halves[0] & halves[1]) == UINT64_MAX)
+        return UINT64_MAX;
+    for (uint32_t k = 0; k < 64; k++)
+        word |= (uint64_t)(c->slots.owner[s + k] == ix) << k;
     return word;
 }
 

@@ -225,23 +225,21 @@ static void show_open_slots(const struct hs_core *c, const uint16_t *place, stru
     }
 }
 
-/* Owners come in long runs: four at a time are compared with what the
- * four before were, and if they are the same, written as those. */
+/* Owners come in long runs, so most blocks of slots have a single owner. */
 static void show_slots(const struct hs_core *c, const uint16_t *place, struct hs_topo *t)
 {
-    uint64_t run = 0, shown = 0;
+    enum { BLOCK = 16 };
 
-    for (uint32_t s = 0; s < HS_SLOTS; s += 4) {
-        uint64_t four;
-        memcpy(&four, &c->slots.owner[s], sizeof(four));
-        if (four == run && s > 0) {
-            memcpy(&t->owner[s], &shown, sizeof(shown));
-            continue;
-        }
-        for (uint32_t k = s; k < s + 4; k++)
-            t->owner[k] = c->slots.owner[k] == NIL16 ? HS_TOPO_NONE : place[c->slots.owner[k]];
-        run = four;
-        memcpy(&shown, &t->owner[s], sizeof(shown));
+    for (uint32_t s = 0; s < HS_SLOTS; s += BLOCK) {
+        const uint16_t *from = &c->slots.owner[s];
+        uint16_t *to = &t->owner[s];
+        uint16_t first = from[0] == NIL16 ? HS_TOPO_NONE : place[from[0]], differs = 0;
+        for (uint32_t k = 0; k < BLOCK; k++)
+            differs |= from[k] ^ from[0];
+        for (uint32_t k = 0; k < BLOCK; k++)
+            to[k] = first;
+        for (uint32_t k = 1; differs != 0 && k < BLOCK; k++)
+            to[k] = from[k] == NIL16 ? HS_TOPO_NONE : place[from[k]];
     }
     if (c->slots.migrating_n > 0 || c->slots.importing_n > 0)
         show_open_slots(c, place, t);
