@@ -2,6 +2,7 @@
 """Measures a cluster of real processes on this machine.
 
     tools/crowd.py 1000                     form, rest, kill a tenth
+    tools/crowd.py 300 --tls                the same with tls-cluster and a 2,048-bit RSA key
     tools/crowd.py 100 --serf serf          the same work with Serf agents
     tools/crowd.py 300 --upgrade-from OLD   a rolling upgrade from that hearsayd, and back
 
@@ -166,7 +167,20 @@ class Hearsay(Crowd):
     def start(self, i: int, binary: str) -> None:
         self.spawn(i, [binary, "--port", str(PORT), "--bind", host(i), "--bind-source-addr",
                        host(i), "--protected-mode", "no", "--dir", str(self.folder / str(i)),
-                       "--cluster-node-timeout", str(self.options.timeout), "--reactors", "1"])
+                       "--cluster-node-timeout", str(self.options.timeout), "--reactors", "1",
+                       *self.tls_options()])
+
+    def tls_options(self) -> typing.List[str]:
+        if not self.options.tls:
+            return []
+        cert, key = str(self.folder / "cert.pem"), str(self.folder / "key.pem")
+        if not os.path.exists(cert):
+            subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj",
+                            "/CN=crowd", "-out", cert, "-keyout", key], check=True,
+                           capture_output=True)
+        return ["--tls-cluster", "yes", "--tls-port", str(PORT + 1), "--cluster-port",
+                str(PORT + 10000), "--tls-cert-file", cert, "--tls-key-file", key,
+                "--tls-ca-cert-file", cert]
 
     def is_formed(self, i: int) -> bool:
         wanted = {"cluster_state:ok", f"cluster_known_nodes:{self.n}"}
@@ -311,6 +325,7 @@ def parse_options() -> argparse.Namespace:
     kind = p.add_mutually_exclusive_group()
     kind.add_argument("--serf", metavar="PATH", help="measure Serf instead")
     kind.add_argument("--upgrade-from", metavar="PATH", help="an older hearsayd")
+    kind.add_argument("--tls", action="store_true", help="use TLS on the cluster bus")
     p.add_argument("--args", default="", help="more options for every process")
     p.add_argument("--timeout", type=int, default=15000, metavar="MS", help="node timeout (15000)")
     p.add_argument("--form", type=float, default=300, metavar="S", help="limit for forming (300)")
