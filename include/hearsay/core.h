@@ -84,6 +84,7 @@ enum hs_event_type {
     HS_EV_LINK_UP,     /* link, up */
     HS_EV_LINK_DOWN,   /* link: gone, and everything queued on it is lost */
     HS_EV_DIAL_FAILED, /* dial: the connect failed */
+    HS_EV_SECURING,    /* dial: connected; LINK_UP follows the TLS handshake */
     HS_EV_RECV,        /* link, msg: one frame that passed hs_wire_check() */
     HS_EV_COMMAND,     /* cmd */
     HS_EV_SAVED,       /* saved_seq: that save and all before it are durable */
@@ -192,6 +193,7 @@ struct hs_event {
     struct hs_link link;
     struct hs_dial dial;
     bool refused; /* DIAL_FAILED: by the kernel of its host, where nobody listens */
+    bool is_busy; /* DIAL_FAILED: the peer accepted, but did not finish the TLS handshake */
     uint64_t saved_seq;
     int64_t deaf_ms; /* TICK: what came on some connections so long ago may not be read yet */
     const struct hs_link_up *up;

@@ -55,7 +55,9 @@ enum hs_in_kind {
     HS_IN_UP,          /* conn, up: freed by the owner with hs_free() */
     HS_IN_DOWN,        /* conn, number: errno (positive), or 0 for the peer's FIN;
                           once per HS_IN_UP, after HS_OUT_CLOSE too */
-    HS_IN_DIAL_FAILED, /* dial, number: errno; this or HS_IN_UP, once per dial */
+    HS_IN_DIAL_FAILED, /* dial, number: errno, ETIME if the peer closed or let time out a TLS
+                          handshake; this or HS_IN_UP, once per dial */
+    HS_IN_SECURING,    /* dial: connected, and the TLS handshake begins */
     HS_IN_REQUEST,     /* conn, ptr: a client's request, opaque here */
     HS_IN_ACCEPTED,    /* number: fd, dial: enum hs_listen; the owner answers with
                           HS_OUT_ADOPT to the reactor that shall have it (up:

@@ -20,7 +20,7 @@ static bool will_be_looked_at(const struct hs_core *c, uint16_t ix)
         c->wheel.places[ix].slot != NIL16)
         return true;
     return !has_flag(c, ix, HS_NODE_HANDSHAKE) &&
-           ((to != LINK_NONE && c->hot[ix].ping_sent == 0) || (to == LINK_CONNECTING && down));
+           ((to != LINK_NONE && c->hot[ix].ping_sent == 0) || (is_dialling(c, ix) && down));
 }
 
 static void check_node(const struct hs_core *c, uint16_t ix, struct tally *t)

@@ -118,7 +118,7 @@ static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
             core_close(c, (struct hs_link){i, c->links[i].gen});
     core_mesh_stop(c);
     c->blacklist_n = 0;
-    memset(c->failed_handshakes, 0, sizeof(c->failed_handshakes));
+    c->failed_handshakes_n = 0;
     if (cmd->hard) {
         c->current_epoch = 0;
         c->sent_epoch = 0;

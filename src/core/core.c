@@ -223,7 +223,10 @@ static void apply(struct hs_core *c, const struct hs_event *ev)
         core_link_down(c, ev->link);
         break;
     case HS_EV_DIAL_FAILED:
-        core_dial_failed(c, ev->dial, ev->refused);
+        core_dial_failed(c, ev);
+        break;
+    case HS_EV_SECURING:
+        core_dial_securing(c, ev->dial);
         break;
     case HS_EV_RECV:
         core_recv(c, ev->link, ev->msg, ev->parsed);

@@ -4,6 +4,8 @@
 
 enum {
     HANDSHAKE_MS_MIN = 1000,
+    TLS_HANDSHAKE_MS = 10 * 1000, /* the limit in src/net */
+    SECURE_HANDSHAKE_MS_MAX = 5 * 60 * 1000,
     DIGEST_PING_MS = 7500,   /* half the default node timeout */
     TURN_MS_MAX = 1000,      /* as stock servers ping a random node */
     TURN_PART = 5,           /* of a node timeout */
@@ -59,24 +61,55 @@ int64_t core_handshake_timeout_ms(const struct hs_core *c)
     return timeout_ms(c) < HANDSHAKE_MS_MIN ? HANDSHAKE_MS_MIN : timeout_ms(c);
 }
 
+/* With TLS, nothing is sent before the TLS handshake ends, and a seed needs much CPU time for
+ * hundreds of them. The timeout therefore starts again while the peer is only busy. Our end of a
+ * TLS handshake finishes first, so the peer may need as long again before it reads our frame. */
+static int64_t secure_handshake_ends_at(const struct hs_core *c, uint16_t ix)
+{
+    const struct cold *n = &c->cold[ix];
+    int64_t busy_at = later(n->link_up_at, n->data_received[true]);
+    int64_t at = busy_at == 0 ? 0 : busy_at + later(timeout_ms(c), TLS_HANDSHAKE_MS);
+
+    return sooner(n->link_state == LINK_SECURING ? NEVER : at,
+                  n->created_at + SECURE_HANDSHAKE_MS_MAX);
+}
+
 /* After a stall of ours the reply may be waiting, as for PFAIL. A starved seed would otherwise give
  * up on most of the nodes that join. */
 int64_t core_handshake_ends_at(const struct hs_core *c, uint16_t ix)
 {
-    return later(c->cold[ix].created_at + core_handshake_timeout_ms(c) + 1, c->pause.pfail_after);
+    int64_t at = c->cold[ix].created_at + core_handshake_timeout_ms(c);
+
+    if (c->conf.tls_cluster)
+        at = later(at, secure_handshake_ends_at(c, ix));
+    return later(at + 1, c->pause.pfail_after);
 }
 
 /* A probe of an overlay member starts with a new connection, so it waits for the CPU four times
- * (rule 19). */
+ * (rule 19). A TLS handshake waits much longer than a timer does (rule 32). */
 static int64_t silence_ms(const struct hs_core *c, uint16_t ix)
 {
-    return timeout_ms(c) + (is_overlay(c, ix) ? 4 * c->mesh.late_ms : 0);
+    int64_t wait_ms = c->conf.tls_cluster ? c->mesh.delay_ms : c->mesh.late_ms;
+
+    return timeout_ms(c) + (is_overlay(c, ix) ? 4 * wait_ms : 0);
+}
+
+/* Whether the silence may come from a TLS handshake with a member that nobody suspects. */
+static bool is_being_introduced(const struct hs_core *c, uint16_t ix)
+{
+    const struct cold *n = &c->cold[ix];
+
+    if (is_overlay(c, ix))
+        return n->link_state == LINK_SECURING && core_mesh_is_alive(c, ix);
+    return c->conf.tls_cluster && !n->has_rtt && n->dial_fails == 0;
 }
 
 /* When the silence of a pinged node would be too long. */
 int64_t core_pfail_at(const struct hs_core *c, uint16_t ix)
 {
-    return later(later(c->hot[ix].ping_sent, last_data_received(c, ix)) + silence_ms(c, ix) + 1,
+    int64_t ms = later(silence_ms(c, ix), is_being_introduced(c, ix) ? TLS_HANDSHAKE_MS : 0);
+
+    return later(later(c->hot[ix].ping_sent, last_data_received(c, ix)) + ms + 1,
                  c->pause.pfail_after);
 }
 
@@ -90,8 +123,10 @@ int64_t core_reconnect_at(const struct hs_core *c, uint16_t ix)
     int64_t asked = later(c->hot[ix].ping_sent, n->link_up_at);
     int64_t silent = later(c->hot[ix].ping_sent, last_data_received(c, ix)) + timeout_ms(c) / 2;
     int64_t no_answer = later(asked, n->data_received[true]) + NO_ANSWER_TIMEOUTS * timeout_ms(c);
+    int64_t at = sooner(later(silent, n->link_up_at + silence_ms(c, ix)), no_answer);
 
-    return sooner(later(silent, n->link_up_at + silence_ms(c, ix)), no_answer) + 1;
+    /* Replacing a young TLS link would only add a handshake to the load that delays the reply. */
+    return later(at, c->conf.tls_cluster ? n->link_up_at + TLS_HANDSHAKE_MS : 0) + 1;
 }
 
 /* A node is PFAIL, and so many voters are down that FAIL needs the reports of nearly all the

@@ -84,7 +84,7 @@ void core_handshake_give_up(struct hs_core *c, uint16_t ix)
 /* Did we want to know who is there? Asked once for every handshake that failed. */
 bool core_handshake_failed_before(struct hs_core *c, const char *ip, uint16_t cport)
 {
-    for (uint32_t i = 0; i < FAILED_HANDSHAKES_MAX; i++) {
+    for (uint32_t i = 0; i < c->failed_handshakes_n && i < FAILED_HANDSHAKES_MAX; i++) {
         struct failed_handshake *g = &c->failed_handshakes[i];
         if (g->cport == cport && cport != 0 && memcmp(g->ip, ip, HS_IP_LEN) == 0) {
             g->cport = 0;

@@ -19,11 +19,13 @@ static void outbound_up(struct hs_core *c, struct hs_link l, struct hs_dial d)
     struct cold *n = &c->cold[d.node];
 
     HS_ASSERT(d.node < c->opts.nodes_max);
-    if (n->dial_gen != d.gen || n->link_state != LINK_CONNECTING) {
+    if (n->dial_gen != d.gen || !is_dialling(c, d.node)) {
         COUNT(c, stale_links);
         core_close(c, l); /* the node is gone, or was given another address */
         return;
     }
+    if (n->link_state == LINK_SECURING)
+        core_mesh_secured(c, d.node);
     c->links[l.ix].node = d.node;
     n->outbound = l;
     n->link_state = LINK_UP;

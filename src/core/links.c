@@ -14,6 +14,8 @@
  * partition both ends wait, so it is half a node timeout at most: or a node that
  * is healthy again stays PFAIL for several, and becomes FAIL by reports made then. */
 #define RECONNECT_MS_MAX 4000
+/* A peer that refuses our certificate closes the connection sooner than a busy peer. */
+#define EVICTED_AFTER_MS 1000
 
 struct link *core_link(struct hs_core *c, struct hs_link l)
 {
@@ -100,6 +102,9 @@ void core_link_down(struct hs_core *c, struct hs_link l)
     if (ix == NIL16)
         return;
     core_link_ended(c, ix);
+    if (link->outbound && c->conf.tls_cluster && has_flag(c, ix, HS_NODE_HANDSHAKE) &&
+        c->now.mono.ms - c->cold[ix].link_up_at >= EVICTED_AFTER_MS)
+        c->cold[ix].data_received[true] = c->now.mono.ms; /* see core_handshake_ends_at() */
     if (link->outbound) {
         lost_outbound(c, ix, c->now.mono.ms);
     } else {
@@ -120,20 +125,35 @@ void core_reconnect_now(struct hs_core *c, uint16_t ix)
     }
 }
 
-void core_dial_failed(struct hs_core *c, struct hs_dial d, bool refused)
+void core_dial_securing(struct hs_core *c, struct hs_dial d)
 {
+    HS_ASSERT(d.node < c->opts.nodes_max);
+    if (c->cold[d.node].dial_gen != d.gen || !is_dialling(c, d.node))
+        return;
+    c->cold[d.node].link_state = LINK_SECURING;
+    for (int k = 0; k < RINGS; k++)
+        if (c->mesh.rings[k].first == d.node)
+            c->mesh.rings[k].is_reachable = true;
+    core_reschedule(c, d.node);
+}
+
+void core_dial_failed(struct hs_core *c, const struct hs_event *ev)
+{
+    struct hs_dial d = ev->dial;
     HS_ASSERT(d.node < c->opts.nodes_max);
     struct cold *n = &c->cold[d.node];
     int64_t pause_ms = TICK_MS, max_ms = sooner(RECONNECT_MS_MAX, c->conf.node_timeout_ms / 2);
 
     COUNT(c, dials_failed);
-    if (n->dial_gen != d.gen || n->link_state != LINK_CONNECTING)
+    if (n->dial_gen != d.gen || !is_dialling(c, d.node))
         return;
     if (n->dial_fails < 8)
         n->dial_fails++;
     core_board_sync(c, d.node); /* gossip may have another address */
     int64_t again_at = c->now.mono.ms + sooner(pause_ms << n->dial_fails, max_ms);
-    if (refused)
+    if (ev->is_busy && has_flag(c, d.node, HS_NODE_HANDSHAKE))
+        n->data_received[true] = c->now.mono.ms; /* see core_handshake_ends_at() */
+    if (ev->refused)
         again_at = sooner(again_at, core_link_refused(c, d.node, n->reconnect_at));
     lost_outbound(c, d.node, again_at);
 }

@@ -52,6 +52,7 @@ enum part {
     REPEATS,
     LINKS,
     UNBOUND_SENDERS,
+    FAILED_HANDSHAKES,
     ROWS,
     ACCUSERS,
     STAMPS_,
@@ -130,6 +131,8 @@ static size_t part_size(const struct hs_core_opts *o, enum part part)
         return o->links_max * sizeof(struct link);
     case UNBOUND_SENDERS:
         return o->links_max * sizeof(struct unbound_sender);
+    case FAILED_HANDSHAKES:
+        return FAILED_HANDSHAKES_MAX * sizeof(struct failed_handshake);
     case ROWS:
         return core_rows_max(o) * sizeof(struct row);
     case ACCUSERS:
@@ -181,6 +184,7 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->parsing.repeats = (struct repeat *)(void *)at[REPEATS];
     c->links = (struct link *)(void *)at[LINKS];
     c->unbound_senders = (struct unbound_sender *)(void *)at[UNBOUND_SENDERS];
+    c->failed_handshakes = (struct failed_handshake *)(void *)at[FAILED_HANDSHAKES];
     c->reports.rows = (struct row *)(void *)at[ROWS];
     c->reports.rows_max = (uint32_t)core_rows_max(o);
     c->reports.accusers = (uint16_t *)(void *)at[ACCUSERS];

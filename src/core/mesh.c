@@ -109,8 +109,7 @@ static void beat(struct hs_core *c)
     struct mesh *m = &c->mesh;
 
     m->beat_at = c->now.mono.ms + core_mesh_beat_ms(c);
-    m->late_ms /= 2;
-    m->delay_ms = m->delay_ms * 3 / 4;
+    core_mesh_forget_delays(c);
     core_mesh_beat(c);
     for (int k = 0; k < REAPPLIED_PER_BEAT; k++) {
         m->reapply_ix = (m->reapply_ix + 1) % c->nodes_hi;

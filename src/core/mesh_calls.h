@@ -61,6 +61,8 @@ static inline uint64_t core_mesh_mix(uint64_t a, uint64_t b)
 /* mesh_time.c */
 void core_mesh_delayed(struct hs_core *c, int64_t ms, bool is_own_timer);
 int64_t core_mesh_beat_ms(const struct hs_core *c);
+void core_mesh_forget_delays(struct hs_core *c);
+void core_mesh_secured(struct hs_core *c, uint16_t ix);
 int64_t core_mesh_slack_ms(const struct hs_core *c);
 int64_t core_mesh_patience_ms(const struct hs_core *c);
 int64_t core_mesh_batch_ms(const struct hs_core *c);

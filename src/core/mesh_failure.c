@@ -40,12 +40,13 @@ static bool is_due(const struct hs_core *c, struct review *r, int64_t at)
 }
 
 /* Whether the lack of a reply would be a suspicion. A collector that has accepted our connection is
- * left to its ring neighbours. */
+ * left to its ring neighbours, and a TLS handshake has its own time limit (rule 31). */
 bool core_mesh_awaits_reply(const struct hs_core *c, uint16_t ix)
 {
     uint32_t wants = c->mesh.entries[ix].wants;
+    bool is_securing = c->cold[ix].link_state == LINK_SECURING && c->cold[ix].dial_fails == 0;
 
-    return wants != 0 && c->hot[ix].ping_sent != 0 &&
+    return wants != 0 && c->hot[ix].ping_sent != 0 && !is_securing &&
            (wants != WANT_COLLECTOR || c->cold[ix].link_state != LINK_UP);
 }
 

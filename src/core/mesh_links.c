@@ -32,7 +32,7 @@ static bool is_on_rings(const struct hs_core *c, uint16_t ix)
 static void set_successor(struct hs_core *c, struct ring *ring, uint16_t first)
 {
     /* A slow process is no sign of a partition, and more probes would only add to the load. */
-    if (c->cold[ring->first].link_state == LINK_UP)
+    if (c->cold[ring->first].link_state >= LINK_SECURING)
         *ring = (struct ring){.first = ring->first, .is_reachable = true};
     if (first == ring->first)
         return;
@@ -290,10 +290,14 @@ static void pick_healed(struct hs_core *c)
     struct mesh *m = &c->mesh;
     uint16_t healed = SELF;
 
+    if (c->cold[m->healed].link_state == LINK_SECURING)
+        m->healed_at = c->now.mono.ms;
     if (m->healed != SELF && c->now.mono.ms - m->healed_at < 2 * core_mesh_patience_ms(c) &&
         c->cold[m->healed].link_state != LINK_NONE && m->entries[m->healed].status != HS_MESH_ALIVE)
         return;
-    if (m->down_n > 0 && hs_prng_below(&c->prng, c->members.n) < HEAL_DIALS * m->down_n) {
+    uint32_t beats = (uint32_t)(core_mesh_patience_ms(c) / core_mesh_beat_ms(c));
+
+    if (m->down_n > 0 && hs_prng_below(&c->prng, beats * c->members.n) < HEAL_DIALS * m->down_n) {
         uint32_t left = hs_prng_below(&c->prng, m->down_n);
         for (uint16_t i = 1; i < c->nodes_hi && healed == SELF; i++)
             if (m->entries[i].is_overlay && m->entries[i].status != HS_MESH_ALIVE && left-- == 0)

@@ -16,7 +16,8 @@ enum {
     ROUTINE_MS_MAX = 1500,
     URGENT_HALF_LIFE_MS = 100, /* of a pause, while nothing is sent */
     ROUTINE_HALF_LIFE_MS = 1000,
-    DELAY_PART = 4, /* of a node timeout: a longer delay is an outage */
+    SECURING_MS_MAX = 3750, /* counts as a delay at any node timeout */
+    DELAY_PART = 4,         /* of a node timeout: a longer delay is an outage */
 };
 
 int64_t core_mesh_beat_ms(const struct hs_core *c)
@@ -32,6 +33,30 @@ void core_mesh_delayed(struct hs_core *c, int64_t ms, bool is_own_timer)
     m->delay_ms = later(m->delay_ms, ms);
     if (is_own_timer)
         m->late_ms = later(m->late_ms, ms);
+}
+
+/* Once per beat. With TLS, a false suspicion costs a handshake per voter and causes more delay, so
+ * a short beat does not shorten the memory. */
+void core_mesh_forget_delays(struct hs_core *c)
+{
+    struct mesh *m = &c->mesh;
+
+    m->late_ms /= 2;
+    if (!c->conf.tls_cluster || m->beats_n % (BEAT_MS_MAX / core_mesh_beat_ms(c)) == 0)
+        m->delay_ms = m->delay_ms * 3 / 4;
+}
+
+/* A TLS handshake with this member has succeeded. Its duration shows how busy the hosts are
+ * (rule 32). */
+void core_mesh_secured(struct hs_core *c, uint16_t ix)
+{
+    if (!is_overlay(c, ix))
+        return;
+    int64_t ms = c->now.mono.ms - c->cold[ix].reconnect_at;
+
+    core_mesh_delayed(c, ms, false);
+    c->mesh.delay_ms = later(c->mesh.delay_ms, sooner(ms, SECURING_MS_MAX));
+    c->mesh.is_review_due = true;
 }
 
 /* What a slow machine or network adds to a period: at most a node timeout. */

@@ -35,7 +35,8 @@ _Static_assert(sizeof(struct hot) == 64, "one cache line");
 /* By its last PING or PONG on this connection: hearsayds show a number for their members. */
 enum peer { PEER_UNKNOWN, PEER_HEARSAY, PEER_STOCK };
 
-enum link_state { LINK_NONE, LINK_CONNECTING, LINK_UP };
+/* LINK_SECURING: the peer's host has accepted the connection, and the TLS handshake is running. */
+enum link_state { LINK_NONE, LINK_CONNECTING, LINK_SECURING, LINK_UP };
 
 /* What a peer understands beyond the base protocol; what it has not shown is
  * never sent to it (a 6.2 drops such a PING, a 7.0 logs a line for each). */

@@ -13,12 +13,12 @@
 #include <string.h>
 
 enum {
-    SELF = 0,                   /* the local node's index */
-    NIL16 = 0xffff,             /* no node, no row, no slot of the wheel */
-    TICK_MS = 100,              /* the stock servers' cron */
-    SLICE_FAILS_MAX = 2048,     /* FAIL messages in a part of a tick: milliseconds of work */
-    BLACKLIST_MAX = 256,        /* the oldest entry gives way, counted */
-    FAILED_HANDSHAKES_MAX = 16, /* the oldest gives way */
+    SELF = 0,                     /* the local node's index */
+    NIL16 = 0xffff,               /* no node, no row, no slot of the wheel */
+    TICK_MS = 100,                /* the stock servers' cron */
+    SLICE_FAILS_MAX = 2048,       /* FAIL messages in a part of a tick: milliseconds of work */
+    BLACKLIST_MAX = 256,          /* the oldest entry gives way, counted */
+    FAILED_HANDSHAKES_MAX = 1024, /* the oldest gives way */
     LOCAL_IPS_MAX = 32,
     /* A digest is smaller than the gossip it stands for, but in the smallest clusters. */
     EXT_BYTES_MAX = 5 * (8 + 256) + 2 * 16 + 48 + BLACKLIST_MAX * 56 + 64,
@@ -118,9 +118,14 @@ struct hs_core {
     struct blacklisted blacklist[BLACKLIST_MAX];
     struct stranger strangers[HS_TOPO_FOREIGN_MAX];
     struct second_address second_addresses[HS_TOPO_SECOND_MAX];
-    struct failed_handshake failed_handshakes[FAILED_HANDSHAKES_MAX]; /* a ring */
+    struct failed_handshake *failed_handshakes; /* a ring of FAILED_HANDSHAKES_MAX */
     struct slots slots;
 };
+
+static inline bool is_dialling(const struct hs_core *c, uint32_t ix)
+{
+    return c->cold[ix].link_state == LINK_CONNECTING || c->cold[ix].link_state == LINK_SECURING;
+}
 
 static inline bool is_voter(const struct hs_core *c, uint32_t ix)
 {

@@ -93,10 +93,12 @@ void dial_done(struct hs_reactor *r, struct conn *c, int res)
         c->framer = (struct framer){0};
         count_add(r->counts, COUNT_dialed, 1);
         conn_tune(r, c);
-        if (r->net->conf.bus_tls)
+        if (r->net->conf.bus_tls) {
+            push_in(r, &(struct hs_in){.kind = HS_IN_SECURING, .dial = c->dial});
             secure_open(r, c, HS_TLS_BUS_OUT);
-        else
+        } else {
             conn_up(r, c);
+        }
     }
 }
 

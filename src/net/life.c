@@ -83,7 +83,7 @@ void conn_close(struct hs_reactor *r, struct conn *c, int err)
     if (c->closing)
         return;
     c->closing = true;
-    c->err = err;
+    c->err = c->shaking && (err == ETIMEDOUT || err == ECONNRESET || err == EPIPE) ? ETIME : err;
     leave_lists(r, c);
     shutdown(c->fd, SHUT_RDWR);
     r->io->end(r, c);

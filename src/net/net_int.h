@@ -58,13 +58,12 @@ enum {
     SHAKES_MAX = 256,            /* TLS handshakes under way, some 50 KiB each */
     SHAKES_PER_TURN = 8,         /* steps of them, the others wait for the next turn */
     SHAKE_BYTES_MAX = 64 * 1024, /* received by one: a long chain of certificates fits */
-    SHAKE_MIN_MS = 2000,         /* what one may take is the dial timeout, but within these */
-    SHAKE_MAX_MS = 10 * 1000,
-    SHAKE_OLD_MS = 1000,       /* from here on one makes room for another */
-    SECURE_FLIGHT = 64 * 1024, /* ciphertext in one send, and up to a record more */
-    FORGET_MS = 10 * 1000,     /* between two times that unused memory is given back */
-    TELL_MS = 1000,            /* between two log lines about what anybody can provoke */
-    DROPPERS_MAX = 64,         /* peers remembered for dropped frames */
+    SHAKE_MS_MAX = 10 * 1000,    /* a shorter limit wastes the work of an overloaded host */
+    SHAKE_OLD_MS = 1000,         /* from here on one makes room for another */
+    SECURE_FLIGHT = 64 * 1024,   /* ciphertext in one send, and up to a record more */
+    FORGET_MS = 10 * 1000,       /* between two times that unused memory is given back */
+    TELL_MS = 1000,              /* between two log lines about what anybody can provoke */
+    DROPPERS_MAX = 64,           /* peers remembered for dropped frames */
 };
 
 enum phase { RUNNING, STOPPING, FLUSHING, CLOSING };

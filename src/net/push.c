@@ -3,9 +3,9 @@
  * Frames wait on their connection, which is then parked. Entries about the
  * life of a connection have nowhere to wait, so they are kept here, in order,
  * and no frame overtakes them. What bounds them: strangers are refused while
- * PENDING_GATE of them wait; a place causes three at most (up, request, down);
+ * PENDING_GATE of them wait; a place causes three at most (securing or request, up, down);
  * the owner takes nothing from `in` while it has entries that do not fit into
- * `out`, and each of those causes two at most. `out` itself is emptied whatever
+ * `out`, and each of those causes three at most. `out` itself is emptied whatever
  * `in` looks like, or the two threads would wait for each other.
  */
 #include "net_int.h"

@@ -197,7 +197,7 @@ static int64_t idle_ms(struct hs_reactor *r)
     if (r->parked.n > 0 || r->pending_n > 0 || r->phase != RUNNING)
         wait_ms = LOOK_AGAIN_MS;
     earlier(r, &r->dialing, NET_TUNE(r, dial_timeout_ms), &wait_ms);
-    earlier(r, &r->shaking, secure_shake_ms(r), &wait_ms);
+    earlier(r, &r->shaking, SHAKE_MS_MAX, &wait_ms);
     earlier(r, &r->partial, stall_ms * SLOW_FRAME_STALLS, &wait_ms);
     earlier(r, &r->sends, stall_ms, &wait_ms);
     if (r->sends.n > 0 && wait_ms > SEND_LOOK_MS &&

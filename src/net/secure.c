@@ -7,22 +7,15 @@
  * made at a time, so what waits longer waits in its queue, under its limits.
  *
  * Until its handshake is over a connection is nobody's: the owner and the
- * client port have not heard of it. Bounds on that time: SHAKES_MAX connections
- * (the oldest that a peer began makes room once it is SHAKE_OLD_MS old, for one
- * that we dial at once; or else the newcomer is closed), SHAKE_BYTES_MAX bytes, SHAKE_MIN_MS to
- * SHAKE_MAX_MS, and SHAKES_PER_TURN steps, since each may cost a millisecond of arithmetic.
+ * client port have not heard of it. Bounds on that time: SHAKES_MAX connections, SHAKE_BYTES_MAX
+ * bytes, SHAKE_MS_MAX, and SHAKES_PER_TURN steps, since each may cost a millisecond of arithmetic.
+ * At SHAKES_MAX, the oldest inbound handshake makes room for an outbound one, or if its peer has
+ * owed a reply for SHAKE_OLD_MS. Otherwise the new connection is closed.
  */
 #include "net_int.h"
 
 #include <errno.h>
 #include <string.h>
-
-int64_t secure_shake_ms(const struct hs_reactor *r)
-{
-    int64_t ms = NET_TUNE(r, dial_timeout_ms);
-
-    return ms < SHAKE_MIN_MS ? SHAKE_MIN_MS : ms > SHAKE_MAX_MS ? SHAKE_MAX_MS : ms;
-}
 
 /* ---- beginning and end ---- */
 
@@ -35,13 +28,19 @@ struct conn *secure_oldest_guest(struct hs_reactor *r)
     return c;
 }
 
+/* A handshake that waits for our own CPU stays, or an overloaded seed would finish none. */
+static bool keeps_us_waiting(const struct hs_reactor *r, const struct conn *c)
+{
+    return c->held_n == 0 && r->now_ms - c->secure->answered_ms >= SHAKE_OLD_MS;
+}
+
 static bool make_room(struct hs_reactor *r, const struct conn *newcomer)
 {
     struct conn *oldest = secure_oldest_guest(r);
 
     if (r->shaking.n < SHAKES_MAX)
         return true;
-    if (oldest == NULL || (!newcomer->outbound && r->now_ms - oldest->clock_ms < SHAKE_OLD_MS))
+    if (oldest == NULL || (!newcomer->outbound && !keeps_us_waiting(r, oldest)))
         return false;
     count_add(r->counts, COUNT_tls_evicted, 1);
     conn_close(r, oldest, ETIMEDOUT);
@@ -63,7 +62,7 @@ bool secure_open(struct hs_reactor *r, struct conn *c, enum hs_tls_side side)
     conn_address(c->fd, true, s->ip, sizeof(s->ip), &s->port);
     c->secure = s;
     c->shaking = true;
-    c->clock_ms = r->now_ms;
+    c->clock_ms = s->answered_ms = r->now_ms;
     list_append(r, &r->shaking, c);
     conn_set_run(r, c, RUN_REARM);
     if (c->outbound)
@@ -121,8 +120,7 @@ void secure_expire(struct hs_reactor *r)
 {
     struct conn *c;
 
-    while ((c = list_first(r, &r->shaking)) != NULL &&
-           r->now_ms - c->clock_ms >= secure_shake_ms(r)) {
+    while ((c = list_first(r, &r->shaking)) != NULL && r->now_ms - c->clock_ms >= SHAKE_MS_MAX) {
         count_add(r->counts, COUNT_tls_slow, 1);
         tell(r, c, "the handshake timed out");
         conn_close(r, c, ETIMEDOUT);
@@ -171,6 +169,8 @@ void secure_work(struct hs_reactor *r, struct conn *c)
         recv_used(r, c, used);
     } while (result == HS_TLS_MORE && c->held_n > 0 && s->shake_bytes <= SHAKE_BYTES_MAX);
 
+    if (hs_tls_pending(s->tls) > 0)
+        s->answered_ms = r->now_ms;
     conn_want_flush(r, c);
     if (result == HS_TLS_OK) {
         established(r, c);

@@ -15,7 +15,8 @@ struct secure {
     char ip[HS_IP_LEN]; /* the peer's, to tell of it when it is gone */
     uint16_t port;
     const uint8_t *plain;
-    uint8_t *left; /* ours, or NULL */
+    uint8_t *left;       /* ours, or NULL */
+    int64_t answered_ms; /* when we last had a handshake message for the peer */
     uint32_t plain_n;
     uint32_t shake_bytes;      /* received during the handshake */
     uint8_t sender[HS_ID_LEN]; /* whom its certificate was last found to be */
@@ -39,6 +40,5 @@ void secure_keep(struct hs_reactor *r, struct conn *c);
 void secure_flush(struct hs_reactor *r, struct conn *c);
 void secure_sent(struct hs_reactor *r, struct conn *c, uint32_t n);
 void secure_expire(struct hs_reactor *r);
-int64_t secure_shake_ms(const struct hs_reactor *r);
 
 #endif

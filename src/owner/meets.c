@@ -7,6 +7,7 @@
  */
 #include "owner_int.h"
 
+#include <errno.h>
 #include <string.h>
 
 void owner_meet_asked(struct hs_owner *o, const struct hs_cmd *cmd)
@@ -38,8 +39,15 @@ void owner_meet_failed(struct hs_owner *o, hs_ix node, int err)
 {
     struct owner_meet *m = meet_of(o, node);
 
-    if (m != NULL)
-        m->err = err;
+    if (m == NULL)
+        return;
+    if (err == ETIME && m->err != ETIME)
+        hs_log_with(HS_LOG_NOTICE, &(struct hs_log_field){"peer", m->ip}, 1,
+                    "CLUSTER MEET %s %u: port %u accepted the connection, but did not finish the "
+                    "TLS handshake. That node is overloaded or does not use tls-cluster. Retrying "
+                    "for up to 5 minutes.",
+                    m->ip, (unsigned)m->port, (unsigned)m->cport);
+    m->err = err;
 }
 
 static struct owner_meet *meet_at(struct hs_owner *o, const char *ip, uint16_t cport)

@@ -19,11 +19,16 @@ void owner_look_at_clocks(struct hs_owner *o)
     o->now.wall.ms = (int64_t)ts.tv_sec * 1000 + ts.tv_nsec / OWNER_NS_PER_MS;
 }
 
+static struct hs_dial dial_of(uint32_t dial)
+{
+    return (struct hs_dial){.node = (uint16_t)dial, .gen = (uint16_t)(dial >> 16)};
+}
+
 static void take_up(struct hs_owner *o, const struct hs_in *in)
 {
     struct hs_link_up up = {
         .outbound = in->up->outbound,
-        .dial = {.node = (uint16_t)in->up->dial, .gen = (uint16_t)(in->up->dial >> 16)},
+        .dial = dial_of(in->up->dial),
     };
     memcpy(up.peer_ip, in->up->peer_ip, sizeof(up.peer_ip));
     memcpy(up.local_ip, in->up->local_ip, sizeof(up.local_ip));
@@ -91,8 +96,14 @@ static void take(struct hs_owner *o, struct owner_port *p, const struct hs_in *i
     case HS_IN_DIAL_FAILED:
         ev.type = HS_EV_DIAL_FAILED;
         ev.refused = in->number == ECONNREFUSED;
+        ev.is_busy = in->number == ETIME;
         owner_meet_failed(o, (uint16_t)in->dial, in->number);
-        ev.dial = (struct hs_dial){.node = (uint16_t)in->dial, .gen = (uint16_t)(in->dial >> 16)};
+        ev.dial = dial_of(in->dial);
+        owner_step(o, &ev);
+        break;
+    case HS_IN_SECURING:
+        ev.type = HS_EV_SECURING;
+        ev.dial = dial_of(in->dial);
         owner_step(o, &ev);
         break;
     case HS_IN_REQUEST:

@@ -193,6 +193,25 @@ class Strangers(Tls):
                        "/CN=late is refused: certificate has expired")
 
 
+class BusyPeers(Tls):
+    @hearsay_only("a stock server abandons the MEET")
+    def test_a_meet_outlasts_a_seed_that_is_too_busy_for_the_handshake(self):
+        c = Cluster(self, "hh", 1000, conf=conf(self.ca, self.pair))
+        seed, joiner = c.h
+        seed.pause()
+        joiner.call("CLUSTER", "MEET", "127.0.0.1", seed.port, seed.cport)
+        harness.holds(lambda: len(joiner.view()) == 2, 3, "the MEET is pending", [joiner])
+        seed.resume()
+        c.wait_met()
+
+    @hearsay_only("the words are ours")
+    def test_a_meet_with_a_node_without_tls_is_explained_at_once(self):
+        c = Cluster(self, "h", harness.CALM_MS, conf=conf(self.ca, self.pair))
+        plain = Cluster(self, "h").h[0]
+        c.h[0].call("CLUSTER", "MEET", "127.0.0.1", plain.port, plain.cport)
+        self.log_has(c.h[0], "is overloaded or does not use tls-cluster")
+
+
 class NodeIds(Tls):
     @hearsay_only("a directive of ours")
     def test_a_certificate_can_be_tied_to_a_node_id(self):

@@ -127,6 +127,23 @@ START_TEST(among_too_many_handshakes_the_same)
 }
 END_TEST
 
+START_TEST(the_owner_learns_that_a_peer_accepted_and_did_not_finish_the_handshake)
+{
+    start();
+    dial_silence(7);
+    FIX_UNTIL(seen.securing_n == 1);
+    ck_assert_uint_eq(seen.last_dial, 7);
+    close(accept(listener, NULL, NULL));
+    FIX_UNTIL(seen.dial_failed_n == 1);
+    ck_assert_int_eq(seen.last_number, ETIME);
+    fix_dial(0, "127.0.0.1", fix_free_port(), 8);
+    FIX_UNTIL(seen.dial_failed_n == 2);
+    ck_assert_int_eq(seen.last_number, ECONNREFUSED);
+    ck_assert_uint_eq(seen.securing_n, 1);
+    fix_stop();
+}
+END_TEST
+
 START_TEST(links_are_probed_with_tls_as_without)
 {
     int fds[2];
@@ -186,6 +203,7 @@ int main(void)
     tcase_set_timeout(tc, 120);
     tcase_add_test(tc, for_want_of_places_strangers_give_way_and_what_we_dial_does_not);
     tcase_add_test(tc, among_too_many_handshakes_the_same);
+    tcase_add_test(tc, the_owner_learns_that_a_peer_accepted_and_did_not_finish_the_handshake);
     tcase_add_test(tc, links_are_probed_with_tls_as_without);
     tcase_add_test(tc, slow_readers_are_looked_for_past_a_client_in_its_handshake);
     suite_add_tcase(s, tc);

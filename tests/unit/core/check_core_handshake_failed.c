@@ -16,14 +16,20 @@ static void teardown(void)
 }
 
 /* At 127.0.0.9, from where solo_accept()'s connections come. */
-static void meet_in_vain(uint16_t cport)
+static void meet_many_in_vain(uint16_t first_cport, uint16_t n)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_MEET, .ip = "127.0.0.9", .port = 7000, .cport = cport};
+    struct hs_cmd cmd = {.type = HS_CMD_MEET, .ip = "127.0.0.9", .port = 7000};
 
-    ck_assert_int_eq(solo_command(&s, cmd), HS_CMD_OK);
+    for (cmd.cport = first_cport; cmd.cport < first_cport + n; cmd.cport++)
+        ck_assert_int_eq(solo_command(&s, cmd), HS_CMD_OK);
     for (int64_t ms = 0; ms <= s.conf.node_timeout_ms + 2 * TICK_MS; ms += TICK_MS)
         solo_tick(&s, TICK_MS);
     ck_assert_uint_eq(s.core->nodes_n, 1);
+}
+
+static void meet_in_vain(uint16_t cport)
+{
+    meet_many_in_vain(cport, 1);
 }
 
 /* Node i, which is no member, pings us. Is it connected to? */
@@ -72,8 +78,10 @@ END_TEST
 
 START_TEST(of_many_failed_handshakes_the_last_ones_are_kept)
 {
-    for (uint16_t i = 1; i <= FAILED_HANDSHAKES_MAX + 1; i++)
-        meet_in_vain((uint16_t)(17000 + i));
+    s.core->conf.node_timeout_ms = s.conf.node_timeout_ms = 1000; /* all within ten minutes */
+    meet_in_vain(17001);
+    for (uint16_t i = 0; i < FAILED_HANDSHAKES_MAX; i += 16)
+        meet_many_in_vain((uint16_t)(17002 + i), 16);
     ck_assert(!is_met(1));
     ck_assert(is_met(2));
     ck_assert(is_met(FAILED_HANDSHAKES_MAX + 1));

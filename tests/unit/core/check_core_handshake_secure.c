@@ -1,0 +1,222 @@
+/* Peers that accept a connection, but are slow to finish the TLS handshake. */
+#include "core_solo.h"
+#include "hs_test.h"
+
+enum { PEER = 1, T = 1000, TLS_MS = 10000, LIMIT_MS = 5 * 60 * 1000 };
+
+static struct solo s;
+
+static void start(struct hs_topo *boot, uint32_t mesh_nodes)
+{
+    solo_init(&s);
+    s.conf.tls_cluster = true;
+    s.conf.node_timeout_ms = T;
+    s.opts.mesh_nodes = mesh_nodes;
+    solo_start(&s, boot);
+}
+
+static void teardown(void)
+{
+    solo_fini(&s);
+}
+
+static void pass(int64_t ms)
+{
+    solo_ticks(&s, (int)(ms / TICK_MS));
+}
+
+/* Waits until the core has dialled that node. */
+static struct hs_dial dial_to(uint16_t ix)
+{
+    for (int i = 0; i < 100 && !is_dialling(s.core, ix); i++)
+        pass(TICK_MS);
+    ck_assert(is_dialling(s.core, ix));
+    return (struct hs_dial){.node = ix, .gen = s.core->cold[ix].dial_gen};
+}
+
+static struct hs_dial accepted_by(uint16_t ix)
+{
+    struct hs_dial d = dial_to(ix);
+
+    solo_step(&s, &(struct hs_event){.type = HS_EV_SECURING, .dial = d});
+    return d;
+}
+
+static void fails(struct hs_dial d, bool is_busy)
+{
+    solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial = d, .is_busy = is_busy});
+}
+
+static void meet(void)
+{
+    struct hs_cmd cmd = {.type = HS_CMD_MEET, .ip = "127.0.0.9", .port = 7000, .cport = 17000};
+
+    start(solo_topo(1), 0);
+    ck_assert_int_eq(solo_command(&s, cmd), HS_CMD_OK);
+}
+
+static bool is_meeting(void)
+{
+    return s.core->handshakes_n == 1;
+}
+
+START_TEST(a_meet_waits_for_a_slow_handshake_and_for_the_reply)
+{
+    meet();
+    struct hs_dial d = accepted_by(PEER);
+    pass(TLS_MS - T);
+    solo_connected(&s, d);
+    ck_assert_uint_eq(solo_sent(&s, HS_MSG_MEET), 1);
+    pass(TLS_MS - T);
+    ck_assert(is_meeting());
+    pass(2 * T);
+    ck_assert(!is_meeting());
+}
+END_TEST
+
+START_TEST(a_meet_with_a_busy_peer_is_repeated_for_five_minutes)
+{
+    meet();
+    int64_t began = s.core->now.mono.ms;
+    while (s.core->now.mono.ms - began < LIMIT_MS - TLS_MS) {
+        struct hs_dial d = accepted_by(PEER);
+        pass(2 * T);
+        fails(d, true);
+    }
+    accepted_by(PEER);
+    pass(TLS_MS + T);
+    ck_assert(!is_meeting());
+}
+END_TEST
+
+/* 0: the host is silent. 1: we refuse the peer's certificate. 2: the peer refuses ours. */
+START_TEST(a_meet_that_fails_for_another_reason_ends_after_the_node_timeout)
+{
+    meet();
+    if (_i == 1)
+        fails(accepted_by(PEER), false);
+    if (_i == 2) {
+        struct hs_link l = solo_connected(&s, accepted_by(PEER));
+        solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
+    }
+    pass(T + 2 * TICK_MS);
+    ck_assert(!is_meeting());
+}
+END_TEST
+
+START_TEST(a_meet_is_repeated_if_the_peer_evicts_the_connection_before_reading_it)
+{
+    meet();
+    struct hs_link l = solo_connected(&s, accepted_by(PEER));
+    pass(2 * T);
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
+    solo_connected(&s, accepted_by(PEER));
+    ck_assert_uint_eq(solo_sent(&s, HS_MSG_MEET), 1);
+}
+END_TEST
+
+START_TEST(the_first_reply_of_a_direct_member_may_take_as_long_as_a_handshake)
+{
+    start(solo_topo(2), 0);
+    solo_connected(&s, accepted_by(PEER));
+    pass(TLS_MS - T);
+    ck_assert(!has_flag(s.core, PEER, HS_NODE_PFAIL));
+    ck_assert_uint_eq(s.core->counters[COUNT_links_reset], 0);
+    pass(2 * T);
+    ck_assert(has_flag(s.core, PEER, HS_NODE_PFAIL));
+    ck_assert_uint_eq(s.core->counters[COUNT_links_reset], 1);
+}
+END_TEST
+
+/* 0: it has replied before. 1: its host does not answer. */
+START_TEST(any_other_direct_member_is_pfail_after_the_node_timeout)
+{
+    struct hs_hdr h = solo_hdr(PEER);
+
+    start(solo_topo(2), 0);
+    if (_i == 0)
+        solo_ping(&s, solo_connected(&s, accepted_by(PEER)), HS_MSG_PONG, &h, NULL);
+    else
+        fails(dial_to(PEER), false);
+    pass(2 * T);
+    ck_assert(has_flag(s.core, PEER, HS_NODE_PFAIL));
+}
+END_TEST
+
+/* Returns the dial to the only successor. */
+static struct hs_dial start_sparse(void)
+{
+    start(solo_topo(2), 2);
+    ck_assert(is_overlay(s.core, PEER));
+    return accepted_by(PEER);
+}
+
+START_TEST(a_successor_becomes_suspect_only_when_its_handshake_fails)
+{
+    struct hs_dial d = start_sparse();
+
+    pass(TLS_MS - T);
+    ck_assert_uint_eq(s.core->mesh.entries[PEER].status, HS_MESH_ALIVE);
+    fails(d, true);
+    pass(T);
+    ck_assert_uint_eq(s.core->mesh.entries[PEER].status, HS_MESH_SUSPECT);
+    for (int k = 0; k < RINGS; k++) /* its host answered, so this is no partition */
+        ck_assert_uint_eq(s.core->mesh.rings[k].misses, 0);
+}
+END_TEST
+
+/* As a proxy does that terminates TLS in front of a dead member. */
+START_TEST(handshakes_without_a_reply_keep_no_member_alive)
+{
+    struct hs_dial d = start_sparse();
+
+    for (int i = 0; i < 10 && s.core->mesh.entries[PEER].status == HS_MESH_ALIVE; i++) {
+        struct hs_link l = solo_connected(&s, d);
+        solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
+        d = accepted_by(PEER);
+    }
+    ck_assert_uint_eq(s.core->mesh.entries[PEER].status, HS_MESH_SUSPECT);
+}
+END_TEST
+
+START_TEST(a_slow_handshake_extends_the_patience)
+{
+    struct hs_dial d = start_sparse();
+
+    pass(3 * T);
+    solo_connected(&s, d);
+    ck_assert_int_ge(core_mesh_patience_ms(s.core), 12 * T);
+}
+END_TEST
+
+START_TEST(a_dial_that_heals_is_not_abandoned_during_its_handshake)
+{
+    start(solo_topo(2), 2);
+    core_mesh_raise(s.core, PEER, HS_MESH_FAIL);
+    pass(T);
+    struct hs_dial d = accepted_by(PEER);
+    pass(TLS_MS - T);
+    ck_assert_uint_eq(s.core->cold[PEER].dial_gen, d.gen);
+    ck_assert_uint_eq(s.core->cold[PEER].link_state, LINK_SECURING);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core/handshake_secure");
+    TCase *tc = tcase_create("handshake_secure");
+
+    tcase_add_checked_fixture(tc, NULL, teardown);
+    tcase_add_test(tc, a_meet_waits_for_a_slow_handshake_and_for_the_reply);
+    tcase_add_test(tc, a_meet_with_a_busy_peer_is_repeated_for_five_minutes);
+    tcase_add_loop_test(tc, a_meet_that_fails_for_another_reason_ends_after_the_node_timeout, 0, 3);
+    tcase_add_test(tc, a_meet_is_repeated_if_the_peer_evicts_the_connection_before_reading_it);
+    tcase_add_test(tc, the_first_reply_of_a_direct_member_may_take_as_long_as_a_handshake);
+    tcase_add_loop_test(tc, any_other_direct_member_is_pfail_after_the_node_timeout, 0, 2);
+    tcase_add_test(tc, a_successor_becomes_suspect_only_when_its_handshake_fails);
+    tcase_add_test(tc, handshakes_without_a_reply_keep_no_member_alive);
+    tcase_add_test(tc, a_slow_handshake_extends_the_patience);
+    tcase_add_test(tc, a_dial_that_heals_is_not_abandoned_during_its_handshake);
+    suite_add_tcase(suite, tc);
+    return hs_test_main(suite);
+}
