@@ -58,6 +58,9 @@ struct hs_sim_sample {
     bool agree;
 };
 
+/* Limits of the Redis Cluster protocol: see docs/reference/limitations.md. */
+enum hs_sim_limit { HS_SIM_NO_LIMIT, HS_SIM_MOVE_RACED, HS_SIM_SHARD_VOTED_TWICE };
+
 struct hs_sim_result {
     uint64_t hash; /* of every event delivered */
     uint64_t events, steps;
@@ -73,7 +76,7 @@ struct hs_sim_result {
     int64_t last_won_ms, all_ok_ms;     /* last election won, every node ok again; -1 */
     uint32_t false_fails;               /* verdicts about nodes nothing was wrong with */
     uint32_t verdicts, suspicions, elections_won;
-    bool hit_known_limit; /* an expectation failed because a slot move raced with a new epoch */
+    enum hs_sim_limit known_limit; /* that explains the failure */
     uint64_t bytes_max_in_flight;
     uint32_t samples_n;
     const struct hs_sim_sample *samples;

@@ -80,6 +80,7 @@ void checks_sick(struct hs_sim *s, uint32_t i, int add);
 void checks_sick_until(struct hs_sim *s, uint32_t i, int64_t end);
 void promises_started(struct hs_sim *s, uint32_t i, const struct hs_topo *boot);
 void promises_request(struct hs_sim *s, uint32_t i, uint64_t epoch);
+const struct vote *promises_find_vote(const struct promise *p, uint64_t epoch);
 void promises_relayed_vote(struct hs_sim *s, uint32_t i, uint64_t epoch, uint32_t candidate);
 void promises_current_epoch(struct hs_sim *s, uint32_t i, uint64_t current);
 void promises_config_epoch(struct hs_sim *s, uint32_t i, const uint8_t *header, bool is_record);

@@ -19,6 +19,30 @@ static uint32_t common_slot(const uint8_t *a, const uint8_t *b)
     return HS_NIL;
 }
 
+/* Whether the claim is older than that epoch, and its node voted for that candidate in the epoch.
+ */
+static bool has_voted(const struct checks *k, const struct claim *c, uint64_t epoch, uint32_t to)
+{
+    const struct vote *v = promises_find_vote(&k->promises[c->node], epoch);
+
+    return c->epoch < epoch && v != NULL && v->candidate == to;
+}
+
+/* The known limit of the protocol's majorities (docs/reference/limitations.md): a replaced master
+ * voted for one winner, and its successor voted for the other. */
+static bool shard_voted_twice(const struct checks *k, uint32_t n, uint64_t epoch, uint32_t one,
+                              uint32_t other)
+{
+    for (const struct claim *a = k->claims; a < k->claims + n; a++) {
+        for (const struct claim *b = k->claims; has_voted(k, a, epoch, one) && b < k->claims + n;
+             b++)
+            if (a->epoch != b->epoch && has_voted(k, b, epoch, other) &&
+                common_slot(a->slots, b->slots) != HS_NIL)
+                return true;
+    }
+    return false;
+}
+
 /* False if that very claim was made before. */
 static bool compare(struct hs_sim *s, uint32_t from, const struct hs_view *v, uint64_t epoch)
 {
@@ -33,6 +57,8 @@ static bool compare(struct hs_sim *s, uint32_t from, const struct hs_view *v, ui
         if (c->node == from && c->hash == v->slots_hash)
             return false;
         if (c->node != from && (slot = common_slot(c->slots, v->frame + HS_OFF_SLOTS)) != HS_NIL) {
+            if (!s->failed && shard_voted_twice(k, n, epoch, from, c->node))
+                s->r.known_limit = HS_SIM_SHARD_VOTED_TWICE;
             violation(s, from, "claims slot %u in epoch %llu, and so did node %u", slot,
                       (unsigned long long)epoch, c->node);
             return false;

@@ -58,7 +58,7 @@ static void check_durable(struct hs_sim *s, uint32_t i, const char *what, uint64
 }
 
 /* The vote that node i has given in this epoch, if it is among the recent ones. */
-static const struct vote *find_vote(const struct promise *p, uint64_t epoch)
+const struct vote *promises_find_vote(const struct promise *p, uint64_t epoch)
 {
     for (uint32_t k = 0; epoch <= p->voted_epoch && k < p->votes_n && k < VOTES_KEPT; k++)
         if (p->votes[k].epoch == epoch)
@@ -73,7 +73,7 @@ static void sent_vote(struct hs_sim *s, uint32_t i, uint64_t epoch, uint32_t to)
     struct promise *p = &s->checks.promises[i];
     const struct snap *k = s->nodes[i].disk.synced;
 
-    if (p->is_sparse ? find_vote(p, epoch) != NULL : epoch <= p->voted_epoch) {
+    if (p->is_sparse ? promises_find_vote(p, epoch) != NULL : epoch <= p->voted_epoch) {
         violation(s, i, "votes for node %u in epoch %llu, and voted in %llu before", to,
                   (unsigned long long)epoch,
                   (unsigned long long)(p->is_sparse ? epoch : p->voted_epoch));
@@ -89,7 +89,7 @@ static void sent_vote(struct hs_sim *s, uint32_t i, uint64_t epoch, uint32_t to)
 /* A relayed vote names its candidate, so it may pass through the voter again. */
 void promises_relayed_vote(struct hs_sim *s, uint32_t i, uint64_t epoch, uint32_t candidate)
 {
-    const struct vote *before = find_vote(&s->checks.promises[i], epoch);
+    const struct vote *before = promises_find_vote(&s->checks.promises[i], epoch);
 
     if (before == NULL || before->candidate != candidate)
         sent_vote(s, i, epoch, candidate);

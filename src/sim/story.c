@@ -235,7 +235,8 @@ static void expect_step(struct hs_sim *s, uint32_t step_ix)
         p->done = true;
         trace_step(s, p->text);
     } else if (s->now >= p->at + p->within) {
-        s->r.hit_known_limit = !s->failed && races_explain(s);
+        if (!s->failed && races_explain(s))
+            s->r.known_limit = HS_SIM_MOVE_RACED;
         violation(s, HS_NIL, "expected: %s%s%s", p->text, why[0] == '\0' ? "" : "; but ", why);
     } else {
         post_step(s, step_ix, s->now + 50 * MS);

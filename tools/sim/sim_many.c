@@ -28,6 +28,11 @@ struct run {
 
 static enum outcome play(const char *story)
 {
+    static const char *const limits[] = {
+        [HS_SIM_NO_LIMIT] = "",
+        [HS_SIM_MOVE_RACED] = "known limit (a slot move raced with a new epoch): ",
+        [HS_SIM_SHARD_VOTED_TWICE] = "known limit (a replaced master and its successor voted): ",
+    };
     struct hs_sim_opts opts = {.nodes = 6, .seed = 1};
     char err[HS_SIM_ERROR_MAX];
     struct hs_sim *s;
@@ -39,13 +44,13 @@ static enum outcome play(const char *story)
     }
     s = hs_sim_create(&opts);
     good = s != NULL && hs_sim_story(s, story) && hs_sim_run(s);
+    enum hs_sim_limit limit = s == NULL ? HS_SIM_NO_LIMIT : hs_sim_result(s)->known_limit;
     if (!good)
-        fprintf(stderr, "%s\n", s == NULL ? "not enough memory" : hs_sim_error(s));
-    bool is_known = s != NULL && hs_sim_result(s)->hit_known_limit;
+        fprintf(stderr, "%s%s\n", limits[limit], s == NULL ? "not enough memory" : hs_sim_error(s));
     hs_sim_destroy(s);
     if (good)
         return RUN_PASSED;
-    return is_known ? RUN_KNOWN_LIMIT : RUN_FAILED;
+    return limit != HS_SIM_NO_LIMIT ? RUN_KNOWN_LIMIT : RUN_FAILED;
 }
 
 static bool start(struct run *r, const char *story)
@@ -252,8 +257,7 @@ int many_run(struct tool *t)
             enum outcome outcome = finish(r, text);
             if (outcome == RUN_KNOWN_LIMIT) {
                 known++;
-                printf("seed %llu: known limit (a slot move raced with a new epoch): %s",
-                       (unsigned long long)r->seed, text);
+                printf("seed %llu: %s", (unsigned long long)r->seed, text);
             } else if (outcome == RUN_FAILED) {
                 failed++;
                 show(t, r->seed, text);

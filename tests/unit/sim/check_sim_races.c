@@ -1,4 +1,4 @@
-/* A failed expectation counts as the known resharding limit only if a race explains it. */
+/* A failure counts as a known limit of the protocol only if a race explains it. */
 #include "hs_test.h"
 
 #include "hearsay/sim.h"
@@ -28,8 +28,22 @@ START_TEST(only_a_race_is_the_known_limit)
     struct hs_sim *s = hs_sim_create(&(struct hs_sim_opts){.nodes = 10, .masters = 6, .seed = 3});
     ck_assert_msg(hs_sim_story(s, failures[_i].story), "%s", hs_sim_error(s));
     ck_assert(!hs_sim_run(s));
-    ck_assert_msg(hs_sim_result(s)->hit_known_limit == failures[_i].is_known, "%s",
-                  hs_sim_error(s));
+    enum hs_sim_limit limit = failures[_i].is_known ? HS_SIM_MOVE_RACED : HS_SIM_NO_LIMIT;
+    ck_assert_msg(hs_sim_result(s)->known_limit == limit, "%s", hs_sim_error(s));
+    hs_sim_destroy(s);
+}
+END_TEST
+
+/* Node 3 replaces node 0, and the partition keeps the news from nodes 0 and 2. */
+START_TEST(a_replaced_master_and_its_successor_can_elect_two_replicas_in_one_epoch)
+{
+    struct hs_sim *s = hs_sim_create(&(struct hs_sim_opts){.nodes = 9, .masters = 3, .seed = 3});
+    const char *story = "at 20s slow disk 3 1s; command 3 failover force;"
+                        "at 21500ms partition 0,2,4; at 23s fix disk 3; command 7 failover force;"
+                        "at 60s heal";
+    ck_assert_msg(hs_sim_story(s, story), "%s", hs_sim_error(s));
+    ck_assert(!hs_sim_run(s));
+    ck_assert_msg(hs_sim_result(s)->known_limit == HS_SIM_SHARD_VOTED_TWICE, "%s", hs_sim_error(s));
     hs_sim_destroy(s);
 }
 END_TEST
@@ -40,6 +54,7 @@ int main(void)
     TCase *tc = tcase_create("races");
     tcase_add_loop_test(tc, only_a_race_is_the_known_limit, 0,
                         sizeof(failures) / sizeof(failures[0]));
+    tcase_add_test(tc, a_replaced_master_and_its_successor_can_elect_two_replicas_in_one_epoch);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
