@@ -28,11 +28,11 @@ PLOTS = ROOT / "docs/reference/scale"
 SIZES = tuple(f"{nodes}:60:{timeout_s}" for nodes in (100, 300, 1000, 2000, 5000)
               for timeout_s in (15, 1))
 FORM_S = 60  # by then a cluster has formed and settled
-AFTER_S = 45  # of virtual time after a kill, at the default node timeout
+CRASH_S = 8  # of virtual time after a kill; vanished hosts get two node timeouts more
 # Of so many nodes there is no room for a copy: they see one fault after the other, and
 # have so long to be whole again in between.
 ONCE_FROM = 5000
-HEAL_S = 60
+HEAL_S = 20
 TIMEOUT_S = 15
 FAULTS = ("one", "10 %", "33 %", "50 % less one")
 SILENT = "33 %, hosts vanish"
@@ -108,6 +108,19 @@ def curve(out, nodes, until_s):
     return thinned(points)
 
 
+def stories(faults, at, timeout_s, in_turn):
+    """One continuation per fault. In turn, each starts by restarting the previous victims."""
+    for k, (_, verb, n) in enumerate(faults):
+        heal = ""
+        if in_turn and k > 0:
+            heal = f"at {at + 1}s heal; "
+            at += HEAL_S
+        end = at + CRASH_S + (2 * timeout_s if verb == "unplug" else 0)
+        # A continuation ends one second after its last expectation.
+        yield f"{heal}at {at}s {verb} {n} masters; at {end}s expect no false failures"
+        at = end if in_turn else at
+
+
 def run_sim(kind, nodes, steady_s, timeout_s):
     """One process: it forms the cluster and lets it be. The last fault goes on from there
     in it, those before each in a copy of it; a very large cluster has them in turn."""
@@ -121,12 +134,8 @@ def run_sim(kind, nodes, steady_s, timeout_s):
         command += ["--story", "full 100%"]
     if nodes >= ONCE_FROM:
         command.append("--in-turn")
-    at = end_s
-    after_s = AFTER_S * timeout_s // TIMEOUT_S + 10
-    for _, verb, n in faults:
-        heal = f"at {at - HEAL_S}s heal; " if at > end_s else ""
-        command += ["--then", f"{heal}at {at}s {verb} {n} masters; at {at + after_s}s heal network"]
-        at += after_s + HEAL_S if nodes >= ONCE_FROM else 0
+    for story in stories(faults, end_s, timeout_s, nodes >= ONCE_FROM):
+        command += ["--then", story]
     OUT.mkdir(parents=True, exist_ok=True)
     print(" ".join(command[:8]), flush=True)
     run = subprocess.Popen(command)
