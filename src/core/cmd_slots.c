@@ -109,9 +109,10 @@ static enum hs_cmd_err give_slot(struct hs_core *c, const struct hs_cmd *cmd)
     return HS_CMD_OK;
 }
 
-/* Who moves the slot tells its old owner next to let go of it: by then our claim has to be there
- * after a crash, too, or the slot would be nobody's. Stock servers save before they answer. If
- * too many wait for the disk, this one does not. */
+/* An import must survive a crash before the operator takes the next step. Without the importing
+ * mark, SETSLOT NODE takes no new epoch. Without our claim, the source would release a slot that
+ * nobody owns. Stock servers also save before they reply. If too many commands wait for the disk,
+ * this command does not. */
 static void reply_when_saved(struct hs_core *c, const struct hs_cmd *cmd)
 {
     if (c->saves.saveconfigs_n == SAVECONFIGS_MAX) {
@@ -139,7 +140,8 @@ void core_cmd_setslot(struct hs_core *c, const struct hs_cmd *cmd)
     } else {
         err = open_slot(c, cmd);
     }
-    if (err == HS_CMD_OK && was_importing && c->slots.owner[cmd->slot] == SELF)
+    if (err == HS_CMD_OK && (cmd->type == HS_CMD_SETSLOT_IMPORTING ||
+                             (was_importing && c->slots.owner[cmd->slot] == SELF)))
         reply_when_saved(c, cmd);
     else
         core_reply(c, cmd->token, err, cmd->slot);

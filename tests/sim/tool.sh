@@ -82,7 +82,7 @@ done
 refused 'Is a directory' --scenario "$work"
 
 # Seeds with races that the protocol cannot resolve are counted, and do not fail.
-printf '1000000000%s\n' 0128 0306 0417 >"$work/seeds"
+printf '%s\n' 10000000000128 10000000000417 100000000109994 >"$work/seeds"
 "$sim" --seeds "$work/seeds" >"$work/said" || fail "a known limit failed: $(cat "$work/said")"
 grep -qx '3 seeds, 3 hit a known limit, 0 failed' "$work/said" || fail "$(cat "$work/said")"
 

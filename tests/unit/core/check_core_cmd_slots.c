@@ -177,6 +177,18 @@ START_TEST(slots_that_are_not_imported_are_taken_without_a_majority)
 }
 END_TEST
 
+START_TEST(an_import_is_confirmed_only_when_its_mark_is_saved)
+{
+    struct hs_cmd cmd = {.type = HS_CMD_SETSLOT_IMPORTING, .slot = OTHER, .id = solo_id(OTHER)};
+
+    start(0);
+    solo_step(&s, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
+    ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 0);
+    solo_saved(&s);
+    ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 1);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/cmd_slots");
@@ -191,6 +203,7 @@ int main(void)
     tcase_add_test(tc, without_replicas_nobody_can_have_replaced_it);
     tcase_add_test(tc, a_replica_that_is_gone_for_good_is_forgotten_first);
     tcase_add_test(tc, slots_that_are_not_imported_are_taken_without_a_majority);
+    tcase_add_test(tc, an_import_is_confirmed_only_when_its_mark_is_saved);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }

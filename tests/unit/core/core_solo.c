@@ -144,6 +144,8 @@ enum hs_cmd_err solo_command(struct solo *s, struct hs_cmd cmd)
 {
     cmd.token = 1;
     solo_step(s, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
+    if (cmd.type == HS_CMD_SETSLOT_IMPORTING && solo_count(s, HS_ACT_REPLY) == 0)
+        solo_saved(s);
     for (uint32_t i = 0; i < s->acts.n; i++)
         if (s->acts.v[i].type == HS_ACT_REPLY)
             return (enum hs_cmd_err)s->acts.v[i].err;
