@@ -56,8 +56,9 @@ START_TEST(a_hard_reset_ends_imports_and_begins_with_epoch_0)
     boot->current_epoch = 7;
     solo_start(&s, boot);
     memcpy(reset.shard_id, solo_id(21).hex, HS_ID_LEN);
+    uint64_t saves_n = s.core->counters[COUNT_saves];
     order((struct hs_cmd){.type = HS_CMD_SETSLOT_IMPORTING, .slot = 2, .id = solo_id(OTHER)});
-    ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
+    ck_assert_uint_eq(s.core->counters[COUNT_saves], saves_n + 1);
     s.core->election.rival_epoch = 7; /* somebody asked for votes */
     order(reset);
     ck_assert_uint_eq(s.core->election.rival_epoch, 0);
