@@ -224,8 +224,11 @@ static void dial_failed(struct run *r)
     if (r->dials_n == 0)
         return;
     r->dials_n--;
+    if (r->conf.tls_cluster) /* the oldest dial stays in its TLS handshake, if it is another */
+        step(r, &(struct hs_event){.type = HS_EV_SECURING, .dial = r->dials[0]});
     step(r, &(struct hs_event){.type = HS_EV_DIAL_FAILED,
                                .refused = r->dials_n % 2 == 0,
+                               .is_busy = r->conf.tls_cluster && r->dials_n % 2 == 1,
                                .dial = r->dials[r->dials_n]});
 }
 
