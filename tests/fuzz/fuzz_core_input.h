@@ -215,9 +215,7 @@ static inline void command(struct run *r)
         }
     }
     r->step(r, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
-    bool may_await_save = cmd.type == HS_CMD_SAVECONFIG || cmd.type == HS_CMD_SETSLOT_IMPORTING ||
-                          cmd.type == HS_CMD_SETSLOT_NODE;
-    HS_ASSERT(may_await_save ? r->replies <= 1 : r->replies == 1);
+    HS_ASSERT(r->replies == 1 || (r->replies == 0 && r->save_seq > r->saved_seq));
 }
 
 /* ---- frames ---- */
