@@ -149,6 +149,10 @@ void core_mesh_relink(struct hs_core *c, uint16_t ix)
         e->told = 0;
         c->mesh.is_review_due = c->mesh.is_review_due || c->hot[ix].ping_sent == 0;
     }
+    if (is_indirect(c, ix) && node->link_state == LINK_NONE && c->hot[ix].ping_sent != 0) {
+        c->hot[ix].ping_sent = 0; /* the member is not dialled again, so no reply can come */
+        core_board_sync(c, ix);
+    }
     if (n == NULL || c->links[n->link.ix].up)
         return;
     if (node->link_state == LINK_UP && c->links[node->outbound.ix].joins_neighbours)
