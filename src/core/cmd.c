@@ -149,14 +149,8 @@ static enum hs_cmd_err set_config_epoch(struct hs_core *c, const struct hs_cmd *
 /* The reply waits for the disk. */
 static void saveconfig(struct hs_core *c, const struct hs_cmd *cmd)
 {
-    if (c->saves.saveconfigs_n == SAVECONFIGS_MAX) {
+    if (!core_reply_when_saved(c, cmd->token))
         core_reply(c, cmd->token, HS_CMD_ERR_SAVES_WAITING, 0);
-        return;
-    }
-    core_want_save(c);
-    c->saves.sync_wanted = true;
-    c->saves.saveconfigs[c->saves.saveconfigs_n++] =
-        (struct saveconfig){.token = cmd->token, .seq = c->saves.seq + 1};
 }
 
 /* DEBUG CLUSTERLINK KILL: as if the network had cut them. */

@@ -115,12 +115,8 @@ static enum hs_cmd_err give_slot(struct hs_core *c, const struct hs_cmd *cmd)
  * this command does not. */
 static void reply_when_saved(struct hs_core *c, const struct hs_cmd *cmd)
 {
-    if (c->saves.saveconfigs_n == SAVECONFIGS_MAX) {
+    if (!core_reply_when_saved(c, cmd->token))
         core_reply(c, cmd->token, HS_CMD_OK, cmd->slot);
-        return;
-    }
-    c->saves.saveconfigs[c->saves.saveconfigs_n++] =
-        (struct saveconfig){.token = cmd->token, .seq = c->saves.seq + 1};
 }
 
 void core_cmd_setslot(struct hs_core *c, const struct hs_cmd *cmd)

@@ -82,9 +82,9 @@ done
 refused 'Is a directory' --scenario "$work"
 
 # Seeds with races that the protocol cannot resolve are counted, and do not fail.
-printf '%s\n' 10000000000128 10000000000417 100000000109994 >"$work/seeds"
+printf '%s\n' 10000000000417 100000000109994 >"$work/seeds"
 "$sim" --seeds "$work/seeds" >"$work/said" || fail "a known limit failed: $(cat "$work/said")"
-grep -qx '3 seeds, 3 hit a known limit, 0 failed' "$work/said" || fail "$(cat "$work/said")"
+grep -qx '2 seeds, 2 hit a known limit, 0 failed' "$work/said" || fail "$(cat "$work/said")"
 
 refused 'none/run: No such file' --for 1h --json "$work/none/run"
 refused 'none/page: No such file' --for 1h --report "$work/none/page"

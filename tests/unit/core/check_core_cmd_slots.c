@@ -184,6 +184,7 @@ START_TEST(an_import_is_confirmed_only_when_its_mark_is_saved)
     start(0);
     solo_step(&s, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
     ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 0);
+    ck_assert_uint_eq(s.core->saves.sync_seq, s.core->saves.seq); /* the store must not delay it */
     solo_saved(&s);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 1);
 }
