@@ -13,8 +13,9 @@ enum {
     SQ_ENTRIES = 256,
     CQ_ENTRIES = 4096,
     CQES_PER_TURN = 2048,
-    RECV_BUFS = 2,  /* filled per arming, so that none takes the whole group */
-    SCRATCH_N = 64, /* sends prepared between two submissions */
+    LINK_BUFS = 4,    /* filled per arming, so that no connection takes the whole group */
+    SESSION_BUFS = 2, /* the same for a client */
+    SCRATCH_N = 64,   /* sends prepared between two submissions */
     /* Of a frame, received at once. The kernel ends a receive that was woken 128 times in a thread
      * of its own, which then waits for the peer. These bytes are some 90 packets. */
     STRAIGHT_MAX = 128 * 1024,
@@ -159,7 +160,7 @@ static bool begin_receive(struct hs_reactor *r, struct conn *c)
     else
         io_uring_prep_recv_multishot(sqe, c->fd, NULL, c->limited ? w.len : 0, 0);
     if (c->limited) /* newer headers call this word optlen */
-        sqe->file_index = RECV_BUFS * w.len;
+        sqe->file_index = (c->kind == CONN_CLIENT ? SESSION_BUFS : LINK_BUFS) * w.len;
     if (c->straight)
         return true;
     sqe->flags |= IOSQE_BUFFER_SELECT;

@@ -31,7 +31,7 @@ enum {
     BUS_BUFS = 64,             /* powers of two; a group each, so that parked links, */
     CLIENT_BUFS = 64,          /* which keep their buffers, never starve a client */
     LENT_MAX = 2048,           /* frames with the owner that lie in receive buffers */
-    LENT_PART = 4,             /* of a group's buffers, what stays with the kernel */
+    LENT_PART = 4,             /* of a group's buffers, what small frames must leave free */
     FLIGHT_MAX = 256 * 1024,   /* bytes in one send, but for a single larger entry */
     FRAMES_PER_TURN = 64,      /* of one connection, then the others have their turn */
     CLIENT_NS = 1000000,       /* the same of a client, each time it is fed */
@@ -382,6 +382,7 @@ struct recv_wanted {
 };
 
 /* Begins receives. True: more could be begun at once. */
+bool recv_lacks_buffers(const struct hs_reactor *r);
 bool recv_arm_due(struct hs_reactor *r);
 /* res bytes are in buf, or where recv_wanted() wanted them without one; or it is 0 for the peer's
  * FIN, or a negative errno: EAGAIN, ENOBUFS and ECANCELED say no more than that it has to be begun

@@ -186,6 +186,11 @@ static int64_t rest_ms(const struct hs_reactor *r)
     return ms < WAIT_MIN_MS || accept_waits(r) ? WAIT_MIN_MS : ms;
 }
 
+static bool waits_for_frames(const struct hs_reactor *r)
+{
+    return r->parked.n > 0 || recv_lacks_buffers(r);
+}
+
 /* How long nothing will be due. The owner need not wake us when it has made
  * room, so whoever waits for room looks again by itself. */
 static int64_t idle_ms(struct hs_reactor *r)
@@ -194,7 +199,7 @@ static int64_t idle_ms(struct hs_reactor *r)
     int64_t client_ms = (int64_t)NET_TUNE(r, client_timeout_s) * 1000;
     int64_t wait_ms = rest_ms(r);
 
-    if (r->parked.n > 0 || r->pending_n > 0 || r->phase != RUNNING)
+    if (waits_for_frames(r) || r->pending_n > 0 || r->phase != RUNNING)
         wait_ms = LOOK_AGAIN_MS;
     earlier(r, &r->dialing, NET_TUNE(r, dial_timeout_ms), &wait_ms);
     earlier(r, &r->shaking, SHAKE_MS_MAX, &wait_ms);
@@ -232,7 +237,7 @@ static void sleep_or_go_on(struct hs_reactor *r, bool may_receive)
                          0;
     int64_t wait_ms = work_left ? 0 : idle_ms(r);
 
-    atomic_store_explicit(&r->waits, r->parked.n > 0, memory_order_relaxed);
+    atomic_store_explicit(&r->waits, waits_for_frames(r), memory_order_relaxed);
     hs_doze_begin(&r->wake.doze);
     if (has_arrivals(r))
         wait_ms = 0;

@@ -25,6 +25,12 @@ static bool begin(struct hs_reactor *r, struct conn *c)
     return false;
 }
 
+/* Whether links wait for the owner to return a receive buffer. */
+bool recv_lacks_buffers(const struct hs_reactor *r)
+{
+    return r->rearm[0].n > 0 && r->bufs[0].posted == 0;
+}
+
 /* Oldest first, and no more than there are buffers: a receive without one
  * fails at once, so doing it in a loop would be a busy loop. */
 bool recv_arm_due(struct hs_reactor *r)
@@ -134,17 +140,24 @@ static void hand_over(struct hs_reactor *r, struct conn *c, struct hs_frame *fra
     r->wake_owner = r->wake_owner || in.view.type > HS_MSG_PONG;
 }
 
+/* While buffers are scarce, a few small frames must not occupy a whole buffer. Copying a buffer
+ * that is at least half full would only move the backlog from the sockets into the slab. */
+static bool may_lend(struct hs_reactor *r, const struct conn *c)
+{
+    const struct buf_group *g = recv_group(r, c);
+
+    return r->lent_n < LENT_MAX &&
+           (g->posted >= g->n / LENT_PART || g->len[c->held_head] >= g->size / 2);
+}
+
 /* The length of a frame that lies whole in a received buffer and may stay there
- * until the owner has read it; 0 for none. Not while much is lent already: a slow
- * owner must not keep the buffers that all connections need. */
+ * until the owner has read it; 0 for none. */
 static uint32_t whole_in_place(struct hs_reactor *r, const struct conn *c, const uint8_t *p,
                                size_t n)
 {
-    const struct buf_group *g = recv_group(r, c);
     uint32_t len;
 
-    if (c->secure != NULL || n == 0 || framer_is_partial(&c->framer) || r->lent_n == LENT_MAX ||
-        g->posted < g->n / LENT_PART)
+    if (c->secure != NULL || n == 0 || framer_is_partial(&c->framer) || !may_lend(r, c))
         return 0;
     bool whole = hs_wire_frame_len(p, n, r->net->conf.frame_max, &len) == HS_WIRE_OK && len <= n;
     return whole ? len : 0;
@@ -371,7 +384,8 @@ void recv_expire(struct hs_reactor *r)
     struct conn *c;
 
     while ((c = list_first(r, &r->partial)) != NULL && r->now_ms - c->clock_ms >= limit_ms) {
-        if (c->run == RUN_PARKED || c->run == RUN_READY) { /* it waits for us */
+        if (c->run == RUN_PARKED || c->run == RUN_READY ||
+            (c->run == RUN_REARM && recv_lacks_buffers(r))) { /* it waits for us */
             list_remove(r, &r->partial, c);
             c->clock_ms = r->now_ms;
             list_append(r, &r->partial, c);

@@ -15,6 +15,7 @@ static struct {
 static uint8_t expected[LEN_MAX];
 static int64_t work_us; /* what the owner takes over 16 frames */
 static bool parks;
+static uint32_t first; /* frame with which the writers begin */
 
 static uint32_t len_of(uint32_t peer, uint32_t i)
 {
@@ -34,12 +35,29 @@ static void make(uint8_t *dst, uint32_t peer, uint32_t i)
     ck_assert_uint_eq(hs_wire_build_publish(dst, HS_MSG_PUBLISH, &p, true), len);
 }
 
+/* One frame at a time leaves the receive buffers nearly empty, so that the frames are copied. */
+static void fill_frame_memory(void)
+{
+    uint8_t frame[LEN_MAX];
+    uint64_t sent_n = 0;
+
+    while (fix_count("parked") == 0) {
+        for (uint32_t p = 0; p < PEERS_N; p++) {
+            make(frame, p, first);
+            peer_write(peers[p].fd, frame, len_of(p, first));
+            sent_n++;
+            FIX_STAND_STILL_UNTIL(fix_count("frames") == sent_n || fix_count("parked") > 0);
+        }
+        ck_assert_uint_lt(++first, FRAMES_EACH);
+    }
+}
+
 static void *write_frames(void *arg)
 {
     uint32_t w = *(uint32_t *)arg;
     uint8_t frame[LEN_MAX];
 
-    for (uint32_t i = 0; i < FRAMES_EACH; i++) {
+    for (uint32_t i = first; i < FRAMES_EACH; i++) {
         for (uint32_t p = w; p < PEERS_N; p += WRITERS_N) {
             make(frame, p, i);
             peer_write(peers[p].fd, frame, len_of(p, i));
@@ -78,10 +96,11 @@ static void flood(void)
         peers[p].next = 0;
     }
     on_frame = check_frame;
+    first = 0;
+    if (parks)
+        fill_frame_memory();
     for (int i = 0; i < WRITERS_N; i++)
         pthread_create(&writers[i], NULL, write_frames, &numbers[i]);
-    if (parks)
-        FIX_STAND_STILL_UNTIL(fix_count("parked") > 0);
     FIX_UNTIL(seen.frames_n == PEERS_N * FRAMES_EACH);
     for (int i = 0; i < WRITERS_N; i++)
         pthread_join(writers[i], NULL);

@@ -29,9 +29,9 @@ static void keep(struct hs_in *in)
     kept[seen.frames_n - 1] = *in;
 }
 
-/* More than all receive buffers hold: from some point on frames are copied out of
- * them. None is written over, and another connection finds buffers at once. */
-START_TEST(frames_that_the_owner_keeps_leave_buffers_to_others)
+/* Each frame would occupy a nearly empty buffer, so from some point on frames are copied out.
+ * No frame is overwritten, and another connection finds buffers at once. */
+START_TEST(small_frames_that_the_owner_keeps_leave_buffers_to_others)
 {
     static uint8_t expected[KEPT_LEN];
 
@@ -43,8 +43,8 @@ START_TEST(frames_that_the_owner_keeps_leave_buffers_to_others)
         seen.frames_n = 0;
         for (uint32_t i = 0; i < KEPT_N; i++) {
             peer_write(one, frame, peer_frame(frame, KEPT_LEN, i + round));
-            if (i % 16 == 0)
-                fix_poll(0);
+            if (i % 4 == 0)
+                FIX_UNTIL(seen.frames_n == i + 1);
         }
         FIX_UNTIL(seen.frames_n == KEPT_N);
         ck_assert_uint_gt(fix_count("frame_bytes_now"), 0); /* the copies */
@@ -66,6 +66,72 @@ START_TEST(frames_that_the_owner_keeps_leave_buffers_to_others)
     close(one);
     close(other);
     fix_stop();
+}
+END_TEST
+
+enum { FULL_LEN = 40000, BUFFERS_N = 64 };
+static uint8_t full[FULL_LEN];
+
+/* Sends one more frame than there are receive buffers, to an owner that keeps every frame. */
+static void lend_all_buffers(int fd)
+{
+    on_frame = keep;
+    for (uint32_t i = 0; i <= BUFFERS_N; i++) {
+        fix_hold(); /* a frame that arrives in two parts is copied */
+        peer_write(fd, full, peer_frame(full, FULL_LEN, i));
+        fix_let_go();
+        FIX_UNTIL(seen.frames_n == i + 1 || i == BUFFERS_N);
+    }
+    FIX_UNTIL(atomic_load(ports[0].waits)); /* or else the owner would not wake the reactor */
+    ck_assert_uint_eq(seen.frames_n, BUFFERS_N);
+}
+
+/* A copy would only move the backlog from the socket into our memory. */
+START_TEST(frames_that_fill_their_buffers_wait_in_the_socket_for_a_slow_owner)
+{
+    net_ops.turn = fix_hold_up;
+    start();
+    int fd = connect_and_wait();
+    lend_all_buffers(fd);
+    ck_assert_uint_eq(fix_count("bytes_copied"), 0);
+    fix_give_back(&kept[0]);
+    FIX_UNTIL(seen.frames_n == BUFFERS_N + 1);
+    for (uint32_t i = 1; i <= BUFFERS_N; i++) {
+        peer_frame(full, FULL_LEN, i);
+        ck_assert_mem_eq(kept[i].view.frame, full, FULL_LEN);
+        fix_give_back(&kept[i]);
+    }
+    close(fd);
+    fix_stop();
+    net_ops.turn = NULL;
+}
+END_TEST
+
+/* The time limit for an unfinished frame is meant for slow peers, not for a slow owner. */
+START_TEST(a_link_that_waits_for_a_buffer_is_not_closed_as_slow)
+{
+    net_ops.turn = fix_hold_up;
+    start();
+    int fd = connect_and_wait(), other = connect_and_wait();
+    uint32_t len = peer_frame(frame, KEPT_LEN, 1);
+    peer_write(other, frame, 100);
+    FIX_UNTIL(fix_count("bytes_copied") == 100);
+    lend_all_buffers(fd);
+    peer_write(other, frame + 100, len - 100);
+    struct hs_net_tune tune = net_conf.tune;
+    tune.stall_timeout_ms = 50;
+    hs_net_tune(net, &tune);
+    fix_play_ms(400);
+    ck_assert_uint_eq(fix_count("links_slow_frame"), 0);
+    on_frame = NULL;
+    hs_net_tune(net, &net_conf.tune);
+    for (uint32_t i = 0; i < seen.frames_n; i++) /* epoll needs no buffer to finish a frame */
+        fix_give_back(&kept[i]);
+    FIX_UNTIL(seen.frames_n == BUFFERS_N + 2);
+    close(fd);
+    close(other);
+    fix_stop();
+    net_ops.turn = NULL;
 }
 END_TEST
 
@@ -278,7 +344,9 @@ int main(void)
 
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, fix_conf, NULL);
-    tcase_add_test(tc, frames_that_the_owner_keeps_leave_buffers_to_others);
+    tcase_add_test(tc, small_frames_that_the_owner_keeps_leave_buffers_to_others);
+    tcase_add_test(tc, frames_that_fill_their_buffers_wait_in_the_socket_for_a_slow_owner);
+    tcase_add_test(tc, a_link_that_waits_for_a_buffer_is_not_closed_as_slow);
     tcase_add_test(tc, a_frame_outlives_the_connection_it_came_on);
     tcase_add_test(tc, frames_of_one_length_are_read_where_they_lie);
     tcase_add_test(tc, frames_larger_than_a_buffer_are_received_where_they_are_read);
