@@ -8,6 +8,7 @@
 
 enum {
     DIALS_PER_TICK = 64,
+    LOOKS_PER_TICK = 128, /* at links; a look at thousands would delay the PONGs being timed */
     MEET_AGAIN_MS = 3000, /* should the first try be lost */
     GOSSIP_EVERY_MS = 20,
     SEED_FLIGHT = 2, /* unanswered PINGs of a seed: a slow target is not flooded while it joins */
@@ -60,12 +61,13 @@ static void form(struct worker *w)
 /* Opens the links there should be, also again when the target closed one. */
 static void link_up(struct worker *w)
 {
-    uint32_t links = w->b->o->links;
+    uint32_t links = w->b->o->links, most = LOOKS_PER_TICK * w->b->o->threads;
+    uint32_t looks = links < most ? links : most;
 
     for (uint32_t peer = links; peer < SEEDS_MAX && peer < w->b->world.peers_n; peer++)
         if (owns(w, peer) && w->out[peer] != NULL)
             conn_close(w, w->out[peer], false);
-    for (uint32_t i = 0, dialed = 0; i < links && dialed < DIALS_PER_TICK; i++) {
+    for (uint32_t i = 0, dialed = 0; i < looks && dialed < DIALS_PER_TICK; i++) {
         uint32_t peer = w->connect_from;
         struct conn *c = w->out[peer];
         w->connect_from = (w->connect_from + 1) % links;
