@@ -329,6 +329,7 @@ bool report_svg(const struct options *o, const struct result *r, const struct sa
 const char *result_unit(const struct options *o);
 double result_rate(const struct options *o, const struct result *r);
 double result_cost_us(const struct options *o, const struct result *r);
+void result_set_latencies(struct result *r, const struct histogram_copy *h);
 enum count result_counts(const struct options *o);
 int compare_run(const struct options *o);
 int echo_serve(uint16_t port, uint32_t reply_len); /* returns only if it cannot */

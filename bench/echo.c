@@ -104,6 +104,7 @@ int echo_serve(uint16_t port, uint32_t reply_len)
 struct pipe_end {
     int fd;
     uint64_t to_send, received; /* bytes */
+    int64_t sent_ns;            /* of the scheduled message that is being timed; 0: none */
 };
 
 struct load {
@@ -116,6 +117,7 @@ struct load {
     uint8_t *buf;
     struct pipe_end *ends;
     uint64_t answered;
+    struct histogram latency;
 };
 
 static bool push(struct load *l, struct pipe_end *e)
@@ -140,6 +142,9 @@ static bool pull(struct load *l, struct pipe_end *e)
         for (; e->received >= l->answer_len; e->received -= l->answer_len) {
             e->to_send += l->every_ns == 0 ? l->len : 0;
             l->answered++;
+            if (e->sent_ns != 0)
+                histogram_record(&l->latency, (uint64_t)(mono_ns() - e->sent_ns));
+            e->sent_ns = 0;
         }
         if (!push(l, e))
             return false;
@@ -176,6 +181,7 @@ static struct timespec beat(struct load *l)
     for (; l->next_ns <= now; l->next_ns += l->every_ns) {
         struct pipe_end *e = &l->ends[l->next++ % l->o->links];
         e->to_send += l->len;
+        e->sent_ns = e->sent_ns != 0 ? e->sent_ns : now;
         (void)push(l, e);
     }
     return (struct timespec){.tv_nsec = l->next_ns - now};
@@ -200,10 +206,12 @@ static bool drive(struct load *l, uint32_t ms)
 static bool measure(struct load *l, struct result *r, pid_t pid)
 {
     struct usage before = {0}, after = {0};
+    struct histogram_copy warmup = {0}, timed = {0};
 
     if (!connect_all(l) || !drive(l, l->o->warmup_ms))
         return false;
     uint64_t answered = l->answered;
+    histogram_add(&warmup, &l->latency);
     int64_t from = mono_ns();
     (void)proc_usage(pid, &before);
     bool ok = drive(l, l->o->duration_ms);
@@ -215,6 +223,9 @@ static bool measure(struct load *l, struct result *r, pid_t pid)
     r->rss_kb = after.rss_kb;
     r->peak_kb = after.peak_kb;
     r->counts[N_ANSWERED] = l->answered - answered;
+    histogram_add(&timed, &l->latency);
+    histogram_subtract(&timed, &warmup);
+    result_set_latencies(r, &timed);
     return ok && r->counts[N_ANSWERED] > 0;
 }
 

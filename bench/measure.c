@@ -189,16 +189,6 @@ static void measure(struct watch *w)
     r->others = r->others < 0 ? 0 : r->others;
 }
 
-static void read_latencies(const struct bench *b, struct result *r, struct histogram_copy *h)
-{
-    latencies(b, h);
-    r->p50_us = histogram_quantile(h, 0.5) / 1000;
-    r->p90_us = histogram_quantile(h, 0.9) / 1000;
-    r->p99_us = histogram_quantile(h, 0.99) / 1000;
-    r->p999_us = histogram_quantile(h, 0.999) / 1000;
-    r->max_us = histogram_quantile(h, 1) / 1000;
-}
-
 static int refuse_unreachable(const struct bench *b)
 {
     const struct endpoints *e = &b->endpoints;
@@ -275,6 +265,7 @@ int measure_run(struct bench *b, struct result *r, struct sample *samples)
     /* In join mode, this pause lets the workers check the target's last messages. */
     if (pause_ms(b->o->warmup_ms) && b->o->mode != MODE_JOIN)
         measure(&w);
-    read_latencies(b, r, &last);
+    latencies(b, &last);
+    result_set_latencies(r, &last);
     return is_interrupted ? 2 : 0;
 }

@@ -21,6 +21,15 @@ const char *result_unit(const struct options *o)
                                      : "PINGs answered";
 }
 
+void result_set_latencies(struct result *r, const struct histogram_copy *h)
+{
+    r->p50_us = histogram_quantile(h, 0.5) / 1000;
+    r->p90_us = histogram_quantile(h, 0.9) / 1000;
+    r->p99_us = histogram_quantile(h, 0.99) / 1000;
+    r->p999_us = histogram_quantile(h, 0.999) / 1000;
+    r->max_us = histogram_quantile(h, 1) / 1000;
+}
+
 double result_rate(const struct options *o, const struct result *r)
 {
     return r->measured_s > 0 ? (double)r->counts[result_counts(o)] / r->measured_s : 0;
@@ -41,6 +50,12 @@ static double per_s(const struct result *r, enum count c)
 static double owner_share(const struct result *r)
 {
     return r->target_cpu_s > 0 ? r->owner_cpu_s / r->target_cpu_s : 0;
+}
+
+static void text_latency(FILE *f, const char *title, const struct result *r)
+{
+    fprintf(f, "%-14s p50 %.0f  p90 %.0f  p99 %.0f  p99.9 %.0f  max %.0f us\n", title, r->p50_us,
+            r->p90_us, r->p99_us, r->p999_us, r->max_us);
 }
 
 static void text_limits(FILE *f, const struct result *r)
@@ -90,9 +105,7 @@ static void text_measured(FILE *f, const struct options *o, const struct result 
             (per_s(r, N_RX_BYTES) + per_s(r, N_REPLY_BYTES)) / 1e6);
     if (o->answer)
         fprintf(f, "peer commands  %.0f commands/s\n", per_s(r, N_ASKED));
-    fprintf(f, "%-14s p50 %.0f  p90 %.0f  p99 %.0f  p99.9 %.0f  max %.0f us\n",
-            o->mode == MODE_TOPOLOGY ? "reply time" : "PING to PONG", r->p50_us, r->p90_us,
-            r->p99_us, r->p999_us, r->max_us);
+    text_latency(f, o->mode == MODE_TOPOLOGY ? "reply time" : "PING to PONG", r);
     if (o->mode == MODE_STEADY && o->full_rate &&
         r->counts[N_PINGED] < r->counts[N_ANSWERED] / 4 * 3) {
         fputs("               The target sent fewer PINGs than it received, so its CPU use "
@@ -125,6 +138,8 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
     if (o->mode == MODE_ECHO) {
         fprintf(f, "echoed         %.0f/s, %.2f us of server CPU each\n", result_rate(o, r),
                 result_cost_us(o, r));
+        if (o->full_rate)
+            text_latency(f, "reply time", r);
         return;
     }
     if (o->use_tls || r->is_bus_tls) {

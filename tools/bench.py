@@ -64,7 +64,7 @@ class Sizes(NamedTuple):
     divisor: int = 1
     brief: tuple[str, ...] = ("--warmup", "500ms", "--duration", "1500ms")
     heartbeats: tuple[str, ...] = ("--duration", "7500ms")  # one PING of every peer
-    publish: tuple[str, ...] = ("--warmup", "2500ms", "--duration", "2s")
+    publish: tuple[str, ...] = ("--warmup", "2500ms", "--duration", "5s")  # 1,000 heartbeats
     timeout_ms: int = 15000
     suspect_timeout_ms: int = 5000  # a run waits this long for the suspicion
     members: int = 60
@@ -92,7 +92,8 @@ def all_cases(s: Sizes) -> list[Case]:
         *cases,
         Case("heartbeats", f"Normal heartbeat rate, {large:,} peers",
              Load("steady", large, ("--full-rate", *s.heartbeats), s.timeout_ms),
-             (CORE._replace(ratio_most=0.15), TAIL._replace(most=2), PEAK, JOINED)),
+             (CORE._replace(ratio_most=0.15), CORE._replace(baseline="echo"),
+              TAIL._replace(most=2), TAIL._replace(baseline="echo"), PEAK, JOINED)),
         Case("mesh", f"Normal heartbeat rate, {large:,} hearsayd peers",
              Load("steady", large, ("--peer-type", "hearsayd", *s.heartbeats), s.timeout_ms),
              tuple(measure._replace(baseline="none") for measure in (
@@ -260,8 +261,8 @@ def main() -> None:
     parser.add_argument("--peer", action="append", metavar="PROGRAM", help="a server to compare "
                         "with (default: redis-server, and Redis 8.8 and Valkey 9.1 in peers/)")
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--seconds", type=float, default=510,
-                        help="start no round that would end later (default 510)")
+    parser.add_argument("--seconds", type=float, default=720,
+                        help="start no round that would end later (default 720)")
     parser.add_argument("--members", type=int, default=Sizes().members,
                         help="size of the idle clusters (default %(default)s)")
     parser.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/performance.md")

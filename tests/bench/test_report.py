@@ -85,6 +85,12 @@ class Program(unittest.TestCase):
         for missing in ("| - |", "not measured", "failed"):
             self.assertNotIn(missing, text)
 
+    def test_the_echo_server_is_timed_at_the_heartbeat_rate(self):
+        case = next(case for case in bench.all_cases(bench.TINY) if case.name == "heartbeats")
+        figures = bench.bench_runs.measure(bench.ECHO, case.load, self.page.with_name("log"))
+        self.assertLess(0, figures["latency_p50_us"])
+        self.assertLessEqual(figures["latency_p50_us"], figures["latency_p999_us"])
+
     def test_scaling_has_a_row_for_each_number_of_reactors(self):
         text = subprocess.check_output([*self.command, "scaling", "20"], text=True, timeout=120)
         for reactors in (1, 2, 3):
