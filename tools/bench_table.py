@@ -61,7 +61,9 @@ def row(measure: Measure, rounds: Rounds, peers: Sequence[str]) -> list[str]:
     other = {"peers": best_peer(measure, rounds, peers), "echo": ECHO.name,
              "none": None}[measure.baseline]
     theirs = values(measure, rounds, other) if other else []
-    ratios = [a / b for a, b in zip(ours, theirs) if b > 0]
+    # A peer that is best in this row, but not in the case's first row, ran only in the first round.
+    divisors = theirs * len(ours) if len(theirs) == 1 else theirs
+    ratios = [a / b for a, b in zip(ours, divisors) if b > 0]
     cells = [spread(values(measure, rounds, peer)) if measure.baseline == "peers" else ""
              for peer in peers]
     if other in peers and len(peers) > 1:

@@ -29,6 +29,10 @@ class Rows(unittest.TestCase):
         rates = {"A": runs("rate_per_s", 40), "B": runs("rate_per_s", 10)}
         self.assertEqual(bench_table.best_peer(bench.RATE, rates, ["A", "B"]), "A")
 
+    def test_a_peer_with_one_round_is_compared_with_all_of_ours(self):
+        rounds = {"hearsayd": runs("cpu_us_each", 1, 3, 4), "A": runs("cpu_us_each", 10)}
+        self.assertEqual(bench_table.row(bench.CPU, rounds, ["A"])[3], "0.30 (0.100 to 0.40)")
+
     def test_later_rounds_run_only_the_best_peer(self):
         results = bench.Results([Server("A", "a"), Server("B", "b")], bench.TINY, None)
         flood = bench.all_cases(bench.TINY)[0]
