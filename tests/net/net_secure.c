@@ -127,6 +127,26 @@ START_TEST(among_too_many_handshakes_the_same)
 }
 END_TEST
 
+START_TEST(a_handshake_that_was_silent_for_a_second_gives_way_to_a_newcomer)
+{
+    enum { SHAKES = 256, OLD_MS = 1000 };
+    int fds[SHAKES + 1];
+
+    net_conf.conns_max = 4 * SHAKES;
+    net_conf.client_places = 0;
+    start();
+    crowd(fds, SHAKES);
+    FIX_UNTIL(fix_count("buses_now") == SHAKES);
+    fix_play_ms(OLD_MS + 10);
+    crowd(fds + SHAKES, 1);
+    FIX_UNTIL(fix_count("tls_evicted") + fix_count("tls_refused") == 1);
+    ck_assert_uint_eq(fix_count("tls_evicted"), 1);
+    for (uint32_t i = 0; i <= SHAKES; i++)
+        close(fds[i]);
+    fix_stop();
+}
+END_TEST
+
 START_TEST(the_owner_learns_that_a_peer_accepted_and_did_not_finish_the_handshake)
 {
     start();
@@ -203,6 +223,7 @@ int main(void)
     tcase_set_timeout(tc, 120);
     tcase_add_test(tc, for_want_of_places_strangers_give_way_and_what_we_dial_does_not);
     tcase_add_test(tc, among_too_many_handshakes_the_same);
+    tcase_add_test(tc, a_handshake_that_was_silent_for_a_second_gives_way_to_a_newcomer);
     tcase_add_test(tc, the_owner_learns_that_a_peer_accepted_and_did_not_finish_the_handshake);
     tcase_add_test(tc, links_are_probed_with_tls_as_without);
     tcase_add_test(tc, slow_readers_are_looked_for_past_a_client_in_its_handshake);
