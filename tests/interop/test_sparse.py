@@ -46,8 +46,12 @@ class Sparse(Case):
     def stranger_to(self, node):
         """A hearsayd node without slots or master that has no link to this node."""
         view = node.view()
-        return next(n for n in reversed(self.c.h) if n is not node and not view[n.id].slots
-                    and view[n.id].master == "-" and node.id not in linked(n))
+
+        def find():
+            return next((n for n in reversed(self.c.h) if n is not node and not view[n.id].slots
+                         and view[n.id].master == "-" and node.id not in linked(n)), None)
+        # CLUSTER LINKS reads a snapshot, which can list a closed link for another second.
+        return self.c.wait(find, 30, f"a node without a link to {node.name}")
 
     def shard(self):
         """A master and its replica, both hearsayd nodes."""
