@@ -4,7 +4,6 @@ of another version, hearsayds with slots and as replicas, a watcher, and guards.
 Only servers of one version have keys, since an older one cannot read a newer one's. What holds
 no key may go to anybody.
 """
-import binascii
 import contextlib
 import os
 import pathlib
@@ -58,11 +57,6 @@ def may_mix(one: str, other: str) -> bool:
                  for s in (one, other)]
     makers = {process.version_of(s)[0] for s in (one, other)}
     return not (any(new_redis) and "valkey" in makers)
-
-
-def slot_of(key: str) -> int:
-    tag = re.search(r"{([^}]+)}", key)
-    return binascii.crc_hqx((tag[1] if tag else key).encode(), 0) % SLOTS
 
 
 def slots_of(view: process.NodeView) -> typing.Iterator[int]:

@@ -9,7 +9,8 @@ import typing
 
 import process
 import resp
-from mixed import DATA_SLOTS, slot_of
+from lib import owns, slot_of
+from mixed import DATA_SLOTS
 
 KEYS = 48
 PACE_S = 0.004
@@ -88,17 +89,9 @@ class Writer(threading.Thread):
         view, found = nodes[0].view(), {}
         for key, acks in self.acks.items():
             wanted = set(acks)
-            owner = next(n for n in nodes if covers(view[n.id], slot_of(key)))
+            owner = next(n for n in nodes if owns(view[n.id], slot_of(key)))
             held = set(map(int, owner.call("LRANGE", key, 0, -1)))
             if wanted - held:
                 found[f"{key} (slot {slot_of(key)}, {owner.name})"] = sorted(wanted - held)
                 acks -= wanted - held
         return found
-
-
-def covers(view: process.NodeView, slot: int) -> bool:
-    for words in view.slots:
-        first, _, last = words.partition("-")
-        if int(first) <= slot <= int(last or first):
-            return True
-    return False
