@@ -138,6 +138,12 @@ void core_finish_import(struct hs_core *c, uint32_t slot);
 void core_claim(struct hs_core *c, uint16_t ix, uint64_t epoch, const uint8_t *bitmap);
 void core_claim_check(struct hs_core *c, uint16_t ix, bool promoted, const struct message *m);
 
+/* handover.c */
+void core_handover_ask(struct hs_core *c, uint16_t source);
+void core_handover_begin(struct hs_core *c, uint32_t slot, uint16_t source);
+bool core_handover_keeps(struct hs_core *c, uint32_t slot, uint16_t claimer);
+void core_handover_answered(struct hs_core *c, uint16_t ix, const struct message *m);
+
 /* memory.c, reports.c, failure.c */
 void core_carve(struct hs_core *c, const struct hs_core_opts *o);
 size_t core_rows_max(const struct hs_core_opts *opts);
@@ -265,6 +271,7 @@ void core_save(struct hs_core *c, bool is_command);            /* at the end of 
 bool core_reply_when_saved(struct hs_core *c, uint64_t token); /* false: too many replies wait */
 void core_saved(struct hs_core *c, uint64_t seq);
 bool core_is_cut_off(const struct hs_core *c);
+bool core_may_be_replaced(const struct hs_core *c);
 void core_state_update(struct hs_core *c);
 
 /* election.c, manual.c, migrate.c */

@@ -56,7 +56,8 @@ static void claim_slot(struct hs_core *c, struct claim *k, uint32_t slot, uint64
             (uint8_t)(c->slots.abandoned[slot >> 3] & ~(1U << (slot & 7)));
         return;
     }
-    if (!may_take(c, slot, epoch) || !import_allows(c, k->by, slot))
+    if (!may_take(c, slot, epoch) || core_handover_keeps(c, slot, k->by) ||
+        !import_allows(c, k->by, slot))
         return;
     if (owner != NIL16 && owner == k->mine) {
         k->new_owner = k->by;
@@ -274,6 +275,7 @@ void core_finish_import(struct hs_core *c, uint32_t slot)
 {
     core_slot_set(c, slot, SELF);
     core_epoch_bump(c);
+    core_handover_begin(c, slot, (uint16_t)(c->slots.importing[slot] - 1));
     core_set_importing(c, slot, NIL16);
     core_announce(c, false);
     core_want_sync(c);

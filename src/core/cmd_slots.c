@@ -56,33 +56,13 @@ static enum hs_cmd_err open_slot(struct hs_core *c, const struct hs_cmd *cmd)
         return HS_CMD_ERR_TARGET_NOT_MASTER;
     if (!migrating && c->conf.watch_only)
         return HS_CMD_ERR_WATCH_ONLY;
-    if (migrating)
+    if (migrating) {
         core_set_migrating(c, cmd->slot, ix);
-    else
+    } else {
         core_set_importing(c, cmd->slot, ix);
+        core_handover_ask(c, ix);
+    }
     return HS_CMD_OK;
-}
-
-/* This process stood still for so long that others held it for failed. What they decided waits
- * in its connections, but a command may have come first. */
-static bool was_absent(const struct hs_core *c)
-{
-    return c->pause.absent_until != 0 &&
-           c->now.mono.ms - c->pause.absent_until < (int64_t)c->conf.node_timeout_ms / 2;
-}
-
-/* A majority that we do not see may have put a replica in our place if we do not see that one
- * either. To finish an import takes a new epoch without asking anybody, and with the latest one
- * we would win all our slots back, without what was written since. A stock Redis does that. */
-static bool may_be_replaced(const struct hs_core *c)
-{
-    if (was_absent(c))
-        return c->cold[SELF].replicas_n > 0;
-    for (uint16_t i = 1; i < c->nodes_hi && core_is_cut_off(c); i++)
-        if (is_used(c, i) && c->cold[i].master == SELF &&
-            (c->cold[i].link_state != LINK_UP || has_flag(c, i, HS_NODE_PFAIL | HS_NODE_FAIL)))
-            return true;
-    return false;
 }
 
 /* The end of a migration, at either end of it. */
@@ -97,7 +77,7 @@ static enum hs_cmd_err give_slot(struct hs_core *c, const struct hs_cmd *cmd)
         return HS_CMD_ERR_TARGET_NOT_MASTER;
     if (ix == SELF && c->conf.watch_only && !was_mine)
         return HS_CMD_ERR_WATCH_ONLY;
-    if (ix == SELF && c->slots.importing[cmd->slot] != 0 && may_be_replaced(c))
+    if (ix == SELF && c->slots.importing[cmd->slot] != 0 && core_may_be_replaced(c))
         return HS_CMD_ERR_CUT_OFF;
     if (c->slots.migrating[cmd->slot] != 0)
         core_set_migrating(c, cmd->slot, NIL16);

@@ -66,6 +66,7 @@
     X(mesh_neighbours_full) \
     X(mesh_votes_dropped) \
     X(mesh_relays_dropped) \
+    X(mesh_outbids_refused) \
     X(blacklist_full) \
     X(resumed) /* times we had not been running for a while */ \
     X(saves) \

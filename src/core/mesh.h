@@ -29,6 +29,7 @@ enum {
     WANT_PROBE = 4,
     WANT_COLLECTOR = 8,
     WANT_HEAL = 16,
+    WANT_SOURCE = 32,
 };
 
 struct entry {
@@ -55,6 +56,8 @@ struct entry {
     bool is_observed : 1;  /* its PFAIL comes from a probe of ours */
     bool is_reported : 1;  /* the collectors hold our report */
     bool collects : 1;
+    bool is_source : 1;      /* of an import, and we need its header (handover.c) */
+    bool awaits_release : 1; /* that import is finished */
 };
 _Static_assert(sizeof(struct entry) == 64, "one cache line");
 
@@ -96,7 +99,8 @@ struct mesh {
     bool must_refute; /* we write a record even if nothing changed */
     bool is_cut_off;  /* rule 24 */
     uint8_t reports_round;
-    uint16_t healed; /* rule 14; SELF for none */
+    uint8_t outbids_n; /* new epochs since our last import (handover.c) */
+    uint16_t healed;   /* rule 14; SELF for none */
     uint16_t own_len;
     uint32_t overlay_n;
     uint32_t credits; /* rule 5 */

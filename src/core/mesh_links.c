@@ -82,6 +82,8 @@ static uint32_t wants_of(struct hs_core *c, uint16_t ix, const uint64_t reach[RI
             wants |= WANT_PROBE;
     if (shares_our_master(c, ix) || core_same_shard(c, ix, SELF))
         wants |= WANT_SHARD;
+    if (e->is_source && e->status == HS_MESH_ALIVE)
+        wants |= WANT_SOURCE;
     return wants;
 }
 
@@ -119,8 +121,8 @@ void core_mesh_greet(struct hs_core *c, uint16_t ix)
     if (!c->mesh.is_sparse || n->link_state != LINK_UP)
         return;
     struct link *link = &c->links[n->outbound.ix];
-    bool is_needed =
-        needs_neighbour(c, ix) || link->is_meshed || (c->mesh.entries[ix].wants & WANT_SHARD) != 0;
+    bool is_needed = needs_neighbour(c, ix) || link->is_meshed ||
+                     (c->mesh.entries[ix].wants & (WANT_SHARD | WANT_SOURCE)) != 0;
 
     if (!link->reads_mesh || link->was_greeted || !is_needed)
         return;
@@ -207,6 +209,11 @@ static void keep_link(struct hs_core *c, uint16_t ix, struct review *r)
         core_connect_due(c, ix);
         heartbeat(c, ix);
         core_reschedule(c, ix);
+    } else if ((e->wants & WANT_SOURCE) != 0 && c->links[c->cold[ix].outbound.ix].pings_n == 0) {
+        int64_t at = c->hot[ix].pong_received + core_mesh_beat_ms(c) / 2;
+        if (c->now.mono.ms >= at)
+            core_handover_ask(c, ix);
+        r->next_at = sooner(r->next_at, at);
     } else if ((e->wants & WANT_SHARD) != 0 &&
                c->now.mono.ms - c->hot[ix].pong_received >= core_node_ping_after_ms(c, ix) / 2) {
         heartbeat(c, ix);

@@ -161,6 +161,8 @@ struct slots {
     uint16_t migrating[HS_SLOTS]; /* node + 1, 0 for none */
     uint16_t importing[HS_SLOTS];
     uint8_t abandoned[HS_SLOTS_BYTES]; /* the owner has stopped claiming it */
+    uint8_t
+        unreleased[HS_SLOTS_BYTES]; /* imported, and the source may still claim it (handover.c) */
 };
 
 /* Is the cluster fit for use (state.c)? */

@@ -150,6 +150,7 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     if (m->type == HS_MSG_PONG && on_our_link) {
         core_answered(c, ix);
         core_probe(c, ix);
+        core_handover_answered(c, ix, m);
         core_link(c, l)->was_greeted = false;
         core_mesh_greet(c, ix);
         core_address_answered(c, l, ix, m);

@@ -41,6 +41,28 @@ bool core_is_cut_off(const struct hs_core *c)
     return c->voters_n > 0 && (!sees_majority(c) || is_rejoining(c));
 }
 
+/* Whether this process was recently stalled for so long that the others may have failed it. Their
+ * messages wait in its sockets, and a command can be read first. */
+static bool was_absent(const struct hs_core *c)
+{
+    return c->pause.absent_until != 0 &&
+           c->now.mono.ms - c->pause.absent_until < (int64_t)c->conf.node_timeout_ms / 2;
+}
+
+/* Whether an unreachable majority may have promoted one of our replicas. This node must then take
+ * no epoch without a vote: that epoch would win all its slots back, and lose the successor's
+ * writes. Redis has no such check. */
+bool core_may_be_replaced(const struct hs_core *c)
+{
+    if (was_absent(c))
+        return c->cold[SELF].replicas_n > 0;
+    for (uint16_t i = 1; i < c->nodes_hi && core_is_cut_off(c); i++)
+        if (is_used(c, i) && c->cold[i].master == SELF &&
+            (c->cold[i].link_state != LINK_UP || has_flag(c, i, HS_NODE_PFAIL | HS_NODE_FAIL)))
+            return true;
+    return false;
+}
+
 void core_state_update(struct hs_core *c)
 {
     int64_t now = c->now.mono.ms;

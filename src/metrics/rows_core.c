@@ -191,6 +191,8 @@ static const struct metrics_row rows[] = {
                "Relayed votes dropped for lack of room or of a path to the candidate."),
     COUNTER_OF(CORE, "hearsay_core_mesh_relays_dropped_total", "", "", "mesh_relays_dropped", 0,
                "Published messages not forwarded for lack of buffer space."),
+    COUNTER_OF(CORE, "hearsay_core_mesh_outbids_refused_total", "", "", "mesh_outbids_refused", 0,
+               "Times that this node could not raise its epoch to keep an imported slot."),
 };
 
 const struct metrics_rows metrics_rows_core = ROWS(rows);

@@ -367,6 +367,40 @@ START_TEST(a_relayed_message_is_delivered_once_and_never_after_a_later_one)
 }
 END_TEST
 
+static void import_from_master(void)
+{
+    struct hs_cmd cmd = {.type = HS_CMD_SETSLOT_IMPORTING, .slot = MASTER, .id = solo_id(MASTER)};
+
+    solo_command(&s, cmd);
+    cmd.type = HS_CMD_SETSLOT_NODE;
+    cmd.id = solo_id(SELF);
+    solo_step(&s, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
+    solo_saved(&s);
+}
+
+START_TEST(an_imported_slot_is_kept_against_a_late_claim_of_its_source_only)
+{
+    uint16_t claimer = _i == 0 ? MASTER : PEER;
+
+    import_from_master();
+    master_record(claimer, V + 2, 90, MASTER);
+    ck_assert_uint_eq(s.core->slots.owner[MASTER], claimer == MASTER ? SELF : PEER);
+    ck_assert_int_eq(s.core->cold[SELF].config_epoch > 90, claimer == MASTER);
+}
+END_TEST
+
+START_TEST(an_importer_outbids_its_source_at_most_16_times)
+{
+    import_from_master();
+    for (uint64_t k = 1; k <= 17; k++) {
+        ck_assert_uint_eq(s.core->slots.owner[MASTER], SELF);
+        master_record(MASTER, V + 2 * k, 100 * k, MASTER);
+    }
+    ck_assert_uint_eq(s.core->slots.owner[MASTER], MASTER);
+    ck_assert_uint_eq(s.core->counters[COUNT_mesh_outbids_refused], 1);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/recv_mesh");
@@ -392,6 +426,8 @@ int main(void)
     tcase_add_test(tc, records_survive_the_compaction_of_their_arena);
     tcase_add_test(tc, implausible_versions_and_epochs_change_nothing);
     tcase_add_test(tc, a_relayed_message_is_delivered_once_and_never_after_a_later_one);
+    tcase_add_loop_test(tc, an_imported_slot_is_kept_against_a_late_claim_of_its_source_only, 0, 2);
+    tcase_add_test(tc, an_importer_outbids_its_source_at_most_16_times);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }

@@ -1,0 +1,81 @@
+/* handover.c - keeps an imported slot until its source has released the slot.
+ *
+ * The importing master takes an epoch above all epochs that it knows. Over the sparse mesh, news of
+ * the source's latest epoch can take seconds, and the source's late claim would take the slot back.
+ * The importer therefore pings the source on a direct link, and keeps its own epoch above the
+ * source's epoch until a reply shows that the source no longer claims the slot. Every earlier claim
+ * of the source then loses on every node, whenever it arrives.
+ */
+#include "core_int.h"
+
+/* Ends the contest between two masters that were each told to import a slot from the other. */
+enum { OUTBIDS_MAX = 16 };
+
+/* Links to the source of an import, and asks for its header. */
+void core_handover_ask(struct hs_core *c, uint16_t source)
+{
+    if (!is_overlay(c, source))
+        return;
+    c->mesh.entries[source].is_source = true;
+    c->mesh.is_review_due = true;
+    if (c->cold[source].link_state == LINK_UP && core_can_ping(c))
+        core_ping_short(c, source); /* a new link starts with a PING anyway */
+}
+
+/* This node has just finished the import of `slot`. */
+void core_handover_begin(struct hs_core *c, uint32_t slot, uint16_t source)
+{
+    HS_ASSERT(c->slots.owner[slot] == SELF);
+    if (!is_overlay(c, source))
+        return;
+    hs_slot_set(c->slots.unreleased, slot);
+    c->mesh.entries[source].awaits_release = true;
+    c->mesh.outbids_n = 0;
+    core_handover_ask(c, source);
+}
+
+/* Raises our config epoch above the source's. Returns false if this node must not do so. */
+static bool outbid(struct hs_core *c, uint16_t source)
+{
+    if (c->cold[source].config_epoch <= c->cold[SELF].config_epoch)
+        return true;
+    if (!is_voter(c, SELF) || core_may_be_replaced(c) || c->mesh.outbids_n == OUTBIDS_MAX) {
+        COUNT(c, mesh_outbids_refused);
+        return false;
+    }
+    c->mesh.outbids_n++;
+    core_epoch_bump(c);
+    core_announce(c, false);
+    return true;
+}
+
+/* Whether this node keeps `slot` against a claim with a higher epoch. A slot that is being moved
+ * back to its source is not kept. */
+bool core_handover_keeps(struct hs_core *c, uint32_t slot, uint16_t claimer)
+{
+    return hs_slot_test(c->slots.unreleased, slot) && is_overlay(c, claimer) &&
+           c->mesh.entries[claimer].awaits_release && c->slots.migrating[slot] != claimer + 1 &&
+           outbid(c, claimer);
+}
+
+/* A PONG on our own link. Only the reply to our last PING is known to be newer than the import. */
+void core_handover_answered(struct hs_core *c, uint16_t ix, const struct message *m)
+{
+    if (!is_overlay(c, ix) || !c->mesh.entries[ix].is_source ||
+        c->links[c->cold[ix].outbound.ix].pings_n > 0)
+        return;
+    struct entry *e = &c->mesh.entries[ix];
+
+    c->mesh.is_review_due = true; /* which asks again, or releases the link */
+    if (e->awaits_release) {
+        outbid(c, ix);
+        for (uint32_t s = 0; s < HS_SLOTS; s += 64)
+            if ((core_slots_word(m->slots, s) & core_slots_word(c->slots.unreleased, s)) != 0)
+                return;
+    }
+    e->is_source = e->awaits_release = false;
+    for (uint16_t i = 1; i < c->nodes_hi; i++)
+        if (c->mesh.entries[i].awaits_release)
+            return;
+    memset(c->slots.unreleased, 0, sizeof(c->slots.unreleased));
+}
