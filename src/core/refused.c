@@ -38,7 +38,8 @@ static bool is_replaceable(const struct hs_core *c, uint16_t master)
 
 /* The host of ix refused the connection that we began at `dialled_at`. It is PFAIL if it has
  * refused for long enough. Returns when another attempt would show that; the usual pause
- * between two may be longer. */
+ * between two may be longer. A stall of this process cannot cause a refusal, so the stall guard
+ * does not apply. */
 int64_t core_link_refused(struct hs_core *c, uint16_t ix, int64_t dialled_at)
 {
     const uint16_t done = HS_NODE_HANDSHAKE | HS_NODE_PFAIL | HS_NODE_FAIL;
@@ -57,8 +58,6 @@ int64_t core_link_refused(struct hs_core *c, uint16_t ix, int64_t dialled_at)
         return INT64_MAX;
     if (dialled_at < enough_at)
         return later(enough_at, c->now.mono.ms);
-    if (c->now.mono.ms < c->pause.pfail_after)
-        return c->pause.pfail_after;
     if (is_voter(c, ix) && !is_replaceable(c, ix))
         return INT64_MAX;
     COUNT(c, pfail_refused);

@@ -193,6 +193,17 @@ START_TEST(nobody_is_told_at_once_of_who_is_silent)
 }
 END_TEST
 
+START_TEST(a_refusal_counts_after_a_stall_of_this_node)
+{
+    start(RESTART_MS, true);
+    ends(to);
+    ends(from);
+    solo_tick(&s, 6000);
+    ck_assert_int_gt(s.core->pause.pfail_after, s.now.mono.ms + 5000);
+    ck_assert_int_ge(accused_within(2 * TICK_MS, true), 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/refused");
@@ -207,6 +218,7 @@ int main(void)
     tcase_add_loop_test(tc, a_master_that_nobody_can_replace_is_left_to_the_node_timeout, 0, 2);
     tcase_add_test(tc, who_was_never_there_is_not_gone);
     tcase_add_loop_test(tc, nobody_is_told_at_once_of_who_is_silent, 0, 2);
+    tcase_add_test(tc, a_refusal_counts_after_a_stall_of_this_node);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
