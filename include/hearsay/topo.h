@@ -34,7 +34,8 @@ struct hs_topo_node {
     int64_t ping_sent_ms;     /* Unix ms of the pending ping, 0 for none */
     int64_t pong_received_ms; /* Unix ms, 0 for never */
     int64_t heard_to_ms,
-        heard_from_ms;    /* Unix ms of the last frame on our link, on theirs; 0 never */
+        heard_from_ms; /* Unix ms of the last frame on our link, on theirs; 0 never */
+    int64_t down_ms;   /* Unix ms that any node of the sparse mesh last found it down; 0 unknown */
     int64_t link_from_ms; /* Unix ms the inbound link came up, 0 if down */
     struct hs_topo_link {
         uint32_t ix, gen; /* of a struct hs_conn_id */

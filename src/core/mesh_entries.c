@@ -63,6 +63,15 @@ void core_entry_remove(struct hs_core *c, uint16_t ix)
         m->rings[k].first = m->rings[k].first == ix ? SELF : m->rings[k].first;
 }
 
+/* A member becomes suspect one period after its first unanswered heartbeat. A verdict that arrives
+ * without an earlier status does not say when the member stopped. */
+static int64_t down_at(const struct hs_core *c, enum hs_mesh_status status)
+{
+    int64_t silent_ms = status == HS_MESH_SUSPECT ? core_mesh_patience_ms(c) : 0;
+
+    return status == HS_MESH_FAIL ? 0 : later(c->now.mono.ms - silent_ms, 1);
+}
+
 /* The only way to change a version or a status. All neighbours are owed the change. */
 void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_mesh_status status)
 {
@@ -72,6 +81,8 @@ void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_me
     core_owe_all(c, ix, version > e->version ? OWES_RECORD : OWES_STATUS);
     if (status != HS_MESH_ALIVE || e->status != HS_MESH_ALIVE)
         core_hurry_all(c);
+    if (status != HS_MESH_ALIVE && e->status == HS_MESH_ALIVE)
+        c->past[ix].down_at = down_at(c, status);
     c->mesh.changed_at = c->now.mono.ms;
     if (version % 2 == 1)
         drop_record(c, e);

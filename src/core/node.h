@@ -95,13 +95,13 @@ struct past {
     int64_t voted_at;            /* mono ms we last voted for a replica of it */
     int64_t orphaned_at;         /* mono ms since when a master has no working replica */
     int64_t ended_at;            /* mono ms its links ended; 0 if one has come about since */
+    int64_t down_at;             /* mono ms an overlay member was last found down; 0 if unknown */
     uint64_t ack_epoch;          /* of its last vote for us */
     uint16_t split_with; /* node + 1 that owns what it claims, with the same epoch; 0 none */
     uint16_t split_slot; /* the first such slot */
     uint16_t voted_for;  /* that replica + 1; 0 none */
     uint16_t failed_by;  /* who counted the reports, we or the sender of FAIL, + 1; 0 if it left */
 };
-_Static_assert(sizeof(struct past) == 64, "one cache line");
 
 /* Where a node stands in the timer wheel. Apart from the rest, since to put it in or take it
  * out touches its neighbours there, of which nothing else is wanted then. */

@@ -164,6 +164,7 @@ static void show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_nod
     n->pong_received_ms = wall_of(c, pong_at(c, ix));
     n->heard_to_ms = wall_of(c, cold->data_received[true]);
     n->heard_from_ms = wall_of(c, cold->data_received[false]);
+    n->down_ms = is_overlay(c, ix) ? wall_of(c, c->past[ix].down_at) : 0;
     n->link_from_ms = cold->has_inbound ? wall_of(c, cold->inbound_at) : 0;
     n->link_from = (struct hs_topo_link){cold->inbound.ix, cold->inbound.gen};
     n->link_to_ms = cold->link_state == LINK_UP ? wall_of(c, cold->link_up_at) : 0;

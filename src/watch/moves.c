@@ -126,12 +126,16 @@ static int64_t ended_ms(const struct hs_watch *w, const struct look *k,
 }
 
 /* When the old master was last known to work. A monitor has only the servers' word: their first
- * unanswered ping, or else their last pong. */
+ * unanswered ping, or else their last pong. In a sparse mesh, most nodes exchange no messages with
+ * the master, and rely on the node that found it down. 0 if unknown. */
 static int64_t last_sign_ms(const struct hs_watch *w, const struct look *k,
                             const struct hs_topo_node *old)
 {
     if (k->new->is_monitored)
         return old->ping_sent_ms != 0 ? old->ping_sent_ms : old->pong_received_ms;
+    if (old->mesh != HS_TOPO_FULL_MESH)
+        return old->down_ms == 0 ? 0
+                                 : newer(old->down_ms, newer(old->heard_to_ms, old->heard_from_ms));
     return newer(newer(old->heard_to_ms, old->heard_from_ms), ended_ms(w, k, old));
 }
 
@@ -164,6 +168,8 @@ static void tell_gap(struct hs_watch *w, struct line *l, const struct look *k,
     int64_t gap = outage_ms(w, k, old);
     int64_t heard =
         k->new->is_monitored ? old->pong_received_ms : newer(old->heard_to_ms, old->heard_from_ms);
+    if (old->mesh != HS_TOPO_FULL_MESH)
+        heard = gap == 0 ? k->new->taken_ms : last_sign_ms(w, k, old);
     if (gap >= 0)
         line_int(l, "no_master_ms", gap);
     else

@@ -266,6 +266,21 @@ START_TEST(a_slow_best_replica_keeps_its_turn)
 }
 END_TEST
 
+START_TEST(every_node_knows_when_a_crashed_member_went_down)
+{
+    world_run(&w, 20000);
+    int64_t killed_at = core(0)->now.mono.ms;
+
+    world_kill(&w, 1);
+    world_run(&w, T);
+    for (int i = 2; i < N; i++) {
+        int64_t down_at = core(i)->past[core_index_find(core(i), ids[1].hex)].down_at;
+        ck_assert_int_ge(down_at, killed_at);
+        ck_assert_int_le(down_at, killed_at + T / 4);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/mesh");
@@ -286,6 +301,7 @@ int main(void)
     tcase_add_test(tc, a_publish_is_delivered_once_on_every_other_node);
     tcase_add_test(tc, a_new_announced_port_reaches_every_node);
     tcase_add_test(tc, a_slow_best_replica_keeps_its_turn);
+    tcase_add_test(tc, every_node_knows_when_a_crashed_member_went_down);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }

@@ -255,6 +255,22 @@ START_TEST(a_line_never_outgrows_its_event)
 }
 END_TEST
 
+START_TEST(an_outage_in_a_sparse_mesh_starts_when_any_node_found_the_master_down)
+{
+    struct hs_watch_switch got;
+    struct hs_node_id id = id_of(1);
+
+    pass(100000);
+    new->nodes[1].mesh = HS_TOPO_INDIRECT;
+    new->nodes[1].flags |= HS_NODE_FAIL;
+    new->nodes[1].heard_to_ms = new->nodes[1].heard_from_ms = new->taken_ms - 62000;
+    new->nodes[1].down_ms = _i == 0 ? new->taken_ms - 2100 : 0;
+    fail_over();
+    ck_assert(hs_watch_last_switch(w, &id, &got));
+    ck_assert_int_eq(got.no_master_ms, _i == 0 ? 2100 : -1);
+}
+END_TEST
+
 int main(void)
 {
     hs_log_set_level(HS_LOG_NOTHING);
@@ -275,6 +291,8 @@ int main(void)
     tcase_add_test(tc, links_that_open_on_demand_are_no_events);
     tcase_add_test(tc, a_late_reader_is_told_how_much_it_missed);
     tcase_add_test(tc, a_line_never_outgrows_its_event);
+    tcase_add_loop_test(tc, an_outage_in_a_sparse_mesh_starts_when_any_node_found_the_master_down,
+                        0, 2);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }
