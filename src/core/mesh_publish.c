@@ -5,7 +5,8 @@
  */
 #include "core_int.h"
 
-/* Numbers start from the record's version, so they grow across restarts. */
+/* A process numbers its messages from its record's version, shifted by this much, and keeps the
+ * version ahead of the numbers. A later process outbids that version, and so all these numbers. */
 enum { NUMBER_SHIFT = 19 };
 
 enum { OFF_NUMBER = HS_OFF_MESH + 1 }; /* 8 reserved bytes in the header of an ordinary PUBLISH */
@@ -27,14 +28,16 @@ static void send_to_neighbours(struct hs_core *c, uint32_t len, uint32_t message
 void core_mesh_publish(struct hs_core *c, const struct hs_cmd *cmd)
 {
     struct entry *self = &c->mesh.entries[SELF];
-    uint64_t first = self->version << NUMBER_SHIFT;
     uint8_t *dst = c->out->bytes + c->out->bytes_n;
     uint32_t len = 0;
 
-    self->published = self->published > first ? self->published : first;
+    if (self->published == 0)
+        self->published = self->version << NUMBER_SHIFT;
     for (uint32_t i = 0; i < cmd->publish_n; i++)
         len +=
             hs_wire_build_relay(dst + len, &c->hot[SELF].id, ++self->published, &cmd->publish[i]);
+    if (self->published >> NUMBER_SHIFT > self->version)
+        c->mesh.must_refute = true; /* half of this version's numbers are used */
     send_to_neighbours(c, len, cmd->publish_n, SELF, SELF);
 }
 

@@ -281,6 +281,30 @@ START_TEST(every_node_knows_when_a_crashed_member_went_down)
 }
 END_TEST
 
+/* The counter is advanced to stand for 3 million messages. */
+START_TEST(messages_are_delivered_after_a_restart_with_the_clock_set_back)
+{
+    struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
+    struct hs_cmd publish = {.type = HS_CMD_PUBLISH, .publish = &p, .publish_n = 1};
+
+    for (int life = 0; life < 2; life++) {
+        for (int i = 0; i < 10; i++) {
+            world_command(&w, 9, publish);
+            core(9)->mesh.entries[SELF].published += 300000;
+            world_run(&w, 300);
+        }
+        world_kill(&w, 9);
+        w.node[9].skew_ms -= 3600 * 1000;
+        world_restart(&w, 9);
+        world_run(&w, T);
+    }
+    world_command(&w, 9, publish);
+    world_run(&w, 100);
+    for (int i = 0; i < N; i++)
+        ck_assert_uint_eq(core(i)->received[HS_MSG_PUBLISH], i == 9 ? 0 : 21);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/mesh");
@@ -302,6 +326,7 @@ int main(void)
     tcase_add_test(tc, a_new_announced_port_reaches_every_node);
     tcase_add_test(tc, a_slow_best_replica_keeps_its_turn);
     tcase_add_test(tc, every_node_knows_when_a_crashed_member_went_down);
+    tcase_add_test(tc, messages_are_delivered_after_a_restart_with_the_clock_set_back);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
