@@ -305,6 +305,30 @@ START_TEST(messages_are_delivered_after_a_restart_with_the_clock_set_back)
 }
 END_TEST
 
+/* In a sparse mesh, and in a full mesh. */
+START_TEST(a_promoted_replica_with_its_old_nodes_conf_resumes_as_master)
+{
+    w.mesh_nodes = _i == 0 ? 4 : 0;
+    for (int i = 0; i < N; i++)
+        world_restart(&w, i);
+    world_run(&w, 2 * T);
+    struct hs_topo *old = w.node[4].disk;
+
+    w.node[4].disk = NULL;
+    world_command(&w, 4, (struct hs_cmd){.type = HS_CMD_FAILOVER});
+    world_run(&w, T);
+    ck_assert(is_voter(core(4), SELF));
+    world_kill(&w, 4);
+    hs_topo_destroy(w.node[4].disk);
+    w.node[4].disk = old;
+    world_restart(&w, 4);
+    ck_assert(!is_voter(core(4), SELF));
+    world_run(&w, 4 * T);
+    ck_assert_uint_eq(core(4)->cold[SELF].slots_n, SHARE);
+    ck_assert(world_agrees(&w));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/mesh");
@@ -327,6 +351,7 @@ int main(void)
     tcase_add_test(tc, a_slow_best_replica_keeps_its_turn);
     tcase_add_test(tc, every_node_knows_when_a_crashed_member_went_down);
     tcase_add_test(tc, messages_are_delivered_after_a_restart_with_the_clock_set_back);
+    tcase_add_loop_test(tc, a_promoted_replica_with_its_old_nodes_conf_resumes_as_master, 0, 2);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
