@@ -55,6 +55,8 @@ install(PROGRAMS deploy/alive deploy/kubernetes/hand-over deploy/kubernetes/meet
 install(FILES deploy/60-hearsay.conf deploy/seccomp.json deploy/prometheus-rules.yml
               deploy/grafana-dashboard.json deploy/kubernetes/agent-sidecar.yaml
         DESTINATION ${CMAKE_INSTALL_DATADIR}/hearsay)
+install(FILES deploy/hearsay.conf deploy/guard.conf deploy/agent.conf deploy/logrotate.conf
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay/examples)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay RENAME copyright)
 install(FILES ${made}/changelog.gz ${made}/changelog.Debian.gz
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay)

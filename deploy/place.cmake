@@ -6,9 +6,22 @@ set(etc ${CMAKE_INSTALL_PREFIX}/etc)
 if(CMAKE_INSTALL_PREFIX STREQUAL "/usr")
   set(etc /etc)
 endif()
-file(INSTALL DESTINATION ${etc}/hearsay TYPE FILE FILES ${source}/hearsay.conf
-     ${source}/guard.conf ${source}/agent.conf)
-file(INSTALL DESTINATION ${etc}/logrotate.d TYPE FILE RENAME hearsay FILES ${source}/logrotate.conf)
+
+# An existing configuration file belongs to the operator, with its owner and mode. The function's
+# scope also keeps the file out of install_manifest.txt, so that uninstalling does not delete it.
+function(install_configuration example directory name)
+  set(path "$ENV{DESTDIR}${directory}/${name}")
+  if(EXISTS "${path}" OR IS_SYMLINK "${path}")
+    message(STATUS "Keeping: ${path}")
+  else()
+    file(INSTALL DESTINATION "${directory}" TYPE FILE RENAME ${name} FILES "${source}/${example}")
+  endif()
+endfunction()
+
+foreach(name hearsay.conf guard.conf agent.conf)
+  install_configuration(${name} "${etc}/hearsay" ${name})
+endforeach()
+install_configuration(logrotate.conf "${etc}/logrotate.d" hearsay)
 
 foreach(unit hearsayd.service hearsayd@.service)
   file(READ ${made}/${unit} text)

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """What is installed below a directory is all there, and runs from there."""
 
+import functools
 import os
+import pathlib
 import subprocess
 import tempfile
 import unittest
@@ -28,6 +30,29 @@ class Install(unittest.TestCase):
             node = daemon.Node(program=(program, conf))
             self.addCleanup(node.close)
             self.assertIn(f"configuration {conf}", node.start().read_log())
+
+    @unittest.skipUnless(os.path.isdir(BUILD + "/deploy"), "nobody installs these programs")
+    def test_a_second_install_and_an_uninstall_keep_the_configuration(self) -> None:
+        for is_staged in (False, True):
+            with self.subTest(is_staged=is_staged), tempfile.TemporaryDirectory() as root:
+                prefix, destdir = ("/opt/hearsay", root) if is_staged else (root, "")
+                etc = pathlib.Path(destdir + prefix, "etc")
+                install = functools.partial(
+                    subprocess.run, ["cmake", "--install", BUILD, "--prefix", prefix], check=True,
+                    env=dict(os.environ, DESTDIR=destdir), capture_output=True)
+                install()
+                self.assertNotIn(prefix + "/etc/",
+                                 pathlib.Path(BUILD, "install_manifest.txt").read_text())
+                edited = [etc / "hearsay/guard.conf", etc / "logrotate.d/hearsay"]
+                for path in edited:
+                    path.write_text("edited")
+                (etc / "hearsay/hearsay.conf").chmod(0o600)
+                (etc / "hearsay/agent.conf").unlink()
+                (etc / "hearsay/agent.conf").symlink_to("not-mounted-yet")
+                install()
+                self.assertEqual([path.read_text() for path in edited], ["edited"] * 2)
+                self.assertEqual((etc / "hearsay/hearsay.conf").stat().st_mode & 0o777, 0o600)
+                self.assertEqual(os.readlink(etc / "hearsay/agent.conf"), "not-mounted-yet")
 
 
 if __name__ == "__main__":
