@@ -8,7 +8,9 @@ configure() {
     if ! mkdir -p "$dir" || [ ! -w "$dir" ]; then
         die "$dir/ is not writable for $(id -un); remove it, or run as its owner"
     fi
-    if ! quietly "$dir/configure.log" cmake -S . -B "$dir" -G Ninja -DHS_WERROR=ON "$@"; then
+    # A directory that plain CMake has configured keeps its generator, but gets the tests back.
+    if ! CMAKE_GENERATOR=Ninja quietly "$dir/configure.log" cmake -S . -B "$dir" -DHS_WERROR=ON \
+        -DBUILD_TESTING=ON "$@"; then
         die "cmake failed (above, and in $dir/configure.log)"
     fi
 }
@@ -19,10 +21,13 @@ compile() {
         die "the build in $1 failed (above)"
 }
 
-# Who tries hearsayd out does not wait for the tests.
+# The programs that the README and the tutorial use, without the tests.
 build_to_try() {
+    local program
     configure build
-    compile build hearsayd
+    for program in hearsayd hearsayctl hearsay-bench; do
+        compile build $program
+    done
 }
 
 verb_build() {

@@ -208,8 +208,6 @@ verb_up() {
     if [ -z "${HS_BUILD:-}" ]; then
         need_to_try
         build_to_try
-        compile build hearsayctl
-        compile build hearsay-bench
     fi
     rm -rf "$UP_DIR"
     trap up_undo EXIT

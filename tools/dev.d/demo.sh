@@ -18,7 +18,6 @@ verb_demo() {
         die "port $busy is in use. 'tools/dev down' stops this tree's demo or cluster;" \
             "'ss -ltnp sport = :$busy' shows any other program that uses the port."
     build_to_try
-    [ $# -eq 0 ] || compile build hearsayctl # --stay suggests its commands
     /usr/bin/python3 tools/demo.py "$@"
 }
 
