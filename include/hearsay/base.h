@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <sys/types.h>
 
 /* Always compiled in, release builds too. For broken invariants only: input
@@ -60,6 +61,74 @@ typedef uint32_t hs_ix;
 
 /* How long the UTF-8 character at s is; 0 if it is none or n bytes cut it short. */
 size_t hs_utf8_len(const char *s, size_t n);
+
+/* ---- Text that a user or a server chose. These functions are pure. ---- */
+
+/* The length of the character at s, or 0 if a terminal or a log must not show it: invalid UTF-8,
+ * a control character, a line separator, or an override of the writing direction. */
+size_t hs_printable_len(const char *s, size_t n);
+/* Replaces each byte of such characters with '?'. */
+void hs_make_printable(char *text);
+
+enum { HS_JSON_CHAR_MAX = 6 }; /* the longest form of one character */
+/* Writes the character at s as it stands inside a JSON string, and returns the bytes written.
+ * *taken is its length at s; n > 0. Only invalid UTF-8 changes: each byte becomes U+FFFD. With
+ * in_html, '<', '>' and '&' are escaped too, so that the string cannot end a <script> element. */
+size_t hs_json_char(const char *s, size_t n, bool in_html, char out[HS_JSON_CHAR_MAX],
+                    size_t *taken);
+/* Writes a JSON string, with its quotes. */
+void hs_json_print(FILE *f, const char *s, size_t n);
+
+/* %XX, as in event lines and URLs. Both write a terminated string, as much as fits into size > 0
+ * bytes, and return its length. The decoder leaves a '%' without two hex digits as it is. */
+size_t hs_percent_encode(const char *text, char *out, size_t size);
+size_t hs_percent_decode(const char *s, size_t n, char *out, size_t size);
+
+/* ---- Input as people type it. All but hs_password_read() are pure. ---- */
+
+enum { HS_US_PER_MS = 1000, HS_US_PER_S = 1000000 };
+
+/* A duration in microseconds: one or more numbers with a unit, as in 500ms, 1.5h, 1h30m or
+ * "2 min". A whole number without a unit counts in bare_us, or is invalid if that is 0. */
+bool hs_duration_parse(const char *text, int64_t bare_us, int64_t *us);
+
+enum {
+    HS_ENDPOINT_HOST_LEN = 256,
+    HS_PASSWORD_LEN = 4096,
+    HS_ENDPOINT_TEXT_LEN = HS_ENDPOINT_HOST_LEN + 8
+};
+
+/* A server's address. */
+struct hs_endpoint {
+    char host[HS_ENDPOINT_HOST_LEN]; /* a name or a numeric address, without brackets */
+    uint16_t port, bus_port;         /* bus_port is 0 unless the text has one */
+    bool has_port;                   /* false: port is the default */
+    bool is_ambiguous; /* read as an IPv6 address, but its last group looks like a port */
+    bool uses_tls;     /* rediss:// */
+    char user[HS_ENDPOINT_HOST_LEN], password[HS_PASSWORD_LEN]; /* from a URL, or "" */
+};
+
+/* Removes the first address from a list that blanks or commas separate, and leaves *list at the
+ * next address or at the end. The forms are HOST, HOST:PORT, HOST PORT, [IPV6], [IPV6]:PORT,
+ * IP:PORT@BUS and redis[s]://[[USER:]PASSWORD@]HOST[:PORT]. default_port 0 requires a port.
+ * Returns NULL, or the cause as a constant sentence that quotes nothing. */
+const char *hs_endpoint_shift(const char **list, uint16_t default_port, struct hs_endpoint *out);
+/* The same for a text that must hold exactly one address. */
+const char *hs_endpoint_parse(const char *text, uint16_t default_port, struct hs_endpoint *out);
+/* HOST:PORT, or [IPV6]:PORT. */
+void hs_endpoint_text(const char *host, uint16_t port, char out[HS_ENDPOINT_TEXT_LEN]);
+/* Whether the n bytes at s are a port from 1 to 65535. */
+bool hs_port_parse(const char *s, size_t n, uint16_t *port);
+
+/* Copies a text that may quote addresses, with "***" in place of their credentials. Valid or not,
+ * every address passes through here before it is printed. Returns out. */
+const char *hs_redact(const char *text, char *out, size_t size);
+
+/* The password in a file's content: its only line, without a byte-order mark and the line end.
+ * Returns NULL, or the cause. */
+const char *hs_password_parse(const char *s, size_t n, char out[HS_PASSWORD_LEN]);
+/* The same from a file. */
+const char *hs_password_read(const char *path, char out[HS_PASSWORD_LEN]);
 
 /* A seeded generator (xoshiro256**): same seed, same sequence, everywhere. */
 struct hs_prng {
@@ -115,7 +184,7 @@ struct hs_log_field {
 enum { HS_LOG_LINE_MAX = 1024 };
 
 /* One line, whole. Its form is the stock server's (pid:role time level-sign text) unless
- * another is set. What is no UTF-8, and what would end the line, becomes '?'. */
+ * another is set. A character that is not printable becomes '?', or an escape in JSON. */
 void hs_log(enum hs_log_level level, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void hs_log_with(enum hs_log_level level, const struct hs_log_field *fields, uint32_t fields_n,
                  const char *fmt, ...) __attribute__((format(printf, 4, 5)));

@@ -30,41 +30,36 @@ static void put(struct out *o, const char *fmt, ...)
         o->n += (size_t)n < o->max - o->n ? (size_t)n : o->max - o->n - 1;
 }
 
-/* Control characters, what is no UTF-8, and what some viewers take for the end
- * of a line: the C1 controls and U+2028 and U+2029. */
-static bool is_shown(const char *s, size_t len)
+/* Whole characters only, so that a cut never splits an escape or a character. JSON keeps what the
+ * other formats replace with '?'. */
+static void put_text(struct out *o, const char *s, size_t n, enum hs_log_format format)
 {
-    const uint8_t *p = (const uint8_t *)s;
-    if (len == 1)
-        return p[0] >= ' ' && p[0] != 0x7f;
-    return len > 1 && !(len == 2 && p[0] == 0xc2 && p[1] < 0xa0) &&
-           !(len == 3 && p[0] == 0xe2 && p[1] == 0x80 && (p[2] == 0xa8 || p[2] == 0xa9));
-}
-
-/* Whole characters only, so that no cut makes an escape or a character a half. */
-static void put_text(struct out *o, const char *s, size_t n, bool quoted)
-{
-    for (size_t i = 0; i < n;) {
-        size_t len = hs_utf8_len(s + i, n - i);
-        bool shown = is_shown(s + i, len), escaped = quoted && (s[i] == '"' || s[i] == '\\');
-        size_t take = len == 0 ? 1 : len, need = (shown ? take : 1) + escaped;
-        if (o->n + need >= o->max)
+    char escaped[HS_JSON_CHAR_MAX];
+    for (size_t i = 0, taken; i < n; i += taken) {
+        const char *shown = escaped;
+        size_t len = hs_json_char(s + i, n - i, false, escaped, &taken);
+        if (format != HS_LOG_JSON && hs_printable_len(s + i, n - i) == 0) {
+            shown = "?";
+            len = 1;
+        } else if (format == HS_LOG_PLAIN) {
+            shown = s + i;
+            len = taken;
+        }
+        if (o->n + len >= o->max)
             return;
-        if (escaped)
-            o->p[o->n++] = '\\';
-        if (shown)
-            memcpy(o->p + o->n, s + i, take);
-        else
-            o->p[o->n] = '?';
-        o->n += shown ? take : 1;
-        i += take;
+        memcpy(o->p + o->n, shown, len);
+        o->n += len;
     }
 }
 
 static void put_pair(struct out *o, bool json, const char *key, const char *value, size_t n)
 {
     put(o, json ? ",\"%s\":\"" : " %s=\"", key);
-    put_text(o, value, n, true);
+    size_t max = o->max,
+           end = o->n + (size_t)2 * FIELD_MAX + 1; /* escapes must not fill the line */
+    o->max = end < max ? end : max;
+    put_text(o, value, n, json ? HS_LOG_JSON : HS_LOG_LOGFMT);
+    o->max = max;
     put(o, "\"");
 }
 
@@ -97,7 +92,7 @@ static void put_machine(struct out *o, const struct base_line *l, bool json)
     }
     put(o, json ? ",\"msg\":\"" : " msg=\"");
     o->max = max - 2; /* room for what closes it */
-    put_text(o, l->text, l->text_n, true);
+    put_text(o, l->text, l->text_n, json ? HS_LOG_JSON : HS_LOG_LOGFMT);
     o->max = max;
     put(o, json ? "\"}" : "\"");
 }
@@ -110,7 +105,7 @@ size_t base_line(const struct base_line *l, enum hs_log_format format, char *buf
     if (format == HS_LOG_PLAIN) {
         put_prefix(&o, l);
         *text_at = o.n;
-        put_text(&o, l->text, l->text_n, false);
+        put_text(&o, l->text, l->text_n, format);
     } else {
         put_machine(&o, l, format == HS_LOG_JSON);
     }

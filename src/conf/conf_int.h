@@ -136,6 +136,8 @@ bool conf_is_capped(const struct conf_row *row);
 /* hosts.c: a list of up to HS_JOIN_MAX hosts between its text and its fields. */
 bool conf_hosts_parse(struct hs_conf_host *out, uint32_t *out_n, const char *text, char *why,
                       size_t why_n);
+/* Whether a valid list has an address that could be meant otherwise, and how the first is read. */
+bool conf_hosts_doubt(const char *text, char read_as[HS_ENDPOINT_TEXT_LEN]);
 void conf_hosts_text(const struct hs_conf_host *hosts, uint32_t hosts_n, char *buf, size_t n);
 /* The same for agent-for. */
 bool conf_ports_parse(struct hs_conf *c, const char *text, char *why, size_t why_n);

@@ -1,6 +1,7 @@
 /* number.c - numbers, amounts of memory and times as text. */
 #include "conf_int.h"
 
+#include <string.h>
 #include <strings.h>
 
 /* Digits of one base up to the first other character. False without digits or
@@ -53,42 +54,15 @@ bool conf_memory(const char *text, int64_t *out)
     return false;
 }
 
-/* In microseconds; 0 if it is no unit of time. */
-static int64_t time_unit(const char *name)
-{
-    static const struct {
-        const char *name;
-        int64_t us;
-    } units[] = {
-        {"us", 1},       {"ms", 1000},      {"s", 1000000},
-        {"m", 60000000}, {"h", 3600000000}, {"d", 86400000000},
-    };
-    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-        if (strcasecmp(name, units[i].name) == 0)
-            return units[i].us;
-    return 0;
-}
-
 bool conf_duration(const char *text, const char *unit, int64_t *out)
 {
-    enum { DECIMALS_MAX = 6 };
-    int64_t whole, fraction = 0, scale = 1, to_us = time_unit(unit);
-    HS_ASSERT(to_us > 0);
-    if (conf_whole(text, 10, out))
+    int64_t us, unit_us = strcmp(unit, "s") == 0    ? HS_US_PER_S
+                          : strcmp(unit, "ms") == 0 ? HS_US_PER_MS
+                                                    : 1;
+    if (conf_whole(text, 10, out)) /* also negative, as the stock server reads it */
         return true;
-    if (!digits(&text, 10, &whole))
+    if (!hs_duration_parse(text, 0, &us))
         return false;
-    if (*text == '.') {
-        const char *first = ++text;
-        if (!digits(&text, 10, &fraction) || text - first > DECIMALS_MAX)
-            return false;
-        for (; first < text; first++)
-            scale *= 10;
-    }
-    int64_t from_us = time_unit(text);
-    if (from_us == 0 || whole >= INT64_MAX / from_us || fraction * from_us % scale != 0)
-        return false;
-    int64_t us = whole * from_us + fraction * from_us / scale;
-    *out = us / to_us;
-    return us % to_us == 0;
+    *out = us / unit_us;
+    return us % unit_us == 0;
 }

@@ -17,21 +17,16 @@ enum {
     INCLUDE_DEPTH_MAX = 16 /* files that include files; also ends a circle */
 };
 
-/* It goes to a terminal. */
-static void make_printable(char *text)
-{
-    for (; *text != '\0'; text++)
-        if (iscntrl((unsigned char)*text))
-            *text = '?';
-}
-
-/* A sentence after the place it is about. */
+/* A sentence after the place it is about. Any quoted word may be a URL with a password. */
 static void say(const struct conf_loader *l, char *to, size_t size, const char *fmt, va_list ap)
 {
-    int n = l->line != 0 ? snprintf(to, size, "%.500s:%u: ", l->place, l->line)
-                         : snprintf(to, size, "%.500s: ", l->place);
-    vsnprintf(to + n, size - (size_t)n, fmt, ap);
-    make_printable(to);
+    char place[512], sentence[2 * CONF_VALUE_MAX];
+    hs_redact(l->place, place, sizeof(place));
+    int n = l->line != 0 ? snprintf(to, size, "%.500s:%u: ", place, l->line)
+                         : snprintf(to, size, "%.500s: ", place);
+    vsnprintf(sentence, sizeof(sentence), fmt, ap);
+    hs_redact(sentence, to + n, size - (size_t)n);
+    hs_make_printable(to);
 }
 
 bool conf_refuse(struct conf_loader *l, const char *fmt, ...)
@@ -137,6 +132,10 @@ static bool is_list(const struct conf_row *row)
 static void warn_of_value(struct conf_loader *l, const struct conf_row *row, const char *value)
 {
     int64_t v;
+    char read_as[HS_ENDPOINT_TEXT_LEN];
+    if (row->kind == CONF_HOSTS && conf_hosts_doubt(value, read_as))
+        conf_warn(l, "'%s' reads an address as %s; write it in that form if this is what you mean",
+                  row->name, read_as);
     if (conf_is_capped(row) && conf_duration(value, "s", &v) && v > row->max)
         conf_warn(l, "'%s %.200s' is above the maximum; using %lld", row->name, value,
                   (long long)row->max);
@@ -206,13 +205,21 @@ static void put_amounts(const struct conf_row *row, char *buf, size_t n)
     if (row->kind != CONF_INT && row->kind != CONF_MEMORY)
         return;
     conf_value_range(row, range, sizeof(range));
-    snprintf(buf, n, " (%s%s%s; default %s)", range, row->unit[0] != '\0' ? " " : "", row->unit,
-             row->initial);
+    snprintf(buf, n, " (%s%s%s; default %s)%s", range, row->unit[0] != '\0' ? " " : "", row->unit,
+             row->initial,
+             conf_is_duration(row) ? "; a duration may have a unit, as in 1.5s or 2min" : "");
+}
+
+/* As in "cluster-node-timeout 15 s". */
+static bool is_spaced_duration(const struct conf_row *row, const char *value)
+{
+    int64_t us;
+    return conf_is_duration(row) && hs_duration_parse(value, 0, &us);
 }
 
 static bool directive(struct conf_loader *l, const char *name, const char *value, int values_n)
 {
-    char why[256], amounts[128], before[CONF_VALUE_MAX];
+    char why[256], amounts[128], redacted[256], before[CONF_VALUE_MAX];
     if (strcasecmp(name, "include") == 0 && values_n == 1)
         return include(l, value);
     uint32_t i = hs_conf_find(name, strlen(name));
@@ -221,8 +228,8 @@ static bool directive(struct conf_loader *l, const char *name, const char *value
                                                       : unknown(l, name, value, values_n);
     const struct conf_row *row = &conf_table[i];
     /* A password stays out of the log even when it is wrong. */
-    const char *shown = is_secret(row) ? "..." : value;
-    if (values_n == 0 || (values_n > 1 && !is_list(row)))
+    const char *shown = is_secret(row) ? "..." : hs_redact(value, redacted, sizeof(redacted));
+    if (values_n == 0 || (values_n > 1 && !is_list(row) && !is_spaced_duration(row, value)))
         return conf_refuse(l, "'%.100s %.200s': %s takes %s value%s", name, shown, row->name,
                            is_list(row) ? "at least one" : "one",
                            l->line == 0 && values_n > 1 ? FILE_FIRST : "");
@@ -333,7 +340,7 @@ static uint32_t add_file(struct hs_conf_result *r, const char *place)
     if (r->files_n == HS_CONF_FILES_MAX)
         return 0;
     snprintf(r->files[r->files_n], sizeof(r->files[0]), "%s", place);
-    make_printable(r->files[r->files_n]);
+    hs_make_printable(r->files[r->files_n]);
     return ++r->files_n;
 }
 

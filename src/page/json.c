@@ -5,7 +5,6 @@
 #include "page_int.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 /* Something stands before it in the same object or list. */
@@ -42,23 +41,11 @@ void json_int(struct hs_page_text *out, int64_t v)
 
 void json_text(struct hs_page_text *out, const char *s, size_t n)
 {
-    char escaped[8];
-    size_t plain = 0; /* bytes before i that are as they are, not written yet */
+    char escaped[HS_JSON_CHAR_MAX];
     separate(out);
     hs_page_put(out, "\"", 1);
-    for (size_t i = 0, len; i < n; i += len) {
-        len = hs_utf8_len(s + i, n - i);
-        if (len > 1 || (len == 1 && (uint8_t)s[i] >= ' ' && strchr("\"\\<>&\x7f", s[i]) == NULL)) {
-            plain += len;
-            continue;
-        }
-        hs_page_put(out, s + i - plain, plain);
-        plain = 0;
-        unsigned code = len == 0 ? 0xfffd : (uint8_t)s[i];
-        hs_page_put(out, escaped, (size_t)snprintf(escaped, sizeof(escaped), "\\u%04x", code));
-        len = 1;
-    }
-    hs_page_put(out, s + n - plain, plain);
+    for (size_t i = 0, taken; i < n; i += taken)
+        hs_page_put(out, escaped, hs_json_char(s + i, n - i, true, escaped, &taken));
     hs_page_put(out, "\"", 1);
 }
 

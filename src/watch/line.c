@@ -16,26 +16,8 @@ void line_begin(struct line *l, enum hs_watch_event_kind kind)
     l->text[0] = '\0';
 }
 
-static bool is_plain(char c)
-{
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-           (c != '\0' && strchr("-._:@/+,[]", c) != NULL);
-}
-
 /* Room for the longest field of a node, every byte escaped. */
 enum { VALUE_MAX = 3 * (HS_HOSTNAME_MAX + 1) + 1 };
-
-/* Returns its length. */
-static size_t escape(char *dst, const char *value)
-{
-    size_t n = 0;
-    for (const char *p = value; *p != '\0' && n + 4 < VALUE_MAX; p++)
-        if (is_plain(*p))
-            dst[n++] = *p;
-        else
-            n += (size_t)snprintf(dst + n, 4, "%%%02X", (unsigned)(unsigned char)*p);
-    return n;
-}
 
 static void append(struct line *l, const char *p, size_t n)
 {
@@ -49,7 +31,7 @@ void line_text(struct line *l, const char *key, const char *value)
     HS_ASSERT(watch_has_field(l->kind, key));
     char safe[VALUE_MAX];
     size_t blank_len = l->n > 0 ? 1 : 0, key_len = strlen(key);
-    size_t safe_len = escape(safe, value[0] != '\0' ? value : "-");
+    size_t safe_len = hs_percent_encode(value[0] != '\0' ? value : "-", safe, sizeof(safe));
     if (blank_len + key_len + 1 + safe_len >= sizeof(l->text) - l->n)
         return;
     append(l, " ", blank_len);

@@ -22,8 +22,7 @@ struct options {
 /* options.c. Exits after --help, --version or a usage error. */
 void options_parse(struct options *o, int argc, char **argv);
 
-/* duration.c. A whole number with a unit (ms, s, m, h, d), or several, as in 1h30m. A bare number
- * means seconds. Returns milliseconds, or -1 if invalid. */
+/* duration.c. A bare number means seconds. Returns milliseconds, or -1 if invalid. */
 int64_t duration_parse(const char *text);
 /* "850 ms", "12.3 s", "5 min", "2 h 10 min". Valid until the next call. */
 const char *duration_text(int64_t ms);

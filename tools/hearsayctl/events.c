@@ -4,28 +4,11 @@
  * event its time and leaves no gap between the history and new events. */
 #include "cluster.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { FOLLOW_MS = 100, LINE_LEN = 1024, EVENT_LEN = 64 };
-
-/* Undoes %XX in place. "-" stands for an empty value. */
-static void unescape(char *value)
-{
-    char *to = value;
-    for (const char *p = strcmp(value, "-") == 0 ? "" : value; *p != '\0'; to++) {
-        if (p[0] == '%' && isxdigit((unsigned char)p[1]) && isxdigit((unsigned char)p[2])) {
-            *to = (char)strtol((char[]){p[1], p[2], '\0'}, NULL, 16);
-            p += 3;
-        } else {
-            *to = *p++;
-        }
-    }
-    *to = '\0';
-}
 
 static void print_field(const char *key, const char *value)
 {
@@ -59,8 +42,10 @@ static void print_event(struct hs_reply event)
     for (char *value; (value = strsep(&rest, " ")) != NULL;) {
         const char *key = strsep(&value, "=");
         if (value != NULL) {
-            unescape(value);
-            print_field(key, value);
+            char plain[LINE_LEN]; /* "-" stands for an empty value */
+            hs_percent_decode(value, strcmp(value, "-") == 0 ? 0 : strlen(value), plain,
+                              sizeof(plain));
+            print_field(key, plain);
         }
     }
     if (output_is_json())

@@ -1,6 +1,7 @@
-/* json.c - streams JSON to standard output. Control characters, including those of the C1 set,
- * are escaped, and invalid UTF-8 becomes U+FFFD. */
-#include "output.h"
+/* json.c - streams JSON to standard output. */
+#include "json.h"
+
+#include "progress.h"
 
 #include "hearsay/base.h"
 
@@ -12,24 +13,6 @@
 static int depth;
 static bool needs_comma;
 
-static void put_quoted(const char *s, size_t n)
-{
-    putchar('"');
-    for (size_t i = 0, len; i < n; i += len) {
-        len = printable_len(s + i, n - i);
-        if (len > 0) {
-            if (s[i] == '"' || s[i] == '\\')
-                putchar('\\');
-            fwrite(s + i, 1, len, stdout);
-            continue;
-        }
-        len = hs_utf8_len(s + i, n - i); /* a control's code point equals its last byte */
-        printf("\\u%04x", len > 0 ? (uint8_t)s[i + len - 1] : 0xfffdU);
-        len += len == 0;
-    }
-    putchar('"');
-}
-
 static void begin_value(const char *key)
 {
     progress_clear();
@@ -37,7 +20,7 @@ static void begin_value(const char *key)
         putchar(',');
     needs_comma = true;
     if (key != NULL) {
-        put_quoted(key, strlen(key));
+        hs_json_print(stdout, key, strlen(key));
         putchar(':');
     }
 }
@@ -61,14 +44,14 @@ void json_close(char bracket)
 void json_text(const char *key, const char *text, size_t n)
 {
     begin_value(key);
-    put_quoted(text, n);
+    hs_json_print(stdout, text, n);
 }
 
 void json_string(const char *key, const char *text)
 {
     begin_value(key);
     if (text != NULL)
-        put_quoted(text, strlen(text));
+        hs_json_print(stdout, text, strlen(text));
     else
         fputs("null", stdout);
 }

@@ -1,4 +1,4 @@
-/* output.c - sanitised text, errors and the progress line. */
+/* output.c - sanitised text and errors. */
 #include "output.h"
 
 #include "hearsay/base.h"
@@ -9,9 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { TEXT_MAX = 2048, REDRAW_MS = 100, LOG_MS = 5000 };
+enum { TEXT_MAX = 2048 };
 
-static bool is_json, has_colour, is_live, has_progress;
+static bool is_json, has_colour;
 
 static bool is_terminal(int fd)
 {
@@ -24,20 +24,12 @@ void output_init(bool json)
     const char *no_colour = getenv("NO_COLOR");
     is_json = json;
     has_colour = is_terminal(STDOUT_FILENO) && (no_colour == NULL || no_colour[0] == '\0');
-    is_live = is_terminal(STDERR_FILENO);
+    progress_init(is_terminal(STDERR_FILENO));
 }
 
 bool output_is_json(void)
 {
     return is_json;
-}
-
-size_t printable_len(const char *s, size_t n)
-{
-    size_t len = hs_utf8_len(s, n);
-    uint8_t first = (uint8_t)s[0];
-    bool is_c1 = len == 2 && first == 0xc2 && (uint8_t)s[1] < 0xa0;
-    return first < ' ' || first == 0x7f || is_c1 ? 0 : len;
 }
 
 static void format(char text[TEXT_MAX], const char *fmt, va_list ap)
@@ -46,12 +38,7 @@ static void format(char text[TEXT_MAX], const char *fmt, va_list ap)
 static void format(char text[TEXT_MAX], const char *fmt, va_list ap)
 {
     vsnprintf(text, TEXT_MAX, fmt, ap);
-    for (size_t i = 0, n = strlen(text); i < n;) {
-        size_t len = printable_len(text + i, n - i);
-        if (len == 0)
-            text[i++] = '?';
-        i += len;
-    }
+    hs_make_printable(text);
 }
 
 static void put(enum colour colour, const char *text)
@@ -93,11 +80,12 @@ void say_end(void)
 
 void die(enum exit_status status, const char *fmt, ...)
 {
-    char text[TEXT_MAX];
+    char raw[TEXT_MAX], text[TEXT_MAX];
     va_list ap;
     va_start(ap, fmt);
-    format(text, fmt, ap);
+    vsnprintf(raw, sizeof(raw), fmt, ap);
     va_end(ap);
+    hs_redact(raw, text, sizeof(text)); /* any quoted argument may be a URL with a password */
     progress_clear();
     if (is_json) {
         json_open(NULL, '{');
@@ -106,37 +94,9 @@ void die(enum exit_status status, const char *fmt, ...)
         json_close('}');
     }
     fflush(stdout);
+    hs_make_printable(text);
     fprintf(stderr, "hearsayctl: %s\n", text);
     _exit((int)status); /* callers do not unwind, so a leak check here would mean nothing */
-}
-
-void progress(const char *fmt, ...)
-{
-    static int64_t shown_at;
-    char text[TEXT_MAX];
-    int64_t now = hs_clock().mono.ms;
-    if (shown_at == 0 && !is_live)
-        shown_at = now;
-    if (now - shown_at < (is_live ? REDRAW_MS : LOG_MS))
-        return;
-    shown_at = now;
-    va_list ap;
-    va_start(ap, fmt);
-    format(text, fmt, ap);
-    va_end(ap);
-    fflush(stdout);
-    if (is_live)
-        fprintf(stderr, "\r%.79s\033[K", text);
-    else
-        fprintf(stderr, "%s\n", text);
-    has_progress = is_live;
-}
-
-void progress_clear(void)
-{
-    if (has_progress)
-        fputs("\r\033[K", stderr);
-    has_progress = false;
 }
 
 void *allocate(size_t count, size_t size)

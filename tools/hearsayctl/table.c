@@ -40,7 +40,7 @@ void table_add(struct table *t, enum colour colour, const char *fmt, ...)
     size_t n = strlen(text);
     struct cell cell = {.text = memcpy(allocate(n + 1, 1), text, n), .colour = colour};
     for (size_t i = 0; i < n; cell.width++) {
-        size_t len = printable_len(text + i, n - i);
+        size_t len = hs_printable_len(text + i, n - i);
         i += len > 0 ? len : 1;
     }
     t->cells[t->cells_n++] = cell;

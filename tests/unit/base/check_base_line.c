@@ -32,26 +32,24 @@ static size_t write_line(enum hs_log_format format, const char *text, const char
 }
 
 static const struct {
-    const char *raw, *plain, *quoted;
+    const char *raw, *plain, *quoted, *json; /* json is NULL if it equals quoted */
 } texts[] = {
-    {"node \"a\\b\"", "node \"a\\b\"", "node \\\"a\\\\b\\\""},
-    {"x\n1:M forged\r\t\x1b[31m\x7f", "x?1:M forged???[31m?", "x?1:M forged???[31m?"},
+    {"node \"a\\b\"", "node \"a\\b\"", "node \\\"a\\\\b\\\"", NULL},
+    {"x\n1:M forged\r\t\x1b[31m\x7f", "x?1:M forged???[31m?", "x?1:M forged???[31m?",
+     "x\\u000a1:M forged\\u000d\\u0009\\u001b[31m\\u007f"},
     {"gr\xc3\xbc\xc3\x9f \xe2\x82\xac", "gr\xc3\xbc\xc3\x9f \xe2\x82\xac",
-     "gr\xc3\xbc\xc3\x9f \xe2\x82\xac"},
-    {"\xff\xc3", "??", "??"}, /* no UTF-8 */
-    {"a\xc2\x9b"
-     "31m",
-     "a?31m", "a?31m"}, /* a terminal's CSI as UTF-8 */
-    {"a\xe2\x80\xa8"
-     "b\xe2\x80\xa9",
-     "a?b?", "a?b?"}, /* line and paragraph separators */
-    {"\" level=warning msg=\"", "\" level=warning msg=\"", "\\\" level=warning msg=\\\""},
-    {"\",\"level\":\"warning", "\",\"level\":\"warning", "\\\",\\\"level\\\":\\\"warning"},
+     "gr\xc3\xbc\xc3\x9f \xe2\x82\xac", NULL},
+    {"\xff\xc3", "??", "??", "\\ufffd\\ufffd"}, /* no UTF-8 */
+    {"a\xc2\x9b[", "a?[", "a?[", "a\\u009b["},  /* a terminal's CSI as UTF-8 */
+    {"x\xe2\x80\xa8y\xe2\x80\xa9", "x?y?", "x?y?", "x\\u2028y\\u2029"}, /* line separators */
+    {"\" level=warning msg=\"", "\" level=warning msg=\"", "\\\" level=warning msg=\\\"", NULL},
+    {"\",\"level\":\"warning", "\",\"level\":\"warning", "\\\",\\\"level\\\":\\\"warning", NULL},
 };
 
 START_TEST(a_text_cannot_leave_its_place)
 {
     char expected[512];
+    const char *json = texts[_i].json != NULL ? texts[_i].json : texts[_i].quoted;
     write_line(HS_LOG_PLAIN, texts[_i].raw, NULL);
     ck_assert_str_eq(buf + text_at, texts[_i].plain);
     write_line(HS_LOG_LOGFMT, texts[_i].raw, texts[_i].raw);
@@ -60,7 +58,7 @@ START_TEST(a_text_cannot_leave_its_place)
     ck_assert_str_eq(strstr(buf, " node="), expected);
     write_line(HS_LOG_JSON, texts[_i].raw, texts[_i].raw);
     snprintf(expected, sizeof(expected), ",\"node\":\"aaaa\",\"node_name\":\"%s\",\"msg\":\"%s\"}",
-             texts[_i].quoted, texts[_i].quoted);
+             json, json);
     ck_assert_str_eq(strstr(buf, ",\"node\":"), expected);
 }
 END_TEST
@@ -106,6 +104,16 @@ START_TEST(a_long_line_loses_its_end_and_keeps_its_form)
 }
 END_TEST
 
+START_TEST(fields_full_of_escapes_leave_room_for_the_message)
+{
+    static char name[300];
+    memset(name, '\x01', sizeof(name) - 1);
+    write_line(HS_LOG_JSON, "hi", name);
+    ck_assert_str_eq(strstr(buf, "\\u0001\","), "\\u0001\",\"msg\":\"hi\"}");
+    ck_assert_uint_lt(strlen(buf), 300);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("base_line");
@@ -114,6 +122,7 @@ int main(void)
                         (int)(sizeof(texts) / sizeof(texts[0])));
     tcase_add_test(t, time_level_process_and_role_come_first);
     tcase_add_test(t, a_long_line_loses_its_end_and_keeps_its_form);
+    tcase_add_test(t, fields_full_of_escapes_leave_room_for_the_message);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

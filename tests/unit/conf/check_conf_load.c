@@ -106,7 +106,10 @@ static const struct {
     {"bind\n", "bind takes at least one value"},
     {"port x\n",
      "'port x': argument couldn't be parsed into an integer (0-65535 port; default 6379)"},
-    {"cluster-node-timeout 15sec\n", "integer (1-2147483647 ms; default 15000)"},
+    {"cluster-node-timeout 15x\n", "integer (1-2147483647 ms; default 15000); a duration may"},
+    {"cluster-node-timeout 15 000\n", "takes one value"},
+    {"monitor redis://guard:secret@a:1\n", "'monitor redis://***@a:1': address 1: put the URL's"},
+    {"monitr redis://guard:secret@a:1\n", "in 'monitr redis://***@a:1'"},
     {"requirepass \"open\n", "main.conf:1: unbalanced quotes"},
     {"guard-auth-pass my secret\n", "'guard-auth-pass ...': guard-auth-pass takes one value"},
     {"metrics-password my secret\n", "'metrics-password ...': metrics-password takes one"},
@@ -119,6 +122,17 @@ START_TEST(an_error_names_file_line_text_and_the_nearest_name)
 {
     ck_assert_int_eq(LOAD((char *)file("main.conf", broken[_i].text)), -1);
     assert_why(broken[_i].words);
+}
+END_TEST
+
+START_TEST(an_address_that_could_be_meant_otherwise_gets_a_warning)
+{
+    ck_assert_int_eq(LOAD("--join", "a:1,b", "c", "--cluster-node-timeout", "15", "s"), 0);
+    ck_assert_uint_eq(result.warnings_n, 0);
+    ck_assert_int_eq(LOAD("--join", "a", "7000", "--monitor", "b:1", "::1:7000"), 0);
+    ck_assert_uint_eq(result.warnings_n, 2);
+    ck_assert_ptr_nonnull(strstr(result.warnings[0], "'join' reads an address as a:7000"));
+    ck_assert_ptr_nonnull(strstr(result.warnings[1], "as [::1:7000]:6379"));
 }
 END_TEST
 
@@ -269,6 +283,7 @@ int main(void)
     tcase_add_test(tc, files_that_include_each_other_are_refused);
     tcase_add_loop_test(tc, an_error_names_file_line_text_and_the_nearest_name, 0,
                         (int)(sizeof(broken) / sizeof(broken[0])));
+    tcase_add_test(tc, an_address_that_could_be_meant_otherwise_gets_a_warning);
     tcase_add_test(tc, who_relies_on_what_is_ignored_is_warned_once_with_its_place);
     tcase_add_test(tc, a_password_that_does_not_fit_is_not_shown);
     tcase_add_test(tc, a_file_with_a_nul_byte_is_no_text_file);

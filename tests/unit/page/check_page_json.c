@@ -27,7 +27,7 @@ START_TEST(texts_are_escaped_and_what_is_no_utf8_is_replaced)
     } cases[] = {
         {"", "\"\""},
         {"plain", "\"plain\""},
-        {"\"\\", "\"\\u0022\\u005c\""},
+        {"\"\\", "\"\\\"\\\\\""},
         {"</script>&", "\"\\u003c/script\\u003e\\u0026\""},
         {"a\n\x01\x7f", "\"a\\u000a\\u0001\\u007f\""},
         {"\xc3\xbc\xff\xc3", "\"\xc3\xbc\\ufffd\\ufffd\""},
@@ -44,7 +44,7 @@ START_TEST(an_events_line_becomes_an_object)
 {
     hs_page_put_event(&out, "+name", 7, "node=ab old=- new=a%3D%22%C3%BC%FF slots=0-1,3 odd=%4 x");
     ck_out("{\"event\":\"+name\",\"at_ms\":7,\"node\":\"ab\",\"old\":\"\","
-           "\"new\":\"a=\\u0022\xc3\xbc\\ufffd\",\"slots\":\"0-1,3\",\"odd\":\"%4\"}");
+           "\"new\":\"a=\\\"\xc3\xbc\\ufffd\",\"slots\":\"0-1,3\",\"odd\":\"%4\"}");
 }
 END_TEST
 

@@ -1,0 +1,100 @@
+/* password.c - reads passwords from files, and keeps them out of messages. */
+#include "hearsay/base.h"
+
+#include <errno.h>
+#include <string.h>
+
+static const char BLANKS[] = " \t\r\n";
+static const char MASK[] = "***";
+
+static bool is_digits_until(const char *p, const char *ends)
+{
+    size_t n = strspn(p, "0123456789");
+    return n > 0 && strchr(ends, p[n]) != NULL;
+}
+
+/* How many bytes at p, just after "://", may be credentials. A mistyped password can contain
+ * anything, so they reach to the text's last '@'. Without an '@', the host may have been left out
+ * or cut off, and then what follows the colon is not a port. */
+static size_t url_secret_len(const char *p)
+{
+    const char *at = strrchr(p, '@');
+    if (at != NULL)
+        return (size_t)(at - p);
+    size_t host_n = strcspn(p, ":/? \t");
+    bool has_password =
+        p[0] != '[' && p[host_n] == ':' && !is_digits_until(p + host_n + 1, "/?,' ");
+    return has_password ? strcspn(p, BLANKS) : 0;
+}
+
+/* The same at the start of a word: USER:PASSWORD@HOST, but not IP:PORT@BUS. */
+static size_t word_secret_len(const char *p)
+{
+    size_t n = strcspn(p, BLANKS);
+    const char *at = memrchr(p, '@', n);
+    if (at == NULL || memchr(p, ':', (size_t)(at - p)) == NULL || memmem(p, n, "://", 3) != NULL)
+        return 0;
+    for (at = memchr(p, '@', n); at != NULL; at = memchr(at + 1, '@', n - (size_t)(at + 1 - p)))
+        if (!is_digits_until(at + 1, ",:') \t"))
+            return (size_t)((const char *)memrchr(p, '@', n) - p);
+    return 0;
+}
+
+const char *hs_redact(const char *text, char *out, size_t size)
+{
+    size_t used = 0;
+    bool in_url = false;
+    HS_ASSERT(size > 0);
+    for (const char *p = text; *p != '\0' && used + 1 < size;) {
+        size_t secret_n = 0;
+        if (p - text >= 3 && strncmp(p - 3, "://", 3) == 0) {
+            in_url = true;
+            secret_n = url_secret_len(p);
+        } else if (in_url && p[-1] == '?') { /* ?password=... */
+            secret_n = strcspn(p, BLANKS);
+        } else if (*p != '\'' && (p == text || strchr(" \t'", p[-1]) != NULL)) {
+            secret_n = word_secret_len(p);
+        }
+        if (secret_n > 0 && used + sizeof(MASK) > size)
+            break;
+        size_t n = secret_n > 0 ? strlen(MASK) : 1;
+        memcpy(out + used, secret_n > 0 ? MASK : p, n);
+        used += n;
+        p += secret_n > 0 ? secret_n : 1;
+    }
+    out[used] = '\0';
+    return out;
+}
+
+const char *hs_password_parse(const char *s, size_t n, char out[HS_PASSWORD_LEN])
+{
+    if (n >= 3 && memcmp(s, "\xef\xbb\xbf", 3) == 0) {
+        s += 3;
+        n -= 3;
+    }
+    while (n > 0 && (s[n - 1] == '\n' || s[n - 1] == '\r'))
+        n--;
+    if (n == 0)
+        return "the file is empty";
+    if (memchr(s, '\0', n) != NULL)
+        return "the file has a NUL byte: save it as UTF-8, not UTF-16";
+    if (memchr(s, '\n', n) != NULL || memchr(s, '\r', n) != NULL)
+        return "the file has several lines, but must hold only the password";
+    if (n >= HS_PASSWORD_LEN)
+        return "the password is longer than 4095 bytes";
+    memcpy(out, s, n);
+    out[n] = '\0';
+    return NULL;
+}
+
+const char *hs_password_read(const char *path, char out[HS_PASSWORD_LEN])
+{
+    char content[2 * HS_PASSWORD_LEN]; /* more than any valid file, so that a longer one fails */
+    FILE *f = fopen(path, "re");
+    if (f == NULL)
+        return strerror(errno);
+    size_t n = fread(content, 1, sizeof(content), f);
+    const char *why = ferror(f) ? strerror(errno) : hs_password_parse(content, n, out);
+    fclose(f);
+    return why;
+}

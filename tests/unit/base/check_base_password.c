@@ -1,0 +1,70 @@
+/* Passwords come from files as editors save them, and never appear in a message. */
+#include "hs_test.h"
+
+#include "hearsay/base.h"
+
+#include <string.h>
+
+#define COUNT(a) (int)(sizeof(a) / sizeof((a)[0]))
+
+static const struct {
+    const char *text, *shown;
+} messages[] = {
+    {"'monitor redis://u:secret@a:1': bad", "'monitor redis://***@a:1': bad"},
+    {"redis://secret@a", "redis://***@a"},
+    {"http://u:se cr/e@t@a", "http://***@a"},
+    {"redis://u:secret", "redis://***"},
+    {"redis://a:1?password=secret b", "redis://a:1?*** b"},
+    {"not 'u:secret@a:1'", "not '***@a:1'"},
+    {"--target=u:se@1,cret@10.0.0.1", "***@10.0.0.1"},
+    {"'redis://a:1' redis://[::1]:2", "'redis://a:1' redis://[::1]:2"},
+    {"at 10.0.0.1:1@2: and a:1@2,b:3@4 or +@read?", "at 10.0.0.1:1@2: and a:1@2,b:3@4 or +@read?"},
+};
+
+START_TEST(credentials_are_masked_and_other_text_is_kept)
+{
+    char out[128];
+    ck_assert_str_eq(hs_redact(messages[_i].text, out, sizeof(out)), messages[_i].shown);
+    for (size_t size = 1; size < strlen(messages[_i].shown); size++) {
+        hs_redact(messages[_i].text, out, size);
+        ck_assert_uint_lt(strlen(out), size);
+        ck_assert_mem_eq(out, messages[_i].shown, strlen(out));
+    }
+}
+END_TEST
+
+START_TEST(a_byte_order_mark_and_line_ends_are_not_part_of_the_password)
+{
+    static const char *const files[] = {" a b ", " a b \n", "\xef\xbb\xbf a b \r\n\r\n"};
+    char password[HS_PASSWORD_LEN];
+    for (int i = 0; i < COUNT(files); i++) {
+        ck_assert_ptr_null(hs_password_parse(files[i], strlen(files[i]), password));
+        ck_assert_str_eq(password, " a b ");
+    }
+}
+END_TEST
+
+START_TEST(a_file_without_exactly_one_password_is_refused)
+{
+    static char password[HS_PASSWORD_LEN], longest[HS_PASSWORD_LEN];
+    memset(longest, 'x', sizeof(longest));
+    ck_assert_ptr_null(hs_password_parse(longest, sizeof(longest) - 1, password));
+    ck_assert_ptr_nonnull(hs_password_parse(longest, sizeof(longest), password));
+    ck_assert_ptr_nonnull(strstr(hs_password_parse("\r\n", 2, password), "empty"));
+    ck_assert_ptr_nonnull(strstr(hs_password_parse("a\nb", 3, password), "several lines"));
+    ck_assert_ptr_nonnull(strstr(hs_password_parse("\xff\xfex\0", 4, password), "UTF-16"));
+    ck_assert_ptr_nonnull(strstr(hs_password_read("/", password), "directory"));
+    ck_assert_ptr_nonnull(strstr(hs_password_read("/dev/zero", password), "NUL"));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("base_password");
+    TCase *t = tcase_create("password");
+    tcase_add_loop_test(t, credentials_are_masked_and_other_text_is_kept, 0, COUNT(messages));
+    tcase_add_test(t, a_byte_order_mark_and_line_ends_are_not_part_of_the_password);
+    tcase_add_test(t, a_file_without_exactly_one_password_is_refused);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
