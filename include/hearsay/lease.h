@@ -56,10 +56,24 @@ enum hs_lease_process {
 
 enum hs_lease_fence {
     HS_LEASE_FENCE_NO,     /* agent-fence no */
-    HS_LEASE_FENCE_BROKEN, /* the rules are missing, or the agent cannot keep its state */
+    HS_LEASE_FENCE_BROKEN, /* hs_lease_flaw says why */
     HS_LEASE_FENCE_READY,  /* the rules were verified */
     HS_LEASE_FENCES,
 };
+
+/* Why a fence is broken. The numbers are part of the protocol. */
+enum hs_lease_flaw {
+    HS_LEASE_FLAW_NONE,      /* or the agent's release gives no reason that this one knows */
+    HS_LEASE_FLAW_RULES,     /* the nftables table is missing or changed */
+    HS_LEASE_FLAW_DISK,      /* the terms cannot be saved */
+    HS_LEASE_FLAW_ELSEWHERE, /* the server's sockets are in another network namespace */
+    HS_LEASE_FLAW_UNLOCATED, /* nothing proves that they are in the agent's */
+    HS_LEASE_FLAW_REPLICA,   /* a replica's connection cannot be told from those of clients */
+    HS_LEASE_FLAWS,
+};
+
+/* A clause about the master's agent, and a sentence with the remedy. No final period. */
+const char *hs_lease_flaw_text(enum hs_lease_flaw f);
 
 /* What an agent knows about a local server. */
 struct hs_lease_server {
@@ -68,6 +82,7 @@ struct hs_lease_server {
     uint64_t run; /* hs_lease_run() of the process that `process` is about; 0: unknown */
     enum hs_lease_fence fence;
     bool has_unix_socket; /* whose clients the fence does not stop */
+    enum hs_lease_flaw flaw;
 };
 
 /* Fields that a verb does not use are zero, so a codec may carry all of them for every verb. */

@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { V4_OFF = 12, V4_LEN = 4 };
 
@@ -45,6 +46,28 @@ bool ip_is_loopback(const struct in6_addr *a)
            (IN6_IS_ADDR_V4MAPPED(a) && a->s6_addr[V4_OFF] == IN_LOOPBACKNET);
 }
 
+int ip_bytes(const struct in6_addr *a, void *out)
+{
+    size_t off = IN6_IS_ADDR_V4MAPPED(a) ? V4_OFF : 0;
+    memcpy(out, a->s6_addr + off, sizeof(*a) - off);
+    return off != 0 ? AF_INET : AF_INET6;
+}
+
+bool ip_is_local(const struct in6_addr *a)
+{
+    struct sockaddr_in v4 = {.sin_family = AF_INET};
+    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_addr = *a};
+    bool is_v4 = IN6_IS_ADDR_V4MAPPED(a);
+    memcpy(&v4.sin_addr, a->s6_addr + V4_OFF, V4_LEN);
+    int fd = socket(is_v4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return true;
+    int err = is_v4 ? bind(fd, (struct sockaddr *)&v4, sizeof(v4))
+                    : bind(fd, (struct sockaddr *)&v6, sizeof(v6));
+    close(fd);
+    return err == 0;
+}
+
 uint32_t addresses_find(const struct addresses *set, const struct in6_addr *a)
 {
     for (uint32_t i = 0; i < set->n; i++)
@@ -57,6 +80,12 @@ void addresses_add(struct addresses *set, const struct in6_addr *a)
 {
     if (set->n < ADDRESSES_MAX && addresses_find(set, a) == HS_NIL)
         set->v[set->n++] = *a;
+}
+
+void connections_add(struct connections *set, const struct connection *c)
+{
+    if (set->n < CONNECTIONS_MAX)
+        set->v[set->n++] = *c;
 }
 
 void ports_add(struct ports *set, int64_t port)

@@ -1,4 +1,4 @@
-/* address.h - IP addresses in one comparable form, and sets of a few ports. */
+/* address.h - IP addresses in one comparable form, and small sets of ports and connections. */
 #ifndef HEARSAY_AGENT_ADDRESS_H
 #define HEARSAY_AGENT_ADDRESS_H
 
@@ -8,8 +8,9 @@
 #include <netinet/in.h>
 
 enum {
-    ADDRESSES_MAX = 32, /* further ones are ignored */
-    PORTS_MAX = 4,      /* plain and TLS, and room for the announced ones */
+    ADDRESSES_MAX = 32,   /* further ones are ignored */
+    CONNECTIONS_MAX = 16, /* further ones are ignored */
+    PORTS_MAX = 4,        /* plain and TLS, and room for the announced ones */
 };
 
 /* IPv4 addresses are stored as ::ffff:a.b.c.d. Both sets hold each value once. */
@@ -23,16 +24,31 @@ struct ports {
     uint32_t n;
 };
 
+struct connection { /* as the server sees it */
+    struct in6_addr local, peer;
+    uint16_t port, peer_port;
+};
+
+struct connections {
+    struct connection v[CONNECTIONS_MAX];
+    uint32_t n;
+};
+
 /* False unless the text is a numeric address. */
 bool ip_parse(const char *text, size_t n, struct in6_addr *out);
 /* From the 4 or 16 bytes of AF_INET or AF_INET6. */
 struct in6_addr ip_from(int family, const void *bytes);
 void ip_text(const struct in6_addr *a, char text[HS_IP_LEN]);
 bool ip_is_loopback(const struct in6_addr *a);
+/* False only if the kernel refuses to bind the address. With ip_nonlocal_bind, it never does. */
+bool ip_is_local(const struct in6_addr *a);
+/* The 4 or 16 bytes of the address. Returns AF_INET or AF_INET6. */
+int ip_bytes(const struct in6_addr *a, void *out);
 
 /* The position of the address, or HS_NIL. */
 uint32_t addresses_find(const struct addresses *set, const struct in6_addr *a);
 void addresses_add(struct addresses *set, const struct in6_addr *a);
+void connections_add(struct connections *set, const struct connection *c);
 /* Ignores 0, and what is no port. */
 void ports_add(struct ports *set, int64_t port);
 

@@ -28,10 +28,10 @@ struct facts {                    /* about one local server */
     struct hs_node_id id;         /* zeros until the server has answered */
     struct hs_lease_server state; /* without `fence` */
     bool is_connected;
-    bool is_proxied; /* its clients' packets do not pass this network namespace's fence */
-    pid_t pid;       /* 0: not visible */
+    pid_t pid; /* 0: not visible */
     struct ports ports;
-    struct addresses replicas, shard;
+    struct addresses replicas;      /* as they announce themselves */
+    struct connections replication; /* their connections, where known */
 };
 
 struct worker {

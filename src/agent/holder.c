@@ -184,17 +184,19 @@ static bool finish_save(struct holder *h, int64_t now)
 }
 
 /* The machine learns of every loss of the rules, even if they are restored already. */
-static enum hs_lease_fence fence_state(struct holder *h, int64_t now)
+static void judge_fence(struct holder *h, struct hs_lease_server *s, int64_t now)
 {
     const struct hs_agent *a = h->server->agent;
     uint32_t epoch = atomic_load(&a->rules_epoch);
-    bool is_intact = epoch == h->rules_epoch && (epoch & 1) == 0;
+    if (epoch != h->rules_epoch || (epoch & 1) != 0)
+        s->flaw = HS_LEASE_FLAW_RULES;
+    else if (h->save != NULL || now < h->unsavable_until)
+        s->flaw = HS_LEASE_FLAW_DISK;
     h->rules_epoch = epoch;
     if (a->fence == NULL)
-        return HS_LEASE_FENCE_NO;
-    return is_intact && !h->facts.is_proxied && h->save == NULL && now >= h->unsavable_until
-               ? HS_LEASE_FENCE_READY
-               : HS_LEASE_FENCE_BROKEN;
+        s->fence = HS_LEASE_FENCE_NO;
+    else
+        s->fence = s->flaw == HS_LEASE_FLAW_NONE ? HS_LEASE_FENCE_READY : HS_LEASE_FENCE_BROKEN;
 }
 
 static void feed_server(struct holder *h, int64_t now)
@@ -202,9 +204,9 @@ static void feed_server(struct holder *h, int64_t now)
     if (is_waiting(h) || h->is_alias || h->facts.id.hex[0] == '\0')
         return;
     struct hs_lease_server s = h->facts.state;
-    s.fence = fence_state(h, now);
+    judge_fence(h, &s, now);
     if (agent_is_same(&h->id, &h->facts.id) && s.role == h->fed.role && s.run == h->fed.run &&
-        s.process == h->fed.process && s.fence == h->fed.fence &&
+        s.process == h->fed.process && s.fence == h->fed.fence && s.flaw == h->fed.flaw &&
         s.has_unix_socket == h->fed.has_unix_socket)
         return;
     h->id = h->facts.id;

@@ -11,12 +11,6 @@ enum {
     REPAIR_PAUSE_MS = 250, /* so that a program that keeps deleting the table costs little */
 };
 
-static void add_all(struct addresses *to, const struct addresses *from)
-{
-    for (uint32_t i = 0; i < from->n; i++)
-        addresses_add(to, &from->v[i]);
-}
-
 /* Until a server has answered, the exemptions that an earlier process has left are the best. */
 static void exempt(struct hs_agent *a)
 {
@@ -27,9 +21,8 @@ static void exempt(struct hs_agent *a)
         const struct facts *f = &a->servers[i].facts;
         is_any_known = is_any_known || f->id.hex[0] != '\0';
         v[i].ports = f->ports;
-        add_all(&v[i].addresses, &f->shard);
-        add_all(&v[i].addresses, &f->replicas);
-        add_all(&v[i].addresses, &a->guards);
+        v[i].addresses = a->guards;
+        v[i].connections = f->replication;
     }
     hs_lock_release(a->lock);
     if (is_any_known)

@@ -2,9 +2,8 @@
  *
  * The facts keep their last values while the server is stalled or gone.
  */
+#include "coverage.h"
 #include "process.h"
-#include "replies.h"
-#include "session.h"
 
 enum {
     ROLE_MS = 500,
@@ -21,6 +20,7 @@ struct observer {
     struct facts facts; /* not published yet */
     int64_t shard_at, settings_at;
     bool may_config;
+    struct coverage coverage;
     struct suspects suspects;
     struct session session;
 };
@@ -31,10 +31,10 @@ static bool is_same(const struct facts *a, const struct facts *b)
     return memcmp(&a->id, &b->id, sizeof(a->id)) == 0 && x->role == y->role &&
            x->process == y->process && x->run == y->run &&
            x->has_unix_socket == y->has_unix_socket && a->is_connected == b->is_connected &&
-           a->is_proxied == b->is_proxied && a->pid == b->pid &&
+           x->flaw == y->flaw && a->pid == b->pid &&
            memcmp(&a->ports, &b->ports, sizeof(a->ports)) == 0 &&
            memcmp(&a->replicas, &b->replicas, sizeof(a->replicas)) == 0 &&
-           memcmp(&a->shard, &b->shard, sizeof(a->shard)) == 0;
+           memcmp(&a->replication, &b->replication, sizeof(a->replication)) == 0;
 }
 
 static void publish(struct observer *o)
@@ -45,8 +45,13 @@ static void publish(struct observer *o)
     bool is_same_run = o->facts.state.run == s->facts.state.run;
     o->facts.state.process = is_same_run ? s->facts.state.process : HS_LEASE_RUNNING;
     bool is_news = !is_same(&s->facts, &o->facts);
+    enum hs_lease_flaw flaw = o->facts.state.flaw;
+    bool is_new_flaw = flaw != HS_LEASE_FLAW_NONE && flaw != s->facts.state.flaw;
     s->facts = o->facts;
     hs_lock_release(s->agent->lock);
+    if (is_new_flaw)
+        hs_log(HS_LOG_WARNING, "Agent: the server on port %u can get no lease: %s.", s->port,
+               hs_lease_flaw_text(flaw));
     if (is_news)
         agent_announce(s->agent);
 }
@@ -129,9 +134,13 @@ static bool read_shard(struct observer *o)
         return session_complain(&o->session, "does not list itself in CLUSTER NODES");
     hs_reply_fini(&o->session.transport.replies); /* the buffer may be large */
     o->facts.id = shard.self;
-    o->facts.shard = shard.members;
     o->shard_at = hs_clock().mono.ms + SHARD_MS + (int64_t)shard.nodes_n * SHARD_NODE_MS;
     return true;
+}
+
+static bool has_fence(const struct observer *o)
+{
+    return o->session.server->agent->fence != NULL;
 }
 
 static bool read_role(struct observer *o)
@@ -139,22 +148,11 @@ static bool read_role(struct observer *o)
     struct info info;
     if (!ask_info(o, "replication", &info))
         return false;
-    if (info.role != o->facts.state.role || info.replicas.n != o->facts.replicas.n)
+    if (info.role != o->facts.state.role)
         o->shard_at = 0;
     o->facts.state.role = info.role;
     o->facts.replicas = info.replicas;
-    return true;
-}
-
-/* With Docker's published ports, a proxy listens here and most packets bypass the fence. */
-static bool check_proxy(struct observer *o)
-{
-    struct hs_reply r;
-    if (!SESSION_CALL(&o->session, &r, "CLIENT", "INFO"))
-        return false;
-    int64_t seen = replies_client_port(&r);
-    o->facts.is_proxied = seen != 0 && seen != session_port(&o->session);
-    return true;
+    return !has_fence(o) || coverage_update(&o->coverage, &o->session, &info, &o->facts);
 }
 
 static void describe(const struct observer *o)
@@ -169,13 +167,8 @@ static void describe(const struct observer *o)
                "its exit only when its sockets close. Share its PID namespace "
                "(shareProcessNamespace in a pod), and do not hide it in /proc.",
                s->port);
-    if (s->agent->fence == NULL)
+    if (!has_fence(o))
         return;
-    if (f->is_proxied)
-        hs_log(HS_LOG_WARNING,
-               "Agent: port %u leads to a server in another network namespace, which the fence "
-               "cannot protect. Run the agent in the server's network namespace.",
-               s->port);
     if (f->state.has_unix_socket)
         hs_log(HS_LOG_NOTICE,
                "Agent: the server on port %u has a Unix socket, whose clients are not fenced.",
@@ -196,11 +189,9 @@ static bool begin(struct observer *o)
     f->pid = 0;
     o->may_config = true;
     publish(o);
-    if (!session_log_in(&o->session) || !read_settings(o) || !read_role(o) || !read_shard(o))
-        return false;
-    if (f->pid != 0)
-        f->is_proxied = process_is_in_other_network(f->pid);
-    else if (o->session.server->agent->fence != NULL && !check_proxy(o))
+    if (!session_log_in(&o->session) || !read_settings(o) ||
+        (has_fence(o) && !coverage_begin(&o->coverage, &o->session, f->pid)) || !read_role(o) ||
+        !read_shard(o))
         return false;
     f->is_connected = true;
     o->session.problem[0] = '\0';

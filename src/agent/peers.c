@@ -158,7 +158,7 @@ static void locate(struct peers *all, struct peer *p, const struct hs_published 
     uint16_t port = uses_tls ? n->tls_port : n->port;
     if (!ip_parse(n->ip, strlen(n->ip), &address))
         return;
-    p->is_local = ip_is_loopback(&address) || strcmp(n->ip, t->nodes[0].ip) == 0;
+    p->is_local = ip_is_local(&address) || strcmp(n->ip, t->nodes[0].ip) == 0;
     if (strcmp(l->ip, n->ip) == 0 && l->port == port && l->uses_tls == uses_tls)
         return;
     link_close(l, now);

@@ -120,13 +120,15 @@ pid_t process_identify(const struct suspects *s, int64_t cpu_us)
 }
 
 /* Each network namespace has its own inode for this file. */
-bool process_is_in_other_network(pid_t pid)
+bool process_compare_network(pid_t pid, bool *is_shared)
 {
     char path[PATH_LEN];
     struct stat ours, theirs;
     snprintf(path, sizeof(path), "/proc/%d/net/dev", (int)pid);
-    return stat("/proc/thread-self/net/dev", &ours) == 0 && stat(path, &theirs) == 0 &&
-           ours.st_ino != theirs.st_ino;
+    if (stat("/proc/thread-self/net/dev", &ours) != 0 || stat(path, &theirs) != 0)
+        return false;
+    *is_shared = ours.st_ino == theirs.st_ino;
+    return true;
 }
 
 /* ---- its exit ---- */

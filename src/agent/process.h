@@ -22,7 +22,8 @@ struct suspects {
 void process_suspects(int64_t own_pid, struct suspects *out);
 /* The only suspect whose CPU time has passed cpu_us since it was listed; 0 otherwise. */
 pid_t process_identify(const struct suspects *s, int64_t cpu_us);
-bool process_is_in_other_network(pid_t pid);
+/* Whether the process is in the caller's network namespace. False if /proc does not tell. */
+bool process_compare_network(pid_t pid, bool *is_shared);
 
 struct process {
     int dir;                      /* /proc/PID, which never comes to mean another process */

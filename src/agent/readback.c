@@ -107,14 +107,13 @@ int readback_fingerprint(struct mnl_socket *nl, const struct ruleset *r, uint64_
         {NFT_MSG_GETCHAIN, 0, NFTA_CHAIN_NAME, "output"},
         {NFT_MSG_GETRULE, NLM_F_DUMP, 0, NULL},
     };
+    static const char *const sets[] = {"exempt4", "exempt6", "links4", "links6"};
     int err = 0;
     *out = 0;
     for (size_t i = 0; i < sizeof(queries) / sizeof(queries[0]) && err == 0; i++)
         err = ask(nl, r->name, &queries[i], add_object, out);
-    if (err == 0)
-        err = each_element(nl, r, "exempt4", (struct visitor){add_element, out});
-    if (err == 0)
-        err = each_element(nl, r, "exempt6", (struct visitor){add_element, out});
+    for (size_t i = 0; i < sizeof(sets) / sizeof(sets[0]) && err == 0; i++)
+        err = each_element(nl, r, sets[i], (struct visitor){add_element, out});
     return err;
 }
 

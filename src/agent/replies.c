@@ -1,4 +1,4 @@
-/* replies.c - parses INFO, CLUSTER NODES, CONFIG GET and CLIENT INFO. */
+/* replies.c - parses INFO, CLUSTER NODES, CONFIG GET, CLIENT INFO and CLIENT LIST. */
 #include "replies.h"
 
 #include <string.h>
@@ -54,13 +54,6 @@ static struct hs_arg value_of(struct hs_arg list, char separator, const char *ke
     return list;
 }
 
-static void add_address(struct addresses *set, struct hs_arg text)
-{
-    struct in6_addr a;
-    if (ip_parse(text.p, text.n, &a))
-        addresses_add(set, &a);
-}
-
 /* Splits "ip:port", where an IPv6 address has colons of its own. Returns the port. */
 static struct hs_arg cut_port(struct hs_arg *address)
 {
@@ -85,6 +78,18 @@ static bool is_numbered(struct hs_arg key, const char *prefix)
     return starts(key, prefix) && key.n > n && key.p[n] >= '0' && key.p[n] <= '9';
 }
 
+static void add_replica(struct info *out, struct hs_arg ip)
+{
+    struct in6_addr a;
+    out->replicas_n++;
+    if (!ip_parse(ip.p, ip.n, &a))
+        return;
+    addresses_add(&out->replicas, &a);
+    uint32_t i = addresses_find(&out->replicas, &a);
+    if (i != HS_NIL)
+        out->replicas_at[i]++;
+}
+
 static void take_field(struct hs_arg key, struct hs_arg value, struct info *out)
 {
     if (is(key, "run_id")) {
@@ -100,7 +105,7 @@ static void take_field(struct hs_arg key, struct hs_arg value, struct info *out)
     } else if (is(key, "role") && (is(value, "slave") || is(value, "replica"))) {
         out->role = HS_LEASE_REPLICA;
     } else if (is_numbered(key, "slave")) {
-        add_address(&out->replicas, value_of(value, ',', "ip"));
+        add_replica(out, value_of(value, ',', "ip"));
     } else if (is_numbered(key, "listener")) {
         struct hs_arg name = value_of(value, ',', "name");
         out->has_listeners = true;
@@ -124,8 +129,7 @@ void replies_info(const struct hs_reply *r, struct info *out)
 /* ---- CLUSTER NODES ---- */
 
 struct listed {
-    struct hs_arg id, ip;
-    struct hs_arg master; /* its own ID, unless it is a replica */
+    struct hs_arg id;
     bool is_myself;
 };
 
@@ -134,13 +138,8 @@ static bool next_listed(struct hs_arg *rest, struct listed *out)
     while (rest->n > 0) {
         struct hs_arg line = cut(rest, '\n');
         out->id = cut(&line, ' ');
-        struct hs_arg address = cut(&line, ' ');
-        out->ip = cut(&address, '@');
-        cut_port(&out->ip);
+        cut(&line, ' ');
         out->is_myself = starts(cut(&line, ' '), "myself");
-        out->master = cut(&line, ' ');
-        if (out->master.n != HS_ID_LEN)
-            out->master = out->id;
         if (out->id.n == HS_ID_LEN)
             return true;
     }
@@ -159,9 +158,8 @@ bool replies_shard(const struct hs_reply *r, struct shard *out)
         if (self.id.p[i] == '\0' || strchr("0123456789abcdef", self.id.p[i]) == NULL)
             return false;
     memcpy(out->self.hex, self.id.p, HS_ID_LEN);
-    for (rest = text_of(r); next_listed(&rest, &other); out->nodes_n++)
-        if (!other.is_myself && memcmp(other.master.p, self.master.p, HS_ID_LEN) == 0)
-            add_address(&out->members, other.ip);
+    for (rest = text_of(r); next_listed(&rest, &other);)
+        out->nodes_n++;
     return true;
 }
 
@@ -178,8 +176,25 @@ bool replies_config(const struct hs_reply *r, struct ports *ports, bool *has_uni
     return r->type == HS_REPLY_ARRAY;
 }
 
-int64_t replies_client_port(const struct hs_reply *r)
+/* "ip:port" or "[ip]:port". */
+static bool parse_endpoint(struct hs_arg text, struct in6_addr *ip, uint16_t *port)
 {
-    struct hs_arg address = value_of(text_of(r), ' ', "addr");
-    return number(cut_port(&address));
+    int64_t n = number(cut_port(&text));
+    if (text.n >= 2 && text.p[0] == '[')
+        text = (struct hs_arg){text.p + 1, text.n - 2};
+    *port = (uint16_t)n;
+    return n > 0 && n <= UINT16_MAX && ip_parse(text.p, text.n, ip);
+}
+
+bool replies_clients(const struct hs_reply *r, struct connections *out)
+{
+    *out = (struct connections){0};
+    for (struct hs_arg rest = text_of(r); rest.n > 0;) {
+        struct hs_arg line = cut(&rest, '\n');
+        struct connection c;
+        if (parse_endpoint(value_of(line, ' ', "addr"), &c.peer, &c.peer_port) &&
+            parse_endpoint(value_of(line, ' ', "laddr"), &c.local, &c.port))
+            connections_add(out, &c);
+    }
+    return r->type == HS_REPLY_BULK;
 }

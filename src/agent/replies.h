@@ -12,7 +12,9 @@ struct info { /* 0 where the reply lacks a field */
     int64_t pid;    /* in the server's own PID namespace */
     int64_t cpu_us; /* of the whole process */
     enum hs_lease_role role;
-    struct addresses replicas; /* that are connected */
+    uint32_t replicas_n;                 /* that are connected */
+    struct addresses replicas;           /* their addresses, as they announce them */
+    uint32_t replicas_at[ADDRESSES_MAX]; /* how many replicas have each of these addresses */
     struct ports ports;
     bool has_listeners; /* Redis 7.2 and later list all their ports */
     bool has_unix_socket;
@@ -23,15 +25,14 @@ void replies_info(const struct hs_reply *r, struct info *out);
 
 struct shard {
     struct hs_node_id self;
-    struct addresses members; /* the other nodes of the shard */
-    uint32_t nodes_n;         /* in the cluster */
+    uint32_t nodes_n; /* in the cluster */
 };
 
 /* CLUSTER NODES. False if the reply lacks the server's own line. */
 bool replies_shard(const struct hs_reply *r, struct shard *out);
 /* CONFIG GET of port, tls-port or unixsocket. False if the server refused. */
 bool replies_config(const struct hs_reply *r, struct ports *ports, bool *has_unix_socket);
-/* CLIENT INFO: the source port of the connection, as the server sees it. 0 if it is not shown. */
-int64_t replies_client_port(const struct hs_reply *r);
+/* CLIENT INFO or CLIENT LIST: the TCP connections. False if the server refused. */
+bool replies_clients(const struct hs_reply *r, struct connections *out);
 
 #endif

@@ -32,11 +32,11 @@ static const uint32_t tiers[RULESET_TIERS] = {1, 2, 4, 8, 12, 16};
 
 static const struct family {
     uint8_t protocol;
-    const char *set;
+    const char *hosts, *links; /* the sets of exempt addresses and of exempt connections */
     uint32_t type, address_n;
 } families[2] = {
-    {NFPROTO_IPV4, "exempt4", TYPE_IPV4, 4},
-    {NFPROTO_IPV6, "exempt6", TYPE_IPV6, 16},
+    {NFPROTO_IPV4, "exempt4", "links4", TYPE_IPV4, 4},
+    {NFPROTO_IPV6, "exempt6", "links6", TYPE_IPV6, 16},
 };
 
 static const struct direction {
@@ -87,6 +87,30 @@ static void match_local_port(struct batch *b, uint32_t interface, size_t off, ui
     rule_equals(b, &(uint16_t){htons(port)}, sizeof(port));
 }
 
+/* Loads the server's port, and an address behind it. */
+static void begin_address(struct batch *b, const struct direction *d, size_t family, size_t off)
+{
+    rule_begin(b, d->closed_chain);
+    match_meta(b, NFT_META_NFPROTO, &families[family].protocol, 1);
+    match_meta(b, NFT_META_L4PROTO, &(uint8_t){IPPROTO_TCP}, 1);
+    load_port(b, d->server_port_off);
+    rule_load(b, NFT_PAYLOAD_NETWORK_HEADER, off, families[family].address_n, 1);
+}
+
+static void add_exempting_rules(struct batch *b, const struct direction *d, size_t family)
+{
+    const struct family *f = &families[family];
+    begin_address(b, d, family, d->peer_address_off[family]);
+    rule_lookup(b, f->hosts, true);
+    rule_verdict(b, NF_ACCEPT, NULL);
+
+    begin_address(b, d, family, d->peer_address_off[family]);
+    rule_load(b, NFT_PAYLOAD_TRANSPORT_HEADER, d->peer_port_off, sizeof(uint16_t),
+              1 + f->address_n / WORD_LEN);
+    rule_lookup(b, f->links, true);
+    rule_verdict(b, NF_ACCEPT, NULL);
+}
+
 static void add_direction(struct batch *b, const struct ruleset *r, const struct direction *d)
 {
     /* The only rule that a leased server's packets meet. It costs them one lookup. */
@@ -107,15 +131,8 @@ static void add_direction(struct batch *b, const struct ruleset *r, const struct
     match_local_port(b, d->interface, d->peer_port_off, r->own_port);
     rule_verdict(b, NF_ACCEPT, NULL);
 
-    for (size_t i = 0; i < 2; i++) {
-        rule_begin(b, d->closed_chain);
-        match_meta(b, NFT_META_NFPROTO, &families[i].protocol, 1);
-        match_meta(b, NFT_META_L4PROTO, &(uint8_t){IPPROTO_TCP}, 1);
-        load_port(b, d->server_port_off);
-        rule_load(b, NFT_PAYLOAD_NETWORK_HEADER, d->peer_address_off[i], families[i].address_n, 1);
-        rule_lookup(b, families[i].set, true);
-        rule_verdict(b, NF_ACCEPT, NULL);
-    }
+    for (size_t family = 0; family < 2; family++)
+        add_exempting_rules(b, d, family);
 
     begin_protocol(b, d->closed_chain, IPPROTO_TCP);
     rule_reset(b);
@@ -212,8 +229,11 @@ int ruleset_install(struct mnl_socket *nl, const struct ruleset *r, bool recreat
     batch_set(&b, "enforced", TYPE_PORT, sizeof(uint16_t), timed);
     batch_set(&b, "open", TYPE_PORT, sizeof(uint16_t), timed);
     batch_set(&b, "tickets", TYPE_MARK, sizeof(uint32_t), timed);
-    for (const struct family *f = families; f < families + 2; f++)
-        batch_set(&b, f->set, TYPE_PORT << TYPE_BITS | f->type, WORD_LEN + f->address_n, 0);
+    for (const struct family *f = families; f < families + 2; f++) {
+        uint32_t type = TYPE_PORT << TYPE_BITS | f->type;
+        batch_set(&b, f->hosts, type, WORD_LEN + f->address_n, 0);
+        batch_set(&b, f->links, type << TYPE_BITS | TYPE_PORT, 2 * WORD_LEN + f->address_n, 0);
+    }
     for (const struct direction *d = directions; d < directions + 2; d++) {
         batch_chain(&b, d->chain, d->hook, PRIORITY);
         batch_chain(&b, d->closed_chain, -1, 0);
@@ -224,12 +244,42 @@ int ruleset_install(struct mnl_socket *nl, const struct ruleset *r, bool recreat
     return batch_commit(&b, nl);
 }
 
-static void add_exemption(struct batch *b, uint16_t port, const struct in6_addr *a)
+/* Each part of a key fills whole words. */
+struct key {
+    const struct family *family;
+    uint8_t bytes[2 * WORD_LEN + sizeof(struct in6_addr)];
+    uint32_t n;
+};
+
+static void append_port(struct key *k, uint16_t port)
 {
-    const struct family *f = &families[IN6_IS_ADDR_V4MAPPED(a) ? 0 : 1];
-    uint8_t key[WORD_LEN + sizeof(*a)] = {(uint8_t)(port >> 8), (uint8_t)port};
-    memcpy(key + WORD_LEN, a->s6_addr + sizeof(*a) - f->address_n, f->address_n);
-    batch_element(b, f->set, key, WORD_LEN + f->address_n);
+    memcpy(k->bytes + k->n, &(uint16_t){htons(port)}, sizeof(port));
+    k->n += WORD_LEN;
+}
+
+static struct key key_of(uint16_t port, const struct in6_addr *a)
+{
+    struct key k = {0};
+    append_port(&k, port);
+    k.family = &families[ip_bytes(a, k.bytes + k.n) == AF_INET ? 0 : 1];
+    k.n += k.family->address_n;
+    return k;
+}
+
+static void add_exemption(struct batch *b, const struct exemption *e)
+{
+    for (uint32_t i = 0; i < e->ports.n; i++) {
+        for (uint32_t n = 0; n < e->addresses.n; n++) {
+            struct key k = key_of(e->ports.v[i], &e->addresses.v[n]);
+            batch_element(b, k.family->hosts, k.bytes, k.n);
+        }
+    }
+    for (uint32_t i = 0; i < e->connections.n; i++) {
+        const struct connection *c = &e->connections.v[i];
+        struct key k = key_of(c->port, &c->peer);
+        append_port(&k, c->peer_port);
+        batch_element(b, k.family->links, k.bytes, k.n);
+    }
 }
 
 int ruleset_exempt(struct mnl_socket *nl, const struct ruleset *r, const struct exemption *v,
@@ -237,12 +287,12 @@ int ruleset_exempt(struct mnl_socket *nl, const struct ruleset *r, const struct 
 {
     struct batch b;
     batch_begin(&b, r->name);
-    for (const struct family *f = families; f < families + 2; f++)
-        batch_element(&b, f->set, NULL, 0);
-    for (const struct exemption *e = v; e < v + n; e++)
-        for (uint32_t i = 0; i < e->ports.n; i++)
-            for (uint32_t k = 0; k < e->addresses.n; k++)
-                add_exemption(&b, e->ports.v[i], &e->addresses.v[k]);
+    for (const struct family *f = families; f < families + 2; f++) {
+        batch_element(&b, f->hosts, NULL, 0);
+        batch_element(&b, f->links, NULL, 0);
+    }
+    for (uint32_t i = 0; i < n; i++)
+        add_exemption(&b, &v[i]);
     return batch_commit(&b, nl);
 }
 

@@ -37,6 +37,7 @@ struct ruleset { /* everything that the rules depend on */
 struct exemption { /* who may use a server's ports while they are closed */
     struct ports ports;
     struct addresses addresses;
+    struct connections connections;
 };
 
 /* Creates what is missing and replaces all rules, in one transaction. The sets keep their

@@ -20,29 +20,93 @@ static void take(const struct nlmsghdr *h, void *visitor)
         v->visit(mnl_nlmsg_get_payload(h), v->ctx);
 }
 
-static int each_socket(uint16_t port, uint32_t states, struct visitor v)
+struct request {
+    struct nlmsghdr header;
+    struct inet_diag_req_v2 body;
+};
+
+static struct request request_for(uint16_t type, uint16_t flags, struct inet_diag_req_v2 body)
 {
-    struct {
-        struct nlmsghdr header;
-        struct inet_diag_req_v2 body;
-    } request = {
-        {.nlmsg_len = sizeof(request),
-         .nlmsg_type = SOCK_DIAG_BY_FAMILY,
-         .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
-        {.sdiag_family = AF_INET,
-         .sdiag_protocol = IPPROTO_TCP,
-         .idiag_states = states,
-         .id.idiag_sport = htons(port)},
-    };
+    body.sdiag_protocol = IPPROTO_TCP;
+    return (struct request){{.nlmsg_len = sizeof(struct request),
+                             .nlmsg_type = type,
+                             .nlmsg_flags = NLM_F_REQUEST | flags},
+                            body};
+}
+
+static int call(struct request q, struct visitor v)
+{
     struct mnl_socket *nl = netlink_open(NETLINK_SOCK_DIAG);
     if (nl == NULL)
         return -errno;
-    int err = netlink_call(nl, &request, sizeof(request), take, &v);
-    request.body.sdiag_family = AF_INET6;
-    if (err == 0)
-        err = netlink_call(nl, &request, sizeof(request), take, &v);
+    int err = netlink_call(nl, &q, sizeof(q), take, &v);
     mnl_socket_close(nl);
     return err;
+}
+
+static int each_socket(uint16_t port, uint32_t states, struct visitor v)
+{
+    struct inet_diag_req_v2 body = {
+        .sdiag_family = AF_INET, .idiag_states = states, .id.idiag_sport = htons(port)};
+    int err = call(request_for(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, body), v);
+    body.sdiag_family = AF_INET6;
+    return err != 0 ? err : call(request_for(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, body), v);
+}
+
+static struct connection connection_of(const struct inet_diag_msg *s)
+{
+    return (struct connection){ip_from(s->idiag_family, s->id.idiag_src),
+                               ip_from(s->idiag_family, s->id.idiag_dst), ntohs(s->id.idiag_sport),
+                               ntohs(s->id.idiag_dport)};
+}
+
+/* Without such a connection, the kernel answers with the port's listener. */
+static void note_established(const struct inet_diag_msg *s, void *is_established)
+{
+    *(bool *)is_established = s->idiag_state == TCP_ESTABLISHED;
+}
+
+bool sockets_has(const struct connection *c)
+{
+    bool is_established = false;
+    struct inet_diag_req_v2 body = {
+        .id = {.idiag_sport = htons(c->port),
+               .idiag_dport = htons(c->peer_port),
+               .idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}}};
+    body.sdiag_family = (uint8_t)ip_bytes(&c->local, body.id.idiag_src);
+    ip_bytes(&c->peer, body.id.idiag_dst);
+    call(request_for(SOCK_DIAG_BY_FAMILY, 0, body),
+         (struct visitor){note_established, &is_established});
+    return is_established;
+}
+
+struct search {
+    const struct in6_addr *peer;
+    uint16_t own_port;
+    struct connections *found;
+    uint32_t n;
+};
+
+static void collect(const struct inet_diag_msg *s, void *search)
+{
+    struct search *q = search;
+    struct connection c = connection_of(s);
+    if (!IN6_ARE_ADDR_EQUAL(&c.peer, q->peer) ||
+        (c.peer_port == q->own_port && IN6_ARE_ADDR_EQUAL(&c.peer, &c.local)))
+        return;
+    connections_add(q->found, &c);
+    q->n++;
+}
+
+uint32_t sockets_from(const struct ports *ports, const struct in6_addr *peer, uint16_t own_port,
+                      struct connections *out)
+{
+    struct search q = {peer, own_port, out, 0};
+    *out = (struct connections){0};
+    for (uint32_t i = 0; i < ports->n; i++)
+        if (each_socket(ports->v[i], 1U << TCP_ESTABLISHED, (struct visitor){collect, &q}) != 0)
+            return 0;
+    return q.n;
 }
 
 struct choice {

@@ -4,7 +4,7 @@
  *     lease VERB guard|witness FROM SERVER TERM NUMBER STAMP LEAVING TERMS WORD
  *
  *     TERMS         LEASE_MS REOPEN_MS GUARDS_N WITNESSES_N ID...
- *     SERVER_STATE  ROLE PROCESS RUN FENCE HAS_UNIX_SOCKET
+ *     SERVER_STATE  ROLE PROCESS RUN FENCE HAS_UNIX_SOCKET [FLAW]
  *
  * A reader ignores further words, so a later release can append fields. One function describes
  * each message for both directions, so the reader and the writer cannot disagree.
@@ -81,6 +81,15 @@ static uint64_t number(struct coder *c, uint64_t value, uint64_t max)
     return c->is_invalid ? 0 : value;
 }
 
+/* A field that earlier releases do not send. It reads as 0 if it is missing or above `max`. */
+static uint64_t later_number(struct coder *c, uint64_t value, uint64_t max)
+{
+    if (c->out == NULL && c->in.n == 0)
+        return 0;
+    value = number(c, value, UINT64_MAX);
+    return value <= max ? value : 0;
+}
+
 static uint32_t choice(struct coder *c, uint32_t value, const char *const *names, uint32_t names_n)
 {
     HS_ASSERT(value < names_n);
@@ -131,6 +140,7 @@ static void request(struct coder *c, struct hs_lease_request *q)
     q->state.run = number(c, q->state.run, UINT64_MAX);
     q->state.fence = choice(c, q->state.fence, fences, HS_LEASE_FENCES);
     q->state.has_unix_socket = number(c, q->state.has_unix_socket, 1);
+    q->state.flaw = (enum hs_lease_flaw)later_number(c, q->state.flaw, HS_LEASE_FLAWS - 1);
 }
 
 static void reply(struct coder *c, struct hs_lease_reply *r)

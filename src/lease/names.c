@@ -68,3 +68,26 @@ const char *hs_lease_cover_text(enum hs_lease_cover c)
     HS_ASSERT(c < HS_LEASE_COVERS);
     return covers[c].text;
 }
+
+const char *hs_lease_flaw_text(enum hs_lease_flaw f)
+{
+    static const char *const texts[HS_LEASE_FLAWS] = {
+        [HS_LEASE_FLAW_NONE] = "the master's agent cannot verify its fence. See the agent's log",
+        [HS_LEASE_FLAW_RULES] = "another program changed or removed the agent's nftables table. "
+                                "The agent restores the table",
+        [HS_LEASE_FLAW_DISK] = "the master's agent cannot write its state file. Check the agent's "
+                               "disk and dir",
+        [HS_LEASE_FLAW_ELSEWHERE] =
+            "the server is behind a proxy or a published port, where the fence does not stop its "
+            "clients. Run the agent in the server's network namespace, and give agent-for the "
+            "server's own port",
+        [HS_LEASE_FLAW_UNLOCATED] =
+            "the agent has no proof that the server's sockets are in its network namespace. Grant "
+            "+client|info to guard-auth-user, or share the server's PID namespace with the agent",
+        [HS_LEASE_FLAW_REPLICA] =
+            "the agent cannot tell a replica's connection from those of clients. Grant "
+            "+client|list to guard-auth-user",
+    };
+    HS_ASSERT(f < HS_LEASE_FLAWS);
+    return texts[f];
+}

@@ -11,13 +11,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct hs_reply_reader reader;
     struct info info;
     struct shard shard;
+    struct connections clients;
     size_t room;
     replies_info(&r, &info);
     HS_ASSERT(info.pid >= 0 && info.cpu_us >= 0);
     HS_ASSERT(info.replicas.n <= ADDRESSES_MAX);
     if (replies_shard(&r, &shard))
-        HS_ASSERT(shard.members.n < shard.nodes_n);
-    HS_ASSERT(replies_client_port(&r) >= 0);
+        HS_ASSERT(shard.nodes_n > 0);
+    replies_clients(&r, &clients);
+    HS_ASSERT(clients.n <= CONNECTIONS_MAX);
 
     hs_reply_init(&reader, 256);
     char *to = hs_reply_room(&reader, &room);

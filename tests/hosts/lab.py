@@ -99,7 +99,7 @@ class Lab:
         return {"port": 0, "tls-port": lambda node: node.port, "tls-cluster": "yes",
                 "tls-replication": "yes", **certs.directives(authority, pair)}
 
-    def start(self):
+    def start(self, leased=SHARDS):
         members = [formed.Member(s.address, s.shard) for s in self.servers]
         for server, member in zip(self.servers, members):
             server.nodes_conf.write_text(formed.nodes_conf(members, member))
@@ -111,7 +111,7 @@ class Lab:
                               for s in self.servers), "the cluster is whole")
         self.wait(lambda: all(g.is_ready() and g.knows(SHARDS, self.replicas, GUARDS)
                               and not g.check("BAD") for g in self.guards), "the guards are ready")
-        self.wait_leased(SHARDS if self.fence == "nftables" else 0)
+        self.wait_leased(leased if self.fence == "nftables" else 0)
         return self
 
     def end(self):

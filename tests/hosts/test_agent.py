@@ -102,7 +102,7 @@ class OneHost(Case):
                 (far if ready is near else near).sendall(data)"""], stderr=subprocess.DEVNULL)
         self.addCleanup(proxy.wait)
         self.addCleanup(proxy.kill)
-        self.wait_log(self.agent().start(), "in another network namespace")
+        self.wait_log(self.agent().start(), "is behind a proxy or a published port")
 
 
 class InACluster(Case):

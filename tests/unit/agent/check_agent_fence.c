@@ -4,6 +4,8 @@
 #include "hs_test.h"
 #include "sockets.h"
 
+#include "hearsay/lease.h"
+
 #include <errno.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
@@ -166,8 +168,10 @@ START_TEST(exempt_addresses_and_the_agent_pass)
 {
     static struct exemption v[HS_AGENT_FOR_MAX];
     struct sockaddr_in6 replica = at("127.0.0.2", 0), guard = at("::1", 0);
-    v[0] = (struct exemption){ports, {{replica.sin6_addr, guard.sin6_addr}, 2}};
-    v[1] = (struct exemption){{{OTHER_PORT}, 1}, {{at("127.0.0.3", 0).sin6_addr}, 1}};
+    v[0] =
+        (struct exemption){.ports = ports, .addresses = {{replica.sin6_addr, guard.sin6_addr}, 2}};
+    v[1] = (struct exemption){.ports = {{OTHER_PORT}, 1},
+                              .addresses = {{at("127.0.0.3", 0).sin6_addr}, 1}};
     ck_assert_int_eq(fence_exempt(fence, v), 0);
     enforce(LONG_MS);
     ck_assert(passes("127.0.0.2", PORT) && passes("::1", TLS_PORT));
@@ -179,14 +183,36 @@ START_TEST(exempt_addresses_and_the_agent_pass)
 }
 END_TEST
 
+START_TEST(an_exempt_connection_passes_and_its_neighbours_do_not)
+{
+    static struct exemption v[HS_AGENT_FOR_MAX];
+    const char *ip = _i == 0 ? "127.0.0.6" : "::1";
+    struct in6_addr peer = at(ip, 0).sin6_addr;
+    char byte;
+    int replica = dial(ip, OTHER_PORT + 1, PORT), master = accept(listeners[PORT], NULL, NULL);
+    ck_assert_uint_eq(sockets_from(&ports, &peer, 0, &v[0].connections), 1);
+    ck_assert(sockets_has(&v[0].connections.v[0]));
+    ck_assert_int_eq(fence_exempt(fence, v), 0);
+    enforce(LONG_MS);
+    ck_assert(send(master, "m", 1, 0) == 1 && recv(replica, &byte, 1, 0) == 1);
+    ck_assert(send(replica, "r", 1, 0) == 1 && recv(master, &byte, 1, 0) == 1);
+    ck_assert(!passes(ip, PORT));
+    v[0].connections.v[0].peer_port++;
+    ck_assert(!sockets_has(&v[0].connections.v[0]));
+}
+END_TEST
+
 START_TEST(the_largest_set_of_exemptions_fits)
 {
     static struct exemption v[HS_AGENT_FOR_MAX];
     for (int i = 0; i < HS_AGENT_FOR_MAX; i++) {
         for (int k = 0; k < PORTS_MAX; k++)
             ports_add(&v[i].ports, 1000 + i * PORTS_MAX + k);
-        for (uint8_t k = 0; k < ADDRESSES_MAX; k++)
+        for (uint8_t k = 0; k < HS_LEASE_GUARDS_MAX; k++)
             addresses_add(&v[i].addresses, &(struct in6_addr){.s6_addr = {0xfd, k}});
+        for (uint16_t k = 0; k < CONNECTIONS_MAX; k++)
+            connections_add(&v[i].connections,
+                            &(struct connection){.port = v[i].ports.v[0], .peer_port = k});
     }
     ck_assert_int_eq(fence_exempt(fence, v), 0);
     fence_destroy(create(OTHER_PORT));
@@ -323,6 +349,7 @@ int main(void)
     tcase_add_test(tc, a_ticket_of_another_server_or_number_opens_nothing);
     tcase_add_test(tc, a_closed_port_delivers_neither_a_request_nor_a_late_reply);
     tcase_add_test(tc, exempt_addresses_and_the_agent_pass);
+    tcase_add_loop_test(tc, an_exempt_connection_passes_and_its_neighbours_do_not, 0, 2);
     tcase_add_test(tc, the_largest_set_of_exemptions_fits);
     tcase_add_test(tc, the_fence_outlives_its_agent_and_then_opens_by_itself);
     tcase_add_test(tc, the_next_agent_takes_a_closed_fence_over);

@@ -87,7 +87,9 @@ START_TEST(a_process_is_identified_by_its_pid_and_its_cpu_time)
     ck_assert_int_eq(process_identify(&s, 0), 0);
     s.v[s.n++] = s.v[0];
     ck_assert_int_eq(process_identify(&s, us), 0); /* ambiguous */
-    ck_assert(!process_is_in_other_network(child));
+    bool is_shared = false;
+    ck_assert(process_compare_network(child, &is_shared) && is_shared);
+    ck_assert(!process_compare_network(-1, &is_shared));
 }
 END_TEST
 

@@ -47,6 +47,7 @@ START_TEST(info_lists_the_replicas_that_have_a_numeric_address)
                  &info);
     ck_assert_int_eq(info.role, HS_LEASE_MASTER);
     ck_assert_uint_eq(info.replicas.n, 2);
+    ck_assert(info.replicas_n == 4 && info.replicas_at[0] == 2 && info.replicas_at[1] == 1);
     ck_assert(has(&info.replicas, "10.0.0.2") && has(&info.replicas, "fd00::2"));
 }
 END_TEST
@@ -64,7 +65,7 @@ START_TEST(only_a_known_word_is_a_role)
 }
 END_TEST
 
-START_TEST(a_shard_is_the_master_and_its_replicas_without_the_server_itself)
+START_TEST(cluster_nodes_names_the_server_and_counts_the_nodes)
 {
     struct shard shard;
     ck_assert(replies_shard(BULK(A " fd00::1:6379@16379,host master - 0 0 1 connected 0-9\n"   //
@@ -74,8 +75,6 @@ START_TEST(a_shard_is_the_master_and_its_replicas_without_the_server_itself)
                             &shard));
     ck_assert_mem_eq(shard.self.hex, B, HS_ID_LEN);
     ck_assert_uint_eq(shard.nodes_n, 4);
-    ck_assert_uint_eq(shard.members.n, 2);
-    ck_assert(has(&shard.members, "fd00::1") && has(&shard.members, "10.0.0.3"));
     ck_assert(!replies_shard(BULK(A " :0@0 master - 0 0 1 connected\n"), &shard));
     ck_assert(!replies_shard(BULK("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa= :0@0 myself"), &shard));
 }
@@ -93,10 +92,18 @@ START_TEST(config_adds_ports_that_are_in_use)
 }
 END_TEST
 
-START_TEST(client_info_shows_the_source_port)
+START_TEST(a_client_list_shows_both_ends_of_each_tcp_connection)
 {
-    ck_assert_int_eq(replies_client_port(BULK("id=3 laddr=[::1]:6379 addr=[::1]:4242 fd=8")), 4242);
-    ck_assert_int_eq(replies_client_port(BULK("id=3")), 0);
+    struct connections c;
+    ck_assert(replies_clients(BULK("id=3 laddr=[fd00::1]:6379 addr=[::1]:4242 fd=8\n"
+                                   "id=4 addr=/run/s:0 laddr=/run/s:0\nid=5\n"
+                                   "id=6 addr=10.0.0.2:65536 laddr=10.0.0.1:6379\n"
+                                   "id=7 addr=127.0.0.6:5 laddr=10.0.0.1:6380\n"),
+                              &c));
+    ck_assert_uint_eq(c.n, 2);
+    ck_assert(c.v[0].port == 6379 && c.v[0].peer_port == 4242 && c.v[1].port == 6380);
+    ck_assert(ip_is_loopback(&c.v[0].peer) && !ip_is_loopback(&c.v[0].local));
+    ck_assert(!replies_clients(&(struct hs_reply){.type = HS_REPLY_ERROR}, &c));
 }
 END_TEST
 
@@ -107,9 +114,9 @@ int main(void)
     tcase_add_test(tc, info_names_the_process_and_every_port);
     tcase_add_test(tc, info_lists_the_replicas_that_have_a_numeric_address);
     tcase_add_test(tc, only_a_known_word_is_a_role);
-    tcase_add_test(tc, a_shard_is_the_master_and_its_replicas_without_the_server_itself);
+    tcase_add_test(tc, cluster_nodes_names_the_server_and_counts_the_nodes);
     tcase_add_test(tc, config_adds_ports_that_are_in_use);
-    tcase_add_test(tc, client_info_shows_the_source_port);
+    tcase_add_test(tc, a_client_list_shows_both_ends_of_each_tcp_connection);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

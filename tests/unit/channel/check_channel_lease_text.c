@@ -30,7 +30,7 @@ START_TEST(the_longest_request_keeps_every_field)
                                      .fenced_ms = UINT32_MAX,
                                      .is_leaving = true,
                                      .state = {HS_LEASE_REPLICA, HS_LEASE_EXITING, UINT64_MAX - 2,
-                                               HS_LEASE_FENCE_BROKEN, true},
+                                               HS_LEASE_FENCE_BROKEN, true, HS_LEASE_FLAW_REPLICA},
                                  };
     memset(q.server.hex, 'b', HS_ID_LEN);
     fill(&q.terms);
@@ -40,6 +40,7 @@ START_TEST(the_longest_request_keeps_every_field)
     ck_assert(got.fenced_ms == q.fenced_ms && got.state.run == q.state.run);
     ck_assert(got.state.role == q.state.role && got.state.process == q.state.process);
     ck_assert(got.state.fence == q.state.fence && got.state.has_unix_socket);
+    ck_assert(got.state.flaw == q.state.flaw);
     ck_assert_mem_eq(&got.from, &q.from, HS_ID_LEN);
     ck_assert_mem_eq(&got.server, &q.server, HS_ID_LEN);
     ck_assert_mem_eq(&got.terms, &q.terms, sizeof(q.terms));
@@ -58,6 +59,17 @@ START_TEST(a_reply_has_a_fixed_text_and_may_gain_fields)
     ck_assert(r.verb == HS_LEASE_RENEW && r.is_from_witness && r.word == HS_LEASE_REVOKED);
     ck_assert(r.term == 7 && r.number == 8 && r.stamp == 9 && r.is_leaving);
     ck_assert_str_eq(hs_channel_put_reply(&r, text).p, line);
+}
+END_TEST
+
+/* Release 1.2.1 sends no flaw, and a later release may know more flaws. */
+START_TEST(a_missing_or_unknown_flaw_reads_as_none)
+{
+    static const char line[] =
+        "lease report guard " A " - 7 0 0 0 0 0 0 0 0 master running 5 broken 1 99";
+    struct hs_lease_request q;
+    ck_assert(hs_channel_get_request((struct hs_arg){line, strlen(line) - 3 * (size_t)_i}, &q));
+    ck_assert(q.state.fence == HS_LEASE_FENCE_BROKEN && q.state.flaw == HS_LEASE_FLAW_NONE);
 }
 END_TEST
 
@@ -89,6 +101,7 @@ int main(void)
     TCase *t = tcase_create("text");
     tcase_add_test(t, the_longest_request_keeps_every_field);
     tcase_add_test(t, a_reply_has_a_fixed_text_and_may_gain_fields);
+    tcase_add_loop_test(t, a_missing_or_unknown_flaw_reads_as_none, 0, 2);
     tcase_add_loop_test(t, invalid_text_is_refused, 0, sizeof(invalid) / sizeof(invalid[0]));
     suite_add_tcase(s, t);
     return hs_test_main(s);
