@@ -45,7 +45,7 @@ struct server {
     uint32_t ix;
     uint16_t port;
     struct worker observer;
-    atomic_bool is_hurried; /* a change of role would reopen the ports */
+    atomic_bool is_closing; /* the lease has expired or is ending */
     /* Under the agent's lock. */
     struct facts facts;
     enum hs_lease_state lease;
@@ -68,6 +68,7 @@ struct hs_agent {
     atomic_bool has_news;   /* facts or seeds */
     /* Odd while the rules are missing. Any thread makes it odd, and the keeper even. */
     _Atomic uint32_t rules_epoch;
+    _Atomic uint32_t installs_n; /* of the table or its pin, after the first */
     _Atomic uint64_t counters[HS_AGENT_COUNTERS];
     _Atomic uint32_t guards_up;
 

@@ -1,6 +1,7 @@
 /* batch.c - nftables objects as netlink messages. */
 #include "batch.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <libnftnl/chain.h>
 #include <libnftnl/expr.h>
@@ -63,7 +64,7 @@ void batch_table(struct batch *b, uint16_t type)
     struct nlmsghdr *h = header(b, type, 0);
     mnl_attr_put_strz(h, type == NFT_MSG_DELRULE ? NFTA_RULE_TABLE : NFTA_TABLE_NAME, b->table);
     if (type == NFT_MSG_NEWTABLE)
-        mnl_attr_put_u32(h, NFTA_TABLE_FLAGS, 0); /* wakes a dormant table */
+        mnl_attr_put_u32(h, NFTA_TABLE_FLAGS, htonl(b->table_flags)); /* wakes a dormant table */
     append(b, h);
 }
 

@@ -11,6 +11,7 @@
 
 struct batch {
     const char *table;
+    uint32_t table_flags;
     char *buf;
     size_t n;
     uint32_t sequence;

@@ -24,6 +24,8 @@ struct fence {
     bool is_intact;      /* as of `generation` */
     uint32_t generation;
     uint64_t fingerprint;
+    bool is_pinned;
+    uint16_t pins_n; /* starts at a random number, and names the pin */
 };
 
 /* ---- the table ---- */
@@ -79,6 +81,51 @@ static int install(struct fence *f)
     return remember(f, err);
 }
 
+static struct ruleset pin_of(const struct fence *f)
+{
+    struct ruleset pin = f->rules;
+    size_t n = strlen(pin.name);
+    snprintf(pin.name + n, sizeof(pin.name) - n, "_pin%u", f->pins_n);
+    pin.is_pin = true;
+    return pin;
+}
+
+static void unpin(struct fence *f)
+{
+    struct ruleset pin = pin_of(f);
+    f->is_pinned = ruleset_remove(f->nl, &pin) != 0 && f->is_pinned;
+}
+
+/* A pin without the current exemptions would cut the replicas off. */
+static void install_pin(struct fence *f)
+{
+    struct ruleset pin = pin_of(f);
+    f->is_pinned = ruleset_install(f->nl, &pin, false) == 0 || f->is_pinned;
+    if (f->is_pinned && ruleset_exempt(f->nl, &pin, f->exemptions, HS_AGENT_FOR_MAX) != 0)
+        unpin(f);
+}
+
+bool fence_pin(struct fence *f)
+{
+    hs_lock_take(f->lock);
+    bool is_due = !f->is_pinned && f->has_exemptions;
+    if (is_due) {
+        f->pins_n++;
+        install_pin(f);
+    }
+    bool is_new = is_due && f->is_pinned;
+    hs_lock_release(f->lock);
+    return is_new;
+}
+
+void fence_unpin(struct fence *f)
+{
+    hs_lock_take(f->lock);
+    if (f->is_pinned)
+        unpin(f);
+    hs_lock_release(f->lock);
+}
+
 bool fence_verify(struct fence *f)
 {
     hs_lock_take(f->lock);
@@ -104,6 +151,8 @@ int fence_exempt(struct fence *f, const struct exemption v[HS_AGENT_FOR_MAX])
         f->has_exemptions = true;
         if (verify(f)) /* otherwise the repair installs them */
             err = remember(f, ruleset_exempt(f->nl, &f->rules, v, HS_AGENT_FOR_MAX));
+        if (f->is_pinned)
+            install_pin(f);
     }
     hs_lock_release(f->lock);
     return err;
@@ -173,6 +222,8 @@ static bool set_extension(struct fence *f, uint32_t server, uint32_t ms)
     hs_lock_take(f->lock);
     f->rules.extend_ms[server] = ms;
     bool ok = verify(f) && remember(f, ruleset_install(f->nl, &f->rules, false)) == 0;
+    if (f->is_pinned)
+        install_pin(f);
     hs_lock_release(f->lock);
     return ok;
 }
@@ -252,6 +303,7 @@ static int prepare(struct fence *f)
     if (getrandom(f->rules.secret, sizeof(f->rules.secret), 0) < 0 ||
         getrandom(&f->ticket_base, sizeof(f->ticket_base), 0) < 0)
         return -errno;
+    f->pins_n = (uint16_t)f->ticket_base;
     int err = open_command_socket(f);
     return err != 0 ? err : reserve_own_port(f);
 }

@@ -4,8 +4,8 @@
  * out in the kernel, so they need no running agent. `server` is a position in agent-for.
  *
  * Threads: the four commands belong to one thread. They take microseconds and no lock, except that
- *          fence_extend() with a new duration replaces the rules. fence_exempt() and
- *          fence_verify() may wait for other users of nftables, and belong to another thread.
+ *          fence_extend() with a new duration replaces the rules. The functions after them
+ *          may wait for other users of nftables, and belong to another thread.
  */
 #ifndef HEARSAY_AGENT_FENCE_H
 #define HEARSAY_AGENT_FENCE_H
@@ -46,5 +46,11 @@ int fence_exempt(struct fence *f, const struct exemption v[HS_AGENT_FOR_MAX]);
 bool fence_verify(struct fence *f);
 /* Installs the table again. 0 or a negative errno. */
 int fence_repair(struct fence *f);
+
+/* Adds the pin: a copy of the table that other programs cannot flush or change, and that ends with
+ * this process. The copy enforces nothing until the next fence_extend(). True if the pin is new.
+ * Needs Linux 5.13. A saved ruleset does not load while its pin exists, so a pin is temporary. */
+bool fence_pin(struct fence *f);
+void fence_unpin(struct fence *f);
 
 #endif

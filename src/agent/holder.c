@@ -23,7 +23,7 @@ struct holder {
     struct ports ports;         /* all that may be enforced */
     struct hs_node_id id;       /* as the machine was last told, */
     struct hs_lease_server fed; /* with this state */
-    uint32_t rules_epoch;
+    uint32_t rules_epoch, installs_n;
     uint64_t ticket, opened; /* the last of each */
     bool is_stopping;
     bool is_alias; /* an earlier port of agent-for belongs to the same process */
@@ -53,8 +53,10 @@ static void note(struct holder *h, const struct hs_lease_action *n)
     s->lease = n->to;
     hs_lock_release(s->agent->lock);
     bool is_closing = n->to == HS_LEASE_LAPSED || n->to == HS_LEASE_DISARMING;
-    if (atomic_exchange(&s->is_hurried, is_closing) != is_closing)
+    if (atomic_exchange(&s->is_closing, is_closing) != is_closing) {
         hs_wake_force(&s->observer.wake);
+        hs_wake_force(&s->agent->keeper.wake);
+    }
     if (n->to == HS_LEASE_LAPSED) {
         AGENT_COUNT(s->agent, EXPIRIES);
         hs_log(HS_LOG_WARNING,
@@ -217,6 +219,15 @@ static void feed_server(struct holder *h, int64_t now)
     step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_SERVER, .id = &h->id, .server = &s});
 }
 
+static void feed_rules(struct holder *h)
+{
+    uint32_t installs_n = atomic_load(&h->server->agent->installs_n);
+    if (installs_n == h->installs_n)
+        return;
+    h->installs_n = installs_n;
+    step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_RULES});
+}
+
 static void start_machine(struct holder *h)
 {
     const struct hs_agent_conf *c = &h->server->agent->conf;
@@ -263,6 +274,7 @@ int64_t holder_advance(struct holder *h, bool has_news)
     if (h->is_alias && holder_state(h) == HS_LEASE_IDLE)
         return INT64_MAX;
     feed_server(h, now);
+    feed_rules(h);
     if (!h->is_stopping && (h->is_alias || atomic_load(&h->server->agent->is_leaving))) {
         h->is_stopping = true;
         step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_STOP});

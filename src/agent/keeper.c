@@ -9,6 +9,7 @@
 enum {
     VERIFY_MS = 1000,
     REPAIR_PAUSE_MS = 250, /* so that a program that keeps deleting the table costs little */
+    PIN_AFTER_MS = 50,     /* most leases end within a round trip, and need no pin */
 };
 
 /* Until a server has answered, the exemptions that an earlier process has left are the best. */
@@ -62,23 +63,46 @@ static void repair(struct hs_agent *a)
             return;
     }
     atomic_fetch_add(&a->rules_epoch, 1);
+    atomic_fetch_add(&a->installs_n, 1);
     agent_announce(a);
     hs_log(HS_LOG_NOTICE, "Agent: restored the nftables table 'inet %s'.", table);
     tell(a, HS_WATCH_AGENT_RULES_LOST_OVER);
     pause_until(a, hs_clock().mono.ms + REPAIR_PAUSE_MS);
 }
 
+/* Pins the table while a port may be closed. `pin_at` is 0 while none is. Returns how long the
+ * caller may sleep. */
+static int follow_leases(struct hs_agent *a, int64_t *pin_at)
+{
+    int64_t now = hs_clock().mono.ms;
+    bool is_closing = false;
+    for (uint32_t i = 0; i < a->servers_n; i++)
+        is_closing = is_closing || atomic_load(&a->servers[i].is_closing);
+    if (!is_closing) {
+        *pin_at = 0;
+        fence_unpin(a->fence);
+    } else if (*pin_at == 0) {
+        *pin_at = now + PIN_AFTER_MS;
+    } else if (now >= *pin_at && fence_pin(a->fence)) {
+        atomic_fetch_add(&a->installs_n, 1);
+        hs_wake_force(&a->leases.wake);
+    }
+    return *pin_at > now ? (int)(*pin_at - now) : VERIFY_MS;
+}
+
 void *keeper_run(void *agent)
 {
     struct hs_agent *a = agent;
+    int64_t pin_at = 0;
     while (!atomic_load(&a->is_stopped)) {
         exempt(a);
+        int sleep_ms = follow_leases(a, &pin_at);
         if (!fence_verify(a->fence))
             agent_lose_rules(a);
         if ((atomic_load(&a->rules_epoch) & 1) != 0)
             repair(a);
         else
-            hs_wake_wait(&a->keeper.wake, VERIFY_MS);
+            hs_wake_wait(&a->keeper.wake, sleep_ms);
     }
     return NULL;
 }

@@ -204,7 +204,7 @@ static void follow(struct observer *o)
 {
     struct server *s = o->session.server;
     for (;;) {
-        hs_wake_wait(&s->observer.wake, atomic_load(&s->is_hurried) ? HURRIED_MS : ROLE_MS);
+        hs_wake_wait(&s->observer.wake, atomic_load(&s->is_closing) ? HURRIED_MS : ROLE_MS);
         if (!read_role(o))
             return;
         publish(o);

@@ -10,6 +10,7 @@ enum {
     /* Before connection tracking and the usual filters, which must never see a command. */
     PRIORITY = -450,
     LOOPBACK_INDEX = 1,
+    TABLE_OWNER = 2, /* NFT_TABLE_F_OWNER, which older headers lack */
     /* nft's numbers for the types of keys. The kernel stores them only for listings. */
     TYPE_IPV4 = 7,
     TYPE_IPV6 = 8,
@@ -158,11 +159,15 @@ static void begin_command(struct batch *b, enum command_verb verb, uint32_t serv
 }
 
 /* A dropped datagram fails with EPERM, which tells the sender that the rule has run. */
-static void end_command(struct batch *b, const char *set, uint32_t timeout_ms)
+static void end_command(struct batch *b, const struct ruleset *r)
+{
+    rule_verdict(b, r->is_pin ? NF_ACCEPT : NF_DROP, NULL);
+}
+
+static void update_port(struct batch *b, const char *set, uint32_t timeout_ms)
 {
     load_field(b, offsetof(struct command, port), sizeof(uint16_t));
     rule_update(b, set, timeout_ms);
-    rule_verdict(b, NF_DROP, NULL);
 }
 
 static uint32_t tier_ms(const struct ruleset *r, size_t tier)
@@ -179,12 +184,18 @@ static void add_commands(struct batch *b, const struct ruleset *r)
     rule_equals(b, r->secret, sizeof(r->secret));
     rule_verdict(b, NFT_GOTO, "commands");
 
+    if (r->is_pin) { /* it lacks earlier tickets, and the main table still checks them */
+        begin_command(b, COMMAND_OPEN, 0);
+        update_port(b, "open", r->lease_ms);
+        end_command(b, r);
+    }
+
     begin_command(b, COMMAND_TICKET, 0);
     for (size_t tier = 0; tier < RULESET_TIERS; tier++) {
         load_ticket(b, tier);
         rule_update(b, "tickets", tier_ms(r, tier));
     }
-    rule_verdict(b, NF_DROP, NULL);
+    end_command(b, r);
 
     for (size_t tier = 0; tier < RULESET_TIERS; tier++) {
         begin_command(b, COMMAND_OPEN, 0);
@@ -193,20 +204,23 @@ static void add_commands(struct batch *b, const struct ruleset *r)
         rule_store_meta(b, NFT_META_MARK);
         rule_load_meta(b, NFT_META_MARK);
         rule_lookup(b, "tickets", true);
-        end_command(b, "open", r->lease_ms - tier_ms(r, tier));
+        update_port(b, "open", r->lease_ms - tier_ms(r, tier));
+        end_command(b, r);
     }
     begin_command(b, COMMAND_OPEN, 0); /* too late */
-    rule_verdict(b, NF_DROP, NULL);
+    end_command(b, r);
 
     for (uint32_t server = 0; server < HS_AGENT_FOR_MAX; server++) {
         if (r->extend_ms[server] == 0)
             continue;
         begin_command(b, COMMAND_EXTEND, server);
-        end_command(b, "enforced", r->extend_ms[server]);
+        update_port(b, "enforced", r->extend_ms[server]);
+        end_command(b, r);
     }
 
     begin_command(b, COMMAND_LIFT, 0);
-    end_command(b, "enforced", 0);
+    update_port(b, "enforced", 0);
+    end_command(b, r);
 }
 
 /* ---- transactions ---- */
@@ -217,11 +231,17 @@ static void add_removal(struct batch *b)
     batch_table(b, NFT_MSG_DELTABLE);
 }
 
+static void begin_batch(struct batch *b, const struct ruleset *r)
+{
+    batch_begin(b, r->name);
+    b->table_flags = r->is_pin ? TABLE_OWNER : 0;
+}
+
 int ruleset_install(struct mnl_socket *nl, const struct ruleset *r, bool recreate)
 {
     const uint32_t timed = NFT_SET_TIMEOUT | NFT_SET_EVAL;
     struct batch b;
-    batch_begin(&b, r->name);
+    begin_batch(&b, r);
     if (recreate)
         add_removal(&b);
     batch_table(&b, NFT_MSG_NEWTABLE);
@@ -235,7 +255,7 @@ int ruleset_install(struct mnl_socket *nl, const struct ruleset *r, bool recreat
         batch_set(&b, f->links, type << TYPE_BITS | TYPE_PORT, 2 * WORD_LEN + f->address_n, 0);
     }
     for (const struct direction *d = directions; d < directions + 2; d++) {
-        batch_chain(&b, d->chain, d->hook, PRIORITY);
+        batch_chain(&b, d->chain, d->hook, r->is_pin ? PRIORITY - 1 : PRIORITY);
         batch_chain(&b, d->closed_chain, -1, 0);
         add_direction(&b, r, d);
     }
@@ -286,7 +306,7 @@ int ruleset_exempt(struct mnl_socket *nl, const struct ruleset *r, const struct 
                    uint32_t n)
 {
     struct batch b;
-    batch_begin(&b, r->name);
+    begin_batch(&b, r);
     for (const struct family *f = families; f < families + 2; f++) {
         batch_element(&b, f->hosts, NULL, 0);
         batch_element(&b, f->links, NULL, 0);
@@ -299,7 +319,7 @@ int ruleset_exempt(struct mnl_socket *nl, const struct ruleset *r, const struct 
 int ruleset_remove(struct mnl_socket *nl, const struct ruleset *r)
 {
     struct batch b;
-    batch_begin(&b, r->name);
+    begin_batch(&b, r);
     add_removal(&b);
     return batch_commit(&b, nl);
 }

@@ -14,7 +14,7 @@
 
 #include "hearsay/conf.h"
 
-enum { RULESET_NAME_LEN = 16, RULESET_TIERS = 6 };
+enum { RULESET_NAME_LEN = 24, RULESET_TIERS = 6 };
 
 enum command_verb { COMMAND_TICKET = 1, COMMAND_OPEN, COMMAND_EXTEND, COMMAND_LIFT };
 
@@ -27,6 +27,7 @@ struct command { /* the payload of a datagram */
 
 struct ruleset { /* everything that the rules depend on */
     char name[RULESET_NAME_LEN];
+    bool is_pin; /* the netlink socket owns the table, and commands go on to the main table */
     uint8_t secret[8];
     uint16_t command_port; /* UDP */
     uint16_t own_port;     /* TCP: the source of the agent's connections to the servers */

@@ -51,6 +51,7 @@ struct hs_lease_holder {
     int64_t ask_at;    /* the next round of requests */
     int64_t offer_at;  /* the earliest next offer */
     int64_t open_until, fenced_until;
+    bool is_unenforced; /* the kernel may have lost the fence */
 };
 
 size_t hs_lease_holder_size(void)
@@ -68,6 +69,7 @@ struct hs_lease_holder *hs_lease_holder_init(void *memory, const struct hs_lease
                                   .now = now.ms,
                                   .ask_at = now.ms,
                                   .offer_at = now.ms,
+                                  .open_until = NEVER,
                                   .lease.term = conf->first_term};
     return h;
 }
@@ -161,6 +163,7 @@ static void open_port(struct hs_lease_holder *h, const struct ticket *t)
     if (h->now + terms->reopen_ms - h->fenced_until >= EXTEND_MS) {
         act(h, HS_LEASE_ACT_EXTEND)->ms = terms->reopen_ms;
         h->fenced_until = h->now + terms->reopen_ms;
+        h->is_unenforced = false;
     }
     if (h->state != HS_LEASE_HELD)
         enter(h, HS_LEASE_HELD, HS_LEASE_CAUSE_GRANTED);
@@ -275,7 +278,26 @@ static void on_restore(struct hs_lease_holder *h, const struct hs_lease_event *e
     enter(h, HS_LEASE_DISARMING, HS_LEASE_CAUSE_RESTORED);
 }
 
+/* A flush loses the fence, and a saved ruleset brings an old fence back. */
+static void on_rules(struct hs_lease_holder *h)
+{
+    h->is_unenforced = is_fenced(h);
+    if (!is_fenced(h))
+        act(h, HS_LEASE_ACT_LIFT);
+}
+
 /* ---- timers ---- */
+
+/* The tickets may be lost too, so this waits until the port is due to close. The term's own
+ * duration needs no new rule in the kernel, and expire() still lifts the fence on time. */
+static void enforce_again(struct hs_lease_holder *h)
+{
+    if (!h->is_unenforced || !is_fenced(h) || h->now < h->open_until)
+        return;
+    uint32_t ms = h->lease.terms.reopen_ms;
+    act(h, HS_LEASE_ACT_EXTEND)->ms = ms != 0 ? ms : (uint32_t)(h->fenced_until - h->now);
+    h->is_unenforced = false;
+}
 
 static void expire(struct hs_lease_holder *h)
 {
@@ -333,12 +355,16 @@ void hs_lease_holder_step(struct hs_lease_holder *h, const struct hs_lease_event
     case HS_LEASE_EV_RESTORE:
         on_restore(h, e);
         break;
+    case HS_LEASE_EV_RULES:
+        on_rules(h);
+        break;
     case HS_LEASE_EV_STOP:
         h->is_stopping = true;
         h->report_at = h->now;
         disarm(h, HS_LEASE_CAUSE_STOP);
         break;
     }
+    enforce_again(h);
     if (h->state != HS_LEASE_IDLE && h->now >= h->ask_at)
         ask(h);
     if (h->has_server && h->now >= h->report_at)
@@ -351,7 +377,7 @@ hs_mono hs_lease_holder_due(const struct hs_lease_holder *h)
     int64_t at = h->has_server ? h->report_at : h->now + REPORT_MS;
     if (h->state != HS_LEASE_IDLE && h->ask_at < at)
         at = h->ask_at;
-    if (h->state == HS_LEASE_HELD && h->open_until < at)
+    if ((h->state == HS_LEASE_HELD || (is_fenced(h) && h->is_unenforced)) && h->open_until < at)
         at = h->open_until;
     return (hs_mono){at};
 }

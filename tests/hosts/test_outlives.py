@@ -76,6 +76,26 @@ class Outlives(Case):
         self.cluster.wait_leased(lab.SHARDS)
         self.assert_undisturbed()
 
+    def test_a_saved_ruleset_does_not_close_a_port_without_a_lease(self):
+        self.begin()
+        saved = self.rules()
+        self.cluster.guards[0].call("HEARSAY", "GUARD", "PAUSE", 600)
+        self.cluster.wait_leased(0)
+        self.master.place.run("nft", "-f", "-", text="flush ruleset\n" + saved)
+        self.traffic.wait_writes(time.monotonic() + WATCH_S, seconds=REOPEN_S / 2)
+
+    def test_a_flush_does_not_reopen_a_replaced_master(self):
+        self.begin()
+        self.cluster.switch.partition(self.master.place, self.cluster.near)
+        self.traffic.wait_promoted()
+        self.cluster.wait(lambda: "_pin" in self.rules(), "the table is pinned")
+        for _ in range(3):
+            self.master.place.run("nft", "flush", "ruleset")
+            time.sleep(1)
+        self.agent.kill()  # the pin ends with its agent, and the restored table takes over
+        time.sleep(lab.LEASE_S)
+        self.assertLess(self.traffic.outcome().overlap_s, 0)
+
     def test_a_manual_failover_moves_the_lease(self):
         self.begin()
         self.cluster.servers[lab.SHARDS].call("CLUSTER", "FAILOVER")

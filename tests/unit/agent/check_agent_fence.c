@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
 #include <net/if.h>
 #include <poll.h>
 #include <sched.h>
@@ -300,6 +301,44 @@ START_TEST(damage_is_noticed_and_repaired)
 }
 END_TEST
 
+/* As `nft flush ruleset` does. */
+static void flush_ruleset(void)
+{
+    struct batch b;
+    struct mnl_socket *nl = netlink_open(NETLINK_NETFILTER);
+    batch_begin(&b, "");
+    batch_table(&b, NFT_MSG_DELTABLE);
+    struct nlmsghdr *h = (void *)(b.buf + ((struct nlmsghdr *)(void *)b.buf)->nlmsg_len);
+    b.n -= h->nlmsg_len - NLMSG_LENGTH(sizeof(struct nfgenmsg)); /* no name: every table */
+    h->nlmsg_len = NLMSG_LENGTH(sizeof(struct nfgenmsg));
+    ck_assert_int_eq(batch_commit(&b, nl), 0);
+    mnl_socket_close(nl);
+}
+
+START_TEST(a_pin_keeps_a_port_closed_through_a_flush_and_obeys_commands)
+{
+    static struct exemption v[HS_AGENT_FOR_MAX] = {{.ports = {{PORT}, 1}}};
+    addresses_add(&v[0].addresses, &in6addr_loopback);
+    ck_assert_int_eq(fence_exempt(fence, v), 0);
+    ck_assert(fence_pin(fence) && !fence_pin(fence));
+    enforce(LONG_MS);
+    flush_ruleset();
+    ck_assert(!is_open() && passes("::1", PORT));
+    ck_assert(!fence_ticket(fence, 0, 1) && !fence_verify(fence));
+    ck_assert_int_eq(fence_repair(fence), 0);
+    ck_assert(!is_open());
+    if (_i == 0) {
+        ck_assert(fence_lift(fence, &ports));
+    } else if (_i == 1) {
+        fence_unpin(fence);
+    } else {
+        fence_destroy(fence);
+        fence = NULL;
+    }
+    ck_assert(is_open());
+}
+END_TEST
+
 START_TEST(unacknowledged_bytes_are_counted_by_replica)
 {
     static const char block[65536];
@@ -355,6 +394,7 @@ int main(void)
     tcase_add_test(tc, the_next_agent_takes_a_closed_fence_over);
     tcase_add_test(tc, agents_share_a_namespace_but_not_a_port);
     tcase_add_loop_test(tc, damage_is_noticed_and_repaired, 0, DAMAGES);
+    tcase_add_loop_test(tc, a_pin_keeps_a_port_closed_through_a_flush_and_obeys_commands, 0, 3);
     tcase_add_test(tc, unacknowledged_bytes_are_counted_by_replica);
     suite_add_tcase(s, tc);
     return hs_test_main(s);

@@ -182,6 +182,24 @@ START_TEST(a_fence_without_saved_terms_stays_until_its_timeout)
 }
 END_TEST
 
+START_TEST(new_rules_are_brought_to_the_holders_state)
+{
+    start();
+    step((struct hs_lease_event){.type = HS_LEASE_EV_RULES});
+    expect(HS_LEASE_IDLE, "L");
+    arm();
+    step((struct hs_lease_event){.type = HS_LEASE_EV_STOP});
+    step((struct hs_lease_event){.type = HS_LEASE_EV_RULES});
+    wait_ms(LEASE_MS - 1);
+    ck_assert_ptr_null(strchr(done, 'E')); /* that would close the port early */
+    expect(HS_LEASE_DISARMING, NULL);
+    wait_ms(1);
+    expect(HS_LEASE_DISARMING, "Esssss");
+    step((struct hs_lease_event){.type = HS_LEASE_EV_RULES});
+    expect(HS_LEASE_DISARMING, "E");
+}
+END_TEST
+
 START_TEST(every_cause_and_cover_has_its_own_words)
 {
     for (enum hs_lease_cause a = 0; a < HS_LEASE_CAUSES; a++)
@@ -213,6 +231,7 @@ int main(void)
     tcase_add_loop_test(t, a_replica_or_another_node_is_not_fenced, 0, 2);
     tcase_add_test(t, a_grantor_that_has_ended_the_term_makes_the_holder_disarm);
     tcase_add_test(t, a_fence_without_saved_terms_stays_until_its_timeout);
+    tcase_add_test(t, new_rules_are_brought_to_the_holders_state);
     tcase_add_test(t, every_cause_and_cover_has_its_own_words);
     tcase_add_test(t, a_run_is_named_by_fnv_1a);
     suite_add_tcase(s, t);
