@@ -1,12 +1,13 @@
 /* fence.c - owns the agent's table, and sends it commands. */
 #include "fence.h"
 
+#include "reserve.h"
+
 #include "hearsay/ring.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <sys/random.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 enum { READBACK_TRIES = 4 }; /* a transaction of another program disturbs a dump */
@@ -245,54 +246,12 @@ bool fence_lift(struct fence *f, const struct ports *ports)
 
 /* ---- start and end ---- */
 
-/* Abstract socket names belong to the network namespace, as the rules do, and end with their
- * process. 0 or a negative errno. */
 static int claim(struct fence *f, uint16_t port)
 {
-    struct sockaddr_un name = {.sun_family = AF_UNIX};
-    int n = snprintf(name.sun_path + 1, sizeof(name.sun_path) - 1, "hearsay-fence-%u", port);
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0)
-        return -errno;
-    f->claims[f->claims_n++] = fd;
-    socklen_t len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (size_t)n);
-    return bind(fd, (struct sockaddr *)&name, len) == 0 ? 0 : -errno;
-}
-
-/* The socket is connected to itself, so a command that no rule drops reaches nobody else. */
-static int open_command_socket(struct fence *f)
-{
-    struct sockaddr_in self = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
-    socklen_t len = sizeof(self);
-    f->command_fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (f->command_fd < 0 || bind(f->command_fd, (struct sockaddr *)&self, len) != 0 ||
-        getsockname(f->command_fd, (struct sockaddr *)&self, &len) != 0 ||
-        connect(f->command_fd, (struct sockaddr *)&self, len) != 0)
-        return -errno;
-    setsockopt(f->command_fd, SOL_SOCKET, SO_RCVBUF, &(int){0}, sizeof(int));
-    f->rules.command_port = ntohs(self.sin_port);
-    return 0;
-}
-
-/* Holds a port on all addresses of both families, so that no client is given that port. */
-static int reserve_own_port(struct fence *f)
-{
-    struct sockaddr_in6 any = {.sin6_family = AF_INET6};
-    socklen_t len = sizeof(any);
-    f->own_port_fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (f->own_port_fd >= 0) {
-        setsockopt(f->own_port_fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
-    } else {
-        any.sin6_family = AF_INET; /* the port has the same position in both structs */
-        f->own_port_fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    }
-    /* SO_REUSEPORT comes last: with it, bind() could choose the port of another agent. */
-    if (f->own_port_fd < 0 || bind(f->own_port_fd, (struct sockaddr *)&any, len) != 0 ||
-        getsockname(f->own_port_fd, (struct sockaddr *)&any, &len) != 0 ||
-        setsockopt(f->own_port_fd, SOL_SOCKET, SO_REUSEPORT, &(int){1}, sizeof(int)) != 0)
-        return -errno;
-    f->rules.own_port = ntohs(any.sin6_port);
-    return 0;
+    int fd = reserve_fence(port);
+    if (fd >= 0)
+        f->claims[f->claims_n++] = fd;
+    return fd < 0 ? fd : 0;
 }
 
 static int prepare(struct fence *f)
@@ -304,8 +263,11 @@ static int prepare(struct fence *f)
         getrandom(&f->ticket_base, sizeof(f->ticket_base), 0) < 0)
         return -errno;
     f->pins_n = (uint16_t)f->ticket_base;
-    int err = open_command_socket(f);
-    return err != 0 ? err : reserve_own_port(f);
+    f->command_fd = reserve_command_socket(&f->rules.command_port);
+    if (f->command_fd < 0)
+        return f->command_fd;
+    f->own_port_fd = reserve_source_port(&f->rules.own_port);
+    return f->own_port_fd < 0 ? f->own_port_fd : 0;
 }
 
 static void explain(int err, char *why, size_t why_n)

@@ -1,6 +1,8 @@
 /* holder.c - the state machine of an agent's lease for one local server (rules 1 to 4).
  *
  * A term begins with an offer and ends in IDLE. Its grantors and durations never change.
+ *
+ * Length: one state machine, whose transitions must be read together.
  */
 #include "lease_int.h"
 

@@ -1,4 +1,7 @@
-/* The fence in the kernel, with real connections. Each test has a network namespace of its own. */
+/* The fence in the kernel, with real connections. Each test has a network namespace of its own.
+ *
+ * Length: short tests that share one fixture.
+ */
 #include "batch.h"
 #include "fence.h"
 #include "hs_test.h"
