@@ -15,14 +15,13 @@ import socket
 import struct
 import sys
 import threading
-import time
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "interop"))
-import bus  # noqa: E402  (after the path it is found on)
-import process  # noqa: E402
+sys.path.append(str(HERE.parent))
+from lib import process, wait_until  # noqa: E402  (after the path it is found on)
+import bus  # noqa: E402
 
 TIMEOUT_MS = 2000
 PATIENCE_S = 60
@@ -244,12 +243,11 @@ class Capture:
         return next((s for s in list(self.seen) if KINDS[what](s)), None)
 
     def wait(self, why: str, true: Callable[[], Any]) -> None:
-        deadline = time.monotonic() + PATIENCE_S
-        while not true():
-            if time.monotonic() > deadline:
-                summary(self)
-                raise SystemExit(f"capture: not within {PATIENCE_S} s: {why}")
-            time.sleep(0.1)
+        try:
+            wait_until(true, PATIENCE_S, why)
+        except AssertionError as error:
+            summary(self)
+            raise SystemExit(f"capture: {error}") from None
 
     def wait_for(self, *kinds: str) -> None:
         for what in kinds:
@@ -269,6 +267,8 @@ class Capture:
         self.nodes[3].call("CLUSTER", "REPLICATE", first.id)
         self.wait("the replica is in sync", lambda: (
             self.nodes[3].server_info().get("master_link_status") == "up"))
+        self.wait("the voters know the replica", lambda: all(
+            n.view()[self.nodes[3].id].master == first.id for n in self.nodes))
         self.wait_for("PING", "PONG", "PING-replica")
 
     def announce(self) -> None:
