@@ -4,10 +4,14 @@ Their ports are fixed, so a test that uses them calls alone() first.
 """
 import contextlib
 import functools
+import os
+import pathlib
 import re
 import shutil
+import signal
 import socket
 import ssl
+import subprocess
 import time
 import typing
 import urllib.parse
@@ -176,3 +180,14 @@ class Run:
 
 def endpoints(nodes: typing.Sequence[Hosted]) -> str:
     return " ".join(node.endpoint for node in nodes)
+
+
+def kill_with_children(proc: "subprocess.Popen[bytes]") -> None:
+    """Sends SIGKILL to a server and to the children that it has forked to save."""
+    if proc.poll() is not None:
+        return
+    proc.send_signal(signal.SIGSTOP)  # it must neither reap a child nor fork one meanwhile
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+        for pid in pathlib.Path(f"/proc/{proc.pid}/task/{proc.pid}/children").read_text().split():
+            os.kill(int(pid), signal.SIGKILL)
+    proc.kill()

@@ -1,0 +1,122 @@
+"""Decides whether hearsay made an episode worse. docs/internals/episodes.md explains each rule."""
+import enum
+import typing
+
+from episode import KEYS, Episode, Setup
+from measure import Figures, Loss
+from record import Failure
+
+OUTAGE_S = 1.0  # the servers reconnect and sync in a job that runs once a second
+REPLICATION_LAG_S = 1.0  # a failover may lose this much of the writes that WAIT did not confirm
+EVICTED_KEYS = KEYS // 4  # two servers with one memory limit evict different numbers of keys
+ABSTAIN_S = 0.4  # a guard that waits for a CPU for about this long abstains
+BLIND_S = 1.0  # with more lag than this, a good result proves nothing either
+
+
+class Verdict(enum.Enum):
+    OK = "ok"
+    EXCEPTION = "exception"  # worse in a way that the manual lists
+    INCONCLUSIVE = "inconclusive"
+    WORSE = "WORSE"
+    ERROR = "ERROR"  # a side could not be played
+
+
+class Finding(typing.NamedTuple):
+    kind: str
+    text: str
+    excess_s: float = 0  # by how much an outage or a loss of writes exceeds what is allowed
+
+
+class Judgement(typing.NamedTuple):
+    verdict: Verdict
+    reasons: typing.Sequence[str] = ()
+
+
+def judge(episode: Episode, setup: Setup, guarded: Figures, control: Figures) -> Judgement:
+    lag_s = max(guarded.lag_s, control.lag_s)
+    verdicts = [(Verdict.INCONCLUSIVE, f"the harness lagged by {lag_s:.2f} s")] * (lag_s > BLIND_S)
+    for finding in findings(episode, guarded, control):
+        if why := doubt(finding, episode, setup, guarded, control):
+            verdicts.append((Verdict.INCONCLUSIVE, f"{finding.text}, but {why}"))
+        elif why := exception(finding, episode, setup):
+            verdicts.append((Verdict.EXCEPTION, f"{finding.text}: {why}"))
+        else:
+            verdicts.append((Verdict.WORSE, finding.text))
+    worst = max((verdict for verdict, _ in verdicts), key=list(Verdict).index, default=Verdict.OK)
+    return Judgement(worst, [text for _, text in verdicts])
+
+
+def judge_failure(failure: Failure) -> Judgement:
+    if failure.lag_s > BLIND_S:
+        return Judgement(Verdict.INCONCLUSIVE,
+                         [f"the harness lagged by {failure.lag_s:.2f} s, and a side failed"])
+    return Judgement(Verdict.ERROR, [failure.text])
+
+
+def findings(episode: Episode, guarded: Figures, control: Figures) -> typing.Iterator[Finding]:
+    for text in guarded.exits:
+        yield Finding("exit", text)
+    if guarded.late:
+        yield Finding("late", f"a replaced master acknowledged {guarded.late} more writes")
+    if episode.is_plain_crash() and not guarded.handled:
+        yield Finding("unhandled", "the guards left a plain crash to the servers")
+    ours, theirs = guarded.keys_lost or 0, control.keys_lost or 0
+    if ours > theirs + (EVICTED_KEYS if theirs else 0):
+        yield Finding("keys", f"{ours} keys are lost, against {theirs}")
+    for number, (one, other) in enumerate(zip(guarded.shards, control.shards)):
+        shard = f"shard {number}"
+        if one.outage_s > other.outage_s + OUTAGE_S:
+            yield Finding("outage", f"{shard} is down for {one.outage_s:.1f} s, against "
+                          f"{other.outage_s:.1f} s", one.outage_s - other.outage_s - OUTAGE_S)
+        if one.copies < other.copies:
+            yield Finding("copies", f"{shard} has {one.copies} copies, against {other.copies}")
+        if number == 0 and theirs:
+            continue  # the control has evicted or lost data too, which the keys compare
+        if exceeds(one.confirmed_lost, other.confirmed_lost, is_strict=True):
+            yield Finding("confirmed", f"{shard} lost {one.confirmed_lost.count} confirmed writes,"
+                          f" against {other.confirmed_lost.count}")
+        elif exceeds(one.lost, other.lost, is_strict=False):
+            yield Finding("writes", f"{shard} lost {one.lost.seconds:.1f} s of writes, against "
+                          f"{other.lost.seconds:.1f} s",
+                          one.lost.seconds - other.lost.seconds - REPLICATION_LAG_S)
+
+
+def exceeds(ours: Loss, theirs: Loss, is_strict: bool) -> bool:
+    """If both sides lose writes, the counts also depend on how long each side had been writing."""
+    slack_s = 0 if is_strict and not theirs.count else REPLICATION_LAG_S
+    return ours.seconds > theirs.seconds + slack_s
+
+
+def doubt(finding: Finding, episode: Episode, setup: Setup, guarded: Figures,
+          control: Figures) -> str:
+    """Why the difference may have another cause than hearsay, or an empty string."""
+    lag_s = max(guarded.lag_s, control.lag_s)
+    if finding.kind == "unhandled" and guarded.lag_s > ABSTAIN_S or (
+            finding.kind in ("outage", "writes")
+            and (lag_s > BLIND_S or finding.excess_s < 2 * lag_s)):
+        return f"the harness lagged by {lag_s:.2f} s"
+    if finding.kind in ("exit", "unhandled"):
+        return ""
+    if not guarded.orders and not episode.has_agents:
+        return "the guards ordered nothing"
+    # Servers ping every half node timeout, and delay an election by up to a second at random.
+    if (finding.kind == "outage" and guarded.has_timed_out and control.has_timed_out
+            and finding.excess_s < setup.node_timeout_ms / 2000 + 1):
+        return "the servers' own timers differ by as much"
+    return ""
+
+
+def exception(finding: Finding, episode: Episode, setup: Setup) -> str:
+    """The entry of the manual that covers the finding, or an empty string."""
+    if episode.has_agents and finding.kind == "outage":
+        return "the price of the fence, which is judged in total"
+    return ""
+
+
+def judge_total(longest_s: float, guarded_s: float, control_s: float) -> typing.Optional[str]:
+    """The fence must save more shard-seconds than it costs. Returns a complaint or None."""
+    share = 1 / 3 if longest_s >= 60 else 1
+    if guarded_s > share * control_s:
+        return (f"with faults of up to {longest_s:g} s, the fenced cluster may be down for at most "
+                f"{share:.2f} of the control's time")
+    return None

@@ -1,0 +1,121 @@
+"""The cluster of one side. Every server and every guard has a host, which is a network namespace.
+The control has the same hosts, and no hearsayd."""
+import itertools
+import pathlib
+import sys
+import typing
+
+import settings
+from episode import KEYS, SHARDS, Episode, Setup
+
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(TESTS), str(TESTS / "hosts")]
+import lib  # noqa: E402  (after the path it is found on)
+import lab  # noqa: E402
+import network  # noqa: E402
+
+GUARDS = 3
+VALUE_BYTES = 2000
+READY_S = 40
+# Small socket buffers let a burst of one megabyte leave a stalled replica behind.
+SOCKET_BUFFERS = "4096 32768 65536"
+
+
+def tag(shard: int, number: int) -> str:
+    """The shard's hash tag with that number. Different tags are in different slots."""
+    first, last = lib.formed.span(shard, SHARDS)
+    tags = (f"{{{n}}}" for n in itertools.count() if first <= lib.slot_of(str(n)) <= last)
+    return next(itertools.islice(tags, number, None))
+
+
+LOG_TAGS = [tag(shard, 0) for shard in range(SHARDS)]  # where the writers write
+KEYS_TAG = tag(0, 1)  # where the keys are; resharding moves this slot
+KEYS_SLOT = lib.slot_of(KEYS_TAG)
+
+
+class Stage(lib.Cluster):
+    def __init__(self, run: lib.Run, episode: Episode, setup: Setup, with_hearsay: bool) -> None:
+        self.episode, self.setup, self.settings = episode, setup, episode.settings
+        self.switch = network.Switch()
+        self.hosts = {name: self.switch.host() for name in (
+            *(f"s{i}" for i in range(2 * SHARDS + self.settings.replicas - 1)),
+            *(f"g{i}" for i in range(GUARDS)), "app")}
+        self.servers = [self._server(name) for name in self.hosts if name[0] == "s"]
+        self.masters = self.servers[:SHARDS]
+        self.guards = [self._guard(i) for i in range(GUARDS if with_hearsay else 0)]
+        self.agents = [self._agent(s) for s in self.servers if with_hearsay and episode.has_agents]
+        self.nodes = [*self.agents, *self.guards, *self.servers]
+        run.owned_nodes += self.nodes
+
+    def _server(self, name: str) -> lab.Server:
+        binary, place = self.setup.server, self.hosts[name]
+        if self.settings.handicap == "newer-version":
+            older, newer = sorted((binary, self.setup.other_server), key=lib.nodes.version_of)
+            binary = newer if name == self.settings.unfit else older
+        version = lib.nodes.version_of(binary)
+        server = lab.Server(int(name[1:]), place, lab.SERVER_PORT, {
+            "bind": f"{place.address} 127.0.0.1",
+            "cluster-node-timeout": self.setup.node_timeout_ms,
+            **settings.directives(self.settings, version)})
+        server.binary = binary
+        with place.entered():
+            for direction in "rw":
+                pathlib.Path(f"/proc/sys/net/ipv4/tcp_{direction}mem").write_text(SOCKET_BUFFERS)
+        return server
+
+    def _hearsayd(self, name: str, place: network.Host, conf: lib.Conf) -> lab.Hearsayd:
+        guards = (lab.endpoint(self.hosts[f"g{i}"], lab.HEARSAY_PORT) for i in range(GUARDS))
+        node = lab.Hearsayd(name, place, {"join": " ".join(guards), "reactors": 1, **conf})
+        node.binary = self.setup.hearsayd
+        return node
+
+    def _guard(self, index: int) -> lab.Hearsayd:
+        return self._hearsayd(f"g{index}", self.hosts[f"g{index}"], {
+            "guard": "yes", "guard-zone": "abc"[index], "monitor": lib.endpoints(self.masters),
+            **self.setup.guard_conf})
+
+    def _agent(self, server: lab.Server) -> lab.Hearsayd:
+        return self._hearsayd(f"a{server.name[1:]}", server.place, {
+            "agent-for": server.port, "agent-fence": "nftables", **self.setup.agent_conf})
+
+    def named(self, names: str) -> typing.List[typing.Any]:
+        """The processes of a fault's target. The control has no guards and no agents."""
+        return [node for node in self.nodes if node.name in names.split(",")]
+
+    def start(self) -> "Stage":
+        super().start()
+        empty_bytes = int(self.masters[0].fields("memory")["used_memory"])
+        self.masters[0].call(
+            "EVAL", "for i = 1, ARGV[1] do redis.call('SET', KEYS[1] .. i, ARGV[2]) end",
+            1, KEYS_TAG, KEYS, "x" * VALUE_BYTES)
+        self.wait_streaming()
+        for server in self.servers:
+            server.configure("repl-diskless-sync-delay", self.settings.sync_delay_s)
+            if self.settings.persistence == "rdb":
+                server.call("SAVE")
+        self.wait(lambda: all(s.fields("persistence")["aof_rewrite_in_progress"] == "0"
+                              for s in self.servers), READY_S, "the replicas have their AOF")
+        self._apply_handicap(empty_bytes)
+        for node in (*self.guards, *self.agents):
+            node.start(wait=False)
+        for node in (*self.guards, *self.agents):
+            node.wait_ready()
+        self.wait(lambda: all(map(self._is_ready, self.guards)), READY_S, "the guards are ready")
+        return self
+
+    def _apply_handicap(self, empty_bytes: int) -> None:
+        handicap = self.settings.handicap
+        for server in self.shard(0) if handicap == "min-replicas" else []:
+            server.configure("min-replicas-to-write", 1)
+        for replica in self.named(self.settings.unfit):
+            if handicap == "no-failover":
+                replica.configure("cluster-replica-no-failover", "yes")
+            elif handicap == "small-memory":
+                replica.configure("maxmemory", empty_bytes + KEYS * VALUE_BYTES // 3)
+
+    def _is_ready(self, guard: lab.Hearsayd) -> bool:
+        says = guard.says()
+        is_fenced = any(agent.conf["agent-fence"] != "no" for agent in self.agents)
+        return (guard.is_ready() and guard.knows(SHARDS, 0, GUARDS)
+                and int(says["guard_shards_without_candidate"]) <= bool(self.settings.handicap)
+                and (not is_fenced or int(says["guard_masters_leased"]) == SHARDS))
