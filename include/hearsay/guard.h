@@ -126,6 +126,16 @@ struct hs_guard_settings {
     uint32_t manual_failover_ms; /* cluster-manual-failover-timeout */
 };
 
+/* What a server could carry as a master, from the complete INFO. */
+struct hs_guard_health {
+    bool is_known;
+    bool has_disk_error; /* its last save or AOF write failed */
+    bool refuses_writes; /* MISCONF, or CLIENT PAUSE */
+    bool evicts;
+    uint64_t policy;            /* hash of maxmemory-policy */
+    int64_t memory, memory_max; /* what counts toward maxmemory; maxmemory, 0 for no limit */
+};
+
 /* What INFO says. */
 struct hs_guard_info {
     bool is_replica, link_up, is_syncing, was_synced;
@@ -146,10 +156,11 @@ struct hs_guard_info {
     int64_t writes;            /* rdb_changes_since_last_save; valid whenever `changes` is */
     bool is_loading;           /* loading:1; valid whenever `changes` is */
     bool needs_replicas;       /* min_slaves_good_slaves is present: min-replicas-to-write is on */
-    bool refuses_writes;       /* as a master it would answer MISCONF or OOM */
+    uint32_t confirming_n;     /* a master: its replicas that have acknowledged data lately */
     int64_t read_offset;       /* slave_read_repl_offset; 0: not reported */
     bool has_settings;         /* the settings were requested together with this reply */
     struct hs_guard_settings settings;
+    struct hs_guard_health health; /* valid whenever `keys` is */
 };
 
 enum hs_guard_tried {
@@ -223,6 +234,8 @@ enum hs_guard_hold {
     HS_GUARD_BEHIND,      /* it could not keep up with it */
     HS_GUARD_SYNCING,     /* a new copy is on its way, or being loaded */
     HS_GUARD_STALE,       /* the replica's data is older than its validity factor allows */
+    HS_GUARD_NO_MEMORY,   /* the replica would evict keys or refuse writes: maxmemory */
+    HS_GUARD_READ_ONLY,   /* the replica would refuse writes: MISCONF, CLIENT PAUSE */
     HS_GUARD_NO_WRITES,   /* the replica would refuse writes: min-replicas-to-write */
     HS_GUARD_TOO_NEW,     /* voters may still take it for a master */
     HS_GUARD_LATE,        /* it is eligible, but another may have more data */

@@ -139,8 +139,8 @@ struct hs_probe_server {
     bool is_hearsayd;
     bool is_proxied;     /* it listens on another port than the one it announces */
     bool needs_replicas; /* INFO shows that min-replicas-to-write is on */
-    bool refuses_writes; /* a replica that would answer MISCONF or OOM as a master */
-    bool has_settings;   /* the following fields were read */
+    struct hs_guard_health health;
+    bool has_settings; /* the following fields were read */
     bool is_diskless, has_aof, has_memcheck;
     uint32_t diskless_delay_s;
     struct hs_guard_settings settings;

@@ -99,7 +99,9 @@ static bool needs_replicas(const struct server *s)
 
 static bool refuses_writes(const struct server *s)
 {
-    return s->is->refuses_writes;
+    const struct hs_guard_health *h = &s->is->health;
+    return s->node->kind == HS_GUARD_REPLICA &&
+           (h->refuses_writes || (h->memory_max > 0 && !h->evicts && h->memory > h->memory_max));
 }
 
 static bool tests_memory(const struct server *s)
@@ -171,7 +173,7 @@ static const struct finding {
      "A promoted replica refuses writes until that many replicas follow it. Give each master one "
      "replica more than min-replicas-to-write"},
     {CHECK_ADVICE, refuses_writes, "the last save failed, or maxmemory is exceeded",
-     "Such a replica would refuse writes, so guards promote it only if there is no other. Fix its "
+     "Such a replica would refuse writes, so guards do not promote it. Fix its "
      "disk, or raise maxmemory"},
     {CHECK_ADVICE, tests_memory, "crash-memcheck-enabled is on",
      "After a segmentation fault the server tests its memory with its ports open, which delays "

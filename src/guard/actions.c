@@ -77,6 +77,12 @@ static const struct {
     [HS_GUARD_SYNCING] = {"replica-syncing", "the replica is syncing or loading data"},
     [HS_GUARD_STALE] = {"replica-stale", "the replica's data is older than "
                                          "cluster-replica-validity-factor allows"},
+    [HS_GUARD_NO_MEMORY] = {"replica-maxmemory",
+                            "the promoted replica would evict keys or refuse writes (give it the "
+                            "master's maxmemory and maxmemory-policy)"},
+    [HS_GUARD_READ_ONLY] = {"replica-refuses-writes",
+                            "the promoted replica would refuse writes because its last save "
+                            "failed or its clients are paused"},
     [HS_GUARD_NO_WRITES] = {"replica-min-replicas", "the promoted replica would refuse writes "
                                                     "because of min-replicas-to-write"},
     [HS_GUARD_TOO_NEW] = {"replica-new", "the replica changed its role so recently that the "

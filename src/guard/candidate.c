@@ -12,6 +12,7 @@ enum {
     OTHER_HOST_MS = 500, /* how long a switchover waits for a replica on another host */
     STEADY_MS = 5,       /* several turns of the replica's event loop, each of which would read */
     CATCH_UP_MS = 1000,  /* clients that the fence exempts could keep a replica busy for ever */
+    HEADROOM_SHARE = 10, /* a master needs up to a tenth of its limit for its clients */
     DEFAULT_VALIDITY_FACTOR = 10,
     DEFAULT_PING_PERIOD_S = 10,
 };
@@ -133,14 +134,33 @@ static enum hs_guard_hold judge(const struct hs_guard *g, const struct node *mas
     return why;
 }
 
+/* A replica ignores maxmemory until it is promoted. Near its limit, it must behave as its master
+ * did. */
+static bool has_memory(const struct hs_guard_health *m, const struct hs_guard_health *r)
+{
+    if (r->memory_max == 0 || r->memory < r->memory_max - r->memory_max / HEADROOM_SHARE)
+        return true;
+    if (m->memory_max == 0 || r->memory_max < m->memory_max || r->policy != m->policy)
+        return false;
+    return r->evicts || r->memory <= r->memory_max || m->memory > m->memory_max;
+}
+
 /* Saving the data of an empty master matters more than a longer outage. */
 static enum hs_guard_hold judge_for_failover(const struct hs_guard *g, const struct node *master,
                                              const struct node *r)
 {
     enum hs_guard_hold why = judge(g, master, r);
-    if (why == HS_GUARD_FREE && !is_restarted(master) && !would_accept_writes(g, master, r))
-        return HS_GUARD_NO_WRITES;
-    return why;
+    const struct hs_guard_health *h = &r->report.info.health;
+    if (why != HS_GUARD_FREE)
+        return why;
+    if (!has_memory(&master->report.info.health, h) &&
+        (!is_restarted(master) || (h->evicts && master->report.info.keys > 0)))
+        return HS_GUARD_NO_MEMORY;
+    if (is_restarted(master))
+        return HS_GUARD_FREE;
+    if (h->refuses_writes)
+        return HS_GUARD_READ_ONLY;
+    return would_accept_writes(g, master, r) ? HS_GUARD_FREE : HS_GUARD_NO_WRITES;
 }
 
 /* A switchover often precedes a shutdown of the master's host. */
@@ -174,12 +194,9 @@ static enum hs_guard_hold judge_for_switchover(const struct hs_guard *g, const s
     return HS_GUARD_FREE;
 }
 
-/* A replica that would accept writes comes first. Then the servers' own ranking applies: offset,
- * cluster-replica-priority, node ID. */
+/* The servers' own ranking: offset, cluster-replica-priority, node ID. */
 static bool is_better(const struct node *a, const struct node *b)
 {
-    if (a->report.info.refuses_writes != b->report.info.refuses_writes)
-        return b->report.info.refuses_writes;
     if (a->report.info.offset != b->report.info.offset)
         return a->report.info.offset > b->report.info.offset;
     if (a->report.settings.priority != b->report.settings.priority)

@@ -49,6 +49,16 @@ static bool contradicts_view(const struct hs_probe *p, hs_ix node, const struct 
             (i->master_port != old->master_port || strcmp(i->master_ip, old->master_ip) != 0));
 }
 
+/* The servers' rule for MISCONF. */
+static void take_disk_errors(struct lane *l, const struct info_extra *x)
+{
+    struct hs_guard_health *h = &l->info.health;
+    bool has_rdb_error = x->has_rdb_error && !l->never_saves;
+    h->has_disk_error = has_rdb_error || x->has_aof_error;
+    h->refuses_writes |= (has_rdb_error && !l->ignores_rdb_error) || x->has_aof_error;
+    l->status.health = *h;
+}
+
 static void got_info(struct hs_probe *p, struct conn *c, enum asked what, const struct hs_reply *r)
 {
     struct lane *l = &p->lanes[c->node];
@@ -71,9 +81,8 @@ static void got_info(struct hs_probe *p, struct conn *c, enum asked what, const 
         l->major_version = extra.major_version;
     if (what == ASKED_MORE)
         return;
-    if (!l->info.is_replica) /* only replicas are asked, so the facts would grow old */
-        l->health = (struct health){0};
-    l->status.refuses_writes = l->info.refuses_writes = probe_refuses_writes(&l->health);
+    if (what != ASKED_INFO)
+        take_disk_errors(l, &extra);
     probe_trust_info(p, c->node, &extra);
     if (contradicts_view(p, c->node, &old))
         probe_refresh(p, c->node);
@@ -149,12 +158,10 @@ void probe_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
         probe_emit(p, c->node, HS_GUARD_EV_ALIVE);
         break;
     case ASKED_INFO:
+    case ASKED_INFO_ALL:
     case ASKED_INFO_SETTINGS:
     case ASKED_MORE:
         got_info(p, c, q.what, r);
-        break;
-    case ASKED_HEALTH:
-        probe_parse_health(r, &p->lanes[c->node].health);
         break;
     case ASKED_CONFIG:
     case ASKED_CONFIG_LAST:

@@ -28,8 +28,8 @@ enum asked {
     ASKED_ANONYMOUS, /* a PING to a server that may not receive the credentials */
     ASKED_INFO,
     ASKED_MORE,          /* an INFO section, reported with the next ASKED_INFO */
-    ASKED_INFO_SETTINGS, /* like ASKED_INFO, and the settings were requested just before */
-    ASKED_HEALTH,        /* an INFO section that shows whether a replica would accept writes */
+    ASKED_INFO_ALL,      /* all default sections */
+    ASKED_INFO_SETTINGS, /* the same, and the settings were requested just before */
     ASKED_CONFIG,
     ASKED_CONFIG_LAST, /* completes a full set of settings */
     ASKED_NODES,

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+enum { CONFIRMING_LAG_S = 2 };
+
 struct field {
     const char *name, *value;
     size_t name_n, value_n;
@@ -46,7 +48,7 @@ static int64_t keys(const struct field *f)
     return number(&keys);
 }
 
-/* FNV-1a of a replication ID. */
+/* FNV-1a of the value. */
 static uint64_t hash(const struct field *f)
 {
     uint64_t h = 0xcbf29ce484222325u;
@@ -66,13 +68,56 @@ static void take_replica(const struct field *f, struct info_extra *x)
     a->port = (uint16_t)probe_number(port + 6, f->value_n - (size_t)(port + 6 - f->value));
 }
 
+static bool is_replica_line(const struct field *f)
+{
+    return f->name_n > 5 && memcmp(f->name, "slave", 5) == 0 && f->name[5] != '_';
+}
+
+/* The number after `key` in a list such as "offset=14,lag=0"; -1 if there is none. */
+static int64_t item(const struct field *f, const char *key)
+{
+    const char *at = memmem(f->value, f->value_n, key, strlen(key));
+    if (at == NULL)
+        return -1;
+    at += strlen(key);
+    return probe_number(at, f->value_n - (size_t)(at - f->value));
+}
+
+/* A replica acknowledges every second. During its full sync it has acknowledged offset 0. */
+static bool is_confirming(const struct field *f)
+{
+    return item(f, ",offset=") > 0 && item(f, ",lag=") <= CONFIRMING_LAG_S;
+}
+
+static void take_health(const struct field *f, struct hs_guard_health *h)
+{
+    if (is(f, "used_memory")) {
+        h->memory = number(f);
+    } else if (is(f, "mem_not_counted_for_evict")) { /* it follows used_memory */
+        h->memory = h->memory > number(f) && number(f) >= 0 ? h->memory - number(f) : 0;
+    } else if (is(f, "maxmemory")) {
+        h->memory_max = number(f);
+    } else if (is(f, "maxmemory_policy")) {
+        h->evicts = !says(f, "noeviction");
+        h->policy = hash(f);
+    } else if (is(f, "paused_actions")) {
+        h->refuses_writes = !says(f, "none");
+    }
+}
+
 static void take_extra(const struct field *f, struct info_extra *x)
 {
     if (is(f, "tcp_port"))
         x->port = (uint16_t)number(f);
     else if (is(f, "redis_version"))
         x->major_version = (uint32_t)number(f);
-    else if (f->name_n > 5 && memcmp(f->name, "slave", 5) == 0 && f->name[5] != '_')
+    else if (is(f, "rdb_last_bgsave_status"))
+        x->has_rdb_error = !says(f, "ok");
+    else if (is(f, "aof_enabled")) /* it precedes the status */
+        x->has_aof_error = number(f) != 0;
+    else if (is(f, "aof_last_write_status"))
+        x->has_aof_error &= !says(f, "ok");
+    else if (is_replica_line(f))
         take_replica(f, x);
 }
 
@@ -112,6 +157,8 @@ static void take(const struct field *f, struct hs_guard_info *i)
         i->run = hs_lease_run(f->value, f->value_n);
     else if (is(f, "master_replid"))
         i->history = hash(f);
+    else if (is_replica_line(f))
+        i->confirming_n += is_confirming(f);
     else if (is(f, "min_slaves_good_slaves"))
         i->needs_replicas = true;
     else if (is(f, "uptime_in_seconds"))
@@ -141,52 +188,40 @@ static bool next_field(const char **p, const char *end, struct field *f)
     return false;
 }
 
+static bool has_section(const struct hs_reply *r, const char *heading)
+{
+    return memmem(r->text, r->n, heading, strlen(heading)) != NULL;
+}
+
+/* A section omits the fields that do not apply. */
+static void clear_sections(const struct hs_reply *r, struct hs_guard_info *info)
+{
+    if (has_section(r, "# Replication")) {
+        info->was_synced = info->is_syncing = info->link_up = info->needs_replicas = false;
+        info->heard_s = info->down_s = -1;
+        info->master_port = 0;
+        info->read_offset = 0;
+        info->confirming_n = 0;
+    }
+    if (has_section(r, "# Memory"))
+        info->health = (struct hs_guard_health){.is_known = true};
+    if (has_section(r, "# Persistence"))
+        info->changes = 0;
+    if (has_section(r, "# Errorstats"))
+        info->downs = 0;
+    if (has_section(r, "# Keyspace"))
+        info->keys = 0;
+}
+
 void probe_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
                       struct info_extra *extra)
 {
     const char *p = r->text, *end = r->text + r->n;
-    extra->port = 0;
-    extra->major_version = 0;
-    extra->replicas_n = 0;
-    /* A section omits the fields that do not apply. */
-    if (r->n > 13 && memcmp(p, "# Replication", 13) == 0)
-        info->was_synced = info->is_syncing = info->link_up = info->needs_replicas = false,
-        info->heard_s = info->down_s = -1, info->master_port = 0, info->read_offset = 0;
-    if (r->n > 13 && memcmp(p, "# Persistence", 13) == 0)
-        info->changes = 0;
-    if (r->n > 12 && memcmp(p, "# Errorstats", 12) == 0)
-        info->downs = 0;
-    if (r->n > 10 && memcmp(p, "# Keyspace", 10) == 0)
-        info->keys = 0;
+    *extra = (struct info_extra){0};
+    clear_sections(r, info);
     for (struct field f; next_field(&p, end, &f);) {
         take(&f, info);
+        take_health(&f, &info->health);
         take_extra(&f, extra);
     }
-}
-
-void probe_parse_health(const struct hs_reply *r, struct health *h)
-{
-    const char *p = r->text;
-    for (struct field f; next_field(&p, r->text + r->n, &f);)
-        if (is(&f, "rdb_last_bgsave_status"))
-            h->has_rdb_error = !says(&f, "ok");
-        else if (is(&f, "aof_enabled")) /* it precedes the status */
-            h->has_aof_error = number(&f) != 0;
-        else if (is(&f, "aof_last_write_status"))
-            h->has_aof_error &= !says(&f, "ok");
-        else if (is(&f, "used_memory"))
-            h->used_memory = number(&f);
-        else if (is(&f, "mem_not_counted_for_evict"))
-            h->uncounted_memory = number(&f);
-        else if (is(&f, "maxmemory"))
-            h->maxmemory = number(&f);
-        else if (is(&f, "maxmemory_policy"))
-            h->evicts = !says(&f, "noeviction");
-}
-
-/* The servers' rules for MISCONF and OOM. A replica ignores maxmemory until it is promoted. */
-bool probe_refuses_writes(const struct health *h)
-{
-    return (h->has_rdb_error && !h->never_saves && !h->ignores_rdb_error) || h->has_aof_error ||
-           (h->maxmemory > 0 && !h->evicts && h->used_memory - h->uncounted_memory > h->maxmemory);
 }

@@ -27,25 +27,15 @@ enum { PROBE_REPLICAS_MAX = 16 }; /* of one master; further ones are ignored */
 struct info_extra {               /* what the probe needs of INFO, and the guard does not */
     uint16_t port;                /* tcp_port; 0 if the section lacks it */
     uint32_t major_version;       /* of redis_version; 0 if the section lacks it */
+    bool has_rdb_error, has_aof_error;
     uint32_t replicas_n;
     struct address replicas[PROBE_REPLICAS_MAX];
 };
 /* Clamped, so that sums and conversions to milliseconds cannot overflow. */
 int64_t probe_number(const char *text, size_t n);
-/* Updates *info with one section of INFO. */
+/* Updates *info with the sections of INFO that the reply has. */
 void probe_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
                       struct info_extra *extra);
-
-/* Why a server would refuse writes as a master. */
-struct health {
-    bool has_rdb_error, has_aof_error; /* from INFO persistence */
-    bool evicts;                       /* from INFO memory, like the following */
-    int64_t used_memory, uncounted_memory, maxmemory;
-    bool never_saves, ignores_rdb_error; /* from the settings, which may be unknown */
-};
-/* Updates *h with one section of INFO. */
-void probe_parse_health(const struct hs_reply *r, struct health *h);
-bool probe_refuses_writes(const struct health *h);
 
 /* ---- guard_text.c: questions and answers between guards ---- */
 enum { QUESTION_ARGS = 7 }; /* verb, asker, master, replica, and three of a pause */

@@ -172,10 +172,9 @@ static void poll_server(struct hs_probe *p, struct lane *l, hs_ix node)
     }
     if (l->may_log_in && p->now >= l->settings_at) {
         int64_t pace_ms = probe_pace_ms(p->servers_n * SETTINGS_WEIGHT, SETTINGS_MS);
-        l->settings_at =
-            l->status.has_settings ? p->now + pace_ms : first(p, node, pace_ms) + POLL_MS;
-        if (probe_permission_is_due(p, &l->config))
-            probe_poll_settings(p, node);
+        bool is_settled = l->status.has_settings || l->config.state == HS_PROBE_REFUSED;
+        l->settings_at = is_settled ? p->now + pace_ms : first(p, node, pace_ms) + POLL_MS;
+        probe_poll_settings(p, node);
     }
     if (p->now >= l->poll_at) {
         int64_t pace_ms = probe_pace_ms(p->servers_n, POLL_MS);

@@ -64,8 +64,7 @@ struct lane {
     struct permission config, listing; /* CONFIG GET and CLUSTER NODES */
     uint32_t major_version;            /* of Redis, on this connection; 0 until it is known */
     uint32_t min_replicas, max_lag_s;
-    struct health health;
-    uint32_t replicas_n; /* of a master, in the view */
+    bool never_saves, ignores_rdb_error;
     uint32_t rechecks_n; /* that it has served */
     int64_t recheck_at;
     bool is_trusted, may_log_in;  /* may_log_in: when the command connection was opened */

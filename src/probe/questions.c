@@ -5,36 +5,16 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-static void ask_section(struct hs_probe *p, struct conn *c, enum asked what, const char *section)
-{
-    probe_send(p, c, what, (const char *const[]){"INFO", section}, 2);
-}
-
-static void ask_health(struct hs_probe *p, struct conn *c)
-{
-    if (hs_guard_node(p->guard, c->node)->kind != HS_GUARD_REPLICA)
-        return;
-    ask_section(p, c, ASKED_HEALTH, "persistence");
-    ask_section(p, c, ASKED_HEALTH, "memory");
-}
-
-/* During a failover, a replica's health matters only if there is another replica to choose. */
-static bool has_rival(const struct hs_probe *p, hs_ix replica)
-{
-    hs_ix master = hs_guard_node(p->guard, replica)->master;
-    return master != HS_NIL && p->lanes[master].replicas_n > 1;
-}
-
-/* The replication section comes last: its reply passes everything before it to the guard. */
+/* The reply to INFO comes last: it passes everything before it to the guard. */
 static void ask_state(struct hs_probe *p, struct conn *c, bool with_data, bool with_settings)
 {
     if (with_settings)
         probe_settings_request(p, c);
-    if (with_data) {
-        ask_section(p, c, ASKED_MORE, "persistence");
-        ask_section(p, c, ASKED_MORE, "keyspace");
-    }
-    ask_section(p, c, with_settings ? ASKED_INFO_SETTINGS : ASKED_INFO, "replication");
+    if (with_data || with_settings)
+        probe_send(p, c, with_settings ? ASKED_INFO_SETTINGS : ASKED_INFO_ALL,
+                   (const char *const[]){"INFO"}, 1);
+    else
+        probe_send(p, c, ASKED_INFO, (const char *const[]){"INFO", "replication"}, 2);
 }
 
 /* Whether the order would be taken, asked before it is needed. No server knows the word: it says
@@ -74,7 +54,6 @@ void probe_greet(struct hs_probe *p, struct conn *c)
         return;
     }
     ask_auth(p, c, ASKED_AUTH);
-    ask_section(p, c, ASKED_MORE, "server");
     ask_state(p, c, true, true);
     probe_send(p, c, ASKED_RIGHT, right_words, 3);
 }
@@ -106,7 +85,6 @@ void probe_poll_settings(struct hs_probe *p, hs_ix node)
     struct conn *c = probe_command_conn(p, node);
     if (c == NULL || probe_is_pending(c, ASKED_INFO_SETTINGS))
         return;
-    ask_health(p, c);
     ask_state(p, c, false, true);
     probe_push(p, c);
 }
@@ -120,16 +98,15 @@ void probe_inquire(struct hs_probe *p, const struct hs_guard_action *a)
         ask_once(p, a->node, ASKED_ANONYMOUS, (const char *const[]){"PING"}, 1);
         return;
     }
-    bool with_data = a->type == HS_GUARD_ACT_DATA && !probe_is_pending(c, ASKED_MORE);
+    bool with_data = a->type == HS_GUARD_ACT_DATA && !probe_is_pending(c, ASKED_INFO_ALL);
     bool with_settings = a->with_settings && !probe_is_pending(c, ASKED_INFO_SETTINGS);
     if (!with_data && !with_settings &&
-        (probe_is_pending(c, ASKED_INFO) || probe_is_pending(c, ASKED_INFO_SETTINGS)))
+        (probe_is_pending(c, ASKED_INFO) || probe_is_pending(c, ASKED_INFO_ALL) ||
+         probe_is_pending(c, ASKED_INFO_SETTINGS)))
         return;
     /* Without CONFIG GET, only a replica's own flags show cluster-replica-no-failover. */
     if (with_settings && p->lanes[a->node].config.state == HS_PROBE_REFUSED)
         probe_listing_request(p, c);
-    if (with_settings && has_rival(p, a->node))
-        ask_health(p, c);
     ask_state(p, c, with_data, with_settings);
     probe_push(p, c);
 }

@@ -98,9 +98,9 @@ static void take(struct lane *l, const struct hs_reply *name, const struct hs_re
     } else if (hs_reply_equals(name, "crash-memcheck-enabled")) {
         s->has_memcheck = yes;
     } else if (hs_reply_equals(name, "save")) {
-        l->health.never_saves = value->n == 0;
+        l->never_saves = value->n == 0;
     } else if (hs_reply_equals(name, "stop-writes-on-bgsave-error")) {
-        l->health.ignores_rdb_error = !yes;
+        l->ignores_rdb_error = !yes;
     }
 }
 

@@ -50,15 +50,10 @@ static bool take_settings(struct hs_probe *p, const struct hs_published *own,
 /* What the guard's node table does not keep. */
 static void take_flags(struct hs_probe *p, const struct hs_topo *t)
 {
-    for (hs_ix ix = 0; ix < hs_guard_nodes(p->guard); ix++)
-        p->lanes[ix].replicas_n = 0;
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         hs_ix ix = hs_guard_find(p->guard, &t->nodes[i].id);
         if (ix == HS_NIL)
             continue;
-        const struct hs_guard_node *n = hs_guard_node(p->guard, ix);
-        if (n->kind == HS_GUARD_REPLICA && n->master != HS_NIL)
-            p->lanes[n->master].replicas_n++;
         p->lanes[ix].is_foreign = t->nodes[i].is_foreign;
         p->lanes[ix].is_failed = (t->nodes[i].flags & HS_NODE_FAIL) != 0;
     }

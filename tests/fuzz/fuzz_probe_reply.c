@@ -11,15 +11,12 @@ static bool read_all(struct hs_reply_reader *r)
     struct hs_reply one;
     struct hs_guard_info info = {0};
     struct info_extra extra;
-    struct health health = {0};
     struct listed listed;
     struct hs_guard_answer answer;
     struct hs_guard_question question;
     enum hs_reply_status status;
     while ((status = hs_reply_next(r, &one)) == HS_REPLY_OK) {
         probe_parse_info(&one, &info, &extra);
-        probe_parse_health(&one, &health);
-        probe_refuses_writes(&health);
         probe_listing_self(&one, &listed);
         if (!probe_get_answer(one.text, one.n, &answer))
             continue;

@@ -115,6 +115,12 @@ class Settings(Claims):
             self.promotes(cluster, replicas[1 - shard])
         cluster.wait_check("maxmemory is exceeded", "ok, but")
 
+    def test_a_replica_that_would_evict_keys_is_not_promoted(self) -> None:
+        cluster = Guarded(self, timeout_ms=CALM_MS).start()
+        cluster.replicas[0].call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")
+        cluster.replicas[0].call("CONFIG", "SET", "maxmemory", 1)
+        self.not_replaced(cluster, cluster.masters[0], "replica-maxmemory")
+
     def test_a_replica_whose_save_failed_is_passed_over(self) -> None:
         """By default, such a replica of Redis 7.0 or later aborts at the master's next write."""
         conf = {"replica-ignore-disk-write-errors": "yes"} if Server.version >= (7,) else {}

@@ -108,15 +108,16 @@ START_TEST(priority_decides_only_among_equal_offsets)
 }
 END_TEST
 
-START_TEST(a_replica_that_would_refuse_writes_is_the_last_choice)
+START_TEST(a_replica_with_a_failed_save_is_passed_over)
 {
     for (int both = 0; both < 2; both++) {
         start(_i, 2, 3);
-        w.servers[3].offset++;
-        w.servers[3].refuses_writes = true;
-        w.servers[6].refuses_writes = both;
+        w.servers[3].health.refuses_writes = true;
+        w.servers[6].health.refuses_writes = both;
         kill_and_wait(2000);
-        ck_assert(w.servers[both ? 3 : 6].has_slots);
+        if (both)
+            ck_held(HS_GUARD_READ_ONLY);
+        ck_assert_int_eq(w.servers[6].has_slots, !both);
         end();
     }
 }
@@ -348,7 +349,7 @@ int main(void)
     tcase_add_loop_test(t, no_failover_is_read_from_the_replica_after_the_crash, 0, 2);
     tcase_add_loop_test(t, a_setting_that_changes_during_a_hold_is_read_before_the_order, 0, 2);
     tcase_add_loop_test(t, a_replica_that_would_refuse_writes_is_not_promoted, 0, 2);
-    tcase_add_loop_test(t, a_replica_that_would_refuse_writes_is_the_last_choice, 0, 2);
+    tcase_add_loop_test(t, a_replica_with_a_failed_save_is_passed_over, 0, 2);
     tcase_add_loop_test(t, priority_decides_only_among_equal_offsets, 0, 2);
     tcase_add_loop_test(t, the_validity_factor_limits_a_late_failover, 0, 2);
     tcase_add_loop_test(t, a_proxy_that_accepts_and_closes_does_not_delay_the_failover, 0, 2);

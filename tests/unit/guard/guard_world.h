@@ -43,8 +43,8 @@ struct server {
     int64_t could_vote;
     int64_t demoted; /* became a replica */
     int64_t promoted;
-    int64_t changed;       /* began or ceased to reject */
-    bool refuses_writes;   /* its disk or its memory is full */
+    int64_t changed; /* began or ceased to reject */
+    struct hs_guard_health health;
     bool has_proxy;        /* its ports accept and close while it is down */
     int64_t child_until;   /* the child of its last process holds the old sockets until then */
     int64_t snapshot_keys; /* what a start without its data loads */

@@ -205,8 +205,8 @@ void world_reconnect(struct world *w, int guard)
             l->asks = l->is_orphaned = false; /* the poll is reset; the idle connection stays */
             world_hear(w, guard, i, (struct hs_guard_event){.type = HS_GUARD_EV_LOST}, 0);
         }
-        if (l->asks && !w->servers[i].unplugged)
-            poll(w, guard, i, HS_GUARD_ACT_INFO);
+        if (l->asks && !w->servers[i].unplugged) /* the settings are read every other second */
+            poll(w, guard, i, w->now / POLL_MS % 2 == 0 ? HS_GUARD_ACT_DATA : HS_GUARD_ACT_INFO);
         if ((l->stands && l->asks) || w->servers[i].rejects || w->servers[i].unplugged)
             continue;
         if (!w->servers[i].up) {

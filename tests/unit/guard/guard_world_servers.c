@@ -222,7 +222,7 @@ static struct hs_guard_info info_of(const struct world *w, const struct server *
                                     const struct occurrence *o)
 {
     const struct server *m = s->master >= 0 ? &w->servers[s->master] : NULL;
-    bool data = o->action == HS_GUARD_ACT_DATA;
+    bool data = o->action == HS_GUARD_ACT_DATA || o->with_settings;
     bool is_linked = world_is_linked(w, s) || (m != NULL && w->now < m->child_until && s->synced &&
                                                s->parted == 0 && s->since < m->died);
     bool has_snapshot = m == NULL && s->snapshot_keys != 0 && s->loaded == s->snapshot_keys;
@@ -248,7 +248,7 @@ static struct hs_guard_info info_of(const struct world *w, const struct server *
         .master_ip = WORLD_IP,
         .master_port = (uint16_t)(m != NULL ? FIRST_PORT + s->master : 0),
         .needs_replicas = s->settings.min_replicas > 0,
-        .refuses_writes = s->refuses_writes,
+        .health = s->health,
         .has_settings = o->with_settings,
         .settings = s->settings,
     };

@@ -19,6 +19,7 @@ START_TEST(a_server_that_gives_no_info_is_told_from_one_that_cannot_now)
     int fd = next_connection(listener);
     hear(fd, "INFO");
     snprintf(line, sizeof(line), "-%s\r\n", rows[_i].reply);
+    say(fd, NO_CONFIG);
     say(fd, line);
     wait_told(rows[_i].denied ? HS_GUARD_EV_DENIED : HS_GUARD_EV_ALIVE);
     ck_assert(was_told(HS_GUARD_EV_DENIED) == rows[_i].denied);

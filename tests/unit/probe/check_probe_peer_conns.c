@@ -14,7 +14,7 @@ START_TEST(a_user_that_was_refused_is_tried_again)
     move(MASTER, "127.0.0.1", port_of(listener));
     int first = next_connection(listener);
     hear(first, "AUTH");
-    say(first, WRONG NOAUTH NOAUTH NOAUTH NOAUTH);
+    say(first, WRONG NOAUTH NOAUTH);
     wait_told(HS_GUARD_EV_DENIED);
     ck_assert(!was_told(HS_GUARD_EV_INFO));
     pass(10000);
@@ -219,7 +219,7 @@ START_TEST(a_stuck_connection_to_a_suspect_is_replaced_without_an_event)
     pass(1);
     ck_assert(probe_reconnect(p, node));
     int second = next_connection(listener);
-    hear(second, "server");
+    hear(second, "INFO");
     ck_assert(!was_told(HS_GUARD_EV_LOST));
     close(first);
     close(second);

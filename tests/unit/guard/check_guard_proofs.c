@@ -1,0 +1,70 @@
+/* check_guard_proofs.c - a promotion needs every proof. */
+#include "guard_world.h"
+#include "guard_world_int.h"
+#include "hs_test.h"
+
+static struct world w;
+
+/* Three masters; 3, 4, 5 are their first replicas, and 6, 7, 8 the second ones. */
+static void start(int replicas)
+{
+    world_init(&w, 1, 3, replicas, 3);
+    w.monitors = true;
+    w.delay_max = 2;
+    world_run(&w, 5000);
+}
+
+/* Kills the first master. HS_GUARD_FREE: it must be replaced. */
+static void expect(enum hs_guard_hold why)
+{
+    world_kill(&w, 0);
+    world_run(&w, 3000);
+    ck_assert_str_eq(w.broken, "");
+    ck_assert_int_eq(w.orders, why == HS_GUARD_FREE);
+    if (why != HS_GUARD_FREE)
+        ck_assert_str_eq(hs_guard_hold_name(w.hold), hs_guard_hold_name(why));
+    world_fini(&w);
+}
+
+/* ---- the replica can stand in ---- */
+
+#define LRU(used, max) \
+    { \
+        .memory = (used), .memory_max = (max), .evicts = true, .policy = 1 \
+    }
+#define KEEP(used, max) \
+    { \
+        .memory = (used), .memory_max = (max) \
+    }
+
+static const struct {
+    struct hs_guard_health master, replica;
+    bool fits;
+} limits[] = {
+    {KEEP(200, 0), LRU(200, 100), false},   {KEEP(200, 0), KEEP(200, 100), false},
+    {KEEP(89, 0), KEEP(89, 100), true},     {KEEP(90, 0), KEEP(90, 100), false},
+    {LRU(100, 100), LRU(104, 100), true},   {LRU(100, 101), LRU(100, 100), false},
+    {LRU(100, 100), KEEP(100, 100), false}, {KEEP(99, 100), LRU(99, 100), false},
+    {KEEP(99, 100), KEEP(100, 100), true},  {KEEP(99, 100), KEEP(101, 100), false},
+    {KEEP(101, 100), KEEP(101, 100), true}, {LRU(100, 100), KEEP(100, 0), true},
+};
+
+START_TEST(near_its_memory_limit_a_replica_must_behave_as_its_master_did)
+{
+    start(1);
+    w.servers[0].health = limits[_i].master;
+    w.servers[3].health = limits[_i].replica;
+    world_run(&w, 3000);
+    expect(limits[_i].fits ? HS_GUARD_FREE : HS_GUARD_NO_MEMORY);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("guard proofs");
+    TCase *t = tcase_create("proofs");
+    tcase_add_loop_test(t, near_its_memory_limit_a_replica_must_behave_as_its_master_did, 0,
+                        sizeof(limits) / sizeof(limits[0]));
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
