@@ -70,7 +70,7 @@ static const struct {
     [HS_GUARD_NO_ANSWER] = {"replica-silent", "no replica answers this guard"},
     [HS_GUARD_NO_FAILOVER] = {"replica-nofailover",
                               "the replicas have cluster-replica-no-failover enabled"},
-    [HS_GUARD_NO_DATA] = {"replica-empty", "no replica has completed its first sync"},
+    [HS_GUARD_NO_DATA] = {"replica-empty", "no replica has a complete copy of the data"},
     [HS_GUARD_LINK_DOWN] = {"replica-link-down", "the replica lost its link while the master was "
                                                  "running, and lacks the later writes"},
     [HS_GUARD_BEHIND] = {"replica-behind", "the replica lags too far behind the master"},

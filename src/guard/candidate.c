@@ -9,10 +9,11 @@
 enum {
     ROLE_SPREAD_MS = 1000, /* Redis announces a new role to one more member per second */
     ROLE_SPREAD_MAX_MS = 60000,
-    OTHER_HOST_MS = 500, /* how long a switchover waits for a replica on another host */
-    STEADY_MS = 5,       /* several turns of the replica's event loop, each of which would read */
-    CATCH_UP_MS = 1000,  /* clients that the fence exempts could keep a replica busy for ever */
-    HEADROOM_SHARE = 10, /* a master needs up to a tenth of its limit for its clients */
+    OTHER_HOST_MS = 500,  /* how long a switchover waits for a replica on another host */
+    STEADY_MS = 5,        /* several turns of the replica's event loop, each of which would read */
+    CATCH_UP_MS = 1000,   /* clients that the fence exempts could keep a replica busy for ever */
+    HEADROOM_SHARE = 10,  /* a master needs up to a tenth of its limit for its clients */
+    DELETE_BYTES_MIN = 7, /* of one key in the replication stream */
     DEFAULT_VALIDITY_FACTOR = 10,
     DEFAULT_PING_PERIOD_S = 10,
 };
@@ -88,6 +89,19 @@ static bool would_accept_writes(const struct hs_guard *g, const struct node *mas
     return others >= needed;
 }
 
+/* A full sync can begin and fail between two polls. It leaves a replica that reports offset 1, and
+ * no keys although the stream since the last count was too short to delete them one by one. */
+static bool was_emptied(const struct node *master, const struct node *r)
+{
+    const struct hs_guard_info *i = &r->report.info, *m = &master->report.info;
+    if (i->link_up)
+        return false;
+    if (i->offset <= 1 && later(m->offset, r->replica.keys_offset) > 1)
+        return true;
+    return i->keys == 0 && m->keys > 0 &&
+           r->replica.keys > later(0, i->offset - r->replica.keys_offset) / DELETE_BYTES_MIN;
+}
+
 /* Whether the replica has the master's data. */
 static enum hs_guard_hold judge_data(const struct hs_guard *g, const struct node *master,
                                      const struct node *r)
@@ -97,17 +111,17 @@ static enum hs_guard_hold judge_data(const struct hs_guard *g, const struct node
     if (is_draining(g, master, r))
         return HS_GUARD_LATE;
     if ((stores_nothing(r) && !stores_nothing(master)) ||
-        (!i->link_up && (!i->was_synced || !r->replica.has_copy)))
+        (!i->link_up && (!i->was_synced || !r->replica.has_copy)) ||
+        (!i->is_syncing && was_emptied(master, r)))
         return HS_GUARD_NO_DATA;
     /* A replica that began a full sync had lost its link while the master was running. */
     if (!i->link_up && !i->is_syncing && !is_restarted(master) &&
         (r->replica.was_syncing || parted_at + GUARD_LAG_MS < master->alive_at))
         return HS_GUARD_LINK_DOWN;
-    /* A synced replica can show an offset of 0 or 1 until the master's first write. */
-    if (is_suspect(master) && !is_restarted(master) && i->offset > 1 &&
+    if (is_suspect(master) && !is_restarted(master) && !i->is_syncing &&
         i->offset < master->master.due_offset)
         return HS_GUARD_BEHIND;
-    if (i->is_syncing ||
+    if (i->is_syncing || i->is_loading ||
         (is_proven(master) && is_restarted(master) && !guard_has_lost_data(master, r)))
         return HS_GUARD_SYNCING;
     return is_stale(g, &r->report) ? HS_GUARD_STALE : HS_GUARD_FREE;

@@ -90,6 +90,10 @@ static void record_link(const struct hs_guard *g, struct node *n, const struct h
     if (is_redirected && !names_its_master(g, n) && !guard_has_moved(g, n))
         n->replica.has_copy = false;
     n->replica.has_copy |= i->link_up && !guard_has_moved(g, n);
+    if (i->link_up && n->report.data_at == g->now) {
+        n->replica.keys = i->keys;
+        n->replica.keys_offset = i->offset;
+    }
     n->replica.was_syncing = !i->link_up && (n->replica.was_syncing || i->is_syncing);
 }
 

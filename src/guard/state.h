@@ -88,13 +88,14 @@ struct report {
 
 /* Valid while the node is a replica. */
 struct replica_role {
-    hs_ix next;         /* the next replica of the same master */
-    int64_t demoted_at; /* when it became a replica; NEVER if before this guard started */
-    int64_t moved_at;   /* when it changed masters */
-    int64_t steady_at;  /* since when its INFO shows that nothing arrives from its master */
-    bool has_copy;      /* it has completed a sync with this shard */
-    bool was_syncing;   /* it began a full sync and has not been linked since */
-    bool no_failover;   /* from its settings or from the view, whichever is newer */
+    hs_ix next;                /* the next replica of the same master */
+    int64_t demoted_at;        /* when it became a replica; NEVER if before this guard started */
+    int64_t moved_at;          /* when it changed masters */
+    int64_t steady_at;         /* since when its INFO shows that nothing arrives from its master */
+    int64_t keys, keys_offset; /* its last key count with a working link, and the offset then */
+    bool has_copy;             /* it has completed a sync with this shard */
+    bool was_syncing;          /* it began a full sync and has not been linked since */
+    bool no_failover;          /* from its settings or from the view, whichever is newer */
 };
 
 /* Valid while the node is a master. */

@@ -14,10 +14,11 @@ static void start(int replicas)
     world_run(&w, 5000);
 }
 
-/* Kills the first master. HS_GUARD_FREE: it must be replaced. */
+/* Kills the first master, unless it is dead. HS_GUARD_FREE: it must be replaced. */
 static void expect(enum hs_guard_hold why)
 {
-    world_kill(&w, 0);
+    if (w.servers[0].up)
+        world_kill(&w, 0);
     world_run(&w, 3000);
     ck_assert_str_eq(w.broken, "");
     ck_assert_int_eq(w.orders, why == HS_GUARD_FREE);
@@ -25,6 +26,27 @@ static void expect(enum hs_guard_hold why)
         ck_assert_str_eq(hs_guard_hold_name(w.hold), hs_guard_hold_name(why));
     world_fini(&w);
 }
+
+/* ---- the replica has the data ---- */
+
+START_TEST(a_replica_that_flushed_for_a_full_sync_is_not_promoted)
+{
+    start(1);
+    w.servers[3].hides_flush = _i;
+    world_kill_syncing(&w, 3);
+    expect(HS_GUARD_NO_DATA);
+}
+END_TEST
+
+START_TEST(a_shard_whose_last_key_was_deleted_fails_over)
+{
+    start(1);
+    w.servers[0].keys = w.servers[3].keys = 1;
+    world_run(&w, 3500);
+    w.servers[0].keys = w.servers[3].keys = 0;
+    expect(HS_GUARD_FREE);
+}
+END_TEST
 
 /* ---- the replica can stand in ---- */
 
@@ -65,6 +87,8 @@ int main(void)
     TCase *t = tcase_create("proofs");
     tcase_add_loop_test(t, near_its_memory_limit_a_replica_must_behave_as_its_master_did, 0,
                         sizeof(limits) / sizeof(limits[0]));
+    tcase_add_loop_test(t, a_replica_that_flushed_for_a_full_sync_is_not_promoted, 0, 2);
+    tcase_add_test(t, a_shard_whose_last_key_was_deleted_fails_over);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -35,6 +35,8 @@ struct server {
     int64_t parted;   /* a replica: since then its link is down, for a reason of its own */
     bool is_hearsayd; /* which keeps no data */
     bool copies;      /* it copies anew since then, as long as its master lives */
+    bool hides_flush; /* it keeps its offset when a failed full sync has emptied it */
+    bool is_flushed;  /* for a full sync that its master did not finish */
     bool is_strange;  /* it came from another shard, and has copied nothing here yet */
     int64_t closing;  /* so long its ports go on accepting when it dies */
     int64_t offset;
@@ -115,6 +117,8 @@ void world_kill(struct world *w, int server);
 /* Its child keeps the old connections open for child_ms. An idle connection that is younger than
  * the fork closes at once. */
 void world_kill_saving(struct world *w, int server, int64_t child_ms, bool is_idle_younger);
+/* The replica discards its data for a full sync, and its master dies at that moment. */
+void world_kill_syncing(struct world *w, int replica);
 void world_start(struct world *w, int server, bool with_data);
 /* Kills it; a supervisor starts it again so much later. */
 void world_restart(struct world *w, int server, int64_t after_ms, bool with_data);

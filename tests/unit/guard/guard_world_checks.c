@@ -116,6 +116,6 @@ void world_check_order(struct world *w, int guard, int replica)
         world_breach(w, "a replica that refuses writes was promoted", replica);
     if (r->is_strange)
         world_breach(w, "a replica with the data of another shard was told", replica);
-    if (!r->synced)
+    if (!r->synced || r->is_flushed)
         world_breach(w, "an empty replica was told", replica);
 }

@@ -67,6 +67,14 @@ void world_kill(struct world *w, int server)
     world_kill_saving(w, server, 0, true);
 }
 
+void world_kill_syncing(struct world *w, int replica)
+{
+    struct server *r = &w->servers[replica];
+    r->is_flushed = true;
+    r->keys = 0;
+    world_kill(w, r->master);
+}
+
 void world_child_exits(struct world *w, int server)
 {
     for (int i = 0; i < w->guards_n; i++)
@@ -110,6 +118,7 @@ void world_copy(struct world *w, int master, uint64_t run)
         r->copied = run;
         r->copied_at = w->now;
         r->keys = m->keys;
+        r->is_flushed = false;
         if (r->is_strange) {
             r->is_strange = false;
             r->parted = 0;
@@ -240,9 +249,10 @@ static struct hs_guard_info info_of(const struct world *w, const struct server *
         .heard_s = m != NULL && m->unplugged ? 60 : 1,
         .was_synced = s->synced,
         .is_hearsayd = s->is_hearsayd,
-        .offset = s->is_hearsayd ? 0
-                  : has_snapshot ? s->offset
-                                 : s->offset + world_written(w, s),
+        .offset = s->is_hearsayd                     ? 0
+                  : s->is_flushed && !s->hides_flush ? 1
+                  : has_snapshot                     ? s->offset
+                                                     : s->offset + world_written(w, s),
         .up_s = (w->now - s->since) / 1000,
         .restarts_a_vote = w->valkey,
         .master_ip = WORLD_IP,
