@@ -239,6 +239,8 @@ enum hs_guard_hold {
     HS_GUARD_NO_WRITES,   /* the replica would refuse writes: min-replicas-to-write */
     HS_GUARD_TOO_NEW,     /* voters may still take it for a master */
     HS_GUARD_LATE,        /* it is eligible, but another may have more data */
+    HS_GUARD_AHEAD,       /* a replica that is not eligible has more data */
+    HS_GUARD_UNACCOUNTED, /* a replica that is down or has restarted may have had more data */
     HS_GUARD_NO_RIGHTS,   /* it denies INFO; a member guard falls back to FAIL */
     HS_GUARD_NO_VOTERS,   /* too few masters answer */
     HS_GUARD_NO_GUARDS,   /* too few guards agree */

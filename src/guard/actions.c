@@ -88,6 +88,11 @@ static const struct {
     [HS_GUARD_TOO_NEW] = {"replica-new", "the replica changed its role so recently that the "
                                          "masters may refuse to vote for it"},
     [HS_GUARD_LATE] = {"replica-late", "a replica that may have more data is still busy"},
+    [HS_GUARD_AHEAD] = {"replica-ahead",
+                        "a replica that cannot be promoted has more data than the others"},
+    [HS_GUARD_UNACCOUNTED] = {"replica-unaccounted",
+                              "a replica that is silent or has restarted may have "
+                              "confirmed writes that the others lack"},
     [HS_GUARD_NO_RIGHTS] = {"no-rights", "the replicas deny this guard the INFO command (check "
                                          "guard-auth-user and its ACL permissions)"},
     [HS_GUARD_NO_VOTERS] = {"no-voters", "too few masters answer to elect a replica"},

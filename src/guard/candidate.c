@@ -218,18 +218,47 @@ static bool is_better(const struct node *a, const struct node *b)
     return memcmp(&a->is.id, &b->is.id, sizeof(a->is.id)) < 0;
 }
 
-/* Whether a replica that is busy with a command or a fork may turn out better than `best`. */
-static bool is_worth_waiting_for(const struct hs_guard *g, const struct node *master,
-                                 const struct node *r, const struct node *best)
+/* Whether the replica's offset shows everything that it has ever confirmed. */
+static bool has_true_offset(const struct node *master, const struct node *r)
 {
-    int64_t began_at = master->suspect.began_at;
-    int64_t wait_ms = r->report.info.offset > best->report.info.offset ? GUARD_ELECTION_MS
-                      : r->contact == CONTACT_QUIET                    ? 0
-                                                                       : GUARD_SLOW_REPLY_MS;
-    if (g->now - began_at >= wait_ms || !r->replica.has_copy || r->contact == CONTACT_DOWN ||
-        r->report.is_denied || r->replica.no_failover)
-        return false;
-    return r->report.info_at < began_at || (is_draining(g, master, r) && !guard_has_moved(g, r));
+    const struct hs_guard_info *i = &r->report.info;
+    return i->link_up || (i->was_synced && r->replica.has_copy && !r->replica.was_syncing &&
+                          !was_emptied(master, r));
+}
+
+/* Whether another replica may have confirmed a write that the candidate lacks. Offsets can be
+ * compared only after the master has stopped. */
+static enum hs_guard_hold judge_other_copy(const struct hs_guard *g, const struct node *master,
+                                           const struct node *candidate, const struct node *r)
+{
+    int64_t offset = is_suspect(master) ? candidate->report.info.offset : INT64_MAX;
+    if (r->contact == CONTACT_UP && !r->report.is_denied) {
+        if (r->report.info_at == NEVER ||
+            r->report.info_at < later(master->suspect.began_at, r->returned_at) ||
+            is_draining(g, master, r))
+            return HS_GUARD_LATE;
+        if (has_true_offset(master, r))
+            return r->report.info.offset > offset ? HS_GUARD_AHEAD : HS_GUARD_FREE;
+    }
+    bool is_bounded = r->replica.ceiling >= 0 && r->replica.ceiling <= offset;
+    return is_bounded ? HS_GUARD_FREE : HS_GUARD_UNACCOUNTED;
+}
+
+/* A master that lost its data is about to overwrite every copy, so any copy is worth saving. */
+static enum hs_guard_hold judge_other_copies(const struct hs_guard *g, const struct node *master,
+                                             const struct node *candidate)
+{
+    for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
+        const struct node *r = &g->nodes[ix];
+        if (r == candidate || guard_has_moved(g, r))
+            continue;
+        enum hs_guard_hold why = judge_other_copy(g, master, candidate, r);
+        bool is_awaited =
+            why == HS_GUARD_LATE && g->now - master->suspect.began_at < GUARD_SLOW_REPLY_MS;
+        if (is_restarted(master) ? is_awaited : why != HS_GUARD_FREE)
+            return why;
+    }
+    return HS_GUARD_FREE;
 }
 
 /* If no replica is eligible, returns the hold of the one that is closest to it. */
@@ -253,10 +282,8 @@ static enum hs_guard_hold choose(const struct hs_guard *g, hs_ix master, bool is
         if (h == HS_GUARD_FREE || (why != HS_GUARD_FREE && h > why))
             why = h;
     }
-    for (hs_ix ix = m->replicas; why == HS_GUARD_FREE && ix != HS_NIL;
-         ix = g->nodes[ix].replica.next)
-        if (is_worth_waiting_for(g, m, &g->nodes[ix], &g->nodes[*best]))
-            why = HS_GUARD_LATE;
+    if (why == HS_GUARD_FREE && !is_switchover)
+        why = judge_other_copies(g, m, &g->nodes[*best]);
     return why;
 }
 

@@ -88,7 +88,11 @@ static void reset_node(struct node *n, uint32_t life)
                    .downs = -1,
                    .refused_at = NEVER},
         .agent = {.heard_at = NEVER},
-        .replica = {.next = HS_NIL, .demoted_at = NEVER, .moved_at = NEVER, .steady_at = NEVER},
+        .replica = {.next = HS_NIL,
+                    .demoted_at = NEVER,
+                    .moved_at = NEVER,
+                    .steady_at = NEVER,
+                    .ceiling = -1},
         .master = guard_new_master_role,
         .suspect = {.began_at = NEVER, .outage_at = NEVER, .proven_at = NEVER},
     };

@@ -90,11 +90,37 @@ static void record_link(const struct hs_guard *g, struct node *n, const struct h
     if (is_redirected && !names_its_master(g, n) && !guard_has_moved(g, n))
         n->replica.has_copy = false;
     n->replica.has_copy |= i->link_up && !guard_has_moved(g, n);
+    if (i->link_up)
+        n->replica.ceiling = -1;
     if (i->link_up && n->report.data_at == g->now) {
         n->replica.keys = i->keys;
         n->replica.keys_offset = i->offset;
     }
     n->replica.was_syncing = !i->link_up && (n->replica.was_syncing || i->is_syncing);
+}
+
+static bool is_following(const struct hs_guard *g, const struct node *replica)
+{
+    return replica->contact == CONTACT_UP && !replica->report.is_denied &&
+           replica->report.info.link_up && !guard_has_moved(g, replica);
+}
+
+/* If the replicas that answer account for every acknowledgement that the master gets, the others
+ * confirm no write from now on. A master may know its replicas by other addresses, so they are
+ * counted and not matched. */
+static void record_ceilings(struct hs_guard *g, const struct node *master, bool is_new_process)
+{
+    const struct hs_guard_info *i = &master->report.info;
+    uint32_t following_n = 0;
+    for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next)
+        following_n += is_following(g, &g->nodes[ix]) && g->nodes[ix].report.info.offset > 0;
+    for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
+        struct node *r = &g->nodes[ix];
+        if (i->is_replica || i->confirming_n > following_n || is_following(g, r))
+            r->replica.ceiling = -1;
+        else if (r->replica.ceiling < 0 || is_new_process)
+            r->replica.ceiling = i->offset;
+    }
 }
 
 /* The read offset also moves while a large command arrives. */
@@ -149,6 +175,7 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
     record_downs(g, r, info->downs);
     record_link(g, n, &old);
     record_stream(g, n, &old);
+    record_ceilings(g, n, is_new_process);
     sample_offset(g, &n->master, info->offset, is_new_process);
 }
 

@@ -93,6 +93,7 @@ struct replica_role {
     int64_t moved_at;          /* when it changed masters */
     int64_t steady_at;         /* since when its INFO shows that nothing arrives from its master */
     int64_t keys, keys_offset; /* its last key count with a working link, and the offset then */
+    int64_t ceiling;           /* it has confirmed no write beyond this offset; -1: unknown */
     bool has_copy;             /* it has completed a sync with this shard */
     bool was_syncing;          /* it began a full sync and has not been linked since */
     bool no_failover;          /* from its settings or from the view, whichever is newer */

@@ -43,6 +43,7 @@ static void change_kind(struct hs_guard *g, hs_ix ix, enum hs_guard_kind kind)
     }
     n->report.info_at = NEVER;
     n->replica.has_copy = false;
+    n->replica.ceiling = -1;
     n->master = guard_new_master_role;
     n->is.kind = kind;
 }
@@ -113,6 +114,8 @@ static void link_replicas(struct hs_guard *g, const struct hs_topo *t)
         n->replica.has_copy &= master == n->is.master || took_over(g, master, n->is.master);
         if (n->is.master != HS_NIL && master != n->is.master)
             n->replica.moved_at = g->now;
+        if (master != n->is.master)
+            n->replica.ceiling = -1;
         n->is.master = master;
         n->replica.has_copy |= guard_is_linked(g, n); /* its INFO was ahead of the view */
         if (master == HS_NIL)

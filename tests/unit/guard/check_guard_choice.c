@@ -93,7 +93,7 @@ START_TEST(one_that_never_answers_does_not_keep_the_other)
 {
     start(1, 2);
     w.servers[6].paused = w.now + 60000;
-    world_run(&w, 3000);
+    world_run(&w, 4500);
     world_kill(&w, 0);
     world_run(&w, 3000);
     ck_assert(w.servers[3].has_slots);
@@ -133,7 +133,7 @@ END_TEST
 /* What it brings from there would replace all that its new master had. */
 START_TEST(a_replica_that_came_from_another_shard_is_told_when_it_has_copied)
 {
-    for (int ms = 0; ms <= 12000; ms += 500) {
+    for (int ms = 2500; ms <= 12000; ms += 500) {
         start(1, 2);
         w.servers[4].offset = 5000;
         world_move(&w, 4, 0, 50);

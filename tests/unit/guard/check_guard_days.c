@@ -198,6 +198,14 @@ static bool is_usable(const struct server *r)
            w.now - r->demoted > known_ms;
 }
 
+/* Guards cannot compare its data with the candidate's. */
+static bool may_have_more(const struct server *r, const struct server *m)
+{
+    bool is_calm = r->up && !r->rejects && !r->unplugged && r->paused < m->died - CALM_MS &&
+                   r->since < m->died - CALM_MS && r->changed < m->died - CALM_MS;
+    return !is_calm && (r->confirmed > m->died - 2 * CALM_MS || m->paused > r->confirmed);
+}
+
 /* One whose host has just vanished may have been told, and nobody else then. */
 static bool has_usable_replica(int master)
 {
@@ -205,6 +213,8 @@ static bool has_usable_replica(int master)
     for (int i = 0; i < w.servers_n; i++) {
         const struct server *r = &w.servers[i];
         if (r->master == master && r->unplugged && w.now - r->changed < 2 * CALM_MS)
+            return false;
+        if (r->master == master && may_have_more(r, &w.servers[master]))
             return false;
         usable |= r->master == master && is_usable(r);
     }

@@ -72,10 +72,10 @@ START_TEST(a_replica_that_stands_still_gets_no_order_that_it_would_follow_later)
 }
 END_TEST
 
-START_TEST(the_other_replica_is_told_instead)
+START_TEST(the_other_replica_waits_because_it_may_have_less)
 {
     stand_still(2, 6);
-    ck_assert(w.servers[3].has_slots);
+    ck_assert_int_eq(w.orders, 0);
     end();
 }
 END_TEST
@@ -362,7 +362,7 @@ static Suite *suite(void)
     Suite *s = suite_create("guard doubts");
     TCase *t = tcase_create("doubts");
     tcase_add_test(t, a_replica_that_stands_still_gets_no_order_that_it_would_follow_later);
-    tcase_add_test(t, the_other_replica_is_told_instead);
+    tcase_add_test(t, the_other_replica_waits_because_it_may_have_less);
     tcase_add_test(t, a_replica_reads_first_what_its_master_has_sent);
     tcase_add_test(t, a_replica_that_has_more_may_read_it_first);
     tcase_add_test(t, what_a_replica_said_before_its_connection_ended_does_not_count);

@@ -48,6 +48,54 @@ START_TEST(a_shard_whose_last_key_was_deleted_fails_over)
 }
 END_TEST
 
+START_TEST(a_replica_that_cannot_be_promoted_must_not_be_ahead)
+{
+    start(2);
+    w.servers[3].settings.no_failover = true;
+    w.servers[3].offset += _i;
+    expect(_i ? HS_GUARD_AHEAD : HS_GUARD_FREE);
+}
+END_TEST
+
+enum { DIES, RESTARTS, STALLS, IS_UNPLUGGED, ABSENCES };
+
+static void leave(int replica, int how)
+{
+    if (how == DIES || how == RESTARTS)
+        world_kill(&w, replica);
+    if (how == RESTARTS)
+        world_start(&w, replica, false);
+    w.servers[replica].paused = how == STALLS ? w.now + 600000 : 0;
+    w.servers[replica].unplugged = how == IS_UNPLUGGED;
+}
+
+START_TEST(a_replica_that_leaves_with_its_master_may_have_confirmed_more)
+{
+    start(2);
+    leave(3, _i);
+    expect(HS_GUARD_UNACCOUNTED);
+}
+END_TEST
+
+START_TEST(a_replica_that_left_earlier_holds_nothing_up)
+{
+    start(2);
+    leave(3, _i);
+    world_run(&w, 4500);
+    expect(HS_GUARD_FREE);
+}
+END_TEST
+
+/* The master still gets its acknowledgements. */
+START_TEST(a_replica_that_only_guards_cannot_reach_may_have_confirmed_more)
+{
+    start(2);
+    w.servers[3].rejects = true;
+    world_run(&w, 10000);
+    expect(HS_GUARD_UNACCOUNTED);
+}
+END_TEST
+
 /* ---- the replica can stand in ---- */
 
 #define LRU(used, max) \
@@ -89,6 +137,11 @@ int main(void)
                         sizeof(limits) / sizeof(limits[0]));
     tcase_add_loop_test(t, a_replica_that_flushed_for_a_full_sync_is_not_promoted, 0, 2);
     tcase_add_test(t, a_shard_whose_last_key_was_deleted_fails_over);
+    tcase_add_loop_test(t, a_replica_that_cannot_be_promoted_must_not_be_ahead, 0, 2);
+    tcase_add_loop_test(t, a_replica_that_leaves_with_its_master_may_have_confirmed_more, 0,
+                        ABSENCES);
+    tcase_add_loop_test(t, a_replica_that_left_earlier_holds_nothing_up, 0, ABSENCES);
+    tcase_add_test(t, a_replica_that_only_guards_cannot_reach_may_have_confirmed_more);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

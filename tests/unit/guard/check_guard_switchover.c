@@ -145,7 +145,9 @@ START_TEST(nobody_is_told_while_anything_is_missing)
         bool is_mute, nofailover, observes, master_is_mute, is_failed;
         enum hs_guard_hold why;
     } rows[] = {
-        {.what = "link down", .info = {.was_synced = true}, .why = HS_GUARD_LINK_DOWN},
+        {.what = "link down",
+         .info = {.offset = 5000, .was_synced = true},
+         .why = HS_GUARD_LINK_DOWN},
         {.what = "copying",
          .info = {.was_synced = true, .is_syncing = true},
          .why = HS_GUARD_SYNCING},

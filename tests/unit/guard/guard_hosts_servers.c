@@ -150,6 +150,9 @@ static struct hs_guard_info info_of(const struct hosts *w, const struct redis *s
         .downs = -1,
         .master_port = (uint16_t)(s->is_master ? 0 : 7000 + owner),
     };
+    for (const struct redis *r = w->servers; r < w->servers + w->servers_n && s->is_master; r++)
+        info.confirming_n +=
+            r->shard == s->shard && !r->is_master && r->up && w->now - r->heard_at < 3000;
     snprintf(info.master_ip, sizeof(info.master_ip), "10.0.0.%d", w->servers[owner].host);
     return info;
 }

@@ -43,7 +43,8 @@ struct server {
     int64_t voted; /* a vote was asked about it, */
     int voted_for; /* by this replica */
     int64_t could_vote;
-    int64_t demoted; /* became a replica */
+    int64_t confirmed; /* a replica: when it last acknowledged data to its master */
+    int64_t demoted;   /* became a replica */
     int64_t promoted;
     int64_t changed; /* began or ceased to reject */
     struct hs_guard_health health;

@@ -52,9 +52,12 @@ static bool voters_seem_ok(const struct world *w)
 
 void world_remember(struct world *w)
 {
-    for (int i = 0; i < w->servers_n; i++)
-        if (can_vote(w, &w->servers[i]))
-            w->servers[i].could_vote = w->now;
+    for (struct server *s = w->servers; s < w->servers + w->servers_n; s++) {
+        if (can_vote(w, s))
+            s->could_vote = w->now;
+        if (s->up && !s->unplugged && w->now >= s->paused && world_is_linked(w, s))
+            s->confirmed = w->now;
+    }
     if (!world_voters_ok(w, true))
         w->voters_bad = w->now;
     if (guards_ok(w))

@@ -7,6 +7,7 @@ enum {
     ELECTION_MS = 100,
     TRY_MS = 300,
     VIEW_MS = 50,
+    LAG_MS = 3000,
     MISSED_MS = 3000, /* servers replace a dead master by themselves so long before that, at most */
     COPY_MS = 5000,   /* a restarted master lets its replicas wait for so long */
 };
@@ -227,6 +228,16 @@ static uint64_t history_of(const struct server *s)
     return s->master >= 0 ? s->copied : s->run;
 }
 
+/* A master sees the lag of a replica that has stopped grow. */
+static uint32_t count_confirming(const struct world *w, const struct server *m)
+{
+    uint32_t n = 0;
+    for (const struct server *r = w->servers; r < w->servers + w->servers_n; r++)
+        n += r->master == m - w->servers && !r->is_hearsayd && world_is_linked(w, r) && r->up &&
+             w->now - r->confirmed < LAG_MS;
+    return n;
+}
+
 static struct hs_guard_info info_of(const struct world *w, const struct server *s,
                                     const struct occurrence *o)
 {
@@ -259,6 +270,7 @@ static struct hs_guard_info info_of(const struct world *w, const struct server *
         .master_port = (uint16_t)(m != NULL ? FIRST_PORT + s->master : 0),
         .needs_replicas = s->settings.min_replicas > 0,
         .health = s->health,
+        .confirming_n = count_confirming(w, s),
         .has_settings = o->with_settings,
         .settings = s->settings,
     };
