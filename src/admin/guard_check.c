@@ -110,14 +110,29 @@ static const char *refusing(const struct hs_guard *g, hs_ix ix)
                                    : NULL;
 }
 
+/* The servers would promote such a replica after their node timeout. */
+static bool is_precaution(enum hs_guard_hold why)
+{
+    return why == HS_GUARD_NO_MEMORY || why == HS_GUARD_READ_ONLY || why == HS_GUARD_UNACCOUNTED;
+}
+
 static const char *irreplaceable(const struct hs_guard *g, hs_ix ix)
 {
     enum hs_guard_hold why;
-    return hs_guard_candidate(g, ix, &why) == HS_NIL ? hs_guard_hold_text(why) : NULL;
+    bool is_held = hs_guard_candidate(g, ix, &why) == HS_NIL;
+    return is_held && !is_precaution(why) ? hs_guard_hold_text(why) : NULL;
+}
+
+static const char *left_to_servers(const struct hs_guard *g, hs_ix ix)
+{
+    enum hs_guard_hold why;
+    hs_guard_candidate(g, ix, &why);
+    return is_precaution(why) ? hs_guard_hold_text(why) : NULL;
 }
 
 /* Lists the masters for which reason() is not NULL. Returns how many there are. */
-static uint32_t list_masters(struct text *t, struct hs_probe *p, const char *what,
+static uint32_t list_masters(struct text *t, struct hs_probe *p, const char *verdict,
+                             const char *what,
                              const char *(*reason)(const struct hs_guard *g, hs_ix ix))
 {
     char name[CHECK_NAME_LEN];
@@ -126,12 +141,12 @@ static uint32_t list_masters(struct text *t, struct hs_probe *p, const char *wha
     for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
         const char *why = hs_guard_node(g, ix)->kind == HS_GUARD_MASTER ? reason(g, ix) : NULL;
         if (why != NULL && n++ < CHECK_SHOWN_MAX)
-            admin_text_printf(t, CHECK_BAD "master %s %s: %s\r\n",
+            admin_text_printf(t, "%smaster %s %s: %s\r\n", verdict,
                               check_name(hs_guard_node(g, ix), name), what, why);
     }
     hs_probe_end(p);
     if (n > CHECK_SHOWN_MAX)
-        admin_text_printf(t, CHECK_BAD "and %" PRIu32 " more like these\r\n", n - CHECK_SHOWN_MAX);
+        admin_text_printf(t, "%sand %" PRIu32 " more like these\r\n", verdict, n - CHECK_SHOWN_MAX);
     return n;
 }
 
@@ -147,8 +162,8 @@ static void check_shards(struct call *c, struct text *t, const uint64_t *v)
     else
         require(t, v[HS_PROBE_VOTERS_UP] > v[HS_PROBE_VOTERS_KNOWN] / 2, "most masters answer",
                 "too few masters answer this guard to elect a replica");
-    list_masters(t, p, "does not answer this guard", silent);
-    list_masters(t, p, "refuses clients", refusing);
+    list_masters(t, p, CHECK_BAD, "does not answer this guard", silent);
+    list_masters(t, p, CHECK_BAD, "refuses clients", refusing);
     require(t, v[HS_PROBE_VOTERS_KNOWN] >= 3, "there are enough masters",
             "there are fewer than three masters: if one fails, the others have no majority");
     hs_probe_refusal(p, refusal, sizeof(refusal));
@@ -160,8 +175,9 @@ static void check_shards(struct call *c, struct text *t, const uint64_t *v)
                           refusal);
     else if (v[HS_PROBE_VOTERS_UP] > 0)
         line(t, CHECK_OK, "no server refuses this guard's user");
-    if (list_masters(t, p, "could not be replaced now", irreplaceable) == 0 &&
-        v[HS_PROBE_SHARDS] > 0)
+    list_masters(t, p, CHECK_BAD, "could not be replaced now", irreplaceable);
+    list_masters(t, p, CHECK_ADVICE, "would be left to the servers' own failover", left_to_servers);
+    if (v[HS_PROBE_SHARDS_BARE] == 0 && v[HS_PROBE_SHARDS] > 0)
         line(t, CHECK_OK, "every shard has a replica that can be promoted");
 }
 

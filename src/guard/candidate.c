@@ -33,13 +33,14 @@ static bool is_too_new(const struct hs_guard *g, const struct node *r, int64_t c
 static bool is_receiving(const struct hs_guard *g, const struct node *master,
                          const struct node *replica)
 {
-    int64_t drain_at = master->suspect.drain_at;
-    if (master->suspect.state == SUSPECT_REVOKED) {
-        if (g->now - drain_at >= CATCH_UP_MS)
-            return false;
-        if (master->report.info_at >= drain_at)
-            return replica->report.info.offset < master->report.info.offset;
-    }
+    const struct suspect *s = &master->suspect;
+    int64_t fenced_ms = g->now - s->drain_at;
+    if (s->state != SUSPECT_REVOKED)
+        return !guard_is_steady(replica, STEADY_MS);
+    if (s->fenced_offset >= 0)
+        return fenced_ms < CATCH_UP_MS && replica->report.info.offset < master->report.info.offset;
+    if (master->contact == CONTACT_UP && fenced_ms < GUARD_REPLY_MS)
+        return true;
     return !guard_is_steady(replica, STEADY_MS);
 }
 
@@ -119,7 +120,7 @@ static enum hs_guard_hold judge_data(const struct hs_guard *g, const struct node
         (r->replica.was_syncing || parted_at + GUARD_LAG_MS < master->alive_at))
         return HS_GUARD_LINK_DOWN;
     if (is_suspect(master) && !is_restarted(master) && !i->is_syncing &&
-        i->offset < master->master.due_offset)
+        i->offset < later(master->master.due_offset, master->suspect.fenced_offset))
         return HS_GUARD_BEHIND;
     if (i->is_syncing || i->is_loading ||
         (is_proven(master) && is_restarted(master) && !guard_has_lost_data(master, r)))

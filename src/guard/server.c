@@ -174,6 +174,8 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         record_settings(g, n, &info->settings);
     record_downs(g, r, info->downs);
     record_link(g, n, &old);
+    if (n->suspect.state == SUSPECT_REVOKED && n->suspect.fenced_offset < 0)
+        n->suspect.fenced_offset = info->offset;
     record_stream(g, n, &old);
     record_ceilings(g, n, is_new_process);
     sample_offset(g, &n->master, info->offset, is_new_process);

@@ -58,14 +58,15 @@ struct fence {
 
 struct suspect {
     enum suspect_state state;
-    hs_ix list_ix;        /* position in hs_guard.suspects */
-    int64_t began_at;     /* the first sign of trouble */
-    int64_t outage_at;    /* began_at, the first unanswered PING, or the last lease renewal */
-    int64_t round_at;     /* only evidence gathered since then counts */
-    int64_t proven_at;    /* entry into a proven state */
-    int64_t confirmed_at; /* when this round's evidence became complete */
-    int64_t drain_at;     /* since when an agent's proof shows that the master takes no writes */
-    int64_t accepting_at; /* since when every connection attempt was accepted */
+    hs_ix list_ix;         /* position in hs_guard.suspects */
+    int64_t began_at;      /* the first sign of trouble */
+    int64_t outage_at;     /* began_at, the first unanswered PING, or the last lease renewal */
+    int64_t round_at;      /* only evidence gathered since then counts */
+    int64_t proven_at;     /* entry into a proven state */
+    int64_t confirmed_at;  /* when this round's evidence became complete */
+    int64_t drain_at;      /* since when an agent's proof shows that the master takes no writes */
+    int64_t fenced_offset; /* the first offset that it reported behind its fence, or -1 */
+    int64_t accepting_at;  /* since when every connection attempt was accepted */
     int64_t next_probe_at, next_settings_at, next_failover_at;
     struct attempts ports[PORTS];
     struct fence fence;

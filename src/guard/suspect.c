@@ -50,6 +50,7 @@ static void open_suspect(struct hs_guard *g, hs_ix ix)
         .began_at = g->now,
         .outage_at = unanswered_at != NEVER ? unanswered_at : g->now,
         .proven_at = NEVER,
+        .fenced_offset = -1,
         .accepting_at = NEVER,
         .next_settings_at = g->now,
         .next_failover_at = g->now,

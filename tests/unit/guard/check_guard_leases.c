@@ -126,6 +126,18 @@ START_TEST(a_crashed_agent_costs_a_failover_and_no_write)
 }
 END_TEST
 
+START_TEST(a_replica_that_lags_behind_a_fenced_master_is_not_promoted)
+{
+    begin_leased(1, plain);
+    w.cut[0][w.servers[HOSTS_SHARDS].host] = true;
+    hosts_run(&w, 300);
+    hosts_kill(&w, 0);
+    hosts_run(&w, 2500);
+    ck_assert_int_eq(w.orders, 0);
+    end();
+}
+END_TEST
+
 START_TEST(a_holder_that_hears_no_reply_is_replaced)
 {
     begin_leased(1, plain);
@@ -519,6 +531,7 @@ int main(void)
     tcase_add_loop_test(t, a_partition_loses_at_most_one_lease_and_the_old_master_returns_unfenced,
                         0, LAYOUTS);
     tcase_add_test(t, a_crashed_agent_costs_a_failover_and_no_write);
+    tcase_add_test(t, a_replica_that_lags_behind_a_fenced_master_is_not_promoted);
     tcase_add_test(t, a_holder_that_hears_no_reply_is_replaced);
     tcase_add_loop_test(t, a_reported_exit_waits_only_for_the_replica, 0, 2);
     tcase_add_loop_test(t, a_report_about_another_process_proves_nothing, 0, 2);

@@ -59,8 +59,9 @@ struct server {
 
 struct lane { /* a guard's connections to a server */
     bool stands, asks;
-    bool is_orphaned; /* only the child of a dead process holds the command connection */
-    int64_t trying;   /* until then new ones wait for an answer, and no others are made */
+    bool is_orphaned;    /* only the child of a dead process holds the command connection */
+    int64_t waits_since; /* for a reply; 0 if it does not */
+    int64_t trying;      /* until then new ones wait for an answer, and no others are made */
 };
 
 struct sentry {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RECONNECT_MS = 1000, POLL_MS = 1000 };
+enum { RECONNECT_MS = 1000, POLL_MS = 1000, QUIET_MS = 990 };
 
 static struct hs_node_id id_of(int node, bool is_guard)
 {
@@ -197,7 +197,9 @@ void world_reconnect(struct world *w, int guard)
     for (int i = 0; i < w->servers_n; i++) {
         struct lane *l = &s->lanes[i];
         struct hs_guard_event e = {.type = HS_GUARD_EV_STANDS};
-        if ((w->servers[i].unplugged || w->servers[i].paused > w->now + 60000) && l->asks) {
+        bool is_quiet = w->servers[i].paused > w->now + 10000 && l->waits_since != 0 &&
+                        w->now - l->waits_since >= QUIET_MS;
+        if ((w->servers[i].unplugged || is_quiet) && l->asks) {
             e.type = HS_GUARD_EV_QUIET;
             world_hear(w, guard, i, e, 0);
         }

@@ -315,9 +315,11 @@ void world_arrives(struct world *w, struct occurrence *o)
     if (!l->asks || l->is_orphaned)
         return;
     if (w->now < s->paused) {
+        l->waits_since = l->waits_since != 0 ? l->waits_since : w->now;
         world_push(w, *o, s->paused - w->now);
         return;
     }
+    l->waits_since = 0;
     back.event.type = HS_GUARD_EV_ALIVE;
     if (o->action == HS_GUARD_ACT_ORDER) {
         back.event = (struct hs_guard_event){.type = HS_GUARD_EV_ORDERED, .ok = !s->refuses_orders};
