@@ -25,7 +25,7 @@ if(HS_SANITIZE)
   add_compile_options(-fsanitize=${HS_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${HS_SANITIZE})
 endif()
-if(HS_FUZZ) # the rooms report their coverage to the fuzzer; only its targets have its main()
+if(HS_FUZZ) # the modules report their coverage to the fuzzer; only its targets have its main()
   add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
 if(HS_COVERAGE)
@@ -47,70 +47,71 @@ else()
   find_library(MIMALLOC_LIB mimalloc REQUIRED)
 endif()
 
-# A room is one static library of all C files in src/ROOM. That directory is
-# private to it, its door is include/hearsay/ROOM.h, and it may use the rooms
-# named here, no others: tools/lint/rooms.py reads these lines and holds every
-# #include to them, so this is the only table.
-function(hs_room name)
-  cmake_parse_arguments(R "" "" "USES;LIBS" ${ARGN})
-  file(GLOB sources CONFIGURE_DEPENDS src/${name}/*.c)
+# A module is one static library of all C files under src/PATH. Its name is the last part of PATH.
+# Its public headers are include/hearsay/NAME.h, or those after HEADERS. It may use only the
+# modules after USES. The linters read these lines (tools/lint/layout.py) and check every #include
+# against them.
+function(hs_module path)
+  cmake_parse_arguments(M "" "" "HEADERS;USES;LIBS" ${ARGN})
+  get_filename_component(name ${path} NAME)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS src/${path}/*.c)
   add_library(hs_${name} STATIC ${sources})
-  target_include_directories(hs_${name} PUBLIC include PRIVATE src/${name})
-  foreach(used ${R_USES})
+  target_include_directories(hs_${name} PUBLIC include PRIVATE src/${path})
+  foreach(used ${M_USES})
     target_link_libraries(hs_${name} PUBLIC hs_${used})
   endforeach()
-  target_link_libraries(hs_${name} PUBLIC ${R_LIBS})
+  target_link_libraries(hs_${name} PUBLIC ${M_LIBS})
+  set(path_of_${name} ${path} PARENT_SCOPE)
+  set(modules ${modules} ${name} PARENT_SCOPE)
 endfunction()
 
-hs_room(base LIBS ${MIMALLOC_LIB})
-hs_room(wire)
-hs_room(resp)
-hs_room(topo USES base wire)
-hs_room(parse USES base wire)
-hs_room(core USES base wire topo parse)
-hs_room(sim USES base wire topo parse core)
-hs_room(lease USES base wire)
-hs_room(guard USES base wire topo lease)
-hs_room(page USES base wire topo)
-hs_room(ring USES base LIBS ${CK_LIB})
-hs_room(save USES base ring)
-hs_room(ledger USES base wire lease ring save)
-hs_room(channel USES base wire resp lease LIBS ${CRYPTO_LIB})
-hs_room(conf USES base wire resp LIBS ${CRYPTO_LIB})
-hs_room(store USES base wire topo ring resp)
-hs_room(tls USES base ring conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
-hs_room(net USES base wire parse ring tls LIBS ${URING_LIB})
-hs_room(transport USES base resp tls net)
-hs_room(owner USES base wire topo parse core ring conf store tls net)
-hs_room(watch USES base wire topo core ring conf tls owner)
-hs_room(client USES base resp LIBS ${SSL_LIB} ${CRYPTO_LIB})
-hs_room(monitor USES base wire topo core resp ring save conf store tls net transport owner watch)
-hs_room(agent USES base wire topo resp lease ring save ledger channel conf tls transport owner watch
-        LIBS ${NFTNL_LIB} ${MNL_LIB})
-hs_room(probe USES base wire topo core resp lease guard ring save ledger channel conf store tls net
-        transport owner watch monitor)
-hs_room(admin USES base wire topo core resp lease guard ring channel conf tls net owner watch
-        monitor probe LIBS ${CRYPTO_LIB})
-hs_room(metrics USES base wire topo core ring conf tls net owner watch monitor agent probe admin
-        page LIBS ${MICROHTTPD_LIB})
+hs_module(base HEADERS base file LIBS ${MIMALLOC_LIB})
+hs_module(sync USES base LIBS ${CK_LIB})
+hs_module(format/wire)
+hs_module(format/resp)
+hs_module(format/topo USES base wire)
+hs_module(conf USES base wire resp LIBS ${CRYPTO_LIB})
+hs_module(tls USES base sync conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
+hs_module(client HEADERS client transport USES base resp tls LIBS ${SSL_LIB} ${CRYPTO_LIB})
+hs_module(gossip/prefilter USES base wire)
+hs_module(gossip/core USES base wire topo prefilter)
+hs_module(gossip/published USES base topo conf core)
+hs_module(gossip/store USES base sync wire resp topo)
+hs_module(gossip/net USES base sync wire tls prefilter LIBS ${URING_LIB})
+hs_module(gossip/owner USES base sync wire topo conf tls prefilter core published store net)
+hs_module(events USES base sync wire topo conf tls published)
+hs_module(failover/lease USES base wire)
+hs_module(failover/lease_io HEADERS channel ledger USES base wire resp lease LIBS ${CRYPTO_LIB})
+hs_module(failover/guard USES base wire topo lease)
+hs_module(failover/monitor USES base sync wire resp topo conf tls client published events)
+hs_module(failover/agent USES base sync wire resp topo conf tls client published events lease
+          lease_io LIBS ${NFTNL_LIB} ${MNL_LIB})
+hs_module(failover/guard_io USES base sync wire resp topo conf tls client published events lease
+          lease_io guard monitor)
+hs_module(api/dashboard USES base wire topo)
+hs_module(api/commands USES base sync wire resp topo conf tls core published net owner events lease
+          lease_io guard monitor guard_io LIBS ${CRYPTO_LIB})
+hs_module(api/http USES base sync wire topo conf tls core published net owner events monitor agent
+          guard_io dashboard commands LIBS ${MICROHTTPD_LIB})
+hs_module(sim USES base wire topo prefilter core)
 
-# The page's sources become part of the program: a change in one of them compiles this again.
-file(GLOB page_files CONFIGURE_DEPENDS src/page/web/*)
-set_source_files_properties(src/page/files.c PROPERTIES OBJECT_DEPENDS "${page_files}")
+# The dashboard's sources become part of the program, so a change to them recompiles files.c.
+file(GLOB web_files CONFIGURE_DEPENDS src/api/dashboard/web/*)
+set_source_files_properties(src/api/dashboard/files.c PROPERTIES OBJECT_DEPENDS "${web_files}")
 
 find_package(Threads REQUIRED)
-file(GLOB daemon_sources CONFIGURE_DEPENDS src/daemon/*.c)
+file(GLOB_RECURSE daemon_sources CONFIGURE_DEPENDS src/daemon/*.c)
 add_executable(hearsayd ${daemon_sources})
 target_include_directories(hearsayd PRIVATE src/daemon)
-target_link_libraries(hearsayd PRIVATE hs_metrics hs_admin hs_owner hs_net hs_store hs_conf hs_core
+target_link_libraries(hearsayd PRIVATE hs_http hs_commands hs_owner hs_net hs_store hs_conf hs_core
                                        hs_client Threads::Threads)
 
-# A heartbeat passes through these rooms after a sleep, when none of their code is in a cache. In
-# hearsayd they are optimised as one, which makes that way shorter. The archives keep their plain
+# A heartbeat passes through these modules after a sleep, when none of their code is in a cache.
+# In hearsayd they are optimised as one, which makes that way shorter. The archives keep their plain
 # code, too, for all other programs: a hundred such links would take too long.
 if(CMAKE_C_COMPILER_ID STREQUAL GNU AND NOT CMAKE_BUILD_TYPE STREQUAL Debug AND NOT HS_SANITIZE)
-  foreach(room base wire parse core ring net owner)
-    target_compile_options(hs_${room} PRIVATE -flto -ffat-lto-objects -fno-plt)
+  foreach(module base sync wire prefilter core published net owner)
+    target_compile_options(hs_${module} PRIVATE -flto -ffat-lto-objects -fno-plt)
   endforeach()
   target_link_options(hearsayd PRIVATE -flto=auto)
   add_link_options(-fno-lto)
@@ -126,38 +127,39 @@ target_link_libraries(hearsay-decode PRIVATE hs_wire hs_resp)
 
 file(GLOB sim_sources CONFIGURE_DEPENDS tools/sim/*.c)
 add_executable(hearsay-sim ${sim_sources})
-target_link_libraries(hearsay-sim PRIVATE hs_sim hs_page hs_resp)
+target_link_libraries(hearsay-sim PRIVATE hs_sim hs_dashboard hs_resp)
 
 # These two generate reference pages for `tools/dev docs`.
 add_executable(metrics-page tools/metrics-page/metrics-page.c)
-target_link_libraries(metrics-page PRIVATE hs_metrics)
+target_link_libraries(metrics-page PRIVATE hs_http)
 add_executable(config-page tools/config-page/config-page.c)
 target_link_libraries(config-page PRIVATE hs_conf)
 
-# The load tool, and bench/micro/bench_ROOM.c: one program for each, built by
-# default so that none is forgotten when a door changes.
+# The load tool, and bench/micro/bench_MODULE.c: one program for each, built by
+# default so that none is forgotten when a public header changes.
 file(GLOB bench_sources CONFIGURE_DEPENDS bench/*.c)
 list(REMOVE_ITEM bench_sources ${CMAKE_SOURCE_DIR}/bench/main.c)
-add_library(hs_bench STATIC ${bench_sources}) # no room: apart for its own tests
+add_library(hs_bench STATIC ${bench_sources}) # a library, so that unit tests can link it
 target_include_directories(hs_bench PUBLIC bench)
 target_link_libraries(hs_bench PUBLIC hs_wire hs_base hs_resp hs_client m Threads::Threads)
 add_executable(hearsay-bench bench/main.c)
 target_link_libraries(hearsay-bench PRIVATE hs_bench hs_wire hs_base hs_resp hs_client)
 file(GLOB micro_helpers CONFIGURE_DEPENDS bench/micro/[!b]*.c)
 file(GLOB micro_benches CONFIGURE_DEPENDS bench/micro/bench_*.c)
-set(micro_room_framer net) # a part of that room, reached through its private header
+set(micro_module_framer net) # a part of that module, reached through its private header
+set(micro_module_ring sync)
 if(HS_SANITIZE) # they would measure the sanitizer
   set(micro_benches "")
 endif()
 foreach(path ${micro_benches})
   get_filename_component(name ${path} NAME_WE)
-  string(REGEX REPLACE "^bench_" "" room ${name})
-  if(DEFINED micro_room_${room})
-    set(room ${micro_room_${room}})
+  string(REGEX REPLACE "^bench_" "" module ${name})
+  if(DEFINED micro_module_${module})
+    set(module ${micro_module_${module}})
   endif()
   add_executable(${name} ${path} ${micro_helpers})
-  target_include_directories(${name} PRIVATE include src/${room})
-  target_link_libraries(${name} PRIVATE hs_${room} hs_wire Threads::Threads)
+  target_include_directories(${name} PRIVATE include src/${path_of_${module}})
+  target_link_libraries(${name} PRIVATE hs_${module} hs_wire Threads::Threads)
 endforeach()
 
 include(deploy/install.cmake)

@@ -8,7 +8,7 @@
 #define SPLIT_STEP_H
 
 #include "hearsay/core.h"
-#include "hearsay/parse.h"
+#include "hearsay/prefilter.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -16,28 +16,17 @@ if(NOT HS_SANITIZE)
   endif()
 endif()
 
-# tests/unit/ROOM/check_ROOM_WHAT.c tests one file of a room: it links that room and its floors, and
-# may include the room's private header. ROOM_WHAT.c beside it is a shared helper.
-file(GLOB unit_tests CONFIGURE_DEPENDS tests/unit/*/check_*.c)
-foreach(path ${unit_tests})
+# tests/unit mirrors src. A file check_MODULE_WHAT.c links its module and may include the module's
+# private headers. Other C files in the module's test directory are shared helpers.
+function(unit_test path module)
   get_filename_component(name ${path} NAME_WE)
-  string(REGEX REPLACE "^check_([a-z]+)(_.*)?$" "\\1" room ${name})
-  if(HS_SANITIZE STREQUAL thread AND room MATCHES "^(wire|parse|resp|topo|core|lease|guard|page|sim|bench)$")
-    continue() # there are no threads in these rooms
-  endif()
-  file(GLOB helpers CONFIGURE_DEPENDS tests/unit/${room}/${room}_*.c)
-  if(helpers AND NOT TARGET test_${room})
-    add_library(test_${room} STATIC ${helpers})
-    target_include_directories(test_${room} PRIVATE src/${room} tests)
-    target_link_libraries(test_${room} PUBLIC hs_${room} ${CHECK_LIB})
-  endif()
   add_executable(${name} ${path})
-  foreach(library test_${room} hs_${room})
+  foreach(library test_${module} hs_${module})
     if(TARGET ${library})
       target_link_libraries(${name} PRIVATE ${library})
     endif()
   endforeach()
-  target_include_directories(${name} PRIVATE include src/${room} tests)
+  target_include_directories(${name} PRIVATE include ${ARGN})
   target_compile_definitions(${name} PRIVATE HS_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
   target_compile_options(${name} PRIVATE ${test_compile})
   target_link_options(${name} PRIVATE ${test_link})
@@ -46,6 +35,26 @@ foreach(path ${unit_tests})
   # Check gives each test 4 s, which is little under a sanitizer on a busy machine.
   set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 600 SKIP_RETURN_CODE 77
                                           ENVIRONMENT CK_DEFAULT_TIMEOUT=120)
+endfunction()
+
+set(path_of_bench bench)
+set(without_threads wire prefilter resp topo core lease guard dashboard sim bench)
+foreach(module ${modules} bench)
+  if(HS_SANITIZE STREQUAL thread AND module IN_LIST without_threads)
+    continue()
+  endif()
+  set(dir tests/unit/${path_of_${module}})
+  set(includes src/${path_of_${module}} ${dir} tests)
+  file(GLOB helpers CONFIGURE_DEPENDS ${dir}/${module}_*.c)
+  if(helpers)
+    add_library(test_${module} STATIC ${helpers})
+    target_include_directories(test_${module} PRIVATE ${includes})
+    target_link_libraries(test_${module} PUBLIC hs_${module} ${CHECK_LIB})
+  endif()
+  file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS ${dir}/check_*.c)
+  foreach(path ${unit_tests})
+    unit_test(${path} ${module} ${includes})
+  endforeach()
 endforeach()
 
 # tests/net/net_WHAT.c: real sockets and rings over loopback.
@@ -122,14 +131,14 @@ if(TARGET hearsayd)
   endforeach()
 endif()
 
-# tests/page/test_WHAT.py: what the metrics port serves to people, in a browser, and to programs.
-file(GLOB page_tests CONFIGURE_DEPENDS tests/page/test_*.py)
-foreach(path ${page_tests})
+# tests/dashboard/test_WHAT.py: what the metrics port serves to people, in a browser, and to programs.
+file(GLOB dashboard_tests CONFIGURE_DEPENDS tests/dashboard/test_*.py)
+foreach(path ${dashboard_tests})
   get_filename_component(name ${path} NAME_WE)
-  string(REGEX REPLACE "^test_" "page_" name ${name})
+  string(REGEX REPLACE "^test_" "dashboard_" name ${name})
   ports_for(100)
   add_test(NAME ${name} COMMAND python3 ${path})
-  set_tests_properties(${name} PROPERTIES LABELS page TIMEOUT 600
+  set_tests_properties(${name} PROPERTIES LABELS dashboard TIMEOUT 600
                        ENVIRONMENT "HEARSAYD=$<TARGET_FILE:hearsayd>;${ports}")
 endforeach()
 
@@ -255,22 +264,22 @@ if(TARGET hearsayd)
   endforeach()
 endif()
 
-# tests/fuzz/fuzz_ROOM_WHAT.c: one libFuzzer target each, corpus beside it. Like a unit test it
-# may include the room's private header.
+# tests/fuzz/fuzz_MODULE_WHAT.c: one libFuzzer target each, corpus beside it. Like a unit test it
+# may include the module's private header.
 if(HS_FUZZ)
   # Its inputs are scripts, not formats: comparing 16,384 slots is not what the fuzzer learns from.
   target_compile_options(hs_core PRIVATE -fno-sanitize-coverage=trace-cmp)
-  set_source_files_properties(src/core/check.c PROPERTIES COMPILE_OPTIONS
-                                                          -fno-sanitize=fuzzer-no-link)
+  set_source_files_properties(src/gossip/core/invariants.c PROPERTIES COMPILE_OPTIONS
+                              -fno-sanitize=fuzzer-no-link)
   file(GLOB fuzz_targets CONFIGURE_DEPENDS tests/fuzz/fuzz_*.c)
   foreach(path ${fuzz_targets})
     get_filename_component(name ${path} NAME_WE)
-    string(REGEX REPLACE "^fuzz_([a-z]+)(_.*)?$" "\\1" room ${name})
+    string(REGEX REPLACE "^fuzz_([a-z]+(_io)?)(_.*)?$" "\\1" module ${name})
     add_executable(${name} ${path})
-    target_include_directories(${name} PRIVATE src/${room} tests)
+    target_include_directories(${name} PRIVATE src/${path_of_${module}} tests)
     target_compile_options(${name} PRIVATE -fsanitize=fuzzer)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-    target_link_libraries(${name} PRIVATE hs_${room})
+    target_link_libraries(${name} PRIVATE hs_${module})
   endforeach()
 endif()
 
@@ -280,12 +289,12 @@ if(NOT HS_SANITIZE AND NOT HS_COVERAGE)
   set_tests_properties(models PROPERTIES LABELS lint TIMEOUT 300)
 endif()
 
-add_test(NAME lint_rooms COMMAND ${CMAKE_SOURCE_DIR}/tools/lint/rooms.py ${CMAKE_SOURCE_DIR})
-set_tests_properties(lint_rooms PROPERTIES LABELS lint)
+add_test(NAME lint_layers COMMAND ${CMAKE_SOURCE_DIR}/tools/lint/rooms.py ${CMAKE_SOURCE_DIR})
+set_tests_properties(lint_layers PROPERTIES LABELS lint)
 if(NOT HS_SANITIZE AND NOT HS_COVERAGE AND TARGET hs_core AND TARGET hs_wire AND TARGET hs_guard)
   add_test(NAME lint_pure COMMAND ${CMAKE_SOURCE_DIR}/tools/lint/pure.sh
                                   $<TARGET_FILE:hs_core> $<TARGET_FILE:hs_wire>
-                                  $<TARGET_FILE:hs_parse> $<TARGET_FILE:hs_guard> $<TARGET_FILE:hs_lease>)
+                                  $<TARGET_FILE:hs_prefilter> $<TARGET_FILE:hs_guard> $<TARGET_FILE:hs_lease>)
   set_tests_properties(lint_pure PROPERTIES LABELS lint)
 endif()
 add_test(NAME lint_house COMMAND ${CMAKE_SOURCE_DIR}/tools/lint/tidy.py ${CMAKE_SOURCE_DIR})
@@ -312,7 +321,7 @@ string(CONCAT left_to_ci "^("
        "net_(.*_epoll|bounds|busy|flood)|daemon_test_(cluster|events|live|log|metrics|stall)|"
        "interop_(chaos|debug|digests|events|failure|frames|hostile|intruder|large|membership|"
        "migration|names|orders|repair|replication|restart|slots|sparse|votes|watcher)|"
-       "guard_(alive|hosts|limits|operation|seen)|page_(many|page)|deploy_(peers|seccomp)|"
+       "guard_(alive|hosts|limits|operation|seen)|dashboard_(many|page)|deploy_(peers|seccomp)|"
        "hosts_.*|docs_commands|lint_test_.*|bench_(flood|join|remote|report|storm.*|topology))$")
 
 # What a test takes of the machine: `tools/dev test` has two places for each core, one
@@ -325,7 +334,7 @@ foreach(name ${all_tests})
   if(HS_SANITIZE OR NOT name MATCHES "^(daemon|interop|deploy|monitor|ctl|docs)_")
     set_tests_properties(${name} PROPERTIES PROCESSORS 2)
   endif()
-  if(name MATCHES "^(interop|guard|hosts|daemon|page|monitor|ctl|docs)_") # the long ones first, so that none is waited for
+  if(name MATCHES "^(interop|guard|hosts|daemon|dashboard|monitor|ctl|docs)_") # the long ones first, so that none is waited for
     set_tests_properties(${name} PROPERTIES COST 100)
   endif()
 endforeach()

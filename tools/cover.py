@@ -9,6 +9,9 @@ import json
 import sys
 from pathlib import Path
 
+from lint import layout
+
+ROOT = Path(__file__).resolve().parents[1]
 ENOUGH = 95
 
 
@@ -31,13 +34,14 @@ def sides(file):
 
 def main(exported):
     rooms = {}
+    modules = layout.read(ROOT)
     for file in json.loads(Path(exported).read_text())["data"][0]["files"]:
-        path = Path(file["filename"])
-        room = rooms.setdefault(path.parent.name, [])
+        path = Path(file["filename"]).resolve().relative_to(ROOT)
+        room = rooms.setdefault(layout.module_of(modules, path).name, [])
         for (line, column, side), taken in sorted(sides(file).items()):
             room.append(taken)
             if not taken:
-                print(f"src/{path.parent.name}/{path.name}:{line}:{column}: never {side}")
+                print(f"{path}:{line}:{column}: never {side}")
     low = 0
     for name, room in sorted(rooms.items()):
         percent = 100 * sum(room) / len(room)

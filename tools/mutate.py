@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
 """mutate.py ROOT [FILE...] - do the core's tests notice when the core is wrong?
 
-Makes small changes to src/core, one at a time (another comparison, an off-by-
+Makes small changes to src/gossip/core, one at a time (another comparison, an off-by-
 one, a call left out, a condition turned round), builds the core with it, and
 runs the tests check_core_* and, if they see nothing, the simulator's: golden
 traces, days that once failed, and some more. A mutant that no test notices is printed: either a
 test is missing, or the change makes no difference. tests/mutants.txt has those that were looked
 at, with the reason; in a file of which it has any, a survivor that it does not know is a failure.
 
-With --module guard it changes src/guard instead, and runs the tests check_guard_*.
+With --module guard it changes src/failover/guard instead, and runs the tests check_guard_*.
 
 Notes and counters are left alone: nothing depends on them. The sample is drawn
 with a fixed seed, so that two runs compare.
@@ -25,6 +25,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent / "lint"))
 import csource  # pylint: disable=wrong-import-position
+import layout  # pylint: disable=wrong-import-position
 
 FLAGS = ["-std=gnu11", "-O1", "-w", "-fPIC", "-D_GNU_SOURCE", '-DHS_VERSION="mutant"']
 LIBS = ["-lcheck", "-lsubunit", "-lmimalloc", "-lm", "-lrt", "-lpthread"]
@@ -74,19 +75,20 @@ class Bench:
     def __init__(self, root, work, module):
         self.root, self.work = root, work
         work.mkdir(parents=True, exist_ok=True)
-        self.includes = [f"-I{root}/{d}" for d in
-                         ("include", f"src/{module}", "src/base", "src/wire", "src/resp", "src/sim",
-                          "src/page",
-                          "tools/sim", "tests", f"tests/unit/{module}")]
-        self.core = {p: self.compile(p) for p in sorted(root.glob(f"src/{module}/*.c"))}
+        self.modules = layout.read(root)
+        tests = root / "tests/unit" / self.modules[module].path
+        self.includes = [f"-I{root / d}" for d in ("include", "tools/sim", "tests", tests)]
+        self.includes += [f"-I{root}/src/{self.modules[name].path}"
+                          for name in (module, "base", "wire", "resp", "sim", "dashboard")]
+        self.core = {p: self.compile(p) for p in self.modules[module].sources(root)}
         self.library = work / "libmutant.so"
         self.link(["-shared"], self.core.values(), self.library)
-        rooms = [p for r in ("base", "wire", "resp", "topo", "lease")
-                 for p in sorted(root.glob(f"src/{r}/*.c"))]
+        rooms = [p for r in ("base", "wire", "resp", "topo", "prefilter", "lease")
+                 for p in self.modules[r].sources(root)]
         rooms = [self.compile(p) for p in rooms]
-        others = [self.compile(p) for p in sorted(root.glob(f"tests/unit/{module}/{module}_*.c"))]
+        others = [self.compile(p) for p in sorted(tests.glob(f"{module}_*.c"))]
         self.tests = {}  # name: command
-        for p in sorted(root.glob(f"tests/unit/{module}/check_{module}_*.c")):
+        for p in sorted(tests.rglob(f"check_{module}_*.c")):
             self.tests[p.stem] = [work / p.stem]
             self.program(work / p.stem, [self.compile(p), *others, *rooms])
         if module == "core":
@@ -96,7 +98,7 @@ class Bench:
 
     def add_simulator(self, rooms):
         root, sim = self.root, self.work / "hearsay-sim"
-        parts = [p for d in ("src/sim/*.c", "src/page/*.c", "tools/sim/*.c")
+        parts = [p for d in ("src/sim/*.c", "src/api/dashboard/*.c", "tools/sim/*.c")
                  for p in sorted(root.glob(d))]
         self.program(sim, [*map(self.compile, parts), *rooms])
         self.tests["sim_golden"] = ["sh", root / "tests/sim/golden.sh", sim]
@@ -163,9 +165,11 @@ def main():
     parser.add_argument("--seed", type=int, default=1)
     args = parser.parse_args()
     root = args.root.resolve()
-    source = root / "src" / args.module
-    paths = [source / Path(f).name for f in args.files]
-    paths = paths or [p for p in sorted(source.glob("*.c")) if p.stem not in ("check",)]
+    sources = layout.read(root)[args.module].sources(root)
+    names = {Path(f).name for f in args.files}
+    if unknown := names - {p.name for p in sources}:
+        parser.error(f"{args.module} has no file {min(unknown)}")
+    paths = [p for p in sources if (p.name in names if names else p.stem != "invariants")]
     found = [m for p in paths for m in mutants(p)]
     drawn = random.Random(args.seed).sample(found, min(args.n, len(found)))
     bench = Bench(root, root / "build-mutate" / args.module, args.module)
@@ -174,7 +178,7 @@ def main():
         sys.exit(f"{failing} fails without any mutant: repair that first")
     known = known_to_live(root / "tests/mutants.txt") if args.module == "core" else set()
     gone_through = {name.partition(":")[0] for name in known}
-    old = {name for name in known if source / name.partition(":")[0] in paths}
+    old = {name for name in known if name.partition(":")[0] in {p.name for p in paths}}
     old -= {name for _, _, name, _ in found}
     for name in sorted(old):
         print(f"tests/mutants.txt has {name}, which is no mutant any more", flush=True)

@@ -6,8 +6,8 @@ what hearsay-sim is told to do, and on its `says:` line what it says then. That 
 pass with the core as it is, and to fail with the patch, in these words. And there is no
 checker in src/sim that none of them makes speak.
 
-The patches named guard-* seed bugs into src/guard. Their `run:` line gives the first seed and the
-number of random scenarios for the guard's model test. Those named lease-* seed bugs into src/lease,
+The patches named guard-* seed bugs into the guard. Their `run:` line gives the first seed and the
+number of random scenarios for the guard's model test. Those named lease-* seed bugs into the lease,
 for the simulation of hosts. tests/models/lease.pml has the same bugs.
 """
 import argparse
@@ -20,11 +20,11 @@ import sys
 from multiprocessing.pool import ThreadPool
 from pathlib import Path
 
-from mutate import FLAGS, LIBS
+from mutate import FLAGS, LIBS, layout
 
-ROOMS = ("base", "wire", "resp", "topo", "parse", "core", "sim", "page")
+ROOMS = ("base", "wire", "resp", "topo", "prefilter", "core", "sim", "dashboard")
 RUN_S = 300
-NO_CHECKERS = ("story", "command", "faults", "network_rules")  # they say what is wrong with a story
+NO_CHECKERS = ("scenario", "command", "faults", "network_rules")  # they report faults of the input
 
 
 class Simulator:
@@ -36,7 +36,8 @@ class Simulator:
 
     def __init__(self, root, work, pool):
         self.root, self.work = root, work
-        sources = [p for room in self.rooms for p in root.glob(f"src/{room}/*.c")]
+        self.modules = layout.read(root)
+        sources = [p for room in self.rooms for p in self.modules[room].sources(root)]
         sources += [p for pattern in self.drivers for p in root.glob(pattern)]
         shutil.rmtree(work, ignore_errors=True)
         work.mkdir(parents=True)
@@ -45,7 +46,8 @@ class Simulator:
 
     def compile(self, path, out):
         made = out / f"{path.parent.name}_{path.stem}.o"
-        places = ["include", "tools/sim", "tests", *(f"src/{room}" for room in self.rooms)]
+        places = ["include", "tools/sim", "tests"]
+        places += [f"src/{self.modules[room].path}" for room in self.rooms]
         subprocess.run(["cc", *FLAGS, *(f"-I{self.root / d}" for d in places), "-c", path,
                         "-o", made], check=True)
         return made
@@ -57,7 +59,8 @@ class Simulator:
     def without(self, patch):
         """The program that a patch makes of it."""
         here = self.work / patch.stem
-        shutil.copytree(self.root / "src" / self.module, here / "src" / self.module)
+        folder = "src" / self.modules[self.module].path
+        shutil.copytree(self.root / folder, here / folder)
         subprocess.run(["patch", "-s", "-f", "-p1", "-d", here, "-i", patch], check=True)
         changed = re.findall(r"^\+\+\+ b/(\S+)", patch.read_text(), re.MULTILINE)
         return self.link(self.objects | {self.root / name: self.compile(here / name, here)
@@ -72,7 +75,8 @@ class GuardModel(Simulator):
 
     module = "guard"
     rooms = ("base", "wire", "resp", "topo", "lease", "guard")
-    drivers = ("tests/unit/guard/check_guard_days.c", "tests/unit/guard/guard_world*.c")
+    drivers = ("tests/unit/failover/guard/check_guard_days.c",
+               "tests/unit/failover/guard/guard_world*.c")
 
     def command(self, program, options):
         return ["env", "CK_RUN_CASE=random", "CK_DEFAULT_TIMEOUT=0", *options, program]
@@ -82,7 +86,8 @@ class LeaseModel(GuardModel):
     """The randomized simulation of hosts with leases."""
 
     module = "lease"
-    drivers = ("tests/unit/guard/check_guard_leases_random.c", "tests/unit/guard/guard_hosts*.c")
+    drivers = ("tests/unit/failover/guard/check_guard_leases_random.c",
+               "tests/unit/failover/guard/guard_hosts*.c")
 
 
 MODELS = {"guard": GuardModel, "lease": LeaseModel}  # by the first word of a patch's name

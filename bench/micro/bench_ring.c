@@ -5,7 +5,7 @@
 #include <sched.h>
 #include <stdlib.h>
 
-#include "hearsay/ring.h"
+#include "hearsay/sync.h"
 #include "micro.h"
 
 enum { SLOTS = 4096, BATCH = 64, PATIENCE = 1000 };

@@ -13,7 +13,7 @@
 
 #include "hearsay/conf.h"
 #include "hearsay/lease.h"
-#include "hearsay/ring.h"
+#include "hearsay/sync.h"
 
 struct hs_agent;
 struct hs_tls;

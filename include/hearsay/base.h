@@ -217,4 +217,12 @@ void hs_log_set_role(char role);
  * it prints. */
 int hs_spawn(pid_t *pid, int out, const char *const argv[]);
 
+/* Runs task(arg) on a thread of its own, which nobody waits for. 0, or a negative errno. */
+int hs_thread_begin(const char *name, void (*task)(void *arg), void *arg);
+
+struct sockaddr_in6;
+/* A numeric address of either family, also of one interface (fe80::1%eth0). Its length, or 0 if
+ * the text is none. */
+uint32_t hs_net_address(const char *ip, uint16_t port, struct sockaddr_in6 *out);
+
 #endif

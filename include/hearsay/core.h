@@ -3,7 +3,7 @@
  * hs_core_step() is the only way to change a struct hs_core. It takes one
  * event and the current time, updates the state, and appends what has to
  * happen next to a list of actions. It does no I/O, reads no clock, draws no
- * entropy, allocates no memory and never blocks, so the daemon (src/owner) and
+ * entropy, allocates no memory and never blocks, so the daemon (src/gossip/owner) and
  * the simulator (src/sim) run the same code.
  *
  * Threads: a struct hs_core belongs to one thread at a time. Nothing locks.
@@ -26,8 +26,8 @@
 #include "hearsay/topo.h"
 #include "hearsay/wire.h"
 
-struct hs_core;        /* src/core/state.h */
-struct hs_parse_table; /* parse.h, as hs_parsed and hs_outline */
+struct hs_core;        /* src/gossip/core/state.h */
+struct hs_parse_table; /* prefilter.h, as hs_parsed and hs_outline */
 
 #define HS_NODES_MAX 16384 /* the largest table: a node is a 16-bit index */
 

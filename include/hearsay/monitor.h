@@ -13,7 +13,7 @@
 #define HEARSAY_MONITOR_H
 
 #include "hearsay/base.h"
-#include "hearsay/ring.h"
+#include "hearsay/sync.h"
 #include "hearsay/wire.h"
 
 struct hs_conf;

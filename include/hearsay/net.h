@@ -17,14 +17,13 @@
 #define HEARSAY_NET_H
 
 #include "hearsay/base.h"
-#include "hearsay/parse.h"
-#include "hearsay/ring.h"
+#include "hearsay/prefilter.h"
+#include "hearsay/sync.h"
 #include "hearsay/wire.h"
 
 struct hs_net;
 struct hs_reactor;
 struct hs_tls;
-struct sockaddr_in6;
 
 enum { HS_REACTORS_MAX = 64 };
 
@@ -342,10 +341,6 @@ void hs_reactor_run(struct hs_net *n, uint32_t reactor);
 /* Once, when every reactor has its thread: waits until all run. 0, or what one was
  * refused it with, a negative errno. */
 int hs_net_await_open(struct hs_net *n);
-
-/* A numeric address of either family, also of one interface (fe80::1%eth0). Its length, or 0 if
- * the text is none. */
-uint32_t hs_net_address(const char *ip, uint16_t port, struct sockaddr_in6 *out);
 
 /* Counters of all reactors, summed with relaxed loads; names are static. */
 uint32_t hs_net_counters(const struct hs_net *n, const char *const **names, uint64_t *values,

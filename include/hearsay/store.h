@@ -13,7 +13,7 @@
 #define HEARSAY_STORE_H
 
 #include "hearsay/base.h"
-#include "hearsay/ring.h"
+#include "hearsay/sync.h"
 #include "hearsay/topo.h"
 
 /* ---- text, pure ---- */

@@ -6,17 +6,17 @@
 #ifndef HEARSAY_DAEMON_INT_H
 #define HEARSAY_DAEMON_INT_H
 
-#include "hearsay/admin.h"
 #include "hearsay/agent.h"
+#include "hearsay/commands.h"
 #include "hearsay/conf.h"
-#include "hearsay/metrics.h"
+#include "hearsay/events.h"
+#include "hearsay/guard_io.h"
+#include "hearsay/http.h"
 #include "hearsay/monitor.h"
 #include "hearsay/net.h"
 #include "hearsay/owner.h"
-#include "hearsay/probe.h"
 #include "hearsay/store.h"
 #include "hearsay/tls.h"
-#include "hearsay/watch.h"
 
 #include <pthread.h>
 #include <sched.h>
@@ -101,7 +101,7 @@ void daemon_write_pidfile(struct daemon *d);
 /* Tells whoever waits for our start how it went. */
 void daemon_report(struct daemon *d, int code);
 
-/* rooms.c */
+/* wiring.c */
 int daemon_build(struct daemon *d);
 void daemon_demolish(struct daemon *d);
 /* The pid file and the socket. */
@@ -118,7 +118,7 @@ int daemon_load_keys(struct daemon *d);
 /* From the same files again; the old keys go on serving if the new ones are no good. */
 void daemon_reload_keys(struct daemon *d);
 
-/* twin.c: refuses to be a node that runs elsewhere. */
+/* duplicate_id.c: refuses to be a node that runs elsewhere. */
 int daemon_check_twin(const struct daemon *d);
 
 /* listen.c */

@@ -183,7 +183,7 @@ struct node {
     struct answer answer; /* the mover's last one */
 };
 
-/* ---- story.c ---- */
+/* ---- scenario.c ---- */
 
 struct step {
     int64_t at;
@@ -359,7 +359,7 @@ static inline bool is(const char *a, const char *b)
     return strcmp(a, b) == 0;
 }
 
-/* faults.c, moves.c, story.c, phrases.c, expect.c, join.c, stats.c */
+/* faults.c, moves.c, scenario.c, phrases.c, expect.c, join.c, stats.c */
 void story_step(struct hs_sim *s, uint32_t step_ix);
 bool phrase_means(struct hs_sim *s, struct words *w, char *why, size_t n);
 bool faults_apply(struct hs_sim *s, struct words *w);

@@ -6,7 +6,7 @@
  */
 #include "sim_int.h"
 
-#include "hearsay/parse.h"
+#include "hearsay/prefilter.h"
 
 enum { TICKS_MAX = 100000 }; /* of a node at one moment */
 
@@ -53,7 +53,7 @@ void world_tick(struct hs_sim *s, uint32_t i)
 
 /* ---- the step ---- */
 
-/* As the daemon's owner does before its steps (src/owner/boards.c). */
+/* As the daemon's owner does before its steps (src/gossip/owner/cache_copies.c). */
 static void renew_board(struct hs_sim *s, struct node *n)
 {
     if (s->opts.frozen_min == 0 || !hs_core_board_due(n->core))

@@ -3,7 +3,7 @@
 #define TLS_INT_H
 
 #include "hearsay/conf.h"
-#include "hearsay/ring.h"
+#include "hearsay/sync.h"
 #include "hearsay/tls.h"
 
 #include <openssl/bio.h>

@@ -56,7 +56,7 @@ class Metrics(unittest.TestCase):
         return status, body.decode()
 
     def test_the_page_parses_and_is_the_table_of_the_documentation(self):
-        # tests/page/test_status.py has a monitor, and tests/hosts has agents.
+        # tests/dashboard/test_status.py has a monitor, and tests/hosts has agents.
         documented = {name: kind for name, kind, _ in pages_names()
                       if not name.startswith(("hearsay_monitor_", "hearsay_agent_"))}
         self.node()
@@ -110,7 +110,7 @@ class Metrics(unittest.TestCase):
         self.assertGreater(len(counted), 80)
         listed = {source.strip("`") for _, _, source in names}
         self.assertEqual([f for f in counted if f not in listed], [],
-                         "counters without a row in src/metrics/rows_*.c")
+                         "counters without a row in src/api/http/metrics/rows_*.c")
 
     def test_a_name_that_is_no_utf8_does_not_spoil_the_page(self):
         raw = b"b\xff\xc3\xbcro"

@@ -7,7 +7,7 @@ import sys
 import guarded
 from guarded import Case, Guarded, few
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "page"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "dashboard"))
 from browser import Browser  # noqa: E402  (after the path it is found on)
 
 LAST = "byId('last').checkVisibility() && byId('last-story').innerText.replace(/\\s+/g, ' ')"

@@ -10,7 +10,7 @@ import network
 from lab import Lab, guarded
 from traffic import Traffic
 
-sys.path.append(str(guarded.ROOT / "tests" / "page"))
+sys.path.append(str(guarded.ROOT / "tests" / "dashboard"))
 from browser import Browser  # noqa: E402  (after the path it is found on)
 
 METRICS = {"metrics-port": 9121, "metrics-bind": "0.0.0.0"}

@@ -3,7 +3,7 @@
 keys at the same places, and leads to the node that has them.
 
 The other server's own COMMAND is the list. What is missing here is printed as the rows
-that src/admin/table_data.c should have."""
+that src/api/commands/tables/table_data.c should have."""
 from typing import Any
 
 import harness
@@ -79,7 +79,7 @@ class Keys(Case):
         with resp.Client(self.h.port) as h, resp.Client(self.r.port) as r:
             ours, theirs = commands_on_keys(h), commands_on_keys(r)
         missing = [row(name, c) for name, c in theirs.items() if name not in ours]
-        self.assertEqual(missing, [], "rows that src/admin/table_data.c lacks")
+        self.assertEqual(missing, [], "rows that src/api/commands/tables/table_data.c lacks")
         for name, c in theirs.items():
             self.assertEqual(ours[name][3:6], c[3:6], f"{name}: first key, last, step")
 

@@ -8,15 +8,16 @@ import unittest
 
 ROOMS = pathlib.Path(__file__).resolve().parents[2] / "tools/lint/rooms.py"
 CMAKE = """
-hs_room(base LIBS mimalloc)
-hs_room(wire)
-hs_room(ring USES base LIBS ck)
-hs_room(core USES base wire)
-hs_room(net USES base
-            wire ring LIBS uring)
+hs_module(base LIBS mimalloc)
+hs_module(format/wire)
+hs_module(sync USES base LIBS ck)
+hs_module(gossip/core USES base wire)
+hs_module(gossip/net USES base
+            wire sync LIBS uring)
+hs_module(failover/lease_io HEADERS channel ledger USES base)
 target_link_libraries(hearsay-decode PRIVATE hs_wire)
 target_link_libraries(hearsay-bench PRIVATE hs_wire)
-set(micro_room_part net)
+set(micro_module_part net)
 """
 
 
@@ -49,94 +50,102 @@ class Rooms(unittest.TestCase):
         self.assertEqual(self.lint(), (0, ""))
 
     def test_a_room_opens_the_doors_it_names(self):
-        self.accepts("src/core/a.c", '#include "hearsay/wire.h"\n#include "hearsay/core.h"\n')
+        self.accepts("src/gossip/core/a.c",
+                     '#include "hearsay/wire.h"\n#include "hearsay/core.h"\n')
 
     def test_a_table_line_may_be_broken(self):
-        self.accepts("src/net/a.c", '#include "hearsay/ring.h"\n')
+        self.accepts("src/gossip/net/a.c", '#include "hearsay/sync.h"\n')
 
     def test_a_room_opens_no_other_door(self):
-        self.refuses("src/core/a.c", '#include "hearsay/net.h"\n', "core may not open hearsay/net.h")
+        self.refuses("src/gossip/core/a.c", '#include "hearsay/net.h"\n',
+                     "core may not include hearsay/net.h")
 
     def test_a_leaf_opens_no_door(self):
-        self.refuses("include/hearsay/wire.h", '#include "hearsay/base.h"\n', "wire may not open")
+        self.refuses("include/hearsay/wire.h", '#include "hearsay/base.h"\n',
+                     "wire may not include")
 
     def test_a_door_obeys_its_room(self):
-        self.refuses("include/hearsay/ring.h", '#  include <hearsay/core.h>\n', "ring may not open")
+        self.refuses("include/hearsay/sync.h", '#  include <hearsay/core.h>\n',
+                     "sync may not include")
 
     def test_a_comment_is_no_include(self):
-        self.accepts("src/core/a.c", '/* see #include "hearsay/net.h" */\n')
+        self.accepts("src/gossip/core/a.c", '/* see #include "hearsay/net.h" */\n')
 
     def test_the_daemon_stands_on_every_room(self):
         self.accepts("src/daemon/main.c", '#include "hearsay/net.h"\n#include <pthread.h>\n')
 
     def test_a_directory_without_a_line_is_no_room(self):
-        self.refuses("src/attic/a.c", "int x;\n", "attic is not a room")
+        self.refuses("src/attic/a.c", "int x;\n", "belongs to no module")
 
     def test_an_edge_that_points_up_is_refused(self):
-        self.refuses("CMakeLists.txt", "hs_room(base USES wire)\nhs_room(wire)\n",
-                     "base uses wire, which is not a room above it")
+        self.refuses("CMakeLists.txt", "hs_module(base USES wire)\nhs_module(wire)\n",
+                     "base uses wire, which is not a module above it")
 
     def test_a_file_without_rooms_is_refused(self):
-        self.refuses("CMakeLists.txt", "project(x)\n", "no hs_room() line")
+        self.refuses("CMakeLists.txt", "project(x)\n", "no hs_module() line")
 
     def test_the_load_tool_opens_what_it_links(self):
         self.put("bench/run.h", "")
         self.accepts("bench/run.c", '#include "hearsay/wire.h"\n#include "run.h"\n')
-        self.refuses("bench/run.c", '#include "hearsay/core.h"\n', "may not open hearsay/core.h")
+        self.refuses("bench/run.c", '#include "hearsay/core.h"\n', "may not include hearsay/core.h")
 
     def test_a_micro_benchmark_sees_its_room(self):
-        self.put("src/net/net_int.h", "")
+        self.put("src/gossip/net/net_int.h", "")
         self.accepts("bench/micro/bench_part.c", '#include "net_int.h"\n')
         self.accepts("bench/micro/bench_core.c", '#include "hearsay/core.h"\n')
-        self.refuses("bench/micro/bench_core.c", '#include "hearsay/net.h"\n', "may not open")
+        self.refuses("bench/micro/bench_core.c", '#include "hearsay/net.h"\n', "may not include")
 
     def test_private_headers_are_seen_by_their_room(self):
-        self.put("src/core/core_int.h", "")
-        self.accepts("src/core/a.c", '#include "core_int.h"\n')
+        self.put("src/gossip/core/core_int.h", "")
+        self.accepts("src/gossip/core/a.c", '#include "core_int.h"\n')
 
     def test_private_headers_are_not_seen_by_others(self):
-        self.put("src/core/core_int.h", "")
-        self.refuses("src/net/a.c", '#include "core_int.h"\n', "another room's private header")
+        self.put("src/gossip/core/core_int.h", "")
+        self.refuses("src/gossip/net/a.c", '#include "core_int.h"\n',
+                     "another module's private header")
 
     def test_private_headers_are_not_reached_by_a_path(self):
-        self.put("src/core/core_int.h", "")
-        self.refuses("src/net/a.c", '#include "../core/core_int.h"\n',
-                     "another room's private header")
+        self.put("src/gossip/core/core_int.h", "")
+        self.refuses("src/gossip/net/a.c", '#include "../core/core_int.h"\n',
+                     "another module's private header")
 
     def test_a_door_includes_no_private_header(self):
-        self.put("src/core/core_int.h", "")
+        self.put("src/gossip/core/core_int.h", "")
         self.refuses("include/hearsay/core.h", '#include "core_int.h"\n',
-                     "another room's private header")
+                     "another module's private header")
 
     def test_a_unit_test_sees_its_room_inside(self):
-        self.put("src/core/core_int.h", "")
-        self.accepts("tests/unit/check_core_a.c",
+        self.put("src/gossip/core/core_int.h", "")
+        self.accepts("tests/unit/gossip/core/check_core_a.c",
                      '#include "core_int.h"\n#include "hearsay/base.h"\n')
 
     def test_what_unit_tests_share_belongs_to_their_room(self):
-        self.put("src/core/core_int.h", "")
-        self.accepts("tests/unit/core_world.h", '#include "core_int.h"\n')
-        self.refuses("tests/unit/net_world.h", '#include "core_int.h"\n',
-                     "another room's private header")
+        self.put("src/gossip/core/core_int.h", "")
+        self.accepts("tests/unit/gossip/core/core_world.h", '#include "core_int.h"\n')
+        self.refuses("tests/unit/gossip/net/net_world.h", '#include "core_int.h"\n',
+                     "another module's private header")
 
     def test_a_unit_test_sees_no_other_room_inside(self):
-        self.put("src/core/core_int.h", "")
-        self.refuses("tests/unit/check_net_a.c", '#include "core_int.h"\n',
-                     "another room's private header")
+        self.put("src/gossip/core/core_int.h", "")
+        self.refuses("tests/unit/gossip/net/check_net_a.c", '#include "core_int.h"\n',
+                     "another module's private header")
 
     def test_a_unit_test_stays_on_its_floors(self):
-        self.refuses("tests/unit/check_core_a.c", '#include "hearsay/net.h"\n', "may not open")
+        self.refuses("tests/unit/gossip/core/check_core_a.c", '#include "hearsay/net.h"\n',
+                     "may not include")
 
     def test_a_program_opens_what_it_links(self):
         self.accepts("tools/hearsay-decode.c", '#include "hearsay/wire.h"\n')
-        self.refuses("tools/hearsay-decode.c", '#include "hearsay/core.h"\n', "may not open")
+        self.refuses("tools/hearsay-decode.c", '#include "hearsay/core.h"\n', "may not include")
 
     def test_system_headers_have_their_rooms(self):
-        for header, home in (("liburing.h", "net"), ("ck_ring.h", "ring"), ("mimalloc.h", "base"),
-                             ("pthread.h", "ring"), ("sys/socket.h", "net"), ("time.h", "base")):
+        for header, home in (("liburing.h", "gossip/net"), ("ck_ring.h", "sync"),
+                             ("mimalloc.h", "base"), ("pthread.h", "sync"),
+                             ("sys/socket.h", "gossip/net"), ("time.h", "base")):
             with self.subTest(header=header):
-                self.refuses("src/core/a.c", f"#include <{header}>\n", f"<{header}> belongs in")
-                self.put("src/core/a.c", "")
+                self.refuses("src/gossip/core/a.c", f"#include <{header}>\n",
+                     f"<{header}> belongs in")
+                self.put("src/gossip/core/a.c", "")
                 self.accepts(f"src/{home}/b.c", f"#include <{header}>\n")
                 self.put(f"src/{home}/b.c", "")
 
@@ -144,11 +153,12 @@ class Rooms(unittest.TestCase):
         self.refuses("include/hearsay/wire.h", "#include <liburing.h>\n", "belongs in net")
 
     def test_files_of_a_room_call_each_other_one_way(self):
-        self.put("src/core/a.c", "int a(void)\n{\n    return b();\n}\n")
-        self.put("src/core/b.c", "int b(void)\n{\n    return c();\n}\n")
-        self.accepts("src/core/c.c", "static int a(void)\n{\n    return 1; /* not b() */\n}\n\n"
+        self.put("src/gossip/core/a.c", "int a(void)\n{\n    return b();\n}\n")
+        self.put("src/gossip/core/b.c", "int b(void)\n{\n    return c();\n}\n")
+        self.accepts("src/gossip/core/c.c",
+                     "static int a(void)\n{\n    return 1; /* not b() */\n}\n\n"
                                      "int c(void)\n{\n    return a();\n}\n")
-        self.put("src/core/c.c", "int c(void)\n{\n    return a();\n}\n")
+        self.put("src/gossip/core/c.c", "int c(void)\n{\n    return a();\n}\n")
         code, out = self.lint()
         self.assertEqual(code, 1)
         self.assertIn("c.c calls a() of a.c", out)
@@ -160,9 +170,40 @@ class Rooms(unittest.TestCase):
         self.assertEqual(code, 1)
         self.assertIn("bench: files call each other in a circle", out)
 
+    def test_files_of_a_tool_call_each_other_one_way(self):
+        self.accepts("tools/ctl/a.c", "int a(void)\n{\n    return b();\n}\n")
+        self.put("tools/ctl/b.c", "int b(void)\n{\n    return a();\n}\n")
+        self.assertIn("tools/ctl: files call each other in a circle", self.lint()[1])
+
+    def test_subfolders_of_a_module_call_each_other_one_way(self):
+        self.accepts("src/gossip/core/x/a.c", "int a(void)\n{\n    return b();\n}\n")
+        self.put("src/gossip/core/y/b.c", "int b(void)\n{\n    return a();\n}\n")
+        self.assertIn("src/gossip/core: files call each other in a circle", self.lint()[1])
+
+    def test_file_names_are_unique_in_a_module(self):
+        self.accepts("src/gossip/core/x/a.c", "")
+        self.put("src/gossip/core/y/a.c", "")
+        self.assertIn("two files are named a.c", self.lint()[1])
+
+    def test_a_module_includes_the_headers_of_its_subfolders(self):
+        self.put("src/gossip/core/x/x.h", "")
+        self.accepts("src/gossip/core/y/a.c", '#include "x/x.h"\n')
+        self.refuses("src/gossip/net/a.c", '#include "x/x.h"\n', "private header")
+
+    def test_a_module_may_have_several_public_headers(self):
+        self.accepts("include/hearsay/ledger.h", '#include "hearsay/channel.h"\n')
+        self.refuses("include/hearsay/stray.h", "", "belongs to no module")
+
+    def test_a_unit_test_outside_every_module_is_refused(self):
+        self.refuses("tests/unit/core/check_core_a.c", "", "belongs to no module")
+
+    def test_failover_does_not_use_the_gossip_server(self):
+        self.refuses("CMakeLists.txt", CMAKE + "hs_module(failover/guard USES net)\n",
+                     "failover/guard uses gossip/net, which the order of the folders forbids")
+
     def test_a_table_of_functions_is_no_call(self):
-        self.put("src/core/a.c", "int a(void)\n{\n    return b();\n}\n")
-        self.accepts("src/core/b.c", "int (*const table[])(void) = {a};\n\n"
+        self.put("src/gossip/core/a.c", "int a(void)\n{\n    return b();\n}\n")
+        self.accepts("src/gossip/core/b.c", "int (*const table[])(void) = {a};\n\n"
                                       "int b(void)\n{\n    return 1;\n}\n")
 
 

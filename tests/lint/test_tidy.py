@@ -21,7 +21,7 @@ class Tidy(unittest.TestCase):
         self.addCleanup(held.cleanup)
         self.root = pathlib.Path(held.name)
 
-    def lint(self, text, name="src/core/a.c", head=HEAD):
+    def lint(self, text, name="src/gossip/core/a.c", head=HEAD):
         path = self.root / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(head + text)
@@ -60,7 +60,7 @@ class Tidy(unittest.TestCase):
             with self.subTest(call=call):
                 self.refuses(f"{call}(0);\n", f"{call}() outside base")
                 self.accepts(f"{call}(0);\n", name="src/base/a.c")
-                self.accepts(f"{call}(0);\n", name="src/resp/a.c")
+                self.accepts(f"{call}(0);\n", name="src/format/resp/a.c")
                 self.accepts(f"{call}(0);\n", name="tests/unit/check_core_a.c")
 
     def test_arrays_of_variable_length(self):
@@ -104,11 +104,11 @@ class Tidy(unittest.TestCase):
         self.refuses("int x;\n", "does not begin with a comment", head="")
 
     def test_headers_have_guards(self):
-        self.accepts("#ifndef A_H\n#define A_H\n#endif\n", name="src/core/a_int.h")
+        self.accepts("#ifndef A_H\n#define A_H\n#endif\n", name="src/gossip/core/a_int.h")
         for text in ("", "#pragma once\n", "#ifndef A_H\n#define B_H\n#endif\n",
                      "#ifndef A_H\n#define A_H\n#endif\n#define LATER 1\n"):
             with self.subTest(text=text):
-                self.refuses(text, "no include guard", name="src/core/a_int.h")
+                self.refuses(text, "no include guard", name="src/gossip/core/a_int.h")
 
     def test_headers_compile_alone(self):
         guarded = "#ifndef A_H\n#define A_H\n{}\n#endif\n"

@@ -4,7 +4,7 @@
  *     spin -run -safety tests/models/ring.pml
  *     spin -DLATE_LOAD -run -safety tests/models/ring.pml
  * The second finds an error, as it should: there the slot may be read after it was given back,
- * which a fence between stores allows. HS_RING_STORES in hearsay/ring.h is why it cannot happen.
+ * which a fence between stores allows. HS_RING_STORES in hearsay/sync.h is why it cannot happen.
  */
 #define SLOTS 2
 #define ITEMS 4

@@ -3,8 +3,9 @@
 
 SANITIZED_TESTS='^(unit|net|daemon|interop|monitor|ctl)$'
 THREAD_TESTS='^(unit|net|daemon|monitor)$'
+COVERED=(src/gossip/{core,store} src/format/{wire,resp} src/failover/{lease,guard})
 CI_STEP_S=2400 # a dozen steps, so that a run that hangs still ends and says where
-LINTERS="format shell spelling rooms pure house python clang_tidy"
+LINTERS="format shell spelling layers pure house python clang_tidy"
 
 # Those of the directories that are there.
 present() {
@@ -83,7 +84,7 @@ lint_spelling() {
     codespell -q 3 --skip '*.hex,*.pcap,*/corpus/*,*/__pycache__/*' "${dirs[@]}" ./*.md
 }
 
-lint_rooms() {
+lint_layers() {
     tools/lint/rooms.py .
 }
 
@@ -214,21 +215,20 @@ verb_fuzz() {
 }
 
 verb_cover() {
-    local objects=() rooms file first
+    local objects=() file first
     need_dev
     CC=clang configure build-cover -DHS_COVERAGE=ON -DCMAKE_BUILD_TYPE=Debug
     compile build-cover
     rm -rf build-cover/profiles
     LLVM_PROFILE_FILE="$ROOT/build-cover/profiles/%p-%m.profraw" run_tests build-cover \
         -L '^(unit|sim)$'
-    mapfile -t rooms < <(present src/core src/wire src/resp src/store src/lease src/guard)
     llvm-profdata merge -sparse build-cover/profiles/*.profraw -o build-cover/all.profdata
     for file in build-cover/hearsay-sim build-cover/check_*; do
         [ ! -x "$file" ] || objects+=("-object=$file")
     done
     first=${objects[0]#-object=}
     llvm-cov export "$first" "${objects[@]:1}" -instr-profile build-cover/all.profdata \
-        -skip-expansions -skip-functions "${rooms[@]}" >build-cover/all.json
+        -skip-expansions -skip-functions "${COVERED[@]}" >build-cover/all.json
     tools/cover.py build-cover/all.json
 }
 
@@ -342,7 +342,7 @@ verb_nightly() {
         build/check_guard_days
     ci_step leases env LEASE_SEED="${day}00000" LEASE_RUNS=$((50 * percent)) CK_DEFAULT_TIMEOUT=0 \
         build/check_guard_leases_random
-    ci_step parse env HS_SEEDS=$((5 * percent)) CK_DEFAULT_TIMEOUT=0 build/check_core_parse_table
+    ci_step parse env HS_SEEDS=$((5 * percent)) CK_DEFAULT_TIMEOUT=0 build/check_core_prefilter_table
     ci_step trials "$dev" trials all
     ci_step members env HS_GUARD_MODE=member "$dev" trials
     ci_step compared env HS_SEED="${day}00" HS_SEEDS=$(((percent + 4) / 5)) "$dev" trials seeds

@@ -1,13 +1,13 @@
 #!/bin/sh
-# pure.sh ARCHIVE... - fails if a pure room calls anything but itself, the rooms
+# pure.sh ARCHIVE... - fails if a pure module calls anything but itself, the modules
 # below it, and the few libc functions that have no side effects. The proof that
 # the core does no I/O, reads no clock and allocates nothing is its symbol table.
 # hs_topo_create() allocates, so the core may fill a topology but not make one.
 set -eu
 
 allowed='mem(cpy|move|set|cmp)|strcmp|__popcountdi2|_GLOBAL_OFFSET_TABLE_|hs_assert_fail'
-allowed="$allowed|hs_(wire|parse|core|topo|prng|guard|lease)_[a-z0-9_]+|(wire|core|guard|lease)_[a-z0-9_]+"
-banned='hs_topo_(create|destroy)'
+allowed="$allowed|hs_(wire|prefilter|core|topo|prng|guard|lease)_[a-z0-9_]+|(wire|core|guard|lease)_[a-z0-9_]+"
+banned='hs_topo_(create|destroy)|(hs_)?guard_io_[a-z0-9_]+'
 instrumented='__(asan|ubsan|tsan|sanitizer|llvm_prof)[a-z0-9_]*'
 
 [ $# -gt 0 ] || { echo "usage: pure.sh ARCHIVE..." >&2; exit 2; }

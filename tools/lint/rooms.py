@@ -1,11 +1,10 @@
 #!/usr/bin/env python3
 """rooms.py [ROOT] - who may include whom, and where system headers belong.
 
-The table of rooms is not here: it is read from the hs_room() lines of
-CMakeLists.txt, so that what links and what includes are one decision. A room
-opens the doors (include/hearsay/ROOM.h) of the rooms it names there, and its
-own. Private headers are only seen by their own room and its unit tests. The files of a room
-have an order, too: none calls one that leads back to it.
+The modules are read from the hs_module() lines of CMakeLists.txt, so that what links and what
+includes are one decision. A module includes its own public headers and those of the modules that
+it names there. Private headers are visible only to their module and its unit tests. The files of a
+module or a program have an order, too: none calls a file that leads back to it.
 """
 import pathlib
 import re
@@ -13,22 +12,22 @@ import sys
 from graphlib import CycleError, TopologicalSorter
 
 import csource
+import layout
 
 # The system headers that mark a job, and the only rooms that have that job.
 SYSTEM_ONLY_IN = [
     (r"liburing(/|\.h$)", {"net"}),
-    (r"ck_", {"ring"}),
+    (r"ck_", {"sync"}),
     (r"mimalloc", {"base"}),
-    (r"microhttpd\.h$", {"metrics"}),
+    (r"microhttpd\.h$", {"http"}),
     (r"libnftnl/|libmnl/", {"agent"}),
-    (r"pthread\.h$|threads\.h$", {"agent", "base", "ring", "store", "daemon"}),
-    (r"sys/socket\.h$|netinet/tcp\.h$|netdb\.h$|sys/un\.h$", {"net", "daemon", "base", "metrics", "probe",
-                                                               "monitor", "client", "transport",
+    (r"pthread\.h$|threads\.h$", {"agent", "base", "sync", "store", "daemon"}),
+    (r"sys/socket\.h$|netinet/tcp\.h$|netdb\.h$|sys/un\.h$", {"net", "daemon", "base", "http",
+                                                               "guard_io", "monitor", "client",
                                                                "agent"}),
     (r"sys/time\.h$|time\.h$", {"agent", "base", "store", "owner", "daemon"}),
 ]
 
-ROOM_LINE = re.compile(r"^hs_room\(\s*([a-z]+)([^)]*)\)", re.MULTILINE)
 LINK_LINE = re.compile(r"target_link_libraries\(\s*([\w-]+)\s([^)]*)\)")
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 FUNCTION = re.compile(r"^(static\s)?\w[\w\s*]*?\b(\w+)\([^;{}]*\)\n\{(.*?)^\}",
@@ -36,17 +35,18 @@ FUNCTION = re.compile(r"^(static\s)?\w[\w\s*]*?\b(\w+)\([^;{}]*\)\n\{(.*?)^\}",
 WORD = re.compile(r"[A-Za-z_]\w*")
 
 
-def read_table(cmake):
-    """Room -> rooms it may use; daemon stands on all of them."""
-    table = {}
-    bad = []
-    for m in ROOM_LINE.finditer(cmake):
-        uses = re.search(r"\bUSES\b(.*?)(?:\bLIBS\b|$)", m.group(2), re.DOTALL)
-        table[m.group(1)] = set(uses.group(1).split()) if uses else set()
-        for used in sorted(table[m.group(1)] - set(table)):
-            bad.append(f"CMakeLists.txt: {m.group(1)} uses {used}, which is not a room above it")
-    table["daemon"] = set(table)
-    return table, bad
+def check_table(table):
+    above = {}
+    for name, module in table.items():
+        for used in sorted(module.uses):
+            if used not in above:
+                yield f"CMakeLists.txt: {name} uses {used}, which is not a module above it"
+            elif name != "daemon" and not module.may_use(above[used]):
+                yield (f"CMakeLists.txt: {module.path} uses {above[used].path}, which the order "
+                       "of the folders forbids (tools/lint/layout.py)")
+        above[name] = module
+    if len(table) == 1:
+        yield "CMakeLists.txt: no hs_module() line found"
 
 
 def floors(table, room):
@@ -56,7 +56,7 @@ def floors(table, room):
         r = todo.pop()
         if r not in seen:
             seen.add(r)
-            todo.extend(table.get(r, ()))
+            todo.extend(table[r].uses if r in table else ())
     return seen
 
 
@@ -68,7 +68,7 @@ def linked_rooms(cmake, target):
 def micro_room(cmake, table, name):
     """bench/micro/bench_ROOM.c measures that room; its helpers know only frames."""
     what = name.removeprefix("bench_")
-    part = re.search(rf"^set\(micro_room_{what} (\w+)\)", cmake, re.MULTILINE)
+    part = re.search(rf"^set\(micro_module_{what} (\w+)\)", cmake, re.MULTILINE)
     room = part.group(1) if part else what
     return room if room in table else "wire"
 
@@ -76,19 +76,16 @@ def micro_room(cmake, table, name):
 def place(rel, table, cmake):
     """(room or None, doors it may open, directory of its private headers)."""
     top, name = rel.parts[0], rel.stem
-    if top == "include":
-        return name, table.get(name, set()) | {name}, None
-    if top == "src":
-        room = rel.parts[1]
-        return room, table.get(room, set()) | {room}, pathlib.PurePath("src", room)
-    if top == "tests":
-        m = re.match(r"(?:check_|fuzz_)?([a-z]+)", name)
-        room = m.group(1) if m and m.group(1) in table else "daemon"
-        private = "bench" if m and m.group(1) == "bench" else f"src/{room}"
-        return None, floors(table, room), pathlib.PurePath(private)
+    module = layout.module_of(table, rel)
+    if top in ("include", "src"):
+        return module.name, module.uses | {module.name}, top == "src" and "src" / module.path
+    if rel.is_relative_to("tests/unit/bench"):
+        return None, floors(table, "daemon"), pathlib.PurePath("bench")
     if top == "bench" and rel.parts[1] == "micro":
-        room = micro_room(cmake, table, name)
-        return None, floors(table, room), pathlib.PurePath("src", room)
+        module = table[micro_room(cmake, table, name)]
+    if top == "tests" or module:
+        module = module or table["daemon"]
+        return None, floors(table, module.name), "src" / module.path
     doors = set()
     folder = rel.parts[1]
     for program in ["hearsay-bench"] if top == "bench" else [name, folder, f"hearsay-{folder}"]:
@@ -97,18 +94,19 @@ def place(rel, table, cmake):
     return None, doors, None
 
 
-def check_include(root, rel, where, kind, what, bad):
+def check_include(root, rel, table, where, kind, what, bad):
     room, doors, private = where
     if what.startswith("hearsay/"):
-        target = pathlib.PurePath(what).stem
-        if target not in doors:
-            bad.append(f"{room or rel.name} may not open {what}: it is not among the rooms it uses")
+        target = layout.module_of(table, pathlib.PurePath("include", what))
+        if target is None or target.name not in doors:
+            bad.append(f"{room or rel.name} may not include {what}: it does not use that module")
     elif kind == '"':
-        beside = root / rel.parent / what
-        shared = rel.parts[0] == "tests" and (root / "tests" / what).exists()
-        own = private is not None and (root / private / what).exists() and "/" not in what
-        if "/" in what or not (own or shared or beside.exists()):
-            bad.append(f"{what} is another room's private header")
+        places = [rel.parent] if "/" not in what else []
+        places += [private] if private else []
+        if rel.parts[0] == "tests":
+            places += [p for p in rel.parents if p.parts and "/" not in what]
+        if ".." in what or not any((root / p / what).exists() for p in places):
+            bad.append(f"{what} is another module's private header")
     elif room is not None:
         for pattern, rooms in SYSTEM_ONLY_IN:
             if re.match(pattern, what) and room not in rooms:
@@ -117,14 +115,15 @@ def check_include(root, rel, where, kind, what, bad):
 
 def check_file(root, rel, table, cmake):
     bad = []
+    if rel.parts[0] in ("include", "src") or rel.is_relative_to("tests/unit"):
+        if not layout.module_of(table, rel) and not rel.is_relative_to("tests/unit/bench"):
+            return [f"{rel}: belongs to no module (CMakeLists.txt has no hs_module() line for it)"]
     where = place(rel, table, cmake)
-    if where[0] is not None and where[0] not in table:
-        return [f"{rel}: {where[0]} is not a room (CMakeLists.txt has no hs_room() line for it)"]
     for n, line in enumerate((root / rel).read_text().splitlines(), 1):
         m = INCLUDE.match(line)
         found = []
         if m:
-            check_include(root, rel, where, m.group(1), m.group(2), found)
+            check_include(root, rel, table, where, m.group(1), m.group(2), found)
         bad += [f"{rel}:{n}: {text}" for text in found]
     return bad
 
@@ -143,9 +142,9 @@ def arrows(files):
     return calls
 
 
-def circle(room):
+def circle(files):
     """One of them, in words, or None."""
-    calls = arrows(sorted(room.glob("*.c")))
+    calls = arrows(files)
     try:
         TopologicalSorter(calls).prepare()
     except CycleError as e:
@@ -157,14 +156,18 @@ def circle(room):
 
 def main(root):
     cmake = (root / "CMakeLists.txt").read_text()
-    table, bad = read_table(cmake)
-    if len(table) == 1:
-        bad.append("CMakeLists.txt: no hs_room() line found")
+    table = layout.read(root)
+    bad = list(check_table(table))
     for top in ("include", "src", "tests", "tools", "bench"):
         for path in sorted((root / top).rglob("*.[ch]")):
             bad += check_file(root, path.relative_to(root), table, cmake)
-    for folder in [*(f"src/{room}" for room in sorted(table)), "bench"]:
-        found = circle(root / folder)
+    groups = {f"src/{module.path}": module.sources(root) for module in table.values()}
+    for folder in [root / "bench", root / "bench/micro", *sorted(root.glob("tools/*/"))]:
+        groups[folder.relative_to(root)] = sorted(folder.glob("*.c"))
+    for folder, files in groups.items():
+        names = [f.name for f in files]
+        bad += [f"{folder}: two files are named {n}" for n in set(names) if names.count(n) > 1]
+        found = circle(files)
         bad += [f"{folder}: files call each other in a circle: {found}"] if found else []
     for line in bad:
         print(line)

@@ -11,6 +11,7 @@ import subprocess
 import sys
 
 import csource
+import layout
 
 COLUMNS_MAX, FUNCTION_LINES_MAX, FILE_LINES_MAX = 100, 70, 400
 
@@ -35,7 +36,7 @@ BANNED = {  # call: what to use instead
     "assert": "HS_ASSERT",
 }
 HEAP = {"malloc", "calloc", "realloc", "free", "strdup", "aligned_alloc"}
-HEAP_FREE_PLACES = ("src/base/", "src/resp/", "tests/", "tools/", "bench/")
+HEAP_FREE_PLACES = ("src/base/", "src/format/resp/", "tests/", "tools/", "bench/")
 
 DIRECTORIES = ("include", "src", "tests", "tools", "bench", "docs", "deploy", ".ci")
 SKIPPED = ("tests/golden/", "tests/fuzz/corpus/", "tests/lint/", "tools/lint/")
@@ -147,10 +148,12 @@ def header_alone(src):
         return
     cc = os.environ.get("CC", "cc")
     what = src.root / src.rel
-    room = src.rel.stem.split("_")[0]
+    has_modules = (src.root / "CMakeLists.txt").exists()
+    module = layout.module_of(layout.read(src.root), src.rel) if has_modules else None
+    room = module.path if module else ""
     cmd = [cc, "-std=c11", "-D_GNU_SOURCE", '-DHS_VERSION="0"', '-DHS_SOURCE_DIR="."', "-fsyntax-only",
            f"-I{src.root}/include", f"-I{what.parent}", f"-I{src.root}/src/{room}",
-           f"-I{src.root}/tests", "-x", "c", "-"]
+           f"-I{src.root}/tests", f"-I{src.root}/tests/unit/{room}", "-x", "c", "-"]
     done = subprocess.run(cmd, input=f'#include "{what}"\n', text=True, capture_output=True,
                           check=False, timeout=60)
     if done.returncode != 0:

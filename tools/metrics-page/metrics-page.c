@@ -1,5 +1,5 @@
 /* metrics-page.c - prints docs/reference/metrics.md; `tools/dev docs` puts it in its place. */
-#include "hearsay/metrics.h"
+#include "hearsay/http.h"
 
 int main(void)
 {

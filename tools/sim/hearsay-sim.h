@@ -3,7 +3,7 @@
 #ifndef HEARSAY_SIM_PROGRAM_H
 #define HEARSAY_SIM_PROGRAM_H
 
-#include "hearsay/page.h"
+#include "hearsay/dashboard.h"
 #include "hearsay/resp.h"
 #include "hearsay/sim.h"
 

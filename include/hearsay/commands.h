@@ -1,0 +1,119 @@
+/* commands.h - the client port: RESP commands and their replies.
+ *
+ * Sessions run on the reactor that holds their connection. What only needs the
+ * published view is answered there, with a rendered reply kept per reactor and
+ * version and sent from where it is; what changes something goes to the owner as a struct
+ * hs_request.
+ *
+ * Threads: hs_admin_create() before the reactors run; the ops on reactor
+ *          threads. Errors: replies, with the stock server's texts.
+ */
+#ifndef HEARSAY_ADMIN_H
+#define HEARSAY_ADMIN_H
+
+#include "hearsay/base.h"
+#include "hearsay/events.h"
+#include "hearsay/guard_io.h"
+#include "hearsay/monitor.h"
+#include "hearsay/net.h"
+#include "hearsay/owner.h"
+
+#define HS_ADMIN_REDIS_VERSION "7.2.4" /* the compatibility level */
+
+struct hs_admin;
+
+struct hs_admin_conf {
+    struct hs_snapshot *snapshot;  /* of struct hs_published; reader = reactor */
+    struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
+    struct hs_monitor *monitor;    /* NULL without `monitor` */
+    uint32_t reactors;
+    uint32_t clients_max;    /* that tables were sized for: maxclients goes no higher */
+    const char *config_file; /* absolute path, "" if none */
+    const char *executable;
+    struct hs_net *const *net;   /* *net is set before reactors run */
+    struct hs_tls *tls;          /* NULL without TLS */
+    struct hs_watch *watch;      /* what happens, and HEARSAY TOPOLOGY SINCE */
+    struct hs_probe *probe;      /* NULL: this is no guard */
+    hs_channel_witness *witness; /* NULL: this is no agent */
+    void *witness_ctx;
+    /* CONFIG SET named files of TLS, and the view has them. On a reactor; NULL: nobody asks. */
+    void (*renewed)(void *ctx);
+    void *renewed_ctx;
+};
+
+/* Warns of rules of users that name no command or category known here. They are no reason not to
+ * start: the file may be shared with a newer server, which has them. */
+void hs_admin_check_users(const struct hs_conf *conf, struct hs_conf_result *r);
+
+struct hs_admin *hs_admin_create(const struct hs_admin_conf *conf);
+void hs_admin_destroy(struct hs_admin *a);
+struct hs_client_ops hs_admin_ops(struct hs_admin *a);
+
+/* What the client port counts, and what the process uses. From any thread, but
+ * not for every message: it asks the kernel, and takes the locks under which
+ * clients come and go. */
+enum hs_admin_counter {
+    HS_ADMIN_CLIENTS,
+    HS_ADMIN_CONNECTIONS,
+    HS_ADMIN_COMMANDS,
+    HS_ADMIN_BYTES_IN,
+    HS_ADMIN_ERRORS,
+    HS_ADMIN_CHANNELS,
+    HS_ADMIN_PATTERNS,
+    HS_ADMIN_SHARD_CHANNELS,
+    HS_ADMIN_RENDERS, /* the next six are of INFO hearsay */
+    HS_ADMIN_PINNED_BYTES,
+    HS_ADMIN_READERS_CUT,
+    HS_ADMIN_EVENTS_LOST,
+    HS_ADMIN_EVENTS_FORGED,
+    HS_ADMIN_LOG_LINES_LOST,
+    HS_ADMIN_RSS,
+    HS_ADMIN_RSS_PEAK,
+    HS_ADMIN_CPU_SYS_US,
+    HS_ADMIN_CPU_USER_US,
+    HS_ADMIN_DENIED_AUTH, /* four in the order of what ACL LOG keeps */
+    HS_ADMIN_DENIED_CMD,
+    HS_ADMIN_DENIED_KEY,
+    HS_ADMIN_DENIED_CHANNEL,
+    HS_ADMIN_COUNTERS,
+};
+void hs_admin_counters(struct hs_admin *a, uint64_t values[HS_ADMIN_COUNTERS]);
+/* The name INFO has for it. */
+const char *hs_admin_counter_name(enum hs_admin_counter i);
+
+/* What this node knows about the cluster beyond the flags in its topology. HEARSAY WHY, the
+ * dashboard and the metrics all use it, so that they agree. */
+struct hs_admin_evidence {
+    bool is_stale; /* the monitor has no current view: nothing may be reported as healthy */
+    struct hs_monitor_status monitor; /* zero without `monitor` */
+    struct hs_probe_crash crashes[HS_PROBE_CRASHES_MAX];
+    uint32_t crashes_n;
+};
+
+/* monitor and probe may be NULL. Any thread. */
+void hs_admin_evidence(struct hs_monitor *monitor, struct hs_probe *probe,
+                       struct hs_admin_evidence *out);
+/* Unix ms of the first sign that the node's process exited; 0 if it is not known to have. */
+int64_t hs_admin_crashed_at(const struct hs_admin_evidence *e, const struct hs_node_id *id);
+
+/* The first that applies. */
+enum hs_admin_liveness {
+    HS_ADMIN_NODE_FAIL,
+    HS_ADMIN_NODE_PFAIL,
+    HS_ADMIN_NODE_CRASHED,      /* this guard saw its process exit */
+    HS_ADMIN_NODE_UNKNOWN,      /* the view is stale */
+    HS_ADMIN_NODE_DISCONNECTED, /* the monitored servers have no link to it */
+    HS_ADMIN_NODE_OK,
+    HS_ADMIN_LIVENESSES,
+};
+enum hs_admin_liveness hs_admin_liveness(const struct hs_admin_evidence *e, const struct hs_topo *t,
+                                         const struct hs_topo_node *n);
+/* "fail", "pfail", "crashed", "unknown", "disconnected", "ok". */
+const char *hs_admin_liveness_name(enum hs_admin_liveness l);
+
+/* Error replies by their first word; the last code stands for all others. */
+enum { HS_ADMIN_ERROR_CODES = 13 };
+const char *hs_admin_error_code(uint32_t code);
+uint64_t hs_admin_errors(const struct hs_admin *a, uint32_t code);
+
+#endif

@@ -1,0 +1,99 @@
+/* switchover.c - HEARSAY GUARD SWITCHOVER: a master hands over to its best replica, before its
+ * host is taken down.
+ *
+ * The guard does it and the client waits, as it would for the owner. It is answered in a turn of
+ * its reactor, which the guard wakes.
+ */
+#include "commands_int.h"
+
+#include "hearsay/guard.h"
+
+static bool is_at(const struct hs_guard_node *n, uint16_t port, const struct hs_arg *a)
+{
+    char address[HS_IP_LEN + 8];
+    int len = snprintf(address, sizeof(address), "%s:%u", n->ip, (unsigned)port);
+    return port != 0 && a->n == (size_t)len && memcmp(a->p, address, a->n) == 0;
+}
+
+/* By its id or its address. Where a dead node has been, a living master may be. */
+static hs_ix find(const struct hs_guard *g, const struct hs_arg *a)
+{
+    hs_ix found = HS_NIL;
+    for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
+        const struct hs_guard_node *n = hs_guard_node(g, ix);
+        bool is_named = n->kind != HS_GUARD_NOBODY &&
+                        ((a->n == HS_ID_LEN && memcmp(a->p, n->id.hex, HS_ID_LEN) == 0) ||
+                         is_at(n, n->port, a) || is_at(n, n->tls_port, a));
+        if (is_named && (found == HS_NIL || n->kind == HS_GUARD_MASTER))
+            found = ix;
+    }
+    return found;
+}
+
+/* False after an error reply. */
+static bool find_master(struct call *c, struct hs_node_id *id)
+{
+    char name[HS_IP_LEN + 8];
+    struct hs_guard_node node = {.kind = HS_GUARD_NOBODY}, master = node;
+    const struct hs_guard *g = hs_probe_begin(c->a->conf.probe);
+    hs_ix ix = find(g, &c->argv[3]);
+    if (ix != HS_NIL)
+        node = *hs_guard_node(g, ix);
+    if (node.kind == HS_GUARD_REPLICA && node.master != HS_NIL)
+        master = *hs_guard_node(g, node.master);
+    hs_probe_end(c->a->conf.probe);
+    admin_arg_text(&c->argv[3], name, sizeof(name));
+    *id = node.id;
+    if (node.kind == HS_GUARD_MASTER)
+        return true;
+    if (master.kind != HS_GUARD_NOBODY)
+        admin_error(c->s, "ERR %s is a replica already; its master is %s:%u", name, master.ip,
+                    (unsigned)(master.port != 0 ? master.port : master.tls_port));
+    else if (ix != HS_NIL)
+        admin_error(c->s, "ERR %s is not a master with slots", name);
+    else
+        admin_error(c->s,
+                    "ERR unknown master '%s': use a node id or an ip:port that HEARSAY GUARD lists",
+                    name);
+    return false;
+}
+
+static void answer(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+{
+    if (r->base.number != 0)
+        hs_resp_simple(out, r->base.why);
+    else
+        admin_error(s, "ERR %s", r->base.why);
+}
+
+void admin_switchover(struct call *c)
+{
+    struct hs_node_id master;
+    if (!find_master(c, &master))
+        return;
+    struct admin_request *r = admin_request_new(c, HS_REQ_COMMAND);
+    if (r == NULL)
+        return;
+    r->answer = answer;
+    r->bytes = hs_alloc(HS_PROBE_SWITCHED_LEN);
+    r->base.why = (char *)r->bytes;
+    if (r->bytes != NULL && hs_probe_switch(c->a->conf.probe, &master)) {
+        c->s->reactor->switchover = r;
+        return;
+    }
+    admin_error(c->s, r->bytes == NULL ? "ERR out of memory"
+                                       : "ERR this guard is busy with another switchover");
+    c->s->request = NULL;
+    admin_request_free(r);
+}
+
+void admin_switchover_answer(struct hs_admin *a, uint32_t reactor)
+{
+    struct admin_request *r = a->reactors[reactor].switchover;
+    bool ok;
+    if (r == NULL || !hs_probe_switched(a->conf.probe, &ok, r->base.why))
+        return;
+    r->base.number = ok;
+    a->reactors[reactor].switchover = NULL;
+    hs_client_answer(*a->conf.net, r->base.conn, r);
+}

@@ -1,0 +1,335 @@
+/* cluster.c - a view as one JSON object, node by node.
+ *
+ * Moments are told as HEARSAY LINKS tells them: how long ago, in milliseconds.
+ */
+#include "dashboard_int.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct view {
+    const struct hs_topo *topo;
+    const struct hs_page_about *about;
+    uint16_t top; /* the master whose shard is shown; HS_TOPO_NONE: all are */
+};
+
+static uint16_t master_of(const struct hs_topo *t, uint16_t node)
+{
+    uint16_t master = t->nodes[node].master;
+    return master == HS_TOPO_NONE ? node : master;
+}
+
+static bool is_shown(const struct view *v, uint16_t node)
+{
+    if ((v->topo->nodes[node].flags & HS_NODE_HANDSHAKE) != 0)
+        return false;
+    return v->about->only == NULL || (v->top != HS_TOPO_NONE && master_of(v->topo, node) == v->top);
+}
+
+/* null for a moment that never was. */
+static void put_ago(struct hs_page_text *out, const struct view *v, const char *key, int64_t at_ms)
+{
+    int64_t now_ms = v->topo->taken_ms;
+    json_key(out, key);
+    if (at_ms == 0)
+        hs_page_put(out, "null", 4);
+    else
+        json_int(out, at_ms < now_ms ? now_ms - at_ms : 0);
+}
+
+static void put_number(struct hs_page_text *out, const char *key, int64_t v)
+{
+    json_key(out, key);
+    json_int(out, v);
+}
+
+static void put_text(struct hs_page_text *out, const char *key, const char *s)
+{
+    json_key(out, key);
+    json_str(out, s);
+}
+
+static void put_bool(struct hs_page_text *out, const char *key, bool v)
+{
+    json_key(out, key);
+    hs_page_printf(out, "%s", v ? "true" : "false");
+}
+
+static void put_address(struct hs_page_text *out, const struct hs_topo_node *n)
+{
+    char address[HS_IP_LEN + 16];
+    snprintf(address, sizeof(address), "%s:%u@%u", n->ip, n->port != 0 ? n->port : n->tls_port,
+             n->cport);
+    put_text(out, "address", address);
+}
+
+static void put_flags(struct hs_page_text *out, uint16_t flags)
+{
+    static const struct {
+        uint16_t bit;
+        const char *name; /* as CLUSTER NODES has it */
+    } names[] = {
+        {HS_NODE_MYSELF, "myself"},         {HS_NODE_MASTER, "master"}, {HS_NODE_SLAVE, "slave"},
+        {HS_NODE_PFAIL, "fail?"},           {HS_NODE_FAIL, "fail"},     {HS_NODE_NOADDR, "noaddr"},
+        {HS_NODE_NOFAILOVER, "nofailover"},
+    };
+    json_key(out, "flags");
+    json_open(out, '[');
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+        if ((flags & names[i].bit) != 0)
+            json_str(out, names[i].name);
+    json_close(out, ']');
+}
+
+static void put_link(struct hs_page_text *out, const struct view *v, const struct hs_topo_node *n)
+{
+    static const char *const one_way[] = {
+        [HS_ONE_WAY_NO] = "no", [HS_ONE_WAY_TO] = "to", [HS_ONE_WAY_FROM] = "from"};
+    json_key(out, "link");
+    json_open(out, '{');
+    put_ago(out, v, "to_up_ms", n->link_to_ms);
+    put_ago(out, v, "from_up_ms", n->link_from_ms);
+    put_ago(out, v, "heard_to_ms", n->heard_to_ms);
+    put_ago(out, v, "heard_from_ms", n->heard_from_ms);
+    put_ago(out, v, "unanswered_ms", n->ping_sent_ms);
+    if (n->has_rtt) {
+        put_number(out, "rtt_ms", n->rtt_ms);
+        put_number(out, "rtt_min_ms", n->rtt_min_ms);
+        json_key(out, "rtt_smoothed_ms");
+        hs_page_printf(out, "%.3f", (double)n->rtt_smooth_8 / 8);
+    }
+    put_text(out, "one_way",
+             one_way[hs_topo_one_way(n, v->topo->taken_ms, v->about->node_timeout_ms)]);
+    json_close(out, '}');
+}
+
+static void put_guard(struct hs_page_text *out, const struct view *v, const struct hs_node_id *id)
+{
+    for (uint32_t i = 0; i < v->about->guards_n; i++) {
+        if (memcmp(id->hex, v->about->guards[i].hex, HS_ID_LEN) == 0) {
+            json_key(out, "guard");
+            hs_page_put(out, "true", 4);
+        }
+    }
+}
+
+static void put_lease(struct hs_page_text *out, const struct view *v, const struct hs_node_id *id)
+{
+    for (uint32_t i = 0; i < v->about->leases_n; i++) {
+        const struct hs_page_lease *lease = &v->about->leases[i];
+        if (memcmp(id->hex, lease->id.hex, HS_ID_LEN) == 0) {
+            put_text(out, "lease", lease->state);
+            put_text(out, "lease_text", lease->text);
+        }
+    }
+}
+
+/* Evidence of a failure that the cluster's flags do not show yet. */
+static void put_evidence(struct hs_page_text *out, const struct view *v,
+                         const struct hs_topo_node *n)
+{
+    for (uint32_t i = 0; i < v->about->crashes_n; i++)
+        if (memcmp(n->id.hex, v->about->crashes[i].id.hex, HS_ID_LEN) == 0)
+            put_number(out,
+                       v->about->crashes[i].is_revoked ? "fenced_since_ms" : "crashed_since_ms",
+                       v->about->crashes[i].since_ms);
+    if (v->topo->is_monitored && n->link_to_ms == 0)
+        put_bool(out, "disconnected", true);
+}
+
+/* Who says that it does not answer, this node included, and for how long. */
+static void put_doubts(struct hs_page_text *out, const struct view *v, const struct hs_topo_node *n)
+{
+    const uint16_t down = HS_NODE_PFAIL | HS_NODE_FAIL;
+    if ((n->flags & down) != 0 && !v->about->still)
+        put_ago(out, v, "pfail_since_ms", n->pfail_ms);
+    if ((n->flags & HS_NODE_FAIL) != 0 && !v->about->still)
+        put_ago(out, v, "fail_since_ms", n->fail_ms);
+    if (n->reports_n == 0 && n->accusers_n == 0)
+        return;
+    put_number(out, "reports", n->reports_n);
+    json_key(out, "accusers");
+    json_open(out, '[');
+    for (uint32_t i = 0; i < n->accusers_n; i++) {
+        const struct hs_topo_accuser *a = &n->accusers[i];
+        json_open(out, '{');
+        json_key(out, "node");
+        json_id(out, &v->topo->nodes[a->node].id);
+        if (a->for_s != UINT16_MAX && !v->about->still)
+            put_number(out, "since_ms", (int64_t)a->for_s * 1000);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
+static void put_node(struct hs_page_text *out, const struct view *v, uint16_t ix)
+{
+    const struct hs_topo_node *n = &v->topo->nodes[ix];
+    if (out->n > 0 && out->p[out->n - 1] == '}')
+        hs_page_put(out, ",", 1);
+    hs_page_put(out, "\n", 1); /* a node a line, for who reads it */
+    json_open(out, '{');
+    json_key(out, "id");
+    json_id(out, &n->id);
+    put_text(out, "name", n->nodename);
+    put_text(out, "hostname", n->hostname);
+    put_text(out, "zone", n->zone);
+    put_address(out, n);
+    json_key(out, "shard");
+    json_text(out, n->shard_id, n->shard_id[0] == '\0' ? 0 : HS_ID_LEN);
+    put_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
+    json_key(out, "master");
+    json_id(out, n->master == HS_TOPO_NONE ? NULL : &v->topo->nodes[n->master].id);
+    put_number(out, "slots", n->slots_n);
+    put_flags(out, n->flags);
+    put_guard(out, v, &n->id);
+    put_lease(out, v, &n->id);
+    put_number(out, "epoch", (int64_t)hs_topo_epoch(v->topo, ix));
+    put_doubts(out, v, n);
+    put_evidence(out, v, n);
+    if (!v->about->still && !v->about->without_links) {
+        put_number(out, "offset", n->repl_offset);
+        if ((n->flags & HS_NODE_MYSELF) == 0 && !v->topo->is_monitored)
+            put_link(out, v, n);
+    }
+    json_close(out, '}');
+}
+
+/* Who has which, as [first, last, id]. */
+static void put_slots(struct hs_page_text *out, const struct view *v)
+{
+    const struct hs_topo *t = v->topo;
+    json_key(out, "slots");
+    json_open(out, '[');
+    for (uint32_t first = 0, last; first < HS_SLOTS; first = last + 1) {
+        uint16_t owner = t->owner[first];
+        for (last = first; last + 1 < HS_SLOTS && t->owner[last + 1] == owner;)
+            last++;
+        if (owner == HS_TOPO_NONE || !is_shown(v, owner))
+            continue;
+        json_open(out, '[');
+        json_int(out, first);
+        json_int(out, last);
+        json_id(out, &t->nodes[owner].id);
+        json_close(out, ']');
+    }
+    json_close(out, ']');
+}
+
+static void put_open_slots(struct hs_page_text *out, const struct view *v, const char *key,
+                           const struct hs_topo_open *open, uint32_t n)
+{
+    json_key(out, key);
+    json_open(out, '[');
+    for (uint32_t i = 0; i < n; i++) {
+        json_open(out, '[');
+        json_int(out, open[i].slot);
+        json_id(out, &v->topo->nodes[open[i].node].id);
+        json_close(out, ']');
+    }
+    json_close(out, ']');
+}
+
+/* What would be gone with one host, or one zone: whole shards, by their masters, and masters
+ * without whom the others elect nobody. */
+static void put_crowd(struct hs_page_text *out, const struct hs_topo *t, const char *key,
+                      enum hs_topo_places by)
+{
+    struct hs_topo_crowd crowd;
+    hs_topo_crowd(t, by, &crowd);
+    json_key(out, key);
+    json_open(out, '{');
+    put_number(out, "shards", crowd.shards_n);
+    json_key(out, "first");
+    json_open(out, '[');
+    for (uint32_t i = 0; i < crowd.shards_n && i < HS_TOPO_CROWD_SHOWN; i++)
+        json_id(out, &t->nodes[crowd.shards[i]].id);
+    json_close(out, ']');
+    put_number(out, "masters", crowd.masters_n);
+    json_key(out, "master");
+    json_id(out, crowd.masters_n == 0 ? NULL : &t->nodes[crowd.master].id);
+    json_close(out, '}');
+}
+
+static void put_self(struct hs_page_text *out, const struct hs_page_about *about)
+{
+    json_key(out, "self");
+    json_open(out, '{');
+    json_key(out, "id");
+    json_id(out, &about->self->id);
+    put_text(out, "name", about->self->nodename);
+    put_address(out, about->self);
+    put_text(out, "version", HS_VERSION);
+    put_number(out, "uptime_ms", about->uptime_ms);
+    json_close(out, '}');
+}
+
+static void put_monitor(struct hs_page_text *out, const struct hs_page_monitor *m)
+{
+    json_key(out, "monitor");
+    json_open(out, '{');
+    put_text(out, "state", m->state);
+    put_bool(out, "stale", m->is_stale);
+    if (m->age_ms >= 0)
+        put_number(out, "age_ms", m->age_ms);
+    json_key(out, "problems");
+    json_open(out, '[');
+    for (uint32_t i = 0; i < m->problems_n; i++)
+        json_str(out, m->problems[i]);
+    json_close(out, ']');
+    json_close(out, '}');
+}
+
+static void put_guards(struct hs_page_text *out, const struct hs_page_guards *g)
+{
+    json_key(out, "guards");
+    json_open(out, '{');
+    put_number(out, "known", g->known);
+    put_number(out, "up", g->up);
+    put_number(out, "paused_s", g->paused_s);
+    put_bool(out, "can_act", g->can_act);
+    json_close(out, '}');
+}
+
+void hs_page_put_cluster(struct hs_page_text *out, const struct hs_topo *t,
+                         const struct hs_page_about *about)
+{
+    struct view v = {.topo = t, .about = about, .top = HS_TOPO_NONE};
+    uint16_t only = about->only == NULL ? HS_TOPO_NONE : hs_topo_find(t, about->only);
+    if (only != HS_TOPO_NONE)
+        v.top = master_of(t, only);
+    json_open(out, '{');
+    if (!about->still) {
+        put_number(out, "version", (int64_t)t->version);
+        put_number(out, "events", (int64_t)about->events);
+        put_number(out, "taken_ms", t->taken_ms);
+    }
+    if (about->self != NULL)
+        put_self(out, about);
+    if (about->monitor != NULL)
+        put_monitor(out, about->monitor);
+    if (about->guard != NULL)
+        put_guards(out, about->guard);
+    bool is_stale = about->monitor != NULL && about->monitor->is_stale;
+    put_text(out, "state", t->ok && !is_stale ? "ok" : "fail");
+    put_number(out, "epoch", (int64_t)t->current_epoch);
+    put_number(out, "node_timeout_ms", about->node_timeout_ms);
+    put_number(out, "voters", t->size);
+    put_number(out, "quorum", t->size / 2 + 1);
+    put_slots(out, &v);
+    put_open_slots(out, &v, "migrating", t->migrating, t->migrating_n);
+    put_open_slots(out, &v, "importing", t->importing, t->importing_n);
+    if (!about->still && about->only == NULL) {
+        put_crowd(out, t, "one_host", HS_TOPO_HOSTS);
+        put_crowd(out, t, "one_zone", HS_TOPO_ZONES);
+    }
+    json_key(out, "nodes");
+    json_open(out, '[');
+    for (uint16_t i = 0; i < t->nodes_n; i++)
+        if (is_shown(&v, i))
+            put_node(out, &v, i);
+    hs_page_put(out, "\n", 1);
+    json_close(out, ']');
+    json_close(out, '}');
+    hs_page_put(out, "\n", 1);
+}

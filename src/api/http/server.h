@@ -1,0 +1,117 @@
+/* server.h - what the files that answer HTTP share. All of it belongs to the
+ * metrics thread but `wake`, `stop` and `renew`. */
+#ifndef METRICS_SERVER_H
+#define METRICS_SERVER_H
+
+#include "http_int.h"
+
+#include <microhttpd.h>
+#include <netinet/in.h>
+
+enum {
+    ROWS_MAX = 512,
+    LISTENERS_MAX = 32,    /* event streams; one more gets 503 */
+    CONNECTIONS_MAX = 128, /* further connections wait in the listen backlog */
+};
+
+/* One rendering for all who ask at about the same time. */
+struct shared {
+    struct MHD_Response *response;
+    int64_t at_ms, until_ms; /* mono */
+};
+
+struct listener;
+
+/* ---- https.c: the node's certificate for this port ---- */
+
+struct https_keys {
+    char *cert, *key, *password; /* NULL: no TLS, or no password */
+};
+
+/* False: it cannot be, and a line in the log says why. */
+bool https_load(const struct hs_conf *conf, struct https_keys *out);
+void https_free(struct https_keys *k);
+
+/* ---- limits.c: how many connections and how large a request ---- */
+
+struct limits {
+    struct in6_addr peers[CONNECTIONS_MAX]; /* of the open connections; IPv4 is mapped */
+    uint32_t peers_n;
+    uint64_t refused[METRICS_LIMITS];
+    int64_t log_after_ms[METRICS_LIMITS]; /* mono */
+};
+
+/* Callbacks for MHD_start_daemon(); ctx is the struct limits. */
+enum MHD_Result limits_accept(void *ctx, const struct sockaddr *peer, socklen_t len);
+void limits_track(void *ctx, struct MHD_Connection *c, void **socket_ctx,
+                  enum MHD_ConnectionNotificationCode code);
+/* The limit that this request exceeds, or METRICS_LIMITS for none. */
+enum metrics_limit limits_exceeded(const struct limits *l, struct MHD_Connection *c, bool is_probe);
+/* Counts and logs the refusal, answers it and closes the connection. */
+enum MHD_Result limits_refuse(struct limits *l, struct MHD_Connection *c, enum metrics_limit which);
+
+struct hs_metrics {
+    struct hs_metrics_conf conf;
+    int fd; /* -1 once the server has it */
+    struct MHD_Daemon *server;
+    struct hs_wake wake;
+    atomic_bool stop, renew;
+    struct https_keys keys;
+    uint16_t ix[ROWS_MAX];
+    struct metrics_now now;
+    struct shared metrics, cluster, without_links;
+    struct listener *listeners[LISTENERS_MAX];
+    struct limits limits;
+    uint64_t told;   /* the newest event of which all listeners know that it is there */
+    int64_t beat_ms; /* mono: when they are next written to, news or not */
+};
+
+/* ---- reply.c ---- */
+
+enum MHD_Result metrics_queue(struct MHD_Connection *c, unsigned status, struct MHD_Response *r);
+/* Headers that every answer has. */
+void metrics_guard_headers(struct MHD_Response *r);
+/* One line of text. NULL: no memory. */
+struct MHD_Response *metrics_text_response(const char *text);
+/* Queues one line of text, with one more header or NULL. */
+enum MHD_Result metrics_answer_text(struct MHD_Connection *c, unsigned status, const char *text,
+                                    const char *header, const char *value);
+
+/* ---- routes.c ---- */
+
+/* For MHD_start_daemon(). */
+enum MHD_Result metrics_answer(void *ctx, struct MHD_Connection *c, const char *url,
+                               const char *method, const char *version, const char *body,
+                               size_t *body_n, void **request);
+/* Renderings that were kept. */
+void metrics_forget(struct hs_metrics *m);
+
+/* ---- access.c: who may read ---- */
+
+/* What a request asks for. */
+struct target {
+    const char *path;
+    const char *host; /* up to a '/' or the end; NULL if the request names none */
+    bool is_probe;    /* /healthz or /readyz */
+};
+
+/* 0, or the status to refuse with and why. Probes need no password. The dashboard and its API
+ * are also protected from other sites in the user's browser. */
+unsigned access_refused(struct hs_metrics *m, struct MHD_Connection *c, const struct target *t,
+                        const char **why);
+
+/* Once, at start: who else might read. */
+void access_warn(const struct hs_conf *conf);
+
+/* ---- event_stream.c: /api/events ---- */
+
+enum MHD_Result stream_open(struct hs_metrics *m, struct MHD_Connection *c);
+enum MHD_Result stream_head(struct MHD_Connection *c);
+bool stream_has_news(const struct hs_metrics *m);
+int64_t stream_due_ms(const struct hs_metrics *m);
+/* Wakes the listeners for whom there is something. */
+void stream_go_on(struct hs_metrics *m);
+/* Wakes all, for the last time. */
+void stream_end(struct hs_metrics *m);
+
+#endif

@@ -1,0 +1,65 @@
+/* duplicate_id.c - is the node that nodes.conf makes of us running already, somewhere else?
+ *
+ * Whoever starts a second process from a copy of that file has one node with two addresses:
+ * all others take the one for the other several times a second, and clients and replicas are
+ * sent back and forth. So before the ports are open, the address in the file is asked who is
+ * there: a PING from an id that nobody has is answered by every server, and changes nothing.
+ *
+ * Usually nobody listens there and the kernel says so at once. A host that does not answer within
+ * CONNECT_MS is gone: a node that moved when its old one died is to start. Who accepts may be
+ * busy, and has longer. With TLS on the bus nobody is asked; the others tell of such a twin
+ * (+twin). */
+#include "daemon_int.h"
+
+#include "hearsay/client.h"
+
+#include <string.h>
+
+enum { CONNECT_MS = 300, ANSWER_MS = 5000, ANSWER_N = HS_OFF_SENDER + HS_ID_LEN };
+
+static bool send_ping(struct hs_remote *peer)
+{
+    uint8_t frame[HS_HDR_LEN];
+    struct hs_hdr h = {.myip = "", .flags = HS_NODE_MASTER, .state = 1};
+    memset(h.sender.hex, '0', sizeof(h.sender.hex));
+    hs_wire_build_hdr(frame, &h);
+    hs_wire_finish(frame, HS_MSG_PING, 0, 0, sizeof(frame));
+    return hs_remote_write(peer, frame, sizeof(frame)) == 0;
+}
+
+static bool who_answers(const char *ip, uint16_t cport, struct hs_node_id *id)
+{
+    uint8_t answer[ANSWER_N];
+    uint32_t len;
+    struct hs_remote peer;
+    struct hs_remote_conf conf = {
+        .host = ip, .port = cport, .connect_ms = CONNECT_MS, .reply_ms = ANSWER_MS};
+    if (hs_remote_open(&peer, &conf) != 0)
+        return false;
+    bool is_node = send_ping(&peer) && hs_remote_read(&peer, answer, sizeof(answer)) == 0 &&
+                   hs_wire_frame_len(answer, sizeof(answer), UINT32_MAX, &len) == HS_WIRE_OK;
+    hs_remote_close(&peer);
+    if (is_node)
+        memcpy(id->hex, answer + HS_OFF_SENDER, HS_ID_LEN);
+    return is_node;
+}
+
+static bool answers_as(const struct hs_topo_node *self)
+{
+    struct hs_node_id id;
+    return who_answers(self->ip, self->cport, &id) && memcmp(id.hex, self->id.hex, HS_ID_LEN) == 0;
+}
+
+int daemon_check_twin(const struct daemon *d)
+{
+    const struct hs_topo_node *self = &d->boot->nodes[0];
+    if (d->is_fresh || d->conf.tls_cluster || self->ip[0] == '\0' || self->cport == 0 ||
+        !answers_as(self))
+        return DAEMON_OK;
+    return daemon_fail(d, DAEMON_REFUSED,
+                       "%s/%s is the file of a node that is running: %.*s answers at %s, bus port "
+                       "%u. Stop that one if this is to take its place; for a node of its own, "
+                       "start without that file.",
+                       d->conf.dir, d->conf.cluster_config_file, HS_ID_LEN, self->id.hex, self->ip,
+                       (unsigned)self->cport);
+}

@@ -1,0 +1,383 @@
+/* wiring.c - builds one of each room, wires them together, and takes them down.
+ *
+ * Every size in the process is derived here, from cluster-nodes-max, maxclients
+ * and the number of reactors.
+ */
+#include "daemon_int.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+enum {
+    FRAME_BYTES = 8 << 20,    /* per reactor: received, not yet read by the owner */
+    FRAMES_MIN = 4,           /* but at least so many of the longest */
+    SEND_PENDING = 1024,      /* entries of one link: minutes of heartbeats */
+    PUBSUB_PENDING = 8192,    /* and of pub/sub, each up to 16 messages of a client: a burst, */
+    PUBSUB_BYTES = 20 << 20,  /* in a third of the chunks */
+    CLIENT_OUTBUF = 64 << 20, /* a CLUSTER SLOTS of 16384 ranges is below 4 MiB */
+    CONNECTS = 256,
+};
+
+static bool draw(void *p, size_t n)
+{
+    return getrandom(p, n, 0) == (ssize_t)n;
+}
+
+static bool draw_id(char hex[HS_ID_LEN])
+{
+    static const char digits[] = "0123456789abcdef";
+    uint8_t bytes[HS_ID_LEN];
+    if (!draw(bytes, sizeof(bytes)))
+        return false;
+    for (int i = 0; i < HS_ID_LEN; i++)
+        hex[i] = digits[bytes[i] & 15];
+    return true;
+}
+
+/* What a node knows that was never started before: a name for itself. */
+static struct hs_topo *fresh_topo(void)
+{
+    struct hs_topo *t = hs_topo_create(1, 0, 0);
+    if (t == NULL)
+        return NULL;
+    struct hs_topo_node *self = &t->nodes[0];
+    t->nodes_n = 1;
+    self->flags = HS_NODE_MYSELF | HS_NODE_MASTER;
+    self->master = HS_TOPO_NONE;
+    self->hostname = "";
+    self->nodename = "";
+    self->client_ipv4 = "";
+    self->client_ipv6 = self->zone = "";
+    if (draw_id(self->id.hex) && draw_id(self->shard_id))
+        return t;
+    hs_topo_destroy(t);
+    return NULL;
+}
+
+static int no_memory(const struct daemon *d, const char *what)
+{
+    return daemon_fail(d, DAEMON_REFUSED,
+                       "Not enough memory for %s of a cluster of %" PRIu32
+                       " nodes. Lower cluster-nodes-max or maxclients.",
+                       what, d->conf.nodes_max);
+}
+
+static int open_store(struct daemon *d)
+{
+    char why[1024];
+    int code = DAEMON_REFUSED;
+    d->store = hs_store_open(d->conf.cluster_config_file, hs_clock().wall.ms, &d->boot, why,
+                             sizeof(why), &code);
+    if (d->store == NULL)
+        return daemon_fail(d, code, "%s (in dir '%s')", why, d->conf.dir);
+    d->is_fresh = d->boot == NULL;
+    if (d->is_fresh)
+        d->boot = fresh_topo();
+    if (d->boot == NULL)
+        return daemon_fail(d, DAEMON_REFUSED,
+                           "Cannot generate a node ID: out of memory, or getrandom() failed.");
+    if (d->boot->nodes_n > d->conf.nodes_max)
+        return daemon_fail(d, DAEMON_BAD_CONF,
+                           "'%s/%s' knows %" PRIu32 " nodes, more than cluster-nodes-max %" PRIu32
+                           ". Raise cluster-nodes-max.",
+                           d->conf.dir, d->conf.cluster_config_file, d->boot->nodes_n,
+                           d->conf.nodes_max);
+    return daemon_join_check(d);
+}
+
+/* On the watch's thread: events are there for who wants them. */
+static void told(void *ctx)
+{
+    struct daemon *d = ctx;
+    for (uint32_t r = 0; r < d->reactors_n; r++)
+        if (hs_net_has_subscribers(d->net, r))
+            hs_net_wake(d->net, r);
+    if (d->script != NULL)
+        hs_wake_post(hs_script_wake(d->script));
+    if (d->metrics != NULL)
+        hs_metrics_told(d->metrics);
+}
+
+static int build_watch(struct daemon *d)
+{
+    struct hs_watch_conf conf = {
+        .snapshot = d->snapshot,
+        .monitored = d->monitored,
+        .tls = d->tls,
+        .reader = d->reactors_n,
+        .nodes_max = d->conf.nodes_max,
+        .told = told,
+        .told_ctx = d,
+    };
+    d->watch = hs_watch_create(&conf);
+    if (d->watch == NULL)
+        return no_memory(d, "the watch");
+    if (d->conf.notification_script[0] == '\0')
+        return DAEMON_OK;
+    d->script = hs_script_create(d->watch, &HS_SCRIPT_CONF(d->conf.notification_script));
+    return d->script != NULL ? DAEMON_OK : no_memory(d, "the notification script");
+}
+
+/* On the monitor's thread. */
+static void topology_changed(void *ctx)
+{
+    const struct daemon *d = ctx;
+    if (d->probe != NULL)
+        hs_probe_changed(d->probe);
+}
+
+static int build_monitor(struct daemon *d)
+{
+    if (d->monitored == NULL)
+        return DAEMON_OK;
+    snprintf(d->monitor_file, sizeof(d->monitor_file), "%s.monitor", d->conf.cluster_config_file);
+    struct hs_monitor_conf conf = {
+        .conf = &d->conf,
+        .snapshot = d->snapshot,
+        .reader = d->reactors_n + 4,
+        .monitored = d->monitored,
+        .tls = d->tls,
+        .watch = d->watch,
+        .state_file = d->monitor_file,
+        .changed = topology_changed,
+        .changed_ctx = d,
+    };
+    d->monitor = hs_monitor_create(&conf);
+    return d->monitor != NULL ? DAEMON_OK : no_memory(d, "the monitor");
+}
+
+/* On the guard's thread: a client waits to hear how its switchover ended. */
+static void switched(void *ctx)
+{
+    const struct daemon *d = ctx;
+    for (uint32_t r = 0; r < d->reactors_n; r++)
+        hs_net_wake(d->net, r);
+}
+
+static int build_probe(struct daemon *d)
+{
+    if (d->conf.guard == HS_GUARD_NO)
+        return DAEMON_OK;
+    snprintf(d->probe_file, sizeof(d->probe_file), "%s.guard", d->conf.cluster_config_file);
+    struct hs_probe_conf conf = {
+        .snapshot = d->snapshot,
+        .monitored = d->monitored,
+        .monitor = d->monitor,
+        .reader = d->reactors_n + 2,
+        .nodes_max = d->conf.nodes_max,
+        .tls = d->tls,
+        .watch = d->watch,
+        .state_file = d->probe_file,
+        .switched = switched,
+        .switched_ctx = d,
+        .witness = d->agent != NULL ? daemon_witness : NULL,
+        .witness_ctx = d->agent,
+    };
+    d->probe = hs_probe_create(&conf);
+    return d->probe != NULL ? DAEMON_OK : no_memory(d, "the guard");
+}
+
+/* On a reactor. */
+static void renewed(void *ctx)
+{
+    const struct daemon *d = ctx;
+    if (d->metrics != NULL)
+        hs_metrics_renew(d->metrics);
+}
+
+static int build_net(struct daemon *d)
+{
+    const struct hs_conf *c = &d->conf;
+    uint32_t frame_max = hs_wire_frame_max(c->nodes_max);
+    uint32_t frames_least = frame_max * FRAMES_MIN;
+    struct hs_net_conf conf = {
+        .reactors = d->reactors_n,
+        .conns_max = d->conns_max,
+        .client_places = c->maxclients,
+        .frame_max = frame_max,
+        .frame_bytes_max = frames_least > FRAME_BYTES ? frames_least : FRAME_BYTES,
+        .send_pending_max = SEND_PENDING,
+        .pubsub_pending_max = PUBSUB_PENDING,
+        .pubsub_bytes_max = PUBSUB_BYTES,
+        .client_outbuf_max = CLIENT_OUTBUF,
+        .epoll = d->epoll,
+        .backlog = (int)c->tcp_backlog,
+        .tls = d->tls,
+        .bus_tls = c->tls_cluster,
+    };
+    hs_owner_net_tune(c, &conf.tune);
+    memcpy(conf.source_ip, c->bind_source_addr, sizeof(conf.source_ip));
+
+    struct hs_admin_conf admin = {
+        .snapshot = d->snapshot,
+        .monitored = d->monitored,
+        .monitor = d->monitor,
+        .reactors = d->reactors_n,
+        .clients_max = c->maxclients,
+        .config_file = d->loaded.file,
+        .executable = d->executable,
+        .net = &d->net,
+        .tls = d->tls,
+        .watch = d->watch,
+        .probe = d->probe,
+        .witness = d->agent != NULL ? daemon_witness : NULL,
+        .witness_ctx = d->agent,
+        .renewed = renewed,
+        .renewed_ctx = d,
+    };
+    d->admin = hs_admin_create(&admin);
+    if (d->admin == NULL)
+        return no_memory(d, "the client port");
+    struct hs_client_ops ops = hs_admin_ops(d->admin);
+    d->net = hs_net_create(&conf, &ops, &d->owner_wake);
+    return d->net != NULL ? DAEMON_OK : no_memory(d, "the connections");
+}
+
+static int build_owner(struct daemon *d)
+{
+    struct hs_owner_conf conf = {
+        .conf = d->conf,
+        .core =
+            {
+                .nodes_max = d->conf.nodes_max,
+                .links_max = d->reactors_n * d->conns_max,
+                .connects_max = CONNECTS,
+                .mesh_nodes = hs_conf_may_relay(&d->conf) ? HS_MESH_NODES : 0,
+            },
+        .boot = d->boot,
+        .net = d->net,
+        .tls = d->tls,
+        .reactors = d->reactors_n,
+        .store = d->store,
+        .snapshot = d->snapshot,
+        .wake = &d->owner_wake,
+        .published = d->monitor != NULL ? hs_monitor_wake(d->monitor) : hs_watch_wake(d->watch),
+        .shutdown = daemon_signals_stop,
+    };
+    if (!draw(&conf.core.seed, sizeof(conf.core.seed)))
+        return daemon_fail(d, DAEMON_REFUSED, "getrandom() failed: %s.", strerror(errno));
+    d->owner = hs_owner_create(&conf);
+    d->boot_id = d->boot->nodes[0].id;
+    d->boot_nodes_n = d->boot->nodes_n;
+    hs_topo_destroy(d->boot);
+    d->boot = NULL;
+    if (d->owner == NULL)
+        return no_memory(d, "the table");
+    return DAEMON_OK;
+}
+
+/* A node that others knew by an id it has forgotten would be worse than none. One
+ * that has a file can start on a full disk: it knows who it is. */
+static int save_first(struct daemon *d)
+{
+    char why[256];
+    if (hs_store_flush(d->store) || !d->is_fresh)
+        return DAEMON_OK;
+    hs_store_error(d->store, why, sizeof(why));
+    return daemon_fail(d, DAEMON_REFUSED,
+                       "Cannot save the new node's id in '%s/%s' (%s). Free disk space, give this "
+                       "user write permission, or change 'dir'.",
+                       d->conf.dir, d->conf.cluster_config_file, why);
+}
+
+/* Missing or refused, by whatever means. Want of memory or descriptors is neither: epoll would
+ * hide it until it hurts. */
+static bool is_refused(int err)
+{
+    return err == -EPERM || err == -EACCES || err == -ENOSYS || err == -EINVAL;
+}
+
+static int choose_backend(struct daemon *d)
+{
+    enum hs_io_backend wanted = d->conf.io_backend;
+    int err = wanted == HS_IO_EPOLL ? 0 : hs_net_probe(d->net_offers, sizeof(d->net_offers));
+    d->epoll = wanted == HS_IO_EPOLL || (wanted == HS_IO_AUTO && is_refused(err));
+    if (err != 0 && !d->epoll)
+        return daemon_fail(d, DAEMON_REFUSED, "%s", d->net_offers);
+    if (d->epoll)
+        snprintf(d->net_offers, sizeof(d->net_offers),
+                 err == 0 ? "epoll" : "epoll (no io_uring: %s)", strerror(-err));
+    return DAEMON_OK;
+}
+
+int daemon_build(struct daemon *d)
+{
+    const struct hs_conf *c = &d->conf;
+    int code = choose_backend(d);
+    if (code != DAEMON_OK)
+        return code;
+    /* All peers may be on one reactor, as they are on loopback, and all clients: the kernel
+     * gives a new one to whoever sleeps. */
+    d->conns_max = 2 * c->nodes_max + c->maxclients + DAEMON_CONNS_SPARE;
+    code = daemon_load_keys(d);
+    if (code == DAEMON_OK)
+        code = open_store(d);
+    if (code == DAEMON_OK)
+        code = daemon_check_twin(d);
+    if (code != DAEMON_OK)
+        return code;
+    int err = hs_wake_init(&d->owner_wake);
+    if (err != 0)
+        return daemon_fail(d, DAEMON_REFUSED, "Cannot create an eventfd: %s.", strerror(-err));
+    d->has_owner_wake = true;
+    /* The readers, in this order: reactors, watch, metrics, probe, join, monitor, the agent's. */
+    d->snapshot = hs_snapshot_create(d->reactors_n + 6 + c->agent_for_n, hs_published_destroy);
+    if (c->monitor_n > 0)
+        d->monitored = hs_snapshot_create(d->reactors_n + 5, hs_published_destroy);
+    if (d->snapshot == NULL || (c->monitor_n > 0 && d->monitored == NULL))
+        return no_memory(d, "the snapshots");
+    code = build_watch(d);
+    if (code == DAEMON_OK)
+        code = build_monitor(d);
+    if (code == DAEMON_OK)
+        code = daemon_build_agent(d, d->reactors_n + 5);
+    if (code == DAEMON_OK)
+        code = build_probe(d);
+    if (code == DAEMON_OK)
+        code = build_net(d);
+    if (code == DAEMON_OK)
+        code = daemon_listen(d);
+    if (code == DAEMON_OK)
+        code = build_owner(d);
+    if (code == DAEMON_OK)
+        code = save_first(d);
+    return code;
+}
+
+void daemon_remove_files(struct daemon *d)
+{
+    if (d->has_unixsocket)
+        unlink(d->conf.unixsocket);
+    if (d->has_pidfile)
+        unlink(d->conf.pidfile);
+}
+
+void daemon_demolish(struct daemon *d)
+{
+    hs_metrics_destroy(d->metrics);
+    d->metrics = NULL; /* a CONFIG SET that nobody answers any more would wake it */
+    hs_owner_destroy(d->owner);
+    if (d->net != NULL)
+        hs_net_destroy(d->net);
+    hs_monitor_destroy(d->monitor);
+    hs_agent_destroy(d->agent);
+    hs_tls_destroy(d->tls);
+    hs_admin_destroy(d->admin);
+    hs_probe_destroy(d->probe);
+    hs_script_destroy(d->script);
+    hs_watch_destroy(d->watch);
+    if (d->snapshot != NULL)
+        hs_snapshot_destroy(d->snapshot);
+    if (d->monitored != NULL)
+        hs_snapshot_destroy(d->monitored);
+    if (d->has_owner_wake)
+        hs_wake_fini(&d->owner_wake);
+    if (d->store != NULL)
+        hs_store_close(d->store);
+    hs_topo_destroy(d->boot);
+    daemon_remove_files(d);
+}

@@ -1,0 +1,190 @@
+/* events_int.h - what the files of this room share.
+ *
+ * All of struct hs_watch but the journal, the counters and `stop` belongs to
+ * the watch's thread.
+ */
+#ifndef HEARSAY_WATCH_INT_H
+#define HEARSAY_WATCH_INT_H
+
+#include "hearsay/events.h"
+#include "hearsay/tls.h"
+#include "hearsay/topo.h"
+
+enum {
+    WATCH_CONDITIONS_MAX = 256, /* at one time; one more is not told, counted */
+    WATCH_MOVES_MAX = 128,      /* +slots of one look; what is beyond is told as one sum */
+    WATCH_LINES_BURST = 32,     /* log lines at once, since peers can provoke them */
+    WATCH_LINES_PER_S = 10,     /* and per second after that */
+    WATCH_PACE = 20,            /* a look costs a twentieth of the time at most */
+    WATCH_REST_MS = 60 * 1000,  /* the owner wakes it before */
+    WATCH_ENDED_MAX = 256,      /* ends of connections that are remembered; the oldest give way */
+};
+
+/* ---- table.c ---- */
+bool watch_has_field(enum hs_watch_event_kind kind, const char *key);
+
+/* ---- line.c: one line of key=value ---- */
+
+struct line {
+    enum hs_watch_event_kind kind;
+    size_t n;
+    char text[HS_WATCH_TEXT_MAX];
+};
+
+void line_begin(struct line *l, enum hs_watch_event_kind kind);
+/* Blanks, '=', '%', quotes, control and non-ASCII bytes become %XX; a value that
+ * would be empty is '-'. A pair for which there is no room is left out. */
+void line_text(struct line *l, const char *key, const char *value);
+void line_int(struct line *l, const char *key, int64_t value);
+void line_id(struct line *l, const char *key, const struct hs_node_id *id); /* NULL: '-' */
+/* node, name, address, role: what every line about a node begins with. */
+void line_node(struct line *l, const struct hs_topo_node *n);
+void line_address(struct line *l, const char *key, const struct hs_topo_node *n);
+void line_at(struct line *l, const char *key, const char *ip, uint16_t port, uint16_t cport);
+
+/* ---- journal.c ---- */
+
+struct journal {
+    struct hs_lock *lock;
+    struct journal_entry *v; /* HS_JOURNAL_MAX, by seq */
+    char *texts;             /* a ring */
+    uint32_t end;            /* of the newest text */
+    bool has_crash;          /* a guard has reported a crash in this run */
+    uint64_t first;          /* seq of the first event of this run */
+    _Atomic uint64_t newest; /* seq of the last one; first - 1 for none */
+};
+
+bool journal_init(struct journal *j, uint64_t before_first);
+void journal_fini(struct journal *j);
+
+/* What this node's guard has emitted about the latest crash of a master. */
+struct journal_crash {
+    int64_t first_sign_ms;     /* Unix ms */
+    int64_t replaced_after_ms; /* -1 unless this guard promoted the replica */
+};
+/* False: no crash is in the journal, or the master has recovered since. */
+bool journal_find_crash(struct journal *j, const struct hs_node_id *id, struct journal_crash *out);
+
+/* ---- conditions.c: what should not be, from when to when ---- */
+
+struct condition {
+    enum hs_watch_event_kind kind;
+    struct hs_node_id a, b;   /* what tells it from others of its kind */
+    bool raised, found;       /* found: in this look */
+    int64_t from_ms, seen_ms; /* mono */
+    struct line line;
+};
+
+/* ---- the watch ---- */
+
+#define WATCH_COUNTERS(X) \
+    X(looks) \
+    X(look_ms_max) \
+    X(events) \
+    X(switches)           /* +switch-master */ \
+    X(no_master_ms)       /* of all of them */ \
+    X(conditions_refused) /* more than WATCH_CONDITIONS_MAX */ \
+    X(no_memory)          /* looks that could not be taken: none needs memory, so 0 */ \
+    X(lines_dropped)      /* log lines left out by their limit; the events were told */ \
+    X(script_runs) \
+    X(script_ok) \
+    X(script_retries) \
+    X(script_failures) /* events given up: a code of 2 or more, or too many tries */ \
+    X(script_killed)   /* over the time limit */ \
+    X(script_dropped)  /* events that found no room in the queue */ \
+    X(script_running_now)
+
+enum watch_counter {
+#define X(name) WATCH_##name,
+    WATCH_COUNTERS(X)
+#undef X
+        WATCH_COUNTERS_N
+};
+
+/* How often each condition began, and how many there are now. */
+enum { WATCH_CONDITION_KINDS = (HS_WATCH_EVENT_KINDS - HS_WATCH_SPLIT) / 2 };
+
+/* A node that was not suspected has ended its connection to us: until then it lived. */
+struct ended {
+    struct hs_node_id id;
+    int64_t at_ms; /* Unix ms */
+};
+
+/* What one look compares. */
+struct look {
+    const struct hs_topo *old, *new;
+    struct hs_now now;
+    int64_t timeout_ms;        /* the node timeout of the compared cluster */
+    bool watches_only;         /* this node: it is to have no replicas */
+    int64_t asked_for_data_ms; /* mono, when a replica wanted some last; 0 for never */
+    int64_t certificate_end_s; /* Unix seconds; 0 for none */
+    const char *save_error;    /* "" if the last save worked */
+    uint64_t save_failures;
+    struct hs_tls_refusal refusals[HS_TLS_REFUSALS_MAX];
+    uint32_t refusals_n;
+};
+
+struct hs_watch {
+    struct hs_watch_conf conf;
+    struct journal journal;
+    struct hs_wake wake;
+    const struct hs_published *seen; /* kept, to compare the next one with */
+    uint64_t looked_at;              /* publications() at the last look */
+    uint64_t announced;              /* the newest event that listeners were woken for */
+    int64_t next_ms;                 /* no look before */
+    uint64_t sound;                  /* version + 1 of the last view that had none of the
+                                        conditions which only a new version can bring; or 0 */
+    /* Of the look under way. */
+    uint16_t *was;     /* index in new -> in old, or HS_TOPO_NONE */
+    uint16_t *is;      /* and back */
+    uint16_t *buckets; /* index + 1, by hash */
+    uint32_t buckets_n;
+    struct condition conditions[WATCH_CONDITIONS_MAX];
+    uint32_t conditions_n;
+    uint64_t found_n;                    /* ever, told or not */
+    struct ended ended[WATCH_ENDED_MAX]; /* a ring */
+    uint32_t ended_n;
+    int64_t lines_ms; /* mono; what is left of the log's limit, as time */
+    _Atomic uint64_t counters[WATCH_COUNTERS_N];
+    _Atomic uint64_t begun[WATCH_CONDITION_KINDS], now[WATCH_CONDITION_KINDS];
+    _Atomic int64_t asked_for_data_ms;
+    atomic_bool stop;
+};
+
+#define WATCH_COUNT(w, name) \
+    ((void)atomic_fetch_add_explicit(&(w)->counters[WATCH_##name], 1, memory_order_relaxed))
+
+enum { WATCH_DOWN = HS_NODE_PFAIL | HS_NODE_FAIL };
+
+static inline bool is_member(const struct hs_topo_node *n)
+{
+    return (n->flags & HS_NODE_HANDSHAKE) == 0;
+}
+
+/* Adds an event to the journal. */
+void watch_tell(struct hs_watch *w, const struct line *l);
+/* Everything that differs, and every condition. */
+void watch_look(struct hs_watch *w, const struct look *k);
+
+/* diff.c, moves.c */
+void watch_diff(struct hs_watch *w, const struct look *k);
+void watch_moves(struct hs_watch *w, const struct look *k);
+/* Of two views of one version. */
+void watch_moving(struct hs_watch *w, const struct look *k);
+/* Empties w->buckets, and sizes it for the nodes of t. */
+void watch_clear_buckets(struct hs_watch *w, const struct hs_topo *t);
+/* Fills w->was and w->is. */
+void watch_match(struct hs_watch *w, const struct look *k);
+
+/* conditions.c, checks.c */
+/* It is so now. It is told once it has been so for lasting_ms. */
+void watch_found(struct hs_watch *w, const struct look *k, const struct line *l,
+                 const struct hs_node_id *a, const struct hs_node_id *b, int64_t lasting_ms);
+/* Ends what was not found in this look, nor for hold_ms. */
+void watch_settle(struct hs_watch *w, const struct look *k);
+void watch_check(struct hs_watch *w, const struct look *k);
+
+/* hashes: of an id, of an address */
+uint64_t watch_hash(const void *p, size_t n, uint64_t seed);
+
+#endif

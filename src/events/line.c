@@ -1,0 +1,77 @@
+/* line.c - an event's payload: key=value pairs, one blank between them.
+ *
+ * Names of nodes come from peers. Whatever they are, a line stays one line, its
+ * pairs stay apart, and no shell or terminal finds anything to act on.
+ */
+#include "events_int.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+void line_begin(struct line *l, enum hs_watch_event_kind kind)
+{
+    l->kind = kind;
+    l->n = 0;
+    l->text[0] = '\0';
+}
+
+/* Room for the longest field of a node, every byte escaped. */
+enum { VALUE_MAX = 3 * (HS_HOSTNAME_MAX + 1) + 1 };
+
+static void append(struct line *l, const char *p, size_t n)
+{
+    memcpy(l->text + l->n, p, n);
+    l->n += n;
+}
+
+/* Without snprintf(): one look may tell of thousands of links, on the core that answers them. */
+void line_text(struct line *l, const char *key, const char *value)
+{
+    HS_ASSERT(watch_has_field(l->kind, key));
+    char safe[VALUE_MAX];
+    size_t blank_len = l->n > 0 ? 1 : 0, key_len = strlen(key);
+    size_t safe_len = hs_percent_encode(value[0] != '\0' ? value : "-", safe, sizeof(safe));
+    if (blank_len + key_len + 1 + safe_len >= sizeof(l->text) - l->n)
+        return;
+    append(l, " ", blank_len);
+    append(l, key, key_len);
+    append(l, "=", 1);
+    append(l, safe, safe_len);
+    l->text[l->n] = '\0';
+}
+
+void line_int(struct line *l, const char *key, int64_t value)
+{
+    char text[24];
+    snprintf(text, sizeof(text), "%" PRId64, value);
+    line_text(l, key, text);
+}
+
+void line_id(struct line *l, const char *key, const struct hs_node_id *id)
+{
+    char text[HS_ID_LEN + 1] = "-";
+    if (id != NULL)
+        memcpy(text, id->hex, HS_ID_LEN);
+    line_text(l, key, text);
+}
+
+void line_at(struct line *l, const char *key, const char *ip, uint16_t port, uint16_t cport)
+{
+    char text[HS_IP_LEN + 16];
+    snprintf(text, sizeof(text), "%.*s:%u@%u", HS_IP_LEN, ip, port, cport);
+    line_text(l, key, text);
+}
+
+void line_address(struct line *l, const char *key, const struct hs_topo_node *n)
+{
+    line_at(l, key, n->ip, n->port != 0 ? n->port : n->tls_port, n->cport);
+}
+
+void line_node(struct line *l, const struct hs_topo_node *n)
+{
+    line_id(l, "node", &n->id);
+    line_text(l, "name", n->nodename);
+    line_address(l, "address", n);
+    line_text(l, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
+}

@@ -1,0 +1,140 @@
+/* agent_int.h - what the files of this module share.
+ *
+ * Only the lease thread is on a deadline, so everything that may block has another thread:
+ *
+ *   observer (one per server) --facts--> lease thread --exemptions--> keeper --> nftables
+ *   exit watcher              --facts-->      |--> peers, fence commands
+ */
+#ifndef HEARSAY_AGENT_INT_H
+#define HEARSAY_AGENT_INT_H
+
+#include "fence.h"
+
+#include "hearsay/agent.h"
+#include "hearsay/events.h"
+
+#include <poll.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <string.h>
+
+enum {
+    /* Every guard and witness, and room to ask further members whether they are guards. */
+    PEERS_MAX = HS_LEASE_GUARDS_MAX + HS_AGENT_FOR_MAX * HS_LEASE_WITNESSES_MAX + 15,
+    SEEDS_MAX = 32, /* addresses of `join` that are not members yet */
+};
+
+struct facts {                    /* about one local server */
+    struct hs_node_id id;         /* zeros until the server has answered */
+    struct hs_lease_server state; /* without `fence` */
+    bool is_connected;
+    pid_t pid; /* 0: not visible */
+    struct ports ports;
+    struct addresses replicas;      /* as they announce themselves */
+    struct connections replication; /* their connections, where known */
+};
+
+struct worker {
+    pthread_t thread;
+    struct hs_wake wake;
+    bool has_wake, is_running;
+};
+
+struct server {
+    struct hs_agent *agent;
+    uint32_t ix;
+    uint16_t port;
+    struct worker observer;
+    atomic_bool is_closing; /* the lease has expired or is ending */
+    /* Under the agent's lock. */
+    struct facts facts;
+    enum hs_lease_state lease;
+    enum hs_lease_fence fence;
+};
+
+struct seed {
+    char ip[HS_IP_LEN];
+    uint16_t port;
+};
+
+struct hs_agent {
+    struct hs_agent_conf conf;
+    struct fence *fence; /* NULL with agent-fence no */
+    struct server servers[HS_AGENT_FOR_MAX];
+    uint32_t servers_n;
+    struct worker leases, exits, keeper;
+    atomic_bool is_leaving; /* the lease thread ends its leases, and then itself */
+    atomic_bool is_stopped; /* the other threads end */
+    atomic_bool has_news;   /* facts or seeds */
+    /* Odd while the rules are missing. Any thread makes it odd, and the keeper even. */
+    _Atomic uint32_t rules_epoch;
+    _Atomic uint32_t installs_n; /* of the table or its pin, after the first */
+    _Atomic uint64_t counters[HS_AGENT_COUNTERS];
+    _Atomic uint32_t guards_up;
+
+    struct hs_lock *lock; /* never held during I/O */
+    struct addresses guards;
+    struct seed seeds[SEEDS_MAX];
+    uint32_t seeds_n;
+    void *grantor_memory;
+    struct hs_lease_grantor *grantor;
+    struct hs_ledger *ledger;
+
+    /* The lease thread's own. */
+    struct holder *holders[HS_AGENT_FOR_MAX];
+    struct peers *peers;
+};
+
+#define AGENT_COUNT(a, name) \
+    ((void)atomic_fetch_add_explicit(&(a)->counters[HS_AGENT_##name], 1, memory_order_relaxed))
+
+static inline bool agent_is_same(const struct hs_node_id *a, const struct hs_node_id *b)
+{
+    return memcmp(a, b, sizeof(*a)) == 0;
+}
+
+static inline int64_t agent_earlier(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* ---- shared.c ---- */
+struct facts agent_facts(struct server *s);
+/* After a change of facts: wakes the threads that read them. */
+void agent_announce(struct hs_agent *a);
+void agent_tell(struct server *s, enum hs_watch_event_kind kind);
+/* Has the keeper repair the rules. */
+void agent_lose_rules(struct hs_agent *a);
+
+/* ---- the threads: server_poller.c, exits.c, fence_verifier.c, loop.c ---- */
+void *observer_run(void *server);
+void *exits_run(void *agent);
+void *keeper_run(void *agent);
+void *loop_run(void *agent);
+
+/* ---- holder.c: carries out the actions of one server's lease ---- */
+/* Resumes a fence that an earlier process has left. NULL: out of memory. */
+struct holder *holder_create(struct server *s);
+void holder_destroy(struct holder *h);
+/* Feeds the holder what has changed, and the time. Returns when to call again. */
+int64_t holder_advance(struct holder *h, bool has_news);
+void holder_reply(struct holder *h, const struct hs_lease_reply *r);
+enum hs_lease_state holder_state(const struct holder *h);
+/* Whether its last request is granted, so that no reply is urgent before the next request. */
+bool holder_is_renewed(const struct holder *h);
+
+/* ---- peers.c: guards and witnesses ---- */
+struct peers *peers_create(struct hs_agent *a);
+void peers_destroy(struct peers *all);
+/* Follows the membership, dials and times out. Returns when to call again. */
+int64_t peers_advance(struct peers *all, bool has_news);
+/* To every guard. `server` is a position in agent-for. */
+void peers_report(struct peers *all, uint32_t server, const struct hs_lease_request *q);
+void peers_send(struct peers *all, const struct hs_node_id *to, const struct hs_lease_request *q);
+/* Sends what is queued, and waits until `until` or until `wake` is posted. With `is_eager`, the
+ * wait also ends when something arrives. */
+void peers_wait(struct peers *all, struct hs_wake *wake, int64_t until, bool is_eager);
+/* The next reply that has arrived. */
+bool peers_next(struct peers *all, struct hs_lease_reply *out);
+
+#endif

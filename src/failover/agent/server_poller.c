@@ -1,0 +1,245 @@
+/* server_poller.c - the thread that follows one local server: its identity, process, ports and
+ * role.
+ *
+ * The facts keep their last values while the server is stalled or gone.
+ */
+#include "coverage.h"
+#include "process.h"
+
+enum {
+    ROLE_MS = 500,
+    HURRIED_MS = 20,
+    REDIAL_MS = 100, /* doubles while the server refuses the agent */
+    REDIAL_MAX_MS = 3200,
+    SHARD_MS = 5000,     /* or longer, so that CLUSTER NODES costs a large cluster little: */
+    SHARD_NODE_MS = 20,  /* per node */
+    SETTINGS_MS = 60000, /* CONFIG SET can move a port, and a hidden process can appear */
+    IDENTIFY_TRIES = 3,  /* a thread on another CPU can blur one comparison */
+};
+
+struct observer {
+    struct facts facts; /* not published yet */
+    int64_t shard_at, settings_at;
+    bool may_config;
+    struct coverage coverage;
+    struct suspects suspects;
+    struct session session;
+};
+
+static bool is_same(const struct facts *a, const struct facts *b)
+{
+    const struct hs_lease_server *x = &a->state, *y = &b->state;
+    return memcmp(&a->id, &b->id, sizeof(a->id)) == 0 && x->role == y->role &&
+           x->process == y->process && x->run == y->run &&
+           x->has_unix_socket == y->has_unix_socket && a->is_connected == b->is_connected &&
+           x->flaw == y->flaw && a->pid == b->pid &&
+           memcmp(&a->ports, &b->ports, sizeof(a->ports)) == 0 &&
+           memcmp(&a->replicas, &b->replicas, sizeof(a->replicas)) == 0 &&
+           memcmp(&a->replication, &b->replication, sizeof(a->replication)) == 0;
+}
+
+static void publish(struct observer *o)
+{
+    struct server *s = o->session.server;
+    hs_lock_take(s->agent->lock);
+    /* `process` is the exit watcher's, for as long as the run is the same. */
+    bool is_same_run = o->facts.state.run == s->facts.state.run;
+    o->facts.state.process = is_same_run ? s->facts.state.process : HS_LEASE_RUNNING;
+    bool is_news = !is_same(&s->facts, &o->facts);
+    enum hs_lease_flaw flaw = o->facts.state.flaw;
+    bool is_new_flaw = flaw != HS_LEASE_FLAW_NONE && flaw != s->facts.state.flaw;
+    s->facts = o->facts;
+    hs_lock_release(s->agent->lock);
+    if (is_new_flaw)
+        hs_log(HS_LOG_WARNING, "Agent: the server on port %u can get no lease: %s.", s->port,
+               hs_lease_flaw_text(flaw));
+    if (is_news)
+        agent_announce(s->agent);
+}
+
+static bool is_busy(const struct hs_reply *r)
+{
+    return r->type == HS_REPLY_ERROR &&
+           (hs_reply_starts(r, "BUSY") || hs_reply_starts(r, "LOADING"));
+}
+
+/* A command that the agent cannot do without. It is repeated while the server is busy. */
+static bool require(struct observer *o, const char *command, const char *argument,
+                    struct hs_reply *r)
+{
+    for (;;) {
+        if (!SESSION_CALL(&o->session, r, command, argument))
+            return false;
+        if (!is_busy(r))
+            break;
+        hs_wake_wait(&o->session.server->observer.wake, ROLE_MS);
+    }
+    return r->type == HS_REPLY_BULK ||
+           session_complain(&o->session,
+                            "refuses %s %s (%.*s). The agent needs cluster mode, and a "
+                            "guard-auth-user with +info and +cluster|nodes",
+                            command, argument, (int)agent_earlier((int64_t)r->n, 80), r->text);
+}
+
+static bool ask_info(struct observer *o, const char *section, struct info *out)
+{
+    struct hs_reply r;
+    if (!require(o, "INFO", section, &r))
+        return false;
+    replies_info(&r, out);
+    return true;
+}
+
+/* The server's CPU time, to the microsecond, tells it from other processes with its PID. */
+static bool find_process(struct observer *o, int64_t own_pid)
+{
+    struct info cpu;
+    for (int i = 0; i < IDENTIFY_TRIES && o->facts.pid == 0; i++) {
+        process_suspects(own_pid, &o->suspects);
+        if (o->suspects.n == 0)
+            break;
+        if (!ask_info(o, "cpu", &cpu))
+            return false;
+        o->facts.pid = process_identify(&o->suspects, cpu.cpu_us);
+    }
+    return true;
+}
+
+static bool read_settings(struct observer *o)
+{
+    static const char *const names[] = {"port", "tls-port", "unixsocket"};
+    struct hs_reply r;
+    struct info server;
+    if (!ask_info(o, "server", &server))
+        return false;
+    ports_add(&server.ports, o->session.server->port);
+    for (size_t i = 0; i < 3 && o->may_config && !server.has_listeners; i++) {
+        if (!SESSION_CALL(&o->session, &r, "CONFIG", "GET", names[i]) || is_busy(&r))
+            return false;
+        o->may_config = replies_config(&r, &server.ports, &server.has_unix_socket);
+    }
+    o->facts.state.run = server.run;
+    o->facts.state.has_unix_socket = server.has_unix_socket;
+    o->facts.ports = server.ports;
+    o->settings_at = hs_clock().mono.ms + SETTINGS_MS;
+    return find_process(o, server.pid);
+}
+
+static bool read_shard(struct observer *o)
+{
+    struct hs_reply r;
+    struct shard shard;
+    if (!require(o, "CLUSTER", "NODES", &r))
+        return false;
+    if (!replies_shard(&r, &shard))
+        return session_complain(&o->session, "does not list itself in CLUSTER NODES");
+    hs_reply_fini(&o->session.transport.replies); /* the buffer may be large */
+    o->facts.id = shard.self;
+    o->shard_at = hs_clock().mono.ms + SHARD_MS + (int64_t)shard.nodes_n * SHARD_NODE_MS;
+    return true;
+}
+
+static bool has_fence(const struct observer *o)
+{
+    return o->session.server->agent->fence != NULL;
+}
+
+static bool read_role(struct observer *o)
+{
+    struct info info;
+    if (!ask_info(o, "replication", &info))
+        return false;
+    if (info.role != o->facts.state.role)
+        o->shard_at = 0;
+    o->facts.state.role = info.role;
+    o->facts.replicas = info.replicas;
+    return !has_fence(o) || coverage_update(&o->coverage, &o->session, &info, &o->facts);
+}
+
+static void describe(const struct observer *o)
+{
+    const struct facts *f = &o->facts;
+    const struct server *s = o->session.server;
+    hs_log(HS_LOG_NOTICE, "Agent: the server on port %u is node %.*s, a %s.", s->port, HS_ID_LEN,
+           f->id.hex, f->state.role == HS_LEASE_MASTER ? "master" : "replica");
+    if (f->pid == 0)
+        hs_log(HS_LOG_WARNING,
+               "Agent: the process of the server on port %u is not visible, so the guards learn of "
+               "its exit only when its sockets close. Share its PID namespace "
+               "(shareProcessNamespace in a pod), and do not hide it in /proc.",
+               s->port);
+    if (!has_fence(o))
+        return;
+    if (f->state.has_unix_socket)
+        hs_log(HS_LOG_NOTICE,
+               "Agent: the server on port %u has a Unix socket, whose clients are not fenced.",
+               s->port);
+    if (!o->may_config)
+        hs_log(HS_LOG_WARNING,
+               "Agent: the server on port %u refuses CONFIG GET, so a second client port would not "
+               "be fenced. Grant +config|get, or list both ports in agent-for.",
+               s->port);
+}
+
+static bool begin(struct observer *o)
+{
+    struct facts *f = &o->facts;
+    if (!session_open(&o->session))
+        return false;
+    f->state.run = 0; /* a process answers, and it may be a new one */
+    f->pid = 0;
+    o->may_config = true;
+    publish(o);
+    if (!session_log_in(&o->session) || !read_settings(o) ||
+        (has_fence(o) && !coverage_begin(&o->coverage, &o->session, f->pid)) || !read_role(o) ||
+        !read_shard(o))
+        return false;
+    f->is_connected = true;
+    o->session.problem[0] = '\0';
+    publish(o);
+    describe(o);
+    return true;
+}
+
+static void follow(struct observer *o)
+{
+    struct server *s = o->session.server;
+    for (;;) {
+        hs_wake_wait(&s->observer.wake, atomic_load(&s->is_closing) ? HURRIED_MS : ROLE_MS);
+        if (!read_role(o))
+            return;
+        publish(o);
+        int64_t now = hs_clock().mono.ms;
+        if ((now >= o->shard_at && !read_shard(o)) || (now >= o->settings_at && !read_settings(o)))
+            return;
+        publish(o);
+    }
+}
+
+void *observer_run(void *server)
+{
+    struct server *s = server;
+    struct observer *o = hs_reserve(sizeof(*o));
+    int pause_ms = REDIAL_MS;
+    if (o == NULL) {
+        hs_log(HS_LOG_WARNING, "Agent: no memory to follow the server on port %u.", s->port);
+        return NULL;
+    }
+    session_init(&o->session, s);
+    while (!atomic_load(&s->agent->is_stopped)) {
+        o->facts = agent_facts(s);
+        if (begin(o))
+            follow(o);
+        bool was_refused = !o->facts.is_connected && o->session.transport.fd >= 0;
+        session_close(&o->session);
+        o->facts = agent_facts(s);
+        o->facts.is_connected = false;
+        publish(o);
+        pause_ms =
+            was_refused ? (int)agent_earlier(INT64_C(2) * pause_ms, REDIAL_MAX_MS) : REDIAL_MS;
+        if (!atomic_load(&s->agent->is_stopped))
+            hs_wake_wait(&s->observer.wake, pause_ms);
+    }
+    hs_free(o);
+    return NULL;
+}

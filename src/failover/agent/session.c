@@ -1,0 +1,125 @@
+/* session.c - connects to a local server, and logs in. */
+#include "session.h"
+
+#include "sockets.h"
+
+#include "hearsay/published.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <sys/socket.h>
+
+enum {
+    REPLY_MAX = 8 << 20, /* CLUSTER NODES of the largest cluster */
+    GREETING_MS = 2000,  /* a plain port may never answer a TLS handshake */
+};
+
+void session_init(struct session *s, struct server *server)
+{
+    const struct hs_agent_conf *conf = &server->agent->conf;
+    s->server = server;
+    s->uses_tls = conf->tls != NULL && conf->conf->tls_cluster;
+    hs_transport_init(&s->transport, REPLY_MAX);
+}
+
+bool session_complain(struct session *s, const char *fmt, ...)
+{
+    char text[SESSION_PROBLEM_LEN];
+    va_list ap;
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof(text), fmt, ap);
+    va_end(ap);
+    if (strcmp(text, s->problem) != 0 && !atomic_load(&s->server->agent->is_stopped))
+        hs_log(HS_LOG_WARNING, "Agent: the server on port %u %s.", s->server->port, text);
+    memcpy(s->problem, text, sizeof(text));
+    return false;
+}
+
+/* False at the deadline, and when the agent stops. */
+static bool await(struct session *s)
+{
+    struct hs_wake *wake = &s->server->observer.wake;
+    struct pollfd fds[2] = {{s->transport.fd, hs_transport_events(&s->transport), 0},
+                            {wake->fd, POLLIN, 0}};
+    while (fds[0].revents == 0) {
+        int64_t left = agent_earlier(s->deadline - hs_clock().mono.ms, INT32_MAX);
+        if (left <= 0 || atomic_load(&s->server->agent->is_stopped))
+            return false;
+        poll(fds, 2, (int)left);
+        if (fds[1].revents != 0)
+            hs_wake_clear(wake);
+    }
+    return true;
+}
+
+bool session_call(struct session *s, const char *const *words, size_t n, struct hs_reply *reply)
+{
+    struct hs_transport *t = &s->transport;
+    int got = 0;
+    hs_transport_command(t, words, n);
+    while (got == 0 && hs_transport_flush(t) == 0 && await(s))
+        got = t->is_connected ? hs_transport_reply(t, reply) : hs_transport_complete(t);
+    return got > 0;
+}
+
+bool session_open(struct session *s)
+{
+    const struct hs_agent *a = s->server->agent;
+    struct hs_reply reply;
+    int err = sockets_listener(s->server->port, s->ip);
+    if (err == -ECONNREFUSED)
+        return session_complain(s, "is not running: nothing listens there in this network "
+                                   "namespace");
+    if (err != 0) /* the kernel lacks sock_diag */
+        snprintf(s->ip, sizeof(s->ip), "127.0.0.1");
+    s->deadline = hs_clock().mono.ms + GREETING_MS;
+    err = hs_transport_dial(&s->transport, s->ip, s->server->port, s->uses_tls ? a->conf.tls : NULL,
+                            "", a->fence != NULL ? fence_own_port(a->fence) : 0);
+    if (err != 0)
+        return session_complain(s, "is unreachable at %s: %s", s->ip, strerror(-err));
+    /* No password is sent before the port has shown whether it expects TLS. */
+    if (SESSION_CALL(s, &reply, "PING")) {
+        s->deadline = INT64_MAX;
+        return true;
+    }
+    s->uses_tls = !s->uses_tls && a->conf.tls != NULL;
+    return session_complain(s, "does not answer%s",
+                            a->conf.tls != NULL
+                                ? ""
+                                : ". If it expects TLS, set tls-cert-file, tls-key-file and "
+                                  "tls-ca-cert-file");
+}
+
+bool session_log_in(struct session *s)
+{
+    const struct hs_agent_conf *conf = &s->server->agent->conf;
+    char user[sizeof(conf->conf->guard_auth_user)], password[sizeof(conf->conf->guard_auth_pass)];
+    uint32_t reader = conf->reader + 1 + s->server->ix;
+    struct hs_reply reply;
+    const struct hs_published *view = hs_snapshot_begin(conf->snapshot, reader);
+    const struct hs_conf *c = view != NULL ? &view->conf : conf->conf;
+    bool is_allowed = hs_conf_guard_auth_allows(c, s->ip);
+    memcpy(user, c->guard_auth_user, sizeof(user));
+    memcpy(password, c->guard_auth_pass, sizeof(password));
+    hs_snapshot_end(conf->snapshot, reader);
+    if (user[0] == '\0' && password[0] == '\0')
+        return true;
+    if (!is_allowed)
+        return session_complain(s, "is at %s, which guard-auth-networks does not list", s->ip);
+    /* Like the guards, the agent goes on after a refusal: the server may need no password yet. */
+    return user[0] != '\0' ? SESSION_CALL(s, &reply, "AUTH", user, password)
+                           : SESSION_CALL(s, &reply, "AUTH", password);
+}
+
+void session_close(struct session *s)
+{
+    hs_transport_close(&s->transport);
+}
+
+uint16_t session_port(const struct session *s)
+{
+    struct sockaddr_in6 own = {0}; /* the port has the same position for IPv4 */
+    getsockname(s->transport.fd, (struct sockaddr *)&own, &(socklen_t){sizeof(own)});
+    return ntohs(own.sin6_port);
+}

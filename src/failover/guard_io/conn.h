@@ -1,0 +1,74 @@
+/* conn.h - one connection of the probe, and the commands that await their replies on it.
+ */
+#ifndef PROBE_CONN_H
+#define PROBE_CONN_H
+
+#include "hearsay/guard_io.h"
+#include "hearsay/tls.h"
+
+enum {
+    PROBE_ASKED_MAX = 32,    /* questions on their way on one connection */
+    PROBE_OUT_MAX = 4096,    /* bytes not sent yet; a question more is not asked */
+    PROBE_REPLY_MAX = 16384, /* bytes kept of one reply; the rest is skipped */
+};
+
+enum use {
+    USE_ASK,
+    USE_TELL,
+    USE_SILENT,
+    USE_TRY_CLIENT,
+    USE_TRY_BUS,
+    USES
+}; /* TELL: once, to a bus port */
+
+enum asked {
+    ASKED_AUTH,
+    ASKED_AUTH_AGAIN, /* whether the next connection would be let in, too */
+    ASKED_PING,
+    ASKED_ANONYMOUS, /* a PING to a server that may not receive the credentials */
+    ASKED_INFO,
+    ASKED_MORE,          /* an INFO section, reported with the next ASKED_INFO */
+    ASKED_INFO_ALL,      /* all default sections */
+    ASKED_INFO_SETTINGS, /* the same, and the settings were requested just before */
+    ASKED_CONFIG,
+    ASKED_CONFIG_LAST, /* completes a full set of settings */
+    ASKED_NODES,
+    ASKED_HELLO,
+    ASKED_GUARD,
+    ASKED_LEASE,
+    ASKED_ORDER,
+    ASKED_CLOCK, /* before an order that runs out */
+    ASKED_SWITCH,
+    ASKED_RIGHT, /* to give that order */
+};
+
+struct question { /* on its way */
+    enum asked what;
+    enum hs_guard_verb verb;
+    struct hs_node_id master;
+};
+
+struct conn {
+    int fd;
+    enum use use;
+    hs_ix node;
+    uint32_t life;
+    bool up, closed; /* closed: freed after the events at hand */
+    bool wants_out;  /* epoll is asked for room to send */
+    bool has_replied;
+    bool has_fin;  /* the peer closed it in order, not with a reset */
+    int64_t since; /* it was dialed; then: it came up */
+    bool is_due;   /* in the list of those that are */
+    struct conn *prev, *next;
+    struct hs_tls_session *tls;
+    bool secured;
+    struct question asked[PROBE_ASKED_MAX];
+    uint32_t asked_at, asked_n;
+    int64_t heard; /* the last answer, or when one was waited for again */
+    size_t out_n;
+    struct hs_channel channel; /* to a guard */
+    struct hs_reply_reader replies;
+    uint8_t out[PROBE_OUT_MAX];
+};
+
+#endif

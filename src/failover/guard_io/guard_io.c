@@ -1,0 +1,229 @@
+/* guard_io.c - the loop: what connections show goes into the guard, what it wants is done.
+ */
+#include "guard_io_int.h"
+
+#include <sys/epoll.h>
+#include <unistd.h>
+
+enum { READY_MAX = 128 };
+
+void hs_probe_destroy(struct hs_probe *p)
+{
+    if (p == NULL)
+        return;
+    if (p->lanes != NULL && p->guard != NULL)
+        probe_rest(p);
+    for (struct conn *c = p->due; c != NULL; c = c->next)
+        probe_close(p, c);
+    probe_reap(p);
+    hs_save_release(p->save);
+    hs_ledger_close(p->ledger);
+    if (p->epoll >= 0)
+        close(p->epoll);
+    hs_wake_fini(&p->wake);
+    hs_lock_destroy(p->lock);
+    hs_free(p->guard);
+    hs_free(p->lanes);
+    hs_free(p->servers);
+    hs_free(p->events);
+    hs_free(p);
+}
+
+struct hs_probe *hs_probe_create(const struct hs_probe_conf *conf)
+{
+    struct hs_probe *p = hs_alloc(sizeof(*p));
+    if (p == NULL)
+        return NULL;
+    /* With `monitor`, guards and agents form a second cluster of up to nodes_max nodes. */
+    uint32_t nodes_max = conf->nodes_max * (conf->monitored != NULL ? 2 : 1);
+    p->conf = *conf;
+    p->reap_at = INT64_MAX;
+    p->wake.fd = -1;
+    p->clock_of = HS_NIL;
+    p->epoll = epoll_create1(EPOLL_CLOEXEC);
+    p->lock = hs_lock_create();
+    p->lanes = hs_alloc(nodes_max * sizeof(*p->lanes));
+    p->servers = hs_alloc(nodes_max * sizeof(*p->servers));
+    p->events = hs_alloc(PROBE_EVENTS_MAX * sizeof(*p->events));
+    void *memory = hs_alloc(hs_guard_size(nodes_max));
+    p->guard = memory;
+    struct epoll_event wake = {.events = EPOLLIN};
+    if (p->epoll >= 0 && p->lock != NULL && p->lanes != NULL && p->events != NULL &&
+        p->servers != NULL && memory != NULL && hs_wake_init(&p->wake) == 0 &&
+        epoll_ctl(p->epoll, EPOLL_CTL_ADD, p->wake.fd, &wake) == 0) {
+        p->guard = hs_guard_init(memory, nodes_max, &(struct hs_guard_conf){0}, hs_clock().mono);
+        hs_channel_prepare();
+        if (probe_leases_open(p)) {
+            probe_state_load(p);
+            return p;
+        }
+    }
+    hs_probe_destroy(p);
+    return NULL;
+}
+
+/* ---- events into the guard ---- */
+
+static void step(struct hs_probe *p, const struct hs_guard_event *e)
+{
+    probe_decide(p, e);
+    probe_act_all(p);
+}
+
+/* What an action brings about at once comes last, and is told in its turn. */
+static void tell_all(struct hs_probe *p)
+{
+    while (p->events_n > 0) {
+        struct event next = p->events[p->events_first];
+        p->events_first = (p->events_first + 1) % PROBE_EVENTS_MAX;
+        p->events_n--;
+        next.e.info = &next.info;
+        next.e.answer = &next.answer;
+        next.e.reply = &next.reply;
+        step(p, &next.e);
+    }
+    p->events_first = 0; /* so that most of the queue's memory is never touched */
+}
+
+/* ---- the loop ---- */
+
+static void care(struct hs_probe *p)
+{
+    if (p->now >= p->reap_at)
+        probe_reap(p);
+    if (atomic_exchange(&p->has_changed, false))
+        probe_look(p);
+    if (p->now < p->care_at)
+        return;
+    p->care_at = p->now + PROBE_CARE_MS;
+    probe_look(p);
+    if (atomic_load_explicit(&p->off, memory_order_relaxed))
+        probe_rest(p);
+    else
+        probe_care(p);
+    if (p->refresh_at != 0 && p->now >= p->refresh_at) {
+        p->refresh_at = 0;
+        probe_refresh(p, HS_NIL);
+    }
+    probe_leases_watch(p);
+    probe_look_at_fences(p);
+    probe_look_at_clock(p);
+    probe_state_save(p);
+    probe_reap(p);
+}
+
+static int wait_ms(const struct hs_probe *p)
+{
+    hs_lock_take(p->lock);
+    int64_t due = hs_guard_due(p->guard).ms;
+    hs_lock_release(p->lock);
+    due = due < p->care_at ? due : p->care_at;
+    due = due < p->reap_at ? due : p->reap_at;
+    int64_t ms = due - hs_clock().mono.ms;
+    return ms > 0 ? (int)ms : 0;
+}
+
+static void wait(struct hs_probe *p)
+{
+    struct epoll_event ready[READY_MAX];
+    hs_doze_begin(&p->wake.doze);
+    int n = epoll_wait(p->epoll, ready, READY_MAX, wait_ms(p));
+    hs_doze_end(&p->wake.doze);
+    p->now = hs_clock().mono.ms;
+    for (int i = 0; i < n; i++)
+        if (ready[i].data.ptr == NULL)
+            hs_wake_clear(&p->wake);
+        else
+            probe_ready(p, ready[i].data.ptr, ready[i].events);
+}
+
+void hs_probe_run(struct hs_probe *p)
+{
+    p->now = hs_clock().mono.ms;
+    while (!atomic_load_explicit(&p->stop, memory_order_relaxed)) {
+        care(p);
+        tell_all(p);
+        step(p, &(struct hs_guard_event){.type = HS_GUARD_EV_TICK});
+        tell_all(p);
+        if (!probe_leases_save(p))
+            wait(p);
+        tell_all(p);
+    }
+    probe_end_fences(p);
+    probe_state_flush(p);
+}
+
+void hs_probe_stop(struct hs_probe *p)
+{
+    atomic_store_explicit(&p->stop, true, memory_order_relaxed);
+    hs_wake_force(&p->wake);
+}
+
+/* ---- from other threads ---- */
+
+void hs_probe_changed(struct hs_probe *p)
+{
+    atomic_store(&p->has_changed, true);
+    hs_wake_force(&p->wake);
+}
+
+/* A step of theirs: all it can ask for is a note. */
+static void step_of_others(struct hs_probe *p, const struct hs_guard_event *e)
+{
+    struct hs_guard_actions *actions = &p->others;
+    struct hs_guard_action notes[4];
+    uint32_t n = 0;
+    hs_lock_take(p->lock);
+    hs_guard_step(p->guard, e, hs_clock().mono, actions);
+    for (uint32_t i = 0; i < actions->n && n < 4; i++)
+        if (actions->v[i].type == HS_GUARD_ACT_NOTE && actions->v[i].master == HS_NIL)
+            notes[n++] = actions->v[i];
+    hs_lock_release(p->lock);
+    for (uint32_t i = 0; i < n; i++)
+        probe_note(p, &notes[i]);
+    hs_wake_post(&p->wake);
+}
+
+bool hs_probe_ask(struct hs_probe *p, const struct hs_arg *args, size_t args_n,
+                  char text[HS_CHANNEL_TEXT_LEN])
+{
+    struct hs_guard_question q;
+    struct hs_guard_answer a;
+    if (atomic_load_explicit(&p->off, memory_order_relaxed) ||
+        !probe_get_question(args, args_n, &q))
+        return false;
+    step_of_others(
+        p, &(struct hs_guard_event){.type = HS_GUARD_EV_ASKED, .question = &q, .answer = &a});
+    a.is_hindered |= atomic_load_explicit(&p->denied, memory_order_relaxed) > 0 ||
+                     atomic_load_explicit(&p->outside, memory_order_relaxed) > 0;
+    probe_put_answer(text, &a);
+    return true;
+}
+
+bool hs_probe_ask_signed(struct hs_probe *p, const struct hs_node_id *asker, struct hs_arg line,
+                         char text[HS_CHANNEL_TEXT_LEN])
+{
+    struct hs_arg words[QUESTION_ARGS];
+    return probe_split(line.p, line.n, words) && words[1].n == HS_ID_LEN &&
+           memcmp(words[1].p, asker->hex, HS_ID_LEN) == 0 &&
+           hs_probe_ask(p, words, QUESTION_ARGS, text);
+}
+
+void hs_probe_pause(struct hs_probe *p, uint32_t seconds, const char *reason)
+{
+    int64_t now = hs_clock().wall.ms;
+    struct hs_guard_pause pause = {.number = now > 0 ? (uint64_t)now : 0,
+                                   .left_ms = (int64_t)seconds * 1000};
+    size_t n = strnlen(reason, sizeof(pause.reason) - 1);
+    memcpy(pause.reason, reason, n);
+    step_of_others(p, &(struct hs_guard_event){.type = HS_GUARD_EV_PAUSE, .pause = &pause});
+}
+
+bool hs_probe_switch(struct hs_probe *p, const struct hs_node_id *master)
+{
+    int state = SWITCH_FREE;
+    if (!atomic_compare_exchange_strong(&p->switchover, &state, SWITCH_RUNS))
+        return false;
+    step_of_others(p, &(struct hs_guard_event){.type = HS_GUARD_EV_SWITCH, .id = master});
+    return true;
+}

@@ -1,0 +1,158 @@
+/* guard_text.c - questions and answers between guards, as words.
+ *
+ *     HEARSAY GUARD ASK grant ASKER MASTER REPLICA 0 0 -
+ *     agree ID acts 3 0 0 -
+ *     ZONE
+ *
+ * The last three are the pause in force: its number, the milliseconds left, the reason. An
+ * answer of two lines has the guard's zone in the second, and behind it " hindered" if that guard
+ * does not reach the masters, or has no rights there.
+ */
+#include "guard_io_int.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+static const char *const verbs[HS_GUARD_VERBS] = {"meet", "grant", "done", "release"};
+static const char *const words[HS_GUARD_WORDS] = {"ok",    "agree", "unsure",
+                                                  "alive", "taken", "hold"};
+
+static const char hindered[] = " hindered";
+
+static bool is(const struct hs_arg *a, const char *word)
+{
+    return a->n == strlen(word) && memcmp(a->p, word, a->n) == 0;
+}
+
+static uint32_t find(const struct hs_arg *a, const char *const *table, uint32_t n)
+{
+    uint32_t i = 0;
+    while (i < n && !is(a, table[i]))
+        i++;
+    return i;
+}
+
+/* Nobody, as '-'. */
+static struct hs_arg put_id(const struct hs_node_id *id)
+{
+    return id->hex[0] == '\0' ? (struct hs_arg){"-", 1} : (struct hs_arg){id->hex, HS_ID_LEN};
+}
+
+static bool get_id(const struct hs_arg *a, struct hs_node_id *id)
+{
+    if (is(a, "-"))
+        return true;
+    if (a->n != HS_ID_LEN || !hs_wire_id_valid((const uint8_t *)a->p))
+        return false;
+    memcpy(id->hex, a->p, HS_ID_LEN);
+    return true;
+}
+
+static bool get_number(const struct hs_arg *a, uint64_t *v)
+{
+    *v = 0;
+    for (size_t i = 0; i < a->n; i++) {
+        if (a->p[i] < '0' || a->p[i] > '9')
+            return false;
+        *v = *v * 10 + (uint64_t)(a->p[i] - '0');
+    }
+    return a->n > 0 && a->n <= 18;
+}
+
+static bool get_pause(const struct hs_arg *args, struct hs_guard_pause *out)
+{
+    uint64_t left;
+    if (!get_number(&args[0], &out->number) || !get_number(&args[1], &left))
+        return false;
+    out->left_ms = (int64_t)left;
+    size_t n = args[2].n < sizeof(out->reason) ? args[2].n : sizeof(out->reason) - 1;
+    if (!is(&args[2], "-"))
+        memcpy(out->reason, args[2].p, n);
+    return true;
+}
+
+void probe_put_question(struct question_text *t, const struct hs_guard_question *q)
+{
+    const char *reason = q->pause.reason[0] != '\0' ? q->pause.reason : "-";
+    snprintf(t->pause[0], sizeof(t->pause[0]), "%" PRIu64, q->pause.number);
+    snprintf(t->pause[1], sizeof(t->pause[1]), "%" PRId64, q->pause.left_ms);
+    t->args[0] = (struct hs_arg){verbs[q->verb], strlen(verbs[q->verb])};
+    t->args[1] = put_id(&q->asker);
+    t->args[2] = put_id(&q->master);
+    t->args[3] = put_id(&q->replica);
+    t->args[4] = (struct hs_arg){t->pause[0], strlen(t->pause[0])};
+    t->args[5] = (struct hs_arg){t->pause[1], strlen(t->pause[1])};
+    t->args[6] = (struct hs_arg){reason, strlen(reason)};
+}
+
+bool probe_get_question(const struct hs_arg *args, size_t args_n, struct hs_guard_question *q)
+{
+    *q = (struct hs_guard_question){0};
+    uint32_t verb =
+        args_n == QUESTION_ARGS ? find(&args[0], verbs, HS_GUARD_VERBS) : HS_GUARD_VERBS;
+    q->verb = (enum hs_guard_verb)verb;
+    return verb < HS_GUARD_VERBS && get_id(&args[1], &q->asker) && get_id(&args[2], &q->master) &&
+           get_id(&args[3], &q->replica) && get_pause(args + 4, &q->pause);
+}
+
+void probe_put_answer(char text[HS_CHANNEL_TEXT_LEN], const struct hs_guard_answer *a)
+{
+    snprintf(text, HS_CHANNEL_TEXT_LEN, "%s %.*s %s %" PRIu32 " %" PRIu64 " %" PRId64 " %s\n%s%s",
+             words[a->word], HS_ID_LEN, a->id.hex, a->acts ? "acts" : "observes", a->guards,
+             a->pause.number, a->pause.left_ms, a->pause.reason[0] != '\0' ? a->pause.reason : "-",
+             a->zone, a->is_hindered ? hindered : "");
+}
+
+/* A zone has no blanks; people are to read it in a log. */
+static void get_second_line(const char *p, const char *end, struct hs_guard_answer *a)
+{
+    for (uint32_t i = 0; i + 1 < HS_GUARD_ZONE_LEN && p < end && (uint8_t)*p > ' '; i++)
+        a->zone[i] = *p++;
+    size_t left = (size_t)(end - p);
+    a->is_hindered = left == strlen(hindered) && memcmp(p, hindered, left) == 0;
+}
+
+size_t probe_join_question(const struct question_text *t, char out[HS_CHANNEL_TEXT_LEN])
+{
+    size_t n = 0;
+    for (uint32_t i = 0; i < QUESTION_ARGS; i++) {
+        HS_ASSERT(n + t->args[i].n < HS_CHANNEL_TEXT_LEN);
+        memcpy(out + n, t->args[i].p, t->args[i].n);
+        n += t->args[i].n;
+        out[n++] = ' ';
+    }
+    return n - 1;
+}
+
+bool probe_split(const char *text, size_t n, struct hs_arg args[QUESTION_ARGS])
+{
+    const char *p = text, *end = text + n;
+    for (uint32_t i = 0; i < QUESTION_ARGS; i++) {
+        const char *blank = i + 1 < QUESTION_ARGS ? memchr(p, ' ', (size_t)(end - p)) : end;
+        if (blank == NULL)
+            return false;
+        args[i] = (struct hs_arg){p, (size_t)(blank - p)};
+        p = blank < end ? blank + 1 : end;
+    }
+    return true;
+}
+
+bool probe_get_answer(const char *text, size_t n, struct hs_guard_answer *a)
+{
+    struct hs_arg args[QUESTION_ARGS];
+    const char *line = memrchr(text, '\n', n);
+    if (!probe_split(text, line != NULL ? (size_t)(line - text) : n, args))
+        return false;
+    uint64_t guards;
+    *a = (struct hs_guard_answer){0};
+    if (line != NULL)
+        get_second_line(line + 1, text + n, a);
+    uint32_t word = find(&args[0], words, HS_GUARD_WORDS);
+    a->word = (enum hs_guard_word)word;
+    a->acts = is(&args[2], "acts");
+    bool ok = word < HS_GUARD_WORDS && get_id(&args[1], &a->id) && get_number(&args[3], &guards) &&
+              get_pause(args + 4, &a->pause);
+    a->guards = ok && guards <= HS_GUARDS_MAX + 1 ? (uint32_t)guards : 1;
+    return ok;
+}

@@ -1,0 +1,126 @@
+/* settings.c - the settings of a server that decide whether and how fast it can fail over.
+ *
+ * Every refused command adds to the server's ACL LOG and error statistics. A server that has not
+ * granted CONFIG GET therefore gets a single request, at growing intervals.
+ */
+#include "guard_io_int.h"
+
+enum { RETRY_FIRST_MS = 30000, RETRY_MAX_MS = 3600000, RETRY_FACTOR = 4 };
+
+/* A pattern makes the server scan all its settings, which delays a failover by a millisecond or
+ * two. Redis 6.2 takes only one name or pattern per command. No pattern matches a password. */
+static const char *const patterns[] = {
+    "cluster-*", "repl-*",       "min-replicas-*", "appendonly", "crash-memcheck-enabled",
+    "save",      "stop-writes-*"};
+static const char *const by_name[] = {
+    "CONFIG",
+    "GET",
+    "cluster-replica-no-failover",
+    "cluster-replica-validity-factor",
+    "cluster-replica-priority",
+    "cluster-node-timeout",
+    "cluster-manual-failover-timeout",
+    "repl-ping-replica-period",
+    "repl-diskless-sync",
+    "repl-diskless-sync-delay",
+    "min-replicas-to-write",
+    "min-replicas-max-lag",
+    "appendonly",
+    "crash-memcheck-enabled",
+    "save",
+    "stop-writes-on-bgsave-error",
+};
+
+bool probe_permission_is_due(const struct hs_probe *p, const struct permission *m)
+{
+    return m->state != HS_PROBE_REFUSED || p->now >= m->retry_at;
+}
+
+void probe_permission_refused(const struct hs_probe *p, struct permission *m)
+{
+    if (!probe_permission_is_due(p, m))
+        return; /* another reply to the same batch */
+    int64_t ms = m->state == HS_PROBE_REFUSED ? m->retry_ms * RETRY_FACTOR : RETRY_FIRST_MS;
+    m->state = HS_PROBE_REFUSED;
+    m->retry_ms = ms < RETRY_MAX_MS ? ms : RETRY_MAX_MS;
+    m->retry_at = p->now + m->retry_ms;
+}
+
+void probe_settings_request(struct hs_probe *p, struct conn *c)
+{
+    const struct lane *l = &p->lanes[c->node];
+    size_t n = l->config.state == HS_PROBE_GRANTED ? sizeof(patterns) / sizeof(patterns[0]) : 1;
+    if (l->wrong_user || !probe_permission_is_due(p, &l->config))
+        return;
+    if (l->major_version >= 7) {
+        probe_send(p, c, ASKED_CONFIG_LAST, by_name, sizeof(by_name) / sizeof(by_name[0]));
+        return;
+    }
+    for (size_t i = 0; i < n; i++)
+        probe_send(p, c, i + 1 < n || n == 1 ? ASKED_CONFIG : ASKED_CONFIG_LAST,
+                   (const char *const[]){"CONFIG", "GET", patterns[i]}, 3);
+}
+
+static uint32_t number(const struct hs_reply *value)
+{
+    int64_t n = probe_number(value->text, value->n);
+    return n < 0 ? 0 : n > INT32_MAX ? INT32_MAX : (uint32_t)n;
+}
+
+static void take(struct lane *l, const struct hs_reply *name, const struct hs_reply *value)
+{
+    struct hs_probe_server *s = &l->status;
+    bool yes = hs_reply_equals(value, "yes");
+    if (hs_reply_equals(name, "cluster-replica-no-failover")) {
+        s->settings.knows_no_failover = true;
+        s->settings.no_failover = yes;
+    } else if (hs_reply_equals(name, "cluster-replica-validity-factor")) {
+        s->settings.knows_validity = true;
+        s->settings.validity_factor = number(value);
+    } else if (hs_reply_equals(name, "cluster-replica-priority")) {
+        s->settings.priority = number(value);
+    } else if (hs_reply_equals(name, "cluster-node-timeout")) {
+        s->settings.node_timeout_ms = number(value);
+    } else if (hs_reply_equals(name, "cluster-manual-failover-timeout")) {
+        s->settings.manual_failover_ms = number(value);
+    } else if (hs_reply_equals(name, "repl-ping-replica-period")) {
+        s->settings.ping_period_s = number(value);
+    } else if (hs_reply_equals(name, "repl-diskless-sync")) {
+        s->is_diskless = yes;
+    } else if (hs_reply_equals(name, "repl-diskless-sync-delay")) {
+        s->diskless_delay_s = number(value);
+    } else if (hs_reply_equals(name, "min-replicas-to-write")) {
+        l->min_replicas = number(value);
+    } else if (hs_reply_equals(name, "min-replicas-max-lag")) {
+        l->max_lag_s = number(value);
+    } else if (hs_reply_equals(name, "appendonly")) {
+        s->has_aof = yes;
+    } else if (hs_reply_equals(name, "crash-memcheck-enabled")) {
+        s->has_memcheck = yes;
+    } else if (hs_reply_equals(name, "save")) {
+        l->never_saves = value->n == 0;
+    } else if (hs_reply_equals(name, "stop-writes-on-bgsave-error")) {
+        l->ignores_rdb_error = !yes;
+    }
+}
+
+void probe_settings_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r,
+                          bool is_last)
+{
+    struct lane *l = &p->lanes[c->node];
+    struct hs_reply pairs = *r, name, value;
+    if (r->type == HS_REPLY_ERROR && probe_is_denial(r)) {
+        probe_permission_refused(p, &l->config);
+        l->status.has_settings = false;
+        l->status.settings = (struct hs_guard_settings){0};
+    }
+    if (r->type != HS_REPLY_ARRAY)
+        return;
+    if (l->config.state != HS_PROBE_GRANTED)
+        l->settings_at = p->now; /* now for the other patterns */
+    l->config.state = HS_PROBE_GRANTED;
+    while (hs_reply_shift(&pairs, &name) && hs_reply_shift(&pairs, &value))
+        take(l, &name, &value);
+    l->status.settings.min_replicas = l->max_lag_s > 0 ? l->min_replicas : 0;
+    l->status.has_settings |= is_last;
+}

@@ -1,0 +1,69 @@
+/* switchover.c - an operator's order that a master and its replica change places: from the client
+ * that gives it to the guard, to the replica, and back as a sentence.
+ *
+ * One at a time. It is over when the client's thread has fetched how it ended, also if the
+ * client is gone by then.
+ */
+#include "guard_io_int.h"
+
+#include "hearsay/events.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+bool hs_probe_switched(struct hs_probe *p, bool *ok, char text[HS_PROBE_SWITCHED_LEN])
+{
+    if (atomic_load(&p->switchover) != SWITCH_OVER)
+        return false;
+    *ok = p->has_switched;
+    memcpy(text, p->switched, HS_PROBE_SWITCHED_LEN);
+    atomic_store(&p->switchover, SWITCH_FREE);
+    return true;
+}
+
+void probe_refused(struct hs_probe *p, hs_ix replica, const char *why, size_t n)
+{
+    p->clock_of = HS_NIL;
+    snprintf(p->switch_refusal, sizeof(p->switch_refusal), "%.*s", (int)n, why);
+    probe_emit(p, replica, HS_GUARD_EV_REFUSED);
+}
+
+void probe_note_switching(struct hs_probe *p, const struct hs_guard_action *a)
+{
+    struct who m = probe_who(p, a->master), r = probe_who(p, a->replica);
+    hs_log(HS_LOG_NOTICE, "Guard: switchover requested: promoting replica %s of master %s",
+           r.address, m.address);
+}
+
+void probe_note_switched(struct hs_probe *p, const struct hs_guard_action *a)
+{
+    char event[HS_WATCH_TEXT_MAX];
+    struct who m = probe_who(p, a->master), r = probe_who(p, a->replica);
+    bool ok = a->hold == HS_GUARD_FREE;
+    const char *said = a->hold == HS_GUARD_NOT_TAKEN ? p->switch_refusal : "";
+    if (a->hold == HS_GUARD_TIMEOUT && !p->runs_out)
+        said = "a stalled replica may still run the switchover when it resumes";
+    p->clock_of = HS_NIL; /* it is not told any more */
+    if (ok)
+        snprintf(p->switched, sizeof(p->switched), "%s took over from %s in %" PRId64 " ms",
+                 r.address, m.address, a->after_ms);
+    else
+        snprintf(p->switched, sizeof(p->switched), "no switchover of %s: %s%s%s", m.address,
+                 hs_guard_hold_text(a->hold), said[0] != '\0' ? ": " : "", said);
+    hs_log(ok ? HS_LOG_NOTICE : HS_LOG_WARNING, "Guard: %s", p->switched);
+    snprintf(event, sizeof(event),
+             "node=%s name=- address=%s role=master replica=%s replica_address=%s result=%s "
+             "after_ms=%" PRId64,
+             m.id, m.address, r.id, r.address, ok ? "ok" : hs_guard_hold_name(a->hold),
+             a->after_ms);
+    if (p->conf.watch != NULL)
+        hs_watch_tell(p->conf.watch, HS_WATCH_GUARD_SWITCHOVER, event);
+    if (ok)
+        PROBE_COUNT(p, SWITCHED);
+    else
+        PROBE_COUNT(p, NOT_SWITCHED);
+    p->has_switched = ok;
+    atomic_store(&p->switchover, SWITCH_OVER);
+    if (p->conf.switched != NULL)
+        p->conf.switched(p->conf.switched_ctx);
+}

@@ -1,0 +1,207 @@
+/* server_conn.c - the conversation with one server: connect, log in, poll, time out.
+ *
+ * Requests are pipelined, and CLUSTER NODES always comes last, so its reply ends a poll.
+ */
+#include "monitor_int.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/socket.h>
+
+enum {
+    TIMEOUT_MS = 2000, /* of one poll, including the connection */
+    CONFIG_MS = 5000,  /* between two CONFIG GET on one connection */
+    DENIED_MS = 30000, /* after a denial, which the server records in its ACL log */
+    ZONES_MS = 60000,
+};
+
+void source_close(struct source *s)
+{
+    hs_transport_close(&s->conn);
+    view_destroy(s->view);
+    s->view = NULL;
+    s->is_ours = s->is_wanted = s->is_urgent = false;
+    s->state = SOURCE_CLOSED;
+}
+
+bool source_sends_password(const struct hs_monitor *m, const char *ip)
+{
+    return m->own.conf.guard_auth_pass[0] != '\0' && hs_conf_guard_auth_allows(&m->own.conf, ip);
+}
+
+static void explain_verification(struct source *s, const char *reason)
+{
+    source_fail(s, false, "its bus port did not confirm the node ID (%s), so no password was sent",
+                reason);
+}
+
+/* True if err is no error. */
+static bool check(const struct hs_monitor *m, struct source *s, int err)
+{
+    bool is_new = s->view == NULL && s->conn.is_connected;
+    bool is_plain_fallback = s->tries_plain && s->session.pending[0] == ASK_PING;
+    if (err >= 0)
+        return true;
+    if (is_plain_fallback && s->why[0] != '\0')
+        return false; /* why TLS failed is more useful */
+    if (s->state == SOURCE_VERIFYING)
+        explain_verification(s, strerror(-err));
+    else if (err == -EPROTO && s->conn.tls != NULL)
+        source_fail(s, true, "TLS failed: %s", hs_tls_why(s->conn.tls));
+    else if (is_new && s->is_tls && !s->conn.is_secured)
+        source_fail(s, false, "no TLS handshake (%s); the port may not use TLS", strerror(-err));
+    else if (is_new && m->wiring.tls == NULL && (err == -ECONNRESET || err == -EBADMSG))
+        source_fail(s, false,
+                    "no valid reply. If this port uses TLS, set tls-cert-file, "
+                    "tls-key-file and tls-ca-cert-file");
+    else if (err == -ETIMEDOUT)
+        source_fail(s, false, "no reply within %d ms", TIMEOUT_MS);
+    else
+        source_fail(s, false, "%s", strerror(-err));
+    return false;
+}
+
+static void ask(struct source *s, enum request request, const char *a, const char *b, const char *c)
+{
+    const char *const words[] = {a, b, c};
+    HS_ASSERT(s->session.pending_n < REQUESTS_MAX);
+    s->session.pending[s->session.pending_n++] = request;
+    hs_transport_command(&s->conn, words, c != NULL ? 3 : b != NULL ? 2 : 1);
+}
+
+static void ask_for_view(struct hs_monitor *m, struct source *s)
+{
+    struct settings *settings = &m->settings;
+    if (monitor_since(m, s->session.config_at) >= CONFIG_MS &&
+        monitor_since(m, settings->denied_at) >= DENIED_MS) {
+        s->session.config_at = m->now.mono;
+        ask(s, ASK_CONFIG, "CONFIG", "GET", "cluster-*");
+    }
+    if (s->session.has_zones && s->is_ours && monitor_since(m, settings->zones_at) >= ZONES_MS) {
+        settings->zones_at = m->now.mono;
+        ask(s, ASK_SHARDS, "CLUSTER", "SHARDS", NULL);
+    }
+    ask(s, ASK_NODES, "CLUSTER", "NODES", NULL);
+}
+
+static void log_in(struct hs_monitor *m, struct source *s)
+{
+    const struct hs_conf *c = &m->own.conf;
+    if (source_sends_password(m, s->ip) && c->guard_auth_user[0] != '\0')
+        ask(s, ASK_AUTH, "AUTH", c->guard_auth_user, c->guard_auth_pass);
+    else if (source_sends_password(m, s->ip))
+        ask(s, ASK_AUTH, "AUTH", c->guard_auth_pass, NULL);
+    ask(s, ASK_INFO, "INFO", "server", NULL);
+    if (s->is_tls && s->seed != NULL && monitor_since(m, m->settings.denied_at) >= DENIED_MS)
+        ask(s, ASK_TLS_CLUSTER, "CONFIG", "GET", "tls-cluster");
+    ask_for_view(m, s);
+}
+
+static bool dial_client_port(struct hs_monitor *m, struct source *s)
+{
+    struct hs_tls *tls = s->is_tls ? m->wiring.tls : NULL;
+    s->state = SOURCE_ASKING;
+    /* A TLS port must not get the password in plain text: first the server has to speak RESP. */
+    if (s->tries_plain)
+        ask(s, ASK_PING, "PING", NULL, NULL);
+    else
+        log_in(m, s);
+    return check(m, s,
+                 hs_transport_dial(&s->conn, s->ip, s->port, tls, m->own.conf.bind_source_addr, 0));
+}
+
+/* Every server answers a PING from an unknown node with a PONG, and does not remember it. */
+static bool dial_bus_port(struct hs_monitor *m, struct source *s, uint16_t cport)
+{
+    struct hs_hdr h = {.myip = "", .flags = HS_NODE_MASTER, .state = 1};
+    _Static_assert((size_t)HS_HDR_LEN <= (size_t)HS_TRANSPORT_OUT_MAX, "a PING fits");
+    memset(h.sender.hex, '0', sizeof(h.sender.hex));
+    hs_wire_build_hdr(s->conn.out, &h);
+    hs_wire_finish(s->conn.out, HS_MSG_PING, 0, 0, HS_HDR_LEN);
+    s->conn.out_n = HS_HDR_LEN;
+    s->state = SOURCE_VERIFYING;
+    return check(m, s,
+                 hs_transport_dial(&s->conn, s->ip, cport, NULL, m->own.conf.bind_source_addr, 0));
+}
+
+bool source_open(struct hs_monitor *m, struct source *s, uint16_t verify_cport)
+{
+    HS_ASSERT(s->state == SOURCE_CLOSED);
+    s->session = (struct session){.pending_n = 0};
+    s->opened_at = s->asked_at = m->now.mono;
+    return verify_cport != 0 ? dial_bus_port(m, s, verify_cport) : dial_client_port(m, s);
+}
+
+bool source_poll(struct hs_monitor *m, struct source *s)
+{
+    HS_ASSERT(s->state == SOURCE_IDLE);
+    s->state = SOURCE_ASKING;
+    s->asked_at = m->now.mono;
+    s->is_wanted = s->is_urgent = false;
+    ask_for_view(m, s);
+    return check(m, s, hs_transport_flush(&s->conn));
+}
+
+/* The sender's ID is in the first bytes of the PONG, which arrive in one segment. */
+static bool read_pong(struct hs_monitor *m, struct source *s)
+{
+    uint8_t *pong = s->conn.in;
+    ssize_t n = recv(s->conn.fd, pong, sizeof(s->conn.in), 0);
+    if (n < 0)
+        return errno == EAGAIN || check(m, s, -errno);
+    if (n < HS_OFF_SENDER + HS_ID_LEN || memcmp(pong + HS_OFF_SENDER, s->id.hex, HS_ID_LEN) != 0) {
+        explain_verification(s, "another program or node answers");
+        return false;
+    }
+    hs_transport_close(&s->conn);
+    return dial_client_port(m, s);
+}
+
+static enum outcome read_replies(struct hs_monitor *m, struct source *s, struct view **view)
+{
+    struct session *session = &s->session;
+    struct hs_reply reply;
+    int got;
+    while ((got = hs_transport_reply(&s->conn, &reply)) > 0 && session->pending_n > 0) {
+        enum request request = session->pending[0];
+        memmove(session->pending, session->pending + 1, --session->pending_n * sizeof(request));
+        if (request == ASK_PING)
+            log_in(m, s);
+        enum outcome outcome = replies_take(m, s, request, &reply, view);
+        if (outcome == OUTCOME_VIEW)
+            s->state = SOURCE_IDLE;
+        if (outcome != OUTCOME_NONE)
+            return outcome;
+    }
+    if (got > 0)
+        got = -EBADMSG; /* a reply without a request */
+    return check(m, s, got) && check(m, s, hs_transport_flush(&s->conn)) ? OUTCOME_NONE
+                                                                         : OUTCOME_FAILED;
+}
+
+static enum outcome handle(struct hs_monitor *m, struct source *s, short revents,
+                           struct view **view)
+{
+    if (!s->conn.is_connected && !check(m, s, hs_transport_complete(&s->conn)))
+        return OUTCOME_FAILED;
+    if (!check(m, s, hs_transport_flush(&s->conn)))
+        return OUTCOME_FAILED;
+    if (revents == POLLOUT)
+        return OUTCOME_NONE;
+    if (s->state == SOURCE_VERIFYING)
+        return read_pong(m, s) ? OUTCOME_NONE : OUTCOME_FAILED;
+    return read_replies(m, s, view);
+}
+
+enum outcome source_step(struct hs_monitor *m, struct source *s, short revents, struct view **view)
+{
+    if (s->state == SOURCE_CLOSED)
+        return OUTCOME_NONE;
+    enum outcome outcome = revents != 0 ? handle(m, s, revents, view) : OUTCOME_NONE;
+    if (outcome != OUTCOME_NONE || s->state == SOURCE_IDLE ||
+        monitor_since(m, s->asked_at) < TIMEOUT_MS)
+        return outcome;
+    check(m, s, -ETIMEDOUT);
+    return OUTCOME_FAILED;
+}

@@ -1,0 +1,193 @@
+/* deadlines.c - when a node is due for a PING, PFAIL or a new connection because nothing came.
+ */
+#include "core_int.h"
+
+enum {
+    HANDSHAKE_MS_MIN = 1000,
+    TLS_HANDSHAKE_MS = 10 * 1000, /* the limit in src/gossip/net */
+    SECURE_HANDSHAKE_MS_MAX = 5 * 60 * 1000,
+    DIGEST_PING_MS = 7500,   /* half the default node timeout */
+    TURN_MS_MAX = 1000,      /* as stock servers ping a random node */
+    TURN_PART = 5,           /* of a node timeout */
+    TIGHT_MAJORITY_PART = 4, /* of the voters, that are down */
+    NO_ANSWER_TIMEOUTS =
+        2, /* a peer that needs longer for an answer is as good as one that has none */
+};
+
+static int64_t timeout_ms(const struct hs_core *c)
+{
+    return c->conf.node_timeout_ms;
+}
+
+/* How old a node's last PONG may get, as stock servers have it. */
+int64_t core_ping_after_ms(const struct hs_core *c)
+{
+    return c->conf.ping_interval_ms != 0 ? c->conf.ping_interval_ms : timeout_ms(c) / 2;
+}
+
+/* Among hearsayds digests bring news of all nodes, and a PONG that is overdue is noticed within
+ * a turn (probe_rotation.c). That costs the same whatever the node timeout. */
+static int64_t digest_ping_after_ms(const struct hs_core *c)
+{
+    int64_t ms = core_ping_after_ms(c);
+
+    return core_digests(c) && c->conf.ping_interval_ms == 0 ? later(ms, DIGEST_PING_MS) : ms;
+}
+
+/* Only a PONG to us ends PFAIL and FAIL. */
+int64_t core_node_ping_after_ms(const struct hs_core *c, uint16_t ix)
+{
+    bool is_short = c->cold[ix].peer == PEER_STOCK || has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
+
+    return is_short ? core_ping_after_ms(c) : digest_ping_after_ms(c);
+}
+
+/* That of healthy nodes: none is due sooner. */
+int64_t core_shortest_ping_after_ms(const struct hs_core *c)
+{
+    return c->stock_n > 0 ? core_ping_after_ms(c) : digest_ping_after_ms(c);
+}
+
+/* How often a node is pinged that is not due for it (probe_rotation.c). */
+int64_t core_turn_ms(const struct hs_core *c)
+{
+    int64_t part = timeout_ms(c) / TURN_PART;
+
+    return core_digests(c) ? later(sooner(part, TURN_MS_MAX), TICK_MS) : TURN_MS_MAX;
+}
+
+int64_t core_handshake_timeout_ms(const struct hs_core *c)
+{
+    return timeout_ms(c) < HANDSHAKE_MS_MIN ? HANDSHAKE_MS_MIN : timeout_ms(c);
+}
+
+/* With TLS, nothing is sent before the TLS handshake ends, and a seed needs much CPU time for
+ * hundreds of them. The timeout therefore starts again while the peer is only busy. Our end of a
+ * TLS handshake finishes first, so the peer may need as long again before it reads our frame. */
+static int64_t secure_handshake_ends_at(const struct hs_core *c, uint16_t ix)
+{
+    const struct cold *n = &c->cold[ix];
+    int64_t busy_at = later(n->link_up_at, n->data_received[true]);
+    int64_t at = busy_at == 0 ? 0 : busy_at + later(timeout_ms(c), TLS_HANDSHAKE_MS);
+
+    return sooner(n->link_state == LINK_SECURING ? NEVER : at,
+                  n->created_at + SECURE_HANDSHAKE_MS_MAX);
+}
+
+/* After a stall of ours the reply may be waiting, as for PFAIL. A starved seed would otherwise give
+ * up on most of the nodes that join. */
+int64_t core_handshake_ends_at(const struct hs_core *c, uint16_t ix)
+{
+    int64_t at = c->cold[ix].created_at + core_handshake_timeout_ms(c);
+
+    if (c->conf.tls_cluster)
+        at = later(at, secure_handshake_ends_at(c, ix));
+    return later(at + 1, c->pause.pfail_after);
+}
+
+/* A probe of an overlay member starts with a new connection, so it waits for the CPU four times
+ * (rule 19). A TLS handshake waits much longer than a timer does (rule 32). */
+static int64_t silence_ms(const struct hs_core *c, uint16_t ix)
+{
+    int64_t wait_ms = c->conf.tls_cluster ? c->mesh.delay_ms : c->mesh.late_ms;
+
+    return timeout_ms(c) + (is_overlay(c, ix) ? 4 * wait_ms : 0);
+}
+
+/* Whether the silence may come from a TLS handshake with a member that nobody suspects. */
+static bool is_being_introduced(const struct hs_core *c, uint16_t ix)
+{
+    const struct cold *n = &c->cold[ix];
+
+    if (is_overlay(c, ix))
+        return n->link_state == LINK_SECURING && core_mesh_is_alive(c, ix);
+    return c->conf.tls_cluster && !n->has_rtt && n->dial_fails == 0;
+}
+
+/* When the silence of a pinged node would be too long. */
+int64_t core_pfail_at(const struct hs_core *c, uint16_t ix)
+{
+    int64_t ms = later(silence_ms(c, ix), is_being_introduced(c, ix) ? TLS_HANDSHAKE_MS : 0);
+
+    return later(later(c->hot[ix].ping_sent, last_data_received(c, ix)) + ms + 1,
+                 c->pause.pfail_after);
+}
+
+/* When a connection that brings nothing is given up for a new one: soon for a
+ * node that is silent, as stock servers do; later for one that goes on talking
+ * on its own connection. Stock servers never give that up: if the peer's host
+ * died after it took our PING and is back, nobody has its end any more. */
+int64_t core_reconnect_at(const struct hs_core *c, uint16_t ix)
+{
+    const struct cold *n = &c->cold[ix];
+    int64_t asked = later(c->hot[ix].ping_sent, n->link_up_at);
+    int64_t silent = later(c->hot[ix].ping_sent, last_data_received(c, ix)) + timeout_ms(c) / 2;
+    int64_t no_answer = later(asked, n->data_received[true]) + NO_ANSWER_TIMEOUTS * timeout_ms(c);
+    int64_t at = sooner(later(silent, n->link_up_at + silence_ms(c, ix)), no_answer);
+
+    /* Replacing a young TLS link would only add a handshake to the load that delays the reply. */
+    return later(at, c->conf.tls_cluster ? n->link_up_at + TLS_HANDSHAKE_MS : 0) + 1;
+}
+
+/* A node is PFAIL, and so many voters are down that FAIL needs the reports of nearly all the
+ * others. */
+bool core_majority_is_tight(const struct hs_core *c)
+{
+    return c->board.pfail_n > 0 && TIGHT_MAJORITY_PART * c->voters_down_n > c->voters_n &&
+           is_voter(c, SELF);
+}
+
+/* Does it follow a master that lost its slots to another? Stock servers do not broadcast
+ * that they follow the new one. */
+static bool follows_replaced_master(const struct hs_core *c, uint16_t ix)
+{
+    uint16_t master = c->cold[ix].master;
+
+    return master != NIL16 && has_flag(c, master, HS_NODE_SLAVE | HS_NODE_FAIL) &&
+           c->cold[master].slots_n == 0;
+}
+
+/* The PONG from which the next PING is counted. A PONG to others, as gossip has it, is as good
+ * as one to us (reference behaviour), so a pair of nodes of a large cluster may exchange
+ * nothing for minutes. But a failure report is valid for two node timeouts: while a majority
+ * is tight, voters ping each other in time. Gossip does not say either whom a node follows,
+ * nor how far a replica has got, by which elections in our shard are ranked. */
+int64_t core_last_pong_at(const struct hs_core *c, uint16_t ix)
+{
+    bool only_to_us = (core_majority_is_tight(c) && is_voter(c, ix)) ||
+                      follows_replaced_master(c, ix) ||
+                      (core_digests(c) && shares_our_master(c, ix));
+
+    return only_to_us ? c->cold[ix].data_received[true] : pong_at(c, ix);
+}
+
+/* Puts the node where it will be looked at next, or nowhere: see run_pass(). */
+void core_reschedule(struct hs_core *c, uint16_t ix)
+{
+    const struct cold *n = &c->cold[ix];
+    const struct hot *h = &c->hot[ix];
+    int64_t due = NEVER;
+
+    bool no_address = has_flag(c, ix, HS_NODE_NOADDR);
+    bool down = has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
+
+    if (ix == SELF || is_indirect(c, ix) || (no_address && (down || h->ping_sent == 0))) {
+        core_wheel_remove(c, ix); /* nothing to do until it is heard from */
+        return;
+    }
+    if (n->link_state == LINK_NONE && !no_address)
+        due = n->reconnect_at;
+    if (has_flag(c, ix, HS_NODE_HANDSHAKE)) {
+        due = sooner(due, core_handshake_ends_at(c, ix));
+    } else if (h->ping_sent != 0) {
+        due = down ? due : sooner(due, core_pfail_at(c, ix));
+        due = n->link_state == LINK_UP ? sooner(due, core_reconnect_at(c, ix)) : due;
+    } else if (!is_overlay(c, ix)) {
+        c->tick.pass_at =
+            sooner(c->tick.pass_at, core_last_pong_at(c, ix) + core_node_ping_after_ms(c, ix) + 1);
+    }
+    if (due == NEVER)
+        core_wheel_remove(c, ix);
+    else
+        core_wheel_set(c, ix, due);
+}

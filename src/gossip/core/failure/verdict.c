@@ -1,0 +1,328 @@
+/* verdict.c - failure detection: from PFAIL to FAIL.
+ *
+ * A node that does not answer is PFAIL, which is our opinion alone. It becomes
+ * FAIL once a majority of the voters have it as PFAIL at about the same time,
+ * and FAIL is broadcast, because gossip would spread it too slowly for a
+ * failover to start on time.
+ */
+#include "core_int.h"
+
+/* A failed master keeps FAIL for this many node timeouts after it answers
+ * again, so that its replicas can finish taking over; reference behaviour. */
+#define FAIL_UNDO_TIMEOUTS 2
+
+enum {
+
+    REPORT_PARTS = 16, /* of the order of ids, each with voters of its own */
+};
+_Static_assert((int)COLLECTORS *(int)REPORT_PARTS < (int)PING_QUEUE_MAX,
+               "a tick has room for all of them");
+
+/* Rule 21 of the sparse mesh. Hundreds of connections make a starved collector late. If the voters
+ * left it for that, they would overload one collector after the other, and reach no majority. */
+static bool may_collect_in_overlay(const struct hs_core *c, uint16_t ix)
+{
+    const struct entry *e = &c->mesh.entries[ix];
+    bool may_be_busy =
+        e->status == HS_MESH_SUSPECT && c->now.mono.ms - e->since < c->conf.node_timeout_ms / 2;
+
+    return is_voter(c, ix) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
+           e->strikes < STRIKES_MAX && (e->status == HS_MESH_ALIVE || may_be_busy);
+}
+
+/* It will read our report, and is not about to be PFAIL itself. */
+static bool can_take_reports(const struct hs_core *c, uint16_t ix)
+{
+    int64_t pinged_at = c->hot[ix].ping_sent;
+
+    if (is_overlay(c, ix))
+        return may_collect_in_overlay(c, ix);
+
+    return ix != SELF && is_voter(c, ix) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
+           c->cold[ix].link_state == LINK_UP &&
+           (pinged_at == 0 || c->now.mono.ms - pinged_at < core_turn_ms(c));
+}
+
+/* Is it PFAIL since its host refuses connections (refused.c), and not for its silence? */
+static bool was_refused(const struct hs_core *c, uint16_t suspect)
+{
+    int64_t ended_at = c->past[suspect].ended_at;
+
+    return ended_at != 0 && c->hot[suspect].ping_sent == ended_at;
+}
+
+/* With digests or the sparse mesh, few messages carry failure reports from voter to voter. So every
+ * voter sends its report to the same collectors at once. They are the first healthy voters, in the
+ * order of IDs, of the part that the suspect is in. Where all members use the overlay, there is
+ * only one part, because each collector costs a connection. Returns how many were picked. */
+uint32_t core_collectors_of(const struct hs_core *c, uint16_t suspect, uint16_t picked[COLLECTORS])
+{
+    uint32_t part = c->members.n / REPORT_PARTS + 1, n = 0;
+    uint32_t at = has_direct_members(c) ? core_member_rank(c, suspect) / part * part : 0;
+
+    for (uint32_t k = 0; k < c->members.n && n < COLLECTORS; k++, at++) {
+        uint16_t ix = c->members.nodes[at % c->members.n];
+        if (can_take_reports(c, ix))
+            picked[n++] = ix;
+    }
+    return n;
+}
+
+/* Queues a PING to each direct collector; false if the queue is full. */
+bool core_report_to_voters(struct hs_core *c, uint16_t suspect)
+{
+    uint16_t picked[COLLECTORS];
+
+    if (!is_voter(c, SELF) || !has_direct_members(c) ||
+        (!core_digests(c) && !c->mesh.is_sparse && !was_refused(c, suspect)))
+        return true;
+    for (uint32_t k = 0, n = core_collectors_of(c, suspect, picked); k < n; k++)
+        if (!is_overlay(c, picked[k]) && !core_queue_ping(c, picked[k], PING_QUEUE_MAX))
+            return false;
+    return true;
+}
+
+void core_set_pfail(struct hs_core *c, uint16_t ix, int64_t silent_since)
+{
+    HS_ASSERT(!has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_MYSELF));
+    core_node_flags(c, ix, HS_NODE_PFAIL, 0);
+    c->past[ix].pfail_at = c->now.mono.ms;
+    COUNT(c, pfail);
+    core_note(c, HS_NOTE_PFAIL, ix, HS_NIL, c->now.mono.ms - silent_since);
+    c->state.is_due = true;
+    core_want_save(c);
+}
+
+/* No answer for a node timeout: our own opinion. */
+void core_mark_pfail(struct hs_core *c, uint16_t ix)
+{
+    core_set_pfail(c, ix, c->hot[ix].ping_sent);
+    core_mesh_pfail(c, ix);
+    c->counters[COUNT_judges_late] += !core_report_to_voters(c, ix); /* repeat_report() does */
+    /* With one voter no other report will come, and with digests they may all be here. Else
+     * the next message brings one, and until then the node is seen to be PFAIL. */
+    if (core_digests(c) || c->mesh.is_sparse || (c->state.size == 1 && is_voter(c, SELF)))
+        core_fail_if_majority(c, ix);
+}
+
+/* Redis up to 7.4 counts the failure reports of every master, with slots or without: three
+ * that only watch, cut off from a fourth, would make it FAIL. So a master without slots
+ * gossips its own PFAIL to other hearsayds only (they send a members hash). Reports of
+ * replicas are counted by nobody. */
+bool core_gossips_pfail(const struct hs_core *c, uint16_t to)
+{
+    return !i_am_master(c) || c->cold[SELF].slots_n > 0 ||
+           (to != NIL16 && c->cold[to].peer == PEER_HEARSAY);
+}
+
+/* Marks it FAIL: `by` sent the FAIL message, or NIL16 if we counted the reports. */
+void core_mark_fail(struct hs_core *c, uint16_t ix, uint16_t by, uint32_t reports)
+{
+    HS_ASSERT(ix != SELF && !has_flag(c, ix, HS_NODE_FAIL));
+    if (has_flag(c, ix, HS_NODE_PFAIL)) {
+        hs_histogram_add(&c->histograms[HS_CORE_AGREE_MS],
+                         (uint64_t)(c->now.mono.ms - c->past[ix].pfail_at));
+    }
+    core_node_flags(c, ix, HS_NODE_FAIL, HS_NODE_PFAIL);
+    c->past[ix].fail_at = c->now.mono.ms;
+    c->past[ix].failed_by = (uint16_t)((by == NIL16 ? SELF : by) + 1);
+    core_mesh_raise(c, ix, HS_MESH_FAIL);
+    COUNT(c, fail);
+    core_note(c, HS_NOTE_FAIL, ix, by == NIL16 ? HS_NIL : by, reports);
+    c->state.is_due = true;
+    core_want_save(c);
+}
+
+/* PFAIL becomes FAIL if a majority of the voters reports it, and is broadcast. */
+void core_fail_if_majority(struct hs_core *c, uint16_t ix)
+{
+    uint32_t needed = c->state.size / 2 + 1;
+    uint32_t votes;
+
+    if (!has_flag(c, ix, HS_NODE_PFAIL) || has_flag(c, ix, HS_NODE_FAIL))
+        return; /* we can reach it, so others' opinions do not matter */
+    if (c->now.mono.ms < c->pause.pfail_after)
+        return; /* reports from before we stood still are old */
+    votes = core_report_count(c, ix) + (is_voter(c, SELF) ? 1 : 0);
+    if (votes < needed)
+        return;
+    core_mark_fail(c, ix, NIL16, votes);
+    c->fails.last_at = c->now.mono.ms;
+    if (!c->cold[ix].fail_queued && has_direct_members(c)) {
+        c->cold[ix].fail_queued = true;
+        c->fails.queue[(c->fails.queue_head + c->fails.queue_n++) % c->opts.nodes_max] = ix;
+    }
+}
+
+/* Of the node that has that place now. */
+static bool is_failed_by_us(const struct hs_core *c, uint16_t ix)
+{
+    return has_flag(c, ix, HS_NODE_FAIL) && c->past[ix].failed_by == SELF + 1;
+}
+
+bool core_has_fails_to_send(const struct hs_core *c)
+{
+    return c->fails.batch_n > 0 || c->fails.queue_n > 0;
+}
+
+/* Is there room for queued FAIL messages in this slice of a tick? */
+bool core_may_send_fails(const struct hs_core *c)
+{
+    uint32_t together = c->fails.batch_n > 0                ? c->fails.batch_n
+                        : c->fails.queue_n < FAIL_BATCH_MAX ? c->fails.queue_n
+                                                            : FAIL_BATCH_MAX;
+
+    return c->tick.slice_fails_n + together <= SLICE_FAILS_MAX;
+}
+
+static void begin_fail_batch(struct hs_core *c)
+{
+    while (c->fails.batch_n < FAIL_BATCH_MAX && c->fails.queue_n > 0) {
+        uint16_t ix = c->fails.queue[c->fails.queue_head];
+        c->fails.queue_head = (c->fails.queue_head + 1) % c->opts.nodes_max;
+        c->fails.queue_n--;
+        c->cold[ix].fail_queued = false;
+        c->fails.batch[c->fails.batch_n++] = ix;
+    }
+    c->fails.batch_to = 1;
+}
+
+/* Goes on where the last slice stopped. */
+static void send_fail_batch(struct hs_core *c)
+{
+    uint16_t about[FAIL_BATCH_MAX];
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < c->fails.batch_n; i++)
+        if (is_failed_by_us(c, c->fails.batch[i])) /* still */
+            about[n++] = c->fails.batch[i];
+    if (n > 0) {
+        uint32_t max = SLICE_FAILS_MAX - c->tick.slice_fails_n;
+        c->tick.slice_fails_n += core_send_fails(c, about, n, &c->fails.batch_to, max);
+    }
+    if (n == 0 || c->fails.batch_to >= c->nodes_hi)
+        c->fails.batch_n = 0;
+}
+
+/* Sends the queued FAIL messages to every node, so many in a slice of a tick: one gossip
+ * section can complete the reports for hundreds of nodes, each FAIL goes to thousands, and
+ * healthy nodes want their PONG meanwhile. A slice sends all of a batch to some of the
+ * nodes, not the other way round: a node then gets them in one send, which costs little
+ * more than one message. Only ticks send them, and ticks are asked for in every slice while
+ * any wait, so that the caller may put them off while its output is full. */
+void core_broadcast_fails(struct hs_core *c)
+{
+    while (core_has_fails_to_send(c) && core_may_send_fails(c) && core_can_broadcast(c) &&
+           core_can_ping(c)) {
+        if (c->fails.batch_n == 0)
+            begin_fail_batch(c);
+        send_fail_batch(c);
+    }
+}
+
+/* Did we mark this master FAIL within the last node timeout, and is it not replaced yet?
+ * Others keep such a FAIL longer than this, whether the master answers or not. */
+static bool is_recent_fail(const struct hs_core *c, uint16_t ix)
+{
+    return is_failed_by_us(c, ix) && c->cold[ix].slots_n > 0 &&
+           c->now.mono.ms - c->past[ix].fail_at <= c->conf.node_timeout_ms;
+}
+
+/* We have just connected to ix, and may not have been when FAIL was broadcast. It would not
+ * learn of it for long: nodes that have FAIL send no more reports, and few gossip sections
+ * name a failed node. A replica would not start its election, a voter refuse its vote, and
+ * the next election be four node timeouts away. Its own master comes first; what does not
+ * fit into a batch is left to gossip. */
+void core_resend_recent_fails(struct hs_core *c, uint16_t ix)
+{
+    uint16_t about[FAIL_BATCH_MAX], at = ix, master = c->cold[ix].master;
+    uint32_t n = 0;
+
+    if (c->fails.last_at == 0 || c->now.mono.ms - c->fails.last_at > c->conf.node_timeout_ms ||
+        has_flag(c, ix, HS_NODE_HANDSHAKE) || is_overlay(c, ix))
+        return; /* nearly always */
+    if (master != NIL16 && is_recent_fail(c, master))
+        about[n++] = master;
+    for (uint16_t i = 1; i < c->nodes_hi && n < FAIL_BATCH_MAX; i++)
+        if (i != master && is_recent_fail(c, i))
+            about[n++] = i;
+    if (n > 0)
+        core_send_fails(c, about, n, &at, n);
+}
+
+/* FAIL for so long that a node which still has it as PFAIL missed the message? Not if it
+ * answers us, or anybody else: then we are the ones who are late. */
+bool core_is_long_failed(const struct hs_core *c, uint16_t ix)
+{
+    int64_t before = c->now.mono.ms - c->conf.node_timeout_ms;
+
+    return has_flag(c, ix, HS_NODE_FAIL) && c->past[ix].fail_at <= before &&
+           c->past[ix].reported_healthy_at <= before &&
+           c->hot[ix].pong_received <= c->past[ix].fail_at;
+}
+
+/* ix gossips these as PFAIL. It was away when they became FAIL, and would keep PFAIL for
+ * ever: for FAIL it needs the reports of a majority at about the same time, and the others
+ * have ceased to send any. It may be a replica of one of them. Not before we have been
+ * connected for a node timeout: after a partition both of us may still have to find out
+ * which nodes are healthy again. */
+void core_resend_old_fails(struct hs_core *c, uint16_t ix, const uint16_t *about, uint32_t n)
+{
+    uint16_t at = ix;
+
+    if (core_gets_broadcasts(c, ix) &&
+        c->now.mono.ms - c->cold[ix].link_up_at >= c->conf.node_timeout_ms) {
+        core_send_fails(c, about, n, &at, n);
+        COUNT(c, retold);
+    }
+}
+
+/* A master that still has slots was not replaced; an election may be under way. */
+int64_t core_fail_held_until(const struct hs_core *c, uint16_t ix)
+{
+    int64_t undo_ms = (int64_t)c->conf.node_timeout_ms * FAIL_UNDO_TIMEOUTS;
+
+    return is_voter(c, ix) ? c->past[ix].fail_at + undo_ms + 1 : 0;
+}
+
+/* A PONG on our own link, or a newer record: ends PFAIL at once, and FAIL when nobody needs it any
+ * more. An overlay member has to refute its FAIL first, so that all nodes lift it. */
+void core_clear_failure(struct hs_core *c, uint16_t ix)
+{
+
+    if (has_flag(c, ix, HS_NODE_PFAIL)) {
+        core_node_flags(c, ix, 0, HS_NODE_PFAIL);
+        COUNT(c, pfail_cleared);
+        core_note(c, HS_NOTE_PFAIL_CLEARED, ix, HS_NIL, 0);
+    } else if (has_flag(c, ix, HS_NODE_FAIL)) {
+        if (c->now.mono.ms < core_fail_held_until(c, ix) ||
+            (is_overlay(c, ix) && c->mesh.entries[ix].status == HS_MESH_FAIL))
+            return;
+        core_mesh_fail_cleared(c, ix);
+        core_node_flags(c, ix, 0, HS_NODE_FAIL);
+        COUNT(c, fail_cleared);
+        core_note(c, HS_NOTE_FAIL_CLEARED, ix, HS_NIL, is_voter(c, ix));
+    } else {
+        return;
+    }
+    c->state.is_due = true;
+    core_want_save(c);
+}
+
+/* A voter gossips ix as healthy, none reports it any more, and FAIL is so old that they may
+ * have cleared it. That we do not reach it is our own PFAIL then. Only on a master without
+ * slots, which may not gossip its PFAIL to those who would count it. */
+void core_fail_to_pfail(struct hs_core *c, uint16_t ix, uint16_t by)
+{
+    int64_t undo_ms = (int64_t)c->conf.node_timeout_ms * FAIL_UNDO_TIMEOUTS;
+
+    if (core_gossips_pfail(c, NIL16) || !is_voter(c, by) || is_overlay(c, ix) ||
+        c->now.mono.ms - c->past[ix].fail_at <= undo_ms || core_report_count(c, ix) > 0)
+        return;
+    core_node_flags(c, ix, HS_NODE_PFAIL, HS_NODE_FAIL);
+    c->past[ix].pfail_at = c->now.mono.ms;
+    COUNT(c, fail_cleared);
+    core_note(c, HS_NOTE_FAIL_CLEARED, ix, HS_NIL, is_voter(c, ix));
+    c->state.is_due = true;
+    core_want_save(c);
+}

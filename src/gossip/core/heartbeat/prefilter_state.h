@@ -1,0 +1,75 @@
+/* prefilter_state.h - the core's side of the parsing stage (hearsay/prefilter.h): the table that it
+ * publishes (prefilter_table.c), and the failure reports that it need not apply again (repeats.c).
+ */
+#ifndef HEARSAY_CORE_PARSING_H
+#define HEARSAY_CORE_PARSING_H
+
+#include "parts.h"
+
+#include "hearsay/prefilter.h"
+
+/* The suspects that one sender reported last. */
+struct repeat {
+    uint64_t suspects_hash;
+    int64_t until;      /* mono ms from which they have to be applied again */
+    uint32_t context;   /* parsing.context before they were applied */
+    uint32_t reports_n; /* failure reports among them */
+};
+
+/* What a failure report is judged by, apart from the suspect and its other reports. */
+struct quorum_terms {
+    uint32_t size, node_timeout_ms;
+    bool self_votes;
+};
+
+struct parsing {
+    uint32_t generations_n; /* that have ended */
+    uint32_t avoidable_n;   /* entries read since counted_at that a new table would have hidden */
+    int64_t counted_at;     /* mono ms */
+    uint32_t context;       /* changes whenever a repeated report might have an effect */
+    struct quorum_terms terms;
+    struct repeat *repeats;               /* by sender */
+    uint64_t troubled[HS_NODES_MAX / 64]; /* by node: core_is_troubled() at core_board_sync() */
+};
+
+/* prefilter_table.c */
+/* Whether a healthy gossip entry about the node can do more than advance its PONG time. Whatever
+ * makes this true must be followed by core_board_sync(). */
+bool core_is_troubled(const struct hs_core *c, uint16_t ix);
+void core_table_sync(struct hs_core *c, uint16_t ix);
+/* Ends the generation: a node has left, or a PONG time went back. */
+void core_table_void(struct hs_core *c);
+/* A report was withdrawn, or a node's flags changed: all suspects are applied again. */
+void core_repeats_void(struct hs_core *c);
+bool core_table_is_current(const struct hs_core *c, const struct hs_parsed *p);
+/* The core has read n entries that a new table would have hidden. */
+void core_table_missed(struct hs_core *c, uint32_t n);
+void core_table_check(const struct hs_core *c);
+
+/* repeats.c */
+/* Called before each gossip section is read. */
+void core_repeats_refresh(struct hs_core *c);
+/* Whether the section's suspects would change nothing. */
+bool core_is_repeat(const struct hs_core *c, uint16_t sender, const struct hs_parsed *p);
+/* A record of the section's suspects, made before they are applied. */
+struct repeat core_repeat_begin(const struct hs_core *c, uint16_t sender,
+                                const struct hs_parsed *p);
+/* Shortens the record's life to what one suspect allows, after that suspect was applied. */
+void core_repeat_limit(const struct hs_core *c, struct repeat *r, uint16_t suspect);
+
+/* reports.c */
+/* The resolution of the time stamps of reports. */
+uint32_t core_span_ms(const struct hs_core *c);
+
+/* gossip_writer.c */
+/* Completes the PING, PONG or MEET at p, of which *len bytes are written without the slot bitmap
+ * and without the lent entries of s. Returns its outline, or NULL if all of it is at p now. *len
+ * becomes the number of bytes that are in use at p. */
+struct hs_outline *core_board_outline(struct hs_core *c, uint8_t *p, uint32_t *len,
+                                      const struct section *s);
+
+/* messages.c */
+/* As core_msg_begin(), but leaves the slot bitmap to core_board_outline(). */
+uint8_t *core_msg_begin_without_slots(struct hs_core *c, uint32_t len_max, uint8_t mflags);
+
+#endif

@@ -1,0 +1,98 @@
+/* prefilter_table.c - the table that the core publishes for the parsing stage, and when it is
+ * stale.
+ *
+ * The stage hides a healthy gossip entry if the table has the node with a PONG that is no older.
+ * Such an entry changes nothing as long as three things hold: the node is still known, it is not
+ * troubled, and its PONG time has not gone back. The generation ends when one of them breaks for
+ * any node, and the core then reads whole sections until there is a new table.
+ *
+ * A table is due once the core has read, within a second, as many entries as a table would have
+ * hidden and as the table has nodes. Publishing therefore never costs more than the reading did.
+ */
+#include "core_int.h"
+
+enum {
+    COUNT_MS = 1000,
+    AVOIDABLE_MIN = 2048, /* entries, which take some 20 microseconds: less needs no table */
+};
+_Static_assert(HS_NODES_MAX <= HS_PARSE_NODES_MAX, "every node fits into a table");
+
+bool core_is_troubled(const struct hs_core *c, uint16_t ix)
+{
+    return has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) || c->hot[ix].row != NIL16 ||
+           is_out_of_reach(c, ix);
+}
+
+static bool is_left_out(const struct hs_core *c, uint16_t ix)
+{
+    return (c->parsing.troubled[ix / 64] >> ix % 64 & 1) != 0;
+}
+
+static uint32_t generation(const struct hs_core *c)
+{
+    return c->parsing.generations_n % UINT32_MAX + 1;
+}
+
+void core_table_void(struct hs_core *c)
+{
+    c->parsing.generations_n++;
+}
+
+void core_repeats_void(struct hs_core *c)
+{
+    c->parsing.context++;
+}
+
+void core_table_sync(struct hs_core *c, uint16_t ix)
+{
+    bool troubled = core_is_troubled(c, ix);
+
+    if (troubled == is_left_out(c, ix))
+        return;
+    c->parsing.troubled[ix / 64] ^= UINT64_C(1) << ix % 64;
+    if (troubled)
+        core_table_void(c);
+}
+
+bool core_table_is_current(const struct hs_core *c, const struct hs_parsed *p)
+{
+    return p != NULL && p->generation == generation(c);
+}
+
+void core_table_missed(struct hs_core *c, uint32_t n)
+{
+    if (c->now.mono.ms - c->parsing.counted_at >= COUNT_MS) {
+        c->parsing.counted_at = c->now.mono.ms;
+        c->parsing.avoidable_n = 0;
+    }
+    c->parsing.avoidable_n += n;
+}
+
+bool hs_core_table_due(const struct hs_core *c)
+{
+    return c->parsing.avoidable_n >= AVOIDABLE_MIN && c->parsing.avoidable_n >= c->nodes_n;
+}
+
+size_t hs_core_table_size(const struct hs_core *c)
+{
+    return hs_parse_table_size(c->nodes_n);
+}
+
+void hs_core_table_write(struct hs_core *c, struct hs_parse_table *t)
+{
+    hs_parse_table_init(
+        t, &(struct hs_parse_table_opts){.nodes_max = c->nodes_n,
+                                         .generation = generation(c),
+                                         .latest_s = (uint32_t)(c->now.wall.ms / 1000 + 1),
+                                         .seed = c->index.seed});
+    for (uint32_t pos = 0; pos < c->nodes_n; pos++)
+        if (!is_left_out(c, c->board.nodes[pos]))
+            hs_parse_table_add(t, c->board.tags[pos], c->board.summaries[pos].pong_s);
+    c->parsing.avoidable_n = 0;
+}
+
+void core_table_check(const struct hs_core *c)
+{
+    for (uint16_t ix = 0; ix < c->nodes_hi; ix++)
+        HS_ASSERT(!is_used(c, ix) || !core_is_troubled(c, ix) || is_left_out(c, ix));
+}

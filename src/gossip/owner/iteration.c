@@ -1,0 +1,263 @@
+/* iteration.c - one turn of the owner's loop.
+ *
+ * A turn is one batch: clocks are sampled once, every reactor's ring is drained up to a
+ * bound, each event goes through the core and its actions are dispatched at once. Then what
+ * waits for the whole batch: saves, publication, answers, wake-ups.
+ */
+#include "owner_int.h"
+
+#include <errno.h>
+#include <string.h>
+#include <time.h>
+
+void owner_look_at_clocks(struct hs_owner *o)
+{
+    struct timespec ts;
+    clock_gettime(CLOCK_REALTIME, &ts);
+    o->now_ns = hs_clock_ns();
+    o->now.mono.ms = o->now_ns / OWNER_NS_PER_MS;
+    o->now.wall.ms = (int64_t)ts.tv_sec * 1000 + ts.tv_nsec / OWNER_NS_PER_MS;
+}
+
+static struct hs_dial dial_of(uint32_t dial)
+{
+    return (struct hs_dial){.node = (uint16_t)dial, .gen = (uint16_t)(dial >> 16)};
+}
+
+static void take_up(struct hs_owner *o, const struct hs_in *in)
+{
+    struct hs_link_up up = {
+        .outbound = in->up->outbound,
+        .dial = dial_of(in->up->dial),
+    };
+    memcpy(up.peer_ip, in->up->peer_ip, sizeof(up.peer_ip));
+    memcpy(up.local_ip, in->up->local_ip, sizeof(up.local_ip));
+    hs_free(in->up);
+    struct hs_event ev = {
+        .type = HS_EV_LINK_UP,
+        .link = {.ix = in->conn.ix, .gen = in->conn.gen},
+        .dial = up.dial,
+        .up = &up,
+    };
+    owner_step(o, &ev);
+}
+
+void owner_give_back_frame(struct owner_port *p, struct hs_frame *frame)
+{
+    /* The ring back has a slot for every frame the reactor can have out. */
+    struct hs_frame_ref ref = {.frame = frame};
+    bool pushed = hs_frame_ring_push(p->ends.frames, &ref);
+    HS_ASSERT(pushed);
+    p->gave_back = true;
+}
+
+/* The core forwards a relayed PUBLISH if its step has room for a copy, and else counts a loss. */
+static struct hs_chunk *chunk_for_relay(struct hs_owner *o, const struct hs_view *v)
+{
+    if (v->type != HS_MSG_RELAY)
+        return NULL;
+    return owner_chunks_take_for_publish(&o->chunks, hs_core_bytes_need(o->core) + v->len);
+}
+
+static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs_in *in)
+{
+    struct hs_event ev = {
+        .type = HS_EV_RECV,
+        .link = {.ix = in->conn.ix, .gen = in->conn.gen},
+        .msg = &in->view,
+        .parsed = &in->parsed,
+    };
+    struct hs_chunk *chunk = chunk_for_relay(o, &in->view);
+    if (chunk != NULL) {
+        owner_step_into(o, chunk, &ev);
+        owner_chunks_unused(&o->chunks, chunk);
+    } else {
+        owner_step(o, &ev);
+    }
+    if (o->deliver)
+        owner_deliver_frame(o, &in->view);
+    owner_give_back_frame(p, in->frame);
+}
+
+static void take(struct hs_owner *o, struct owner_port *p, const struct hs_in *in)
+{
+    struct hs_event ev = {.link = {.ix = in->conn.ix, .gen = in->conn.gen}};
+    switch ((enum hs_in_kind)in->kind) {
+    case HS_IN_FRAME:
+        take_frame(o, p, in);
+        break;
+    case HS_IN_UP:
+        take_up(o, in);
+        break;
+    case HS_IN_DOWN:
+        ev.type = HS_EV_LINK_DOWN;
+        owner_step(o, &ev);
+        break;
+    case HS_IN_DIAL_FAILED:
+        ev.type = HS_EV_DIAL_FAILED;
+        ev.refused = in->number == ECONNREFUSED;
+        ev.is_busy = in->number == ETIME;
+        owner_meet_failed(o, (uint16_t)in->dial, in->number);
+        ev.dial = dial_of(in->dial);
+        owner_step(o, &ev);
+        break;
+    case HS_IN_SECURING:
+        ev.type = HS_EV_SECURING;
+        ev.dial = dial_of(in->dial);
+        owner_step(o, &ev);
+        break;
+    case HS_IN_REQUEST:
+        owner_request(o, in->ptr);
+        break;
+    case HS_IN_ACCEPTED:
+        owner_adopt(o, in);
+        break;
+    }
+}
+
+void owner_take_back_chunks(struct hs_owner *o)
+{
+    struct hs_chunk_ref ref;
+    for (uint32_t r = 0; r < o->ports_n; r++)
+        while (hs_chunk_ring_pop(o->ports[r].ends.chunks, &ref)) {
+            owner_port_took_back(&o->ports[r]);
+            owner_chunks_done(&o->chunks, ref.chunk);
+            if (ref.lender != NULL)
+                owner_chunks_done(&o->chunks, ref.lender);
+            if (ref.tag != NULL)
+                owner_delivered(o, ref.tag, ref.number);
+        }
+}
+
+/* The reactor read these lines of the next frame a whole batch ago, perhaps on another core. */
+static void prefetch_step(const struct hs_owner *o, const struct hs_in *in,
+                          const struct hs_in *next)
+{
+    if (next == NULL || next->kind != HS_IN_FRAME || next->view.len < HS_HDR_LEN)
+        return;
+    const uint8_t *frame = next->view.frame;
+    __builtin_prefetch(frame);
+    __builtin_prefetch(frame + HS_OFF_SLOTS - 1);
+    for (uint32_t off = HS_OFF_SLAVEOF; off < HS_HDR_LEN; off += HS_CACHE_LINE)
+        __builtin_prefetch(frame + off);
+    __builtin_prefetch(frame + HS_HDR_LEN - 1);
+    __builtin_prefetch(frame + next->view.ext_off);
+    __builtin_prefetch(frame + next->view.len - 1);
+    if (next->conn.ix != in->conn.ix)
+        hs_core_expect(o->core, (struct hs_link){next->conn.ix, next->conn.gen}, NULL, 0, 0);
+}
+
+static void drain(struct hs_owner *o, struct owner_port *p)
+{
+    uint32_t depth = hs_in_ring_size(p->ends.in);
+    hs_histogram_add(&o->histograms[HS_OWNER_IN_DEPTH], depth);
+    if (depth > o->counters[HS_OWNER_IN_DEPTH_MAX])
+        o->counters[HS_OWNER_IN_DEPTH_MAX] = depth;
+    struct hs_in in;
+    for (uint32_t i = 0; i < OWNER_BATCH; i++) {
+        if (owner_port_is_blocked(p) || !owner_may_step(o) || !hs_in_ring_pop(p->ends.in, &in))
+            break;
+        prefetch_step(o, &in, hs_in_ring_peek(p->ends.in));
+        o->in_frames = o->in_frames && in.kind == HS_IN_FRAME;
+        take(o, p, &in);
+        o->in_frames = in.kind == HS_IN_FRAME;
+    }
+    o->in_frames = false;
+}
+
+static void take_saved(struct hs_owner *o)
+{
+    uint64_t seq = hs_store_saved(o->store);
+    if (seq == o->saved_seq || !owner_may_step(o))
+        return;
+    o->saved_seq = seq;
+    struct hs_event ev = {.type = HS_EV_SAVED, .saved_seq = seq};
+    owner_step(o, &ev);
+}
+
+/* A tick may have something for every node (a verdict, a hundred of them), so
+ * it waits until the reactors have taken what the last one had; but not for
+ * long, since one that hangs must not stop the others' heartbeats. */
+static bool tick_must_wait(const struct hs_owner *o)
+{
+    bool blocked = false;
+    for (uint32_t r = 0; r < o->ports_n; r++)
+        blocked = blocked || owner_port_is_blocked(&o->ports[r]);
+    return blocked && hs_mono_since(o->now.mono, o->ticked_at) < OWNER_TICK_WAIT_MS;
+}
+
+/* How long the reactor that turned least lately has not. While it has nothing to do that may be
+ * a part of a node timeout, and so does not count from before that was changed. */
+static int64_t deaf_ms(const struct hs_owner *o)
+{
+    int64_t longest_ms = 0, at_most_ms = o->now.mono.ms - o->tuned_ms;
+    for (uint32_t r = 0; r < o->ports_n; r++) {
+        int64_t turned_ms = atomic_load_explicit(o->ports[r].ends.turned_ms, memory_order_relaxed);
+        int64_t ms = o->now.mono.ms - turned_ms;
+        longest_ms = ms > longest_ms ? ms : longest_ms;
+    }
+    return longest_ms < at_most_ms ? longest_ms : at_most_ms;
+}
+
+static void tick(struct hs_owner *o)
+{
+    if (hs_mono_since(o->now.mono, hs_core_next_tick(o->core)) < 0 || tick_must_wait(o) ||
+        !owner_may_step(o))
+        return;
+    o->ticked_at = o->now.mono;
+    atomic_store(&o->beat_ms, o->ticked_at.ms);
+    struct hs_event ev = {.type = HS_EV_TICK, .deaf_ms = deaf_ms(o)};
+    owner_step(o, &ev);
+}
+
+/* Seen too late it costs little: who waits for frames looks again by itself. */
+static bool waits_for_frames(const struct owner_port *p)
+{
+    return atomic_load_explicit(p->ends.waits, memory_order_relaxed);
+}
+
+void owner_post_wakes(struct hs_owner *o)
+{
+    for (uint32_t r = 0; r < o->ports_n; r++) {
+        struct owner_port *p = &o->ports[r];
+        owner_port_flush(p);
+        if (p->dirty || (p->gave_back && waits_for_frames(p)))
+            hs_wake_post(p->ends.wake);
+        p->dirty = p->gave_back = false;
+    }
+}
+
+static void forget_unused(struct hs_owner *o)
+{
+    if (o->now.mono.ms - o->forgot_ms < OWNER_FORGET_MS)
+        return;
+    o->forgot_ms = o->now.mono.ms;
+    owner_chunks_forget(&o->chunks);
+    for (uint32_t r = 0; r < o->ports_n; r++) {
+        hs_out_ring_forget(o->ports[r].ends.out);
+        hs_frame_ring_forget(o->ports[r].ends.frames);
+    }
+}
+
+void owner_turn(struct hs_owner *o)
+{
+    o->counters[HS_OWNER_BATCHES]++;
+    owner_look_at_clocks(o);
+    owner_take_back_chunks(o);
+    owner_publishes_resume(o);
+    owner_board_renew(o);
+    for (uint32_t r = 0; r < o->ports_n; r++)
+        drain(o, &o->ports[r]);
+    owner_table_renew(o);
+    take_saved(o);
+    if (owner_order_waits(o) && owner_may_step(o))
+        owner_order_take(o);
+    owner_rewrites_take(o);
+    tick(o);
+    owner_save_if_due(o);
+    owner_publish_if_due(o);
+    owner_answers_flush(o);
+    owner_post_wakes(o);
+    forget_unused(o);
+    owner_measure(o);
+}

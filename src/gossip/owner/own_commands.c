@@ -1,0 +1,31 @@
+/* own_commands.c - commands of this process's own, from any of its threads.
+ *
+ * There is one place for one command. Who gives it waits for nothing: what came
+ * of it shows in the published view. */
+#include "owner_int.h"
+
+enum { FREE, WRITTEN_TO, GIVEN };
+
+bool hs_owner_order(struct hs_owner *o, const struct hs_cmd *cmd)
+{
+    int expected = FREE;
+    HS_ASSERT(cmd->token == 0);
+    if (!atomic_compare_exchange_strong(&o->order_state, &expected, WRITTEN_TO))
+        return false;
+    o->order = *cmd;
+    atomic_store(&o->order_state, GIVEN);
+    hs_wake_post(o->wake);
+    return true;
+}
+
+bool owner_order_waits(struct hs_owner *o)
+{
+    return atomic_load(&o->order_state) == GIVEN;
+}
+
+void owner_order_take(struct hs_owner *o)
+{
+    struct hs_event ev = {.type = HS_EV_COMMAND, .cmd = &o->order};
+    owner_step(o, &ev);
+    atomic_store(&o->order_state, FREE);
+}

@@ -1,0 +1,134 @@
+/* owner.c - creation, and the thread: one turn after the other (iteration.c), and sleep when a
+ * turn has left nothing to do (idle.c).
+ */
+#include "owner_int.h"
+
+static const char *const counter_names[HS_OWNER_COUNTERS] = {
+    [HS_OWNER_BATCHES] = "batches",
+    [HS_OWNER_STEPS] = "steps",
+    [HS_OWNER_STEP_NS_MAX] = "step_ns_max",
+    [HS_OWNER_IN_DEPTH_MAX] = "in_depth_max",
+    [HS_OWNER_CHUNK_WAITS] = "chunk_waits",
+    [HS_OWNER_OVERFLOWS] = "overflows",
+    [HS_OWNER_REFUSALS] = "refusals",
+    [HS_OWNER_BUS_DENIED] = "bus_denied",
+    [HS_OWNER_PUBLICATIONS] = "publications",
+    [HS_OWNER_PUBLISH_NS_MAX] = "publish_ns_max",
+    [HS_OWNER_NO_MEMORY] = "no_memory",
+    [HS_OWNER_NOTES_DROPPED] = "notes_dropped",
+    [HS_OWNER_BOARDS_BUSY] = "boards_busy",
+    [HS_OWNER_PUBLISHES_HELD] = "publishes_held",
+    [HS_OWNER_PUBLISHES_LOST] = "publishes_lost",
+};
+
+const char *hs_owner_counter_name(uint32_t i)
+{
+    HS_ASSERT(i < HS_OWNER_COUNTERS);
+    return counter_names[i];
+}
+
+static bool create_core(struct hs_owner *o, const struct hs_owner_conf *conf)
+{
+    struct hs_core_conf core_conf;
+    hs_owner_core_conf(&conf->conf, &core_conf);
+    void *mem = hs_reserve(hs_core_size(&conf->core));
+    if (mem == NULL)
+        return false;
+    o->core = hs_core_init(mem, &conf->core, &core_conf, conf->boot, o->now);
+    HS_ASSERT((void *)o->core == mem);
+    return true;
+}
+
+static bool create_tables(struct hs_owner *o, const struct hs_owner_conf *conf)
+{
+    o->acts.max = hs_core_actions_max(&conf->core);
+    o->acts.v = hs_reserve(o->acts.max * sizeof(o->acts.v[0]));
+    /* The dials of one step, and as many again should a failed one lead to another. */
+    o->undialed_max = o->acts.max * 2;
+    o->undialed = hs_reserve(o->undialed_max * sizeof(o->undialed[0]));
+    o->closed = hs_reserve(conf->core.links_max * sizeof(o->closed[0]));
+    o->ports = hs_alloc(conf->reactors * sizeof(o->ports[0]));
+    if (o->acts.v == NULL || o->undialed == NULL || o->closed == NULL || o->ports == NULL)
+        return false;
+    for (uint32_t r = 0; r < conf->reactors; r++) {
+        struct owner_port *p = &o->ports[r];
+        owner_port_init(p, hs_net_port(conf->net, r), conf->core.links_max / conf->reactors);
+        o->ports_n++;
+        if (p->queue == NULL)
+            return false;
+    }
+    return true;
+}
+
+struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
+{
+    HS_ASSERT(conf->reactors > 0 && conf->reactors <= HS_REACTORS_MAX);
+    HS_ASSERT(conf->core.links_max % conf->reactors == 0);
+    HS_ASSERT(conf->shutdown != NULL);
+
+    struct hs_owner *o = hs_reserve(sizeof(*o));
+    if (o == NULL)
+        return NULL;
+    o->net = conf->net;
+    o->tls = conf->tls;
+    o->store = conf->store;
+    o->snapshot = conf->snapshot;
+    o->wake = conf->wake;
+    o->published = conf->published;
+    o->shutdown = conf->shutdown;
+    o->shutdown_ctx = conf->shutdown_ctx;
+    hs_conf_copy(&o->conf, &conf->conf);
+    o->answers_end = &o->answers;
+    o->publishes_end = &o->publishes;
+    owner_look_at_clocks(o);
+    o->started_ms = o->now.wall.ms;
+    owner_boards_init(&o->boards, hs_core_board_max(&conf->core));
+    if (!owner_chunks_init(&o->chunks, hs_core_bytes_max(&conf->core)) || !create_tables(o, conf) ||
+        !create_core(o, conf)) {
+        hs_owner_destroy(o);
+        return NULL;
+    }
+    o->burst.version = hs_core_version(o->core);
+    hs_store_notify(o->store, o->wake);
+    /* A fresh id is on disk before anybody hears of it, and a disk that refuses
+     * is known at once. */
+    bool ok = owner_save_first(o);
+    /* Readers always find something: reactors start after this. */
+    owner_publish_if_due(o);
+    if (!ok || o->seen == NULL) {
+        hs_owner_destroy(o);
+        return NULL;
+    }
+    return o;
+}
+
+void hs_owner_destroy(struct hs_owner *o)
+{
+    if (o == NULL)
+        return;
+    for (uint32_t r = 0; r < o->ports_n; r++)
+        owner_port_fini(&o->ports[r]);
+    owner_boards_fini(&o->boards);
+    owner_views_fini(o);
+    owner_chunks_fini(&o->chunks);
+    hs_free(o->ports);
+    hs_free(o->closed);
+    hs_free(o->undialed);
+    hs_free(o->acts.v);
+    hs_free(o->core);
+    hs_free(o);
+}
+
+void hs_owner_run(struct hs_owner *o)
+{
+    while (!atomic_load(&o->stop)) {
+        owner_turn(o);
+        owner_idle(o);
+    }
+    owner_wind_down(o);
+}
+
+int64_t hs_owner_ticked_ms(const struct hs_owner *o)
+{
+    return atomic_load(&o->beat_ms);
+}

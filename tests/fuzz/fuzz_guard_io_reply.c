@@ -1,0 +1,49 @@
+/* fuzz_guard_io_reply.c - whatever a "server" or a "guard" answers, in pieces. */
+#include "guard_io_int.h"
+
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+/* False if the bytes are not RESP. */
+static bool read_all(struct hs_reply_reader *r)
+{
+    struct hs_reply one;
+    struct hs_guard_info info = {0};
+    struct info_extra extra;
+    struct listed listed;
+    struct hs_guard_answer answer;
+    struct hs_guard_question question;
+    enum hs_reply_status status;
+    while ((status = hs_reply_next(r, &one)) == HS_REPLY_OK) {
+        probe_parse_info(&one, &info, &extra);
+        probe_listing_self(&one, &listed);
+        if (!probe_get_answer(one.text, one.n, &answer))
+            continue;
+        char text[HS_CHANNEL_TEXT_LEN];
+        probe_put_answer(text, &answer);
+        struct hs_arg args[QUESTION_ARGS] = {{one.text, one.n}};
+        HS_ASSERT(!probe_get_question(args, QUESTION_ARGS, &question));
+    }
+    return status == HS_REPLY_MORE;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct hs_reply_reader r;
+    hs_reply_init(&r, PROBE_REPLY_MAX);
+    size_t step = size > 0 ? 1 + data[0] : 1;
+    for (size_t off = 1; off < size;) {
+        size_t room;
+        char *to = hs_reply_room(&r, &room);
+        size_t n = size - off < step ? size - off : step;
+        n = n < room ? n : room;
+        memcpy(to, data + off, n);
+        hs_reply_add(&r, n);
+        off += n;
+        if (!read_all(&r))
+            break;
+    }
+    hs_reply_fini(&r);
+    return 0;
+}

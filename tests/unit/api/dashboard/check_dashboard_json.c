@@ -1,0 +1,193 @@
+/* Whatever a node is called, what comes out is JSON, and nothing in it ends a script. */
+#include "dashboard_int.h"
+#include "hs_test.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static struct hs_page_text out;
+
+static void teardown(void)
+{
+    hs_page_text_free(&out);
+}
+
+static void ck_out(const char *wanted)
+{
+    ck_assert(!out.failed);
+    hs_page_put(&out, "", 1);
+    ck_assert_str_eq(out.p, wanted);
+    out.n = 0;
+}
+
+START_TEST(texts_are_escaped_and_what_is_no_utf8_is_replaced)
+{
+    static const struct {
+        const char *text, *json;
+    } cases[] = {
+        {"", "\"\""},
+        {"plain", "\"plain\""},
+        {"\"\\", "\"\\\"\\\\\""},
+        {"</script>&", "\"\\u003c/script\\u003e\\u0026\""},
+        {"a\n\x01\x7f", "\"a\\u000a\\u0001\\u007f\""},
+        {"\xc3\xbc\xff\xc3", "\"\xc3\xbc\\ufffd\\ufffd\""},
+        {"\xed\xa0\x80z", "\"\\ufffd\\ufffd\\ufffdz\""},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        json_str(&out, cases[i].text);
+        ck_out(cases[i].json);
+    }
+}
+END_TEST
+
+START_TEST(an_events_line_becomes_an_object)
+{
+    hs_page_put_event(&out, "+name", 7, "node=ab old=- new=a%3D%22%C3%BC%FF slots=0-1,3 odd=%4 x");
+    ck_out("{\"event\":\"+name\",\"at_ms\":7,\"node\":\"ab\",\"old\":\"\","
+           "\"new\":\"a=\\\"\xc3\xbc\\ufffd\",\"slots\":\"0-1,3\",\"odd\":\"%4\"}");
+}
+END_TEST
+
+START_TEST(a_text_grows_with_what_is_put_there)
+{
+    char part[1000];
+    memset(part, 'x', sizeof(part));
+    for (int i = 0; i < 100; i++)
+        hs_page_put(&out, part, sizeof(part));
+    ck_assert_uint_eq(out.n, 100000);
+    for (size_t i = 0; i < out.n; i++)
+        ck_assert_int_eq(out.p[i], 'x');
+}
+END_TEST
+
+/* ---- a view ---- */
+
+static struct hs_topo *view(void)
+{
+    struct hs_topo *t = hs_topo_create(4, 1, 64);
+    ck_assert_ptr_nonnull(t);
+    t->nodes_n = 4;
+    t->taken_ms = 1000;
+    for (uint32_t i = 0; i < 4; i++) {
+        t->nodes[i] = (struct hs_topo_node){.flags = i % 2 == 0 ? HS_NODE_MASTER : HS_NODE_SLAVE,
+                                            .master = i % 2 == 0 ? HS_TOPO_NONE : (uint16_t)(i - 1),
+                                            .hostname = "",
+                                            .nodename = "",
+                                            .zone = ""};
+        memset(t->nodes[i].id.hex, 'a' + (int)i, HS_ID_LEN);
+    }
+    return t;
+}
+
+static bool has(const char *text)
+{
+    return memmem(out.p, out.n, text, strlen(text)) != NULL;
+}
+
+START_TEST(a_suspect_has_its_accusers)
+{
+    struct hs_topo *t = view();
+    struct hs_page_about about = {.node_timeout_ms = 2000};
+    t->nodes[2].flags |= HS_NODE_PFAIL;
+    t->nodes[2].pfail_ms = 400;
+    t->nodes[2].reports_n = 9;
+    t->nodes[2].accusers_n = 2;
+    t->nodes[2].accusers[0] = (struct hs_topo_accuser){.node = 0, .for_s = 3};
+    t->nodes[2].accusers[1] = (struct hs_topo_accuser){.node = 3, .for_s = UINT16_MAX};
+    hs_page_put_cluster(&out, t, &about);
+    ck_assert(has("\"pfail_since_ms\":600,\"reports\":9,\"accusers\":[{\"node\":\"aaaa"));
+    ck_assert(has("\"since_ms\":3000},{\"node\":\"dddd"));
+    ck_assert(has("dddd\"}]"));
+    hs_topo_destroy(t);
+}
+END_TEST
+
+START_TEST(one_node_comes_with_its_shard_and_nobody_else)
+{
+    struct hs_topo *t = view();
+    for (uint32_t i = 0; i < 4; i++) {
+        struct hs_page_about about = {.only = &t->nodes[i].id};
+        out.n = 0;
+        hs_page_put_cluster(&out, t, &about);
+        ck_assert_int_eq(has("\"id\":\"aaaa"), i < 2);
+        ck_assert_int_eq(has("\"id\":\"bbbb"), i < 2);
+        ck_assert_int_eq(has("\"id\":\"cccc"), i >= 2);
+        ck_assert_int_eq(has("\"id\":\"dddd"), i >= 2);
+    }
+    hs_topo_destroy(t);
+}
+END_TEST
+
+START_TEST(what_one_host_would_take_with_it_is_told)
+{
+    struct hs_topo *t = view();
+    struct hs_page_about about = {.node_timeout_ms = 2000};
+    for (uint32_t i = 0; i < 4; i++) {
+        snprintf(t->nodes[i].ip, sizeof(t->nodes[i].ip), "10.0.0.%u", (unsigned)(i < 2 ? 1 : i));
+        t->nodes[i].zone = i < 3 ? "x" : "y";
+        t->nodes[i].slots_n = i % 2 == 0;
+    }
+    hs_page_put_cluster(&out, t, &about);
+    ck_assert(has("\"one_host\":{\"shards\":1,\"first\":[\"aaaa"));
+    ck_assert(has("aaaa\"],\"masters\":0,\"master\":null}"));
+    ck_assert(has("\"one_zone\":{\"shards\":1,"));
+    hs_topo_destroy(t);
+}
+END_TEST
+
+START_TEST(guards_are_told_apart)
+{
+    struct hs_topo *t = view();
+    struct hs_page_about about = {.guards = &t->nodes[2].id, .guards_n = 1};
+    hs_page_put_cluster(&out, t, &about);
+    const char *third = memmem(out.p, out.n, "\"id\":\"cccc", 10);
+    const char *guard = memmem(out.p, out.n, "\"guard\":true", 12);
+    ck_assert_ptr_nonnull(third);
+    ck_assert_ptr_nonnull(guard);
+    ck_assert(guard > third);
+    guard += 8;
+    ck_assert_ptr_null(memmem(guard, out.n - (size_t)(guard - out.p), "guard", 5));
+    ck_assert_ptr_null(memmem(third, (size_t)(guard - third), "\n", 1)); /* its own line */
+    hs_topo_destroy(t);
+}
+END_TEST
+
+START_TEST(every_file_the_page_names_is_there)
+{
+    struct hs_page_file page, file;
+    char path[64] = "/";
+    uint32_t n = 0;
+    ck_assert(hs_page_file("/", &page));
+    for (const char *p = page.p; p < page.p + page.n; p++) {
+        if (strncmp(p, "src=\"", 5) != 0 && strncmp(p, "href=\"", 6) != 0)
+            continue;
+        p = strchr(p, '"') + 1;
+        if (*p == '#' || strncmp(p, "api/", 4) == 0) /* here, or made when it is asked for */
+            continue;
+        snprintf(path + 1, sizeof(path) - 1, "%.*s", (int)strcspn(p, "\""), p);
+        ck_assert_msg(hs_page_file(path, &file), "no %s", path);
+        ck_assert_uint_gt(file.n, 0);
+        n++;
+    }
+    ck_assert_uint_ge(n, 3); /* its icon, its style and its program */
+    ck_assert(!hs_page_file("/web/page.js", &file));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("page/json");
+    TCase *tc = tcase_create("json");
+
+    tcase_add_checked_fixture(tc, NULL, teardown);
+    tcase_add_test(tc, texts_are_escaped_and_what_is_no_utf8_is_replaced);
+    tcase_add_test(tc, an_events_line_becomes_an_object);
+    tcase_add_test(tc, a_text_grows_with_what_is_put_there);
+    tcase_add_test(tc, a_suspect_has_its_accusers);
+    tcase_add_test(tc, one_node_comes_with_its_shard_and_nobody_else);
+    tcase_add_test(tc, what_one_host_would_take_with_it_is_told);
+    tcase_add_test(tc, guards_are_told_apart);
+    tcase_add_test(tc, every_file_the_page_names_is_there);
+    suite_add_tcase(suite, tc);
+    return hs_test_main(suite);
+}

@@ -1,0 +1,79 @@
+/* check_base_file.c - a save signals its end, and a failed save keeps the previous file. */
+#include "hs_test.h"
+
+#include "hearsay/file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static char dir[32], path[48], temporary[56];
+
+static void setup(void)
+{
+    strcpy(dir, "/tmp/hearsay-save-XXXXXX");
+    ck_assert_ptr_nonnull(mkdtemp(dir));
+    snprintf(path, sizeof(path), "%s/state", dir);
+    snprintf(temporary, sizeof(temporary), "%s.tmp", path);
+}
+
+static void teardown(void)
+{
+    unlink(path);
+    ck_assert_int_eq(rmdir(dir), 0); /* no temporary file is left */
+}
+
+static int save(const char *text)
+{
+    struct hs_save *s;
+    eventfd_t rung;
+    int err, done = eventfd(0, EFD_CLOEXEC);
+    ck_assert_int_eq(hs_save_begin(&s, path, text, strlen(text), done), 0);
+    ck_assert_int_eq(eventfd_read(done, &rung), 0);
+    ck_assert(hs_save_is_done(s, &err));
+    hs_save_release(s);
+    close(done);
+    return err;
+}
+
+static void expect(const char *text)
+{
+    char got[16] = "";
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ck_assert_int_ge(read(fd, got, sizeof(got) - 1), 0);
+    ck_assert_str_eq(got, text);
+    close(fd);
+}
+
+START_TEST(a_save_replaces_the_whole_file)
+{
+    ck_assert_int_eq(save("a longer text"), 0);
+    ck_assert_int_eq(save("short"), 0);
+    expect("short");
+}
+END_TEST
+
+START_TEST(a_full_disk_keeps_the_previous_file)
+{
+    ck_assert_int_eq(save("old"), 0);
+    ck_assert_int_eq(symlink("/dev/full", temporary), 0);
+    ck_assert_int_eq(save("new"), -ENOSPC);
+    expect("old");
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("save");
+    TCase *t = tcase_create("save");
+    tcase_add_checked_fixture(t, setup, teardown);
+    tcase_add_test(t, a_save_replaces_the_whole_file);
+    tcase_add_test(t, a_full_disk_keeps_the_previous_file);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}

@@ -1,0 +1,46 @@
+/* The journal keeps its last events whole, whatever their lengths. */
+#include "events_int.h"
+#include "hs_test.h"
+
+#include <string.h>
+
+static const struct {
+    size_t shortest, longest;
+} lengths[] = {{0, 0}, {0, HS_WATCH_TEXT_MAX - 1}, {HS_WATCH_TEXT_MAX - 1, HS_WATCH_TEXT_MAX - 1}};
+
+static const char *text_of(uint64_t n, int row)
+{
+    static char text[HS_WATCH_TEXT_MAX];
+    size_t spread = lengths[row].longest - lengths[row].shortest + 1;
+    size_t len = lengths[row].shortest + n * 7919 % spread;
+    memset(text, 'a' + (int)(n % 26), len);
+    text[len] = '\0';
+    return text;
+}
+
+START_TEST(the_oldest_event_is_whole_after_every_new_one)
+{
+    struct hs_watch *w = hs_watch_create(&(struct hs_watch_conf){.nodes_max = 1});
+    uint64_t first = hs_watch_first(w), wrong = 0;
+    for (uint64_t n = 1; n <= 5 * (uint64_t)HS_JOURNAL_MAX; n++) {
+        struct hs_watch_event e;
+        uint64_t seq = first, lost = 0;
+        hs_watch_tell(w, HS_WATCH_NODE, text_of(n, _i));
+        wrong += !hs_watch_next(w, &seq, &e, &lost) || e.seq != first + lost + 1 ||
+                 lost != (n > HS_JOURNAL_MAX ? n - HS_JOURNAL_MAX : 0) ||
+                 strcmp(e.text, text_of(lost + 1, _i)) != 0;
+    }
+    ck_assert_uint_eq(wrong, 0);
+    hs_watch_destroy(w);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("watch_journal");
+    TCase *t = tcase_create("journal");
+    tcase_add_loop_test(t, the_oldest_event_is_whole_after_every_new_one, 0,
+                        sizeof(lengths) / sizeof(lengths[0]));
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}

@@ -1,0 +1,230 @@
+/* check_guard_io_info.c - the text of INFO, and of the messages between guards. */
+#include "guard_io_int.h"
+#include "hs_test.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static struct info_extra extra;
+
+static void parse(const char *text, struct hs_guard_info *i)
+{
+    probe_parse_info(&(struct hs_reply){.text = text, .n = strlen(text)}, i, &extra);
+}
+
+static struct hs_guard_info info(const char *text)
+{
+    struct hs_guard_info i = {.up_s = -1, .keys = -1, .changes = -1, .downs = -1};
+    parse(text, &i);
+    return i;
+}
+
+START_TEST(an_empty_replica_is_told_from_a_full_one)
+{
+    struct hs_guard_info never = info("# Replication\r\nrole:slave\r\nmaster_link_status:down\r\n"
+                                      "master_sync_in_progress:1\r\nslave_repl_offset:1\r\n"
+                                      "master_link_down_since_seconds:-1\r\n");
+    struct hs_guard_info full = info("# Replication\r\nrole:slave\r\nmaster_link_status:down\r\n"
+                                     "slave_repl_offset:77\r\nmaster_link_down_since_seconds:0");
+    ck_assert(never.is_replica && !never.was_synced && never.is_syncing);
+    ck_assert(full.is_replica && full.was_synced && !full.is_syncing && !full.link_up);
+    ck_assert_int_eq(full.offset, 77);
+}
+END_TEST
+
+/* A replica's own counter goes on while it copies nothing. */
+START_TEST(what_a_master_has_written_compares_with_what_its_replica_has)
+{
+    struct hs_guard_info master = info("# Replication\r\nrole:master\r\nmaster_repl_offset:78\r\n");
+    struct hs_guard_info replica = info("# Replication\r\nrole:slave\r\nslave_repl_offset:77\r\n"
+                                        "master_repl_offset:99\r\n");
+    ck_assert_int_eq(master.offset, 78);
+    ck_assert_int_eq(replica.offset, 77);
+}
+END_TEST
+
+START_TEST(a_server_says_how_many_clients_it_refused_for_a_cluster_that_is_down)
+{
+    struct hs_guard_info some = info("# Errorstats\r\nerrorstat_ASK:count=3\r\n"
+                                     "errorstat_CLUSTERDOWN:count=41\r\nerrorstat_ERR:count=7\r\n");
+    ck_assert_int_eq(some.downs, 41);
+    ck_assert_int_eq(info("# Errorstats\r\n").downs, 0);
+    ck_assert_int_eq(info("# Replication\r\nrole:master\r\n").downs, -1);
+}
+END_TEST
+
+START_TEST(a_replica_says_whom_it_follows)
+{
+    struct hs_guard_info i = info("# Replication\r\nrole:slave\r\nmaster_host:10.0.0.12\r\n"
+                                  "master_port:6379\r\nmaster_link_status:up\r\n");
+    ck_assert_str_eq(i.master_ip, "10.0.0.12");
+    ck_assert_uint_eq(i.master_port, 6379);
+    parse("# Replication\r\nrole:master\r\n", &i);
+    ck_assert_uint_eq(i.master_port, 0);
+}
+END_TEST
+
+START_TEST(a_process_that_began_with_nothing_is_told_from_others)
+{
+    static const struct {
+        const char *text;
+        int64_t keys, changes;
+    } rows[] = {
+        {"# Server\r\nrun_id:1e7c\r\n", -1, -1},
+        {"# Keyspace\r\n", 0, -1},
+        {"# Keyspace\r\ndb0:keys=5,expires=0,avg_ttl=0\r\ndb3:keys=2,expires=1\r\n", 7, -1},
+        {"# Persistence\r\nloading:0\r\nasync_loading:0\r\nrdb_changes_since_last_save:0\r\n"
+         "rdb_last_save_time:1797735\r\nrdb_last_load_keys_loaded:0\r\n",
+         -1, 0},
+        {"# Persistence\r\nloading:1\r\nrdb_changes_since_last_save:0\r\n", -1, 1},
+        {"# Persistence\r\nloading:0\r\nrdb_changes_since_last_save:2\r\n", -1, 2},
+        {"# Persistence\r\nrdb_last_load_keys_expired:3\r\nrdb_last_load_keys_loaded:4", -1, 7},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct hs_guard_info found = info(rows[i].text);
+        ck_assert_msg(found.keys == rows[i].keys && found.changes == rows[i].changes, "%s",
+                      rows[i].text);
+    }
+    const char *huge =
+        "# Persistence\r\nrdb_changes_since_last_save:9223372036854775807\r\nloading:1";
+    ck_assert_int_gt(info(huge).changes, 0);
+    ck_assert(info("run_id:1e7c\r\n").run != info("run_id:1e7d\r\n").run);
+    ck_assert_uint_eq(info("role:master\r\n").run, 0);
+}
+END_TEST
+
+START_TEST(versions_that_begin_an_election_anew_are_known)
+{
+    static const struct {
+        const char *text;
+        bool again;
+    } rows[] = {{"# Server\r\nredis_version:7.0.15\r\n", false},
+                {"# Server\r\nredis_version:8.0.2\r\n", false},
+                {"redis_version:7.2.4\r\nvalkey_version:8.0.9\r\n", false},
+                {"redis_version:7.2.4\r\nvalkey_version:8.1.1\r\n", true},
+                {"redis_version:7.2.4\r\nvalkey_version:9.0.0\r\n", true},
+                {"valkey_version:10.0\r\n", true}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+        ck_assert_msg(info(rows[i].text).restarts_a_vote == rows[i].again, "%s", rows[i].text);
+}
+END_TEST
+
+START_TEST(a_hearsayd_is_known_by_its_name)
+{
+    ck_assert(info("# Server\r\nserver_name:hearsay\r\n").is_hearsayd);
+    ck_assert(!info("# Server\r\nserver_name:valkey\r\n").is_hearsayd);
+    ck_assert(!info("# Server\r\nredis_version:7.0.15\r\n").is_hearsayd);
+}
+END_TEST
+
+START_TEST(a_master_reports_its_replicas_its_history_and_min_replicas)
+{
+    struct hs_guard_info i = info("# Replication\r\nrole:master\r\nmin_slaves_good_slaves:1\r\n"
+                                  "slave0:ip=10.0.0.2,port=6380,state=online\r\nslave1:port=1\r\n"
+                                  "slave2:ip=::1,port=7\r\nmaster_replid:ab\r\n");
+    ck_assert(i.needs_replicas && i.history != 0);
+    ck_assert_uint_eq(extra.replicas_n, 2);
+    ck_assert_str_eq(extra.replicas[0].ip, "10.0.0.2");
+    ck_assert_uint_eq(extra.replicas[0].port, 6380);
+    ck_assert_str_eq(extra.replicas[1].ip, "::1");
+    uint64_t history = i.history;
+    parse("# Replication\r\nrole:master\r\nmaster_replid:ac\r\n", &i);
+    ck_assert(!i.needs_replicas && i.history != history);
+    i = info("# Persistence\r\nloading:1\r\nrdb_changes_since_last_save:5\r\n");
+    ck_assert(i.is_loading && i.writes == 5);
+}
+END_TEST
+
+/* ---- between guards ---- */
+
+static struct hs_node_id id(char c)
+{
+    struct hs_node_id v;
+    memset(v.hex, c, sizeof(v.hex));
+    return v;
+}
+
+START_TEST(a_question_is_understood_as_it_was_meant)
+{
+    struct hs_guard_question to, from = {
+                                     .verb = HS_GUARD_GRANT,
+                                     .asker = id('a'),
+                                     .master = id('b'),
+                                     .pause = {.number = 7, .left_ms = 1500, .reason = "new disks"},
+                                 };
+    static const char *const words[QUESTION_ARGS] = {"grant",
+                                                     "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa",
+                                                     "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb",
+                                                     "-",
+                                                     "7",
+                                                     "1500",
+                                                     "new disks"};
+    struct question_text text, again;
+    probe_put_question(&text, &from);
+    ck_assert(probe_get_question(text.args, QUESTION_ARGS, &to));
+    probe_put_question(&again, &to);
+    for (size_t i = 0; i < QUESTION_ARGS; i++) {
+        ck_assert_uint_eq(text.args[i].n, strlen(words[i]));
+        ck_assert_mem_eq(text.args[i].p, words[i], text.args[i].n);
+        ck_assert_uint_eq(again.args[i].n, text.args[i].n);
+        ck_assert_mem_eq(again.args[i].p, words[i], again.args[i].n);
+    }
+    ck_assert(!probe_get_question(text.args, QUESTION_ARGS - 1, &to));
+    text.args[1].n--;
+    ck_assert(!probe_get_question(text.args, QUESTION_ARGS, &to));
+}
+END_TEST
+
+START_TEST(an_answer_is_understood_as_it_was_meant)
+{
+    char text[HS_CHANNEL_TEXT_LEN], again[HS_CHANNEL_TEXT_LEN];
+    struct hs_guard_answer to, from = {
+                                   .word = HS_GUARD_WORD_ALIVE,
+                                   .id = id('c'),
+                                   .acts = true,
+                                   .guards = 5,
+                                   .pause = {.number = 3, .left_ms = 9, .reason = "a b  c"},
+                                   .zone = "eu-1a",
+                               };
+    probe_put_answer(text, &from);
+    ck_assert_str_eq(text,
+                     "alive cccccccccccccccccccccccccccccccccccccccc acts 5 3 9 a b  c\neu-1a");
+    ck_assert(probe_get_answer(text, strlen(text), &to));
+    probe_put_answer(again, &to);
+    ck_assert_str_eq(again, text);
+    for (size_t n = 0; n < 50; n++)
+        ck_assert(!probe_get_answer(text, n, &to));
+    from.is_hindered = true;
+    probe_put_answer(text, &from);
+    ck_assert_str_eq(strchr(text, '\n'), "\neu-1a hindered");
+    ck_assert(!to.is_hindered && probe_get_answer(text, strlen(text), &to) && to.is_hindered);
+    ck_assert_str_eq(to.zone, "eu-1a");
+    *strchr(text, '\n') = '\0'; /* of a guard that does not tell its zone */
+    ck_assert(probe_get_answer(text, strlen(text), &to));
+    ck_assert_str_eq(to.zone, "");
+    ck_assert_str_eq(to.pause.reason, "a b  c");
+}
+END_TEST
+
+static Suite *suite(void)
+{
+    Suite *s = suite_create("probe info");
+    TCase *t = tcase_create("reply");
+    tcase_add_test(t, a_master_reports_its_replicas_its_history_and_min_replicas);
+    tcase_add_test(t, an_empty_replica_is_told_from_a_full_one);
+    tcase_add_test(t, what_a_master_has_written_compares_with_what_its_replica_has);
+    tcase_add_test(t, a_server_says_how_many_clients_it_refused_for_a_cluster_that_is_down);
+    tcase_add_test(t, a_replica_says_whom_it_follows);
+    tcase_add_test(t, a_process_that_began_with_nothing_is_told_from_others);
+    tcase_add_test(t, versions_that_begin_an_election_anew_are_known);
+    tcase_add_test(t, a_hearsayd_is_known_by_its_name);
+    tcase_add_test(t, a_question_is_understood_as_it_was_meant);
+    tcase_add_test(t, an_answer_is_understood_as_it_was_meant);
+    suite_add_tcase(s, t);
+    return s;
+}
+
+int main(void)
+{
+    return hs_test_main(suite());
+}

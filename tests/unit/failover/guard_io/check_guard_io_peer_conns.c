@@ -1,0 +1,254 @@
+/* check_guard_io_peer_conns.c - a connection for questions is opened anew when something changed
+ * that it depends on, or may have. */
+#include "guard_io_world.h"
+
+#include <netinet/tcp.h>
+
+#define WRONG "-WRONGPASS invalid username-password pair or user is disabled.\r\n"
+#define NOAUTH "-NOAUTH Authentication required.\r\n"
+
+START_TEST(a_user_that_was_refused_is_tried_again)
+{
+    int listener = listen_on("127.0.0.1", 0);
+    strcpy(conf.guard_auth_user, "guard");
+    move(MASTER, "127.0.0.1", port_of(listener));
+    int first = next_connection(listener);
+    hear(first, "AUTH");
+    say(first, WRONG NOAUTH NOAUTH);
+    wait_told(HS_GUARD_EV_DENIED);
+    ck_assert(!was_told(HS_GUARD_EV_INFO));
+    pass(10000);
+    int second = next_connection(listener);
+    hear(second, "AUTH");
+    say(second, "+OK\r\n" GREETING);
+    wait_told(HS_GUARD_EV_INFO);
+    turn();
+    ck_assert_uint_eq(atomic_load(&p->denied), 0);
+    close(first);
+    close(second);
+    close(listener);
+}
+END_TEST
+
+/* Servers go on with who is connected: without this nobody would know until the next restart. */
+START_TEST(a_password_that_was_changed_on_a_server_is_noticed_while_the_old_one_still_works)
+{
+    int listener = listen_on("127.0.0.1", 0);
+    strcpy(conf.guard_auth_pass, "old");
+    move(MASTER, "127.0.0.1", port_of(listener));
+    int fd = next_connection(listener);
+    hear(fd, "MAY-I");
+    say(fd, "+OK\r\n" GREETING "-ERR syntax error\r\n");
+    wait_told(HS_GUARD_EV_INFO);
+    pass(10000);
+    p->events_n = 0;
+    hear(fd, "AUTH\r\n$3\r\nold");
+    say(fd, "$0\r\n\r\n" WRONG "$0\r\n\r\n"); /* it was polled first, and is asked about errors */
+    while (atomic_load(&p->denied) == 0)
+        turn();
+    ck_assert(strstr(p->refusal, "WRONGPASS") != NULL);
+    pass(1000);
+    hear(fd, "replication");
+    say(fd, "$0\r\n\r\n");
+    while (p->lanes[hs_guard_find(p->guard, &topo->nodes[MASTER].id)].ask->asked_n > 0)
+        turn();
+    ck_assert(was_told(HS_GUARD_EV_INFO));
+    ck_assert(!was_told(HS_GUARD_EV_DENIED) && !was_told(HS_GUARD_EV_LOST));
+    close(fd);
+    close(listener);
+}
+END_TEST
+
+START_TEST(a_user_that_may_not_fail_over_is_noticed_before_it_has_to)
+{
+    int listener = listen_on("127.0.0.1", 0);
+    move(MASTER, "127.0.0.1", port_of(listener));
+    int fd = next_connection(listener);
+    char refusal[HS_PROBE_REFUSAL_LEN];
+    snprintf(refusal, sizeof(refusal), "127.0.0.1:%u said: NOPERM no permissions",
+             (unsigned)port_of(listener));
+    hear(fd, "FAILOVER\r\n$5\r\nMAY-I");
+    say(fd, GREETING "-NOPERM no permissions\r\n");
+    while (atomic_load(&p->denied) == 0)
+        turn();
+    ck_assert_str_eq(p->refusal, refusal);
+    pass(10000);
+    hear(fd, "FAILOVER");
+    say(fd, "$0\r\n\r\n-ERR syntax error\r\n");
+    while (atomic_load(&p->denied) != 0)
+        turn();
+    close(fd);
+    close(listener);
+}
+END_TEST
+
+/* What each member is told at first, before and after. */
+START_TEST(another_password_is_tried_at_once)
+{
+    static const struct {
+        uint32_t member;
+        size_t setting;
+        const char *greeting;
+    } rows[] = {
+        {MASTER, offsetof(struct hs_conf, guard_auth_user), "AUTH\r\n$3\r\nnew\r\n"},
+        {MASTER, offsetof(struct hs_conf, guard_auth_pass), "AUTH\r\n$3\r\nnew\r\n"},
+        {GUARD, offsetof(struct hs_conf, requirepass), "HELLO"},
+    };
+    int listener = listen_on("127.0.0.1", 0);
+    move(rows[_i].member, "127.0.0.1", port_of(listener));
+    int first = next_connection(listener);
+    hear(first, rows[_i].member == GUARD ? "PING" : "INFO");
+    strcpy((char *)&conf + rows[_i].setting, "new");
+    look();
+    int second = next_connection(listener);
+    hear(second, rows[_i].greeting);
+    wait_end(first);
+    close(first);
+    close(second);
+    close(listener);
+}
+END_TEST
+
+START_TEST(a_member_that_moved_is_asked_at_its_new_address)
+{
+    int old, ip, port = listen_on("127.0.0.1", 0);
+    do
+        old = listen_on("127.0.0.1", 0);
+    while ((ip = listen_on("127.0.0.2", port_of(old))) < 0 && close(old) == 0);
+    move(MASTER, "127.0.0.1", port_of(old));
+    int first = next_connection(old);
+    move(MASTER, "127.0.0.2", port_of(old));
+    int second = next_connection(ip);
+    wait_end(first);
+    hear(second, "INFO");
+    move(MASTER, "127.0.0.1", port_of(port));
+    int third = next_connection(port);
+    wait_end(second);
+    hear(third, "INFO");
+    const int fds[] = {first, second, third, old, ip, port};
+    for (size_t i = 0; i < sizeof(fds) / sizeof(fds[0]); i++)
+        close(fds[i]);
+}
+END_TEST
+
+/* The kernel's limit is for hosts that are gone: whoever is busy has its kernel acknowledge. */
+START_TEST(a_vanished_host_is_given_up_and_stays_quiet)
+{
+    int listener = listen_on("127.0.0.1", 0), limit_ms = 0;
+    socklen_t len = sizeof(limit_ms);
+    move(MASTER, "127.0.0.1", port_of(listener));
+    probe_care(p); /* the test does not look whether it is accepted */
+    int fd = p->lanes[hs_guard_find(p->guard, &topo->nodes[MASTER].id)].ask->fd;
+    ck_assert_int_eq(getsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, &len), 0);
+    ck_assert_int_eq(limit_ms, PROBE_GONE_MS);
+    ck_assert(!was_told(HS_GUARD_EV_QUIET));
+    pass(PROBE_DIAL_MS + 1);
+    probe_reap(p);
+    ck_assert(was_told(HS_GUARD_EV_QUIET));
+    close(listener);
+}
+END_TEST
+
+/* After two node timeouts at most the master's kernel probes it, and a firewall may answer. */
+START_TEST(a_silent_connection_that_could_not_be_renewed_shows_nothing_when_it_ends)
+{
+    static const struct {
+        uint32_t node_timeout_ms;
+        int64_t age_ms;
+        bool shows;
+    } rows[] = {{15000, 1000, true},
+                {15000, 14000, true},
+                {15000, 15000, false},
+                {2500, 4000, false},
+                {500, 1200, true}};
+    int listener = listen_on("127.0.0.1", 0);
+    topo->nodes[MASTER].cport = port_of(listener);
+    move(MASTER, "127.0.0.1", 1); /* nobody is there */
+    int bus = next_connection(listener);
+    struct lane *l = &p->lanes[hs_guard_find(p->guard, &topo->nodes[MASTER].id)];
+    while (l->fresh == NULL || !l->fresh->up)
+        turn();
+    pass(PROBE_STANDS_MS);
+    close(listener);
+    while (l->silent == NULL)
+        turn();
+    p->settings.node_timeout_ms = rows[_i].node_timeout_ms;
+    pass(rows[_i].age_ms - PROBE_STANDS_MS);
+    close(bus);
+    while (l->silent != NULL)
+        turn();
+    ck_assert(was_told(HS_GUARD_EV_ENDED) == rows[_i].shows);
+}
+END_TEST
+
+START_TEST(a_trial_connection_tells_a_proxy_that_closes_from_a_server_that_stays)
+{
+    int listener = listen_on("127.0.0.1", 0);
+    topo->nodes[MASTER].cport = port_of(listener);
+    move(MASTER, "127.0.0.1", 0);
+    hs_ix node = hs_guard_find(p->guard, &topo->nodes[MASTER].id);
+    p->lanes[node].silent_at = INT64_MAX;
+    probe_try(p, node);
+    int fd = next_connection(listener);
+    while (!p->lanes[node].tries[1]->up)
+        turn();
+    ck_assert(!was_told(HS_GUARD_EV_TRIED));
+    if (_i == 0)
+        shutdown(fd, SHUT_RDWR);
+    else
+        pass(PROBE_HOLD_MS);
+    wait_told(HS_GUARD_EV_TRIED);
+    ck_assert_uint_eq(p->events_n, 1);
+    ck_assert_int_eq(p->events[p->events_first].e.tried,
+                     _i == 0 ? HS_GUARD_CLOSED : HS_GUARD_ACCEPTED);
+    close(fd);
+    close(listener);
+}
+END_TEST
+
+/* A child process that saves keeps the old socket open after the master has crashed. */
+START_TEST(a_stuck_connection_to_a_suspect_is_replaced_without_an_event)
+{
+    int listener = listen_on("127.0.0.1", 0);
+    move(MASTER, "127.0.0.1", port_of(listener));
+    int first = next_connection(listener);
+    hs_ix node = hs_guard_find(p->guard, &topo->nodes[MASTER].id);
+    hear(first, "MAY-I");
+    pass(999);
+    ck_assert(!probe_reconnect(p, node));
+    pass(1);
+    ck_assert(probe_reconnect(p, node));
+    int second = next_connection(listener);
+    hear(second, "INFO");
+    ck_assert(!was_told(HS_GUARD_EV_LOST));
+    close(first);
+    close(second);
+    close(listener);
+}
+END_TEST
+
+static Suite *suite(void)
+{
+    Suite *s = suite_create("probe_peer_conns");
+    TCase *t = tcase_create("lanes");
+    tcase_add_checked_fixture(t, setup, teardown);
+    tcase_add_test(t, a_user_that_was_refused_is_tried_again);
+    tcase_add_test(t, a_user_that_may_not_fail_over_is_noticed_before_it_has_to);
+    tcase_add_test(
+        t, a_password_that_was_changed_on_a_server_is_noticed_while_the_old_one_still_works);
+    tcase_add_loop_test(t, another_password_is_tried_at_once, 0, 3);
+    tcase_add_test(t, a_member_that_moved_is_asked_at_its_new_address);
+    tcase_add_test(t, a_vanished_host_is_given_up_and_stays_quiet);
+    tcase_add_loop_test(t, a_silent_connection_that_could_not_be_renewed_shows_nothing_when_it_ends,
+                        0, 5);
+    tcase_add_loop_test(t, a_trial_connection_tells_a_proxy_that_closes_from_a_server_that_stays, 0,
+                        2);
+    tcase_add_test(t, a_stuck_connection_to_a_suspect_is_replaced_without_an_event);
+    suite_add_tcase(s, t);
+    return s;
+}
+
+int main(void)
+{
+    return hs_test_main(suite());
+}

@@ -1,0 +1,80 @@
+/* check_guard_io_port_checks.c - the limit on connection attempts to suspect masters. */
+#include "guard_io_int.h"
+#include "hs_test.h"
+
+enum { MASTERS = 500, SECONDS = 10, PROBE_MS = 2, CRASHED = MASTERS };
+
+static struct hs_probe *p;
+static uint32_t allowed_n[MASTERS + 1];
+
+static void setup(void)
+{
+    p = hs_probe_create(&(struct hs_probe_conf){.nodes_max = MASTERS + 1, .state_file = ""});
+    ck_assert_ptr_nonnull(p);
+    p->now = 1000000;
+    memset(allowed_n, 0, sizeof(allowed_n));
+}
+
+static void teardown(void)
+{
+    hs_probe_destroy(p);
+}
+
+/* The guard asks for the nodes from `first` to `last` at its fastest pace. */
+static void probe_for_a_while(hs_ix first, hs_ix last)
+{
+    for (int ms = 0; ms < SECONDS * 1000; ms += PROBE_MS, p->now += PROBE_MS)
+        for (hs_ix ix = first; ix <= last; ix++)
+            allowed_n[ix] += probe_trials_allow(p, ix);
+}
+
+START_TEST(a_single_suspect_never_waits)
+{
+    probe_for_a_while(0, 0);
+    ck_assert_uint_eq(allowed_n[0], SECONDS * 1000 / PROBE_MS);
+    ck_assert_uint_eq(atomic_load(&p->counters[HS_PROBE_DIALS_DEFERRED]), 0);
+}
+END_TEST
+
+START_TEST(stalled_masters_share_the_limit_and_do_not_delay_a_crash)
+{
+    probe_trials_classify(p, CRASHED, TRIAL_CLOSED);
+    probe_for_a_while(0, CRASHED);
+    for (hs_ix ix = 0; ix < MASTERS; ix++)
+        ck_assert_uint_eq(allowed_n[ix] * 2, 2000 * SECONDS / MASTERS);
+    ck_assert_uint_eq(allowed_n[CRASHED], SECONDS * 1000 / PROBE_MS);
+    ck_assert_uint_gt(atomic_load(&p->counters[HS_PROBE_DIALS_DEFERRED]), 0);
+}
+END_TEST
+
+START_TEST(crashed_masters_have_a_limit_too)
+{
+    for (hs_ix ix = 0; ix < MASTERS; ix++)
+        probe_trials_classify(p, ix, TRIAL_CLOSED);
+    probe_for_a_while(0, MASTERS - 1);
+    ck_assert_uint_eq(allowed_n[0] * 2, 20000 * SECONDS / MASTERS);
+}
+END_TEST
+
+START_TEST(the_budget_is_free_again_when_the_others_have_recovered)
+{
+    probe_for_a_while(0, MASTERS - 1);
+    p->now += 1000;
+    probe_trials_count(p);
+    probe_for_a_while(CRASHED, CRASHED);
+    ck_assert_uint_eq(allowed_n[CRASHED], SECONDS * 1000 / PROBE_MS);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("probe_trials");
+    TCase *t = tcase_create("limit");
+    tcase_add_checked_fixture(t, setup, teardown);
+    tcase_add_test(t, a_single_suspect_never_waits);
+    tcase_add_test(t, stalled_masters_share_the_limit_and_do_not_delay_a_crash);
+    tcase_add_test(t, crashed_masters_have_a_limit_too);
+    tcase_add_test(t, the_budget_is_free_again_when_the_others_have_recovered);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}

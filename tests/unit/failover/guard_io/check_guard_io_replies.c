@@ -1,0 +1,143 @@
+/* check_guard_io_replies.c - what a server's reply to INFO tells the guard. */
+#include "guard_io_world.h"
+
+START_TEST(a_server_that_gives_no_info_is_told_from_one_that_cannot_now)
+{
+    static const struct {
+        const char *reply;
+        bool denied;
+    } rows[] = {
+        {"ERR unknown command 'INFO', with args beginning with: 'server' ", true},
+        {"NOAUTH Authentication required.", true},
+        {"NOPERM this user has no permissions to run the 'info' command", true},
+        {"DENIED Redis is running in protected mode", true},
+        {"LOADING Redis is loading the dataset in memory", false},
+    };
+    char line[128], expected[HS_PROBE_REFUSAL_LEN] = "", refusal[HS_PROBE_REFUSAL_LEN];
+    int listener = listen_on("127.0.0.1", 0);
+    move(MASTER, "127.0.0.1", port_of(listener));
+    int fd = next_connection(listener);
+    hear(fd, "INFO");
+    snprintf(line, sizeof(line), "-%s\r\n", rows[_i].reply);
+    say(fd, NO_CONFIG);
+    say(fd, line);
+    wait_told(rows[_i].denied ? HS_GUARD_EV_DENIED : HS_GUARD_EV_ALIVE);
+    ck_assert(was_told(HS_GUARD_EV_DENIED) == rows[_i].denied);
+    if (rows[_i].denied)
+        snprintf(expected, sizeof(expected), "127.0.0.1:%u said: %s", port_of(listener),
+                 rows[_i].reply);
+    hs_probe_refusal(p, refusal, sizeof(refusal));
+    ck_assert_str_eq(refusal, expected);
+    close(fd);
+    close(listener);
+}
+END_TEST
+
+/* Or the other guards would call its master failed, which stops all shards. */
+START_TEST(a_replica_whose_connection_ended_has_not_refused_an_order)
+{
+    look();
+    hs_ix node = hs_guard_find(p->guard, &topo->nodes[MASTER].id);
+    probe_order(p, node);
+    ck_assert(was_told(HS_GUARD_EV_LATE));
+    ck_assert(!was_told(HS_GUARD_EV_ORDERED));
+    struct hs_guard_action note = {.type = HS_GUARD_ACT_NOTE, .note = HS_GUARD_NOTE_TOLD};
+    note.master = note.replica = node;
+    note.acts = true;
+    probe_act(p, &note); /* as in the same step: nobody was told */
+    ck_assert_uint_eq(atomic_load(&p->counters[HS_PROBE_TOLD]), 0);
+}
+END_TEST
+
+START_TEST(a_guard_that_refuses_us_is_a_guard_all_the_same)
+{
+    static const struct {
+        const char *reply;
+        bool is_none;
+    } rows[] = {
+        {"-NOAUTH Authentication required.\r\n", false},
+        {"-DENIED Running in protected mode\r\n", false},
+        {"$16\r\nok  acts 1 0 0 -\r\n", false}, /* it does not know its own id yet */
+        {"-ERR this node is no guard: start it with 'guard yes'\r\n", true},
+        {"-ERR unknown command 'HEARSAY'\r\n", true},
+    };
+    int listener = listen_on("127.0.0.1", 0);
+    move(GUARD, "127.0.0.1", port_of(listener));
+    int fd = next_connection(listener);
+    hear(fd, "PING");
+    hs_ix guard = hs_guard_find(p->guard, &topo->nodes[GUARD].id);
+    probe_ask_guard(p,
+                    &(struct hs_guard_action){.node = guard, .master = HS_NIL, .replica = HS_NIL});
+    hear(fd, "meet");
+    say(fd, "+PONG\r\n");
+    wait_told(HS_GUARD_EV_ALIVE);
+    p->events_n = 0;
+    say(fd, rows[_i].reply);
+    wait_told(rows[_i].is_none ? HS_GUARD_EV_NOGUARD : HS_GUARD_EV_ALIVE);
+    ck_assert(was_told(HS_GUARD_EV_NOGUARD) == rows[_i].is_none);
+    ck_assert(hs_probe_is_no_guard(p, &topo->nodes[GUARD].id) == rows[_i].is_none);
+    close(fd);
+    close(listener);
+}
+END_TEST
+
+/* It would follow an order that has been given up since. */
+START_TEST(a_replica_is_told_until_when_its_order_holds)
+{
+    static const struct {
+        const char *clock, *order, *reply, *refusal;
+        int64_t after_ms;
+    } rows[] = {
+        {":1790000000000\r\n", "$13\r\n1790000000800\r\n", "+OK\r\n", NULL, 0},
+        {":1790000000000\r\n", "$13\r\n1790000000800\r\n", "$4\r\nlate\r\n",
+         "the replica stalled, and the command expired", 0},
+        {":1790000000000\r\n", "$13\r\n1790000000800\r\n", "-ERR no\r\n", "ERR no", 0},
+        /* Who may run no scripts gets an order that holds for good. */
+        {"-NOPERM no 'eval'\r\n", "*2\r\n$7\r\nCLUSTER\r\n$8\r\nFAILOVER\r\n", "+OK\r\n", NULL, 0},
+        {NULL, NULL, NULL, "the replica does not answer, so the command was not sent", 801},
+    };
+    int listener = listen_on("127.0.0.1", 0);
+    move(MASTER, "127.0.0.1", port_of(listener));
+    int fd = next_connection(listener);
+    hear(fd, "MAY-I");
+    say(fd, GREETING "-ERR syntax error\r\n");
+    wait_told(HS_GUARD_EV_INFO);
+    p->events_n = 0;
+    probe_switch(p, hs_guard_find(p->guard, &topo->nodes[MASTER].id));
+    hear(fd, "EVAL");
+    pass(rows[_i].after_ms);
+    if (rows[_i].clock != NULL) {
+        say(fd, rows[_i].clock);
+        hear(fd, rows[_i].order);
+        say(fd, rows[_i].reply);
+    }
+    if (rows[_i].refusal != NULL) {
+        while (!was_told(HS_GUARD_EV_REFUSED))
+            probe_look_at_clock(p), turn();
+        ck_assert_str_eq(p->switch_refusal, rows[_i].refusal);
+    }
+    for (int i = 0; i < 5; i++)
+        turn();
+    ck_assert(was_told(HS_GUARD_EV_REFUSED) == (rows[_i].refusal != NULL));
+    close(fd);
+    close(listener);
+}
+END_TEST
+
+static Suite *suite(void)
+{
+    Suite *s = suite_create("probe_answers");
+    TCase *t = tcase_create("answers");
+    tcase_add_checked_fixture(t, setup, teardown);
+    tcase_add_loop_test(t, a_server_that_gives_no_info_is_told_from_one_that_cannot_now, 0, 5);
+    tcase_add_test(t, a_replica_whose_connection_ended_has_not_refused_an_order);
+    tcase_add_loop_test(t, a_guard_that_refuses_us_is_a_guard_all_the_same, 0, 5);
+    tcase_add_loop_test(t, a_replica_is_told_until_when_its_order_holds, 0, 5);
+    suite_add_tcase(s, t);
+    return s;
+}
+
+int main(void)
+{
+    return hs_test_main(suite());
+}

@@ -1,0 +1,48 @@
+/* An outline yields its frame from any offset and up to any limit. */
+#include "hearsay/prefilter.h"
+#include "hs_test.h"
+
+#include <signal.h>
+
+START_TEST(every_part_of_the_frame_can_be_assembled)
+{
+    static const char frame[] = "abcdefgh";
+    char memory[] = "defgh.a.bc";
+    struct hs_outline o = {0};
+
+    hs_parse_outline_add(&o, memory + 6, 1);
+    hs_parse_outline_add(&o, memory, 0);
+    hs_parse_outline_add(&o, memory + 8, 2);
+    hs_parse_outline_add(&o, memory, 5);
+    ck_assert_uint_eq(o.pieces_n, 3);
+    for (size_t skip = 0; skip <= 8; skip++) {
+        for (size_t max = 0; max <= 9; max++) {
+            struct iovec pieces[HS_OUTLINE_PIECES];
+            uint8_t got[10] = {0};
+            size_t len = hs_parse_assemble(pieces, hs_parse_gather(&o, skip, pieces), got, max);
+            ck_assert_uint_eq(len, max < 8 - skip ? max : 8 - skip);
+            ck_assert_mem_eq(got, frame + skip, len);
+            ck_assert_uint_eq(got[len], 0);
+        }
+    }
+}
+END_TEST
+
+START_TEST(one_piece_too_many_is_a_bug)
+{
+    struct hs_outline o = {.pieces_n = HS_OUTLINE_PIECES};
+
+    hs_parse_outline_add(&o, &o, 1);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("parse/outline");
+    TCase *tc = tcase_create("outline");
+
+    tcase_add_test(tc, every_part_of_the_frame_can_be_assembled);
+    tcase_add_test_raise_signal(tc, one_piece_too_many_is_a_bug, SIGABRT);
+    suite_add_tcase(suite, tc);
+    return hs_test_main(suite);
+}

@@ -1,0 +1,67 @@
+"""The modules of the source tree, as the hs_module() lines of CMakeLists.txt declare them."""
+import re
+from dataclasses import dataclass
+from pathlib import Path, PurePath
+
+MODULE_LINE = re.compile(r"^hs_module\(\s*([a-z_/]+)([^)]*)\)", re.MULTILINE)
+
+# What each folder of src may use besides itself: whole folders, or single modules.
+FOLDER_USES = {
+    "base": "",
+    "sync": "base",
+    "format": "base",
+    "conf": "base format",
+    "tls": "base sync conf",
+    "client": "base format tls",
+    "gossip": "base sync format conf tls",
+    "events": "base sync format conf tls gossip/published",
+    "failover": "base sync format conf tls client gossip/published events",
+    "api": "base sync format conf tls gossip events failover",
+    "sim": "base format gossip",
+}
+
+
+@dataclass(frozen=True)
+class Module:
+    name: str
+    path: PurePath  # below src, and below tests/unit
+    headers: frozenset[str]
+    uses: frozenset[str]
+
+    def may_use(self, other: "Module") -> bool:
+        """Whether the folders' order allows the dependency."""
+        folder = self.path.parts[0]
+        allowed = [folder, *FOLDER_USES.get(folder, "").split()]
+        return any(other.path.is_relative_to(path) for path in allowed)
+
+    def sources(self, root: Path) -> list[Path]:
+        return sorted((root / "src" / self.path).rglob("*.c"))
+
+
+def words_after(keyword: str, text: str) -> frozenset[str]:
+    found = re.search(rf"\b{keyword}\b([a-z_\s]*)", text)
+    return frozenset(found[1].split() if found else ())
+
+
+def read(root: Path) -> dict[str, Module]:
+    """The modules by name, in their order. The daemon comes last and uses all others."""
+    modules: dict[str, Module] = {}
+    for path, rest in MODULE_LINE.findall((root / "CMakeLists.txt").read_text()):
+        name = PurePath(path).name
+        headers = words_after("HEADERS", rest) or frozenset([name])
+        modules[name] = Module(name, PurePath(path), headers, words_after("USES", rest))
+    modules["daemon"] = Module("daemon", PurePath("daemon"), frozenset(), frozenset(modules))
+    return modules
+
+
+def module_of(modules: dict[str, Module], file: PurePath) -> Module | None:
+    """The module of a source file, public header, unit test or fuzz target."""
+    for module in sorted(modules.values(), key=lambda m: -len(m.name)):
+        if (file.is_relative_to("src" / module.path)
+                or file.is_relative_to("tests/unit" / module.path)
+                or file.is_relative_to("include") and file.stem in module.headers
+                or file.is_relative_to("tests")
+                and not file.is_relative_to("tests/unit")
+                and re.match(rf"(fuzz_)?{module.name}_", file.name)):
+            return module
+    return None
