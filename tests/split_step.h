@@ -1,8 +1,8 @@
 /* split_step.h - proves that a frame has the same effect with and without the parsing stage.
  *
  * The step runs twice from the same memory: first on the whole frame, then with the result of
- * hs_parse_gossip() against a table of any age. The actions, their bytes and all memory of the core
- * must be equal afterwards, apart from the stage's own bookkeeping.
+ * hs_prefilter_gossip() against a table of any age. The actions, their bytes and all memory of the
+ * core must be equal afterwards, apart from the stage's own bookkeeping.
  */
 #ifndef SPLIT_STEP_H
 #define SPLIT_STEP_H
@@ -14,7 +14,7 @@
 #include <string.h>
 
 /* Replaces *table, which may be NULL, with the core's current one. The caller frees it. */
-static inline void split_publish(struct hs_core *c, struct hs_parse_table **table)
+static inline void split_publish(struct hs_core *c, struct hs_prefilter_table **table)
 {
     free(*table);
     *table = malloc(hs_core_table_size(c));
@@ -44,7 +44,7 @@ static inline void split_same_actions(const struct hs_actions *a, const struct h
 
 /* hs_core_step() for an HS_EV_RECV, whose frame a reactor has parsed against `table`. */
 static inline void split_step(struct hs_core *c, const struct hs_core_opts *opts,
-                              const struct hs_parse_table *table, struct hs_event ev,
+                              const struct hs_prefilter_table *table, struct hs_event ev,
                               struct hs_now now, struct hs_actions *out)
 {
     size_t size = hs_core_size(opts);
@@ -58,7 +58,7 @@ static inline void split_step(struct hs_core *c, const struct hs_core_opts *opts
     whole.bytes = split_copy(out->bytes, out->bytes_n);
 
     memcpy(c, before, size);
-    hs_parse_gossip(table, ev.msg, &parsed);
+    hs_prefilter_gossip(table, ev.msg, &parsed);
     ev.parsed = &parsed;
     hs_core_step(c, &ev, now, out);
     split_same_actions(&whole, out);

@@ -17,7 +17,7 @@
 
 struct hs_agent;
 struct hs_tls;
-struct hs_watch;
+struct hs_events;
 
 struct hs_agent_conf {
     const struct hs_conf *conf; /* as at start-up; outlives the agent */
@@ -25,7 +25,7 @@ struct hs_agent_conf {
     struct hs_snapshot *snapshot; /* of struct hs_published */
     uint32_t reader;              /* the first of 1 + agent_for_n reader numbers */
     struct hs_tls *tls;           /* NULL without TLS */
-    struct hs_watch *watch;
+    struct hs_events *watch;
     /* Asks the guard in this process. False: there is none. */
     bool (*ask_guard)(void *ctx, const struct hs_lease_request *q, struct hs_lease_reply *out);
     void *ask_guard_ctx;

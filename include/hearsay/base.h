@@ -1,4 +1,4 @@
-/* base.h - the floor every room but wire and resp stands on: assertions, time,
+/* base.h - the floor every module but wire and resp stands on: assertions, time,
  * randomness, memory at start, the log, programs of others.
  *
  * Threads: hs_log() and hs_assert_fail() may be called from any thread. A
@@ -43,7 +43,7 @@ struct hs_now {
     hs_wall wall;
 };
 
-/* Both clocks now. Only for rooms that face the kernel: what decides something
+/* Both clocks now. Only for modules that face the kernel: what decides something
  * is given its time as an argument. */
 struct hs_now hs_clock(void);
 /* The monotonic one in ns, to measure how long something took. */
@@ -223,6 +223,6 @@ int hs_thread_begin(const char *name, void (*task)(void *arg), void *arg);
 struct sockaddr_in6;
 /* A numeric address of either family, also of one interface (fe80::1%eth0). Its length, or 0 if
  * the text is none. */
-uint32_t hs_net_address(const char *ip, uint16_t port, struct sockaddr_in6 *out);
+uint32_t hs_socket_address(const char *ip, uint16_t port, struct sockaddr_in6 *out);
 
 #endif

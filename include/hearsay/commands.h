@@ -5,11 +5,11 @@
  * version and sent from where it is; what changes something goes to the owner as a struct
  * hs_request.
  *
- * Threads: hs_admin_create() before the reactors run; the ops on reactor
+ * Threads: hs_commands_create() before the reactors run; the ops on reactor
  *          threads. Errors: replies, with the stock server's texts.
  */
-#ifndef HEARSAY_ADMIN_H
-#define HEARSAY_ADMIN_H
+#ifndef HEARSAY_COMMANDS_H
+#define HEARSAY_COMMANDS_H
 
 #include "hearsay/base.h"
 #include "hearsay/events.h"
@@ -18,11 +18,11 @@
 #include "hearsay/net.h"
 #include "hearsay/owner.h"
 
-#define HS_ADMIN_REDIS_VERSION "7.2.4" /* the compatibility level */
+#define HS_COMMANDS_REDIS_VERSION "7.2.4" /* the compatibility level */
 
-struct hs_admin;
+struct hs_commands;
 
-struct hs_admin_conf {
+struct hs_commands_conf {
     struct hs_snapshot *snapshot;  /* of struct hs_published; reader = reactor */
     struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
     struct hs_monitor *monitor;    /* NULL without `monitor` */
@@ -30,11 +30,11 @@ struct hs_admin_conf {
     uint32_t clients_max;    /* that tables were sized for: maxclients goes no higher */
     const char *config_file; /* absolute path, "" if none */
     const char *executable;
-    struct hs_net *const *net;   /* *net is set before reactors run */
-    struct hs_tls *tls;          /* NULL without TLS */
-    struct hs_watch *watch;      /* what happens, and HEARSAY TOPOLOGY SINCE */
-    struct hs_probe *probe;      /* NULL: this is no guard */
-    hs_channel_witness *witness; /* NULL: this is no agent */
+    struct hs_net *const *net;    /* *net is set before reactors run */
+    struct hs_tls *tls;           /* NULL without TLS */
+    struct hs_events *watch;      /* what happens, and HEARSAY TOPOLOGY SINCE */
+    struct hs_guard_io *guard_io; /* NULL: this is no guard */
+    hs_channel_witness *witness;  /* NULL: this is no agent */
     void *witness_ctx;
     /* CONFIG SET named files of TLS, and the view has them. On a reactor; NULL: nobody asks. */
     void (*renewed)(void *ctx);
@@ -43,77 +43,78 @@ struct hs_admin_conf {
 
 /* Warns of rules of users that name no command or category known here. They are no reason not to
  * start: the file may be shared with a newer server, which has them. */
-void hs_admin_check_users(const struct hs_conf *conf, struct hs_conf_result *r);
+void hs_commands_check_users(const struct hs_conf *conf, struct hs_conf_result *r);
 
-struct hs_admin *hs_admin_create(const struct hs_admin_conf *conf);
-void hs_admin_destroy(struct hs_admin *a);
-struct hs_client_ops hs_admin_ops(struct hs_admin *a);
+struct hs_commands *hs_commands_create(const struct hs_commands_conf *conf);
+void hs_commands_destroy(struct hs_commands *a);
+struct hs_client_ops hs_commands_ops(struct hs_commands *a);
 
 /* What the client port counts, and what the process uses. From any thread, but
  * not for every message: it asks the kernel, and takes the locks under which
  * clients come and go. */
-enum hs_admin_counter {
-    HS_ADMIN_CLIENTS,
-    HS_ADMIN_CONNECTIONS,
-    HS_ADMIN_COMMANDS,
-    HS_ADMIN_BYTES_IN,
-    HS_ADMIN_ERRORS,
-    HS_ADMIN_CHANNELS,
-    HS_ADMIN_PATTERNS,
-    HS_ADMIN_SHARD_CHANNELS,
-    HS_ADMIN_RENDERS, /* the next six are of INFO hearsay */
-    HS_ADMIN_PINNED_BYTES,
-    HS_ADMIN_READERS_CUT,
-    HS_ADMIN_EVENTS_LOST,
-    HS_ADMIN_EVENTS_FORGED,
-    HS_ADMIN_LOG_LINES_LOST,
-    HS_ADMIN_RSS,
-    HS_ADMIN_RSS_PEAK,
-    HS_ADMIN_CPU_SYS_US,
-    HS_ADMIN_CPU_USER_US,
-    HS_ADMIN_DENIED_AUTH, /* four in the order of what ACL LOG keeps */
-    HS_ADMIN_DENIED_CMD,
-    HS_ADMIN_DENIED_KEY,
-    HS_ADMIN_DENIED_CHANNEL,
-    HS_ADMIN_COUNTERS,
+enum hs_commands_counter {
+    HS_COMMANDS_CLIENTS,
+    HS_COMMANDS_CONNECTIONS,
+    HS_COMMANDS_COMMANDS,
+    HS_COMMANDS_BYTES_IN,
+    HS_COMMANDS_ERRORS,
+    HS_COMMANDS_CHANNELS,
+    HS_COMMANDS_PATTERNS,
+    HS_COMMANDS_SHARD_CHANNELS,
+    HS_COMMANDS_RENDERS, /* the next six are of INFO hearsay */
+    HS_COMMANDS_PINNED_BYTES,
+    HS_COMMANDS_READERS_CUT,
+    HS_COMMANDS_EVENTS_LOST,
+    HS_COMMANDS_EVENTS_FORGED,
+    HS_COMMANDS_LOG_LINES_LOST,
+    HS_COMMANDS_RSS,
+    HS_COMMANDS_RSS_PEAK,
+    HS_COMMANDS_CPU_SYS_US,
+    HS_COMMANDS_CPU_USER_US,
+    HS_COMMANDS_DENIED_AUTH, /* four in the order of what ACL LOG keeps */
+    HS_COMMANDS_DENIED_CMD,
+    HS_COMMANDS_DENIED_KEY,
+    HS_COMMANDS_DENIED_CHANNEL,
+    HS_COMMANDS_COUNTERS,
 };
-void hs_admin_counters(struct hs_admin *a, uint64_t values[HS_ADMIN_COUNTERS]);
+void hs_commands_counters(struct hs_commands *a, uint64_t values[HS_COMMANDS_COUNTERS]);
 /* The name INFO has for it. */
-const char *hs_admin_counter_name(enum hs_admin_counter i);
+const char *hs_commands_counter_name(enum hs_commands_counter i);
 
 /* What this node knows about the cluster beyond the flags in its topology. HEARSAY WHY, the
  * dashboard and the metrics all use it, so that they agree. */
-struct hs_admin_evidence {
+struct hs_commands_evidence {
     bool is_stale; /* the monitor has no current view: nothing may be reported as healthy */
     struct hs_monitor_status monitor; /* zero without `monitor` */
-    struct hs_probe_crash crashes[HS_PROBE_CRASHES_MAX];
+    struct hs_guard_io_crash crashes[HS_GUARD_IO_CRASHES_MAX];
     uint32_t crashes_n;
 };
 
 /* monitor and probe may be NULL. Any thread. */
-void hs_admin_evidence(struct hs_monitor *monitor, struct hs_probe *probe,
-                       struct hs_admin_evidence *out);
+void hs_commands_evidence(struct hs_monitor *monitor, struct hs_guard_io *guard_io,
+                          struct hs_commands_evidence *out);
 /* Unix ms of the first sign that the node's process exited; 0 if it is not known to have. */
-int64_t hs_admin_crashed_at(const struct hs_admin_evidence *e, const struct hs_node_id *id);
+int64_t hs_commands_crashed_at(const struct hs_commands_evidence *e, const struct hs_node_id *id);
 
 /* The first that applies. */
-enum hs_admin_liveness {
-    HS_ADMIN_NODE_FAIL,
-    HS_ADMIN_NODE_PFAIL,
-    HS_ADMIN_NODE_CRASHED,      /* this guard saw its process exit */
-    HS_ADMIN_NODE_UNKNOWN,      /* the view is stale */
-    HS_ADMIN_NODE_DISCONNECTED, /* the monitored servers have no link to it */
-    HS_ADMIN_NODE_OK,
-    HS_ADMIN_LIVENESSES,
+enum hs_commands_liveness {
+    HS_COMMANDS_NODE_FAIL,
+    HS_COMMANDS_NODE_PFAIL,
+    HS_COMMANDS_NODE_CRASHED,      /* this guard saw its process exit */
+    HS_COMMANDS_NODE_UNKNOWN,      /* the view is stale */
+    HS_COMMANDS_NODE_DISCONNECTED, /* the monitored servers have no link to it */
+    HS_COMMANDS_NODE_OK,
+    HS_COMMANDS_LIVENESSES,
 };
-enum hs_admin_liveness hs_admin_liveness(const struct hs_admin_evidence *e, const struct hs_topo *t,
-                                         const struct hs_topo_node *n);
+enum hs_commands_liveness hs_commands_liveness(const struct hs_commands_evidence *e,
+                                               const struct hs_topo *t,
+                                               const struct hs_topo_node *n);
 /* "fail", "pfail", "crashed", "unknown", "disconnected", "ok". */
-const char *hs_admin_liveness_name(enum hs_admin_liveness l);
+const char *hs_commands_liveness_name(enum hs_commands_liveness l);
 
 /* Error replies by their first word; the last code stands for all others. */
-enum { HS_ADMIN_ERROR_CODES = 13 };
-const char *hs_admin_error_code(uint32_t code);
-uint64_t hs_admin_errors(const struct hs_admin *a, uint32_t code);
+enum { HS_COMMANDS_ERROR_CODES = 13 };
+const char *hs_commands_error_code(uint32_t code);
+uint64_t hs_commands_errors(const struct hs_commands *a, uint32_t code);
 
 #endif

@@ -26,8 +26,8 @@
 #include "hearsay/topo.h"
 #include "hearsay/wire.h"
 
-struct hs_core;        /* src/gossip/core/state.h */
-struct hs_parse_table; /* prefilter.h, as hs_parsed and hs_outline */
+struct hs_core;            /* src/gossip/core/state.h */
+struct hs_prefilter_table; /* prefilter.h, as hs_parsed and hs_outline */
 
 #define HS_NODES_MAX 16384 /* the largest table: a node is a 16-bit index */
 
@@ -47,7 +47,7 @@ struct hs_core_opts {
     uint32_t nodes_max;    /* 2..HS_NODES_MAX, the local node included */
     uint32_t links_max;    /* every hs_link.ix is below */
     uint32_t connects_max; /* asked for in one tick (256 is plenty) */
-    uint32_t frozen_min;   /* gossip entries worth a place in a lent board (below); 0: 32 */
+    uint32_t frozen_min;   /* gossip entries worth a place in a lent gossip cache (below); 0: 32 */
     uint32_t mesh_nodes;   /* the sparse mesh starts at so many members; 0: never */
     uint64_t seed;         /* all the randomness the core will ever have */
 };
@@ -198,7 +198,7 @@ struct hs_event {
     int64_t deaf_ms; /* TICK: what came on some connections so long ago may not be read yet */
     const struct hs_link_up *up;
     const struct hs_view *msg;
-    const struct hs_parsed *parsed; /* RECV: hs_parse_gossip() of msg, or NULL */
+    const struct hs_parsed *parsed; /* RECV: hs_prefilter_gossip() of msg, or NULL */
     const struct hs_cmd *cmd;
 };
 
@@ -210,7 +210,7 @@ enum hs_action_type {
     HS_ACT_SEND,    /* link, off, len, control; several actions may share bytes. Not
                        control: number is how many messages of pub/sub it is. With an
                        outline, that has the frame of len bytes; it lies in the bytes
-                       from off on, and borrows from the lent board */
+                       from off on, and borrows from the lent gossip cache */
     HS_ACT_SAVE,    /* seq, sync: write the topology; HS_EV_SAVED when durable.
                        Without sync fsync may be skipped, SAVED comes anyhow.
                        With is_deferrable the topology may be written seconds later:
@@ -312,25 +312,25 @@ uint32_t hs_core_bytes_max(const struct hs_core_opts *opts);
 /* What HS_CMD_PUBLISH needs on top of that, of each message. */
 uint32_t hs_core_publish_need(const struct hs_publish *p);
 
-/* ---- the lent board ----
+/* ---- the lent gossip cache ----
  *
  * A gossip section is a window of a table of entries. Whoever can send from two
  * places in memory need not have it copied into every message: a copy of the
  * table that no longer changes is made once in a while, and SENDs name windows
  * of it. Without such a copy, or when it is too old, sections are copied. */
 
-/* The most that hs_core_board_freeze() writes. */
-uint32_t hs_core_board_max(const struct hs_core_opts *opts);
+/* The most that hs_core_cache_freeze() writes. */
+uint32_t hs_core_cache_max(const struct hs_core_opts *opts);
 /* Whether a new copy would save more than it costs. */
-bool hs_core_board_due(const struct hs_core *c);
+bool hs_core_cache_due(const struct hs_core *c);
 /* Writes the table to `to`. SENDs of later steps are of this copy, until the
  * next. Returns its length. */
-uint32_t hs_core_board_freeze(struct hs_core *c, uint8_t *to);
+uint32_t hs_core_cache_freeze(struct hs_core *c, uint8_t *to);
 
-/* The same for the table of hs_parse_gossip(). Results of an old table are safe to pass in. */
+/* The same for the table of hs_prefilter_gossip(). Results of an old table are safe to pass in. */
 bool hs_core_table_due(const struct hs_core *c);
 size_t hs_core_table_size(const struct hs_core *c);
-void hs_core_table_write(struct hs_core *c, struct hs_parse_table *t);
+void hs_core_table_write(struct hs_core *c, struct hs_prefilter_table *t);
 
 /* ---- life ---- */
 

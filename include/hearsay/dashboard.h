@@ -8,41 +8,41 @@
  * Errors:  a text for which there was no memory says so in `failed`, and what is written to
  *          it after that is dropped.
  */
-#ifndef HEARSAY_PAGE_H
-#define HEARSAY_PAGE_H
+#ifndef HEARSAY_DASHBOARD_H
+#define HEARSAY_DASHBOARD_H
 
 #include "hearsay/base.h"
 #include "hearsay/topo.h"
 
 /* ---- text that grows ---- */
 
-struct hs_page_text {
+struct hs_dashboard_text {
     char *p; /* not terminated; NULL for none */
     size_t n, max;
     bool failed;
 };
 
-void hs_page_put(struct hs_page_text *out, const char *p, size_t n);
-void hs_page_printf(struct hs_page_text *out, const char *fmt, ...)
+void hs_dashboard_put(struct hs_dashboard_text *out, const char *p, size_t n);
+void hs_dashboard_printf(struct hs_dashboard_text *out, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-void hs_page_text_free(struct hs_page_text *out);
+void hs_dashboard_text_free(struct hs_dashboard_text *out);
 
 /* ---- JSON ---- */
 
 /* A node whose process is known to have exited. */
-struct hs_page_crash {
+struct hs_dashboard_crash {
     struct hs_node_id id;
     int64_t since_ms; /* how long ago */
     bool is_revoked;  /* it lost its lease instead, and may still run behind its fence */
 };
 
 /* Whether a master is protected by a lease, and if not, why. */
-struct hs_page_lease {
+struct hs_dashboard_lease {
     struct hs_node_id id;
     const char *state, *text;
 };
 
-struct hs_page_monitor {
+struct hs_dashboard_monitor {
     const char *state;
     bool is_stale;  /* the view must not be taken for the cluster's present state */
     int64_t age_ms; /* -1: there has been no view */
@@ -50,61 +50,64 @@ struct hs_page_monitor {
     uint32_t problems_n;
 };
 
-struct hs_page_guards {
+struct hs_dashboard_guards {
     uint32_t known, up, paused_s;
     bool can_act;
 };
 
 /* What the view itself does not contain. */
-struct hs_page_about {
+struct hs_dashboard_about {
     uint64_t events; /* the newest event that the view has, or an older one */
     int64_t node_timeout_ms;
     const struct hs_node_id *only;   /* this node and its shard; NULL: all */
     const struct hs_node_id *guards; /* those that are known to be guards */
     uint32_t guards_n;
-    const struct hs_page_crash *crashes;
+    const struct hs_dashboard_crash *crashes;
     uint32_t crashes_n;
-    const struct hs_page_lease *leases; /* empty unless the cluster has agents */
+    const struct hs_dashboard_lease *leases; /* empty unless the cluster has agents */
     uint32_t leases_n;
     const struct hs_topo_node *self; /* the node that serves the page; NULL in a film */
     int64_t uptime_ms;
-    const struct hs_page_monitor *monitor; /* NULL without `monitor` */
-    const struct hs_page_guards *guard;    /* NULL unless this node is a guard */
-    bool without_links;                    /* nor offsets: nobody reads those of thousands */
+    const struct hs_dashboard_monitor *monitor; /* NULL without `monitor` */
+    const struct hs_dashboard_guards *guard;    /* NULL unless this node is a guard */
+    bool without_links;                         /* nor offsets: nobody reads those of thousands */
     bool still; /* without what moves by itself: times, versions, links */
 };
 
 /* docs/reference/events.md has every key.
  * Texts that nodes chose are JSON strings whatever their bytes
  * are, and nothing in them ends the element of an HTML page that this stands in. */
-void hs_page_put_cluster(struct hs_page_text *out, const struct hs_topo *t,
-                         const struct hs_page_about *about);
+void hs_dashboard_put_cluster(struct hs_dashboard_text *out, const struct hs_topo *t,
+                              const struct hs_dashboard_about *about);
 /* One event as an object: its name, when, and the keys of its line. */
-void hs_page_put_event(struct hs_page_text *out, const char *name, int64_t at_ms, const char *line);
+void hs_dashboard_put_event(struct hs_dashboard_text *out, const char *name, int64_t at_ms,
+                            const char *line);
 
 /* ---- the page ---- */
 
-struct hs_page_file {
+struct hs_dashboard_file {
     const char *type; /* for Content-Type */
     const char *p;
     size_t n;
 };
 
 /* Of the page itself ("/") and what it loads ("/page.css"). False: there is none. */
-bool hs_page_file(const char *path, struct hs_page_file *out);
+bool hs_dashboard_file(const char *path, struct hs_dashboard_file *out);
 
 /* ---- a film: a view as it changes, for a page without a server ---- */
 
-struct hs_page_film {
-    struct hs_page_text moments, last;
+struct hs_dashboard_recording {
+    struct hs_dashboard_text moments, last;
     uint32_t nodes_n;
 };
 
 /* What differs from the last time is kept; beyond 64 MiB nothing is. */
-void hs_page_film_take(struct hs_page_film *f, const struct hs_topo *t, int64_t at_ms);
-void hs_page_film_free(struct hs_page_film *f);
+void hs_dashboard_recording_take(struct hs_dashboard_recording *f, const struct hs_topo *t,
+                                 int64_t at_ms);
+void hs_dashboard_recording_free(struct hs_dashboard_recording *f);
 /* The page in one piece, with the film inside, and more HTML below the page. */
-void hs_page_put_film(struct hs_page_text *out, const struct hs_page_film *f, const char *more,
-                      size_t more_n);
+void hs_dashboard_put_recording(struct hs_dashboard_text *out,
+                                const struct hs_dashboard_recording *f, const char *more,
+                                size_t more_n);
 
 #endif

@@ -6,8 +6,8 @@
  * Threads: a struct hs_save belongs to the thread that began it.
  * Errors:  negative errno values.
  */
-#ifndef HEARSAY_SAVE_H
-#define HEARSAY_SAVE_H
+#ifndef HEARSAY_FILE_H
+#define HEARSAY_FILE_H
 
 #include "hearsay/base.h"
 

@@ -1,17 +1,18 @@
 /* guard_io.h - the thread that holds a guard's connections.
  *
- * The probe keeps a command connection to each server and guard, and a silent connection to each
- * master. It feeds what they show to hs_guard_step() and carries out the resulting actions. Other
- * guards ask over the client port, and are answered on the thread that holds their connection.
+ * The guard thread keeps a command connection to each server and guard, and a silent connection to
+ * each master. It feeds what they show to hs_guard_step() and carries out the resulting actions.
+ * Other guards ask over the client port, and are answered on the thread that holds their
+ * connection.
  *
- * Threads: hs_probe_run() on its own thread; everything else from any thread. One lock protects
+ * Threads: hs_guard_io_run() on its own thread; everything else from any thread. One lock protects
  *          the guard's state. It is never held during I/O.
  * Errors:  events, log lines and counters. Nothing here stops the node.
  * Bounds:  five connections for each node, each with 4 KiB to send and 16 KiB for a reply (8 MiB
  *          for CLUSTER NODES). Connections and polls are paced for the whole cluster.
  */
-#ifndef HEARSAY_PROBE_H
-#define HEARSAY_PROBE_H
+#ifndef HEARSAY_GUARD_IO_H
+#define HEARSAY_GUARD_IO_H
 
 #include "hearsay/channel.h"
 #include "hearsay/guard.h"
@@ -19,22 +20,22 @@
 #include "hearsay/sync.h"
 
 struct hs_monitor;
-struct hs_probe;
+struct hs_guard_io;
 struct hs_tls;
-struct hs_watch;
+struct hs_events;
 
-struct hs_probe_conf {
+struct hs_guard_io_conf {
     struct hs_snapshot *snapshot; /* of struct hs_published */
     /* Both NULL without `monitor`. With it, the servers come from `monitored` and the guards from
      * `snapshot`. */
     struct hs_snapshot *monitored;
     struct hs_monitor *monitor;
-    uint32_t reader; /* the probe's reader number in both snapshots */
+    uint32_t reader; /* the guard thread's reader number in both snapshots */
     uint32_t nodes_max;
-    struct hs_tls *tls;     /* NULL without TLS */
-    struct hs_watch *watch; /* is told what the guard does */
-    const char *state_file; /* of a pause; outlives the probe */
-    /* On the probe's thread: hs_probe_switched() has something. NULL for nobody. */
+    struct hs_tls *tls;      /* NULL without TLS */
+    struct hs_events *watch; /* is told what the guard does */
+    const char *state_file;  /* of a pause; outlives the guard thread */
+    /* On the guard thread's thread: hs_guard_io_switched() has something. NULL for nobody. */
     void (*switched)(void *ctx);
     void *switched_ctx;
     /* The agent in this process, as a witness. NULL if there is none. */
@@ -43,98 +44,99 @@ struct hs_probe_conf {
 };
 
 /* NULL: no memory, or no descriptors. */
-struct hs_probe *hs_probe_create(const struct hs_probe_conf *conf);
-void hs_probe_destroy(struct hs_probe *p);
-/* Until hs_probe_stop(). */
-void hs_probe_run(struct hs_probe *p);
-void hs_probe_stop(struct hs_probe *p);
-/* The monitored topology has changed: the probe reads the snapshot at once. */
-void hs_probe_changed(struct hs_probe *p);
+struct hs_guard_io *hs_guard_io_create(const struct hs_guard_io_conf *conf);
+void hs_guard_io_destroy(struct hs_guard_io *p);
+/* Until hs_guard_io_stop(). */
+void hs_guard_io_run(struct hs_guard_io *p);
+void hs_guard_io_stop(struct hs_guard_io *p);
+/* The monitored topology has changed: the guard thread reads the snapshot at once. */
+void hs_guard_io_changed(struct hs_guard_io *p);
 
 /* Answers another guard's question, given as the arguments of a command. False: it is invalid. */
-bool hs_probe_ask(struct hs_probe *p, const struct hs_arg *args, size_t args_n,
-                  char text[HS_CHANNEL_TEXT_LEN]);
+bool hs_guard_io_ask(struct hs_guard_io *p, const struct hs_arg *args, size_t args_n,
+                     char text[HS_CHANNEL_TEXT_LEN]);
 /* The same for a question that arrived as one line, signed by `asker`. */
-bool hs_probe_ask_signed(struct hs_probe *p, const struct hs_node_id *asker, struct hs_arg line,
-                         char text[HS_CHANNEL_TEXT_LEN]);
+bool hs_guard_io_ask_signed(struct hs_guard_io *p, const struct hs_node_id *asker,
+                            struct hs_arg line, char text[HS_CHANNEL_TEXT_LEN]);
 
 /* Answers an authenticated lease request. False: this guard is turned off, or has no `monitor`. */
-bool hs_probe_lease(struct hs_probe *p, const struct hs_lease_request *q,
-                    struct hs_lease_reply *out);
+bool hs_guard_io_lease(struct hs_guard_io *p, const struct hs_lease_request *q,
+                       struct hs_lease_reply *out);
 /* The errno of the last attempt to write the promises file; 0 if it succeeded. */
-int hs_probe_promises_error(struct hs_probe *p);
+int hs_guard_io_promises_error(struct hs_guard_io *p);
 
 /* Whether that node's last answer said that it is not a guard. That stays true while it is down. */
-bool hs_probe_is_no_guard(struct hs_probe *p, const struct hs_node_id *id);
+bool hs_guard_io_is_no_guard(struct hs_guard_io *p, const struct hs_node_id *id);
 
 /* An address of `join` has answered: a server there may receive the credentials. */
-void hs_probe_seed(struct hs_probe *p, const char *ip, uint16_t port);
+void hs_guard_io_seed(struct hs_guard_io *p, const char *ip, uint16_t port);
 /* Tests the permission to fail over again on each replica, soon. The test counts as an error in
  * the replica's statistics, so it runs only on request and at most every 20 s. */
-void hs_probe_recheck(struct hs_probe *p);
+void hs_guard_io_recheck(struct hs_guard_io *p);
 /* The errno of the last attempt to write the state file; 0 if it succeeded. */
-int hs_probe_save_error(const struct hs_probe *p);
+int hs_guard_io_save_error(const struct hs_guard_io *p);
 
 /* An operator's pause; 0 ends it. */
-void hs_probe_pause(struct hs_probe *p, uint32_t seconds, const char *reason);
+void hs_guard_io_pause(struct hs_guard_io *p, uint32_t seconds, const char *reason);
 
 /* An operator's switchover: this master and its best replica change places. False while another
- * one runs. How it ended is to be fetched once; until then hs_probe_switched() is false. */
-enum { HS_PROBE_SWITCHED_LEN = 384 };
-bool hs_probe_switch(struct hs_probe *p, const struct hs_node_id *master);
-bool hs_probe_switched(struct hs_probe *p, bool *ok, char text[HS_PROBE_SWITCHED_LEN]);
+ * one runs. How it ended is to be fetched once; until then hs_guard_io_switched() is false. */
+enum { HS_GUARD_IO_SWITCHED_LEN = 384 };
+bool hs_guard_io_switch(struct hs_guard_io *p, const struct hs_node_id *master);
+bool hs_guard_io_switched(struct hs_guard_io *p, bool *ok, char text[HS_GUARD_IO_SWITCHED_LEN]);
 
 /* A master whose process this guard knows to have exited, and that has not answered since. It
  * stays listed after its replica was promoted, until it answers or leaves the cluster. */
-struct hs_probe_crash {
+struct hs_guard_io_crash {
     struct hs_node_id id;
     int64_t at_ms;   /* Unix ms of the first sign */
     bool is_revoked; /* its lease was revoked; the process may still run behind its fence */
 };
-enum { HS_PROBE_CRASHES_MAX = 64 }; /* one more evicts the oldest */
+enum { HS_GUARD_IO_CRASHES_MAX = 64 }; /* one more evicts the oldest */
 /* Returns how many, oldest first. */
-uint32_t hs_probe_crashes(struct hs_probe *p, struct hs_probe_crash out[HS_PROBE_CRASHES_MAX]);
+uint32_t hs_guard_io_crashes(struct hs_guard_io *p,
+                             struct hs_guard_io_crash out[HS_GUARD_IO_CRASHES_MAX]);
 
 /* Which server refused this guard's user last, and its words; "" for none. */
-enum { HS_PROBE_REFUSAL_LEN = 192 };
-void hs_probe_refusal(struct hs_probe *p, char *buf, size_t n);
+enum { HS_GUARD_IO_REFUSAL_LEN = 192 };
+void hs_guard_io_refusal(struct hs_guard_io *p, char *buf, size_t n);
 
 /* A sentence about the guards' zones; false if it is a warning. */
-enum { HS_PROBE_ZONES_LEN = 512 };
-bool hs_probe_zones(struct hs_probe *p, char text[HS_PROBE_ZONES_LEN]);
+enum { HS_GUARD_IO_ZONES_LEN = 512 };
+bool hs_guard_io_zones(struct hs_guard_io *p, char text[HS_GUARD_IO_ZONES_LEN]);
 
 /* The state, for a look; the guard waits meanwhile. */
-const struct hs_guard *hs_probe_begin(struct hs_probe *p);
-void hs_probe_end(struct hs_probe *p);
+const struct hs_guard *hs_guard_io_begin(struct hs_guard_io *p);
+void hs_guard_io_end(struct hs_guard_io *p);
 
-/* Why the command connection to a node does not work, if the probe knows. */
-enum hs_probe_link {
-    HS_PROBE_LINK_OK,
-    HS_PROBE_LINK_HANGS_UP,   /* the node closes plain connections without a reply */
-    HS_PROBE_LINK_TLS_FAILED, /* the node closes TLS connections without a reply */
-    HS_PROBE_LINK_OTHER_KEY,  /* a guard: its requirepass differs */
-    HS_PROBE_LINK_UNSIGNED,   /* a guard: it is an older release that cannot sign */
+/* Why the command connection to a node does not work, if the guard thread knows. */
+enum hs_guard_io_link {
+    HS_GUARD_IO_LINK_OK,
+    HS_GUARD_IO_LINK_HANGS_UP,   /* the node closes plain connections without a reply */
+    HS_GUARD_IO_LINK_TLS_FAILED, /* the node closes TLS connections without a reply */
+    HS_GUARD_IO_LINK_OTHER_KEY,  /* a guard: its requirepass differs */
+    HS_GUARD_IO_LINK_UNSIGNED,   /* a guard: it is an older release that cannot sign */
     /* With the following, no connection is attempted. */
-    HS_PROBE_LINK_FOREIGN,    /* the monitor found another node at its address */
-    HS_PROBE_LINK_NO_ADDRESS, /* another node answered at its address on the bus */
-    HS_PROBE_LINK_NEEDS_TLS,  /* it has only a TLS port, and this guard has no certificates */
+    HS_GUARD_IO_LINK_FOREIGN,    /* the monitor found another node at its address */
+    HS_GUARD_IO_LINK_NO_ADDRESS, /* another node answered at its address on the bus */
+    HS_GUARD_IO_LINK_NEEDS_TLS,  /* it has only a TLS port, and this guard has no certificates */
 };
 
 /* Whether a server may receive guard-auth-user and guard-auth-pass. */
-enum hs_probe_access {
-    HS_PROBE_ACCESS_OK,
-    HS_PROBE_ACCESS_UNLISTED, /* no authenticated server lists it as part of a shard */
-    HS_PROBE_ACCESS_OUTSIDE,  /* of guard-auth-networks */
+enum hs_guard_io_access {
+    HS_GUARD_IO_ACCESS_OK,
+    HS_GUARD_IO_ACCESS_UNLISTED, /* no authenticated server lists it as part of a shard */
+    HS_GUARD_IO_ACCESS_OUTSIDE,  /* of guard-auth-networks */
 };
 
-enum hs_probe_permission { HS_PROBE_UNTRIED, HS_PROBE_GRANTED, HS_PROBE_REFUSED };
+enum hs_guard_io_permission { HS_GUARD_IO_UNTRIED, HS_GUARD_IO_GRANTED, HS_GUARD_IO_REFUSED };
 
-/* What the probe knows about a node, beyond what the guard keeps. */
-struct hs_probe_server {
-    enum hs_probe_link link;
-    enum hs_probe_access access;
-    enum hs_probe_permission config, listing; /* to run CONFIG GET and CLUSTER NODES */
-    bool is_no_guard;                         /* by its last answer */
+/* What the guard thread knows about a node, beyond what the guard keeps. */
+struct hs_guard_io_server {
+    enum hs_guard_io_link link;
+    enum hs_guard_io_access access;
+    enum hs_guard_io_permission config, listing; /* to run CONFIG GET and CLUSTER NODES */
+    bool is_no_guard;                            /* by its last answer */
     bool is_unwatched; /* a master that answers, but has no idle connection yet */
     bool is_hearsayd;
     bool is_proxied;     /* it listens on another port than the one it announces */
@@ -145,44 +147,44 @@ struct hs_probe_server {
     uint32_t diskless_delay_s;
     struct hs_guard_settings settings;
 };
-/* Only between hs_probe_begin() and hs_probe_end(). */
-const struct hs_probe_server *hs_probe_server(const struct hs_probe *p, hs_ix node);
+/* Only between hs_guard_io_begin() and hs_guard_io_end(). */
+const struct hs_guard_io_server *hs_guard_io_server(const struct hs_guard_io *p, hs_ix node);
 
 /* What INFO-like texts and metrics show: counters first, then how it is now. */
-enum hs_probe_value {
-    HS_PROBE_TOLD,     /* replicas that were told to take over */
-    HS_PROBE_REPLACED, /* and won */
-    HS_PROBE_LOST,
-    HS_PROBE_WOULD,    /* would have been told, were the guard not only to observe */
-    HS_PROBE_HOLDS,    /* deaths about which nothing was done, by reason */
-    HS_PROBE_SWITCHED, /* masters that handed over, as an operator wanted */
-    HS_PROBE_NOT_SWITCHED,
-    HS_PROBE_DIALS,
-    HS_PROBE_QUESTIONS,      /* sent to servers and guards */
-    HS_PROBE_FULL,           /* left out for want of room */
-    HS_PROBE_DIALS_DEFERRED, /* probes of a suspect that the cluster-wide limit postponed */
-    HS_PROBE_LEASE_REQUESTS, /* answered */
-    HS_PROBE_REVOKED,        /* masters whose lease was revoked */
-    HS_PROBE_EXITS_REPORTED, /* crashes that an agent's report proved */
-    HS_PROBE_COUNTERS,
-    HS_PROBE_DENIED = HS_PROBE_COUNTERS, /* servers that refuse this guard's user */
-    HS_PROBE_GUARDS_KNOWN,               /* this one included */
-    HS_PROBE_GUARDS_UP,
-    HS_PROBE_GUARDS_NEEDED, /* that have to agree */
-    HS_PROBE_QUORUM,        /* 1: so many answer */
-    HS_PROBE_VOTERS_KNOWN,
-    HS_PROBE_VOTERS_UP,
-    HS_PROBE_SHARDS,
-    HS_PROBE_SHARDS_BARE, /* without a replica that could be told */
-    HS_PROBE_PAUSED_S,
-    HS_PROBE_ACTED, /* failovers of the last minute, of all guards */
-    HS_PROBE_READY, /* 1: it could act now */
-    HS_PROBE_MASTERS_LEASED,
-    HS_PROBE_SERVERS_WITH_AGENT,
-    HS_PROBE_VALUES,
+enum hs_guard_io_value {
+    HS_GUARD_IO_TOLD,     /* replicas that were told to take over */
+    HS_GUARD_IO_REPLACED, /* and won */
+    HS_GUARD_IO_LOST,
+    HS_GUARD_IO_WOULD,    /* would have been told, were the guard not only to observe */
+    HS_GUARD_IO_HOLDS,    /* deaths about which nothing was done, by reason */
+    HS_GUARD_IO_SWITCHED, /* masters that handed over, as an operator wanted */
+    HS_GUARD_IO_NOT_SWITCHED,
+    HS_GUARD_IO_DIALS,
+    HS_GUARD_IO_QUESTIONS,      /* sent to servers and guards */
+    HS_GUARD_IO_FULL,           /* left out for want of room */
+    HS_GUARD_IO_DIALS_DEFERRED, /* probes of a suspect that the cluster-wide limit postponed */
+    HS_GUARD_IO_LEASE_REQUESTS, /* answered */
+    HS_GUARD_IO_REVOKED,        /* masters whose lease was revoked */
+    HS_GUARD_IO_EXITS_REPORTED, /* crashes that an agent's report proved */
+    HS_GUARD_IO_COUNTERS,
+    HS_GUARD_IO_DENIED = HS_GUARD_IO_COUNTERS, /* servers that refuse this guard's user */
+    HS_GUARD_IO_GUARDS_KNOWN,                  /* this one included */
+    HS_GUARD_IO_GUARDS_UP,
+    HS_GUARD_IO_GUARDS_NEEDED, /* that have to agree */
+    HS_GUARD_IO_QUORUM,        /* 1: so many answer */
+    HS_GUARD_IO_VOTERS_KNOWN,
+    HS_GUARD_IO_VOTERS_UP,
+    HS_GUARD_IO_SHARDS,
+    HS_GUARD_IO_SHARDS_BARE, /* without a replica that could be told */
+    HS_GUARD_IO_PAUSED_S,
+    HS_GUARD_IO_ACTED, /* failovers of the last minute, of all guards */
+    HS_GUARD_IO_READY, /* 1: it could act now */
+    HS_GUARD_IO_MASTERS_LEASED,
+    HS_GUARD_IO_SERVERS_WITH_AGENT,
+    HS_GUARD_IO_VALUES,
 };
 /* "told", "guards_known", ... */
-const char *hs_probe_value_name(uint32_t i);
-void hs_probe_values(struct hs_probe *p, uint64_t values[HS_PROBE_VALUES]);
+const char *hs_guard_io_value_name(uint32_t i);
+void hs_guard_io_values(struct hs_guard_io *p, uint64_t values[HS_GUARD_IO_VALUES]);
 
 #endif

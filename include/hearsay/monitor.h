@@ -19,7 +19,7 @@
 struct hs_conf;
 struct hs_monitor;
 struct hs_tls;
-struct hs_watch;
+struct hs_events;
 
 struct hs_monitor_conf {
     const struct hs_conf *conf;    /* as it is at start */
@@ -27,7 +27,7 @@ struct hs_monitor_conf {
     uint32_t reader;               /* which reader of that snapshot the monitor is */
     struct hs_snapshot *monitored; /* the monitor is its only writer */
     struct hs_tls *tls;            /* NULL without TLS */
-    struct hs_watch *watch;        /* receives events, and is woken after each publication */
+    struct hs_events *watch;       /* receives events, and is woken after each publication */
     const char *state_file;        /* the remembered cluster; outlives the monitor */
     /* On the monitor's thread, after a publication that changed the topology. May be NULL. */
     void (*changed)(void *ctx);
@@ -40,7 +40,7 @@ void hs_monitor_destroy(struct hs_monitor *m);
 /* Until hs_monitor_stop(). */
 void hs_monitor_run(struct hs_monitor *m);
 void hs_monitor_stop(struct hs_monitor *m);
-/* To be posted after each publication of the node's own snapshot, instead of the watch's. */
+/* To be posted after each publication of the node's own snapshot, instead of the event thread's. */
 struct hs_wake *hs_monitor_wake(struct hs_monitor *m);
 
 /* Polls this server now, or several servers if id is NULL. Call it when a server's role or epoch

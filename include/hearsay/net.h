@@ -45,7 +45,7 @@ struct hs_chunk {
     uint32_t size, used;
     uint32_t refs; /* entries pushed; the owner's side only */
     uint32_t done; /* entries returned; the owner's side only */
-    bool board;    /* a frozen board of gossip, and not of the pool */
+    bool cache;    /* a frozen copy of the gossip cache, and not of the pool */
     struct hs_chunk *next;
 };
 
@@ -320,7 +320,7 @@ int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode);
 struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor);
 /* From one thread: the table that reactors compare gossip with from now on. They need no wake-up
  * for it. It is from hs_alloc() or hs_reserve(), and the net frees it. False: no memory. */
-bool hs_net_publish_table(struct hs_net *n, struct hs_parse_table *t);
+bool hs_net_publish_table(struct hs_net *n, struct hs_prefilter_table *t);
 /* One thread at a time. Reactors are woken, and see each value on their next turn or before. */
 void hs_net_tune(struct hs_net *n, const struct hs_net_tune *tune);
 /* Which reactor holds this connection. */

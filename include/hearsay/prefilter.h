@@ -1,6 +1,6 @@
 /* prefilter.h - the per-byte work of a heartbeat, which reactors do in place of the owner.
  *
- * Receiving: hs_parse_gossip() compares a gossip section with a table that the owner published,
+ * Receiving: hs_prefilter_gossip() compares a gossip section with a table that the owner published,
  * and marks the entries that the owner has to read. Sending: the owner describes a heartbeat as an
  * outline, and a reactor gathers the bytes.
  *
@@ -12,8 +12,8 @@
  * Errors:  none. A view has passed hs_wire_check().
  * Memory:  the caller owns every object. The module is pure: it allocates nothing.
  */
-#ifndef HEARSAY_PARSE_H
-#define HEARSAY_PARSE_H
+#ifndef HEARSAY_PREFILTER_H
+#define HEARSAY_PREFILTER_H
 
 #include "hearsay/wire.h"
 
@@ -22,14 +22,14 @@
 
 /* ---- node IDs ---- */
 
-static inline uint64_t hs_parse_mix(uint64_t a, uint64_t b)
+static inline uint64_t hs_prefilter_mix(uint64_t a, uint64_t b)
 {
     __extension__ unsigned __int128 product = (unsigned __int128)a * b;
 
     return (uint64_t)product ^ (uint64_t)(product >> 64);
 }
 
-static inline uint64_t hs_parse_word(const uint8_t *p)
+static inline uint64_t hs_prefilter_word(const uint8_t *p)
 {
     uint64_t word;
 
@@ -39,47 +39,49 @@ static inline uint64_t hs_parse_word(const uint8_t *p)
 
 /* Covers all 40 characters, because numbered IDs differ only in their last ones. The value depends
  * on the byte order, so it must not leave the process. */
-static inline uint64_t hs_parse_id_hash(uint64_t seed, const uint8_t *id)
+static inline uint64_t hs_prefilter_id_hash(uint64_t seed, const uint8_t *id)
 {
-    uint64_t w[] = {hs_parse_word(id), hs_parse_word(id + 8), hs_parse_word(id + 16),
-                    hs_parse_word(id + 24), hs_parse_word(id + 32)};
+    uint64_t w[] = {hs_prefilter_word(id), hs_prefilter_word(id + 8), hs_prefilter_word(id + 16),
+                    hs_prefilter_word(id + 24), hs_prefilter_word(id + 32)};
 
-    return hs_parse_mix(hs_parse_mix(w[0] ^ seed, w[1] ^ UINT64_C(0xd6e8feb86659fd93)) ^ w[4],
-                        hs_parse_mix(w[2] ^ seed, w[3] ^ UINT64_C(0xe7037ed1a0b428db)) ^
-                            UINT64_C(0x8ebc6af09c88c6e3));
+    return hs_prefilter_mix(hs_prefilter_mix(w[0] ^ seed, w[1] ^ UINT64_C(0xd6e8feb86659fd93)) ^
+                                w[4],
+                            hs_prefilter_mix(w[2] ^ seed, w[3] ^ UINT64_C(0xe7037ed1a0b428db)) ^
+                                UINT64_C(0x8ebc6af09c88c6e3));
 }
 
 /* ---- the published table ---- */
 
 /* The nodes that the owner considers healthy, each with the time of its last PONG. */
-struct hs_parse_table;
+struct hs_prefilter_table;
 
-enum { HS_PARSE_NODES_MAX = 16384 };
+enum { HS_PREFILTER_NODES_MAX = 16384 };
 
-struct hs_parse_table_opts {
-    uint32_t nodes_max;  /* at most HS_PARSE_NODES_MAX */
+struct hs_prefilter_table_opts {
+    uint32_t nodes_max;  /* at most HS_PREFILTER_NODES_MAX */
     uint32_t generation; /* not 0 */
     uint32_t latest_s;   /* PONG times of the 18 hours up to this Unix time are kept exactly */
-    uint64_t seed;       /* of hs_parse_id_hash() */
+    uint64_t seed;       /* of hs_prefilter_id_hash() */
 };
 
-size_t hs_parse_table_size(uint32_t nodes_max);
-/* Makes an empty table in hs_parse_table_size() bytes that are aligned to 8. */
-void hs_parse_table_init(struct hs_parse_table *t, const struct hs_parse_table_opts *opts);
-void hs_parse_table_add(struct hs_parse_table *t, uint64_t id_hash, uint32_t pong_s);
+size_t hs_prefilter_table_size(uint32_t nodes_max);
+/* Makes an empty table in hs_prefilter_table_size() bytes that are aligned to 8. */
+void hs_prefilter_table_init(struct hs_prefilter_table *t,
+                             const struct hs_prefilter_table_opts *opts);
+void hs_prefilter_table_add(struct hs_prefilter_table *t, uint64_t id_hash, uint32_t pong_s);
 
 /* ---- parsing ---- */
 
 /* A gossip entry with none of these flags reports a healthy node. */
-enum { HS_PARSE_TROUBLE = HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_OVERDUE };
+enum { HS_PREFILTER_TROUBLE = HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_OVERDUE };
 
-enum { HS_PARSE_MARKS = 384 };
+enum { HS_PREFILTER_MARKS = 384 };
 
 /* What the owner has to read of a gossip section. A sender appends all nodes that it has as PFAIL
  * to every section, so those suspects are summarised by a hash. The entries before them are marked
  * unless they report a healthy node of the table, without a newer PONG. */
 struct hs_parsed {
-    uint64_t marks[HS_PARSE_MARKS / 64];
+    uint64_t marks[HS_PREFILTER_MARKS / 64];
     uint64_t suspects_hash; /* of their IDs, in any order */
     uint32_t generation;    /* of the table; 0 if the section was not parsed */
     uint16_t suspects_from; /* the first entry of the suspects */
@@ -92,11 +94,12 @@ struct hs_entries {
 };
 
 /* Parses the gossip section of any frame. Without a table or a section, the generation is 0. */
-void hs_parse_gossip(const struct hs_parse_table *t, const struct hs_view *v, struct hs_parsed *p);
+void hs_prefilter_gossip(const struct hs_prefilter_table *t, const struct hs_view *v,
+                         struct hs_parsed *p);
 /* A result that marks all of n entries. */
-struct hs_parsed hs_parse_all(uint16_t n);
+struct hs_parsed hs_prefilter_all(uint16_t n);
 /* Advances *e, which starts as {0}, to the next marked entries. False after the last. */
-bool hs_parse_next(const struct hs_parsed *p, struct hs_entries *e);
+bool hs_prefilter_next(const struct hs_parsed *p, struct hs_entries *e);
 
 /* ---- outlines ---- */
 
@@ -111,11 +114,11 @@ struct hs_outline {
 };
 
 /* Appends a piece, unless it is empty. */
-void hs_parse_outline_add(struct hs_outline *o, void *bytes, size_t len);
+void hs_prefilter_outline_add(struct hs_outline *o, void *bytes, size_t len);
 /* Lists the frame without its first `skip` bytes. Returns the number of pieces. */
-uint32_t hs_parse_gather(const struct hs_outline *o, size_t skip,
-                         struct iovec out[HS_OUTLINE_PIECES]);
+uint32_t hs_prefilter_gather(const struct hs_outline *o, size_t skip,
+                             struct iovec out[HS_OUTLINE_PIECES]);
 /* Copies at most `max` bytes of n pieces. Returns the number of bytes. */
-size_t hs_parse_assemble(const struct iovec *pieces, uint32_t n, uint8_t *to, size_t max);
+size_t hs_prefilter_assemble(const struct iovec *pieces, uint32_t n, uint8_t *to, size_t max);
 
 #endif

@@ -35,7 +35,8 @@ struct hs_sim_opts {
     int64_t run_ms;           /* virtual time in all; 0: as the story needs */
     uint32_t node_timeout_ms; /* 0: 15000 */
     uint32_t digest_nodes;    /* digests in clusters of so many and more; 0: 32 */
-    uint32_t frozen_min;    /* so many gossip entries come from a frozen board; 0: all are copied */
+    uint32_t
+        frozen_min; /* so many gossip entries come from a frozen gossip cache; 0: all are copied */
     uint32_t mesh_nodes;    /* the sparse mesh starts at so many nodes; 0: as in hearsayd */
     uint32_t full_percent;  /* of the nodes start with `cluster-mesh full` */
     uint32_t redis_percent; /* of the nodes start as stand-ins for Redis */

@@ -10,8 +10,8 @@
  * algorithm on C11 atomics, because the sanitizer cannot see through CK's
  * inline assembly and reports a race on every slot.
  */
-#ifndef HEARSAY_RING_H
-#define HEARSAY_RING_H
+#ifndef HEARSAY_SYNC_H
+#define HEARSAY_SYNC_H
 
 #include "hearsay/base.h"
 

@@ -14,7 +14,7 @@ static uint32_t scope(const char *name)
     return ix != 0 ? ix : (uint32_t)strtoul(name, NULL, 10);
 }
 
-uint32_t hs_net_address(const char *ip, uint16_t port, struct sockaddr_in6 *out)
+uint32_t hs_socket_address(const char *ip, uint16_t port, struct sockaddr_in6 *out)
 {
     struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(port)};
     struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};

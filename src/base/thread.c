@@ -1,4 +1,4 @@
-/* thread.c - a thread that does one thing and ends, for rooms that know none. */
+/* thread.c - a detached thread that runs one task. */
 #include "hearsay/base.h"
 
 #include <errno.h>

@@ -21,11 +21,11 @@ void hs_transport_init(struct hs_transport *c, size_t reply_max)
 static int bind_source(int fd, const char *ip, uint16_t port, int family)
 {
     struct sockaddr_in6 source;
-    socklen_t len = hs_net_address(ip, port, &source);
+    socklen_t len = hs_socket_address(ip, port, &source);
     if (len == 0 || source.sin6_family != family) {
         if (port == 0)
             return 0;
-        len = hs_net_address(family == AF_INET ? "0.0.0.0" : "::", port, &source);
+        len = hs_socket_address(family == AF_INET ? "0.0.0.0" : "::", port, &source);
     }
     if (port == 0) {
         setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){1}, sizeof(int));
@@ -41,7 +41,7 @@ int hs_transport_dial(struct hs_transport *c, const char *ip, uint16_t port, str
                       const char *source_ip, uint16_t source_port)
 {
     struct sockaddr_in6 to;
-    socklen_t len = hs_net_address(ip, port, &to);
+    socklen_t len = hs_socket_address(ip, port, &to);
     HS_ASSERT(c->fd < 0);
     if (len == 0)
         return -EINVAL;

@@ -1,4 +1,4 @@
-/* The table as its door shows it: defaults, and directives by number. */
+/* The table as its interface shows it: defaults, and directives by number. */
 #include "conf_int.h"
 
 #include <stdio.h>

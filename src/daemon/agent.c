@@ -4,7 +4,7 @@
 static bool ask_guard(void *daemon, const struct hs_lease_request *q, struct hs_lease_reply *out)
 {
     const struct daemon *d = daemon;
-    return d->probe != NULL && hs_probe_lease(d->probe, q, out);
+    return d->guard_io != NULL && hs_guard_io_lease(d->guard_io, q, out);
 }
 
 bool daemon_witness(void *agent, const struct hs_lease_request *q, struct hs_lease_reply *out)

@@ -37,7 +37,7 @@ struct daemon {
     uint32_t reactors_n, conns_max; /* conns_max: of one reactor */
     int parent_fd;                  /* daemonized: who waits for our start, or -1 */
     char executable[HS_REAL_PATH_MAX];
-    char net_offers[512]; /* what the probe found */
+    char net_offers[512]; /* what the guard thread found */
     bool epoll;           /* and so it is not io_uring */
 
     struct hs_topo *boot; /* until the owner has copied it; these two stay: */
@@ -49,24 +49,24 @@ struct daemon {
     struct hs_snapshot *monitored; /* NULL without `monitor` */
     struct hs_monitor *monitor;    /* NULL without `monitor` */
     char monitor_file[HS_PATH_MAX + 16];
-    struct hs_watch *watch;
-    struct hs_script *script; /* NULL: none is configured */
-    struct hs_probe *probe;   /* NULL: this is no guard */
+    struct hs_events *watch;
+    struct hs_script *script;     /* NULL: none is configured */
+    struct hs_guard_io *guard_io; /* NULL: this is no guard */
     char probe_file[HS_PATH_MAX + 8];
     struct hs_agent *agent; /* NULL without `agent-for` */
-    struct hs_admin *admin;
+    struct hs_commands *admin;
     struct hs_wake owner_wake;
     bool has_owner_wake;
     struct hs_tls *tls; /* NULL without TLS */
     struct hs_net *net;
     struct hs_owner *owner;
-    struct hs_metrics *metrics; /* NULL: metrics-port is 0 */
+    struct hs_http *metrics; /* NULL: metrics-port is 0 */
     bool has_logfile, has_pidfile, has_unixsocket;
 
-    pthread_t owner_thread, store_thread, watch_thread, script_thread, probe_thread, metrics_thread,
-        reactor_threads[HS_REACTORS_MAX];
+    pthread_t owner_thread, store_thread, events_thread, script_thread, guard_io_thread,
+        metrics_thread, reactor_threads[HS_REACTORS_MAX];
     uint32_t reactors_started;
-    bool owner_started, store_started, watch_started, script_started, probe_started,
+    bool owner_started, store_started, events_started, script_started, guard_io_started,
         metrics_started;
     pthread_t monitor_thread;
     bool monitor_started;

@@ -126,20 +126,20 @@ static int listen_metrics(struct daemon *d)
     const struct hs_conf *c = &d->conf;
     if (c->metrics_port == 0)
         return DAEMON_OK;
-    struct hs_metrics_conf conf = {.conf = c,
-                                   .snapshot = d->snapshot,
-                                   .reader = d->reactors_n + 1,
-                                   .net = d->net,
-                                   .admin = d->admin,
-                                   .tls = d->tls,
-                                   .watch = d->watch,
-                                   .monitored = d->monitored,
-                                   .monitor = d->monitor,
-                                   .probe = d->probe,
-                                   .agent = d->agent};
+    struct hs_http_conf conf = {.conf = c,
+                                .snapshot = d->snapshot,
+                                .reader = d->reactors_n + 1,
+                                .net = d->net,
+                                .admin = d->admin,
+                                .tls = d->tls,
+                                .watch = d->watch,
+                                .monitored = d->monitored,
+                                .monitor = d->monitor,
+                                .guard_io = d->guard_io,
+                                .agent = d->agent};
     struct endpoint e = {NULL, c->metrics_port, "metrics port", "metrics-port"};
     int err = 0;
-    d->metrics = hs_metrics_create(&conf, &err);
+    d->metrics = hs_http_create(&conf, &err);
     if (d->metrics != NULL)
         return DAEMON_OK;
     if (err == -EADDRINUSE)

@@ -63,7 +63,7 @@ static int load(struct daemon *d, int argc, char **argv)
         fprintf(stderr, "hearsayd: %s\n", why);
         return DAEMON_BAD_CONF;
     }
-    hs_admin_check_users(&d->conf, &d->loaded);
+    hs_commands_check_users(&d->conf, &d->loaded);
     return d->loaded.mode == HS_CONF_CHECK ? check_start(d) : DAEMON_OK;
 }
 

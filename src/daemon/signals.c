@@ -112,7 +112,7 @@ void daemon_signals_wait(struct daemon *d)
             hs_log_reopen();
             daemon_reload_keys(d);
             if (d->metrics != NULL)
-                hs_metrics_renew(d->metrics);
+                hs_http_renew(d->metrics);
             continue;
         }
         if (signal == SIGCHLD)

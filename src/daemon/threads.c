@@ -69,7 +69,7 @@ static void *run_store(void *p)
 
 static void *run_watch(void *p)
 {
-    hs_watch_run(p);
+    hs_events_run(p);
     return NULL;
 }
 
@@ -81,7 +81,7 @@ static void *run_script(void *p)
 
 static void *run_probe(void *p)
 {
-    hs_probe_run(p);
+    hs_guard_io_run(p);
     return NULL;
 }
 
@@ -93,7 +93,7 @@ static void *run_monitor(void *p)
 
 static void *run_metrics(void *p)
 {
-    hs_metrics_run(p);
+    hs_http_run(p);
     return NULL;
 }
 
@@ -157,16 +157,16 @@ int daemon_start_threads(struct daemon *d)
     if (code == DAEMON_OK)
         code = start_reactors(d);
     if (code == DAEMON_OK) {
-        code = start(d, &d->watch_thread, "watch", run_watch, d->watch);
-        d->watch_started = code == DAEMON_OK;
+        code = start(d, &d->events_thread, "watch", run_watch, d->watch);
+        d->events_started = code == DAEMON_OK;
     }
     if (code == DAEMON_OK && d->script != NULL) {
         code = start(d, &d->script_thread, "script", run_script, d->script);
         d->script_started = code == DAEMON_OK;
     }
-    if (code == DAEMON_OK && d->probe != NULL) {
-        code = start(d, &d->probe_thread, "guard", run_probe, d->probe);
-        d->probe_started = code == DAEMON_OK;
+    if (code == DAEMON_OK && d->guard_io != NULL) {
+        code = start(d, &d->guard_io_thread, "guard", run_probe, d->guard_io);
+        d->guard_io_started = code == DAEMON_OK;
     }
     if (code == DAEMON_OK && d->monitor != NULL) {
         code = start(d, &d->monitor_thread, "monitor", run_monitor, d->monitor);
@@ -182,7 +182,7 @@ int daemon_start_threads(struct daemon *d)
     if (err != 0)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot start the agent's threads: %s.",
                            strerror(-err));
-    err = code == DAEMON_OK && d->metrics != NULL ? hs_metrics_start(d->metrics) : 0;
+    err = code == DAEMON_OK && d->metrics != NULL ? hs_http_start(d->metrics) : 0;
     if (err != 0)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot serve metrics: %s. Set 'metrics-port 0'.",
                            strerror(-err));
@@ -222,13 +222,13 @@ static void stop_watch(struct daemon *d)
         hs_monitor_stop(d->monitor);
         pthread_join(d->monitor_thread, NULL);
     }
-    if (d->probe_started) {
-        hs_probe_stop(d->probe);
-        pthread_join(d->probe_thread, NULL);
+    if (d->guard_io_started) {
+        hs_guard_io_stop(d->guard_io);
+        pthread_join(d->guard_io_thread, NULL);
     }
-    if (d->watch_started) {
-        hs_watch_stop(d->watch);
-        pthread_join(d->watch_thread, NULL);
+    if (d->events_started) {
+        hs_events_stop(d->watch);
+        pthread_join(d->events_thread, NULL);
     }
     if (d->script_started) {
         hs_script_stop(d->script);
@@ -242,7 +242,7 @@ void daemon_stop_threads(struct daemon *d)
     if (d->agent != NULL) /* ending the leases needs the other threads */
         hs_agent_stop(d->agent);
     if (d->metrics_started) {
-        hs_metrics_stop(d->metrics);
+        hs_http_stop(d->metrics);
         pthread_join(d->metrics_thread, NULL);
     }
     if (d->owner != NULL && d->reactors_started > 0 && !d->owner_started) {

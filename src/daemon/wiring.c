@@ -1,4 +1,4 @@
-/* wiring.c - builds one of each room, wires them together, and takes them down.
+/* wiring.c - builds one of each module, wires them together, and takes them down.
  *
  * Every size in the process is derived here, from cluster-nodes-max, maxclients
  * and the number of reactors.
@@ -89,7 +89,7 @@ static int open_store(struct daemon *d)
     return daemon_join_check(d);
 }
 
-/* On the watch's thread: events are there for who wants them. */
+/* On the event thread's thread: events are there for who wants them. */
 static void told(void *ctx)
 {
     struct daemon *d = ctx;
@@ -99,12 +99,12 @@ static void told(void *ctx)
     if (d->script != NULL)
         hs_wake_post(hs_script_wake(d->script));
     if (d->metrics != NULL)
-        hs_metrics_told(d->metrics);
+        hs_http_told(d->metrics);
 }
 
 static int build_watch(struct daemon *d)
 {
-    struct hs_watch_conf conf = {
+    struct hs_events_conf conf = {
         .snapshot = d->snapshot,
         .monitored = d->monitored,
         .tls = d->tls,
@@ -113,7 +113,7 @@ static int build_watch(struct daemon *d)
         .told = told,
         .told_ctx = d,
     };
-    d->watch = hs_watch_create(&conf);
+    d->watch = hs_events_create(&conf);
     if (d->watch == NULL)
         return no_memory(d, "the watch");
     if (d->conf.notification_script[0] == '\0')
@@ -126,8 +126,8 @@ static int build_watch(struct daemon *d)
 static void topology_changed(void *ctx)
 {
     const struct daemon *d = ctx;
-    if (d->probe != NULL)
-        hs_probe_changed(d->probe);
+    if (d->guard_io != NULL)
+        hs_guard_io_changed(d->guard_io);
 }
 
 static int build_monitor(struct daemon *d)
@@ -163,7 +163,7 @@ static int build_probe(struct daemon *d)
     if (d->conf.guard == HS_GUARD_NO)
         return DAEMON_OK;
     snprintf(d->probe_file, sizeof(d->probe_file), "%s.guard", d->conf.cluster_config_file);
-    struct hs_probe_conf conf = {
+    struct hs_guard_io_conf conf = {
         .snapshot = d->snapshot,
         .monitored = d->monitored,
         .monitor = d->monitor,
@@ -177,8 +177,8 @@ static int build_probe(struct daemon *d)
         .witness = d->agent != NULL ? daemon_witness : NULL,
         .witness_ctx = d->agent,
     };
-    d->probe = hs_probe_create(&conf);
-    return d->probe != NULL ? DAEMON_OK : no_memory(d, "the guard");
+    d->guard_io = hs_guard_io_create(&conf);
+    return d->guard_io != NULL ? DAEMON_OK : no_memory(d, "the guard");
 }
 
 /* On a reactor. */
@@ -186,7 +186,7 @@ static void renewed(void *ctx)
 {
     const struct daemon *d = ctx;
     if (d->metrics != NULL)
-        hs_metrics_renew(d->metrics);
+        hs_http_renew(d->metrics);
 }
 
 static int build_net(struct daemon *d)
@@ -212,7 +212,7 @@ static int build_net(struct daemon *d)
     hs_owner_net_tune(c, &conf.tune);
     memcpy(conf.source_ip, c->bind_source_addr, sizeof(conf.source_ip));
 
-    struct hs_admin_conf admin = {
+    struct hs_commands_conf admin = {
         .snapshot = d->snapshot,
         .monitored = d->monitored,
         .monitor = d->monitor,
@@ -223,16 +223,16 @@ static int build_net(struct daemon *d)
         .net = &d->net,
         .tls = d->tls,
         .watch = d->watch,
-        .probe = d->probe,
+        .guard_io = d->guard_io,
         .witness = d->agent != NULL ? daemon_witness : NULL,
         .witness_ctx = d->agent,
         .renewed = renewed,
         .renewed_ctx = d,
     };
-    d->admin = hs_admin_create(&admin);
+    d->admin = hs_commands_create(&admin);
     if (d->admin == NULL)
         return no_memory(d, "the client port");
-    struct hs_client_ops ops = hs_admin_ops(d->admin);
+    struct hs_client_ops ops = hs_commands_ops(d->admin);
     d->net = hs_net_create(&conf, &ops, &d->owner_wake);
     return d->net != NULL ? DAEMON_OK : no_memory(d, "the connections");
 }
@@ -255,7 +255,7 @@ static int build_owner(struct daemon *d)
         .store = d->store,
         .snapshot = d->snapshot,
         .wake = &d->owner_wake,
-        .published = d->monitor != NULL ? hs_monitor_wake(d->monitor) : hs_watch_wake(d->watch),
+        .published = d->monitor != NULL ? hs_monitor_wake(d->monitor) : hs_events_wake(d->watch),
         .shutdown = daemon_signals_stop,
     };
     if (!draw(&conf.core.seed, sizeof(conf.core.seed)))
@@ -358,7 +358,7 @@ void daemon_remove_files(struct daemon *d)
 
 void daemon_demolish(struct daemon *d)
 {
-    hs_metrics_destroy(d->metrics);
+    hs_http_destroy(d->metrics);
     d->metrics = NULL; /* a CONFIG SET that nobody answers any more would wake it */
     hs_owner_destroy(d->owner);
     if (d->net != NULL)
@@ -366,10 +366,10 @@ void daemon_demolish(struct daemon *d)
     hs_monitor_destroy(d->monitor);
     hs_agent_destroy(d->agent);
     hs_tls_destroy(d->tls);
-    hs_admin_destroy(d->admin);
-    hs_probe_destroy(d->probe);
+    hs_commands_destroy(d->admin);
+    hs_guard_io_destroy(d->guard_io);
     hs_script_destroy(d->script);
-    hs_watch_destroy(d->watch);
+    hs_events_destroy(d->watch);
     if (d->snapshot != NULL)
         hs_snapshot_destroy(d->snapshot);
     if (d->monitored != NULL)

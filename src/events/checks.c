@@ -24,7 +24,7 @@ static bool is_recent(const struct look *k, int64_t at_ms)
     return at_ms != 0 && k->new->taken_ms - at_ms < recent_ms(k);
 }
 
-static void begin(struct line *l, enum hs_watch_event_kind kind, const struct hs_topo_node *n)
+static void begin(struct line *l, enum hs_events_kind kind, const struct hs_topo_node *n)
 {
     line_begin(l, kind);
     line_node(l, n);
@@ -36,20 +36,20 @@ static void other(struct line *l, const struct hs_topo_node *n)
     line_text(l, "other_name", n != NULL ? n->nodename : "");
 }
 
-static void check_split(struct hs_watch *w, const struct look *k, const struct hs_topo_node *n)
+static void check_split(struct hs_events *w, const struct look *k, const struct hs_topo_node *n)
 {
     if (n->split_with == 0)
         return;
     const struct hs_topo_node *with = &k->new->nodes[n->split_with - 1];
     struct line l;
-    begin(&l, HS_WATCH_SPLIT, n);
+    begin(&l, HS_EVENTS_SPLIT, n);
     other(&l, with);
     line_int(&l, "slot", n->split_slot);
     line_int(&l, "epoch", (int64_t)with->config_epoch);
-    watch_found(w, k, &l, &n->id, &with->id, 0);
+    events_found(w, k, &l, &n->id, &with->id, 0);
 }
 
-static void check_sub_replica(struct hs_watch *w, const struct look *k,
+static void check_sub_replica(struct hs_events *w, const struct look *k,
                               const struct hs_topo_node *n)
 {
     if ((n->flags & HS_NODE_SLAVE) == 0 || n->master == HS_TOPO_NONE)
@@ -58,13 +58,13 @@ static void check_sub_replica(struct hs_watch *w, const struct look *k,
     if ((m->flags & HS_NODE_SLAVE) == 0)
         return;
     struct line l;
-    begin(&l, HS_WATCH_SUB_REPLICA, n);
+    begin(&l, HS_EVENTS_SUB_REPLICA, n);
     line_id(&l, "master", &m->id);
     line_id(&l, "above", m->master != HS_TOPO_NONE ? &k->new->nodes[m->master].id : NULL);
-    watch_found(w, k, &l, &n->id, NULL, 2 * recent_ms(k));
+    events_found(w, k, &l, &n->id, NULL, 2 * recent_ms(k));
 }
 
-static void check_one_way(struct hs_watch *w, const struct look *k, const struct hs_topo_node *n)
+static void check_one_way(struct hs_events *w, const struct look *k, const struct hs_topo_node *n)
 {
     enum hs_one_way way = hs_topo_one_way(n, k->new->taken_ms, k->timeout_ms);
     if (way == HS_ONE_WAY_NO)
@@ -73,30 +73,30 @@ static void check_one_way(struct hs_watch *w, const struct look *k, const struct
     if (heard_ms == 0) /* never heard: silent since an answer was first due */
         heard_ms = way == HS_ONE_WAY_TO ? n->ping_sent_ms : n->link_to_ms;
     struct line l;
-    begin(&l, HS_WATCH_ONE_WAY, n);
+    begin(&l, HS_EVENTS_ONE_WAY, n);
     line_text(&l, "direction", way == HS_ONE_WAY_TO ? "to" : "from");
     line_int(&l, "silent_ms", heard_ms < k->new->taken_ms ? k->new->taken_ms - heard_ms : 0);
-    watch_found(w, k, &l, &n->id, NULL, recent_ms(k));
+    events_found(w, k, &l, &n->id, NULL, recent_ms(k));
 }
 
 /* Nodes of our own kind may follow each other, each beside a store of its own; a stock
  * replica is known by what it asks for, once a second. */
-static void check_follower(struct hs_watch *w, const struct look *k, const struct hs_topo_node *n)
+static void check_follower(struct hs_events *w, const struct look *k, const struct hs_topo_node *n)
 {
     bool is_asked =
         k->asked_for_data_ms != 0 && k->now.mono.ms - k->asked_for_data_ms < recent_ms(k);
     if (n->master != 0 || (n->flags & HS_NODE_FAIL) != 0 || !(k->watches_only || is_asked))
         return;
     struct line l;
-    begin(&l, HS_WATCH_FOLLOWER, n);
-    watch_found(w, k, &l, &n->id, NULL, 0);
+    begin(&l, HS_EVENTS_FOLLOWER, n);
+    events_found(w, k, &l, &n->id, NULL, 0);
 }
 
 /* ---- those that need another node to compare with ---- */
 
 /* The first node before this one with the same key, found by hash. */
 static const struct hs_topo_node *
-earlier(struct hs_watch *w, const struct hs_topo *t, uint32_t ix, uint64_t hash,
+earlier(struct hs_events *w, const struct hs_topo *t, uint32_t ix, uint64_t hash,
         bool (*same)(const struct hs_topo_node *a, const struct hs_topo_node *b))
 {
     uint32_t mask = w->buckets_n - 1, at = (uint32_t)hash & mask;
@@ -123,25 +123,25 @@ static bool settles_epochs(const struct hs_topo_node *n)
 }
 
 /* One condition for each epoch, named by the two that were found first. */
-static void check_epochs(struct hs_watch *w, const struct look *k)
+static void check_epochs(struct hs_events *w, const struct look *k)
 {
     const struct hs_topo *t = k->new;
-    watch_clear_buckets(w, t);
+    events_clear_buckets(w, t);
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         const struct hs_topo_node *n = &t->nodes[i];
         if (!settles_epochs(n))
             continue;
-        uint64_t hash = watch_hash(&n->config_epoch, sizeof(n->config_epoch), 1);
+        uint64_t hash = events_hash(&n->config_epoch, sizeof(n->config_epoch), 1);
         const struct hs_topo_node *with = earlier(w, t, i, hash, same_epoch);
         if (with == NULL)
             continue;
         struct line l;
         struct hs_node_id key = {{0}};
         snprintf(key.hex, sizeof(key.hex), "%llu", (unsigned long long)n->config_epoch);
-        begin(&l, HS_WATCH_EQUAL_EPOCHS, n);
+        begin(&l, HS_EVENTS_EQUAL_EPOCHS, n);
         other(&l, with);
         line_int(&l, "epoch", (int64_t)n->config_epoch);
-        watch_found(w, k, &l, &key, NULL, 2 * recent_ms(k));
+        events_found(w, k, &l, &key, NULL, 2 * recent_ms(k));
     }
 }
 
@@ -150,43 +150,43 @@ static bool same_address(const struct hs_topo_node *a, const struct hs_topo_node
     return a->cport == b->cport && strcmp(a->ip, b->ip) == 0;
 }
 
-static void check_addresses(struct hs_watch *w, const struct look *k)
+static void check_addresses(struct hs_events *w, const struct look *k)
 {
     const struct hs_topo *t = k->new;
-    watch_clear_buckets(w, t);
+    events_clear_buckets(w, t);
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         const struct hs_topo_node *n = &t->nodes[i];
         if (!is_member(n) || (n->flags & HS_NODE_NOADDR) != 0 || n->ip[0] == '\0')
             continue;
-        uint64_t hash = watch_hash(n->ip, strlen(n->ip), n->cport);
+        uint64_t hash = events_hash(n->ip, strlen(n->ip), n->cport);
         const struct hs_topo_node *with = earlier(w, t, i, hash, same_address);
         if (with == NULL)
             continue;
         struct line l;
-        begin(&l, HS_WATCH_TWIN, n);
+        begin(&l, HS_EVENTS_TWIN, n);
         other(&l, with);
         line_text(&l, "why", "same-address");
         line_address(&l, "other_address", with);
-        watch_found(w, k, &l, &n->id, &with->id, recent_ms(k));
+        events_found(w, k, &l, &n->id, &with->id, recent_ms(k));
     }
 }
 
 /* A node that moves is heard from both addresses for a moment at most. */
-static void check_second_addresses(struct hs_watch *w, const struct look *k)
+static void check_second_addresses(struct hs_events *w, const struct look *k)
 {
     for (uint32_t i = 0; i < k->new->second_n; i++) {
         const struct hs_topo_second *s = &k->new->second[i];
         const struct hs_topo_node *n = &k->new->nodes[s->node];
         struct line l;
-        begin(&l, HS_WATCH_TWIN, n);
+        begin(&l, HS_EVENTS_TWIN, n);
         other(&l, NULL);
         line_text(&l, "why", "two-addresses");
         line_at(&l, "other_address", s->ip, s->port != 0 ? s->port : s->tls_port, s->cport);
-        watch_found(w, k, &l, &n->id, &n->id, recent_ms(k));
+        events_found(w, k, &l, &n->id, &n->id, recent_ms(k));
     }
 }
 
-static void check_foreign(struct hs_watch *w, const struct look *k)
+static void check_foreign(struct hs_events *w, const struct look *k)
 {
     for (uint32_t i = 0; i < k->new->foreign_n; i++) {
         const struct hs_topo_foreign *f = &k->new->foreign[i];
@@ -197,18 +197,18 @@ static void check_foreign(struct hs_watch *w, const struct look *k)
             continue;
         struct line l;
         if (is_us) {
-            begin(&l, HS_WATCH_TWIN, &k->new->nodes[0]);
+            begin(&l, HS_EVENTS_TWIN, &k->new->nodes[0]);
             other(&l, NULL);
             line_text(&l, "why", "our-id");
             line_text(&l, "other_address", f->ip);
-            watch_found(w, k, &l, &f->id, &f->id, recent_ms(k));
+            events_found(w, k, &l, &f->id, &f->id, recent_ms(k));
             continue;
         }
-        line_begin(&l, HS_WATCH_FOREIGN);
+        line_begin(&l, HS_EVENTS_FOREIGN);
         line_id(&l, "sender", &f->id);
         line_text(&l, "ip", f->ip);
         line_int(&l, "frames", (int64_t)f->frames);
-        watch_found(w, k, &l, &f->id, NULL, recent_ms(k));
+        events_found(w, k, &l, &f->id, NULL, recent_ms(k));
     }
 }
 
@@ -235,7 +235,7 @@ static const struct hs_topo_node *refused_node(const struct hs_topo *t,
 }
 
 /* Anybody who reaches the port can fail; only addresses of nodes are told of. */
-static void check_refusals(struct hs_watch *w, const struct look *k)
+static void check_refusals(struct hs_events *w, const struct look *k)
 {
     for (uint32_t i = 0; i < k->refusals_n; i++) {
         const struct hs_tls_refusal *r = &k->refusals[i];
@@ -244,7 +244,7 @@ static void check_refusals(struct hs_watch *w, const struct look *k)
         if (strange || r->times < REFUSALS_MIN || k->now.mono.ms - r->last_ms >= recent_ms(k))
             continue;
         struct line l;
-        line_begin(&l, HS_WATCH_TLS_REFUSED);
+        line_begin(&l, HS_EVENTS_TLS_REFUSED);
         if (n != NULL) {
             line_node(&l, n);
         } else {
@@ -257,35 +257,35 @@ static void check_refusals(struct hs_watch *w, const struct look *k)
         line_text(&l, "reason", r->why);
         struct hs_node_id key = {.hex = ""};
         snprintf(key.hex, sizeof(key.hex), "%016llx",
-                 (unsigned long long)watch_hash(r->ip, strlen(r->ip), r->port));
-        watch_found(w, k, &l, &key, NULL, 0);
+                 (unsigned long long)events_hash(r->ip, strlen(r->ip), r->port));
+        events_found(w, k, &l, &key, NULL, 0);
     }
 }
 
-static void check_disk(struct hs_watch *w, const struct look *k)
+static void check_disk(struct hs_events *w, const struct look *k)
 {
     if (k->save_error[0] == '\0')
         return;
     struct line l;
-    line_begin(&l, HS_WATCH_DISK);
+    line_begin(&l, HS_EVENTS_DISK);
     line_text(&l, "error", k->save_error);
     line_int(&l, "failures", (int64_t)k->save_failures);
-    watch_found(w, k, &l, NULL, NULL, 0);
+    events_found(w, k, &l, NULL, NULL, 0);
 }
 
-static void check_certificate(struct hs_watch *w, const struct look *k)
+static void check_certificate(struct hs_events *w, const struct look *k)
 {
     int64_t left_s = k->certificate_end_s - k->now.wall.ms / 1000;
     if (k->certificate_end_s == 0 || left_s > CERTIFICATE_WEEK_S)
         return;
     struct line l;
-    line_begin(&l, left_s > 0 ? HS_WATCH_CERTIFICATE_ENDS : HS_WATCH_CERTIFICATE_EXPIRED);
+    line_begin(&l, left_s > 0 ? HS_EVENTS_CERTIFICATE_ENDS : HS_EVENTS_CERTIFICATE_EXPIRED);
     line_int(&l, "ends_in_s", left_s);
-    watch_found(w, k, &l, NULL, NULL, 0);
+    events_found(w, k, &l, NULL, NULL, 0);
 }
 
 /* What is wrong with who is what: it stays so until another version. */
-static void check_shape(struct hs_watch *w, const struct look *k)
+static void check_shape(struct hs_events *w, const struct look *k)
 {
     uint64_t found_n = w->found_n;
     if (w->sound == k->new->version + 1)
@@ -303,7 +303,7 @@ static void check_shape(struct hs_watch *w, const struct look *k)
 }
 
 /* What only a member of the cluster can observe. */
-static void check_bus(struct hs_watch *w, const struct look *k)
+static void check_bus(struct hs_events *w, const struct look *k)
 {
     for (uint32_t i = 0; i < k->new->nodes_n; i++) {
         const struct hs_topo_node *n = &k->new->nodes[i];
@@ -317,12 +317,12 @@ static void check_bus(struct hs_watch *w, const struct look *k)
     check_refusals(w, k);
 }
 
-void watch_check(struct hs_watch *w, const struct look *k)
+void events_check(struct hs_events *w, const struct look *k)
 {
     check_shape(w, k);
     if (!k->new->is_monitored)
         check_bus(w, k);
     check_disk(w, k);
     check_certificate(w, k);
-    watch_settle(w, k);
+    events_settle(w, k);
 }

@@ -11,25 +11,25 @@
 
 enum { HOLD_MS_MIN = 1000 };
 
-static uint32_t counter_of(enum hs_watch_event_kind kind)
+static uint32_t counter_of(enum hs_events_kind kind)
 {
-    return (uint32_t)(kind - HS_WATCH_SPLIT) / 2;
+    return (uint32_t)(kind - HS_EVENTS_SPLIT) / 2;
 }
 
-/* Those whose line the room that found them has logged already. */
-static bool is_logged_elsewhere(enum hs_watch_event_kind kind)
+/* Those whose line the module that found them has logged already. */
+static bool is_logged_elsewhere(enum hs_events_kind kind)
 {
-    return kind == HS_WATCH_DISK;
+    return kind == HS_EVENTS_DISK;
 }
 
 /* No message is behind those at the end of the table that may come late: what is
  * over is over. */
-static bool is_certain(enum hs_watch_event_kind kind)
+static bool is_certain(enum hs_events_kind kind)
 {
-    return kind >= HS_WATCH_DISK;
+    return kind >= HS_EVENTS_DISK;
 }
 
-static void count_now(struct hs_watch *w, enum hs_watch_event_kind kind, bool begins)
+static void count_now(struct hs_events *w, enum hs_events_kind kind, bool begins)
 {
     uint32_t i = counter_of(kind);
     if (begins) {
@@ -42,15 +42,15 @@ static void count_now(struct hs_watch *w, enum hs_watch_event_kind kind, bool be
 
 /* The limit as time: each line takes its part of a second, and what is saved up
  * is no more than a burst. */
-static bool may_log(struct hs_watch *w, enum hs_watch_event_kind kind, int64_t now_ms)
+static bool may_log(struct hs_events *w, enum hs_events_kind kind, int64_t now_ms)
 {
-    const int64_t line_ms = 1000 / WATCH_LINES_PER_S;
+    const int64_t line_ms = 1000 / EVENTS_LINES_PER_S;
     if (is_logged_elsewhere(kind))
         return false;
-    if (w->lines_ms < now_ms - WATCH_LINES_BURST * line_ms)
-        w->lines_ms = now_ms - WATCH_LINES_BURST * line_ms;
+    if (w->lines_ms < now_ms - EVENTS_LINES_BURST * line_ms)
+        w->lines_ms = now_ms - EVENTS_LINES_BURST * line_ms;
     if (w->lines_ms + line_ms > now_ms) {
-        WATCH_COUNT(w, lines_dropped);
+        EVENTS_COUNT(w, lines_dropped);
         return false;
     }
     w->lines_ms += line_ms;
@@ -89,29 +89,29 @@ static void log_line(enum hs_log_level level, const struct line *l)
         if (values[i][0] != '\0')
             fields[n++] = (struct hs_log_field){keys[i][1], values[i]};
     }
-    hs_log_with(level, fields, n, "%s %s: %s", hs_watch_event_row(l->kind)->name, l->text,
-                hs_watch_event_row(l->kind)->help);
+    hs_log_with(level, fields, n, "%s %s: %s", hs_events_row(l->kind)->name, l->text,
+                hs_events_row(l->kind)->help);
 }
 
 /* First it is counted, then logged, then told: who hears of it finds the others there. */
-static void begin(struct hs_watch *w, struct condition *c, int64_t now_ms)
+static void begin(struct hs_events *w, struct condition *c, int64_t now_ms)
 {
     c->raised = true;
     count_now(w, c->kind, true);
     if (may_log(w, c->kind, now_ms))
         log_line(HS_LOG_WARNING, &c->line);
-    watch_tell(w, &c->line);
+    events_tell(w, &c->line);
 }
 
-static void end(struct hs_watch *w, struct condition *c, int64_t now_ms)
+static void end(struct hs_events *w, struct condition *c, int64_t now_ms)
 {
     struct line l = c->line;
-    l.kind = (enum hs_watch_event_kind)(c->kind + 1);
+    l.kind = (enum hs_events_kind)(c->kind + 1);
     line_int(&l, "lasted_ms", now_ms - c->from_ms);
     count_now(w, c->kind, false);
     if (may_log(w, c->kind, now_ms))
         log_line(HS_LOG_NOTICE, &l);
-    watch_tell(w, &l);
+    events_tell(w, &l);
 }
 
 static bool is_same(const struct condition *c, const struct line *l, const struct hs_node_id *a,
@@ -121,14 +121,14 @@ static bool is_same(const struct condition *c, const struct line *l, const struc
            memcmp(c->b.hex, b->hex, HS_ID_LEN) == 0;
 }
 
-static struct condition *get(struct hs_watch *w, const struct look *k, const struct line *l,
+static struct condition *get(struct hs_events *w, const struct look *k, const struct line *l,
                              const struct hs_node_id *a, const struct hs_node_id *b)
 {
     for (uint32_t i = 0; i < w->conditions_n; i++)
         if (is_same(&w->conditions[i], l, a, b))
             return &w->conditions[i];
-    if (w->conditions_n == WATCH_CONDITIONS_MAX) {
-        WATCH_COUNT(w, conditions_refused);
+    if (w->conditions_n == EVENTS_CONDITIONS_MAX) {
+        EVENTS_COUNT(w, conditions_refused);
         return NULL;
     }
     struct condition *c = &w->conditions[w->conditions_n++];
@@ -136,8 +136,8 @@ static struct condition *get(struct hs_watch *w, const struct look *k, const str
     return c;
 }
 
-void watch_found(struct hs_watch *w, const struct look *k, const struct line *l,
-                 const struct hs_node_id *a, const struct hs_node_id *b, int64_t lasting_ms)
+void events_found(struct hs_events *w, const struct look *k, const struct line *l,
+                  const struct hs_node_id *a, const struct hs_node_id *b, int64_t lasting_ms)
 {
     static const struct hs_node_id none;
     w->found_n++;
@@ -151,7 +151,7 @@ void watch_found(struct hs_watch *w, const struct look *k, const struct line *l,
         begin(w, c, k->now.mono.ms);
 }
 
-void watch_settle(struct hs_watch *w, const struct look *k)
+void events_settle(struct hs_events *w, const struct look *k)
 {
     int64_t hold_ms = k->timeout_ms > HOLD_MS_MIN ? k->timeout_ms : HOLD_MS_MIN;
     for (uint32_t i = 0; i < w->conditions_n;) {

@@ -8,7 +8,7 @@
 
 /* ---- which node of one view is which of the other ---- */
 
-uint64_t watch_hash(const void *p, size_t n, uint64_t seed)
+uint64_t events_hash(const void *p, size_t n, uint64_t seed)
 {
     uint64_t h = seed ^ 0xcbf29ce484222325U;
     for (size_t i = 0; i < n; i++)
@@ -16,17 +16,18 @@ uint64_t watch_hash(const void *p, size_t n, uint64_t seed)
     return h ^ h >> 29;
 }
 
-void watch_clear_buckets(struct hs_watch *w, const struct hs_topo *t)
+void events_clear_buckets(struct hs_events *w, const struct hs_topo *t)
 {
     for (w->buckets_n = 16; w->buckets_n < 2 * t->nodes_n;)
         w->buckets_n *= 2;
     memset(w->buckets, 0, w->buckets_n * sizeof(w->buckets[0]));
 }
 
-static uint16_t *bucket_of(struct hs_watch *w, const struct hs_topo *t, const struct hs_node_id *id)
+static uint16_t *bucket_of(struct hs_events *w, const struct hs_topo *t,
+                           const struct hs_node_id *id)
 {
     uint32_t mask = w->buckets_n - 1;
-    uint32_t at = (uint32_t)watch_hash(id->hex, HS_ID_LEN, 0) & mask;
+    uint32_t at = (uint32_t)events_hash(id->hex, HS_ID_LEN, 0) & mask;
     while (w->buckets[at] != 0 &&
            memcmp(t->nodes[w->buckets[at] - 1].id.hex, id->hex, HS_ID_LEN) != 0)
         at = (at + 1) & mask;
@@ -43,14 +44,14 @@ static uint32_t count_unmoved(const struct look *k)
     return n;
 }
 
-void watch_match(struct hs_watch *w, const struct look *k)
+void events_match(struct hs_events *w, const struct look *k)
 {
     uint32_t unmoved_n = count_unmoved(k);
     for (uint32_t i = 0; i < unmoved_n; i++) {
         bool stays = is_member(&k->old->nodes[i]) && is_member(&k->new->nodes[i]);
         w->was[i] = w->is[i] = stays ? (uint16_t)i : HS_TOPO_NONE;
     }
-    watch_clear_buckets(w, k->old);
+    events_clear_buckets(w, k->old);
     for (uint32_t i = unmoved_n; i < k->old->nodes_n; i++) {
         w->is[i] = HS_TOPO_NONE;
         if (is_member(&k->old->nodes[i]))
@@ -75,27 +76,27 @@ static const struct hs_node_id *master_id(const struct hs_topo *t, const struct 
     return n->master == HS_TOPO_NONE ? NULL : &t->nodes[n->master].id;
 }
 
-static void begin(struct line *l, enum hs_watch_event_kind kind, const struct hs_topo_node *n)
+static void begin(struct line *l, enum hs_events_kind kind, const struct hs_topo_node *n)
 {
     line_begin(l, kind);
     line_node(l, n);
 }
 
-static void came(struct hs_watch *w, const struct hs_topo *t, const struct hs_topo_node *n)
+static void came(struct hs_events *w, const struct hs_topo *t, const struct hs_topo_node *n)
 {
     struct line l;
-    begin(&l, HS_WATCH_NODE, n);
+    begin(&l, HS_EVENTS_NODE, n);
     line_id(&l, "master", master_id(t, n));
-    watch_tell(w, &l);
+    events_tell(w, &l);
 }
 
-static void went(struct hs_watch *w, const struct hs_topo *t, const struct hs_topo_node *n)
+static void went(struct hs_events *w, const struct hs_topo *t, const struct hs_topo_node *n)
 {
     struct line l;
-    begin(&l, HS_WATCH_NODE_GONE, n);
+    begin(&l, HS_EVENTS_NODE_GONE, n);
     line_id(&l, "master", master_id(t, n));
     line_int(&l, "slots", n->slots_n);
-    watch_tell(w, &l);
+    events_tell(w, &l);
 }
 
 /* ids differ, or only one is there */
@@ -106,44 +107,44 @@ static bool is_other(const struct hs_node_id *a, const struct hs_node_id *b)
     return memcmp(a->hex, b->hex, HS_ID_LEN) != 0;
 }
 
-static void role(struct hs_watch *w, const struct look *k, const struct hs_topo_node *o,
+static void role(struct hs_events *w, const struct look *k, const struct hs_topo_node *o,
                  const struct hs_topo_node *n)
 {
     const struct hs_node_id *before = master_id(k->old, o), *after = master_id(k->new, n);
     if (((o->flags ^ n->flags) & HS_NODE_SLAVE) == 0 && !is_other(before, after))
         return;
     struct line l;
-    begin(&l, HS_WATCH_ROLE, n);
+    begin(&l, HS_EVENTS_ROLE, n);
     line_text(&l, "old", (o->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
     line_text(&l, "new", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
     line_id(&l, "old_master", before);
     line_id(&l, "new_master", after);
-    watch_tell(w, &l);
+    events_tell(w, &l);
 }
 
-static void address(struct hs_watch *w, const struct hs_topo_node *o, const struct hs_topo_node *n)
+static void address(struct hs_events *w, const struct hs_topo_node *o, const struct hs_topo_node *n)
 {
     if (strcmp(o->ip, n->ip) == 0 && o->port == n->port && o->tls_port == n->tls_port &&
         o->cport == n->cport)
         return;
     struct line l;
-    begin(&l, HS_WATCH_ADDRESS, n);
+    begin(&l, HS_EVENTS_ADDRESS, n);
     line_address(&l, "old", o);
     line_address(&l, "new", n);
-    watch_tell(w, &l);
+    events_tell(w, &l);
 }
 
-static void name(struct hs_watch *w, const struct hs_topo_node *o, const struct hs_topo_node *n)
+static void name(struct hs_events *w, const struct hs_topo_node *o, const struct hs_topo_node *n)
 {
     if (strcmp(o->nodename, n->nodename) == 0 && strcmp(o->hostname, n->hostname) == 0)
         return;
     struct line l;
-    begin(&l, HS_WATCH_NAME, n);
+    begin(&l, HS_EVENTS_NAME, n);
     line_text(&l, "old", o->nodename);
     line_text(&l, "new", n->nodename);
     line_text(&l, "old_hostname", o->hostname);
     line_text(&l, "new_hostname", n->hostname);
-    watch_tell(w, &l);
+    events_tell(w, &l);
 }
 
 /* How long since a moment of the view; 0 if there was none. */
@@ -152,14 +153,14 @@ static int64_t since(const struct look *k, int64_t at_ms)
     return at_ms == 0 || at_ms > k->new->taken_ms ? 0 : k->new->taken_ms - at_ms;
 }
 
-static void over(struct hs_watch *w, const struct look *k, enum hs_watch_event_kind kind,
+static void over(struct hs_events *w, const struct look *k, enum hs_events_kind kind,
                  const struct hs_topo_node *n, int64_t from_ms)
 {
     struct line l;
     begin(&l, kind, n);
     line_int(&l, "slots", n->slots_n);
     line_int(&l, "after_ms", since(k, from_ms));
-    watch_tell(w, &l);
+    events_tell(w, &l);
 }
 
 /* The first few of the other masters that say so too. */
@@ -173,58 +174,58 @@ static void accusers(struct line *l, const struct hs_topo *t, const struct hs_to
     line_text(l, "accusers", ids);
 }
 
-static void health(struct hs_watch *w, const struct look *k, const struct hs_topo_node *o,
+static void health(struct hs_events *w, const struct look *k, const struct hs_topo_node *o,
                    const struct hs_topo_node *n)
 {
     struct line l;
     uint16_t on = n->flags & (uint16_t)~o->flags, off = o->flags & (uint16_t)~n->flags;
     if ((off & HS_NODE_FAIL) != 0)
-        over(w, k, HS_WATCH_FAIL_OVER, n, o->fail_ms);
+        over(w, k, HS_EVENTS_FAIL_OVER, n, o->fail_ms);
     /* What became FAIL is suspected no less. */
     if ((off & HS_NODE_PFAIL) != 0 && (n->flags & HS_NODE_FAIL) == 0)
-        over(w, k, HS_WATCH_PFAIL_OVER, n, o->pfail_ms);
+        over(w, k, HS_EVENTS_PFAIL_OVER, n, o->pfail_ms);
     if ((on & HS_NODE_PFAIL) != 0) {
-        begin(&l, HS_WATCH_PFAIL, n);
+        begin(&l, HS_EVENTS_PFAIL, n);
         line_int(&l, "slots", n->slots_n);
         line_int(&l, "silent_ms", since(k, n->ping_sent_ms));
         accusers(&l, k->new, n);
-        watch_tell(w, &l);
+        events_tell(w, &l);
     }
     if ((on & HS_NODE_FAIL) != 0) {
-        begin(&l, HS_WATCH_FAIL, n);
+        begin(&l, HS_EVENTS_FAIL, n);
         line_int(&l, "slots", n->slots_n);
         line_int(&l, "reports", n->reports_n);
         line_int(&l, "quorum", k->new->size / 2 + 1);
         accusers(&l, k->new, n);
-        watch_tell(w, &l);
+        events_tell(w, &l);
     }
 }
 
-static void epoch(struct hs_watch *w, const struct hs_topo_node *o, const struct hs_topo_node *n)
+static void epoch(struct hs_events *w, const struct hs_topo_node *o, const struct hs_topo_node *n)
 {
     if (o->config_epoch == n->config_epoch)
         return;
     struct line l;
-    begin(&l, HS_WATCH_EPOCH, n);
+    begin(&l, HS_EVENTS_EPOCH, n);
     line_int(&l, "old", (int64_t)o->config_epoch);
     line_int(&l, "new", (int64_t)n->config_epoch);
-    watch_tell(w, &l);
+    events_tell(w, &l);
 }
 
-static void link_end(struct hs_watch *w, const struct look *k, const struct hs_topo_node *n,
+static void link_end(struct hs_events *w, const struct look *k, const struct hs_topo_node *n,
                      int64_t before_ms, int64_t now_ms, const char *direction)
 {
     struct line l;
     if ((before_ms == 0) == (now_ms == 0))
         return;
-    begin(&l, now_ms != 0 ? HS_WATCH_LINK : HS_WATCH_LINK_OVER, n);
+    begin(&l, now_ms != 0 ? HS_EVENTS_LINK : HS_EVENTS_LINK_OVER, n);
     line_text(&l, "direction", direction);
     if (now_ms == 0)
         line_int(&l, "after_ms", since(k, before_ms));
-    watch_tell(w, &l);
+    events_tell(w, &l);
 }
 
-static void links(struct hs_watch *w, const struct look *k, const struct hs_topo_node *o,
+static void links(struct hs_events *w, const struct look *k, const struct hs_topo_node *o,
                   const struct hs_topo_node *n)
 {
     if (k->new->is_monitored) /* this node has no links to a monitored server */
@@ -233,11 +234,11 @@ static void links(struct hs_watch *w, const struct look *k, const struct hs_topo
         return;
     link_end(w, k, n, o->link_to_ms, n->link_to_ms, "to");
     link_end(w, k, n, o->link_from_ms, n->link_from_ms, "from");
-    if (o->link_from_ms != 0 && n->link_from_ms == 0 && (n->flags & WATCH_DOWN) == 0)
-        w->ended[w->ended_n++ % WATCH_ENDED_MAX] = (struct ended){n->id, k->new->taken_ms};
+    if (o->link_from_ms != 0 && n->link_from_ms == 0 && (n->flags & EVENTS_DOWN) == 0)
+        w->ended[w->ended_n++ % EVENTS_ENDED_MAX] = (struct ended){n->id, k->new->taken_ms};
 }
 
-static void compare(struct hs_watch *w, const struct look *k, const struct hs_topo_node *o,
+static void compare(struct hs_events *w, const struct look *k, const struct hs_topo_node *o,
                     const struct hs_topo_node *n)
 {
     address(w, o, n);
@@ -249,7 +250,7 @@ static void compare(struct hs_watch *w, const struct look *k, const struct hs_to
 }
 
 /* Nodes have the same places in both, and only their links may differ. */
-void watch_moving(struct hs_watch *w, const struct look *k)
+void events_moving(struct hs_events *w, const struct look *k)
 {
     HS_ASSERT(k->old->nodes_n == k->new->nodes_n);
     for (uint32_t i = 0; i < k->new->nodes_n; i++)
@@ -259,28 +260,28 @@ void watch_moving(struct hs_watch *w, const struct look *k)
 
 /* ---- the cluster ---- */
 
-static void state(struct hs_watch *w, const struct hs_topo *o, const struct hs_topo *n)
+static void state(struct hs_events *w, const struct hs_topo *o, const struct hs_topo *n)
 {
     struct line l;
     if (o->last_vote_epoch != n->last_vote_epoch) {
-        line_begin(&l, HS_WATCH_VOTE);
+        line_begin(&l, HS_EVENTS_VOTE);
         line_int(&l, "old", (int64_t)o->last_vote_epoch);
         line_int(&l, "new", (int64_t)n->last_vote_epoch);
-        watch_tell(w, &l);
+        events_tell(w, &l);
     }
     if (o->ok == n->ok)
         return;
-    line_begin(&l, HS_WATCH_STATE);
+    line_begin(&l, HS_EVENTS_STATE);
     line_text(&l, "old", o->ok ? "ok" : "fail");
     line_text(&l, "new", n->ok ? "ok" : "fail");
     line_int(&l, "slots_ok", n->slots_ok);
     line_int(&l, "slots_pfail", n->slots_pfail);
     line_int(&l, "slots_fail", n->slots_fail);
     line_int(&l, "size", n->size);
-    watch_tell(w, &l);
+    events_tell(w, &l);
 }
 
-void watch_diff(struct hs_watch *w, const struct look *k)
+void events_diff(struct hs_events *w, const struct look *k)
 {
     for (uint32_t i = 0; i < k->new->nodes_n; i++) {
         const struct hs_topo_node *n = &k->new->nodes[i];
@@ -291,7 +292,7 @@ void watch_diff(struct hs_watch *w, const struct look *k)
         else
             compare(w, k, &k->old->nodes[w->was[i]], n);
     }
-    watch_moves(w, k);
+    events_moves(w, k);
     for (uint32_t i = 0; i < k->old->nodes_n; i++)
         if (w->is[i] == HS_TOPO_NONE && is_member(&k->old->nodes[i]))
             went(w, k->old, &k->old->nodes[i]);

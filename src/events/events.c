@@ -7,13 +7,13 @@
 
 #include <string.h>
 
-static const char *const counter_names[WATCH_COUNTERS_N] = {
-#define X(name) [WATCH_##name] = #name,
-    WATCH_COUNTERS(X)
+static const char *const counter_names[EVENTS_COUNTERS_N] = {
+#define X(name) [EVENTS_##name] = #name,
+    EVENTS_COUNTERS(X)
 #undef X
 };
 
-static const char *const condition_names[2 * WATCH_CONDITION_KINDS] = {
+static const char *const condition_names[2 * EVENTS_CONDITION_KINDS] = {
     "split",
     "split_now",
     "equal_epochs",
@@ -38,32 +38,32 @@ static const char *const condition_names[2 * WATCH_CONDITION_KINDS] = {
     "certificate_expired_now",
 };
 
-uint32_t hs_watch_counters_n(void)
+uint32_t hs_events_counters_n(void)
 {
-    return WATCH_COUNTERS_N + 2 * WATCH_CONDITION_KINDS;
+    return EVENTS_COUNTERS_N + 2 * EVENTS_CONDITION_KINDS;
 }
 
-const char *hs_watch_counter_name(uint32_t i)
+const char *hs_events_counter_name(uint32_t i)
 {
-    HS_ASSERT(i < hs_watch_counters_n());
-    return i < WATCH_COUNTERS_N ? counter_names[i] : condition_names[i - WATCH_COUNTERS_N];
+    HS_ASSERT(i < hs_events_counters_n());
+    return i < EVENTS_COUNTERS_N ? counter_names[i] : condition_names[i - EVENTS_COUNTERS_N];
 }
 
-uint64_t hs_watch_counter(const struct hs_watch *w, uint32_t i)
+uint64_t hs_events_counter(const struct hs_events *w, uint32_t i)
 {
-    HS_ASSERT(i < hs_watch_counters_n());
-    if (i < WATCH_COUNTERS_N)
+    HS_ASSERT(i < hs_events_counters_n());
+    if (i < EVENTS_COUNTERS_N)
         return atomic_load_explicit(&w->counters[i], memory_order_relaxed);
-    i -= WATCH_COUNTERS_N;
+    i -= EVENTS_COUNTERS_N;
     return atomic_load_explicit(i % 2 == 0 ? &w->begun[i / 2] : &w->now[i / 2],
                                 memory_order_relaxed);
 }
 
 /* ---- life ---- */
 
-struct hs_watch *hs_watch_create(const struct hs_watch_conf *conf)
+struct hs_events *hs_events_create(const struct hs_events_conf *conf)
 {
-    struct hs_watch *w = hs_reserve(sizeof(*w));
+    struct hs_events *w = hs_reserve(sizeof(*w));
     if (w == NULL)
         return NULL;
     w->conf = *conf;
@@ -77,13 +77,13 @@ struct hs_watch *hs_watch_create(const struct hs_watch_conf *conf)
     bool ok = journal_init(&w->journal, before_first) && w->was != NULL && w->is != NULL &&
               w->buckets != NULL && hs_wake_init(&w->wake) == 0;
     if (!ok) {
-        hs_watch_destroy(w);
+        hs_events_destroy(w);
         return NULL;
     }
     return w;
 }
 
-void hs_watch_destroy(struct hs_watch *w)
+void hs_events_destroy(struct hs_events *w)
 {
     if (w == NULL)
         return;
@@ -97,12 +97,12 @@ void hs_watch_destroy(struct hs_watch *w)
     hs_free(w);
 }
 
-struct hs_wake *hs_watch_wake(struct hs_watch *w)
+struct hs_wake *hs_events_wake(struct hs_events *w)
 {
     return &w->wake;
 }
 
-void hs_watch_stop(struct hs_watch *w)
+void hs_events_stop(struct hs_events *w)
 {
     atomic_store(&w->stop, true);
     hs_wake_force(&w->wake);
@@ -110,22 +110,22 @@ void hs_watch_stop(struct hs_watch *w)
 
 /* ---- a look ---- */
 
-void hs_watch_asked_for_data(struct hs_watch *w)
+void hs_events_asked_for_data(struct hs_events *w)
 {
     atomic_store_explicit(&w->asked_for_data_ms, hs_clock().mono.ms, memory_order_relaxed);
 }
 
-void watch_look(struct hs_watch *w, const struct look *k)
+void events_look(struct hs_events *w, const struct look *k)
 {
     HS_ASSERT(k->new->nodes_n <= w->conf.nodes_max);
-    WATCH_COUNT(w, looks);
+    EVENTS_COUNT(w, looks);
     if (k->old != NULL && k->old->version == k->new->version) {
-        watch_moving(w, k);
+        events_moving(w, k);
     } else if (k->old != NULL) {
-        watch_match(w, k);
-        watch_diff(w, k);
+        events_match(w, k);
+        events_diff(w, k);
     }
-    watch_check(w, k);
+    events_check(w, k);
 }
 
 static int64_t clock_ms(void)
@@ -134,7 +134,7 @@ static int64_t clock_ms(void)
 }
 
 /* The caller drops it. NULL before the first publication. */
-static const struct hs_published *keep(const struct hs_watch *w, struct hs_snapshot *snapshot)
+static const struct hs_published *keep(const struct hs_events *w, struct hs_snapshot *snapshot)
 {
     const struct hs_published *p = hs_snapshot_begin(snapshot, w->conf.reader);
     if (p != NULL)
@@ -143,7 +143,7 @@ static const struct hs_published *keep(const struct hs_watch *w, struct hs_snaps
     return p;
 }
 
-static uint64_t version_of(const struct hs_watch *w, struct hs_snapshot *snapshot)
+static uint64_t version_of(const struct hs_events *w, struct hs_snapshot *snapshot)
 {
     if (snapshot == NULL)
         return 0;
@@ -154,14 +154,14 @@ static uint64_t version_of(const struct hs_watch *w, struct hs_snapshot *snapsho
 }
 
 /* Grows with each publication to either snapshot. */
-static uint64_t publications(const struct hs_watch *w)
+static uint64_t publications(const struct hs_events *w)
 {
     return version_of(w, w->conf.snapshot) + version_of(w, w->conf.monitored);
 }
 
-static void wake_listeners(struct hs_watch *w)
+static void wake_listeners(struct hs_events *w)
 {
-    uint64_t newest = hs_watch_newest(w);
+    uint64_t newest = hs_events_newest(w);
     if (newest == w->announced)
         return;
     w->announced = newest;
@@ -170,7 +170,7 @@ static void wake_listeners(struct hs_watch *w)
 
 /* `own` describes this node, and `cluster` is what the events are about. Without `monitor` they
  * are the same publication. */
-static void compare(struct hs_watch *w, const struct hs_published *own,
+static void compare(struct hs_events *w, const struct hs_published *own,
                     const struct hs_published *cluster)
 {
     /* A monitor that knows no cluster has not seen nodes leave, and the first cluster that it
@@ -189,7 +189,7 @@ static void compare(struct hs_watch *w, const struct hs_published *own,
     };
     if (w->conf.tls != NULL)
         k.refusals_n = hs_tls_refusals(w->conf.tls, k.refusals);
-    watch_look(w, &k);
+    events_look(w, &k);
     if (is_empty)
         return;
     hs_published_keep(cluster);
@@ -197,7 +197,7 @@ static void compare(struct hs_watch *w, const struct hs_published *own,
     w->seen = cluster;
 }
 
-static void take_a_look(struct hs_watch *w)
+static void take_a_look(struct hs_events *w)
 {
     int64_t from = clock_ms(), cpu_from = hs_clock_cpu_ns();
     uint64_t published = publications(w);
@@ -215,17 +215,17 @@ static void take_a_look(struct hs_watch *w)
     wake_listeners(w);
     int64_t to = clock_ms();
     /* A second without a core must not cost twenty without events. */
-    w->next_ms = to + WATCH_PACE * (hs_clock_cpu_ns() - cpu_from) / 1000000;
-    if ((uint64_t)(to - from) > atomic_load(&w->counters[WATCH_look_ms_max]))
-        atomic_store(&w->counters[WATCH_look_ms_max], (uint64_t)(to - from));
+    w->next_ms = to + EVENTS_PACE * (hs_clock_cpu_ns() - cpu_from) / 1000000;
+    if ((uint64_t)(to - from) > atomic_load(&w->counters[EVENTS_look_ms_max]))
+        atomic_store(&w->counters[EVENTS_look_ms_max], (uint64_t)(to - from));
 }
 
-static bool has_work(struct hs_watch *w)
+static bool has_work(struct hs_events *w)
 {
     return publications(w) != w->looked_at || atomic_load(&w->stop);
 }
 
-void hs_watch_run(struct hs_watch *w)
+void hs_events_run(struct hs_events *w)
 {
     while (!atomic_load(&w->stop)) {
         int64_t wait_ms = w->next_ms - clock_ms();
@@ -236,7 +236,7 @@ void hs_watch_run(struct hs_watch *w)
         if (wait_ms > 0)
             hs_wake_wait(&w->wake, (int)wait_ms);
         else if (!has_work(w))
-            hs_wake_wait(&w->wake, WATCH_REST_MS);
+            hs_wake_wait(&w->wake, EVENTS_REST_MS);
         hs_doze_end(&w->wake.doze);
     }
 }

@@ -1,37 +1,37 @@
-/* events_int.h - what the files of this room share.
+/* events_int.h - what the files of this module share.
  *
- * All of struct hs_watch but the journal, the counters and `stop` belongs to
- * the watch's thread.
+ * All of struct hs_events but the journal, the counters and `stop` belongs to
+ * the event thread's thread.
  */
-#ifndef HEARSAY_WATCH_INT_H
-#define HEARSAY_WATCH_INT_H
+#ifndef HEARSAY_EVENTS_INT_H
+#define HEARSAY_EVENTS_INT_H
 
 #include "hearsay/events.h"
 #include "hearsay/tls.h"
 #include "hearsay/topo.h"
 
 enum {
-    WATCH_CONDITIONS_MAX = 256, /* at one time; one more is not told, counted */
-    WATCH_MOVES_MAX = 128,      /* +slots of one look; what is beyond is told as one sum */
-    WATCH_LINES_BURST = 32,     /* log lines at once, since peers can provoke them */
-    WATCH_LINES_PER_S = 10,     /* and per second after that */
-    WATCH_PACE = 20,            /* a look costs a twentieth of the time at most */
-    WATCH_REST_MS = 60 * 1000,  /* the owner wakes it before */
-    WATCH_ENDED_MAX = 256,      /* ends of connections that are remembered; the oldest give way */
+    EVENTS_CONDITIONS_MAX = 256, /* at one time; one more is not told, counted */
+    EVENTS_MOVES_MAX = 128,      /* +slots of one look; what is beyond is told as one sum */
+    EVENTS_LINES_BURST = 32,     /* log lines at once, since peers can provoke them */
+    EVENTS_LINES_PER_S = 10,     /* and per second after that */
+    EVENTS_PACE = 20,            /* a look costs a twentieth of the time at most */
+    EVENTS_REST_MS = 60 * 1000,  /* the owner wakes it before */
+    EVENTS_ENDED_MAX = 256,      /* ends of connections that are remembered; the oldest give way */
 };
 
 /* ---- table.c ---- */
-bool watch_has_field(enum hs_watch_event_kind kind, const char *key);
+bool events_has_field(enum hs_events_kind kind, const char *key);
 
 /* ---- line.c: one line of key=value ---- */
 
 struct line {
-    enum hs_watch_event_kind kind;
+    enum hs_events_kind kind;
     size_t n;
-    char text[HS_WATCH_TEXT_MAX];
+    char text[HS_EVENTS_TEXT_MAX];
 };
 
-void line_begin(struct line *l, enum hs_watch_event_kind kind);
+void line_begin(struct line *l, enum hs_events_kind kind);
 /* Blanks, '=', '%', quotes, control and non-ASCII bytes become %XX; a value that
  * would be empty is '-'. A pair for which there is no room is left out. */
 void line_text(struct line *l, const char *key, const char *value);
@@ -68,22 +68,22 @@ bool journal_find_crash(struct journal *j, const struct hs_node_id *id, struct j
 /* ---- conditions.c: what should not be, from when to when ---- */
 
 struct condition {
-    enum hs_watch_event_kind kind;
+    enum hs_events_kind kind;
     struct hs_node_id a, b;   /* what tells it from others of its kind */
     bool raised, found;       /* found: in this look */
     int64_t from_ms, seen_ms; /* mono */
     struct line line;
 };
 
-/* ---- the watch ---- */
+/* ---- the event thread ---- */
 
-#define WATCH_COUNTERS(X) \
+#define EVENTS_COUNTERS(X) \
     X(looks) \
     X(look_ms_max) \
     X(events) \
     X(switches)           /* +switch-master */ \
     X(no_master_ms)       /* of all of them */ \
-    X(conditions_refused) /* more than WATCH_CONDITIONS_MAX */ \
+    X(conditions_refused) /* more than EVENTS_CONDITIONS_MAX */ \
     X(no_memory)          /* looks that could not be taken: none needs memory, so 0 */ \
     X(lines_dropped)      /* log lines left out by their limit; the events were told */ \
     X(script_runs) \
@@ -94,15 +94,15 @@ struct condition {
     X(script_dropped)  /* events that found no room in the queue */ \
     X(script_running_now)
 
-enum watch_counter {
-#define X(name) WATCH_##name,
-    WATCH_COUNTERS(X)
+enum events_counter {
+#define X(name) EVENTS_##name,
+    EVENTS_COUNTERS(X)
 #undef X
-        WATCH_COUNTERS_N
+        EVENTS_COUNTERS_N
 };
 
 /* How often each condition began, and how many there are now. */
-enum { WATCH_CONDITION_KINDS = (HS_WATCH_EVENT_KINDS - HS_WATCH_SPLIT) / 2 };
+enum { EVENTS_CONDITION_KINDS = (HS_EVENTS_KINDS - HS_EVENTS_SPLIT) / 2 };
 
 /* A node that was not suspected has ended its connection to us: until then it lived. */
 struct ended {
@@ -124,8 +124,8 @@ struct look {
     uint32_t refusals_n;
 };
 
-struct hs_watch {
-    struct hs_watch_conf conf;
+struct hs_events {
+    struct hs_events_conf conf;
     struct journal journal;
     struct hs_wake wake;
     const struct hs_published *seen; /* kept, to compare the next one with */
@@ -139,22 +139,22 @@ struct hs_watch {
     uint16_t *is;      /* and back */
     uint16_t *buckets; /* index + 1, by hash */
     uint32_t buckets_n;
-    struct condition conditions[WATCH_CONDITIONS_MAX];
+    struct condition conditions[EVENTS_CONDITIONS_MAX];
     uint32_t conditions_n;
-    uint64_t found_n;                    /* ever, told or not */
-    struct ended ended[WATCH_ENDED_MAX]; /* a ring */
+    uint64_t found_n;                     /* ever, told or not */
+    struct ended ended[EVENTS_ENDED_MAX]; /* a ring */
     uint32_t ended_n;
     int64_t lines_ms; /* mono; what is left of the log's limit, as time */
-    _Atomic uint64_t counters[WATCH_COUNTERS_N];
-    _Atomic uint64_t begun[WATCH_CONDITION_KINDS], now[WATCH_CONDITION_KINDS];
+    _Atomic uint64_t counters[EVENTS_COUNTERS_N];
+    _Atomic uint64_t begun[EVENTS_CONDITION_KINDS], now[EVENTS_CONDITION_KINDS];
     _Atomic int64_t asked_for_data_ms;
     atomic_bool stop;
 };
 
-#define WATCH_COUNT(w, name) \
-    ((void)atomic_fetch_add_explicit(&(w)->counters[WATCH_##name], 1, memory_order_relaxed))
+#define EVENTS_COUNT(w, name) \
+    ((void)atomic_fetch_add_explicit(&(w)->counters[EVENTS_##name], 1, memory_order_relaxed))
 
-enum { WATCH_DOWN = HS_NODE_PFAIL | HS_NODE_FAIL };
+enum { EVENTS_DOWN = HS_NODE_PFAIL | HS_NODE_FAIL };
 
 static inline bool is_member(const struct hs_topo_node *n)
 {
@@ -162,29 +162,29 @@ static inline bool is_member(const struct hs_topo_node *n)
 }
 
 /* Adds an event to the journal. */
-void watch_tell(struct hs_watch *w, const struct line *l);
+void events_tell(struct hs_events *w, const struct line *l);
 /* Everything that differs, and every condition. */
-void watch_look(struct hs_watch *w, const struct look *k);
+void events_look(struct hs_events *w, const struct look *k);
 
 /* diff.c, moves.c */
-void watch_diff(struct hs_watch *w, const struct look *k);
-void watch_moves(struct hs_watch *w, const struct look *k);
+void events_diff(struct hs_events *w, const struct look *k);
+void events_moves(struct hs_events *w, const struct look *k);
 /* Of two views of one version. */
-void watch_moving(struct hs_watch *w, const struct look *k);
+void events_moving(struct hs_events *w, const struct look *k);
 /* Empties w->buckets, and sizes it for the nodes of t. */
-void watch_clear_buckets(struct hs_watch *w, const struct hs_topo *t);
+void events_clear_buckets(struct hs_events *w, const struct hs_topo *t);
 /* Fills w->was and w->is. */
-void watch_match(struct hs_watch *w, const struct look *k);
+void events_match(struct hs_events *w, const struct look *k);
 
 /* conditions.c, checks.c */
 /* It is so now. It is told once it has been so for lasting_ms. */
-void watch_found(struct hs_watch *w, const struct look *k, const struct line *l,
-                 const struct hs_node_id *a, const struct hs_node_id *b, int64_t lasting_ms);
+void events_found(struct hs_events *w, const struct look *k, const struct line *l,
+                  const struct hs_node_id *a, const struct hs_node_id *b, int64_t lasting_ms);
 /* Ends what was not found in this look, nor for hold_ms. */
-void watch_settle(struct hs_watch *w, const struct look *k);
-void watch_check(struct hs_watch *w, const struct look *k);
+void events_settle(struct hs_events *w, const struct look *k);
+void events_check(struct hs_events *w, const struct look *k);
 
 /* hashes: of an id, of an address */
-uint64_t watch_hash(const void *p, size_t n, uint64_t seed);
+uint64_t events_hash(const void *p, size_t n, uint64_t seed);
 
 #endif

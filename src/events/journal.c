@@ -13,7 +13,7 @@
 enum {
     BLOCK = 64 * 1024, /* of the ring, returned at once */
     /* One block is being written and one is partly expired. A text never spans two blocks. */
-    RING = (HS_JOURNAL_MAX / (BLOCK / HS_WATCH_TEXT_MAX) + 3) * BLOCK,
+    RING = (HS_JOURNAL_MAX / (BLOCK / HS_EVENTS_TEXT_MAX) + 3) * BLOCK,
 };
 
 struct journal_entry {
@@ -62,15 +62,15 @@ static void expire(struct journal *j, uint64_t seq)
         hs_forget(j->texts + block * BLOCK, BLOCK);
 }
 
-static bool is_crash(enum hs_watch_event_kind kind)
+static bool is_crash(enum hs_events_kind kind)
 {
-    return kind == HS_WATCH_GUARD_DEAD || kind == HS_WATCH_GUARD_EMPTY ||
-           kind == HS_WATCH_GUARD_REVOKED;
+    return kind == HS_EVENTS_GUARD_DEAD || kind == HS_EVENTS_GUARD_EMPTY ||
+           kind == HS_EVENTS_GUARD_REVOKED;
 }
 
-static void add(struct journal *j, enum hs_watch_event_kind kind, const char *text, int64_t at_ms)
+static void add(struct journal *j, enum hs_events_kind kind, const char *text, int64_t at_ms)
 {
-    uint32_t len = (uint32_t)strnlen(text, HS_WATCH_TEXT_MAX - 1);
+    uint32_t len = (uint32_t)strnlen(text, HS_EVENTS_TEXT_MAX - 1);
     hs_lock_take(j->lock);
     uint64_t seq = newest(j) + 1;
     if (seq - j->first >= HS_JOURNAL_MAX)
@@ -88,27 +88,27 @@ static void add(struct journal *j, enum hs_watch_event_kind kind, const char *te
     hs_lock_release(j->lock);
 }
 
-void watch_tell(struct hs_watch *w, const struct line *l)
+void events_tell(struct hs_events *w, const struct line *l)
 {
-    WATCH_COUNT(w, events);
+    EVENTS_COUNT(w, events);
     add(&w->journal, l->kind, l->text, hs_clock().wall.ms);
 }
 
-void hs_watch_tell(struct hs_watch *w, enum hs_watch_event_kind kind, const char *text)
+void hs_events_tell(struct hs_events *w, enum hs_events_kind kind, const char *text)
 {
-    WATCH_COUNT(w, events);
+    EVENTS_COUNT(w, events);
     add(&w->journal, kind, text, hs_clock().wall.ms);
     hs_wake_force(&w->wake);
 }
 
-void hs_watch_tell_fields(struct hs_watch *w, enum hs_watch_event_kind kind,
-                          const struct hs_log_field *fields, uint32_t n)
+void hs_events_tell_fields(struct hs_events *w, enum hs_events_kind kind,
+                           const struct hs_log_field *fields, uint32_t n)
 {
     struct line l;
     line_begin(&l, kind);
     for (uint32_t i = 0; i < n; i++)
         line_text(&l, fields[i].key, fields[i].value);
-    hs_watch_tell(w, kind, l.text);
+    hs_events_tell(w, kind, l.text);
 }
 
 /* Under the lock. */
@@ -118,17 +118,17 @@ static uint64_t oldest(const struct journal *j)
     return n <= HS_JOURNAL_MAX ? j->first - 1 : last - HS_JOURNAL_MAX;
 }
 
-uint64_t hs_watch_newest(const struct hs_watch *w)
+uint64_t hs_events_newest(const struct hs_events *w)
 {
     return newest(&w->journal);
 }
 
-uint64_t hs_watch_first(const struct hs_watch *w)
+uint64_t hs_events_first(const struct hs_events *w)
 {
     return w->journal.first - 1;
 }
 
-uint64_t hs_watch_oldest(struct hs_watch *w)
+uint64_t hs_events_oldest(struct hs_events *w)
 {
     hs_lock_take(w->journal.lock);
     uint64_t seq = oldest(&w->journal);
@@ -149,10 +149,10 @@ static int64_t number_of(const char *text, const char *key)
     return at != NULL && at[strlen(key)] != '-' ? strtoll(at + strlen(key), NULL, 10) : -1;
 }
 
-static bool shows_alive(enum hs_watch_event_kind kind)
+static bool shows_alive(enum hs_events_kind kind)
 {
-    return kind == HS_WATCH_GUARD_BACK || kind == HS_WATCH_FAIL_OVER ||
-           kind == HS_WATCH_PFAIL_OVER || kind == HS_WATCH_SWITCH_MASTER;
+    return kind == HS_EVENTS_GUARD_BACK || kind == HS_EVENTS_FAIL_OVER ||
+           kind == HS_EVENTS_PFAIL_OVER || kind == HS_EVENTS_SWITCH_MASTER;
 }
 
 bool journal_find_crash(struct journal *j, const struct hs_node_id *id, struct journal_crash *out)
@@ -163,10 +163,10 @@ bool journal_find_crash(struct journal *j, const struct hs_node_id *id, struct j
         const struct journal_entry *e = entry_of(j, seq);
         const char *text = text_of(j, e);
         bool is_death = is_crash(e->kind);
-        if ((!is_death && e->kind != HS_WATCH_GUARD_REPLACED && !shows_alive(e->kind)) ||
+        if ((!is_death && e->kind != HS_EVENTS_GUARD_REPLACED && !shows_alive(e->kind)) ||
             !is_about(text, "node=", id))
             continue;
-        if (e->kind == HS_WATCH_GUARD_REPLACED) {
+        if (e->kind == HS_EVENTS_GUARD_REPLACED) {
             out->replaced_after_ms = number_of(text, " after_ms=");
             continue;
         }
@@ -178,8 +178,8 @@ bool journal_find_crash(struct journal *j, const struct hs_node_id *id, struct j
     return out->first_sign_ms != 0;
 }
 
-bool hs_watch_last_switch(struct hs_watch *w, const struct hs_node_id *id,
-                          struct hs_watch_switch *out)
+bool hs_events_last_switch(struct hs_events *w, const struct hs_node_id *id,
+                           struct hs_events_switch *out)
 {
     struct journal *j = &w->journal;
     bool found = false;
@@ -187,7 +187,7 @@ bool hs_watch_last_switch(struct hs_watch *w, const struct hs_node_id *id,
     for (uint64_t seq = newest(j), from = oldest(j); seq > from && !found; seq--) {
         const struct journal_entry *e = entry_of(j, seq);
         const char *text = text_of(j, e);
-        found = e->kind == HS_WATCH_SWITCH_MASTER &&
+        found = e->kind == HS_EVENTS_SWITCH_MASTER &&
                 (is_about(text, " old=", id) || is_about(text, " new=", id));
         if (!found)
             continue;
@@ -198,7 +198,7 @@ bool hs_watch_last_switch(struct hs_watch *w, const struct hs_node_id *id,
     return found;
 }
 
-bool hs_watch_next(struct hs_watch *w, uint64_t *seq, struct hs_watch_event *out, uint64_t *lost)
+bool hs_events_next(struct hs_events *w, uint64_t *seq, struct hs_events_entry *out, uint64_t *lost)
 {
     struct journal *j = &w->journal;
     if (*seq >= newest(j))
@@ -213,7 +213,7 @@ bool hs_watch_next(struct hs_watch *w, uint64_t *seq, struct hs_watch_event *out
     const struct journal_entry *e = entry_of(j, *seq);
     out->seq = *seq;
     out->at_ms = e->at_ms;
-    out->kind = (enum hs_watch_event_kind)e->kind;
+    out->kind = (enum hs_events_kind)e->kind;
     memcpy(out->text, text_of(j, e), e->size);
     hs_lock_release(j->lock);
     return true;

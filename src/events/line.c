@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-void line_begin(struct line *l, enum hs_watch_event_kind kind)
+void line_begin(struct line *l, enum hs_events_kind kind)
 {
     l->kind = kind;
     l->n = 0;
@@ -28,7 +28,7 @@ static void append(struct line *l, const char *p, size_t n)
 /* Without snprintf(): one look may tell of thousands of links, on the core that answers them. */
 void line_text(struct line *l, const char *key, const char *value)
 {
-    HS_ASSERT(watch_has_field(l->kind, key));
+    HS_ASSERT(events_has_field(l->kind, key));
     char safe[VALUE_MAX];
     size_t blank_len = l->n > 0 ? 1 : 0, key_len = strlen(key);
     size_t safe_len = hs_percent_encode(value[0] != '\0' ? value : "-", safe, sizeof(safe));

@@ -17,7 +17,7 @@ struct move {
 };
 
 struct moves {
-    struct move v[WATCH_MOVES_MAX];
+    struct move v[EVENTS_MOVES_MAX];
     uint32_t n, beyond_n; /* beyond: slots of moves that found no room */
 };
 
@@ -46,7 +46,7 @@ static struct move *find(struct moves *all, const struct hs_topo_node *from,
     for (uint32_t i = all->n; i > 0; i--)
         if (all->v[i - 1].from == from && all->v[i - 1].to == to)
             return &all->v[i - 1];
-    if (all->n == WATCH_MOVES_MAX)
+    if (all->n == EVENTS_MOVES_MAX)
         return NULL;
     struct move *m = &all->v[all->n++];
     *m = (struct move){.from = from, .to = to};
@@ -69,24 +69,24 @@ static void add(struct moves *all, const struct hs_topo_node *from, const struct
     m->n++;
 }
 
-static void tell_move(struct hs_watch *w, struct move *m)
+static void tell_move(struct hs_events *w, struct move *m)
 {
     struct line l;
     flush(m);
-    line_begin(&l, HS_WATCH_SLOTS);
+    line_begin(&l, HS_EVENTS_SLOTS);
     line_id(&l, "old", m->from != NULL ? &m->from->id : NULL);
     line_text(&l, "old_name", m->from != NULL ? m->from->nodename : "");
     line_id(&l, "new", m->to != NULL ? &m->to->id : NULL);
     line_text(&l, "new_name", m->to != NULL ? m->to->nodename : "");
     line_text(&l, "slots", m->text);
     line_int(&l, "n", m->n);
-    watch_tell(w, &l);
+    events_tell(w, &l);
 }
 
 /* A failover: who took them was the replica of who had them, or who had them is the replica
  * now of who took them. If that one had slots before, it was given more: servers have a master
  * follow the one that got its last slot. */
-static bool is_switch(const struct hs_watch *w, const struct look *k, const struct move *m)
+static bool is_switch(const struct hs_events *w, const struct look *k, const struct move *m)
 {
     if (m->from == NULL || m->to == NULL)
         return false;
@@ -105,7 +105,7 @@ static int64_t newer(int64_t a, int64_t b)
 }
 
 /* What the slots had before: as of the new view, if it is still a member. */
-static const struct hs_topo_node *old_master(const struct hs_watch *w, const struct look *k,
+static const struct hs_topo_node *old_master(const struct hs_events *w, const struct look *k,
                                              const struct move *m)
 {
     uint16_t ix = w->is[m->from - k->old->nodes];
@@ -114,11 +114,11 @@ static const struct hs_topo_node *old_master(const struct hs_watch *w, const str
 
 /* When its process ended, as its kernel said; a child that saves may put that off. What ended in
  * this very look may have done so long before. 0: it is not known. */
-static int64_t ended_ms(const struct hs_watch *w, const struct look *k,
+static int64_t ended_ms(const struct hs_events *w, const struct look *k,
                         const struct hs_topo_node *old)
 {
     int64_t at_ms = 0;
-    for (uint32_t i = 0; i < WATCH_ENDED_MAX && i < w->ended_n; i++)
+    for (uint32_t i = 0; i < EVENTS_ENDED_MAX && i < w->ended_n; i++)
         if (w->ended[i].at_ms < k->new->taken_ms &&
             memcmp(&w->ended[i].id, &old->id, sizeof(old->id)) == 0)
             at_ms = newer(at_ms, w->ended[i].at_ms);
@@ -128,7 +128,7 @@ static int64_t ended_ms(const struct hs_watch *w, const struct look *k,
 /* When the old master was last known to work. A monitor has only the servers' word: their first
  * unanswered ping, or else their last pong. In a sparse mesh, most nodes exchange no messages with
  * the master, and rely on the node that found it down. 0 if unknown. */
-static int64_t last_sign_ms(const struct hs_watch *w, const struct look *k,
+static int64_t last_sign_ms(const struct hs_events *w, const struct look *k,
                             const struct hs_topo_node *old)
 {
     if (k->new->is_monitored)
@@ -143,12 +143,12 @@ static bool is_running(const struct look *k, const struct hs_topo_node *n)
 {
     bool is_linked = k->new->is_monitored || n->mesh != HS_TOPO_FULL_MESH ? hs_topo_is_connected(n)
                                                                           : n->link_from_ms != 0;
-    return (n->flags & HS_NODE_MYSELF) != 0 || ((n->flags & WATCH_DOWN) == 0 && is_linked);
+    return (n->flags & HS_NODE_MYSELF) != 0 || ((n->flags & EVENTS_DOWN) == 0 && is_linked);
 }
 
 /* For how long the slots had no working master; -1 if unknown. A guard's evidence comes first: it
  * is exact, and it holds even if the old master was restarted before anyone suspected it. */
-static int64_t outage_ms(struct hs_watch *w, const struct look *k, const struct hs_topo_node *old)
+static int64_t outage_ms(struct hs_events *w, const struct look *k, const struct hs_topo_node *old)
 {
     struct journal_crash crash;
     int64_t now = k->new->taken_ms;
@@ -162,7 +162,7 @@ static int64_t outage_ms(struct hs_watch *w, const struct look *k, const struct 
     return last != 0 ? newer(0, now - last) : -1;
 }
 
-static void tell_gap(struct hs_watch *w, struct line *l, const struct look *k,
+static void tell_gap(struct hs_events *w, struct line *l, const struct look *k,
                      const struct hs_topo_node *old)
 {
     int64_t gap = outage_ms(w, k, old);
@@ -178,15 +178,15 @@ static void tell_gap(struct hs_watch *w, struct line *l, const struct look *k,
         line_int(l, "silent_ms", newer(0, k->new->taken_ms - heard));
     else
         line_text(l, "silent_ms", "");
-    WATCH_COUNT(w, switches);
-    atomic_fetch_add_explicit(&w->counters[WATCH_no_master_ms], (uint64_t)newer(0, gap),
+    EVENTS_COUNT(w, switches);
+    atomic_fetch_add_explicit(&w->counters[EVENTS_no_master_ms], (uint64_t)newer(0, gap),
                               memory_order_relaxed);
 }
 
-static void tell_switch(struct hs_watch *w, const struct look *k, const struct move *m)
+static void tell_switch(struct hs_events *w, const struct look *k, const struct move *m)
 {
     struct line l;
-    line_begin(&l, HS_WATCH_SWITCH_MASTER);
+    line_begin(&l, HS_EVENTS_SWITCH_MASTER);
     line_node(&l, m->to);
     line_id(&l, "old", &m->from->id);
     line_address(&l, "old_address", m->from);
@@ -195,7 +195,7 @@ static void tell_switch(struct hs_watch *w, const struct look *k, const struct m
     line_int(&l, "slots", m->n);
     line_int(&l, "epoch", (int64_t)m->to->config_epoch);
     tell_gap(w, &l, k, old_master(w, k, m));
-    watch_tell(w, &l);
+    events_tell(w, &l);
 }
 
 /* The end of the slots that have the same owner as this one in both views. Most runs are long. */
@@ -210,7 +210,7 @@ static uint32_t run_end(const struct look *k, uint32_t slot)
     return slot + 1;
 }
 
-void watch_moves(struct hs_watch *w, const struct look *k)
+void events_moves(struct hs_events *w, const struct look *k)
 {
     struct moves all;
     all.n = all.beyond_n = 0;
@@ -230,8 +230,8 @@ void watch_moves(struct hs_watch *w, const struct look *k)
     }
     if (all.beyond_n > 0) {
         struct line l;
-        line_begin(&l, HS_WATCH_SLOTS);
+        line_begin(&l, HS_EVENTS_SLOTS);
         line_int(&l, "n", all.beyond_n);
-        watch_tell(w, &l);
+        events_tell(w, &l);
     }
 }

@@ -23,7 +23,7 @@ enum { RUNNING_MAX = 64, LOOK_MS = 1000, LOOK_WITHOUT_FD_MS = 50, RETRY_DOUBLING
 
 struct job {
     struct job *next; /* oldest first */
-    struct hs_watch_event event;
+    struct hs_events_entry event;
     struct run run;
     bool running, killed;
     uint32_t tries;
@@ -31,7 +31,7 @@ struct job {
 };
 
 struct hs_script {
-    struct hs_watch *watch;
+    struct hs_events *watch;
     struct hs_script_conf conf;
     const char *path;
     struct hs_wake wake;
@@ -47,7 +47,7 @@ static int64_t clock_ms(void)
     return hs_clock().mono.ms;
 }
 
-struct hs_script *hs_script_create(struct hs_watch *w, const struct hs_script_conf *conf)
+struct hs_script *hs_script_create(struct hs_events *w, const struct hs_script_conf *conf)
 {
     HS_ASSERT(conf->path != NULL && conf->path[0] != '\0');
     HS_ASSERT(conf->running_max > 0 && conf->running_max <= RUNNING_MAX);
@@ -57,7 +57,7 @@ struct hs_script *hs_script_create(struct hs_watch *w, const struct hs_script_co
         return NULL;
     *s = (struct hs_script){.watch = w, .conf = *conf, .wake = {.fd = -1}};
     s->path = conf->path;
-    s->seq = hs_watch_newest(w);
+    s->seq = hs_events_newest(w);
     if (hs_wake_init(&s->wake) != 0) {
         hs_script_destroy(s);
         return NULL;
@@ -109,19 +109,19 @@ static void remove_job(struct hs_script *s, struct job **at)
 
 static void lose(struct hs_script *s, uint64_t n)
 {
-    atomic_fetch_add_explicit(&s->watch->counters[WATCH_script_dropped], n, memory_order_relaxed);
+    atomic_fetch_add_explicit(&s->watch->counters[EVENTS_script_dropped], n, memory_order_relaxed);
     s->lost += n;
 }
 
-static int weight(enum hs_watch_event_kind kind)
+static int weight(enum hs_events_kind kind)
 {
-    if (kind == HS_WATCH_PFAIL || kind == HS_WATCH_PFAIL_OVER)
+    if (kind == HS_EVENTS_PFAIL || kind == HS_EVENTS_PFAIL_OVER)
         return 0; /* what comes of it is told again */
-    return kind == HS_WATCH_STATE || kind == HS_WATCH_LOST ? 2 : 1;
+    return kind == HS_EVENTS_STATE || kind == HS_EVENTS_LOST ? 2 : 1;
 }
 
 /* The least that waits gives way, unless it means more than what comes. */
-static void make_room(struct hs_script *s, enum hs_watch_event_kind kind)
+static void make_room(struct hs_script *s, enum hs_events_kind kind)
 {
     struct job **least = NULL;
     for (struct job **at = &s->jobs; *at != NULL; at = &(*at)->next)
@@ -134,7 +134,7 @@ static void make_room(struct hs_script *s, enum hs_watch_event_kind kind)
     }
 }
 
-static void enqueue(struct hs_script *s, const struct hs_watch_event *event)
+static void enqueue(struct hs_script *s, const struct hs_events_entry *event)
 {
     if (s->jobs_n == s->conf.queue_max)
         make_room(s, event->kind);
@@ -153,17 +153,17 @@ static void enqueue(struct hs_script *s, const struct hs_watch_event *event)
 
 static void take_events(struct hs_script *s)
 {
-    struct hs_watch_event event;
+    struct hs_events_entry event;
     uint64_t lost = 0;
-    while (hs_watch_next(s->watch, &s->seq, &event, &lost))
-        if (hs_watch_event_row(event.kind)->urgent)
+    while (hs_events_next(s->watch, &s->seq, &event, &lost))
+        if (hs_events_row(event.kind)->urgent)
             enqueue(s, &event);
     lose(s, lost);
 }
 
 static void tell_lost(struct hs_script *s)
 {
-    struct hs_watch_event event = {.kind = HS_WATCH_LOST};
+    struct hs_events_entry event = {.kind = HS_EVENTS_LOST};
     if (s->lost == 0 || s->jobs_n > s->conf.queue_max / 2)
         return;
     snprintf(event.text, sizeof(event.text), "n=%" PRIu64, s->lost);
@@ -177,8 +177,8 @@ static void give_up(struct hs_script *s, const struct job *j, const char *why, i
 {
     hs_log(HS_LOG_WARNING,
            "notification-script %s failed for %s: %s %d, after %" PRIu32 " attempts.", s->path,
-           hs_watch_event_row(j->event.kind)->name, why, code, j->tries);
-    WATCH_COUNT(s->watch, script_failures); /* who sees it finds the line */
+           hs_events_row(j->event.kind)->name, why, code, j->tries);
+    EVENTS_COUNT(s->watch, script_failures); /* who sees it finds the line */
 }
 
 /* True if the job stays, for another try. */
@@ -189,7 +189,7 @@ static bool try_again(struct hs_script *s, struct job *j, int code, int64_t now_
         return false;
     }
     uint32_t doublings = j->tries - 1 < RETRY_DOUBLINGS_MAX ? j->tries - 1 : RETRY_DOUBLINGS_MAX;
-    WATCH_COUNT(s->watch, script_retries);
+    EVENTS_COUNT(s->watch, script_retries);
     j->due_ms = now_ms + ((int64_t)s->conf.retry_ms << doublings);
     return true;
 }
@@ -200,15 +200,15 @@ static bool after(struct hs_script *s, struct job *j, int code, int64_t now_ms)
     j->running = false;
     s->running_n--;
     if (j->killed) {
-        WATCH_COUNT(s->watch, script_killed);
+        EVENTS_COUNT(s->watch, script_killed);
         hs_log(HS_LOG_WARNING,
                "notification-script %s for %s ran for longer than %" PRIu32 " ms and was killed.",
-               s->path, hs_watch_event_row(j->event.kind)->name, s->conf.limit_ms);
+               s->path, hs_events_row(j->event.kind)->name, s->conf.limit_ms);
         j->killed = false;
         code = -1;
     }
     if (code == 0) {
-        WATCH_COUNT(s->watch, script_ok);
+        EVENTS_COUNT(s->watch, script_ok);
         return false;
     }
     if (code == 1 || code == -1)
@@ -221,8 +221,8 @@ static bool after(struct hs_script *s, struct job *j, int code, int64_t now_ms)
 static bool start(struct hs_script *s, struct job *j, int64_t now_ms)
 {
     j->tries++;
-    WATCH_COUNT(s->watch, script_runs);
-    int err = run_start(&j->run, s->path, hs_watch_event_row(j->event.kind)->name, j->event.text);
+    EVENTS_COUNT(s->watch, script_runs);
+    int err = run_start(&j->run, s->path, hs_events_row(j->event.kind)->name, j->event.text);
     if (err != 0) {
         hs_log(HS_LOG_WARNING, "notification-script %s cannot be started: %s", s->path,
                strerror(-err));
@@ -257,7 +257,7 @@ static void advance_all(struct hs_script *s)
             at = &(*at)->next;
         else
             remove_job(s, at);
-    atomic_store_explicit(&s->watch->counters[WATCH_script_running_now], s->running_n,
+    atomic_store_explicit(&s->watch->counters[EVENTS_script_running_now], s->running_n,
                           memory_order_relaxed);
 }
 
@@ -303,7 +303,7 @@ static void rest(struct hs_script *s)
             fds[n++] = (struct pollfd){.fd = j->run.fd, .events = POLLIN};
     }
     hs_doze_begin(&s->wake.doze);
-    if (!atomic_load(&s->stop) && s->seq == hs_watch_newest(s->watch))
+    if (!atomic_load(&s->stop) && s->seq == hs_events_newest(s->watch))
         poll(fds, n, (int)wait_ms);
     hs_doze_end(&s->wake.doze);
     hs_wake_clear(&s->wake);

@@ -1,6 +1,6 @@
 /* script_int.h - one run of the notification script. */
-#ifndef HEARSAY_WATCH_SCRIPT_INT_H
-#define HEARSAY_WATCH_SCRIPT_INT_H
+#ifndef HEARSAY_EVENTS_SCRIPT_INT_H
+#define HEARSAY_EVENTS_SCRIPT_INT_H
 
 #include "events_int.h"
 

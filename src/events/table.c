@@ -10,160 +10,161 @@
 #define ABOUT "node name address role " /* what every line about a node begins with */
 #define STEPS "replica replica_address guards known_ms agreed_ms told_ms "
 
-static const struct hs_watch_event_row rows[HS_WATCH_EVENT_KINDS] = {
-    [HS_WATCH_NODE] = {"+node", ABOUT "master", false, "A node joined the cluster."},
-    [HS_WATCH_NODE_GONE] = {"-node", ABOUT "master slots", false,
-                            "A node was removed from the cluster."},
-    [HS_WATCH_PFAIL] =
+static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
+    [HS_EVENTS_NODE] = {"+node", ABOUT "master", false, "A node joined the cluster."},
+    [HS_EVENTS_NODE_GONE] = {"-node", ABOUT "master slots", false,
+                             "A node was removed from the cluster."},
+    [HS_EVENTS_PFAIL] =
         {"+pfail", ABOUT "slots silent_ms accusers", true,
          "A node is suspected to have failed (PFAIL), because it does not answer pings."},
-    [HS_WATCH_PFAIL_OVER] = {"-pfail", ABOUT "slots after_ms", true,
-                             "A suspected node answers again."},
-    [HS_WATCH_FAIL] = {"+fail", ABOUT "slots reports quorum accusers", true,
-                       "A majority of the masters agree that a node has failed (FAIL)."},
-    [HS_WATCH_FAIL_OVER] = {"-fail", ABOUT "slots after_ms", true,
-                            "A node's FAIL flag was cleared."},
-    [HS_WATCH_SWITCH_MASTER] = {"+switch-master",
-                                ABOUT "old old_address new new_address slots epoch no_master_ms "
-                                      "silent_ms",
-                                true, "A replica was promoted and took over its master's slots."},
-    [HS_WATCH_ROLE] = {"+role", ABOUT "old new old_master new_master", false,
-                       "A node changed between master and replica, or replicates another master."},
-    [HS_WATCH_SLOTS] = {"+slots", "old old_name new new_name slots n", false,
-                        "Slots changed owner; '-' means unassigned."},
-    [HS_WATCH_EPOCH] = {"+epoch", ABOUT "old new", false, "A node's config epoch changed."},
-    [HS_WATCH_STATE] = {"+state", "old new slots_ok slots_pfail slots_fail size", true,
-                        "The cluster state changed between ok and fail."},
-    [HS_WATCH_ADDRESS] = {"+address", ABOUT "old new", false, "A node's address changed."},
-    [HS_WATCH_NAME] = {"+name", ABOUT "old new old_hostname new_hostname", false,
-                       "A node's announced name or host name changed."},
-    [HS_WATCH_LINK] = {"+link", ABOUT "direction", false,
-                       "A bus link came up: 'to' is outbound and 'from' is inbound."},
-    [HS_WATCH_LINK_OVER] = {"-link", ABOUT "direction after_ms", false, "A bus link was closed."},
-    [HS_WATCH_VOTE] = {"+vote", "old new", false, "This node voted in a failover election."},
-    [HS_WATCH_GUARD_DEAD] = {"+guard-dead", ABOUT "known_ms", true,
-                             "This guard detected that a master's process has exited."},
-    [HS_WATCH_GUARD_EMPTY] =
+    [HS_EVENTS_PFAIL_OVER] = {"-pfail", ABOUT "slots after_ms", true,
+                              "A suspected node answers again."},
+    [HS_EVENTS_FAIL] = {"+fail", ABOUT "slots reports quorum accusers", true,
+                        "A majority of the masters agree that a node has failed (FAIL)."},
+    [HS_EVENTS_FAIL_OVER] = {"-fail", ABOUT "slots after_ms", true,
+                             "A node's FAIL flag was cleared."},
+    [HS_EVENTS_SWITCH_MASTER] = {"+switch-master",
+                                 ABOUT "old old_address new new_address slots epoch no_master_ms "
+                                       "silent_ms",
+                                 true, "A replica was promoted and took over its master's slots."},
+    [HS_EVENTS_ROLE] = {"+role", ABOUT "old new old_master new_master", false,
+                        "A node changed between master and replica, or replicates another master."},
+    [HS_EVENTS_SLOTS] = {"+slots", "old old_name new new_name slots n", false,
+                         "Slots changed owner; '-' means unassigned."},
+    [HS_EVENTS_EPOCH] = {"+epoch", ABOUT "old new", false, "A node's config epoch changed."},
+    [HS_EVENTS_STATE] = {"+state", "old new slots_ok slots_pfail slots_fail size", true,
+                         "The cluster state changed between ok and fail."},
+    [HS_EVENTS_ADDRESS] = {"+address", ABOUT "old new", false, "A node's address changed."},
+    [HS_EVENTS_NAME] = {"+name", ABOUT "old new old_hostname new_hostname", false,
+                        "A node's announced name or host name changed."},
+    [HS_EVENTS_LINK] = {"+link", ABOUT "direction", false,
+                        "A bus link came up: 'to' is outbound and 'from' is inbound."},
+    [HS_EVENTS_LINK_OVER] = {"-link", ABOUT "direction after_ms", false, "A bus link was closed."},
+    [HS_EVENTS_VOTE] = {"+vote", "old new", false, "This node voted in a failover election."},
+    [HS_EVENTS_GUARD_DEAD] = {"+guard-dead", ABOUT "known_ms", true,
+                              "This guard detected that a master's process has exited."},
+    [HS_EVENTS_GUARD_EMPTY] =
         {"+guard-empty", ABOUT "known_ms", true,
          "A crashed master restarted without its data, which a replica still has."},
-    [HS_WATCH_GUARD_TOLD] =
+    [HS_EVENTS_GUARD_TOLD] =
         {"+guard-told", ABOUT STEPS "how", true,
          "This guard ordered a failover. 'how' is force (CLUSTER FAILOVER FORCE), fail (a FAIL "
          "message to the masters) or observe (nothing was sent)."},
-    [HS_WATCH_GUARD_REPLACED] =
+    [HS_EVENTS_GUARD_REPLACED] =
         {"+guard-replaced", ABOUT STEPS "after_ms", true,
          "The replica was promoted. Times count from the first sign of the crash."},
-    [HS_WATCH_GUARD_LOST] =
+    [HS_EVENTS_GUARD_LOST] =
         {"+guard-lost", ABOUT STEPS "after_ms", true,
          "The replica did not win its election in time. The failover is left to the servers."},
-    [HS_WATCH_GUARD_HELD] =
+    [HS_EVENTS_GUARD_HELD] =
         {"+guard-held", ABOUT "reason after_ms", true,
          "This guard does not fail over a master that appears to have crashed; 'reason' says why."},
-    [HS_WATCH_GUARD_BACK] = {"+guard-back", ABOUT "after_ms", true,
-                             "A crashed master came back before a failover was ordered."},
-    [HS_WATCH_GUARD_PAUSE] = {"+guard-pause", "left_s reason", true,
-                              "An operator paused all guards."},
-    [HS_WATCH_GUARD_PAUSE_OVER] = {"-guard-pause", "left_s", true, "The pause ended."},
-    [HS_WATCH_GUARD_SWITCHOVER] = {"+guard-switchover",
-                                   ABOUT "replica replica_address result after_ms", false,
-                                   "A switchover that an operator requested has finished. 'result' "
-                                   "is ok, or the reason for its failure."},
-    [HS_WATCH_GUARD_LEASED] = {"+guard-leased", ABOUT "lease_ms", false,
-                               "A lease now protects this master against the loss of its host."},
-    [HS_WATCH_GUARD_LEASED_OVER] = {"-guard-leased", ABOUT "reason", true,
-                                    "The master no longer has a lease; 'reason' says why."},
-    [HS_WATCH_GUARD_REVOKED] = {"+guard-revoked", ABOUT "known_ms", true,
-                                "The lease of an unreachable master was revoked, so its clients "
-                                "are locked out and it can be replaced."},
-    [HS_WATCH_AGENT_EXIT] = {"+agent-exit", "port node", true,
-                             "The process of a server on this agent's host has exited."},
-    [HS_WATCH_AGENT_FENCED] =
+    [HS_EVENTS_GUARD_BACK] = {"+guard-back", ABOUT "after_ms", true,
+                              "A crashed master came back before a failover was ordered."},
+    [HS_EVENTS_GUARD_PAUSE] = {"+guard-pause", "left_s reason", true,
+                               "An operator paused all guards."},
+    [HS_EVENTS_GUARD_PAUSE_OVER] = {"-guard-pause", "left_s", true, "The pause ended."},
+    [HS_EVENTS_GUARD_SWITCHOVER] =
+        {"+guard-switchover", ABOUT "replica replica_address result after_ms", false,
+         "A switchover that an operator requested has finished. 'result' "
+         "is ok, or the reason for its failure."},
+    [HS_EVENTS_GUARD_LEASED] = {"+guard-leased", ABOUT "lease_ms", false,
+                                "A lease now protects this master against the loss of its host."},
+    [HS_EVENTS_GUARD_LEASED_OVER] = {"-guard-leased", ABOUT "reason", true,
+                                     "The master no longer has a lease; 'reason' says why."},
+    [HS_EVENTS_GUARD_REVOKED] = {"+guard-revoked", ABOUT "known_ms", true,
+                                 "The lease of an unreachable master was revoked, so its clients "
+                                 "are locked out and it can be replaced."},
+    [HS_EVENTS_AGENT_EXIT] = {"+agent-exit", "port node", true,
+                              "The process of a server on this agent's host has exited."},
+    [HS_EVENTS_AGENT_FENCED] =
         {"+agent-fenced", "port node", true,
          "The lease of a local master has expired, so the kernel rejects its clients."},
-    [HS_WATCH_AGENT_FENCED_OVER] = {"-agent-fenced", "port node", true,
-                                    "The server accepts clients again."},
-    [HS_WATCH_AGENT_RULES_LOST] =
+    [HS_EVENTS_AGENT_FENCED_OVER] = {"-agent-fenced", "port node", true,
+                                     "The server accepts clients again."},
+    [HS_EVENTS_AGENT_RULES_LOST] =
         {"+agent-rules-lost", "table", true,
          "Another program changed or removed the agent's nftables table."},
-    [HS_WATCH_AGENT_RULES_LOST_OVER] = {"-agent-rules-lost", "table", true,
-                                        "The agent has restored its nftables table."},
-    [HS_WATCH_MONITOR_LOST] = {"+monitor-lost", "servers silent_ms reason", true,
-                               "No server of the monitored cluster answers, so the view is stale."},
-    [HS_WATCH_MONITOR_LOST_OVER] = {"-monitor-lost", "address lasted_ms", true,
-                                    "A server of the monitored cluster answers again."},
-    [HS_WATCH_MONITOR_FOREIGN] =
+    [HS_EVENTS_AGENT_RULES_LOST_OVER] = {"-agent-rules-lost", "table", true,
+                                         "The agent has restored its nftables table."},
+    [HS_EVENTS_MONITOR_LOST] =
+        {"+monitor-lost", "servers silent_ms reason", true,
+         "No server of the monitored cluster answers, so the view is stale."},
+    [HS_EVENTS_MONITOR_LOST_OVER] = {"-monitor-lost", "address lasted_ms", true,
+                                     "A server of the monitored cluster answers again."},
+    [HS_EVENTS_MONITOR_FOREIGN] =
         {"+monitor-foreign", "address node expected", true,
          "A server of another cluster answers at this address. Its view is ignored."},
-    [HS_WATCH_MONITOR_FOREIGN_OVER] = {"-monitor-foreign", "address lasted_ms", true,
-                                       "The address no longer answers for another cluster."},
-    [HS_WATCH_MONITOR_RECREATED] =
+    [HS_EVENTS_MONITOR_FOREIGN_OVER] = {"-monitor-foreign", "address lasted_ms", true,
+                                        "The address no longer answers for another cluster."},
+    [HS_EVENTS_MONITOR_RECREATED] =
         {"+monitor-recreated", "address old_nodes new_nodes", true,
          "The cluster was recreated with new node IDs. The new cluster is monitored from now on."},
-    [HS_WATCH_JOIN_REFUSED] =
+    [HS_EVENTS_JOIN_REFUSED] =
         {"+join-refused", "address node other_address other reason", true,
          "A `join` address was not used, because it belongs to a different cluster."},
-    [HS_WATCH_LOST] = {"+lost", "n", true, "This listener was too slow and missed n events."},
-    [HS_WATCH_SPLIT] = {"+split", ABOUT "other other_name slot epoch", true,
-                        "Two masters claim the same slot with the same epoch, so its keys can be "
-                        "written in two places."},
-    [HS_WATCH_SPLIT_OVER] = {"-split", ABOUT "other other_name slot epoch lasted_ms", true,
-                             "The slot has a single owner again."},
-    [HS_WATCH_EQUAL_EPOCHS] =
+    [HS_EVENTS_LOST] = {"+lost", "n", true, "This listener was too slow and missed n events."},
+    [HS_EVENTS_SPLIT] = {"+split", ABOUT "other other_name slot epoch", true,
+                         "Two masters claim the same slot with the same epoch, so its keys can be "
+                         "written in two places."},
+    [HS_EVENTS_SPLIT_OVER] = {"-split", ABOUT "other other_name slot epoch lasted_ms", true,
+                              "The slot has a single owner again."},
+    [HS_EVENTS_EQUAL_EPOCHS] =
         {"+equal-epochs", ABOUT "other other_name epoch", true,
          "Two masters have the same config epoch and have not resolved the collision."},
-    [HS_WATCH_EQUAL_EPOCHS_OVER] = {"-equal-epochs", ABOUT "other other_name epoch lasted_ms", true,
-                                    "The epoch collision was resolved."},
-    [HS_WATCH_SUB_REPLICA] = {"+sub-replica", ABOUT "master above", true,
-                              "A replica keeps replicating another replica."},
-    [HS_WATCH_SUB_REPLICA_OVER] = {"-sub-replica", ABOUT "master above lasted_ms", true,
-                                   "The node no longer replicates a replica."},
-    [HS_WATCH_FOREIGN] = {"+foreign", "sender ip frames", true,
-                          "An unknown node keeps sending to this node. Add it with CLUSTER MEET, "
-                          "or run CLUSTER FORGET for this node there."},
-    [HS_WATCH_FOREIGN_OVER] = {"-foreign", "sender ip frames lasted_ms", true,
-                               "The unknown node stopped sending, or has joined."},
-    [HS_WATCH_TWIN] = {"+twin", ABOUT "other other_name why other_address", true,
-                       "Two nodes share one address, or two processes share one node ID."},
-    [HS_WATCH_TWIN_OVER] = {"-twin", ABOUT "other other_name why other_address lasted_ms", true,
-                            "The duplicate address or node ID is gone."},
-    [HS_WATCH_ONE_WAY] = {"+one-way", ABOUT "direction silent_ms", true,
-                          "The bus works in one direction only: 'to' means that this node cannot "
-                          "reach the peer, 'from' that the peer cannot reach this node."},
-    [HS_WATCH_ONE_WAY_OVER] = {"-one-way", ABOUT "direction silent_ms lasted_ms", true,
-                               "The bus works in both directions again, or in neither."},
-    [HS_WATCH_TLS_REFUSED] =
+    [HS_EVENTS_EQUAL_EPOCHS_OVER] = {"-equal-epochs", ABOUT "other other_name epoch lasted_ms",
+                                     true, "The epoch collision was resolved."},
+    [HS_EVENTS_SUB_REPLICA] = {"+sub-replica", ABOUT "master above", true,
+                               "A replica keeps replicating another replica."},
+    [HS_EVENTS_SUB_REPLICA_OVER] = {"-sub-replica", ABOUT "master above lasted_ms", true,
+                                    "The node no longer replicates a replica."},
+    [HS_EVENTS_FOREIGN] = {"+foreign", "sender ip frames", true,
+                           "An unknown node keeps sending to this node. Add it with CLUSTER MEET, "
+                           "or run CLUSTER FORGET for this node there."},
+    [HS_EVENTS_FOREIGN_OVER] = {"-foreign", "sender ip frames lasted_ms", true,
+                                "The unknown node stopped sending, or has joined."},
+    [HS_EVENTS_TWIN] = {"+twin", ABOUT "other other_name why other_address", true,
+                        "Two nodes share one address, or two processes share one node ID."},
+    [HS_EVENTS_TWIN_OVER] = {"-twin", ABOUT "other other_name why other_address lasted_ms", true,
+                             "The duplicate address or node ID is gone."},
+    [HS_EVENTS_ONE_WAY] = {"+one-way", ABOUT "direction silent_ms", true,
+                           "The bus works in one direction only: 'to' means that this node cannot "
+                           "reach the peer, 'from' that the peer cannot reach this node."},
+    [HS_EVENTS_ONE_WAY_OVER] = {"-one-way", ABOUT "direction silent_ms lasted_ms", true,
+                                "The bus works in both directions again, or in neither."},
+    [HS_EVENTS_TLS_REFUSED] =
         {"+tls-refused", ABOUT "direction reason", true,
          "TLS handshakes with a peer keep failing: 'to' is outbound and 'from' is inbound."},
-    [HS_WATCH_TLS_REFUSED_OVER] = {"-tls-refused", ABOUT "direction reason lasted_ms", true,
-                                   "TLS handshakes with the peer no longer fail."},
-    [HS_WATCH_FOLLOWER] = {"+follower", "node name address role", true,
-                           "A server replicates this node, which holds no data. Give it another "
-                           "master with CLUSTER REPLICATE."},
-    [HS_WATCH_FOLLOWER_OVER] = {"-follower", ABOUT "lasted_ms", true,
-                                "The server no longer replicates this node."},
-    [HS_WATCH_DISK] = {"+disk", "error failures", true,
-                       "nodes.conf cannot be saved. This node grants no votes and takes no new "
-                       "epochs until it can."},
-    [HS_WATCH_DISK_OVER] = {"-disk", "error failures lasted_ms", true,
-                            "nodes.conf was saved again."},
-    [HS_WATCH_CERTIFICATE_ENDS] = {"+certificate-ends", "ends_in_s", true,
-                                   "A certificate of this node expires within a week."},
-    [HS_WATCH_CERTIFICATE_ENDS_OVER] = {"-certificate-ends", "ends_in_s lasted_ms", true,
-                                        "The certificate was replaced, or has expired."},
-    [HS_WATCH_CERTIFICATE_EXPIRED] = {"+certificate-expired", "ends_in_s", true,
-                                      "A certificate of this node has expired. Peers and clients "
-                                      "that verify it cannot connect."},
-    [HS_WATCH_CERTIFICATE_EXPIRED_OVER] = {"-certificate-expired", "ends_in_s lasted_ms", true,
-                                           "The expired certificate was replaced."},
+    [HS_EVENTS_TLS_REFUSED_OVER] = {"-tls-refused", ABOUT "direction reason lasted_ms", true,
+                                    "TLS handshakes with the peer no longer fail."},
+    [HS_EVENTS_FOLLOWER] = {"+follower", "node name address role", true,
+                            "A server replicates this node, which holds no data. Give it another "
+                            "master with CLUSTER REPLICATE."},
+    [HS_EVENTS_FOLLOWER_OVER] = {"-follower", ABOUT "lasted_ms", true,
+                                 "The server no longer replicates this node."},
+    [HS_EVENTS_DISK] = {"+disk", "error failures", true,
+                        "nodes.conf cannot be saved. This node grants no votes and takes no new "
+                        "epochs until it can."},
+    [HS_EVENTS_DISK_OVER] = {"-disk", "error failures lasted_ms", true,
+                             "nodes.conf was saved again."},
+    [HS_EVENTS_CERTIFICATE_ENDS] = {"+certificate-ends", "ends_in_s", true,
+                                    "A certificate of this node expires within a week."},
+    [HS_EVENTS_CERTIFICATE_ENDS_OVER] = {"-certificate-ends", "ends_in_s lasted_ms", true,
+                                         "The certificate was replaced, or has expired."},
+    [HS_EVENTS_CERTIFICATE_EXPIRED] = {"+certificate-expired", "ends_in_s", true,
+                                       "A certificate of this node has expired. Peers and clients "
+                                       "that verify it cannot connect."},
+    [HS_EVENTS_CERTIFICATE_EXPIRED_OVER] = {"-certificate-expired", "ends_in_s lasted_ms", true,
+                                            "The expired certificate was replaced."},
 };
 
-const struct hs_watch_event_row *hs_watch_event_row(enum hs_watch_event_kind kind)
+const struct hs_events_row *hs_events_row(enum hs_events_kind kind)
 {
-    HS_ASSERT(kind < HS_WATCH_EVENT_KINDS);
+    HS_ASSERT(kind < HS_EVENTS_KINDS);
     return &rows[kind];
 }
 
-bool watch_has_field(enum hs_watch_event_kind kind, const char *key)
+bool events_has_field(enum hs_events_kind kind, const char *key)
 {
     size_t n = strlen(key);
     for (const char *p = rows[kind].fields; *p != '\0';) {

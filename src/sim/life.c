@@ -64,11 +64,11 @@ void world_stop(struct hs_sim *s, uint32_t i, bool power)
         n->unplugged = power;
         net_drop_all(s, i, power);
         hs_free(n->mem);
-        hs_free(n->board);
+        hs_free(n->cache);
         hs_free(n->table);
         n->table = NULL;
         n->mem = NULL;
-        n->board = NULL;
+        n->cache = NULL;
         n->core = NULL;
         n->running = false;
         n->life++;

@@ -265,8 +265,8 @@ static bool is_long(uint64_t seed)
     return (0x1b >> (seed / 2 % 8) & 1) != 0;
 }
 
-/* Half of the days have gossip from a frozen board, as large clusters. What smaller seeds mean
- * is kept. */
+/* Half of the days have gossip from a frozen gossip cache, as large clusters. What smaller seeds
+ * mean is kept. */
 static bool is_frozen(uint64_t seed)
 {
     return seed >= FROZEN_FROM && seed / 16 % 2 == 1;

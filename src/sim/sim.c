@@ -116,7 +116,7 @@ void hs_sim_destroy(struct hs_sim *s)
         return;
     for (uint32_t i = 0; s->nodes != NULL && i < s->n; i++) {
         hs_free(s->nodes[i].mem);
-        hs_free(s->nodes[i].board);
+        hs_free(s->nodes[i].cache);
         hs_free(s->nodes[i].table);
         hs_free(s->nodes[i].publisher.receipts);
         disk_fini(&s->nodes[i].disk);

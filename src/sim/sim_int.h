@@ -1,4 +1,4 @@
-/* sim_int.h - what the files of this room share. Nobody else may include it.
+/* sim_int.h - what the files of this module share. Nobody else may include it.
  *
  * Time is in microseconds from the start of the run. A node is an index that
  * never changes; its id, address and role may.
@@ -153,8 +153,8 @@ enum software { SOFTWARE_AUTO, SOFTWARE_FULL, SOFTWARE_REDIS };
 struct node {
     struct hs_core *core;
     void *mem;
-    uint8_t *board;               /* the core's, frozen: its messages have parts of it */
-    struct hs_parse_table *table; /* as its reactors would have it, or NULL */
+    uint8_t *cache;                   /* the core's, frozen: its messages have parts of it */
+    struct hs_prefilter_table *table; /* as its reactors would have it, or NULL */
     enum software software;
     bool running, unplugged;
     uint32_t life;

@@ -1,4 +1,4 @@
-/* view.c - what nodes believe, asked through the core's door only, and whether
+/* view.c - what nodes believe, asked through the core's interface only, and whether
  * they believe the same.
  */
 #include "sim_int.h"

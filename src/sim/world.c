@@ -54,14 +54,14 @@ void world_tick(struct hs_sim *s, uint32_t i)
 /* ---- the step ---- */
 
 /* As the daemon's owner does before its steps (src/gossip/owner/cache_copies.c). */
-static void renew_board(struct hs_sim *s, struct node *n)
+static void renew_cache(struct hs_sim *s, struct node *n)
 {
-    if (s->opts.frozen_min == 0 || !hs_core_board_due(n->core))
+    if (s->opts.frozen_min == 0 || !hs_core_cache_due(n->core))
         return;
-    if (n->board == NULL)
-        n->board = hs_reserve(hs_core_board_max(&s->core_opts));
-    HS_ASSERT(n->board != NULL);
-    hs_core_board_freeze(n->core, n->board);
+    if (n->cache == NULL)
+        n->cache = hs_reserve(hs_core_cache_max(&s->core_opts));
+    HS_ASSERT(n->cache != NULL);
+    hs_core_cache_freeze(n->core, n->cache);
 }
 
 /* Broadcasts name the same bytes many times: they become one frame. */
@@ -76,7 +76,7 @@ static struct frame *frame_of(struct hs_sim *s, const struct hs_action *a, struc
     }
     f = frame_take(s, a->len);
     if (a->outline != NULL)
-        hs_parse_assemble(a->outline->pieces, a->outline->pieces_n, f->bytes, a->len);
+        hs_prefilter_assemble(a->outline->pieces, a->outline->pieces_n, f->bytes, a->len);
     else
         memcpy(f->bytes, s->acts.bytes + a->off, a->len);
     return f;
@@ -184,7 +184,7 @@ static void step_core(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
     struct hs_parsed parsed;
 
     if (ev->type == HS_EV_RECV) {
-        hs_parse_gossip(n->table, ev->msg, &parsed);
+        hs_prefilter_gossip(n->table, ev->msg, &parsed);
         with.parsed = &parsed;
     }
     hs_core_step(n->core, &with, clocks_now(s, i), &s->acts);
@@ -207,7 +207,7 @@ void world_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
         from = net_end(s, i, ev->link)->peer;
     checks_before(s, i, ev);
     s->r.steps++;
-    renew_board(s, n);
+    renew_cache(s, n);
     step_core(s, i, ev);
     if (s->r.steps % s->opts.check_every == 0)
         hs_core_check(n->core);

@@ -1,4 +1,4 @@
-/* lock.c - a mutex behind a door, so that the rooms above need not know threads.
+/* lock.c - a mutex behind an interface, so that the modules above need not know threads.
  *
  * Taking one that is held by the same thread is our bug, and the error-checking
  * kind says so instead of hanging. */

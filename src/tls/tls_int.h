@@ -1,4 +1,4 @@
-/* tls_int.h - what the files of the room share. */
+/* tls_int.h - what the files of the module share. */
 #ifndef TLS_INT_H
 #define TLS_INT_H
 

@@ -152,7 +152,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
     static struct hs_published view;
     static struct hs_snapshot *snapshot;
-    static struct hs_admin *admin;
+    static struct hs_commands *admin;
     static struct hs_net *no_net;
     if (n < 2)
         return 0;
@@ -161,14 +161,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
         hs_conf_defaults(&view.conf);
         snapshot = hs_snapshot_create(1, keep);
         hs_snapshot_publish(snapshot, &view);
-        struct hs_watch *watch =
-            hs_watch_create(&(struct hs_watch_conf){.snapshot = snapshot, .nodes_max = 16});
-        admin = hs_admin_create(&(struct hs_admin_conf){.snapshot = snapshot,
-                                                        .reactors = 1,
-                                                        .config_file = "",
-                                                        .executable = "",
-                                                        .net = &no_net,
-                                                        .watch = watch});
+        struct hs_events *watch =
+            hs_events_create(&(struct hs_events_conf){.snapshot = snapshot, .nodes_max = 16});
+        admin = hs_commands_create(&(struct hs_commands_conf){.snapshot = snapshot,
+                                                              .reactors = 1,
+                                                              .config_file = "",
+                                                              .executable = "",
+                                                              .net = &no_net,
+                                                              .watch = watch});
     }
     view.conf.enable_debug_command = (data[0] & 1) != 0;
     strcpy(view.conf.requirepass, (data[0] & 2) != 0 ? "a" : "");
@@ -176,7 +176,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
         (data[0] & 4) != 0 ? HS_NODE_MYSELF | HS_NODE_SLAVE : HS_NODE_MYSELF | HS_NODE_MASTER;
     view.topo->nodes[0].master = (data[0] & 4) != 0 ? 1 : HS_TOPO_NONE;
     view.version++;
-    struct hs_client_ops ops = hs_admin_ops(admin);
+    struct hs_client_ops ops = hs_commands_ops(admin);
     struct hs_outbuf out = {0};
     void *session = ops.open(ops.ctx, &(struct hs_client_info){.loopback = true}, &out);
     size_t half = 2 + (n - 2) / 2;

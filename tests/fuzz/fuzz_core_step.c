@@ -13,7 +13,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static struct hs_parse_table *table; /* as a reactor has it */
+static struct hs_prefilter_table *table; /* as a reactor has it */
 
 /* ---- what comes out ---- */
 

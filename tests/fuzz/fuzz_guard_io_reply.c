@@ -16,14 +16,14 @@ static bool read_all(struct hs_reply_reader *r)
     struct hs_guard_question question;
     enum hs_reply_status status;
     while ((status = hs_reply_next(r, &one)) == HS_REPLY_OK) {
-        probe_parse_info(&one, &info, &extra);
-        probe_listing_self(&one, &listed);
-        if (!probe_get_answer(one.text, one.n, &answer))
+        guard_io_parse_info(&one, &info, &extra);
+        guard_io_listing_self(&one, &listed);
+        if (!guard_io_get_answer(one.text, one.n, &answer))
             continue;
         char text[HS_CHANNEL_TEXT_LEN];
-        probe_put_answer(text, &answer);
+        guard_io_put_answer(text, &answer);
         struct hs_arg args[QUESTION_ARGS] = {{one.text, one.n}};
-        HS_ASSERT(!probe_get_question(args, QUESTION_ARGS, &question));
+        HS_ASSERT(!guard_io_get_question(args, QUESTION_ARGS, &question));
     }
     return status == HS_REPLY_MORE;
 }
@@ -31,7 +31,7 @@ static bool read_all(struct hs_reply_reader *r)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct hs_reply_reader r;
-    hs_reply_init(&r, PROBE_REPLY_MAX);
+    hs_reply_init(&r, GUARD_IO_REPLY_MAX);
     size_t step = size > 0 ? 1 + data[0] : 1;
     for (size_t off = 1; off < size;) {
         size_t room;

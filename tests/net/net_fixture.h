@@ -325,8 +325,8 @@ static inline void fix_send_outline(struct hs_conn_id conn, const uint8_t *p, si
     *o = (struct hs_outline){0};
     for (size_t done = 0, len; done < n; done += len) {
         len = n - done < piece ? n - done : piece;
-        hs_parse_outline_add(o, memcpy(chunk->bytes + chunk->used - done - len, p + done, len),
-                             len);
+        hs_prefilter_outline_add(o, memcpy(chunk->bytes + chunk->used - done - len, p + done, len),
+                                 len);
     }
     chunk->refs++;
     fix_push(hs_net_reactor_of(net, conn), &out);

@@ -25,13 +25,13 @@ static void build_ping(void)
 /* Each generation lacks another node. */
 static void publish(void)
 {
-    struct hs_parse_table *t = hs_alloc(hs_parse_table_size(ENTRIES));
+    struct hs_prefilter_table *t = hs_alloc(hs_prefilter_table_size(ENTRIES));
 
     newest++;
-    hs_parse_table_init(t, &(struct hs_parse_table_opts){ENTRIES, newest, NOW_S, newest});
+    hs_prefilter_table_init(t, &(struct hs_prefilter_table_opts){ENTRIES, newest, NOW_S, newest});
     for (uint32_t i = 0; i < ENTRIES; i++)
         if (i != newest % ENTRIES)
-            hs_parse_table_add(t, hs_parse_id_hash(newest, id_at(i)), NOW_S);
+            hs_prefilter_table_add(t, hs_prefilter_id_hash(newest, id_at(i)), NOW_S);
     ck_assert(hs_net_publish_table(net, t));
 }
 

@@ -342,7 +342,8 @@ verb_nightly() {
         build/check_guard_days
     ci_step leases env LEASE_SEED="${day}00000" LEASE_RUNS=$((50 * percent)) CK_DEFAULT_TIMEOUT=0 \
         build/check_guard_leases_random
-    ci_step parse env HS_SEEDS=$((5 * percent)) CK_DEFAULT_TIMEOUT=0 build/check_core_prefilter_table
+    ci_step prefilter env HS_SEEDS=$((5 * percent)) CK_DEFAULT_TIMEOUT=0 \
+        build/check_core_prefilter_table
     ci_step trials "$dev" trials all
     ci_step members env HS_GUARD_MODE=member "$dev" trials
     ci_step compared env HS_SEED="${day}00" HS_SEEDS=$(((percent + 4) / 5)) "$dev" trials seeds

@@ -3,6 +3,6 @@
 
 int main(void)
 {
-    hs_metrics_print_page(stdout);
+    hs_http_print_metrics_page(stdout);
     return fflush(stdout) == 0 ? 0 : 1;
 }

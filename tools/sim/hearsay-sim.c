@@ -106,7 +106,7 @@ static bool run(struct tool *t, struct hs_sim *s)
     while (hs_sim_run_until(s, at_ms += step_ms)) {
         const struct hs_topo *view = t->report != NULL ? hs_sim_view(s, &t->watcher) : NULL;
         if (view != NULL)
-            hs_page_film_take(t->film, view, hs_sim_result(s)->at_ms);
+            hs_dashboard_recording_take(t->film, view, hs_sim_result(s)->at_ms);
         if (tty && at_ms % 1000 == 0) {
             fprintf(stderr, "\r%lld s, %llu messages ", (long long)at_ms / 1000,
                     (unsigned long long)hs_sim_result(s)->messages);
@@ -212,7 +212,7 @@ static bool branches(const struct tool *t, struct hs_sim *s)
 
 int main(int argc, char **argv)
 {
-    static struct hs_page_film film;
+    static struct hs_dashboard_recording film;
     static struct tool t = {.film = &film};
     FILE *text = NULL;
     double begun = wall_seconds();

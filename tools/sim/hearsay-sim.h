@@ -22,9 +22,9 @@ struct tool {
     int64_t replicas_per_master;
     uint64_t many, seed_from;
     unsigned jobs;
-    bool in_turn;              /* they follow each other; else each has a cluster of its own */
-    bool quiet, whole;         /* whole: do not reduce what fails */
-    struct hs_page_film *film; /* for report: what this node has seen so far */
+    bool in_turn;      /* they follow each other; else each has a cluster of its own */
+    bool quiet, whole; /* whole: do not reduce what fails */
+    struct hs_dashboard_recording *film; /* for report: what this node has seen so far */
     uint32_t watcher;
 };
 

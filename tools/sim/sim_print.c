@@ -164,7 +164,7 @@ static void print_curves(FILE *out, const struct tool *t, const struct hs_sim_re
 
 void print_report(FILE *out, const struct tool *t, const struct hs_sim_result *r, double wall_s)
 {
-    struct hs_page_text page = {.p = NULL};
+    struct hs_dashboard_text page = {.p = NULL};
     char *curves = NULL;
     size_t curves_n = 0;
     FILE *to = open_memstream(&curves, &curves_n);
@@ -172,10 +172,10 @@ void print_report(FILE *out, const struct tool *t, const struct hs_sim_result *r
     if (to != NULL) {
         print_curves(to, t, r, wall_s);
         fclose(to);
-        hs_page_put_film(&page, t->film, curves, curves_n);
+        hs_dashboard_put_recording(&page, t->film, curves, curves_n);
     }
     if (to == NULL || page.failed || fwrite(page.p, 1, page.n, out) != page.n)
         fprintf(stderr, "hearsay-sim: not enough memory or disk space for the report\n");
-    hs_page_text_free(&page);
+    hs_dashboard_text_free(&page);
     free(curves);
 }

@@ -1,4 +1,4 @@
-/* commands.c - the client port's door.
+/* commands.c - the client port's interface.
  *
  * Nothing here runs per command: it makes what the sessions share, and hands
  * net the functions that feed them. */
@@ -31,34 +31,34 @@ static bool init_reactors(struct reactor *reactors, uint32_t n)
 {
     bool ok = true;
     for (uint32_t r = 0; r < n; r++)
-        ok = admin_cmdstats_init(&reactors[r]) && ok;
+        ok = commands_cmdstats_init(&reactors[r]) && ok;
     return ok;
 }
 
 static void fini_reactors(struct reactor *reactors, uint32_t n)
 {
     for (uint32_t r = 0; r < n; r++)
-        admin_cmdstats_fini(&reactors[r]);
+        commands_cmdstats_fini(&reactors[r]);
     hs_free(reactors);
 }
 
-struct hs_admin *hs_admin_create(const struct hs_admin_conf *conf)
+struct hs_commands *hs_commands_create(const struct hs_commands_conf *conf)
 {
     HS_ASSERT(conf->reactors >= 1);
     HS_ASSERT(conf->reactors <= HS_REACTORS_MAX);
-    struct hs_admin *a = hs_alloc(sizeof(*a));
+    struct hs_commands *a = hs_alloc(sizeof(*a));
     struct reactor *reactors = hs_alloc(conf->reactors * sizeof(*reactors));
     struct hs_lock *lock = hs_lock_create();
     struct hs_lock *directory_lock = hs_lock_create();
-    struct slowlog *slowlog = admin_slowlog_create();
-    struct acl_log *acl_log = admin_acl_log_create();
+    struct slowlog *slowlog = commands_slowlog_create();
+    struct acl_log *acl_log = commands_acl_log_create();
     struct hs_tls_loader *loader = conf->tls != NULL ? hs_tls_loader_create() : NULL;
     bool ok = reactors != NULL && init_reactors(reactors, conf->reactors) && slowlog != NULL &&
               acl_log != NULL && (loader != NULL || conf->tls == NULL);
     if (a == NULL || !ok || lock == NULL || directory_lock == NULL) {
         hs_tls_loader_destroy(loader);
-        admin_acl_log_destroy(acl_log);
-        admin_slowlog_destroy(slowlog);
+        commands_acl_log_destroy(acl_log);
+        commands_slowlog_destroy(slowlog);
         hs_lock_destroy(lock);
         hs_lock_destroy(directory_lock);
         fini_reactors(reactors, reactors != NULL ? conf->reactors : 0);
@@ -81,20 +81,20 @@ struct hs_admin *hs_admin_create(const struct hs_admin_conf *conf)
     return a;
 }
 
-void hs_admin_destroy(struct hs_admin *a)
+void hs_commands_destroy(struct hs_commands *a)
 {
     if (a == NULL)
         return;
     HS_ASSERT(a->clients_n == 0);
     for (uint32_t r = 0; r < a->conf.reactors; r++) {
         channels_fini(&a->reactors[r].channels);
-        admin_rendered_fini(&a->reactors[r]);
+        commands_rendered_fini(&a->reactors[r]);
         if (a->reactors[r].switchover != NULL)
-            admin_request_free(a->reactors[r].switchover);
+            commands_request_free(a->reactors[r].switchover);
     }
     channels_fini(&a->directory);
-    admin_slowlog_destroy(a->slowlog);
-    admin_acl_log_destroy(a->acl_log);
+    commands_slowlog_destroy(a->slowlog);
+    commands_acl_log_destroy(a->acl_log);
     hs_tls_loader_destroy(a->loader);
     hs_lock_destroy(a->directory_lock);
     hs_lock_destroy(a->clients_lock);
@@ -102,18 +102,18 @@ void hs_admin_destroy(struct hs_admin *a)
     hs_free(a);
 }
 
-struct hs_client_ops hs_admin_ops(struct hs_admin *a)
+struct hs_client_ops hs_commands_ops(struct hs_commands *a)
 {
     return (struct hs_client_ops){
         .ctx = a,
-        .open = admin_open,
-        .feed = admin_feed,
-        .reply = admin_reply,
-        .listens = admin_listens,
-        .close = admin_close,
-        .drop = admin_drop,
-        .deliver = admin_deliver,
-        .changed = admin_changed,
-        .turn = admin_turn,
+        .open = commands_open,
+        .feed = commands_feed,
+        .reply = commands_reply,
+        .listens = commands_listens,
+        .close = commands_close,
+        .drop = commands_drop,
+        .deliver = commands_deliver,
+        .changed = commands_changed,
+        .turn = commands_turn,
     };
 }

@@ -4,9 +4,9 @@
  * The handler gets a struct call: the arguments, the published view (valid for
  * that call only), and a sink for its reply.
  *
- * Length: one place to look up what the room's files share, as in the core's. */
-#ifndef HEARSAY_ADMIN_INT_H
-#define HEARSAY_ADMIN_INT_H
+ * Length: one place to look up what the module's files share, as in the core's. */
+#ifndef HEARSAY_COMMANDS_INT_H
+#define HEARSAY_COMMANDS_INT_H
 
 #include "acl/permissions.h"
 #include "handlers.h"
@@ -23,10 +23,10 @@
 #include <strings.h>
 
 enum {
-    ADMIN_NAME_MAX = 256,                /* client and library names; longer ones are refused */
-    ADMIN_QUEUE_MAX = 1024,              /* commands between MULTI and EXEC */
-    ADMIN_QUEUE_BYTES_MAX = 1024 * 1024, /* and their arguments; past either: aborted */
-    ADMIN_SUBSCRIPTIONS_MAX = 100000,    /* of one client; one more is refused */
+    COMMANDS_NAME_MAX = 256,                /* client and library names; longer ones are refused */
+    COMMANDS_QUEUE_MAX = 1024,              /* commands between MULTI and EXEC */
+    COMMANDS_QUEUE_BYTES_MAX = 1024 * 1024, /* and their arguments; past either: aborted */
+    COMMANDS_SUBSCRIPTIONS_MAX = 100000,    /* of one client; one more is refused */
 };
 
 /* Flags of commands. */
@@ -55,7 +55,7 @@ enum {
 
 struct call;
 
-struct admin_cmd {
+struct commands_cmd {
     const char *name;
     int arity; /* with the name; negative: at least */
     uint32_t flags;
@@ -63,7 +63,7 @@ struct admin_cmd {
     int numkeys;                         /* which argument counts the keys after it, 0 for none */
     const char *group, *since, *summary; /* a subcommand's: "usage: what it does" */
     void (*run)(struct call *c);
-    const struct admin_cmd *subs; /* by name, ended by a NULL name */
+    const struct commands_cmd *subs; /* by name, ended by a NULL name */
 };
 
 /* One without keys and subcommands. */
@@ -80,13 +80,14 @@ struct text {
     bool failed; /* out of memory: what is there is incomplete */
 };
 
-void admin_text_put(struct text *t, const void *p, size_t n);
-void admin_text_printf(struct text *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-void admin_text_free(struct text *t);
-struct hs_resp_sink admin_text_sink(struct text *t, int proto);
+void commands_text_put(struct text *t, const void *p, size_t n);
+void commands_text_printf(struct text *t, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+void commands_text_free(struct text *t);
+struct hs_resp_sink commands_text_sink(struct text *t, int proto);
 /* A command's name as its help and errors have it. */
-void admin_upper(const char *name, char *buf, size_t n);
-int64_t admin_now_ms(void);
+void commands_upper(const char *name, char *buf, size_t n);
+int64_t commands_now_ms(void);
 
 /* ---- state ---- */
 
@@ -112,18 +113,18 @@ struct reactor {
     _Atomic uint64_t pinned_bytes; /* memory of these */
     _Atomic uint64_t readers_cut;  /* clients closed so that it could be given back */
     _Atomic uint64_t commands, bytes_in, connections, renders;
-    _Atomic uint64_t errors[HS_ADMIN_ERROR_CODES];
+    _Atomic uint64_t errors[HS_COMMANDS_ERROR_CODES];
     struct cmdstat *stats;                       /* per command, then per subcommand */
     uint32_t *stats_subs;                        /* per command: where its subcommands' begin */
     _Atomic uint64_t events_lost, events_forged; /* not delivered: too old; not ours */
     uint64_t events_seen;                        /* the last one delivered */
     struct channels channels;
-    uint64_t slots_seen;              /* the topology by which shard channels were last judged */
-    atomic_bool kills;                /* some of its sessions are to be closed */
-    atomic_bool judges;               /* rights have changed: some may not stay */
-    struct admin_request *switchover; /* the guard answers it, not the owner; or NULL */
-    struct session *reader;           /* whose CONFIG SET waits for files of TLS; or NULL */
-    int64_t browser_told_ms;          /* when the log last told of one; 0 for never */
+    uint64_t slots_seen;                 /* the topology by which shard channels were last judged */
+    atomic_bool kills;                   /* some of its sessions are to be closed */
+    atomic_bool judges;                  /* rights have changed: some may not stay */
+    struct commands_request *switchover; /* the guard answers it, not the owner; or NULL */
+    struct session *reader;              /* whose CONFIG SET waits for files of TLS; or NULL */
+    int64_t browser_told_ms;             /* when the log last told of one; 0 for never */
 };
 
 /* What was counted when INFO was asked for, to tell how fast that grows. */
@@ -132,8 +133,8 @@ struct sample {
     uint64_t commands, bytes_in;
 };
 
-struct hs_admin {
-    struct hs_admin_conf conf;
+struct hs_commands {
+    struct hs_commands_conf conf;
     struct reactor *reactors;
     char run_id[HS_ID_LEN + 1];
     _Atomic uint64_t next_client_id;
@@ -172,7 +173,7 @@ struct tracking {
 };
 
 struct session {
-    struct hs_admin *admin;
+    struct hs_commands *admin;
     struct reactor *reactor;
     struct hs_client_info info;
     struct session *prev, *next; /* under clients_lock */
@@ -200,15 +201,16 @@ struct session {
     size_t queue_bytes;
     struct listening listening;
     struct tracking tracking;
-    struct admin_request *request; /* to hand to the owner at the end of this call */
-    struct admin_request *reads;   /* the same, once its files are read */
-    bool asked;                    /* there is one: what comes waits for its answer */
-    int64_t clock_ns, until_ns;    /* when its last command ended; when this call is to */
+    struct commands_request *request; /* to hand to the owner at the end of this call */
+    struct commands_request *reads;   /* the same, once its files are read */
+    bool asked;                       /* there is one: what comes waits for its answer */
+    int64_t clock_ns, until_ns;       /* when its last command ended; when this call is to */
     /* Read by CLIENT LIST on other reactors. */
-    char name[ADMIN_NAME_MAX], lib_name[ADMIN_NAME_MAX], lib_ver[ADMIN_NAME_MAX]; /* locked */
-    char user[HS_USER_NAME_LEN];                                                  /* locked */
+    char name[COMMANDS_NAME_MAX], lib_name[COMMANDS_NAME_MAX],
+        lib_ver[COMMANDS_NAME_MAX]; /* locked */
+    char user[HS_USER_NAME_LEN];    /* locked */
     _Atomic int64_t used_ms;
-    _Atomic(const struct admin_cmd *) last_cmd, last_sub;
+    _Atomic(const struct commands_cmd *) last_cmd, last_sub;
     _Atomic int flags_proto;
     _Atomic uint32_t listening_n[TOPIC_KINDS];
     _Atomic bool in_multi, no_evict, no_touch, killed;
@@ -217,30 +219,30 @@ struct session {
 /* One command being carried out. */
 struct call {
     struct session *s;
-    struct hs_admin *a;
+    struct hs_commands *a;
     const struct hs_arg *argv;
     size_t argc;
-    const struct admin_cmd *top, *cmd; /* cmd is the subcommand, if it is one */
+    const struct commands_cmd *top, *cmd; /* cmd is the subcommand, if it is one */
     const struct hs_published *view;
     struct hs_resp_sink *out;
     bool asking;   /* ASKING came just before */
     bool rejected; /* set by the handler: redirected or refused, as if it had not run */
 };
 
-enum { ADMIN_BATCH_MAX = 64 };
+enum { COMMANDS_BATCH_MAX = 64 };
 
 /* Messages that go to the owner together. */
 struct batch {
-    struct hs_publish messages[ADMIN_BATCH_MAX]; /* their bytes are named when all are there */
-    struct hs_receivers receivers[ADMIN_BATCH_MAX];
+    struct hs_publish messages[COMMANDS_BATCH_MAX]; /* their bytes are named when all are there */
+    struct hs_receivers receivers[COMMANDS_BATCH_MAX];
     uint32_t n, max;
     struct text bytes; /* channel, message, channel, message */
 };
 
 /* A request to the owner and how its answer becomes a reply. */
-struct admin_request {
+struct commands_request {
     struct hs_request base; /* first: net and owner know this part only */
-    void (*answer)(struct hs_resp_sink *out, struct session *s, struct admin_request *r);
+    void (*answer)(struct hs_resp_sink *out, struct session *s, struct commands_request *r);
     struct hs_slot_range *ranges;
     struct batch *batch; /* HS_REQ_PUBLISH: what is published */
     struct slow *slow;   /* for the slow log, should the answer be late; NULL for no */
@@ -252,153 +254,154 @@ struct admin_request {
 };
 
 /* ---- reply.c ---- */
-void admin_error(struct session *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-void admin_ok(struct call *c);
+void commands_error(struct session *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void commands_ok(struct call *c);
 /* "ERR syntax error". */
-void admin_syntax(struct call *c);
+void commands_syntax(struct call *c);
 /* The stock text for a subcommand called in a way no branch handles. */
-void admin_sub_syntax(struct call *c);
-void admin_wrong_arity(struct call *c);
-/* admin_arg_int(), and the stock error text if it is not one. */
-bool admin_call_int(struct call *c, const struct hs_arg *a, int64_t *v);
+void commands_sub_syntax(struct call *c);
+void commands_wrong_arity(struct call *c);
+/* commands_arg_int(), and the stock error text if it is not one. */
+bool commands_call_int(struct call *c, const struct hs_arg *a, int64_t *v);
 
 /* ---- refresh.c ---- */
 /* True: the parsed command was put back, and the session waits for the owner. */
-bool admin_refresh_asked(struct session *s, const struct hs_published *view);
+bool commands_refresh_asked(struct session *s, const struct hs_published *view);
 
 /* ---- request.c ---- */
 /* A request for the owner; NULL after an error reply. Given to the owner when
  * the handler returns. */
-struct admin_request *admin_request_new(struct call *c, enum hs_request_kind kind);
-void admin_request_answer(struct session *s, struct admin_request *r);
+struct commands_request *commands_request_new(struct call *c, enum hs_request_kind kind);
+void commands_request_answer(struct session *s, struct commands_request *r);
 /* The answer to what the owner did not do, since it stops. */
-void admin_stopping(struct session *s);
-void admin_request_free(struct admin_request *r);
-void admin_batch_free(struct batch *b);
+void commands_stopping(struct session *s);
+void commands_request_free(struct commands_request *r);
+void commands_batch_free(struct batch *b);
 
 /* ---- session.c ---- */
-void *admin_open(void *ctx, const struct hs_client_info *info, struct hs_outbuf *out);
-enum hs_client_verdict admin_feed(void *session, const uint8_t *p, size_t n, int64_t ns,
-                                  struct hs_outbuf *out, void **request);
-bool admin_reply(void *session, void *request, struct hs_outbuf *out);
-bool admin_listens(void *session);
-void admin_close(void *session);
-void admin_drop(void *ctx, void *request);
-void admin_turn(void *ctx, uint32_t reactor);
+void *commands_open(void *ctx, const struct hs_client_info *info, struct hs_outbuf *out);
+enum hs_client_verdict commands_feed(void *session, const uint8_t *p, size_t n, int64_t ns,
+                                     struct hs_outbuf *out, void **request);
+bool commands_reply(void *session, void *request, struct hs_outbuf *out);
+bool commands_listens(void *session);
+void commands_close(void *session);
+void commands_drop(void *ctx, void *request);
+void commands_turn(void *ctx, uint32_t reactor);
 
 /* ---- dispatch.c ---- */
-void admin_dispatch(struct session *s, const struct hs_published *view, const struct hs_arg *argv,
-                    size_t argc);
-void admin_reset(struct session *s, const struct hs_published *view);
-bool admin_arity_ok(const struct admin_cmd *cmd, size_t argc);
+void commands_dispatch(struct session *s, const struct hs_published *view,
+                       const struct hs_arg *argv, size_t argc);
+void commands_reset(struct session *s, const struct hs_published *view);
+bool commands_arity_ok(const struct commands_cmd *cmd, size_t argc);
 
 /* ---- args.c ---- */
-bool admin_arg_is(const struct hs_arg *a, const char *word); /* any case */
-bool admin_arg_int(const struct hs_arg *a, int64_t *v);
-bool admin_arg_slot(const struct hs_arg *a, uint16_t *slot);
+bool commands_arg_is(const struct hs_arg *a, const char *word); /* any case */
+bool commands_arg_int(const struct hs_arg *a, int64_t *v);
+bool commands_arg_slot(const struct hs_arg *a, uint16_t *slot);
 /* As text with a NUL, cut to n - 1 and up to the first NUL. */
-const char *admin_arg_text(const struct hs_arg *a, char *buf, size_t n);
-bool admin_arg_glob(const struct hs_arg *pattern, const char *text); /* any case */
-bool admin_glob(const struct hs_arg *pattern, const struct hs_arg *subject, bool any_case);
+const char *commands_arg_text(const struct hs_arg *a, char *buf, size_t n);
+bool commands_arg_glob(const struct hs_arg *pattern, const char *text); /* any case */
+bool commands_glob(const struct hs_arg *pattern, const struct hs_arg *subject, bool any_case);
 /* The index of the node of that id, or HS_TOPO_NONE. */
-uint16_t admin_arg_node(const struct hs_topo *t, const struct hs_arg *a);
-bool admin_arg_equal_secret(const struct hs_arg *a, const char *secret); /* constant time */
+uint16_t commands_arg_node(const struct hs_topo *t, const struct hs_arg *a);
+bool commands_arg_equal_secret(const struct hs_arg *a, const char *secret); /* constant time */
 
 /* ---- table.c, table_data.c, table_modules.c, table_monitors.c ---- */
 /* All commands, by name. */
-const struct admin_cmd *admin_find(const struct hs_arg *name);
-bool admin_is_named(const struct admin_cmd *cmd, const struct hs_arg *name);
-const struct admin_cmd *admin_find_sub(const struct admin_cmd *cmd, const struct hs_arg *name);
-size_t admin_commands_n(void);
-const struct admin_cmd *admin_command(size_t i);
-size_t admin_command_ix(const struct admin_cmd *cmd); /* the other way round */
-extern const struct admin_cmd admin_table_data[];
-extern const size_t admin_table_data_n;
-extern const struct admin_cmd admin_table_modules[];
-extern const size_t admin_table_modules_n;
-extern const struct admin_cmd admin_acl_subs[], admin_cluster_subs[], admin_client_subs[],
-    admin_config_subs[], admin_command_subs[], admin_debug_subs[], admin_function_subs[],
-    admin_hearsay_subs[], admin_latency_subs[], admin_module_subs[], admin_pubsub_subs[],
-    admin_script_subs[], admin_slowlog_subs[];
+const struct commands_cmd *commands_find(const struct hs_arg *name);
+bool commands_is_named(const struct commands_cmd *cmd, const struct hs_arg *name);
+const struct commands_cmd *commands_find_sub(const struct commands_cmd *cmd,
+                                             const struct hs_arg *name);
+size_t commands_n(void);
+const struct commands_cmd *commands_command(size_t i);
+size_t commands_command_ix(const struct commands_cmd *cmd); /* the other way round */
+extern const struct commands_cmd commands_table_data[];
+extern const size_t commands_table_data_n;
+extern const struct commands_cmd commands_table_modules[];
+extern const size_t commands_table_modules_n;
+extern const struct commands_cmd commands_acl_subs[], commands_cluster_subs[],
+    commands_client_subs[], commands_config_subs[], commands_command_subs[], commands_debug_subs[],
+    commands_function_subs[], commands_hearsay_subs[], commands_latency_subs[],
+    commands_module_subs[], commands_pubsub_subs[], commands_script_subs[], commands_slowlog_subs[];
 /* What it does, and how long its usage before that is. */
-const char *admin_sub_summary(const struct admin_cmd *sub, int *usage_n);
+const char *commands_sub_summary(const struct commands_cmd *sub, int *usage_n);
 /* "X HELP", from X's table of subcommands. */
-void admin_help(struct call *c);
+void commands_help(struct call *c);
 
 /* ---- categories.c ---- */
-enum { ADMIN_CATEGORIES_MAX = 9 }; /* of one command */
+enum { COMMANDS_CATEGORIES_MAX = 9 }; /* of one command */
 /* Those of a command, or of a subcommand of `top`; how many. Their names are static. */
-size_t admin_categories(const struct admin_cmd *top, const struct admin_cmd *cmd,
-                        const char *names[ADMIN_CATEGORIES_MAX]);
+size_t commands_categories(const struct commands_cmd *top, const struct commands_cmd *cmd,
+                           const char *names[COMMANDS_CATEGORIES_MAX]);
 /* All there are, ended by NULL. */
-extern const char *const admin_category_names[];
-bool admin_is_category(const struct hs_arg *name);
+extern const char *const commands_category_names[];
+bool commands_is_category(const struct hs_arg *name);
 
 /* ---- slowlog.c ---- */
-struct slowlog *admin_slowlog_create(void); /* NULL: no memory */
-void admin_slowlog_destroy(struct slowlog *l);
-void admin_slow_free(struct slow *e);
+struct slowlog *commands_slowlog_create(void); /* NULL: no memory */
+void commands_slowlog_destroy(struct slowlog *l);
+void commands_slow_free(struct slow *e);
 /* A command has run, and is kept if it was slow, or once its answer is there. */
-void admin_slowlog_ran(struct call *c, int64_t began_ns, int64_t ended_ns);
-void admin_slowlog_answered(struct hs_admin *a, struct admin_request *r);
+void commands_slowlog_ran(struct call *c, int64_t began_ns, int64_t ended_ns);
+void commands_slowlog_answered(struct hs_commands *a, struct commands_request *r);
 
 /* ---- acl_log.c ---- */
-enum admin_denied {
-    ADMIN_DENIED_AUTH,
-    ADMIN_DENIED_CMD,
-    ADMIN_DENIED_KEY, /* never: there are no keys */
-    ADMIN_DENIED_CHANNEL,
-    ADMIN_DENIED
+enum commands_denied {
+    COMMANDS_DENIED_AUTH,
+    COMMANDS_DENIED_CMD,
+    COMMANDS_DENIED_KEY, /* never: there are no keys */
+    COMMANDS_DENIED_CHANNEL,
+    COMMANDS_DENIED
 };
-struct acl_log *admin_acl_log_create(void); /* NULL: no memory */
-void admin_acl_log_destroy(struct acl_log *l);
+struct acl_log *commands_acl_log_create(void); /* NULL: no memory */
+void commands_acl_log_destroy(struct acl_log *l);
 /* Counts and keeps it. `about` is the name of who did not log in, or a channel; NULL for a command.
  */
-void admin_acl_denied(struct call *c, enum admin_denied kind, const struct hs_arg *about,
-                      int64_t now_ms);
-uint64_t admin_acl_denied_n(const struct hs_admin *a, enum admin_denied kind);
+void commands_acl_denied(struct call *c, enum commands_denied kind, const struct hs_arg *about,
+                         int64_t now_ms);
+uint64_t commands_acl_denied_n(const struct hs_commands *a, enum commands_denied kind);
 
 /* ---- keyspecs.c ---- */
-void admin_put_keyspecs(struct hs_resp_sink *out, const struct admin_cmd *cmd);
+void commands_put_keyspecs(struct hs_resp_sink *out, const struct commands_cmd *cmd);
 
 /* ---- keys.c ---- */
-uint16_t admin_key_slot(const char *key, size_t n);
+uint16_t commands_key_slot(const char *key, size_t n);
 /* Calls each(ctx, key) for every key of the command. False if the arguments
  * do not add up. */
-bool admin_each_key(const struct admin_cmd *cmd, const struct hs_arg *argv, size_t argc,
-                    void (*each)(void *ctx, const struct hs_arg *key), void *ctx);
-void admin_keys_run(struct call *c);
+bool commands_each_key(const struct commands_cmd *cmd, const struct hs_arg *argv, size_t argc,
+                       void (*each)(void *ctx, const struct hs_arg *key), void *ctx);
+void commands_keys_run(struct call *c);
 /* True if these shard channels are served here; replies if not. */
-bool admin_shard_served(struct call *c);
+bool commands_shard_served(struct call *c);
 
 /* ---- subscriptions.c ---- */
 #define EVENTS_NAME "__hearsay__" /* channels of this node's own events begin with it and ':' */
 #define EVENTS_PREFIX EVENTS_NAME ":"
 
-bool admin_is_subscriber(const struct session *s);
+bool commands_is_subscriber(const struct session *s);
 /* True, or replies: with subscriptions, RESP2 allows few commands. */
-bool admin_allowed_to_subscriber(struct call *c);
+bool commands_allowed_to_subscriber(struct call *c);
 /* False after an error reply. */
-bool admin_subscribe(struct call *c, enum topic_kind kind, const struct hs_arg *name);
-void admin_unsubscribe(struct session *s, struct subscription *sub);
+bool commands_subscribe(struct call *c, enum topic_kind kind, const struct hs_arg *name);
+void commands_unsubscribe(struct session *s, struct subscription *sub);
 /* Without a word to the client. */
-void admin_unsubscribe_all(struct session *s);
-bool admin_is_event_channel(const void *channel, size_t n);
+void commands_unsubscribe_all(struct session *s);
+bool commands_is_event_channel(const void *channel, size_t n);
 /* True for patterns that may match these: those that begin as they do. */
-bool admin_names_events(const struct hs_arg *pattern);
+bool commands_names_events(const struct hs_arg *pattern);
 /* What happened before this is not for those who listen from now on. */
-void admin_events_catch_up(struct hs_admin *a, struct reactor *r);
+void commands_events_catch_up(struct hs_commands *a, struct reactor *r);
 
 /* ---- deliver.c ---- */
 /* To those who listen to that channel, or to a pattern it matches. */
-uint32_t admin_deliver_channel(struct hs_admin *a, const struct channels *channels,
-                               const struct hs_publish *p);
-uint32_t admin_deliver(void *ctx, uint32_t reactor, const struct hs_publish *p, bool sharded);
-void admin_changed(void *ctx, uint32_t reactor);
+uint32_t commands_deliver_channel(struct hs_commands *a, const struct channels *channels,
+                                  const struct hs_publish *p);
+uint32_t commands_deliver(void *ctx, uint32_t reactor, const struct hs_publish *p, bool sharded);
+void commands_changed(void *ctx, uint32_t reactor);
 
 /* ---- events.c ---- */
-void admin_events_off(struct session *s);
-void admin_events_deliver(struct hs_admin *a, uint32_t reactor);
+void commands_events_off(struct session *s);
+void commands_events_deliver(struct hs_commands *a, uint32_t reactor);
 
 /* ---- topology replies ---- */
 /* Who owns which slots, prepared in one pass. */
@@ -410,111 +413,112 @@ struct ranges {
     int32_t *head; /* per node, -1 for none */
     uint32_t n;
 };
-bool admin_ranges_init(struct ranges *r, const struct hs_topo *t);
-void admin_ranges_fini(struct ranges *r);
+bool commands_ranges_init(struct ranges *r, const struct hs_topo *t);
+void commands_ranges_fini(struct ranges *r);
 
 /* Who asks, as far as ports and addresses depend on it, and what it is to be sent to. */
 struct reader {
     enum hs_endpoint_type type;
     bool tls, ipv6;    /* of its own connection */
-    bool from_watcher; /* this node only watches: see admin_nodes_line() */
+    bool from_watcher; /* this node only watches: see commands_nodes_line() */
 };
-struct reader admin_reader(const struct session *s, const struct hs_published *view);
+struct reader commands_reader(const struct session *s, const struct hs_published *view);
 
 /* A node that only watches calls itself a replica of nobody, without an address, when it is
  * asked. redis-cli --cluster asks each node, and passes over such a one when it looks for
  * masters to give slots and replicas to. In the view it is the master it is on the bus. */
-void admin_nodes_line(struct text *out, const struct hs_topo *t, uint32_t node,
-                      const struct ranges *r, struct reader to);
-bool admin_nodes_text(struct text *out, const struct hs_topo *t, struct reader to);
-bool admin_slots_reply(struct hs_resp_sink *out, const struct hs_topo *t, struct reader to);
-bool admin_shards_reply(struct hs_resp_sink *out, const struct hs_topo *t, struct reader to);
+void commands_nodes_line(struct text *out, const struct hs_topo *t, uint32_t node,
+                         const struct ranges *r, struct reader to);
+bool commands_nodes_text(struct text *out, const struct hs_topo *t, struct reader to);
+bool commands_slots_reply(struct hs_resp_sink *out, const struct hs_topo *t, struct reader to);
+bool commands_shards_reply(struct hs_resp_sink *out, const struct hs_topo *t, struct reader to);
 /* How clients are to reach a node; NULL for "the address you used". */
-const char *admin_topo_endpoint(const struct hs_topo_node *n, struct reader to);
+const char *commands_topo_endpoint(const struct hs_topo_node *n, struct reader to);
 /* Its address for clients of the reader's family if it announces one, or else that
  * of the bus. */
-const char *admin_topo_ip(const struct hs_topo_node *n, struct reader to);
-uint16_t admin_topo_port(const struct hs_topo_node *n, bool tls);
+const char *commands_topo_ip(const struct hs_topo_node *n, struct reader to);
+uint16_t commands_topo_port(const struct hs_topo_node *n, bool tls);
 /* Whether such a client can be sent to it: address and port are known. */
-bool admin_topo_is_reachable(const struct hs_topo_node *n, struct reader to);
-void admin_cluster_info_text(struct text *out, const struct call *c);
+bool commands_topo_is_reachable(const struct hs_topo_node *n, struct reader to);
+void commands_cluster_info_text(struct text *out, const struct call *c);
 /* One of net's, of all reactors. */
-uint64_t admin_net_counter(const struct call *c, const char *name);
-void admin_info_text(struct text *out, struct call *c);
-void admin_info_latencystats(struct text *out, struct call *c);
+uint64_t commands_net_counter(const struct call *c, const char *name);
+void commands_info_text(struct text *out, struct call *c);
+void commands_info_latencystats(struct text *out, struct call *c);
 /* Since an INFO of at least a second ago, or the start. */
-void admin_rates(struct hs_admin *a, const uint64_t values[HS_ADMIN_COUNTERS], double *commands_s,
-                 double *bytes_in_s);
-void admin_info_replication(struct text *out, struct call *c);
+void commands_rates(struct hs_commands *a, const uint64_t values[HS_COMMANDS_COUNTERS],
+                    double *commands_s, double *bytes_in_s);
+void commands_info_replication(struct text *out, struct call *c);
 
 /* ---- rendered.c ---- */
-void admin_rendered_fini(struct reactor *r);
+void commands_rendered_fini(struct reactor *r);
 
 /* ---- cluster_write.c ---- */
 /* A command for the owner, answered with OK or its verdict; NULL after an error reply. */
-struct admin_request *admin_cluster_command(struct call *c, enum hs_cmd_type type);
+struct commands_request *commands_cluster_command(struct call *c, enum hs_cmd_type type);
 /* Says which node it is about; error texts repeat what the client wrote. */
-void admin_cluster_take_id(struct admin_request *r, const struct hs_arg *a);
+void commands_cluster_take_id(struct commands_request *r, const struct hs_arg *a);
 /* A node that only watches takes part in nothing that needs data: true after an error reply,
  * which says what to do instead. */
-bool admin_refused_to_watcher(struct call *c, const char *instead);
+bool commands_refused_to_watcher(struct call *c, const char *instead);
 
 /* ---- client.c ---- */
 /* False after an error reply. */
-bool admin_client_type_ok(struct call *c, const struct hs_arg *type);
-bool admin_client_is(const struct session *s, const struct hs_arg *type); /* NULL: any */
+bool commands_client_type_ok(struct call *c, const struct hs_arg *type);
+bool commands_client_is(const struct session *s, const struct hs_arg *type); /* NULL: any */
 /* False after an error reply: `what` cannot be that. */
-bool admin_client_name_ok(struct call *c, const char *what, const struct hs_arg *name);
-void admin_client_set_name(struct session *s, const struct hs_arg *name);
+bool commands_client_name_ok(struct call *c, const char *what, const struct hs_arg *name);
+void commands_client_set_name(struct session *s, const struct hs_arg *name);
 /* Its line of CLIENT LIST, without the end. */
-void admin_client_line(struct text *out, const struct session *s);
+void commands_client_line(struct text *out, const struct session *s);
 
 /* ---- client_kill.c ---- */
 /* Closes what CLIENT KILL has marked on this reactor, its caller's thread. */
-void admin_client_close_killed(struct hs_admin *a, uint32_t reactor);
+void commands_client_close_killed(struct hs_commands *a, uint32_t reactor);
 /* The same for those who have lost a right that they use. */
-void admin_client_judge(struct hs_admin *a, uint32_t reactor);
+void commands_client_judge(struct hs_commands *a, uint32_t reactor);
 
 /* ---- tracking.c ---- */
-void admin_tracking_off(struct session *s);
+void commands_tracking_off(struct session *s);
 
 /* ---- config.c ---- */
 /* In a turn: files of TLS may have been read. */
-void admin_config_read(struct hs_admin *a, uint32_t reactor);
+void commands_config_read(struct hs_commands *a, uint32_t reactor);
 /* The client is gone. */
-void admin_config_forget(struct session *s);
+void commands_config_forget(struct session *s);
 
 /* ---- command.c ---- */
 /* A command or subcommand by its name, "a" or "a|b"; NULL if there is none. */
-const struct admin_cmd *admin_find_path(const struct hs_arg *name, const struct admin_cmd **top);
-void admin_put_name(struct hs_resp_sink *out, const struct admin_cmd *top,
-                    const struct admin_cmd *cmd);
+const struct commands_cmd *commands_find_path(const struct hs_arg *name,
+                                              const struct commands_cmd **top);
+void commands_put_name(struct hs_resp_sink *out, const struct commands_cmd *top,
+                       const struct commands_cmd *cmd);
 /* Names as of COMMAND LIST FILTERBY `by` `value`. */
-void admin_put_filtered(struct call *c, const struct hs_arg *by, const struct hs_arg *value);
+void commands_put_filtered(struct call *c, const struct hs_arg *by, const struct hs_arg *value);
 
 /* ---- multi.c ---- */
 /* True if the call was queued (or refused) because MULTI is open. */
-bool admin_multi_queue(struct call *c);
-void admin_multi_free(struct session *s);
+bool commands_multi_queue(struct call *c);
+void commands_multi_free(struct session *s);
 
 /* ---- guard_peers.c ---- */
 /* False: this is not a request of a guard or an agent, and nothing was replied. */
-bool admin_guard_serve_peer(struct call *c);
+bool commands_guard_serve_peer(struct call *c);
 
 /* ---- guard_check.c ---- */
-void admin_guard_check(struct call *c, struct text *t);
+void commands_guard_check(struct call *c, struct text *t);
 
 /* ---- switchover.c ---- */
-void admin_switchover(struct call *c);
+void commands_switchover(struct call *c);
 /* Its answer, if the guard has one by now. */
-void admin_switchover_answer(struct hs_admin *a, uint32_t reactor);
+void commands_switchover_answer(struct hs_commands *a, uint32_t reactor);
 
 /* ---- batch.c ---- */
 /* Makes a request of a PUBLISH or SPUBLISH that is in order, or replies that there
  * is no memory. */
-void admin_batch_begin(struct call *c, bool sharded);
+void commands_batch_begin(struct call *c, bool sharded);
 /* When the request is about to be handed over: takes what follows into it, if it is
  * a batch and there is more of the same. */
-void admin_batch_fill(struct session *s);
+void commands_batch_fill(struct session *s);
 
 #endif

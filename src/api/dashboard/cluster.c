@@ -9,7 +9,7 @@
 
 struct view {
     const struct hs_topo *topo;
-    const struct hs_page_about *about;
+    const struct hs_dashboard_about *about;
     uint16_t top; /* the master whose shard is shown; HS_TOPO_NONE: all are */
 };
 
@@ -27,35 +27,36 @@ static bool is_shown(const struct view *v, uint16_t node)
 }
 
 /* null for a moment that never was. */
-static void put_ago(struct hs_page_text *out, const struct view *v, const char *key, int64_t at_ms)
+static void put_ago(struct hs_dashboard_text *out, const struct view *v, const char *key,
+                    int64_t at_ms)
 {
     int64_t now_ms = v->topo->taken_ms;
     json_key(out, key);
     if (at_ms == 0)
-        hs_page_put(out, "null", 4);
+        hs_dashboard_put(out, "null", 4);
     else
         json_int(out, at_ms < now_ms ? now_ms - at_ms : 0);
 }
 
-static void put_number(struct hs_page_text *out, const char *key, int64_t v)
+static void put_number(struct hs_dashboard_text *out, const char *key, int64_t v)
 {
     json_key(out, key);
     json_int(out, v);
 }
 
-static void put_text(struct hs_page_text *out, const char *key, const char *s)
+static void put_text(struct hs_dashboard_text *out, const char *key, const char *s)
 {
     json_key(out, key);
     json_str(out, s);
 }
 
-static void put_bool(struct hs_page_text *out, const char *key, bool v)
+static void put_bool(struct hs_dashboard_text *out, const char *key, bool v)
 {
     json_key(out, key);
-    hs_page_printf(out, "%s", v ? "true" : "false");
+    hs_dashboard_printf(out, "%s", v ? "true" : "false");
 }
 
-static void put_address(struct hs_page_text *out, const struct hs_topo_node *n)
+static void put_address(struct hs_dashboard_text *out, const struct hs_topo_node *n)
 {
     char address[HS_IP_LEN + 16];
     snprintf(address, sizeof(address), "%s:%u@%u", n->ip, n->port != 0 ? n->port : n->tls_port,
@@ -63,7 +64,7 @@ static void put_address(struct hs_page_text *out, const struct hs_topo_node *n)
     put_text(out, "address", address);
 }
 
-static void put_flags(struct hs_page_text *out, uint16_t flags)
+static void put_flags(struct hs_dashboard_text *out, uint16_t flags)
 {
     static const struct {
         uint16_t bit;
@@ -81,7 +82,8 @@ static void put_flags(struct hs_page_text *out, uint16_t flags)
     json_close(out, ']');
 }
 
-static void put_link(struct hs_page_text *out, const struct view *v, const struct hs_topo_node *n)
+static void put_link(struct hs_dashboard_text *out, const struct view *v,
+                     const struct hs_topo_node *n)
 {
     static const char *const one_way[] = {
         [HS_ONE_WAY_NO] = "no", [HS_ONE_WAY_TO] = "to", [HS_ONE_WAY_FROM] = "from"};
@@ -96,27 +98,29 @@ static void put_link(struct hs_page_text *out, const struct view *v, const struc
         put_number(out, "rtt_ms", n->rtt_ms);
         put_number(out, "rtt_min_ms", n->rtt_min_ms);
         json_key(out, "rtt_smoothed_ms");
-        hs_page_printf(out, "%.3f", (double)n->rtt_smooth_8 / 8);
+        hs_dashboard_printf(out, "%.3f", (double)n->rtt_smooth_8 / 8);
     }
     put_text(out, "one_way",
              one_way[hs_topo_one_way(n, v->topo->taken_ms, v->about->node_timeout_ms)]);
     json_close(out, '}');
 }
 
-static void put_guard(struct hs_page_text *out, const struct view *v, const struct hs_node_id *id)
+static void put_guard(struct hs_dashboard_text *out, const struct view *v,
+                      const struct hs_node_id *id)
 {
     for (uint32_t i = 0; i < v->about->guards_n; i++) {
         if (memcmp(id->hex, v->about->guards[i].hex, HS_ID_LEN) == 0) {
             json_key(out, "guard");
-            hs_page_put(out, "true", 4);
+            hs_dashboard_put(out, "true", 4);
         }
     }
 }
 
-static void put_lease(struct hs_page_text *out, const struct view *v, const struct hs_node_id *id)
+static void put_lease(struct hs_dashboard_text *out, const struct view *v,
+                      const struct hs_node_id *id)
 {
     for (uint32_t i = 0; i < v->about->leases_n; i++) {
-        const struct hs_page_lease *lease = &v->about->leases[i];
+        const struct hs_dashboard_lease *lease = &v->about->leases[i];
         if (memcmp(id->hex, lease->id.hex, HS_ID_LEN) == 0) {
             put_text(out, "lease", lease->state);
             put_text(out, "lease_text", lease->text);
@@ -125,7 +129,7 @@ static void put_lease(struct hs_page_text *out, const struct view *v, const stru
 }
 
 /* Evidence of a failure that the cluster's flags do not show yet. */
-static void put_evidence(struct hs_page_text *out, const struct view *v,
+static void put_evidence(struct hs_dashboard_text *out, const struct view *v,
                          const struct hs_topo_node *n)
 {
     for (uint32_t i = 0; i < v->about->crashes_n; i++)
@@ -138,7 +142,8 @@ static void put_evidence(struct hs_page_text *out, const struct view *v,
 }
 
 /* Who says that it does not answer, this node included, and for how long. */
-static void put_doubts(struct hs_page_text *out, const struct view *v, const struct hs_topo_node *n)
+static void put_doubts(struct hs_dashboard_text *out, const struct view *v,
+                       const struct hs_topo_node *n)
 {
     const uint16_t down = HS_NODE_PFAIL | HS_NODE_FAIL;
     if ((n->flags & down) != 0 && !v->about->still)
@@ -162,12 +167,12 @@ static void put_doubts(struct hs_page_text *out, const struct view *v, const str
     json_close(out, ']');
 }
 
-static void put_node(struct hs_page_text *out, const struct view *v, uint16_t ix)
+static void put_node(struct hs_dashboard_text *out, const struct view *v, uint16_t ix)
 {
     const struct hs_topo_node *n = &v->topo->nodes[ix];
     if (out->n > 0 && out->p[out->n - 1] == '}')
-        hs_page_put(out, ",", 1);
-    hs_page_put(out, "\n", 1); /* a node a line, for who reads it */
+        hs_dashboard_put(out, ",", 1);
+    hs_dashboard_put(out, "\n", 1); /* a node a line, for who reads it */
     json_open(out, '{');
     json_key(out, "id");
     json_id(out, &n->id);
@@ -196,7 +201,7 @@ static void put_node(struct hs_page_text *out, const struct view *v, uint16_t ix
 }
 
 /* Who has which, as [first, last, id]. */
-static void put_slots(struct hs_page_text *out, const struct view *v)
+static void put_slots(struct hs_dashboard_text *out, const struct view *v)
 {
     const struct hs_topo *t = v->topo;
     json_key(out, "slots");
@@ -216,7 +221,7 @@ static void put_slots(struct hs_page_text *out, const struct view *v)
     json_close(out, ']');
 }
 
-static void put_open_slots(struct hs_page_text *out, const struct view *v, const char *key,
+static void put_open_slots(struct hs_dashboard_text *out, const struct view *v, const char *key,
                            const struct hs_topo_open *open, uint32_t n)
 {
     json_key(out, key);
@@ -232,7 +237,7 @@ static void put_open_slots(struct hs_page_text *out, const struct view *v, const
 
 /* What would be gone with one host, or one zone: whole shards, by their masters, and masters
  * without whom the others elect nobody. */
-static void put_crowd(struct hs_page_text *out, const struct hs_topo *t, const char *key,
+static void put_crowd(struct hs_dashboard_text *out, const struct hs_topo *t, const char *key,
                       enum hs_topo_places by)
 {
     struct hs_topo_crowd crowd;
@@ -251,7 +256,7 @@ static void put_crowd(struct hs_page_text *out, const struct hs_topo *t, const c
     json_close(out, '}');
 }
 
-static void put_self(struct hs_page_text *out, const struct hs_page_about *about)
+static void put_self(struct hs_dashboard_text *out, const struct hs_dashboard_about *about)
 {
     json_key(out, "self");
     json_open(out, '{');
@@ -264,7 +269,7 @@ static void put_self(struct hs_page_text *out, const struct hs_page_about *about
     json_close(out, '}');
 }
 
-static void put_monitor(struct hs_page_text *out, const struct hs_page_monitor *m)
+static void put_monitor(struct hs_dashboard_text *out, const struct hs_dashboard_monitor *m)
 {
     json_key(out, "monitor");
     json_open(out, '{');
@@ -280,7 +285,7 @@ static void put_monitor(struct hs_page_text *out, const struct hs_page_monitor *
     json_close(out, '}');
 }
 
-static void put_guards(struct hs_page_text *out, const struct hs_page_guards *g)
+static void put_guards(struct hs_dashboard_text *out, const struct hs_dashboard_guards *g)
 {
     json_key(out, "guards");
     json_open(out, '{');
@@ -291,8 +296,8 @@ static void put_guards(struct hs_page_text *out, const struct hs_page_guards *g)
     json_close(out, '}');
 }
 
-void hs_page_put_cluster(struct hs_page_text *out, const struct hs_topo *t,
-                         const struct hs_page_about *about)
+void hs_dashboard_put_cluster(struct hs_dashboard_text *out, const struct hs_topo *t,
+                              const struct hs_dashboard_about *about)
 {
     struct view v = {.topo = t, .about = about, .top = HS_TOPO_NONE};
     uint16_t only = about->only == NULL ? HS_TOPO_NONE : hs_topo_find(t, about->only);
@@ -328,8 +333,8 @@ void hs_page_put_cluster(struct hs_page_text *out, const struct hs_topo *t,
     for (uint16_t i = 0; i < t->nodes_n; i++)
         if (is_shown(&v, i))
             put_node(out, &v, i);
-    hs_page_put(out, "\n", 1);
+    hs_dashboard_put(out, "\n", 1);
     json_close(out, ']');
     json_close(out, '}');
-    hs_page_put(out, "\n", 1);
+    hs_dashboard_put(out, "\n", 1);
 }

@@ -1,17 +1,17 @@
-/* dashboard_int.h - JSON, piece by piece: what the files of this room share. */
-#ifndef PAGE_INT_H
-#define PAGE_INT_H
+/* dashboard_int.h - JSON, piece by piece: what the files of this module share. */
+#ifndef DASHBOARD_INT_H
+#define DASHBOARD_INT_H
 
 #include "hearsay/dashboard.h"
 
 /* A comma goes before a key or a value when there is one before it already. */
-void json_open(struct hs_page_text *out, char bracket); /* '{' or '[' */
-void json_close(struct hs_page_text *out, char bracket);
-void json_key(struct hs_page_text *out, const char *key);
-void json_int(struct hs_page_text *out, int64_t v);
+void json_open(struct hs_dashboard_text *out, char bracket); /* '{' or '[' */
+void json_close(struct hs_dashboard_text *out, char bracket);
+void json_key(struct hs_dashboard_text *out, const char *key);
+void json_int(struct hs_dashboard_text *out, int64_t v);
 /* What is no UTF-8 becomes U+FFFD, byte by byte; '<', '>' and '&' are escaped as well. */
-void json_text(struct hs_page_text *out, const char *s, size_t n);
-void json_str(struct hs_page_text *out, const char *s);
-void json_id(struct hs_page_text *out, const struct hs_node_id *id); /* NULL: null */
+void json_text(struct hs_dashboard_text *out, const char *s, size_t n);
+void json_str(struct hs_dashboard_text *out, const char *s);
+void json_id(struct hs_dashboard_text *out, const struct hs_node_id *id); /* NULL: null */
 
 #endif

@@ -5,13 +5,14 @@
 
 enum { VALUE_MAX = 1024 }; /* no line is as long */
 
-static void put_value(struct hs_page_text *out, const char *s, size_t n)
+static void put_value(struct hs_dashboard_text *out, const char *s, size_t n)
 {
     char plain[VALUE_MAX];
     json_text(out, plain, hs_percent_decode(s, n, plain, sizeof(plain)));
 }
 
-void hs_page_put_event(struct hs_page_text *out, const char *name, int64_t at_ms, const char *line)
+void hs_dashboard_put_event(struct hs_dashboard_text *out, const char *name, int64_t at_ms,
+                            const char *line)
 {
     json_open(out, '{');
     json_key(out, "event");
@@ -22,7 +23,7 @@ void hs_page_put_event(struct hs_page_text *out, const char *name, int64_t at_ms
         size_t key = strcspn(p, "= "), n = strcspn(p, " ");
         if (key < n) {
             json_text(out, p, key);
-            hs_page_put(out, ":", 1);
+            hs_dashboard_put(out, ":", 1);
             bool is_none = n - key == 2 && p[key + 1] == '-';
             put_value(out, p + key + 1, is_none ? 0 : n - key - 1);
         }

@@ -47,13 +47,13 @@ static const struct {
 #undef X
 };
 
-bool hs_page_file(const char *path, struct hs_page_file *out)
+bool hs_dashboard_file(const char *path, struct hs_dashboard_file *out)
 {
     const char *wanted = strcmp(path, "/") == 0 ? "/index.html" : path;
     for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
         if (strcmp(files[i].path, wanted) == 0) {
-            *out = (struct hs_page_file){files[i].type, files[i].from,
-                                         (size_t)(files[i].to - files[i].from)};
+            *out = (struct hs_dashboard_file){files[i].type, files[i].from,
+                                              (size_t)(files[i].to - files[i].from)};
             return true;
         }
     }

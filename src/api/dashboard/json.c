@@ -8,58 +8,58 @@
 #include <string.h>
 
 /* Something stands before it in the same object or list. */
-static void separate(struct hs_page_text *out)
+static void separate(struct hs_dashboard_text *out)
 {
     if (out->n > 0 && strchr("{[:,\n ", out->p[out->n - 1]) == NULL)
-        hs_page_put(out, ",", 1);
+        hs_dashboard_put(out, ",", 1);
 }
 
-void json_open(struct hs_page_text *out, char bracket)
+void json_open(struct hs_dashboard_text *out, char bracket)
 {
     separate(out);
-    hs_page_put(out, &bracket, 1);
+    hs_dashboard_put(out, &bracket, 1);
 }
 
-void json_close(struct hs_page_text *out, char bracket)
+void json_close(struct hs_dashboard_text *out, char bracket)
 {
-    hs_page_put(out, &bracket, 1);
+    hs_dashboard_put(out, &bracket, 1);
 }
 
-void json_key(struct hs_page_text *out, const char *key)
-{
-    separate(out);
-    hs_page_put(out, "\"", 1);
-    hs_page_put(out, key, strlen(key));
-    hs_page_put(out, "\":", 2);
-}
-
-void json_int(struct hs_page_text *out, int64_t v)
+void json_key(struct hs_dashboard_text *out, const char *key)
 {
     separate(out);
-    hs_page_printf(out, "%" PRId64, v);
+    hs_dashboard_put(out, "\"", 1);
+    hs_dashboard_put(out, key, strlen(key));
+    hs_dashboard_put(out, "\":", 2);
 }
 
-void json_text(struct hs_page_text *out, const char *s, size_t n)
+void json_int(struct hs_dashboard_text *out, int64_t v)
+{
+    separate(out);
+    hs_dashboard_printf(out, "%" PRId64, v);
+}
+
+void json_text(struct hs_dashboard_text *out, const char *s, size_t n)
 {
     char escaped[HS_JSON_CHAR_MAX];
     separate(out);
-    hs_page_put(out, "\"", 1);
+    hs_dashboard_put(out, "\"", 1);
     for (size_t i = 0, taken; i < n; i += taken)
-        hs_page_put(out, escaped, hs_json_char(s + i, n - i, true, escaped, &taken));
-    hs_page_put(out, "\"", 1);
+        hs_dashboard_put(out, escaped, hs_json_char(s + i, n - i, true, escaped, &taken));
+    hs_dashboard_put(out, "\"", 1);
 }
 
-void json_str(struct hs_page_text *out, const char *s)
+void json_str(struct hs_dashboard_text *out, const char *s)
 {
     json_text(out, s, strlen(s));
 }
 
-void json_id(struct hs_page_text *out, const struct hs_node_id *id)
+void json_id(struct hs_dashboard_text *out, const struct hs_node_id *id)
 {
     if (id != NULL) {
         json_text(out, id->hex, HS_ID_LEN);
         return;
     }
     separate(out);
-    hs_page_put(out, "null", 4);
+    hs_dashboard_put(out, "null", 4);
 }

@@ -10,72 +10,73 @@
 enum { FILM_MAX = 64 << 20 }; /* later moments are left out */
 
 /* The length of the line at `at`, with its end. */
-static size_t line_at(const struct hs_page_text *t, size_t at)
+static size_t line_at(const struct hs_dashboard_text *t, size_t at)
 {
     const char *end = at < t->n ? memchr(t->p + at, '\n', t->n - at) : NULL;
     return end == NULL ? 0 : (size_t)(end - (t->p + at)) + 1;
 }
 
-static bool is_same(const struct hs_page_text *a, size_t at, const struct hs_page_text *b,
+static bool is_same(const struct hs_dashboard_text *a, size_t at, const struct hs_dashboard_text *b,
                     size_t bt)
 {
     size_t n = line_at(a, at);
     return n == line_at(b, bt) && (n == 0 || memcmp(a->p + at, b->p + bt, n) == 0);
 }
 
-static size_t put_changed(struct hs_page_text *out, const struct hs_page_text *old,
-                          const struct hs_page_text *new, bool whole)
+static size_t put_changed(struct hs_dashboard_text *out, const struct hs_dashboard_text *old,
+                          const struct hs_dashboard_text *new, bool whole)
 {
     size_t changed = 0, bt = line_at(old, 0);
     for (size_t at = line_at(new, 0), n; (n = line_at(new, at)) > 0 && new->p[at] == '{'; at += n) {
         if (whole || !is_same(new, at, old, bt)) {
             size_t len = new->p[at + n - 2] == ',' ? n - 2 : n - 1;
-            hs_page_put(out, ",\n", changed > 0 ? 2 : 0);
+            hs_dashboard_put(out, ",\n", changed > 0 ? 2 : 0);
             changed++;
-            hs_page_put(out, new->p + at, len);
+            hs_dashboard_put(out, new->p + at, len);
         }
         bt += line_at(old, bt);
     }
     return changed;
 }
 
-void hs_page_film_take(struct hs_page_film *f, const struct hs_topo *t, int64_t at_ms)
+void hs_dashboard_recording_take(struct hs_dashboard_recording *f, const struct hs_topo *t,
+                                 int64_t at_ms)
 {
-    struct hs_page_text now = {.p = NULL}, *out = &f->moments;
-    struct hs_page_about about = {.still = true};
+    struct hs_dashboard_text now = {.p = NULL}, *out = &f->moments;
+    struct hs_dashboard_about about = {.still = true};
     if (out->n > FILM_MAX)
         return;
-    hs_page_put_cluster(&now, t, &about);
+    hs_dashboard_put_cluster(&now, t, &about);
     size_t before = out->n;
     bool whole = t->nodes_n < f->nodes_n;
     bool is_new = !is_same(&now, 0, &f->last, 0);
-    hs_page_printf(out, "%s{\"at_ms\":%lld,\"whole\":%s", before > 0 ? ",\n" : "", (long long)at_ms,
-                   whole ? "true" : "false");
+    hs_dashboard_printf(out, "%s{\"at_ms\":%lld,\"whole\":%s", before > 0 ? ",\n" : "",
+                        (long long)at_ms, whole ? "true" : "false");
     if (is_new) {
-        hs_page_put(out, ",\"view\":", 8);
-        hs_page_put(out, now.p, line_at(&now, 0) - 1);
-        hs_page_put(out, "]}", 2);
+        hs_dashboard_put(out, ",\"view\":", 8);
+        hs_dashboard_put(out, now.p, line_at(&now, 0) - 1);
+        hs_dashboard_put(out, "]}", 2);
     }
-    hs_page_put(out, ",\"nodes\":[", 10);
+    hs_dashboard_put(out, ",\"nodes\":[", 10);
     size_t changed = put_changed(out, &f->last, &now, whole);
-    hs_page_put(out, "]}", 2);
+    hs_dashboard_put(out, "]}", 2);
     if (!is_new && changed == 0)
         out->n = before;
-    hs_page_text_free(&f->last);
+    hs_dashboard_text_free(&f->last);
     f->last = now;
     f->nodes_n = t->nodes_n;
 }
 
-void hs_page_film_free(struct hs_page_film *f)
+void hs_dashboard_recording_free(struct hs_dashboard_recording *f)
 {
-    hs_page_text_free(&f->moments);
-    hs_page_text_free(&f->last);
+    hs_dashboard_text_free(&f->moments);
+    hs_dashboard_text_free(&f->last);
 }
 
 /* ---- the page in one piece ---- */
 
 /* The file that a line of the page loads, if it is one that does. */
-static bool loads(const char *line, size_t n, const char *begin, struct hs_page_file *out)
+static bool loads(const char *line, size_t n, const char *begin, struct hs_dashboard_file *out)
 {
     char path[64] = "/";
     size_t len = strlen(begin);
@@ -85,34 +86,35 @@ static bool loads(const char *line, size_t n, const char *begin, struct hs_page_
     HS_ASSERT(name + 2 < sizeof(path));
     memcpy(path + 1, line + len, name);
     path[name + 1] = '\0';
-    return hs_page_file(path, out);
+    return hs_dashboard_file(path, out);
 }
 
-static void put_element(struct hs_page_text *out, const char *name, const char *p, size_t n)
+static void put_element(struct hs_dashboard_text *out, const char *name, const char *p, size_t n)
 {
-    hs_page_printf(out, "<%s>\n", name);
-    hs_page_put(out, p, n);
-    hs_page_printf(out, "</%s>\n", name);
+    hs_dashboard_printf(out, "<%s>\n", name);
+    hs_dashboard_put(out, p, n);
+    hs_dashboard_printf(out, "</%s>\n", name);
 }
 
-void hs_page_put_film(struct hs_page_text *out, const struct hs_page_film *f, const char *more,
-                      size_t more_n)
+void hs_dashboard_put_recording(struct hs_dashboard_text *out,
+                                const struct hs_dashboard_recording *f, const char *more,
+                                size_t more_n)
 {
-    struct hs_page_file page, file;
-    HS_ASSERT(hs_page_file("/", &page));
+    struct hs_dashboard_file page, file;
+    HS_ASSERT(hs_dashboard_file("/", &page));
     for (size_t at = 0, n; at < page.n; at += n) {
         const char *line = page.p + at;
         n = strcspn(line, "\n") + 1;
         if (loads(line, n, "<link rel=\"stylesheet\" href=\"", &file)) {
             put_element(out, "style", file.p, file.n);
         } else if (loads(line, n, "<script src=\"", &file)) {
-            hs_page_put(out, more, more_n);
-            hs_page_printf(out, "<script type=\"application/json\" id=\"film\">[");
-            hs_page_put(out, f->moments.p, f->moments.n);
-            hs_page_printf(out, "]</script>\n");
+            hs_dashboard_put(out, more, more_n);
+            hs_dashboard_printf(out, "<script type=\"application/json\" id=\"film\">[");
+            hs_dashboard_put(out, f->moments.p, f->moments.n);
+            hs_dashboard_printf(out, "]</script>\n");
             put_element(out, "script", file.p, file.n);
         } else if (strncmp(line, "<link ", 6) != 0) { /* the others are for who asks a node */
-            hs_page_put(out, line, n);
+            hs_dashboard_put(out, line, n);
         }
     }
 }

@@ -7,7 +7,7 @@
 
 enum { FIRST = 4096, LINE_MAX_N = 512 };
 
-static bool has_room(struct hs_page_text *out, size_t n)
+static bool has_room(struct hs_dashboard_text *out, size_t n)
 {
     if (out->failed || n <= out->max - out->n)
         return !out->failed;
@@ -27,7 +27,7 @@ static bool has_room(struct hs_page_text *out, size_t n)
     return true;
 }
 
-void hs_page_put(struct hs_page_text *out, const char *p, size_t n)
+void hs_dashboard_put(struct hs_dashboard_text *out, const char *p, size_t n)
 {
     if (n == 0 || !has_room(out, n))
         return;
@@ -35,7 +35,7 @@ void hs_page_put(struct hs_page_text *out, const char *p, size_t n)
     out->n += n;
 }
 
-void hs_page_printf(struct hs_page_text *out, const char *fmt, ...)
+void hs_dashboard_printf(struct hs_dashboard_text *out, const char *fmt, ...)
 {
     if (!has_room(out, LINE_MAX_N))
         return;
@@ -47,8 +47,8 @@ void hs_page_printf(struct hs_page_text *out, const char *fmt, ...)
     out->n += (size_t)n;
 }
 
-void hs_page_text_free(struct hs_page_text *out)
+void hs_dashboard_text_free(struct hs_dashboard_text *out)
 {
     hs_free(out->p);
-    *out = (struct hs_page_text){.p = NULL};
+    *out = (struct hs_dashboard_text){.p = NULL};
 }

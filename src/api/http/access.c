@@ -34,7 +34,7 @@ static bool host_name(const char *host, char name[NAME_MAX_N])
     return true;
 }
 
-static bool is_ours(struct hs_metrics *m, const char *host)
+static bool is_ours(struct hs_http *m, const char *host)
 {
     char name[NAME_MAX_N], machine[NAME_MAX_N] = "";
     struct in6_addr address;
@@ -145,7 +145,7 @@ void access_warn(const struct hs_conf *conf)
                                : "metrics-user, metrics-password and 'metrics-tls yes'");
 }
 
-unsigned access_refused(struct hs_metrics *m, struct MHD_Connection *c, const struct target *t,
+unsigned access_refused(struct hs_http *m, struct MHD_Connection *c, const struct target *t,
                         const char **why)
 {
     const struct hs_conf *conf = m->conf.conf;

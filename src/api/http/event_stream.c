@@ -1,4 +1,4 @@
-/* event_stream.c - /api/events: what the watch tells, to whoever listens, as
+/* event_stream.c - /api/events: what the event thread tells, to whoever listens, as
  * Server-Sent Events.
  *
  * A listener is a place in the journal and the text it is being sent. When there
@@ -20,13 +20,13 @@ enum {
 };
 
 struct listener {
-    struct hs_metrics *m;
+    struct hs_http *m;
     struct MHD_Connection *connection;
     uint32_t place;   /* in m->listeners */
     uint64_t seq;     /* of the last event it was given */
     bool waits, beat; /* its connection is out of the loop; it is to be sent a comment */
     bool is_gone;     /* the client hung up, and its place was given away */
-    struct hs_page_text text;
+    struct hs_dashboard_text text;
     size_t sent_n; /* of the text */
 };
 
@@ -34,26 +34,26 @@ struct listener {
 
 static void put(struct listener *l, uint64_t seq, const char *name, int64_t at_ms, const char *line)
 {
-    hs_page_printf(&l->text, "id: %" PRIu64 "\ndata: ", seq);
-    hs_page_put_event(&l->text, name, at_ms, line);
-    hs_page_put(&l->text, "\n\n", 2);
+    hs_dashboard_printf(&l->text, "id: %" PRIu64 "\ndata: ", seq);
+    hs_dashboard_put_event(&l->text, name, at_ms, line);
+    hs_dashboard_put(&l->text, "\n\n", 2);
 }
 
 /* False: there is nothing to say now. */
 static bool refill(struct listener *l)
 {
-    struct hs_watch_event event;
+    struct hs_events_entry event;
     uint64_t lost = 0;
     l->text.n = l->sent_n = 0;
-    if (hs_watch_next(l->m->conf.watch, &l->seq, &event, &lost)) {
+    if (hs_events_next(l->m->conf.watch, &l->seq, &event, &lost)) {
         if (lost > 0) {
             char line[32];
             snprintf(line, sizeof(line), "n=%" PRIu64, lost);
-            put(l, event.seq - 1, hs_watch_event_row(HS_WATCH_LOST)->name, event.at_ms, line);
+            put(l, event.seq - 1, hs_events_row(HS_EVENTS_LOST)->name, event.at_ms, line);
         }
-        put(l, event.seq, hs_watch_event_row(event.kind)->name, event.at_ms, event.text);
+        put(l, event.seq, hs_events_row(event.kind)->name, event.at_ms, event.text);
     } else if (l->beat) {
-        hs_page_put(&l->text, ":\n\n", 3);
+        hs_dashboard_put(&l->text, ":\n\n", 3);
     }
     l->beat = false;
     return l->text.n > 0;
@@ -88,7 +88,7 @@ static void leave(void *ctx)
     struct listener *l = ctx;
     if (!l->is_gone)
         l->m->listeners[l->place] = NULL;
-    hs_page_text_free(&l->text);
+    hs_dashboard_text_free(&l->text);
     hs_free(l);
 }
 
@@ -117,7 +117,7 @@ static void evict_if_gone(struct listener *l)
 }
 
 /* LISTENERS_MAX if there is none. */
-static uint32_t free_place(struct hs_metrics *m)
+static uint32_t free_place(struct hs_http *m)
 {
     for (uint32_t place = 0; place < LISTENERS_MAX; place++) {
         if (m->listeners[place] != NULL)
@@ -128,23 +128,23 @@ static uint32_t free_place(struct hs_metrics *m)
     return LISTENERS_MAX;
 }
 
-static struct listener *join(struct hs_metrics *m, struct MHD_Connection *c)
+static struct listener *join(struct hs_http *m, struct MHD_Connection *c)
 {
     uint32_t place = free_place(m);
     struct listener *l = place < LISTENERS_MAX ? hs_alloc(sizeof(*l)) : NULL;
     if (l == NULL)
         return NULL;
     *l = (struct listener){.m = m, .connection = c, .place = place};
-    l->seq = hs_watch_newest(m->conf.watch);
-    uint64_t since, first = hs_watch_first(m->conf.watch);
-    hs_page_put(&l->text, "retry: 1000\n\n", 13);
+    l->seq = hs_events_newest(m->conf.watch);
+    uint64_t since, first = hs_events_first(m->conf.watch);
+    hs_dashboard_put(&l->text, "retry: 1000\n\n", 13);
     if (wants_since(c, &since) && since != l->seq) {
         /* Of an earlier run, whose clock may have been ahead of ours: what it missed of that is
          * not known. */
         bool is_earlier = since < first || since > l->seq;
         l->seq = is_earlier ? first : since;
         if (is_earlier && since > 0)
-            put(l, first, hs_watch_event_row(HS_WATCH_LOST)->name, hs_clock().wall.ms, "n=-");
+            put(l, first, hs_events_row(HS_EVENTS_LOST)->name, hs_clock().wall.ms, "n=-");
     }
     m->listeners[place] = l;
     return l;
@@ -157,7 +157,7 @@ static enum MHD_Result queue_stream(struct MHD_Connection *c, struct MHD_Respons
     MHD_add_response_header(r, "Content-Type", "text/event-stream");
     MHD_add_response_header(r, "Cache-Control", "no-store, no-transform");
     MHD_add_response_header(r, "X-Accel-Buffering", "no"); /* for nginx */
-    metrics_guard_headers(r);
+    http_guard_headers(r);
     enum MHD_Result queued = MHD_queue_response(c, MHD_HTTP_OK, r);
     MHD_destroy_response(r);
     return queued;
@@ -169,7 +169,7 @@ enum MHD_Result stream_head(struct MHD_Connection *c)
     return queue_stream(c, MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT));
 }
 
-enum MHD_Result stream_open(struct hs_metrics *m, struct MHD_Connection *c)
+enum MHD_Result stream_open(struct hs_http *m, struct MHD_Connection *c)
 {
     struct listener *l = join(m, c);
     if (l == NULL)
@@ -183,17 +183,17 @@ enum MHD_Result stream_open(struct hs_metrics *m, struct MHD_Connection *c)
 
 /* ---- news ---- */
 
-bool stream_has_news(const struct hs_metrics *m)
+bool stream_has_news(const struct hs_http *m)
 {
-    return hs_watch_newest(m->conf.watch) != m->told;
+    return hs_events_newest(m->conf.watch) != m->told;
 }
 
-int64_t stream_due_ms(const struct hs_metrics *m)
+int64_t stream_due_ms(const struct hs_http *m)
 {
     return m->beat_ms;
 }
 
-static void wake_all(struct hs_metrics *m, bool beat)
+static void wake_all(struct hs_http *m, bool beat)
 {
     for (uint32_t i = 0; i < LISTENERS_MAX; i++) {
         struct listener *l = m->listeners[i];
@@ -207,7 +207,7 @@ static void wake_all(struct hs_metrics *m, bool beat)
     }
 }
 
-void stream_go_on(struct hs_metrics *m)
+void stream_go_on(struct hs_http *m)
 {
     int64_t now_ms = hs_clock().mono.ms;
     bool beat = now_ms >= m->beat_ms;
@@ -215,11 +215,11 @@ void stream_go_on(struct hs_metrics *m)
         m->beat_ms = now_ms + BEAT_MS;
     if (!beat && !stream_has_news(m))
         return;
-    m->told = hs_watch_newest(m->conf.watch);
+    m->told = hs_events_newest(m->conf.watch);
     wake_all(m, beat);
 }
 
-void stream_end(struct hs_metrics *m)
+void stream_end(struct hs_http *m)
 {
     wake_all(m, false);
 }

@@ -8,7 +8,7 @@
 
 #include <inttypes.h>
 
-bool metrics_is_healthy(const struct metrics_now *now, char *why, size_t n)
+bool http_is_healthy(const struct metrics_now *now, char *why, size_t n)
 {
     const struct hs_published *view = now->view;
     int64_t silent_ms = now->now.mono.ms - view->published_ms;
@@ -27,11 +27,11 @@ bool metrics_is_healthy(const struct metrics_now *now, char *why, size_t n)
     return true;
 }
 
-bool metrics_is_ready(const struct metrics_now *now, char *why, size_t n)
+bool http_is_ready(const struct metrics_now *now, char *why, size_t n)
 {
     const struct hs_topo *t = now->cluster->topo;
     const struct hs_monitor_status *m = &now->evidence.monitor;
-    if (!metrics_is_healthy(now, why, n))
+    if (!http_is_healthy(now, why, n))
         return false;
     if (now->evidence.is_stale) {
         snprintf(why, n, "no current view of the monitored cluster (%s)%s%s",

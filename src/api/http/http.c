@@ -2,7 +2,7 @@
  *
  * Whoever reaches the port may ask, so everything it can cost is bounded, and it
  * can never hold up the owner or a reactor: it reads one published view, the
- * reactors' counters and the watch's journal. libmicrohttpd speaks HTTP; what it
+ * reactors' counters and the event thread's journal. libmicrohttpd speaks HTTP; what it
  * has to say about malformed requests is not logged, it answers them itself.
  * Its loop is ours, so that news for listeners can end its sleep.
  */
@@ -46,10 +46,10 @@ static int listen_on(const char *ip, uint16_t port)
     return fd;
 }
 
-struct hs_metrics *hs_metrics_create(const struct hs_metrics_conf *conf, int *err)
+struct hs_http *hs_http_create(const struct hs_http_conf *conf, int *err)
 {
     HS_ASSERT(metrics_table_n() <= ROWS_MAX);
-    struct hs_metrics *m = hs_alloc(sizeof(*m));
+    struct hs_http *m = hs_alloc(sizeof(*m));
     *err = m == NULL ? -ENOMEM : hs_wake_init(&m->wake);
     if (*err < 0) {
         hs_free(m);
@@ -70,13 +70,13 @@ struct hs_metrics *hs_metrics_create(const struct hs_metrics_conf *conf, int *er
 
 /* ---- the thread ---- */
 
-void hs_metrics_told(struct hs_metrics *m)
+void hs_http_told(struct hs_http *m)
 {
     hs_wake_post(&m->wake);
 }
 
 /* Until a connection has something for us, or we for a listener. */
-static void wait(struct hs_metrics *m)
+static void wait(struct hs_http *m)
 {
     int server_fd = MHD_get_daemon_info(m->server, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
     MHD_UNSIGNED_LONG_LONG server_ms;
@@ -94,7 +94,7 @@ static void wait(struct hs_metrics *m)
 }
 
 /* NULL: errno says why. */
-static struct MHD_Daemon *serve(struct hs_metrics *m, int fd)
+static struct MHD_Daemon *serve(struct hs_http *m, int fd)
 {
     const struct https_keys *k = &m->keys;
     struct MHD_OptionItem tls[] = {
@@ -107,20 +107,20 @@ static struct MHD_Daemon *serve(struct hs_metrics *m, int fd)
     unsigned flags =
         MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | (k->cert != NULL ? MHD_USE_TLS : 0U);
     return MHD_start_daemon(
-        flags, 0, limits_accept, &m->limits, metrics_answer, m, MHD_OPTION_LISTEN_SOCKET, fd,
+        flags, 0, limits_accept, &m->limits, http_answer, m, MHD_OPTION_LISTEN_SOCKET, fd,
         MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX, MHD_OPTION_NOTIFY_CONNECTION,
         limits_track, &m->limits, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)REQUEST_MAX,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_S, MHD_OPTION_ARRAY, more, MHD_OPTION_END);
 }
 
-void hs_metrics_renew(struct hs_metrics *m)
+void hs_http_renew(struct hs_http *m)
 {
     atomic_store(&m->renew, true);
     hs_wake_force(&m->wake);
 }
 
 /* CONFIG SET may have named other files than the start did. */
-static bool load_keys(const struct hs_metrics *m, struct https_keys *out)
+static bool load_keys(const struct hs_http *m, struct https_keys *out)
 {
     const struct hs_published *view = hs_snapshot_begin(m->conf.snapshot, m->conf.reader);
     hs_published_keep(view);
@@ -133,7 +133,7 @@ static bool load_keys(const struct hs_metrics *m, struct https_keys *out)
 /* The library takes keys only when it starts: another one starts on the same socket, and who is
  * connected connects again. If it cannot, all stays as it was: while certificates are exchanged
  * there may be a new one with the old one's key. */
-static void renew(struct hs_metrics *m)
+static void renew(struct hs_http *m)
 {
     struct MHD_Daemon *before = m->server, *after = NULL;
     struct https_keys old = m->keys, fresh;
@@ -158,7 +158,7 @@ static void renew(struct hs_metrics *m)
     https_free(&old);
 }
 
-int hs_metrics_start(struct hs_metrics *m)
+int hs_http_start(struct hs_http *m)
 {
     access_warn(m->conf.conf);
     if (!https_load(m->conf.conf, &m->keys))
@@ -170,7 +170,7 @@ int hs_metrics_start(struct hs_metrics *m)
     return 0;
 }
 
-void hs_metrics_run(struct hs_metrics *m)
+void hs_http_run(struct hs_http *m)
 {
     while (!atomic_load(&m->stop)) {
         if (atomic_exchange(&m->renew, false))
@@ -182,13 +182,13 @@ void hs_metrics_run(struct hs_metrics *m)
     stream_end(m);
 }
 
-void hs_metrics_stop(struct hs_metrics *m)
+void hs_http_stop(struct hs_http *m)
 {
     atomic_store(&m->stop, true);
     hs_wake_force(&m->wake);
 }
 
-void hs_metrics_destroy(struct hs_metrics *m)
+void hs_http_destroy(struct hs_http *m)
 {
     if (m == NULL)
         return;

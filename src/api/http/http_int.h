@@ -1,6 +1,6 @@
-/* http_int.h - shared inside the room: the table, where its values come from, and text. */
-#ifndef METRICS_INT_H
-#define METRICS_INT_H
+/* http_int.h - shared inside the module: the table, where its values come from, and text. */
+#ifndef HTTP_INT_H
+#define HTTP_INT_H
 
 #include "leases.h"
 
@@ -15,7 +15,7 @@ enum {
 };
 
 /* Why the HTTP server refused a request. */
-enum metrics_limit { LIMIT_LISTENERS, LIMIT_CONNECTIONS, LIMIT_HEADERS, METRICS_LIMITS };
+enum http_limit { LIMIT_LISTENERS, LIMIT_CONNECTIONS, LIMIT_HEADERS, HTTP_LIMITS };
 
 /* ---- values.c: where values come from ---- */
 
@@ -37,23 +37,23 @@ enum metrics_source {
 struct metrics_now {
     const struct hs_published *view;    /* of this node */
     const struct hs_published *cluster; /* the monitored cluster, or the same as view */
-    struct hs_admin_evidence evidence;
+    struct hs_commands_evidence evidence;
     struct hs_now now;
     uint64_t values[METRICS_SOURCES][VALUES_MAX];
-    uint64_t errors[HS_ADMIN_ERROR_CODES];
+    uint64_t errors[HS_COMMANDS_ERROR_CODES];
     struct metrics_unleased unleased[UNLEASED_MAX];
     uint32_t unleased_n;
-    const uint64_t *http_refused; /* by enum metrics_limit */
+    const uint64_t *http_refused; /* by enum http_limit */
     bool is_guard, is_agent;
 };
 
 /* Fills view, cluster, evidence and now; the views are valid until metrics_end(). */
-void metrics_begin(const struct hs_metrics_conf *conf, struct metrics_now *now);
-void metrics_end(const struct hs_metrics_conf *conf);
+void metrics_begin(const struct hs_http_conf *conf, struct metrics_now *now);
+void metrics_end(const struct hs_http_conf *conf);
 /* Names of a source's values; how many there are. */
-uint32_t metrics_names(const struct hs_metrics_conf *conf, enum metrics_source from,
+uint32_t metrics_names(const struct hs_http_conf *conf, enum metrics_source from,
                        const char **names);
-void metrics_gather(const struct hs_metrics_conf *conf, struct metrics_now *now);
+void metrics_gather(const struct hs_http_conf *conf, struct metrics_now *now);
 
 /* ---- table.c: every metric ---- */
 
@@ -101,7 +101,7 @@ void metrics_put_histogram(struct metrics_text *t, const struct metrics_row *row
 /* ix: for each row, which value of its source it shows. */
 void metrics_put_all(struct metrics_text *t, const uint16_t *ix, const struct metrics_now *now);
 /* Fills ix, one per row of the table. A row whose value does not exist is a bug. */
-void metrics_resolve(const struct hs_metrics_conf *conf, uint16_t *ix);
+void metrics_resolve(const struct hs_http_conf *conf, uint16_t *ix);
 
 /* families.c: the put functions of the table */
 void metrics_put_messages_sent(struct metrics_text *t, const struct metrics_row *row,
@@ -128,7 +128,7 @@ void metrics_put_unleased(struct metrics_text *t, const struct metrics_row *row,
 /* ---- health.c ---- */
 
 /* True, or false with the reason, one line. */
-bool metrics_is_healthy(const struct metrics_now *now, char *why, size_t n);
-bool metrics_is_ready(const struct metrics_now *now, char *why, size_t n);
+bool http_is_healthy(const struct metrics_now *now, char *why, size_t n);
+bool http_is_ready(const struct metrics_now *now, char *why, size_t n);
 
 #endif

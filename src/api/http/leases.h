@@ -1,6 +1,6 @@
 /* leases.h - which masters a lease protects, for the dashboard and for /metrics. */
-#ifndef METRICS_LEASES_H
-#define METRICS_LEASES_H
+#ifndef HTTP_LEASES_H
+#define HTTP_LEASES_H
 
 #include "hearsay/dashboard.h"
 #include "hearsay/guard_io.h"
@@ -15,8 +15,8 @@ struct metrics_unleased {
 /* Both functions list no master if `p` is NULL or no agent reports to the guard. */
 
 /* Every master. The caller frees the result, which is NULL without memory. */
-struct hs_page_lease *metrics_leases(struct hs_probe *p, uint32_t *n);
+struct hs_dashboard_lease *metrics_leases(struct hs_guard_io *p, uint32_t *n);
 /* The first masters without a lease. Returns their number. */
-uint32_t metrics_unleased(struct hs_probe *p, struct metrics_unleased out[UNLEASED_MAX]);
+uint32_t metrics_unleased(struct hs_guard_io *p, struct metrics_unleased out[UNLEASED_MAX]);
 
 #endif

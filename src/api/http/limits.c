@@ -23,7 +23,7 @@ enum {
 static const struct {
     unsigned status;
     const char *text;
-} refusals[METRICS_LIMITS] = {
+} refusals[HTTP_LIMITS] = {
     [LIMIT_LISTENERS] = {MHD_HTTP_SERVICE_UNAVAILABLE,
                          "the limit of 32 event streams is reached; poll /api/cluster instead"},
     [LIMIT_CONNECTIONS] = {MHD_HTTP_SERVICE_UNAVAILABLE,
@@ -58,7 +58,7 @@ static uint32_t connections_of(const struct limits *l, const struct in6_addr *pe
     return n;
 }
 
-static void count(struct limits *l, enum metrics_limit which, const struct in6_addr *peer)
+static void count(struct limits *l, enum http_limit which, const struct in6_addr *peer)
 {
     char ip[INET6_ADDRSTRLEN] = "";
     int64_t now_ms = hs_clock().mono.ms;
@@ -104,7 +104,7 @@ void limits_track(void *ctx, struct MHD_Connection *c, void **socket_ctx,
     }
 }
 
-enum metrics_limit limits_exceeded(const struct limits *l, struct MHD_Connection *c, bool is_probe)
+enum http_limit limits_exceeded(const struct limits *l, struct MHD_Connection *c, bool is_probe)
 {
     const union MHD_ConnectionInfo *head =
         MHD_get_connection_info(c, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE);
@@ -114,20 +114,20 @@ enum metrics_limit limits_exceeded(const struct limits *l, struct MHD_Connection
     struct in6_addr peer = peer_of(c);
     if (!is_probe && (l->peers_n > SERVED_MAX || connections_of(l, &peer) > SERVED_PER_ADDRESS))
         return LIMIT_CONNECTIONS;
-    return METRICS_LIMITS;
+    return HTTP_LIMITS;
 }
 
-enum MHD_Result limits_refuse(struct limits *l, struct MHD_Connection *c, enum metrics_limit which)
+enum MHD_Result limits_refuse(struct limits *l, struct MHD_Connection *c, enum http_limit which)
 {
     struct in6_addr peer = peer_of(c);
     count(l, which, &peer);
-    struct MHD_Response *r = metrics_text_response(refusals[which].text);
+    struct MHD_Response *r = http_text_response(refusals[which].text);
     if (r == NULL)
         return MHD_NO;
     if (refusals[which].status == MHD_HTTP_SERVICE_UNAVAILABLE)
         MHD_add_response_header(r, "Retry-After", "10");
     MHD_add_response_header(r, "Connection", "close");
-    enum MHD_Result queued = metrics_queue(c, refusals[which].status, r);
+    enum MHD_Result queued = http_queue(c, refusals[which].status, r);
     MHD_destroy_response(r);
     return queued;
 }

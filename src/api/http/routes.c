@@ -23,16 +23,16 @@ static struct MHD_Response *response_of(char *p, size_t n, const char *type)
         return NULL;
     }
     MHD_add_response_header(r, "Content-Type", type);
-    metrics_guard_headers(r);
+    http_guard_headers(r);
     return r;
 }
 
-static struct MHD_Response *render_metrics(struct hs_metrics *m)
+static struct MHD_Response *render_metrics(struct hs_http *m)
 {
     struct metrics_text t = {.p = hs_alloc(TEXT_MAX), .max = TEXT_MAX};
     if (t.p == NULL)
         return NULL;
-    m->now.unleased_n = metrics_unleased(m->conf.probe, m->now.unleased);
+    m->now.unleased_n = metrics_unleased(m->conf.guard_io, m->now.unleased);
     metrics_begin(&m->conf, &m->now);
     m->now.http_refused = m->limits.refused;
     metrics_gather(&m->conf, &m->now);
@@ -43,83 +43,83 @@ static struct MHD_Response *render_metrics(struct hs_metrics *m)
 }
 
 /* Those that this guard knows, itself included. */
-static uint32_t known_guards(struct hs_probe *p, struct hs_node_id out[HS_GUARDS_MAX + 1])
+static uint32_t known_guards(struct hs_guard_io *p, struct hs_node_id out[HS_GUARDS_MAX + 1])
 {
     uint32_t n = 0;
     hs_mono heard;
     if (p == NULL)
         return 0;
-    const struct hs_guard *g = hs_probe_begin(p);
+    const struct hs_guard *g = hs_guard_io_begin(p);
     for (hs_ix ix = 0; ix < hs_guard_nodes(g) && n <= HS_GUARDS_MAX; ix++) {
         const struct hs_guard_node *node = hs_guard_node(g, ix);
         if (node->kind == HS_GUARD_SELF || hs_guard_is_guard(g, ix, &heard))
             out[n++] = node->id;
     }
-    hs_probe_end(p);
+    hs_guard_io_end(p);
     return n;
 }
 
-static struct hs_page_guards guards_state(struct hs_probe *p)
+static struct hs_dashboard_guards guards_state(struct hs_guard_io *p)
 {
-    uint64_t v[HS_PROBE_VALUES];
-    hs_probe_values(p, v);
-    return (struct hs_page_guards){.known = (uint32_t)v[HS_PROBE_GUARDS_KNOWN],
-                                   .up = (uint32_t)v[HS_PROBE_GUARDS_UP],
-                                   .paused_s = (uint32_t)v[HS_PROBE_PAUSED_S],
-                                   .can_act = v[HS_PROBE_READY] != 0};
+    uint64_t v[HS_GUARD_IO_VALUES];
+    hs_guard_io_values(p, v);
+    return (struct hs_dashboard_guards){.known = (uint32_t)v[HS_GUARD_IO_GUARDS_KNOWN],
+                                        .up = (uint32_t)v[HS_GUARD_IO_GUARDS_UP],
+                                        .paused_s = (uint32_t)v[HS_GUARD_IO_PAUSED_S],
+                                        .can_act = v[HS_GUARD_IO_READY] != 0};
 }
 
 /* Completes `about` from the views and the evidence. */
-static void put_view(struct hs_page_text *t, const struct metrics_now *now,
-                     struct hs_page_about about)
+static void put_view(struct hs_dashboard_text *t, const struct metrics_now *now,
+                     struct hs_dashboard_about about)
 {
-    const struct hs_admin_evidence *e = &now->evidence;
-    struct hs_page_crash crashes[HS_PROBE_CRASHES_MAX];
+    const struct hs_commands_evidence *e = &now->evidence;
+    struct hs_dashboard_crash crashes[HS_GUARD_IO_CRASHES_MAX];
     const char *problems[HS_MONITOR_PROBLEMS_MAX];
     for (uint32_t i = 0; i < e->crashes_n; i++) {
         int64_t since_ms = now->now.wall.ms - e->crashes[i].at_ms;
-        crashes[i] = (struct hs_page_crash){e->crashes[i].id, since_ms > 0 ? since_ms : 0,
-                                            e->crashes[i].is_revoked};
+        crashes[i] = (struct hs_dashboard_crash){e->crashes[i].id, since_ms > 0 ? since_ms : 0,
+                                                 e->crashes[i].is_revoked};
     }
     for (uint32_t i = 0; i < e->monitor.problems_n; i++)
         problems[i] = e->monitor.problems[i].text;
-    struct hs_page_monitor monitor = {.state = hs_monitor_state_name(e->monitor.state),
-                                      .is_stale = e->is_stale,
-                                      .age_ms = e->monitor.age_ms,
-                                      .problems = problems,
-                                      .problems_n = e->monitor.problems_n};
+    struct hs_dashboard_monitor monitor = {.state = hs_monitor_state_name(e->monitor.state),
+                                           .is_stale = e->is_stale,
+                                           .age_ms = e->monitor.age_ms,
+                                           .problems = problems,
+                                           .problems_n = e->monitor.problems_n};
     about.crashes = crashes;
     about.crashes_n = e->crashes_n;
     about.monitor = now->cluster->topo->is_monitored ? &monitor : NULL;
     about.self = &now->view->topo->nodes[0];
     about.uptime_ms = now->now.wall.ms - now->view->started_ms;
     about.node_timeout_ms = now->cluster->conf.node_timeout_ms;
-    hs_page_put_cluster(t, now->cluster->topo, &about);
+    hs_dashboard_put_cluster(t, now->cluster->topo, &about);
 }
 
-static struct MHD_Response *render_view(struct hs_metrics *m, const struct hs_node_id *only,
+static struct MHD_Response *render_view(struct hs_http *m, const struct hs_node_id *only,
                                         bool without_links)
 {
-    struct hs_page_text t = {.p = NULL};
+    struct hs_dashboard_text t = {.p = NULL};
     struct hs_node_id guards[HS_GUARDS_MAX + 1];
-    struct hs_page_guards guard;
-    struct hs_page_about about = {.only = only,
-                                  .guards = guards,
-                                  .guards_n = known_guards(m->conf.probe, guards),
-                                  .without_links = without_links,
-                                  .events = hs_watch_newest(m->conf.watch)};
-    if (m->conf.probe != NULL) {
-        guard = guards_state(m->conf.probe);
+    struct hs_dashboard_guards guard;
+    struct hs_dashboard_about about = {.only = only,
+                                       .guards = guards,
+                                       .guards_n = known_guards(m->conf.guard_io, guards),
+                                       .without_links = without_links,
+                                       .events = hs_events_newest(m->conf.watch)};
+    if (m->conf.guard_io != NULL) {
+        guard = guards_state(m->conf.guard_io);
         about.guard = &guard;
     }
-    struct hs_page_lease *leases = metrics_leases(m->conf.probe, &about.leases_n);
+    struct hs_dashboard_lease *leases = metrics_leases(m->conf.guard_io, &about.leases_n);
     about.leases = leases;
     metrics_begin(&m->conf, &m->now);
     put_view(&t, &m->now, about);
     metrics_end(&m->conf);
     hs_free(leases);
     if (t.failed) {
-        hs_page_text_free(&t);
+        hs_dashboard_text_free(&t);
         return NULL;
     }
     struct MHD_Response *r = response_of(t.p, t.n, "application/json");
@@ -128,20 +128,19 @@ static struct MHD_Response *render_view(struct hs_metrics *m, const struct hs_no
     return r;
 }
 
-static struct MHD_Response *render_cluster(struct hs_metrics *m)
+static struct MHD_Response *render_cluster(struct hs_http *m)
 {
     return render_view(m, NULL, false);
 }
 
-static struct MHD_Response *render_without_links(struct hs_metrics *m)
+static struct MHD_Response *render_without_links(struct hs_http *m)
 {
     return render_view(m, NULL, true);
 }
 
 /* A connection that is still being sent the old one keeps it alive. */
-static enum MHD_Result answer_shared(struct hs_metrics *m, struct MHD_Connection *c,
-                                     struct shared *s,
-                                     struct MHD_Response *(*render)(struct hs_metrics *))
+static enum MHD_Result answer_shared(struct hs_http *m, struct MHD_Connection *c, struct shared *s,
+                                     struct MHD_Response *(*render)(struct hs_http *))
 {
     int64_t now_ms = hs_clock().mono.ms;
     if (s->response == NULL || now_ms >= s->until_ms) {
@@ -152,10 +151,10 @@ static enum MHD_Result answer_shared(struct hs_metrics *m, struct MHD_Connection
         s->until_ms =
             now_ms + (took_ms * SHARED_TIMES > SHARED_MS ? took_ms * SHARED_TIMES : SHARED_MS);
     }
-    return metrics_queue(c, MHD_HTTP_OK, s->response);
+    return http_queue(c, MHD_HTTP_OK, s->response);
 }
 
-void metrics_forget(struct hs_metrics *m)
+void metrics_forget(struct hs_http *m)
 {
     struct shared *all[] = {&m->metrics, &m->cluster, &m->without_links};
     for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
@@ -167,23 +166,23 @@ void metrics_forget(struct hs_metrics *m)
 
 /* With ?node=ID only that node and its shard, fresh: a panel that is open asks all the time.
  * With ?links=no all nodes, and a third of the text: what the page draws of thousands. */
-static enum MHD_Result answer_cluster(struct hs_metrics *m, struct MHD_Connection *c)
+static enum MHD_Result answer_cluster(struct hs_http *m, struct MHD_Connection *c)
 {
     const char *node = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "node");
     const char *links = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "links");
     if (links != NULL && strcmp(links, "no") != 0)
-        return metrics_answer_text(c, MHD_HTTP_BAD_REQUEST, "the only value of links= is no", NULL,
-                                   NULL);
+        return http_answer_text(c, MHD_HTTP_BAD_REQUEST, "the only value of links= is no", NULL,
+                                NULL);
     if (node == NULL)
         return links == NULL ? answer_shared(m, c, &m->cluster, render_cluster)
                              : answer_shared(m, c, &m->without_links, render_without_links);
     struct hs_node_id id;
     if (strlen(node) != HS_ID_LEN)
-        return metrics_answer_text(c, MHD_HTTP_BAD_REQUEST,
-                                   "node= must be a node ID of 40 characters", NULL, NULL);
+        return http_answer_text(c, MHD_HTTP_BAD_REQUEST, "node= must be a node ID of 40 characters",
+                                NULL, NULL);
     memcpy(id.hex, node, HS_ID_LEN);
     struct MHD_Response *r = render_view(m, &id, links != NULL);
-    enum MHD_Result queued = metrics_queue(c, MHD_HTTP_OK, r);
+    enum MHD_Result queued = http_queue(c, MHD_HTTP_OK, r);
     if (r != NULL)
         MHD_destroy_response(r);
     return queued;
@@ -191,15 +190,14 @@ static enum MHD_Result answer_cluster(struct hs_metrics *m, struct MHD_Connectio
 
 /* ---- the others ---- */
 
-static enum MHD_Result answer_verdict(struct hs_metrics *m, struct MHD_Connection *c,
+static enum MHD_Result answer_verdict(struct hs_http *m, struct MHD_Connection *c,
                                       bool (*judge)(const struct metrics_now *, char *, size_t))
 {
     char why[500];
     metrics_begin(&m->conf, &m->now);
     bool good = judge(&m->now, why, sizeof(why));
     metrics_end(&m->conf);
-    return metrics_answer_text(c, good ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE, why, NULL,
-                               NULL);
+    return http_answer_text(c, good ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE, why, NULL, NULL);
 }
 
 /* The page may load what this port serves, and nothing else may have a part in it. */
@@ -208,7 +206,7 @@ static const char *const policy =
     "img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
     "require-trusted-types-for 'script'; trusted-types 'none'";
 
-static enum MHD_Result answer_file(struct MHD_Connection *c, const struct hs_page_file *f)
+static enum MHD_Result answer_file(struct MHD_Connection *c, const struct hs_dashboard_file *f)
 {
     /* The library takes what it is to leave alone as void *. */
     struct MHD_Response *r =
@@ -218,29 +216,29 @@ static enum MHD_Result answer_file(struct MHD_Connection *c, const struct hs_pag
     MHD_add_response_header(r, "Content-Type", f->type);
     MHD_add_response_header(r, "Content-Security-Policy", policy);
     MHD_add_response_header(r, "Cache-Control", "no-cache");
-    metrics_guard_headers(r);
-    enum MHD_Result queued = metrics_queue(c, MHD_HTTP_OK, r);
+    http_guard_headers(r);
+    enum MHD_Result queued = http_queue(c, MHD_HTTP_OK, r);
     MHD_destroy_response(r);
     return queued;
 }
 
-static enum MHD_Result answer_get(struct hs_metrics *m, struct MHD_Connection *c, const char *url,
+static enum MHD_Result answer_get(struct hs_http *m, struct MHD_Connection *c, const char *url,
                                   bool is_head)
 {
-    struct hs_page_file file;
+    struct hs_dashboard_file file;
     if (strcmp(url, "/metrics") == 0)
         return answer_shared(m, c, &m->metrics, render_metrics);
     if (strcmp(url, "/healthz") == 0)
-        return answer_verdict(m, c, metrics_is_healthy);
+        return answer_verdict(m, c, http_is_healthy);
     if (strcmp(url, "/readyz") == 0)
-        return answer_verdict(m, c, metrics_is_ready);
+        return answer_verdict(m, c, http_is_ready);
     if (strcmp(url, "/api/cluster") == 0)
         return answer_cluster(m, c);
     if (strcmp(url, "/api/events") == 0)
         return is_head ? stream_head(c) : stream_open(m, c);
-    if (hs_page_file(url, &file))
+    if (hs_dashboard_file(url, &file))
         return answer_file(c, &file);
-    return metrics_answer_text(
+    return http_answer_text(
         c, MHD_HTTP_NOT_FOUND,
         "not found; the paths are /, /api/cluster, /api/events, /metrics, /healthz and /readyz",
         NULL, NULL);
@@ -262,16 +260,16 @@ static struct target target_of(struct MHD_Connection *c, const char *url)
     return t;
 }
 
-enum MHD_Result metrics_answer(void *ctx, struct MHD_Connection *c, const char *url,
-                               const char *method, const char *version, const char *body,
-                               size_t *body_n, void **request)
+enum MHD_Result http_answer(void *ctx, struct MHD_Connection *c, const char *url,
+                            const char *method, const char *version, const char *body,
+                            size_t *body_n, void **request)
 {
-    struct hs_metrics *m = ctx;
+    struct hs_http *m = ctx;
     const char *why;
     (void)version, (void)body;
     if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
-        return metrics_answer_text(c, MHD_HTTP_METHOD_NOT_ALLOWED,
-                                   "only GET and HEAD are supported", "Allow", "GET, HEAD");
+        return http_answer_text(c, MHD_HTTP_METHOD_NOT_ALLOWED, "only GET and HEAD are supported",
+                                "Allow", "GET, HEAD");
     /* The first call comes before a body: whoever answers then has the connection
      * closed. A body is thrown away piece by piece. */
     bool is_first = *request == NULL;
@@ -281,14 +279,14 @@ enum MHD_Result metrics_answer(void *ctx, struct MHD_Connection *c, const char *
         return MHD_YES;
     }
     struct target target = target_of(c, url);
-    enum metrics_limit limit = limits_exceeded(&m->limits, c, target.is_probe);
-    if (limit != METRICS_LIMITS)
+    enum http_limit limit = limits_exceeded(&m->limits, c, target.is_probe);
+    if (limit != HTTP_LIMITS)
         return limits_refuse(&m->limits, c, limit);
     unsigned refused = access_refused(m, c, &target, &why);
     if (refused == MHD_HTTP_UNAUTHORIZED)
-        return metrics_answer_text(c, refused, why, "WWW-Authenticate",
-                                   "Basic realm=\"hearsay\", charset=\"UTF-8\"");
+        return http_answer_text(c, refused, why, "WWW-Authenticate",
+                                "Basic realm=\"hearsay\", charset=\"UTF-8\"");
     if (refused != 0)
-        return metrics_answer_text(c, refused, why, NULL, NULL);
+        return http_answer_text(c, refused, why, NULL, NULL);
     return answer_get(m, c, target.path, strcmp(method, "HEAD") == 0);
 }

@@ -1,7 +1,7 @@
 /* server.h - what the files that answer HTTP share. All of it belongs to the
  * metrics thread but `wake`, `stop` and `renew`. */
-#ifndef METRICS_SERVER_H
-#define METRICS_SERVER_H
+#ifndef HTTP_SERVER_H
+#define HTTP_SERVER_H
 
 #include "http_int.h"
 
@@ -37,21 +37,21 @@ void https_free(struct https_keys *k);
 struct limits {
     struct in6_addr peers[CONNECTIONS_MAX]; /* of the open connections; IPv4 is mapped */
     uint32_t peers_n;
-    uint64_t refused[METRICS_LIMITS];
-    int64_t log_after_ms[METRICS_LIMITS]; /* mono */
+    uint64_t refused[HTTP_LIMITS];
+    int64_t log_after_ms[HTTP_LIMITS]; /* mono */
 };
 
 /* Callbacks for MHD_start_daemon(); ctx is the struct limits. */
 enum MHD_Result limits_accept(void *ctx, const struct sockaddr *peer, socklen_t len);
 void limits_track(void *ctx, struct MHD_Connection *c, void **socket_ctx,
                   enum MHD_ConnectionNotificationCode code);
-/* The limit that this request exceeds, or METRICS_LIMITS for none. */
-enum metrics_limit limits_exceeded(const struct limits *l, struct MHD_Connection *c, bool is_probe);
+/* The limit that this request exceeds, or HTTP_LIMITS for none. */
+enum http_limit limits_exceeded(const struct limits *l, struct MHD_Connection *c, bool is_probe);
 /* Counts and logs the refusal, answers it and closes the connection. */
-enum MHD_Result limits_refuse(struct limits *l, struct MHD_Connection *c, enum metrics_limit which);
+enum MHD_Result limits_refuse(struct limits *l, struct MHD_Connection *c, enum http_limit which);
 
-struct hs_metrics {
-    struct hs_metrics_conf conf;
+struct hs_http {
+    struct hs_http_conf conf;
     int fd; /* -1 once the server has it */
     struct MHD_Daemon *server;
     struct hs_wake wake;
@@ -68,23 +68,23 @@ struct hs_metrics {
 
 /* ---- reply.c ---- */
 
-enum MHD_Result metrics_queue(struct MHD_Connection *c, unsigned status, struct MHD_Response *r);
+enum MHD_Result http_queue(struct MHD_Connection *c, unsigned status, struct MHD_Response *r);
 /* Headers that every answer has. */
-void metrics_guard_headers(struct MHD_Response *r);
+void http_guard_headers(struct MHD_Response *r);
 /* One line of text. NULL: no memory. */
-struct MHD_Response *metrics_text_response(const char *text);
+struct MHD_Response *http_text_response(const char *text);
 /* Queues one line of text, with one more header or NULL. */
-enum MHD_Result metrics_answer_text(struct MHD_Connection *c, unsigned status, const char *text,
-                                    const char *header, const char *value);
+enum MHD_Result http_answer_text(struct MHD_Connection *c, unsigned status, const char *text,
+                                 const char *header, const char *value);
 
 /* ---- routes.c ---- */
 
 /* For MHD_start_daemon(). */
-enum MHD_Result metrics_answer(void *ctx, struct MHD_Connection *c, const char *url,
-                               const char *method, const char *version, const char *body,
-                               size_t *body_n, void **request);
+enum MHD_Result http_answer(void *ctx, struct MHD_Connection *c, const char *url,
+                            const char *method, const char *version, const char *body,
+                            size_t *body_n, void **request);
 /* Renderings that were kept. */
-void metrics_forget(struct hs_metrics *m);
+void metrics_forget(struct hs_http *m);
 
 /* ---- access.c: who may read ---- */
 
@@ -97,7 +97,7 @@ struct target {
 
 /* 0, or the status to refuse with and why. Probes need no password. The dashboard and its API
  * are also protected from other sites in the user's browser. */
-unsigned access_refused(struct hs_metrics *m, struct MHD_Connection *c, const struct target *t,
+unsigned access_refused(struct hs_http *m, struct MHD_Connection *c, const struct target *t,
                         const char **why);
 
 /* Once, at start: who else might read. */
@@ -105,13 +105,13 @@ void access_warn(const struct hs_conf *conf);
 
 /* ---- event_stream.c: /api/events ---- */
 
-enum MHD_Result stream_open(struct hs_metrics *m, struct MHD_Connection *c);
+enum MHD_Result stream_open(struct hs_http *m, struct MHD_Connection *c);
 enum MHD_Result stream_head(struct MHD_Connection *c);
-bool stream_has_news(const struct hs_metrics *m);
-int64_t stream_due_ms(const struct hs_metrics *m);
+bool stream_has_news(const struct hs_http *m);
+int64_t stream_due_ms(const struct hs_http *m);
 /* Wakes the listeners for whom there is something. */
-void stream_go_on(struct hs_metrics *m);
+void stream_go_on(struct hs_http *m);
 /* Wakes all, for the last time. */
-void stream_end(struct hs_metrics *m);
+void stream_end(struct hs_http *m);
 
 #endif

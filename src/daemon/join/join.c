@@ -219,8 +219,8 @@ static void act(struct join *j, const struct seed *s)
 {
     char text[2 * JOIN_WHY_LEN];
     bool is_welcome = s->verdict == JOIN_MEET || s->verdict == JOIN_MEMBER;
-    if (j->d->probe != NULL && is_welcome)
-        hs_probe_seed(j->d->probe, s->ip, s->port);
+    if (j->d->guard_io != NULL && is_welcome)
+        hs_guard_io_seed(j->d->guard_io, s->ip, s->port);
     if (j->d->agent != NULL && is_welcome)
         hs_agent_seed(j->d->agent, s->ip, s->port);
     if (s->verdict == JOIN_MEET) {
@@ -343,7 +343,7 @@ void daemon_join_start(struct daemon *d, uint32_t reader)
 {
     if (d->conf.join_n == 0)
         daemon_join_warn(d);
-    if (d->conf.join_n == 0 && (d->probe == NULL || d->conf.monitor_n == 0))
+    if (d->conf.join_n == 0 && (d->guard_io == NULL || d->conf.monitor_n == 0))
         return; /* a single guard has nobody to join, but has agents to forget */
     d->join_reader = reader;
     int err = -hs_wake_init(&d->join_wake);

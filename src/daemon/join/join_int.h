@@ -92,7 +92,7 @@ struct join_reports {
 bool join_report(struct join_reports *r, enum hs_log_level level, const char *subject,
                  const char *text);
 /* Explains why `s`, which is one of `seeds`, is not met. */
-void join_refuse(struct join_reports *r, struct hs_watch *watch, const struct seed *seeds,
+void join_refuse(struct join_reports *r, struct hs_events *watch, const struct seed *seeds,
                  const struct seed *s);
 
 #endif

@@ -28,7 +28,7 @@ static void put_address(const struct seed *s, char address[ADDRESS_LEN], char id
     snprintf(id, HS_ID_LEN + 1, "%.*s", HS_ID_LEN, s->id.hex);
 }
 
-void join_refuse(struct join_reports *r, struct hs_watch *watch, const struct seed *seeds,
+void join_refuse(struct join_reports *r, struct hs_events *watch, const struct seed *seeds,
                  const struct seed *s)
 {
     char address[ADDRESS_LEN], id[HS_ID_LEN + 1], text[JOIN_WHY_LEN];
@@ -55,6 +55,6 @@ void join_refuse(struct join_reports *r, struct hs_watch *watch, const struct se
         {"other", other},     {"reason", reason},
     };
     if (join_report(r, HS_LOG_WARNING, s->name, text))
-        hs_watch_tell_fields(watch, HS_WATCH_JOIN_REFUSED, fields,
-                             sizeof(fields) / sizeof(fields[0]));
+        hs_events_tell_fields(watch, HS_EVENTS_JOIN_REFUSED, fields,
+                              sizeof(fields) / sizeof(fields[0]));
 }

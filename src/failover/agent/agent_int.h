@@ -102,7 +102,7 @@ static inline int64_t agent_earlier(int64_t a, int64_t b)
 struct facts agent_facts(struct server *s);
 /* After a change of facts: wakes the threads that read them. */
 void agent_announce(struct hs_agent *a);
-void agent_tell(struct server *s, enum hs_watch_event_kind kind);
+void agent_tell(struct server *s, enum hs_events_kind kind);
 /* Has the keeper repair the rules. */
 void agent_lose_rules(struct hs_agent *a);
 

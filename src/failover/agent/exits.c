@@ -66,7 +66,7 @@ static void look_at_process(struct server *s, struct watched *w, int64_t now)
     publish(s, w, HS_LEASE_EXITING);
     AGENT_COUNT(s->agent, EXITS);
     hs_log(HS_LOG_WARNING, "Agent: the server on port %u (pid %d) has exited.", s->port, w->pid);
-    agent_tell(s, HS_WATCH_AGENT_EXIT);
+    agent_tell(s, HS_EVENTS_AGENT_EXIT);
 }
 
 static void look_at_sockets(struct server *s, struct watched *w, const struct facts *f)

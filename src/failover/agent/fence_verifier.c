@@ -31,10 +31,10 @@ static void exempt(struct hs_agent *a)
         fence_exempt(a->fence, v); /* after a failure, the verification fails too */
 }
 
-static void tell(struct hs_agent *a, enum hs_watch_event_kind kind)
+static void tell(struct hs_agent *a, enum hs_events_kind kind)
 {
-    hs_watch_tell_fields(a->conf.watch, kind,
-                         &(struct hs_log_field){"table", fence_table(a->fence)}, 1);
+    hs_events_tell_fields(a->conf.watch, kind,
+                          &(struct hs_log_field){"table", fence_table(a->fence)}, 1);
 }
 
 static void pause_until(struct hs_agent *a, int64_t until)
@@ -53,7 +53,7 @@ static void repair(struct hs_agent *a)
            "Agent: another program changed or removed the nftables table 'inet %s'. No local "
            "master is protected until the table is restored.",
            table);
-    tell(a, HS_WATCH_AGENT_RULES_LOST);
+    tell(a, HS_EVENTS_AGENT_RULES_LOST);
     while ((err = fence_repair(a->fence)) != 0) {
         if (err != reported)
             hs_log(HS_LOG_WARNING, "Agent: cannot restore the nftables table 'inet %s': %s.", table,
@@ -67,7 +67,7 @@ static void repair(struct hs_agent *a)
     atomic_fetch_add(&a->installs_n, 1);
     agent_announce(a);
     hs_log(HS_LOG_NOTICE, "Agent: restored the nftables table 'inet %s'.", table);
-    tell(a, HS_WATCH_AGENT_RULES_LOST_OVER);
+    tell(a, HS_EVENTS_AGENT_RULES_LOST_OVER);
     pause_until(a, hs_clock().mono.ms + REPAIR_PAUSE_MS);
 }
 

@@ -63,7 +63,7 @@ static void note(struct holder *h, const struct hs_lease_action *n)
                "Agent: the lease of the master on port %u has expired: %s. Its client ports are "
                "closed.",
                s->port, cause);
-        agent_tell(s, HS_WATCH_AGENT_FENCED);
+        agent_tell(s, HS_EVENTS_AGENT_FENCED);
     } else if (n->to == HS_LEASE_HELD) {
         hs_log(HS_LOG_NOTICE, "Agent: the master on port %u holds a lease%s.", s->port,
                n->from == HS_LEASE_LAPSED ? " again. Its client ports are open" : "");
@@ -78,7 +78,7 @@ static void note(struct holder *h, const struct hs_lease_action *n)
                hs_lease_state_name(n->to), cause);
     }
     if (n->from == HS_LEASE_LAPSED)
-        agent_tell(s, HS_WATCH_AGENT_FENCED_OVER);
+        agent_tell(s, HS_EVENTS_AGENT_FENCED_OVER);
 }
 
 static void give_up_saving(struct holder *h, int err)

@@ -21,13 +21,13 @@ void agent_announce(struct hs_agent *a)
     hs_wake_force(&a->keeper.wake);
 }
 
-void agent_tell(struct server *s, enum hs_watch_event_kind kind)
+void agent_tell(struct server *s, enum hs_events_kind kind)
 {
     char text[HS_ID_LEN + 32];
     struct hs_node_id id = agent_facts(s).id;
     snprintf(text, sizeof(text), "port=%u node=%.*s", s->port, HS_ID_LEN,
              id.hex[0] != '\0' ? id.hex : "-");
-    hs_watch_tell(s->agent->conf.watch, kind, text);
+    hs_events_tell(s->agent->conf.watch, kind, text);
 }
 
 void agent_lose_rules(struct hs_agent *a)

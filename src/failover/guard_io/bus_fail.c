@@ -8,7 +8,7 @@
 #include "hearsay/published.h"
 
 /* As our own core would say it. */
-static uint32_t build(struct hs_probe *p, const struct hs_node_id *about, uint8_t *frame)
+static uint32_t build(struct hs_guard_io *p, const struct hs_node_id *about, uint8_t *frame)
 {
     const struct hs_published *view = hs_snapshot_begin(p->conf.snapshot, p->conf.reader);
     uint32_t n = 0;
@@ -31,18 +31,18 @@ static uint32_t build(struct hs_probe *p, const struct hs_node_id *about, uint8_
     return n;
 }
 
-static void tell(struct hs_probe *p, hs_ix node, const uint8_t *frame, uint32_t n)
+static void tell(struct hs_guard_io *p, hs_ix node, const uint8_t *frame, uint32_t n)
 {
     bool refused;
     uint16_t port = hs_guard_node(p->guard, node)->cport;
-    struct conn *c = probe_dial(p, USE_TELL, node, port, p->settings.tls_cluster, &refused);
+    struct conn *c = guard_io_dial(p, USE_TELL, node, port, p->settings.tls_cluster, &refused);
     if (c == NULL)
         return;
     memcpy(c->out, frame, n);
     c->out_n = n;
 }
 
-void probe_fail(struct hs_probe *p, hs_ix master)
+void guard_io_fail(struct hs_guard_io *p, hs_ix master)
 {
     uint8_t frame[HS_FAIL_LEN];
     uint32_t n = build(p, &hs_guard_node(p->guard, master)->id, frame);

@@ -11,11 +11,11 @@
 
 /* No keepalive: a silent connection has to stay silent. None of them waits in the
  * kernel after its end, since there may be dozens a second. */
-static int open_socket(const struct hs_probe *p, enum use use, int family)
+static int open_socket(const struct hs_guard_io *p, enum use use, int family)
 {
     struct sockaddr_in6 source;
     struct linger at_once = {.l_onoff = 1};
-    int on = 1, gone_ms = PROBE_GONE_MS;
+    int on = 1, gone_ms = GUARD_IO_GONE_MS;
     int fd = socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
         return -1;
@@ -25,7 +25,7 @@ static int open_socket(const struct hs_probe *p, enum use use, int family)
      * sends what was asked again, at ever longer intervals. */
     if (use == USE_ASK)
         setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &gone_ms, sizeof(gone_ms));
-    socklen_t len = hs_net_address(p->settings.bind_source_addr, 0, &source);
+    socklen_t len = hs_socket_address(p->settings.bind_source_addr, 0, &source);
     if (len == 0 || source.sin6_family != family)
         return fd;
     setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof(on));
@@ -35,7 +35,7 @@ static int open_socket(const struct hs_probe *p, enum use use, int family)
     return -1;
 }
 
-static bool watch(const struct hs_probe *p, struct conn *c, int how, bool wants_out)
+static bool watch(const struct hs_guard_io *p, struct conn *c, int how, bool wants_out)
 {
     if (how == EPOLL_CTL_MOD && c->wants_out == wants_out)
         return true;
@@ -45,13 +45,13 @@ static bool watch(const struct hs_probe *p, struct conn *c, int how, bool wants_
     return epoll_ctl(p->epoll, how, c->fd, &e) == 0;
 }
 
-bool probe_talks(const struct conn *c)
+bool guard_io_talks(const struct conn *c)
 {
     return c->use == USE_ASK || c->use == USE_TELL;
 }
 
 /* What is not due is a lane's, and needs no look until it ends: there may be thousands. */
-void probe_set_due(struct hs_probe *p, struct conn *c, bool due)
+void guard_io_set_due(struct hs_guard_io *p, struct conn *c, bool due)
 {
     if (c->is_due == due)
         return;
@@ -72,7 +72,7 @@ void probe_set_due(struct hs_probe *p, struct conn *c, bool due)
         c->next->prev = c->prev;
 }
 
-static struct conn *make(struct hs_probe *p, enum use use, int fd)
+static struct conn *make(struct hs_guard_io *p, enum use use, int fd)
 {
     struct conn *c = hs_alloc(sizeof(*c));
     if (c == NULL)
@@ -80,24 +80,24 @@ static struct conn *make(struct hs_probe *p, enum use use, int fd)
     c->fd = fd;
     c->use = use;
     c->since = p->now;
-    hs_reply_init(&c->replies, PROBE_REPLY_MAX);
-    probe_set_due(p, c, true);
+    hs_reply_init(&c->replies, GUARD_IO_REPLY_MAX);
+    guard_io_set_due(p, c, true);
     return c;
 }
 
-struct conn *probe_dial(struct hs_probe *p, enum use use, hs_ix node, uint16_t port, bool tls,
-                        bool *refused)
+struct conn *guard_io_dial(struct hs_guard_io *p, enum use use, hs_ix node, uint16_t port, bool tls,
+                           bool *refused)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
     struct sockaddr_in6 to;
-    socklen_t len = hs_net_address(n->ip, port, &to);
+    socklen_t len = hs_socket_address(n->ip, port, &to);
     *refused = false;
     if (len == 0 || port == 0)
         return NULL;
     int fd = open_socket(p, use, to.sin6_family);
     if (fd < 0)
         return NULL;
-    PROBE_COUNT(p, DIALS);
+    GUARD_IO_COUNT(p, DIALS);
     bool begun = connect(fd, (struct sockaddr *)&to, len) == 0 || errno == EINPROGRESS;
     *refused = !begun && errno == ECONNREFUSED;
     struct conn *c = begun ? make(p, use, fd) : NULL;
@@ -111,17 +111,17 @@ struct conn *probe_dial(struct hs_probe *p, enum use use, hs_ix node, uint16_t p
         c->tls = hs_tls_open(p->conf.tls, HS_TLS_BUS_OUT);
     if (watch(p, c, EPOLL_CTL_ADD, true) && (!tls || c->tls != NULL))
         return c;
-    probe_close(p, c);
+    guard_io_close(p, c);
     return NULL;
 }
 
-void probe_close(struct hs_probe *p, struct conn *c)
+void guard_io_close(struct hs_guard_io *p, struct conn *c)
 {
     if (c == NULL || c->closed)
         return;
     close(c->fd);
     c->closed = true;
-    probe_set_due(p, c, true);
+    guard_io_set_due(p, c, true);
     struct lane *l = &p->lanes[c->node];
     struct conn **places[] = {&l->ask, &l->silent, &l->fresh, &l->tries[0], &l->tries[1]};
     for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++)
@@ -131,7 +131,7 @@ void probe_close(struct hs_probe *p, struct conn *c)
 
 /* ---- bytes ---- */
 
-bool probe_is_acknowledged(const struct conn *c)
+bool guard_io_is_acknowledged(const struct conn *c)
 {
     struct tcp_info info;
     socklen_t len = sizeof(info);
@@ -163,10 +163,10 @@ static bool flush_secure(struct conn *c)
     return true;
 }
 
-bool probe_flush(struct hs_probe *p, struct conn *c)
+bool guard_io_flush(struct hs_guard_io *p, struct conn *c)
 {
     bool ok = true;
-    if (!probe_talks(c))
+    if (!guard_io_talks(c))
         return watch(p, c, EPOLL_CTL_MOD, false);
     if (c->tls != NULL) {
         ok = flush_secure(c);

@@ -1,15 +1,15 @@
-/* conn.h - one connection of the probe, and the commands that await their replies on it.
+/* conn.h - one connection of the guard thread, and the commands that await their replies on it.
  */
-#ifndef PROBE_CONN_H
-#define PROBE_CONN_H
+#ifndef GUARD_IO_CONN_H
+#define GUARD_IO_CONN_H
 
 #include "hearsay/guard_io.h"
 #include "hearsay/tls.h"
 
 enum {
-    PROBE_ASKED_MAX = 32,    /* questions on their way on one connection */
-    PROBE_OUT_MAX = 4096,    /* bytes not sent yet; a question more is not asked */
-    PROBE_REPLY_MAX = 16384, /* bytes kept of one reply; the rest is skipped */
+    GUARD_IO_ASKED_MAX = 32,    /* questions on their way on one connection */
+    GUARD_IO_OUT_MAX = 4096,    /* bytes not sent yet; a question more is not asked */
+    GUARD_IO_REPLY_MAX = 16384, /* bytes kept of one reply; the rest is skipped */
 };
 
 enum use {
@@ -62,13 +62,13 @@ struct conn {
     struct conn *prev, *next;
     struct hs_tls_session *tls;
     bool secured;
-    struct question asked[PROBE_ASKED_MAX];
+    struct question asked[GUARD_IO_ASKED_MAX];
     uint32_t asked_at, asked_n;
     int64_t heard; /* the last answer, or when one was waited for again */
     size_t out_n;
     struct hs_channel channel; /* to a guard */
     struct hs_reply_reader replies;
-    uint8_t out[PROBE_OUT_MAX];
+    uint8_t out[GUARD_IO_OUT_MAX];
 };
 
 #endif

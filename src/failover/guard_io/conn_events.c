@@ -7,9 +7,9 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
-static void destroy(struct hs_probe *p, struct conn *c)
+static void destroy(struct hs_guard_io *p, struct conn *c)
 {
-    probe_set_due(p, c, false);
+    guard_io_set_due(p, c, false);
     hs_tls_close(c->tls);
     hs_reply_fini(&c->replies);
     hs_free(c);
@@ -20,32 +20,32 @@ static bool is_trial(const struct conn *c)
     return c->use == USE_TRY_CLIENT || c->use == USE_TRY_BUS;
 }
 
-static void accept_trial(struct hs_probe *p, struct conn *c)
+static void accept_trial(struct hs_guard_io *p, struct conn *c)
 {
-    probe_tried(p, c->node, c->use == USE_TRY_BUS, HS_GUARD_ACCEPTED);
-    probe_close(p, c);
+    guard_io_tried(p, c->node, c->use == USE_TRY_BUS, HS_GUARD_ACCEPTED);
+    guard_io_close(p, c);
 }
 
-static void reap_by(struct hs_probe *p, int64_t at)
+static void reap_by(struct hs_guard_io *p, int64_t at)
 {
     p->reap_at = at < p->reap_at ? at : p->reap_at;
 }
 
-void probe_reap(struct hs_probe *p)
+void guard_io_reap(struct hs_guard_io *p)
 {
     p->reap_at = INT64_MAX;
     for (struct conn *c = p->due, *next; c != NULL; c = next) {
         next = c->next;
-        int64_t limit = is_trial(c) ? PROBE_TRY_MS : PROBE_DIAL_MS;
+        int64_t limit = is_trial(c) ? GUARD_IO_TRY_MS : GUARD_IO_DIAL_MS;
         if (!c->closed && !c->up && p->now - c->since > limit)
-            probe_ended(p, c, false);
-        if (c->use == USE_TELL && c->up && p->now - c->since > PROBE_TELL_MS)
-            probe_close(p, c);
+            guard_io_ended(p, c, false);
+        if (c->use == USE_TELL && c->up && p->now - c->since > GUARD_IO_TELL_MS)
+            guard_io_close(p, c);
         if (!c->closed && c->up && is_trial(c)) {
-            if (p->now - c->since >= PROBE_HOLD_MS)
+            if (p->now - c->since >= GUARD_IO_HOLD_MS)
                 accept_trial(p, c);
             else
-                reap_by(p, c->since + PROBE_HOLD_MS);
+                reap_by(p, c->since + GUARD_IO_HOLD_MS);
         }
         if (c->closed)
             destroy(p, c);
@@ -53,16 +53,16 @@ void probe_reap(struct hs_probe *p)
 }
 
 /* False: this is no server. */
-static bool take_replies(struct hs_probe *p, struct conn *c)
+static bool take_replies(struct hs_guard_io *p, struct conn *c)
 {
     struct hs_reply r;
     enum hs_reply_status status = HS_REPLY_MORE;
     while (!c->closed && (status = hs_reply_next(&c->replies, &r)) == HS_REPLY_OK)
-        probe_reply(p, c, &r);
+        guard_io_reply(p, c, &r);
     return status != HS_REPLY_INVALID;
 }
 
-static bool take_secure(struct hs_probe *p, struct conn *c, const uint8_t *in, size_t n)
+static bool take_secure(struct hs_guard_io *p, struct conn *c, const uint8_t *in, size_t n)
 {
     enum hs_tls_result result = HS_TLS_OK;
     size_t used = 0, got = 0, room;
@@ -86,12 +86,12 @@ static bool take_secure(struct hs_probe *p, struct conn *c, const uint8_t *in, s
 }
 
 /* 1: there may be more; 0: not now; -1: it ended. */
-static int receive(struct hs_probe *p, struct conn *c)
+static int receive(struct hs_guard_io *p, struct conn *c)
 {
-    uint8_t bytes[PROBE_REPLY_MAX];
+    uint8_t bytes[GUARD_IO_REPLY_MAX];
     size_t room = sizeof(bytes);
     uint8_t *to = bytes;
-    if (probe_talks(c) && c->tls == NULL)
+    if (guard_io_talks(c) && c->tls == NULL)
         to = (uint8_t *)hs_reply_room(&c->replies, &room);
     if (to == NULL)
         return -1;
@@ -101,7 +101,7 @@ static int receive(struct hs_probe *p, struct conn *c)
         return -1;
     if (n > 0 && is_trial(c))
         accept_trial(p, c);
-    if (n < 0 || !probe_talks(c))
+    if (n < 0 || !guard_io_talks(c))
         return n < 0 ? 0 : 1;
     if (c->tls != NULL)
         return take_secure(p, c, bytes, (size_t)n) ? 1 : -1;
@@ -109,20 +109,20 @@ static int receive(struct hs_probe *p, struct conn *c)
     return take_replies(p, c) ? (size_t)n == room : -1;
 }
 
-static void is_up(struct hs_probe *p, struct conn *c)
+static void is_up(struct hs_guard_io *p, struct conn *c)
 {
     if (c->use == USE_ASK) {
-        probe_greet(p, c);
+        guard_io_greet(p, c);
     } else if (is_trial(c)) {
         struct lane *l = &p->lanes[c->node];
         if (l->was_refused && l->ask == NULL) /* it has restarted, perhaps without its data */
             l->ask_at = p->now;
         l->was_refused = false;
-        reap_by(p, c->since + PROBE_HOLD_MS);
+        reap_by(p, c->since + GUARD_IO_HOLD_MS);
     }
 }
 
-void probe_ready(struct hs_probe *p, struct conn *c, uint32_t epoll_events)
+void guard_io_ready(struct hs_guard_io *p, struct conn *c, uint32_t epoll_events)
 {
     int err = 0;
     socklen_t len = sizeof(err);
@@ -132,19 +132,19 @@ void probe_ready(struct hs_probe *p, struct conn *c, uint32_t epoll_events)
         getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &err, &len);
         c->up = is_trial(c) && (err == ECONNRESET || err == EPIPE); /* accepted, then reset */
         if (err != 0 || (epoll_events & EPOLLOUT) == 0) {
-            probe_ended(p, c, err == ECONNREFUSED);
+            guard_io_ended(p, c, err == ECONNREFUSED);
             return;
         }
         c->up = true;
         c->since = p->now;
-        probe_set_due(p, c, c->use == USE_TELL || is_trial(c));
+        guard_io_set_due(p, c, c->use == USE_TELL || is_trial(c));
         is_up(p, c);
-        if (!c->closed && probe_talks(c) && c->tls != NULL && !take_secure(p, c, c->out, 0))
-            probe_ended(p, c, false);
+        if (!c->closed && guard_io_talks(c) && c->tls != NULL && !take_secure(p, c, c->out, 0))
+            guard_io_ended(p, c, false);
     }
     int more = 1;
     while (!c->closed && more > 0)
         more = receive(p, c);
-    if (!c->closed && (more < 0 || !probe_flush(p, c)))
-        probe_ended(p, c, false);
+    if (!c->closed && (more < 0 || !guard_io_flush(p, c)))
+        guard_io_ended(p, c, false);
 }

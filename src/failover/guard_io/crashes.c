@@ -4,7 +4,8 @@
  */
 #include "guard_io_int.h"
 
-uint32_t hs_probe_crashes(struct hs_probe *p, struct hs_probe_crash out[HS_PROBE_CRASHES_MAX])
+uint32_t hs_guard_io_crashes(struct hs_guard_io *p,
+                             struct hs_guard_io_crash out[HS_GUARD_IO_CRASHES_MAX])
 {
     hs_lock_take(p->lock);
     uint32_t n = p->crashes_n;
@@ -13,7 +14,7 @@ uint32_t hs_probe_crashes(struct hs_probe *p, struct hs_probe_crash out[HS_PROBE
     return n;
 }
 
-static void remove_at(struct hs_probe *p, uint32_t i)
+static void remove_at(struct hs_guard_io *p, uint32_t i)
 {
     hs_lock_take(p->lock);
     p->crashes_n--;
@@ -22,7 +23,7 @@ static void remove_at(struct hs_probe *p, uint32_t i)
 }
 
 /* crashes_n if the node is not listed. */
-static uint32_t find(const struct hs_probe *p, hs_ix node)
+static uint32_t find(const struct hs_guard_io *p, hs_ix node)
 {
     const struct hs_node_id *id = &hs_guard_node(p->guard, node)->id;
     uint32_t i = 0;
@@ -31,28 +32,28 @@ static uint32_t find(const struct hs_probe *p, hs_ix node)
     return i;
 }
 
-void probe_crash_add(struct hs_probe *p, const struct hs_guard_action *dead)
+void guard_io_crash_add(struct hs_guard_io *p, const struct hs_guard_action *dead)
 {
     hs_ix node = dead->master;
     if (find(p, node) < p->crashes_n)
         return;
-    if (p->crashes_n == HS_PROBE_CRASHES_MAX)
+    if (p->crashes_n == HS_GUARD_IO_CRASHES_MAX)
         remove_at(p, 0);
-    struct hs_probe_crash crash = {hs_guard_node(p->guard, node)->id,
-                                   hs_clock().wall.ms - dead->after_ms, dead->is_revoked};
+    struct hs_guard_io_crash crash = {hs_guard_node(p->guard, node)->id,
+                                      hs_clock().wall.ms - dead->after_ms, dead->is_revoked};
     hs_lock_take(p->lock);
     p->crashes[p->crashes_n++] = crash;
     hs_lock_release(p->lock);
 }
 
-void probe_crash_remove(struct hs_probe *p, hs_ix node)
+void guard_io_crash_remove(struct hs_guard_io *p, hs_ix node)
 {
     uint32_t i = find(p, node);
     if (i < p->crashes_n)
         remove_at(p, i);
 }
 
-void probe_crash_prune(struct hs_probe *p)
+void guard_io_crash_prune(struct hs_guard_io *p)
 {
     for (uint32_t i = p->crashes_n; i-- > 0;)
         if (hs_guard_find(p->guard, &p->crashes[i].id) == HS_NIL)

@@ -10,43 +10,43 @@
  * time, and would show nothing new. */
 enum { REFRESH_DELAY_MS = 50 };
 
-const struct hs_guard *hs_probe_begin(struct hs_probe *p)
+const struct hs_guard *hs_guard_io_begin(struct hs_guard_io *p)
 {
     hs_lock_take(p->lock);
     return p->guard;
 }
 
-void hs_probe_end(struct hs_probe *p)
+void hs_guard_io_end(struct hs_guard_io *p)
 {
     hs_lock_release(p->lock);
 }
 
-bool hs_probe_is_no_guard(struct hs_probe *p, const struct hs_node_id *id)
+bool hs_guard_io_is_no_guard(struct hs_guard_io *p, const struct hs_node_id *id)
 {
     hs_mono heard;
-    const struct hs_guard *g = hs_probe_begin(p);
+    const struct hs_guard *g = hs_guard_io_begin(p);
     hs_ix ix = hs_guard_find(g, id);
     bool is_no_guard = ix != HS_NIL && p->servers[ix].is_no_guard &&
                        hs_guard_node(g, ix)->kind == HS_GUARD_OTHER &&
                        !hs_guard_is_guard(g, ix, &heard);
-    hs_probe_end(p);
+    hs_guard_io_end(p);
     return is_no_guard;
 }
 
-void hs_probe_refusal(struct hs_probe *p, char *buf, size_t n)
+void hs_guard_io_refusal(struct hs_guard_io *p, char *buf, size_t n)
 {
     hs_lock_take(p->lock);
     snprintf(buf, n, "%s", p->refusal);
     hs_lock_release(p->lock);
 }
 
-const struct hs_probe_server *hs_probe_server(const struct hs_probe *p, hs_ix node)
+const struct hs_guard_io_server *hs_guard_io_server(const struct hs_guard_io *p, hs_ix node)
 {
     HS_ASSERT(node < hs_guard_nodes(p->guard));
     return &p->servers[node];
 }
 
-void probe_publish(struct hs_probe *p, hs_ix node)
+void guard_io_publish(struct hs_guard_io *p, hs_ix node)
 {
     struct lane *l = &p->lanes[node];
     l->status.config = l->config.state;
@@ -56,74 +56,74 @@ void probe_publish(struct hs_probe *p, hs_ix node)
     hs_lock_release(p->lock);
 }
 
-void probe_refresh(struct hs_probe *p, hs_ix node)
+void guard_io_refresh(struct hs_guard_io *p, hs_ix node)
 {
     if (p->conf.monitor != NULL)
         hs_monitor_refresh(p->conf.monitor,
                            node != HS_NIL ? &hs_guard_node(p->guard, node)->id : NULL);
 }
 
-void probe_tell(struct hs_probe *p, const struct event *e)
+void guard_io_tell(struct hs_guard_io *p, const struct event *e)
 {
-    if (p->events_n == PROBE_EVENTS_MAX) {
-        PROBE_COUNT(p, FULL);
+    if (p->events_n == GUARD_IO_EVENTS_MAX) {
+        GUARD_IO_COUNT(p, FULL);
         return;
     }
-    p->events[(p->events_first + p->events_n++) % PROBE_EVENTS_MAX] = *e;
+    p->events[(p->events_first + p->events_n++) % GUARD_IO_EVENTS_MAX] = *e;
 }
 
-void probe_emit(struct hs_probe *p, hs_ix node, enum hs_guard_event_type type)
+void guard_io_emit(struct hs_guard_io *p, hs_ix node, enum hs_guard_event_type type)
 {
     struct event e = {.e = {.type = type, .node = node}};
-    probe_tell(p, &e);
+    guard_io_tell(p, &e);
 }
 
-void probe_tried(struct hs_probe *p, hs_ix node, bool bus, enum hs_guard_tried how)
+void guard_io_tried(struct hs_guard_io *p, hs_ix node, bool bus, enum hs_guard_tried how)
 {
     struct event e = {.e = {.type = HS_GUARD_EV_TRIED, .node = node, .bus = bus, .tried = how}};
-    probe_tell(p, &e);
+    guard_io_tell(p, &e);
 }
 
 /* A silent connection is renewed all the time. One that could not be is probed from its other end
  * after two node timeouts, in whole seconds, and reset by what kept us from renewing it. */
-static bool is_leftover(const struct hs_probe *p, const struct conn *c)
+static bool is_leftover(const struct hs_guard_io *p, const struct conn *c)
 {
     int64_t most_ms = p->settings.node_timeout_ms;
-    int64_t renewed_ms = 2 * probe_pace_ms(p->masters_n, PROBE_RENEW_MS); /* at the latest */
+    int64_t renewed_ms = 2 * guard_io_pace_ms(p->masters_n, GUARD_IO_RENEW_MS); /* at the latest */
     return p->now - c->since >= (most_ms > renewed_ms ? most_ms : renewed_ms);
 }
 
-void probe_ended(struct hs_probe *p, struct conn *c, bool refused)
+void guard_io_ended(struct hs_guard_io *p, struct conn *c, bool refused)
 {
     hs_ix node = c->node;
     bool known = hs_guard_node(p->guard, node)->life == c->life;
     p->lanes[node].was_refused |= refused && c->use == USE_ASK;
     bool bus = c->use == USE_SILENT || c->use == USE_TRY_BUS;
-    probe_close(p, c);
+    guard_io_close(p, c);
     if (!known || c->use == USE_TELL)
         return;
     if (!c->up && c->use == USE_ASK) {
-        p->lanes[node].status.link = HS_PROBE_LINK_OK;
-        probe_publish(p, node);
+        p->lanes[node].status.link = HS_GUARD_IO_LINK_OK;
+        guard_io_publish(p, node);
     }
     if (c->up && c->use == USE_ASK) {
         if (!c->has_replied)
             p->lanes[node].status.link =
-                c->tls != NULL ? HS_PROBE_LINK_TLS_FAILED : HS_PROBE_LINK_HANGS_UP;
-        probe_publish(p, node);
-        probe_emit(p, node, HS_GUARD_EV_LOST);
+                c->tls != NULL ? HS_GUARD_IO_LINK_TLS_FAILED : HS_GUARD_IO_LINK_HANGS_UP;
+        guard_io_publish(p, node);
+        guard_io_emit(p, node, HS_GUARD_EV_LOST);
     } else if (c->up && c->use != USE_SILENT)
-        probe_tried(p, node, bus, HS_GUARD_CLOSED);
-    else if (c->up && p->now - c->since >= PROBE_STANDS_MS && !is_leftover(p, c)) {
+        guard_io_tried(p, node, bus, HS_GUARD_CLOSED);
+    else if (c->up && p->now - c->since >= GUARD_IO_STANDS_MS && !is_leftover(p, c)) {
         struct event e = {.e = {.type = HS_GUARD_EV_ENDED, .node = node, .ok = c->has_fin}};
-        probe_tell(p, &e);
-        probe_trials_classify(p, node, TRIAL_CLOSED);
+        guard_io_tell(p, &e);
+        guard_io_trials_classify(p, node, TRIAL_CLOSED);
         if (p->refresh_at == 0)
             p->refresh_at = p->now + REFRESH_DELAY_MS;
     } else if (!c->up && refused)
-        probe_tried(p, node, bus, HS_GUARD_REFUSED);
+        guard_io_tried(p, node, bus, HS_GUARD_REFUSED);
     else if (!c->up && c->use == USE_ASK)
-        probe_emit(p, node, HS_GUARD_EV_QUIET);
+        guard_io_emit(p, node, HS_GUARD_EV_QUIET);
     else if (!c->up && c->use != USE_SILENT)
-        probe_tried(p, node, bus, HS_GUARD_UNANSWERED);
+        guard_io_tried(p, node, bus, HS_GUARD_UNANSWERED);
 }

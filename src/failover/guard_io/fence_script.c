@@ -17,7 +17,7 @@ enum { LIMIT_MS = 10000 };
 
 #define COMMAND "\"$0\" \"$@\" >/dev/null 2>&1 && echo off"
 
-void probe_fence(struct hs_probe *p, hs_ix node)
+void guard_io_fence(struct hs_guard_io *p, hs_ix node)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
     struct fence *f = p->fences;
@@ -25,7 +25,7 @@ void probe_fence(struct hs_probe *p, hs_ix node)
     char id[HS_ID_LEN + 1], port[8];
     const char *const argv[] = {"/bin/sh", "-c", COMMAND, script, id, n->ip, port, NULL};
     int ends[2];
-    for (uint32_t i = 0; i < PROBE_FENCES_MAX; i++) {
+    for (uint32_t i = 0; i < GUARD_IO_FENCES_MAX; i++) {
         if (p->fences[i].pid != 0 && !p->fences[i].is_over && p->fences[i].node == node)
             return; /* it is asked */
         if (p->fences[i].pid == 0)
@@ -52,7 +52,7 @@ static void bury(struct fence *f)
         f->pid = 0;
 }
 
-static void end(struct hs_probe *p, struct fence *f, bool off)
+static void end(struct hs_guard_io *p, struct fence *f, bool off)
 {
     struct event e = {.e = {.type = HS_GUARD_EV_FENCED, .node = f->node, .ok = off}};
     kill(-f->pid, SIGKILL); /* what it left behind; nobody of that group is nothing to stop */
@@ -60,13 +60,13 @@ static void end(struct hs_probe *p, struct fence *f, bool off)
     f->is_over = true;
     bury(f);
     if (hs_guard_node(p->guard, f->node)->life == f->life)
-        probe_tell(p, &e);
+        guard_io_tell(p, &e);
 }
 
-void probe_look_at_fences(struct hs_probe *p)
+void guard_io_look_at_fences(struct hs_guard_io *p)
 {
     char said[8];
-    for (uint32_t i = 0; i < PROBE_FENCES_MAX; i++) {
+    for (uint32_t i = 0; i < GUARD_IO_FENCES_MAX; i++) {
         struct fence *f = &p->fences[i];
         if (f->pid != 0 && f->is_over)
             bury(f);
@@ -79,9 +79,9 @@ void probe_look_at_fences(struct hs_probe *p)
     }
 }
 
-void probe_end_fences(struct hs_probe *p)
+void guard_io_end_fences(struct hs_guard_io *p)
 {
-    for (uint32_t i = 0; i < PROBE_FENCES_MAX; i++)
+    for (uint32_t i = 0; i < GUARD_IO_FENCES_MAX; i++)
         if (p->fences[i].pid != 0 && !p->fences[i].is_over)
             end(p, &p->fences[i], false);
 }

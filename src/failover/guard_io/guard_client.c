@@ -5,20 +5,20 @@
  */
 #include "guard_io_int.h"
 
-static bool has_key(const struct hs_probe *p)
+static bool has_key(const struct hs_guard_io *p)
 {
     return p->settings.requirepass[0] != '\0';
 }
 
-static void send_hello(struct hs_probe *p, struct conn *c)
+static void send_hello(struct hs_guard_io *p, struct conn *c)
 {
     struct hs_channel_command hello;
-    if (!probe_is_pending(c, ASKED_HELLO) &&
+    if (!guard_io_is_pending(c, ASKED_HELLO) &&
         hs_channel_hello(&c->channel, &p->self, &hs_guard_node(p->guard, c->node)->id, &hello))
-        probe_send_args(p, c, &(struct question){.what = ASKED_HELLO}, hello.args, hello.args_n);
+        guard_io_send_args(p, c, &(struct question){.what = ASKED_HELLO}, hello.args, hello.args_n);
 }
 
-bool probe_open_channel(struct hs_probe *p, struct conn *c)
+bool guard_io_open_channel(struct hs_guard_io *p, struct conn *c)
 {
     if (!has_key(p) || c->channel.is_open)
         return true;
@@ -26,54 +26,54 @@ bool probe_open_channel(struct hs_probe *p, struct conn *c)
     return false;
 }
 
-void probe_greet_guard(struct hs_probe *p, struct conn *c)
+void guard_io_greet_guard(struct hs_guard_io *p, struct conn *c)
 {
     if (has_key(p))
         send_hello(p, c);
     else
-        probe_send(p, c, ASKED_PING, (const char *const[]){"PING"}, 1);
+        guard_io_send(p, c, ASKED_PING, (const char *const[]){"PING"}, 1);
 }
 
-static void send_signed(struct hs_probe *p, struct conn *c, const struct question *asked,
+static void send_signed(struct hs_guard_io *p, struct conn *c, const struct question *asked,
                         const struct question_text *t)
 {
     char text[HS_CHANNEL_TEXT_LEN];
-    probe_send_request(p, c, asked, (struct hs_arg){text, probe_join_question(t, text)});
+    guard_io_send_request(p, c, asked, (struct hs_arg){text, guard_io_join_question(t, text)});
 }
 
-static void send_unsigned(struct hs_probe *p, struct conn *c, const struct question *asked,
+static void send_unsigned(struct hs_guard_io *p, struct conn *c, const struct question *asked,
                           const struct question_text *t)
 {
     struct hs_arg args[3 + QUESTION_ARGS] = {{"HEARSAY", 7}, {"GUARD", 5}, {"ASK", 3}};
     memcpy(args + 3, t->args, sizeof(t->args));
-    probe_send_args(p, c, asked, args, 3 + QUESTION_ARGS);
+    guard_io_send_args(p, c, asked, args, 3 + QUESTION_ARGS);
 }
 
-void probe_ask_guard(struct hs_probe *p, const struct hs_guard_action *a)
+void guard_io_ask_guard(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
-    struct conn *c = probe_command_conn(p, a->node);
+    struct conn *c = guard_io_command_conn(p, a->node);
     struct hs_guard_question q = {.verb = a->verb};
     struct question_text text;
     if (c == NULL)
         return;
-    hs_probe_begin(p);
+    hs_guard_io_begin(p);
     hs_guard_question(p->guard, a->master, a->replica, &q);
-    hs_probe_end(p);
-    probe_put_question(&text, &q);
+    hs_guard_io_end(p);
+    guard_io_put_question(&text, &q);
     struct question asked = {.what = ASKED_GUARD, .verb = a->verb, .master = q.master};
     if (!has_key(p))
         send_unsigned(p, c, &asked, &text);
-    else if (probe_open_channel(p, c)) /* otherwise the guard repeats its question */
+    else if (guard_io_open_channel(p, c)) /* otherwise the guard repeats its question */
         send_signed(p, c, &asked, &text);
-    probe_push(p, c);
+    guard_io_push(p, c);
 }
 
 /* A node that refuses this guard may still be a guard, and goes on counting as one. Otherwise
  * each half of the guards would take itself for all of them while the password is changed. */
-static void refused(struct hs_probe *p, struct conn *c, enum hs_probe_link why)
+static void refused(struct hs_guard_io *p, struct conn *c, enum hs_guard_io_link why)
 {
     p->lanes[c->node].status.link = why;
-    probe_emit(p, c->node, HS_GUARD_EV_ALIVE);
+    guard_io_emit(p, c->node, HS_GUARD_EV_ALIVE);
 }
 
 static bool is_error(const struct hs_reply *r, const char *prefix)
@@ -81,22 +81,22 @@ static bool is_error(const struct hs_reply *r, const char *prefix)
     return r->type == HS_REPLY_ERROR && hs_reply_starts(r, prefix);
 }
 
-void probe_got_hello(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
+void guard_io_got_hello(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
 {
     if (hs_channel_open(&c->channel, r)) {
-        probe_emit(p, c->node, HS_GUARD_EV_ALIVE);
+        guard_io_emit(p, c->node, HS_GUARD_EV_ALIVE);
     } else if (is_error(r, "NOKEY")) {
-        refused(p, c, HS_PROBE_LINK_OTHER_KEY);
+        refused(p, c, HS_GUARD_IO_LINK_OTHER_KEY);
     } else if (is_error(r, "ERR ") && !is_error(r, "ERR unknown subcommand")) {
         p->lanes[c->node].status.is_no_guard = true;
-        probe_emit(p, c->node, HS_GUARD_EV_NOGUARD);
+        guard_io_emit(p, c->node, HS_GUARD_EV_NOGUARD);
     } else {
-        refused(p, c, HS_PROBE_LINK_UNSIGNED);
+        refused(p, c, HS_GUARD_IO_LINK_UNSIGNED);
     }
 }
 
-void probe_got_answer(struct hs_probe *p, struct conn *c, const struct question *q,
-                      const struct hs_reply *r)
+void guard_io_got_answer(struct hs_guard_io *p, struct conn *c, const struct question *q,
+                         const struct hs_reply *r)
 {
     struct event e = {.e = {.type = HS_GUARD_EV_ANSWER, .node = c->node, .verb = q->verb}};
     struct hs_arg text;
@@ -106,14 +106,14 @@ void probe_got_answer(struct hs_probe *p, struct conn *c, const struct question 
     if (result == HS_CHANNEL_UNSERVED) {
         e.e.type = HS_GUARD_EV_NOGUARD;
     } else if (result == HS_CHANNEL_REFUSED) {
-        refused(p, c, HS_PROBE_LINK_OTHER_KEY);
+        refused(p, c, HS_GUARD_IO_LINK_OTHER_KEY);
         return;
-    } else if (!probe_get_answer(text.p, text.n, &e.answer)) {
+    } else if (!guard_io_get_answer(text.p, text.n, &e.answer)) {
         e.e.type = HS_GUARD_EV_ALIVE; /* it has just started */
     } else {
         bool is_same = memcmp(&e.answer.id, &hs_guard_node(p->guard, c->node)->id, HS_ID_LEN) == 0;
         e.e.type = is_same ? HS_GUARD_EV_ANSWER : HS_GUARD_EV_NOGUARD;
     }
     e.e.master = hs_guard_find(p->guard, &q->master);
-    probe_tell(p, &e);
+    guard_io_tell(p, &e);
 }

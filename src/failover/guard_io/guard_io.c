@@ -7,15 +7,15 @@
 
 enum { READY_MAX = 128 };
 
-void hs_probe_destroy(struct hs_probe *p)
+void hs_guard_io_destroy(struct hs_guard_io *p)
 {
     if (p == NULL)
         return;
     if (p->lanes != NULL && p->guard != NULL)
-        probe_rest(p);
+        guard_io_rest(p);
     for (struct conn *c = p->due; c != NULL; c = c->next)
-        probe_close(p, c);
-    probe_reap(p);
+        guard_io_close(p, c);
+    guard_io_reap(p);
     hs_save_release(p->save);
     hs_ledger_close(p->ledger);
     if (p->epoll >= 0)
@@ -29,9 +29,9 @@ void hs_probe_destroy(struct hs_probe *p)
     hs_free(p);
 }
 
-struct hs_probe *hs_probe_create(const struct hs_probe_conf *conf)
+struct hs_guard_io *hs_guard_io_create(const struct hs_guard_io_conf *conf)
 {
-    struct hs_probe *p = hs_alloc(sizeof(*p));
+    struct hs_guard_io *p = hs_alloc(sizeof(*p));
     if (p == NULL)
         return NULL;
     /* With `monitor`, guards and agents form a second cluster of up to nodes_max nodes. */
@@ -44,7 +44,7 @@ struct hs_probe *hs_probe_create(const struct hs_probe_conf *conf)
     p->lock = hs_lock_create();
     p->lanes = hs_alloc(nodes_max * sizeof(*p->lanes));
     p->servers = hs_alloc(nodes_max * sizeof(*p->servers));
-    p->events = hs_alloc(PROBE_EVENTS_MAX * sizeof(*p->events));
+    p->events = hs_alloc(GUARD_IO_EVENTS_MAX * sizeof(*p->events));
     void *memory = hs_alloc(hs_guard_size(nodes_max));
     p->guard = memory;
     struct epoll_event wake = {.events = EPOLLIN};
@@ -53,29 +53,29 @@ struct hs_probe *hs_probe_create(const struct hs_probe_conf *conf)
         epoll_ctl(p->epoll, EPOLL_CTL_ADD, p->wake.fd, &wake) == 0) {
         p->guard = hs_guard_init(memory, nodes_max, &(struct hs_guard_conf){0}, hs_clock().mono);
         hs_channel_prepare();
-        if (probe_leases_open(p)) {
-            probe_state_load(p);
+        if (guard_io_leases_open(p)) {
+            guard_io_state_load(p);
             return p;
         }
     }
-    hs_probe_destroy(p);
+    hs_guard_io_destroy(p);
     return NULL;
 }
 
 /* ---- events into the guard ---- */
 
-static void step(struct hs_probe *p, const struct hs_guard_event *e)
+static void step(struct hs_guard_io *p, const struct hs_guard_event *e)
 {
-    probe_decide(p, e);
-    probe_act_all(p);
+    guard_io_decide(p, e);
+    guard_io_act_all(p);
 }
 
 /* What an action brings about at once comes last, and is told in its turn. */
-static void tell_all(struct hs_probe *p)
+static void tell_all(struct hs_guard_io *p)
 {
     while (p->events_n > 0) {
         struct event next = p->events[p->events_first];
-        p->events_first = (p->events_first + 1) % PROBE_EVENTS_MAX;
+        p->events_first = (p->events_first + 1) % GUARD_IO_EVENTS_MAX;
         p->events_n--;
         next.e.info = &next.info;
         next.e.answer = &next.answer;
@@ -87,32 +87,32 @@ static void tell_all(struct hs_probe *p)
 
 /* ---- the loop ---- */
 
-static void care(struct hs_probe *p)
+static void care(struct hs_guard_io *p)
 {
     if (p->now >= p->reap_at)
-        probe_reap(p);
+        guard_io_reap(p);
     if (atomic_exchange(&p->has_changed, false))
-        probe_look(p);
+        guard_io_look(p);
     if (p->now < p->care_at)
         return;
-    p->care_at = p->now + PROBE_CARE_MS;
-    probe_look(p);
+    p->care_at = p->now + GUARD_IO_CARE_MS;
+    guard_io_look(p);
     if (atomic_load_explicit(&p->off, memory_order_relaxed))
-        probe_rest(p);
+        guard_io_rest(p);
     else
-        probe_care(p);
+        guard_io_care(p);
     if (p->refresh_at != 0 && p->now >= p->refresh_at) {
         p->refresh_at = 0;
-        probe_refresh(p, HS_NIL);
+        guard_io_refresh(p, HS_NIL);
     }
-    probe_leases_watch(p);
-    probe_look_at_fences(p);
-    probe_look_at_clock(p);
-    probe_state_save(p);
-    probe_reap(p);
+    guard_io_leases_watch(p);
+    guard_io_look_at_fences(p);
+    guard_io_look_at_clock(p);
+    guard_io_state_save(p);
+    guard_io_reap(p);
 }
 
-static int wait_ms(const struct hs_probe *p)
+static int wait_ms(const struct hs_guard_io *p)
 {
     hs_lock_take(p->lock);
     int64_t due = hs_guard_due(p->guard).ms;
@@ -123,7 +123,7 @@ static int wait_ms(const struct hs_probe *p)
     return ms > 0 ? (int)ms : 0;
 }
 
-static void wait(struct hs_probe *p)
+static void wait(struct hs_guard_io *p)
 {
     struct epoll_event ready[READY_MAX];
     hs_doze_begin(&p->wake.doze);
@@ -134,10 +134,10 @@ static void wait(struct hs_probe *p)
         if (ready[i].data.ptr == NULL)
             hs_wake_clear(&p->wake);
         else
-            probe_ready(p, ready[i].data.ptr, ready[i].events);
+            guard_io_ready(p, ready[i].data.ptr, ready[i].events);
 }
 
-void hs_probe_run(struct hs_probe *p)
+void hs_guard_io_run(struct hs_guard_io *p)
 {
     p->now = hs_clock().mono.ms;
     while (!atomic_load_explicit(&p->stop, memory_order_relaxed)) {
@@ -145,15 +145,15 @@ void hs_probe_run(struct hs_probe *p)
         tell_all(p);
         step(p, &(struct hs_guard_event){.type = HS_GUARD_EV_TICK});
         tell_all(p);
-        if (!probe_leases_save(p))
+        if (!guard_io_leases_save(p))
             wait(p);
         tell_all(p);
     }
-    probe_end_fences(p);
-    probe_state_flush(p);
+    guard_io_end_fences(p);
+    guard_io_state_flush(p);
 }
 
-void hs_probe_stop(struct hs_probe *p)
+void hs_guard_io_stop(struct hs_guard_io *p)
 {
     atomic_store_explicit(&p->stop, true, memory_order_relaxed);
     hs_wake_force(&p->wake);
@@ -161,14 +161,14 @@ void hs_probe_stop(struct hs_probe *p)
 
 /* ---- from other threads ---- */
 
-void hs_probe_changed(struct hs_probe *p)
+void hs_guard_io_changed(struct hs_guard_io *p)
 {
     atomic_store(&p->has_changed, true);
     hs_wake_force(&p->wake);
 }
 
 /* A step of theirs: all it can ask for is a note. */
-static void step_of_others(struct hs_probe *p, const struct hs_guard_event *e)
+static void step_of_others(struct hs_guard_io *p, const struct hs_guard_event *e)
 {
     struct hs_guard_actions *actions = &p->others;
     struct hs_guard_action notes[4];
@@ -180,36 +180,36 @@ static void step_of_others(struct hs_probe *p, const struct hs_guard_event *e)
             notes[n++] = actions->v[i];
     hs_lock_release(p->lock);
     for (uint32_t i = 0; i < n; i++)
-        probe_note(p, &notes[i]);
+        guard_io_note(p, &notes[i]);
     hs_wake_post(&p->wake);
 }
 
-bool hs_probe_ask(struct hs_probe *p, const struct hs_arg *args, size_t args_n,
-                  char text[HS_CHANNEL_TEXT_LEN])
+bool hs_guard_io_ask(struct hs_guard_io *p, const struct hs_arg *args, size_t args_n,
+                     char text[HS_CHANNEL_TEXT_LEN])
 {
     struct hs_guard_question q;
     struct hs_guard_answer a;
     if (atomic_load_explicit(&p->off, memory_order_relaxed) ||
-        !probe_get_question(args, args_n, &q))
+        !guard_io_get_question(args, args_n, &q))
         return false;
     step_of_others(
         p, &(struct hs_guard_event){.type = HS_GUARD_EV_ASKED, .question = &q, .answer = &a});
     a.is_hindered |= atomic_load_explicit(&p->denied, memory_order_relaxed) > 0 ||
                      atomic_load_explicit(&p->outside, memory_order_relaxed) > 0;
-    probe_put_answer(text, &a);
+    guard_io_put_answer(text, &a);
     return true;
 }
 
-bool hs_probe_ask_signed(struct hs_probe *p, const struct hs_node_id *asker, struct hs_arg line,
-                         char text[HS_CHANNEL_TEXT_LEN])
+bool hs_guard_io_ask_signed(struct hs_guard_io *p, const struct hs_node_id *asker,
+                            struct hs_arg line, char text[HS_CHANNEL_TEXT_LEN])
 {
     struct hs_arg words[QUESTION_ARGS];
-    return probe_split(line.p, line.n, words) && words[1].n == HS_ID_LEN &&
+    return guard_io_split(line.p, line.n, words) && words[1].n == HS_ID_LEN &&
            memcmp(words[1].p, asker->hex, HS_ID_LEN) == 0 &&
-           hs_probe_ask(p, words, QUESTION_ARGS, text);
+           hs_guard_io_ask(p, words, QUESTION_ARGS, text);
 }
 
-void hs_probe_pause(struct hs_probe *p, uint32_t seconds, const char *reason)
+void hs_guard_io_pause(struct hs_guard_io *p, uint32_t seconds, const char *reason)
 {
     int64_t now = hs_clock().wall.ms;
     struct hs_guard_pause pause = {.number = now > 0 ? (uint64_t)now : 0,
@@ -219,7 +219,7 @@ void hs_probe_pause(struct hs_probe *p, uint32_t seconds, const char *reason)
     step_of_others(p, &(struct hs_guard_event){.type = HS_GUARD_EV_PAUSE, .pause = &pause});
 }
 
-bool hs_probe_switch(struct hs_probe *p, const struct hs_node_id *master)
+bool hs_guard_io_switch(struct hs_guard_io *p, const struct hs_node_id *master)
 {
     int state = SWITCH_FREE;
     if (!atomic_compare_exchange_strong(&p->switchover, &state, SWITCH_RUNS))

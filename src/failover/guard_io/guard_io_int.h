@@ -4,8 +4,8 @@
  * successor. What the connections show becomes an event in a queue. The queue is drained into
  * the guard, whose actions use the lanes again.
  */
-#ifndef HEARSAY_PROBE_INT_H
-#define HEARSAY_PROBE_INT_H
+#ifndef HEARSAY_GUARD_IO_INT_H
+#define HEARSAY_GUARD_IO_INT_H
 
 #include "conn.h"
 #include "messages.h"
@@ -20,21 +20,21 @@
 #include <sys/types.h>
 
 enum {
-    PROBE_EVENTS_MAX = 4096, /* what is beyond is lost, counted */
-    PROBE_FENCES_MAX = 4,    /* runs of the script at one time; one more is for later */
-    PROBE_QUIET_MS = 1000,   /* without an answer */
-    PROBE_CARE_MS = 50,      /* between walks over all lanes */
-    PROBE_PACE = 50,         /* a second: polls of all nodes, and silent connections renewed */
-    PROBE_RENEW_MS = 1000,   /* between those of one master, or more if there are many */
-    PROBE_DIALS_MAX = 64,    /* connections for questions in one walk */
-    PROBE_DIAL_MS = 1000,    /* for a connection to stand */
-    PROBE_TRY_MS = 300,      /* for one that is only tried */
-    PROBE_HOLD_MS = 40,      /* a trial connection stays open, to see whether a proxy closes it */
-    PROBE_GONE_MS = 3000,    /* for a question to be acknowledged, as kernels of the busy do */
-    PROBE_TELL_MS = 1000,    /* what was told has been read by then */
-    PROBE_STANDS_MS = 100,   /* a silent one counts when it has lasted so long */
-    PROBE_ORDER_MS = 800,    /* an operator's order holds for so long; servers then give it up
-                                after 5 s, before the guard does */
+    GUARD_IO_EVENTS_MAX = 4096, /* what is beyond is lost, counted */
+    GUARD_IO_FENCES_MAX = 4,    /* runs of the script at one time; one more is for later */
+    GUARD_IO_QUIET_MS = 1000,   /* without an answer */
+    GUARD_IO_CARE_MS = 50,      /* between walks over all lanes */
+    GUARD_IO_PACE = 50,         /* a second: polls of all nodes, and silent connections renewed */
+    GUARD_IO_RENEW_MS = 1000,   /* between those of one master, or more if there are many */
+    GUARD_IO_DIALS_MAX = 64,    /* connections for questions in one walk */
+    GUARD_IO_DIAL_MS = 1000,    /* for a connection to stand */
+    GUARD_IO_TRY_MS = 300,      /* for one that is only tried */
+    GUARD_IO_HOLD_MS = 40,    /* a trial connection stays open, to see whether a proxy closes it */
+    GUARD_IO_GONE_MS = 3000,  /* for a question to be acknowledged, as kernels of the busy do */
+    GUARD_IO_TELL_MS = 1000,  /* what was told has been read by then */
+    GUARD_IO_STANDS_MS = 100, /* a silent one counts when it has lasted so long */
+    GUARD_IO_ORDER_MS = 800,  /* an operator's order holds for so long; servers then give it up
+                              after 5 s, before the guard does */
 };
 
 enum trial_class { TRIAL_STALLED, TRIAL_CLOSED, TRIAL_CLASSES }; /* by the idle connection */
@@ -42,7 +42,7 @@ enum trial_class { TRIAL_STALLED, TRIAL_CLOSED, TRIAL_CLASSES }; /* by the idle 
 enum { SWITCH_FREE, SWITCH_RUNS, SWITCH_OVER }; /* an operator's switchover */
 
 struct permission { /* to run an optional command on one server */
-    enum hs_probe_permission state;
+    enum hs_guard_io_permission state;
     int64_t retry_at, retry_ms;
 };
 
@@ -60,7 +60,7 @@ struct lane {
     enum trial_class trial_class;
     bool is_leased; /* as last reported in an event */
     struct hs_guard_info info;
-    struct hs_probe_server status;     /* other threads see it after probe_publish() */
+    struct hs_guard_io_server status;  /* other threads see it after guard_io_publish() */
     struct permission config, listing; /* CONFIG GET and CLUSTER NODES */
     uint32_t major_version;            /* of Redis, on this connection; 0 until it is known */
     uint32_t min_replicas, max_lag_s;
@@ -76,10 +76,10 @@ struct lane {
     bool was_refused; /* the connection for questions, by a dead one's host */
 };
 
-enum { PROBE_SEEDS_MAX = 64 }; /* further addresses of `join` are found through the first ones */
+enum { GUARD_IO_SEEDS_MAX = 64 }; /* further addresses of `join` are found through the first ones */
 
 struct trust {
-    struct address seeds[PROBE_SEEDS_MAX]; /* under the lock */
+    struct address seeds[GUARD_IO_SEEDS_MAX]; /* under the lock */
     uint32_t seeds_n;
     bool is_stale;           /* the lanes' access has to be assessed again */
     bool was_member;         /* the first view, from nodes.conf, had slots */
@@ -117,8 +117,8 @@ struct event { /* with what it points to */
     };
 };
 
-struct hs_probe {
-    struct hs_probe_conf conf;
+struct hs_guard_io {
+    struct hs_guard_io_conf conf;
     struct hs_lock *lock; /* of guard */
     struct hs_guard *guard;
     struct hs_guard_actions actions;
@@ -134,19 +134,19 @@ struct hs_probe {
     atomic_bool has_changed; /* the monitored topology */
     uint32_t users_n;        /* how often they named another user or password */
     struct lane *lanes;
-    struct hs_probe_server *servers; /* under the lock */
-    struct conn *due;                /* not up yet, only told something, or closed; newest first */
+    struct hs_guard_io_server *servers; /* under the lock */
+    struct conn *due; /* not up yet, only told something, or closed; newest first */
     struct event *events;
     uint32_t events_first, events_n;
     int64_t care_at, reap_at, cover_at;
     int64_t refresh_at;               /* of the monitor, after a crash; 0: none is due */
     uint32_t trials_n[TRIAL_CLASSES]; /* masters that share each budget of connections */
     struct hs_ledger *ledger;         /* NULL without `monitor`; used under the lock */
-    struct fence fences[PROBE_FENCES_MAX];
-    char refusal[HS_PROBE_REFUSAL_LEN]; /* of our user, by a server; under the lock */
-    atomic_int switchover;              /* SWITCH_*; OVER: until a client heard of it, */
-    bool has_switched;                  /* and how it ended */
-    char switched[HS_PROBE_SWITCHED_LEN];
+    struct fence fences[GUARD_IO_FENCES_MAX];
+    char refusal[HS_GUARD_IO_REFUSAL_LEN]; /* of our user, by a server; under the lock */
+    atomic_int switchover;                 /* SWITCH_*; OVER: until a client heard of it, */
+    bool has_switched;                     /* and how it ended */
+    char switched[HS_GUARD_IO_SWITCHED_LEN];
     char switch_refusal[200]; /* what its replica said */
     hs_ix clock_of;           /* its replica, until it has said its time; or HS_NIL */
     int64_t clock_asked;
@@ -158,197 +158,197 @@ struct hs_probe {
     struct hs_save *save; /* the running save, or NULL */
     int64_t save_at;      /* no save before then, because the last one failed */
     atomic_int save_error;
-    _Atomic uint32_t rechecks_n;                         /* calls of hs_probe_recheck() */
-    struct hs_probe_crash crashes[HS_PROBE_CRASHES_MAX]; /* changed under the lock */
+    _Atomic uint32_t rechecks_n;                               /* calls of hs_guard_io_recheck() */
+    struct hs_guard_io_crash crashes[HS_GUARD_IO_CRASHES_MAX]; /* changed under the lock */
     uint32_t crashes_n;
-    _Atomic uint64_t counters[HS_PROBE_COUNTERS];
+    _Atomic uint64_t counters[HS_GUARD_IO_COUNTERS];
     _Atomic uint32_t outside; /* servers outside guard-auth-networks */
     _Atomic uint32_t denied;  /* servers, as of the last walk */
 };
 
-#define PROBE_COUNT(p, name) \
-    ((void)atomic_fetch_add_explicit(&(p)->counters[HS_PROBE_##name], 1, memory_order_relaxed))
+#define GUARD_IO_COUNT(p, name) \
+    ((void)atomic_fetch_add_explicit(&(p)->counters[HS_GUARD_IO_##name], 1, memory_order_relaxed))
 
 /* Between two turns of each of so many nodes. */
-static inline int64_t probe_pace_ms(uint32_t nodes, int64_t least_ms)
+static inline int64_t guard_io_pace_ms(uint32_t nodes, int64_t least_ms)
 {
-    int64_t ms = (int64_t)nodes * 1000 / PROBE_PACE;
+    int64_t ms = (int64_t)nodes * 1000 / GUARD_IO_PACE;
     return ms > least_ms ? ms : least_ms;
 }
 
-static inline bool probe_is_server(enum hs_guard_kind kind)
+static inline bool guard_io_is_server(enum hs_guard_kind kind)
 {
     return kind == HS_GUARD_MASTER || kind == HS_GUARD_REPLICA;
 }
 
 /* ---- view.c ---- */
 /* Takes over the newest view: who is a member, and the settings. */
-void probe_look(struct hs_probe *p);
+void guard_io_look(struct hs_guard_io *p);
 
 /* ---- conn.c ---- */
 /* NULL: it could not even begin; *refused if the kernel said so at once. */
-struct conn *probe_dial(struct hs_probe *p, enum use use, hs_ix node, uint16_t port, bool tls,
-                        bool *refused);
-void probe_close(struct hs_probe *p, struct conn *c);
+struct conn *guard_io_dial(struct hs_guard_io *p, enum use use, hs_ix node, uint16_t port, bool tls,
+                           bool *refused);
+void guard_io_close(struct hs_guard_io *p, struct conn *c);
 /* Sends what it can; false: the connection is of no use any more. */
-bool probe_flush(struct hs_probe *p, struct conn *c);
+bool guard_io_flush(struct hs_guard_io *p, struct conn *c);
 /* Whether the peer's kernel has received everything that was sent. */
-bool probe_is_acknowledged(const struct conn *c);
+bool guard_io_is_acknowledged(const struct conn *c);
 /* It is still to come up, to be read by the other end, or to be freed. */
-void probe_set_due(struct hs_probe *p, struct conn *c, bool due);
+void guard_io_set_due(struct hs_guard_io *p, struct conn *c, bool due);
 /* Not a silent one, and not one that is only tried. */
-bool probe_talks(const struct conn *c);
+bool guard_io_talks(const struct conn *c);
 
 /* ---- conn_events.c ---- */
-void probe_ready(struct hs_probe *p, struct conn *c, uint32_t epoll_events);
+void guard_io_ready(struct hs_guard_io *p, struct conn *c, uint32_t epoll_events);
 /* Frees what was closed, and gives up what takes too long. */
-void probe_reap(struct hs_probe *p);
+void guard_io_reap(struct hs_guard_io *p);
 
 /* ---- peer_conns.c ---- */
 /* After a new view: clears the lanes whose place now belongs to another node. */
-void probe_reset_lanes(struct hs_probe *p);
+void guard_io_reset_lanes(struct hs_guard_io *p);
 /* Replaces a command connection that is down or stuck. False if the current one is kept. */
-bool probe_reconnect(struct hs_probe *p, hs_ix node);
-void probe_care(struct hs_probe *p);
+bool guard_io_reconnect(struct hs_guard_io *p, hs_ix node);
+void guard_io_care(struct hs_guard_io *p);
 /* No connections, for as long as this is no guard. */
-void probe_rest(struct hs_probe *p);
-void probe_try(struct hs_probe *p, hs_ix node);
+void guard_io_rest(struct hs_guard_io *p);
+void guard_io_try(struct hs_guard_io *p, hs_ix node);
 
 /* ---- port_checks.c ---- */
 /* Whether the node's ports may be tried now. If not, the guard repeats its request. */
-bool probe_trials_allow(struct hs_probe *p, hs_ix node);
-void probe_trials_classify(struct hs_probe *p, hs_ix node, enum trial_class class);
-void probe_trials_count(struct hs_probe *p);
+bool guard_io_trials_allow(struct hs_guard_io *p, hs_ix node);
+void guard_io_trials_classify(struct hs_guard_io *p, hs_ix node, enum trial_class class);
+void guard_io_trials_count(struct hs_guard_io *p);
 
 /* ---- leases.c ---- */
 /* Restores the promises. False: out of memory. */
-bool probe_leases_open(struct hs_probe *p);
+bool guard_io_leases_open(struct hs_guard_io *p);
 /* Starts or collects a save. True: promises were confirmed, so the guard needs a step. */
-bool probe_leases_save(struct hs_probe *p);
-void probe_leases_watch(struct hs_probe *p);
-void probe_lease_send(struct hs_probe *p, const struct hs_guard_action *a);
-void probe_lease_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r);
+bool guard_io_leases_save(struct hs_guard_io *p);
+void guard_io_leases_watch(struct hs_guard_io *p);
+void guard_io_lease_send(struct hs_guard_io *p, const struct hs_guard_action *a);
+void guard_io_lease_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r);
 
 /* ---- send.c ---- */
 /* Queues a command. False if too many are unanswered. */
-bool probe_send(struct hs_probe *p, struct conn *c, enum asked what, const char *const *words,
-                size_t n);
-bool probe_send_args(struct hs_probe *p, struct conn *c, const struct question *q,
-                     const struct hs_arg *args, size_t n);
+bool guard_io_send(struct hs_guard_io *p, struct conn *c, enum asked what, const char *const *words,
+                   size_t n);
+bool guard_io_send_args(struct hs_guard_io *p, struct conn *c, const struct question *q,
+                        const struct hs_arg *args, size_t n);
 /* Queues a request to a guard or an agent, signed if there is a key. */
-void probe_send_request(struct hs_probe *p, struct conn *c, const struct question *q,
-                        struct hs_arg text);
+void guard_io_send_request(struct hs_guard_io *p, struct conn *c, const struct question *q,
+                           struct hs_arg text);
 /* Sends what is queued, and ends the connection if that fails. */
-void probe_push(struct hs_probe *p, struct conn *c);
-bool probe_is_pending(const struct conn *c, enum asked what);
+void guard_io_push(struct hs_guard_io *p, struct conn *c);
+bool guard_io_is_pending(const struct conn *c, enum asked what);
 /* NULL unless the node's command connection is established. */
-struct conn *probe_command_conn(const struct hs_probe *p, hs_ix node);
-bool probe_is_denial(const struct hs_reply *r);
+struct conn *guard_io_command_conn(const struct hs_guard_io *p, hs_ix node);
+bool guard_io_is_denial(const struct hs_reply *r);
 
 /* ---- settings.c ---- */
-bool probe_permission_is_due(const struct hs_probe *p, const struct permission *m);
-void probe_permission_refused(const struct hs_probe *p, struct permission *m);
+bool guard_io_permission_is_due(const struct hs_guard_io *p, const struct permission *m);
+void guard_io_permission_refused(const struct hs_guard_io *p, struct permission *m);
 /* Queues CONFIG GET, unless the server has refused it recently. */
-void probe_settings_request(struct hs_probe *p, struct conn *c);
-void probe_settings_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r,
-                          bool is_last);
+void guard_io_settings_request(struct hs_guard_io *p, struct conn *c);
+void guard_io_settings_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r,
+                             bool is_last);
 
 /* ---- listing.c ---- */
 /* Queues CLUSTER NODES, unless the server has refused it recently. */
-bool probe_listing_request(struct hs_probe *p, struct conn *c);
+bool guard_io_listing_request(struct hs_guard_io *p, struct conn *c);
 
 /* ---- requests.c ---- */
 /* What is asked first on a new connection. */
-void probe_greet(struct hs_probe *p, struct conn *c);
-void probe_poll(struct hs_probe *p, hs_ix node);
-void probe_poll_settings(struct hs_probe *p, hs_ix node);
+void guard_io_greet(struct hs_guard_io *p, struct conn *c);
+void guard_io_poll(struct hs_guard_io *p, hs_ix node);
+void guard_io_poll_settings(struct hs_guard_io *p, hs_ix node);
 /* HS_GUARD_ACT_INFO or HS_GUARD_ACT_DATA. */
-void probe_inquire(struct hs_probe *p, const struct hs_guard_action *a);
-void probe_ask_right(struct hs_probe *p, hs_ix node);
-void probe_ask_ping(struct hs_probe *p, hs_ix node);
+void guard_io_inquire(struct hs_guard_io *p, const struct hs_guard_action *a);
+void guard_io_ask_right(struct hs_guard_io *p, hs_ix node);
+void guard_io_ask_ping(struct hs_guard_io *p, hs_ix node);
 /* What changes seldom: whether its user still is one, and whether it serves. */
-void probe_ask_again(struct hs_probe *p, hs_ix node);
-void probe_order(struct hs_probe *p, hs_ix replica);
-void probe_switch(struct hs_probe *p, hs_ix replica);
-void probe_got_clock(struct hs_probe *p, hs_ix replica, const struct hs_reply *r);
+void guard_io_ask_again(struct hs_guard_io *p, hs_ix node);
+void guard_io_order(struct hs_guard_io *p, hs_ix replica);
+void guard_io_switch(struct hs_guard_io *p, hs_ix replica);
+void guard_io_got_clock(struct hs_guard_io *p, hs_ix replica, const struct hs_reply *r);
 /* Gives up a replica that does not say its time. */
-void probe_look_at_clock(struct hs_probe *p);
+void guard_io_look_at_clock(struct hs_guard_io *p);
 
 /* ---- actions.c ---- */
-/* One step of the guard. Its actions wait for probe_act_all(). */
-void probe_decide(struct hs_probe *p, const struct hs_guard_event *e);
-void probe_act_all(struct hs_probe *p);
-void probe_act(struct hs_probe *p, const struct hs_guard_action *a);
+/* One step of the guard. Its actions wait for guard_io_act_all(). */
+void guard_io_decide(struct hs_guard_io *p, const struct hs_guard_event *e);
+void guard_io_act_all(struct hs_guard_io *p);
+void guard_io_act(struct hs_guard_io *p, const struct hs_guard_action *a);
 
 /* ---- bus_fail.c ---- */
-void probe_fail(struct hs_probe *p, hs_ix master);
+void guard_io_fail(struct hs_guard_io *p, hs_ix master);
 
 /* ---- fence_script.c ---- */
-void probe_fence(struct hs_probe *p, hs_ix node);
-void probe_look_at_fences(struct hs_probe *p);
-void probe_end_fences(struct hs_probe *p);
+void guard_io_fence(struct hs_guard_io *p, hs_ix node);
+void guard_io_look_at_fences(struct hs_guard_io *p);
+void guard_io_end_fences(struct hs_guard_io *p);
 
 /* ---- replies.c ---- */
-void probe_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r);
+void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r);
 
 /* ---- guard_client.c ---- */
-void probe_greet_guard(struct hs_probe *p, struct conn *c);
+void guard_io_greet_guard(struct hs_guard_io *p, struct conn *c);
 /* Whether requests can be sent. If not, queues the handshake. */
-bool probe_open_channel(struct hs_probe *p, struct conn *c);
-void probe_ask_guard(struct hs_probe *p, const struct hs_guard_action *a);
-void probe_got_hello(struct hs_probe *p, struct conn *c, const struct hs_reply *r);
-void probe_got_answer(struct hs_probe *p, struct conn *c, const struct question *q,
-                      const struct hs_reply *r);
+bool guard_io_open_channel(struct hs_guard_io *p, struct conn *c);
+void guard_io_ask_guard(struct hs_guard_io *p, const struct hs_guard_action *a);
+void guard_io_got_hello(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r);
+void guard_io_got_answer(struct hs_guard_io *p, struct conn *c, const struct question *q,
+                         const struct hs_reply *r);
 
 /* ---- trust.c ---- */
-enum hs_probe_access probe_access(const struct hs_probe *p, hs_ix node);
+enum hs_guard_io_access guard_io_access(const struct hs_guard_io *p, hs_ix node);
 /* Brings each lane's status.access up to date, and asks for evidence where it is missing. */
-void probe_trust_update(struct hs_probe *p);
+void guard_io_trust_update(struct hs_guard_io *p);
 /* A server's reply to CLUSTER NODES, with its own line; and to INFO replication. */
-void probe_trust_listing(struct hs_probe *p, hs_ix source, const struct hs_reply *r,
-                         const struct listed *self);
-void probe_trust_info(struct hs_probe *p, hs_ix source, const struct info_extra *x);
+void guard_io_trust_listing(struct hs_guard_io *p, hs_ix source, const struct hs_reply *r,
+                            const struct listed *self);
+void guard_io_trust_info(struct hs_guard_io *p, hs_ix source, const struct info_extra *x);
 
 /* ---- switchover.c ---- */
 /* The replica does not take an operator's order, or was not given it. */
-void probe_refused(struct hs_probe *p, hs_ix replica, const char *why, size_t n);
-void probe_note_switching(struct hs_probe *p, const struct hs_guard_action *a);
-void probe_note_switched(struct hs_probe *p, const struct hs_guard_action *a);
+void guard_io_refused(struct hs_guard_io *p, hs_ix replica, const char *why, size_t n);
+void guard_io_note_switching(struct hs_guard_io *p, const struct hs_guard_action *a);
+void guard_io_note_switched(struct hs_guard_io *p, const struct hs_guard_action *a);
 
 /* ---- log_lines.c ---- */
 struct who { /* "-" for nobody */
     char id[HS_ID_LEN + 1], address[HS_IP_LEN + 8];
 };
-struct who probe_who(const struct hs_probe *p, hs_ix node);
-void probe_note(struct hs_probe *p, const struct hs_guard_action *a);
+struct who guard_io_who(const struct hs_guard_io *p, hs_ix node);
+void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a);
 /* A master has gained or lost its lease. */
-void probe_note_cover(struct hs_probe *p, hs_ix master, const struct hs_guard_cover *c);
+void guard_io_note_cover(struct hs_guard_io *p, hs_ix master, const struct hs_guard_cover *c);
 /* So many servers refuse our user now: a line when that begins, and one when it is over. */
-void probe_note_denied(struct hs_probe *p, uint32_t servers);
+void guard_io_note_denied(struct hs_guard_io *p, uint32_t servers);
 
 /* ---- crashes.c ---- */
-void probe_crash_add(struct hs_probe *p, const struct hs_guard_action *dead);
+void guard_io_crash_add(struct hs_guard_io *p, const struct hs_guard_action *dead);
 /* The node has answered. */
-void probe_crash_remove(struct hs_probe *p, hs_ix node);
+void guard_io_crash_remove(struct hs_guard_io *p, hs_ix node);
 /* Drops the nodes that have left the cluster. */
-void probe_crash_prune(struct hs_probe *p);
+void guard_io_crash_prune(struct hs_guard_io *p);
 
 /* ---- state_file.c: what outlives the process ---- */
-void probe_state_load(struct hs_probe *p);
+void guard_io_state_load(struct hs_guard_io *p);
 /* Starts a save if the state has changed. Never waits. */
-void probe_state_save(struct hs_probe *p);
+void guard_io_state_save(struct hs_guard_io *p);
 /* At shutdown: waits a bounded time until the state is on disk. */
-void probe_state_flush(struct hs_probe *p);
+void guard_io_state_flush(struct hs_guard_io *p);
 
 /* ---- events.c ---- */
 /* Makes the lane's status visible to other threads. */
-void probe_publish(struct hs_probe *p, hs_ix node);
+void guard_io_publish(struct hs_guard_io *p, hs_ix node);
 /* Asks the monitor, if there is one, to poll this server now; HS_NIL for several servers. */
-void probe_refresh(struct hs_probe *p, hs_ix node);
-void probe_tell(struct hs_probe *p, const struct event *e);
-void probe_emit(struct hs_probe *p, hs_ix node, enum hs_guard_event_type type);
-void probe_tried(struct hs_probe *p, hs_ix node, bool bus, enum hs_guard_tried how);
+void guard_io_refresh(struct hs_guard_io *p, hs_ix node);
+void guard_io_tell(struct hs_guard_io *p, const struct event *e);
+void guard_io_emit(struct hs_guard_io *p, hs_ix node, enum hs_guard_event_type type);
+void guard_io_tried(struct hs_guard_io *p, hs_ix node, bool bus, enum hs_guard_tried how);
 /* A connection ended; refused: by the kernel of its host. */
-void probe_ended(struct hs_probe *p, struct conn *c, bool refused);
+void guard_io_ended(struct hs_guard_io *p, struct conn *c, bool refused);
 
 #endif

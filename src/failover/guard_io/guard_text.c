@@ -72,7 +72,7 @@ static bool get_pause(const struct hs_arg *args, struct hs_guard_pause *out)
     return true;
 }
 
-void probe_put_question(struct question_text *t, const struct hs_guard_question *q)
+void guard_io_put_question(struct question_text *t, const struct hs_guard_question *q)
 {
     const char *reason = q->pause.reason[0] != '\0' ? q->pause.reason : "-";
     snprintf(t->pause[0], sizeof(t->pause[0]), "%" PRIu64, q->pause.number);
@@ -86,7 +86,7 @@ void probe_put_question(struct question_text *t, const struct hs_guard_question 
     t->args[6] = (struct hs_arg){reason, strlen(reason)};
 }
 
-bool probe_get_question(const struct hs_arg *args, size_t args_n, struct hs_guard_question *q)
+bool guard_io_get_question(const struct hs_arg *args, size_t args_n, struct hs_guard_question *q)
 {
     *q = (struct hs_guard_question){0};
     uint32_t verb =
@@ -96,7 +96,7 @@ bool probe_get_question(const struct hs_arg *args, size_t args_n, struct hs_guar
            get_id(&args[3], &q->replica) && get_pause(args + 4, &q->pause);
 }
 
-void probe_put_answer(char text[HS_CHANNEL_TEXT_LEN], const struct hs_guard_answer *a)
+void guard_io_put_answer(char text[HS_CHANNEL_TEXT_LEN], const struct hs_guard_answer *a)
 {
     snprintf(text, HS_CHANNEL_TEXT_LEN, "%s %.*s %s %" PRIu32 " %" PRIu64 " %" PRId64 " %s\n%s%s",
              words[a->word], HS_ID_LEN, a->id.hex, a->acts ? "acts" : "observes", a->guards,
@@ -113,7 +113,7 @@ static void get_second_line(const char *p, const char *end, struct hs_guard_answ
     a->is_hindered = left == strlen(hindered) && memcmp(p, hindered, left) == 0;
 }
 
-size_t probe_join_question(const struct question_text *t, char out[HS_CHANNEL_TEXT_LEN])
+size_t guard_io_join_question(const struct question_text *t, char out[HS_CHANNEL_TEXT_LEN])
 {
     size_t n = 0;
     for (uint32_t i = 0; i < QUESTION_ARGS; i++) {
@@ -125,7 +125,7 @@ size_t probe_join_question(const struct question_text *t, char out[HS_CHANNEL_TE
     return n - 1;
 }
 
-bool probe_split(const char *text, size_t n, struct hs_arg args[QUESTION_ARGS])
+bool guard_io_split(const char *text, size_t n, struct hs_arg args[QUESTION_ARGS])
 {
     const char *p = text, *end = text + n;
     for (uint32_t i = 0; i < QUESTION_ARGS; i++) {
@@ -138,11 +138,11 @@ bool probe_split(const char *text, size_t n, struct hs_arg args[QUESTION_ARGS])
     return true;
 }
 
-bool probe_get_answer(const char *text, size_t n, struct hs_guard_answer *a)
+bool guard_io_get_answer(const char *text, size_t n, struct hs_guard_answer *a)
 {
     struct hs_arg args[QUESTION_ARGS];
     const char *line = memrchr(text, '\n', n);
-    if (!probe_split(text, line != NULL ? (size_t)(line - text) : n, args))
+    if (!guard_io_split(text, line != NULL ? (size_t)(line - text) : n, args))
         return false;
     uint64_t guards;
     *a = (struct hs_guard_answer){0};

@@ -22,7 +22,7 @@ static bool says(const struct field *f, const char *value)
     return f->value_n == strlen(value) && memcmp(f->value, value, f->value_n) == 0;
 }
 
-int64_t probe_number(const char *text, size_t n)
+int64_t guard_io_number(const char *text, size_t n)
 {
     const int64_t most = INT64_C(1000000000000000);
     char buf[24] = "";
@@ -33,7 +33,7 @@ int64_t probe_number(const char *text, size_t n)
 
 static int64_t number(const struct field *f)
 {
-    return probe_number(f->value, f->value_n);
+    return guard_io_number(f->value, f->value_n);
 }
 
 /* "db0:keys=3,expires=0": how many. Valkey 9 may have several. */
@@ -61,11 +61,11 @@ static uint64_t hash(const struct field *f)
 static void take_replica(const struct field *f, struct info_extra *x)
 {
     const char *port = memmem(f->value, f->value_n, ",port=", 6);
-    if (x->replicas_n == PROBE_REPLICAS_MAX || port == NULL || memcmp(f->value, "ip=", 3) != 0)
+    if (x->replicas_n == GUARD_IO_REPLICAS_MAX || port == NULL || memcmp(f->value, "ip=", 3) != 0)
         return;
     struct address *a = &x->replicas[x->replicas_n++];
     snprintf(a->ip, sizeof(a->ip), "%.*s", (int)(port - f->value - 3), f->value + 3);
-    a->port = (uint16_t)probe_number(port + 6, f->value_n - (size_t)(port + 6 - f->value));
+    a->port = (uint16_t)guard_io_number(port + 6, f->value_n - (size_t)(port + 6 - f->value));
 }
 
 static bool is_replica_line(const struct field *f)
@@ -80,7 +80,7 @@ static int64_t item(const struct field *f, const char *key)
     if (at == NULL)
         return -1;
     at += strlen(key);
-    return probe_number(at, f->value_n - (size_t)(at - f->value));
+    return guard_io_number(at, f->value_n - (size_t)(at - f->value));
 }
 
 /* A replica acknowledges every second. During its full sync it has acknowledged offset 0. */
@@ -213,8 +213,8 @@ static void clear_sections(const struct hs_reply *r, struct hs_guard_info *info)
         info->keys = 0;
 }
 
-void probe_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
-                      struct info_extra *extra)
+void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
+                         struct info_extra *extra)
 {
     const char *p = r->text, *end = r->text + r->n;
     *extra = (struct info_extra){0};

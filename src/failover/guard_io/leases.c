@@ -15,8 +15,8 @@ enum {
 
 /* ---- incoming requests, on any thread ---- */
 
-bool hs_probe_lease(struct hs_probe *p, const struct hs_lease_request *q,
-                    struct hs_lease_reply *out)
+bool hs_guard_io_lease(struct hs_guard_io *p, const struct hs_lease_request *q,
+                       struct hs_lease_reply *out)
 {
     struct hs_guard_event e = {.type = HS_GUARD_EV_REQUEST, .request = q, .reply = out};
     if (p->ledger == NULL || atomic_load_explicit(&p->off, memory_order_relaxed))
@@ -28,7 +28,7 @@ bool hs_probe_lease(struct hs_probe *p, const struct hs_lease_request *q,
     bool has_work = hs_guard_due(p->guard).ms < due ||
                     hs_lease_grantor_unsaved(hs_guard_grantor(p->guard)) != 0;
     hs_lock_release(p->lock);
-    PROBE_COUNT(p, LEASE_REQUESTS);
+    GUARD_IO_COUNT(p, LEASE_REQUESTS);
     if (has_work)
         hs_wake_force(&p->wake);
     return true;
@@ -36,46 +36,46 @@ bool hs_probe_lease(struct hs_probe *p, const struct hs_lease_request *q,
 
 /* ---- outgoing requests ---- */
 
-static void ask_own_agent(struct hs_probe *p, hs_ix self, const struct hs_lease_request *q)
+static void ask_own_agent(struct hs_guard_io *p, hs_ix self, const struct hs_lease_request *q)
 {
     struct event e = {.e = {.type = HS_GUARD_EV_REPLY, .node = self}};
     if (p->conf.witness != NULL && p->conf.witness(p->conf.witness_ctx, q, &e.reply))
-        probe_tell(p, &e);
+        guard_io_tell(p, &e);
 }
 
-void probe_lease_send(struct hs_probe *p, const struct hs_guard_action *a)
+void guard_io_lease_send(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
     char text[HS_CHANNEL_TEXT_LEN];
     struct hs_lease_request q = {0};
-    struct conn *c = probe_command_conn(p, a->node);
-    hs_guard_lease_request(hs_probe_begin(p), a, &q);
-    hs_probe_end(p);
+    struct conn *c = guard_io_command_conn(p, a->node);
+    hs_guard_lease_request(hs_guard_io_begin(p), a, &q);
+    hs_guard_io_end(p);
     if (hs_guard_node(p->guard, a->node)->kind == HS_GUARD_SELF) {
         ask_own_agent(p, a->node, &q);
         return;
     }
     if (c == NULL || c->asked_n >= PENDING_MAX)
         return;
-    if (probe_open_channel(p, c))
-        probe_send_request(p, c, &(struct question){.what = ASKED_LEASE},
-                           hs_channel_put_request(&q, text));
-    probe_push(p, c);
+    if (guard_io_open_channel(p, c))
+        guard_io_send_request(p, c, &(struct question){.what = ASKED_LEASE},
+                              hs_channel_put_request(&q, text));
+    guard_io_push(p, c);
 }
 
-void probe_lease_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
+void guard_io_lease_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
 {
     struct event e = {.e = {.type = HS_GUARD_EV_REPLY, .node = c->node}};
     struct hs_arg text;
     if (hs_channel_reply(&c->channel, p->settings.requirepass, r, &text) == HS_CHANNEL_OK &&
         hs_channel_get_reply(text, &e.reply) &&
         memcmp(&e.reply.from, &hs_guard_node(p->guard, c->node)->id, HS_ID_LEN) == 0)
-        probe_tell(p, &e);
+        guard_io_tell(p, &e);
 }
 
 /* ---- promises ---- */
 
 /* Agents belong to the guards' own cluster, so a member guard grants no lease. */
-bool probe_leases_open(struct hs_probe *p)
+bool guard_io_leases_open(struct hs_guard_io *p)
 {
     char path[HS_PATH_MAX + 32];
     uint64_t seed;
@@ -89,7 +89,7 @@ bool probe_leases_open(struct hs_probe *p)
     return p->ledger != NULL;
 }
 
-bool probe_leases_save(struct hs_probe *p)
+bool guard_io_leases_save(struct hs_guard_io *p)
 {
     if (p->ledger == NULL)
         return false;
@@ -99,7 +99,7 @@ bool probe_leases_save(struct hs_probe *p)
     return is_confirmed;
 }
 
-int hs_probe_promises_error(struct hs_probe *p)
+int hs_guard_io_promises_error(struct hs_guard_io *p)
 {
     hs_lock_take(p->lock);
     int err = p->ledger != NULL ? hs_ledger_error(p->ledger) : 0;
@@ -109,7 +109,7 @@ int hs_probe_promises_error(struct hs_probe *p)
 
 /* ---- which masters are leased ---- */
 
-void probe_leases_watch(struct hs_probe *p)
+void guard_io_leases_watch(struct hs_guard_io *p)
 {
     if (p->ledger == NULL || p->now < p->cover_at)
         return;
@@ -121,10 +121,10 @@ void probe_leases_watch(struct hs_probe *p)
             l->is_leased = false;
             continue;
         }
-        hs_guard_cover(hs_probe_begin(p), ix, &c);
-        hs_probe_end(p);
+        hs_guard_cover(hs_guard_io_begin(p), ix, &c);
+        hs_guard_io_end(p);
         if (l->is_leased != (c.cover == HS_LEASE_COVER_LEASED))
-            probe_note_cover(p, ix, &c);
+            guard_io_note_cover(p, ix, &c);
         l->is_leased = c.cover == HS_LEASE_COVER_LEASED;
     }
 }

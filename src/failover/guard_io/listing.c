@@ -7,14 +7,14 @@ enum {
     FIELDS = 9,                    /* the ninth is the first slot range */
 };
 
-bool probe_listing_request(struct hs_probe *p, struct conn *c)
+bool guard_io_listing_request(struct hs_guard_io *p, struct conn *c)
 {
     const struct lane *l = &p->lanes[c->node];
-    if (l->wrong_user || !probe_permission_is_due(p, &l->listing) ||
-        probe_is_pending(c, ASKED_NODES))
+    if (l->wrong_user || !guard_io_permission_is_due(p, &l->listing) ||
+        guard_io_is_pending(c, ASKED_NODES))
         return false;
     c->replies.max = LISTING_MAX;
-    return probe_send(p, c, ASKED_NODES, (const char *const[]){"CLUSTER", "NODES"}, 2);
+    return guard_io_send(p, c, ASKED_NODES, (const char *const[]){"CLUSTER", "NODES"}, 2);
 }
 
 static bool has_flag(const struct hs_arg *flags, const char *name)
@@ -32,7 +32,7 @@ static void take_address(const struct hs_arg *field, struct listed *out)
         return;
     size_t ip_n = (size_t)(colon - field->p);
     memcpy(out->address.ip, field->p, ip_n);
-    out->address.port = (uint16_t)probe_number(colon + 1, n - ip_n - 1);
+    out->address.port = (uint16_t)guard_io_number(colon + 1, n - ip_n - 1);
 }
 
 static bool parse_line(const char *p, const char *end, struct listed *out)
@@ -57,7 +57,7 @@ static bool parse_line(const char *p, const char *end, struct listed *out)
     return true;
 }
 
-bool probe_listing_next(struct hs_reply *rest, struct listed *out)
+bool guard_io_listing_next(struct hs_reply *rest, struct listed *out)
 {
     const char *end;
     while ((end = memchr(rest->text, '\n', rest->n)) != NULL) {
@@ -70,10 +70,10 @@ bool probe_listing_next(struct hs_reply *rest, struct listed *out)
     return false;
 }
 
-bool probe_listing_self(const struct hs_reply *r, struct listed *out)
+bool guard_io_listing_self(const struct hs_reply *r, struct listed *out)
 {
     struct hs_reply rest = *r;
-    while (probe_listing_next(&rest, out))
+    while (guard_io_listing_next(&rest, out))
         if (out->is_myself)
             return true;
     return false;

@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-struct who probe_who(const struct hs_probe *p, hs_ix node)
+struct who guard_io_who(const struct hs_guard_io *p, hs_ix node)
 {
     struct who w = {"-", "-"};
     if (node == HS_NIL)
@@ -18,17 +18,17 @@ struct who probe_who(const struct hs_probe *p, hs_ix node)
     return w;
 }
 
-static void event(struct hs_probe *p, enum hs_watch_event_kind kind, const char *text)
+static void event(struct hs_guard_io *p, enum hs_events_kind kind, const char *text)
 {
     if (p->conf.watch != NULL)
-        hs_watch_tell(p->conf.watch, kind, text);
+        hs_events_tell(p->conf.watch, kind, text);
 }
 
-static void told_steps(struct hs_probe *p, const struct hs_guard_action *a,
-                       enum hs_watch_event_kind kind, const char *last)
+static void told_steps(struct hs_guard_io *p, const struct hs_guard_action *a,
+                       enum hs_events_kind kind, const char *last)
 {
-    char text[HS_WATCH_TEXT_MAX];
-    struct who m = probe_who(p, a->master), r = probe_who(p, a->replica);
+    char text[HS_EVENTS_TEXT_MAX];
+    struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
     snprintf(text, sizeof(text),
              "node=%s name=- address=%s role=master replica=%s replica_address=%s guards=%" PRIu32
              " known_ms=%" PRId64 " agreed_ms=%" PRId64 " told_ms=%" PRId64 " %s",
@@ -46,15 +46,15 @@ static const char *proof(const struct hs_guard_action *a)
     return a->is_empty ? "has lost its data" : "has crashed";
 }
 
-static void told(struct hs_probe *p, const struct hs_guard_action *a)
+static void told(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
-    struct who m = probe_who(p, a->master), r = probe_who(p, a->replica);
+    struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
     const char *how = a->hold == HS_GUARD_NO_RIGHTS ? "how=fail" : "how=force";
-    told_steps(p, a, HS_WATCH_GUARD_TOLD, a->acts ? how : "how=observe");
+    told_steps(p, a, HS_EVENTS_GUARD_TOLD, a->acts ? how : "how=observe");
     if (a->acts)
-        PROBE_COUNT(p, TOLD);
+        GUARD_IO_COUNT(p, TOLD);
     else
-        PROBE_COUNT(p, WOULD);
+        GUARD_IO_COUNT(p, WOULD);
     hs_log(HS_LOG_WARNING,
            "Guard: master %s %s (confirmed after %" PRId64 " ms). %" PRIu32
            " guards agree (%" PRId64 " ms). %s replica %s (%" PRId64 " ms)%s",
@@ -63,18 +63,18 @@ static void told(struct hs_probe *p, const struct hs_guard_action *a)
            a->acts ? "" : ", but this guard is in observe mode");
 }
 
-static void ended(struct hs_probe *p, const struct hs_guard_action *a, bool won)
+static void ended(struct hs_guard_io *p, const struct hs_guard_action *a, bool won)
 {
     char last[32];
-    struct who m = probe_who(p, a->master), r = probe_who(p, a->replica);
+    struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
     snprintf(last, sizeof(last), "after_ms=%" PRId64, a->after_ms);
-    told_steps(p, a, won ? HS_WATCH_GUARD_REPLACED : HS_WATCH_GUARD_LOST, last);
+    told_steps(p, a, won ? HS_EVENTS_GUARD_REPLACED : HS_EVENTS_GUARD_LOST, last);
     if (won) {
-        PROBE_COUNT(p, REPLACED);
+        GUARD_IO_COUNT(p, REPLACED);
         hs_log(HS_LOG_NOTICE, "Guard: replica %s replaced master %s in %" PRId64 " ms", r.address,
                m.address, a->after_ms);
     } else {
-        PROBE_COUNT(p, LOST);
+        GUARD_IO_COUNT(p, LOST);
         hs_log(HS_LOG_WARNING,
                "Guard: replica %s did not replace master %s within %" PRId64
                " ms. The servers' own failover applies.",
@@ -82,122 +82,121 @@ static void ended(struct hs_probe *p, const struct hs_guard_action *a, bool won)
     }
 }
 
-static void held(struct hs_probe *p, const struct hs_guard_action *a)
+static void held(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
-    char text[HS_WATCH_TEXT_MAX];
-    struct who m = probe_who(p, a->master);
+    char text[HS_EVENTS_TEXT_MAX];
+    struct who m = guard_io_who(p, a->master);
     snprintf(text, sizeof(text),
              "node=%s name=- address=%s role=master reason=%s after_ms=%" PRId64, m.id, m.address,
              hs_guard_hold_name(a->hold), a->after_ms);
-    event(p, HS_WATCH_GUARD_HELD, text);
-    PROBE_COUNT(p, HOLDS);
+    event(p, HS_EVENTS_GUARD_HELD, text);
+    GUARD_IO_COUNT(p, HOLDS);
     hs_log(HS_LOG_WARNING, "Guard: no failover of master %s: %s", m.address,
            hs_guard_hold_text(a->hold));
 }
 
-static void simple(struct hs_probe *p, const struct hs_guard_action *a,
-                   enum hs_watch_event_kind kind)
+static void simple(struct hs_guard_io *p, const struct hs_guard_action *a, enum hs_events_kind kind)
 {
-    char text[HS_WATCH_TEXT_MAX];
-    struct who m = probe_who(p, a->master);
+    char text[HS_EVENTS_TEXT_MAX];
+    struct who m = guard_io_who(p, a->master);
     snprintf(text, sizeof(text), "node=%s name=- address=%s role=master %s=%" PRId64, m.id,
-             m.address, kind == HS_WATCH_GUARD_BACK ? "after_ms" : "known_ms", a->after_ms);
+             m.address, kind == HS_EVENTS_GUARD_BACK ? "after_ms" : "known_ms", a->after_ms);
     event(p, kind, text);
-    if (kind == HS_WATCH_GUARD_BACK)
+    if (kind == HS_EVENTS_GUARD_BACK)
         hs_log(HS_LOG_NOTICE, "Guard: master %s answered again after %" PRId64 " ms", m.address,
                a->after_ms);
-    else if (kind == HS_WATCH_GUARD_EMPTY)
+    else if (kind == HS_EVENTS_GUARD_EMPTY)
         hs_log(HS_LOG_WARNING,
                "Guard: master %s restarted without its data, which a replica still has", m.address);
 }
 
-static void dead(struct hs_probe *p, const struct hs_guard_action *a)
+static void dead(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
-    probe_crash_add(p, a);
-    simple(p, a, a->is_revoked ? HS_WATCH_GUARD_REVOKED : HS_WATCH_GUARD_DEAD);
+    guard_io_crash_add(p, a);
+    simple(p, a, a->is_revoked ? HS_EVENTS_GUARD_REVOKED : HS_EVENTS_GUARD_DEAD);
     if (a->is_revoked)
-        PROBE_COUNT(p, REVOKED);
+        GUARD_IO_COUNT(p, REVOKED);
     else if (a->is_reported)
-        PROBE_COUNT(p, EXITS_REPORTED);
+        GUARD_IO_COUNT(p, EXITS_REPORTED);
 }
 
-void probe_note_cover(struct hs_probe *p, hs_ix master, const struct hs_guard_cover *c)
+void guard_io_note_cover(struct hs_guard_io *p, hs_ix master, const struct hs_guard_cover *c)
 {
-    char text[HS_WATCH_TEXT_MAX];
-    struct who m = probe_who(p, master);
+    char text[HS_EVENTS_TEXT_MAX];
+    struct who m = guard_io_who(p, master);
     if (c->cover == HS_LEASE_COVER_LEASED) {
         snprintf(text, sizeof(text), "node=%s name=- address=%s role=master lease_ms=%" PRIu32,
                  m.id, m.address, c->lease_ms);
-        event(p, HS_WATCH_GUARD_LEASED, text);
+        event(p, HS_EVENTS_GUARD_LEASED, text);
         return;
     }
     snprintf(text, sizeof(text), "node=%s name=- address=%s role=master reason=%s", m.id, m.address,
              hs_lease_cover_name(c->cover));
-    event(p, HS_WATCH_GUARD_LEASED_OVER, text);
+    event(p, HS_EVENTS_GUARD_LEASED_OVER, text);
     hs_log(HS_LOG_NOTICE, "Guard: master %s no longer has a lease: %s", m.address,
            hs_lease_cover_text(c->cover));
 }
 
-static void paused(struct hs_probe *p)
+static void paused(struct hs_guard_io *p)
 {
-    char text[HS_WATCH_TEXT_MAX], reason[HS_GUARD_REASON_LEN];
+    char text[HS_EVENTS_TEXT_MAX], reason[HS_GUARD_REASON_LEN];
     struct hs_guard_state s;
-    hs_guard_state(hs_probe_begin(p), hs_clock().mono, &s);
-    hs_probe_end(p);
+    hs_guard_state(hs_guard_io_begin(p), hs_clock().mono, &s);
+    hs_guard_io_end(p);
     snprintf(reason, sizeof(reason), "%s", s.pause.reason[0] != '\0' ? s.pause.reason : "-");
     for (char *c = reason; *c != '\0'; c++)
         if (*c <= ' ' || *c == '=' || *c == '"' || *c == '%')
             *c = '_';
     snprintf(text, sizeof(text), "left_s=%" PRId64 " reason=%s", (s.pause.left_ms + 999) / 1000,
              reason);
-    event(p, HS_WATCH_GUARD_PAUSE, text);
+    event(p, HS_EVENTS_GUARD_PAUSE, text);
     hs_log(HS_LOG_WARNING, "Guard: paused for %" PRId64 " s: %s", (s.pause.left_ms + 999) / 1000,
            s.pause.reason[0] != '\0' ? s.pause.reason : "no reason given");
 }
 
-bool hs_probe_zones(struct hs_probe *p, char text[HS_PROBE_ZONES_LEN])
+bool hs_guard_io_zones(struct hs_guard_io *p, char text[HS_GUARD_IO_ZONES_LEN])
 {
     struct hs_guard_zones z;
     struct hs_guard_state s;
-    const struct hs_guard *g = hs_probe_begin(p);
+    const struct hs_guard *g = hs_guard_io_begin(p);
     hs_guard_zones(g, &z);
     hs_guard_state(g, hs_clock().mono, &s);
-    hs_probe_end(p);
+    hs_guard_io_end(p);
     if (z.verdict == HS_GUARD_ZONES_UNSAID)
-        snprintf(text, HS_PROBE_ZONES_LEN,
+        snprintf(text, HS_GUARD_IO_ZONES_LEN,
                  "%" PRIu32 " of %" PRIu32
                  " guards have no guard-zone: set it to the failure domain "
                  "of each guard",
                  z.unsaid, s.guards);
     else if (z.verdict == HS_GUARD_ZONES_CROWDED)
-        snprintf(text, HS_PROBE_ZONES_LEN,
+        snprintf(text, HS_GUARD_IO_ZONES_LEN,
                  "%" PRIu32 " of %" PRIu32
                  " guards are in zone %s: if that zone fails, there is no "
                  "quorum. Put each guard in a different zone",
                  z.crowd, s.guards, z.fullest);
     else
-        snprintf(text, HS_PROBE_ZONES_LEN, "no zone has a majority of the guards");
+        snprintf(text, HS_GUARD_IO_ZONES_LEN, "no zone has a majority of the guards");
     return z.verdict == HS_GUARD_ZONES_FINE;
 }
 
-static void zones(struct hs_probe *p)
+static void zones(struct hs_guard_io *p)
 {
-    char text[HS_PROBE_ZONES_LEN];
-    if (!hs_probe_zones(p, text)) /* it may have changed since */
+    char text[HS_GUARD_IO_ZONES_LEN];
+    if (!hs_guard_io_zones(p, text)) /* it may have changed since */
         hs_log(HS_LOG_WARNING, "Guard: %s", text);
 }
 
-void probe_note(struct hs_probe *p, const struct hs_guard_action *a)
+void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
     switch (a->note) {
     case HS_GUARD_NOTE_DEAD:
         dead(p, a);
         break;
     case HS_GUARD_NOTE_EMPTY:
-        simple(p, a, HS_WATCH_GUARD_EMPTY);
+        simple(p, a, HS_EVENTS_GUARD_EMPTY);
         break;
     case HS_GUARD_NOTE_BACK:
-        simple(p, a, HS_WATCH_GUARD_BACK);
+        simple(p, a, HS_EVENTS_GUARD_BACK);
         break;
     case HS_GUARD_NOTE_TOLD:
         told(p, a);
@@ -213,7 +212,7 @@ void probe_note(struct hs_probe *p, const struct hs_guard_action *a)
         paused(p);
         break;
     case HS_GUARD_NOTE_RESUME:
-        event(p, HS_WATCH_GUARD_PAUSE_OVER, "left_s=0");
+        event(p, HS_EVENTS_GUARD_PAUSE_OVER, "left_s=0");
         hs_log(HS_LOG_NOTICE, "Guard: the pause has ended");
         break;
     case HS_GUARD_NOTE_ZONES:
@@ -227,7 +226,7 @@ void probe_note(struct hs_probe *p, const struct hs_guard_action *a)
     }
 }
 
-void probe_note_denied(struct hs_probe *p, uint32_t servers)
+void guard_io_note_denied(struct hs_guard_io *p, uint32_t servers)
 {
     uint32_t before = atomic_load_explicit(&p->denied, memory_order_relaxed);
     if (before == 0 && servers > 0)

@@ -1,9 +1,9 @@
 /* messages.h - parses what servers and guards send, and formats what guards send.
  *
- * These functions use no connection and no state of the probe.
+ * These functions use no connection and no state of the guard thread.
  */
-#ifndef PROBE_MESSAGES_H
-#define PROBE_MESSAGES_H
+#ifndef GUARD_IO_MESSAGES_H
+#define GUARD_IO_MESSAGES_H
 
 #include "hearsay/guard_io.h"
 
@@ -19,23 +19,23 @@ struct listed { /* a line of CLUSTER NODES */
     bool is_myself, has_slots, no_failover;
 };
 /* Removes the next valid line from *rest. */
-bool probe_listing_next(struct hs_reply *rest, struct listed *out);
-bool probe_listing_self(const struct hs_reply *r, struct listed *out);
+bool guard_io_listing_next(struct hs_reply *rest, struct listed *out);
+bool guard_io_listing_self(const struct hs_reply *r, struct listed *out);
 
 /* ---- info.c ---- */
-enum { PROBE_REPLICAS_MAX = 16 }; /* of one master; further ones are ignored */
-struct info_extra {               /* what the probe needs of INFO, and the guard does not */
-    uint16_t port;                /* tcp_port; 0 if the section lacks it */
-    uint32_t major_version;       /* of redis_version; 0 if the section lacks it */
+enum { GUARD_IO_REPLICAS_MAX = 16 }; /* of one master; further ones are ignored */
+struct info_extra {         /* what the guard thread needs of INFO, and the guard does not */
+    uint16_t port;          /* tcp_port; 0 if the section lacks it */
+    uint32_t major_version; /* of redis_version; 0 if the section lacks it */
     bool has_rdb_error, has_aof_error;
     uint32_t replicas_n;
-    struct address replicas[PROBE_REPLICAS_MAX];
+    struct address replicas[GUARD_IO_REPLICAS_MAX];
 };
 /* Clamped, so that sums and conversions to milliseconds cannot overflow. */
-int64_t probe_number(const char *text, size_t n);
+int64_t guard_io_number(const char *text, size_t n);
 /* Updates *info with the sections of INFO that the reply has. */
-void probe_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
-                      struct info_extra *extra);
+void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
+                         struct info_extra *extra);
 
 /* ---- guard_text.c: questions and answers between guards ---- */
 enum { QUESTION_ARGS = 7 }; /* verb, asker, master, replica, and three of a pause */
@@ -43,12 +43,12 @@ struct question_text {
     char pause[2][24];
     struct hs_arg args[QUESTION_ARGS]; /* they point into it, and into the question */
 };
-void probe_put_question(struct question_text *t, const struct hs_guard_question *q);
-bool probe_get_question(const struct hs_arg *args, size_t args_n, struct hs_guard_question *q);
-void probe_put_answer(char text[HS_CHANNEL_TEXT_LEN], const struct hs_guard_answer *a);
-bool probe_get_answer(const char *text, size_t n, struct hs_guard_answer *a);
+void guard_io_put_question(struct question_text *t, const struct hs_guard_question *q);
+bool guard_io_get_question(const struct hs_arg *args, size_t args_n, struct hs_guard_question *q);
+void guard_io_put_answer(char text[HS_CHANNEL_TEXT_LEN], const struct hs_guard_answer *a);
+bool guard_io_get_answer(const char *text, size_t n, struct hs_guard_answer *a);
 /* A question as one line, and back. The last word may contain blanks. */
-size_t probe_join_question(const struct question_text *t, char out[HS_CHANNEL_TEXT_LEN]);
-bool probe_split(const char *text, size_t n, struct hs_arg args[QUESTION_ARGS]);
+size_t guard_io_join_question(const struct question_text *t, char out[HS_CHANNEL_TEXT_LEN]);
+bool guard_io_split(const char *text, size_t n, struct hs_arg args[QUESTION_ARGS]);
 
 #endif

@@ -21,87 +21,87 @@ enum {
 };
 
 /* Prefers TLS. */
-static uint16_t client_port(const struct hs_probe *p, const struct hs_guard_node *n, bool *tls)
+static uint16_t client_port(const struct hs_guard_io *p, const struct hs_guard_node *n, bool *tls)
 {
     *tls = n->tls_port != 0 && p->conf.tls != NULL;
     return *tls || n->port == 0 ? n->tls_port : n->port;
 }
 
-static struct conn *dial(struct hs_probe *p, enum use use, hs_ix node)
+static struct conn *dial(struct hs_guard_io *p, enum use use, hs_ix node)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
     bool refused, tls = false, bus = use == USE_SILENT || use == USE_TRY_BUS;
     uint16_t port = bus ? n->cport : client_port(p, n, &tls);
     if (p->lanes[node].is_foreign)
         return NULL;
-    struct conn *c = probe_dial(p, use, node, port, tls && use == USE_ASK, &refused);
+    struct conn *c = guard_io_dial(p, use, node, port, tls && use == USE_ASK, &refused);
     if (refused)
-        probe_tried(p, node, bus, HS_GUARD_REFUSED);
+        guard_io_tried(p, node, bus, HS_GUARD_REFUSED);
     p->lanes[node].was_refused |= refused && use == USE_ASK;
     return c;
 }
 
-void probe_try(struct hs_probe *p, hs_ix node)
+void guard_io_try(struct hs_guard_io *p, hs_ix node)
 {
     struct lane *l = &p->lanes[node];
-    if (!probe_trials_allow(p, node))
+    if (!guard_io_trials_allow(p, node))
         return;
     for (int bus = 0; bus < 2; bus++)
         if (l->tries[bus] == NULL)
             l->tries[bus] = dial(p, bus == 0 ? USE_TRY_CLIENT : USE_TRY_BUS, node);
 }
 
-static void close_all(struct hs_probe *p, struct lane *l)
+static void close_all(struct hs_guard_io *p, struct lane *l)
 {
-    probe_close(p, l->ask);
-    probe_close(p, l->silent);
-    probe_close(p, l->fresh);
-    probe_close(p, l->tries[0]);
-    probe_close(p, l->tries[1]);
+    guard_io_close(p, l->ask);
+    guard_io_close(p, l->silent);
+    guard_io_close(p, l->fresh);
+    guard_io_close(p, l->tries[0]);
+    guard_io_close(p, l->tries[1]);
 }
 
 /* Spreads the nodes' first turns over one period. */
-static int64_t first(const struct hs_probe *p, hs_ix node, int64_t pace_ms)
+static int64_t first(const struct hs_guard_io *p, hs_ix node, int64_t pace_ms)
 {
     return p->now + (int64_t)(node * 2654435761u >> 16) % pace_ms;
 }
 
-static void care_silent(struct hs_probe *p, struct lane *l, hs_ix node)
+static void care_silent(struct hs_guard_io *p, struct lane *l, hs_ix node)
 {
-    if (l->fresh != NULL && l->fresh->up && p->now - l->fresh->since >= PROBE_STANDS_MS) {
+    if (l->fresh != NULL && l->fresh->up && p->now - l->fresh->since >= GUARD_IO_STANDS_MS) {
         if (l->silent == NULL)
-            probe_emit(p, node, HS_GUARD_EV_STANDS);
-        probe_trials_classify(p, node, TRIAL_STALLED);
-        probe_close(p, l->silent);
+            guard_io_emit(p, node, HS_GUARD_EV_STANDS);
+        guard_io_trials_classify(p, node, TRIAL_STALLED);
+        guard_io_close(p, l->silent);
         l->silent = l->fresh;
         l->fresh = NULL;
     }
     if (l->fresh != NULL || p->now < l->silent_at)
         return;
-    int64_t pace_ms = probe_pace_ms(p->masters_n, PROBE_RENEW_MS);
+    int64_t pace_ms = guard_io_pace_ms(p->masters_n, GUARD_IO_RENEW_MS);
     l->silent_at = l->silent == NULL ? first(p, node, pace_ms) : p->now + pace_ms;
     l->fresh = dial(p, USE_SILENT, node);
 }
 
-/* Why no command connection may be opened; HS_PROBE_LINK_OK if one may. */
-static enum hs_probe_link obstacle(const struct hs_probe *p, const struct lane *l,
-                                   const struct hs_guard_node *n)
+/* Why no command connection may be opened; HS_GUARD_IO_LINK_OK if one may. */
+static enum hs_guard_io_link obstacle(const struct hs_guard_io *p, const struct lane *l,
+                                      const struct hs_guard_node *n)
 {
     if (l->is_foreign)
-        return HS_PROBE_LINK_FOREIGN;
+        return HS_GUARD_IO_LINK_FOREIGN;
     if (n->ip[0] == '\0')
-        return HS_PROBE_LINK_NO_ADDRESS;
+        return HS_GUARD_IO_LINK_NO_ADDRESS;
     if (n->port == 0 && n->tls_port != 0 && p->conf.tls == NULL)
-        return HS_PROBE_LINK_NEEDS_TLS; /* plain text would expose the password */
-    return HS_PROBE_LINK_OK;
+        return HS_GUARD_IO_LINK_NEEDS_TLS; /* plain text would expose the password */
+    return HS_GUARD_IO_LINK_OK;
 }
 
 /* An anonymous connection shows whether a server is alive. A replica is not contacted at all if
  * its master answers and does not list it. */
-static bool is_worth_connecting(const struct hs_probe *p, const struct lane *l,
+static bool is_worth_connecting(const struct hs_guard_io *p, const struct lane *l,
                                 const struct hs_guard_node *n)
 {
-    if (l->status.access != HS_PROBE_ACCESS_UNLISTED)
+    if (l->status.access != HS_GUARD_IO_ACCESS_UNLISTED)
         return true;
     const struct lane *master =
         n->kind == HS_GUARD_REPLICA && n->master != HS_NIL ? &p->lanes[n->master] : NULL;
@@ -110,80 +110,80 @@ static bool is_worth_connecting(const struct hs_probe *p, const struct lane *l,
 }
 
 /* Whether a new command connection would differ from the open one, or could log in. */
-static bool is_outdated(const struct hs_probe *p, const struct lane *l,
+static bool is_outdated(const struct hs_guard_io *p, const struct lane *l,
                         const struct hs_guard_node *n)
 {
     bool tls;
-    return probe_is_server(l->kind) != probe_is_server(n->kind) || l->users_n != p->users_n ||
-           l->may_log_in != (l->status.access == HS_PROBE_ACCESS_OK) || l->is_foreign ||
+    return guard_io_is_server(l->kind) != guard_io_is_server(n->kind) || l->users_n != p->users_n ||
+           l->may_log_in != (l->status.access == HS_GUARD_IO_ACCESS_OK) || l->is_foreign ||
            l->port != client_port(p, n, &tls) || strcmp(l->ip, n->ip) != 0 ||
-           (l->wrong_user && p->now - l->ask->since >= probe_pace_ms(p->servers_n, AGAIN_MS));
+           (l->wrong_user && p->now - l->ask->since >= guard_io_pace_ms(p->servers_n, AGAIN_MS));
 }
 
-static void open_ask(struct hs_probe *p, struct lane *l, hs_ix node)
+static void open_ask(struct hs_guard_io *p, struct lane *l, hs_ix node)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
     bool tls;
     hs_mono heard;
-    bool is_wanted = probe_is_server(n->kind) || p->conf.monitored != NULL ||
+    bool is_wanted = guard_io_is_server(n->kind) || p->conf.monitored != NULL ||
                      hs_guard_is_guard(p->guard, node, &heard);
-    enum hs_probe_link link = obstacle(p, l, n);
+    enum hs_guard_io_link link = obstacle(p, l, n);
     if (l->users_n != p->users_n || l->wrong_user)
         l->config = l->listing = (struct permission){0};
     l->kind = n->kind;
-    l->may_log_in = probe_access(p, node) == HS_PROBE_ACCESS_OK;
+    l->may_log_in = guard_io_access(p, node) == HS_GUARD_IO_ACCESS_OK;
     l->users_n = p->users_n;
     l->port = client_port(p, n, &tls);
     memcpy(l->ip, n->ip, sizeof(l->ip));
     l->ask_at = p->now + (is_wanted ? RETRY_MS : OTHERS_RETRY_MS);
-    l->again_at = p->now + probe_pace_ms(p->servers_n, AGAIN_MS);
-    if (link == HS_PROBE_LINK_OK && is_worth_connecting(p, l, n))
+    l->again_at = p->now + guard_io_pace_ms(p->servers_n, AGAIN_MS);
+    if (link == HS_GUARD_IO_LINK_OK && is_worth_connecting(p, l, n))
         l->ask = dial(p, USE_ASK, node);
-    if (link != HS_PROBE_LINK_OK || l->status.link >= HS_PROBE_LINK_FOREIGN)
+    if (link != HS_GUARD_IO_LINK_OK || l->status.link >= HS_GUARD_IO_LINK_FOREIGN)
         l->status.link = link;
-    probe_publish(p, node);
+    guard_io_publish(p, node);
 }
 
-bool probe_reconnect(struct hs_probe *p, hs_ix node)
+bool guard_io_reconnect(struct hs_guard_io *p, hs_ix node)
 {
     struct lane *l = &p->lanes[node];
     const struct conn *c = l->ask;
     if (c != NULL && (!c->up || c->asked_n == 0 || p->now - c->heard < STUCK_MS ||
                       p->now - c->since < STUCK_AGE_MS))
         return false;
-    probe_close(p, l->ask);
+    guard_io_close(p, l->ask);
     open_ask(p, l, node);
     return true;
 }
 
-void hs_probe_recheck(struct hs_probe *p)
+void hs_guard_io_recheck(struct hs_guard_io *p)
 {
     atomic_fetch_add_explicit(&p->rechecks_n, 1, memory_order_relaxed);
 }
 
-static void poll_server(struct hs_probe *p, struct lane *l, hs_ix node)
+static void poll_server(struct hs_guard_io *p, struct lane *l, hs_ix node)
 {
     uint32_t rechecks_n = atomic_load_explicit(&p->rechecks_n, memory_order_relaxed);
     if (l->rechecks_n != rechecks_n && p->now >= l->recheck_at && l->may_log_in &&
         hs_guard_node(p->guard, node)->kind == HS_GUARD_REPLICA) {
         l->rechecks_n = rechecks_n;
         l->recheck_at = p->now + RECHECK_MS;
-        probe_ask_right(p, node);
+        guard_io_ask_right(p, node);
     }
     if (l->may_log_in && p->now >= l->settings_at) {
-        int64_t pace_ms = probe_pace_ms(p->servers_n * SETTINGS_WEIGHT, SETTINGS_MS);
-        bool is_settled = l->status.has_settings || l->config.state == HS_PROBE_REFUSED;
+        int64_t pace_ms = guard_io_pace_ms(p->servers_n * SETTINGS_WEIGHT, SETTINGS_MS);
+        bool is_settled = l->status.has_settings || l->config.state == HS_GUARD_IO_REFUSED;
         l->settings_at = is_settled ? p->now + pace_ms : first(p, node, pace_ms) + POLL_MS;
-        probe_poll_settings(p, node);
+        guard_io_poll_settings(p, node);
     }
     if (p->now >= l->poll_at) {
-        int64_t pace_ms = probe_pace_ms(p->servers_n, POLL_MS);
+        int64_t pace_ms = guard_io_pace_ms(p->servers_n, POLL_MS);
         l->poll_at = l->poll_at == 0 ? first(p, node, pace_ms) : p->now + pace_ms;
-        probe_poll(p, node);
+        guard_io_poll(p, node);
     }
     if (l->may_log_in && p->now >= l->again_at) {
-        l->again_at = p->now + probe_pace_ms(p->servers_n, AGAIN_MS);
-        probe_ask_again(p, node);
+        l->again_at = p->now + guard_io_pace_ms(p->servers_n, AGAIN_MS);
+        guard_io_ask_again(p, node);
     }
 }
 
@@ -191,49 +191,49 @@ static void poll_server(struct hs_probe *p, struct lane *l, hs_ix node)
  * acknowledges our commands, and nobody answers them. Only a new connection reaches a restarted
  * master, and that must happen within the two seconds before the master accepts writes. A master
  * that is merely busy gets one new connection per stall. */
-static bool may_end_at_child(const struct hs_probe *p, const struct conn *c)
+static bool may_end_at_child(const struct hs_guard_io *p, const struct conn *c)
 {
     return c->has_replied && c->asked_n > 0 && p->now - c->heard >= UNANSWERED_MS &&
-           probe_is_acknowledged(c);
+           guard_io_is_acknowledged(c);
 }
 
-static void care_ask(struct hs_probe *p, struct lane *l, hs_ix node, uint32_t *dials)
+static void care_ask(struct hs_guard_io *p, struct lane *l, hs_ix node, uint32_t *dials)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
     if (l->ask != NULL && is_outdated(p, l, n)) {
-        probe_close(p, l->ask);
+        guard_io_close(p, l->ask);
         l->ask_at = p->now;
-        if (obstacle(p, l, n) != HS_PROBE_LINK_OK) /* nothing else would end its "answers" */
-            probe_emit(p, node, HS_GUARD_EV_QUIET);
+        if (obstacle(p, l, n) != HS_GUARD_IO_LINK_OK) /* nothing else would end its "answers" */
+            guard_io_emit(p, node, HS_GUARD_EV_QUIET);
     }
-    if (l->ask == NULL && p->now >= l->ask_at && *dials < PROBE_DIALS_MAX) {
+    if (l->ask == NULL && p->now >= l->ask_at && *dials < GUARD_IO_DIALS_MAX) {
         (*dials)++;
         open_ask(p, l, node);
     }
     struct conn *c = l->ask;
     if (c == NULL || !c->up)
         return;
-    if (n->kind == HS_GUARD_MASTER && may_end_at_child(p, c) && probe_reconnect(p, node))
+    if (n->kind == HS_GUARD_MASTER && may_end_at_child(p, c) && guard_io_reconnect(p, node))
         return;
-    if (c->asked_n > 0 && p->now - c->heard >= PROBE_QUIET_MS) {
+    if (c->asked_n > 0 && p->now - c->heard >= GUARD_IO_QUIET_MS) {
         c->heard = p->now;
-        probe_emit(p, node, HS_GUARD_EV_QUIET);
+        guard_io_emit(p, node, HS_GUARD_EV_QUIET);
     }
-    if (probe_is_server(n->kind))
+    if (guard_io_is_server(n->kind))
         poll_server(p, l, node);
 }
 
-static void publish_watch(struct hs_probe *p, struct lane *l, hs_ix node)
+static void publish_watch(struct hs_guard_io *p, struct lane *l, hs_ix node)
 {
     bool is_unwatched = hs_guard_node(p->guard, node)->kind == HS_GUARD_MASTER &&
                         l->silent == NULL && l->ask != NULL && l->ask->has_replied;
     if (l->status.is_unwatched == is_unwatched)
         return;
     l->status.is_unwatched = is_unwatched;
-    probe_publish(p, node);
+    guard_io_publish(p, node);
 }
 
-void probe_reset_lanes(struct hs_probe *p)
+void guard_io_reset_lanes(struct hs_guard_io *p)
 {
     for (hs_ix ix = 0; ix < hs_guard_nodes(p->guard); ix++) {
         const struct hs_guard_node *n = hs_guard_node(p->guard, ix);
@@ -244,40 +244,40 @@ void probe_reset_lanes(struct hs_probe *p)
         *l = (struct lane){.is_used = true,
                            .life = n->life,
                            .info = {.up_s = -1, .keys = -1, .changes = -1, .downs = -1}};
-        probe_publish(p, ix);
+        guard_io_publish(p, ix);
     }
 }
 
-void probe_care(struct hs_probe *p)
+void guard_io_care(struct hs_guard_io *p)
 {
     uint32_t dials = 0, servers = 0, masters = 0, denied = 0, nodes_n = hs_guard_nodes(p->guard);
-    probe_trust_update(p);
-    probe_trials_count(p);
+    guard_io_trust_update(p);
+    guard_io_trials_count(p);
     for (hs_ix ix = 0; ix < nodes_n; ix++) {
         const struct hs_guard_node *n = hs_guard_node(p->guard, ix);
         struct lane *l = &p->lanes[ix];
-        if (!probe_is_server(n->kind) && n->kind != HS_GUARD_OTHER) {
+        if (!guard_io_is_server(n->kind) && n->kind != HS_GUARD_OTHER) {
             close_all(p, l);
             continue;
         }
-        servers += probe_is_server(n->kind);
+        servers += guard_io_is_server(n->kind);
         masters += n->kind == HS_GUARD_MASTER;
-        denied += probe_is_server(n->kind) && (l->denied || l->no_right || l->old_user);
+        denied += guard_io_is_server(n->kind) && (l->denied || l->no_right || l->old_user);
         care_ask(p, l, ix, &dials);
         if (n->kind == HS_GUARD_MASTER && !l->is_foreign)
             care_silent(p, l, ix);
         else if (l->silent != NULL || l->fresh != NULL) {
-            probe_close(p, l->silent);
-            probe_close(p, l->fresh);
+            guard_io_close(p, l->silent);
+            guard_io_close(p, l->fresh);
         }
         publish_watch(p, l, ix);
     }
     p->servers_n = servers;
     p->masters_n = masters;
-    probe_note_denied(p, denied);
+    guard_io_note_denied(p, denied);
 }
 
-void probe_rest(struct hs_probe *p)
+void guard_io_rest(struct hs_guard_io *p)
 {
     for (hs_ix ix = 0; ix < hs_guard_nodes(p->guard); ix++)
         close_all(p, &p->lanes[ix]);

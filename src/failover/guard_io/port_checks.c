@@ -14,12 +14,12 @@ enum {
 /* Connections per second. The guard probes one suspect at most every 2 ms. */
 static const int64_t budgets[TRIAL_CLASSES] = {[TRIAL_STALLED] = 2000, [TRIAL_CLOSED] = 20000};
 
-static bool is_active(const struct hs_probe *p, const struct lane *l)
+static bool is_active(const struct hs_guard_io *p, const struct lane *l)
 {
     return l->trial_wanted_at != 0 && p->now - l->trial_wanted_at < ACTIVE_MS;
 }
 
-bool probe_trials_allow(struct hs_probe *p, hs_ix node)
+bool guard_io_trials_allow(struct hs_guard_io *p, hs_ix node)
 {
     struct lane *l = &p->lanes[node];
     uint32_t *active_n = &p->trials_n[l->trial_class];
@@ -28,21 +28,21 @@ bool probe_trials_allow(struct hs_probe *p, hs_ix node)
     if (l->tries[0] != NULL && l->tries[1] != NULL)
         return false;
     if (p->now - l->tried_at < (int64_t)*active_n * PORTS * 1000 / budgets[l->trial_class]) {
-        PROBE_COUNT(p, DIALS_DEFERRED);
+        GUARD_IO_COUNT(p, DIALS_DEFERRED);
         return false;
     }
     l->tried_at = p->now;
     return true;
 }
 
-void probe_trials_classify(struct hs_probe *p, hs_ix node, enum trial_class class)
+void guard_io_trials_classify(struct hs_guard_io *p, hs_ix node, enum trial_class class)
 {
     struct lane *l = &p->lanes[node];
     p->trials_n[class] += l->trial_class != class && is_active(p, l);
     l->trial_class = class;
 }
 
-void probe_trials_count(struct hs_probe *p)
+void guard_io_trials_count(struct hs_guard_io *p)
 {
     memset(p->trials_n, 0, sizeof(p->trials_n));
     for (hs_ix ix = 0; ix < hs_guard_nodes(p->guard); ix++)

@@ -9,16 +9,17 @@ static bool holds(const struct hs_reply *r, const char *words)
     return memmem(r->text, r->n, words, strlen(words)) != NULL;
 }
 
-static void keep_refusal(struct hs_probe *p, const struct conn *c, const struct hs_reply *r)
+static void keep_refusal(struct hs_guard_io *p, const struct conn *c, const struct hs_reply *r)
 {
-    struct who server = probe_who(p, c->node);
-    hs_probe_begin(p);
+    struct who server = guard_io_who(p, c->node);
+    hs_guard_io_begin(p);
     snprintf(p->refusal, sizeof(p->refusal), "%s said: %.*s", server.address, (int)r->n, r->text);
-    hs_probe_end(p);
+    hs_guard_io_end(p);
 }
 
 /* Whoever has no password takes any for the default user, and says so. */
-static void got_auth(struct hs_probe *p, struct conn *c, enum asked what, const struct hs_reply *r)
+static void got_auth(struct hs_guard_io *p, struct conn *c, enum asked what,
+                     const struct hs_reply *r)
 {
     struct lane *l = &p->lanes[c->node];
     bool is_wrong = r->type == HS_REPLY_ERROR && !holds(r, "without any password configured");
@@ -28,20 +29,21 @@ static void got_auth(struct hs_probe *p, struct conn *c, enum asked what, const 
         l->old_user = is_wrong;
     if (is_wrong)
         keep_refusal(p, c, r);
-    probe_emit(p, c->node, HS_GUARD_EV_ALIVE);
+    guard_io_emit(p, c->node, HS_GUARD_EV_ALIVE);
 }
 
-static void got_right(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
+static void got_right(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
 {
     struct lane *l = &p->lanes[c->node];
-    l->no_right = probe_is_denial(r);
+    l->no_right = guard_io_is_denial(r);
     if (l->no_right && !l->wrong_user)
         keep_refusal(p, c, r);
-    probe_emit(p, c->node, HS_GUARD_EV_ALIVE);
+    guard_io_emit(p, c->node, HS_GUARD_EV_ALIVE);
 }
 
 /* A replica may know its master by another address than the view does, so only a change counts. */
-static bool contradicts_view(const struct hs_probe *p, hs_ix node, const struct hs_guard_info *old)
+static bool contradicts_view(const struct hs_guard_io *p, hs_ix node,
+                             const struct hs_guard_info *old)
 {
     const struct hs_guard_info *i = &p->lanes[node].info;
     return i->is_replica != (hs_guard_node(p->guard, node)->kind == HS_GUARD_REPLICA) ||
@@ -59,20 +61,21 @@ static void take_disk_errors(struct lane *l, const struct info_extra *x)
     l->status.health = *h;
 }
 
-static void got_info(struct hs_probe *p, struct conn *c, enum asked what, const struct hs_reply *r)
+static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
+                     const struct hs_reply *r)
 {
     struct lane *l = &p->lanes[c->node];
     if (r->type == HS_REPLY_ERROR || l->wrong_user) {
-        l->denied = l->wrong_user || probe_is_denial(r);
+        l->denied = l->wrong_user || guard_io_is_denial(r);
         if (l->denied && !l->wrong_user)
             keep_refusal(p, c, r);
-        probe_emit(p, c->node, l->denied ? HS_GUARD_EV_DENIED : HS_GUARD_EV_ALIVE);
+        guard_io_emit(p, c->node, l->denied ? HS_GUARD_EV_DENIED : HS_GUARD_EV_ALIVE);
         return;
     }
     l->denied = false;
     struct info_extra extra;
     struct hs_guard_info old = l->info;
-    probe_parse_info(r, &l->info, &extra);
+    guard_io_parse_info(r, &l->info, &extra);
     l->status.is_hearsayd = l->info.is_hearsayd;
     l->status.needs_replicas = l->info.needs_replicas;
     if (extra.port != 0) /* tcp_port names the plain port if there is one */
@@ -83,30 +86,30 @@ static void got_info(struct hs_probe *p, struct conn *c, enum asked what, const 
         return;
     if (what != ASKED_INFO)
         take_disk_errors(l, &extra);
-    probe_trust_info(p, c->node, &extra);
+    guard_io_trust_info(p, c->node, &extra);
     if (contradicts_view(p, c->node, &old))
-        probe_refresh(p, c->node);
+        guard_io_refresh(p, c->node);
     struct event e = {.e = {.type = HS_GUARD_EV_INFO, .node = c->node}, .info = l->info};
     e.info.has_settings = what == ASKED_INFO_SETTINGS;
     e.info.settings = l->status.settings;
-    probe_tell(p, &e);
+    guard_io_tell(p, &e);
     l->info.keys = l->info.changes = l->info.downs = -1; /* the next reply may lack them */
-    if (l->config.state != HS_PROBE_GRANTED) /* a flag from CLUSTER NODES is not refreshed */
+    if (l->config.state != HS_GUARD_IO_GRANTED) /* a flag from CLUSTER NODES is not refreshed */
         l->status.settings = (struct hs_guard_settings){0};
 }
 
-static void got_nodes(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
+static void got_nodes(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
 {
     struct lane *l = &p->lanes[c->node];
     struct listed self;
-    if (probe_is_denial(r)) {
-        probe_permission_refused(p, &l->listing);
+    if (guard_io_is_denial(r)) {
+        guard_io_permission_refused(p, &l->listing);
         p->trust.is_listing_refused |= !l->wrong_user && !hs_reply_starts(r, "NOAUTH");
     }
-    if (r->type != HS_REPLY_BULK || !probe_listing_self(r, &self))
+    if (r->type != HS_REPLY_BULK || !guard_io_listing_self(r, &self))
         return;
-    l->listing.state = HS_PROBE_GRANTED;
-    probe_trust_listing(p, c->node, r, &self);
+    l->listing.state = HS_GUARD_IO_GRANTED;
+    guard_io_trust_listing(p, c->node, r, &self);
     l->status.settings.knows_no_failover = true;
     l->status.settings.no_failover = self.no_failover;
 }
@@ -117,45 +120,45 @@ static bool takes_order(const struct hs_reply *r)
     return r->type == HS_REPLY_SIMPLE || holds(r, "to a replica") || holds(r, "to a slave");
 }
 
-static void got_order(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
+static void got_order(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
 {
     struct event e = {.e = {.type = HS_GUARD_EV_ORDERED, .node = c->node}};
     e.e.ok = takes_order(r);
     if (!e.e.ok)
         hs_log(HS_LOG_WARNING, "Guard: a replica refused CLUSTER FAILOVER FORCE: %.*s",
                (int)(r->n < 200 ? r->n : 200), r->text);
-    probe_tell(p, &e);
+    guard_io_tell(p, &e);
 }
 
 /* A text is the script's own: CLUSTER FAILOVER says a status, or an error. */
-static void got_switch(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
+static void got_switch(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
 {
     static const char late[] = "the replica stalled, and the command expired";
     if (r->type == HS_REPLY_BULK)
-        probe_refused(p, c->node, late, strlen(late));
+        guard_io_refused(p, c->node, late, strlen(late));
     else if (!takes_order(r))
-        probe_refused(p, c->node, r->text, r->n);
+        guard_io_refused(p, c->node, r->text, r->n);
 }
 
-void probe_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
+void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
 {
     c->has_replied = true;
     p->trust.has_reply |= p->lanes[c->node].is_trusted && p->lanes[c->node].may_log_in;
-    p->lanes[c->node].status.link = HS_PROBE_LINK_OK;
+    p->lanes[c->node].status.link = HS_GUARD_IO_LINK_OK;
     if (c->asked_n == 0) /* it speaks unasked: "max number of clients reached" */
         return;
     struct question q = c->asked[c->asked_at];
-    c->asked_at = (c->asked_at + 1) % PROBE_ASKED_MAX;
+    c->asked_at = (c->asked_at + 1) % GUARD_IO_ASKED_MAX;
     c->asked_n--;
     c->heard = p->now;
-    probe_crash_remove(p, c->node);
+    guard_io_crash_remove(p, c->node);
     switch (q.what) {
     case ASKED_AUTH:
     case ASKED_AUTH_AGAIN:
         got_auth(p, c, q.what, r);
         break;
     case ASKED_PING:
-        probe_emit(p, c->node, HS_GUARD_EV_ALIVE);
+        guard_io_emit(p, c->node, HS_GUARD_EV_ALIVE);
         break;
     case ASKED_INFO:
     case ASKED_INFO_ALL:
@@ -165,7 +168,7 @@ void probe_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
         break;
     case ASKED_CONFIG:
     case ASKED_CONFIG_LAST:
-        probe_settings_reply(p, c, r, q.what == ASKED_CONFIG_LAST);
+        guard_io_settings_reply(p, c, r, q.what == ASKED_CONFIG_LAST);
         break;
     case ASKED_NODES:
         got_nodes(p, c, r);
@@ -174,25 +177,25 @@ void probe_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r)
         got_right(p, c, r);
         break;
     case ASKED_ANONYMOUS:
-        probe_emit(p, c->node, HS_GUARD_EV_DENIED);
+        guard_io_emit(p, c->node, HS_GUARD_EV_DENIED);
         break;
     case ASKED_HELLO:
-        probe_got_hello(p, c, r);
+        guard_io_got_hello(p, c, r);
         break;
     case ASKED_GUARD:
-        probe_got_answer(p, c, &q, r);
+        guard_io_got_answer(p, c, &q, r);
         break;
     case ASKED_LEASE:
-        probe_lease_reply(p, c, r);
+        guard_io_lease_reply(p, c, r);
         break;
     case ASKED_ORDER:
         got_order(p, c, r);
         break;
     case ASKED_CLOCK:
-        probe_got_clock(p, c->node, r);
+        guard_io_got_clock(p, c->node, r);
         break;
     case ASKED_SWITCH:
         got_switch(p, c, r);
     }
-    probe_publish(p, c->node);
+    guard_io_publish(p, c->node);
 }

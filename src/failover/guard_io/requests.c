@@ -6,15 +6,15 @@
 #include <stdio.h>
 
 /* The reply to INFO comes last: it passes everything before it to the guard. */
-static void ask_state(struct hs_probe *p, struct conn *c, bool with_data, bool with_settings)
+static void ask_state(struct hs_guard_io *p, struct conn *c, bool with_data, bool with_settings)
 {
     if (with_settings)
-        probe_settings_request(p, c);
+        guard_io_settings_request(p, c);
     if (with_data || with_settings)
-        probe_send(p, c, with_settings ? ASKED_INFO_SETTINGS : ASKED_INFO_ALL,
-                   (const char *const[]){"INFO"}, 1);
+        guard_io_send(p, c, with_settings ? ASKED_INFO_SETTINGS : ASKED_INFO_ALL,
+                      (const char *const[]){"INFO"}, 1);
     else
-        probe_send(p, c, ASKED_INFO, (const char *const[]){"INFO", "replication"}, 2);
+        guard_io_send(p, c, ASKED_INFO, (const char *const[]){"INFO", "replication"}, 2);
 }
 
 /* Whether the order would be taken, asked before it is needed. No server knows the word: it says
@@ -23,122 +23,122 @@ static const char *const right_words[] = {"CLUSTER", "FAILOVER", "MAY-I"};
 
 /* The only place that sends the credentials. The connection may be older than the view and the
  * settings, so the verdict must be about the address that was dialed. */
-static void ask_auth(struct hs_probe *p, struct conn *c, enum asked what)
+static void ask_auth(struct hs_guard_io *p, struct conn *c, enum asked what)
 {
     const struct hs_conf *s = &p->settings;
     const struct lane *l = &p->lanes[c->node];
     const struct hs_guard_node *n = hs_guard_node(p->guard, c->node);
-    if (!probe_is_server(n->kind) || l->is_foreign || l->users_n != p->users_n ||
+    if (!guard_io_is_server(n->kind) || l->is_foreign || l->users_n != p->users_n ||
         strcmp(l->ip, n->ip) != 0 || (l->port != n->port && l->port != n->tls_port) ||
-        probe_access(p, c->node) != HS_PROBE_ACCESS_OK)
+        guard_io_access(p, c->node) != HS_GUARD_IO_ACCESS_OK)
         return;
     if (s->guard_auth_user[0] != '\0')
-        probe_send(p, c, what,
-                   (const char *const[]){"AUTH", s->guard_auth_user, s->guard_auth_pass}, 3);
+        guard_io_send(p, c, what,
+                      (const char *const[]){"AUTH", s->guard_auth_user, s->guard_auth_pass}, 3);
     else if (s->guard_auth_pass[0] != '\0')
-        probe_send(p, c, what, (const char *const[]){"AUTH", s->guard_auth_pass}, 2);
+        guard_io_send(p, c, what, (const char *const[]){"AUTH", s->guard_auth_pass}, 2);
 }
 
-void probe_greet(struct hs_probe *p, struct conn *c)
+void guard_io_greet(struct hs_guard_io *p, struct conn *c)
 {
     struct lane *l = &p->lanes[c->node];
     l->wrong_user = l->old_user = false;
     l->major_version = 0;
     if (l->kind == HS_GUARD_OTHER) {
-        probe_greet_guard(p, c);
+        guard_io_greet_guard(p, c);
         return;
     }
     if (!l->may_log_in) {
         l->denied = l->no_right = false;
-        probe_send(p, c, ASKED_ANONYMOUS, (const char *const[]){"PING"}, 1);
+        guard_io_send(p, c, ASKED_ANONYMOUS, (const char *const[]){"PING"}, 1);
         return;
     }
     ask_auth(p, c, ASKED_AUTH);
     ask_state(p, c, true, true);
-    probe_send(p, c, ASKED_RIGHT, right_words, 3);
+    guard_io_send(p, c, ASKED_RIGHT, right_words, 3);
 }
 
 /* Who has not answered the last time is not asked again. */
-static void ask_once(struct hs_probe *p, hs_ix node, enum asked what, const char *const *words,
+static void ask_once(struct hs_guard_io *p, hs_ix node, enum asked what, const char *const *words,
                      size_t n)
 {
-    struct conn *c = probe_command_conn(p, node);
-    if (c == NULL || probe_is_pending(c, what) || !probe_send(p, c, what, words, n))
+    struct conn *c = guard_io_command_conn(p, node);
+    if (c == NULL || guard_io_is_pending(c, what) || !guard_io_send(p, c, what, words, n))
         return;
-    probe_push(p, c);
+    guard_io_push(p, c);
 }
 
-void probe_ask_right(struct hs_probe *p, hs_ix node)
+void guard_io_ask_right(struct hs_guard_io *p, hs_ix node)
 {
     ask_once(p, node, ASKED_RIGHT, right_words, 3);
 }
 
-void probe_poll(struct hs_probe *p, hs_ix node)
+void guard_io_poll(struct hs_guard_io *p, hs_ix node)
 {
-    probe_inquire(p, &(struct hs_guard_action){.type = HS_GUARD_ACT_INFO, .node = node});
+    guard_io_inquire(p, &(struct hs_guard_action){.type = HS_GUARD_ACT_INFO, .node = node});
     if (p->lanes[node].no_right)
-        probe_ask_right(p, node);
+        guard_io_ask_right(p, node);
 }
 
-void probe_poll_settings(struct hs_probe *p, hs_ix node)
+void guard_io_poll_settings(struct hs_guard_io *p, hs_ix node)
 {
-    struct conn *c = probe_command_conn(p, node);
-    if (c == NULL || probe_is_pending(c, ASKED_INFO_SETTINGS))
+    struct conn *c = guard_io_command_conn(p, node);
+    if (c == NULL || guard_io_is_pending(c, ASKED_INFO_SETTINGS))
         return;
     ask_state(p, c, false, true);
-    probe_push(p, c);
+    guard_io_push(p, c);
 }
 
-void probe_inquire(struct hs_probe *p, const struct hs_guard_action *a)
+void guard_io_inquire(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
-    struct conn *c = probe_command_conn(p, a->node);
+    struct conn *c = guard_io_command_conn(p, a->node);
     if (c == NULL)
         return;
     if (!p->lanes[a->node].may_log_in) {
         ask_once(p, a->node, ASKED_ANONYMOUS, (const char *const[]){"PING"}, 1);
         return;
     }
-    bool with_data = a->type == HS_GUARD_ACT_DATA && !probe_is_pending(c, ASKED_INFO_ALL);
-    bool with_settings = a->with_settings && !probe_is_pending(c, ASKED_INFO_SETTINGS);
+    bool with_data = a->type == HS_GUARD_ACT_DATA && !guard_io_is_pending(c, ASKED_INFO_ALL);
+    bool with_settings = a->with_settings && !guard_io_is_pending(c, ASKED_INFO_SETTINGS);
     if (!with_data && !with_settings &&
-        (probe_is_pending(c, ASKED_INFO) || probe_is_pending(c, ASKED_INFO_ALL) ||
-         probe_is_pending(c, ASKED_INFO_SETTINGS)))
+        (guard_io_is_pending(c, ASKED_INFO) || guard_io_is_pending(c, ASKED_INFO_ALL) ||
+         guard_io_is_pending(c, ASKED_INFO_SETTINGS)))
         return;
     /* Without CONFIG GET, only a replica's own flags show cluster-replica-no-failover. */
-    if (with_settings && p->lanes[a->node].config.state == HS_PROBE_REFUSED)
-        probe_listing_request(p, c);
+    if (with_settings && p->lanes[a->node].config.state == HS_GUARD_IO_REFUSED)
+        guard_io_listing_request(p, c);
     ask_state(p, c, with_data, with_settings);
-    probe_push(p, c);
+    guard_io_push(p, c);
 }
 
-void probe_ask_ping(struct hs_probe *p, hs_ix node)
+void guard_io_ask_ping(struct hs_guard_io *p, hs_ix node)
 {
     ask_once(p, node, ASKED_PING, (const char *const[]){"PING"}, 1);
 }
 
 /* Servers go on with who is connected when they get another password. */
-void probe_ask_again(struct hs_probe *p, hs_ix node)
+void guard_io_ask_again(struct hs_guard_io *p, hs_ix node)
 {
-    struct conn *c = probe_command_conn(p, node);
-    if (c == NULL || probe_is_pending(c, ASKED_AUTH) || probe_is_pending(c, ASKED_AUTH_AGAIN))
+    struct conn *c = guard_io_command_conn(p, node);
+    if (c == NULL || guard_io_is_pending(c, ASKED_AUTH) || guard_io_is_pending(c, ASKED_AUTH_AGAIN))
         return;
     ask_auth(p, c, ASKED_AUTH_AGAIN);
     if (hs_guard_node(p->guard, node)->kind == HS_GUARD_MASTER)
-        probe_send(p, c, ASKED_MORE, (const char *const[]){"INFO", "errorstats"}, 2);
-    probe_push(p, c);
+        guard_io_send(p, c, ASKED_MORE, (const char *const[]){"INFO", "errorstats"}, 2);
+    guard_io_push(p, c);
 }
 
 /* If its connection has just ended, it may have died with its master: that is no refusal. */
-void probe_order(struct hs_probe *p, hs_ix replica)
+void guard_io_order(struct hs_guard_io *p, hs_ix replica)
 {
-    struct conn *c = probe_command_conn(p, replica);
+    struct conn *c = guard_io_command_conn(p, replica);
     struct event e = {.e = {.type = HS_GUARD_EV_LATE, .node = replica}};
     if (c != NULL &&
-        probe_send(p, c, ASKED_ORDER, (const char *const[]){"CLUSTER", "FAILOVER", "FORCE"}, 3))
-        probe_push(p, c);
+        guard_io_send(p, c, ASKED_ORDER, (const char *const[]){"CLUSTER", "FAILOVER", "FORCE"}, 3))
+        guard_io_push(p, c);
     else {
         p->is_late = true;
-        probe_tell(p, &e);
+        guard_io_tell(p, &e);
     }
 }
 
@@ -153,35 +153,35 @@ static const char order_script[] = "local t = redis.call('TIME') "
                                    "return 'late' end "
                                    "return redis.call('CLUSTER', 'FAILOVER')";
 
-static void tell(struct hs_probe *p, hs_ix replica, enum asked what, const char *const *words,
+static void tell(struct hs_guard_io *p, hs_ix replica, enum asked what, const char *const *words,
                  size_t n)
 {
     static const char gone[] = "the connection to the replica was closed";
-    struct conn *c = probe_command_conn(p, replica);
-    if (c != NULL && probe_send(p, c, what, words, n))
-        probe_push(p, c);
+    struct conn *c = guard_io_command_conn(p, replica);
+    if (c != NULL && guard_io_send(p, c, what, words, n))
+        guard_io_push(p, c);
     else
-        probe_refused(p, replica, gone, strlen(gone));
+        guard_io_refused(p, replica, gone, strlen(gone));
 }
 
-void probe_switch(struct hs_probe *p, hs_ix replica)
+void guard_io_switch(struct hs_guard_io *p, hs_ix replica)
 {
     p->clock_of = replica;
     p->clock_asked = p->now;
     tell(p, replica, ASKED_CLOCK, (const char *const[]){"EVAL", clock_script, "0"}, 3);
 }
 
-void probe_look_at_clock(struct hs_probe *p)
+void guard_io_look_at_clock(struct hs_guard_io *p)
 {
     static const char silent[] = "the replica does not answer, so the command was not sent";
-    if (p->clock_of != HS_NIL && p->now - p->clock_asked > PROBE_ORDER_MS)
-        probe_refused(p, p->clock_of, silent, strlen(silent));
+    if (p->clock_of != HS_NIL && p->now - p->clock_asked > GUARD_IO_ORDER_MS)
+        guard_io_refused(p, p->clock_of, silent, strlen(silent));
 }
 
-void probe_got_clock(struct hs_probe *p, hs_ix replica, const struct hs_reply *r)
+void guard_io_got_clock(struct hs_guard_io *p, hs_ix replica, const struct hs_reply *r)
 {
     char until[24];
-    probe_look_at_clock(p); /* this guard may have stood still, too */
+    guard_io_look_at_clock(p); /* this guard may have stood still, too */
     if (p->clock_of != replica)
         return;
     p->clock_of = HS_NIL;
@@ -190,7 +190,7 @@ void probe_got_clock(struct hs_probe *p, hs_ix replica, const struct hs_reply *r
         tell(p, replica, ASKED_SWITCH, (const char *const[]){"CLUSTER", "FAILOVER"}, 2);
         return;
     }
-    int64_t left_ms = PROBE_ORDER_MS - (p->now - p->clock_asked);
-    snprintf(until, sizeof(until), "%" PRId64, probe_number(r->text, r->n) + left_ms);
+    int64_t left_ms = GUARD_IO_ORDER_MS - (p->now - p->clock_asked);
+    snprintf(until, sizeof(until), "%" PRId64, guard_io_number(r->text, r->n) + left_ms);
     tell(p, replica, ASKED_SWITCH, (const char *const[]){"EVAL", order_script, "0", until}, 4);
 }

@@ -24,16 +24,16 @@ static size_t length(const struct hs_arg *args, size_t n)
     return len;
 }
 
-static bool has_room(struct hs_probe *p, const struct conn *c, size_t bytes_n)
+static bool has_room(struct hs_guard_io *p, const struct conn *c, size_t bytes_n)
 {
-    if (c->asked_n < PROBE_ASKED_MAX && bytes_n <= sizeof(c->out) - c->out_n)
+    if (c->asked_n < GUARD_IO_ASKED_MAX && bytes_n <= sizeof(c->out) - c->out_n)
         return true;
-    PROBE_COUNT(p, FULL);
+    GUARD_IO_COUNT(p, FULL);
     return false;
 }
 
-bool probe_send_args(struct hs_probe *p, struct conn *c, const struct question *q,
-                     const struct hs_arg *args, size_t n)
+bool guard_io_send_args(struct hs_guard_io *p, struct conn *c, const struct question *q,
+                        const struct hs_arg *args, size_t n)
 {
     if (!has_room(p, c, length(args, n)))
         return false;
@@ -43,53 +43,53 @@ bool probe_send_args(struct hs_probe *p, struct conn *c, const struct question *
     hs_resp_array(&sink, n);
     for (size_t i = 0; i < n; i++)
         hs_resp_bulk(&sink, args[i].p, args[i].n);
-    c->asked[(c->asked_at + c->asked_n++) % PROBE_ASKED_MAX] = *q;
-    PROBE_COUNT(p, QUESTIONS);
+    c->asked[(c->asked_at + c->asked_n++) % GUARD_IO_ASKED_MAX] = *q;
+    GUARD_IO_COUNT(p, QUESTIONS);
     return true;
 }
 
-bool probe_send(struct hs_probe *p, struct conn *c, enum asked what, const char *const *words,
-                size_t n)
+bool guard_io_send(struct hs_guard_io *p, struct conn *c, enum asked what, const char *const *words,
+                   size_t n)
 {
     struct hs_arg args[WORDS_MAX];
     HS_ASSERT(n <= WORDS_MAX);
     for (size_t i = 0; i < n; i++)
         args[i] = (struct hs_arg){words[i], strlen(words[i])};
-    return probe_send_args(p, c, &(struct question){.what = what}, args, n);
+    return guard_io_send_args(p, c, &(struct question){.what = what}, args, n);
 }
 
 /* The room is checked first, because a signed request uses up a sequence number. */
-void probe_send_request(struct hs_probe *p, struct conn *c, const struct question *q,
-                        struct hs_arg text)
+void guard_io_send_request(struct hs_guard_io *p, struct conn *c, const struct question *q,
+                           struct hs_arg text)
 {
     struct hs_channel_command command;
     if (has_room(p, c, text.n + REQUEST_OVERHEAD) &&
         hs_channel_request(&c->channel, p->settings.requirepass, text, &command))
-        probe_send_args(p, c, q, command.args, command.args_n);
+        guard_io_send_args(p, c, q, command.args, command.args_n);
 }
 
-bool probe_is_pending(const struct conn *c, enum asked what)
+bool guard_io_is_pending(const struct conn *c, enum asked what)
 {
     for (uint32_t i = 0; i < c->asked_n; i++)
-        if (c->asked[(c->asked_at + i) % PROBE_ASKED_MAX].what == what)
+        if (c->asked[(c->asked_at + i) % GUARD_IO_ASKED_MAX].what == what)
             return true;
     return false;
 }
 
-struct conn *probe_command_conn(const struct hs_probe *p, hs_ix node)
+struct conn *guard_io_command_conn(const struct hs_guard_io *p, hs_ix node)
 {
     struct conn *c = p->lanes[node].ask;
     return c != NULL && c->up ? c : NULL;
 }
 
-void probe_push(struct hs_probe *p, struct conn *c)
+void guard_io_push(struct hs_guard_io *p, struct conn *c)
 {
-    if (!probe_flush(p, c))
-        probe_ended(p, c, false);
+    if (!guard_io_flush(p, c))
+        guard_io_ended(p, c, false);
 }
 
 /* An unknown command was renamed, which is how commands were disabled before ACLs. */
-bool probe_is_denial(const struct hs_reply *r)
+bool guard_io_is_denial(const struct hs_reply *r)
 {
     return r->type == HS_REPLY_ERROR &&
            (hs_reply_starts(r, "NOAUTH") || hs_reply_starts(r, "NOPERM") ||

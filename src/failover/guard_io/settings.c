@@ -31,45 +31,45 @@ static const char *const by_name[] = {
     "stop-writes-on-bgsave-error",
 };
 
-bool probe_permission_is_due(const struct hs_probe *p, const struct permission *m)
+bool guard_io_permission_is_due(const struct hs_guard_io *p, const struct permission *m)
 {
-    return m->state != HS_PROBE_REFUSED || p->now >= m->retry_at;
+    return m->state != HS_GUARD_IO_REFUSED || p->now >= m->retry_at;
 }
 
-void probe_permission_refused(const struct hs_probe *p, struct permission *m)
+void guard_io_permission_refused(const struct hs_guard_io *p, struct permission *m)
 {
-    if (!probe_permission_is_due(p, m))
+    if (!guard_io_permission_is_due(p, m))
         return; /* another reply to the same batch */
-    int64_t ms = m->state == HS_PROBE_REFUSED ? m->retry_ms * RETRY_FACTOR : RETRY_FIRST_MS;
-    m->state = HS_PROBE_REFUSED;
+    int64_t ms = m->state == HS_GUARD_IO_REFUSED ? m->retry_ms * RETRY_FACTOR : RETRY_FIRST_MS;
+    m->state = HS_GUARD_IO_REFUSED;
     m->retry_ms = ms < RETRY_MAX_MS ? ms : RETRY_MAX_MS;
     m->retry_at = p->now + m->retry_ms;
 }
 
-void probe_settings_request(struct hs_probe *p, struct conn *c)
+void guard_io_settings_request(struct hs_guard_io *p, struct conn *c)
 {
     const struct lane *l = &p->lanes[c->node];
-    size_t n = l->config.state == HS_PROBE_GRANTED ? sizeof(patterns) / sizeof(patterns[0]) : 1;
-    if (l->wrong_user || !probe_permission_is_due(p, &l->config))
+    size_t n = l->config.state == HS_GUARD_IO_GRANTED ? sizeof(patterns) / sizeof(patterns[0]) : 1;
+    if (l->wrong_user || !guard_io_permission_is_due(p, &l->config))
         return;
     if (l->major_version >= 7) {
-        probe_send(p, c, ASKED_CONFIG_LAST, by_name, sizeof(by_name) / sizeof(by_name[0]));
+        guard_io_send(p, c, ASKED_CONFIG_LAST, by_name, sizeof(by_name) / sizeof(by_name[0]));
         return;
     }
     for (size_t i = 0; i < n; i++)
-        probe_send(p, c, i + 1 < n || n == 1 ? ASKED_CONFIG : ASKED_CONFIG_LAST,
-                   (const char *const[]){"CONFIG", "GET", patterns[i]}, 3);
+        guard_io_send(p, c, i + 1 < n || n == 1 ? ASKED_CONFIG : ASKED_CONFIG_LAST,
+                      (const char *const[]){"CONFIG", "GET", patterns[i]}, 3);
 }
 
 static uint32_t number(const struct hs_reply *value)
 {
-    int64_t n = probe_number(value->text, value->n);
+    int64_t n = guard_io_number(value->text, value->n);
     return n < 0 ? 0 : n > INT32_MAX ? INT32_MAX : (uint32_t)n;
 }
 
 static void take(struct lane *l, const struct hs_reply *name, const struct hs_reply *value)
 {
-    struct hs_probe_server *s = &l->status;
+    struct hs_guard_io_server *s = &l->status;
     bool yes = hs_reply_equals(value, "yes");
     if (hs_reply_equals(name, "cluster-replica-no-failover")) {
         s->settings.knows_no_failover = true;
@@ -104,21 +104,21 @@ static void take(struct lane *l, const struct hs_reply *name, const struct hs_re
     }
 }
 
-void probe_settings_reply(struct hs_probe *p, struct conn *c, const struct hs_reply *r,
-                          bool is_last)
+void guard_io_settings_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r,
+                             bool is_last)
 {
     struct lane *l = &p->lanes[c->node];
     struct hs_reply pairs = *r, name, value;
-    if (r->type == HS_REPLY_ERROR && probe_is_denial(r)) {
-        probe_permission_refused(p, &l->config);
+    if (r->type == HS_REPLY_ERROR && guard_io_is_denial(r)) {
+        guard_io_permission_refused(p, &l->config);
         l->status.has_settings = false;
         l->status.settings = (struct hs_guard_settings){0};
     }
     if (r->type != HS_REPLY_ARRAY)
         return;
-    if (l->config.state != HS_PROBE_GRANTED)
+    if (l->config.state != HS_GUARD_IO_GRANTED)
         l->settings_at = p->now; /* now for the other patterns */
-    l->config.state = HS_PROBE_GRANTED;
+    l->config.state = HS_GUARD_IO_GRANTED;
     while (hs_reply_shift(&pairs, &name) && hs_reply_shift(&pairs, &value))
         take(l, &name, &value);
     l->status.settings.min_replicas = l->max_lag_s > 0 ? l->min_replicas : 0;

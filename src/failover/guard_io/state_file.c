@@ -21,7 +21,7 @@ enum {
 
 /* ---- reading, at start ---- */
 
-static void take_pause(struct hs_probe *p, const char *text)
+static void take_pause(struct hs_guard_io *p, const char *text)
 {
     struct hs_guard_pause pause = {0};
     char *end;
@@ -37,7 +37,7 @@ static void take_pause(struct hs_probe *p, const char *text)
     hs_guard_step(p->guard, &e, hs_clock().mono, &p->actions);
 }
 
-void probe_state_load(struct hs_probe *p)
+void guard_io_state_load(struct hs_guard_io *p)
 {
     char line[LINE_LEN];
     FILE *f = fopen(p->conf.state_file, "re");
@@ -62,7 +62,7 @@ void probe_state_load(struct hs_probe *p)
 
 /* ---- writing; errors are errno values ---- */
 
-static void report(struct hs_probe *p, int err)
+static void report(struct hs_guard_io *p, int err)
 {
     int before = atomic_exchange(&p->save_error, err);
     p->save_at = err != 0 ? p->now + SAVE_AGAIN_MS : 0;
@@ -74,13 +74,13 @@ static void report(struct hs_probe *p, int err)
         hs_log(HS_LOG_NOTICE, "Guard: '%s' is writable again", p->conf.state_file);
 }
 
-int hs_probe_save_error(const struct hs_probe *p)
+int hs_guard_io_save_error(const struct hs_guard_io *p)
 {
     return atomic_load(&p->save_error);
 }
 
 /* False while a save is running. */
-static bool collect(struct hs_probe *p)
+static bool collect(struct hs_guard_io *p)
 {
     int err;
     if (p->save == NULL)
@@ -95,7 +95,7 @@ static bool collect(struct hs_probe *p)
     return true;
 }
 
-static void begin_save(struct hs_probe *p, const struct saved *content,
+static void begin_save(struct hs_guard_io *p, const struct saved *content,
                        const struct hs_guard_pause *pause)
 {
     char text[LINE_LEN + HS_GUARDS_MAX * (HS_ID_LEN + 8)];
@@ -111,33 +111,33 @@ static void begin_save(struct hs_probe *p, const struct saved *content,
         report(p, -err);
 }
 
-void probe_state_save(struct hs_probe *p)
+void guard_io_state_save(struct hs_guard_io *p)
 {
     struct hs_guard_peer peers[HS_GUARDS_MAX];
     struct hs_guard_question now = {0};
     struct saved content = p->saved;
     if (!collect(p) || p->now < p->save_at)
         return;
-    const struct hs_guard *g = hs_probe_begin(p);
+    const struct hs_guard *g = hs_guard_io_begin(p);
     hs_guard_question(g, HS_NIL, HS_NIL, &now); /* for the pause, in constant time */
     if (p->view_version != 0) {                 /* before that, remembered guards have no place */
         content.guards_n = hs_guard_peers(g, peers);
         for (uint32_t i = 0; i < content.guards_n; i++)
             content.guards[i] = hs_guard_node(g, peers[i].node)->id;
     }
-    hs_probe_end(p);
+    hs_guard_io_end(p);
     content.pause = now.pause.number;
     if (content.pause != p->saved.pause || content.guards_n != p->saved.guards_n ||
         memcmp(content.guards, p->saved.guards, content.guards_n * sizeof(content.guards[0])) != 0)
         begin_save(p, &content, &now.pause);
 }
 
-void probe_state_flush(struct hs_probe *p)
+void guard_io_state_flush(struct hs_guard_io *p)
 {
     int64_t until = hs_clock().mono.ms + LAST_SAVE_MS;
-    probe_state_save(p);
+    guard_io_state_save(p);
     while (p->save != NULL && hs_clock().mono.ms < until) {
         poll(NULL, 0, 1);
-        probe_state_save(p);
+        guard_io_state_save(p);
     }
 }

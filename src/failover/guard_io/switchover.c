@@ -11,34 +11,34 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-bool hs_probe_switched(struct hs_probe *p, bool *ok, char text[HS_PROBE_SWITCHED_LEN])
+bool hs_guard_io_switched(struct hs_guard_io *p, bool *ok, char text[HS_GUARD_IO_SWITCHED_LEN])
 {
     if (atomic_load(&p->switchover) != SWITCH_OVER)
         return false;
     *ok = p->has_switched;
-    memcpy(text, p->switched, HS_PROBE_SWITCHED_LEN);
+    memcpy(text, p->switched, HS_GUARD_IO_SWITCHED_LEN);
     atomic_store(&p->switchover, SWITCH_FREE);
     return true;
 }
 
-void probe_refused(struct hs_probe *p, hs_ix replica, const char *why, size_t n)
+void guard_io_refused(struct hs_guard_io *p, hs_ix replica, const char *why, size_t n)
 {
     p->clock_of = HS_NIL;
     snprintf(p->switch_refusal, sizeof(p->switch_refusal), "%.*s", (int)n, why);
-    probe_emit(p, replica, HS_GUARD_EV_REFUSED);
+    guard_io_emit(p, replica, HS_GUARD_EV_REFUSED);
 }
 
-void probe_note_switching(struct hs_probe *p, const struct hs_guard_action *a)
+void guard_io_note_switching(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
-    struct who m = probe_who(p, a->master), r = probe_who(p, a->replica);
+    struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
     hs_log(HS_LOG_NOTICE, "Guard: switchover requested: promoting replica %s of master %s",
            r.address, m.address);
 }
 
-void probe_note_switched(struct hs_probe *p, const struct hs_guard_action *a)
+void guard_io_note_switched(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
-    char event[HS_WATCH_TEXT_MAX];
-    struct who m = probe_who(p, a->master), r = probe_who(p, a->replica);
+    char event[HS_EVENTS_TEXT_MAX];
+    struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
     bool ok = a->hold == HS_GUARD_FREE;
     const char *said = a->hold == HS_GUARD_NOT_TAKEN ? p->switch_refusal : "";
     if (a->hold == HS_GUARD_TIMEOUT && !p->runs_out)
@@ -57,11 +57,11 @@ void probe_note_switched(struct hs_probe *p, const struct hs_guard_action *a)
              m.id, m.address, r.id, r.address, ok ? "ok" : hs_guard_hold_name(a->hold),
              a->after_ms);
     if (p->conf.watch != NULL)
-        hs_watch_tell(p->conf.watch, HS_WATCH_GUARD_SWITCHOVER, event);
+        hs_events_tell(p->conf.watch, HS_EVENTS_GUARD_SWITCHOVER, event);
     if (ok)
-        PROBE_COUNT(p, SWITCHED);
+        GUARD_IO_COUNT(p, SWITCHED);
     else
-        PROBE_COUNT(p, NOT_SWITCHED);
+        GUARD_IO_COUNT(p, NOT_SWITCHED);
     p->has_switched = ok;
     atomic_store(&p->switchover, SWITCH_OVER);
     if (p->conf.switched != NULL)

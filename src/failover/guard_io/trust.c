@@ -21,7 +21,7 @@ enum {
     LIST_MAX_MS = 10000,
 };
 
-void hs_probe_seed(struct hs_probe *p, const char *ip, uint16_t port)
+void hs_guard_io_seed(struct hs_guard_io *p, const char *ip, uint16_t port)
 {
     struct address a = {.port = port};
     struct trust *t = &p->trust;
@@ -30,7 +30,7 @@ void hs_probe_seed(struct hs_probe *p, const char *ip, uint16_t port)
     hs_lock_take(p->lock);
     while (i < t->seeds_n && (t->seeds[i].port != port || strcmp(t->seeds[i].ip, a.ip) != 0))
         i++;
-    if (i == t->seeds_n && i < PROBE_SEEDS_MAX)
+    if (i == t->seeds_n && i < GUARD_IO_SEEDS_MAX)
         t->seeds[t->seeds_n++] = a;
     hs_lock_release(p->lock);
 }
@@ -45,7 +45,7 @@ static bool is_at(const struct hs_guard_node *n, const char *ip, uint16_t port)
     return has_port(n, port) && strcmp(n->ip, ip) == 0;
 }
 
-static bool is_trusted(const struct hs_probe *p, hs_ix node)
+static bool is_trusted(const struct hs_guard_io *p, hs_ix node)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
     const struct lane *l = &p->lanes[node];
@@ -53,7 +53,7 @@ static bool is_trusted(const struct hs_probe *p, hs_ix node)
            strcmp(l->trusted.ip, n->ip) == 0;
 }
 
-static void grant(struct hs_probe *p, hs_ix node)
+static void grant(struct hs_guard_io *p, hs_ix node)
 {
     struct lane *l = &p->lanes[node];
     l->is_trusted = true;
@@ -66,15 +66,15 @@ static bool has_credentials(const struct hs_conf *c)
     return c->guard_auth_user[0] != '\0' || c->guard_auth_pass[0] != '\0';
 }
 
-enum hs_probe_access probe_access(const struct hs_probe *p, hs_ix node)
+enum hs_guard_io_access guard_io_access(const struct hs_guard_io *p, hs_ix node)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
-    if (!probe_is_server(n->kind) || !has_credentials(&p->settings))
-        return HS_PROBE_ACCESS_OK; /* nothing secret is sent */
+    if (!guard_io_is_server(n->kind) || !has_credentials(&p->settings))
+        return HS_GUARD_IO_ACCESS_OK; /* nothing secret is sent */
     if (!hs_conf_guard_auth_allows(&p->settings, n->ip))
-        return HS_PROBE_ACCESS_OUTSIDE;
-    return p->conf.monitored != NULL || is_trusted(p, node) ? HS_PROBE_ACCESS_OK
-                                                            : HS_PROBE_ACCESS_UNLISTED;
+        return HS_GUARD_IO_ACCESS_OUTSIDE;
+    return p->conf.monitored != NULL || is_trusted(p, node) ? HS_GUARD_IO_ACCESS_OK
+                                                            : HS_GUARD_IO_ACCESS_UNLISTED;
 }
 
 /* ---- what trusted servers say ---- */
@@ -84,8 +84,8 @@ static bool is_numeric(const char *host)
     return strchr(host, ':') != NULL || host[strspn(host, "0123456789.")] == '\0';
 }
 
-void probe_trust_listing(struct hs_probe *p, hs_ix source, const struct hs_reply *r,
-                         const struct listed *self)
+void guard_io_trust_listing(struct hs_guard_io *p, hs_ix source, const struct hs_reply *r,
+                            const struct listed *self)
 {
     struct hs_reply rest = *r;
     struct listed line;
@@ -95,9 +95,9 @@ void probe_trust_listing(struct hs_probe *p, hs_ix source, const struct hs_reply
     if (p->trust.unlisted_n == 0 || !is_trusted(p, source))
         return;
     p->trust.is_listing_refused = false;
-    while (probe_listing_next(&rest, &line)) {
+    while (guard_io_listing_next(&rest, &line)) {
         hs_ix ix = line.has_slots ? hs_guard_find(p->guard, &line.id) : HS_NIL;
-        if (ix == HS_NIL || p->lanes[ix].status.access != HS_PROBE_ACCESS_UNLISTED)
+        if (ix == HS_NIL || p->lanes[ix].status.access != HS_GUARD_IO_ACCESS_UNLISTED)
             continue;
         const struct hs_guard_node *n = hs_guard_node(p->guard, ix);
         if (by_id || is_at(n, line.address.ip, line.address.port) ||
@@ -106,7 +106,7 @@ void probe_trust_listing(struct hs_probe *p, hs_ix source, const struct hs_reply
     }
 }
 
-static bool is_replica_of(const struct hs_probe *p, hs_ix node, hs_ix master)
+static bool is_replica_of(const struct hs_guard_io *p, hs_ix node, hs_ix master)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
     return n->kind == HS_GUARD_REPLICA && n->master == master;
@@ -114,9 +114,9 @@ static bool is_replica_of(const struct hs_probe *p, hs_ix node, hs_ix master)
 
 /* Behind NAT a master sees other addresses than its replicas announce. Such replicas are trusted
  * only if the master has a connection for each of them. */
-static void trust_replicas(struct hs_probe *p, hs_ix master, const struct info_extra *x)
+static void trust_replicas(struct hs_guard_io *p, hs_ix master, const struct info_extra *x)
 {
-    hs_ix unmatched[PROBE_REPLICAS_MAX];
+    hs_ix unmatched[GUARD_IO_REPLICAS_MAX];
     uint32_t unmatched_n = 0, matched_n = 0;
     for (hs_ix ix = 0; ix < hs_guard_nodes(p->guard); ix++) {
         uint32_t i = 0;
@@ -128,7 +128,7 @@ static void trust_replicas(struct hs_probe *p, hs_ix master, const struct info_e
         if (i < x->replicas_n) {
             matched_n++;
             grant(p, ix);
-        } else if (!p->lanes[ix].is_failed && unmatched_n++ < PROBE_REPLICAS_MAX) {
+        } else if (!p->lanes[ix].is_failed && unmatched_n++ < GUARD_IO_REPLICAS_MAX) {
             unmatched[unmatched_n - 1] = ix;
         }
     }
@@ -136,7 +136,7 @@ static void trust_replicas(struct hs_probe *p, hs_ix master, const struct info_e
         grant(p, unmatched[i]);
 }
 
-void probe_trust_info(struct hs_probe *p, hs_ix source, const struct info_extra *x)
+void guard_io_trust_info(struct hs_guard_io *p, hs_ix source, const struct info_extra *x)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, source);
     struct lane *l = &p->lanes[source];
@@ -151,7 +151,7 @@ void probe_trust_info(struct hs_probe *p, hs_ix source, const struct info_extra 
 
 /* ---- the first trusted servers ---- */
 
-static bool is_seed(const struct hs_probe *p, const struct hs_guard_node *n)
+static bool is_seed(const struct hs_guard_io *p, const struct hs_guard_node *n)
 {
     bool found = false;
     for (uint32_t i = 0; i < p->settings.join_n; i++)
@@ -164,7 +164,7 @@ static bool is_seed(const struct hs_probe *p, const struct hs_guard_node *n)
 }
 
 /* A new guard whose seeds have not answered must not trust a host that has met it meanwhile. */
-static bool allows_first_use(const struct hs_probe *p)
+static bool allows_first_use(const struct hs_guard_io *p)
 {
     const struct trust *t = &p->trust;
     bool has_networks = !p->settings.guard_auth_networks.automatic;
@@ -179,25 +179,25 @@ static bool allows_first_use(const struct hs_probe *p)
                                        p->now - t->waiting_since >= SEED_WAIT_MS);
 }
 
-static void request_listing(struct hs_probe *p)
+static void request_listing(struct hs_guard_io *p)
 {
     struct trust *t = &p->trust;
     uint32_t nodes_n = hs_guard_nodes(p->guard);
     for (uint32_t i = 0; i < nodes_n && p->now >= t->list_at; i++) {
         t->source = (t->source + 1) % nodes_n;
-        struct conn *c = probe_command_conn(p, t->source);
-        if (c == NULL || !probe_is_server(p->lanes[t->source].kind) ||
+        struct conn *c = guard_io_command_conn(p, t->source);
+        if (c == NULL || !guard_io_is_server(p->lanes[t->source].kind) ||
             !p->lanes[t->source].may_log_in || !is_trusted(p, t->source) ||
-            !probe_listing_request(p, c))
+            !guard_io_listing_request(p, c))
             continue;
         t->list_at = p->now + t->list_ms;
         t->list_ms = 2 * t->list_ms < LIST_MAX_MS ? 2 * t->list_ms : LIST_MAX_MS;
-        probe_push(p, c);
+        guard_io_push(p, c);
     }
 }
 
 /* Updates every lane's access. Returns the number of masters that are not listed. */
-static uint32_t assess(struct hs_probe *p)
+static uint32_t assess(struct hs_guard_io *p)
 {
     struct trust *t = &p->trust;
     uint32_t masters = 0, trusted = 0, outside = 0;
@@ -206,11 +206,12 @@ static uint32_t assess(struct hs_probe *p)
     for (hs_ix ix = 0; ix < hs_guard_nodes(p->guard); ix++) {
         const struct hs_guard_node *n = hs_guard_node(p->guard, ix);
         struct lane *l = &p->lanes[ix];
-        enum hs_probe_access access = probe_access(p, ix);
+        enum hs_guard_io_access access = guard_io_access(p, ix);
         bool is_master = n->kind == HS_GUARD_MASTER;
-        if (access == HS_PROBE_ACCESS_UNLISTED && ((is_master && is_first_use) || is_seed(p, n))) {
+        if (access == HS_GUARD_IO_ACCESS_UNLISTED &&
+            ((is_master && is_first_use) || is_seed(p, n))) {
             grant(p, ix);
-            access = HS_PROBE_ACCESS_OK;
+            access = HS_GUARD_IO_ACCESS_OK;
         }
         if (access != l->status.access) {
             l->status.access = access;
@@ -218,12 +219,12 @@ static uint32_t assess(struct hs_probe *p)
             l->ask_at = l->ask == NULL ? p->now : l->ask_at;
             t->list_at = t->list_at < p->now + LIST_FIRST_MS ? t->list_at : p->now + LIST_FIRST_MS;
             t->list_ms = LIST_FIRST_MS;
-            probe_publish(p, ix);
+            guard_io_publish(p, ix);
         }
-        trusted += probe_is_server(n->kind) && is_trusted(p, ix);
-        outside += access == HS_PROBE_ACCESS_OUTSIDE && n->ip[0] != '\0';
-        t->unlisted_n += access == HS_PROBE_ACCESS_UNLISTED;
-        masters += access == HS_PROBE_ACCESS_UNLISTED && is_master;
+        trusted += guard_io_is_server(n->kind) && is_trusted(p, ix);
+        outside += access == HS_GUARD_IO_ACCESS_OUTSIDE && n->ip[0] != '\0';
+        t->unlisted_n += access == HS_GUARD_IO_ACCESS_UNLISTED;
+        masters += access == HS_GUARD_IO_ACCESS_UNLISTED && is_master;
     }
     atomic_store_explicit(&p->outside, outside, memory_order_relaxed);
     if (trusted == 0) /* every server has moved, or none was known yet */
@@ -233,7 +234,7 @@ static uint32_t assess(struct hs_probe *p)
     return masters;
 }
 
-void probe_trust_update(struct hs_probe *p)
+void guard_io_trust_update(struct hs_guard_io *p)
 {
     struct trust *t = &p->trust;
     if (!t->is_stale && t->waiting_since == 0)

@@ -32,7 +32,7 @@ static bool has_same_credentials(const struct hs_conf *a, const struct hs_conf *
 }
 
 /* False if nothing has changed. */
-static bool take_settings(struct hs_probe *p, const struct hs_published *own,
+static bool take_settings(struct hs_guard_io *p, const struct hs_published *own,
                           const struct hs_published *servers)
 {
     if (p->view_version != 0 && p->settings_n == own->conf_n &&
@@ -48,7 +48,7 @@ static bool take_settings(struct hs_probe *p, const struct hs_published *own,
 }
 
 /* What the guard's node table does not keep. */
-static void take_flags(struct hs_probe *p, const struct hs_topo *t)
+static void take_flags(struct hs_guard_io *p, const struct hs_topo *t)
 {
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         hs_ix ix = hs_guard_find(p->guard, &t->nodes[i].id);
@@ -59,7 +59,7 @@ static void take_flags(struct hs_probe *p, const struct hs_topo *t)
     }
 }
 
-static void take_topology(struct hs_probe *p, const struct hs_published *own,
+static void take_topology(struct hs_guard_io *p, const struct hs_published *own,
                           const struct hs_published *servers)
 {
     bool is_member = servers == own;
@@ -74,15 +74,15 @@ static void take_topology(struct hs_probe *p, const struct hs_published *own,
     p->view_version = own->version;
     p->guards_version = own->topo->version;
     p->servers_version = servers->version;
-    probe_decide(p, &(struct hs_guard_event){.type = HS_GUARD_EV_VIEW,
-                                             .topo = servers->topo,
-                                             .guards = is_member ? NULL : own->topo});
-    probe_reset_lanes(p);
+    guard_io_decide(p, &(struct hs_guard_event){.type = HS_GUARD_EV_VIEW,
+                                                .topo = servers->topo,
+                                                .guards = is_member ? NULL : own->topo});
+    guard_io_reset_lanes(p);
     take_flags(p, servers->topo);
 }
 
 /* The snapshots are released before any action, since an action may take time. */
-void probe_look(struct hs_probe *p)
+void guard_io_look(struct hs_guard_io *p)
 {
     struct hs_guard_conf conf;
     struct hs_snapshot *monitored = p->conf.monitored;
@@ -97,11 +97,11 @@ void probe_look(struct hs_probe *p)
     if (monitored != NULL)
         hs_snapshot_end(monitored, p->conf.reader);
     hs_snapshot_end(p->conf.snapshot, p->conf.reader);
-    probe_act_all(p);
-    probe_crash_prune(p);
+    guard_io_act_all(p);
+    guard_io_crash_prune(p);
     if (!has_new_settings)
         return;
     conf_of(&p->settings, &conf);
-    probe_decide(p, &(struct hs_guard_event){.type = HS_GUARD_EV_CONF, .conf = &conf});
-    probe_act_all(p);
+    guard_io_decide(p, &(struct hs_guard_event){.type = HS_GUARD_EV_CONF, .conf = &conf});
+    guard_io_act_all(p);
 }

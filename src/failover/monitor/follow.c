@@ -80,7 +80,7 @@ static void accept_view(struct hs_monitor *m, struct source *s, bool is_changed)
         char lasted[24];
         snprintf(lasted, sizeof(lasted), "%" PRId64, monitor_since(m, m->answered_at));
         const struct hs_log_field fields[] = {{"address", m->answered_by}, {"lasted_ms", lasted}};
-        hs_watch_tell_fields(m->wiring.watch, HS_WATCH_MONITOR_LOST_OVER, fields, 2);
+        hs_events_tell_fields(m->wiring.watch, HS_EVENTS_MONITOR_LOST_OVER, fields, 2);
         hs_log(HS_LOG_NOTICE, "Monitor: the cluster answers again, at %s.", m->answered_by);
         set_state(m, HS_MONITOR_FOLLOWING);
     }
@@ -243,13 +243,13 @@ static void forget(struct hs_monitor *m, const struct source *seed)
     const struct hs_log_field fields[] = {
         {"address", address}, {"old_nodes", old_n}, {"new_nodes", new_n}};
     foreign_clear(m);
-    hs_watch_tell_fields(m->wiring.watch, HS_WATCH_MONITOR_RECREATED, fields, 3);
+    hs_events_tell_fields(m->wiring.watch, HS_EVENTS_MONITOR_RECREATED, fields, 3);
     hs_log(HS_LOG_WARNING,
            "Monitor: the cluster was recreated. None of its %s nodes answers, and the seed %s "
            "belongs to a new cluster of %s nodes, which is monitored from now on.",
            old_n, address, new_n);
     if (m->state == HS_MONITOR_LOST)
-        hs_watch_tell_fields(m->wiring.watch, HS_WATCH_MONITOR_LOST_OVER, fields, 1);
+        hs_events_tell_fields(m->wiring.watch, HS_EVENTS_MONITOR_LOST_OVER, fields, 1);
     monitor_count(m, HS_MONITOR_RECREATED);
     for (uint32_t i = 0; i < SEATS; i++)
         source_close(&m->sources[i]);
@@ -266,7 +266,7 @@ static void lose(struct hs_monitor *m, int64_t silent_ms)
     snprintf(silent, sizeof(silent), "%" PRId64, silent_ms);
     const struct hs_log_field fields[] = {
         {"servers", servers}, {"silent_ms", silent}, {"reason", m->sources[SEATS].why}};
-    hs_watch_tell_fields(m->wiring.watch, HS_WATCH_MONITOR_LOST, fields, 3);
+    hs_events_tell_fields(m->wiring.watch, HS_EVENTS_MONITOR_LOST, fields, 3);
     set_state(m, HS_MONITOR_LOST);
 }
 

@@ -46,7 +46,7 @@ static void add(struct hs_monitor *m, const char ip[HS_IP_LEN], uint16_t port,
     id_text(member, expected);
     const struct hs_log_field fields[] = {
         {"address", address}, {"node", node}, {"expected", expected}};
-    hs_watch_tell_fields(m->wiring.watch, HS_WATCH_MONITOR_FOREIGN, fields, 3);
+    hs_events_tell_fields(m->wiring.watch, HS_EVENTS_MONITOR_FOREIGN, fields, 3);
     m->is_stale = true;
 }
 
@@ -57,7 +57,7 @@ static void drop(struct hs_monitor *m, uint32_t i)
     address_text(f->ip, f->port, address, sizeof(address));
     snprintf(lasted, sizeof(lasted), "%" PRId64, monitor_since(m, f->since));
     const struct hs_log_field fields[] = {{"address", address}, {"lasted_ms", lasted}};
-    hs_watch_tell_fields(m->wiring.watch, HS_WATCH_MONITOR_FOREIGN_OVER, fields, 2);
+    hs_events_tell_fields(m->wiring.watch, HS_EVENTS_MONITOR_FOREIGN_OVER, fields, 2);
     *f = m->foreigners[--m->foreigners_n];
     m->is_stale = true;
 }

@@ -79,7 +79,7 @@ static bool has_same_login(const struct hs_conf *a, const struct hs_conf *b)
            strcmp(a->guard_auth_pass, b->guard_auth_pass) == 0;
 }
 
-/* The owner wakes only the monitor, which passes that on to the watch. */
+/* The owner wakes only the monitor, which passes that on to the event thread. */
 static void read_own_snapshot(struct hs_monitor *m)
 {
     const struct hs_published *p = hs_snapshot_begin(m->wiring.snapshot, m->wiring.reader);
@@ -91,7 +91,7 @@ static void read_own_snapshot(struct hs_monitor *m)
     }
     hs_snapshot_end(m->wiring.snapshot, m->wiring.reader);
     if (is_new)
-        hs_wake_post(hs_watch_wake(m->wiring.watch));
+        hs_wake_post(hs_events_wake(m->wiring.watch));
     if (!is_login_new)
         return;
     m->settings.denied_at = m->panel.refused_at = (hs_mono){0};

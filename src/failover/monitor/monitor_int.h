@@ -57,11 +57,12 @@ struct source {
     enum source_state state;
     struct session session;
     hs_mono opened_at, asked_at;
-    bool is_wanted, is_urgent; /* to be polled ahead of its turn; at the request of the probe */
-    struct view *view;         /* the newest, while the connection lasts */
-    bool is_ours;              /* the view describes the monitored cluster */
-    char why[WHY_LEN];         /* it is of no use at present; "" otherwise */
-    bool is_refusal;           /* the reason lies in credentials, permissions or TLS */
+    bool is_wanted,
+        is_urgent;     /* to be polled ahead of its turn; at the request of the guard thread */
+    struct view *view; /* the newest, while the connection lasts */
+    bool is_ours;      /* the view describes the monitored cluster */
+    char why[WHY_LEN]; /* it is of no use at present; "" otherwise */
+    bool is_refusal;   /* the reason lies in credentials, permissions or TLS */
     /* Seeds only. */
     uint32_t attempts; /* selects one of a name's addresses */
     bool has_spoken_tls, tries_plain;

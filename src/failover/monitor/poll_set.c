@@ -197,7 +197,7 @@ static void earn_credit(struct hs_monitor *m)
     p->credited_at = m->now.mono;
 }
 
-/* Confirmations leave a quarter of the budget to the probe's refreshes. */
+/* Confirmations leave a quarter of the budget to the guard thread's refreshes. */
 static bool spend(struct hs_monitor *m, bool is_urgent)
 {
     int64_t reserve = is_urgent ? 0 : CREDIT_POLLS / 4 * poll_cost(m);

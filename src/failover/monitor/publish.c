@@ -1,4 +1,5 @@
-/* publish.c - the combined view as the snapshot that the probe, the watch and the metrics read.
+/* publish.c - the combined view as the snapshot that the guard thread, the event thread and the
+ * metrics read.
  *
  * Readers get numeric addresses only, and exactly one of port and tls_port.
  */
@@ -92,7 +93,7 @@ bool publish_snapshot(struct hs_monitor *m)
         return false;
     m->topo_digest = digest;
     m->topo_version += is_changed;
-    hs_wake_post(hs_watch_wake(m->wiring.watch));
+    hs_wake_post(hs_events_wake(m->wiring.watch));
     if (is_changed && m->publications > 1) {
         monitor_count(m, HS_MONITOR_CHANGES);
         if (m->wiring.changed != NULL)

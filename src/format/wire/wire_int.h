@@ -1,4 +1,4 @@
-/* wire_int.h - what the files of this room share and no other room needs. */
+/* wire_int.h - what the files of this module share and no other module needs. */
 #ifndef HS_WIRE_INT_H
 #define HS_WIRE_INT_H
 

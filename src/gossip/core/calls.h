@@ -1,4 +1,4 @@
-/* calls.h - what the files of this room offer each other, file by file.
+/* calls.h - what the files of this module offer each other, file by file.
  */
 #ifndef HEARSAY_CORE_CALLS_H
 #define HEARSAY_CORE_CALLS_H
@@ -49,20 +49,20 @@ void core_handshake_give_up(struct hs_core *c, uint16_t ix);
 bool core_handshake_failed_before(struct hs_core *c, const char *ip, uint16_t cport);
 
 /* gossip_cache.c, gossip_sort.c */
-void core_board_add(struct hs_core *c, uint16_t ix);
-void core_board_remove(struct hs_core *c, uint16_t ix);
-void core_board_rename(struct hs_core *c, uint16_t ix);
-void core_board_move(struct hs_core *c, uint16_t ix);
-void core_board_sync(struct hs_core *c, uint16_t ix);
-void core_board_wall(struct hs_core *c, int64_t ahead_ms);
-void core_board_sort(struct hs_core *c);
-struct place core_board_take(const struct hs_core *c, uint32_t pos);
-void core_board_put(struct hs_core *c, uint32_t pos, const struct place *p);
+void core_cache_add(struct hs_core *c, uint16_t ix);
+void core_cache_remove(struct hs_core *c, uint16_t ix);
+void core_cache_rename(struct hs_core *c, uint16_t ix);
+void core_cache_move(struct hs_core *c, uint16_t ix);
+void core_cache_sync(struct hs_core *c, uint16_t ix);
+void core_cache_wall(struct hs_core *c, int64_t ahead_ms);
+void core_cache_sort(struct hs_core *c);
+struct place core_cache_take(const struct hs_core *c, uint32_t pos);
+void core_cache_put(struct hs_core *c, uint32_t pos, const struct place *p);
 
 /* gossip_writer.c */
-struct section core_board_section(struct hs_core *c, uint8_t *dst, uint32_t entries_max,
+struct section core_cache_section(struct hs_core *c, uint8_t *dst, uint32_t entries_max,
                                   uint16_t except, enum gossip_mode mode);
-uint32_t core_board_newest(struct hs_core *c, uint8_t *dst);
+uint32_t core_cache_newest(struct hs_core *c, uint8_t *dst);
 
 /* members.c, digest.c */
 void core_member_add(struct hs_core *c, uint16_t ix);

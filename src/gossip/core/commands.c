@@ -13,7 +13,7 @@ void core_conf_apply(struct hs_core *c)
 
     hs_wire_ip((const uint8_t *)k->announce_ip, ip);
     if (ip[0] == '\0')
-        hs_wire_ip(board_of(c, SELF) + HS_G_IP, ip); /* as learned, or loaded */
+        hs_wire_ip(cache_of(c, SELF) + HS_G_IP, ip); /* as learned, or loaded */
     if (!core_node_address_is(c, SELF, ip, port, pport, k->cport))
         c->mesh.must_refute = true; /* an address is relayed only with a new record */
     core_node_address(c, SELF, ip, port, pport, k->cport);

@@ -63,7 +63,7 @@ static void load_node(struct hs_core *c, const struct hs_topo_node *from)
         c->hot[ix].ping_sent = waited_for ? c->now.mono.ms : 0;
         c->hot[ix].pong_received = from->pong_received_ms == 0 ? 0 : c->now.mono.ms;
     }
-    core_board_sync(c, ix);
+    core_cache_sync(c, ix);
 }
 
 static void load(struct hs_core *c, const struct hs_topo *boot)
@@ -206,7 +206,7 @@ static void follow_wall(struct hs_core *c)
     int64_t off_ms = ahead_ms - c->wall_ahead_ms;
 
     if (off_ms > WALL_SLACK_MS || off_ms < -WALL_SLACK_MS)
-        core_board_wall(c, ahead_ms);
+        core_cache_wall(c, ahead_ms);
 }
 
 static void apply(struct hs_core *c, const struct hs_event *ev)

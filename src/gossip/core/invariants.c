@@ -29,8 +29,8 @@ static void check_node(const struct hs_core *c, uint16_t ix, struct tally *t)
     const struct cold *n = &c->cold[ix];
 
     HS_ASSERT(core_index_find(c, h->id.hex) == ix);
-    HS_ASSERT(c->board.nodes[h->board_pos] == ix);
-    HS_ASSERT(memcmp(board_of(c, ix), h->id.hex, HS_ID_LEN) == 0);
+    HS_ASSERT(c->cache.nodes[h->cache_pos] == ix);
+    HS_ASSERT(memcmp(cache_of(c, ix), h->id.hex, HS_ID_LEN) == 0);
     HS_ASSERT((h->flags & (HS_NODE_PFAIL | HS_NODE_FAIL)) != (HS_NODE_PFAIL | HS_NODE_FAIL));
     HS_ASSERT((h->flags & (HS_NODE_MASTER | HS_NODE_SLAVE)) != (HS_NODE_MASTER | HS_NODE_SLAVE));
     HS_ASSERT(((h->flags & HS_NODE_MYSELF) != 0) == (ix == SELF));
@@ -65,21 +65,21 @@ static bool is_lost_master(const struct hs_core *c, uint16_t ix)
            c->cold[ix].slots_n > 0;
 }
 
-static void check_board(const struct hs_core *c)
+static void check_cache(const struct hs_core *c)
 {
     uint32_t suspects_n = 0;
 
-    HS_ASSERT(c->board.healthy_n + c->board.pfail_n <= c->nodes_n);
+    HS_ASSERT(c->cache.healthy_n + c->cache.pfail_n <= c->nodes_n);
     for (uint32_t pos = 0; pos < c->nodes_n; pos++) {
-        uint16_t ix = c->board.nodes[pos], expected_flags = c->board.summaries[pos].expected_flags;
+        uint16_t ix = c->cache.nodes[pos], expected_flags = c->cache.summaries[pos].expected_flags;
         HS_ASSERT(is_used(c, ix));
-        HS_ASSERT(c->board.tags[pos] == core_index_hash(c, c->hot[ix].id.hex));
+        HS_ASSERT(c->cache.tags[pos] == core_index_hash(c, c->hot[ix].id.hex));
         HS_ASSERT(expected_flags == 0 ||
                   (c->hot[ix].ping_sent == 0 && c->hot[ix].row == NIL16 &&
                    !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) && !is_out_of_reach(c, ix)));
-        HS_ASSERT(c->hot[ix].board_pos == pos);
+        HS_ASSERT(c->hot[ix].cache_pos == pos);
         suspects_n += c->hot[ix].row != NIL16;
-        HS_ASSERT((pos >= c->board.healthy_n && pos < c->board.healthy_n + c->board.pfail_n) ==
+        HS_ASSERT((pos >= c->cache.healthy_n && pos < c->cache.healthy_n + c->cache.pfail_n) ==
                   ((has_flag(c, ix, HS_NODE_PFAIL) || is_lost_master(c, ix)) &&
                    !has_flag(c, ix, HS_NODE_MYSELF | HS_NODE_HANDSHAKE)));
     }
@@ -159,7 +159,7 @@ void hs_core_check(const struct hs_core *c)
     HS_ASSERT(c->fails.queue_n <= c->opts.nodes_max);
     HS_ASSERT(c->vote.last_epoch <= c->current_epoch);
     HS_ASSERT(c->saves.done_seq <= c->saves.seq && c->saves.sync_seq <= c->saves.seq);
-    check_board(c);
+    check_cache(c);
     check_members(c);
     core_reports_check(c);
     core_table_check(c);

@@ -39,10 +39,10 @@ enum part {
     WHEEL_PLACES,
     SHARDS,
     NAMES,
-    BOARD,
+    CACHE,
     SUMMARIES,
     TAGS,
-    BOARD_NODES,
+    CACHE_NODES,
     MEMBERS,
     ORDER,
     INDEX,
@@ -109,7 +109,7 @@ static size_t part_size(const struct hs_core_opts *o, enum part part)
         return o->nodes_max * sizeof(struct hs_node_id);
     case NAMES:
         return o->nodes_max * sizeof(struct names);
-    case BOARD:
+    case CACHE:
         return (size_t)o->nodes_max * HS_GOSSIP_LEN;
     case SUMMARIES:
         return o->nodes_max * sizeof(struct summary);
@@ -117,7 +117,7 @@ static size_t part_size(const struct hs_core_opts *o, enum part part)
         return 2 * o->nodes_max * sizeof(uint16_t);
     case TAGS:
         return o->nodes_max * sizeof(uint64_t);
-    case BOARD_NODES:
+    case CACHE_NODES:
     case MEMBERS:
     case FREE:
     case FAIL_QUEUE:
@@ -170,10 +170,10 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->wheel.places = (struct wheel_place *)(void *)at[WHEEL_PLACES];
     c->shards = (struct hs_node_id *)(void *)at[SHARDS];
     c->names = (struct names *)(void *)at[NAMES];
-    c->board.entries = at[BOARD];
-    c->board.summaries = (struct summary *)(void *)at[SUMMARIES];
-    c->board.tags = (uint64_t *)(void *)at[TAGS];
-    c->board.nodes = (uint16_t *)(void *)at[BOARD_NODES];
+    c->cache.entries = at[CACHE];
+    c->cache.summaries = (struct summary *)(void *)at[SUMMARIES];
+    c->cache.tags = (uint64_t *)(void *)at[TAGS];
+    c->cache.nodes = (uint16_t *)(void *)at[CACHE_NODES];
     c->members.nodes = (uint16_t *)(void *)at[MEMBERS];
     c->order.places = (uint16_t *)(void *)at[ORDER];
     c->index.slots = (uint32_t *)(void *)at[INDEX];
@@ -226,7 +226,7 @@ static uint32_t entries_max(const struct hs_core *c)
     uint32_t suspects_max = c->opts.nodes_max / 2;
 
     return c->nodes_n / 10 + 3 +
-           (c->board.pfail_n < suspects_max ? c->board.pfail_n : suspects_max);
+           (c->cache.pfail_n < suspects_max ? c->cache.pfail_n : suspects_max);
 }
 
 uint32_t hs_core_bytes_need(const struct hs_core *c)

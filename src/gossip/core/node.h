@@ -3,16 +3,16 @@
  * A node is a 16-bit index into six parallel arrays, split by how often a message touches
  * them: `hot` and `cold` for its own messages, `wheel.places` by the timer wheel, `shards`
  * when roles change, `past` and `names` only when it has any: pages that would be all zeros
- * are never touched. Gossip about it is read against `board.summaries`, and our own gossip is
- * copied from `board.entries`; in these two it has a place that may change.
+ * are never touched. Gossip about it is read against `gossip cache.summaries`, and our own gossip
+ * is copied from `gossip cache.entries`; in these two it has a place that may change.
  */
 #ifndef HEARSAY_CORE_NODE_H
 #define HEARSAY_CORE_NODE_H
 
 #include "hearsay/core.h"
 
-/* What is new all the time of each place of the board, apart from its gossip entry. In numbers,
- * and what gossip and digests are read against. */
+/* What is new all the time of each place of the gossip cache, apart from its gossip entry. In
+ * numbers, and what gossip and digests are read against. */
 struct summary {
     uint32_t pong_s;             /* wall s of the last PONG, to us or in gossip; 0 for none */
     uint16_t header_fingerprint; /* of its last PING or PONG (recv_digest.c); 0 for none */
@@ -26,7 +26,7 @@ struct hot {
     int64_t pong_received; /* mono ms, 0 for never; pong_at() knows of later ones */
     int64_t ping_sent;     /* mono ms, 0 for none pending */
     uint16_t flags;        /* HS_NODE_* */
-    uint16_t board_pos;
+    uint16_t cache_pos;
     uint16_t row; /* its failure reports, or NIL16 */
     uint16_t gen; /* of this place; odd while it is used */
 };

@@ -1,7 +1,7 @@
 /* parts.h - what single parts keep: the struct of each names its file.
  *
  * In this order: a message; nodes that are not, or no longer, as the node table has them; the
- * board and what gossip is made from; slots and the cluster's state; failure reports; time;
+ * gossip cache and what gossip is made from; slots and the cluster's state; failure reports; time;
  * the disk; votes and elections.
  */
 #ifndef HEARSAY_CORE_PARTS_H
@@ -62,12 +62,12 @@ struct blacklisted {
     uint64_t version; /* of its entry in the sparse mesh when it was forgotten */
 };
 
-/* The copy of the board that our caller holds; see gossip_writer.c. */
+/* The copy of the gossip cache that our caller holds; see gossip_writer.c. */
 struct frozen {
     uint8_t *bytes;       /* our slot bitmap, then the entries */
     uint32_t wanted_n;    /* entries of sections since then that were worth lending */
     bool has_unlinked;    /* see names_linked_only() */
-    bool valid;           /* it says what the board says, but for times */
+    bool valid;           /* it says what the gossip cache says, but for times */
     int64_t at;           /* mono ms it was frozen */
     uint32_t copied_n;    /* entries copied one by one since then */
     uint32_t shared_from; /* the place of the last long window, */
@@ -76,7 +76,7 @@ struct frozen {
 };
 
 /* The gossip entry of each node, by its place (gossip_cache.c). */
-struct board {
+struct cache {
     uint8_t *entries;            /* in wire form, but for pong_s */
     struct summary *summaries;   /* of the same places, */
     uint16_t *nodes;             /* whose they are, */
@@ -86,7 +86,7 @@ struct board {
     struct frozen frozen;
 };
 
-/* All there is of a place of the board, to move it. */
+/* All there is of a place of the gossip cache, to move it. */
 struct place {
     uint8_t entry[HS_GOSSIP_LEN];
     uint64_t tag;
@@ -94,14 +94,14 @@ struct place {
     uint16_t ix;
 };
 
-/* How the board is kept in the order of ids (gossip_sort.c). */
+/* How the gossip cache is kept in the order of ids (gossip_sort.c). */
 struct order {
     uint16_t *places;    /* twice nodes_max, while they are sorted */
     uint32_t unsorted_n; /* changes of the first region since then */
     int64_t sorted_at;   /* mono ms */
 };
 
-/* From a node's id to its place on the board (node_index.c). */
+/* From a node's id to its place in the gossip cache (node_index.c). */
 struct index {
     uint32_t *slots; /* open addressing: fingerprint << 16 | place + 1 */
     uint32_t mask;
@@ -261,7 +261,7 @@ struct tick {
     uint32_t pings_n, dials_n;
     uint32_t slice_pings_n, slice_dials_n;
     uint32_t slice_fails_n; /* FAIL messages (verdict.c) */
-    uint32_t copied_from;   /* board.frozen.copied_n as this step began */
+    uint32_t copied_from;   /* gossip cache.frozen.copied_n as this step began */
     uint32_t pass_pos;      /* the place where the pass over all nodes goes on */
     int64_t slice_end;      /* mono ms */
     bool is_behind;         /* it stopped at a bound; go on soon */

@@ -62,7 +62,7 @@ struct hs_core {
     uint16_t *free_nodes;
     uint32_t free_n;
     uint32_t handshakes_n;
-    struct board board;
+    struct cache cache;
     struct order order;
     struct index index;
     struct members members;
@@ -213,22 +213,22 @@ static inline int64_t sooner(int64_t a, int64_t b)
 /* Its last PONG, to us or in gossip; mono ms, 0 for never. */
 static inline int64_t pong_at(const struct hs_core *c, uint32_t ix)
 {
-    uint32_t pong_s = c->board.summaries[c->hot[ix].board_pos].pong_s;
+    uint32_t pong_s = c->cache.summaries[c->hot[ix].cache_pos].pong_s;
     int64_t at = pong_s == 0 ? 0 : (int64_t)pong_s * 1000 - c->wall_ahead_ms;
 
     return at > c->hot[ix].pong_received ? at : c->hot[ix].pong_received;
 }
 
-/* The gossip entry at a place of the board; the time of a PONG is added to copies. */
-static inline uint8_t *board_at(const struct hs_core *c, uint32_t pos)
+/* The gossip entry at a place of the gossip cache; the time of a PONG is added to copies. */
+static inline uint8_t *cache_at(const struct hs_core *c, uint32_t pos)
 {
-    return c->board.entries + (size_t)pos * HS_GOSSIP_LEN;
+    return c->cache.entries + (size_t)pos * HS_GOSSIP_LEN;
 }
 
 /* That of a node. */
-static inline uint8_t *board_of(const struct hs_core *c, uint32_t ix)
+static inline uint8_t *cache_of(const struct hs_core *c, uint32_t ix)
 {
-    return board_at(c, c->hot[ix].board_pos);
+    return cache_at(c, c->hot[ix].cache_pos);
 }
 
 /* Do we send digests to other hearsayds (digest.c)? */

@@ -47,8 +47,8 @@ static bool slice_is_full(const struct hs_core *c)
  * next one, and what is left goes out from there. */
 static bool copied_much(const struct hs_core *c)
 {
-    return c->board.frozen.at != 0 && c->board.healthy_n > 0 &&
-           c->board.frozen.copied_n - c->tick.copied_from >= c->board.healthy_n;
+    return c->cache.frozen.at != 0 && c->cache.healthy_n > 0 &&
+           c->cache.frozen.copied_n - c->tick.copied_from >= c->cache.healthy_n;
 }
 
 static bool step_is_full(const struct hs_core *c)
@@ -142,13 +142,13 @@ static bool was_not_tried(const struct hs_core *c, uint16_t ix)
  * these PONGs. */
 static void skip_fresh(struct hs_core *c, int64_t since, int64_t *first)
 {
-    const struct summary *b = &c->board.summaries[c->tick.pass_pos],
-                         *end = c->board.summaries + c->nodes_n;
+    const struct summary *b = &c->cache.summaries[c->tick.pass_pos],
+                         *end = c->cache.summaries + c->nodes_n;
     uint32_t since_s = (uint32_t)((since + c->wall_ahead_ms) / 1000 + 1), oldest_s = UINT32_MAX;
 
     for (; b < end && b->expected_flags != 0 && b->pong_s >= since_s; b++)
         oldest_s = b->pong_s < oldest_s ? b->pong_s : oldest_s;
-    c->tick.pass_pos = (uint32_t)(b - c->board.summaries);
+    c->tick.pass_pos = (uint32_t)(b - c->cache.summaries);
     *first = sooner(*first, (int64_t)oldest_s * 1000 - c->wall_ahead_ms);
 }
 
@@ -164,13 +164,13 @@ static bool run_pass(struct hs_core *c)
 
     if (c->now.mono.ms < c->tick.pass_at || !has_direct_members(c))
         return true;
-    core_board_sort(c); /* or the first PING does, and moves who was not looked at yet */
+    core_cache_sort(c); /* or the first PING does, and moves who was not looked at yet */
     for (; c->tick.pass_pos < c->nodes_n; c->tick.pass_pos++) {
         if (may_skip)
             skip_fresh(c, since, &first);
         if (c->tick.pass_pos == c->nodes_n)
             break;
-        uint16_t ix = c->board.nodes[c->tick.pass_pos];
+        uint16_t ix = c->cache.nodes[c->tick.pass_pos];
         if (ix == SELF || has_flag(c, ix, HS_NODE_HANDSHAKE | HS_NODE_NOADDR) ||
             was_not_tried(c, ix) || is_overlay(c, ix) || c->hot[ix].ping_sent != 0)
             continue;
@@ -210,9 +210,9 @@ static bool send_queued_pings(struct hs_core *c)
  * report is valid for two node timeouts. */
 static void repeat_report(struct hs_core *c)
 {
-    if (c->board.pfail_n > 0) {
-        uint32_t pos = c->board.healthy_n + hs_prng_below(&c->prng, c->board.pfail_n);
-        core_report_to_voters(c, c->board.nodes[pos]);
+    if (c->cache.pfail_n > 0) {
+        uint32_t pos = c->cache.healthy_n + hs_prng_below(&c->prng, c->cache.pfail_n);
+        core_report_to_voters(c, c->cache.nodes[pos]);
     }
 }
 
@@ -251,7 +251,7 @@ static void take_turn(struct hs_core *c)
 
 void core_tick(struct hs_core *c)
 {
-    c->tick.copied_from = c->board.frozen.copied_n;
+    c->tick.copied_from = c->cache.frozen.copied_n;
     if (!c->tick.is_behind) {
         c->tick.pings_n = 0;
         c->tick.dials_n = 0;

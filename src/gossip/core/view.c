@@ -189,7 +189,7 @@ static void show_node(const struct hs_core *c, uint32_t ix, const uint16_t *plac
     const struct hot *hot = &c->hot[ix];
     const struct cold *cold = &c->cold[ix];
     const struct past *past = &c->past[ix];
-    const uint8_t *entry = board_of(c, ix);
+    const uint8_t *entry = cache_of(c, ix);
     uint16_t port = hs_get16(entry + HS_G_PORT), pport = hs_get16(entry + HS_G_PPORT);
     uint16_t split = split_with(c, ix);
     struct hs_topo_node *n = &t->nodes[place[ix]];

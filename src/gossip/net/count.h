@@ -1,4 +1,4 @@
-/* count.h - the net room's counters: one table, one line each.
+/* count.h - the net module's counters: one table, one line each.
  *
  * Each reactor has its own and is their only writer; hs_net_counters() sums
  * them with relaxed loads. "_now" values go up and down, the others only up.

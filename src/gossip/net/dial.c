@@ -15,7 +15,7 @@ static int bind_source(const struct hs_reactor *r, int fd, int family)
 {
     struct sockaddr_in6 source;
     int on = 1;
-    socklen_t len = hs_net_address(r->net->conf.source_ip, 0, &source);
+    socklen_t len = hs_socket_address(r->net->conf.source_ip, 0, &source);
 
     if (len == 0 || source.sin6_family != family)
         return 0;
@@ -42,7 +42,7 @@ static int open_socket(const struct hs_reactor *r, int family)
 static int start(struct hs_reactor *r, const char *ip, uint16_t port, uint32_t dial)
 {
     struct sockaddr_in6 addr;
-    socklen_t len = hs_net_address(ip, port, &addr);
+    socklen_t len = hs_socket_address(ip, port, &addr);
 
     if (len == 0)
         return -EINVAL;

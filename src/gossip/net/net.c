@@ -169,7 +169,7 @@ void hs_net_tune(struct hs_net *n, const struct hs_net_tune *tune)
         hs_net_wake(n, i); /* it sleeps by the old ones */
 }
 
-bool hs_net_publish_table(struct hs_net *n, struct hs_parse_table *t)
+bool hs_net_publish_table(struct hs_net *n, struct hs_prefilter_table *t)
 {
     bool published = hs_snapshot_publish(n->tables, t);
 
@@ -245,7 +245,7 @@ static int listen_on(struct hs_net *n, int fd, const struct sockaddr *a, socklen
 static int listen_ip(struct hs_net *n, const char *ip, uint16_t port, enum hs_listen kind)
 {
     struct sockaddr_in6 a;
-    socklen_t len = hs_net_address(ip, port, &a);
+    socklen_t len = hs_socket_address(ip, port, &a);
     int on = 1;
 
     if (len == 0)

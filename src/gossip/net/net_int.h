@@ -4,7 +4,7 @@
  * set up before it starts. A connection is a place in a table; it is on at
  * most one list of each kind, and the lists are what the reactor walks, never
  * the table.
- * Length: one place to look up what the room's files share.
+ * Length: one place to look up what the module's files share.
  */
 #ifndef NET_INT_H
 #define NET_INT_H
@@ -291,7 +291,7 @@ struct hs_net {
     _Atomic uint32_t clients_n; /* of all reactors */
     _Atomic uint32_t *shares;   /* connections, by a hash of the peer's address */
     uint64_t share_key;
-    struct hs_snapshot *tables; /* of struct hs_parse_table; each reactor is a reader */
+    struct hs_snapshot *tables; /* of struct hs_prefilter_table; each reactor is a reader */
     struct hs_reactor *reactors;
     sem_t opened; /* posted by each reactor once it runs, or cannot: open_error */
     atomic_int open_error;

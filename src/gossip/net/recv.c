@@ -129,7 +129,7 @@ static void hand_over(struct hs_reactor *r, struct conn *c, struct hs_frame *fra
     c->frame_len = len;
     window_fit(c, &in.view);
     if (in.view.gossip_n > 0) {
-        hs_parse_gossip(hs_snapshot_begin(r->net->tables, r->ix), &in.view, &in.parsed);
+        hs_prefilter_gossip(hs_snapshot_begin(r->net->tables, r->ix), &in.view, &in.parsed);
         hs_snapshot_end(r->net->tables, r->ix);
     }
     count_add(r->counts, COUNT_frames, 1);

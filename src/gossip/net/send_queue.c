@@ -151,7 +151,7 @@ uint32_t send_pieces(const struct hs_reactor *r, const struct conn *c, struct io
         if (node->outline == NULL)
             iov[n++] = (struct iovec){node->chunk->bytes + node->off, node->len};
         else
-            n += hs_parse_gather(node->outline, node->off, iov + n);
+            n += hs_prefilter_gather(node->outline, node->off, iov + n);
     }
     return n;
 }
@@ -161,7 +161,7 @@ size_t send_gather(struct hs_reactor *r, struct conn *c, uint8_t *to, size_t max
     struct iovec iov[IOV_MAX_N];
 
     send_fill_flight(r, c);
-    return hs_parse_assemble(iov, send_pieces(r, c, iov), to, max);
+    return hs_prefilter_assemble(iov, send_pieces(r, c, iov), to, max);
 }
 
 void send_advance(struct hs_reactor *r, struct conn *c, uint32_t sent)

@@ -53,14 +53,14 @@ static void send(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_act
     if (was_closed(o, out.conn))
         return;
     if (a->outline != NULL) {
-        a->outline->lender = o->boards.current;
+        a->outline->lender = o->caches.current;
         out.off = (uint32_t)((uint8_t *)a->outline - chunk->bytes);
         out.dial = 1;
     }
     if (owner_port_push(port_of(o, out.conn), &out)) {
         chunk->refs++;
         if (a->outline != NULL)
-            o->boards.current->refs++;
+            o->caches.current->refs++;
     } else if (a->control) {
         o->counters[HS_OWNER_OVERFLOWS]++;
         close_conn(o, out.conn);

@@ -245,7 +245,7 @@ void owner_turn(struct hs_owner *o)
     owner_look_at_clocks(o);
     owner_take_back_chunks(o);
     owner_publishes_resume(o);
-    owner_board_renew(o);
+    owner_cache_renew(o);
     for (uint32_t r = 0; r < o->ports_n; r++)
         drain(o, &o->ports[r]);
     owner_table_renew(o);

@@ -16,7 +16,7 @@ static const char *const counter_names[HS_OWNER_COUNTERS] = {
     [HS_OWNER_PUBLISH_NS_MAX] = "publish_ns_max",
     [HS_OWNER_NO_MEMORY] = "no_memory",
     [HS_OWNER_NOTES_DROPPED] = "notes_dropped",
-    [HS_OWNER_BOARDS_BUSY] = "boards_busy",
+    [HS_OWNER_CACHES_BUSY] = "boards_busy",
     [HS_OWNER_PUBLISHES_HELD] = "publishes_held",
     [HS_OWNER_PUBLISHES_LOST] = "publishes_lost",
 };
@@ -82,7 +82,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->publishes_end = &o->publishes;
     owner_look_at_clocks(o);
     o->started_ms = o->now.wall.ms;
-    owner_boards_init(&o->boards, hs_core_board_max(&conf->core));
+    owner_caches_init(&o->caches, hs_core_cache_max(&conf->core));
     if (!owner_chunks_init(&o->chunks, hs_core_bytes_max(&conf->core)) || !create_tables(o, conf) ||
         !create_core(o, conf)) {
         hs_owner_destroy(o);
@@ -108,7 +108,7 @@ void hs_owner_destroy(struct hs_owner *o)
         return;
     for (uint32_t r = 0; r < o->ports_n; r++)
         owner_port_fini(&o->ports[r]);
-    owner_boards_fini(&o->boards);
+    owner_caches_fini(&o->caches);
     owner_views_fini(o);
     owner_chunks_fini(&o->chunks);
     hs_free(o->ports);

@@ -1,4 +1,4 @@
-/* owner_int.h - shared inside the owner's room.
+/* owner_int.h - shared inside the owner's module.
  *
  * All of struct hs_owner but `stop` and `beat_ms` belongs to who holds its `state`: the
  * owner's thread, or while that sleeps a reactor, for a turn.
@@ -20,8 +20,8 @@ enum {
     OWNER_CHUNKS_MIN = 8,          /* one being filled, others on their way */
     OWNER_CHUNKS_MAX = 1024,       /* = OWNER_CHUNKS_BYTES / OWNER_CHUNK_MIN */
     OWNER_LARGE_MAX = 32,          /* chunks of a single large message, 2 MiB and a bit each */
-    OWNER_BOARDS = 4,              /* one in use, others on their way; else gossip is copied */
-    OWNER_VIEWS = 4,               /* the published one, the watch's two, one to fill */
+    OWNER_CACHES = 4,              /* one in use, others on their way; else gossip is copied */
+    OWNER_VIEWS = 4,               /* the published one, the event thread's two, one to fill */
     OWNER_PACE = 20,               /* copies of the state take this part of the time at most */
     OWNER_RETRY_MS = 100,          /* after there was no memory for one */
     OWNER_REFRESH_MS = 1000,       /* between two views, if only times move */
@@ -67,25 +67,25 @@ struct hs_chunk *owner_chunks_take_for_publish(struct owner_chunks *p, uint32_t 
 void owner_chunks_unused(struct owner_chunks *p, struct hs_chunk *c);
 /* n bytes at the chunk's end were filled. */
 void owner_chunks_filled(struct hs_chunk *c, uint32_t n);
-/* One entry that borrowed from the chunk, or from a board, is done. */
+/* One entry that borrowed from the chunk, or from a gossip cache, is done. */
 void owner_chunks_done(struct owner_chunks *p, struct hs_chunk *c);
 /* Gives back the memory of those that nobody reads. */
 void owner_chunks_forget(struct owner_chunks *p);
 /* Entries that were pushed and have not come back. */
 uint64_t owner_chunks_out(const struct owner_chunks *p);
 
-/* ---- cache_copies.c: frozen boards, which many messages share ---- */
+/* ---- cache_copies.c: frozen gossip caches, which many messages share ---- */
 
-struct owner_boards {
-    struct hs_chunk v[OWNER_BOARDS];
+struct owner_caches {
+    struct hs_chunk v[OWNER_CACHES];
     struct hs_chunk *current; /* windows the core names are of this one */
     uint32_t size;
 };
 
-void owner_boards_init(struct owner_boards *p, uint32_t size);
-void owner_boards_fini(struct owner_boards *p);
+void owner_caches_init(struct owner_caches *p, uint32_t size);
+void owner_caches_fini(struct owner_caches *p);
 /* Entries that were pushed and have not come back. */
-uint64_t owner_boards_out(const struct owner_boards *p);
+uint64_t owner_caches_out(const struct owner_caches *p);
 
 /* ---- ports.c: the way to one reactor ---- */
 
@@ -152,7 +152,7 @@ struct hs_owner {
     bool in_frames;     /* one frame follows another: its step is timed from stepped_ns */
     struct hs_actions acts;
     struct owner_chunks chunks;
-    struct owner_boards boards;
+    struct owner_caches caches;
     struct owner_port *ports;
     uint32_t ports_n;
     uint32_t adopt_next;      /* clients go round robin */
@@ -231,8 +231,9 @@ void owner_post_wakes(struct hs_owner *o);
 /* Until something is due or there. Others may take turns meanwhile. */
 void owner_idle(struct hs_owner *o);
 
-/* cache_copies.c: freezes the core's board anew if that is due and a place for it is free. */
-void owner_board_renew(struct hs_owner *o);
+/* cache_copies.c: freezes the core's gossip cache anew if that is due and a place for it is free.
+ */
+void owner_cache_renew(struct hs_owner *o);
 /* Publishes a new table for the parsing stage if that is due. */
 void owner_table_renew(struct hs_owner *o);
 

@@ -55,7 +55,7 @@ static void tell_stop(struct owner_port *p)
 static bool is_settled(struct hs_owner *o)
 {
     bool settled =
-        owner_chunks_out(&o->chunks) + owner_boards_out(&o->boards) == 0 && o->rewrites == NULL;
+        owner_chunks_out(&o->chunks) + owner_caches_out(&o->caches) == 0 && o->rewrites == NULL;
     for (uint32_t r = 0; r < o->ports_n; r++)
         settled = settled && o->ports[r].stop_told && !owner_port_is_blocked(&o->ports[r]);
     return settled;

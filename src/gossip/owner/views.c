@@ -31,8 +31,8 @@ static bool is_free(const struct hs_published *p)
     return atomic_load_explicit(&p->keepers, memory_order_acquire) == 1;
 }
 
-/* It was for a reader that is done. The watch keeps one until it is woken for another, and then
- * that memory is needed again: new pages would cost more than all that is written to them. */
+/* It was for a reader that is done. The event thread keeps one until it is woken for another, and
+ * then that memory is needed again: new pages would cost more than all that is written to them. */
 static bool is_old(const struct hs_owner *o, const struct hs_published *p)
 {
     uint64_t kept_n = (uint64_t)(owner_show_after_ms(o) / OWNER_REFRESH_MS);

@@ -1,8 +1,8 @@
 /* gossip.c - compares every entry of a gossip section with the published table.
  *
  * The result has a fixed size, so that it fits into a ring entry. In a section of more than
- * HS_PARSE_MARKS entries, neighbours share a mark. That is safe, because the owner may always read
- * more entries than it has to.
+ * HS_PREFILTER_MARKS entries, neighbours share a mark. That is safe, because the owner may always
+ * read more entries than it has to.
  */
 #include "table.h"
 
@@ -10,42 +10,42 @@ enum { BATCH = 64 }; /* entries whose slots are fetched from memory at the same 
 
 static uint16_t per_mark(uint32_t entries_n)
 {
-    return (uint16_t)(entries_n / HS_PARSE_MARKS + 1);
+    return (uint16_t)(entries_n / HS_PREFILTER_MARKS + 1);
 }
 
 static bool is_suspect(const uint8_t *entry)
 {
-    return (hs_get16(entry + HS_G_FLAGS) & HS_PARSE_TROUBLE) == HS_NODE_PFAIL;
+    return (hs_get16(entry + HS_G_FLAGS) & HS_PREFILTER_TROUBLE) == HS_NODE_PFAIL;
 }
 
-static void hash_suspects(const struct hs_parse_table *t, const struct hs_view *v,
+static void hash_suspects(const struct hs_prefilter_table *t, const struct hs_view *v,
                           struct hs_parsed *p)
 {
     uint32_t from = v->gossip_n;
     uint64_t sum = 0;
 
     for (; from > 0 && is_suspect(hs_view_gossip(v, from - 1)); from--)
-        sum += hs_parse_id_hash(t->seed, hs_view_gossip(v, from - 1) + HS_G_ID);
+        sum += hs_prefilter_id_hash(t->seed, hs_view_gossip(v, from - 1) + HS_G_ID);
     p->suspects_from = (uint16_t)from;
     p->suspects_hash = sum;
 }
 
-static bool differs(const struct hs_parse_table *t, const uint8_t *entry, uint64_t hash)
+static bool differs(const struct hs_prefilter_table *t, const uint8_t *entry, uint64_t hash)
 {
     uint64_t slot = table_find(t, hash);
 
-    return slot == 0 || (hs_get16(entry + HS_G_FLAGS) & HS_PARSE_TROUBLE) != 0 ||
+    return slot == 0 || (hs_get16(entry + HS_G_FLAGS) & HS_PREFILTER_TROUBLE) != 0 ||
            hs_get32(entry + HS_G_PONG_RECEIVED) > table_pong_s(t, slot);
 }
 
-static void mark_batch(const struct hs_parse_table *t, const struct hs_view *v, struct hs_entries e,
-                       struct hs_parsed *p)
+static void mark_batch(const struct hs_prefilter_table *t, const struct hs_view *v,
+                       struct hs_entries e, struct hs_parsed *p)
 {
     const uint8_t *first = hs_view_gossip(v, e.from);
     uint64_t hashes[BATCH];
 
     for (size_t i = 0; i < e.n; i++) {
-        hashes[i] = hs_parse_id_hash(t->seed, first + i * HS_GOSSIP_LEN + HS_G_ID);
+        hashes[i] = hs_prefilter_id_hash(t->seed, first + i * HS_GOSSIP_LEN + HS_G_ID);
         __builtin_prefetch(&t->slots[hashes[i] & t->mask]);
     }
     for (uint32_t i = 0; i < e.n; i++) {
@@ -56,7 +56,8 @@ static void mark_batch(const struct hs_parse_table *t, const struct hs_view *v, 
     }
 }
 
-void hs_parse_gossip(const struct hs_parse_table *t, const struct hs_view *v, struct hs_parsed *p)
+void hs_prefilter_gossip(const struct hs_prefilter_table *t, const struct hs_view *v,
+                         struct hs_parsed *p)
 {
     *p = (struct hs_parsed){.per_mark = 1};
     if (t == NULL || v->gossip_n == 0)
@@ -70,32 +71,32 @@ void hs_parse_gossip(const struct hs_parse_table *t, const struct hs_view *v, st
     }
 }
 
-struct hs_parsed hs_parse_all(uint16_t n)
+struct hs_parsed hs_prefilter_all(uint16_t n)
 {
     return (struct hs_parsed){.marks = {n > 0}, .suspects_from = n, .per_mark = n > 0 ? n : 1};
 }
 
-/* The first mark from `from` on that is set, or clear; HS_PARSE_MARKS if there is none. */
+/* The first mark from `from` on that is set, or clear; HS_PREFILTER_MARKS if there is none. */
 static uint32_t next_mark(const struct hs_parsed *p, uint32_t from, bool set)
 {
-    for (; from < HS_PARSE_MARKS; from = (from | 63) + 1) {
+    for (; from < HS_PREFILTER_MARKS; from = (from | 63) + 1) {
         uint64_t word = (set ? p->marks[from / 64] : ~p->marks[from / 64]) >> from % 64;
         if (word != 0)
             return from + (uint32_t)__builtin_ctzll(word);
     }
-    return HS_PARSE_MARKS;
+    return HS_PREFILTER_MARKS;
 }
 
-bool hs_parse_next(const struct hs_parsed *p, struct hs_entries *e)
+bool hs_prefilter_next(const struct hs_parsed *p, struct hs_entries *e)
 {
     uint64_t any = 0;
 
-    for (uint32_t i = 0; i < HS_PARSE_MARKS / 64; i++)
+    for (uint32_t i = 0; i < HS_PREFILTER_MARKS / 64; i++)
         any |= p->marks[i];
     if (any == 0 || e->from + e->n >= p->suspects_from)
         return false;
     uint32_t first = next_mark(p, (e->from + e->n) / p->per_mark, true);
-    if (first == HS_PARSE_MARKS)
+    if (first == HS_PREFILTER_MARKS)
         return false;
     uint32_t end = next_mark(p, first, false) * p->per_mark;
     e->from = first * p->per_mark;

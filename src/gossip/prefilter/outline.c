@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-void hs_parse_outline_add(struct hs_outline *o, void *bytes, size_t len)
+void hs_prefilter_outline_add(struct hs_outline *o, void *bytes, size_t len)
 {
     if (len == 0)
         return;
@@ -15,8 +15,8 @@ void hs_parse_outline_add(struct hs_outline *o, void *bytes, size_t len)
     o->pieces[o->pieces_n++] = (struct iovec){.iov_base = bytes, .iov_len = len};
 }
 
-uint32_t hs_parse_gather(const struct hs_outline *o, size_t skip,
-                         struct iovec out[HS_OUTLINE_PIECES])
+uint32_t hs_prefilter_gather(const struct hs_outline *o, size_t skip,
+                             struct iovec out[HS_OUTLINE_PIECES])
 {
     uint32_t n = 0;
 
@@ -32,7 +32,7 @@ uint32_t hs_parse_gather(const struct hs_outline *o, size_t skip,
     return n;
 }
 
-size_t hs_parse_assemble(const struct iovec *pieces, uint32_t n, uint8_t *to, size_t max)
+size_t hs_prefilter_assemble(const struct iovec *pieces, uint32_t n, uint8_t *to, size_t max)
 {
     size_t done = 0;
 

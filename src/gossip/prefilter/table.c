@@ -9,28 +9,29 @@ enum {
     SLOTS_PER_NODE = 3, /* at least: a second probe costs a mispredicted branch */
     SPAN_S = TIME_MASK - TIME_NONE,
 };
-_Static_assert(SLOTS_PER_NODE *HS_PARSE_NODES_MAX <= TIME_MASK + 1, "16 bits choose the slot");
+_Static_assert(SLOTS_PER_NODE *HS_PREFILTER_NODES_MAX <= TIME_MASK + 1, "16 bits choose the slot");
 
 static uint32_t slots_for(uint32_t nodes_max)
 {
     uint32_t n = 1;
 
-    HS_ASSERT(nodes_max <= HS_PARSE_NODES_MAX);
+    HS_ASSERT(nodes_max <= HS_PREFILTER_NODES_MAX);
     while (n < SLOTS_PER_NODE * nodes_max)
         n *= 2;
     return n;
 }
 
-size_t hs_parse_table_size(uint32_t nodes_max)
+size_t hs_prefilter_table_size(uint32_t nodes_max)
 {
-    return sizeof(struct hs_parse_table) + slots_for(nodes_max) * sizeof(uint64_t);
+    return sizeof(struct hs_prefilter_table) + slots_for(nodes_max) * sizeof(uint64_t);
 }
 
-void hs_parse_table_init(struct hs_parse_table *t, const struct hs_parse_table_opts *opts)
+void hs_prefilter_table_init(struct hs_prefilter_table *t,
+                             const struct hs_prefilter_table_opts *opts)
 {
     HS_ASSERT(opts->generation != 0);
 
-    memset(t, 0, hs_parse_table_size(opts->nodes_max));
+    memset(t, 0, hs_prefilter_table_size(opts->nodes_max));
     t->seed = opts->seed;
     t->generation = opts->generation;
     t->base_s = opts->latest_s > SPAN_S ? opts->latest_s - SPAN_S : 0;
@@ -38,7 +39,7 @@ void hs_parse_table_init(struct hs_parse_table *t, const struct hs_parse_table_o
     t->room_n = opts->nodes_max;
 }
 
-void hs_parse_table_add(struct hs_parse_table *t, uint64_t id_hash, uint32_t pong_s)
+void hs_prefilter_table_add(struct hs_prefilter_table *t, uint64_t id_hash, uint32_t pong_s)
 {
     uint32_t after_s = pong_s > t->base_s ? pong_s - t->base_s : 0;
     uint32_t i = (uint32_t)id_hash & t->mask;

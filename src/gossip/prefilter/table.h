@@ -4,8 +4,8 @@
  * one cache line. The low 16 bits of an ID's hash choose the first slot to probe. A slot holds the
  * other 48 bits, and a PONG time in its low 16 bits.
  */
-#ifndef PARSE_TABLE_H
-#define PARSE_TABLE_H
+#ifndef PREFILTER_TABLE_H
+#define PREFILTER_TABLE_H
 
 #include "hearsay/prefilter.h"
 
@@ -14,7 +14,7 @@ enum {
     TIME_NONE = 1, /* the PONG is not after base_s; 0 is left to mean a free slot */
 };
 
-struct hs_parse_table {
+struct hs_prefilter_table {
     uint64_t seed;
     uint32_t generation;
     uint32_t base_s; /* a slot's PONG time is base_s plus its low bits, minus TIME_NONE */
@@ -24,7 +24,7 @@ struct hs_parse_table {
 };
 
 /* The slot of a node, or 0 if the table does not have the node. */
-static inline uint64_t table_find(const struct hs_parse_table *t, uint64_t hash)
+static inline uint64_t table_find(const struct hs_prefilter_table *t, uint64_t hash)
 {
     uint32_t i = (uint32_t)hash & t->mask;
     uint64_t first = t->slots[i] ^ hash, second = t->slots[(i + 1) & t->mask] ^ hash;
@@ -38,7 +38,7 @@ static inline uint64_t table_find(const struct hs_parse_table *t, uint64_t hash)
 }
 
 /* Never later than the time that was added. */
-static inline uint32_t table_pong_s(const struct hs_parse_table *t, uint64_t slot)
+static inline uint32_t table_pong_s(const struct hs_prefilter_table *t, uint64_t slot)
 {
     uint32_t time = (uint32_t)slot & TIME_MASK;
 

@@ -1,4 +1,4 @@
-/* store_int.h - what the files of this room share. */
+/* store_int.h - what the files of this module share. */
 #ifndef HEARSAY_STORE_INT_H
 #define HEARSAY_STORE_INT_H
 

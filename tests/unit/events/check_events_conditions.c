@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static uint64_t begun(enum hs_watch_event_kind kind)
+static uint64_t begun(enum hs_events_kind kind)
 {
-    return w->begun[(kind - HS_WATCH_SPLIT) / 2];
+    return w->begun[(kind - HS_EVENTS_SPLIT) / 2];
 }
 
 /* It and B are masters with slots and epoch 2, or not. */
@@ -27,19 +27,19 @@ START_TEST(a_condition_that_must_last_is_told_once_and_its_end_once)
     look();
     pass(5000);
     look();
-    ck_told(HS_WATCH_EQUAL_EPOCHS, ABOUT_F "master other=" B " other_name=- epoch=2");
+    ck_told(HS_EVENTS_EQUAL_EPOCHS, ABOUT_F "master other=" B " other_name=- epoch=2");
     ck_no_more();
-    ck_assert_uint_eq(begun(HS_WATCH_EQUAL_EPOCHS), 1);
+    ck_assert_uint_eq(begun(HS_EVENTS_EQUAL_EPOCHS), 1);
     equal_epochs(false);
     pass(TIMEOUT_MS - 1);
     look();
     ck_no_more(); /* it might come back */
     pass(1);
     look();
-    ck_told(HS_WATCH_EQUAL_EPOCHS_OVER,
+    ck_told(HS_EVENTS_EQUAL_EPOCHS_OVER,
             ABOUT_F "master other=" B " other_name=- epoch=2 lasted_ms=11000");
     ck_no_more();
-    ck_assert_uint_eq(w->now[(HS_WATCH_EQUAL_EPOCHS - HS_WATCH_SPLIT) / 2], 0);
+    ck_assert_uint_eq(w->now[(HS_EVENTS_EQUAL_EPOCHS - HS_EVENTS_SPLIT) / 2], 0);
 }
 END_TEST
 
@@ -75,12 +75,12 @@ START_TEST(what_only_a_new_version_can_bring_lasts_while_that_stands)
     look_again();
     pass(10 * TIMEOUT_MS);
     look_again();
-    ck_told(HS_WATCH_EQUAL_EPOCHS, NULL);
+    ck_told(HS_EVENTS_EQUAL_EPOCHS, NULL);
     ck_no_more();
     equal_epochs(false);
     pass(TIMEOUT_MS);
     look();
-    ck_told(HS_WATCH_EQUAL_EPOCHS_OVER, NULL);
+    ck_told(HS_EVENTS_EQUAL_EPOCHS_OVER, NULL);
     look_again();
     new->nodes[5].config_epoch = 2; /* a sound one is not looked at again */
     look_again();
@@ -161,28 +161,28 @@ static void certificate(void)
 }
 
 static const struct {
-    enum hs_watch_event_kind kind;
+    enum hs_events_kind kind;
     void (*make)(void);
     const char *text;
 } conditions[] = {
-    {HS_WATCH_SPLIT, split, ABOUT_F "master other=" B " other_name=- slot=4100 epoch=2"},
-    {HS_WATCH_SUB_REPLICA, sub_replica,
+    {HS_EVENTS_SPLIT, split, ABOUT_F "master other=" B " other_name=- slot=4100 epoch=2"},
+    {HS_EVENTS_SUB_REPLICA, sub_replica,
      ABOUT_F "replica master=eeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee above=" B},
-    {HS_WATCH_FOREIGN, foreign,
+    {HS_EVENTS_FOREIGN, foreign,
      "sender=jjjjjjjjjjjjjjjjjjjjjjjjjjjjjjjjjjjjjjjj ip=10.9.9.9 frames=3"},
-    {HS_WATCH_TWIN, our_twin,
+    {HS_EVENTS_TWIN, our_twin,
      "node=" A " name=- address=10.0.0.0:7000@17000 role=master other=- other_name=- why=our-id "
      "other_address=10.9.9.9"},
-    {HS_WATCH_TWIN, same_address,
+    {HS_EVENTS_TWIN, same_address,
      "node=" F " name=- address=10.0.0.1:7005@17001 role=master other=" B
      " other_name=- why=same-address other_address=10.0.0.1:7001@17001"},
-    {HS_WATCH_TWIN, two_addresses,
+    {HS_EVENTS_TWIN, two_addresses,
      ABOUT_F "master other=- other_name=- why=two-addresses other_address=10.7.7.7:7105@17105"},
-    {HS_WATCH_ONE_WAY, not_reached, ABOUT_F "master direction=to silent_ms=10000"},
-    {HS_WATCH_ONE_WAY, not_reaching, ABOUT_F "master direction=from silent_ms=10000"},
-    {HS_WATCH_FOLLOWER, follower, ABOUT_F "replica"},
-    {HS_WATCH_DISK, full_disk, "error=write:%20No%20space%20left%20on%20device failures=3"},
-    {HS_WATCH_CERTIFICATE_EXPIRED, certificate, "ends_in_s=-100000000"},
+    {HS_EVENTS_ONE_WAY, not_reached, ABOUT_F "master direction=to silent_ms=10000"},
+    {HS_EVENTS_ONE_WAY, not_reaching, ABOUT_F "master direction=from silent_ms=10000"},
+    {HS_EVENTS_FOLLOWER, follower, ABOUT_F "replica"},
+    {HS_EVENTS_DISK, full_disk, "error=write:%20No%20space%20left%20on%20device failures=3"},
+    {HS_EVENTS_CERTIFICATE_EXPIRED, certificate, "ends_in_s=-100000000"},
 };
 
 START_TEST(every_condition_is_named_begins_once_and_ends_once)
@@ -204,7 +204,7 @@ START_TEST(every_condition_is_named_begins_once_and_ends_once)
     look();
     pass(TIMEOUT_MS + 1);
     look();
-    ck_told((enum hs_watch_event_kind)(conditions[_i].kind + 1), NULL);
+    ck_told((enum hs_events_kind)(conditions[_i].kind + 1), NULL);
     pass(60000);
     look();
     ck_no_more();
@@ -220,13 +220,13 @@ START_TEST(a_replica_is_told_of_only_if_it_wants_data_or_is_to_be_none)
     ck_no_more();
     asked_for_data_ms = now.mono.ms;
     look();
-    ck_told(HS_WATCH_FOLLOWER, ABOUT_F "replica");
+    ck_told(HS_EVENTS_FOLLOWER, ABOUT_F "replica");
     ck_no_more();
     pass(TIMEOUT_MS); /* it has given up asking */
     look();
     pass(TIMEOUT_MS);
     look();
-    ck_told(HS_WATCH_FOLLOWER_OVER, NULL);
+    ck_told(HS_EVENTS_FOLLOWER_OVER, NULL);
 }
 END_TEST
 
@@ -237,11 +237,11 @@ START_TEST(a_certificate_is_told_a_week_before_its_end_and_at_its_end)
     ck_no_more();
     pass(1000);
     look();
-    ck_told(HS_WATCH_CERTIFICATE_ENDS, "ends_in_s=604800");
+    ck_told(HS_EVENTS_CERTIFICATE_ENDS, "ends_in_s=604800");
     pass(7 * 86400 * (int64_t)1000);
     look();
-    ck_told(HS_WATCH_CERTIFICATE_EXPIRED, "ends_in_s=0");
-    ck_told(HS_WATCH_CERTIFICATE_ENDS_OVER, "ends_in_s=604800 lasted_ms=604800000");
+    ck_told(HS_EVENTS_CERTIFICATE_EXPIRED, "ends_in_s=0");
+    ck_told(HS_EVENTS_CERTIFICATE_ENDS_OVER, "ends_in_s=604800 lasted_ms=604800000");
     ck_no_more();
 }
 END_TEST
@@ -252,26 +252,27 @@ START_TEST(conditions_have_a_bound)
     foreign();
     struct look k = {.new = new, .now = now, .timeout_ms = TIMEOUT_MS, .save_error = ""};
     struct line l;
-    for (uint32_t i = 0; i <= WATCH_CONDITIONS_MAX; i++) {
+    for (uint32_t i = 0; i <= EVENTS_CONDITIONS_MAX; i++) {
         struct hs_node_id id = {{0}};
         snprintf(id.hex, sizeof(id.hex), "%u", i);
-        line_begin(&l, HS_WATCH_FOREIGN);
-        watch_found(w, &k, &l, &id, NULL, 0);
+        line_begin(&l, HS_EVENTS_FOREIGN);
+        events_found(w, &k, &l, &id, NULL, 0);
     }
-    ck_assert_uint_eq(w->conditions_n, WATCH_CONDITIONS_MAX);
-    ck_assert_uint_eq(w->counters[WATCH_conditions_refused], 1);
-    ck_assert_uint_eq(w->counters[WATCH_events], WATCH_CONDITIONS_MAX);
-    ck_assert_uint_eq(w->counters[WATCH_lines_dropped], WATCH_CONDITIONS_MAX - WATCH_LINES_BURST);
+    ck_assert_uint_eq(w->conditions_n, EVENTS_CONDITIONS_MAX);
+    ck_assert_uint_eq(w->counters[EVENTS_conditions_refused], 1);
+    ck_assert_uint_eq(w->counters[EVENTS_events], EVENTS_CONDITIONS_MAX);
+    ck_assert_uint_eq(w->counters[EVENTS_lines_dropped],
+                      EVENTS_CONDITIONS_MAX - EVENTS_LINES_BURST);
     pass(1000); /* all end: ten more lines */
     k.now = now;
     pass(TIMEOUT_MS);
-    watch_settle(w, &k);
+    events_settle(w, &k);
     k.now = now;
-    watch_settle(w, &k);
+    events_settle(w, &k);
     ck_assert_uint_eq(w->conditions_n, 0);
-    ck_assert_uint_eq(w->counters[WATCH_events], 2 * WATCH_CONDITIONS_MAX);
-    ck_assert_uint_eq(w->counters[WATCH_lines_dropped],
-                      2 * WATCH_CONDITIONS_MAX - WATCH_LINES_BURST - 30);
+    ck_assert_uint_eq(w->counters[EVENTS_events], 2 * EVENTS_CONDITIONS_MAX);
+    ck_assert_uint_eq(w->counters[EVENTS_lines_dropped],
+                      2 * EVENTS_CONDITIONS_MAX - EVENTS_LINES_BURST - 30);
 }
 END_TEST
 
@@ -291,14 +292,14 @@ START_TEST(a_node_whose_tls_fails_again_and_again_is_told_of_until_it_does_not)
     refuse("10.0.0.1", 17001, 2);
     ck_no_more();
     refuse("10.0.0.1", 17001, 3);
-    ck_told(HS_WATCH_TLS_REFUSED, ABOUT_B " direction=to reason=certificate%20has%20expired");
+    ck_told(HS_EVENTS_TLS_REFUSED, ABOUT_B " direction=to reason=certificate%20has%20expired");
     refuse("10.0.0.1", 17001, 4);
     pass(TIMEOUT_MS - 1);
     look();
     ck_no_more();
     pass(2 * TIMEOUT_MS);
     look();
-    ck_told(HS_WATCH_TLS_REFUSED_OVER, NULL);
+    ck_told(HS_EVENTS_TLS_REFUSED_OVER, NULL);
     ck_no_more();
 }
 END_TEST
@@ -328,7 +329,7 @@ START_TEST(of_nodes_at_one_address_the_one_without_a_link_was_refused)
     new->nodes[1].link_from_ms = old->nodes[1].link_from_ms = 0;
     new->nodes[2].cport = old->nodes[2].cport = 17009;
     refuse("10.0.0.1", 0, 3);
-    ck_told(HS_WATCH_TLS_REFUSED, ABOUT_B " direction=from reason=certificate%20has%20expired");
+    ck_told(HS_EVENTS_TLS_REFUSED, ABOUT_B " direction=from reason=certificate%20has%20expired");
     ck_no_more();
 }
 END_TEST
@@ -338,8 +339,8 @@ START_TEST(where_it_cannot_be_told_apart_the_address_is_named)
     strcpy(new->nodes[2].ip, "10.0.0.1");
     strcpy(old->nodes[2].ip, "10.0.0.1");
     refuse("10.0.0.1", 0, 3);
-    ck_told(HS_WATCH_TLS_REFUSED, "node=- name=- address=10.0.0.1 role=- direction=from "
-                                  "reason=certificate%20has%20expired");
+    ck_told(HS_EVENTS_TLS_REFUSED, "node=- name=- address=10.0.0.1 role=- direction=from "
+                                   "reason=certificate%20has%20expired");
     ck_no_more();
 }
 END_TEST
@@ -361,7 +362,7 @@ START_TEST(a_peer_that_was_never_heard_has_no_negative_silence)
         new->nodes[1].ping_sent_ms = now.wall.ms - 1500;
         look();
     }
-    ck_told(HS_WATCH_ONE_WAY, ABOUT_B " direction=to silent_ms=1500");
+    ck_told(HS_EVENTS_ONE_WAY, ABOUT_B " direction=to silent_ms=1500");
 }
 END_TEST
 

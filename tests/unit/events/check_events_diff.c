@@ -15,7 +15,7 @@ START_TEST(suspicion_and_verdict_are_told_with_their_slots_and_quorum)
     new->nodes[1].flags |= HS_NODE_PFAIL;
     new->nodes[1].ping_sent_ms = new->taken_ms - 2100;
     look();
-    ck_told(HS_WATCH_PFAIL, ABOUT_B " slots=4096 silent_ms=2100 accusers=-");
+    ck_told(HS_EVENTS_PFAIL, ABOUT_B " slots=4096 silent_ms=2100 accusers=-");
     old->nodes[1].flags |= HS_NODE_PFAIL;
     new->nodes[1].flags = HS_NODE_MASTER | HS_NODE_FAIL;
     new->nodes[1].reports_n = 2;
@@ -23,16 +23,16 @@ START_TEST(suspicion_and_verdict_are_told_with_their_slots_and_quorum)
     new->nodes[1].accusers[0].node = 2;
     new->nodes[1].accusers[1].node = 3;
     look();
-    ck_told(HS_WATCH_FAIL, ABOUT_B " slots=4096 reports=2 quorum=3 accusers=" C "," D);
+    ck_told(HS_EVENTS_FAIL, ABOUT_B " slots=4096 reports=2 quorum=3 accusers=" C "," D);
     old->nodes[1].flags = HS_NODE_MASTER | HS_NODE_FAIL;
     old->nodes[1].fail_ms = new->taken_ms - 5000;
     new->nodes[1].flags = HS_NODE_MASTER;
     look();
-    ck_told(HS_WATCH_FAIL_OVER, ABOUT_B " slots=4096 after_ms=5000");
+    ck_told(HS_EVENTS_FAIL_OVER, ABOUT_B " slots=4096 after_ms=5000");
     old->nodes[1].flags = HS_NODE_MASTER | HS_NODE_PFAIL;
     old->nodes[1].pfail_ms = 0;
     look();
-    ck_told(HS_WATCH_PFAIL_OVER, ABOUT_B " slots=4096 after_ms=0");
+    ck_told(HS_EVENTS_PFAIL_OVER, ABOUT_B " slots=4096 after_ms=0");
     ck_no_more();
 }
 END_TEST
@@ -45,10 +45,10 @@ START_TEST(a_failover_is_told_as_role_slots_and_switch)
     for (uint32_t s = 4096; s < 8192; s++)
         new->owner[s] = 5;
     look();
-    ck_told(HS_WATCH_ROLE, ABOUT_F "master old=replica new=master old_master=" B " new_master=-");
-    ck_told(HS_WATCH_EPOCH, ABOUT_F "master old=6 new=9");
-    ck_told(HS_WATCH_SLOTS, "old=" B " old_name=- new=" F " new_name=- slots=4096-8191 n=4096");
-    ck_told(HS_WATCH_SWITCH_MASTER, ABOUT_F
+    ck_told(HS_EVENTS_ROLE, ABOUT_F "master old=replica new=master old_master=" B " new_master=-");
+    ck_told(HS_EVENTS_EPOCH, ABOUT_F "master old=6 new=9");
+    ck_told(HS_EVENTS_SLOTS, "old=" B " old_name=- new=" F " new_name=- slots=4096-8191 n=4096");
+    ck_told(HS_EVENTS_SWITCH_MASTER, ABOUT_F
             "master old=" B " old_address=10.0.0.1:7001@17001 new=" F
             " new_address=10.0.0.5:7005@17005 slots=4096 epoch=9 no_master_ms=0 silent_ms=0");
     ck_no_more();
@@ -82,8 +82,8 @@ START_TEST(a_switch_tells_how_long_there_was_no_master)
         {HS_NODE_FAIL, false, false, 17000, 0, " no_master_ms=17000 silent_ms=17000"},
         {0, false, false, 3000, 0, " no_master_ms=0 silent_ms=3000"}, /* it hands over */
     };
-    struct hs_watch_switch got;
-    struct hs_watch_event last;
+    struct hs_events_switch got;
+    struct hs_events_entry last;
     struct hs_node_id id = id_of(1), other = id_of(2);
     uint64_t lost = 0;
     int64_t died = now.wall.ms + 100000;
@@ -97,14 +97,14 @@ START_TEST(a_switch_tells_how_long_there_was_no_master)
         new->taken_ms = died;
     }
     fail_over();
-    uint64_t seq = hs_watch_newest(w) - 1;
-    ck_assert(hs_watch_next(w, &seq, &last, &lost));
-    ck_assert_int_eq(last.kind, HS_WATCH_SWITCH_MASTER);
+    uint64_t seq = hs_events_newest(w) - 1;
+    ck_assert(hs_events_next(w, &seq, &last, &lost));
+    ck_assert_int_eq(last.kind, HS_EVENTS_SWITCH_MASTER);
     ck_assert_msg(strstr(last.text, rows[_i].told) != NULL, "%s", last.text);
-    ck_assert(hs_watch_last_switch(w, &id, &got));
+    ck_assert(hs_events_last_switch(w, &id, &got));
     ck_assert_int_eq(got.no_master_ms, atoi(rows[_i].told + strlen(" no_master_ms=")));
-    ck_assert_uint_eq(w->counters[WATCH_no_master_ms], (uint64_t)got.no_master_ms);
-    ck_assert(!hs_watch_last_switch(w, &other, &got));
+    ck_assert_uint_eq(w->counters[EVENTS_no_master_ms], (uint64_t)got.no_master_ms);
+    ck_assert(!hs_events_last_switch(w, &other, &got));
 }
 END_TEST
 
@@ -113,8 +113,8 @@ START_TEST(slots_that_move_between_masters_are_no_switch)
     new->owner[0] = new->owner[2] = new->owner[3] = 1;
     new->owner[7] = HS_TOPO_NONE;
     look();
-    ck_told(HS_WATCH_SLOTS, "old=" A " old_name=- new=" B " new_name=- slots=0,2-3 n=3");
-    ck_told(HS_WATCH_SLOTS, "old=" A " old_name=- new=- new_name=- slots=7 n=1");
+    ck_told(HS_EVENTS_SLOTS, "old=" A " old_name=- new=" B " new_name=- slots=0,2-3 n=3");
+    ck_told(HS_EVENTS_SLOTS, "old=" A " old_name=- new=- new_name=- slots=7 n=1");
     ck_no_more();
 }
 END_TEST
@@ -127,9 +127,9 @@ START_TEST(a_master_that_was_emptied_and_follows_is_no_switch)
     new->nodes[0].flags = HS_NODE_MYSELF | HS_NODE_SLAVE;
     new->nodes[0].master = 1;
     look();
-    ck_told(HS_WATCH_ROLE, "node=" A " name=- address=10.0.0.0:7000@17000 role=replica old=master "
-                           "new=replica old_master=- new_master=" B);
-    ck_told(HS_WATCH_SLOTS, "old=" A " old_name=- new=" B " new_name=- slots=0-4095 n=4096");
+    ck_told(HS_EVENTS_ROLE, "node=" A " name=- address=10.0.0.0:7000@17000 role=replica old=master "
+                            "new=replica old_master=- new_master=" B);
+    ck_told(HS_EVENTS_SLOTS, "old=" A " old_name=- new=" B " new_name=- slots=0-4095 n=4096");
     ck_no_more();
 }
 END_TEST
@@ -140,10 +140,10 @@ START_TEST(many_ranges_are_cut_and_still_counted)
     for (uint32_t s = 0; s < 4096; s += 2)
         new->owner[s] = 1;
     look();
-    struct hs_watch_event t;
+    struct hs_events_entry t;
     uint64_t lost = 0;
     uint64_t seq = w->journal.first - 1;
-    ck_assert(hs_watch_next(w, &seq, &t, &lost));
+    ck_assert(hs_events_next(w, &seq, &t, &lost));
     ck_assert_ptr_nonnull(
         strstr(t.text, "slots=0,2,4,6,8,10,12,14,16,18,20,22,24,26,28,30,+ n=2048"));
 }
@@ -168,8 +168,8 @@ START_TEST(who_comes_and_who_goes_is_told_and_handshakes_are_not)
     new->nodes[4].flags |= HS_NODE_HANDSHAKE;
     old->nodes[4].flags |= HS_NODE_HANDSHAKE;
     look();
-    ck_told(HS_WATCH_NODE, NULL);
-    ck_told(HS_WATCH_NODE_GONE, ABOUT_F "master master=- slots=0");
+    ck_told(HS_EVENTS_NODE, NULL);
+    ck_told(HS_EVENTS_NODE_GONE, ABOUT_F "master master=- slots=0");
     ck_no_more();
 }
 END_TEST
@@ -184,12 +184,12 @@ START_TEST(addresses_names_links_votes_and_state_are_told_with_old_and_new)
     new->ok = false;
     look();
 #define NAMED "node=" B " name=rack%207%3D%22a%22%0A%25 address=10.1.1.1:7001@17001 role=master"
-    ck_told(HS_WATCH_ADDRESS, NAMED " old=10.0.0.1:7001@17001 new=10.1.1.1:7001@17001");
-    ck_told(HS_WATCH_NAME,
+    ck_told(HS_EVENTS_ADDRESS, NAMED " old=10.0.0.1:7001@17001 new=10.1.1.1:7001@17001");
+    ck_told(HS_EVENTS_NAME,
             NAMED " old=x new=rack%207%3D%22a%22%0A%25 old_hostname=- new_hostname=-");
-    ck_told(HS_WATCH_LINK_OVER, NULL);
-    ck_told(HS_WATCH_VOTE, "old=0 new=8");
-    ck_told(HS_WATCH_STATE, "old=ok new=fail slots_ok=0 slots_pfail=0 slots_fail=0 size=4");
+    ck_told(HS_EVENTS_LINK_OVER, NULL);
+    ck_told(HS_EVENTS_VOTE, "old=0 new=8");
+    ck_told(HS_EVENTS_STATE, "old=ok new=fail slots_ok=0 slots_pfail=0 slots_fail=0 size=4");
     ck_no_more();
 }
 END_TEST
@@ -200,11 +200,11 @@ START_TEST(who_connects_to_us_is_told_without_a_new_version)
 {
     new->nodes[1].link_from_ms = 0;
     look_again();
-    ck_told(HS_WATCH_LINK_OVER, ABOUT_B " direction=from after_ms=1699999999999");
+    ck_told(HS_EVENTS_LINK_OVER, ABOUT_B " direction=from after_ms=1699999999999");
     old->nodes[1].link_from_ms = 0;
     new->nodes[1].link_from_ms = 5;
     look_again();
-    ck_told(HS_WATCH_LINK, ABOUT_B " direction=from");
+    ck_told(HS_EVENTS_LINK, ABOUT_B " direction=from");
     ck_no_more();
 }
 END_TEST
@@ -220,22 +220,22 @@ END_TEST
 
 START_TEST(a_late_reader_is_told_how_much_it_missed)
 {
-    uint64_t seq = hs_watch_newest(w), first = seq, lost = 0;
-    struct hs_watch_event t;
+    uint64_t seq = hs_events_newest(w), first = seq, lost = 0;
+    struct hs_events_entry t;
     char text[16];
     for (int i = 0; i < HS_JOURNAL_MAX + 3; i++) {
         snprintf(text, sizeof(text), "new=%d", i);
-        hs_watch_tell(w, HS_WATCH_VOTE, text);
+        hs_events_tell(w, HS_EVENTS_VOTE, text);
     }
-    ck_assert_uint_eq(hs_watch_oldest(w), first + 3);
-    ck_assert(hs_watch_next(w, &seq, &t, &lost));
+    ck_assert_uint_eq(hs_events_oldest(w), first + 3);
+    ck_assert(hs_events_next(w, &seq, &t, &lost));
     ck_assert_uint_eq(lost, 3);
     ck_assert_str_eq(t.text, "new=3");
     ck_assert_uint_eq(t.seq, first + 4);
     for (int i = 0; i < HS_JOURNAL_MAX - 1; i++)
-        ck_assert(hs_watch_next(w, &seq, &t, &lost));
+        ck_assert(hs_events_next(w, &seq, &t, &lost));
     ck_assert_uint_eq(lost, 3);
-    ck_assert(!hs_watch_next(w, &seq, &t, &lost));
+    ck_assert(!hs_events_next(w, &seq, &t, &lost));
 }
 END_TEST
 
@@ -245,11 +245,11 @@ START_TEST(a_line_never_outgrows_its_event)
     memset(huge, '"', sizeof(huge) - 1);
     huge[sizeof(huge) - 1] = '\0';
     struct line l;
-    line_begin(&l, HS_WATCH_NAME);
+    line_begin(&l, HS_EVENTS_NAME);
     line_text(&l, "old", huge);
     line_text(&l, "new", huge);
     line_text(&l, "role", "master");
-    ck_assert_uint_lt(l.n, HS_WATCH_TEXT_MAX);
+    ck_assert_uint_lt(l.n, HS_EVENTS_TEXT_MAX);
     ck_assert_uint_eq(strlen(l.text), l.n);
     ck_assert_ptr_nonnull(strstr(l.text, "role=master"));
 }
@@ -257,7 +257,7 @@ END_TEST
 
 START_TEST(an_outage_in_a_sparse_mesh_starts_when_any_node_found_the_master_down)
 {
-    struct hs_watch_switch got;
+    struct hs_events_switch got;
     struct hs_node_id id = id_of(1);
 
     pass(100000);
@@ -266,7 +266,7 @@ START_TEST(an_outage_in_a_sparse_mesh_starts_when_any_node_found_the_master_down
     new->nodes[1].heard_to_ms = new->nodes[1].heard_from_ms = new->taken_ms - 62000;
     new->nodes[1].down_ms = _i == 0 ? new->taken_ms - 2100 : 0;
     fail_over();
-    ck_assert(hs_watch_last_switch(w, &id, &got));
+    ck_assert(hs_events_last_switch(w, &id, &got));
     ck_assert_int_eq(got.no_master_ms, _i == 0 ? 2100 : -1);
 }
 END_TEST

@@ -32,14 +32,14 @@ START_TEST(what_only_a_member_observes_is_not_reported)
     ck_no_more();
     save_error = "full";
     look_again();
-    ck_told(HS_WATCH_DISK, "error=full failures=3");
+    ck_told(HS_EVENTS_DISK, "error=full failures=3");
 }
 END_TEST
 
 /* F replaces B. Returns no_master_ms. */
 static int64_t fail_over(void)
 {
-    struct hs_watch_switch found;
+    struct hs_events_switch found;
     old->nodes[5].flags = HS_NODE_SLAVE;
     old->nodes[5].master = 1;
     for (uint32_t s = 4096; s < 8192; s++)
@@ -47,7 +47,7 @@ static int64_t fail_over(void)
     new->nodes[5].slots_n = 4096;
     new->nodes[1].slots_n = 0;
     look();
-    ck_assert(hs_watch_last_switch(w, &new->nodes[5].id, &found));
+    ck_assert(hs_events_last_switch(w, &new->nodes[5].id, &found));
     return found.no_master_ms;
 }
 
@@ -69,11 +69,11 @@ END_TEST
 
 START_TEST(a_guards_first_sign_counts_even_if_the_servers_noticed_nothing)
 {
-    struct hs_watch_event dead;
-    uint64_t seq = hs_watch_newest(w), lost = 0;
-    hs_watch_tell(w, HS_WATCH_GUARD_DEAD, "node=" B " known_ms=7");
-    hs_watch_tell(w, HS_WATCH_GUARD_DEAD, "node=" C " known_ms=500");
-    ck_assert(hs_watch_next(w, &seq, &dead, &lost));
+    struct hs_events_entry dead;
+    uint64_t seq = hs_events_newest(w), lost = 0;
+    hs_events_tell(w, HS_EVENTS_GUARD_DEAD, "node=" B " known_ms=7");
+    hs_events_tell(w, HS_EVENTS_GUARD_DEAD, "node=" C " known_ms=500");
+    ck_assert(hs_events_next(w, &seq, &dead, &lost));
     new->taken_ms = dead.at_ms + 50;
     ck_assert_int_eq(fail_over(), 57);
 }
@@ -81,18 +81,18 @@ END_TEST
 
 START_TEST(the_guard_that_promoted_gives_the_one_duration)
 {
-    hs_watch_tell(w, HS_WATCH_GUARD_DEAD, "node=" B " known_ms=7");
-    hs_watch_tell(w, HS_WATCH_GUARD_REPLACED, "node=" B " known_ms=7 after_ms=129");
+    hs_events_tell(w, HS_EVENTS_GUARD_DEAD, "node=" B " known_ms=7");
+    hs_events_tell(w, HS_EVENTS_GUARD_REPLACED, "node=" B " known_ms=7 after_ms=129");
     ck_assert_int_eq(fail_over(), 129);
-    ck_assert_uint_eq(w->counters[WATCH_no_master_ms], 129);
+    ck_assert_uint_eq(w->counters[EVENTS_no_master_ms], 129);
 }
 END_TEST
 
 START_TEST(an_earlier_crash_does_not_make_a_switchover_an_outage)
 {
-    hs_watch_tell(w, HS_WATCH_GUARD_DEAD, "node=" B " known_ms=7");
+    hs_events_tell(w, HS_EVENTS_GUARD_DEAD, "node=" B " known_ms=7");
     if (_i == 0)
-        hs_watch_tell(w, HS_WATCH_GUARD_BACK, "node=" B " after_ms=90");
+        hs_events_tell(w, HS_EVENTS_GUARD_BACK, "node=" B " after_ms=90");
     else
         new->taken_ms = hs_clock().wall.ms + TIMEOUT_MS;
     ck_assert_int_eq(fail_over(), 0);
@@ -102,8 +102,8 @@ END_TEST
 START_TEST(values_from_other_modules_are_escaped)
 {
     const struct hs_log_field fields[] = {{"address", "a b=c"}, {"node", ""}};
-    hs_watch_tell_fields(w, HS_WATCH_MONITOR_FOREIGN, fields, 2);
-    ck_told(HS_WATCH_MONITOR_FOREIGN, "address=a%20b%3Dc node=-");
+    hs_events_tell_fields(w, HS_EVENTS_MONITOR_FOREIGN, fields, 2);
+    ck_told(HS_EVENTS_MONITOR_FOREIGN, "address=a%20b%3Dc node=-");
 }
 END_TEST
 
@@ -117,7 +117,7 @@ static void keep_forever(void *p)
 static void stop(void *ctx)
 {
     (void)ctx;
-    hs_watch_stop(w);
+    hs_events_stop(w);
 }
 
 /* Publishes it, and runs the thread for one iteration. */
@@ -130,7 +130,7 @@ static void follow(struct hs_snapshot *s, struct hs_published *p, struct hs_topo
     w->announced = 0; /* so that stop() is called */
     w->next_ms = 0;
     w->stop = false;
-    hs_watch_run(w);
+    hs_events_run(w);
 }
 
 START_TEST(only_changes_of_a_known_monitored_cluster_are_events)
@@ -150,7 +150,7 @@ START_TEST(only_changes_of_a_known_monitored_cluster_are_events)
     ck_no_more();
     new->nodes[1].flags |= HS_NODE_PFAIL;
     follow(w->conf.monitored, &views[5], new);
-    ck_told(HS_WATCH_PFAIL, ABOUT_B " slots=4096 silent_ms=0 accusers=-");
+    ck_told(HS_EVENTS_PFAIL, ABOUT_B " slots=4096 silent_ms=0 accusers=-");
     ck_no_more();
     hs_snapshot_destroy(w->conf.snapshot);
     hs_snapshot_destroy(w->conf.monitored);

@@ -8,14 +8,14 @@
 
 enum { HELD_UP_MS = 200 };
 
-static struct hs_watch *w;
+static struct hs_events *w;
 
-/* Other processes, or a slow disk, as far as the watch can tell. */
+/* Other processes, or a slow disk, as far as the event thread can tell. */
 static void hold_up(void *ctx)
 {
     (void)ctx;
     usleep(HELD_UP_MS * 1000);
-    hs_watch_stop(w);
+    hs_events_stop(w);
 }
 
 static void keep(void *p)
@@ -27,8 +27,8 @@ START_TEST(time_in_which_others_ran_is_not_its_own)
 {
     static struct hs_published views[2];
     struct hs_snapshot *snapshot = hs_snapshot_create(1, keep);
-    w = hs_watch_create(
-        &(struct hs_watch_conf){.snapshot = snapshot, .nodes_max = 1, .told = hold_up});
+    w = hs_events_create(
+        &(struct hs_events_conf){.snapshot = snapshot, .nodes_max = 1, .told = hold_up});
     ck_assert(snapshot != NULL && w != NULL);
     for (int i = 0; i < 2; i++) {
         struct hs_topo *t = hs_topo_create(1, 0, 0);
@@ -43,11 +43,11 @@ START_TEST(time_in_which_others_ran_is_not_its_own)
     }
     w->seen = &views[0];
     ck_assert(hs_snapshot_publish(snapshot, &views[1]));
-    hs_watch_run(w);
-    ck_assert_uint_eq(hs_watch_counter(w, WATCH_looks), 1);
-    ck_assert_uint_ge(hs_watch_counter(w, WATCH_look_ms_max), HELD_UP_MS);
-    ck_assert_int_lt(w->next_ms - hs_clock().mono.ms, WATCH_PACE * HELD_UP_MS / 2);
-    hs_watch_destroy(w);
+    hs_events_run(w);
+    ck_assert_uint_eq(hs_events_counter(w, EVENTS_looks), 1);
+    ck_assert_uint_ge(hs_events_counter(w, EVENTS_look_ms_max), HELD_UP_MS);
+    ck_assert_int_lt(w->next_ms - hs_clock().mono.ms, EVENTS_PACE * HELD_UP_MS / 2);
+    hs_events_destroy(w);
     hs_snapshot_destroy(snapshot);
     for (int i = 0; i < 2; i++)
         hs_topo_destroy(views[i].topo);

@@ -14,7 +14,7 @@
 
 enum { WAIT_MS = 30000 };
 
-static struct hs_watch *w;
+static struct hs_events *w;
 static struct hs_script *script;
 static pthread_t thread;
 static char dir[64], path[128], out[128];
@@ -32,12 +32,12 @@ static void told(void *ctx)
 
 static void setup(void)
 {
-    static const struct hs_watch_conf conf = {.nodes_max = 2, .told = told};
+    static const struct hs_events_conf conf = {.nodes_max = 2, .told = told};
     strcpy(dir, "/tmp/hearsay-script-XXXXXX");
     ck_assert_ptr_nonnull(mkdtemp(dir));
     snprintf(path, sizeof(path), "%s/script", dir);
     snprintf(out, sizeof(out), "%s/out", dir);
-    w = hs_watch_create(&conf);
+    w = hs_events_create(&conf);
     ck_assert_ptr_nonnull(w);
 }
 
@@ -65,26 +65,26 @@ static void stop(void)
 static void teardown(void)
 {
     char command[160];
-    hs_watch_destroy(w);
+    hs_events_destroy(w);
     snprintf(command, sizeof(command), "rm -rf %s", dir);
     ck_assert_int_eq(system(command), 0);
     ck_assert_int_eq(waitpid(-1, NULL, WNOHANG), -1); /* no child, dead or alive */
 }
 
-static void tell(enum hs_watch_event_kind kind, const char *text)
+static void tell(enum hs_events_kind kind, const char *text)
 {
-    hs_watch_tell(w, kind, text);
+    hs_events_tell(w, kind, text);
     hs_wake_post(hs_script_wake(script));
 }
 
-static void wait_count(enum watch_counter counter, uint64_t n)
+static void wait_count(enum events_counter counter, uint64_t n)
 {
-    for (int ms = 0; hs_watch_counter(w, (uint32_t)counter) < n; ms++) {
-        ck_assert_msg(ms < WAIT_MS, "%s is %u", hs_watch_counter_name((uint32_t)counter),
-                      (unsigned)hs_watch_counter(w, (uint32_t)counter));
+    for (int ms = 0; hs_events_counter(w, (uint32_t)counter) < n; ms++) {
+        ck_assert_msg(ms < WAIT_MS, "%s is %u", hs_events_counter_name((uint32_t)counter),
+                      (unsigned)hs_events_counter(w, (uint32_t)counter));
         usleep(1000);
     }
-    ck_assert_uint_eq(hs_watch_counter(w, (uint32_t)counter), n);
+    ck_assert_uint_eq(hs_events_counter(w, (uint32_t)counter), n);
 }
 
 static const char *output(void)
@@ -107,8 +107,8 @@ START_TEST(it_gets_name_and_line_as_two_arguments_and_nothing_of_ours)
     begin("{ echo \"$#\"; echo \"$1\"; echo \"$2\"; env | grep -c SECRET; ls /proc/self/fd | wc -l;"
           "} >$D/out",
           quick);
-    tell(HS_WATCH_FAIL, "node=$(touch /tmp/no);`id` name='x\" ; y");
-    wait_count(WATCH_script_ok, 1);
+    tell(HS_EVENTS_FAIL, "node=$(touch /tmp/no);`id` name='x\" ; y");
+    wait_count(EVENTS_script_ok, 1);
     stop();
     /* 0, 1, 2 and the directory that ls reads */
     ck_assert_str_eq(output(), "2\n+fail\nnode=$(touch /tmp/no);`id` name='x\" ; y\n0\n4\n");
@@ -118,9 +118,9 @@ END_TEST
 START_TEST(it_is_called_for_urgent_events_only)
 {
     begin("echo $1 >>$D/out", quick);
-    tell(HS_WATCH_EPOCH, "old=1 new=2");
-    tell(HS_WATCH_STATE, "old=ok new=fail");
-    wait_count(WATCH_script_ok, 1);
+    tell(HS_EVENTS_EPOCH, "old=1 new=2");
+    tell(HS_EVENTS_STATE, "old=ok new=fail");
+    wait_count(EVENTS_script_ok, 1);
     stop();
     ck_assert_str_eq(output(), "+state\n");
 }
@@ -129,19 +129,19 @@ END_TEST
 START_TEST(code_1_is_tried_again_until_it_works)
 {
     begin("echo x >>$D/out; test $(wc -l <$D/out) -ge 3", quick);
-    tell(HS_WATCH_FAIL, "node=x");
-    wait_count(WATCH_script_ok, 1);
+    tell(HS_EVENTS_FAIL, "node=x");
+    wait_count(EVENTS_script_ok, 1);
     stop();
     ck_assert_str_eq(output(), "x\nx\nx\n");
-    ck_assert_uint_eq(hs_watch_counter(w, WATCH_script_retries), 2);
+    ck_assert_uint_eq(hs_events_counter(w, EVENTS_script_retries), 2);
 }
 END_TEST
 
 START_TEST(after_so_many_tries_it_is_given_up)
 {
     begin("echo x >>$D/out; exit 1", quick);
-    tell(HS_WATCH_FAIL, "node=x");
-    wait_count(WATCH_script_failures, 1);
+    tell(HS_EVENTS_FAIL, "node=x");
+    wait_count(EVENTS_script_failures, 1);
     stop();
     ck_assert_str_eq(output(), "x\nx\nx\n");
 }
@@ -150,11 +150,11 @@ END_TEST
 START_TEST(any_other_code_is_not_tried_again)
 {
     begin("echo x >>$D/out; exit 2", quick);
-    tell(HS_WATCH_FAIL, "node=x");
-    wait_count(WATCH_script_failures, 1);
+    tell(HS_EVENTS_FAIL, "node=x");
+    wait_count(EVENTS_script_failures, 1);
     stop();
     ck_assert_str_eq(output(), "x\n");
-    ck_assert_uint_eq(hs_watch_counter(w, WATCH_script_retries), 0);
+    ck_assert_uint_eq(hs_events_counter(w, EVENTS_script_retries), 0);
 }
 END_TEST
 
@@ -169,9 +169,9 @@ START_TEST(at_its_limit_it_is_killed_with_all_it_started)
     for (uint64_t n = 1; child == 0; n++, conf.limit_ms *= 2) {
         begin("trap '' TERM INT HUP; sleep 987 & echo $! >$D/child; mv $D/child $D/out; wait",
               conf);
-        tell(HS_WATCH_FAIL, "node=x");
-        wait_count(WATCH_script_killed, n);
-        wait_count(WATCH_script_failures, n);
+        tell(HS_EVENTS_FAIL, "node=x");
+        wait_count(EVENTS_script_killed, n);
+        wait_count(EVENTS_script_failures, n);
         stop();
         child = atoi(output());
     }
@@ -202,17 +202,17 @@ static void go(void)
 START_TEST(no_more_run_at_once_than_may_and_the_oldest_waiting_gives_way)
 {
     begin("echo $1 $2 >>$D/out; while ! test -e $D/go; do sleep 0.02; done", quick);
-    tell(HS_WATCH_FAIL, "n=1");
-    tell(HS_WATCH_FAIL, "n=2");
-    wait_count(WATCH_script_runs, 2);
-    tell(HS_WATCH_FAIL, "n=3");
-    tell(HS_WATCH_FAIL, "n=4");
-    tell(HS_WATCH_FAIL, "n=5");
-    tell(HS_WATCH_FAIL, "n=6");
-    wait_count(WATCH_script_dropped, 2);
-    ck_assert_uint_eq(hs_watch_counter(w, WATCH_script_runs), 2);
+    tell(HS_EVENTS_FAIL, "n=1");
+    tell(HS_EVENTS_FAIL, "n=2");
+    wait_count(EVENTS_script_runs, 2);
+    tell(HS_EVENTS_FAIL, "n=3");
+    tell(HS_EVENTS_FAIL, "n=4");
+    tell(HS_EVENTS_FAIL, "n=5");
+    tell(HS_EVENTS_FAIL, "n=6");
+    wait_count(EVENTS_script_dropped, 2);
+    ck_assert_uint_eq(hs_events_counter(w, EVENTS_script_runs), 2);
     go();
-    wait_count(WATCH_script_ok, 5);
+    wait_count(EVENTS_script_ok, 5);
     stop();
     ck_assert_ptr_nonnull(strstr(output(), "+fail n=5\n"));
     ck_assert_ptr_nonnull(strstr(output(), "+fail n=6\n"));
@@ -225,17 +225,17 @@ END_TEST
 START_TEST(in_a_storm_of_suspicions_the_verdicts_get_through)
 {
     begin("echo $1 $2 >>$D/out; while ! test -e $D/go; do sleep 0.02; done", quick);
-    tell(HS_WATCH_PFAIL, "n=1");
-    tell(HS_WATCH_PFAIL, "n=2");
-    wait_count(WATCH_script_runs, 2);
-    tell(HS_WATCH_STATE, "new=fail");
-    tell(HS_WATCH_FAIL, "n=3");
+    tell(HS_EVENTS_PFAIL, "n=1");
+    tell(HS_EVENTS_PFAIL, "n=2");
+    wait_count(EVENTS_script_runs, 2);
+    tell(HS_EVENTS_STATE, "new=fail");
+    tell(HS_EVENTS_FAIL, "n=3");
     for (int i = 0; i < 50; i++)
-        tell(HS_WATCH_PFAIL, "n=4");
-    tell(HS_WATCH_FAIL, "n=5"); /* the older verdict gives way, the state does not */
-    wait_count(WATCH_script_dropped, 51);
+        tell(HS_EVENTS_PFAIL, "n=4");
+    tell(HS_EVENTS_FAIL, "n=5"); /* the older verdict gives way, the state does not */
+    wait_count(EVENTS_script_dropped, 51);
     go();
-    wait_count(WATCH_script_ok, 5);
+    wait_count(EVENTS_script_ok, 5);
     stop();
     ck_assert_ptr_nonnull(strstr(output(), "+state new=fail\n"));
     ck_assert_ptr_nonnull(strstr(output(), "+fail n=5\n"));
@@ -246,8 +246,8 @@ END_TEST
 START_TEST(a_stop_kills_what_runs_at_once)
 {
     begin("sleep 987", quick);
-    tell(HS_WATCH_FAIL, "node=x");
-    wait_count(WATCH_script_runs, 1);
+    tell(HS_EVENTS_FAIL, "node=x");
+    wait_count(EVENTS_script_runs, 1);
     int64_t from = hs_clock().mono.ms;
     stop();
     ck_assert_int_lt(hs_clock().mono.ms - from, WAIT_MS);
@@ -258,9 +258,9 @@ START_TEST(one_that_cannot_be_started_is_tried_again_and_given_up)
 {
     begin("true", quick);
     ck_assert_int_eq(unlink(path), 0);
-    tell(HS_WATCH_FAIL, "node=x");
-    wait_count(WATCH_script_failures, 1);
-    ck_assert_uint_eq(hs_watch_counter(w, WATCH_script_runs), 3);
+    tell(HS_EVENTS_FAIL, "node=x");
+    wait_count(EVENTS_script_failures, 1);
+    ck_assert_uint_eq(hs_events_counter(w, EVENTS_script_runs), 3);
     stop();
 }
 END_TEST
@@ -275,17 +275,17 @@ START_TEST(orphans_are_reaped_and_the_status_of_a_run_is_not_taken)
     ck_assert_int_eq(prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0), 0);
     begin("sleep 0.1 & exit 2", conf);
     for (int i = 0; i < RUNS; i++)
-        tell(HS_WATCH_FAIL, "node=x");
+        tell(HS_EVENTS_FAIL, "node=x");
     /* Until there is no child at all. Without a pause, so that a run may end at any
      * point of the thread's round. */
     int64_t until_ms = hs_clock().mono.ms + WAIT_MS;
-    while (hs_watch_counter(w, WATCH_script_runs) < RUNS ||
+    while (hs_events_counter(w, EVENTS_script_runs) < RUNS ||
            waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) == 0) {
         ck_assert_int_lt(hs_clock().mono.ms, until_ms);
         hs_script_reap(script);
     }
-    wait_count(WATCH_script_failures, RUNS);
-    ck_assert_uint_eq(hs_watch_counter(w, WATCH_script_retries), 0);
+    wait_count(EVENTS_script_failures, RUNS);
+    ck_assert_uint_eq(hs_events_counter(w, EVENTS_script_retries), 0);
     stop();
 }
 END_TEST

@@ -20,8 +20,8 @@ static void render(void)
     size_t n = (size_t)snprintf(table, sizeof(table),
                                 "| event | keys | script | what happened |\n"
                                 "|---|---|---|---|\n");
-    for (uint32_t i = 0; i < HS_WATCH_EVENT_KINDS; i++) {
-        const struct hs_watch_event_row *r = hs_watch_event_row((enum hs_watch_event_kind)i);
+    for (uint32_t i = 0; i < HS_EVENTS_KINDS; i++) {
+        const struct hs_events_row *r = hs_events_row((enum hs_events_kind)i);
         n += (size_t)snprintf(table + n, sizeof(table) - n, "| `%s` | `%s` | %s | %s |\n", r->name,
                               r->fields, r->urgent ? "yes" : "", r->help);
         ck_assert_uint_lt(n, sizeof(table));
@@ -66,25 +66,24 @@ END_TEST
 
 START_TEST(every_event_has_a_name_of_its_own_and_a_sentence)
 {
-    for (uint32_t i = 0; i < HS_WATCH_EVENT_KINDS; i++) {
-        const struct hs_watch_event_row *r = hs_watch_event_row((enum hs_watch_event_kind)i);
+    for (uint32_t i = 0; i < HS_EVENTS_KINDS; i++) {
+        const struct hs_events_row *r = hs_events_row((enum hs_events_kind)i);
         ck_assert_ptr_nonnull(r->name);
         ck_assert(r->name[0] == '+' || r->name[0] == '-');
         ck_assert_uint_lt(strlen(r->name), 32);
         ck_assert_ptr_null(strchr(r->name, ' '));
         ck_assert(r->help[strlen(r->help) - 1] == '.');
         for (uint32_t j = 0; j < i; j++)
-            ck_assert_str_ne(r->name, hs_watch_event_row((enum hs_watch_event_kind)j)->name);
+            ck_assert_str_ne(r->name, hs_events_row((enum hs_events_kind)j)->name);
     }
 }
 END_TEST
 
 START_TEST(the_end_of_a_condition_stands_after_it_and_has_its_keys)
 {
-    for (uint32_t i = HS_WATCH_SPLIT; i < HS_WATCH_EVENT_KINDS; i += 2) {
-        const struct hs_watch_event_row *r = hs_watch_event_row((enum hs_watch_event_kind)i);
-        const struct hs_watch_event_row *end =
-            hs_watch_event_row((enum hs_watch_event_kind)(i + 1));
+    for (uint32_t i = HS_EVENTS_SPLIT; i < HS_EVENTS_KINDS; i += 2) {
+        const struct hs_events_row *r = hs_events_row((enum hs_events_kind)i);
+        const struct hs_events_row *end = hs_events_row((enum hs_events_kind)(i + 1));
         ck_assert_str_eq(r->name + 1, end->name + 1);
         ck_assert(r->name[0] == '+' && end->name[0] == '-');
         ck_assert_uint_eq(strlen(end->fields), strlen(r->fields) + strlen(" lasted_ms"));
@@ -95,11 +94,11 @@ END_TEST
 
 START_TEST(counters_are_named_after_conditions)
 {
-    uint32_t n = hs_watch_counters_n();
-    ck_assert_str_eq(hs_watch_counter_name(n - 2), "certificate_expired");
-    ck_assert_str_eq(hs_watch_counter_name(n - 1), "certificate_expired_now");
+    uint32_t n = hs_events_counters_n();
+    ck_assert_str_eq(hs_events_counter_name(n - 2), "certificate_expired");
+    ck_assert_str_eq(hs_events_counter_name(n - 1), "certificate_expired_now");
     ck_assert_str_eq(
-        hs_watch_counter_name(n - 2 * (HS_WATCH_CERTIFICATE_EXPIRED - HS_WATCH_SPLIT) / 2 - 2),
+        hs_events_counter_name(n - 2 * (HS_EVENTS_CERTIFICATE_EXPIRED - HS_EVENTS_SPLIT) / 2 - 2),
         "split");
 }
 END_TEST

@@ -2,8 +2,8 @@
  *
  * For tests of one file each: all is static. setup() makes both views equal.
  */
-#ifndef WATCH_VIEWS_H
-#define WATCH_VIEWS_H
+#ifndef EVENTS_VIEWS_H
+#define EVENTS_VIEWS_H
 
 #include "events_int.h"
 #include "hs_test.h"
@@ -13,7 +13,7 @@
 
 enum { NODES = 6, TIMEOUT_MS = 2000 };
 
-static struct hs_watch *w;
+static struct hs_events *w;
 static struct hs_topo *old, *new;
 static struct hs_now now;
 static const char *save_error;
@@ -73,8 +73,8 @@ static struct hs_topo *masters(void)
 static void setup(void)
 {
     now = (struct hs_now){.mono = {1000000}, .wall = {1700000000000}};
-    static const struct hs_watch_conf conf = {.nodes_max = NODES, .told = told};
-    w = hs_watch_create(&conf);
+    static const struct hs_events_conf conf = {.nodes_max = NODES, .told = told};
+    w = hs_events_create(&conf);
     ck_assert_ptr_nonnull(w);
     save_error = "";
     certificate_end_s = 0;
@@ -89,7 +89,7 @@ static void teardown(void)
 {
     hs_topo_destroy(old);
     hs_topo_destroy(new);
-    hs_watch_destroy(w);
+    hs_events_destroy(w);
 }
 
 static void look_once(void)
@@ -105,7 +105,7 @@ static void look_once(void)
                      .save_failures = 3,
                      .refusals = {refusal},
                      .refusals_n = refusal.times > 0};
-    watch_look(w, &k);
+    events_look(w, &k);
 }
 
 /* Anything may be another in the new view, */
@@ -134,27 +134,27 @@ static inline void pass(int64_t ms)
 /* The next event is this one; with text NULL only its name is compared. */
 static uint64_t at;
 
-static void ck_told(enum hs_watch_event_kind kind, const char *text)
+static void ck_told(enum hs_events_kind kind, const char *text)
 {
-    struct hs_watch_event t;
+    struct hs_events_entry t;
     uint64_t lost = 0;
-    if (at < w->journal.first - 1 || at > hs_watch_newest(w))
+    if (at < w->journal.first - 1 || at > hs_events_newest(w))
         at = w->journal.first - 1;
-    ck_assert_msg(hs_watch_next(w, &at, &t, &lost), "nothing told, wanted %s",
-                  hs_watch_event_row(kind)->name);
-    ck_assert_str_eq(hs_watch_event_row(t.kind)->name, hs_watch_event_row(kind)->name);
+    ck_assert_msg(hs_events_next(w, &at, &t, &lost), "nothing told, wanted %s",
+                  hs_events_row(kind)->name);
+    ck_assert_str_eq(hs_events_row(t.kind)->name, hs_events_row(kind)->name);
     if (text != NULL)
         ck_assert_str_eq(t.text, text);
 }
 
 static void ck_no_more(void)
 {
-    struct hs_watch_event t;
+    struct hs_events_entry t;
     uint64_t lost = 0;
-    if (at < w->journal.first - 1 || at > hs_watch_newest(w))
+    if (at < w->journal.first - 1 || at > hs_events_newest(w))
         at = w->journal.first - 1;
-    bool more = hs_watch_next(w, &at, &t, &lost);
-    ck_assert_msg(!more, "told %s %s", hs_watch_event_row(t.kind)->name, t.text);
+    bool more = hs_events_next(w, &at, &t, &lost);
+    ck_assert_msg(!more, "told %s %s", hs_events_row(t.kind)->name, t.text);
 }
 
 #define A "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"

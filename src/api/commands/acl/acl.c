@@ -3,7 +3,7 @@
 
 #include <sys/random.h>
 
-void admin_acl_whoami(struct call *c)
+void commands_acl_whoami(struct call *c)
 {
     hs_resp_bulk_str(c->out, c->s->user);
 }
@@ -19,7 +19,7 @@ static size_t users_begin(struct call *c, bool *is_default_told)
     return n;
 }
 
-void admin_acl_users(struct call *c)
+void commands_acl_users(struct call *c)
 {
     bool told;
     users_begin(c, &told);
@@ -36,7 +36,7 @@ static void put_line(struct call *c, const char *line, size_t n)
     hs_resp_bulk(c->out, text, (size_t)len);
 }
 
-void admin_acl_list(struct call *c)
+void commands_acl_list(struct call *c)
 {
     struct hs_user u;
     char text[8 + HS_USER_LEN] = "default ";
@@ -73,7 +73,7 @@ static void put_passwords(struct call *c, const char *part)
         hs_resp_bulk(c->out, part + 1, HS_HASH_LEN - 1);
 }
 
-void admin_acl_getuser(struct call *c)
+void commands_acl_getuser(struct call *c)
 {
     static const struct {
         const char *name;
@@ -105,82 +105,82 @@ static void put_commands_of(struct call *c, const struct hs_arg *category)
 {
     static const struct hs_arg by = {.p = "aclcat", .n = 6};
     char word[129];
-    if (admin_is_category(category))
-        admin_put_filtered(c, &by, category);
+    if (commands_is_category(category))
+        commands_put_filtered(c, &by, category);
     else
-        admin_error(c->s, "ERR Unknown category '%s'",
-                    admin_arg_text(category, word, sizeof(word)));
+        commands_error(c->s, "ERR Unknown category '%s'",
+                       commands_arg_text(category, word, sizeof(word)));
 }
 
-void admin_acl_cat(struct call *c)
+void commands_acl_cat(struct call *c)
 {
     size_t n = 0;
     if (c->argc > 3) {
-        admin_sub_syntax(c);
+        commands_sub_syntax(c);
         return;
     }
     if (c->argc == 3) {
         put_commands_of(c, &c->argv[2]);
         return;
     }
-    while (admin_category_names[n] != NULL)
+    while (commands_category_names[n] != NULL)
         n++;
     hs_resp_array(c->out, n);
     for (size_t i = 0; i < n; i++)
-        hs_resp_bulk_str(c->out, admin_category_names[i]);
+        hs_resp_bulk_str(c->out, commands_category_names[i]);
 }
 
 /* What an order would be answered; false after an error reply. */
-static bool find_order(struct call *c, struct admin_order *o)
+static bool find_order(struct call *c, struct commands_order *o)
 {
     char word[129];
-    o->top = o->cmd = admin_find(&o->argv[0]);
+    o->top = o->cmd = commands_find(&o->argv[0]);
     if (o->top != NULL && o->top->subs != NULL && o->argc > 1)
-        o->cmd = admin_find_sub(o->top, &o->argv[1]);
+        o->cmd = commands_find_sub(o->top, &o->argv[1]);
     if (o->cmd == NULL)
-        admin_error(c->s, "ERR Command '%s' not found",
-                    admin_arg_text(&o->argv[0], word, sizeof(word)));
-    else if (!admin_arity_ok(o->cmd, o->argc))
-        admin_error(c->s, "ERR wrong number of arguments for '%s%s%s' command", o->top->name,
-                    o->top == o->cmd ? "" : "|", o->top == o->cmd ? "" : o->cmd->name);
+        commands_error(c->s, "ERR Command '%s' not found",
+                       commands_arg_text(&o->argv[0], word, sizeof(word)));
+    else if (!commands_arity_ok(o->cmd, o->argc))
+        commands_error(c->s, "ERR wrong number of arguments for '%s%s%s' command", o->top->name,
+                       o->top == o->cmd ? "" : "|", o->top == o->cmd ? "" : o->cmd->name);
     else
         return true;
     return false;
 }
 
-void admin_acl_dryrun(struct call *c)
+void commands_acl_dryrun(struct call *c)
 {
-    char user[HS_USER_NAME_LEN], why[ADMIN_DENIAL_LEN];
-    struct admin_order o = {.argv = c->argv + 3, .argc = c->argc - 3};
-    admin_arg_text(&c->argv[2], user, sizeof(user));
-    if (!admin_is_user(&c->view->conf, &c->argv[2]))
-        admin_error(c->s, "ERR User '%s' not found", user);
+    char user[HS_USER_NAME_LEN], why[COMMANDS_DENIAL_LEN];
+    struct commands_order o = {.argv = c->argv + 3, .argc = c->argc - 3};
+    commands_arg_text(&c->argv[2], user, sizeof(user));
+    if (!commands_is_user(&c->view->conf, &c->argv[2]))
+        commands_error(c->s, "ERR User '%s' not found", user);
     else if (!find_order(c, &o))
         return;
-    else if (admin_user_may(&c->view->conf, user, &o, why))
-        admin_ok(c);
+    else if (commands_user_may(&c->view->conf, user, &o, why))
+        commands_ok(c);
     else
         hs_resp_bulk_str(c->out, why);
 }
 
-void admin_acl_genpass(struct call *c)
+void commands_acl_genpass(struct call *c)
 {
     enum { BITS_MAX = 4096, BYTES_MAX = BITS_MAX / 8 };
     uint8_t bytes[BYTES_MAX];
     char text[2 * BYTES_MAX + 1];
     int64_t bits = 256;
     if (c->argc > 3) {
-        admin_sub_syntax(c);
+        commands_sub_syntax(c);
         return;
     }
-    if (c->argc == 3 && (!admin_arg_int(&c->argv[2], &bits) || bits <= 0 || bits > BITS_MAX)) {
-        admin_error(c->s, "ERR ACL GENPASS argument must be the number of bits for the output "
-                          "password, a positive number up to 4096");
+    if (c->argc == 3 && (!commands_arg_int(&c->argv[2], &bits) || bits <= 0 || bits > BITS_MAX)) {
+        commands_error(c->s, "ERR ACL GENPASS argument must be the number of bits for the output "
+                             "password, a positive number up to 4096");
         return;
     }
     size_t digits = (size_t)(bits + 3) / 4;
     if (getrandom(bytes, sizeof(bytes), 0) != (ssize_t)sizeof(bytes)) {
-        admin_error(c->s, "ERR cannot get random bytes from the kernel; try again");
+        commands_error(c->s, "ERR cannot get random bytes from the kernel; try again");
         return;
     }
     for (size_t i = 0; 2 * i < digits; i++)

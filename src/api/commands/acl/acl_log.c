@@ -12,7 +12,7 @@ enum { GROUP_MS = 60000, LOOKED_AT = 10, SHOWN = 10 };
 
 struct denial {
     struct denial *older, *newer;
-    enum admin_denied kind;
+    enum commands_denied kind;
     bool multi; /* between MULTI and EXEC, or by EXEC */
     int64_t id, count, first_ms, last_ms;
     char object[132], user[HS_USER_NAME_LEN + 4];
@@ -23,10 +23,10 @@ struct acl_log {
     struct hs_lock *lock;
     struct denial *newest, *oldest;
     int64_t n, next_id;
-    _Atomic uint64_t denied[ADMIN_DENIED]; /* since the start */
+    _Atomic uint64_t denied[COMMANDS_DENIED]; /* since the start */
 };
 
-struct acl_log *admin_acl_log_create(void)
+struct acl_log *commands_acl_log_create(void)
 {
     struct acl_log *l = hs_alloc(sizeof(*l));
     struct hs_lock *lock = hs_lock_create();
@@ -42,7 +42,7 @@ struct acl_log *admin_acl_log_create(void)
 static void free_denial(struct denial *d)
 {
     if (d != NULL)
-        admin_text_free(&d->client);
+        commands_text_free(&d->client);
     hs_free(d);
 }
 
@@ -86,7 +86,7 @@ static struct denial *find_same(const struct acl_log *l, const struct denial *d)
 
 /* ---- what happens ---- */
 
-void admin_acl_log_destroy(struct acl_log *l)
+void commands_acl_log_destroy(struct acl_log *l)
 {
     if (l == NULL)
         return;
@@ -95,19 +95,19 @@ void admin_acl_log_destroy(struct acl_log *l)
     hs_free(l);
 }
 
-uint64_t admin_acl_denied_n(const struct hs_admin *a, enum admin_denied kind)
+uint64_t commands_acl_denied_n(const struct hs_commands *a, enum commands_denied kind)
 {
     return atomic_load_explicit(&a->acl_log->denied[kind], memory_order_relaxed);
 }
 
 static void name(char *to, size_t n, const struct hs_arg *a)
 {
-    size_t len = strlen(admin_arg_text(a, to, n - 3));
+    size_t len = strlen(commands_arg_text(a, to, n - 3));
     snprintf(to + len, n - len, "%s", a->n >= n - 3 ? "..." : "");
 }
 
 /* NULL without memory: then it is not kept. */
-static struct denial *note(struct call *c, enum admin_denied kind, const struct hs_arg *about)
+static struct denial *note(struct call *c, enum commands_denied kind, const struct hs_arg *about)
 {
     const struct hs_arg user = {.p = c->s->user, .n = strlen(c->s->user)};
     struct denial *d = hs_alloc(sizeof(*d));
@@ -115,21 +115,21 @@ static struct denial *note(struct call *c, enum admin_denied kind, const struct 
         return NULL;
     d->kind = kind;
     d->multi = c->s->multi || c->s->executes;
-    name(d->user, sizeof(d->user), kind == ADMIN_DENIED_AUTH ? about : &user);
-    if (kind == ADMIN_DENIED_CMD)
+    name(d->user, sizeof(d->user), kind == COMMANDS_DENIED_AUTH ? about : &user);
+    if (kind == COMMANDS_DENIED_CMD)
         snprintf(d->object, sizeof(d->object), "%s%s%s", c->top->name, c->top == c->cmd ? "" : "|",
                  c->top == c->cmd ? "" : c->cmd->name);
     else
-        name(d->object, sizeof(d->object), kind == ADMIN_DENIED_AUTH ? &c->argv[0] : about);
-    admin_client_line(&d->client, c->s);
+        name(d->object, sizeof(d->object), kind == COMMANDS_DENIED_AUTH ? &c->argv[0] : about);
+    commands_client_line(&d->client, c->s);
     if (!d->client.failed)
         return d;
     free_denial(d);
     return NULL;
 }
 
-void admin_acl_denied(struct call *c, enum admin_denied kind, const struct hs_arg *about,
-                      int64_t now_ms)
+void commands_acl_denied(struct call *c, enum commands_denied kind, const struct hs_arg *about,
+                         int64_t now_ms)
 {
     struct acl_log *l = c->a->acl_log;
     int64_t len_max = c->view->conf.acllog_max_len;
@@ -168,7 +168,7 @@ static void put_number(struct hs_resp_sink *out, const char *key, int64_t value)
 
 static void put_denial(struct hs_resp_sink *out, const struct denial *d, int64_t now_ms)
 {
-    static const char *const kinds[ADMIN_DENIED] = {"auth", "command", "key", "channel"};
+    static const char *const kinds[COMMANDS_DENIED] = {"auth", "command", "key", "channel"};
     hs_resp_map(out, 10);
     put_number(out, "count", d->count);
     put_pair(out, "reason", kinds[d->kind]);
@@ -184,26 +184,26 @@ static void put_denial(struct hs_resp_sink *out, const struct denial *d, int64_t
     put_number(out, "timestamp-last-updated", d->last_ms);
 }
 
-void admin_acl_log(struct call *c)
+void commands_acl_log(struct call *c)
 {
     struct acl_log *l = c->a->acl_log;
     int64_t count = SHOWN;
-    bool reset = c->argc == 3 && admin_arg_is(&c->argv[2], "reset");
+    bool reset = c->argc == 3 && commands_arg_is(&c->argv[2], "reset");
     if (c->argc > 3) {
-        admin_sub_syntax(c);
+        commands_sub_syntax(c);
         return;
     }
-    if (c->argc == 3 && !reset && !admin_call_int(c, &c->argv[2], &count))
+    if (c->argc == 3 && !reset && !commands_call_int(c, &c->argv[2], &count))
         return;
     hs_lock_take(l->lock);
     if (reset) {
         cut(l, 0);
-        admin_ok(c);
+        commands_ok(c);
     } else {
         count = count < 0 ? 0 : count > l->n ? l->n : count;
         hs_resp_array(c->out, (size_t)count);
         for (const struct denial *d = l->newest; count > 0; d = d->older, count--)
-            put_denial(c->out, d, admin_now_ms());
+            put_denial(c->out, d, commands_now_ms());
     }
     hs_lock_release(l->lock);
 }

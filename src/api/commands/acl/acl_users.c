@@ -5,30 +5,30 @@
 /* Those who have lost a right they use have to go, on whatever reactor they are. */
 static void judge_all(struct session *s, const struct hs_conf *conf)
 {
-    struct hs_admin *a = s->admin;
-    s->leaves = s->leaves || !admin_may_stay(s, conf); /* behind this reply */
+    struct hs_commands *a = s->admin;
+    s->leaves = s->leaves || !commands_may_stay(s, conf); /* behind this reply */
     for (uint32_t i = 0; i < a->conf.reactors; i++) {
         atomic_store(&a->reactors[i].judges, true);
         hs_net_wake(*a->conf.net, i);
     }
 }
 
-static bool is_adopted(struct session *s, const struct admin_request *r)
+static bool is_adopted(struct session *s, const struct commands_request *r)
 {
     if (r->base.err == HS_CMD_OK)
         judge_all(s, r->base.conf);
     else
-        admin_error(s, "ERR the configuration was changed at the same time; try again");
+        commands_error(s, "ERR the configuration was changed at the same time; try again");
     return r->base.err == HS_CMD_OK;
 }
 
-static void answer_set(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+static void answer_set(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     if (is_adopted(s, r))
         hs_resp_simple(out, "OK");
 }
 
-static void answer_deleted(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+static void answer_deleted(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     if (is_adopted(s, r))
         hs_resp_int(out, r->deleted);
@@ -41,14 +41,14 @@ static struct hs_conf *copy_conf(struct call *c)
     if (conf != NULL)
         *conf = c->view->conf;
     else
-        admin_error(c->s, "ERR out of memory");
+        commands_error(c->s, "ERR out of memory");
     return conf;
 }
 
 /* Takes conf over. */
-static struct admin_request *ask(struct call *c, struct hs_conf *conf)
+static struct commands_request *ask(struct call *c, struct hs_conf *conf)
 {
-    struct admin_request *r = admin_request_new(c, HS_REQ_CONF);
+    struct commands_request *r = commands_request_new(c, HS_REQ_CONF);
     if (r == NULL) {
         hs_free(conf);
         return NULL;
@@ -66,22 +66,22 @@ static bool apply(struct call *c, struct hs_conf *conf)
     const struct hs_arg *name = &c->argv[2];
     hs_user_get(conf, name->p, name->n, &u);
     for (size_t i = 3; i < c->argc; i++) {
-        const char *why = admin_rule_wrong(&c->argv[i]);
+        const char *why = commands_rule_wrong(&c->argv[i]);
         if (why == NULL)
             why = hs_user_rule(&u, c->argv[i].p, c->argv[i].n);
         if (why != NULL) {
-            admin_error(c->s, "ERR Error in ACL SETUSER modifier '%s': %s",
-                        admin_arg_text(&c->argv[i], word, sizeof(word)), why);
+            commands_error(c->s, "ERR Error in ACL SETUSER modifier '%s': %s",
+                           commands_arg_text(&c->argv[i], word, sizeof(word)), why);
             return false;
         }
     }
     const char *why = hs_user_put(conf, name->p, name->n, &u);
     if (why != NULL)
-        admin_error(c->s, "ERR %s", why);
+        commands_error(c->s, "ERR %s", why);
     return why == NULL;
 }
 
-void admin_acl_setuser(struct call *c)
+void commands_acl_setuser(struct call *c)
 {
     struct hs_conf *conf = copy_conf(c);
     if (conf != NULL && apply(c, conf))
@@ -90,14 +90,14 @@ void admin_acl_setuser(struct call *c)
         hs_free(conf);
 }
 
-void admin_acl_deluser(struct call *c)
+void commands_acl_deluser(struct call *c)
 {
     struct hs_conf *conf = copy_conf(c);
     int64_t deleted = 0;
     for (size_t i = 2; i < c->argc && conf != NULL; i++) {
         const struct hs_arg *name = &c->argv[i];
         if (name->n == 7 && memcmp(name->p, "default", 7) == 0) {
-            admin_error(c->s, "ERR The 'default' user cannot be removed");
+            commands_error(c->s, "ERR The 'default' user cannot be removed");
             hs_free(conf);
             return;
         }
@@ -105,7 +105,7 @@ void admin_acl_deluser(struct call *c)
         hs_user_drop(conf, name->p, name->n);
     }
     if (deleted > 0) {
-        struct admin_request *r = ask(c, conf);
+        struct commands_request *r = ask(c, conf);
         if (r != NULL) {
             r->deleted = deleted;
             r->answer = answer_deleted;
@@ -116,8 +116,8 @@ void admin_acl_deluser(struct call *c)
     }
 }
 
-void admin_acl_refused(struct call *c)
+void commands_acl_refused(struct call *c)
 {
-    admin_error(c->s, "ERR users are in the configuration file here, not in one of their own: "
-                      "CONFIG REWRITE writes them there");
+    commands_error(c->s, "ERR users are in the configuration file here, not in one of their own: "
+                         "CONFIG REWRITE writes them there");
 }

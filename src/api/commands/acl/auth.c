@@ -14,39 +14,39 @@ static bool is_guard(const struct hs_conf *conf, const struct hs_arg *user,
 {
     return conf->guard != HS_GUARD_NO && conf->requirepass[0] != '\0' && user->n == 7 &&
            memcmp(user->p, "default", 7) == 0 &&
-           admin_arg_equal_secret(password, conf->requirepass);
+           commands_arg_equal_secret(password, conf->requirepass);
 }
 
 static bool login(struct call *c, const struct hs_arg *user, const struct hs_arg *password)
 {
-    bool may = admin_may_log_in(&c->view->conf, user, password);
+    bool may = commands_may_log_in(&c->view->conf, user, password);
     bool guard = is_guard(&c->view->conf, user, password);
     if (may || guard) {
-        admin_set_user(c->s, user);
+        commands_set_user(c->s, user);
         c->s->is_guest = !may;
         c->s->is_guard = guard;
         authenticated(c->s);
         return true;
     }
-    admin_acl_denied(c, ADMIN_DENIED_AUTH, user, admin_now_ms());
-    admin_error(c->s, "WRONGPASS invalid username-password pair or user is disabled.");
+    commands_acl_denied(c, COMMANDS_DENIED_AUTH, user, commands_now_ms());
+    commands_error(c->s, "WRONGPASS invalid username-password pair or user is disabled.");
     return false;
 }
 
-void admin_cmd_auth(struct call *c)
+void commands_cmd_auth(struct call *c)
 {
     static const struct hs_arg user = {.p = "default", .n = 7};
     if (c->argc > 3) {
-        admin_syntax(c);
+        commands_syntax(c);
         return;
     }
-    if (c->argc == 2 && admin_needs_no_password(&c->view->conf)) {
-        admin_error(c->s, "ERR AUTH <password> called without any password configured for the "
-                          "default user. Are you sure your configuration is correct?");
+    if (c->argc == 2 && commands_needs_no_password(&c->view->conf)) {
+        commands_error(c->s, "ERR AUTH <password> called without any password configured for the "
+                             "default user. Are you sure your configuration is correct?");
         return;
     }
     if (login(c, c->argc == 3 ? &c->argv[1] : &user, &c->argv[c->argc - 1]))
-        admin_ok(c);
+        commands_ok(c);
 }
 
 static void put_pair(struct hs_resp_sink *out, const char *key, const char *value)
@@ -61,7 +61,7 @@ static void put_hello(struct call *c)
     const char *zone = c->view->conf.availability_zone;
     hs_resp_map(c->out, zone[0] != '\0' ? 8 : 7);
     put_pair(c->out, "server", "redis");
-    put_pair(c->out, "version", HS_ADMIN_REDIS_VERSION);
+    put_pair(c->out, "version", HS_COMMANDS_REDIS_VERSION);
     hs_resp_bulk_str(c->out, "proto");
     hs_resp_int(c->out, c->out->proto);
     hs_resp_bulk_str(c->out, "id");
@@ -80,50 +80,50 @@ static bool hello_options(struct call *c, const struct hs_arg **name)
     char word[129];
     for (size_t i = 2; i < c->argc; i++) {
         size_t more = c->argc - 1 - i;
-        if (admin_arg_is(&c->argv[i], "auth") && more >= 2) {
+        if (commands_arg_is(&c->argv[i], "auth") && more >= 2) {
             if (!login(c, &c->argv[i + 1], &c->argv[i + 2]))
                 return false;
             i += 2;
-        } else if (admin_arg_is(&c->argv[i], "setname") && more >= 1) {
+        } else if (commands_arg_is(&c->argv[i], "setname") && more >= 1) {
             *name = &c->argv[++i];
-            if (!admin_client_name_ok(c, "Client names", *name))
+            if (!commands_client_name_ok(c, "Client names", *name))
                 return false;
         } else {
-            admin_error(c->s, "ERR Syntax error in HELLO option '%s'",
-                        admin_arg_text(&c->argv[i], word, sizeof(word)));
+            commands_error(c->s, "ERR Syntax error in HELLO option '%s'",
+                           commands_arg_text(&c->argv[i], word, sizeof(word)));
             return false;
         }
     }
     return true;
 }
 
-void admin_cmd_hello(struct call *c)
+void commands_cmd_hello(struct call *c)
 {
     int64_t proto = c->s->sink.proto;
     const struct hs_arg *name = NULL;
     if (c->argc >= 2) {
-        if (!admin_arg_int(&c->argv[1], &proto)) {
-            admin_error(c->s, "ERR Protocol version is not an integer or out of range");
+        if (!commands_arg_int(&c->argv[1], &proto)) {
+            commands_error(c->s, "ERR Protocol version is not an integer or out of range");
             return;
         }
         if (proto < 2 || proto > 3) {
-            admin_error(c->s, "NOPROTO unsupported protocol version");
+            commands_error(c->s, "NOPROTO unsupported protocol version");
             return;
         }
     }
     if (!hello_options(c, &name))
         return;
     if (!c->s->authenticated) {
-        admin_error(c->s, "NOAUTH HELLO must be called with the client already authenticated, "
-                          "otherwise the HELLO <proto> AUTH <user> <pass> option can be used to "
-                          "authenticate the client and select the RESP protocol version at the "
-                          "same time");
+        commands_error(c->s, "NOAUTH HELLO must be called with the client already authenticated, "
+                             "otherwise the HELLO <proto> AUTH <user> <pass> option can be used to "
+                             "authenticate the client and select the RESP protocol version at the "
+                             "same time");
         return;
     }
     if (name != NULL)
-        admin_client_set_name(c->s, name);
+        commands_client_set_name(c->s, name);
     if (proto < 3)
-        admin_events_off(c->s); /* they are pushes: RESP2 would take them for replies */
+        commands_events_off(c->s); /* they are pushes: RESP2 would take them for replies */
     c->s->sink.proto = (int)proto;
     c->s->flags_proto = (int)proto;
     put_hello(c);

@@ -3,18 +3,18 @@
  */
 #include "commands_int.h"
 
-const char *const admin_category_names[] = {
+const char *const commands_category_names[] = {
     "keyspace", "read",        "write",      "set",         "sortedset", "list",  "hash", "string",
     "bitmap",   "hyperloglog", "geo",        "stream",      "pubsub",    "admin", "fast", "slow",
     "blocking", "dangerous",   "connection", "transaction", "scripting", NULL,
 };
 
-bool admin_is_category(const struct hs_arg *name)
+bool commands_is_category(const struct hs_arg *name)
 {
     size_t i = 0;
-    while (admin_category_names[i] != NULL && !admin_arg_is(name, admin_category_names[i]))
+    while (commands_category_names[i] != NULL && !commands_arg_is(name, commands_category_names[i]))
         i++;
-    return admin_category_names[i] != NULL;
+    return commands_category_names[i] != NULL;
 }
 
 struct list {
@@ -24,7 +24,7 @@ struct list {
 
 static void add(struct list *l, const char *name)
 {
-    HS_ASSERT(l->n < ADMIN_CATEGORIES_MAX);
+    HS_ASSERT(l->n < COMMANDS_CATEGORIES_MAX);
     l->names[l->n++] = name;
 }
 
@@ -38,7 +38,7 @@ static void drop(struct list *l, const char *name)
 }
 
 /* A command that has subcommands is in no group's itself. */
-static void by_group(struct list *l, const struct admin_cmd *cmd)
+static void by_group(struct list *l, const struct commands_cmd *cmd)
 {
     static const struct {
         const char *group, *category;
@@ -62,7 +62,7 @@ static void by_group(struct list *l, const struct admin_cmd *cmd)
             add(l, groups[i].category);
 }
 
-static void by_flags(struct list *l, const struct admin_cmd *cmd)
+static void by_flags(struct list *l, const struct commands_cmd *cmd)
 {
     bool scripting = strcmp(cmd->group, "scripting") == 0;
     const struct {
@@ -84,7 +84,7 @@ static void by_flags(struct list *l, const struct admin_cmd *cmd)
 }
 
 /* What neither flags nor group say. A command's name stands for its subcommands too. */
-static void by_name(struct list *l, const struct admin_cmd *top)
+static void by_name(struct list *l, const struct commands_cmd *top)
 {
     static const struct {
         const char *commands[6], *more[4], *less[4];
@@ -108,8 +108,8 @@ static void by_name(struct list *l, const struct admin_cmd *top)
     }
 }
 
-size_t admin_categories(const struct admin_cmd *top, const struct admin_cmd *cmd,
-                        const char *names[ADMIN_CATEGORIES_MAX])
+size_t commands_categories(const struct commands_cmd *top, const struct commands_cmd *cmd,
+                           const char *names[COMMANDS_CATEGORIES_MAX])
 {
     struct list l = {.names = names};
     by_group(&l, cmd);

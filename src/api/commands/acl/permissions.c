@@ -44,21 +44,21 @@ static bool is_default(const char *name, size_t n)
     return n == 7 && memcmp(name, "default", 7) == 0;
 }
 
-bool admin_is_user(const struct hs_conf *conf, const struct hs_arg *name)
+bool commands_is_user(const struct hs_conf *conf, const struct hs_arg *name)
 {
     return is_default(name->p, name->n) || hs_conf_user(conf, name->p, name->n) != NULL;
 }
 
-bool admin_needs_no_password(const struct hs_conf *conf)
+bool commands_needs_no_password(const struct hs_conf *conf)
 {
     const char *rules = rules_of(conf, "default");
     return rules != NULL ? has_word(rules, "nopass") : conf->requirepass[0] == '\0';
 }
 
-bool admin_begins_authenticated(const struct hs_conf *conf)
+bool commands_begins_authenticated(const struct hs_conf *conf)
 {
     const char *rules = rules_of(conf, "default");
-    return admin_needs_no_password(conf) && (rules == NULL || has_word(rules, "on"));
+    return commands_needs_no_password(conf) && (rules == NULL || has_word(rules, "on"));
 }
 
 /* Looks at all passwords, and all of each. */
@@ -79,23 +79,23 @@ static bool has_password(const char *rules, const struct hs_arg *password)
     return found != 0;
 }
 
-bool admin_may_log_in(const struct hs_conf *conf, const struct hs_arg *name,
-                      const struct hs_arg *password)
+bool commands_may_log_in(const struct hs_conf *conf, const struct hs_arg *name,
+                         const struct hs_arg *password)
 {
     const char *rules = hs_conf_user(conf, name->p, name->n);
     if (rules == NULL) {
         bool right =
-            admin_arg_equal_secret(password, conf->requirepass) || conf->requirepass[0] == '\0';
+            commands_arg_equal_secret(password, conf->requirepass) || conf->requirepass[0] == '\0';
         return right && is_default(name->p, name->n);
     }
     bool right = has_password(rules, password) || has_word(rules, "nopass");
     return right && has_word(rules, "on");
 }
 
-void admin_set_user(struct session *s, const struct hs_arg *name)
+void commands_set_user(struct session *s, const struct hs_arg *name)
 {
     hs_lock_take(s->admin->clients_lock);
-    admin_arg_text(name, s->user, sizeof(s->user));
+    commands_arg_text(name, s->user, sizeof(s->user));
     hs_lock_release(s->admin->clients_lock);
     s->free_in = 0;
 }
@@ -103,11 +103,11 @@ void admin_set_user(struct session *s, const struct hs_arg *name)
 /* ---- what a command is ---- */
 
 /* HEARSAY GUARD shows, and so does CHECK; with other words it changes what guards do. */
-static const struct admin_cmd *judged_as(const struct admin_order *o)
+static const struct commands_cmd *judged_as(const struct commands_order *o)
 {
-    static const struct admin_cmd shows = {.name = "guard", .group = "hearsay", .flags = READ};
-    bool only_shows = o->argc == 2 || (o->argc == 3 && admin_arg_is(&o->argv[2], "check"));
-    return o->cmd->run == admin_hearsay_guard && only_shows ? &shows : o->cmd;
+    static const struct commands_cmd shows = {.name = "guard", .group = "hearsay", .flags = READ};
+    bool only_shows = o->argc == 2 || (o->argc == 3 && commands_arg_is(&o->argv[2], "check"));
+    return o->cmd->run == commands_hearsay_guard && only_shows ? &shows : o->cmd;
 }
 
 static bool is_in(const char *const *names, size_t n, const struct hs_arg *category)
@@ -118,7 +118,7 @@ static bool is_in(const char *const *names, size_t n, const struct hs_arg *categ
 }
 
 /* "cluster" is about all of CLUSTER, "cluster|nodes" about that, "select|0" about SELECT 0. */
-static bool is_named(const struct admin_order *o, const struct hs_arg *name)
+static bool is_named(const struct commands_order *o, const struct hs_arg *name)
 {
     size_t n = strlen(o->top->name);
     if (name->n < n || strncasecmp(name->p, o->top->name, n) != 0)
@@ -127,10 +127,10 @@ static bool is_named(const struct admin_order *o, const struct hs_arg *name)
                             is_same(&o->argv[1], name->p + n + 1, name->n - n - 1));
 }
 
-static bool may_run(const char *rules, const struct admin_order *o)
+static bool may_run(const char *rules, const struct commands_order *o)
 {
-    const char *categories[ADMIN_CATEGORIES_MAX];
-    size_t categories_n = admin_categories(o->top, judged_as(o), categories);
+    const char *categories[COMMANDS_CATEGORIES_MAX];
+    size_t categories_n = commands_categories(o->top, judged_as(o), categories);
     struct hs_arg word;
     bool may = false;
     while (next_word(&rules, &word)) {
@@ -157,16 +157,16 @@ static bool may_use_channel(const char *rules, const struct hs_arg *channel, boo
         if (word.p[0] == '&' &&
             ((is_pattern && pattern.n == channel->n &&
               memcmp(pattern.p, channel->p, pattern.n) == 0) ||
-             (!is_pattern && admin_glob(&pattern, channel, false)) || is_same(&pattern, "*", 1)))
+             (!is_pattern && commands_glob(&pattern, channel, false)) || is_same(&pattern, "*", 1)))
             return true;
     }
     return false;
 }
 
-static const struct hs_arg *forbidden_channel(const char *rules, const struct admin_order *o)
+static const struct hs_arg *forbidden_channel(const char *rules, const struct commands_order *o)
 {
-    bool publishes = o->cmd->run == admin_cmd_publish;
-    if (!publishes && o->cmd->run != admin_cmd_subscribe)
+    bool publishes = o->cmd->run == commands_cmd_publish;
+    if (!publishes && o->cmd->run != commands_cmd_subscribe)
         return NULL;
     for (size_t i = 1; i < (publishes ? 2 : o->argc); i++)
         if (!may_use_channel(rules, &o->argv[i], strcmp(o->cmd->name, "psubscribe") == 0))
@@ -176,23 +176,23 @@ static const struct hs_arg *forbidden_channel(const char *rules, const struct ad
 
 /* ---- the verdict ---- */
 
-bool admin_user_may(const struct hs_conf *conf, const char *user, const struct admin_order *o,
-                    char why[ADMIN_DENIAL_LEN])
+bool commands_user_may(const struct hs_conf *conf, const char *user, const struct commands_order *o,
+                       char why[COMMANDS_DENIAL_LEN])
 {
     char word[129];
     const char *rules = rules_of(conf, user);
     if (rules == NULL || (o->cmd->flags & NOAUTH) != 0)
         return true;
     if (!may_run(rules, o)) {
-        snprintf(why, ADMIN_DENIAL_LEN, "User %s has no permissions to run the '%s%s%s' command",
+        snprintf(why, COMMANDS_DENIAL_LEN, "User %s has no permissions to run the '%s%s%s' command",
                  user, o->top->name, o->top == o->cmd ? "" : "|",
                  o->top == o->cmd ? "" : o->cmd->name);
         return false;
     }
     const struct hs_arg *channel = forbidden_channel(rules, o);
     if (channel != NULL)
-        snprintf(why, ADMIN_DENIAL_LEN, "User %s has no permissions to access the '%s' channel",
-                 user, admin_arg_text(channel, word, sizeof(word)));
+        snprintf(why, COMMANDS_DENIAL_LEN, "User %s has no permissions to access the '%s' channel",
+                 user, commands_arg_text(channel, word, sizeof(word)));
     return channel == NULL;
 }
 
@@ -209,12 +209,12 @@ static bool may_everything(const char *rules)
 }
 
 /* Whoever is deleted has had its connections closed; this one was just logging in. */
-bool admin_may(struct call *c)
+bool commands_may(struct call *c)
 {
-    char why[ADMIN_DENIAL_LEN];
+    char why[COMMANDS_DENIAL_LEN];
     struct session *s = c->s;
     const struct hs_conf *conf = &c->view->conf;
-    const struct admin_order order = {c->top, c->cmd, c->argv, c->argc};
+    const struct commands_order order = {c->top, c->cmd, c->argv, c->argc};
     if (s->free_in == c->view->conf_n + 1)
         return true;
     const char *rules = rules_of(conf, s->user);
@@ -226,12 +226,12 @@ bool admin_may(struct call *c)
         s->free_in = c->view->conf_n + 1;
     else
         s->free_in = 0;
-    if (s->free_in != 0 || admin_user_may(conf, s->user, &order, why))
+    if (s->free_in != 0 || commands_user_may(conf, s->user, &order, why))
         return true;
     const struct hs_arg *channel = may_run(rules, &order) ? forbidden_channel(rules, &order) : NULL;
-    admin_acl_denied(c, channel != NULL ? ADMIN_DENIED_CHANNEL : ADMIN_DENIED_CMD, channel,
-                     admin_now_ms());
-    admin_error(s, "NOPERM %s", why);
+    commands_acl_denied(c, channel != NULL ? COMMANDS_DENIED_CHANNEL : COMMANDS_DENIED_CMD, channel,
+                        commands_now_ms());
+    commands_error(s, "NOPERM %s", why);
     return false;
 }
 
@@ -242,7 +242,7 @@ static bool may_listen(const char *rules, const struct topic *t)
     return t->kind == TOPIC_EVENTS || may_use_channel(rules, &name, t->kind == TOPIC_PATTERN);
 }
 
-bool admin_may_stay(const struct session *s, const struct hs_conf *conf)
+bool commands_may_stay(const struct session *s, const struct hs_conf *conf)
 {
     const char *rules = rules_of(conf, s->user);
     if (rules == NULL)
@@ -291,17 +291,17 @@ static bool is_elsewhere(const struct hs_arg *name)
     return name->p[0] != '@' && memchr(name->p, '.', name->n) != NULL; /* of a module */
 }
 
-const char *admin_rule_wrong(const struct hs_arg *rule)
+const char *commands_rule_wrong(const struct hs_arg *rule)
 {
     static const char unknown[] = "Unknown command or category name in ACL";
     const struct hs_arg name = {.p = rule->p + 1, .n = rule->n - 1};
     const struct hs_arg category = {.p = rule->p + 2, .n = rule->n - 2};
-    const struct admin_cmd *top;
+    const struct commands_cmd *top;
     if (rule->n < 2 || (rule->p[0] != '+' && rule->p[0] != '-') || is_elsewhere(&name))
         return NULL;
     if (name.p[0] == '@')
-        return is_same(&category, "all", 3) || admin_is_category(&category) ? NULL : unknown;
-    if (admin_find_path(&name, &top) != NULL)
+        return is_same(&category, "all", 3) || commands_is_category(&category) ? NULL : unknown;
+    if (commands_find_path(&name, &top) != NULL)
         return NULL;
     const char *bar = memchr(name.p, '|', name.n);
     if (top == NULL || bar == NULL)
@@ -309,11 +309,11 @@ const char *admin_rule_wrong(const struct hs_arg *rule)
     if (memchr(bar + 1, '|', name.n - (size_t)(bar + 1 - name.p)) != NULL)
         return "Allowing first-arg of a subcommand is not supported";
     /* DEBUG has no subcommands in stock servers: any word may stand behind it. */
-    bool by_word = top->subs == NULL || top->subs == admin_debug_subs;
+    bool by_word = top->subs == NULL || top->subs == commands_debug_subs;
     return by_word && rule->p[0] == '+' ? NULL : unknown;
 }
 
-void hs_admin_check_users(const struct hs_conf *conf, struct hs_conf_result *r)
+void hs_commands_check_users(const struct hs_conf *conf, struct hs_conf_result *r)
 {
     char text[512];
     uint32_t ix = 0;
@@ -321,7 +321,7 @@ void hs_admin_check_users(const struct hs_conf *conf, struct hs_conf_result *r)
         const char *at = line + strcspn(line, " ");
         struct hs_arg word;
         while (next_word(&at, &word)) {
-            const char *wrong = admin_rule_wrong(&word);
+            const char *wrong = commands_rule_wrong(&word);
             if (wrong == NULL)
                 continue;
             snprintf(text, sizeof(text), "user '%.*s': rule '%.*s' has no effect: %s",

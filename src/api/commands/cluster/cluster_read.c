@@ -4,18 +4,18 @@
 
 static void out_of_memory(struct call *c)
 {
-    admin_error(c->s, "ERR out of memory");
+    commands_error(c->s, "ERR out of memory");
 }
 
-void admin_cluster_info(struct call *c)
+void commands_cluster_info(struct call *c)
 {
     struct text out = {0};
-    admin_cluster_info_text(&out, c);
+    commands_cluster_info_text(&out, c);
     if (out.failed)
         out_of_memory(c);
     else
         hs_resp_verbatim(c->out, out.p, out.n);
-    admin_text_free(&out);
+    commands_text_free(&out);
 }
 
 static void put_link(struct call *c, const struct hs_topo_node *n, bool to)
@@ -40,7 +40,7 @@ static void put_link(struct call *c, const struct hs_topo_node *n, bool to)
     hs_resp_int(out, unsent);
 }
 
-void admin_cluster_links(struct call *c)
+void commands_cluster_links(struct call *c)
 {
     const struct hs_topo *t = c->view->topo;
     size_t n = 0;
@@ -67,68 +67,68 @@ static void put_replicas(struct call *c, uint16_t master, const struct ranges *r
         if (t->nodes[i].master != master)
             continue;
         line.n = 0;
-        admin_nodes_line(&line, t, i, r, admin_reader(c->s, c->view));
+        commands_nodes_line(&line, t, i, r, commands_reader(c->s, c->view));
         hs_resp_bulk(c->out, line.p, line.n);
     }
-    admin_text_free(&line);
+    commands_text_free(&line);
 }
 
-void admin_cluster_replicas(struct call *c)
+void commands_cluster_replicas(struct call *c)
 {
     const struct hs_topo *t = c->view->topo;
-    uint16_t master = admin_arg_node(t, &c->argv[2]);
+    uint16_t master = commands_arg_node(t, &c->argv[2]);
     char id[64];
     struct ranges r;
     if (master == HS_TOPO_NONE) {
-        admin_error(c->s, "ERR Unknown node %s", admin_arg_text(&c->argv[2], id, sizeof(id)));
+        commands_error(c->s, "ERR Unknown node %s", commands_arg_text(&c->argv[2], id, sizeof(id)));
         return;
     }
     if ((t->nodes[master].flags & HS_NODE_SLAVE) != 0) {
-        admin_error(c->s, "ERR The specified node is not a master");
+        commands_error(c->s, "ERR The specified node is not a master");
         return;
     }
-    if (!admin_ranges_init(&r, t)) {
+    if (!commands_ranges_init(&r, t)) {
         out_of_memory(c);
         return;
     }
     put_replicas(c, master, &r);
-    admin_ranges_fini(&r);
+    commands_ranges_fini(&r);
 }
 
-void admin_cluster_myid(struct call *c)
+void commands_cluster_myid(struct call *c)
 {
     hs_resp_bulk(c->out, c->view->topo->nodes[0].id.hex, HS_ID_LEN);
 }
 
-void admin_cluster_myshardid(struct call *c)
+void commands_cluster_myshardid(struct call *c)
 {
     hs_resp_bulk(c->out, c->view->topo->nodes[0].shard_id, HS_ID_LEN);
 }
 
-void admin_cluster_keyslot(struct call *c)
+void commands_cluster_keyslot(struct call *c)
 {
-    hs_resp_int(c->out, admin_key_slot(c->argv[2].p, c->argv[2].n));
+    hs_resp_int(c->out, commands_key_slot(c->argv[2].p, c->argv[2].n));
 }
 
-void admin_cluster_countkeysinslot(struct call *c)
+void commands_cluster_countkeysinslot(struct call *c)
 {
     int64_t slot;
-    if (!admin_call_int(c, &c->argv[2], &slot))
+    if (!commands_call_int(c, &c->argv[2], &slot))
         return;
     if (slot < 0 || slot >= HS_SLOTS)
-        admin_error(c->s, "ERR Invalid slot");
+        commands_error(c->s, "ERR Invalid slot");
     else
         hs_resp_int(c->out, 0);
 }
 
-void admin_cluster_getkeysinslot(struct call *c)
+void commands_cluster_getkeysinslot(struct call *c)
 {
     int64_t slot;
     int64_t keys;
-    if (!admin_call_int(c, &c->argv[2], &slot) || !admin_call_int(c, &c->argv[3], &keys))
+    if (!commands_call_int(c, &c->argv[2], &slot) || !commands_call_int(c, &c->argv[3], &keys))
         return;
     if (slot < 0 || slot >= HS_SLOTS || keys < 0)
-        admin_error(c->s, "ERR Invalid slot or number of keys");
+        commands_error(c->s, "ERR Invalid slot or number of keys");
     else
         hs_resp_array(c->out, 0);
 }

@@ -2,16 +2,17 @@
 #include "commands_int.h"
 
 /* The command over ranges of slots, with room for n of them. */
-static struct admin_request *command_ranges(struct call *c, size_t n, bool del)
+static struct commands_request *command_ranges(struct call *c, size_t n, bool del)
 {
-    struct admin_request *r = admin_cluster_command(c, del ? HS_CMD_DELSLOTS : HS_CMD_ADDSLOTS);
+    struct commands_request *r =
+        commands_cluster_command(c, del ? HS_CMD_DELSLOTS : HS_CMD_ADDSLOTS);
     if (r == NULL)
         return NULL;
     r->ranges = hs_alloc(n * sizeof(*r->ranges));
     if (r->ranges == NULL) {
         c->s->request = NULL;
-        admin_request_free(r);
-        admin_error(c->s, "ERR out of memory");
+        commands_request_free(r);
+        commands_error(c->s, "ERR out of memory");
         return NULL;
     }
     r->base.cmd.ranges = r->ranges;
@@ -19,12 +20,12 @@ static struct admin_request *command_ranges(struct call *c, size_t n, bool del)
 }
 
 /* Appends a range, or notes that what came was none. */
-static bool add_range(struct admin_request *r, const struct hs_arg *first,
+static bool add_range(struct commands_request *r, const struct hs_arg *first,
                       const struct hs_arg *last)
 {
     struct hs_slot_range range;
     r->base.cmd.ranges_bad = true;
-    if (!admin_arg_slot(first, &range.first) || !admin_arg_slot(last, &range.last))
+    if (!commands_arg_slot(first, &range.first) || !commands_arg_slot(last, &range.last))
         return false;
     if (range.first > range.last) {
         snprintf(r->text, sizeof(r->text),
@@ -44,14 +45,14 @@ static bool is_del(const struct call *c)
 
 static bool are_slots_refused(struct call *c)
 {
-    return admin_refused_to_watcher(c, "give its slots to a master that has data");
+    return commands_refused_to_watcher(c, "give its slots to a master that has data");
 }
 
-void admin_cluster_addslots(struct call *c)
+void commands_cluster_addslots(struct call *c)
 {
     if (!is_del(c) && are_slots_refused(c))
         return;
-    struct admin_request *r = command_ranges(c, c->argc - 2, is_del(c));
+    struct commands_request *r = command_ranges(c, c->argc - 2, is_del(c));
     if (r == NULL)
         return;
     for (size_t i = 2; i < c->argc; i++)
@@ -59,15 +60,15 @@ void admin_cluster_addslots(struct call *c)
             break;
 }
 
-void admin_cluster_addslotsrange(struct call *c)
+void commands_cluster_addslotsrange(struct call *c)
 {
     if (c->argc % 2 != 0) {
-        admin_wrong_arity(c);
+        commands_wrong_arity(c);
         return;
     }
     if (!is_del(c) && are_slots_refused(c))
         return;
-    struct admin_request *r = command_ranges(c, (c->argc - 2) / 2, is_del(c));
+    struct commands_request *r = command_ranges(c, (c->argc - 2) / 2, is_del(c));
     if (r == NULL)
         return;
     for (size_t i = 2; i < c->argc; i += 2)
@@ -75,12 +76,12 @@ void admin_cluster_addslotsrange(struct call *c)
             break;
 }
 
-void admin_cluster_flushslots(struct call *c)
+void commands_cluster_flushslots(struct call *c)
 {
-    admin_cluster_command(c, HS_CMD_FLUSHSLOTS);
+    commands_cluster_command(c, HS_CMD_FLUSHSLOTS);
 }
 
-void admin_cluster_setslot(struct call *c)
+void commands_cluster_setslot(struct call *c)
 {
     static const struct {
         const char *word;
@@ -94,49 +95,50 @@ void admin_cluster_setslot(struct call *c)
     };
     uint16_t slot;
     if ((c->view->topo->nodes[0].flags & HS_NODE_SLAVE) != 0) {
-        admin_error(c->s, "ERR Please use SETSLOT only with masters.");
+        commands_error(c->s, "ERR Please use SETSLOT only with masters.");
         return;
     }
-    if (!admin_arg_slot(&c->argv[2], &slot)) {
-        admin_error(c->s, "ERR Invalid or out of range slot");
+    if (!commands_arg_slot(&c->argv[2], &slot)) {
+        commands_error(c->s, "ERR Invalid or out of range slot");
         return;
     }
     for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++) {
-        if (c->argc != actions[i].argc || !admin_arg_is(&c->argv[3], actions[i].word))
+        if (c->argc != actions[i].argc || !commands_arg_is(&c->argv[3], actions[i].word))
             continue;
         /* It may hear of slots that others get: redis-cli tells every master. */
         bool is_ours = actions[i].type == HS_CMD_SETSLOT_NODE &&
-                       admin_arg_node(c->view->topo, &c->argv[4]) == 0;
+                       commands_arg_node(c->view->topo, &c->argv[4]) == 0;
         if ((actions[i].type == HS_CMD_SETSLOT_IMPORTING || is_ours) && are_slots_refused(c))
             return;
-        struct admin_request *r = admin_cluster_command(c, actions[i].type);
+        struct commands_request *r = commands_cluster_command(c, actions[i].type);
         if (r != NULL && c->argc == 5)
-            admin_cluster_take_id(r, &c->argv[4]);
+            commands_cluster_take_id(r, &c->argv[4]);
         if (r != NULL)
             r->base.cmd.slot = slot;
         return;
     }
-    admin_error(c->s,
-                "ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
+    commands_error(c->s,
+                   "ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
 }
 
 /* Deletes the keys of a slot: there are none. */
-void admin_cluster_flushslot(struct call *c)
+void commands_cluster_flushslot(struct call *c)
 {
     uint16_t slot;
-    if (!admin_arg_slot(&c->argv[2], &slot))
-        admin_error(c->s, "ERR Invalid or out of range slot");
-    else if (c->argc > 4 || (c->argc == 4 && !admin_arg_is(&c->argv[3], "sync") &&
-                             !admin_arg_is(&c->argv[3], "async")))
-        admin_syntax(c);
+    if (!commands_arg_slot(&c->argv[2], &slot))
+        commands_error(c->s, "ERR Invalid or out of range slot");
+    else if (c->argc > 4 || (c->argc == 4 && !commands_arg_is(&c->argv[3], "sync") &&
+                             !commands_arg_is(&c->argv[3], "async")))
+        commands_syntax(c);
     else
-        admin_ok(c);
+        commands_ok(c);
 }
 
 /* MIGRATESLOTS, which hands slots over with their keys, and SYNCSLOTS, by which the node that
  * hands them over speaks to the one that gets them. */
-void admin_cluster_migrateslots(struct call *c)
+void commands_cluster_migrateslots(struct call *c)
 {
-    admin_error(c->s, "ERR hearsay keeps no data, so it cannot migrate slots with their keys. Send "
-                      "this command to the server that owns the slots");
+    commands_error(c->s,
+                   "ERR hearsay keeps no data, so it cannot migrate slots with their keys. Send "
+                   "this command to the server that owns the slots");
 }

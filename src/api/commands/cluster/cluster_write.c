@@ -10,39 +10,40 @@
 #include <sys/random.h>
 
 /* What the owner said, as an error; text is the argument in question. */
-static void put_verdict(struct session *s, const struct admin_request *r)
+static void put_verdict(struct session *s, const struct commands_request *r)
 {
     long long number = (long long)r->base.number;
     switch (r->base.err) {
     case HS_CMD_ERR_SLOT_BUSY:
-        admin_error(s, "ERR Slot %lld is already busy", number);
+        commands_error(s, "ERR Slot %lld is already busy", number);
         return;
     case HS_CMD_ERR_SLOT_UNASSIGNED:
-        admin_error(s, "ERR Slot %lld is already unassigned", number);
+        commands_error(s, "ERR Slot %lld is already unassigned", number);
         return;
     case HS_CMD_ERR_SLOT_TWICE:
-        admin_error(s, "ERR Slot %lld specified multiple times", number);
+        commands_error(s, "ERR Slot %lld specified multiple times", number);
         return;
     case HS_CMD_ERR_NOT_OWNER:
-        admin_error(s, "ERR I'm not the owner of hash slot %lld", number);
+        commands_error(s, "ERR I'm not the owner of hash slot %lld", number);
         return;
     case HS_CMD_ERR_ALREADY_OWNER:
-        admin_error(s, "ERR I'm already the owner of hash slot %lld", number);
+        commands_error(s, "ERR I'm already the owner of hash slot %lld", number);
         return;
     case HS_CMD_ERR_BAD_SLOT: /* text is the whole sentence if it is not the usual one */
-        admin_error(s, "ERR %s", r->text[0] != '\0' ? r->text : "Invalid or out of range slot");
+        commands_error(s, "ERR %s", r->text[0] != '\0' ? r->text : "Invalid or out of range slot");
         return;
     case HS_CMD_ERR_UNKNOWN_NODE:
-        admin_error(s, "ERR Unknown node %s", r->text);
+        commands_error(s, "ERR Unknown node %s", r->text);
         return;
     case HS_CMD_ERR_DONT_KNOW_NODE:
-        admin_error(s, "ERR I don't know about node %s", r->text);
+        commands_error(s, "ERR I don't know about node %s", r->text);
         return;
     case HS_CMD_ERR_BAD_ADDRESS:
-        admin_error(s, "ERR Invalid node address specified: %s", r->text);
+        commands_error(s, "ERR Invalid node address specified: %s", r->text);
         return;
     case HS_CMD_ERR_CUT_OFF: /* Valkey's word for it */
-        admin_error(s, "NOREPLICAS This master has been partitioned from the majority, and a "
+        commands_error(s,
+                       "NOREPLICAS This master has been partitioned from the majority, and a "
                        "replica may have replaced it. Retry when cluster_state is ok, or CLUSTER "
                        "FORGET the replicas that are permanently gone");
         return;
@@ -74,10 +75,10 @@ static void put_verdict(struct session *s, const struct admin_request *r)
             "The table of nodes is full: FORGET what is gone, or raise cluster-nodes-max",
     };
     bool known = r->base.err < sizeof(texts) / sizeof(texts[0]) && texts[r->base.err] != NULL;
-    admin_error(s, "ERR %s", known ? texts[r->base.err] : "The command was refused");
+    commands_error(s, "ERR %s", known ? texts[r->base.err] : "The command was refused");
 }
 
-static void answer_ok(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+static void answer_ok(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     if (r->base.err == HS_CMD_OK)
         hs_resp_simple(out, "OK");
@@ -85,7 +86,7 @@ static void answer_ok(struct hs_resp_sink *out, struct session *s, struct admin_
         put_verdict(s, r);
 }
 
-static void answer_number(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+static void answer_number(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     if (r->base.err == HS_CMD_OK)
         hs_resp_int(out, r->base.number);
@@ -93,7 +94,7 @@ static void answer_number(struct hs_resp_sink *out, struct session *s, struct ad
         put_verdict(s, r);
 }
 
-static void answer_bump(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+static void answer_bump(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     char text[64];
     if (r->base.err != HS_CMD_OK && r->base.err != HS_CMD_ERR_STILL) {
@@ -105,9 +106,9 @@ static void answer_bump(struct hs_resp_sink *out, struct session *s, struct admi
     hs_resp_simple(out, text);
 }
 
-struct admin_request *admin_cluster_command(struct call *c, enum hs_cmd_type type)
+struct commands_request *commands_cluster_command(struct call *c, enum hs_cmd_type type)
 {
-    struct admin_request *r = admin_request_new(c, HS_REQ_COMMAND);
+    struct commands_request *r = commands_request_new(c, HS_REQ_COMMAND);
     if (r != NULL) {
         r->base.cmd.type = type;
         r->answer = answer_ok;
@@ -116,32 +117,32 @@ struct admin_request *admin_cluster_command(struct call *c, enum hs_cmd_type typ
 }
 
 /* An argument that is no id names no node: ids have no capital letters. */
-void admin_cluster_take_id(struct admin_request *r, const struct hs_arg *a)
+void commands_cluster_take_id(struct commands_request *r, const struct hs_arg *a)
 {
     memset(r->base.cmd.id.hex, 'X', HS_ID_LEN);
     if (a->n == HS_ID_LEN)
         memcpy(r->base.cmd.id.hex, a->p, HS_ID_LEN);
-    admin_arg_text(a, r->text, sizeof(r->text));
+    commands_arg_text(a, r->text, sizeof(r->text));
 }
 
-static struct admin_request *command_about(struct call *c, enum hs_cmd_type type,
-                                           const struct hs_arg *id)
+static struct commands_request *command_about(struct call *c, enum hs_cmd_type type,
+                                              const struct hs_arg *id)
 {
-    struct admin_request *r = admin_cluster_command(c, type);
+    struct commands_request *r = commands_cluster_command(c, type);
     if (r != NULL)
-        admin_cluster_take_id(r, id);
+        commands_cluster_take_id(r, id);
     return r;
 }
 
-bool admin_refused_to_watcher(struct call *c, const char *instead)
+bool commands_refused_to_watcher(struct call *c, const char *instead)
 {
     if (!hs_conf_watches_only(&c->view->conf))
         return false;
-    admin_error(c->s, "ERR This node only watches the cluster and keeps no data (%s): %s",
-                c->view->conf.watch_only             ? "cluster-watch-only yes"
-                : c->view->conf.guard != HS_GUARD_NO ? "it is a guard"
-                                                     : "it is a monitor",
-                instead);
+    commands_error(c->s, "ERR This node only watches the cluster and keeps no data (%s): %s",
+                   c->view->conf.watch_only             ? "cluster-watch-only yes"
+                   : c->view->conf.guard != HS_GUARD_NO ? "it is a guard"
+                                                        : "it is a monitor",
+                   instead);
     return true;
 }
 
@@ -156,7 +157,7 @@ static bool is_port(int64_t v)
     return v > 0 && v <= UINT16_MAX;
 }
 
-void admin_cluster_meet(struct call *c)
+void commands_cluster_meet(struct call *c)
 {
     enum { BUS_PORT_OFFSET = 10000 };
     char word[64];
@@ -164,29 +165,29 @@ void admin_cluster_meet(struct call *c)
     int64_t port;
     int64_t cport;
     if (c->argc > 5) {
-        admin_sub_syntax(c);
+        commands_sub_syntax(c);
         return;
     }
-    if (!admin_arg_int(&c->argv[3], &port)) {
-        admin_error(c->s, "ERR Invalid base port specified: %s",
-                    admin_arg_text(&c->argv[3], word, sizeof(word)));
+    if (!commands_arg_int(&c->argv[3], &port)) {
+        commands_error(c->s, "ERR Invalid base port specified: %s",
+                       commands_arg_text(&c->argv[3], word, sizeof(word)));
         return;
     }
     cport = is_port(port) ? port + BUS_PORT_OFFSET : 0;
-    if (c->argc == 5 && !admin_arg_int(&c->argv[4], &cport)) {
-        admin_error(c->s, "ERR Invalid bus port specified: %s",
-                    admin_arg_text(&c->argv[4], word, sizeof(word)));
+    if (c->argc == 5 && !commands_arg_int(&c->argv[4], &cport)) {
+        commands_error(c->s, "ERR Invalid bus port specified: %s",
+                       commands_arg_text(&c->argv[4], word, sizeof(word)));
         return;
     }
-    admin_arg_text(&c->argv[2], ip, sizeof(ip));
+    commands_arg_text(&c->argv[2], ip, sizeof(ip));
     if (c->argv[2].n >= sizeof(ip) || !is_numeric_ip(ip) || !is_port(port) || !is_port(cport)) {
         char host[300];
-        admin_error(c->s, "ERR Invalid node address specified: %s:%s",
-                    admin_arg_text(&c->argv[2], host, sizeof(host)),
-                    admin_arg_text(&c->argv[3], word, sizeof(word)));
+        commands_error(c->s, "ERR Invalid node address specified: %s:%s",
+                       commands_arg_text(&c->argv[2], host, sizeof(host)),
+                       commands_arg_text(&c->argv[3], word, sizeof(word)));
         return;
     }
-    struct admin_request *r = admin_cluster_command(c, HS_CMD_MEET);
+    struct commands_request *r = commands_cluster_command(c, HS_CMD_MEET);
     if (r == NULL)
         return;
     memcpy(r->base.cmd.ip, ip, sizeof(ip));
@@ -195,40 +196,40 @@ void admin_cluster_meet(struct call *c)
     snprintf(r->text, sizeof(r->text), "%s:%u", ip, (unsigned)port);
 }
 
-void admin_cluster_forget(struct call *c)
+void commands_cluster_forget(struct call *c)
 {
     command_about(c, HS_CMD_FORGET, &c->argv[2]);
 }
 
-void admin_cluster_replicate(struct call *c)
+void commands_cluster_replicate(struct call *c)
 {
-    if (!admin_refused_to_watcher(c, "make a node with data a replica"))
+    if (!commands_refused_to_watcher(c, "make a node with data a replica"))
         command_about(c, HS_CMD_REPLICATE, &c->argv[2]);
 }
 
-void admin_cluster_count_reports(struct call *c)
+void commands_cluster_count_reports(struct call *c)
 {
-    struct admin_request *r = command_about(c, HS_CMD_COUNT_REPORTS, &c->argv[2]);
+    struct commands_request *r = command_about(c, HS_CMD_COUNT_REPORTS, &c->argv[2]);
     if (r != NULL)
         r->answer = answer_number;
 }
 
-void admin_cluster_failover(struct call *c)
+void commands_cluster_failover(struct call *c)
 {
     enum hs_failover how = HS_FAILOVER_DEFAULT;
     if (c->argc > 3) {
-        admin_sub_syntax(c);
+        commands_sub_syntax(c);
         return;
     }
-    if (c->argc == 3 && admin_arg_is(&c->argv[2], "force")) {
+    if (c->argc == 3 && commands_arg_is(&c->argv[2], "force")) {
         how = HS_FAILOVER_FORCE;
-    } else if (c->argc == 3 && admin_arg_is(&c->argv[2], "takeover")) {
+    } else if (c->argc == 3 && commands_arg_is(&c->argv[2], "takeover")) {
         how = HS_FAILOVER_TAKEOVER;
     } else if (c->argc == 3) {
-        admin_syntax(c);
+        commands_syntax(c);
         return;
     }
-    struct admin_request *r = admin_cluster_command(c, HS_CMD_FAILOVER);
+    struct commands_request *r = commands_cluster_command(c, HS_CMD_FAILOVER);
     if (r != NULL)
         r->base.cmd.failover = how;
 }
@@ -245,24 +246,24 @@ static bool random_id(char id[HS_ID_LEN])
     return true;
 }
 
-void admin_cluster_reset(struct call *c)
+void commands_cluster_reset(struct call *c)
 {
-    bool hard = c->argc == 3 && admin_arg_is(&c->argv[2], "hard");
+    bool hard = c->argc == 3 && commands_arg_is(&c->argv[2], "hard");
     if (c->argc > 3) {
-        admin_sub_syntax(c);
+        commands_sub_syntax(c);
         return;
     }
-    if (c->argc == 3 && !hard && !admin_arg_is(&c->argv[2], "soft")) {
-        admin_syntax(c);
+    if (c->argc == 3 && !hard && !commands_arg_is(&c->argv[2], "soft")) {
+        commands_syntax(c);
         return;
     }
     struct hs_node_id id;
     char shard_id[HS_ID_LEN];
     if (!random_id(id.hex) || !random_id(shard_id)) {
-        admin_error(c->s, "ERR cannot get random bytes for a new node ID");
+        commands_error(c->s, "ERR cannot get random bytes for a new node ID");
         return;
     }
-    struct admin_request *r = admin_cluster_command(c, HS_CMD_RESET);
+    struct commands_request *r = commands_cluster_command(c, HS_CMD_RESET);
     if (r == NULL)
         return;
     r->base.cmd.hard = hard;
@@ -270,28 +271,28 @@ void admin_cluster_reset(struct call *c)
     memcpy(r->base.cmd.shard_id, shard_id, HS_ID_LEN);
 }
 
-void admin_cluster_saveconfig(struct call *c)
+void commands_cluster_saveconfig(struct call *c)
 {
-    admin_cluster_command(c, HS_CMD_SAVECONFIG);
+    commands_cluster_command(c, HS_CMD_SAVECONFIG);
 }
 
-void admin_cluster_set_config_epoch(struct call *c)
+void commands_cluster_set_config_epoch(struct call *c)
 {
     int64_t epoch;
-    if (!admin_call_int(c, &c->argv[2], &epoch))
+    if (!commands_call_int(c, &c->argv[2], &epoch))
         return;
     if (epoch < 0) {
-        admin_error(c->s, "ERR Invalid config epoch specified: %" PRId64, epoch);
+        commands_error(c->s, "ERR Invalid config epoch specified: %" PRId64, epoch);
         return;
     }
-    struct admin_request *r = admin_cluster_command(c, HS_CMD_SET_CONFIG_EPOCH);
+    struct commands_request *r = commands_cluster_command(c, HS_CMD_SET_CONFIG_EPOCH);
     if (r != NULL)
         r->base.cmd.epoch = epoch;
 }
 
-void admin_cluster_bumpepoch(struct call *c)
+void commands_cluster_bumpepoch(struct call *c)
 {
-    struct admin_request *r = admin_cluster_command(c, HS_CMD_BUMPEPOCH);
+    struct commands_request *r = commands_cluster_command(c, HS_CMD_BUMPEPOCH);
     if (r != NULL)
         r->answer = answer_bump;
 }

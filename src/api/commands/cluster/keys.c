@@ -21,7 +21,7 @@ static uint16_t crc16(const char *p, size_t n)
     return crc;
 }
 
-uint16_t admin_key_slot(const char *key, size_t n)
+uint16_t commands_key_slot(const char *key, size_t n)
 {
     const char *open = n > 0 ? memchr(key, '{', n) : NULL;
     if (open != NULL) {
@@ -46,7 +46,7 @@ struct walk {
 static bool each_counted(const struct walk *w, size_t at, size_t step)
 {
     int64_t n;
-    if (at >= w->argc || !admin_arg_int(&w->argv[at], &n) || n < 0 ||
+    if (at >= w->argc || !commands_arg_int(&w->argv[at], &n) || n < 0 ||
         (uint64_t)n > (w->argc - at - 1) / step)
         return false;
     for (size_t i = 0; i < (size_t)n; i++)
@@ -57,7 +57,7 @@ static bool each_counted(const struct walk *w, size_t at, size_t step)
 static bool each_stream(const struct walk *w)
 {
     size_t at = 1;
-    while (at < w->argc && !admin_arg_is(&w->argv[at], "streams"))
+    while (at < w->argc && !commands_arg_is(&w->argv[at], "streams"))
         at++;
     size_t rest = at < w->argc ? w->argc - at - 1 : 0;
     if (rest == 0 || rest % 2 != 0)
@@ -70,12 +70,12 @@ static bool each_stream(const struct walk *w)
 static void each_stored(const struct walk *w)
 {
     for (size_t i = 2; i + 1 < w->argc; i++)
-        if (admin_arg_is(&w->argv[i], "store") || admin_arg_is(&w->argv[i], "storedist"))
+        if (commands_arg_is(&w->argv[i], "store") || commands_arg_is(&w->argv[i], "storedist"))
             w->each(w->ctx, &w->argv[++i]);
 }
 
-bool admin_each_key(const struct admin_cmd *cmd, const struct hs_arg *argv, size_t argc,
-                    void (*each)(void *ctx, const struct hs_arg *key), void *ctx)
+bool commands_each_key(const struct commands_cmd *cmd, const struct hs_arg *argv, size_t argc,
+                       void (*each)(void *ctx, const struct hs_arg *key), void *ctx)
 {
     struct walk w = {.argv = argv, .argc = argc, .each = each, .ctx = ctx};
     if (cmd->first > 0) {
@@ -102,7 +102,7 @@ struct placed {
 static void place(void *ctx, const struct hs_arg *key)
 {
     struct placed *p = ctx;
-    uint16_t slot = admin_key_slot(key->p, key->n);
+    uint16_t slot = commands_key_slot(key->p, key->n);
     if (p->keys_n++ == 0)
         p->slot = slot;
     else if (p->slot != slot)
@@ -120,22 +120,22 @@ static uint16_t open_node(const struct hs_topo_open *v, uint32_t n, uint16_t slo
 static void redirect(struct call *c, const char *code, uint16_t slot, uint16_t node)
 {
     const struct hs_topo_node *n = &c->view->topo->nodes[node];
-    struct reader to = admin_reader(c->s, c->view);
-    if (!admin_topo_is_reachable(n, to)) {
-        admin_error(c->s, "CLUSTERDOWN Hash slot not served: its node has no known address%s",
-                    to.tls && n->port != 0 ? " for TLS" : "");
+    struct reader to = commands_reader(c->s, c->view);
+    if (!commands_topo_is_reachable(n, to)) {
+        commands_error(c->s, "CLUSTERDOWN Hash slot not served: its node has no known address%s",
+                       to.tls && n->port != 0 ? " for TLS" : "");
         return;
     }
-    const char *endpoint = admin_topo_endpoint(n, to);
-    admin_error(c->s, "%s %u %s:%u", code, slot, endpoint != NULL ? endpoint : "",
-                admin_topo_port(n, to.tls));
+    const char *endpoint = commands_topo_endpoint(n, to);
+    commands_error(c->s, "%s %u %s:%u", code, slot, endpoint != NULL ? endpoint : "",
+                   commands_topo_port(n, to.tls));
 }
 
 /* The stock server looks for the first key's owner before it looks at the others. */
 static bool is_crossed(struct call *c, const struct placed *p)
 {
     if (p->crossed)
-        admin_error(c->s, "CROSSSLOT Keys in request don't hash to the same slot");
+        commands_error(c->s, "CROSSSLOT Keys in request don't hash to the same slot");
     return p->crossed;
 }
 
@@ -145,12 +145,12 @@ static bool is_down(struct call *c)
     if (c->view->topo->ok)
         return false;
     if (!c->view->conf.allow_reads_when_down) {
-        admin_error(c->s, "CLUSTERDOWN The cluster is down");
+        commands_error(c->s, "CLUSTERDOWN The cluster is down");
         return true;
     }
     if ((c->cmd->flags & READ) != 0)
         return false;
-    admin_error(c->s, "CLUSTERDOWN The cluster is down and only accepts read commands");
+    commands_error(c->s, "CLUSTERDOWN The cluster is down and only accepts read commands");
     return true;
 }
 
@@ -160,7 +160,7 @@ static bool is_served_here(struct call *c, const struct placed *p)
     const struct hs_topo *t = c->view->topo;
     uint16_t owner = t->owner[p->slot];
     if (owner == HS_TOPO_NONE) {
-        admin_error(c->s, "CLUSTERDOWN Hash slot not served");
+        commands_error(c->s, "CLUSTERDOWN Hash slot not served");
         return false;
     }
     if (is_crossed(c, p) || is_down(c))
@@ -175,7 +175,7 @@ static bool is_served_here(struct call *c, const struct placed *p)
     if (c->asking && open_node(t->importing, t->importing_n, p->slot) != HS_TOPO_NONE) {
         if (p->keys_n == 1)
             return true;
-        admin_error(c->s, "TRYAGAIN Multiple keys request during rehashing of slot");
+        commands_error(c->s, "TRYAGAIN Multiple keys request during rehashing of slot");
         return false;
     }
     if (c->s->readonly && (c->cmd->flags & READ) != 0 && t->nodes[0].master == owner)
@@ -189,7 +189,7 @@ static bool is_served_here(struct call *c, const struct placed *p)
 static bool is_passed_on(struct call *c)
 {
     const struct hs_topo *t = c->view->topo;
-    if (!admin_reader(c->s, c->view).from_watcher || strcmp(c->cmd->group, "scripting") != 0)
+    if (!commands_reader(c->s, c->view).from_watcher || strcmp(c->cmd->group, "scripting") != 0)
         return false;
     for (uint16_t slot = 0; slot < HS_SLOTS; slot++) {
         uint16_t owner = t->owner[slot];
@@ -202,38 +202,38 @@ static bool is_passed_on(struct call *c)
     return false;
 }
 
-void admin_keys_run(struct call *c)
+void commands_keys_run(struct call *c)
 {
     struct placed p = {0};
-    if (!admin_each_key(c->cmd, c->argv, c->argc, place, &p)) {
-        admin_syntax(c);
+    if (!commands_each_key(c->cmd, c->argv, c->argc, place, &p)) {
+        commands_syntax(c);
         return;
     }
     c->rejected = true;
-    if ((p.keys_n != 0 && !is_served_here(c, &p)) || !admin_allowed_to_subscriber(c))
+    if ((p.keys_n != 0 && !is_served_here(c, &p)) || !commands_allowed_to_subscriber(c))
         return;
     if (p.keys_n == 0 && is_passed_on(c))
         return;
     c->rejected = false;
-    admin_error(c->s, "ERR hearsay keeps no data");
+    commands_error(c->s, "ERR hearsay keeps no data");
 }
 
 static bool is_shard_served(struct call *c)
 {
     const struct hs_topo *t = c->view->topo;
     struct placed p = {0};
-    admin_each_key(c->cmd, c->argv, c->argc, place, &p);
+    commands_each_key(c->cmd, c->argv, c->argc, place, &p);
     if (p.keys_n == 0)
         return true;
     uint16_t owner = t->owner[p.slot];
     if (owner == HS_TOPO_NONE) {
-        admin_error(c->s, "CLUSTERDOWN Hash slot not served");
+        commands_error(c->s, "CLUSTERDOWN Hash slot not served");
         return false;
     }
     if (is_crossed(c, &p))
         return false;
     if (!t->ok && !c->view->conf.allow_pubsubshard_when_down) {
-        admin_error(c->s, "CLUSTERDOWN The cluster is down");
+        commands_error(c->s, "CLUSTERDOWN The cluster is down");
         return false;
     }
     if (owner == 0 || owner == t->nodes[0].master ||
@@ -245,7 +245,7 @@ static bool is_shard_served(struct call *c)
 
 /* Unlike keys, channels are not missing while a slot moves, a replica serves
  * them as its master does, and a cluster that is down may go on with them. */
-bool admin_shard_served(struct call *c)
+bool commands_shard_served(struct call *c)
 {
     c->rejected = !is_shard_served(c);
     return !c->rejected;

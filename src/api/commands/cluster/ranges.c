@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-bool admin_ranges_init(struct ranges *r, const struct hs_topo *t)
+bool commands_ranges_init(struct ranges *r, const struct hs_topo *t)
 {
     uint32_t n = 0;
     for (uint32_t s = 0; s < HS_SLOTS; s++)
@@ -14,7 +14,7 @@ bool admin_ranges_init(struct ranges *r, const struct hs_topo *t)
     *r = (struct ranges){.v = hs_alloc((n + 1) * sizeof(*r->v)),
                          .head = hs_alloc(t->nodes_n * 2 * sizeof(int32_t))};
     if (r->v == NULL || r->head == NULL) {
-        admin_ranges_fini(r);
+        commands_ranges_fini(r);
         return false;
     }
     int32_t *tail = r->head + t->nodes_n;
@@ -41,7 +41,7 @@ bool admin_ranges_init(struct ranges *r, const struct hs_topo *t)
     return true;
 }
 
-void admin_ranges_fini(struct ranges *r)
+void commands_ranges_fini(struct ranges *r)
 {
     hs_free(r->v);
     hs_free(r->head);

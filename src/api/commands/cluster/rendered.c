@@ -25,7 +25,7 @@ static void set_pinned(struct reactor *r, uint64_t bytes)
 
 static void destroy(struct rendering *x)
 {
-    admin_text_free(&x->text);
+    commands_text_free(&x->text);
     hs_free(x);
 }
 
@@ -70,7 +70,7 @@ static void supersede(struct rendering *x)
     hs_shared_release(&x->shared);
 }
 
-static void cut_oldest(struct hs_admin *a, struct reactor *r)
+static void cut_oldest(struct hs_commands *a, struct reactor *r)
 {
     while (r->oldest != NULL && r->pinned_bytes > PINNED_MAX) {
         struct rendering *x = r->oldest;
@@ -81,7 +81,7 @@ static void cut_oldest(struct hs_admin *a, struct reactor *r)
 }
 
 /* One to format anew, which nobody is being sent; NULL if there is no memory. */
-static struct rendering *renew(struct hs_admin *a, struct reactor *r, struct rendering **place)
+static struct rendering *renew(struct hs_commands *a, struct reactor *r, struct rendering **place)
 {
     if (*place != NULL && (*place)->shared.refs > 1) {
         supersede(*place);
@@ -102,20 +102,20 @@ static bool format(struct hs_resp_sink *out, const struct hs_published *view, en
     bool ok = false;
     switch (what) {
     case RENDER_NODES:
-        ok = admin_nodes_text(&plain, view->topo, to);
+        ok = commands_nodes_text(&plain, view->topo, to);
         if (ok)
             hs_resp_verbatim(out, plain.p, plain.n);
         break;
     case RENDER_SLOTS:
-        ok = admin_slots_reply(out, view->topo, to);
+        ok = commands_slots_reply(out, view->topo, to);
         break;
     case RENDER_SHARDS:
-        ok = admin_shards_reply(out, view->topo, to);
+        ok = commands_shards_reply(out, view->topo, to);
         break;
     case RENDERS:
         break;
     }
-    admin_text_free(&plain);
+    commands_text_free(&plain);
     return ok;
 }
 
@@ -123,7 +123,7 @@ static bool format(struct hs_resp_sink *out, const struct hs_published *view, en
 static struct rendering *current(struct call *c, enum render what)
 {
     struct reactor *r = c->s->reactor;
-    struct reader to = admin_reader(c->s, c->view);
+    struct reader to = commands_reader(c->s, c->view);
     int form = (c->out->proto < 3 ? 0 : 1) + (to.tls ? 2 : 0) + (to.ipv6 ? 4 : 0);
     struct rendering **place = &r->rendered[what][form], *x = *place;
     if (x != NULL && x->text.n > 0 && x->version == c->view->version)
@@ -132,7 +132,7 @@ static struct rendering *current(struct call *c, enum render what)
     if (x == NULL)
         return NULL;
     x->text.failed = false;
-    struct hs_resp_sink sink = admin_text_sink(&x->text, c->out->proto);
+    struct hs_resp_sink sink = commands_text_sink(&x->text, c->out->proto);
     if (!format(&sink, c->view, what, to) || x->text.failed) {
         x->text.n = 0;
         return NULL;
@@ -148,27 +148,27 @@ static void reply(struct call *c, enum render what)
 {
     struct rendering *x = current(c, what);
     if (x == NULL)
-        admin_error(c->s, "ERR out of memory");
+        commands_error(c->s, "ERR out of memory");
     else if (c->s->reply == REPLY_ON)
         hs_outbuf_share(c->s->out, &x->shared);
 }
 
-void admin_cluster_nodes(struct call *c)
+void commands_cluster_nodes(struct call *c)
 {
     reply(c, RENDER_NODES);
 }
 
-void admin_cluster_slots(struct call *c)
+void commands_cluster_slots(struct call *c)
 {
     reply(c, RENDER_SLOTS);
 }
 
-void admin_cluster_shards(struct call *c)
+void commands_cluster_shards(struct call *c)
 {
     reply(c, RENDER_SHARDS);
 }
 
-void admin_rendered_fini(struct reactor *r)
+void commands_rendered_fini(struct reactor *r)
 {
     for (int what = 0; what < RENDERS; what++)
         for (int form = 0; form < RENDER_FORMS; form++)

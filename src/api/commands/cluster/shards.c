@@ -62,9 +62,9 @@ static void put_int(struct hs_resp_sink *out, const char *key, int64_t value)
 static void put_node(struct hs_resp_sink *out, const struct hs_topo *t,
                      const struct hs_topo_node *n, struct reader to)
 {
-    const char *endpoint = admin_topo_endpoint(n, to);
+    const char *endpoint = commands_topo_endpoint(n, to);
     size_t pairs = 6;
-    uint16_t port = admin_topo_port(n, false), tls_port = admin_topo_port(n, true);
+    uint16_t port = commands_topo_port(n, false), tls_port = commands_topo_port(n, true);
     pairs += port != 0;
     pairs += tls_port != 0;
     pairs += n->hostname[0] != '\0';
@@ -76,7 +76,7 @@ static void put_node(struct hs_resp_sink *out, const struct hs_topo *t,
         put_int(out, "port", port);
     if (tls_port != 0)
         put_int(out, "tls-port", tls_port);
-    put_text(out, "ip", admin_topo_ip(n, to));
+    put_text(out, "ip", commands_topo_ip(n, to));
     put_text(out, "endpoint", endpoint != NULL ? endpoint : "");
     if (n->hostname[0] != '\0')
         put_text(out, "hostname", n->hostname);
@@ -141,11 +141,11 @@ static uint32_t collect(struct member *m, const struct hs_topo *t, uint32_t *sha
     return n;
 }
 
-bool admin_shards_reply(struct hs_resp_sink *out, const struct hs_topo *t, struct reader to)
+bool commands_shards_reply(struct hs_resp_sink *out, const struct hs_topo *t, struct reader to)
 {
     struct ranges ranges;
     struct member *m = hs_alloc((t->nodes_n + 1) * sizeof(*m));
-    if (m == NULL || !admin_ranges_init(&ranges, t)) {
+    if (m == NULL || !commands_ranges_init(&ranges, t)) {
         hs_free(m);
         return false;
     }
@@ -163,7 +163,7 @@ bool admin_shards_reply(struct hs_resp_sink *out, const struct hs_topo *t, struc
         for (; i < end; i++)
             put_node(out, t, m[i].node, to);
     }
-    admin_ranges_fini(&ranges);
+    commands_ranges_fini(&ranges);
     hs_free(m);
     return true;
 }

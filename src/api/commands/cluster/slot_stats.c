@@ -36,11 +36,11 @@ static void by_range(struct call *c)
 {
     uint16_t first;
     uint16_t last;
-    if (!admin_arg_slot(&c->argv[3], &first) || !admin_arg_slot(&c->argv[4], &last))
-        admin_error(c->s, "ERR Invalid or out of range slot");
+    if (!commands_arg_slot(&c->argv[3], &first) || !commands_arg_slot(&c->argv[4], &last))
+        commands_error(c->s, "ERR Invalid or out of range slot");
     else if (first > last)
-        admin_error(c->s, "ERR Start slot number %u is greater than end slot number %u", first,
-                    last);
+        commands_error(c->s, "ERR Start slot number %u is greater than end slot number %u", first,
+                       last);
     else
         put_stats(c, first, last, HS_SLOTS);
 }
@@ -51,21 +51,22 @@ static bool read_filters(struct call *c, int64_t *limit)
     uint32_t limits_n = 0;
     uint32_t orders_n = 0;
     for (size_t i = 4; i < c->argc; i++) {
-        if (admin_arg_is(&c->argv[i], "limit") && i + 1 < c->argc) {
+        if (commands_arg_is(&c->argv[i], "limit") && i + 1 < c->argc) {
             limits_n++;
-            if (!admin_arg_int(&c->argv[++i], limit) || *limit < 1 || *limit > HS_SLOTS) {
-                admin_error(c->s, "ERR Limit has to lie in between 1 and 16384 (maximum number of "
-                                  "slots).");
+            if (!commands_arg_int(&c->argv[++i], limit) || *limit < 1 || *limit > HS_SLOTS) {
+                commands_error(c->s,
+                               "ERR Limit has to lie in between 1 and 16384 (maximum number of "
+                               "slots).");
                 return false;
             }
-        } else if (admin_arg_is(&c->argv[i], "asc") || admin_arg_is(&c->argv[i], "desc")) {
+        } else if (commands_arg_is(&c->argv[i], "asc") || commands_arg_is(&c->argv[i], "desc")) {
             orders_n++;
         } else {
-            admin_syntax(c);
+            commands_syntax(c);
             return false;
         }
         if (limits_n > 1 || orders_n > 1) {
-            admin_error(c->s, "ERR Multiple filters of the same type are disallowed.");
+            commands_error(c->s, "ERR Multiple filters of the same type are disallowed.");
             return false;
         }
     }
@@ -75,18 +76,18 @@ static bool read_filters(struct call *c, int64_t *limit)
 static void by_order(struct call *c)
 {
     int64_t limit = HS_SLOTS;
-    if (!admin_arg_is(&c->argv[3], "key-count"))
-        admin_error(c->s, "ERR Unrecognized sort metric for ORDERBY.");
+    if (!commands_arg_is(&c->argv[3], "key-count"))
+        commands_error(c->s, "ERR Unrecognized sort metric for ORDERBY.");
     else if (read_filters(c, &limit))
         put_stats(c, 0, HS_SLOTS - 1, (uint32_t)limit);
 }
 
-void admin_cluster_slot_stats(struct call *c)
+void commands_cluster_slot_stats(struct call *c)
 {
-    if (c->argc == 5 && admin_arg_is(&c->argv[2], "slotsrange"))
+    if (c->argc == 5 && commands_arg_is(&c->argv[2], "slotsrange"))
         by_range(c);
-    else if (c->argc >= 4 && admin_arg_is(&c->argv[2], "orderby"))
+    else if (c->argc >= 4 && commands_arg_is(&c->argv[2], "orderby"))
         by_order(c);
     else
-        admin_sub_syntax(c);
+        commands_sub_syntax(c);
 }

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-struct reader admin_reader(const struct session *s, const struct hs_published *view)
+struct reader commands_reader(const struct session *s, const struct hs_published *view)
 {
     return (struct reader){.type = view->conf.endpoint_type,
                            .tls = s->info.tls,
@@ -12,13 +12,13 @@ struct reader admin_reader(const struct session *s, const struct hs_published *v
                                hs_conf_watches_only(&view->conf) && view->conf.monitor_n == 0};
 }
 
-const char *admin_topo_ip(const struct hs_topo_node *n, struct reader to)
+const char *commands_topo_ip(const struct hs_topo_node *n, struct reader to)
 {
     const char *announced = to.ipv6 ? n->client_ipv6 : n->client_ipv4;
     return announced[0] != '\0' ? announced : n->ip;
 }
 
-const char *admin_topo_endpoint(const struct hs_topo_node *n, struct reader to)
+const char *commands_topo_endpoint(const struct hs_topo_node *n, struct reader to)
 {
     switch (to.type) {
     case HS_ENDPOINT_HOSTNAME:
@@ -28,10 +28,10 @@ const char *admin_topo_endpoint(const struct hs_topo_node *n, struct reader to)
     case HS_ENDPOINT_IP:
         break;
     }
-    return admin_topo_ip(n, to);
+    return commands_topo_ip(n, to);
 }
 
-uint16_t admin_topo_port(const struct hs_topo_node *n, bool tls)
+uint16_t commands_topo_port(const struct hs_topo_node *n, bool tls)
 {
     uint16_t announced = tls ? n->client_tls_port : n->client_port;
     if (announced != 0)
@@ -39,15 +39,15 @@ uint16_t admin_topo_port(const struct hs_topo_node *n, bool tls)
     return tls ? n->tls_port : n->port;
 }
 
-bool admin_topo_is_reachable(const struct hs_topo_node *n, struct reader to)
+bool commands_topo_is_reachable(const struct hs_topo_node *n, struct reader to)
 {
-    bool is_named = (n->flags & HS_NODE_MYSELF) != 0 || admin_topo_ip(n, to)[0] != '\0';
-    return is_named && admin_topo_port(n, to.tls) != 0;
+    bool is_named = (n->flags & HS_NODE_MYSELF) != 0 || commands_topo_ip(n, to)[0] != '\0';
+    return is_named && commands_topo_port(n, to.tls) != 0;
 }
 
 static void put_node(struct hs_resp_sink *out, const struct hs_topo_node *n, struct reader to)
 {
-    const char *endpoint = admin_topo_endpoint(n, to);
+    const char *endpoint = commands_topo_endpoint(n, to);
     bool with_ip = to.type != HS_ENDPOINT_IP;
     bool with_hostname = to.type != HS_ENDPOINT_HOSTNAME && n->hostname[0] != '\0';
     bool with_zone = n->zone[0] != '\0';
@@ -56,12 +56,12 @@ static void put_node(struct hs_resp_sink *out, const struct hs_topo_node *n, str
         hs_resp_bulk_str(out, endpoint);
     else
         hs_resp_null(out);
-    hs_resp_int(out, admin_topo_port(n, to.tls));
+    hs_resp_int(out, commands_topo_port(n, to.tls));
     hs_resp_bulk(out, n->id.hex, HS_ID_LEN);
     hs_resp_map(out, (with_ip ? 1U : 0U) + (with_hostname ? 1U : 0U) + (with_zone ? 1U : 0U));
     if (with_ip) {
         hs_resp_bulk_str(out, "ip");
-        hs_resp_bulk_str(out, admin_topo_ip(n, to));
+        hs_resp_bulk_str(out, commands_topo_ip(n, to));
     }
     if (with_hostname) {
         hs_resp_bulk_str(out, "hostname");
@@ -77,7 +77,7 @@ static void put_node(struct hs_resp_sink *out, const struct hs_topo_node *n, str
 static bool is_shown(const struct hs_topo_node *n, struct reader to)
 {
     return (n->flags & HS_NODE_SLAVE) != 0 && (n->flags & HS_NODE_FAIL) == 0 &&
-           n->master != HS_TOPO_NONE && n->repl_offset != 0 && admin_topo_is_reachable(n, to);
+           n->master != HS_TOPO_NONE && n->repl_offset != 0 && commands_topo_is_reachable(n, to);
 }
 
 /* The shown replicas, by master and then by id: so every node gives the same answer,
@@ -141,24 +141,24 @@ static void put_range(struct hs_resp_sink *out, const struct hs_topo *t,
 
 /* Ranges whose owner this client cannot be sent to are left out, as those without an
  * owner are: a client would dial port 0. */
-bool admin_slots_reply(struct hs_resp_sink *out, const struct hs_topo *t, struct reader to)
+bool commands_slots_reply(struct hs_resp_sink *out, const struct hs_topo *t, struct reader to)
 {
     struct ranges ranges;
     struct replicas replicas;
-    if (!admin_ranges_init(&ranges, t))
+    if (!commands_ranges_init(&ranges, t))
         return false;
     if (!replicas_init(&replicas, t, to)) {
-        admin_ranges_fini(&ranges);
+        commands_ranges_fini(&ranges);
         return false;
     }
     uint32_t n = 0;
     for (uint32_t i = 0; i < ranges.n; i++)
-        n += admin_topo_is_reachable(&t->nodes[ranges.v[i].node], to);
+        n += commands_topo_is_reachable(&t->nodes[ranges.v[i].node], to);
     hs_resp_array(out, n);
     for (uint32_t i = 0; i < ranges.n; i++)
-        if (admin_topo_is_reachable(&t->nodes[ranges.v[i].node], to))
+        if (commands_topo_is_reachable(&t->nodes[ranges.v[i].node], to))
             put_range(out, t, &replicas, ranges.v[i].first, ranges.v[i].last, ranges.v[i].node, to);
     hs_free(replicas.v);
-    admin_ranges_fini(&ranges);
+    commands_ranges_fini(&ranges);
     return true;
 }

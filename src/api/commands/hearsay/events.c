@@ -1,7 +1,7 @@
-/* events.c - what the watch tells, to those clients of this node who listen:
+/* events.c - what the event thread tells, to those clients of this node who listen:
  * to channels named after events, or by HEARSAY EVENTS.
  *
- * The watch wakes the reactors; each takes from the journal what it has not
+ * The event thread wakes the reactors; each takes from the journal what it has not
  * delivered yet, on its own thread. Such channels belong to this node alone:
  * nothing on them goes over the bus, nobody else may publish on them, and a
  * message from a peer that says it is on one is not delivered. Who listens to all
@@ -19,29 +19,30 @@ static bool is_asked_for(const struct topic *t, const char *name)
     for (size_t at = 0; at < t->n;) {
         const char *end = memchr(t->name + at, ' ', t->n - at);
         size_t len = end != NULL ? (size_t)(end - t->name) - at : t->n - at;
-        if (admin_glob(&(struct hs_arg){.p = t->name + at, .n = len}, &subject, false))
+        if (commands_glob(&(struct hs_arg){.p = t->name + at, .n = len}, &subject, false))
             return true;
         at += len + 1;
     }
     return false;
 }
 
-static void push_to(struct hs_admin *a, const struct topic *t, const char *name, const char *text)
+static void push_to(struct hs_commands *a, const struct topic *t, const char *name,
+                    const char *text)
 {
     for (const struct subscription *sub = t->first; sub != NULL; sub = sub->next) {
         struct text push = {0};
-        struct hs_resp_sink out = admin_text_sink(&push, sub->session->sink.proto);
+        struct hs_resp_sink out = commands_text_sink(&push, sub->session->sink.proto);
         hs_resp_push(&out, 3);
         hs_resp_bulk_str(&out, "hearsay-event");
         hs_resp_bulk_str(&out, name);
         hs_resp_bulk_str(&out, text);
         if (!push.failed)
             hs_client_push(*a->conf.net, sub->session->info.conn, push.p, push.n);
-        admin_text_free(&push);
+        commands_text_free(&push);
     }
 }
 
-static void deliver(struct hs_admin *a, struct reactor *r, const char *name, const char *text)
+static void deliver(struct hs_commands *a, struct reactor *r, const char *name, const char *text)
 {
     char channel[sizeof(EVENTS_PREFIX) + 32];
     int n = snprintf(channel, sizeof(channel), EVENTS_PREFIX "%s", name);
@@ -52,110 +53,110 @@ static void deliver(struct hs_admin *a, struct reactor *r, const char *name, con
         .channel_len = (uint32_t)n,
         .message_len = (uint32_t)strlen(text),
     };
-    admin_deliver_channel(a, &r->channels, &p);
+    commands_deliver_channel(a, &r->channels, &p);
     const struct topic *t = r->channels.kinds[TOPIC_EVENTS].first;
     for (; t != NULL; t = t->next)
         if (is_asked_for(t, name))
             push_to(a, t, name, text);
 }
 
-void admin_events_deliver(struct hs_admin *a, uint32_t reactor)
+void commands_events_deliver(struct hs_commands *a, uint32_t reactor)
 {
     struct reactor *r = &a->reactors[reactor];
-    if (r->events_seen == hs_watch_newest(a->conf.watch))
+    if (r->events_seen == hs_events_newest(a->conf.watch))
         return;
     if (r->channels.n == 0) {
-        admin_events_catch_up(a, r);
+        commands_events_catch_up(a, r);
         return;
     }
-    struct hs_watch_event event;
+    struct hs_events_entry event;
     uint64_t lost = 0;
     char text[64];
-    while (hs_watch_next(a->conf.watch, &r->events_seen, &event, &lost)) {
+    while (hs_events_next(a->conf.watch, &r->events_seen, &event, &lost)) {
         if (lost > 0) {
             atomic_fetch_add_explicit(&r->events_lost, lost, memory_order_relaxed);
             snprintf(text, sizeof(text), "n=%llu", (unsigned long long)lost);
-            deliver(a, r, hs_watch_event_row(HS_WATCH_LOST)->name, text);
+            deliver(a, r, hs_events_row(HS_EVENTS_LOST)->name, text);
             lost = 0;
         }
-        deliver(a, r, hs_watch_event_row(event.kind)->name, event.text);
+        deliver(a, r, hs_events_row(event.kind)->name, event.text);
     }
 }
 
 /* ---- HEARSAY EVENTS LAST [n]: what happened before, for people ---- */
 
-static void put_line(struct text *t, const struct hs_watch_event *e)
+static void put_line(struct text *t, const struct hs_events_entry *e)
 {
     char at[HS_WALL_TEXT_LEN];
     hs_wall_text((hs_wall){e->at_ms}, at);
-    admin_text_printf(t, "%s %s %s\r\n", at, hs_watch_event_row(e->kind)->name, e->text);
+    commands_text_printf(t, "%s %s %s\r\n", at, hs_events_row(e->kind)->name, e->text);
 }
 
 static void last(struct call *c)
 {
-    struct hs_watch *w = c->a->conf.watch;
-    struct hs_watch_event event;
+    struct hs_events *w = c->a->conf.watch;
+    struct hs_events_entry event;
     struct text t = {0};
     int64_t n = LAST_N;
-    if (c->argc == 4 && (!admin_arg_int(&c->argv[3], &n) || n < 1 || n > HS_JOURNAL_MAX)) {
-        admin_error(c->s, "ERR the count for LAST must be between 1 and %d", HS_JOURNAL_MAX);
+    if (c->argc == 4 && (!commands_arg_int(&c->argv[3], &n) || n < 1 || n > HS_JOURNAL_MAX)) {
+        commands_error(c->s, "ERR the count for LAST must be between 1 and %d", HS_JOURNAL_MAX);
         return;
     }
-    uint64_t newest = hs_watch_newest(w), seq = hs_watch_oldest(w), lost = 0;
+    uint64_t newest = hs_events_newest(w), seq = hs_events_oldest(w), lost = 0;
     if (newest > seq + (uint64_t)n)
         seq = newest - (uint64_t)n;
-    while (seq < newest && hs_watch_next(w, &seq, &event, &lost))
+    while (seq < newest && hs_events_next(w, &seq, &event, &lost))
         put_line(&t, &event);
     if (t.failed)
-        admin_error(c->s, "ERR out of memory");
+        commands_error(c->s, "ERR out of memory");
     else
         hs_resp_verbatim(c->out, t.p, t.n);
-    admin_text_free(&t);
+    commands_text_free(&t);
 }
 
 /* ---- HEARSAY EVENTS ON [pattern ...] | OFF ---- */
 
-void admin_events_off(struct session *s)
+void commands_events_off(struct session *s)
 {
     while (s->listening.kinds[TOPIC_EVENTS].first != NULL)
-        admin_unsubscribe(s, s->listening.kinds[TOPIC_EVENTS].first);
+        commands_unsubscribe(s, s->listening.kinds[TOPIC_EVENTS].first);
 }
 
 static bool join(struct call *c, struct text *patterns)
 {
     for (size_t i = 3; i < c->argc; i++) {
         if (c->argv[i].n == 0 || memchr(c->argv[i].p, ' ', c->argv[i].n) != NULL) {
-            admin_error(c->s, "ERR an event pattern must not be empty or contain spaces");
+            commands_error(c->s, "ERR an event pattern must not be empty or contain spaces");
             return false;
         }
         if (i > 3)
-            admin_text_put(patterns, " ", 1);
-        admin_text_put(patterns, c->argv[i].p, c->argv[i].n);
+            commands_text_put(patterns, " ", 1);
+        commands_text_put(patterns, c->argv[i].p, c->argv[i].n);
     }
     if (c->argc == 3)
-        admin_text_put(patterns, "*", 1);
+        commands_text_put(patterns, "*", 1);
     if (patterns->failed)
-        admin_error(c->s, "ERR out of memory");
+        commands_error(c->s, "ERR out of memory");
     return !patterns->failed;
 }
 
-void admin_hearsay_events(struct call *c)
+void commands_hearsay_events(struct call *c)
 {
-    if (admin_arg_is(&c->argv[2], "off") && c->argc == 3) {
-        admin_events_off(c->s);
-        admin_ok(c);
+    if (commands_arg_is(&c->argv[2], "off") && c->argc == 3) {
+        commands_events_off(c->s);
+        commands_ok(c);
         return;
     }
-    if (admin_arg_is(&c->argv[2], "last") && c->argc <= 4) {
+    if (commands_arg_is(&c->argv[2], "last") && c->argc <= 4) {
         last(c);
         return;
     }
-    if (!admin_arg_is(&c->argv[2], "on")) {
-        admin_sub_syntax(c);
+    if (!commands_arg_is(&c->argv[2], "on")) {
+        commands_sub_syntax(c);
         return;
     }
     if (c->s->sink.proto != 3) {
-        admin_error(
+        commands_error(
             c->s,
             "ERR HEARSAY EVENTS ON needs RESP3: send HELLO 3 first, or PSUBSCRIBE " EVENTS_PREFIX
             "*");
@@ -163,10 +164,10 @@ void admin_hearsay_events(struct call *c)
     }
     struct text patterns = {0};
     if (join(c, &patterns)) {
-        admin_events_off(c->s);
+        commands_events_off(c->s);
         struct hs_arg name = {.p = patterns.p, .n = patterns.n};
-        if (admin_subscribe(c, TOPIC_EVENTS, &name))
-            admin_ok(c);
+        if (commands_subscribe(c, TOPIC_EVENTS, &name))
+            commands_ok(c);
     }
-    admin_text_free(&patterns);
+    commands_text_free(&patterns);
 }

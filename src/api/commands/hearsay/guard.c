@@ -11,14 +11,14 @@ enum { PAUSE_MAX_S = 7 * 24 * 3600 };
 
 static void put_address(struct text *t, const struct hs_guard_node *n)
 {
-    admin_text_printf(t, "%s:%u", n->ip, (unsigned)(n->port != 0 ? n->port : n->tls_port));
+    commands_text_printf(t, "%s:%u", n->ip, (unsigned)(n->port != 0 ? n->port : n->tls_port));
 }
 
 /* Each master with the replica that would be told, or why there is none. */
-static void put_shards(struct text *t, struct hs_probe *p)
+static void put_shards(struct text *t, struct hs_guard_io *p)
 {
     uint32_t shard = 0;
-    const struct hs_guard *g = hs_probe_begin(p);
+    const struct hs_guard *g = hs_guard_io_begin(p);
     for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
         const struct hs_guard_node *n = hs_guard_node(g, ix);
         enum hs_guard_hold why;
@@ -26,45 +26,46 @@ static void put_shards(struct text *t, struct hs_probe *p)
         if (n->kind != HS_GUARD_MASTER)
             continue;
         hs_ix replica = hs_guard_candidate(g, ix, &why);
-        admin_text_printf(t, "shard%" PRIu32 ":master=", shard++);
+        commands_text_printf(t, "shard%" PRIu32 ":master=", shard++);
         put_address(t, n);
-        admin_text_printf(t, ",id=%.*s,candidate=", HS_ID_LEN, n->id.hex);
+        commands_text_printf(t, ",id=%.*s,candidate=", HS_ID_LEN, n->id.hex);
         if (replica != HS_NIL)
             put_address(t, hs_guard_node(g, replica));
         else
-            admin_text_printf(t, "-,reason=%s", hs_guard_hold_name(why));
+            commands_text_printf(t, "-,reason=%s", hs_guard_hold_name(why));
         hs_guard_cover(g, ix, &cover);
         if (cover.cover != HS_LEASE_COVER_NO_AGENT)
-            admin_text_printf(t, ",lease=%s", hs_lease_cover_name(cover.cover));
-        admin_text_printf(t, "\r\n");
+            commands_text_printf(t, ",lease=%s", hs_lease_cover_name(cover.cover));
+        commands_text_printf(t, "\r\n");
     }
-    hs_probe_end(p);
+    hs_guard_io_end(p);
 }
 
 static void reply_text(struct call *c, struct text *t)
 {
     if (t->failed)
-        admin_error(c->s, "ERR out of memory");
+        commands_error(c->s, "ERR out of memory");
     else
         hs_resp_verbatim(c->out, t->p, t->n);
-    admin_text_free(t);
+    commands_text_free(t);
 }
 
 static void show(struct call *c)
 {
-    uint64_t v[HS_PROBE_VALUES];
+    uint64_t v[HS_GUARD_IO_VALUES];
     struct hs_guard_state s;
     struct text t = {0};
-    struct hs_probe *p = c->a->conf.probe;
-    hs_probe_values(p, v);
-    hs_guard_state(hs_probe_begin(p), hs_clock().mono, &s);
-    hs_probe_end(p);
-    admin_text_printf(&t, "# Guard\r\nguard_mode:%s\r\nguard_ready:%s\r\nguard_zone:%s\r\n",
-                      s.conf.acts ? "yes" : "observe", v[HS_PROBE_READY] != 0 ? "yes" : "no",
-                      c->view->conf.guard_zone);
-    admin_text_printf(&t, "guard_pause_reason:%s\r\n", s.pause.left_ms > 0 ? s.pause.reason : "");
-    for (uint32_t i = 0; i < HS_PROBE_VALUES; i++)
-        admin_text_printf(&t, "guard_%s:%" PRIu64 "\r\n", hs_probe_value_name(i), v[i]);
+    struct hs_guard_io *p = c->a->conf.guard_io;
+    hs_guard_io_values(p, v);
+    hs_guard_state(hs_guard_io_begin(p), hs_clock().mono, &s);
+    hs_guard_io_end(p);
+    commands_text_printf(&t, "# Guard\r\nguard_mode:%s\r\nguard_ready:%s\r\nguard_zone:%s\r\n",
+                         s.conf.acts ? "yes" : "observe", v[HS_GUARD_IO_READY] != 0 ? "yes" : "no",
+                         c->view->conf.guard_zone);
+    commands_text_printf(&t, "guard_pause_reason:%s\r\n",
+                         s.pause.left_ms > 0 ? s.pause.reason : "");
+    for (uint32_t i = 0; i < HS_GUARD_IO_VALUES; i++)
+        commands_text_printf(&t, "guard_%s:%" PRIu64 "\r\n", hs_guard_io_value_name(i), v[i]);
     put_shards(&t, p);
     reply_text(c, &t);
 }
@@ -72,7 +73,7 @@ static void show(struct call *c)
 static void check(struct call *c)
 {
     struct text t = {0};
-    admin_guard_check(c, &t);
+    commands_guard_check(c, &t);
     reply_text(c, &t);
 }
 
@@ -86,7 +87,7 @@ static void put_reason(const struct call *c, char reason[HS_GUARD_REASON_LEN])
     for (size_t i = 4; i < c->argc && used + 2 < HS_GUARD_REASON_LEN; i++) {
         if (i > 4)
             reason[used++] = ' ';
-        admin_arg_text(&c->argv[i], reason + used, HS_GUARD_REASON_LEN - used);
+        commands_arg_text(&c->argv[i], reason + used, HS_GUARD_REASON_LEN - used);
         used = strlen(reason);
     }
     for (char *p = reason; *p != '\0'; p++)
@@ -97,12 +98,12 @@ static void put_reason(const struct call *c, char reason[HS_GUARD_REASON_LEN])
 /* Guards that have not heard of it matter only if they are enough to act. */
 static void order(struct call *c, uint32_t seconds, const char *reason)
 {
-    struct hs_probe *p = c->a->conf.probe;
+    struct hs_guard_io *p = c->a->conf.guard_io;
     struct hs_guard_state s;
     char text[160];
-    hs_probe_pause(p, seconds, reason);
-    hs_guard_state(hs_probe_begin(p), hs_clock().mono, &s);
-    hs_probe_end(p);
+    hs_guard_io_pause(p, seconds, reason);
+    hs_guard_state(hs_guard_io_begin(p), hs_clock().mono, &s);
+    hs_guard_io_end(p);
     uint32_t away = s.guards - s.guards_up;
     snprintf(text, sizeof(text),
              "OK, but %" PRIu32 " of %" PRIu32
@@ -116,34 +117,34 @@ static void pause(struct call *c)
 {
     int64_t seconds;
     char reason[HS_GUARD_REASON_LEN];
-    if (c->argc < 4 || !admin_arg_int(&c->argv[3], &seconds) || seconds < 1 ||
+    if (c->argc < 4 || !commands_arg_int(&c->argv[3], &seconds) || seconds < 1 ||
         seconds > PAUSE_MAX_S) {
-        admin_error(c->s, "ERR PAUSE takes a number of seconds up to %d (a week), and a reason",
-                    PAUSE_MAX_S);
+        commands_error(c->s, "ERR PAUSE takes a number of seconds up to %d (a week), and a reason",
+                       PAUSE_MAX_S);
         return;
     }
     put_reason(c, reason);
     order(c, (uint32_t)seconds, reason);
 }
 
-void admin_hearsay_guard(struct call *c)
+void commands_hearsay_guard(struct call *c)
 {
-    if (admin_guard_serve_peer(c))
+    if (commands_guard_serve_peer(c))
         return;
-    if (c->a->conf.probe == NULL) {
-        admin_error(c->s,
-                    "ERR this node is not a guard: start it with 'guard observe' or 'guard yes'");
+    if (c->a->conf.guard_io == NULL) {
+        commands_error(
+            c->s, "ERR this node is not a guard: start it with 'guard observe' or 'guard yes'");
     } else if (c->argc == 2) {
         show(c);
-    } else if (admin_arg_is(&c->argv[2], "check") && c->argc == 3) {
+    } else if (commands_arg_is(&c->argv[2], "check") && c->argc == 3) {
         check(c);
-    } else if (admin_arg_is(&c->argv[2], "pause")) {
+    } else if (commands_arg_is(&c->argv[2], "pause")) {
         pause(c);
-    } else if (admin_arg_is(&c->argv[2], "switchover") && c->argc == 4) {
-        admin_switchover(c);
-    } else if (admin_arg_is(&c->argv[2], "resume") && c->argc == 3) {
+    } else if (commands_arg_is(&c->argv[2], "switchover") && c->argc == 4) {
+        commands_switchover(c);
+    } else if (commands_arg_is(&c->argv[2], "resume") && c->argc == 3) {
         order(c, 0, "");
     } else {
-        admin_sub_syntax(c);
+        commands_sub_syntax(c);
     }
 }

@@ -40,49 +40,51 @@ static void list_unprotected(struct text *t, const struct hs_guard *g)
         hs_guard_cover(g, ix, &c);
         if (c.cover == HS_LEASE_COVER_LEASED || n++ >= CHECK_SHOWN_MAX)
             continue;
-        admin_text_printf(t, CHECK_ADVICE "master %s has no lease: %s",
-                          check_name(hs_guard_node(g, ix), name), hs_lease_cover_text(c.cover));
+        commands_text_printf(t, CHECK_ADVICE "master %s has no lease: %s",
+                             check_name(hs_guard_node(g, ix), name), hs_lease_cover_text(c.cover));
         if (c.cover == HS_LEASE_COVER_NO_FAILOVER)
-            admin_text_printf(t, " (%s)", hs_guard_hold_text(c.hold));
-        admin_text_printf(t, "\r\n");
+            commands_text_printf(t, " (%s)", hs_guard_hold_text(c.hold));
+        commands_text_printf(t, "\r\n");
     }
     if (n > CHECK_SHOWN_MAX)
-        admin_text_printf(t, CHECK_ADVICE "%" PRIu32 " more masters have no lease\r\n",
-                          n - CHECK_SHOWN_MAX);
+        commands_text_printf(t, CHECK_ADVICE "%" PRIu32 " more masters have no lease\r\n",
+                             n - CHECK_SHOWN_MAX);
 }
 
 static void put_leases(struct text *t, const struct hs_guard *g, const struct tally *n)
 {
     if (n->leased_n > 0)
-        admin_text_printf(t,
-                          CHECK_OK "a lease protects %s%" PRIu32
-                                   " master%s against power loss and partitions\r\n",
-                          n->leased_n == n->masters_n ? "all " : "", n->leased_n,
-                          n->leased_n == 1 ? "" : "s");
+        commands_text_printf(t,
+                             CHECK_OK "a lease protects %s%" PRIu32
+                                      " master%s against power loss and partitions\r\n",
+                             n->leased_n == n->masters_n ? "all " : "", n->leased_n,
+                             n->leased_n == 1 ? "" : "s");
     list_unprotected(t, g);
     if (n->sockets_n > 0)
-        admin_text_printf(t,
-                          CHECK_ADVICE "the fence does not stop clients on a Unix socket, and "
-                                       "%" PRIu32
-                                       " leased master%s one. Connect writers over TCP\r\n",
-                          n->sockets_n, n->sockets_n == 1 ? " has" : "s have");
+        commands_text_printf(t,
+                             CHECK_ADVICE "the fence does not stop clients on a Unix socket, and "
+                                          "%" PRIu32
+                                          " leased master%s one. Connect writers over TCP\r\n",
+                             n->sockets_n, n->sockets_n == 1 ? " has" : "s have");
 }
 
-void admin_guard_check_leases(struct call *c, struct text *t)
+void commands_guard_check_leases(struct call *c, struct text *t)
 {
-    struct hs_probe *p = c->a->conf.probe;
-    int err = hs_probe_promises_error(p);
-    const struct hs_guard *g = hs_probe_begin(p);
+    struct hs_guard_io *p = c->a->conf.guard_io;
+    int err = hs_guard_io_promises_error(p);
+    const struct hs_guard *g = hs_guard_io_begin(p);
     struct tally n = count(g);
     if (n.agents_n > 0)
         put_leases(t, g, &n);
-    hs_probe_end(p);
+    hs_guard_io_end(p);
     if (n.agents_n == 0 && n.masters_n > 0)
-        admin_text_printf(t, CHECK_ADVICE "no server has an agent, so a power loss or a partition "
+        commands_text_printf(t,
+                             CHECK_ADVICE "no server has an agent, so a power loss or a partition "
                                           "takes the node timeout. See agent-for\r\n");
     if (n.agents_n > 0 && err != 0)
-        admin_text_printf(t,
-                          CHECK_ADVICE "this guard cannot revoke a lease, because it cannot write "
-                                       "its promises file: %s\r\n",
-                          strerror(err));
+        commands_text_printf(t,
+                             CHECK_ADVICE
+                             "this guard cannot revoke a lease, because it cannot write "
+                             "its promises file: %s\r\n",
+                             strerror(err));
 }

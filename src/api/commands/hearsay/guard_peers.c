@@ -7,20 +7,20 @@
 
 static void refuse(struct call *c)
 {
-    admin_error(c->s, "ERR invalid guard request");
+    commands_error(c->s, "ERR invalid guard request");
 }
 
 static void ask(struct call *c)
 {
     char text[HS_CHANNEL_TEXT_LEN];
-    if (hs_probe_ask(c->a->conf.probe, c->argv + 3, c->argc - 3, text))
+    if (hs_guard_io_ask(c->a->conf.guard_io, c->argv + 3, c->argc - 3, text))
         hs_resp_bulk_str(c->out, text);
     else
         refuse(c);
 }
 
 /* `signer` is NULL if the request was not signed. */
-static bool answer_lease(const struct hs_admin_conf *conf, const struct hs_node_id *signer,
+static bool answer_lease(const struct hs_commands_conf *conf, const struct hs_node_id *signer,
                          struct hs_arg line, char text[HS_CHANNEL_TEXT_LEN])
 {
     struct hs_lease_request q;
@@ -30,7 +30,7 @@ static bool answer_lease(const struct hs_admin_conf *conf, const struct hs_node_
         return false;
     bool is_served = q.is_for_witness
                          ? conf->witness != NULL && conf->witness(conf->witness_ctx, &q, &reply)
-                         : conf->probe != NULL && hs_probe_lease(conf->probe, &q, &reply);
+                         : conf->guard_io != NULL && hs_guard_io_lease(conf->guard_io, &q, &reply);
     if (is_served)
         hs_channel_put_reply(&reply, text);
     return is_served;
@@ -40,8 +40,8 @@ static void lease(struct call *c)
 {
     char text[HS_CHANNEL_TEXT_LEN];
     if (c->view->conf.requirepass[0] != '\0')
-        admin_error(c->s, "NOAUTH lease requests must be signed: all guards and agents need the "
-                          "same requirepass");
+        commands_error(c->s, "NOAUTH lease requests must be signed: all guards and agents need the "
+                             "same requirepass");
     else if (answer_lease(&c->a->conf, NULL, c->argv[3], text))
         hs_resp_bulk_str(c->out, text);
     else
@@ -52,48 +52,49 @@ static void hello(struct call *c)
 {
     struct hs_channel *ch = &c->s->guard_channel;
     if (c->view->conf.requirepass[0] == '\0')
-        admin_error(c->s, "NOKEY this node has no requirepass");
+        commands_error(c->s, "NOKEY this node has no requirepass");
     else if (hs_channel_accept(ch, &c->view->topo->nodes[0].id, &c->argv[3], &c->argv[4]))
         hs_resp_bulk(c->out, ch->nonces[1], HS_CHANNEL_NONCE_LEN);
     else
-        admin_error(c->s, "ERR HELLO takes the ID of another node and a nonce of %d characters",
-                    HS_CHANNEL_NONCE_LEN);
+        commands_error(c->s, "ERR HELLO takes the ID of another node and a nonce of %d characters",
+                       HS_CHANNEL_NONCE_LEN);
 }
 
 static void answer_signed(struct call *c)
 {
-    const struct hs_admin_conf *conf = &c->a->conf;
+    const struct hs_commands_conf *conf = &c->a->conf;
     struct hs_channel *ch = &c->s->guard_channel;
     const char *key = c->view->conf.requirepass;
     char reply[HS_CHANNEL_SIGNATURE_LEN + HS_CHANNEL_TEXT_LEN];
     char *text = reply + HS_CHANNEL_SIGNATURE_LEN;
     if (!hs_channel_verify(ch, key, &c->argv[3], c->argv[4])) {
-        admin_acl_denied(c, ADMIN_DENIED_AUTH, &(struct hs_arg){"default", 7}, admin_now_ms());
-        admin_error(c->s, "WRONGPASS invalid signature: all guards and agents need the same "
-                          "requirepass");
+        commands_acl_denied(c, COMMANDS_DENIED_AUTH, &(struct hs_arg){"default", 7},
+                            commands_now_ms());
+        commands_error(c->s, "WRONGPASS invalid signature: all guards and agents need the same "
+                             "requirepass");
         return;
     }
-    bool is_answered =
-        answer_lease(conf, &ch->asker, c->argv[4], text) ||
-        (conf->probe != NULL && hs_probe_ask_signed(conf->probe, &ch->asker, c->argv[4], text));
+    bool is_answered = answer_lease(conf, &ch->asker, c->argv[4], text) ||
+                       (conf->guard_io != NULL &&
+                        hs_guard_io_ask_signed(conf->guard_io, &ch->asker, c->argv[4], text));
     if (is_answered && hs_channel_sign(ch, key, (struct hs_arg){text, strlen(text)}, reply))
         hs_resp_bulk_str(c->out, reply);
     else
         refuse(c);
 }
 
-bool admin_guard_serve_peer(struct call *c)
+bool commands_guard_serve_peer(struct call *c)
 {
-    const struct hs_admin_conf *conf = &c->a->conf;
-    if (c->argc < 3 || (conf->probe == NULL && conf->witness == NULL))
+    const struct hs_commands_conf *conf = &c->a->conf;
+    if (c->argc < 3 || (conf->guard_io == NULL && conf->witness == NULL))
         return false;
-    if (admin_arg_is(&c->argv[2], "signed") && c->argc == 5)
+    if (commands_arg_is(&c->argv[2], "signed") && c->argc == 5)
         answer_signed(c);
-    else if (admin_arg_is(&c->argv[2], "lease") && c->argc == 4)
+    else if (commands_arg_is(&c->argv[2], "lease") && c->argc == 4)
         lease(c);
-    else if (admin_arg_is(&c->argv[2], "hello") && c->argc == 5)
+    else if (commands_arg_is(&c->argv[2], "hello") && c->argc == 5)
         hello(c);
-    else if (admin_arg_is(&c->argv[2], "ask") && conf->probe != NULL)
+    else if (commands_arg_is(&c->argv[2], "ask") && conf->guard_io != NULL)
         ask(c);
     else
         return false;

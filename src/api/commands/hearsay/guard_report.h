@@ -1,7 +1,7 @@
 /* guard_report.h - the lines of HEARSAY GUARD CHECK.
  */
-#ifndef ADMIN_GUARD_REPORT_H
-#define ADMIN_GUARD_REPORT_H
+#ifndef COMMANDS_GUARD_REPORT_H
+#define COMMANDS_GUARD_REPORT_H
 
 #include "commands_int.h"
 
@@ -27,8 +27,8 @@ static inline const char *check_name(const struct hs_guard_node *n, char out[CHE
 }
 
 /* One line for each setting or condition that some servers have. */
-void admin_guard_check_servers(struct call *c, struct text *t);
+void commands_guard_check_servers(struct call *c, struct text *t);
 /* Which masters a lease protects, and why the others have none. */
-void admin_guard_check_leases(struct call *c, struct text *t);
+void commands_guard_check_leases(struct call *c, struct text *t);
 
 #endif

@@ -15,35 +15,35 @@ enum {
 
 struct server {
     const struct hs_guard_node *node;
-    const struct hs_probe_server *is;
+    const struct hs_guard_io_server *is;
     uint32_t node_timeout_ms; /* that this guard uses */
     bool is_member;           /* this guard is a member of the servers' cluster */
 };
 
 static bool is_foreign(const struct server *s)
 {
-    return s->is->link == HS_PROBE_LINK_FOREIGN;
+    return s->is->link == HS_GUARD_IO_LINK_FOREIGN;
 }
 
 static bool has_no_address(const struct server *s)
 {
-    return s->is->link == HS_PROBE_LINK_NO_ADDRESS && s->is_member &&
+    return s->is->link == HS_GUARD_IO_LINK_NO_ADDRESS && s->is_member &&
            s->node->kind == HS_GUARD_MASTER;
 }
 
 static bool needs_tls(const struct server *s)
 {
-    return s->is->link == HS_PROBE_LINK_NEEDS_TLS;
+    return s->is->link == HS_GUARD_IO_LINK_NEEDS_TLS;
 }
 
 static bool fails_tls(const struct server *s)
 {
-    return s->is->link == HS_PROBE_LINK_TLS_FAILED;
+    return s->is->link == HS_GUARD_IO_LINK_TLS_FAILED;
 }
 
 static bool hangs_up(const struct server *s)
 {
-    return s->is->link == HS_PROBE_LINK_HANGS_UP;
+    return s->is->link == HS_GUARD_IO_LINK_HANGS_UP;
 }
 
 static bool is_unwatched(const struct server *s)
@@ -53,27 +53,27 @@ static bool is_unwatched(const struct server *s)
 
 static bool is_outside(const struct server *s)
 {
-    return s->is->access == HS_PROBE_ACCESS_OUTSIDE && s->node->ip[0] != '\0';
+    return s->is->access == HS_GUARD_IO_ACCESS_OUTSIDE && s->node->ip[0] != '\0';
 }
 
 static bool is_unlisted_master(const struct server *s)
 {
-    return s->is->access == HS_PROBE_ACCESS_UNLISTED && s->node->kind == HS_GUARD_MASTER;
+    return s->is->access == HS_GUARD_IO_ACCESS_UNLISTED && s->node->kind == HS_GUARD_MASTER;
 }
 
 static bool is_unlisted_replica(const struct server *s)
 {
-    return s->is->access == HS_PROBE_ACCESS_UNLISTED && s->node->kind == HS_GUARD_REPLICA;
+    return s->is->access == HS_GUARD_IO_ACCESS_UNLISTED && s->node->kind == HS_GUARD_REPLICA;
 }
 
 static bool refuses_listing(const struct server *s)
 {
-    return s->is->listing == HS_PROBE_REFUSED && s->is_member;
+    return s->is->listing == HS_GUARD_IO_REFUSED && s->is_member;
 }
 
 static bool refuses_config(const struct server *s)
 {
-    return s->is->config == HS_PROBE_REFUSED;
+    return s->is->config == HS_GUARD_IO_REFUSED;
 }
 
 static bool is_proxied(const struct server *s)
@@ -192,31 +192,32 @@ static const struct finding {
      "this once by stopping a master"},
 };
 
-static void put_finding(struct text *t, const struct finding *f, struct hs_probe *p, bool is_member)
+static void put_finding(struct text *t, const struct finding *f, struct hs_guard_io *p,
+                        bool is_member)
 {
     char names[EXAMPLES_MAX][CHECK_NAME_LEN];
     struct hs_guard_state state;
     uint32_t n = 0;
-    const struct hs_guard *g = hs_probe_begin(p);
+    const struct hs_guard *g = hs_guard_io_begin(p);
     hs_guard_state(g, hs_clock().mono, &state);
     for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
-        const struct server s = {hs_guard_node(g, ix), hs_probe_server(p, ix),
+        const struct server s = {hs_guard_node(g, ix), hs_guard_io_server(p, ix),
                                  state.conf.node_timeout_ms, is_member};
         if ((s.node->kind == HS_GUARD_MASTER || s.node->kind == HS_GUARD_REPLICA) &&
             f->applies(&s) && n++ < EXAMPLES_MAX)
             check_name(s.node, names[n - 1]);
     }
-    hs_probe_end(p);
+    hs_guard_io_end(p);
     if (n == 0)
         return;
-    admin_text_printf(t, "%son %" PRIu32 " server%s (", f->verdict, n, n == 1 ? "" : "s");
+    commands_text_printf(t, "%son %" PRIu32 " server%s (", f->verdict, n, n == 1 ? "" : "s");
     for (uint32_t i = 0; i < n && i < EXAMPLES_MAX; i++)
-        admin_text_printf(t, "%s%s", i > 0 ? ", " : "", names[i]);
-    admin_text_printf(t, "%s) %s. %s\r\n", n > EXAMPLES_MAX ? ", ..." : "", f->what, f->remedy);
+        commands_text_printf(t, "%s%s", i > 0 ? ", " : "", names[i]);
+    commands_text_printf(t, "%s) %s. %s\r\n", n > EXAMPLES_MAX ? ", ..." : "", f->what, f->remedy);
 }
 
-void admin_guard_check_servers(struct call *c, struct text *t)
+void commands_guard_check_servers(struct call *c, struct text *t)
 {
     for (size_t i = 0; i < sizeof(findings) / sizeof(findings[0]); i++)
-        put_finding(t, &findings[i], c->a->conf.probe, c->a->conf.monitored == NULL);
+        put_finding(t, &findings[i], c->a->conf.guard_io, c->a->conf.monitored == NULL);
 }

@@ -1,7 +1,7 @@
 /* hearsay.c - HEARSAY: what stock servers do not have. */
 #include "commands_int.h"
 
-static void answer_ok(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+static void answer_ok(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     (void)s;
     (void)r;
@@ -10,16 +10,16 @@ static void answer_ok(struct hs_resp_sink *out, struct session *s, struct admin_
 
 /* The store that this node speaks for tells how far it has replicated, so that
  * among replicas the one with the freshest data is elected first. */
-void admin_hearsay_offset(struct call *c)
+void commands_hearsay_offset(struct call *c)
 {
     int64_t offset;
-    if (!admin_call_int(c, &c->argv[2], &offset))
+    if (!commands_call_int(c, &c->argv[2], &offset))
         return;
     if (offset < 0) {
-        admin_error(c->s, "ERR the replication offset must not be negative");
+        commands_error(c->s, "ERR the replication offset must not be negative");
         return;
     }
-    struct admin_request *r = admin_request_new(c, HS_REQ_COMMAND);
+    struct commands_request *r = commands_request_new(c, HS_REQ_COMMAND);
     if (r == NULL)
         return;
     r->base.cmd.type = HS_CMD_OFFSET;

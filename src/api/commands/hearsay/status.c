@@ -17,7 +17,7 @@ enum {
 struct report {
     const struct hs_published *view;  /* the cluster that is described */
     struct hs_monitor_status monitor; /* zero without `monitor` */
-    struct hs_probe_crash crashes[HS_PROBE_CRASHES_MAX];
+    struct hs_guard_io_crash crashes[HS_GUARD_IO_CRASHES_MAX];
     uint32_t crashes_n;
     struct ranges ranges;
     bool is_stale;
@@ -118,19 +118,19 @@ static void put_problems(struct hs_resp_sink *out, const struct report *r)
 
 static void put_guard(struct call *c)
 {
-    uint64_t v[HS_PROBE_VALUES];
+    uint64_t v[HS_GUARD_IO_VALUES];
     hs_resp_bulk_str(c->out, "guard");
-    if (c->a->conf.probe == NULL) {
+    if (c->a->conf.guard_io == NULL) {
         hs_resp_null(c->out);
         return;
     }
-    hs_probe_values(c->a->conf.probe, v);
+    hs_guard_io_values(c->a->conf.guard_io, v);
     hs_resp_map(c->out, 5);
     put_text(c->out, "mode", c->view->conf.guard == HS_GUARD_YES ? "yes" : "observe");
-    put_number(c->out, "ready", v[HS_PROBE_READY]);
-    put_number(c->out, "up", v[HS_PROBE_GUARDS_UP]);
-    put_number(c->out, "known", v[HS_PROBE_GUARDS_KNOWN]);
-    put_number(c->out, "paused-s", v[HS_PROBE_PAUSED_S]);
+    put_number(c->out, "ready", v[HS_GUARD_IO_READY]);
+    put_number(c->out, "up", v[HS_GUARD_IO_GUARDS_UP]);
+    put_number(c->out, "known", v[HS_GUARD_IO_GUARDS_KNOWN]);
+    put_number(c->out, "paused-s", v[HS_GUARD_IO_PAUSED_S]);
 }
 
 static void put_report(struct call *c, const struct report *r, bool only_myself)
@@ -146,8 +146,8 @@ static void put_report(struct call *c, const struct report *r, bool only_myself)
     put_number(out, "epoch", t->current_epoch);
     put_text(out, "hash", hash);
     put_number(out, "open-slots", (uint64_t)t->migrating_n + t->importing_n);
-    put_number(out, "events-oldest", hs_watch_oldest(c->a->conf.watch));
-    put_number(out, "events-newest", hs_watch_newest(c->a->conf.watch));
+    put_number(out, "events-oldest", hs_events_oldest(c->a->conf.watch));
+    put_number(out, "events-newest", hs_events_newest(c->a->conf.watch));
     put_problems(out, r);
     put_guard(c);
     put_nodes(out, r, only_myself);
@@ -160,27 +160,27 @@ static void add_monitor(struct report *r, struct hs_monitor *monitor)
                   (r->monitor.problems_n > 0 && r->monitor.problems[0].is_blocking);
 }
 
-void admin_hearsay_status(struct call *c)
+void commands_hearsay_status(struct call *c)
 {
-    bool only_myself = c->argc == 3 && admin_arg_is(&c->argv[2], "myself");
+    bool only_myself = c->argc == 3 && commands_arg_is(&c->argv[2], "myself");
     if (c->argc > 2 && !only_myself) {
-        admin_sub_syntax(c);
+        commands_sub_syntax(c);
         return;
     }
     struct hs_snapshot *monitored = only_myself ? NULL : c->a->conf.monitored;
     struct report r = {.view = c->view,
                        .is_stale = hs_clock().mono.ms - c->view->published_ms > STALE_MS};
-    if (c->a->conf.probe != NULL)
-        r.crashes_n = hs_probe_crashes(c->a->conf.probe, r.crashes);
+    if (c->a->conf.guard_io != NULL)
+        r.crashes_n = hs_guard_io_crashes(c->a->conf.guard_io, r.crashes);
     if (monitored != NULL) {
         add_monitor(&r, c->a->conf.monitor);
         r.view = hs_snapshot_begin(monitored, c->s->info.reactor);
     }
-    if (admin_ranges_init(&r.ranges, r.view->topo)) {
+    if (commands_ranges_init(&r.ranges, r.view->topo)) {
         put_report(c, &r, only_myself);
-        admin_ranges_fini(&r.ranges);
+        commands_ranges_fini(&r.ranges);
     } else {
-        admin_error(c->s, "ERR out of memory");
+        commands_error(c->s, "ERR out of memory");
     }
     if (monitored != NULL)
         hs_snapshot_end(monitored, c->s->info.reactor);

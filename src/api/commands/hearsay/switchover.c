@@ -35,63 +35,63 @@ static bool find_master(struct call *c, struct hs_node_id *id)
 {
     char name[HS_IP_LEN + 8];
     struct hs_guard_node node = {.kind = HS_GUARD_NOBODY}, master = node;
-    const struct hs_guard *g = hs_probe_begin(c->a->conf.probe);
+    const struct hs_guard *g = hs_guard_io_begin(c->a->conf.guard_io);
     hs_ix ix = find(g, &c->argv[3]);
     if (ix != HS_NIL)
         node = *hs_guard_node(g, ix);
     if (node.kind == HS_GUARD_REPLICA && node.master != HS_NIL)
         master = *hs_guard_node(g, node.master);
-    hs_probe_end(c->a->conf.probe);
-    admin_arg_text(&c->argv[3], name, sizeof(name));
+    hs_guard_io_end(c->a->conf.guard_io);
+    commands_arg_text(&c->argv[3], name, sizeof(name));
     *id = node.id;
     if (node.kind == HS_GUARD_MASTER)
         return true;
     if (master.kind != HS_GUARD_NOBODY)
-        admin_error(c->s, "ERR %s is a replica already; its master is %s:%u", name, master.ip,
-                    (unsigned)(master.port != 0 ? master.port : master.tls_port));
+        commands_error(c->s, "ERR %s is a replica already; its master is %s:%u", name, master.ip,
+                       (unsigned)(master.port != 0 ? master.port : master.tls_port));
     else if (ix != HS_NIL)
-        admin_error(c->s, "ERR %s is not a master with slots", name);
+        commands_error(c->s, "ERR %s is not a master with slots", name);
     else
-        admin_error(c->s,
-                    "ERR unknown master '%s': use a node id or an ip:port that HEARSAY GUARD lists",
-                    name);
+        commands_error(
+            c->s, "ERR unknown master '%s': use a node id or an ip:port that HEARSAY GUARD lists",
+            name);
     return false;
 }
 
-static void answer(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+static void answer(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     if (r->base.number != 0)
         hs_resp_simple(out, r->base.why);
     else
-        admin_error(s, "ERR %s", r->base.why);
+        commands_error(s, "ERR %s", r->base.why);
 }
 
-void admin_switchover(struct call *c)
+void commands_switchover(struct call *c)
 {
     struct hs_node_id master;
     if (!find_master(c, &master))
         return;
-    struct admin_request *r = admin_request_new(c, HS_REQ_COMMAND);
+    struct commands_request *r = commands_request_new(c, HS_REQ_COMMAND);
     if (r == NULL)
         return;
     r->answer = answer;
-    r->bytes = hs_alloc(HS_PROBE_SWITCHED_LEN);
+    r->bytes = hs_alloc(HS_GUARD_IO_SWITCHED_LEN);
     r->base.why = (char *)r->bytes;
-    if (r->bytes != NULL && hs_probe_switch(c->a->conf.probe, &master)) {
+    if (r->bytes != NULL && hs_guard_io_switch(c->a->conf.guard_io, &master)) {
         c->s->reactor->switchover = r;
         return;
     }
-    admin_error(c->s, r->bytes == NULL ? "ERR out of memory"
-                                       : "ERR this guard is busy with another switchover");
+    commands_error(c->s, r->bytes == NULL ? "ERR out of memory"
+                                          : "ERR this guard is busy with another switchover");
     c->s->request = NULL;
-    admin_request_free(r);
+    commands_request_free(r);
 }
 
-void admin_switchover_answer(struct hs_admin *a, uint32_t reactor)
+void commands_switchover_answer(struct hs_commands *a, uint32_t reactor)
 {
-    struct admin_request *r = a->reactors[reactor].switchover;
+    struct commands_request *r = a->reactors[reactor].switchover;
     bool ok;
-    if (r == NULL || !hs_probe_switched(a->conf.probe, &ok, r->base.why))
+    if (r == NULL || !hs_guard_io_switched(a->conf.guard_io, &ok, r->base.why))
         return;
     r->base.number = ok;
     a->reactors[reactor].switchover = NULL;

@@ -20,16 +20,16 @@ static void put_hash(struct call *c)
  * none is left out. */
 static void put_changes(struct call *c, uint64_t since, uint64_t newest)
 {
-    struct hs_watch_event event;
+    struct hs_events_entry event;
     struct text list = {0};
-    struct hs_resp_sink out = admin_text_sink(&list, c->out->proto);
+    struct hs_resp_sink out = commands_text_sink(&list, c->out->proto);
     uint64_t lost = 0;
     size_t n = 0;
-    while (since < newest && hs_watch_next(c->a->conf.watch, &since, &event, &lost)) {
+    while (since < newest && hs_events_next(c->a->conf.watch, &since, &event, &lost)) {
         hs_resp_array(&out, 4);
         hs_resp_int(&out, (int64_t)event.seq);
         hs_resp_int(&out, event.at_ms);
-        hs_resp_bulk_str(&out, hs_watch_event_row(event.kind)->name);
+        hs_resp_bulk_str(&out, hs_events_row(event.kind)->name);
         hs_resp_bulk_str(&out, event.text);
         n++;
     }
@@ -40,16 +40,16 @@ static void put_changes(struct call *c, uint64_t since, uint64_t newest)
     hs_resp_array(c->out, whole ? n : 0);
     if (whole && n > 0)
         c->out->put(c->out->ctx, list.p, list.n);
-    admin_text_free(&list);
+    commands_text_free(&list);
 }
 
 static void topology_since(struct call *c)
 {
     int64_t since;
-    if (!admin_call_int(c, &c->argv[3], &since))
+    if (!commands_call_int(c, &c->argv[3], &since))
         return;
-    uint64_t newest = hs_watch_newest(c->a->conf.watch);
-    bool known = since >= 0 && (uint64_t)since >= hs_watch_oldest(c->a->conf.watch) &&
+    uint64_t newest = hs_events_newest(c->a->conf.watch);
+    bool known = since >= 0 && (uint64_t)since >= hs_events_oldest(c->a->conf.watch) &&
                  (uint64_t)since <= newest;
     hs_resp_map(c->out, 4);
     hs_resp_bulk_str(c->out, "version");
@@ -66,12 +66,12 @@ static void topology_since(struct call *c)
     hs_resp_array(c->out, 0);
 }
 
-void admin_hearsay_topology(struct call *c)
+void commands_hearsay_topology(struct call *c)
 {
-    if (c->argc == 3 && admin_arg_is(&c->argv[2], "hash"))
+    if (c->argc == 3 && commands_arg_is(&c->argv[2], "hash"))
         put_hash(c);
-    else if (c->argc == 4 && admin_arg_is(&c->argv[2], "since"))
+    else if (c->argc == 4 && commands_arg_is(&c->argv[2], "since"))
         topology_since(c);
     else
-        admin_sub_syntax(c);
+        commands_sub_syntax(c);
 }

@@ -77,7 +77,7 @@ static void put_link(struct hs_resp_sink *out, const struct hs_topo_node *n, int
     put_str(out, "one-way", one_way[hs_topo_one_way(n, now_ms, timeout_ms)]);
 }
 
-void admin_hearsay_links(struct call *c)
+void commands_hearsay_links(struct call *c)
 {
     const struct hs_topo *t = c->view->topo;
     size_t n = 0;
@@ -98,7 +98,7 @@ void admin_hearsay_links(struct call *c)
 struct question {
     const struct hs_topo *topo;
     const struct hs_topo_node *node;
-    struct hs_admin_evidence evidence;
+    struct hs_commands_evidence evidence;
     int64_t now_ms, timeout_ms;
     uint32_t others_n, ours, needed; /* who accuses it: other voters, we as one */
 };
@@ -120,18 +120,18 @@ static void explain_fail(const struct question *q, struct text *t)
     int64_t left_ms = node->fail_ms + 2 * q->timeout_ms - q->now_ms;
     bool answers = node->ping_sent_ms == 0 && node->heard_to_ms > node->fail_ms;
     if (q->topo->is_monitored)
-        admin_text_printf(t, "FAIL: a majority of the masters agreed that the node is down. The "
-                             "servers clear the flag after it answers again");
+        commands_text_printf(t, "FAIL: a majority of the masters agreed that the node is down. The "
+                                "servers clear the flag after it answers again");
     else if (answers && is_voter(node) && left_ms > 0)
-        admin_text_printf(t,
-                          "FAIL stays for %" PRId64
-                          " ms more although the node answers: it is a master with slots, and a "
-                          "failover may be in progress",
-                          left_ms);
+        commands_text_printf(t,
+                             "FAIL stays for %" PRId64
+                             " ms more although the node answers: it is a master with slots, and a "
+                             "failover may be in progress",
+                             left_ms);
     else if (answers)
-        admin_text_printf(t, "FAIL is cleared with the node's next answer");
+        commands_text_printf(t, "FAIL is cleared with the node's next answer");
     else
-        admin_text_printf(
+        commands_text_printf(
             t, "FAIL stays: %s. The flag is cleared when the node answers a ping",
             node->link_to_ms == 0
                 ? "no connection to the node can be made (the log reports TLS failures)"
@@ -141,17 +141,17 @@ static void explain_fail(const struct question *q, struct text *t)
 static void explain_pfail(const struct question *q, struct text *t)
 {
     if (q->topo->is_monitored)
-        admin_text_printf(t,
-                          "suspected (PFAIL): the node does not answer the servers' pings. FAIL "
-                          "needs reports from %u of the %u masters with slots",
-                          q->needed, q->topo->size);
+        commands_text_printf(t,
+                             "suspected (PFAIL): the node does not answer the servers' pings. FAIL "
+                             "needs reports from %u of the %u masters with slots",
+                             q->needed, q->topo->size);
     else if (missing(q) > 0)
-        admin_text_printf(t,
-                          "suspected here, not FAIL: %u more of the %u masters with slots must "
-                          "report it within two node timeouts",
-                          missing(q), q->topo->size);
+        commands_text_printf(t,
+                             "suspected here, not FAIL: %u more of the %u masters with slots must "
+                             "report it within two node timeouts",
+                             missing(q), q->topo->size);
     else
-        admin_text_printf(
+        commands_text_printf(
             t, "suspected here; the quorum is reached, so FAIL follows with the next report");
 }
 
@@ -159,18 +159,18 @@ static void explain_ok(const struct question *q, struct text *t)
 {
     int64_t silent_ms = q->node->ping_sent_ms != 0 ? q->now_ms - q->node->ping_sent_ms : 0;
     if ((q->node->flags & HS_NODE_MYSELF) != 0)
-        admin_text_printf(t, "this is the node that you are connected to");
+        commands_text_printf(t, "this is the node that you are connected to");
     else if (q->others_n > 0)
-        admin_text_printf(
+        commands_text_printf(
             t, "not suspected here: the node is reachable, although %u others report it as failing",
             q->others_n);
     else if (silent_ms >= SILENT_MS)
-        admin_text_printf(t,
-                          "not suspected yet: the node has not answered for %" PRId64
-                          " ms, and is suspected after %" PRId64 " ms",
-                          silent_ms, q->timeout_ms);
+        commands_text_printf(t,
+                             "not suspected yet: the node has not answered for %" PRId64
+                             " ms, and is suspected after %" PRId64 " ms",
+                             silent_ms, q->timeout_ms);
     else
-        admin_text_printf(t, "healthy: there are no failure reports");
+        commands_text_printf(t, "healthy: there are no failure reports");
 }
 
 static const char *crash_proof(const struct question *q)
@@ -182,29 +182,29 @@ static const char *crash_proof(const struct question *q)
     return "crashed: this guard saw its process exit";
 }
 
-static void explain(const struct question *q, enum hs_admin_liveness liveness, struct text *t)
+static void explain(const struct question *q, enum hs_commands_liveness liveness, struct text *t)
 {
     const struct hs_monitor_status *m = &q->evidence.monitor;
     if (q->evidence.is_stale && q->topo->is_monitored)
-        admin_text_printf(
+        commands_text_printf(
             t,
             "the view of the cluster is stale: the last answer of a server is %" PRId64 " ms old%s",
-            m->age_ms, liveness == HS_ADMIN_NODE_UNKNOWN ? "" : "; ");
-    if (hs_admin_crashed_at(&q->evidence, &q->node->id) != 0)
-        admin_text_printf(t, "%s, and %s; ", crash_proof(q),
-                          q->node->slots_n > 0 ? "its slots are not served" : "it was replaced");
-    if (liveness == HS_ADMIN_NODE_FAIL)
+            m->age_ms, liveness == HS_COMMANDS_NODE_UNKNOWN ? "" : "; ");
+    if (hs_commands_crashed_at(&q->evidence, &q->node->id) != 0)
+        commands_text_printf(t, "%s, and %s; ", crash_proof(q),
+                             q->node->slots_n > 0 ? "its slots are not served" : "it was replaced");
+    if (liveness == HS_COMMANDS_NODE_FAIL)
         explain_fail(q, t);
-    else if (liveness == HS_ADMIN_NODE_PFAIL)
+    else if (liveness == HS_COMMANDS_NODE_PFAIL)
         explain_pfail(q, t);
-    else if (liveness == HS_ADMIN_NODE_OK)
+    else if (liveness == HS_COMMANDS_NODE_OK)
         explain_ok(q, t);
-    else if (liveness != HS_ADMIN_NODE_UNKNOWN)
-        admin_text_printf(t, "%sthe servers flag it after the node timeout of %" PRId64 " ms",
-                          liveness == HS_ADMIN_NODE_CRASHED
-                              ? ""
-                              : "disconnected: the other servers have no link to the node; ",
-                          q->timeout_ms);
+    else if (liveness != HS_COMMANDS_NODE_UNKNOWN)
+        commands_text_printf(t, "%sthe servers flag it after the node timeout of %" PRId64 " ms",
+                             liveness == HS_COMMANDS_NODE_CRASHED
+                                 ? ""
+                                 : "disconnected: the other servers have no link to the node; ",
+                             q->timeout_ms);
 }
 
 static void put_accuser(struct hs_resp_sink *out, const struct question *q,
@@ -228,11 +228,11 @@ static const char *cluster_state(const struct question *q)
 enum { SWITCH_PAIRS = 2 };
 
 /* Of the last failover of its shard that it had a part in. */
-static void put_switch(struct hs_resp_sink *out, struct hs_watch *w, const struct hs_node_id *id,
+static void put_switch(struct hs_resp_sink *out, struct hs_events *w, const struct hs_node_id *id,
                        int64_t now_ms)
 {
-    struct hs_watch_switch s = {.no_master_ms = -1};
-    bool found = w != NULL && hs_watch_last_switch(w, id, &s);
+    struct hs_events_switch s = {.no_master_ms = -1};
+    bool found = w != NULL && hs_events_last_switch(w, id, &s);
     put_ago(out, "switched-ms", found ? s.at_ms : 0, now_ms);
     hs_resp_bulk_str(out, "no-master-ms");
     if (s.no_master_ms >= 0)
@@ -242,20 +242,20 @@ static void put_switch(struct hs_resp_sink *out, struct hs_watch *w, const struc
 }
 
 static void put_why(struct hs_resp_sink *out, const struct question *q, const struct hs_accuser *v,
-                    uint32_t v_n, struct hs_watch *w)
+                    uint32_t v_n, struct hs_events *w)
 {
     const uint16_t down = HS_NODE_PFAIL | HS_NODE_FAIL;
     const struct hs_topo_node *n = q->node;
-    enum hs_admin_liveness liveness = hs_admin_liveness(&q->evidence, q->topo, n);
+    enum hs_commands_liveness liveness = hs_commands_liveness(&q->evidence, q->topo, n);
     struct text why = {0};
     explain(q, liveness, &why);
     hs_resp_map(out, 3 + 9 + 2 + SWITCH_PAIRS + 2);
     put_node(out, n);
     put_str(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
-    put_str(out, "state", hs_admin_liveness_name(liveness));
+    put_str(out, "state", hs_commands_liveness_name(liveness));
     hs_resp_bulk_str(out, "why");
     hs_resp_bulk(out, why.failed ? "" : why.p, why.failed ? 0 : why.n);
-    admin_text_free(&why);
+    commands_text_free(&why);
     put_ago(out, "pfail-since-ms", (n->flags & down) != 0 ? n->pfail_ms : 0, q->now_ms);
     put_ago(out, "fail-since-ms", (n->flags & HS_NODE_FAIL) != 0 ? n->fail_ms : 0, q->now_ms);
     put_int(out, "voters", q->topo->size);
@@ -270,11 +270,11 @@ static void put_why(struct hs_resp_sink *out, const struct question *q, const st
     hs_resp_map(out, LINK_PAIRS);
     put_link(out, n, q->now_ms, q->timeout_ms);
     put_switch(out, w, &n->id, hs_clock().wall.ms);
-    put_ago(out, "crashed-ms", hs_admin_crashed_at(&q->evidence, &n->id), hs_clock().wall.ms);
+    put_ago(out, "crashed-ms", hs_commands_crashed_at(&q->evidence, &n->id), hs_clock().wall.ms);
     put_str(out, "cluster-state", cluster_state(q));
 }
 
-static void answer_why(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+static void answer_why(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     const uint16_t down = HS_NODE_PFAIL | HS_NODE_FAIL;
     struct hs_snapshot *snapshot = s->admin->conf.snapshot;
@@ -282,7 +282,7 @@ static void answer_why(struct hs_resp_sink *out, struct session *s, struct admin
     const struct hs_topo *t = view->topo;
     uint16_t ix = hs_topo_find(t, &r->base.cmd.id);
     if (ix == HS_TOPO_NONE) {
-        admin_error(s, "ERR Unknown node %s", r->text);
+        commands_error(s, "ERR Unknown node %s", r->text);
     } else {
         const struct hs_topo_node *n = &t->nodes[ix];
         struct question q = {
@@ -294,7 +294,7 @@ static void answer_why(struct hs_resp_sink *out, struct session *s, struct admin
             .ours = (n->flags & down) != 0 && is_voter(&t->nodes[0]),
             .needed = t->size / 2 + 1,
         };
-        hs_admin_evidence(s->admin->conf.monitor, s->admin->conf.probe, &q.evidence);
+        hs_commands_evidence(s->admin->conf.monitor, s->admin->conf.guard_io, &q.evidence);
         uint32_t told = q.others_n < r->base.accusers_max ? q.others_n : r->base.accusers_max;
         put_why(out, &q, r->base.accusers, told, s->admin->conf.watch);
     }
@@ -315,7 +315,7 @@ static bool has_host_name(const struct hs_topo_node *n, const struct hs_arg *a)
 static uint16_t find_node(const struct hs_topo *t, const struct hs_arg *a)
 {
     char address[HS_IP_LEN + 16];
-    uint16_t found = admin_arg_node(t, a);
+    uint16_t found = commands_arg_node(t, a);
     for (uint16_t i = 0; i < t->nodes_n && found == HS_TOPO_NONE; i++) {
         const struct hs_topo_node *n = &t->nodes[i];
         size_t len = format_address(n, address, sizeof(address));
@@ -330,7 +330,7 @@ static uint16_t find_node(const struct hs_topo *t, const struct hs_arg *a)
 /* False: the monitored cluster has no such node. */
 static bool why_monitored(struct call *c)
 {
-    const struct hs_admin_conf *conf = &c->a->conf;
+    const struct hs_commands_conf *conf = &c->a->conf;
     const struct hs_published *view = hs_snapshot_begin(conf->monitored, c->s->info.reactor);
     const struct hs_topo *t = view->topo;
     uint16_t ix = find_node(t, &c->argv[2]);
@@ -343,14 +343,14 @@ static bool why_monitored(struct call *c)
             .others_n = t->nodes[ix].reports_n,
             .needed = t->size / 2 + 1,
         };
-        hs_admin_evidence(conf->monitor, conf->probe, &q.evidence);
+        hs_commands_evidence(conf->monitor, conf->guard_io, &q.evidence);
         put_why(c->out, &q, NULL, 0, conf->watch);
     }
     hs_snapshot_end(conf->monitored, c->s->info.reactor);
     return ix != HS_TOPO_NONE;
 }
 
-void admin_hearsay_why(struct call *c)
+void commands_hearsay_why(struct call *c)
 {
     if (c->a->conf.monitored != NULL && why_monitored(c))
         return;
@@ -358,20 +358,20 @@ void admin_hearsay_why(struct call *c)
     uint16_t ix = find_node(t, &c->argv[2]);
     char id[64];
     if (ix == HS_TOPO_NONE) {
-        admin_error(c->s, "ERR Unknown node %s", admin_arg_text(&c->argv[2], id, sizeof(id)));
+        commands_error(c->s, "ERR Unknown node %s", commands_arg_text(&c->argv[2], id, sizeof(id)));
         return;
     }
     struct hs_accuser *accusers = hs_alloc(t->nodes_n * sizeof(*accusers));
-    struct admin_request *r = accusers != NULL ? admin_request_new(c, HS_REQ_ACCUSERS) : NULL;
+    struct commands_request *r = accusers != NULL ? commands_request_new(c, HS_REQ_ACCUSERS) : NULL;
     if (r == NULL) {
         if (accusers == NULL)
-            admin_error(c->s, "ERR out of memory");
+            commands_error(c->s, "ERR out of memory");
         hs_free(accusers);
         return;
     }
     r->base.accusers = accusers;
     r->base.accusers_max = t->nodes_n;
     r->base.cmd.id = t->nodes[ix].id;
-    admin_arg_text(&c->argv[2], r->text, sizeof(r->text));
+    commands_arg_text(&c->argv[2], r->text, sizeof(r->text));
     r->answer = answer_why;
 }

@@ -7,7 +7,7 @@
  * with them: an error would have to be answered before those that went ahead.
  * All are answered when the last is delivered.
  *
- * Bound: ADMIN_BATCH_MAX commands that have BATCH_BYTES_MAX together, but for a first
+ * Bound: COMMANDS_BATCH_MAX commands that have BATCH_BYTES_MAX together, but for a first
  * one that is larger. What is beyond, and any other command, waits in the parser
  * for the answer. */
 #include "commands_int.h"
@@ -17,8 +17,8 @@ enum { BATCH_BYTES_MAX = 64 * 1024 };
 /* False: no memory, and nothing more can be put. */
 static bool put(struct batch *b, const struct hs_arg *channel, const struct hs_arg *message)
 {
-    admin_text_put(&b->bytes, channel->p, channel->n);
-    admin_text_put(&b->bytes, message->p, message->n);
+    commands_text_put(&b->bytes, channel->p, channel->n);
+    commands_text_put(&b->bytes, message->p, message->n);
     if (b->bytes.failed)
         return false;
     b->messages[b->n++] = (struct hs_publish){
@@ -28,31 +28,31 @@ static bool put(struct batch *b, const struct hs_arg *channel, const struct hs_a
     return true;
 }
 
-static void answer(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+static void answer(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     uint32_t left = r->base.err == HS_CMD_ERR_STOPPING ? (uint32_t)r->base.number : 0;
     for (uint32_t i = 0; i < r->batch->n - left; i++)
         hs_resp_int(out, r->batch->receivers[i].n);
     for (; left > 0; left--) {
-        admin_stopping(s);
+        commands_stopping(s);
         if (left > 1) /* the last one is the session's to count */
-            admin_cmdstats_failed_late(s);
+            commands_cmdstats_failed_late(s);
     }
 }
 
-void admin_batch_begin(struct call *c, bool sharded)
+void commands_batch_begin(struct call *c, bool sharded)
 {
     struct batch *b = hs_alloc(sizeof(*b));
     bool ok = b != NULL && put(b, &c->argv[1], &c->argv[2]);
-    struct admin_request *r = ok ? admin_request_new(c, HS_REQ_PUBLISH) : NULL;
+    struct commands_request *r = ok ? commands_request_new(c, HS_REQ_PUBLISH) : NULL;
     if (r == NULL) {
         if (!ok)
-            admin_error(c->s, "ERR out of memory");
-        admin_batch_free(b);
+            commands_error(c->s, "ERR out of memory");
+        commands_batch_free(b);
         return;
     }
     /* ASKING may be why this one is served here, and the next would not be. */
-    b->max = c->asking ? 1 : ADMIN_BATCH_MAX;
+    b->max = c->asking ? 1 : COMMANDS_BATCH_MAX;
     r->batch = b;
     r->answer = answer;
     r->base.cmd.type = HS_CMD_PUBLISH;
@@ -61,11 +61,11 @@ void admin_batch_begin(struct call *c, bool sharded)
 
 /* Whether the command that the parser has just given is one more of the same, and
  * certain to be taken by the owner as the first was. */
-static bool is_alike(const struct session *s, const struct admin_cmd *cmd)
+static bool is_alike(const struct session *s, const struct commands_cmd *cmd)
 {
     const struct hs_arg *argv = s->parser.args;
     const struct batch *b = s->request->batch;
-    if (s->parser.args_n != 3 || !admin_is_named(cmd, &argv[0]))
+    if (s->parser.args_n != 3 || !commands_is_named(cmd, &argv[0]))
         return false;
     if (argv[1].n + argv[2].n > BATCH_BYTES_MAX - b->bytes.n)
         return false;
@@ -74,20 +74,20 @@ static bool is_alike(const struct session *s, const struct admin_cmd *cmd)
         (argv[1].n != b->messages[0].channel_len || memcmp(argv[1].p, b->bytes.p, argv[1].n) != 0))
         return false;
     if (!s->request->base.cmd.sharded)
-        return !admin_is_event_channel(argv[1].p, argv[1].n);
-    return admin_key_slot(argv[1].p, argv[1].n) ==
-           admin_key_slot(b->bytes.p, b->messages[0].channel_len);
+        return !commands_is_event_channel(argv[1].p, argv[1].n);
+    return commands_key_slot(argv[1].p, argv[1].n) ==
+           commands_key_slot(b->bytes.p, b->messages[0].channel_len);
 }
 
 static bool join(struct session *s)
 {
-    const struct admin_cmd *cmd = atomic_load_explicit(&s->last_cmd, memory_order_relaxed);
+    const struct commands_cmd *cmd = atomic_load_explicit(&s->last_cmd, memory_order_relaxed);
     struct call c = {.s = s, .a = s->admin, .top = cmd, .cmd = cmd};
     int64_t began_ns = hs_clock_ns();
     if (!is_alike(s, cmd) || !put(s->request->batch, &s->parser.args[1], &s->parser.args[2]))
         return false;
     atomic_fetch_add_explicit(&s->reactor->commands, 1, memory_order_relaxed);
-    admin_cmdstats_ran(&c, (uint64_t)(hs_clock_ns() - began_ns), false);
+    commands_cmdstats_ran(&c, (uint64_t)(hs_clock_ns() - began_ns), false);
     return true;
 }
 
@@ -100,9 +100,9 @@ static bool may_grow(const struct session *s)
            b->bytes.n < BATCH_BYTES_MAX;
 }
 
-void admin_batch_fill(struct session *s)
+void commands_batch_fill(struct session *s)
 {
-    struct admin_request *r = s->request;
+    struct commands_request *r = s->request;
     if (r == NULL || r->batch == NULL)
         return;
     while (may_grow(s) && hs_resp_next(&s->parser) == HS_RESP_OK) {

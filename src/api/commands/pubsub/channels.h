@@ -5,8 +5,8 @@
  * holds, so a delivery touches nothing shared. One more set, of counts only
  * and behind a lock, is the directory that PUBSUB reads.
  */
-#ifndef ADMIN_CHANNELS_H
-#define ADMIN_CHANNELS_H
+#ifndef COMMANDS_CHANNELS_H
+#define COMMANDS_CHANNELS_H
 
 #include "hearsay/base.h"
 

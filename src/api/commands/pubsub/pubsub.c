@@ -54,13 +54,13 @@ static void confirm(struct call *c, const struct hs_arg *name)
 
 /* ---- subscribing ---- */
 
-void admin_cmd_subscribe(struct call *c)
+void commands_cmd_subscribe(struct call *c)
 {
     enum topic_kind kind = kind_of(c);
-    if (kind == TOPIC_SHARD && !admin_shard_served(c))
+    if (kind == TOPIC_SHARD && !commands_shard_served(c))
         return;
     for (size_t i = 1; i < c->argc; i++) {
-        if (!admin_subscribe(c, kind, &c->argv[i]))
+        if (!commands_subscribe(c, kind, &c->argv[i]))
             return;
         confirm(c, &c->argv[i]);
     }
@@ -79,15 +79,15 @@ static void unsubscribe_kind(struct call *c, enum topic_kind kind)
         hs_resp_push(&out, 3);
         hs_resp_bulk_str(&out, c->cmd->name);
         hs_resp_bulk(&out, sub->topic->name, sub->topic->n);
-        admin_unsubscribe(s, sub);
+        commands_unsubscribe(s, sub);
         hs_resp_int(&out, shown_n(s, kind));
     }
 }
 
-void admin_cmd_unsubscribe(struct call *c)
+void commands_cmd_unsubscribe(struct call *c)
 {
     enum topic_kind kind = kind_of(c);
-    if (kind == TOPIC_SHARD && !admin_shard_served(c))
+    if (kind == TOPIC_SHARD && !commands_shard_served(c))
         return;
     if (c->argc == 1)
         unsubscribe_kind(c, kind);
@@ -96,7 +96,7 @@ void admin_cmd_unsubscribe(struct call *c)
         struct subscription *sub =
             channels_subscription(&c->s->reactor->channels, kind, c->s, name->p, name->n);
         if (sub != NULL)
-            admin_unsubscribe(c->s, sub);
+            commands_unsubscribe(c->s, sub);
         confirm(c, name);
     }
 }
@@ -105,24 +105,26 @@ void admin_cmd_unsubscribe(struct call *c)
 
 /* PUBLISH and SPUBLISH. The bound is that of a frame: peers close the link of
  * one who sends more than they take, and a node of ours takes no more. */
-void admin_cmd_publish(struct call *c)
+void commands_cmd_publish(struct call *c)
 {
     const struct hs_arg *channel = &c->argv[1], *message = &c->argv[2];
     bool sharded = c->cmd->first != 0;
-    if (sharded && !admin_shard_served(c))
+    if (sharded && !commands_shard_served(c))
         return;
-    if (!sharded && admin_is_event_channel(channel->p, channel->n)) {
-        admin_error(c->s, "ERR channels that begin with __hearsay__: are for events of this node");
+    if (!sharded && commands_is_event_channel(channel->p, channel->n)) {
+        commands_error(c->s,
+                       "ERR channels that begin with __hearsay__: are for events of this node");
         return;
     }
     if (channel->n > HS_PUBLISH_MAX || message->n > HS_PUBLISH_MAX - channel->n) {
-        admin_error(c->s,
-                    "ERR channel and message are longer than %d bytes, the most that the cluster "
-                    "bus carries",
-                    HS_PUBLISH_MAX);
+        commands_error(
+            c->s,
+            "ERR channel and message are longer than %d bytes, the most that the cluster "
+            "bus carries",
+            HS_PUBLISH_MAX);
         return;
     }
-    admin_batch_begin(c, sharded);
+    commands_batch_begin(c, sharded);
 }
 
 /* ---- PUBSUB ---- */
@@ -135,20 +137,20 @@ static enum topic_kind asked_kind(const struct call *c)
 static bool is_listed(const struct topic *t, const struct hs_arg *pattern)
 {
     struct hs_arg name = {.p = t->name, .n = t->n};
-    return pattern == NULL || admin_glob(pattern, &name, false);
+    return pattern == NULL || commands_glob(pattern, &name, false);
 }
 
 /* Names of arbitrary length go through a text of their own, so that the lock is
  * not held while a reply grows. */
-void admin_pubsub_channels(struct call *c)
+void commands_pubsub_channels(struct call *c)
 {
     if (c->argc > 3) {
-        admin_sub_syntax(c);
+        commands_sub_syntax(c);
         return;
     }
     const struct hs_arg *pattern = c->argc == 3 ? &c->argv[2] : NULL;
     struct text names = {0};
-    struct hs_resp_sink out = admin_text_sink(&names, c->out->proto);
+    struct hs_resp_sink out = commands_text_sink(&names, c->out->proto);
     size_t n = 0;
     hs_lock_take(c->a->directory_lock);
     const struct topic *t = c->a->directory.kinds[asked_kind(c)].first;
@@ -160,16 +162,16 @@ void admin_pubsub_channels(struct call *c)
     }
     hs_lock_release(c->a->directory_lock);
     if (names.failed) {
-        admin_error(c->s, "ERR out of memory");
+        commands_error(c->s, "ERR out of memory");
     } else {
         hs_resp_array(c->out, n);
         if (n > 0)
             c->out->put(c->out->ctx, names.p, names.n);
     }
-    admin_text_free(&names);
+    commands_text_free(&names);
 }
 
-static uint32_t directory_n(struct hs_admin *a, enum topic_kind kind, const struct hs_arg *name)
+static uint32_t directory_n(struct hs_commands *a, enum topic_kind kind, const struct hs_arg *name)
 {
     hs_lock_take(a->directory_lock);
     const struct topic *t = channels_find(&a->directory, kind, name->p, name->n);
@@ -178,7 +180,7 @@ static uint32_t directory_n(struct hs_admin *a, enum topic_kind kind, const stru
     return n;
 }
 
-void admin_pubsub_numsub(struct call *c)
+void commands_pubsub_numsub(struct call *c)
 {
     hs_resp_array(c->out, (c->argc - 2) * 2);
     for (size_t i = 2; i < c->argc; i++) {
@@ -188,7 +190,7 @@ void admin_pubsub_numsub(struct call *c)
 }
 
 /* As the stock server: patterns, not subscriptions to them. */
-void admin_pubsub_numpat(struct call *c)
+void commands_pubsub_numpat(struct call *c)
 {
     hs_lock_take(c->a->directory_lock);
     uint32_t n = c->a->directory.kinds[TOPIC_PATTERN].by_name.n;

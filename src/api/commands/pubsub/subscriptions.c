@@ -10,20 +10,21 @@ static uint32_t subscriptions_n(const struct session *s)
     return n;
 }
 
-bool admin_is_subscriber(const struct session *s)
+bool commands_is_subscriber(const struct session *s)
 {
     return subscriptions_n(s) > 0;
 }
 
-bool admin_allowed_to_subscriber(struct call *c)
+bool commands_allowed_to_subscriber(struct call *c)
 {
-    if (c->s->sink.proto != 2 || (c->cmd->flags & SUBSCRIBED) != 0 || !admin_is_subscriber(c->s))
+    if (c->s->sink.proto != 2 || (c->cmd->flags & SUBSCRIBED) != 0 || !commands_is_subscriber(c->s))
         return true;
     bool is_sub = c->top != c->cmd;
-    admin_error(c->s,
-                "ERR Can't execute '%s%s%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT "
-                "/ RESET are allowed in this context",
-                c->top->name, is_sub ? "|" : "", is_sub ? c->cmd->name : "");
+    commands_error(
+        c->s,
+        "ERR Can't execute '%s%s%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT "
+        "/ RESET are allowed in this context",
+        c->top->name, is_sub ? "|" : "", is_sub ? c->cmd->name : "");
     return false;
 }
 
@@ -35,14 +36,14 @@ static void tell(struct session *s, enum topic_kind kind)
     hs_net_set_subscribers(*s->admin->conf.net, s->info.reactor, r->channels.n > 0);
 }
 
-static void directory_down(struct hs_admin *a, enum topic_kind kind, const char *name, size_t n)
+static void directory_down(struct hs_commands *a, enum topic_kind kind, const char *name, size_t n)
 {
     hs_lock_take(a->directory_lock);
     channels_count_down(&a->directory, kind, name, n);
     hs_lock_release(a->directory_lock);
 }
 
-static bool directory_up(struct hs_admin *a, enum topic_kind kind, const char *name, size_t n)
+static bool directory_up(struct hs_commands *a, enum topic_kind kind, const char *name, size_t n)
 {
     hs_lock_take(a->directory_lock);
     bool counted = channels_count_up(&a->directory, kind, name, n);
@@ -50,35 +51,36 @@ static bool directory_up(struct hs_admin *a, enum topic_kind kind, const char *n
     return counted;
 }
 
-bool admin_is_event_channel(const void *channel, size_t n)
+bool commands_is_event_channel(const void *channel, size_t n)
 {
     return n >= sizeof(EVENTS_PREFIX) - 1 &&
            memcmp(channel, EVENTS_PREFIX, sizeof(EVENTS_PREFIX) - 1) == 0;
 }
 
-bool admin_names_events(const struct hs_arg *pattern)
+bool commands_names_events(const struct hs_arg *pattern)
 {
     return pattern->n >= sizeof(EVENTS_NAME) - 1 &&
            memcmp(pattern->p, EVENTS_NAME, sizeof(EVENTS_NAME) - 1) == 0;
 }
 
-void admin_events_catch_up(struct hs_admin *a, struct reactor *r)
+void commands_events_catch_up(struct hs_commands *a, struct reactor *r)
 {
-    r->events_seen = hs_watch_newest(a->conf.watch);
+    r->events_seen = hs_events_newest(a->conf.watch);
 }
 
-bool admin_subscribe(struct call *c, enum topic_kind kind, const struct hs_arg *name)
+bool commands_subscribe(struct call *c, enum topic_kind kind, const struct hs_arg *name)
 {
     struct session *s = c->s;
     struct channels *channels = &s->reactor->channels;
     if (channels_subscription(channels, kind, s, name->p, name->n) != NULL)
         return true;
-    if (subscriptions_n(s) >= ADMIN_SUBSCRIPTIONS_MAX) {
-        admin_error(s, "ERR a client may have %d subscriptions at most", ADMIN_SUBSCRIPTIONS_MAX);
+    if (subscriptions_n(s) >= COMMANDS_SUBSCRIPTIONS_MAX) {
+        commands_error(s, "ERR a client may have %d subscriptions at most",
+                       COMMANDS_SUBSCRIPTIONS_MAX);
         return false;
     }
     if (channels->n == 0)
-        admin_events_catch_up(s->admin, s->reactor);
+        commands_events_catch_up(s->admin, s->reactor);
     bool counted = directory_up(s->admin, kind, name->p, name->n);
     if (counted && channels_subscribe(channels, kind, s, &s->listening, name->p, name->n) != NULL) {
         tell(s, kind);
@@ -86,11 +88,11 @@ bool admin_subscribe(struct call *c, enum topic_kind kind, const struct hs_arg *
     }
     if (counted)
         directory_down(s->admin, kind, name->p, name->n);
-    admin_error(s, "ERR out of memory");
+    commands_error(s, "ERR out of memory");
     return false;
 }
 
-void admin_unsubscribe(struct session *s, struct subscription *sub)
+void commands_unsubscribe(struct session *s, struct subscription *sub)
 {
     enum topic_kind kind = sub->topic->kind;
     directory_down(s->admin, kind, sub->topic->name, sub->topic->n);
@@ -98,9 +100,9 @@ void admin_unsubscribe(struct session *s, struct subscription *sub)
     tell(s, kind);
 }
 
-void admin_unsubscribe_all(struct session *s)
+void commands_unsubscribe_all(struct session *s)
 {
     for (int k = 0; k < TOPIC_KINDS; k++)
         while (s->listening.kinds[k].first != NULL)
-            admin_unsubscribe(s, s->listening.kinds[k].first);
+            commands_unsubscribe(s, s->listening.kinds[k].first);
 }

@@ -19,37 +19,37 @@ static bool kill_filter_add(struct call *c, struct kill_filter *f, const struct 
                             const struct hs_arg *value)
 {
     char word[129];
-    if (admin_arg_is(key, "id")) {
-        if (admin_arg_int(value, &f->id) && f->id > 0)
+    if (commands_arg_is(key, "id")) {
+        if (commands_arg_int(value, &f->id) && f->id > 0)
             return true;
-        admin_error(c->s, "ERR client-id should be greater than 0");
+        commands_error(c->s, "ERR client-id should be greater than 0");
         return false;
     }
-    if (admin_arg_is(key, "addr")) {
+    if (commands_arg_is(key, "addr")) {
         f->addr = value;
-    } else if (admin_arg_is(key, "laddr")) {
+    } else if (commands_arg_is(key, "laddr")) {
         f->laddr = value;
-    } else if (admin_arg_is(key, "skipme") &&
-               (admin_arg_is(value, "yes") || admin_arg_is(value, "no"))) {
-        f->skip_me = admin_arg_is(value, "yes");
-    } else if (admin_arg_is(key, "type")) {
-        if (!admin_client_type_ok(c, value))
+    } else if (commands_arg_is(key, "skipme") &&
+               (commands_arg_is(value, "yes") || commands_arg_is(value, "no"))) {
+        f->skip_me = commands_arg_is(value, "yes");
+    } else if (commands_arg_is(key, "type")) {
+        if (!commands_client_type_ok(c, value))
             return false;
         f->type = value;
-    } else if (admin_arg_is(key, "user") && admin_is_user(&c->view->conf, value)) {
+    } else if (commands_arg_is(key, "user") && commands_is_user(&c->view->conf, value)) {
         f->user = value;
-    } else if (admin_arg_is(key, "user")) {
-        admin_error(c->s, "ERR No such user '%s'", admin_arg_text(value, word, sizeof(word)));
+    } else if (commands_arg_is(key, "user")) {
+        commands_error(c->s, "ERR No such user '%s'", commands_arg_text(value, word, sizeof(word)));
         return false;
     } else {
-        admin_syntax(c);
+        commands_syntax(c);
         return false;
     }
     return true;
 }
 
 /* Under the lock. */
-static void mark_killed(struct hs_admin *a, struct session *s)
+static void mark_killed(struct hs_commands *a, struct session *s)
 {
     struct reactor *r = &a->reactors[s->info.reactor];
     atomic_store_explicit(&s->killed, true, memory_order_relaxed);
@@ -65,7 +65,7 @@ static int64_t kill_matching(struct call *c, const struct kill_filter *f)
         if ((f->id != 0 && (uint64_t)f->id != s->id) ||
             (f->addr != NULL && !text_is(s->info.peer, f->addr)) ||
             (f->laddr != NULL && !text_is(s->info.local, f->laddr)) ||
-            (f->user != NULL && !text_is(s->user, f->user)) || !admin_client_is(s, f->type) ||
+            (f->user != NULL && !text_is(s->user, f->user)) || !commands_client_is(s, f->type) ||
             (f->skip_me && s == c->s))
             continue;
         if (s == c->s)
@@ -78,7 +78,7 @@ static int64_t kill_matching(struct call *c, const struct kill_filter *f)
     return n;
 }
 
-void admin_client_close_killed(struct hs_admin *a, uint32_t reactor)
+void commands_client_close_killed(struct hs_commands *a, uint32_t reactor)
 {
     hs_lock_take(a->clients_lock);
     for (struct session *s = a->clients; s != NULL; s = s->next)
@@ -87,31 +87,31 @@ void admin_client_close_killed(struct hs_admin *a, uint32_t reactor)
     hs_lock_release(a->clients_lock);
 }
 
-void admin_client_judge(struct hs_admin *a, uint32_t reactor)
+void commands_client_judge(struct hs_commands *a, uint32_t reactor)
 {
     const struct hs_published *view = hs_snapshot_begin(a->conf.snapshot, reactor);
     hs_lock_take(a->clients_lock);
     for (struct session *s = a->clients; s != NULL; s = s->next)
         if (s->info.reactor == reactor && !s->closing && !s->leaves &&
-            !admin_may_stay(s, &view->conf))
+            !commands_may_stay(s, &view->conf))
             hs_client_kill(*a->conf.net, s->info.conn);
     hs_lock_release(a->clients_lock);
     hs_snapshot_end(a->conf.snapshot, reactor);
 }
 
-void admin_client_kill(struct call *c)
+void commands_client_kill(struct call *c)
 {
     struct kill_filter f = {.skip_me = true};
     if (c->argc == 3) { /* the old form: one address, and oneself too */
         f = (struct kill_filter){.addr = &c->argv[2]};
         if (kill_matching(c, &f) > 0)
-            admin_ok(c);
+            commands_ok(c);
         else
-            admin_error(c->s, "ERR No such client");
+            commands_error(c->s, "ERR No such client");
         return;
     }
     if (c->argc % 2 != 0) {
-        admin_syntax(c);
+        commands_syntax(c);
         return;
     }
     for (size_t i = 2; i < c->argc; i += 2)

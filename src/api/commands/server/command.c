@@ -1,9 +1,9 @@
 /* command.c - COMMAND: the table of commands, as clients ask for it. */
 #include "commands_int.h"
 
-void admin_command_count(struct call *c)
+void commands_command_count(struct call *c)
 {
-    hs_resp_int(c->out, (int64_t)admin_commands_n());
+    hs_resp_int(c->out, (int64_t)commands_n());
 }
 
 static void put_flags(struct hs_resp_sink *out, uint32_t flags)
@@ -29,12 +29,12 @@ static void put_flags(struct hs_resp_sink *out, uint32_t flags)
             hs_resp_simple(out, names[i].name);
 }
 
-static void put_categories(struct hs_resp_sink *out, const struct admin_cmd *top,
-                           const struct admin_cmd *cmd)
+static void put_categories(struct hs_resp_sink *out, const struct commands_cmd *top,
+                           const struct commands_cmd *cmd)
 {
-    const char *names[ADMIN_CATEGORIES_MAX];
+    const char *names[COMMANDS_CATEGORIES_MAX];
     char text[32];
-    size_t n = admin_categories(top, cmd, names);
+    size_t n = commands_categories(top, cmd, names);
     hs_resp_set(out, n);
     for (size_t i = 0; i < n; i++) {
         snprintf(text, sizeof(text), "@%s", names[i]);
@@ -42,7 +42,7 @@ static void put_categories(struct hs_resp_sink *out, const struct admin_cmd *top
     }
 }
 
-static size_t subs_n(const struct admin_cmd *cmd)
+static size_t subs_n(const struct commands_cmd *cmd)
 {
     size_t n = 0;
     while (cmd->subs != NULL && cmd->subs[n].name != NULL)
@@ -53,8 +53,8 @@ static size_t subs_n(const struct admin_cmd *cmd)
 enum { NAME_MAX_N = 128 };
 
 /* "a" or "a|b". */
-static void full_name(char name[NAME_MAX_N], const struct admin_cmd *top,
-                      const struct admin_cmd *cmd)
+static void full_name(char name[NAME_MAX_N], const struct commands_cmd *top,
+                      const struct commands_cmd *cmd)
 {
     if (top == cmd)
         snprintf(name, NAME_MAX_N, "%s", cmd->name);
@@ -62,8 +62,8 @@ static void full_name(char name[NAME_MAX_N], const struct admin_cmd *top,
         snprintf(name, NAME_MAX_N, "%s|%s", top->name, cmd->name);
 }
 
-void admin_put_name(struct hs_resp_sink *out, const struct admin_cmd *top,
-                    const struct admin_cmd *cmd)
+void commands_put_name(struct hs_resp_sink *out, const struct commands_cmd *top,
+                       const struct commands_cmd *cmd)
 {
     char name[NAME_MAX_N];
     full_name(name, top, cmd);
@@ -71,11 +71,11 @@ void admin_put_name(struct hs_resp_sink *out, const struct admin_cmd *top,
 }
 
 /* The ten parts of a command, but for the subcommands. */
-static void put_info_head(struct hs_resp_sink *out, const struct admin_cmd *top,
-                          const struct admin_cmd *cmd)
+static void put_info_head(struct hs_resp_sink *out, const struct commands_cmd *top,
+                          const struct commands_cmd *cmd)
 {
     hs_resp_array(out, 10);
-    admin_put_name(out, top, cmd);
+    commands_put_name(out, top, cmd);
     hs_resp_int(out, cmd->arity);
     put_flags(out, cmd->flags);
     hs_resp_int(out, cmd->first);
@@ -83,10 +83,10 @@ static void put_info_head(struct hs_resp_sink *out, const struct admin_cmd *top,
     hs_resp_int(out, cmd->step);
     put_categories(out, top, cmd);
     hs_resp_set(out, 0); /* tips */
-    admin_put_keyspecs(out, cmd);
+    commands_put_keyspecs(out, cmd);
 }
 
-static void put_info(struct hs_resp_sink *out, const struct admin_cmd *cmd)
+static void put_info(struct hs_resp_sink *out, const struct commands_cmd *cmd)
 {
     put_info_head(out, cmd, cmd);
     hs_resp_set(out, subs_n(cmd));
@@ -96,35 +96,36 @@ static void put_info(struct hs_resp_sink *out, const struct admin_cmd *cmd)
     }
 }
 
-void admin_command_all(struct call *c)
+void commands_command_all(struct call *c)
 {
-    hs_resp_array(c->out, admin_commands_n());
-    for (size_t i = 0; i < admin_commands_n(); i++)
-        put_info(c->out, admin_command(i));
+    hs_resp_array(c->out, commands_n());
+    for (size_t i = 0; i < commands_n(); i++)
+        put_info(c->out, commands_command(i));
 }
 
-const struct admin_cmd *admin_find_path(const struct hs_arg *name, const struct admin_cmd **top)
+const struct commands_cmd *commands_find_path(const struct hs_arg *name,
+                                              const struct commands_cmd **top)
 {
     const char *bar = name->n > 0 ? memchr(name->p, '|', name->n) : NULL;
     if (bar == NULL)
-        return *top = admin_find(name);
+        return *top = commands_find(name);
     size_t n = (size_t)(bar - name->p);
-    *top = admin_find(&(struct hs_arg){.p = name->p, .n = n});
+    *top = commands_find(&(struct hs_arg){.p = name->p, .n = n});
     if (*top == NULL || (*top)->subs == NULL)
         return NULL;
-    return admin_find_sub(*top, &(struct hs_arg){.p = bar + 1, .n = name->n - n - 1});
+    return commands_find_sub(*top, &(struct hs_arg){.p = bar + 1, .n = name->n - n - 1});
 }
 
-void admin_command_info(struct call *c)
+void commands_command_info(struct call *c)
 {
     if (c->argc == 2) {
-        admin_command_all(c);
+        commands_command_all(c);
         return;
     }
     hs_resp_array(c->out, c->argc - 2);
     for (size_t i = 2; i < c->argc; i++) {
-        const struct admin_cmd *top;
-        const struct admin_cmd *cmd = admin_find_path(&c->argv[i], &top);
+        const struct commands_cmd *top;
+        const struct commands_cmd *cmd = commands_find_path(&c->argv[i], &top);
         if (cmd == NULL) {
             hs_resp_null(c->out);
         } else if (cmd == top) {
@@ -136,24 +137,24 @@ void admin_command_info(struct call *c)
     }
 }
 
-static bool is_in_category(const struct hs_arg *name, const struct admin_cmd *top,
-                           const struct admin_cmd *cmd)
+static bool is_in_category(const struct hs_arg *name, const struct commands_cmd *top,
+                           const struct commands_cmd *cmd)
 {
-    const char *names[ADMIN_CATEGORIES_MAX];
-    for (size_t n = admin_categories(top, cmd, names); n > 0; n--)
-        if (admin_arg_is(name, names[n - 1]))
+    const char *names[COMMANDS_CATEGORIES_MAX];
+    for (size_t n = commands_categories(top, cmd, names); n > 0; n--)
+        if (commands_arg_is(name, names[n - 1]))
             return true;
     return false;
 }
 
 static bool in_filter(const struct hs_arg *by, const struct hs_arg *value,
-                      const struct admin_cmd *top, const struct admin_cmd *cmd)
+                      const struct commands_cmd *top, const struct commands_cmd *cmd)
 {
     char name[NAME_MAX_N];
     full_name(name, top, cmd);
-    if (admin_arg_is(by, "pattern"))
-        return admin_arg_glob(value, name);
-    if (admin_arg_is(by, "aclcat"))
+    if (commands_arg_is(by, "pattern"))
+        return commands_arg_glob(value, name);
+    if (commands_arg_is(by, "aclcat"))
         return is_in_category(value, top, cmd);
     return false; /* of a module: there are none */
 }
@@ -163,52 +164,53 @@ static size_t filter(const struct call *c, const struct hs_arg *by, const struct
                      bool put)
 {
     size_t n = 0;
-    for (size_t i = 0; i < admin_commands_n(); i++) {
-        const struct admin_cmd *top = admin_command(i);
+    for (size_t i = 0; i < commands_n(); i++) {
+        const struct commands_cmd *top = commands_command(i);
         for (size_t k = 0; k <= subs_n(top); k++) {
-            const struct admin_cmd *cmd = k == 0 ? top : &top->subs[k - 1];
+            const struct commands_cmd *cmd = k == 0 ? top : &top->subs[k - 1];
             if (!in_filter(by, value, top, cmd))
                 continue;
             n++;
             if (put)
-                admin_put_name(c->out, top, cmd);
+                commands_put_name(c->out, top, cmd);
         }
     }
     return n;
 }
 
-void admin_put_filtered(struct call *c, const struct hs_arg *by, const struct hs_arg *value)
+void commands_put_filtered(struct call *c, const struct hs_arg *by, const struct hs_arg *value)
 {
     hs_resp_array(c->out, filter(c, by, value, false));
     filter(c, by, value, true);
 }
 
-void admin_command_list(struct call *c)
+void commands_command_list(struct call *c)
 {
-    bool filtered = c->argc == 5 && admin_arg_is(&c->argv[2], "filterby") &&
-                    (admin_arg_is(&c->argv[3], "pattern") || admin_arg_is(&c->argv[3], "aclcat") ||
-                     admin_arg_is(&c->argv[3], "module"));
+    bool filtered =
+        c->argc == 5 && commands_arg_is(&c->argv[2], "filterby") &&
+        (commands_arg_is(&c->argv[3], "pattern") || commands_arg_is(&c->argv[3], "aclcat") ||
+         commands_arg_is(&c->argv[3], "module"));
     if (c->argc != 2 && !filtered) {
-        admin_syntax(c);
+        commands_syntax(c);
         return;
     }
     if (filtered) {
-        admin_put_filtered(c, &c->argv[3], &c->argv[4]);
+        commands_put_filtered(c, &c->argv[3], &c->argv[4]);
         return;
     }
-    hs_resp_set(c->out, admin_commands_n());
-    for (size_t i = 0; i < admin_commands_n(); i++)
-        hs_resp_bulk_str(c->out, admin_command(i)->name);
+    hs_resp_set(c->out, commands_n());
+    for (size_t i = 0; i < commands_n(); i++)
+        hs_resp_bulk_str(c->out, commands_command(i)->name);
 }
 
-static void put_docs(struct hs_resp_sink *out, const struct admin_cmd *top,
-                     const struct admin_cmd *cmd)
+static void put_docs(struct hs_resp_sink *out, const struct commands_cmd *top,
+                     const struct commands_cmd *cmd)
 {
     int usage_n;
-    admin_put_name(out, top, cmd);
+    commands_put_name(out, top, cmd);
     hs_resp_map(out, cmd->subs != NULL ? 4 : 3);
     hs_resp_bulk_str(out, "summary");
-    hs_resp_bulk_str(out, top == cmd ? cmd->summary : admin_sub_summary(cmd, &usage_n));
+    hs_resp_bulk_str(out, top == cmd ? cmd->summary : commands_sub_summary(cmd, &usage_n));
     hs_resp_bulk_str(out, "since");
     hs_resp_bulk_str(out, cmd->since);
     hs_resp_bulk_str(out, "group");
@@ -221,17 +223,17 @@ static void put_docs(struct hs_resp_sink *out, const struct admin_cmd *top,
         put_docs(out, cmd, &cmd->subs[i]);
 }
 
-void admin_command_docs(struct call *c)
+void commands_command_docs(struct call *c)
 {
-    const struct admin_cmd *top;
-    size_t n = c->argc == 2 ? admin_commands_n() : 0;
+    const struct commands_cmd *top;
+    size_t n = c->argc == 2 ? commands_n() : 0;
     for (size_t i = 2; i < c->argc; i++)
-        n += admin_find_path(&c->argv[i], &top) != NULL;
+        n += commands_find_path(&c->argv[i], &top) != NULL;
     hs_resp_map(c->out, n);
-    for (size_t i = 0; i < admin_commands_n() && c->argc == 2; i++)
-        put_docs(c->out, admin_command(i), admin_command(i));
+    for (size_t i = 0; i < commands_n() && c->argc == 2; i++)
+        put_docs(c->out, commands_command(i), commands_command(i));
     for (size_t i = 2; i < c->argc; i++) {
-        const struct admin_cmd *cmd = admin_find_path(&c->argv[i], &top);
+        const struct commands_cmd *cmd = commands_find_path(&c->argv[i], &top);
         if (cmd != NULL)
             put_docs(c->out, top, cmd);
     }
@@ -248,30 +250,30 @@ static void put_key(void *ctx, const struct hs_arg *key)
     hs_resp_bulk(ctx, key->p, key->n);
 }
 
-void admin_command_getkeys(struct call *c)
+void commands_command_getkeys(struct call *c)
 {
     const struct hs_arg *argv = c->argv + 2;
     size_t argc = c->argc - 2;
     size_t n = 0;
-    const struct admin_cmd *cmd = admin_find(&argv[0]);
+    const struct commands_cmd *cmd = commands_find(&argv[0]);
     if (cmd != NULL && cmd->subs != NULL && argc > 1)
-        cmd = admin_find_sub(cmd, &argv[1]);
+        cmd = commands_find_sub(cmd, &argv[1]);
     if (cmd == NULL) {
-        admin_error(c->s, "ERR Invalid command specified");
+        commands_error(c->s, "ERR Invalid command specified");
         return;
     }
     if (cmd->first == 0 && cmd->numkeys == 0 && (cmd->flags & STREAMS) == 0) {
-        admin_error(c->s, "ERR The command has no key arguments");
+        commands_error(c->s, "ERR The command has no key arguments");
         return;
     }
     if (cmd->arity < 0 ? argc < (size_t)-cmd->arity : argc != (size_t)cmd->arity) {
-        admin_error(c->s, "ERR Invalid number of arguments specified for command");
+        commands_error(c->s, "ERR Invalid number of arguments specified for command");
         return;
     }
-    if (!admin_each_key(cmd, argv, argc, count_key, &n)) {
-        admin_error(c->s, "ERR Invalid arguments specified for command");
+    if (!commands_each_key(cmd, argv, argc, count_key, &n)) {
+        commands_error(c->s, "ERR Invalid arguments specified for command");
         return;
     }
     hs_resp_array(c->out, n);
-    admin_each_key(cmd, argv, argc, put_key, c->out);
+    commands_each_key(cmd, argv, argc, put_key, c->out);
 }

@@ -27,10 +27,10 @@ static struct hs_arg shown_as(const struct call *c, const char *name, uint32_t d
 {
     for (size_t i = 2; i < c->argc; i++) {
         const struct hs_arg *a = &c->argv[i];
-        if (is_pattern(a) && admin_arg_glob(a, name))
+        if (is_pattern(a) && commands_arg_glob(a, name))
             return (struct hs_arg){.p = name, .n = strlen(name)};
-        if (!is_pattern(a) &&
-            (directive != HS_NIL ? hs_conf_find(a->p, a->n) == directive : admin_arg_is(a, name)))
+        if (!is_pattern(a) && (directive != HS_NIL ? hs_conf_find(a->p, a->n) == directive
+                                                   : commands_arg_is(a, name)))
             return *a;
     }
     return (struct hs_arg){.p = "", .n = 0};
@@ -61,26 +61,26 @@ static size_t put_directives(struct call *c, struct hs_resp_sink *out)
     return n;
 }
 
-void admin_config_get(struct call *c)
+void commands_config_get(struct call *c)
 {
     struct text text = {0};
-    struct hs_resp_sink out = admin_text_sink(&text, c->out->proto);
+    struct hs_resp_sink out = commands_text_sink(&text, c->out->proto);
     size_t n = put_directives(c, &out);
     if (text.failed) {
-        admin_error(c->s, "ERR out of memory");
+        commands_error(c->s, "ERR out of memory");
     } else {
         hs_resp_map(c->out, n);
         if (text.n > 0)
             c->out->put(c->out->ctx, text.p, text.n);
     }
-    admin_text_free(&text);
+    commands_text_free(&text);
 }
 
 static void set_failed(struct call *c, const struct hs_arg *name, const char *why)
 {
     char word[129];
-    admin_error(c->s, "ERR CONFIG SET failed (possibly related to argument '%s') - %s",
-                admin_arg_text(name, word, sizeof(word)), why);
+    commands_error(c->s, "ERR CONFIG SET failed (possibly related to argument '%s') - %s",
+                   commands_arg_text(name, word, sizeof(word)), why);
 }
 
 static bool is_repeated(const struct call *c, size_t i)
@@ -105,8 +105,8 @@ static bool set_pair(struct call *c, size_t i, struct hs_conf *conf)
     const struct hs_arg *value = &c->argv[i + 1];
     uint32_t ix = hs_conf_find(name->p, name->n);
     if (ix == HS_NIL && !hs_conf_is_ignored(name->p, name->n)) {
-        admin_error(c->s, "ERR Unknown option or number of arguments for CONFIG SET - '%s'",
-                    admin_arg_text(name, word, sizeof(word)));
+        commands_error(c->s, "ERR Unknown option or number of arguments for CONFIG SET - '%s'",
+                       commands_arg_text(name, word, sizeof(word)));
         return false;
     }
     if (ix != HS_NIL && !hs_conf_is_live(ix))
@@ -164,12 +164,12 @@ static bool names_tls(const struct call *c)
     return false;
 }
 
-static void answer_set(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+static void answer_set(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     if (r->base.err == HS_CMD_OK)
         hs_resp_simple(out, "OK");
     else
-        admin_error(s, "ERR CONFIG SET failed - another CONFIG SET came first; try again");
+        commands_error(s, "ERR CONFIG SET failed - another CONFIG SET came first; try again");
 }
 
 /* ---- files of TLS ----
@@ -177,23 +177,24 @@ static void answer_set(struct hs_resp_sink *out, struct session *s, struct admin
  * They are read by a thread of their own, since this one has links to answer on. Then the
  * request goes to the owner, with the keys. */
 
-static void answer_unread(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+static void answer_unread(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     (void)out;
     hs_log(HS_LOG_WARNING, "CONFIG SET keeps the old certificates and keys: %s.", r->base.why);
-    admin_error(s,
-                "ERR CONFIG SET failed (possibly related to argument 'tls-cert-file') - Unable to "
-                "update TLS configuration: %s",
-                r->base.why);
+    commands_error(
+        s,
+        "ERR CONFIG SET failed (possibly related to argument 'tls-cert-file') - Unable to "
+        "update TLS configuration: %s",
+        r->base.why);
 }
 
-void admin_config_read(struct hs_admin *a, uint32_t reactor)
+void commands_config_read(struct hs_commands *a, uint32_t reactor)
 {
     struct session *s = a->reactors[reactor].reader;
     if (s == NULL ||
         !hs_tls_loader_take(a->loader, &s->reads->base.keys, s->reads->base.why, HS_WHY_MAX))
         return;
-    struct admin_request *r = s->reads;
+    struct commands_request *r = s->reads;
     a->reactors[reactor].reader = NULL;
     s->reads = NULL;
     r->has_read = r->base.keys != NULL;
@@ -206,26 +207,26 @@ void admin_config_read(struct hs_admin *a, uint32_t reactor)
     hs_client_answer(*a->conf.net, r->base.conn, r);
 }
 
-void admin_config_forget(struct session *s)
+void commands_config_forget(struct session *s)
 {
     if (s->reactor->reader == s) {
         hs_tls_loader_forget(s->admin->loader);
-        admin_request_free(s->reads);
+        commands_request_free(s->reads);
         s->reactor->reader = NULL;
     }
     if (s->request != NULL) /* read, and not with the owner yet */
-        admin_request_free(s->request);
+        commands_request_free(s->request);
 }
 
 /* On the thread that has read. */
 static void wake_all(void *ctx)
 {
-    struct hs_admin *a = ctx;
+    struct hs_commands *a = ctx;
     for (uint32_t i = 0; i < a->conf.reactors; i++)
         hs_net_wake(*a->conf.net, i);
 }
 
-static void read_keys(struct call *c, struct admin_request *r)
+static void read_keys(struct call *c, struct commands_request *r)
 {
     r->bytes = hs_alloc(HS_WHY_MAX);
     r->base.why = (char *)r->bytes;
@@ -237,32 +238,33 @@ static void read_keys(struct call *c, struct admin_request *r)
         return;
     }
     if (err == -EBUSY)
-        admin_error(c->s, "ERR CONFIG SET failed - certificates and keys are still being read for "
-                          "another one; try again, and if that goes on look after their disk");
+        commands_error(c->s,
+                       "ERR CONFIG SET failed - certificates and keys are still being read for "
+                       "another one; try again, and if that goes on look after their disk");
     else
-        admin_error(c->s, "ERR CONFIG SET failed - certificates and keys cannot be read now: %s",
-                    strerror(-err));
+        commands_error(c->s, "ERR CONFIG SET failed - certificates and keys cannot be read now: %s",
+                       strerror(-err));
     c->s->request = NULL;
-    admin_request_free(r);
+    commands_request_free(r);
 }
 
-void admin_config_set(struct call *c)
+void commands_config_set(struct call *c)
 {
     if (c->argc % 2 != 0) {
-        admin_syntax(c);
+        commands_syntax(c);
         return;
     }
     if (c->argc / 2 - 1 > PAIRS_MAX) {
-        admin_wrong_arity(c);
+        commands_wrong_arity(c);
         return;
     }
     struct hs_conf *conf = hs_alloc(sizeof(*conf));
     if (conf == NULL) {
-        admin_error(c->s, "ERR out of memory");
+        commands_error(c->s, "ERR out of memory");
         return;
     }
     *conf = c->view->conf;
-    struct admin_request *r = set_all(c, conf) ? admin_request_new(c, HS_REQ_CONF) : NULL;
+    struct commands_request *r = set_all(c, conf) ? commands_request_new(c, HS_REQ_CONF) : NULL;
     if (r == NULL) {
         hs_free(conf);
         return;
@@ -275,52 +277,52 @@ void admin_config_set(struct call *c)
         read_keys(c, r);
 }
 
-static void answer_ok(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+static void answer_ok(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     (void)s;
     (void)r;
     hs_resp_simple(out, "OK");
 }
 
-void admin_config_resetstat(struct call *c)
+void commands_config_resetstat(struct call *c)
 {
-    struct admin_request *r = admin_request_new(c, HS_REQ_COMMAND);
+    struct commands_request *r = commands_request_new(c, HS_REQ_COMMAND);
     if (r == NULL)
         return;
     r->base.cmd.type = HS_CMD_RESETSTAT;
     r->answer = answer_ok;
-    admin_cmdstats_reset(c->a);
+    commands_cmdstats_reset(c->a);
     for (uint32_t i = 0; i < c->a->conf.reactors; i++) {
         struct reactor *x = &c->a->reactors[i];
         atomic_store_explicit(&x->commands, 0, memory_order_relaxed);
         atomic_store_explicit(&x->bytes_in, 0, memory_order_relaxed);
         atomic_store_explicit(&x->connections, 0, memory_order_relaxed);
-        for (uint32_t e = 0; e < HS_ADMIN_ERROR_CODES; e++)
+        for (uint32_t e = 0; e < HS_COMMANDS_ERROR_CODES; e++)
             atomic_store_explicit(&x->errors[e], 0, memory_order_relaxed);
     }
 }
 
-static void answer_rewrite(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+static void answer_rewrite(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     if (r->base.number == 0)
         hs_resp_simple(out, "OK");
     else
-        admin_error(s, "ERR Rewriting config file: %s", r->base.why);
+        commands_error(s, "ERR Rewriting config file: %s", r->base.why);
 }
 
-void admin_config_rewrite(struct call *c)
+void commands_config_rewrite(struct call *c)
 {
     if (c->a->conf.config_file[0] == '\0') {
-        admin_error(c->s, "ERR The server is running without a config file");
+        commands_error(c->s, "ERR The server is running without a config file");
         return;
     }
     struct hs_conf *conf = hs_alloc(sizeof(*conf));
     uint8_t *why = hs_alloc(HS_WHY_MAX);
-    struct admin_request *r = NULL;
+    struct commands_request *r = NULL;
     if (conf == NULL || why == NULL)
-        admin_error(c->s, "ERR out of memory");
+        commands_error(c->s, "ERR out of memory");
     else
-        r = admin_request_new(c, HS_REQ_REWRITE);
+        r = commands_request_new(c, HS_REQ_REWRITE);
     if (r == NULL) {
         hs_free(why);
         hs_free(conf);

@@ -22,7 +22,7 @@ static void put_type(struct hs_resp_sink *out, const char *part, const char *typ
     hs_resp_map(out, pairs);
 }
 
-static void put_flags(struct hs_resp_sink *out, const struct admin_cmd *cmd)
+static void put_flags(struct hs_resp_sink *out, const struct commands_cmd *cmd)
 {
     static const char *const channel[] = {"not_key", NULL};
     static const char *const read[] = {"RO", "access", NULL};
@@ -42,7 +42,7 @@ static void put_flags(struct hs_resp_sink *out, const struct admin_cmd *cmd)
         hs_resp_simple(out, flags[i]);
 }
 
-static void put_begin(struct hs_resp_sink *out, const struct admin_cmd *cmd, int index)
+static void put_begin(struct hs_resp_sink *out, const struct commands_cmd *cmd, int index)
 {
     hs_resp_map(out, 3);
     put_flags(out, cmd);
@@ -58,7 +58,7 @@ static void put_range(struct hs_resp_sink *out, int last, int step, int limit)
     put_pair(out, "limit", limit);
 }
 
-static void put_counted(struct hs_resp_sink *out, const struct admin_cmd *cmd)
+static void put_counted(struct hs_resp_sink *out, const struct commands_cmd *cmd)
 {
     put_begin(out, cmd, cmd->numkeys);
     put_type(out, "find_keys", "keynum", 3);
@@ -67,7 +67,7 @@ static void put_counted(struct hs_resp_sink *out, const struct admin_cmd *cmd)
     put_pair(out, "keystep", (cmd->flags & PAIRS) != 0 ? 2 : 1);
 }
 
-static void put_streams(struct hs_resp_sink *out, const struct admin_cmd *cmd)
+static void put_streams(struct hs_resp_sink *out, const struct commands_cmd *cmd)
 {
     hs_resp_map(out, 3);
     put_flags(out, cmd);
@@ -78,7 +78,7 @@ static void put_streams(struct hs_resp_sink *out, const struct admin_cmd *cmd)
     put_range(out, -1, 1, 2);
 }
 
-void admin_put_keyspecs(struct hs_resp_sink *out, const struct admin_cmd *cmd)
+void commands_put_keyspecs(struct hs_resp_sink *out, const struct commands_cmd *cmd)
 {
     bool streams = (cmd->flags & STREAMS) != 0;
     hs_resp_set(out, (size_t)(cmd->first > 0) + (cmd->numkeys > 0) + streams);

@@ -2,7 +2,7 @@
 #include "commands_int.h"
 
 /* MEMORY DOCTOR and MALLOC-STATS. */
-void admin_memory_doctor(struct call *c)
+void commands_memory_doctor(struct call *c)
 {
     static const char text[] = "There is no data whose memory could be looked after. MEMORY STATS "
                                "and INFO memory have what the process uses.\n";
@@ -15,13 +15,13 @@ static void put_pair(struct hs_resp_sink *out, const char *name, uint64_t value)
     hs_resp_int(out, (int64_t)value);
 }
 
-void admin_memory_stats(struct call *c)
+void commands_memory_stats(struct call *c)
 {
-    uint64_t values[HS_ADMIN_COUNTERS];
-    hs_admin_counters(c->a, values);
+    uint64_t values[HS_COMMANDS_COUNTERS];
+    hs_commands_counters(c->a, values);
     hs_resp_map(c->out, 4);
-    put_pair(c->out, "peak.allocated", values[HS_ADMIN_RSS_PEAK]);
-    put_pair(c->out, "total.allocated", values[HS_ADMIN_RSS]);
+    put_pair(c->out, "peak.allocated", values[HS_COMMANDS_RSS_PEAK]);
+    put_pair(c->out, "total.allocated", values[HS_COMMANDS_RSS]);
     put_pair(c->out, "keys.count", 0);
     put_pair(c->out, "dataset.bytes", 0);
 }

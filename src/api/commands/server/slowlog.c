@@ -24,7 +24,7 @@ struct slowlog {
     int64_t n, next_id;
 };
 
-struct slowlog *admin_slowlog_create(void)
+struct slowlog *commands_slowlog_create(void)
 {
     struct slowlog *l = hs_alloc(sizeof(*l));
     struct hs_lock *lock = hs_lock_create();
@@ -37,10 +37,10 @@ struct slowlog *admin_slowlog_create(void)
     return l;
 }
 
-void admin_slow_free(struct slow *e)
+void commands_slow_free(struct slow *e)
 {
     if (e != NULL)
-        admin_text_free(&e->told);
+        commands_text_free(&e->told);
     hs_free(e);
 }
 
@@ -56,11 +56,11 @@ static void cut(struct slowlog *l, int64_t len_max)
         else
             l->newest = NULL;
         l->n--;
-        admin_slow_free(e);
+        commands_slow_free(e);
     }
 }
 
-void admin_slowlog_destroy(struct slowlog *l)
+void commands_slowlog_destroy(struct slowlog *l)
 {
     if (l == NULL)
         return;
@@ -72,7 +72,7 @@ void admin_slowlog_destroy(struct slowlog *l)
 static void keep(struct slowlog *l, struct slow *e, int64_t ended_ns)
 {
     e->us = (ended_ns - e->began_ns) / 1000;
-    e->at_s = admin_now_ms() / 1000;
+    e->at_s = commands_now_ms() / 1000;
     hs_lock_take(l->lock);
     e->id = l->next_id++;
     e->older = l->newest;
@@ -98,8 +98,9 @@ static bool is_secret(const struct hs_arg *argv, size_t i)
 {
     return (i >= 1 && (ends_in(&argv[i - 1], "auth") || ends_in(&argv[i - 1], "pass") ||
                        ends_in(&argv[i - 1], "password"))) ||
-           (i >= 2 && (admin_arg_is(&argv[i - 2], "auth") || admin_arg_is(&argv[i - 2], "auth2") ||
-                       admin_arg_is(&argv[1], "setuser")));
+           (i >= 2 &&
+            (commands_arg_is(&argv[i - 2], "auth") || commands_arg_is(&argv[i - 2], "auth2") ||
+             commands_arg_is(&argv[1], "setuser")));
 }
 
 static void put_arg(struct hs_resp_sink *out, const struct hs_arg *argv, size_t i)
@@ -119,7 +120,7 @@ static void put_arg(struct hs_resp_sink *out, const struct hs_arg *argv, size_t 
 
 static void tell(struct text *told, const struct call *c)
 {
-    struct hs_resp_sink out = admin_text_sink(told, 2); /* the same in RESP3 */
+    struct hs_resp_sink out = commands_text_sink(told, 2); /* the same in RESP3 */
     size_t shown = c->argc <= ARGS_MAX ? c->argc : ARGS_MAX - 1;
     char more[64];
     hs_resp_array(&out, c->argc <= ARGS_MAX ? c->argc : ARGS_MAX);
@@ -145,14 +146,14 @@ static struct slow *note(const struct call *c, int64_t began_ns)
     tell(&e->told, c);
     if (!e->told.failed)
         return e;
-    admin_slow_free(e);
+    commands_slow_free(e);
     return NULL;
 }
 
-void admin_slowlog_ran(struct call *c, int64_t began_ns, int64_t ended_ns)
+void commands_slowlog_ran(struct call *c, int64_t began_ns, int64_t ended_ns)
 {
     const struct hs_conf *conf = &c->view->conf;
-    struct admin_request *r = c->s->request;
+    struct commands_request *r = c->s->request;
     bool waits = r != NULL && r->base.kind != HS_REQ_PUBLISH;
     bool slow = (ended_ns - began_ns) / 1000 >= conf->slowlog_slower_us;
     if (conf->slowlog_slower_us < 0 || conf->slowlog_max_len == 0 ||
@@ -165,7 +166,7 @@ void admin_slowlog_ran(struct call *c, int64_t began_ns, int64_t ended_ns)
         keep(c->a->slowlog, e, ended_ns);
 }
 
-void admin_slowlog_answered(struct hs_admin *a, struct admin_request *r)
+void commands_slowlog_answered(struct hs_commands *a, struct commands_request *r)
 {
     int64_t now_ns = hs_clock_ns();
     if (r->slow == NULL || (now_ns - r->slow->began_ns) / 1000 < r->slow->slower_us)
@@ -176,16 +177,16 @@ void admin_slowlog_answered(struct hs_admin *a, struct admin_request *r)
 
 /* ---- commands ---- */
 
-void admin_slowlog_get(struct call *c)
+void commands_slowlog_get(struct call *c)
 {
     struct slowlog *l = c->a->slowlog;
     int64_t count = GET_DEFAULT;
     if (c->argc > 3) {
-        admin_sub_syntax(c);
+        commands_sub_syntax(c);
         return;
     }
-    if (c->argc == 3 && (!admin_arg_int(&c->argv[2], &count) || count < -1)) {
-        admin_error(c->s, "ERR count should be greater than or equal to -1");
+    if (c->argc == 3 && (!commands_arg_int(&c->argv[2], &count) || count < -1)) {
+        commands_error(c->s, "ERR count should be greater than or equal to -1");
         return;
     }
     hs_lock_take(l->lock);
@@ -202,7 +203,7 @@ void admin_slowlog_get(struct call *c)
     hs_lock_release(l->lock);
 }
 
-void admin_slowlog_len(struct call *c)
+void commands_slowlog_len(struct call *c)
 {
     struct slowlog *l = c->a->slowlog;
     hs_lock_take(l->lock);
@@ -211,11 +212,11 @@ void admin_slowlog_len(struct call *c)
     hs_resp_int(c->out, n);
 }
 
-void admin_slowlog_reset(struct call *c)
+void commands_slowlog_reset(struct call *c)
 {
     struct slowlog *l = c->a->slowlog;
     hs_lock_take(l->lock);
     cut(l, 0);
     hs_lock_release(l->lock);
-    admin_ok(c);
+    commands_ok(c);
 }

@@ -5,12 +5,12 @@
 
 #include <ctype.h>
 
-bool admin_arg_is(const struct hs_arg *a, const char *word)
+bool commands_arg_is(const struct hs_arg *a, const char *word)
 {
     return strlen(word) == a->n && strncasecmp(a->p, word, a->n) == 0;
 }
 
-bool admin_arg_int(const struct hs_arg *a, int64_t *v)
+bool commands_arg_int(const struct hs_arg *a, int64_t *v)
 {
     bool negative = a->n > 0 && a->p[0] == '-';
     size_t i = negative ? 1 : 0;
@@ -30,16 +30,16 @@ bool admin_arg_int(const struct hs_arg *a, int64_t *v)
     return true;
 }
 
-bool admin_arg_slot(const struct hs_arg *a, uint16_t *slot)
+bool commands_arg_slot(const struct hs_arg *a, uint16_t *slot)
 {
     int64_t v;
-    if (!admin_arg_int(a, &v) || v < 0 || v >= HS_SLOTS)
+    if (!commands_arg_int(a, &v) || v < 0 || v >= HS_SLOTS)
         return false;
     *slot = (uint16_t)v;
     return true;
 }
 
-const char *admin_arg_text(const struct hs_arg *a, char *buf, size_t n)
+const char *commands_arg_text(const struct hs_arg *a, char *buf, size_t n)
 {
     size_t len = a->n < n - 1 ? a->n : n - 1;
     memcpy(buf, a->p, len);
@@ -47,7 +47,7 @@ const char *admin_arg_text(const struct hs_arg *a, char *buf, size_t n)
     return buf;
 }
 
-uint16_t admin_arg_node(const struct hs_topo *t, const struct hs_arg *a)
+uint16_t commands_arg_node(const struct hs_topo *t, const struct hs_arg *a)
 {
     struct hs_node_id id;
     if (a->n != HS_ID_LEN)
@@ -57,7 +57,7 @@ uint16_t admin_arg_node(const struct hs_topo *t, const struct hs_arg *a)
 }
 
 /* Looks at as many bytes as the client sent, whatever the secret is. */
-bool admin_arg_equal_secret(const struct hs_arg *a, const char *secret)
+bool commands_arg_equal_secret(const struct hs_arg *a, const char *secret)
 {
     size_t secret_n = strlen(secret);
     unsigned char different = secret_n == a->n ? 0 : 1;
@@ -122,7 +122,7 @@ static bool element_matches(const char **p, const char *end, char c, bool any_ca
 
 /* Only the last '*' is ever gone back to, so the cost is bounded by the product
  * of the lengths, whatever the pattern. */
-bool admin_glob(const struct hs_arg *pattern, const struct hs_arg *subject, bool any_case)
+bool commands_glob(const struct hs_arg *pattern, const struct hs_arg *subject, bool any_case)
 {
     const char *text = subject->p;
     const char *text_end = text + subject->n;
@@ -148,8 +148,8 @@ bool admin_glob(const struct hs_arg *pattern, const struct hs_arg *subject, bool
     return p == end;
 }
 
-bool admin_arg_glob(const struct hs_arg *pattern, const char *text)
+bool commands_arg_glob(const struct hs_arg *pattern, const char *text)
 {
     struct hs_arg subject = {.p = text, .n = strlen(text)};
-    return admin_glob(pattern, &subject, true);
+    return commands_glob(pattern, &subject, true);
 }

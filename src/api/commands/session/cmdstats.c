@@ -8,7 +8,7 @@
 
 #include <inttypes.h>
 
-static size_t subs_n(const struct admin_cmd *cmd)
+static size_t subs_n(const struct commands_cmd *cmd)
 {
     size_t n = 0;
     while (cmd->subs != NULL && cmd->subs[n].name != NULL)
@@ -18,36 +18,36 @@ static size_t subs_n(const struct admin_cmd *cmd)
 
 static size_t places_n(void)
 {
-    size_t n = admin_commands_n();
-    for (size_t i = 0; i < admin_commands_n(); i++)
-        n += subs_n(admin_command(i));
+    size_t n = commands_n();
+    for (size_t i = 0; i < commands_n(); i++)
+        n += subs_n(commands_command(i));
     return n;
 }
 
-bool admin_cmdstats_init(struct reactor *r)
+bool commands_cmdstats_init(struct reactor *r)
 {
-    size_t n = admin_commands_n();
+    size_t n = commands_n();
     r->stats = hs_reserve(places_n() * sizeof(*r->stats));
     r->stats_subs = hs_alloc(n * sizeof(*r->stats_subs));
     if (r->stats == NULL || r->stats_subs == NULL)
         return false;
-    for (size_t i = 0; i < admin_commands_n(); i++) {
+    for (size_t i = 0; i < commands_n(); i++) {
         r->stats_subs[i] = (uint32_t)n;
-        n += subs_n(admin_command(i));
+        n += subs_n(commands_command(i));
     }
     return true;
 }
 
-void admin_cmdstats_fini(struct reactor *r)
+void commands_cmdstats_fini(struct reactor *r)
 {
     hs_free(r->stats);
     hs_free(r->stats_subs);
 }
 
-static struct cmdstat *place(struct reactor *r, const struct admin_cmd *top,
-                             const struct admin_cmd *sub)
+static struct cmdstat *place(struct reactor *r, const struct commands_cmd *top,
+                             const struct commands_cmd *sub)
 {
-    size_t i = admin_command_ix(top);
+    size_t i = commands_command_ix(top);
     return sub == NULL ? &r->stats[i] : &r->stats[r->stats_subs[i] + (size_t)(sub - top->subs)];
 }
 
@@ -62,16 +62,16 @@ static struct cmdstat *place_of(const struct call *c)
 }
 
 /* As far as stock servers' histograms tell times apart. */
-uint64_t admin_cmdstats_time_ns(uint32_t i)
+uint64_t commands_cmdstats_time_ns(uint32_t i)
 {
     return ((uint64_t)1032 << i) - 1;
 }
 
-void admin_cmdstats_ran(struct call *c, uint64_t ns, bool failed)
+void commands_cmdstats_ran(struct call *c, uint64_t ns, bool failed)
 {
     struct cmdstat *s = place_of(c);
     uint32_t i = 0;
-    while (i < CMDSTAT_TIMES - 1 && ns > admin_cmdstats_time_ns(i))
+    while (i < CMDSTAT_TIMES - 1 && ns > commands_cmdstats_time_ns(i))
         i++;
     add(&s->ns, ns);
     add(&s->times[i], 1);
@@ -79,17 +79,17 @@ void admin_cmdstats_ran(struct call *c, uint64_t ns, bool failed)
         add(&s->failed, 1);
 }
 
-void admin_cmdstats_rejected(struct call *c)
+void commands_cmdstats_rejected(struct call *c)
 {
     add(&place_of(c)->rejected, 1);
 }
 
-void admin_cmdstats_failed_late(struct session *s)
+void commands_cmdstats_failed_late(struct session *s)
 {
     add(&place(s->reactor, s->last_cmd, s->last_sub)->failed, 1);
 }
 
-void admin_cmdstats_reset(struct hs_admin *a)
+void commands_cmdstats_reset(struct hs_commands *a)
 {
     for (uint32_t r = 0; r < a->conf.reactors; r++)
         for (size_t i = 0; i < places_n(); i++) {
@@ -102,8 +102,8 @@ void admin_cmdstats_reset(struct hs_admin *a)
         }
 }
 
-void admin_cmdstats_times(const struct hs_admin *a, const struct admin_cmd *top,
-                          const struct admin_cmd *sub, uint64_t times[CMDSTAT_TIMES])
+void commands_cmdstats_times(const struct hs_commands *a, const struct commands_cmd *top,
+                             const struct commands_cmd *sub, uint64_t times[CMDSTAT_TIMES])
 {
     memset(times, 0, CMDSTAT_TIMES * sizeof(times[0]));
     for (uint32_t r = 0; r < a->conf.reactors; r++) {
@@ -113,8 +113,8 @@ void admin_cmdstats_times(const struct hs_admin *a, const struct admin_cmd *top,
     }
 }
 
-static void put_line(struct text *out, const struct hs_admin *a, const struct admin_cmd *top,
-                     const struct admin_cmd *sub)
+static void put_line(struct text *out, const struct hs_commands *a, const struct commands_cmd *top,
+                     const struct commands_cmd *sub)
 {
     uint64_t times[CMDSTAT_TIMES];
     uint64_t calls = 0;
@@ -127,23 +127,23 @@ static void put_line(struct text *out, const struct hs_admin *a, const struct ad
         rejected += atomic_load_explicit(&s->rejected, memory_order_relaxed);
         failed += atomic_load_explicit(&s->failed, memory_order_relaxed);
     }
-    admin_cmdstats_times(a, top, sub, times);
+    commands_cmdstats_times(a, top, sub, times);
     for (size_t i = 0; i < CMDSTAT_TIMES; i++)
         calls += times[i];
     if (calls == 0 && rejected == 0 && failed == 0)
         return;
-    admin_text_printf(out,
-                      "cmdstat_%s%s%s:calls=%" PRIu64 ",usec=%" PRIu64 ",usec_per_call=%.2f,"
-                      "rejected_calls=%" PRIu64 ",failed_calls=%" PRIu64 "\r\n",
-                      top->name, sub != NULL ? "|" : "", sub != NULL ? sub->name : "", calls,
-                      ns / 1000, calls != 0 ? (double)ns / 1000 / (double)calls : 0.0, rejected,
-                      failed);
+    commands_text_printf(out,
+                         "cmdstat_%s%s%s:calls=%" PRIu64 ",usec=%" PRIu64 ",usec_per_call=%.2f,"
+                         "rejected_calls=%" PRIu64 ",failed_calls=%" PRIu64 "\r\n",
+                         top->name, sub != NULL ? "|" : "", sub != NULL ? sub->name : "", calls,
+                         ns / 1000, calls != 0 ? (double)ns / 1000 / (double)calls : 0.0, rejected,
+                         failed);
 }
 
-void admin_info_commandstats(struct text *out, struct call *c)
+void commands_info_commandstats(struct text *out, struct call *c)
 {
-    for (size_t i = 0; i < admin_commands_n(); i++) {
-        const struct admin_cmd *top = admin_command(i);
+    for (size_t i = 0; i < commands_n(); i++) {
+        const struct commands_cmd *top = commands_command(i);
         put_line(out, c->a, top, NULL);
         for (size_t k = 0; k < subs_n(top); k++)
             put_line(out, c->a, top, &top->subs[k]);

@@ -1,16 +1,16 @@
 /* cmdstats.h - what INFO commandstats and LATENCY HISTOGRAM tell, counted per reactor. Threads: a
  * reactor counts in its own array, any thread may read and reset it. Memory: made
  * once for all commands. Errors: none but at init, for memory. */
-#ifndef HEARSAY_ADMIN_CMDSTATS_H
-#define HEARSAY_ADMIN_CMDSTATS_H
+#ifndef HEARSAY_COMMANDS_CMDSTATS_H
+#define HEARSAY_COMMANDS_CMDSTATS_H
 
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-struct admin_cmd;
+struct commands_cmd;
 struct call;
-struct hs_admin;
+struct hs_commands;
 struct reactor;
 struct session;
 struct text;
@@ -25,18 +25,18 @@ struct cmdstat {
     _Atomic uint64_t times[CMDSTAT_TIMES]; /* all together: its calls */
 };
 
-bool admin_cmdstats_init(struct reactor *r);
-void admin_cmdstats_fini(struct reactor *r);
-void admin_cmdstats_ran(struct call *c, uint64_t ns, bool failed);
-void admin_cmdstats_rejected(struct call *c);
+bool commands_cmdstats_init(struct reactor *r);
+void commands_cmdstats_fini(struct reactor *r);
+void commands_cmdstats_ran(struct call *c, uint64_t ns, bool failed);
+void commands_cmdstats_rejected(struct call *c);
 /* The owner's answer to the session's last command was an error. */
-void admin_cmdstats_failed_late(struct session *s);
-void admin_cmdstats_reset(struct hs_admin *a);
+void commands_cmdstats_failed_late(struct session *s);
+void commands_cmdstats_reset(struct hs_commands *a);
 /* How often a command, or a subcommand if that is not NULL, took how long. */
-void admin_cmdstats_times(const struct hs_admin *a, const struct admin_cmd *top,
-                          const struct admin_cmd *sub, uint64_t times[CMDSTAT_TIMES]);
+void commands_cmdstats_times(const struct hs_commands *a, const struct commands_cmd *top,
+                             const struct commands_cmd *sub, uint64_t times[CMDSTAT_TIMES]);
 /* The longest time that place i counts. */
-uint64_t admin_cmdstats_time_ns(uint32_t i);
-void admin_info_commandstats(struct text *out, struct call *c);
+uint64_t commands_cmdstats_time_ns(uint32_t i);
+void commands_info_commandstats(struct text *out, struct call *c);
 
 #endif

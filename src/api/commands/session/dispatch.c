@@ -18,8 +18,8 @@ static void unknown(struct call *c)
         n += (size_t)snprintf(args + n, sizeof(args) - n, "'%.*s' ", len, c->argv[i].p);
     }
     char name[129];
-    admin_error(c->s, "ERR unknown command '%s', with args beginning with: %s",
-                admin_arg_text(&c->argv[0], name, sizeof(name)), args);
+    commands_error(c->s, "ERR unknown command '%s', with args beginning with: %s",
+                   commands_arg_text(&c->argv[0], name, sizeof(name)), args);
 }
 
 /* A web page can have its reader's browser POST to this port, past protected mode.
@@ -27,14 +27,14 @@ static void unknown(struct call *c)
  * commands, and answer nothing. */
 static bool is_from_browser(const struct hs_arg *word)
 {
-    return admin_arg_is(word, "post") || admin_arg_is(word, "host:");
+    return commands_arg_is(word, "post") || commands_arg_is(word, "host:");
 }
 
 static void turn_browser_away(struct call *c)
 {
     enum { TOLD_EVERY_MS = 60000 };
     struct reactor *r = c->s->reactor;
-    int64_t now_ms = admin_now_ms();
+    int64_t now_ms = commands_now_ms();
     c->s->closing = true;
     if (r->browser_told_ms != 0 && now_ms - r->browser_told_ms < TOLD_EVERY_MS)
         return;
@@ -49,31 +49,32 @@ static void unknown_sub(struct call *c)
 {
     char name[129];
     char upper[32];
-    admin_upper(c->cmd->name, upper, sizeof(upper));
-    admin_error(c->s, "ERR unknown subcommand '%s'. Try %s HELP.",
-                admin_arg_text(&c->argv[1], name, sizeof(name)), upper);
+    commands_upper(c->cmd->name, upper, sizeof(upper));
+    commands_error(c->s, "ERR unknown subcommand '%s'. Try %s HELP.",
+                   commands_arg_text(&c->argv[1], name, sizeof(name)), upper);
 }
 
-bool admin_arity_ok(const struct admin_cmd *cmd, size_t argc)
+bool commands_arity_ok(const struct commands_cmd *cmd, size_t argc)
 {
     if (cmd->arity < 0)
         return argc >= (size_t)-cmd->arity;
     return argc == (size_t)cmd->arity;
 }
 
-static const struct admin_cmd *look_up(const struct call *c)
+static const struct commands_cmd *look_up(const struct call *c)
 {
-    const struct admin_cmd *last = atomic_load_explicit(&c->s->last_cmd, memory_order_relaxed);
-    return last != NULL && admin_is_named(last, &c->argv[0]) ? last : admin_find(&c->argv[0]);
+    const struct commands_cmd *last = atomic_load_explicit(&c->s->last_cmd, memory_order_relaxed);
+    return last != NULL && commands_is_named(last, &c->argv[0]) ? last : commands_find(&c->argv[0]);
 }
 
-static const struct admin_cmd *look_up_sub(const struct call *c)
+static const struct commands_cmd *look_up_sub(const struct call *c)
 {
-    const struct admin_cmd *last_cmd = atomic_load_explicit(&c->s->last_cmd, memory_order_relaxed);
-    const struct admin_cmd *last = atomic_load_explicit(&c->s->last_sub, memory_order_relaxed);
-    return last_cmd == c->top && last != NULL && admin_is_named(last, &c->argv[1])
+    const struct commands_cmd *last_cmd =
+        atomic_load_explicit(&c->s->last_cmd, memory_order_relaxed);
+    const struct commands_cmd *last = atomic_load_explicit(&c->s->last_sub, memory_order_relaxed);
+    return last_cmd == c->top && last != NULL && commands_is_named(last, &c->argv[1])
                ? last
-               : admin_find_sub(c->top, &c->argv[1]);
+               : commands_find_sub(c->top, &c->argv[1]);
 }
 
 /* Finds the command, or replies why not. Clients repeat themselves: the last one
@@ -89,7 +90,7 @@ static bool resolve(struct call *c)
         return false;
     }
     if (c->cmd->subs != NULL && c->argc > 1) {
-        const struct admin_cmd *sub = look_up_sub(c);
+        const struct commands_cmd *sub = look_up_sub(c);
         if (sub == NULL) {
             unknown_sub(c);
             c->cmd = NULL;
@@ -97,12 +98,12 @@ static bool resolve(struct call *c)
         }
         c->cmd = sub;
     }
-    if (!admin_arity_ok(c->cmd, c->argc)) {
-        admin_wrong_arity(c);
+    if (!commands_arity_ok(c->cmd, c->argc)) {
+        commands_wrong_arity(c);
         return false;
     }
     if (c->cmd->run == NULL) { /* a container without its subcommand */
-        admin_wrong_arity(c);
+        commands_wrong_arity(c);
         return false;
     }
     atomic_store_explicit(&c->s->last_cmd, c->top, memory_order_relaxed);
@@ -114,15 +115,15 @@ static bool resolve(struct call *c)
 static bool is_for_guests(const struct call *c)
 {
     return (c->cmd->flags & GUESTS) != 0 &&
-           (c->cmd == c->top || (c->argc > 2 && (admin_arg_is(&c->argv[2], "ask") ||
-                                                 admin_arg_is(&c->argv[2], "lease"))));
+           (c->cmd == c->top || (c->argc > 2 && (commands_arg_is(&c->argv[2], "ask") ||
+                                                 commands_arg_is(&c->argv[2], "lease"))));
 }
 
 /* These carry their own proof, and do not authenticate the connection. */
 static bool is_guard_handshake(const struct call *c)
 {
-    return c->cmd->run == admin_hearsay_guard && c->argc == 5 &&
-           (admin_arg_is(&c->argv[2], "hello") || admin_arg_is(&c->argv[2], "signed"));
+    return c->cmd->run == commands_hearsay_guard && c->argc == 5 &&
+           (commands_arg_is(&c->argv[2], "hello") || commands_arg_is(&c->argv[2], "signed"));
 }
 
 static bool allowed(struct call *c)
@@ -131,22 +132,22 @@ static bool allowed(struct call *c)
     if (is_guard_handshake(c) || ((s->is_guest || s->is_guard) && is_for_guests(c)))
         return true;
     if (s->is_guard && s->is_guest && (c->cmd->flags & NOAUTH) == 0) {
-        admin_acl_denied(c, ADMIN_DENIED_CMD, NULL, admin_now_ms());
-        admin_error(s, "NOPERM requirepass is valid only for other guards here, because 'user "
-                       "default' overrides it. Use AUTH <user> <password>.");
+        commands_acl_denied(c, COMMANDS_DENIED_CMD, NULL, commands_now_ms());
+        commands_error(s, "NOPERM requirepass is valid only for other guards here, because 'user "
+                          "default' overrides it. Use AUTH <user> <password>.");
         return false;
     }
     if (s->is_guest && !s->is_guard) {
-        admin_error(c->s,
-                    "DENIED protected mode: without a password, other members may send only PING "
-                    "and the requests of guards and agents. Set requirepass, or connect from "
-                    "127.0.0.1, which must "
-                    "be listed in 'bind'.");
+        commands_error(
+            c->s, "DENIED protected mode: without a password, other members may send only PING "
+                  "and the requests of guards and agents. Set requirepass, or connect from "
+                  "127.0.0.1, which must "
+                  "be listed in 'bind'.");
         return false;
     }
     if (s->authenticated || (c->cmd->flags & NOAUTH) != 0)
-        return admin_may(c);
-    admin_error(c->s, "NOAUTH Authentication required.");
+        return commands_may(c);
+    commands_error(c->s, "NOAUTH Authentication required.");
     return false;
 }
 
@@ -164,16 +165,16 @@ static void carry_out(struct call *c)
     int64_t began_ns = hs_clock_ns();
     c->cmd->run(c);
     if (c->rejected) {
-        admin_cmdstats_rejected(c);
+        commands_cmdstats_rejected(c);
         return;
     }
     int64_t ended_ns = c->s->clock_ns = hs_clock_ns();
-    admin_cmdstats_ran(c, (uint64_t)(ended_ns - began_ns), c->s->erred);
-    admin_slowlog_ran(c, began_ns, ended_ns);
+    commands_cmdstats_ran(c, (uint64_t)(ended_ns - began_ns), c->s->erred);
+    commands_slowlog_ran(c, began_ns, ended_ns);
 }
 
-void admin_dispatch(struct session *s, const struct hs_published *view, const struct hs_arg *argv,
-                    size_t argc)
+void commands_dispatch(struct session *s, const struct hs_published *view,
+                       const struct hs_arg *argv, size_t argc)
 {
     struct call c = {.s = s, .a = s->admin, .argv = argv, .argc = argc, .view = view};
     c.out = &s->sink;
@@ -183,34 +184,34 @@ void admin_dispatch(struct session *s, const struct hs_published *view, const st
     atomic_fetch_add_explicit(&s->reactor->commands, 1, memory_order_relaxed);
     s->erred = false;
     if (resolve(&c) && allowed(&c)) {
-        bool may = c.cmd->run == admin_keys_run || admin_allowed_to_subscriber(&c);
-        if (may && !admin_multi_queue(&c))
+        bool may = c.cmd->run == commands_keys_run || commands_allowed_to_subscriber(&c);
+        if (may && !commands_multi_queue(&c))
             carry_out(&c);
         else if (s->erred)
-            admin_cmdstats_rejected(&c);
+            commands_cmdstats_rejected(&c);
     } else if (c.cmd != NULL) {
-        admin_cmdstats_rejected(&c);
+        commands_cmdstats_rejected(&c);
     }
     if (s->clock_ns == clock_ns) /* nothing was carried out */
         s->clock_ns = hs_clock_ns();
     end_skip(s);
 }
 
-void admin_reset(struct session *s, const struct hs_published *view)
+void commands_reset(struct session *s, const struct hs_published *view)
 {
-    admin_multi_free(s);
-    admin_unsubscribe_all(s);
-    admin_tracking_off(s);
+    commands_multi_free(s);
+    commands_unsubscribe_all(s);
+    commands_tracking_off(s);
     s->asking = s->readonly = s->is_replica = s->rdb_only = false;
     s->reply = REPLY_ON;
     s->sink.proto = 2;
     s->flags_proto = 2;
     s->is_guest = s->is_guest && !s->is_guard;
     s->is_guard = s->guard_channel.is_open = false;
-    s->authenticated = admin_begins_authenticated(&view->conf);
-    admin_set_user(s, &(struct hs_arg){.p = "default", .n = 7});
+    s->authenticated = commands_begins_authenticated(&view->conf);
+    commands_set_user(s, &(struct hs_arg){.p = "default", .n = 7});
     s->parser.limited = !s->authenticated || s->is_guest;
     s->no_evict = false;
     s->no_touch = false;
-    admin_client_set_name(s, &(struct hs_arg){.p = "", .n = 0});
+    commands_client_set_name(s, &(struct hs_arg){.p = "", .n = 0});
 }

@@ -4,7 +4,7 @@
  * the parser until the owner has answered, and then runs whatever the view's age. */
 #include "commands_int.h"
 
-static void answer_nothing(struct hs_resp_sink *out, struct session *s, struct admin_request *r)
+static void answer_nothing(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     (void)out, (void)s, (void)r;
 }
@@ -14,13 +14,13 @@ static void answer_nothing(struct hs_resp_sink *out, struct session *s, struct a
 static bool needs_view(const struct session *s)
 {
     const struct hs_arg *name = &s->parser.args[0];
-    bool is_from_guard = s->parser.args_n > 2 && admin_arg_is(name, "hearsay") &&
-                         admin_arg_is(&s->parser.args[1], "guard");
-    return s->authenticated && !is_from_guard && !admin_arg_is(name, "ping") &&
-           !admin_arg_is(name, "publish");
+    bool is_from_guard = s->parser.args_n > 2 && commands_arg_is(name, "hearsay") &&
+                         commands_arg_is(&s->parser.args[1], "guard");
+    return s->authenticated && !is_from_guard && !commands_arg_is(name, "ping") &&
+           !commands_arg_is(name, "publish");
 }
 
-bool admin_refresh_asked(struct session *s, const struct hs_published *view)
+bool commands_refresh_asked(struct session *s, const struct hs_published *view)
 {
     int64_t at_ms = atomic_load_explicit(&view->refresh_at_ms, memory_order_relaxed);
     bool was_refreshed = s->is_refreshed;
@@ -29,7 +29,7 @@ bool admin_refresh_asked(struct session *s, const struct hs_published *view)
     if (at_ms == 0 || was_refreshed || s->reply != REPLY_ON || hs_clock().mono.ms < at_ms ||
         !needs_view(s))
         return false;
-    struct admin_request *r = hs_alloc(sizeof(*r));
+    struct commands_request *r = hs_alloc(sizeof(*r));
     if (r == NULL)
         return false;
     r->base.kind = HS_REQ_REFRESH;

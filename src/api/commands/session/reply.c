@@ -4,12 +4,12 @@
 
 #include <stdarg.h>
 
-static const char *const error_codes[HS_ADMIN_ERROR_CODES] = {
+static const char *const error_codes[HS_COMMANDS_ERROR_CODES] = {
     "ERR",       "MOVED",  "ASK",     "CLUSTERDOWN", "CROSSSLOT", "TRYAGAIN", "NOAUTH",
     "WRONGPASS", "NOPERM", "NOPROTO", "EXECABORT",   "LOADING",   "OTHER",
 };
 
-const char *hs_admin_error_code(uint32_t code)
+const char *hs_commands_error_code(uint32_t code)
 {
     return error_codes[code];
 }
@@ -18,13 +18,13 @@ static void count_error(struct reactor *r, const char *text)
 {
     size_t n = strcspn(text, " ");
     uint32_t i = 0;
-    while (i < HS_ADMIN_ERROR_CODES - 1 &&
+    while (i < HS_COMMANDS_ERROR_CODES - 1 &&
            (strlen(error_codes[i]) != n || memcmp(error_codes[i], text, n) != 0))
         i++;
     atomic_fetch_add_explicit(&r->errors[i], 1, memory_order_relaxed);
 }
 
-void admin_error(struct session *s, const char *fmt, ...)
+void commands_error(struct session *s, const char *fmt, ...)
 {
     char line[1024];
     va_list ap;
@@ -38,38 +38,39 @@ void admin_error(struct session *s, const char *fmt, ...)
     hs_resp_error(&s->sink, "%s", line);
 }
 
-void admin_ok(struct call *c)
+void commands_ok(struct call *c)
 {
     hs_resp_simple(c->out, "OK");
 }
 
-void admin_sub_syntax(struct call *c)
+void commands_sub_syntax(struct call *c)
 {
     char name[129];
     char upper[32];
-    admin_upper(c->top->name, upper, sizeof(upper));
-    admin_error(c->s, "ERR unknown subcommand or wrong number of arguments for '%s'. Try %s HELP.",
-                admin_arg_text(&c->argv[1], name, sizeof(name)), upper);
+    commands_upper(c->top->name, upper, sizeof(upper));
+    commands_error(c->s,
+                   "ERR unknown subcommand or wrong number of arguments for '%s'. Try %s HELP.",
+                   commands_arg_text(&c->argv[1], name, sizeof(name)), upper);
 }
 
-void admin_syntax(struct call *c)
+void commands_syntax(struct call *c)
 {
-    admin_error(c->s, "ERR syntax error");
+    commands_error(c->s, "ERR syntax error");
 }
 
-void admin_wrong_arity(struct call *c)
+void commands_wrong_arity(struct call *c)
 {
     if (c->top == c->cmd)
-        admin_error(c->s, "ERR wrong number of arguments for '%s' command", c->cmd->name);
+        commands_error(c->s, "ERR wrong number of arguments for '%s' command", c->cmd->name);
     else
-        admin_error(c->s, "ERR wrong number of arguments for '%s|%s' command", c->top->name,
-                    c->cmd->name);
+        commands_error(c->s, "ERR wrong number of arguments for '%s|%s' command", c->top->name,
+                       c->cmd->name);
 }
 
-bool admin_call_int(struct call *c, const struct hs_arg *a, int64_t *v)
+bool commands_call_int(struct call *c, const struct hs_arg *a, int64_t *v)
 {
-    if (admin_arg_int(a, v))
+    if (commands_arg_int(a, v))
         return true;
-    admin_error(c->s, "ERR value is not an integer or out of range");
+    commands_error(c->s, "ERR value is not an integer or out of range");
     return false;
 }

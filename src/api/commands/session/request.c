@@ -1,18 +1,18 @@
 /* request.c - what goes to the owner and comes back with its answer. */
 #include "commands_int.h"
 
-void admin_batch_free(struct batch *b)
+void commands_batch_free(struct batch *b)
 {
     if (b != NULL)
-        admin_text_free(&b->bytes);
+        commands_text_free(&b->bytes);
     hs_free(b);
 }
 
-struct admin_request *admin_request_new(struct call *c, enum hs_request_kind kind)
+struct commands_request *commands_request_new(struct call *c, enum hs_request_kind kind)
 {
-    struct admin_request *r = hs_alloc(sizeof(*r));
+    struct commands_request *r = hs_alloc(sizeof(*r));
     if (r == NULL) {
-        admin_error(c->s, "ERR out of memory");
+        commands_error(c->s, "ERR out of memory");
         return NULL;
     }
     r->base.kind = kind;
@@ -21,26 +21,26 @@ struct admin_request *admin_request_new(struct call *c, enum hs_request_kind kin
     return r;
 }
 
-void admin_stopping(struct session *s)
+void commands_stopping(struct session *s)
 {
-    admin_error(s, "ERR The server is shutting down: this was not done");
+    commands_error(s, "ERR The server is shutting down: this was not done");
 }
 
-void admin_request_answer(struct session *s, struct admin_request *r)
+void commands_request_answer(struct session *s, struct commands_request *r)
 {
     bool has_words = r->base.kind == HS_REQ_PUBLISH || r->base.kind == HS_REQ_SHUTDOWN ||
                      r->base.kind == HS_REQ_REFRESH;
     if (r->base.err == HS_CMD_ERR_STOPPING && !has_words)
-        admin_stopping(s);
+        commands_stopping(s);
     else
         r->answer(&s->sink, s, r);
 }
 
-void admin_request_free(struct admin_request *r)
+void commands_request_free(struct commands_request *r)
 {
     hs_free(r->ranges);
-    admin_batch_free(r->batch);
-    admin_slow_free(r->slow);
+    commands_batch_free(r->batch);
+    commands_slow_free(r->slow);
     hs_free(r->bytes);
     hs_free(r->base.conf);
     hs_tls_keys_free(r->base.keys);

@@ -20,7 +20,7 @@ static void session_put(void *ctx, const void *p, size_t n)
         hs_outbuf_put(s->out, p, n);
 }
 
-static void list_add(struct hs_admin *a, struct session *s)
+static void list_add(struct hs_commands *a, struct session *s)
 {
     hs_lock_take(a->clients_lock);
     s->next = a->clients;
@@ -31,7 +31,7 @@ static void list_add(struct hs_admin *a, struct session *s)
     hs_lock_release(a->clients_lock);
 }
 
-static void list_remove(struct hs_admin *a, struct session *s)
+static void list_remove(struct hs_commands *a, struct session *s)
 {
     hs_lock_take(a->clients_lock);
     if (s->prev != NULL)
@@ -66,8 +66,8 @@ static const char protected_mode[] =
 
 static bool is_protected_from(const struct hs_published *view, const struct hs_client_info *info)
 {
-    return view->conf.protected_mode && admin_needs_no_password(&view->conf) && !info->loopback &&
-           !info->unix_socket;
+    return view->conf.protected_mode && commands_needs_no_password(&view->conf) &&
+           !info->loopback && !info->unix_socket;
 }
 
 static bool is_from_member(const struct hs_topo *t, const char *peer)
@@ -95,13 +95,13 @@ static const char *refusal(const struct hs_published *view, const struct hs_clie
     return is_protected_from(view, info) && !is_guest(view, info) ? protected_mode : NULL;
 }
 
-void *admin_open(void *ctx, const struct hs_client_info *info, struct hs_outbuf *out)
+void *commands_open(void *ctx, const struct hs_client_info *info, struct hs_outbuf *out)
 {
-    struct hs_admin *a = ctx;
+    struct hs_commands *a = ctx;
     HS_ASSERT(info->reactor < a->conf.reactors);
     const struct hs_published *view = hs_snapshot_begin(a->conf.snapshot, info->reactor);
     const char *why = refusal(view, info);
-    bool password = view != NULL && !admin_begins_authenticated(&view->conf);
+    bool password = view != NULL && !commands_begins_authenticated(&view->conf);
     bool guest = view != NULL && is_guest(view, info);
     hs_snapshot_end(a->conf.snapshot, info->reactor);
     struct session *s = why == NULL ? hs_alloc(sizeof(*s)) : NULL;
@@ -114,7 +114,7 @@ void *admin_open(void *ctx, const struct hs_client_info *info, struct hs_outbuf 
     s->info = *info;
     s->sink = (struct hs_resp_sink){.put = session_put, .ctx = s, .proto = 2};
     s->id = atomic_fetch_add_explicit(&a->next_client_id, 1, memory_order_relaxed);
-    s->created_ms = admin_now_ms();
+    s->created_ms = commands_now_ms();
     s->used_ms = s->created_ms;
     s->flags_proto = 2;
     s->tracking.redirect = -1;
@@ -129,20 +129,20 @@ void *admin_open(void *ctx, const struct hs_client_info *info, struct hs_outbuf 
     return s;
 }
 
-bool admin_listens(void *session)
+bool commands_listens(void *session)
 {
-    return admin_is_subscriber(session);
+    return commands_is_subscriber(session);
 }
 
-void admin_close(void *session)
+void commands_close(void *session)
 {
     struct session *s = session;
     list_remove(s->admin, s);
-    admin_unsubscribe_all(s);
-    admin_tracking_off(s);
-    admin_config_forget(s);
+    commands_unsubscribe_all(s);
+    commands_tracking_off(s);
+    commands_config_forget(s);
     hs_resp_fini(&s->parser);
-    admin_multi_free(s);
+    commands_multi_free(s);
     hs_free(s);
 }
 
@@ -151,7 +151,7 @@ static void protocol_error(struct session *s, enum hs_resp_err e)
 {
     char text[128];
     hs_resp_err_text(&s->parser, e, text, sizeof(text));
-    admin_error(s, "ERR %s", text);
+    commands_error(s, "ERR %s", text);
     s->closing = true;
 }
 
@@ -161,7 +161,7 @@ static void run_queued(struct session *s, const struct hs_published *view)
     struct queued *q = s->executing;
     s->executing = q->next;
     s->executes = true;
-    admin_dispatch(s, view, q->argv, q->argc);
+    commands_dispatch(s, view, q->argv, q->argc);
     s->executes = false;
     hs_free(q);
 }
@@ -197,15 +197,15 @@ static enum hs_client_verdict run_commands(struct session *s, const struct hs_pu
             hs_resp_put_back(&s->parser);
             return HS_CLIENT_MORE;
         }
-        if (!admin_refresh_asked(s, view))
-            admin_dispatch(s, view, s->parser.args, s->parser.args_n);
+        if (!commands_refresh_asked(s, view))
+            commands_dispatch(s, view, s->parser.args, s->parser.args_n);
     }
-    admin_batch_fill(s);
+    commands_batch_fill(s);
     return s->request != NULL ? HS_CLIENT_WAIT : HS_CLIENT_CLOSE;
 }
 
-enum hs_client_verdict admin_feed(void *session, const uint8_t *p, size_t n, int64_t ns,
-                                  struct hs_outbuf *out, void **request)
+enum hs_client_verdict commands_feed(void *session, const uint8_t *p, size_t n, int64_t ns,
+                                     struct hs_outbuf *out, void **request)
 {
     struct session *s = session;
     struct hs_snapshot *snapshot = s->admin->conf.snapshot;
@@ -227,7 +227,7 @@ enum hs_client_verdict admin_feed(void *session, const uint8_t *p, size_t n, int
         protocol_error(s, HS_RESP_ERR_MEMORY);
     }
     s->out = NULL;
-    atomic_store_explicit(&s->used_ms, admin_now_ms(), memory_order_relaxed);
+    atomic_store_explicit(&s->used_ms, commands_now_ms(), memory_order_relaxed);
     bool is_for_owner = s->request != s->reactor->switchover && s->request != s->reads;
     *request = is_for_owner ? s->request : NULL;
     s->asked = s->request != NULL;
@@ -236,17 +236,17 @@ enum hs_client_verdict admin_feed(void *session, const uint8_t *p, size_t n, int
 }
 
 /* It was answered, or who asked is gone. */
-static void end_request(const struct hs_admin *a, struct admin_request *r)
+static void end_request(const struct hs_commands *a, struct commands_request *r)
 {
     if (r->names_tls && r->base.err == HS_CMD_OK && a->conf.renewed != NULL)
         a->conf.renewed(a->conf.renewed_ctx);
-    admin_request_free(r);
+    commands_request_free(r);
 }
 
-bool admin_reply(void *session, void *request, struct hs_outbuf *out)
+bool commands_reply(void *session, void *request, struct hs_outbuf *out)
 {
     struct session *s = session;
-    struct admin_request *r = request;
+    struct commands_request *r = request;
     s->asked = s->erred = false;
     if (r->has_read) {
         r->has_read = false;
@@ -254,10 +254,10 @@ bool admin_reply(void *session, void *request, struct hs_outbuf *out)
         return s->executing == NULL;
     }
     s->out = out;
-    admin_request_answer(s, r);
+    commands_request_answer(s, r);
     if (s->erred)
-        admin_cmdstats_failed_late(s);
-    admin_slowlog_answered(s->admin, r);
+        commands_cmdstats_failed_late(s);
+    commands_slowlog_answered(s->admin, r);
     s->out = NULL;
     if (s->reply == REPLY_SKIP)
         s->reply = REPLY_ON;
@@ -265,19 +265,19 @@ bool admin_reply(void *session, void *request, struct hs_outbuf *out)
     return s->executing == NULL;
 }
 
-void admin_turn(void *ctx, uint32_t reactor)
+void commands_turn(void *ctx, uint32_t reactor)
 {
-    struct hs_admin *a = ctx;
-    admin_events_deliver(a, reactor);
-    admin_switchover_answer(a, reactor);
-    admin_config_read(a, reactor);
+    struct hs_commands *a = ctx;
+    commands_events_deliver(a, reactor);
+    commands_switchover_answer(a, reactor);
+    commands_config_read(a, reactor);
     if (atomic_exchange(&a->reactors[reactor].kills, false))
-        admin_client_close_killed(a, reactor);
+        commands_client_close_killed(a, reactor);
     if (atomic_exchange(&a->reactors[reactor].judges, false))
-        admin_client_judge(a, reactor);
+        commands_client_judge(a, reactor);
 }
 
-void admin_drop(void *ctx, void *request)
+void commands_drop(void *ctx, void *request)
 {
     end_request(ctx, request);
 }

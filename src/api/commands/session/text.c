@@ -30,7 +30,7 @@ static bool reserve(struct text *t, size_t n)
     return true;
 }
 
-void admin_text_put(struct text *t, const void *p, size_t n)
+void commands_text_put(struct text *t, const void *p, size_t n)
 {
     if (!reserve(t, n))
         return;
@@ -39,7 +39,7 @@ void admin_text_put(struct text *t, const void *p, size_t n)
     t->n += n;
 }
 
-void admin_text_printf(struct text *t, const char *fmt, ...)
+void commands_text_printf(struct text *t, const char *fmt, ...)
 {
     va_list ap, again;
     va_start(ap, fmt);
@@ -53,7 +53,7 @@ void admin_text_printf(struct text *t, const char *fmt, ...)
     va_end(ap);
 }
 
-void admin_text_free(struct text *t)
+void commands_text_free(struct text *t)
 {
     hs_free(t->p);
     *t = (struct text){0};
@@ -61,15 +61,15 @@ void admin_text_free(struct text *t)
 
 static void sink_put(void *ctx, const void *p, size_t n)
 {
-    admin_text_put(ctx, p, n);
+    commands_text_put(ctx, p, n);
 }
 
-struct hs_resp_sink admin_text_sink(struct text *t, int proto)
+struct hs_resp_sink commands_text_sink(struct text *t, int proto)
 {
     return (struct hs_resp_sink){.put = sink_put, .ctx = t, .proto = proto};
 }
 
-void admin_upper(const char *name, char *buf, size_t n)
+void commands_upper(const char *name, char *buf, size_t n)
 {
     size_t i = 0;
     for (; name[i] != '\0' && i < n - 1; i++) {
@@ -80,7 +80,7 @@ void admin_upper(const char *name, char *buf, size_t n)
     buf[i] = '\0';
 }
 
-int64_t admin_now_ms(void)
+int64_t commands_now_ms(void)
 {
     return hs_clock().wall.ms;
 }

@@ -17,7 +17,7 @@ static void free_all(struct queued *q)
     }
 }
 
-void admin_multi_free(struct session *s)
+void commands_multi_free(struct session *s)
 {
     free_all(s->queue);
     free_all(s->executing);
@@ -45,15 +45,15 @@ static struct queued *copy(const struct call *c, size_t bytes)
     return q;
 }
 
-bool admin_multi_queue(struct call *c)
+bool commands_multi_queue(struct call *c)
 {
     struct session *s = c->s;
     if (!s->multi || (c->cmd->flags & ATONCE) != 0)
         return false;
-    if (c->cmd->run == admin_keys_run)
+    if (c->cmd->run == commands_keys_run)
         return false; /* its error is its answer, and spoils the transaction */
     if ((c->cmd->flags & NOMULTI) != 0) {
-        admin_error(s, "ERR Command not allowed inside a transaction");
+        commands_error(s, "ERR Command not allowed inside a transaction");
         return true;
     }
     size_t bytes = 0;
@@ -61,10 +61,10 @@ bool admin_multi_queue(struct call *c)
         bytes += c->argv[i].n;
     size_t total = s->queue_bytes + bytes + c->argc * sizeof(struct hs_arg);
     struct queued *q = NULL;
-    if (s->queue_n < ADMIN_QUEUE_MAX && total <= ADMIN_QUEUE_BYTES_MAX)
+    if (s->queue_n < COMMANDS_QUEUE_MAX && total <= COMMANDS_QUEUE_BYTES_MAX)
         q = copy(c, bytes);
     if (q == NULL) {
-        admin_error(s, "ERR the transaction exceeds the size limit");
+        commands_error(s, "ERR the transaction exceeds the size limit");
         return true;
     }
     *s->queue_end = q;
@@ -75,56 +75,56 @@ bool admin_multi_queue(struct call *c)
     return true;
 }
 
-void admin_cmd_multi(struct call *c)
+void commands_cmd_multi(struct call *c)
 {
     if (c->s->multi) {
         /* Unlike other errors, this one leaves the transaction as it is. */
         bool failed = c->s->multi_failed;
-        admin_error(c->s, "ERR MULTI calls can not be nested");
+        commands_error(c->s, "ERR MULTI calls can not be nested");
         c->s->multi_failed = failed;
         return;
     }
     c->s->multi = true;
     c->s->in_multi = true;
-    admin_ok(c);
+    commands_ok(c);
 }
 
-void admin_cmd_exec(struct call *c)
+void commands_cmd_exec(struct call *c)
 {
     struct session *s = c->s;
     if (!s->multi) {
-        admin_error(s, "ERR EXEC without MULTI");
+        commands_error(s, "ERR EXEC without MULTI");
         return;
     }
     if (s->multi_failed) {
-        admin_multi_free(s);
-        admin_error(s, "EXECABORT Transaction discarded because of previous errors.");
+        commands_multi_free(s);
+        commands_error(s, "EXECABORT Transaction discarded because of previous errors.");
         return;
     }
     struct queued *q = s->queue;
     hs_resp_array(c->out, s->queue_n);
     s->queue = NULL;
-    admin_multi_free(s);
+    commands_multi_free(s);
     s->executing = q;
 }
 
-void admin_cmd_discard(struct call *c)
+void commands_cmd_discard(struct call *c)
 {
     if (!c->s->multi) {
-        admin_error(c->s, "ERR DISCARD without MULTI");
+        commands_error(c->s, "ERR DISCARD without MULTI");
         return;
     }
-    admin_multi_free(c->s);
-    admin_ok(c);
+    commands_multi_free(c->s);
+    commands_ok(c);
 }
 
-void admin_cmd_watch(struct call *c)
+void commands_cmd_watch(struct call *c)
 {
     if (c->s->multi) {
         bool failed = c->s->multi_failed;
-        admin_error(c->s, "ERR WATCH inside MULTI is not allowed");
+        commands_error(c->s, "ERR WATCH inside MULTI is not allowed");
         c->s->multi_failed = failed;
         return;
     }
-    admin_keys_run(c);
+    commands_keys_run(c);
 }

@@ -7,7 +7,7 @@
 
 #include <openssl/sha.h>
 
-void admin_script_exists(struct call *c)
+void commands_script_exists(struct call *c)
 {
     hs_resp_array(c->out, c->argc - 2);
     for (size_t i = 2; i < c->argc; i++)
@@ -15,7 +15,7 @@ void admin_script_exists(struct call *c)
 }
 
 /* The name by which other nodes know the script. */
-void admin_script_load(struct call *c)
+void commands_script_load(struct call *c)
 {
     unsigned char digest[SHA_DIGEST_LENGTH];
     char name[2 * SHA_DIGEST_LENGTH + 1];
@@ -25,49 +25,49 @@ void admin_script_load(struct call *c)
     hs_resp_bulk_str(c->out, name);
 }
 
-void admin_script_flush(struct call *c)
+void commands_script_flush(struct call *c)
 {
-    if (c->argc == 2 ||
-        (c->argc == 3 && (admin_arg_is(&c->argv[2], "sync") || admin_arg_is(&c->argv[2], "async"))))
-        admin_ok(c);
+    if (c->argc == 2 || (c->argc == 3 && (commands_arg_is(&c->argv[2], "sync") ||
+                                          commands_arg_is(&c->argv[2], "async"))))
+        commands_ok(c);
     else
-        admin_error(c->s, "ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+        commands_error(c->s, "ERR SCRIPT FLUSH only support SYNC|ASYNC option");
 }
 
 /* SCRIPT KILL and FUNCTION KILL. */
-void admin_script_kill(struct call *c)
+void commands_script_kill(struct call *c)
 {
-    admin_error(c->s, "NOTBUSY No scripts in execution right now.");
+    commands_error(c->s, "NOTBUSY No scripts in execution right now.");
 }
 
-void admin_script_show(struct call *c)
+void commands_script_show(struct call *c)
 {
-    admin_error(c->s, "NOSCRIPT No matching script.");
+    commands_error(c->s, "NOSCRIPT No matching script.");
 }
 
-void admin_script_debug(struct call *c)
+void commands_script_debug(struct call *c)
 {
-    if (admin_arg_is(&c->argv[2], "no"))
-        admin_ok(c);
-    else if (admin_arg_is(&c->argv[2], "yes") || admin_arg_is(&c->argv[2], "sync"))
-        admin_error(c->s, "ERR hearsay runs no scripts: debug them on a node with data");
+    if (commands_arg_is(&c->argv[2], "no"))
+        commands_ok(c);
+    else if (commands_arg_is(&c->argv[2], "yes") || commands_arg_is(&c->argv[2], "sync"))
+        commands_error(c->s, "ERR hearsay runs no scripts: debug them on a node with data");
     else
-        admin_error(c->s, "ERR Use SCRIPT DEBUG YES/SYNC/NO");
+        commands_error(c->s, "ERR Use SCRIPT DEBUG YES/SYNC/NO");
 }
 
 /* A library's first line is "#!ENGINE name=NAME". */
-void admin_function_load(struct call *c)
+void commands_function_load(struct call *c)
 {
     const struct hs_arg *code = &c->argv[c->argc - 1];
     const char *end = code->n > 0 ? memchr(code->p, '\n', code->n) : NULL;
     const char *line_end = end != NULL ? end : code->p + code->n;
     if (code->n < 2 || memcmp(code->p, "#!", 2) != 0) {
-        admin_error(c->s, "ERR Missing library metadata");
+        commands_error(c->s, "ERR Missing library metadata");
         return;
     }
     const char *name = memmem(code->p, (size_t)(line_end - code->p), " name=", 6);
     if (name == NULL) {
-        admin_error(c->s, "ERR Library name was not given");
+        commands_error(c->s, "ERR Library name was not given");
         return;
     }
     size_t n = 0;
@@ -78,12 +78,12 @@ void admin_function_load(struct call *c)
 
 /* Not an empty dump: redis-cli --cluster add-node copies what it gets from the node it was
  * told of, and the new one would lack the functions that the others have. */
-void admin_function_dump(struct call *c)
+void commands_function_dump(struct call *c)
 {
-    admin_error(c->s, "ERR hearsay keeps no functions: dump those of a node with data");
+    commands_error(c->s, "ERR hearsay keeps no functions: dump those of a node with data");
 }
 
-void admin_function_stats(struct call *c)
+void commands_function_stats(struct call *c)
 {
     hs_resp_map(c->out, 2);
     hs_resp_bulk_str(c->out, "running_script");
@@ -92,15 +92,16 @@ void admin_function_stats(struct call *c)
     hs_resp_map(c->out, 0);
 }
 
-void admin_function_restore(struct call *c)
+void commands_function_restore(struct call *c)
 {
     static const char *const policies[] = {"flush", "append", "replace"};
     bool ok = c->argc == 3;
     for (int i = 0; c->argc == 4 && i < 3; i++)
-        ok = ok || admin_arg_is(&c->argv[3], policies[i]);
+        ok = ok || commands_arg_is(&c->argv[3], policies[i]);
     if (ok)
-        admin_ok(c);
+        commands_ok(c);
     else
-        admin_error(c->s, "ERR Wrong restore policy given, value should be either FLUSH, APPEND or "
-                          "REPLACE.");
+        commands_error(c->s,
+                       "ERR Wrong restore policy given, value should be either FLUSH, APPEND or "
+                       "REPLACE.");
 }

@@ -1,19 +1,19 @@
 /* sync.c - who asks for a copy of the data: there is none.
  *
- * A replica would wait for it for ever, so it is refused, and the watch tells of it. A tool
+ * A replica would wait for it for ever, so it is refused, and the event thread tells of it. A tool
  * that wants a file and nothing else gets one with no keys in it: redis-cli --rdb says so
  * first, --cluster backup says nothing but SYNC, where a replica names its port before. */
 #include "commands_int.h"
 
 /* REPLCONF <option> <value> ... */
-void admin_cmd_replconf(struct call *c)
+void commands_cmd_replconf(struct call *c)
 {
     for (size_t i = 1; i + 1 < c->argc; i += 2)
-        if (admin_arg_is(&c->argv[i], "rdb-only"))
-            c->s->rdb_only = admin_arg_is(&c->argv[i + 1], "1");
-        else if (admin_arg_is(&c->argv[i], "listening-port"))
+        if (commands_arg_is(&c->argv[i], "rdb-only"))
+            c->s->rdb_only = commands_arg_is(&c->argv[i + 1], "1");
+        else if (commands_arg_is(&c->argv[i], "listening-port"))
             c->s->is_replica = true;
-    admin_ok(c);
+    commands_ok(c);
 }
 
 /* The oldest version that has a checksum, whose place may be zeros: any server loads it. */
@@ -31,13 +31,13 @@ static void put_empty_rdb(struct call *c)
 
 /* SYNC and PSYNC. The refusal is what a stock master says whose own master is away: the one
  * after which a stock replica waits a second. Of any other it would ask again at once. */
-void admin_cmd_sync(struct call *c)
+void commands_cmd_sync(struct call *c)
 {
     bool is_tool = strcmp(c->cmd->name, "sync") == 0 && !c->s->is_replica;
     if (c->s->rdb_only || is_tool) {
         put_empty_rdb(c);
         return;
     }
-    hs_watch_asked_for_data(c->a->conf.watch);
-    admin_error(c->s, "NOMASTERLINK There is no data to copy: hearsay keeps none");
+    hs_events_asked_for_data(c->a->conf.watch);
+    commands_error(c->s, "NOMASTERLINK There is no data to copy: hearsay keeps none");
 }

@@ -57,18 +57,18 @@ static bool are_apart(struct call *c, const struct wanted *w)
         const struct hs_arg *b = old != NULL ? old : overlapping(a, a + 1, w->n - i - 1);
         if (b == NULL)
             continue;
-        admin_error(c->s,
-                    "ERR Prefix '%s' overlaps with %s prefix '%s'. Prefixes for a single client "
-                    "must not overlap.",
-                    admin_arg_text(a, word, sizeof(word)),
-                    old != NULL ? "an existing" : "another provided",
-                    admin_arg_text(b, other, sizeof(other)));
+        commands_error(c->s,
+                       "ERR Prefix '%s' overlaps with %s prefix '%s'. Prefixes for a single client "
+                       "must not overlap.",
+                       commands_arg_text(a, word, sizeof(word)),
+                       old != NULL ? "an existing" : "another provided",
+                       commands_arg_text(b, other, sizeof(other)));
         return false;
     }
     return true;
 }
 
-static bool is_client(struct hs_admin *a, int64_t id)
+static bool is_client(struct hs_commands *a, int64_t id)
 {
     bool found = false;
     hs_lock_take(a->clients_lock);
@@ -80,11 +80,11 @@ static bool is_client(struct hs_admin *a, int64_t id)
 
 static bool read_redirect(struct call *c, const struct hs_arg *id, struct wanted *w)
 {
-    if (!admin_call_int(c, id, &w->redirect))
+    if (!commands_call_int(c, id, &w->redirect))
         return false;
     if (w->redirect > 0 && is_client(c->a, w->redirect))
         return true;
-    admin_error(c->s, "ERR The client ID you want redirect to does not exist");
+    commands_error(c->s, "ERR The client ID you want redirect to does not exist");
     return false;
 }
 
@@ -93,19 +93,19 @@ static bool read_options(struct call *c, struct wanted *w)
     for (size_t i = 3; i < c->argc; i++) {
         const struct hs_arg *value = i + 1 < c->argc ? &c->argv[i + 1] : NULL;
         size_t m = 0;
-        while (m < MODES && !admin_arg_is(&c->argv[i], modes[m].word))
+        while (m < MODES && !commands_arg_is(&c->argv[i], modes[m].word))
             m++;
         if (m < MODES) {
             w->modes |= modes[m].bit;
-        } else if (value != NULL && admin_arg_is(&c->argv[i], "redirect")) {
+        } else if (value != NULL && commands_arg_is(&c->argv[i], "redirect")) {
             if (!read_redirect(c, value, w))
                 return false;
             i++;
-        } else if (value != NULL && admin_arg_is(&c->argv[i], "prefix")) {
+        } else if (value != NULL && commands_arg_is(&c->argv[i], "prefix")) {
             w->prefixes[w->n++] = *value;
             i++;
         } else {
-            admin_syntax(c);
+            commands_syntax(c);
             return false;
         }
     }
@@ -137,9 +137,9 @@ static const char *contradiction(const struct tracking *t, const struct wanted *
     return NULL;
 }
 
-void admin_tracking_off(struct session *s)
+void commands_tracking_off(struct session *s)
 {
-    admin_text_free(&s->tracking.prefixes);
+    commands_text_free(&s->tracking.prefixes);
     s->tracking.prefixes_n = 0;
     s->tracking.modes = 0;
     atomic_store_explicit(&s->tracking.redirect, -1, memory_order_relaxed);
@@ -156,15 +156,15 @@ static int compare(const void *one, const void *another)
 static bool keep(struct tracking *t, struct wanted *w)
 {
     struct text text = {0};
-    struct hs_resp_sink out = admin_text_sink(&text, 2);
+    struct hs_resp_sink out = commands_text_sink(&text, 2);
     qsort(w->prefixes, w->n, sizeof(w->prefixes[0]), compare);
     for (size_t i = 0; i < w->n; i++)
         hs_resp_bulk(&out, w->prefixes[i].p, w->prefixes[i].n);
     if (text.failed) {
-        admin_text_free(&text);
+        commands_text_free(&text);
         return false;
     }
-    admin_text_free(&t->prefixes);
+    commands_text_free(&t->prefixes);
     t->prefixes = text;
     t->prefixes_n = (uint32_t)w->n;
     return true;
@@ -175,7 +175,7 @@ static void turn_on(struct call *c, struct wanted *w)
     struct tracking *t = &c->s->tracking;
     const char *why = contradiction(t, w);
     if (why != NULL) {
-        admin_error(c->s, "ERR %s", why);
+        commands_error(c->s, "ERR %s", why);
         return;
     }
     if (!are_apart(c, w))
@@ -184,36 +184,36 @@ static void turn_on(struct call *c, struct wanted *w)
     if ((w->modes & BCAST) != 0 && w->n == w->old_n && (w->n == 0 || w->prefixes[0].n > 0))
         w->prefixes[w->n++] = (struct hs_arg){.p = "", .n = 0};
     if (!keep(t, w)) {
-        admin_error(c->s, "ERR out of memory");
+        commands_error(c->s, "ERR out of memory");
         return;
     }
     t->modes = w->modes;
     atomic_store_explicit(&t->redirect, w->redirect, memory_order_relaxed);
-    admin_ok(c);
+    commands_ok(c);
 }
 
-void admin_client_tracking(struct call *c)
+void commands_client_tracking(struct call *c)
 {
     const struct tracking *t = &c->s->tracking;
     struct wanted w = {.prefixes = hs_alloc((t->prefixes_n + c->argc) * sizeof(w.prefixes[0]))};
-    bool on = admin_arg_is(&c->argv[2], "on");
+    bool on = commands_arg_is(&c->argv[2], "on");
     if (w.prefixes == NULL) {
-        admin_error(c->s, "ERR out of memory");
+        commands_error(c->s, "ERR out of memory");
         return;
     }
     w.n = w.old_n = read_prefixes(t, w.prefixes);
-    if (!on && !admin_arg_is(&c->argv[2], "off")) {
-        admin_syntax(c);
+    if (!on && !commands_arg_is(&c->argv[2], "off")) {
+        commands_syntax(c);
     } else if (read_options(c, &w) && on) {
         turn_on(c, &w);
     } else if (!c->s->erred) {
-        admin_tracking_off(c->s);
-        admin_ok(c);
+        commands_tracking_off(c->s);
+        commands_ok(c);
     }
     hs_free(w.prefixes);
 }
 
-void admin_client_trackinginfo(struct call *c)
+void commands_client_trackinginfo(struct call *c)
 {
     const struct tracking *t = &c->s->tracking;
     size_t n = 1;
@@ -234,27 +234,28 @@ void admin_client_trackinginfo(struct call *c)
         c->out->put(c->out->ctx, t->prefixes.p, t->prefixes.n);
 }
 
-void admin_client_getredir(struct call *c)
+void commands_client_getredir(struct call *c)
 {
     hs_resp_int(c->out, c->s->tracking.redirect);
 }
 
 /* Whether the keys of the next command are to be tracked. */
-void admin_client_caching(struct call *c)
+void commands_client_caching(struct call *c)
 {
-    bool yes = admin_arg_is(&c->argv[2], "yes");
+    bool yes = commands_arg_is(&c->argv[2], "yes");
     uint8_t modes_now = c->s->tracking.modes;
-    if (!yes && !admin_arg_is(&c->argv[2], "no"))
-        admin_syntax(c);
+    if (!yes && !commands_arg_is(&c->argv[2], "no"))
+        commands_syntax(c);
     else if ((modes_now & (OPTIN | OPTOUT)) == 0)
-        admin_error(c->s, "ERR CLIENT CACHING can be called only when the client is in tracking "
-                          "mode with OPTIN or OPTOUT mode enabled");
+        commands_error(c->s, "ERR CLIENT CACHING can be called only when the client is in tracking "
+                             "mode with OPTIN or OPTOUT mode enabled");
     else if (yes && (modes_now & OPTIN) == 0)
-        admin_error(c->s,
-                    "ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.");
+        commands_error(
+            c->s, "ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.");
     else if (!yes && (modes_now & OPTOUT) == 0)
-        admin_error(c->s, "ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT "
-                          "mode.");
+        commands_error(c->s,
+                       "ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT "
+                       "mode.");
     else
-        admin_ok(c);
+        commands_ok(c);
 }

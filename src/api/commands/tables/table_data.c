@@ -11,7 +11,7 @@
 #define K(name, arity, flags, first, last, step, numkeys, group, since) \
     { \
         name, arity, flags, first, last, step, numkeys, group, since, \
-            "A command on keys: " ANSWER, admin_keys_run, NULL \
+            "A command on keys: " ANSWER, commands_keys_run, NULL \
     }
 
 /* A container, and its subcommands on the key behind their name. */
@@ -21,50 +21,50 @@
     }
 #define KEY(name, arity, flags, group, since, usage) \
     { \
-        name, arity, flags, 2, 2, 1, 0, group, since, usage ": " ANSWER, admin_keys_run, NULL \
+        name, arity, flags, 2, 2, 1, 0, group, since, usage ": " ANSWER, commands_keys_run, NULL \
     }
 
-static const struct admin_cmd memory_subs[] = {
+static const struct commands_cmd memory_subs[] = {
     CMD("doctor", 2, 0, "server", "4.0.0", ": says that there is no data to look after",
-        admin_memory_doctor),
-    CMD("help", 2, LOADING | STALE, "server", "4.0.0", ": this text", admin_help),
-    CMD("malloc-stats", 2, 0, "server", "4.0.0", ": what the process uses", admin_memory_doctor),
-    CMD("purge", 2, 0, "server", "4.0.0", ": OK", admin_cmd_ok),
+        commands_memory_doctor),
+    CMD("help", 2, LOADING | STALE, "server", "4.0.0", ": this text", commands_help),
+    CMD("malloc-stats", 2, 0, "server", "4.0.0", ": what the process uses", commands_memory_doctor),
+    CMD("purge", 2, 0, "server", "4.0.0", ": OK", commands_cmd_ok),
     CMD("stats", 2, 0, "server", "4.0.0", ": what the process uses, and that there are no keys",
-        admin_memory_stats),
+        commands_memory_stats),
     KEY("usage", -3, READ, "server", "4.0.0", "<key> [SAMPLES <count>]"),
     {0},
 };
 
-static const struct admin_cmd object_subs[] = {
+static const struct commands_cmd object_subs[] = {
     KEY("encoding", 3, READ, "generic", "2.2.3", "<key>"),
     KEY("freq", 3, READ, "generic", "4.0.0", "<key>"),
-    CMD("help", 2, LOADING | STALE, "generic", "6.2.0", ": this text", admin_help),
+    CMD("help", 2, LOADING | STALE, "generic", "6.2.0", ": this text", commands_help),
     KEY("idletime", 3, READ, "generic", "2.2.3", "<key>"),
     KEY("refcount", 3, READ, "generic", "2.2.3", "<key>"),
     {0},
 };
 
-static const struct admin_cmd xgroup_subs[] = {
+static const struct commands_cmd xgroup_subs[] = {
     KEY("create", -5, WRITE | OOM, "stream", "5.0.0", "<key> <group> <id>|$ [<option> ...]"),
     KEY("createconsumer", 5, WRITE | OOM, "stream", "6.2.0", "<key> <group> <consumer>"),
     KEY("delconsumer", 5, WRITE, "stream", "5.0.0", "<key> <group> <consumer>"),
     KEY("destroy", 4, WRITE, "stream", "5.0.0", "<key> <group>"),
-    CMD("help", 2, LOADING | STALE, "stream", "5.0.0", ": this text", admin_help),
+    CMD("help", 2, LOADING | STALE, "stream", "5.0.0", ": this text", commands_help),
     KEY("setid", -5, WRITE, "stream", "5.0.0", "<key> <group> <id>|$ [<option> ...]"),
     {0},
 };
 
-static const struct admin_cmd xinfo_subs[] = {
+static const struct commands_cmd xinfo_subs[] = {
     KEY("consumers", 4, READ, "stream", "5.0.0", "<key> <group>"),
     KEY("groups", 3, READ, "stream", "5.0.0", "<key>"),
-    CMD("help", 2, LOADING | STALE, "stream", "5.0.0", ": this text", admin_help),
+    CMD("help", 2, LOADING | STALE, "stream", "5.0.0", ": this text", commands_help),
     KEY("stream", -3, READ, "stream", "5.0.0", "<key> [FULL [COUNT <count>]]"),
     {0},
 };
 
 /* clang-format off */
-const struct admin_cmd admin_table_data[] = {
+const struct commands_cmd commands_table_data[] = {
     K("append", 3, WRITE | OOM | FAST, 1, 1, 1, 0, "string", "2.0.0"),
     K("arcount", 2, READ | FAST, 1, 1, 1, 0, "array", "8.8.0"),
     K("ardel", -3, WRITE | FAST, 1, 1, 1, 0, "array", "8.8.0"),
@@ -287,4 +287,4 @@ const struct admin_cmd admin_table_data[] = {
 };
 /* clang-format on */
 
-const size_t admin_table_data_n = sizeof(admin_table_data) / sizeof(admin_table_data[0]);
+const size_t commands_table_data_n = sizeof(commands_table_data) / sizeof(commands_table_data[0]);

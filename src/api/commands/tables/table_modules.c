@@ -7,12 +7,12 @@
     { \
         name, -2, flags, first, last, step, numkeys, "module", "8.0.0", \
             "A command on keys: answered with a redirection, no data is kept here", \
-            admin_keys_run, NULL \
+            commands_keys_run, NULL \
     }
 #define M(name, flags) M_AT(name, flags, 1, 1, 1, 0)
 
 /* clang-format off */
-const struct admin_cmd admin_table_modules[] = {
+const struct commands_cmd commands_table_modules[] = {
     M("bf.add", WRITE),
     M("bf.card", READ),
     M("bf.exists", READ),
@@ -119,4 +119,5 @@ const struct admin_cmd admin_table_modules[] = {
 };
 /* clang-format on */
 
-const size_t admin_table_modules_n = sizeof(admin_table_modules) / sizeof(admin_table_modules[0]);
+const size_t commands_table_modules_n =
+    sizeof(commands_table_modules) / sizeof(commands_table_modules[0]);

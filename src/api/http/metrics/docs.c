@@ -41,7 +41,7 @@ static void print_source(FILE *out, const struct metrics_row *row)
                 row->key);
 }
 
-void hs_metrics_print_page(FILE *out)
+void hs_http_print_metrics_page(FILE *out)
 {
     fputs(intro, out);
     for (uint32_t i = 0; i < metrics_table_n(); i++) {

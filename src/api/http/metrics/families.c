@@ -25,18 +25,18 @@ void metrics_put_messages_received(struct metrics_text *t, const struct metrics_
 void metrics_put_errors(struct metrics_text *t, const struct metrics_row *row,
                         const struct metrics_now *now)
 {
-    for (uint32_t code = 0; code < HS_ADMIN_ERROR_CODES; code++)
-        metrics_printf(t, "%s{code=\"%s\"} %" PRIu64 "\n", row->name, hs_admin_error_code(code),
+    for (uint32_t code = 0; code < HS_COMMANDS_ERROR_CODES; code++)
+        metrics_printf(t, "%s{code=\"%s\"} %" PRIu64 "\n", row->name, hs_commands_error_code(code),
                        now->errors[code]);
 }
 
 void metrics_put_http_refused(struct metrics_text *t, const struct metrics_row *row,
                               const struct metrics_now *now)
 {
-    static const char *const names[METRICS_LIMITS] = {[LIMIT_LISTENERS] = "listeners",
-                                                      [LIMIT_CONNECTIONS] = "connections",
-                                                      [LIMIT_HEADERS] = "headers"};
-    for (uint32_t i = 0; i < METRICS_LIMITS; i++)
+    static const char *const names[HTTP_LIMITS] = {[LIMIT_LISTENERS] = "listeners",
+                                                   [LIMIT_CONNECTIONS] = "connections",
+                                                   [LIMIT_HEADERS] = "headers"};
+    for (uint32_t i = 0; i < HTTP_LIMITS; i++)
         metrics_printf(t, "%s{limit=\"%s\"} %" PRIu64 "\n", row->name, names[i],
                        now->http_refused[i]);
 }
@@ -58,7 +58,7 @@ void metrics_put_instance(struct metrics_text *t, const struct metrics_row *row,
 {
     metrics_printf(
         t, "%s{redis_mode=\"cluster\",redis_version=\"%s\",role=\"%s\",tcp_port=\"%u\"} 1\n",
-        row->name, HS_ADMIN_REDIS_VERSION, is_replica(now->view->topo) ? "slave" : "master",
+        row->name, HS_COMMANDS_REDIS_VERSION, is_replica(now->view->topo) ? "slave" : "master",
         now->view->conf.port);
 }
 
@@ -80,11 +80,11 @@ void metrics_put_node(struct metrics_text *t, const struct metrics_row *row,
 void metrics_put_nodes(struct metrics_text *t, const struct metrics_row *row,
                        const struct metrics_now *now)
 {
-    uint32_t n[HS_ADMIN_LIVENESSES] = {0}, handshake = 0, noaddr = 0;
+    uint32_t n[HS_COMMANDS_LIVENESSES] = {0}, handshake = 0, noaddr = 0;
     const struct hs_topo *topo = now->cluster->topo;
     for (uint32_t i = 0; i < topo->nodes_n; i++) {
         const struct hs_topo_node *node = &topo->nodes[i];
-        enum hs_admin_liveness l = hs_admin_liveness(&now->evidence, topo, node);
+        enum hs_commands_liveness l = hs_commands_liveness(&now->evidence, topo, node);
         if ((node->flags & HS_NODE_HANDSHAKE) != 0)
             handshake++;
         else if ((node->flags & (HS_NODE_NOADDR | HS_NODE_PFAIL | HS_NODE_FAIL)) == HS_NODE_NOADDR)
@@ -94,7 +94,7 @@ void metrics_put_nodes(struct metrics_text *t, const struct metrics_row *row,
     }
     metrics_printf(t, "%s{state=\"handshake\"} %u\n", row->name, handshake);
     metrics_printf(t, "%s{state=\"noaddr\"} %u\n", row->name, noaddr);
-    for (uint32_t l = 0; l < HS_ADMIN_LIVENESSES; l++)
+    for (uint32_t l = 0; l < HS_COMMANDS_LIVENESSES; l++)
         metrics_printf(t, "%s{state=\"%s\"} %u\n", row->name,
-                       hs_admin_liveness_name((enum hs_admin_liveness)l), n[l]);
+                       hs_commands_liveness_name((enum hs_commands_liveness)l), n[l]);
 }

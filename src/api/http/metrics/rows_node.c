@@ -45,7 +45,7 @@ static const struct metrics_row rows[] = {
              "Masters at one IP address, if they are at least half of all masters. 0 if the whole "
              "cluster has one address."),
 
-    /* What should not be, as the watch finds it: +split, +foreign, +one-way and so on. */
+    /* What should not be, as the event thread finds it: +split, +foreign, +one-way and so on. */
     CONDITION("split"),
     CONDITION("equal_epochs"),
     CONDITION("sub_replica"),
@@ -69,7 +69,7 @@ static const struct metrics_row rows[] = {
     CONDITIONS("certificate_ends"),
     CONDITIONS("certificate_expired"),
 
-    /* The watch and its events. */
+    /* The event thread and its events. */
     COUNTER_OF(WATCH, "hearsay_watch_looks_total", "", "", "looks", 0,
                "Snapshots compared to detect events."),
     GAUGE_OF(WATCH, "hearsay_watch_look_max_seconds", "seconds", "", "look_ms_max", 1e-3,

@@ -2,7 +2,7 @@
 #include "rows.h"
 
 static const struct metrics_row rows[] = {
-    /* As redis_exporter names them, so that existing boards and alerts go on. */
+    /* As redis_exporter names them, so that existing gossip caches and alerts go on. */
     GAUGE_OF(PROCESS, "redis_up", "", "", "this process answers", 0,
              "Always 1, for compatibility with redis_exporter."),
     FAMILY(GAUGE, "redis_instance_info", metrics_put_instance, "role, redis_version, ...",

@@ -87,7 +87,7 @@ void metrics_put_all(struct metrics_text *t, const uint16_t *ix, const struct me
     }
 }
 
-void metrics_resolve(const struct hs_metrics_conf *conf, uint16_t *ix)
+void metrics_resolve(const struct hs_http_conf *conf, uint16_t *ix)
 {
     const char *names[METRICS_SOURCES][VALUES_MAX];
     uint32_t names_n[METRICS_SOURCES];

@@ -93,7 +93,7 @@ static const char *const process_names[PROCESS_VALUES] = {
     [EPOLL] = "io_backend",
 };
 
-uint32_t metrics_names(const struct hs_metrics_conf *conf, enum metrics_source from,
+uint32_t metrics_names(const struct hs_http_conf *conf, enum metrics_source from,
                        const char **names)
 {
     const char *const *net_names;
@@ -107,8 +107,8 @@ uint32_t metrics_names(const struct hs_metrics_conf *conf, enum metrics_source f
         memcpy(names, process_names, sizeof(process_names));
         return PROCESS_VALUES;
     case FROM_CLIENTS:
-        for (; n < HS_ADMIN_COUNTERS; n++)
-            names[n] = hs_admin_counter_name((enum hs_admin_counter)n);
+        for (; n < HS_COMMANDS_COUNTERS; n++)
+            names[n] = hs_commands_counter_name((enum hs_commands_counter)n);
         return n;
     case FROM_NET:
         n = hs_net_counters(conf->net, &net_names, values, VALUES_MAX);
@@ -124,12 +124,12 @@ uint32_t metrics_names(const struct hs_metrics_conf *conf, enum metrics_source f
             names[n] = hs_core_counter_name(n);
         return n;
     case FROM_WATCH:
-        for (; n < hs_watch_counters_n(); n++)
-            names[n] = hs_watch_counter_name(n);
+        for (; n < hs_events_counters_n(); n++)
+            names[n] = hs_events_counter_name(n);
         return n;
     case FROM_GUARD:
-        for (; n < HS_PROBE_VALUES; n++)
-            names[n] = hs_probe_value_name(n);
+        for (; n < HS_GUARD_IO_VALUES; n++)
+            names[n] = hs_guard_io_value_name(n);
         return n;
     case FROM_AGENT:
         for (; n < HS_AGENT_VALUES; n++)
@@ -159,8 +159,8 @@ static uint32_t slots_unflagged_down(const struct metrics_now *now)
     const struct hs_topo *t = now->cluster->topo;
     uint32_t slots = 0;
     for (uint32_t i = 0; i < t->nodes_n; i++) {
-        enum hs_admin_liveness l = hs_admin_liveness(&now->evidence, t, &t->nodes[i]);
-        if (l != HS_ADMIN_NODE_OK && l != HS_ADMIN_NODE_PFAIL && l != HS_ADMIN_NODE_FAIL)
+        enum hs_commands_liveness l = hs_commands_liveness(&now->evidence, t, &t->nodes[i]);
+        if (l != HS_COMMANDS_NODE_OK && l != HS_COMMANDS_NODE_PFAIL && l != HS_COMMANDS_NODE_FAIL)
             slots += t->nodes[i].slots_n;
     }
     return slots < t->slots_ok ? slots : t->slots_ok;
@@ -226,23 +226,23 @@ static void gather_monitor(const struct hs_monitor *m, const struct metrics_now 
     v[PROBLEMS] = s->problems_n;
 }
 
-void metrics_begin(const struct hs_metrics_conf *conf, struct metrics_now *now)
+void metrics_begin(const struct hs_http_conf *conf, struct metrics_now *now)
 {
-    hs_admin_evidence(conf->monitor, conf->probe, &now->evidence);
+    hs_commands_evidence(conf->monitor, conf->guard_io, &now->evidence);
     now->view = hs_snapshot_begin(conf->snapshot, conf->reader);
     now->cluster =
         conf->monitored != NULL ? hs_snapshot_begin(conf->monitored, conf->reader) : now->view;
     now->now = hs_clock(); /* after the views' own times */
 }
 
-void metrics_end(const struct hs_metrics_conf *conf)
+void metrics_end(const struct hs_http_conf *conf)
 {
     if (conf->monitored != NULL)
         hs_snapshot_end(conf->monitored, conf->reader);
     hs_snapshot_end(conf->snapshot, conf->reader);
 }
 
-void metrics_gather(const struct hs_metrics_conf *conf, struct metrics_now *now)
+void metrics_gather(const struct hs_http_conf *conf, struct metrics_now *now)
 {
     const char *const *names;
     const struct hs_published *view = now->view;
@@ -254,16 +254,16 @@ void metrics_gather(const struct hs_metrics_conf *conf, struct metrics_now *now)
     now->values[FROM_PROCESS][TLS_END_S] =
         conf->tls == NULL ? 0 : (uint64_t)hs_tls_end_s(conf->tls);
     now->values[FROM_PROCESS][EPOLL] = strcmp(hs_net_backend(conf->net), "epoll") == 0;
-    hs_admin_counters(conf->admin, now->values[FROM_CLIENTS]);
-    for (uint32_t code = 0; code < HS_ADMIN_ERROR_CODES; code++)
-        now->errors[code] = hs_admin_errors(conf->admin, code);
+    hs_commands_counters(conf->admin, now->values[FROM_CLIENTS]);
+    for (uint32_t code = 0; code < HS_COMMANDS_ERROR_CODES; code++)
+        now->errors[code] = hs_commands_errors(conf->admin, code);
     hs_net_counters(conf->net, &names, now->values[FROM_NET], VALUES_MAX);
     memcpy(now->values[FROM_OWNER], view->owner_counters, sizeof(view->owner_counters));
-    for (uint32_t i = 0; i < hs_watch_counters_n(); i++)
-        now->values[FROM_WATCH][i] = hs_watch_counter(conf->watch, i);
-    now->is_guard = conf->probe != NULL;
+    for (uint32_t i = 0; i < hs_events_counters_n(); i++)
+        now->values[FROM_WATCH][i] = hs_events_counter(conf->watch, i);
+    now->is_guard = conf->guard_io != NULL;
     if (now->is_guard)
-        hs_probe_values(conf->probe, now->values[FROM_GUARD]);
+        hs_guard_io_values(conf->guard_io, now->values[FROM_GUARD]);
     now->is_agent = conf->agent != NULL;
     if (now->is_agent)
         hs_agent_values(conf->agent, now->values[FROM_AGENT]);

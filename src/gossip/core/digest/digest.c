@@ -74,10 +74,10 @@ void core_digest_put(const struct hs_core *c, uint8_t *dst)
     for (struct run r = {0}; r.rank + r.n < c->members.n;) {
         r = core_next_run(c, r);
         uint8_t *entry = entries + r.rank * HS_DIGEST_ENTRY_LEN;
-        if (!core_digest_put_run(entry, c->board.summaries + r.pos, r.n, wall_s))
+        if (!core_digest_put_run(entry, c->cache.summaries + r.pos, r.n, wall_s))
             continue;
         for (uint32_t k = 0; k < r.n; k++)
-            if (c->board.summaries[r.pos + k].expected_flags == 0 &&
+            if (c->cache.summaries[r.pos + k].expected_flags == 0 &&
                 !is_healthy(c, c->members.nodes[r.rank + k]))
                 hs_put16(entry + k * HS_DIGEST_ENTRY_LEN, AGE_NONE);
     }

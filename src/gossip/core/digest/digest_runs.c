@@ -179,18 +179,18 @@ struct run core_next_run(const struct hs_core *c, struct run r)
 {
     uint32_t left = c->members.n - (r.rank + r.n);
     const uint16_t *members = c->members.nodes + r.rank + r.n,
-                   *board = c->board.nodes + r.pos + r.n;
+                   *cache = c->cache.nodes + r.pos + r.n;
     uint32_t max = c->nodes_n - (r.pos + r.n), n = 0;
 
     max = max < left ? max : left;
     max = max < RUN_MAX ? max : RUN_MAX;
-    while (n + STEP <= max && memcmp(members + n, board + n, STEP * sizeof(*members)) == 0)
+    while (n + STEP <= max && memcmp(members + n, cache + n, STEP * sizeof(*members)) == 0)
         n += STEP;
-    while (n < max && members[n] == board[n])
+    while (n < max && members[n] == cache[n])
         n++;
     r = (struct run){.rank = r.rank + r.n, .pos = r.pos + r.n, .n = n};
     if (n == 0) { /* not the same node */
-        r.pos = c->hot[*members].board_pos;
+        r.pos = c->hot[*members].cache_pos;
         r.n = 1;
     }
     return r;

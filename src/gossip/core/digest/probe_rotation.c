@@ -21,7 +21,7 @@ static uint16_t random_oldest_pong(struct hs_core *c)
     uint16_t best = NIL16;
 
     for (int i = 0; i < RANDOM_PICKS; i++) {
-        uint16_t ix = c->board.nodes[hs_prng_below(&c->prng, c->nodes_n)];
+        uint16_t ix = c->cache.nodes[hs_prng_below(&c->prng, c->nodes_n)];
         if (core_can_ping_node(c, ix) && (best == NIL16 || pong_at(c, ix) < pong_at(c, best)))
             best = ix;
     }
@@ -151,7 +151,7 @@ void core_random_ping(struct hs_core *c)
 void core_await_pong(struct hs_core *c, uint16_t ix)
 {
     c->hot[ix].ping_sent = c->now.mono.ms;
-    core_board_sync(c, ix);
+    core_cache_sync(c, ix);
     core_reschedule(c, ix);
 }
 

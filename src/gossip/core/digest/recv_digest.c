@@ -25,7 +25,7 @@ void core_digest_header(struct hs_core *c, uint16_t ix, const struct message *m)
     uint64_t shown = m->members_hash;
 
     core_node_peer(c, ix, shown != 0 ? PEER_HEARSAY : PEER_STOCK);
-    c->board.summaries[c->hot[ix].board_pos].header_fingerprint = header_fingerprint(m);
+    c->cache.summaries[c->hot[ix].cache_pos].header_fingerprint = header_fingerprint(m);
     if (core_gossip_mode(c, shown) == GOSSIP_MEMBERS_DIFFER)
         core_discover_members(c);
 }
@@ -40,7 +40,7 @@ static void ping_changed(struct hs_core *c, struct run r, const uint8_t *entry, 
     int64_t after_ms = core_ping_after_ms(c) / 2 + c->wall_ahead_ms;
 
     for (uint32_t k = 0; k < r.n; k++, entry += HS_DIGEST_ENTRY_LEN) {
-        const struct summary *b = &c->board.summaries[r.pos + k];
+        const struct summary *b = &c->cache.summaries[r.pos + k];
         uint32_t age_s = hs_get16(entry), fingerprint = hs_get16(entry + 2);
         uint16_t ix = c->members.nodes[r.rank + k];
         if (b->expected_flags == 0 || b->header_fingerprint == 0 || fingerprint == 0 ||
@@ -56,7 +56,7 @@ static void read_unusual(struct hs_core *c, uint16_t sender, struct run r, const
 {
     for (uint32_t k = 0; k < r.n; k++, entry += HS_DIGEST_ENTRY_LEN) {
         uint16_t ix = c->members.nodes[r.rank + k], age_s = hs_get16(entry);
-        const struct summary *b = &c->board.summaries[r.pos + k];
+        const struct summary *b = &c->cache.summaries[r.pos + k];
         bool same = hs_get16(entry + 2) == b->header_fingerprint && b->header_fingerprint != 0;
         if (b->expected_flags == 0 && age_s != AGE_NONE && ix != SELF && ix != sender)
             core_reported_healthy(c, sender, ix, same ? wall_s - age_s : 0);
@@ -81,7 +81,7 @@ void core_digest_read(struct hs_core *c, uint16_t sender, const struct message *
     for (struct run r = {0}; r.rank + r.n < c->members.n;) {
         r = core_next_run(c, r);
         const uint8_t *entry = entries + r.rank * HS_DIGEST_ENTRY_LEN;
-        uint32_t others = core_digest_read_run(entry, c->board.summaries + r.pos, r.n, wall_s);
+        uint32_t others = core_digest_read_run(entry, c->cache.summaries + r.pos, r.n, wall_s);
         if ((others & UNUSUAL) != 0)
             read_unusual(c, sender, r, entry, wall_s);
         if ((others & CHANGED) != 0)

@@ -133,7 +133,7 @@ int64_t core_reconnect_at(const struct hs_core *c, uint16_t ix)
  * others. */
 bool core_majority_is_tight(const struct hs_core *c)
 {
-    return c->board.pfail_n > 0 && TIGHT_MAJORITY_PART * c->voters_down_n > c->voters_n &&
+    return c->cache.pfail_n > 0 && TIGHT_MAJORITY_PART * c->voters_down_n > c->voters_n &&
            is_voter(c, SELF);
 }
 

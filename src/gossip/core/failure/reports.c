@@ -144,7 +144,7 @@ static void free_row(struct hs_core *c, struct row *row)
 {
     c->hot[row->suspect].row = NIL16;
     c->reports.suspects_n--;
-    core_board_sync(c, row->suspect);
+    core_cache_sync(c, row->suspect);
     row->suspect = c->reports.row_free;
     c->reports.row_free = (uint16_t)(row - c->reports.rows);
 }
@@ -204,7 +204,7 @@ static struct row *take_row(struct hs_core *c, uint16_t suspect)
     clear_stamps(c, row);
     c->hot[suspect].row = ix;
     c->reports.suspects_n++;
-    core_board_sync(c, suspect); /* what others say of it matters now */
+    core_cache_sync(c, suspect); /* what others say of it matters now */
     return row;
 }
 

@@ -107,7 +107,7 @@ void core_reported_healthy(struct hs_core *c, uint16_t sender, uint16_t ix, uint
     /* Our own PFAIL ends with a PONG to us only. */
     if (c->hot[ix].ping_sent == 0 && c->hot[ix].row == NIL16 &&
         !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL))
-        take_pong_time(c, &c->board.summaries[c->hot[ix].board_pos], pong_s);
+        take_pong_time(c, &c->cache.summaries[c->hot[ix].cache_pos], pong_s);
 }
 
 struct gossip_sender {
@@ -203,19 +203,19 @@ static bool read_healthy(struct hs_core *c, struct reading *r, struct hs_entries
             left = true;
             continue;
         }
-        struct summary *b = &c->board.summaries[pos];
+        struct summary *b = &c->cache.summaries[pos];
         bool usual = b->expected_flags != 0 && b->expected_flags == (flags & ~IGNORED_FLAGS);
         if (!usual &&
-            ((flags & HS_PARSE_TROUBLE) != 0 || core_is_troubled(c, c->board.nodes[pos]))) {
-            c->found[i] = c->board.nodes[pos];
+            ((flags & HS_PREFILTER_TROUBLE) != 0 || core_is_troubled(c, c->cache.nodes[pos]))) {
+            c->found[i] = c->cache.nodes[pos];
             left = true;
             continue;
         }
         r->avoidable_n += pong_s <= b->pong_s;
         if (usual)
             take_pong_time(c, b, r->by.times ? pong_s : 0);
-        else if (c->board.nodes[pos] != SELF && c->board.nodes[pos] != r->by.ix)
-            read_known(c, r->by, c->board.nodes[pos], g);
+        else if (c->cache.nodes[pos] != SELF && c->cache.nodes[pos] != r->by.ix)
+            read_known(c, r->by, c->cache.nodes[pos], g);
         c->found[i] = SELF;
     }
     return left;
@@ -275,17 +275,17 @@ static void read_section(struct hs_core *c, struct reading *r, const struct hs_p
     bool known = n == r->view->gossip_n && (!fresh || look_up(c, r, suspects));
     uint32_t unchanged_n = p->suspects_from;
 
-    for (struct hs_entries e = {0}; hs_parse_next(p, &e); unchanged_n -= e.n)
+    for (struct hs_entries e = {0}; hs_prefilter_next(p, &e); unchanged_n -= e.n)
         known = look_up(c, r, e) && known;
     if (!known && !hs_wire_gossip_valid(r->view)) {
         COUNT(c, gossip_skipped);
         return;
     }
-    for (struct hs_entries e = {0}; hs_parse_next(p, &e);)
+    for (struct hs_entries e = {0}; hs_prefilter_next(p, &e);)
         left = read_healthy(c, r, e) || left;
     if (fresh)
         read_healthy(c, r, suspects);
-    for (struct hs_entries e = {0}; left && hs_parse_next(p, &e);)
+    for (struct hs_entries e = {0}; left && hs_prefilter_next(p, &e);)
         read_others(c, r, e);
     if (repeated && core_is_repeat(c, r->by.ix, p)) {
         c->counters[COUNT_reports_added] += c->parsing.repeats[r->by.ix].reports_n;
@@ -311,7 +311,7 @@ void core_gossip_read(struct hs_core *c, uint16_t sender, const struct message *
         .view = m->view,
         .by = {.ix = sender, .voter = is_voter(c, sender), .times = has_pong_times(c, m)}};
     if (n < m->view->gossip_n || !core_table_is_current(c, p)) {
-        all = hs_parse_all((uint16_t)n);
+        all = hs_prefilter_all((uint16_t)n);
         p = &all;
     }
     c->counters[COUNT_gossip_cut] += m->view->gossip_n - n;

@@ -1,7 +1,7 @@
-/* gossip_sort.c - the part of the board that gossip is picked from, in the order of ids.
+/* gossip_sort.c - the part of the gossip cache that gossip is picked from, in the order of ids.
  *
  * Every node of ours keeps the same order, so a section that one copies from its
- * board is read by another along its own: from one place to the next, which
+ * gossip cache is read by another along its own: from one place to the next, which
  * memory is fast at, and not all over the table. Nothing depends on it. Nodes
  * that come, go or are suspected take any place, and are put in order when many
  * have, or a second later.
@@ -20,23 +20,23 @@ static void arrange(struct hs_core *c, uint16_t *from, uint32_t n)
     for (uint32_t start = 0; start < n; start++) {
         if (from[start] == start)
             continue;
-        struct place first = core_board_take(c, start);
+        struct place first = core_cache_take(c, start);
         uint32_t at = start;
         while (from[at] != start) {
             uint16_t next = from[at];
-            struct place p = core_board_take(c, next);
-            core_board_put(c, at, &p);
+            struct place p = core_cache_take(c, next);
+            core_cache_put(c, at, &p);
             from[at] = (uint16_t)at;
             at = next;
         }
-        core_board_put(c, at, &first);
+        core_cache_put(c, at, &first);
         from[at] = (uint16_t)at;
     }
 }
 
-void core_board_sort(struct hs_core *c)
+void core_cache_sort(struct hs_core *c)
 {
-    uint32_t n = c->board.healthy_n;
+    uint32_t n = c->cache.healthy_n;
     uint16_t *from = c->order.places, *to = c->order.places + c->opts.nodes_max;
 
     if (c->order.unsorted_n == 0 ||
@@ -44,7 +44,7 @@ void core_board_sort(struct hs_core *c)
         return;
     uint32_t k = 0;
     for (uint32_t i = 0; i < c->members.n; i++) {
-        uint16_t pos = c->hot[c->members.nodes[i]].board_pos;
+        uint16_t pos = c->hot[c->members.nodes[i]].cache_pos;
         if (pos < n) {
             to[pos] = (uint16_t)k;
             from[k++] = pos;
@@ -55,5 +55,5 @@ void core_board_sort(struct hs_core *c)
     arrange(c, from, n);
     c->order.unsorted_n = 0;
     c->order.sorted_at = c->now.mono.ms;
-    c->board.frozen.valid = false;
+    c->cache.frozen.valid = false;
 }

@@ -1,6 +1,6 @@
-/* gossip_writer.c - the gossip section of a message, copied from the board (gossip_cache.c).
+/* gossip_writer.c - the gossip section of a message, copied from the gossip cache (gossip_cache.c).
  *
- * A section is a window of the board's first region at a random place, so that every
+ * A section is a window of the gossip cache's first region at a random place, so that every
  * node has the same chance, and all of the second.
  *
  * While our caller holds a frozen copy of both regions and of our slot bitmap, those bytes are
@@ -16,7 +16,7 @@ enum {
     FROZEN_MS_MAX = 1000,
     FROZEN_TIMEOUT_PART = 16, /* or for this part of a node timeout, if that is between them */
     FROZEN_MIN = 32, /* entries; fewer are copied sooner than sent from elsewhere, by default */
-    LONG_MIN = 64,   /* entries of a window whose board does not stay in a cache */
+    LONG_MIN = 64,   /* entries of a window whose gossip cache does not stay in a cache */
     SHARED_MAX = 32, /* messages in a row that have the same long window, */
     SHARED_MS = 50,  /* within less than a tick: a peer's next PING gets another */
 };
@@ -30,10 +30,10 @@ struct window {
 /* n entries from `from` on, as they have to be on the wire. */
 static void copy(const struct hs_core *c, uint8_t *dst, uint32_t from, uint32_t n)
 {
-    memcpy(dst, board_at(c, from), (size_t)n * HS_GOSSIP_LEN);
+    memcpy(dst, cache_at(c, from), (size_t)n * HS_GOSSIP_LEN);
     for (uint32_t i = 0; i < n; i++)
         hs_put32(dst + (size_t)i * HS_GOSSIP_LEN + HS_G_PONG_RECEIVED,
-                 c->board.summaries[from + i].pong_s);
+                 c->cache.summaries[from + i].pong_s);
 }
 
 /* Adds a window to the section at dst: as ranges of the frozen copy if it is lent. */
@@ -87,7 +87,7 @@ static int64_t frozen_ms(const struct hs_core *c)
 
 static bool can_use_frozen(const struct hs_core *c)
 {
-    return c->board.frozen.valid && c->now.mono.ms - c->board.frozen.at < frozen_ms(c);
+    return c->cache.frozen.valid && c->now.mono.ms - c->cache.frozen.at < frozen_ms(c);
 }
 
 /* How many places after its first one that position is; for windows at the beginning. */
@@ -111,9 +111,9 @@ static bool is_in(struct window w, uint32_t pos)
  * have the same members as we. One of them, or NIL16. */
 static uint16_t pick_failed(struct hs_core *c, uint32_t skip)
 {
-    uint32_t others = c->board.healthy_n + c->board.pfail_n;
+    uint32_t others = c->cache.healthy_n + c->cache.pfail_n;
     uint32_t pos = others + hs_prng_below(&c->prng, c->nodes_n - others); /* we are there, too */
-    uint16_t ix = c->board.nodes[pos];
+    uint16_t ix = c->cache.nodes[pos];
     bool is_hidden = has_flag(c, ix, HS_NODE_MYSELF | HS_NODE_HANDSHAKE | HS_NODE_NOADDR);
 
     return pos == skip || is_hidden ? NIL16 : ix;
@@ -131,12 +131,12 @@ static uint32_t copy_newcomers(struct hs_core *c, uint8_t *dst, uint32_t n, stru
     uint32_t copied = 0;
 
     if (failed != NIL16) {
-        copy(c, dst, c->hot[failed].board_pos, 1);
+        copy(c, dst, c->hot[failed].cache_pos, 1);
         copied = 1;
     }
     for (uint32_t i = 1; i <= NEWEST_MAX && i <= c->members.newest_n && copied < n; i++) {
         uint16_t ix = c->members.newest[(c->members.newest_n - i) % NEWEST_MAX];
-        uint32_t pos = c->hot[ix].board_pos;
+        uint32_t pos = c->hot[ix].cache_pos;
         if (ix != failed && pos != w.skip && !has_flag(c, ix, hidden) && !is_in(w, pos)) {
             copy(c, dst + (size_t)copied * HS_GOSSIP_LEN, pos, 1);
             copied++;
@@ -173,7 +173,7 @@ static uint32_t drop_unlinked(struct hs_core *c, uint8_t *dst, uint32_t n)
 }
 
 /* Writes up to NEWEST_MAX entries, and returns how many. */
-uint32_t core_board_newest(struct hs_core *c, uint8_t *dst)
+uint32_t core_cache_newest(struct hs_core *c, uint8_t *dst)
 {
     struct window none = {.skip = UINT32_MAX};
 
@@ -204,12 +204,12 @@ static uint32_t entries_of(const struct hs_core *c, enum gossip_mode mode)
  * done so for another peer, and to each of them it is as random as one of its own. */
 static uint32_t pick_from(struct hs_core *c, uint32_t n)
 {
-    struct frozen *f = &c->board.frozen;
+    struct frozen *f = &c->cache.frozen;
 
     if (n < LONG_MIN || !can_use_frozen(c))
-        return n > 0 ? hs_prng_below(&c->prng, c->board.healthy_n) : 0;
+        return n > 0 ? hs_prng_below(&c->prng, c->cache.healthy_n) : 0;
     if (f->shared_left == 0 || c->now.mono.ms - f->shared_at >= SHARED_MS) {
-        f->shared_from = hs_prng_below(&c->prng, c->board.healthy_n);
+        f->shared_from = hs_prng_below(&c->prng, c->cache.healthy_n);
         f->shared_at = c->now.mono.ms;
         f->shared_left = SHARED_MAX;
     }
@@ -219,36 +219,36 @@ static uint32_t pick_from(struct hs_core *c, uint32_t n)
 
 /* Writes a gossip section for `except`: as many picks as the mode wants, then all PFAIL nodes,
  * entries_max in all. Picks that are lent from the caller's frozen copy are not written. */
-struct section core_board_section(struct hs_core *c, uint8_t *dst, uint32_t entries_max,
+struct section core_cache_section(struct hs_core *c, uint8_t *dst, uint32_t entries_max,
                                   uint16_t except, enum gossip_mode mode)
 {
-    core_board_sort(c);
-    uint32_t skip = except == NIL16 ? UINT32_MAX : c->hot[except].board_pos;
-    uint32_t fresh = c->board.healthy_n - (skip < c->board.healthy_n ? 1 : 0);
-    uint32_t suspects = core_gossips_pfail(c, except) ? c->board.pfail_n : 0;
+    core_cache_sort(c);
+    uint32_t skip = except == NIL16 ? UINT32_MAX : c->hot[except].cache_pos;
+    uint32_t fresh = c->cache.healthy_n - (skip < c->cache.healthy_n ? 1 : 0);
+    uint32_t suspects = core_gossips_pfail(c, except) ? c->cache.pfail_n : 0;
     uint32_t picks = entries_of(c, mode);
     struct section s = {0};
 
-    if (suspects > 0 && skip >= c->board.healthy_n && skip < c->board.healthy_n + c->board.pfail_n)
+    if (suspects > 0 && skip >= c->cache.healthy_n && skip < c->cache.healthy_n + c->cache.pfail_n)
         suspects--;
     picks = picks > entries_max ? entries_max : picks;
     uint32_t missing = newcomers_wanted(picks, mode);
     picks = picks - missing > fresh ? fresh : picks - missing;
-    struct window w = {.of = c->board.healthy_n, .n = picks, .skip = skip};
+    struct window w = {.of = c->cache.healthy_n, .n = picks, .skip = skip};
     w.from = pick_from(c, picks);
     s.copied_n = missing == 0 ? 0 : copy_newcomers(c, dst, missing, w, mode);
     entries_max -= s.copied_n;
     suspects = suspects > entries_max - picks ? entries_max - picks : suspects;
     bool wanted = picks + suspects >= frozen_min(c), lends = wanted && can_use_frozen(c);
-    bool lends_picks = lends && !(names_linked_only(c) && c->board.frozen.has_unlinked);
+    bool lends_picks = lends && !(names_linked_only(c) && c->cache.frozen.has_unlinked);
     add_window(c, dst, &s, &w, lends_picks);
     s.copied_n = drop_unlinked(c, dst, s.copied_n);
-    c->board.frozen.copied_n += lends ? 0 : picks;
-    c->board.frozen.wanted_n += wanted ? picks + suspects : 0;
+    c->cache.frozen.copied_n += lends ? 0 : picks;
+    c->cache.frozen.wanted_n += wanted ? picks + suspects : 0;
     if (suspects > 0) {
-        uint32_t from = c->board.healthy_n + hs_prng_below(&c->prng, c->board.pfail_n);
+        uint32_t from = c->cache.healthy_n + hs_prng_below(&c->prng, c->cache.pfail_n);
         add_window(c, dst, &s,
-                   &(struct window){c->board.healthy_n, c->board.pfail_n, from, suspects, skip},
+                   &(struct window){c->cache.healthy_n, c->cache.pfail_n, from, suspects, skip},
                    lends);
     }
     return s;
@@ -256,10 +256,10 @@ struct section core_board_section(struct hs_core *c, uint8_t *dst, uint32_t entr
 
 /* The outline and the rest of the message move into the gap that the slot bitmap leaves. Replies
  * then follow each other closely, which spares the owner most cache misses of its stores. */
-struct hs_outline *core_board_outline(struct hs_core *c, uint8_t *p, uint32_t *len,
+struct hs_outline *core_cache_outline(struct hs_core *c, uint8_t *p, uint32_t *len,
                                       const struct section *s)
 {
-    uint8_t *slots = p + HS_OFF_SLOTS, *frozen = c->board.frozen.bytes;
+    uint8_t *slots = p + HS_OFF_SLOTS, *frozen = c->cache.frozen.bytes;
     uint32_t rest_len = *len - HS_OFF_SLAVEOF;
     uint32_t before_len = HS_HDR_LEN - HS_OFF_SLAVEOF + s->copied_n * HS_GOSSIP_LEN;
 
@@ -271,46 +271,47 @@ struct hs_outline *core_board_outline(struct hs_core *c, uint8_t *p, uint32_t *l
     uint8_t *rest = memmove(o + 1, p + HS_OFF_SLAVEOF, rest_len);
     *len = (uint32_t)(rest - p) + rest_len;
     o->pieces_n = 0;
-    hs_parse_outline_add(o, p, HS_OFF_SLOTS);
-    hs_parse_outline_add(o, frozen, HS_SLOTS_BYTES);
-    hs_parse_outline_add(o, rest, before_len);
+    hs_prefilter_outline_add(o, p, HS_OFF_SLOTS);
+    hs_prefilter_outline_add(o, frozen, HS_SLOTS_BYTES);
+    hs_prefilter_outline_add(o, rest, before_len);
     for (uint32_t i = 0; i < s->ranges_n; i++) {
-        hs_parse_outline_add(o, frozen + HS_SLOTS_BYTES + (size_t)s->ranges[i].pos * HS_GOSSIP_LEN,
-                             (size_t)s->ranges[i].n * HS_GOSSIP_LEN);
+        hs_prefilter_outline_add(o,
+                                 frozen + HS_SLOTS_BYTES + (size_t)s->ranges[i].pos * HS_GOSSIP_LEN,
+                                 (size_t)s->ranges[i].n * HS_GOSSIP_LEN);
     }
-    hs_parse_outline_add(o, rest + before_len, rest_len - before_len);
+    hs_prefilter_outline_add(o, rest + before_len, rest_len - before_len);
     return o;
 }
 _Static_assert(LENT_RANGES_MAX + 4 <= HS_OUTLINE_PIECES, "an outline has room for every piece");
 
 /* ---- the frozen copy ---- */
 
-uint32_t hs_core_board_max(const struct hs_core_opts *opts)
+uint32_t hs_core_cache_max(const struct hs_core_opts *opts)
 {
     return HS_SLOTS_BYTES + opts->nodes_max * HS_GOSSIP_LEN;
 }
 
 /* Sections have wanted as many entries since the last copy as a new one costs. A copy is renewed
  * before it is too old: a tick may then have PINGs for dozens of nodes, and would copy for each. */
-bool hs_core_board_due(const struct hs_core *c)
+bool hs_core_cache_due(const struct hs_core *c)
 {
-    const struct frozen *f = &c->board.frozen;
+    const struct frozen *f = &c->cache.frozen;
 
-    return f->wanted_n > 0 && f->wanted_n >= c->board.healthy_n + c->board.pfail_n &&
+    return f->wanted_n > 0 && f->wanted_n >= c->cache.healthy_n + c->cache.pfail_n &&
            (!f->valid || c->now.mono.ms - f->at >= frozen_ms(c) / 2);
 }
 
-uint32_t hs_core_board_freeze(struct hs_core *c, uint8_t *to)
+uint32_t hs_core_cache_freeze(struct hs_core *c, uint8_t *to)
 {
-    uint32_t n = c->board.healthy_n + c->board.pfail_n;
+    uint32_t n = c->cache.healthy_n + c->cache.pfail_n;
     bool has_unlinked = !names_linked_only(c); /* not looked at: as if there were */
 
-    core_board_sort(c);
+    core_cache_sort(c);
     memcpy(to, c->hdr + HS_OFF_SLOTS, HS_SLOTS_BYTES);
     copy(c, to + HS_SLOTS_BYTES, 0, n);
-    for (uint32_t pos = 0; pos < c->board.healthy_n && !has_unlinked; pos++)
-        has_unlinked = !is_linked(c, c->board.nodes[pos]);
-    c->board.frozen = (struct frozen){
+    for (uint32_t pos = 0; pos < c->cache.healthy_n && !has_unlinked; pos++)
+        has_unlinked = !is_linked(c, c->cache.nodes[pos]);
+    c->cache.frozen = (struct frozen){
         .bytes = to, .has_unlinked = has_unlinked, .valid = true, .at = c->now.mono.ms};
     return HS_SLOTS_BYTES + n * HS_GOSSIP_LEN;
 }

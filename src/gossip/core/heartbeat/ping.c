@@ -14,7 +14,7 @@ struct kind {
 
 /* A PING, PONG or MEET: header, gossip, extensions. `except` is whom it is for
  * (no node gets gossip about itself), NIL16 for a stranger. Returns its length here;
- * core_board_outline() and core_msg_end() it. What it does not have of its gossip is in *s. */
+ * core_cache_outline() and core_msg_end() it. What it does not have of its gossip is in *s. */
 static uint32_t build_ping(struct hs_core *c, uint16_t type, uint16_t except, struct kind kind,
                            struct section *s)
 {
@@ -30,7 +30,7 @@ static uint32_t build_ping(struct hs_core *c, uint16_t type, uint16_t except, st
         p[HS_OFF_MODE] = HS_MODE_HEARSAY;
     *s = kind.gossip == GOSSIP_NONE
              ? (struct section){0}
-             : core_board_section(c, p + len, room > UINT16_MAX - 1 ? UINT16_MAX - 1 : room, except,
+             : core_cache_section(c, p + len, room > UINT16_MAX - 1 ? UINT16_MAX - 1 : room, except,
                                   kind.gossip);
     len += s->copied_n * HS_GOSSIP_LEN;
     len += core_ext_put(c, kind.level, kind.valkey, p + len, &ext_n);
@@ -61,12 +61,12 @@ static uint32_t build_pong_alone(struct hs_core *c, enum ext_level level, bool v
     uint16_t ext_n;
 
     if (named.overdue != NIL16) {
-        uint16_t flags = hs_get16(board_of(c, named.overdue) + HS_G_FLAGS);
-        memcpy(p + len, board_of(c, named.overdue), HS_GOSSIP_LEN);
+        uint16_t flags = hs_get16(cache_of(c, named.overdue) + HS_G_FLAGS);
+        memcpy(p + len, cache_of(c, named.overdue), HS_GOSSIP_LEN);
         hs_put16(p + len + HS_G_FLAGS, flags | HS_NODE_OVERDUE);
         n = 1;
     } else if (named.newest) {
-        n = core_board_newest(c, p + len);
+        n = core_cache_newest(c, p + len);
     }
     len += n * HS_GOSSIP_LEN;
     len += core_ext_put(c, level, valkey, p + len, &ext_n);
@@ -84,7 +84,7 @@ static void send_ping(struct hs_core *c, struct hs_link l, uint16_t type, uint16
         kind.gossip = GOSSIP_NONE;
     uint32_t len = build_ping(c, type, ix, kind, &s);
     uint32_t frame_len = len + s.frozen_n * HS_GOSSIP_LEN;
-    struct hs_outline *outline = core_board_outline(c, c->out->bytes + c->out->bytes_n, &len, &s);
+    struct hs_outline *outline = core_cache_outline(c, c->out->bytes + c->out->bytes_n, &len, &s);
 
     core_send(c, l, core_msg_end(c, len), frame_len, type)->outline = outline;
 }
@@ -126,7 +126,7 @@ static void ping(struct hs_core *c, uint16_t ix, uint16_t type, bool is_short)
     m->light_ok = m->light_ok || m->has_inbound;
     if (type == HS_MSG_PING && n->ping_sent == 0) {
         n->ping_sent = c->now.mono.ms;
-        core_board_sync(c, ix);
+        core_cache_sync(c, ix);
         core_reschedule(c, ix); /* it is waited for */
     }
 }

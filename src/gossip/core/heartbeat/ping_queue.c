@@ -28,7 +28,7 @@ bool core_queue_ping(struct hs_core *c, uint16_t ix, uint32_t max)
  * for ever: so many times, and then once a second. */
 void core_discover_members(struct hs_core *c)
 {
-    uint16_t ix = c->board.nodes[hs_prng_below(&c->prng, c->nodes_n)];
+    uint16_t ix = c->cache.nodes[hs_prng_below(&c->prng, c->nodes_n)];
 
     if (c->ping_queue.n == 0 && c->ping_queue.discovery_n < DISCOVERY_PINGS_MAX &&
         core_can_ping_node(c, ix)) {

@@ -29,12 +29,12 @@ struct parsing {
     uint32_t context;       /* changes whenever a repeated report might have an effect */
     struct quorum_terms terms;
     struct repeat *repeats;               /* by sender */
-    uint64_t troubled[HS_NODES_MAX / 64]; /* by node: core_is_troubled() at core_board_sync() */
+    uint64_t troubled[HS_NODES_MAX / 64]; /* by node: core_is_troubled() at core_cache_sync() */
 };
 
 /* prefilter_table.c */
 /* Whether a healthy gossip entry about the node can do more than advance its PONG time. Whatever
- * makes this true must be followed by core_board_sync(). */
+ * makes this true must be followed by core_cache_sync(). */
 bool core_is_troubled(const struct hs_core *c, uint16_t ix);
 void core_table_sync(struct hs_core *c, uint16_t ix);
 /* Ends the generation: a node has left, or a PONG time went back. */
@@ -65,11 +65,11 @@ uint32_t core_span_ms(const struct hs_core *c);
 /* Completes the PING, PONG or MEET at p, of which *len bytes are written without the slot bitmap
  * and without the lent entries of s. Returns its outline, or NULL if all of it is at p now. *len
  * becomes the number of bytes that are in use at p. */
-struct hs_outline *core_board_outline(struct hs_core *c, uint8_t *p, uint32_t *len,
+struct hs_outline *core_cache_outline(struct hs_core *c, uint8_t *p, uint32_t *len,
                                       const struct section *s);
 
 /* messages.c */
-/* As core_msg_begin(), but leaves the slot bitmap to core_board_outline(). */
+/* As core_msg_begin(), but leaves the slot bitmap to core_cache_outline(). */
 uint8_t *core_msg_begin_without_slots(struct hs_core *c, uint32_t len_max, uint8_t mflags);
 
 #endif

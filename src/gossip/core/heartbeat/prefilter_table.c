@@ -15,7 +15,7 @@ enum {
     COUNT_MS = 1000,
     AVOIDABLE_MIN = 2048, /* entries, which take some 20 microseconds: less needs no table */
 };
-_Static_assert(HS_NODES_MAX <= HS_PARSE_NODES_MAX, "every node fits into a table");
+_Static_assert(HS_NODES_MAX <= HS_PREFILTER_NODES_MAX, "every node fits into a table");
 
 bool core_is_troubled(const struct hs_core *c, uint16_t ix)
 {
@@ -75,19 +75,19 @@ bool hs_core_table_due(const struct hs_core *c)
 
 size_t hs_core_table_size(const struct hs_core *c)
 {
-    return hs_parse_table_size(c->nodes_n);
+    return hs_prefilter_table_size(c->nodes_n);
 }
 
-void hs_core_table_write(struct hs_core *c, struct hs_parse_table *t)
+void hs_core_table_write(struct hs_core *c, struct hs_prefilter_table *t)
 {
-    hs_parse_table_init(
-        t, &(struct hs_parse_table_opts){.nodes_max = c->nodes_n,
-                                         .generation = generation(c),
-                                         .latest_s = (uint32_t)(c->now.wall.ms / 1000 + 1),
-                                         .seed = c->index.seed});
+    hs_prefilter_table_init(
+        t, &(struct hs_prefilter_table_opts){.nodes_max = c->nodes_n,
+                                             .generation = generation(c),
+                                             .latest_s = (uint32_t)(c->now.wall.ms / 1000 + 1),
+                                             .seed = c->index.seed});
     for (uint32_t pos = 0; pos < c->nodes_n; pos++)
-        if (!is_left_out(c, c->board.nodes[pos]))
-            hs_parse_table_add(t, c->board.tags[pos], c->board.summaries[pos].pong_s);
+        if (!is_left_out(c, c->cache.nodes[pos]))
+            hs_prefilter_table_add(t, c->cache.tags[pos], c->cache.summaries[pos].pong_s);
     c->parsing.avoidable_n = 0;
 }
 

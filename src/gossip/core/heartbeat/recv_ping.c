@@ -7,7 +7,7 @@
  * and once in every life, since nodes.conf may have that of an earlier one. */
 static void learn_own_address(struct hs_core *c, struct hs_link l, const struct message *m)
 {
-    const uint8_t *mine = board_of(c, SELF) + HS_G_IP;
+    const uint8_t *mine = cache_of(c, SELF) + HS_G_IP;
     const char *local = c->local_ips[core_link(c, l)->local];
 
     if (c->conf.announce_ip[0] != '\0' || (m->type != HS_MSG_MEET && c->own_ip_learned) ||
@@ -127,7 +127,7 @@ void core_answered(struct hs_core *c, uint16_t ix)
         core_link_bind_waiting(c, ix); /* linear in the connections, so only after a ping of ours */
     c->hot[ix].pong_received = c->now.mono.ms;
     c->hot[ix].ping_sent = 0;
-    core_board_sync(c, ix);
+    core_cache_sync(c, ix);
     core_clear_failure(c, ix);
     core_reschedule(c, ix); /* it is not waited for any more */
 }

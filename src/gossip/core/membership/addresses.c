@@ -60,7 +60,7 @@ void core_address_forget(struct hs_core *c, uint16_t ix)
 
 static bool has_bus_at(const struct hs_core *c, uint16_t ix, const struct address *a)
 {
-    const uint8_t *entry = board_of(c, ix);
+    const uint8_t *entry = cache_of(c, ix);
 
     return core_node_address_is(c, ix, a->ip, hs_get16(entry + HS_G_PORT),
                                 hs_get16(entry + HS_G_PPORT), a->cport);
@@ -98,7 +98,7 @@ static void follow(struct hs_core *c, struct second_address *s)
  * no other process can have. */
 static bool is_free_to_move(struct hs_core *c, uint16_t ix, const struct address *a)
 {
-    return has_flag(c, ix, HS_NODE_NOADDR) || board_of(c, ix)[HS_G_IP] == '\0' ||
+    return has_flag(c, ix, HS_NODE_NOADDR) || cache_of(c, ix)[HS_G_IP] == '\0' ||
            is_out_of_reach(c, ix) || has_bus_at(c, ix, a);
 }
 
@@ -125,7 +125,7 @@ static void first_is_there(struct hs_core *c, struct second_address *s)
 static bool is_where_we_reach_it(struct hs_core *c, struct hs_link l, uint16_t ix,
                                  const uint8_t *frame)
 {
-    const uint8_t *entry = board_of(c, ix), *announced = frame + HS_OFF_MYIP;
+    const uint8_t *entry = cache_of(c, ix), *announced = frame + HS_OFF_MYIP;
     const void *ip = announced[0] != '\0' ? (const void *)announced : core_link(c, l)->peer_ip;
 
     return c->cold[ix].link_state == LINK_UP && memcmp(entry + HS_G_IP, ip, HS_IP_LEN) == 0 &&

@@ -15,7 +15,7 @@ static bool handshake_under_way(const struct hs_core *c, const char *ip, uint16_
         return false;
     for (uint16_t i = 0; i < c->nodes_hi; i++) {
         if (is_used(c, i) && has_flag(c, i, HS_NODE_HANDSHAKE)) {
-            const uint8_t *e = board_of(c, i);
+            const uint8_t *e = cache_of(c, i);
             if (core_node_address_is(c, i, ip, hs_get16(e + HS_G_PORT), hs_get16(e + HS_G_PPORT),
                                      cport))
                 return true;
@@ -69,7 +69,7 @@ void core_handshake_give_up(struct hs_core *c, uint16_t ix)
 {
     struct failed_handshake *g =
         &c->failed_handshakes[c->failed_handshakes_n++ % FAILED_HANDSHAKES_MAX];
-    const uint8_t *entry = board_of(c, ix);
+    const uint8_t *entry = cache_of(c, ix);
 
     *g = (struct failed_handshake){.cport = hs_get16(entry + HS_G_CPORT), .at = c->now.mono.ms};
     hs_wire_ip(entry + HS_G_IP, g->ip);

@@ -34,8 +34,8 @@ static void outbound_up(struct hs_core *c, struct hs_link l, struct hs_dial d)
     core_link_accepted(c, d.node);
     n->link_up_at = c->now.mono.ms;
     n->dial_fails = 0;
-    core_board_sync(c, d.node);
-    core_board_move(c, d.node);
+    core_cache_sync(c, d.node);
+    core_cache_move(c, d.node);
     if (has_standing_link(c, d.node))
         core_changed(c);
     core_ping(c, d.node, has_flag(c, d.node, HS_NODE_MEET) ? HS_MSG_MEET : HS_MSG_PING);

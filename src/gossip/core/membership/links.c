@@ -85,7 +85,7 @@ static void lost_outbound(struct hs_core *c, uint16_t ix, int64_t reconnect_at)
     n->link_state = LINK_NONE;
     n->link_up_at = 0;
     n->reconnect_at = reconnect_at;
-    core_board_move(c, ix);
+    core_cache_move(c, ix);
     link_lost(c, ix);
     core_reschedule(c, ix);
 }
@@ -149,7 +149,7 @@ void core_dial_failed(struct hs_core *c, const struct hs_event *ev)
         return;
     if (n->dial_fails < 8)
         n->dial_fails++;
-    core_board_sync(c, d.node); /* gossip may have another address */
+    core_cache_sync(c, d.node); /* gossip may have another address */
     int64_t again_at = c->now.mono.ms + sooner(pause_ms << n->dial_fails, max_ms);
     if (ev->is_busy && has_flag(c, d.node, HS_NODE_HANDSHAKE))
         n->data_received[true] = c->now.mono.ms; /* see core_handshake_ends_at() */
@@ -161,7 +161,7 @@ void core_dial_failed(struct hs_core *c, const struct hs_event *ev)
 /* Asks for a connection to the node's cluster bus port. */
 void core_dial(struct hs_core *c, uint16_t ix)
 {
-    const uint8_t *entry = board_of(c, ix);
+    const uint8_t *entry = cache_of(c, ix);
     struct hs_action *a;
 
     HS_ASSERT(c->cold[ix].link_state == LINK_NONE);

@@ -1,4 +1,4 @@
-/* node_index.c - from a node id to its place on the board.
+/* node_index.c - from a node id to its place in the gossip cache.
  *
  * Open addressing with linear probing over 4-byte slots: 16 bits of the hash
  * beside 16 bits of place, so that 10,000 nodes take 128 KiB. The whole hash is
@@ -6,7 +6,7 @@
  * (struct summary), so such an entry costs three lines of small tables. Ids come from the
  * network, so the hash is seeded.
  *
- * Boards are kept in the order of ids (gossip_sort.c), so a section of another hearsayd
+ * Gossip caches are kept in the order of ids (gossip_sort.c), so a section of another hearsayd
  * names our nodes in the order we have them, and each is found behind the one
  * before it, without a look into the index.
  */
@@ -27,15 +27,15 @@ uint64_t core_id_hash(uint64_t seed, const void *id)
                           UINT64_C(0xa0761d6478bd642f), UINT64_C(0xe7037ed1a0b428db),
                           UINT64_C(0x8ebc6af09c88c6e3)};
     const uint8_t *p = id;
-    uint64_t a = hs_parse_mix(hs_get64(p) ^ seed ^ k[0], hs_get64(p + 8) ^ k[1]);
-    uint64_t b = hs_parse_mix(hs_get64(p + 16) ^ seed ^ k[2], hs_get64(p + 24) ^ k[3]);
+    uint64_t a = hs_prefilter_mix(hs_get64(p) ^ seed ^ k[0], hs_get64(p + 8) ^ k[1]);
+    uint64_t b = hs_prefilter_mix(hs_get64(p + 16) ^ seed ^ k[2], hs_get64(p + 24) ^ k[3]);
 
-    return hs_parse_mix(a ^ k[4], b ^ hs_get64(p + 32) ^ seed);
+    return hs_prefilter_mix(a ^ k[4], b ^ hs_get64(p + 32) ^ seed);
 }
 
 uint64_t core_index_hash(const struct hs_core *c, const void *id)
 {
-    return hs_parse_id_hash(c->index.seed, id);
+    return hs_prefilter_id_hash(c->index.seed, id);
 }
 
 /* Where it is looked for first. */
@@ -66,8 +66,8 @@ static uint16_t probe(const struct hs_core *c, uint64_t h, const void *id)
 
     for (; c->index.slots[i] != 0; i = likely(c, h, (i + 1) & c->index.mask)) {
         uint16_t pos = (uint16_t)((c->index.slots[i] & 0xffff) - 1);
-        if (c->board.tags[pos] == h &&
-            (id == NULL || memcmp(c->hot[c->board.nodes[pos]].id.hex, id, HS_ID_LEN) == 0))
+        if (c->cache.tags[pos] == h &&
+            (id == NULL || memcmp(c->hot[c->cache.nodes[pos]].id.hex, id, HS_ID_LEN) == 0))
             return pos;
     }
     return NIL16;
@@ -77,7 +77,7 @@ uint16_t core_index_find(const struct hs_core *c, const void *id)
 {
     uint16_t pos = probe(c, core_index_hash(c, id), id);
 
-    return pos == NIL16 ? NIL16 : c->board.nodes[pos];
+    return pos == NIL16 ? NIL16 : c->cache.nodes[pos];
 }
 
 static const uint8_t *id_at(const uint8_t *entries, uint32_t i)
@@ -94,7 +94,7 @@ static uint32_t find_in_order(const struct hs_core *c, const uint8_t *entries, u
 
     for (uint32_t i = 0; i < n; i++) {
         uint64_t h = core_index_hash(c, id_at(entries, i));
-        if (next >= c->nodes_n || c->board.tags[next] != h) {
+        if (next >= c->nodes_n || c->cache.tags[next] != h) {
             if (strays++ > i / STRAYS_PART + STRAYS_ALWAYS)
                 return i;
             uint16_t pos = probe(c, h, NULL);
@@ -114,8 +114,8 @@ static uint16_t expect(const struct hs_core *c, uint64_t h)
     uint32_t slot = c->index.slots[likely(c, h, home(c, h))];
     uint32_t pos = slot == 0 ? 0 : (slot & 0xffff) - 1;
 
-    __builtin_prefetch(&c->board.tags[pos]);
-    __builtin_prefetch(&c->board.summaries[pos]);
+    __builtin_prefetch(&c->cache.tags[pos]);
+    __builtin_prefetch(&c->cache.summaries[pos]);
     return (uint16_t)pos;
 }
 
@@ -133,7 +133,7 @@ static void find_anywhere(const struct hs_core *c, const uint8_t *entries, uint3
     }
     for (uint32_t i = 0; i < n + 2 * AHEAD; i++) {
         uint64_t *at = &h[i % (2 * AHEAD)];
-        if (i >= 2 * AHEAD && c->board.tags[found[i - 2 * AHEAD]] != *at)
+        if (i >= 2 * AHEAD && c->cache.tags[found[i - 2 * AHEAD]] != *at)
             found[i - 2 * AHEAD] = probe(c, *at, NULL);
         if (i < n) {
             *at = core_index_hash(c, id_at(entries, i));
@@ -183,7 +183,7 @@ void hs_core_expect(const struct hs_core *c, struct hs_link l, const uint8_t *fr
         __builtin_prefetch(&c->hot[SELF]);
         prefetch(&c->cold[SELF], sizeof(*c->cold));
         if (len > HS_HDR_LEN + hs_wire_ext_digest_len(c->members.n)) /* it may have one */
-            prefetch(c->board.summaries, c->nodes_n * sizeof(*c->board.summaries));
+            prefetch(c->cache.summaries, c->nodes_n * sizeof(*c->cache.summaries));
         __builtin_prefetch(&c->index.slots[home(c, h)]);
         return;
     }
@@ -201,7 +201,7 @@ void hs_core_expect(const struct hs_core *c, struct hs_link l, const uint8_t *fr
 
 static uint32_t slot_of(const struct hs_core *c, uint32_t pos)
 {
-    uint32_t i = home(c, c->board.tags[pos]);
+    uint32_t i = home(c, c->cache.tags[pos]);
 
     while ((c->index.slots[i] & 0xffff) != pos + 1) {
         HS_ASSERT(c->index.slots[i] != 0);
@@ -212,7 +212,7 @@ static uint32_t slot_of(const struct hs_core *c, uint32_t pos)
 
 void core_index_add(struct hs_core *c, uint32_t pos)
 {
-    uint64_t h = c->board.tags[pos];
+    uint64_t h = c->cache.tags[pos];
     uint32_t i = home(c, h);
 
     while (c->index.slots[i] != 0)
@@ -228,7 +228,7 @@ void core_index_remove(struct hs_core *c, uint32_t pos)
 
     for (uint32_t i = (hole + 1) & c->index.mask; c->index.slots[i] != 0;
          i = (i + 1) & c->index.mask) {
-        uint32_t from = home(c, c->board.tags[(c->index.slots[i] & 0xffff) - 1]);
+        uint32_t from = home(c, c->cache.tags[(c->index.slots[i] & 0xffff) - 1]);
         if (((i - from) & c->index.mask) >= ((i - hole) & c->index.mask)) {
             c->index.slots[hole] = c->index.slots[i];
             hole = i;

@@ -40,7 +40,7 @@ void core_node_peer(struct hs_core *c, uint16_t ix, enum peer peer)
     c->cold[ix].peer = (uint8_t)peer;
 }
 
-/* The only way to change flags: counts, board and header follow. */
+/* The only way to change flags: counts, gossip cache and header follow. */
 void core_node_flags(struct hs_core *c, uint16_t ix, uint16_t set, uint16_t clear)
 {
     uint16_t old = c->hot[ix].flags;
@@ -51,8 +51,8 @@ void core_node_flags(struct hs_core *c, uint16_t ix, uint16_t set, uint16_t clea
     core_node_account(c, ix, -1);
     c->hot[ix].flags = new;
     core_node_account(c, ix, 1);
-    core_board_sync(c, ix);
-    core_board_move(c, ix);
+    core_cache_sync(c, ix);
+    core_cache_move(c, ix);
     core_changed(c);
     if (((new ^ old) & (HS_NODE_MASTER | HS_NODE_FAIL)) != 0)
         c->survey_at = 0; /* a master may have lost its last working replica */
@@ -101,7 +101,7 @@ uint16_t core_node_add(struct hs_core *c, const struct hs_node_id *id, uint16_t 
     c->hot[ix].flags = flags;
     c->nodes_n++;
     core_node_account(c, ix, 1);
-    core_board_add(c, ix);
+    core_cache_add(c, ix);
     if ((flags & HS_NODE_HANDSHAKE) == 0)
         core_member_add(c, ix);
     COUNT(c, nodes_added);
@@ -116,7 +116,7 @@ void core_node_rename(struct hs_core *c, uint16_t ix, const uint8_t *id)
     if (member)
         core_member_remove(c, ix);
     memcpy(c->hot[ix].id.hex, id, HS_ID_LEN);
-    core_board_rename(c, ix);
+    core_cache_rename(c, ix);
     if (member)
         core_member_add(c, ix);
     core_changed(c);
@@ -140,7 +140,7 @@ static bool same_ip(const uint8_t *a, const char *b)
 bool core_node_address_is(const struct hs_core *c, uint16_t ix, const char *ip, uint16_t port,
                           uint16_t pport, uint16_t cport)
 {
-    const uint8_t *entry = board_of(c, ix);
+    const uint8_t *entry = cache_of(c, ix);
 
     return hs_get16(entry + HS_G_PORT) == port && hs_get16(entry + HS_G_PPORT) == pport &&
            hs_get16(entry + HS_G_CPORT) == cport && same_ip(entry + HS_G_IP, ip);
@@ -150,7 +150,7 @@ bool core_node_address_is(const struct hs_core *c, uint16_t ix, const char *ip, 
 void core_node_address(struct hs_core *c, uint16_t ix, const char *ip, uint16_t port,
                        uint16_t pport, uint16_t cport)
 {
-    uint8_t *entry = board_of(c, ix);
+    uint8_t *entry = cache_of(c, ix);
 
     memset(entry + HS_G_IP, 0, HS_IP_LEN);
     for (uint32_t i = 0; i < HS_IP_LEN - 1 && ip[i] != '\0'; i++)
@@ -158,7 +158,7 @@ void core_node_address(struct hs_core *c, uint16_t ix, const char *ip, uint16_t 
     hs_put16(entry + HS_G_PORT, port);
     hs_put16(entry + HS_G_PPORT, pport);
     hs_put16(entry + HS_G_CPORT, cport);
-    c->board.frozen.valid = false;
+    c->cache.frozen.valid = false;
     core_changed(c);
 }
 
@@ -186,10 +186,10 @@ void core_node_set_master(struct hs_core *c, uint16_t ix, uint16_t master)
         count_replica(c, old, -1);
     if (master != NIL16)
         count_replica(c, master, 1);
-    core_board_sync(c, ix); /* one of our shard is asked by ourselves, see core_last_pong_at() */
+    core_cache_sync(c, ix); /* one of our shard is asked by ourselves, see core_last_pong_at() */
     for (uint16_t i = 1; ix == SELF && i < c->nodes_hi; i++)
         if (is_used(c, i))
-            core_board_sync(c, i);
+            core_cache_sync(c, i);
     if (ix == SELF)
         c->hdr_due = true;
     core_want_save(c);

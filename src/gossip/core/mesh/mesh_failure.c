@@ -27,7 +27,7 @@ void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
     c->cold[ix].dial_fails = 0;
     c->cold[ix].reconnect_at = sooner(c->cold[ix].reconnect_at, c->now.mono.ms);
 
-    core_board_sync(c, ix);
+    core_cache_sync(c, ix);
     core_reschedule(c, ix);
 }
 

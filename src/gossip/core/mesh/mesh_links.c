@@ -177,7 +177,7 @@ static void set_wants(struct hs_core *c, uint16_t ix, uint32_t wants)
     if (wants == 0) {
         e->keep_until = c->now.mono.ms + 2 * core_mesh_beat_ms(c);
         c->hot[ix].ping_sent = 0;
-        core_board_sync(c, ix);
+        core_cache_sync(c, ix);
     } else if ((added & WANT_PROBE) != 0) {
         heartbeat(c, ix);
     }
@@ -197,7 +197,7 @@ static void close_unwanted(struct hs_core *c, uint16_t ix, bool has_successor, s
     } else if (!lingers || has_successor) {
         core_close_outbound(c, ix, c->now.mono.ms);
         c->hot[ix].ping_sent = 0;
-        core_board_sync(c, ix);
+        core_cache_sync(c, ix);
     }
 }
 

@@ -151,7 +151,7 @@ void core_mesh_relink(struct hs_core *c, uint16_t ix)
     }
     if (is_indirect(c, ix) && node->link_state == LINK_NONE && c->hot[ix].ping_sent != 0) {
         c->hot[ix].ping_sent = 0; /* the member is not dialled again, so no reply can come */
-        core_board_sync(c, ix);
+        core_cache_sync(c, ix);
     }
     if (n == NULL || c->links[n->link.ix].up)
         return;

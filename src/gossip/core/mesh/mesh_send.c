@@ -41,7 +41,7 @@ void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_
 static uint32_t put_member(const struct hs_core *c, uint16_t ix, uint8_t *dst)
 {
     const struct entry *e = &c->mesh.entries[ix];
-    const uint8_t *address = board_of(c, ix);
+    const uint8_t *address = cache_of(c, ix);
     struct hs_item item = {
         .type = HS_ITEM_MEMBER,
         .id = (const uint8_t *)c->hot[ix].id.hex,

@@ -20,8 +20,8 @@ void core_entry_set_overlay(struct hs_core *c, uint16_t ix, bool is_on)
     } else if (c->cold[ix].link_state == LINK_NONE) {
         c->cold[ix].reconnect_at = c->now.mono.ms;
     }
-    core_board_sync(c, ix);
-    core_board_move(c, ix);
+    core_cache_sync(c, ix);
+    core_cache_move(c, ix);
     core_reschedule(c, ix);
     core_changed(c);
 }

@@ -74,7 +74,7 @@ static uint16_t add_member(struct hs_core *c, struct source from, const struct h
 static void take_address(struct hs_core *c, struct source from, uint16_t ix, struct hs_item *item)
 {
     if (ix == from.ix && item->ip[0] == '\0')
-        hs_wire_ip(from.link->outbound ? board_of(c, ix) + HS_G_IP
+        hs_wire_ip(from.link->outbound ? cache_of(c, ix) + HS_G_IP
                                        : (const uint8_t *)from.link->peer_ip,
                    item->ip);
     if (core_node_address_is(c, ix, item->ip, item->port, item->pport, item->cport) ||

@@ -26,7 +26,7 @@ void core_hdr_build(struct hs_core *c)
     c->hdr_due = false;
     c->mesh.is_own_due = true;
     c->mesh.own_epoch = c->cold[SELF].config_epoch;
-    c->board.frozen.valid = false; /* it has the slot bitmap */
+    c->cache.frozen.valid = false; /* it has the slot bitmap */
     core_slots_bitmap(c, master == NIL16 ? SELF : master, false, slots);
     hs_wire_build_hdr(c->hdr, &(struct hs_hdr){
                                   .current_epoch = c->current_epoch,
@@ -106,7 +106,7 @@ struct hs_action *core_send(struct hs_core *c, struct hs_link l, uint32_t off, u
  * always be able to add after it. */
 bool core_can_ping(const struct hs_core *c)
 {
-    uint32_t entries = c->nodes_n / 10 + 3 + c->board.pfail_n;
+    uint32_t entries = c->nodes_n / 10 + 3 + c->cache.pfail_n;
 
     /* A batch of FAIL messages, sent before a tick asks for more. */
     _Static_assert(FAIL_BATCH_MAX * HS_FAIL_LEN <= HS_HDR_LEN + 2 * EXT_BYTES_MAX + HS_UPDATE_LEN,

@@ -31,7 +31,7 @@ void core_slot_set(struct hs_core *c, uint32_t slot, uint16_t ix)
         core_node_account(c, old, 1);
         c->slots.assigned_n--;
         if (c->cold[old].slots_n == 0)
-            core_board_move(c, old);
+            core_cache_move(c, old);
         mine_changed(c, old);
     }
     c->slots.owner[slot] = ix;
@@ -42,7 +42,7 @@ void core_slot_set(struct hs_core *c, uint32_t slot, uint16_t ix)
         core_node_account(c, ix, 1);
         c->slots.assigned_n++;
         if (c->cold[ix].slots_n == 1) {
-            core_board_move(c, ix);
+            core_cache_move(c, ix);
             c->survey_at = 0; /* without a working replica it is an orphan now */
             if (c->with_replicas_n > 0 && has_flag(c, ix, HS_NODE_MASTER))
                 core_node_flags(c, ix, HS_NODE_MIGRATE_TO, 0);

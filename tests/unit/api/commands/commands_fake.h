@@ -1,7 +1,7 @@
 /* commands_fake.h - a client of the client port, without net or owner: bytes go in
  * through the ops, replies come back as text, and the test plays the owner. */
-#ifndef ADMIN_FAKE_H
-#define ADMIN_FAKE_H
+#ifndef COMMANDS_FAKE_H
+#define COMMANDS_FAKE_H
 
 #include "commands_int.h"
 #include "hs_test.h"
@@ -30,8 +30,8 @@ struct fake {
     struct hs_published view; /* what the session sees; version counts changes */
     struct hs_topo *topo;
     struct hs_snapshot *snapshot;
-    struct hs_watch *watch;
-    struct hs_admin *admin;
+    struct hs_events *watch;
+    struct hs_commands *admin;
     struct hs_client_ops ops;
     struct hs_outbuf out;
     void *session;
@@ -40,7 +40,7 @@ struct fake {
     enum hs_cmd_err err;
     int64_t number;
     bool hold; /* leave requests unanswered */
-    struct admin_request *held;
+    struct commands_request *held;
     struct hs_cmd cmd; /* the last one asked for */
     enum hs_request_kind kind;
     struct hs_slot_range ranges[64];
@@ -213,16 +213,16 @@ static void fake_setup(void)
     hs_conf_defaults(&fake.view.conf);
     fake.snapshot = hs_snapshot_create(1, fake_publish_free);
     hs_snapshot_publish(fake.snapshot, &fake.view);
-    fake.watch = hs_watch_create(
-        &(struct hs_watch_conf){.snapshot = fake.snapshot, .reader = 0, .nodes_max = 8});
-    fake.admin = hs_admin_create(&(struct hs_admin_conf){.snapshot = fake.snapshot,
-                                                         .reactors = 1,
-                                                         .clients_max = 10000,
-                                                         .config_file = "",
-                                                         .executable = "hearsayd",
-                                                         .net = &fake.net,
-                                                         .watch = fake.watch});
-    fake.ops = hs_admin_ops(fake.admin);
+    fake.watch = hs_events_create(
+        &(struct hs_events_conf){.snapshot = fake.snapshot, .reader = 0, .nodes_max = 8});
+    fake.admin = hs_commands_create(&(struct hs_commands_conf){.snapshot = fake.snapshot,
+                                                               .reactors = 1,
+                                                               .clients_max = 10000,
+                                                               .config_file = "",
+                                                               .executable = "hearsayd",
+                                                               .net = &fake.net,
+                                                               .watch = fake.watch});
+    fake.ops = hs_commands_ops(fake.admin);
     fake_open();
     ck_assert_ptr_nonnull(fake.session);
 }
@@ -231,8 +231,8 @@ static void fake_teardown(void)
 {
     if (fake.session != NULL)
         fake.ops.close(fake.session);
-    hs_admin_destroy(fake.admin);
-    hs_watch_destroy(fake.watch);
+    hs_commands_destroy(fake.admin);
+    hs_events_destroy(fake.watch);
     hs_snapshot_destroy(fake.snapshot);
     hs_topo_destroy(fake.topo);
     free(fake.out.p);
@@ -254,7 +254,7 @@ static void fake_publish(struct hs_request *r)
     snprintf(to + strlen(to), room - strlen(to), "|");
 }
 
-static void fake_take(struct admin_request *r)
+static void fake_take(struct commands_request *r)
 {
     fake.requests_n++;
     fake.cmd = r->base.cmd;

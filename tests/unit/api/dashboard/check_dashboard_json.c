@@ -5,17 +5,17 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct hs_page_text out;
+static struct hs_dashboard_text out;
 
 static void teardown(void)
 {
-    hs_page_text_free(&out);
+    hs_dashboard_text_free(&out);
 }
 
 static void ck_out(const char *wanted)
 {
     ck_assert(!out.failed);
-    hs_page_put(&out, "", 1);
+    hs_dashboard_put(&out, "", 1);
     ck_assert_str_eq(out.p, wanted);
     out.n = 0;
 }
@@ -42,7 +42,8 @@ END_TEST
 
 START_TEST(an_events_line_becomes_an_object)
 {
-    hs_page_put_event(&out, "+name", 7, "node=ab old=- new=a%3D%22%C3%BC%FF slots=0-1,3 odd=%4 x");
+    hs_dashboard_put_event(&out, "+name", 7,
+                           "node=ab old=- new=a%3D%22%C3%BC%FF slots=0-1,3 odd=%4 x");
     ck_out("{\"event\":\"+name\",\"at_ms\":7,\"node\":\"ab\",\"old\":\"\","
            "\"new\":\"a=\\\"\xc3\xbc\\ufffd\",\"slots\":\"0-1,3\",\"odd\":\"%4\"}");
 }
@@ -53,7 +54,7 @@ START_TEST(a_text_grows_with_what_is_put_there)
     char part[1000];
     memset(part, 'x', sizeof(part));
     for (int i = 0; i < 100; i++)
-        hs_page_put(&out, part, sizeof(part));
+        hs_dashboard_put(&out, part, sizeof(part));
     ck_assert_uint_eq(out.n, 100000);
     for (size_t i = 0; i < out.n; i++)
         ck_assert_int_eq(out.p[i], 'x');
@@ -87,14 +88,14 @@ static bool has(const char *text)
 START_TEST(a_suspect_has_its_accusers)
 {
     struct hs_topo *t = view();
-    struct hs_page_about about = {.node_timeout_ms = 2000};
+    struct hs_dashboard_about about = {.node_timeout_ms = 2000};
     t->nodes[2].flags |= HS_NODE_PFAIL;
     t->nodes[2].pfail_ms = 400;
     t->nodes[2].reports_n = 9;
     t->nodes[2].accusers_n = 2;
     t->nodes[2].accusers[0] = (struct hs_topo_accuser){.node = 0, .for_s = 3};
     t->nodes[2].accusers[1] = (struct hs_topo_accuser){.node = 3, .for_s = UINT16_MAX};
-    hs_page_put_cluster(&out, t, &about);
+    hs_dashboard_put_cluster(&out, t, &about);
     ck_assert(has("\"pfail_since_ms\":600,\"reports\":9,\"accusers\":[{\"node\":\"aaaa"));
     ck_assert(has("\"since_ms\":3000},{\"node\":\"dddd"));
     ck_assert(has("dddd\"}]"));
@@ -106,9 +107,9 @@ START_TEST(one_node_comes_with_its_shard_and_nobody_else)
 {
     struct hs_topo *t = view();
     for (uint32_t i = 0; i < 4; i++) {
-        struct hs_page_about about = {.only = &t->nodes[i].id};
+        struct hs_dashboard_about about = {.only = &t->nodes[i].id};
         out.n = 0;
-        hs_page_put_cluster(&out, t, &about);
+        hs_dashboard_put_cluster(&out, t, &about);
         ck_assert_int_eq(has("\"id\":\"aaaa"), i < 2);
         ck_assert_int_eq(has("\"id\":\"bbbb"), i < 2);
         ck_assert_int_eq(has("\"id\":\"cccc"), i >= 2);
@@ -121,13 +122,13 @@ END_TEST
 START_TEST(what_one_host_would_take_with_it_is_told)
 {
     struct hs_topo *t = view();
-    struct hs_page_about about = {.node_timeout_ms = 2000};
+    struct hs_dashboard_about about = {.node_timeout_ms = 2000};
     for (uint32_t i = 0; i < 4; i++) {
         snprintf(t->nodes[i].ip, sizeof(t->nodes[i].ip), "10.0.0.%u", (unsigned)(i < 2 ? 1 : i));
         t->nodes[i].zone = i < 3 ? "x" : "y";
         t->nodes[i].slots_n = i % 2 == 0;
     }
-    hs_page_put_cluster(&out, t, &about);
+    hs_dashboard_put_cluster(&out, t, &about);
     ck_assert(has("\"one_host\":{\"shards\":1,\"first\":[\"aaaa"));
     ck_assert(has("aaaa\"],\"masters\":0,\"master\":null}"));
     ck_assert(has("\"one_zone\":{\"shards\":1,"));
@@ -138,8 +139,8 @@ END_TEST
 START_TEST(guards_are_told_apart)
 {
     struct hs_topo *t = view();
-    struct hs_page_about about = {.guards = &t->nodes[2].id, .guards_n = 1};
-    hs_page_put_cluster(&out, t, &about);
+    struct hs_dashboard_about about = {.guards = &t->nodes[2].id, .guards_n = 1};
+    hs_dashboard_put_cluster(&out, t, &about);
     const char *third = memmem(out.p, out.n, "\"id\":\"cccc", 10);
     const char *guard = memmem(out.p, out.n, "\"guard\":true", 12);
     ck_assert_ptr_nonnull(third);
@@ -154,10 +155,10 @@ END_TEST
 
 START_TEST(every_file_the_page_names_is_there)
 {
-    struct hs_page_file page, file;
+    struct hs_dashboard_file page, file;
     char path[64] = "/";
     uint32_t n = 0;
-    ck_assert(hs_page_file("/", &page));
+    ck_assert(hs_dashboard_file("/", &page));
     for (const char *p = page.p; p < page.p + page.n; p++) {
         if (strncmp(p, "src=\"", 5) != 0 && strncmp(p, "href=\"", 6) != 0)
             continue;
@@ -165,12 +166,12 @@ START_TEST(every_file_the_page_names_is_there)
         if (*p == '#' || strncmp(p, "api/", 4) == 0) /* here, or made when it is asked for */
             continue;
         snprintf(path + 1, sizeof(path) - 1, "%.*s", (int)strcspn(p, "\""), p);
-        ck_assert_msg(hs_page_file(path, &file), "no %s", path);
+        ck_assert_msg(hs_dashboard_file(path, &file), "no %s", path);
         ck_assert_uint_gt(file.n, 0);
         n++;
     }
     ck_assert_uint_ge(n, 3); /* its icon, its style and its program */
-    ck_assert(!hs_page_file("/web/page.js", &file));
+    ck_assert(!hs_dashboard_file("/web/page.js", &file));
 }
 END_TEST
 

@@ -39,11 +39,11 @@ static void teardown(void)
 
 START_TEST(a_view_is_fresh_for_five_seconds)
 {
-    ck_assert(metrics_is_healthy(at(NOW_MS + OWNER_SILENT_MS), why, sizeof(why)));
+    ck_assert(http_is_healthy(at(NOW_MS + OWNER_SILENT_MS), why, sizeof(why)));
     ck_assert_str_eq(why, "ok");
-    ck_assert(!metrics_is_healthy(at(NOW_MS + OWNER_SILENT_MS + 1), why, sizeof(why)));
+    ck_assert(!http_is_healthy(at(NOW_MS + OWNER_SILENT_MS + 1), why, sizeof(why)));
     ck_assert_str_eq(why, "the owner thread has published nothing for 5001 ms");
-    ck_assert(!metrics_is_ready(at(NOW_MS + OWNER_SILENT_MS + 1), why, sizeof(why)));
+    ck_assert(!http_is_ready(at(NOW_MS + OWNER_SILENT_MS + 1), why, sizeof(why)));
     ck_assert_ptr_nonnull(strstr(why, "owner"));
 }
 END_TEST
@@ -51,19 +51,19 @@ END_TEST
 START_TEST(a_disk_that_hangs_is_unhealthy_and_one_that_refuses_is_not)
 {
     view.save_waits_ms = NOW_MS - DISK_HANGS_MS;
-    ck_assert(metrics_is_healthy(at(NOW_MS), why, sizeof(why)));
-    ck_assert(!metrics_is_healthy(at(NOW_MS + 1), why, sizeof(why)));
+    ck_assert(http_is_healthy(at(NOW_MS), why, sizeof(why)));
+    ck_assert(!http_is_healthy(at(NOW_MS + 1), why, sizeof(why)));
     ck_assert_str_eq(why, "a save of nodes.conf has been blocked for 30001 ms");
     view.save_waits_ms = 0;
     snprintf(view.save_error, sizeof(view.save_error), "write: No space left on device");
-    ck_assert(metrics_is_healthy(at(NOW_MS), why, sizeof(why)));
+    ck_assert(http_is_healthy(at(NOW_MS), why, sizeof(why)));
     ck_assert_str_eq(why, "ok, but the last save failed: write: No space left on device");
 }
 END_TEST
 
 START_TEST(a_cluster_that_serves_is_ready)
 {
-    ck_assert(metrics_is_ready(at(NOW_MS), why, sizeof(why)));
+    ck_assert(http_is_ready(at(NOW_MS), why, sizeof(why)));
     ck_assert_str_eq(why, "ok, 3 nodes known");
 }
 END_TEST
@@ -71,16 +71,16 @@ END_TEST
 START_TEST(one_that_does_not_says_what_is_missing)
 {
     view.topo->ok = false;
-    ck_assert(!metrics_is_ready(at(NOW_MS), why, sizeof(why)));
+    ck_assert(!http_is_ready(at(NOW_MS), why, sizeof(why)));
     ck_assert_ptr_nonnull(strstr(why, "a majority of the 3 masters"));
     view.topo->slots_fail = 5461;
-    ck_assert(!metrics_is_ready(at(NOW_MS), why, sizeof(why)));
+    ck_assert(!http_is_ready(at(NOW_MS), why, sizeof(why)));
     ck_assert_str_eq(why, "cluster state is fail: the owners of 5461 slots are down");
     view.topo->slots_assigned = HS_SLOTS - 2;
-    ck_assert(!metrics_is_ready(at(NOW_MS), why, sizeof(why)));
+    ck_assert(!http_is_ready(at(NOW_MS), why, sizeof(why)));
     ck_assert_str_eq(why, "cluster state is fail: 2 of 16384 slots have no owner");
     view.topo->nodes_n = 1;
-    ck_assert(!metrics_is_ready(at(NOW_MS), why, sizeof(why)));
+    ck_assert(!http_is_ready(at(NOW_MS), why, sizeof(why)));
     ck_assert_ptr_nonnull(strstr(why, "this node knows no other"));
 }
 END_TEST
@@ -89,8 +89,8 @@ START_TEST(a_monitor_with_a_stale_view_is_healthy_but_not_ready)
 {
     now.evidence.is_stale = true;
     now.evidence.monitor.state = HS_MONITOR_LOST;
-    ck_assert(metrics_is_healthy(at(NOW_MS), why, sizeof(why)));
-    ck_assert(!metrics_is_ready(at(NOW_MS), why, sizeof(why)));
+    ck_assert(http_is_healthy(at(NOW_MS), why, sizeof(why)));
+    ck_assert(!http_is_ready(at(NOW_MS), why, sizeof(why)));
     ck_assert_str_eq(why, "no current view of the monitored cluster (lost)");
 }
 END_TEST

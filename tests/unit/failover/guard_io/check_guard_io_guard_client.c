@@ -11,8 +11,8 @@ START_TEST(a_guard_cannot_ask_in_the_name_of_another_node)
     look();
     int n = snprintf(line, sizeof(line), "meet %.40s - - 0 0 -", topo->nodes[GUARD].id.hex);
     struct hs_arg question = {line, (size_t)n};
-    ck_assert(hs_probe_ask_signed(p, &topo->nodes[GUARD].id, question, answer));
-    ck_assert(!hs_probe_ask_signed(p, &topo->nodes[MASTER].id, question, answer));
+    ck_assert(hs_guard_io_ask_signed(p, &topo->nodes[GUARD].id, question, answer));
+    ck_assert(!hs_guard_io_ask_signed(p, &topo->nodes[MASTER].id, question, answer));
 }
 END_TEST
 
@@ -28,8 +28,8 @@ START_TEST(only_a_signed_answer_makes_a_node_a_guard)
     snprintf(reply, sizeof(reply), "$32\r\n%s\r\n", nonce);
     say(fd, reply);
     wait_told(HS_GUARD_EV_ALIVE);
-    probe_ask_guard(p,
-                    &(struct hs_guard_action){.node = node, .master = HS_NIL, .replica = HS_NIL});
+    guard_io_ask_guard(
+        p, &(struct hs_guard_action){.node = node, .master = HS_NIL, .replica = HS_NIL});
     hear(fd, "SIGNED");
     int n = snprintf(text, sizeof(text), "ok %.40s acts 3 0 0 -", topo->nodes[GUARD].id.hex);
     ck_assert(hs_channel_sign(&p->lanes[node].ask->channel, _i == 0 ? key : "a guess",

@@ -9,7 +9,7 @@ static struct info_extra extra;
 
 static void parse(const char *text, struct hs_guard_info *i)
 {
-    probe_parse_info(&(struct hs_reply){.text = text, .n = strlen(text)}, i, &extra);
+    guard_io_parse_info(&(struct hs_reply){.text = text, .n = strlen(text)}, i, &extra);
 }
 
 static struct hs_guard_info info(const char *text)
@@ -160,18 +160,18 @@ START_TEST(a_question_is_understood_as_it_was_meant)
                                                      "1500",
                                                      "new disks"};
     struct question_text text, again;
-    probe_put_question(&text, &from);
-    ck_assert(probe_get_question(text.args, QUESTION_ARGS, &to));
-    probe_put_question(&again, &to);
+    guard_io_put_question(&text, &from);
+    ck_assert(guard_io_get_question(text.args, QUESTION_ARGS, &to));
+    guard_io_put_question(&again, &to);
     for (size_t i = 0; i < QUESTION_ARGS; i++) {
         ck_assert_uint_eq(text.args[i].n, strlen(words[i]));
         ck_assert_mem_eq(text.args[i].p, words[i], text.args[i].n);
         ck_assert_uint_eq(again.args[i].n, text.args[i].n);
         ck_assert_mem_eq(again.args[i].p, words[i], again.args[i].n);
     }
-    ck_assert(!probe_get_question(text.args, QUESTION_ARGS - 1, &to));
+    ck_assert(!guard_io_get_question(text.args, QUESTION_ARGS - 1, &to));
     text.args[1].n--;
-    ck_assert(!probe_get_question(text.args, QUESTION_ARGS, &to));
+    ck_assert(!guard_io_get_question(text.args, QUESTION_ARGS, &to));
 }
 END_TEST
 
@@ -186,21 +186,21 @@ START_TEST(an_answer_is_understood_as_it_was_meant)
                                    .pause = {.number = 3, .left_ms = 9, .reason = "a b  c"},
                                    .zone = "eu-1a",
                                };
-    probe_put_answer(text, &from);
+    guard_io_put_answer(text, &from);
     ck_assert_str_eq(text,
                      "alive cccccccccccccccccccccccccccccccccccccccc acts 5 3 9 a b  c\neu-1a");
-    ck_assert(probe_get_answer(text, strlen(text), &to));
-    probe_put_answer(again, &to);
+    ck_assert(guard_io_get_answer(text, strlen(text), &to));
+    guard_io_put_answer(again, &to);
     ck_assert_str_eq(again, text);
     for (size_t n = 0; n < 50; n++)
-        ck_assert(!probe_get_answer(text, n, &to));
+        ck_assert(!guard_io_get_answer(text, n, &to));
     from.is_hindered = true;
-    probe_put_answer(text, &from);
+    guard_io_put_answer(text, &from);
     ck_assert_str_eq(strchr(text, '\n'), "\neu-1a hindered");
-    ck_assert(!to.is_hindered && probe_get_answer(text, strlen(text), &to) && to.is_hindered);
+    ck_assert(!to.is_hindered && guard_io_get_answer(text, strlen(text), &to) && to.is_hindered);
     ck_assert_str_eq(to.zone, "eu-1a");
     *strchr(text, '\n') = '\0'; /* of a guard that does not tell its zone */
-    ck_assert(probe_get_answer(text, strlen(text), &to));
+    ck_assert(guard_io_get_answer(text, strlen(text), &to));
     ck_assert_str_eq(to.zone, "");
     ck_assert_str_eq(to.pause.reason, "a b  c");
 }

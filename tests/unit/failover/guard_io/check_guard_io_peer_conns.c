@@ -64,7 +64,7 @@ START_TEST(a_user_that_may_not_fail_over_is_noticed_before_it_has_to)
     int listener = listen_on("127.0.0.1", 0);
     move(MASTER, "127.0.0.1", port_of(listener));
     int fd = next_connection(listener);
-    char refusal[HS_PROBE_REFUSAL_LEN];
+    char refusal[HS_GUARD_IO_REFUSAL_LEN];
     snprintf(refusal, sizeof(refusal), "127.0.0.1:%u said: NOPERM no permissions",
              (unsigned)port_of(listener));
     hear(fd, "FAILOVER\r\n$5\r\nMAY-I");
@@ -137,13 +137,13 @@ START_TEST(a_vanished_host_is_given_up_and_stays_quiet)
     int listener = listen_on("127.0.0.1", 0), limit_ms = 0;
     socklen_t len = sizeof(limit_ms);
     move(MASTER, "127.0.0.1", port_of(listener));
-    probe_care(p); /* the test does not look whether it is accepted */
+    guard_io_care(p); /* the test does not look whether it is accepted */
     int fd = p->lanes[hs_guard_find(p->guard, &topo->nodes[MASTER].id)].ask->fd;
     ck_assert_int_eq(getsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, &len), 0);
-    ck_assert_int_eq(limit_ms, PROBE_GONE_MS);
+    ck_assert_int_eq(limit_ms, GUARD_IO_GONE_MS);
     ck_assert(!was_told(HS_GUARD_EV_QUIET));
-    pass(PROBE_DIAL_MS + 1);
-    probe_reap(p);
+    pass(GUARD_IO_DIAL_MS + 1);
+    guard_io_reap(p);
     ck_assert(was_told(HS_GUARD_EV_QUIET));
     close(listener);
 }
@@ -168,12 +168,12 @@ START_TEST(a_silent_connection_that_could_not_be_renewed_shows_nothing_when_it_e
     struct lane *l = &p->lanes[hs_guard_find(p->guard, &topo->nodes[MASTER].id)];
     while (l->fresh == NULL || !l->fresh->up)
         turn();
-    pass(PROBE_STANDS_MS);
+    pass(GUARD_IO_STANDS_MS);
     close(listener);
     while (l->silent == NULL)
         turn();
     p->settings.node_timeout_ms = rows[_i].node_timeout_ms;
-    pass(rows[_i].age_ms - PROBE_STANDS_MS);
+    pass(rows[_i].age_ms - GUARD_IO_STANDS_MS);
     close(bus);
     while (l->silent != NULL)
         turn();
@@ -188,7 +188,7 @@ START_TEST(a_trial_connection_tells_a_proxy_that_closes_from_a_server_that_stays
     move(MASTER, "127.0.0.1", 0);
     hs_ix node = hs_guard_find(p->guard, &topo->nodes[MASTER].id);
     p->lanes[node].silent_at = INT64_MAX;
-    probe_try(p, node);
+    guard_io_try(p, node);
     int fd = next_connection(listener);
     while (!p->lanes[node].tries[1]->up)
         turn();
@@ -196,7 +196,7 @@ START_TEST(a_trial_connection_tells_a_proxy_that_closes_from_a_server_that_stays
     if (_i == 0)
         shutdown(fd, SHUT_RDWR);
     else
-        pass(PROBE_HOLD_MS);
+        pass(GUARD_IO_HOLD_MS);
     wait_told(HS_GUARD_EV_TRIED);
     ck_assert_uint_eq(p->events_n, 1);
     ck_assert_int_eq(p->events[p->events_first].e.tried,
@@ -215,9 +215,9 @@ START_TEST(a_stuck_connection_to_a_suspect_is_replaced_without_an_event)
     hs_ix node = hs_guard_find(p->guard, &topo->nodes[MASTER].id);
     hear(first, "MAY-I");
     pass(999);
-    ck_assert(!probe_reconnect(p, node));
+    ck_assert(!guard_io_reconnect(p, node));
     pass(1);
-    ck_assert(probe_reconnect(p, node));
+    ck_assert(guard_io_reconnect(p, node));
     int second = next_connection(listener);
     hear(second, "INFO");
     ck_assert(!was_told(HS_GUARD_EV_LOST));

@@ -13,7 +13,7 @@ START_TEST(a_server_that_gives_no_info_is_told_from_one_that_cannot_now)
         {"DENIED Redis is running in protected mode", true},
         {"LOADING Redis is loading the dataset in memory", false},
     };
-    char line[128], expected[HS_PROBE_REFUSAL_LEN] = "", refusal[HS_PROBE_REFUSAL_LEN];
+    char line[128], expected[HS_GUARD_IO_REFUSAL_LEN] = "", refusal[HS_GUARD_IO_REFUSAL_LEN];
     int listener = listen_on("127.0.0.1", 0);
     move(MASTER, "127.0.0.1", port_of(listener));
     int fd = next_connection(listener);
@@ -26,7 +26,7 @@ START_TEST(a_server_that_gives_no_info_is_told_from_one_that_cannot_now)
     if (rows[_i].denied)
         snprintf(expected, sizeof(expected), "127.0.0.1:%u said: %s", port_of(listener),
                  rows[_i].reply);
-    hs_probe_refusal(p, refusal, sizeof(refusal));
+    hs_guard_io_refusal(p, refusal, sizeof(refusal));
     ck_assert_str_eq(refusal, expected);
     close(fd);
     close(listener);
@@ -38,14 +38,14 @@ START_TEST(a_replica_whose_connection_ended_has_not_refused_an_order)
 {
     look();
     hs_ix node = hs_guard_find(p->guard, &topo->nodes[MASTER].id);
-    probe_order(p, node);
+    guard_io_order(p, node);
     ck_assert(was_told(HS_GUARD_EV_LATE));
     ck_assert(!was_told(HS_GUARD_EV_ORDERED));
     struct hs_guard_action note = {.type = HS_GUARD_ACT_NOTE, .note = HS_GUARD_NOTE_TOLD};
     note.master = note.replica = node;
     note.acts = true;
-    probe_act(p, &note); /* as in the same step: nobody was told */
-    ck_assert_uint_eq(atomic_load(&p->counters[HS_PROBE_TOLD]), 0);
+    guard_io_act(p, &note); /* as in the same step: nobody was told */
+    ck_assert_uint_eq(atomic_load(&p->counters[HS_GUARD_IO_TOLD]), 0);
 }
 END_TEST
 
@@ -66,8 +66,8 @@ START_TEST(a_guard_that_refuses_us_is_a_guard_all_the_same)
     int fd = next_connection(listener);
     hear(fd, "PING");
     hs_ix guard = hs_guard_find(p->guard, &topo->nodes[GUARD].id);
-    probe_ask_guard(p,
-                    &(struct hs_guard_action){.node = guard, .master = HS_NIL, .replica = HS_NIL});
+    guard_io_ask_guard(
+        p, &(struct hs_guard_action){.node = guard, .master = HS_NIL, .replica = HS_NIL});
     hear(fd, "meet");
     say(fd, "+PONG\r\n");
     wait_told(HS_GUARD_EV_ALIVE);
@@ -75,7 +75,7 @@ START_TEST(a_guard_that_refuses_us_is_a_guard_all_the_same)
     say(fd, rows[_i].reply);
     wait_told(rows[_i].is_none ? HS_GUARD_EV_NOGUARD : HS_GUARD_EV_ALIVE);
     ck_assert(was_told(HS_GUARD_EV_NOGUARD) == rows[_i].is_none);
-    ck_assert(hs_probe_is_no_guard(p, &topo->nodes[GUARD].id) == rows[_i].is_none);
+    ck_assert(hs_guard_io_is_no_guard(p, &topo->nodes[GUARD].id) == rows[_i].is_none);
     close(fd);
     close(listener);
 }
@@ -103,7 +103,7 @@ START_TEST(a_replica_is_told_until_when_its_order_holds)
     say(fd, GREETING "-ERR syntax error\r\n");
     wait_told(HS_GUARD_EV_INFO);
     p->events_n = 0;
-    probe_switch(p, hs_guard_find(p->guard, &topo->nodes[MASTER].id));
+    guard_io_switch(p, hs_guard_find(p->guard, &topo->nodes[MASTER].id));
     hear(fd, "EVAL");
     pass(rows[_i].after_ms);
     if (rows[_i].clock != NULL) {
@@ -113,7 +113,7 @@ START_TEST(a_replica_is_told_until_when_its_order_holds)
     }
     if (rows[_i].refusal != NULL) {
         while (!was_told(HS_GUARD_EV_REFUSED))
-            probe_look_at_clock(p), turn();
+            guard_io_look_at_clock(p), turn();
         ck_assert_str_eq(p->switch_refusal, rows[_i].refusal);
     }
     for (int i = 0; i < 5; i++)

@@ -26,14 +26,14 @@ START_TEST(a_pause_keeps_its_number_and_none_has_no_number)
     struct hs_guard_state s;
     FILE *f = fopen(state_file, "w");
     ck_assert(f != NULL && fputs(rows[_i].line, f) >= 0 && fclose(f) == 0);
-    struct hs_probe *p =
-        hs_probe_create(&(struct hs_probe_conf){.nodes_max = 3, .state_file = state_file});
+    struct hs_guard_io *p =
+        hs_guard_io_create(&(struct hs_guard_io_conf){.nodes_max = 3, .state_file = state_file});
     ck_assert_ptr_nonnull(p);
-    hs_guard_state(hs_probe_begin(p), hs_clock().mono, &s);
-    hs_probe_end(p);
+    hs_guard_state(hs_guard_io_begin(p), hs_clock().mono, &s);
+    hs_guard_io_end(p);
     ck_assert_uint_eq(s.pause.number, rows[_i].number);
     ck_assert((s.pause.left_ms > 0) == rows[_i].is_paused);
-    hs_probe_destroy(p);
+    hs_guard_io_destroy(p);
     unlink(state_file);
 }
 END_TEST
@@ -43,16 +43,16 @@ START_TEST(an_order_is_numbered_by_the_time_it_was_given)
 {
     static const uint64_t hour_ms = 3600000; /* the clock may be set meanwhile */
     struct hs_guard_state s;
-    struct hs_probe *p =
-        hs_probe_create(&(struct hs_probe_conf){.nodes_max = 3, .state_file = state_file});
+    struct hs_guard_io *p =
+        hs_guard_io_create(&(struct hs_guard_io_conf){.nodes_max = 3, .state_file = state_file});
     ck_assert_ptr_nonnull(p);
-    hs_probe_pause(p, 60, "new kernels");
-    hs_guard_state(hs_probe_begin(p), hs_clock().mono, &s);
-    hs_probe_end(p);
+    hs_guard_io_pause(p, 60, "new kernels");
+    hs_guard_state(hs_guard_io_begin(p), hs_clock().mono, &s);
+    hs_guard_io_end(p);
     ck_assert_int_gt(s.pause.left_ms, 0);
     ck_assert_uint_gt(s.pause.number + hour_ms, (uint64_t)hs_clock().wall.ms);
     ck_assert_uint_lt(s.pause.number, (uint64_t)hs_clock().wall.ms + hour_ms);
-    hs_probe_destroy(p);
+    hs_guard_io_destroy(p);
 }
 END_TEST
 
@@ -62,22 +62,22 @@ START_TEST(what_could_not_be_written_is_written_later)
     char dir[] = "/tmp/hearsay-memory-XXXXXX", path[64];
     ck_assert_ptr_nonnull(mkdtemp(dir));
     snprintf(path, sizeof(path), "%s/later/guard", dir);
-    struct hs_probe *p =
-        hs_probe_create(&(struct hs_probe_conf){.nodes_max = 3, .state_file = path});
+    struct hs_guard_io *p =
+        hs_guard_io_create(&(struct hs_guard_io_conf){.nodes_max = 3, .state_file = path});
     ck_assert_ptr_nonnull(p);
     p->now = hs_clock().mono.ms;
-    hs_probe_pause(p, 60, "new kernels");
-    probe_state_flush(p);
+    hs_guard_io_pause(p, 60, "new kernels");
+    guard_io_state_flush(p);
     path[strlen(path) - strlen("/guard")] = '\0';
-    ck_assert_int_eq(hs_probe_save_error(p), ENOENT);
+    ck_assert_int_eq(hs_guard_io_save_error(p), ENOENT);
     ck_assert_int_eq(mkdir(path, 0700), 0);
     path[strlen(path)] = '/';
-    probe_state_flush(p);
+    guard_io_state_flush(p);
     ck_assert_int_ne(access(path, F_OK), 0); /* not at each look */
     p->now += 10000;
-    probe_state_flush(p);
+    guard_io_state_flush(p);
     ck_assert_int_eq(access(path, F_OK), 0);
-    hs_probe_destroy(p);
+    hs_guard_io_destroy(p);
     unlink(path);
     path[strlen(path) - strlen("/guard")] = '\0';
     rmdir(path);
@@ -93,17 +93,17 @@ START_TEST(a_hung_disk_does_not_block_the_probe)
     snprintf(path, sizeof(path), "%s/guard", dir);
     snprintf(fifo, sizeof(fifo), "%s.tmp", path);
     ck_assert_int_eq(mkfifo(fifo, 0600), 0);
-    struct hs_probe *p =
-        hs_probe_create(&(struct hs_probe_conf){.nodes_max = 3, .state_file = path});
+    struct hs_guard_io *p =
+        hs_guard_io_create(&(struct hs_guard_io_conf){.nodes_max = 3, .state_file = path});
     ck_assert_ptr_nonnull(p);
-    hs_probe_pause(p, 60, "new kernels");
-    probe_state_save(p);
-    probe_state_save(p);
+    hs_guard_io_pause(p, 60, "new kernels");
+    guard_io_state_save(p);
+    guard_io_state_save(p);
     ck_assert_ptr_nonnull(p->save);
     int fd = open(fifo, O_RDONLY | O_CLOEXEC);
-    probe_state_flush(p);
-    ck_assert_int_eq(hs_probe_save_error(p), ESPIPE); /* a FIFO has no offsets */
-    hs_probe_destroy(p);
+    guard_io_state_flush(p);
+    ck_assert_int_eq(hs_guard_io_save_error(p), ESPIPE); /* a FIFO has no offsets */
+    hs_guard_io_destroy(p);
     close(fd);
     unlink(fifo);
     rmdir(dir);

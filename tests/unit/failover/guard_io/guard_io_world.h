@@ -4,8 +4,8 @@
  * For tests of one file each: all is static. Time stands still unless pass() moves it. What must
  * come is waited for, until Check's time limit.
  */
-#ifndef PROBE_WORLD_H
-#define PROBE_WORLD_H
+#ifndef GUARD_IO_WORLD_H
+#define GUARD_IO_WORLD_H
 
 #include "guard_io_int.h"
 #include "hs_test.h"
@@ -20,7 +20,7 @@
 
 enum { SELF, MASTER, GUARD, MEMBERS };
 
-static struct hs_probe *p;
+static struct hs_guard_io *p;
 static struct hs_snapshot *snapshot;
 static struct hs_topo *topo;
 static struct hs_conf conf;
@@ -29,8 +29,8 @@ static void setup(void)
 {
     snapshot = hs_snapshot_create(1, free);
     topo = hs_topo_create(MEMBERS, 0, 0);
-    p = hs_probe_create(
-        &(struct hs_probe_conf){.snapshot = snapshot, .nodes_max = MEMBERS, .state_file = ""});
+    p = hs_guard_io_create(
+        &(struct hs_guard_io_conf){.snapshot = snapshot, .nodes_max = MEMBERS, .state_file = ""});
     ck_assert(snapshot != NULL && topo != NULL && p != NULL);
     p->now = hs_clock().mono.ms;
     conf = (struct hs_conf){
@@ -48,7 +48,7 @@ static void setup(void)
 
 static void teardown(void)
 {
-    hs_probe_destroy(p);
+    hs_guard_io_destroy(p);
     hs_topo_destroy(topo);
     hs_snapshot_destroy(snapshot);
 }
@@ -63,7 +63,7 @@ static void look(void)
     view->conf = conf;
     view->conf_n = view->version = ++version;
     ck_assert(hs_snapshot_publish(snapshot, view));
-    probe_look(p);
+    guard_io_look(p);
 }
 
 /* -1: somebody has that port. */
@@ -97,12 +97,12 @@ static void move(uint32_t member, const char *ip, uint16_t port)
 static void turn(void)
 {
     struct epoll_event ready[8];
-    probe_care(p);
+    guard_io_care(p);
     int n = epoll_wait(p->epoll, ready, 8, 1);
     for (int i = 0; i < n; i++)
         if (ready[i].data.ptr != NULL)
-            probe_ready(p, ready[i].data.ptr, ready[i].events);
-    probe_reap(p);
+            guard_io_ready(p, ready[i].data.ptr, ready[i].events);
+    guard_io_reap(p);
 }
 
 static inline void pass(int64_t ms)
@@ -156,7 +156,7 @@ static inline void wait_end(int fd)
 static bool was_told(enum hs_guard_event_type type)
 {
     for (uint32_t i = 0; i < p->events_n; i++)
-        if (p->events[(p->events_first + i) % PROBE_EVENTS_MAX].e.type == type)
+        if (p->events[(p->events_first + i) % GUARD_IO_EVENTS_MAX].e.type == type)
             return true;
     return false;
 }

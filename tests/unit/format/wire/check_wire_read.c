@@ -42,7 +42,7 @@ START_TEST(an_address_is_terminated_whatever_the_sender_did)
 }
 END_TEST
 
-/* The C library's parser is the judge; this room may not call it, the test may. */
+/* The C library's parser is the judge; this module may not call it, the test may. */
 static void same_as_libc(const char *text)
 {
     struct in6_addr any;

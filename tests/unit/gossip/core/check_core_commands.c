@@ -240,12 +240,12 @@ START_TEST(an_announced_address_is_ours_until_it_is_taken_back)
     memcpy(conf.announce_ip, "10.9.9.9", 9);
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_CONF, .conf = &conf});
     solo_ping(&s, solo_accept(&s), HS_MSG_MEET, &h, NULL);
-    ck_assert_str_eq((char *)board_of(s.core, SELF) + HS_G_IP, "10.9.9.9");
+    ck_assert_str_eq((char *)cache_of(s.core, SELF) + HS_G_IP, "10.9.9.9");
     conf.announce_ip[0] = '\0';
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_CONF, .conf = &conf});
-    ck_assert_str_eq((char *)board_of(s.core, SELF) + HS_G_IP, "");
+    ck_assert_str_eq((char *)cache_of(s.core, SELF) + HS_G_IP, "");
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
-    ck_assert_str_eq((char *)board_of(s.core, SELF) + HS_G_IP, "127.0.0.1");
+    ck_assert_str_eq((char *)cache_of(s.core, SELF) + HS_G_IP, "127.0.0.1");
 }
 END_TEST
 

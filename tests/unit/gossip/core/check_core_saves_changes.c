@@ -71,7 +71,7 @@ START_TEST(our_own_address_is_saved_when_it_is_learned)
     core_node_address(s.core, SELF, "10.9.9.9", 7000, 0, 17000);
     struct hs_hdr h = header_of(VOTER, slots);
     solo_ping(&s, from[VOTER], HS_MSG_MEET, &h, NULL);
-    ck_assert_str_eq((char *)board_of(s.core, SELF) + HS_G_IP, "127.0.0.1");
+    ck_assert_str_eq((char *)cache_of(s.core, SELF) + HS_G_IP, "127.0.0.1");
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
 }
 END_TEST
@@ -196,11 +196,11 @@ START_TEST(gossip_tells_since_when_a_ping_waits)
     struct hs_link to = solo_connect(&s, VOTER);
     struct hs_hdr h = header_of(VOTER, slots);
     solo_ping(&s, to, HS_MSG_PONG, &h, NULL);
-    ck_assert_uint_eq(hs_get32(board_of(s.core, VOTER) + HS_G_PING_SENT), 0);
+    ck_assert_uint_eq(hs_get32(cache_of(s.core, VOTER) + HS_G_PING_SENT), 0);
     solo_tick(&s, s.conf.node_timeout_ms / 2 + TICK_MS);
     ck_assert_int_ne(s.core->hot[VOTER].ping_sent, 0);
     int64_t sent_ms = s.core->hot[VOTER].ping_sent + s.now.wall.ms - s.now.mono.ms;
-    ck_assert_int_eq(hs_get32(board_of(s.core, VOTER) + HS_G_PING_SENT), sent_ms / 1000);
+    ck_assert_int_eq(hs_get32(cache_of(s.core, VOTER) + HS_G_PING_SENT), sent_ms / 1000);
 }
 END_TEST
 

@@ -86,7 +86,7 @@ START_TEST(who_is_not_heard_of_for_half_a_timeout_is_pinged_within_a_pause)
 }
 END_TEST
 
-/* Those at the board's first places are not due yet when the pass comes by; then it
+/* Those at the gossip cache's first places are not due yet when the pass comes by; then it
  * meets its bounds, twice in this tick. */
 START_TEST(who_was_passed_before_a_bound_was_met_is_not_forgotten)
 {
@@ -94,7 +94,7 @@ START_TEST(who_was_passed_before_a_bound_was_met_is_not_forgotten)
 
     start(PEERS);
     for (uint32_t i = 0; i < 4; i++)
-        first[i] = s.core->board.nodes[i];
+        first[i] = s.core->cache.nodes[i];
     solo_tick(&s, TICK_MS);
     for (uint32_t i = 0; i < 4; i++)
         answer(first[i]);
@@ -106,15 +106,15 @@ START_TEST(who_was_passed_before_a_bound_was_met_is_not_forgotten)
 }
 END_TEST
 
-/* A PING carries a section, and the first one after a while puts the board in order. */
-START_TEST(nobody_slips_past_the_pass_while_the_board_is_put_in_order)
+/* A PING carries a section, and the first one after a while puts the gossip cache in order. */
+START_TEST(nobody_slips_past_the_pass_while_the_cache_is_put_in_order)
 {
     enum { FEW = 6 };
 
     start(FEW);
     s.core->out = &s.acts;
-    core_node_flags(s.core, s.core->board.nodes[0], HS_NODE_PFAIL, 0);
-    core_node_flags(s.core, s.core->board.nodes[s.core->board.healthy_n], 0, HS_NODE_PFAIL);
+    core_node_flags(s.core, s.core->cache.nodes[0], HS_NODE_PFAIL, 0);
+    core_node_flags(s.core, s.core->cache.nodes[s.core->cache.healthy_n], 0, HS_NODE_PFAIL);
     ck_assert_uint_gt(s.core->order.unsorted_n, 0);
     s.core->order.sorted_at = s.now.mono.ms - 800;
     int64_t due = s.now.mono.ms + half_timeout_ms();
@@ -259,7 +259,7 @@ int main(void)
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_test(tc, who_is_not_heard_of_for_half_a_timeout_is_pinged_within_a_pause);
     tcase_add_test(tc, who_was_passed_before_a_bound_was_met_is_not_forgotten);
-    tcase_add_test(tc, nobody_slips_past_the_pass_while_the_board_is_put_in_order);
+    tcase_add_test(tc, nobody_slips_past_the_pass_while_the_cache_is_put_in_order);
     tcase_add_test(tc, who_has_answered_is_not_looked_at_again);
     tcase_add_loop_test(tc, what_is_told_of_answers_follows_the_wall_clock, 0, JUMPS);
     tcase_add_test(tc, a_clock_put_back_to_1970_makes_no_answers_up);

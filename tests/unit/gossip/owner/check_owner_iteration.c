@@ -56,41 +56,41 @@ static void give_back_outline(const struct hs_out *out)
     ck_assert(hs_chunk_ring_push(&chunk_ring, &ref));
 }
 
-/* A board that messages borrow from is not written again: with all of them out
+/* A gossip cache that messages borrow from is not written again: with all of them out
  * there is no other, and one that comes back is the next. */
-START_TEST(an_outline_keeps_its_board_as_it_was)
+START_TEST(an_outline_keeps_its_cache_as_it_was)
 {
-    struct hs_out lent[OWNER_BOARDS];
+    struct hs_out lent[OWNER_CACHES];
 
     begin(send_outline);
-    for (uint32_t i = 0; i < OWNER_BOARDS; i++) {
-        atomic_store(&boards_due, 1);
+    for (uint32_t i = 0; i < OWNER_CACHES; i++) {
+        atomic_store(&caches_due, 1);
         hs_wake_post(&owner_wake);
-        wait_for(&boards_frozen, i + 1);
+        wait_for(&caches_frozen, i + 1);
         struct hs_in in = frame_in();
         give(&in);
         lent[i] = get();
         ck_assert_int_eq(lent[i].kind, HS_OUT_SEND);
         ck_assert_uint_eq(lent[i].dial, 1);
         ck_assert_uint_eq(lent[i].len, 400);
-        ck_assert(lender_of(&lent[i])->board && !lent[i].chunk->board);
+        ck_assert(lender_of(&lent[i])->cache && !lent[i].chunk->cache);
     }
-    for (uint32_t i = 0; i < OWNER_BOARDS; i++)
+    for (uint32_t i = 0; i < OWNER_CACHES; i++)
         ck_assert_uint_eq(lender_of(&lent[i])->bytes[299], i + 1);
-    atomic_store(&boards_due, 1);
+    atomic_store(&caches_due, 1);
     hs_wake_post(&owner_wake);
     usleep(10000);
-    ck_assert_uint_eq(atomic_load(&boards_frozen), OWNER_BOARDS);
+    ck_assert_uint_eq(atomic_load(&caches_frozen), OWNER_CACHES);
     struct hs_chunk *freed = lender_of(&lent[1]);
     give_back_outline(&lent[1]);
     hs_wake_post(&owner_wake);
-    wait_for(&boards_frozen, OWNER_BOARDS + 1);
-    ck_assert_uint_eq(freed->bytes[0], OWNER_BOARDS + 1);
-    for (uint32_t i = 0; i < OWNER_BOARDS; i++)
+    wait_for(&caches_frozen, OWNER_CACHES + 1);
+    ck_assert_uint_eq(freed->bytes[0], OWNER_CACHES + 1);
+    for (uint32_t i = 0; i < OWNER_CACHES; i++)
         if (i != 1)
             give_back_outline(&lent[i]);
     end();
-    ck_assert_uint_eq(owner_boards_out(&owner->boards), 0);
+    ck_assert_uint_eq(owner_caches_out(&owner->caches), 0);
 }
 END_TEST
 
@@ -199,7 +199,7 @@ int main(void)
     tcase_set_timeout(t, 120);
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, a_frame_becomes_a_step_and_its_sends_and_goes_back);
-    tcase_add_test(t, an_outline_keeps_its_board_as_it_was);
+    tcase_add_test(t, an_outline_keeps_its_cache_as_it_was);
     tcase_add_test(t, without_a_free_chunk_frames_wait_until_one_comes_back);
     tcase_add_test(t, a_table_is_published_when_it_is_due_and_results_reach_the_core);
     tcase_add_test(t, the_step_of_a_relayed_publish_has_room_for_a_copy);

@@ -32,8 +32,8 @@ START_TEST(while_the_version_stands_only_what_moves_is_written)
 }
 END_TEST
 
-/* As the watch does, which looks again after half a node timeout. New memory costs more than what
- * is written to it. */
+/* As the event thread does, which looks again after half a node timeout. New memory costs more than
+ * what is written to it. */
 static const struct {
     uint32_t node_timeout_ms;
     int every; /* publication */

@@ -19,7 +19,7 @@ enum {
     SLOTS = 16,
     BACK_SLOTS = 32768,
     LINKS = 64,
-    BOARD_BYTES = 1000,
+    CACHE_BYTES = 1000,
     STEP_BYTES = 4096,
     ACTIONS = 64,
     WAIT_MS = 30000
@@ -34,7 +34,7 @@ struct hs_core {
 static void (*script)(const struct hs_event *ev, struct hs_actions *out);
 static atomic_uint_fast64_t version, steps[HS_EV_SAVED + 1];
 static atomic_uint_fast64_t saved_seq_seen;
-static atomic_uint_fast64_t boards_due, boards_frozen; /* a board is due so many times */
+static atomic_uint_fast64_t caches_due, caches_frozen; /* a gossip cache is due so many times */
 static atomic_uint_fast64_t renewals; /* of a view in which only times have moved */
 static atomic_uint copy_stalls_ms;    /* the owner stands still so long in each copy */
 static atomic_uint open_slots, known_nodes = 1;
@@ -154,25 +154,25 @@ uint32_t hs_core_counters(const struct hs_core *c, const uint64_t **values)
     return 0;
 }
 
-uint32_t hs_core_board_max(const struct hs_core_opts *opts)
+uint32_t hs_core_cache_max(const struct hs_core_opts *opts)
 {
     (void)opts;
-    return BOARD_BYTES;
+    return CACHE_BYTES;
 }
 
-bool hs_core_board_due(const struct hs_core *c)
+bool hs_core_cache_due(const struct hs_core *c)
 {
     (void)c;
-    return atomic_load(&boards_due) > 0;
+    return atomic_load(&caches_due) > 0;
 }
 
-uint32_t hs_core_board_freeze(struct hs_core *c, uint8_t *to)
+uint32_t hs_core_cache_freeze(struct hs_core *c, uint8_t *to)
 {
     (void)c;
-    atomic_fetch_sub(&boards_due, 1);
-    memset(to, (int)atomic_load(&boards_frozen) + 1, BOARD_BYTES);
-    atomic_fetch_add(&boards_frozen, 1);
-    return BOARD_BYTES;
+    atomic_fetch_sub(&caches_due, 1);
+    memset(to, (int)atomic_load(&caches_frozen) + 1, CACHE_BYTES);
+    atomic_fetch_add(&caches_frozen, 1);
+    return CACHE_BYTES;
 }
 
 void hs_core_expect(const struct hs_core *c, struct hs_link link, const uint8_t *frame,
@@ -192,17 +192,17 @@ bool hs_core_table_due(const struct hs_core *c)
 size_t hs_core_table_size(const struct hs_core *c)
 {
     (void)c;
-    return hs_parse_table_size(1);
+    return hs_prefilter_table_size(1);
 }
 
-void hs_core_table_write(struct hs_core *c, struct hs_parse_table *t)
+void hs_core_table_write(struct hs_core *c, struct hs_prefilter_table *t)
 {
     (void)c;
     atomic_fetch_sub(&tables_due, 1);
-    hs_parse_table_init(t, &(struct hs_parse_table_opts){.nodes_max = 1, .generation = 1});
+    hs_prefilter_table_init(t, &(struct hs_prefilter_table_opts){.nodes_max = 1, .generation = 1});
 }
 
-bool hs_net_publish_table(struct hs_net *n, struct hs_parse_table *t)
+bool hs_net_publish_table(struct hs_net *n, struct hs_prefilter_table *t)
 {
     (void)n;
     hs_free(t);

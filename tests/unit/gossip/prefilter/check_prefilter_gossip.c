@@ -8,7 +8,7 @@
 
 enum { NODES = 2000, SEED = 99, GENERATION = 5, NOW_S = 1700000000, DAY_S = 86400 };
 
-static struct hs_parse_table *table;
+static struct hs_prefilter_table *table;
 static uint8_t frame[HS_HDR_LEN + NODES * HS_GOSSIP_LEN];
 static struct hs_view view;
 static struct hs_parsed parsed;
@@ -26,11 +26,13 @@ static struct hs_node_id id_of(uint32_t i)
 static void publish(uint32_t nodes_n, uint32_t pong_s)
 {
     free(table);
-    table = malloc(hs_parse_table_size(nodes_n));
+    table = malloc(hs_prefilter_table_size(nodes_n));
     ck_assert_ptr_nonnull(table);
-    hs_parse_table_init(table, &(struct hs_parse_table_opts){nodes_n, GENERATION, NOW_S, SEED});
+    hs_prefilter_table_init(table,
+                            &(struct hs_prefilter_table_opts){nodes_n, GENERATION, NOW_S, SEED});
     for (uint32_t i = 0; i < nodes_n; i++)
-        hs_parse_table_add(table, hs_parse_id_hash(SEED, (const uint8_t *)id_of(i).hex), pong_s);
+        hs_prefilter_table_add(table, hs_prefilter_id_hash(SEED, (const uint8_t *)id_of(i).hex),
+                               pong_s);
     view = (struct hs_view){.frame = frame};
 }
 
@@ -52,8 +54,8 @@ static uint32_t parse(bool marked[NODES])
 {
     uint32_t n = 0, end = 0;
 
-    hs_parse_gossip(table, &view, &parsed);
-    for (struct hs_entries e = {0}; hs_parse_next(&parsed, &e); n += e.n) {
+    hs_prefilter_gossip(table, &view, &parsed);
+    for (struct hs_entries e = {0}; hs_prefilter_next(&parsed, &e); n += e.n) {
         ck_assert(e.n > 0 && e.from >= end && e.from + e.n <= parsed.suspects_from);
         end = e.from + e.n;
         for (uint32_t i = e.from; marked != NULL && i < end; i++)
@@ -95,7 +97,7 @@ static const uint32_t lengths[] = {1, 63, 64, 65, 383, 384, 385, 768, NODES};
 
 START_TEST(no_differing_entry_is_lost_in_a_section_of_any_length)
 {
-    uint32_t n = lengths[_i], share = n / HS_PARSE_MARKS + 1;
+    uint32_t n = lengths[_i], share = n / HS_PREFILTER_MARKS + 1;
     struct hs_prng prng;
 
     hs_prng_seed(&prng, n);
@@ -137,7 +139,7 @@ START_TEST(without_a_table_the_result_has_no_generation)
 {
     publish(1, NOW_S);
     append(0, HS_NODE_MASTER, NOW_S);
-    hs_parse_gossip(NULL, &view, &parsed);
+    hs_prefilter_gossip(NULL, &view, &parsed);
     ck_assert_uint_eq(parsed.generation, 0);
 }
 END_TEST

@@ -95,12 +95,12 @@ static void deny(const char *user, int64_t at_ms)
     const struct hs_arg argv[] = {{"auth", 4}, {user, strlen(user)}, {"x", 1}};
     struct session *s = fake.session;
     struct call c = {.s = s, .a = fake.admin, .argv = argv, .argc = 3, .view = &fake.view};
-    admin_acl_denied(&c, ADMIN_DENIED_AUTH, &argv[1], at_ms);
+    commands_acl_denied(&c, COMMANDS_DENIED_AUTH, &argv[1], at_ms);
 }
 
 START_TEST(after_a_minute_it_is_another_entry)
 {
-    const int64_t now_ms = admin_now_ms();
+    const int64_t now_ms = commands_now_ms();
     deny("a", now_ms - 200000);
     deny("a", now_ms - 140000);
     deny("a", now_ms - 79999);

@@ -41,14 +41,14 @@ static void reopen(void)
 
 /* ---- which commands ---- */
 
-static bool may(const char *user, const struct admin_cmd *top, const struct admin_cmd *cmd,
+static bool may(const char *user, const struct commands_cmd *top, const struct commands_cmd *cmd,
                 const char *third)
 {
-    char why[ADMIN_DENIAL_LEN];
+    char why[COMMANDS_DENIAL_LEN];
     const struct hs_arg argv[] = {
         {top->name, strlen(top->name)}, {cmd->name, strlen(cmd->name)}, {third, strlen(third)}};
-    const struct admin_order o = {top, cmd, argv, third[0] != '\0' ? 3 : 2};
-    return admin_user_may(&fake.view.conf, user, &o, why);
+    const struct commands_order o = {top, cmd, argv, third[0] != '\0' ? 3 : 2};
+    return commands_user_may(&fake.view.conf, user, &o, why);
 }
 
 /* All that is not about keys: those are answered with a redirection, whoever asks. */
@@ -56,12 +56,12 @@ static void list_allowed(const char *user, char *to, size_t n)
 {
     size_t used = 0;
     to[0] = '\0';
-    for (size_t i = 0; i < admin_commands_n(); i++) {
-        const struct admin_cmd *top = admin_command(i);
-        if (top->subs == NULL && top->run != admin_keys_run && may(user, top, top, ""))
+    for (size_t i = 0; i < commands_n(); i++) {
+        const struct commands_cmd *top = commands_command(i);
+        if (top->subs == NULL && top->run != commands_keys_run && may(user, top, top, ""))
             used += (size_t)snprintf(to + used, n - used, "%s ", top->name);
-        for (const struct admin_cmd *s = top->subs; s != NULL && s->name != NULL; s++)
-            if (s->run != admin_keys_run && s->run != admin_help && may(user, top, s, ""))
+        for (const struct commands_cmd *s = top->subs; s != NULL && s->name != NULL; s++)
+            if (s->run != commands_keys_run && s->run != commands_help && may(user, top, s, ""))
                 used += (size_t)snprintf(to + used, n - used, "%s|%s ", top->name, s->name);
     }
 }
@@ -79,16 +79,16 @@ END_TEST
 START_TEST(every_command_reads_or_changes)
 {
     const struct hs_arg name = {"hearsay", 7};
-    for (size_t i = 0; i < admin_commands_n(); i++) {
-        const struct admin_cmd *top = admin_command(i);
+    for (size_t i = 0; i < commands_n(); i++) {
+        const struct commands_cmd *top = commands_command(i);
         ck_assert_msg((top->flags & READ) == 0 || (top->flags & (WRITE | ADMIN)) == 0, "%s",
                       top->name);
-        for (const struct admin_cmd *s = top->subs; s != NULL && s->name != NULL; s++)
+        for (const struct commands_cmd *s = top->subs; s != NULL && s->name != NULL; s++)
             ck_assert_msg((s->flags & READ) == 0 || (s->flags & (WRITE | ADMIN)) == 0, "%s|%s",
                           top->name, s->name);
     }
-    for (const struct admin_cmd *s = admin_find(&name)->subs; s->name != NULL; s++)
-        ck_assert_msg(s->run == admin_help || (s->flags & (READ | ADMIN)) != 0,
+    for (const struct commands_cmd *s = commands_find(&name)->subs; s->name != NULL; s++)
+        ck_assert_msg(s->run == commands_help || (s->flags & (READ | ADMIN)) != 0,
                       "HEARSAY %s is neither in @read nor in @admin", s->name);
 }
 END_TEST
@@ -96,7 +96,7 @@ END_TEST
 START_TEST(a_guard_is_looked_at_by_readers_and_ordered_by_admins)
 {
     const struct hs_arg path = {"hearsay|guard", 13};
-    const struct admin_cmd *top, *guard = admin_find_path(&path, &top);
+    const struct commands_cmd *top, *guard = commands_find_path(&path, &top);
     static const char *const orders[] = {"pause", "resume", "switchover", "ask", "new-one"};
     set_user("reader", "on nopass +@read");
     set_user("viewer", VIEWER);
@@ -335,11 +335,11 @@ START_TEST(a_rule_in_a_file_that_names_nothing_known_is_a_warning)
 {
     static struct hs_conf_result r = {.files = {"x.conf"}, .files_n = 1};
     set_user("a", "+save -bgsave +monitor -@json +ft.search +debug|object +commandlog|get +eval");
-    hs_admin_check_users(&fake.view.conf, &r);
+    hs_commands_check_users(&fake.view.conf, &r);
     ck_assert_msg(r.warnings_n == 0, "%s", r.warnings[0]);
     set_user("b", "+@all -clustr|forget");
     r.users[1] = (struct hs_conf_place){1, 7, true};
-    hs_admin_check_users(&fake.view.conf, &r);
+    hs_commands_check_users(&fake.view.conf, &r);
     ck_assert_uint_eq(r.warnings_n, 1);
     ck_assert_str_eq(r.warnings[0], "x.conf:7: user 'b': rule '-clustr|forget' has no effect: "
                                     "Unknown command or category name in ACL");

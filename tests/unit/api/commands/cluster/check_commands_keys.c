@@ -8,7 +8,7 @@ static void find_key(char *key, uint16_t first, uint16_t last, int from)
 {
     for (int i = from;; i++) {
         snprintf(key, 16, "k%d", i);
-        uint16_t slot = admin_key_slot(key, strlen(key));
+        uint16_t slot = commands_key_slot(key, strlen(key));
         if (slot >= first && slot <= last)
             return;
     }
@@ -36,12 +36,13 @@ static void keys(void)
 
 START_TEST(key_slots_are_the_published_ones)
 {
-    ck_assert_uint_eq(admin_key_slot("123456789", 9), 0x31c3);
-    ck_assert_uint_eq(admin_key_slot("", 0), 0);
-    ck_assert_uint_eq(admin_key_slot("{user}.a", 8), admin_key_slot("user", 4));
-    ck_assert_uint_eq(admin_key_slot("a{}{user}", 9), 0x3fff & admin_key_slot("a{}{user}", 9));
-    ck_assert_uint_ne(admin_key_slot("a{}{user}", 9), admin_key_slot("user", 4));
-    ck_assert_uint_eq(admin_key_slot("{{x}y", 5), admin_key_slot("{x", 2));
+    ck_assert_uint_eq(commands_key_slot("123456789", 9), 0x31c3);
+    ck_assert_uint_eq(commands_key_slot("", 0), 0);
+    ck_assert_uint_eq(commands_key_slot("{user}.a", 8), commands_key_slot("user", 4));
+    ck_assert_uint_eq(commands_key_slot("a{}{user}", 9),
+                      0x3fff & commands_key_slot("a{}{user}", 9));
+    ck_assert_uint_ne(commands_key_slot("a{}{user}", 9), commands_key_slot("user", 4));
+    ck_assert_uint_eq(commands_key_slot("{{x}y", 5), commands_key_slot("{x", 2));
     ck_reply("cluster keyslot foo", ":12182\r\n");
 }
 END_TEST
@@ -58,7 +59,7 @@ START_TEST(others_slots_are_redirected)
     char expected[64];
     keys();
     snprintf(expected, sizeof(expected), "-MOVED %u 127.0.0.1:7001\r\n",
-             admin_key_slot(theirs, strlen(theirs)));
+             commands_key_slot(theirs, strlen(theirs)));
     ck_assert_str_eq(run("get %s", theirs), expected);
     ck_assert_str_eq(run("SET %s v", theirs), expected);
     fake.view.conf.endpoint_type = HS_ENDPOINT_HOSTNAME;
@@ -111,7 +112,7 @@ END_TEST
 START_TEST(asking_opens_an_importing_slot_for_one_command)
 {
     keys();
-    uint16_t slot = admin_key_slot(theirs, strlen(theirs));
+    uint16_t slot = commands_key_slot(theirs, strlen(theirs));
     fake.topo->importing[0] = (struct hs_topo_open){.slot = slot, .node = 1};
     fake.topo->importing_n = 1;
     ck_assert_int_eq(strncmp(run("get %s", theirs), "-MOVED", 6), 0);

@@ -2,10 +2,10 @@
  * their memory is bounded by. */
 #include "commands_fake.h"
 
-static uint64_t counter(enum hs_admin_counter which)
+static uint64_t counter(enum hs_commands_counter which)
 {
-    uint64_t values[HS_ADMIN_COUNTERS];
-    hs_admin_counters(fake.admin, values);
+    uint64_t values[HS_COMMANDS_COUNTERS];
+    hs_commands_counters(fake.admin, values);
     return values[which];
 }
 
@@ -21,9 +21,9 @@ START_TEST(a_reply_on_its_way_outlives_its_version)
     ck_assert_uint_eq(fake.shared_n, 2);
     ck_assert_uint_eq(fake.shared[0]->len, strlen(before));
     ck_assert_mem_eq(fake.shared[0]->bytes, before, strlen(before));
-    ck_assert_uint_ge(counter(HS_ADMIN_PINNED_BYTES), strlen(before));
+    ck_assert_uint_ge(counter(HS_COMMANDS_PINNED_BYTES), strlen(before));
     hs_shared_release(fake.shared[0]);
-    ck_assert_uint_eq(counter(HS_ADMIN_PINNED_BYTES), 0);
+    ck_assert_uint_eq(counter(HS_COMMANDS_PINNED_BYTES), 0);
     hs_shared_release(fake.shared[1]);
 }
 END_TEST
@@ -37,7 +37,7 @@ START_TEST(a_version_that_nobody_is_sent_any_more_costs_no_memory)
     fake.view.version++;
     fake_run("cluster nodes");
     ck_assert_ptr_eq(fake.shared[1]->bytes, bytes);
-    ck_assert_uint_eq(counter(HS_ADMIN_PINNED_BYTES), 0);
+    ck_assert_uint_eq(counter(HS_COMMANDS_PINNED_BYTES), 0);
     hs_shared_release(fake.shared[1]);
 }
 END_TEST
@@ -71,15 +71,15 @@ START_TEST(readers_of_the_oldest_versions_are_cut_at_the_bound)
     while (fake.cut_n < 3) {
         fake_run("cluster nodes");
         fake.view.version++;
-        uint64_t pinned = counter(HS_ADMIN_PINNED_BYTES);
+        uint64_t pinned = counter(HS_COMMANDS_PINNED_BYTES);
         ck_assert_uint_le(pinned, BOUND);
         most = pinned > most ? pinned : most;
     }
     ck_assert_uint_gt(most, BOUND - 2 * fake.shared[0]->len * 2);
-    ck_assert_uint_eq(counter(HS_ADMIN_READERS_CUT), 3);
+    ck_assert_uint_eq(counter(HS_COMMANDS_READERS_CUT), 3);
     for (uint32_t i = 0; i < fake.shared_n; i++)
         hs_shared_release(fake.shared[i]);
-    ck_assert_uint_eq(counter(HS_ADMIN_PINNED_BYTES), 0);
+    ck_assert_uint_eq(counter(HS_COMMANDS_PINNED_BYTES), 0);
     fake.view.topo = fake.topo;
     hs_topo_destroy(wide);
 }

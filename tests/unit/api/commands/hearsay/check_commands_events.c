@@ -10,18 +10,18 @@ static void deliver(void)
     fake.ops.turn(fake.ops.ctx, 0);
 }
 
-static void tell(enum hs_watch_event_kind kind, const char *text)
+static void tell(enum hs_events_kind kind, const char *text)
 {
-    hs_watch_tell(fake.watch, kind, text);
+    hs_events_tell(fake.watch, kind, text);
     deliver();
 }
 
 START_TEST(an_event_is_a_message_on_the_channel_of_its_name)
 {
     fake_run("SUBSCRIBE __hearsay__:+fail");
-    tell(HS_WATCH_PFAIL, "node=a");
+    tell(HS_EVENTS_PFAIL, "node=a");
     ck_assert_str_eq(fake.out.p, "");
-    tell(HS_WATCH_FAIL, "node=a");
+    tell(HS_EVENTS_FAIL, "node=a");
     ck_assert_str_eq(fake.out.p,
                      "*3\r\n$7\r\nmessage\r\n$17\r\n__hearsay__:+fail\r\n$6\r\nnode=a\r\n");
 }
@@ -30,7 +30,7 @@ END_TEST
 START_TEST(patterns_match_event_channels)
 {
     fake_run("PSUBSCRIBE __hearsay__:?fail");
-    tell(HS_WATCH_FAIL_OVER, "node=a");
+    tell(HS_EVENTS_FAIL_OVER, "node=a");
     ck_assert_str_eq(fake.out.p, "*4\r\n$8\r\npmessage\r\n$17\r\n__hearsay__:?fail\r\n"
                                  "$17\r\n__hearsay__:-fail\r\n$6\r\nnode=a\r\n");
 }
@@ -40,17 +40,17 @@ END_TEST
 START_TEST(patterns_that_do_not_name_events_get_none)
 {
     fake_run("PSUBSCRIBE * _* ?_hearsay__:* [_]* __hearsay");
-    tell(HS_WATCH_FAIL, "node=a");
+    tell(HS_EVENTS_FAIL, "node=a");
     ck_assert_str_eq(fake.out.p, "");
     fake_run("PSUBSCRIBE __hearsay__*");
-    tell(HS_WATCH_FAIL, "node=a");
+    tell(HS_EVENTS_FAIL, "node=a");
     ck_assert_uint_gt(fake.out.n, 0);
 }
 END_TEST
 
 START_TEST(what_happened_before_one_listened_is_not_told)
 {
-    hs_watch_tell(fake.watch, HS_WATCH_FAIL, "node=a");
+    hs_events_tell(fake.watch, HS_EVENTS_FAIL, "node=a");
     fake_run("SUBSCRIBE __hearsay__:+fail");
     deliver();
     ck_assert_str_eq(fake.out.p, "");
@@ -87,18 +87,18 @@ START_TEST(events_are_pushed_to_those_who_ask_and_match_once)
     fake_run("HELLO 3");
     ck_reply("HEARSAY EVENTS ON +f* *fail -link", "+OK\r\n");
     ck_assert(fake.has_subscribers);
-    tell(HS_WATCH_FAIL, "node=a");
+    tell(HS_EVENTS_FAIL, "node=a");
     ck_assert_str_eq(fake.out.p, ">3\r\n$13\r\nhearsay-event\r\n$5\r\n+fail\r\n$6\r\nnode=a\r\n");
-    tell(HS_WATCH_STATE, "old=ok");
+    tell(HS_EVENTS_STATE, "old=ok");
     ck_assert_str_eq(fake.out.p, "");
     ck_reply("HEARSAY EVENTS ON", "+OK\r\n"); /* all, instead */
-    tell(HS_WATCH_FAIL, "node=a");
+    tell(HS_EVENTS_FAIL, "node=a");
     ck_assert_str_eq(fake.out.p, ">3\r\n$13\r\nhearsay-event\r\n$5\r\n+fail\r\n$6\r\nnode=a\r\n");
-    tell(HS_WATCH_STATE, "old=ok");
+    tell(HS_EVENTS_STATE, "old=ok");
     ck_assert_uint_gt(fake.out.n, 0);
     ck_reply("HEARSAY EVENTS OFF", "+OK\r\n");
     ck_assert(!fake.has_subscribers);
-    tell(HS_WATCH_FAIL, "node=a");
+    tell(HS_EVENTS_FAIL, "node=a");
     ck_assert_str_eq(fake.out.p, "");
 }
 END_TEST
@@ -109,7 +109,7 @@ START_TEST(who_goes_back_to_RESP2_is_pushed_nothing_any_more)
     fake_run("HEARSAY EVENTS ON");
     fake_run("HELLO 2");
     ck_assert(!fake.has_subscribers);
-    tell(HS_WATCH_FAIL, "node=a");
+    tell(HS_EVENTS_FAIL, "node=a");
     ck_assert_str_eq(fake.out.p, "");
     ck_reply("PING", "+PONG\r\n"); /* and is no subscriber */
 }
@@ -133,7 +133,7 @@ START_TEST(a_listener_that_is_late_is_told_what_it_missed)
 {
     fake_run("PSUBSCRIBE __hearsay__:+[lv]o*");
     for (int i = 0; i < HS_JOURNAL_MAX + 5; i++)
-        hs_watch_tell(fake.watch, HS_WATCH_FAIL, "node=a");
+        hs_events_tell(fake.watch, HS_EVENTS_FAIL, "node=a");
     deliver();
     ck_assert_ptr_nonnull(strstr(fake.out.p, "__hearsay__:+lost\r\n$3\r\nn=5\r\n"));
     ck_assert_uint_eq(fake.admin->reactors[0].events_lost, 5);
@@ -142,12 +142,12 @@ END_TEST
 
 START_TEST(the_last_events_are_shown_to_who_comes_later)
 {
-    struct hs_watch_event event;
+    struct hs_events_entry event;
     struct tm tm = {0};
-    uint64_t seq = hs_watch_newest(fake.watch), lost = 0;
+    uint64_t seq = hs_events_newest(fake.watch), lost = 0;
     ck_reply("HEARSAY EVENTS LAST", "$0\r\n\r\n");
-    hs_watch_tell(fake.watch, HS_WATCH_PFAIL, "node=a");
-    hs_watch_tell(fake.watch, HS_WATCH_FAIL, "node=b");
+    hs_events_tell(fake.watch, HS_EVENTS_PFAIL, "node=a");
+    hs_events_tell(fake.watch, HS_EVENTS_FAIL, "node=b");
     const char *reply = fake_run("HEARSAY EVENTS LAST 1");
     ck_assert_ptr_nonnull(strstr(reply, "Z +fail node=b\r\n"));
     ck_assert_ptr_null(strstr(reply, "node=a"));
@@ -156,8 +156,8 @@ START_TEST(the_last_events_are_shown_to_who_comes_later)
     ck_assert_int_eq(got, 7);
     tm.tm_year -= 1900;
     tm.tm_mon--;
-    ck_assert(hs_watch_next(fake.watch, &seq, &event, &lost));
-    ck_assert(hs_watch_next(fake.watch, &seq, &event, &lost));
+    ck_assert(hs_events_next(fake.watch, &seq, &event, &lost));
+    ck_assert(hs_events_next(fake.watch, &seq, &event, &lost));
     ck_assert_int_eq(timegm(&tm) * 1000 + ms, event.at_ms);
 }
 END_TEST
@@ -165,7 +165,7 @@ END_TEST
 START_TEST(as_many_last_events_as_the_journal_has)
 {
     for (int i = 0; i < HS_JOURNAL_MAX + 5; i++)
-        hs_watch_tell(fake.watch, HS_WATCH_FAIL, i < 5 ? "node=old" : "node=a");
+        hs_events_tell(fake.watch, HS_EVENTS_FAIL, i < 5 ? "node=old" : "node=a");
     const char *reply = fake_run("HEARSAY EVENTS LAST 4096");
     size_t n = 0;
     for (const char *p = reply; (p = strstr(p, " +fail node=a\r\n")) != NULL; p++)
@@ -193,9 +193,9 @@ static const char *since(const char *version)
 START_TEST(changes_since_a_version_are_listed)
 {
     char version[24], expected[512];
-    uint64_t newest = hs_watch_newest(fake.watch);
+    uint64_t newest = hs_events_newest(fake.watch);
     snprintf(version, sizeof(version), "%llu", (unsigned long long)newest);
-    hs_watch_tell(fake.watch, HS_WATCH_FAIL, "node=a");
+    hs_events_tell(fake.watch, HS_EVENTS_FAIL, "node=a");
     const char *reply = since(version);
     snprintf(expected, sizeof(expected), "*8\r\n$7\r\nversion\r\n:%llu\r\n$4\r\nhash\r\n$16\r\n",
              (unsigned long long)newest + 1);
@@ -336,8 +336,8 @@ START_TEST(why_says_how_long_there_was_no_master)
 {
     static const char none[] = "$11\r\nswitched-ms\r\n$-1\r\n$12\r\nno-master-ms\r\n$-1\r\n";
     ck_assert(says(why(B, 0), none));
-    hs_watch_tell(fake.watch, HS_WATCH_SWITCH_MASTER,
-                  "node=" C " old=" B " new=" C " no_master_ms=63 silent_ms=900");
+    hs_events_tell(fake.watch, HS_EVENTS_SWITCH_MASTER,
+                   "node=" C " old=" B " new=" C " no_master_ms=63 silent_ms=900");
     ck_assert(says(why(B, 0), "$12\r\nno-master-ms\r\n:63\r\n"));
     ck_assert(says(why(C, 0), "$12\r\nno-master-ms\r\n:63\r\n"));
     ck_assert(says(why("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", 0), none));
@@ -361,7 +361,7 @@ END_TEST
 
 START_TEST(counters_of_the_watch_are_in_INFO)
 {
-    hs_watch_tell(fake.watch, HS_WATCH_FAIL, "node=a");
+    hs_events_tell(fake.watch, HS_EVENTS_FAIL, "node=a");
     const char *reply = fake_run("INFO hearsay");
     ck_assert(says(reply, "\r\nwatch_events:1\r\n"));
     ck_assert(says(reply, "\r\nwatch_split_now:0\r\n"));

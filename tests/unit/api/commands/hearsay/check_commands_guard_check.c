@@ -4,7 +4,7 @@
 
 #include "hearsay/guard_io.h"
 
-static struct hs_probe *probe;
+static struct hs_guard_io *guard_io;
 static hs_mono now; /* to the guard it stands still, however slow this machine is */
 
 /* Replicas d, e and f of masters a, b and c, on hosts by their last number. */
@@ -33,17 +33,17 @@ static bool says(const char *line)
 static void begin(void)
 {
     fake_setup();
-    probe = hs_probe_create(&(struct hs_probe_conf){
+    guard_io = hs_guard_io_create(&(struct hs_guard_io_conf){
         .snapshot = fake.snapshot, .nodes_max = 8, .state_file = "/dev/null"});
-    ck_assert_ptr_nonnull(probe);
+    ck_assert_ptr_nonnull(guard_io);
     now = hs_clock().mono;
-    fake.admin->conf.probe = probe;
+    fake.admin->conf.guard_io = guard_io;
 }
 
 static void end(void)
 {
     fake_teardown();
-    hs_probe_destroy(probe);
+    hs_guard_io_destroy(guard_io);
 }
 
 START_TEST(servers_that_stand_well_are_one_good_line)
@@ -95,17 +95,17 @@ END_TEST
 static void step(struct hs_guard_event e)
 {
     static struct hs_guard_actions out;
-    struct hs_guard *g = (struct hs_guard *)hs_probe_begin(probe);
+    struct hs_guard *g = (struct hs_guard *)hs_guard_io_begin(guard_io);
     hs_guard_step(g, &e, now, &out);
-    hs_probe_end(probe);
+    hs_guard_io_end(guard_io);
 }
 
 static hs_ix find(char digit)
 {
     struct hs_node_id id;
     fake_id(&id, digit);
-    hs_ix node = hs_guard_find(hs_probe_begin(probe), &id);
-    hs_probe_end(probe);
+    hs_ix node = hs_guard_find(hs_guard_io_begin(guard_io), &id);
+    hs_guard_io_end(guard_io);
     return node;
 }
 

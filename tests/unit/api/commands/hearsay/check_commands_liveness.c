@@ -24,14 +24,15 @@ START_TEST(a_node_is_ok_only_without_any_evidence_against_it)
 {
     static struct hs_topo topo;
     struct hs_topo_node node = {.flags = rows[_i].flags, .link_to_ms = rows[_i].is_linked};
-    struct hs_admin_evidence e = {
+    struct hs_commands_evidence e = {
         .is_stale = rows[_i].is_stale, .crashes = {{.at_ms = 5}, {.at_ms = 7}}, .crashes_n = 2};
     memset(node.id.hex, 'b', HS_ID_LEN);
     if (rows[_i].has_crashed)
         e.crashes[1].id = node.id;
     topo.is_monitored = rows[_i].is_monitored;
-    ck_assert_str_eq(hs_admin_liveness_name(hs_admin_liveness(&e, &topo, &node)), rows[_i].state);
-    ck_assert_int_eq(hs_admin_crashed_at(&e, &node.id), rows[_i].has_crashed ? 7 : 0);
+    ck_assert_str_eq(hs_commands_liveness_name(hs_commands_liveness(&e, &topo, &node)),
+                     rows[_i].state);
+    ck_assert_int_eq(hs_commands_crashed_at(&e, &node.id), rows[_i].has_crashed ? 7 : 0);
 }
 END_TEST
 

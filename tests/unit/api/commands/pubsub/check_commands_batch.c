@@ -78,7 +78,7 @@ END_TEST
 START_TEST(a_shard_message_after_asking_goes_alone)
 {
     char moved[64];
-    uint16_t slot = admin_key_slot("a", 1);
+    uint16_t slot = commands_key_slot("a", 1);
     fake.number = 7;
     fake.topo->owner[slot] = 1;
     fake.topo->importing[0] = (struct hs_topo_open){.slot = slot, .node = 1};

@@ -115,7 +115,7 @@ END_TEST
 
 START_TEST(shard_channels_are_redirected_as_keys_are)
 {
-    uint16_t slot = admin_key_slot("x", 1);
+    uint16_t slot = commands_key_slot("x", 1);
     char line[128];
     fake.topo->owner[slot] = 1;
     snprintf(line, sizeof(line), "-MOVED %u 127.0.0.1:7001", slot);
@@ -137,7 +137,7 @@ END_TEST
 
 START_TEST(a_shard_channel_ends_when_its_slot_goes)
 {
-    uint16_t slot = admin_key_slot("x", 1);
+    uint16_t slot = commands_key_slot("x", 1);
     fake.topo->owner[slot] = 0;
     fake_run("SSUBSCRIBE x {x}2");
     fake.topo->version++;

@@ -17,13 +17,13 @@ static void with_password(const char *password)
 
 START_TEST(tables_are_in_the_order_of_names)
 {
-    for (size_t i = 0; i < admin_commands_n(); i++) {
-        const struct admin_cmd *cmd = admin_command(i);
+    for (size_t i = 0; i < commands_n(); i++) {
+        const struct commands_cmd *cmd = commands_command(i);
         const struct hs_arg name = {.p = cmd->name, .n = strlen(cmd->name)};
-        ck_assert_msg(admin_find(&name) == cmd, "%s is not found", cmd->name);
+        ck_assert_msg(commands_find(&name) == cmd, "%s is not found", cmd->name);
         ck_assert(cmd->run != NULL || cmd->subs != NULL);
         ck_assert_ptr_nonnull(cmd->summary);
-        for (const struct admin_cmd *s = cmd->subs; s != NULL && s->name != NULL; s++)
+        for (const struct commands_cmd *s = cmd->subs; s != NULL && s->name != NULL; s++)
             ck_assert_msg(strstr(s->summary, ": ") != NULL, "%s %s: no usage", cmd->name, s->name);
     }
 }
@@ -439,14 +439,14 @@ END_TEST
 START_TEST(command_covers_the_table)
 {
     char expected[32];
-    snprintf(expected, sizeof(expected), ":%zu\r\n", admin_commands_n());
+    snprintf(expected, sizeof(expected), ":%zu\r\n", commands_n());
     ck_reply("command count", expected);
-    snprintf(expected, sizeof(expected), "*%zu\r\n", admin_commands_n());
+    snprintf(expected, sizeof(expected), "*%zu\r\n", commands_n());
     ck_assert_int_eq(strncmp(fake_run("command"), expected, strlen(expected)), 0);
     ck_assert_ptr_nonnull(strstr(fake_run("command info cluster"), "$12\r\ncluster|meet\r\n"));
     ck_assert_int_eq(strncmp(fake_run("command docs cluster|meet get"), "*4\r\n", 4), 0);
     fake_run("hello 3");
-    snprintf(expected, sizeof(expected), "%%%zu\r\n", admin_commands_n());
+    snprintf(expected, sizeof(expected), "%%%zu\r\n", commands_n());
     ck_assert_int_eq(strncmp(fake_run("command docs"), expected, strlen(expected)), 0);
 }
 END_TEST
@@ -481,7 +481,7 @@ START_TEST(patterns_match_as_shells_do)
     };
     for (size_t i = 0; i < sizeof(globs) / sizeof(globs[0]); i++) {
         struct hs_arg p = {.p = globs[i].pattern, .n = strlen(globs[i].pattern)};
-        ck_assert_msg(admin_arg_glob(&p, globs[i].text) == globs[i].match, "%s %s",
+        ck_assert_msg(commands_arg_glob(&p, globs[i].text) == globs[i].match, "%s %s",
                       globs[i].pattern, globs[i].text);
     }
 }

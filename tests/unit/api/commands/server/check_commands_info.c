@@ -41,7 +41,7 @@ START_TEST(latencystats_tells_how_long_most_calls_took)
 {
     struct cmdstat *ping =
         &fake.admin->reactors[0]
-             .stats[admin_command_ix(admin_find(&(struct hs_arg){.p = "ping", .n = 4}))];
+             .stats[commands_command_ix(commands_find(&(struct hs_arg){.p = "ping", .n = 4}))];
     ping->times[0] = 500;
     ping->times[3] = 490;
     ping->times[10] = 10;

@@ -10,7 +10,7 @@ static void with_replicas(void)
     d->master = e->master = 0;
     e->flags = HS_NODE_SLAVE;
     d->repl_offset = 0;
-    d->pong_received_ms = admin_now_ms() - 2500;
+    d->pong_received_ms = commands_now_ms() - 2500;
 }
 
 static void as_replica(void)
@@ -49,7 +49,7 @@ END_TEST
 START_TEST(a_replica_tells_of_its_link_to_the_master)
 {
     as_replica();
-    fake.topo->nodes[1].pong_received_ms = admin_now_ms() - 3500;
+    fake.topo->nodes[1].pong_received_ms = commands_now_ms() - 3500;
     ck_has("role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:7001\r\nmaster_link_status:up\r\n"
            "master_last_io_seconds_ago:3\r\n");
     fake.topo->nodes[1].link_to_ms = 0;

@@ -96,12 +96,13 @@ START_TEST(times_are_shown_as_a_histogram)
                           ":1082130\r\n:6\r\n" CALLS("12", "cluster|myid",
                                                      "1") "*2\r\n:8\r\n:1\r\n";
     const struct hs_arg names[] = {{"ping", 4}, {"cluster", 7}, {"myid", 4}};
-    struct call c = {.s = fake.session, .top = admin_find(&names[0]), .cmd = admin_find(&names[0])};
+    struct call c = {
+        .s = fake.session, .top = commands_find(&names[0]), .cmd = commands_find(&names[0])};
     for (size_t i = 0; i < sizeof(ping_ns) / sizeof(ping_ns[0]); i++)
-        admin_cmdstats_ran(&c, ping_ns[i], false);
-    c.top = admin_find(&names[1]);
-    c.cmd = admin_find_sub(c.top, &names[2]);
-    admin_cmdstats_ran(&c, 5000, false);
+        commands_cmdstats_ran(&c, ping_ns[i], false);
+    c.top = commands_find(&names[1]);
+    c.cmd = commands_find_sub(c.top, &names[2]);
+    commands_cmdstats_ran(&c, 5000, false);
     ck_reply("latency histogram ping nosuch cluster", calls_of_both);
     ck_assert_int_eq(strncmp(fake_run("latency histogram"), "*6\r\n", 4), 0); /* and itself */
     ck_assert_int_eq(strncmp(fake_run("latency histogram cluster|myid"), "*2\r\n", 4), 0);

@@ -8,13 +8,13 @@ START_TEST(a_line_is_whole_whatever_its_length)
         struct text t = {0};
         memset(word, 'x', n);
         word[n] = '\0';
-        admin_text_printf(&t, "a%s%d", word, 1);
-        admin_text_printf(&t, "%s", "");
-        admin_text_printf(&t, "b%sc", word);
+        commands_text_printf(&t, "a%s%d", word, 1);
+        commands_text_printf(&t, "%s", "");
+        commands_text_printf(&t, "b%sc", word);
         ck_assert_uint_eq(t.n, 2 * n + 4);
         ck_assert(t.p[0] == 'a' && t.p[n + 1] == '1' && t.p[n + 2] == 'b' && t.p[t.n - 1] == 'c');
         ck_assert_uint_lt(t.n, t.cap);
-        admin_text_free(&t);
+        commands_text_free(&t);
     }
 }
 END_TEST

@@ -107,10 +107,10 @@ START_TEST(who_shows_other_members_hears_of_a_dead_node_that_no_section_names)
     solo_start(&s, solo_topo(NODES));
     s.core->out = &s.acts;
     core_node_flags(s.core, dead, HS_NODE_FAIL, 0);
-    ck_assert_uint_ge(s.core->hot[dead].board_pos, s.core->board.healthy_n + s.core->board.pfail_n);
+    ck_assert_uint_ge(s.core->hot[dead].cache_pos, s.core->cache.healthy_n + s.core->cache.pfail_n);
     for (enum gossip_mode b = GOSSIP_FULL; b <= GOSSIP_MEMBERS_DIFFER; b++) {
         for (int i = 0; i < 200; i++) {
-            struct section sec = core_board_section(s.core, frame, NODES, NIL16, b);
+            struct section sec = core_cache_section(s.core, frame, NODES, NIL16, b);
             for (uint32_t k = 0; k < sec.copied_n; k++) {
                 named[b] +=
                     memcmp(frame + k * HS_GOSSIP_LEN, s.core->hot[dead].id.hex, HS_ID_LEN) == 0;
@@ -164,7 +164,7 @@ START_TEST(a_digest_says_when_each_answered_last_and_nothing_of_who_is_not_well)
     solo_start(&s, boot);
     for (uint16_t i = 1; i < NODES; i++) {
         s.core->hot[i].pong_received = s.now.mono.ms - (i == 1 ? 3000 : 8000);
-        core_board_sync(s.core, i);
+        core_cache_sync(s.core, i);
     }
     s.core->out = &s.acts;
     core_node_flags(s.core, 2, HS_NODE_PFAIL, 0);
@@ -191,8 +191,8 @@ START_TEST(who_never_answered_or_not_for_a_day_is_not_told_of)
     solo_tick(&s, 0);
     s.core->hot[1].pong_received = s.now.mono.ms - INT64_C(86400000);
     s.core->hot[2].pong_received = 0;
-    core_board_sync(s.core, 1);
-    core_board_sync(s.core, 2);
+    core_cache_sync(s.core, 1);
+    core_cache_sync(s.core, 2);
     core_digest_put(s.core, digest);
     ck_assert_uint_eq(hs_get16(digest + HS_X_DATA + HS_X_DIGEST_ENTRIES + 4), NONE);
     ck_assert_uint_eq(hs_get16(digest + HS_X_DATA + HS_X_DIGEST_ENTRIES + 8), NONE);
@@ -216,7 +216,7 @@ END_TEST
 static uint16_t said(const struct hs_hdr *h, struct hs_link l)
 {
     solo_ping(&s, l, HS_MSG_PONG, h, NULL);
-    return s.core->board.summaries[s.core->hot[1].board_pos].header_fingerprint;
+    return s.core->cache.summaries[s.core->hot[1].cache_pos].header_fingerprint;
 }
 
 START_TEST(role_epoch_and_slots_have_a_number_that_time_does_not_change)
@@ -252,7 +252,7 @@ START_TEST(role_epoch_and_slots_have_a_number_that_time_does_not_change)
 }
 END_TEST
 
-/* ---- in whatever order the board is ---- */
+/* ---- in whatever order the gossip cache is ---- */
 
 enum { MANY = 305 }; /* read in runs, the last of which is no multiple of four */
 
@@ -268,7 +268,7 @@ static struct hs_topo *many(void)
     return boot;
 }
 
-START_TEST(a_board_in_disorder_says_the_same_as_one_in_order)
+START_TEST(a_cache_in_disorder_says_the_same_as_one_in_order)
 {
     static uint8_t before[HS_X_DATA + 8 + (MANY + 1) * HS_DIGEST_ENTRY_LEN], after[sizeof(before)];
 
@@ -278,14 +278,14 @@ START_TEST(a_board_in_disorder_says_the_same_as_one_in_order)
     for (uint16_t i = 1; i < MANY; i++) {
         s.core->hot[i].pong_received = s.now.mono.ms - 10 * i;
         s.core->cold[i].link_state = i % 7 == 0 ? LINK_NONE : LINK_UP;
-        core_board_sync(s.core, i);
-        core_board_move(s.core, i);
-        s.core->board.summaries[s.core->hot[i].board_pos].header_fingerprint = i;
+        core_cache_sync(s.core, i);
+        core_cache_move(s.core, i);
+        s.core->cache.summaries[s.core->hot[i].cache_pos].header_fingerprint = i;
     }
     ck_assert_uint_eq(hs_wire_ext_digest_len(MANY), sizeof(before));
     core_digest_put(s.core, before);
     s.core->order.unsorted_n = MANY;
-    core_board_sort(s.core);
+    core_cache_sort(s.core);
     core_digest_put(s.core, after);
     ck_assert_mem_eq(before, after, sizeof(after));
     for (uint32_t rank = 0; rank < MANY; rank++) {
@@ -296,7 +296,7 @@ START_TEST(a_board_in_disorder_says_the_same_as_one_in_order)
 }
 END_TEST
 
-/* A digest in which everybody answered, each another time ago; in order the board is read
+/* A digest in which everybody answered, each another time ago; in order the gossip cache is read
  * in long runs, in disorder member by member. Returns its entries. */
 static uint8_t *told_of_many(bool in_order)
 {
@@ -308,11 +308,11 @@ static uint8_t *told_of_many(bool in_order)
     s.core->out = &s.acts;
     for (uint16_t i = 1; i < MANY; i++) {
         s.core->cold[i].link_state = !in_order && i % 7 == 0 ? LINK_NONE : LINK_UP;
-        core_board_move(s.core, i);
-        s.core->board.summaries[s.core->hot[i].board_pos].header_fingerprint = i;
+        core_cache_move(s.core, i);
+        s.core->cache.summaries[s.core->hot[i].cache_pos].header_fingerprint = i;
     }
     s.core->order.unsorted_n = in_order ? MANY : 0;
-    core_board_sort(s.core);
+    core_cache_sort(s.core);
     h.sender = s.core->hot[1].id;
     entries = solo_digest(&s, &h, NULL);
     for (uint32_t rank = 0; rank < MANY; rank++) {
@@ -334,7 +334,7 @@ static void read_it(void)
     core_digest_read(s.core, 1, &m, &ext);
 }
 
-START_TEST(everybodys_news_are_taken_in_whatever_order_the_board_is)
+START_TEST(everybodys_news_are_taken_in_whatever_order_the_cache_is)
 {
     told_of_many(_i != 0);
     read_it();
@@ -369,8 +369,8 @@ int main(void)
     tcase_add_test(tc, who_never_answered_or_not_for_a_day_is_not_told_of);
     tcase_add_test(tc, a_digest_ends_with_the_last_member);
     tcase_add_test(tc, role_epoch_and_slots_have_a_number_that_time_does_not_change);
-    tcase_add_test(tc, a_board_in_disorder_says_the_same_as_one_in_order);
-    tcase_add_loop_test(tc, everybodys_news_are_taken_in_whatever_order_the_board_is, 0, 2);
+    tcase_add_test(tc, a_cache_in_disorder_says_the_same_as_one_in_order);
+    tcase_add_loop_test(tc, everybodys_news_are_taken_in_whatever_order_the_cache_is, 0, 2);
     tcase_add_loop_test(tc, one_that_changed_is_found_at_any_place_of_a_run, 100, 104);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);

@@ -341,7 +341,7 @@ START_TEST(who_is_said_to_have_changed_since_we_heard_from_it_is_asked)
     all_answer();
     s.core->tick.random_ping_at = s.now.mono.ms + 10000;
     solo_tick(&s, 5000);
-    uint16_t said = s.core->board.summaries[s.core->hot[3].board_pos].header_fingerprint;
+    uint16_t said = s.core->cache.summaries[s.core->hot[3].cache_pos].header_fingerprint;
     struct hs_hdr h = hdr_of(2);
     uint8_t *entry = solo_digest(&s, &h, NULL) + 3 * HS_DIGEST_ENTRY_LEN;
     hs_put16(entry, changes[_i].age_s);

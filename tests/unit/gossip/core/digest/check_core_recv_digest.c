@@ -65,7 +65,7 @@ static void teardown(void)
 
 static uint16_t said_of(uint16_t ix)
 {
-    return s.core->board.summaries[s.core->hot[ix].board_pos].header_fingerprint;
+    return s.core->cache.summaries[s.core->hot[ix].cache_pos].header_fingerprint;
 }
 
 /* That node answered the sender so long ago, and said that. */
@@ -155,7 +155,7 @@ START_TEST(of_all_members_only_who_said_something_else_is_asked)
     uint8_t *entries;
 
     solo_tick(&s, 1000);
-    s.core->board.summaries[s.core->hot[3].board_pos].header_fingerprint =
+    s.core->cache.summaries[s.core->hot[3].cache_pos].header_fingerprint =
         0; /* it never said anything to us, */
     entries = solo_digest(&s, &h, NULL);
     put(entries, 2, 0, (uint16_t)(said_of(2) ^ 256));

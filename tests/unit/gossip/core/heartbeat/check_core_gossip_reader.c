@@ -30,13 +30,13 @@ static uint16_t add_peer(uint32_t n)
     return ix;
 }
 
-/* One that seems connected, as far as the board is concerned. */
+/* One that seems connected, as far as the gossip cache is concerned. */
 static uint16_t add_connected(uint32_t n)
 {
     uint16_t ix = add_peer(n);
 
     c->cold[ix].link_state = LINK_UP;
-    core_board_move(c, ix);
+    core_cache_move(c, ix);
     return ix;
 }
 
@@ -68,7 +68,7 @@ START_TEST(a_section_has_the_stock_size_and_every_node_the_same_chance)
     for (int r = 0; r < ROUNDS; r++) {
         bool in_this[PEERS + 1] = {false};
         uint16_t except = (uint16_t)(1 + r % PEERS);
-        uint32_t n = core_board_section(c, section, 64, except, GOSSIP_FULL).copied_n;
+        uint32_t n = core_cache_section(c, section, 64, except, GOSSIP_FULL).copied_n;
         ck_assert_uint_eq(n, PICKS);
         for (uint32_t i = 0; i < n; i++) {
             uint16_t ix = core_index_find(c, section + i * HS_GOSSIP_LEN);
@@ -97,7 +97,7 @@ START_TEST(a_section_names_its_nodes_in_the_order_of_their_ids)
     for (int r = 0; r < 1000; r++) {
         uint32_t back = 0;
         uint32_t n =
-            core_board_section(c, section, 64, (uint16_t)(1 + r % PEERS), GOSSIP_FULL).copied_n;
+            core_cache_section(c, section, 64, (uint16_t)(1 + r % PEERS), GOSSIP_FULL).copied_n;
         for (uint32_t i = 1; i < n; i++) {
             const uint8_t *id = section + i * HS_GOSSIP_LEN;
             back += memcmp(id - HS_GOSSIP_LEN, id, HS_ID_LEN) > 0;
@@ -123,10 +123,10 @@ START_TEST(suspected_nodes_are_in_every_section_and_the_unusable_in_none)
     core_node_flags(c, none[0], HS_NODE_HANDSHAKE, 0);
     core_node_flags(c, none[1], HS_NODE_NOADDR, 0);
     c->cold[none[2]].link_state = LINK_NONE; /* unreachable and owns nothing */
-    core_board_move(c, none[2]);
+    core_cache_move(c, none[2]);
     for (int r = 0; r < 500; r++) {
         uint32_t suspects_n = 0;
-        uint32_t n = core_board_section(c, section, 64, NIL16, GOSSIP_FULL).copied_n;
+        uint32_t n = core_cache_section(c, section, 64, NIL16, GOSSIP_FULL).copied_n;
         ck_assert_uint_eq(n, 3 + 3);
         for (uint32_t i = 0; i < n; i++) {
             uint16_t ix = core_index_find(c, section + i * HS_GOSSIP_LEN);
@@ -145,9 +145,9 @@ START_TEST(a_section_is_cut_to_the_room_there_is)
     core_slot_set(c, 0, SELF);
     for (uint32_t i = 0; i < 40; i++)
         core_node_flags(c, add_connected(i), i < 20 ? HS_NODE_PFAIL : 0, 0);
-    ck_assert_uint_eq(core_board_section(c, section, 8, NIL16, GOSSIP_FULL).copied_n, 8);
-    ck_assert_uint_eq(core_board_section(c, section, 1, NIL16, GOSSIP_FULL).copied_n, 1);
-    ck_assert_uint_eq(core_board_section(c, section, 0, NIL16, GOSSIP_FULL).copied_n, 0);
+    ck_assert_uint_eq(core_cache_section(c, section, 8, NIL16, GOSSIP_FULL).copied_n, 8);
+    ck_assert_uint_eq(core_cache_section(c, section, 1, NIL16, GOSSIP_FULL).copied_n, 1);
+    ck_assert_uint_eq(core_cache_section(c, section, 0, NIL16, GOSSIP_FULL).copied_n, 0);
 }
 END_TEST
 

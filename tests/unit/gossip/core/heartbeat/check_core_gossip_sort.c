@@ -1,4 +1,4 @@
-/* The board in the order of ids, and how sections are looked up along it. */
+/* The gossip cache in the order of ids, and how sections are looked up along it. */
 #include "core_world.h"
 #include "hs_test.h"
 
@@ -37,8 +37,8 @@ static uint16_t add_connected(uint32_t n)
     core_node_address(c, ix, "10.0.0.1", 7000, 0, 17000);
     c->cold[ix].link_state = LINK_UP;
     c->hot[ix].pong_received = 1000 + 1000 * (int64_t)n;
-    core_board_sync(c, ix);
-    core_board_move(c, ix);
+    core_cache_sync(c, ix);
+    core_cache_move(c, ix);
     w.acts.n = 0;
     c->notes_n = 0;
     return ix;
@@ -72,12 +72,12 @@ static void teardown(void)
 
 static const uint8_t *id_at(uint32_t pos)
 {
-    return c->board.entries + (size_t)pos * HS_GOSSIP_LEN + HS_G_ID;
+    return c->cache.entries + (size_t)pos * HS_GOSSIP_LEN + HS_G_ID;
 }
 
 static bool is_in_order(void)
 {
-    for (uint32_t pos = 1; pos < c->board.healthy_n; pos++)
+    for (uint32_t pos = 1; pos < c->cache.healthy_n; pos++)
         if (memcmp(id_at(pos - 1), id_at(pos), HS_ID_LEN) >= 0)
             return false;
     return true;
@@ -85,7 +85,7 @@ static bool is_in_order(void)
 
 static void send_a_section(void)
 {
-    core_board_section(c, section, ALL, NIL16, GOSSIP_FULL);
+    core_cache_section(c, section, ALL, NIL16, GOSSIP_FULL);
 }
 
 /* Peer n is where its id leads to, with its entry and its last PONG. */
@@ -96,23 +96,23 @@ static void check_peer(uint32_t n)
 
     id_of(n, &id);
     ck_assert_uint_ne(ix, NIL16);
-    uint32_t pos = c->hot[ix].board_pos;
+    uint32_t pos = c->hot[ix].cache_pos;
     ck_assert_mem_eq(c->hot[ix].id.hex, id.hex, HS_ID_LEN);
     ck_assert_mem_eq(id_at(pos), id.hex, HS_ID_LEN);
-    ck_assert_uint_eq(c->board.nodes[pos], ix);
+    ck_assert_uint_eq(c->cache.nodes[pos], ix);
     ck_assert_int_eq(pong_at(c, ix), 1000 + 1000 * (int64_t)n);
 }
 
-START_TEST(after_many_changes_the_next_section_finds_the_board_in_order)
+START_TEST(after_many_changes_the_next_section_finds_the_cache_in_order)
 {
     ck_assert(!is_in_order());
     send_a_section();
     ck_assert(is_in_order());
-    ck_assert_uint_eq(c->board.healthy_n, PEERS);
+    ck_assert_uint_eq(c->cache.healthy_n, PEERS);
 }
 END_TEST
 
-START_TEST(after_few_changes_the_board_is_in_order_a_second_later)
+START_TEST(after_few_changes_the_cache_is_in_order_a_second_later)
 {
     send_a_section();
     remove_connected(7);
@@ -127,7 +127,7 @@ START_TEST(after_few_changes_the_board_is_in_order_a_second_later)
 }
 END_TEST
 
-START_TEST(nobody_is_lost_however_the_board_changes)
+START_TEST(nobody_is_lost_however_the_cache_changes)
 {
     bool present[ALL - 1], suspected[ALL - 1] = {false};
 
@@ -218,9 +218,9 @@ int main(void)
     TCase *tc = tcase_create("order");
 
     tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, after_many_changes_the_next_section_finds_the_board_in_order);
-    tcase_add_test(tc, after_few_changes_the_board_is_in_order_a_second_later);
-    tcase_add_test(tc, nobody_is_lost_however_the_board_changes);
+    tcase_add_test(tc, after_many_changes_the_next_section_finds_the_cache_in_order);
+    tcase_add_test(tc, after_few_changes_the_cache_is_in_order_a_second_later);
+    tcase_add_test(tc, nobody_is_lost_however_the_cache_changes);
     tcase_add_loop_test(tc, a_section_is_looked_up_right_in_whatever_order_it_comes, 0, ORDERS);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);

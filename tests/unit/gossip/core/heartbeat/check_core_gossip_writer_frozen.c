@@ -1,4 +1,4 @@
-/* check_core_gossip_writer_frozen.c - gossip as windows of a frozen board.
+/* check_core_gossip_writer_frozen.c - gossip as windows of a frozen gossip cache.
  *
  * Whoever sends for the core puts the message together; here the tests do.
  */
@@ -10,7 +10,7 @@ enum {
     PEERS = 400,
     PICKS = (PEERS + 1) / 10,
     ROOM = 64,
-    BOARD_BYTES = (PEERS + PICKS) * HS_GOSSIP_LEN,
+    CACHE_BYTES = (PEERS + PICKS) * HS_GOSSIP_LEN,
 };
 
 static struct world w;
@@ -31,13 +31,13 @@ static uint16_t add_connected(uint32_t n)
     core_node_address(c, ix, "10.0.0.1", 7000, 0, 17000);
     core_reschedule(c, ix);
     c->cold[ix].link_state = LINK_UP;
-    core_board_move(c, ix);
+    core_cache_move(c, ix);
     return ix;
 }
 
 static struct section section_for(uint16_t except)
 {
-    return core_board_section(c, copied, ROOM, except, GOSSIP_FULL);
+    return core_cache_section(c, copied, ROOM, except, GOSSIP_FULL);
 }
 
 /* Entry i of it, wherever it is. */
@@ -49,15 +49,15 @@ static const uint8_t *entry_of(const struct section *s, uint32_t i)
 /* As the owner does once in a while. True if it was due. */
 static bool renew(void)
 {
-    if (!hs_core_board_due(c))
+    if (!hs_core_cache_due(c))
         return false;
-    ck_assert_uint_le(hs_core_board_freeze(c, frozen), hs_core_board_max(&c->opts));
+    ck_assert_uint_le(hs_core_cache_freeze(c, frozen), hs_core_cache_max(&c->opts));
     return true;
 }
 
 static void make_due(void)
 {
-    for (uint32_t i = 0; !hs_core_board_due(c); i++) {
+    for (uint32_t i = 0; !hs_core_cache_due(c); i++) {
         ck_assert_uint_le(i, PEERS);
         section_for(NIL16);
     }
@@ -74,7 +74,7 @@ static void setup(void)
     w.acts.bytes_n = 0;
     for (uint32_t i = 0; i < PEERS; i++)
         add_connected(i);
-    frozen = malloc(hs_core_board_max(&c->opts)); /* a sanitizer sees what is read past it */
+    frozen = malloc(hs_core_cache_max(&c->opts)); /* a sanitizer sees what is read past it */
     ck_assert_ptr_nonnull(frozen);
 }
 
@@ -123,7 +123,7 @@ START_TEST(a_section_names_nobody_twice)
     for (uint32_t i = 0; i < DEAD; i++) { /* never reached: in no window */
         uint16_t ix = add_connected(PEERS + i);
         c->cold[ix].link_state = LINK_NONE;
-        core_board_move(c, ix);
+        core_cache_move(c, ix);
     }
     for (int r = 0; r < ROUNDS; r++) {
         static const enum gossip_mode besides[] = {GOSSIP_WITH_DIGEST, GOSSIP_MEMBERS_DIFFER,
@@ -133,7 +133,7 @@ START_TEST(a_section_names_nobody_twice)
         uint16_t last = (uint16_t)(PEERS + DEAD - (except == PEERS + DEAD));
         c->now.mono.ms += r % 4 == 0;
         renew();
-        struct section s = core_board_section(c, copied, ROOM, except, besides[r % 3]);
+        struct section s = core_cache_section(c, copied, ROOM, except, besides[r % 3]);
         ck_assert_uint_eq(s.frozen_n + s.copied_n, r % 3 == 1 ? PICKS : r % 3 == 0 ? 4 : 3);
         for (uint32_t i = 0; i < s.frozen_n + s.copied_n; i++) {
             uint16_t ix = core_index_find(c, entry_of(&s, i));
@@ -161,7 +161,7 @@ START_TEST(what_is_lent_is_in_the_order_of_ids)
 }
 END_TEST
 
-START_TEST(nothing_is_lent_that_the_board_does_not_say_any_more)
+START_TEST(nothing_is_lent_that_the_cache_does_not_say_any_more)
 {
     for (int change = 0; change < 6; change++) {
         make_due();
@@ -202,7 +202,7 @@ START_TEST(times_may_be_behind_but_not_for_long)
     make_due();
     ck_assert(renew());
     c->hot[7].pong_received = c->now.mono.ms;
-    core_board_sync(c, 7);
+    core_cache_sync(c, 7);
     c->now.mono.ms += 199;
     ck_assert_uint_eq(section_for(NIL16).frozen_n, PICKS);
     c->now.mono.ms += 1;
@@ -213,12 +213,12 @@ END_TEST
 START_TEST(a_copy_is_made_when_as_much_was_copied_without_one)
 {
     for (uint32_t i = 0; i < PEERS / PICKS; i++) {
-        ck_assert(!hs_core_board_due(c));
+        ck_assert(!hs_core_cache_due(c));
         section_for(NIL16);
     }
     ck_assert(renew());
     c->now.mono.ms += 1000;
-    ck_assert(!hs_core_board_due(c)); /* nobody has wanted one since */
+    ck_assert(!hs_core_cache_due(c)); /* nobody has wanted one since */
 }
 END_TEST
 
@@ -226,9 +226,9 @@ START_TEST(a_copy_that_is_wanted_is_renewed_before_it_is_too_old)
 {
     make_due();
     ck_assert(renew());
-    c->board.frozen.wanted_n = PEERS;
+    c->cache.frozen.wanted_n = PEERS;
     c->now.mono.ms += 99;
-    ck_assert(!hs_core_board_due(c));
+    ck_assert(!hs_core_cache_due(c));
     c->now.mono.ms += 1;
     ck_assert_uint_eq(section_for(NIL16).frozen_n, PICKS);
     ck_assert(renew());
@@ -278,10 +278,10 @@ START_TEST(who_lost_everybody_connects_to_all_again)
         c->cold[ix].link_state = LINK_NONE;
         c->hot[ix].ping_sent = c->now.mono.ms;
         core_mark_pfail(c, ix);
-        core_board_sync(c, ix);
+        core_cache_sync(c, ix);
         core_reschedule(c, ix);
     }
-    ck_assert_uint_eq(c->board.healthy_n, 0);
+    ck_assert_uint_eq(c->cache.healthy_n, 0);
     for (int steps = 0; dials_n < PEERS; steps++) {
         ck_assert_int_lt(steps, 10 * PEERS);
         hs_core_step(c, &tick, now, &w.acts);
@@ -314,7 +314,7 @@ START_TEST(an_answer_around_a_window_is_a_whole_message)
     struct hs_link_up up = {.peer_ip = "10.0.0.1", .local_ip = "10.0.0.9"};
     struct hs_event ev = {.type = HS_EV_LINK_UP, .link = {1, 1}, .up = &up};
     struct hs_now now = {{c->now.mono.ms + 1}, {c->now.wall.ms + 1}};
-    static uint8_t ping[HS_HDR_LEN], pong[HS_HDR_LEN + BOARD_BYTES];
+    static uint8_t ping[HS_HDR_LEN], pong[HS_HDR_LEN + CACHE_BYTES];
     struct hs_hdr h = {
         .sender = c->hot[1].id, .myip = "", .port = 7000, .cport = 17000, .flags = HS_NODE_MASTER};
     struct hs_view v;
@@ -334,7 +334,7 @@ START_TEST(an_answer_around_a_window_is_a_whole_message)
             a++;
         ck_assert(a < w.acts.v + w.acts.n);
         if (a->outline != NULL)
-            hs_parse_assemble(a->outline->pieces, a->outline->pieces_n, pong, sizeof(pong));
+            hs_prefilter_assemble(a->outline->pieces, a->outline->pieces_n, pong, sizeof(pong));
         else
             memcpy(pong, w.acts.bytes + a->off, a->len);
         ck_assert_int_eq(hs_wire_check(pong, a->len, &answer), HS_WIRE_OK);
@@ -365,7 +365,7 @@ int main(void)
     tcase_add_test(tc, a_lent_section_has_the_stock_size_and_every_node_the_same_chance);
     tcase_add_test(tc, a_section_names_nobody_twice);
     tcase_add_test(tc, what_is_lent_is_in_the_order_of_ids);
-    tcase_add_test(tc, nothing_is_lent_that_the_board_does_not_say_any_more);
+    tcase_add_test(tc, nothing_is_lent_that_the_cache_does_not_say_any_more);
     tcase_add_test(tc, times_may_be_behind_but_not_for_long);
     tcase_add_test(tc, a_copy_is_made_when_as_much_was_copied_without_one);
     tcase_add_test(tc, a_copy_that_is_wanted_is_renewed_before_it_is_too_old);

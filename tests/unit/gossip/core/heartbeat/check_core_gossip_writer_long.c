@@ -1,4 +1,4 @@
-/* Long windows of a frozen board: several messages have the same one, and none copies it. */
+/* Long windows of a frozen gossip cache: several messages have the same one, and none copies it. */
 #include "core_section.h"
 #include "core_solo.h"
 #include "hs_test.h"
@@ -13,7 +13,7 @@ static void setup(void)
     solo_init(&s);
     s.opts.nodes_max = NODES;
     solo_start(&s, solo_voters(NODES));
-    hs_core_board_freeze(s.core, frozen);
+    hs_core_cache_freeze(s.core, frozen);
 }
 
 static void teardown(void)
@@ -23,7 +23,7 @@ static void teardown(void)
 
 static struct section section_for(uint16_t receiver)
 {
-    return core_board_section(s.core, copied, PICKS, receiver, GOSSIP_FULL);
+    return core_cache_section(s.core, copied, PICKS, receiver, GOSSIP_FULL);
 }
 
 START_TEST(a_window_serves_so_many_messages)
@@ -47,7 +47,7 @@ START_TEST(a_window_serves_for_so_long)
 }
 END_TEST
 
-/* At either end of the board, where windows wrap, and in its middle. */
+/* At either end of the gossip cache, where windows wrap, and in its middle. */
 static const uint16_t receivers[] = {1, NODES / 2, NODES - 1};
 
 START_TEST(a_receiver_hears_of_all_others_alike_and_nothing_is_copied)

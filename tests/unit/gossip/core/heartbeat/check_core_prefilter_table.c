@@ -6,7 +6,7 @@ enum { NODES = 14, SENDERS = 9, IDS = NODES + 2, ENTRIES = 8, TABLES = 3, SPAN_M
 
 static struct solo s;
 static struct hs_prng prng;
-static struct hs_parse_table *tables[TABLES];
+static struct hs_prefilter_table *tables[TABLES];
 static struct hs_link links[NODES];
 static uint32_t suspects[NODES]; /* of each sender, a bit per node */
 static uint32_t section_n;       /* entries in s.frame */
@@ -74,7 +74,8 @@ static void entry(uint32_t about, uint16_t flags, uint32_t pong_s)
 }
 
 /* Appends the sender's suspects to the entries, and delivers the frame. */
-static void arrive(uint32_t from, uint16_t type, struct hs_link l, const struct hs_parse_table *t)
+static void arrive(uint32_t from, uint16_t type, struct hs_link l,
+                   const struct hs_prefilter_table *t)
 {
     uint8_t slots[HS_SLOTS_BYTES] = {0};
     struct hs_hdr h = solo_hdr(from);
@@ -119,7 +120,7 @@ START_TEST(only_a_newer_pong_reaches_the_owner)
     entry(2, HS_NODE_MASTER, now_s() - 1);
     entry(3, HS_NODE_MASTER, now_s());
     ck_assert_uint_eq(ping(1), 1);
-    ck_assert_uint_eq(s.core->board.summaries[s.core->hot[3].board_pos].pong_s, now_s());
+    ck_assert_uint_eq(s.core->cache.summaries[s.core->hot[3].cache_pos].pong_s, now_s());
 }
 END_TEST
 

@@ -118,7 +118,7 @@ START_TEST(an_own_address_learned_under_tls_leaves_the_ports_as_they_are)
     s.conf.tls_port = 7443;
     solo_start(&s, boot);
     solo_ping(&s, solo_accept(&s), HS_MSG_MEET, &h, NULL);
-    mine = board_of(s.core, SELF);
+    mine = cache_of(s.core, SELF);
     ck_assert_str_eq((char *)mine + HS_G_IP, "127.0.0.1");
     ck_assert_uint_eq(hs_get16(mine + HS_G_PORT), 7443);
     ck_assert_uint_eq(hs_get16(mine + HS_G_PPORT), 7000);

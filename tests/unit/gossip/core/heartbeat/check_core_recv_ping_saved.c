@@ -117,7 +117,7 @@ START_TEST(an_address_its_header_tells_is_saved)
     h.slaveof = &master;
     h.port = 7100;
     solo_ping(&s, from, HS_MSG_PING, &h, NULL);
-    ck_assert_uint_eq(hs_get16(board_of(s.core, REPLICA) + HS_G_PORT), 7100);
+    ck_assert_uint_eq(hs_get16(cache_of(s.core, REPLICA) + HS_G_PORT), 7100);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
 }
 END_TEST
@@ -137,7 +137,7 @@ START_TEST(an_address_of_a_node_we_cannot_reach_changes_nothing_but_that)
     core_node_flags(s.core, REPLICA, HS_NODE_FAIL, 0);
     uint16_t flags = s.core->hot[REPLICA].flags;
     solo_ping(&s, by, HS_MSG_PING, &h, &g);
-    ck_assert_str_eq((char *)board_of(s.core, REPLICA) + HS_G_IP, "10.0.0.5");
+    ck_assert_str_eq((char *)cache_of(s.core, REPLICA) + HS_G_IP, "10.0.0.5");
     ck_assert_uint_eq(s.core->hot[REPLICA].flags, flags);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 1);

@@ -240,7 +240,7 @@ START_TEST(a_new_announced_port_reaches_every_node)
     world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_CONF, .conf = &conf});
     world_run(&w, T);
     for (int i = 0; i < N; i++) {
-        const uint8_t *address = board_of(core(i), core_index_find(core(i), ids[5].hex));
+        const uint8_t *address = cache_of(core(i), core_index_find(core(i), ids[5].hex));
         ck_assert_uint_eq(hs_get16(address + HS_G_PORT), 6390);
         ck_assert_uint_eq(hs_get16(address + HS_G_PPORT), 6391);
     }

@@ -72,8 +72,8 @@ START_TEST(a_node_gossiped_by_name_is_added_at_the_address_it_connects_from)
     solo_ping(&s, member, HS_MSG_PING, &h, &g);
     uint16_t ix = core_index_find(s.core, g.id.hex);
     ck_assert_uint_ne(ix, NIL16);
-    ck_assert_str_eq((const char *)board_of(s.core, ix) + HS_G_IP, "127.0.0.9");
-    ck_assert_uint_eq(hs_get16(board_of(s.core, ix) + HS_G_CPORT), 17009);
+    ck_assert_str_eq((const char *)cache_of(s.core, ix) + HS_G_IP, "127.0.0.9");
+    ck_assert_uint_eq(hs_get16(cache_of(s.core, ix) + HS_G_CPORT), 17009);
 }
 END_TEST
 
