@@ -56,9 +56,15 @@ bool target_dial(const struct target *t, struct stream *s, char why[ERROR_TEXT_M
 
     if (!dial(t, &r, why))
         return false;
-    *s = (struct stream){r.fd, r.ssl};
-    hs_reply_fini(&r.reader);
-    return true;
+    *s = (struct stream){r.conn.fd,
+                         r.conn.tls != NULL ? hs_tls_release(r.conn.tls, r.conn.fd) : NULL};
+    bool ok = r.conn.tls == NULL || s->ssl != NULL;
+    if (ok)
+        r.conn.fd = -1; /* the stream owns the socket now */
+    else
+        snprintf(why, ERROR_TEXT_MAX, "out of memory");
+    hs_remote_close(&r);
+    return ok;
 }
 
 /* Of the errors, the first one is kept: it belongs to the preferred address. */
@@ -81,7 +87,7 @@ bool target_open(struct target *t, const struct options *o)
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *all;
     socklen_t len = sizeof(t->local);
 
-    *t = (struct target){.o = o, .control.fd = -1, .cancel = &is_interrupted};
+    *t = (struct target){.o = o, .cancel = &is_interrupted};
     if (o->use_tls || o->tls.cert_file != NULL) {
         t->tls = hs_remote_tls_create(&o->tls, t->error, sizeof(t->error));
         if (t->tls == NULL)
@@ -95,7 +101,7 @@ bool target_open(struct target *t, const struct options *o)
     /* IPv4 comes first, because peers on IPv4 loopback need fewer descriptors. */
     bool is_open = dial_any(t, all, AF_INET) || dial_any(t, all, AF_INET6);
     freeaddrinfo(all);
-    return is_open && getsockname(t->control.fd, &t->local.any, &len) == 0;
+    return is_open && getsockname(t->control.conn.fd, &t->local.any, &len) == 0;
 }
 
 void target_close(struct target *t)
@@ -108,7 +114,7 @@ void target_close(struct target *t)
 const char *target_call(struct target *t, const char *const *words, size_t words_n)
 {
     struct hs_reply reply;
-    int err = t->control.fd < 0 ? -ENOTCONN : hs_remote_call(&t->control, words, words_n, &reply);
+    int err = hs_remote_call(&t->control, words, words_n, &reply);
 
     if (err == -ENOTCONN || err == -ECONNRESET || err == -EPIPE) { /* idle clients may be closed */
         hs_remote_close(&t->control);

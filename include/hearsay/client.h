@@ -1,24 +1,20 @@
 /* client.h - a small blocking RESP client with a deadline on every operation.
  *
- * For tools and for the daemon's start-up threads. Event loops use the reply reader of resp.h
+ * For tools and for the daemon's start-up threads. Event loops use transport.h
  * directly. The prefix is hs_remote, because hs_client names the server's side in net.h.
  *
  * Threads: a struct hs_remote belongs to one thread. A TLS context may be shared.
  * Errors:  0 or a negative errno, and a description in r->error. After an error, close the
- *          connection. An error reply from the server is a reply, not an error. With TLS the
- *          process must ignore SIGPIPE.
+ *          connection. An error reply from the server is a reply, not an error.
  * Memory:  one reply buffer per connection, of at most reply_max bytes.
  */
 #ifndef HEARSAY_CLIENT_H
 #define HEARSAY_CLIENT_H
 
 #include "hearsay/base.h"
-#include "hearsay/resp.h"
+#include "hearsay/transport.h"
 
 #include <stdatomic.h>
-
-struct ssl_ctx_st;
-struct ssl_st;
 
 struct hs_remote_tls_conf {
     const char *ca_file, *ca_dir; /* both NULL: the system's authorities */
@@ -46,13 +42,11 @@ struct hs_remote_conf {
 };
 
 struct hs_remote {
-    int fd; /* -1 while closed */
-    struct ssl_st *ssl;
+    struct hs_transport conn;
     int64_t reply_ms; /* may be changed between operations */
     int64_t until_ms; /* deadline of the current operation, on the monotonic clock */
     const atomic_bool *stop;
-    struct hs_reply_reader reader;
-    char error[160];
+    char error[200];
 };
 
 /* Name resolution is limited by the resolver's own timeouts; its failure is -ENXIO. A failed

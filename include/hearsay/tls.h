@@ -17,6 +17,8 @@
 #include "hearsay/base.h"
 
 struct hs_conf;
+struct ssl_ctx_st;
+struct ssl_st;
 struct hs_tls;         /* the keys in force */
 struct hs_tls_keys;    /* loaded and checked, not in force yet */
 struct hs_tls_session; /* one connection */
@@ -101,6 +103,11 @@ enum hs_tls_result {
 
 /* NULL: no keys, or no memory. */
 struct hs_tls_session *hs_tls_open(struct hs_tls *t, enum hs_tls_side side);
+/* A session with the caller's client context. sni may be NULL. NULL: no memory. */
+struct hs_tls_session *hs_tls_open_client(struct ssl_ctx_st *ctx, const char *sni);
+/* Gives OpenSSL's session to the caller, bound to the socket. NULL: no memory. Close s either way.
+ */
+struct ssl_st *hs_tls_release(struct hs_tls_session *s, int fd);
 void hs_tls_close(struct hs_tls_session *s);
 /* n may be 0, to begin. *used of the n bytes were taken. */
 enum hs_tls_result hs_tls_handshake(struct hs_tls_session *s, const uint8_t *in, size_t n,

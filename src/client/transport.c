@@ -1,103 +1,150 @@
-/* transport.c - bytes to and from a server. */
+/* transport.c - connects to a server, and moves bytes in both directions. */
 #include "hearsay/transport.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 enum { FRAMING_MAX = 16 }; /* bytes of RESP around one argument */
 
 void hs_transport_init(struct hs_transport *c, size_t reply_max)
 {
-    c->fd = -1;
+    *c = (struct hs_transport){.fd = -1};
     hs_reply_init(&c->replies, reply_max);
 }
 
-/* With a fixed source port, a closed connection must not linger: the next one has its addresses. */
-static int bind_source(int fd, const char *ip, uint16_t port, int family)
+static void set_option(int fd, int level, int name, int value)
+{
+    setsockopt(fd, level, name, &value, sizeof(value));
+}
+
+static int bind_source(int fd, const struct hs_transport_conf *to, int family)
 {
     struct sockaddr_in6 source;
-    socklen_t len = hs_socket_address(ip, port, &source);
+    uint16_t port = to->source_port;
+    socklen_t len = to->source_ip != NULL ? hs_socket_address(to->source_ip, port, &source) : 0;
     if (len == 0 || source.sin6_family != family) {
         if (port == 0)
             return 0;
         len = hs_socket_address(family == AF_INET ? "0.0.0.0" : "::", port, &source);
     }
-    if (port == 0) {
-        setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){1}, sizeof(int));
-    } else {
-        setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &(int){1}, sizeof(int));
-        setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1},
-                   sizeof(struct linger));
-    }
+    if (port == 0)
+        set_option(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1);
+    else
+        set_option(fd, SOL_SOCKET, SO_REUSEPORT, 1);
     return bind(fd, (struct sockaddr *)&source, len);
 }
 
-int hs_transport_dial(struct hs_transport *c, const char *ip, uint16_t port, struct hs_tls *tls,
-                      const char *source_ip, uint16_t source_port)
+/* There is no keepalive, because a guard's idle connection has to stay silent. */
+static int dial_address(struct hs_transport *c, const struct hs_transport_conf *to,
+                        const void *address, socklen_t len)
 {
-    struct sockaddr_in6 to;
-    socklen_t len = hs_socket_address(ip, port, &to);
-    HS_ASSERT(c->fd < 0);
-    if (len == 0)
-        return -EINVAL;
-    c->fd = socket(to.sin6_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    int family = ((const struct sockaddr *)address)->sa_family;
+    c->fd = socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (c->fd < 0)
         return -errno;
-    setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-    if (bind_source(c->fd, source_ip, source_port, to.sin6_family) != 0 ||
-        (connect(c->fd, (struct sockaddr *)&to, len) != 0 && errno != EINPROGRESS))
+    c->state = HS_TRANSPORT_CONNECTING;
+    set_option(c->fd, IPPROTO_TCP, TCP_NODELAY, 1);
+    if (to->unacknowledged_ms > 0)
+        set_option(c->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, to->unacknowledged_ms);
+    /* With a fixed source port, the next connection needs the addresses of the closed one. */
+    if (to->resets_on_close || to->source_port != 0)
+        setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1},
+                   sizeof(struct linger));
+    if (bind_source(c->fd, to, family) != 0 ||
+        (connect(c->fd, address, len) != 0 && errno != EINPROGRESS))
         return -errno;
-    c->tls = tls != NULL ? hs_tls_open(tls, HS_TLS_BUS_OUT) : NULL;
-    return tls != NULL && c->tls == NULL ? -ENOMEM : 0;
+    if (to->tls == NULL && to->tls_ctx == NULL)
+        return 0;
+    c->tls = to->tls != NULL ? hs_tls_open(to->tls, HS_TLS_BUS_OUT)
+                             : hs_tls_open_client(to->tls_ctx, to->sni);
+    c->in = hs_alloc(HS_TLS_RECORD_MAX);
+    return c->tls != NULL && c->in != NULL ? 0 : -ENOMEM;
+}
+
+int hs_transport_dial(struct hs_transport *c, const struct hs_transport_conf *to)
+{
+    HS_ASSERT(c->state == HS_TRANSPORT_CLOSED);
+    HS_ASSERT(c->tls == NULL);
+    if (to->socket_path != NULL) {
+        struct sockaddr_un path = {.sun_family = AF_UNIX};
+        if (strlen(to->socket_path) >= sizeof(path.sun_path))
+            return -ENAMETOOLONG;
+        memcpy(path.sun_path, to->socket_path, strlen(to->socket_path));
+        return dial_address(c, to, &path, sizeof(path));
+    }
+    struct sockaddr_in6 address;
+    socklen_t len = hs_socket_address(to->ip, to->port, &address);
+    return len != 0 ? dial_address(c, to, &address, len) : -EINVAL;
+}
+
+void hs_transport_disconnect(struct hs_transport *c)
+{
+    c->out_n = 0;
+    if (c->state == HS_TRANSPORT_OPEN && c->tls != NULL) {
+        hs_tls_goodbye(c->tls); /* without close_notify the server logs an error */
+        hs_transport_flush(c);
+    }
+    if (c->fd >= 0)
+        close(c->fd);
+    c->fd = -1;
+    c->state = HS_TRANSPORT_CLOSED;
 }
 
 void hs_transport_close(struct hs_transport *c)
 {
-    if (c->is_secured) { /* without close_notify the server logs an error */
-        hs_tls_goodbye(c->tls);
-        c->out_n = 0;
-        hs_transport_flush(c);
-    }
-    if (c->tls != NULL)
-        hs_tls_close(c->tls);
-    if (c->fd >= 0)
-        close(c->fd);
+    hs_transport_disconnect(c);
+    hs_tls_close(c->tls);
+    hs_free(c->in);
     hs_reply_fini(&c->replies);
-    c->fd = -1;
-    c->tls = NULL;
-    c->is_connected = c->is_secured = false;
-    c->out_n = c->in_off = c->in_n = 0;
+    hs_transport_init(c, c->replies.max); /* also erases a password in the output buffer */
 }
 
 short hs_transport_events(const struct hs_transport *c)
 {
-    bool has_output = c->tls != NULL ? hs_tls_pending(c->tls) > 0 : c->out_n > 0;
-    return !c->is_connected || has_output ? POLLIN | POLLOUT : POLLIN;
+    bool can_send = c->state == HS_TRANSPORT_CONNECTING ||
+                    (c->state == HS_TRANSPORT_OPEN && c->out_n > 0) ||
+                    (c->tls != NULL && hs_tls_pending(c->tls) > 0);
+    return can_send ? POLLIN | POLLOUT : POLLIN;
 }
 
 int hs_transport_complete(struct hs_transport *c)
 {
     int err = 0;
     size_t used;
+    HS_ASSERT(c->state == HS_TRANSPORT_CONNECTING);
     if (getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &err, &(socklen_t){sizeof(err)}) != 0)
         return -errno;
-    c->is_connected = err == 0;
-    if (err == 0 && c->tls != NULL && hs_tls_handshake(c->tls, c->in, 0, &used) == HS_TLS_FAILED)
-        return -EPROTO;
-    return -err;
+    if (err != 0)
+        return -err;
+    c->state = c->tls != NULL ? HS_TRANSPORT_HANDSHAKING : HS_TRANSPORT_OPEN;
+    bool has_failed = c->tls != NULL && hs_tls_handshake(c->tls, c->in, 0, &used) == HS_TLS_FAILED;
+    return has_failed ? -EPROTO : 0;
+}
+
+bool hs_transport_is_acknowledged(const struct hs_transport *c)
+{
+    struct tcp_info info;
+    socklen_t len = sizeof(info);
+    return getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 && info.tcpi_unacked == 0;
+}
+
+void hs_transport_put(struct hs_transport *c, const void *p, size_t n)
+{
+    HS_ASSERT(n <= sizeof(c->out) - c->out_n);
+    memcpy(c->out + c->out_n, p, n);
+    c->out_n += n;
 }
 
 static void put(void *ctx, const void *p, size_t n)
 {
-    struct hs_transport *c = ctx;
-    HS_ASSERT(n <= sizeof(c->out) - c->out_n);
-    memcpy(c->out + c->out_n, p, n);
-    c->out_n += n;
+    hs_transport_put(ctx, p, n);
 }
 
 void hs_transport_command(struct hs_transport *c, const char *const *words, size_t words_n)
@@ -128,7 +175,7 @@ static int transmit(const struct hs_transport *c, const uint8_t *p, size_t n)
 
 static int flush_tls(struct hs_transport *c)
 {
-    if (c->is_secured && c->out_n > 0) {
+    if (c->state == HS_TRANSPORT_OPEN && c->out_n > 0) {
         if (!hs_tls_write(c->tls, c->out, c->out_n))
             return -EPROTO;
         c->out_n = 0;
@@ -146,7 +193,7 @@ static int flush_tls(struct hs_transport *c)
 
 int hs_transport_flush(struct hs_transport *c)
 {
-    if (!c->is_connected)
+    if (c->state < HS_TRANSPORT_HANDSHAKING)
         return 0;
     if (c->tls != NULL)
         return flush_tls(c);
@@ -159,9 +206,10 @@ int hs_transport_flush(struct hs_transport *c)
 }
 
 /* How many bytes were received. */
-static int receive(const struct hs_transport *c, void *p, size_t n)
+static int receive(struct hs_transport *c, void *p, size_t n)
 {
     ssize_t got = recv(c->fd, p, n, 0);
+    c->has_fin = got == 0;
     return got > 0 ? (int)got : got == 0 ? -ECONNRESET : errno == EAGAIN ? 0 : -errno;
 }
 
@@ -171,22 +219,31 @@ static int receive_tls(struct hs_transport *c, void *p, size_t n)
     for (;;) {
         size_t used = 0, got = 0, left = c->in_n - c->in_off;
         enum hs_tls_result result =
-            c->is_secured ? hs_tls_read(c->tls, c->in + c->in_off, left, &used, p, n, &got)
-                          : hs_tls_handshake(c->tls, c->in + c->in_off, left, &used);
+            c->state == HS_TRANSPORT_OPEN
+                ? hs_tls_read(c->tls, c->in + c->in_off, left, &used, p, n, &got)
+                : hs_tls_handshake(c->tls, c->in + c->in_off, left, &used);
         c->in_off += used;
         if (result == HS_TLS_FAILED || result == HS_TLS_CLOSED)
             return result == HS_TLS_FAILED ? -EPROTO : -ECONNRESET;
         if (got > 0)
             return (int)got;
-        c->is_secured = c->is_secured || result == HS_TLS_OK;
+        if (result == HS_TLS_OK)
+            c->state = HS_TRANSPORT_OPEN;
         if (result == HS_TLS_OK || c->in_off < c->in_n)
             continue;
-        int received = receive(c, c->in, sizeof(c->in));
+        int received = receive(c, c->in, HS_TLS_RECORD_MAX);
         if (received <= 0)
             return received;
         c->in_off = 0;
         c->in_n = (size_t)received;
     }
+}
+
+int hs_transport_read(struct hs_transport *c, void *p, size_t n)
+{
+    HS_ASSERT(c->state >= HS_TRANSPORT_HANDSHAKING);
+    n = n < INT_MAX ? n : INT_MAX;
+    return c->tls != NULL ? receive_tls(c, p, n) : receive(c, p, n);
 }
 
 int hs_transport_reply(struct hs_transport *c, struct hs_reply *reply)
@@ -199,7 +256,7 @@ int hs_transport_reply(struct hs_transport *c, struct hs_reply *reply)
         char *room = hs_reply_room(&c->replies, &n);
         if (room == NULL)
             return -ENOMEM;
-        int got = c->tls != NULL ? receive_tls(c, room, n) : receive(c, room, n);
+        int got = hs_transport_read(c, room, n);
         if (got <= 0)
             return got;
         hs_reply_add(&c->replies, (size_t)got);

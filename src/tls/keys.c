@@ -280,9 +280,8 @@ struct hs_tls *hs_tls_create(void)
     struct hs_tls *t = hs_alloc(sizeof(*t));
     if (t == NULL)
         return NULL;
-    t->bio = tls_bio_method();
     t->lock = hs_lock_create();
-    if (t->bio != NULL && t->lock != NULL)
+    if (t->lock != NULL)
         return t;
     hs_tls_destroy(t);
     return NULL;
@@ -294,7 +293,6 @@ void hs_tls_destroy(struct hs_tls *t)
         return;
     hs_tls_keys_free(t->keys);
     hs_lock_destroy(t->lock);
-    BIO_meth_free(t->bio);
     hs_free(t);
 }
 

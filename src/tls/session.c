@@ -90,49 +90,73 @@ static int bio_create(BIO *b)
     return 1;
 }
 
-BIO_METHOD *tls_bio_method(void)
+static BIO_METHOD *bio_method; /* NULL: out of memory */
+
+static void create_bio_method(void)
 {
-    BIO_METHOD *m = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "hearsay buffers");
-    if (m == NULL)
-        return NULL;
-    BIO_meth_set_read_ex(m, bio_read);
-    BIO_meth_set_write_ex(m, bio_write);
-    BIO_meth_set_ctrl(m, bio_ctrl);
-    BIO_meth_set_create(m, bio_create);
-    return m;
+    bio_method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "hearsay buffers");
+    if (bio_method == NULL)
+        return;
+    BIO_meth_set_read_ex(bio_method, bio_read);
+    BIO_meth_set_write_ex(bio_method, bio_write);
+    BIO_meth_set_ctrl(bio_method, bio_ctrl);
+    BIO_meth_set_create(bio_method, bio_create);
 }
 
 /* ---- a session's life ---- */
 
-/* The context's reference outlives a swap of the keys. */
-static SSL *new_ssl(struct hs_tls *t, enum hs_tls_side side)
+/* Takes over ssl, which may be NULL. */
+static struct hs_tls_session *open_session(SSL *ssl, bool is_client)
 {
-    hs_lock_take(t->lock);
-    SSL *ssl = t->keys == NULL ? NULL : SSL_new(t->keys->ctx[side]);
-    hs_lock_release(t->lock);
-    return ssl;
-}
-
-struct hs_tls_session *hs_tls_open(struct hs_tls *t, enum hs_tls_side side)
-{
-    struct hs_tls_session *s = hs_alloc(sizeof(*s));
-    BIO *bio = s == NULL ? NULL : BIO_new(t->bio);
-    if (bio != NULL)
-        s->ssl = new_ssl(t, side);
-    if (bio == NULL || s->ssl == NULL) {
-        BIO_free(bio);
+    static CRYPTO_ONCE once = CRYPTO_ONCE_STATIC_INIT;
+    CRYPTO_THREAD_run_once(&once, create_bio_method);
+    struct hs_tls_session *s = ssl != NULL && bio_method != NULL ? hs_alloc(sizeof(*s)) : NULL;
+    BIO *bio = s == NULL ? NULL : BIO_new(bio_method);
+    if (bio == NULL) {
+        SSL_free(ssl);
         hs_free(s);
         ERR_clear_error();
         return NULL;
     }
+    s->ssl = ssl;
     BIO_set_data(bio, s);
-    SSL_set_bio(s->ssl, bio, bio);
-    SSL_set_app_data(s->ssl, s);
-    if (side == HS_TLS_BUS_OUT)
-        SSL_set_connect_state(s->ssl);
+    SSL_set_bio(ssl, bio, bio);
+    SSL_set_app_data(ssl, s);
+    if (is_client)
+        SSL_set_connect_state(ssl);
     else
-        SSL_set_accept_state(s->ssl);
+        SSL_set_accept_state(ssl);
     return s;
+}
+
+/* The context's reference outlives a swap of the keys. */
+struct hs_tls_session *hs_tls_open(struct hs_tls *t, enum hs_tls_side side)
+{
+    hs_lock_take(t->lock);
+    SSL *ssl = t->keys == NULL ? NULL : SSL_new(t->keys->ctx[side]);
+    hs_lock_release(t->lock);
+    return open_session(ssl, side == HS_TLS_BUS_OUT);
+}
+
+struct hs_tls_session *hs_tls_open_client(SSL_CTX *ctx, const char *sni)
+{
+    SSL *ssl = SSL_new(ctx);
+    if (ssl != NULL)
+        SSL_set_verify(ssl, SSL_CTX_get_verify_mode(ctx), tls_verified);
+    if (ssl != NULL && sni != NULL)
+        SSL_set_tlsext_host_name(ssl, sni);
+    return open_session(ssl, true);
+}
+
+SSL *hs_tls_release(struct hs_tls_session *s, int fd)
+{
+    SSL *ssl = s->ssl;
+    HS_ASSERT(hs_tls_pending(s) == 0);
+    if (SSL_set_fd(ssl, fd) != 1)
+        return NULL;
+    SSL_set_app_data(ssl, NULL);
+    s->ssl = NULL;
+    return ssl;
 }
 
 void hs_tls_close(struct hs_tls_session *s)
@@ -268,7 +292,7 @@ bool hs_tls_write(struct hs_tls_session *s, const uint8_t *p, size_t n)
 
 void hs_tls_goodbye(struct hs_tls_session *s)
 {
-    if (s->failed || s->said_goodbye || !SSL_is_init_finished(s->ssl))
+    if (s->ssl == NULL || s->failed || s->said_goodbye || !SSL_is_init_finished(s->ssl))
         return;
     s->said_goodbye = true;
     ERR_clear_error();

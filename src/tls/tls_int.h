@@ -25,14 +25,11 @@ struct hs_tls {
     struct hs_lock *lock; /* of keys and refusals: held for a look, never across a read */
     struct hs_tls_keys *keys;
     uint64_t adopted_n; /* keys so far: the number of those in force */
-    BIO_METHOD *bio;
     struct hs_tls_refusal refusals[HS_TLS_REFUSALS_MAX];
     uint32_t refusals_n;
 };
 
-/* session.c: reads from and writes to a session's buffers. NULL: no memory. */
-BIO_METHOD *tls_bio_method(void);
-/* Says the same as ok, and notes whose certificate was refused. */
+/* session.c: says the same as ok, and notes whose certificate was refused. */
 int tls_verified(int ok, X509_STORE_CTX *store);
 
 /* warnings.c: each may set the one warning of these keys; the last one stays. */

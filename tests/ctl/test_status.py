@@ -114,7 +114,7 @@ class Connections(Case):
                   "--tls-ca-cert-file", cert)
         client = ("--tls", "--cert", cert, "--key", key)
         until(lambda: ctl(port, *client, "--cacert", cert, "events").returncode == 0)
-        self.expect(ctl(port, *client, "events"), 2, "not trusted")
+        self.expect(ctl(port, *client, "events"), 2, "is refused: self-signed")
         self.expect(ctl(port, *client, "--insecure", "events"), 0)
         self.expect(ctl(port, "events"), 2, "--tls")
         self.expect(ctl(port, "--tls", "--cacert", place / "none", "events"), 2, "cannot load")

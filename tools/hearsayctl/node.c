@@ -13,7 +13,7 @@ const char *const node_state_names[NODE_STATES] = {"ok", "unreachable", "pfail",
 
 void node_set_address(struct node *n, const struct server *s, uint16_t port, uint16_t tls_port)
 {
-    n->port = (s->remote.ssl != NULL && tls_port != 0) || port == 0 ? tls_port : port;
+    n->port = (s->remote.conn.tls != NULL && tls_port != 0) || port == 0 ? tls_port : port;
     snprintf(n->address, sizeof(n->address), "%s:%u", n->ip[0] != '\0' ? n->ip : n->hostname,
              n->port);
 }

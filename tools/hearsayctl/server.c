@@ -8,7 +8,7 @@
 
 static void require_reply(const struct server *s, int err)
 {
-    bool may_want_tls = s->remote.ssl == NULL && (err == -ECONNRESET || err == -EPROTO);
+    bool may_want_tls = s->remote.conn.tls == NULL && (err == -ECONNRESET || err == -EPROTO);
     if (err != 0)
         die(EXIT_CANNOT_ASK, "no reply from %s: %s%s", s->address, s->remote.error,
             may_want_tls ? ". Check that this is a client port, and whether it needs --tls." : "");
@@ -55,7 +55,7 @@ struct hs_reply server_try(struct server *s, const char *const *words, size_t wo
     require_reply(s, hs_remote_call(&s->remote, words, words_n, &reply));
     if (reply.is_cut)
         die(EXIT_CANNOT_ASK, "the reply from %s is larger than %zu MiB", s->address,
-            s->remote.reader.max >> 20);
+            s->remote.conn.replies.max >> 20);
     if (reply.type != HS_REPLY_ERROR)
         return reply;
     if (hs_reply_starts(&reply, "NOAUTH"))

@@ -34,8 +34,11 @@ static void dial(struct link *l, int64_t now)
     const struct link_settings *s = l->settings;
     struct hs_channel_command hello;
     l->waiting_since = now;
-    bool ok = hs_transport_dial(&l->transport, l->ip, l->port, l->uses_tls ? s->tls : NULL,
-                                s->source_ip, 0) == 0;
+    struct hs_transport_conf to = {.ip = l->ip,
+                                   .port = l->port,
+                                   .tls = l->uses_tls ? s->tls : NULL,
+                                   .source_ip = s->source_ip};
+    bool ok = hs_transport_dial(&l->transport, &to) == 0;
     if (ok && s->key[0] != '\0')
         ok = hs_channel_hello(&l->channel, &s->self, &l->peer, &hello) &&
              hs_transport_args(&l->transport, hello.args, hello.args_n);
@@ -124,10 +127,10 @@ enum link_event link_receive(struct link *l, struct hs_lease_reply *out, int64_t
 {
     struct hs_transport *t = &l->transport;
     enum link_event event = LINK_NOTHING;
-    if (t->fd >= 0 && !t->is_connected) {
+    if (t->state == HS_TRANSPORT_CONNECTING) {
         if (hs_transport_complete(t) != 0)
             link_close(l, now);
-        l->is_ready = t->is_connected && l->settings->key[0] == '\0';
+        l->is_ready = t->state != HS_TRANSPORT_CLOSED && l->settings->key[0] == '\0';
         return l->is_ready ? LINK_READY : LINK_NOTHING;
     }
     while (event == LINK_NOTHING && t->fd >= 0) {

@@ -59,7 +59,8 @@ bool session_call(struct session *s, const char *const *words, size_t n, struct 
     int got = 0;
     hs_transport_command(t, words, n);
     while (got == 0 && hs_transport_flush(t) == 0 && await(s))
-        got = t->is_connected ? hs_transport_reply(t, reply) : hs_transport_complete(t);
+        got = t->state == HS_TRANSPORT_CONNECTING ? hs_transport_complete(t)
+                                                  : hs_transport_reply(t, reply);
     return got > 0;
 }
 
@@ -74,8 +75,11 @@ bool session_open(struct session *s)
     if (err != 0) /* the kernel lacks sock_diag */
         snprintf(s->ip, sizeof(s->ip), "127.0.0.1");
     s->deadline = hs_clock().mono.ms + GREETING_MS;
-    err = hs_transport_dial(&s->transport, s->ip, s->server->port, s->uses_tls ? a->conf.tls : NULL,
-                            "", a->fence != NULL ? fence_own_port(a->fence) : 0);
+    struct hs_transport_conf to = {.ip = s->ip,
+                                   .port = s->server->port,
+                                   .tls = s->uses_tls ? a->conf.tls : NULL,
+                                   .source_port = a->fence != NULL ? fence_own_port(a->fence) : 0};
+    err = hs_transport_dial(&s->transport, &to);
     if (err != 0)
         return session_complain(s, "is unreachable at %s: %s", s->ip, strerror(-err));
     /* No password is sent before the port has shown whether it expects TLS. */

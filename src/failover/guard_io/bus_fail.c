@@ -36,10 +36,8 @@ static void tell(struct hs_guard_io *p, hs_ix node, const uint8_t *frame, uint32
     bool refused;
     uint16_t port = hs_guard_node(p->guard, node)->cport;
     struct conn *c = guard_io_dial(p, USE_TELL, node, port, p->settings.tls_cluster, &refused);
-    if (c == NULL)
-        return;
-    memcpy(c->out, frame, n);
-    c->out_n = n;
+    if (c != NULL)
+        hs_transport_put(&c->transport, frame, n);
 }
 
 void guard_io_fail(struct hs_guard_io *p, hs_ix master)

@@ -1,56 +1,22 @@
-/* conn.c - connections: dialed without waiting, and closed without a trace.
- */
+/* conn.c - the guard's connections: their transports, their epoll entries and their lists. */
 #include "guard_io_int.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
-#include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/epoll.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
-/* No keepalive: a silent connection has to stay silent. None of them waits in the
- * kernel after its end, since there may be dozens a second. */
-static int open_socket(const struct hs_guard_io *p, enum use use, int family)
+static bool watch(const struct hs_guard_io *p, struct conn *c, int how)
 {
-    struct sockaddr_in6 source;
-    struct linger at_once = {.l_onoff = 1};
-    int on = 1, gone_ms = GUARD_IO_GONE_MS;
-    int fd = socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0)
-        return -1;
-    setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    /* A host that vanished may be back elsewhere, or reachable again, while the kernel still
-     * sends what was asked again, at ever longer intervals. */
-    if (use == USE_ASK)
-        setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &gone_ms, sizeof(gone_ms));
-    socklen_t len = hs_socket_address(p->settings.bind_source_addr, 0, &source);
-    if (len == 0 || source.sin6_family != family)
-        return fd;
-    setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof(on));
-    if (bind(fd, (struct sockaddr *)&source, len) == 0)
-        return fd;
-    close(fd);
-    return -1;
-}
-
-static bool watch(const struct hs_guard_io *p, struct conn *c, int how, bool wants_out)
-{
+    bool wants_out = (hs_transport_events(&c->transport) & POLLOUT) != 0;
     if (how == EPOLL_CTL_MOD && c->wants_out == wants_out)
         return true;
     c->wants_out = wants_out;
     struct epoll_event e = {.events = EPOLLIN | EPOLLRDHUP | (wants_out ? EPOLLOUT : 0),
                             .data.ptr = c};
-    return epoll_ctl(p->epoll, how, c->fd, &e) == 0;
+    return epoll_ctl(p->epoll, how, c->transport.fd, &e) == 0;
 }
 
-bool guard_io_talks(const struct conn *c)
-{
-    return c->use == USE_ASK || c->use == USE_TELL;
-}
-
-/* What is not due is a lane's, and needs no look until it ends: there may be thousands. */
+/* Only due connections are scanned for deadlines, because there may be thousands of others. */
 void guard_io_set_due(struct hs_guard_io *p, struct conn *c, bool due)
 {
     if (c->is_due == due)
@@ -72,46 +38,38 @@ void guard_io_set_due(struct hs_guard_io *p, struct conn *c, bool due)
         c->next->prev = c->prev;
 }
 
-static struct conn *make(struct hs_guard_io *p, enum use use, int fd)
-{
-    struct conn *c = hs_alloc(sizeof(*c));
-    if (c == NULL)
-        return NULL;
-    c->fd = fd;
-    c->use = use;
-    c->since = p->now;
-    hs_reply_init(&c->replies, GUARD_IO_REPLY_MAX);
-    guard_io_set_due(p, c, true);
-    return c;
-}
-
 struct conn *guard_io_dial(struct hs_guard_io *p, enum use use, hs_ix node, uint16_t port, bool tls,
                            bool *refused)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
-    struct sockaddr_in6 to;
-    socklen_t len = hs_socket_address(n->ip, port, &to);
+    struct hs_transport_conf to = {
+        .ip = n->ip,
+        .port = port,
+        .tls = tls ? p->conf.tls : NULL,
+        .source_ip = p->settings.bind_source_addr,
+        .resets_on_close = true, /* there may be dozens of connections a second */
+        /* A host that vanished may be back while the kernel still retransmits ever more slowly. */
+        .unacknowledged_ms = use == USE_ASK ? GUARD_IO_GONE_MS : 0,
+    };
+    struct conn *c = port != 0 ? hs_alloc(sizeof(*c)) : NULL;
     *refused = false;
-    if (len == 0 || port == 0)
+    if (c == NULL)
         return NULL;
-    int fd = open_socket(p, use, to.sin6_family);
-    if (fd < 0)
-        return NULL;
-    GUARD_IO_COUNT(p, DIALS);
-    bool begun = connect(fd, (struct sockaddr *)&to, len) == 0 || errno == EINPROGRESS;
-    *refused = !begun && errno == ECONNREFUSED;
-    struct conn *c = begun ? make(p, use, fd) : NULL;
-    if (c == NULL) {
-        close(fd);
-        return NULL;
-    }
+    c->use = use;
+    c->since = p->now;
     c->node = node;
     c->life = n->life;
-    if (tls)
-        c->tls = hs_tls_open(p->conf.tls, HS_TLS_BUS_OUT);
-    if (watch(p, c, EPOLL_CTL_ADD, true) && (!tls || c->tls != NULL))
+    hs_transport_init(&c->transport, GUARD_IO_REPLY_MAX);
+    int err = hs_transport_dial(&c->transport, &to);
+    *refused = err == -ECONNREFUSED;
+    if (c->transport.state != HS_TRANSPORT_CLOSED)
+        GUARD_IO_COUNT(p, DIALS);
+    if (err == 0 && watch(p, c, EPOLL_CTL_ADD)) {
+        guard_io_set_due(p, c, true);
         return c;
-    guard_io_close(p, c);
+    }
+    hs_transport_close(&c->transport);
+    hs_free(c);
     return NULL;
 }
 
@@ -119,7 +77,7 @@ void guard_io_close(struct hs_guard_io *p, struct conn *c)
 {
     if (c == NULL || c->closed)
         return;
-    close(c->fd);
+    hs_transport_disconnect(&c->transport);
     c->closed = true;
     guard_io_set_due(p, c, true);
     struct lane *l = &p->lanes[c->node];
@@ -129,55 +87,7 @@ void guard_io_close(struct hs_guard_io *p, struct conn *c)
             *places[i] = NULL;
 }
 
-/* ---- bytes ---- */
-
-bool guard_io_is_acknowledged(const struct conn *c)
-{
-    struct tcp_info info;
-    socklen_t len = sizeof(info);
-    return getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 && info.tcpi_unacked == 0;
-}
-
-/* How many went; -1: the connection failed. */
-static ssize_t put(const struct conn *c, const uint8_t *bytes, size_t n)
-{
-    ssize_t sent = n == 0 ? 0 : send(c->fd, bytes, n, MSG_NOSIGNAL);
-    return sent < 0 && errno == EAGAIN ? 0 : sent;
-}
-
-static bool flush_secure(struct conn *c)
-{
-    size_t n;
-    if (c->secured && c->out_n > 0) {
-        if (!hs_tls_write(c->tls, c->out, c->out_n))
-            return false;
-        c->out_n = 0;
-    }
-    while (hs_tls_pending(c->tls) > 0) {
-        const uint8_t *bytes = hs_tls_flight(c->tls, &n);
-        ssize_t sent = put(c, bytes, n);
-        if (sent <= 0)
-            return sent == 0;
-        hs_tls_sent(c->tls, (size_t)sent);
-    }
-    return true;
-}
-
 bool guard_io_flush(struct hs_guard_io *p, struct conn *c)
 {
-    bool ok = true;
-    if (!guard_io_talks(c))
-        return watch(p, c, EPOLL_CTL_MOD, false);
-    if (c->tls != NULL) {
-        ok = flush_secure(c);
-    } else {
-        ssize_t sent = put(c, c->out, c->out_n);
-        ok = sent >= 0;
-        if (sent > 0) {
-            c->out_n -= (size_t)sent;
-            memmove(c->out, c->out + sent, c->out_n);
-        }
-    }
-    bool waits = c->out_n > 0 || (c->tls != NULL && hs_tls_pending(c->tls) > 0);
-    return ok && watch(p, c, EPOLL_CTL_MOD, waits);
+    return hs_transport_flush(&c->transport) == 0 && watch(p, c, EPOLL_CTL_MOD);
 }

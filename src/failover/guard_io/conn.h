@@ -4,11 +4,10 @@
 #define GUARD_IO_CONN_H
 
 #include "hearsay/guard_io.h"
-#include "hearsay/tls.h"
+#include "hearsay/transport.h"
 
 enum {
     GUARD_IO_ASKED_MAX = 32,    /* questions on their way on one connection */
-    GUARD_IO_OUT_MAX = 4096,    /* bytes not sent yet; a question more is not asked */
     GUARD_IO_REPLY_MAX = 16384, /* bytes kept of one reply; the rest is skipped */
 };
 
@@ -49,26 +48,21 @@ struct question { /* on its way */
 };
 
 struct conn {
-    int fd;
     enum use use;
     hs_ix node;
     uint32_t life;
-    bool up, closed; /* closed: freed after the events at hand */
-    bool wants_out;  /* epoll is asked for room to send */
+    bool up;        /* the connection was established; stays set after the close */
+    bool closed;    /* freed after the events at hand */
+    bool wants_out; /* epoll is asked for room to send */
     bool has_replied;
-    bool has_fin;  /* the peer closed it in order, not with a reset */
     int64_t since; /* it was dialed; then: it came up */
     bool is_due;   /* in the list of those that are */
     struct conn *prev, *next;
-    struct hs_tls_session *tls;
-    bool secured;
     struct question asked[GUARD_IO_ASKED_MAX];
     uint32_t asked_at, asked_n;
-    int64_t heard; /* the last answer, or when one was waited for again */
-    size_t out_n;
+    int64_t heard;             /* the last answer, or when one was waited for again */
     struct hs_channel channel; /* to a guard */
-    struct hs_reply_reader replies;
-    uint8_t out[GUARD_IO_OUT_MAX];
+    struct hs_transport transport;
 };
 
 #endif

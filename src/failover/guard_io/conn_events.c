@@ -4,14 +4,11 @@
 #include "guard_io_int.h"
 
 #include <errno.h>
-#include <sys/epoll.h>
-#include <sys/socket.h>
 
 static void destroy(struct hs_guard_io *p, struct conn *c)
 {
     guard_io_set_due(p, c, false);
-    hs_tls_close(c->tls);
-    hs_reply_fini(&c->replies);
+    hs_transport_close(&c->transport);
     hs_free(c);
 }
 
@@ -52,61 +49,21 @@ void guard_io_reap(struct hs_guard_io *p)
     }
 }
 
-/* False: this is no server. */
-static bool take_replies(struct hs_guard_io *p, struct conn *c)
-{
-    struct hs_reply r;
-    enum hs_reply_status status = HS_REPLY_MORE;
-    while (!c->closed && (status = hs_reply_next(&c->replies, &r)) == HS_REPLY_OK)
-        guard_io_reply(p, c, &r);
-    return status != HS_REPLY_INVALID;
-}
-
-static bool take_secure(struct hs_guard_io *p, struct conn *c, const uint8_t *in, size_t n)
-{
-    enum hs_tls_result result = HS_TLS_OK;
-    size_t used = 0, got = 0, room;
-    while (result == HS_TLS_OK && !c->closed) {
-        if (!c->secured) {
-            result = hs_tls_handshake(c->tls, in, n, &used);
-            c->secured = result == HS_TLS_OK;
-        } else {
-            char *to = hs_reply_room(&c->replies, &room);
-            if (to == NULL)
-                return false;
-            result = hs_tls_read(c->tls, in, n, &used, (uint8_t *)to, room, &got);
-            hs_reply_add(&c->replies, got);
-            if (!take_replies(p, c))
-                return false;
-        }
-        in += used;
-        n -= used;
-    }
-    return result != HS_TLS_FAILED && result != HS_TLS_CLOSED;
-}
-
-/* 1: there may be more; 0: not now; -1: it ended. */
+/* Positive: there may be more to receive. 0: nothing is ready. Negative: the connection ended. */
 static int receive(struct hs_guard_io *p, struct conn *c)
 {
-    uint8_t bytes[GUARD_IO_REPLY_MAX];
-    size_t room = sizeof(bytes);
-    uint8_t *to = bytes;
-    if (guard_io_talks(c) && c->tls == NULL)
-        to = (uint8_t *)hs_reply_room(&c->replies, &room);
-    if (to == NULL)
-        return -1;
-    ssize_t n = recv(c->fd, to, room, 0);
-    c->has_fin = n == 0;
-    if (n == 0 || (n < 0 && errno != EAGAIN))
-        return -1;
-    if (n > 0 && is_trial(c))
+    if (c->use == USE_ASK || c->use == USE_TELL) {
+        struct hs_reply r;
+        int got = hs_transport_reply(&c->transport, &r);
+        if (got > 0)
+            guard_io_reply(p, c, &r);
+        return got;
+    }
+    uint8_t ignored[GUARD_IO_REPLY_MAX];
+    int got = hs_transport_read(&c->transport, ignored, sizeof(ignored));
+    if (got > 0 && is_trial(c))
         accept_trial(p, c);
-    if (n < 0 || !guard_io_talks(c))
-        return n < 0 ? 0 : 1;
-    if (c->tls != NULL)
-        return take_secure(p, c, bytes, (size_t)n) ? 1 : -1;
-    hs_reply_add(&c->replies, (size_t)n);
-    return take_replies(p, c) ? (size_t)n == room : -1;
+    return got;
 }
 
 static void is_up(struct hs_guard_io *p, struct conn *c)
@@ -122,25 +79,21 @@ static void is_up(struct hs_guard_io *p, struct conn *c)
     }
 }
 
-void guard_io_ready(struct hs_guard_io *p, struct conn *c, uint32_t epoll_events)
+void guard_io_ready(struct hs_guard_io *p, struct conn *c)
 {
-    int err = 0;
-    socklen_t len = sizeof(err);
     if (c->closed)
         return;
-    if (!c->up) {
-        getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &err, &len);
-        c->up = is_trial(c) && (err == ECONNRESET || err == EPIPE); /* accepted, then reset */
-        if (err != 0 || (epoll_events & EPOLLOUT) == 0) {
-            guard_io_ended(p, c, err == ECONNREFUSED);
+    if (c->transport.state == HS_TRANSPORT_CONNECTING) {
+        int err = hs_transport_complete(&c->transport);
+        if (err != 0) {
+            c->up = is_trial(c) && (err == -ECONNRESET || err == -EPIPE); /* accepted, then reset */
+            guard_io_ended(p, c, err == -ECONNREFUSED);
             return;
         }
         c->up = true;
         c->since = p->now;
         guard_io_set_due(p, c, c->use == USE_TELL || is_trial(c));
         is_up(p, c);
-        if (!c->closed && guard_io_talks(c) && c->tls != NULL && !take_secure(p, c, c->out, 0))
-            guard_io_ended(p, c, false);
     }
     int more = 1;
     while (!c->closed && more > 0)

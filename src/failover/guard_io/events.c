@@ -109,13 +109,14 @@ void guard_io_ended(struct hs_guard_io *p, struct conn *c, bool refused)
     if (c->up && c->use == USE_ASK) {
         if (!c->has_replied)
             p->lanes[node].status.link =
-                c->tls != NULL ? HS_GUARD_IO_LINK_TLS_FAILED : HS_GUARD_IO_LINK_HANGS_UP;
+                c->transport.tls != NULL ? HS_GUARD_IO_LINK_TLS_FAILED : HS_GUARD_IO_LINK_HANGS_UP;
         guard_io_publish(p, node);
         guard_io_emit(p, node, HS_GUARD_EV_LOST);
     } else if (c->up && c->use != USE_SILENT)
         guard_io_tried(p, node, bus, HS_GUARD_CLOSED);
     else if (c->up && p->now - c->since >= GUARD_IO_STANDS_MS && !is_leftover(p, c)) {
-        struct event e = {.e = {.type = HS_GUARD_EV_ENDED, .node = node, .ok = c->has_fin}};
+        struct event e = {
+            .e = {.type = HS_GUARD_EV_ENDED, .node = node, .ok = c->transport.has_fin}};
         guard_io_tell(p, &e);
         guard_io_trials_classify(p, node, TRIAL_CLOSED);
         if (p->refresh_at == 0)

@@ -134,7 +134,7 @@ static void wait(struct hs_guard_io *p)
         if (ready[i].data.ptr == NULL)
             hs_wake_clear(&p->wake);
         else
-            guard_io_ready(p, ready[i].data.ptr, ready[i].events);
+            guard_io_ready(p, ready[i].data.ptr);
 }
 
 void hs_guard_io_run(struct hs_guard_io *p)

@@ -192,15 +192,11 @@ struct conn *guard_io_dial(struct hs_guard_io *p, enum use use, hs_ix node, uint
 void guard_io_close(struct hs_guard_io *p, struct conn *c);
 /* Sends what it can; false: the connection is of no use any more. */
 bool guard_io_flush(struct hs_guard_io *p, struct conn *c);
-/* Whether the peer's kernel has received everything that was sent. */
-bool guard_io_is_acknowledged(const struct conn *c);
 /* It is still to come up, to be read by the other end, or to be freed. */
 void guard_io_set_due(struct hs_guard_io *p, struct conn *c, bool due);
-/* Not a silent one, and not one that is only tried. */
-bool guard_io_talks(const struct conn *c);
 
 /* ---- conn_events.c ---- */
-void guard_io_ready(struct hs_guard_io *p, struct conn *c, uint32_t epoll_events);
+void guard_io_ready(struct hs_guard_io *p, struct conn *c);
 /* Frees what was closed, and gives up what takes too long. */
 void guard_io_reap(struct hs_guard_io *p);
 

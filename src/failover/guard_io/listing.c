@@ -13,7 +13,7 @@ bool guard_io_listing_request(struct hs_guard_io *p, struct conn *c)
     if (l->wrong_user || !guard_io_permission_is_due(p, &l->listing) ||
         guard_io_is_pending(c, ASKED_NODES))
         return false;
-    c->replies.max = LISTING_MAX;
+    c->transport.replies.max = LISTING_MAX;
     return guard_io_send(p, c, ASKED_NODES, (const char *const[]){"CLUSTER", "NODES"}, 2);
 }
 

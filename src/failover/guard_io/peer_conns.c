@@ -194,7 +194,7 @@ static void poll_server(struct hs_guard_io *p, struct lane *l, hs_ix node)
 static bool may_end_at_child(const struct hs_guard_io *p, const struct conn *c)
 {
     return c->has_replied && c->asked_n > 0 && p->now - c->heard >= UNANSWERED_MS &&
-           guard_io_is_acknowledged(c);
+           hs_transport_is_acknowledged(&c->transport);
 }
 
 static void care_ask(struct hs_guard_io *p, struct lane *l, hs_ix node, uint32_t *dials)

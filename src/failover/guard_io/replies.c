@@ -79,7 +79,7 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     l->status.is_hearsayd = l->info.is_hearsayd;
     l->status.needs_replicas = l->info.needs_replicas;
     if (extra.port != 0) /* tcp_port names the plain port if there is one */
-        l->status.is_proxied = c->tls == NULL && extra.port != l->port;
+        l->status.is_proxied = c->transport.tls == NULL && extra.port != l->port;
     if (extra.major_version != 0)
         l->major_version = extra.major_version;
     if (what == ASKED_MORE)

@@ -7,42 +7,15 @@ enum {
     REQUEST_OVERHEAD = 256, /* an upper bound of a signed command without its text */
 };
 
-static void put(void *ctx, const void *bytes, size_t n)
-{
-    struct conn *c = ctx;
-    HS_ASSERT(n <= sizeof(c->out) - c->out_n);
-    memcpy(c->out + c->out_n, bytes, n);
-    c->out_n += n;
-}
-
-/* An upper bound of the encoded command. */
-static size_t length(const struct hs_arg *args, size_t n)
-{
-    size_t len = 16;
-    for (size_t i = 0; i < n; i++)
-        len += args[i].n + 16;
-    return len;
-}
-
-static bool has_room(struct hs_guard_io *p, const struct conn *c, size_t bytes_n)
-{
-    if (c->asked_n < GUARD_IO_ASKED_MAX && bytes_n <= sizeof(c->out) - c->out_n)
-        return true;
-    GUARD_IO_COUNT(p, FULL);
-    return false;
-}
-
 bool guard_io_send_args(struct hs_guard_io *p, struct conn *c, const struct question *q,
                         const struct hs_arg *args, size_t n)
 {
-    if (!has_room(p, c, length(args, n)))
+    if (c->asked_n == GUARD_IO_ASKED_MAX || !hs_transport_args(&c->transport, args, n)) {
+        GUARD_IO_COUNT(p, FULL);
         return false;
+    }
     if (c->asked_n == 0)
         c->heard = p->now;
-    struct hs_resp_sink sink = {.put = put, .ctx = c, .proto = 2};
-    hs_resp_array(&sink, n);
-    for (size_t i = 0; i < n; i++)
-        hs_resp_bulk(&sink, args[i].p, args[i].n);
     c->asked[(c->asked_at + c->asked_n++) % GUARD_IO_ASKED_MAX] = *q;
     GUARD_IO_COUNT(p, QUESTIONS);
     return true;
@@ -63,8 +36,10 @@ void guard_io_send_request(struct hs_guard_io *p, struct conn *c, const struct q
                            struct hs_arg text)
 {
     struct hs_channel_command command;
-    if (has_room(p, c, text.n + REQUEST_OVERHEAD) &&
-        hs_channel_request(&c->channel, p->settings.requirepass, text, &command))
+    if (c->asked_n == GUARD_IO_ASKED_MAX ||
+        text.n + REQUEST_OVERHEAD > HS_TRANSPORT_OUT_MAX - c->transport.out_n)
+        GUARD_IO_COUNT(p, FULL);
+    else if (hs_channel_request(&c->channel, p->settings.requirepass, text, &command))
         guard_io_send_args(p, c, q, command.args, command.args_n);
 }
 

@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
-#include <sys/socket.h>
 
 enum {
     TIMEOUT_MS = 2000, /* of one poll, including the connection */
@@ -39,7 +38,7 @@ static void explain_verification(struct source *s, const char *reason)
 /* True if err is no error. */
 static bool check(const struct hs_monitor *m, struct source *s, int err)
 {
-    bool is_new = s->view == NULL && s->conn.is_connected;
+    bool is_new = s->view == NULL && s->conn.state >= HS_TRANSPORT_HANDSHAKING;
     bool is_plain_fallback = s->tries_plain && s->session.pending[0] == ASK_PING;
     if (err >= 0)
         return true;
@@ -49,7 +48,7 @@ static bool check(const struct hs_monitor *m, struct source *s, int err)
         explain_verification(s, strerror(-err));
     else if (err == -EPROTO && s->conn.tls != NULL)
         source_fail(s, true, "TLS failed: %s", hs_tls_why(s->conn.tls));
-    else if (is_new && s->is_tls && !s->conn.is_secured)
+    else if (is_new && s->conn.state == HS_TRANSPORT_HANDSHAKING)
         source_fail(s, false, "no TLS handshake (%s); the port may not use TLS", strerror(-err));
     else if (is_new && m->wiring.tls == NULL && (err == -ECONNRESET || err == -EBADMSG))
         source_fail(s, false,
@@ -98,31 +97,35 @@ static void log_in(struct hs_monitor *m, struct source *s)
     ask_for_view(m, s);
 }
 
+static bool dial(struct hs_monitor *m, struct source *s, uint16_t port, struct hs_tls *tls)
+{
+    struct hs_transport_conf to = {
+        .ip = s->ip, .port = port, .tls = tls, .source_ip = m->own.conf.bind_source_addr};
+    return check(m, s, hs_transport_dial(&s->conn, &to));
+}
+
 static bool dial_client_port(struct hs_monitor *m, struct source *s)
 {
-    struct hs_tls *tls = s->is_tls ? m->wiring.tls : NULL;
     s->state = SOURCE_ASKING;
     /* A TLS port must not get the password in plain text: first the server has to speak RESP. */
     if (s->tries_plain)
         ask(s, ASK_PING, "PING", NULL, NULL);
     else
         log_in(m, s);
-    return check(m, s,
-                 hs_transport_dial(&s->conn, s->ip, s->port, tls, m->own.conf.bind_source_addr, 0));
+    return dial(m, s, s->port, s->is_tls ? m->wiring.tls : NULL);
 }
 
 /* Every server answers a PING from an unknown node with a PONG, and does not remember it. */
 static bool dial_bus_port(struct hs_monitor *m, struct source *s, uint16_t cport)
 {
     struct hs_hdr h = {.myip = "", .flags = HS_NODE_MASTER, .state = 1};
-    _Static_assert((size_t)HS_HDR_LEN <= (size_t)HS_TRANSPORT_OUT_MAX, "a PING fits");
+    uint8_t ping[HS_HDR_LEN];
     memset(h.sender.hex, '0', sizeof(h.sender.hex));
-    hs_wire_build_hdr(s->conn.out, &h);
-    hs_wire_finish(s->conn.out, HS_MSG_PING, 0, 0, HS_HDR_LEN);
-    s->conn.out_n = HS_HDR_LEN;
+    hs_wire_build_hdr(ping, &h);
+    hs_wire_finish(ping, HS_MSG_PING, 0, 0, HS_HDR_LEN);
+    hs_transport_put(&s->conn, ping, sizeof(ping));
     s->state = SOURCE_VERIFYING;
-    return check(m, s,
-                 hs_transport_dial(&s->conn, s->ip, cport, NULL, m->own.conf.bind_source_addr, 0));
+    return dial(m, s, cport, NULL);
 }
 
 bool source_open(struct hs_monitor *m, struct source *s, uint16_t verify_cport)
@@ -146,10 +149,10 @@ bool source_poll(struct hs_monitor *m, struct source *s)
 /* The sender's ID is in the first bytes of the PONG, which arrive in one segment. */
 static bool read_pong(struct hs_monitor *m, struct source *s)
 {
-    uint8_t *pong = s->conn.in;
-    ssize_t n = recv(s->conn.fd, pong, sizeof(s->conn.in), 0);
-    if (n < 0)
-        return errno == EAGAIN || check(m, s, -errno);
+    uint8_t pong[HS_TLS_RECORD_MAX]; /* unread bytes would turn the close into a reset */
+    int n = hs_transport_read(&s->conn, pong, sizeof(pong));
+    if (n <= 0 && !s->conn.has_fin)
+        return check(m, s, n);
     if (n < HS_OFF_SENDER + HS_ID_LEN || memcmp(pong + HS_OFF_SENDER, s->id.hex, HS_ID_LEN) != 0) {
         explain_verification(s, "another program or node answers");
         return false;
@@ -183,7 +186,7 @@ static enum outcome read_replies(struct hs_monitor *m, struct source *s, struct 
 static enum outcome handle(struct hs_monitor *m, struct source *s, short revents,
                            struct view **view)
 {
-    if (!s->conn.is_connected && !check(m, s, hs_transport_complete(&s->conn)))
+    if (s->conn.state == HS_TRANSPORT_CONNECTING && !check(m, s, hs_transport_complete(&s->conn)))
         return OUTCOME_FAILED;
     if (!check(m, s, hs_transport_flush(&s->conn)))
         return OUTCOME_FAILED;

@@ -101,7 +101,7 @@ static void turn(void)
     int n = epoll_wait(p->epoll, ready, 8, 1);
     for (int i = 0; i < n; i++)
         if (ready[i].data.ptr != NULL)
-            guard_io_ready(p, ready[i].data.ptr, ready[i].events);
+            guard_io_ready(p, ready[i].data.ptr);
     guard_io_reap(p);
 }
 

@@ -1,7 +1,6 @@
-/* tls.c - the client's TLS context and handshake. */
-#include "client_int.h"
+/* tls_context.c - the TLS context of the blocking client. */
+#include "hearsay/client.h"
 
-#include <errno.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <stdio.h>
@@ -60,20 +59,4 @@ SSL_CTX *hs_remote_tls_create(const struct hs_remote_tls_conf *conf, char *why, 
 void hs_remote_tls_destroy(SSL_CTX *tls)
 {
     SSL_CTX_free(tls);
-}
-
-int client_handshake(struct hs_remote *r, const struct hs_remote_conf *conf)
-{
-    r->ssl = SSL_new(conf->tls);
-    if (r->ssl == NULL || SSL_set_fd(r->ssl, r->fd) != 1)
-        return client_fail_errno(r, -ENOMEM);
-    if (conf->sni != NULL && SSL_set_tlsext_host_name(r->ssl, conf->sni) != 1)
-        return client_fail(r, -EINVAL, "TLS: invalid server name");
-    client_deadline(r, conf->connect_ms);
-    int err = 0;
-    for (int result; err == 0 && (result = SSL_connect(r->ssl)) != 1;)
-        err = client_await_tls(r, result);
-    if (err == -ETIMEDOUT || err == -ECONNRESET)
-        return client_fail(r, err, "the server did not complete the TLS handshake");
-    return err;
 }
