@@ -72,7 +72,8 @@ hs_module(format/resp)
 hs_module(format/topo USES base wire)
 hs_module(conf USES base wire resp LIBS ${CRYPTO_LIB})
 hs_module(tls USES base sync conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
-hs_module(client HEADERS client transport USES base resp tls LIBS ${SSL_LIB} ${CRYPTO_LIB})
+hs_module(client HEADERS client transport server_text USES base wire resp tls
+          LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(gossip/prefilter USES base wire)
 hs_module(gossip/core USES base wire topo prefilter)
 hs_module(gossip/published USES base topo conf core)
@@ -119,7 +120,7 @@ endif()
 
 file(GLOB ctl_sources CONFIGURE_DEPENDS tools/hearsayctl/*.c)
 add_executable(hearsayctl ${ctl_sources})
-target_link_libraries(hearsayctl PRIVATE hs_client hs_store)
+target_link_libraries(hearsayctl PRIVATE hs_client)
 
 file(GLOB decode_sources CONFIGURE_DEPENDS tools/decode/*.c)
 add_executable(hearsay-decode ${decode_sources})

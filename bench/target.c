@@ -1,6 +1,8 @@
 /* target.c - the control connection to the target, and the parsing of its replies. */
 #include "target.h"
 
+#include "hearsay/server_text.h"
+
 #include <errno.h>
 #include <netdb.h>
 #include <stdio.h>
@@ -145,73 +147,41 @@ const char *target_call(struct target *t, const char *const *words, size_t words
 
 double info_number(const char *info, const char *name)
 {
-    size_t len = strlen(name);
+    struct hs_arg value = hs_info_find((struct hs_arg){info, strlen(info)}, name);
 
-    for (const char *at = info; (at = strstr(at, name)) != NULL; at++)
-        if ((at == info || at[-1] == '\n') && at[len] == ':')
-            return strtod(at + len + 1, NULL);
-    return 0;
+    return value.n > 0 ? strtod(value.p, NULL) : 0;
 }
 
-static bool has_flag(const char *flags, const char *flag)
+static void count_member(const struct hs_nodes_line *line, struct members *m)
 {
-    size_t len = strlen(flag);
+    const char *mark = line->id.hex + HS_ID_LEN - PEER_ID_MARK_LEN;
 
-    for (const char *at = flags; (at = strstr(at, flag)) != NULL; at++)
-        if ((at == flags || at[-1] == ',') && (at[len] == ',' || at[len] == '\0'))
-            return true;
-    return false;
-}
-
-/* "ip:port@bus-port,more" */
-static void read_ports(char *address, struct members *m)
-{
-    char *at = strchr(address, '@');
-
-    if (at == NULL)
-        return;
-    *at = '\0';
-    const char *colon = strrchr(address, ':');
-    m->port = colon == NULL ? 0 : (uint32_t)strtoul(colon + 1, NULL, 10);
-    m->bus_port = (uint32_t)strtoul(at + 1, NULL, 10);
-}
-
-static bool read_member(char *line, struct members *m)
-{
-    enum { ID, ADDRESS, FLAGS, MASTER, FIRST_SLOT = 8, FIELDS };
-    char *field[FIELDS];
-
-    for (uint32_t i = 0; i < FIELDS; i++)
-        field[i] = strsep(&line, " ");
-    if (field[FIRST_SLOT - 1] == NULL || strlen(field[ID]) != HS_ID_LEN)
-        return false;
-    m->suspected_n += has_flag(field[FLAGS], "fail?");
-    m->failed_n += has_flag(field[FLAGS], "fail");
-    if (has_flag(field[FLAGS], "myself")) {
-        memcpy(m->id.hex, field[ID], HS_ID_LEN);
-        m->has_master = strcmp(field[MASTER], "-") != 0;
-        m->has_slots = field[FIRST_SLOT] != NULL;
-        read_ports(field[ADDRESS], m);
-    } else if (has_flag(field[FLAGS], "handshake")) {
+    m->suspected_n += (line->flags & HS_NODE_PFAIL) != 0;
+    m->failed_n += (line->flags & HS_NODE_FAIL) != 0;
+    if ((line->flags & HS_NODE_MYSELF) != 0) {
+        m->id = line->id;
+        m->has_master = line->has_master;
+        m->has_slots = line->slots.n > 0;
+        m->port = line->port;
+        m->bus_port = line->cport;
+    } else if ((line->flags & HS_NODE_HANDSHAKE) != 0) {
         m->handshake_n++;
-    } else if (strcmp(field[ID] + HS_ID_LEN - PEER_ID_MARK_LEN, PEER_ID_MARK) == 0) {
+    } else if (memcmp(mark, PEER_ID_MARK, PEER_ID_MARK_LEN) == 0) {
         m->emulated_n++;
     } else {
         m->real_n++;
     }
-    return true;
 }
 
 bool target_members(struct target *t, struct members *m)
 {
-    bool is_valid = true;
-
     *m = (struct members){0};
     if (TARGET_CALL(t, "CLUSTER", "NODES") == NULL)
         return false;
-    for (char *rest = t->reply, *line; is_valid && (line = strsep(&rest, "\n")) != NULL;)
-        is_valid = line[0] == '\0' || read_member(line, m);
-    if (is_valid && m->id.hex[0] != '\0')
+    struct hs_nodes_reader r = {.rest = {t->reply, strlen(t->reply)}};
+    for (struct hs_nodes_line line; hs_nodes_next(&r, &line);)
+        count_member(&line, m);
+    if (r.error == NULL && m->id.hex[0] != '\0')
         return true;
     snprintf(t->error, sizeof(t->error), "the reply is not a list of nodes");
     return false;

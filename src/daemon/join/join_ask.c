@@ -5,9 +5,10 @@
  * members. It also proves that the bus port is reachable, which a firewall often prevents. */
 #include "join_int.h"
 
+#include "hearsay/server_text.h"
+
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum {
@@ -19,7 +20,6 @@ enum {
     /* Each PONG names a tenth of the cluster, and at least three nodes. */
     SAMPLES = 16,
     NOTE_LEN = 200,
-    SLOTS_FIELD = 8, /* of a CLUSTER NODES line, from 0 */
 };
 
 static int dial(struct hs_remote *r, const struct join_asker *a, const char *ip, uint16_t port,
@@ -34,49 +34,25 @@ static int dial(struct hs_remote *r, const struct join_asker *a, const char *ip,
                                                       .stop = a->stop});
 }
 
-/* "5" or "0-5460". */
-static void take_slots(struct join_view *v, const char *word)
-{
-    char *end;
-    unsigned long first = strtoul(word, &end, 10);
-    unsigned long last = *end == '-' ? strtoul(end + 1, NULL, 10) : first;
-    for (unsigned long slot = first; end != word && slot <= last && slot < HS_SLOTS; slot++)
-        hs_slot_set(v->slots, (uint32_t)slot);
-}
-
-/* "id ip:port@cport,... flags master ping pong epoch link slots..." Returns whether the line is
- * the seed's own. */
-static bool take_line(struct seed *s, char *line)
-{
-    char *rest = NULL;
-    const char *id = strtok_r(line, " ", &rest), *address = strtok_r(NULL, " ", &rest);
-    const char *flags = strtok_r(NULL, " ", &rest), *word;
-    if (flags == NULL || strlen(id) != HS_ID_LEN || strstr(flags, "handshake") != NULL)
-        return false;
-    join_view_add(&s->view, id);
-    for (int field = 3; (word = strtok_r(NULL, " ", &rest)) != NULL; field++)
-        if (field >= SLOTS_FIELD)
-            take_slots(&s->view, word);
-    const char *at = strchr(address, '@');
-    unsigned long cport = at == NULL ? 0 : strtoul(at + 1, NULL, 10);
-    if (strncmp(flags, "myself", 6) != 0 || cport == 0 || cport > UINT16_MAX)
-        return false;
-    s->cport = (uint16_t)cport;
-    return true;
-}
-
+/* False if the reply lacks the seed's own line. */
 static bool take_nodes(struct seed *s, const struct hs_reply *reply)
 {
     bool has_own = false;
-    char *text = hs_alloc(reply->n + 1), *rest = NULL;
-    if (text == NULL)
-        return false;
-    memcpy(text, reply->text, reply->n);
-    text[reply->n] = '\0';
-    for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest))
-        has_own = take_line(s, line) || has_own;
-    hs_free(text);
-    return has_own;
+    struct hs_nodes_reader r = {.rest = hs_text_lines(reply)};
+    for (struct hs_nodes_line line; hs_nodes_next(&r, &line);) {
+        if ((line.flags & HS_NODE_HANDSHAKE) != 0)
+            continue;
+        join_view_add(&s->view, line.id.hex);
+        for (struct hs_nodes_slots item; hs_nodes_next_slots(&line, &item);)
+            for (uint32_t slot = item.first; item.kind == HS_SLOTS_OWNED && slot <= item.last;
+                 slot++)
+                hs_slot_set(s->view.slots, slot);
+        if ((line.flags & HS_NODE_MYSELF) != 0 && line.cport != 0) {
+            s->cport = line.cport;
+            has_own = true;
+        }
+    }
+    return has_own && r.error == NULL;
 }
 
 /* With `monitor` the seeds are guards, which never get the servers' password. */
@@ -103,7 +79,7 @@ static int ask_nodes(struct hs_remote *r, const struct hs_conf *auth, struct see
     else if (err == 0 && reply.type == HS_REPLY_ERROR)
         snprintf(note, NOTE_LEN, "CLUSTER NODES failed with '%.*s'",
                  (int)(reply.n < 100 ? reply.n : 100), reply.text);
-    else if (err != 0 || reply.type != HS_REPLY_BULK || !take_nodes(s, &reply))
+    else if (err != 0 || !take_nodes(s, &reply))
         snprintf(note, NOTE_LEN, "no valid reply to CLUSTER NODES");
     hs_remote_close(r);
     return err;

@@ -1,9 +1,10 @@
 /* replies.c - what a server's replies mean. Only CLUSTER NODES has to succeed. */
 #include "monitor_int.h"
 
+#include "hearsay/server_text.h"
+
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 void source_fail(struct source *s, bool is_refusal, const char *fmt, ...)
@@ -33,19 +34,17 @@ static void quote(const struct hs_reply *r, char *out, size_t out_n)
 
 static void take_info(struct session *session, const struct hs_reply *r)
 {
-    session->is_hearsayd = contains(r, "\nhearsay_version:");
-    session->has_zones =
-        contains(r, "\navailability_zone:") && !contains(r, "\navailability_zone:\r");
-    session->is_before_7_2 =
-        contains(r, "\nredis_version:6.") || contains(r, "\nredis_version:7.0.");
+    struct hs_arg text = hs_text_lines(r), version = hs_info_find(text, "redis_version");
+    session->is_hearsayd = hs_info_find(text, "hearsay_version").n > 0;
+    session->has_zones = hs_info_find(text, "availability_zone").n > 0;
+    session->is_before_7_2 = hs_text_starts(version, "6.") || hs_text_starts(version, "7.0.");
 }
 
 static uint32_t milliseconds(const struct hs_reply *r)
 {
-    char text[16], *end;
-    snprintf(text, sizeof(text), "%.*s", (int)(r->n < sizeof(text) ? r->n : sizeof(text)), r->text);
-    long long ms = strtoll(text, &end, 10);
-    return *end != '\0' || ms <= 0 ? 0 : ms > INT32_MAX ? INT32_MAX : (uint32_t)ms;
+    uint64_t ms = 0;
+    hs_text_number(hs_text_lines(r), UINT64_MAX, &ms);
+    return ms > INT32_MAX ? INT32_MAX : (uint32_t)ms;
 }
 
 static void take_config(struct hs_monitor *m, struct source *s, struct hs_reply r)

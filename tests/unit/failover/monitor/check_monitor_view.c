@@ -228,6 +228,8 @@ START_TEST(a_cluster_is_recognized_by_its_node_ids)
 }
 END_TEST
 
+#define PLAIN " :1@1 master - 0 0 0 connected\n"
+
 static const struct {
     const char *line, *ip_or_why;
 } lines[] = {
@@ -240,8 +242,8 @@ static const struct {
     {ID_A " :1@1 master - 0 0 18446744073709551616 connected", "line 1: invalid time or epoch"},
     {ID_A " :1@1 master - 0 0 0 conn", "line 1: invalid link state"},
     {ID_A " :1@1 master - 0 0 0 connected 16384", "line 1: invalid or duplicate slot range"},
-    {ID_A " :1@1 master\n" ID_A " :1@1 master", "line 2: duplicate node ID"},
-    {ID_A " :1@1 master\n" ID_B " :1@1 master", "line 2: more nodes than cluster-nodes-max allows"},
+    {ID_A PLAIN ID_A PLAIN, "line 2: duplicate node ID"},
+    {ID_A PLAIN ID_B PLAIN, "line 2: more nodes than cluster-nodes-max allows"},
 };
 
 START_TEST(a_line_is_read_or_refused_with_its_reason)

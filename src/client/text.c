@@ -1,0 +1,75 @@
+/* text.c - words, numbers and INFO fields in a server's reply. */
+#include "hearsay/server_text.h"
+
+#include <string.h>
+
+struct hs_arg hs_text_cut(struct hs_arg *rest, char separator)
+{
+    const char *at = memchr(rest->p, separator, rest->n);
+    struct hs_arg head = {rest->p, at != NULL ? (size_t)(at - rest->p) : rest->n};
+    size_t used = head.n + (at != NULL);
+    *rest = (struct hs_arg){rest->p + used, rest->n - used};
+    return head;
+}
+
+bool hs_text_starts(struct hs_arg text, const char *prefix)
+{
+    return text.n >= strlen(prefix) && memcmp(text.p, prefix, strlen(prefix)) == 0;
+}
+
+bool hs_text_is(struct hs_arg text, const char *word)
+{
+    return text.n == strlen(word) && hs_text_starts(text, word);
+}
+
+bool hs_text_number(struct hs_arg text, uint64_t max, uint64_t *out)
+{
+    uint64_t v = 0;
+    for (size_t i = 0; i < text.n; i++)
+        if (text.p[i] < '0' || text.p[i] > '9' || __builtin_mul_overflow(v, 10, &v) ||
+            __builtin_add_overflow(v, (uint64_t)(text.p[i] - '0'), &v) || v > max)
+            return false;
+    *out = v;
+    return text.n > 0;
+}
+
+struct hs_arg hs_text_value(struct hs_arg list, char separator, const char *key)
+{
+    while (list.n > 0) {
+        struct hs_arg pair = hs_text_cut(&list, separator);
+        if (hs_text_is(hs_text_cut(&pair, '='), key))
+            return pair;
+    }
+    return list;
+}
+
+struct hs_arg hs_text_lines(const struct hs_reply *reply)
+{
+    struct hs_arg text = {"", 0};
+    if (reply->type == HS_REPLY_BULK)
+        text = (struct hs_arg){reply->text, reply->n};
+    while (reply->is_cut && text.n > 0 && text.p[text.n - 1] != '\n')
+        text.n--;
+    return text;
+}
+
+bool hs_info_next(struct hs_arg *rest, struct hs_arg *name, struct hs_arg *value)
+{
+    while (rest->n > 0) {
+        *value = hs_text_cut(rest, '\n');
+        value->n -= value->n > 0 && value->p[value->n - 1] == '\r';
+        size_t line_n = value->n;
+        *name = hs_text_cut(value, ':');
+        if (name->n < line_n)
+            return true;
+    }
+    return false;
+}
+
+struct hs_arg hs_info_find(struct hs_arg text, const char *name)
+{
+    for (struct hs_arg field, value; hs_info_next(&text, &field, &value);)
+        if (hs_text_is(field, name))
+            return value;
+    return text;
+}
