@@ -1,17 +1,21 @@
 #!/usr/bin/env python3
 """Runs the tests of this folder against each server in turn, and prints a table.
 
-    trials.py [--side-by-side N] [--without-guards] [SERVER...] [WORD...]
+    trials.py [--side-by-side N] [--without-guards] [--folder DIR] [--percent N]
+              [SERVER...] [WORD...]
 
 SERVER is a redis-server or valkey-server (default: Debian's). With WORDs, only the tests whose
 file or name contains one are run. Each test's output is in build/trials. HS_GUARD_MODE=member
-runs the guards as cluster members.
+runs the guards as cluster members. --percent runs a sample, which depends on the date and the
+server.
 """
 import argparse
 import collections
 import concurrent.futures
+import math
 import os
 import pathlib
+import random
 import re
 import subprocess
 import sys
@@ -28,10 +32,11 @@ class Outcome(typing.NamedTuple):
     told: typing.List[str]  # the lines with its figures
 
 
-def tests(words: typing.Sequence[str]) -> typing.List[typing.Tuple[pathlib.Path, str]]:
+def tests(folder: pathlib.Path,
+          words: typing.Sequence[str]) -> typing.List[typing.Tuple[pathlib.Path, str]]:
     """(file, Class.test) of each, found by their text: importing one would need its servers."""
     found = []
-    for path in sorted(HERE.glob("test_*.py")):
+    for path in sorted(folder.glob("test_*.py")):
         case = ""
         for line in path.read_text().splitlines():
             if match := re.match(r"class (\w+)\(", line):
@@ -66,10 +71,12 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n", maxsplit=1)[0])
     parser.add_argument("--side-by-side", type=int, default=4, metavar="N")
     parser.add_argument("--without-guards", action="store_true")
+    parser.add_argument("--folder", type=pathlib.Path, default=HERE, metavar="DIR")
+    parser.add_argument("--percent", type=int, default=100, metavar="N")
     parser.add_argument("words", nargs="*", metavar="SERVER or WORD")
-    wanted = parser.parse_args()
+    wanted = parser.parse_intermixed_args()
     servers = [w for w in wanted.words if "/" in w] or ["/usr/bin/redis-server"]
-    chosen = tests([w for w in wanted.words if "/" not in w])
+    chosen = tests(wanted.folder, [w for w in wanted.words if "/" not in w])
     if not chosen:
         parser.error("no test has such a name")
     OUT.mkdir(parents=True, exist_ok=True)
@@ -77,10 +84,12 @@ def main() -> int:
     for server in servers:
         version = version_of(server)
         print(f"== {version}{' without guards' if wanted.without_guards else ''}", flush=True)
+        size = min(math.ceil(len(chosen) * wanted.percent / 100), len(chosen))
+        sample = sorted(random.Random(version + time.strftime("%F")).sample(chosen, size))
         with concurrent.futures.ThreadPoolExecutor(wanted.side_by_side) as pool:
             guards = not wanted.without_guards
             running = {pool.submit(run, path, name, server, version, guards): name
-                       for path, name in chosen}
+                       for path, name in sample}
             for done in concurrent.futures.as_completed(running):
                 outcome, name = done.result(), running[done].split(".")[1]
                 counts[outcome.verdict] += 1
@@ -88,8 +97,7 @@ def main() -> int:
                       name.removeprefix("test_").replace("_", " "), flush=True)
                 for line in outcome.told:
                     print(f"{'':15}{line}", flush=True)
-    print(f"{counts['passed']} passed, {counts['FAILED']} failed,"
-          f" {counts['n/a']} for other versions")
+    print(f"{counts['passed']} passed, {counts['FAILED']} failed, {counts['n/a']} skipped")
     return int(counts["FAILED"] > 0)
 
 

@@ -1,12 +1,10 @@
 #!/usr/bin/env python3
 """tools/dev counts what ctest ran, and touches only processes of its own."""
-import os
 import pathlib
 import shutil
 import subprocess
 import tempfile
 import unittest
-import unittest.mock
 
 TOOLS = pathlib.Path(__file__).resolve().parents[2] / "tools"
 CMAKE = "cmake_minimum_required(VERSION 3.25)\nproject(x NONE)\nenable_testing()\n"
@@ -18,7 +16,6 @@ UNBUILT = "add_test(NAME {} COMMAND no-such-program-here)\n"
 
 class Dev(unittest.TestCase):
     def setUp(self):
-        os.environ.pop("HS_RETRY", None)
         held = tempfile.TemporaryDirectory()
         self.addCleanup(held.cleanup)
         self.root = pathlib.Path(held.name).resolve()
@@ -63,7 +60,23 @@ class Dev(unittest.TestCase):
 
     def test_a_skipped_test_is_neither(self):
         tests = PASSES.format("a") + SKIPS.format("b")
-        self.assertEqual(self.summary(tests), (0, "1 passed, 0 failed"))
+        self.assertEqual(self.summary(tests), (0, "1 passed, 0 failed, 1 skipped"))
+
+    def test_skipped_cases_inside_a_test_are_counted_and_named(self):
+        (self.root / "t.py").write_text(
+            "import unittest\nclass T(unittest.TestCase):\n"
+            "    def test_a(self): print('x' * 5000)\n"
+            "    def test_b(self): self.skipTest('needs root')\nunittest.main(verbosity=2)\n")
+        (self.root / "CMakeLists.txt").write_text(
+            CMAKE + f"add_test(NAME a COMMAND python3 -u {self.root}/t.py)\n")
+        done = self.dev("ci", "test")
+        self.assertIn("a: SKIPPED 1 of its cases: needs root", done.stdout)
+        self.assertEqual(done.stdout.splitlines()[-1], "1 passed, 0 failed, 1 skipped")
+
+    def test_an_unknown_step_is_refused(self):
+        done = self.dev("ci", "dance")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("no step 'dance'", done.stderr)
 
     def test_what_failed_is_named_at_the_end_with_the_reason(self):
         (self.root / "CMakeLists.txt").write_text(
@@ -73,28 +86,19 @@ class Dev(unittest.TestCase):
         self.assertEqual(lines[-2][:10], "b: FAILED:")
         self.assertEqual(lines[-1], "c: FAILED: x.c:7:F:t:u:0: why")
 
-    def test_few_that_failed_beside_others_run_once_more_alone(self):
-        flaky = "add_test(NAME {0} COMMAND sh -c \"rm {0} || {{ touch {0}; exit 1; }}\")\n"
-        (self.root / "CMakeLists.txt").write_text(CMAKE + PASSES.format("a") + flaky.format("b"))
-        done = self.dev("test")
-        self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (0, "2 passed, 0 failed"))
-        self.assertIn("b: FLAKY, passed only on retry: ", done.stderr.splitlines()[-1])
-        self.assertEqual(self.summary("".join(map(flaky.format, "cde"))), (1, "0 passed, 3 failed"))
-
-    def test_without_retries_a_flaky_test_fails(self):
+    def test_a_test_that_would_pass_on_a_retry_fails(self):
         flaky = "add_test(NAME b COMMAND sh -c \"rm b || { touch b; exit 1; }\")\n"
-        with unittest.mock.patch.dict(os.environ, HS_RETRY="0"):
-            self.assertEqual(self.summary(PASSES.format("a") + flaky), (1, "1 passed, 1 failed"))
+        self.assertEqual(self.summary(PASSES.format("a") + flaky), (1, "1 passed, 1 failed"))
 
-    def test_interop_fails_when_it_has_no_newer_server(self):
+    def test_interop_fails_when_a_supported_server_is_missing(self):
         (self.root / "CMakeLists.txt").write_text(CMAKE + PASSES.format("interop_x"))
-        for fetch, message in (('die "none could be fetched"', "none could be fetched"),
-                               ("mkdir -p peers/redis-6.2; cp /bin/true peers/redis-6.2/"
-                                "redis-server", "no server newer than")):
-            (self.root / "tools/dev.d/peers.sh").write_text(f"verb_peers() {{ {fetch}; }}\n")
-            done = self.dev("interop", "chosen")
-            self.assertEqual(done.returncode, 1)
-            self.assertIn(message, done.stderr)
+        with open(self.root / "tools/dev.d/peers.sh", "a", encoding="utf-8") as peers:
+            peers.write("peers_lists() { :; }\npeer_from_conda() { peer_bring \"$1\"; }\n"
+                        "peer_bring() { [ $1 = peers/redis-7.4 ] || "
+                        "{ mkdir -p $1; echo 1 >$1/version; }; }\n")
+        done = self.dev("interop", "chosen")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("missing (above): redis-7.4\n", done.stderr)
 
     def interop(self, test):
         (self.root / "CMakeLists.txt").write_text(CMAKE + test)

@@ -41,39 +41,18 @@ verb_build() {
     compile build
 }
 
-# results DIRECTORY [AGAIN]: "passed failed" of its last run, and in failed.txt what to say of it.
-results() {
-    tools/dev.d/results.py "$1/ctest.xml" "${@:2}" 2>"$1/failed.txt"
-}
-
-# run_alone DIRECTORY: what failed beside others once more, with nothing beside it, and the results
-# of that. A test that waits for clocks, servers or threads can be disturbed; any other fails again.
-run_alone() {
-    local dir=$1
-    rm -f "$dir/alone.xml"
-    say "Running the failed tests again, alone:"
-    ctest --test-dir "$dir" --rerun-failed --output-on-failure --output-junit alone.xml \
-        --test-output-size-passed 1000000 </dev/null >&2 || true
-    if [ -s "$dir/alone.xml" ]; then results "$dir" "$dir/alone.xml"; else results "$dir"; fi
-}
-
-# run_tests DIRECTORY CTEST_ARGUMENTS...: ends with a line for each test that failed, and why, and
-# the summary; the exit status follows it. No test at all is a failure too. CMakeLists.txt says
-# which tests take both places of a core.
+# run_tests DIRECTORY CTEST_ARGUMENTS...: ends with a line for each skipped or failed test, and the
+# summary. It fails if a test failed or if none ran. No test is ever retried.
 run_tests() {
-    local dir=$1 passed=0 failed=0 status=0
+    local dir=$1 passed=0 failed=0 skipped=0 status=0
     shift
     rm -f "$dir/ctest.xml"
-    ctest --test-dir "$dir" --output-on-failure --output-junit ctest.xml -j $((2 * JOBS)) "$@" \
-        </dev/null || status=$?
+    # The report needs the whole output, because unittest lists skipped cases throughout.
+    ctest --test-dir "$dir" --output-on-failure --output-junit ctest.xml -j $((2 * JOBS)) \
+        --test-output-size-passed 1000000 --test-output-size-failed 1000000 "$@" </dev/null ||
+        status=$?
     if [ -s "$dir/ctest.xml" ]; then
-        read -r passed failed < <(results "$dir")
-        if [ "$failed" -gt 0 ] && [ "$failed" -le "${alone_max:-0}" ] &&
-            ! grep -qE 'Sanitizer:|runtime error:' "$dir/ctest.xml"; then
-            read -r passed failed < <(run_alone "$dir")
-            [ "$failed" != 0 ] || status=0
-        fi
-        cat "$dir/failed.txt" >&2
+        read -r passed failed skipped <<<"$(tools/dev.d/results.py "$dir/ctest.xml")"
     fi
     if [ $((passed + failed)) = 0 ]; then
         say "No test ran."
@@ -81,16 +60,8 @@ run_tests() {
     elif [ "$failed" != 0 ]; then
         status=1
     fi
-    echo "$passed passed, $failed failed"
+    summary "$passed" "$failed" "$skipped"
     return $status
-}
-
-# run_tests for a whole suite. Up to two failed tests run again, alone. A test that then passes is
-# reported as FLAKY, which is a defect to fix: HS_RETRY=0, as in the nightly job, makes it a
-# failure. A sanitizer report is never retried, because a second run may not show the error.
-run_suite() {
-    local alone_max=${HS_RETRY:-2}
-    run_tests "$@"
 }
 
 # need_for NAMES...: unit and net tests ask for no server and no browser.
@@ -107,14 +78,14 @@ verb_test() {
     need_for "$@"
     verb_build
     if [ "${1:-}" = --rest ]; then
-        run_suite build -L '^ci$' -LE "$SANITIZED_TESTS"
+        run_tests build -L '^ci$' -LE "$SANITIZED_TESTS"
     elif [ $# -gt 0 ]; then
         run_tests build -R "$(
             IFS='|'
             echo "$*"
         )"
     else
-        run_suite build -LE '^ci$'
+        run_tests build -LE '^ci$'
     fi
 }
 
@@ -123,9 +94,7 @@ interop_with() {
     local version status=0
     version=$("$1" --version | sed -E 's/^(Redis|Valkey).* v=([0-9.]+) .*/\L\1-\2/')
     echo "== $version"
-    # The table reads what the tests print, which ctest would cut.
-    HS_REDIS_SERVER=$1 run_suite build -L '^interop$' --test-output-size-passed 1000000 \
-        --test-output-size-failed 1000000 "${@:2}" || status=1
+    HS_REDIS_SERVER=$1 run_tests build -L '^interop$' "${@:2}" || status=1
     [ ! -s build/ctest.xml ] || cp build/ctest.xml "build/interop-$version.xml"
     REPORTS+=("build/interop-$version.xml")
     return $status
@@ -147,8 +116,6 @@ verb_interop() {
     "" | chosen)
         verb_peers
         mapfile -t servers < <(servers_in peers)
-        printf '%s\n' "${servers[@]}" | grep -qv /redis-6 ||
-            die "interop has no server newer than Debian's Redis 7.0 to test (above)"
         ;;
     *)
         [ -d "$dir" ] || die "interop takes nothing, 'chosen', or a directory that holds servers," \

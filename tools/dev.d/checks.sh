@@ -1,11 +1,10 @@
 # shellcheck shell=bash
-# fmt, lint, sanitizers, fuzzing, coverage, and ci, which is all of them.
+# fmt, lint, sanitizers, fuzzing and coverage.
 
 SANITIZED_TESTS='^(unit|net|daemon|interop|monitor|ctl)$'
-THREAD_TESTS='^(unit|net|daemon|monitor)$'
+THREAD_TESTS='^(unit|net|daemon|monitor|threads)$'
 COVERED=(src/gossip/{core,store} src/format/{wire,resp} src/failover/{lease,guard})
-CI_STEP_S=2400 # a dozen steps, so that a run that hangs still ends and says where
-LINTERS="format shell spelling layers pure house python clang_tidy"
+LINTERS="format shell spelling layers pure house python javascript clang_tidy"
 
 # Those of the directories that are there.
 present() {
@@ -46,12 +45,8 @@ verb_observe() {
 verb_clients() {
     local dir=build/clients
     need "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
-    have npm || need nodejs npm
     verb_build
-    mkdir -p $dir
-    cp tests/clients/package.json tests/clients/clients.js $dir
-    (cd $dir && npm install --no-audit --no-fund --loglevel=error >/dev/null) ||
-        die "npm could not install ioredis and redis (above)"
+    npm_install $dir tests/clients/{package.json,clients.js}
     HS_NODE_MODULES=$ROOT/$dir HS_HEARSAYD=$ROOT/build/hearsayd tests/clients/node_clients.py
 }
 
@@ -66,11 +61,25 @@ lint_format() {
     clang_format --dry-run -Werror
 }
 
+# newer_files PATTERN LANGUAGE DIRECTORIES...: without those in tools/lint/LANGUAGE-older.txt, which
+# predate their linter and are left as they are.
+newer_files() {
+    files_of "$1" "${@:3}" | grep -vxFf "tools/lint/$2-older.txt"
+}
+
 lint_clang_tidy() {
     verb_build
-    files_of '*.c' src tools bench | xargs -r -P "$JOBS" -n 1 clang-tidy -p build --quiet \
-        --extra-arg=-Wno-ignored-optimization-argument \
-        2> >(grep -v 'warnings\? generated' >&2)
+    newer_files '*.c' c src tools bench tests |
+        xargs -r -P "$JOBS" -n 1 clang-tidy -p build --quiet \
+            --extra-arg=-Wno-ignored-optimization-argument \
+            2> >(grep -v 'warnings\? generated' >&2)
+}
+
+lint_javascript() {
+    local dir=build/eslint
+    npm_install $dir tools/lint/eslint/{package.json,eslint.config.js}
+    newer_files '*.js' javascript src tools tests docs deploy |
+        xargs $dir/node_modules/.bin/eslint --config $dir/eslint.config.js --max-warnings 0
 }
 
 lint_shell() {
@@ -97,11 +106,9 @@ lint_house() {
     tools/lint/tidy.py .
 }
 
-# All Python but the files of tools/lint/python-older.txt, which are left as they are.
 lint_python() {
     local files programs
-    mapfile -t files < <(files_of '*.py' docs tests tools |
-        grep -vxFf tools/lint/python-older.txt)
+    mapfile -t files < <(newer_files '*.py' python docs tests tools)
     mapfile -t programs < <(printf '%s\n' "${files[@]}" | grep -v '^tests/')
     flake8 --max-line-length 100 "${files[@]}" && mypy --strict "${programs[@]}"
 }
@@ -143,7 +150,7 @@ sanitized() {
     need_dev
     configure_sanitized "$dir" "$sanitizers"
     compile "$dir"
-    run_suite "$dir" -L "$labels"
+    run_tests "$dir" -L "$labels"
 }
 
 verb_asan() {
@@ -259,111 +266,4 @@ verb_other-builds() {
     configure_sanitized build-asan address,undefined
     cmake --build build-asan -j "$JOBS" --target hearsay-sim -- --quiet
     tests/sim/same_hash.sh build/hearsay-sim build-gcc/hearsay-sim build-asan/hearsay-sim
-}
-
-# One step of ci: its tests are added up from its last line; a step without
-# such a line counts as one.
-ci_step() {
-    local name=$1 log=build/ci-$1.log status=0 counts passed failed started=$SECONDS
-    shift
-    echo "== $name"
-    timeout "$CI_STEP_S" "$@" </dev/null 2>&1 | tee "$log" || status=1
-    counts=$(grep -Ex '[0-9]+ passed, [0-9]+ failed' "$log" | tail -n 1) || true
-    read -r passed failed < <(sed 's/[^0-9 ]//g' <<<"${counts:-$((1 - status)) $status}")
-    [ $status = 0 ] || [ "$failed" != 0 ] || failed=1
-    CI_PASSED=$((CI_PASSED + passed))
-    CI_FAILED=$((CI_FAILED + failed))
-    CI_TABLE+=$(printf '\n%-8s %5d passed %5d failed %6d s' "$name" "$passed" "$failed" \
-        $((SECONDS - started)))
-    CI_WHY+=$(why_failed "$log" "$failed" | cut -c -400 | sed "s/^ */$name: /; 1s/^/\n/")
-}
-
-# why_failed LOG FAILED: the lines that name what failed, since of a long log only the end may be
-# kept. Or else the last ones, which name a build that broke or a step that took too long.
-why_failed() {
-    grep -E ': FLAKY, ' "$1" || true
-    [ "$2" != 0 ] || return 0
-    grep -E ': FAILED|^ *FAILED: |^(FAIL|ERROR): ' "$1" | tail -n 20 | grep . || tail -n 5 "$1"
-}
-
-ci_begin() {
-    CI_PASSED=0 CI_FAILED=0 CI_TABLE='' CI_WHY=''
-    mkdir -p build
-}
-
-ci_end() {
-    echo "$CI_TABLE$CI_WHY"
-    echo "$CI_PASSED passed, $CI_FAILED failed"
-    [ $CI_FAILED = 0 ]
-}
-
-verb_ci() {
-    local dev=$ROOT/tools/dev
-    ci_begin
-    [ -n "${HS_CI_TESTED:-}" ] || ci_step test "$dev" test # .ci/run has done it
-    ci_step rest "$dev" test --rest
-    ci_step deps "$dev" deps dev
-    ci_step lint "$dev" lint
-    ci_step builds "$dev" other-builds
-    ci_step asan "$dev" asan
-    ci_step tsan "$dev" tsan
-    # Whether a change passes is not to be a matter of luck: the days and inputs are the same
-    # each time, and new ones are tried at night.
-    ci_step sim "$dev" sim --many 300 --seed-from 1000
-    ci_step mesh "$dev" sim --many 100 --seed-from 100000000000000
-    ci_step promises "$dev" promises
-    ci_step fuzz "$dev" fuzz all 0
-    ci_step deploy "$dev" deploy
-    ci_step observe "$dev" observe
-    ci_step interop "$dev" interop chosen
-    ci_step clients "$dev" clients
-    ci_end
-}
-
-# What finds more the longer it runs, on seeds that each day has for itself. PERCENT of a
-# night, which is seven hours of two cores.
-verb_nightly() {
-    local dev=$ROOT/tools/dev percent=${1:-100} day file CI_STEP_S=28800
-    [[ $percent =~ ^[1-9][0-9]*$ ]] || die "nightly takes a percentage, not '$percent'"
-    day=$(date +%Y%m%d)
-    export HS_RETRY=0
-    ci_begin
-    ci_step sim "$dev" sim --many $((1000 * percent)) --seed-from "${day}00000"
-    ci_step reshard "$dev" sim --many $((100 * percent)) --seed-from "1${day}00000"
-    ci_step mesh "$dev" sim --many $((100 * percent)) --seed-from "10${day}00000"
-    ci_step overlay build/hearsay-sim --quiet --seed "$day" \
-        --scenario tests/sim/long/mesh-pauses-and-losses.scn
-    ci_step hour build/hearsay-sim --quiet --seed "$day" \
-        --scenario tests/sim/long/pauses-and-losses-300-nodes.scn
-    ci_step crowd build/hearsay-sim --quiet --seed "$day" \
-        --scenario tests/sim/long/pauses-and-losses-2000-nodes.scn --for 65s
-    ci_step crowd-tls tools/crowd.py 300 --tls
-    ci_step days env GUARD_SEED="${day}00000" GUARD_DAYS=$((100 * percent)) CK_DEFAULT_TIMEOUT=0 \
-        build/check_guard_days
-    ci_step leases env LEASE_SEED="${day}00000" LEASE_RUNS=$((50 * percent)) CK_DEFAULT_TIMEOUT=0 \
-        build/check_guard_leases_random
-    ci_step prefilter env HS_SEEDS=$((5 * percent)) CK_DEFAULT_TIMEOUT=0 \
-        build/check_core_prefilter_table
-    ci_step trials "$dev" trials all
-    ci_step members env HS_GUARD_MODE=member "$dev" trials
-    ci_step compared env HS_SEED="${day}00" HS_SEEDS=$(((percent + 4) / 5)) "$dev" trials seeds
-    for file in tests/hosts/test_*.py; do # CI runs only the marked tests
-        ci_step "$(basename "$file" .py)" "$file"
-    done
-    ci_step soak env HS_SOAK_S=$((108 * percent)) "$dev" hosts soak
-    ci_step orders tests/interop/test_orders.py --seed "$day" --seeds $(((percent + 9) / 10)) \
-        --rounds 6
-    ci_step fuzz "$dev" fuzz all $((6 * percent))
-    ci_step cover "$dev" cover
-    ci_step promises "$dev" promises
-    ci_step mutate "$dev" mutate -n $((3 * percent)) --seed "$day"
-    ci_step mutate-guard "$dev" mutate --module guard -n "$percent" --seed "$day"
-    ci_step epoll env HS_IO_BACKEND=epoll "$dev" test ^net_ ^daemon_ ^interop_
-    ci_step demo "$dev" on container demo # the README's first two commands
-    ci_step container "$dev" on container test
-    ci_step debian13 "$dev" on debian13 test check_ net_
-    ci_step arm64 "$dev" on arm64 test check_ net_
-    ci_step package "$dev" on arm64 package
-    ci_step deploy "$dev" deploy clone docker hosts
-    ci_end
 }

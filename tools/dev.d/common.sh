@@ -24,3 +24,8 @@ quietly() {
         return 1
     fi
 }
+
+# summary PASSED FAILED SKIPPED: the last line of a run of tests.
+summary() {
+    echo "$1 passed, $2 failed$([ "$3" = 0 ] || echo ", $3 skipped")"
+}

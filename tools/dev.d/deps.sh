@@ -104,6 +104,15 @@ conda_install() {
     return $status
 }
 
+# npm_install DIRECTORY FILES...: copies the files there, and installs what package.json names.
+npm_install() {
+    have npm || need nodejs npm
+    mkdir -p "$1"
+    cp "${@:2}" "$1"
+    (cd "$1" && npm install --no-audit --no-fund --loglevel=error >/dev/null) ||
+        die "npm could not install the packages of $2 (above)"
+}
+
 # The mirror that this host uses for its own release.
 debian_mirror() {
     apt-get indextargets --format '$(SITE) $(RELEASE)' 'Created-By: Packages' |

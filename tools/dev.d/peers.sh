@@ -150,10 +150,10 @@ peer_from_conda() {
     "$1/redis-server" --version >"$1/version"
 }
 
-# What is there already stays. A server that cannot be had is named, and the others
-# come all the same; it fails only if there is none.
+# Servers that are already there stay. It fetches every server that it can, and then fails if a
+# supported version is missing.
 verb_peers() {
-    local peer dir family version there=0
+    local peer dir family version dirs=() missing=()
     case ${1:-} in
     "") ;;
     new) rm -rf peers ;;
@@ -161,20 +161,23 @@ verb_peers() {
     esac
     for peer in "${PEERS[@]}"; do
         read -r dir family version <<<"$peer"
+        dirs+=("peers/$dir")
         if [ ! -s "peers/$dir/version" ]; then
             peers_lists
             peer_bring "peers/$dir" "$family" "$version"
         fi
     done
     for version in "${CONDA_REDIS[@]}"; do
+        dirs+=("peers/redis-$version")
         [ -s "peers/redis-$version/version" ] || peer_from_conda "peers/redis-$version" "$version"
     done
-    for dir in peers/*/; do
-        if [ -s "${dir}version" ]; then
-            echo "${dir%/}: $(cat "${dir}version")"
-            there=$((there + 1))
+    for dir in "${dirs[@]}"; do
+        if [ -s "$dir/version" ]; then
+            echo "$dir: $(cat "$dir/version")"
+        else
+            missing+=("${dir#peers/}")
         fi
     done
     rm -rf peers/.apt
-    [ $there -gt 0 ] || die "none of the servers could be had: is there a network, and a mirror?"
+    [ ${#missing[@]} = 0 ] || die "these supported servers are missing (above): ${missing[*]}"
 }

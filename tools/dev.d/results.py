@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""What ctest's report says: results.py REPORT [AGAIN]
+"""Summarises ctest's JUnit report: results.py REPORT
 
-Prints how many tests passed and failed; on standard error those that skipped themselves, and
-why others failed, a line each. A test that skipped itself is neither passed nor failed; one that
-could not be run failed. AGAIN is the report of a second run of some of them: its results take the
-place of theirs in REPORT.
+Prints the numbers of passed, failed and skipped tests. Standard error gets one line for each failed
+test with the reason, and one for each test that was skipped as a whole or in part. Every skipped
+case inside a test counts as one skipped test. A test that could not be started counts as failed.
 """
 import re
 import sys
@@ -36,36 +35,33 @@ def why(case: tree.Element) -> str:
     return ": ".join(w.strip() for w in words if w)[:LINE_MAX]
 
 
-def put_in_place(report: tree.Element, again: tree.Element) -> None:
-    """The second results; names those that were better."""
-    second = {case.get("name"): case for case in again.findall("testcase")}
-    for i, case in enumerate(report):
-        better = second.get(case.get("name")) if case.tag == "testcase" else None
-        if better is not None:
-            report[i] = better
-            if better.get("status") == "run":
-                tell(case, "FLAKY, passed only on retry")
+def skipped_cases(case: tree.Element) -> tuple[int, str]:
+    """How many cases Python's unittest skipped, and the reasons that it printed."""
+    said = case.findtext("system-out") or ""
+    count = sum(map(int, re.findall(r"^(?:OK|FAILED) \(.*\bskipped=(\d+)", said, re.M)))
+    reasons = dict.fromkeys(re.findall(r"\bskipped ['\"](.*)['\"]$", said, re.M))
+    return count, "; ".join(reasons)
 
 
-def tell(case: tree.Element, what: str) -> None:
-    print(f"{case.get('name')}: {what}: {why(case)}", file=sys.stderr)
+def tell(case: tree.Element, what: str, reason: str) -> None:
+    print(f"{case.get('name')}: {what}: {reason}".removesuffix(": "), file=sys.stderr)
 
 
 def main() -> None:
-    report = tree.parse(sys.argv[1])
-    if len(sys.argv) > 2:
-        put_in_place(report.getroot(), tree.parse(sys.argv[2]).getroot())
-        report.write(sys.argv[1], encoding="unicode")
-    passed = failed = 0
-    for case in report.getroot().findall("testcase"):
-        if is_skipped(case):
-            print(f"{case.get('name')}: skipped", file=sys.stderr)
-        elif case.get("status") == "run":
+    passed = skipped = 0
+    failed = []
+    for case in tree.parse(sys.argv[1]).getroot().findall("testcase"):
+        count, reasons = (1, why(case)) if is_skipped(case) else skipped_cases(case)
+        if count > 0:
+            skipped += count
+            tell(case, "SKIPPED" if is_skipped(case) else f"SKIPPED {count} of its cases", reasons)
+        if case.get("status") == "run":
             passed += 1
-        else:
-            failed += 1
-            tell(case, "FAILED")
-    print(passed, failed)
+        elif not is_skipped(case):
+            failed.append(case)
+    for case in failed:
+        tell(case, "FAILED", why(case))
+    print(passed, len(failed), skipped)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,115 @@
+# shellcheck shell=bash
+# ci and nightly: sequences of other commands, with one summary.
+
+CI_STEP_S=2400 # a step that hangs ends, and the summary names it
+
+# ci_step NAME COMMAND...: adds the counts of the command's last summary line to the totals. A
+# command without such a line counts as one test.
+ci_step() {
+    local name=$1 log=build/ci-$1.log status=0 counts passed failed skipped started=$SECONDS
+    shift
+    [ ${#CI_CHOSEN[@]} = 0 ] || [[ " ${CI_CHOSEN[*]} " == *" $name "* ]] || return 0
+    echo "== $name"
+    timeout "$CI_STEP_S" "$@" </dev/null 2>&1 | tee "$log" || status=1
+    counts=$(grep -Ex '[0-9]+ passed, [0-9]+ failed(, [0-9]+ skipped)?' "$log" | tail -n 1) || true
+    read -r passed failed skipped < <(sed 's/[^0-9 ]//g' <<<"${counts:-$((1 - status)) $status}")
+    [ $status = 0 ] || [ "$failed" != 0 ] || failed=1
+    CI_PASSED=$((CI_PASSED + passed))
+    CI_FAILED=$((CI_FAILED + failed))
+    CI_SKIPPED=$((CI_SKIPPED + ${skipped:-0}))
+    CI_RAN+=" $name"
+    CI_TABLE+=$(printf '\n%-12s %6d passed %4d failed %4d skipped %6d s' "$name" "$passed" \
+        "$failed" "${skipped:-0}" $((SECONDS - started)))
+    CI_WHY+=$(why_failed "$log" "$failed" | cut -c -400 | sed "s/^ */$name: /; 1s/^/\n/")
+}
+
+# why_failed LOG FAILED: the lines that name what failed, because only the end of a long log may be
+# kept. Without such lines it prints the last ones, which show a broken build or a timeout.
+why_failed() {
+    [ "$2" != 0 ] || return 0
+    grep -E ': FAILED|^ *FAILED:? |^(FAIL|ERROR): ' "$1" | tail -n 20 | grep . || tail -n 5 "$1"
+}
+
+# ci_begin [STEP...]: without names, every step runs.
+ci_begin() {
+    CI_CHOSEN=("$@") CI_PASSED=0 CI_FAILED=0 CI_SKIPPED=0 CI_RAN='' CI_TABLE='' CI_WHY=''
+    mkdir -p build
+}
+
+ci_end() {
+    local name
+    echo "$CI_TABLE$CI_WHY"
+    for name in "${CI_CHOSEN[@]}"; do
+        [[ "$CI_RAN " == *" $name "* ]] || die "there is no step '$name'; see tools/dev.d/ci.sh"
+    done
+    summary $CI_PASSED $CI_FAILED $CI_SKIPPED
+    [ $CI_FAILED = 0 ]
+}
+
+verb_ci() {
+    local dev=$ROOT/tools/dev
+    ci_begin "$@"
+    [ -n "${HS_CI_TESTED:-}" ] || ci_step test "$dev" test # .ci/run has done it
+    ci_step rest "$dev" test --rest
+    ci_step deps "$dev" deps dev
+    ci_step lint "$dev" lint
+    ci_step builds "$dev" other-builds
+    ci_step asan "$dev" asan
+    ci_step tsan "$dev" tsan
+    # The seeds and inputs are fixed, so that luck decides nothing. The nightly job tries new ones.
+    ci_step sim "$dev" sim --many 300 --seed-from 1000
+    ci_step mesh "$dev" sim --many 100 --seed-from 100000000000000
+    ci_step promises "$dev" promises
+    ci_step fuzz "$dev" fuzz all 0
+    ci_step deploy "$dev" deploy
+    ci_step observe "$dev" observe
+    ci_step interop "$dev" interop chosen
+    ci_step clients "$dev" clients
+    ci_end
+}
+
+# nightly [PERCENT [STEP...]]: the long runs, with seeds from the date. A whole night takes seven
+# hours on two cores.
+verb_nightly() {
+    local dev=$ROOT/tools/dev percent=${1:-100} day CI_STEP_S=28800
+    [[ $percent =~ ^[1-9][0-9]*$ ]] || die "nightly takes a percentage, not '$percent'"
+    day=$(date +%Y%m%d)
+    ci_begin "${@:2}"
+    verb_build
+    ci_step sim "$dev" sim --many $((1000 * percent)) --seed-from "${day}00000"
+    ci_step reshard "$dev" sim --many $((100 * percent)) --seed-from "1${day}00000"
+    ci_step mesh "$dev" sim --many $((100 * percent)) --seed-from "10${day}00000"
+    ci_step overlay build/hearsay-sim --quiet --seed "$day" \
+        --scenario tests/sim/long/mesh-pauses-and-losses.scn
+    ci_step hour build/hearsay-sim --quiet --seed "$day" \
+        --scenario tests/sim/long/pauses-and-losses-300-nodes.scn
+    ci_step crowd build/hearsay-sim --quiet --seed "$day" \
+        --scenario tests/sim/long/pauses-and-losses-2000-nodes.scn --for 65s
+    ci_step crowd-tls tools/crowd.py 300 --tls
+    ci_step days env GUARD_SEED="${day}00000" GUARD_DAYS=$((100 * percent)) CK_DEFAULT_TIMEOUT=0 \
+        build/check_guard_days
+    ci_step leases env LEASE_SEED="${day}00000" LEASE_RUNS=$((50 * percent)) CK_DEFAULT_TIMEOUT=0 \
+        build/check_guard_leases_random
+    ci_step prefilter env HS_SEEDS=$((5 * percent)) CK_DEFAULT_TIMEOUT=0 \
+        build/check_core_prefilter_table
+    ci_step trials "$dev" trials all --percent "$percent"
+    ci_step members env HS_GUARD_MODE=member "$dev" trials --percent "$percent"
+    ci_step compared env HS_SEED="${day}00" HS_SEEDS=$(((percent + 4) / 5)) "$dev" trials seeds
+    ci_step hosts "$dev" trials --folder tests/hosts --side-by-side 1 --percent "$percent"
+    ci_step soak env HS_SOAK_S=$((108 * percent)) "$dev" hosts soak
+    ci_step orders tests/interop/test_orders.py --seed "$day" --seeds $(((percent + 9) / 10)) \
+        --rounds 6
+    ci_step fuzz "$dev" fuzz all $((6 * percent))
+    ci_step cover "$dev" cover
+    ci_step promises "$dev" promises
+    ci_step mutate "$dev" mutate -n $((3 * percent)) --seed "$day"
+    ci_step mutate-guard "$dev" mutate --module guard -n "$percent" --seed "$day"
+    ci_step epoll env HS_IO_BACKEND=epoll "$dev" test ^net_ ^daemon_ ^interop_
+    ci_step demo "$dev" on container demo # the README's first two commands
+    ci_step container "$dev" on container test
+    ci_step debian13 "$dev" on debian13 test check_ net_
+    ci_step arm64 "$dev" on arm64 test check_ net_
+    ci_step package "$dev" on arm64 package
+    ci_step deploy "$dev" deploy clone docker hosts
+    ci_end
+}
