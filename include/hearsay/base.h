@@ -130,6 +130,15 @@ const char *hs_password_parse(const char *s, size_t n, char out[HS_PASSWORD_LEN]
 /* The same from a file. */
 const char *hs_password_read(const char *path, char out[HS_PASSWORD_LEN]);
 
+/* 64-bit FNV-1a. Files and messages contain such hashes, so the function must not change. */
+static inline uint64_t hs_hash(const void *p, size_t n)
+{
+    uint64_t h = UINT64_C(0xcbf29ce484222325);
+    for (size_t i = 0; i < n; i++)
+        h = (h ^ ((const uint8_t *)p)[i]) * UINT64_C(0x100000001b3);
+    return h;
+}
+
 /* A seeded generator (xoshiro256**): same seed, same sequence, everywhere. */
 struct hs_prng {
     uint64_t s[4];

@@ -10,9 +10,7 @@
 
 uint64_t events_hash(const void *p, size_t n, uint64_t seed)
 {
-    uint64_t h = seed ^ 0xcbf29ce484222325U;
-    for (size_t i = 0; i < n; i++)
-        h = (h ^ ((const uint8_t *)p)[i]) * 0x100000001b3U;
+    uint64_t h = hs_hash((const uint64_t[]){hs_hash(p, n), seed}, 2 * sizeof(seed));
     return h ^ h >> 29;
 }
 

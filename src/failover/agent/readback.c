@@ -47,20 +47,12 @@ int readback_generation(struct mnl_socket *nl, uint32_t *out)
 
 /* ---- the fingerprint: a sum, because the kernel lists elements in no fixed order ---- */
 
-static uint64_t hash(const void *p, size_t n)
-{
-    uint64_t h = UINT64_C(14695981039346656037);
-    for (size_t i = 0; i < n; i++)
-        h = (h ^ ((const uint8_t *)p)[i]) * UINT64_C(1099511628211);
-    return h;
-}
-
 static void add_object(const struct nlmsghdr *h, void *sum)
 {
     /* The header before the attributes holds the generation. */
     size_t off = sizeof(struct nfgenmsg);
     *(uint64_t *)sum +=
-        hash(mnl_nlmsg_get_payload_offset(h, off), mnl_nlmsg_get_payload_len(h) - off);
+        hs_hash(mnl_nlmsg_get_payload_offset(h, off), mnl_nlmsg_get_payload_len(h) - off);
 }
 
 struct visitor {
@@ -96,7 +88,7 @@ static void add_element(struct nftnl_set_elem *e, void *sum)
 {
     uint32_t n = 0;
     const void *key = nftnl_set_elem_get(e, NFTNL_SET_ELEM_KEY, &n);
-    *(uint64_t *)sum += hash(key, key != NULL ? n : 0);
+    *(uint64_t *)sum += hs_hash(key, key != NULL ? n : 0);
 }
 
 int readback_fingerprint(struct mnl_socket *nl, const struct ruleset *r, uint64_t *out)

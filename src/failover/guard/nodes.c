@@ -7,10 +7,7 @@
 
 static uint32_t hash(const struct hs_guard *g, const struct hs_node_id *id)
 {
-    uint64_t h = 0xcbf29ce484222325u;
-    for (int i = 0; i < HS_ID_LEN; i++)
-        h = (h ^ (uint8_t)id->hex[i]) * 0x100000001b3u;
-    return (uint32_t)(h >> 32) & (g->buckets_n - 1);
+    return (uint32_t)(hs_hash(id->hex, HS_ID_LEN) >> 32) & (g->buckets_n - 1);
 }
 
 static bool is_id(const struct node *n, const struct hs_node_id *id)

@@ -4,13 +4,9 @@
  */
 #include "hearsay/lease.h"
 
-/* FNV-1a. */
 uint64_t hs_lease_run(const char *run_id, size_t n)
 {
-    uint64_t h = 0xcbf29ce484222325u;
-    for (size_t i = 0; i < n; i++)
-        h = (h ^ (uint8_t)run_id[i]) * 0x100000001b3u;
-    return h;
+    return hs_hash(run_id, n);
 }
 
 const char *hs_lease_state_name(enum hs_lease_state s)

@@ -39,15 +39,6 @@ struct hs_ledger {
     char path[];
 };
 
-/* FNV-1a. It detects torn writes, not tampering. */
-static uint64_t checksum(const char *text, size_t n)
-{
-    uint64_t h = 0xcbf29ce484222325u;
-    for (size_t i = 0; i < n; i++)
-        h = (h ^ (uint8_t)text[i]) * 0x100000001b3u;
-    return h;
-}
-
 /* ---- reading, at start ---- */
 
 /* 0 if the slot is not valid. Terminates the slot. */
@@ -56,7 +47,7 @@ static uint64_t sequence_of(char *slot)
     slot[SLOT_LEN - 1] = '\0';
     const char *end = strstr(slot, "\nend ");
     if (end == NULL || strncmp(slot, header, strlen(header)) != 0 ||
-        strtoull(end + 5, NULL, 16) != checksum(slot, (size_t)(end - slot)))
+        strtoull(end + 5, NULL, 16) != hs_hash(slot, (size_t)(end - slot)))
         return 0;
     return strtoull(slot + strlen(header), NULL, 10);
 }
@@ -130,7 +121,7 @@ static void put_slot(const struct hs_ledger *l, char *slot)
     for (uint32_t i = 0; i < promises_n; i++)
         n += snprintf(slot + n, LINE_LEN, "\npromise %.*s %" PRIu64 " %" PRIu32, HS_ID_LEN,
                       promises[i].server.hex, promises[i].term, promises[i].ms);
-    n += snprintf(slot + n, LINE_LEN, "\nend %016" PRIx64, checksum(slot, (size_t)n));
+    n += snprintf(slot + n, LINE_LEN, "\nend %016" PRIx64, hs_hash(slot, (size_t)n));
     slot[n] = '\n';
 }
 

@@ -320,11 +320,7 @@ struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor)
 
 uint32_t hs_net_reactor_for(const struct hs_net *n, const char *ip)
 {
-    uint32_t hash = 2166136261u; /* FNV-1a */
-
-    for (; *ip != '\0'; ip++)
-        hash = (hash ^ (uint8_t)*ip) * 16777619u;
-    return hash % n->conf.reactors;
+    return (uint32_t)(hs_hash(ip, strlen(ip)) % n->conf.reactors);
 }
 
 bool hs_net_has_subscribers(const struct hs_net *n, uint32_t reactor)

@@ -33,16 +33,6 @@ bool nodesconf_number(const char *p, size_t n, uint64_t max, uint64_t *out)
     return n > 0;
 }
 
-/* Ids are random, so any of their bytes spread well (FNV-1a over all of them,
- * because a file can be made up). */
-static uint32_t id_hash(const char *id)
-{
-    uint32_t h = 2166136261u;
-    for (size_t i = 0; i < HS_ID_LEN; i++)
-        h = (h ^ (uint8_t)id[i]) * 16777619u;
-    return h;
-}
-
 uint16_t nodesconf_node(struct nodesconf *p, const struct hs_arg *id, const char *what)
 {
     if (id->n != HS_ID_LEN || !hs_wire_id_valid((const uint8_t *)id->p)) {
@@ -51,7 +41,7 @@ uint16_t nodesconf_node(struct nodesconf *p, const struct hs_arg *id, const char
         return HS_TOPO_NONE;
     }
     struct hs_topo *t = p->t;
-    uint32_t at = id_hash(id->p) & p->table_mask;
+    uint32_t at = (uint32_t)(hs_hash(id->p, HS_ID_LEN) >> 32) & p->table_mask;
     for (; p->table[at] != 0; at = (at + 1) & p->table_mask) {
         uint16_t ix = (uint16_t)(p->table[at] - 1);
         if (memcmp(t->nodes[ix].id.hex, id->p, HS_ID_LEN) == 0)
