@@ -302,7 +302,7 @@ enum hs_guard_io_access guard_io_access(const struct hs_guard_io *p, hs_ix node)
 void guard_io_trust_update(struct hs_guard_io *p);
 /* A server's reply to CLUSTER NODES, with its own line; and to INFO replication. */
 void guard_io_trust_listing(struct hs_guard_io *p, hs_ix source, const struct hs_reply *r,
-                            const struct listed *self);
+                            const struct hs_nodes_line *self);
 void guard_io_trust_info(struct hs_guard_io *p, hs_ix source, const struct info_extra *x);
 
 /* ---- switchover.c ---- */

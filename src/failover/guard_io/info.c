@@ -8,18 +8,17 @@
 enum { CONFIRMING_LAG_S = 2 };
 
 struct field {
-    const char *name, *value;
-    size_t name_n, value_n;
+    struct hs_arg name, value;
 };
 
 static bool is(const struct field *f, const char *name)
 {
-    return f->name_n == strlen(name) && memcmp(f->name, name, f->name_n) == 0;
+    return hs_text_is(f->name, name);
 }
 
 static bool says(const struct field *f, const char *value)
 {
-    return f->value_n == strlen(value) && memcmp(f->value, value, f->value_n) == 0;
+    return hs_text_is(f->value, value);
 }
 
 int64_t guard_io_number(const char *text, size_t n)
@@ -33,60 +32,47 @@ int64_t guard_io_number(const char *text, size_t n)
 
 static int64_t number(const struct field *f)
 {
-    return guard_io_number(f->value, f->value_n);
+    return guard_io_number(f->value.p, f->value.n);
+}
+
+/* The number of a key in a list such as "offset=14,lag=0"; -1 if there is none. */
+static int64_t item(const struct field *f, const char *key)
+{
+    struct hs_arg value = hs_text_value(f->value, ',', key);
+    return value.n > 0 ? guard_io_number(value.p, value.n) : -1;
 }
 
 /* "db0:keys=3,expires=0": how many. Valkey 9 may have several. */
 static int64_t keys(const struct field *f)
 {
-    struct field keys = *f;
-    if (f->name_n < 3 || memcmp(f->name, "db", 2) != 0 || f->value_n < 5 ||
-        memcmp(f->value, "keys=", 5) != 0)
-        return 0;
-    keys.value += 5;
-    keys.value_n -= 5;
-    return number(&keys);
+    return hs_text_starts(f->name, "db") && hs_text_starts(f->value, "keys=") ? item(f, "keys") : 0;
 }
 
-/* FNV-1a of the value. */
 static uint64_t hash(const struct field *f)
 {
-    uint64_t h = 0xcbf29ce484222325u;
-    for (size_t i = 0; i < f->value_n; i++)
-        h = (h ^ (uint8_t)f->value[i]) * 0x100000001b3u;
-    return h;
+    return hs_hash(f->value.p, f->value.n);
 }
 
 /* "slave0:ip=10.0.0.2,port=6379,state=online,..." */
 static void take_replica(const struct field *f, struct info_extra *x)
 {
-    const char *port = memmem(f->value, f->value_n, ",port=", 6);
-    if (x->replicas_n == GUARD_IO_REPLICAS_MAX || port == NULL || memcmp(f->value, "ip=", 3) != 0)
+    struct hs_arg ip = hs_text_value(f->value, ',', "ip");
+    if (x->replicas_n == GUARD_IO_REPLICAS_MAX || ip.n == 0 || item(f, "port") < 0)
         return;
     struct address *a = &x->replicas[x->replicas_n++];
-    snprintf(a->ip, sizeof(a->ip), "%.*s", (int)(port - f->value - 3), f->value + 3);
-    a->port = (uint16_t)guard_io_number(port + 6, f->value_n - (size_t)(port + 6 - f->value));
+    snprintf(a->ip, sizeof(a->ip), "%.*s", (int)ip.n, ip.p);
+    a->port = (uint16_t)item(f, "port");
 }
 
 static bool is_replica_line(const struct field *f)
 {
-    return f->name_n > 5 && memcmp(f->name, "slave", 5) == 0 && f->name[5] != '_';
-}
-
-/* The number after `key` in a list such as "offset=14,lag=0"; -1 if there is none. */
-static int64_t item(const struct field *f, const char *key)
-{
-    const char *at = memmem(f->value, f->value_n, key, strlen(key));
-    if (at == NULL)
-        return -1;
-    at += strlen(key);
-    return guard_io_number(at, f->value_n - (size_t)(at - f->value));
+    return hs_text_starts(f->name, "slave") && f->name.n > 5 && f->name.p[5] != '_';
 }
 
 /* A replica acknowledges every second. During its full sync it has acknowledged offset 0. */
 static bool is_confirming(const struct field *f)
 {
-    return item(f, ",offset=") > 0 && item(f, ",lag=") <= CONFIRMING_LAG_S;
+    return item(f, "offset") > 0 && item(f, "lag") <= CONFIRMING_LAG_S;
 }
 
 static void take_health(const struct field *f, struct hs_guard_health *h)
@@ -130,7 +116,7 @@ static void take(const struct field *f, struct hs_guard_info *i)
     if (is(f, "role"))
         i->is_replica = says(f, "slave");
     else if (is(f, "master_host"))
-        snprintf(i->master_ip, sizeof(i->master_ip), "%.*s", (int)f->value_n, f->value);
+        snprintf(i->master_ip, sizeof(i->master_ip), "%.*s", (int)f->value.n, f->value.p);
     else if (is(f, "master_port"))
         i->master_port = (uint16_t)number(f);
     else if (is(f, "master_link_status"))
@@ -151,10 +137,10 @@ static void take(const struct field *f, struct hs_guard_info *i)
     else if (is(f, "loading") || is(f, "rdb_changes_since_last_save") ||
              is(f, "rdb_last_load_keys_loaded") || is(f, "rdb_last_load_keys_expired"))
         i->changes += number(f);
-    else if (is(f, "errorstat_CLUSTERDOWN") && f->value_n > 6)
-        i->downs = number(&(struct field){.value = f->value + 6, .value_n = f->value_n - 6});
+    else if (is(f, "errorstat_CLUSTERDOWN"))
+        i->downs = item(f, "count");
     else if (is(f, "run_id"))
-        i->run = hs_lease_run(f->value, f->value_n);
+        i->run = hs_lease_run(f->value.p, f->value.n);
     else if (is(f, "master_replid"))
         i->history = hash(f);
     else if (is_replica_line(f))
@@ -165,27 +151,9 @@ static void take(const struct field *f, struct hs_guard_info *i)
         i->up_s = number(f);
     else if (is(f, "valkey_version")) /* from 8.1, a second order restarts the election */
         i->restarts_a_vote =
-            number(f) > 8 || (number(f) == 8 && f->value_n > 2 && f->value[2] > '0');
+            number(f) > 8 || (number(f) == 8 && f->value.n > 2 && f->value.p[2] > '0');
     else
         i->keys += keys(f);
-}
-
-/* Reads the next "name:value" line from *p. */
-static bool next_field(const char **p, const char *end, struct field *f)
-{
-    while (*p < end) {
-        const char *line = *p, *newline = memchr(line, '\n', (size_t)(end - line));
-        const char *stop = newline != NULL ? newline : end;
-        *p = newline != NULL ? newline + 1 : end;
-        stop -= newline != NULL && stop > line && stop[-1] == '\r';
-        const char *colon = memchr(line, ':', (size_t)(stop - line));
-        if (colon != NULL) {
-            *f =
-                (struct field){line, colon + 1, (size_t)(colon - line), (size_t)(stop - colon - 1)};
-            return true;
-        }
-    }
-    return false;
 }
 
 static bool has_section(const struct hs_reply *r, const char *heading)
@@ -216,10 +184,10 @@ static void clear_sections(const struct hs_reply *r, struct hs_guard_info *info)
 void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
                          struct info_extra *extra)
 {
-    const char *p = r->text, *end = r->text + r->n;
+    struct hs_arg rest = hs_text_lines(r);
     *extra = (struct info_extra){0};
     clear_sections(r, info);
-    for (struct field f; next_field(&p, end, &f);) {
+    for (struct field f; hs_info_next(&rest, &f.name, &f.value);) {
         take(&f, info);
         take_health(&f, &info->health);
         take_extra(&f, extra);

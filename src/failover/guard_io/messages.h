@@ -6,21 +6,12 @@
 #define GUARD_IO_MESSAGES_H
 
 #include "hearsay/guard_io.h"
+#include "hearsay/server_text.h"
 
 struct address {
     char ip[HS_IP_LEN];
     uint16_t port;
 };
-
-/* ---- listing.c ---- */
-struct listed { /* a line of CLUSTER NODES */
-    struct hs_node_id id;
-    struct address address;
-    bool is_myself, has_slots, no_failover;
-};
-/* Removes the next valid line from *rest. */
-bool guard_io_listing_next(struct hs_reply *rest, struct listed *out);
-bool guard_io_listing_self(const struct hs_reply *r, struct listed *out);
 
 /* ---- info.c ---- */
 enum { GUARD_IO_REPLICAS_MAX = 16 }; /* of one master; further ones are ignored */

@@ -101,17 +101,17 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
 static void got_nodes(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
 {
     struct lane *l = &p->lanes[c->node];
-    struct listed self;
+    struct hs_nodes_line self;
     if (guard_io_is_denial(r)) {
         guard_io_permission_refused(p, &l->listing);
         p->trust.is_listing_refused |= !l->wrong_user && !hs_reply_starts(r, "NOAUTH");
     }
-    if (r->type != HS_REPLY_BULK || !guard_io_listing_self(r, &self))
+    if (!hs_nodes_self(hs_text_lines(r), &self))
         return;
     l->listing.state = HS_GUARD_IO_GRANTED;
     guard_io_trust_listing(p, c->node, r, &self);
     l->status.settings.knows_no_failover = true;
-    l->status.settings.no_failover = self.no_failover;
+    l->status.settings.no_failover = (self.flags & HS_NODE_NOFAILOVER) != 0;
 }
 
 /* Who is no replica any more has won already. */

@@ -85,23 +85,25 @@ static bool is_numeric(const char *host)
 }
 
 void guard_io_trust_listing(struct hs_guard_io *p, hs_ix source, const struct hs_reply *r,
-                            const struct listed *self)
+                            const struct hs_nodes_line *self)
 {
-    struct hs_reply rest = *r;
-    struct listed line;
+    struct hs_nodes_reader nodes = {.rest = hs_text_lines(r)};
+    struct hs_nodes_line line;
     /* Valkey can announce other addresses to clients than on the bus. Then only ids compare. */
-    bool by_id = self->address.ip[0] != '\0' && is_numeric(self->address.ip) &&
-                 !is_at(hs_guard_node(p->guard, source), self->address.ip, self->address.port);
+    bool by_id = self->ip[0] != '\0' && is_numeric(self->ip) &&
+                 !is_at(hs_guard_node(p->guard, source), self->ip, self->port);
     if (p->trust.unlisted_n == 0 || !is_trusted(p, source))
         return;
     p->trust.is_listing_refused = false;
-    while (guard_io_listing_next(&rest, &line)) {
-        hs_ix ix = line.has_slots ? hs_guard_find(p->guard, &line.id) : HS_NIL;
+    while (hs_nodes_next(&nodes, &line)) {
+        hs_ix ix = line.slots_n > 0 && (line.flags & HS_NODE_MASTER) != 0
+                       ? hs_guard_find(p->guard, &line.id)
+                       : HS_NIL;
         if (ix == HS_NIL || p->lanes[ix].status.access != HS_GUARD_IO_ACCESS_UNLISTED)
             continue;
         const struct hs_guard_node *n = hs_guard_node(p->guard, ix);
-        if (by_id || is_at(n, line.address.ip, line.address.port) ||
-            (!is_numeric(line.address.ip) && has_port(n, line.address.port)))
+        if (by_id || is_at(n, line.ip, line.port) ||
+            (!is_numeric(line.ip) && has_port(n, line.port)))
             grant(p, ix);
     }
 }

@@ -9,7 +9,8 @@ static struct info_extra extra;
 
 static void parse(const char *text, struct hs_guard_info *i)
 {
-    guard_io_parse_info(&(struct hs_reply){.text = text, .n = strlen(text)}, i, &extra);
+    guard_io_parse_info(&(struct hs_reply){.type = HS_REPLY_BULK, .text = text, .n = strlen(text)},
+                        i, &extra);
 }
 
 static struct hs_guard_info info(const char *text)
