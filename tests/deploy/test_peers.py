@@ -47,10 +47,11 @@ class Scripts(unittest.TestCase):
     def view(self, node):
         return {f[0]: f for f in map(str.split, node.call("cluster", "nodes").splitlines())}
 
-    def hand_over(self, node, seconds=40, **more):
+    def hand_over(self, node, seconds=40, status=0, **more):
         done = subprocess.run([SCRIPTS / "hand-over", str(seconds)], env=self.env(node, **more),
                               text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, timeout=90, check=True)
+                              stderr=subprocess.STDOUT, timeout=90, check=False)
+        self.assertEqual(done.returncode, status, done.stdout)
         return done.stdout
 
 
@@ -179,7 +180,7 @@ class BesideStores(Scripts):
         self.wait(lambda: self.view(a)[second][3] == first)
         self.assertIn(f"127.0.0.1:{self.stores[1].port}@", self.view(a)[second][1])
 
-        wrong = self.hand_over(a, HEARSAY_PEER_PORT=str(self.stores[1].port))
+        wrong = self.hand_over(a, status=2, HEARSAY_PEER_PORT=str(self.stores[1].port))
         self.assertIn(f"at port {self.stores[1].port} its hearsayd does not answer", wrong)
         self.assertIn("HEARSAY_PEER_PORT", wrong)
         self.assertIn("is the master now", self.hand_over(a))
@@ -188,7 +189,10 @@ class BesideStores(Scripts):
         self.assertIn("is the master now", self.hand_over(b, HEARSAY_PEER_PORT=str(a.port)))
         self.wait(lambda: self.view(a)[second][3] == first)  # b tells it once that is on disk
         self.assertEqual(b.call("config", "set", "requirepass", "secret"), "OK")
-        self.assertIn("takes no commands from here: 'NOAUTH", self.hand_over(a))
+        self.assertIn("takes no commands from here: 'NOAUTH", self.hand_over(a, status=2))
+        self.assertIn(f"{b.port}: 'NOAUTH", self.hand_over(b, status=2))
+        b.stop()
+        self.assertIn("Connection refused", self.hand_over(b, status=2))
 
 
 if __name__ == "__main__":

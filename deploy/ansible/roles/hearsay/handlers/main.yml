@@ -14,6 +14,10 @@
 - name: Hand the slots over
   ansible.builtin.command: /usr/share/hearsay/hand-over 30
   environment: "{{ hearsay_client_env }}"
+  when: "'cluster_state:' in hearsay_before.stdout"
+  # Without a password, replicas take no commands from other hosts.
+  register: hearsay_handed
+  failed_when: hearsay_handed.rc != 0 and hearsay_password | length > 0
   listen: Restart the node
 
 - name: Restart
