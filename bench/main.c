@@ -1,6 +1,7 @@
 /* main.c - hearsay-bench: every peer of a cluster but one, in one process. */
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "bench.h"
 
@@ -13,7 +14,8 @@ static int run_once(const struct options *o)
         return refuse("not enough memory");
     int status = o->mode == MODE_ECHO ? echo_run(o, &r) : run(o, &r, samples);
     if (r.is_complete) {
-        report_text(stdout, o, &r);
+        bool is_json_on_stdout = o->json != NULL && strcmp(o->json, "-") == 0;
+        report_text(is_json_on_stdout ? stderr : stdout, o, &r);
         if ((o->json != NULL && !report_json(o, &r)) ||
             (o->plot != NULL && !report_svg(o, &r, samples)))
             status = 2;

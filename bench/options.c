@@ -1,6 +1,8 @@
 /* options.c - parses the command line from one table, and fills in the defaults of each mode. */
 #include "options.h"
 
+#include "sys.h"
+
 #include <errno.h>
 #include <getopt.h>
 #include <stddef.h>
@@ -28,6 +30,7 @@ enum kind {
     TEXT,
     NUMBER,
     TIME,
+    PASS_FILE,
     SEED,
     TARGET,
     MODE,
@@ -41,7 +44,8 @@ enum kind {
 /* What a value has to look like, for error messages. */
 static const char *const formats[] = {
     [TEXT] = "a value",
-    [TIME] = "a time such as 500ms, 5s or 2m",
+    [TIME] = "a time of up to a day, such as 500ms, 5s or 2m",
+    [PASS_FILE] = "a file that holds the password",
     [SEED] = "a number",
     [TARGET] = "a host and a port, such as localhost:7100 or [::1]:7100",
     [MODE] = "steady, flood, storm, publish, topology, join or echo",
@@ -56,9 +60,10 @@ static const struct row {
     const char *name;
     enum kind kind;
     size_t off;
-    uint32_t min, max; /* of a NUMBER */
+    uint32_t min, max; /* of a NUMBER; a TIME has a minimum in ms */
 } rows[] = {
     {"pass", TEXT, AT(password), 0, 0}, /* the first row is also -a */
+    {"pass-file", PASS_FILE, 0, 0, 0},
     {"user", TEXT, AT(user), 0, 0},
     {"target", TARGET, 0, 0, 0},
     {"bus-port", NUMBER, AT(bus_port), 1, 65535},
@@ -81,7 +86,7 @@ static const struct row {
     {"warmup", TIME, AT(warmup_ms), 0, 0},
     {"duration", TIME, AT(duration_ms), 0, 0},
     {"form-timeout", TIME, AT(form_ms), 0, 0},
-    {"node-timeout", NUMBER, AT(node_timeout_ms), 1, DAY_MS},
+    {"node-timeout", TIME, AT(node_timeout_ms), 1, 0},
     {"full-rate", FLAG, AT(full_rate), 0, 0},
     {"kill", NUMBER, AT(kill_percent), 0, 100},
     {"silent", FLAG, AT(silent), 0, 0},
@@ -128,35 +133,49 @@ static bool parse_range(const char *text, uint32_t min, uint32_t max, uint32_t *
     return true;
 }
 
-static bool parse_time(const char *text, uint32_t *to)
+/* A bare number means seconds, but milliseconds for the node timeout, as in the target's directive.
+ */
+static bool parse_time(const char *text, const struct row *row, uint32_t *to)
 {
-    char *end;
-    double v = strtod(text, &end);
-    double unit = strcmp(end, "ms") == 0  ? 1
-                  : strcmp(end, "s") == 0 ? 1000
-                  : strcmp(end, "m") == 0 ? 60000
-                                          : -1;
+    int64_t us;
 
-    if (end == text || unit < 0 || !(v >= 0 && v * unit <= DAY_MS))
+    if (!hs_duration_parse(text, row->off == AT(node_timeout_ms) ? HS_US_PER_MS : HS_US_PER_S,
+                           &us) ||
+        us / HS_US_PER_MS < row->min || us / HS_US_PER_MS > DAY_MS)
         return false;
-    *to = (uint32_t)(v * unit);
+    *to = (uint32_t)(us / HS_US_PER_MS);
     return true;
 }
 
-/* HOST:PORT. An IPv6 address may stand in brackets. */
-static bool parse_target(const char *text, struct options *o)
+/* Returns NULL, or what is wrong. `port` is the next argument if that is a number. */
+static const char *parse_target(const char *text, const char *port, struct options *o)
 {
-    const char *colon = strrchr(text, ':');
+    static struct hs_endpoint e; /* the options point into it */
+    char whole[2 * HS_PASSWORD_LEN];
 
-    if (colon == NULL || !parse_range(colon + 1, 1, 65535, &o->port))
-        return false;
-    size_t len = (size_t)(colon - text);
-    if (len >= 2 && text[0] == '[' && text[len - 1] == ']') {
-        text++;
-        len -= 2;
-    }
-    snprintf(o->host, sizeof(o->host), "%.*s", (int)len, text);
-    return len > 0 && len < sizeof(o->host);
+    if (snprintf(whole, sizeof(whole), "%s %s", text, port != NULL ? port : "") >=
+        (int)sizeof(whole))
+        return "the address is too long";
+    const char *why = hs_endpoint_parse(whole, 0, &e);
+    if (why != NULL)
+        return why;
+    snprintf(o->host, sizeof(o->host), "%s", e.host);
+    o->port = e.port;
+    o->bus_port = o->bus_port != 0 ? o->bus_port : e.bus_port;
+    o->use_tls = o->use_tls || e.uses_tls;
+    if (o->user == NULL && e.user[0] != '\0')
+        o->user = e.user;
+    if (o->password == NULL && e.password[0] != '\0')
+        o->password = e.password;
+    return NULL;
+}
+
+static const char *read_password(const char *path, struct options *o)
+{
+    static char password[HS_PASSWORD_LEN];
+
+    o->password = password;
+    return hs_password_read(path, password);
 }
 
 /* The index of text in words, or of the NULL that ends them. */
@@ -169,7 +188,9 @@ static uint32_t find_word(const char *text, const char *const *words)
     return i;
 }
 
-static bool set(struct options *o, const struct row *row, const char *value, const char *next)
+/* False if the value is invalid, with the cause in *why if there is more to say than the format. */
+static bool set(struct options *o, const struct row *row, const char *value, const char *next,
+                const char **why)
 {
     void *field = (char *)o + row->off;
 
@@ -183,11 +204,13 @@ static bool set(struct options *o, const struct row *row, const char *value, con
     case NUMBER:
         return parse_range(value, row->min, row->max, field);
     case TIME:
-        return parse_time(value, field);
+        return parse_time(value, row, field);
     case SEED:
         return parse_number(value, &o->seed);
     case TARGET:
-        return parse_target(value, o);
+        return (*why = parse_target(value, next, o)) == NULL;
+    case PASS_FILE:
+        return (*why = read_password(value, o)) == NULL;
     case MODE:
         o->mode = (enum mode)find_word(value, modes);
         return o->mode != MODES;
@@ -243,6 +266,8 @@ static const char *conflict(const struct options *o)
 
     if (o->port == 0 && o->compare[0] == NULL && o->echo_port == 0)
         return "no target given. Name a fresh node with --target HOST:PORT";
+    if (o->compare[0] != NULL && o->json != NULL && strcmp(o->json, "-") == 0)
+        return "--compare prints a table, and no JSON";
     if (o->suspect_percent > 0 && o->mode != MODE_FLOOD)
         return "--suspect needs --mode flood";
     if (o->is_overlay &&
@@ -257,16 +282,25 @@ static const char *conflict(const struct options *o)
     return NULL;
 }
 
-static void print_bad_value(const struct row *row, const char *value)
+static int refuse_value(const struct row *row, const char *value, const char *why)
 {
-    fprintf(stderr, "hearsay-bench: --%s needs ", row->name);
-    if (row->kind == NUMBER)
-        fprintf(stderr, "a number, %u to %u", row->min, row->max);
-    else
-        fputs(formats[row->kind], stderr);
-    if (value != NULL)
-        fprintf(stderr, ", not '%s'", value);
-    fputc('\n', stderr);
+    char range[64], shown[256];
+    const char *format = row->kind == NUMBER ? range : formats[row->kind];
+
+    snprintf(range, sizeof(range), "a number, %u to %u", row->min, row->max);
+    if (value == NULL)
+        return refuse("--%s needs %s", row->name, format);
+    return refuse("--%s needs %s, not '%s'%s%s", row->name, format,
+                  hs_redact(value, shown, sizeof(shown)), why != NULL ? ": " : "",
+                  why != NULL ? why : "");
+}
+
+/* The argument after an option's value if it belongs to that option, or NULL. */
+static const char *second_value(const struct row *row, const char *next)
+{
+    bool is_number = next != NULL && next[0] != '\0' && next[strspn(next, "0123456789")] == '\0';
+
+    return row->kind == COMPARE || (row->kind == TARGET && is_number) ? next : NULL;
 }
 
 static bool takes_value(const struct row *row)
@@ -293,24 +327,21 @@ static int read_arguments(struct options *o, int argc, char **argv)
             help_print();
             return 0;
         }
-        if (row == NULL) {
-            fprintf(stderr, "hearsay-bench: unknown option '%s'. See --help.\n", argv[optind - 1]);
-            return 2;
-        }
+        if (row == NULL && optopt > 0 && optopt < ROW_FIRST)
+            return refuse("unknown option '-%c'. See --help.", optopt);
+        if (row == NULL) /* the value of --password=... must not be printed */
+            return refuse("unknown option '%.*s'. See --help.", (int)strcspn(argv[optind - 1], "="),
+                          argv[optind - 1]);
         if (row->kind == VERSION) {
             puts("hearsay-bench " HS_VERSION);
             return 0;
         }
-        if (code == ':' || !set(o, row, optarg, argv[optind])) {
-            print_bad_value(row, code == ':' ? NULL : optarg);
-            return 2;
-        }
-        optind += row->kind == COMPARE;
+        const char *why = NULL, *next = second_value(row, argv[optind]);
+        if (code == ':' || !set(o, row, optarg, next, &why))
+            return refuse_value(row, code == ':' ? NULL : optarg, why);
+        optind += next != NULL;
     }
-    if (optind == argc)
-        return -1;
-    fprintf(stderr, "hearsay-bench: unexpected argument '%s'. See --help.\n", argv[optind]);
-    return 2;
+    return optind == argc ? -1 : refuse("unexpected argument '%s'. See --help.", argv[optind]);
 }
 
 bool options_parse(struct options *o, int argc, char **argv, int *status)
@@ -319,7 +350,6 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
     const char *password = getenv("REDISCLI_AUTH");
 
     *o = (struct options){.peer_port = 20000,
-                          .password = password != NULL && password[0] != '\0' ? password : NULL,
                           .peers = 1000,
                           .threads = 1,
                           .links = UNSET,
@@ -340,6 +370,8 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
     *status = read_arguments(o, argc, argv);
     if (*status >= 0)
         return false;
+    if (o->password == NULL && password != NULL && password[0] != '\0')
+        o->password = password;
     if (conflict(o) != NULL) {
         fprintf(stderr, "hearsay-bench: %s. See --help.\n", conflict(o));
         *status = 2;

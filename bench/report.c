@@ -230,8 +230,9 @@ bool report_json(const struct options *o, const struct result *r)
         return false;
     }
     proc_machine(machine, sizeof(machine));
-    fprintf(f, "{\n  \"mode\": \"%s\",\n  \"machine\": \"%s\",\n  \"unit\": \"%s\"",
-            mode_name(o->mode), machine, result_unit(o));
+    fprintf(f, "{\n  \"mode\": \"%s\",\n  \"machine\": ", mode_name(o->mode));
+    hs_json_print(f, machine, strlen(machine));
+    fprintf(f, ",\n  \"unit\": \"%s\"", result_unit(o));
     fprintf(f, ",\n  \"peer_type\": \"%s\"", o->is_overlay ? "hearsayd" : "redis");
     json_number(f, "peers", o->peers);
     json_number(f, "links", o->links);

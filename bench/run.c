@@ -76,6 +76,7 @@ static void print_faults(const struct bench *b)
         for (uint32_t f = 0; f < FAULTS; f++) {
             uint64_t n = atomic_load(&b->workers[i].faults[f]);
             if (n > 0) {
+                hs_make_printable(b->workers[i].fault_text[f]); /* it may quote the target */
                 fprintf(stderr, "wrong reply (%s, %llu times): %s\n", fault_name((enum fault)f),
                         (unsigned long long)n, b->workers[i].fault_text[f]);
             }

@@ -1,10 +1,13 @@
 /* sys.c - clocks, error messages, signals and socket addresses. */
 #include "sys.h"
 
+#include "hearsay/base.h"
+
 #include <arpa/inet.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 atomic_bool is_interrupted;
@@ -27,13 +30,18 @@ void sleep_ms(uint32_t ms)
 
 int refuse(const char *fmt, ...)
 {
+    char raw[2048], text[sizeof(raw)];
     va_list ap;
 
-    fputs("hearsay-bench: ", stderr);
     va_start(ap, fmt);
-    vfprintf(stderr, fmt, ap);
+    vsnprintf(raw, sizeof(raw), fmt, ap);
     va_end(ap);
-    fputc('\n', stderr);
+    hs_redact(raw, text, sizeof(text));
+    fputs("hearsay-bench: ", stderr);
+    for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
+        hs_make_printable(line); /* it may quote the target */
+        fprintf(stderr, "%s\n", line);
+    }
     return 2;
 }
 

@@ -136,12 +136,11 @@ def measure(server: Server, load: Load, log: pathlib.Path, options: Sequence[str
                                   capture_output=True, text=True, timeout=RUN_S, check=False)
         except subprocess.TimeoutExpired as e:
             raise Failure(f"the run took more than {RUN_S} s") from e
-        text, brace, rest = done.stdout.partition("{\n")
         with log.open("a") as out:
-            out.write(f"{server.name}: {' '.join(words)}\n{text}{done.stderr}\n")
-        if not brace:
+            out.write(f"{server.name}: {' '.join(words)}\n{done.stderr}\n")
+        if not done.stdout:
             raise Failure((done.stderr.strip().splitlines() or ["no figures"])[0])
-        figures: Figures = {k: v for k, v in json.loads(brace + rest).items()
+        figures: Figures = {k: v for k, v in json.loads(done.stdout).items()
                             if not isinstance(v, str)}
         if server == HEARSAYD:
             figures["entries_examined"] = field(call(node.port, "INFO hearsay"),

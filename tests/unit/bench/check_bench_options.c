@@ -56,6 +56,11 @@ START_TEST(values_have_bounds)
         {{"--target", "127.0.0.1:7000", "--mode", "leave", NULL}, 2},
         {{"--target", "127.0.0.1:7000", "--duration", "500ms", NULL}, -1},
         {{"--target", "127.0.0.1:7000", "--duration", "1x", NULL}, 2},
+        {{"--target", "127.0.0.1", "7000", "--node-timeout", "15s", NULL}, -1},
+        {{"--target", "127.0.0.1:7000", "--node-timeout", "0", NULL}, 2},
+        {{"--target", "127.0.0.1:7000", "--duration", "25h", NULL}, 2},
+        {{"--target", "127.0.0.1:7000", "--pass-file", "/nonexistent", NULL}, 2},
+        {{"--target", "a:1,b:2", NULL}, 2},
         {{"--compare", "a", NULL}, 2},
         {{"--compare", "a", "b", NULL}, -1},
         {{"--bla", "3", NULL}, 2},
@@ -93,6 +98,21 @@ START_TEST(an_ipv6_address_loses_its_brackets)
 }
 END_TEST
 
+START_TEST(a_url_gives_what_no_option_gives)
+{
+    struct options o;
+
+    ck_assert_int_eq(parse((const char *[]){"--user", "me", "--target", "rediss://u:p@db:1",
+                                            "--node-timeout", "2000", NULL},
+                           &o),
+                     -1);
+    ck_assert_str_eq(o.user, "me");
+    ck_assert_str_eq(o.password, "p");
+    ck_assert(o.use_tls);
+    ck_assert_uint_eq(o.node_timeout_ms, 2000);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("bench/options");
@@ -101,6 +121,7 @@ int main(void)
     tcase_add_test(tc, values_have_bounds);
     tcase_add_test(tc, a_mode_says_what_the_command_line_does_not);
     tcase_add_test(tc, an_ipv6_address_loses_its_brackets);
+    tcase_add_test(tc, a_url_gives_what_no_option_gives);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
