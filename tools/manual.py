@@ -39,7 +39,8 @@ MORE = {
             ("3", "A broken invariant; the last line of the log names it.")]),
     ],
     "hearsayctl": [
-        ("ENVIRONMENT", [("REDISCLI_AUTH", "The password, unless --pass is given."),
+        ("ENVIRONMENT", [("HEARSAY_ADDR", "The node's address, unless --host is given."),
+                         ("REDISCLI_AUTH", "The password, unless --pass is given."),
                          ("NO_COLOR", "If set and not empty, output has no colour.")])],
     "hearsay-bench": [
         ("ENVIRONMENT", [("REDISCLI_AUTH", "The password, unless --pass is given.")])],

@@ -18,11 +18,13 @@ BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build")).resolve()
 sys.path.insert(0, str(ROOT / "tests"))
 from ports import free_port  # noqa: E402
 
-ENV = {k: v for k, v in os.environ.items() if k not in ("REDISCLI_AUTH", "NO_COLOR")}
+ENV = {k: v for k, v in os.environ.items()
+       if k not in ("HEARSAY_ADDR", "REDISCLI_AUTH", "NO_COLOR")}
 
 
 def command(port, *words):
-    return [str(word) for word in (BUILD / "hearsayctl", "-p", port, *words)]
+    """port None: without -p."""
+    return [str(word) for word in (BUILD / "hearsayctl", *(("-p", port) if port else ()), *words)]
 
 
 def ctl(port, *words, stdin="", **env):

@@ -3,7 +3,7 @@ import collections
 import os
 import unittest
 
-from rig import Case, ctl, report, until
+from rig import Case, ctl, free_port, report, until
 
 
 class Create(Case):
@@ -73,6 +73,57 @@ class Create(Case):
         until(lambda: report(nodes[0].port, "status")["slots_assigned"] == 1)
         nodes[1].kill()
         self.expect(self.create(nodes, "--yes"), 2, nodes[1].address)
+
+    def test_sidecars_are_reached_without_their_stores(self):
+        nodes = []
+        for name in "abcd":
+            join = ("--join", nodes[0].address) if nodes else ()
+            nodes.append(self.node("--cluster-announce-port", free_port(), *join,
+                                   "--cluster-announce-human-nodename", f"store-{name}"))
+        plan = report(nodes[0].port, "create", "--nodes", 4, "--replicas", 1, "--yes")["shards"]
+        status = report(nodes[0].port, "status")
+        master = next(n for n in status["nodes"] if n["address"] == plan[0]["master"])
+        self.expect(ctl(nodes[0].port, "status"), 0, master["name"])
+        self.assertEqual(report(nodes[0].port, "why", master["name"])["node"], master["id"])
+        self.expect(ctl(nodes[0].port, "switchover", master["name"]), 0, plan[0]["replicas"][0])
+
+    def test_a_sidecar_that_cannot_be_found_is_named(self):
+        first = self.node("--cluster-announce-port", free_port())
+        self.node("--cluster-announce-port", free_port(), "--cluster-port", free_port() + 10000,
+                  "--join", first.address)
+        self.expect(self.create([first] * 2, "--yes"), 2, "cluster-announce-port")
+
+
+class Switchover(Case):
+    def test_hearsayd_nodes_need_no_guard(self):
+        nodes = {n.address: n for n in self.joined(3)}
+        port = next(iter(nodes.values())).port
+        shard = report(port, "create", "--nodes", 3, "--replicas", 2, "--yes")["shards"][0]
+        master, behind, ahead = (nodes[a] for a in (shard["master"], *shard["replicas"]))
+        self.expect(ctl(port, "switchover", ahead.address), 1, "is a replica")
+        self.expect(ctl(port, "switchover", master.address, "--to", master.address), 1,
+                    "is not a replica of")
+        for node, offset in ((master, 7), (ahead, 7), (behind, 3)):
+            node.call("HEARSAY", "OFFSET", offset)
+        until(lambda: sorted(row[13] for row in nodes[master.address].call(
+            "HEARSAY", "STATUS")[-1]) == [3, 7, 7])
+        self.expect(ctl(master.port, "switchover", master.host, master.port), 0,
+                    f"{ahead.address} took over from {master.address}")
+        self.assertEqual(ahead.call("ROLE")[0], "master")
+        until(lambda: ahead.call("CLUSTER", "NODES").count(ahead.call("CLUSTER", "MYID")) == 3)
+        self.expect(ctl(ahead.port, "switchover", ahead.address, "--to", behind.address), 1,
+                    "did not take over")
+        self.assertEqual(ahead.call("ROLE")[0], "master")
+
+    def test_a_node_without_data_never_takes_the_slots_of_a_server(self):
+        server = self.redis()
+        server.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+        node = self.node("--join", server.address)
+        until(lambda: report(node.port, "status")["slots_assigned"] == 16384)
+        node.call("CLUSTER", "REPLICATE", server.call("CLUSTER", "MYID"))
+        until(lambda: report(node.port, "status")["ok"])
+        self.expect(ctl(node.port, "switchover", server.address), 1, "only a guard")
+        self.assertEqual(server.call("ROLE")[0], "master")
 
 
 if __name__ == "__main__":

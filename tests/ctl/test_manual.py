@@ -21,6 +21,14 @@ class Manual(Case):
             for option in options:
                 self.assertRegex((ROOT / "docs" / page).read_text(), rf"(?m)^\| .*`{option}[ `]")
 
+    def test_help_describes_each_command_with_only_its_options(self):
+        section = run(BUILD / "hearsayctl", "help").stdout.split("Commands:")[1].split("\n\n")[0]
+        for name in set(re.findall(r"(?m)^  (\w+)", section)) - {"help"}:
+            text = self.expect(run(BUILD / "hearsayctl", "help", name), 0, f"[OPTION...] {name}")
+            self.assertEqual(text, run(BUILD / "hearsayctl", name, "--help").stdout)
+            self.assertEqual("--follow" in text, name == "events")
+        self.expect(run(BUILD / "hearsayctl", "help", "state"), 2, "unknown command")
+
     def test_commands_are_in_the_man_page_and_the_completions(self):
         out = self.directory()
         self.expect(run(ROOT / "tools/manual.py", out, BUILD / "hearsayd", BUILD / "hearsayctl"), 0)

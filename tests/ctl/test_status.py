@@ -83,6 +83,7 @@ class Status(Case):
         self.assertNotRegex(ctl(port, "--json", "status").stdout, "[\x1b\x9b]")
         self.assertEqual(report(port, "status")["warnings"], [nasty.decode(errors="replace")])
         self.expect(ctl(self.scripted(b"-ERR \x1b[2J\r\n"), "resume"), 1, "refused: ?[2J")
+        self.assertIn("\x1b[2J", report(self.scripted(b"-ERR \x1b[2J\r\n"), "resume")["error"])
 
     def test_colour_needs_a_terminal(self):
         port = self.scripted(view([row(1, [0, 16383])]))
@@ -105,6 +106,51 @@ class Connections(Case):
         self.expect(ctl(port, "-h", "localhost", "events", REDISCLI_AUTH="secret"), 0)
         self.expect(ctl(1, "-s", path, "--user", "default", "-a", "secret", "events"), 0)
 
+    def test_addresses_as_people_type_them(self):
+        port, closed = self.node("--bind", "127.0.0.1", "-::1").port, free_port()
+        for words in (("-h", f"127.0.0.1:{port}"), ("-h", "127.0.0.1", port),
+                      ("-h", f"localhost {port}"), ("-h", f"127.0.0.1:{port}@1"),
+                      ("-h", f"127.0.0.1:{closed},127.0.0.1:{port}"),
+                      ("-h", "[127.0.0.1]", "-p", port), ("-u", f"redis://127.0.0.1:{port}/0")):
+            self.expect(ctl(None, *words, "events", HEARSAY_ADDR="not an:address"), 0)
+        self.expect(ctl(None, "events", HEARSAY_ADDR=f"127.0.0.1:{port}"), 0)
+        self.expect(ctl(port, "events", HEARSAY_ADDR=f"127.0.0.1:{closed}"), 0)
+        self.expect(ctl(port, "events", HEARSAY_ADDR="a:b"), 2, "HEARSAY_ADDR 'a:b': the port")
+        self.expect(ctl(port, "-h", f"127.0.0.1:{closed}", "events"), 2, "only one port")
+        self.expect(ctl(port, "why", "127.0.0.1", closed), 1, "no node matches")
+
+    def test_a_password_comes_from_a_url_or_a_file_and_is_never_printed(self):
+        port, path = self.node("--requirepass", "s3cr@t").port, self.directory() / "password"
+        url = f"redis://default:s3cr%40t@127.0.0.1:{port}"
+        path.write_bytes(b"\xef\xbb\xbfs3cr@t\r\n")
+        self.expect(ctl(port, "--pass-file", path, "events", REDISCLI_AUTH="wrong"), 0)
+        self.expect(ctl(None, "events", HEARSAY_ADDR=url, REDISCLI_AUTH="wrong"), 0)
+        self.expect(ctl(port, "--pass-file", path.parent / "none", "events"), 2, "No such file")
+        no_auth = self.scripted(b"-ERR unknown command 'AUTH', with args: 's3cr@t'\r\n")
+        for words in ((url,), ("-h", url + "x", "events"), ("-p", url, "events"),
+                      ("-h", url, "why", url + "x"), ("--password=s3cr@t", "events"),
+                      ("-h", url.replace("redis://", ""), "events"),
+                      ("-p", no_auth, "-a", "s3cr@t", "events")):
+            done = ctl(None, "--json", *words)
+            self.assertFalse(json.loads(done.stdout)["ok"])
+            self.assertNotIn("s3cr", done.stdout + done.stderr)
+
+    def test_watch_outlives_the_node_and_ends_with_its_reader(self):
+        node = self.node()
+        with subprocess.Popen(command(node.port, "--json", "status", "-w", "--interval", "20ms"),
+                              env=ENV, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as watch:
+            try:
+                rounds = map(json.loads, watch.stdout)
+                self.assertEqual(next(rounds)["slots_assigned"], 0)
+                node.call("CLUSTER", "ADDSLOTS", 1)
+                until(lambda: next(rounds)["slots_assigned"] == 1)
+                node.kill()
+                until(lambda: "cannot connect" in next(rounds).get("error", ""))
+                watch.stdout.close()
+                self.assertEqual(watch.wait(30), 0)
+            finally:
+                watch.kill()
+
     def test_tls_verifies_the_server(self):
         place, port = self.directory(), free_port()
         cert, key = place / "cert", place / "key"
@@ -116,6 +162,8 @@ class Connections(Case):
         until(lambda: ctl(port, *client, "--cacert", cert, "events").returncode == 0)
         self.expect(ctl(port, *client, "events"), 2, "is refused: self-signed")
         self.expect(ctl(port, *client, "--insecure", "events"), 0)
+        self.expect(ctl(None, "-u", f"rediss://127.0.0.1:{port}", *client[1:], "--insecure",
+                        "events"), 0)
         self.expect(ctl(port, "events"), 2, "--tls")
         self.expect(ctl(port, "--tls", "--cacert", place / "none", "events"), 2, "cannot load")
 

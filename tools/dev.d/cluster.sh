@@ -13,7 +13,7 @@ UP_NODE_MB=8
 UP_OPTIONS=(--cluster-node-timeout 5000 --join "127.0.0.1:$UP_PORT")
 
 up_ctl() {
-    env -u REDISCLI_AUTH "$UP_BUILD/hearsayctl" "$@"
+    env -u REDISCLI_AUTH -u HEARSAY_ADDR "$UP_BUILD/hearsayctl" "$@"
 }
 
 up_ports() {

@@ -25,7 +25,7 @@ static void make_master(const struct plan *p, const struct options *o, uint32_t 
     member_open(&s, o, p->masters[shard]->node, &self);
     while (takes_epoch && self.epoch < *epoch && hs_clock().mono.ms < until) {
         sleep_ms(2);
-        member_reload(&s, &self);
+        member_reload(&s, o, &self);
     }
     /* A new epoch on a node that has gained slots since the survey could override a failover. */
     if (self.nodes[0].slots_n > 0 || self.nodes[0].is_replica)
@@ -35,7 +35,7 @@ static void make_master(const struct plan *p, const struct options *o, uint32_t 
     if (takes_epoch)
         server_call(&s, WORDS("CLUSTER", "BUMPEPOCH"));
     server_call(&s, WORDS("CLUSTER", "ADDSLOTSRANGE", first, last));
-    member_reload(&s, &self);
+    member_reload(&s, o, &self);
     *epoch = self.epoch;
     cluster_free(&self);
     server_close(&s);

@@ -22,6 +22,18 @@ static enum node_state parse_state(const struct hs_reply *name)
     return NODE_UNREACHABLE;
 }
 
+/* Releases up to 1.2.1 do not send these fields. */
+static void parse_optional_fields(struct node *n, struct hs_reply row)
+{
+    struct hs_reply name, bus_port, offset;
+    if (!hs_reply_shift(&row, &name) || !hs_reply_shift(&row, &bus_port) ||
+        !hs_reply_shift(&row, &offset))
+        return;
+    reply_copy(&name, n->name, sizeof(n->name));
+    n->bus_port = (uint16_t)bus_port.number;
+    n->offset = offset.number;
+}
+
 static void parse_node(struct node *n, const struct server *s, struct hs_reply row)
 {
     struct hs_reply f[FIELDS], first, last;
@@ -37,6 +49,7 @@ static void parse_node(struct node *n, const struct server *s, struct hs_reply r
     n->is_replica = hs_reply_equals(&f[ROLE], "replica");
     n->state = parse_state(&f[STATE]);
     n->epoch = f[EPOCH].number;
+    parse_optional_fields(n, row);
     while (hs_reply_shift(&f[SLOTS], &first) && hs_reply_shift(&f[SLOTS], &last)) {
         if (first.number < 0 || first.number > last.number || last.number >= HS_SLOTS ||
             n->slots_n >= HS_SLOTS)
@@ -69,6 +82,9 @@ void cluster_parse(struct cluster *c, const struct server *s, struct hs_reply re
                                                    : CLUSTER_UNKNOWN,
         .monitors = reply_field(reply, "monitors").number != 0,
         .is_watch_only = reply_field(reply, "watch-only").number != 0,
+        .own_port =
+            (uint16_t)reply_field(reply, s->remote.ssl != NULL ? "tls-port" : "port").number,
+        .own_bus_port = (uint16_t)reply_field(reply, "bus-port").number,
         .epoch = reply_field(reply, "epoch").number,
         .open_slots = reply_field(reply, "open-slots").number,
         .known = reply_field(reply, "known").number,

@@ -18,12 +18,14 @@ struct range {
 
 struct node {
     char id[HS_ID_LEN + 1], master_id[HS_ID_LEN + 1]; /* master_id is "" for a master */
-    char ip[HS_IP_LEN], hostname[NAME_LEN], zone[NAME_LEN];
+    char ip[HS_IP_LEN], hostname[NAME_LEN], zone[NAME_LEN], name[NAME_LEN];
     char address[ADDRESS_LEN]; /* ip:port */
     uint16_t port;             /* the TLS port if the connection uses TLS */
+    uint16_t bus_port;         /* 0 if unknown */
+    uint16_t admin_port;       /* where its hearsayd listens, once member_locate() has found it */
     bool is_replica;
     enum node_state state;
-    int64_t epoch;
+    int64_t epoch, offset;
     struct range *ranges;
     uint32_t ranges_n, slots_n;
 };
@@ -32,7 +34,8 @@ enum cluster_state { CLUSTER_OK, CLUSTER_FAIL, CLUSTER_UNKNOWN };
 
 struct cluster {
     enum cluster_state state;
-    bool monitors, is_watch_only; /* of the node that answered */
+    bool monitors, is_watch_only;    /* of the node that answered */
+    uint16_t own_port, own_bus_port; /* on which that node listens; 0 if unknown */
     char hash[HASH_LEN];
     int64_t epoch, open_slots, known, handshakes, events_oldest, events_newest;
     struct {
@@ -54,7 +57,7 @@ void cluster_free(struct cluster *c);
 /* node.c */
 void node_set_address(struct node *n, const struct server *s, uint16_t port, uint16_t tls_port);
 void node_add_range(struct node *n, uint16_t first, uint16_t last);
-/* The node that the user named by ID, ID prefix or address; NULL if there is none. */
+/* The node that the user named by ID, ID prefix, name or address; NULL if there is none. */
 const struct node *node_find(const struct node *nodes, uint32_t nodes_n, const char *name);
 _Noreturn void node_reject(const char *name);
 /* By host, then port, with numbers in numeric order. */

@@ -8,19 +8,53 @@
 
 #include "hearsay/client.h"
 
+enum { ENTRIES_MAX = 16 };
+
+/* An address of the node to ask. */
+struct entry {
+    char host[HS_ENDPOINT_HOST_LEN];
+    uint16_t port;
+};
+
 struct options {
-    struct hs_remote_conf remote; /* of the node named on the command line */
+    struct hs_remote_conf remote;      /* without host and port */
+    struct entry entries[ENTRIES_MAX]; /* the first that accepts a connection is used */
+    uint32_t entries_n;
     struct hs_remote_tls_conf tls;
     const char *user, *password;
-    bool use_tls, all, yes, follow;
-    int64_t replicas, nodes, last, wait_ms;
-    enum exit_status (*run)(const struct options *o);
+    const char *node, *to; /* the NODE argument, and --to */
+    bool use_tls, all, yes, follow, watch;
+    int64_t replicas, nodes, last, wait_ms, interval_ms;
+    const struct command *command;
     char **args; /* the words after the command */
     int args_n;
 };
 
 /* options.c. Exits after --help, --version or a usage error. */
 void options_parse(struct options *o, int argc, char **argv);
+
+/* entry.c. Sets the entries, and the credentials and TLS that a URL implies. hosts is NULL and
+ * port is 0 if the command line has none. */
+void entry_choose(struct options *o, const char *hosts, uint16_t port);
+/* "HOST PORT" as one text if the second word is a port, otherwise NULL. */
+const char *entry_join_port(const char *host, const char *word, char out[HS_PASSWORD_LEN]);
+
+/* commands.c */
+struct command {
+    const char *name, *arguments;
+    const char *options; /* the letters of the options that apply only to some commands */
+    int args_min, args_max;
+    enum exit_status (*run)(const struct options *o);
+    const char *summary, *details, *example;
+};
+
+extern const struct command commands[];
+extern const size_t commands_n;
+/* Ends the program if there is no such command, or if name is NULL. */
+const struct command *command_find(const char *name);
+
+/* watch.c. Returns once per interval, each time in a new process that then runs the command. */
+void watch_repeat(const struct options *o);
 
 /* duration.c. A bare number means seconds. Returns milliseconds, or -1 if invalid. */
 int64_t duration_parse(const char *text);
@@ -29,6 +63,7 @@ const char *duration_text(int64_t ms);
 
 /* help.c */
 void help_print(void);
+void help_print_command(const struct command *c);
 
 /* server.c */
 enum { ADDRESS_LEN = 272 };
@@ -40,6 +75,8 @@ struct server {
 
 /* Connects and authenticates. host NULL: the node named on the command line. */
 void server_open(struct server *s, const struct options *o, const char *host, uint16_t port);
+/* The same for a host, but false if the connection or the login fails. */
+bool server_try_open(struct server *s, const struct options *o, const char *host, uint16_t port);
 void server_close(struct server *s);
 /* Returns error replies too, except those that deny access. */
 struct hs_reply server_try(struct server *s, const char *const *words, size_t words_n);

@@ -1,4 +1,4 @@
-/* guard.c - the commands for guards: check, switchover, pause and resume. */
+/* guard.c - the commands for guards: check, pause and resume. */
 #include "cluster.h"
 
 #include <inttypes.h>
@@ -6,7 +6,7 @@
 #include <string.h>
 
 enum {
-    SWITCHOVER_MS = 60000, /* the guard gives up sooner, and says why */
+    REASON_MAX = 127, /* bytes that a guard keeps */
     PAUSE_MAX_S = 7 * 24 * 3600,
     TEXT_LEN = 1024,
 };
@@ -83,32 +83,20 @@ static enum exit_status report(struct server *s, const struct hs_reply *reply, c
     bool ok = !hs_reply_starts(reply, "OK, but");
     reply_copy(reply, text, sizeof(text));
     server_close(s);
-    const char *message = ok && done != NULL ? done : text;
-    if (output_is_json()) {
-        json_open(NULL, '{');
-        json_bool("ok", ok);
-        json_string("message", message);
-        json_close('}');
-    } else {
-        say_line(ok ? PLAIN : YELLOW, "%s", message);
-    }
-    return ok ? EXIT_OK : EXIT_REFUSED;
+    return say_outcome(ok, ok ? done : text);
 }
 
-enum exit_status run_switchover(const struct options *o)
+/* The guard would cut in the middle of a character. */
+static void shorten_reason(char *reason)
 {
-    struct server s;
-    struct cluster c;
-    server_open(&s, o, NULL, 0);
-    cluster_fetch(&c, &s);
-    const struct node *n = node_find(c.nodes, c.nodes_n, o->args[0]);
-    if (n == NULL)
-        node_reject(o->args[0]);
-    s.remote.reply_ms += SWITCHOVER_MS;
-    progress("Switching over from %s", n->address);
-    struct hs_reply reply = server_call(&s, WORDS("HEARSAY", "GUARD", "SWITCHOVER", n->id));
-    cluster_free(&c);
-    return report(&s, &reply, NULL);
+    size_t n = REASON_MAX;
+    if (strlen(reason) <= n)
+        return;
+    while (n > 0 && ((uint8_t)reason[n] & 0xc0) == 0x80)
+        n--;
+    reason[n] = '\0';
+    fprintf(stderr, "hearsayctl: the guards keep only the first %d bytes of the reason\n",
+            REASON_MAX);
 }
 
 enum exit_status run_pause(const struct options *o)
@@ -124,6 +112,7 @@ enum exit_status run_pause(const struct options *o)
         size_t used = strlen(reason);
         snprintf(reason + used, sizeof(reason) - used, "%s%s", i > 1 ? " " : "", o->args[i]);
     }
+    shorten_reason(reason);
     snprintf(done, sizeof(done), "Guards are paused for %s. 'hearsayctl resume' ends the pause.",
              duration_text(ms));
     server_open(&s, o, NULL, 0);

@@ -14,7 +14,9 @@ int main(int argc, char **argv)
     options_parse(&o, argc, argv);
     if (o.use_tls && (o.remote.tls = hs_remote_tls_create(&o.tls, why, sizeof(why))) == NULL)
         die(EXIT_CANNOT_ASK, "%s", why);
-    enum exit_status status = o.run(&o);
+    if (o.watch)
+        watch_repeat(&o);
+    enum exit_status status = o.command->run(&o);
     progress_clear();
     hs_remote_tls_destroy(o.remote.tls);
     if ((fflush(stdout) != 0 || ferror(stdout)) && errno != EPIPE)

@@ -38,10 +38,6 @@ int node_compare(const struct node *a, const struct node *b)
 static const struct node *find_by_id(const struct node *nodes, uint32_t nodes_n, const char *prefix)
 {
     const struct node *found = NULL;
-    if (strlen(prefix) < PREFIX_MIN)
-        die(EXIT_CANNOT_ASK,
-            "'%s' is too short: give at least %d characters of an ID, or HOST:PORT", prefix,
-            PREFIX_MIN);
     for (const struct node *n = nodes; n < nodes + nodes_n; n++) {
         if (strncasecmp(n->id, prefix, strlen(prefix)) != 0)
             continue;
@@ -79,19 +75,39 @@ static const struct node *find_by_resolving(const struct node *nodes, uint32_t n
     return found;
 }
 
+/* Nothing makes names unique. */
+static const struct node *find_by_name(const struct node *nodes, uint32_t nodes_n, const char *name)
+{
+    const struct node *found = NULL;
+    for (const struct node *n = nodes; n < nodes + nodes_n && name[0] != '\0'; n++) {
+        if (strcmp(n->name, name) != 0)
+            continue;
+        if (found != NULL)
+            die(EXIT_REFUSED, "'%s' is ambiguous: it names %s and %s", name, found->id, n->id);
+        found = n;
+    }
+    return found;
+}
+
+/* An ID prefix keeps its meaning even if another node has chosen it as a name. */
 const struct node *node_find(const struct node *nodes, uint32_t nodes_n, const char *name)
 {
-    char host[NAME_LEN], *end;
-    const char *colon = strrchr(name, ':');
-    if (colon == NULL)
-        return find_by_id(nodes, nodes_n, name);
-    long port = strtol(colon + 1, &end, 10);
-    int brackets = name[0] == '[' && colon[-1] == ']';
-    snprintf(host, sizeof(host), "%.*s", (int)(colon - name) - 2 * brackets, name + brackets);
-    if (host[0] == '\0' || (*end != '\0' && *end != '@'))
-        return NULL;
-    const struct node *found = find_at(nodes, nodes_n, host, port);
-    return found != NULL ? found : find_by_resolving(nodes, nodes_n, host, port);
+    struct hs_endpoint e;
+    size_t n = strlen(name);
+    bool is_hex = strspn(name, "0123456789abcdefABCDEF") == n;
+    const struct node *found = is_hex && n >= PREFIX_MIN ? find_by_id(nodes, nodes_n, name) : NULL;
+    found = found != NULL ? found : find_by_name(nodes, nodes_n, name);
+    if (found == NULL && is_hex && n < PREFIX_MIN)
+        die(EXIT_CANNOT_ASK,
+            "'%s' is too short: give at least %d characters of an ID, a node name, or HOST:PORT",
+            name, PREFIX_MIN);
+    if (found != NULL || strpbrk(name, ": ") == NULL)
+        return found;
+    const char *why = hs_endpoint_parse(name, 0, &e);
+    if (why != NULL)
+        die(EXIT_REFUSED, "no node matches '%s': %s", name, why);
+    found = find_at(nodes, nodes_n, e.host, e.port);
+    return found != NULL ? found : find_by_resolving(nodes, nodes_n, e.host, e.port);
 }
 
 void node_reject(const char *name)

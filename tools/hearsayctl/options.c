@@ -7,14 +7,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COUNT(a) (sizeof(a) / sizeof((a)[0]))
-
 enum { REPLY_MAX = 64 << 20, EVENTS_MAX = 4096, NODES_MAX = 65535 };
 
 /* An option without a short form is identified by a capital letter. */
 static const struct option long_options[] = {
     {"host", 1, NULL, 'h'},
     {"port", 1, NULL, 'p'},
+    {"uri", 1, NULL, 'u'},
+    {"pass-file", 1, NULL, 'P'},
+    {"watch", 0, NULL, 'w'},
+    {"interval", 1, NULL, 'M'},
+    {"to", 1, NULL, 'O'},
     {"socket", 1, NULL, 's'},
     {"pass", 1, NULL, 'a'},
     {"user", 1, NULL, 'U'},
@@ -39,22 +42,14 @@ static const struct option long_options[] = {
     {"no-auth-warning", 0, NULL, 'Q'},
     {0},
 };
-static const char short_options[] = ":h:p:s:a:t:yf";
-static const char command_options[] = "ARNWyLf", tls_options[] = "CDEKSI";
+static const char short_options[] = ":h:u:p:s:a:t:yfw";
+static const char command_options[] = "ARNWyLfwMO", tls_options[] = "CDEKSI";
 
-static const struct command {
-    const char *name, *usage, *options;
-    int args_min, args_max;
-    enum exit_status (*run)(const struct options *o);
-} commands[] = {
-    {"status", " [--all]", "A", 0, 0, run_status},
-    {"create", " [--replicas N] [--nodes N] [--yes]", "ARNWy", 0, 0, run_create},
-    {"why", " NODE", "", 1, 1, run_why},
-    {"events", " [--last N] [--follow]", "Lf", 0, 0, run_events},
-    {"check", "", "", 0, 0, run_check},
-    {"switchover", " NODE", "y", 1, 1, run_switchover},
-    {"pause", " DURATION [REASON]", "", 1, INT_MAX, run_pause},
-    {"resume", "", "", 0, 0, run_resume},
+/* What the options say, before the environment and URLs are considered. */
+struct given {
+    bool has[UCHAR_MAX + 1];
+    const char *hosts, *password_file;
+    uint16_t port;
 };
 
 static const char *name_of(int letter)
@@ -84,22 +79,23 @@ static int64_t duration(int letter)
     return ms;
 }
 
-static const char **text_option(struct options *o, int letter)
+static const char **text_option(struct options *o, struct given *g, int letter)
 {
-    const char *letters = "hsaUCDEKS", *at = strchr(letters, letter);
-    const char **fields[] = {&o->remote.host,   &o->remote.socket_path, &o->password,
-                             &o->user,          &o->tls.ca_file,        &o->tls.ca_dir,
-                             &o->tls.cert_file, &o->tls.key_file,       &o->remote.sni};
+    const char *letters = "huPsaUCDEKSO", *at = strchr(letters, letter);
+    const char **fields[] = {
+        &g->hosts,         &g->hosts,        &g->password_file, &o->remote.socket_path,
+        &o->password,      &o->user,         &o->tls.ca_file,   &o->tls.ca_dir,
+        &o->tls.cert_file, &o->tls.key_file, &o->remote.sni,    &o->to};
     return at != NULL ? fields[at - letters] : NULL;
 }
 
-static void take_value(struct options *o, int letter)
+static void take_value(struct options *o, struct given *g, int letter)
 {
-    const char **text = text_option(o, letter);
+    const char **text = text_option(o, g, letter);
     if (text != NULL)
         *text = optarg;
     else if (letter == 'p')
-        o->remote.port = (uint16_t)number(letter, 1, UINT16_MAX);
+        g->port = (uint16_t)number(letter, 1, UINT16_MAX);
     else if (letter == 't')
         o->remote.connect_ms = o->remote.reply_ms = duration(letter);
     else if (letter == 'R')
@@ -110,6 +106,8 @@ static void take_value(struct options *o, int letter)
         o->last = number(letter, 0, EVENTS_MAX);
     else if (letter == 'W')
         o->wait_ms = duration(letter);
+    else if (letter == 'M')
+        o->interval_ms = duration(letter);
 }
 
 static _Noreturn void reject_option(int result, const char *word)
@@ -120,32 +118,66 @@ static _Noreturn void reject_option(int result, const char *word)
         die(EXIT_CANNOT_ASK, "%s needs a value", word);
     if (strncmp(word, "--", 2) != 0)
         die(EXIT_CANNOT_ASK, "unknown option '-%c'. See 'hearsayctl --help'.", optopt);
-    die(EXIT_CANNOT_ASK, "unknown option '%s'. See 'hearsayctl --help'.", word);
+    /* The value of --password=... must not be printed. */
+    die(EXIT_CANNOT_ASK, "unknown option '%.*s'. See 'hearsayctl --help'.", (int)strcspn(word, "="),
+        word);
 }
 
-static const struct command *find_command(const char *name)
+static void read_options(struct options *o, struct given *g, int argc, char **argv)
 {
-    const char *known = "status, create, why, events, check, switchover, pause and resume";
-    if (name == NULL)
-        die(EXIT_CANNOT_ASK, "no command given. The commands are %s. See --help.", known);
-    for (size_t i = 0; i < COUNT(commands); i++)
-        if (strcmp(commands[i].name, name) == 0)
-            return &commands[i];
-    die(EXIT_CANNOT_ASK, "unknown command '%s'. The commands are %s.", name, known);
+    static char host_and_port[HS_PASSWORD_LEN];
+    for (int c; (c = getopt_long(argc, argv, short_options, long_options, NULL)) != -1;) {
+        if (c == '?' || c == ':')
+            reject_option(c, argv[optind - 1]);
+        g->has[c] = true;
+        take_value(o, g, c);
+        if (c == 'h' && entry_join_port(optarg, argv[optind], host_and_port) != NULL) {
+            g->hosts = host_and_port;
+            optind++;
+        }
+    }
 }
 
-static void check_usage(const struct options *o, const struct command *c, const bool *given)
+static void read_password(struct options *o, const char *path)
 {
-    if (o->args_n < c->args_min || o->args_n > c->args_max)
-        die(EXIT_CANNOT_ASK, "usage: hearsayctl [-h HOST] [-p PORT] %s%s", c->name, c->usage);
+    static char password[HS_PASSWORD_LEN];
+    if (o->password != NULL)
+        die(EXIT_CANNOT_ASK, "give either --pass or --pass-file");
+    const char *why = hs_password_read(path, password);
+    if (why != NULL)
+        die(EXIT_CANNOT_ASK, "--pass-file '%s': %s", path, why);
+    o->password = password;
+}
+
+/* A NODE may be two words, HOST PORT. */
+static void take_arguments(struct options *o, char **args, int args_n)
+{
+    static char host_and_port[HS_PASSWORD_LEN];
+    const struct command *c = o->command;
+    o->args = args;
+    o->args_n = args_n;
+    if (args_n > 0 && strcmp(c->arguments, " NODE") == 0) {
+        bool has_port = entry_join_port(args[0], args[1], host_and_port) != NULL;
+        o->node = has_port ? host_and_port : args[0];
+        args_n -= has_port;
+    }
+    if (args_n < c->args_min || args_n > c->args_max)
+        die(EXIT_CANNOT_ASK, "usage: hearsayctl [OPTION...] %s%s. See 'hearsayctl help %s'.",
+            c->name, c->arguments, c->name);
+}
+
+static void check_usage(const struct options *o, const struct given *g)
+{
     for (const char *p = command_options; *p != '\0'; p++)
-        if (given[(int)*p] && strchr(c->options, *p) == NULL)
-            die(EXIT_CANNOT_ASK, "--%s does not apply to '%s'", name_of(*p), c->name);
+        if (g->has[(int)*p] && strchr(o->command->options, *p) == NULL)
+            die(EXIT_CANNOT_ASK, "--%s does not apply to '%s'", name_of(*p), o->command->name);
     for (const char *p = tls_options; *p != '\0'; p++)
-        if (given[(int)*p] && !o->use_tls)
+        if (g->has[(int)*p] && !o->use_tls)
             die(EXIT_CANNOT_ASK, "--%s needs --tls", name_of(*p));
+    if (g->has['M'] && !o->watch)
+        die(EXIT_CANNOT_ASK, "--interval needs --watch");
     if (o->user != NULL && o->password == NULL)
-        die(EXIT_CANNOT_ASK, "--user needs a password: set REDISCLI_AUTH or use --pass");
+        die(EXIT_CANNOT_ASK, "--user needs a password: set REDISCLI_AUTH or use --pass-file");
 }
 
 static bool asks_for_json(int argc, char **argv)
@@ -156,44 +188,45 @@ static bool asks_for_json(int argc, char **argv)
     return false;
 }
 
+static _Noreturn void exit_with_help(const char *topic)
+{
+    if (topic == NULL || strcmp(topic, "help") == 0)
+        help_print();
+    else
+        help_print_command(command_find(topic));
+    exit(EXIT_OK);
+}
+
 void options_parse(struct options *o, int argc, char **argv)
 {
-    bool given[UCHAR_MAX + 1] = {false};
-    const char *password = getenv("REDISCLI_AUTH");
+    struct given g = {.hosts = NULL};
     *o = (struct options){
-        .remote = {.host = "127.0.0.1",
-                   .port = 6379,
-                   .connect_ms = 5000,
-                   .reply_ms = 5000,
-                   .reply_max = REPLY_MAX},
-        .password = password != NULL && password[0] != '\0' ? password : NULL,
+        .remote = {.connect_ms = 5000, .reply_ms = 5000, .reply_max = REPLY_MAX},
         .last = 20,
         .wait_ms = 120000,
+        .interval_ms = 1000,
     };
     output_init(asks_for_json(argc, argv)); /* so that usage errors are JSON too */
-    for (int c; (c = getopt_long(argc, argv, short_options, long_options, NULL)) != -1;) {
-        if (c == '?' || c == ':')
-            reject_option(c, argv[optind - 1]);
-        given[c] = true;
-        take_value(o, c);
-    }
-    if (given['V']) {
+    read_options(o, &g, argc, argv);
+    if (g.has['V']) {
         puts("hearsayctl " HS_VERSION);
         exit(EXIT_OK);
     }
-    if (given['H'] || (optind < argc && strcmp(argv[optind], "help") == 0)) {
-        help_print();
-        exit(EXIT_OK);
-    }
-    output_init(given['J']);
-    const struct command *command = find_command(argv[optind]);
-    o->use_tls = given['T'];
-    o->tls.is_insecure = given['I'];
-    o->all = given['A'];
-    o->yes = given['y'];
-    o->follow = given['f'];
-    o->run = command->run;
-    o->args = argv + optind + 1;
-    o->args_n = argc - optind - 1;
-    check_usage(o, command, given);
+    if (optind < argc && strcmp(argv[optind], "help") == 0)
+        exit_with_help(argv[optind + 1]);
+    if (g.has['H'])
+        exit_with_help(argv[optind]);
+    output_init(g.has['J']);
+    o->command = command_find(argv[optind]);
+    o->use_tls = g.has['T'];
+    o->tls.is_insecure = g.has['I'];
+    o->all = g.has['A'];
+    o->yes = g.has['y'];
+    o->follow = g.has['f'];
+    o->watch = g.has['w'];
+    take_arguments(o, argv + optind + 1, argc - optind - 1);
+    if (g.password_file != NULL)
+        read_password(o, g.password_file);
+    entry_choose(o, g.hosts, g.port);
+    check_usage(o, &g);
 }

@@ -78,6 +78,24 @@ void say_end(void)
     putchar('\n');
 }
 
+void say_new_screen(void)
+{
+    fputs(is_terminal(STDOUT_FILENO) ? "\033[H\033[2J" : "\n", stdout);
+}
+
+enum exit_status say_outcome(bool ok, const char *message)
+{
+    if (is_json) {
+        json_open(NULL, '{');
+        json_bool("ok", ok);
+        json_string("message", message);
+        json_close('}');
+    } else {
+        say_line(ok ? PLAIN : YELLOW, "%s", message);
+    }
+    return ok ? EXIT_OK : EXIT_REFUSED;
+}
+
 void die(enum exit_status status, const char *fmt, ...)
 {
     char raw[TEXT_MAX], text[TEXT_MAX];

@@ -24,6 +24,10 @@ bool output_is_json(void);
 void say(enum colour colour, const char *fmt, ...) PRINTF(2);
 void say_line(enum colour colour, const char *fmt, ...) PRINTF(2);
 void say_end(void);
+/* Clears a terminal. Elsewhere, prints an empty line. */
+void say_new_screen(void);
+/* Prints the outcome of an order, as text or JSON, and returns its exit status. */
+enum exit_status say_outcome(bool ok, const char *message);
 /* Reports the error on standard error, with --json also on standard output, and exits. */
 _Noreturn void die(enum exit_status status, const char *fmt, ...) PRINTF(2);
 /* Zeroed memory, or the program ends. */
@@ -31,7 +35,7 @@ void *allocate(size_t count, size_t size);
 /* "" or "s". */
 const char *plural(size_t n);
 
-enum { TABLE_COLUMNS_MAX = 8 };
+enum { TABLE_COLUMNS_MAX = 9 };
 
 struct table {
     struct cell *cells;

@@ -14,33 +14,70 @@ static void require_reply(const struct server *s, int err)
             may_want_tls ? ". Check that this is a client port, and whether it needs --tls." : "");
 }
 
-static void authenticate(struct server *s, const struct options *o)
+/* REDISCLI_AUTH is often set for other servers. A node without a password needs none. */
+static bool is_rejection(const struct hs_reply *reply)
 {
-    struct hs_reply reply;
-    require_reply(s, hs_remote_auth(&s->remote, o->user, o->password, &reply));
-    /* REDISCLI_AUTH is often set for other servers. A node without a password needs none. */
-    if (reply.type == HS_REPLY_ERROR && !hs_reply_starts(&reply, "ERR AUTH"))
-        die(EXIT_CANNOT_ASK, "%s rejected the login: %.*s", s->address, REPLY_TEXT(reply));
+    return reply->type == HS_REPLY_ERROR && !hs_reply_starts(reply, "ERR AUTH");
+}
+
+/* host NULL: the Unix socket. */
+static int connect_to(struct server *s, const struct options *o, const char *host, uint16_t port)
+{
+    struct hs_remote_conf conf = o->remote;
+    conf.host = host;
+    conf.port = port;
+    if (host != NULL) {
+        conf.socket_path = NULL;
+        hs_endpoint_text(host, port, s->address);
+    } else {
+        snprintf(s->address, sizeof(s->address), "%s", conf.socket_path);
+    }
+    return hs_remote_open(&s->remote, &conf);
+}
+
+static void connect_to_entry(struct server *s, const struct options *o)
+{
+    char errors[1024] = "";
+    int err = 0;
+    for (const struct entry *e = o->entries; e < o->entries + o->entries_n; e++) {
+        size_t n = strlen(errors);
+        err = connect_to(s, o, o->remote.socket_path == NULL ? e->host : NULL, e->port);
+        if (err == 0)
+            return;
+        snprintf(errors + n, sizeof(errors) - n, "%s%s: %s", n > 0 ? "; " : "", s->address,
+                 s->remote.error);
+    }
+    die(EXIT_CANNOT_ASK, "cannot connect to %s%s", errors,
+        err == -ECONNREFUSED ? ". Name a running node with -h and -p, or in HEARSAY_ADDR." : "");
 }
 
 void server_open(struct server *s, const struct options *o, const char *host, uint16_t port)
 {
-    struct hs_remote_conf conf = o->remote;
-    if (host != NULL) {
-        conf.host = host;
-        conf.port = port;
-        conf.socket_path = NULL;
-    }
-    if (conf.socket_path != NULL)
-        snprintf(s->address, sizeof(s->address), "%s", conf.socket_path);
-    else
-        snprintf(s->address, sizeof(s->address), "%s:%u", conf.host, conf.port);
-    int err = hs_remote_open(&s->remote, &conf);
-    if (err != 0)
-        die(EXIT_CANNOT_ASK, "cannot connect to %s: %s%s", s->address, s->remote.error,
-            err == -ECONNREFUSED && host == NULL ? ". Name a running node with -h and -p." : "");
-    if (o->password != NULL)
-        authenticate(s, o);
+    struct hs_reply reply;
+    if (host == NULL)
+        connect_to_entry(s, o);
+    else if (connect_to(s, o, host, port) != 0)
+        die(EXIT_CANNOT_ASK, "cannot connect to %s: %s", s->address, s->remote.error);
+    if (o->password == NULL)
+        return;
+    require_reply(s, hs_remote_auth(&s->remote, o->user, o->password, &reply));
+    /* A server that does not know AUTH quotes the arguments in its error. */
+    if (reply_is_unknown_command(&reply))
+        die(EXIT_CANNOT_ASK, "%s rejected the login: it has no AUTH command", s->address);
+    if (is_rejection(&reply))
+        die(EXIT_CANNOT_ASK, "%s rejected the login: %.*s", s->address, REPLY_TEXT(reply));
+}
+
+bool server_try_open(struct server *s, const struct options *o, const char *host, uint16_t port)
+{
+    struct hs_reply reply;
+    if (connect_to(s, o, host, port) != 0)
+        return false;
+    if (o->password == NULL ||
+        (hs_remote_auth(&s->remote, o->user, o->password, &reply) == 0 && !is_rejection(&reply)))
+        return true;
+    server_close(s);
+    return false;
 }
 
 void server_close(struct server *s)
@@ -59,7 +96,8 @@ struct hs_reply server_try(struct server *s, const char *const *words, size_t wo
     if (reply.type != HS_REPLY_ERROR)
         return reply;
     if (hs_reply_starts(&reply, "NOAUTH"))
-        die(EXIT_CANNOT_ASK, "%s requires a password: set REDISCLI_AUTH or use --pass", s->address);
+        die(EXIT_CANNOT_ASK, "%s requires a password: set REDISCLI_AUTH or use --pass-file",
+            s->address);
     for (size_t i = 0; i < sizeof(denials) / sizeof(denials[0]); i++)
         if (hs_reply_starts(&reply, denials[i]))
             die(EXIT_CANNOT_ASK, "%s denied access: %.*s", s->address, REPLY_TEXT(reply));

@@ -69,6 +69,7 @@ static void add_row(struct table *t, const struct row *r, bool is_stale)
 {
     const struct node *n = r->node;
     table_add(t, PLAIN, "%.*s", SHORT_ID, n->id);
+    table_add(t, PLAIN, "%s", n->name);
     table_add(t, PLAIN, "%s", n->address);
     table_add(t, PLAIN, "%s", n->is_replica ? "replica" : "master");
     table_add(t, is_stale ? PLAIN : state_colours[n->state], "%s%s", is_stale ? "was " : "",
@@ -88,8 +89,8 @@ static void print_nodes(const struct cluster *c, const struct health *h, bool al
 {
     struct table t;
     uint32_t shown = all || c->nodes_n <= ROWS_SHOWN + 2 ? c->nodes_n : ROWS_SHOWN, unwell = 0;
-    table_init(
-        &t, WORDS("NODE", "ADDRESS", "ROLE", "STATE", "SLOTS", "REPLICA OF", "ZONE", "HOSTNAME"));
+    table_init(&t, WORDS("NODE", "NAME", "ADDRESS", "ROLE", "STATE", "SLOTS", "REPLICA OF", "ZONE",
+                         "HOSTNAME"));
     for (uint32_t i = 0; i < shown; i++)
         add_row(&t, &h->rows[i], h->verdict == UNKNOWN);
     say_end();
@@ -110,6 +111,7 @@ static void json_node(const struct node *n)
 {
     json_open(NULL, '{');
     json_string("id", n->id);
+    json_string("name", or_null(n->name));
     json_string("address", n->address);
     json_string("hostname", or_null(n->hostname));
     json_string("zone", or_null(n->zone));

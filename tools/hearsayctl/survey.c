@@ -47,6 +47,7 @@ static bool ask_members(struct cluster *c, const struct options *o, bool *watche
         struct server s;
         struct cluster self;
         progress("Checking nodes: %u of %u", i, c->nodes_n);
+        member_locate(&c->nodes[i], c, o);
         member_open(&s, o, &c->nodes[i], &self);
         server_close(&s);
         if (self.open_slots > 0)
@@ -80,7 +81,7 @@ uint32_t survey(struct cluster *c, const struct options *o)
     int64_t until = hs_clock().mono.ms + o->wait_ms;
     server_open(&entry, o, NULL, 0);
     for (;;) {
-        member_read(&entry, c, false);
+        member_read(&entry, o, c, false);
         if (c->nodes[0].ip[0] == '\0')
             snprintf(c->nodes[0].address, ADDRESS_LEN, "%s", entry.address);
         bool *watches = allocate(c->nodes_n, sizeof(*watches));

@@ -83,7 +83,7 @@ static void print_accusers(struct hs_reply accusers, const struct cluster *c)
         say_line(PLAIN, "... and %" PRId64 " more. Use --json to list them.", accusers.number);
 }
 
-static void print_why(struct hs_reply why, const struct cluster *c, bool ok)
+static void print_why(struct hs_reply why, const struct cluster *c, const struct node *n, bool ok)
 {
     struct hs_reply link = reply_field(why, "link"), accusers = reply_field(why, "accusers");
     struct hs_reply id = reply_field(why, "node"), address = reply_field(why, "address");
@@ -91,6 +91,8 @@ static void print_why(struct hs_reply why, const struct cluster *c, bool ok)
     struct hs_reply reason = reply_field(why, "why"), rtt = reply_field(link, "rtt-ms");
     int64_t reports = reply_field(why, "accusations").number;
     say_line(PLAIN, "Node:            %.*s", REPLY_TEXT(id));
+    if (n != NULL && n->name[0] != '\0')
+        say_line(PLAIN, "Name:            %s", n->name);
     say_line(PLAIN, "Address:         %.*s", REPLY_TEXT(address));
     say_line(PLAIN, "Role:            %.*s", REPLY_TEXT(role));
     say(PLAIN, "State:           ");
@@ -119,17 +121,19 @@ enum exit_status run_why(const struct options *o)
     server_open(&s, o, NULL, 0);
     cluster_fetch(&c, &s);
     /* A guard's own peers are not in the monitored cluster, but the server can look them up. */
-    const struct node *n = node_find(c.nodes, c.nodes_n, o->args[0]);
-    struct hs_reply why = server_try(&s, WORDS("HEARSAY", "WHY", n != NULL ? n->id : o->args[0]));
+    const struct node *n = node_find(c.nodes, c.nodes_n, o->node);
+    char name[ADDRESS_LEN];
+    hs_redact(n != NULL ? n->id : o->node, name, sizeof(name));
+    struct hs_reply why = server_try(&s, WORDS("HEARSAY", "WHY", name));
     if (why.type == HS_REPLY_ERROR && hs_reply_starts(&why, "ERR Unknown node"))
-        node_reject(o->args[0]);
+        node_reject(o->node);
     server_require_success(&s, &why);
     struct hs_reply state = reply_field(why, "state");
     bool ok = hs_reply_equals(&state, "ok");
     if (output_is_json())
         json_why(why, ok);
     else
-        print_why(why, &c, ok);
+        print_why(why, &c, n, ok);
     cluster_free(&c);
     server_close(&s);
     return ok ? EXIT_OK : EXIT_REFUSED;

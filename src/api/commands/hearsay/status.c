@@ -10,8 +10,8 @@
 
 enum {
     STALE_MS = 5000, /* the owner publishes at least once a second */
-    NODE_FIELDS = 11,
-    REPORT_PAIRS = 13,
+    NODE_FIELDS = 14,
+    REPORT_PAIRS = 16,
 };
 
 struct report {
@@ -91,6 +91,9 @@ static void put_node(struct hs_resp_sink *out, const struct report *r, uint32_t 
     hs_resp_bulk_str(out, node_state(r, n));
     hs_resp_int(out, (int64_t)hs_topo_epoch(t, ix));
     put_slots(out, &r->ranges, ix);
+    hs_resp_bulk_str(out, n->nodename);
+    hs_resp_int(out, n->cport);
+    hs_resp_int(out, n->repl_offset);
 }
 
 static void put_nodes(struct hs_resp_sink *out, const struct report *r, bool only_myself)
@@ -143,6 +146,9 @@ static void put_report(struct call *c, const struct report *r, bool only_myself)
     put_text(out, "state", r->is_stale ? "unknown" : t->ok ? "ok" : "fail");
     put_number(out, "monitors", c->a->conf.monitor != NULL);
     put_number(out, "watch-only", hs_conf_watches_only(&c->view->conf));
+    put_number(out, "port", c->view->conf.port);
+    put_number(out, "tls-port", c->view->conf.tls_port);
+    put_number(out, "bus-port", hs_conf_bus_port(&c->view->conf));
     put_number(out, "epoch", t->current_epoch);
     put_text(out, "hash", hash);
     put_number(out, "open-slots", (uint64_t)t->migrating_n + t->importing_n);

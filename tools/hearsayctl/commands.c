@@ -1,0 +1,57 @@
+/* commands.c - the table of commands, with the text of 'hearsayctl help COMMAND'. */
+#include "ctl.h"
+
+#include <limits.h>
+#include <string.h>
+
+const struct command commands[] = {
+    {"status", "", "AwM", 0, 0, run_status,
+     "Show the cluster's health and its nodes, problems first.",
+     "The node can also be a Redis or Valkey server. The exit status is 0 only if the cluster is\n"
+     "healthy.",
+     "status --watch"},
+    {"create", "", "ARNWy", 0, 0, run_create, "Assign slots and replicas to joined hearsayd nodes.",
+     "Prints a plan and asks for confirmation. Shards are spread over zones and hosts. After an\n"
+     "interruption, run the same command again. Redis and Valkey servers are never changed.",
+     "create --nodes 6 --replicas 1"},
+    {"why", " NODE", "wM", 1, 1, run_why, "Explain the state of a node.",
+     "Shows when the state changed and which masters report the node as failing. The exit status\n"
+     "is 0 only if the state is ok.",
+     "why 127.0.0.1:7003"},
+    {"events", "", "Lf", 0, 0, run_events, "Show recent events.",
+     "Prints one line per event, with the time in UTC. Each node keeps its own events.",
+     "--json events --follow"},
+    {"check", "", "wM", 0, 0, run_check, "Check whether the guards could fail over now.",
+     "Send this command to a guard. The exit status is 1 if a line starts with BAD.", "check"},
+    {"switchover", " NODE", "Oy", 1, 1, run_switchover,
+     "Make a master hand over to its best replica.",
+     "NODE is the master. For Redis and Valkey servers, send this command to a guard. A cluster\n"
+     "of hearsayd nodes needs no guard. The command waits for the result.",
+     "switchover 127.0.0.1:7001"},
+    {"pause", " DURATION [REASON]", "", 1, INT_MAX, run_pause,
+     "Stop all guards from failing over, for up to 7d.",
+     "Send this command to any one guard. The servers' own failover is not affected. The guards\n"
+     "keep the first 127 bytes of the reason.",
+     "pause 30m kernel upgrade"},
+    {"resume", "", "", 0, 0, run_resume, "End a pause.", "Send this command to any one guard.",
+     "resume"},
+};
+const size_t commands_n = sizeof(commands) / sizeof(commands[0]);
+
+const struct command *command_find(const char *name)
+{
+    char known[256] = "";
+    for (size_t i = 0; i < commands_n; i++) {
+        size_t n = strlen(known);
+        if (name != NULL && strcmp(commands[i].name, name) == 0)
+            return &commands[i];
+        snprintf(known + n, sizeof(known) - n, "%s%s",
+                 i == 0               ? ""
+                 : i + 1 < commands_n ? ", "
+                                      : " and ",
+                 commands[i].name);
+    }
+    if (name == NULL)
+        die(EXIT_CANNOT_ASK, "no command given. The commands are %s. See --help.", known);
+    die(EXIT_CANNOT_ASK, "unknown command '%s'. The commands are %s.", name, known);
+}
