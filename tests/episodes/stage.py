@@ -16,6 +16,7 @@ import network  # noqa: E402
 
 GUARDS = 3
 VALUE_BYTES = 2000
+BACKLOG_BYTES = KEYS * VALUE_BYTES  # what the replication backlog holds once the keys are written
 READY_S = 40
 # Small socket buffers let a burst of one megabyte leave a stalled replica behind.
 SOCKET_BUFFERS = "4096 32768 65536"
@@ -111,7 +112,8 @@ class Stage(lib.Cluster):
             if handicap == "no-failover":
                 replica.configure("cluster-replica-no-failover", "yes")
             elif handicap == "small-memory":
-                replica.configure("maxmemory", empty_bytes + KEYS * VALUE_BYTES // 3)
+                room = BACKLOG_BYTES + KEYS * VALUE_BYTES // 3
+                replica.configure("maxmemory", empty_bytes + room)
 
     def _is_ready(self, guard: lab.Hearsayd) -> bool:
         says = guard.says()
