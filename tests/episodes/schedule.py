@@ -56,7 +56,8 @@ class Schedule:
             faults.append(Fault(kind, target, round(seconds, 2), variant, round(at, 2)))
             # A restart goes on after the process is back: it loads, and then syncs.
             lasts_s = seconds + 2 if kind in ("crash", "restart") else seconds
-            at += self.rng.uniform(0.1, 0.95) * min(lasts_s, self.longest_s)
+            # Most races are in the first moments of a fault.
+            at += 0.05 + self.rng.uniform(0.1, 0.95)**2 * min(lasts_s, self.longest_s)
         return tuple(faults)
 
     def details(self, kind: str, is_last: bool) -> typing.Tuple[str, float, str]:

@@ -16,7 +16,8 @@ import network  # noqa: E402
 
 GUARDS = 3
 VALUE_BYTES = 2000
-BACKLOG_BYTES = KEYS * VALUE_BYTES  # what the replication backlog holds once the keys are written
+# The keys and their copy in the replication backlog need about 2.3 MB.
+SMALL_BYTES = 1900000
 READY_S = 40
 # Small socket buffers let a burst of one megabyte leave a stalled replica behind.
 SOCKET_BUFFERS = "4096 32768 65536"
@@ -86,16 +87,13 @@ class Stage(lib.Cluster):
     def start(self) -> "Stage":
         super().start()
         empty_bytes = int(self.masters[0].fields("memory")["used_memory"])
-        self.masters[0].call(
-            "EVAL", "for i = 1, ARGV[1] do redis.call('SET', KEYS[1] .. i, ARGV[2]) end",
-            1, KEYS_TAG, KEYS, "x" * VALUE_BYTES)
+        for number in range(KEYS):
+            self.masters[0].call("SET", f"{KEYS_TAG}{number}", "x" * VALUE_BYTES)
         self.wait_streaming()
         for server in self.servers:
             server.configure("repl-diskless-sync-delay", self.settings.sync_delay_s)
-            if self.settings.persistence == "rdb":
-                server.call("SAVE")
-        self.wait(lambda: all(s.fields("persistence")["aof_rewrite_in_progress"] == "0"
-                              for s in self.servers), READY_S, "the replicas have their AOF")
+        if self.settings.persistence != "none":
+            self._save()
         self._apply_handicap(empty_bytes)
         for node in (*self.guards, *self.agents):
             node.start(wait=False)
@@ -103,6 +101,17 @@ class Stage(lib.Cluster):
             node.wait_ready()
         self.wait(lambda: all(map(self._is_ready, self.guards)), READY_S, "the guards are ready")
         return self
+
+    def _save(self) -> None:
+        """A server answers while it loads a snapshot, which is also the base of a rewritten AOF."""
+        def is_idle() -> bool:
+            return all(s.fields("persistence")["aof_rewrite_in_progress"] == "0"
+                       for s in self.shard(0))
+
+        self.wait(is_idle, READY_S, "the replicas have written their first AOF")
+        for server in self.shard(0):
+            server.call("SAVE" if self.settings.persistence == "rdb" else "BGREWRITEAOF")
+        self.wait(is_idle, READY_S, "the AOFs are rewritten")
 
     def _apply_handicap(self, empty_bytes: int) -> None:
         handicap = self.settings.handicap
@@ -112,8 +121,7 @@ class Stage(lib.Cluster):
             if handicap == "no-failover":
                 replica.configure("cluster-replica-no-failover", "yes")
             elif handicap == "small-memory":
-                room = BACKLOG_BYTES + KEYS * VALUE_BYTES // 3
-                replica.configure("maxmemory", empty_bytes + room)
+                replica.configure("maxmemory", empty_bytes + SMALL_BYTES)
 
     def _is_ready(self, guard: lab.Hearsayd) -> bool:
         says = guard.says()
