@@ -79,6 +79,23 @@ struct daemon {
     bool watchdog_alive;
 };
 
+/* Each thread that reads a snapshot needs a reader number of its own. The reactors have the first
+ * numbers. The threads from READER_AGENT on read only the owner's snapshot. */
+enum daemon_reader {
+    READER_EVENTS,
+    READER_HTTP,
+    READER_GUARD,
+    READER_JOIN,
+    READER_MONITOR,
+    READER_AGENT,
+    READER_SERVER_POLLERS, /* the first of agent_for_n; the agent counts on from its own number */
+};
+
+static inline uint32_t daemon_reader(const struct daemon *d, enum daemon_reader thread)
+{
+    return d->reactors_n + (uint32_t)thread;
+}
+
 /* errors.c: one sentence to standard error and to the log file, if there is
  * one. Returns code. */
 int daemon_fail(const struct daemon *d, int code, const char *fmt, ...)

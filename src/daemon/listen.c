@@ -128,7 +128,7 @@ static int listen_metrics(struct daemon *d)
         return DAEMON_OK;
     struct hs_http_conf conf = {.conf = c,
                                 .snapshot = d->snapshot,
-                                .reader = d->reactors_n + 1,
+                                .reader = daemon_reader(d, READER_HTTP),
                                 .net = d->net,
                                 .admin = d->admin,
                                 .tls = d->tls,

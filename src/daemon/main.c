@@ -89,7 +89,7 @@ static int serve(struct daemon *d)
         daemon_write_pidfile(d);
         announce(d);
         daemon_report(d, DAEMON_OK);
-        daemon_join_start(d, d->reactors_n + 3);
+        daemon_join_start(d, daemon_reader(d, READER_JOIN));
         daemon_supervise_ready(&d->conf);
         hs_forget_freed();
         daemon_signals_wait(d);

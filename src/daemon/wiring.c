@@ -102,13 +102,13 @@ static void told(void *ctx)
         hs_http_told(d->metrics);
 }
 
-static int build_watch(struct daemon *d)
+static int build_events(struct daemon *d)
 {
     struct hs_events_conf conf = {
         .snapshot = d->snapshot,
         .monitored = d->monitored,
         .tls = d->tls,
-        .reader = d->reactors_n,
+        .reader = daemon_reader(d, READER_EVENTS),
         .nodes_max = d->conf.nodes_max,
         .told = told,
         .told_ctx = d,
@@ -138,7 +138,7 @@ static int build_monitor(struct daemon *d)
     struct hs_monitor_conf conf = {
         .conf = &d->conf,
         .snapshot = d->snapshot,
-        .reader = d->reactors_n + 4,
+        .reader = daemon_reader(d, READER_MONITOR),
         .monitored = d->monitored,
         .tls = d->tls,
         .watch = d->watch,
@@ -158,7 +158,7 @@ static void switched(void *ctx)
         hs_net_wake(d->net, r);
 }
 
-static int build_probe(struct daemon *d)
+static int build_guard(struct daemon *d)
 {
     if (d->conf.guard == HS_GUARD_NO)
         return DAEMON_OK;
@@ -167,7 +167,7 @@ static int build_probe(struct daemon *d)
         .snapshot = d->snapshot,
         .monitored = d->monitored,
         .monitor = d->monitor,
-        .reader = d->reactors_n + 2,
+        .reader = daemon_reader(d, READER_GUARD),
         .nodes_max = d->conf.nodes_max,
         .tls = d->tls,
         .watch = d->watch,
@@ -325,18 +325,19 @@ int daemon_build(struct daemon *d)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot create an eventfd: %s.", strerror(-err));
     d->has_owner_wake = true;
     /* The readers, in this order: reactors, watch, metrics, probe, join, monitor, the agent's. */
-    d->snapshot = hs_snapshot_create(d->reactors_n + 6 + c->agent_for_n, hs_published_destroy);
+    d->snapshot = hs_snapshot_create(daemon_reader(d, READER_SERVER_POLLERS) + c->agent_for_n,
+                                     hs_published_destroy);
     if (c->monitor_n > 0)
-        d->monitored = hs_snapshot_create(d->reactors_n + 5, hs_published_destroy);
+        d->monitored = hs_snapshot_create(daemon_reader(d, READER_AGENT), hs_published_destroy);
     if (d->snapshot == NULL || (c->monitor_n > 0 && d->monitored == NULL))
         return no_memory(d, "the snapshots");
-    code = build_watch(d);
+    code = build_events(d);
     if (code == DAEMON_OK)
         code = build_monitor(d);
     if (code == DAEMON_OK)
-        code = daemon_build_agent(d, d->reactors_n + 5);
+        code = daemon_build_agent(d, daemon_reader(d, READER_AGENT));
     if (code == DAEMON_OK)
-        code = build_probe(d);
+        code = build_guard(d);
     if (code == DAEMON_OK)
         code = build_net(d);
     if (code == DAEMON_OK)
