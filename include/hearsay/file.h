@@ -1,6 +1,6 @@
-/* file.h - writes a small file durably, on a short-lived thread.
+/* file.h - replaces a small file durably, directly or on a short-lived thread.
  *
- * A slow or hung disk therefore never blocks the caller. The caller polls the save, and may
+ * With a thread, a slow or hung disk never blocks the caller. The caller polls the save, and may
  * abandon a save that hangs. Run at most one save per path at a time.
  *
  * Threads: a struct hs_save belongs to the thread that began it.
@@ -11,6 +11,10 @@
 
 #include "hearsay/base.h"
 
+/* Writes and syncs a temporary file with that suffix, renames it, and syncs the directory. Blocks.
+ * The file gets exactly the given permissions, or the default ones if mode is 0. */
+int hs_file_replace(const char *path, const char *suffix, const char *text, size_t n, mode_t mode);
+
 struct hs_save;
 
 /* Replaces the file atomically. Copies the path and the text, and sets *out on success. When the
@@ -19,8 +23,10 @@ int hs_save_begin(struct hs_save **out, const char *path, const char *text, size
 /* The same, but overwrites a part of an existing file. That is faster, and not atomic. */
 int hs_save_begin_at(struct hs_save **out, const char *path, size_t off, const char *text, size_t n,
                      int done_fd);
-/* False while the save is running. Then *err is 0 if the text is on disk. */
-bool hs_save_is_done(const struct hs_save *s, int *err);
+/* True once, when the save has ended: *err is 0 if the text is on disk, and *s becomes NULL. */
+bool hs_save_collect(struct hs_save **s, int *err);
+/* For a shutdown: waits until the save has ended, at most until that time. NULL is allowed. */
+void hs_save_wait(const struct hs_save *s, hs_mono until);
 /* Frees the save, now or when its thread ends. NULL is allowed. */
 void hs_save_release(struct hs_save *s);
 

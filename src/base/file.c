@@ -6,10 +6,12 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 struct hs_save {
@@ -22,15 +24,13 @@ struct hs_save {
     char text[];
 };
 
-static int write_file(const struct hs_save *s, const char *path, int flags, off_t off)
+/* Closes fd. An offset of -1 stands for a new file, whose metadata needs a sync too. */
+static int write_file(int fd, off_t off, const char *text, size_t n)
 {
-    int fd = open(path, O_WRONLY | O_CLOEXEC | flags, 0666);
-    if (fd < 0)
-        return -errno;
     ssize_t written = 0;
-    for (size_t done = 0; done < s->n && written >= 0; done += (size_t)written)
-        written = pwrite(fd, s->text + done, s->n - done, off + (off_t)done);
-    int err = written >= 0 && (s->off < 0 ? fsync(fd) : fdatasync(fd)) == 0 ? 0 : -errno;
+    for (size_t done = 0; done < n && written >= 0; done += (size_t)written)
+        written = pwrite(fd, text + done, n - done, (off < 0 ? 0 : off) + (off_t)done);
+    int err = written >= 0 && (off < 0 ? fsync(fd) : fdatasync(fd)) == 0 ? 0 : -errno;
     return close(fd) != 0 && err == 0 ? -errno : err;
 }
 
@@ -45,22 +45,37 @@ static int sync_directory(char *path)
     return err;
 }
 
-static int replace_file(const struct hs_save *s)
+int hs_file_replace(const char *path, const char *suffix, const char *text, size_t n, mode_t mode)
 {
-    char temporary[sizeof(s->path) + 8];
-    snprintf(temporary, sizeof(temporary), "%s.tmp", s->path);
-    int err = write_file(s, temporary, O_CREAT | O_TRUNC, 0);
-    if (err == 0 && rename(temporary, s->path) == 0)
+    char temporary[PATH_MAX + NAME_MAX];
+    snprintf(temporary, sizeof(temporary), "%s%s", path, suffix);
+    int flags = O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC;
+    int fd = mode != 0 ? open(temporary, flags | O_NOFOLLOW, mode) : open(temporary, flags, 0666);
+    if (fd < 0)
+        return -errno;
+    /* A file left by a crash has its own permissions, and the text may hold a password. */
+    int err = mode == 0 || fchmod(fd, mode) == 0 ? 0 : -errno;
+    if (err == 0)
+        err = write_file(fd, -1, text, n);
+    else
+        close(fd);
+    if (err == 0 && rename(temporary, path) == 0)
         return sync_directory(temporary);
     err = err != 0 ? err : -errno;
     unlink(temporary);
     return err;
 }
 
+static int overwrite(const struct hs_save *s)
+{
+    int fd = open(s->path, O_WRONLY | O_CLOEXEC);
+    return fd < 0 ? -errno : write_file(fd, s->off, s->text, s->n);
+}
+
 static void run(void *arg)
 {
     struct hs_save *s = arg;
-    s->err = s->off < 0 ? replace_file(s) : write_file(s, s->path, 0, s->off);
+    s->err = s->off < 0 ? hs_file_replace(s->path, ".tmp", s->text, s->n, 0) : overwrite(s);
     atomic_store(&s->is_done, true);
     if (s->done_fd >= 0)
         eventfd_write(s->done_fd, 1);
@@ -103,12 +118,20 @@ int hs_save_begin_at(struct hs_save **out, const char *path, size_t off, const c
     return begin(out, path, (off_t)off, text, n, done_fd);
 }
 
-bool hs_save_is_done(const struct hs_save *s, int *err)
+bool hs_save_collect(struct hs_save **s, int *err)
 {
-    if (!atomic_load(&s->is_done))
+    if (*s == NULL || !atomic_load(&(*s)->is_done))
         return false;
-    *err = s->err;
+    *err = (*s)->err;
+    hs_save_release(*s);
+    *s = NULL;
     return true;
+}
+
+void hs_save_wait(const struct hs_save *s, hs_mono until)
+{
+    while (s != NULL && !atomic_load(&s->is_done) && hs_clock().mono.ms < until.ms)
+        poll(NULL, 0, 1);
 }
 
 void hs_save_release(struct hs_save *s)

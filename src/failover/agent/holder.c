@@ -171,13 +171,10 @@ static bool finish_save(struct holder *h, int64_t now)
     int err = 0;
     if (h->save == NULL)
         return true;
-    if (hs_save_is_done(h->save, &err)) {
-        hs_save_release(h->save);
-        h->save = NULL;
-    } else if (is_waiting(h) && now >= h->save_until) {
+    if (!hs_save_collect(&h->save, &err)) {
+        if (!is_waiting(h) || now < h->save_until)
+            return !is_waiting(h);
         err = -ETIMEDOUT;
-    } else {
-        return !is_waiting(h);
     }
     if (err != 0)
         give_up_saving(h, err);

@@ -9,7 +9,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -83,15 +82,11 @@ int hs_guard_io_save_error(const struct hs_guard_io *p)
 static bool collect(struct hs_guard_io *p)
 {
     int err;
-    if (p->save == NULL)
-        return true;
-    if (!hs_save_is_done(p->save, &err))
-        return false;
+    if (!hs_save_collect(&p->save, &err))
+        return p->save == NULL;
     if (err == 0)
         p->saved = p->saving;
     report(p, -err);
-    hs_save_release(p->save);
-    p->save = NULL;
     return true;
 }
 
@@ -137,7 +132,7 @@ void guard_io_state_flush(struct hs_guard_io *p)
     int64_t until = hs_clock().mono.ms + LAST_SAVE_MS;
     guard_io_state_save(p);
     while (p->save != NULL && hs_clock().mono.ms < until) {
-        poll(NULL, 0, 1);
+        hs_save_wait(p->save, (hs_mono){until});
         guard_io_state_save(p);
     }
 }

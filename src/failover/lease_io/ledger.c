@@ -157,10 +157,8 @@ bool hs_ledger_step(struct hs_ledger *l, hs_mono now)
     int err = 0;
     bool is_confirmed = false;
     if (l->save != NULL) {
-        if (!hs_save_is_done(l->save, &err))
+        if (!hs_save_collect(&l->save, &err))
             return false;
-        hs_save_release(l->save);
-        l->save = NULL;
         l->sequence += err == 0;
         note_result(l, err, now);
         is_confirmed = err == 0 && l->version != 0;

@@ -13,7 +13,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -107,15 +106,13 @@ static void collect_save(struct hs_monitor *m)
 {
     struct state_file *f = &m->file;
     int err;
-    if (f->save == NULL || !hs_save_is_done(f->save, &err))
+    if (!hs_save_collect(&f->save, &err))
         return;
     f->error = -err;
     if (f->error != 0) {
         monitor_count(m, HS_MONITOR_SAVE_ERRORS);
         f->digest = 0;
     }
-    hs_save_release(f->save);
-    f->save = NULL;
 }
 
 static bool is_unsaved(const struct hs_monitor *m)
@@ -132,17 +129,12 @@ void state_file_step(struct hs_monitor *m)
 
 void state_file_finish(struct hs_monitor *m)
 {
-    bool has_started = false;
-    for (int waited_ms = 0; waited_ms < FINISH_MS; waited_ms++) {
-        collect_save(m);
-        if (m->file.save == NULL && (has_started || !is_unsaved(m)))
-            return;
-        if (m->file.save == NULL) {
-            start_save(m);
-            has_started = true;
-        }
-        poll(NULL, 0, 1);
-    }
+    hs_mono until = {hs_clock().mono.ms + FINISH_MS};
+    hs_save_wait(m->file.save, until);
+    collect_save(m);
+    if (m->file.save == NULL && is_unsaved(m))
+        start_save(m);
+    hs_save_wait(m->file.save, until);
     hs_save_release(m->file.save);
     m->file.save = NULL;
 }

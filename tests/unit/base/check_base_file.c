@@ -35,8 +35,8 @@ static int save(const char *text)
     int err, done = eventfd(0, EFD_CLOEXEC);
     ck_assert_int_eq(hs_save_begin(&s, path, text, strlen(text), done), 0);
     ck_assert_int_eq(eventfd_read(done, &rung), 0);
-    ck_assert(hs_save_is_done(s, &err));
-    hs_save_release(s);
+    ck_assert(hs_save_collect(&s, &err));
+    ck_assert_ptr_null(s);
     close(done);
     return err;
 }
