@@ -210,6 +210,15 @@ if(TARGET hearsayd)
   endforeach()
 endif()
 
+# tests/episodes: the rules of the seeded differential test, and a few of its episodes.
+foreach(name rules played)
+  add_test(NAME episodes_${name}
+           COMMAND ${HS_PYTHON} ${CMAKE_SOURCE_DIR}/tests/episodes/test_${name}.py)
+  set_tests_properties(episodes_${name} PROPERTIES LABELS episodes TIMEOUT 300
+                       SKIP_RETURN_CODE 77 ENVIRONMENT "${interop_env}")
+endforeach()
+set_tests_properties(episodes_played PROPERTIES RUN_SERIAL ON)
+
 # tests/deploy/test_WHAT.py: what deploy/ is made of, as far as it needs little.
 # `tools/dev deploy` installs and runs the rest.
 file(GLOB deploy_tests CONFIGURE_DEPENDS tests/deploy/test_*.py)
@@ -321,8 +330,8 @@ string(CONCAT left_to_ci "^("
        "net_(.*_epoll|bounds|busy|flood)|daemon_test_(cluster|events|live|log|metrics|stall)|"
        "interop_(chaos|debug|digests|events|failure|frames|hostile|intruder|large|membership|"
        "migration|names|orders|repair|replication|restart|slots|sparse|votes|watcher)|"
-       "guard_(alive|hosts|limits|operation|seen)|dashboard_(many|page)|deploy_(peers|seccomp)|"
-       "hosts_.*|docs_commands|lint_test_.*|bench_(flood|join|remote|report|storm.*|topology))$")
+       "guard_(alive|hosts|limits|operation|seen|tls_stall)|dashboard_(many|page)|deploy_(peers|seccomp)|"
+       "hosts_.*|episodes_played|docs_commands|lint_test_.*|bench_(flood|join|remote|report|storm.*|topology))$")
 
 # What a test takes of the machine: `tools/dev test` has two places for each core, one
 # for a test that mostly waits and two for one that computes.
@@ -330,6 +339,9 @@ get_property(all_tests DIRECTORY PROPERTY TESTS)
 foreach(name ${all_tests})
   if(name MATCHES "${left_to_ci}")
     set_property(TEST ${name} APPEND PROPERTY LABELS ci)
+  endif()
+  if(name MATCHES "^hosts_(agent|lost_host)$") # the agent's and the guard's threads, for TSan
+    set_property(TEST ${name} APPEND PROPERTY LABELS threads)
   endif()
   if(HS_SANITIZE OR NOT name MATCHES "^(daemon|interop|deploy|monitor|ctl|docs)_")
     set_tests_properties(${name} PROPERTIES PROCESSORS 2)

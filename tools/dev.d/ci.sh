@@ -71,7 +71,7 @@ verb_ci() {
 # nightly [PERCENT [STEP...]]: the long runs, with seeds from the date. A whole night takes seven
 # hours on two cores.
 verb_nightly() {
-    local dev=$ROOT/tools/dev percent=${1:-100} day CI_STEP_S=28800
+    local dev=$ROOT/tools/dev percent=${1:-100} day first server CI_STEP_S=28800
     [[ $percent =~ ^[1-9][0-9]*$ ]] || die "nightly takes a percentage, not '$percent'"
     day=$(date +%Y%m%d)
     ci_begin "${@:2}"
@@ -92,9 +92,19 @@ verb_nightly() {
         build/check_guard_leases_random
     ci_step prefilter env HS_SEEDS=$((5 * percent)) CK_DEFAULT_TIMEOUT=0 \
         build/check_core_prefilter_table
+    ci_step peers "$dev" peers
     ci_step trials "$dev" trials all --percent "$percent"
     ci_step members env HS_GUARD_MODE=member "$dev" trials --percent "$percent"
     ci_step compared env HS_SEED="${day}00" HS_SEEDS=$(((percent + 4) / 5)) "$dev" trials seeds
+    first=${day}000
+    for server in redis-server redis-8.8 valkey-9.1; do
+        ci_step episodes tests/episodes/run.py "$first-$((first + percent - 1))" --server $server
+        ci_step fence tests/episodes/run.py "$first-$((first + percent / 2))" --server $server \
+            --suite fence
+        first=$((first + 100))
+    done
+    ci_step fence-long tests/episodes/run.py "$first-$((first + percent / 2))" --suite fence \
+        --longest-fault 60
     ci_step hosts "$dev" trials --folder tests/hosts --side-by-side 1 --percent "$percent"
     ci_step soak env HS_SOAK_S=$((108 * percent)) "$dev" hosts soak
     ci_step orders tests/interop/test_orders.py --seed "$day" --seeds $(((percent + 9) / 10)) \
