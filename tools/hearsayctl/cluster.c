@@ -83,7 +83,7 @@ void cluster_parse(struct cluster *c, const struct server *s, struct hs_reply re
         .monitors = reply_field(reply, "monitors").number != 0,
         .is_watch_only = reply_field(reply, "watch-only").number != 0,
         .own_port =
-            (uint16_t)reply_field(reply, s->remote.ssl != NULL ? "tls-port" : "port").number,
+            (uint16_t)reply_field(reply, s->remote.conn.tls != NULL ? "tls-port" : "port").number,
         .own_bus_port = (uint16_t)reply_field(reply, "bus-port").number,
         .epoch = reply_field(reply, "epoch").number,
         .open_slots = reply_field(reply, "open-slots").number,
