@@ -99,7 +99,7 @@ lint_layers() {
 
 lint_pure() {
     verb_build
-    [ ! -e build/libhs_core.a ] || tools/lint/pure.sh build/libhs_core.a build/libhs_wire.a
+    tools/lint/pure.sh build/libhs_{wire,prefilter,core,lease,guard}.a
 }
 
 lint_house() {
