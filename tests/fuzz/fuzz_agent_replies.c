@@ -12,6 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct info info;
     struct shard shard;
     struct connections clients;
+    struct binds binds = {0};
     size_t room;
     replies_info(&r, &info);
     HS_ASSERT(info.pid >= 0 && info.cpu_us >= 0);
@@ -26,8 +27,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size = size < room ? size : room;
     memcpy(to, data, size);
     hs_reply_add(&reader, size);
-    if (hs_reply_next(&reader, &r) == HS_REPLY_OK)
+    if (hs_reply_next(&reader, &r) == HS_REPLY_OK) {
         replies_config(&r, &info.ports, &info.has_unix_socket);
+        replies_binds(&r, &binds);
+    }
+    HS_ASSERT(binds.addresses.n <= BINDS_MAX);
     HS_ASSERT(info.ports.n <= PORTS_MAX);
     hs_reply_fini(&reader);
     return 0;

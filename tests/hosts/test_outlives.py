@@ -96,6 +96,19 @@ class Outlives(Case):
         time.sleep(lab.LEASE_S)
         self.assertLess(self.traffic.outcome().overlap_s, 0)
 
+    def test_a_subscriber_learns_of_the_fence_without_a_living_agent(self):
+        self.begin()
+        with self.cluster.far.entered():
+            subscriber = self.master.connect(10)
+        self.addCleanup(subscriber.close)
+        subscriber.sendall(b"SUBSCRIBE news\r\n")
+        self.assertIn(b"news", subscriber.recv(100))
+        self.agent.kill()
+        self.traffic.wait_promoted()
+        self.cluster.servers[1].call("PUBLISH", "news", "late")
+        with self.assertRaises(ConnectionResetError):
+            subscriber.recv(100)
+
     def test_a_manual_failover_moves_the_lease(self):
         self.begin()
         self.cluster.servers[lab.SHARDS].call("CLUSTER", "FAILOVER")

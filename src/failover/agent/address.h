@@ -10,6 +10,7 @@
 enum {
     ADDRESSES_MAX = 32,   /* further ones are ignored */
     CONNECTIONS_MAX = 16, /* further ones are ignored */
+    BINDS_MAX = 8,        /* with more, the server counts as listening on all addresses */
     PORTS_MAX = 4,        /* plain and TLS, and room for the announced ones */
 };
 
@@ -22,6 +23,11 @@ struct addresses {
 struct ports {
     uint16_t v[PORTS_MAX];
     uint32_t n;
+};
+
+struct binds {         /* the addresses on which a server listens */
+    bool is_narrow[2]; /* IPv4, IPv6: only on `addresses`. Otherwise on any address, or unknown */
+    struct addresses addresses; /* at most BINDS_MAX */
 };
 
 struct connection { /* as the server sees it */

@@ -78,6 +78,11 @@ struct hs_agent *hs_agent_create(const struct hs_agent_conf *conf, char *why, si
             hs_free(a);
             return NULL;
         }
+        if (!fence_resets_clients(a->fence))
+            hs_log(HS_LOG_WARNING,
+                   "Agent: the fence cannot reset clients that only wait, because the kernel lacks "
+                   "CONFIG_INET_DIAG_DESTROY or this is a user namespace. Subscribers and blocked "
+                   "clients need TCP keepalive or a timeout.");
     }
     if (create_parts(a))
         return a;

@@ -30,6 +30,7 @@ struct facts {                    /* about one local server */
     bool is_connected;
     pid_t pid; /* 0: not visible */
     struct ports ports;
+    struct binds binds;
     struct addresses replicas;      /* as they announce themselves */
     struct connections replication; /* their connections, where known */
 };

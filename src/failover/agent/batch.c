@@ -218,6 +218,22 @@ void rule_has_bit(struct batch *b, uint8_t bit)
     rule_equals(b, &bit, 1);
 }
 
+void rule_write(struct batch *b, size_t off, uint8_t byte)
+{
+    struct nftnl_expr *e = expression(b, "immediate");
+    if (e == NULL)
+        return;
+    nftnl_expr_set_u32(e, NFTNL_EXPR_IMM_DREG, NFT_REG32_00);
+    nftnl_expr_set(e, NFTNL_EXPR_IMM_DATA, &byte, 1);
+    e = expression(b, "payload");
+    if (e == NULL)
+        return;
+    nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_BASE, NFT_PAYLOAD_TRANSPORT_HEADER);
+    nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_OFFSET, (uint32_t)off);
+    nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_LEN, 1);
+    nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_SREG, NFT_REG32_00);
+}
+
 void rule_lookup(struct batch *b, const char *set, bool is_member)
 {
     struct nftnl_expr *e = expression(b, "lookup");

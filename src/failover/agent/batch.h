@@ -38,6 +38,9 @@ void rule_load_meta(struct batch *b, uint32_t key);
 void rule_store_meta(struct batch *b, uint32_t key);
 void rule_load(struct batch *b, uint32_t base, size_t off, size_t n, uint32_t word);
 void rule_equals(struct batch *b, const void *value, size_t n);
+/* Changes a byte of an outgoing TCP header, whose checksum is computed later. The kernel may
+ * refuse this in a user namespace. */
+void rule_write(struct batch *b, size_t off, uint8_t byte);
 void rule_has_bit(struct batch *b, uint8_t bit);
 void rule_lookup(struct batch *b, const char *set, bool is_member);
 /* Inserts the key or restarts its timeout; removes the key if timeout_ms is 0. */

@@ -5,6 +5,7 @@
 #include "sockets.h"
 
 enum {
+    BINDS_MS = 1000,        /* CONFIG SET can add an address, which is not fenced until then */
     SEARCH_MS = 2000,       /* while a replica's connection is unknown */
     SEARCH_IDLE_MS = 60000, /* otherwise, so that a new permission takes effect */
 };
@@ -27,7 +28,8 @@ static bool ask_for_place(struct coverage *c, struct session *s)
 bool coverage_begin(struct coverage *c, struct session *s, pid_t pid)
 {
     bool is_shared = false;
-    *c = (struct coverage){0};
+    c->place = PLACE_UNKNOWN;
+    c->search_at = c->binds_at = 0;
     if (pid == 0 || !process_compare_network(pid, &is_shared))
         return ask_for_place(c, s);
     c->place = is_shared ? PLACE_HERE : PLACE_ELSEWHERE;
@@ -95,12 +97,31 @@ static bool are_established(const struct connections *all)
     return true;
 }
 
+/* Connections outlive their listener, so an address stays for as long as the process runs. */
+static bool read_binds(struct coverage *c, struct session *s, struct facts *f)
+{
+    struct binds *binds = &f->binds;
+    struct hs_reply r;
+    int64_t now = hs_clock().mono.ms;
+    if (c->run != f->state.run)
+        *binds = (struct binds){.is_narrow = {true, true}};
+    if (now < c->binds_at || (!binds->is_narrow[0] && !binds->is_narrow[1]))
+        return true;
+    if (!SESSION_CALL(s, &r, "CONFIG", "GET", "bind"))
+        return false;
+    replies_binds(&r, binds);
+    c->run = f->state.run;
+    c->binds_at = now + BINDS_MS;
+    return true;
+}
+
 bool coverage_update(struct coverage *c, struct session *s, const struct info *replication,
                      struct facts *f)
 {
     bool is_due = hs_clock().mono.ms >= c->search_at || replication->replicas_n != c->replicas_n ||
                   !are_established(&f->replication);
-    if (c->place != PLACE_ELSEWHERE && is_due && !search_replicas(c, s, replication, f))
+    if (!read_binds(c, s, f) ||
+        (c->place != PLACE_ELSEWHERE && is_due && !search_replicas(c, s, replication, f)))
         return false;
     if (c->place != PLACE_HERE)
         f->state.flaw =
@@ -108,4 +129,28 @@ bool coverage_update(struct coverage *c, struct session *s, const struct info *r
     else
         f->state.flaw = c->are_replicas_exempt ? HS_LEASE_FLAW_NONE : HS_LEASE_FLAW_REPLICA;
     return true;
+}
+
+struct sweep {
+    struct session *session;
+    const struct facts *facts;
+};
+
+static bool passes_fence(const struct connection *c, void *sweep)
+{
+    const struct sweep *w = sweep;
+    const struct binds *binds = &w->facts->binds;
+    bool is_narrow = binds->is_narrow[IN6_IS_ADDR_V4MAPPED(&c->local) ? 0 : 1];
+    return (is_narrow && addresses_find(&binds->addresses, &c->local) == HS_NIL) ||
+           is_guard_host(w->session->server->agent, &c->peer) ||
+           (c->peer_port == session_port(w->session) && IN6_ARE_ADDR_EQUAL(&c->peer, &c->local));
+}
+
+void coverage_reset_waiting(struct session *s, const struct facts *f)
+{
+    uint32_t n = sockets_reset_waiting(&f->ports, passes_fence, &(struct sweep){s, f});
+    if (n > 0)
+        hs_log(HS_LOG_NOTICE,
+               "Agent: reset %u connections to port %u, whose replies the fence had held back.", n,
+               s->server->port);
 }

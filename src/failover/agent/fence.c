@@ -2,6 +2,7 @@
 #include "fence.h"
 
 #include "reserve.h"
+#include "sockets.h"
 
 #include "hearsay/sync.h"
 
@@ -288,6 +289,18 @@ static void explain(int err, char *why, size_t why_n)
                  strerror(-err));
 }
 
+/* A reply that is held back must never follow a demotion, so the agent must be able to end its
+ * connection. */
+static int install_first(struct fence *f)
+{
+    f->rules.resets_clients = sockets_can_reset();
+    int err = install(f);
+    if (err != -EPERM || !f->rules.resets_clients)
+        return err;
+    f->rules.resets_clients = false;
+    return install(f);
+}
+
 static bool start(struct fence *f, const uint16_t *ports, uint32_t ports_n, char *why, size_t why_n)
 {
     uint16_t lowest = UINT16_MAX;
@@ -310,7 +323,7 @@ static bool start(struct fence *f, const uint16_t *ports, uint32_t ports_n, char
         return false;
     }
     f->nl = netlink_open(NETLINK_NETFILTER);
-    err = f->nl != NULL ? install(f) : -errno;
+    err = f->nl != NULL ? install_first(f) : -errno;
     if (err != 0) {
         explain(err, why, why_n);
         return false;
@@ -357,6 +370,11 @@ void fence_destroy(struct fence *f)
 const char *fence_table(const struct fence *f)
 {
     return f->rules.name;
+}
+
+bool fence_resets_clients(const struct fence *f)
+{
+    return f->rules.resets_clients;
 }
 
 uint16_t fence_own_port(const struct fence *f)

@@ -24,6 +24,10 @@ int fence_remove(struct fence *f);
 void fence_destroy(struct fence *f);
 
 const char *fence_table(const struct fence *f);
+/* True: a closed port holds the server's replies back, and later resets their clients. Call
+ * sockets_reset_waiting() before a replaced master's port opens. False: the kernel cannot do that,
+ * and a reply resets only the server's socket. */
+bool fence_resets_clients(const struct fence *f);
 /* Local connections from this TCP port pass. Bind it with SO_REUSEPORT. */
 uint16_t fence_own_port(const struct fence *f);
 /* For how much longer the port's fence is enforced. */

@@ -24,6 +24,7 @@ static void exempt(struct hs_agent *a)
         is_any_known = is_any_known || f->id.hex[0] != '\0';
         v[i].ports = f->ports;
         v[i].addresses = a->guards;
+        v[i].binds = f->binds;
         v[i].connections = f->replication;
     }
     hs_lock_release(a->lock);

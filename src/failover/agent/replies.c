@@ -74,6 +74,7 @@ static void take_field(struct hs_arg key, struct hs_arg value, struct info *out)
         struct hs_arg name = hs_text_value(value, ',', "name");
         out->has_listeners = true;
         out->has_unix_socket = out->has_unix_socket || hs_text_is(name, "unix");
+        out->has_rdma = out->has_rdma || hs_text_is(name, "rdma");
         if (hs_text_is(name, "tcp") || hs_text_is(name, "tls"))
             ports_add(&out->ports, number(hs_text_value(value, ',', "port")));
     }
@@ -111,6 +112,34 @@ bool replies_config(const struct hs_reply *r, struct ports *ports, bool *has_uni
         else
             ports_add(ports, number(hs_text_lines(&value)));
     return r->type == HS_REPLY_ARRAY;
+}
+
+static void add_bind(struct binds *binds, struct hs_arg word)
+{
+    struct in6_addr a;
+    if (hs_text_starts(word, "-")) /* the server starts without this address if the host lacks it */
+        word = (struct hs_arg){word.p + 1, word.n - 1};
+    if (hs_text_is(word, "*") || hs_text_is(word, "0.0.0.0"))
+        binds->is_narrow[0] = false;
+    else if (hs_text_is(word, "::*") || hs_text_is(word, "::"))
+        binds->is_narrow[1] = false;
+    else if (ip_parse(word.p, word.n, &a) && !IN6_IS_ADDR_UNSPECIFIED(&a) &&
+             (binds->addresses.n < BINDS_MAX || addresses_find(&binds->addresses, &a) != HS_NIL))
+        addresses_add(&binds->addresses, &a);
+    else
+        binds->is_narrow[0] = binds->is_narrow[1] = false;
+}
+
+/* An empty list, as from Redis 6.2, means all addresses. */
+void replies_binds(const struct hs_reply *r, struct binds *binds)
+{
+    struct hs_reply rest = *r, name, value;
+    struct hs_arg words = {"", 0};
+    if (hs_reply_shift(&rest, &name) && hs_reply_shift(&rest, &value))
+        words = hs_text_lines(&value);
+    do {
+        add_bind(binds, hs_text_cut(&words, ' '));
+    } while (words.n > 0);
 }
 
 /* "ip:port" or "[ip]:port". */

@@ -17,7 +17,7 @@ struct info { /* 0 where the reply lacks a field */
     uint32_t replicas_at[ADDRESSES_MAX]; /* how many replicas have each of these addresses */
     struct ports ports;
     bool has_listeners; /* Redis 7.2 and later list all their ports */
-    bool has_unix_socket;
+    bool has_unix_socket, has_rdma;
 };
 
 /* Any sections of INFO. */
@@ -32,6 +32,9 @@ struct shard {
 bool replies_shard(const struct hs_reply *r, struct shard *out);
 /* CONFIG GET of port, tls-port or unixsocket. False if the server refused. */
 bool replies_config(const struct hs_reply *r, struct ports *ports, bool *has_unix_socket);
+/* CONFIG GET bind: adds the addresses to `binds`. A wildcard, a host name or a refusal ends a
+ * family's is_narrow. */
+void replies_binds(const struct hs_reply *r, struct binds *binds);
 /* CLIENT INFO or CLIENT LIST: the TCP connections. False if the server refused. */
 bool replies_clients(const struct hs_reply *r, struct connections *out);
 

@@ -22,6 +22,8 @@ enum {
     DESTINATION_PORT_OFF = 2,
     TCP_FLAGS_OFF = 13,
     TCP_RST = 0x04,
+    TCP_PSH = 0x08,
+    TCP_ACK = 0x10,
     UDP_HEADER_LEN = 8,
     WORD_LEN = 4,
 };
@@ -33,11 +35,12 @@ static const uint32_t tiers[RULESET_TIERS] = {1, 2, 4, 8, 12, 16};
 
 static const struct family {
     uint8_t protocol;
-    const char *hosts, *links; /* the sets of exempt addresses and of exempt connections */
+    const char *hosts, *links;  /* the sets of exempt addresses and of exempt connections */
+    const char *narrow, *bound; /* the ports that are fenced on some addresses only, and those */
     uint32_t type, address_n;
 } families[2] = {
-    {NFPROTO_IPV4, "exempt4", "links4", TYPE_IPV4, 4},
-    {NFPROTO_IPV6, "exempt6", "links6", TYPE_IPV6, 16},
+    {NFPROTO_IPV4, "exempt4", "links4", "narrow4", "bound4", TYPE_IPV4, 4},
+    {NFPROTO_IPV6, "exempt6", "links6", "narrow6", "bound6", TYPE_IPV6, 16},
 };
 
 static const struct direction {
@@ -45,7 +48,7 @@ static const struct direction {
     int hook;
     uint32_t interface;
     size_t server_port_off, peer_port_off;
-    size_t peer_address_off[2]; /* by family */
+    size_t peer_address_off[2], server_address_off[2]; /* by family */
 } directions[2] = {
     {"input",
      "closed_in",
@@ -53,7 +56,8 @@ static const struct direction {
      NFT_META_IIF,
      DESTINATION_PORT_OFF,
      SOURCE_PORT_OFF,
-     {12, 8}},
+     {12, 8},
+     {16, 24}},
     /* A stalled server may still hold requests from before the expiry. It must not answer them. */
     {"output",
      "closed_out",
@@ -61,7 +65,8 @@ static const struct direction {
      NFT_META_OIF,
      SOURCE_PORT_OFF,
      DESTINATION_PORT_OFF,
-     {16, 24}},
+     {16, 24},
+     {12, 8}},
 };
 
 static void match_meta(struct batch *b, uint32_t key, const void *value, size_t n)
@@ -88,12 +93,16 @@ static void match_local_port(struct batch *b, uint32_t interface, size_t off, ui
     rule_equals(b, &(uint16_t){htons(port)}, sizeof(port));
 }
 
-/* Loads the server's port, and an address behind it. */
-static void begin_address(struct batch *b, const struct direction *d, size_t family, size_t off)
+static void begin_family(struct batch *b, const struct direction *d, size_t family)
 {
     rule_begin(b, d->closed_chain);
     match_meta(b, NFT_META_NFPROTO, &families[family].protocol, 1);
     match_meta(b, NFT_META_L4PROTO, &(uint8_t){IPPROTO_TCP}, 1);
+}
+
+/* Loads the server's port, and an address behind it. */
+static void load_address(struct batch *b, const struct direction *d, size_t family, size_t off)
+{
     load_port(b, d->server_port_off);
     rule_load(b, NFT_PAYLOAD_NETWORK_HEADER, off, families[family].address_n, 1);
 }
@@ -101,15 +110,70 @@ static void begin_address(struct batch *b, const struct direction *d, size_t fam
 static void add_exempting_rules(struct batch *b, const struct direction *d, size_t family)
 {
     const struct family *f = &families[family];
-    begin_address(b, d, family, d->peer_address_off[family]);
+    begin_family(b, d, family);
+    load_port(b, d->server_port_off);
+    rule_lookup(b, f->narrow, true);
+    load_address(b, d, family, d->server_address_off[family]);
+    rule_lookup(b, f->bound, false);
+    rule_verdict(b, NF_ACCEPT, NULL);
+
+    begin_family(b, d, family);
+    load_address(b, d, family, d->peer_address_off[family]);
     rule_lookup(b, f->hosts, true);
     rule_verdict(b, NF_ACCEPT, NULL);
 
-    begin_address(b, d, family, d->peer_address_off[family]);
+    begin_family(b, d, family);
+    load_address(b, d, family, d->peer_address_off[family]);
     rule_load(b, NFT_PAYLOAD_TRANSPORT_HEADER, d->peer_port_off, sizeof(uint16_t),
               1 + f->address_n / WORD_LEN);
     rule_lookup(b, f->links, true);
     rule_verdict(b, NF_ACCEPT, NULL);
+}
+
+static void match_flag(struct batch *b, uint8_t flag)
+{
+    rule_load(b, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_OFF, 1, 0);
+    rule_has_bit(b, flag);
+}
+
+static void begin_grace(struct batch *b, const struct direction *d)
+{
+    begin_protocol(b, d->closed_chain, IPPROTO_TCP);
+    load_port(b, d->server_port_off);
+    rule_lookup(b, "grace", true);
+}
+
+/* In the grace period, TCP retransmits what is dropped. Acknowledgements pass: the client would
+ * ignore a reset that is made from a segment which it has already received. */
+static void add_incoming_verdicts(struct batch *b, const struct direction *d)
+{
+    begin_grace(b, d);
+    match_flag(b, TCP_PSH);
+    rule_verdict(b, NF_DROP, NULL);
+
+    begin_grace(b, d);
+    match_flag(b, TCP_ACK);
+    rule_verdict(b, NF_ACCEPT, NULL);
+
+    begin_protocol(b, d->closed_chain, IPPROTO_TCP);
+    rule_reset(b);
+}
+
+/* `reject` would reset only the sender, and a subscriber would wait for ever. A segment that is
+ * turned into a reset delivers no data, and the server's retransmissions repeat the reset. */
+static void add_outgoing_verdicts(struct batch *b, const struct ruleset *r,
+                                  const struct direction *d)
+{
+    if (r->resets_clients) {
+        begin_grace(b, d);
+        rule_verdict(b, NF_DROP, NULL);
+
+        begin_protocol(b, d->closed_chain, IPPROTO_TCP);
+        rule_write(b, TCP_FLAGS_OFF, TCP_RST | TCP_ACK);
+        rule_verdict(b, NF_ACCEPT, NULL);
+    }
+    begin_protocol(b, d->closed_chain, IPPROTO_TCP); /* also if the kernel skips the write */
+    rule_reset(b);
 }
 
 static void add_direction(struct batch *b, const struct ruleset *r, const struct direction *d)
@@ -124,8 +188,7 @@ static void add_direction(struct batch *b, const struct ruleset *r, const struct
 
     /* The resets that the last rule sends pass through these chains too. */
     begin_protocol(b, d->closed_chain, IPPROTO_TCP);
-    rule_load(b, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_OFF, 1, 0);
-    rule_has_bit(b, TCP_RST);
+    match_flag(b, TCP_RST);
     rule_verdict(b, NF_ACCEPT, NULL);
 
     begin_protocol(b, d->closed_chain, IPPROTO_TCP);
@@ -135,8 +198,10 @@ static void add_direction(struct batch *b, const struct ruleset *r, const struct
     for (size_t family = 0; family < 2; family++)
         add_exempting_rules(b, d, family);
 
-    begin_protocol(b, d->closed_chain, IPPROTO_TCP);
-    rule_reset(b);
+    if (d->hook == NF_INET_LOCAL_IN)
+        add_incoming_verdicts(b, d);
+    else
+        add_outgoing_verdicts(b, r, d);
 }
 
 /* ---- commands ---- */
@@ -170,6 +235,13 @@ static void update_port(struct batch *b, const char *set, uint32_t timeout_ms)
     rule_update(b, set, timeout_ms);
 }
 
+/* The grace period is the first lease after the port has closed. */
+static void open_port(struct batch *b, const struct ruleset *r, uint32_t ms)
+{
+    update_port(b, "open", ms);
+    update_port(b, "grace", ms + r->lease_ms);
+}
+
 static uint32_t tier_ms(const struct ruleset *r, size_t tier)
 {
     return r->lease_ms * tiers[tier] / 20;
@@ -186,7 +258,7 @@ static void add_commands(struct batch *b, const struct ruleset *r)
 
     if (r->is_pin) { /* it lacks earlier tickets, and the main table still checks them */
         begin_command(b, COMMAND_OPEN, 0);
-        update_port(b, "open", r->lease_ms);
+        open_port(b, r, r->lease_ms);
         end_command(b, r);
     }
 
@@ -204,7 +276,7 @@ static void add_commands(struct batch *b, const struct ruleset *r)
         rule_store_meta(b, NFT_META_MARK);
         rule_load_meta(b, NFT_META_MARK);
         rule_lookup(b, "tickets", true);
-        update_port(b, "open", r->lease_ms - tier_ms(r, tier));
+        open_port(b, r, r->lease_ms - tier_ms(r, tier));
         end_command(b, r);
     }
     begin_command(b, COMMAND_OPEN, 0); /* too late */
@@ -248,10 +320,13 @@ int ruleset_install(struct mnl_socket *nl, const struct ruleset *r, bool recreat
     batch_table(&b, NFT_MSG_DELRULE);
     batch_set(&b, "enforced", TYPE_PORT, sizeof(uint16_t), timed);
     batch_set(&b, "open", TYPE_PORT, sizeof(uint16_t), timed);
+    batch_set(&b, "grace", TYPE_PORT, sizeof(uint16_t), timed);
     batch_set(&b, "tickets", TYPE_MARK, sizeof(uint32_t), timed);
     for (const struct family *f = families; f < families + 2; f++) {
         uint32_t type = TYPE_PORT << TYPE_BITS | f->type;
         batch_set(&b, f->hosts, type, WORD_LEN + f->address_n, 0);
+        batch_set(&b, f->bound, type, WORD_LEN + f->address_n, 0);
+        batch_set(&b, f->narrow, TYPE_PORT, sizeof(uint16_t), 0);
         batch_set(&b, f->links, type << TYPE_BITS | TYPE_PORT, 2 * WORD_LEN + f->address_n, 0);
     }
     for (const struct direction *d = directions; d < directions + 2; d++) {
@@ -286,9 +361,21 @@ static struct key key_of(uint16_t port, const struct in6_addr *a)
     return k;
 }
 
+static void add_binds(struct batch *b, uint16_t port, const struct binds *binds)
+{
+    for (size_t family = 0; family < 2; family++)
+        if (binds->is_narrow[family])
+            batch_element(b, families[family].narrow, &(uint16_t){htons(port)}, sizeof(port));
+    for (uint32_t i = 0; i < binds->addresses.n; i++) {
+        struct key k = key_of(port, &binds->addresses.v[i]);
+        batch_element(b, k.family->bound, k.bytes, k.n);
+    }
+}
+
 static void add_exemption(struct batch *b, const struct exemption *e)
 {
     for (uint32_t i = 0; i < e->ports.n; i++) {
+        add_binds(b, e->ports.v[i], &e->binds);
         for (uint32_t n = 0; n < e->addresses.n; n++) {
             struct key k = key_of(e->ports.v[i], &e->addresses.v[n]);
             batch_element(b, k.family->hosts, k.bytes, k.n);
@@ -310,6 +397,8 @@ int ruleset_exempt(struct mnl_socket *nl, const struct ruleset *r, const struct 
     for (const struct family *f = families; f < families + 2; f++) {
         batch_element(&b, f->hosts, NULL, 0);
         batch_element(&b, f->links, NULL, 0);
+        batch_element(&b, f->narrow, NULL, 0);
+        batch_element(&b, f->bound, NULL, 0);
     }
     for (uint32_t i = 0; i < n; i++)
         add_exemption(&b, &v[i]);

@@ -28,6 +28,7 @@ struct command { /* the payload of a datagram */
 struct ruleset { /* everything that the rules depend on */
     char name[RULESET_NAME_LEN];
     bool is_pin; /* the netlink socket owns the table, and commands go on to the main table */
+    bool resets_clients; /* a late reply resets the client; otherwise the server's socket */
     uint8_t secret[8];
     uint16_t command_port; /* UDP */
     uint16_t own_port;     /* TCP: the source of the agent's connections to the servers */
@@ -39,6 +40,7 @@ struct exemption { /* who may use a server's ports while they are closed */
     struct ports ports;
     struct addresses addresses;
     struct connections connections;
+    struct binds binds; /* packets for other local addresses belong to other servers */
 };
 
 /* Creates what is missing and replaces all rules, in one transaction. The sets keep their

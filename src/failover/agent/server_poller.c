@@ -20,7 +20,7 @@ enum {
 struct observer {
     struct facts facts; /* not published yet */
     int64_t shard_at, settings_at;
-    bool may_config;
+    bool may_config, has_rdma;
     struct coverage coverage;
     struct suspects suspects;
     struct session session;
@@ -33,6 +33,7 @@ static bool is_same(const struct facts *a, const struct facts *b)
            x->process == y->process && x->run == y->run &&
            x->has_unix_socket == y->has_unix_socket && a->is_connected == b->is_connected &&
            x->flaw == y->flaw && a->pid == b->pid &&
+           memcmp(&a->binds, &b->binds, sizeof(a->binds)) == 0 &&
            memcmp(&a->ports, &b->ports, sizeof(a->ports)) == 0 &&
            memcmp(&a->replicas, &b->replicas, sizeof(a->replicas)) == 0 &&
            memcmp(&a->replication, &b->replication, sizeof(a->replication)) == 0;
@@ -119,6 +120,7 @@ static bool read_settings(struct observer *o)
         o->may_config = replies_config(&r, &server.ports, &server.has_unix_socket);
     }
     o->facts.state.run = server.run;
+    o->has_rdma = server.has_rdma;
     o->facts.state.has_unix_socket = server.has_unix_socket;
     o->facts.ports = server.ports;
     o->settings_at = hs_clock().mono.ms + SETTINGS_MS;
@@ -144,6 +146,18 @@ static bool has_fence(const struct observer *o)
     return o->session.server->agent->fence != NULL;
 }
 
+/* The PING makes sure that the server has written all replies from its time as a master. */
+static bool end_held_replies(struct observer *o)
+{
+    struct hs_reply r;
+    if (!atomic_load(&o->session.server->is_closing))
+        return true;
+    if (!SESSION_CALL(&o->session, &r, "PING"))
+        return false;
+    coverage_reset_waiting(&o->session, &o->facts);
+    return true;
+}
+
 static bool read_role(struct observer *o)
 {
     struct info info;
@@ -151,6 +165,9 @@ static bool read_role(struct observer *o)
         return false;
     if (info.role != o->facts.state.role)
         o->shard_at = 0;
+    if (info.role == HS_LEASE_REPLICA && o->facts.state.role != HS_LEASE_REPLICA &&
+        !end_held_replies(o))
+        return false;
     o->facts.state.role = info.role;
     o->facts.replicas = info.replicas;
     return !has_fence(o) || coverage_update(&o->coverage, &o->session, &info, &o->facts);
@@ -173,6 +190,10 @@ static void describe(const struct observer *o)
     if (f->state.has_unix_socket)
         hs_log(HS_LOG_NOTICE,
                "Agent: the server on port %u has a Unix socket, whose clients are not fenced.",
+               s->port);
+    if (o->has_rdma)
+        hs_log(HS_LOG_WARNING,
+               "Agent: the server on port %u has an RDMA port, whose clients are not fenced.",
                s->port);
     if (!o->may_config)
         hs_log(HS_LOG_WARNING,

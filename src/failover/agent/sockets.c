@@ -8,6 +8,11 @@
 #include <linux/sock_diag.h>
 #include <netinet/tcp.h>
 
+enum {
+    SENDING_STATES = 1U << TCP_ESTABLISHED | 1U << TCP_CLOSE_WAIT | 1U << TCP_FIN_WAIT1 |
+                     1U << TCP_CLOSING | 1U << TCP_LAST_ACK,
+};
+
 struct visitor {
     void (*visit)(const struct inet_diag_msg *socket, void *ctx);
     void *ctx;
@@ -16,7 +21,7 @@ struct visitor {
 static void take(const struct nlmsghdr *h, void *visitor)
 {
     const struct visitor *v = visitor;
-    if (mnl_nlmsg_get_payload_len(h) >= sizeof(struct inet_diag_msg))
+    if (v->visit != NULL && mnl_nlmsg_get_payload_len(h) >= sizeof(struct inet_diag_msg))
         v->visit(mnl_nlmsg_get_payload(h), v->ctx);
 }
 
@@ -109,6 +114,47 @@ uint32_t sockets_from(const struct ports *ports, const struct in6_addr *peer, ui
     return q.n;
 }
 
+/* The cookie in `id` keeps the kernel from taking another socket, such as the listener. */
+static int destroy(uint8_t family, const struct inet_diag_sockid *id)
+{
+    struct inet_diag_req_v2 body = {.sdiag_family = family, .id = *id};
+    return call(request_for(SOCK_DESTROY, 0, body), (struct visitor){0});
+}
+
+/* No socket has port 0. */
+bool sockets_can_reset(void)
+{
+    return destroy(AF_INET, &(struct inet_diag_sockid){0}) == -ENOENT;
+}
+
+struct sweep {
+    bool (*is_spared)(const struct connection *c, void *ctx);
+    void *ctx;
+    uint32_t n;
+};
+
+static void reset_if_waiting(const struct inet_diag_msg *s, void *sweep)
+{
+    struct sweep *w = sweep;
+    struct connection c = connection_of(s);
+    if (s->idiag_wqueue > 0 && !w->is_spared(&c, w->ctx))
+        w->n += destroy(s->idiag_family, &s->id) == 0;
+}
+
+/* A dump can skip sockets while others vanish, so it is repeated until it finds none. */
+uint32_t sockets_reset_waiting(const struct ports *ports,
+                               bool (*is_spared)(const struct connection *c, void *ctx), void *ctx)
+{
+    enum { ROUNDS_MAX = 8 };
+    struct sweep w = {is_spared, ctx, 0};
+    for (uint32_t round = 0, before = HS_NIL; round < ROUNDS_MAX && w.n != before; round++) {
+        before = w.n;
+        for (uint32_t i = 0; i < ports->n; i++)
+            each_socket(ports->v[i], SENDING_STATES, (struct visitor){reset_if_waiting, &w});
+    }
+    return w.n;
+}
+
 struct choice {
     bool is_made;
     struct in6_addr address;
@@ -158,12 +204,10 @@ static void count_unacknowledged(const struct inet_diag_msg *s, void *tally)
 int sockets_backlog(const struct ports *ports, const struct addresses *replicas,
                     struct backlog *out)
 {
-    const uint32_t sending = 1U << TCP_ESTABLISHED | 1U << TCP_CLOSE_WAIT | 1U << TCP_FIN_WAIT1 |
-                             1U << TCP_CLOSING | 1U << TCP_LAST_ACK;
     struct tally t = {replicas, out};
     int err = 0;
     *out = (struct backlog){0};
     for (uint32_t i = 0; i < ports->n && err == 0; i++)
-        err = each_socket(ports->v[i], sending, (struct visitor){count_unacknowledged, &t});
+        err = each_socket(ports->v[i], SENDING_STATES, (struct visitor){count_unacknowledged, &t});
     return err;
 }

@@ -1,4 +1,5 @@
-/* sockets.h - looks at the TCP sockets of this network namespace. Needs no privilege. */
+/* sockets.h - looks at the TCP sockets of this network namespace. Only a reset needs CAP_NET_ADMIN.
+ */
 #ifndef HEARSAY_AGENT_SOCKETS_H
 #define HEARSAY_AGENT_SOCKETS_H
 
@@ -14,6 +15,13 @@ bool sockets_has(const struct connection *c);
  * many there are, which may be more than `out` holds. */
 uint32_t sockets_from(const struct ports *ports, const struct in6_addr *peer, uint16_t own_port,
                       struct connections *out);
+
+/* Whether the kernel lets this process end the connections of other processes. */
+bool sockets_can_reset(void);
+/* Resets both ends of every connection to the ports on which the server has undelivered data,
+ * unless `is_spared` accepts the connection. Returns how many were reset. */
+uint32_t sockets_reset_waiting(const struct ports *ports,
+                               bool (*is_spared)(const struct connection *c, void *ctx), void *ctx);
 
 struct backlog { /* the bytes that a server has sent, and that the peers have not acknowledged */
     uint64_t of[ADDRESSES_MAX]; /* by replica */

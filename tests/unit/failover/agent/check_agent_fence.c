@@ -163,8 +163,54 @@ START_TEST(a_closed_port_delivers_neither_a_request_nor_a_late_reply)
     ck_assert(recv(asker, &byte, 1, 0) < 0 && errno == ECONNRESET);
     ck_assert(recv(asked, &byte, 1, MSG_DONTWAIT) < 0);
     ck_assert_int_eq(send(answerer, "a", 1, 0), 1);
-    ck_assert(recv(answerer, &byte, 1, 0) < 0 && errno == ECONNRESET); /* so it is never resent */
-    ck_assert(recv(waiter, &byte, 1, MSG_DONTWAIT) < 0);
+    bool is_told = fence_resets_clients(fence); /* not in a user namespace */
+    ck_assert(recv(is_told ? waiter : answerer, &byte, 1, 0) < 0 && errno == ECONNRESET);
+    ck_assert(recv(waiter, &byte, 1, MSG_DONTWAIT) <= 0);
+}
+END_TEST
+
+static bool spare_none(const struct connection *c, void *ctx)
+{
+    return c == ctx;
+}
+
+enum { RENEWED, DEMOTED, ABANDONED, ENDINGS };
+
+START_TEST(a_short_lapse_delays_a_reply_and_a_demotion_resets_its_client)
+{
+    char byte;
+    int waiter = dial("127.0.0.1", 0, PORT), answerer = accept(listeners[PORT], NULL, NULL);
+    int idler = dial("::1", 0, PORT), idle = accept(listeners[PORT], NULL, NULL);
+    int64_t before = now_ms();
+    ck_assert(fence_ticket(fence, 0, 1) && fence_open(fence, 0, 1, &ports));
+    enforce(LONG_MS);
+    sleep_until(now_ms() + LEASE_MS + 10);
+    ck_assert(!is_open() && send(answerer, "a", 1, 0) == 1);
+    bool is_held = fence_resets_clients(fence) && now_ms() - before < LEASE_MS * 3 / 2;
+    if (_i == DEMOTED)
+        ck_assert(sockets_reset_waiting(&ports, spare_none, NULL) == 1 || !is_held);
+    if (_i != ABANDONED)
+        ck_assert(fence_lift(fence, &ports));
+    is_held = is_held && now_ms() - before < LEASE_MS * 3 / 2;
+    if (_i == RENEWED && is_held)
+        ck_assert_int_eq(recv(waiter, &byte, 1, 0), 1);
+    else if (_i != RENEWED && fence_resets_clients(fence))
+        ck_assert(recv(waiter, &byte, 1, 0) < 0 && errno == ECONNRESET);
+    ck_assert(fence_lift(fence, &ports));
+    ck_assert(send(idle, "i", 1, 0) == 1 && recv(idler, &byte, 1, 0) == 1);
+}
+END_TEST
+
+START_TEST(only_the_servers_own_addresses_are_closed)
+{
+    static struct exemption v[HS_AGENT_FOR_MAX] = {{.ports = {{PORT}, 1}}};
+    v[0].binds = (struct binds){{true, _i == 1}, {{at("127.0.0.1", 0).sin6_addr}, 1}};
+    ck_assert_int_eq(fence_exempt(fence, v), 0);
+    enforce(LONG_MS);
+    struct sockaddr_in6 other = at("127.0.0.2", PORT);
+    ck_assert_int_eq(connect(bound("127.0.0.1", 0), (struct sockaddr *)&other, sizeof(other)), 0);
+    ck_assert(!is_open() && !passes("127.0.0.2", PORT));
+    ck_assert(passes("::1", PORT) == (_i == 1));
 }
 END_TEST
 
@@ -214,6 +260,8 @@ START_TEST(the_largest_set_of_exemptions_fits)
             ports_add(&v[i].ports, 1000 + i * PORTS_MAX + k);
         for (uint8_t k = 0; k < HS_LEASE_GUARDS_MAX; k++)
             addresses_add(&v[i].addresses, &(struct in6_addr){.s6_addr = {0xfd, k}});
+        v[i].binds = (struct binds){{true, true}, v[i].addresses};
+        v[i].binds.addresses.n = BINDS_MAX;
         for (uint16_t k = 0; k < CONNECTIONS_MAX; k++)
             connections_add(&v[i].connections,
                             &(struct connection){.port = v[i].ports.v[0], .peer_port = k});
@@ -390,6 +438,9 @@ int main(void)
                         10);
     tcase_add_test(tc, a_ticket_of_another_server_or_number_opens_nothing);
     tcase_add_test(tc, a_closed_port_delivers_neither_a_request_nor_a_late_reply);
+    tcase_add_loop_test(tc, a_short_lapse_delays_a_reply_and_a_demotion_resets_its_client, 0,
+                        ENDINGS);
+    tcase_add_loop_test(tc, only_the_servers_own_addresses_are_closed, 0, 2);
     tcase_add_test(tc, exempt_addresses_and_the_agent_pass);
     tcase_add_loop_test(tc, an_exempt_connection_passes_and_its_neighbours_do_not, 0, 2);
     tcase_add_test(tc, the_largest_set_of_exemptions_fits);

@@ -2,6 +2,7 @@
 #include "hs_test.h"
 #include "replies.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define A "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
@@ -33,7 +34,7 @@ START_TEST(info_names_the_process_and_every_port)
     ck_assert_int_eq(info.cpu_us, 1500002);
     ck_assert_uint_eq(info.ports.n, 2);
     ck_assert_uint_eq(info.ports.v[1], 6380);
-    ck_assert(info.has_listeners && info.has_unix_socket);
+    ck_assert(info.has_listeners && info.has_unix_socket && info.has_rdma);
     ck_assert_int_eq(info.role, HS_LEASE_ROLE_UNKNOWN);
 }
 END_TEST
@@ -92,6 +93,34 @@ START_TEST(config_adds_ports_that_are_in_use)
 }
 END_TEST
 
+static const struct {
+    const char *bind;
+    bool is_narrow[2];
+    uint32_t addresses_n;
+} binds[] = {
+    {"10.0.0.1 -::1", {true, true}, 2},
+    {"10.0.0.1 -::*", {true, false}, 1},
+    {"* fd00::1", {false, true}, 1},
+    {"10.0.0.1 localhost", {false, false}, 1},
+    {"", {false, false}, 0},
+    {"::1 ::2 ::3 ::4 ::5 ::6 ::7 ::8 ::8", {true, true}, BINDS_MAX},
+    {"::1 ::2 ::3 ::4 ::5 ::6 ::7 ::8 ::9", {false, false}, BINDS_MAX},
+};
+
+START_TEST(only_numeric_addresses_narrow_the_fence)
+{
+    char text[128];
+    struct binds b = {.is_narrow = {true, true}};
+    snprintf(text, sizeof(text), "$4\r\nbind\r\n$%zu\r\n%s\r\n", strlen(binds[_i].bind),
+             binds[_i].bind);
+    replies_binds(ARRAY(text), &b);
+    ck_assert_mem_eq(b.is_narrow, binds[_i].is_narrow, sizeof(b.is_narrow));
+    ck_assert_uint_eq(b.addresses.n, binds[_i].addresses_n);
+    replies_binds(&(struct hs_reply){.type = HS_REPLY_ERROR}, &b);
+    ck_assert(!b.is_narrow[0] && !b.is_narrow[1]);
+}
+END_TEST
+
 START_TEST(a_client_list_shows_both_ends_of_each_tcp_connection)
 {
     struct connections c;
@@ -116,6 +145,8 @@ int main(void)
     tcase_add_test(tc, only_a_known_word_is_a_role);
     tcase_add_test(tc, cluster_nodes_names_the_server_and_counts_the_nodes);
     tcase_add_test(tc, config_adds_ports_that_are_in_use);
+    tcase_add_loop_test(tc, only_numeric_addresses_narrow_the_fence, 0,
+                        sizeof(binds) / sizeof(binds[0]));
     tcase_add_test(tc, a_client_list_shows_both_ends_of_each_tcp_connection);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
