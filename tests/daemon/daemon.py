@@ -29,7 +29,7 @@ MEET_S, MEET_AGAIN_S = 60, 10
 
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 WALL = 0x40000000
-SYS_IO_URING_SETUP = 425
+SYS_IO_URING_SETUP, SYS_IO_URING_ENTER = 425, 426
 
 
 def sanitized():
@@ -75,17 +75,31 @@ def has_io_uring():
 
 def refuse_io_uring(error=errno.EPERM):
     """For preexec_fn: io_uring_setup answers with this error from here on."""
-    class Prog(ctypes.Structure):
-        _fields_ = [("len", ctypes.c_ushort), ("filter", ctypes.c_void_p)]
-
-    code = b"".join(struct.pack("HBBI", *ins) for ins in (
+    load_filter(
         (0x20, 0, 0, 0),           # A = number of the system call
         (0x15, 0, 1, SYS_IO_URING_SETUP),
         (0x06, 0, 0, 0x00050000 | error),
-        (0x06, 0, 0, 0x7fff0000),  # allowed
-    ))
+        (0x06, 0, 0, 0x7fff0000))  # allowed
+
+
+def refuse_no_iowait():
+    """For preexec_fn: io_uring_enter rejects IORING_ENTER_NO_IOWAIT, as before Linux 6.15."""
+    load_filter(
+        (0x20, 0, 0, 0),
+        (0x15, 0, 3, SYS_IO_URING_ENTER),
+        (0x20, 0, 0, 16 + 3 * 8),  # A = the flags
+        (0x45, 0, 1, 1 << 7),
+        (0x06, 0, 0, 0x00050000 | errno.EINVAL),
+        (0x06, 0, 0, 0x7fff0000))
+
+
+def load_filter(*instructions):
+    class Prog(ctypes.Structure):
+        _fields_ = [("len", ctypes.c_ushort), ("filter", ctypes.c_void_p)]
+
+    code = b"".join(struct.pack("HBBI", *ins) for ins in instructions)
     memory = ctypes.create_string_buffer(code)
-    prog = Prog(4, ctypes.cast(memory, ctypes.c_void_p))
+    prog = Prog(len(instructions), ctypes.cast(memory, ctypes.c_void_p))
     libc = ctypes.CDLL(None, use_errno=True)
     if libc.prctl(38, 1, 0, 0, 0) != 0 or libc.prctl(22, 2, ctypes.byref(prog), 0, 0) != 0:
         os._exit(99)

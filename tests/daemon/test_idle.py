@@ -7,12 +7,13 @@ import re
 import time
 import unittest
 
-from daemon import Node, meet, sanitized
+from daemon import Node, meet, refuse_no_iowait, sanitized
 
 NODES = 4
 WATCHED_S = 4
 WAKES_MAX = 8  # a second, of all its threads: each sends and gets a PING and a PONG in that time
 OWN_MB_MAX = 6
+REACTORS = 16  # far more than the tasks that other tests can have waiting for a disk
 
 
 def sleeps(node: Node) -> int:
@@ -29,6 +30,30 @@ def own_mb(node: Node) -> float:
     with open(f"/proc/{node.process.pid}/smaps_rollup", encoding="utf-8") as f:
         found = re.search(r"^Private_Dirty:\s*(\d+)", f.read(), re.M)
     return int(found[1]) / 1024 if found else 0.0
+
+
+def waiting_for_io() -> int:
+    """The fewest tasks of the whole machine in I/O wait, over a second."""
+    samples = []
+    for _ in range(20):
+        with open("/proc/stat", encoding="utf-8") as f:
+            samples.append(int(f.read().split("procs_blocked")[1].split()[0]))
+        time.sleep(0.05)
+    return min(samples)
+
+
+class Neighbour(unittest.TestCase):
+    def test_sleeping_reactors_do_not_count_as_waiting_for_io(self) -> None:
+        for kernel in (None, refuse_no_iowait):
+            with self.subTest(is_before_6_15=kernel is not None):
+                before = waiting_for_io()
+                node = Node("--reactors", REACTORS, "--cluster-nodes-max", 64, "--maxclients", 64,
+                            preexec_fn=kernel)
+                self.addCleanup(node.close)
+                self.assertEqual(node.start().call("ping"), "PONG")
+                self.assertLess(waiting_for_io() - before, REACTORS / 2)
+                self.assertIn("net_submit_errors:0", node.call("info", "everything"))
+                self.assertEqual(node.stop(), 0)
 
 
 @unittest.skipIf(sanitized(), "a sanitizer has memory and a thread of its own")

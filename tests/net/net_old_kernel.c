@@ -1,6 +1,8 @@
 /* A kernel before 6.17, which refuses a byte limit of a receive: all that arm one at once
  * are refused, and none of them is closed for it.
  *
+ * The kernel also refuses to sleep without I/O wait, as before 6.15.
+ *
  * This program stands between the reactor and liburing, and makes such receives wrong in
  * a way that every kernel refuses with the same error.
  */
@@ -38,11 +40,11 @@ int io_uring_submit_and_get_events(struct io_uring *ring)
     return NEXT(io_uring_submit_and_get_events)(ring);
 }
 
-int io_uring_submit_and_wait_timeout(struct io_uring *ring, struct io_uring_cqe **cqe,
-                                     unsigned wait_n, struct __kernel_timespec *t, sigset_t *mask)
+/* The reactor calls this only to try the flag of Linux 6.15. */
+int io_uring_enter(unsigned fd, unsigned to_submit, unsigned min_complete, unsigned flags,
+                   sigset_t *sig)
 {
-    refuse_limits(ring);
-    return NEXT(io_uring_submit_and_wait_timeout)(ring, cqe, wait_n, t, mask);
+    return NEXT(io_uring_enter)(fd, to_submit, min_complete, flags | NO_SUCH_FLAG, sig);
 }
 
 START_TEST(who_comes_at_once_on_an_older_kernel_stays)

@@ -1,17 +1,15 @@
-/* io_uring.c - a reactor's io_uring, and everything that depends on versions.
+/* io_uring.c - a reactor's requests to its io_uring, and their completions.
  *
  * The ring is made by the thread that uses it, because the kernel lets no other in. What is
  * asked of it in a turn is submitted by the system call that waits for the next.
  */
 #include "net_int.h"
+#include "uring_ring.h"
 
 #include <errno.h>
-#include <liburing.h>
 #include <poll.h>
 
 enum {
-    SQ_ENTRIES = 256,
-    CQ_ENTRIES = 4096,
     CQES_PER_TURN = 2048,
     LINK_BUFS = 4,    /* filled per arming, so that no connection takes the whole group */
     SESSION_BUFS = 2, /* the same for a client */
@@ -26,7 +24,7 @@ enum op { OP_WAKE, OP_ACCEPT, OP_RECV, OP_SEND, OP_CONNECT, OP_CANCEL };
 enum { GEN_SHIFT = 32, OP_SHIFT = 56 };
 
 struct uring {
-    struct io_uring ring;
+    struct uring_ring queues;
     struct scratch scratch[SCRATCH_N];
     uint32_t scratch_n; /* used since the last submission */
     bool recv_limited;  /* the kernel takes a byte limit per arming */
@@ -40,41 +38,27 @@ static uint64_t user_data(enum op op, const struct conn *c)
 
 /* ---- the ring ---- */
 
-static int ring_create(struct io_uring *ring, uint32_t cqes_max)
-{
-    struct io_uring_params p = {
-        .flags = IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_DEFER_TASKRUN | IORING_SETUP_SUBMIT_ALL |
-                 IORING_SETUP_CQSIZE | IORING_SETUP_CLAMP,
-        .cq_entries = cqes_max == 0 ? CQ_ENTRIES : cqes_max,
-    };
-
-    /* The kernel wants no fewer completions than submissions. */
-    return io_uring_queue_init_params(p.cq_entries < SQ_ENTRIES ? p.cq_entries : SQ_ENTRIES, ring,
-                                      &p);
-}
-
 static int open_ring(struct hs_reactor *r)
 {
     struct uring *u = hs_reserve(sizeof(*u));
 
     if (u == NULL)
         return -ENOMEM;
-    int rc = ring_create(&u->ring, r->net == NULL ? 0 : r->net->conf.cqes_max);
+    int rc = uring_ring_open(&u->queues, r->net == NULL ? 0 : r->net->conf.cqes_max);
     if (rc < 0) {
         hs_free(u);
         return rc;
     }
     u->recv_limited = true;
     r->uring = u;
-    io_uring_register_ring_fd(&u->ring); /* saves a look-up per call; fine without */
-    rc = bufs_open(&u->ring, &r->bufs[0], 0, BUS_BUFS, BUS_BUF);
-    return rc == 0 ? bufs_open(&u->ring, &r->bufs[1], 1, CLIENT_BUFS, CLIENT_BUF) : rc;
+    rc = bufs_open(&u->queues.ring, &r->bufs[0], 0, BUS_BUFS, BUS_BUF);
+    return rc == 0 ? bufs_open(&u->queues.ring, &r->bufs[1], 1, CLIENT_BUFS, CLIENT_BUF) : rc;
 }
 
 static void close_ring(struct hs_reactor *r)
 {
     if (r->uring != NULL)
-        io_uring_queue_exit(&r->uring->ring); /* first: it knows the buffers */
+        uring_ring_close(&r->uring->queues); /* first: it knows the buffers */
     bufs_close(&r->bufs[0]);
     bufs_close(&r->bufs[1]);
     hs_free(r->uring);
@@ -84,7 +68,7 @@ static void close_ring(struct hs_reactor *r)
 /* What was submitted has been copied. */
 static void free_scratch(struct uring *u)
 {
-    if (io_uring_sq_ready(&u->ring) == 0)
+    if (io_uring_sq_ready(&u->queues.ring) == 0)
         u->scratch_n = 0;
 }
 
@@ -97,7 +81,7 @@ static void fill_rings(struct hs_reactor *r)
 static void submit(struct hs_reactor *r)
 {
     fill_rings(r);
-    int rc = io_uring_submit(&r->uring->ring);
+    int rc = io_uring_submit(&r->uring->queues.ring);
 
     /* EBUSY and EAGAIN: the kernel wants its completions looked at first. */
     if (rc < 0 && rc != -EBUSY && rc != -EAGAIN && rc != -EINTR)
@@ -108,12 +92,12 @@ static void submit(struct hs_reactor *r)
 /* NULL if even after a submission there is no room: try again next turn. */
 static struct io_uring_sqe *get_sqe(struct hs_reactor *r, uint64_t data)
 {
-    struct io_uring_sqe *sqe = io_uring_get_sqe(&r->uring->ring);
+    struct io_uring_sqe *sqe = io_uring_get_sqe(&r->uring->queues.ring);
 
     if (sqe == NULL) {
         count_add(r->counts, COUNT_sqe_full, 1);
         submit(r);
-        sqe = io_uring_get_sqe(&r->uring->ring);
+        sqe = io_uring_get_sqe(&r->uring->queues.ring);
     }
     if (sqe != NULL) /* no io_uring_prep_*() touches it */
         sqe->user_data = data;
@@ -174,9 +158,9 @@ static struct scratch *get_scratch(struct hs_reactor *r)
 {
     struct uring *u = r->uring;
 
-    if (u->scratch_n == SCRATCH_N || io_uring_sq_space_left(&u->ring) == 0)
+    if (u->scratch_n == SCRATCH_N || io_uring_sq_space_left(&u->queues.ring) == 0)
         submit(r);
-    if (u->scratch_n == SCRATCH_N || io_uring_sq_space_left(&u->ring) == 0)
+    if (u->scratch_n == SCRATCH_N || io_uring_sq_space_left(&u->queues.ring) == 0)
         return NULL;
     return &u->scratch[u->scratch_n++];
 }
@@ -289,7 +273,7 @@ static void complete(struct hs_reactor *r, const struct io_uring_cqe *cqe)
 
 static void take(struct hs_reactor *r)
 {
-    struct io_uring *ring = &r->uring->ring;
+    struct io_uring *ring = &r->uring->queues.ring;
     struct io_uring_cqe *at;
 
     for (int n = CQES_PER_TURN; n > 0 && io_uring_peek_cqe(ring, &at) == 0; n--) {
@@ -313,19 +297,12 @@ static void arm_wake(struct hs_reactor *r)
 
 static void wait_events(struct hs_reactor *r, int64_t timeout_ms)
 {
-    struct io_uring *ring = &r->uring->ring;
-    int rc;
+    struct io_uring *ring = &r->uring->queues.ring;
 
     arm_wake(r);
     fill_rings(r);
-    if (timeout_ms == 0) {
-        rc = io_uring_submit_and_get_events(ring);
-    } else {
-        struct io_uring_cqe *cqe;
-        struct __kernel_timespec t = {.tv_sec = timeout_ms / 1000,
-                                      .tv_nsec = timeout_ms % 1000 * 1000000};
-        rc = io_uring_submit_and_wait_timeout(ring, &cqe, 1, &t, NULL);
-    }
+    int rc = timeout_ms == 0 ? io_uring_submit_and_get_events(ring)
+                             : uring_ring_sleep(&r->uring->queues, timeout_ms);
     if (rc < 0 && rc != -ETIME && rc != -EINTR && rc != -EBUSY && rc != -EAGAIN)
         count_add(r->counts, COUNT_submit_errors, 1);
     free_scratch(r->uring);
@@ -356,7 +333,7 @@ int io_try_uring(void)
     int rc = r == NULL ? -ENOMEM : open_ring(r);
 
     if (rc == 0)
-        rc = io_uring_submit_and_get_events(&r->uring->ring);
+        rc = io_uring_submit_and_get_events(&r->uring->queues.ring);
     if (r != NULL)
         close_ring(r);
     hs_free(r);

@@ -37,7 +37,7 @@ int hs_net_probe(char *why, size_t why_n)
     int rc = io_try_uring();
 
     if (rc == 0)
-        snprintf(why, why_n, "io_uring: single issuer, deferred work, buffer rings");
+        snprintf(why, why_n, "io_uring: single issuer, buffer rings");
     else
         explain(rc, why, why_n);
     return rc;
