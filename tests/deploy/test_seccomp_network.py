@@ -1,0 +1,97 @@
+#!/usr/bin/env python3
+"""Under the seccomp profile, guards resolve names through DNS and use TLS, as in the chart.
+
+The test has its own network and mounts, and is its own name server."""
+import ctypes
+import os
+import pathlib
+import signal
+import socketserver
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+
+import seccomp
+from test_seccomp import PROFILE, ROOT, Node, under
+
+sys.path.append(str(ROOT / "tests"))
+import lib  # noqa: E402  (after the path it is found on)
+
+CLONE_NEWNS = 0x20000
+CTL = pathlib.Path(os.environ["HEARSAYD"]).with_name("hearsayctl")
+
+
+class NameServer(socketserver.BaseRequestHandler):
+    """Every name has the address 127.0.0.1, and no IPv6 address."""
+
+    def handle(self):
+        query, sock = self.request
+        end = query.index(0, 12) + 5
+        wants_ipv4 = query[end - 4:end - 2] == b"\0\1"
+        header = query[:2] + b"\x81\x80\0\1\0" + bytes([wants_ipv4]) + bytes(4)
+        answer = b"\xc0\x0c\0\1\0\1\0\0\0\5\0\4\x7f\0\0\1" if wants_ipv4 else b""
+        sock.sendto(header + query[12:end] + answer, self.client_address)
+
+
+@unittest.skipUnless("HS_NAMESPACE" in os.environ, "this user may have no network namespace")
+class Network(unittest.TestCase):
+    def setUp(self):
+        held = tempfile.TemporaryDirectory()
+        self.addCleanup(held.cleanup)
+        self.dir = pathlib.Path(held.name)
+        self.assertEqual(ctypes.CDLL(None).unshare(CLONE_NEWNS), 0)
+        subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+        for name, text in (("resolv.conf", "nameserver 127.0.0.1"),
+                           ("nsswitch.conf", "hosts: dns")):
+            (self.dir / name).write_text(text + "\n")
+            subprocess.run(["mount", "--bind", self.dir / name, "/etc/" + name], check=True)
+            self.addCleanup(subprocess.run, ["umount", "/etc/" + name], check=True)
+        names = socketserver.UDPServer(("127.0.0.1", 53), NameServer)
+        threading.Thread(target=names.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(names.server_close)
+        self.addCleanup(names.shutdown)
+
+    def node(self, *args, **how):
+        node = Node(*args, **how)
+        self.addCleanup(node.close)
+        return node
+
+    def test_guards_find_their_servers_and_each_other_by_name_over_tls(self):
+        authority = lib.certs.Authority(self.dir / "authority")
+        crt, key = authority.sign("node")
+        tls = ("--tls-cluster", "yes", "--tls-ca-cert-file", authority.crt, "--tls-cert-file", crt,
+               "--tls-key-file", key)
+        server = self.node("--tls-port", 7000, *tls).start()
+        self.assertEqual(server.call("cluster", "addslotsrange", 0, 16383), "OK")
+        confined = {"preexec_fn": under(PROFILE, seccomp.KILL_PROCESS)}
+        guards = [self.node("--tls-port", port, *tls, "--guard", "yes", "--monitor",
+                            "servers.test:7000", "--join", "guards.test:7100", **confined).start()
+                  for port in (7100, 7101)]
+
+        def ctl(*words):
+            return subprocess.run([CTL, "-u", "rediss://guards.test:7101", "--cacert",
+                                   authority.crt, "--cert", crt, "--key", key, *words], text=True,
+                                  capture_output=True, timeout=60, check=False, **confined)
+
+        lib.wait_until(lambda: "2 of 2 guards answer" in ctl("check").stdout and
+                       ctl("status").returncode == 0, 60, "both guards follow the server")
+        self.assertEqual(ctl("pause", "1m").returncode, 0)
+        self.assertEqual(guards[0].call("config", "set", "tls-cert-file", crt), "OK")
+        guards[1].process.send_signal(signal.SIGHUP)
+        self.assertEqual(ctl("resume").returncode, 0)
+        for guard in guards:
+            self.assertIn("over TLS", guard.read_log())
+            self.assertEqual(guard.stop(), 0, guard.read_log())
+
+    def test_the_resolver_runs_under_the_filter(self):
+        done = subprocess.run([CTL, "-h", "guards.test", "status"], timeout=60, check=False,
+                              preexec_fn=under(PROFILE, seccomp.KILL_PROCESS, ("sendmmsg",)))
+        self.assertEqual(done.returncode, -signal.SIGSYS)
+
+
+if __name__ == "__main__":
+    if lib.own_network() is not None:
+        lib.alone()
+    unittest.main(verbosity=2)
