@@ -3,7 +3,7 @@
 
     report [CASE...]   measures and rewrites the table of docs/reference/performance.md; with
                        case names, the other rows come from the previous report
-    compare [CASE...]  prints the same table without changing the page
+    compare [CASE...]  prints a longer table, with the owner thread and an echo server as baseline
     scaling [PEERS]    prints throughput against the number of reactors, on this machine's cores
     grow [PEERS...]    prints cost against the number of peers
 
@@ -23,7 +23,7 @@ from typing import Callable, NamedTuple, Sequence
 
 import bench_runs
 from bench_runs import BUILD, CORES, ECHO, HEARSAYD, ROOT, Failure, Load, Server
-from bench_table import Measure, Rounds, best_peer, caveats, row, short, spread, table, values
+from bench_table import Measure, Rounds, best_peer, caveats, row, spread, table, values
 
 PEER_PROGRAMS = ("redis-server", f"{ROOT}/peers/redis-8.8/redis-server",
                  f"{ROOT}/peers/valkey-9.1/valkey-server")
@@ -43,8 +43,10 @@ def owner_ceiling(figures: bench_runs.Figures) -> float:
 
 CPU = Measure("CPU per PING, µs", reported("cpu_us_each"))
 RATE = Measure("PINGs per second", reported("rate_per_s"), is_rate=True)
-OWNER = Measure("owner thread's share of the CPU", reported("owner_share"), 0.1, baseline="none")
-CEILING = Measure("owner's ceiling, PINGs per second (computed)", owner_ceiling, baseline="none")
+OWNER = Measure("owner thread's share of the CPU", reported("owner_share"), baseline="none",
+                is_on_page=False)
+CEILING = Measure("owner's ceiling, PINGs per second (computed)", owner_ceiling, baseline="none",
+                  is_on_page=False)
 CORE = Measure("CPU, % of a core", lambda f: 100 * f["target_cpu_s"] / f["measured_s"])
 TAIL = Measure("p99.9 heartbeat latency, ms", reported("latency_p999_us", 1000))
 PEAK = Measure("peak memory, MB", reported("target_peak_kb", 1024))
@@ -76,40 +78,49 @@ MOMENT = ("--warmup", "100ms", "--duration", "200ms")
 TINY = Sizes(50, MOMENT, MOMENT, MOMENT, 2000, 1000, 3, 0, 0.5)
 
 
+def detail(measure: Measure, baseline: str = "peers") -> Measure:
+    return measure._replace(baseline=baseline, is_on_page=False)
+
+
 def all_cases(s: Sizes) -> list[Case]:
     small, large, fanout, shards = (n // s.divisor for n in (1000, 5000, 200, 2000))
     cases = []
-    for name, peers, limit in (("1000", small, 0.12), ("5000", large, 0.08)):
+    for name, peers, rate in (("1000", small, RATE), ("5000", large, detail(RATE))):
         cases += [
             Case(f"flood-{name}", f"PING flood, {peers:,} peers",
                  Load("flood", peers, s.brief, s.timeout_ms),
-                 (CPU._replace(ratio_most=limit), CPU._replace(ratio_most=1.4, baseline="echo"),
-                  RATE, OWNER, CEILING)),
+                 (CPU, detail(CPU, "echo"), rate, OWNER, CEILING)),
             Case(f"suspect-{name}", f"PING flood, {peers:,} peers, a tenth suspected",
                  Load("flood", peers, (*s.brief, "--suspect", "10"), s.suspect_timeout_ms),
-                 (CPU._replace(baseline="none"), OWNER))]
+                 (detail(CPU, "none"), OWNER))]
     return [
         *cases,
         Case("heartbeats", f"Normal heartbeat rate, {large:,} peers",
              Load("steady", large, ("--full-rate", *s.heartbeats), s.timeout_ms),
-             (CORE._replace(ratio_most=0.15), CORE._replace(baseline="echo"),
-              TAIL._replace(most=2), TAIL._replace(baseline="echo"), PEAK, JOINED)),
+             (CORE, detail(CORE, "echo"), TAIL, detail(TAIL, "echo"), PEAK, JOINED)),
         Case("mesh", f"Normal heartbeat rate, {large:,} hearsayd peers",
              Load("steady", large, ("--peer-type", "hearsayd", *s.heartbeats), s.timeout_ms),
-             tuple(measure._replace(baseline="none") for measure in (
-                 CORE, PEAK, JOINED._replace(title="time to learn all peers, s"))),
+             (CORE._replace(baseline="none"), detail(PEAK, "none"),
+              detail(JOINED._replace(title="time to learn all peers, s"), "none")),
              is_repeated=False),
         Case("publish", f"PUBLISH flood, {fanout:,} peers",
              Load("publish", fanout, ("--full-rate", *s.publish), 2000),
-             (TAIL._replace(most=5), CPU._replace(title="CPU per delivery, µs"))),
+             (TAIL, CPU._replace(title="CPU per delivery, µs"))),
         Case("idle", f"Idle member among {s.members} real nodes", None,
-             (Measure("private memory, MB", reported("private_mb"), 4),
-              Measure("wake-ups per second", reported("wakes_per_s"), 6),
+             (Measure("private memory, MB", reported("private_mb")),
+              detail(Measure("wake-ups per second", reported("wakes_per_s"))),
               Measure("CPU, ms per second", reported("cpu_ms_per_s"))), is_repeated=False),
         *(Case(word.lower(), f"`CLUSTER {word}`, {shards:,} peers",
                Load("topology", shards, ("--command", word, *s.brief), s.timeout_ms),
-               (CPU._replace(title="CPU per reply, µs"),), is_repeated=False)
+               (CPU._replace(title="CPU per reply, µs", is_on_page=word == "SLOTS"),),
+               is_repeated=False)
           for word in ("SLOTS", "SHARDS", "NODES"))]
+
+
+def page_cases(s: Sizes) -> list[Case]:
+    cases = [case._replace(measures=tuple(m for m in case.measures if m.is_on_page))
+             for case in all_cases(s)]
+    return [case for case in cases if case.measures]
 
 
 def machine() -> str:
@@ -171,7 +182,7 @@ class Results:
             failed = [f"{server} failed: {why}"
                       for server, why in self.failures.get(case.name, {}).items()]
             notes += [f"- {case.title}: {note}." for note in failed + caveats(rounds)]
-        head = ["case", "measure", "hearsayd", *self.names, "ratio", "target"]
+        head = ["case", "measure", "hearsayd", *self.names, "ratio"]
         return "\n\n".join(filter(None, [machine(), table(head, rows), "\n".join(notes)]))
 
 
@@ -190,7 +201,7 @@ def write_page(page: pathlib.Path, text: str) -> None:
 
 
 def report(args: argparse.Namespace, results: Results) -> None:
-    cases = all_cases(results.sizes)
+    cases = (page_cases if args.verb == "report" else all_cases)(results.sizes)
     chosen = [case for case in cases if case.name in args.names or not args.names]
     if set(args.names) - {case.name for case in cases}:
         sys.exit(f"bench.py: the cases are {', '.join(case.name for case in cases)}")
@@ -250,7 +261,7 @@ def scaling(peers: int, rounds_n: int, results: Results) -> None:
           *(spread(values(measure, rounds, str(n))) for measure in measures)]
          for n, load in loads.items())))
     wrong = sum(figures["wrong_answers"] for runs in rounds.values() for figures in runs)
-    print(f"\nWrong replies: {short(wrong)}. With shared cores, the machine limits the rate.")
+    print(f"\nWrong replies: {wrong:,.0f}. With shared cores, the machine limits the rate.")
 
 
 def main() -> None:

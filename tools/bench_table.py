@@ -1,4 +1,5 @@
 """Turns the measurements of bench.py into the rows of a Markdown table."""
+import math
 import statistics
 from typing import Callable, Iterable, NamedTuple, Sequence
 
@@ -11,10 +12,9 @@ class Measure(NamedTuple):
     """One row. Lower values are better unless is_rate is set."""
     title: str
     of: Callable[[Figures], float]
-    most: float | None = None  # the target for hearsayd's value
-    ratio_most: float | None = None  # the target for the ratio
     is_rate: bool = False
     baseline: str = "peers"  # or "echo" or "none"
+    is_on_page: bool = True  # otherwise only `compare` prints the row
 
 
 def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
@@ -23,15 +23,21 @@ def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
 
 
 def short(value: float) -> str:
-    return f"{float(f'{value:.3g}'):,.0f}" if value >= 1000 else f"{value:.3g}"
+    """Two significant digits, which is all that the noise of a measurement leaves."""
+    rounded = float(f"{value:.2g}")
+    decimals = 1 - math.floor(math.log10(abs(rounded))) if rounded else 0
+    return f"{rounded:,.{max(decimals, 0)}f}"
 
 
-def spread(values: Sequence[float], form: Callable[[float], str] = short) -> str:
+def median(values: Sequence[float]) -> str:
+    return short(statistics.median(values)) if values else "-"
+
+
+def spread(values: Sequence[float]) -> str:
     """The median, and the range if there are several values."""
-    if not values:
-        return "-"
-    middle = form(statistics.median(values))
-    return middle if len(values) == 1 else f"{middle} ({form(min(values))} to {form(max(values))})"
+    if len(values) < 2:
+        return median(values)
+    return f"{median(values)} ({short(min(values))} to {short(max(values))})"
 
 
 def values(measure: Measure, rounds: Rounds, server: str) -> list[float]:
@@ -45,18 +51,8 @@ def best_peer(measure: Measure, rounds: Rounds, peers: Sequence[str]) -> str | N
     return min(ranks)[1] if ranks else None
 
 
-def verdict(measure: Measure, ours: Sequence[float], ratios: Sequence[float]) -> str:
-    limit, seen, what = ((measure.most, ours, "") if measure.most is not None
-                         else (measure.ratio_most, ratios, "ratio "))
-    if limit is None:
-        return ""
-    if not seen:
-        return f"{what}≤ {limit:g}: not measured"
-    return f"{what}≤ {limit:g}: {'met' if statistics.median(seen) <= limit else 'missed'}"
-
-
 def row(measure: Measure, rounds: Rounds, peers: Sequence[str]) -> list[str]:
-    """The measure, hearsayd, each peer, the ratio to the baseline, and the target."""
+    """The measure, hearsayd, each peer, and the ratio to the baseline."""
     ours = values(measure, rounds, HEARSAYD.name)
     other = {"peers": best_peer(measure, rounds, peers), "echo": ECHO.name,
              "none": None}[measure.baseline]
@@ -64,16 +60,14 @@ def row(measure: Measure, rounds: Rounds, peers: Sequence[str]) -> list[str]:
     # A peer that is best in this row, but not in the case's first row, ran only in the first round.
     divisors = theirs * len(ours) if len(theirs) == 1 else theirs
     ratios = [a / b for a, b in zip(ours, divisors) if b > 0]
-    cells = [spread(values(measure, rounds, peer)) if measure.baseline == "peers" else ""
+    cells = [median(values(measure, rounds, peer)) if measure.baseline == "peers" else ""
              for peer in peers]
     if other in peers and len(peers) > 1:
         cells[peers.index(other)] = f"**{cells[peers.index(other)]}**"
     title = measure.title
     if measure.baseline == "echo":
-        title += f", beside an echo server's {spread(theirs)}"
-    ratio = spread(ratios, lambda v: f"{v:.2f}" if v >= 0.2 else f"{v:.3f}")
-    return [title, spread(ours), *cells, "" if measure.baseline == "none" else ratio,
-            verdict(measure, ours, ratios)]
+        title += f", beside an echo server's {median(theirs)}"
+    return [title, median(ours), *cells, "" if measure.baseline == "none" else spread(ratios)]
 
 
 def caveats(rounds: Rounds) -> list[str]:

@@ -22,16 +22,25 @@ class Rows(unittest.TestCase):
     def test_the_ratio_is_to_the_best_peer_of_each_row_round_by_round(self):
         rounds = {"hearsayd": runs("cpu_us_each", 1, 3, 2), "A": runs("cpu_us_each", 40),
                   "B": runs("cpu_us_each", 10, 20, 10)}
-        self.assertEqual(
-            bench_table.row(bench.CPU._replace(ratio_most=0.12), rounds, ["A", "B"])[1:],
-            ["2 (1 to 3)", "40", "**10 (10 to 20)**", "0.150 (0.100 to 0.20)",
-             "ratio ≤ 0.12: missed"])
+        self.assertEqual(bench_table.row(bench.CPU, rounds, ["A", "B"])[1:],
+                         ["2.0", "40", "**10**", "0.15 (0.10 to 0.20)"])
         rates = {"A": runs("rate_per_s", 40), "B": runs("rate_per_s", 10)}
         self.assertEqual(bench_table.best_peer(bench.RATE, rates, ["A", "B"]), "A")
 
     def test_a_peer_with_one_round_is_compared_with_all_of_ours(self):
         rounds = {"hearsayd": runs("cpu_us_each", 1, 3, 4), "A": runs("cpu_us_each", 10)}
-        self.assertEqual(bench_table.row(bench.CPU, rounds, ["A"])[3], "0.30 (0.100 to 0.40)")
+        self.assertEqual(bench_table.row(bench.CPU, rounds, ["A"])[3], "0.30 (0.10 to 0.40)")
+
+    def test_values_have_two_significant_digits(self):
+        self.assertEqual([bench_table.short(v) for v in (0, 0.0359, 1.04, 9.96, 297, 169000)],
+                         ["0", "0.036", "1.0", "10", "300", "170,000"])
+
+    def test_the_page_has_the_rows_that_a_report_writes(self):
+        page = (ROOT / "docs/reference/performance.md").read_text()
+        lines = page.split(bench.BEGIN)[1].split(bench.END)[0].splitlines()
+        titles = [line.split("|")[2].strip() for line in lines if line.startswith("| ")]
+        self.assertEqual(titles[1:],
+                         [m.title for case in bench.page_cases(bench.TINY) for m in case.measures])
 
     def test_later_rounds_run_only_the_best_peer(self):
         results = bench.Results([Server("A", "a"), Server("B", "b")], bench.TINY, None)
@@ -71,7 +80,7 @@ class Program(unittest.TestCase):
         return [line.split("|")[3].strip() for line in lines[1:]]
 
     def test_an_interrupted_report_is_completed_by_naming_the_other_cases(self):
-        first, *others = bench.all_cases(bench.TINY)
+        first, *others = bench.page_cases(bench.TINY)
         with subprocess.Popen([*self.command, "report"], stdout=subprocess.PIPE, text=True) as p:
             self.assertIn(first.name, p.stdout.readline())
             p.send_signal(signal.SIGINT)
@@ -86,7 +95,7 @@ class Program(unittest.TestCase):
         text = self.page.read_text()
         self.assertEqual(self.ours()[:len(kept)], kept)
         self.assertRegex(text, r"(?s)\Abefore\n.*\nafter\n\Z")
-        for missing in ("| - |", "not measured", "failed"):
+        for missing in ("| - |", "failed"):
             self.assertNotIn(missing, text)
 
     def test_the_echo_server_is_timed_at_the_heartbeat_rate(self):
