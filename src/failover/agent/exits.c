@@ -9,7 +9,8 @@
 
 enum {
     POLL_MS = 20,        /* without pidfds for threads */
-    RECHECK_MS = 1000,   /* with them; also how often they are tried again */
+    RECHECK_MS = 300,    /* with them: during a core dump, no thread ends */
+    SUBSCRIBE_MS = 1000, /* between two attempts to get them */
     ALERT_MS = 200,      /* after a thread has ended: the others may need a CPU first */
     DRAIN_MAX_MS = 5000, /* then the guards act when the sockets close, as without an agent */
 };
@@ -22,7 +23,7 @@ struct watched {
     uint64_t run;
     struct process process;
     bool is_subscribed;
-    int64_t look_at, subscribe_at;
+    int64_t look_at, subscribe_at, dump_look_at;
     int64_t alerted_at, exited_at;
     struct drain drain;
 };
@@ -54,10 +55,13 @@ static void look_at_process(struct server *s, struct watched *w, int64_t now)
     bool is_alert = now - w->alerted_at < ALERT_MS;
     if (!w->is_subscribed && !is_alert && now >= w->subscribe_at) {
         w->is_subscribed = process_subscribe(&w->process);
-        w->subscribe_at = now + RECHECK_MS;
+        w->subscribe_at = now + SUBSCRIBE_MS;
     }
     w->look_at = now + (is_alert ? 1 : w->is_subscribed ? RECHECK_MS : POLL_MS);
-    if (!process_is_exiting(&w->process))
+    bool is_dumping = now >= w->dump_look_at && process_is_dumping(&w->process);
+    if (now >= w->dump_look_at)
+        w->dump_look_at = now + RECHECK_MS;
+    if (!is_dumping && !process_is_exiting(&w->process))
         return;
     process_close(&w->process);
     w->phase = DRAINING;
@@ -65,7 +69,8 @@ static void look_at_process(struct server *s, struct watched *w, int64_t now)
     w->exited_at = now;
     publish(s, w, HS_LEASE_EXITING);
     AGENT_COUNT(s->agent, EXITS);
-    hs_log(HS_LOG_WARNING, "Agent: the server on port %u (pid %d) has exited.", s->port, w->pid);
+    hs_log(HS_LOG_WARNING, "Agent: the server on port %u (pid %d) has exited%s.", s->port, w->pid,
+           is_dumping ? ", and the kernel is writing its core dump" : "");
     agent_tell(s, HS_EVENTS_AGENT_EXIT);
 }
 

@@ -216,3 +216,10 @@ bool process_is_exiting(const struct process *p)
     closedir(tasks);
     return all;
 }
+
+bool process_is_dumping(const struct process *p)
+{
+    char text[STATUS_MAX];
+    read_text(p->dir, "status", text, sizeof(text));
+    return strstr(text, "\nCoreDumping:\t1") != NULL;
+}

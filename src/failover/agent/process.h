@@ -39,4 +39,7 @@ bool process_subscribe(struct process *p);
 /* Whether every thread has entered the kernel's exit path, from which none returns. */
 bool process_is_exiting(const struct process *p);
 
+/* Whether the kernel is writing the process's core dump. The process runs no code after that. */
+bool process_is_dumping(const struct process *p);
+
 #endif
