@@ -1,6 +1,8 @@
 # Alerts for hearsay nodes. Run the commands in capitals with redis-cli against the node in the
 # alert. "docs" names a page of the manual. The rules select nodes by their metrics, so any job name
 # works. HearsayViewsDiffer expects one cluster per job, namespace and service.
+# An agent that monitors no cluster knows only guards and agents, so the rules about slots and views
+# leave it out.
 groups:
   - name: hearsay
     rules:
@@ -21,7 +23,7 @@ groups:
           runbook: "Check the host's load and steal time, then restart the node."
           docs: "docs/guides/troubleshooting.md#runbook"
       - alert: HearsayClusterDown
-        expr: redis_cluster_state == 0
+        expr: redis_cluster_state == 0 unless on (job, instance) (hearsay_agent_servers unless on (job, instance) hearsay_monitor_up)
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -37,7 +39,7 @@ groups:
           runbook: "Restart the master, or run CLUSTER FAILOVER FORCE on its replica (TAKEOVER if a majority of the masters is down)."
           docs: "docs/guides/troubleshooting.md#failed-nodes"
       - alert: HearsaySlotsUnassigned
-        expr: redis_cluster_slots_assigned < 16384
+        expr: redis_cluster_slots_assigned < 16384 unless on (job, instance) (hearsay_agent_servers unless on (job, instance) hearsay_monitor_up)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -61,7 +63,7 @@ groups:
           runbook: "Restart them, or run CLUSTER FORGET on every node to remove them permanently."
           docs: "docs/guides/troubleshooting.md#failed-nodes"
       - alert: HearsayViewsDiffer
-        expr: max by (job, namespace, service) (redis_cluster_known_nodes and on (job, instance) hearsay_build_info) - min by (job, namespace, service) (redis_cluster_known_nodes and on (job, instance) hearsay_build_info) > 0
+        expr: max by (job, namespace, service) (redis_cluster_known_nodes and on (job, instance) hearsay_build_info unless on (job, instance) (hearsay_agent_servers unless on (job, instance) hearsay_monitor_up)) - min by (job, namespace, service) (redis_cluster_known_nodes and on (job, instance) hearsay_build_info unless on (job, instance) (hearsay_agent_servers unless on (job, instance) hearsay_monitor_up)) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -181,8 +183,22 @@ groups:
           summary: "{{ $value }} shards have no replica eligible for promotion, as seen from {{ $labels.instance }}"
           runbook: "HEARSAY GUARD CHECK lists them with the reason. The guards cannot fail over these shards."
           docs: "docs/guides/failover-guards.md#hold-reasons"
+      - alert: HearsayMasterFenced
+        expr: hearsay_agent_masters_fenced > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The fence of {{ $labels.instance }} refuses the clients of {{ $value }} masters"
+          runbook: "The agent reaches neither most guards nor the replicas' agents. HEARSAY GUARD CHECK shows whether the master was replaced."
+          docs: "docs/guides/host-agents.md#the-price-of-the-fence"
+      - alert: HearsayLeaseExpired
+        expr: hearsay_guard_master_unleased{reason="expired"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The lease of the master {{ $labels.address }} has expired, and no replica has replaced the master"
+          runbook: "The master's client ports are closed. Start its agent, and read in HEARSAY GUARD CHECK what blocks the failover."
+          docs: "docs/guides/host-agents.md#the-price-of-the-fence"
       - alert: HearsayMasterUnleased
-        expr: hearsay_guard_master_unleased{reason!="no-fence"} == 1
+        expr: hearsay_guard_master_unleased{reason!~"no-fence|expired"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:

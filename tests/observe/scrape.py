@@ -47,6 +47,25 @@ class Prometheus(unittest.TestCase):
         code, words = promtool("check", "rules", str(RULES))
         self.assertEqual(code, 0, words)
 
+    def test_an_agent_raises_an_alert_only_for_a_closed_port(self):
+        values = {"hearsay_build_info": (1, 1), "redis_cluster_state": (0, 1),
+                  "redis_cluster_slots_assigned": (0, 16384), "redis_cluster_known_nodes": (9, 6),
+                  "hearsay_agent_servers": (1, None), "hearsay_monitor_up": (None, 1)}
+        series = [{"series": f'{name}{{job="j",instance="{node}"}}', "values": f"{value}x20"}
+                  for name, pair in values.items() for node, value in zip(("agent", "guard"), pair)
+                  if value is not None]
+        series.append({"series": 'hearsay_agent_masters_fenced{job="j",instance="agent"}',
+                       "values": "0x10 1x5"})
+        fenced = {"labels": '{alertname="HearsayMasterFenced",alertstate="firing"}', "value": 1}
+        checks = [{"expr": "count by (alertname, alertstate) (ALERTS)", "eval_time": at,
+                   "exp_samples": samples} for at, samples in (("10m", []), ("11m", [fenced]))]
+        with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
+            json.dump({"rule_files": [str(RULES)], "tests": [
+                {"interval": "1m", "input_series": series, "promql_expr_test": checks}]}, file)
+            file.flush()
+            code, words = promtool("test", "rules", file.name)
+        self.assertEqual(code, 0, words)
+
     def prometheus(self):
         work = tempfile.mkdtemp(prefix="hearsay-prometheus-")
         self.addCleanup(shutil.rmtree, work, ignore_errors=True)
