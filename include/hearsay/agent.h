@@ -56,6 +56,7 @@ struct hs_agent_server {
     bool is_watched;      /* the agent sees the process, and would report its exit */
     struct hs_lease_server state;
     enum hs_lease_state lease;
+    bool is_closed; /* the fence refuses the server's clients */
 };
 
 /* In the order of agent-for. Returns how many. */

@@ -23,6 +23,7 @@ enum {
     HS_LEASE_ACTIONS_MAX = HS_LEASE_GRANTORS_MAX + 8,
     HS_LEASE_TICKETS_MAX = 8, /* unexpired tickets of one holder */
     HS_LEASE_MS_MAX = 10000,
+    HS_LEASE_TAG_BITS = 28, /* of a term_tag */
 };
 
 /* ---- messages ---- */
@@ -69,6 +70,7 @@ enum hs_lease_flaw {
     HS_LEASE_FLAW_ELSEWHERE, /* the server's sockets are in another network namespace */
     HS_LEASE_FLAW_UNLOCATED, /* nothing proves that they are in the agent's */
     HS_LEASE_FLAW_REPLICA,   /* a replica's connection cannot be told from those of clients */
+    HS_LEASE_FLAW_TERMS,     /* a restarted agent has found a fence, but not its terms */
     HS_LEASE_FLAWS,
 };
 
@@ -167,6 +169,7 @@ struct hs_lease_event {
     const struct hs_lease_reply *reply;
     const struct hs_lease_saved *saved;
     uint32_t left_ms;
+    uint32_t term_tag; /* RESTORE: as the kernel has kept it from the last EXTEND; 0: unknown */
 };
 
 /* Why the holder changed its state. */
@@ -176,11 +179,13 @@ enum hs_lease_cause {
     HS_LEASE_CAUSE_UNGRANTED, /* too few grantors agreed in time */
     HS_LEASE_CAUSE_UNADVISED, /* the guards want other terms or none, or do not answer */
     HS_LEASE_CAUSE_GRANTOR,   /* a grantor is stopping, is paused, or keeps refusing */
+    HS_LEASE_CAUSE_SILENT,    /* a witness, or most guards, have missed a lease of renewals */
     HS_LEASE_CAUSE_DEMOTED,   /* the server is a replica, or another node */
     HS_LEASE_CAUSE_BROKEN,    /* the fence is not ready */
     HS_LEASE_CAUSE_STOP,
     HS_LEASE_CAUSE_RESTORED,
-    HS_LEASE_CAUSE_REOPENED, /* reopen_ms has passed without a grant */
+    HS_LEASE_CAUSE_REOPENED,  /* reopen_ms has passed without a grant */
+    HS_LEASE_CAUSE_RESTARTED, /* the server has a new process, and may have been replaced */
     HS_LEASE_CAUSES,
 };
 
@@ -203,6 +208,7 @@ struct hs_lease_action {
     uint32_t grantor_ix; /* in the terms */
     uint64_t ticket;     /* 1, 2, 3, ...: delete an earlier process's tickets before the first */
     uint32_t ms;
+    uint32_t term_tag; /* EXTEND, LIFT: names the term, for the agent's next process */
     enum hs_lease_state from, to;
     enum hs_lease_cause cause;
 };
@@ -226,6 +232,8 @@ void hs_lease_holder_request(const struct hs_lease_holder *h, const struct hs_le
                              struct hs_lease_request *out);
 const struct hs_lease_saved *hs_lease_holder_saved(const struct hs_lease_holder *h);
 enum hs_lease_state hs_lease_holder_state(const struct hs_lease_holder *h);
+/* As of the last step: the fence is in force, and no ticket holds the port open. */
+bool hs_lease_holder_is_closed(const struct hs_lease_holder *h);
 const char *hs_lease_state_name(enum hs_lease_state s); /* "idle", "offering", "held", ... */
 const char *hs_lease_cause_text(enum hs_lease_cause c); /* a clause for the log */
 
@@ -237,7 +245,8 @@ size_t hs_lease_grantor_size(uint32_t masters_max);
 /* In zeroed memory, aligned as hs_alloc() does. `seed` must differ from one process to the next. */
 struct hs_lease_grantor *hs_lease_grantor_init(void *memory, uint32_t masters_max, uint64_t seed,
                                                hs_mono now);
-/* Answers any request but REPORT. Afterwards, look at hs_lease_grantor_unsaved(). */
+/* Afterwards, look at hs_lease_grantor_unsaved(). The answer to a REPORT is NO. If the report has
+ * term 0, the answer names the armed term and its terms. */
 void hs_lease_grantor_ask(struct hs_lease_grantor *g, const struct hs_node_id *self,
                           const struct hs_lease_request *q, hs_mono now,
                           struct hs_lease_reply *out);

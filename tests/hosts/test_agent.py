@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The agent on its host: start-up, finding the server, taking over and leaving."""
 import os
+import pathlib
 import re
 import signal
 import subprocess
@@ -91,6 +92,28 @@ class OneHost(Case):
         self.wait_log(agent, "is not running")
         self.assertNotIn("has exited", agent.log_text())
 
+    @few
+    def test_a_damaged_state_file_is_named(self):
+        agent = self.agent().start()
+        witness = agent.nodes_conf.with_suffix(".conf.witness")
+        harness.wait_until(witness.exists, 30, "the file is written", [agent])
+        agent.stop()
+        witness.write_text(witness.read_text().replace("\n", "x", 1))
+        agent.nodes_conf.with_suffix(".conf.lease-6379").write_text("lease\n")
+        agent.start()
+        self.wait_log(agent, r"half of '.*nodes.conf.witness' is damaged")
+        self.wait_log(agent, r"nodes.conf.lease-6379': the file is damaged")
+
+    def test_a_core_dump_counts_as_an_exit(self):
+        if pathlib.Path("/proc/sys/kernel/core_pattern").read_text()[0] in "|/@":
+            self.skipTest("core dumps do not go to the server's directory")
+        server = self.server("prlimit", "--core=unlimited", **{"crash-memcheck-enabled": "no"})
+        agent = self.agent().start()
+        self.wait_log(agent, "is node")
+        server.call("DEBUG", "POPULATE", 1000, "key", 1000000)
+        server.proc.send_signal(signal.SIGSEGV)
+        self.wait_log(agent, "the kernel is writing its core dump")
+
     def test_a_server_behind_a_proxy_is_not_taken_for_fenced(self):
         far = self.switch.host()
         self.own(Server(0, far, lab.SERVER_PORT, {})).start()
@@ -121,6 +144,30 @@ class InACluster(Case):
         agent.start()
         traffic.wait_writes(time.monotonic(), seconds=10)
         self.assertIs(cluster.master(0), traffic.old)
+
+    def reopen_after_restart(self, change):
+        """The witness is stalled, so the guards cannot replace the master."""
+        cluster = Lab(self).start()
+        traffic, agent = Traffic(self, cluster), cluster.agents[0]
+        cluster.agents[lab.SHARDS].pause()
+        self.addCleanup(cluster.agents[lab.SHARDS].resume)
+        agent.kill()
+        change(agent)
+        time.sleep(2 * lab.LEASE_S)
+        agent.start()
+        traffic.wait_writes(time.monotonic(), seconds=15)
+        self.assertIs(cluster.master(0), traffic.old)
+        return cluster
+
+    def test_an_agent_with_a_damaged_state_file_gets_the_terms_from_the_guards(self):
+        cluster = self.reopen_after_restart(
+            lambda agent: next(agent.dir.glob("*.lease-6379")).write_text("lease disarm"))
+        self.assertRegex(cluster.agents[0].log_text(), r"lease-6379': the file is damaged")
+
+    def test_an_agent_without_a_fence_removes_the_fence_of_its_predecessor(self):
+        cluster = self.reopen_after_restart(lambda agent: agent.conf.update({"agent-fence": "no"}))
+        cluster.wait(lambda: cluster.agents[0].place.run("nft", "list", "tables") == "",
+                     "the table is removed")
 
     def test_an_agent_that_restarts_within_the_lease_costs_no_write(self):
         cluster = Lab(self).start()

@@ -57,9 +57,11 @@ class Outlives(Case):
 
     def test_a_short_partition_causes_no_failover(self):
         self.begin()
-        self.cluster.switch.partition(self.master.place)
-        time.sleep(0.1)
-        self.cluster.switch.heal(self.master.place)
+        for _ in range(10):  # TCP alone would retransmit too late in most rounds
+            self.cluster.switch.partition(self.master.place)
+            time.sleep(0.3)
+            self.cluster.switch.heal(self.master.place)
+            time.sleep(1.03)
         time.sleep(WATCH_S)
         self.assertIs(self.cluster.master(0), self.master)
         self.traffic.wait_writes(time.monotonic())
@@ -76,6 +78,7 @@ class Outlives(Case):
         self.cluster.wait_leased(lab.SHARDS)
         self.assert_undisturbed()
 
+    @few
     def test_a_saved_ruleset_does_not_close_a_port_without_a_lease(self):
         self.begin()
         saved = self.rules()

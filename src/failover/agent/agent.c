@@ -50,7 +50,7 @@ static bool create_parts(struct hs_agent *a)
         s->agent = a;
         s->ix = i;
         s->port = a->conf.conf->agent_for[i];
-        s->fence = a->fence != NULL ? HS_LEASE_FENCE_READY : HS_LEASE_FENCE_NO;
+        s->fence = a->wants_leases ? HS_LEASE_FENCE_READY : HS_LEASE_FENCE_NO;
         if (!init_worker(&s->observer) || (a->holders[i] = holder_create(s)) == NULL)
             return false;
     }
@@ -70,9 +70,11 @@ struct hs_agent *hs_agent_create(const struct hs_agent_conf *conf, char *why, si
     a->servers_n = c->agent_for_n;
     if (c->requirepass[0] != '\0')
         hs_channel_prepare();
-    if (c->agent_fence == HS_AGENT_FENCE_NFTABLES) {
+    a->wants_leases = c->agent_fence == HS_AGENT_FENCE_NFTABLES;
+    if (a->wants_leases || fence_is_left(c->agent_for, c->agent_for_n))
         a->fence =
             fence_create(c->agent_for, c->agent_for_n, c->agent_lease_ms, reason, sizeof(reason));
+    if (a->wants_leases) {
         if (a->fence == NULL) {
             snprintf(why, why_n, "agent-fence nftables: %s. Or set 'agent-fence no'.", reason);
             hs_free(a);

@@ -45,12 +45,16 @@ struct server {
     struct hs_agent *agent;
     uint32_t ix;
     uint16_t port;
+    /* An agent without a fence cannot see an earlier agent's. It connects only when that fence
+     * would refuse it, because its first report makes the guards forget the lease. */
+    int64_t connect_at;
     struct worker observer;
     atomic_bool is_closing; /* the lease has expired or is ending */
     /* Under the agent's lock. */
     struct facts facts;
     enum hs_lease_state lease;
     enum hs_lease_fence fence;
+    bool is_closed;
 };
 
 struct seed {
@@ -60,7 +64,10 @@ struct seed {
 
 struct hs_agent {
     struct hs_agent_conf conf;
-    struct fence *fence; /* NULL with agent-fence no */
+    /* With agent-fence no: NULL, unless an earlier process has left a table. That fence retires:
+     * the agent ends its leases, takes no new one, and removes the table. */
+    struct fence *fence;
+    bool wants_leases;
     struct server servers[HS_AGENT_FOR_MAX];
     uint32_t servers_n;
     struct worker leases, exits, keeper;
@@ -131,7 +138,8 @@ void peers_destroy(struct peers *all);
 int64_t peers_advance(struct peers *all, bool has_news);
 /* To every guard. `server` is a position in agent-for. */
 void peers_report(struct peers *all, uint32_t server, const struct hs_lease_request *q);
-void peers_send(struct peers *all, const struct hs_node_id *to, const struct hs_lease_request *q);
+void peers_send(struct peers *all, uint32_t server, const struct hs_node_id *to,
+                const struct hs_lease_request *q);
 /* Sends what is queued, and waits until `until` or until `wake` is posted. With `is_eager`, the
  * wait also ends when something arrives. */
 void peers_wait(struct peers *all, struct hs_wake *wake, int64_t until, bool is_eager);

@@ -14,6 +14,7 @@
 enum {
     BATCH_MAX = 200 * 1024, /* below the default size of a socket's send buffer */
     MESSAGE_MAX = 2048,     /* the longest rule has about 1 KiB */
+    LOOPBACK_INDEX = 1,
 };
 
 void batch_begin(struct batch *b, const char *table)
@@ -275,4 +276,30 @@ void rule_reset(struct batch *b)
     if (e != NULL)
         nftnl_expr_set_u32(e, NFTNL_EXPR_REJECT_TYPE, NFT_REJECT_TCP_RST);
     rule_end(b);
+}
+
+/* ---- common matches ---- */
+
+void rule_match_meta(struct batch *b, uint32_t key, const void *value, size_t n)
+{
+    rule_load_meta(b, key);
+    rule_equals(b, value, n);
+}
+
+void rule_begin_protocol(struct batch *b, const char *chain, uint8_t protocol)
+{
+    rule_begin(b, chain);
+    rule_match_meta(b, NFT_META_L4PROTO, &protocol, 1);
+}
+
+void rule_load_port(struct batch *b, size_t off)
+{
+    rule_load(b, NFT_PAYLOAD_TRANSPORT_HEADER, off, sizeof(uint16_t), 0);
+}
+
+void rule_match_local_port(struct batch *b, uint32_t interface, size_t off, uint16_t port)
+{
+    rule_match_meta(b, interface, &(uint32_t){LOOPBACK_INDEX}, sizeof(uint32_t));
+    rule_load_port(b, off);
+    rule_equals(b, &(uint16_t){htons(port)}, sizeof(port));
 }

@@ -9,6 +9,8 @@
 
 #include "hearsay/base.h"
 
+enum { SOURCE_PORT_OFF = 0, DESTINATION_PORT_OFF = 2 }; /* in TCP and UDP headers */
+
 struct batch {
     const char *table;
     uint32_t table_flags;
@@ -48,5 +50,11 @@ void rule_update(struct batch *b, const char *set, uint32_t timeout_ms);
 /* chain: for NFT_GOTO, otherwise NULL. */
 void rule_verdict(struct batch *b, int verdict, const char *chain);
 void rule_reset(struct batch *b);
+
+void rule_begin_protocol(struct batch *b, const char *chain, uint8_t protocol);
+void rule_match_meta(struct batch *b, uint32_t key, const void *value, size_t n);
+void rule_load_port(struct batch *b, size_t off);
+/* The packet uses the loopback interface and this port. `interface`: NFT_META_IIF or _OIF. */
+void rule_match_local_port(struct batch *b, uint32_t interface, size_t off, uint16_t port);
 
 #endif

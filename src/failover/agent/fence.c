@@ -1,9 +1,13 @@
-/* fence.c - owns the agent's table, and sends it commands. */
+/* fence.c - owns the agent's table, and sends it commands.
+ *
+ * Length: the table, its pin and the commands share one lock and one netlink socket.
+ */
 #include "fence.h"
 
 #include "reserve.h"
 #include "sockets.h"
 
+#include "hearsay/lease.h"
 #include "hearsay/sync.h"
 
 #include <errno.h>
@@ -12,6 +16,8 @@
 #include <unistd.h>
 
 enum { READBACK_TRIES = 4 }; /* a transaction of another program disturbs a dump */
+
+_Static_assert(HS_AGENT_FOR_MAX <= 1 << (32 - HS_LEASE_TAG_BITS), "a key of `terms` has 32 bits");
 
 struct fence {
     int command_fd, own_port_fd;
@@ -176,6 +182,14 @@ uint32_t fence_enforced_ms(struct fence *f, uint16_t port)
     return ms;
 }
 
+uint32_t fence_term_tag(struct fence *f, uint32_t server)
+{
+    hs_lock_take(f->lock);
+    uint32_t tag = readback_term_tag(f->nl, &f->rules, server);
+    hs_lock_release(f->lock);
+    return tag;
+}
+
 /* ---- commands ---- */
 
 static bool send_command(const struct fence *f, struct command *c)
@@ -230,19 +244,24 @@ static bool set_extension(struct fence *f, uint32_t server, uint32_t ms)
     return ok;
 }
 
-bool fence_extend(struct fence *f, uint32_t server, uint32_t ms, const struct ports *ports)
+bool fence_extend(struct fence *f, uint32_t server, uint32_t ms, uint32_t term_tag,
+                  const struct ports *ports)
 {
     HS_ASSERT(server < HS_AGENT_FOR_MAX);
     HS_ASSERT(ms > 0);
     if (f->rules.extend_ms[server] != ms && !set_extension(f, server, ms))
         return false;
-    return send_for_ports(f, &(struct command){.verb = COMMAND_EXTEND, .server = (uint8_t)server},
-                          ports);
+    struct command c = {.verb = COMMAND_EXTEND,
+                        .server = (uint8_t)server,
+                        .term = term_tag * HS_AGENT_FOR_MAX + server};
+    return send_for_ports(f, &c, ports);
 }
 
-bool fence_lift(struct fence *f, const struct ports *ports)
+bool fence_lift(struct fence *f, uint32_t server, uint32_t term_tag, const struct ports *ports)
 {
-    return send_for_ports(f, &(struct command){.verb = COMMAND_LIFT}, ports);
+    return send_for_ports(
+        f, &(struct command){.verb = COMMAND_LIFT, .term = term_tag * HS_AGENT_FOR_MAX + server},
+        ports);
 }
 
 /* ---- start and end ---- */
@@ -301,12 +320,30 @@ static int install_first(struct fence *f)
     return install(f);
 }
 
-static bool start(struct fence *f, const uint16_t *ports, uint32_t ports_n, char *why, size_t why_n)
+static void name_table(const uint16_t *ports, uint32_t ports_n, char name[RULESET_NAME_LEN])
 {
     uint16_t lowest = UINT16_MAX;
+    for (uint32_t i = 0; i < ports_n; i++)
+        lowest = ports[i] < lowest ? ports[i] : lowest;
+    snprintf(name, RULESET_NAME_LEN, "hearsay_%u", lowest);
+}
+
+bool fence_is_left(const uint16_t *ports, uint32_t ports_n)
+{
+    char name[RULESET_NAME_LEN];
+    struct mnl_socket *nl = netlink_open(NETLINK_NETFILTER);
+    if (nl == NULL)
+        return false;
+    name_table(ports, ports_n, name);
+    bool is_left = readback_table(nl, name) == 0;
+    mnl_socket_close(nl);
+    return is_left;
+}
+
+static bool start(struct fence *f, const uint16_t *ports, uint32_t ports_n, char *why, size_t why_n)
+{
     int err = 0;
     for (uint32_t i = 0; i < ports_n && err == 0; i++) {
-        lowest = ports[i] < lowest ? ports[i] : lowest;
         err = claim(f, ports[i]);
         if (err == -EADDRINUSE) {
             snprintf(why, why_n, "another agent already fences port %u. Stop that agent first",
@@ -314,7 +351,7 @@ static bool start(struct fence *f, const uint16_t *ports, uint32_t ports_n, char
             return false;
         }
     }
-    snprintf(f->rules.name, sizeof(f->rules.name), "hearsay_%u", lowest);
+    name_table(ports, ports_n, f->rules.name);
     if (err == 0)
         err = prepare(f);
     if (err != 0) {

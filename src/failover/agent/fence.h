@@ -18,6 +18,8 @@ struct fence;
  * has left keeps its open and closed ports. NULL with a sentence in why. */
 struct fence *fence_create(const uint16_t *ports, uint32_t ports_n, uint32_t lease_ms, char *why,
                            size_t why_n);
+/* Whether an earlier process has left the table. False also without CAP_NET_ADMIN. */
+bool fence_is_left(const uint16_t *ports, uint32_t ports_n);
 /* Deletes the table, which opens every port. 0 or a negative errno. */
 int fence_remove(struct fence *f);
 /* Leaves the table as it is. */
@@ -33,6 +35,9 @@ uint16_t fence_own_port(const struct fence *f);
 /* For how much longer the port's fence is enforced. */
 uint32_t fence_enforced_ms(struct fence *f, uint16_t port);
 
+/* The tag of the term that is enforced; 0 if it is not known. */
+uint32_t fence_term_tag(struct fence *f, uint32_t server);
+
 /* The commands. False: the rules are missing, and the command had no effect. */
 
 /* Starts a ticket, which lasts one lease. */
@@ -40,9 +45,10 @@ bool fence_ticket(struct fence *f, uint32_t server, uint64_t ticket);
 /* Opens the ports until the ticket expires, or up to a fifth of the lease less. Opens nothing in
  * the last fifth of the ticket's life, or afterwards. */
 bool fence_open(struct fence *f, uint32_t server, uint64_t ticket, const struct ports *ports);
-/* Enforces the fence for ms from now. */
-bool fence_extend(struct fence *f, uint32_t server, uint32_t ms, const struct ports *ports);
-bool fence_lift(struct fence *f, const struct ports *ports);
+/* Enforces the fence for ms from now, and keeps the tag for as long. */
+bool fence_extend(struct fence *f, uint32_t server, uint32_t ms, uint32_t term_tag,
+                  const struct ports *ports);
+bool fence_lift(struct fence *f, uint32_t server, uint32_t term_tag, const struct ports *ports);
 
 /* Sets the exemptions of all servers, unless they are unchanged. 0 or a negative errno. */
 int fence_exempt(struct fence *f, const struct exemption v[HS_AGENT_FOR_MAX]);

@@ -72,15 +72,20 @@ static void repair(struct hs_agent *a)
     pause_until(a, hs_clock().mono.ms + REPAIR_PAUSE_MS);
 }
 
+static bool is_any_closing(struct hs_agent *a)
+{
+    for (uint32_t i = 0; i < a->servers_n; i++)
+        if (atomic_load(&a->servers[i].is_closing))
+            return true;
+    return false;
+}
+
 /* Pins the table while a port may be closed. `pin_at` is 0 while none is. Returns how long the
  * caller may sleep. */
 static int follow_leases(struct hs_agent *a, int64_t *pin_at)
 {
     int64_t now = hs_clock().mono.ms;
-    bool is_closing = false;
-    for (uint32_t i = 0; i < a->servers_n; i++)
-        is_closing = is_closing || atomic_load(&a->servers[i].is_closing);
-    if (!is_closing) {
+    if (!is_any_closing(a)) {
         *pin_at = 0;
         fence_unpin(a->fence);
     } else if (*pin_at == 0) {
@@ -92,11 +97,23 @@ static int follow_leases(struct hs_agent *a, int64_t *pin_at)
     return *pin_at > now ? (int)(*pin_at - now) : VERIFY_MS;
 }
 
+static bool retire(struct hs_agent *a)
+{
+    fence_unpin(a->fence);
+    if (fence_remove(a->fence) != 0)
+        return false;
+    hs_log(HS_LOG_NOTICE, "Agent: removed the nftables table 'inet %s' of an earlier agent.",
+           fence_table(a->fence));
+    return true;
+}
+
 void *keeper_run(void *agent)
 {
     struct hs_agent *a = agent;
     int64_t pin_at = 0;
     while (!atomic_load(&a->is_stopped)) {
+        if (!a->wants_leases && !is_any_closing(a) && retire(a))
+            break;
         exempt(a);
         int sleep_ms = follow_leases(a, &pin_at);
         if (!fence_verify(a->fence))

@@ -11,6 +11,7 @@
 enum {
     SAVE_MS = 2000,        /* then the disk counts as broken */
     SAVE_AGAIN_MS = 10000, /* after a failure */
+    TICK_MAX_MS = 10,      /* by which the kernel rounds a timeout up */
 };
 
 struct holder {
@@ -63,7 +64,6 @@ static void note(struct holder *h, const struct hs_lease_action *n)
                "Agent: the lease of the master on port %u has expired: %s. Its client ports are "
                "closed.",
                s->port, cause);
-        agent_tell(s, HS_EVENTS_AGENT_FENCED);
     } else if (n->to == HS_LEASE_HELD) {
         hs_log(HS_LOG_NOTICE, "Agent: the master on port %u holds a lease%s.", s->port,
                n->from == HS_LEASE_LAPSED ? " again. Its client ports are open" : "");
@@ -77,8 +77,25 @@ static void note(struct holder *h, const struct hs_lease_action *n)
         hs_log(HS_LOG_VERBOSE, "Agent: the lease for port %u is %s: %s.", s->port,
                hs_lease_state_name(n->to), cause);
     }
-    if (n->from == HS_LEASE_LAPSED)
-        agent_tell(s, HS_EVENTS_AGENT_FENCED_OVER);
+}
+
+/* A port also closes while a lease is ending, if the grantors do not answer. */
+static void note_port(struct holder *h)
+{
+    struct server *s = h->server;
+    bool is_closed = hs_lease_holder_is_closed(h->machine);
+    if (is_closed == s->is_closed) /* only this thread writes it */
+        return;
+    hs_lock_take(s->agent->lock);
+    s->is_closed = is_closed;
+    hs_lock_release(s->agent->lock);
+    if (is_closed && holder_state(h) == HS_LEASE_DISARMING)
+        hs_log(
+            HS_LOG_WARNING,
+            "Agent: the client ports of the master on port %u are closed until the guards or the "
+            "replicas' agents confirm the end of its lease.",
+            s->port);
+    agent_tell(s, is_closed ? HS_EVENTS_AGENT_FENCED : HS_EVENTS_AGENT_FENCED_OVER);
 }
 
 static void give_up_saving(struct holder *h, int err)
@@ -109,7 +126,7 @@ static void send_request(struct holder *h, const struct hs_lease_action *action)
     if (action->type == HS_LEASE_ACT_REPORT)
         peers_report(peers, h->server->ix, &q);
     else
-        peers_send(peers, &action->grantor, &q);
+        peers_send(peers, h->server->ix, &action->grantor, &q);
 }
 
 /* False: a command failed, so no grantor may be told that the fence is enforced. */
@@ -122,7 +139,7 @@ static bool perform(struct holder *h, const struct hs_lease_action *action, bool
         note(h, action);
         return is_sound;
     case HS_LEASE_ACT_LIFT:
-        return (h->is_alias || fence_lift(a->fence, &h->ports)) && is_sound;
+        return (h->is_alias || fence_lift(a->fence, ix, action->term_tag, &h->ports)) && is_sound;
     case HS_LEASE_ACT_TICKET:
         h->ticket = action->ticket;
         return is_sound && fence_ticket(a->fence, ix, action->ticket);
@@ -131,7 +148,7 @@ static bool perform(struct holder *h, const struct hs_lease_action *action, bool
         h->opened = action->ticket;
         return is_sound && fence_open(a->fence, ix, action->ticket, &h->ports);
     case HS_LEASE_ACT_EXTEND:
-        return is_sound && fence_extend(a->fence, ix, action->ms, &h->ports);
+        return is_sound && fence_extend(a->fence, ix, action->ms, action->term_tag, &h->ports);
     case HS_LEASE_ACT_SAVE:
         save(h);
         return is_sound;
@@ -163,6 +180,7 @@ static void step(struct holder *h, const struct hs_lease_event *e)
     hs_lease_holder_step(h->machine, e, hs_clock().mono, &h->actions);
     h->done_n = 0;
     perform_all(h);
+    note_port(h);
 }
 
 /* False while the machine waits for the disk. */
@@ -192,7 +210,7 @@ static void judge_fence(struct holder *h, struct hs_lease_server *s, int64_t now
     else if (h->save != NULL || now < h->unsavable_until)
         s->flaw = HS_LEASE_FLAW_DISK;
     h->rules_epoch = epoch;
-    if (a->fence == NULL)
+    if (!a->wants_leases)
         s->fence = HS_LEASE_FENCE_NO;
     else
         s->fence = s->flaw == HS_LEASE_FLAW_NONE ? HS_LEASE_FENCE_READY : HS_LEASE_FENCE_BROKEN;
@@ -258,7 +276,7 @@ static void read_facts(struct holder *h)
     h->is_alias = h->is_alias || is_alias;
     /* An earlier process may have enforced a port that has only now become known. */
     if (a->fence != NULL && !is_leased && h->ports.n > before.n)
-        fence_lift(a->fence, &h->ports);
+        fence_lift(a->fence, h->server->ix, 0, &h->ports);
 }
 
 int64_t holder_advance(struct holder *h, bool has_news)
@@ -298,18 +316,30 @@ bool holder_is_renewed(const struct holder *h)
 
 /* ---- start and end ---- */
 
-static void restore(struct holder *h, uint32_t left_ms)
+static void restore(struct holder *h)
 {
+    struct fence *fence = h->server->agent->fence;
+    uint16_t port = h->server->port;
     struct hs_lease_saved saved;
-    bool has_terms = terms_file_read(h->path, &saved);
-    if (!has_terms)
+    int err = terms_file_read(h->path, &saved);
+    uint32_t left_ms = fence != NULL ? fence_enforced_ms(fence, port) : 0;
+    if (err != 0 && err != -ENOENT)
+        hs_log(HS_LOG_WARNING, "Agent: cannot read '%s': %s. The next lease replaces the file.",
+               h->path, err == -EBADMSG ? "the file is damaged" : strerror(-err));
+    if (err == 0 && fence == NULL)
+        h->server->connect_at = hs_clock().mono.ms + saved.terms.lease_ms + TICK_MAX_MS;
+    if (left_ms == 0)
+        return;
+    if (err != 0)
         hs_log(HS_LOG_WARNING,
                "Agent: an earlier agent left port %u fenced, and '%s' is missing or damaged. The "
-               "port opens when its server is a replica, or in %u s.",
-               h->server->port, h->path, left_ms / 1000 + 1);
+               "port opens when a guard names the lease's terms, when the server is a replica, or "
+               "in %u s.",
+               port, h->path, left_ms / 1000 + 1);
     step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_RESTORE,
-                                     .saved = has_terms ? &saved : NULL,
-                                     .left_ms = left_ms});
+                                     .saved = err == 0 ? &saved : NULL,
+                                     .left_ms = left_ms,
+                                     .term_tag = fence_term_tag(fence, h->server->ix)});
 }
 
 struct holder *holder_create(struct server *s)
@@ -325,9 +355,7 @@ struct holder *holder_create(struct server *s)
     h->ports = (struct ports){{s->port}, 1};
     terms_file_path(s->agent->conf.conf, s->port, h->path);
     start_machine(h);
-    uint32_t left_ms = s->agent->fence != NULL ? fence_enforced_ms(s->agent->fence, s->port) : 0;
-    if (left_ms > 0)
-        restore(h, left_ms);
+    restore(h);
     return h;
 }
 

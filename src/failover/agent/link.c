@@ -1,11 +1,20 @@
-/* link.c - dials a peer's client port, and exchanges lease messages with that peer. */
+/* link.c - dials a peer's client port, and exchanges lease messages with that peer.
+ *
+ * TCP retransmits after about 200 and 600 ms, so a short pause of the network would outlast a
+ * lease. A connection that the peer's kernel does not acknowledge is therefore replaced early, and
+ * the attempts to connect follow each other closely at first. A slow peer's kernel still
+ * acknowledges, so its connection stays.
+ */
 #include "link.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <string.h>
 
 enum {
-    /* After a partition, TCP retransmits ever more rarely. A new connection is faster. */
-    SILENCE_MS = 1500,
+    SILENCE_MS = 1500, /* then any connection or attempt is given up */
+    DELAYED_ACK_MS = 50,
+    BACKOFF_DIVISOR = 16, /* an attempt waits this share of the outage longer */
     REDIAL_MS = 200,
     REFUSED_MS = 3000,
     PENDING_MAX = 64,
@@ -34,6 +43,7 @@ static void dial(struct link *l, int64_t now)
     const struct link_settings *s = l->settings;
     struct hs_channel_command hello;
     l->waiting_since = now;
+    l->dialing_since = l->dialing_since != 0 ? l->dialing_since : now;
     struct hs_transport_conf to = {.ip = l->ip,
                                    .port = l->port,
                                    .tls = l->uses_tls ? s->tls : NULL,
@@ -46,12 +56,40 @@ static void dial(struct link *l, int64_t now)
         link_close(l, now);
 }
 
+static struct tcp_info tcp_state(const struct link *l)
+{
+    struct tcp_info info = {0};
+    getsockopt(l->transport.fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)});
+    return info;
+}
+
+/* When to look again at a link that waits for its peer. A time up to `now` means giving up. */
+static int64_t patience(const struct link *l, int64_t now)
+{
+    int64_t renewal_ms = l->settings->lease_ms / 5, trips_ms = 2 * (int64_t)l->rtt_ms;
+    int64_t at, limit = l->waiting_since + SILENCE_MS;
+    if (l->rtt_ms == 0) {
+        at = limit;
+    } else if (l->transport.state == HS_TRANSPORT_CONNECTING) {
+        at = l->waiting_since + renewal_ms / 4 + trips_ms +
+             (l->waiting_since - l->dialing_since) / BACKOFF_DIVISOR;
+    } else if (now < l->waiting_since + renewal_ms + trips_ms) {
+        at = l->waiting_since + renewal_ms + trips_ms;
+    } else {
+        struct tcp_info tcp = tcp_state(l);
+        bool is_cut =
+            tcp.tcpi_unacked > 0 && tcp.tcpi_last_ack_recv > renewal_ms + trips_ms + DELAYED_ACK_MS;
+        at = is_cut ? now : now + renewal_ms / 2 + 1;
+    }
+    return at < limit ? at : limit;
+}
+
 int64_t link_advance(struct link *l, int64_t now)
 {
-    bool is_waiting = l->transport.fd >= 0 && (!l->is_ready || l->pending_n > 0);
-    if (is_waiting && now - l->waiting_since < SILENCE_MS)
-        return l->waiting_since + SILENCE_MS;
-    if (is_waiting) {
+    if (l->transport.fd >= 0 && (!l->is_ready || l->pending_n > 0)) {
+        int64_t at = patience(l, now);
+        if (at > now)
+            return at;
         link_close(l, now);
         l->dial_at = now;
     }
@@ -59,7 +97,7 @@ int64_t link_advance(struct link *l, int64_t now)
         return INT64_MAX;
     if (now >= l->dial_at)
         dial(l, now);
-    return l->transport.fd >= 0 ? now + SILENCE_MS : l->dial_at;
+    return l->transport.fd >= 0 ? patience(l, now) : l->dial_at;
 }
 
 void link_flush(struct link *l, int64_t now)
@@ -112,6 +150,7 @@ static enum link_event take_reply(struct link *l, const struct hs_reply *r,
     l->pending_reports >>= 1;
     l->pending_n--;
     l->waiting_since = now;
+    l->dialing_since = 0;
     enum hs_channel_result result = hs_channel_reply(&l->channel, l->settings->key, r, &text);
     if (result == HS_CHANNEL_UNSERVED)
         return was_report ? LINK_NO_GUARD : LINK_NOTHING;
@@ -130,6 +169,8 @@ enum link_event link_receive(struct link *l, struct hs_lease_reply *out, int64_t
     if (t->state == HS_TRANSPORT_CONNECTING) {
         if (hs_transport_complete(t) != 0)
             link_close(l, now);
+        else
+            l->rtt_ms = tcp_state(l).tcpi_rtt / 1000 + 1;
         l->is_ready = t->state != HS_TRANSPORT_CLOSED && l->settings->key[0] == '\0';
         return l->is_ready ? LINK_READY : LINK_NOTHING;
     }

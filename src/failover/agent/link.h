@@ -1,6 +1,6 @@
 /* link.h - the connection to one guard or witness. Requests are pipelined and signed.
  *
- * The lease protocol tolerates loss, so a request is never kept for the next connection.
+ * The lease protocol tolerates loss, so a link keeps no request for its next connection.
  */
 #ifndef HEARSAY_AGENT_LINK_H
 #define HEARSAY_AGENT_LINK_H
@@ -15,6 +15,7 @@ struct link_settings { /* of all links */
     struct hs_node_id self;
     char key[LINK_KEY_LEN];
     const char *source_ip;
+    uint32_t lease_ms;
     struct hs_tls *tls;
 };
 
@@ -28,6 +29,8 @@ struct link {
     uint32_t pending_n;
     uint64_t pending_reports; /* a bit per pending request, the oldest lowest */
     int64_t waiting_since, dial_at;
+    int64_t dialing_since; /* the first attempt after the last reply; 0: none */
+    uint32_t rtt_ms;       /* of the last connection, rounded up; 0: there was none */
     struct hs_channel channel;
     struct hs_transport transport;
 };

@@ -21,12 +21,18 @@ enum {
 
 enum standing { NO_GUARD, CANDIDATE, GUARD };
 
+struct unsent { /* the latest request that found its link down */
+    int64_t at;
+    struct hs_lease_request request;
+};
+
 struct peer {
     enum standing standing;
     bool is_local; /* on this host */
     bool is_readable, has_complained;
     int64_t used_at;
     struct link link;
+    struct unsent unsent[HS_AGENT_FOR_MAX][2]; /* by server; for the guard and for the witness */
 };
 
 struct peers {
@@ -50,8 +56,10 @@ struct peers *peers_create(struct hs_agent *a)
     if (all == NULL)
         return NULL;
     all->agent = a;
-    all->settings = (struct link_settings){
-        .self = a->conf.self, .source_ip = a->conf.conf->bind_source_addr, .tls = a->conf.tls};
+    all->settings = (struct link_settings){.self = a->conf.self,
+                                           .lease_ms = a->conf.conf->agent_lease_ms,
+                                           .source_ip = a->conf.conf->bind_source_addr,
+                                           .tls = a->conf.tls};
     memcpy(all->settings.key, a->conf.conf->requirepass, sizeof(all->settings.key));
     return all;
 }
@@ -101,14 +109,27 @@ static void ask_self(struct peers *all, const struct hs_lease_request *q)
         all->local_n++;
 }
 
-void peers_send(struct peers *all, const struct hs_node_id *to, const struct hs_lease_request *q)
+void peers_send(struct peers *all, uint32_t server, const struct hs_node_id *to,
+                const struct hs_lease_request *q)
 {
     int64_t now = hs_clock().mono.ms;
     struct peer *p = find_or_add(all, to, now);
-    if (agent_is_same(to, &all->settings.self))
+    if (agent_is_same(to, &all->settings.self)) {
         ask_self(all, q);
-    else if (p == NULL || !link_send(&p->link, q, now))
+    } else if (p == NULL || !link_send(&p->link, q, now)) {
         AGENT_COUNT(all->agent, UNSENT);
+        if (p != NULL)
+            p->unsent[server][q->is_for_witness] = (struct unsent){now, *q};
+    }
+}
+
+/* After a pause of the network, the next renewal could be too late. */
+static void repeat_unsent(struct peers *all, struct peer *p, int64_t now)
+{
+    for (uint32_t i = 0; i < all->agent->servers_n; i++)
+        for (const struct unsent *u = p->unsent[i]; u < p->unsent[i] + 2; u++)
+            if (u->at != 0 && now - u->at <= all->settings.lease_ms / 4)
+                link_send(&p->link, &u->request, now);
 }
 
 void peers_report(struct peers *all, uint32_t server, const struct hs_lease_request *q)
@@ -307,6 +328,7 @@ static bool receive(struct peers *all, struct peer *p, struct hs_lease_reply *ou
         enum link_event event = link_receive(&p->link, out, now);
         p->is_readable = event != LINK_NOTHING;
         if (event == LINK_READY) {
+            repeat_unsent(all, p, now);
             repeat_reports(all, p, now);
         } else if (event == LINK_NO_GUARD) {
             p->standing = NO_GUARD;

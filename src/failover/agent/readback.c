@@ -133,3 +133,33 @@ uint32_t readback_enforced_ms(struct mnl_socket *nl, const struct ruleset *r, ui
     each_element(nl, r, "enforced", (struct visitor){find_remainder, &left});
     return left.ms < INT32_MAX ? (uint32_t)left.ms : INT32_MAX;
 }
+
+struct tags {
+    uint32_t server, last, n;
+};
+
+static void find_tag(struct nftnl_set_elem *e, void *tags)
+{
+    struct tags *t = tags;
+    uint32_t term, n = 0;
+    const void *key = nftnl_set_elem_get(e, NFTNL_SET_ELEM_KEY, &n);
+    if (key == NULL || n != sizeof(term))
+        return;
+    memcpy(&term, key, sizeof(term));
+    if (term % HS_AGENT_FOR_MAX != t->server)
+        return;
+    t->last = term / HS_AGENT_FOR_MAX;
+    t->n++;
+}
+
+uint32_t readback_term_tag(struct mnl_socket *nl, const struct ruleset *r, uint32_t server)
+{
+    struct tags t = {.server = server};
+    int err = each_element(nl, r, "terms", (struct visitor){find_tag, &t});
+    return err == 0 && t.n == 1 ? t.last : 0;
+}
+
+int readback_table(struct mnl_socket *nl, const char *name)
+{
+    return ask(nl, name, &(struct query){.type = NFT_MSG_GETTABLE}, NULL, NULL);
+}

@@ -9,7 +9,6 @@
 enum {
     /* Before connection tracking and the usual filters, which must never see a command. */
     PRIORITY = -450,
-    LOOPBACK_INDEX = 1,
     TABLE_OWNER = 2, /* NFT_TABLE_F_OWNER, which older headers lack */
     /* nft's numbers for the types of keys. The kernel stores them only for listings. */
     TYPE_IPV4 = 7,
@@ -18,20 +17,12 @@ enum {
     TYPE_MARK = 19,
     TYPE_BITS = 6,
     /* Positions in the headers. */
-    SOURCE_PORT_OFF = 0,
-    DESTINATION_PORT_OFF = 2,
     TCP_FLAGS_OFF = 13,
     TCP_RST = 0x04,
     TCP_PSH = 0x08,
     TCP_ACK = 0x10,
-    UDP_HEADER_LEN = 8,
     WORD_LEN = 4,
 };
-
-/* The kernel cannot open a port until a point in time, only for a duration. So a ticket is one
- * element per tier, which lasts this many twentieths of the lease. OPEN finds the shortest tier
- * that has not expired, and opens the port for the rest of the lease. */
-static const uint32_t tiers[RULESET_TIERS] = {1, 2, 4, 8, 12, 16};
 
 static const struct family {
     uint8_t protocol;
@@ -69,41 +60,17 @@ static const struct direction {
      {12, 8}},
 };
 
-static void match_meta(struct batch *b, uint32_t key, const void *value, size_t n)
-{
-    rule_load_meta(b, key);
-    rule_equals(b, value, n);
-}
-
-static void begin_protocol(struct batch *b, const char *chain, uint8_t protocol)
-{
-    rule_begin(b, chain);
-    match_meta(b, NFT_META_L4PROTO, &protocol, 1);
-}
-
-static void load_port(struct batch *b, size_t off)
-{
-    rule_load(b, NFT_PAYLOAD_TRANSPORT_HEADER, off, sizeof(uint16_t), 0);
-}
-
-static void match_local_port(struct batch *b, uint32_t interface, size_t off, uint16_t port)
-{
-    match_meta(b, interface, &(uint32_t){LOOPBACK_INDEX}, sizeof(uint32_t));
-    load_port(b, off);
-    rule_equals(b, &(uint16_t){htons(port)}, sizeof(port));
-}
-
 static void begin_family(struct batch *b, const struct direction *d, size_t family)
 {
     rule_begin(b, d->closed_chain);
-    match_meta(b, NFT_META_NFPROTO, &families[family].protocol, 1);
-    match_meta(b, NFT_META_L4PROTO, &(uint8_t){IPPROTO_TCP}, 1);
+    rule_match_meta(b, NFT_META_NFPROTO, &families[family].protocol, 1);
+    rule_match_meta(b, NFT_META_L4PROTO, &(uint8_t){IPPROTO_TCP}, 1);
 }
 
 /* Loads the server's port, and an address behind it. */
 static void load_address(struct batch *b, const struct direction *d, size_t family, size_t off)
 {
-    load_port(b, d->server_port_off);
+    rule_load_port(b, d->server_port_off);
     rule_load(b, NFT_PAYLOAD_NETWORK_HEADER, off, families[family].address_n, 1);
 }
 
@@ -111,7 +78,7 @@ static void add_exempting_rules(struct batch *b, const struct direction *d, size
 {
     const struct family *f = &families[family];
     begin_family(b, d, family);
-    load_port(b, d->server_port_off);
+    rule_load_port(b, d->server_port_off);
     rule_lookup(b, f->narrow, true);
     load_address(b, d, family, d->server_address_off[family]);
     rule_lookup(b, f->bound, false);
@@ -138,8 +105,8 @@ static void match_flag(struct batch *b, uint8_t flag)
 
 static void begin_grace(struct batch *b, const struct direction *d)
 {
-    begin_protocol(b, d->closed_chain, IPPROTO_TCP);
-    load_port(b, d->server_port_off);
+    rule_begin_protocol(b, d->closed_chain, IPPROTO_TCP);
+    rule_load_port(b, d->server_port_off);
     rule_lookup(b, "grace", true);
 }
 
@@ -155,7 +122,7 @@ static void add_incoming_verdicts(struct batch *b, const struct direction *d)
     match_flag(b, TCP_ACK);
     rule_verdict(b, NF_ACCEPT, NULL);
 
-    begin_protocol(b, d->closed_chain, IPPROTO_TCP);
+    rule_begin_protocol(b, d->closed_chain, IPPROTO_TCP);
     rule_reset(b);
 }
 
@@ -168,31 +135,31 @@ static void add_outgoing_verdicts(struct batch *b, const struct ruleset *r,
         begin_grace(b, d);
         rule_verdict(b, NF_DROP, NULL);
 
-        begin_protocol(b, d->closed_chain, IPPROTO_TCP);
+        rule_begin_protocol(b, d->closed_chain, IPPROTO_TCP);
         rule_write(b, TCP_FLAGS_OFF, TCP_RST | TCP_ACK);
         rule_verdict(b, NF_ACCEPT, NULL);
     }
-    begin_protocol(b, d->closed_chain, IPPROTO_TCP); /* also if the kernel skips the write */
+    rule_begin_protocol(b, d->closed_chain, IPPROTO_TCP); /* also if the kernel skips the write */
     rule_reset(b);
 }
 
 static void add_direction(struct batch *b, const struct ruleset *r, const struct direction *d)
 {
     /* The only rule that a leased server's packets meet. It costs them one lookup. */
-    begin_protocol(b, d->chain, IPPROTO_TCP);
-    load_port(b, d->server_port_off);
+    rule_begin_protocol(b, d->chain, IPPROTO_TCP);
+    rule_load_port(b, d->server_port_off);
     rule_lookup(b, "open", false);
-    load_port(b, d->server_port_off);
+    rule_load_port(b, d->server_port_off);
     rule_lookup(b, "enforced", true);
     rule_verdict(b, NFT_GOTO, d->closed_chain);
 
     /* The resets that the last rule sends pass through these chains too. */
-    begin_protocol(b, d->closed_chain, IPPROTO_TCP);
+    rule_begin_protocol(b, d->closed_chain, IPPROTO_TCP);
     match_flag(b, TCP_RST);
     rule_verdict(b, NF_ACCEPT, NULL);
 
-    begin_protocol(b, d->closed_chain, IPPROTO_TCP);
-    match_local_port(b, d->interface, d->peer_port_off, r->own_port);
+    rule_begin_protocol(b, d->closed_chain, IPPROTO_TCP);
+    rule_match_local_port(b, d->interface, d->peer_port_off, r->own_port);
     rule_verdict(b, NF_ACCEPT, NULL);
 
     for (size_t family = 0; family < 2; family++)
@@ -202,97 +169,6 @@ static void add_direction(struct batch *b, const struct ruleset *r, const struct
         add_incoming_verdicts(b, d);
     else
         add_outgoing_verdicts(b, r, d);
-}
-
-/* ---- commands ---- */
-
-static void load_field(struct batch *b, size_t off, size_t n)
-{
-    rule_load(b, NFT_PAYLOAD_TRANSPORT_HEADER, UDP_HEADER_LEN + off, n, 0);
-}
-
-static void load_ticket(struct batch *b, size_t tier)
-{
-    load_field(b, offsetof(struct command, tickets) + tier * sizeof(uint32_t), sizeof(uint32_t));
-}
-
-static void begin_command(struct batch *b, enum command_verb verb, uint32_t server)
-{
-    rule_begin(b, "commands");
-    load_field(b, offsetof(struct command, verb), 2);
-    rule_equals(b, (uint8_t[]){(uint8_t)verb, (uint8_t)server}, 2);
-}
-
-/* A dropped datagram fails with EPERM, which tells the sender that the rule has run. */
-static void end_command(struct batch *b, const struct ruleset *r)
-{
-    rule_verdict(b, r->is_pin ? NF_ACCEPT : NF_DROP, NULL);
-}
-
-static void update_port(struct batch *b, const char *set, uint32_t timeout_ms)
-{
-    load_field(b, offsetof(struct command, port), sizeof(uint16_t));
-    rule_update(b, set, timeout_ms);
-}
-
-/* The grace period is the first lease after the port has closed. */
-static void open_port(struct batch *b, const struct ruleset *r, uint32_t ms)
-{
-    update_port(b, "open", ms);
-    update_port(b, "grace", ms + r->lease_ms);
-}
-
-static uint32_t tier_ms(const struct ruleset *r, size_t tier)
-{
-    return r->lease_ms * tiers[tier] / 20;
-}
-
-/* The output hook runs inside send(). A later hook might run after the request has left. */
-static void add_commands(struct batch *b, const struct ruleset *r)
-{
-    begin_protocol(b, "output", IPPROTO_UDP);
-    match_local_port(b, NFT_META_OIF, DESTINATION_PORT_OFF, r->command_port);
-    load_field(b, offsetof(struct command, secret), sizeof(r->secret));
-    rule_equals(b, r->secret, sizeof(r->secret));
-    rule_verdict(b, NFT_GOTO, "commands");
-
-    if (r->is_pin) { /* it lacks earlier tickets, and the main table still checks them */
-        begin_command(b, COMMAND_OPEN, 0);
-        open_port(b, r, r->lease_ms);
-        end_command(b, r);
-    }
-
-    begin_command(b, COMMAND_TICKET, 0);
-    for (size_t tier = 0; tier < RULESET_TIERS; tier++) {
-        load_ticket(b, tier);
-        rule_update(b, "tickets", tier_ms(r, tier));
-    }
-    end_command(b, r);
-
-    for (size_t tier = 0; tier < RULESET_TIERS; tier++) {
-        begin_command(b, COMMAND_OPEN, 0);
-        load_ticket(b, tier);
-        /* nft could not load a saved ruleset that looks raw bytes up in a set. */
-        rule_store_meta(b, NFT_META_MARK);
-        rule_load_meta(b, NFT_META_MARK);
-        rule_lookup(b, "tickets", true);
-        open_port(b, r, r->lease_ms - tier_ms(r, tier));
-        end_command(b, r);
-    }
-    begin_command(b, COMMAND_OPEN, 0); /* too late */
-    end_command(b, r);
-
-    for (uint32_t server = 0; server < HS_AGENT_FOR_MAX; server++) {
-        if (r->extend_ms[server] == 0)
-            continue;
-        begin_command(b, COMMAND_EXTEND, server);
-        update_port(b, "enforced", r->extend_ms[server]);
-        end_command(b, r);
-    }
-
-    begin_command(b, COMMAND_LIFT, 0);
-    update_port(b, "enforced", 0);
-    end_command(b, r);
 }
 
 /* ---- transactions ---- */
@@ -321,6 +197,7 @@ int ruleset_install(struct mnl_socket *nl, const struct ruleset *r, bool recreat
     batch_set(&b, "enforced", TYPE_PORT, sizeof(uint16_t), timed);
     batch_set(&b, "open", TYPE_PORT, sizeof(uint16_t), timed);
     batch_set(&b, "grace", TYPE_PORT, sizeof(uint16_t), timed);
+    batch_set(&b, "terms", TYPE_MARK, sizeof(uint32_t), timed);
     batch_set(&b, "tickets", TYPE_MARK, sizeof(uint32_t), timed);
     for (const struct family *f = families; f < families + 2; f++) {
         uint32_t type = TYPE_PORT << TYPE_BITS | f->type;
@@ -335,7 +212,7 @@ int ruleset_install(struct mnl_socket *nl, const struct ruleset *r, bool recreat
         add_direction(&b, r, d);
     }
     batch_chain(&b, "commands", -1, 0);
-    add_commands(&b, r);
+    command_rules_add(&b, r);
     return batch_commit(&b, nl);
 }
 

@@ -22,6 +22,7 @@ struct command { /* the payload of a datagram */
     uint8_t secret[8];
     uint8_t verb, server; /* server: EXTEND only */
     uint16_t port;        /* in network order */
+    uint32_t term;        /* EXTEND and LIFT: term_tag * HS_AGENT_FOR_MAX + the server's position */
     uint32_t tickets[RULESET_TIERS];
 };
 
@@ -51,6 +52,12 @@ int ruleset_exempt(struct mnl_socket *nl, const struct ruleset *r, const struct 
                    uint32_t n);
 int ruleset_remove(struct mnl_socket *nl, const struct ruleset *r);
 
+/* ---- command_rules.c ---- */
+
+struct batch;
+/* The rules of the chain `commands`, and the rule in `output` that leads there. */
+void command_rules_add(struct batch *b, const struct ruleset *r);
+
 /* ---- readback.c ---- */
 
 /* A number that changes with every transaction on any table of this network namespace. */
@@ -59,5 +66,10 @@ int readback_generation(struct mnl_socket *nl, uint32_t *out);
 int readback_fingerprint(struct mnl_socket *nl, const struct ruleset *r, uint64_t *out);
 /* For how long the port remains in `enforced`; 0 if it is not there. */
 uint32_t readback_enforced_ms(struct mnl_socket *nl, const struct ruleset *r, uint16_t port);
+
+/* The server's tag in `terms`; 0 unless there is exactly one. */
+uint32_t readback_term_tag(struct mnl_socket *nl, const struct ruleset *r, uint32_t server);
+/* 0 if the table exists. */
+int readback_table(struct mnl_socket *nl, const char *name);
 
 #endif

@@ -247,6 +247,8 @@ void *observer_run(void *server)
         return NULL;
     }
     session_init(&o->session, s);
+    while (!atomic_load(&s->agent->is_stopped) && hs_clock().mono.ms < s->connect_at)
+        hs_wake_wait(&s->observer.wake, HURRIED_MS);
     while (!atomic_load(&s->agent->is_stopped)) {
         o->facts = agent_facts(s);
         if (begin(o))

@@ -74,6 +74,7 @@ uint32_t hs_agent_servers(struct hs_agent *a, struct hs_agent_server out[HS_AGEN
             .is_watched = s->facts.pid != 0 && s->facts.state.process == HS_LEASE_RUNNING,
             .state = s->facts.state,
             .lease = s->lease,
+            .is_closed = s->is_closed,
         };
         out[i].state.fence = s->fence;
     }
@@ -114,8 +115,8 @@ void hs_agent_values(struct hs_agent *a, uint64_t values[HS_AGENT_VALUES])
         values[HS_AGENT_SERVERS_WATCHED] += s->is_watched;
         values[HS_AGENT_MASTERS] += s->state.role == HS_LEASE_MASTER;
         values[HS_AGENT_MASTERS_LEASED] += s->lease == HS_LEASE_HELD;
-        values[HS_AGENT_MASTERS_FENCED] += s->lease == HS_LEASE_LAPSED;
+        values[HS_AGENT_MASTERS_FENCED] += s->is_closed;
     }
     values[HS_AGENT_GUARDS_UP] = atomic_load(&a->guards_up);
-    values[HS_AGENT_FENCE_READY] = a->fence != NULL && (atomic_load(&a->rules_epoch) & 1) == 0;
+    values[HS_AGENT_FENCE_READY] = a->wants_leases && (atomic_load(&a->rules_epoch) & 1) == 0;
 }

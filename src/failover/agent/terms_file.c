@@ -3,6 +3,7 @@
 
 #include "hearsay/channel.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -12,20 +13,22 @@ void terms_file_path(const struct hs_conf *c, uint16_t port, char path[TERMS_PAT
     snprintf(path, TERMS_PATH_LEN, "%s.lease-%u", c->cluster_config_file, port);
 }
 
-bool terms_file_read(const char *path, struct hs_lease_saved *out)
+int terms_file_read(const char *path, struct hs_lease_saved *out)
 {
     char text[HS_CHANNEL_TEXT_LEN];
     struct hs_lease_request q;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return false;
+        return -errno;
     ssize_t n = read(fd, text, sizeof(text));
+    int err = n < 0 ? -errno : -EBADMSG;
     close(fd);
     if (n <= 0 || text[n - 1] != '\n' ||
-        !hs_channel_get_request((struct hs_arg){text, (size_t)n - 1}, &q))
-        return false;
+        !hs_channel_get_request((struct hs_arg){text, (size_t)n - 1}, &q) ||
+        q.verb != HS_LEASE_DISARM || q.terms.guards_n == 0)
+        return err;
     *out = (struct hs_lease_saved){.server = q.server, .term = q.term, .terms = q.terms};
-    return true;
+    return 0;
 }
 
 int terms_file_write(struct hs_save **out, const char *path, const struct hs_node_id *self,

@@ -13,8 +13,8 @@
 enum { TERMS_PATH_LEN = HS_PATH_MAX + 16 };
 
 void terms_file_path(const struct hs_conf *c, uint16_t port, char path[TERMS_PATH_LEN]);
-/* False if the file is missing or damaged. Blocks. */
-bool terms_file_read(const char *path, struct hs_lease_saved *out);
+/* 0, -EBADMSG if the file is damaged, or another negative errno. Blocks. */
+int terms_file_read(const char *path, struct hs_lease_saved *out);
 /* Like hs_save_begin(). */
 int terms_file_write(struct hs_save **out, const char *path, const struct hs_node_id *self,
                      const struct hs_lease_saved *saved, int done_fd);

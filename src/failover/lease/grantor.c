@@ -256,8 +256,13 @@ void hs_lease_grantor_ask(struct hs_lease_grantor *g, const struct hs_node_id *s
         out->word = answer_guard(g, r, q);
         return;
     }
-    if (q->verb == HS_LEASE_REPORT)
+    if (q->verb == HS_LEASE_REPORT) {
+        if (q->term == 0 && r != NULL && r->phase == PHASE_ARMED) {
+            out->term = r->term;
+            out->terms = r->terms;
+        }
         return;
+    }
     if (r == NULL)
         r = add(g, &q->server, q->term);
     if (r == NULL)

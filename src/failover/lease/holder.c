@@ -16,6 +16,7 @@ enum {
     TERM_MS = 500,     /* between two offers, so that grantors that disagree cause no busy loop */
     EXTEND_MS = 500,   /* between two extensions of the fence */
     REFUSAL_MS = 1000, /* a promise that nobody releases lasts until the term ends */
+    DOUBT_MS = 600000, /* after a fence has timed out: the partition may still last */
 };
 
 _Static_assert(RENEWALS < (int)HS_LEASE_TICKETS_MAX, "a ticket expires before its slot is reused");
@@ -30,6 +31,7 @@ struct ticket {
 struct contact {
     uint64_t ticket, stamp;
     int64_t refusing_at; /* since when it has answered REVOKED; NEVER if it grants */
+    uint32_t missed_n;   /* renewals that others have granted since its last grant */
 };
 
 struct hs_lease_holder {
@@ -53,7 +55,10 @@ struct hs_lease_holder {
     int64_t ask_at;    /* the next round of requests */
     int64_t offer_at;  /* the earliest next offer */
     int64_t open_until, fenced_until;
-    bool is_unenforced; /* the kernel may have lost the fence */
+    bool is_unenforced;    /* the kernel may have lost the fence */
+    uint32_t lost_tag;     /* of a restored term whose terms are lost */
+    uint64_t run;          /* the server's last known process */
+    int64_t doubted_until; /* the master may have been replaced, although its fence has timed out */
 };
 
 size_t hs_lease_holder_size(void)
@@ -72,15 +77,24 @@ struct hs_lease_holder *hs_lease_holder_init(void *memory, const struct hs_lease
                                   .ask_at = now.ms,
                                   .offer_at = now.ms,
                                   .open_until = NEVER,
+                                  .doubted_until = NEVER,
                                   .lease.term = conf->first_term};
     return h;
+}
+
+/* Never 0. The holders of one agent use the same term numbers, so the tag includes the server. */
+static uint32_t tag_of(const struct hs_lease_holder *h, uint64_t term)
+{
+    uint32_t top = 1u << (HS_LEASE_TAG_BITS - 1);
+    return top | (uint32_t)((hs_hash(h->lease.server.hex, HS_ID_LEN) + term) % top);
 }
 
 static struct hs_lease_action *act(struct hs_lease_holder *h, enum hs_lease_action_type type)
 {
     HS_ASSERT(h->out->n < HS_LEASE_ACTIONS_MAX);
     struct hs_lease_action *a = &h->out->v[h->out->n++];
-    *a = (struct hs_lease_action){.type = type};
+    *a = (struct hs_lease_action){
+        .type = type, .term_tag = h->lease.term != 0 ? tag_of(h, h->lease.term) : h->lost_tag};
     return a;
 }
 
@@ -115,12 +129,18 @@ static bool is_fenced(const struct hs_lease_holder *h)
     return is_armed(h) || h->state == HS_LEASE_DISARMING;
 }
 
+static bool has_lost_terms(const struct hs_lease_holder *h)
+{
+    return h->state == HS_LEASE_DISARMING && h->lease.term == 0;
+}
+
 static void end_term(struct hs_lease_holder *h, enum hs_lease_cause cause)
 {
     if (is_fenced(h))
         act(h, HS_LEASE_ACT_LIFT);
     if (cause == HS_LEASE_CAUSE_UNGRANTED)
         h->offer_at = h->now + OFFER_AGAIN_MS;
+    h->doubted_until = cause == HS_LEASE_CAUSE_REOPENED ? h->now + DOUBT_MS : NEVER;
     h->report_at = h->now;
     h->lease.term = h->lease.term < h->conf.first_term ? h->conf.first_term : h->lease.term + 1;
     enter(h, HS_LEASE_IDLE, cause);
@@ -185,6 +205,15 @@ static void on_advice(struct hs_lease_holder *h, const struct hs_lease_reply *r)
         offer(h, &r->terms, digest);
 }
 
+/* With a silent grantor, one more failure could close the port although no failover can follow. */
+static bool counts_both_quorums(struct hs_lease_holder *h)
+{
+    uint32_t heard = 0;
+    for (uint32_t i = 0; i < HS_LEASE_GRANTORS_MAX; i++)
+        heard |= (uint32_t)(h->contacts[i].missed_n++ < RENEWALS) << i;
+    return lease_can_grant_both_ways(&h->lease.terms, heard);
+}
+
 /* A new term is only begun right after a grant, when the port stays open for longest. */
 static void review_terms(struct hs_lease_holder *h)
 {
@@ -193,6 +222,8 @@ static void review_terms(struct hs_lease_holder *h)
     for (uint32_t i = 0; i < HS_LEASE_GRANTORS_MAX; i++)
         if (h->contacts[i].refusing_at != NEVER && h->now - h->contacts[i].refusing_at > REFUSAL_MS)
             disarm(h, HS_LEASE_CAUSE_GRANTOR);
+    if (!counts_both_quorums(h))
+        disarm(h, HS_LEASE_CAUSE_SILENT);
 }
 
 /* Arming needs both quorums and a prompt reply, so that no single failure closes the port. */
@@ -228,8 +259,20 @@ static void on_verdict(struct hs_lease_holder *h, const struct hs_lease_reply *r
         if (is_armed(h))
             disarm(h, HS_LEASE_CAUSE_GRANTOR);
     } else if (r->word == HS_LEASE_YES) {
+        c->missed_n = 0;
         on_grant(h, r->number, grantor);
     }
+}
+
+/* A guard may remember an older term, and ending that one would lift the fence of the current term.
+ * The tag in the kernel tells them apart. */
+static void recover_terms(struct hs_lease_holder *h, const struct hs_lease_reply *r)
+{
+    if (r->word != HS_LEASE_NO || r->term == 0 || tag_of(h, r->term) != h->lost_tag)
+        return;
+    h->lease.term = r->term;
+    h->lease.terms = r->terms;
+    h->ask_at = h->now;
 }
 
 static void on_reply(struct hs_lease_holder *h, const struct hs_lease_reply *r)
@@ -237,6 +280,8 @@ static void on_reply(struct hs_lease_holder *h, const struct hs_lease_reply *r)
     if (!is_same_id(&r->server, &h->lease.server))
         return;
     if (r->verb == HS_LEASE_REPORT) {
+        if (has_lost_terms(h))
+            recover_terms(h, r);
         on_advice(h, r);
         return;
     }
@@ -258,12 +303,33 @@ static void on_reply(struct hs_lease_holder *h, const struct hs_lease_reply *r)
     }
 }
 
+/* A new process takes writes until its own node timeout has passed, so the fence starts anew. */
+static void on_restart(struct hs_lease_holder *h)
+{
+    if (h->lease.terms.reopen_ms == 0)
+        return;
+    if (h->state == HS_LEASE_IDLE && h->now < h->doubted_until && !h->is_stopping) {
+        h->disarmed = 0;
+        h->ask_at = h->now;
+        enter(h, HS_LEASE_DISARMING, HS_LEASE_CAUSE_RESTARTED);
+    }
+    if (hs_lease_holder_is_closed(h)) {
+        act(h, HS_LEASE_ACT_EXTEND)->ms = h->lease.terms.reopen_ms;
+        h->fenced_until = h->now + h->lease.terms.reopen_ms;
+    }
+}
+
 static void on_server(struct hs_lease_holder *h, const struct hs_node_id *id,
                       const struct hs_lease_server *s)
 {
     bool is_other = h->lease.server.hex[0] != '\0' && !is_same_id(id, &h->lease.server);
     if (h->state != HS_LEASE_IDLE && (is_other || s->role == HS_LEASE_REPLICA))
         end_term(h, HS_LEASE_CAUSE_DEMOTED);
+    if (is_other || s->role == HS_LEASE_REPLICA || s->fence == HS_LEASE_FENCE_NO)
+        h->doubted_until = NEVER;
+    if (s->run != 0 && h->run != 0 && s->run != h->run)
+        on_restart(h);
+    h->run = s->run != 0 ? s->run : h->run;
     if (s->fence != HS_LEASE_FENCE_READY)
         disarm(h, HS_LEASE_CAUSE_BROKEN);
     h->lease.server = *id;
@@ -272,10 +338,12 @@ static void on_server(struct hs_lease_holder *h, const struct hs_node_id *id,
     h->changed_at = h->report_at = h->now;
 }
 
-/* Without the saved terms no grantor can be asked, and the fence stays until it times out. */
+/* Without the saved terms no grantor can be asked, until a guard has named them. */
 static void on_restore(struct hs_lease_holder *h, const struct hs_lease_event *e)
 {
     h->lease = e->saved != NULL ? *e->saved : (struct hs_lease_saved){0};
+    h->lost_tag = e->term_tag;
+    h->open_until = h->now + h->conf.lease_ms; /* at the latest */
     h->fenced_until = h->now + e->left_ms;
     enter(h, HS_LEASE_DISARMING, HS_LEASE_CAUSE_RESTORED);
 }
@@ -395,6 +463,10 @@ void hs_lease_holder_request(const struct hs_lease_holder *h, const struct hs_le
         out->verb = HS_LEASE_REPORT;
         out->state = h->server;
         out->is_leaving = h->is_stopping;
+        if (has_lost_terms(h)) { /* advice would take the place of those terms in the reply */
+            out->state.fence = HS_LEASE_FENCE_BROKEN;
+            out->state.flaw = HS_LEASE_FLAW_TERMS;
+        }
         return;
     }
     HS_ASSERT(a->type == HS_LEASE_ACT_SEND);
@@ -418,4 +490,9 @@ const struct hs_lease_saved *hs_lease_holder_saved(const struct hs_lease_holder 
 enum hs_lease_state hs_lease_holder_state(const struct hs_lease_holder *h)
 {
     return h->state;
+}
+
+bool hs_lease_holder_is_closed(const struct hs_lease_holder *h)
+{
+    return is_fenced(h) && h->now >= h->open_until;
 }

@@ -28,6 +28,8 @@ const char *hs_lease_cause_text(enum hs_lease_cause c)
         [HS_LEASE_CAUSE_UNADVISED] = "the guards no longer ask for this lease, or do not answer",
         [HS_LEASE_CAUSE_GRANTOR] =
             "a guard or a replica's agent is stopping, is paused, or refuses",
+        [HS_LEASE_CAUSE_SILENT] = "a replica's agent or most guards do not answer",
+        [HS_LEASE_CAUSE_RESTARTED] = "the server has restarted, and may have been replaced",
         [HS_LEASE_CAUSE_DEMOTED] = "the server is no longer a master",
         [HS_LEASE_CAUSE_BROKEN] = "the fence could not be verified",
         [HS_LEASE_CAUSE_STOP] = "the agent is stopping",
@@ -83,6 +85,9 @@ const char *hs_lease_flaw_text(enum hs_lease_flaw f)
         [HS_LEASE_FLAW_REPLICA] =
             "the agent cannot tell a replica's connection from those of clients. Grant "
             "+client|list to guard-auth-user",
+        [HS_LEASE_FLAW_TERMS] =
+            "the master's agent has restarted without its state file. The agent "
+            "asks the guards for the terms of its earlier lease",
     };
     HS_ASSERT(f < HS_LEASE_FLAWS);
     return texts[f];

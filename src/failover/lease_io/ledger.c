@@ -83,6 +83,11 @@ static const char *load(struct hs_ledger *l, hs_mono now)
     l->sequence = even > odd ? even : odd;
     if (l->sequence == 0)
         return "the file is damaged";
+    const char *other = even > odd ? l->text + SLOT_LEN : l->text;
+    if ((even == 0 || odd == 0) && strspn(other, "\n") != SLOT_LEN - 1)
+        hs_log(HS_LOG_WARNING,
+               "Lease: half of '%s' is damaged. The latest revocation may not be restored.",
+               l->path);
     restore(l, even > odd ? l->text : l->text + SLOT_LEN, now);
     return NULL;
 }

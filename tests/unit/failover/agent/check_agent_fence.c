@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 enum { PORT = 6379, TLS_PORT = 6380, OTHER_PORT = 7000, LEASE_MS = 400, LONG_MS = 60000 };
-enum { SKIPPED = 77 };
+enum { SKIPPED = 77, TAG = 0xf345678 };
 
 static const struct ports ports = {{PORT, TLS_PORT}, 2};
 static struct fence *fence;
@@ -112,7 +112,7 @@ static void sleep_until(int64_t ms)
 
 static void enforce(uint32_t ms)
 {
-    ck_assert(fence_extend(fence, 0, ms, &ports));
+    ck_assert(fence_extend(fence, 0, ms, TAG, &ports));
 }
 
 START_TEST(an_enforced_fence_closes_all_ports_of_the_server_and_no_other)
@@ -121,9 +121,9 @@ START_TEST(an_enforced_fence_closes_all_ports_of_the_server_and_no_other)
     enforce(LONG_MS);
     ck_assert(!is_open() && !passes("::1", PORT) && !passes("127.0.0.1", TLS_PORT));
     ck_assert(passes("127.0.0.1", OTHER_PORT));
-    ck_assert(fence_lift(fence, &ports));
+    ck_assert(fence_lift(fence, 0, TAG, &ports));
     ck_assert(is_open() && passes("::1", TLS_PORT));
-    ck_assert(fence_lift(fence, &ports));
+    ck_assert(fence_lift(fence, 0, TAG, &ports));
 }
 END_TEST
 
@@ -190,13 +190,13 @@ START_TEST(a_short_lapse_delays_a_reply_and_a_demotion_resets_its_client)
     if (_i == DEMOTED)
         ck_assert(sockets_reset_waiting(&ports, spare_none, NULL) == 1 || !is_held);
     if (_i != ABANDONED)
-        ck_assert(fence_lift(fence, &ports));
+        ck_assert(fence_lift(fence, 0, TAG, &ports));
     is_held = is_held && now_ms() - before < LEASE_MS * 3 / 2;
     if (_i == RENEWED && is_held)
         ck_assert_int_eq(recv(waiter, &byte, 1, 0), 1);
     else if (_i != RENEWED && fence_resets_clients(fence))
         ck_assert(recv(waiter, &byte, 1, 0) < 0 && errno == ECONNRESET);
-    ck_assert(fence_lift(fence, &ports));
+    ck_assert(fence_lift(fence, 0, TAG, &ports));
     ck_assert(send(idle, "i", 1, 0) == 1 && recv(idler, &byte, 1, 0) == 1);
 }
 END_TEST
@@ -294,7 +294,13 @@ START_TEST(the_next_agent_takes_a_closed_fence_over)
     ck_assert_uint_eq(fence_enforced_ms(fence, OTHER_PORT), 0);
     ck_assert(fence_open(fence, 0, 1, &ports));
     ck_assert(!is_open());
+    ck_assert(fence_term_tag(fence, 0) == TAG && fence_term_tag(fence, 1) == 0);
+    ck_assert(fence_extend(fence, 0, LONG_MS, TAG + 1, &ports) && fence_term_tag(fence, 0) == 0);
+    ck_assert(fence_lift(fence, 0, TAG, &ports) && fence_term_tag(fence, 0) == TAG + 1);
+    enforce(LONG_MS);
+    ck_assert(fence_is_left(ports.v, ports.n));
     ck_assert_int_eq(fence_remove(fence), 0);
+    ck_assert(!fence_is_left(ports.v, ports.n));
     ck_assert(is_open());
 }
 END_TEST
@@ -305,7 +311,7 @@ START_TEST(agents_share_a_namespace_but_not_a_port)
     ck_assert_msg(strstr(why, "another agent already fences port 6379") != NULL, "%s", why);
     struct fence *other = create(OTHER_PORT);
     enforce(LONG_MS);
-    ck_assert(fence_lift(other, &ports) && fence_remove(other) == 0);
+    ck_assert(fence_lift(other, 0, TAG, &ports) && fence_remove(other) == 0);
     ck_assert(!is_open() && fence_verify(fence));
     fence_destroy(other);
 }
@@ -379,7 +385,7 @@ START_TEST(a_pin_keeps_a_port_closed_through_a_flush_and_obeys_commands)
     ck_assert_int_eq(fence_repair(fence), 0);
     ck_assert(!is_open());
     if (_i == 0) {
-        ck_assert(fence_lift(fence, &ports));
+        ck_assert(fence_lift(fence, 0, TAG, &ports));
     } else if (_i == 1) {
         fence_unpin(fence);
     } else {

@@ -87,6 +87,9 @@ static void race(int host)
             restart(i);
     if (any(4) == 0)
         hosts_stop(&w, host);
+    for (int i = 0; i < w.servers_n; i++)
+        if (w.servers[i].host == host && any(4) == 0)
+            hosts_reload(&w, i, (struct port){0});
     hosts_run(&w, any(2) * any(3000));
     for (int i = 0; i < w.hosts_n; i++)
         if (any(2) == 0)
@@ -145,7 +148,7 @@ static void process_fault(int host)
 /* An operator removes only a guard that is gone, and does not switch a shard back at once. */
 static void other_fault(void)
 {
-    int dice = any(6), host = w.first_guard + any(3);
+    int dice = any(8), host = w.first_guard + any(3);
     struct host *guard = &w.hosts[host];
     if (dice == 0) {
         hosts_kill_server(&w, any_server(), 1 + any(1500));
@@ -159,6 +162,8 @@ static void other_fault(void)
     } else if (dice == 4) {
         hosts_kill(&w, host);
         guard->is_member = false;
+    } else if (dice >= 6) {
+        hosts_reload(&w, any_server(), (struct port){0});
     } else {
         w.servers[any_server()].busy_until = w.now + any(3000);
     }

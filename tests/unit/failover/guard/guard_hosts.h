@@ -26,6 +26,7 @@ struct port {
         int64_t until;
     } tickets[HOSTS_TICKETS];
     uint64_t opened;
+    uint32_t term_tag;
 };
 
 struct redis {
@@ -114,6 +115,9 @@ void hosts_start(struct hosts *w, int host); /* its hearsayd, unless that is run
 void hosts_kill(struct hosts *w, int host);
 void hosts_stop(struct hosts *w, int host); /* cleanly */
 void hosts_power(struct hosts *w, int host, bool on);
+/* The host's firewall is flushed, or loaded from a saved ruleset, and a running agent repairs it.
+ */
+void hosts_reload(struct hosts *w, int server, struct port saved);
 void hosts_isolate(struct hosts *w, int host, bool is_isolated);
 void hosts_heal(struct hosts *w);
 void hosts_pause(struct hosts *w, int guard, int64_t ms);

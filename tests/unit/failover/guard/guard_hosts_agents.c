@@ -48,6 +48,7 @@ static void perform(struct hosts *w, int server, const struct hs_lease_action *a
         break;
     case HS_LEASE_ACT_EXTEND:
         s->port.fenced_until = timeout_at(w, s->host, a->ms);
+        s->port.term_tag = a->term_tag;
         break;
     case HS_LEASE_ACT_LIFT:
         s->port.fenced_until = 0;
@@ -115,6 +116,21 @@ void hosts_agent_observe(struct hosts *w, int host)
     hosts_wake(w, host, (hs_mono){hosts_clock(w, host).ms + OBSERVE_MS});
 }
 
+void hosts_reload(struct hosts *w, int server, struct port saved)
+{
+    struct redis *s = &w->servers[server];
+    struct host *h = &w->hosts[s->host];
+    struct hs_node_id id = hosts_id('a', server);
+    if (!h->up || w->now < h->stalled_until || h->trapped >= 0 || s->told.run == 0)
+        return; /* the safety argument assumes that the rules stay without an agent */
+    hosts_trace(w, "server %d: its firewall is reloaded", server);
+    s->port = saved;
+    s->told.fence = HS_LEASE_FENCE_BROKEN;
+    step(w, server,
+         &(struct hs_lease_event){.type = HS_LEASE_EV_SERVER, .id = &id, .server = &s->told});
+    step(w, server, &(struct hs_lease_event){.type = HS_LEASE_EV_RULES});
+}
+
 /* A wall clock may have been set back since the last start. */
 void hosts_agent_start(struct hosts *w, int host)
 {
@@ -135,11 +151,12 @@ void hosts_agent_start(struct hosts *w, int host)
         s->holder =
             hs_lease_holder_init(hs_alloc(hs_lease_holder_size()), &conf, hosts_clock(w, host));
         s->told = (struct hs_lease_server){0};
-        s->port = (struct port){.fenced_until = s->port.fenced_until};
+        s->port = (struct port){.fenced_until = s->port.fenced_until, .term_tag = s->port.term_tag};
         if (w->now < s->port.fenced_until)
             step(w, i,
                  &(struct hs_lease_event){
                      .type = HS_LEASE_EV_RESTORE,
+                     .term_tag = s->port.term_tag,
                      .saved = s->has_saved ? &s->saved : NULL,
                      .left_ms = (uint32_t)((s->port.fenced_until - w->now) * h->rate / 1000)});
     }

@@ -200,6 +200,44 @@ START_TEST(new_rules_are_brought_to_the_holders_state)
 }
 END_TEST
 
+START_TEST(a_lease_of_missed_renewals_by_one_quorum_ends_the_term)
+{
+    static const uint32_t sets[] = {SET(G0, G1) | SET(W0, W0), SET(G0, G0) | SET(W0, W1),
+                                    SET(G0, G2) | SET(W0, W1)};
+    arm();
+    for (int i = 0; i < 6; i++) {
+        expect(HS_LEASE_HELD, NULL);
+        answer(sent, sets[_i], HS_LEASE_YES);
+        wait_ms(LEASE_MS / 5);
+    }
+    expect(_i < 2 ? HS_LEASE_DISARMING : HS_LEASE_HELD, NULL);
+}
+END_TEST
+
+START_TEST(lost_terms_are_taken_only_for_the_term_in_the_kernel)
+{
+    arm();
+    step((struct hs_lease_event){.type = HS_LEASE_EV_STOP});
+    uint32_t tag = out.v[0].term_tag;
+    start();
+    step((struct hs_lease_event){.type = HS_LEASE_EV_RESTORE, .left_ms = 3000, .term_tag = tag});
+    see(SERVER, HS_LEASE_MASTER);
+    expect(HS_LEASE_DISARMING, NULL);
+    for (uint64_t term = TERM - 1; term <= TERM; term++) {
+        struct hs_lease_reply r = {.verb = HS_LEASE_REPORT,
+                                   .word = HS_LEASE_NO,
+                                   .from = id(G0),
+                                   .server = id(SERVER),
+                                   .term = term,
+                                   .terms = terms()};
+        step((struct hs_lease_event){.type = HS_LEASE_EV_REPLY, .reply = &r});
+        expect(HS_LEASE_DISARMING, term == TERM ? "sssss" : "");
+    }
+    answer(sent, SET(G0, G1), HS_LEASE_YES);
+    expect(HS_LEASE_IDLE, "L");
+}
+END_TEST
+
 START_TEST(every_cause_and_cover_has_its_own_words)
 {
     for (enum hs_lease_cause a = 0; a < HS_LEASE_CAUSES; a++)
@@ -232,6 +270,8 @@ int main(void)
     tcase_add_test(t, a_grantor_that_has_ended_the_term_makes_the_holder_disarm);
     tcase_add_test(t, a_fence_without_saved_terms_stays_until_its_timeout);
     tcase_add_test(t, new_rules_are_brought_to_the_holders_state);
+    tcase_add_loop_test(t, a_lease_of_missed_renewals_by_one_quorum_ends_the_term, 0, 3);
+    tcase_add_test(t, lost_terms_are_taken_only_for_the_term_in_the_kernel);
     tcase_add_test(t, every_cause_and_cover_has_its_own_words);
     tcase_add_test(t, a_run_is_named_by_fnv_1a);
     suite_add_tcase(s, t);
