@@ -27,6 +27,9 @@
 #define EARLY_RELEASE 10   /* a guard releases while its order can still win */
 #define SHARED_RELEASE 11  /* one guard's release frees another guard's claim */
 #define LATE_ORDER 12      /* a guard orders too close to the fence's timeout */
+#define UNENFORCED 13      /* the holder does not enforce the fence again after a flush */
+#define STALE_TERMS 14     /* a holder without its state ends an older term */
+#define NO_NEW_FENCE 15    /* the fence does not start anew when the server restarts */
 #ifndef BUG
 #define BUG 0
 #endif
@@ -49,6 +52,8 @@ mtype = {unissued, live, expired, asking, ordered, won, releasing, in_window, la
 /* The holder and its kernel. */
 mtype ticket = unissued;
 bool is_opened, is_disarming, is_lifted;
+bool is_server_new; /* it has restarted, and does not refuse writes yet */
+bool is_fence_new;  /* it was extended after that restart */
 byte granted;
 
 /* The grantors. `claims` has a set of grantors for each revoker. */
@@ -63,7 +68,7 @@ mtype era = in_window;
 bool is_replaced, is_unprotected; /* the servers' own protection starts too late for that order */
 
 #define PORT_IS_OPEN (is_lifted || (is_opened && ticket == live) || era == protected)
-#define OLD_MASTER_REFUSES (era == protected && !is_unprotected)
+#define OLD_MASTER_REFUSES (era == protected && !is_unprotected && !is_server_new)
 
 active proctype holder()
 {
@@ -77,8 +82,20 @@ end:
     :: d_step { ticket == unissued -> is_disarming = true }
     :: d_step { is_disarming && (CAN_GRANT(granted) || BUG == HASTY_DISARM) -> /* rule 4 */
             is_lifted = true }
+    /* Rule 12. The pin covers the time until the repair. */
+    :: d_step { BUG == UNENFORCED -> is_lifted = true }
+    /* Rule 13. Every grantor agrees to the end of an older term. */
+    :: d_step { is_disarming && BUG == STALE_TERMS -> is_lifted = true }
+    /* Rule 14. A new process needs the rest of a new fence until it refuses writes. */
+    :: d_step { era != in_window && !is_server_new ->
+            is_server_new = true;
+            era = (BUG == NO_NEW_FENCE -> era : late);
+            is_fence_new = BUG != NO_NEW_FENCE }
     :: d_step { era == in_window -> era = late }
-    :: d_step { era == late -> era = protected } /* rule 3 */
+    :: d_step { era == late -> /* rule 3 */
+            era = protected;
+            is_server_new = is_server_new && !is_fence_new;
+            is_fence_new = false }
     od
 }
 
