@@ -2,6 +2,7 @@
 import enum
 import typing
 
+import exceptions
 from episode import KEYS, Episode, Setup
 from measure import Figures, Loss
 from record import Failure
@@ -38,7 +39,7 @@ def judge(episode: Episode, setup: Setup, guarded: Figures, control: Figures) ->
     for finding in findings(episode, guarded, control):
         if why := doubt(finding, episode, setup, guarded, control):
             verdicts.append((Verdict.INCONCLUSIVE, f"{finding.text}, but {why}"))
-        elif why := exception(finding, episode, setup):
+        elif why := exceptions.covering(finding.kind, episode, setup, guarded, control):
             verdicts.append((Verdict.EXCEPTION, f"{finding.text}: {why}"))
         else:
             verdicts.append((Verdict.WORSE, finding.text))
@@ -91,25 +92,16 @@ def doubt(finding: Finding, episode: Episode, setup: Setup, guarded: Figures,
           control: Figures) -> str:
     """Why the difference may have another cause than hearsay, or an empty string."""
     lag_s = max(guarded.lag_s, control.lag_s)
+    if not guarded.orders and not episode.has_agents and finding.kind not in ("exit", "unhandled"):
+        return "the guards ordered nothing"
     if finding.kind == "unhandled" and guarded.lag_s > ABSTAIN_S or (
             finding.kind in ("outage", "writes")
             and (lag_s > BLIND_S or finding.excess_s < 2 * lag_s)):
         return f"the harness lagged by {lag_s:.2f} s"
-    if finding.kind in ("exit", "unhandled"):
-        return ""
-    if not guarded.orders and not episode.has_agents:
-        return "the guards ordered nothing"
     # Servers ping every half node timeout, and delay an election by up to a second at random.
     if (finding.kind == "outage" and guarded.has_timed_out and control.has_timed_out
             and finding.excess_s < setup.node_timeout_ms / 2000 + 1):
         return "the servers' own timers differ by as much"
-    return ""
-
-
-def exception(finding: Finding, episode: Episode, setup: Setup) -> str:
-    """The entry of the manual that covers the finding, or an empty string."""
-    if episode.has_agents and finding.kind == "outage":
-        return "the price of the fence, which is judged in total"
     return ""
 
 

@@ -9,6 +9,7 @@ GAP_S = 0.35  # a longer time between two acknowledgements is an outage
 REPLY_S = 0.25  # the most that a reply needs over loopback, if the harness does not lag
 # The servers' logs show what guards did, whatever the guards themselves report.
 ORDERED = re.compile(r"Forced failover user request accepted")
+HELD = re.compile(r"\+guard-held .* reason=(\S+)")
 TIMED_OUT = re.compile(r"as failing|FAIL message received|Cluster state changed: fail")
 
 
@@ -32,6 +33,8 @@ class Figures(typing.NamedTuple):
     crashes: int = 0  # of servers that were taking writes
     handled: int = 0  # crashes after which a guard's order ended the outage
     orders: int = 0
+    holds: typing.Sequence[str] = ()  # the reasons of +guard-held
+    has_rescue: bool = False  # guards found that a master had restarted without its data
     has_timed_out: bool = False  # a node timeout has expired, so the servers' timers took part
     lag_s: float = 0
     exits: typing.Sequence[str] = ()
@@ -61,6 +64,8 @@ def measure(record: Record) -> Figures:
         crashes=len(crashes),
         handled=sum(is_handled(crash, by_shard[shard_of(crash.node)], orders) for crash in crashes),
         orders=len(orders),
+        holds=sorted({held[1] for e in played if (held := HELD.match(e.text))}),
+        has_rescue=any(e.text.startswith("+guard-empty") for e in played),
         has_timed_out=any(e.node[0] == "s" and TIMED_OUT.search(e.text) for e in played),
         lag_s=record.lag_s, exits=record.exits)
 

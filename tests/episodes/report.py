@@ -21,12 +21,13 @@ def describe(outcome: Outcome) -> str:
 
 def figures_line(figures: Figures) -> str:
     shards = figures.shards
+    held = f", held: {' '.join(figures.holds)}" if figures.holds else ""
     return (f"down {'+'.join(f'{s.outage_s:.1f}' for s in shards)} s,"
             f" lost {sum(s.lost.count for s in shards)} writes"
             f" ({sum(s.confirmed_lost.count for s in shards)} confirmed)"
             f" and {'?' if figures.keys_lost is None else figures.keys_lost} keys,"
             f" copies {'+'.join(str(s.copies) for s in shards)}, {figures.orders} orders,"
-            f" lag {figures.lag_s:.2f} s")
+            f" lag {figures.lag_s:.2f} s{held}")
 
 
 def write_timelines(outcome: Outcome, directory: pathlib.Path) -> None:
@@ -74,6 +75,11 @@ class Summary:
                  row("late writes of protected masters", lambda f: f.late),
                  f"guards handled {handled} of {crashes} crashes of masters"
                  + (f" ({100 * handled / crashes:.0f} %)" if crashes else "")]
+        holds = collections.Counter(why for f in self.guarded if f.handled < f.crashes
+                                    for why in f.holds)
+        if holds:
+            lines.append("episodes with other crashes, by hold reason: "
+                         + ", ".join(f"{why} {count}" for why, count in holds.most_common()))
         for verdict in Verdict:
             seeds = sorted(self.seeds[verdict])
             named = f" (seeds {' '.join(map(str, seeds))})" * (verdict is not Verdict.OK)

@@ -28,8 +28,8 @@ class Fault(typing.NamedTuple):
         variant = f" ({self.variant})" if self.variant else ""
         return f"at {self.at:g} s {self.kind} {self.target} {length}{variant}"
 
-    def overlaps(self, other: "Fault") -> bool:
-        return self.at <= other.at + other.seconds and other.at <= self.at + self.seconds
+    def stops(self, *servers: str) -> bool:
+        return self.kind in ("crash", "restart", "power-loss") and self.target in servers
 
 
 def weighted(rng: random.Random, weights: typing.Mapping[str, float]) -> str:
@@ -46,10 +46,11 @@ class Schedule:
     def __init__(self, rng: random.Random, replicas: int, longest_s: float) -> None:
         self.rng, self.longest_s = rng, longest_s
         self.replicas = ["s3", "s6"][:replicas]
+        self.faults: typing.List[Fault] = []
 
     def draw(self) -> typing.Tuple[Fault, ...]:
         count = self.rng.choices((1, 2, 3), (2, 5, 3))[0]
-        faults, at = [], 0.0
+        faults, at = self.faults, 0.0
         for weights in [self.EARLY] * (count - 1) + [self.LAST]:
             kind = weighted(self.rng, weights)
             target, seconds, variant = self.details(kind, weights is self.LAST)
@@ -96,7 +97,9 @@ class Schedule:
         }[kind]
 
     def server(self, is_last: bool) -> str:
-        share = 3 / len(self.replicas)
+        """Once s0 has been stopped, its possible successors are the likeliest targets."""
+        has_stopped = any(fault.stops("s0") for fault in self.faults)
+        share = (30 if has_stopped else 3) / len(self.replicas)
         return weighted(self.rng, {"s0": 16 if is_last else 3, "s1": 1,
                                    **{name: share for name in self.replicas}})
 

@@ -134,6 +134,23 @@ class Judging(unittest.TestCase):
         for verdict, outage_s in ((Verdict.INCONCLUSIVE, 11), (Verdict.WORSE, 12)):
             self.expect(verdict, figures(Shard(outage_s=outage_s), has_timed_out=True), elected)
 
+    def test_a_rescue_may_take_longer_than_a_total_loss(self):
+        slow, wiped = figures(Shard(outage_s=9), has_rescue=True), figures(keys_lost=episode.KEYS)
+        self.expect(Verdict.EXCEPTION, slow, wiped)
+        self.expect(Verdict.WORSE, slow)
+        self.expect(Verdict.WORSE, slow._replace(has_rescue=False), wiped)
+
+    def test_the_exceptions_of_restarts_end_with_the_grace_period(self):
+        restart, crash = Fault("restart", "s0", 1), Fault("crash", "s3", AWAY, at=2)
+        both, patient = STALL._replace(faults=(restart, crash)), SETUP._replace(
+            guard_conf={"guard-restart-grace": "10000"})
+        for worse in (figures(Shard(outage_s=30)), figures(Shard(lost=Loss(20, 2)))):
+            self.expect(Verdict.EXCEPTION, worse, played=both)
+            self.expect(Verdict.WORSE, worse, played=both, setup=patient)
+        self.expect(Verdict.WORSE, figures(Shard(outage_s=30)),
+                    played=STALL._replace(faults=(restart,)))
+        self.expect(Verdict.WORSE, figures(keys_lost=1), played=both)
+
     def test_the_total_of_the_fence(self):
         for longest_s, allowed_s in ((5, 90), (60, 30)):
             self.assertIsNone(judge.judge_total(longest_s, allowed_s, 90))
