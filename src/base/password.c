@@ -27,16 +27,17 @@ static size_t url_secret_len(const char *p)
     return has_password ? strcspn(p, BLANKS) : 0;
 }
 
-/* The same at the start of a word: USER:PASSWORD@HOST, but not IP:PORT@BUS. */
+/* The same at the start of a word: [USER:]PASSWORD@HOST:PORT or USER:PASSWORD@HOST, but not
+ * IP:PORT@BUS. */
 static size_t word_secret_len(const char *p)
 {
     size_t n = strcspn(p, BLANKS);
-    const char *at = memrchr(p, '@', n);
-    if (at == NULL || memchr(p, ':', (size_t)(at - p)) == NULL || memmem(p, n, "://", 3) != NULL)
+    const char *last = memrchr(p, '@', n);
+    if (last == NULL || memchr(p, ':', n - 1) == NULL || memmem(p, n, "://", 3) != NULL)
         return 0;
-    for (at = memchr(p, '@', n); at != NULL; at = memchr(at + 1, '@', n - (size_t)(at + 1 - p)))
-        if (!is_digits_until(at + 1, ",:') \t"))
-            return (size_t)((const char *)memrchr(p, '@', n) - p);
+    for (const char *at = p; at <= last; at++)
+        if (*at == '@' && !is_digits_until(at + 1, ",:') \t"))
+            return (size_t)(last - p);
     return 0;
 }
 
@@ -47,12 +48,12 @@ const char *hs_redact(const char *text, char *out, size_t size)
     HS_ASSERT(size > 0);
     for (const char *p = text; *p != '\0' && used + 1 < size;) {
         size_t secret_n = 0;
-        if (p - text >= 3 && strncmp(p - 3, "://", 3) == 0) {
+        if (used >= 3 && memcmp(out + used - 3, "://", 3) == 0) {
             in_url = true;
             secret_n = url_secret_len(p);
-        } else if (in_url && p[-1] == '?') { /* ?password=... */
+        } else if (in_url && out[used - 1] == '?') { /* ?password=... */
             secret_n = strcspn(p, BLANKS);
-        } else if (*p != '\'' && (p == text || strchr(" \t'", p[-1]) != NULL)) {
+        } else if (*p != '\'' && (used == 0 || strchr(" \t'", out[used - 1]) != NULL)) {
             secret_n = word_secret_len(p);
         }
         if (secret_n > 0 && used + sizeof(MASK) > size)

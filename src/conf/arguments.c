@@ -10,13 +10,13 @@
 #include <unistd.h>
 
 /* A file behind an option would be read as its value, and the node start without what
- * it says: a password, say. Modules do take files. */
+ * it says: a password, say. Modules do take files. The rest of a password must not be quoted. */
 static bool is_file_behind(const struct hs_arg *args, int n)
 {
     struct stat st;
     const char *last = args[n - 1].p;
     const char *dot = strrchr(last, '.');
-    if (n < 3 || strcasecmp(args[0].p, "loadmodule") == 0)
+    if (n < 3 || strcasecmp(args[0].p, "loadmodule") == 0 || conf_may_be_secret(args[0].p))
         return false;
     return last[0] == '/' || strncmp(last, "./", 2) == 0 || strncmp(last, "../", 3) == 0 ||
            (dot != NULL && strcmp(dot, ".conf") == 0) ||

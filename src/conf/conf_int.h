@@ -108,6 +108,8 @@ struct conf_loader {
 /* The error, after the place it is about. Returns false. */
 bool conf_refuse(struct conf_loader *l, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void conf_warn(struct conf_loader *l, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Whether a directive with a name like this one may have a secret value. */
+bool conf_may_be_secret(const char *name);
 /* The position of an existing user in c->users. */
 uint32_t conf_user_ix(const struct hs_conf *c, const char *name, size_t n);
 /* A directive and its values. */

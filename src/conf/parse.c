@@ -148,8 +148,7 @@ static void warn_of_value(struct conf_loader *l, const struct conf_row *row, con
                   row->name, value);
 }
 
-/* Whether a message may quote what stands behind a name that is like this one. */
-static bool is_telltale(const char *name)
+bool conf_may_be_secret(const char *name)
 {
     return strstr(name, "pass") != NULL || strstr(name, "auth") != NULL ||
            strstr(name, "user") != NULL;
@@ -168,7 +167,7 @@ static bool unknown(struct conf_loader *l, const char *name, const char *value, 
     }
     return conf_refuse(
         l, "unknown directive '%.100s' in '%.100s %.200s'; the nearest known name is '%s'%s", name,
-        name, is_telltale(nearest) ? "..." : value, nearest,
+        name, conf_may_be_secret(nearest) ? "..." : value, nearest,
         meant ? "" : "; hearsayd --help lists all");
 }
 

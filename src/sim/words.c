@@ -43,21 +43,8 @@ bool words_number(const char *word, int64_t *n)
     return true;
 }
 
-/* "200ms", "20s", "10m", "1h". */
+/* A duration with a unit. The limit leaves room for sums. */
 bool words_time(const char *word, int64_t *us)
 {
-    static const struct {
-        const char *unit;
-        int64_t us;
-    } units[] = {{"us", 1}, {"ms", MS}, {"s", SECOND}, {"m", 60 * SECOND}, {"h", 3600 * SECOND}};
-    int64_t n;
-    const char *end = digits(word, &n);
-
-    for (uint32_t k = 0; end != word && k < sizeof(units) / sizeof(units[0]); k++) {
-        if (strcmp(end, units[k].unit) == 0 && n <= INT64_MAX / 8 / units[k].us) {
-            *us = n * units[k].us;
-            return true;
-        }
-    }
-    return false;
+    return hs_duration_parse(word, 0, us) && *us <= INT64_MAX / 8;
 }

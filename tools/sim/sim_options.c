@@ -9,8 +9,23 @@
 
 static void refuse(const char *option, const char *value, const char *wanted)
 {
-    fprintf(stderr, "hearsay-sim: --%s %s: %s (see --help)\n", option, value, wanted);
+    char shown[256];
+
+    snprintf(shown, sizeof(shown), "%s", value);
+    hs_make_printable(shown);
+    fprintf(stderr, "hearsay-sim: --%s %s: %s (see --help)\n", option, shown, wanted);
     exit(2);
+}
+
+/* As in the directive, a bare number means milliseconds. */
+static long long node_timeout_ms(const char *value)
+{
+    int64_t us = 0;
+
+    if (!hs_duration_parse(value, HS_US_PER_MS, &us) || us % HS_US_PER_MS != 0 ||
+        us / HS_US_PER_MS > 3600000)
+        refuse("node-timeout", value, "expected a duration of up to an hour, such as 2000 or 2s");
+    return us / HS_US_PER_MS;
 }
 
 static uint64_t number(const char *option, const char *value, uint64_t max)
@@ -221,8 +236,7 @@ static void take_value(struct tool *t, int o, const char *value)
         say(t, "for", value);
         break;
     case O_TIMEOUT:
-        snprintf(ms, sizeof(ms), "%llums",
-                 (unsigned long long)number("node-timeout", value, 3600000));
+        snprintf(ms, sizeof(ms), "%lldms", node_timeout_ms(value));
         say(t, "timeout", ms);
         break;
     case O_REPLICAS:
@@ -322,6 +336,7 @@ void options_read(struct tool *t, int argc, char **argv)
     read_all(t, argc, argv, take_value);
     kill_story(t);
     if (!hs_sim_story_opts(t->story, &t->sim, err)) {
+        hs_make_printable(err);
         fprintf(stderr, "hearsay-sim: %s\n", err);
         exit(2);
     }

@@ -15,6 +15,7 @@ static const struct {
     {"http://u:se cr/e@t@a", "http://***@a"},
     {"redis://u:secret", "redis://***"},
     {"redis://a:1?password=secret b", "redis://a:1?*** b"},
+    {"secret@a:1", "***@a:1"},
     {"not 'u:secret@a:1'", "not '***@a:1'"},
     {"--target=u:se@1,cret@10.0.0.1", "***@10.0.0.1"},
     {"'redis://a:1' redis://[::1]:2", "'redis://a:1' redis://[::1]:2"},
