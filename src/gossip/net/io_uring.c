@@ -50,6 +50,7 @@ static int open_ring(struct hs_reactor *r)
         return rc;
     }
     u->recv_limited = true;
+    u->wake_armed = r->net != NULL && uring_ring_wake_on(&u->queues, r->wake.fd);
     r->uring = u;
     rc = bufs_open(&u->queues.ring, &r->bufs[0], 0, BUS_BUFS, BUS_BUF);
     return rc == 0 ? bufs_open(&u->queues.ring, &r->bufs[1], 1, CLIENT_BUFS, CLIENT_BUF) : rc;

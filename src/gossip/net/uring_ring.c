@@ -70,6 +70,14 @@ void uring_ring_close(struct uring_ring *u)
     io_uring_queue_exit(&u->ring);
 }
 
+/* Edge-triggered, so the eventfd is never read. That pays for the cost of polling the ring. */
+bool uring_ring_wake_on(struct uring_ring *u, int event_fd)
+{
+    struct epoll_event written = {.events = EPOLLIN | EPOLLET};
+
+    return u->epoll_fd >= 0 && epoll_ctl(u->epoll_fd, EPOLL_CTL_ADD, event_fd, &written) == 0;
+}
+
 /* io_uring_submit_and_wait_timeout(), to which liburing 2.3 cannot add a flag. */
 static int sleep_in_ring(struct uring_ring *u, int64_t timeout_ms)
 {
@@ -88,12 +96,12 @@ static int sleep_in_ring(struct uring_ring *u, int64_t timeout_ms)
  * therefore costs one system call here too. */
 static int sleep_in_epoll(struct uring_ring *u, int64_t timeout_ms)
 {
-    struct epoll_event event;
+    struct epoll_event events[2];
     int rc = io_uring_submit(&u->ring); /* no system call if nothing is queued */
 
     if (rc < 0 || io_uring_cq_ready(&u->ring) > 0)
         return rc;
-    rc = epoll_wait(u->epoll_fd, &event, 1, timeout_ms < INT_MAX ? (int)timeout_ms : INT_MAX);
+    rc = epoll_wait(u->epoll_fd, events, 2, timeout_ms < INT_MAX ? (int)timeout_ms : INT_MAX);
     return rc < 0 ? -errno : rc == 0 ? -ETIME : 0;
 }
 

@@ -3,6 +3,7 @@
 #define NET_URING_RING_H
 
 #include <liburing.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 struct uring_ring {
@@ -15,6 +16,9 @@ struct uring_ring {
  * errno with nothing left open. */
 int uring_ring_open(struct uring_ring *u, uint32_t cqes_max);
 void uring_ring_close(struct uring_ring *u);
+/* Makes every write to the eventfd end a sleep. False if the caller must poll it through the ring.
+ */
+bool uring_ring_wake_on(struct uring_ring *u, int event_fd);
 /* Submits what is queued, and sleeps until a completion is ready or for timeout_ms > 0. Returns a
  * negative errno after an error, a timeout (-ETIME) or an interruption. */
 int uring_ring_sleep(struct uring_ring *u, int64_t timeout_ms);
