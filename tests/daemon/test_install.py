@@ -4,6 +4,7 @@
 import functools
 import os
 import pathlib
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -53,6 +54,18 @@ class Install(unittest.TestCase):
                 self.assertEqual([path.read_text() for path in edited], ["edited"] * 2)
                 self.assertEqual((etc / "hearsay/hearsay.conf").stat().st_mode & 0o777, 0o600)
                 self.assertEqual(os.readlink(etc / "hearsay/agent.conf"), "not-mounted-yet")
+
+    @unittest.skipUnless(shutil.which("make"), "plain CMake needs make")
+    def test_tools_dev_takes_over_a_build_directory_of_plain_cmake(self) -> None:
+        root = pathlib.Path(__file__).resolve().parents[2]
+        with tempfile.TemporaryDirectory(prefix="hearsay-") as build:
+            script = ('cmake -B "$1" -G "Unix Makefiles" -DBUILD_TESTING=OFF\n'
+                      '. tools/dev.d/common.sh; . tools/dev.d/build.sh\n'
+                      'configure "$1"; JOBS=1 compile "$1" hs_resp')
+            done = subprocess.run(["bash", "-ec", script, "bash", build], cwd=root, text=True,
+                                  capture_output=True, check=False)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertTrue(os.path.exists(build + "/CTestTestfile.cmake"))
 
 
 if __name__ == "__main__":
