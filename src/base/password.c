@@ -73,8 +73,10 @@ const char *hs_password_parse(const char *s, size_t n, char out[HS_PASSWORD_LEN]
         s += 3;
         n -= 3;
     }
-    while (n > 0 && (s[n - 1] == '\n' || s[n - 1] == '\r'))
-        n--;
+    /* Blank lines at the end are dropped. Spaces in the password's own line belong to it. */
+    for (size_t i = n; i > 0 && memchr(BLANKS, s[i - 1], strlen(BLANKS)) != NULL; i--)
+        if (s[i - 1] == '\n' || s[i - 1] == '\r')
+            n = i - 1;
     if (n == 0)
         return "the file is empty";
     if (memchr(s, '\0', n) != NULL)

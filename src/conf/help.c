@@ -67,7 +67,7 @@ void hs_conf_print_help(void)
         "Runs a gossip node for the Redis Cluster bus, or monitors and guards a Redis or Valkey\n"
         "cluster. CONFIG_FILE has the syntax of redis.conf, and '-' reads it from standard input.\n"
         "Options override the file. Data store directives such as save are accepted and ignored.\n"
-        "Times accept a unit: us, ms, s, m, h or d. CONFIG SET can change only the directives\n"
+        "Times accept units, as in 1.5s or 1h30m. CONFIG SET can change only the directives\n"
         "that are marked 'live'.\n\n"
         "  --help, -h           print this help\n"
         "  --version, -v        print the version and the supported servers\n"

@@ -125,6 +125,8 @@ class Connections(Case):
         path.write_bytes(b"\xef\xbb\xbfs3cr@t\r\n")
         self.expect(ctl(port, "--pass-file", path, "events", REDISCLI_AUTH="wrong"), 0)
         self.expect(ctl(None, "events", HEARSAY_ADDR=url, REDISCLI_AUTH="wrong"), 0)
+        path.write_text("s3cr@t \n")
+        self.expect(ctl(port, "--pass-file", path, "events"), 2, "ends with white space")
         self.expect(ctl(port, "--pass-file", path.parent / "none", "events"), 2, "No such file")
         no_auth = self.scripted(b"-ERR unknown command 'AUTH', with args: 's3cr@t'\r\n")
         for words in ((url,), ("-h", url + "x", "events"), ("-p", url, "events"),

@@ -1,6 +1,7 @@
 /* server.c - a connection to one node, with errors that say what to do next. */
 #include "ctl.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -18,6 +19,12 @@ static void require_reply(const struct server *s, int err)
 static bool is_rejection(const struct hs_reply *reply)
 {
     return reply->type == HS_REPLY_ERROR && !hs_reply_starts(reply, "ERR AUTH");
+}
+
+static bool has_outer_space(const char *text)
+{
+    size_t n = strlen(text);
+    return n > 0 && (isspace((unsigned char)text[0]) || isspace((unsigned char)text[n - 1]));
 }
 
 /* host NULL: the Unix socket. */
@@ -65,7 +72,8 @@ void server_open(struct server *s, const struct options *o, const char *host, ui
     if (reply_is_unknown_command(&reply))
         die(EXIT_CANNOT_ASK, "%s rejected the login: it has no AUTH command", s->address);
     if (is_rejection(&reply))
-        die(EXIT_CANNOT_ASK, "%s rejected the login: %.*s", s->address, REPLY_TEXT(reply));
+        die(EXIT_CANNOT_ASK, "%s rejected the login: %.*s%s", s->address, REPLY_TEXT(reply),
+            has_outer_space(o->password) ? " The password begins or ends with white space." : "");
 }
 
 bool server_try_open(struct server *s, const struct options *o, const char *host, uint16_t port)

@@ -36,7 +36,7 @@ END_TEST
 
 START_TEST(a_byte_order_mark_and_line_ends_are_not_part_of_the_password)
 {
-    static const char *const files[] = {" a b ", " a b \n", "\xef\xbb\xbf a b \r\n\r\n"};
+    static const char *const files[] = {" a b ", " a b \n", "\xef\xbb\xbf a b \r\n \t\r\n"};
     char password[HS_PASSWORD_LEN];
     for (int i = 0; i < COUNT(files); i++) {
         ck_assert_ptr_null(hs_password_parse(files[i], strlen(files[i]), password));
