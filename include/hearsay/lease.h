@@ -151,6 +151,7 @@ struct hs_lease_saved {
     struct hs_node_id server;
     uint64_t term;
     struct hs_lease_terms terms;
+    bool is_open; /* the agent's own mark: the lease may not have ended */
 };
 
 enum hs_lease_event_type {

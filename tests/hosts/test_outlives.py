@@ -99,6 +99,29 @@ class Outlives(Case):
         time.sleep(lab.LEASE_S)
         self.assertLess(self.traffic.outcome().overlap_s, 0)
 
+    def test_a_replaced_master_that_reboots_into_the_partition_is_closed(self):
+        self.begin()
+        self.cluster.switch.partition(self.master.place, self.cluster.near)
+        self.agent.kill()
+        self.master.kill()
+        self.master.place.run("nft", "flush", "ruleset")
+        self.traffic.wait_promoted()
+        self.agent.start()
+        self.master.start()
+        time.sleep(4)  # a master accepts writes 2 s after its start
+        self.assertLess(self.traffic.outcome().overlap_s, 0)
+        self.cluster.switch.heal(self.master.place)
+        self.cluster.wait(lambda: self.agent.events("-agent-fenced"), "the port opens")
+
+    def test_a_clean_restart_of_a_host_without_guards_closes_nothing(self):
+        self.begin()
+        self.agent.stop()
+        for node in (*self.cluster.guards, *self.cluster.agents[1:], self.master):
+            node.kill()
+        self.agent.start()
+        self.master.start()
+        self.traffic.wait_writes(time.monotonic() + WATCH_S, seconds=REOPEN_S / 2)
+
     def test_a_subscriber_learns_of_the_fence_without_a_living_agent(self):
         self.begin()
         with self.cluster.far.entered():

@@ -28,7 +28,8 @@ struct facts {                    /* about one local server */
     struct hs_node_id id;         /* zeros until the server has answered */
     struct hs_lease_server state; /* without `fence` */
     bool is_connected;
-    pid_t pid; /* 0: not visible */
+    pid_t pid;          /* 0: not visible */
+    int64_t started_at; /* of the process, by this agent's clock */
     struct ports ports;
     struct binds binds;
     struct addresses replicas;      /* as they announce themselves */
@@ -120,6 +121,10 @@ void *exits_run(void *agent);
 void *keeper_run(void *agent);
 void *loop_run(void *agent);
 
+/* ---- lease_status.c: for the lease thread ---- */
+void lease_status_note(struct server *s, const struct hs_lease_action *n);
+void lease_status_port(struct server *s, bool is_closed);
+
 /* ---- holder.c: carries out the actions of one server's lease ---- */
 /* Resumes a fence that an earlier process has left. NULL: out of memory. */
 struct holder *holder_create(struct server *s);
@@ -128,6 +133,8 @@ void holder_destroy(struct holder *h);
 int64_t holder_advance(struct holder *h, bool has_news);
 void holder_reply(struct holder *h, const struct hs_lease_reply *r);
 enum hs_lease_state holder_state(const struct holder *h);
+/* Whether the lease has ended, and its file says so or cannot be written. */
+bool holder_is_done(const struct holder *h);
 /* Whether its last request is granted, so that no reply is urgent before the next request. */
 bool holder_is_renewed(const struct holder *h);
 

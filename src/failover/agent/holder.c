@@ -11,6 +11,7 @@
 enum {
     SAVE_MS = 2000,        /* then the disk counts as broken */
     SAVE_AGAIN_MS = 10000, /* after a failure */
+    ENDED_MS = 5000,       /* then the file is updated, unless the next lease has replaced it */
     TICK_MAX_MS = 10,      /* by which the kernel rounds a timeout up */
 };
 
@@ -32,6 +33,10 @@ struct holder {
     char path[TERMS_PATH_LEN];
     struct hs_save *save;
     int64_t save_until, unsavable_until;
+    struct hs_lease_saved saved; /* in the file */
+    int64_t active_at;           /* when the machine was last seen outside IDLE */
+    /* An open lease of an earlier process, without a fence in the kernel. It waits for facts. */
+    bool has_orphan;
 };
 
 enum hs_lease_state holder_state(const struct holder *h)
@@ -46,58 +51,6 @@ static bool is_waiting(const struct holder *h)
 
 /* ---- actions ---- */
 
-static void note(struct holder *h, const struct hs_lease_action *n)
-{
-    struct server *s = h->server;
-    const char *cause = hs_lease_cause_text(n->cause);
-    hs_lock_take(s->agent->lock);
-    s->lease = n->to;
-    hs_lock_release(s->agent->lock);
-    bool is_closing = n->to == HS_LEASE_LAPSED || n->to == HS_LEASE_DISARMING;
-    if (atomic_exchange(&s->is_closing, is_closing) != is_closing) {
-        hs_wake_force(&s->observer.wake);
-        hs_wake_force(&s->agent->keeper.wake);
-    }
-    if (n->to == HS_LEASE_LAPSED) {
-        AGENT_COUNT(s->agent, EXPIRIES);
-        hs_log(HS_LOG_WARNING,
-               "Agent: the lease of the master on port %u has expired: %s. Its client ports are "
-               "closed.",
-               s->port, cause);
-    } else if (n->to == HS_LEASE_HELD) {
-        hs_log(HS_LOG_NOTICE, "Agent: the master on port %u holds a lease%s.", s->port,
-               n->from == HS_LEASE_LAPSED ? " again. Its client ports are open" : "");
-    } else if (n->to == HS_LEASE_DISARMING) {
-        hs_log(HS_LOG_NOTICE, "Agent: ending the lease of the server on port %u: %s.", s->port,
-               cause);
-    } else if (n->to == HS_LEASE_IDLE && n->from != HS_LEASE_OFFERING) {
-        hs_log(HS_LOG_NOTICE, "Agent: the server on port %u has no lease and no fence now: %s.",
-               s->port, cause);
-    } else {
-        hs_log(HS_LOG_VERBOSE, "Agent: the lease for port %u is %s: %s.", s->port,
-               hs_lease_state_name(n->to), cause);
-    }
-}
-
-/* A port also closes while a lease is ending, if the grantors do not answer. */
-static void note_port(struct holder *h)
-{
-    struct server *s = h->server;
-    bool is_closed = hs_lease_holder_is_closed(h->machine);
-    if (is_closed == s->is_closed) /* only this thread writes it */
-        return;
-    hs_lock_take(s->agent->lock);
-    s->is_closed = is_closed;
-    hs_lock_release(s->agent->lock);
-    if (is_closed && holder_state(h) == HS_LEASE_DISARMING)
-        hs_log(
-            HS_LOG_WARNING,
-            "Agent: the client ports of the master on port %u are closed until the guards or the "
-            "replicas' agents confirm the end of its lease.",
-            s->port);
-    agent_tell(s, is_closed ? HS_EVENTS_AGENT_FENCED : HS_EVENTS_AGENT_FENCED_OVER);
-}
-
 static void give_up_saving(struct holder *h, int err)
 {
     hs_log(HS_LOG_WARNING,
@@ -107,12 +60,12 @@ static void give_up_saving(struct holder *h, int err)
     h->done_n = h->actions.n;
 }
 
-static void save(struct holder *h)
+static void save(struct holder *h, bool is_open)
 {
     struct hs_agent *a = h->server->agent;
-    HS_ASSERT(h->save == NULL); /* the fence counts as broken until a save has ended */
-    int err = terms_file_write(&h->save, h->path, &a->conf.self, hs_lease_holder_saved(h->machine),
-                               a->leases.wake.fd);
+    HS_ASSERT(h->save == NULL); /* the machine gets no advice until a save has ended */
+    h->saved.is_open = is_open;
+    int err = terms_file_write(&h->save, h->path, &a->conf.self, &h->saved, a->leases.wake.fd);
     h->save_until = hs_clock().mono.ms + SAVE_MS;
     if (err != 0)
         give_up_saving(h, err);
@@ -136,7 +89,7 @@ static bool perform(struct holder *h, const struct hs_lease_action *action, bool
     uint32_t ix = h->server->ix;
     switch (action->type) {
     case HS_LEASE_ACT_NOTE:
-        note(h, action);
+        lease_status_note(h->server, action);
         return is_sound;
     case HS_LEASE_ACT_LIFT:
         return (h->is_alias || fence_lift(a->fence, ix, action->term_tag, &h->ports)) && is_sound;
@@ -150,7 +103,8 @@ static bool perform(struct holder *h, const struct hs_lease_action *action, bool
     case HS_LEASE_ACT_EXTEND:
         return is_sound && fence_extend(a->fence, ix, action->ms, action->term_tag, &h->ports);
     case HS_LEASE_ACT_SAVE:
-        save(h);
+        h->saved = *hs_lease_holder_saved(h->machine);
+        save(h, true);
         return is_sound;
     default:
         if (is_sound)
@@ -180,7 +134,7 @@ static void step(struct holder *h, const struct hs_lease_event *e)
     hs_lease_holder_step(h->machine, e, hs_clock().mono, &h->actions);
     h->done_n = 0;
     perform_all(h);
-    note_port(h);
+    lease_status_port(h->server, hs_lease_holder_is_closed(h->machine));
 }
 
 /* False while the machine waits for the disk. */
@@ -207,7 +161,7 @@ static void judge_fence(struct holder *h, struct hs_lease_server *s, int64_t now
     uint32_t epoch = atomic_load(&a->rules_epoch);
     if (epoch != h->rules_epoch || (epoch & 1) != 0)
         s->flaw = HS_LEASE_FLAW_RULES;
-    else if (h->save != NULL || now < h->unsavable_until)
+    else if ((h->save != NULL && now >= h->save_until) || now < h->unsavable_until)
         s->flaw = HS_LEASE_FLAW_DISK;
     h->rules_epoch = epoch;
     if (!a->wants_leases)
@@ -216,10 +170,35 @@ static void judge_fence(struct holder *h, struct hs_lease_server *s, int64_t now
         s->fence = s->flaw == HS_LEASE_FLAW_NONE ? HS_LEASE_FENCE_READY : HS_LEASE_FENCE_BROKEN;
 }
 
+/* A reboot removes the fence, although the master may have been replaced. A process that is older
+ * than the fence's duration refuses writes by itself in that case. */
+static void adopt_orphan(struct holder *h, int64_t now)
+{
+    uint32_t reopen_ms = h->saved.terms.reopen_ms;
+    h->has_orphan = false;
+    if (h->facts.state.role != HS_LEASE_MASTER || !agent_is_same(&h->facts.id, &h->saved.server) ||
+        now - h->facts.started_at >= reopen_ms)
+        return;
+    step(h, &(struct hs_lease_event){
+                .type = HS_LEASE_EV_RESTORE, .saved = &h->saved, .left_ms = reopen_ms});
+    step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_RULES});
+}
+
+static void close_file(struct holder *h, int64_t now)
+{
+    if (holder_state(h) != HS_LEASE_IDLE || h->has_orphan)
+        h->active_at = now;
+    else if (h->saved.is_open && h->save == NULL &&
+             (h->is_stopping || now - h->active_at >= ENDED_MS))
+        save(h, false);
+}
+
 static void feed_server(struct holder *h, int64_t now)
 {
     if (is_waiting(h) || h->is_alias || h->facts.id.hex[0] == '\0')
         return;
+    if (h->has_orphan)
+        adopt_orphan(h, now);
     struct hs_lease_server s = h->facts.state;
     judge_fence(h, &s, now);
     if (agent_is_same(&h->id, &h->facts.id) && s.role == h->fed.role && s.run == h->fed.run &&
@@ -296,6 +275,7 @@ int64_t holder_advance(struct holder *h, bool has_news)
     }
     if (hs_lease_holder_due(h->machine).ms <= now)
         step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_TICK});
+    close_file(h, now);
     return hs_lease_holder_due(h->machine).ms;
 }
 
@@ -305,8 +285,14 @@ void holder_reply(struct holder *h, const struct hs_lease_reply *r)
         (h->is_alias && holder_state(h) == HS_LEASE_IDLE))
         return;
     feed_server(h, hs_clock().mono.ms); /* a grant must not arm a fence that was lost */
-    if (!is_waiting(h))
+    if (!is_waiting(h) && (h->save == NULL || r->verb != HS_LEASE_REPORT))
         step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_REPLY, .reply = r});
+}
+
+bool holder_is_done(const struct holder *h)
+{
+    return holder_state(h) == HS_LEASE_IDLE &&
+           (h->is_alias || h->has_orphan || (!h->saved.is_open && h->save == NULL));
 }
 
 bool holder_is_renewed(const struct holder *h)
@@ -320,24 +306,21 @@ static void restore(struct holder *h)
 {
     struct fence *fence = h->server->agent->fence;
     uint16_t port = h->server->port;
-    struct hs_lease_saved saved;
-    int err = terms_file_read(h->path, &saved);
+    bool has_terms = terms_file_read(h->path, &h->saved);
     uint32_t left_ms = fence != NULL ? fence_enforced_ms(fence, port) : 0;
-    if (err != 0 && err != -ENOENT)
-        hs_log(HS_LOG_WARNING, "Agent: cannot read '%s': %s. The next lease replaces the file.",
-               h->path, err == -EBADMSG ? "the file is damaged" : strerror(-err));
-    if (err == 0 && fence == NULL)
-        h->server->connect_at = hs_clock().mono.ms + saved.terms.lease_ms + TICK_MAX_MS;
+    if (has_terms && fence == NULL)
+        h->server->connect_at = hs_clock().mono.ms + h->saved.terms.lease_ms + TICK_MAX_MS;
+    h->has_orphan = left_ms == 0 && h->saved.is_open && h->server->agent->wants_leases;
     if (left_ms == 0)
         return;
-    if (err != 0)
+    if (!has_terms)
         hs_log(HS_LOG_WARNING,
                "Agent: an earlier agent left port %u fenced, and '%s' is missing or damaged. The "
                "port opens when a guard names the lease's terms, when the server is a replica, or "
                "in %u s.",
                port, h->path, left_ms / 1000 + 1);
     step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_RESTORE,
-                                     .saved = err == 0 ? &saved : NULL,
+                                     .saved = has_terms ? &h->saved : NULL,
                                      .left_ms = left_ms,
                                      .term_tag = fence_term_tag(fence, h->server->ix)});
 }

@@ -49,7 +49,7 @@ static bool is_needed(struct hs_agent *a)
     bool is_needed = hs_lease_grantor_is_needed(a->grantor, hs_clock().mono);
     hs_lock_release(a->lock);
     for (uint32_t i = 0; i < a->servers_n; i++)
-        is_needed = is_needed || holder_state(a->holders[i]) != HS_LEASE_IDLE;
+        is_needed = is_needed || !holder_is_done(a->holders[i]);
     return is_needed;
 }
 

@@ -59,6 +59,8 @@ static void take_field(struct hs_arg key, struct hs_arg value, struct info *out)
         out->run = hs_lease_run(value.p, value.n);
     } else if (hs_text_is(key, "process_id")) {
         out->pid = number(value);
+    } else if (hs_text_is(key, "uptime_in_seconds")) {
+        out->uptime_s = number(value);
     } else if (hs_text_is(key, "tcp_port")) {
         ports_add(&out->ports, number(value));
     } else if (hs_text_is(key, "used_cpu_sys") || hs_text_is(key, "used_cpu_user")) {

@@ -9,7 +9,8 @@
 
 struct info { /* 0 where the reply lacks a field */
     uint64_t run;
-    int64_t pid;    /* in the server's own PID namespace */
+    int64_t pid; /* in the server's own PID namespace */
+    int64_t uptime_s;
     int64_t cpu_us; /* of the whole process */
     enum hs_lease_role role;
     uint32_t replicas_n;                 /* that are connected */

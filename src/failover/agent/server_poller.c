@@ -120,6 +120,7 @@ static bool read_settings(struct observer *o)
         o->may_config = replies_config(&r, &server.ports, &server.has_unix_socket);
     }
     o->facts.state.run = server.run;
+    o->facts.started_at = hs_clock().mono.ms - server.uptime_s * 1000;
     o->has_rdma = server.has_rdma;
     o->facts.state.has_unix_socket = server.has_unix_socket;
     o->facts.ports = server.ports;

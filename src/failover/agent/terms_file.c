@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 void terms_file_path(const struct hs_conf *c, uint16_t port, char path[TERMS_PATH_LEN])
@@ -13,7 +14,8 @@ void terms_file_path(const struct hs_conf *c, uint16_t port, char path[TERMS_PAT
     snprintf(path, TERMS_PATH_LEN, "%s.lease-%u", c->cluster_config_file, port);
 }
 
-int terms_file_read(const char *path, struct hs_lease_saved *out)
+/* 0, -EBADMSG if the file is damaged, or another negative errno. */
+static int load(const char *path, struct hs_lease_saved *out)
 {
     char text[HS_CHANNEL_TEXT_LEN];
     struct hs_lease_request q;
@@ -28,7 +30,17 @@ int terms_file_read(const char *path, struct hs_lease_saved *out)
         q.verb != HS_LEASE_DISARM || q.terms.guards_n == 0)
         return err;
     *out = (struct hs_lease_saved){.server = q.server, .term = q.term, .terms = q.terms};
+    out->is_open = q.fenced_ms != 0;
     return 0;
+}
+
+bool terms_file_read(const char *path, struct hs_lease_saved *out)
+{
+    int err = load(path, out);
+    if (err != 0 && err != -ENOENT)
+        hs_log(HS_LOG_WARNING, "Agent: cannot read '%s': %s. The next lease replaces the file.",
+               path, err == -EBADMSG ? "the file is damaged" : strerror(-err));
+    return err == 0;
 }
 
 int terms_file_write(struct hs_save **out, const char *path, const struct hs_node_id *self,
@@ -39,6 +51,7 @@ int terms_file_write(struct hs_save **out, const char *path, const struct hs_nod
                                  .from = *self,
                                  .server = saved->server,
                                  .term = saved->term,
+                                 .fenced_ms = saved->is_open ? saved->terms.reopen_ms : 0,
                                  .terms = saved->terms};
     size_t n = hs_channel_put_request(&q, text).n;
     text[n] = '\n';

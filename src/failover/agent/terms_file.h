@@ -1,7 +1,8 @@
 /* terms_file.h - the terms of a server's current lease, on disk.
  *
  * After a crash, the next agent needs them to end the lease, and so to reopen the ports at once.
- * The file holds the text of the DISARM request.
+ * The file holds the text of the DISARM request. Its FENCED_MS is nonzero while the lease is open,
+ * that is, from its offer until some seconds after its end. Release 1.2.1 always writes 0.
  */
 #ifndef HEARSAY_AGENT_TERMS_FILE_H
 #define HEARSAY_AGENT_TERMS_FILE_H
@@ -13,8 +14,9 @@
 enum { TERMS_PATH_LEN = HS_PATH_MAX + 16 };
 
 void terms_file_path(const struct hs_conf *c, uint16_t port, char path[TERMS_PATH_LEN]);
-/* 0, -EBADMSG if the file is damaged, or another negative errno. Blocks. */
-int terms_file_read(const char *path, struct hs_lease_saved *out);
+/* False if the file is missing. Also false, with a warning, if it is damaged or unreadable. Blocks.
+ */
+bool terms_file_read(const char *path, struct hs_lease_saved *out);
 /* Like hs_save_begin(). */
 int terms_file_write(struct hs_save **out, const char *path, const struct hs_node_id *self,
                      const struct hs_lease_saved *saved, int done_fd);
