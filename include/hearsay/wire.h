@@ -50,9 +50,11 @@ enum {
     HS_OFF_MYIP = 2168,
     HS_OFF_EXTENSIONS = 2214,
     /* In the middle of the reserved bytes: stock servers took from both ends. */
+    HS_OFF_MESH = 2223,    /* ours alone: enum hs_wire_mesh */
     HS_OFF_MEMBERS = 2224, /* ours alone: see HS_EXT_DIGEST; stock servers send zeros */
     HS_OFF_MODE = 2232,    /* ours alone: enum hs_wire_mode */
-    HS_OFF_MESH = 2233,    /* ours alone: enum hs_wire_mesh */
+    /* Byte 2233 must stay 0: it announces the incompatible sparse mesh of version 1.2. */
+    HS_OFF_PUBLISH_NUMBER = 2234, /* ours alone: of a PUBLISH that was also relayed */
     HS_OFF_PPORT = 2246,
     HS_OFF_CPORT = 2248,
     HS_OFF_FLAGS = 2250,
@@ -386,7 +388,11 @@ enum hs_wire_mesh { HS_MESH_NONE, HS_MESH_CAPABLE, HS_MESH_SPARSE };
 
 enum hs_mesh_status { HS_MESH_ALIVE, HS_MESH_SUSPECT, HS_MESH_GONE, HS_MESH_FAIL };
 
-enum { HS_MESH_ASK = 1, HS_MESH_REPLY = 2, HS_MESH_NEIGHBOUR = 4 }; /* flags of a mesh frame */
+/* The flags of a mesh frame. The other 56 bits of their field are a hash of the sender's members.
+ */
+enum { HS_MESH_ASK = 1, HS_MESH_REPLY = 2, HS_MESH_NEIGHBOUR = 4, HS_MESH_FLAGS = 0xff };
+
+enum hs_tally_form { HS_TALLY_BITMAP, HS_TALLY_IDS };
 
 enum {
     HS_OFF_MESH_FLAGS = 16,
@@ -403,24 +409,26 @@ enum {
     HS_RECORD_FIXED_LEN = 78,
     HS_RECORD_EXT_MAX = 1536, /* five names at their longest, two ports and a shard ID */
     HS_RECORD_MAX = HS_RECORD_FIXED_LEN + HS_SLOTS_BYTES + HS_RECORD_EXT_MAX,
-    HS_ITEM_MAX = 128 + HS_RECORD_MAX,
+    HS_ITEM_MAX = 128 + HS_RECORD_MAX, /* also of a tally with a bitmap */
+    HS_TALLY_IDS_MAX = 512,
+    HS_TALLY_MAX = 64 + HS_TALLY_IDS_MAX * HS_ID_LEN,
 };
 
 enum hs_item_type {
     HS_ITEM_MEMBER = 1, /* id, number: version, ip, ports, data: the record */
     HS_ITEM_STATUS,     /* id, number: version, small: status, age_ms, other: the judge or NULL */
     HS_ITEM_FORGET,     /* id, number: seconds */
-    HS_ITEM_REPORT,     /* id, number: version, small: 1 to report, 0 to withdraw */
-    HS_ITEM_VOTE,       /* id: the candidate, number: epoch, small: hops, other: the voter */
+    HS_ITEM_VOTE = 5,   /* id: the candidate, number: epoch, small: hops, other: the voter */
     HS_ITEM_SUMMARY,    /* data: HS_MESH_BUCKETS hashes of 4 bytes */
+    HS_ITEM_TALLY,      /* id, number: round, small: form, age_ms, data: who reports the member */
 };
 
 /* One item of a mesh frame. The pointers are borrowed. */
 struct hs_item {
     const uint8_t *id, *other, *data;
     uint64_t number;
-    uint32_t data_len;
-    uint16_t type, age_ms, port, pport, cport;
+    uint32_t data_len, age_ms;
+    uint16_t type, port, pport, cport;
     uint8_t small;
     char ip[HS_IP_LEN];
 };
@@ -437,7 +445,7 @@ struct hs_record {
 
 /* Completes a mesh frame of totlen bytes whose items follow HS_MESH_HDR_LEN bytes after dst. */
 void hs_wire_finish_mesh(uint8_t *dst, const struct hs_mesh_hdr *h, uint32_t totlen);
-/* Writes one item and returns its length, at most HS_ITEM_MAX. */
+/* Writes one item and returns its length: at most HS_ITEM_MAX, or HS_TALLY_MAX for a tally. */
 uint32_t hs_wire_put_item(uint8_t *dst, const struct hs_item *item);
 /* Walks the items of a checked mesh frame; *off starts as HS_MESH_HDR_LEN. False after the last. */
 bool hs_wire_item_next(const struct hs_view *v, uint32_t *off, struct hs_item *item);

@@ -7,7 +7,10 @@
 
 #include <stdarg.h>
 
-enum { OBSERVERS_MAX = 64 }; /* up to so many nodes all are; of more, a sample */
+enum {
+    OBSERVERS_MAX = 64, /* up to so many nodes all are; of more, a sample */
+    NOTES_COMPLETE_MAX = 200,
+};
 
 void violation(struct hs_sim *s, uint32_t i, const char *fmt, ...)
 {
@@ -43,7 +46,10 @@ bool checks_init(struct hs_sim *s)
     k->observers = hs_alloc(observers_n * sizeof(*k->observers));
     k->promises = hs_alloc(s->n * sizeof(*k->promises));
     k->claims = hs_alloc(CLAIMS_MAX * sizeof(*k->claims));
-    if (k->observers == NULL || k->promises == NULL || k->claims == NULL)
+    k->by_id = hs_alloc(s->n * sizeof(*k->by_id));
+    k->suspected = hs_alloc((size_t)s->n * s->n);
+    if (k->by_id == NULL || k->suspected == NULL || k->observers == NULL || k->promises == NULL ||
+        k->claims == NULL)
         return false;
     for (uint32_t i = 0; i < observers_n; i++) {
         struct observer *o = &k->observers[i];
@@ -51,9 +57,10 @@ bool checks_init(struct hs_sim *s)
         o->before = hs_alloc(s->n);
         o->accusers_n = hs_alloc(s->n * sizeof(*o->accusers_n));
         o->heard = hs_alloc((size_t)s->n * s->n * sizeof(*o->heard));
+        o->tallied = hs_alloc((size_t)s->n * s->n * sizeof(*o->tallied));
         o->relayed = hs_alloc(s->n * sizeof(*o->relayed));
         if (o->marks == NULL || o->before == NULL || o->accusers_n == NULL || o->heard == NULL ||
-            o->relayed == NULL)
+            o->tallied == NULL || o->relayed == NULL)
             return false;
     }
     return true;
@@ -68,6 +75,7 @@ void checks_fini(struct hs_sim *s)
         hs_free(k->observers[i].before);
         hs_free(k->observers[i].accusers_n);
         hs_free(k->observers[i].heard);
+        hs_free(k->observers[i].tallied);
         hs_free(k->observers[i].relayed);
     }
     for (uint32_t i = 0; k->promises != NULL && i < s->n; i++)
@@ -75,6 +83,18 @@ void checks_fini(struct hs_sim *s)
     hs_free(k->observers);
     hs_free(k->promises);
     hs_free(k->claims);
+    hs_free(k->by_id);
+    hs_free(k->suspected);
+}
+
+/* Nodes are added in the order of their numbers. */
+void checks_added(struct hs_sim *s, uint32_t i)
+{
+    uint32_t *by_id = s->checks.by_id, k = i;
+
+    for (; k > 0 && memcmp(&s->nodes[by_id[k - 1]].id, &s->nodes[i].id, HS_ID_LEN) > 0; k--)
+        by_id[k] = by_id[k - 1];
+    by_id[k] = i;
 }
 
 /* ---- verdicts ---- */
@@ -109,11 +129,10 @@ static void look(struct hs_sim *s, uint32_t i, struct observer *o)
     }
 }
 
-/* The next failure report of a mesh frame, or its withdrawal. */
-static bool next_report(const struct hs_view *v, uint32_t *off, struct hs_item *item)
+static bool next_tally(const struct hs_view *v, uint32_t *off, struct hs_item *item)
 {
     while (v->type == HS_MSG_MESH && hs_wire_item_next(v, off, item))
-        if (item->type == HS_ITEM_REPORT)
+        if (item->type == HS_ITEM_TALLY)
             return true;
     return false;
 }
@@ -123,7 +142,7 @@ static bool accuses(const struct hs_view *v)
     uint32_t off = HS_MESH_HDR_LEN;
     struct hs_item item;
 
-    if (next_report(v, &off, &item))
+    if (next_tally(v, &off, &item))
         return true;
     if (v->type > HS_MSG_MEET || !hs_wire_gossip_valid(v))
         return false;
@@ -150,14 +169,36 @@ static void hear_report(struct hs_sim *s, struct observer *o, uint32_t from, con
     }
 }
 
+/* Notes when the round of each report was opened. A bitmap is read over the observer's members. */
+static void hear_tally(struct hs_sim *s, struct observer *o, const struct hs_item *item)
+{
+    uint32_t about = ids_find(s, item->id), rank = 0;
+    int64_t opened_at = s->now - (int64_t)item->age_ms * MS;
+
+    for (uint32_t k = 0; about != HS_NIL && k < s->n; k++) {
+        uint32_t by = s->checks.by_id[k];
+        if (item->small == HS_TALLY_IDS) {
+            by = k < item->data_len / HS_ID_LEN ? ids_find(s, item->data + (size_t)k * HS_ID_LEN)
+                                                : HS_NIL;
+        } else if ((o->marks[by] & KNOWS) != 0) {
+            by = rank / 8 < item->data_len && hs_slot_test(item->data, rank) ? by : HS_NIL;
+            rank++;
+        } else {
+            continue;
+        }
+        if (by != HS_NIL && o->tallied[(size_t)about * s->n + by] < opened_at)
+            o->tallied[(size_t)about * s->n + by] = opened_at;
+    }
+}
+
 /* What one message of `from` says of others, as the protocol counts it. */
 static void hear(struct hs_sim *s, struct observer *o, uint32_t from, const struct hs_view *v)
 {
     uint32_t off = HS_MESH_HDR_LEN;
     struct hs_item item;
 
-    while (next_report(v, &off, &item))
-        hear_report(s, o, from, item.id, item.small != 0);
+    while (next_tally(v, &off, &item))
+        hear_tally(s, o, &item);
     for (uint32_t k = 0; k < v->gossip_n; k++) {
         const uint8_t *g = hs_view_gossip(v, k);
         hear_report(s, o, from, g + HS_G_ID,
@@ -192,8 +233,15 @@ void checks_after(struct hs_sim *s, uint32_t i, const struct hs_event *ev, uint3
         hear(s, o, from, ev->msg);
 }
 
+/* Whether a node has ever flagged the suspect. One step of a larger cluster can drop its notes. */
+static bool has_suspected(const struct hs_sim *s, uint32_t by, uint32_t suspect)
+{
+    return s->n > NOTES_COMPLETE_MAX || s->checks.suspected[(size_t)suspect * s->n + by] != 0;
+}
+
 /* A verdict of its own needs a majority of the voters it knows, accusations no
- * older than two timeouts (and the grain they are kept in), itself among them. */
+ * older than two timeouts (and the grain they are kept in), itself among them. A tally
+ * may be older by the delays of the overlay, at most one more timeout. */
 static void check_verdict(struct hs_sim *s, uint32_t i, uint32_t suspect)
 {
     struct observer *o = checks_observer(s, i);
@@ -208,8 +256,11 @@ static void check_verdict(struct hs_sim *s, uint32_t i, uint32_t suspect)
     voters = o->voters < o->voters_before ? o->voters : o->voters_before;
     for (uint32_t k = 0; k < s->n; k++) {
         int64_t heard = o->heard[(size_t)suspect * s->n + k];
-        votes +=
-            k == i ? ((o->marks[i] | o->before[i]) & VOTER) != 0 : heard != 0 && heard >= oldest;
+        int64_t tallied = o->tallied[(size_t)suspect * s->n + k];
+        bool is_voter = ((o->marks[k] | o->before[k]) & VOTER) != 0;
+        bool is_tallied =
+            is_voter && tallied != 0 && tallied >= oldest - timeout && has_suspected(s, k, suspect);
+        votes += k == i ? is_voter : is_tallied || (heard != 0 && heard >= oldest);
     }
     if (votes < voters / 2 + 1) {
         violation(s, i, "held node %u for failed with %u of %u voters behind it", suspect, votes,
@@ -249,7 +300,11 @@ void checks_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
     uint32_t suspect;
 
-    if (a->note != HS_NOTE_FAIL || (suspect = ids_find(s, &a->id)) == HS_NIL)
+    if ((a->note != HS_NOTE_FAIL && a->note != HS_NOTE_PFAIL) ||
+        (suspect = ids_find(s, &a->id)) == HS_NIL)
+        return;
+    s->checks.suspected[(size_t)suspect * s->n + i] = 1;
+    if (a->note == HS_NOTE_PFAIL)
         return;
     s->accused[suspect] = 1;
     if (a->other == HS_NIL) {

@@ -19,6 +19,7 @@ struct observer { /* one node's view, as far as verdicts need it */
     uint32_t voters, voters_before;
     uint8_t *marks, *before; /* per node, after the last step and before it */
     int64_t *heard;          /* [suspect][reporter]: when last, 0 never or withdrawn */
+    int64_t *tallied;        /* the same for tallies: when the round was opened */
     uint32_t *accusers_n;    /* of each suspect: those that are not 0, */
     uint32_t heard_n;        /* and all */
     struct relayed *relayed; /* per node */
@@ -58,6 +59,8 @@ enum { CLAIMS_MAX = 4096 };
 struct checks {
     uint32_t stride; /* every so many nodes is an observer */
     struct observer *observers;
+    uint32_t *by_id;    /* the nodes in the order of their IDs */
+    uint8_t *suspected; /* [suspect][node]: the node has ever set PFAIL or FAIL */
     struct promise *promises;
     struct claim *claims;
     uint32_t claims_n;
@@ -69,6 +72,7 @@ struct checks {
 bool checks_init(struct hs_sim *s);
 void checks_fini(struct hs_sim *s);
 struct observer *checks_observer(struct hs_sim *s, uint32_t i); /* NULL if node i is none */
+void checks_added(struct hs_sim *s, uint32_t i);
 void checks_started(struct hs_sim *s, uint32_t i);
 void checks_before(struct hs_sim *s, uint32_t i, const struct hs_event *ev);
 void checks_after(struct hs_sim *s, uint32_t i, const struct hs_event *ev, uint32_t from);

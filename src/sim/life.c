@@ -45,6 +45,7 @@ void world_fresh(struct hs_sim *s, uint32_t i)
     boot->nodes[0].master = HS_TOPO_NONE;
     n->id = boot->nodes[0].id;
     ids_add(s, &n->id, i);
+    checks_added(s, i);
     memcpy(n->shard_id, boot->nodes[0].shard_id, HS_ID_LEN);
     n->addr = addr_new(s, i);
     n->clock_mono_us = SECOND + (int64_t)hs_prng_below(&s->prng, 100000000);

@@ -35,7 +35,7 @@ static void expand_record(const struct hs_item *item)
 
 static void write_back(const struct hs_item *item)
 {
-    static uint8_t frame[HS_MESH_HDR_LEN + HS_ITEM_MAX];
+    static uint8_t frame[HS_MESH_HDR_LEN + HS_TALLY_MAX];
     uint32_t len = HS_MESH_HDR_LEN + hs_wire_put_item(frame + HS_MESH_HDR_LEN, item);
     struct hs_view v;
 

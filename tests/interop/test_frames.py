@@ -22,7 +22,7 @@ def complaints(frame, slots_of_sender=None):
         bad.append(f"signature {frame.sig} version {frame.ver}")
     if frame.totlen != 2256 + len(frame.body):
         bad.append(f"totlen {frame.totlen}")
-    mark = 2233 - 2216  # hearsayd says here that it reads mesh frames; servers ignore the byte
+    mark = 2223 - 2216  # hearsayd says here that it reads mesh frames; servers ignore the byte
     if any(frame.reserved[:mark] + frame.reserved[mark + 1:]) or frame.reserved[mark] > 1:
         bad.append("reserved bytes are not zero")
     if not bus.ID.match(frame.sender.encode()):

@@ -32,6 +32,17 @@ static void put_record(const struct hs_item *item)
            hs_get64(pong + HS_OFF_CONFIG_EPOCH), r.ask_epoch, slots);
 }
 
+static uint32_t reports_in(const struct hs_item *tally)
+{
+    uint32_t n = 0;
+
+    if (tally->small == HS_TALLY_IDS)
+        return tally->data_len / HS_ID_LEN;
+    for (uint32_t i = 0; i < tally->data_len; i++)
+        n += (uint32_t)__builtin_popcount(tally->data[i]);
+    return n;
+}
+
 static void put_fields(const struct hs_item *item)
 {
     static const char *const statuses[] = {"alive", "suspect", "gone", "fail"};
@@ -49,8 +60,9 @@ static void put_fields(const struct hs_item *item)
         put_text("judge", item->other != NULL ? item->other : (const uint8_t *)"", HS_ID_LEN);
     } else if (item->type == HS_ITEM_FORGET) {
         printf(" ttl=%" PRIu64, item->number);
-    } else if (item->type == HS_ITEM_REPORT) {
-        printf(" version=%" PRIu64 " failing=%u", item->number, item->small);
+    } else if (item->type == HS_ITEM_TALLY) {
+        printf(" round=%" PRIu64 " age_ms=%u reports=%u", item->number, item->age_ms,
+               reports_in(item));
     } else if (item->type == HS_ITEM_VOTE) {
         printf(" epoch=%" PRIu64 " hops=%u", item->number, item->small);
         put_text("voter", item->other, HS_ID_LEN);
@@ -59,15 +71,15 @@ static void put_fields(const struct hs_item *item)
 
 void decode_mesh_items(const struct hs_view *v)
 {
-    static const char *const names[] = {NULL,     "member", "status", "forget",
-                                        "report", "vote",   "summary"};
+    static const char *const names[] = {NULL,     "member", "status",  "forget",
+                                        "report", "vote",   "summary", "tally"};
     uint32_t off = HS_MESH_HDR_LEN;
     struct hs_item item;
 
     if (v->type != HS_MSG_MESH || (v->marks & HS_VIEW_LIGHT) == 0)
         return;
     while (hs_wire_item_next(v, &off, &item)) {
-        if (item.type >= HS_ITEM_MEMBER && item.type <= HS_ITEM_SUMMARY)
+        if (item.type >= HS_ITEM_MEMBER && item.type <= HS_ITEM_TALLY)
             printf("    item=%s", names[item.type]);
         else
             printf("    item=%u", item.type);

@@ -21,9 +21,11 @@ enum {
     STATUS_AGE = 53,
     STATUS_JUDGE = 55,
     VOTE_VOTER = 53,
+    TALLY_AGE = 53,
+    TALLY_SET = 57,
 };
 
-/* The length of an item of this type, without a member's address and record. */
+/* The length of an item of this type, without a member's address and record or a tally's set. */
 static uint32_t fixed_len(uint16_t type)
 {
     switch (type) {
@@ -33,8 +35,8 @@ static uint32_t fixed_len(uint16_t type)
         return STATUS_JUDGE + HS_ID_LEN;
     case HS_ITEM_FORGET:
         return I_NUMBER + 4;
-    case HS_ITEM_REPORT:
-        return I_SMALL + 1;
+    case HS_ITEM_TALLY:
+        return TALLY_SET;
     case HS_ITEM_VOTE:
         return VOTE_VOTER + HS_ID_LEN;
     case HS_ITEM_SUMMARY:
@@ -46,7 +48,8 @@ static uint32_t fixed_len(uint16_t type)
 
 static bool has_id(uint16_t type)
 {
-    return type >= HS_ITEM_MEMBER && type <= HS_ITEM_VOTE;
+    return (type >= HS_ITEM_MEMBER && type <= HS_ITEM_FORGET) || type == HS_ITEM_VOTE ||
+           type == HS_ITEM_TALLY;
 }
 
 static bool member_valid(const uint8_t *p, uint32_t len)
@@ -69,6 +72,10 @@ static bool item_valid(const uint8_t *p, uint32_t len)
         return false;
     if (type == HS_ITEM_STATUS)
         return p[I_SMALL] <= HS_MESH_FAIL;
+    if (type == HS_ITEM_TALLY)
+        return len <= HS_TALLY_MAX &&
+               (p[I_SMALL] == HS_TALLY_BITMAP ||
+                (p[I_SMALL] == HS_TALLY_IDS && (len - TALLY_SET) % HS_ID_LEN == 0));
     return type != HS_ITEM_MEMBER || member_valid(p, len);
 }
 
@@ -127,6 +134,10 @@ bool hs_wire_item_next(const struct hs_view *v, uint32_t *off, struct hs_item *i
         item->other = wire_id_is_zero(p + STATUS_JUDGE) ? NULL : p + STATUS_JUDGE;
     } else if (item->type == HS_ITEM_VOTE) {
         item->other = p + VOTE_VOTER;
+    } else {
+        item->age_ms = hs_get32(p + TALLY_AGE);
+        item->data = p + TALLY_SET;
+        item->data_len = len - TALLY_SET;
     }
     return true;
 }
@@ -164,7 +175,12 @@ uint32_t hs_wire_put_item(uint8_t *dst, const struct hs_item *item)
     if (item->type == HS_ITEM_MEMBER)
         len += put_member(dst, item);
     if (item->type == HS_ITEM_STATUS)
-        hs_put16(dst + STATUS_AGE, item->age_ms);
+        hs_put16(dst + STATUS_AGE, (uint16_t)item->age_ms);
+    if (item->type == HS_ITEM_TALLY) {
+        hs_put32(dst + TALLY_AGE, item->age_ms);
+        memcpy(dst + TALLY_SET, item->data, item->data_len);
+        len += item->data_len;
+    }
     if (item->other != NULL)
         memcpy(dst + len - HS_ID_LEN, item->other, HS_ID_LEN);
     hs_put16(dst + I_TYPE, item->type);

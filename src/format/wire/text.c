@@ -274,7 +274,7 @@ static void put_mesh(struct text *t, const struct hs_view *v)
 
     while (hs_wire_item_next(v, &off, &item))
         items++;
-    field_bits(t, "flags", (uint32_t)hs_get64(v->frame + HS_OFF_MESH_FLAGS), names, 3);
+    field_bits(t, "flags", hs_get64(v->frame + HS_OFF_MESH_FLAGS) & HS_MESH_FLAGS, names, 3);
     field(t, "hash");
     put_hex(t, v->frame + HS_OFF_MESH_HASH, 8);
     field_num(t, "current_epoch", hs_get64(v->frame + HS_OFF_MESH_EPOCH));

@@ -155,14 +155,19 @@ bool core_report_drop(struct hs_core *c, uint16_t suspect, uint16_t by);
 uint32_t core_report_count(struct hs_core *c, uint16_t suspect);
 void core_reports_about(struct hs_core *c, uint16_t suspect); /* forget them all */
 void core_reports_by(struct hs_core *c, uint16_t by);
+bool core_report_has(const struct hs_core *c, uint16_t suspect, uint16_t by);
 uint32_t core_report_peek(const struct hs_core *c, uint16_t suspect);
 /* And the first who made them, as many as looks allow: it is less by the stamps looked at. */
 uint32_t core_report_names(const struct hs_core *c, uint16_t suspect,
                            struct hs_topo_accuser out[HS_TOPO_ACCUSERS], uint32_t *looks);
+uint32_t core_report_accusers(const struct hs_core *c, uint16_t ix, struct hs_now now,
+                              struct hs_accuser *out, uint32_t max);
+void core_show_accusers(const struct hs_core *c, const uint16_t *place, struct hs_topo *t);
 void core_set_pfail(struct hs_core *c, uint16_t ix, int64_t silent_since);
 void core_mark_pfail(struct hs_core *c, uint16_t ix);
 int64_t core_fail_held_until(const struct hs_core *c, uint16_t ix);
-uint32_t core_collectors_of(const struct hs_core *c, uint16_t suspect, uint16_t picked[COLLECTORS]);
+uint32_t core_reports_n(struct hs_core *c, uint16_t ix);
+int64_t core_verdict_at(const struct hs_core *c, uint16_t ix);
 bool core_gossips_pfail(const struct hs_core *c, uint16_t to);
 void core_fail_if_majority(struct hs_core *c, uint16_t ix);
 void core_mark_fail(struct hs_core *c, uint16_t ix, uint16_t by, uint32_t reports);
@@ -271,6 +276,7 @@ void core_save(struct hs_core *c, bool is_command);            /* at the end of 
 bool core_reply_when_saved(struct hs_core *c, uint64_t token); /* false: too many replies wait */
 void core_saved(struct hs_core *c, uint64_t seq);
 bool core_is_cut_off(const struct hs_core *c);
+bool core_was_absent(const struct hs_core *c);
 bool core_may_be_replaced(const struct hs_core *c);
 void core_state_update(struct hs_core *c);
 

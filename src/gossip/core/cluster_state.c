@@ -43,7 +43,7 @@ bool core_is_cut_off(const struct hs_core *c)
 
 /* Whether this process was recently stalled for so long that the others may have failed it. Their
  * messages wait in its sockets, and a command can be read first. */
-static bool was_absent(const struct hs_core *c)
+bool core_was_absent(const struct hs_core *c)
 {
     return c->pause.absent_until != 0 &&
            c->now.mono.ms - c->pause.absent_until < (int64_t)c->conf.node_timeout_ms / 2;
@@ -54,7 +54,7 @@ static bool was_absent(const struct hs_core *c)
  * writes. Redis has no such check. */
 bool core_may_be_replaced(const struct hs_core *c)
 {
-    if (was_absent(c))
+    if (core_was_absent(c))
         return c->cold[SELF].replicas_n > 0;
     for (uint16_t i = 1; i < c->nodes_hi && core_is_cut_off(c); i++)
         if (is_used(c, i) && c->cold[i].master == SELF &&

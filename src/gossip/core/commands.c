@@ -174,7 +174,7 @@ static void reply_reports(struct hs_core *c, const struct hs_cmd *cmd)
     if (ix == NIL16)
         core_reply(c, cmd->token, HS_CMD_ERR_UNKNOWN_NODE, 0);
     else
-        core_reply(c, cmd->token, HS_CMD_OK, core_report_count(c, ix));
+        core_reply(c, cmd->token, HS_CMD_OK, core_reports_n(c, ix));
 }
 
 static void bumpepoch(struct hs_core *c, const struct hs_cmd *cmd)

@@ -153,15 +153,18 @@ static bool is_pause(const struct hs_core *c, int64_t ms)
     return ms > later((int64_t)c->conf.node_timeout_ms / PAUSE_TIMEOUT_PART, PAUSE_MS_MIN);
 }
 
-/* Those who answered meanwhile are to be heard first. */
-static void delay_pfail(struct hs_core *c)
+/* The stall guard: replies that arrived during the stall are read first. */
+static void delay_pfail(struct hs_core *c, int64_t ms)
 {
-    c->pause.pfail_after = c->now.mono.ms + (int64_t)c->conf.node_timeout_ms / 2;
+    struct pause *p = &c->pause;
+
+    p->longest_ms = later(ms, c->now.mono.ms - ms < p->pfail_after ? p->longest_ms : 0);
+    p->pfail_after = c->now.mono.ms + (int64_t)c->conf.node_timeout_ms / 2;
 }
 
 static void note_pause(struct hs_core *c, int64_t ms)
 {
-    delay_pfail(c);
+    delay_pfail(c, ms);
     COUNT(c, resumed);
     core_note(c, HS_NOTE_RESUMED, HS_NIL, HS_NIL, ms);
 }
@@ -192,7 +195,7 @@ static void notice_late_reads(struct hs_core *c, int64_t deaf_ms)
     if (reads_late && !c->pause.reads_late)
         note_pause(c, ms);
     else if (reads_late || c->pause.reads_late)
-        delay_pfail(c);
+        delay_pfail(c, ms);
     c->pause.reads_late = reads_late;
 }
 

@@ -3,7 +3,7 @@
  */
 #include "core_int.h"
 
-struct tally {
+struct counts {
     uint32_t nodes, voters, voters_down, slots_failed, handshakes, with_replicas, deserted,
         assigned, stock;
 };
@@ -23,7 +23,7 @@ static bool will_be_looked_at(const struct hs_core *c, uint16_t ix)
            ((to != LINK_NONE && c->hot[ix].ping_sent == 0) || (is_dialling(c, ix) && down));
 }
 
-static void check_node(const struct hs_core *c, uint16_t ix, struct tally *t)
+static void check_node(const struct hs_core *c, uint16_t ix, struct counts *t)
 {
     const struct hot *h = &c->hot[ix];
     const struct cold *n = &c->cold[ix];
@@ -142,7 +142,7 @@ static void check_replicas(const struct hs_core *c)
 
 void hs_core_check(const struct hs_core *c)
 {
-    struct tally t = {0};
+    struct counts t = {0};
 
     for (uint16_t i = 0; i < c->nodes_hi; i++)
         if (is_used(c, i))

@@ -63,6 +63,8 @@ enum part {
     NEIGHBOURS,
     OWED,
     ARENA,
+    TALLIES,
+    TALLY_BITS,
     BALLOTS,
     VOTED,
     PARTS
@@ -83,6 +85,10 @@ static size_t mesh_part_size(const struct hs_core_opts *o, enum part part)
         return (size_t)NEIGHBOURS_MAX * core_owed_stride(o);
     case ARENA:
         return core_arena_size(o);
+    case TALLIES:
+        return o->nodes_max * sizeof(struct tally);
+    case TALLY_BITS:
+        return (size_t)o->nodes_max * core_tally_stride(o);
     case BALLOTS:
         return BALLOTS_MAX * sizeof(struct ballot);
     case VOTED:
@@ -197,6 +203,8 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->mesh.neighbours = (struct neighbour *)(void *)at[NEIGHBOURS];
     c->mesh.owed = at[OWED];
     c->mesh.arena = at[ARENA];
+    c->mesh.tallies = (struct tally *)(void *)at[TALLIES];
+    c->mesh.tally_bits = at[TALLY_BITS];
     c->mesh.ballots = (struct ballot *)(void *)at[BALLOTS];
     c->mesh.voted = (uint64_t *)(void *)at[VOTED];
 }

@@ -213,6 +213,7 @@ struct pause {
     int64_t resumed_at;   /* mono ms of the end of the last pause */
     int64_t absent_until; /* mono ms of the end of the last one of a node timeout; 0 never */
     int64_t pfail_after;  /* mono ms; no PFAIL, no FAIL before */
+    int64_t longest_ms;   /* of the pauses since the stall guard was last off */
     bool reads_late;      /* at the last tick: see notice_late_reads() */
 };
 

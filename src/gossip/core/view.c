@@ -119,41 +119,6 @@ static uint16_t split_with(const struct hs_core *c, uint32_t ix)
     return n->split_with;
 }
 
-/* Nobody reads a list of thousands, and it may not take the owner's time in a storm. */
-enum { ACCUSER_LOOKS = 65536 };
-
-/* Whose verdict we heard says so too, though there may be no report of it yet. */
-static void show_judge(const struct hs_core *c, uint32_t ix, struct hs_topo_node *n)
-{
-    const struct past *past = &c->past[ix];
-    uint16_t failed_by = (uint16_t)(past->failed_by - 1);
-    int64_t for_s = (c->now.mono.ms - past->fail_at) / 1000;
-
-    if (past->failed_by <= SELF + 1 || !is_voter(c, failed_by) || n->accusers_n == HS_TOPO_ACCUSERS)
-        return;
-    for (uint32_t k = 0; k < n->accusers_n; k++)
-        if (n->accusers[k].node == failed_by)
-            return;
-    n->accusers[n->accusers_n++] =
-        (struct hs_topo_accuser){failed_by, for_s < UINT16_MAX ? (uint16_t)for_s : UINT16_MAX};
-}
-
-static void show_accusers(const struct hs_core *c, const uint16_t *place, struct hs_topo *t)
-{
-    uint32_t looks = ACCUSER_LOOKS;
-
-    for (uint32_t i = 0; i < c->nodes_hi; i++) {
-        if (is_used(c, i) && (c->hot[i].row != NIL16 || has_flag(c, i, HS_NODE_FAIL))) {
-            struct hs_topo_node *n = &t->nodes[place[i]];
-            n->accusers_n = core_report_names(c, (uint16_t)i, n->accusers, &looks);
-            if (has_flag(c, i, HS_NODE_FAIL))
-                show_judge(c, i, n);
-            for (uint32_t k = 0; k < n->accusers_n; k++)
-                n->accusers[k].node = place[n->accusers[k].node];
-        }
-    }
-}
-
 /* What does not count for the version. */
 static void show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_node *n)
 {
@@ -177,8 +142,8 @@ static void show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_nod
     n->rtt_ms = cold->rtt_ms;
     n->rtt_min_ms = cold->rtt_min_ms;
     n->rtt_smooth_8 = cold->rtt_smooth;
-    n->reports_n = core_report_peek(c, (uint16_t)ix);
-    n->accusers_n = 0; /* show_accusers() */
+    n->reports_n = core_report_peek(c, (uint16_t)ix) + core_tally_peek(c, (uint16_t)ix);
+    n->accusers_n = 0; /* core_show_accusers() */
 }
 
 static void show_node(const struct hs_core *c, uint32_t ix, const uint16_t *place,
@@ -307,7 +272,7 @@ static void show(const struct hs_core *c, struct hs_now now, struct hs_topo *t, 
             show_moving(c, i, &t->nodes[place[i]]);
         }
     }
-    show_accusers(c, place, t);
+    core_show_accusers(c, place, t);
     if (!is_known) {
         show_slots(c, place, t);
         count_slots(c, t);

@@ -108,9 +108,9 @@ static bool is_being_introduced(const struct hs_core *c, uint16_t ix)
 int64_t core_pfail_at(const struct hs_core *c, uint16_t ix)
 {
     int64_t ms = later(silence_ms(c, ix), is_being_introduced(c, ix) ? TLS_HANDSHAKE_MS : 0);
+    int64_t since = later(c->hot[ix].ping_sent, last_data_received(c, ix));
 
-    return later(later(c->hot[ix].ping_sent, last_data_received(c, ix)) + ms + 1,
-                 c->pause.pfail_after);
+    return later(since + ms + 1, core_stall_guard_until(c, ix, since));
 }
 
 /* When a connection that brings nothing is given up for a new one: soon for a

@@ -284,6 +284,17 @@ uint32_t core_report_count(struct hs_core *c, uint16_t suspect)
     return row == NULL ? 0 : row->valid_n;
 }
 
+/* As of the last change, like core_report_peek(). */
+bool core_report_has(const struct hs_core *c, uint16_t suspect, uint16_t by)
+{
+    if (c->hot[suspect].row == NIL16 || c->reports.accuser_no[by] == 0)
+        return false;
+    const struct row *row = &c->reports.rows[c->hot[suspect].row];
+    uint8_t stamp = c->reports.stamps[place_of(c, row, c->reports.accuser_no[by] - 1U)];
+
+    return stamp != 0 && age_of(stamp, row->bucket) <= SPANS_VALID + 1;
+}
+
 /* For readers: as of the last change, expiry not applied. */
 uint32_t core_report_peek(const struct hs_core *c, uint16_t suspect)
 {
@@ -309,13 +320,12 @@ uint32_t core_report_names(const struct hs_core *c, uint16_t suspect,
     return n;
 }
 
-uint32_t hs_core_accusers(const struct hs_core *c, const struct hs_node_id *suspect,
-                          struct hs_now now, struct hs_accuser *out, uint32_t max)
+uint32_t core_report_accusers(const struct hs_core *c, uint16_t ix, struct hs_now now,
+                              struct hs_accuser *out, uint32_t max)
 {
-    uint16_t ix = core_index_find(c, suspect->hex);
     uint32_t span = span_at(c, now.mono), n = 0;
 
-    if (ix == NIL16 || c->hot[ix].row == NIL16)
+    if (c->hot[ix].row == NIL16)
         return 0;
     const struct row *row = &c->reports.rows[c->hot[ix].row];
     if (span - row->bucket >= STAMPS || span - row->swept >= STAMP_CYCLE - SPANS_VALID - 2)

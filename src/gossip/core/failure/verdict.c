@@ -12,23 +12,11 @@
 #define FAIL_UNDO_TIMEOUTS 2
 
 enum {
-
+    COLLECTORS = 3,    /* one may die, or be wrong */
     REPORT_PARTS = 16, /* of the order of ids, each with voters of its own */
 };
 _Static_assert((int)COLLECTORS *(int)REPORT_PARTS < (int)PING_QUEUE_MAX,
                "a tick has room for all of them");
-
-/* Rule 21 of the sparse mesh. Hundreds of connections make a starved collector late. If the voters
- * left it for that, they would overload one collector after the other, and reach no majority. */
-static bool may_collect_in_overlay(const struct hs_core *c, uint16_t ix)
-{
-    const struct entry *e = &c->mesh.entries[ix];
-    bool may_be_busy =
-        e->status == HS_MESH_SUSPECT && c->now.mono.ms - e->since < c->conf.node_timeout_ms / 2;
-
-    return is_voter(c, ix) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
-           e->strikes < STRIKES_MAX && (e->status == HS_MESH_ALIVE || may_be_busy);
-}
 
 /* It will read our report, and is not about to be PFAIL itself. */
 static bool can_take_reports(const struct hs_core *c, uint16_t ix)
@@ -36,8 +24,7 @@ static bool can_take_reports(const struct hs_core *c, uint16_t ix)
     int64_t pinged_at = c->hot[ix].ping_sent;
 
     if (is_overlay(c, ix))
-        return may_collect_in_overlay(c, ix);
-
+        return is_voter(c, ix) && core_mesh_is_alive(c, ix);
     return ix != SELF && is_voter(c, ix) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
            c->cold[ix].link_state == LINK_UP &&
            (pinged_at == 0 || c->now.mono.ms - pinged_at < core_turn_ms(c));
@@ -51,14 +38,14 @@ static bool was_refused(const struct hs_core *c, uint16_t suspect)
     return ended_at != 0 && c->hot[suspect].ping_sent == ended_at;
 }
 
-/* With digests or the sparse mesh, few messages carry failure reports from voter to voter. So every
- * voter sends its report to the same collectors at once. They are the first healthy voters, in the
- * order of IDs, of the part that the suspect is in. Where all members use the overlay, there is
- * only one part, because each collector costs a connection. Returns how many were picked. */
-uint32_t core_collectors_of(const struct hs_core *c, uint16_t suspect, uint16_t picked[COLLECTORS])
+/* With digests or direct members of a sparse mesh, few messages carry failure reports from voter to
+ * voter. So every voter sends its report to the same collectors at once. They are the first healthy
+ * voters, in the order of IDs, of the part that the suspect is in. Returns how many were picked. */
+static uint32_t collectors_of(const struct hs_core *c, uint16_t suspect,
+                              uint16_t picked[COLLECTORS])
 {
     uint32_t part = c->members.n / REPORT_PARTS + 1, n = 0;
-    uint32_t at = has_direct_members(c) ? core_member_rank(c, suspect) / part * part : 0;
+    uint32_t at = core_member_rank(c, suspect) / part * part;
 
     for (uint32_t k = 0; k < c->members.n && n < COLLECTORS; k++, at++) {
         uint16_t ix = c->members.nodes[at % c->members.n];
@@ -68,7 +55,8 @@ uint32_t core_collectors_of(const struct hs_core *c, uint16_t suspect, uint16_t 
     return n;
 }
 
-/* Queues a PING to each direct collector; false if the queue is full. */
+/* Queues a PING to each direct collector; overlay members get the tally. False if the queue is
+ * full. */
 bool core_report_to_voters(struct hs_core *c, uint16_t suspect)
 {
     uint16_t picked[COLLECTORS];
@@ -76,7 +64,7 @@ bool core_report_to_voters(struct hs_core *c, uint16_t suspect)
     if (!is_voter(c, SELF) || !has_direct_members(c) ||
         (!core_digests(c) && !c->mesh.is_sparse && !was_refused(c, suspect)))
         return true;
-    for (uint32_t k = 0, n = core_collectors_of(c, suspect, picked); k < n; k++)
+    for (uint32_t k = 0, n = collectors_of(c, suspect, picked); k < n; k++)
         if (!is_overlay(c, picked[k]) && !core_queue_ping(c, picked[k], PING_QUEUE_MAX))
             return false;
     return true;
@@ -133,6 +121,24 @@ void core_mark_fail(struct hs_core *c, uint16_t ix, uint16_t by, uint32_t report
     core_want_save(c);
 }
 
+/* How many other voters report the node, by gossip or in its tally. */
+uint32_t core_reports_n(struct hs_core *c, uint16_t ix)
+{
+    uint32_t gossiped_n = core_report_count(c, ix); /* first, because it expires reports */
+
+    return gossiped_n + core_tally_count(c, ix);
+}
+
+/* After a stall of this process, the reports may be old, and their withdrawals may wait unread. A
+ * crashed overlay member is exempt after a short stall, because a mass failure causes such stalls.
+ */
+int64_t core_verdict_at(const struct hs_core *c, uint16_t ix)
+{
+    bool is_gone = is_overlay(c, ix) && c->mesh.entries[ix].status == HS_MESH_GONE;
+
+    return is_gone && !core_was_absent(c) ? 0 : core_stall_guard_until(c, ix, c->past[ix].pfail_at);
+}
+
 /* PFAIL becomes FAIL if a majority of the voters reports it, and is broadcast. */
 void core_fail_if_majority(struct hs_core *c, uint16_t ix)
 {
@@ -141,9 +147,11 @@ void core_fail_if_majority(struct hs_core *c, uint16_t ix)
 
     if (!has_flag(c, ix, HS_NODE_PFAIL) || has_flag(c, ix, HS_NODE_FAIL))
         return; /* we can reach it, so others' opinions do not matter */
-    if (c->now.mono.ms < c->pause.pfail_after)
-        return; /* reports from before we stood still are old */
-    votes = core_report_count(c, ix) + (is_voter(c, SELF) ? 1 : 0);
+    if (c->now.mono.ms < core_verdict_at(c, ix))
+        return;
+    if (core_report_count(c, ix) + core_tally_size(c, ix) + 1 < needed)
+        return; /* saves the count of a tally, which is linear in the members */
+    votes = core_reports_n(c, ix) + (is_voter(c, SELF) ? 1 : 0);
     if (votes < needed)
         return;
     core_mark_fail(c, ix, NIL16, votes);
@@ -292,6 +300,7 @@ void core_clear_failure(struct hs_core *c, uint16_t ix)
 
     if (has_flag(c, ix, HS_NODE_PFAIL)) {
         core_node_flags(c, ix, 0, HS_NODE_PFAIL);
+        c->mesh.is_review_due = true; /* which withdraws our report */
         COUNT(c, pfail_cleared);
         core_note(c, HS_NOTE_PFAIL_CLEARED, ix, HS_NIL, 0);
     } else if (has_flag(c, ix, HS_NODE_FAIL)) {

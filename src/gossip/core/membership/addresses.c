@@ -80,8 +80,10 @@ void core_address_set(struct hs_core *c, uint16_t ix, const struct address *a)
 /* Every handshake with a node that has two client ports ends here, because MEET names only one. */
 void core_address_move(struct hs_core *c, uint16_t ix, const struct address *a)
 {
-    if (!has_bus_at(c, ix, a))
+    if (!has_bus_at(c, ix, a)) {
         core_close_outbound(c, ix, c->now.mono.ms);
+        core_mesh_moved(c, ix);
+    }
     core_address_set(c, ix, a);
 }
 

@@ -38,6 +38,7 @@ void core_member_add(struct hs_core *c, uint16_t ix)
     c->members.n++;
     c->members.newest[c->members.newest_n++ % NEWEST_MAX] = ix;
     c->members.hash += core_id_hash(0, c->hot[ix].id.hex);
+    core_tallies_shift(c, at, true);
     core_entry_add(c, ix);
 }
 
@@ -52,5 +53,6 @@ void core_member_remove(struct hs_core *c, uint16_t ix)
     memmove(&c->members.nodes[at], &c->members.nodes[at + 1],
             (c->members.n - at) * sizeof(*c->members.nodes));
     c->members.hash -= core_id_hash(0, c->hot[ix].id.hex);
+    core_tallies_shift(c, at, false);
     core_entry_remove(c, ix);
 }

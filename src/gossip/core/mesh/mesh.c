@@ -148,6 +148,8 @@ void core_mesh_check(const struct hs_core *c)
         HS_ASSERT(i == SELF || (e->record_len > 0) == is_record_version(e->version));
         HS_ASSERT(!e->is_overlay || e->version % 2 == 0);
         HS_ASSERT(!is_indirect(c, i) || c->wheel.places[i].slot == NIL16);
+        HS_ASSERT(e->tally == 0 ||
+                  (e->tally <= m->tallies_n && m->tallies[e->tally - 1].node == i));
         if (e->neighbour != 0) {
             const struct neighbour *n = core_neighbour_of(c, i);
             HS_ASSERT(n->node == i);

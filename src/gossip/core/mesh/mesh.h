@@ -18,8 +18,6 @@ enum {
     BALLOTS_MAX = 4096,    /* votes that wait for a flush; more are dropped and counted */
     HOPS_MAX = 64,         /* of a vote, in case the paths form a loop */
     VOTED_MAX = 1024,      /* rule 26 */
-    COLLECTORS = 3,        /* one may die, or be wrong */
-    STRIKES_MAX = 2,       /* a member that refutes so many of our suspicions is out of our reach */
 };
 
 /* Why this node keeps a connection to an overlay member. */
@@ -27,9 +25,8 @@ enum {
     WANT_RING = 1,
     WANT_SHARD = 2,
     WANT_PROBE = 4,
-    WANT_COLLECTOR = 8,
-    WANT_HEAL = 16,
-    WANT_SOURCE = 32,
+    WANT_HEAL = 8,
+    WANT_SOURCE = 16,
 };
 
 struct entry {
@@ -43,32 +40,43 @@ struct entry {
     uint16_t record_len;  /* 0 for none */
     uint16_t via;         /* the neighbour that sent this version */
     uint16_t neighbour;   /* index into mesh.neighbours + 1; 0 for none */
+    uint16_t tally;       /* index into mesh.tallies + 1; 0 for none */
     uint8_t status;       /* enum hs_mesh_status */
     uint8_t wants;
-    uint8_t strikes; /* our own suspicions since its last reply */
-    uint8_t told;    /* of a collector: the last mesh.reports_round that it was sent */
     bool is_overlay : 1;
-    bool is_unsettled : 1; /* a part of the record could not be applied yet */
-    bool is_candidate : 1; /* its record requests votes */
-    bool asks : 1;         /* its request for votes waits for its master's FAIL */
-    bool is_old_fail : 1;  /* the verdict is not fresh, so the member may be back */
-    bool is_fail_due : 1;  /* the status is fail and the flag is not set yet */
-    bool is_observed : 1;  /* its PFAIL comes from a probe of ours */
-    bool is_reported : 1;  /* the collectors hold our report */
-    bool collects : 1;
+    bool is_unsettled : 1;   /* a part of the record could not be applied yet */
+    bool is_candidate : 1;   /* its record requests votes */
+    bool asks : 1;           /* its request for votes waits for its master's FAIL */
+    bool is_old_fail : 1;    /* the verdict is not fresh, so the member may be back */
+    bool is_fail_due : 1;    /* the status is fail and the flag is not set yet */
+    bool is_observed : 1;    /* its PFAIL comes from a probe of ours */
+    bool is_unanswered : 1;  /* a probe of ours has failed, and no direct reply has come since */
+    bool has_moved : 1;      /* it was heard at a new address, and is no neighbour yet */
     bool is_source : 1;      /* of an import, and we need its header (handover.c) */
     bool awaits_release : 1; /* that import is finished */
 };
 _Static_assert(sizeof(struct entry) == 64, "one cache line");
 
-enum { OWES_STATUS = 1, OWES_RECORD = 2 }; /* two bits per member and neighbour */
+/* Four bits per member and neighbour. */
+enum { OWES_STATUS = 1, OWES_RECORD = 2, OWES_TALLY = 4, OWES_ANY = 15, OWED_PER_BYTE = 2 };
+
+/* One round of the failure reports about a member. Its set is in mesh.tally_bits. */
+struct tally {
+    int64_t opened_at; /* mono ms; no report in the set is older */
+    uint64_t round;
+    uint32_t bits_n, voters_n; /* that were ever set in this round; of them, for other voters */
+    uint16_t node;
+};
 
 struct neighbour {
     struct hs_link link;
-    int64_t opened_at; /* mono ms */
-    uint32_t owed_n;   /* members with a bit set */
-    uint16_t node;     /* SELF if the place is free */
+    int64_t opened_at;  /* mono ms */
+    int64_t differs_at; /* mono ms since when it has other members than we have; 0 if not */
+    uint64_t members;   /* their hash, in its last frame */
+    uint32_t owed_n;    /* members with a bit set */
+    uint16_t node;      /* SELF if the place is free */
     bool owes_summary, owes_bans;
+    bool lists_ids; /* it cannot read our bitmaps */
     bool is_urgent; /* what it is owed does not wait for the routine flush */
 };
 
@@ -95,10 +103,9 @@ struct ring {
 struct mesh {
     bool is_sparse;
     bool is_review_due;
-    bool is_own_due;  /* our record may have changed */
-    bool must_refute; /* we write a record even if nothing changed */
-    bool is_cut_off;  /* rule 24 */
-    uint8_t reports_round;
+    bool is_own_due;   /* our record may have changed */
+    bool must_refute;  /* we write a record even if nothing changed */
+    bool is_cut_off;   /* rule 24 */
     uint8_t outbids_n; /* new epochs since our last import (handover.c) */
     uint16_t healed;   /* rule 14; SELF for none */
     uint16_t own_len;
@@ -106,13 +113,14 @@ struct mesh {
     uint32_t credits; /* rule 5 */
     uint32_t beats_n, reapply_ix;
     uint32_t neighbours_hi, flush_ix;
-    uint32_t ballots_n, voted_n;
+    uint32_t ballots_n, voted_n, tallies_n;
     uint32_t arena_n, arena_live;
     uint32_t down_n;  /* overlay members that are not alive, as of the last review */
     int64_t late_ms;  /* how late our timers ran recently */
     int64_t delay_ms; /* the same, or the longest recent round trip */
-    int64_t beat_at, own_at, summary_at, reports_at, probes_at; /* mono ms, the next */
+    int64_t beat_at, own_at, summary_at, probes_at; /* mono ms, the next */
     int64_t reviewed_at, review_at; /* mono ms: the last review, and the next without a change */
+    int64_t reports_at;             /* mono ms before which we report nobody (rule 24) */
     int64_t healed_at;              /* mono ms */
     int64_t majority_suspect_at;    /* mono ms since when; 0 if not */
     uint64_t hash;                  /* of all entries */
@@ -126,8 +134,10 @@ struct mesh {
     struct ring rings[RINGS];
     struct entry *entries; /* by node */
     struct neighbour *neighbours;
-    uint8_t *owed;  /* for each neighbour, OWES_* of every node */
-    uint8_t *arena; /* the records of other members */
+    uint8_t *owed;         /* for each neighbour, OWES_* of every node */
+    uint8_t *arena;        /* the records of other members */
+    struct tally *tallies; /* without gaps */
+    uint8_t *tally_bits;
     struct ballot *ballots;
     uint64_t *voted; /* a ring of VOTED_MAX epochs */
     uint32_t *buckets;

@@ -50,6 +50,28 @@ static inline bool core_mesh_is_alive(const struct hs_core *c, uint16_t ix)
            !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
 }
 
+/* The hash of our members, as a mesh frame carries it. */
+static inline uint64_t core_mesh_members(const struct hs_core *c)
+{
+    return c->members.hash & ~(uint64_t)HS_MESH_FLAGS;
+}
+
+/* One scan of the entries. */
+struct review {
+    int64_t next_at;     /* mono ms of the earliest deadline found */
+    uint32_t probes_max; /* that may still begin */
+    uint32_t suspect_voters_n;
+    uint32_t own_rank; /* among the members */
+};
+
+/* True if the moment has come; otherwise the review runs again then. */
+static inline bool core_review_is_due(const struct hs_core *c, struct review *r, int64_t at)
+{
+    if (c->now.mono.ms < at)
+        r->next_at = sooner(r->next_at, at);
+    return c->now.mono.ms >= at;
+}
+
 static inline uint64_t core_mesh_mix(uint64_t a, uint64_t b)
 {
     uint64_t h = (a ^ b * UINT64_C(0x9e3779b97f4a7c15)) * UINT64_C(0xd6e8feb86659fd93);
@@ -66,9 +88,9 @@ void core_mesh_secured(struct hs_core *c, uint16_t ix);
 int64_t core_mesh_slack_ms(const struct hs_core *c);
 int64_t core_mesh_patience_ms(const struct hs_core *c);
 int64_t core_mesh_batch_ms(const struct hs_core *c);
+int64_t core_stall_guard_until(const struct hs_core *c, uint16_t ix, int64_t since);
 void core_mesh_flushed(struct hs_core *c, bool is_routine);
 int64_t core_mesh_flush_at(const struct hs_core *c);
-int64_t core_mesh_overdue_at(const struct hs_core *c, uint16_t ix);
 
 /* mesh_status.c */
 void core_entry_set_overlay(struct hs_core *c, uint16_t ix, bool is_on);
@@ -76,8 +98,7 @@ void core_entry_set_stub(struct hs_core *c, uint16_t ix, uint64_t version);
 void core_mesh_raise(struct hs_core *c, uint16_t ix, enum hs_mesh_status status);
 void core_mesh_pfail(struct hs_core *c, uint16_t ix);
 void core_mesh_fail_cleared(struct hs_core *c, uint16_t ix);
-void core_mesh_refused(struct hs_core *c, uint16_t ix);
-void core_next_reports_round(struct mesh *m);
+void core_mesh_moved(struct hs_core *c, uint16_t ix);
 
 /* mesh.c */
 void core_mesh_start(struct hs_core *c, bool presumes_overlay);
@@ -129,17 +150,32 @@ void core_mesh_flush(struct hs_core *c);
 void core_recv_mesh(struct hs_core *c, struct hs_link l, uint16_t sender, const struct hs_view *v);
 
 /* mesh_failure.c */
-struct review {
-    int64_t next_at;     /* mono ms of the earliest deadline found */
-    uint32_t probes_max; /* that may still begin */
-    uint32_t suspect_voters_n, reports_n;
-};
 void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was);
-bool core_mesh_awaits_reply(const struct hs_core *c, uint16_t ix);
+int64_t core_mesh_suspect_at(const struct hs_core *c, uint16_t ix);
 bool core_mesh_judge(struct hs_core *c, uint16_t ix, struct review *r);
 void core_mesh_count_majority(struct hs_core *c, struct review *r);
-void core_mesh_pick_collectors(struct hs_core *c);
-void core_mesh_report(struct hs_core *c, struct review *r);
+void core_mesh_report(struct hs_core *c, uint16_t ix, struct review *r);
+void core_mesh_refused(struct hs_core *c, uint16_t ix);
+
+/* mesh_tally.c */
+enum report {
+    REPORT_NONE,  /* our probe has not failed, so a report of ours is withdrawn */
+    REPORT_HELD,  /* we neither add nor withdraw a report */
+    REPORT_JOINS, /* we report in an open round */
+    REPORT_OPENS, /* and keep a round open */
+};
+uint32_t core_tally_stride(const struct hs_core_opts *opts);
+void core_tally_drop(struct hs_core *c, uint16_t ix);
+void core_tallies_shift(struct hs_core *c, uint32_t rank, bool is_added);
+uint16_t core_tally_next(const struct hs_core *c, uint16_t ix, uint32_t *rank);
+uint32_t core_tally_count(const struct hs_core *c, uint16_t ix);
+uint32_t core_tally_peek(const struct hs_core *c, uint16_t ix);
+uint32_t core_tally_size(const struct hs_core *c, uint16_t ix);
+void core_tally_review(struct hs_core *c, uint16_t ix, enum report report, struct review *r);
+uint32_t core_tally_put(struct hs_core *c, uint16_t ix, bool lists_ids, uint8_t *dst);
+void core_tally_read(struct hs_core *c, struct neighbour *from, const struct hs_item *item,
+                     bool has_our_members);
+void core_tally_compare_members(struct hs_core *c, struct neighbour *n, uint64_t members);
 
 /* mesh_votes.c */
 bool core_mesh_relays_election(const struct hs_core *c);

@@ -55,6 +55,7 @@ void core_entry_remove(struct hs_core *c, uint16_t ix)
     HS_ASSERT(e->neighbour == 0);
     account(c, e, false);
     drop_record(c, e);
+    core_tally_drop(c, ix);
     m->overlay_n -= e->is_overlay;
     *e = (struct entry){0};
     core_ballots_sweep(c, ix);
@@ -84,6 +85,8 @@ void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_me
     if (status != HS_MESH_ALIVE && e->status == HS_MESH_ALIVE)
         c->past[ix].down_at = down_at(c, status);
     c->mesh.changed_at = c->now.mono.ms;
+    if (e->status == HS_MESH_FAIL)
+        core_tally_drop(c, ix); /* these reports led to the verdict that has been refuted */
     if (version % 2 == 1)
         drop_record(c, e);
     account(c, e, false);

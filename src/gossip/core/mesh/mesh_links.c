@@ -8,7 +8,6 @@
 enum {
     WIDTH_MAX = 256,    /* rule 13 */
     HEAL_DIALS = 4,     /* rule 14 */
-    STRIKES_BEATS = 64, /* after which a member with STRIKES_MAX is tried again */
     PROBES_MAX = 128,   /* that begin in one review */
     CUT_OFF_PROBES = 8, /* in one beat, while no majority could agree anyway */
 };
@@ -26,7 +25,7 @@ static bool is_on_rings(const struct hs_core *c, uint16_t ix)
 {
     const struct entry *e = &c->mesh.entries[ix];
 
-    return e->is_overlay && e->status == HS_MESH_ALIVE && e->strikes < STRIKES_MAX;
+    return e->is_overlay && e->status == HS_MESH_ALIVE && !e->is_unanswered;
 }
 
 static void set_successor(struct hs_core *c, struct ring *ring, uint16_t first)
@@ -73,7 +72,7 @@ static void find_successors(struct hs_core *c, uint64_t reach[RINGS])
 static uint32_t wants_of(struct hs_core *c, uint16_t ix, const uint64_t reach[RINGS])
 {
     const struct entry *e = &c->mesh.entries[ix];
-    uint32_t wants = (e->collects ? WANT_COLLECTOR : 0U) | (c->mesh.healed == ix ? WANT_HEAL : 0U);
+    uint32_t wants = c->mesh.healed == ix || e->has_moved ? WANT_HEAL : 0U;
 
     for (uint32_t k = 0; k < RINGS; k++)
         if (c->mesh.rings[k].first == ix)
@@ -143,9 +142,9 @@ void core_mesh_answered(struct hs_core *c, uint16_t ix)
     if (c->hot[ix].ping_sent != 0 && e->status == HS_MESH_ALIVE)
         core_mesh_delayed(c, c->now.mono.ms - later(c->hot[ix].ping_sent, c->cold[ix].link_up_at),
                           false);
-    e->strikes = 0;
-    if ((e->wants & WANT_COLLECTOR) != 0 && e->told != m->reports_round)
+    if (e->is_unanswered || e->tally != 0)
         m->is_review_due = true;
+    e->is_unanswered = false;
     if (e->status == HS_MESH_SUSPECT || e->status == HS_MESH_GONE) {
         e->since =
             c->now.mono.ms + c->conf.node_timeout_ms; /* the next probe, if it never refutes */
@@ -220,8 +219,7 @@ static void keep_link(struct hs_core *c, uint16_t ix, struct review *r)
         return; /* the watchers on the rings notice its silence, so this needs no timer */
     }
     core_mesh_greet(c, ix);
-    if (core_mesh_awaits_reply(c, ix) && e->status == HS_MESH_ALIVE)
-        r->next_at = sooner(r->next_at, core_mesh_overdue_at(c, ix));
+    r->next_at = sooner(r->next_at, core_mesh_suspect_at(c, ix));
 }
 
 static bool has_open_successor(const struct hs_core *c)
@@ -232,7 +230,7 @@ static bool has_open_successor(const struct hs_core *c)
     return false;
 }
 
-/* Updates flags and statuses. c->found then says which members this voter probes. */
+/* Updates flags and statuses. c->found then says which members this node probes. */
 static void review_entries(struct hs_core *c, struct review *r)
 {
     struct mesh *m = &c->mesh;
@@ -246,7 +244,7 @@ static void review_entries(struct hs_core *c, struct review *r)
             m->credits--;
             core_entry_set_overlay(c, i, false);
         }
-        e->collects = false;
+        e->has_moved = e->has_moved && e->neighbour == 0 && c->cold[i].dial_fails == 0;
         c->found[i] = core_mesh_judge(c, i, r);
         if (e->is_unsettled || e->asks)
             core_record_reapply(c, i);
@@ -260,7 +258,8 @@ void core_mesh_review(struct hs_core *c)
     struct mesh *m = &c->mesh;
     int64_t now = c->now.mono.ms;
     uint64_t reach[RINGS];
-    struct review r = {.next_at = NEVER, .probes_max = PROBES_MAX};
+    struct review r = {
+        .next_at = NEVER, .probes_max = PROBES_MAX, .own_rank = core_member_rank(c, SELF)};
 
     if (m->majority_suspect_at != 0) {
         r.probes_max = now >= m->probes_at ? CUT_OFF_PROBES : 0;
@@ -268,8 +267,9 @@ void core_mesh_review(struct hs_core *c)
     }
     review_entries(c, &r);
     core_mesh_count_majority(c, &r);
-    if (r.reports_n > 0)
-        core_mesh_pick_collectors(c);
+    for (uint16_t i = 1; i < c->nodes_hi; i++)
+        if (m->entries[i].tally != 0 || (m->entries[i].key != 0 && has_flag(c, i, HS_NODE_PFAIL)))
+            core_mesh_report(c, i, &r);
     find_successors(c, reach);
     m->is_review_due = false;
     bool has_successor = has_open_successor(c);
@@ -285,8 +285,6 @@ void core_mesh_review(struct hs_core *c)
         else if (c->cold[i].link_state != LINK_NONE)
             close_unwanted(c, i, has_successor, &r);
     }
-    if (r.reports_n > 0)
-        core_mesh_report(c, &r);
     m->reviewed_at = now;
     m->review_at = r.next_at;
 }
@@ -326,9 +324,6 @@ void core_mesh_beat(struct hs_core *c)
             m->is_review_due = true;
     if (c->now.mono.ms - m->reviewed_at >= shard_ms)
         m->is_review_due = true; /* it sends the heartbeats within our shard */
-    for (uint16_t i = 1; m->beats_n % STRIKES_BEATS == 0 && i < c->nodes_hi; i++)
-        if (m->entries[i].strikes >= STRIKES_MAX)
-            m->entries[i].strikes = STRIKES_MAX - 1;
     uint16_t first = m->rings[m->beats_n % RINGS].first;
     if (is_overlay(c, first) && !is_indirect(c, first))
         heartbeat(c, first);

@@ -1,11 +1,11 @@
 /* mesh_neighbours.c - the members that we exchange news with, and what each of them is owed.
  *
- * Two bits per neighbour and member say that the member's status or record has to be sent. Any
- * number of changes between two flushes therefore costs one item, and no queue can overflow.
+ * A few bits per neighbour and member say that the member's status, record or tally has to be sent.
+ * Any number of changes between two flushes therefore costs one item, and no queue can overflow.
  */
 #include "core_int.h"
 
-enum { BUSY_PAUSE_MS = 500, OWED_PER_BYTE = 4, OWES_BOTH = OWES_STATUS | OWES_RECORD };
+enum { BUSY_PAUSE_MS = 500 };
 
 uint32_t core_owed_stride(const struct hs_core_opts *opts)
 {
@@ -31,9 +31,9 @@ void core_owe(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what
     if (n == NULL)
         return;
     uint8_t *byte = core_owed_of(c, n) + ix / OWED_PER_BYTE;
-    uint32_t shift = 2U * (ix % OWED_PER_BYTE);
+    uint32_t shift = 4U * (ix % OWED_PER_BYTE);
 
-    n->owed_n += (*byte >> shift & OWES_BOTH) == 0;
+    n->owed_n += (*byte >> shift & OWES_ANY) == 0;
     *byte = (uint8_t)(*byte | what << shift);
     c->mesh.routine.is_due = true;
 }
@@ -43,7 +43,7 @@ void core_owe_no_more(struct hs_core *c, struct neighbour *n, uint16_t ix, uint3
     if (n == NULL)
         return;
     uint8_t *byte = core_owed_of(c, n) + ix / OWED_PER_BYTE;
-    uint32_t shift = 2U * (ix % OWED_PER_BYTE), had = *byte >> shift & OWES_BOTH;
+    uint32_t shift = 4U * (ix % OWED_PER_BYTE), had = *byte >> shift & OWES_ANY;
 
     n->owed_n -= had != 0 && (had & ~what) == 0;
     *byte = (uint8_t)(*byte & ~(what << shift));
@@ -110,6 +110,7 @@ static void use_link(struct hs_core *c, struct neighbour *n, struct hs_link l)
     const struct mesh *m = &c->mesh;
 
     n->link = l;
+    n->members = 0; /* its next frame makes us send all tallies */
     n->opened_at = c->now.mono.ms;
     /* While routine news floods in, most differences are already on their way. */
     bool is_busy = m->routine.pause_ms >= BUSY_PAUSE_MS &&
@@ -142,13 +143,11 @@ void core_mesh_relink(struct hs_core *c, uint16_t ix)
     if (!c->mesh.is_sparse)
         return;
     const struct cold *node = &c->cold[ix];
-    struct entry *e = &c->mesh.entries[ix];
+    const struct entry *e = &c->mesh.entries[ix];
     struct neighbour *n = core_neighbour_of(c, ix);
 
-    if (e->wants != 0 && node->link_state != LINK_UP) {
-        e->told = 0;
-        c->mesh.is_review_due = c->mesh.is_review_due || c->hot[ix].ping_sent == 0;
-    }
+    if (e->wants != 0 && node->link_state != LINK_UP && c->hot[ix].ping_sent == 0)
+        c->mesh.is_review_due = true;
     if (is_indirect(c, ix) && node->link_state == LINK_NONE && c->hot[ix].ping_sent != 0) {
         c->hot[ix].ping_sent = 0; /* the member is not dialled again, so no reply can come */
         core_cache_sync(c, ix);

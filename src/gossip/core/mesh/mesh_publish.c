@@ -9,8 +9,6 @@
  * version ahead of the numbers. A later process outbids that version, and so all these numbers. */
 enum { NUMBER_SHIFT = 19 };
 
-enum { OFF_NUMBER = HS_OFF_MESH + 1 }; /* 8 reserved bytes in the header of an ordinary PUBLISH */
-
 static void send_to_neighbours(struct hs_core *c, uint32_t len, uint32_t messages_n,
                                uint16_t publisher, uint16_t sender)
 {
@@ -83,7 +81,7 @@ void core_recv_relay(struct hs_core *c, uint16_t sender, const struct hs_view *v
 void core_mesh_number(const struct hs_core *c, uint8_t *frames, uint32_t n)
 {
     for (uint32_t i = 0; i < n; i++, frames += hs_get32(frames + HS_OFF_TOTLEN))
-        hs_put64(frames + OFF_NUMBER, c->mesh.entries[SELF].published - n + 1 + i);
+        hs_put64(frames + HS_OFF_PUBLISH_NUMBER, c->mesh.entries[SELF].published - n + 1 + i);
 }
 
 /* A publisher may still take us for a direct member while our neighbours already relay to us. */
@@ -93,7 +91,7 @@ bool core_mesh_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_
         v->frame[HS_OFF_MESH] != HS_MESH_SPARSE)
         return false;
     struct entry *e = &c->mesh.entries[sender];
-    uint64_t number = hs_get64(v->frame + OFF_NUMBER);
+    uint64_t number = hs_get64(v->frame + HS_OFF_PUBLISH_NUMBER);
 
     if (number > e->published) {
         e->published = number;

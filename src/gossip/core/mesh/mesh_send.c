@@ -12,6 +12,9 @@ enum {
     FRAME_NOTES_MAX = 160, /* entries in a frame: the receiver has a note for most of them */
 };
 
+_Static_assert(HS_MESH_HDR_LEN + HS_ITEM_MAX + STATUS_ITEM_MAX + HS_TALLY_MAX <= MESH_FRAME_MAX,
+               "all items of one member fit into a frame");
+
 /* Where the next frame goes; NULL if this step has no room for MESH_FRAME_MAX more bytes. */
 uint8_t *core_mesh_frame(struct hs_core *c)
 {
@@ -26,7 +29,8 @@ void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_
     if (core_bytes_left(c) < len + HS_HDR_LEN)
         return; /* a heartbeat in a step that is full; the next beat repeats it */
     struct hs_mesh_hdr h = {
-        .flags = flags | (c->links[l.ix].joins_neighbours ? HS_MESH_NEIGHBOUR : 0U),
+        .flags = flags | core_mesh_members(c) |
+                 (c->links[l.ix].joins_neighbours ? HS_MESH_NEIGHBOUR : 0U),
         .hash = c->mesh.hash,
         .current_epoch = core_epoch_to_send(c),
         .offset = (uint64_t)c->cold[SELF].repl_offset,
@@ -80,21 +84,26 @@ static uint32_t put_entries(struct hs_core *c, struct neighbour *n, uint8_t *dst
     uint32_t len = 0, put_n = 0;
 
     for (uint16_t ix = 0; n->owed_n > 0 && put_n < FRAME_NOTES_MAX; ix++) {
-        while (owed[ix / 4] == 0)
-            ix = (uint16_t)((ix | 3) + 1);
-        uint32_t what = owed[ix / 4] >> 2 * (ix % 4) & 3U;
+        while (owed[ix / OWED_PER_BYTE] == 0)
+            ix = (uint16_t)((ix | 1) + 1);
+        uint32_t what = owed[ix / OWED_PER_BYTE] >> 4 * (ix % OWED_PER_BYTE) & OWES_ANY;
+        uint32_t tally_max = (what & OWES_TALLY) == 0 ? 0
+                             : n->lists_ids           ? HS_TALLY_MAX
+                                                      : HS_ITEM_MAX;
         const struct entry *e = &c->mesh.entries[ix];
         if (what == 0)
             continue;
-        if (len + HS_ITEM_MAX + STATUS_ITEM_MAX > room)
+        if (len + HS_ITEM_MAX + STATUS_ITEM_MAX + tally_max > room)
             break;
         core_owe_no_more(c, n, ix, what);
         if (e->key == 0)
             continue; /* forgotten meanwhile */
         if ((what & OWES_RECORD) != 0)
             len += put_member(c, ix, dst + len);
-        if (e->status != HS_MESH_ALIVE)
+        if (what != OWES_TALLY && e->status != HS_MESH_ALIVE)
             len += put_status(c, ix, dst + len);
+        if ((what & OWES_TALLY) != 0)
+            len += core_tally_put(c, ix, n->lists_ids, dst + len);
         put_n++;
     }
     return len;

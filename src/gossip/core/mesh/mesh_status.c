@@ -11,6 +11,7 @@ void core_entry_set_overlay(struct hs_core *c, uint16_t ix, bool is_on)
         return;
     e->is_overlay = is_on;
     e->wants = 0;
+    e->is_unanswered = false;
     e->keep_until = c->now.mono.ms + 2 * core_mesh_beat_ms(c);
     c->mesh.overlay_n += is_on ? 1 : UINT32_MAX;
     c->mesh.is_review_due = true;
@@ -44,20 +45,15 @@ void core_mesh_raise(struct hs_core *c, uint16_t ix, enum hs_mesh_status status)
         core_entry_set(c, ix, e->version, status);
 }
 
-void core_next_reports_round(struct mesh *m)
-{
-    m->reports_round = (uint8_t)(m->reports_round % UINT8_MAX + 1);
-    m->is_review_due = true;
-}
-
-/* A probe of ours has failed. */
+/* A probe of ours has failed. A newer record explains a refusal, but not a silence. */
 void core_mesh_pfail(struct hs_core *c, uint16_t ix)
 {
     if (!c->mesh.is_sparse)
         return;
-    c->mesh.entries[ix].is_observed = true;
-    core_next_reports_round(&c->mesh);
-    core_mesh_raise(c, ix, HS_MESH_SUSPECT);
+    struct entry *e = &c->mesh.entries[ix];
+
+    e->is_observed = c->mesh.is_review_due = true;
+    e->is_unanswered = e->is_unanswered || (e->is_overlay && e->status != HS_MESH_GONE);
 }
 
 /* A direct member cannot refute its entry, so whoever gets its PONG does. */
@@ -67,14 +63,12 @@ void core_mesh_fail_cleared(struct hs_core *c, uint16_t ix)
         core_entry_set_stub(c, ix, (c->mesh.entries[ix].version + 1) | 1);
 }
 
-/* The member's host refused a connection. Without a record we do not know that it ever ran. */
-void core_mesh_refused(struct hs_core *c, uint16_t ix)
+/* The member has a new address, at which no probe has failed yet (rule 14). */
+void core_mesh_moved(struct hs_core *c, uint16_t ix)
 {
-    struct entry *e = &c->mesh.entries[ix];
-
-    if (e->version == 0 || c->conf.restart_timeout_ms == 0)
+    if (!is_overlay(c, ix))
         return;
-    if (e->status == HS_MESH_ALIVE && e->strikes < UINT8_MAX)
-        e->strikes++;
-    core_mesh_raise(c, ix, HS_MESH_GONE);
+    c->mesh.entries[ix].is_unanswered = false;
+    c->mesh.entries[ix].has_moved = c->mesh.is_review_due = true;
+    c->cold[ix].dial_fails = 0;
 }

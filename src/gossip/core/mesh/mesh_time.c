@@ -17,6 +17,7 @@ enum {
     URGENT_HALF_LIFE_MS = 100, /* of a pause, while nothing is sent */
     ROUTINE_HALF_LIFE_MS = 1000,
     SECURING_MS_MAX = 3750, /* counts as a delay at any node timeout */
+    GUARD_STALLS_MAX = 4,   /* a probe on a new connection waits for the CPU four times */
     DELAY_PART = 4,         /* of a node timeout: a longer delay is an outage */
 };
 
@@ -76,11 +77,14 @@ int64_t core_mesh_batch_ms(const struct hs_core *c)
     return sooner(BATCH_MS_MIN + 2 * c->mesh.late_ms, sooner(BATCH_MS_MAX, core_mesh_beat_ms(c)));
 }
 
-int64_t core_mesh_overdue_at(const struct hs_core *c, uint16_t ix)
+/* Until when the stall guard protects a member that has been silent since `since`. Each stall
+ * renews the guard. In the overlay it therefore has a limit, or slow hosts would never find a
+ * failure. */
+int64_t core_stall_guard_until(const struct hs_core *c, uint16_t ix, int64_t since)
 {
-    int64_t silent_since = later(c->hot[ix].ping_sent, last_data_received(c, ix));
+    int64_t limit = since + c->conf.node_timeout_ms + GUARD_STALLS_MAX * c->pause.longest_ms;
 
-    return later(silent_since + core_mesh_patience_ms(c), c->pause.pfail_after);
+    return is_overlay(c, ix) ? sooner(c->pause.pfail_after, limit) : c->pause.pfail_after;
 }
 
 static void pace(struct hs_core *c, struct pace *p, int64_t half_life_ms, int64_t max_ms)

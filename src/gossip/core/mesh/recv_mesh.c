@@ -13,6 +13,7 @@ enum { FUTILE_SUMMARY_BEATS = 4 }; /* the pause while news flows, or a differenc
 struct source {
     const struct link *link;
     struct neighbour *neighbour; /* or NULL */
+    uint64_t members;            /* the hash of its members */
     uint16_t ix;
 };
 
@@ -102,6 +103,7 @@ static void take_record(struct hs_core *c, struct source from, uint16_t ix, stru
     core_entry_set_overlay(c, ix, true);
     e->via = from.ix;
     take_address(c, from, ix, item);
+    e->has_moved = false; /* it has a neighbour already */
     core_mesh_refuted(c, ix, was);
     core_record_apply(c, ix, is_stale);
     COUNT(c, mesh_records);
@@ -158,6 +160,10 @@ static void read_status(struct hs_core *c, struct source from, const struct hs_i
 {
     uint16_t ix = core_index_find(c, item->id);
 
+    /* A fresh verdict gets a beat to reach every node, or the refutation would overtake it. */
+    if (ix == SELF && item->small == HS_MESH_FAIL && !c->mesh.must_refute &&
+        item->number == c->mesh.entries[SELF].version && item->age_ms <= core_mesh_patience_ms(c))
+        c->mesh.own_at = c->now.mono.ms + core_mesh_beat_ms(c);
     if (ix == SELF)
         heard_of_us(c, from, item->number, item->small != HS_MESH_ALIVE);
     if (ix == SELF || ix == NIL16 || c->mesh.entries[ix].key == 0)
@@ -177,21 +183,6 @@ static void read_status(struct hs_core *c, struct source from, const struct hs_i
     }
     if (item->small == e->status)
         core_owe_no_more(c, from.neighbour, ix, OWES_STATUS);
-}
-
-static void read_report(struct hs_core *c, struct source from, const struct hs_item *item)
-{
-    uint16_t ix = core_index_find(c, item->id);
-
-    if (ix == NIL16 || ix == SELF || ix == from.ix || c->mesh.entries[ix].key == 0)
-        return;
-    if (item->small == 0 || !is_voter(c, from.ix)) { /* as in gossip */
-        core_report_drop(c, ix, from.ix);
-    } else if (!is_overlay(c, ix) || item->number >= c->mesh.entries[ix].version) {
-        if (core_report_add(c, ix, from.ix) && c->notes_n < REPORT_NOTES_MAX)
-            core_note(c, HS_NOTE_REPORTED, ix, from.ix, 0);
-        core_fail_if_majority(c, ix);
-    }
 }
 
 static void read_vote(struct hs_core *c, const struct hs_item *item)
@@ -229,8 +220,8 @@ static void read_item(struct hs_core *c, struct source from, struct hs_item *ite
         read_status(c, from, item);
     else if (item->type == HS_ITEM_FORGET)
         core_forget_heard(c, from.ix, item->id, item->number);
-    else if (item->type == HS_ITEM_REPORT)
-        read_report(c, from, item);
+    else if (item->type == HS_ITEM_TALLY && item->number < VERSION_MAX)
+        core_tally_read(c, from.neighbour, item, from.members == core_mesh_members(c));
     else if (item->type == HS_ITEM_VOTE)
         read_vote(c, item);
     else if (item->type == HS_ITEM_SUMMARY)
@@ -281,11 +272,14 @@ void core_recv_mesh(struct hs_core *c, struct hs_link l, uint16_t sender, const 
 {
     struct hs_item item;
     uint32_t off = HS_MESH_HDR_LEN;
+    uint64_t members = hs_get64(v->frame + HS_OFF_MESH_FLAGS) & ~(uint64_t)HS_MESH_FLAGS;
 
     read_heartbeat(c, l, sender, v->frame);
     while (hs_wire_item_next(v, &off, &item)) {
-        struct source from = {core_link(c, l), core_neighbour_of(c, sender), sender};
+        struct source from = {core_link(c, l), core_neighbour_of(c, sender), members, sender};
         HS_ASSERT(from.link != NULL);
         read_item(c, from, &item);
     }
+    if (core_neighbour_of(c, sender) != NULL)
+        core_tally_compare_members(c, core_neighbour_of(c, sender), members);
 }

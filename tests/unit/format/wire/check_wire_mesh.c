@@ -27,7 +27,7 @@ static const struct {
     {{.type = HS_ITEM_STATUS, .id = BYTES(ID_A), .small = HS_MESH_SUSPECT, .age_ms = 65535}, 95},
     {{.type = HS_ITEM_STATUS, .id = BYTES(ID_A), .small = HS_MESH_FAIL, .other = BYTES(ID_B)}, 95},
     {{.type = HS_ITEM_FORGET, .id = BYTES(ID_A), .number = 60}, 48},
-    {{.type = HS_ITEM_REPORT, .id = BYTES(ID_A), .number = 8, .small = 1}, 53},
+    {{.type = HS_ITEM_TALLY, .id = BYTES(ID_A), .number = 8, .age_ms = 70000, .data = buckets}, 57},
     {{.type = HS_ITEM_VOTE, .id = BYTES(ID_A), .number = 9, .small = 5, .other = BYTES(ID_B)}, 93},
     {{.type = HS_ITEM_SUMMARY, .data = buckets, .data_len = sizeof(buckets)}, 2052},
 };
@@ -152,6 +152,27 @@ START_TEST(a_relay_names_its_publisher)
 }
 END_TEST
 
+static const struct {
+    uint8_t form;
+    uint32_t len;
+    bool is_valid;
+} TALLIES[] = {{HS_TALLY_BITMAP, 3, true},
+               {HS_TALLY_IDS, 80, true},
+               {HS_TALLY_IDS, 79, false},
+               {2, 40, false}};
+
+START_TEST(a_tally_is_a_bitmap_or_a_list_of_whole_ids)
+{
+    struct hs_item item = {.type = HS_ITEM_TALLY,
+                           .id = BYTES(ID_A),
+                           .small = TALLIES[_i].form,
+                           .data = buckets,
+                           .data_len = TALLIES[_i].len};
+
+    ck_assert_int_eq(verdict(hs_wire_put_item(first, &item)) == HS_WIRE_OK, TALLIES[_i].is_valid);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("wire mesh");
@@ -163,6 +184,7 @@ int main(void)
     tcase_add_test(tc, a_field_out_of_range_is_refused);
     tcase_add_test(tc, an_unknown_item_is_skipped_unless_it_has_no_length);
     tcase_add_test(tc, a_relay_names_its_publisher);
+    tcase_add_loop_test(tc, a_tally_is_a_bitmap_or_a_list_of_whole_ids, 0, 4);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

@@ -8,7 +8,8 @@ enum { PEER = 1, MASTER = 2, REPLICA = 3, NEW = 9, V = 100 };
 static struct solo s;
 static struct hs_link peer;
 static struct hs_node_id ids[NEW + 1];
-static uint64_t offset; /* in the records of replicas */
+static uint64_t other_members; /* changes the members hash of the peer */
+static uint64_t offset;        /* in the records of replicas */
 
 static const uint8_t *id_of(uint32_t i)
 {
@@ -20,7 +21,10 @@ static void item_arrives(struct hs_item item)
 {
     uint32_t len = HS_MESH_HDR_LEN + hs_wire_put_item(s.frame + HS_MESH_HDR_LEN, &item);
 
-    hs_wire_finish_mesh(s.frame, &(struct hs_mesh_hdr){.flags = HS_MESH_NEIGHBOUR}, len);
+    hs_wire_finish_mesh(s.frame,
+                        &(struct hs_mesh_hdr){.flags = HS_MESH_NEIGHBOUR |
+                                                       (core_mesh_members(s.core) ^ other_members)},
+                        len);
     solo_frame(&s, peer, len);
 }
 
@@ -92,7 +96,7 @@ static void setup(void)
     struct hs_topo *boot = solo_shards(MASTER);
 
     boot->owner[0] = 0;
-    offset = 0;
+    offset = other_members = 0;
     start(boot);
     master_record(PEER, V, 5, PEER);
     master_record(MASTER, V, 6, MASTER);
@@ -278,18 +282,6 @@ START_TEST(a_vote_takes_another_neighbour_if_the_path_of_the_request_has_closed)
 }
 END_TEST
 
-START_TEST(a_suspect_collector_is_kept_for_half_a_node_timeout)
-{
-    uint16_t picked[COLLECTORS];
-
-    status_arrives(MASTER, V, HS_MESH_SUSPECT, 0);
-    ck_assert_uint_eq(core_collectors_of(s.core, REPLICA, picked), 2);
-    s.core->mesh.entries[MASTER].since -= s.core->conf.node_timeout_ms / 2;
-    ck_assert_uint_eq(core_collectors_of(s.core, REPLICA, picked), 1);
-    ck_assert_uint_eq(picked[0], PEER);
-}
-END_TEST
-
 START_TEST(epochs_that_the_voter_forgot_stay_used)
 {
     for (uint64_t epoch = 10; epoch < 10 + 2 * 3 * VOTED_MAX; epoch += 2)
@@ -300,19 +292,93 @@ START_TEST(epochs_that_the_voter_forgot_stay_used)
 }
 END_TEST
 
-START_TEST(reports_count_for_their_version_only_and_can_be_withdrawn)
+/* A tally about REPLICA with the report of one node, or of none for NIL16. */
+static void tally_arrives(uint64_t round, uint16_t by, enum hs_tally_form form, uint32_t age_ms)
 {
-    struct hs_item report = {
-        .type = HS_ITEM_REPORT, .id = id_of(MASTER), .number = V - 2, .small = 1};
+    uint8_t bitmap = by == NIL16 ? 0 : (uint8_t)(1U << core_member_rank(s.core, by));
 
-    item_arrives(report);
-    ck_assert_uint_eq(core_report_peek(s.core, MASTER), 0);
-    report.number = V;
-    item_arrives(report);
-    ck_assert_uint_eq(core_report_peek(s.core, MASTER), 1);
-    report.small = 0;
-    item_arrives(report);
-    ck_assert_uint_eq(core_report_peek(s.core, MASTER), 0);
+    item_arrives((struct hs_item){.type = HS_ITEM_TALLY,
+                                  .id = id_of(REPLICA),
+                                  .number = round,
+                                  .small = (uint8_t)form,
+                                  .age_ms = age_ms,
+                                  .data = form == HS_TALLY_IDS ? id_of(by) : &bitmap,
+                                  .data_len = form == HS_TALLY_IDS ? HS_ID_LEN : 1});
+}
+
+START_TEST(the_reports_of_a_round_merge_and_a_higher_round_replaces_them)
+{
+    struct hs_node_id id = solo_id(REPLICA);
+    struct hs_accuser first;
+
+    tally_arrives(5, PEER, HS_TALLY_BITMAP, 0);
+    tally_arrives(5, PEER, HS_TALLY_IDS, 0);
+    ck_assert_uint_eq(core_reports_n(s.core, REPLICA), 1);
+    tally_arrives(5, MASTER, HS_TALLY_IDS, 0);
+    core_report_add(s.core, REPLICA, MASTER);
+    ck_assert_uint_eq(core_reports_n(s.core, REPLICA), 2);
+    ck_assert_uint_eq(hs_core_accusers(s.core, &id, s.now, &first, 1), 2);
+    core_report_drop(s.core, REPLICA, MASTER);
+    tally_arrives(6, NIL16, HS_TALLY_BITMAP, 0);
+    tally_arrives(5, PEER, HS_TALLY_BITMAP, 0);
+    ck_assert_uint_eq(core_reports_n(s.core, REPLICA), 0);
+}
+END_TEST
+
+START_TEST(a_round_expires_two_timeouts_after_it_was_opened)
+{
+    tally_arrives(1, PEER, HS_TALLY_BITMAP, 2 * s.conf.node_timeout_ms - 50);
+    ck_assert_uint_eq(core_reports_n(s.core, REPLICA), 1);
+    for (int i = 0; i < 10; i++)
+        solo_tick(&s, 20);
+    ck_assert_uint_eq(s.core->mesh.tallies_n, 0);
+}
+END_TEST
+
+START_TEST(a_bitmap_over_other_members_is_not_counted)
+{
+    other_members = 0x100;
+    tally_arrives(1, PEER, HS_TALLY_BITMAP, 0);
+    ck_assert_uint_eq(core_reports_n(s.core, REPLICA), 0);
+    tally_arrives(1, PEER, HS_TALLY_IDS, 0);
+    ck_assert_uint_eq(core_reports_n(s.core, REPLICA), 1);
+}
+END_TEST
+
+START_TEST(reports_stay_with_their_voters_when_a_member_leaves_or_joins)
+{
+    uint32_t rank = 0;
+
+    tally_arrives(1, MASTER, HS_TALLY_BITMAP, 0);
+    core_member_remove(s.core, SELF);
+    ck_assert_uint_eq(core_tally_next(s.core, REPLICA, &rank), MASTER);
+    core_member_add(s.core, SELF);
+    rank = 0;
+    ck_assert_uint_eq(core_tally_next(s.core, REPLICA, &rank), MASTER);
+    ck_assert_uint_eq(core_tally_count(s.core, REPLICA), 1);
+}
+END_TEST
+
+START_TEST(a_report_of_ours_without_a_failed_probe_is_withdrawn)
+{
+    tally_arrives(7, SELF, HS_TALLY_BITMAP, 0);
+    solo_ticks(&s, 1);
+    ck_assert_uint_eq(s.core->mesh.tallies[0].round, 8);
+    ck_assert_uint_eq(core_tally_size(s.core, REPLICA), 0);
+}
+END_TEST
+
+START_TEST(the_stall_guard_ends_after_a_timeout_and_four_stalls)
+{
+    int64_t stall_ms = s.conf.node_timeout_ms * 3 / 4, since = s.now.mono.ms;
+
+    for (int i = 0; i < 10; i++)
+        solo_tick(&s, stall_ms);
+    ck_assert_int_gt(s.core->pause.pfail_after, s.now.mono.ms);
+    ck_assert_int_le(core_stall_guard_until(s.core, MASTER, since),
+                     since + s.conf.node_timeout_ms + 4 * stall_ms);
+    solo_tick(&s, 20 * stall_ms);
+    ck_assert_int_gt(core_stall_guard_until(s.core, MASTER, since), s.now.mono.ms);
 }
 END_TEST
 
@@ -419,9 +485,13 @@ int main(void)
     tcase_add_loop_test(tc, a_voter_is_bound_to_a_candidate_for_as_long_as_its_record_asks, 0, 6);
     tcase_add_loop_test(tc, a_candidate_withdraws_only_for_a_better_replica, 0, 2);
     tcase_add_test(tc, a_vote_takes_another_neighbour_if_the_path_of_the_request_has_closed);
-    tcase_add_test(tc, a_suspect_collector_is_kept_for_half_a_node_timeout);
     tcase_add_test(tc, epochs_that_the_voter_forgot_stay_used);
-    tcase_add_test(tc, reports_count_for_their_version_only_and_can_be_withdrawn);
+    tcase_add_test(tc, the_reports_of_a_round_merge_and_a_higher_round_replaces_them);
+    tcase_add_test(tc, a_round_expires_two_timeouts_after_it_was_opened);
+    tcase_add_test(tc, a_bitmap_over_other_members_is_not_counted);
+    tcase_add_test(tc, reports_stay_with_their_voters_when_a_member_leaves_or_joins);
+    tcase_add_test(tc, a_report_of_ours_without_a_failed_probe_is_withdrawn);
+    tcase_add_test(tc, the_stall_guard_ends_after_a_timeout_and_four_stalls);
     tcase_add_test(tc, a_forgotten_member_returns_only_with_a_new_record_after_the_ban);
     tcase_add_test(tc, records_survive_the_compaction_of_their_arena);
     tcase_add_test(tc, implausible_versions_and_epochs_change_nothing);

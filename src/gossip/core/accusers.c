@@ -1,0 +1,67 @@
+/* accusers.c - tells readers which voters report a node, by gossip or in its tally.
+ */
+#include "core_int.h"
+
+/* Bounds the owner's work for one snapshot during a mass failure. */
+enum { ACCUSER_LOOKS = 65536 };
+
+/* The voter whose verdict we received is an accuser too, even without its report. */
+static void show_judge(const struct hs_core *c, uint32_t ix, struct hs_topo_node *n)
+{
+    const struct past *past = &c->past[ix];
+    uint16_t failed_by = (uint16_t)(past->failed_by - 1);
+    int64_t for_s = (c->now.mono.ms - past->fail_at) / 1000;
+
+    if (past->failed_by <= SELF + 1 || !is_voter(c, failed_by) || n->accusers_n == HS_TOPO_ACCUSERS)
+        return;
+    for (uint32_t k = 0; k < n->accusers_n; k++)
+        if (n->accusers[k].node == failed_by)
+            return;
+    n->accusers[n->accusers_n++] =
+        (struct hs_topo_accuser){failed_by, for_s < UINT16_MAX ? (uint16_t)for_s : UINT16_MAX};
+}
+
+/* A tally does not say since when a voter reports. */
+static void show_tally(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n)
+{
+    uint32_t rank = 0;
+
+    for (uint16_t by;
+         n->accusers_n < HS_TOPO_ACCUSERS && (by = core_tally_next(c, ix, &rank)) != NIL16;)
+        n->accusers[n->accusers_n++] = (struct hs_topo_accuser){by, UINT16_MAX};
+}
+
+void core_show_accusers(const struct hs_core *c, const uint16_t *place, struct hs_topo *t)
+{
+    uint32_t looks = ACCUSER_LOOKS;
+
+    for (uint32_t i = 0; i < c->nodes_hi; i++) {
+        if (is_used(c, i) && (t->nodes[place[i]].reports_n > 0 || has_flag(c, i, HS_NODE_FAIL))) {
+            struct hs_topo_node *n = &t->nodes[place[i]];
+            n->accusers_n = core_report_names(c, (uint16_t)i, n->accusers, &looks);
+            show_tally(c, (uint16_t)i, n);
+            if (has_flag(c, i, HS_NODE_FAIL))
+                show_judge(c, i, n);
+            for (uint32_t k = 0; k < n->accusers_n; k++)
+                n->accusers[k].node = place[n->accusers[k].node];
+        }
+    }
+}
+
+/* The reports of a tally are dated by the start of its round. */
+uint32_t hs_core_accusers(const struct hs_core *c, const struct hs_node_id *suspect,
+                          struct hs_now now, struct hs_accuser *out, uint32_t max)
+{
+    uint16_t ix = core_index_find(c, suspect->hex);
+
+    if (ix == NIL16)
+        return 0;
+    uint32_t n = core_report_accusers(c, ix, now, out, max), rank = 0;
+
+    for (uint16_t by; (by = core_tally_next(c, ix, &rank)) != NIL16; n++) {
+        int64_t at_ms = c->mesh.tallies[c->mesh.entries[ix].tally - 1].opened_at + c->wall_ahead_ms;
+        if (n < max)
+            out[n] = (struct hs_accuser){.id = c->hot[by].id, .since_ms = at_ms, .last_ms = at_ms};
+    }
+    return n;
+}
