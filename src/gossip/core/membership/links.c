@@ -16,6 +16,8 @@
 #define RECONNECT_MS_MAX 4000
 /* A peer that refuses our certificate closes the connection sooner than a busy peer. */
 #define EVICTED_AFTER_MS 1000
+/* A new member connects back sooner than this, and a host needs longer to restart. */
+#define IDLE_MS 1000
 
 struct link *core_link(struct hs_core *c, struct hs_link l)
 {
@@ -186,12 +188,17 @@ void core_link_bind(struct hs_core *c, struct hs_link l, uint16_t ix)
     struct link *link = core_link(c, l);
 
     HS_ASSERT(link != NULL && link->node == NIL16 && !link->outbound);
-    if (c->cold[ix].has_inbound) {
+    const struct cold *n = &c->cold[ix];
+    bool is_idle = n->link_state == LINK_UP && !is_overlay(c, ix) && c->hot[ix].ping_sent == 0 &&
+                   c->now.mono.ms - n->data_received[true] >= IDLE_MS;
+
+    /* The peer's host may have vanished and be back. Our own link is dead then, which shows only
+     * when something is sent, and would swallow our next broadcast. */
+    if (n->has_inbound || is_idle)
+        core_queue_ping(c, ix, PING_QUEUE_MAX);
+    if (n->has_inbound) {
         COUNT(c, links_replaced);
         core_close_inbound(c, ix);
-        /* Its host may have vanished and be back. Ours to it is dead then, which only shows when
-         * something is sent, and would swallow our next broadcast. */
-        core_queue_ping(c, ix, PING_QUEUE_MAX);
     }
     forget_unbound_sender(c, link);
     link->node = ix;

@@ -99,6 +99,19 @@ START_TEST(the_connection_of_one_who_was_a_stranger_is_found_when_he_answers)
 }
 END_TEST
 
+START_TEST(a_first_inbound_link_makes_us_test_our_own_idle_link)
+{
+    struct hs_hdr h = solo_hdr(1);
+
+    solo_start(&s, solo_topo(2));
+    solo_ping(&s, solo_connect(&s, 1), HS_MSG_PONG, &h, NULL);
+    s.core->ping_queue.n = 0;
+    s.now.mono.ms += _i == 0 ? 999 : 1000;
+    solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
+    ck_assert_uint_eq(s.core->ping_queue.n, _i);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/links");
@@ -110,6 +123,7 @@ int main(void)
     tcase_add_test(tc, a_connection_to_a_former_address_is_not_taken);
     tcase_add_test(tc, a_connection_made_before_its_node_was_known_is_found_with_its_answer);
     tcase_add_test(tc, the_connection_of_one_who_was_a_stranger_is_found_when_he_answers);
+    tcase_add_loop_test(tc, a_first_inbound_link_makes_us_test_our_own_idle_link, 0, 2);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
