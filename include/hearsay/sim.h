@@ -42,6 +42,7 @@ struct hs_sim_opts {
     uint32_t redis_percent; /* of the nodes start as stand-ins for Redis */
     uint32_t check_every;   /* walk a core's invariants every so many steps; 0: by size */
     bool alone;             /* no joining: every node is for itself at first */
+    bool is_differential;   /* see hs_sim_compare() */
     bool forget_disks;      /* take no copy of what is saved until a crash: for large runs */
     hs_sim_sink *trace;     /* every event as text, or NULL */
     hs_sim_sink *notes;     /* only what nodes note, and the story's steps, or NULL */
@@ -61,6 +62,10 @@ struct hs_sim_sample {
 
 /* Limits of the Redis Cluster protocol: see docs/reference/limitations.md. */
 enum hs_sim_limit { HS_SIM_NO_LIMIT, HS_SIM_MOVE_RACED, HS_SIM_SHARD_VOTED_TWICE };
+
+/* Whether so many hits, in so many runs that could hit the limit, are within its documented rate.
+ */
+bool hs_sim_limit_is_rare(enum hs_sim_limit limit, uint64_t hits_n, uint64_t runs_n);
 
 struct hs_sim_result {
     uint64_t hash; /* of every event delivered */
@@ -102,6 +107,9 @@ bool hs_sim_story_check(struct hs_sim *s, const char *story);
 
 /* Runs to the end. False if a checker or an expectation was not content. */
 bool hs_sim_run(struct hs_sim *s);
+/* After the run of a differential scenario: runs it with a full mesh too. False if either run
+ * failed, or if the sparse mesh has a worse outcome. */
+bool hs_sim_compare(struct hs_sim *s, const char *story);
 /* Runs until then at most; true while there is no reason to stop. */
 bool hs_sim_run_until(struct hs_sim *s, int64_t at_ms);
 

@@ -284,8 +284,10 @@ void checks_sick(struct hs_sim *s, uint32_t i, int add)
     struct node *n = &s->nodes[i];
 
     n->sick = n->sick + (uint64_t)(int64_t)add;
-    if (n->sick == 0)
+    if (n->sick == 0) {
+        n->well_at = s->now;
         checks_sick_until(s, i, s->now);
+    }
 }
 
 /* Nothing has been wrong with the suspect for three timeouts. Who has just come back

@@ -154,6 +154,7 @@ static void heal_all(struct hs_sim *s)
         if (!s->nodes[i].running)
             restart(s, i);
     }
+    cpu_recover(s);
     net_heal(s);
 }
 
@@ -173,6 +174,9 @@ bool faults_apply(struct hs_sim *s, struct words *w)
     HS_ASSERT(set != NULL);
     if (is_fault(verb))
         pubsub_fault(s);
+    s->had_faults |=
+        (is_fault(verb) && !is(verb, "heal") && !is(verb, "fix") && !is(verb, "clock")) ||
+        is(w->w[2], "failover");
     if (is(verb, "publish")) {
         known = command_publish(s, w, set);
     } else if (is(verb, "starve")) {

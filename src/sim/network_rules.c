@@ -6,10 +6,10 @@
 #include "sim_int.h"
 
 enum {
-    DELAY_US = 150,  /* one way in a data centre: at least this, */
-    JITTER_US = 350, /* and up to that much more; */
-    TAIL_PART = 64,  /* one in so many waits for */
-    TAIL_US = 4000,  /* something in its way */
+    DELAY_US = 150,  /* the least one-way delay in a data centre */
+    JITTER_US = 350, /* the largest random addition */
+    TAIL_PART = 64,  /* one frame in 64 is queued behind other traffic */
+    TAIL_US = 4000,  /* the longest time in such a queue */
     TRIES_MAX = 8,   /* of a frame whose packets get lost */
 };
 

@@ -3,7 +3,8 @@
  * The Redis Cluster protocol takes no vote on a slot move. A node that takes a new epoch without
  * knowing of a move, in a failover or an epoch collision, can therefore undo the move or leave the
  * slot in dispute (docs/reference/limitations.md). This file marks the slots that such a race
- * touched. A failed expectation counts as that limit only if every wrong slot is marked.
+ * touched. A failed expectation counts as that limit only if the run had a fault or a manual
+ * failover, and every wrong slot is marked and still has an owner.
  */
 #include "sim_int.h"
 
@@ -82,6 +83,16 @@ void races_slot_given(struct hs_sim *s, uint32_t slot, uint32_t source, uint32_t
         s->given[k].has_raced |= k == slot || t->owner[k] == 0;
 }
 
+/* The rates are those of docs/reference/limitations.md. The margin for chance is one run and three
+ * standard deviations. */
+bool hs_sim_limit_is_rare(enum hs_sim_limit limit, uint64_t hits_n, uint64_t runs_n)
+{
+    double expected = (double)runs_n * (limit == HS_SIM_MOVE_RACED ? 0.004 : 0.0001);
+    double excess = (double)hits_n - 1 - expected;
+
+    return excess <= 0 || excess * excess <= 9 * expected;
+}
+
 /* Marks the slots that a running node sees with an owner that is not the expected owner. */
 static void find_wrong(struct hs_sim *s, uint32_t *owners, bool *wrong)
 {
@@ -103,7 +114,7 @@ static void find_wrong(struct hs_sim *s, uint32_t *owners, bool *wrong)
 bool races_explain(struct hs_sim *s)
 {
     uint32_t wrong_n = 0, raced_n = 0;
-    if (s->mover.token == 0)
+    if (s->mover.token == 0 || !s->had_faults || moves_lost_slot(s) != HS_NIL)
         return false;
     struct {
         uint32_t owners[HS_SLOTS];

@@ -5,9 +5,7 @@
  * and then the cluster has to be well within a bound. What seeds mean is kept
  * (tests/sim/seeds.txt): new draws come after all others.
  */
-#include "sim_int.h"
-
-#include <stdarg.h>
+#include "random.h"
 
 enum {
     NODES_MIN = 5,
@@ -33,34 +31,8 @@ enum {
     FIXED_MS = 3000, /* a few slots are open at most, and a fix takes milliseconds for each */
 };
 
-static const uint64_t RESHARDS_FROM = 10000000000000, SPARSE_FROM = 100000000000000;
-
-struct writer {
-    struct hs_prng prng;
-    char *out;
-    size_t n, at;
-    uint32_t nodes;
-    uint32_t at_ms, paused_ms; /* now; when the last one that stands still goes on */
-    bool may_fail_falsely;     /* members of a full mesh were starved */
-};
-
-static void put(struct writer *w, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-
-static void put(struct writer *w, const char *fmt, ...)
-{
-    va_list ap;
-    int len;
-
-    va_start(ap, fmt);
-    len = vsnprintf(w->out + w->at, w->n - w->at, fmt, ap);
-    va_end(ap);
-    w->at += (size_t)len < w->n - w->at ? (size_t)len : w->n - w->at - 1;
-}
-
-static uint32_t below(struct writer *w, uint32_t n)
-{
-    return hs_prng_below(&w->prng, n);
-}
+static const uint64_t RESHARDS_FROM = 10000000000000, SPARSE_FROM = 100000000000000,
+                      LARGE_FROM = 1000000000000000;
 
 static uint32_t later(uint32_t a, uint32_t b)
 {
@@ -69,19 +41,19 @@ static uint32_t later(uint32_t a, uint32_t b)
 
 static uint32_t node(struct writer *w)
 {
-    return below(w, w->nodes);
+    return writer_below(w, w->nodes);
 }
 
 /* Two parts of the cluster, cut at some place. */
 static void halves(struct writer *w, const char *verb, const char *between)
 {
-    uint32_t cut = below(w, w->nodes - 1);
-    uint32_t a = below(w, 2);
+    uint32_t cut = writer_below(w, w->nodes - 1);
+    uint32_t a = writer_below(w, 2);
 
     if (a == 0)
-        put(w, "%s 0-%u %s %u-%u", verb, cut, between, cut + 1, w->nodes - 1);
+        writer_put(w, "%s 0-%u %s %u-%u", verb, cut, between, cut + 1, w->nodes - 1);
     else
-        put(w, "%s %u-%u %s 0-%u", verb, cut + 1, w->nodes - 1, between, cut);
+        writer_put(w, "%s %u-%u %s 0-%u", verb, cut + 1, w->nodes - 1, between, cut);
 }
 
 /* What is drawn is drawn before the call that puts it down: the order in which a
@@ -90,7 +62,7 @@ static void network(struct writer *w)
 {
     uint32_t b;
 
-    switch (below(w, 7)) {
+    switch (writer_below(w, 7)) {
     case 0:
         halves(w, "partition", "|");
         break;
@@ -98,24 +70,25 @@ static void network(struct writer *w)
         halves(w, "cut", "->");
         break;
     case 2:
-        put(w, "partition %u", node(w));
+        writer_put(w, "partition %u", node(w));
         break;
     case 3:
         b = node(w);
-        put(w, "cut %u -> %u", node(w), b);
+        writer_put(w, "cut %u -> %u", node(w), b);
         break;
     case 4:
-        b = 1 + below(w, 2000);
-        put(w, "slow %u by %ums", node(w), b);
+        b = 1 + writer_below(w, 2000);
+        writer_put(w, "slow %u by %ums", node(w), b);
         break;
     case 5:
-        b = 1 + below(w, 30);
-        put(w, "flaky %u by %u%%", node(w), b);
+        b = 1 + writer_below(w, 30);
+        writer_put(w, "flaky %u by %u%%", node(w), b);
         break;
     default:
         b = 20 +
-            below(w, 50); /* what is on its way stays slow: no day is to end with minutes of it */
-        put(w, "clog %u by %uKB/s", node(w), b);
+            writer_below(
+                w, 50); /* what is on its way stays slow: no day is to end with minutes of it */
+        writer_put(w, "clog %u by %uKB/s", node(w), b);
         break;
     }
 }
@@ -125,34 +98,34 @@ static void machine(struct writer *w)
     uint32_t amount;
     bool less;
 
-    switch (below(w, 7)) {
+    switch (writer_below(w, 7)) {
     case 0:
-        amount = 100 + below(w, 8000);
-        put(w, "pause %u for %ums", node(w), amount);
+        amount = 100 + writer_below(w, 8000);
+        writer_put(w, "pause %u for %ums", node(w), amount);
         w->paused_ms = later(w->paused_ms, w->at_ms + amount);
         break;
     case 1:
-        amount = 1 + below(w, 3000);
-        put(w, "slow disk %u %ums", node(w), amount);
+        amount = 1 + writer_below(w, 3000);
+        writer_put(w, "slow disk %u %ums", node(w), amount);
         break;
     case 2:
-        put(w, "stick disk %u", node(w));
+        writer_put(w, "stick disk %u", node(w));
         break;
     case 3:
-        less = below(w, 2) == 0;
-        amount = below(w, 60000);
-        put(w, "clock %u jumps %ums%s", node(w), amount, less ? " back" : "");
+        less = writer_below(w, 2) == 0;
+        amount = writer_below(w, 60000);
+        writer_put(w, "clock %u jumps %ums%s", node(w), amount, less ? " back" : "");
         break;
     case 4:
-        less = below(w, 2) == 0;
-        amount = below(w, 20000);
-        put(w, "clock %u runs %u ppm%s", node(w), amount, less ? " slow" : "");
+        less = writer_below(w, 2) == 0;
+        amount = writer_below(w, 20000);
+        writer_put(w, "clock %u runs %u ppm%s", node(w), amount, less ? " slow" : "");
         break;
     case 5:
-        put(w, "slow disk all %ums", 1 + below(w, 500));
+        writer_put(w, "slow disk all %ums", 1 + writer_below(w, 500));
         break;
     default:
-        put(w, "fix disk %u", node(w));
+        writer_put(w, "fix disk %u", node(w));
         break;
     }
 }
@@ -161,33 +134,33 @@ static void death(struct writer *w)
 {
     uint32_t place;
 
-    switch (below(w, 9)) {
+    switch (writer_below(w, 9)) {
     case 0:
     case 1:
-        put(w, "kill %u", node(w));
+        writer_put(w, "kill %u", node(w));
         break;
     case 2:
-        put(w, "unplug %u", node(w));
+        writer_put(w, "unplug %u", node(w));
         break;
     case 3:
-        put(w, "restart %u", node(w));
+        writer_put(w, "restart %u", node(w));
         break;
     case 4:
-        place = below(w, w->nodes / 3);
-        put(w, "%s %s %u", below(w, 2) == 0 ? "kill" : "unplug", place < 3 ? "host" : "zone",
-            place % 3);
+        place = writer_below(w, w->nodes / 3);
+        writer_put(w, "%s %s %u", writer_below(w, 2) == 0 ? "kill" : "unplug",
+                   place < 3 ? "host" : "zone", place % 3);
         break;
     case 5:
-        put(w, "move %u", node(w));
+        writer_put(w, "move %u", node(w));
         break;
     case 6:
-        put(w, "kill 1 master");
+        writer_put(w, "kill 1 master");
         break;
     case 7:
-        put(w, "kill %u masters", 2 + below(w, 3));
+        writer_put(w, "kill %u masters", 2 + writer_below(w, 3));
         break;
     default:
-        put(w, "unplug %u%% of masters", 10 + below(w, 60));
+        writer_put(w, "unplug %u%% of masters", 10 + writer_below(w, 60));
         break;
     }
 }
@@ -196,8 +169,8 @@ static void fault(struct writer *w)
 {
     bool forced;
 
-    put(w, "at %ums ", w->at_ms);
-    switch (below(w, 10)) {
+    writer_put(w, "at %ums ", w->at_ms);
+    switch (writer_below(w, 10)) {
     case 0:
     case 1:
     case 2:
@@ -208,35 +181,36 @@ static void fault(struct writer *w)
         machine(w);
         break;
     case 5:
-        forced = below(w, 2) == 0;
-        put(w, "try %u failover%s", node(w), forced ? " force" : "");
+        forced = writer_below(w, 2) == 0;
+        writer_put(w, "try %u failover%s", node(w), forced ? " force" : "");
         break;
     case 6:
-        put(w, "heal network");
+        writer_put(w, "heal network");
         break;
     case 7:
-        put(w, "break %u", node(w));
+        writer_put(w, "break %u", node(w));
         break;
     default:
         death(w);
         break;
     }
-    put(w, "\n");
+    writer_put(w, "\n");
 }
 
 /* A few slots, or, rarely for the time it takes, all that were a master's at first. */
 static void reshard(struct writer *w, uint32_t masters)
 {
-    uint32_t share = below(w, 40), first = below(w, HS_SLOTS - 20), n = 1 + below(w, 20);
-    uint32_t to = node(w), ms = below(w, 20000);
+    uint32_t share = writer_below(w, 40), first = writer_below(w, HS_SLOTS - 20),
+             n = 1 + writer_below(w, 20);
+    uint32_t to = node(w), ms = writer_below(w, 20000);
 
     if (share == 0) {
         share = first % masters;
         first = share * HS_SLOTS / masters;
         n = (share + 1) * HS_SLOTS / masters - first;
     }
-    put(w, "at %ums reshard %u-%u to master of %u in %ums\n", w->at_ms, first, first + n - 1, to,
-        ms);
+    writer_put(w, "at %ums reshard %u-%u to master of %u in %ums\n", w->at_ms, first, first + n - 1,
+               to, ms);
 }
 
 /* In two of three days the dead stay dead for a while when all else is well, so that
@@ -245,16 +219,16 @@ static void reshard(struct writer *w, uint32_t masters)
  * views are compared only when all are back. */
 static uint32_t leave_dead(struct writer *w, uint32_t heal_ms, uint32_t timeout_ms, bool reshards)
 {
-    uint32_t kind = below(w, 3);
+    uint32_t kind = writer_below(w, 3);
 
     if (kind == 0)
         return heal_ms;
     if (kind == 1)
-        put(w, "at %ums kill 1 master\n", heal_ms);
-    put(w, "at %ums heal network; fix disk all\n", heal_ms);
+        writer_put(w, "at %ums kill 1 master\n", heal_ms);
+    writer_put(w, "at %ums heal network; fix disk all\n", heal_ms);
     heal_ms = later(heal_ms, w->paused_ms) + REPLACED_MS + REPLACED_TIMEOUTS * timeout_ms;
     if (!reshards)
-        put(w, "at %ums expect replaced\n", heal_ms);
+        writer_put(w, "at %ums expect replaced\n", heal_ms);
     return heal_ms;
 }
 
@@ -276,29 +250,30 @@ static bool is_frozen(uint64_t seed)
 static void recover(struct writer *w, uint32_t heal_ms, uint32_t timeout_ms, bool reshards)
 {
     heal_ms = leave_dead(w, heal_ms, timeout_ms, reshards);
-    put(w, "at %ums heal\n", heal_ms);
+    writer_put(w, "at %ums heal\n", heal_ms);
     w->at_ms = later(heal_ms, w->paused_ms) + AGREE_MS + AGREE_TIMEOUTS * timeout_ms;
     if (reshards) {
-        put(w, "at %ums fix slots; expect settled within %ums\n", w->at_ms, FIXED_MS);
+        writer_put(w, "at %ums fix slots; expect settled within %ums\n", w->at_ms, FIXED_MS);
         w->at_ms += FIXED_MS;
     }
-    put(w, "at %ums expect agree\nexpect ok\nexpect covered\n", w->at_ms);
-    put(w, "%sexpect sound\n", w->may_fail_falsely ? "" : "expect no false failures\n");
+    writer_put(w, "at %ums expect agree\nexpect ok\nexpect covered\n", w->at_ms);
+    writer_put(w, "%sexpect sound\n", w->may_fail_falsely ? "" : "expect no false failures\n");
 }
 
 /* What only matters to a sparse mesh. A third of these scenarios have other software too. */
 static void sparse_event(struct writer *w, uint32_t timeout_ms, bool is_mixed)
 {
     static const char *const software[] = {"auto", "auto", "full", "redis"};
-    uint32_t kind = below(w, is_mixed ? 6 : 4), which = node(w), amount = 1 + below(w, timeout_ms);
+    uint32_t kind = writer_below(w, is_mixed ? 6 : 4), which = node(w),
+             amount = 1 + writer_below(w, timeout_ms);
 
     w->may_fail_falsely = w->may_fail_falsely || (kind == 0 && is_mixed);
     if (kind == 0)
-        put(w, "at %ums starve all by %uus\n", w->at_ms, 2 * amount);
+        writer_put(w, "at %ums starve all by %uus\n", w->at_ms, 2 * amount);
     else if (kind < 4)
-        put(w, "at %ums publish %u from 3 nodes\n", w->at_ms, kind);
+        writer_put(w, "at %ums publish %u from 3 nodes\n", w->at_ms, kind);
     else
-        put(w, "at %ums restart %u as %s\n", w->at_ms, which, software[amount % 4]);
+        writer_put(w, "at %ums restart %u as %s\n", w->at_ms, which, software[amount % 4]);
 }
 
 static void sparse_story(struct writer *w, uint64_t seed)
@@ -307,25 +282,26 @@ static void sparse_story(struct writer *w, uint64_t seed)
     bool is_mixed = seed % 3 == 0, reshards = seed % 8 == 0;
 
     w->at_ms = SPARSE_FIRST_S * 1000;
-    w->nodes = SPARSE_NODES_MIN + below(w, SPARSE_NODES_SPREAD);
-    uint32_t masters = 3 + below(w, w->nodes / 2 - 1), timeout_ms = timeouts_ms[below(w, 4)];
-    uint32_t faults_n = FAULTS_MIN + below(w, FAULTS_SPREAD), full = below(w, 50);
-    put(w, "nodes %u\nmasters %u\ntimeout %ums\nseed %llu\nmesh 4\ndigests 1\n", w->nodes, masters,
-        timeout_ms, (unsigned long long)seed & INT64_MAX / 128);
+    w->nodes = SPARSE_NODES_MIN + writer_below(w, SPARSE_NODES_SPREAD);
+    uint32_t masters = 3 + writer_below(w, w->nodes / 2 - 1),
+             timeout_ms = timeouts_ms[writer_below(w, 4)];
+    uint32_t faults_n = FAULTS_MIN + writer_below(w, FAULTS_SPREAD), full = writer_below(w, 50);
+    writer_put(w, "nodes %u\nmasters %u\ntimeout %ums\nseed %llu\nmesh 4\ndigests 1\n", w->nodes,
+               masters, timeout_ms, (unsigned long long)seed & INT64_MAX / 128);
     if (is_mixed)
-        put(w, "full %u%%\nredis %u%%\n", full, below(w, 30));
+        writer_put(w, "full %u%%\nredis %u%%\n", full, writer_below(w, 30));
     for (uint32_t k = 0; k < faults_n; k++) {
-        w->at_ms += below(w, 2 * SPARSE_DAY_S * 1000 / faults_n);
-        if (reshards && (k == 0 || below(w, 2) == 0))
+        w->at_ms += writer_below(w, 2 * SPARSE_DAY_S * 1000 / faults_n);
+        if (reshards && (k == 0 || writer_below(w, 2) == 0))
             reshard(w, masters);
-        if (below(w, 2) == 0)
+        if (writer_below(w, 2) == 0)
             sparse_event(w, timeout_ms, is_mixed);
         fault(w);
     }
-    w->at_ms += below(w, 20000);
-    put(w, "at %ums starve all by 0us\n", w->at_ms);
+    w->at_ms += writer_below(w, 20000);
+    writer_put(w, "at %ums starve all by 0us\n", w->at_ms);
     recover(w, w->at_ms, timeout_ms, reshards);
-    put(w, "publish 2 from all; expect delivered to all within %ums\n", DELIVERED_MS);
+    writer_put(w, "publish 2 from all; expect delivered to all within %ums\n", DELIVERED_MS);
 }
 
 void hs_sim_random_story(uint64_t seed, char *out, size_t n)
@@ -336,26 +312,30 @@ void hs_sim_random_story(uint64_t seed, char *out, size_t n)
     bool reshards = seed >= RESHARDS_FROM;
 
     hs_prng_seed(&w.prng, ~seed);
+    if (seed >= LARGE_FROM) {
+        random_large_scenario(&w, seed);
+        return;
+    }
     if (seed >= SPARSE_FROM) {
         sparse_story(&w, seed);
         return;
     }
-    w.nodes = NODES_MIN + below(&w, NODES_SPREAD);
-    masters = 3 + below(&w, w.nodes / 2 - 1);
-    timeout_ms = timeouts_ms[below(&w, 4)];
+    w.nodes = NODES_MIN + writer_below(&w, NODES_SPREAD);
+    masters = 3 + writer_below(&w, w.nodes / 2 - 1);
+    timeout_ms = timeouts_ms[writer_below(&w, 4)];
     timeout_ms = is_long(seed) ? LONG_TIMEOUT_MS : timeout_ms;
-    put(&w, "nodes %u\nmasters %u\ntimeout %ums\nseed %llu\n", w.nodes, masters, timeout_ms,
-        (unsigned long long)seed & INT64_MAX / 128);
+    writer_put(&w, "nodes %u\nmasters %u\ntimeout %ums\nseed %llu\n", w.nodes, masters, timeout_ms,
+               (unsigned long long)seed & INT64_MAX / 128);
     if (seed % 2 == 1)
-        put(&w, "digests 1\n"); /* what large clusters do, in one that takes no time */
+        writer_put(&w, "digests 1\n"); /* what large clusters do, in one that takes no time */
     if (is_frozen(seed))
-        put(&w, "frozen 1\n");
-    faults_n = FAULTS_MIN + below(&w, FAULTS_SPREAD);
+        writer_put(&w, "frozen 1\n");
+    faults_n = FAULTS_MIN + writer_below(&w, FAULTS_SPREAD);
     for (uint32_t k = 0; k < faults_n; k++) {
-        w.at_ms += below(&w, 2 * DAY_S * 1000 / faults_n);
-        if (reshards && (k == 0 || below(&w, 2) == 0))
+        w.at_ms += writer_below(&w, 2 * DAY_S * 1000 / faults_n);
+        if (reshards && (k == 0 || writer_below(&w, 2) == 0))
             reshard(&w, masters);
         fault(&w);
     }
-    recover(&w, w.at_ms + below(&w, 20000), timeout_ms, reshards);
+    recover(&w, w.at_ms + writer_below(&w, 20000), timeout_ms, reshards);
 }

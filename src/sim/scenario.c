@@ -82,11 +82,13 @@ static bool option(const struct words *w, struct hs_sim_opts *o, const char **wa
         o->run_ms = n / MS;
     } else if (strcmp(name, "alone") == 0) {
         o->alone = true;
+    } else if (is(name, "differential")) {
+        o->is_differential = true;
     } else {
         return false;
     }
     if (good) {
-        bool more = w->n > (strcmp(name, "alone") == 0 ? 1 : 2);
+        bool more = w->n > (is(name, "alone") || is(name, "differential") ? 1 : 2);
         *wanted = more ? "one option a phrase" : NULL;
     }
     return true;
@@ -234,7 +236,7 @@ static void expect_step(struct hs_sim *s, uint32_t step_ix)
     if (expect_holds(s, p->text, why, sizeof(why))) {
         p->done = true;
         trace_step(s, p->text);
-    } else if (s->now >= p->at + p->within) {
+    } else if (s->now >= p->at + p->within + s->postponed_us) {
         if (!s->failed && races_explain(s))
             s->r.known_limit = HS_SIM_MOVE_RACED;
         violation(s, HS_NIL, "expected: %s%s%s", p->text, why[0] == '\0' ? "" : "; but ", why);
@@ -248,6 +250,10 @@ void story_step(struct hs_sim *s, uint32_t step_ix)
     struct step *p = &s->steps[step_ix];
     struct words w;
 
+    if (s->now < p->at + s->postponed_us) {
+        post_step(s, step_ix, p->at + s->postponed_us);
+        return;
+    }
     if (p->expect) {
         expect_step(s, step_ix);
         return;

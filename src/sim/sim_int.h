@@ -175,8 +175,10 @@ struct node {
     char shard_id[HS_ID_LEN]; /* it was born with */
     uint64_t sick;            /* faults in force on it */
     int64_t sick_until;
-    bool moved;                  /* files of others may hold an older address */
-    bool ok;                     /* as it said last */
+    int64_t well_at;     /* when its last fault ended */
+    int64_t replaced_at; /* of the first election in the shard that it founded; 0 for none */
+    bool moved;          /* files of others may hold an older address */
+    bool ok;             /* as it said last */
     uint64_t hash_version, hash; /* of its view */
     uint16_t last_err;
     int64_t last_number;
@@ -238,6 +240,8 @@ struct hs_sim {
     uint32_t samples_max;
     uint64_t in_flight;
     int64_t cpu_free_at;          /* when the shared processor has drained its backlog */
+    int64_t postponed_us;         /* of all statements, by the backlogs at the end of starvation */
+    bool had_faults;              /* that can keep news from a node */
     uint8_t *killed;              /* by the story and not back */
     uint8_t *accused;             /* somebody's verdict named it, ever */
     int64_t verdict_at;           /* the last one */
@@ -299,6 +303,10 @@ void software_configure(enum software software, struct hs_core_opts *opts,
 /* cpu.c */
 bool cpu_starve(struct hs_sim *s, const struct words *w, uint8_t *set);
 void cpu_charge(struct hs_sim *s, struct event *e);
+void cpu_recover(struct hs_sim *s);
+
+/* differential.c */
+void differential_election_won(struct hs_sim *s, uint32_t winner);
 
 /* life.c, world.c */
 void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot);

@@ -31,6 +31,7 @@ void stats_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
         break;
     case HS_NOTE_ELECTION_WON:
         races_election_won(s, i);
+        differential_election_won(s, i);
         r->elections_won++;
         r->last_won_ms = s->now / MS;
         r->all_ok_ms = -1;

@@ -85,6 +85,9 @@ refused 'Is a directory' --scenario "$work"
 printf '%s\n' 10000000000417 100000000109994 >"$work/seeds"
 "$sim" --seeds "$work/seeds" >"$work/said" || fail "a known limit failed: $(cat "$work/said")"
 grep -qx '2 seeds, 2 hit a known limit, 0 failed' "$work/said" || fail "$(cat "$work/said")"
+printf '%s\n' 10000000000417 10000000000417 >"$work/seeds"
+if "$sim" --seeds "$work/seeds" >"$work/said"; then fail "known limits passed at a rate of 100 %"; fi
+grep -q 'exceed their documented rate' "$work/said" || fail "$(cat "$work/said")"
 
 refused 'none/run: No such file' --for 1h --json "$work/none/run"
 refused 'none/page: No such file' --for 1h --report "$work/none/page"

@@ -233,7 +233,7 @@ int main(int argc, char **argv)
         text = open_out(t.trace != NULL ? t.trace : t.notes);
     struct hs_sim *s = begin(&t, text);
     struct outs to = open_outs(&t);
-    good = run(&t, s);
+    good = run(&t, s) && hs_sim_compare(s, t.story);
     tell(&t, s, to, wall_seconds() - begun);
     if (good)
         good = t.in_turn ? in_turn(&t, s) : branches(&t, s);

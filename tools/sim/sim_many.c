@@ -18,7 +18,12 @@ enum {
     RUNS_MAX = 64, /* at a time */
 };
 
-enum outcome { RUN_PASSED, RUN_FAILED, RUN_KNOWN_LIMIT = 10 }; /* a run's exit status */
+enum outcome {
+    RUN_PASSED,
+    RUN_FAILED,
+    RUN_MOVE_RACED = 10,
+    RUN_SHARD_VOTED_TWICE
+}; /* a run's exit status */
 
 struct run {
     pid_t pid;
@@ -43,14 +48,16 @@ static enum outcome play(const char *story)
         return RUN_FAILED;
     }
     s = hs_sim_create(&opts);
-    good = s != NULL && hs_sim_story(s, story) && hs_sim_run(s);
+    good = s != NULL && hs_sim_story(s, story) && hs_sim_run(s) && hs_sim_compare(s, story);
     enum hs_sim_limit limit = s == NULL ? HS_SIM_NO_LIMIT : hs_sim_result(s)->known_limit;
     if (!good)
         fprintf(stderr, "%s%s\n", limits[limit], s == NULL ? "not enough memory" : hs_sim_error(s));
     hs_sim_destroy(s);
     if (good)
         return RUN_PASSED;
-    return limit != HS_SIM_NO_LIMIT ? RUN_KNOWN_LIMIT : RUN_FAILED;
+    if (limit == HS_SIM_NO_LIMIT)
+        return RUN_FAILED;
+    return limit == HS_SIM_MOVE_RACED ? RUN_MOVE_RACED : RUN_SHARD_VOTED_TWICE;
 }
 
 static bool start(struct run *r, const char *story)
@@ -87,7 +94,9 @@ static enum outcome finish(struct run *r, char text[TEXT_MAX])
     if (WIFSIGNALED(status) && WTERMSIG(status) == SIGXCPU)
         snprintf(text, TEXT_MAX, "did not end within %d s of CPU time\n", RUN_S_MAX);
     int code = WIFEXITED(status) ? WEXITSTATUS(status) : RUN_FAILED;
-    return code == RUN_PASSED || code == RUN_KNOWN_LIMIT ? (enum outcome)code : RUN_FAILED;
+    return code == RUN_PASSED || code == RUN_MOVE_RACED || code == RUN_SHARD_VOTED_TWICE
+               ? (enum outcome)code
+               : RUN_FAILED;
 }
 
 static bool fails(const char *story, char text[TEXT_MAX])
@@ -225,13 +234,52 @@ static bool next_seed(struct seeds *q, uint64_t *seed)
     return false;
 }
 
+struct totals {
+    uint64_t runs_n, reshards_n, failed_n, raced_n, voted_twice_n;
+};
+
+static void count(const struct tool *t, struct run *r, struct totals *totals)
+{
+    char text[TEXT_MAX];
+    enum outcome outcome = finish(r, text);
+
+    totals->runs_n++;
+    totals->failed_n += outcome == RUN_FAILED;
+    totals->raced_n += outcome == RUN_MOVE_RACED;
+    totals->voted_twice_n += outcome == RUN_SHARD_VOTED_TWICE;
+    if (outcome == RUN_FAILED)
+        show(t, r->seed, text);
+    else if (outcome != RUN_PASSED)
+        printf("seed %llu: %s", (unsigned long long)r->seed, text);
+}
+
+/* Prints the summary, and returns the exit status. */
+static int conclude(const struct tool *t, const struct totals *totals)
+{
+    uint64_t known_n = totals->raced_n + totals->voted_twice_n;
+    bool are_rare =
+        hs_sim_limit_is_rare(HS_SIM_MOVE_RACED, totals->raced_n, totals->reshards_n) &&
+        hs_sim_limit_is_rare(HS_SIM_SHARD_VOTED_TWICE, totals->voted_twice_n, totals->runs_n);
+
+    printf("%llu seeds", (unsigned long long)totals->runs_n);
+    if (t->seeds == NULL)
+        printf(" from %llu", (unsigned long long)t->seed_from);
+    if (known_n > 0)
+        printf(", %llu hit a known limit", (unsigned long long)known_n);
+    printf(", %llu failed\n", (unsigned long long)totals->failed_n);
+    if (!are_rare)
+        printf("Known limits exceed their documented rate: see docs/reference/limitations.md.\n");
+    return totals->failed_n == 0 && are_rare ? 0 : 1;
+}
+
 int many_run(struct tool *t)
 {
     struct seeds q = {.next = t->seed_from, .end = t->seed_from + t->many};
     struct run runs[RUNS_MAX];
     unsigned first = 0, under_way = 0, jobs = t->jobs == 0 ? 1 : t->jobs;
-    uint64_t done = 0, failed = 0, known = 0, seed;
-    char story[STORY_MAX], text[TEXT_MAX];
+    struct totals totals = {0};
+    uint64_t seed;
+    char story[STORY_MAX];
     bool more = true;
 
     if (t->seeds != NULL && (q.file = fopen(t->seeds, "r")) == NULL) {
@@ -243,6 +291,7 @@ int many_run(struct tool *t)
             struct run *r = &runs[(first + under_way) % RUNS_MAX];
             hs_sim_random_story(seed, story, sizeof(story));
             r->seed = seed;
+            totals.reshards_n += strstr(story, " reshard ") != NULL;
             if (!start(r, story)) {
                 perror("hearsay-sim: a process for a run");
                 return 2;
@@ -253,22 +302,8 @@ int many_run(struct tool *t)
             struct run *r = &runs[first];
             first = (first + 1) % RUNS_MAX;
             under_way--;
-            done++;
-            enum outcome outcome = finish(r, text);
-            if (outcome == RUN_KNOWN_LIMIT) {
-                known++;
-                printf("seed %llu: %s", (unsigned long long)r->seed, text);
-            } else if (outcome == RUN_FAILED) {
-                failed++;
-                show(t, r->seed, text);
-            }
+            count(t, r, &totals);
         }
     }
-    printf("%llu seeds", (unsigned long long)done);
-    if (t->seeds == NULL)
-        printf(" from %llu", (unsigned long long)t->seed_from);
-    if (known > 0)
-        printf(", %llu hit a known limit", (unsigned long long)known);
-    printf(", %llu failed\n", (unsigned long long)failed);
-    return failed == 0 ? 0 : 1;
+    return conclude(t, &totals);
 }

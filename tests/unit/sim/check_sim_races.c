@@ -48,6 +48,16 @@ START_TEST(a_replaced_master_and_its_successor_can_elect_two_replicas_in_one_epo
 }
 END_TEST
 
+START_TEST(known_limits_may_exceed_their_rate_only_by_chance)
+{
+    ck_assert(hs_sim_limit_is_rare(HS_SIM_MOVE_RACED, 1, 12));
+    ck_assert(!hs_sim_limit_is_rare(HS_SIM_MOVE_RACED, 2, 12));
+    ck_assert(hs_sim_limit_is_rare(HS_SIM_MOVE_RACED, 59, 10000));
+    ck_assert(!hs_sim_limit_is_rare(HS_SIM_MOVE_RACED, 60, 10000));
+    ck_assert(!hs_sim_limit_is_rare(HS_SIM_SHARD_VOTED_TWICE, 6, 10000));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("sim races");
@@ -55,6 +65,7 @@ int main(void)
     tcase_add_loop_test(tc, only_a_race_is_the_known_limit, 0,
                         sizeof(failures) / sizeof(failures[0]));
     tcase_add_test(tc, a_replaced_master_and_its_successor_can_elect_two_replicas_in_one_epoch);
+    tcase_add_test(tc, known_limits_may_exceed_their_rate_only_by_chance);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
