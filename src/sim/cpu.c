@@ -11,7 +11,7 @@
 /* Starvation ends only when the backlog has drained, so the rest of the scenario waits for that. */
 void cpu_recover(struct hs_sim *s)
 {
-    int64_t backlog_us = s->cpu_free_at - s->now;
+    int64_t backlog_us = (s->cpu_free_at - s->now + MS - 1) / MS * MS; /* runs end on whole ms */
 
     for (uint32_t i = 0; i < s->n; i++)
         if (s->nodes[i].event_cost_us != 0)

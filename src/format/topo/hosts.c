@@ -1,8 +1,9 @@
-/* hosts.c - what goes with one host, or one zone: whole shards, or so many masters that the
- * others elect nobody.
+/* hosts.c - finds a host or zone whose loss would take a whole shard, or the majority of the
+ * voters.
  *
- * A host is an address: pods have one each, and behind NAT all have the same. So where all
- * servers are in one place nothing is said, and who names no place may stand anywhere.
+ * A host is identified by its address. Pods have an address each, and nodes behind NAT share one,
+ * so a cluster with a single location gets no warning. A node without a known location never counts
+ * as co-located.
  */
 #include "hearsay/topo.h"
 
@@ -62,8 +63,8 @@ static uint32_t count_masters(const struct hs_topo *t, enum hs_topo_places by, u
     return n;
 }
 
-/* What half of them share is left over when three of different places are struck out together,
- * again and again: so two places have to be counted, not all. */
+/* The Misra-Gries algorithm with two counters: a location with half of the voters is one of its two
+ * candidates, so only those two are counted exactly. */
 static void find_masters(const struct hs_topo *t, enum hs_topo_places by, struct hs_topo_crowd *out)
 {
     uint32_t left[2] = {0}, one[2] = {0};

@@ -280,15 +280,30 @@ bool core_was_absent(const struct hs_core *c);
 bool core_may_be_replaced(const struct hs_core *c);
 void core_state_update(struct hs_core *c);
 
+/* election_rank.c, election_retry.c, election_rounds.c, election_relayed.c */
+bool core_may_be_candidate(const struct hs_core *c);
+bool core_ranks_before_us(const struct hs_core *c, uint16_t ix);
+uint32_t core_our_rank(const struct hs_core *c);
+int64_t core_rank_delay_ms(struct hs_core *c, uint32_t rank);
+int64_t core_shard_wait_ms(const struct hs_core *c);
+int64_t core_retry_at(struct hs_core *c, int64_t at);
+int64_t core_retry_backoff_ms(const struct hs_core *c, int64_t max_ms);
+void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch);
+int64_t core_round_ends_at(const struct hs_core *c);
+void core_round_schedule(struct hs_core *c);
+void core_round_take_epoch(struct hs_core *c);
+bool core_election_is_relayed(const struct hs_core *c);
+int64_t core_relayed_delay_ms(const struct hs_core *c);
+void core_relayed_take_epoch(struct hs_core *c);
+bool core_relayed_outranks(struct hs_core *c, uint16_t rival);
+
 /* election.c, manual_failover.c, replica_migration.c */
 void core_election(struct hs_core *c);
 void core_election_request(struct hs_core *c);
 uint64_t core_election_asks(const struct hs_core *c);
 void core_election_got_vote(struct hs_core *c);
 int64_t core_election_at(const struct hs_core *c);
-int64_t core_shard_wait_ms(const struct hs_core *c);
 void core_resend_auth_request(struct hs_core *c, uint16_t ix);
-void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch);
 void core_promote(struct hs_core *c);
 enum hs_cmd_err core_failover(struct hs_core *c, enum hs_failover how);
 void core_manual_start(struct hs_core *c, hs_ix by);

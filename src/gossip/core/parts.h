@@ -333,11 +333,18 @@ enum election_phase {
     ELECTION_LOST,
 };
 
+/* A candidate's first request follows its master's FAIL by these times, as in Redis. */
+enum {
+    ELECTION_DELAY_MS = 500,  /* lets FAIL reach the voters */
+    ELECTION_JITTER_MS = 500, /* the largest random addition */
+    ELECTION_RANK_MS = 1000,  /* for each better replica */
+};
+
 struct election {
     enum election_phase phase;
-    bool has_shard_epoch; /* core_mesh_shard_epoch() */
+    bool has_shard_epoch; /* core_relayed_take_epoch() */
     bool is_forced;       /* an operator wants it */
-    bool is_crowded;      /* others asked just after us: we ask again at `ask_at` */
+    bool is_crowded;      /* votes may be lost: we retry at `ask_at` */
     int64_t at;           /* mono ms it begins or began */
     uint64_t epoch;
     uint64_t save_seq;

@@ -56,6 +56,7 @@ static void send_votes(struct hs_core *c)
         if (p.seq > c->saves.done_seq) {
             c->vote.pending[kept++] = p;
         } else if (c->hot[p.node].gen == p.gen) {
+            HS_ASSERT(p.epoch <= c->vote.last_epoch);
             COUNT(c, votes_granted);
             core_send_vote(c, p.node, p.epoch);
         }

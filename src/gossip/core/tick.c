@@ -159,7 +159,7 @@ static bool run_pass(struct hs_core *c)
     bool may_skip =
         !core_majority_is_tight(c) && c->replaced_masters_n == 0; /* see core_last_pong_at() */
     int64_t shortest_ms = core_shortest_ping_after_ms(c), since = c->now.mono.ms - shortest_ms;
-    /* Whom it passed before it met a bound may be due soon: it is not kept when. */
+    /* A resumed pass has lost the deadlines of the nodes that it has visited: they may be due.  */
     int64_t first = c->tick.pass_pos == 0 ? c->now.mono.ms : since;
 
     if (c->now.mono.ms < c->tick.pass_at || !has_direct_members(c))

@@ -32,12 +32,10 @@ static int64_t binding_ms(const struct hs_core *c, const struct past *p)
     return may_win ? c->conf.node_timeout_ms + core_mesh_slack_ms(c) : core_shard_wait_ms(c);
 }
 
-/* Stock servers vote for nobody of a shard for two node timeouts after a vote, so that not
- * one replica after another wins. A hearsayd asks again when other candidates were in
- * its way, and gets another vote: it has not won, or it would be a master. The other replicas of
- * its shard leave it time for that, so that they need not wait as long afterwards. Valkey's voters
- * have no such pause from 8.1 on, and 8.0 and we need none where an operator asks: an epoch
- * has one vote all the same. */
+/* Whether an earlier vote for this shard blocks the request. Redis pauses for two node timeouts, so
+ * that the replicas of a shard do not win one after another. A hearsayd candidate may get another
+ * vote when it retries: it has not won, or it would be a master. Valkey 8.1 has no pause, and
+ * Valkey 8.0 has none for a manual failover. In every case, a voter votes once per epoch. */
 static bool is_bound(const struct hs_core *c, uint16_t master, uint16_t ix, const struct message *m)
 {
     const struct past *p = &c->past[master];
@@ -77,19 +75,16 @@ static enum hs_refusal refusal_of(const struct hs_core *c, uint16_t ix, const st
                                                                     : HS_REFUSAL_NONE;
 }
 
-void core_recv_auth_request(struct hs_core *c, uint16_t sender, const struct message *m)
+static void grant(struct hs_core *c, uint16_t sender, const struct message *m)
 {
-    enum hs_refusal why = refusal_of(c, sender, m);
-
-    core_election_rival(c, sender, m->current_epoch);
-    if (why != HS_REFUSAL_NONE) {
-        COUNT(c, votes_refused);
-        core_note(c, HS_NOTE_VOTE_REFUSED, sender, HS_NIL, (int64_t)why);
-        return;
-    }
     uint64_t epoch = m->current_epoch;
     uint16_t master = c->cold[sender].master;
 
+    HS_ASSERT(is_voter(c, SELF));
+    HS_ASSERT(!has_flag(c, sender, HS_NODE_MASTER));
+    HS_ASSERT(master != NIL16);
+    HS_ASSERT(m->is_relayed ? epoch <= c->current_epoch : epoch == c->current_epoch);
+    HS_ASSERT(m->is_relayed || c->vote.pending_n < VOTES_PENDING_MAX);
     c->vote.last_epoch = epoch > c->vote.last_epoch ? epoch : c->vote.last_epoch;
     c->past[master].voted_at = c->now.mono.ms;
     c->past[master].voted_for = (uint16_t)(sender + 1);
@@ -104,4 +99,18 @@ void core_recv_auth_request(struct hs_core *c, uint16_t sender, const struct mes
             .seq = seq, .epoch = epoch, .node = sender, .gen = c->hot[sender].gen};
     }
     core_note(c, HS_NOTE_VOTE_GRANTED, sender, HS_NIL, (int64_t)epoch);
+}
+
+void core_recv_auth_request(struct hs_core *c, uint16_t sender, const struct message *m)
+{
+    HS_ASSERT(sender != SELF);
+    enum hs_refusal why = refusal_of(c, sender, m);
+
+    core_election_rival(c, sender, m->current_epoch);
+    if (why != HS_REFUSAL_NONE) {
+        COUNT(c, votes_refused);
+        core_note(c, HS_NOTE_VOTE_REFUSED, sender, HS_NIL, (int64_t)why);
+        return;
+    }
+    grant(c, sender, m);
 }

@@ -120,7 +120,7 @@ struct mesh {
     int64_t delay_ms; /* the same, or the longest recent round trip */
     int64_t beat_at, own_at, summary_at, probes_at; /* mono ms, the next */
     int64_t reviewed_at, review_at; /* mono ms: the last review, and the next without a change */
-    int64_t reports_at;             /* mono ms before which we report nobody (rule 24) */
+    int64_t reports_at;             /* mono ms before which we report no silence (rule 24) */
     int64_t healed_at;              /* mono ms */
     int64_t majority_suspect_at;    /* mono ms since when; 0 if not */
     uint64_t hash;                  /* of all entries */

@@ -178,8 +178,6 @@ void core_tally_read(struct hs_core *c, struct neighbour *from, const struct hs_
 void core_tally_compare_members(struct hs_core *c, struct neighbour *n, uint64_t members);
 
 /* mesh_votes.c */
-bool core_mesh_relays_election(const struct hs_core *c);
-uint64_t core_mesh_shard_epoch(const struct hs_core *c);
 bool core_mesh_may_vote(const struct hs_core *c, uint16_t master, uint64_t epoch);
 void core_mesh_voted(struct hs_core *c, uint16_t master, uint64_t epoch);
 void core_ballot_add(struct hs_core *c, struct ballot b);

@@ -198,7 +198,7 @@ void core_mesh_count_majority(struct hs_core *c, struct review *r)
         core_review_is_due(c, r, m->majority_suspect_at + c->conf.node_timeout_ms / 2);
     c->state.is_due = c->state.is_due || is_cut_off != m->is_cut_off;
     if (m->is_cut_off)
-        m->reports_at = c->now.mono.ms + c->conf.node_timeout_ms / 2;
+        m->reports_at = c->now.mono.ms + c->conf.node_timeout_ms;
     m->is_cut_off = is_cut_off;
 }
 
@@ -213,8 +213,10 @@ void core_mesh_report(struct hs_core *c, uint16_t ix, struct review *r)
         report = REPORT_OPENS;
     else if (has_flag(c, ix, HS_NODE_FAIL) && e->is_unanswered && c->hot[ix].ping_sent != 0)
         report = core_review_is_due(c, r, core_pfail_at(c, ix)) ? REPORT_JOINS : REPORT_HELD;
+    int64_t at = e->status == HS_MESH_GONE ? 0 : c->mesh.reports_at;
+
     if (report != REPORT_NONE &&
-        (c->mesh.majority_suspect_at != 0 || !core_review_is_due(c, r, c->mesh.reports_at)))
+        (c->mesh.majority_suspect_at != 0 || !core_review_is_due(c, r, at)))
         report = REPORT_HELD;
     core_tally_review(c, ix, report, r);
 }

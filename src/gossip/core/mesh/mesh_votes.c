@@ -1,25 +1,9 @@
 /* mesh_votes.c - elections over the overlay: which epochs a voter has used, and the way of a vote
- * to its candidate (rules 25 to 27).
+ * to its candidate (rules 25 and 26).
  */
 #include "core_int.h"
 
 enum { VOTE_ITEM_MAX = 128 };
-
-/* Do so many voters accept requests in any order that candidates need not take turns? */
-bool core_mesh_relays_election(const struct hs_core *c)
-{
-    return c->mesh.is_sparse && 4 * (c->mesh.overlay_n + 1) > 3 * c->members.n;
-}
-
-/* Rule 27: the next epoch that no replica of another master takes. */
-uint64_t core_mesh_shard_epoch(const struct hs_core *c)
-{
-    uint64_t epoch = c->current_epoch + 1, slot = 0;
-
-    while (slot < HS_SLOTS - 1 && c->slots.owner[slot] != c->cold[SELF].master)
-        slot++;
-    return epoch + (slot - epoch) % HS_SLOTS;
-}
 
 /* Rule 26. */
 bool core_mesh_may_vote(const struct hs_core *c, uint16_t master, uint64_t epoch)
@@ -39,6 +23,8 @@ void core_mesh_voted(struct hs_core *c, uint16_t master, uint64_t epoch)
 {
     struct mesh *m = &c->mesh;
 
+    HS_ASSERT(master != NIL16);
+    HS_ASSERT(epoch > 0);
     if (!m->is_sparse)
         return;
     uint64_t *place = &m->voted[m->voted_n % VOTED_MAX];
@@ -70,6 +56,8 @@ static struct neighbour *next_hop(const struct hs_core *c, const struct ballot *
 
 void core_ballot_add(struct hs_core *c, struct ballot b)
 {
+    HS_ASSERT(b.candidate != SELF);
+    HS_ASSERT((b.voter == SELF) == (b.seq != 0)); /* exactly our own votes wait for our disk */
     if (c->mesh.ballots_n == BALLOTS_MAX || b.hops >= HOPS_MAX) {
         COUNT(c, mesh_votes_dropped);
         return;
@@ -92,6 +80,7 @@ uint32_t core_ballots_put(struct hs_core *c, const struct neighbour *n, uint8_t 
             m->ballots[kept++] = b;
             continue;
         }
+        HS_ASSERT(b.voter != SELF || b.epoch <= c->vote.last_epoch);
         struct hs_item item = {.type = HS_ITEM_VOTE,
                                .id = (const uint8_t *)c->hot[b.candidate].id.hex,
                                .number = b.epoch,

@@ -28,11 +28,10 @@ static bool may_take(const struct hs_core *c, uint32_t slot, uint64_t epoch)
            c->cold[owner].config_epoch < epoch;
 }
 
-/* May another than its source take a slot that we import? In the source's own
- * shard that is a failover, and we go on importing from its new master; from
- * another shard it is an operator's word, and the import is over. (Valkey 8;
- * Redis keeps such a slot at a dead source until SETSLOT decides, and so do we
- * where shards are not known.) */
+/* Whether `by` may take a slot that this node imports. A claim from the source's shard is a
+ * failover, and the import continues from the new master. A claim from another shard ends the
+ * import. This follows Valkey 8. Without shard IDs the slot stays with its source until SETSLOT, as
+ * in Redis. */
 static bool import_allows(struct hs_core *c, uint16_t by, uint32_t slot)
 {
     uint16_t source = (uint16_t)(c->slots.importing[slot] - 1);
@@ -59,6 +58,7 @@ static void claim_slot(struct hs_core *c, struct claim *k, uint32_t slot, uint64
     if (!may_take(c, slot, epoch) || core_handover_keeps(c, slot, k->by) ||
         !import_allows(c, k->by, slot))
         return;
+    HS_ASSERT(k->by != SELF);
     if (owner != NIL16 && owner == k->mine) {
         k->new_owner = k->by;
         k->from_mine_n++;
@@ -143,6 +143,9 @@ void core_claim(struct hs_core *c, uint16_t ix, uint64_t epoch, const uint8_t *b
     struct claim k = {
         .by = ix, .mine = i_am_master(c) ? SELF : c->cold[SELF].master, .new_owner = NIL16};
 
+    HS_ASSERT(is_used(c, ix));
+    HS_ASSERT(!has_flag(c, ix, HS_NODE_HANDSHAKE));
+    HS_ASSERT(epoch <= EPOCH_MAX);
     if (ix == SELF)
         return;
     COUNT(c, claims_walked);
@@ -273,6 +276,8 @@ void core_claim_check(struct hs_core *c, uint16_t ix, bool promoted, const struc
  * claim would win. */
 void core_finish_import(struct hs_core *c, uint32_t slot)
 {
+    HS_ASSERT(i_am_master(c));
+    HS_ASSERT(c->slots.importing[slot] != 0);
     core_slot_set(c, slot, SELF);
     core_epoch_bump(c);
     core_handover_begin(c, slot, (uint16_t)(c->slots.importing[slot] - 1));

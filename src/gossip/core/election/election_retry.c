@@ -1,0 +1,63 @@
+/* election_retry.c - early retries after a collision with another candidate.
+ *
+ * A voter has one vote per epoch, so simultaneous candidates can all lose. Redis retries after four
+ * node timeouts, when its voters are free again. hearsayd voters may vote for the same replica in a
+ * later epoch, so a candidate retries with exponential backoff and jitter.
+ */
+#include "core_int.h"
+
+enum {
+    RETRY_MS = 1000,      /* the first backoff: time for the rival's election */
+    ROUND_RETRY_MS = 250, /* the first backoff in a round, where collisions are expected */
+    JITTER_PART = 30,     /* of a node timeout */
+    ROUND_JITTER_MS = 300,
+    SHARD_MS = 5000, /* several retries of one replica */
+};
+
+/* For how long the voters and the other replicas leave a shard to the replica that asked last. Two
+ * replicas would split the votes. The backoff grows beyond this time, so each replica gets to ask.
+ */
+int64_t core_shard_wait_ms(const struct hs_core *c)
+{
+    return sooner(SHARD_MS, c->conf.node_timeout_ms) + core_mesh_slack_ms(c);
+}
+
+/* A random moment after `at`, and after the round, in which other candidates have their slots. */
+int64_t core_retry_at(struct hs_core *c, int64_t at)
+{
+    int64_t round_ends_at = core_round_ends_at(c);
+    int64_t jitter_ms =
+        round_ends_at != 0 ? ROUND_JITTER_MS : c->conf.node_timeout_ms / JITTER_PART;
+
+    return later(at, round_ends_at) + hs_prng_below(&c->prng, (uint32_t)jitter_ms + 1);
+}
+
+/* Doubles with each request, so that a candidate eventually waits long enough for slow voters. */
+int64_t core_retry_backoff_ms(const struct hs_core *c, int64_t max_ms)
+{
+    int64_t ms = core_round_ends_at(c) != 0 ? ROUND_RETRY_MS : RETRY_MS;
+
+    for (uint32_t k = 0; k < c->election.asks_n && ms < max_ms; k++)
+        ms *= 2;
+    return sooner(ms, max_ms);
+}
+
+/* Another node requests votes. A request in our epoch or a later epoch, just after our own request,
+ * takes some of our votes. */
+void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch)
+{
+    uint16_t master = c->cold[SELF].master;
+
+    HS_ASSERT(ix != SELF);
+    c->election.rival_epoch = epoch > c->election.rival_epoch ? epoch : c->election.rival_epoch;
+    if (!core_digests(c) && !c->mesh.is_sparse)
+        return;
+    if (c->election.phase == ELECTION_ASKED && epoch >= c->election.epoch &&
+        c->now.mono.ms - c->election.sent_at < RETRY_MS / 2)
+        c->election.is_crowded = true;
+    if (master == NIL16 || c->cold[ix].master != master || core_relayed_outranks(c, ix))
+        return;
+    if (core_election_is_relayed(c) || c->voters_down_n > 1)
+        c->election.shard_wait_until =
+            c->now.mono.ms + core_shard_wait_ms(c) + core_rank_delay_ms(c, core_our_rank(c));
+}
