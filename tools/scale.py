@@ -225,6 +225,8 @@ def fault_table(runs, sims):
     for r in sims:
         full = {f["fault"]: f for f in full_mesh_of(runs, key_of(r)[1:]).get("faults", [])}
         for row, f in zip(fault_rows(r, ""), r["faults"]):
+            if key_of(r)[2] != TIMEOUT_S or f["fault"] not in ("33 %", SILENT):
+                continue
             other = full.get(f["fault"], {})
             rows.append([*row[1:], number(other.get("all_fail_s")), number(other.get("all_ok_s"))])
     return table([*FAULT_HEAD[1:], "full mesh: FAIL on all nodes", "full mesh: converged"], rows)

@@ -108,7 +108,7 @@ START_TEST(a_first_inbound_link_makes_us_test_our_own_idle_link)
     s.core->ping_queue.n = 0;
     s.now.mono.ms += _i == 0 ? 999 : 1000;
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
-    ck_assert_uint_eq(s.core->ping_queue.n, _i);
+    ck_assert_int_eq(s.core->ping_queue.n, _i);
 }
 END_TEST
 
