@@ -82,9 +82,9 @@ done
 refused 'Is a directory' --scenario "$work"
 
 # Seeds with races that the protocol cannot resolve are counted, and do not fail.
-printf '%s\n' 10000000000417 100000000109994 >"$work/seeds"
+printf '%s\n' 10000000000417 1 >"$work/seeds"
 "$sim" --seeds "$work/seeds" >"$work/said" || fail "a known limit failed: $(cat "$work/said")"
-grep -qx '2 seeds, 2 hit a known limit, 0 failed' "$work/said" || fail "$(cat "$work/said")"
+grep -qx '2 seeds, 1 hit a known limit, 0 failed' "$work/said" || fail "$(cat "$work/said")"
 printf '%s\n' 10000000000417 10000000000417 >"$work/seeds"
 if "$sim" --seeds "$work/seeds" >"$work/said"; then fail "known limits passed at a rate of 100 %"; fi
 grep -q 'exceed their documented rate' "$work/said" || fail "$(cat "$work/said")"

@@ -122,6 +122,7 @@ static bool asks_who_told_two_things(int64_t after_ms)
     s.core->tick.random_ping_at = INT64_MAX / 2;
     struct hs_link ours = solo_connect(&s, 3), theirs = solo_accept(&s);
     solo_ping(&s, ours, HS_MSG_PONG, &h, NULL);
+    solo_ping(&s, theirs, HS_MSG_PONG, &h, NULL);
     s.now.mono.ms += 1500;
     h.slaveof = &new;
     solo_ping(&s, theirs, HS_MSG_PONG, &h, NULL);
