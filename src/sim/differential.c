@@ -5,14 +5,6 @@
  */
 #include "sim_int.h"
 
-void differential_election_won(struct hs_sim *s, uint32_t winner)
-{
-    uint32_t shard = races_shard(s, &view_of(s, winner)->nodes[0]) - 1;
-
-    if (shard < s->n && s->nodes[shard].replaced_at == 0)
-        s->nodes[shard].replaced_at = s->now;
-}
-
 /* Whether this master was replaced, and then stayed in trouble for as long as the sparse mesh may
  * need in addition: a refuted suspicion costs it one more node timeout, and a stall two. */
 static bool had_to_be_replaced(const struct hs_sim *s, uint32_t i)

@@ -238,29 +238,10 @@ bool moves_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
     return true;
 }
 
-/* The first slot that no node claims. HS_NIL if there is none, or if a dead node may own it. */
-uint32_t moves_lost_slot(struct hs_sim *s)
-{
-    uint8_t claimed[HS_SLOTS_BYTES] = {0};
-
-    for (uint32_t i = 0; i < s->n; i++) {
-        if (!s->nodes[i].running)
-            return HS_NIL;
-        const struct hs_topo *t = view_of(s, i);
-        for (uint32_t slot = 0; t->nodes[0].slots_n > 0 && slot < HS_SLOTS; slot++)
-            if (t->owner[slot] == 0)
-                hs_slot_set(claimed, slot);
-    }
-    for (uint32_t slot = 0; slot < HS_SLOTS; slot++)
-        if (!hs_slot_test(claimed, slot))
-            return slot;
-    return HS_NIL;
-}
-
 /* "settled": no slot is open, and each is claimed by the shard that it was last given to. */
 bool moves_settled(struct hs_sim *s, char *why, size_t n)
 {
-    uint32_t lost = moves_lost_slot(s);
+    uint32_t lost = races_lost_slot(s);
 
     if (lost != HS_NIL) {
         snprintf(why, n, "no node claims slot %u", lost);

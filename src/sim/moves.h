@@ -52,12 +52,12 @@ static inline bool moves_may_own(const struct given *g, uint32_t shard)
 
 bool moves_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
 void moves_next(struct hs_sim *s, uint64_t token);
-uint32_t moves_lost_slot(struct hs_sim *s);
 bool moves_settled(struct hs_sim *s, char *why, size_t n);
 
 /* ---- races.c ---- */
 /* The shard of a node: the number of the node that started with its shard id, plus one. */
 uint32_t races_shard(const struct hs_sim *s, const struct hs_topo_node *n);
+uint32_t races_lost_slot(struct hs_sim *s);
 void races_election_won(struct hs_sim *s, uint32_t winner);
 void races_epoch_taken(struct hs_sim *s, uint32_t node);
 void races_slot_given(struct hs_sim *s, uint32_t slot, uint32_t source, uint32_t target);

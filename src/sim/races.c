@@ -83,6 +83,25 @@ void races_slot_given(struct hs_sim *s, uint32_t slot, uint32_t source, uint32_t
         s->given[k].has_raced |= k == slot || t->owner[k] == 0;
 }
 
+/* The first slot that no node claims. HS_NIL if there is none, or if a dead node may own it. */
+uint32_t races_lost_slot(struct hs_sim *s)
+{
+    uint8_t claimed[HS_SLOTS_BYTES] = {0};
+
+    for (uint32_t i = 0; i < s->n; i++) {
+        if (!s->nodes[i].running)
+            return HS_NIL;
+        const struct hs_topo *t = view_of(s, i);
+        for (uint32_t slot = 0; t->nodes[0].slots_n > 0 && slot < HS_SLOTS; slot++)
+            if (t->owner[slot] == 0)
+                hs_slot_set(claimed, slot);
+    }
+    for (uint32_t slot = 0; slot < HS_SLOTS; slot++)
+        if (!hs_slot_test(claimed, slot))
+            return slot;
+    return HS_NIL;
+}
+
 /* The rates are those of docs/reference/limitations.md. The margin for chance is one run and three
  * standard deviations. */
 bool hs_sim_limit_is_rare(enum hs_sim_limit limit, uint64_t hits_n, uint64_t runs_n)
@@ -114,7 +133,7 @@ static void find_wrong(struct hs_sim *s, uint32_t *owners, bool *wrong)
 bool races_explain(struct hs_sim *s)
 {
     uint32_t wrong_n = 0, raced_n = 0;
-    if (s->mover.token == 0 || !s->had_faults || moves_lost_slot(s) != HS_NIL)
+    if (s->mover.token == 0 || !s->had_faults || races_lost_slot(s) != HS_NIL)
         return false;
     struct {
         uint32_t owners[HS_SLOTS];

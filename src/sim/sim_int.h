@@ -305,9 +305,6 @@ bool cpu_starve(struct hs_sim *s, const struct words *w, uint8_t *set);
 void cpu_charge(struct hs_sim *s, struct event *e);
 void cpu_recover(struct hs_sim *s);
 
-/* differential.c */
-void differential_election_won(struct hs_sim *s, uint32_t winner);
-
 /* life.c, world.c */
 void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot);
 void world_fresh(struct hs_sim *s, uint32_t i);

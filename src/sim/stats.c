@@ -5,6 +5,14 @@
  */
 #include "sim_int.h"
 
+static void note_replacement(struct hs_sim *s, uint32_t winner)
+{
+    uint32_t shard = races_shard(s, &view_of(s, winner)->nodes[0]) - 1;
+
+    if (shard < s->n && s->nodes[shard].replaced_at == 0)
+        s->nodes[shard].replaced_at = s->now;
+}
+
 void stats_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
     struct hs_sim_result *r = &s->r;
@@ -31,7 +39,7 @@ void stats_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
         break;
     case HS_NOTE_ELECTION_WON:
         races_election_won(s, i);
-        differential_election_won(s, i);
+        note_replacement(s, i);
         r->elections_won++;
         r->last_won_ms = s->now / MS;
         r->all_ok_ms = -1;

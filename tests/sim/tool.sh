@@ -86,7 +86,7 @@ printf '%s\n' 10000000000417 1 >"$work/seeds"
 "$sim" --seeds "$work/seeds" >"$work/said" || fail "a known limit failed: $(cat "$work/said")"
 grep -qx '2 seeds, 1 hit a known limit, 0 failed' "$work/said" || fail "$(cat "$work/said")"
 printf '%s\n' 10000000000417 10000000000417 >"$work/seeds"
-if "$sim" --seeds "$work/seeds" >"$work/said"; then fail "known limits passed at a rate of 100 %"; fi
+if "$sim" --seeds "$work/seeds" >"$work/said"; then fail "frequent known limits passed"; fi
 grep -q 'exceed their documented rate' "$work/said" || fail "$(cat "$work/said")"
 
 refused 'none/run: No such file' --for 1h --json "$work/none/run"

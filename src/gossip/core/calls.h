@@ -11,6 +11,7 @@ uint64_t core_index_hash(const struct hs_core *c, const void *id);
 uint16_t core_index_find(const struct hs_core *c, const void *id);
 void core_index_find_all(const struct hs_core *c, const uint8_t *entries, uint32_t n,
                          uint16_t *found);
+uint32_t core_member_rank(const struct hs_core *c, uint16_t ix);
 void core_index_add(struct hs_core *c, uint32_t pos);
 void core_index_remove(struct hs_core *c, uint32_t pos);
 void core_index_swap(struct hs_core *c, uint32_t a, uint32_t b);
@@ -67,7 +68,6 @@ uint32_t core_cache_newest(struct hs_core *c, uint8_t *dst);
 /* members.c, digest.c */
 void core_member_add(struct hs_core *c, uint16_t ix);
 void core_member_remove(struct hs_core *c, uint16_t ix);
-uint32_t core_member_rank(const struct hs_core *c, uint16_t ix);
 enum gossip_mode core_gossip_mode(const struct hs_core *c, uint64_t members_hash);
 enum gossip_mode core_gossip_mode_stranger(const struct hs_core *c, const struct message *m);
 enum gossip_mode core_limit_full_gossip(struct hs_core *c, enum gossip_mode mode, bool is_short);

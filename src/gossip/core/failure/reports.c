@@ -20,6 +20,8 @@
  *
  * Rows exist only for nodes somebody accuses. They outlive FAIL, as in
  * stock servers: COUNT-FAILURE-REPORTS tells who still agrees with it.
+ *
+ * Length: one data structure, whose layout only this file knows.
  */
 #include "core_int.h"
 

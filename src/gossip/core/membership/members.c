@@ -7,29 +7,9 @@
  */
 #include "core_int.h"
 
-/* The place where that id is, or belongs. */
-static uint32_t rank_of(const struct hs_core *c, const void *id)
-{
-    uint32_t from = 0, to = c->members.n;
-
-    while (from < to) {
-        uint32_t mid = (from + to) / 2;
-        if (memcmp(c->hot[c->members.nodes[mid]].id.hex, id, HS_ID_LEN) < 0)
-            from = mid + 1;
-        else
-            to = mid;
-    }
-    return from;
-}
-
-uint32_t core_member_rank(const struct hs_core *c, uint16_t ix)
-{
-    return rank_of(c, c->hot[ix].id.hex);
-}
-
 void core_member_add(struct hs_core *c, uint16_t ix)
 {
-    uint32_t at = rank_of(c, c->hot[ix].id.hex);
+    uint32_t at = core_member_rank(c, ix);
 
     HS_ASSERT(c->members.n < c->opts.nodes_max);
     memmove(&c->members.nodes[at + 1], &c->members.nodes[at],
@@ -44,7 +24,7 @@ void core_member_add(struct hs_core *c, uint16_t ix)
 
 void core_member_remove(struct hs_core *c, uint16_t ix)
 {
-    uint32_t at = rank_of(c, c->hot[ix].id.hex);
+    uint32_t at = core_member_rank(c, ix);
 
     HS_ASSERT(at < c->members.n && c->members.nodes[at] == ix);
     for (uint32_t i = 0; i < NEWEST_MAX; i++)

@@ -255,3 +255,18 @@ void core_index_moved(struct hs_core *c, const uint16_t *to, uint32_t n)
             c->index.slots[i] = (slot & 0xffff0000U) | (to[(slot & 0xffff) - 1] + 1U);
     }
 }
+
+/* The node's place among the members in the order of IDs, or the place where it belongs. */
+uint32_t core_member_rank(const struct hs_core *c, uint16_t ix)
+{
+    uint32_t from = 0, to = c->members.n;
+
+    while (from < to) {
+        uint32_t mid = (from + to) / 2;
+        if (memcmp(c->hot[c->members.nodes[mid]].id.hex, c->hot[ix].id.hex, HS_ID_LEN) < 0)
+            from = mid + 1;
+        else
+            to = mid;
+    }
+    return from;
+}

@@ -219,4 +219,6 @@ void core_mesh_report(struct hs_core *c, uint16_t ix, struct review *r)
         (c->mesh.majority_suspect_at != 0 || !core_review_is_due(c, r, at)))
         report = REPORT_HELD;
     core_tally_review(c, ix, report, r);
+    if (e->tally != 0 && core_review_is_due(c, r, core_verdict_at(c, ix)))
+        core_fail_if_majority(c, ix);
 }

@@ -138,7 +138,7 @@ uint32_t core_tally_size(const struct hs_core *c, uint16_t ix)
     return tally_of(c, ix) == NULL ? 0 : tally_of(c, ix)->bits_n;
 }
 
-/* Adds, renews or withdraws our own report, and counts. A verdict closes the tally. */
+/* Adds, renews or withdraws our own report. A verdict closes the tally. */
 void core_tally_review(struct hs_core *c, uint16_t ix, enum report report, struct review *r)
 {
     struct tally *t = tally_of(c, ix);
@@ -163,8 +163,6 @@ void core_tally_review(struct hs_core *c, uint16_t ix, enum report report, struc
         t->bits_n++;
         spread(c, ix);
     }
-    if (core_review_is_due(c, r, core_verdict_at(c, ix)))
-        core_fail_if_majority(c, ix);
 }
 
 /* ---- the wire ---- */

@@ -1,4 +1,7 @@
-/* The merge rules of the sparse mesh, with one neighbour played item by item. */
+/* The merge rules of the sparse mesh, with one neighbour played item by item.
+ *
+ * Length: short cases that all need the same scripted neighbour.
+ */
 #include "core_solo.h"
 #include "hs_test.h"
 
