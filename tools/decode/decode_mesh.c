@@ -69,6 +69,15 @@ static void put_fields(const struct hs_item *item)
     }
 }
 
+/* Only version 1.2 sends this item: an ID, a version, and whether the member is failing. */
+enum { ITEM_REPORT = 4, REPORT_LEN = HS_ID_LEN + 9 };
+
+static void put_report(const uint8_t *p)
+{
+    put_text("id", p, HS_ID_LEN);
+    printf(" version=%" PRIu64 " failing=%u", hs_get64(p + HS_ID_LEN), p[HS_ID_LEN + 8]);
+}
+
 void decode_mesh_items(const struct hs_view *v)
 {
     static const char *const names[] = {NULL,     "member", "status",  "forget",
@@ -85,6 +94,8 @@ void decode_mesh_items(const struct hs_view *v)
             printf("    item=%u", item.type);
         if (item.id != NULL)
             put_fields(&item);
+        else if (item.type == ITEM_REPORT && item.data_len >= REPORT_LEN)
+            put_report(item.data);
         putchar('\n');
     }
 }
