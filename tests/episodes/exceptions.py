@@ -1,7 +1,7 @@
 """The situations in which the manual admits that hearsay can be worse than the servers alone.
 
-Each rule corresponds to a row under "Exceptions" in docs/guides/failover-guards.md, or under "The
-price of the fence" in docs/guides/host-agents.md. Add the row before the rule.
+Each rule corresponds to an entry under "Exceptions" in docs/guides/failover-guards.md, or to a
+limit of the fence in docs/guides/host-agents.md. Add the entry before the rule.
 """
 from episode import KEYS, Episode, Setup
 from measure import Figures
@@ -17,6 +17,8 @@ def covering(kind: str, episode: Episode, setup: Setup, guarded: Figures, contro
             return "the restarted master had writes that no replica had"
         if kind in ("outage", "copies") and is_restarted(episode, loses_successor=True):
             return "a restart became a failover, and the successor stopped"
+    if kind in ("late", "writes") and loses_rules_without_agent(episode):
+        return "the fence's rules were removed while no agent could restore them"
     if kind == "outage" and episode.has_agents:
         return "the price of the fence, which is judged in total"
     return ""
@@ -29,3 +31,11 @@ def is_restarted(episode: Episode, loses_successor: bool = False) -> bool:
         and (not loses_successor or any(f.stops("s3", "s6") and f.at > fault.at
                                         for f in episode.faults))
         for fault in episode.faults)
+
+
+def loses_rules_without_agent(episode: Episode) -> bool:
+    return any(
+        flush.kind.startswith("firewall-") and absence.kind == "agent-crash"
+        and f"a{flush.target[1:]}" in absence.target.split(",")
+        and absence.at <= flush.at <= absence.at + absence.seconds
+        for flush in episode.faults for absence in episode.faults)

@@ -151,6 +151,13 @@ class Judging(unittest.TestCase):
                     played=STALL._replace(faults=(restart,)))
         self.expect(Verdict.WORSE, figures(keys_lost=1), played=both)
 
+    def test_late_writes_are_an_exception_only_after_a_flush_without_an_agent(self):
+        for verdict, agent, flushed_at in ((Verdict.EXCEPTION, "a0", 1), (Verdict.WORSE, "a0", 3),
+                                           (Verdict.WORSE, "a3", 1)):
+            faults = (Fault("agent-crash", agent, 2),
+                      Fault("firewall-flush", "s0", 0, at=flushed_at))
+            self.expect(verdict, figures(late=1), played=Episode("fence", 0, Settings(), faults))
+
     def test_the_total_of_the_fence(self):
         for longest_s, allowed_s in ((5, 90), (60, 30)):
             self.assertIsNone(judge.judge_total(longest_s, allowed_s, 90))
