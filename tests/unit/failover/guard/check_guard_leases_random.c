@@ -75,6 +75,16 @@ static void repair(void)
     }
 }
 
+/* The safety argument assumes that the agent runs for one lease after a flush. */
+static void flush(int server)
+{
+    const struct host *h = &w.hosts[w.servers[server].host];
+    if (h->trap_ms > 0 || h->stops_at != 0)
+        return;
+    hosts_reload(&w, server, (struct port){0});
+    hosts_run(&w, HOSTS_LEASE_MS * 11 / 10);
+}
+
 /* The master regains some grantors around the time of an order, and still cannot gossip. */
 static void race(int host)
 {
@@ -89,7 +99,7 @@ static void race(int host)
         hosts_stop(&w, host);
     for (int i = 0; i < w.servers_n; i++)
         if (w.servers[i].host == host && any(4) == 0)
-            hosts_reload(&w, i, (struct port){0});
+            flush(i);
     hosts_run(&w, any(2) * any(3000));
     for (int i = 0; i < w.hosts_n; i++)
         if (any(2) == 0)
@@ -163,7 +173,7 @@ static void other_fault(void)
         hosts_kill(&w, host);
         guard->is_member = false;
     } else if (dice >= 6) {
-        hosts_reload(&w, any_server(), (struct port){0});
+        flush(any_server());
     } else {
         w.servers[any_server()].busy_until = w.now + any(3000);
     }
