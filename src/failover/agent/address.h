@@ -25,8 +25,10 @@ struct ports {
     uint32_t n;
 };
 
-struct binds {         /* the addresses on which a server listens */
-    bool is_narrow[2]; /* IPv4, IPv6: only on `addresses`. Otherwise on any address, or unknown */
+struct binds { /* the addresses on which a server listens */
+    /* IPv4, IPv6: only on `addresses`. Otherwise on any address, or unknown. */
+    bool is_narrow[2];
+    uint16_t unused;            /* leaves no padding, so that memcmp() works */
     struct addresses addresses; /* at most BINDS_MAX */
 };
 

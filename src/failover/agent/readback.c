@@ -9,7 +9,7 @@
 #include <linux/netfilter/nfnetlink.h>
 #include <stdalign.h>
 
-enum { REQUEST_MAX = 256 };
+enum { REQUEST_MAX = 256, DUMPS_MAX = 6 };
 
 struct query {
     uint16_t type, flags;
@@ -91,6 +91,20 @@ static void add_element(struct nftnl_set_elem *e, void *sum)
     *(uint64_t *)sum += hs_hash(key, key != NULL ? n : 0);
 }
 
+/* The kernel resizes a set in the background, and a dump at that time repeats or skips elements. */
+static int add_set(struct mnl_socket *nl, const struct ruleset *r, const char *set, uint64_t *out)
+{
+    uint64_t sum = 0, before = 1;
+    int err = 0;
+    for (int i = 0; i < DUMPS_MAX && err == 0 && sum != before; i++) {
+        before = sum;
+        sum = 0;
+        err = each_element(nl, r, set, (struct visitor){add_element, &sum});
+    }
+    *out += sum;
+    return err;
+}
+
 int readback_fingerprint(struct mnl_socket *nl, const struct ruleset *r, uint64_t *out)
 {
     static const struct query queries[] = {
@@ -106,7 +120,7 @@ int readback_fingerprint(struct mnl_socket *nl, const struct ruleset *r, uint64_
     for (size_t i = 0; i < sizeof(queries) / sizeof(queries[0]) && err == 0; i++)
         err = ask(nl, r->name, &queries[i], add_object, out);
     for (size_t i = 0; i < sizeof(sets) / sizeof(sets[0]) && err == 0; i++)
-        err = each_element(nl, r, sets[i], (struct visitor){add_element, out});
+        err = add_set(nl, r, sets[i], out);
     return err;
 }
 

@@ -204,7 +204,8 @@ END_TEST
 START_TEST(only_the_servers_own_addresses_are_closed)
 {
     static struct exemption v[HS_AGENT_FOR_MAX] = {{.ports = {{PORT}, 1}}};
-    v[0].binds = (struct binds){{true, _i == 1}, {{at("127.0.0.1", 0).sin6_addr}, 1}};
+    v[0].binds = (struct binds){.is_narrow = {true, _i == 1},
+                                .addresses = {{at("127.0.0.1", 0).sin6_addr}, 1}};
     ck_assert_int_eq(fence_exempt(fence, v), 0);
     enforce(LONG_MS);
     struct sockaddr_in6 other = at("127.0.0.2", PORT);
@@ -260,7 +261,7 @@ START_TEST(the_largest_set_of_exemptions_fits)
             ports_add(&v[i].ports, 1000 + i * PORTS_MAX + k);
         for (uint8_t k = 0; k < HS_LEASE_GUARDS_MAX; k++)
             addresses_add(&v[i].addresses, &(struct in6_addr){.s6_addr = {0xfd, k}});
-        v[i].binds = (struct binds){{true, true}, v[i].addresses};
+        v[i].binds = (struct binds){.is_narrow = {true, true}, .addresses = v[i].addresses};
         v[i].binds.addresses.n = BINDS_MAX;
         for (uint16_t k = 0; k < CONNECTIONS_MAX; k++)
             connections_add(&v[i].connections,
