@@ -236,6 +236,16 @@ static void settle(uint64_t seed)
     ck_abort_msg("seed %llu: a master stays closed or without a lease", (unsigned long long)seed);
 }
 
+/* With a fast disk and network, only the grantors' margin separates an order from an open port. */
+static void race_the_clocks(void)
+{
+    w.disk_ms = 1;
+    hosts_run(&w,
+              INT64_C(2) * HOSTS_TIMEOUT_MS); /* the guards leave a shard alone after a failover */
+    hosts_isolate(&w, master_host(), true);
+    hosts_run(&w, INT64_C(2) * HOSTS_LEASE_MS);
+}
+
 static uint64_t setting(const char *name, uint64_t otherwise)
 {
     const char *text = getenv(name);
@@ -249,10 +259,11 @@ START_TEST(two_masters_are_never_open_and_every_master_is_leased_again)
     for (uint64_t seed = first; seed < first + runs; seed++) {
         play(seed);
         settle(seed);
-        ck_assert_msg(w.broken[0] == '\0', "seed %llu is unsafe: %s", (unsigned long long)seed,
-                      w.broken);
         orders += (uint64_t)w.orders;
         failovers += (uint64_t)w.failovers;
+        race_the_clocks();
+        ck_assert_msg(w.broken[0] == '\0', "seed %llu is unsafe: %s", (unsigned long long)seed,
+                      w.broken);
         hosts_fini(&w);
     }
     printf("%llu scenarios, %llu orders, %llu failovers\n", (unsigned long long)runs,
