@@ -42,11 +42,11 @@ static void note(struct hosts *w, int host, const struct hs_guard_action *a)
 {
     hosts_trace(w, "guard %d: note %d, hold %s, revoked %d", host, (int)a->note,
                 hs_guard_hold_name(a->hold), a->is_revoked);
-    if (a->note != HS_GUARD_NOTE_TOLD || !a->is_revoked)
+    if ((a->note != HS_GUARD_NOTE_DEAD && a->note != HS_GUARD_NOTE_TOLD) || !a->is_revoked)
         return;
     int server = hosts_number(&hs_guard_node(w->hosts[host].guard, a->master)->id);
     if (hosts_takes_writes(w, server))
-        hosts_breach(w, "an order was sent while the master was open", server);
+        hosts_breach(w, "a guard relied on a revocation while the master was open", server);
 }
 
 static void perform(struct hosts *w, int host, const struct hs_guard_action *a)
