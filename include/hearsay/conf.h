@@ -121,6 +121,7 @@ struct hs_conf {
     char guard_zone[256], guard_auth_user[256], guard_auth_pass[513];
     struct hs_ranges guard_auth_networks; /* ask hs_conf_guard_auth_allows() */
     uint32_t guard_silent_after_ms;       /* 0: silence is left to the servers */
+    uint32_t guard_restart_grace_ms;
     char guard_fence_script[HS_PATH_MAX];
     uint32_t guard_block_period_s, guard_max_failovers; /* of one node; a minute */
     /* the host agent */

@@ -3,7 +3,8 @@
  *
  * Every guard runs one instance. The caller feeds it what the connections show, and performs the
  * actions. A master is replaced only when its process is known to have exited or lost its data,
- * or when its lease has been revoked. See docs/internals/guard.md.
+ * or when its lease has been revoked, and only with every proof of proofs.c. See
+ * docs/internals/guard.md.
  *
  * Pure: no clock, no entropy, no allocation, no I/O.
  * Threads: the caller serializes all calls.
@@ -29,8 +30,9 @@ struct hs_guard_conf {
     bool acts;       /* false: everything but the order */
     uint32_t quorum; /* guards that must agree; 0: a majority of the known guards */
     uint32_t silent_after_ms;
-    uint32_t block_ms;      /* between two failovers of the same node */
-    uint32_t failovers_max; /* per minute, in the whole cluster */
+    uint32_t restart_grace_ms; /* for a crashed master that has persistence */
+    uint32_t block_ms;         /* between two failovers of the same node */
+    uint32_t failovers_max;    /* per minute, in the whole cluster */
     uint32_t node_timeout_ms;
     bool has_fence;               /* a fence script is configured */
     char zone[HS_GUARD_ZONE_LEN]; /* "" if not configured */
@@ -43,6 +45,25 @@ struct hs_guard *hs_guard_init(void *memory, uint32_t nodes_max, const struct hs
                                hs_mono now);
 /* Before the first view: that node was a guard when this one last ran. */
 void hs_guard_know(struct hs_guard *g, const struct hs_node_id *id);
+
+enum { HS_GUARD_ELECTIONS_MAX = 64 }; /* further nodes are forgotten in a restart */
+
+/* What recent elections still prevent. */
+struct hs_guard_elections {
+    uint64_t epoch; /* the highest config epoch; 0: unknown */
+    uint32_t n;
+    struct hs_guard_election {
+        struct hs_node_id id;
+        int64_t blocked_ms,
+            barred_ms; /* until it can be replaced again; until it can stand again */
+    } v[HS_GUARD_ELECTIONS_MAX];
+};
+
+void hs_guard_elections(const struct hs_guard *g, struct hs_guard_elections *out);
+/* Changes with every election, and not with the passing of time. */
+uint64_t hs_guard_elections_version(const struct hs_guard *g);
+/* Before the first view: the elections that this guard knew when it last ran. */
+void hs_guard_recall(struct hs_guard *g, const struct hs_guard_elections *e);
 
 /* ---- nodes, by an index that is stable while they are in the view ---- */
 
@@ -63,6 +84,8 @@ struct hs_guard_node {
     hs_ix master;    /* of a replica, or HS_NIL */
     uint32_t life;   /* changes when another node takes this index */
     bool nofailover; /* the nofailover flag in the view */
+    uint16_t slots_n;
+    uint64_t epoch; /* of a master */
 };
 
 uint32_t hs_guard_nodes(const struct hs_guard *g); /* indexes in use are below this */
@@ -124,6 +147,8 @@ struct hs_guard_settings {
     uint32_t min_replicas;       /* min-replicas-to-write; 0 if min-replicas-max-lag is 0 */
     uint32_t node_timeout_ms;    /* cluster-node-timeout */
     uint32_t manual_failover_ms; /* cluster-manual-failover-timeout */
+    uint32_t databases;          /* cluster-databases */
+    uint64_t login;              /* hash of masteruser, and of masterauth if that was read */
 };
 
 /* What a server could carry as a master, from the complete INFO. */
@@ -131,9 +156,35 @@ struct hs_guard_health {
     bool is_known;
     bool has_disk_error; /* its last save or AOF write failed */
     bool refuses_writes; /* MISCONF, or CLIENT PAUSE */
+    bool is_volatile;    /* it is known to have neither an AOF nor save points */
     bool evicts;
     uint64_t policy;            /* hash of maxmemory-policy */
     int64_t memory, memory_max; /* what counts toward maxmemory; maxmemory, 0 for no limit */
+    int64_t clients, clients_max;
+    uint64_t modules; /* hash of the names of its modules, other than built-in ones */
+};
+
+enum { HS_GUARD_DOUBTS_MAX = 16 };
+
+enum hs_guard_doubt_flag {
+    HS_GUARD_DOUBT_LINK = 1,  /* the server has no working link to the node */
+    HS_GUARD_DOUBT_PING = 2,  /* a PING to the node is pending */
+    HS_GUARD_DOUBT_ROLE = 4,  /* it does not know this replica under the view's master */
+    HS_GUARD_DOUBT_SLOTS = 8, /* a replica knows older slots of this master, or a voter newer */
+    HS_GUARD_DOUBT_MIGRATION = 16, /* it migrates a slot to or from the node */
+};
+
+/* Where a server's CLUSTER NODES differs from the view in a way that matters to an election. A
+ * replica is compared on masters and on itself, and a master on replicas and on slots. */
+struct hs_guard_listing {
+    bool has_open_slots; /* of its own, which it migrates or imports */
+    bool is_partial;     /* there were more doubts */
+    uint32_t linked_n;   /* masters to which it has a link */
+    uint32_t doubts_n;
+    struct hs_guard_doubt {
+        hs_ix node;
+        unsigned flags;
+    } doubts[HS_GUARD_DOUBTS_MAX];
 };
 
 /* What INFO says. */
@@ -161,6 +212,12 @@ struct hs_guard_info {
     bool has_settings;         /* the settings were requested together with this reply */
     struct hs_guard_settings settings;
     struct hs_guard_health health; /* valid whenever `keys` is */
+    uint32_t format; /* grows with the RDB version within Redis, and within Valkey; 0: unknown */
+    bool is_valkey;
+    bool writes_older_formats; /* for older replicas (Valkey from 9.1 on) */
+    bool knows_migrations;     /* its master replicates CLUSTER SETSLOT (Valkey from 8.0 on) */
+    bool has_listing;          /* CLUSTER NODES was read together with this reply */
+    struct hs_guard_listing listing;
 };
 
 enum hs_guard_tried {
@@ -179,6 +236,7 @@ enum hs_guard_event_type {
     HS_GUARD_EV_LOST,    /* node: the command connection closed */
     HS_GUARD_EV_TRIED,   /* node, bus, tried: a new connection */
     HS_GUARD_EV_ALIVE,   /* node: it answered something */
+    HS_GUARD_EV_UNFIT,   /* node: it answered with an error such as BUSY or LOADING */
     HS_GUARD_EV_QUIET,   /* node: it has not answered for a second */
     HS_GUARD_EV_INFO,    /* node, info */
     HS_GUARD_EV_DENIED,  /* node: it answers, but gives us no INFO */
@@ -225,24 +283,33 @@ enum hs_guard_hold {
     HS_GUARD_BLOCKED,  /* it was replaced a moment ago: voters would refuse */
     HS_GUARD_TOO_MANY, /* failovers in this minute */
     HS_GUARD_SERVERS,  /* the servers have marked it failed: they elect by themselves */
-    /* About its replicas: in ascending order of closeness to eligibility. */
+    HS_GUARD_GRACE,    /* guard-restart-grace has not passed */
+    /* About its replicas: in ascending order of closeness to a promotion. */
     HS_GUARD_NO_REPLICA, /* there is none */
     HS_GUARD_NO_ANSWER,
     HS_GUARD_NO_FAILOVER, /* cluster-replica-no-failover */
-    HS_GUARD_NO_DATA,     /* its first copy has not ended */
+    HS_GUARD_NO_DATA,     /* it has no complete copy */
     HS_GUARD_LINK_DOWN,   /* it lost its master while that still answered */
     HS_GUARD_BEHIND,      /* it could not keep up with it */
     HS_GUARD_SYNCING,     /* a new copy is on its way, or being loaded */
     HS_GUARD_STALE,       /* the replica's data is older than its validity factor allows */
+    HS_GUARD_AHEAD,       /* a replica that cannot be promoted has more data */
+    HS_GUARD_UNACCOUNTED, /* a replica that is down or has restarted may have had more data */
+    HS_GUARD_LATE,        /* a replica has not reported its final offset yet */
     HS_GUARD_NO_MEMORY,   /* the replica would evict keys or refuse writes: maxmemory */
     HS_GUARD_READ_ONLY,   /* the replica would refuse writes: MISCONF, CLIENT PAUSE */
     HS_GUARD_NO_WRITES,   /* the replica would refuse writes: min-replicas-to-write */
-    HS_GUARD_TOO_NEW,     /* voters may still take it for a master */
-    HS_GUARD_LATE,        /* it is eligible, but another may have more data */
-    HS_GUARD_AHEAD,       /* a replica that is not eligible has more data */
-    HS_GUARD_UNACCOUNTED, /* a replica that is down or has restarted may have had more data */
+    HS_GUARD_NO_ROOM,     /* the replica would refuse clients: maxclients, cluster-databases */
+    HS_GUARD_NEWER,       /* a server of the shard cannot load the replica's snapshots */
+    HS_GUARD_MODULES,     /* the shard's servers have different modules */
+    HS_GUARD_LOGIN,       /* a server of the shard could not log in to the replica */
+    HS_GUARD_BARRED,      /* it stood for election so recently that it would not again */
+    HS_GUARD_VOTER_DISK,  /* a voter could not save its vote */
+    HS_GUARD_NO_VOTERS,   /* too few masters can vote */
+    HS_GUARD_TOO_NEW,     /* voters and replica disagree on its role or its slots */
+    HS_GUARD_NO_ROUTE,    /* it has working links to too few voters */
+    HS_GUARD_MIGRATING,   /* it does not know that a slot is being migrated */
     HS_GUARD_NO_RIGHTS,   /* it denies INFO; a member guard falls back to FAIL */
-    HS_GUARD_NO_VOTERS,   /* too few masters answer */
     HS_GUARD_NO_GUARDS,   /* too few guards agree */
     HS_GUARD_REPLACED,    /* a replica is master already: the next view will say so */
     HS_GUARD_STALLED,     /* this guard stalled and checks its evidence again */
@@ -260,6 +327,9 @@ enum hs_guard_hold {
 /* "no-usable-replica"; and a sentence. */
 const char *hs_guard_hold_name(enum hs_guard_hold h);
 const char *hs_guard_hold_text(enum hs_guard_hold h);
+/* The missing proof: "gone", "data", "stand-in", "election" or "operation". "-" if the guards hold
+ * for a reason of their own, such as a pause. */
+const char *hs_guard_hold_proof(enum hs_guard_hold h);
 
 enum hs_guard_note {
     HS_GUARD_NOTE_DEAD,     /* master: its process has exited */
@@ -275,6 +345,7 @@ enum hs_guard_note {
     HS_GUARD_NOTE_ZONES,     /* they became what hs_guard_zones() says */
     HS_GUARD_NOTE_SWITCHING, /* master, replica: the switchover was ordered */
     HS_GUARD_NOTE_SWITCHED,  /* it did so, or hold says why not: one for each EV_SWITCH */
+    HS_GUARD_NOTE_STRANDED,  /* master, replica: see hs_guard_survivor() */
     HS_GUARD_NOTES,
 };
 
@@ -304,6 +375,7 @@ struct hs_guard_action {
     bool is_revoked;    /* the proof is a revoked lease: the master may still run */
     bool is_reported;   /* the proof is the agent's report of the exit */
     bool with_settings; /* INFO, DATA: read the server's settings in the same round trip */
+    bool with_listing;  /* DATA: read the server's CLUSTER NODES too, as with_settings does */
     bool reconnect;     /* DATA: use a new connection if the current one is down or unanswered */
     uint32_t guards_n;  /* who agree */
     /* Since the first sign: when the crash was proven, when enough
@@ -344,7 +416,8 @@ struct hs_guard_cover {
     struct hs_lease_server state;
     enum hs_lease_cover cover;
     enum hs_guard_hold hold;
-    uint32_t lease_ms, reopen_ms; /* if leased */
+    uint32_t lease_ms, reopen_ms;   /* if leased */
+    int64_t closed_ms, opens_in_ms; /* if expired: since when, and until its fence times out */
 };
 void hs_guard_cover(const struct hs_guard *g, hs_ix ix, struct hs_guard_cover *out);
 
@@ -378,12 +451,16 @@ void hs_guard_zones(const struct hs_guard *g, struct hs_guard_zones *out);
 struct hs_guard_peer {
     hs_ix node;
     bool up, is_hindered;
+    uint32_t guards_n; /* the number of guards that it knows */
 };
 uint32_t hs_guard_peers(const struct hs_guard *g, struct hs_guard_peer out[HS_GUARDS_MAX]);
 
 /* The replica that would be promoted if this master crashed now, or HS_NIL with the reason.
- * Only conditions of the shard are considered. */
+ * The proofs are those of a failover. The state of the guards themselves is not considered. */
 hs_ix hs_guard_candidate(const struct hs_guard *g, hs_ix master, enum hs_guard_hold *why);
+/* The replica that has data of this failed master, if neither guards nor servers will promote any
+ * replica. Otherwise HS_NIL. */
+hs_ix hs_guard_survivor(const struct hs_guard *g, hs_ix master);
 /* What this guard knows about a master that is in trouble, or was until it was replaced. */
 enum hs_guard_verdict {
     HS_GUARD_VERDICT_NONE,

@@ -138,12 +138,13 @@ struct hs_guard_io_server {
     enum hs_guard_io_permission config, listing; /* to run CONFIG GET and CLUSTER NODES */
     bool is_no_guard;                            /* by its last answer */
     bool is_unwatched; /* a master that answers, but has no idle connection yet */
+    bool is_mistaken;  /* another node of any cluster answered at its address */
     bool is_hearsayd;
     bool is_proxied;     /* it listens on another port than the one it announces */
     bool needs_replicas; /* INFO shows that min-replicas-to-write is on */
     struct hs_guard_health health;
     bool has_settings; /* the following fields were read */
-    bool is_diskless, has_aof, has_memcheck;
+    bool is_diskless, has_aof, has_memcheck, flushes_before_load;
     uint32_t diskless_delay_s;
     struct hs_guard_settings settings;
 };

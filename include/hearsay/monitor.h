@@ -47,6 +47,10 @@ struct hs_wake *hs_monitor_wake(struct hs_monitor *m);
  * differs from the snapshot. Never blocks; repeated calls are merged and rate-limited. */
 void hs_monitor_refresh(struct hs_monitor *m, const struct hs_node_id *id);
 
+/* Resolves this server's name again, because another node or nobody answers at its address. Never
+ * blocks; a name is resolved at most once a second. */
+void hs_monitor_relocate(struct hs_monitor *m, const struct hs_node_id *id);
+
 enum hs_monitor_state {
     HS_MONITOR_SEARCHING, /* no server has described a cluster yet; the topology is empty */
     HS_MONITOR_FOLLOWING,

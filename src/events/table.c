@@ -56,9 +56,13 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
     [HS_EVENTS_GUARD_LOST] =
         {"+guard-lost", ABOUT STEPS "after_ms", true,
          "The replica did not win its election in time. The failover is left to the servers."},
-    [HS_EVENTS_GUARD_HELD] =
-        {"+guard-held", ABOUT "reason after_ms", true,
-         "This guard does not fail over a master that appears to have crashed; 'reason' says why."},
+    [HS_EVENTS_GUARD_HELD] = {"+guard-held", ABOUT "reason after_ms proof", true,
+                              "This guard does not fail over a master that appears to have "
+                              "crashed; 'reason' says why, and 'proof' names the missing proof."},
+    [HS_EVENTS_GUARD_STRANDED] =
+        {"+guard-stranded", ABOUT "replica replica_address", true,
+         "A master is down, and neither guards nor servers will promote the replica that has its "
+         "data. CLUSTER FAILOVER FORCE on that replica ends the outage."},
     [HS_EVENTS_GUARD_BACK] = {"+guard-back", ABOUT "after_ms", true,
                               "A crashed master came back before a failover was ordered."},
     [HS_EVENTS_GUARD_PAUSE] = {"+guard-pause", "left_s reason", true,

@@ -66,6 +66,8 @@ static const struct {
                                        "guard-max-failovers"},
     [HS_GUARD_SERVERS] = {"left-to-servers", "the servers have marked the master FAIL and run "
                                              "their own election"},
+    [HS_GUARD_GRACE] = {"restart-grace",
+                        "the master may still restart with its data within guard-restart-grace"},
     [HS_GUARD_NO_REPLICA] = {"no-replica", "the master has no replica"},
     [HS_GUARD_NO_ANSWER] = {"replica-silent", "no replica answers this guard"},
     [HS_GUARD_NO_FAILOVER] = {"replica-nofailover",
@@ -85,8 +87,29 @@ static const struct {
                             "failed or its clients are paused"},
     [HS_GUARD_NO_WRITES] = {"replica-min-replicas", "the promoted replica would refuse writes "
                                                     "because of min-replicas-to-write"},
-    [HS_GUARD_TOO_NEW] = {"replica-new", "the replica changed its role so recently that the "
-                                         "masters may refuse to vote for it"},
+    [HS_GUARD_NO_ROOM] = {"replica-limits", "the promoted replica would refuse clients (give it "
+                                            "the master's maxclients and cluster-databases)"},
+    [HS_GUARD_NEWER] = {"replica-version",
+                        "another server of the shard has an older version and could not load the "
+                        "replica's RDB format (finish the upgrade)"},
+    [HS_GUARD_MODULES] =
+        {"replica-modules",
+         "the servers of the shard have different modules (load the same modules on all of them)"},
+    [HS_GUARD_LOGIN] = {"replica-login",
+                        "another server of the shard could not log in to the replica (set the same "
+                        "masterauth and masteruser on masters and replicas)"},
+    [HS_GUARD_BARRED] = {"replica-barred", "the replica stood for election less than four node "
+                                           "timeouts ago, and would not stand again"},
+    [HS_GUARD_VOTER_DISK] = {"voter-disk", "another master cannot write to its disk, and would "
+                                           "exit when it saves its vote (fix that disk)"},
+    [HS_GUARD_TOO_NEW] = {"replica-new", "the masters may refuse to vote, because they and the "
+                                         "replica do not agree yet on its role or its slots"},
+    [HS_GUARD_NO_ROUTE] =
+        {"replica-cut-off",
+         "the replica has working bus links to too few masters (check the network between them)"},
+    [HS_GUARD_MIGRATING] = {"migrating",
+                            "a slot of this master is being migrated, which its replica does not "
+                            "know (let the resharding finish, or run redis-cli --cluster fix)"},
     [HS_GUARD_LATE] = {"replica-late", "a replica that may have more data is still busy"},
     [HS_GUARD_AHEAD] = {"replica-ahead",
                         "a replica that cannot be promoted has more data than the others"},
@@ -95,7 +118,7 @@ static const struct {
                               "confirmed writes that the others lack"},
     [HS_GUARD_NO_RIGHTS] = {"no-rights", "the replicas deny this guard the INFO command (check "
                                          "guard-auth-user and its ACL permissions)"},
-    [HS_GUARD_NO_VOTERS] = {"no-voters", "too few masters answer to elect a replica"},
+    [HS_GUARD_NO_VOTERS] = {"no-voters", "too few masters answer and can vote to elect a replica"},
     [HS_GUARD_NO_GUARDS] = {"no-guards", "too few guards agree to form a quorum"},
     [HS_GUARD_REPLACED] = {"replaced", "a replica has already been promoted"},
     [HS_GUARD_STALLED] = {"stalled", "this guard stalled and is checking its evidence again"},
@@ -117,6 +140,21 @@ const char *hs_guard_hold_name(enum hs_guard_hold h)
 const char *hs_guard_hold_text(enum hs_guard_hold h)
 {
     return h < HS_GUARD_HOLDS ? holds[h].text : "?";
+}
+
+const char *hs_guard_hold_proof(enum hs_guard_hold h)
+{
+    if (h == HS_GUARD_UNSURE || h == HS_GUARD_IS_ALIVE || h == HS_GUARD_GRACE ||
+        h == HS_GUARD_SILENT || h == HS_GUARD_BUSY)
+        return "gone";
+    if (h == HS_GUARD_NO_FAILOVER || (h >= HS_GUARD_NO_MEMORY && h <= HS_GUARD_LOGIN))
+        return "stand-in";
+    if (h == HS_GUARD_NO_RIGHTS || (h >= HS_GUARD_NO_REPLICA && h <= HS_GUARD_LATE))
+        return "data";
+    if (h == HS_GUARD_BLOCKED || h == HS_GUARD_SERVERS ||
+        (h >= HS_GUARD_BARRED && h <= HS_GUARD_NO_ROUTE))
+        return "election";
+    return h == HS_GUARD_MIGRATING ? "operation" : "-";
 }
 
 const char *hs_guard_verdict_name(enum hs_guard_verdict v)

@@ -58,7 +58,7 @@ void guard_investigate_by_agent(struct hs_guard *g, hs_ix ix)
     guard_confirm(g, ix);
     if (g->now >= s->next_probe_at && has_room(g, 2)) {
         if (s->state == SUSPECT_REVOKED)
-            guard_act(g, HS_GUARD_ACT_INFO, ix);
+            guard_act(g, n->contact == CONTACT_DOWN ? HS_GUARD_ACT_TRY : HS_GUARD_ACT_INFO, ix);
         guard_poll_replicas(g, ix, HS_GUARD_ACT_INFO);
     }
     wake_at(g, s->next_probe_at);

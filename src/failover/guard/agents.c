@@ -1,7 +1,7 @@
 /* agents.c - what agents report, and which masters the guard wants to hold a lease.
  *
  * A lease closes the master's port when its agent fails. The guard therefore asks for a lease only
- * while it could replace the master. Guards with the same view name the same terms.
+ * while every proof for a promotion is given. Guards with the same view name the same terms.
  */
 #include "guard_int.h"
 
@@ -186,6 +186,8 @@ void hs_guard_cover(const struct hs_guard *g, hs_ix ix, struct hs_guard_cover *o
         return;
     if (g->now >= lease.expires_at) {
         out->cover = HS_LEASE_COVER_EXPIRED;
+        out->closed_ms = g->now - lease.expires_at;
+        out->opens_in_ms = lease.fenced_until - g->now;
     } else if (out->cover == HS_LEASE_COVER_ARMING) {
         out->cover = HS_LEASE_COVER_LEASED;
         out->lease_ms = lease.terms->lease_ms;

@@ -66,6 +66,8 @@ static void on_attempt(struct hs_guard *g, hs_ix ix, enum port port, enum hs_gua
     if (n == NULL)
         return;
     if (outcome == HS_GUARD_ACCEPTED) {
+        if (port == PORT_BUS)
+            n->master.bus_at = g->now;
         if (is_suspect(n))
             on_accepted(g, ix);
         return;
@@ -173,13 +175,14 @@ void guard_connection_event(struct hs_guard *g, const struct hs_guard_event *e)
     case HS_GUARD_EV_QUIET:
         if (n->contact == CONTACT_UP)
             n->contact = CONTACT_QUIET;
-        if (!n->is_failed) /* otherwise the servers are already handling it */
+        if (!n->is_failed || n->master.awaits_retry) /* otherwise the servers handle it */
             guard_suspect(g, e->node);
         break;
     case HS_GUARD_EV_FENCED:
         n->suspect.fence.is_host_off = e->ok && is_suspect(n);
         break;
     default:
+        n->report.is_unfit = e->type == HS_GUARD_EV_UNFIT;
         on_reply(g, e->node);
     }
 }
@@ -234,6 +237,9 @@ static bool is_evidence_complete(struct hs_guard *g, const struct node *n)
         return false;
     if (is_disconnected(n))
         return links == LINKS_DOWN || (is_refused(client) && is_refused(bus));
+    /* The servers' verdict permits their own election, and so another attempt at a lost one. */
+    if (n->is_failed && n->master.awaits_retry && is_silent(n))
+        return true;
     return s->fence.is_host_off || (is_silent(n) && guard_is_silent_too_long(g, n));
 }
 

@@ -16,7 +16,6 @@ enum {
     RETRY_EAGER_MS = 2,
     RETRY_MS = 10,
     RETRY_REFUSED_MS = 1000,
-    LOST_TIMEOUTS = 4, /* node timeouts until a Redis replica starts another election */
 };
 
 static void enter(struct hs_guard *g, enum failover_state state)
@@ -132,8 +131,7 @@ static void ask_for_leases(struct hs_guard *g, bool is_renewal)
 static void request(struct hs_guard *g)
 {
     struct failover *f = &g->failover;
-    enum hs_guard_hold why =
-        is_proven(&g->nodes[f->master]) ? guard_hold(g, f->master, &f->replica) : HS_GUARD_IS_ALIVE;
+    enum hs_guard_hold why = guard_hold(g, f->master, false, &f->replica);
     if (!guard_may_proceed(g, why)) {
         hold(g, f->master, why);
         abandon(g);
@@ -203,8 +201,8 @@ static void finish(struct hs_guard *g, bool has_won)
     if (can_retry)
         guard_record_retry(g, f->master);
     else
-        guard_record_failover(g, f->master,
-                              has_won ? guard_block_ms(g) : LOST_TIMEOUTS * g->node_timeout_ms);
+        guard_record_failover(
+            g, f->master, has_won ? guard_block_ms(g) : GUARD_RETRY_TIMEOUTS * g->node_timeout_ms);
     for (uint32_t i = 0; i < g->peers_n; i++)
         guard_ask(g, &g->peers[i], can_retry ? HS_GUARD_RELEASE : HS_GUARD_DONE, f->master,
                   f->replica);
@@ -267,7 +265,7 @@ static hs_ix next_master(struct hs_guard *g)
             wake_at(g, start_at);
             continue;
         }
-        enum hs_guard_hold why = guard_hold(g, ix, &replica);
+        enum hs_guard_hold why = guard_hold(g, ix, false, &replica);
         if (!guard_may_proceed(g, why))
             hold(g, ix, why);
         else if (guard_is_confirmed(g, ix))

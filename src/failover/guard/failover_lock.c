@@ -67,13 +67,14 @@ void guard_record_retry(struct hs_guard *g, hs_ix master)
 {
     count_failover(g);
     g->nodes[master].suspect.next_failover_at = g->now + RETRY_MS;
+    g->nodes[master].master.awaits_retry = true;
 }
 
 void guard_record_failover(struct hs_guard *g, hs_ix master, int64_t block_ms)
 {
     struct node *n = &g->nodes[master];
     count_failover(g);
-    n->unblocked_at = later(n->unblocked_at, g->now + block_ms);
+    guard_block(g, n, block_ms);
     n->master.is_restart_pending = false;
     guard_dismiss(g, master);
 }

@@ -30,7 +30,7 @@ void guard_fence(struct hs_guard *g, hs_ix ix)
     struct fence *f = &g->nodes[ix].suspect.fence;
     hs_ix replica;
     if (!g->conf.has_fence || !g->conf.acts || f->is_host_off || !has_room(g, HS_GUARDS_MAX + 1) ||
-        !guard_may_proceed(g, guard_hold(g, ix, &replica)))
+        !guard_may_proceed(g, guard_hold(g, ix, true, &replica)))
         return;
     /* Whatever interrupted the poll may have changed the answers. */
     if (f->poll_began_at == NEVER || g->now - f->next_poll_at > WITNESS_MS) {

@@ -113,6 +113,7 @@ static void dispatch(struct hs_guard *g, const struct hs_guard_event *e)
     case HS_GUARD_EV_LOST:
     case HS_GUARD_EV_TRIED:
     case HS_GUARD_EV_ALIVE:
+    case HS_GUARD_EV_UNFIT:
     case HS_GUARD_EV_QUIET:
     case HS_GUARD_EV_INFO:
     case HS_GUARD_EV_DENIED:
@@ -177,6 +178,7 @@ void hs_guard_step(struct hs_guard *g, const struct hs_guard_event *e, hs_mono n
         guard_switchover_step(g);
         guard_failover_step(g);
         guard_meet(g);
+        guard_report_stranded(g);
     }
     g->out = NULL;
 }

@@ -32,6 +32,37 @@ bool guard_has_moved(const struct hs_guard *g, const struct node *replica);
 void guard_watch_streams(struct hs_guard *g, const struct node *master);
 /* Whether the replica has since reported for that long that nothing arrives. */
 bool guard_is_steady(const struct node *replica, int64_t ms);
+
+/* ---- listing.c ---- */
+void guard_record_listing(struct hs_guard *g, struct node *n, const struct hs_guard_listing *l);
+/* Whether the server's listing is newer than the last change of that node. */
+bool guard_has_listed(const struct node *server, const struct node *about);
+/* HS_GUARD_DOUBT_* flags; 0 unless guard_has_listed(). */
+unsigned guard_doubts(const struct hs_guard *g, const struct node *server,
+                      const struct node *about);
+
+/* ---- elections.c ---- */
+/* Nobody replaces this master for that long. */
+void guard_block(struct hs_guard *g, struct node *master, int64_t ms);
+/* The node has stood for election. */
+void guard_bar(struct hs_guard *g, struct node *candidate);
+/* Call after each view. */
+void guard_review_elections(struct hs_guard *g);
+
+/* ---- stranded.c ---- */
+/* Whether the replica's data is too old for the servers' automatic failover. */
+bool guard_is_stale(const struct hs_guard *g, const struct node *replica);
+void guard_report_stranded(struct hs_guard *g);
+
+/* ---- proof_election.c ---- */
+/* What prevents any replica of this master from being elected by an order. */
+enum hs_guard_hold guard_election_hold(const struct hs_guard *g, const struct node *master);
+
+/* ---- voters.c ---- */
+/* Whether the master seemed able to vote at its last reply. */
+bool guard_is_serving(const struct hs_guard *g, const struct node *n);
+/* The same, but during an investigation only a reply since the latest crash counts. */
+bool guard_can_vote(const struct hs_guard *g, const struct node *n);
 /* The number of masters with slots; `up` receives how many of them can vote. */
 uint32_t guard_voters(const struct hs_guard *g, uint32_t *up);
 bool guard_has_voters(const struct hs_guard *g);
@@ -99,8 +130,10 @@ void guard_fence(struct hs_guard *g, hs_ix ix);
 void guard_fence_answer(struct hs_guard *g, uint32_t peer, enum hs_guard_word word, hs_ix master);
 
 /* ---- candidate.c ---- */
-/* What prevents a failover of this master now. `replica` receives the candidate. */
-enum hs_guard_hold guard_hold(const struct hs_guard *g, hs_ix master, hs_ix *replica);
+/* What prevents a failover of this master now. `replica` receives the candidate. A forecast
+ * assumes that the master is gone. */
+enum hs_guard_hold guard_hold(const struct hs_guard *g, hs_ix master, bool is_forecast,
+                              hs_ix *replica);
 /* The part of guard_hold() that depends on neither replicas nor voters. */
 enum hs_guard_hold guard_policy_hold(const struct hs_guard *g, const struct node *master);
 /* Whether a failover can proceed with this result of guard_hold(). */

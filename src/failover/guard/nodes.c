@@ -65,7 +65,10 @@ const struct master_role guard_new_master_role = {.closed_at = NEVER,
                                                   .exited_at = NEVER,
                                                   .started_at = NEVER,
                                                   .acquitted_at = NEVER,
-                                                  .offset_at = NEVER};
+                                                  .offset_at = NEVER,
+                                                  .due_at = NEVER,
+                                                  .migrating_at = NEVER,
+                                                  .bus_at = NEVER};
 
 /* A free index has no history, except for the number that tells its occupants apart. */
 static void reset_node(struct node *n, uint32_t life)
@@ -79,9 +82,12 @@ static void reset_node(struct node *n, uint32_t life)
         .crashed_at = NEVER,
         .met_at = NEVER,
         .unblocked_at = NEVER,
+        .barred_until = NEVER,
+        .changed_at = NEVER,
         .report = {.info_at = NEVER,
                    .data_at = NEVER,
                    .settings_at = NEVER,
+                   .listing_at = NEVER,
                    .downs = -1,
                    .refused_at = NEVER},
         .agent = {.heard_at = NEVER},

@@ -126,6 +126,7 @@ uint32_t hs_guard_peers(const struct hs_guard *g, struct hs_guard_peer out[HS_GU
             .node = g->peers[i].node,
             .up = g->peers[i].up,
             .is_hindered = g->peers[i].is_hindered,
+            .guards_n = g->peers[i].guards_n,
         };
     return g->peers_n;
 }

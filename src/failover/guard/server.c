@@ -1,13 +1,8 @@
-/* server.c - what servers report about themselves, and which masters can vote.
+/* server.c - what servers report about themselves.
  */
 #include "guard_int.h"
 
-enum {
-    VOTER_START_MS = 2000,  /* a restarted master does not vote for this long */
-    VOTER_SILENT_MS = 1000, /* during an investigation, an older reply does not count */
-    VOTER_PING_MS = 300,
-    CLUSTERDOWN_MS = 25000, /* the error counter is read every ten seconds */
-};
+enum { CLUSTERDOWN_MS = 25000 }; /* the error counter is read every ten seconds */
 
 static bool has_address(const struct node *n, const struct hs_guard_info *i)
 {
@@ -66,6 +61,7 @@ static void sample_offset(const struct hs_guard *g, struct master_role *m, int64
     else if (g->now - m->offset_at < GUARD_LAG_MS)
         return;
     m->due_offset = m->offset;
+    m->due_at = m->offset_at;
     m->offset = offset;
     m->offset_at = g->now;
 }
@@ -90,7 +86,7 @@ static void record_link(const struct hs_guard *g, struct node *n, const struct h
     if (is_redirected && !names_its_master(g, n) && !guard_has_moved(g, n))
         n->replica.has_copy = false;
     n->replica.has_copy |= i->link_up && !guard_has_moved(g, n);
-    if (i->link_up)
+    if (i->link_up || (i->was_synced && i->offset > old->offset)) /* it was linked meanwhile */
         n->replica.ceiling = -1;
     if (i->link_up && n->report.data_at == g->now) {
         n->replica.keys = i->keys;
@@ -154,9 +150,11 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         n->master.is_restart_pending = true;
         n->master.exited_at = later(r->info_at, n->master.closed_at);
         n->master.started_at = n->returned_at = g->now;
-        r->data_at = NEVER;
+        r->data_at = n->barred_until = NEVER;
+        n->master.awaits_retry = false;
+        g->elections_version++;
     }
-    if (info->up_s * 1000 >= VOTER_START_MS)
+    if (info->up_s * 1000 >= GUARD_VOTER_START_MS)
         n->returned_at = NEVER;
     r->info = *info;
     r->info_at = g->now;
@@ -172,6 +170,9 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
     }
     if (info->has_settings)
         record_settings(g, n, &info->settings);
+    if (info->has_listing)
+        guard_record_listing(g, n, &info->listing);
+    r->is_unfit = r->info.is_loading;
     record_downs(g, r, info->downs);
     record_link(g, n, &old);
     if (n->suspect.state == SUSPECT_REVOKED && n->suspect.fenced_offset < 0)
@@ -191,60 +192,4 @@ bool hs_guard_answers(const struct hs_guard *g, hs_ix ix)
 {
     HS_ASSERT(ix < g->nodes_n);
     return g->nodes[ix].contact == CONTACT_UP;
-}
-
-/* ---- voters ---- */
-
-/* A master that lost its data still votes. */
-static bool is_running(const struct node *n)
-{
-    return !is_suspect(n) || is_restarted(n);
-}
-
-/* Masters often die together, so only a reply since the latest crash shows that one can vote. */
-static bool can_vote(const struct hs_guard *g, const struct node *n)
-{
-    if (!is_running(n) || n->contact != CONTACT_UP || n->is_failed ||
-        g->now - n->returned_at < VOTER_START_MS)
-        return false;
-    return g->suspects_n == 0 ||
-           (n->answered_at >= g->last_close_at && g->now - n->answered_at <= VOTER_SILENT_MS);
-}
-
-uint32_t guard_voters(const struct hs_guard *g, uint32_t *up)
-{
-    uint32_t n = 0;
-    *up = 0;
-    for (hs_ix ix = 0; ix < g->nodes_n; ix++) {
-        if (g->nodes[ix].is.kind != HS_GUARD_MASTER)
-            continue;
-        n++;
-        *up += can_vote(g, &g->nodes[ix]);
-    }
-    return n;
-}
-
-bool guard_has_voters(const struct hs_guard *g)
-{
-    uint32_t up, all = guard_voters(g, &up);
-    return up > all / 2;
-}
-
-/* A large cluster takes several steps per round. */
-void guard_ping_voters(struct hs_guard *g)
-{
-    if (g->suspects_n == 0)
-        return;
-    if (g->ping_cursor == HS_NIL && g->now >= g->next_ping_at) {
-        g->next_ping_at = g->now + VOTER_PING_MS;
-        g->ping_cursor = 0;
-    }
-    while (g->ping_cursor < g->nodes_n && has_room(g, GUARD_FAILOVER_ROOM + 1)) {
-        hs_ix ix = g->ping_cursor++;
-        if (g->nodes[ix].is.kind == HS_GUARD_MASTER && is_running(&g->nodes[ix]))
-            guard_act(g, HS_GUARD_ACT_PING, ix);
-    }
-    if (g->ping_cursor >= g->nodes_n)
-        g->ping_cursor = HS_NIL;
-    wake_at(g, g->ping_cursor == HS_NIL ? g->next_ping_at : g->now);
 }

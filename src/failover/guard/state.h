@@ -22,6 +22,8 @@ enum {
     GUARD_SLOW_REPLY_MS = 300,   /* how long a failover waits for a busy replica or guard */
     GUARD_ELECTION_MS = 2000,    /* an election that takes longer counts as lost */
     GUARD_VANISHED_MS = 400,     /* a link that is silent this long has had a TCP retransmission */
+    GUARD_RETRY_TIMEOUTS = 4,    /* node timeouts until a Redis replica starts another election */
+    GUARD_VOTER_START_MS = 2000, /* a restarted master does not vote for this long */
     GUARD_ATTEMPTS = 2,          /* consecutive failures per port that count as evidence */
     GUARD_ACTS_MAX = 1024,       /* failovers remembered; also caps guard-max-failovers */
     GUARD_FAILOVER_ROOM = 2 * HS_GUARDS_MAX + 8, /* actions that one failover step can emit */
@@ -82,6 +84,9 @@ struct report {
     int64_t info_at, data_at; /* the last INFO; the last INFO with key counts */
     struct hs_guard_settings settings;
     int64_t settings_at;
+    struct hs_guard_listing listing;
+    int64_t listing_at;
+    bool is_unfit;      /* its last reply was an error such as BUSY */
     bool is_denied;     /* it refuses INFO */
     int64_t downs;      /* its count of CLUSTERDOWN replies, or -1 */
     int64_t refused_at; /* when that count last grew */
@@ -111,7 +116,11 @@ struct master_role {
     int64_t acquitted_at;          /* when an investigation last found it alive */
     bool is_outage_reported;       /* an event has said that it does not answer */
     int64_t offset, offset_at;     /* replication offset, sampled every GUARD_LAG_MS */
-    int64_t due_offset;            /* the previous sample, which replicas must have reached */
+    int64_t due_offset, due_at;    /* the previous sample, which replicas must have reached */
+    int64_t migrating_at; /* when it or another master last listed a migration between them */
+    int64_t bus_at;       /* when its bus port last accepted a connection */
+    bool awaits_retry;    /* its replica lost an election, and would follow another order */
+    bool is_stranded;     /* an event has named its survivor */
 };
 
 /* The last report of the agent on a server's host. */
@@ -135,6 +144,8 @@ struct node {
     int64_t crashed_at;   /* first sign of a proven crash; NEVER once it runs again */
     int64_t met_at;       /* when it was last asked whether it is a guard */
     int64_t unblocked_at; /* no failover of this node before then */
+    int64_t barred_until; /* it starts no election before then */
+    int64_t changed_at;   /* its role, master or slots in the view */
     struct report report;
     struct agent agent;
     struct replica_role replica;
@@ -243,6 +254,12 @@ struct hs_guard {
     struct lease lease;
     int64_t acts[GUARD_ACTS_MAX]; /* a ring with the times of the cluster's failovers */
     uint32_t acts_n;
+
+    struct hs_guard_elections recalled; /* from before the last restart */
+    int64_t recalled_at;
+    bool has_masters; /* a view has had masters, so `recalled` is applied */
+    uint64_t epoch, elections_version;
+    int64_t next_stranded_at;
 
     struct hs_guard_pause pause;
     int64_t pause_ends_at;

@@ -103,6 +103,7 @@ void guard_acquit(struct hs_guard *g, hs_ix ix)
         guard_note(g, HS_GUARD_NOTE_BACK, ix, HS_GUARD_IS_ALIVE);
     n->crashed_at = NEVER;
     n->master.acquitted_at = g->now;
+    n->master.awaits_retry = false;
     guard_dismiss(g, ix);
 }
 
@@ -168,7 +169,9 @@ void guard_poll_replicas(struct hs_guard *g, hs_ix ix, enum hs_guard_action_type
 {
     struct node *n = &g->nodes[ix];
     struct suspect *s = &n->suspect;
-    bool with_settings = s->state != SUSPECT_UNRESPONSIVE && g->now >= s->next_settings_at;
+    bool is_in_doubt = s->hold == HS_GUARD_NO_ROUTE || s->hold == HS_GUARD_TOO_NEW;
+    bool with_settings =
+        s->state != SUSPECT_UNRESPONSIVE && (g->now >= s->next_settings_at || is_in_doubt);
     if (with_settings)
         s->next_settings_at = g->now + SETTINGS_MS;
     for (hs_ix r = n->replicas; r != HS_NIL && has_room(g, 1); r = g->nodes[r].replica.next)

@@ -29,8 +29,10 @@ static void change_kind(struct hs_guard *g, hs_ix ix, enum hs_guard_kind kind)
     if (n->is.kind == HS_GUARD_MASTER) {
         /* The voters have just voted about this node, and would refuse to do so again. */
         guard_dismiss(g, ix);
-        n->unblocked_at = later(n->unblocked_at, g->now + guard_block_ms(g));
+        guard_block(g, n, guard_block_ms(g));
     }
+    if (n->is.kind == HS_GUARD_REPLICA && kind == HS_GUARD_MASTER)
+        guard_bar(g, n);
     if (kind == HS_GUARD_REPLICA)
         n->replica.demoted_at = n->is_role_observed ? g->now : NEVER;
     if (kind != HS_GUARD_OTHER)
@@ -41,7 +43,9 @@ static void change_kind(struct hs_guard *g, hs_ix ix, enum hs_guard_kind kind)
         guard_failover_forget(g, g->self);
         g->self = ix;
     }
-    n->report.info_at = NEVER;
+    n->report.info_at = n->report.listing_at = NEVER;
+    n->report.listing = (struct hs_guard_listing){0};
+    n->changed_at = g->now;
     n->replica.has_copy = false;
     n->replica.ceiling = -1;
     n->master = guard_new_master_role;
@@ -75,6 +79,11 @@ static void update_node(struct hs_guard *g, const struct hs_topo_node *from,
     n->is.port = from->port;
     n->is.tls_port = from->tls_port;
     n->is.cport = from->cport;
+    if (kind == HS_GUARD_MASTER &&
+        (n->is.epoch != from->config_epoch || n->is.slots_n != from->slots_n))
+        n->changed_at = g->now;
+    n->is.epoch = from->config_epoch;
+    n->is.slots_n = from->slots_n;
     n->replicas = HS_NIL;
 }
 
@@ -114,8 +123,10 @@ static void link_replicas(struct hs_guard *g, const struct hs_topo *t)
         n->replica.has_copy &= master == n->is.master || took_over(g, master, n->is.master);
         if (n->is.master != HS_NIL && master != n->is.master)
             n->replica.moved_at = g->now;
-        if (master != n->is.master)
+        if (master != n->is.master) {
             n->replica.ceiling = -1;
+            n->changed_at = g->now;
+        }
         n->is.master = master;
         n->replica.has_copy |= guard_is_linked(g, n); /* its INFO was ahead of the view */
         if (master == HS_NIL)
@@ -141,5 +152,6 @@ void guard_view(struct hs_guard *g, const struct hs_topo *servers, const struct 
     g->members_n = servers->nodes_n;
     link_replicas(g, servers);
     guard_update_node_timeout(g);
+    guard_review_elections(g);
     g->has_view = true;
 }

@@ -42,8 +42,10 @@ struct conn *guard_io_dial(struct hs_guard_io *p, enum use use, hs_ix node, uint
                            bool *refused)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
+    const char *bus_ip = p->lanes[node].bus_ip;
+    bool is_bus = use == USE_SILENT || use == USE_TRY_BUS;
     struct hs_transport_conf to = {
-        .ip = n->ip,
+        .ip = is_bus && bus_ip[0] != '\0' ? bus_ip : n->ip,
         .port = port,
         .tls = tls ? p->conf.tls : NULL,
         .source_ip = p->settings.bind_source_addr,

@@ -49,6 +49,7 @@ const struct hs_guard_io_server *hs_guard_io_server(const struct hs_guard_io *p,
 void guard_io_publish(struct hs_guard_io *p, hs_ix node)
 {
     struct lane *l = &p->lanes[node];
+    l->status.is_mistaken = l->is_mistaken;
     l->status.config = l->config.state;
     l->status.listing = l->listing.state;
     hs_lock_take(p->lock);
@@ -61,6 +62,13 @@ void guard_io_refresh(struct hs_guard_io *p, hs_ix node)
     if (p->conf.monitor != NULL)
         hs_monitor_refresh(p->conf.monitor,
                            node != HS_NIL ? &hs_guard_node(p->guard, node)->id : NULL);
+}
+
+void guard_io_relocate(struct hs_guard_io *p, hs_ix node)
+{
+    const struct hs_guard_node *n = hs_guard_node(p->guard, node);
+    if (p->conf.monitor != NULL && guard_io_is_server(n->kind))
+        hs_monitor_relocate(p->conf.monitor, &n->id);
 }
 
 void guard_io_tell(struct hs_guard_io *p, const struct event *e)
@@ -104,6 +112,7 @@ void guard_io_ended(struct hs_guard_io *p, struct conn *c, bool refused)
         return;
     if (!c->up && c->use == USE_ASK) {
         p->lanes[node].status.link = HS_GUARD_IO_LINK_OK;
+        guard_io_relocate(p, node);
         guard_io_publish(p, node);
     }
     if (c->up && c->use == USE_ASK) {

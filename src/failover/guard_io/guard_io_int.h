@@ -65,7 +65,12 @@ struct lane {
     uint32_t major_version;            /* of Redis, on this connection; 0 until it is known */
     uint32_t min_replicas, max_lag_s;
     bool never_saves, ignores_rdb_error;
-    uint32_t rechecks_n; /* that it has served */
+    uint64_t user_hash, password_hash; /* of masteruser and masterauth; 0 until they are read */
+    uint64_t listed_in;                /* the last listing that had this node */
+    bool is_mistaken;                  /* another node answered at its address */
+    uint32_t bus_dials_n;              /* since it last had a silent connection */
+    char bus_ip[HS_IP_LEN];            /* where its bus port is, if not at its address */
+    uint32_t rechecks_n;               /* that it has served */
     int64_t recheck_at;
     bool is_trusted, may_log_in;  /* may_log_in: when the command connection was opened */
     struct hs_guard_node trusted; /* the address that is trusted */
@@ -93,8 +98,8 @@ struct trust {
     hs_ix source; /* of the last listing */
 };
 
-struct saved { /* what the state file holds */
-    uint64_t pause;
+struct saved {                 /* what the state file holds */
+    uint64_t pause, elections; /* their version numbers */
     uint32_t guards_n;
     struct hs_node_id guards[HS_GUARDS_MAX];
 };
@@ -152,6 +157,7 @@ struct hs_guard_io {
     int64_t clock_asked;
     bool runs_out;                 /* the order: who reads it later does not follow it */
     uint32_t servers_n, masters_n; /* of the last walk: they set the pace */
+    uint64_t listings_n;
     struct hs_node_id self;
     struct trust trust;
     struct saved saved, saving;
@@ -205,6 +211,8 @@ void guard_io_reap(struct hs_guard_io *p);
 void guard_io_reset_lanes(struct hs_guard_io *p);
 /* Replaces a command connection that is down or stuck. False if the current one is kept. */
 bool guard_io_reconnect(struct hs_guard_io *p, hs_ix node);
+/* Closes all connections to an address at which another node has answered. */
+void guard_io_drop_mistaken(struct hs_guard_io *p, hs_ix node);
 void guard_io_care(struct hs_guard_io *p);
 /* No connections, for as long as this is no guard. */
 void guard_io_rest(struct hs_guard_io *p);
@@ -249,9 +257,13 @@ void guard_io_settings_request(struct hs_guard_io *p, struct conn *c);
 void guard_io_settings_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r,
                              bool is_last);
 
+/* ---- promotion.c ---- */
+void guard_io_order(struct hs_guard_io *p, hs_ix replica);
+
 /* ---- listing.c ---- */
 /* Queues CLUSTER NODES, unless the server has refused it recently. */
 bool guard_io_listing_request(struct hs_guard_io *p, struct conn *c);
+void guard_io_listing_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r);
 
 /* ---- requests.c ---- */
 /* What is asked first on a new connection. */
@@ -264,7 +276,6 @@ void guard_io_ask_right(struct hs_guard_io *p, hs_ix node);
 void guard_io_ask_ping(struct hs_guard_io *p, hs_ix node);
 /* What changes seldom: whether its user still is one, and whether it serves. */
 void guard_io_ask_again(struct hs_guard_io *p, hs_ix node);
-void guard_io_order(struct hs_guard_io *p, hs_ix replica);
 void guard_io_switch(struct hs_guard_io *p, hs_ix replica);
 void guard_io_got_clock(struct hs_guard_io *p, hs_ix replica, const struct hs_reply *r);
 /* Gives up a replica that does not say its time. */
@@ -341,6 +352,8 @@ void guard_io_state_flush(struct hs_guard_io *p);
 void guard_io_publish(struct hs_guard_io *p, hs_ix node);
 /* Asks the monitor, if there is one, to poll this server now; HS_NIL for several servers. */
 void guard_io_refresh(struct hs_guard_io *p, hs_ix node);
+/* Asks the monitor, if there is one, to resolve the name of this server again. */
+void guard_io_relocate(struct hs_guard_io *p, hs_ix node);
 void guard_io_tell(struct hs_guard_io *p, const struct event *e);
 void guard_io_emit(struct hs_guard_io *p, hs_ix node, enum hs_guard_event_type type);
 void guard_io_tried(struct hs_guard_io *p, hs_ix node, bool bus, enum hs_guard_tried how);

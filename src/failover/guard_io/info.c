@@ -88,6 +88,47 @@ static void take_health(const struct field *f, struct hs_guard_health *h)
         h->policy = hash(f);
     } else if (is(f, "paused_actions")) {
         h->refuses_writes = !says(f, "none");
+    } else if (is(f, "connected_clients")) {
+        h->clients = number(f);
+    } else if (is(f, "maxclients")) {
+        h->clients_max = number(f);
+    } else if (is(f, "module")) {
+        struct hs_arg name = hs_text_value(f->value, ',', "name");
+        if (!hs_text_is(name, "lua") && !hs_text_is(name, "vectorset"))
+            h->modules ^= hs_hash(name.p, name.n);
+    }
+}
+
+/* "8.1.3" is 801. */
+static uint32_t version(const struct field *f)
+{
+    struct hs_arg rest = f->value;
+    uint64_t major, minor;
+    if (!hs_text_number(hs_text_cut(&rest, '.'), 999, &major) ||
+        !hs_text_number(hs_text_cut(&rest, '.'), 99, &minor))
+        return 0;
+    return (uint32_t)(100 * major + minor);
+}
+
+/* The RDB version of releases up to 8.0. Each later Redis release is assumed to have a new one. */
+static uint32_t redis_format(uint32_t v)
+{
+    return v == 0 ? 0 : v < 700 ? 9 : v < 702 ? 10 : v < 704 ? 11 : v <= 800 ? 12 : v;
+}
+
+/* Valkey and hearsayd report a fixed redis_version before their own. */
+static void take_version(const struct field *f, struct hs_guard_info *i)
+{
+    if (is(f, "redis_version")) {
+        i->format = redis_format(version(f));
+        i->is_valkey = i->restarts_a_vote = i->knows_migrations = i->writes_older_formats = false;
+    } else if (is(f, "valkey_version")) {
+        uint32_t v = version(f);
+        i->is_valkey = true;
+        i->format = v < 900 ? redis_format(702) : v / 100 * 100;
+        i->knows_migrations = v >= 800;
+        i->restarts_a_vote = v >= 801;
+        i->writes_older_formats = v >= 901;
     }
 }
 
@@ -100,9 +141,9 @@ static void take_extra(const struct field *f, struct info_extra *x)
     else if (is(f, "rdb_last_bgsave_status"))
         x->has_rdb_error = !says(f, "ok");
     else if (is(f, "aof_enabled")) /* it precedes the status */
-        x->has_aof_error = number(f) != 0;
+        x->has_aof = number(f) != 0;
     else if (is(f, "aof_last_write_status"))
-        x->has_aof_error &= !says(f, "ok");
+        x->has_aof_error = x->has_aof && !says(f, "ok");
     else if (is_replica_line(f))
         take_replica(f, x);
 }
@@ -149,9 +190,6 @@ static void take(const struct field *f, struct hs_guard_info *i)
         i->needs_replicas = true;
     else if (is(f, "uptime_in_seconds"))
         i->up_s = number(f);
-    else if (is(f, "valkey_version")) /* from 8.1, a second order restarts the election */
-        i->restarts_a_vote =
-            number(f) > 8 || (number(f) == 8 && f->value.n > 2 && f->value.p[2] > '0');
     else
         i->keys += keys(f);
 }
@@ -189,6 +227,7 @@ void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
     clear_sections(r, info);
     for (struct field f; hs_info_next(&rest, &f.name, &f.value);) {
         take(&f, info);
+        take_version(&f, info);
         take_health(&f, &info->health);
         take_extra(&f, extra);
     }

@@ -1,4 +1,5 @@
-/* listing.c - requests CLUSTER NODES from a server. */
+/* listing.c - a server's CLUSTER NODES: who the server is, and where it disagrees with the view.
+ */
 #include "guard_io_int.h"
 
 enum { LISTING_MAX = 8 * 1024 * 1024 }; /* bytes kept of one reply; later lines are ignored */
@@ -11,4 +12,121 @@ bool guard_io_listing_request(struct hs_guard_io *p, struct conn *c)
         return false;
     c->transport.replies.max = LISTING_MAX;
     return guard_io_send(p, c, ASKED_NODES, (const char *const[]){"CLUSTER", "NODES"}, 2);
+}
+
+static void doubt(struct hs_guard_listing *l, hs_ix node, unsigned flags)
+{
+    uint32_t i = 0;
+    if (flags == 0)
+        return;
+    while (i < l->doubts_n && l->doubts[i].node != node)
+        i++;
+    if (i == HS_GUARD_DOUBTS_MAX) {
+        l->is_partial = true;
+        return;
+    }
+    l->doubts_n += i == l->doubts_n;
+    l->doubts[i].node = node;
+    l->doubts[i].flags |= flags;
+}
+
+static unsigned link_doubts(const struct hs_nodes_line *line)
+{
+    if ((line->flags & HS_NODE_MYSELF) != 0)
+        return 0;
+    if (!line->is_connected || (line->flags & (HS_NODE_PFAIL | HS_NODE_NOADDR)) != 0)
+        return HS_GUARD_DOUBT_LINK;
+    return line->ping_sent_ms != 0 ? HS_GUARD_DOUBT_PING : 0;
+}
+
+static unsigned role_doubts(const struct hs_guard *g, const struct hs_guard_node *replica,
+                            const struct hs_nodes_line *line)
+{
+    bool agrees = (line->flags & HS_NODE_SLAVE) != 0 && line->has_master &&
+                  hs_guard_find(g, &line->master) == replica->master;
+    return agrees ? 0 : HS_GUARD_DOUBT_ROLE;
+}
+
+static unsigned replicas_doubts(const struct hs_guard *g, hs_ix source, hs_ix ix,
+                                const struct hs_nodes_line *line)
+{
+    const struct hs_guard_node *n = hs_guard_node(g, ix);
+    if (ix == source)
+        return role_doubts(g, n, line);
+    if (n->kind != HS_GUARD_MASTER)
+        return 0;
+    bool is_outdated = line->config_epoch < n->epoch || line->slots_n != n->slots_n;
+    return link_doubts(line) |
+           (ix == hs_guard_node(g, source)->master && is_outdated ? HS_GUARD_DOUBT_SLOTS : 0);
+}
+
+static unsigned voters_doubts(const struct hs_guard *g, hs_ix ix, const struct hs_nodes_line *line)
+{
+    const struct hs_guard_node *n = hs_guard_node(g, ix);
+    if (n->kind == HS_GUARD_REPLICA)
+        return link_doubts(line) | role_doubts(g, n, line);
+    return n->kind == HS_GUARD_MASTER && line->config_epoch > n->epoch ? HS_GUARD_DOUBT_SLOTS : 0;
+}
+
+static void take_open_slots(const struct hs_guard *g, struct hs_nodes_line *self,
+                            struct hs_guard_listing *out)
+{
+    for (struct hs_nodes_slots slots; hs_nodes_next_slots(self, &slots);) {
+        if (slots.kind == HS_SLOTS_OWNED)
+            continue;
+        hs_ix peer = hs_guard_find(g, &slots.peer);
+        out->has_open_slots = true;
+        if (peer != HS_NIL)
+            doubt(out, peer, HS_GUARD_DOUBT_MIGRATION);
+    }
+}
+
+static void compare(struct hs_guard_io *p, hs_ix source, const struct hs_reply *r,
+                    struct hs_guard_listing *out)
+{
+    const struct hs_guard *g = p->guard;
+    bool is_replica = hs_guard_node(g, source)->kind == HS_GUARD_REPLICA;
+    struct hs_nodes_reader nodes = {.rest = hs_text_lines(r)};
+    p->listings_n++;
+    for (struct hs_nodes_line line; hs_nodes_next(&nodes, &line);) {
+        hs_ix ix = hs_guard_find(g, &line.id);
+        if (ix == HS_NIL)
+            continue;
+        p->lanes[ix].listed_in = p->listings_n;
+        out->linked_n += hs_guard_node(g, ix)->kind == HS_GUARD_MASTER &&
+                         link_doubts(&line) != HS_GUARD_DOUBT_LINK;
+        doubt(out, ix,
+              is_replica ? replicas_doubts(g, source, ix, &line) : voters_doubts(g, ix, &line));
+    }
+    /* The server has forgotten these nodes, or has not met them yet. */
+    for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++)
+        if (p->lanes[ix].listed_in != p->listings_n &&
+            hs_guard_node(g, ix)->kind == (is_replica ? HS_GUARD_MASTER : HS_GUARD_REPLICA))
+            doubt(out, ix, HS_GUARD_DOUBT_LINK | HS_GUARD_DOUBT_ROLE);
+}
+
+void guard_io_listing_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
+{
+    struct lane *l = &p->lanes[c->node];
+    struct hs_nodes_line self;
+    if (guard_io_is_denial(r)) {
+        guard_io_permission_refused(p, &l->listing);
+        p->trust.is_listing_refused |= !l->wrong_user && !hs_reply_starts(r, "NOAUTH");
+        l->is_mistaken = false;
+    }
+    if (!hs_nodes_self(hs_text_lines(r), &self))
+        return;
+    l->listing.state = HS_GUARD_IO_GRANTED;
+    l->is_mistaken = hs_guard_find(p->guard, &self.id) != c->node;
+    if (l->is_mistaken) {
+        guard_io_drop_mistaken(p, c->node);
+        return;
+    }
+    guard_io_trust_listing(p, c->node, r, &self);
+    l->status.settings.knows_no_failover = true;
+    l->status.settings.no_failover = (self.flags & HS_NODE_NOFAILOVER) != 0;
+    l->info.has_listing = true;
+    l->info.listing = (struct hs_guard_listing){0};
+    take_open_slots(p->guard, &self, &l->info.listing);
+    compare(p, c->node, r, &l->info.listing);
 }

@@ -87,12 +87,27 @@ static void held(struct hs_guard_io *p, const struct hs_guard_action *a)
     char text[HS_EVENTS_TEXT_MAX];
     struct who m = guard_io_who(p, a->master);
     snprintf(text, sizeof(text),
-             "node=%s name=- address=%s role=master reason=%s after_ms=%" PRId64, m.id, m.address,
-             hs_guard_hold_name(a->hold), a->after_ms);
+             "node=%s name=- address=%s role=master reason=%s after_ms=%" PRId64 " proof=%s", m.id,
+             m.address, hs_guard_hold_name(a->hold), a->after_ms, hs_guard_hold_proof(a->hold));
     event(p, HS_EVENTS_GUARD_HELD, text);
     GUARD_IO_COUNT(p, HOLDS);
     hs_log(HS_LOG_WARNING, "Guard: no failover of master %s: %s", m.address,
            hs_guard_hold_text(a->hold));
+}
+
+static void stranded(struct hs_guard_io *p, const struct hs_guard_action *a)
+{
+    char text[HS_EVENTS_TEXT_MAX];
+    struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
+    snprintf(text, sizeof(text),
+             "node=%s name=- address=%s role=master replica=%s replica_address=%s", m.id, m.address,
+             r.id, r.address);
+    event(p, HS_EVENTS_GUARD_STRANDED, text);
+    hs_log(HS_LOG_WARNING,
+           "Guard: master %s is down. Its replica %s has data, but neither guards nor servers will "
+           "promote it. Start the master, or accept that data with CLUSTER FAILOVER FORCE on the "
+           "replica.",
+           m.address, r.address);
 }
 
 static void simple(struct hs_guard_io *p, const struct hs_guard_action *a, enum hs_events_kind kind)
@@ -139,14 +154,11 @@ void guard_io_note_cover(struct hs_guard_io *p, hs_ix master, const struct hs_gu
 
 static void paused(struct hs_guard_io *p)
 {
-    char text[HS_EVENTS_TEXT_MAX], reason[HS_GUARD_REASON_LEN];
+    char text[HS_EVENTS_TEXT_MAX], reason[3 * HS_GUARD_REASON_LEN];
     struct hs_guard_state s;
     hs_guard_state(hs_guard_io_begin(p), hs_clock().mono, &s);
     hs_guard_io_end(p);
-    snprintf(reason, sizeof(reason), "%s", s.pause.reason[0] != '\0' ? s.pause.reason : "-");
-    for (char *c = reason; *c != '\0'; c++)
-        if (*c <= ' ' || *c == '=' || *c == '"' || *c == '%')
-            *c = '_';
+    hs_percent_encode(s.pause.reason[0] != '\0' ? s.pause.reason : "-", reason, sizeof(reason));
     snprintf(text, sizeof(text), "left_s=%" PRId64 " reason=%s", (s.pause.left_ms + 999) / 1000,
              reason);
     event(p, HS_EVENTS_GUARD_PAUSE, text);
@@ -207,6 +219,9 @@ void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
         break;
     case HS_GUARD_NOTE_HELD:
         held(p, a);
+        break;
+    case HS_GUARD_NOTE_STRANDED:
+        stranded(p, a);
         break;
     case HS_GUARD_NOTE_PAUSE:
         paused(p);

@@ -32,7 +32,7 @@ static struct conn *dial(struct hs_guard_io *p, enum use use, hs_ix node)
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
     bool refused, tls = false, bus = use == USE_SILENT || use == USE_TRY_BUS;
     uint16_t port = bus ? n->cport : client_port(p, n, &tls);
-    if (p->lanes[node].is_foreign)
+    if (p->lanes[node].is_foreign || (p->lanes[node].is_mistaken && use != USE_ASK))
         return NULL;
     struct conn *c = guard_io_dial(p, use, node, port, tls && use == USE_ASK, &refused);
     if (refused)
@@ -60,10 +60,32 @@ static void close_all(struct hs_guard_io *p, struct lane *l)
     guard_io_close(p, l->tries[1]);
 }
 
+void guard_io_drop_mistaken(struct hs_guard_io *p, hs_ix node)
+{
+    close_all(p, &p->lanes[node]);
+    guard_io_emit(p, node, HS_GUARD_EV_LOST);
+    guard_io_relocate(p, node);
+}
+
 /* Spreads the nodes' first turns over one period. */
 static int64_t first(const struct hs_guard_io *p, hs_ix node, int64_t pace_ms)
 {
     return p->now + (int64_t)(node * 2654435761u >> 16) % pace_ms;
+}
+
+/* Valkey can announce another address to clients than it has on the bus. Its replicas connect to
+ * the bus address. While a master answers and its bus port does not, both addresses take turns. */
+static void try_other_bus_ip(struct hs_guard_io *p, struct lane *l, hs_ix node)
+{
+    bool has_other = l->bus_ip[0] != '\0';
+    l->bus_ip[0] = '\0';
+    for (hs_ix ix = 0; ix < hs_guard_nodes(p->guard) && !has_other; ix++) {
+        const struct hs_guard_node *n = hs_guard_node(p->guard, ix);
+        const struct hs_guard_info *i = &p->lanes[ix].info;
+        if (n->kind == HS_GUARD_REPLICA && n->master == node && i->link_up &&
+            hs_wire_ip_valid(i->master_ip))
+            memcpy(l->bus_ip, i->master_ip, sizeof(l->bus_ip));
+    }
 }
 
 static void care_silent(struct hs_guard_io *p, struct lane *l, hs_ix node)
@@ -79,6 +101,10 @@ static void care_silent(struct hs_guard_io *p, struct lane *l, hs_ix node)
     if (l->fresh != NULL || p->now < l->silent_at)
         return;
     int64_t pace_ms = guard_io_pace_ms(p->masters_n, GUARD_IO_RENEW_MS);
+    if (l->silent != NULL)
+        l->bus_dials_n = 0;
+    else if (l->status.is_unwatched && l->info.is_valkey && l->bus_dials_n++ > 0)
+        try_other_bus_ip(p, l, node);
     l->silent_at = l->silent == NULL ? first(p, node, pace_ms) : p->now + pace_ms;
     l->fresh = dial(p, USE_SILENT, node);
 }
@@ -130,6 +156,10 @@ static void open_ask(struct hs_guard_io *p, struct lane *l, hs_ix node)
     enum hs_guard_io_link link = obstacle(p, l, n);
     if (l->users_n != p->users_n || l->wrong_user)
         l->config = l->listing = (struct permission){0};
+    if (strcmp(l->ip, n->ip) != 0) {
+        l->is_mistaken = false;
+        l->bus_ip[0] = '\0';
+    }
     l->kind = n->kind;
     l->may_log_in = guard_io_access(p, node) == HS_GUARD_IO_ACCESS_OK;
     l->users_n = p->users_n;

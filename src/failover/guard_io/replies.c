@@ -52,12 +52,13 @@ static bool contradicts_view(const struct hs_guard_io *p, hs_ix node,
 }
 
 /* The servers' rule for MISCONF. */
-static void take_disk_errors(struct lane *l, const struct info_extra *x)
+static void take_persistence(struct lane *l, const struct info_extra *x)
 {
     struct hs_guard_health *h = &l->info.health;
     bool has_rdb_error = x->has_rdb_error && !l->never_saves;
     h->has_disk_error = has_rdb_error || x->has_aof_error;
     h->refuses_writes |= (has_rdb_error && !l->ignores_rdb_error) || x->has_aof_error;
+    h->is_volatile = l->never_saves && !x->has_aof;
     l->status.health = *h;
 }
 
@@ -67,9 +68,10 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     struct lane *l = &p->lanes[c->node];
     if (r->type == HS_REPLY_ERROR || l->wrong_user) {
         l->denied = l->wrong_user || guard_io_is_denial(r);
+        l->info.has_listing = false;
         if (l->denied && !l->wrong_user)
             keep_refusal(p, c, r);
-        guard_io_emit(p, c->node, l->denied ? HS_GUARD_EV_DENIED : HS_GUARD_EV_ALIVE);
+        guard_io_emit(p, c->node, l->denied ? HS_GUARD_EV_DENIED : HS_GUARD_EV_UNFIT);
         return;
     }
     l->denied = false;
@@ -85,7 +87,7 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     if (what == ASKED_MORE)
         return;
     if (what != ASKED_INFO)
-        take_disk_errors(l, &extra);
+        take_persistence(l, &extra);
     guard_io_trust_info(p, c->node, &extra);
     if (contradicts_view(p, c->node, &old))
         guard_io_refresh(p, c->node);
@@ -93,25 +95,10 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     e.info.has_settings = what == ASKED_INFO_SETTINGS;
     e.info.settings = l->status.settings;
     guard_io_tell(p, &e);
+    l->info.has_listing = false;
     l->info.keys = l->info.changes = l->info.downs = -1; /* the next reply may lack them */
     if (l->config.state != HS_GUARD_IO_GRANTED) /* a flag from CLUSTER NODES is not refreshed */
         l->status.settings = (struct hs_guard_settings){0};
-}
-
-static void got_nodes(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
-{
-    struct lane *l = &p->lanes[c->node];
-    struct hs_nodes_line self;
-    if (guard_io_is_denial(r)) {
-        guard_io_permission_refused(p, &l->listing);
-        p->trust.is_listing_refused |= !l->wrong_user && !hs_reply_starts(r, "NOAUTH");
-    }
-    if (!hs_nodes_self(hs_text_lines(r), &self))
-        return;
-    l->listing.state = HS_GUARD_IO_GRANTED;
-    guard_io_trust_listing(p, c->node, r, &self);
-    l->status.settings.knows_no_failover = true;
-    l->status.settings.no_failover = (self.flags & HS_NODE_NOFAILOVER) != 0;
 }
 
 /* Who is no replica any more has won already. */
@@ -158,7 +145,9 @@ void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply
         got_auth(p, c, q.what, r);
         break;
     case ASKED_PING:
-        guard_io_emit(p, c->node, HS_GUARD_EV_ALIVE);
+        guard_io_emit(p, c->node,
+                      r->type == HS_REPLY_ERROR && !guard_io_is_denial(r) ? HS_GUARD_EV_UNFIT
+                                                                          : HS_GUARD_EV_ALIVE);
         break;
     case ASKED_INFO:
     case ASKED_INFO_ALL:
@@ -171,7 +160,7 @@ void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply
         guard_io_settings_reply(p, c, r, q.what == ASKED_CONFIG_LAST);
         break;
     case ASKED_NODES:
-        got_nodes(p, c, r);
+        guard_io_listing_reply(p, c, r);
         break;
     case ASKED_RIGHT:
         got_right(p, c, r);

@@ -8,8 +8,10 @@
 /* The reply to INFO comes last: it passes everything before it to the guard. */
 static void ask_state(struct hs_guard_io *p, struct conn *c, bool with_data, bool with_settings)
 {
-    if (with_settings)
+    if (with_settings) {
+        guard_io_listing_request(p, c);
         guard_io_settings_request(p, c);
+    }
     if (with_data || with_settings)
         guard_io_send(p, c, with_settings ? ASKED_INFO_SETTINGS : ASKED_INFO_ALL,
                       (const char *const[]){"INFO"}, 1);
@@ -104,8 +106,7 @@ void guard_io_inquire(struct hs_guard_io *p, const struct hs_guard_action *a)
         (guard_io_is_pending(c, ASKED_INFO) || guard_io_is_pending(c, ASKED_INFO_ALL) ||
          guard_io_is_pending(c, ASKED_INFO_SETTINGS)))
         return;
-    /* Without CONFIG GET, only a replica's own flags show cluster-replica-no-failover. */
-    if (with_settings && p->lanes[a->node].config.state == HS_GUARD_IO_REFUSED)
+    if (with_data && a->with_listing)
         guard_io_listing_request(p, c);
     ask_state(p, c, with_data, with_settings);
     guard_io_push(p, c);
@@ -126,20 +127,6 @@ void guard_io_ask_again(struct hs_guard_io *p, hs_ix node)
     if (hs_guard_node(p->guard, node)->kind == HS_GUARD_MASTER)
         guard_io_send(p, c, ASKED_MORE, (const char *const[]){"INFO", "errorstats"}, 2);
     guard_io_push(p, c);
-}
-
-/* If its connection has just ended, it may have died with its master: that is no refusal. */
-void guard_io_order(struct hs_guard_io *p, hs_ix replica)
-{
-    struct conn *c = guard_io_command_conn(p, replica);
-    struct event e = {.e = {.type = HS_GUARD_EV_LATE, .node = replica}};
-    if (c != NULL &&
-        guard_io_send(p, c, ASKED_ORDER, (const char *const[]){"CLUSTER", "FAILOVER", "FORCE"}, 3))
-        guard_io_push(p, c);
-    else {
-        p->is_late = true;
-        guard_io_tell(p, &e);
-    }
 }
 
 /* ---- an operator's switchover ---- */

@@ -3,7 +3,7 @@
 #include "guard_io_int.h"
 
 enum {
-    WORDS_MAX = 16,
+    WORDS_MAX = 20,
     REQUEST_OVERHEAD = 256, /* an upper bound of a signed command without its text */
 };
 

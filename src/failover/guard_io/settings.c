@@ -10,8 +10,8 @@ enum { RETRY_FIRST_MS = 30000, RETRY_MAX_MS = 3600000, RETRY_FACTOR = 4 };
 /* A pattern makes the server scan all its settings, which delays a failover by a millisecond or
  * two. Redis 6.2 takes only one name or pattern per command. No pattern matches a password. */
 static const char *const patterns[] = {
-    "cluster-*", "repl-*",       "min-replicas-*", "appendonly", "crash-memcheck-enabled",
-    "save",      "stop-writes-*"};
+    "cluster-*", "repl-*",        "min-replicas-*", "appendonly", "crash-memcheck-enabled",
+    "save",      "stop-writes-*", "masteruser"};
 static const char *const by_name[] = {
     "CONFIG",
     "GET",
@@ -22,6 +22,7 @@ static const char *const by_name[] = {
     "cluster-manual-failover-timeout",
     "repl-ping-replica-period",
     "repl-diskless-sync",
+    "repl-diskless-load",
     "repl-diskless-sync-delay",
     "min-replicas-to-write",
     "min-replicas-max-lag",
@@ -29,6 +30,8 @@ static const char *const by_name[] = {
     "crash-memcheck-enabled",
     "save",
     "stop-writes-on-bgsave-error",
+    "cluster-databases",
+    "masteruser",
 };
 
 bool guard_io_permission_is_due(const struct hs_guard_io *p, const struct permission *m)
@@ -46,12 +49,20 @@ void guard_io_permission_refused(const struct hs_guard_io *p, struct permission 
     m->retry_at = p->now + m->retry_ms;
 }
 
+/* A guard with an ACL user of its own never asks for another user's password. */
+static bool has_servers_password(const struct hs_guard_io *p)
+{
+    return p->settings.guard_auth_user[0] == '\0' && p->settings.guard_auth_pass[0] != '\0';
+}
+
 void guard_io_settings_request(struct hs_guard_io *p, struct conn *c)
 {
     const struct lane *l = &p->lanes[c->node];
     size_t n = l->config.state == HS_GUARD_IO_GRANTED ? sizeof(patterns) / sizeof(patterns[0]) : 1;
     if (l->wrong_user || !guard_io_permission_is_due(p, &l->config))
         return;
+    if (l->config.state == HS_GUARD_IO_GRANTED && has_servers_password(p))
+        guard_io_send(p, c, ASKED_CONFIG, (const char *const[]){"CONFIG", "GET", "masterauth"}, 3);
     if (l->major_version >= 7) {
         guard_io_send(p, c, ASKED_CONFIG_LAST, by_name, sizeof(by_name) / sizeof(by_name[0]));
         return;
@@ -101,6 +112,14 @@ static void take(struct lane *l, const struct hs_reply *name, const struct hs_re
         l->never_saves = value->n == 0;
     } else if (hs_reply_equals(name, "stop-writes-on-bgsave-error")) {
         l->ignores_rdb_error = !yes;
+    } else if (hs_reply_equals(name, "repl-diskless-load")) {
+        s->flushes_before_load = hs_reply_starts(value, "flush");
+    } else if (hs_reply_equals(name, "cluster-databases")) {
+        s->settings.databases = number(value);
+    } else if (hs_reply_equals(name, "masteruser")) {
+        l->user_hash = hs_hash(value->text, value->n);
+    } else if (hs_reply_equals(name, "masterauth")) {
+        l->password_hash = hs_hash(value->text, value->n);
     }
 }
 
@@ -122,5 +141,9 @@ void guard_io_settings_reply(struct hs_guard_io *p, struct conn *c, const struct
     while (hs_reply_shift(&pairs, &name) && hs_reply_shift(&pairs, &value))
         take(l, &name, &value);
     l->status.settings.min_replicas = l->max_lag_s > 0 ? l->min_replicas : 0;
+    if (!has_servers_password(p))
+        l->status.settings.login = l->user_hash;
+    else if (l->user_hash != 0 && l->password_hash != 0)
+        l->status.settings.login = 3 * l->user_hash + l->password_hash;
     l->status.has_settings |= is_last;
 }

@@ -1,9 +1,15 @@
-/* state_file.c - what a guard remembers across a restart: the pause, and the other guards.
+/* state_file.c - what a guard remembers across a restart: the pause, the other guards, and recent
+ * elections.
  *
+ *     hearsay-guard 1              optional, like `elections`; a file that has it ends with `end`
  *     pause NUMBER UNTIL REASON    UNTIL is in Unix milliseconds
  *     guard ID
+ *     elections SAVED EPOCH        SAVED is in Unix milliseconds
+ *     election ID BLOCKED BARRED   milliseconds from SAVED
+ *     end
  *
- * A short-lived thread writes the file, so a slow or hung disk never delays a decision.
+ * Unknown lines are skipped. A short-lived thread writes the file, so a slow or hung disk never
+ * delays a decision.
  */
 #include "guard_io_int.h"
 
@@ -14,31 +20,121 @@
 
 enum {
     LINE_LEN = 512,
+    FILE_LEN = 2 * LINE_LEN + (HS_GUARDS_MAX + HS_GUARD_ELECTIONS_MAX) * (HS_ID_LEN + 56),
     SAVE_AGAIN_MS = 10000, /* after a failure */
     LAST_SAVE_MS = 2000,   /* shutdown waits this long for the disk */
 };
 
 /* ---- reading, at start ---- */
 
-static void take_pause(struct hs_guard_io *p, const char *text)
+struct reading {
+    bool has_header, has_pause, has_end;
+    int64_t age_ms; /* of the elections */
+    struct hs_guard_elections elections;
+};
+
+static bool cut_number(struct hs_arg *rest, int64_t *out)
 {
-    struct hs_guard_pause pause = {0};
-    char *end;
-    pause.number = strtoull(text, &end, 10);
-    if (pause.number == 0) /* there was no pause yet */
-        return;
-    int64_t until = strtoll(end, &end, 10), now = hs_clock().wall.ms;
-    pause.left_ms = until > now ? until - now : 0;
-    end += *end == ' ';
-    snprintf(pause.reason, sizeof(pause.reason), "%.*s", (int)strcspn(end, "\r\n"), end);
+    uint64_t v = 0;
+    bool ok = hs_text_number(hs_text_cut(rest, ' '), INT64_MAX / 4, &v);
+    *out = (int64_t)v;
+    return ok;
+}
+
+static bool cut_id(struct hs_arg *rest, struct hs_node_id *out)
+{
+    struct hs_arg word = hs_text_cut(rest, ' ');
+    if (word.n != HS_ID_LEN || !hs_wire_id_valid((const uint8_t *)word.p))
+        return false;
+    memcpy(out->hex, word.p, HS_ID_LEN);
+    return true;
+}
+
+static bool take_pause(struct hs_guard_io *p, struct hs_arg rest)
+{
+    int64_t number, until, now = hs_clock().wall.ms;
+    if (!cut_number(&rest, &number) || !cut_number(&rest, &until))
+        return false;
+    if (number == 0) /* there was no pause yet */
+        return true;
+    struct hs_guard_pause pause = {.number = (uint64_t)number,
+                                   .left_ms = until > now ? until - now : 0};
+    snprintf(pause.reason, sizeof(pause.reason), "%.*s", (int)rest.n, rest.p);
     p->saved.pause = pause.number;
     struct hs_guard_event e = {.type = HS_GUARD_EV_PAUSE, .ok = true, .pause = &pause};
     hs_guard_step(p->guard, &e, hs_clock().mono, &p->actions);
+    return true;
+}
+
+static bool take_guard(struct hs_guard_io *p, struct hs_arg rest)
+{
+    struct hs_node_id id;
+    if (!cut_id(&rest, &id))
+        return false;
+    if (p->saved.guards_n < HS_GUARDS_MAX) {
+        p->saved.guards[p->saved.guards_n++] = id;
+        hs_guard_know(p->guard, &id);
+    }
+    return true;
+}
+
+/* A clock that was set back cannot lengthen a deadline beyond what was left of it. */
+static bool take_elections(struct reading *r, struct hs_arg rest)
+{
+    int64_t saved, now = hs_clock().wall.ms;
+    if (!cut_number(&rest, &saved) || !hs_text_number(rest, UINT64_MAX, &r->elections.epoch))
+        return false;
+    r->age_ms = now > saved ? now - saved : 0;
+    return true;
+}
+
+static bool take_election(struct reading *r, struct hs_arg rest)
+{
+    struct hs_guard_election e;
+    if (!cut_id(&rest, &e.id) || !cut_number(&rest, &e.blocked_ms) ||
+        !cut_number(&rest, &e.barred_ms))
+        return false;
+    e.blocked_ms -= r->age_ms;
+    e.barred_ms -= r->age_ms;
+    if (r->elections.n < HS_GUARD_ELECTIONS_MAX)
+        r->elections.v[r->elections.n++] = e;
+    return true;
+}
+
+/* False if the line is damaged. */
+static bool take_line(struct hs_guard_io *p, struct reading *r, struct hs_arg line)
+{
+    line.n -= line.n > 0 && line.p[line.n - 1] == '\r';
+    struct hs_arg word = hs_text_cut(&line, ' ');
+    r->has_end |= hs_text_is(word, "end");
+    r->has_pause |= hs_text_is(word, "pause");
+    r->has_header |= hs_text_is(word, "hearsay-guard");
+    if (hs_text_is(word, "hearsay-guard"))
+        return hs_text_is(line, "1");
+    if (hs_text_is(word, "pause"))
+        return take_pause(p, line);
+    if (hs_text_is(word, "guard"))
+        return take_guard(p, line);
+    if (hs_text_is(word, "elections"))
+        return take_elections(r, line);
+    return !hs_text_is(word, "election") || take_election(r, line);
+}
+
+/* Keeps every line that can be read. False if the file is not whole. */
+static bool take_file(struct hs_guard_io *p, struct hs_arg text)
+{
+    struct reading r = {0};
+    bool is_whole =
+        text.n > 0 && text.p[text.n - 1] == '\n' && memchr(text.p, '\0', text.n) == NULL;
+    while (text.n > 0)
+        is_whole &= take_line(p, &r, hs_text_cut(&text, '\n'));
+    hs_guard_recall(p->guard, &r.elections);
+    return is_whole && r.has_pause && (r.has_end || !r.has_header);
 }
 
 void guard_io_state_load(struct hs_guard_io *p)
 {
-    char line[LINE_LEN];
+    char text[FILE_LEN];
     FILE *f = fopen(p->conf.state_file, "re");
     if (f == NULL) {
         if (errno != ENOENT)
@@ -46,17 +142,13 @@ void guard_io_state_load(struct hs_guard_io *p)
                    p->conf.state_file, strerror(errno));
         return;
     }
-    while (fgets(line, sizeof(line), f) != NULL) {
-        if (strncmp(line, "pause ", 6) == 0)
-            take_pause(p, line + 6);
-        if (strncmp(line, "guard ", 6) == 0 && strlen(line) > 6 + HS_ID_LEN &&
-            hs_wire_id_valid((const uint8_t *)line + 6) && p->saved.guards_n < HS_GUARDS_MAX) {
-            struct hs_node_id *id = &p->saved.guards[p->saved.guards_n++];
-            memcpy(id->hex, line + 6, HS_ID_LEN);
-            hs_guard_know(p->guard, id);
-        }
-    }
+    size_t n = fread(text, 1, sizeof(text), f);
     fclose(f);
+    if (!take_file(p, (struct hs_arg){text, n}))
+        hs_log(HS_LOG_WARNING,
+               "Guard: '%s' is damaged or has an unknown format. A pause, other guards or recent "
+               "elections may be forgotten. HEARSAY GUARD shows whether a pause is in force.",
+               p->conf.state_file);
 }
 
 /* ---- writing; errors are errno values ---- */
@@ -90,16 +182,32 @@ static bool collect(struct hs_guard_io *p)
     return true;
 }
 
+static size_t put_elections(struct hs_guard_io *p, char *text, size_t room)
+{
+    struct hs_guard_elections e;
+    hs_guard_elections(hs_guard_io_begin(p), &e);
+    hs_guard_io_end(p);
+    size_t n = (size_t)snprintf(text, room, "elections %" PRId64 " %" PRIu64 "\n",
+                                hs_clock().wall.ms, e.epoch);
+    for (uint32_t i = 0; i < e.n; i++)
+        n += (size_t)snprintf(text + n, room - n, "election %.*s %" PRId64 " %" PRId64 "\n",
+                              HS_ID_LEN, e.v[i].id.hex, e.v[i].blocked_ms, e.v[i].barred_ms);
+    return n;
+}
+
 static void begin_save(struct hs_guard_io *p, const struct saved *content,
                        const struct hs_guard_pause *pause)
 {
-    char text[LINE_LEN + HS_GUARDS_MAX * (HS_ID_LEN + 8)];
+    char text[FILE_LEN];
     int64_t until = pause->left_ms > 0 ? hs_clock().wall.ms + pause->left_ms : 0;
-    size_t n = (size_t)snprintf(text, LINE_LEN, "pause %" PRIu64 " %" PRId64 " %s\n", pause->number,
-                                until, pause->reason);
+    size_t n =
+        (size_t)snprintf(text, LINE_LEN, "hearsay-guard 1\npause %" PRIu64 " %" PRId64 " %s\n",
+                         pause->number, until, pause->reason);
     for (uint32_t i = 0; i < content->guards_n; i++)
         n += (size_t)snprintf(text + n, sizeof(text) - n, "guard %.*s\n", HS_ID_LEN,
                               content->guards[i].hex);
+    n += put_elections(p, text + n, sizeof(text) - n);
+    n += (size_t)snprintf(text + n, sizeof(text) - n, "end\n");
     p->saving = *content;
     int err = hs_save_begin(&p->save, p->conf.state_file, text, n, -1);
     if (err != 0)
@@ -120,9 +228,11 @@ void guard_io_state_save(struct hs_guard_io *p)
         for (uint32_t i = 0; i < content.guards_n; i++)
             content.guards[i] = hs_guard_node(g, peers[i].node)->id;
     }
+    content.elections = hs_guard_elections_version(g);
     hs_guard_io_end(p);
     content.pause = now.pause.number;
-    if (content.pause != p->saved.pause || content.guards_n != p->saved.guards_n ||
+    if (content.pause != p->saved.pause || content.elections != p->saved.elections ||
+        content.guards_n != p->saved.guards_n ||
         memcmp(content.guards, p->saved.guards, content.guards_n * sizeof(content.guards[0])) != 0)
         begin_save(p, &content, &now.pause);
 }

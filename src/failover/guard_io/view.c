@@ -15,6 +15,7 @@ static void conf_of(const struct hs_conf *c, struct hs_guard_conf *out)
     *out = (struct hs_guard_conf){
         .acts = c->guard == HS_GUARD_YES,
         .quorum = c->guard_quorum,
+        .restart_grace_ms = c->guard_restart_grace_ms,
         .silent_after_ms = c->guard_silent_after_ms,
         .block_ms = block_ms < UINT32_MAX ? (uint32_t)block_ms : UINT32_MAX, /* 49 days */
         .failovers_max = c->guard_max_failovers,

@@ -22,6 +22,15 @@ void address_resolve(struct hs_monitor *m, const struct hs_topo_node *n, char ip
         memcpy(ip, found.ips[0], strlen(found.ips[0]));
 }
 
+void address_doubt(struct hs_monitor *m, const struct hs_node_id *id)
+{
+    struct addresses found;
+    uint16_t ix = view_find(m->known, id);
+    if (ix != HS_TOPO_NONE)
+        resolver_get(&m->resolver, m->known->topo->nodes[ix].ip, RESOLVER_URGENT_MS, m->now.mono,
+                     &found);
+}
+
 void address_text(const char *host, uint16_t port, char *out, size_t out_n)
 {
     bool is_ipv6 = strchr(host, ':') != NULL;

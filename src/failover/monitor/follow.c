@@ -99,6 +99,7 @@ bool follow_view(struct hs_monitor *m, struct source *s, struct view *v)
     monitor_count(m, HS_MONITOR_POLLS);
     if (relation == RELATION_SAME && s->seed == NULL && !is_at_seat(s, v)) {
         source_fail(s, false, "another member answers there now");
+        address_doubt(m, &s->id);
         return false;
     }
     if (relation == RELATION_SAME) {

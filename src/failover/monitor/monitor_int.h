@@ -166,6 +166,8 @@ static inline uint32_t monitor_node_timeout_ms(const struct hs_monitor *m)
 bool address_is_vouched(const struct hs_monitor *m, const struct hs_topo_node *n);
 /* A member's numeric address; "" if it has none, or its name is not resolved. */
 void address_resolve(struct hs_monitor *m, const struct hs_topo_node *n, char ip[HS_IP_LEN]);
+/* Resolves a member's name again, although the servers may be connected to it. */
+void address_doubt(struct hs_monitor *m, const struct hs_node_id *id);
 /* "host:port", with brackets around an IPv6 address. */
 void address_text(const char *host, uint16_t port, char *out, size_t out_n);
 

@@ -222,6 +222,8 @@ static void refresh(struct hs_monitor *m, const struct refreshes *r)
 {
     bool any = r->any;
     uint32_t seated_n = 0;
+    for (uint32_t i = 0; i < r->lost_n; i++)
+        address_doubt(m, &r->lost[i]);
     for (uint32_t i = 0; i < r->ids_n; i++) {
         uint16_t ix = view_find(m->known, &r->ids[i]);
         struct source *s = seat_of(m, &r->ids[i]);

@@ -31,6 +31,16 @@ void hs_monitor_refresh(struct hs_monitor *m, const struct hs_node_id *id)
     hs_wake_force(&s->wake);
 }
 
+void hs_monitor_relocate(struct hs_monitor *m, const struct hs_node_id *id)
+{
+    struct shared *s = shared_of(m);
+    hs_lock_take(s->lock);
+    struct refreshes *r = &s->refreshes;
+    if (r->lost_n < RELOCATIONS_MAX)
+        r->lost[r->lost_n++] = *id;
+    hs_lock_release(s->lock);
+}
+
 void hs_monitor_status(struct hs_monitor *m, struct hs_monitor_status *out)
 {
     struct shared *s = shared_of(m);

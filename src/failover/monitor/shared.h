@@ -6,7 +6,11 @@
 
 enum { REFRESHES_MAX = 64 }; /* further requests become one for any server */
 
+enum { RELOCATIONS_MAX = 64 }; /* further requests are dropped, and the guard repeats them */
+
 struct refreshes {
+    struct hs_node_id lost[RELOCATIONS_MAX]; /* not found at their addresses */
+    uint32_t lost_n;
     struct hs_node_id ids[REFRESHES_MAX];
     uint32_t ids_n;
     bool any;

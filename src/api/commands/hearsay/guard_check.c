@@ -111,10 +111,12 @@ static const char *refusing(const struct hs_guard *g, hs_ix ix)
                                    : NULL;
 }
 
-/* The servers would promote such a replica after their node timeout. */
+/* A shard in such a state has a working replica, which the servers promote after their node
+ * timeout. Other lines report masters that do not answer. */
 static bool is_precaution(enum hs_guard_hold why)
 {
-    return why == HS_GUARD_NO_MEMORY || why == HS_GUARD_READ_ONLY || why == HS_GUARD_UNACCOUNTED;
+    return why == HS_GUARD_BEHIND || (why >= HS_GUARD_AHEAD && why <= HS_GUARD_MIGRATING &&
+                                      why != HS_GUARD_NO_WRITES && why != HS_GUARD_TOO_NEW);
 }
 
 static const char *irreplaceable(const struct hs_guard *g, hs_ix ix)
@@ -152,6 +154,25 @@ static uint32_t list_masters(struct text *t, struct hs_guard_io *p, const char *
     return n;
 }
 
+static void list_stranded(struct text *t, struct hs_guard_io *p)
+{
+    char master[CHECK_NAME_LEN], replica[CHECK_NAME_LEN];
+    uint32_t n = 0;
+    const struct hs_guard *g = hs_guard_io_begin(p);
+    for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
+        hs_ix survivor = hs_guard_survivor(g, ix);
+        if (survivor != HS_NIL && n++ < CHECK_SHOWN_MAX)
+            commands_text_printf(
+                t,
+                CHECK_BAD
+                "master %s is down, and nobody will promote its replica %s, which has data. Start "
+                "the master, or accept that data with CLUSTER FAILOVER FORCE on the replica\r\n",
+                check_name(hs_guard_node(g, ix), master),
+                check_name(hs_guard_node(g, survivor), replica));
+    }
+    hs_guard_io_end(p);
+}
+
 static void check_shards(struct call *c, struct text *t, const uint64_t *v)
 {
     char refusal[HS_GUARD_IO_REFUSAL_LEN];
@@ -178,6 +199,7 @@ static void check_shards(struct call *c, struct text *t, const uint64_t *v)
                              refusal);
     else if (v[HS_GUARD_IO_VOTERS_UP] > 0)
         line(t, CHECK_OK, "no server refuses this guard's user");
+    list_stranded(t, p);
     list_masters(t, p, CHECK_BAD, "could not be replaced now", irreplaceable);
     list_masters(t, p, CHECK_ADVICE, "would be left to the servers' own failover", left_to_servers);
     if (v[HS_GUARD_IO_SHARDS_BARE] == 0 && v[HS_GUARD_IO_SHARDS] > 0)

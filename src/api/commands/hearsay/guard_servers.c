@@ -16,13 +16,14 @@ enum {
 struct server {
     const struct hs_guard_node *node;
     const struct hs_guard_io_server *is;
-    uint32_t node_timeout_ms; /* that this guard uses */
-    bool is_member;           /* this guard is a member of the servers' cluster */
+    const struct hs_guard_io_server *master; /* of a replica; otherwise NULL */
+    uint32_t node_timeout_ms;                /* that this guard uses */
+    bool is_member;                          /* this guard is a member of the servers' cluster */
 };
 
 static bool is_foreign(const struct server *s)
 {
-    return s->is->link == HS_GUARD_IO_LINK_FOREIGN;
+    return s->is->link == HS_GUARD_IO_LINK_FOREIGN || s->is->is_mistaken;
 }
 
 static bool has_no_address(const struct server *s)
@@ -68,7 +69,7 @@ static bool is_unlisted_replica(const struct server *s)
 
 static bool refuses_listing(const struct server *s)
 {
-    return s->is->listing == HS_GUARD_IO_REFUSED && s->is_member;
+    return s->is->listing == HS_GUARD_IO_REFUSED;
 }
 
 static bool refuses_config(const struct server *s)
@@ -86,10 +87,46 @@ static bool has_settings(const struct server *s)
     return s->is->has_settings && !s->is->is_hearsayd;
 }
 
+/* A server that may restart without its last writes overwrites its replicas at once. */
+static bool has_no_sync_delay(const struct server *s)
+{
+    return has_settings(s) && !s->is->has_aof &&
+           (!s->is->is_diskless || s->is->diskless_delay_s < SYNC_DELAY_MIN_S);
+}
+
 static bool syncs_at_once(const struct server *s)
 {
-    return has_settings(s) && s->node->kind == HS_GUARD_MASTER && !s->is->has_aof &&
-           (!s->is->is_diskless || s->is->diskless_delay_s < SYNC_DELAY_MIN_S);
+    return s->node->kind == HS_GUARD_MASTER && has_no_sync_delay(s);
+}
+
+/* Of a replica: the setting takes effect after a failover. */
+static bool will_sync_at_once(const struct server *s)
+{
+    return s->node->kind == HS_GUARD_REPLICA && has_no_sync_delay(s);
+}
+
+static bool drops_durability(const struct server *s)
+{
+    return s->master != NULL && has_settings(s) && s->master->has_aof && !s->is->has_aof;
+}
+
+static bool has_lower_maxmemory(const struct server *s)
+{
+    const struct hs_guard_health *h = &s->is->health;
+    return s->master != NULL && s->master->health.is_known && h->memory_max > 0 &&
+           (s->master->health.memory_max == 0 || h->memory_max < s->master->health.memory_max ||
+            h->policy != s->master->health.policy);
+}
+
+static bool flushes_before_load(const struct server *s)
+{
+    return has_settings(s) && s->is->flushes_before_load;
+}
+
+static bool has_no_validity(const struct server *s)
+{
+    return has_settings(s) && s->is->settings.knows_validity &&
+           s->is->settings.validity_factor == 0;
 }
 
 static bool needs_replicas(const struct server *s)
@@ -152,7 +189,8 @@ static const struct finding {
      "needs tls-cert-file, tls-key-file and tls-ca-cert-file"},
     {CHECK_BAD, is_unwatched, "this guard has no connection to the bus port",
      "It cannot see such a master exit. That is normal for the first 0.2 s of a new master. "
-     "Otherwise open the bus port to the guards"},
+     "Otherwise open the bus port to the guards. With Valkey's separate client addresses, they "
+     "need a linked replica to find it"},
     {CHECK_BAD, is_outside, "the address is outside guard-auth-networks",
      "This guard does not log in there. Add the address to guard-auth-networks if it is yours"},
     {CHECK_BAD, is_unlisted_master, "no authenticated server confirms the claimed slots",
@@ -162,13 +200,30 @@ static const struct finding {
      "This guard does not log in there. If the replica is yours, check its replication link, "
      "replica-announce-ip and replica-announce-port"},
     {CHECK_ADVICE, refuses_listing, "CLUSTER NODES is refused",
-     "This guard cannot verify new masters. Grant +cluster|nodes"},
+     "This guard cannot verify node IDs, new masters, links to voters or slot migrations. Grant "
+     "+cluster|nodes"},
     {CHECK_ADVICE, refuses_config, "CONFIG GET is refused",
-     "Grant +config|get, or check crash-memcheck-enabled, repl-diskless-sync and "
+     "Grant +config|get, or check crash-memcheck-enabled, repl-diskless-sync, masteruser, "
+     "masterauth and "
      "cluster-node-timeout yourself"},
     {CHECK_ADVICE, syncs_at_once, "a full sync starts at once and appendonly is off",
      "A master that restarts without its data can overwrite its replicas before the guards act. "
      "Set repl-diskless-sync yes and repl-diskless-sync-delay 5, or appendonly yes"},
+    {CHECK_ADVICE, will_sync_at_once,
+     "a replica would start full syncs without delay after a failover",
+     "Give replicas the same repl-diskless-sync and repl-diskless-sync-delay as masters need"},
+    {CHECK_ADVICE, flushes_before_load,
+     "repl-diskless-load discards the data before the new copy has arrived",
+     "If the master crashes during a full sync, the servers can promote an empty replica. Set "
+     "repl-diskless-load to disabled or swapdb"},
+    {CHECK_ADVICE, drops_durability, "appendonly is off, although the master has it on",
+     "A failover would end the shard's persistence. Set appendonly yes on the replica"},
+    {CHECK_ADVICE, has_lower_maxmemory,
+     "maxmemory is lower than the master's, or maxmemory-policy differs",
+     "Guards do not promote such a replica from 90 % of its limit on. Use the same settings in the "
+     "whole shard"},
+    {CHECK_ADVICE, has_no_validity, "cluster-replica-validity-factor is 0",
+     "Where guards hold, the servers promote even a replica without data. The default is 10"},
     {CHECK_ADVICE, needs_replicas, "min-replicas-to-write is set",
      "A promoted replica refuses writes until that many replicas follow it. Give each master one "
      "replica more than min-replicas-to-write"},
@@ -201,7 +256,10 @@ static void put_finding(struct text *t, const struct finding *f, struct hs_guard
     const struct hs_guard *g = hs_guard_io_begin(p);
     hs_guard_state(g, hs_clock().mono, &state);
     for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
-        const struct server s = {hs_guard_node(g, ix), hs_guard_io_server(p, ix),
+        const struct hs_guard_node *node = hs_guard_node(g, ix);
+        bool has_master = node->kind == HS_GUARD_REPLICA && node->master != HS_NIL;
+        const struct server s = {node, hs_guard_io_server(p, ix),
+                                 has_master ? hs_guard_io_server(p, node->master) : NULL,
                                  state.conf.node_timeout_ms, is_member};
         if ((s.node->kind == HS_GUARD_MASTER || s.node->kind == HS_GUARD_REPLICA) &&
             f->applies(&s) && n++ < EXAMPLES_MAX)

@@ -192,10 +192,12 @@ enum { DAY_MS = 120000, STEP_MS = 50, CALM_MS = 4000 };
 static bool is_usable(const struct server *r)
 {
     int64_t known_ms = WORLD_TIMEOUT_MS + 1000 * (w.servers_n + w.guards_n);
-    return !r->settings.no_failover && r->settings.min_replicas == 0 && r->up && r->synced &&
-           !r->is_strange && !r->rejects && !r->unplugged && w.now - r->since > 2 * CALM_MS &&
-           w.now - r->changed > 2 * CALM_MS && w.now - r->paused > CALM_MS &&
-           w.now - r->demoted > known_ms;
+    return !r->is_flushed && w.now - r->known_at > WORLD_TIMEOUT_MS + known_ms * !w.lists &&
+           w.now - r->cut_until > CALM_MS &&
+           (r->stood == 0 || w.valkey || w.now - r->stood > 70000) && !r->settings.no_failover &&
+           r->settings.min_replicas == 0 && r->up && r->synced && !r->is_strange && !r->rejects &&
+           !r->unplugged && w.now - r->since > 2 * CALM_MS && w.now - r->changed > 2 * CALM_MS &&
+           w.now - r->paused > CALM_MS && w.now - r->demoted > known_ms;
 }
 
 /* Guards cannot compare its data with the candidate's. */
@@ -204,6 +206,15 @@ static bool may_have_more(const struct server *r, const struct server *m)
     bool is_calm = r->up && !r->rejects && !r->unplugged && r->paused < m->died - CALM_MS &&
                    r->since < m->died - CALM_MS && r->changed < m->died - CALM_MS;
     return !is_calm && (r->confirmed > m->died - 2 * CALM_MS || m->paused > r->confirmed);
+}
+
+static bool can_stand_in(const struct server *r)
+{
+    for (const struct server *o = w.servers; o < w.servers + w.servers_n; o++)
+        if ((o->master == r->master || o == &w.servers[r->master]) &&
+            (o->format < r->format || (o->master >= 0 && (o->offset > r->offset || o->is_flushed))))
+            return false;
+    return r->health.memory_max == 0 && !w.servers[r->master].is_migrating;
 }
 
 /* One whose host has just vanished may have been told, and nobody else then. */
@@ -216,7 +227,7 @@ static bool has_usable_replica(int master)
             return false;
         if (r->master == master && may_have_more(r, &w.servers[master]))
             return false;
-        usable |= r->master == master && is_usable(r);
+        usable |= r->master == master && is_usable(r) && can_stand_in(r);
     }
     return usable;
 }
@@ -272,6 +283,12 @@ static void configure_servers(struct hs_prng *r)
         s->snapshot_keys = hs_prng_below(r, 4) == 0 ? 100 : 0;
         s->settings.no_failover = hs_prng_below(r, 12) == 0;
         s->settings.min_replicas = hs_prng_below(r, 12) == 0 ? WORLD_NODES : 0;
+        s->format = 10 + (hs_prng_below(r, 12) == 0);
+        s->hides_flush = hs_prng_below(r, 2) == 0;
+        s->is_migrating = s->has_slots && hs_prng_below(r, 12) == 0;
+        s->offset -= s->has_slots ? 0 : hs_prng_below(r, 3) * 100;
+        if (hs_prng_below(r, 12) == 0)
+            s->health = (struct hs_guard_health){.memory = 2, .memory_max = 1, .evicts = true};
     }
 }
 
@@ -282,7 +299,15 @@ static void trouble(struct hs_prng *r)
     int64_t ms = 1 + (int64_t)hs_prng_below(r, 3000);
     struct server *s = &w.servers[server];
     struct sentry *g = &w.guards[guard];
-    switch (hs_prng_below(r, 14)) {
+    switch (hs_prng_below(r, 16)) {
+    case 15:
+        s->cut_since = w.now;
+        s->cut_until = s->has_slots ? 0 : w.now + 8 * ms;
+        break;
+    case 14:
+        if (is_usable(s) && world_is_linked(&w, s) && !w.servers[s->master].unplugged)
+            world_kill_syncing(&w, server);
+        break;
     case 13:
         if (s->up && s->has_slots)
             crash_while_saving(server, ms);
@@ -350,6 +375,7 @@ static void day(uint64_t seed)
     w.loss = (int)hs_prng_below(&r, 50);
     w.valkey = seed % 2 == 0;
     w.monitors = seed / 2 % 2 == 0;
+    w.lists = w.monitors || seed / 4 % 2 == 0;
     configure_servers(&r);
     world_run(&w, 5000);
     for (int ms = 0; ms < DAY_MS && w.broken[0] == '\0'; ms += STEP_MS) {

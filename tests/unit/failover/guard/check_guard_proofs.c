@@ -6,10 +6,10 @@
 static struct world w;
 
 /* Three masters; 3, 4, 5 are their first replicas, and 6, 7, 8 the second ones. */
-static void start(int replicas)
+static void start(int replicas_n)
 {
-    world_init(&w, 1, 3, replicas, 3);
-    w.monitors = true;
+    world_init(&w, 1, 3, replicas_n, 3);
+    w.monitors = w.lists = true;
     w.delay_max = 2;
     world_run(&w, 5000);
 }
@@ -129,6 +129,173 @@ START_TEST(near_its_memory_limit_a_replica_must_behave_as_its_master_did)
 }
 END_TEST
 
+static const struct {
+    struct hs_guard_health health;
+    struct hs_guard_settings settings;
+    uint32_t format;
+    enum hs_guard_hold why;
+} replicas[] = {
+    {{.is_known = true, .clients_max = 101}, {.databases = 4, .login = 1}, 11, HS_GUARD_FREE},
+    {{.is_known = true, .clients_max = 100}, {0}, 11, HS_GUARD_NO_ROOM},
+    {{.is_known = true}, {.databases = 3}, 11, HS_GUARD_NO_ROOM},
+    {{.is_known = true}, {0}, 10, HS_GUARD_FREE},
+    {{.is_known = true}, {0}, 12, HS_GUARD_NEWER},
+    {{.is_known = true, .modules = 7}, {0}, 11, HS_GUARD_MODULES},
+    {{.is_known = true}, {.login = 2}, 11, HS_GUARD_LOGIN},
+};
+
+START_TEST(a_replica_must_admit_the_clients_and_feed_the_shard)
+{
+    start(1);
+    w.servers[0].health =
+        (struct hs_guard_health){.is_known = true, .clients = 100, .clients_max = 1000};
+    w.servers[0].settings = (struct hs_guard_settings){.databases = 4, .login = 1};
+    w.servers[0].format = 11;
+    w.servers[3].health = replicas[_i].health;
+    w.servers[3].settings = replicas[_i].settings;
+    w.servers[3].format = replicas[_i].format;
+    world_run(&w, 3000);
+    expect(replicas[_i].why);
+}
+END_TEST
+
+/* ---- the election will be won ---- */
+
+START_TEST(a_busy_master_is_no_voter)
+{
+    start(1);
+    w.servers[1].is_busy = true;
+    expect(HS_GUARD_NO_VOTERS);
+}
+END_TEST
+
+START_TEST(no_master_is_asked_for_a_vote_that_it_cannot_save)
+{
+    start(1);
+    w.servers[1].health.has_disk_error = true;
+    expect(HS_GUARD_VOTER_DISK);
+}
+END_TEST
+
+START_TEST(a_replica_is_told_when_its_links_to_the_voters_work)
+{
+    start(1);
+    w.servers[3].cut_since = w.now - WORLD_PING_MS;
+    w.servers[3].cut_until = w.now + (_i ? 60000 : 1000);
+    expect(_i ? HS_GUARD_NO_ROUTE : HS_GUARD_FREE);
+}
+END_TEST
+
+/* Without CLUSTER NODES, only time shows that the voters know. */
+START_TEST(after_a_second_crash_the_last_replica_waits_until_the_voters_know_it)
+{
+    start(2);
+    w.lists = _i;
+    world_kill(&w, 0);
+    world_run(&w, 2300);
+    world_kill(&w, 3);
+    world_run(&w, 600);
+    ck_assert_int_eq(w.orders, 1);
+    world_run(&w, 2000);
+    ck_assert_int_eq(w.orders, 1 + _i);
+    ck_assert_str_eq(w.broken, "");
+    world_fini(&w);
+}
+END_TEST
+
+/* The guards see both switchovers and restart (0), or are down meanwhile (1). */
+START_TEST(restarted_guards_know_of_recent_elections)
+{
+    start(1);
+    for (int i = 0; i < 3; i++)
+        w.guards[i].up = _i == 0;
+    world_fail_over(&w, 3, 50);
+    world_run(&w, 10000);
+    world_fail_over(&w, 0, 50);
+    world_run(&w, 10000);
+    for (int i = 0; i < 3; i++)
+        world_start_guard(&w, i);
+    world_run(&w, 15000);
+    expect(_i ? HS_GUARD_BARRED : HS_GUARD_BLOCKED);
+}
+END_TEST
+
+START_TEST(a_lost_election_is_repeated_when_the_servers_have_marked_the_master)
+{
+    start(1);
+    w.valkey = true;
+    w.servers[3].cut_since = w.now;
+    w.servers[3].cut_until = w.now + 11000;
+    world_kill(&w, 0);
+    world_run(&w, 2500);
+    ck_assert_int_eq(w.lost, 1);
+    w.servers[0].is_failed = true;
+    world_show(&w, 1);
+    world_run(&w, 10000);
+    ck_assert_int_eq(w.replaced, 1);
+    ck_assert_str_eq(w.broken, "");
+    world_fini(&w);
+}
+END_TEST
+
+/* ---- no operation is under way ---- */
+
+START_TEST(a_migration_holds_unless_the_replica_knows_of_it)
+{
+    start(1);
+    w.valkey = _i;
+    w.servers[0].is_migrating = true;
+    world_run(&w, 3000);
+    expect(_i ? HS_GUARD_FREE : HS_GUARD_MIGRATING);
+}
+END_TEST
+
+/* ---- restarts ---- */
+
+START_TEST(an_unfit_replica_is_promoted_only_to_save_most_of_the_data)
+{
+    start(1);
+    w.servers[3].health = (struct hs_guard_health)KEEP(200, 100);
+    w.servers[0].snapshot_keys = _i ? 499 : 500;
+    world_restart(&w, 0, 300, false);
+    expect(_i ? HS_GUARD_FREE : HS_GUARD_NO_MEMORY);
+}
+END_TEST
+
+enum { RETURNS, RETURNS_EMPTY, STAYS_AWAY, IS_VOLATILE, GRACE_CASES };
+
+START_TEST(the_grace_waits_only_for_a_master_that_can_return_with_its_data)
+{
+    static const int64_t ordered_after_ms[GRACE_CASES] = {0, 1000, 4000, 0};
+    start(1);
+    w.conf.restart_grace_ms = 4000;
+    for (int i = 0; i < 3; i++)
+        world_start_guard(&w, i);
+    w.servers[0].health.is_volatile = _i == IS_VOLATILE;
+    world_run(&w, 5000);
+    world_restart(&w, 0, _i <= RETURNS_EMPTY ? 1000 : 60000, _i == RETURNS);
+    world_run(&w, 10000);
+    ck_assert_int_eq(w.replaced, _i != RETURNS);
+    ck_assert_int_ge(w.slowest, ordered_after_ms[_i]);
+    ck_assert_int_le(w.slowest, ordered_after_ms[_i] + 200);
+    ck_assert_str_eq(w.broken, "");
+    world_fini(&w);
+}
+END_TEST
+
+START_TEST(a_survivor_that_nobody_will_promote_is_named)
+{
+    start(1);
+    w.servers[3].synced = _i;
+    w.servers[1].is_busy = true;
+    world_kill(&w, 0);
+    world_run(&w, 5000);
+    ck_assert_uint_eq(hs_guard_survivor(w.guards[0].g, 0), _i ? HS_NIL : 3);
+    ck_assert_int_eq(w.stranded, _i ? 0 : 3);
+    world_fini(&w);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("guard proofs");
@@ -142,6 +309,20 @@ int main(void)
                         ABSENCES);
     tcase_add_loop_test(t, a_replica_that_left_earlier_holds_nothing_up, 0, ABSENCES);
     tcase_add_test(t, a_replica_that_only_guards_cannot_reach_may_have_confirmed_more);
+    tcase_add_loop_test(t, a_replica_must_admit_the_clients_and_feed_the_shard, 0,
+                        sizeof(replicas) / sizeof(replicas[0]));
+    tcase_add_test(t, a_busy_master_is_no_voter);
+    tcase_add_test(t, no_master_is_asked_for_a_vote_that_it_cannot_save);
+    tcase_add_loop_test(t, a_replica_is_told_when_its_links_to_the_voters_work, 0, 2);
+    tcase_add_loop_test(t, after_a_second_crash_the_last_replica_waits_until_the_voters_know_it, 0,
+                        2);
+    tcase_add_loop_test(t, restarted_guards_know_of_recent_elections, 0, 2);
+    tcase_add_test(t, a_lost_election_is_repeated_when_the_servers_have_marked_the_master);
+    tcase_add_loop_test(t, a_migration_holds_unless_the_replica_knows_of_it, 0, 2);
+    tcase_add_loop_test(t, the_grace_waits_only_for_a_master_that_can_return_with_its_data, 0,
+                        GRACE_CASES);
+    tcase_add_loop_test(t, a_survivor_that_nobody_will_promote_is_named, 0, 2);
+    tcase_add_loop_test(t, an_unfit_replica_is_promoted_only_to_save_most_of_the_data, 0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

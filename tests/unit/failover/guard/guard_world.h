@@ -17,6 +17,7 @@ enum {
     WORLD_GUARDS = 7,
     WORLD_EVENTS = 1 << 16,
     WORLD_TIMEOUT_MS = 15000,
+    WORLD_PING_MS = 1000, /* until a server has sent a PING on a link */
 };
 
 struct server {
@@ -48,7 +49,14 @@ struct server {
     int64_t promoted;
     int64_t changed; /* began or ceased to reject */
     struct hs_guard_health health;
-    bool has_proxy;        /* its ports accept and close while it is down */
+    uint32_t format;              /* of its snapshots */
+    bool is_failed;               /* the servers have marked it so, although it may run */
+    bool is_busy;                 /* it answers BUSY, and does not vote */
+    bool is_migrating;            /* a slot, which its replicas do not know */
+    int64_t known_at;             /* a replica: the voters know it under its master from then on */
+    int64_t cut_since, cut_until; /* a replica: it reaches no voter in that time */
+    int64_t stood;                /* for election, in this process */
+    bool has_proxy;               /* its ports accept and close while it is down */
     int64_t child_until;   /* the child of its last process holds the old sockets until then */
     int64_t snapshot_keys; /* what a start without its data loads */
     int64_t writes;        /* since it started */
@@ -67,7 +75,7 @@ struct lane { /* a guard's connections to a server */
 struct sentry {
     struct hs_guard *g;
     bool up;
-    int64_t paused, tick_at;
+    int64_t paused, tick_at, stepped_at;
     int64_t starved; /* until then only the thread that answers other guards gets a core */
     int cluster;     /* in monitor mode: 0 for these servers, 1 for others */
     bool cut;        /* from the other guards */
@@ -88,6 +96,7 @@ struct world {
     int delay_max;         /* ms, of each message */
     int loss;              /* of 1000 messages between guards */
     bool valkey;           /* from 8.1 on: a replica that is told again asks for votes again */
+    bool lists;            /* guards may read CLUSTER NODES */
     bool monitors;         /* guards are outside the cluster, and their views lag */
     int64_t sync_delay_ms; /* repl-diskless-sync-delay */
     bool strangers;        /* guards are not told yet whose replicas there are */
@@ -105,6 +114,7 @@ struct world {
     int died;                /* a master's process has ended: so often told */
     int held;                /* nothing is done about a master: so often told */
     enum hs_guard_hold hold; /* the reason of the last of those */
+    int stranded;            /* a survivor was named: so often */
     int fails;               /* FAIL messages sent */
     int64_t slowest;         /* from a death to the order */
     char broken[256];        /* the first promise that was not kept */

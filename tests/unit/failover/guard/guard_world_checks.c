@@ -10,7 +10,7 @@ enum {
 
 static bool can_vote(const struct world *w, const struct server *s)
 {
-    return s->has_slots && s->up && !s->unplugged && w->now >= s->paused &&
+    return s->has_slots && !s->is_busy && s->up && !s->unplugged && w->now >= s->paused &&
            w->now - s->since >= 2000;
 }
 
@@ -88,6 +88,46 @@ bool world_was_voted_about(const struct world *w, const struct server *m)
     return m->voted != 0 && !w->valkey && w->now - m->voted < 2 * WORLD_TIMEOUT_MS;
 }
 
+bool world_is_barred(const struct world *w, const struct server *r)
+{
+    return !w->valkey && r->stood != 0 && w->now - r->stood < 4 * WORLD_TIMEOUT_MS;
+}
+
+static bool has_confirmed_more(const struct world *w, const struct server *o,
+                               const struct server *r)
+{
+    return o != r && o->master == r->master && !o->is_strange && o->confirmed > o->demoted &&
+           o->offset + o->confirmed > r->offset + world_written(w, r);
+}
+
+/* What a promotion must not cost if the master is dead, and so could come back with its data. */
+static void check_price(struct world *w, const struct server *m, int replica)
+{
+    const struct server *r = &w->servers[replica];
+    bool was_seen = m->lived > 2 * LACKS_MS && m->died - m->changed > 2 * LACKS_MS && !m->rejects &&
+                    !m->unplugged && m->died - m->promoted > 2 * LACKS_MS;
+    for (int i = 0; i < w->servers_n; i++)
+        if (has_confirmed_more(w, &w->servers[i], r))
+            world_breach(w, "a confirmed write was lost", replica);
+    if (r->health.memory > r->health.memory_max && r->health.evicts && m->health.memory_max == 0)
+        world_breach(w, "a replica that evicts keys was promoted", replica);
+    if (was_seen && m->format != 0 && r->format > m->format)
+        world_breach(w, "a replica that its master cannot copy was promoted", replica);
+    if (was_seen && w->lists && m->is_migrating && !w->valkey)
+        world_breach(w, "a migration was broken", replica);
+}
+
+static void check_election(struct world *w, int replica)
+{
+    const struct server *r = &w->servers[replica];
+    if (w->now < r->known_at)
+        world_breach(w, "a replica that the voters do not know was told", replica);
+    if (w->lists && w->now < r->cut_until && w->now - r->cut_since > WORLD_PING_MS + LATE_MS)
+        world_breach(w, "a replica that reaches no voter was told", replica);
+    if (world_is_barred(w, r) && w->candidate != replica)
+        world_breach(w, "a replica that cannot stand again was told", replica);
+}
+
 /* The first promises: never against the living, one at a time, only who can win. */
 void world_check_order(struct world *w, int guard, int replica)
 {
@@ -121,4 +161,7 @@ void world_check_order(struct world *w, int guard, int replica)
         world_breach(w, "a replica with the data of another shard was told", replica);
     if (!r->synced || r->is_flushed)
         world_breach(w, "an empty replica was told", replica);
+    if (!m->up && !saves)
+        check_price(w, m, replica);
+    check_election(w, replica);
 }

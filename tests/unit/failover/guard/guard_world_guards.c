@@ -29,6 +29,11 @@ static hs_ix place_of(const struct world *w, int guard, int node, bool is_guard)
     return hs_guard_find(w->guards[guard].g, &id);
 }
 
+hs_ix world_place(const struct world *w, int guard, int server)
+{
+    return place_of(w, guard, server, false);
+}
+
 static void add_guards(const struct world *w, int guard, struct hs_topo *t)
 {
     for (int k = 0; k < w->guards_n; k++) {
@@ -47,12 +52,13 @@ static void add_servers(const struct world *w, int guard, struct hs_topo *t)
     for (int i = 0; i < w->servers_n; i++) {
         const struct server *s = &w->servers[i];
         struct hs_topo_node *to = &t->nodes[t->nodes_n++];
-        bool failed = !s->up && w->now - s->since > FAILED_MS;
+        bool failed = (!s->up && w->now - s->since > FAILED_MS) || s->is_failed;
         to->id = id_of(i, false);
         to->id.hex[0] = (char)('a' + w->guards[guard].cluster);
         strcpy(to->ip, WORLD_IP);
         to->port = (uint16_t)(FIRST_PORT + i);
         to->slots_n = s->has_slots;
+        to->config_epoch = 1 + (uint64_t)s->promoted;
         to->heard_to_ms = !w->monitors;
         to->master = s->master >= 0 && !w->strangers ? (uint16_t)(first + s->master) : HS_TOPO_NONE;
         to->flags = (uint16_t)((s->master >= 0 ? HS_NODE_SLAVE : HS_NODE_MASTER) |
@@ -86,8 +92,9 @@ static void trace(const struct world *w, int guard, const struct hs_guard_action
 {
     static const char *const acts[] = {"try",   "info", "data",  "ping", "ask",
                                        "order", "fail", "fence", "note"};
-    static const char *const notes[] = {"dead", "empty", "agreed", "told",   "replaced", "lost",
-                                        "held", "back",  "pause",  "resume", "zones"};
+    static const char *const notes[] = {"dead",  "empty",     "agreed",   "told",    "replaced",
+                                        "lost",  "held",      "back",     "pause",   "resume",
+                                        "zones", "switching", "switched", "stranded"};
     const char *what = a->type == HS_GUARD_ACT_NOTE ? notes[a->note] : acts[a->type];
     fprintf(stderr, "%lld guard %d: %s node %d master %d replica %d verb %d hold %s guards %u\n",
             (long long)w->now, guard, what, (int)a->node, (int)a->master, (int)a->replica,
@@ -107,6 +114,7 @@ void world_step(struct world *w, int guard, struct hs_guard_event *e)
     struct sentry *s = &w->guards[guard];
     hs_guard_step(s->g, e, (hs_mono){w->now}, &out);
     hs_guard_check(s->g);
+    s->stepped_at = w->now;
     int64_t due = hs_guard_due(s->g).ms;
     if (s->tick_at <= w->now || due < s->tick_at) {
         s->tick_at = due > w->now ? due : w->now + 1;
@@ -122,6 +130,7 @@ void world_step(struct world *w, int guard, struct hs_guard_event *e)
             w->held++;
             w->hold = a->hold;
         }
+        w->stranded += a->type == HS_GUARD_ACT_NOTE && a->note == HS_GUARD_NOTE_STRANDED;
         w->fails += a->type == HS_GUARD_ACT_FAIL;
         if (a->type == HS_GUARD_ACT_FAIL && w->monitors)
             world_breach(w, "a guard outside the cluster sent FAIL", guard);
@@ -136,6 +145,7 @@ void world_step(struct world *w, int guard, struct hs_guard_event *e)
                                            .node = number_of(&hs_guard_node(s->g, a->node)->id),
                                            .action = a->type,
                                            .with_settings = a->with_settings,
+                                           .with_listing = a->with_listing,
                                            .reconnect = a->reconnect},
                        world_delay(w));
     }
@@ -248,9 +258,17 @@ void world_start_guard(struct world *w, int guard)
     struct sentry *s = &w->guards[guard];
     size_t size = hs_guard_size(WORLD_NODES + WORLD_GUARDS);
     uint32_t known = guards_known(w, guard);
+    struct hs_guard_elections elections = {0};
+    if (s->g != NULL)
+        hs_guard_elections(s->g, &elections);
+    for (uint32_t i = 0; i < elections.n; i++) {
+        elections.v[i].blocked_ms -= w->now - s->stepped_at;
+        elections.v[i].barred_ms -= w->now - s->stepped_at;
+    }
     hs_free(s->g);
     *s = (struct sentry){.up = true, .g = hs_alloc(size)};
     hs_guard_init(s->g, WORLD_NODES + WORLD_GUARDS, &w->conf, (hs_mono){w->now});
+    hs_guard_recall(s->g, &elections);
     for (int i = 0; i < w->guards_n; i++) {
         struct hs_node_id id = id_of(i, true);
         if ((known & 1u << i) != 0)

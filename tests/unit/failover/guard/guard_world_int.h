@@ -33,7 +33,7 @@ struct occurrence {
     struct hs_guard_answer answer;
     enum hs_guard_action_type action;
     uint64_t run;
-    bool with_data, with_settings, reconnect;
+    bool with_data, with_settings, with_listing, reconnect;
 };
 
 /* guard_world.c */
@@ -50,6 +50,8 @@ void world_remember(struct world *w);
 bool world_is_linked(const struct world *w, const struct server *s);
 int64_t world_written(const struct world *w, const struct server *s);
 bool world_was_voted_about(const struct world *w, const struct server *m);
+/* Whether a Redis replica would ignore an order because of its last election. */
+bool world_is_barred(const struct world *w, const struct server *r);
 void world_check_order(struct world *w, int guard, int replica);
 
 /* guard_world_servers.c */
@@ -60,8 +62,9 @@ void world_missed(struct world *w, int master, uint64_t run);
 void world_arrives(struct world *w, struct occurrence *o);
 
 /* guard_world_guards.c */
-void world_show(struct world *w, uint32_t within_ms); /* a new view, to all guards */
-void world_look(struct world *w, int guard);          /* it sees one */
+void world_show(struct world *w, uint32_t within_ms);            /* a new view, to all guards */
+void world_look(struct world *w, int guard);                     /* it sees one */
+hs_ix world_place(const struct world *w, int guard, int server); /* its index at that guard */
 void world_step(struct world *w, int guard, struct hs_guard_event *e);
 void world_question(struct world *w, struct occurrence *o);
 void world_heard(struct world *w, struct occurrence *o);

@@ -7,6 +7,7 @@ enum {
     ELECTION_MS = 100,
     TRY_MS = 300,
     VIEW_MS = 50,
+    SPREAD_MS = 3000, /* until the voters know whom the other replicas follow after a failover */
     LAG_MS = 3000,
     MISSED_MS = 3000, /* servers replace a dead master by themselves so long before that, at most */
     COPY_MS = 5000,   /* a restarted master lets its replicas wait for so long */
@@ -89,6 +90,7 @@ void world_start(struct world *w, int server, bool with_data)
     s->up = true;
     s->since = w->now;
     s->run++;
+    s->stood = 0;
     s->synced = with_data || s->has_slots;
     s->keys = s->loaded = with_data ? s->keys : s->snapshot_keys;
     s->writes = 0;
@@ -165,10 +167,16 @@ static void take_over(struct world *w, int replica, uint32_t seen_ms)
     for (int i = 0; i < w->servers_n; i++)
         if (w->servers[i].master == old) {
             w->servers[i].master = replica;
+            w->servers[i].known_at = w->now + SPREAD_MS;
+            if (w->servers[i].offset > r->offset)
+                w->servers[i].offset = r->offset;
             w->servers[i].copied = w->servers[i].is_strange ? 0 : r->run;
         }
     world_push(w, (struct occurrence){.what = COPY, .node = replica, .run = r->run}, COPY_MS);
-    w->servers[old].demoted = w->now;
+    w->servers[old].demoted = r->stood = w->now;
+    w->servers[old].known_at = w->now + SPREAD_MS;
+    w->servers[old].is_migrating = false;
+    w->servers[old].offset = r->offset;
     w->servers[old].has_slots = false;
     w->servers[old].master = replica;
     w->servers[old].synced = w->servers[old].up;
@@ -188,7 +196,8 @@ void world_elected(struct world *w, int replica)
         w->servers[r->master].voted = w->now;
         w->servers[r->master].voted_for = replica;
     }
-    if (!world_voters_ok(w, false) || !r->up || r->unplugged || r->master < 0) {
+    if (!world_voters_ok(w, false) || w->now < r->cut_until || !r->up || r->unplugged ||
+        r->master < 0) {
         w->lost++;
         return;
     }
@@ -238,6 +247,30 @@ static uint32_t count_confirming(const struct world *w, const struct server *m)
     return n;
 }
 
+static void doubt(const struct world *w, int guard, struct hs_guard_listing *l, int about,
+                  unsigned flags)
+{
+    hs_ix ix = world_place(w, guard, about);
+    l->is_partial |= l->doubts_n == HS_GUARD_DOUBTS_MAX;
+    if (ix != HS_NIL && !l->is_partial)
+        l->doubts[l->doubts_n++] = (struct hs_guard_doubt){ix, flags};
+}
+
+/* A broken link shows as a pending PING, as soon as the replica has sent one. */
+static struct hs_guard_listing listing_of(const struct world *w, const struct server *s, int guard)
+{
+    struct hs_guard_listing l = {.has_open_slots = s->is_migrating};
+    bool shows_cut = w->now < s->cut_until && w->now - s->cut_since >= WORLD_PING_MS;
+    for (int i = 0; i < w->servers_n; i++) {
+        const struct server *other = &w->servers[i];
+        if (s->has_slots && other->master >= 0 && w->now < other->known_at)
+            doubt(w, guard, &l, i, HS_GUARD_DOUBT_ROLE);
+        if (!s->has_slots && other->has_slots && shows_cut)
+            doubt(w, guard, &l, i, HS_GUARD_DOUBT_PING);
+    }
+    return l;
+}
+
 static struct hs_guard_info info_of(const struct world *w, const struct server *s,
                                     const struct occurrence *o)
 {
@@ -270,6 +303,10 @@ static struct hs_guard_info info_of(const struct world *w, const struct server *
         .master_port = (uint16_t)(m != NULL ? FIRST_PORT + s->master : 0),
         .needs_replicas = s->settings.min_replicas > 0,
         .health = s->health,
+        .format = s->format,
+        .knows_migrations = w->valkey,
+        .has_listing = w->lists && (o->with_settings || o->with_listing),
+        .listing = listing_of(w, s, o->guard),
         .confirming_n = count_confirming(w, s),
         .has_settings = o->with_settings,
         .settings = s->settings,
@@ -325,6 +362,8 @@ void world_arrives(struct world *w, struct occurrence *o)
         back.event = (struct hs_guard_event){.type = HS_GUARD_EV_ORDERED, .ok = !s->refuses_orders};
         if (!s->refuses_orders)
             world_order(w, o->guard, o->node);
+    } else if (s->is_busy) {
+        back.event.type = HS_GUARD_EV_UNFIT;
     } else if (o->action == HS_GUARD_ACT_INFO || o->action == HS_GUARD_ACT_DATA) {
         back.event.type = s->denies ? HS_GUARD_EV_DENIED : HS_GUARD_EV_INFO;
         back.info = info_of(w, s, o);

@@ -14,7 +14,7 @@ START_TEST(a_user_that_was_refused_is_tried_again)
     move(MASTER, "127.0.0.1", port_of(listener));
     int first = next_connection(listener);
     hear(first, "AUTH");
-    say(first, WRONG NOAUTH NOAUTH);
+    say(first, WRONG NOAUTH NOAUTH NOAUTH);
     wait_told(HS_GUARD_EV_DENIED);
     ck_assert(!was_told(HS_GUARD_EV_INFO));
     pass(10000);

@@ -19,9 +19,9 @@ START_TEST(a_server_that_gives_no_info_is_told_from_one_that_cannot_now)
     int fd = next_connection(listener);
     hear(fd, "INFO");
     snprintf(line, sizeof(line), "-%s\r\n", rows[_i].reply);
-    say(fd, NO_CONFIG);
+    say(fd, EMPTY NO_CONFIG);
     say(fd, line);
-    wait_told(rows[_i].denied ? HS_GUARD_EV_DENIED : HS_GUARD_EV_ALIVE);
+    wait_told(rows[_i].denied ? HS_GUARD_EV_DENIED : HS_GUARD_EV_UNFIT);
     ck_assert(was_told(HS_GUARD_EV_DENIED) == rows[_i].denied);
     if (rows[_i].denied)
         snprintf(expected, sizeof(expected), "127.0.0.1:%u said: %s", port_of(listener),

@@ -135,9 +135,10 @@ static void hear(int fd, const char *text)
 }
 
 #define EMPTY "$0\r\n\r\n"
+#define NO_NODES "-NOPERM no permissions to run 'cluster|nodes'\r\n"
 #define NO_CONFIG "-NOPERM no permissions to run 'config|get'\r\n"
 /* The replies to a greeting between AUTH and the test of CLUSTER FAILOVER. */
-#define GREETING NO_CONFIG EMPTY
+#define GREETING NO_NODES NO_CONFIG EMPTY
 
 static void say(int fd, const char *text)
 {

@@ -1,0 +1,43 @@
+/* listing.c - how each server sees the others, from its CLUSTER NODES.
+ *
+ * A listing is kept as the few nodes on which it differs from the guard's view. It says nothing
+ * about a node that has changed in the view since.
+ */
+#include "guard_int.h"
+
+static unsigned find(const struct hs_guard_listing *l, hs_ix node)
+{
+    for (uint32_t i = 0; i < l->doubts_n; i++)
+        if (l->doubts[i].node == node)
+            return l->doubts[i].flags;
+    return 0;
+}
+
+/* A PING that is pending in two listings shows a broken link long before the server drops it. */
+void guard_record_listing(struct hs_guard *g, struct node *n, const struct hs_guard_listing *l)
+{
+    struct hs_guard_listing old = n->report.listing;
+    n->report.listing = *l;
+    n->report.listing_at = g->now;
+    if (l->has_open_slots)
+        n->master.migrating_at = g->now;
+    for (uint32_t i = 0; i < l->doubts_n; i++) {
+        struct hs_guard_doubt *d = &n->report.listing.doubts[i];
+        if ((d->flags & find(&old, d->node) & HS_GUARD_DOUBT_PING) != 0)
+            d->flags |= HS_GUARD_DOUBT_LINK;
+        if ((d->flags & HS_GUARD_DOUBT_MIGRATION) != 0)
+            g->nodes[d->node].master.migrating_at = g->now;
+    }
+}
+
+bool guard_has_listed(const struct node *server, const struct node *about)
+{
+    return server->report.listing_at > about->changed_at;
+}
+
+unsigned guard_doubts(const struct hs_guard *g, const struct node *server, const struct node *about)
+{
+    if (!guard_has_listed(server, about))
+        return 0;
+    return find(&server->report.listing, (hs_ix)(about - g->nodes));
+}

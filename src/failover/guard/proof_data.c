@@ -1,0 +1,175 @@
+/* proof_data.c - the proof that a replica holds a complete copy, and that no other copy is ahead.
+ *
+ * A write that WAIT 1 confirmed is on some replica. The candidate has that write if it has at least
+ * the offset that each other replica reports, or that the master had when that replica stopped
+ * confirming.
+ */
+#include "proofs.h"
+
+enum {
+    STEADY_MS = 5,        /* several turns of the replica's event loop, each of which would read */
+    CATCH_UP_MS = 1000,   /* clients that the fence exempts could keep a replica busy for ever */
+    DELETE_BYTES_MIN = 7, /* of one key in the replication stream */
+};
+
+/* ---- the replica's own copy ---- */
+
+/* After a proof by an agent the link may stay up, so the offsets must show the end of the stream.
+ * A master that only lost its agent still answers, and then no write need be lost. */
+static bool is_receiving(const struct hs_guard *g, const struct node *master,
+                         const struct node *replica)
+{
+    const struct suspect *s = &master->suspect;
+    int64_t fenced_ms = g->now - s->drain_at;
+    if (s->state != SUSPECT_REVOKED)
+        return !guard_is_steady(replica, STEADY_MS);
+    if (s->fenced_offset >= 0)
+        return fenced_ms < CATCH_UP_MS && replica->report.info.offset < master->report.info.offset;
+    if (master->contact == CONTACT_UP && fenced_ms < GUARD_REPLY_MS)
+        return true;
+    return !guard_is_steady(replica, STEADY_MS);
+}
+
+/* The link stays up until the replica has read everything that its crashed master sent. */
+static bool is_draining(const struct hs_guard *g, const struct node *master, const struct node *r)
+{
+    if (!r->report.info.link_up)
+        return false;
+    if (is_proven_by_agent(master))
+        return is_receiving(g, master, r);
+    /* The crash of a vanished master is proven although its links stay up. */
+    return is_disconnected(master) && !(is_proven(master) && master->master.is_close_orderly &&
+                                        guard_is_steady(r, GUARD_VANISHED_MS));
+}
+
+/* A hearsayd without a store, or whose store has not reported an offset yet. */
+static bool stores_nothing(const struct node *n)
+{
+    return n->report.info.is_hearsayd && n->report.info.offset == 0;
+}
+
+/* A full sync can begin and fail between two polls. It leaves a replica that reports offset 1, and
+ * no keys although the stream since the last count was too short to delete them one by one. */
+static bool was_emptied(const struct node *master, const struct node *r)
+{
+    const struct hs_guard_info *i = &r->report.info, *m = &master->report.info;
+    if (i->link_up)
+        return false;
+    if (i->offset <= 1 && later(m->offset, r->replica.keys_offset) > 1)
+        return true;
+    return i->keys == 0 && m->keys > 0 &&
+           r->replica.keys > later(0, i->offset - r->replica.keys_offset) / DELETE_BYTES_MIN;
+}
+
+static bool has_fresh_report(const struct node *master, const struct node *r)
+{
+    return r->report.info_at != NEVER &&
+           r->report.info_at >= later(master->suspect.began_at, r->returned_at);
+}
+
+static bool has_no_copy(const struct node *master, const struct node *r)
+{
+    const struct hs_guard_info *i = &r->report.info;
+    return (stores_nothing(r) && !stores_nothing(master)) ||
+           (!i->link_up && (!i->was_synced || !r->replica.has_copy)) ||
+           (!i->is_syncing && was_emptied(master, r));
+}
+
+/* A replica that began a full sync had lost its link while the master was running. */
+static bool parted_early(const struct node *master, const struct node *r)
+{
+    const struct hs_guard_info *i = &r->report.info;
+    int64_t parted_at = r->report.info_at - i->down_s * 1000;
+    return !i->link_up && (r->replica.was_syncing || parted_at + GUARD_LAG_MS < master->alive_at);
+}
+
+/* While the master runs, only a report that came well after the sample can show lag. */
+static bool is_behind(const struct node *master, const struct node *r)
+{
+    const struct master_role *m = &master->master;
+    if (!is_suspect(master) && r->report.info_at < m->due_at + GUARD_LAG_MS)
+        return false;
+    return r->report.info.offset < later(m->due_offset, master->suspect.fenced_offset);
+}
+
+enum hs_guard_hold guard_prove_copy(const struct promotion *p)
+{
+    const struct node *master = p->master, *r = p->replica;
+    const struct hs_guard_info *i = &r->report.info;
+    /* A stalled replica would run the command later, when its master may be back. */
+    if (r->contact != CONTACT_UP || r->is_failed)
+        return HS_GUARD_NO_ANSWER;
+    if (r->report.is_denied && r->replica.no_failover)
+        return HS_GUARD_NO_FAILOVER;
+    if (r->report.is_denied) /* the FAIL fallback must not hit a running master */
+        return is_restarted(master) ? HS_GUARD_NO_ANSWER : HS_GUARD_NO_RIGHTS;
+    if (!has_fresh_report(master, r))
+        return HS_GUARD_NO_ANSWER;
+    if (!i->is_replica)
+        return HS_GUARD_REPLACED;
+    if (is_draining(p->g, master, r))
+        return HS_GUARD_LATE;
+    if (has_no_copy(master, r) || (guard_doubts(p->g, r, r) & HS_GUARD_DOUBT_ROLE) != 0)
+        return HS_GUARD_NO_DATA;
+    if (i->is_syncing || i->is_loading)
+        return HS_GUARD_SYNCING;
+    if (is_restarted(master) && is_proven(master) && !guard_has_lost_data(master, r))
+        return HS_GUARD_SYNCING;
+    if (!is_restarted(master) && parted_early(master, r))
+        return HS_GUARD_LINK_DOWN;
+    if (!is_restarted(master) && is_behind(master, r))
+        return HS_GUARD_BEHIND;
+    return guard_is_stale(p->g, r) ? HS_GUARD_STALE : HS_GUARD_FREE;
+}
+
+/* ---- the other copies ---- */
+
+/* Whether the replica's offset shows everything that it has ever confirmed. */
+static bool has_true_offset(const struct node *master, const struct node *r)
+{
+    const struct hs_guard_info *i = &r->report.info;
+    return i->link_up || (i->was_synced && r->replica.has_copy && !r->replica.was_syncing &&
+                          !was_emptied(master, r));
+}
+
+/* Whether another replica may have confirmed a write that the candidate lacks. Offsets can be
+ * compared only after the master has stopped. */
+static enum hs_guard_hold judge_other_copy(const struct promotion *p, const struct node *r)
+{
+    const struct node *master = p->master;
+    int64_t offset = is_suspect(master) ? p->replica->report.info.offset : INT64_MAX;
+    if (r->contact == CONTACT_UP && !r->report.is_denied) {
+        if (!has_fresh_report(master, r) || is_draining(p->g, master, r))
+            return HS_GUARD_LATE;
+        if (has_true_offset(master, r))
+            return r->report.info.offset > offset ? HS_GUARD_AHEAD : HS_GUARD_FREE;
+    }
+    /* The candidate has reached the offset of a fenced master, so no copy has more. */
+    if (master->suspect.state == SUSPECT_REVOKED && master->suspect.fenced_offset >= 0)
+        return HS_GUARD_FREE;
+    bool is_bounded = r->replica.ceiling >= 0 && r->replica.ceiling <= offset;
+    return is_bounded ? HS_GUARD_FREE : HS_GUARD_UNACCOUNTED;
+}
+
+/* A master that lost its data is about to overwrite every copy, so any copy is worth saving. */
+static enum hs_guard_hold judge_other_copies(const struct promotion *p)
+{
+    const struct hs_guard *g = p->g;
+    for (hs_ix ix = p->master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
+        const struct node *r = &g->nodes[ix];
+        if (r == p->replica || guard_has_moved(g, r))
+            continue;
+        enum hs_guard_hold why = judge_other_copy(p, r);
+        bool is_awaited =
+            why == HS_GUARD_LATE && g->now - p->master->suspect.began_at < GUARD_SLOW_REPLY_MS;
+        if (is_restarted(p->master) ? is_awaited : why != HS_GUARD_FREE)
+            return why;
+    }
+    return HS_GUARD_FREE;
+}
+
+enum hs_guard_hold guard_prove_data(const struct promotion *p)
+{
+    enum hs_guard_hold why = guard_prove_copy(p);
+    return why != HS_GUARD_FREE ? why : judge_other_copies(p);
+}
