@@ -21,6 +21,7 @@
 #include <pthread.h>
 #include <sched.h>
 #include <stdatomic.h>
+#include <sys/stat.h>
 
 enum { /* exit codes */
        DAEMON_OK = 0,
@@ -30,6 +31,17 @@ enum { /* exit codes */
 };
 
 enum { DAEMON_CONNS_SPARE = 64 }; /* places of each reactor: handshakes, strangers */
+
+/* A guard or an agent. */
+static inline bool is_beside_servers(const struct hs_conf *c)
+{
+    return c->guard != HS_GUARD_NO || hs_conf_is_outside(c);
+}
+
+struct daemon_file { /* that this process created, and removes at exit */
+    bool is_ours;
+    struct stat stat;
+};
 
 struct daemon {
     struct hs_conf conf;
@@ -61,7 +73,9 @@ struct daemon {
     struct hs_net *net;
     struct hs_owner *owner;
     struct hs_http *metrics; /* NULL: metrics-port is 0 */
-    bool has_logfile, has_pidfile, has_unixsocket;
+    bool has_logfile;
+    bool skips_pidfile, skips_unixsocket; /* another process uses them */
+    struct daemon_file pidfile, unixsocket;
 
     pthread_t owner_thread, store_thread, events_thread, script_thread, guard_io_thread,
         metrics_thread, reactor_threads[HS_REACTORS_MAX];
@@ -137,6 +151,9 @@ void daemon_reload_keys(struct daemon *d);
 
 /* duplicate_id.c: refuses to be a node that runs elsewhere. */
 int daemon_check_twin(const struct daemon *d);
+/* Leaves the socket and the pid file alone if a running process uses them. */
+int daemon_check_shared_files(struct daemon *d);
+void daemon_own_file(struct daemon_file *f, const char *path);
 
 /* listen.c */
 int daemon_listen(struct daemon *d);

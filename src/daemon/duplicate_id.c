@@ -8,7 +8,8 @@
  * Usually nobody listens there and the kernel says so at once. A host that does not answer within
  * CONNECT_MS is gone: a node that moved when its old one died is to start. Who accepts may be
  * busy, and has longer. With TLS on the bus nobody is asked; the others tell of such a twin
- * (+twin). */
+ * (+twin). A guard or an agent, which may have been given a server's directory, then refuses if
+ * the file names another bus port than its own, and that port accepts a connection. */
 #include "daemon_int.h"
 
 #include "hearsay/client.h"
@@ -44,22 +45,36 @@ static bool who_answers(const char *ip, uint16_t cport, struct hs_node_id *id)
     return is_node;
 }
 
-static bool answers_as(const struct hs_topo_node *self)
+static bool accepts(const char *ip, uint16_t cport)
+{
+    struct hs_remote peer;
+    if (hs_remote_open(&peer, &(struct hs_remote_conf){
+                                  .host = ip, .port = cport, .connect_ms = CONNECT_MS}) != 0)
+        return false;
+    hs_remote_close(&peer);
+    return true;
+}
+
+static bool is_running(const struct hs_conf *c, const char *ip, const struct hs_topo_node *self)
 {
     struct hs_node_id id;
-    return who_answers(self->ip, self->cport, &id) && memcmp(id.hex, self->id.hex, HS_ID_LEN) == 0;
+    if (c->tls_cluster)
+        return is_beside_servers(c) && self->cport != hs_conf_bus_port(c) &&
+               self->cport != c->announce_bus_port && accepts(ip, self->cport);
+    return who_answers(ip, self->cport, &id) && memcmp(id.hex, self->id.hex, HS_ID_LEN) == 0;
 }
 
 int daemon_check_twin(const struct daemon *d)
 {
     const struct hs_topo_node *self = &d->boot->nodes[0];
-    if (d->is_fresh || d->conf.tls_cluster || self->ip[0] == '\0' || self->cport == 0 ||
-        !answers_as(self))
+    /* A server that has met no other does not know its address. */
+    const char *ip = self->ip[0] == '\0' && is_beside_servers(&d->conf) ? "127.0.0.1" : self->ip;
+    if (d->is_fresh || ip[0] == '\0' || self->cport == 0 || !is_running(&d->conf, ip, self))
         return DAEMON_OK;
     return daemon_fail(d, DAEMON_REFUSED,
                        "%s/%s is the file of a node that is running: %.*s answers at %s, bus port "
                        "%u. Stop that one if this is to take its place; for a node of its own, "
                        "start without that file.",
-                       d->conf.dir, d->conf.cluster_config_file, HS_ID_LEN, self->id.hex, self->ip,
+                       d->conf.dir, d->conf.cluster_config_file, HS_ID_LEN, self->id.hex, ip,
                        (unsigned)self->cport);
 }

@@ -223,13 +223,14 @@ int daemon_raise_fd_limit(struct daemon *d)
 
 void daemon_write_pidfile(struct daemon *d)
 {
-    if (d->conf.pidfile[0] == 0)
+    if (d->conf.pidfile[0] == 0 || d->skips_pidfile)
         return;
     FILE *f = fopen(d->conf.pidfile, "we");
     bool ok = f != NULL && fprintf(f, "%ld\n", (long)getpid()) > 0;
     if (f != NULL && fclose(f) != 0)
         ok = false;
-    d->has_pidfile = ok;
+    if (ok)
+        daemon_own_file(&d->pidfile, d->conf.pidfile);
     /* As in the stock server a node without a pid file is still a good node. */
     if (!ok)
         hs_log(HS_LOG_WARNING,

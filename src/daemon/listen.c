@@ -110,14 +110,14 @@ static int listen_on_all(struct daemon *d, const struct endpoint *e)
 static int listen_unix(struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
-    if (c->unixsocket[0] == 0)
+    if (c->unixsocket[0] == 0 || d->skips_unixsocket)
         return DAEMON_OK;
     int err = hs_net_listen_unix(d->net, c->unixsocket, c->unixsocketperm);
     if (err != 0)
         return daemon_fail(d, DAEMON_REFUSED,
                            "Cannot listen on the socket '%s': %s. Check 'unixsocket'.",
                            c->unixsocket, strerror(-err));
-    d->has_unixsocket = true;
+    daemon_own_file(&d->unixsocket, c->unixsocket);
     return DAEMON_OK;
 }
 

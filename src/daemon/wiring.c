@@ -86,7 +86,7 @@ static int open_store(struct daemon *d)
                            ". Raise cluster-nodes-max.",
                            d->conf.dir, d->conf.cluster_config_file, d->boot->nodes_n,
                            d->conf.nodes_max);
-    return daemon_join_check(d);
+    return DAEMON_OK;
 }
 
 /* On the event thread's thread: events are there for who wants them. */
@@ -318,6 +318,10 @@ int daemon_build(struct daemon *d)
         code = open_store(d);
     if (code == DAEMON_OK)
         code = daemon_check_twin(d);
+    if (code == DAEMON_OK)
+        code = daemon_join_check(d);
+    if (code == DAEMON_OK)
+        code = daemon_check_shared_files(d);
     if (code != DAEMON_OK)
         return code;
     int err = hs_wake_init(&d->owner_wake);
@@ -347,14 +351,6 @@ int daemon_build(struct daemon *d)
     if (code == DAEMON_OK)
         code = save_first(d);
     return code;
-}
-
-void daemon_remove_files(struct daemon *d)
-{
-    if (d->has_unixsocket)
-        unlink(d->conf.unixsocket);
-    if (d->has_pidfile)
-        unlink(d->conf.pidfile);
 }
 
 void daemon_demolish(struct daemon *d)

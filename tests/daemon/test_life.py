@@ -142,6 +142,34 @@ class Life(unittest.TestCase):
         self.assertFalse(os.path.exists(pid))
         self.assertFalse(os.path.exists(sock))
 
+    def test_a_guard_leaves_the_pid_file_and_socket_of_a_running_node_alone(self):
+        first, guard, third = self.node(), self.node("--guard", "observe"), self.node()
+        pid, sock = os.path.join(first.dir, "pid"), os.path.join(first.dir, "sock")
+        files = ("--pidfile", pid, "--unixsocket", sock)
+        first.start(*files)
+        inode = os.stat(sock).st_ino
+        guard.start(*files)
+        self.assertIn(f"listens on the socket '{sock}'", guard.read_log())
+        self.assertEqual(guard.stop(), 0)
+        code, _, err = run(*third.args, *files)
+        self.assertEqual(code, 1, err)
+        self.assertEqual((int(read(pid)), os.stat(sock).st_ino), (first.process.pid, inode))
+
+    def test_a_pid_file_is_taken_from_a_newer_process_and_left_to_a_later_one(self):
+        node = self.node()
+        pid = os.path.join(node.dir, "pid")
+        with open(pid, "w", encoding="utf-8") as f:
+            f.write(f"{os.getpid()}\n")
+        os.utime(pid, (1, 1))
+        node.start("--pidfile", pid)
+        self.assertEqual(int(read(pid)), node.process.pid)
+        os.unlink(pid)
+        with open(pid, "w", encoding="utf-8") as f:
+            f.write("1\n")
+        os.utime(pid, (2, 2))
+        self.assertEqual(node.stop(), 0)
+        self.assertEqual(read(pid), "1\n")
+
     def test_systemd_hears_of_start_and_stop(self):
         with tempfile.TemporaryDirectory() as tmp, \
                 socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as s:

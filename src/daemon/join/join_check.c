@@ -15,6 +15,12 @@ int daemon_join_check(const struct daemon *d)
     if (!hs_conf_is_outside(&d->conf) || !is_member)
         return DAEMON_OK;
     const char *file = d->conf.cluster_config_file;
+    if (t->nodes[0].slots_n > 0 || (t->nodes[0].flags & HS_NODE_SLAVE) != 0)
+        return daemon_fail(
+            d, DAEMON_REFUSED,
+            "%s/%s belongs to a master or a replica, but '%s' works from outside the cluster. "
+            "Leave that file alone, and give this node a 'dir' of its own.",
+            d->conf.dir, file, d->conf.monitor_n > 0 ? "monitor" : "agent-for");
     return daemon_fail(d, DAEMON_REFUSED,
                        "%s/%s makes this node a member of a cluster with slots, but '%s' "
                        "works from outside the cluster. Run CLUSTER FORGET %.*s on every server, "
