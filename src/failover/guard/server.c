@@ -104,15 +104,16 @@ static bool is_following(const struct hs_guard *g, const struct node *replica)
 /* If the replicas that answer account for every acknowledgement that the master gets, the others
  * confirm no write from now on. A master may know its replicas by other addresses, so they are
  * counted and not matched. */
-static void record_ceilings(struct hs_guard *g, const struct node *master, bool is_new_process)
+static void record_ceilings(struct hs_guard *g, struct node *master, bool is_new_process)
 {
     const struct hs_guard_info *i = &master->report.info;
     uint32_t following_n = 0;
     for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next)
         following_n += is_following(g, &g->nodes[ix]) && g->nodes[ix].report.info.offset > 0;
+    master->master.is_accounted = !i->is_replica && i->confirming_n <= following_n;
     for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
         struct node *r = &g->nodes[ix];
-        if (i->is_replica || i->confirming_n > following_n || is_following(g, r))
+        if (!master->master.is_accounted || is_following(g, r))
             r->replica.ceiling = -1;
         else if (r->replica.ceiling < 0 || is_new_process)
             r->replica.ceiling = i->offset;

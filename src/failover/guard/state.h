@@ -119,6 +119,7 @@ struct master_role {
     int64_t due_offset, due_at;    /* the previous sample, which replicas must have reached */
     int64_t migrating_at; /* when it or another master last listed a migration between them */
     int64_t bus_at;       /* when its bus port last accepted a connection */
+    bool is_accounted;    /* replicas that answer sent all acknowledgements in its last INFO */
     bool awaits_retry;    /* its replica lost an election, and would follow another order */
     bool is_stranded;     /* an event has named its survivor */
 };

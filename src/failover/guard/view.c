@@ -124,7 +124,8 @@ static void link_replicas(struct hs_guard *g, const struct hs_topo *t)
         if (n->is.master != HS_NIL && master != n->is.master)
             n->replica.moved_at = g->now;
         if (master != n->is.master) {
-            n->replica.ceiling = -1;
+            bool is_accounted = master != HS_NIL && g->nodes[master].master.is_accounted;
+            n->replica.ceiling = is_accounted ? g->nodes[master].report.info.offset : -1;
             n->changed_at = g->now;
         }
         n->is.master = master;

@@ -233,7 +233,8 @@ static void care_ask(struct hs_guard_io *p, struct lane *l, hs_ix node, uint32_t
     if (l->ask != NULL && is_outdated(p, l, n)) {
         guard_io_close(p, l->ask);
         l->ask_at = p->now;
-        if (obstacle(p, l, n) != HS_GUARD_IO_LINK_OK) /* nothing else would end its "answers" */
+        bool is_shunned = n->kind == HS_GUARD_REPLICA && !is_worth_connecting(p, l, n);
+        if (obstacle(p, l, n) != HS_GUARD_IO_LINK_OK || is_shunned) /* it no longer "answers" */
             guard_io_emit(p, node, HS_GUARD_EV_QUIET);
     }
     if (l->ask == NULL && p->now >= l->ask_at && *dials < GUARD_IO_DIALS_MAX) {

@@ -133,7 +133,7 @@ END_TEST
 /* What it brings from there would replace all that its new master had. */
 START_TEST(a_replica_that_came_from_another_shard_is_told_when_it_has_copied)
 {
-    for (int ms = 2500; ms <= 30000; ms += ms < 8000 ? 500 : 11000) {
+    for (int ms = 0; ms <= 30000; ms += ms < 8000 ? 500 : 11000) {
         start(1, 2);
         w.servers[4].offset = 5000;
         world_move(&w, 4, 0, 50);

@@ -227,6 +227,26 @@ START_TEST(a_stuck_connection_to_a_suspect_is_replaced_without_an_event)
 }
 END_TEST
 
+START_TEST(another_node_at_the_address_is_not_taken_for_the_server)
+{
+    char line[160], reply[192];
+    int listener = listen_on("127.0.0.1", 0);
+    move(MASTER, "127.0.0.1", port_of(listener));
+    int fd = next_connection(listener);
+    hear(fd, "MAY-I");
+    int n = snprintf(line, sizeof(line), "%.*s 127.0.0.1:1@2 myself,master - 0 0 1 connected 0-5\n",
+                     HS_ID_LEN, topo->nodes[_i ? MASTER : GUARD].id.hex);
+    snprintf(reply, sizeof(reply), "$%d\r\n%s\r\n", n, line);
+    say(fd, reply);
+    if (_i)
+        say(fd, NO_CONFIG EMPTY);
+    wait_told(_i ? HS_GUARD_EV_INFO : HS_GUARD_EV_LOST);
+    ck_assert(p->lanes[hs_guard_find(p->guard, &topo->nodes[MASTER].id)].is_mistaken == !_i);
+    close(fd);
+    close(listener);
+}
+END_TEST
+
 static Suite *suite(void)
 {
     Suite *s = suite_create("probe_peer_conns");
@@ -244,6 +264,7 @@ static Suite *suite(void)
     tcase_add_loop_test(t, a_trial_connection_tells_a_proxy_that_closes_from_a_server_that_stays, 0,
                         2);
     tcase_add_test(t, a_stuck_connection_to_a_suspect_is_replaced_without_an_event);
+    tcase_add_loop_test(t, another_node_at_the_address_is_not_taken_for_the_server, 0, 2);
     suite_add_tcase(s, t);
     return s;
 }

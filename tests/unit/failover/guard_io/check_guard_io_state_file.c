@@ -38,6 +38,30 @@ START_TEST(a_pause_keeps_its_number_and_none_has_no_number)
 }
 END_TEST
 
+START_TEST(recent_elections_are_saved_again_with_the_time_that_is_left)
+{
+    struct hs_guard_elections e;
+    FILE *f = fopen(state_file, "w");
+    ck_assert_ptr_nonnull(f);
+    fprintf(f, "hearsay-guard 1\npause 0 0 \nelections %lld 7\nelection %040d 600000 1000\nend\n",
+            (long long)hs_clock().wall.ms - 100000, 1);
+    ck_assert_int_eq(fclose(f), 0);
+    for (int start = 0; start < 2; start++) {
+        struct hs_guard_io *p = hs_guard_io_create(
+            &(struct hs_guard_io_conf){.nodes_max = 3, .state_file = state_file});
+        ck_assert_ptr_nonnull(p);
+        hs_guard_elections(p->guard, &e);
+        ck_assert(e.epoch == 7 && e.n == 1 && e.v[0].barred_ms == 0);
+        ck_assert(e.v[0].blocked_ms > 400000 && e.v[0].blocked_ms <= 500000);
+        unlink(state_file);
+        hs_guard_io_pause(p, 60, "makes it save");
+        guard_io_state_flush(p);
+        hs_guard_io_destroy(p);
+    }
+    unlink(state_file);
+}
+END_TEST
+
 /* So the last word holds, whichever guard was given it. */
 START_TEST(an_order_is_numbered_by_the_time_it_was_given)
 {
@@ -118,6 +142,7 @@ int main(void)
     tcase_add_test(t, what_could_not_be_written_is_written_later);
     tcase_add_test(t, an_order_is_numbered_by_the_time_it_was_given);
     tcase_add_test(t, a_hung_disk_does_not_block_the_probe);
+    tcase_add_test(t, recent_elections_are_saved_again_with_the_time_that_is_left);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -1,0 +1,114 @@
+#!/usr/bin/env python3
+"""Claims: guards leave a shard to the servers while a proof for the promotion is missing, and
+GUARD CHECK says so in advance."""
+import guarded
+import operations
+from claims import CALM_MS, Claims
+from guarded import Guarded, Server, few
+
+
+class Proofs(Claims):
+    def held(self, cluster, master, reason, proof):
+        master.die()
+        cluster.wait_held(reason)
+        self.assertIn((reason, proof),
+                      [(e["reason"], e["proof"]) for e in cluster.events("+guard-held")])
+        self.assertEqual(cluster.told(), 0)
+
+    def foretold(self, cluster, words):
+        cluster.wait_check(f"{cluster.masters[0].endpoint} would be left .*{words}", "ok, but")
+
+    def test_a_replica_that_dies_with_its_master_may_have_confirmed_writes(self):
+        cluster = Guarded(self, replicas=2, timeout_ms=CALM_MS).start()
+        master, first, second = cluster.shard(0)
+        master.fill(cluster.key(0))
+        cluster.wait_whole()
+        for guard in cluster.guards:
+            guard.pause()
+        first.die()
+        master.die()
+        for guard in cluster.guards:
+            guard.resume()
+        cluster.wait_held("replica-unaccounted")
+        self.assertEqual(second.fields()["role"], "slave")
+
+    def test_a_replica_that_died_earlier_holds_nothing_up(self):
+        cluster = Guarded(self, replicas=2, timeout_ms=CALM_MS).start()
+        master, first, _ = cluster.shard(0)
+        first.die()
+        cluster.settle(2)
+        cluster.wait_guards()
+        self.still_works(cluster, master)
+
+    def test_the_master_must_be_able_to_log_in_to_its_successor(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS,
+                          conf={"requirepass": "secret", "masterauth": "secret"},
+                          guard_conf={"guard-auth-pass": "secret"}).start()
+        cluster.masters[0].call("CONFIG", "SET", "masterauth", "")
+        self.foretold(cluster, "masterauth")
+        self.held(cluster, cluster.masters[0], "replica-login", "stand-in")
+
+    def test_a_voter_that_has_forgotten_the_replica_does_not_count(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS).start()
+        cluster.masters[1].call("CLUSTER", "FORGET", cluster.replicas[0].id)
+        cluster.masters[0].die()
+        cluster.wait_held("replica-new", "no-replica")  # newer servers spread the FORGET
+        self.assertEqual(cluster.told(), 0)
+
+    def test_a_voter_in_a_long_script_does_not_count(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf={"lua-time-limit": 10}).start()
+        voter = cluster.masters[1]
+        with voter.connect() as script:
+            script.sendall(b'EVAL "while true do end" 0\r\n')
+            cluster.wait(lambda: "BUSY" in voter.text("PING"), 10, "the voter is busy")
+            self.held(cluster, cluster.masters[0], "no-voters", "election")
+            voter.call("SCRIPT", "KILL")
+        cluster.wait(lambda: cluster.events("+guard-replaced"), 10, "the master is replaced")
+
+    @few
+    def test_a_migration_that_began_a_moment_ago_holds_on_redis(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS).start()
+        operations.move_keys(cluster, cluster.key(0), cluster.masters[1])
+        if Server.maker == "valkey":
+            self.still_works(cluster, cluster.masters[0])
+        else:
+            self.held(cluster, cluster.masters[0], "migrating", "operation")
+
+    def test_a_damaged_state_file_is_named(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS).start()
+        guard = cluster.guards[0]
+        guard.stop()
+        state = guard.dir / "nodes.conf.guard"
+        state.write_text(state.read_text().removesuffix("end\n"))
+        guard.start()
+        cluster.wait(lambda: "nodes.conf.guard' is damaged" in guard.log(), 10, "a warning")
+
+    def test_a_master_that_returns_within_the_grace_keeps_its_role(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE,
+                          guard_conf={"guard-restart-grace": 30000}).start()
+        master = cluster.masters[0]
+        master.fill(cluster.key(0))
+        self.held(cluster, master, "restart-grace", "gone")
+        master.reap()
+        master.start()
+        cluster.wait_whole()
+        self.assertIs(cluster.master(0), master)
+        self.assertEqual(cluster.told(), 0)
+
+    def test_a_survivor_that_nobody_promotes_is_named_with_the_remedy(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
+        master, replica = cluster.shard(0)
+        master.fill(cluster.key(0))
+        cluster.wait_whole()
+        replica.die()
+        master.die()
+        replica.reap()
+        replica.start()
+        cluster.wait_check(f"replica {replica.endpoint}.*CLUSTER FAILOVER FORCE", "BAD")
+        cluster.wait(lambda: cluster.events("+guard-stranded"), 10, "+guard-stranded")
+        replica.call("CLUSTER", "FAILOVER", "FORCE")
+        cluster.wait(lambda: replica.me().slots, 10, "the remedy works")
+
+
+if __name__ == "__main__":
+    guarded.main()
