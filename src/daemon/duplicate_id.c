@@ -74,7 +74,7 @@ int daemon_check_twin(const struct daemon *d)
     return daemon_fail(d, DAEMON_REFUSED,
                        "%s/%s is the file of a node that is running: %.*s answers at %s, bus port "
                        "%u. Stop that one if this is to take its place; for a node of its own, "
-                       "start without that file.",
+                       "use another dir.",
                        d->conf.dir, d->conf.cluster_config_file, HS_ID_LEN, self->id.hex, ip,
                        (unsigned)self->cport);
 }

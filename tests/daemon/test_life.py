@@ -152,7 +152,7 @@ class Life(unittest.TestCase):
         self.assertIn(f"listens on the socket '{sock}'", guard.read_log())
         self.assertEqual(guard.stop(), 0)
         code, _, err = run(*third.args, *files)
-        self.assertEqual(code, 1, err)
+        self.assertEqual(code, 2, err)
         self.assertEqual((int(read(pid)), os.stat(sock).st_ino), (first.process.pid, inode))
 
     def test_a_pid_file_is_taken_from_a_newer_process_and_left_to_a_later_one(self):

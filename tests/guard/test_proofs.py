@@ -81,7 +81,7 @@ class Proofs(Claims):
         state = guard.dir / "nodes.conf.guard"
         state.write_text(state.read_text().removesuffix("end\n"))
         guard.start()
-        cluster.wait(lambda: "nodes.conf.guard' is damaged" in guard.log(), 10, "a warning")
+        cluster.wait(lambda: "nodes.conf.guard' is damaged" in guard.log_text(), 10, "a warning")
 
     def test_a_master_that_returns_within_the_grace_keeps_its_role(self):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE,
@@ -89,7 +89,6 @@ class Proofs(Claims):
         master = cluster.masters[0]
         master.fill(cluster.key(0))
         self.held(cluster, master, "restart-grace", "gone")
-        master.reap()
         master.start()
         cluster.wait_whole()
         self.assertIs(cluster.master(0), master)
@@ -102,7 +101,6 @@ class Proofs(Claims):
         cluster.wait_whole()
         replica.die()
         master.die()
-        replica.reap()
         replica.start()
         cluster.wait_check(f"replica {replica.endpoint}.*CLUSTER FAILOVER FORCE", "BAD")
         cluster.wait(lambda: cluster.events("+guard-stranded"), 10, "+guard-stranded")

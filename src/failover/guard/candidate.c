@@ -29,8 +29,9 @@ static enum hs_guard_hold judge_for_switchover(const struct promotion *p)
         return HS_GUARD_NO_ANSWER;
     if (!r->report.info.link_up)
         return HS_GUARD_LINK_DOWN;
-    if (guard_is_too_new(p))
-        return HS_GUARD_TOO_NEW;
+    why = guard_prove_standing(p);
+    if (why != HS_GUARD_FREE)
+        return why;
     if (!guard_has_memory(p))
         return HS_GUARD_NO_MEMORY;
     if (r->report.info.health.refuses_writes)

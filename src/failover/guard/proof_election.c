@@ -12,7 +12,8 @@ enum {
     ROLE_SPREAD_MAX_MS = 60000,
 };
 
-bool guard_is_too_new(const struct promotion *p)
+/* Whether some voters may not have heard of the replica's last change of role or master. */
+static bool is_too_new(const struct promotion *p)
 {
     const struct hs_guard *g = p->g;
     const struct node *r = p->replica;
@@ -42,7 +43,7 @@ static bool is_voter(const struct promotion *p, const struct node *v)
 static bool knows_replica(const struct promotion *p, const struct node *v)
 {
     if (!guard_has_listed(v, p->replica) || v->report.listing.is_partial)
-        return !guard_is_too_new(p);
+        return !is_too_new(p);
     return (guard_doubts(p->g, v, p->replica) & HS_GUARD_DOUBT_ROLE) == 0 &&
            (guard_doubts(p->g, v, p->master) & HS_GUARD_DOUBT_SLOTS) == 0;
 }
@@ -85,16 +86,27 @@ static enum hs_guard_hold count_votes(const struct promotion *p)
     return HS_GUARD_FREE;
 }
 
+enum hs_guard_hold guard_prove_standing(const struct promotion *p)
+{
+    const struct hs_guard *g = p->g;
+    const struct node *r = p->replica;
+    uint32_t all = 0, informed = 0;
+    if (g->now < r->barred_until && !r->report.info.restarts_a_vote)
+        return HS_GUARD_BARRED;
+    for (const struct node *v = g->nodes; v < g->nodes + g->nodes_n; v++) {
+        all += v->is.kind == HS_GUARD_MASTER;
+        informed += v->is.kind == HS_GUARD_MASTER && knows_replica(p, v);
+    }
+    /* Voters also refuse a replica that claims slots with an outdated epoch. */
+    if (informed <= all / 2 || (guard_doubts(g, r, p->master) & HS_GUARD_DOUBT_SLOTS) != 0)
+        return HS_GUARD_TOO_NEW;
+    return HS_GUARD_FREE;
+}
+
 enum hs_guard_hold guard_prove_election(const struct promotion *p)
 {
-    const struct node *r = p->replica;
     enum hs_guard_hold why = guard_election_hold(p->g, p->master);
-    if (why != HS_GUARD_FREE)
-        return why;
-    if (p->g->now < r->barred_until && !r->report.info.restarts_a_vote)
-        return HS_GUARD_BARRED;
-    /* Voters refuse a replica that claims slots with an outdated epoch. */
-    if ((guard_doubts(p->g, r, p->master) & HS_GUARD_DOUBT_SLOTS) != 0)
-        return HS_GUARD_TOO_NEW;
-    return count_votes(p);
+    if (why == HS_GUARD_FREE)
+        why = guard_prove_standing(p);
+    return why != HS_GUARD_FREE ? why : count_votes(p);
 }

@@ -28,7 +28,7 @@ bool guard_is_rescue(const struct promotion *p);
 enum hs_guard_hold guard_prove_copy(const struct promotion *p);
 /* As a master, the replica would keep all keys within its maxmemory. */
 bool guard_has_memory(const struct promotion *p);
-/* Whether some voters may not have heard of the replica's last change of role or master. */
-bool guard_is_too_new(const struct promotion *p);
+/* The replica would stand for election, and a majority of the masters knows it in its role. */
+enum hs_guard_hold guard_prove_standing(const struct promotion *p);
 
 #endif

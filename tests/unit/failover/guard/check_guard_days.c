@@ -274,6 +274,16 @@ static void crash_while_saving(int server, int64_t ms)
     world_push(&w, (struct occurrence){.what = START, .node = server}, 100);
 }
 
+/* The replica loses its links to the voters, and its master crashes so much later. */
+static void crash_while_cut_off(struct server *replica, int64_t ms)
+{
+    replica->cut_since = w.now;
+    replica->cut_until = w.now + 8 * ms;
+    world_run(&w, ms);
+    if (replica->master >= 0 && w.servers[replica->master].up)
+        world_kill(&w, replica->master);
+}
+
 static void configure_servers(struct hs_prng *r)
 {
     for (int i = 0; i < w.servers_n; i++) {
@@ -301,8 +311,8 @@ static void trouble(struct hs_prng *r)
     struct sentry *g = &w.guards[guard];
     switch (hs_prng_below(r, 16)) {
     case 15:
-        s->cut_since = w.now;
-        s->cut_until = s->has_slots ? 0 : w.now + 8 * ms;
+        if (is_usable(s) && world_is_linked(&w, s))
+            crash_while_cut_off(s, ms);
         break;
     case 14:
         if (is_usable(s) && world_is_linked(&w, s) && !w.servers[s->master].unplugged)

@@ -33,8 +33,8 @@ static bool says(const char *line)
 static void begin(void)
 {
     fake_setup();
-    guard_io = hs_guard_io_create(&(struct hs_guard_io_conf){
-        .snapshot = fake.snapshot, .nodes_max = 8, .state_file = "/dev/null"});
+    guard_io = hs_guard_io_create(
+        &(struct hs_guard_io_conf){.snapshot = fake.snapshot, .nodes_max = 8, .state_file = ""});
     ck_assert_ptr_nonnull(guard_io);
     now = hs_clock().mono;
     fake.admin->conf.guard_io = guard_io;
@@ -174,8 +174,11 @@ START_TEST(a_master_that_could_not_be_replaced_is_named_with_the_reason)
     stand("123456");
     fake.topo->nodes[6].flags |= HS_NODE_NOFAILOVER;
     step((struct hs_guard_event){.type = HS_GUARD_EV_VIEW, .topo = fake.topo});
-    for (char id = 'd'; id <= 'f'; id++)
-        step((struct hs_guard_event){.type = HS_GUARD_EV_INFO, .node = find(id), .info = &info});
+    for (char id = 'a'; id <= 'f'; id++)
+        step((struct hs_guard_event){
+            .type = HS_GUARD_EV_INFO,
+            .node = find(id),
+            .info = id < 'd' ? &(struct hs_guard_info){.offset = 100, .up_s = 60} : &info});
     ck_assert(says("\r\nBAD  master 10.0.0.3:6381 could not be replaced now: "));
     ck_assert(!says("10.0.0.1:6379 could"));
     ck_assert(!says("10.0.0.2:6380 could"));
