@@ -10,6 +10,8 @@
  * Threads: the caller serializes all calls.
  * Bounds:  nodes_max nodes and HS_GUARDS_MAX other guards. A step emits at most
  *          HS_GUARD_ACTIONS_MAX actions; the remaining work is due in the next step.
+ *
+ * Length: the events, actions and status types of one state machine belong together.
  */
 #ifndef HEARSAY_GUARD_H
 #define HEARSAY_GUARD_H

@@ -89,6 +89,15 @@ void guard_io_close(struct hs_guard_io *p, struct conn *c)
             *places[i] = NULL;
 }
 
+void guard_io_close_all(struct hs_guard_io *p, struct lane *l)
+{
+    guard_io_close(p, l->ask);
+    guard_io_close(p, l->silent);
+    guard_io_close(p, l->fresh);
+    guard_io_close(p, l->tries[0]);
+    guard_io_close(p, l->tries[1]);
+}
+
 bool guard_io_flush(struct hs_guard_io *p, struct conn *c)
 {
     return hs_transport_flush(&c->transport) == 0 && watch(p, c, EPOLL_CTL_MOD);

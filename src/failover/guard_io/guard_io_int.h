@@ -196,6 +196,7 @@ void guard_io_look(struct hs_guard_io *p);
 struct conn *guard_io_dial(struct hs_guard_io *p, enum use use, hs_ix node, uint16_t port, bool tls,
                            bool *refused);
 void guard_io_close(struct hs_guard_io *p, struct conn *c);
+void guard_io_close_all(struct hs_guard_io *p, struct lane *l);
 /* Sends what it can; false: the connection is of no use any more. */
 bool guard_io_flush(struct hs_guard_io *p, struct conn *c);
 /* It is still to come up, to be read by the other end, or to be freed. */
@@ -211,8 +212,6 @@ void guard_io_reap(struct hs_guard_io *p);
 void guard_io_reset_lanes(struct hs_guard_io *p);
 /* Replaces a command connection that is down or stuck. False if the current one is kept. */
 bool guard_io_reconnect(struct hs_guard_io *p, hs_ix node);
-/* Closes all connections to an address at which another node has answered. */
-void guard_io_drop_mistaken(struct hs_guard_io *p, hs_ix node);
 void guard_io_care(struct hs_guard_io *p);
 /* No connections, for as long as this is no guard. */
 void guard_io_rest(struct hs_guard_io *p);
@@ -252,6 +251,8 @@ bool guard_io_is_denial(const struct hs_reply *r);
 /* ---- settings.c ---- */
 bool guard_io_permission_is_due(const struct hs_guard_io *p, const struct permission *m);
 void guard_io_permission_refused(const struct hs_guard_io *p, struct permission *m);
+/* Queues CLUSTER NODES, unless the server has refused it recently. */
+bool guard_io_listing_request(struct hs_guard_io *p, struct conn *c);
 /* Queues CONFIG GET, unless the server has refused it recently. */
 void guard_io_settings_request(struct hs_guard_io *p, struct conn *c);
 void guard_io_settings_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r,
@@ -261,8 +262,6 @@ void guard_io_settings_reply(struct hs_guard_io *p, struct conn *c, const struct
 void guard_io_order(struct hs_guard_io *p, hs_ix replica);
 
 /* ---- listing.c ---- */
-/* Queues CLUSTER NODES, unless the server has refused it recently. */
-bool guard_io_listing_request(struct hs_guard_io *p, struct conn *c);
 void guard_io_listing_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r);
 
 /* ---- requests.c ---- */

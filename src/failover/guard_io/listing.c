@@ -2,18 +2,6 @@
  */
 #include "guard_io_int.h"
 
-enum { LISTING_MAX = 8 * 1024 * 1024 }; /* bytes kept of one reply; later lines are ignored */
-
-bool guard_io_listing_request(struct hs_guard_io *p, struct conn *c)
-{
-    const struct lane *l = &p->lanes[c->node];
-    if (l->wrong_user || !guard_io_permission_is_due(p, &l->listing) ||
-        guard_io_is_pending(c, ASKED_NODES))
-        return false;
-    c->transport.replies.max = LISTING_MAX;
-    return guard_io_send(p, c, ASKED_NODES, (const char *const[]){"CLUSTER", "NODES"}, 2);
-}
-
 static void doubt(struct hs_guard_listing *l, hs_ix node, unsigned flags)
 {
     uint32_t i = 0;
@@ -119,7 +107,9 @@ void guard_io_listing_reply(struct hs_guard_io *p, struct conn *c, const struct 
     l->listing.state = HS_GUARD_IO_GRANTED;
     l->is_mistaken = hs_guard_find(p->guard, &self.id) != c->node;
     if (l->is_mistaken) {
-        guard_io_drop_mistaken(p, c->node);
+        guard_io_close_all(p, l);
+        guard_io_emit(p, c->node, HS_GUARD_EV_LOST);
+        guard_io_relocate(p, c->node);
         return;
     }
     guard_io_trust_listing(p, c->node, r, &self);

@@ -51,22 +51,6 @@ void guard_io_try(struct hs_guard_io *p, hs_ix node)
             l->tries[bus] = dial(p, bus == 0 ? USE_TRY_CLIENT : USE_TRY_BUS, node);
 }
 
-static void close_all(struct hs_guard_io *p, struct lane *l)
-{
-    guard_io_close(p, l->ask);
-    guard_io_close(p, l->silent);
-    guard_io_close(p, l->fresh);
-    guard_io_close(p, l->tries[0]);
-    guard_io_close(p, l->tries[1]);
-}
-
-void guard_io_drop_mistaken(struct hs_guard_io *p, hs_ix node)
-{
-    close_all(p, &p->lanes[node]);
-    guard_io_emit(p, node, HS_GUARD_EV_LOST);
-    guard_io_relocate(p, node);
-}
-
 /* Spreads the nodes' first turns over one period. */
 static int64_t first(const struct hs_guard_io *p, hs_ix node, int64_t pace_ms)
 {
@@ -271,7 +255,7 @@ void guard_io_reset_lanes(struct hs_guard_io *p)
         struct lane *l = &p->lanes[ix];
         if (l->is_used && l->life == n->life)
             continue;
-        close_all(p, l);
+        guard_io_close_all(p, l);
         *l = (struct lane){.is_used = true,
                            .life = n->life,
                            .info = {.up_s = -1, .keys = -1, .changes = -1, .downs = -1}};
@@ -288,7 +272,7 @@ void guard_io_care(struct hs_guard_io *p)
         const struct hs_guard_node *n = hs_guard_node(p->guard, ix);
         struct lane *l = &p->lanes[ix];
         if (!guard_io_is_server(n->kind) && n->kind != HS_GUARD_OTHER) {
-            close_all(p, l);
+            guard_io_close_all(p, l);
             continue;
         }
         servers += guard_io_is_server(n->kind);
@@ -311,5 +295,5 @@ void guard_io_care(struct hs_guard_io *p)
 void guard_io_rest(struct hs_guard_io *p)
 {
     for (hs_ix ix = 0; ix < hs_guard_nodes(p->guard); ix++)
-        close_all(p, &p->lanes[ix]);
+        guard_io_close_all(p, &p->lanes[ix]);
 }
