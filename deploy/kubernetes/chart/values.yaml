@@ -4,7 +4,7 @@ replicas: 6
 
 image:
   repository: hearsay
-  tag: 1.2.1
+  tag: 1.3.0
   pullPolicy: IfNotPresent
 
 port: 6379
