@@ -75,7 +75,7 @@ enum hs_guard_kind {
     HS_GUARD_MASTER,  /* with slots: it votes, and is watched */
     HS_GUARD_REPLICA, /* a candidate for promotion */
     HS_GUARD_OTHER,   /* without slots: possibly a guard */
-    HS_GUARD_SPARE,   /* a monitored master without slots: never a guard, never contacted */
+    HS_GUARD_SPARE,   /* a monitored master without slots: never a guard, and no voter */
 };
 
 struct hs_guard_node {
@@ -159,7 +159,7 @@ struct hs_guard_health {
     bool has_disk_error; /* its last save or AOF write failed */
     bool refuses_writes; /* MISCONF, or CLIENT PAUSE */
     bool is_volatile;    /* it is known to have neither an AOF nor save points */
-    bool evicts;
+    bool has_aof, evicts;
     uint64_t policy;            /* hash of maxmemory-policy */
     int64_t memory, memory_max; /* what counts toward maxmemory; maxmemory, 0 for no limit */
     int64_t clients, clients_max;
@@ -302,6 +302,7 @@ enum hs_guard_hold {
     HS_GUARD_READ_ONLY,   /* the replica would refuse writes: MISCONF, CLIENT PAUSE */
     HS_GUARD_NO_WRITES,   /* the replica would refuse writes: min-replicas-to-write */
     HS_GUARD_NO_ROOM,     /* the replica would refuse clients: maxclients, cluster-databases */
+    HS_GUARD_NO_DISK,     /* the replica has less persistence than its master */
     HS_GUARD_NEWER,       /* a server of the shard cannot load the replica's snapshots */
     HS_GUARD_MODULES,     /* the shard's servers have different modules */
     HS_GUARD_LOGIN,       /* a server of the shard could not log in to the replica */

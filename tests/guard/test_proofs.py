@@ -74,6 +74,50 @@ class Proofs(Claims):
         else:
             self.held(cluster, cluster.masters[0], "migrating", "operation")
 
+    def with_empty_master(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS).start()
+        cluster.masters[0].fill(cluster.key(0))
+        spare = operations.add_server(cluster)
+        cluster.settle(3)
+        return cluster, spare
+
+    def test_an_empty_master_holds_nothing_up(self):
+        cluster, _ = self.with_empty_master()
+        cluster.masters[0].die()
+        cluster.wait(lambda: cluster.events("+guard-replaced"), 10, "the master is replaced")
+
+    def test_a_migration_to_an_empty_master_holds_on_redis(self):
+        cluster, spare = self.with_empty_master()
+        operations.move_keys(cluster, cluster.key(0), spare)
+        if Server.maker == "valkey":
+            cluster.masters[0].die()
+            cluster.wait(lambda: cluster.events("+guard-replaced"), 10, "the master is replaced")
+        else:
+            self.held(cluster, cluster.masters[0], "migrating", "operation")
+
+    def test_a_write_that_a_new_replica_confirmed_is_not_given_up(self):
+        cluster, spare = self.with_empty_master()
+        master, replica = cluster.shard(0)
+        master.call("CONFIG", "SET", "repl-diskless-sync", "no")
+        spare.call("CLUSTER", "REPLICATE", master.id)
+        cluster.wait(spare.in_sync, 10, "the new replica has synced")
+        replica.pause()
+        master.call("CLIENT", "KILL", "TYPE", "replica")
+        with master.client() as client:
+            client.call("SET", cluster.key(0, "confirmed"), 1)
+            self.assertEqual(client.call("WAIT", 1, 10000), 1)
+        master.die()
+        replica.resume()
+        cluster.wait(lambda: cluster.events("+guard-held") + cluster.events("+guard-replaced"),
+                     10, "the guards decide")
+        self.assertEqual(replica.fields()["role"], "slave")
+
+    def test_a_replica_without_its_masters_persistence_is_not_promoted(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
+        cluster.replicas[0].call("CONFIG", "SET", "appendonly", "no")
+        self.foretold(cluster, "appendonly")
+        self.held(cluster, cluster.masters[0], "replica-persistence", "stand-in")
+
     def test_a_damaged_state_file_is_named(self):
         cluster = Guarded(self, timeout_ms=CALM_MS).start()
         guard = cluster.guards[0]

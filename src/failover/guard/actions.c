@@ -89,6 +89,9 @@ static const struct {
                                                     "because of min-replicas-to-write"},
     [HS_GUARD_NO_ROOM] = {"replica-limits", "the promoted replica would refuse clients (give it "
                                             "the master's maxclients and cluster-databases)"},
+    [HS_GUARD_NO_DISK] = {"replica-persistence",
+                          "the replica has less persistence than its master (give it the master's "
+                          "appendonly and save)"},
     [HS_GUARD_NEWER] = {"replica-version",
                         "another server of the shard has an older version and could not load the "
                         "replica's RDB format (finish the upgrade)"},

@@ -132,6 +132,15 @@ static bool has_true_offset(const struct node *master, const struct node *r)
                           !was_emptied(master, r));
 }
 
+/* The view can be seconds behind a CLUSTER REPLICATE. The replication ID shows at once that a
+ * server follows the same master, whatever its role in the view. */
+static bool is_ahead_in_stream(const struct promotion *p, const struct node *other)
+{
+    const struct hs_guard_info *i = &other->report.info, *own = &p->replica->report.info;
+    return is_suspect(p->master) && has_fresh_report(p->master, other) && i->is_replica &&
+           i->history != 0 && i->history == own->history && i->offset > own->offset;
+}
+
 /* Whether another replica may have confirmed a write that the candidate lacks. Offsets can be
  * compared only after the master has stopped. */
 static enum hs_guard_hold judge_other_copy(const struct promotion *p, const struct node *r)
@@ -141,6 +150,8 @@ static enum hs_guard_hold judge_other_copy(const struct promotion *p, const stru
     if (r->contact == CONTACT_UP && !r->report.is_denied) {
         if (!has_fresh_report(master, r) || is_draining(p->g, master, r))
             return HS_GUARD_LATE;
+        if (is_ahead_in_stream(p, r))
+            return HS_GUARD_AHEAD;
         if (has_true_offset(master, r))
             return r->report.info.offset > offset ? HS_GUARD_AHEAD : HS_GUARD_FREE;
     }
@@ -168,8 +179,27 @@ static enum hs_guard_hold judge_other_copies(const struct promotion *p)
     return HS_GUARD_FREE;
 }
 
+/* A master without slots may just have become a replica, or begun to import a slot. Its report is
+ * awaited for both reasons, unless it is silent or refuses this guard. */
+static enum hs_guard_hold judge_spares(const struct promotion *p)
+{
+    const struct hs_guard *g = p->g;
+    int64_t began_at = p->master->suspect.began_at;
+    for (const struct node *n = g->nodes; is_suspect(p->master) && n < g->nodes + g->nodes_n; n++) {
+        if (!guard_is_answering_spare(n))
+            continue;
+        if (n->report.data_at < began_at && g->now - began_at < GUARD_SLOW_REPLY_MS)
+            return HS_GUARD_LATE;
+        if (!is_restarted(p->master) && is_ahead_in_stream(p, n))
+            return HS_GUARD_AHEAD;
+    }
+    return HS_GUARD_FREE;
+}
+
 enum hs_guard_hold guard_prove_data(const struct promotion *p)
 {
     enum hs_guard_hold why = guard_prove_copy(p);
+    if (why == HS_GUARD_FREE)
+        why = judge_spares(p);
     return why != HS_GUARD_FREE ? why : judge_other_copies(p);
 }

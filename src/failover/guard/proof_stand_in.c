@@ -56,6 +56,12 @@ static bool admits_clients(const struct report *m, const struct report *r)
            (r->settings.databases == 0 || r->settings.databases >= m->settings.databases);
 }
 
+/* A successor that restarts with less data would overwrite the old master's complete files. */
+static bool persists_as_well(const struct hs_guard_health *m, const struct hs_guard_health *r)
+{
+    return (r->has_aof || !m->has_aof) && (!r->is_volatile || m->is_volatile);
+}
+
 static bool reads_format(const struct hs_guard_info *reader, const struct hs_guard_info *writer)
 {
     if (reader->format == 0 || writer->format == 0)
@@ -107,5 +113,7 @@ enum hs_guard_hold guard_prove_stand_in(const struct promotion *p)
         return HS_GUARD_NO_WRITES;
     if (!admits_clients(m, r))
         return HS_GUARD_NO_ROOM;
+    if (!persists_as_well(&m->info.health, &r->info.health))
+        return HS_GUARD_NO_DISK;
     return judge_followers(p);
 }

@@ -297,6 +297,12 @@ static inline bool is_suspect(const struct node *n)
     return n->suspect.state != SUSPECT_NONE;
 }
 
+static inline bool guard_is_answering_spare(const struct node *n)
+{
+    return n->is.kind == HS_GUARD_SPARE && n->contact == CONTACT_UP && !n->is_failed &&
+           !n->report.is_denied;
+}
+
 /* Such a master may still accept connections, or even answer. */
 static inline bool is_proven_by_agent(const struct node *n)
 {

@@ -186,7 +186,7 @@ static enum hs_guard_verdict verdict_of(const struct hs_guard *g, hs_ix ix)
     const struct node *n = &g->nodes[ix];
     bool has_crashed = n->crashed_at != NEVER;
     if (n->is.kind != HS_GUARD_MASTER) {
-        /* A spare is never contacted, so its return would go unnoticed. */
+        /* A spare that is marked FAIL is not contacted, so its return would go unnoticed. */
         bool is_outdated = n->is.kind == HS_GUARD_SPARE &&
                            g->now - n->crashed_at > SPARE_TIMEOUTS * g->node_timeout_ms;
         return has_crashed && !is_outdated ? HS_GUARD_VERDICT_REPLACED : HS_GUARD_VERDICT_NONE;

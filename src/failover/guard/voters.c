@@ -66,11 +66,11 @@ void guard_ping_voters(struct hs_guard *g)
     while (g->ping_cursor < g->nodes_n && has_room(g, GUARD_FAILOVER_ROOM + 1)) {
         hs_ix ix = g->ping_cursor++;
         const struct node *n = &g->nodes[ix];
-        if (n->is.kind != HS_GUARD_MASTER || !is_running(n))
-            continue;
-        if (g->members_n <= LISTED_MEMBERS_MAX)
-            guard_act(g, HS_GUARD_ACT_DATA, ix)->with_listing = true;
-        else
+        bool is_voter = n->is.kind == HS_GUARD_MASTER && is_running(n);
+        bool is_small = g->members_n <= LISTED_MEMBERS_MAX;
+        if (guard_is_answering_spare(n) || (is_voter && is_small))
+            guard_act(g, HS_GUARD_ACT_DATA, ix)->with_listing = is_small;
+        else if (is_voter)
             guard_act(g, HS_GUARD_ACT_PING, ix);
     }
     if (g->ping_cursor >= g->nodes_n)

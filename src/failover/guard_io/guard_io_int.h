@@ -187,6 +187,12 @@ static inline bool guard_io_is_server(enum hs_guard_kind kind)
     return kind == HS_GUARD_MASTER || kind == HS_GUARD_REPLICA;
 }
 
+/* The nodes that get server commands and the servers' credentials. */
+static inline bool guard_io_is_asked(enum hs_guard_kind kind)
+{
+    return guard_io_is_server(kind) || kind == HS_GUARD_SPARE;
+}
+
 /* ---- view.c ---- */
 /* Takes over the newest view: who is a member, and the settings. */
 void guard_io_look(struct hs_guard_io *p);

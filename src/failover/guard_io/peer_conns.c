@@ -124,7 +124,7 @@ static bool is_outdated(const struct hs_guard_io *p, const struct lane *l,
                         const struct hs_guard_node *n)
 {
     bool tls;
-    return guard_io_is_server(l->kind) != guard_io_is_server(n->kind) || l->users_n != p->users_n ||
+    return guard_io_is_asked(l->kind) != guard_io_is_asked(n->kind) || l->users_n != p->users_n ||
            l->may_log_in != (l->status.access == HS_GUARD_IO_ACCESS_OK) || l->is_foreign ||
            l->port != client_port(p, n, &tls) || strcmp(l->ip, n->ip) != 0 ||
            (l->wrong_user && p->now - l->ask->since >= guard_io_pace_ms(p->servers_n, AGAIN_MS));
@@ -234,7 +234,7 @@ static void care_ask(struct hs_guard_io *p, struct lane *l, hs_ix node, uint32_t
         c->heard = p->now;
         guard_io_emit(p, node, HS_GUARD_EV_QUIET);
     }
-    if (guard_io_is_server(n->kind))
+    if (guard_io_is_asked(n->kind))
         poll_server(p, l, node);
 }
 
@@ -271,7 +271,10 @@ void guard_io_care(struct hs_guard_io *p)
     for (hs_ix ix = 0; ix < nodes_n; ix++) {
         const struct hs_guard_node *n = hs_guard_node(p->guard, ix);
         struct lane *l = &p->lanes[ix];
-        if (!guard_io_is_server(n->kind) && n->kind != HS_GUARD_OTHER) {
+        bool is_gone = n->kind == HS_GUARD_SPARE && l->is_failed; /* such as a replaced master */
+        if (is_gone && l->ask != NULL)
+            guard_io_emit(p, ix, HS_GUARD_EV_LOST);
+        if (is_gone || (!guard_io_is_asked(n->kind) && n->kind != HS_GUARD_OTHER)) {
             guard_io_close_all(p, l);
             continue;
         }

@@ -58,6 +58,7 @@ static void take_persistence(struct lane *l, const struct info_extra *x)
     bool has_rdb_error = x->has_rdb_error && !l->never_saves;
     h->has_disk_error = has_rdb_error || x->has_aof_error;
     h->refuses_writes |= (has_rdb_error && !l->ignores_rdb_error) || x->has_aof_error;
+    h->has_aof = x->has_aof;
     h->is_volatile = l->never_saves && !x->has_aof;
     l->status.health = *h;
 }

@@ -30,7 +30,7 @@ static void ask_auth(struct hs_guard_io *p, struct conn *c, enum asked what)
     const struct hs_conf *s = &p->settings;
     const struct lane *l = &p->lanes[c->node];
     const struct hs_guard_node *n = hs_guard_node(p->guard, c->node);
-    if (!guard_io_is_server(n->kind) || l->is_foreign || l->users_n != p->users_n ||
+    if (!guard_io_is_asked(n->kind) || l->is_foreign || l->users_n != p->users_n ||
         strcmp(l->ip, n->ip) != 0 || (l->port != n->port && l->port != n->tls_port) ||
         guard_io_access(p, c->node) != HS_GUARD_IO_ACCESS_OK)
         return;

@@ -69,7 +69,7 @@ static bool has_credentials(const struct hs_conf *c)
 enum hs_guard_io_access guard_io_access(const struct hs_guard_io *p, hs_ix node)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
-    if (!guard_io_is_server(n->kind) || !has_credentials(&p->settings))
+    if (!guard_io_is_asked(n->kind) || !has_credentials(&p->settings))
         return HS_GUARD_IO_ACCESS_OK; /* nothing secret is sent */
     if (!hs_conf_guard_auth_allows(&p->settings, n->ip))
         return HS_GUARD_IO_ACCESS_OUTSIDE;
@@ -224,7 +224,8 @@ static uint32_t assess(struct hs_guard_io *p)
             guard_io_publish(p, ix);
         }
         trusted += guard_io_is_server(n->kind) && is_trusted(p, ix);
-        outside += access == HS_GUARD_IO_ACCESS_OUTSIDE && n->ip[0] != '\0';
+        outside +=
+            guard_io_is_server(n->kind) && access == HS_GUARD_IO_ACCESS_OUTSIDE && n->ip[0] != '\0';
         t->unlisted_n += access == HS_GUARD_IO_ACCESS_UNLISTED;
         masters += access == HS_GUARD_IO_ACCESS_UNLISTED && is_master;
     }

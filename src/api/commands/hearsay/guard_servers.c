@@ -217,7 +217,7 @@ static const struct finding {
      "If the master crashes during a full sync, the servers can promote an empty replica. Set "
      "repl-diskless-load to disabled or swapdb"},
     {CHECK_ADVICE, drops_durability, "appendonly is off, although the master has it on",
-     "A failover would end the shard's persistence. Set appendonly yes on the replica"},
+     "Guards would not promote that replica. Set appendonly yes on the replica"},
     {CHECK_ADVICE, has_lower_maxmemory,
      "maxmemory is lower than the master's, or maxmemory-policy differs",
      "Guards do not promote such a replica from 90 % of its limit on. Use the same settings in the "

@@ -159,6 +159,27 @@ START_TEST(a_replica_must_admit_the_clients_and_feed_the_shard)
 }
 END_TEST
 
+static const struct {
+    struct hs_guard_health master, replica;
+    enum hs_guard_hold why;
+} disks[] = {
+    {{.has_aof = true}, {.has_aof = true}, HS_GUARD_FREE},
+    {{.has_aof = true}, {.has_aof = false}, HS_GUARD_NO_DISK},
+    {{.is_volatile = false}, {.is_volatile = true}, HS_GUARD_NO_DISK},
+    {{.is_volatile = true}, {.is_volatile = true}, HS_GUARD_FREE},
+    {{.is_volatile = true}, {.has_aof = true}, HS_GUARD_FREE},
+};
+
+START_TEST(a_replica_must_persist_its_data_as_its_master_did)
+{
+    start(1);
+    w.servers[0].health = disks[_i].master;
+    w.servers[3].health = disks[_i].replica;
+    world_run(&w, 3000);
+    expect(disks[_i].why);
+}
+END_TEST
+
 /* ---- the election will be won ---- */
 
 START_TEST(a_busy_master_is_no_voter)
@@ -309,6 +330,8 @@ int main(void)
                         ABSENCES);
     tcase_add_loop_test(t, a_replica_that_left_earlier_holds_nothing_up, 0, ABSENCES);
     tcase_add_test(t, a_replica_that_only_guards_cannot_reach_may_have_confirmed_more);
+    tcase_add_loop_test(t, a_replica_must_persist_its_data_as_its_master_did, 0,
+                        sizeof(disks) / sizeof(disks[0]));
     tcase_add_loop_test(t, a_replica_must_admit_the_clients_and_feed_the_shard, 0,
                         sizeof(replicas) / sizeof(replicas[0]));
     tcase_add_test(t, a_busy_master_is_no_voter);
