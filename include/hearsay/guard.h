@@ -198,6 +198,7 @@ struct hs_guard_info {
     uint64_t run;              /* hash of run_id; 0: not reported */
     int64_t down_s;            /* a replica: since its link ended; -1: it is up, or never was */
     int64_t keys;              /* -1: not reported */
+    int64_t expiring;          /* keys with a time to live; valid with `keys` */
     int64_t changes;           /* of its data since it began, loading included; -1: not reported */
     int64_t downs;             /* clients it has refused since it takes the cluster for down;
                                   -1: not reported */

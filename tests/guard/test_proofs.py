@@ -138,6 +138,20 @@ class Proofs(Claims):
         self.assertIs(cluster.master(0), master)
         self.assertEqual(cluster.told(), 0)
 
+    def test_keys_that_expire_during_a_restart_are_no_lost_data(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf={"save": "3600 1"},
+                          guard_conf={"guard-restart-grace": 30000}).start()
+        master, replica = cluster.shard(0)
+        master.fill(cluster.key(0))
+        master.call("SET", cluster.key(0, "short"), 1, "PX", 1500)
+        cluster.wait_streaming()
+        master.stop()
+        cluster.wait(lambda: replica.fields()["master_link_status"] == "down", 10, "the link ends")
+        cluster.settle(2)
+        master.start()
+        cluster.wait_whole()
+        self.assertEqual(cluster.told(), 0)
+
     def test_a_survivor_that_nobody_promotes_is_named_with_the_remedy(self):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
         master, replica = cluster.shard(0)

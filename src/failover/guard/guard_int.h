@@ -129,6 +129,10 @@ void guard_investigate_restart(struct hs_guard *g, hs_ix ix);
 void guard_fence(struct hs_guard *g, hs_ix ix);
 void guard_fence_answer(struct hs_guard *g, uint32_t peer, enum hs_guard_word word, hs_ix master);
 
+/* ---- proofs.c ---- */
+/* Whether guard-restart-grace still protects a master that has exited. */
+bool guard_is_in_grace(const struct hs_guard *g, const struct node *master);
+
 /* ---- candidate.c ---- */
 /* What prevents a failover of this master now. `replica` receives the candidate. A forecast
  * assumes that the master is gone. */

@@ -17,6 +17,8 @@ static enum hs_guard_word opinion_on(struct hs_guard *g, hs_ix master)
     if (!is_suspect(n) && g->now - n->master.acquitted_at < GUARD_TICK_MS)
         return HS_GUARD_WORD_ALIVE;
     guard_suspect(g, master);
+    if (guard_is_in_grace(g, n)) /* the asker may have a shorter grace */
+        return HS_GUARD_WORD_UNSURE;
     return guard_is_confirmed(g, master) ? HS_GUARD_WORD_AGREE : HS_GUARD_WORD_UNSURE;
 }
 

@@ -12,7 +12,7 @@
 enum { MIGRATION_MS = 5000 }; /* a resharding opens its next slot within this time */
 
 /* A master whose host is lost is not about to return, and an empty one has returned already. */
-static bool is_in_grace(const struct hs_guard *g, const struct node *master)
+bool guard_is_in_grace(const struct hs_guard *g, const struct node *master)
 {
     bool has_exited = master->master.is_idle_closed || master->suspect.state == SUSPECT_EXITED;
     return has_exited && !is_restarted(master) && !master->report.info.health.is_volatile &&
@@ -26,7 +26,7 @@ static enum hs_guard_hold prove_gone(const struct promotion *p)
         return HS_GUARD_FREE;
     if (!is_proven(p->master))
         return HS_GUARD_IS_ALIVE;
-    return is_in_grace(p->g, p->master) ? HS_GUARD_GRACE : HS_GUARD_FREE;
+    return guard_is_in_grace(p->g, p->master) ? HS_GUARD_GRACE : HS_GUARD_FREE;
 }
 
 /* A promoted replica that does not know of a migration hides the keys that have moved. */

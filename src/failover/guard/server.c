@@ -164,6 +164,7 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         r->data_at = g->now;
     } else {
         r->info.keys = old.keys;
+        r->info.expiring = old.expiring;
         r->info.changes = old.changes;
         r->info.writes = old.writes;
         r->info.is_loading = old.is_loading;

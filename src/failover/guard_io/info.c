@@ -42,10 +42,13 @@ static int64_t item(const struct field *f, const char *key)
     return value.n > 0 ? guard_io_number(value.p, value.n) : -1;
 }
 
-/* "db0:keys=3,expires=0": how many. Valkey 9 may have several. */
-static int64_t keys(const struct field *f)
+/* "db0:keys=3,expires=0". Valkey 9 may have several databases. */
+static void take_database(const struct field *f, struct hs_guard_info *i)
 {
-    return hs_text_starts(f->name, "db") && hs_text_starts(f->value, "keys=") ? item(f, "keys") : 0;
+    if (!hs_text_starts(f->name, "db") || !hs_text_starts(f->value, "keys="))
+        return;
+    i->keys += item(f, "keys");
+    i->expiring += item(f, "expires") > 0 ? item(f, "expires") : 0;
 }
 
 static uint64_t hash(const struct field *f)
@@ -191,7 +194,7 @@ static void take(const struct field *f, struct hs_guard_info *i)
     else if (is(f, "uptime_in_seconds"))
         i->up_s = number(f);
     else
-        i->keys += keys(f);
+        take_database(f, i);
 }
 
 static bool has_section(const struct hs_reply *r, const char *heading)
@@ -216,7 +219,7 @@ static void clear_sections(const struct hs_reply *r, struct hs_guard_info *info)
     if (has_section(r, "# Errorstats"))
         info->downs = 0;
     if (has_section(r, "# Keyspace"))
-        info->keys = 0;
+        info->keys = info->expiring = 0;
 }
 
 void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,

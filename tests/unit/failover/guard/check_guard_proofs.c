@@ -304,6 +304,21 @@ START_TEST(the_grace_waits_only_for_a_master_that_can_return_with_its_data)
 }
 END_TEST
 
+START_TEST(one_guard_without_a_grace_does_not_cancel_it)
+{
+    start(1);
+    w.conf.restart_grace_ms = 4000;
+    for (int i = 0; i < 3; i++)
+        if (i != _i)
+            world_start_guard(&w, i);
+    world_run(&w, 5000);
+    world_kill(&w, 0);
+    world_run(&w, 3900);
+    ck_assert_int_eq(w.orders, 0);
+    expect(HS_GUARD_FREE);
+}
+END_TEST
+
 START_TEST(a_survivor_that_nobody_will_promote_is_named)
 {
     start(1);
@@ -344,6 +359,7 @@ int main(void)
     tcase_add_loop_test(t, a_migration_holds_unless_the_replica_knows_of_it, 0, 2);
     tcase_add_loop_test(t, the_grace_waits_only_for_a_master_that_can_return_with_its_data, 0,
                         GRACE_CASES);
+    tcase_add_loop_test(t, one_guard_without_a_grace_does_not_cancel_it, 0, 3);
     tcase_add_loop_test(t, a_survivor_that_nobody_will_promote_is_named, 0, 2);
     tcase_add_loop_test(t, an_unfit_replica_is_promoted_only_to_save_most_of_the_data, 0, 2);
     suite_add_tcase(s, t);
