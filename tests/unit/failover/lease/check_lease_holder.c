@@ -71,6 +71,7 @@ static void answer(struct hs_lease_request q, uint32_t grantors, enum hs_lease_w
 static void start(void)
 {
     struct hs_lease_holder_conf conf = {id(HOLDER), LEASE_MS, TERM};
+    hs_free(h); /* some tests restart the holder */
     h = hs_lease_holder_init(hs_alloc(hs_lease_holder_size()), &conf, now);
 }
 
