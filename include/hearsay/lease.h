@@ -159,7 +159,7 @@ enum hs_lease_event_type {
     HS_LEASE_EV_SERVER,  /* id, server: whenever either changes */
     HS_LEASE_EV_REPLY,   /* reply */
     HS_LEASE_EV_RESTORE, /* first, if a fence is in force: left_ms; saved, or NULL if it is lost */
-    HS_LEASE_EV_RULES,   /* the rules were installed anew, so the kernel may have any state */
+    HS_LEASE_EV_RULES,   /* the rules were reinstalled, so the kernel may have any state */
     HS_LEASE_EV_STOP,    /* disarm permanently; done in state IDLE */
 };
 
