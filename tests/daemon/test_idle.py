@@ -4,13 +4,14 @@ of its own only for the nodes there are, whatever it is prepared for."""
 
 import os
 import re
+import statistics
 import time
 import unittest
 
 from daemon import Node, meet, refuse_no_iowait, sanitized
 
 NODES = 4
-WATCHED_S = 4
+WATCHED_S = 5
 WAKES_MAX = 8  # a second, of all its threads: each sends and gets a PING and a PONG in that time
 OWN_MB_MAX = 6
 REACTORS = 16  # far more than the tasks that other tests can have waiting for a disk
@@ -24,6 +25,15 @@ def sleeps(node: Node) -> int:
             found = re.search(r"^voluntary_ctxt_switches:\s*(\d+)", f.read(), re.M)
             total += int(found[1]) if found else 0
     return total
+
+
+def has_saved_all(node: Node) -> bool:
+    """Whether nodes.conf is final. A save sleeps many times, so none may be left to measure."""
+    with open(os.path.join(node.dir, "nodes.conf"), encoding="utf-8") as f:
+        text = f.read()
+    epochs = sorted(int(line.split()[6]) for line in text.splitlines() if "@" in line)
+    return (epochs == list(range(1, NODES + 1)) and "0-16383" in text and
+            f"currentEpoch {NODES} " in text)
 
 
 def own_mb(node: Node) -> float:
@@ -60,21 +70,25 @@ class Neighbour(unittest.TestCase):
 class Idle(unittest.TestCase):
     def setUp(self) -> None:
         self.nodes = [Node("--cluster-node-timeout", 15000) for _ in range(NODES)]
-        for node in self.nodes:
+        for epoch, node in enumerate(self.nodes, 1):
             self.addCleanup(node.close)
-            node.start()
+            # Equal epochs would collide, and cause saves, whenever two nodes first ping each other.
+            self.assertEqual(node.start().call("cluster", "set-config-epoch", epoch), "OK")
         self.assertEqual(self.nodes[0].call("cluster", "addslotsrange", 0, 16383), "OK")
         meet(self.nodes, lambda: all(
-            "cluster_state:ok" in n.call("cluster", "info") and
-            f"cluster_known_nodes:{NODES}" in n.call("cluster", "info") for n in self.nodes))
+            "cluster_state:ok" in n.call("cluster", "info") and has_saved_all(n)
+            for n in self.nodes))
         time.sleep(2)  # the last news
 
     def test_a_quiet_member_sleeps(self) -> None:
-        before, since = [sleeps(n) for n in self.nodes], time.monotonic()
-        time.sleep(WATCHED_S)
-        took = time.monotonic() - since
-        wakes = [(sleeps(n) - b) / took for n, b in zip(self.nodes, before)]
-        self.assertLess(sum(wakes) / NODES, WAKES_MAX, wakes)
+        """A periodic wake-up shows in every second, so the median second is judged."""
+        rates = []
+        for _ in range(WATCHED_S):
+            before, since = sum(map(sleeps, self.nodes)), time.monotonic()
+            time.sleep(1)
+            wakes = sum(map(sleeps, self.nodes)) - before
+            rates.append(wakes / NODES / (time.monotonic() - since))
+        self.assertLess(statistics.median(rates), WAKES_MAX, rates)
 
     def test_a_small_cluster_pays_for_the_nodes_it_has(self) -> None:
         own = [own_mb(n) for n in self.nodes]
