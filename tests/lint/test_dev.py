@@ -73,6 +73,15 @@ class Dev(unittest.TestCase):
         self.assertIn("a: SKIPPED 1 of its cases: needs root", done.stdout)
         self.assertEqual(done.stdout.splitlines()[-1], "1 passed, 0 failed, 1 skipped")
 
+    def test_the_background_step_counts_like_any_other(self):
+        for body, status, line in (("summary 9 0 0", 0, "9 passed, 0 failed"),
+                                   ("summary 8 1 0; false", 1, "8 passed, 1 failed"),
+                                   ("false", 1, "0 passed, 1 failed")):
+            with open(self.root / "tools/dev.d/checks.sh", "a", encoding="utf-8") as checks:
+                checks.write(f"verb_lint() {{ {body}; }}\n")
+            done = self.dev("ci", "lint")
+            self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (status, line))
+
     def test_an_unknown_step_is_refused(self):
         done = self.dev("ci", "dance")
         self.assertEqual(done.returncode, 1)

@@ -3,17 +3,45 @@
 
 CI_STEP_S=2400 # a step that hangs ends, and the summary names it
 
-# ci_step NAME COMMAND...: adds the counts of the command's last summary line to the totals. A
-# command without such a line counts as one test.
+ci_is_chosen() {
+    [ ${#CI_CHOSEN[@]} = 0 ] || [[ " ${CI_CHOSEN[*]} " == *" $1 "* ]]
+}
+
+# ci_step NAME COMMAND...
 ci_step() {
-    local name=$1 log=build/ci-$1.log status=0 counts passed failed skipped started=$SECONDS
+    local name=$1 status=0 started=$SECONDS
     shift
-    [ ${#CI_CHOSEN[@]} = 0 ] || [[ " ${CI_CHOSEN[*]} " == *" $name "* ]] || return 0
+    ci_is_chosen "$name" || return 0
     echo "== $name"
-    timeout "$CI_STEP_S" "$@" </dev/null 2>&1 | tee "$log" || status=1
+    timeout "$CI_STEP_S" "$@" </dev/null 2>&1 | tee "build/ci-$name.log" || status=1
+    ci_count "$name" $status $started
+}
+
+# ci_background NAME COMMAND...: starts a step that only computes. Its scheduling policy gives it
+# only the CPU time that the steps before ci_collect leave idle.
+ci_background() {
+    ci_is_chosen "$1" || return 0
+    timeout "$CI_STEP_S" chrt --idle 0 "${@:2}" </dev/null >"build/ci-$1.log" 2>&1 &
+    CI_BACKGROUND=$!
+}
+
+# ci_collect NAME: waits for the background step. The summary shows the time of this wait.
+ci_collect() {
+    local status=0 started=$SECONDS
+    ci_is_chosen "$1" || return 0
+    echo "== $1"
+    wait "$CI_BACKGROUND" || status=1
+    cat "build/ci-$1.log"
+    ci_count "$1" $status $started
+}
+
+# ci_count NAME STATUS STARTED: adds the counts of the step's last summary line to the totals. A
+# step without such a line counts as one test.
+ci_count() {
+    local name=$1 status=$2 started=$3 log=build/ci-$1.log counts passed failed skipped
     counts=$(grep -Ex '[0-9]+ passed, [0-9]+ failed(, [0-9]+ skipped)?' "$log" | tail -n 1) || true
     read -r passed failed skipped < <(sed 's/[^0-9 ]//g' <<<"${counts:-$((1 - status)) $status}")
-    [ $status = 0 ] || [ "$failed" != 0 ] || failed=1
+    [ "$status" = 0 ] || [ "$failed" != 0 ] || failed=1
     CI_PASSED=$((CI_PASSED + passed))
     CI_FAILED=$((CI_FAILED + failed))
     CI_SKIPPED=$((CI_SKIPPED + ${skipped:-0}))
@@ -52,10 +80,12 @@ verb_ci() {
     [ -n "${HS_CI_TESTED:-}" ] || ci_step test "$dev" test # .ci/run has done it
     ci_step rest "$dev" test --rest
     ci_step deps "$dev" deps dev
-    ci_step lint "$dev" lint
     ci_step builds "$dev" other-builds
+    # The sanitizers' tests mostly wait, and they do not use build/, which the linters read.
+    ci_background lint "$dev" lint
     ci_step asan "$dev" asan
     ci_step tsan "$dev" tsan
+    ci_collect lint
     # The seeds and inputs are fixed, so that luck decides nothing. The nightly job tries new ones.
     ci_step sim "$dev" sim --many 300 --seed-from 1000
     ci_step mesh "$dev" sim --many 100 --seed-from 100000000000000
