@@ -332,8 +332,9 @@ endforeach()
 # their own. Not one of those that a sanitizer skips.
 string(CONCAT left_to_ci "^("
        "net_(.*_epoll|bounds|busy|flood)|daemon_test_(cluster|events|live|log|metrics|stall)|"
-       "interop_(chaos|debug|digests|events|failure|frames|hostile|intruder|large|membership|"
-       "migration|names|orders|repair|replication|restart|slots|sparse|votes|watcher)|"
+       "interop_(chaos|debug|digests|events|failover|failure|frames|hostile|intruder|large|"
+       "membership|migration|names|orders|pubsub|repair|replication|restart|slots|sparse|tls|votes|"
+       "watcher)|monitor_access|ctl_create|models|"
        "guard_(alive|hosts|limits|operation|seen|tls_stall)|dashboard_(many|page)|deploy_(peers|seccomp)|"
        "hosts_.*|episodes_played|docs_commands|lint_test_.*|bench_(flood|join|remote|report|storm.*|topology))$")
 
