@@ -70,6 +70,7 @@ struct hs_topo_node {
     const char *client_ipv6;
     uint16_t client_port, client_tls_port; /* told to clients instead; 0 for none */
     const char *zone;                      /* availability zone, "" if none */
+    const char *tags;                      /* may be NULL: read it with hs_topo_tags() */
     const char *kept;          /* by the store: what we do not know of its line, or NULL */
     int64_t pfail_ms, fail_ms; /* Unix ms it was last marked so, 0 for never */
     /* The node, plus one, that owns a slot it claims with the same epoch; 0 for
@@ -110,6 +111,8 @@ struct hs_topo {
     uint64_t current_epoch, last_vote_epoch;
     bool ok;       /* cluster state */
     uint32_t size; /* voting masters */
+    /* Without any voter: some member is a data server or an older hearsayd, or knows of slots. */
+    bool expects_slots;
     uint32_t slots_assigned, slots_ok, slots_pfail, slots_fail;
     uint64_t sent[HS_MSG_TYPES], received[HS_MSG_TYPES];
     struct hs_topo_foreign foreign[HS_TOPO_FOREIGN_MAX]; /* those heard last */
@@ -119,7 +122,9 @@ struct hs_topo {
     bool client_ips;       /* some node has a client_ipv4 or _ipv6 */
     int64_t taken_ms;      /* Unix ms */
     const char *kept_vars; /* the same of the vars line */
-    char *strings;         /* the block's string area */
+    /* In nodes.conf only: the local node's configured tags when the file was written, or NULL. */
+    const char *configured_tags;
+    char *strings; /* the block's string area */
     uint32_t strings_n, strings_max;
 };
 
@@ -135,6 +140,19 @@ uint64_t hs_topo_hash(const struct hs_topo *t);
 
 /* Copies text into the string area; "" costs nothing. NULL if it is full. */
 const char *hs_topo_string(struct hs_topo *t, const char *text);
+
+/* A node's tags, as tags.h describes them; "" if it has none. */
+static inline const char *hs_topo_tags(const struct hs_topo_node *n)
+{
+    return n->tags != NULL ? n->tags : "";
+}
+
+/* Whether the cluster serves membership only: it has no slots, and no member that needs any. Such a
+ * cluster is healthy although `ok` is false. */
+static inline bool hs_topo_is_membership(const struct hs_topo *t)
+{
+    return !t->is_monitored && t->slots_assigned == 0 && !t->expects_slots;
+}
 
 /* The link state in CLUSTER NODES and nodes.conf. A healthy member of a sparse mesh is connected
  * even without a direct link. */

@@ -1,0 +1,57 @@
+/* tags.h - a member's tags: key-value pairs that applications attach to it.
+ *
+ * A set of tags is one NUL-terminated text with a line "key=value\n" per tag, in ascending order of
+ * the keys. Equal sets therefore have equal texts, and "" is the empty set. The wire, the core and
+ * the snapshots all use this form.
+ *
+ * Threads: none of this has state. Errors: by value. Memory: borrows, never allocates.
+ */
+#ifndef HEARSAY_TAGS_H
+#define HEARSAY_TAGS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+enum {
+    HS_TAGS_BYTES_MAX = 512, /* of all keys and values of one member */
+    HS_TAGS_MAX = 128,       /* bounds the separators */
+    HS_TAGS_SIZE = HS_TAGS_BYTES_MAX + 2 * HS_TAGS_MAX + 1, /* of the longest text, with its NUL */
+};
+
+/* Neither text is terminated. */
+struct hs_tag {
+    const char *key, *value;
+    size_t key_n, value_n;
+};
+
+enum hs_tags_err {
+    HS_TAGS_OK,
+    HS_TAGS_BAD_KEY,   /* empty, or not made of letters, digits and -_.:/ */
+    HS_TAGS_BAD_VALUE, /* not UTF-8, or with a control character */
+    HS_TAGS_TOO_LARGE,
+    HS_TAGS_TOO_MANY,
+};
+
+/* A sentence for the user, without a full stop. */
+const char *hs_tags_err_text(enum hs_tags_err err);
+
+/* Whether a NUL within `size` bytes ends a well-formed set. All other functions require that. */
+bool hs_tags_valid(const char *text, size_t size);
+
+/* Reads the tag at *at, which starts as the set's text, and advances. False after the last tag. */
+bool hs_tags_next(const char **at, struct hs_tag *tag);
+bool hs_tags_find(const char *tags, const char *key, size_t key_n, struct hs_tag *tag);
+/* Whether the set has this key with this value. */
+bool hs_tags_have(const char *tags, const struct hs_tag *tag);
+size_t hs_tags_count(const char *tags);
+
+/* These change a set. After an error the set is unchanged. */
+enum hs_tags_err hs_tags_put(char tags[HS_TAGS_SIZE], const struct hs_tag *tag);
+enum hs_tags_err hs_tags_put_all(char tags[HS_TAGS_SIZE], const char *others);
+void hs_tags_drop(char tags[HS_TAGS_SIZE], const char *key, size_t key_n);
+/* Drops the keys of `others`, whatever their values. */
+void hs_tags_drop_all(char tags[HS_TAGS_SIZE], const char *others);
+/* Applies the difference between the sets `before` and `after`. */
+enum hs_tags_err hs_tags_follow(char tags[HS_TAGS_SIZE], const char *before, const char *after);
+
+#endif

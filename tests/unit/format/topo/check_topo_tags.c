@@ -1,0 +1,117 @@
+/* check_topo_tags.c - a set of tags keeps its form and its limits through every change. */
+#include "hearsay/tags.h"
+#include "hs_test.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static enum hs_tags_err put(char *tags, const char *key, const char *value)
+{
+    return hs_tags_put(tags, &(struct hs_tag){key, value, strlen(key), strlen(value)});
+}
+
+static const char *letters(size_t n)
+{
+    static char text[HS_TAGS_SIZE];
+    memset(text, 'x', n);
+    text[n] = '\0';
+    return text;
+}
+
+START_TEST(tags_are_sorted_and_a_key_has_one_value)
+{
+    char tags[HS_TAGS_SIZE] = "";
+    ck_assert_int_eq(put(tags, "b", "1"), HS_TAGS_OK);
+    ck_assert_int_eq(put(tags, "a.b", "x = y, z"), HS_TAGS_OK);
+    ck_assert_int_eq(put(tags, "a", ""), HS_TAGS_OK);
+    ck_assert_int_eq(put(tags, "b", "Z\xc3\xbcrich"), HS_TAGS_OK);
+    ck_assert_str_eq(tags, "a=\na.b=x = y, z\nb=Z\xc3\xbcrich\n");
+    ck_assert(hs_tags_valid(tags, sizeof(tags)));
+    ck_assert(hs_tags_have(tags, &(struct hs_tag){"a.b", "x = y, z", 3, 8}));
+    ck_assert(!hs_tags_have(tags, &(struct hs_tag){"a.b", "x", 3, 1}));
+    hs_tags_drop_all(tags, "a=other\nc=\n");
+    ck_assert_str_eq(tags, "a.b=x = y, z\nb=Z\xc3\xbcrich\n");
+}
+END_TEST
+
+START_TEST(bad_keys_and_values_are_refused)
+{
+    static const char *const keys[] = {"", "a b", "a=b", "a\n", "a,b", "\xc3\xbc", "<"};
+    static const char *const values[] = {"a\nb=c", "\033[2J",  "\x7f",        "\xff",
+                                         "\xc3",   "\xc2\x9b", "\xe2\x80\xa8"};
+    char tags[HS_TAGS_SIZE] = "k=v\n";
+    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+        ck_assert_int_eq(put(tags, keys[i], "v"), HS_TAGS_BAD_KEY);
+    for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++)
+        ck_assert_int_eq(put(tags, "k", values[i]), HS_TAGS_BAD_VALUE);
+    ck_assert_int_eq(hs_tags_put(tags, &(struct hs_tag){"k\0", "v", 2, 1}), HS_TAGS_BAD_KEY);
+    ck_assert_int_eq(hs_tags_put(tags, &(struct hs_tag){"k", "v\0", 1, 2}), HS_TAGS_BAD_VALUE);
+    ck_assert_str_eq(tags, "k=v\n");
+}
+END_TEST
+
+START_TEST(keys_and_values_may_have_512_bytes)
+{
+    char tags[HS_TAGS_SIZE] = "";
+    ck_assert_int_eq(put(tags, "k", letters(512)), HS_TAGS_TOO_LARGE);
+    ck_assert_int_eq(put(tags, "k", letters(511)), HS_TAGS_OK);
+    ck_assert_int_eq(put(tags, "a", ""), HS_TAGS_TOO_LARGE);
+    ck_assert_int_eq(put(tags, "k", letters(510)), HS_TAGS_OK);
+    ck_assert_int_eq(hs_tags_put_all(tags, "a=\nb=\n"), HS_TAGS_TOO_LARGE);
+    ck_assert_uint_eq(hs_tags_count(tags), 1);
+    ck_assert_int_eq(hs_tags_put_all(tags, "a=longer\nk=\n"), HS_TAGS_OK);
+    ck_assert_str_eq(tags, "a=longer\nk=\n");
+}
+END_TEST
+
+START_TEST(the_largest_set_fills_its_buffer)
+{
+    char tags[HS_TAGS_SIZE] = "", key[16];
+    for (int i = 0; i < HS_TAGS_MAX; i++) {
+        snprintf(key, sizeof(key), "%03d", i);
+        ck_assert_int_eq(put(tags, key, ""), HS_TAGS_OK);
+    }
+    ck_assert_int_eq(put(tags, "a", ""), HS_TAGS_TOO_MANY);
+    ck_assert_int_eq(put(tags, "000", letters(128)), HS_TAGS_OK);
+    ck_assert_uint_eq(strlen(tags), HS_TAGS_SIZE - 1);
+    ck_assert(hs_tags_valid(tags, sizeof(tags)));
+}
+END_TEST
+
+START_TEST(malformed_texts_are_no_sets)
+{
+    static const char *const texts[] = {"a=1",        "a\n",        "=1\n",   "\n",
+                                        "b=1\na=1\n", "a=1\na=2\n", "a=\t\n", "a=1\nb"};
+    char large[HS_TAGS_SIZE];
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+        ck_assert_msg(!hs_tags_valid(texts[i], strlen(texts[i]) + 1), "text %zu", i);
+    ck_assert(!hs_tags_valid("a=1\n", 4));
+    ck_assert(hs_tags_valid("", 1));
+    snprintf(large, sizeof(large), "k=%.512s\n", letters(512));
+    ck_assert(!hs_tags_valid(large, sizeof(large)));
+}
+END_TEST
+
+START_TEST(only_the_difference_of_two_sets_is_followed)
+{
+    char tags[HS_TAGS_SIZE] = "changed=mine\nkept=mine\nown=1\nremoved=mine\n";
+    ck_assert_int_eq(hs_tags_follow(tags, "changed=1\ndeleted=1\nkept=1\nremoved=1\n",
+                                    "added=2\nchanged=2\ndeleted=1\nkept=1\n"),
+                     HS_TAGS_OK);
+    ck_assert_str_eq(tags, "added=2\nchanged=2\nkept=mine\nown=1\n");
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("topo tags");
+    TCase *t = tcase_create("tags");
+    tcase_add_test(t, tags_are_sorted_and_a_key_has_one_value);
+    tcase_add_test(t, bad_keys_and_values_are_refused);
+    tcase_add_test(t, keys_and_values_may_have_512_bytes);
+    tcase_add_test(t, the_largest_set_fills_its_buffer);
+    tcase_add_test(t, malformed_texts_are_no_sets);
+    tcase_add_test(t, only_the_difference_of_two_sets_is_followed);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
