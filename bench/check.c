@@ -13,6 +13,8 @@
  * 10^9, of 101 one in 10^16; two short are 100 to 300 times rarer still. */
 enum { FEW = 50, MANY = 100 };
 
+enum { SHORT_ENTRIES = 3 }; /* in a PING with which hearsayd opens or tests its own link */
+
 static void check_header(struct worker *w, struct conn *c, const struct hs_view *v)
 {
     const uint8_t *p = v->frame;
@@ -88,6 +90,8 @@ static void check_gossip(struct worker *w, const struct conn *c, const struct hs
         return; /* gossip only opens a link of the sparse mesh, and may have any length */
     if (c->inbound && v->type == HS_MSG_PONG && healthy > wanted)
         return; /* hearsayd announces the members that have just joined */
+    if (c->inbound && v->type == HS_MSG_PING && healthy == SHORT_ENTRIES)
+        return;
     if (healthy > wanted || healthy < least_entries(w->b))
         fault(w, BAD_COUNT, "%u gossip entries where Redis sends %u", healthy, wanted);
 }

@@ -18,6 +18,7 @@ static struct worker worker;
 static struct conn conn;
 static uint8_t frame[HS_HDR_LEN + 64 * HS_GOSSIP_LEN];
 static uint32_t entries_n;
+static uint16_t frame_type;
 
 static void set_up_peers(uint32_t peers)
 {
@@ -32,6 +33,7 @@ static void set_up_peers(uint32_t peers)
     bench.target.self = (struct members){.port = PORT, .bus_port = BUS_PORT};
     memset(bench.target.self.id.hex, 'e', HS_ID_LEN);
 
+    frame_type = HS_MSG_PONG;
     entries_n = bench.world.wanted;
     hs_wire_build_hdr(frame, &(struct hs_hdr){.current_epoch = 5,
                                               .sender = bench.target.self.id,
@@ -73,7 +75,7 @@ static void expect(enum fault f)
     uint32_t len = HS_HDR_LEN + entries_n * HS_GOSSIP_LEN;
     struct hs_view v;
 
-    hs_wire_finish(frame, HS_MSG_PONG, (uint16_t)entries_n, 0, len);
+    hs_wire_finish(frame, frame_type, (uint16_t)entries_n, 0, len);
     ck_assert_int_eq(hs_wire_check(frame, len, &v), HS_WIRE_OK);
     check_frame(&worker, &conn, &v);
     for (uint32_t i = 0; i < FAULTS; i++) {
@@ -126,6 +128,17 @@ END_TEST
 START_TEST(too_few_entries_are_seen)
 {
     entries_n--;
+    expect(BAD_COUNT);
+}
+END_TEST
+
+START_TEST(only_a_ping_on_the_targets_link_may_be_short)
+{
+    conn.inbound = true;
+    frame_type = HS_MSG_PING;
+    entries_n = 3;
+    expect(FAULTS);
+    frame_type = HS_MSG_PONG;
     expect(BAD_COUNT);
 }
 END_TEST
@@ -260,6 +273,7 @@ int main(void)
     tcase_add_test(t, wrong_ports_are_seen);
     tcase_add_test(t, a_role_it_does_not_have_is_seen);
     tcase_add_test(t, too_few_entries_are_seen);
+    tcase_add_test(t, only_a_ping_on_the_targets_link_may_be_short);
     tcase_add_test(t, too_many_entries_are_seen);
     tcase_add_test(t, few_entries_are_right_while_the_cluster_forms);
     tcase_add_test(t, an_unknown_id_is_seen);
