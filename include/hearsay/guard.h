@@ -210,6 +210,7 @@ struct hs_guard_info {
     int64_t writes;            /* rdb_changes_since_last_save; valid whenever `changes` is */
     bool is_loading;           /* loading:1; valid whenever `changes` is */
     bool needs_replicas;       /* min_slaves_good_slaves is present: min-replicas-to-write is on */
+    int64_t good_replicas;     /* its value */
     uint32_t confirming_n;     /* a master: its replicas that have acknowledged data lately */
     int64_t read_offset;       /* slave_read_repl_offset; 0: not reported */
     bool has_settings;         /* the settings were requested together with this reply */
@@ -250,7 +251,7 @@ enum hs_guard_event_type {
     HS_GUARD_EV_LATE,    /* node: the order was not sent: too late, or no connection */
     HS_GUARD_EV_FENCED,  /* node, ok: its host is surely off */
     HS_GUARD_EV_PAUSE,   /* pause, numbered by Unix ms: left_ms 0 ends it; ok: read from disk */
-    HS_GUARD_EV_SWITCH,  /* id: an operator wants this master's replica in its place */
+    HS_GUARD_EV_SWITCH,  /* id, replica: an operator wants a replica in this master's place */
     HS_GUARD_EV_REFUSED, /* node: it refused the switchover, or did not get it */
     HS_GUARD_EV_REQUEST, /* request, from an agent or a guard; reply is filled in; no actions */
     HS_GUARD_EV_REPLY,   /* reply: to an ACT_LEASE */
@@ -267,6 +268,7 @@ struct hs_guard_event {
     struct hs_guard_answer *answer;
     const struct hs_guard_pause *pause;
     const struct hs_node_id *id;
+    const struct hs_node_id *replica; /* NULL: the best replica */
     const struct hs_lease_request *request;
     struct hs_lease_reply *reply;
     enum hs_guard_verb verb;
@@ -490,6 +492,10 @@ const char *hs_guard_verdict_name(enum hs_guard_verdict v);
 bool hs_guard_answers(const struct hs_guard *g, hs_ix ix);
 /* Whether that server has recently answered clients with CLUSTERDOWN. */
 bool hs_guard_refuses(const struct hs_guard *g, hs_ix ix);
+/* The time since that count of replies last grew; valid if hs_guard_refuses(). */
+int64_t hs_guard_refused_ms(const struct hs_guard *g, hs_ix ix);
+/* The agent that reported on that server last, however long ago; or HS_NIL. */
+hs_ix hs_guard_last_agent(const struct hs_guard *g, hs_ix ix);
 /* Whether that node is a guard, and when it answered last. */
 bool hs_guard_is_guard(const struct hs_guard *g, hs_ix ix, hs_mono *heard);
 

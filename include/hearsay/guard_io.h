@@ -79,10 +79,12 @@ int hs_guard_io_save_error(const struct hs_guard_io *p);
 /* An operator's pause; 0 ends it. */
 void hs_guard_io_pause(struct hs_guard_io *p, uint32_t seconds, const char *reason);
 
-/* An operator's switchover: this master and its best replica change places. False while another
- * one runs. How it ended is to be fetched once; until then hs_guard_io_switched() is false. */
+/* An operator's switchover: the master changes places with `replica`, or with its best replica if
+ * that is NULL. False while another switchover runs. Fetch the result once; until the switchover
+ * has ended, hs_guard_io_switched() is false. */
 enum { HS_GUARD_IO_SWITCHED_LEN = 384 };
-bool hs_guard_io_switch(struct hs_guard_io *p, const struct hs_node_id *master);
+bool hs_guard_io_switch(struct hs_guard_io *p, const struct hs_node_id *master,
+                        const struct hs_node_id *replica);
 bool hs_guard_io_switched(struct hs_guard_io *p, bool *ok, char text[HS_GUARD_IO_SWITCHED_LEN]);
 
 /* A master whose process this guard knows to have exited, and that has not answered since. It
@@ -96,6 +98,16 @@ enum { HS_GUARD_IO_CRASHES_MAX = 64 }; /* one more evicts the oldest */
 /* Returns how many, oldest first. */
 uint32_t hs_guard_io_crashes(struct hs_guard_io *p,
                              struct hs_guard_io_crash out[HS_GUARD_IO_CRASHES_MAX]);
+
+/* A failover that this guard ordered, or that another guard reported as ended. */
+struct hs_guard_io_order {
+    struct hs_node_id guard, master, replica;
+    int64_t at_ms; /* Unix ms of its end */
+};
+enum { HS_GUARD_IO_ORDERS_MAX = 16 }; /* one more evicts the oldest */
+/* Returns how many, newest first. */
+uint32_t hs_guard_io_orders(struct hs_guard_io *p,
+                            struct hs_guard_io_order out[HS_GUARD_IO_ORDERS_MAX]);
 
 /* Which server refused this guard's user last, and its words; "" for none. */
 enum { HS_GUARD_IO_REFUSAL_LEN = 192 };
@@ -131,6 +143,17 @@ enum hs_guard_io_access {
 
 enum hs_guard_io_permission { HS_GUARD_IO_UNTRIED, HS_GUARD_IO_GRANTED, HS_GUARD_IO_REFUSED };
 
+enum { HS_GUARD_IO_ERROR_LEN = 160 }; /* longer errors are cut */
+
+/* From a server's last INFO. */
+struct hs_guard_io_replication {
+    bool is_known, is_replica, link_up, is_syncing, is_loading;
+    int64_t offset;
+    int64_t down_s;        /* since a replica's link ended; -1: it is up, or never was */
+    int64_t heard_s;       /* since a replica's last traffic from its master, or -1 */
+    int64_t good_replicas; /* min_slaves_good_slaves; valid with needs_replicas */
+};
+
 /* What the guard thread knows about a node, beyond what the guard keeps. */
 struct hs_guard_io_server {
     enum hs_guard_io_link link;
@@ -140,8 +163,12 @@ struct hs_guard_io_server {
     bool is_unwatched; /* a master that answers, but has no idle connection yet */
     bool is_mistaken;  /* another node of any cluster answered at its address */
     bool is_hearsayd;
-    bool is_proxied;     /* it listens on another port than the one it announces */
-    bool needs_replicas; /* INFO shows that min-replicas-to-write is on */
+    bool is_proxied;      /* it listens on another port than the one it announces */
+    bool needs_replicas;  /* INFO shows that min-replicas-to-write is on */
+    bool refuses_new_tls; /* a new TLS connection failed, although an older one still works */
+    /* Its reply to a command that any client may send, such as BUSY or MISCONF; "" if it works. */
+    char error[HS_GUARD_IO_ERROR_LEN];
+    struct hs_guard_io_replication replication;
     struct hs_guard_health health;
     bool has_settings; /* the following fields were read */
     bool is_diskless, has_aof, has_memcheck, flushes_before_load;

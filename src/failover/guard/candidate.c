@@ -8,7 +8,8 @@ enum { OTHER_HOST_MS = 500 }; /* how long a switchover waits for a replica on an
 static bool should_wait_for_other_host(const struct hs_guard *g, const struct node *master,
                                        const struct node *r)
 {
-    if (strcmp(r->is.ip, master->is.ip) != 0 || g->now - g->switchover.began_at >= OTHER_HOST_MS)
+    if (g->switchover.is_chosen || strcmp(r->is.ip, master->is.ip) != 0 ||
+        g->now - g->switchover.began_at >= OTHER_HOST_MS)
         return false;
     hs_ix ix = master->replicas;
     while (ix != HS_NIL && strcmp(g->nodes[ix].is.ip, master->is.ip) == 0)
@@ -22,6 +23,8 @@ static enum hs_guard_hold judge_for_switchover(const struct promotion *p)
 {
     const struct hs_guard *g = p->g;
     const struct node *r = p->replica;
+    if (g->switchover.is_chosen && memcmp(&r->is.id, &g->switchover.replica, HS_ID_LEN) != 0)
+        return HS_GUARD_NO_REPLICA; /* ranks below every other hold */
     enum hs_guard_hold why = r->replica.no_failover ? HS_GUARD_NO_FAILOVER : guard_prove_copy(p);
     if (why != HS_GUARD_FREE)
         return why;

@@ -190,6 +190,19 @@ bool hs_guard_refuses(const struct hs_guard *g, hs_ix ix)
     return g->now - g->nodes[ix].report.refused_at < CLUSTERDOWN_MS;
 }
 
+int64_t hs_guard_refused_ms(const struct hs_guard *g, hs_ix ix)
+{
+    HS_ASSERT(ix < g->nodes_n);
+    return g->now - g->nodes[ix].report.refused_at;
+}
+
+hs_ix hs_guard_last_agent(const struct hs_guard *g, hs_ix ix)
+{
+    HS_ASSERT(ix < g->nodes_n);
+    const struct hs_node_id *id = &g->nodes[ix].agent.id;
+    return id->hex[0] != '\0' ? hs_guard_find(g, id) : HS_NIL;
+}
+
 bool hs_guard_answers(const struct hs_guard *g, hs_ix ix)
 {
     HS_ASSERT(ix < g->nodes_n);

@@ -188,6 +188,7 @@ enum switchover_state {
 struct switchover {
     enum switchover_state state;
     struct hs_node_id master, replica;
+    bool is_chosen; /* the operator has named the replica */
     int64_t began_at, polled_at, ordered_at;
     int64_t offset; /* the master's first offset after began_at, or -1 */
 };

@@ -33,14 +33,18 @@ static void finish(struct hs_guard *g, enum hs_guard_hold why)
 void guard_switchover_event(struct hs_guard *g, const struct hs_guard_event *e)
 {
     struct switchover *s = &g->switchover;
-    if (e->type == HS_GUARD_EV_SWITCH)
+    if (e->type == HS_GUARD_EV_SWITCH) {
         *s = (struct switchover){.state = SWITCHOVER_PREPARING,
                                  .master = *e->id,
+                                 .is_chosen = e->replica != NULL,
                                  .began_at = g->now,
                                  .polled_at = NEVER,
                                  .offset = -1};
-    else if (s->state == SWITCHOVER_PROMOTING && hs_guard_find(g, &s->replica) == e->node)
+        if (s->is_chosen)
+            s->replica = *e->replica;
+    } else if (s->state == SWITCHOVER_PROMOTING && hs_guard_find(g, &s->replica) == e->node) {
         finish(g, HS_GUARD_NOT_TAKEN);
+    }
 }
 
 static void poll(struct hs_guard *g, hs_ix ix)

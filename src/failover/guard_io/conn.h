@@ -24,6 +24,7 @@ enum asked {
     ASKED_AUTH,
     ASKED_AUTH_AGAIN, /* whether the next connection would be let in, too */
     ASKED_PING,
+    ASKED_ERROR,     /* a PING whose reply is only shown, and is no evidence */
     ASKED_ANONYMOUS, /* a PING to a server that may not receive the credentials */
     ASKED_INFO,
     ASKED_MORE,          /* an INFO section, reported with the next ASKED_INFO */

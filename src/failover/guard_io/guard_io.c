@@ -194,6 +194,8 @@ bool hs_guard_io_ask(struct hs_guard_io *p, const struct hs_arg *args, size_t ar
         return false;
     step_of_others(
         p, &(struct hs_guard_event){.type = HS_GUARD_EV_ASKED, .question = &q, .answer = &a});
+    if (q.verb == HS_GUARD_DONE)
+        guard_io_order_add(p, &q.asker, &q.master, &q.replica);
     a.is_hindered |= atomic_load_explicit(&p->denied, memory_order_relaxed) > 0 ||
                      atomic_load_explicit(&p->outside, memory_order_relaxed) > 0;
     guard_io_put_answer(text, &a);
@@ -219,11 +221,13 @@ void hs_guard_io_pause(struct hs_guard_io *p, uint32_t seconds, const char *reas
     step_of_others(p, &(struct hs_guard_event){.type = HS_GUARD_EV_PAUSE, .pause = &pause});
 }
 
-bool hs_guard_io_switch(struct hs_guard_io *p, const struct hs_node_id *master)
+bool hs_guard_io_switch(struct hs_guard_io *p, const struct hs_node_id *master,
+                        const struct hs_node_id *replica)
 {
     int state = SWITCH_FREE;
     if (!atomic_compare_exchange_strong(&p->switchover, &state, SWITCH_RUNS))
         return false;
-    step_of_others(p, &(struct hs_guard_event){.type = HS_GUARD_EV_SWITCH, .id = master});
+    step_of_others(
+        p, &(struct hs_guard_event){.type = HS_GUARD_EV_SWITCH, .id = master, .replica = replica});
     return true;
 }

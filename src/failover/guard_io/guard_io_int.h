@@ -167,6 +167,8 @@ struct hs_guard_io {
     _Atomic uint32_t rechecks_n;                               /* calls of hs_guard_io_recheck() */
     struct hs_guard_io_crash crashes[HS_GUARD_IO_CRASHES_MAX]; /* changed under the lock */
     uint32_t crashes_n;
+    struct hs_guard_io_order orders[HS_GUARD_IO_ORDERS_MAX]; /* under the lock */
+    uint32_t orders_n;
     _Atomic uint64_t counters[HS_GUARD_IO_COUNTERS];
     _Atomic uint32_t outside; /* servers outside guard-auth-networks */
     _Atomic uint32_t denied;  /* servers, as of the last walk */
@@ -278,6 +280,8 @@ void guard_io_poll_settings(struct hs_guard_io *p, hs_ix node);
 /* HS_GUARD_ACT_INFO or HS_GUARD_ACT_DATA. */
 void guard_io_inquire(struct hs_guard_io *p, const struct hs_guard_action *a);
 void guard_io_ask_right(struct hs_guard_io *p, hs_ix node);
+/* Asks a server that refuses writes for the text of its error. */
+void guard_io_ask_error(struct hs_guard_io *p, hs_ix node);
 void guard_io_ask_ping(struct hs_guard_io *p, hs_ix node);
 /* What changes seldom: whether its user still is one, and whether it serves. */
 void guard_io_ask_again(struct hs_guard_io *p, hs_ix node);
@@ -344,6 +348,11 @@ void guard_io_crash_add(struct hs_guard_io *p, const struct hs_guard_action *dea
 void guard_io_crash_remove(struct hs_guard_io *p, hs_ix node);
 /* Drops the nodes that have left the cluster. */
 void guard_io_crash_prune(struct hs_guard_io *p);
+
+/* ---- orders.c ---- */
+/* From any thread. */
+void guard_io_order_add(struct hs_guard_io *p, const struct hs_node_id *guard,
+                        const struct hs_node_id *master, const struct hs_node_id *replica);
 
 /* ---- state_file.c: what outlives the process ---- */
 void guard_io_state_load(struct hs_guard_io *p);

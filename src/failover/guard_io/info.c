@@ -189,9 +189,10 @@ static void take(const struct field *f, struct hs_guard_info *i)
         i->history = hash(f);
     else if (is_replica_line(f))
         i->confirming_n += is_confirming(f);
-    else if (is(f, "min_slaves_good_slaves"))
+    else if (is(f, "min_slaves_good_slaves")) {
         i->needs_replicas = true;
-    else if (is(f, "uptime_in_seconds"))
+        i->good_replicas = number(f);
+    } else if (is(f, "uptime_in_seconds"))
         i->up_s = number(f);
     else
         take_database(f, i);

@@ -69,6 +69,9 @@ static void ended(struct hs_guard_io *p, const struct hs_guard_action *a, bool w
     struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
     snprintf(last, sizeof(last), "after_ms=%" PRId64, a->after_ms);
     told_steps(p, a, won ? HS_EVENTS_GUARD_REPLACED : HS_EVENTS_GUARD_LOST, last);
+    if (a->master != HS_NIL && a->replica != HS_NIL)
+        guard_io_order_add(p, &p->self, &hs_guard_node(p->guard, a->master)->id,
+                           &hs_guard_node(p->guard, a->replica)->id);
     if (won) {
         GUARD_IO_COUNT(p, REPLACED);
         hs_log(HS_LOG_NOTICE, "Guard: replica %s replaced master %s in %" PRId64 " ms", r.address,

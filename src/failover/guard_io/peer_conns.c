@@ -194,6 +194,8 @@ static void poll_server(struct hs_guard_io *p, struct lane *l, hs_ix node)
         int64_t pace_ms = guard_io_pace_ms(p->servers_n, POLL_MS);
         l->poll_at = l->poll_at == 0 ? first(p, node, pace_ms) : p->now + pace_ms;
         guard_io_poll(p, node);
+        if (l->status.health.has_disk_error)
+            guard_io_ask_error(p, node);
     }
     if (l->may_log_in && p->now >= l->again_at) {
         l->again_at = p->now + guard_io_pace_ms(p->servers_n, AGAIN_MS);

@@ -17,6 +17,12 @@ static void keep_refusal(struct hs_guard_io *p, const struct conn *c, const stru
     hs_guard_io_end(p);
 }
 
+static void keep_error(struct lane *l, const struct hs_reply *r)
+{
+    bool is_error = r->type == HS_REPLY_ERROR && !guard_io_is_denial(r);
+    snprintf(l->status.error, sizeof(l->status.error), "%.*s", is_error ? (int)r->n : 0, r->text);
+}
+
 /* Whoever has no password takes any for the default user, and says so. */
 static void got_auth(struct hs_guard_io *p, struct conn *c, enum asked what,
                      const struct hs_reply *r)
@@ -63,11 +69,31 @@ static void take_persistence(struct lane *l, const struct info_extra *x)
     l->status.health = *h;
 }
 
+static void take_replication(struct lane *l)
+{
+    const struct hs_guard_info *i = &l->info;
+    l->status.replication = (struct hs_guard_io_replication){
+        .is_known = true,
+        .is_replica = i->is_replica,
+        .link_up = i->link_up,
+        .is_syncing = i->is_syncing,
+        .is_loading = i->is_loading,
+        .offset = i->offset,
+        .down_s = i->down_s,
+        .heard_s = i->heard_s,
+        .good_replicas = i->good_replicas,
+    };
+}
+
 static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
                      const struct hs_reply *r)
 {
     struct lane *l = &p->lanes[c->node];
+    if (r->type == HS_REPLY_ERROR || !l->status.health.has_disk_error ||
+        strncmp(l->status.error, "MISCONF", 7) != 0) /* INFO works in spite of MISCONF */
+        keep_error(l, r);
     if (r->type == HS_REPLY_ERROR || l->wrong_user) {
+        l->status.replication.is_known = false;
         l->denied = l->wrong_user || guard_io_is_denial(r);
         l->info.has_listing = false;
         if (l->denied && !l->wrong_user)
@@ -79,6 +105,7 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     struct info_extra extra;
     struct hs_guard_info old = l->info;
     guard_io_parse_info(r, &l->info, &extra);
+    take_replication(l);
     l->status.is_hearsayd = l->info.is_hearsayd;
     l->status.needs_replicas = l->info.needs_replicas;
     if (extra.port != 0) /* tcp_port names the plain port if there is one */
@@ -149,6 +176,9 @@ void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply
         guard_io_emit(p, c->node,
                       r->type == HS_REPLY_ERROR && !guard_io_is_denial(r) ? HS_GUARD_EV_UNFIT
                                                                           : HS_GUARD_EV_ALIVE);
+        break;
+    case ASKED_ERROR:
+        keep_error(&p->lanes[c->node], r);
         break;
     case ASKED_INFO:
     case ASKED_INFO_ALL:

@@ -112,6 +112,11 @@ void guard_io_inquire(struct hs_guard_io *p, const struct hs_guard_action *a)
     guard_io_push(p, c);
 }
 
+void guard_io_ask_error(struct hs_guard_io *p, hs_ix node)
+{
+    ask_once(p, node, ASKED_ERROR, (const char *const[]){"PING"}, 1);
+}
+
 void guard_io_ask_ping(struct hs_guard_io *p, hs_ix node)
 {
     ask_once(p, node, ASKED_PING, (const char *const[]){"PING"}, 1);

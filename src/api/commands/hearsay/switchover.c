@@ -77,7 +77,7 @@ void commands_switchover(struct call *c)
     r->answer = answer;
     r->bytes = hs_alloc(HS_GUARD_IO_SWITCHED_LEN);
     r->base.why = (char *)r->bytes;
-    if (r->bytes != NULL && hs_guard_io_switch(c->a->conf.guard_io, &master)) {
+    if (r->bytes != NULL && hs_guard_io_switch(c->a->conf.guard_io, &master, NULL)) {
         c->s->reactor->switchover = r;
         return;
     }

@@ -362,6 +362,25 @@ START_TEST(a_master_that_dies_in_the_middle_is_replaced_as_ever)
 }
 END_TEST
 
+START_TEST(only_the_replica_that_the_operator_chose_is_told)
+{
+    for (int chosen = REPLICA; chosen <= OTHER; chosen++) {
+        for (int is_behind = 0; is_behind < 2; is_behind++) {
+            begin();
+            says[chosen].offset = is_behind ? 4000 : 5000;
+            step((struct hs_guard_event){.type = HS_GUARD_EV_SWITCH,
+                                         .id = &topo->nodes[MASTER].id,
+                                         .replica = &topo->nodes[chosen].id});
+            pass(3100);
+            ck_assert_int_eq(told, is_behind ? 0 : chosen);
+            if (is_behind)
+                ck_over(HS_GUARD_BEHIND, "behind");
+            finish();
+        }
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("guard switchover");
@@ -376,6 +395,7 @@ int main(void)
     tcase_add_test(t, an_order_that_leads_to_nothing_ends_with_the_reason);
     tcase_add_test(t, a_longer_manual_failover_timeout_is_waited_out);
     tcase_add_test(t, a_master_that_dies_in_the_middle_is_replaced_as_ever);
+    tcase_add_test(t, only_the_replica_that_the_operator_chose_is_told);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
