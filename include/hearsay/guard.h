@@ -131,8 +131,9 @@ struct hs_guard_answer {
     enum hs_guard_word word;
     struct hs_node_id id;
     bool acts;
-    uint32_t guards;  /* the number it knows, including itself */
-    bool is_hindered; /* of MEET: it does not reach the masters, or may not give orders */
+    uint32_t guards;           /* the number it knows, including itself */
+    bool is_hindered;          /* of MEET: it does not reach the masters, or may not give orders */
+    uint32_t restart_grace_ms; /* unknown if it is hindered */
     struct hs_guard_pause pause;
     char zone[HS_GUARD_ZONE_LEN];
 };
@@ -151,6 +152,9 @@ struct hs_guard_settings {
     uint32_t manual_failover_ms; /* cluster-manual-failover-timeout */
     uint32_t databases;          /* cluster-databases */
     uint64_t login;              /* hash of masteruser, and of masterauth if that was read */
+    uint64_t users;              /* hash of the pairs of ACL user and password that can log in */
+    uint32_t users_n;            /* the number of those pairs */
+    bool is_acl_refused;
 };
 
 /* What a server could carry as a master, from the complete INFO. */
@@ -163,7 +167,9 @@ struct hs_guard_health {
     uint64_t policy;            /* hash of maxmemory-policy */
     int64_t memory, memory_max; /* what counts toward maxmemory; maxmemory, 0 for no limit */
     int64_t clients, clients_max;
-    uint64_t modules; /* hash of the names of its modules, other than built-in ones */
+    uint64_t modules;        /* hash of the names of its modules, other than built-in ones */
+    uint32_t hz;             /* 0: not reported */
+    bool hides_snapshot_age; /* a master restores no replication offset (Redis 6.2) */
 };
 
 enum { HS_GUARD_DOUBTS_MAX = 16 };
@@ -229,6 +235,7 @@ enum hs_guard_tried {
     HS_GUARD_REFUSED,    /* by the kernel of its host */
     HS_GUARD_UNANSWERED, /* nothing came, or something else */
     HS_GUARD_CLOSED,     /* accepted, then closed by the peer before either side sent a byte */
+    HS_GUARD_DISPLACED,  /* not attempted: another node has answered at that address */
 };
 
 enum hs_guard_event_type {
@@ -308,6 +315,7 @@ enum hs_guard_hold {
     HS_GUARD_NO_DISK,     /* the replica has less persistence than its master */
     HS_GUARD_NEWER,       /* a server of the shard cannot load the replica's snapshots */
     HS_GUARD_MODULES,     /* the shard's servers have different modules */
+    HS_GUARD_NO_USERS,    /* the replica lacks an ACL user or a password of its master */
     HS_GUARD_LOGIN,       /* a server of the shard could not log in to the replica */
     HS_GUARD_BARRED,      /* it stood for election so recently that it would not again */
     HS_GUARD_VOTER_DISK,  /* a voter could not save its vote */
@@ -382,7 +390,7 @@ struct hs_guard_action {
     bool is_reported;   /* the proof is the agent's report of the exit */
     bool with_settings; /* INFO, DATA: read the server's settings in the same round trip */
     bool with_listing;  /* DATA: read the server's CLUSTER NODES too, as with_settings does */
-    bool reconnect;     /* DATA: use a new connection if the current one is down or unanswered */
+    bool reconnect;     /* INFO, DATA: replace a connection that is down or unanswered */
     uint32_t guards_n;  /* who agree */
     /* Since the first sign: when the crash was proven, when enough
      * guards agreed, when the order was sent, and now. */
@@ -456,8 +464,9 @@ void hs_guard_zones(const struct hs_guard *g, struct hs_guard_zones *out);
 /* The other guards that are known; how many. */
 struct hs_guard_peer {
     hs_ix node;
-    bool up, is_hindered;
-    uint32_t guards_n; /* the number of guards that it knows */
+    bool up, acts, is_hindered;
+    uint32_t guards_n;         /* the number of guards that it knows */
+    uint32_t restart_grace_ms; /* unknown if it is hindered */
 };
 uint32_t hs_guard_peers(const struct hs_guard *g, struct hs_guard_peer out[HS_GUARDS_MAX]);
 

@@ -98,6 +98,9 @@ static const struct {
     [HS_GUARD_MODULES] =
         {"replica-modules",
          "the servers of the shard have different modules (load the same modules on all of them)"},
+    [HS_GUARD_NO_USERS] = {"replica-users",
+                           "the replica lacks an ACL user or a password of its master (ACL "
+                           "SETUSER is not replicated, so run it on every server)"},
     [HS_GUARD_LOGIN] = {"replica-login",
                         "another server of the shard could not log in to the replica (set the same "
                         "masterauth and masteruser on masters and replicas)"},

@@ -44,9 +44,12 @@ static enum hs_guard_hold judge_for_switchover(const struct promotion *p)
     return HS_GUARD_FREE;
 }
 
-/* The servers' own ranking: offset, cluster-replica-priority, node ID. */
+/* The servers' own ranking: offset, cluster-replica-priority, node ID. The offset of a predecessor
+ * may include writes that never reached the shard. */
 static bool is_better(const struct node *a, const struct node *b)
 {
+    if (is_predecessor(a) != is_predecessor(b))
+        return is_predecessor(b);
     if (a->report.info.offset != b->report.info.offset)
         return a->report.info.offset > b->report.info.offset;
     if (a->report.settings.priority != b->report.settings.priority)

@@ -6,6 +6,9 @@
  *
  * A changed run ID proves the crash. Any doubt favours the master: it must not have taken a write
  * since it started, and the replica must have followed the old process to its end.
+ *
+ * A master that was promoted a moment ago may have no such replica yet. Its predecessor counts
+ * instead, if the new process has fallen back to before that promotion.
  */
 #include "guard_int.h"
 
@@ -28,12 +31,6 @@ void guard_suspect_restart(struct hs_guard *g, hs_ix ix)
     n->master.is_idle_closed = false; /* the restart explains the close */
     if (saw_close)
         n->suspect.began_at = n->suspect.outage_at = n->master.closed_at;
-}
-
-/* A full or partial sync gives the replica the replication ID of the new process. */
-static bool has_other_history(const struct hs_guard_info *m, const struct hs_guard_info *r)
-{
-    return m->history != 0 && r->history != 0 && m->history != r->history;
 }
 
 /* Redis 7 and Valkey restore the offset from a snapshot. A snapshot with more keys than the
@@ -64,12 +61,23 @@ static bool followed_to_the_end(const struct node *master, const struct node *re
            parted_at <= master->master.started_at + GUARD_INVESTIGATE_MS;
 }
 
+/* A predecessor knows nothing of later deletions, so the master's own reports must show a loss. */
+static bool has_fallen_back(const struct node *master)
+{
+    const struct hs_guard_info *m = &master->report.info;
+    return m->offset > 0 ? m->offset < master->master.last_offset
+                         : later(m->keys, m->changes) < master->master.last_keys / 2;
+}
+
 bool guard_has_lost_data(const struct node *master, const struct node *replica)
 {
     const struct report *r = &replica->report;
-    return replica->replica.has_copy && r->data_at >= master->suspect.began_at &&
-           !r->info.is_syncing && has_more_data(&master->report.info, &r->info) &&
-           followed_to_the_end(master, replica);
+    if (r->data_at < master->suspect.began_at || r->info.is_syncing ||
+        !has_more_data(&master->report.info, &r->info))
+        return false;
+    if (is_predecessor(replica))
+        return has_fallen_back(master);
+    return replica->replica.has_copy && followed_to_the_end(master, replica);
 }
 
 enum comparison {

@@ -10,6 +10,8 @@
  * link is down. A deleted pod may lose its network before the replica's link is closed. If the idle
  * connection got a FIN and the attempts time out, a link on which nothing arrives counts as down.
  *
+ * An address at which another node answers counts like a proxy that closes.
+ *
  * Silence alone counts only with guard-silent-after or a fence script. A master that
  * keeps a new connection open is busy, not dead.
  */
@@ -60,9 +62,25 @@ static uint8_t count(uint8_t n)
     return (uint8_t)(n + (n < GUARD_ATTEMPTS));
 }
 
+/* What passed for a sign of life since the idle connection closed came from the other node. Only
+ * INFO follows a check of the node ID. */
+static void on_displaced(struct hs_guard *g, hs_ix ix)
+{
+    struct node *n = &g->nodes[ix];
+    n->suspect.is_displaced = true;
+    if (n->master.closed_at == NEVER || n->report.info_at - n->master.closed_at >= IN_FLIGHT_MS)
+        return;
+    n->master.is_idle_closed = true;
+    n->alive_at = sooner(n->alive_at, n->master.closed_at);
+    if (n->suspect.state == SUSPECT_UNRESPONSIVE)
+        guard_suspect_enter(g, ix, SUSPECT_DISCONNECTED);
+}
+
 static void on_attempt(struct hs_guard *g, hs_ix ix, enum port port, enum hs_guard_tried outcome)
 {
     struct node *n = guard_node(g, ix, HS_GUARD_MASTER);
+    if (outcome == HS_GUARD_REFUSED)
+        g->nodes[ix].replica.refused_at = g->now;
     if (n == NULL)
         return;
     if (outcome == HS_GUARD_ACCEPTED) {
@@ -79,7 +97,9 @@ static void on_attempt(struct hs_guard *g, hs_ix ix, enum port port, enum hs_gua
         *a = (struct attempts){.unanswered_n = count(a->unanswered_n)};
     else
         *a = (struct attempts){.rejected_n = count(a->rejected_n),
-                               .was_closed = outcome == HS_GUARD_CLOSED};
+                               .was_closed = outcome != HS_GUARD_REFUSED};
+    if (outcome == HS_GUARD_DISPLACED)
+        on_displaced(g, ix);
 }
 
 /* A reply that is read after a stall has an unknown age. */

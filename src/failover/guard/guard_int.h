@@ -81,7 +81,7 @@ void guard_confirm(struct hs_guard *g, hs_ix ix);
 /* Whether the evidence is complete and recent. Old evidence starts a new round. */
 bool guard_is_confirmed(struct hs_guard *g, hs_ix ix);
 void guard_new_round(struct hs_guard *g, struct suspect *s);
-/* Emits a HELD note, unless the last one about this suspect had the same reason. */
+/* Emits a HELD note, once for each reason in an investigation. */
 void guard_report_hold(struct hs_guard *g, hs_ix ix, enum hs_guard_hold why);
 /* Sends INFO or DATA to the master's replicas, and schedules the next probe. */
 void guard_poll_replicas(struct hs_guard *g, hs_ix ix, enum hs_guard_action_type type);

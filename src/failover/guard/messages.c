@@ -95,6 +95,7 @@ void guard_asked(struct hs_guard *g, const struct hs_guard_event *e)
     bool is_meet = q->verb == HS_GUARD_MEET;
     *a = (struct hs_guard_answer){.word = is_meet ? answer_meet(g, q) : HS_GUARD_WORD_OK,
                                   .acts = g->conf.acts,
+                                  .restart_grace_ms = g->conf.restart_grace_ms,
                                   .guards = 1 + g->peers_n};
     memcpy(a->zone, g->conf.zone, sizeof(a->zone));
     if (g->self != HS_NIL)
@@ -169,6 +170,7 @@ void guard_peer_event(struct hs_guard *g, const struct hs_guard_event *e)
     guard_pause_merge(g, &a->pause);
     if (is_meet) {
         p->is_hindered = a->is_hindered;
+        p->restart_grace_ms = a->restart_grace_ms;
         p->foreign_n = 0;
     } else if (e->verb == HS_GUARD_GRANT) {
         guard_fence_answer(g, (uint32_t)(p - g->peers), a->word, e->master);

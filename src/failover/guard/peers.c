@@ -125,6 +125,8 @@ uint32_t hs_guard_peers(const struct hs_guard *g, struct hs_guard_peer out[HS_GU
         out[i] = (struct hs_guard_peer){
             .node = g->peers[i].node,
             .up = g->peers[i].up,
+            .acts = g->peers[i].acts,
+            .restart_grace_ms = g->peers[i].restart_grace_ms,
             .is_hindered = g->peers[i].is_hindered,
             .guards_n = g->peers[i].guards_n,
         };

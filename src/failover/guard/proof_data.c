@@ -70,6 +70,10 @@ static bool has_fresh_report(const struct node *master, const struct node *r)
 static bool has_no_copy(const struct node *master, const struct node *r)
 {
     const struct hs_guard_info *i = &r->report.info;
+    if (is_predecessor(r) && is_restarted(master))
+        return !guard_has_lost_data(master, r);
+    if (master->suspect.is_displaced && has_other_history(&master->report.info, i))
+        return true; /* it has copied the other node */
     return (stores_nothing(r) && !stores_nothing(master)) ||
            (!i->link_up && (!i->was_synced || !r->replica.has_copy)) ||
            (!i->is_syncing && was_emptied(master, r));
@@ -141,6 +145,17 @@ static bool is_ahead_in_stream(const struct promotion *p, const struct node *oth
            i->history != 0 && i->history == own->history && i->offset > own->offset;
 }
 
+/* A ceiling holds only while the replica stays away, so its absence must be a fresh fact too. */
+static bool may_be_back(const struct promotion *p, const struct node *r)
+{
+    const struct replica_role *role = &r->replica;
+    if (p->is_forecast || r->contact == CONTACT_UP)
+        return false;
+    return role->redialed_at < p->master->suspect.began_at ||
+           (role->refused_at < role->redialed_at &&
+            p->g->now - role->redialed_at < GUARD_SLOW_REPLY_MS);
+}
+
 /* Whether another replica may have confirmed a write that the candidate lacks. Offsets can be
  * compared only after the master has stopped. */
 static enum hs_guard_hold judge_other_copy(const struct promotion *p, const struct node *r)
@@ -158,8 +173,9 @@ static enum hs_guard_hold judge_other_copy(const struct promotion *p, const stru
     /* The candidate has reached the offset of a fenced master, so no copy has more. */
     if (master->suspect.state == SUSPECT_REVOKED && master->suspect.fenced_offset >= 0)
         return HS_GUARD_FREE;
-    bool is_bounded = r->replica.ceiling >= 0 && r->replica.ceiling <= offset;
-    return is_bounded ? HS_GUARD_FREE : HS_GUARD_UNACCOUNTED;
+    if (r->replica.ceiling < 0 || r->replica.ceiling > offset)
+        return HS_GUARD_UNACCOUNTED;
+    return may_be_back(p, r) && !is_restarted(master) ? HS_GUARD_LATE : HS_GUARD_FREE;
 }
 
 /* A master that lost its data is about to overwrite every copy, so any copy is worth saving. */

@@ -10,6 +10,13 @@ enum {
     SHARED_FORMAT_MAX = 11, /* later RDB formats of Redis and Valkey are not compatible */
 };
 
+/* Whether the replica would keep its keys for as long as its master would when the data grows. */
+static bool has_same_room(const struct hs_guard_health *m, const struct hs_guard_health *r)
+{
+    return r->memory_max == 0 ||
+           (m->memory_max != 0 && r->memory_max >= m->memory_max && r->policy == m->policy);
+}
+
 /* Near its limit, the replica must behave as its master did. */
 bool guard_has_memory(const struct promotion *p)
 {
@@ -17,9 +24,16 @@ bool guard_has_memory(const struct promotion *p)
     const struct hs_guard_health *r = &p->replica->report.info.health;
     if (r->memory_max == 0 || r->memory < r->memory_max - r->memory_max / HEADROOM_SHARE)
         return true;
-    if (m->memory_max == 0 || r->memory_max < m->memory_max || r->policy != m->policy)
-        return false;
-    return r->evicts || r->memory <= r->memory_max || m->memory > m->memory_max;
+    return has_same_room(m, r) &&
+           (r->evicts || r->memory <= r->memory_max || m->memory > m->memory_max);
+}
+
+/* A master without persistence cannot come back with its data, unless a fence has only cut it off.
+ * The servers would then promote the same replica later, so what it may lack one day is no reason
+ * to hold. */
+static bool may_return(const struct node *master)
+{
+    return !master->report.info.health.is_volatile || master->agent.heard_at != NEVER;
 }
 
 bool guard_is_rescue(const struct promotion *p)
@@ -54,6 +68,12 @@ static bool admits_clients(const struct report *m, const struct report *r)
     return (rh->clients_max == 0 || rh->clients_max >= mh->clients_max ||
             rh->clients_max > mh->clients) &&
            (r->settings.databases == 0 || r->settings.databases >= m->settings.databases);
+}
+
+/* A replica with more users or passwords than its master is taken to have the master's too. */
+static bool has_users(const struct hs_guard_settings *m, const struct hs_guard_settings *r)
+{
+    return m->users_n == 0 || r->users_n == 0 || r->users_n > m->users_n || r->users == m->users;
 }
 
 /* A successor that restarts with less data would overwrite the old master's complete files. */
@@ -105,7 +125,8 @@ enum hs_guard_hold guard_prove_stand_in(const struct promotion *p)
         return HS_GUARD_FREE;
     if (m->is_denied && !m->info.health.is_known)
         return HS_GUARD_NO_RIGHTS;
-    if (!guard_has_memory(p))
+    if (!guard_has_memory(p) ||
+        (may_return(p->master) && !has_same_room(&m->info.health, &r->info.health)))
         return HS_GUARD_NO_MEMORY;
     if (r->info.health.refuses_writes)
         return HS_GUARD_READ_ONLY;
@@ -113,6 +134,8 @@ enum hs_guard_hold guard_prove_stand_in(const struct promotion *p)
         return HS_GUARD_NO_WRITES;
     if (!admits_clients(m, r))
         return HS_GUARD_NO_ROOM;
+    if (may_return(p->master) && !has_users(&m->settings, &r->settings))
+        return HS_GUARD_NO_USERS;
     if (!persists_as_well(&m->info.health, &r->info.health))
         return HS_GUARD_NO_DISK;
     return judge_followers(p);

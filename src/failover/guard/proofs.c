@@ -11,11 +11,13 @@
 
 enum { MIGRATION_MS = 5000 }; /* a resharding opens its next slot within this time */
 
-/* A master whose host is lost is not about to return, and an empty one has returned already. */
+/* A master whose host is lost is not about to return, and an empty one has returned already. If
+ * another node has the master's address, the replicas are about to copy that node. */
 bool guard_is_in_grace(const struct hs_guard *g, const struct node *master)
 {
     bool has_exited = master->master.is_idle_closed || master->suspect.state == SUSPECT_EXITED;
-    return has_exited && !is_restarted(master) && !master->report.info.health.is_volatile &&
+    return has_exited && !is_restarted(master) && !master->suspect.is_displaced &&
+           !master->report.info.health.is_volatile &&
            g->now - master->suspect.outage_at < g->conf.restart_grace_ms;
 }
 

@@ -150,6 +150,8 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
     if (is_new_process) {
         n->master.is_restart_pending = true;
         n->master.exited_at = later(r->info_at, n->master.closed_at);
+        n->master.last_offset = old.offset;
+        n->master.last_keys = old.keys;
         n->master.started_at = n->returned_at = g->now;
         r->data_at = n->barred_until = NEVER;
         n->master.awaits_retry = false;

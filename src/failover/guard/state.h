@@ -48,7 +48,7 @@ enum suspect_state {
 struct attempts {
     uint8_t rejected_n;   /* consecutive attempts that were refused, or accepted and closed */
     uint8_t unanswered_n; /* consecutive attempts that timed out */
-    bool was_closed;      /* the last attempt was accepted and closed, as by a proxy */
+    bool was_closed;      /* the last attempt ended at a proxy or at another node */
 };
 
 struct fence {
@@ -72,7 +72,9 @@ struct suspect {
     int64_t next_probe_at, next_settings_at, next_failover_at;
     struct attempts ports[PORTS];
     struct fence fence;
-    enum hs_guard_hold hold, hold_reported;
+    bool is_displaced; /* another node answers at its address */
+    enum hs_guard_hold hold;
+    uint64_t holds_reported; /* a bit for each reason */
 };
 
 /* The state of the command connection. */
@@ -100,23 +102,27 @@ struct replica_role {
     int64_t steady_at;         /* since when its INFO shows that nothing arrives from its master */
     int64_t keys, keys_offset; /* its last key count with a working link, and the offset then */
     int64_t ceiling;           /* it has confirmed no write beyond this offset; -1: unknown */
-    bool has_copy;             /* it has completed a sync with this shard */
-    bool was_syncing;          /* it began a full sync and has not been linked since */
-    bool no_failover;          /* from its settings or from the view, whichever is newer */
+    int64_t redialed_at, refused_at; /* a new connection after its master's crash; its refusal */
+    bool was_master;                 /* it was demoted by the promotion of its current master */
+    bool has_copy;                   /* it has completed a sync with this shard */
+    bool was_syncing;                /* it began a full sync and has not been linked since */
+    bool no_failover;                /* from its settings or from the view, whichever is newer */
 };
 
 /* Valid while the node is a master. */
 struct master_role {
-    int64_t closed_at;             /* when the idle connection last closed */
-    bool is_idle_closed;           /* and nothing has contradicted that evidence since */
-    bool is_close_orderly;         /* that close was a FIN, not a reset */
-    int64_t unanswered_at;         /* the first PING since its last reply, or NEVER */
-    bool is_restart_pending;       /* a new process whose data has not been judged yet */
-    int64_t exited_at, started_at; /* last sign of the old process; first sign of the new */
-    int64_t acquitted_at;          /* when an investigation last found it alive */
-    bool is_outage_reported;       /* an event has said that it does not answer */
-    int64_t offset, offset_at;     /* replication offset, sampled every GUARD_LAG_MS */
-    int64_t due_offset, due_at;    /* the previous sample, which replicas must have reached */
+    int64_t closed_at;              /* when the idle connection last closed */
+    bool is_idle_closed;            /* and nothing has contradicted that evidence since */
+    bool is_close_orderly;          /* that close was a FIN, not a reset */
+    int64_t unanswered_at;          /* the first PING since its last reply, or NEVER */
+    bool is_restart_pending;        /* a new process whose data has not been judged yet */
+    int64_t exited_at, started_at;  /* last sign of the old process; first sign of the new */
+    int64_t last_offset, last_keys; /* in the last reports of the old process */
+    int64_t promoted_at;            /* NEVER if this guard did not see it */
+    int64_t acquitted_at;           /* when an investigation last found it alive */
+    bool is_outage_reported;        /* an event has said that it does not answer */
+    int64_t offset, offset_at;      /* replication offset, sampled every GUARD_LAG_MS */
+    int64_t due_offset, due_at;     /* the previous sample, which replicas must have reached */
     int64_t migrating_at; /* when it or another master last listed a migration between them */
     int64_t bus_at;       /* when its bus port last accepted a connection */
     bool is_accounted;    /* replicas that answer sent all acknowledgements in its last INFO */
@@ -163,6 +169,7 @@ struct peer {
     uint32_t foreign_n;            /* consecutive replies that it monitors another cluster */
     int64_t heard_at;
     uint32_t guards_n; /* the number of guards that it knows */
+    uint32_t restart_grace_ms;
     char zone[HS_GUARD_ZONE_LEN];
 };
 
@@ -302,6 +309,18 @@ static inline bool guard_is_answering_spare(const struct node *n)
 {
     return n->is.kind == HS_GUARD_SPARE && n->contact == CONTACT_UP && !n->is_failed &&
            !n->report.is_denied;
+}
+
+/* A former master that has not synced since. It has the shard's data as of its replacement. */
+static inline bool is_predecessor(const struct node *replica)
+{
+    return replica->replica.was_master && !replica->replica.has_copy;
+}
+
+/* A full or partial sync gives the replica the replication ID of its source. */
+static inline bool has_other_history(const struct hs_guard_info *m, const struct hs_guard_info *r)
+{
+    return m->history != 0 && r->history != 0 && m->history != r->history;
 }
 
 /* Such a master may still accept connections, or even answer. */

@@ -24,6 +24,8 @@ bool guard_is_stale(const struct hs_guard *g, const struct node *replica)
     int64_t ping_s = s->ping_period_s != 0 ? s->ping_period_s : DEFAULT_PING_PERIOD_S;
     int64_t timeout_ms = s->node_timeout_ms != 0 ? s->node_timeout_ms : g->node_timeout_ms;
     int64_t age_s = r->info.link_up ? r->info.heard_s : r->info.down_s;
+    if (is_predecessor(replica) && replica->is.master != HS_NIL)
+        age_s = (g->now - g->nodes[replica->is.master].master.promoted_at) / 1000;
     return factor != 0 && (age_s - ping_s) * 1000 > timeout_ms * sooner(factor + 1, INT32_MAX);
 }
 

@@ -146,10 +146,12 @@ bool guard_is_confirmed(struct hs_guard *g, hs_ix ix)
 void guard_report_hold(struct hs_guard *g, hs_ix ix, enum hs_guard_hold why)
 {
     struct suspect *s = &g->nodes[ix].suspect;
+    _Static_assert(HS_GUARD_HOLDS <= 64, "holds_reported has a bit for each reason");
+    uint64_t bit = UINT64_C(1) << why;
     s->hold = why;
-    if (s->hold_reported == why || !has_room(g, 1))
+    if ((s->holds_reported & bit) != 0 || !has_room(g, 1))
         return;
-    s->hold_reported = why;
+    s->holds_reported |= bit;
     guard_note(g, HS_GUARD_NOTE_HELD, ix, why);
 }
 
@@ -164,6 +166,16 @@ static int64_t probe_interval_ms(const struct hs_guard *g, const struct node *n)
     return paces[i].interval_ms;
 }
 
+/* An absent replica may have returned a moment ago, before the guard's next regular attempt. */
+static bool should_redial(const struct hs_guard *g, const struct suspect *s, struct node *replica)
+{
+    if (s->state == SUSPECT_UNRESPONSIVE || replica->contact == CONTACT_UP ||
+        replica->replica.redialed_at >= s->began_at)
+        return false;
+    replica->replica.redialed_at = g->now;
+    return true;
+}
+
 /* Reading the settings while the evidence is gathered keeps that read off the critical path. */
 void guard_poll_replicas(struct hs_guard *g, hs_ix ix, enum hs_guard_action_type type)
 {
@@ -174,8 +186,11 @@ void guard_poll_replicas(struct hs_guard *g, hs_ix ix, enum hs_guard_action_type
         s->state != SUSPECT_UNRESPONSIVE && (g->now >= s->next_settings_at || is_in_doubt);
     if (with_settings)
         s->next_settings_at = g->now + SETTINGS_MS;
-    for (hs_ix r = n->replicas; r != HS_NIL && has_room(g, 1); r = g->nodes[r].replica.next)
-        guard_act(g, type, r)->with_settings = with_settings;
+    for (hs_ix r = n->replicas; r != HS_NIL && has_room(g, 1); r = g->nodes[r].replica.next) {
+        struct hs_guard_action *a = guard_act(g, type, r);
+        a->with_settings = with_settings;
+        a->reconnect = should_redial(g, s, &g->nodes[r]);
+    }
     s->next_probe_at = g->now + probe_interval_ms(g, n);
 }
 

@@ -49,6 +49,8 @@ static void change_kind(struct hs_guard *g, hs_ix ix, enum hs_guard_kind kind)
     n->replica.has_copy = false;
     n->replica.ceiling = -1;
     n->master = guard_new_master_role;
+    if (n->is.kind == HS_GUARD_REPLICA && kind == HS_GUARD_MASTER)
+        n->master.promoted_at = g->now;
     n->is.kind = kind;
 }
 
@@ -132,6 +134,9 @@ static void link_replicas(struct hs_guard *g, const struct hs_topo *t)
         n->replica.has_copy |= guard_is_linked(g, n); /* its INFO was ahead of the view */
         if (master == HS_NIL)
             continue;
+        n->replica.was_master = g->nodes[master].master.promoted_at != NEVER &&
+                                g->nodes[master].is.master == ix &&
+                                n->replica.moved_at <= n->replica.demoted_at;
         n->replica.next = g->nodes[master].replicas;
         g->nodes[master].replicas = ix;
     }

@@ -33,6 +33,7 @@ enum asked {
     ASKED_CONFIG,
     ASKED_CONFIG_LAST, /* completes a full set of settings */
     ASKED_NODES,
+    ASKED_USERS,
     ASKED_HELLO,
     ASKED_GUARD,
     ASKED_LEASE,

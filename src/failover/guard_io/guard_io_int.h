@@ -60,9 +60,9 @@ struct lane {
     enum trial_class trial_class;
     bool is_leased; /* as last reported in an event */
     struct hs_guard_info info;
-    struct hs_guard_io_server status;  /* other threads see it after guard_io_publish() */
-    struct permission config, listing; /* CONFIG GET and CLUSTER NODES */
-    uint32_t major_version;            /* of Redis, on this connection; 0 until it is known */
+    struct hs_guard_io_server status;         /* other threads see it after guard_io_publish() */
+    struct permission config, listing, users; /* CONFIG GET, CLUSTER NODES and ACL LIST */
+    uint32_t major_version; /* of Redis, on this connection; 0 until it is known */
     uint32_t min_replicas, max_lag_s;
     bool never_saves, ignores_rdb_error;
     uint64_t user_hash, password_hash; /* of masteruser and masterauth; 0 until they are read */
@@ -218,7 +218,8 @@ void guard_io_reap(struct hs_guard_io *p);
 /* ---- peer_conns.c ---- */
 /* After a new view: clears the lanes whose place now belongs to another node. */
 void guard_io_reset_lanes(struct hs_guard_io *p);
-/* Replaces a command connection that is down or stuck. False if the current one is kept. */
+/* Replaces a replica's command connection, or a master's that is down or stuck. False if the
+ * current one is kept. */
 bool guard_io_reconnect(struct hs_guard_io *p, hs_ix node);
 void guard_io_care(struct hs_guard_io *p);
 /* No connections, for as long as this is no guard. */
@@ -265,6 +266,11 @@ bool guard_io_listing_request(struct hs_guard_io *p, struct conn *c);
 void guard_io_settings_request(struct hs_guard_io *p, struct conn *c);
 void guard_io_settings_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r,
                              bool is_last);
+
+/* ---- users.c ---- */
+/* Queues ACL LIST, unless the server has refused it recently. */
+void guard_io_users_request(struct hs_guard_io *p, struct conn *c);
+void guard_io_users_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r);
 
 /* ---- promotion.c ---- */
 void guard_io_order(struct hs_guard_io *p, hs_ix replica);

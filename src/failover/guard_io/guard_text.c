@@ -6,7 +6,8 @@
  *
  * The last three are the pause in force: its number, the milliseconds left, the reason. An
  * answer of two lines has the guard's zone in the second, and behind it " hindered" if that guard
- * does not reach the masters, or has no rights there.
+ * does not reach the masters, or has no rights there. Otherwise " grace=MS" follows, if the guard
+ * has a guard-restart-grace. Release 1.2.1 would not recognise " hindered" beside another word.
  */
 #include "guard_io_int.h"
 
@@ -18,7 +19,7 @@ static const char *const verbs[HS_GUARD_VERBS] = {"meet", "grant", "done", "rele
 static const char *const words[HS_GUARD_WORDS] = {"ok",    "agree", "unsure",
                                                   "alive", "taken", "hold"};
 
-static const char hindered[] = " hindered";
+static const char hindered[] = " hindered", grace[] = " grace=";
 
 static bool is(const struct hs_arg *a, const char *word)
 {
@@ -98,10 +99,13 @@ bool guard_io_get_question(const struct hs_arg *args, size_t args_n, struct hs_g
 
 void guard_io_put_answer(char text[HS_CHANNEL_TEXT_LEN], const struct hs_guard_answer *a)
 {
+    char remark[24] = "";
+    if (a->restart_grace_ms > 0)
+        snprintf(remark, sizeof(remark), "%s%" PRIu32, grace, a->restart_grace_ms);
     snprintf(text, HS_CHANNEL_TEXT_LEN, "%s %.*s %s %" PRIu32 " %" PRIu64 " %" PRId64 " %s\n%s%s",
              words[a->word], HS_ID_LEN, a->id.hex, a->acts ? "acts" : "observes", a->guards,
              a->pause.number, a->pause.left_ms, a->pause.reason[0] != '\0' ? a->pause.reason : "-",
-             a->zone, a->is_hindered ? hindered : "");
+             a->zone, a->is_hindered ? hindered : remark);
 }
 
 /* A zone has no blanks; people are to read it in a log. */
@@ -111,6 +115,11 @@ static void get_second_line(const char *p, const char *end, struct hs_guard_answ
         a->zone[i] = *p++;
     size_t left = (size_t)(end - p);
     a->is_hindered = left == strlen(hindered) && memcmp(p, hindered, left) == 0;
+    size_t n = strlen(grace);
+    uint64_t ms;
+    if (left > n && memcmp(p, grace, n) == 0 &&
+        hs_text_number((struct hs_arg){p + n, left - n}, UINT32_MAX, &ms))
+        a->restart_grace_ms = (uint32_t)ms;
 }
 
 size_t guard_io_join_question(const struct question_text *t, char out[HS_CHANNEL_TEXT_LEN])

@@ -141,6 +141,8 @@ static void take_extra(const struct field *f, struct info_extra *x)
         x->port = (uint16_t)number(f);
     else if (is(f, "redis_version"))
         x->major_version = (uint32_t)number(f);
+    else if (is(f, "hz"))
+        x->hz = (uint32_t)number(f);
     else if (is(f, "rdb_last_bgsave_status"))
         x->has_rdb_error = !says(f, "ok");
     else if (is(f, "aof_enabled")) /* it precedes the status */

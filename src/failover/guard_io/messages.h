@@ -18,6 +18,7 @@ enum { GUARD_IO_REPLICAS_MAX = 16 }; /* of one master; further ones are ignored 
 struct info_extra {         /* what the guard thread needs of INFO, and the guard does not */
     uint16_t port;          /* tcp_port; 0 if the section lacks it */
     uint32_t major_version; /* of redis_version; 0 if the section lacks it */
+    uint32_t hz;
     bool has_aof, has_rdb_error, has_aof_error;
     uint32_t replicas_n;
     struct address replicas[GUARD_IO_REPLICAS_MAX];

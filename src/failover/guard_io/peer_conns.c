@@ -41,13 +41,21 @@ static struct conn *dial(struct hs_guard_io *p, enum use use, hs_ix node)
     return c;
 }
 
+/* The servers drop a node's address when another node answers there. */
+static bool is_displaced(const struct lane *l, const struct hs_guard_node *n)
+{
+    return l->is_foreign || l->is_mistaken || n->ip[0] == '\0';
+}
+
 void guard_io_try(struct hs_guard_io *p, hs_ix node)
 {
     struct lane *l = &p->lanes[node];
     if (!guard_io_trials_allow(p, node))
         return;
     for (int bus = 0; bus < 2; bus++)
-        if (l->tries[bus] == NULL)
+        if (is_displaced(l, hs_guard_node(p->guard, node)))
+            guard_io_tried(p, node, bus != 0, HS_GUARD_DISPLACED);
+        else if (l->tries[bus] == NULL)
             l->tries[bus] = dial(p, bus == 0 ? USE_TRY_CLIENT : USE_TRY_BUS, node);
 }
 
@@ -139,7 +147,7 @@ static void open_ask(struct hs_guard_io *p, struct lane *l, hs_ix node)
                      hs_guard_is_guard(p->guard, node, &heard);
     enum hs_guard_io_link link = obstacle(p, l, n);
     if (l->users_n != p->users_n || l->wrong_user)
-        l->config = l->listing = (struct permission){0};
+        l->config = l->listing = l->users = (struct permission){0};
     if (strcmp(l->ip, n->ip) != 0) {
         l->is_mistaken = false;
         l->bus_ip[0] = '\0';
@@ -162,8 +170,10 @@ bool guard_io_reconnect(struct hs_guard_io *p, hs_ix node)
 {
     struct lane *l = &p->lanes[node];
     const struct conn *c = l->ask;
-    if (c != NULL && (!c->up || c->asked_n == 0 || p->now - c->heard < STUCK_MS ||
-                      p->now - c->since < STUCK_AGE_MS))
+    bool is_replica = hs_guard_node(p->guard, node)->kind == HS_GUARD_REPLICA;
+    if (c != NULL && !is_replica &&
+        (!c->up || c->asked_n == 0 || p->now - c->heard < STUCK_MS ||
+         p->now - c->since < STUCK_AGE_MS))
         return false;
     guard_io_close(p, l->ask);
     open_ask(p, l, node);

@@ -35,7 +35,8 @@ static void got_auth(struct hs_guard_io *p, struct conn *c, enum asked what,
         l->old_user = is_wrong;
     if (is_wrong)
         keep_refusal(p, c, r);
-    guard_io_emit(p, c->node, HS_GUARD_EV_ALIVE);
+    if (what == ASKED_AUTH_AGAIN) /* a new connection may have reached another node */
+        guard_io_emit(p, c->node, HS_GUARD_EV_ALIVE);
 }
 
 static void got_right(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
@@ -57,8 +58,8 @@ static bool contradicts_view(const struct hs_guard_io *p, hs_ix node,
             (i->master_port != old->master_port || strcmp(i->master_ip, old->master_ip) != 0));
 }
 
-/* The servers' rule for MISCONF. */
-static void take_persistence(struct lane *l, const struct info_extra *x)
+/* Adds what also depends on the settings. The rule for MISCONF is the servers'. */
+static void complete_health(struct lane *l, const struct info_extra *x)
 {
     struct hs_guard_health *h = &l->info.health;
     bool has_rdb_error = x->has_rdb_error && !l->never_saves;
@@ -66,6 +67,8 @@ static void take_persistence(struct lane *l, const struct info_extra *x)
     h->refuses_writes |= (has_rdb_error && !l->ignores_rdb_error) || x->has_aof_error;
     h->has_aof = x->has_aof;
     h->is_volatile = l->never_saves && !x->has_aof;
+    h->hz = x->hz;
+    h->hides_snapshot_age = x->major_version != 0 && x->major_version < 7;
     l->status.health = *h;
 }
 
@@ -115,7 +118,7 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     if (what == ASKED_MORE)
         return;
     if (what != ASKED_INFO)
-        take_persistence(l, &extra);
+        complete_health(l, &extra);
     guard_io_trust_info(p, c->node, &extra);
     if (contradicts_view(p, c->node, &old))
         guard_io_refresh(p, c->node);
@@ -192,6 +195,9 @@ void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply
         break;
     case ASKED_NODES:
         guard_io_listing_reply(p, c, r);
+        break;
+    case ASKED_USERS:
+        guard_io_users_reply(p, c, r);
         break;
     case ASKED_RIGHT:
         got_right(p, c, r);

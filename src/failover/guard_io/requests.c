@@ -10,6 +10,7 @@ static void ask_state(struct hs_guard_io *p, struct conn *c, bool with_data, boo
 {
     if (with_settings) {
         guard_io_listing_request(p, c);
+        guard_io_users_request(p, c);
         guard_io_settings_request(p, c);
     }
     if (with_data || with_settings)

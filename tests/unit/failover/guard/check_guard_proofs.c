@@ -86,6 +86,20 @@ START_TEST(a_replica_that_left_earlier_holds_nothing_up)
 }
 END_TEST
 
+/* The guards' next regular attempt to connect would come too late. */
+START_TEST(a_replica_that_returned_a_moment_ago_is_asked)
+{
+    start(2);
+    world_kill(&w, 3);
+    world_run(&w, 4500);
+    world_start(&w, 3, true);
+    w.servers[3].settings.no_failover = true;
+    w.servers[3].offset += 1;
+    world_run(&w, 1);
+    expect(HS_GUARD_AHEAD);
+}
+END_TEST
+
 /* The master still gets its acknowledgements. */
 START_TEST(a_replica_that_only_guards_cannot_reach_may_have_confirmed_more)
 {
@@ -124,8 +138,28 @@ START_TEST(near_its_memory_limit_a_replica_must_behave_as_its_master_did)
     start(1);
     w.servers[0].health = limits[_i].master;
     w.servers[3].health = limits[_i].replica;
+    w.servers[0].health.is_volatile = true;
     world_run(&w, 3000);
     expect(limits[_i].fits ? HS_GUARD_FREE : HS_GUARD_NO_MEMORY);
+}
+END_TEST
+
+static const struct {
+    struct hs_guard_health master, replica;
+    bool fits;
+} rooms[] = {
+    {KEEP(1, 0), KEEP(1, 100), false},  {LRU(1, 101), LRU(1, 100), false},
+    {KEEP(1, 100), LRU(1, 100), false}, {LRU(1, 100), LRU(1, 100), true},
+    {LRU(1, 100), LRU(1, 200), true},   {LRU(1, 100), KEEP(1, 0), true},
+};
+
+START_TEST(a_master_that_may_return_is_not_replaced_by_a_smaller_replica)
+{
+    start(1);
+    w.servers[0].health = rooms[_i].master;
+    w.servers[3].health = rooms[_i].replica;
+    world_run(&w, 3000);
+    expect(rooms[_i].fits ? HS_GUARD_FREE : HS_GUARD_NO_MEMORY);
 }
 END_TEST
 
@@ -142,6 +176,10 @@ static const struct {
     {{.is_known = true}, {0}, 12, HS_GUARD_NEWER},
     {{.is_known = true, .modules = 7}, {0}, 11, HS_GUARD_MODULES},
     {{.is_known = true}, {.login = 2}, 11, HS_GUARD_LOGIN},
+    {{.is_known = true}, {.users = 5, .users_n = 2}, 11, HS_GUARD_FREE},
+    {{.is_known = true}, {.users = 6, .users_n = 1}, 11, HS_GUARD_NO_USERS},
+    {{.is_known = true}, {.users = 6, .users_n = 2}, 11, HS_GUARD_NO_USERS},
+    {{.is_known = true}, {.users = 6, .users_n = 3}, 11, HS_GUARD_FREE},
 };
 
 START_TEST(a_replica_must_admit_the_clients_and_feed_the_shard)
@@ -149,7 +187,8 @@ START_TEST(a_replica_must_admit_the_clients_and_feed_the_shard)
     start(1);
     w.servers[0].health =
         (struct hs_guard_health){.is_known = true, .clients = 100, .clients_max = 1000};
-    w.servers[0].settings = (struct hs_guard_settings){.databases = 4, .login = 1};
+    w.servers[0].settings =
+        (struct hs_guard_settings){.databases = 4, .login = 1, .users = 5, .users_n = 2};
     w.servers[0].format = 11;
     w.servers[3].health = replicas[_i].health;
     w.servers[3].settings = replicas[_i].settings;
@@ -283,22 +322,91 @@ START_TEST(an_unfit_replica_is_promoted_only_to_save_most_of_the_data)
 }
 END_TEST
 
+static void start_with_grace(uint32_t grace_ms)
+{
+    start(1);
+    w.conf.restart_grace_ms = grace_ms;
+    for (int i = 0; i < 3; i++)
+        world_start_guard(&w, i);
+    world_run(&w, 5000);
+}
+
 enum { RETURNS, RETURNS_EMPTY, STAYS_AWAY, IS_VOLATILE, GRACE_CASES };
 
 START_TEST(the_grace_waits_only_for_a_master_that_can_return_with_its_data)
 {
     static const int64_t ordered_after_ms[GRACE_CASES] = {0, 1000, 4000, 0};
-    start(1);
-    w.conf.restart_grace_ms = 4000;
-    for (int i = 0; i < 3; i++)
-        world_start_guard(&w, i);
+    start_with_grace(4000);
     w.servers[0].health.is_volatile = _i == IS_VOLATILE;
-    world_run(&w, 5000);
+    world_run(&w, 3000);
     world_restart(&w, 0, _i <= RETURNS_EMPTY ? 1000 : 60000, _i == RETURNS);
     world_run(&w, 10000);
     ck_assert_int_eq(w.replaced, _i != RETURNS);
     ck_assert_int_ge(w.slowest, ordered_after_ms[_i]);
     ck_assert_int_le(w.slowest, ordered_after_ms[_i] + 200);
+    ck_assert_str_eq(w.broken, "");
+    world_fini(&w);
+}
+END_TEST
+
+/* The other node's ports may pass for the master's (1), and the replica may have copied it (2). */
+START_TEST(another_node_at_the_address_ends_the_grace)
+{
+    start_with_grace(10000);
+    world_kill(&w, 0);
+    world_run(&w, 500);
+    for (int i = 0; i < 3 && _i == 1; i++) {
+        world_hear(&w, i, 0, (struct hs_guard_event){.type = HS_GUARD_EV_STANDS}, 0);
+        world_hear(&w, i, 0, (struct hs_guard_event){.type = HS_GUARD_EV_LOST}, 1);
+    }
+    w.servers[3].copied += _i == 2;
+    w.servers[0].is_displaced = true;
+    expect(_i == 2 ? HS_GUARD_NO_DATA : HS_GUARD_FREE);
+}
+END_TEST
+
+START_TEST(another_node_at_the_address_of_a_running_master_proves_nothing)
+{
+    start(1);
+    w.servers[0].rejects = w.servers[0].is_displaced = true;
+    world_run(&w, 10000);
+    ck_assert_int_eq(w.died, 0);
+    world_fini(&w);
+}
+END_TEST
+
+START_TEST(each_reason_of_a_hold_is_reported_once)
+{
+    start(1);
+    w.servers[0].is_migrating = true;
+    world_run(&w, 3000);
+    world_kill(&w, 0);
+    for (int i = 0; i < 6; i++) {
+        w.servers[1].health.has_disk_error = i % 2;
+        world_run(&w, 1000);
+    }
+    ck_assert_int_eq(w.held, 2 * 3);
+    world_fini(&w);
+}
+END_TEST
+
+enum { FALLS_BACK, KEEPS_ALL, HAD_DELETED_ALL, FALLS_BACK_LATER, SUCCESSOR_CASES };
+
+/* The old master is back with its data and waits for a full sync when its successor restarts. */
+START_TEST(a_predecessor_saves_the_data_that_its_successor_lost)
+{
+    start(1);
+    world_kill(&w, 0);
+    world_run(&w, _i == FALLS_BACK_LATER ? 200000 : 6000);
+    world_start(&w, 0, true);
+    w.servers[0].synced = false;
+    w.servers[3].snapshot_keys = _i == HAD_DELETED_ALL ? 0 : 100;
+    if (_i == HAD_DELETED_ALL)
+        w.servers[3].keys = 0;
+    world_run(&w, 4000);
+    world_restart(&w, 3, 500, _i == KEEPS_ALL);
+    world_run(&w, 3000);
+    ck_assert_int_eq(world_owner(&w, 0), _i == FALLS_BACK ? 0 : 3);
     ck_assert_str_eq(w.broken, "");
     world_fini(&w);
 }
@@ -362,6 +470,14 @@ int main(void)
     tcase_add_loop_test(t, one_guard_without_a_grace_does_not_cancel_it, 0, 3);
     tcase_add_loop_test(t, a_survivor_that_nobody_will_promote_is_named, 0, 2);
     tcase_add_loop_test(t, an_unfit_replica_is_promoted_only_to_save_most_of_the_data, 0, 2);
+    tcase_add_test(t, a_replica_that_returned_a_moment_ago_is_asked);
+    tcase_add_loop_test(t, a_master_that_may_return_is_not_replaced_by_a_smaller_replica, 0,
+                        sizeof(rooms) / sizeof(rooms[0]));
+    tcase_add_loop_test(t, another_node_at_the_address_ends_the_grace, 0, 3);
+    tcase_add_test(t, another_node_at_the_address_of_a_running_master_proves_nothing);
+    tcase_add_test(t, each_reason_of_a_hold_is_reported_once);
+    tcase_add_loop_test(t, a_predecessor_saves_the_data_that_its_successor_lost, 0,
+                        SUCCESSOR_CASES);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -56,6 +56,7 @@ struct server {
     int64_t known_at;             /* a replica: the voters know it under its master from then on */
     int64_t cut_since, cut_until; /* a replica: it reaches no voter in that time */
     int64_t stood;                /* for election, in this process */
+    bool is_displaced;            /* another node answers at its address while it is down */
     bool has_proxy;               /* its ports accept and close while it is down */
     int64_t child_until;   /* the child of its last process holds the old sockets until then */
     int64_t snapshot_keys; /* what a start without its data loads */

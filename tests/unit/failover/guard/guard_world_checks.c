@@ -159,7 +159,8 @@ void world_check_order(struct world *w, int guard, int replica)
         world_breach(w, "a replica that refuses writes was promoted", replica);
     if (r->is_strange)
         world_breach(w, "a replica with the data of another shard was told", replica);
-    if (!r->synced || r->is_flushed)
+    bool has_own_data = r->demoted != 0 && r->demoted == m->promoted && r->keys > 0;
+    if (!(r->synced || (saves && has_own_data)) || r->is_flushed)
         world_breach(w, "an empty replica was told", replica);
     if (!m->up && !saves)
         check_price(w, m, replica);

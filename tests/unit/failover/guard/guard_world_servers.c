@@ -328,6 +328,8 @@ static void try_ports(struct world *w, const struct occurrence *o)
             return;
         l->trying = w->now + TRY_MS;
         e.tried = HS_GUARD_UNANSWERED;
+    } else if (s->is_displaced) {
+        e.tried = HS_GUARD_DISPLACED;
     } else if (is_closed(w, s)) {
         e.tried = s->has_proxy ? HS_GUARD_CLOSED : HS_GUARD_REFUSED;
     }
@@ -345,6 +347,10 @@ void world_arrives(struct world *w, struct occurrence *o)
         try_ports(w, o);
         return;
     }
+    if (o->reconnect && s->master >= 0 && !s->up && !s->unplugged && !s->has_proxy)
+        world_hear(w, o->guard, o->node,
+                   (struct hs_guard_event){.type = HS_GUARD_EV_TRIED, .tried = HS_GUARD_REFUSED},
+                   world_delay(w));
     if (s->unplugged || s->rejects || !s->up)
         return;
     if (o->reconnect)

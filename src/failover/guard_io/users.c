@@ -1,0 +1,50 @@
+/* users.c - who can log in to a server, from its ACL LIST.
+ *
+ * ACL SETUSER and CONFIG SET requirepass are not replicated, so a replica may refuse its master's
+ * clients. Only names and passwords are compared, because each server version words the same
+ * permissions differently. The guard keeps one hash over all users.
+ */
+#include "guard_io_int.h"
+
+/* A user that may not read the settings is not expected to read the users. */
+void guard_io_users_request(struct hs_guard_io *p, struct conn *c)
+{
+    const struct lane *l = &p->lanes[c->node];
+    if (!l->wrong_user && l->config.state == HS_GUARD_IO_GRANTED &&
+        guard_io_permission_is_due(p, &l->users))
+        guard_io_send(p, c, ASKED_USERS, (const char *const[]){"ACL", "LIST"}, 2);
+}
+
+/* "user app on #SHA256 ~* +@all". The flag "on" precedes the passwords. */
+static void add_user(struct hs_arg rules, struct hs_guard_settings *s)
+{
+    hs_text_cut(&rules, ' ');
+    struct hs_arg name = hs_text_cut(&rules, ' ');
+    bool is_on = false;
+    while (rules.n > 0) {
+        struct hs_arg rule = hs_text_cut(&rules, ' ');
+        is_on |= hs_text_is(rule, "on");
+        if (!is_on || !(hs_text_is(rule, "nopass") || hs_text_starts(rule, "#")))
+            continue;
+        const uint64_t pair[] = {hs_hash(name.p, name.n), hs_hash(rule.p, rule.n)};
+        s->users += hs_hash(pair, sizeof(pair));
+        s->users_n++;
+    }
+}
+
+void guard_io_users_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
+{
+    struct lane *l = &p->lanes[c->node];
+    struct hs_guard_settings *s = &l->status.settings;
+    struct hs_reply users = *r, user;
+    s->is_acl_refused = guard_io_is_denial(r);
+    if (s->is_acl_refused)
+        guard_io_permission_refused(p, &l->users);
+    else if (r->type == HS_REPLY_ARRAY)
+        l->users.state = HS_GUARD_IO_GRANTED;
+    else
+        return;
+    s->users = s->users_n = 0;
+    while (!r->is_cut && hs_reply_shift(&users, &user))
+        add_user((struct hs_arg){user.text, user.n}, s);
+}
