@@ -301,7 +301,9 @@ class Join(Tls):
 
     @hearsay_only("no stock server joins by itself")
     def test_a_new_node_joins_by_the_plain_port_and_by_the_tls_port(self):
-        c = Cluster(self, "rr", conf=conf(self.ca, self.pair)).form().wait_formed()
+        # Redis forgets a new node whose handshake takes longer than the node timeout.
+        c = Cluster(self, "rr", harness.CALM_MS, conf=conf(self.ca, self.pair))
+        c.form().wait_formed()
         for i, port in enumerate((c.r[0].port, tls_port(c.r[1]))):
             n = process.Hearsay(f"h{i}", c.timeout_ms,
                                 {**conf(self.ca, self.pair), "join": f"127.0.0.1:{port}"})
