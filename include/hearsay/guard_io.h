@@ -169,6 +169,7 @@ struct hs_guard_io_server {
     /* Its reply to a command that any client may send, such as BUSY or MISCONF; "" if it works. */
     char error[HS_GUARD_IO_ERROR_LEN];
     struct hs_guard_io_replication replication;
+    uint16_t source_port; /* of the command connection; 0 without one */
     struct hs_guard_health health;
     bool has_settings; /* the following fields were read */
     bool is_diskless, has_aof, has_memcheck, flushes_before_load;

@@ -85,6 +85,8 @@ struct hs_lease_server {
     enum hs_lease_fence fence;
     bool has_unix_socket; /* whose clients the fence does not stop */
     enum hs_lease_flaw flaw;
+    /* A closed port refuses a guard's new connections. Release 1.2.1 exempts the guard's host. */
+    bool refuses_guards;
 };
 
 /* Fields that a verb does not use are zero, so a codec may carry all of them for every verb. */
@@ -120,6 +122,9 @@ struct hs_lease_reply {
     uint64_t stamp;              /* the grantor's clock */
     bool is_leaving;             /* the grantor is stopping or paused: disarm */
     struct hs_lease_terms terms; /* YES to REPORT: arm with these; lease_ms is 0 */
+    bool names_port;             /* from a guard; release 1.2.1 does not name its port */
+    uint16_t source_port;        /* of the guard's command connection to the server; 0: none */
+    bool is_cut_off; /* a witness, to REVOKE: its host has not just reached most masters */
 };
 
 /* The hash by which agents and guards name a run_id. */
@@ -247,7 +252,7 @@ size_t hs_lease_grantor_size(uint32_t masters_max);
 struct hs_lease_grantor *hs_lease_grantor_init(void *memory, uint32_t masters_max, uint64_t seed,
                                                hs_mono now);
 /* Afterwards, look at hs_lease_grantor_unsaved(). The answer to a REPORT is NO. If the report has
- * term 0, the answer names the armed term and its terms. */
+ * term 0, the answer names the last renewed term and its terms. */
 void hs_lease_grantor_ask(struct hs_lease_grantor *g, const struct hs_node_id *self,
                           const struct hs_lease_request *q, hs_mono now,
                           struct hs_lease_reply *out);
@@ -309,7 +314,7 @@ struct hs_lease_revoker {
     uint64_t term, run, attempt;
     int64_t order_until, fenced_until;
     int64_t entered_at, due_at;
-    uint32_t agreed, refused; /* bit per grantor */
+    uint32_t agreed, refused, cut_off; /* bit per grantor */
 };
 
 /* `r` is zeroed, or holds the previous attempt for this master. `run` names this process, and
@@ -323,6 +328,8 @@ void hs_lease_revoker_request(const struct hs_lease_revoker *r, const struct hs_
                               bool is_for_witness, struct hs_lease_request *out);
 void hs_lease_revoker_reply(struct hs_lease_revoker *r, const struct hs_lease_reply *reply,
                             hs_mono now);
+/* Whether this agent is a witness whose last reply says that its replica would lose an election. */
+bool hs_lease_revoker_is_cut_off(const struct hs_lease_revoker *r, const struct hs_node_id *agent);
 bool hs_lease_revoker_may_order(const struct hs_lease_revoker *r, hs_mono now);
 void hs_lease_revoker_order(struct hs_lease_revoker *r, hs_mono now);
 /* The order has had no effect, and never will. */

@@ -9,6 +9,7 @@ from traffic import Traffic
 
 WATCH_S = 4 * lab.LEASE_S
 REOPEN_S = 34  # the bound in docs/guides/host-agents.md
+VOTE_REQUEST = 5  # the type of a bus message, at byte 12
 FOREIGN = "table inet other {\n\tchain input {\n\t\ttcp dport 9 drop\n\t}\n}\n"
 Case, few = guarded.Case, guarded.few
 
@@ -170,12 +171,50 @@ class Outlives(Case):
         self.assertLess(time.monotonic() - healed, 10)
         self.assertFalse(self.cluster.is_master(self.cluster.servers[lab.SHARDS]))
 
-    def test_a_lost_election_reopens_the_old_master(self):
-        """The guards reach the other masters, but the replica does not."""
+    def test_a_replica_that_does_not_reach_the_voters_keeps_its_election(self):
         self.begin()
         replica = self.cluster.servers[lab.SHARDS]
-        for voter in self.cluster.servers[1:lab.SHARDS]:
-            replica.place.run("ip", "route", "add", "blackhole", voter.place.address)
+        replica.place.run("ip", "route", "add", "blackhole", self.cluster.servers[1].place.address)
+        self.cluster.switch.partition(self.master.place)
+        self.cluster.wait(lambda: any(e["reason"] == "no-route" for guard in self.cluster.guards
+                                      for e in guard.events("+guard-held")), "a guard holds back")
+        self.assertEqual(self.cluster.promotions(), 0)
+
+    def test_a_master_hands_over_when_all_agents_of_its_shard_are_killed(self):
+        self.begin()
+        self.cluster.agents[lab.SHARDS].proc.kill()
+        self.agent.kill()
+        self.cluster.agents[lab.SHARDS].kill()
+        self.traffic.wait_promoted()
+        self.assertEqual(self.traffic.outcome().lost, 0)
+        self.assertEqual(self.cluster.promotions(), 0)
+
+    def test_a_flush_without_an_agent_causes_no_failover(self):
+        self.begin()
+        self.agent.proc.kill()
+        self.master.place.run("nft", "flush", "ruleset")
+        self.agent.kill()
+        self.assert_undisturbed()
+
+    def test_lost_terms_are_recovered_after_all_guards_have_restarted(self):
+        self.begin()
+        nodes = [self.agent, *self.cluster.guards]
+        for node in nodes:
+            node.proc.kill()
+        for node in nodes:
+            node.kill()
+        next(self.agent.dir.glob("*.lease-*")).unlink()
+        for node in nodes:
+            node.start()
+        self.traffic.wait_writes(time.monotonic() + WATCH_S, seconds=REOPEN_S / 2)
+
+    def test_a_lost_election_reopens_the_old_master(self):
+        """The replica's host connects to the other masters, but the vote request is dropped."""
+        self.begin()
+        replica = self.cluster.servers[lab.SHARDS]
+        replica.place.run("nft", "-f", "-", text=f"""table ip votes {{ chain out {{
+            type filter hook output priority 0
+            tcp dport {replica.cport} @ih,96,16 {VOTE_REQUEST} drop; }}; }}""")
         self.cluster.switch.partition(self.master.place)
         self.cluster.wait(self.cluster.promotions, "a guard sends the order")
         ordered = time.monotonic()

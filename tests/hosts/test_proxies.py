@@ -89,6 +89,20 @@ class Proxies(Case):
         replica = cluster.servers[0].call("CLIENT", "LIST", "TYPE", "replica").split()[1]
         self.assertIn(replica.removeprefix("addr=").replace(":", " . "), links)
 
+    def test_a_closed_port_exempts_a_guard_but_not_a_client_on_its_host(self):
+        cluster = Lab(self).start()
+        master, guard = cluster.servers[0], cluster.guards[0]
+        with guard.place.entered():
+            client = master.connect(10)
+        self.addCleanup(client.close)
+        cluster.wait(lambda: guard.host in master.place.run(
+            "nft", "list", "set", "inet", "hearsay_6379", "links4"), "the guard is exempt")
+        cluster.agents[0].kill()
+        cluster.wait(cluster.promotions, "a guard sends the order")
+        with self.assertRaises(ConnectionResetError):
+            client.sendall(b"PING\r\n")
+            client.recv(100)
+
     def test_a_sidecar_needs_client_list(self):
         cluster = self.restricted_lab()
         self.add_sidecar(cluster.servers[0])

@@ -43,7 +43,8 @@ static bool create_parts(struct hs_agent *a)
     a->lock = hs_lock_create();
     a->peers = peers_create(a);
     if (a->lock == NULL || a->peers == NULL || !init_worker(&a->leases) ||
-        !init_worker(&a->exits) || !init_worker(&a->keeper) || !create_witness(a))
+        !init_worker(&a->exits) || !init_worker(&a->keeper) || !init_worker(&a->routes) ||
+        !create_witness(a))
         return false;
     for (uint32_t i = 0; i < a->servers_n; i++) {
         struct server *s = &a->servers[i];
@@ -128,6 +129,7 @@ void hs_agent_destroy(struct hs_agent *a)
     fini_worker(&a->leases);
     fini_worker(&a->exits);
     fini_worker(&a->keeper);
+    fini_worker(&a->routes);
     if (a->lock != NULL)
         hs_lock_destroy(a->lock);
     hs_free(a);
@@ -161,6 +163,8 @@ int hs_agent_start(struct hs_agent *a)
     int err = start(&a->leases, "agent-lease", run_leases, a);
     if (err == 0)
         err = start(&a->exits, "agent-exit", exits_run, a);
+    if (err == 0)
+        err = start(&a->routes, "agent-route", routes_run, a);
     if (err == 0 && a->fence != NULL)
         err = start(&a->keeper, "agent-fence", keeper_run, a);
     for (uint32_t i = 0; i < a->servers_n && err == 0; i++)
@@ -185,4 +189,5 @@ void hs_agent_stop(struct hs_agent *a)
         join(&a->servers[i].observer);
     join(&a->exits);
     join(&a->keeper);
+    join(&a->routes);
 }

@@ -4,11 +4,13 @@
  *
  *   observer (one per server) --facts--> lease thread --exemptions--> keeper --> nftables
  *   exit watcher              --facts-->      |--> peers, fence commands
+ *   observer --masters--> route checker --reached--> the witness's replies
  */
 #ifndef HEARSAY_AGENT_INT_H
 #define HEARSAY_AGENT_INT_H
 
 #include "fence.h"
+#include "replies.h"
 
 #include "hearsay/agent.h"
 #include "hearsay/events.h"
@@ -50,9 +52,11 @@ struct server {
      * would refuse it, because its first report makes the guards forget the lease. */
     int64_t connect_at;
     struct worker observer;
-    atomic_bool is_closing; /* the lease has expired or is ending */
+    atomic_bool is_closing;  /* the lease has expired or is ending */
+    atomic_bool wants_shard; /* CLUSTER NODES should be read again */
     /* Under the agent's lock. */
     struct facts facts;
+    struct connections guards; /* their command connections; only the peer's side is set */
     enum hs_lease_state lease;
     enum hs_lease_fence fence;
     bool is_closed;
@@ -71,7 +75,7 @@ struct hs_agent {
     bool wants_leases;
     struct server servers[HS_AGENT_FOR_MAX];
     uint32_t servers_n;
-    struct worker leases, exits, keeper;
+    struct worker leases, exits, keeper, routes;
     atomic_bool is_leaving; /* the lease thread ends its leases, and then itself */
     atomic_bool is_stopped; /* the other threads end */
     atomic_bool has_news;   /* facts or seeds */
@@ -81,8 +85,11 @@ struct hs_agent {
     _Atomic uint64_t counters[HS_AGENT_COUNTERS];
     _Atomic uint32_t guards_up;
 
-    struct hs_lock *lock; /* never held during I/O */
-    struct addresses guards;
+    struct hs_lock *lock;         /* never held during I/O */
+    struct addresses guard_hosts; /* of guards that do not name their connections */
+    struct masters masters;
+    int64_t reached_at; /* the start of the last check that reached most masters; 0: none */
+    bool wants_check;
     struct seed seeds[SEEDS_MAX];
     uint32_t seeds_n;
     void *grantor_memory;
@@ -120,6 +127,12 @@ void *observer_run(void *server);
 void *exits_run(void *agent);
 void *keeper_run(void *agent);
 void *loop_run(void *agent);
+
+/* ---- routes.c: whether a replica on this host could win an election ---- */
+void *routes_run(void *agent);
+void routes_set_masters(struct hs_agent *a, const struct masters *masters);
+/* Under the agent's lock. Starts a check if the last one is old. False if it is not known. */
+bool routes_is_cut_off(struct hs_agent *a, int64_t now);
 
 /* ---- lease_status.c: for the lease thread ---- */
 void lease_status_note(struct server *s, const struct hs_lease_action *n);

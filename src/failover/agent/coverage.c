@@ -39,7 +39,7 @@ bool coverage_begin(struct coverage *c, struct session *s, pid_t pid)
 static bool is_guard_host(struct hs_agent *a, const struct in6_addr *address)
 {
     hs_lock_take(a->lock);
-    bool is_found = addresses_find(&a->guards, address) != HS_NIL;
+    bool is_found = addresses_find(&a->guard_hosts, address) != HS_NIL;
     hs_lock_release(a->lock);
     return is_found;
 }
@@ -136,6 +136,16 @@ struct sweep {
     const struct facts *facts;
 };
 
+static bool is_guard_connection(struct server *s, const struct connection *c)
+{
+    bool is_found = false;
+    hs_lock_take(s->agent->lock);
+    for (const struct connection *g = s->guards.v; g < s->guards.v + s->guards.n; g++)
+        is_found |= g->peer_port == c->peer_port && IN6_ARE_ADDR_EQUAL(&g->peer, &c->peer);
+    hs_lock_release(s->agent->lock);
+    return is_found;
+}
+
 static bool passes_fence(const struct connection *c, void *sweep)
 {
     const struct sweep *w = sweep;
@@ -143,6 +153,7 @@ static bool passes_fence(const struct connection *c, void *sweep)
     bool is_narrow = binds->is_narrow[IN6_IS_ADDR_V4MAPPED(&c->local) ? 0 : 1];
     return (is_narrow && addresses_find(&binds->addresses, &c->local) == HS_NIL) ||
            is_guard_host(w->session->server->agent, &c->peer) ||
+           is_guard_connection(w->session->server, c) ||
            (c->peer_port == session_port(w->session) && IN6_ARE_ADDR_EQUAL(&c->peer, &c->local));
 }
 

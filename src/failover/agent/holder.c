@@ -164,6 +164,7 @@ static void judge_fence(struct holder *h, struct hs_lease_server *s, int64_t now
     else if ((h->save != NULL && now >= h->save_until) || now < h->unsavable_until)
         s->flaw = HS_LEASE_FLAW_DISK;
     h->rules_epoch = epoch;
+    s->refuses_guards = true;
     if (!a->wants_leases)
         s->fence = HS_LEASE_FENCE_NO;
     else
@@ -316,8 +317,8 @@ static void restore(struct holder *h)
     if (!has_terms)
         hs_log(HS_LOG_WARNING,
                "Agent: an earlier agent left port %u fenced, and '%s' is missing or damaged. The "
-               "port opens when a guard names the lease's terms, when the server is a replica, or "
-               "in %u s.",
+               "port opens when a guard or a replica's agent names the lease's terms, when the "
+               "server is a replica, or in %u s.",
                port, h->path, left_ms / 1000 + 1);
     step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_RESTORE,
                                      .saved = has_terms ? &h->saved : NULL,

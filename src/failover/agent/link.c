@@ -121,7 +121,8 @@ bool link_send(struct link *l, const struct hs_lease_request *q, int64_t now)
     }
     if (l->pending_n == 0)
         l->waiting_since = now;
-    l->pending_reports |= (uint64_t)(q->verb == HS_LEASE_REPORT) << l->pending_n++;
+    bool is_report = q->verb == HS_LEASE_REPORT && !q->is_for_witness;
+    l->pending_reports |= (uint64_t)is_report << l->pending_n++;
     return true;
 }
 

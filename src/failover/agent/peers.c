@@ -4,7 +4,7 @@
  * report. The candidates are the addresses in `join`, the guards that a reply names, and then all
  * other members in turn. That scan is slow, because a thousand agents may be doing it.
  */
-#include "agent_int.h"
+#include "guard_source.h"
 #include "link.h"
 
 #include "hearsay/published.h"
@@ -28,7 +28,7 @@ struct unsent { /* the latest request that found its link down */
 
 struct peer {
     enum standing standing;
-    bool is_local; /* on this host */
+    struct guard_source source;
     bool is_readable, has_complained;
     int64_t used_at;
     struct link link;
@@ -42,6 +42,7 @@ struct peers {
     uint32_t n;
     struct hs_lease_request reports[HS_AGENT_FOR_MAX]; /* the latest, for new links */
     int64_t reported_at[HS_AGENT_FOR_MAX];
+    struct guard_source own_source; /* of the guard in this process */
     int64_t view_at, scan_at;
     uint64_t topo_version, conf_n;
     bool is_stale; /* a peer has no address yet */
@@ -99,6 +100,14 @@ static struct peer *find_or_add(struct peers *all, const struct hs_node_id *id, 
 
 /* ---- sending ---- */
 
+static void note_source(struct peers *all, struct guard_source *source,
+                        const struct hs_lease_reply *r)
+{
+    for (uint32_t i = 0; i < all->agent->servers_n && !r->is_from_witness; i++)
+        if (agent_is_same(&all->reports[i].server, &r->server) && guard_source_note(source, i, r))
+            all->view_at = 0;
+}
+
 static void ask_self(struct peers *all, const struct hs_lease_request *q)
 {
     const struct hs_agent_conf *c = &all->agent->conf;
@@ -106,7 +115,7 @@ static void ask_self(struct peers *all, const struct hs_lease_request *q)
     if (all->local_n == LOCAL_MAX)
         AGENT_COUNT(all->agent, UNSENT);
     else if (hs_agent_answer(all->agent, q, r) || c->ask_guard(c->ask_guard_ctx, q, r))
-        all->local_n++;
+        note_source(all, &all->own_source, &all->local[all->local_n++]);
 }
 
 void peers_send(struct peers *all, uint32_t server, const struct hs_node_id *to,
@@ -179,7 +188,8 @@ static void locate(struct peers *all, struct peer *p, const struct hs_published 
     uint16_t port = uses_tls ? n->tls_port : n->port;
     if (!ip_parse(n->ip, strlen(n->ip), &address))
         return;
-    p->is_local = ip_is_local(&address) || strcmp(n->ip, t->nodes[0].ip) == 0;
+    p->source.address = address;
+    p->source.is_local = ip_is_local(&address) || strcmp(n->ip, t->nodes[0].ip) == 0;
     if (strcmp(l->ip, n->ip) == 0 && l->port == port && l->uses_tls == uses_tls)
         return;
     link_close(l, now);
@@ -242,31 +252,27 @@ static void read_view(struct peers *all, const struct hs_published *view, int64_
     all->is_stale = false;
     all->topo_version = view->topo->version;
     all->conf_n = view->conf_n;
+    const char *own_ip = view->topo->nodes[0].ip;
+    all->own_source.is_local = true;
+    ip_parse(own_ip, strlen(own_ip), &all->own_source.address);
     for (uint32_t i = 0; i < all->n; i++)
         locate(all, all->v[i], view, now);
 }
 
-/* A guard on this host is not exempt from the fence, because every local client would be. */
 static void publish_guards(struct peers *all)
 {
     struct hs_agent *a = all->agent;
-    struct addresses guards = {0};
-    uint32_t up = a->conf.conf->guard != HS_GUARD_NO;
+    const struct guard_source *guards[PEERS_MAX + 1] = {&all->own_source};
+    uint32_t n = a->conf.conf->guard != HS_GUARD_NO, up = n;
     for (uint32_t i = 0; i < all->n; i++) {
         const struct peer *p = all->v[i];
-        struct in6_addr address;
-        up += p->standing == GUARD && p->link.is_ready;
-        if (p->standing == GUARD && !p->is_local &&
-            ip_parse(p->link.ip, strlen(p->link.ip), &address))
-            addresses_add(&guards, &address);
+        if (p->standing != GUARD)
+            continue;
+        up += p->link.is_ready;
+        guards[n++] = &p->source;
     }
     atomic_store(&a->guards_up, up);
-    hs_lock_take(a->lock);
-    bool is_news = memcmp(&a->guards, &guards, sizeof(guards)) != 0;
-    a->guards = guards;
-    hs_lock_release(a->lock);
-    if (is_news)
-        hs_wake_force(&a->keeper.wake);
+    guard_sources_publish(a, guards, n);
 }
 
 int64_t peers_advance(struct peers *all, bool has_news)
@@ -336,7 +342,8 @@ static bool receive(struct peers *all, struct peer *p, struct hs_lease_reply *ou
             complain(p);
         } else if (event == LINK_REPLY) {
             p->has_complained = false;
-            if (out->verb == HS_LEASE_REPORT && p->standing != GUARD) {
+            note_source(all, &p->source, out);
+            if (out->verb == HS_LEASE_REPORT && !out->is_from_witness && p->standing != GUARD) {
                 p->standing = GUARD;
                 all->view_at = now;
             }

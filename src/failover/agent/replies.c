@@ -91,6 +91,18 @@ void replies_info(const struct hs_reply *r, struct info *out)
 
 /* ---- CLUSTER NODES ---- */
 
+static void add_master(struct masters *masters, const struct hs_nodes_line *line)
+{
+    struct in6_addr a;
+    bool is_self = (line->flags & HS_NODE_MYSELF) != 0;
+    if (line->slots_n == 0 || masters->n == MASTERS_MAX ||
+        (!is_self && !ip_parse(line->ip, strlen(line->ip), &a)))
+        return;
+    if (!is_self)
+        ip_text(&a, masters->v[masters->n].ip);
+    masters->v[masters->n++].bus_port = line->cport;
+}
+
 bool replies_shard(const struct hs_reply *r, struct shard *out)
 {
     struct hs_nodes_line line;
@@ -98,8 +110,10 @@ bool replies_shard(const struct hs_reply *r, struct shard *out)
     if (!hs_nodes_self(hs_text_lines(r), &line))
         return false;
     out->self = line.id;
-    for (struct hs_nodes_reader nodes = {.rest = hs_text_lines(r)}; hs_nodes_next(&nodes, &line);)
+    for (struct hs_nodes_reader nodes = {.rest = hs_text_lines(r)}; hs_nodes_next(&nodes, &line);) {
         out->nodes_n++;
+        add_master(&out->masters, &line);
+    }
     return true;
 }
 

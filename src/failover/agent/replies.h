@@ -24,8 +24,19 @@ struct info { /* 0 where the reply lacks a field */
 /* Any sections of INFO. */
 void replies_info(const struct hs_reply *r, struct info *out);
 
+enum { MASTERS_MAX = 64 }; /* a larger cluster is judged by this sample */
+
+struct masters { /* those with slots, which vote */
+    struct {
+        char ip[HS_IP_LEN]; /* "": the server itself */
+        uint16_t bus_port;
+    } v[MASTERS_MAX];
+    uint32_t n;
+};
+
 struct shard {
     struct hs_node_id self;
+    struct masters masters;
     uint32_t nodes_n; /* in the cluster */
 };
 

@@ -249,6 +249,13 @@ static void add_binds(struct batch *b, uint16_t port, const struct binds *binds)
     }
 }
 
+static void add_link(struct batch *b, uint16_t port, const struct connection *c)
+{
+    struct key k = key_of(port, &c->peer);
+    append_port(&k, c->peer_port);
+    batch_element(b, k.family->links, k.bytes, k.n);
+}
+
 static void add_exemption(struct batch *b, const struct exemption *e)
 {
     for (uint32_t i = 0; i < e->ports.n; i++) {
@@ -257,13 +264,11 @@ static void add_exemption(struct batch *b, const struct exemption *e)
             struct key k = key_of(e->ports.v[i], &e->addresses.v[n]);
             batch_element(b, k.family->hosts, k.bytes, k.n);
         }
+        for (uint32_t n = 0; n < e->guards.n; n++)
+            add_link(b, e->ports.v[i], &e->guards.v[n]);
     }
-    for (uint32_t i = 0; i < e->connections.n; i++) {
-        const struct connection *c = &e->connections.v[i];
-        struct key k = key_of(c->port, &c->peer);
-        append_port(&k, c->peer_port);
-        batch_element(b, k.family->links, k.bytes, k.n);
-    }
+    for (uint32_t i = 0; i < e->connections.n; i++)
+        add_link(b, e->connections.v[i].port, &e->connections.v[i]);
 }
 
 int ruleset_exempt(struct mnl_socket *nl, const struct ruleset *r, const struct exemption *v,

@@ -41,7 +41,8 @@ struct exemption { /* who may use a server's ports while they are closed */
     struct ports ports;
     struct addresses addresses;
     struct connections connections;
-    struct binds binds; /* packets for other local addresses belong to other servers */
+    struct connections guards; /* only the peer's address and port are set */
+    struct binds binds;        /* packets for other local addresses belong to other servers */
 };
 
 /* Creates what is missing and replaces all rules, in one transaction. The sets keep their

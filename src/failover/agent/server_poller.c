@@ -138,6 +138,7 @@ static bool read_shard(struct observer *o)
         return session_complain(&o->session, "does not list itself in CLUSTER NODES");
     hs_reply_fini(&o->session.transport.replies); /* the buffer may be large */
     o->facts.id = shard.self;
+    routes_set_masters(o->session.server->agent, &shard.masters);
     o->shard_at = hs_clock().mono.ms + SHARD_MS + (int64_t)shard.nodes_n * SHARD_NODE_MS;
     return true;
 }
@@ -232,6 +233,8 @@ static void follow(struct observer *o)
             return;
         publish(o);
         int64_t now = hs_clock().mono.ms;
+        if (atomic_exchange(&s->wants_shard, false))
+            o->shard_at = now;
         if ((now >= o->shard_at && !read_shard(o)) || (now >= o->settings_at && !read_settings(o)))
             return;
         publish(o);

@@ -39,11 +39,12 @@ void agent_lose_rules(struct hs_agent *a)
 bool hs_agent_answer(struct hs_agent *a, const struct hs_lease_request *q,
                      struct hs_lease_reply *out)
 {
-    if (!q->is_for_witness || q->verb == HS_LEASE_REPORT)
+    if (!q->is_for_witness || (q->verb == HS_LEASE_REPORT && q->term != 0))
         return false;
     hs_lock_take(a->lock);
     hs_mono now = hs_clock().mono;
     hs_lease_grantor_ask(a->grantor, &a->conf.self, q, now, out);
+    out->is_cut_off = q->verb == HS_LEASE_REVOKE && routes_is_cut_off(a, now.ms);
     if (hs_lease_grantor_unsaved(a->grantor) != 0)
         hs_ledger_step(a->ledger, now);
     hs_lock_release(a->lock);

@@ -56,9 +56,12 @@ void guard_investigate_by_agent(struct hs_guard *g, hs_ix ix)
         return;
     }
     guard_confirm(g, ix);
-    if (g->now >= s->next_probe_at && has_room(g, 2)) {
-        if (s->state == SUSPECT_REVOKED)
-            guard_act(g, n->contact == CONTACT_DOWN ? HS_GUARD_ACT_TRY : HS_GUARD_ACT_INFO, ix);
+    if (g->now >= s->next_probe_at && has_room(g, 3)) {
+        bool is_down = n->contact == CONTACT_DOWN;
+        if (s->state == SUSPECT_REVOKED && (is_down || guard_doubts_fence(g, n)))
+            guard_act(g, HS_GUARD_ACT_TRY, ix);
+        if (s->state == SUSPECT_REVOKED && !is_down)
+            guard_act(g, HS_GUARD_ACT_INFO, ix);
         guard_poll_replicas(g, ix, HS_GUARD_ACT_INFO);
     }
     wake_at(g, s->next_probe_at);

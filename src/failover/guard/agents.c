@@ -151,6 +151,8 @@ static void on_report(struct hs_guard *g, const struct hs_lease_request *q,
     if (advise(g, ix, &terms, &hold) == HS_LEASE_COVER_ARMING) {
         reply->word = HS_LEASE_YES;
         reply->terms = terms;
+    } else if (q->term == 0 && reply->term == 0) { /* a witness may still know the lost terms */
+        name_grantors(g, n, &reply->terms);
     }
 }
 

@@ -107,9 +107,11 @@ void guard_revocations_step(struct hs_guard *g);
 void guard_revocation_reply(struct hs_guard *g, const struct hs_lease_reply *reply);
 /* Whether an order for this master can rely on its fence now. */
 bool guard_is_revoked(struct hs_guard *g, hs_ix master);
+/* Whether the master's port has yet to refuse a connection since its lease expired. */
+bool guard_doubts_fence(const struct hs_guard *g, const struct node *master);
 /* The order of the current failover is being sent. */
 void guard_revocation_order(struct hs_guard *g);
-/* Handles EV_ORDERED, EV_LATE and EV_INFO. */
+/* Handles EV_ORDERED, EV_LATE, EV_INFO and EV_TRIED. */
 void guard_revocation_event(struct hs_guard *g, const struct hs_guard_event *e);
 
 /* ---- agent_evidence.c ---- */

@@ -45,8 +45,9 @@ static enum hs_guard_hold prove_no_operation(const struct promotion *p)
 enum hs_guard_hold guard_prove(const struct promotion *p)
 {
     static enum hs_guard_hold (*const proofs[])(const struct promotion *p) = {
-        prove_gone,           /* the master is gone or fenced */
-        guard_prove_data,     /* the replica has the data, and no other copy can be ahead */
+        prove_gone,        /* the master is gone or fenced */
+        guard_prove_fence, /* if fenced: its port refuses, and the replica's host reaches voters */
+        guard_prove_data,  /* the replica has the data, and no other copy can be ahead */
         guard_prove_stand_in, /* it keeps all keys, takes writes and can feed the shard */
         guard_prove_election, /* a majority of the masters can and will vote for it */
         prove_no_operation,   /* no operation is under way that a failover would break */

@@ -2,10 +2,11 @@
  *
  * Every guard revokes for itself, so a guard's vote for a failover rests on its own evidence.
  */
-#include "guard_int.h"
+#include "proofs.h"
 
 enum {
     POLL_MS = 100,
+    SWITCH_MS = 500,  /* after the expiry, and between two guards: time for a quorum or a switch */
     VOID_REPLIES = 3, /* two replies may answer older requests */
     ROOM = HS_LEASE_GRANTORS_MAX + GUARD_FAILOVER_ROOM,
 };
@@ -45,9 +46,12 @@ static void start(struct hs_guard *g, const struct hs_lease_armed *lease)
     struct hs_lease_revoker *r = &g->revocations[i].revoker;
     if (i == g->revocations_n)
         r->state = HS_LEASE_REVOKER_DONE;
-    if (hs_lease_revoker_start(r, lease, g->run, ++g->attempts_n,
-                               guard_protect_ms(g, &g->nodes[master]), (hs_mono){g->now}))
-        g->revocations_n += i == g->revocations_n;
+    if (!hs_lease_revoker_start(r, lease, g->run, ++g->attempts_n,
+                                guard_protect_ms(g, &g->nodes[master]), (hs_mono){g->now}))
+        return;
+    g->revocations_n += i == g->revocations_n;
+    g->revocations[i].tested = FENCE_UNTESTED;
+    g->revocations[i].switch_at = g->now + SWITCH_MS * (1 + (int64_t)guard_rank(g));
 }
 
 static void look_for_expiry(struct hs_guard *g)
@@ -102,6 +106,29 @@ static void await_void(struct hs_guard *g, struct revocation *v)
     guard_act(g, HS_GUARD_ACT_INFO, replica);
 }
 
+/* Without a revocation quorum, the port would stay closed until the fence times out. A master that
+ * still answers can hand over by itself, which needs no promise and loses no write. */
+static void fall_back_on_switchover(struct hs_guard *g, struct revocation *v, hs_ix master)
+{
+    const struct node *m = &g->nodes[master];
+    enum hs_guard_hold why;
+    if (g->now < v->switch_at || !m->agent.state.refuses_guards || m->contact != CONTACT_UP ||
+        g->switchover.state != SWITCHOVER_IDLE)
+        return;
+    if (v->tested != FENCE_REFUSES || g->now - m->answered_at > POLL_MS) {
+        v->switch_at = g->now + POLL_MS / 2;
+        v->tested = FENCE_UNTESTED;
+        guard_act(g, HS_GUARD_ACT_TRY, master);
+        guard_act(g, HS_GUARD_ACT_PING, master);
+    } else if (hs_guard_candidate(g, master, &why) != HS_NIL) {
+        v->switch_at = INT64_MAX;
+        guard_switchover_event(
+            g, &(struct hs_guard_event){.type = HS_GUARD_EV_SWITCH, .id = &m->is.id});
+        g->switchover.is_unasked = true;
+    }
+    wake_at(g, v->switch_at > g->now ? v->switch_at : g->now + POLL_MS);
+}
+
 static void step(struct hs_guard *g, struct revocation *v, hs_ix master)
 {
     struct hs_lease_revoker *r = &v->revoker;
@@ -111,6 +138,8 @@ static void step(struct hs_guard *g, struct revocation *v, hs_ix master)
         ask(g, r, master, (uint32_t)__builtin_ctz(set));
     if (r->state == HS_LEASE_REVOKER_ORDERED)
         await_void(g, v);
+    if (r->state == HS_LEASE_REVOKER_ASKING)
+        fall_back_on_switchover(g, v, master);
     if (guard_is_revoked(g, master))
         guard_suspect(g, master);
     wake_at(g, r->due_at);
@@ -152,6 +181,28 @@ bool guard_is_revoked(struct hs_guard *g, hs_ix master)
            replaceable(g, id) != HS_NIL;
 }
 
+bool guard_doubts_fence(const struct hs_guard *g, const struct node *master)
+{
+    uint32_t i = position(g, &master->is.id);
+    return i < g->revocations_n && master->agent.state.refuses_guards &&
+           g->revocations[i].tested != FENCE_REFUSES;
+}
+
+/* A flush removes the fence, and an agent that is dead or stalled cannot restore it. A proxy also
+ * accepts connections, but then the fence keeps the master from answering. */
+enum hs_guard_hold guard_prove_fence(const struct promotion *p)
+{
+    const struct hs_guard *g = p->g;
+    uint32_t i = position(g, &p->master->is.id);
+    if (p->is_forecast || p->master->suspect.state != SUSPECT_REVOKED || i == g->revocations_n)
+        return HS_GUARD_FREE;
+    const struct revocation *v = &g->revocations[i];
+    if (p->master->suspect.fenced_offset >= 0 && guard_doubts_fence(g, p->master))
+        return v->tested == FENCE_ACCEPTS ? HS_GUARD_IS_ALIVE : HS_GUARD_LATE;
+    return hs_lease_revoker_is_cut_off(&v->revoker, &p->replica->agent.id) ? HS_GUARD_NO_ROUTE
+                                                                           : HS_GUARD_FREE;
+}
+
 void guard_revocation_order(struct hs_guard *g)
 {
     const struct failover *f = &g->failover;
@@ -185,6 +236,11 @@ static bool is_void(const struct hs_guard *g, struct revocation *v, const struct
 
 void guard_revocation_event(struct hs_guard *g, const struct hs_guard_event *e)
 {
+    if (e->type == HS_GUARD_EV_TRIED && !e->bus) {
+        struct revocation *v = find(g, &g->nodes[e->node].is.id);
+        if (v != NULL)
+            v->tested = e->tried == HS_GUARD_ACCEPTED ? FENCE_ACCEPTS : FENCE_REFUSES;
+    }
     for (struct revocation *v = g->revocations; v < g->revocations + g->revocations_n; v++)
         if (v->revoker.state == HS_LEASE_REVOKER_ORDERED &&
             hs_guard_find(g, &v->replica) == e->node && is_void(g, v, e))

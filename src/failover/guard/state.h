@@ -197,7 +197,8 @@ struct switchover {
     struct hs_node_id master, replica;
     bool is_chosen; /* the operator has named the replica */
     int64_t began_at, polled_at, ordered_at;
-    int64_t offset; /* the master's first offset after began_at, or -1 */
+    int64_t offset;  /* the master's first offset after began_at, or -1 */
+    bool is_unasked; /* the guard began it itself, because the master's port is closed */
 };
 
 /* The one lease that this guard has granted, possibly to itself. */
@@ -215,6 +216,9 @@ struct revocation {
     int64_t void_at;           /* from when the order can no longer win; NEVER until it is taken */
     int64_t ordered_at, polled_at;
     uint32_t replies_n; /* since void_at, in which the replica was still a replica */
+    /* The last attempt to connect to the master's client port since the lease expired. */
+    enum { FENCE_UNTESTED, FENCE_ACCEPTS, FENCE_REFUSES } tested;
+    int64_t switch_at; /* when to fall back on a switchover; INT64_MAX afterwards */
 };
 
 struct hs_guard {

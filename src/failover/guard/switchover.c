@@ -19,6 +19,7 @@ static void report(struct hs_guard *g, enum hs_guard_note what, enum hs_guard_ho
     struct hs_guard_action *a = guard_act(g, HS_GUARD_ACT_NOTE, HS_NIL);
     a->note = what;
     a->hold = why;
+    a->is_revoked = s->is_unasked;
     a->master = hs_guard_find(g, &s->master);
     a->replica = is_ordered ? hs_guard_find(g, &s->replica) : HS_NIL;
     a->after_ms = g->now - (is_ordered ? s->ordered_at : s->began_at);

@@ -58,7 +58,8 @@ struct lane {
     int64_t ask_at, silent_at, poll_at, again_at, settings_at; /* next */
     int64_t trial_wanted_at, tried_at;
     enum trial_class trial_class;
-    bool is_leased; /* as last reported in an event */
+    bool is_leased;      /* as last reported in an event */
+    int64_t named_since; /* `since` of the connection whose port is in status.source_port */
     struct hs_guard_info info;
     struct hs_guard_io_server status;         /* other threads see it after guard_io_publish() */
     struct permission config, listing, users; /* CONFIG GET, CLUSTER NODES and ACL LIST */

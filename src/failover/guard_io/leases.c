@@ -5,6 +5,7 @@
  */
 #include "guard_io_int.h"
 
+#include <netinet/in.h>
 #include <stdio.h>
 #include <sys/random.h>
 
@@ -27,6 +28,9 @@ bool hs_guard_io_lease(struct hs_guard_io *p, const struct hs_lease_request *q,
     hs_guard_step(p->guard, &e, hs_clock().mono, &p->others);
     bool has_work = hs_guard_due(p->guard).ms < due ||
                     hs_lease_grantor_unsaved(hs_guard_grantor(p->guard)) != 0;
+    hs_ix server = hs_guard_find(p->guard, &q->server);
+    out->names_port = true;
+    out->source_port = server != HS_NIL ? p->servers[server].source_port : 0;
     hs_lock_release(p->lock);
     GUARD_IO_COUNT(p, LEASE_REQUESTS);
     if (has_work)
@@ -107,11 +111,30 @@ int hs_guard_io_promises_error(struct hs_guard_io *p)
     return err;
 }
 
-/* ---- which masters are leased ---- */
+/* ---- which connections the fences should exempt, and which masters are leased ---- */
+
+static void publish_source_port(struct hs_guard_io *p, hs_ix node)
+{
+    struct lane *l = &p->lanes[node];
+    const struct conn *c = guard_io_command_conn(p, node);
+    struct sockaddr_in6 own = {0}; /* the port has the same position for IPv4 */
+    int64_t since = c != NULL ? c->since : 0;
+    if (since == l->named_since)
+        return;
+    if (c != NULL)
+        getsockname(c->transport.fd, (struct sockaddr *)&own, &(socklen_t){sizeof(own)});
+    l->named_since = since;
+    l->status.source_port = ntohs(own.sin6_port);
+    guard_io_publish(p, node);
+}
 
 void guard_io_leases_watch(struct hs_guard_io *p)
 {
-    if (p->ledger == NULL || p->now < p->cover_at)
+    if (p->ledger == NULL)
+        return;
+    for (hs_ix ix = 0; ix < hs_guard_nodes(p->guard); ix++)
+        publish_source_port(p, ix);
+    if (p->now < p->cover_at)
         return;
     p->cover_at = p->now + COVER_MS;
     for (hs_ix ix = 0; ix < hs_guard_nodes(p->guard); ix++) {

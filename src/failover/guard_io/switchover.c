@@ -31,8 +31,9 @@ void guard_io_refused(struct hs_guard_io *p, hs_ix replica, const char *why, siz
 void guard_io_note_switching(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
     struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
-    hs_log(HS_LOG_NOTICE, "Guard: switchover requested: promoting replica %s of master %s",
-           r.address, m.address);
+    hs_log(HS_LOG_NOTICE, "Guard: switchover %s: promoting replica %s of master %s",
+           a->is_revoked ? "because an expired lease cannot be revoked" : "requested", r.address,
+           m.address);
 }
 
 void guard_io_note_switched(struct hs_guard_io *p, const struct hs_guard_action *a)
@@ -62,6 +63,8 @@ void guard_io_note_switched(struct hs_guard_io *p, const struct hs_guard_action 
         GUARD_IO_COUNT(p, SWITCHED);
     else
         GUARD_IO_COUNT(p, NOT_SWITCHED);
+    if (a->is_revoked) /* no client waits for the result */
+        return;
     p->has_switched = ok;
     atomic_store(&p->switchover, SWITCH_OVER);
     if (p->conf.switched != NULL)

@@ -257,7 +257,7 @@ void hs_lease_grantor_ask(struct hs_lease_grantor *g, const struct hs_node_id *s
         return;
     }
     if (q->verb == HS_LEASE_REPORT) {
-        if (q->term == 0 && r != NULL && r->phase == PHASE_ARMED) {
+        if (q->term == 0 && r != NULL && r->terms.guards_n > 0) {
             out->term = r->term;
             out->terms = r->terms;
         }

@@ -16,6 +16,7 @@ enum {
     TERM_MS = 500,     /* between two offers, so that grantors that disagree cause no busy loop */
     EXTEND_MS = 500,   /* between two extensions of the fence */
     REFUSAL_MS = 1000, /* a promise that nobody releases lasts until the term ends */
+    STALL_MS = 1000,   /* beyond one lease, which is longer than any timer of a fenced holder */
     DOUBT_MS = 600000, /* after a fence has timed out: the partition may still last */
 };
 
@@ -264,10 +265,20 @@ static void on_verdict(struct hs_lease_holder *h, const struct hs_lease_reply *r
     }
 }
 
-/* A guard may remember an older term, and ending that one would lift the fence of the current term.
- * The tag in the kernel tells them apart. */
+/* A guard that has restarted knows no term, but it names the agents that may be its witnesses. */
+static void note_witnesses(struct hs_lease_holder *h, const struct hs_lease_terms *named)
+{
+    struct hs_lease_terms *t = &h->lease.terms;
+    t->witnesses_n = named->witnesses_n;
+    memcpy(t->grantors, named->grantors + named->guards_n, t->witnesses_n * sizeof(*t->grantors));
+}
+
+/* A grantor may remember an older term, and ending that one would lift the fence of the current
+ * term. The tag in the kernel tells them apart. */
 static void recover_terms(struct hs_lease_holder *h, const struct hs_lease_reply *r)
 {
+    if (r->term == 0 && r->terms.witnesses_n > 0)
+        note_witnesses(h, &r->terms);
     if (r->word != HS_LEASE_NO || r->term == 0 || tag_of(h, r->term) != h->lost_tag)
         return;
     h->lease.term = r->term;
@@ -282,7 +293,8 @@ static void on_reply(struct hs_lease_holder *h, const struct hs_lease_reply *r)
     if (r->verb == HS_LEASE_REPORT) {
         if (has_lost_terms(h))
             recover_terms(h, r);
-        on_advice(h, r);
+        if (!r->is_from_witness)
+            on_advice(h, r);
         return;
     }
     hs_ix grantor = lease_position(&h->lease.terms, &r->from, r->is_from_witness);
@@ -303,6 +315,12 @@ static void on_reply(struct hs_lease_holder *h, const struct hs_lease_reply *r)
     }
 }
 
+static void fence_anew(struct hs_lease_holder *h)
+{
+    act(h, HS_LEASE_ACT_EXTEND)->ms = h->lease.terms.reopen_ms;
+    h->fenced_until = h->now + h->lease.terms.reopen_ms;
+}
+
 /* A new process takes writes until its own node timeout has passed, so the fence starts anew. */
 static void on_restart(struct hs_lease_holder *h)
 {
@@ -313,10 +331,8 @@ static void on_restart(struct hs_lease_holder *h)
         h->ask_at = h->now;
         enter(h, HS_LEASE_DISARMING, HS_LEASE_CAUSE_RESTARTED);
     }
-    if (hs_lease_holder_is_closed(h)) {
-        act(h, HS_LEASE_ACT_EXTEND)->ms = h->lease.terms.reopen_ms;
-        h->fenced_until = h->now + h->lease.terms.reopen_ms;
-    }
+    if (hs_lease_holder_is_closed(h))
+        fence_anew(h);
 }
 
 static void on_server(struct hs_lease_holder *h, const struct hs_node_id *id,
@@ -338,7 +354,7 @@ static void on_server(struct hs_lease_holder *h, const struct hs_node_id *id,
     h->changed_at = h->report_at = h->now;
 }
 
-/* Without the saved terms no grantor can be asked, until a guard has named them. */
+/* Without the saved terms no grantor can be asked, until a grantor has named them. */
 static void on_restore(struct hs_lease_holder *h, const struct hs_lease_event *e)
 {
     h->lease = e->saved != NULL ? *e->saved : (struct hs_lease_saved){0};
@@ -367,6 +383,14 @@ static void enforce_again(struct hs_lease_holder *h)
     uint32_t ms = h->lease.terms.reopen_ms;
     act(h, HS_LEASE_ACT_EXTEND)->ms = ms != 0 ? ms : (uint32_t)(h->fenced_until - h->now);
     h->is_unenforced = false;
+}
+
+/* The server may have been frozen too, and its own protection needs time in which it runs. */
+static void outlast_stall(struct hs_lease_holder *h, int64_t stalled_ms)
+{
+    if (stalled_ms > h->conf.lease_ms + STALL_MS && hs_lease_holder_is_closed(h) &&
+        h->lease.terms.reopen_ms != 0 && h->now < h->fenced_until + DOUBT_MS)
+        fence_anew(h);
 }
 
 static void expire(struct hs_lease_holder *h)
@@ -411,7 +435,9 @@ void hs_lease_holder_step(struct hs_lease_holder *h, const struct hs_lease_event
 {
     out->n = 0;
     h->out = out;
+    int64_t stalled_ms = now.ms - h->now;
     h->now = now.ms;
+    outlast_stall(h, stalled_ms);
     expire(h);
     switch (e->type) {
     case HS_LEASE_EV_TICK:
@@ -471,6 +497,10 @@ void hs_lease_holder_request(const struct hs_lease_holder *h, const struct hs_le
     }
     HS_ASSERT(a->type == HS_LEASE_ACT_SEND);
     out->is_for_witness = a->grantor_ix >= h->lease.terms.guards_n;
+    if (has_lost_terms(h)) {
+        out->verb = HS_LEASE_REPORT;
+        return;
+    }
     out->terms = h->lease.terms;
     out->number = h->ticket;
     if (is_armed(h)) {

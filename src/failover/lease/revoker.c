@@ -52,7 +52,7 @@ void hs_lease_revoker_cancel(struct hs_lease_revoker *r, hs_mono now)
 {
     if (!is_undecided(r))
         return;
-    r->agreed = 0;
+    r->agreed = r->cut_off = 0;
     enter(r, HS_LEASE_REVOKER_RELEASING, now);
 }
 
@@ -72,12 +72,14 @@ uint32_t hs_lease_revoker_step(struct hs_lease_revoker *r, hs_mono now)
         enter(r, HS_LEASE_REVOKER_DONE, now);
     if (r->state == HS_LEASE_REVOKER_DONE || now.ms < r->due_at)
         return 0;
-    bool is_eager = r->state == HS_LEASE_REVOKER_ASKING && now.ms - r->entered_at < EAGER_MS;
+    bool is_waiting = r->state == HS_LEASE_REVOKER_ASKING ||
+                      (r->state == HS_LEASE_REVOKER_REVOKED && r->cut_off != 0);
+    bool is_eager = is_waiting && now.ms - r->entered_at < EAGER_MS;
     r->due_at = now.ms + (is_eager ? ASK_EAGER_MS : ASK_MS);
     if (r->state == HS_LEASE_REVOKER_ORDERED)
         return 0;
     bool asks_all = is_undecided(r) && !is_eager;
-    return lease_everyone(&r->terms) & ~(asks_all ? 0 : r->agreed);
+    return lease_everyone(&r->terms) & ~(asks_all ? 0 : r->agreed & ~r->cut_off);
 }
 
 static enum hs_lease_verb verb(const struct hs_lease_revoker *r)
@@ -108,12 +110,19 @@ void hs_lease_revoker_reply(struct hs_lease_revoker *r, const struct hs_lease_re
         return;
     uint32_t bit = 1u << grantor;
     r->refused = reply->word == HS_LEASE_NO ? r->refused | bit : r->refused & ~bit;
+    r->cut_off = reply->is_cut_off ? r->cut_off | bit : r->cut_off & ~bit;
     if (reply->word == HS_LEASE_YES)
         r->agreed |= bit;
     if (!lease_can_revoke(&r->terms, ~r->refused))
         hs_lease_revoker_cancel(r, now);
     if (r->state == HS_LEASE_REVOKER_ASKING && lease_can_revoke(&r->terms, r->agreed))
         enter(r, HS_LEASE_REVOKER_REVOKED, now);
+}
+
+bool hs_lease_revoker_is_cut_off(const struct hs_lease_revoker *r, const struct hs_node_id *agent)
+{
+    hs_ix witness = lease_position(&r->terms, agent, true);
+    return witness != HS_NIL && (r->cut_off & 1u << witness) != 0;
 }
 
 bool hs_lease_revoker_may_order(const struct hs_lease_revoker *r, hs_mono now)

@@ -2,9 +2,10 @@
  *
  *     lease VERB guard|witness FROM SERVER TERM NUMBER STAMP LEAVING TERMS FENCED_MS SERVER_STATE
  *     lease VERB guard|witness FROM SERVER TERM NUMBER STAMP LEAVING TERMS WORD
+ *           [NAMES_PORT SOURCE_PORT IS_CUT_OFF]
  *
  *     TERMS         LEASE_MS REOPEN_MS GUARDS_N WITNESSES_N ID...
- *     SERVER_STATE  ROLE PROCESS RUN FENCE HAS_UNIX_SOCKET [FLAW]
+ *     SERVER_STATE  ROLE PROCESS RUN FENCE HAS_UNIX_SOCKET [FLAW REFUSES_GUARDS]
  *
  * A reader ignores further words, so a later release can append fields. One function describes
  * each message for both directions, so the reader and the writer cannot disagree.
@@ -141,6 +142,7 @@ static void request(struct coder *c, struct hs_lease_request *q)
     q->state.fence = choice(c, q->state.fence, fences, HS_LEASE_FENCES);
     q->state.has_unix_socket = number(c, q->state.has_unix_socket, 1);
     q->state.flaw = (enum hs_lease_flaw)later_number(c, q->state.flaw, HS_LEASE_FLAWS - 1);
+    q->state.refuses_guards = later_number(c, q->state.refuses_guards, 1);
 }
 
 static void reply(struct coder *c, struct hs_lease_reply *r)
@@ -156,6 +158,9 @@ static void reply(struct coder *c, struct hs_lease_reply *r)
     r->is_leaving = number(c, r->is_leaving, 1);
     terms(c, &r->terms);
     r->word = choice(c, r->word, words, HS_LEASE_WORDS);
+    r->names_port = later_number(c, r->names_port, 1);
+    r->source_port = (uint16_t)later_number(c, r->source_port, UINT16_MAX);
+    r->is_cut_off = later_number(c, r->is_cut_off, 1);
 }
 
 static struct hs_arg finish(const struct coder *c)

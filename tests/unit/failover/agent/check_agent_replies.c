@@ -76,6 +76,9 @@ START_TEST(cluster_nodes_names_the_server_and_counts_the_nodes)
                             &shard));
     ck_assert_mem_eq(shard.self.hex, B, HS_ID_LEN);
     ck_assert_uint_eq(shard.nodes_n, 4);
+    ck_assert_uint_eq(shard.masters.n, 2);
+    ck_assert_str_eq(shard.masters.v[0].ip, "fd00::1");
+    ck_assert_uint_eq(shard.masters.v[1].bus_port, 16379);
     ck_assert(!replies_shard(BULK(A " :0@0 master - 0 0 1 connected\n"), &shard));
     ck_assert(!replies_shard(BULK("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa= :0@0 myself"), &shard));
 }

@@ -37,6 +37,84 @@ START_TEST(an_agent_that_restarts_without_its_state_causes_no_failover)
 }
 END_TEST
 
+START_TEST(a_witness_names_the_lost_terms_after_all_guards_have_restarted)
+{
+    begin_leased(1);
+    w.servers[0].has_saved = false;
+    for (int i = 0; i < w.hosts_n; i++)
+        if (i == 0 || w.hosts[i].has_guard)
+            hosts_kill(&w, i);
+    hosts_run(&w, 200);
+    for (int i = 0; i < w.hosts_n; i++)
+        hosts_start(&w, i);
+    hosts_run(&w, 2 * ARM_MS);
+    ck_assert(is_leased(0) && w.orders == 0);
+    ck_assert_int_lt(w.servers[0].closed_ms, 3000);
+    end();
+}
+END_TEST
+
+START_TEST(a_master_hands_over_when_all_agents_of_its_shard_are_lost)
+{
+    begin_leased(1);
+    hosts_kill(&w, 0);
+    hosts_kill(&w, REPLICA);
+    hosts_run(&w, 1500);
+    ck_assert(w.owners[0] == REPLICA && w.orders == 0);
+    end();
+}
+END_TEST
+
+START_TEST(a_master_that_is_only_cut_off_from_hearsay_does_not_hand_over)
+{
+    begin_leased(1);
+    for (int i = w.first_guard; i < w.hosts_n; i++)
+        w.muted[0][i] = w.muted[i][0] = w.muted[REPLICA][i] = w.muted[i][REPLICA] = true;
+    hosts_run(&w, 5000);
+    ck_assert(w.owners[0] == 0 && w.servers[0].closed_ms == 0);
+    end();
+}
+END_TEST
+
+START_TEST(a_master_that_answers_is_not_replaced_after_a_flush_without_an_agent)
+{
+    begin_leased(1);
+    hosts_kill(&w, 0);
+    w.servers[0].port = (struct port){0};
+    hosts_run(&w, 5000);
+    ck_assert(w.orders == 0 && w.owners[0] == 0);
+    hosts_fini(&w); /* the checker objects to a revocation of an open port, even without an order */
+}
+END_TEST
+
+START_TEST(a_replica_that_does_not_reach_the_voters_gets_no_order)
+{
+    begin_leased(1 + _i);
+    w.cut[REPLICA][1] = w.cut[1][REPLICA] = true;
+    hosts_power(&w, 0, false);
+    hosts_run(&w, 4000);
+    ck_assert_int_eq(w.orders, _i);
+    ck_assert_int_eq(w.owners[0], _i * 2 * REPLICA);
+    end();
+}
+END_TEST
+
+/* The stall ends shortly before or after the fence's timeout. */
+START_TEST(a_replaced_master_stays_closed_after_a_stall_of_its_agent)
+{
+    begin_leased(1);
+    hosts_isolate(&w, 0, true);
+    int64_t stall_ms = HOSTS_REOPEN_MS + (_i == 0 ? -2000 : 2000);
+    w.hosts[0].stalled_until = w.now + stall_ms;
+    hosts_run(&w, stall_ms + 10);
+    for (int ms = 0; ms < 2 * HOSTS_TIMEOUT_MS; ms += 100, hosts_run(&w, 100))
+        ck_assert(!hosts_is_open(&w, 0));
+    hosts_run(&w, HOSTS_REOPEN_MS - 2 * HOSTS_TIMEOUT_MS + 200);
+    ck_assert(hosts_is_open(&w, 0));
+    end();
+}
+END_TEST
+
 START_TEST(a_silent_witness_ends_the_lease_before_the_next_failure)
 {
     begin_leased(1 + _i / 2);
@@ -90,6 +168,12 @@ int main(void)
     Suite *s = suite_create("guard leases recovery");
     TCase *t = tcase_create("recovery");
     tcase_add_test(t, an_agent_that_restarts_without_its_state_causes_no_failover);
+    tcase_add_test(t, a_witness_names_the_lost_terms_after_all_guards_have_restarted);
+    tcase_add_test(t, a_master_hands_over_when_all_agents_of_its_shard_are_lost);
+    tcase_add_test(t, a_master_that_is_only_cut_off_from_hearsay_does_not_hand_over);
+    tcase_add_test(t, a_master_that_answers_is_not_replaced_after_a_flush_without_an_agent);
+    tcase_add_loop_test(t, a_replica_that_does_not_reach_the_voters_gets_no_order, 0, 2);
+    tcase_add_loop_test(t, a_replaced_master_stays_closed_after_a_stall_of_its_agent, 0, 2);
     tcase_add_loop_test(t, a_silent_witness_ends_the_lease_before_the_next_failure, 0, 4);
     tcase_add_test(t, a_reload_neither_opens_a_replaced_master_nor_closes_an_unleased_one);
     tcase_add_loop_test(t, a_replaced_master_stays_closed_after_a_restart, 0, 2);

@@ -226,13 +226,15 @@ static void answer(struct hosts *w, const struct item *it)
     struct host *h = &w->hosts[it->host];
     struct hs_node_id self = hosts_id('f', it->host);
     struct hs_lease_reply reply;
-    if (it->request.is_for_witness)
+    if (it->request.is_for_witness) {
         hs_lease_grantor_ask(h->witness, &self, &it->request, hosts_clock(w, it->host), &reply);
-    else
+        reply.is_cut_off = reply.verb == HS_LEASE_REVOKE && hosts_is_cut_off(w, it->host);
+    } else {
         hosts_guard_step(w, it->host,
                          &(struct hs_guard_event){.type = HS_GUARD_EV_REQUEST,
                                                   .request = &it->request,
                                                   .reply = &reply});
+    }
     hosts_send(w, REPLY, it->host, it->peer)->reply = reply;
 }
 

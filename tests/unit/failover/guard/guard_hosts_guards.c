@@ -153,7 +153,8 @@ void hosts_guard_poll(struct hosts *w, int host)
     struct host *h = &w->hosts[host];
     look(w, host);
     for (int i = 0; i < w->servers_n; i++) {
-        bool answers = w->servers[i].up && hosts_reach(w, host, w->servers[i].host);
+        bool answers = w->servers[i].up && hosts_reach(w, host, w->servers[i].host) &&
+                       (h->is_connected[i] || hosts_is_open(w, i));
         if (answers && !h->is_connected[i])
             hosts_tell(w, host, i, HS_GUARD_EV_STANDS);
         if (answers)

@@ -75,6 +75,8 @@ struct item *hosts_tell(struct hosts *w, int host, int server, enum hs_guard_eve
 /* guard_hosts_servers.c */
 void hosts_advance(struct hosts *w, int64_t to);
 bool hosts_takes_writes(const struct hosts *w, int server);
+/* Whether the host fails to connect to the bus ports of most masters. */
+bool hosts_is_cut_off(const struct hosts *w, int host);
 void hosts_check(struct hosts *w);
 void hosts_command(struct hosts *w, const struct item *it);
 void hosts_election(struct hosts *w, int replica);

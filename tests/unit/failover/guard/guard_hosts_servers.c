@@ -26,6 +26,14 @@ static bool reaches_most_masters(const struct hosts *w, const struct redis *s)
     return n > HOSTS_SHARDS / 2;
 }
 
+bool hosts_is_cut_off(const struct hosts *w, int host)
+{
+    int n = 0;
+    for (int i = 0; i < HOSTS_SHARDS; i++)
+        n += w->servers[w->owners[i]].up && hosts_reach(w, host, w->servers[w->owners[i]].host);
+    return n <= HOSTS_SHARDS / 2;
+}
+
 /* The servers' own protection: half a node timeout until the next PING, and one for its PONG. */
 bool hosts_takes_writes(const struct hosts *w, int server)
 {
@@ -167,8 +175,12 @@ static void try_ports(struct hosts *w, int host, int server)
     if (hosts_reach(w, host, s->host))
         e.tried = s->up || w->now < s->closes_at ? HS_GUARD_ACCEPTED : HS_GUARD_REFUSED;
     *until = w->now + (e.tried == HS_GUARD_UNANSWERED ? TRY_MS : hosts_delay(w));
-    for (int port = 0; port < 2; port++, e.bus = true)
-        hosts_push(w, TOLD, host, server, *until - w->now)->event = e;
+    for (int port = 0; port < 2; port++, e.bus = true) {
+        struct item *it = hosts_push(w, TOLD, host, server, *until - w->now);
+        it->event = e;
+        if (!e.bus && e.tried == HS_GUARD_ACCEPTED && !hosts_is_open(w, server))
+            it->event.tried = HS_GUARD_REFUSED;
+    }
 }
 
 /* An order takes effect even if its guard has died since, or cannot hear the reply. */
@@ -182,6 +194,10 @@ void hosts_command(struct hosts *w, const struct item *it)
     }
     if (!s->up || w->cut[it->host][s->host] || w->now < s->busy_until)
         return;
+    if (type == HS_GUARD_ACT_SWITCH) {
+        hosts_switch(w, it->peer);
+        return;
+    }
     bool ok = type == HS_GUARD_ACT_ORDER && take_order(w, it->peer);
     if (w->cut[s->host][it->host] || it->life != w->hosts[it->host].life)
         return;

@@ -20,18 +20,19 @@ static void fill(struct hs_lease_terms *t)
 START_TEST(the_longest_request_keeps_every_field)
 {
     char text[HS_CHANNEL_TEXT_LEN];
-    struct hs_lease_request got, q = {
-                                     .verb = HS_LEASE_RELEASE,
-                                     .is_for_witness = true,
-                                     .from = {A},
-                                     .term = INT64_MAX,
-                                     .number = UINT64_MAX,
-                                     .stamp = UINT64_MAX - 1,
-                                     .fenced_ms = UINT32_MAX,
-                                     .is_leaving = true,
-                                     .state = {HS_LEASE_REPLICA, HS_LEASE_EXITING, UINT64_MAX - 2,
-                                               HS_LEASE_FENCE_BROKEN, true, HS_LEASE_FLAW_REPLICA},
-                                 };
+    struct hs_lease_request got,
+        q = {
+            .verb = HS_LEASE_RELEASE,
+            .is_for_witness = true,
+            .from = {A},
+            .term = INT64_MAX,
+            .number = UINT64_MAX,
+            .stamp = UINT64_MAX - 1,
+            .fenced_ms = UINT32_MAX,
+            .is_leaving = true,
+            .state = {HS_LEASE_REPLICA, HS_LEASE_EXITING, UINT64_MAX - 2, HS_LEASE_FENCE_BROKEN,
+                      true, HS_LEASE_FLAW_REPLICA, true},
+        };
     memset(q.server.hex, 'b', HS_ID_LEN);
     fill(&q.terms);
     ck_assert(hs_channel_get_request(hs_channel_put_request(&q, text), &got));
@@ -40,7 +41,7 @@ START_TEST(the_longest_request_keeps_every_field)
     ck_assert(got.fenced_ms == q.fenced_ms && got.state.run == q.state.run);
     ck_assert(got.state.role == q.state.role && got.state.process == q.state.process);
     ck_assert(got.state.fence == q.state.fence && got.state.has_unix_socket);
-    ck_assert(got.state.flaw == q.state.flaw);
+    ck_assert(got.state.flaw == q.state.flaw && got.state.refuses_guards);
     ck_assert_mem_eq(&got.from, &q.from, HS_ID_LEN);
     ck_assert_mem_eq(&got.server, &q.server, HS_ID_LEN);
     ck_assert_mem_eq(&got.terms, &q.terms, sizeof(q.terms));
@@ -50,15 +51,26 @@ END_TEST
 /* The text is the protocol between releases. */
 START_TEST(a_reply_has_a_fixed_text_and_may_gain_fields)
 {
-    static const char line[] = "lease renew witness " A " - 7 8 9 1 500 30000 1 0 " A " revoked";
+    static const char line[] =
+        "lease renew witness " A " - 7 8 9 1 500 30000 1 0 " A " revoked 1 40000 1";
     static const char longer[] =
-        "lease renew witness " A " - 7 8 9 1 500 30000 1 0 " A " revoked 5";
+        "lease renew witness " A " - 7 8 9 1 500 30000 1 0 " A " revoked 1 40000 1 5";
     char text[HS_CHANNEL_TEXT_LEN];
     struct hs_lease_reply r;
     ck_assert(hs_channel_get_reply((struct hs_arg){longer, strlen(longer)}, &r));
     ck_assert(r.verb == HS_LEASE_RENEW && r.is_from_witness && r.word == HS_LEASE_REVOKED);
     ck_assert(r.term == 7 && r.number == 8 && r.stamp == 9 && r.is_leaving);
+    ck_assert(r.names_port && r.source_port == 40000 && r.is_cut_off);
     ck_assert_str_eq(hs_channel_put_reply(&r, text).p, line);
+}
+END_TEST
+
+START_TEST(a_reply_of_release_1_2_1_names_no_port_and_no_route)
+{
+    static const char line[] = "lease revoke guard " A " - 7 8 9 0 0 0 0 0 yes";
+    struct hs_lease_reply r;
+    ck_assert(hs_channel_get_reply((struct hs_arg){line, strlen(line)}, &r));
+    ck_assert(r.word == HS_LEASE_YES && !r.names_port && r.source_port == 0 && !r.is_cut_off);
 }
 END_TEST
 
@@ -101,6 +113,7 @@ int main(void)
     TCase *t = tcase_create("text");
     tcase_add_test(t, the_longest_request_keeps_every_field);
     tcase_add_test(t, a_reply_has_a_fixed_text_and_may_gain_fields);
+    tcase_add_test(t, a_reply_of_release_1_2_1_names_no_port_and_no_route);
     tcase_add_loop_test(t, a_missing_or_unknown_flaw_reads_as_none, 0, 2);
     tcase_add_loop_test(t, invalid_text_is_refused, 0, sizeof(invalid) / sizeof(invalid[0]));
     suite_add_tcase(s, t);
