@@ -11,7 +11,7 @@ enum {
     STAMP_LEASES = 2,   /* an older stamp shows that the holder does not hear this grantor */
 };
 
-/* Within a term, the phase only moves forward. */
+/* Within a term, the phase only moves forward, until the record is old. */
 enum phase { PHASE_FREE, PHASE_OFFERED, PHASE_ARMED, PHASE_DISARMED };
 
 /* The latest attempt of one guard to revoke the lease. */
@@ -124,18 +124,25 @@ static struct record *add(struct hs_lease_grantor *g, const struct hs_node_id *s
     return &g->records[ix];
 }
 
+/* A holder may extend its fence without a grant (rule 14), and must not get one before its server
+ * has heard of the successor. A promise therefore outlasts the fence while there is room. */
+static void age(struct hs_lease_grantor *g, struct record *r)
+{
+    bool has_room = g->promises_n <= HS_LEASE_PROMISES_MAX / 2;
+    if (g->now >= r->promised_until + (has_room ? LEASE_DOUBT_MS : 0))
+        set_promise(g, r, false);
+    if (g->now >= r->kept_until && (!r->is_promised || g->now >= r->promised_until))
+        r->phase = r->is_promised ? PHASE_OFFERED : PHASE_FREE;
+}
+
 static void advance(struct hs_lease_grantor *g, hs_mono now)
 {
     g->now = now.ms > g->now ? now.ms : g->now;
     if (g->now < g->sweep_at)
         return;
     g->sweep_at = g->now + 1000;
-    for (struct record *r = g->records; r < g->records + g->records_n; r++) {
-        if (g->now >= r->promised_until)
-            set_promise(g, r, false);
-        if (!r->is_promised && g->now >= r->kept_until)
-            r->phase = PHASE_FREE;
-    }
+    for (struct record *r = g->records; r < g->records + g->records_n; r++)
+        age(g, r);
 }
 
 static int64_t expiry(const struct record *r)

@@ -17,7 +17,6 @@ enum {
     EXTEND_MS = 500,   /* between two extensions of the fence */
     REFUSAL_MS = 1000, /* a promise that nobody releases lasts until the term ends */
     STALL_MS = 1000,   /* beyond one lease, which is longer than any timer of a fenced holder */
-    DOUBT_MS = 600000, /* after a fence has timed out: the partition may still last */
 };
 
 _Static_assert(RENEWALS < (int)HS_LEASE_TICKETS_MAX, "a ticket expires before its slot is reused");
@@ -141,7 +140,7 @@ static void end_term(struct hs_lease_holder *h, enum hs_lease_cause cause)
         act(h, HS_LEASE_ACT_LIFT);
     if (cause == HS_LEASE_CAUSE_UNGRANTED)
         h->offer_at = h->now + OFFER_AGAIN_MS;
-    h->doubted_until = cause == HS_LEASE_CAUSE_REOPENED ? h->now + DOUBT_MS : NEVER;
+    h->doubted_until = cause == HS_LEASE_CAUSE_REOPENED ? h->now + LEASE_DOUBT_MS : NEVER;
     h->report_at = h->now;
     h->lease.term = h->lease.term < h->conf.first_term ? h->conf.first_term : h->lease.term + 1;
     enter(h, HS_LEASE_IDLE, cause);
@@ -389,7 +388,7 @@ static void enforce_again(struct hs_lease_holder *h)
 static void outlast_stall(struct hs_lease_holder *h, int64_t stalled_ms)
 {
     if (stalled_ms > h->conf.lease_ms + STALL_MS && hs_lease_holder_is_closed(h) &&
-        h->lease.terms.reopen_ms != 0 && h->now < h->fenced_until + DOUBT_MS)
+        h->lease.terms.reopen_ms != 0 && h->now < h->fenced_until + LEASE_DOUBT_MS)
         fence_anew(h);
 }
 

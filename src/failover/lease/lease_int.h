@@ -12,6 +12,8 @@
  * comparisons need no special case. */
 #define NEVER (INT64_MIN / 4)
 
+enum { LEASE_DOUBT_MS = 600000 }; /* after a fence has timed out: the partition may still last */
+
 _Static_assert(HS_LEASE_GRANTORS_MAX < 32, "a set of grantors is a uint32_t");
 
 static inline bool is_same_id(const struct hs_node_id *a, const struct hs_node_id *b)

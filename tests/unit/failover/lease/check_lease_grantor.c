@@ -164,7 +164,7 @@ START_TEST(a_promise_that_outlived_a_restart_only_times_out)
     }
     ck_assert_int_eq(revoke(G0, 2, 1), HS_LEASE_YES);
     guard(HS_LEASE_RELEASE, G0, 2, 1);
-    now.ms += REOPEN_MS - 1;
+    now.ms += REOPEN_MS + 600000 - 1; /* ten minutes beyond the fence */
     ck_assert_int_eq(renew(), HS_LEASE_REVOKED);
     now.ms += 1000;
     ck_assert_int_eq(renew(), HS_LEASE_YES);
