@@ -8,7 +8,7 @@
 
 #include "hearsay/client.h"
 
-enum { ENTRIES_MAX = 16 };
+enum { ENTRIES_MAX = 16, FILTERS_MAX = 32 };
 
 /* An address of the node to ask. */
 struct entry {
@@ -22,7 +22,10 @@ struct options {
     uint32_t entries_n;
     struct hs_remote_tls_conf tls;
     const char *user, *password;
-    const char *node, *to; /* the NODE argument, and --to */
+    const char *node, *to;         /* the NODE argument, and --to */
+    const char *tags[FILTERS_MAX]; /* each --tag */
+    uint32_t tags_n;
+    const char *state;
     bool use_tls, all, yes, follow, watch;
     int64_t replicas, nodes, last, wait_ms, interval_ms;
     const struct command *command;

@@ -44,6 +44,8 @@ static const struct {
     {'W', "--wait DURATION", "For create, the limit for each wait on gossip (default 2m)."},
     {'y', "-y, --yes", "Do not ask for confirmation. Only create asks."},
     {'O', "--to NODE", "For switchover without guards, the replica to promote."},
+    {'G', "--tag KEY=VALUE", "For members, only those with this tag. Can be repeated."},
+    {'X', "--state STATE", "For members, only those in this state."},
     {'L', "--last N", "For events, how many past events to show (default 20)."},
     {'f', "-f, --follow", "For events, keep printing new events."},
 };

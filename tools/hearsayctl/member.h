@@ -4,7 +4,7 @@
 
 #include "cluster.h"
 
-enum { POLL_MS = 20 };
+enum { POLL_MS = 20, MESSAGE_LEN = 1024 };
 
 /* Sets n->admin_port. `view` is the view of the node that listed n. */
 void member_locate(struct node *n, const struct cluster *view, const struct options *o);
@@ -16,5 +16,9 @@ void member_open(struct server *s, const struct options *o, const struct node *n
 void member_reload(struct server *s, const struct options *o, struct cluster *self);
 /* The view of a node that must be a hearsayd: its own row only, or all nodes. */
 void member_read(struct server *s, const struct options *o, struct cluster *view, bool only_myself);
+
+/* switchover.c. Makes a hearsayd master hand over to its replica, or ends the program. */
+void member_fail_over(struct cluster *c, const struct options *o, struct node *master,
+                      char message[MESSAGE_LEN]);
 
 #endif

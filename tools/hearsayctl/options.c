@@ -18,6 +18,8 @@ static const struct option long_options[] = {
     {"watch", 0, NULL, 'w'},
     {"interval", 1, NULL, 'M'},
     {"to", 1, NULL, 'O'},
+    {"tag", 1, NULL, 'G'},
+    {"state", 1, NULL, 'X'},
     {"socket", 1, NULL, 's'},
     {"pass", 1, NULL, 'a'},
     {"user", 1, NULL, 'U'},
@@ -43,7 +45,7 @@ static const struct option long_options[] = {
     {0},
 };
 static const char short_options[] = ":h:u:p:s:a:t:yfw";
-static const char command_options[] = "ARNWyLfwMO", tls_options[] = "CDEKSI";
+static const char command_options[] = "ARNWyLfwMOGX", tls_options[] = "CDEKSI";
 
 /* What the options say, before the environment and URLs are considered. */
 struct given {
@@ -81,12 +83,20 @@ static int64_t duration(int letter)
 
 static const char **text_option(struct options *o, struct given *g, int letter)
 {
-    const char *letters = "huPsaUCDEKSO", *at = strchr(letters, letter);
+    const char *letters = "huPsaUCDEKSOX", *at = strchr(letters, letter);
     const char **fields[] = {
         &g->hosts,         &g->hosts,        &g->password_file, &o->remote.socket_path,
         &o->password,      &o->user,         &o->tls.ca_file,   &o->tls.ca_dir,
-        &o->tls.cert_file, &o->tls.key_file, &o->remote.sni,    &o->to};
+        &o->tls.cert_file, &o->tls.key_file, &o->remote.sni,    &o->to,
+        &o->state};
     return at != NULL ? fields[at - letters] : NULL;
+}
+
+static void add_filter(struct options *o)
+{
+    if (o->tags_n == FILTERS_MAX)
+        die(EXIT_CANNOT_ASK, "--tag can be given at most %d times", FILTERS_MAX);
+    o->tags[o->tags_n++] = optarg;
 }
 
 static void take_value(struct options *o, struct given *g, int letter)
@@ -108,6 +118,8 @@ static void take_value(struct options *o, struct given *g, int letter)
         o->wait_ms = duration(letter);
     else if (letter == 'M')
         o->interval_ms = duration(letter);
+    else if (letter == 'G')
+        add_filter(o);
 }
 
 static _Noreturn void reject_option(int result, const char *word)

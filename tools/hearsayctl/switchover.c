@@ -10,7 +10,6 @@
 enum {
     GUARD_MS = 60000,    /* the guard gives up sooner, and says why */
     FAILOVER_MS = 10000, /* the replica gives up after 5 s */
-    MESSAGE_LEN = 1024,
 };
 
 static struct node *require_node(struct cluster *c, const char *name)
@@ -57,7 +56,7 @@ static struct node *choose_replica(struct cluster *c, const struct options *o,
     return best;
 }
 
-static void fail_over(struct cluster *c, const struct options *o, struct node *master,
+void member_fail_over(struct cluster *c, const struct options *o, struct node *master,
                       char message[MESSAGE_LEN])
 {
     struct server old, new;
@@ -101,7 +100,7 @@ enum exit_status run_switchover(const struct options *o)
     bool is_hearsayd = c.hash[0] != '\0';
     progress("Switching over from %s", master->address);
     if (is_hearsayd && !c.guard.is_present && !c.monitors)
-        fail_over(&c, o, master, message);
+        member_fail_over(&c, o, master, message);
     else
         ask_guard(&s, o, master, message);
     server_close(&s);
