@@ -45,13 +45,19 @@ static enum hs_guard_hold judge_for_switchover(const struct promotion *p)
 }
 
 /* The servers' own ranking: offset, cluster-replica-priority, node ID. The offset of a predecessor
- * may include writes that never reached the shard. */
-static bool is_better(const struct node *a, const struct node *b)
+ * may include writes that never reached the shard. In a rescue, unfit replicas compete too. */
+static bool is_better(const struct promotion *p, const struct node *b)
 {
+    const struct node *a = p->replica;
+    struct promotion other = *p;
+    other.replica = b;
+    bool is_fit = guard_judge_fitness(p) == HS_GUARD_FREE;
     if (is_predecessor(a) != is_predecessor(b))
         return is_predecessor(b);
     if (a->report.info.offset != b->report.info.offset)
         return a->report.info.offset > b->report.info.offset;
+    if (is_restarted(p->master) && is_fit != (guard_judge_fitness(&other) == HS_GUARD_FREE))
+        return is_fit;
     if (a->report.settings.priority != b->report.settings.priority)
         return a->report.settings.priority < b->report.settings.priority;
     return memcmp(&a->is.id, &b->is.id, sizeof(a->is.id)) < 0;
@@ -71,7 +77,7 @@ choose(struct promotion p, enum hs_guard_hold (*judge)(const struct promotion *p
         enum hs_guard_hold h = judge(&p);
         if (h == HS_GUARD_REPLACED)
             return h;
-        if (h == HS_GUARD_FREE ? why != HS_GUARD_FREE || is_better(p.replica, &g->nodes[*best])
+        if (h == HS_GUARD_FREE ? why != HS_GUARD_FREE || is_better(&p, &g->nodes[*best])
                                : h == HS_GUARD_NO_RIGHTS && *best == HS_NIL)
             *best = ix;
         if (h == HS_GUARD_FREE || (why != HS_GUARD_FREE && (why == HS_GUARD_NO_REPLICA || h > why)))

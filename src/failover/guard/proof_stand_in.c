@@ -116,13 +116,9 @@ static enum hs_guard_hold judge_followers(const struct promotion *p)
     return why;
 }
 
-enum hs_guard_hold guard_prove_stand_in(const struct promotion *p)
+enum hs_guard_hold guard_judge_fitness(const struct promotion *p)
 {
     const struct report *m = &p->master->report, *r = &p->replica->report;
-    if (p->replica->replica.no_failover)
-        return HS_GUARD_NO_FAILOVER;
-    if (guard_is_rescue(p))
-        return HS_GUARD_FREE;
     if (m->is_denied && !m->info.health.is_known)
         return HS_GUARD_NO_RIGHTS;
     if (!guard_has_memory(p) ||
@@ -139,4 +135,11 @@ enum hs_guard_hold guard_prove_stand_in(const struct promotion *p)
     if (!persists_as_well(&m->info.health, &r->info.health))
         return HS_GUARD_NO_DISK;
     return judge_followers(p);
+}
+
+enum hs_guard_hold guard_prove_stand_in(const struct promotion *p)
+{
+    if (p->replica->replica.no_failover)
+        return HS_GUARD_NO_FAILOVER;
+    return guard_is_rescue(p) ? HS_GUARD_FREE : guard_judge_fitness(p);
 }

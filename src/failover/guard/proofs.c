@@ -37,7 +37,9 @@ static enum hs_guard_hold prove_no_operation(const struct promotion *p)
     const struct node *m = p->master;
     bool is_migrating =
         m->report.listing.has_open_slots || p->g->now - m->master.migrating_at < MIGRATION_MS;
-    if (!is_migrating || guard_is_rescue(p) || p->replica->report.info.knows_migrations)
+    /* A rescue that evicts keys may save fewer than it hides. */
+    bool is_worth_it = guard_is_rescue(p) && guard_has_memory(p);
+    if (!is_migrating || is_worth_it || p->replica->report.info.knows_migrations)
         return HS_GUARD_FREE;
     return HS_GUARD_MIGRATING;
 }

@@ -22,6 +22,8 @@ enum hs_guard_hold guard_prove_election(const struct promotion *p);
 /* Whether the master has restarted without most of its data. Saving that data then matters more
  * than a longer outage. */
 bool guard_is_rescue(const struct promotion *p);
+/* The part of the stand-in proof that a rescue waives. */
+enum hs_guard_hold guard_judge_fitness(const struct promotion *p);
 
 /* ---- the parts that also apply to a switchover ---- */
 

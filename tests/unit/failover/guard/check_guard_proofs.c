@@ -322,21 +322,44 @@ START_TEST(an_unfit_replica_is_promoted_only_to_save_most_of_the_data)
 }
 END_TEST
 
-static void start_with_grace(uint32_t grace_ms)
+static void start_with_grace(int replicas_n, uint32_t grace_ms)
 {
-    start(1);
+    start(replicas_n);
     w.conf.restart_grace_ms = grace_ms;
     for (int i = 0; i < 3; i++)
         world_start_guard(&w, i);
     world_run(&w, 5000);
 }
 
+START_TEST(a_rescue_prefers_the_replica_that_can_stand_in)
+{
+    start_with_grace(2, 4000);
+    w.servers[_i ? 6 : 3].health = (struct hs_guard_health)KEEP(200, 100);
+    world_run(&w, 5000);
+    world_restart(&w, 0, 300, false);
+    world_run(&w, 3000);
+    ck_assert_int_eq(world_owner(&w, 0), _i ? 3 : 6);
+    world_fini(&w);
+}
+END_TEST
+
+START_TEST(a_rescue_breaks_a_migration_only_if_it_keeps_all_keys)
+{
+    start(1);
+    w.servers[0].is_migrating = true;
+    w.servers[3].health = (struct hs_guard_health)LRU(200, _i ? 150 : 0);
+    world_run(&w, 3000);
+    world_restart(&w, 0, 300, false);
+    expect(_i ? HS_GUARD_MIGRATING : HS_GUARD_FREE);
+}
+END_TEST
+
 enum { RETURNS, RETURNS_EMPTY, STAYS_AWAY, IS_VOLATILE, GRACE_CASES };
 
 START_TEST(the_grace_waits_only_for_a_master_that_can_return_with_its_data)
 {
     static const int64_t ordered_after_ms[GRACE_CASES] = {0, 1000, 4000, 0};
-    start_with_grace(4000);
+    start_with_grace(1, 4000);
     w.servers[0].health.is_volatile = _i == IS_VOLATILE;
     world_run(&w, 3000);
     world_restart(&w, 0, _i <= RETURNS_EMPTY ? 1000 : 60000, _i == RETURNS);
@@ -352,7 +375,7 @@ END_TEST
 /* The other node's ports may pass for the master's (1), and the replica may have copied it (2). */
 START_TEST(another_node_at_the_address_ends_the_grace)
 {
-    start_with_grace(10000);
+    start_with_grace(1, 10000);
     world_kill(&w, 0);
     world_run(&w, 500);
     for (int i = 0; i < 3 && _i == 1; i++) {
@@ -478,6 +501,8 @@ int main(void)
     tcase_add_test(t, each_reason_of_a_hold_is_reported_once);
     tcase_add_loop_test(t, a_predecessor_saves_the_data_that_its_successor_lost, 0,
                         SUCCESSOR_CASES);
+    tcase_add_loop_test(t, a_rescue_prefers_the_replica_that_can_stand_in, 0, 2);
+    tcase_add_loop_test(t, a_rescue_breaks_a_migration_only_if_it_keeps_all_keys, 0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
