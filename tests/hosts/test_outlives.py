@@ -176,8 +176,9 @@ class Outlives(Case):
         replica = self.cluster.servers[lab.SHARDS]
         replica.place.run("ip", "route", "add", "blackhole", self.cluster.servers[1].place.address)
         self.cluster.switch.partition(self.master.place)
-        self.cluster.wait(lambda: any(e["reason"] == "no-route" for guard in self.cluster.guards
-                                      for e in guard.events("+guard-held")), "a guard holds back")
+        self.cluster.wait(lambda: any(
+            event["reason"] == "replica-cut-off" for guard in self.cluster.guards
+            for event in guard.events("+guard-held")), "a guard holds back")
         self.assertEqual(self.cluster.promotions(), 0)
 
     def test_a_master_hands_over_when_all_agents_of_its_shard_are_killed(self):

@@ -30,6 +30,7 @@
 #define UNENFORCED 13      /* the holder does not enforce the fence again after a flush */
 #define STALE_TERMS 14     /* a holder without its state ends an older term */
 #define NO_NEW_FENCE 15    /* the fence does not start anew when the server restarts */
+#define SHORT_FENCE 16     /* the fence does not start anew after the host was frozen */
 #ifndef BUG
 #define BUG 0
 #endif
@@ -52,7 +53,7 @@ mtype = {unissued, live, expired, asking, ordered, won, releasing, in_window, la
 /* The holder and its kernel. */
 mtype ticket = unissued;
 bool is_opened, is_disarming, is_lifted;
-bool is_server_new; /* it has restarted, and does not refuse writes yet */
+bool is_server_new; /* it has restarted or resumed, and does not refuse writes yet */
 bool is_fence_new;  /* it was extended after that restart */
 byte granted;
 
@@ -91,6 +92,11 @@ end:
             is_server_new = true;
             era = (BUG == NO_NEW_FENCE -> era : late);
             is_fence_new = BUG != NO_NEW_FENCE }
+    /* Rule 15. A server that was frozen needs as long. Its agent is assumed to resume first. */
+    :: d_step { era != in_window && !is_server_new ->
+            is_server_new = true;
+            era = (BUG == SHORT_FENCE -> era : late);
+            is_fence_new = BUG != SHORT_FENCE }
     :: d_step { era == in_window -> era = late }
     :: d_step { era == late -> /* rule 3 */
             era = protected;
