@@ -1,10 +1,14 @@
-/* shared_files.c - the Unix socket and the pid file, which a running server may be using.
+/* shared_files.c - the Unix socket, the pid file and the directory, which a running server may be
+ * using.
  *
  * A guard or an agent may be started with a server's redis.conf. It must neither take these files
  * from that server at start, nor remove the server's at exit.
  */
 #include "daemon_int.h"
 
+#include "hearsay/server_text.h"
+
+#include <dirent.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -17,8 +21,10 @@
 #include <unistd.h>
 
 enum {
-    START_FIELD = 22, /* of /proc/PID/stat: clock ticks from boot to the start of the process */
-    SLACK_S = 2,      /* both times are rounded to seconds */
+    START_FIELD = 22,  /* of /proc/PID/stat: clock ticks from boot to the start of the process */
+    SLACK_S = 2,       /* both times are rounded to seconds */
+    ENTRIES_MAX = 256, /* of the directory; further ones are not read */
+    NODES_FILE_MAX = 256 * 1024, /* bytes read of each file: about 1,000 nodes */
 };
 
 /* A busy server's full accept queue answers EAGAIN. */
@@ -83,6 +89,41 @@ static pid_t pidfile_owner(const char *path)
     return is_other_process(pid, st.st_mtime) ? 0 : pid;
 }
 
+/* The file's lock is not tested, because that could make a starting server fail. */
+static bool is_servers_nodes_file(const char *name, char *text)
+{
+    struct stat st;
+    struct hs_nodes_line self;
+    FILE *f = stat(name, &st) == 0 && S_ISREG(st.st_mode) ? fopen(name, "re") : NULL;
+    if (f == NULL)
+        return false;
+    size_t n = fread(text, 1, NODES_FILE_MAX, f);
+    fclose(f);
+    return hs_nodes_self((struct hs_arg){text, n}, &self) &&
+           (self.slots_n > 0 || (self.flags & HS_NODE_SLAVE) != 0);
+}
+
+/* The node takes no file from such a server, so it starts all the same. */
+static void warn_of_shared_dir(const struct hs_conf *c)
+{
+    char *text = hs_alloc(NODES_FILE_MAX);
+    DIR *dir = text != NULL ? opendir(".") : NULL;
+    const struct dirent *e;
+    for (int i = 0; dir != NULL && i < ENTRIES_MAX && (e = readdir(dir)) != NULL; i++) {
+        if (strstr(e->d_name, ".conf") == NULL || strcmp(e->d_name, c->cluster_config_file) == 0 ||
+            !is_servers_nodes_file(e->d_name, text))
+            continue;
+        hs_log(HS_LOG_WARNING,
+               "The directory '%s' belongs to a server, whose cluster-config-file is '%s'. This "
+               "node loses its state if that server's data is removed. Give it its own 'dir'.",
+               c->dir, e->d_name);
+        break;
+    }
+    if (dir != NULL)
+        closedir(dir);
+    hs_free(text);
+}
+
 int daemon_check_shared_files(struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
@@ -104,6 +145,8 @@ int daemon_check_shared_files(struct daemon *d)
                "The pid file '%s' belongs to the running process %ld. This node runs without a pid "
                "file. Change 'pidfile' if it needs one.",
                c->pidfile, (long)owner);
+    if (is_beside_servers(c))
+        warn_of_shared_dir(c);
     return DAEMON_OK;
 }
 

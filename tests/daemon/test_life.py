@@ -155,6 +155,15 @@ class Life(unittest.TestCase):
         self.assertEqual(code, 2, err)
         self.assertEqual((int(read(pid)), os.stat(sock).st_ino), (first.process.pid, inode))
 
+    def test_a_guard_warns_of_a_server_in_its_directory(self):
+        for slots in ("", " 0-100"):
+            guard = self.node("--guard", "observe")
+            with open(os.path.join(guard.dir, "nodes-7000.conf"), "w", encoding="utf-8") as f:
+                f.write(f"{'a' * 40} 127.0.0.1:7000@17000 myself,master - 0 0 1 connected{slots}\n"
+                        "vars currentEpoch 1 lastVoteEpoch 0\n")
+            guard.start()
+            self.assertEqual("'nodes-7000.conf'" in guard.read_log(), bool(slots))
+
     def test_a_pid_file_is_taken_from_a_newer_process_and_left_to_a_later_one(self):
         node = self.node()
         pid = os.path.join(node.dir, "pid")
