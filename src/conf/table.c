@@ -392,8 +392,8 @@ const struct conf_row conf_table[] = {
          "majority of the guards."),
     TEXT(CONF_GUARD, "guard-auth-user", guard_auth_user, NULL, "", LIVE,
          "ACL user with which a guard or monitor logs in to the servers. It needs +ping +info "
-         "+cluster|nodes and, on a guard, +cluster|failover. +config|get and +cluster|shards "
-         "are optional."),
+         "+cluster|nodes and, on a guard, +cluster|failover. +config|get, +cluster|shards and "
+         "+acl|list are optional."),
     TEXT(CONF_GUARD, "guard-auth-pass", guard_auth_pass, NULL, "", LIVE,
          "Password of guard-auth-user, or the servers' requirepass if no user is set."),
     OTHER(CONF_GUARD, CONF_RANGES, "guard-auth-networks", guard_auth_networks, 0, 0, "auto",
