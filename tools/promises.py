@@ -6,9 +6,10 @@ what hearsay-sim is told to do, and on its `says:` line what it says then. That 
 pass with the core as it is, and to fail with the patch, in these words. And there is no
 checker in src/sim that none of them makes speak.
 
-The patches named guard-* seed bugs into the guard. Their `run:` line gives the first seed and the
-number of random scenarios for the guard's model test. Those named lease-* seed bugs into the lease,
-for the simulation of hosts. tests/models/lease.pml has the same bugs.
+The patches named guard-* seed bugs into the guard. Their `run:` line gives the seed at which the
+guard's model test starts to look for the bug. That seed only saves time: if a change has shifted
+the random draws, a later seed finds the bug. Those named lease-* seed bugs into the lease, for the
+simulation of hosts. tests/models/lease.pml has the same bugs.
 """
 import argparse
 import functools
@@ -24,6 +25,7 @@ from mutate import FLAGS, LIBS, layout
 
 ROOMS = ("base", "wire", "resp", "topo", "prefilter", "core", "sim", "dashboard")
 RUN_S = 300
+GUARD_SEEDS = 1000  # the rarest seeded bug of the guard shows in about one scenario of 200
 NO_CHECKERS = ("scenario", "command", "faults", "network_rules")  # they report faults of the input
 
 
@@ -69,20 +71,41 @@ class Simulator:
     def command(self, program, options):
         return [program, "--quiet", *options]
 
+    def hunt(self, program, options, _says):
+        """Runs the patched program: (whether it passed, what it said, the options of that run)"""
+        return (*run(self.command(program, options), self.root), options)
 
-class GuardModel(Simulator):
-    """The randomized model test of the guard."""
 
-    module = "guard"
+class Model(Simulator):
+    """A unit test that plays random scenarios."""
+
     rooms = ("base", "wire", "resp", "topo", "lease", "guard")
-    drivers = ("tests/unit/failover/guard/check_guard_days.c",
-               "tests/unit/failover/guard/guard_world*.c")
 
     def command(self, program, options):
         return ["env", "CK_RUN_CASE=random", "CK_DEFAULT_TIMEOUT=0", *options, program]
 
 
-class LeaseModel(GuardModel):
+class GuardModel(Model):
+    """The randomized model test of the guard."""
+
+    module = "guard"
+    drivers = ("tests/unit/failover/guard/check_guard_days.c",
+               "tests/unit/failover/guard/guard_world*.c")
+
+    def hunt(self, program, options, says):
+        """Plays one seed after the other, until the expected checker reports the bug."""
+        seed = int(options[0].removeprefix("GUARD_SEED="))
+        end = seed + GUARD_SEEDS
+        while True:
+            days = [f"GUARD_SEED={seed}", f"GUARD_DAYS={end - seed}"]
+            passed, said = run(self.command(program, days), self.root)
+            found = re.search(r"GUARD_SEED=(\d+) GUARD_DAYS=1", said)
+            if not found or says in said or int(found[1]) + 1 == end:
+                return passed, said, found[0].split() if found else options
+            seed = int(found[1]) + 1
+
+
+class LeaseModel(Model):
     """The randomized simulation of hosts with leases."""
 
     module = "lease"
@@ -109,15 +132,14 @@ def run_unpatched(sim, options):
 def fault(sim, patch, heard):
     """What is wrong with a promise's proof; None if nothing is. What was said goes to heard."""
     head = dict(re.findall(r"^(run|says): (.*)$", patch.read_text(), re.MULTILINE))
-    options = shlex.split(head["run"])
-    passed, said = run_unpatched(sim, tuple(options))
-    if not passed:
-        return f"fails with the promise kept: {said}"
     try:
         program = sim.without(patch)
     except subprocess.CalledProcessError:
         return "the patch does not fit the code any more (above)"
-    passed, said = run(sim.command(program, options), sim.root)
+    passed, said, options = sim.hunt(program, shlex.split(head["run"]), head["says"])
+    is_kept, said_unpatched = run_unpatched(sim, tuple(options))
+    if not is_kept:
+        return f"fails with the promise kept: {said_unpatched}"
     heard.append(said)
     if passed:
         return "nothing fails without it"
