@@ -118,6 +118,51 @@ class Proofs(Claims):
         self.foretold(cluster, "appendonly")
         self.held(cluster, cluster.masters[0], "replica-persistence", "stand-in")
 
+    def test_a_replica_with_a_lower_maxmemory_is_not_promoted(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
+        cluster.replicas[0].call("CONFIG", "SET", "maxmemory", "1gb")
+        self.foretold(cluster, "maxmemory")
+        self.held(cluster, cluster.masters[0], "replica-maxmemory", "stand-in")
+
+    def test_a_replica_needs_the_users_and_passwords_of_its_master(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
+        master, replica = cluster.shard(0)
+        master.call("ACL", "SETUSER", "app", "on", ">new", "+@all")
+        replica.call("ACL", "SETUSER", "app", "on", ">old", "+@all")
+        self.foretold(cluster, "ACL user")
+        self.held(cluster, master, "replica-users", "stand-in")
+        replica.call("ACL", "SETUSER", "app", ">new")
+        cluster.wait(lambda: cluster.events("+guard-replaced"), 10, "the master is replaced")
+
+    def test_a_master_that_returns_with_a_new_id_ends_the_grace(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE,
+                          guard_conf={"guard-restart-grace": 60000}).start()
+        master, replica = cluster.shard(0)
+        master.configure("repl-diskless-sync-delay", 30)
+        self.held(cluster, master, "restart-grace", "gone")
+        master.nodes_conf.unlink()
+        master.empty()
+        master.start()
+        cluster.wait(lambda: replica.me().slots, 10, "the replica is promoted")
+
+    def test_the_old_master_takes_over_again_if_its_successor_loses_the_data(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf={"save": "3600 1"}).start()
+        master, replica = cluster.shard(0)
+        replica.configure("repl-diskless-sync-delay", 60)
+        master.fill(cluster.key(0), 100)
+        cluster.wait_streaming()
+        master.stop()
+        cluster.wait(lambda: cluster.events("+guard-replaced"), 10, "the master is replaced")
+        master.start()
+        cluster.wait(lambda: all(f"slave {replica.id}" in voter.text("CLUSTER", "NODES")
+                                 for voter in cluster.masters[1:]),
+                     30, "the voters know the old master as a replica")
+        cluster.wait_check("no replica has a complete copy", "BAD")
+        replica.die()
+        replica.start()
+        cluster.wait(lambda: master.me().slots, 10, "the old master is promoted")
+        self.assertEqual(master.call("DBSIZE"), 100)
+
     def test_a_damaged_state_file_is_named(self):
         cluster = Guarded(self, timeout_ms=CALM_MS).start()
         guard = cluster.guards[0]

@@ -228,6 +228,19 @@ START_TEST(an_answer_is_understood_as_it_was_meant)
 }
 END_TEST
 
+/* Release 1.2.1 compares all that follows the zone with " hindered". */
+START_TEST(a_guard_names_its_grace_unless_it_is_hindered)
+{
+    char text[HS_CHANNEL_TEXT_LEN];
+    struct hs_guard_answer sent = {.restart_grace_ms = 3000, .is_hindered = _i, .zone = "a"}, got;
+    memset(sent.id.hex, 'a', HS_ID_LEN);
+    guard_io_put_answer(text, &sent);
+    ck_assert_str_eq(strchr(text, '\n'), _i ? "\na hindered" : "\na grace=3000");
+    ck_assert(guard_io_get_answer(text, strlen(text), &got));
+    ck_assert_uint_eq(got.restart_grace_ms, _i ? 0 : 3000);
+}
+END_TEST
+
 static Suite *suite(void)
 {
     Suite *s = suite_create("probe info");
@@ -243,6 +256,7 @@ static Suite *suite(void)
     tcase_add_test(t, a_question_is_understood_as_it_was_meant);
     tcase_add_test(t, an_answer_is_understood_as_it_was_meant);
     tcase_add_test(t, formats_limits_and_acknowledgements_are_read);
+    tcase_add_loop_test(t, a_guard_names_its_grace_unless_it_is_hindered, 0, 2);
     suite_add_tcase(s, t);
     return s;
 }

@@ -124,6 +124,45 @@ START_TEST(a_replica_is_told_until_when_its_order_holds)
 }
 END_TEST
 
+static struct hs_guard_settings read_users(const char *first, const char *second)
+{
+    char text[256];
+    struct conn c = {.node = hs_guard_find(p->guard, &topo->nodes[MASTER].id)};
+    struct hs_reply_reader reader;
+    struct hs_reply reply;
+    size_t room;
+    int n = snprintf(text, sizeof(text), "*2\r\n$%zu\r\n%s\r\n$%zu\r\n%s\r\n", strlen(first), first,
+                     strlen(second), second);
+    hs_reply_init(&reader, sizeof(text));
+    memcpy(hs_reply_room(&reader, &room), text, (size_t)n);
+    hs_reply_add(&reader, (size_t)n);
+    hs_reply_next(&reader, &reply);
+    guard_io_users_reply(p, &c, &reply);
+    hs_reply_fini(&reader);
+    return p->lanes[c.node].status.settings;
+}
+
+START_TEST(users_are_compared_by_name_and_password)
+{
+    static const struct {
+        const char *first, *second;
+        uint32_t n;
+        bool is_same;
+    } rows[] = {
+        {"user b on sanitize-payload #2 ~* resetchannels +@all", "user a on #1", 2, true},
+        {"user a on #2", "user b on #1", 2, false},
+        {"user a on #1", "user b on nopass", 2, false},
+        {"user a on #1", "user b off #2", 1, false},
+        {"user a on #1", "user b on #2 #3", 3, false},
+    };
+    look();
+    uint64_t users = read_users("user a on #1 ~*", "user b on #2 ~* &* +@all").users;
+    struct hs_guard_settings other = read_users(rows[_i].first, rows[_i].second);
+    ck_assert_uint_eq(other.users_n, rows[_i].n);
+    ck_assert((other.users == users) == rows[_i].is_same);
+}
+END_TEST
+
 static Suite *suite(void)
 {
     Suite *s = suite_create("probe_answers");
@@ -133,6 +172,7 @@ static Suite *suite(void)
     tcase_add_test(t, a_replica_whose_connection_ended_has_not_refused_an_order);
     tcase_add_loop_test(t, a_guard_that_refuses_us_is_a_guard_all_the_same, 0, 5);
     tcase_add_loop_test(t, a_replica_is_told_until_when_its_order_holds, 0, 5);
+    tcase_add_loop_test(t, users_are_compared_by_name_and_password, 0, 5);
     suite_add_tcase(s, t);
     return s;
 }
