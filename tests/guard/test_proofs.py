@@ -141,7 +141,6 @@ class Proofs(Claims):
         master.configure("repl-diskless-sync-delay", 30)
         self.held(cluster, master, "restart-grace", "gone")
         master.nodes_conf.unlink()
-        master.empty()
         master.start()
         cluster.wait(lambda: replica.me().slots, 10, "the replica is promoted")
 
