@@ -238,7 +238,9 @@ void guard_revocation_event(struct hs_guard *g, const struct hs_guard_event *e)
 {
     if (e->type == HS_GUARD_EV_TRIED && !e->bus) {
         struct revocation *v = find(g, &g->nodes[e->node].is.id);
-        if (v != NULL)
+        /* A timeout may stem from a partition that has just healed, so it starts no switchover. */
+        if (v != NULL &&
+            (e->tried != HS_GUARD_UNANSWERED || v->revoker.state != HS_LEASE_REVOKER_ASKING))
             v->tested = e->tried == HS_GUARD_ACCEPTED ? FENCE_ACCEPTS : FENCE_REFUSES;
     }
     for (struct revocation *v = g->revocations; v < g->revocations + g->revocations_n; v++)
