@@ -2,7 +2,7 @@
  *
  * Every guard revokes for itself, so a guard's vote for a failover rests on its own evidence.
  */
-#include "proofs.h"
+#include "revocation.h"
 
 enum {
     POLL_MS = 100,
@@ -11,19 +11,9 @@ enum {
     ROOM = HS_LEASE_GRANTORS_MAX + GUARD_FAILOVER_ROOM,
 };
 
-/* An index may have been given to another node since, so a revocation is found by the ID. */
-static uint32_t position(const struct hs_guard *g, const struct hs_node_id *master)
-{
-    uint32_t i = 0;
-    while (i < g->revocations_n &&
-           memcmp(&g->revocations[i].revoker.server, master, sizeof(*master)) != 0)
-        i++;
-    return i;
-}
-
 static struct revocation *find(struct hs_guard *g, const struct hs_node_id *master)
 {
-    uint32_t i = position(g, master);
+    uint32_t i = revocation_position(g, master);
     return i < g->revocations_n ? &g->revocations[i] : NULL;
 }
 
@@ -40,7 +30,7 @@ static hs_ix replaceable(struct hs_guard *g, const struct hs_node_id *id)
 static void start(struct hs_guard *g, const struct hs_lease_armed *lease)
 {
     hs_ix master = replaceable(g, lease->server);
-    uint32_t i = position(g, lease->server);
+    uint32_t i = revocation_position(g, lease->server);
     if (master == HS_NIL || i == HS_LEASE_PROMISES_MAX)
         return;
     struct hs_lease_revoker *r = &g->revocations[i].revoker;
@@ -89,7 +79,7 @@ static void ask(struct hs_guard *g, struct hs_lease_revoker *r, hs_ix master, ui
 void hs_guard_lease_request(const struct hs_guard *g, const struct hs_guard_action *a,
                             struct hs_lease_request *out)
 {
-    uint32_t i = position(g, &g->nodes[a->master].is.id);
+    uint32_t i = revocation_position(g, &g->nodes[a->master].is.id);
     HS_ASSERT(i < g->revocations_n);
     hs_lease_revoker_request(&g->revocations[i].revoker, &g->nodes[g->self].is.id,
                              a->is_for_witness, out);
@@ -179,28 +169,6 @@ bool guard_is_revoked(struct hs_guard *g, hs_ix master)
     const struct revocation *v = find(g, id);
     return v != NULL && hs_lease_revoker_may_order(&v->revoker, (hs_mono){g->now}) &&
            replaceable(g, id) != HS_NIL;
-}
-
-bool guard_doubts_fence(const struct hs_guard *g, const struct node *master)
-{
-    uint32_t i = position(g, &master->is.id);
-    return i < g->revocations_n && master->agent.state.refuses_guards &&
-           g->revocations[i].tested != FENCE_REFUSES;
-}
-
-/* A flush removes the fence, and an agent that is dead or stalled cannot restore it. A proxy also
- * accepts connections, but then the fence keeps the master from answering. */
-enum hs_guard_hold guard_prove_fence(const struct promotion *p)
-{
-    const struct hs_guard *g = p->g;
-    uint32_t i = position(g, &p->master->is.id);
-    if (p->is_forecast || p->master->suspect.state != SUSPECT_REVOKED || i == g->revocations_n)
-        return HS_GUARD_FREE;
-    const struct revocation *v = &g->revocations[i];
-    if (p->master->suspect.fenced_offset >= 0 && guard_doubts_fence(g, p->master))
-        return v->tested == FENCE_ACCEPTS ? HS_GUARD_IS_ALIVE : HS_GUARD_LATE;
-    return hs_lease_revoker_is_cut_off(&v->revoker, &p->replica->agent.id) ? HS_GUARD_NO_ROUTE
-                                                                           : HS_GUARD_FREE;
 }
 
 void guard_revocation_order(struct hs_guard *g)

@@ -1,0 +1,29 @@
+/* proof_fence.c - the proof that a master whose lease is revoked can be replaced by force.
+ *
+ * Its port must refuse new connections, and the replica's agent must not report that its host is
+ * cut off from the voters. revocation.c gathers this evidence.
+ */
+#include "proofs.h"
+#include "revocation.h"
+
+bool guard_doubts_fence(const struct hs_guard *g, const struct node *master)
+{
+    uint32_t i = revocation_position(g, &master->is.id);
+    return i < g->revocations_n && master->agent.state.refuses_guards &&
+           g->revocations[i].tested != FENCE_REFUSES;
+}
+
+/* A flush removes the fence, and an agent that is dead or stalled cannot restore it. A proxy also
+ * accepts connections, but then the fence keeps the master from answering. */
+enum hs_guard_hold guard_prove_fence(const struct promotion *p)
+{
+    const struct hs_guard *g = p->g;
+    uint32_t i = revocation_position(g, &p->master->is.id);
+    if (p->is_forecast || p->master->suspect.state != SUSPECT_REVOKED || i == g->revocations_n)
+        return HS_GUARD_FREE;
+    const struct revocation *v = &g->revocations[i];
+    if (p->master->suspect.fenced_offset >= 0 && guard_doubts_fence(g, p->master))
+        return v->tested == FENCE_ACCEPTS ? HS_GUARD_IS_ALIVE : HS_GUARD_LATE;
+    return hs_lease_revoker_is_cut_off(&v->revoker, &p->replica->agent.id) ? HS_GUARD_NO_ROUTE
+                                                                           : HS_GUARD_FREE;
+}
