@@ -139,8 +139,11 @@ class Proofs(Claims):
                           guard_conf={"guard-restart-grace": 60000}).start()
         master, replica = cluster.shard(0)
         master.configure("repl-diskless-sync-delay", 30)
+        master.fill(cluster.key(0))
+        cluster.wait_streaming()
         self.held(cluster, master, "restart-grace", "gone")
         master.nodes_conf.unlink()
+        master.conf["key-load-delay"] = 1000  # a loading server does not tell its ID
         master.start()
         cluster.wait(lambda: replica.me().slots, 10, "the replica is promoted")
 

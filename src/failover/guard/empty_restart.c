@@ -33,6 +33,12 @@ void guard_suspect_restart(struct hs_guard *g, hs_ix ix)
         n->suspect.began_at = n->suspect.outage_at = n->master.closed_at;
 }
 
+/* A full or partial sync gives the replica the replication ID of the new process. */
+static bool has_other_history(const struct hs_guard_info *m, const struct hs_guard_info *r)
+{
+    return m->history != 0 && r->history != 0 && m->history != r->history;
+}
+
 /* Redis 7 and Valkey restore the offset from a snapshot. A snapshot with more keys than the
  * replica has is left alone, because it may be a backup that an operator is restoring. */
 static bool has_more_data(const struct hs_guard_info *m, const struct hs_guard_info *r)

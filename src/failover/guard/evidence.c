@@ -62,13 +62,14 @@ static uint8_t count(uint8_t n)
     return (uint8_t)(n + (n < GUARD_ATTEMPTS));
 }
 
-/* What passed for a sign of life since the idle connection closed came from the other node. Only
- * INFO follows a check of the node ID. */
+/* What passed for a sign of life since the idle connection closed came from the other node, unless
+ * the node ID was checked. Even INFO may be unchecked: a loading server refuses CLUSTER NODES. */
 static void on_displaced(struct hs_guard *g, hs_ix ix)
 {
     struct node *n = &g->nodes[ix];
     n->suspect.is_displaced = true;
-    if (n->master.closed_at == NEVER || n->report.info_at - n->master.closed_at >= IN_FLIGHT_MS)
+    int64_t seen_at = n->report.listing_at != NEVER ? n->report.listing_at : n->report.info_at;
+    if (n->master.closed_at == NEVER || seen_at - n->master.closed_at >= IN_FLIGHT_MS)
         return;
     n->master.is_idle_closed = true;
     n->alive_at = sooner(n->alive_at, n->master.closed_at);

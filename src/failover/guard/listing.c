@@ -19,6 +19,7 @@ void guard_record_listing(struct hs_guard *g, struct node *n, const struct hs_gu
     struct hs_guard_listing old = n->report.listing;
     n->report.listing = *l;
     n->report.listing_at = g->now;
+    n->report.listed_history = n->report.info.history;
     if (l->has_open_slots)
         n->master.migrating_at = g->now;
     for (uint32_t i = 0; i < l->doubts_n; i++) {

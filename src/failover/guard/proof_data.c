@@ -8,7 +8,7 @@
 
 enum {
     STEADY_MS = 5,        /* several turns of the replica's event loop, each of which would read */
-    CATCH_UP_MS = 1000,   /* clients that the fence exempts could keep a replica busy for ever */
+    CATCH_UP_MS = 1000,   /* clients of a Unix socket could keep a replica busy for ever */
     DELETE_BYTES_MIN = 7, /* of one key in the replication stream */
 };
 
@@ -67,13 +67,19 @@ static bool has_fresh_report(const struct node *master, const struct node *r)
            r->report.info_at >= later(master->suspect.began_at, r->returned_at);
 }
 
+static bool has_copied_other_node(const struct node *master, const struct node *r)
+{
+    const struct report *m = &master->report;
+    return r->report.info.history != (m->listing_at != NEVER ? m->listed_history : m->info.history);
+}
+
 static bool has_no_copy(const struct node *master, const struct node *r)
 {
     const struct hs_guard_info *i = &r->report.info;
     if (is_predecessor(r) && is_restarted(master))
         return !guard_has_lost_data(master, r);
-    if (master->suspect.is_displaced && has_other_history(&master->report.info, i))
-        return true; /* it has copied the other node */
+    if (master->suspect.is_displaced && has_copied_other_node(master, r))
+        return true;
     return (stores_nothing(r) && !stores_nothing(master)) ||
            (!i->link_up && (!i->was_synced || !r->replica.has_copy)) ||
            (!i->is_syncing && was_emptied(master, r));

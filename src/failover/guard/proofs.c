@@ -37,8 +37,8 @@ static enum hs_guard_hold prove_no_operation(const struct promotion *p)
     const struct node *m = p->master;
     bool is_migrating =
         m->report.listing.has_open_slots || p->g->now - m->master.migrating_at < MIGRATION_MS;
-    /* A rescue that evicts keys may save fewer than it hides. */
-    bool is_worth_it = guard_is_rescue(p) && guard_has_memory(p);
+    /* A rescue may hide as many keys as it saves, so it must have no other price. */
+    bool is_worth_it = guard_is_rescue(p) && guard_judge_fitness(p) == HS_GUARD_FREE;
     if (!is_migrating || is_worth_it || p->replica->report.info.knows_migrations)
         return HS_GUARD_FREE;
     return HS_GUARD_MIGRATING;

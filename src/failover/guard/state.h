@@ -88,10 +88,11 @@ struct report {
     int64_t settings_at;
     struct hs_guard_listing listing;
     int64_t listing_at;
-    bool is_unfit;      /* its last reply was an error such as BUSY */
-    bool is_denied;     /* it refuses INFO */
-    int64_t downs;      /* its count of CLUSTERDOWN replies, or -1 */
-    int64_t refused_at; /* when that count last grew */
+    uint64_t listed_history; /* its replication ID when a listing last confirmed its node ID */
+    bool is_unfit;           /* its last reply was an error such as BUSY */
+    bool is_denied;          /* it refuses INFO */
+    int64_t downs;           /* its count of CLUSTERDOWN replies, or -1 */
+    int64_t refused_at;      /* when that count last grew */
 };
 
 /* Valid while the node is a replica. */
@@ -319,12 +320,6 @@ static inline bool guard_is_answering_spare(const struct node *n)
 static inline bool is_predecessor(const struct node *replica)
 {
     return replica->replica.was_master && !replica->replica.has_copy;
-}
-
-/* A full or partial sync gives the replica the replication ID of its source. */
-static inline bool has_other_history(const struct hs_guard_info *m, const struct hs_guard_info *r)
-{
-    return m->history != 0 && r->history != 0 && m->history != r->history;
 }
 
 /* Such a master may still accept connections, or even answer. */

@@ -343,7 +343,7 @@ START_TEST(a_rescue_prefers_the_replica_that_can_stand_in)
 }
 END_TEST
 
-START_TEST(a_rescue_breaks_a_migration_only_if_it_keeps_all_keys)
+START_TEST(a_rescue_breaks_a_migration_only_with_a_fit_replica)
 {
     start(1);
     w.servers[0].is_migrating = true;
@@ -372,7 +372,8 @@ START_TEST(the_grace_waits_only_for_a_master_that_can_return_with_its_data)
 }
 END_TEST
 
-/* The other node's ports may pass for the master's (1), and the replica may have copied it (2). */
+/* The other node's ports may pass for the master's (1), and the replica may have copied it (2).
+ * While that node loads, its INFO passes for the master's too (3). */
 START_TEST(another_node_at_the_address_ends_the_grace)
 {
     start_with_grace(1, 10000);
@@ -381,6 +382,16 @@ START_TEST(another_node_at_the_address_ends_the_grace)
     for (int i = 0; i < 3 && _i == 1; i++) {
         world_hear(&w, i, 0, (struct hs_guard_event){.type = HS_GUARD_EV_STANDS}, 0);
         world_hear(&w, i, 0, (struct hs_guard_event){.type = HS_GUARD_EV_LOST}, 1);
+    }
+    if (_i == 3) {
+        w.lists = false;
+        w.servers[0].keys *= 2;
+        w.servers[0].up = true;
+        w.servers[0].run++;
+        world_run(&w, 2500);
+        w.servers[0].up = false;
+        for (int i = 0; i < 3; i++)
+            world_hear(&w, i, 0, (struct hs_guard_event){.type = HS_GUARD_EV_LOST}, 10);
     }
     w.servers[3].copied += _i == 2;
     w.servers[0].is_displaced = true;
@@ -496,13 +507,13 @@ int main(void)
     tcase_add_test(t, a_replica_that_returned_a_moment_ago_is_asked);
     tcase_add_loop_test(t, a_master_that_may_return_is_not_replaced_by_a_smaller_replica, 0,
                         sizeof(rooms) / sizeof(rooms[0]));
-    tcase_add_loop_test(t, another_node_at_the_address_ends_the_grace, 0, 3);
+    tcase_add_loop_test(t, another_node_at_the_address_ends_the_grace, 0, 4);
     tcase_add_test(t, another_node_at_the_address_of_a_running_master_proves_nothing);
     tcase_add_test(t, each_reason_of_a_hold_is_reported_once);
     tcase_add_loop_test(t, a_predecessor_saves_the_data_that_its_successor_lost, 0,
                         SUCCESSOR_CASES);
     tcase_add_loop_test(t, a_rescue_prefers_the_replica_that_can_stand_in, 0, 2);
-    tcase_add_loop_test(t, a_rescue_breaks_a_migration_only_if_it_keeps_all_keys, 0, 2);
+    tcase_add_loop_test(t, a_rescue_breaks_a_migration_only_with_a_fit_replica, 0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
