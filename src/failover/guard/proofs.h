@@ -14,7 +14,7 @@ struct promotion {
 /* HS_GUARD_FREE if every proof is given, or else the reason for the first that is missing. */
 enum hs_guard_hold guard_prove(const struct promotion *p);
 
-enum hs_guard_hold guard_prove_fence(const struct promotion *p); /* revocation.c */
+enum hs_guard_hold guard_prove_fence(const struct promotion *p);
 enum hs_guard_hold guard_prove_data(const struct promotion *p);
 enum hs_guard_hold guard_prove_stand_in(const struct promotion *p);
 enum hs_guard_hold guard_prove_election(const struct promotion *p);

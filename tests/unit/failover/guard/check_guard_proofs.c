@@ -1,31 +1,5 @@
 /* check_guard_proofs.c - a promotion needs every proof. */
-#include "guard_world.h"
-#include "guard_world_int.h"
-#include "hs_test.h"
-
-static struct world w;
-
-/* Three masters; 3, 4, 5 are their first replicas, and 6, 7, 8 the second ones. */
-static void start(int replicas_n)
-{
-    world_init(&w, 1, 3, replicas_n, 3);
-    w.monitors = w.lists = true;
-    w.delay_max = 2;
-    world_run(&w, 5000);
-}
-
-/* Kills the first master, unless it is dead. HS_GUARD_FREE: it must be replaced. */
-static void expect(enum hs_guard_hold why)
-{
-    if (w.servers[0].up)
-        world_kill(&w, 0);
-    world_run(&w, 3000);
-    ck_assert_str_eq(w.broken, "");
-    ck_assert_int_eq(w.orders, why == HS_GUARD_FREE);
-    if (why != HS_GUARD_FREE)
-        ck_assert_str_eq(hs_guard_hold_name(w.hold), hs_guard_hold_name(why));
-    world_fini(&w);
-}
+#include "proofs_fixture.h"
 
 /* ---- the replica has the data ---- */
 
@@ -111,15 +85,6 @@ START_TEST(a_replica_that_only_guards_cannot_reach_may_have_confirmed_more)
 END_TEST
 
 /* ---- the replica can stand in ---- */
-
-#define LRU(used, max) \
-    { \
-        .memory = (used), .memory_max = (max), .evicts = true, .policy = 1 \
-    }
-#define KEEP(used, max) \
-    { \
-        .memory = (used), .memory_max = (max) \
-    }
 
 static const struct {
     struct hs_guard_health master, replica;
@@ -310,170 +275,6 @@ START_TEST(a_migration_holds_unless_the_replica_knows_of_it)
 }
 END_TEST
 
-/* ---- restarts ---- */
-
-START_TEST(an_unfit_replica_is_promoted_only_to_save_most_of_the_data)
-{
-    start(1);
-    w.servers[3].health = (struct hs_guard_health)KEEP(200, 100);
-    w.servers[0].snapshot_keys = _i ? 499 : 500;
-    world_restart(&w, 0, 300, false);
-    expect(_i ? HS_GUARD_FREE : HS_GUARD_NO_MEMORY);
-}
-END_TEST
-
-static void start_with_grace(int replicas_n, uint32_t grace_ms)
-{
-    start(replicas_n);
-    w.conf.restart_grace_ms = grace_ms;
-    for (int i = 0; i < 3; i++)
-        world_start_guard(&w, i);
-    world_run(&w, 5000);
-}
-
-START_TEST(a_rescue_prefers_the_replica_that_can_stand_in)
-{
-    start_with_grace(2, 4000);
-    w.servers[_i ? 6 : 3].health = (struct hs_guard_health)KEEP(200, 100);
-    world_run(&w, 5000);
-    world_restart(&w, 0, 300, false);
-    world_run(&w, 3000);
-    ck_assert_int_eq(world_owner(&w, 0), _i ? 3 : 6);
-    world_fini(&w);
-}
-END_TEST
-
-START_TEST(a_rescue_breaks_a_migration_only_with_a_fit_replica)
-{
-    start(1);
-    w.servers[0].is_migrating = true;
-    w.servers[3].health = (struct hs_guard_health)LRU(200, _i ? 150 : 0);
-    world_run(&w, 3000);
-    world_restart(&w, 0, 300, false);
-    expect(_i ? HS_GUARD_MIGRATING : HS_GUARD_FREE);
-}
-END_TEST
-
-enum { RETURNS, RETURNS_EMPTY, STAYS_AWAY, IS_VOLATILE, GRACE_CASES };
-
-START_TEST(the_grace_waits_only_for_a_master_that_can_return_with_its_data)
-{
-    static const int64_t ordered_after_ms[GRACE_CASES] = {0, 1000, 4000, 0};
-    start_with_grace(1, 4000);
-    w.servers[0].health.is_volatile = _i == IS_VOLATILE;
-    world_run(&w, 3000);
-    world_restart(&w, 0, _i <= RETURNS_EMPTY ? 1000 : 60000, _i == RETURNS);
-    world_run(&w, 10000);
-    ck_assert_int_eq(w.replaced, _i != RETURNS);
-    ck_assert_int_ge(w.slowest, ordered_after_ms[_i]);
-    ck_assert_int_le(w.slowest, ordered_after_ms[_i] + 200);
-    ck_assert_str_eq(w.broken, "");
-    world_fini(&w);
-}
-END_TEST
-
-/* The other node's ports may pass for the master's (1), and the replica may have copied it (2).
- * While that node loads, its INFO passes for the master's too (3). */
-START_TEST(another_node_at_the_address_ends_the_grace)
-{
-    start_with_grace(1, 10000);
-    world_kill(&w, 0);
-    world_run(&w, 500);
-    for (int i = 0; i < 3 && _i == 1; i++) {
-        world_hear(&w, i, 0, (struct hs_guard_event){.type = HS_GUARD_EV_STANDS}, 0);
-        world_hear(&w, i, 0, (struct hs_guard_event){.type = HS_GUARD_EV_LOST}, 1);
-    }
-    if (_i == 3) {
-        w.lists = false;
-        w.servers[0].keys *= 2;
-        w.servers[0].up = true;
-        w.servers[0].run++;
-        world_run(&w, 2500);
-        w.servers[0].up = false;
-        for (int i = 0; i < 3; i++)
-            world_hear(&w, i, 0, (struct hs_guard_event){.type = HS_GUARD_EV_LOST}, 10);
-    }
-    w.servers[3].copied += _i == 2;
-    w.servers[0].is_displaced = true;
-    expect(_i == 2 ? HS_GUARD_NO_DATA : HS_GUARD_FREE);
-}
-END_TEST
-
-START_TEST(another_node_at_the_address_of_a_running_master_proves_nothing)
-{
-    start(1);
-    w.servers[0].rejects = w.servers[0].is_displaced = true;
-    world_run(&w, 10000);
-    ck_assert_int_eq(w.died, 0);
-    world_fini(&w);
-}
-END_TEST
-
-START_TEST(each_reason_of_a_hold_is_reported_once)
-{
-    start(1);
-    w.servers[0].is_migrating = true;
-    world_run(&w, 3000);
-    world_kill(&w, 0);
-    for (int i = 0; i < 6; i++) {
-        w.servers[1].health.has_disk_error = i % 2;
-        world_run(&w, 1000);
-    }
-    ck_assert_int_eq(w.held, 2 * 3);
-    world_fini(&w);
-}
-END_TEST
-
-enum { FALLS_BACK, KEEPS_ALL, HAD_DELETED_ALL, FALLS_BACK_LATER, SUCCESSOR_CASES };
-
-/* The old master is back with its data and waits for a full sync when its successor restarts. */
-START_TEST(a_predecessor_saves_the_data_that_its_successor_lost)
-{
-    start(1);
-    world_kill(&w, 0);
-    world_run(&w, _i == FALLS_BACK_LATER ? 200000 : 6000);
-    world_start(&w, 0, true);
-    w.servers[0].synced = false;
-    w.servers[3].snapshot_keys = _i == HAD_DELETED_ALL ? 0 : 100;
-    if (_i == HAD_DELETED_ALL)
-        w.servers[3].keys = 0;
-    world_run(&w, 4000);
-    world_restart(&w, 3, 500, _i == KEEPS_ALL);
-    world_run(&w, 3000);
-    ck_assert_int_eq(world_owner(&w, 0), _i == FALLS_BACK ? 0 : 3);
-    ck_assert_str_eq(w.broken, "");
-    world_fini(&w);
-}
-END_TEST
-
-START_TEST(one_guard_without_a_grace_does_not_cancel_it)
-{
-    start(1);
-    w.conf.restart_grace_ms = 4000;
-    for (int i = 0; i < 3; i++)
-        if (i != _i)
-            world_start_guard(&w, i);
-    world_run(&w, 5000);
-    world_kill(&w, 0);
-    world_run(&w, 3900);
-    ck_assert_int_eq(w.orders, 0);
-    expect(HS_GUARD_FREE);
-}
-END_TEST
-
-START_TEST(a_survivor_that_nobody_will_promote_is_named)
-{
-    start(1);
-    w.servers[3].synced = _i;
-    w.servers[1].is_busy = true;
-    world_kill(&w, 0);
-    world_run(&w, 5000);
-    ck_assert_uint_eq(hs_guard_survivor(w.guards[0].g, 0), _i ? HS_NIL : 3);
-    ck_assert_int_eq(w.stranded, _i ? 0 : 3);
-    world_fini(&w);
-}
-END_TEST
-
 int main(void)
 {
     Suite *s = suite_create("guard proofs");
@@ -499,21 +300,9 @@ int main(void)
     tcase_add_loop_test(t, restarted_guards_know_of_recent_elections, 0, 2);
     tcase_add_test(t, a_lost_election_is_repeated_when_the_servers_have_marked_the_master);
     tcase_add_loop_test(t, a_migration_holds_unless_the_replica_knows_of_it, 0, 2);
-    tcase_add_loop_test(t, the_grace_waits_only_for_a_master_that_can_return_with_its_data, 0,
-                        GRACE_CASES);
-    tcase_add_loop_test(t, one_guard_without_a_grace_does_not_cancel_it, 0, 3);
-    tcase_add_loop_test(t, a_survivor_that_nobody_will_promote_is_named, 0, 2);
-    tcase_add_loop_test(t, an_unfit_replica_is_promoted_only_to_save_most_of_the_data, 0, 2);
     tcase_add_test(t, a_replica_that_returned_a_moment_ago_is_asked);
     tcase_add_loop_test(t, a_master_that_may_return_is_not_replaced_by_a_smaller_replica, 0,
                         sizeof(rooms) / sizeof(rooms[0]));
-    tcase_add_loop_test(t, another_node_at_the_address_ends_the_grace, 0, 4);
-    tcase_add_test(t, another_node_at_the_address_of_a_running_master_proves_nothing);
-    tcase_add_test(t, each_reason_of_a_hold_is_reported_once);
-    tcase_add_loop_test(t, a_predecessor_saves_the_data_that_its_successor_lost, 0,
-                        SUCCESSOR_CASES);
-    tcase_add_loop_test(t, a_rescue_prefers_the_replica_that_can_stand_in, 0, 2);
-    tcase_add_loop_test(t, a_rescue_breaks_a_migration_only_with_a_fit_replica, 0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -1,5 +1,4 @@
-/* check_guard_switchover.c - a living master changes places with a replica that has all it has,
- * or nobody is told and it is said why. */
+/* check_guard_switchover.c - a master hands over to a replica in sync, or a hold says why not. */
 #include "guard_world.h"
 #include "hs_test.h"
 
