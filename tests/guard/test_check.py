@@ -33,10 +33,16 @@ class Check(guarded.Case):
                           guard_conf={"guard-auth-user": "guard", "guard-auth-pass": "pw"},
                           mode="member").start()
         cluster.wait_check(r"\+config\|get", "ok, but")
+
+        def refusals(servers):
+            return [int(s.fields("errorstats")["errorstat_NOPERM"].removeprefix("count="))
+                    for s in servers]
+
+        # The masters also got a CLUSTER NODES with each attempt to join.
+        after_join = refusals(cluster.masters)
         cluster.settle(5)
-        for server in cluster.servers:  # CONFIG GET, CLUSTER NODES, and the same by join
-            refused = server.fields("errorstats")["errorstat_NOPERM"]
-            self.assertLessEqual(int(refused.removeprefix("count=")), 3 * len(cluster.guards))
+        self.assertEqual(refusals(cluster.masters), after_join)
+        self.assertLessEqual(max(refusals(cluster.replicas)), 2 * len(cluster.guards))
         cluster.masters[0].die()
         cluster.wait(lambda: cluster.replicas[0].fields()["role"] == "master" and cluster.told(),
                      cluster.at_once_s(), "a guard promotes the replica")
