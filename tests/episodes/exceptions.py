@@ -12,10 +12,12 @@ def covering(kind: str, episode: Episode, setup: Setup, guarded: Figures, contro
     """Describes the exception that covers a finding of that kind, or returns an empty string."""
     if kind in ("outage", "copies") and guarded.has_rescue and control.keys_lost == KEYS:
         return "the guards acted to save the data of a master that restarted empty"
+    if kind in ("outage", "copies") and control.keys_lost == KEYS and loses_successor(episode):
+        return "the successor of a master that restarted empty stopped too"
     if not int(str(setup.guard_conf.get("guard-restart-grace", 0))):
         if kind == "writes" and is_restarted(episode):
             return "the restarted master had writes that no replica had"
-        if kind in ("outage", "copies") and is_restarted(episode, loses_successor=True):
+        if kind in ("outage", "copies") and is_restarted(episode) and loses_successor(episode):
             return "a restart became a failover, and the successor stopped"
     if kind in ("late", "writes") and loses_rules_without_agent(episode):
         return "the fence's rules were removed while no agent could restore them"
@@ -24,13 +26,18 @@ def covering(kind: str, episode: Episode, setup: Setup, guarded: Figures, contro
     return ""
 
 
-def is_restarted(episode: Episode, loses_successor: bool = False) -> bool:
+def is_restarted(episode: Episode) -> bool:
     """Whether s0 stops, and comes back with its data."""
     return episode.settings.persistence != "none" and any(
         fault.stops("s0") and fault.seconds != AWAY and fault.variant != "without-data"
-        and (not loses_successor or any(f.stops("s3", "s6") and f.at > fault.at
-                                        for f in episode.faults))
         for fault in episode.faults)
+
+
+def loses_successor(episode: Episode) -> bool:
+    """Whether s0 stops and comes back, and one of its replicas stops later."""
+    return any(first.stops("s0") and first.seconds != AWAY
+               and second.stops("s3", "s6") and second.at > first.at
+               for first in episode.faults for second in episode.faults)
 
 
 def loses_rules_without_agent(episode: Episode) -> bool:

@@ -140,6 +140,13 @@ class Judging(unittest.TestCase):
         self.expect(Verdict.WORSE, slow)
         self.expect(Verdict.WORSE, slow._replace(has_rescue=False), wiped)
 
+    def test_a_second_outage_is_accepted_only_against_a_total_loss(self):
+        both = STALL._replace(faults=(Fault("restart", "s0", 1, variant="without-data"),
+                                      Fault("crash", "s3", 1, at=2)))
+        slow = figures(Shard(outage_s=9))
+        self.expect(Verdict.EXCEPTION, slow, figures(keys_lost=episode.KEYS), played=both)
+        self.expect(Verdict.WORSE, slow, played=both)
+
     def test_the_exceptions_of_restarts_end_with_the_grace_period(self):
         restart, crash = Fault("restart", "s0", 1), Fault("crash", "s3", AWAY, at=2)
         both, patient = STALL._replace(faults=(restart, crash)), SETUP._replace(
