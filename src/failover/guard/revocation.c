@@ -6,9 +6,8 @@
 
 enum {
     POLL_MS = 100,
-    SWITCH_MS = 500,  /* after the expiry, and between two guards: time for a quorum or a switch */
     VOID_REPLIES = 3, /* two replies may answer older requests */
-    ROOM = HS_LEASE_GRANTORS_MAX + GUARD_FAILOVER_ROOM,
+    ROOM = HS_LEASE_GRANTORS_MAX + 2 + GUARD_FAILOVER_ROOM,
 };
 
 static struct revocation *find(struct hs_guard *g, const struct hs_node_id *master)
@@ -33,15 +32,15 @@ static void start(struct hs_guard *g, const struct hs_lease_armed *lease)
     uint32_t i = revocation_position(g, lease->server);
     if (master == HS_NIL || i == HS_LEASE_PROMISES_MAX)
         return;
-    struct hs_lease_revoker *r = &g->revocations[i].revoker;
-    if (i == g->revocations_n)
-        r->state = HS_LEASE_REVOKER_DONE;
-    if (!hs_lease_revoker_start(r, lease, g->run, ++g->attempts_n,
-                                guard_protect_ms(g, &g->nodes[master]), (hs_mono){g->now}))
-        return;
-    g->revocations_n += i == g->revocations_n;
-    g->revocations[i].tested = FENCE_UNTESTED;
-    g->revocations[i].switch_at = g->now + SWITCH_MS * (1 + (int64_t)guard_rank(g));
+    struct revocation *v = &g->revocations[i];
+    if (i == g->revocations_n) {
+        *v = (struct revocation){.revoker.server = *lease->server};
+        g->revocations_n++;
+        handover_postpone(g, v);
+    }
+    if (hs_lease_revoker_start(&v->revoker, lease, g->run, ++g->attempts_n,
+                               guard_protect_ms(g, &g->nodes[master]), (hs_mono){g->now}))
+        handover_postpone(g, v);
 }
 
 static void look_for_expiry(struct hs_guard *g)
@@ -96,29 +95,6 @@ static void await_void(struct hs_guard *g, struct revocation *v)
     guard_act(g, HS_GUARD_ACT_INFO, replica);
 }
 
-/* Without a revocation quorum, the port would stay closed until the fence times out. A master that
- * still answers can hand over by itself, which needs no promise and loses no write. */
-static void fall_back_on_switchover(struct hs_guard *g, struct revocation *v, hs_ix master)
-{
-    const struct node *m = &g->nodes[master];
-    enum hs_guard_hold why;
-    if (g->now < v->switch_at || !m->agent.state.refuses_guards || m->contact != CONTACT_UP ||
-        g->switchover.state != SWITCHOVER_IDLE)
-        return;
-    if (v->tested != FENCE_REFUSES || g->now - m->answered_at > POLL_MS) {
-        v->switch_at = g->now + POLL_MS / 2;
-        v->tested = FENCE_UNTESTED;
-        guard_act(g, HS_GUARD_ACT_TRY, master);
-        guard_act(g, HS_GUARD_ACT_PING, master);
-    } else if (hs_guard_candidate(g, master, &why) != HS_NIL) {
-        v->switch_at = INT64_MAX;
-        guard_switchover_event(
-            g, &(struct hs_guard_event){.type = HS_GUARD_EV_SWITCH, .id = &m->is.id});
-        g->switchover.is_unasked = true;
-    }
-    wake_at(g, v->switch_at > g->now ? v->switch_at : g->now + POLL_MS);
-}
-
 static void step(struct hs_guard *g, struct revocation *v, hs_ix master)
 {
     struct hs_lease_revoker *r = &v->revoker;
@@ -128,11 +104,12 @@ static void step(struct hs_guard *g, struct revocation *v, hs_ix master)
         ask(g, r, master, (uint32_t)__builtin_ctz(set));
     if (r->state == HS_LEASE_REVOKER_ORDERED)
         await_void(g, v);
-    if (r->state == HS_LEASE_REVOKER_ASKING)
-        fall_back_on_switchover(g, v, master);
+    if (replaceable(g, &r->server) != HS_NIL)
+        handover_step(g, v, master);
     if (guard_is_revoked(g, master))
         guard_suspect(g, master);
-    wake_at(g, r->due_at);
+    if (r->state != HS_LEASE_REVOKER_DONE)
+        wake_at(g, r->due_at);
 }
 
 /* A revocation that is dropped early keeps its promises, which is the safe side. */
@@ -144,7 +121,8 @@ void guard_revocations_step(struct hs_guard *g)
     for (uint32_t i = 0; i < g->revocations_n;) {
         struct revocation *v = &g->revocations[i];
         hs_ix master = hs_guard_find(g, &v->revoker.server);
-        if (master == HS_NIL || g->self == HS_NIL || v->revoker.state == HS_LEASE_REVOKER_DONE) {
+        if (master == HS_NIL || g->self == HS_NIL ||
+            (v->revoker.state == HS_LEASE_REVOKER_DONE && !handover_is_possible(g, master))) {
             *v = g->revocations[--g->revocations_n];
             continue;
         }
@@ -208,7 +186,7 @@ void guard_revocation_event(struct hs_guard *g, const struct hs_guard_event *e)
         struct revocation *v = find(g, &g->nodes[e->node].is.id);
         /* A timeout may stem from a partition that has just healed, so it starts no switchover. */
         if (v != NULL &&
-            (e->tried != HS_GUARD_UNANSWERED || v->revoker.state != HS_LEASE_REVOKER_ASKING))
+            (e->tried != HS_GUARD_UNANSWERED || v->revoker.state == HS_LEASE_REVOKER_REVOKED))
             v->tested = e->tried == HS_GUARD_ACCEPTED ? FENCE_ACCEPTS : FENCE_REFUSES;
     }
     for (struct revocation *v = g->revocations; v < g->revocations + g->revocations_n; v++)

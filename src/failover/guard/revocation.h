@@ -1,4 +1,4 @@
-/* revocation.h - finds the revocation of a master's lease. */
+/* revocation.h - what the files about an expired lease share. */
 #ifndef HEARSAY_GUARD_REVOCATION_H
 #define HEARSAY_GUARD_REVOCATION_H
 
@@ -15,5 +15,14 @@ static inline uint32_t revocation_position(const struct hs_guard *g,
         i++;
     return i;
 }
+
+/* ---- handover.c ---- */
+
+/* Whether the master answers, and its lease has expired while the fence lasts long enough. */
+bool handover_is_possible(const struct hs_guard *g, hs_ix master);
+/* Forgets the last test of the port, and gives the revocation and the other guards time. */
+void handover_postpone(const struct hs_guard *g, struct revocation *v);
+/* Tests the port, or starts a switchover. Takes room for two actions. */
+void handover_step(struct hs_guard *g, struct revocation *v, hs_ix master);
 
 #endif

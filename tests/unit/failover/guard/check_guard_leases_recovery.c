@@ -65,6 +65,18 @@ START_TEST(a_master_hands_over_when_all_agents_of_its_shard_are_lost)
 }
 END_TEST
 
+START_TEST(a_master_hands_over_after_the_guards_have_missed_the_time_for_an_order)
+{
+    begin_leased(1);
+    hosts_kill(&w, 0);
+    for (int i = w.first_guard; i < w.hosts_n; i++)
+        w.hosts[i].stalled_until = w.now + 4000;
+    hosts_run(&w, 7000);
+    ck_assert(w.owners[0] == REPLICA && w.orders == 0);
+    end();
+}
+END_TEST
+
 START_TEST(a_master_that_is_only_cut_off_from_hearsay_does_not_hand_over)
 {
     begin_leased(1);
@@ -170,6 +182,7 @@ int main(void)
     tcase_add_test(t, an_agent_that_restarts_without_its_state_causes_no_failover);
     tcase_add_test(t, a_witness_names_the_lost_terms_after_all_guards_have_restarted);
     tcase_add_test(t, a_master_hands_over_when_all_agents_of_its_shard_are_lost);
+    tcase_add_test(t, a_master_hands_over_after_the_guards_have_missed_the_time_for_an_order);
     tcase_add_test(t, a_master_that_is_only_cut_off_from_hearsay_does_not_hand_over);
     tcase_add_test(t, a_master_that_answers_is_not_replaced_after_a_flush_without_an_agent);
     tcase_add_loop_test(t, a_replica_that_does_not_reach_the_voters_gets_no_order, 0, 2);
