@@ -114,6 +114,20 @@ class Outlives(Case):
         self.cluster.switch.heal(self.master.place)
         self.cluster.wait(lambda: self.agent.events("-agent-fenced"), "the port opens")
 
+    def test_a_server_with_the_same_port_is_not_taken_for_the_replaced_master(self):
+        self.begin()
+        self.master.place.run("ip", "address", "add", "10.0.0.200/24", "dev", "eth0")
+        other = lab.Server(0, self.master.place, self.master.port, {"bind": "10.0.0.200"})
+        self.addCleanup(lab.process.end, [other])
+        other.start()
+        self.cluster.switch.partition(self.master.place, self.cluster.near)
+        self.traffic.wait_promoted()
+        self.master.kill()
+        self.cluster.wait(lambda: "ignoring the server" in self.agent.log_text(), "the agent looks")
+        self.master.start()
+        time.sleep(4)  # a master accepts writes 2 s after its start
+        self.assertLess(self.traffic.outcome().overlap_s, 0)
+
     def test_a_clean_restart_of_a_host_without_guards_closes_nothing(self):
         self.begin()
         self.agent.stop()

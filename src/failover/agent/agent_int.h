@@ -51,6 +51,7 @@ struct server {
     /* An agent without a fence cannot see an earlier agent's. It connects only when that fence
      * would refuse it, because its first report makes the guards forget the lease. */
     int64_t connect_at;
+    struct hs_node_id saved_id; /* of the last lease in the state file, or zeros */
     struct worker observer;
     atomic_bool is_closing;  /* the lease has expired or is ending */
     atomic_bool wants_shard; /* CLUSTER NODES should be read again */

@@ -309,6 +309,7 @@ static void restore(struct holder *h)
     uint16_t port = h->server->port;
     bool has_terms = terms_file_read(h->path, &h->saved);
     uint32_t left_ms = fence != NULL ? fence_enforced_ms(fence, port) : 0;
+    h->server->saved_id = h->saved.server;
     if (has_terms && fence == NULL)
         h->server->connect_at = hs_clock().mono.ms + h->saved.terms.lease_ms + TICK_MAX_MS;
     h->has_orphan = left_ms == 0 && h->saved.is_open && h->server->agent->wants_leases;

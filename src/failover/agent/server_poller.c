@@ -5,6 +5,7 @@
  */
 #include "coverage.h"
 #include "process.h"
+#include "sockets.h"
 
 enum {
     ROLE_MS = 500,
@@ -204,10 +205,44 @@ static void describe(const struct observer *o)
                s->port);
 }
 
+/* Another server may have the same port on another address. Taking it for a new identity of this
+ * server would lift the fence. At start-up, the node ID of the state file decides between
+ * listeners, and rejects the only listener while a fence is in force. */
+static bool is_own_server(struct observer *o)
+{
+    struct session *s = &o->session;
+    bool is_first = s->known_ip[0] == '\0';
+    const struct hs_node_id *id = is_first ? &s->server->saved_id : &o->facts.id;
+    struct addresses strangers = s->strangers;
+    struct in6_addr address;
+    struct hs_reply r;
+    struct shard shard;
+    char other[HS_IP_LEN];
+    if (id->hex[0] == '\0' || strcmp(s->ip, s->known_ip) == 0 ||
+        !ip_parse(s->ip, strlen(s->ip), &address))
+        return true;
+    addresses_add(&strangers, &address);
+    if (is_first && !atomic_load(&s->server->is_closing) &&
+        sockets_listener(s->server->port, "", &strangers, other) != 0)
+        return true;
+    if (!session_log_in(s) || !SESSION_CALL(s, &r, "CLUSTER", "NODES") || is_busy(&r))
+        return false;
+    if (replies_shard(&r, &shard) && agent_is_same(&shard.self, id))
+        return true;
+    s->strangers = strangers;
+    if (!is_first)
+        hs_log(HS_LOG_WARNING,
+               "Agent: ignoring the server at %s port %u, which is not node %.*s. Restart the "
+               "agent if that server has replaced the node.",
+               s->ip, s->server->port, HS_ID_LEN, id->hex);
+    session_close(s);
+    return false;
+}
+
 static bool begin(struct observer *o)
 {
     struct facts *f = &o->facts;
-    if (!session_open(&o->session))
+    if (!session_open(&o->session) || !is_own_server(o))
         return false;
     f->state.run = 0; /* a process answers, and it may be a new one */
     f->pid = 0;
@@ -219,6 +254,8 @@ static bool begin(struct observer *o)
         return false;
     f->is_connected = true;
     o->session.problem[0] = '\0';
+    o->session.strangers.n = 0;
+    memcpy(o->session.known_ip, o->session.ip, HS_IP_LEN);
     publish(o);
     describe(o);
     return true;

@@ -68,7 +68,9 @@ bool session_open(struct session *s)
 {
     const struct hs_agent *a = s->server->agent;
     struct hs_reply reply;
-    int err = sockets_listener(s->server->port, s->ip);
+    int err = sockets_listener(s->server->port, s->known_ip, &s->strangers, s->ip);
+    if (err == -ECONNREFUSED && s->known_ip[0] == '\0')
+        s->strangers.n = 0; /* the state file may be outdated */
     if (err == -ECONNREFUSED)
         return session_complain(s, "is not running: nothing listens there in this network "
                                    "namespace");

@@ -12,6 +12,8 @@
 enum { SESSION_PROBLEM_LEN = 256 };
 
 struct session {
+    char known_ip[HS_IP_LEN];   /* where the server last answered; "" before that */
+    struct addresses strangers; /* where other servers with the same port have answered since */
     struct server *server;
     bool uses_tls;
     int64_t deadline;

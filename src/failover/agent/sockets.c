@@ -7,6 +7,7 @@
 #include <linux/inet_diag.h>
 #include <linux/sock_diag.h>
 #include <netinet/tcp.h>
+#include <string.h>
 
 enum {
     SENDING_STATES = 1U << TCP_ESTABLISHED | 1U << TCP_CLOSE_WAIT | 1U << TCP_FIN_WAIT1 |
@@ -156,8 +157,9 @@ uint32_t sockets_reset_waiting(const struct ports *ports,
 }
 
 struct choice {
-    bool is_made;
-    struct in6_addr address;
+    const struct addresses *ignored;
+    struct in6_addr preferred, address;
+    int rank; /* of `address`; 0: none */
 };
 
 static void choose_listener(const struct inet_diag_msg *s, void *choice)
@@ -168,17 +170,22 @@ static void choose_listener(const struct inet_diag_msg *s, void *choice)
         a = ip_from(AF_INET, &(uint32_t){htonl(INADDR_LOOPBACK)});
     else if (IN6_IS_ADDR_UNSPECIFIED(&a))
         a = in6addr_loopback;
-    if (!c->is_made || (ip_is_loopback(&a) && !ip_is_loopback(&c->address)))
-        *c = (struct choice){true, a};
+    int rank = IN6_ARE_ADDR_EQUAL(&a, &c->preferred) ? 3 : 1 + ip_is_loopback(&a);
+    if (rank <= c->rank || addresses_find(c->ignored, &a) != HS_NIL)
+        return;
+    c->rank = rank;
+    c->address = a;
 }
 
-int sockets_listener(uint16_t port, char ip[HS_IP_LEN])
+int sockets_listener(uint16_t port, const char *preferred, const struct addresses *ignored,
+                     char ip[HS_IP_LEN])
 {
-    struct choice c = {0};
+    struct choice c = {.ignored = ignored};
+    ip_parse(preferred, strlen(preferred), &c.preferred);
     int err = each_socket(port, 1U << TCP_LISTEN, (struct visitor){choose_listener, &c});
-    if (err == 0 && c.is_made)
+    if (err == 0 && c.rank > 0)
         ip_text(&c.address, ip);
-    return err != 0 || c.is_made ? err : -ECONNREFUSED;
+    return err != 0 || c.rank > 0 ? err : -ECONNREFUSED;
 }
 
 struct tally {

@@ -5,9 +5,10 @@
 
 #include "address.h"
 
-/* An address on which the port accepts connections, loopback if possible. 0, -ECONNREFUSED if
- * nothing listens, or another negative errno. */
-int sockets_listener(uint16_t port, char ip[HS_IP_LEN]);
+/* An address on which the port accepts connections, except those in `ignored`: `preferred` if
+ * possible, or else loopback. 0, -ECONNREFUSED if nothing listens, or another negative errno. */
+int sockets_listener(uint16_t port, const char *preferred, const struct addresses *ignored,
+                     char ip[HS_IP_LEN]);
 
 /* Whether the server's end of this connection is established here. One lookup in the kernel. */
 bool sockets_has(const struct connection *c);

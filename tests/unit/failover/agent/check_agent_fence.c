@@ -403,9 +403,9 @@ START_TEST(unacknowledged_bytes_are_counted_by_replica)
     char ip[HS_IP_LEN];
     struct backlog b;
     struct addresses replicas = {{at("127.0.0.2", 0).sin6_addr}, 1};
-    ck_assert_int_eq(sockets_listener(PORT, ip), 0);
+    ck_assert_int_eq(sockets_listener(PORT, "", &(struct addresses){0}, ip), 0);
     ck_assert_str_eq(ip, "::1");
-    ck_assert_int_eq(sockets_listener(1, ip), -ECONNREFUSED);
+    ck_assert_int_eq(sockets_listener(1, "", &(struct addresses){0}, ip), -ECONNREFUSED);
     dial("127.0.0.2", 0, TLS_PORT);
     int fd = accept(listeners[TLS_PORT], NULL, NULL);
     ck_assert_int_eq(sockets_backlog(&ports, &replicas, &b), 0);
