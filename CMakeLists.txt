@@ -89,11 +89,12 @@ hs_module(failover/agent USES base sync wire resp topo conf tls client published
           lease_io LIBS ${NFTNL_LIB} ${MNL_LIB})
 hs_module(failover/guard_io USES base sync wire resp topo conf tls client published events lease
           lease_io guard monitor)
-hs_module(api/dashboard USES base wire topo)
+hs_module(failover/health USES base wire topo conf lease guard monitor agent guard_io)
+hs_module(api/dashboard USES base wire topo lease guard monitor guard_io health)
 hs_module(api/commands USES base sync wire resp topo conf tls core published net owner events lease
-          lease_io guard monitor guard_io LIBS ${CRYPTO_LIB})
+          lease_io guard monitor agent guard_io health LIBS ${CRYPTO_LIB})
 hs_module(api/http USES base sync wire topo conf tls core published net owner events monitor agent
-          guard_io dashboard commands LIBS ${MICROHTTPD_LIB})
+          guard_io health dashboard commands LIBS ${MICROHTTPD_LIB})
 hs_module(sim USES base wire topo prefilter core)
 
 # The dashboard's sources become part of the program, so a change to them recompiles files.c.
@@ -120,11 +121,11 @@ endif()
 
 file(GLOB ctl_sources CONFIGURE_DEPENDS tools/hearsayctl/*.c)
 add_executable(hearsayctl ${ctl_sources})
-target_link_libraries(hearsayctl PRIVATE hs_client)
+target_link_libraries(hearsayctl PRIVATE hs_client hs_health)
 
 file(GLOB decode_sources CONFIGURE_DEPENDS tools/decode/*.c)
 add_executable(hearsay-decode ${decode_sources})
-target_link_libraries(hearsay-decode PRIVATE hs_wire hs_resp)
+target_link_libraries(hearsay-decode PRIVATE hs_base hs_wire hs_resp)
 
 file(GLOB sim_sources CONFIGURE_DEPENDS tools/sim/*.c)
 add_executable(hearsay-sim ${sim_sources})

@@ -1,8 +1,8 @@
 # Alerts for hearsay nodes. Run the commands in capitals with redis-cli against the node in the
 # alert. "docs" names a page of the manual. The rules select nodes by their metrics, so any job name
 # works. HearsayViewsDiffer expects one cluster per job, namespace and service.
-# An agent that monitors no cluster knows only guards and agents, so the rules about slots and views
-# leave it out.
+# The rules about health select codes of the node's own health report (docs/reference/health.md).
+# An agent that monitors no cluster knows only guards and agents, so HearsayViewsDiffer leaves it out.
 groups:
   - name: hearsay
     rules:
@@ -15,35 +15,59 @@ groups:
           runbook: "Read the end of its log. Exit code 2 means that the host refused a resource, and 3 is a bug to report."
           docs: "docs/guides/troubleshooting.md#start-up-errors"
       - alert: HearsayOwnerStandsStill
-        expr: hearsay_view_age_seconds > 5
+        expr: hearsay_problems{code="owner-stalled"} > 0
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: "The owner thread of {{ $labels.instance }} has been stalled for {{ $value }} s"
+          summary: "The owner thread of {{ $labels.instance }} is stalled"
           runbook: "Check the host's load and steal time, then restart the node."
           docs: "docs/guides/troubleshooting.md#runbook"
       - alert: HearsayClusterDown
-        expr: redis_cluster_state == 0 unless on (job, instance) (hearsay_agent_servers unless on (job, instance) hearsay_monitor_up)
+        expr: hearsay_health{verdict=~"down|unknown"} == 1
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "The cluster is down as seen from {{ $labels.instance }}"
           runbook: "GET /readyz gives the cause: unassigned slots, failed masters, an unreachable majority or a stale view."
           docs: "docs/guides/troubleshooting.md#failed-nodes"
-      - alert: HearsaySlotsFailed
-        expr: redis_cluster_slots_fail > 0
-        for: 30s
+      - alert: HearsayClientsRefused
+        expr: hearsay_problems{code=~"master-refuses|master-empty|master-stranded"} > 0
+        for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} slots belong to failed masters, as seen from {{ $labels.instance }}"
-          runbook: "Restart the master, or run CLUSTER FAILOVER FORCE on its replica (TAKEOVER if a majority of the masters is down)."
-          docs: "docs/guides/troubleshooting.md#failed-nodes"
-      - alert: HearsaySlotsUnassigned
-        expr: redis_cluster_slots_assigned < 16384 unless on (job, instance) (hearsay_agent_servers unless on (job, instance) hearsay_monitor_up)
+          summary: "{{ $value }} masters fail their clients ({{ $labels.code }}), as seen from {{ $labels.instance }}"
+          runbook: "Run hearsayctl status on that node. It gives the evidence and the remedy."
+          docs: "docs/reference/health.md#problems"
+      - alert: HearsayDegraded
+        expr: hearsay_problems{impact="impaired"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Only {{ $value }} of 16384 slots are assigned, as seen from {{ $labels.instance }}"
+          summary: "{{ $labels.instance }} reports the problem {{ $labels.code }}"
+          runbook: "Run hearsayctl status on that node. It gives the evidence and the remedy."
+          docs: "docs/reference/health.md#problems"
+      - alert: HearsayUnprotected
+        expr: hearsay_problems{impact="unprotected",code!~"guard-observes|guards-paused|no-candidate|no-quorum|guard-denied"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The guards could not fail over: {{ $labels.instance }} reports {{ $labels.code }}"
+          runbook: "Run hearsayctl status on that node. It gives the evidence and the remedy."
+          docs: "docs/reference/health.md#problems"
+      - alert: HearsaySlotsFailed
+        expr: hearsay_problems{code="master-failed"} > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} masters with slots have failed, as seen from {{ $labels.instance }}"
+          runbook: "Restart the master, or run CLUSTER FAILOVER FORCE on its replica (TAKEOVER if a majority of the masters is down)."
+          docs: "docs/guides/troubleshooting.md#failed-nodes"
+      - alert: HearsaySlotsUnassigned
+        expr: hearsay_problems{code="slots-unassigned"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Some slots are not assigned, as seen from {{ $labels.instance }}"
           runbook: "List the slots with redis-cli --cluster check, and assign them with redis-cli --cluster fix."
           docs: "docs/guides/troubleshooting.md#runbook"
       - alert: HearsayNodesSuspected
@@ -176,7 +200,7 @@ groups:
           runbook: "HEARSAY EVENTS LAST has +guard-held with the reason, or +guard-lost. Check whether the servers have replaced the master."
           docs: "docs/guides/failover-guards.md#hold-reasons"
       - alert: HearsayGuardNoCandidate
-        expr: hearsay_guard_shards_without_candidate > 0
+        expr: sum without (code, impact) (hearsay_problems{code=~"no-candidate|left-to-servers"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -184,7 +208,7 @@ groups:
           runbook: "HEARSAY GUARD CHECK lists them with the reason. The guards cannot fail over these shards."
           docs: "docs/guides/failover-guards.md#hold-reasons"
       - alert: HearsayMasterFenced
-        expr: hearsay_agent_masters_fenced > 0
+        expr: hearsay_problems{code="port-closed"} > 0
         labels: {severity: critical}
         annotations:
           summary: "The fence of {{ $labels.instance }} refuses the clients of {{ $value }} masters"
@@ -214,7 +238,7 @@ groups:
           runbook: "HEARSAY GUARD CHECK names the master. It is stalled, or a firewall or TLS setting blocks this guard."
           docs: "docs/guides/failover-guards.md#unreachable-masters"
       - alert: HearsayOneHostTooMany
-        expr: hearsay_shards_on_one_host > 0 or hearsay_masters_on_one_host > 0
+        expr: hearsay_problems{code="shared-host"} > 0
         for: 30m
         labels: {severity: warning}
         annotations:
@@ -222,7 +246,7 @@ groups:
           runbook: "HEARSAY GUARD CHECK lists them. Move masters with HEARSAY GUARD SWITCHOVER, and give each shard a replica on another host."
           docs: "docs/guides/maintenance.md#switchover"
       - alert: HearsayGuardsDisagree
-        expr: hearsay_guard_quorum == 0
+        expr: hearsay_problems{code="no-quorum"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -230,15 +254,15 @@ groups:
           runbook: "HEARSAY GUARD CHECK says how many answer. Start the missing guards, and give all the same requirepass. Until then failovers wait for the node timeout."
           docs: "docs/guides/failover-guards.md#when-guards-fail"
       - alert: HearsayGuardRights
-        expr: hearsay_guard_servers_denied > 0
+        expr: hearsay_problems{code="guard-denied"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} servers refuse the user of the guard {{ $labels.instance }}"
+          summary: "Servers refuse the user of the guard {{ $labels.instance }}"
           runbook: "Compare guard-auth-user and guard-auth-pass with ACL LIST on the servers. HEARSAY GUARD CHECK names the missing permissions."
           docs: "docs/guides/failover-guards.md#permissions"
       - alert: HearsaySlotsUnavailable
-        expr: hearsay_slots_unavailable > 0 and redis_cluster_state == 1
+        expr: hearsay_slots_unavailable > 0 and on (job, instance) hearsay_health{verdict="degraded"} == 1
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -246,7 +270,7 @@ groups:
           runbook: "The dashboard shows the masters that are crashed or suspected, and HEARSAY WHY <node> explains each."
           docs: "docs/guides/troubleshooting.md#failed-nodes"
       - alert: HearsayMonitorStale
-        expr: hearsay_monitor_up == 0
+        expr: hearsay_problems{code="view-stale"} > 0
         for: 30s
         labels: {severity: critical}
         annotations:

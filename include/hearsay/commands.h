@@ -14,6 +14,7 @@
 #include "hearsay/base.h"
 #include "hearsay/events.h"
 #include "hearsay/guard_io.h"
+#include "hearsay/health.h"
 #include "hearsay/monitor.h"
 #include "hearsay/net.h"
 #include "hearsay/owner.h"
@@ -34,6 +35,7 @@ struct hs_commands_conf {
     struct hs_tls *tls;           /* NULL without TLS */
     struct hs_events *watch;      /* what happens, and HEARSAY TOPOLOGY SINCE */
     struct hs_guard_io *guard_io; /* NULL: this is no guard */
+    struct hs_agent *agent;       /* NULL: this is no agent */
     hs_channel_witness *witness;  /* NULL: this is no agent */
     void *witness_ctx;
     /* CONFIG SET named files of TLS, and the view has them. On a reactor; NULL: nobody asks. */
@@ -81,36 +83,29 @@ void hs_commands_counters(struct hs_commands *a, uint64_t values[HS_COMMANDS_COU
 /* The name INFO has for it. */
 const char *hs_commands_counter_name(enum hs_commands_counter i);
 
-/* What this node knows about the cluster beyond the flags in its topology. HEARSAY WHY, the
- * dashboard and the metrics all use it, so that they agree. */
-struct hs_commands_evidence {
-    bool is_stale; /* the monitor has no current view: nothing may be reported as healthy */
-    struct hs_monitor_status monitor; /* zero without `monitor` */
+/* What this node knows at one moment, and the health model's report on it. */
+struct hs_commands_health {
+    const struct hs_published *cluster; /* the monitored cluster, or else the node's own */
+    struct hs_health_facts facts;
+    struct hs_health_report report;
+    /* What the facts point to; zero for a role that this node does not have. */
+    struct hs_monitor_status monitor;
+    struct hs_health_guard guard;
+    struct hs_health_agent agent;
+    struct hs_health_server *servers;
+    struct hs_health_member *members;
     struct hs_guard_io_crash crashes[HS_GUARD_IO_CRASHES_MAX];
-    uint32_t crashes_n;
+    struct hs_guard_io_order orders[HS_GUARD_IO_ORDERS_MAX];
+    struct hs_snapshot *monitored;
+    uint32_t reader;
 };
 
-/* monitor and probe may be NULL. Any thread. */
-void hs_commands_evidence(struct hs_monitor *monitor, struct hs_guard_io *guard_io,
-                          struct hs_commands_evidence *out);
-/* Unix ms of the first sign that the node's process exited; 0 if it is not known to have. */
-int64_t hs_commands_crashed_at(const struct hs_commands_evidence *e, const struct hs_node_id *id);
-
-/* The first that applies. */
-enum hs_commands_liveness {
-    HS_COMMANDS_NODE_FAIL,
-    HS_COMMANDS_NODE_PFAIL,
-    HS_COMMANDS_NODE_CRASHED,      /* this guard saw its process exit */
-    HS_COMMANDS_NODE_UNKNOWN,      /* the view is stale */
-    HS_COMMANDS_NODE_DISCONNECTED, /* the monitored servers have no link to it */
-    HS_COMMANDS_NODE_OK,
-    HS_COMMANDS_LIVENESSES,
-};
-enum hs_commands_liveness hs_commands_liveness(const struct hs_commands_evidence *e,
-                                               const struct hs_topo *t,
-                                               const struct hs_topo_node *n);
-/* "fail", "pfail", "crashed", "unknown", "disconnected", "ok". */
-const char *hs_commands_liveness_name(enum hs_commands_liveness l);
+/* Any thread. `own` must stay valid, and the monitored snapshot is read as `reader`, until the
+ * end. NULL: out of memory. */
+struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
+                                                    const struct hs_published *own,
+                                                    uint32_t reader);
+void hs_commands_health_end(struct hs_commands_health *h);
 
 /* Error replies by their first word; the last code stands for all others. */
 enum { HS_COMMANDS_ERROR_CODES = 13 };

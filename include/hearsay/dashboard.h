@@ -12,6 +12,7 @@
 #define HEARSAY_DASHBOARD_H
 
 #include "hearsay/base.h"
+#include "hearsay/health.h"
 #include "hearsay/topo.h"
 
 /* ---- text that grows ---- */
@@ -29,49 +30,18 @@ void hs_dashboard_text_free(struct hs_dashboard_text *out);
 
 /* ---- JSON ---- */
 
-/* A node whose process is known to have exited. */
-struct hs_dashboard_crash {
-    struct hs_node_id id;
-    int64_t since_ms; /* how long ago */
-    bool is_revoked;  /* it lost its lease instead, and may still run behind its fence */
-};
-
-/* Whether a master is protected by a lease, and if not, why. */
-struct hs_dashboard_lease {
-    struct hs_node_id id;
-    const char *state, *text;
-};
-
-struct hs_dashboard_monitor {
-    const char *state;
-    bool is_stale;  /* the view must not be taken for the cluster's present state */
-    int64_t age_ms; /* -1: there has been no view */
-    const char *const *problems;
-    uint32_t problems_n;
-};
-
-struct hs_dashboard_guards {
-    uint32_t known, up, paused_s;
-    bool can_act;
-};
-
 /* What the view itself does not contain. */
 struct hs_dashboard_about {
     uint64_t events; /* the newest event that the view has, or an older one */
     int64_t node_timeout_ms;
-    const struct hs_node_id *only;   /* this node and its shard; NULL: all */
-    const struct hs_node_id *guards; /* those that are known to be guards */
-    uint32_t guards_n;
-    const struct hs_dashboard_crash *crashes;
-    uint32_t crashes_n;
-    const struct hs_dashboard_lease *leases; /* empty unless the cluster has agents */
-    uint32_t leases_n;
-    const struct hs_topo_node *self; /* the node that serves the page; NULL in a film */
+    const struct hs_node_id *only;         /* this node and its shard; NULL: all */
+    const struct hs_health_facts *facts;   /* about the same topology; or NULL */
+    const struct hs_health_report *report; /* on those facts; NULL without them */
+    const struct hs_topo_node *self;       /* the node that serves the page; NULL in a film */
     int64_t uptime_ms;
-    const struct hs_dashboard_monitor *monitor; /* NULL without `monitor` */
-    const struct hs_dashboard_guards *guard;    /* NULL unless this node is a guard */
-    bool without_links;                         /* nor offsets: nobody reads those of thousands */
-    bool still; /* without what moves by itself: times, versions, links */
+    int64_t now_ms;     /* Unix ms */
+    bool without_links; /* nor offsets: nobody reads those of thousands */
+    bool still;         /* without what moves by itself: times, versions, links */
 };
 
 /* docs/reference/events.md has every key.

@@ -224,6 +224,7 @@ static int build_net(struct daemon *d)
         .tls = d->tls,
         .watch = d->watch,
         .guard_io = d->guard_io,
+        .agent = d->agent,
         .witness = d->agent != NULL ? daemon_witness : NULL,
         .witness_ctx = d->agent,
         .renewed = renewed,

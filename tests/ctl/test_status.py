@@ -23,7 +23,9 @@ class Status(Case):
     def test_a_crash_shows_in_status_why_and_events(self):
         nodes = self.joined(6)
         port = nodes[0].port
-        self.expect(ctl(port, "status"), 1, "no slots are assigned")
+        until(lambda: report(port, "status")["ok"])
+        self.assertEqual(report(port, "status")["scope"], "membership")
+        self.expect(ctl(self.node().port, "status"), 1, "no slots are assigned")
         plan = report(port, "create", "--nodes", 6, "--replicas", 1, "--yes")["shards"]
         self.expect(ctl(port, "status"), 0, "healthy")
         victim = next(n for n in nodes[1:] if n.address in [s["master"] for s in plan])
@@ -72,8 +74,8 @@ class Status(Case):
         start = time.monotonic()
         lines = self.expect(ctl(port, "status"), 1, "1 fail").splitlines()
         self.assertLess(time.monotonic() - start, 5 if "HS_SANITIZED" in os.environ else 1)
-        self.assertLessEqual(len(lines), 24)
-        self.assertIn("12000-12005", lines[6])
+        self.assertLessEqual(len(lines), 25)
+        self.assertIn("12000-12005", lines[lines.index("") + 2])
         self.assertEqual(ctl(port, "status", "--all").stdout.count("\n00000000  "), 5000)
 
     def test_text_from_a_server_cannot_control_the_terminal(self):

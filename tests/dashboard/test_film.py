@@ -24,9 +24,9 @@ class Film(PageTest):
             failed = "document.querySelectorAll('.tile .node.failed').length"
             self.assertEqual(browser.run(failed), 1)
             # Where there are many of them, the grid stays in sight.
-            self.assertIn("3 masters are down and were replaced", browser.run("""
-                const [shard] = shardsOf(page.present, past.heirs);
-                drawCards(page.present, Array(3).fill(shard), past.heirs);
+            self.assertIn("is down, like 2 more", browser.run("""
+                const [down] = page.present.health.problems;
+                drawCards({...page.present, health: {problems: [{...down, count: 3}]}}, past.heirs);
                 byId('cards').innerText"""))
             # Back, event by event, to when it was well.
             for _ in range(20):

@@ -27,7 +27,7 @@ class Page(PageTest):
         browser.until(f"{TILES} === 3")
         self.assertEqual(browser.run(text("#verdict")), "All slots are served")
         self.assertEqual(browser.run(text("#last")), "")
-        self.assertIn("2 masters are in one zone: zone-a", browser.run(text("#cards")))
+        self.assertIn("2 of 3 masters share zone zone-a", browser.run(text("#cards")))
         calm_ms = int(time.time() * 1000)
         cluster.nodes[0].process.kill()
         browser.until(f"({text('#last')}).includes('delta')")

@@ -73,7 +73,8 @@ class Status(PageTest):
                 node.args += ["--join", *[f"127.0.0.1:{other.port}" for other in self.nodes]]
             node.start()
         browser = self.browse(f"http://127.0.0.1:{self.http}/")
-        browser.until(f"{HEADLINE} === 'good All slots are served'")
+        tone = "warn" if "--guard" in args else "good"  # guards could not replace two masters
+        browser.until(f"{HEADLINE} === '{tone} All slots are served'")
         return browser
 
     def get(self, path):

@@ -53,7 +53,7 @@ class Status(guarded.Case):
         browser = Browser()
         self.addCleanup(browser.close)
         browser.open(self.url)
-        browser.until(f"{TEXT}.includes('1 master without a lease')")
+        browser.until(f"{TEXT}.includes('{masters[1].endpoint} has no lease')")
         failures.power(cluster, Traffic(self, cluster))
         browser.until(f"{TEXT}.includes('revoked its lease')")
         self.assertGreater(int(guard.events("+switch-master")[0]["no_master_ms"]), 400)

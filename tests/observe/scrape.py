@@ -54,7 +54,7 @@ class Prometheus(unittest.TestCase):
         series = [{"series": f'{name}{{job="j",instance="{node}"}}', "values": f"{value}x20"}
                   for name, pair in values.items() for node, value in zip(("agent", "guard"), pair)
                   if value is not None]
-        series.append({"series": 'hearsay_agent_masters_fenced{job="j",instance="agent"}',
+        series.append({"series": 'hearsay_problems{job="j",instance="agent",code="port-closed"}',
                        "values": "0x10 1x5"})
         fenced = {"labels": '{alertname="HearsayMasterFenced",alertstate="firing"}', "value": 1}
         checks = [{"expr": "count by (alertname, alertstate) (ALERTS)", "eval_time": at,

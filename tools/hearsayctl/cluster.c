@@ -25,13 +25,17 @@ static enum node_state parse_state(const struct hs_reply *name)
 /* Releases up to 1.2.1 do not send these fields. */
 static void parse_optional_fields(struct node *n, struct hs_reply row)
 {
-    struct hs_reply name, bus_port, offset;
+    struct hs_reply name, bus_port, offset, replication, lag;
     if (!hs_reply_shift(&row, &name) || !hs_reply_shift(&row, &bus_port) ||
         !hs_reply_shift(&row, &offset))
         return;
     reply_copy(&name, n->name, sizeof(n->name));
     n->bus_port = (uint16_t)bus_port.number;
     n->offset = offset.number;
+    if (!hs_reply_shift(&row, &replication) || !hs_reply_shift(&row, &lag))
+        return;
+    reply_copy(&replication, n->replication, sizeof(n->replication));
+    n->lag = lag.number;
 }
 
 static void parse_node(struct node *n, const struct server *s, struct hs_reply row)
@@ -94,9 +98,10 @@ void cluster_parse(struct cluster *c, const struct server *s, struct hs_reply re
         .nodes = allocate((size_t)nodes.number, sizeof(*c->nodes)),
     };
     reply_copy(&hash, c->hash, sizeof(c->hash));
+    report_parse(&c->report, s, reply);
     parse_guard(c, reply_field(reply, "guard"));
-    while (c->problems_n < PROBLEMS_MAX && hs_reply_shift(&problems, &item))
-        reply_copy(&item, c->problems[c->problems_n++], PROBLEM_LEN);
+    while (c->problems_n < HS_MONITOR_PROBLEMS_MAX && hs_reply_shift(&problems, &item))
+        reply_copy(&item, c->problems[c->problems_n++], HS_MONITOR_PROBLEM_LEN);
     while (hs_reply_shift(&nodes, &item))
         parse_node(&c->nodes[c->nodes_n++], s, item);
     if ((c->nodes_n == 0 && !c->monitors) || c->events_oldest < 0 ||
@@ -123,4 +128,5 @@ void cluster_free(struct cluster *c)
     for (uint32_t i = 0; i < c->nodes_n; i++)
         free(c->nodes[i].ranges);
     free(c->nodes);
+    report_free(&c->report);
 }

@@ -2,14 +2,23 @@
 #ifndef HEARSAYCTL_CLUSTER_H
 #define HEARSAYCTL_CLUSTER_H
 
-#include "ctl.h"
+#include "report.h"
 
 #include "hearsay/wire.h"
 
-enum { SHORT_ID = 8, HASH_LEN = 17, NAME_LEN = 256, PROBLEMS_MAX = 8, PROBLEM_LEN = 512 };
+enum { SHORT_ID = 8, HASH_LEN = 17 };
 
 /* In order of severity. */
-enum node_state { NODE_OK, NODE_UNREACHABLE, NODE_PFAIL, NODE_CRASHED, NODE_FAIL, NODE_STATES };
+enum node_state {
+    NODE_OK,
+    NODE_REFUSING,
+    NODE_UNREACHABLE,
+    NODE_UNKNOWN,
+    NODE_PFAIL,
+    NODE_CRASHED,
+    NODE_FAIL,
+    NODE_STATES
+};
 extern const char *const node_state_names[NODE_STATES];
 
 struct range {
@@ -26,6 +35,8 @@ struct node {
     bool is_replica;
     enum node_state state;
     int64_t epoch, offset;
+    char replication[WORD_LEN]; /* "" if it is not reported */
+    int64_t lag;                /* in bytes; valid with `replication`, unless it is negative */
     struct range *ranges;
     uint32_t ranges_n, slots_n;
 };
@@ -42,8 +53,9 @@ struct cluster {
         bool is_present, acts, is_ready;
         int64_t up, known, paused_s;
     } guard;
-    char problems[PROBLEMS_MAX][PROBLEM_LEN];
+    char problems[HS_MONITOR_PROBLEMS_MAX][HS_MONITOR_PROBLEM_LEN]; /* of the monitor */
     uint32_t problems_n;
+    struct report report;
     struct node *nodes; /* the node that answered comes first, unless it monitors */
     uint32_t nodes_n;
 };
@@ -62,6 +74,17 @@ const struct node *node_find(const struct node *nodes, uint32_t nodes_n, const c
 _Noreturn void node_reject(const char *name);
 /* By host, then port, with numbers in numeric order. */
 int node_compare(const struct node *a, const struct node *b);
+
+/* assess.c. Fills c->report for a server that sent none. */
+void cluster_assess(struct cluster *c);
+
+/* peers.c */
+bool peer_is_guard(const struct peer *p);
+void peers_print(const struct report *r, bool all);
+/* The last failover that guards ordered; with a node's ID, the last one that involved the node. */
+void peers_print_failover(const struct cluster *c, const char *label, const char *node);
+/* The keys "members" and "failovers". */
+void peers_json(const struct report *r);
 
 /* stock.c. From CLUSTER INFO and CLUSTER NODES. */
 void stock_fetch(struct cluster *c, struct server *s);

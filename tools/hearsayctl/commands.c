@@ -16,7 +16,7 @@ const struct command commands[] = {
      "create --nodes 6 --replicas 1"},
     {"why", " NODE", "wM", 1, 1, run_why, "Explain the state of a node.",
      "Shows when the state changed and which masters report the node as failing. The exit status\n"
-     "is 0 only if the state is ok.",
+     "is 0 only if the state is ok and a replica replicates.",
      "why 127.0.0.1:7003"},
     {"events", "", "Lf", 0, 0, run_events, "Show recent events.",
      "Prints one line per event, with the time in UTC. Each node keeps its own events.",
@@ -35,6 +35,10 @@ const struct command commands[] = {
      "pause 30m kernel upgrade"},
     {"resume", "", "", 0, 0, run_resume, "End a pause.", "Send this command to any one guard.",
      "resume"},
+    {"forget", " NODE", "", 1, 1, run_forget, "Remove a guard or an agent that is gone for good.",
+     "Send this command to a guard. It is refused while any guard still gets answers from NODE.\n"
+     "A lost guard counts toward the quorum until it is forgotten.",
+     "forget 10.0.0.13:7379"},
 };
 const size_t commands_n = sizeof(commands) / sizeof(commands[0]);
 

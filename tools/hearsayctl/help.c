@@ -36,14 +36,14 @@ static const struct {
     char letter; /* as in options.c */
     const char *words, *text;
 } command_options[] = {
-    {'A', "--all", "For status and create, list every node."},
+    {'A', "--all", "For status and create, list every node and problem."},
     {'w', "-w, --watch", "For status, why and check, repeat until interrupted."},
     {'M', "--interval DURATION", "With --watch, the time between rounds (default 1s)."},
     {'R', "--replicas N", "For create, the replicas per master (default 0)."},
     {'N', "--nodes N", "For create, first wait until N nodes have joined."},
     {'W', "--wait DURATION", "For create, the limit for each wait on gossip (default 2m)."},
     {'y', "-y, --yes", "Do not ask for confirmation. Only create asks."},
-    {'O', "--to NODE", "For switchover without guards, the replica to promote."},
+    {'O', "--to NODE", "For switchover, the replica to promote."},
     {'G', "--tag KEY=VALUE", "For members, only those with this tag. Can be repeated."},
     {'X', "--state STATE", "For members, only those in this state."},
     {'L', "--last N", "For events, how many past events to show (default 20)."},

@@ -35,7 +35,7 @@ void *allocate(size_t count, size_t size);
 /* "" or "s". */
 const char *plural(size_t n);
 
-enum { TABLE_COLUMNS_MAX = 9 };
+enum { TABLE_COLUMNS_MAX = 11 };
 
 struct table {
     struct cell *cells;

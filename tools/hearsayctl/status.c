@@ -1,15 +1,15 @@
 /* status.c - the status command: a verdict, a few counts, and a table that fits on one screen. */
-#include "health.h"
+#include "rows.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
-enum { ROWS_SHOWN = 16 };
+enum { ROWS_SHOWN = 16, PROBLEMS_SHOWN = 6 };
 
-static const char *const verdict_names[] = {"healthy", "degraded", "down", "unknown"};
 static const enum colour verdict_colours[] = {GREEN, YELLOW, RED, RED};
-static const enum colour state_colours[NODE_STATES] = {GREEN, YELLOW, YELLOW, RED, RED};
+static const enum colour state_colours[NODE_STATES] = {GREEN, RED, YELLOW, PLAIN, YELLOW, RED, RED};
 
 static void print_guards(const struct cluster *c)
 {
@@ -24,13 +24,21 @@ static void print_guards(const struct cluster *c)
         say_line(GREEN, "ready");
 }
 
-static void print_counts(const struct cluster *c, const struct health *h)
+static bool has_slots(const struct cluster *c)
 {
-    say(PLAIN, "Nodes:    %u (%u master%s, %u replica%s", c->nodes_n, h->masters,
-        plural(h->masters), h->replicas, plural(h->replicas));
-    if (h->spares > 0)
-        say(PLAIN, ", %u without slots", h->spares);
-    say(PLAIN, ")");
+    return strcmp(c->report.scope, hs_health_scope_name(HS_HEALTH_SLOTS)) == 0;
+}
+
+static void print_counts(const struct cluster *c, const struct rows *h)
+{
+    say(PLAIN, "Nodes:    %u", c->nodes_n);
+    if (has_slots(c)) {
+        say(PLAIN, " (%u master%s, %u replica%s", h->masters, plural(h->masters), h->replicas,
+            plural(h->replicas));
+        if (h->spares > 0)
+            say(PLAIN, ", %u without slots", h->spares);
+        say(PLAIN, ")");
+    }
     for (int state = NODE_STATES - 1; state > NODE_OK; state--) {
         if (h->states[state] > 0) {
             say(PLAIN, ", ");
@@ -40,38 +48,77 @@ static void print_counts(const struct cluster *c, const struct health *h)
     say_end();
 }
 
-static void print_header(const struct server *s, const struct cluster *c, const struct health *h)
+/* A guard has much advice, which the check command lists. */
+static void print_problems(const struct cluster *c, bool all)
 {
-    say(PLAIN, "Cluster:  ");
-    say(verdict_colours[h->verdict], "%s", verdict_names[h->verdict]);
-    say_line(PLAIN, " (%s)", h->summary);
+    uint32_t shown = 0, more = 0, advice = 0;
+    for (uint32_t i = 0; i < c->report.problems_n; i++) {
+        const struct problem *p = &c->report.problems[i];
+        if (!all && p->severity == HS_HEALTH_ADVICE && c->guard.is_present)
+            advice++;
+        else if (!all && shown++ >= PROBLEMS_SHOWN)
+            more++;
+        else
+            say_line(p->severity == HS_HEALTH_OUTAGE ? RED : YELLOW, "%s  %s%s%s",
+                     p->severity == HS_HEALTH_OUTAGE ? "Problem:" : "Warning:", p->evidence,
+                     p->remedy[0] != '\0' ? ". " : "", p->remedy);
+    }
+    if (more > 0)
+        say_line(YELLOW, "Warning:  there are more problems. Use --all to list them.");
+    if (advice > 0)
+        say_line(PLAIN, "Note:     'hearsayctl check' has %u recommendation%s", advice,
+                 plural(advice));
+}
+
+static void print_header(const struct server *s, const struct cluster *c, const struct rows *h,
+                         bool all)
+{
+    const struct report *r = &c->report;
+    bool is_agent = strcmp(r->scope, hs_health_scope_name(HS_HEALTH_HOST)) == 0;
+    say(PLAIN, is_agent ? "Agent:    " : "Cluster:  ");
+    say(verdict_colours[r->verdict], "%s", hs_health_verdict_name(r->verdict));
+    say_line(PLAIN, " (%s)", r->summary);
     if (c->nodes_n > 0)
         print_counts(c, h);
     if (c->guard.is_present)
         print_guards(c);
     say_line(PLAIN, "Seen by:  %s%s", s->address, c->monitors ? " (monitor mode)" : "");
-    for (uint32_t i = 0; i < c->problems_n; i++)
-        say_line(YELLOW, "Warning:  %s", c->problems[i]);
-    if (h->bare_shards > 0)
-        say_line(YELLOW, "Warning:  %u of %u shard%s no working replica", h->bare_shards,
-                 h->masters,
-                 h->bare_shards > 1 ? "s have"
-                 : h->masters > 1   ? "s has"
-                                    : " has");
+    peers_print_failover(c, "Failover: ", NULL);
+    print_problems(c, all);
     if (c->open_slots > 0)
         say_line(PLAIN, "Note:     %" PRId64 " slot migration%s in progress", c->open_slots,
                  plural((size_t)c->open_slots));
-    if (h->slots_assigned == 0 && !c->monitors && !c->is_watch_only && c->hash[0] != '\0')
+    if (!has_slots(c) && !c->is_watch_only)
         say_line(PLAIN, "Note:     'hearsayctl create' assigns slots and replicas");
 }
 
-static void add_row(struct table *t, const struct row *r, bool is_stale)
+static bool has_lag(const struct node *n)
+{
+    return n->replication[0] != '\0' && n->lag >= 0;
+}
+
+static void add_replication(struct table *t, const struct node *n)
+{
+    static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB"};
+    int64_t lag = n->lag;
+    size_t unit = 0;
+    for (; lag >= 10000 && unit + 1 < sizeof(units) / sizeof(units[0]); unit++)
+        lag /= 1024;
+    table_add(t, strcmp(n->replication, "streaming") == 0 ? GREEN : RED, "%s", n->replication);
+    if (has_lag(n))
+        table_add(t, PLAIN, "%" PRId64 " %s", lag, units[unit]);
+    else
+        table_add(t, PLAIN, "%s", "");
+}
+
+static void add_row(struct table *t, const struct cluster *c, const struct row *r)
 {
     const struct node *n = r->node;
+    bool is_stale = c->report.verdict == HS_HEALTH_UNKNOWN && n->state != NODE_UNKNOWN;
     table_add(t, PLAIN, "%.*s", SHORT_ID, n->id);
     table_add(t, PLAIN, "%s", n->name);
     table_add(t, PLAIN, "%s", n->address);
-    table_add(t, PLAIN, "%s", n->is_replica ? "replica" : "master");
+    table_add(t, PLAIN, "%s", n->is_replica ? "replica" : has_slots(c) ? "master" : "member");
     table_add(t, is_stale ? PLAIN : state_colours[n->state], "%s%s", is_stale ? "was " : "",
               node_state_names[n->state]);
     if (n->ranges_n == 1)
@@ -79,24 +126,25 @@ static void add_row(struct table *t, const struct row *r, bool is_stale)
     else if (n->ranges_n > 1)
         table_add(t, PLAIN, "%u in %u ranges", n->slots_n, n->ranges_n);
     else
-        table_add(t, PLAIN, "%s", n->is_replica ? "" : "none");
+        table_add(t, PLAIN, "%s", n->is_replica || !has_slots(c) ? "" : "none");
     table_add(t, PLAIN, "%s", r->master != n ? r->master->address : "");
+    add_replication(t, n);
     table_add(t, PLAIN, "%s", n->zone);
     table_add(t, PLAIN, "%s", n->hostname);
 }
 
-static void print_nodes(const struct cluster *c, const struct health *h, bool all)
+static void print_nodes(const struct cluster *c, const struct rows *h, bool all)
 {
     struct table t;
     uint32_t shown = all || c->nodes_n <= ROWS_SHOWN + 2 ? c->nodes_n : ROWS_SHOWN, unwell = 0;
-    table_init(&t, WORDS("NODE", "NAME", "ADDRESS", "ROLE", "STATE", "SLOTS", "REPLICA OF", "ZONE",
-                         "HOSTNAME"));
+    table_init(&t, WORDS("NODE", "NAME", "ADDRESS", "ROLE", "STATE", "SLOTS", "REPLICA OF",
+                         "REPLICATION", "LAG", "ZONE", "HOSTNAME"));
     for (uint32_t i = 0; i < shown; i++)
-        add_row(&t, &h->rows[i], h->verdict == UNKNOWN);
+        add_row(&t, c, &h->v[i]);
     say_end();
     table_print(&t);
     for (uint32_t i = shown; i < c->nodes_n; i++)
-        unwell += h->rows[i].node->state != NODE_OK;
+        unwell += h->v[i].node->state != NODE_OK;
     if (shown < c->nodes_n)
         say_line(PLAIN, "... and %u more nodes, %u with problems. Use --all to list them.",
                  c->nodes_n - shown, unwell);
@@ -118,6 +166,11 @@ static void json_node(const struct node *n)
     json_string("role", n->is_replica ? "replica" : "master");
     json_string("master", or_null(n->master_id));
     json_string("state", node_state_names[n->state]);
+    json_string("replication", or_null(n->replication));
+    if (has_lag(n))
+        json_number("lag_bytes", n->lag);
+    else
+        json_string("lag_bytes", NULL);
     json_number("epoch", n->epoch);
     json_open("slots", '[');
     for (uint32_t i = 0; i < n->ranges_n; i++) {
@@ -142,32 +195,35 @@ static void json_guards(const struct cluster *c)
     json_number("reachable", c->guard.up);
     json_number("known", c->guard.known);
     json_number("paused_s", c->guard.paused_s);
+    peers_json(&c->report);
     json_close('}');
 }
 
-static void json_status(const struct cluster *c, const struct health *h)
+static void json_status(const struct cluster *c, const struct rows *h)
 {
     static const char *const states[] = {"ok", "fail", "unknown"};
     json_open(NULL, '{');
-    json_bool("ok", h->verdict == HEALTHY);
-    json_string("health", verdict_names[h->verdict]);
-    json_string("summary", h->summary);
+    json_bool("ok", c->report.verdict == HS_HEALTH_HEALTHY);
+    json_string("health", hs_health_verdict_name(c->report.verdict));
+    json_string("scope", c->report.scope);
+    json_string("summary", c->report.summary);
     json_string("state", states[c->state]);
     json_bool("monitored", c->monitors);
     json_number("epoch", c->epoch);
     json_number("masters", h->masters);
     json_number("replicas", h->replicas);
     json_number("slots_assigned", h->slots_assigned);
-    json_number("slots_served", h->slots_served);
-    json_number("shards_without_replica", h->bare_shards);
+    json_number("slots_served", c->report.slots_served);
+    json_number("shards_without_replica", c->report.bare_shards);
     json_guards(c);
+    report_json_problems(&c->report);
     json_open("warnings", '[');
     for (uint32_t i = 0; i < c->problems_n; i++)
         json_string(NULL, c->problems[i]);
     json_close(']');
     json_open("nodes", '[');
     for (uint32_t i = 0; i < c->nodes_n; i++)
-        json_node(h->rows[i].node);
+        json_node(h->v[i].node);
     json_close(']');
     json_close('}');
 }
@@ -176,19 +232,23 @@ enum exit_status run_status(const struct options *o)
 {
     struct server s;
     struct cluster c;
-    struct health h;
+    struct rows h;
     server_open(&s, o, NULL, 0);
     cluster_fetch(&c, &s);
     server_close(&s);
-    health_assess(&h, &c);
+    if (!c.report.is_present)
+        cluster_assess(&c);
+    rows_arrange(&h, &c);
     if (output_is_json()) {
         json_status(&c, &h);
     } else {
-        print_header(&s, &c, &h);
+        print_header(&s, &c, &h, o->all);
         if (c.nodes_n > 0)
             print_nodes(&c, &h, o->all);
+        if (c.report.peers_n > 0)
+            peers_print(&c.report, o->all);
     }
-    free(h.rows);
+    free(h.v);
     cluster_free(&c);
-    return h.verdict == HEALTHY ? EXIT_OK : EXIT_REFUSED;
+    return c.report.verdict == HS_HEALTH_HEALTHY ? EXIT_OK : EXIT_REFUSED;
 }

@@ -20,13 +20,15 @@ static struct node *require_node(struct cluster *c, const char *name)
     return &c->nodes[n - c->nodes];
 }
 
-static void ask_guard(struct server *s, const struct options *o, const struct node *master,
-                      char message[MESSAGE_LEN])
+static void ask_guard(struct server *s, struct cluster *c, const struct options *o,
+                      const struct node *master, char message[MESSAGE_LEN])
 {
-    if (o->to != NULL)
-        die(EXIT_REFUSED, "a guard chooses the replica itself, so --to does not apply");
+    const char *to = o->to != NULL ? require_node(c, o->to)->id : NULL;
+    const char *const words[] = {"HEARSAY", "GUARD", "SWITCHOVER", master->id, "TO", to};
+    if (to != NULL && c->guard.is_present && !c->report.is_present)
+        die(EXIT_REFUSED, "--to needs a guard of release 1.3 or later");
     s->remote.reply_ms += GUARD_MS;
-    struct hs_reply reply = server_call(s, WORDS("HEARSAY", "GUARD", "SWITCHOVER", master->id));
+    struct hs_reply reply = server_call(s, words, to != NULL ? 6 : 4);
     reply_copy(&reply, message, MESSAGE_LEN);
 }
 
@@ -102,7 +104,7 @@ enum exit_status run_switchover(const struct options *o)
     if (is_hearsayd && !c.guard.is_present && !c.monitors)
         member_fail_over(&c, o, master, message);
     else
-        ask_guard(&s, o, master, message);
+        ask_guard(&s, &c, o, master, message);
     server_close(&s);
     cluster_free(&c);
     return say_outcome(true, message);

@@ -36,12 +36,13 @@ static void json_scalars(struct hs_reply map)
     }
 }
 
-static void json_why(struct hs_reply why, bool ok)
+static void json_why(struct hs_reply why, const struct report *r, bool ok)
 {
     struct hs_reply accusers = reply_field(why, "accusers"), accuser;
     json_open(NULL, '{');
     json_bool("ok", ok);
     json_scalars(why);
+    report_json_problems(r);
     json_open("accusers", '[');
     while (hs_reply_shift(&accusers, &accuser)) {
         json_open(NULL, '{');
@@ -83,7 +84,8 @@ static void print_accusers(struct hs_reply accusers, const struct cluster *c)
         say_line(PLAIN, "... and %" PRId64 " more. Use --json to list them.", accusers.number);
 }
 
-static void print_why(struct hs_reply why, const struct cluster *c, const struct node *n, bool ok)
+static void print_why(struct hs_reply why, const struct report *r, const struct cluster *c,
+                      const struct node *n, bool ok)
 {
     struct hs_reply link = reply_field(why, "link"), accusers = reply_field(why, "accusers");
     struct hs_reply id = reply_field(why, "node"), address = reply_field(why, "address");
@@ -98,6 +100,16 @@ static void print_why(struct hs_reply why, const struct cluster *c, const struct
     say(PLAIN, "State:           ");
     say_line(ok ? GREEN : RED, "%.*s", REPLY_TEXT(state));
     say_line(PLAIN, "Explanation:     %.*s", REPLY_TEXT(reason));
+    if (n != NULL && n->replication[0] != '\0')
+        say_line(PLAIN, "Replication:     %s", n->replication);
+    for (uint32_t i = 0; i < r->problems_n; i++) {
+        const struct problem *p = &r->problems[i];
+        say_line(PLAIN, "%s%s%s%s",
+                 p->severity == HS_HEALTH_ADVICE ? "Advice:          " : "Problem:         ",
+                 p->evidence, p->remedy[0] != '\0' ? ". " : "", p->remedy);
+    }
+    if (n != NULL)
+        peers_print_failover(c, "Ordered by:      ", n->id);
     print_time(why, "crashed-ms", "Crashed:", " ago");
     print_time(why, "pfail-since-ms", "Suspected:", " ago");
     print_time(why, "fail-since-ms", "Marked failed:", " ago");
@@ -129,11 +141,15 @@ enum exit_status run_why(const struct options *o)
         node_reject(o->node);
     server_require_success(&s, &why);
     struct hs_reply state = reply_field(why, "state");
-    bool ok = hs_reply_equals(&state, "ok");
+    struct report r = {0};
+    report_parse_problems(&r, reply_field(why, "problems"));
+    bool ok = hs_reply_equals(&state, "ok") &&
+              (r.problems_n == 0 || r.problems[0].severity > HS_HEALTH_IMPAIRED);
     if (output_is_json())
-        json_why(why, ok);
+        json_why(why, &r, ok);
     else
-        print_why(why, &c, n, ok);
+        print_why(why, &r, &c, n, ok);
+    report_free(&r);
     cluster_free(&c);
     server_close(&s);
     return ok ? EXIT_OK : EXIT_REFUSED;

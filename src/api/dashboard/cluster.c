@@ -4,6 +4,8 @@
  */
 #include "dashboard_int.h"
 
+#include "hearsay/tags.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -38,32 +40,6 @@ static void put_ago(struct hs_dashboard_text *out, const struct view *v, const c
         json_int(out, at_ms < now_ms ? now_ms - at_ms : 0);
 }
 
-static void put_number(struct hs_dashboard_text *out, const char *key, int64_t v)
-{
-    json_key(out, key);
-    json_int(out, v);
-}
-
-static void put_text(struct hs_dashboard_text *out, const char *key, const char *s)
-{
-    json_key(out, key);
-    json_str(out, s);
-}
-
-static void put_bool(struct hs_dashboard_text *out, const char *key, bool v)
-{
-    json_key(out, key);
-    hs_dashboard_printf(out, "%s", v ? "true" : "false");
-}
-
-static void put_address(struct hs_dashboard_text *out, const struct hs_topo_node *n)
-{
-    char address[HS_IP_LEN + 16];
-    snprintf(address, sizeof(address), "%s:%u@%u", n->ip, n->port != 0 ? n->port : n->tls_port,
-             n->cport);
-    put_text(out, "address", address);
-}
-
 static void put_flags(struct hs_dashboard_text *out, uint16_t flags)
 {
     static const struct {
@@ -95,50 +71,30 @@ static void put_link(struct hs_dashboard_text *out, const struct view *v,
     put_ago(out, v, "heard_from_ms", n->heard_from_ms);
     put_ago(out, v, "unanswered_ms", n->ping_sent_ms);
     if (n->has_rtt) {
-        put_number(out, "rtt_ms", n->rtt_ms);
-        put_number(out, "rtt_min_ms", n->rtt_min_ms);
+        json_put_number(out, "rtt_ms", n->rtt_ms);
+        json_put_number(out, "rtt_min_ms", n->rtt_min_ms);
         json_key(out, "rtt_smoothed_ms");
         hs_dashboard_printf(out, "%.3f", (double)n->rtt_smooth_8 / 8);
     }
-    put_text(out, "one_way",
-             one_way[hs_topo_one_way(n, v->topo->taken_ms, v->about->node_timeout_ms)]);
+    json_put_text(out, "one_way",
+                  one_way[hs_topo_one_way(n, v->topo->taken_ms, v->about->node_timeout_ms)]);
     json_close(out, '}');
 }
 
-static void put_guard(struct hs_dashboard_text *out, const struct view *v,
-                      const struct hs_node_id *id)
+static void put_tags(struct hs_dashboard_text *out, const struct hs_topo_node *n)
 {
-    for (uint32_t i = 0; i < v->about->guards_n; i++) {
-        if (memcmp(id->hex, v->about->guards[i].hex, HS_ID_LEN) == 0) {
-            json_key(out, "guard");
-            hs_dashboard_put(out, "true", 4);
-        }
+    struct hs_tag tag;
+    char key[HS_TAGS_BYTES_MAX + 1];
+    if (hs_topo_tags(n)[0] == '\0')
+        return;
+    json_key(out, "tags");
+    json_open(out, '{');
+    for (const char *at = hs_topo_tags(n); hs_tags_next(&at, &tag);) {
+        snprintf(key, sizeof(key), "%.*s", (int)tag.key_n, tag.key); /* it needs no escapes */
+        json_key(out, key);
+        json_text(out, tag.value, tag.value_n);
     }
-}
-
-static void put_lease(struct hs_dashboard_text *out, const struct view *v,
-                      const struct hs_node_id *id)
-{
-    for (uint32_t i = 0; i < v->about->leases_n; i++) {
-        const struct hs_dashboard_lease *lease = &v->about->leases[i];
-        if (memcmp(id->hex, lease->id.hex, HS_ID_LEN) == 0) {
-            put_text(out, "lease", lease->state);
-            put_text(out, "lease_text", lease->text);
-        }
-    }
-}
-
-/* Evidence of a failure that the cluster's flags do not show yet. */
-static void put_evidence(struct hs_dashboard_text *out, const struct view *v,
-                         const struct hs_topo_node *n)
-{
-    for (uint32_t i = 0; i < v->about->crashes_n; i++)
-        if (memcmp(n->id.hex, v->about->crashes[i].id.hex, HS_ID_LEN) == 0)
-            put_number(out,
-                       v->about->crashes[i].is_revoked ? "fenced_since_ms" : "crashed_since_ms",
-                       v->about->crashes[i].since_ms);
-    if (v->topo->is_monitored && n->link_to_ms == 0)
-        put_bool(out, "disconnected", true);
+    json_close(out, '}');
 }
 
 /* Who says that it does not answer, this node included, and for how long. */
@@ -152,7 +108,7 @@ static void put_doubts(struct hs_dashboard_text *out, const struct view *v,
         put_ago(out, v, "fail_since_ms", n->fail_ms);
     if (n->reports_n == 0 && n->accusers_n == 0)
         return;
-    put_number(out, "reports", n->reports_n);
+    json_put_number(out, "reports", n->reports_n);
     json_key(out, "accusers");
     json_open(out, '[');
     for (uint32_t i = 0; i < n->accusers_n; i++) {
@@ -161,7 +117,7 @@ static void put_doubts(struct hs_dashboard_text *out, const struct view *v,
         json_key(out, "node");
         json_id(out, &v->topo->nodes[a->node].id);
         if (a->for_s != UINT16_MAX && !v->about->still)
-            put_number(out, "since_ms", (int64_t)a->for_s * 1000);
+            json_put_number(out, "since_ms", (int64_t)a->for_s * 1000);
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -176,24 +132,26 @@ static void put_node(struct hs_dashboard_text *out, const struct view *v, uint16
     json_open(out, '{');
     json_key(out, "id");
     json_id(out, &n->id);
-    put_text(out, "name", n->nodename);
-    put_text(out, "hostname", n->hostname);
-    put_text(out, "zone", n->zone);
-    put_address(out, n);
+    json_put_text(out, "name", n->nodename);
+    json_put_text(out, "hostname", n->hostname);
+    json_put_text(out, "zone", n->zone);
+    json_put_address(out, n);
     json_key(out, "shard");
     json_text(out, n->shard_id, n->shard_id[0] == '\0' ? 0 : HS_ID_LEN);
-    put_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
+    json_put_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
     json_key(out, "master");
     json_id(out, n->master == HS_TOPO_NONE ? NULL : &v->topo->nodes[n->master].id);
-    put_number(out, "slots", n->slots_n);
+    json_put_number(out, "slots", n->slots_n);
     put_flags(out, n->flags);
-    put_guard(out, v, &n->id);
-    put_lease(out, v, &n->id);
-    put_number(out, "epoch", (int64_t)hs_topo_epoch(v->topo, ix));
+    put_tags(out, n);
+    json_put_number(out, "epoch", (int64_t)hs_topo_epoch(v->topo, ix));
     put_doubts(out, v, n);
-    put_evidence(out, v, n);
+    if (v->topo->is_monitored && n->link_to_ms == 0)
+        json_put_bool(out, "disconnected", true);
+    if (v->about->report != NULL && !v->about->still)
+        dashboard_put_node_health(out, v->about, ix);
     if (!v->about->still && !v->about->without_links) {
-        put_number(out, "offset", n->repl_offset);
+        json_put_number(out, "offset", n->repl_offset);
         if ((n->flags & HS_NODE_MYSELF) == 0 && !v->topo->is_monitored)
             put_link(out, v, n);
     }
@@ -244,13 +202,13 @@ static void put_crowd(struct hs_dashboard_text *out, const struct hs_topo *t, co
     hs_topo_crowd(t, by, &crowd);
     json_key(out, key);
     json_open(out, '{');
-    put_number(out, "shards", crowd.shards_n);
+    json_put_number(out, "shards", crowd.shards_n);
     json_key(out, "first");
     json_open(out, '[');
     for (uint32_t i = 0; i < crowd.shards_n && i < HS_TOPO_CROWD_SHOWN; i++)
         json_id(out, &t->nodes[crowd.shards[i]].id);
     json_close(out, ']');
-    put_number(out, "masters", crowd.masters_n);
+    json_put_number(out, "masters", crowd.masters_n);
     json_key(out, "master");
     json_id(out, crowd.masters_n == 0 ? NULL : &t->nodes[crowd.master].id);
     json_close(out, '}');
@@ -262,37 +220,10 @@ static void put_self(struct hs_dashboard_text *out, const struct hs_dashboard_ab
     json_open(out, '{');
     json_key(out, "id");
     json_id(out, &about->self->id);
-    put_text(out, "name", about->self->nodename);
-    put_address(out, about->self);
-    put_text(out, "version", HS_VERSION);
-    put_number(out, "uptime_ms", about->uptime_ms);
-    json_close(out, '}');
-}
-
-static void put_monitor(struct hs_dashboard_text *out, const struct hs_dashboard_monitor *m)
-{
-    json_key(out, "monitor");
-    json_open(out, '{');
-    put_text(out, "state", m->state);
-    put_bool(out, "stale", m->is_stale);
-    if (m->age_ms >= 0)
-        put_number(out, "age_ms", m->age_ms);
-    json_key(out, "problems");
-    json_open(out, '[');
-    for (uint32_t i = 0; i < m->problems_n; i++)
-        json_str(out, m->problems[i]);
-    json_close(out, ']');
-    json_close(out, '}');
-}
-
-static void put_guards(struct hs_dashboard_text *out, const struct hs_dashboard_guards *g)
-{
-    json_key(out, "guards");
-    json_open(out, '{');
-    put_number(out, "known", g->known);
-    put_number(out, "up", g->up);
-    put_number(out, "paused_s", g->paused_s);
-    put_bool(out, "can_act", g->can_act);
+    json_put_text(out, "name", about->self->nodename);
+    json_put_address(out, about->self);
+    json_put_text(out, "version", HS_VERSION);
+    json_put_number(out, "uptime_ms", about->uptime_ms);
     json_close(out, '}');
 }
 
@@ -305,22 +236,20 @@ void hs_dashboard_put_cluster(struct hs_dashboard_text *out, const struct hs_top
         v.top = master_of(t, only);
     json_open(out, '{');
     if (!about->still) {
-        put_number(out, "version", (int64_t)t->version);
-        put_number(out, "events", (int64_t)about->events);
-        put_number(out, "taken_ms", t->taken_ms);
+        json_put_number(out, "version", (int64_t)t->version);
+        json_put_number(out, "events", (int64_t)about->events);
+        json_put_number(out, "taken_ms", t->taken_ms);
     }
     if (about->self != NULL)
         put_self(out, about);
-    if (about->monitor != NULL)
-        put_monitor(out, about->monitor);
-    if (about->guard != NULL)
-        put_guards(out, about->guard);
-    bool is_stale = about->monitor != NULL && about->monitor->is_stale;
-    put_text(out, "state", t->ok && !is_stale ? "ok" : "fail");
-    put_number(out, "epoch", (int64_t)t->current_epoch);
-    put_number(out, "node_timeout_ms", about->node_timeout_ms);
-    put_number(out, "voters", t->size);
-    put_number(out, "quorum", t->size / 2 + 1);
+    if (about->report != NULL)
+        dashboard_put_health(out, about);
+    bool is_stale = about->report != NULL && about->report->is_stale;
+    json_put_text(out, "state", t->ok && !is_stale ? "ok" : "fail");
+    json_put_number(out, "epoch", (int64_t)t->current_epoch);
+    json_put_number(out, "node_timeout_ms", about->node_timeout_ms);
+    json_put_number(out, "voters", t->size);
+    json_put_number(out, "quorum", t->size / 2 + 1);
     put_slots(out, &v);
     put_open_slots(out, &v, "migrating", t->migrating, t->migrating_n);
     put_open_slots(out, &v, "importing", t->importing, t->importing_n);

@@ -14,4 +14,15 @@ void json_text(struct hs_dashboard_text *out, const char *s, size_t n);
 void json_str(struct hs_dashboard_text *out, const char *s);
 void json_id(struct hs_dashboard_text *out, const struct hs_node_id *id); /* NULL: null */
 
+/* A key with its value. */
+void json_put_number(struct hs_dashboard_text *out, const char *key, int64_t v);
+void json_put_text(struct hs_dashboard_text *out, const char *key, const char *s);
+void json_put_bool(struct hs_dashboard_text *out, const char *key, bool v);
+void json_put_address(struct hs_dashboard_text *out, const struct hs_topo_node *n);
+
+/* health.c. The keys that come from about->facts and about->report: of the cluster, of a node. */
+void dashboard_put_health(struct hs_dashboard_text *out, const struct hs_dashboard_about *about);
+void dashboard_put_node_health(struct hs_dashboard_text *out,
+                               const struct hs_dashboard_about *about, uint16_t ix);
+
 #endif

@@ -16,6 +16,7 @@
     SOURCE("verdict.js") \
     SOURCE("grid.js") \
     SOURCE("panel.js") \
+    SOURCE("problems.js") \
     SOURCE("story.js") \
     SOURCE("time.js") \
     SOURCE("find.js") \

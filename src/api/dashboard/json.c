@@ -5,6 +5,7 @@
 #include "dashboard_int.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 /* Something stands before it in the same object or list. */
@@ -62,4 +63,30 @@ void json_id(struct hs_dashboard_text *out, const struct hs_node_id *id)
     }
     separate(out);
     hs_dashboard_put(out, "null", 4);
+}
+
+void json_put_number(struct hs_dashboard_text *out, const char *key, int64_t v)
+{
+    json_key(out, key);
+    json_int(out, v);
+}
+
+void json_put_text(struct hs_dashboard_text *out, const char *key, const char *s)
+{
+    json_key(out, key);
+    json_str(out, s);
+}
+
+void json_put_bool(struct hs_dashboard_text *out, const char *key, bool v)
+{
+    json_key(out, key);
+    hs_dashboard_printf(out, "%s", v ? "true" : "false");
+}
+
+void json_put_address(struct hs_dashboard_text *out, const struct hs_topo_node *n)
+{
+    char address[HS_IP_LEN + 16];
+    snprintf(address, sizeof(address), "%s:%u@%u", n->ip, n->port != 0 ? n->port : n->tls_port,
+             n->cport);
+    json_put_text(out, "address", address);
 }

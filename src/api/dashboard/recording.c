@@ -39,14 +39,30 @@ static size_t put_changed(struct hs_dashboard_text *out, const struct hs_dashboa
     return changed;
 }
 
+/* A film has no clock, so only flags and closed links speak against a node. */
+static void put_moment(struct hs_dashboard_text *out, const struct hs_topo *t)
+{
+    const struct hs_health_facts facts = {.topo = t, .node_timeout_ms = INT64_MAX};
+    struct hs_health_report *report = hs_alloc(sizeof(*report));
+    struct hs_health_node *nodes = hs_alloc((t->nodes_n + 1) * sizeof(*nodes));
+    struct hs_dashboard_about about = {.still = true};
+    if (report != NULL && nodes != NULL) {
+        hs_health_assess(&facts, nodes, report);
+        about.facts = &facts;
+        about.report = report;
+    }
+    hs_dashboard_put_cluster(out, t, &about);
+    hs_free(nodes);
+    hs_free(report);
+}
+
 void hs_dashboard_recording_take(struct hs_dashboard_recording *f, const struct hs_topo *t,
                                  int64_t at_ms)
 {
     struct hs_dashboard_text now = {.p = NULL}, *out = &f->moments;
-    struct hs_dashboard_about about = {.still = true};
     if (out->n > FILM_MAX)
         return;
-    hs_dashboard_put_cluster(&now, t, &about);
+    put_moment(&now, t);
     size_t before = out->n;
     bool whole = t->nodes_n < f->nodes_n;
     bool is_new = !is_same(&now, 0, &f->last, 0);

@@ -2,17 +2,11 @@
 #ifndef HTTP_INT_H
 #define HTTP_INT_H
 
-#include "leases.h"
-
 #include "hearsay/http.h"
 
 #include "hearsay/owner.h"
 
-enum {
-    VALUES_MAX = 128,       /* of one source; asserted */
-    OWNER_SILENT_MS = 5000, /* it publishes once a second */
-    DISK_HANGS_MS = 30000,
-};
+enum { VALUES_MAX = 128 }; /* of one source; asserted */
 
 /* Why the HTTP server refused a request. */
 enum http_limit { LIMIT_LISTENERS, LIMIT_CONNECTIONS, LIMIT_HEADERS, HTTP_LIMITS };
@@ -37,19 +31,18 @@ enum metrics_source {
 struct metrics_now {
     const struct hs_published *view;    /* of this node */
     const struct hs_published *cluster; /* the monitored cluster, or the same as view */
-    struct hs_commands_evidence evidence;
+    struct hs_commands_health *health;
     struct hs_now now;
     uint64_t values[METRICS_SOURCES][VALUES_MAX];
     uint64_t errors[HS_COMMANDS_ERROR_CODES];
-    struct metrics_unleased unleased[UNLEASED_MAX];
-    uint32_t unleased_n;
     const uint64_t *http_refused; /* by enum http_limit */
     bool is_guard, is_agent;
 };
 
-/* Fills view, cluster, evidence and now; the views are valid until metrics_end(). */
-void metrics_begin(const struct hs_http_conf *conf, struct metrics_now *now);
-void metrics_end(const struct hs_http_conf *conf);
+/* Fills view, cluster, health and now, which are valid until metrics_end(). False: out of memory.
+ */
+bool metrics_begin(const struct hs_http_conf *conf, struct metrics_now *now);
+void metrics_end(const struct hs_http_conf *conf, struct metrics_now *now);
 /* Names of a source's values; how many there are. */
 uint32_t metrics_names(const struct hs_http_conf *conf, enum metrics_source from,
                        const char **names);
@@ -121,14 +114,18 @@ void metrics_put_node(struct metrics_text *t, const struct metrics_row *row,
 void metrics_put_nodes(struct metrics_text *t, const struct metrics_row *row,
                        const struct metrics_now *now);
 
-/* leases.c */
+/* report.c */
+void metrics_put_health(struct metrics_text *t, const struct metrics_row *row,
+                        const struct metrics_now *now);
+void metrics_put_problems(struct metrics_text *t, const struct metrics_row *row,
+                          const struct metrics_now *now);
 void metrics_put_unleased(struct metrics_text *t, const struct metrics_row *row,
                           const struct metrics_now *now);
 
 /* ---- health.c ---- */
 
 /* True, or false with the reason, one line. */
-bool http_is_healthy(const struct metrics_now *now, char *why, size_t n);
-bool http_is_ready(const struct metrics_now *now, char *why, size_t n);
+bool http_is_healthy(const struct hs_commands_health *h, char *why, size_t n);
+bool http_is_ready(const struct hs_commands_health *h, char *why, size_t n);
 
 #endif

@@ -32,92 +32,39 @@ static struct MHD_Response *render_metrics(struct hs_http *m)
     struct metrics_text t = {.p = hs_alloc(TEXT_MAX), .max = TEXT_MAX};
     if (t.p == NULL)
         return NULL;
-    m->now.unleased_n = metrics_unleased(m->conf.guard_io, m->now.unleased);
-    metrics_begin(&m->conf, &m->now);
+    if (!metrics_begin(&m->conf, &m->now)) {
+        hs_free(t.p);
+        return NULL;
+    }
     m->now.http_refused = m->limits.refused;
     metrics_gather(&m->conf, &m->now);
     metrics_put_all(&t, m->ix, &m->now);
-    metrics_end(&m->conf);
+    metrics_end(&m->conf, &m->now);
     HS_ASSERT(!t.cut); /* every line's length is bounded, and so is their number */
     return response_of(t.p, t.n, "text/plain; version=0.0.4; charset=utf-8");
-}
-
-/* Those that this guard knows, itself included. */
-static uint32_t known_guards(struct hs_guard_io *p, struct hs_node_id out[HS_GUARDS_MAX + 1])
-{
-    uint32_t n = 0;
-    hs_mono heard;
-    if (p == NULL)
-        return 0;
-    const struct hs_guard *g = hs_guard_io_begin(p);
-    for (hs_ix ix = 0; ix < hs_guard_nodes(g) && n <= HS_GUARDS_MAX; ix++) {
-        const struct hs_guard_node *node = hs_guard_node(g, ix);
-        if (node->kind == HS_GUARD_SELF || hs_guard_is_guard(g, ix, &heard))
-            out[n++] = node->id;
-    }
-    hs_guard_io_end(p);
-    return n;
-}
-
-static struct hs_dashboard_guards guards_state(struct hs_guard_io *p)
-{
-    uint64_t v[HS_GUARD_IO_VALUES];
-    hs_guard_io_values(p, v);
-    return (struct hs_dashboard_guards){.known = (uint32_t)v[HS_GUARD_IO_GUARDS_KNOWN],
-                                        .up = (uint32_t)v[HS_GUARD_IO_GUARDS_UP],
-                                        .paused_s = (uint32_t)v[HS_GUARD_IO_PAUSED_S],
-                                        .can_act = v[HS_GUARD_IO_READY] != 0};
-}
-
-/* Completes `about` from the views and the evidence. */
-static void put_view(struct hs_dashboard_text *t, const struct metrics_now *now,
-                     struct hs_dashboard_about about)
-{
-    const struct hs_commands_evidence *e = &now->evidence;
-    struct hs_dashboard_crash crashes[HS_GUARD_IO_CRASHES_MAX];
-    const char *problems[HS_MONITOR_PROBLEMS_MAX];
-    for (uint32_t i = 0; i < e->crashes_n; i++) {
-        int64_t since_ms = now->now.wall.ms - e->crashes[i].at_ms;
-        crashes[i] = (struct hs_dashboard_crash){e->crashes[i].id, since_ms > 0 ? since_ms : 0,
-                                                 e->crashes[i].is_revoked};
-    }
-    for (uint32_t i = 0; i < e->monitor.problems_n; i++)
-        problems[i] = e->monitor.problems[i].text;
-    struct hs_dashboard_monitor monitor = {.state = hs_monitor_state_name(e->monitor.state),
-                                           .is_stale = e->is_stale,
-                                           .age_ms = e->monitor.age_ms,
-                                           .problems = problems,
-                                           .problems_n = e->monitor.problems_n};
-    about.crashes = crashes;
-    about.crashes_n = e->crashes_n;
-    about.monitor = now->cluster->topo->is_monitored ? &monitor : NULL;
-    about.self = &now->view->topo->nodes[0];
-    about.uptime_ms = now->now.wall.ms - now->view->started_ms;
-    about.node_timeout_ms = now->cluster->conf.node_timeout_ms;
-    hs_dashboard_put_cluster(t, now->cluster->topo, &about);
 }
 
 static struct MHD_Response *render_view(struct hs_http *m, const struct hs_node_id *only,
                                         bool without_links)
 {
     struct hs_dashboard_text t = {.p = NULL};
-    struct hs_node_id guards[HS_GUARDS_MAX + 1];
-    struct hs_dashboard_guards guard;
-    struct hs_dashboard_about about = {.only = only,
-                                       .guards = guards,
-                                       .guards_n = known_guards(m->conf.guard_io, guards),
-                                       .without_links = without_links,
-                                       .events = hs_events_newest(m->conf.watch)};
-    if (m->conf.guard_io != NULL) {
-        guard = guards_state(m->conf.guard_io);
-        about.guard = &guard;
-    }
-    struct hs_dashboard_lease *leases = metrics_leases(m->conf.guard_io, &about.leases_n);
-    about.leases = leases;
-    metrics_begin(&m->conf, &m->now);
-    put_view(&t, &m->now, about);
-    metrics_end(&m->conf);
-    hs_free(leases);
+    const struct metrics_now *now = &m->now;
+    uint64_t events = hs_events_newest(m->conf.watch); /* before the view that has them */
+    if (!metrics_begin(&m->conf, &m->now))
+        return NULL;
+    const struct hs_dashboard_about about = {
+        .events = events,
+        .node_timeout_ms = now->cluster->conf.node_timeout_ms,
+        .only = only,
+        .facts = &now->health->facts,
+        .report = &now->health->report,
+        .self = &now->view->topo->nodes[0],
+        .uptime_ms = now->now.wall.ms - now->view->started_ms,
+        .now_ms = now->now.wall.ms,
+        .without_links = without_links,
+    };
+    hs_dashboard_put_cluster(&t, now->cluster->topo, &about);
+    metrics_end(&m->conf, &m->now);
     if (t.failed) {
         hs_dashboard_text_free(&t);
         return NULL;
@@ -191,12 +138,14 @@ static enum MHD_Result answer_cluster(struct hs_http *m, struct MHD_Connection *
 /* ---- the others ---- */
 
 static enum MHD_Result answer_verdict(struct hs_http *m, struct MHD_Connection *c,
-                                      bool (*judge)(const struct metrics_now *, char *, size_t))
+                                      bool (*judge)(const struct hs_commands_health *, char *,
+                                                    size_t))
 {
-    char why[500];
-    metrics_begin(&m->conf, &m->now);
-    bool good = judge(&m->now, why, sizeof(why));
-    metrics_end(&m->conf);
+    char why[HS_HEALTH_TEXT_LEN + 64];
+    if (!metrics_begin(&m->conf, &m->now))
+        return MHD_NO;
+    bool good = judge(m->now.health, why, sizeof(why));
+    metrics_end(&m->conf, &m->now);
     return http_answer_text(c, good ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE, why, NULL, NULL);
 }
 

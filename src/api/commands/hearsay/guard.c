@@ -140,7 +140,8 @@ void commands_hearsay_guard(struct call *c)
         check(c);
     } else if (commands_arg_is(&c->argv[2], "pause")) {
         pause(c);
-    } else if (commands_arg_is(&c->argv[2], "switchover") && c->argc == 4) {
+    } else if (commands_arg_is(&c->argv[2], "switchover") &&
+               (c->argc == 4 || (c->argc == 6 && commands_arg_is(&c->argv[4], "to")))) {
         commands_switchover(c);
     } else if (commands_arg_is(&c->argv[2], "resume") && c->argc == 3) {
         order(c, 0, "");

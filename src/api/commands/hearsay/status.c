@@ -2,63 +2,18 @@
  *
  * With `monitor` the reply describes the monitored cluster. STATUS MYSELF always describes the
  * node's own cluster and lists only the node itself, so that asking every member stays linear. */
-#include "commands_int.h"
-
-#include "hearsay/monitor.h"
+#include "report.h"
 
 #include <inttypes.h>
 
-enum {
-    STALE_MS = 5000, /* the owner publishes at least once a second */
-    NODE_FIELDS = 14,
-    REPORT_PAIRS = 16,
-};
+enum { NODE_FIELDS = 16, STATUS_PAIRS = 16 + REPORT_PAIRS };
 
 struct report {
-    const struct hs_published *view;  /* the cluster that is described */
-    struct hs_monitor_status monitor; /* zero without `monitor` */
-    struct hs_guard_io_crash crashes[HS_GUARD_IO_CRASHES_MAX];
-    uint32_t crashes_n;
+    const struct hs_topo *topo; /* the cluster that is described */
+    const struct hs_commands_health *health;
     struct ranges ranges;
-    bool is_stale;
+    bool only_myself;
 };
-
-static void put_text(struct hs_resp_sink *out, const char *key, const char *value)
-{
-    hs_resp_bulk_str(out, key);
-    hs_resp_bulk_str(out, value);
-}
-
-static void put_number(struct hs_resp_sink *out, const char *key, uint64_t value)
-{
-    hs_resp_bulk_str(out, key);
-    hs_resp_int(out, (int64_t)value);
-}
-
-/* A broken link shows long before the node timeout raises a flag. */
-static bool is_unreachable(const struct report *r, const struct hs_topo_node *n)
-{
-    const struct hs_topo *t = r->view->topo;
-    if (t->is_monitored)
-        return n->link_to_ms == 0 || n->is_foreign;
-    return n->ping_sent_ms != 0 &&
-           (!hs_topo_is_connected(n) ||
-            t->taken_ms - n->ping_sent_ms > (int64_t)r->view->conf.node_timeout_ms / 2);
-}
-
-static const char *node_state(const struct report *r, const struct hs_topo_node *n)
-{
-    if ((n->flags & HS_NODE_FAIL) != 0)
-        return "fail";
-    for (uint32_t i = 0; i < r->crashes_n; i++)
-        if (memcmp(r->crashes[i].id.hex, n->id.hex, HS_ID_LEN) == 0)
-            return "crashed";
-    if ((n->flags & HS_NODE_PFAIL) != 0)
-        return "pfail";
-    if ((n->flags & HS_NODE_MYSELF) != 0)
-        return "ok";
-    return (n->flags & HS_NODE_NOADDR) != 0 || is_unreachable(r, n) ? "unreachable" : "ok";
-}
 
 static void put_slots(struct hs_resp_sink *out, const struct ranges *r, uint32_t node)
 {
@@ -74,8 +29,10 @@ static void put_slots(struct hs_resp_sink *out, const struct ranges *r, uint32_t
 
 static void put_node(struct hs_resp_sink *out, const struct report *r, uint32_t ix)
 {
-    const struct hs_topo *t = r->view->topo;
+    const struct hs_topo *t = r->topo;
     const struct hs_topo_node *n = &t->nodes[ix];
+    struct hs_health_node h =
+        r->only_myself ? (struct hs_health_node){.lag = -1} : r->health->report.nodes[ix];
     hs_resp_array(out, NODE_FIELDS);
     hs_resp_bulk(out, n->id.hex, HS_ID_LEN);
     hs_resp_bulk_str(out, n->ip);
@@ -88,82 +45,80 @@ static void put_node(struct hs_resp_sink *out, const struct report *r, uint32_t 
         hs_resp_bulk(out, t->nodes[n->master].id.hex, HS_ID_LEN);
     else
         hs_resp_bulk_str(out, "");
-    hs_resp_bulk_str(out, node_state(r, n));
+    hs_resp_bulk_str(out, hs_health_state_name(h.state));
     hs_resp_int(out, (int64_t)hs_topo_epoch(t, ix));
     put_slots(out, &r->ranges, ix);
     hs_resp_bulk_str(out, n->nodename);
     hs_resp_int(out, n->cport);
     hs_resp_int(out, n->repl_offset);
+    hs_resp_bulk_str(out, hs_health_replication_name(h.replication));
+    hs_resp_int(out, h.lag);
 }
 
-static void put_nodes(struct hs_resp_sink *out, const struct report *r, bool only_myself)
+static void put_nodes(struct hs_resp_sink *out, const struct report *r)
 {
-    const struct hs_topo *t = r->view->topo;
+    const struct hs_topo *t = r->topo;
     uint32_t known = 0;
     for (uint32_t i = 0; i < t->nodes_n; i++)
         known += (t->nodes[i].flags & HS_NODE_HANDSHAKE) == 0;
-    put_number(out, "known", known);
-    put_number(out, "handshakes", t->nodes_n - known);
+    report_number(out, "known", known);
+    report_number(out, "handshakes", t->nodes_n - known);
     hs_resp_bulk_str(out, "nodes");
-    hs_resp_array(out, only_myself ? 1 : known);
-    for (uint32_t i = 0; i < (only_myself ? 1 : t->nodes_n); i++)
+    hs_resp_array(out, r->only_myself ? 1 : known);
+    for (uint32_t i = 0; i < (r->only_myself ? 1 : t->nodes_n); i++)
         if ((t->nodes[i].flags & HS_NODE_HANDSHAKE) == 0)
             put_node(out, r, i);
 }
 
-static void put_problems(struct hs_resp_sink *out, const struct report *r)
+/* The monitor's problems alone, as hearsayctl 1.2 expects them. */
+static void put_problems(struct hs_resp_sink *out, const struct hs_monitor_status *m)
 {
     hs_resp_bulk_str(out, "problems");
-    hs_resp_array(out, r->monitor.problems_n);
-    for (uint32_t i = 0; i < r->monitor.problems_n; i++)
-        hs_resp_bulk_str(out, r->monitor.problems[i].text);
+    hs_resp_array(out, m->problems_n);
+    for (uint32_t i = 0; i < m->problems_n; i++)
+        hs_resp_bulk_str(out, m->problems[i].text);
 }
 
-static void put_guard(struct call *c)
+static void put_guard(struct hs_resp_sink *out, const struct hs_health_guard *g)
 {
-    uint64_t v[HS_GUARD_IO_VALUES];
-    hs_resp_bulk_str(c->out, "guard");
-    if (c->a->conf.guard_io == NULL) {
-        hs_resp_null(c->out);
+    hs_resp_bulk_str(out, "guard");
+    if (g == NULL) {
+        hs_resp_null(out);
         return;
     }
-    hs_guard_io_values(c->a->conf.guard_io, v);
-    hs_resp_map(c->out, 5);
-    put_text(c->out, "mode", c->view->conf.guard == HS_GUARD_YES ? "yes" : "observe");
-    put_number(c->out, "ready", v[HS_GUARD_IO_READY]);
-    put_number(c->out, "up", v[HS_GUARD_IO_GUARDS_UP]);
-    put_number(c->out, "known", v[HS_GUARD_IO_GUARDS_KNOWN]);
-    put_number(c->out, "paused-s", v[HS_GUARD_IO_PAUSED_S]);
+    hs_resp_map(out, 5);
+    report_text(out, "mode", g->mode == HS_GUARD_YES ? "yes" : "observe");
+    report_number(out, "ready", (int64_t)g->values[HS_GUARD_IO_READY]);
+    report_number(out, "up", g->state.guards_up);
+    report_number(out, "known", g->state.guards);
+    report_number(out, "paused-s", (int64_t)g->values[HS_GUARD_IO_PAUSED_S]);
 }
 
-static void put_report(struct call *c, const struct report *r, bool only_myself)
+static void put_status(struct call *c, const struct report *r)
 {
-    const struct hs_topo *t = r->view->topo;
+    const struct hs_commands_health *h = r->health;
+    const struct hs_topo *t = r->topo;
     struct hs_resp_sink *out = c->out;
+    bool is_stale = t == h->facts.topo ? h->report.verdict == HS_HEALTH_UNKNOWN
+                                       : h->report.counts[HS_HEALTH_OWNER_STALLED] > 0;
     char hash[17];
     snprintf(hash, sizeof(hash), "%016" PRIx64, hs_topo_hash(t));
-    hs_resp_map(out, REPORT_PAIRS);
-    put_text(out, "state", r->is_stale ? "unknown" : t->ok ? "ok" : "fail");
-    put_number(out, "monitors", c->a->conf.monitor != NULL);
-    put_number(out, "watch-only", hs_conf_watches_only(&c->view->conf));
-    put_number(out, "port", c->view->conf.port);
-    put_number(out, "tls-port", c->view->conf.tls_port);
-    put_number(out, "bus-port", hs_conf_bus_port(&c->view->conf));
-    put_number(out, "epoch", t->current_epoch);
-    put_text(out, "hash", hash);
-    put_number(out, "open-slots", (uint64_t)t->migrating_n + t->importing_n);
-    put_number(out, "events-oldest", hs_events_oldest(c->a->conf.watch));
-    put_number(out, "events-newest", hs_events_newest(c->a->conf.watch));
-    put_problems(out, r);
-    put_guard(c);
-    put_nodes(out, r, only_myself);
-}
-
-static void add_monitor(struct report *r, struct hs_monitor *monitor)
-{
-    hs_monitor_status(monitor, &r->monitor);
-    r->is_stale = r->monitor.state != HS_MONITOR_FOLLOWING ||
-                  (r->monitor.problems_n > 0 && r->monitor.problems[0].is_blocking);
+    hs_resp_map(out, STATUS_PAIRS);
+    report_text(out, "state", is_stale ? "unknown" : t->ok ? "ok" : "fail");
+    report_number(out, "monitors", c->a->conf.monitor != NULL);
+    report_number(out, "watch-only", hs_conf_watches_only(&c->view->conf));
+    report_number(out, "port", c->view->conf.port);
+    report_number(out, "tls-port", c->view->conf.tls_port);
+    report_number(out, "bus-port", hs_conf_bus_port(&c->view->conf));
+    report_number(out, "epoch", (int64_t)t->current_epoch);
+    report_text(out, "hash", hash);
+    report_number(out, "open-slots", (int64_t)t->migrating_n + t->importing_n);
+    report_number(out, "events-oldest", (int64_t)hs_events_oldest(c->a->conf.watch));
+    report_number(out, "events-newest", (int64_t)hs_events_newest(c->a->conf.watch));
+    put_problems(out, &h->monitor);
+    put_guard(out, h->facts.guard);
+    put_nodes(out, r);
+    report_put(out, h);
 }
 
 void commands_hearsay_status(struct call *c)
@@ -173,21 +128,17 @@ void commands_hearsay_status(struct call *c)
         commands_sub_syntax(c);
         return;
     }
-    struct hs_snapshot *monitored = only_myself ? NULL : c->a->conf.monitored;
-    struct report r = {.view = c->view,
-                       .is_stale = hs_clock().mono.ms - c->view->published_ms > STALE_MS};
-    if (c->a->conf.guard_io != NULL)
-        r.crashes_n = hs_guard_io_crashes(c->a->conf.guard_io, r.crashes);
-    if (monitored != NULL) {
-        add_monitor(&r, c->a->conf.monitor);
-        r.view = hs_snapshot_begin(monitored, c->s->info.reactor);
-    }
-    if (commands_ranges_init(&r.ranges, r.view->topo)) {
-        put_report(c, &r, only_myself);
+    struct hs_commands_health *h = report_begin(c->s, c->view);
+    if (h == NULL)
+        return;
+    struct report r = {.topo = only_myself ? c->view->topo : h->facts.topo,
+                       .health = h,
+                       .only_myself = only_myself};
+    if (commands_ranges_init(&r.ranges, r.topo)) {
+        put_status(c, &r);
         commands_ranges_fini(&r.ranges);
     } else {
         commands_error(c->s, "ERR out of memory");
     }
-    if (monitored != NULL)
-        hs_snapshot_end(monitored, c->s->info.reactor);
+    hs_commands_health_end(h);
 }

@@ -1,4 +1,4 @@
-/* switchover.c - HEARSAY GUARD SWITCHOVER: a master hands over to its best replica, before its
+/* switchover.c - HEARSAY GUARD SWITCHOVER: a master hands over to a replica, before its
  * host is taken down.
  *
  * The guard does it and the client waits, as it would for the owner. It is answered in a turn of
@@ -15,8 +15,8 @@ static bool is_at(const struct hs_guard_node *n, uint16_t port, const struct hs_
     return port != 0 && a->n == (size_t)len && memcmp(a->p, address, a->n) == 0;
 }
 
-/* By its id or its address. Where a dead node has been, a living master may be. */
-static hs_ix find(const struct hs_guard *g, const struct hs_arg *a)
+/* By its id or its address. Where a dead node has been, a living node may be. */
+static hs_ix find(const struct hs_guard *g, const struct hs_arg *a, enum hs_guard_kind wanted)
 {
     hs_ix found = HS_NIL;
     for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
@@ -24,7 +24,7 @@ static hs_ix find(const struct hs_guard *g, const struct hs_arg *a)
         bool is_named = n->kind != HS_GUARD_NOBODY &&
                         ((a->n == HS_ID_LEN && memcmp(a->p, n->id.hex, HS_ID_LEN) == 0) ||
                          is_at(n, n->port, a) || is_at(n, n->tls_port, a));
-        if (is_named && (found == HS_NIL || n->kind == HS_GUARD_MASTER))
+        if (is_named && (found == HS_NIL || n->kind == wanted))
             found = ix;
     }
     return found;
@@ -36,7 +36,7 @@ static bool find_master(struct call *c, struct hs_node_id *id)
     char name[HS_IP_LEN + 8];
     struct hs_guard_node node = {.kind = HS_GUARD_NOBODY}, master = node;
     const struct hs_guard *g = hs_guard_io_begin(c->a->conf.guard_io);
-    hs_ix ix = find(g, &c->argv[3]);
+    hs_ix ix = find(g, &c->argv[3], HS_GUARD_MASTER);
     if (ix != HS_NIL)
         node = *hs_guard_node(g, ix);
     if (node.kind == HS_GUARD_REPLICA && node.master != HS_NIL)
@@ -58,6 +58,23 @@ static bool find_master(struct call *c, struct hs_node_id *id)
     return false;
 }
 
+/* False after an error reply. */
+static bool find_replica(struct call *c, const struct hs_node_id *master, struct hs_node_id *id)
+{
+    char name[HS_IP_LEN + 8];
+    const struct hs_guard *g = hs_guard_io_begin(c->a->conf.guard_io);
+    hs_ix ix = find(g, &c->argv[5], HS_GUARD_REPLICA);
+    bool is_replica = ix != HS_NIL && hs_guard_node(g, ix)->kind == HS_GUARD_REPLICA &&
+                      hs_guard_node(g, ix)->master == hs_guard_find(g, master);
+    if (is_replica)
+        *id = hs_guard_node(g, ix)->id;
+    hs_guard_io_end(c->a->conf.guard_io);
+    if (!is_replica)
+        commands_error(c->s, "ERR %s is not a replica of that master",
+                       commands_arg_text(&c->argv[5], name, sizeof(name)));
+    return is_replica;
+}
+
 static void answer(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
     if (r->base.number != 0)
@@ -68,8 +85,9 @@ static void answer(struct hs_resp_sink *out, struct session *s, struct commands_
 
 void commands_switchover(struct call *c)
 {
-    struct hs_node_id master;
-    if (!find_master(c, &master))
+    struct hs_node_id master, replica;
+    bool is_chosen = c->argc == 6;
+    if (!find_master(c, &master) || (is_chosen && !find_replica(c, &master, &replica)))
         return;
     struct commands_request *r = commands_request_new(c, HS_REQ_COMMAND);
     if (r == NULL)
@@ -77,7 +95,8 @@ void commands_switchover(struct call *c)
     r->answer = answer;
     r->bytes = hs_alloc(HS_GUARD_IO_SWITCHED_LEN);
     r->base.why = (char *)r->bytes;
-    if (r->bytes != NULL && hs_guard_io_switch(c->a->conf.guard_io, &master, NULL)) {
+    if (r->bytes != NULL &&
+        hs_guard_io_switch(c->a->conf.guard_io, &master, is_chosen ? &replica : NULL)) {
         c->s->reactor->switchover = r;
         return;
     }

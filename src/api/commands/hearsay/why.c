@@ -2,27 +2,9 @@
  *
  * Everything but a node's failure reporters is in the published view; the owner is asked for
  * those. With `monitor`, WHY looks in the monitored cluster first and then among the guards. */
-#include "commands_int.h"
+#include "report.h"
 
 #include <inttypes.h>
-
-static void put_str(struct hs_resp_sink *out, const char *key, const char *value)
-{
-    hs_resp_bulk_str(out, key);
-    hs_resp_bulk_str(out, value);
-}
-
-static void put_int(struct hs_resp_sink *out, const char *key, int64_t value)
-{
-    hs_resp_bulk_str(out, key);
-    hs_resp_int(out, value);
-}
-
-static void put_id(struct hs_resp_sink *out, const char *key, const struct hs_node_id *id)
-{
-    hs_resp_bulk_str(out, key);
-    hs_resp_bulk(out, id->hex, HS_ID_LEN);
-}
 
 /* Milliseconds ago; null for never. */
 static void put_ago(struct hs_resp_sink *out, const char *key, int64_t at_ms, int64_t now_ms)
@@ -43,10 +25,10 @@ static size_t format_address(const struct hs_topo_node *n, char *buf, size_t cap
 static void put_node(struct hs_resp_sink *out, const struct hs_topo_node *n) /* 3 pairs */
 {
     char address[HS_IP_LEN + 16];
-    put_id(out, "node", &n->id);
-    put_str(out, "name", n->nodename);
+    report_id(out, "node", &n->id);
+    report_text(out, "name", n->nodename);
     format_address(n, address, sizeof(address));
-    put_str(out, "address", address);
+    report_text(out, "address", address);
 }
 
 static void put_rtt(struct hs_resp_sink *out, const char *key, const struct hs_topo_node *n,
@@ -74,7 +56,7 @@ static void put_link(struct hs_resp_sink *out, const struct hs_topo_node *n, int
     put_rtt(out, "rtt-ms", n, n->rtt_ms);
     put_rtt(out, "rtt-min-ms", n, n->rtt_min_ms);
     put_rtt(out, "rtt-smoothed-ms", n, (double)n->rtt_smooth_8 / 8);
-    put_str(out, "one-way", one_way[hs_topo_one_way(n, now_ms, timeout_ms)]);
+    report_text(out, "one-way", one_way[hs_topo_one_way(n, now_ms, timeout_ms)]);
 }
 
 void commands_hearsay_links(struct call *c)
@@ -98,7 +80,8 @@ void commands_hearsay_links(struct call *c)
 struct question {
     const struct hs_topo *topo;
     const struct hs_topo_node *node;
-    struct hs_commands_evidence evidence;
+    struct hs_commands_health *health;
+    struct hs_health_node is;
     int64_t now_ms, timeout_ms;
     uint32_t others_n, ours, needed; /* who accuses it: other voters, we as one */
 };
@@ -131,11 +114,9 @@ static void explain_fail(const struct question *q, struct text *t)
     else if (answers)
         commands_text_printf(t, "FAIL is cleared with the node's next answer");
     else
-        commands_text_printf(
-            t, "FAIL stays: %s. The flag is cleared when the node answers a ping",
-            node->link_to_ms == 0
-                ? "no connection to the node can be made (the log reports TLS failures)"
-                : "the node is connected but does not answer");
+        commands_text_printf(t, "FAIL stays: %s. The flag is cleared when the node answers a ping",
+                             node->link_to_ms == 0 ? "no connection to the node can be made"
+                                                   : "the node is connected but does not answer");
 }
 
 static void explain_pfail(const struct question *q, struct text *t)
@@ -155,56 +136,82 @@ static void explain_pfail(const struct question *q, struct text *t)
             t, "suspected here; the quorum is reached, so FAIL follows with the next report");
 }
 
+static int64_t silence_ms(const struct question *q)
+{
+    return q->node->ping_sent_ms != 0 ? q->now_ms - q->node->ping_sent_ms : 0;
+}
+
+static void explain_silence(const struct question *q, struct text *t)
+{
+    commands_text_printf(t,
+                         "not suspected yet: the node has not answered for %" PRId64
+                         " ms, and is suspected after %" PRId64 " ms",
+                         silence_ms(q), q->timeout_ms);
+}
+
 static void explain_ok(const struct question *q, struct text *t)
 {
-    int64_t silent_ms = q->node->ping_sent_ms != 0 ? q->now_ms - q->node->ping_sent_ms : 0;
     if ((q->node->flags & HS_NODE_MYSELF) != 0)
         commands_text_printf(t, "this is the node that you are connected to");
     else if (q->others_n > 0)
         commands_text_printf(
             t, "not suspected here: the node is reachable, although %u others report it as failing",
             q->others_n);
-    else if (silent_ms >= SILENT_MS)
-        commands_text_printf(t,
-                             "not suspected yet: the node has not answered for %" PRId64
-                             " ms, and is suspected after %" PRId64 " ms",
-                             silent_ms, q->timeout_ms);
+    else if (silence_ms(q) >= SILENT_MS)
+        explain_silence(q, t);
     else
         commands_text_printf(t, "healthy: there are no failure reports");
 }
 
-static const char *crash_proof(const struct question *q)
+/* The worst problem of the node; NULL if it works. */
+static const struct hs_health_problem *problem_of(const struct question *q)
 {
-    for (uint32_t i = 0; i < q->evidence.crashes_n; i++)
-        if (q->evidence.crashes[i].is_revoked &&
-            memcmp(&q->evidence.crashes[i].id, &q->node->id, HS_ID_LEN) == 0)
-            return "lost: it is unreachable, the guards revoked its lease";
-    return "crashed: this guard saw its process exit";
+    const struct hs_health_report *r = &q->health->report;
+    for (const struct hs_health_problem *p = r->problems; p < r->problems + r->problems_n; p++)
+        if (p->subject == q->node &&
+            (hs_health_severity(p->code) <= HS_HEALTH_IMPAIRED || q->topo != q->health->facts.topo))
+            return p;
+    return NULL;
 }
 
-static void explain(const struct question *q, enum hs_commands_liveness liveness, struct text *t)
+static bool is_stale(const struct question *q)
 {
-    const struct hs_monitor_status *m = &q->evidence.monitor;
-    if (q->evidence.is_stale && q->topo->is_monitored)
+    return q->health->report.is_stale && q->topo->is_monitored;
+}
+
+/* The report's evidence, and then what the cluster's flags say or will say. */
+static void explain(const struct question *q, struct text *t)
+{
+    const struct hs_health_problem *p = problem_of(q);
+    enum hs_health_state state = q->is.state;
+    if (is_stale(q))
         commands_text_printf(
             t,
             "the view of the cluster is stale: the last answer of a server is %" PRId64 " ms old%s",
-            m->age_ms, liveness == HS_COMMANDS_NODE_UNKNOWN ? "" : "; ");
-    if (hs_commands_crashed_at(&q->evidence, &q->node->id) != 0)
-        commands_text_printf(t, "%s, and %s; ", crash_proof(q),
+            q->health->monitor.age_ms, state == HS_HEALTH_NODE_UNKNOWN ? "" : "; ");
+    if (q->is.crash != NULL)
+        commands_text_printf(t, "%s, and %s; ",
+                             q->is.crash->is_revoked
+                                 ? "lost: it is unreachable, the guards revoked its lease"
+                                 : "crashed: this guard saw its process exit",
                              q->node->slots_n > 0 ? "its slots are not served" : "it was replaced");
-    if (liveness == HS_COMMANDS_NODE_FAIL)
+    if ((q->node->flags & HS_NODE_FAIL) != 0)
         explain_fail(q, t);
-    else if (liveness == HS_COMMANDS_NODE_PFAIL)
+    else if ((q->node->flags & HS_NODE_PFAIL) != 0)
         explain_pfail(q, t);
-    else if (liveness == HS_COMMANDS_NODE_OK)
-        explain_ok(q, t);
-    else if (liveness != HS_COMMANDS_NODE_UNKNOWN)
-        commands_text_printf(t, "%sthe servers flag it after the node timeout of %" PRId64 " ms",
-                             liveness == HS_COMMANDS_NODE_CRASHED
-                                 ? ""
-                                 : "disconnected: the other servers have no link to the node; ",
+    else if (state == HS_HEALTH_NODE_CRASHED)
+        commands_text_printf(t, "the servers flag it after the node timeout of %" PRId64 " ms",
                              q->timeout_ms);
+    else if (state == HS_HEALTH_NODE_UNREACHABLE && silence_ms(q) >= SILENT_MS)
+        explain_silence(q, t);
+    else if (state == HS_HEALTH_NODE_UNREACHABLE)
+        commands_text_printf(t, "not suspected yet: %s. The node timeout is %" PRId64 " ms",
+                             p != NULL ? p->evidence : "the node has no working bus link",
+                             q->timeout_ms);
+    else if (state != HS_HEALTH_NODE_UNKNOWN && p != NULL)
+        commands_text_printf(t, "%s", p->evidence);
+    else if (state != HS_HEALTH_NODE_UNKNOWN)
+        explain_ok(q, t);
 }
 
 static void put_accuser(struct hs_resp_sink *out, const struct question *q,
@@ -212,15 +219,15 @@ static void put_accuser(struct hs_resp_sink *out, const struct question *q,
 {
     uint16_t ix = hs_topo_find(q->topo, &a->id);
     hs_resp_map(out, 4);
-    put_id(out, "node", &a->id);
-    put_str(out, "name", ix != HS_TOPO_NONE ? q->topo->nodes[ix].nodename : "");
+    report_id(out, "node", &a->id);
+    report_text(out, "name", ix != HS_TOPO_NONE ? q->topo->nodes[ix].nodename : "");
     put_ago(out, "since-ms", a->since_ms, q->now_ms);
     put_ago(out, "last-ms", a->last_ms, q->now_ms);
 }
 
 static const char *cluster_state(const struct question *q)
 {
-    if (q->evidence.is_stale && q->topo->is_monitored)
+    if (is_stale(q))
         return "unknown";
     return q->topo->ok ? "ok" : "fail";
 }
@@ -241,27 +248,36 @@ static void put_switch(struct hs_resp_sink *out, struct hs_events *w, const stru
         hs_resp_null(out);
 }
 
+/* Another guard is not part of the monitored cluster, so the report has no state for it. */
+static struct hs_health_node assess(struct hs_commands_health *h, const struct hs_topo *t,
+                                    uint16_t ix)
+{
+    struct hs_health_facts own = {.topo = t, .node_timeout_ms = h->facts.node_timeout_ms};
+    h->facts.focus = &t->nodes[ix];
+    hs_health_assess(&h->facts, h->report.nodes, &h->report);
+    return t == h->facts.topo ? h->report.nodes[ix] : hs_health_node(&own, ix);
+}
+
 static void put_why(struct hs_resp_sink *out, const struct question *q, const struct hs_accuser *v,
                     uint32_t v_n, struct hs_events *w)
 {
     const uint16_t down = HS_NODE_PFAIL | HS_NODE_FAIL;
     const struct hs_topo_node *n = q->node;
-    enum hs_commands_liveness liveness = hs_commands_liveness(&q->evidence, q->topo, n);
     struct text why = {0};
-    explain(q, liveness, &why);
-    hs_resp_map(out, 3 + 9 + 2 + SWITCH_PAIRS + 2);
+    explain(q, &why);
+    hs_resp_map(out, 3 + 9 + 2 + SWITCH_PAIRS + 3);
     put_node(out, n);
-    put_str(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
-    put_str(out, "state", hs_commands_liveness_name(liveness));
+    report_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
+    report_text(out, "state", hs_health_state_label(q->is.state));
     hs_resp_bulk_str(out, "why");
     hs_resp_bulk(out, why.failed ? "" : why.p, why.failed ? 0 : why.n);
     commands_text_free(&why);
     put_ago(out, "pfail-since-ms", (n->flags & down) != 0 ? n->pfail_ms : 0, q->now_ms);
     put_ago(out, "fail-since-ms", (n->flags & HS_NODE_FAIL) != 0 ? n->fail_ms : 0, q->now_ms);
-    put_int(out, "voters", q->topo->size);
-    put_int(out, "quorum", q->needed);
-    put_int(out, "accusations", q->others_n + q->ours);
-    put_int(out, "missing", (n->flags & HS_NODE_FAIL) != 0 ? 0 : missing(q));
+    report_number(out, "voters", q->topo->size);
+    report_number(out, "quorum", q->needed);
+    report_number(out, "accusations", q->others_n + q->ours);
+    report_number(out, "missing", (n->flags & HS_NODE_FAIL) != 0 ? 0 : missing(q));
     hs_resp_bulk_str(out, "accusers");
     hs_resp_array(out, v_n);
     for (uint32_t i = 0; i < v_n; i++)
@@ -270,8 +286,9 @@ static void put_why(struct hs_resp_sink *out, const struct question *q, const st
     hs_resp_map(out, LINK_PAIRS);
     put_link(out, n, q->now_ms, q->timeout_ms);
     put_switch(out, w, &n->id, hs_clock().wall.ms);
-    put_ago(out, "crashed-ms", hs_commands_crashed_at(&q->evidence, &n->id), hs_clock().wall.ms);
-    put_str(out, "cluster-state", cluster_state(q));
+    put_ago(out, "crashed-ms", q->is.crash != NULL ? q->is.crash->at_ms : 0, hs_clock().wall.ms);
+    report_text(out, "cluster-state", cluster_state(q));
+    report_problems(out, &q->health->report, n);
 }
 
 static void answer_why(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
@@ -281,22 +298,25 @@ static void answer_why(struct hs_resp_sink *out, struct session *s, struct comma
     const struct hs_published *view = hs_snapshot_begin(snapshot, s->info.reactor);
     const struct hs_topo *t = view->topo;
     uint16_t ix = hs_topo_find(t, &r->base.cmd.id);
+    struct hs_commands_health *h = ix != HS_TOPO_NONE ? report_begin(s, view) : NULL;
     if (ix == HS_TOPO_NONE) {
         commands_error(s, "ERR Unknown node %s", r->text);
-    } else {
+    } else if (h != NULL) {
         const struct hs_topo_node *n = &t->nodes[ix];
         struct question q = {
             .topo = t,
             .node = n,
+            .health = h,
+            .is = assess(h, t, ix),
             .now_ms = t->taken_ms,
             .timeout_ms = view->conf.node_timeout_ms,
             .others_n = (uint32_t)r->base.number,
             .ours = (n->flags & down) != 0 && is_voter(&t->nodes[0]),
             .needed = t->size / 2 + 1,
         };
-        hs_commands_evidence(s->admin->conf.monitor, s->admin->conf.guard_io, &q.evidence);
         uint32_t told = q.others_n < r->base.accusers_max ? q.others_n : r->base.accusers_max;
         put_why(out, &q, r->base.accusers, told, s->admin->conf.watch);
+        hs_commands_health_end(h);
     }
     hs_snapshot_end(snapshot, s->info.reactor);
 }
@@ -330,23 +350,25 @@ static uint16_t find_node(const struct hs_topo *t, const struct hs_arg *a)
 /* False: the monitored cluster has no such node. */
 static bool why_monitored(struct call *c)
 {
-    const struct hs_commands_conf *conf = &c->a->conf;
-    const struct hs_published *view = hs_snapshot_begin(conf->monitored, c->s->info.reactor);
-    const struct hs_topo *t = view->topo;
+    struct hs_commands_health *h = report_begin(c->s, c->view);
+    if (h == NULL)
+        return true;
+    const struct hs_topo *t = h->facts.topo;
     uint16_t ix = find_node(t, &c->argv[2]);
     if (ix != HS_TOPO_NONE) {
         struct question q = {
             .topo = t,
             .node = &t->nodes[ix],
+            .health = h,
+            .is = assess(h, t, ix),
             .now_ms = t->taken_ms,
-            .timeout_ms = view->conf.node_timeout_ms,
+            .timeout_ms = h->facts.node_timeout_ms,
             .others_n = t->nodes[ix].reports_n,
             .needed = t->size / 2 + 1,
         };
-        hs_commands_evidence(conf->monitor, conf->guard_io, &q.evidence);
-        put_why(c->out, &q, NULL, 0, conf->watch);
+        put_why(c->out, &q, NULL, 0, c->a->conf.watch);
     }
-    hs_snapshot_end(conf->monitored, c->s->info.reactor);
+    hs_commands_health_end(h);
     return ix != HS_TOPO_NONE;
 }
 

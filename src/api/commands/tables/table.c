@@ -134,8 +134,8 @@ const struct commands_cmd commands_hearsay_subs[] = {
         "LAST [<n>]|ON [<pattern> ...]|OFF: lists past events, or subscribes to new ones",
         commands_hearsay_events),
     CMD("guard", -2, ADMIN | NOSCRIPT | LOADING | STALE | GUESTS, "hearsay", "7.2.0",
-        "[CHECK|PAUSE <seconds> [<reason>]|RESUME|SWITCHOVER <master>]: what this guard sees, and "
-        "may do",
+        "[CHECK|PAUSE <seconds> [<reason>]|RESUME|SWITCHOVER <master> [TO <replica>]]: what this "
+        "guard sees, and may do",
         commands_hearsay_guard),
     CMD("help", 2, LOADING | STALE, "hearsay", "7.2.0", ": this text", commands_help),
     CMD("links", 2, READ | LOADING | STALE, "hearsay", "7.2.0",

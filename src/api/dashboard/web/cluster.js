@@ -16,17 +16,24 @@ function readView(json) {
 const hasCrashed = (node) => node.crashed_since_ms !== undefined;
 const isFenced = (node) => node.fenced_since_ms !== undefined;
 
-/* The flags lag behind a crash by a node timeout, so other evidence counts as well. */
-function stateOf(node) {
-  if (node.flags.includes('fail') || hasCrashed(node) || isFenced(node))
-    return 'failed';
-  return node.flags.includes('fail?') || node.disconnected ? 'suspected' : 'well';
+const hasShards = (view) => (view.health?.scope || 'slots') === 'slots';
+const tagsOf = (node) => new Map(Object.entries(node.tags || {}));
+
+const LOOKS = {fail: 'failed', crashed: 'failed', pfail: 'suspected', unreachable: 'suspected', refusing: 'suspected'};
+
+/* How a node is drawn. A film has only the flags. */
+function stateOf({health, flags}) {
+  return LOOKS[health ?? (flags.includes('fail') ? 'fail' : flags.includes('fail?') && 'pfail')] || 'well';
 }
+
+const isUnreplicated = (node) => Boolean(node.replication) && node.replication !== 'streaming';
 
 function stateWord(node) {
   if (node.state === 'well')
-    return isStale() ? 'unknown' : 'healthy';
-  return node.state === 'failed' && hasCrashed(node) ? 'crashed' : node.state === 'failed' && isFenced(node) ? 'fenced' : node.state;
+    return isStale() ? 'unknown' : isUnreplicated(node) ? 'not replicating' : 'healthy';
+  if (node.state === 'suspected')
+    return node.health === 'refusing' ? 'refusing' : 'suspected';
+  return hasCrashed(node) ? 'crashed' : isFenced(node) ? 'fenced' : node.state;
 }
 
 /* Address without the bus port, which is of no use to anybody who reads. */
@@ -86,7 +93,7 @@ function shardsOf(view, heirs) {
 
 const bySlots = (a, b) => a.first - b.first || (a.id < b.id ? -1 : 1);
 
-/* How much a shard needs somebody to look at it; 0 for not at all. */
+/* The rank of a shard in the grid; 0 if all its nodes are well. */
 function troubleOf(shard) {
   const {master, others} = shard;
   if (master.guard && master.state !== 'well')
@@ -99,7 +106,7 @@ function troubleOf(shard) {
     return 4;
   if (others.some((node) => node.state === 'failed'))
     return 3;
-  return others.some((node) => node.state === 'suspected') ? 2 : 0;
+  return others.some((node) => node.state === 'suspected' || isUnreplicated(node)) ? 2 : 0;
 }
 
 /* Ranges of the slots a node owns, as [first, last]. */

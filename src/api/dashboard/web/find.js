@@ -1,5 +1,5 @@
 'use strict';
-/* The search field: a node by id, name or address, or who owns a slot or a key. */
+/* The search field: a node by id, name, address or tag, or who owns a slot or a key. */
 
 const FOUND_MAX = 8;
 
@@ -15,8 +15,9 @@ function search(view, text) {
       break;
     const matches = node.id.startsWith(query) ||
       [node.name, node.hostname, node.address].some((field) => field.toLowerCase().includes(query));
-    if (matches)
-      found.push([node, `${node.role}, ${stateWord(node)}`]);
+    const tag = [...tagsOf(node)].map((pair) => pair.join('=')).find((pair) => pair.toLowerCase().includes(query));
+    if (matches || tag)
+      found.push([node, `${matches ? node.role : tag}, ${stateWord(node)}`]);
   }
   const slot = slotOf(text.trim());
   found.push([ownerOf(view, slot), `key \u201c${text.trim()}\u201d, slot ${slot}`]);

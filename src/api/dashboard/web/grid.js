@@ -26,11 +26,13 @@ function textOfRanges(ranges, max = 3) {
   return shown.join(', ') + (ranges.length > max ? ` and ${count(ranges.length - max)} more ranges` : '');
 }
 
+const textOfTags = (node) => [...tagsOf(node)].map(([key, value]) => `${key}=${value}`).join(', ');
+
 const classOf = (node, isNew) => `node ${node.guard ? 'guard' : node.role} ${node.state}${isNew ? ' new' : ''}`;
 
 /* Of a small cluster there is room to say who is who. */
 function member(node, isNew, isReplaced) {
-  const word = node.state !== 'well' ? stateWord(node) : isNew ? 'new master' : isReplaced && 'replaced';
+  const word = node.state !== 'well' || isUnreplicated(node) ? stateWord(node) : isNew ? 'new master' : isReplaced && 'replaced';
   return el('span', {class: 'member'}, el('i', {class: classOf(node, isNew)}), el('span', {class: 'name'}, nameOf(node)),
     word && el('em', {}, word));
 }
@@ -40,7 +42,7 @@ const blankTile = el('button', {type: 'button', tabindex: -1});
 function drawTile(shard, ranges, heirs, isRoomy) {
   const isNew = heirs.has(shard.id);
   const label = describe(shard, ranges);
-  const drawn = `${isRoomy}${isNew}${label}`;
+  const drawn = `${isRoomy}${isNew}${label}${hasShards(page.present) || textOfTags(shard.master)}`;
   let tile = tiles.get(shard.id);
   if (!tile) {
     tile = {element: blankTile.cloneNode(), drawn: ''};
@@ -62,7 +64,8 @@ function drawTile(shard, ranges, heirs, isRoomy) {
   const nodes = [[shard.master, isNew], ...shard.others.map((node) => [node, false])];
   tile.element.replaceChildren(...isRoomy
     ? [...nodes.map(([node, fresh]) => member(node, fresh, node !== shard.master && node.role === 'master')),
-      el('span', {class: 'slots'}, shard.master.guard ? 'guard' : shard.master.slots ? textOfRanges(ranges) + leaseWord(shard.master) : 'no slots')]
+      el('span', {class: 'slots'}, shard.master.guard ? 'guard' : shard.master.slots ? textOfRanges(ranges) + leaseWord(shard.master)
+        : hasShards(page.present) ? 'no slots' : textOfTags(shard.master))]
     : nodes.map(([node, fresh]) => el('i', {class: classOf(node, fresh)})));
   return tile.element;
 }
@@ -70,7 +73,11 @@ function drawTile(shard, ranges, heirs, isRoomy) {
 function groupOf(shard, by) {
   if (shard.master.guard)
     return '\uffffGuards';
-  if (shard.master.slots === 0 && shard.others.length === 0)
+  if (by.startsWith('tag:')) {
+    const value = tagsOf(shard.master).get(by.slice(4));
+    return value === undefined ? `\ufffeNo tag ${by.slice(4)}` : `${by.slice(4)}=${value}`;
+  }
+  if (shard.master.slots === 0 && shard.others.length === 0 && hasShards(page.present))
     return shard.master.state === 'well' ? '\uffffWithout slots' : '\ufffeDown, without slots';
   return by === 'host' ? hostOf(shard.master) : by === 'zone' ? shard.master.zone || 'no zone' : '';
 }
@@ -116,7 +123,7 @@ function drawGrid(view, shards, heirs, by) {
     const group = groupElement(name), members = groups.get(name);
     const troubled = members.filter((shard) => shard.trouble > 1).length;
     const tileOf = (shard) => drawTile(shard, ranges.get(shard.id) || [], newHeirs, size === 'roomy');
-    group.heading.replaceChildren(name.replace(/^[\ufffe\uffff]/, '') || 'All shards', ' ', el('span', {},
+    group.heading.replaceChildren(name.replace(/^[\ufffe\uffff]/, '') || (hasShards(view) ? 'All shards' : 'All members'), ' ', el('span', {},
       count(members.length) + (troubled ? `, ${count(troubled)} with problems` : '')));
     place(group.tiles, size === 'tiny' ? inSquares(group, members, tileOf) : members.map(tileOf));
     return group.element;

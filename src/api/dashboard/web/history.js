@@ -92,7 +92,8 @@ function giveBack(view, e) {
 }
 
 function viewAt(present, atMs) {
-  const view = {...present, nodes: new Map(present.nodes), owners: Array(SLOTS).fill(null)};
+  const view = {...present, nodes: new Map([...present.nodes].map(([id, node]) => [id, node.replication ? {...node, replication: undefined} : node])),
+    owners: Array(SLOTS).fill(null)};
   for (const [first, last, id] of present.slots)
     view.owners.fill(id, first, last + 1);
   for (let i = past.events.length - 1; i >= 0 && past.events[i].at_ms > atMs; i--)

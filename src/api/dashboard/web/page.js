@@ -21,7 +21,7 @@ function readAddress() {
     node: words.get('node'),
     at: /^\d+$/.test(words.get('at')) ? +words.get('at') : null,
     show: shownKinds[words.get('show')] ? words.get('show') : asOpened.show,
-    group: ['zone', 'host', 'none'].includes(words.get('group')) ? words.get('group') : asOpened.group,
+    group: /^(zone|host|none|tag:.+)$/.test(words.get('group')) ? words.get('group') : asOpened.group,
   };
   page.entries = STORY_STEP;
   draw();
@@ -59,10 +59,12 @@ function drawAll() {
   drawVerdict(view, shards);
   drawStrip(view, state.at);
   drawLast(view, atMs);
-  drawCards(view, shards, heirs);
+  drawCards(view, heirs);
+  drawPeers(view);
   drawGrid(view, shards, heirs, group);
   drawPanel(view, shards, node);
   drawStory(node, shards, atMs, page.entries);
+  offerTags(view, group);
   byId('group').value = group;
   byId('group').options[0].disabled = !hasZones;
   byId('show').value = state.show;
@@ -71,6 +73,18 @@ function drawAll() {
   const shard = node && shards.find(({id, others}) => id === node.id || others.includes(node));
   if (shard)
     tiles.get(shard.id).element.classList.add('chosen');
+}
+
+const TAG_KEYS_MAX = 50;
+
+/* The keys of the members' tags follow the fixed choices of "Group by". */
+function offerTags(view, group) {
+  const keys = new Set(group.startsWith('tag:') ? [group.slice(4)] : []);
+  for (const {tags} of view.nodes.values())
+    if (tags && keys.size < TAG_KEYS_MAX)
+      Object.keys(tags).forEach((key) => keys.add(key));
+  byId('group-tags').hidden = keys.size === 0;
+  show(byId('group-tags'), ...[...keys].sort().map((key) => el('option', {value: `tag:${key}`}, key)));
 }
 
 /* A line for all to see; empty for none. */

@@ -20,7 +20,7 @@ function commandsFor(node, view) {
   if (node.role === 'master' && node.slots > 0 && node.state === 'failed')
     commands.push(...replicas.slice(0, 1).map((replica) => [
       `Promote ${nameOf(replica)} now (unreplicated writes are lost)`, cli(replica, 'cluster', 'failover', 'force')]));
-  if (node.role === 'replica' && node.state === 'well')
+  if (node.role === 'replica' && node.state === 'well' && !isUnreplicated(node))
     commands.push(['Switch over to this replica (no writes are lost)', cli(node, 'cluster', 'failover')]);
   if (node.state === 'failed' && node.slots === 0 && id && member)
     commands.push(['Remove it permanently (run this on every node)', cli(member, 'cluster', 'forget', id)]);
@@ -94,11 +94,14 @@ function drawPanel(view, shards, node) {
     el('p', {class: `pill ${stateWord(node)}`}, stateWord(node)),
     el('h2', {id: 'panel-title'}, nameOf(node)),
     el('p', {class: 'why'}, ...view.past ? [`As it was at ${clock(view.taken_ms)}.`] : explain(node, view)),
+    ...view.past ? [] : evidenceAbout(node, view).map((text) => el('p', {class: 'why'}, text)),
     rows([
       ['Role', node.guard ? guardWords : node.role === 'replica' ? ['replica of ', link(node.master)] : 'master'],
       ...node.role === 'replica' || node.guard ? [] : [['Slots', node.slots ? `${count(node.slots)}: ${textOfRanges(ranges, 8)}` : 'none']],
       ...members.length ? [['Same shard', members.map((other, i) => [i ? ', ' : '', link(other.id), other.state === 'well' ? '' : ` (${stateWord(other)})`])]] : [],
       ...node.lease && !view.past ? [['Lease', node.lease === 'leased' ? 'held: a loss of the host fails over at once' : `none: ${node.lease_text}`]] : [],
+      ...node.replication ? [['Replication', node.replication + (node.lag_bytes === undefined ? '' : `, ${many(node.lag_bytes, 'byte')} behind`)]] : [],
+      ...node.tags ? [['Tags', textOfTags(node)]] : [],
       ['Address', node.address],
       ...node.hostname ? [['Host name', node.hostname]] : [],
       ...node.zone ? [['Zone', node.zone]] : [],

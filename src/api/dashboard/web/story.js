@@ -1,5 +1,5 @@
 'use strict';
-/* What happened: the last failover in a few words, what needs somebody now, and the time line. */
+/* What happened: the last failover in a few words, and the time line. */
 
 const STORY_STEP = 60; // entries shown at first, and more with each "Older"
 
@@ -41,10 +41,14 @@ const chainStep = (tone, title, ...lines) =>
 /* Who decided on the failover. */
 function decisionStep({change, fail, first}, node, atMs) {
   const guards = guardsOf(change, atMs), verdict = fail || first;
+  const order = page.present.guards?.failovers.find((f) => f.master === change.old && Math.abs(f.at_ms - change.at_ms) < 10000);
+  const orderedBy = order && `${peerName(page.present, order.guard)} ordered the failover`;
   if (guards?.guards)
-    return chainStep('plain', [many(+guards.guards, 'guard')], guards.isRevoked ? 'revoked its lease' : 'confirmed the crash');
+    return chainStep('plain', [many(+guards.guards, 'guard')], guards.isRevoked ? 'revoked its lease' : 'confirmed the crash', orderedBy);
   if (guards && !fail)
-    return chainStep('plain', ['This guard'], guards.isRevoked ? 'revoked its lease' : 'saw the crash', 'it did not order the failover itself');
+    return chainStep('plain', ['This guard'], guards.isRevoked ? 'revoked its lease' : 'saw the crash', orderedBy || 'it did not order the failover itself');
+  if (order)
+    return chainStep('plain', [peerName(page.present, order.guard)], 'ordered the failover');
   const reporters = verdict && reportedBy(verdict).length ? reportedBy(verdict).slice(1)
     : node?.accusers ? several(node.accusers.map((a) => a.node), node.reports) : [];
   if (reporters.length || fail)
@@ -71,78 +75,6 @@ function drawLast(view, atMs) {
     chainStep('new', [link(change.new, change.name || clientAddress(change.new_address))],
       `took its ${many(+change.slots, 'slot')}`, outageOf(change) || clock(change.at_ms))));
 }
-
-/* ---- what needs a look ---- */
-
-const CARDS_MAX = 6, ALIKE_MAX = 2; // more that are dead and replaced have one card
-
-/* The dead master whose place was taken in this shard. */
-const replacedIn = (shard, heirs) => shard.trouble >= 3 && shard.trouble < 5 &&
-  shard.others.find((node) => node.state === 'failed' && heirs.get(node.id) === shard.id);
-
-function cardOf(shard, view, heirs) {
-  const {master, others} = shard, dead = others.filter((node) => node.state === 'failed');
-  const well = others.filter((node) => node.state === 'well');
-  const since = (node) => node.crashed_since_ms ?? node.fenced_since_ms ?? node.fail_since_ms ?? node.pfail_since_ms;
-  const forHow = (node) => since(node) ? ` for ${span(since(node))}` : '';
-  if (master.guard) {
-    const left = [...view.nodes.values()].filter((node) => node.guard && node.state === 'well').length;
-    return [master.state === 'failed' ? 'warn' : 'note', ['The guard ', link(master.id), master.state === 'failed' ? ' has failed' : ' does not answer', forHow(master)],
-      [`${many(left, 'other')} ${left === 1 ? 'is' : 'are'} left; a failover needs a majority of the guards.`]];
-  }
-  if (shard.trouble === 6)
-    return ['bad', [link(master.id), hasCrashed(master) ? ' crashed' : ' has failed'],
-      [`${many(master.slots, 'slot')} without a master${forHow(master)}. `, well.length ? `${many(well.length, 'replica')} can take over.` : 'No replica is left: restart the master.']];
-  if (shard.trouble === 5)
-    return ['warn', [link(master.id), ' does not answer', forHow(master)], view.past ? [] : explain(master, view)];
-  const replaced = replacedIn(shard, heirs);
-  if (replaced)
-    return ['note', [link(replaced.id), ' is down and was replaced'], [link(shard.id), ` has its slots; ${well.length ? many(well.length, 'replica') + ' left' : 'no replica is left'}.`]];
-  if (shard.trouble >= 3)
-    return [shard.trouble === 4 ? 'warn' : 'note', [`${many(dead.length, 'replica')} of `, link(shard.id), dead.length === 1 ? ' has failed' : ' have failed'],
-      [well.length ? `${many(well.length, 'replica')} left.` : 'None is left: the shard cannot fail over.']];
-  const silent = others.find((node) => node.state === 'suspected');
-  return ['note', [link(silent.id), ' does not answer', forHow(silent)], ['A replica of ', link(shard.id), '.']];
-}
-
-/* What would be gone with one host, or one zone; a shard is named once. */
-function risksOf(view) {
-  const cards = [], seen = new Set();
-  for (const [where, what, place] of [['on one host', view.one_host, hostOf], ['in one zone', view.one_zone, (node) => node.zone]]) {
-    if (!what || view.past)
-      continue;
-    const master = view.nodes.get(what.master), first = what.first.filter((id) => !seen.has(id));
-    if (master)
-      cards.push(['note', [`${many(what.masters, 'master')} are ${where}: ${place(master)}`],
-        ['If it fails, the other masters have no quorum. Switch some over to replicas elsewhere.']]);
-    for (const id of first.slice(0, ALIKE_MAX))
-      cards.push(['note', [link(id), ` and its replicas are ${where}: ${place(view.nodes.get(id))}`],
-        ['If it fails, the whole shard is lost. Move a replica elsewhere.']]);
-    if (what.shards > ALIKE_MAX && first.length > ALIKE_MAX)
-      cards.push(['note', [`${many(what.shards - ALIKE_MAX, 'more shard')} are ${where} each`], ['HEARSAY GUARD CHECK lists them.']]);
-    first.forEach((id) => seen.add(id));
-  }
-  return cards;
-}
-
-function drawCards(view, shards, heirs) {
-  const troubled = shards.filter((shard) => shard.trouble > 1);
-  const replaced = troubled.map((shard) => replacedIn(shard, heirs)).filter(Boolean);
-  const isFolded = replaced.length > ALIKE_MAX;
-  const single = isFolded ? troubled.filter((shard) => !replacedIn(shard, heirs)) : troubled;
-  const cards = single.slice(0, CARDS_MAX).map((shard) => card(...cardOf(shard, view, heirs)));
-  if (single.length > CARDS_MAX)
-    cards.push(card('more', [`${many(single.length - CARDS_MAX, 'shard')} more`], ['They come first in each group below.']));
-  if (isFolded)
-    cards.push(card('note', [`${count(replaced.length)} masters are down and were replaced`],
-      several(replaced.slice(0, GROUP_NAMES).map(({id}) => id), replaced.length)));
-  cards.unshift(...ownProblems(view).map((problem) => card(...problem)));
-  cards.push(...risksOf(view).map((risk) => card(...risk)));
-  byId('trouble').hidden = cards.length === 0;
-  show(byId('cards'), ...cards);
-}
-
-const card = (tone, title, detail) => el('li', {class: `card ${tone}`}, el('b', {}, ...title), el('p', {}, ...detail));
 
 /* ---- the time line ---- */
 

@@ -1,95 +1,63 @@
 'use strict';
-/* The headline and the tab title: what clients of the cluster experience. */
+/* The headline and the tab title: the verdict of the node's health report, in a few words. */
 
 const STARTUP_MS = 10000; // a node that has just started is still learning the cluster
 
 const isStarting = (view) => view.self?.uptime_ms < STARTUP_MS;
 
 /* Whether what is shown may no longer be true. */
-const isStale = () => page.state.at === null && Boolean(source.lostAt || page.present.monitor?.stale);
-
-/* How many slots have an owner in each state, and how many have none. */
-function slotsByState(view) {
-  const slots = {well: 0, suspected: 0, failed: 0, unassigned: SLOTS};
-  for (const [first, last, id] of view.slots) {
-    slots[view.nodes.get(id)?.state || 'well'] += last - first + 1;
-    slots.unassigned -= last - first + 1;
-  }
-  return slots;
-}
+const isStale = () => page.state.at === null && Boolean(source.lostAt || page.present.health?.verdict === 'unknown');
 
 /* [tone, text] */
 function staleVerdict(view) {
   if (source.lostAt)
     return ['unknown', 'No connection to hearsay'];
-  if (view.monitor.state === 'searching' && isStarting(view))
+  if (view.monitor?.state === 'searching' && isStarting(view))
     return ['unknown', 'Connecting to the cluster'];
   return ['bad', {searching: 'No cluster found', lost: 'No server answers',
-    ambiguous: 'The seeds belong to different clusters'}[view.monitor.state] || 'The view of the cluster is stale'];
+    ambiguous: 'The seeds belong to different clusters'}[view.monitor?.state] || 'The view of the cluster is stale'];
+}
+
+/* There is no report for the past. The events only tell which nodes were down. */
+function recollection(view) {
+  const down = [...view.nodes.values()].filter((node) => node.state !== 'well');
+  const slots = down.reduce((sum, node) => sum + node.slots, 0);
+  return ['unknown', down.length === 0 ? 'No node was known to be down'
+    : `${many(down.length, 'node')}${slots ? ` with ${many(slots, 'slot')}` : ''} ${down.length === 1 ? 'was' : 'were'} down`];
 }
 
 /* [tone, text] */
-function verdictOf(view, shards) {
+function verdictOf(view) {
   if (isStale())
     return staleVerdict(view);
-  const slots = slotsByState(view), unserved = SLOTS - slots.well;
-  const [is, are] = view.past ? ['was', 'were'] : ['is', 'are'];
-  const masters = shards.map(({master}) => master).filter((master) => master.slots > 0);
-  const down = masters.filter((master) => master.state !== 'well').length;
-  const isLearning = view.past ? !past.events.some((e) => e.event === '+state' && e.at_ms <= view.taken_ms) : isStarting(view);
-  if (view.state !== 'ok' && down === 0 && isLearning && !view.monitor)
-    return ['unknown', 'Connecting to the cluster'];
-  if (slots.unassigned === SLOTS)
-    return ['bad', `No slots ${are} assigned`];
-  if (view.state !== 'ok')
-    return ['bad', `The cluster ${is} down` + (down > 0 ? `: ${count(down)} of ${many(masters.length, 'master')} unreachable`
-      : unserved > 0 ? `: ${many(unserved, 'slot')} unassigned` : '')];
-  if (unserved > 0)
-    return ['bad', `${many(unserved, 'slot')} ${unserved === 1 ? is : are} not ${unserved === slots.suspected ? 'responding' : 'served'}`];
-  const needsAttention = shards.some((shard) => shard.trouble > 1) || ownProblems(view).some(([tone]) => tone !== 'note');
-  return [needsAttention ? 'warn' : 'good', `All slots ${are} served`];
-}
-
-/* Cards about the monitor and the guards: [tone, title, detail]. */
-function ownProblems({past: isPast, monitor, guards, self, nodes}) {
-  const cards = [];
-  if (isPast || isStarting({self}))
-    return cards;
-  if (monitor?.stale && monitor.age_ms !== undefined)
-    cards.push(['bad', ['This view is stale'], [`A server last answered ${span(monitor.age_ms)} ago.`]]);
-  for (const problem of monitor?.problems || [])
-    cards.push([monitor.stale ? 'bad' : 'note', ['Monitor'], [problem]]);
-  if (guards?.paused_s > 0)
-    cards.push(['warn', ['The guards are paused'], [`Failovers are left to the servers for another ${span(guards.paused_s * 1000)}.`]]);
-  else if (guards && !guards.can_act)
-    cards.push(['warn', ['The guards cannot fail over now'], ['HEARSAY GUARD CHECK says why.']]);
-  else if (monitor && guards?.up < guards?.known)
-    cards.push(['warn', [`${guards.known - guards.up} of ${guards.known} guards unreachable`], ['The others still have a quorum.']]);
-  return [...cards, ...leaseProblems([...nodes.values()])];
-}
-
-/* Masters whose agents have no fence are unprotected by the operator's choice. */
-function leaseProblems(nodes) {
-  const unleased = nodes.filter(({lease}) => lease && !['leased', 'no-fence', 'arming'].includes(lease));
-  if (unleased.length === 0)
-    return [];
-  return [['note', [`${many(unleased.length, 'master')} without a lease`],
-    [link(unleased[0].id), `: ${unleased[0].lease_text}. A loss of the host would wait for the node timeout.`]]];
+  if (view.past || !view.health)
+    return recollection(view);
+  const {verdict, scope, summary, problems, masters, masters_up: up, slots_served: served} = view.health;
+  const worst = problems[0]?.severity, tone = worst === 'outage' ? 'bad' : worst && worst !== 'advice' ? 'warn' : 'good';
+  if (scope !== 'slots')
+    return [tone, verdict !== 'healthy' ? capital(summary) : scope === 'host' ? 'This agent works' : 'All members are up'];
+  if (verdict === 'down')
+    return ['bad', masters === 0 ? 'No slots are assigned'
+      : 'The cluster is down: ' + (up < masters ? `${count(masters - up)} of ${many(masters, 'master')} unreachable` : summary)];
+  if (served < SLOTS)
+    return ['bad', `${many(SLOTS - served, 'slot')} ${SLOTS - served === 1 ? 'is' : 'are'} not served`];
+  return [tone, tone === 'bad' ? capital(summary) : 'All slots are served'];
 }
 
 function drawVerdict(view, shards) {
   const nodes = [...view.nodes.values()], failed = nodes.filter((node) => node.state === 'failed').length;
   const suspected = nodes.filter((node) => node.state === 'suspected').length;
   const guards = view.monitor ? view.guards?.known : nodes.filter((node) => node.guard).length;
-  const [tone, text] = verdictOf(view, shards), slotted = shards.filter((shard) => shard.master.slots > 0).length;
+  const [tone, text] = verdictOf(view), slotted = shards.filter((shard) => shard.master.slots > 0).length;
   const self = view.self || nodes.find((node) => node.flags.includes('myself'));
   byId('verdict').className = tone;
   byId('verdict-text').textContent = view.past ? `${text} at ${clock(view.taken_ms)}` : text;
+  byId('shards-title').textContent = hasShards(view) ? 'Shards' : 'Members';
   byId('version').textContent = view.self?.version || '';
   document.body.classList.toggle('stale', isStale());
   show(byId('figures'), ...[
     [count(nodes.length), nodes.length === 1 ? 'node' : 'nodes', ''],
-    [count(slotted), slotted === 1 ? 'shard' : 'shards', ''],
+    ...hasShards(view) ? [[count(slotted), slotted === 1 ? 'shard' : 'shards', '']] : [],
     ...guards ? [[count(guards), guards === 1 ? 'guard' : 'guards', '']] : [],
     ...nodes.some((node) => node.lease) && !view.past ? [[count(nodes.filter((node) => node.lease === 'leased').length), 'leased', '']] : [],
     ...isStale() ? [] : [[count(failed), 'failed', failed ? 'bad' : ''], [count(suspected), 'suspected', suspected ? 'warn' : '']],

@@ -172,9 +172,11 @@ function explain(node, view) {
     return [...stale, ...crash.length ? crash : ['The other servers have no link to it. '], pending];
   if (stale.length)
     return [...stale, 'The state of this node is unknown.'];
+  if (node.health === 'refusing' || isUnreplicated(node))
+    return [];
   if (reports.length)
     return ['It is reachable. ', ...reports];
   const silentMs = node.link?.unanswered_ms;
   return [silentMs >= SILENT_MS ? `Not suspected yet: it has not answered for ${span(silentMs)}, and is suspected after ${span(view.node_timeout_ms)}.`
-    : 'There are no failure reports.'];
+    : node.health === 'unreachable' ? 'Not suspected yet.' : 'There are no failure reports.'];
 }

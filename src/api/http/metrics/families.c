@@ -80,21 +80,20 @@ void metrics_put_node(struct metrics_text *t, const struct metrics_row *row,
 void metrics_put_nodes(struct metrics_text *t, const struct metrics_row *row,
                        const struct metrics_now *now)
 {
-    uint32_t n[HS_COMMANDS_LIVENESSES] = {0}, handshake = 0, noaddr = 0;
+    uint32_t n[HS_HEALTH_STATES] = {0}, handshake = 0, noaddr = 0;
     const struct hs_topo *topo = now->cluster->topo;
     for (uint32_t i = 0; i < topo->nodes_n; i++) {
         const struct hs_topo_node *node = &topo->nodes[i];
-        enum hs_commands_liveness l = hs_commands_liveness(&now->evidence, topo, node);
         if ((node->flags & HS_NODE_HANDSHAKE) != 0)
             handshake++;
         else if ((node->flags & (HS_NODE_NOADDR | HS_NODE_PFAIL | HS_NODE_FAIL)) == HS_NODE_NOADDR)
             noaddr++;
         else
-            n[l]++;
+            n[now->health->report.nodes[i].state]++;
     }
     metrics_printf(t, "%s{state=\"handshake\"} %u\n", row->name, handshake);
     metrics_printf(t, "%s{state=\"noaddr\"} %u\n", row->name, noaddr);
-    for (uint32_t l = 0; l < HS_COMMANDS_LIVENESSES; l++)
+    for (uint32_t l = 0; l < HS_HEALTH_STATES; l++)
         metrics_printf(t, "%s{state=\"%s\"} %u\n", row->name,
-                       hs_commands_liveness_name((enum hs_commands_liveness)l), n[l]);
+                       hs_health_state_label((enum hs_health_state)l), n[l]);
 }

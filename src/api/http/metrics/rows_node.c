@@ -27,8 +27,14 @@ static const struct metrics_row rows[] = {
              "The earliest expiry of this node's certificates, as Unix time; 0 without TLS."),
 
     /* The cluster, as seen from here. */
+    FAMILY(GAUGE, "hearsay_health", metrics_put_health, "verdict",
+           "1 for the verdict that holds: healthy, degraded, down or unknown."),
+    FAMILY(GAUGE, "hearsay_problems", metrics_put_problems, "code, impact",
+           "Current problems by code. The impact is the severity: outage, impaired, unprotected or "
+           "advice."),
     FAMILY(GAUGE, "hearsay_nodes", metrics_put_nodes, "state",
-           "Nodes by state: ok, disconnected, unknown, crashed, pfail, fail, noaddr or handshake."),
+           "Nodes by state: ok, refusing, disconnected, unknown, crashed, pfail, fail, noaddr or "
+           "handshake."),
     GAUGE_OF(CLUSTER, "hearsay_slots_unavailable", "", "", "states of the slots' owners", 0,
              "Slots that clients cannot use: unassigned, or owned by a node that is not ok. All "
              "16384 while the cluster is down or the view is stale."),

@@ -159,8 +159,10 @@ static uint32_t slots_unflagged_down(const struct metrics_now *now)
     const struct hs_topo *t = now->cluster->topo;
     uint32_t slots = 0;
     for (uint32_t i = 0; i < t->nodes_n; i++) {
-        enum hs_commands_liveness l = hs_commands_liveness(&now->evidence, t, &t->nodes[i]);
-        if (l != HS_COMMANDS_NODE_OK && l != HS_COMMANDS_NODE_PFAIL && l != HS_COMMANDS_NODE_FAIL)
+        enum hs_health_state s = now->health->report.nodes[i].state;
+        bool is_silent = s == HS_HEALTH_NODE_UNREACHABLE || s == HS_HEALTH_NODE_UNKNOWN;
+        bool is_flagged = (t->nodes[i].flags & (HS_NODE_PFAIL | HS_NODE_FAIL)) != 0;
+        if (!is_flagged && (s == HS_HEALTH_NODE_CRASHED || (is_silent && t->is_monitored)))
             slots += t->nodes[i].slots_n;
     }
     return slots < t->slots_ok ? slots : t->slots_ok;
@@ -173,11 +175,11 @@ static void gather_cluster(const struct metrics_now *now, uint64_t *v)
     uint32_t down = slots_unflagged_down(now);
     struct hs_topo_crowd crowd;
     hs_topo_crowd(t, HS_TOPO_HOSTS, &crowd);
-    v[STATE] = t->ok && !now->evidence.is_stale;
+    v[STATE] = t->ok && !now->health->report.is_stale;
     v[SLOTS_ASSIGNED] = t->slots_assigned;
     v[SLOTS_OK] = t->slots_ok - down;
     v[SLOTS_PFAIL] = t->slots_pfail + down;
-    v[SLOTS_UNAVAILABLE] = v[STATE] != 0 ? HS_SLOTS - v[SLOTS_OK] : HS_SLOTS;
+    v[SLOTS_UNAVAILABLE] = now->health->report.slots_unavailable;
     v[SLOTS_FAIL] = t->slots_fail;
     v[KNOWN_NODES] = t->nodes_n;
     v[SIZE] = t->size;
@@ -216,29 +218,32 @@ static void gather_process(const struct metrics_now *now, uint64_t *v)
 
 static void gather_monitor(const struct hs_monitor *m, const struct metrics_now *now, uint64_t *v)
 {
-    const struct hs_monitor_status *s = &now->evidence.monitor;
+    const struct hs_monitor_status *s = &now->health->monitor;
     for (uint32_t i = 0; i < HS_MONITOR_COUNTERS; i++)
         v[i] = hs_monitor_counter(m, i);
-    v[FRESH] = !now->evidence.is_stale;
+    v[FRESH] = !now->health->report.is_stale;
     v[AGE_MS] = span(s->age_ms >= 0 ? s->age_ms : now->now.wall.ms - now->view->started_ms);
     v[VIEWS] = s->views_n;
     v[FOREIGN] = s->foreign_n;
     v[PROBLEMS] = s->problems_n;
 }
 
-void metrics_begin(const struct hs_http_conf *conf, struct metrics_now *now)
+bool metrics_begin(const struct hs_http_conf *conf, struct metrics_now *now)
 {
-    hs_commands_evidence(conf->monitor, conf->guard_io, &now->evidence);
     now->view = hs_snapshot_begin(conf->snapshot, conf->reader);
-    now->cluster =
-        conf->monitored != NULL ? hs_snapshot_begin(conf->monitored, conf->reader) : now->view;
+    now->health = hs_commands_health_begin(conf->admin, now->view, conf->reader);
+    if (now->health == NULL) {
+        hs_snapshot_end(conf->snapshot, conf->reader);
+        return false;
+    }
+    now->cluster = now->health->cluster;
     now->now = hs_clock(); /* after the views' own times */
+    return true;
 }
 
-void metrics_end(const struct hs_http_conf *conf)
+void metrics_end(const struct hs_http_conf *conf, struct metrics_now *now)
 {
-    if (conf->monitored != NULL)
-        hs_snapshot_end(conf->monitored, conf->reader);
+    hs_commands_health_end(now->health);
     hs_snapshot_end(conf->snapshot, conf->reader);
 }
 
@@ -262,8 +267,7 @@ void metrics_gather(const struct hs_http_conf *conf, struct metrics_now *now)
     for (uint32_t i = 0; i < hs_events_counters_n(); i++)
         now->values[FROM_WATCH][i] = hs_events_counter(conf->watch, i);
     now->is_guard = conf->guard_io != NULL;
-    if (now->is_guard)
-        hs_guard_io_values(conf->guard_io, now->values[FROM_GUARD]);
+    memcpy(now->values[FROM_GUARD], now->health->guard.values, sizeof(now->health->guard.values));
     now->is_agent = conf->agent != NULL;
     if (now->is_agent)
         hs_agent_values(conf->agent, now->values[FROM_AGENT]);

@@ -139,16 +139,23 @@ END_TEST
 START_TEST(guards_are_told_apart)
 {
     struct hs_topo *t = view();
-    struct hs_dashboard_about about = {.guards = &t->nodes[2].id, .guards_n = 1};
+    static struct hs_health_report report;
+    struct hs_health_node nodes[4] = {{.lag = -1}};
+    const struct hs_health_server servers[4] = {{.is_watched = false}};
+    const struct hs_health_member member = {.node = &t->nodes[2], .is_guard = true};
+    const struct hs_health_guard known = {.servers = servers, .members = &member, .members_n = 1};
+    const struct hs_health_facts facts = {.topo = t, .guard = &known};
+    struct hs_dashboard_about about = {.facts = &facts, .report = &report};
+    hs_health_assess(&facts, nodes, &report);
     hs_dashboard_put_cluster(&out, t, &about);
-    const char *third = memmem(out.p, out.n, "\"id\":\"cccc", 10);
+    const char *third = memmem(out.p, out.n, "\n{\"id\":\"cccc", 12);
     const char *guard = memmem(out.p, out.n, "\"guard\":true", 12);
     ck_assert_ptr_nonnull(third);
     ck_assert_ptr_nonnull(guard);
     ck_assert(guard > third);
     guard += 8;
     ck_assert_ptr_null(memmem(guard, out.n - (size_t)(guard - out.p), "guard", 5));
-    ck_assert_ptr_null(memmem(third, (size_t)(guard - third), "\n", 1)); /* its own line */
+    ck_assert_ptr_null(memmem(third + 1, (size_t)(guard - third), "\n", 1)); /* its own line */
     hs_topo_destroy(t);
 }
 END_TEST

@@ -38,6 +38,8 @@ static void begin(void)
     ck_assert_ptr_nonnull(guard_io);
     now = hs_clock().mono;
     fake.admin->conf.guard_io = guard_io;
+    fake.view.conf.guard = HS_GUARD_YES;
+    fake.view.published_ms = INT64_MAX / 2; /* the owner never looks stalled */
 }
 
 static void end(void)
@@ -188,18 +190,17 @@ START_TEST(a_master_that_could_not_be_replaced_is_named_with_the_reason)
 }
 END_TEST
 
-/* All servers answer it, so it alone knows, and the applications. */
+/* All servers answer the guard, so only the error counter shows it. */
 START_TEST(a_master_that_refuses_clients_is_named_while_it_does)
 {
-    static const char refuses[] = "\r\nBAD  master 10.0.0.2:6380 refuses clients: ";
     static const struct {
         int64_t downs, after_ms;
-        bool is_told;
+        bool refuses, has_refused;
     } rows[] = {
-        {7, 0, false}, /* who knows when */
-        {-1, 1000, false}, {9, 9000, true},   {9, 10000, true},
-        {9, 20000, false}, {0, 10000, false}, /* it was restarted */
-        {1, 10000, true},
+        {7, 0, false, false}, /* who knows when */
+        {-1, 1000, false, false}, {9, 9000, true, false},   {9, 10000, false, true},
+        {9, 20000, false, false}, {0, 10000, false, false}, /* it was restarted */
+        {1, 10000, true, false},
     };
     stand("123456");
     step((struct hs_guard_event){.type = HS_GUARD_EV_VIEW, .topo = fake.topo});
@@ -207,7 +208,9 @@ START_TEST(a_master_that_refuses_clients_is_named_while_it_does)
         const struct hs_guard_info info = {.up_s = 60, .downs = rows[i].downs};
         now.ms += rows[i].after_ms;
         step((struct hs_guard_event){.type = HS_GUARD_EV_INFO, .node = find('b'), .info = &info});
-        ck_assert_msg(says(refuses) == rows[i].is_told, "row %zu", i);
+        ck_assert_int_eq(says("\r\nBAD  master 10.0.0.2:6380 refuses clients: "), rows[i].refuses);
+        ck_assert_int_eq(says("\r\nBAD  master 10.0.0.2:6380 answered clients with CLUSTERDOWN"),
+                         rows[i].has_refused);
     }
     ck_assert(!says("10.0.0.1:6379 refuses"));
 }
@@ -217,7 +220,7 @@ START_TEST(a_full_disk_is_told)
 {
     stand("123456");
     ck_assert(!says("cannot save"));
-    strcpy(fake.view.save_error, "write: No space left on device");
+    strcpy(fake.view.save_error, "write:\nNo space left on device");
     ck_assert(says("\r\nok, but this guard cannot save its state, "));
     ck_assert(says(": write: No space left on device\r\n"));
 }

@@ -1,23 +1,22 @@
-/* guard_servers.c - HEARSAY GUARD CHECK: server settings and conditions that would prevent or
- * delay a failover.
+/* settings.c - server settings and conditions that would prevent or delay a failover.
  *
- * Each finding is one line with a count and a few examples, however large the cluster is.
+ * Each finding is one problem with a count and a few examples, however large the cluster is.
  */
-#include "guard_report.h"
-
-#include <inttypes.h>
+#include "health_int.h"
 
 enum {
     EXAMPLES_MAX = 3,
+    HZ_MIN = 10,               /* the default */
     MANUAL_FAILOVER_MS = 5000, /* the default of Valkey, and the fixed value of Redis */
     SYNC_DELAY_MIN_S = 2,      /* a delay of one second can expire at the next timer tick */
 };
 
 struct server {
-    const struct hs_guard_node *node;
+    const struct hs_topo_node *node;
+    bool is_master;
     const struct hs_guard_io_server *is;
     const struct hs_guard_io_server *master; /* of a replica; otherwise NULL */
-    uint32_t node_timeout_ms;                /* that this guard uses */
+    const struct hs_guard_conf *conf;        /* of this guard */
     bool is_member;                          /* this guard is a member of the servers' cluster */
 };
 
@@ -28,8 +27,7 @@ static bool is_foreign(const struct server *s)
 
 static bool has_no_address(const struct server *s)
 {
-    return s->is->link == HS_GUARD_IO_LINK_NO_ADDRESS && s->is_member &&
-           s->node->kind == HS_GUARD_MASTER;
+    return s->is->link == HS_GUARD_IO_LINK_NO_ADDRESS && s->is_member && s->is_master;
 }
 
 static bool needs_tls(const struct server *s)
@@ -42,6 +40,11 @@ static bool fails_tls(const struct server *s)
     return s->is->link == HS_GUARD_IO_LINK_TLS_FAILED;
 }
 
+static bool refuses_new_tls(const struct server *s)
+{
+    return s->is->refuses_new_tls && !fails_tls(s);
+}
+
 static bool hangs_up(const struct server *s)
 {
     return s->is->link == HS_GUARD_IO_LINK_HANGS_UP;
@@ -49,7 +52,7 @@ static bool hangs_up(const struct server *s)
 
 static bool is_unwatched(const struct server *s)
 {
-    return s->is->is_unwatched && s->node->kind == HS_GUARD_MASTER;
+    return s->is->is_unwatched && s->is_master;
 }
 
 static bool is_outside(const struct server *s)
@@ -59,12 +62,12 @@ static bool is_outside(const struct server *s)
 
 static bool is_unlisted_master(const struct server *s)
 {
-    return s->is->access == HS_GUARD_IO_ACCESS_UNLISTED && s->node->kind == HS_GUARD_MASTER;
+    return s->is->access == HS_GUARD_IO_ACCESS_UNLISTED && s->is_master;
 }
 
 static bool is_unlisted_replica(const struct server *s)
 {
-    return s->is->access == HS_GUARD_IO_ACCESS_UNLISTED && s->node->kind == HS_GUARD_REPLICA;
+    return s->is->access == HS_GUARD_IO_ACCESS_UNLISTED && !s->is_master;
 }
 
 static bool refuses_listing(const struct server *s)
@@ -96,13 +99,13 @@ static bool has_no_sync_delay(const struct server *s)
 
 static bool syncs_at_once(const struct server *s)
 {
-    return s->node->kind == HS_GUARD_MASTER && has_no_sync_delay(s);
+    return s->is_master && has_no_sync_delay(s);
 }
 
 /* Of a replica: the setting takes effect after a failover. */
 static bool will_sync_at_once(const struct server *s)
 {
-    return s->node->kind == HS_GUARD_REPLICA && has_no_sync_delay(s);
+    return !s->is_master && has_no_sync_delay(s);
 }
 
 static bool drops_durability(const struct server *s)
@@ -137,7 +140,7 @@ static bool needs_replicas(const struct server *s)
 static bool refuses_writes(const struct server *s)
 {
     const struct hs_guard_health *h = &s->is->health;
-    return s->node->kind == HS_GUARD_REPLICA &&
+    return !s->is_master &&
            (h->refuses_writes || (h->memory_max > 0 && !h->evicts && h->memory > h->memory_max));
 }
 
@@ -148,8 +151,8 @@ static bool tests_memory(const struct server *s)
 
 static bool never_fails_over(const struct server *s)
 {
-    return s->node->kind == HS_GUARD_REPLICA &&
-           (s->node->nofailover || s->is->settings.no_failover);
+    return !s->is_master &&
+           ((s->node->flags & HS_NODE_NOFAILOVER) != 0 || s->is->settings.no_failover);
 }
 
 static bool has_short_validity(const struct server *s)
@@ -162,120 +165,152 @@ static bool has_long_manual_failover(const struct server *s)
     return s->is->settings.manual_failover_ms > MANUAL_FAILOVER_MS;
 }
 
+static bool has_slow_timer(const struct server *s)
+{
+    return s->is->health.hz > 0 && s->is->health.hz < HZ_MIN;
+}
+
+static bool hides_old_snapshot(const struct server *s)
+{
+    return s->conf->restart_grace_ms > 0 && has_settings(s) && !s->is->has_aof &&
+           !s->is->health.is_volatile && s->is->health.hides_snapshot_age;
+}
+
+static bool refuses_acl(const struct server *s)
+{
+    return s->is->settings.is_acl_refused;
+}
+
 static bool has_other_timeout(const struct server *s)
 {
     return s->is->settings.node_timeout_ms != 0 &&
-           s->is->settings.node_timeout_ms != s->node_timeout_ms;
+           s->is->settings.node_timeout_ms != s->conf->node_timeout_ms;
 }
 
 static const struct finding {
-    const char *verdict;
+    enum hs_health_code code;
     bool (*applies)(const struct server *s);
     const char *what, *remedy;
 } findings[] = {
-    {CHECK_BAD, has_no_address, "another node answers at the address",
+    {HS_HEALTH_NO_ACCESS, has_no_address, "another node answers at the address",
      "If the cluster was recreated, stop this guard, delete nodes.conf and nodes.conf.guard, and "
      "start it with join"},
-    {CHECK_ADVICE, is_foreign, "another node answers at the address",
+    {HS_HEALTH_SERVER_LINK, is_foreign, "another node answers at the address",
      "Guards do not contact that address. Restart the server, or remove it with CLUSTER FORGET"},
-    {CHECK_BAD, needs_tls, "clients must use TLS",
+    {HS_HEALTH_NO_ACCESS, needs_tls, "clients must use TLS",
      "Give this guard tls-cert-file, tls-key-file and tls-ca-cert-file. It needs no tls-port, and "
      "tls-cluster only if its own bus uses TLS"},
-    {CHECK_ADVICE, fails_tls, "TLS connections end before the first reply",
+    {HS_HEALTH_NO_ACCESS, refuses_new_tls,
+     "new TLS connections fail, although open ones still work",
+     "Check that tls-ca-cert-file covers the servers' certificates, that the servers accept this "
+     "guard's certificate, and that no certificate has expired"},
+    {HS_HEALTH_SERVER_LINK, fails_tls, "TLS connections end before the first reply",
      "Check that tls-ca-cert-file covers the servers' certificates, and that the servers accept "
      "this guard's certificate"},
-    {CHECK_ADVICE, hangs_up, "connections end before the first reply",
+    {HS_HEALTH_SERVER_LINK, hangs_up, "connections end before the first reply",
      "Either a proxy accepts for a server that is down, or the port is a tls-port and this guard "
      "needs tls-cert-file, tls-key-file and tls-ca-cert-file"},
-    {CHECK_BAD, is_unwatched, "this guard has no connection to the bus port",
+    {HS_HEALTH_NO_ACCESS, is_unwatched, "this guard has no connection to the bus port",
      "It cannot see such a master exit. That is normal for the first 0.2 s of a new master. "
      "Otherwise open the bus port to the guards. With Valkey's separate client addresses, they "
      "need a linked replica to find it"},
-    {CHECK_BAD, is_outside, "the address is outside guard-auth-networks",
+    {HS_HEALTH_NO_ACCESS, is_outside, "the address is outside guard-auth-networks",
      "This guard does not log in there. Add the address to guard-auth-networks if it is yours"},
-    {CHECK_BAD, is_unlisted_master, "no authenticated server confirms the claimed slots",
+    {HS_HEALTH_NO_ACCESS, is_unlisted_master, "no authenticated server confirms the claimed slots",
      "This guard does not log in there. If the master is yours, name a server in join and grant "
      "+cluster|nodes, or set guard-auth-networks"},
-    {CHECK_ADVICE, is_unlisted_replica, "no authenticated master confirms the replica role",
+    {HS_HEALTH_SERVER_LINK, is_unlisted_replica,
+     "no authenticated master confirms the replica role",
      "This guard does not log in there. If the replica is yours, check its replication link, "
      "replica-announce-ip and replica-announce-port"},
-    {CHECK_ADVICE, refuses_listing, "CLUSTER NODES is refused",
+    {HS_HEALTH_SERVER_SETTING, refuses_listing, "CLUSTER NODES is refused",
      "This guard cannot verify node IDs, new masters, links to voters or slot migrations. Grant "
      "+cluster|nodes"},
-    {CHECK_ADVICE, refuses_config, "CONFIG GET is refused",
+    {HS_HEALTH_SERVER_SETTING, refuses_config, "CONFIG GET is refused",
      "Grant +config|get, or check crash-memcheck-enabled, repl-diskless-sync, masteruser, "
      "masterauth and "
      "cluster-node-timeout yourself"},
-    {CHECK_ADVICE, syncs_at_once, "a full sync starts at once and appendonly is off",
+    {HS_HEALTH_SERVER_SETTING, syncs_at_once, "a full sync starts at once and appendonly is off",
      "A master that restarts without its data can overwrite its replicas before the guards act. "
      "Set repl-diskless-sync yes and repl-diskless-sync-delay 5, or appendonly yes"},
-    {CHECK_ADVICE, will_sync_at_once,
+    {HS_HEALTH_SERVER_SETTING, will_sync_at_once,
      "a replica would start full syncs without delay after a failover",
      "Give replicas the same repl-diskless-sync and repl-diskless-sync-delay as masters need"},
-    {CHECK_ADVICE, flushes_before_load,
+    {HS_HEALTH_SERVER_SETTING, flushes_before_load,
      "repl-diskless-load discards the data before the new copy has arrived",
      "If the master crashes during a full sync, the servers can promote an empty replica. Set "
      "repl-diskless-load to disabled or swapdb"},
-    {CHECK_ADVICE, drops_durability, "appendonly is off, although the master has it on",
+    {HS_HEALTH_SERVER_SETTING, drops_durability, "appendonly is off, although the master has it on",
      "Guards would not promote that replica. Set appendonly yes on the replica"},
-    {CHECK_ADVICE, has_lower_maxmemory,
+    {HS_HEALTH_SERVER_SETTING, has_lower_maxmemory,
      "maxmemory is lower than the master's, or maxmemory-policy differs",
-     "Guards do not promote such a replica from 90 % of its limit on. Use the same settings in the "
-     "whole shard"},
-    {CHECK_ADVICE, has_no_validity, "cluster-replica-validity-factor is 0",
+     "Guards promote such a replica only below 90 % of its limit, and only if its master has "
+     "neither "
+     "persistence nor an agent. Use the same settings in the whole shard"},
+    {HS_HEALTH_SERVER_SETTING, has_no_validity, "cluster-replica-validity-factor is 0",
      "Where guards hold, the servers promote even a replica without data. The default is 10"},
-    {CHECK_ADVICE, needs_replicas, "min-replicas-to-write is set",
+    {HS_HEALTH_SERVER_SETTING, needs_replicas, "min-replicas-to-write is set",
      "A promoted replica refuses writes until that many replicas follow it. Give each master one "
      "replica more than min-replicas-to-write"},
-    {CHECK_ADVICE, refuses_writes, "the last save failed, or maxmemory is exceeded",
+    {HS_HEALTH_SERVER_SETTING, refuses_writes, "the last save failed, or maxmemory is exceeded",
      "Such a replica would refuse writes, so guards do not promote it. Fix its "
      "disk, or raise maxmemory"},
-    {CHECK_ADVICE, tests_memory, "crash-memcheck-enabled is on",
+    {HS_HEALTH_SERVER_SETTING, tests_memory, "crash-memcheck-enabled is on",
      "After a segmentation fault the server tests its memory with its ports open, which delays "
      "the failover by seconds per GB. Set crash-memcheck-enabled no"},
-    {CHECK_ADVICE, never_fails_over, "cluster-replica-no-failover is set",
+    {HS_HEALTH_SERVER_SETTING, never_fails_over, "cluster-replica-no-failover is set",
      "Guards never promote such a replica. Unset it where that is not intended"},
-    {CHECK_ADVICE, has_short_validity, "cluster-replica-validity-factor is 1",
+    {HS_HEALTH_SERVER_SETTING, has_short_validity, "cluster-replica-validity-factor is 1",
      "A replica stops being eligible soon after its link drops. The default is 10"},
-    {CHECK_ADVICE, has_long_manual_failover, "cluster-manual-failover-timeout is above 5000",
+    {HS_HEALTH_SERVER_SETTING, has_long_manual_failover,
+     "cluster-manual-failover-timeout is above 5000",
      "A switchover that gets no votes blocks writes for that long. Lower it if clients cannot "
      "wait"},
-    {CHECK_ADVICE, has_other_timeout, "cluster-node-timeout differs from this guard's",
+    {HS_HEALTH_SERVER_SETTING, has_other_timeout, "cluster-node-timeout differs from this guard's",
      "Set the same value on all servers, and on guards that are cluster members"},
-    {CHECK_ADVICE, is_proxied, "a proxy or port mapping is in use",
+    {HS_HEALTH_SERVER_SETTING, has_slow_timer, "hz is below 10",
+     "The servers start an election on that timer, so a failover takes up to 2/hz seconds longer. "
+     "Set hz 10 or more"},
+    {HS_HEALTH_SERVER_SETTING, hides_old_snapshot,
+     "guard-restart-grace is set, and Redis 6.2 runs without appendonly",
+     "Guards recognise a master that restarts from an old snapshot only if it has fewer keys. Set "
+     "appendonly yes, or upgrade"},
+    {HS_HEALTH_SERVER_SETTING, refuses_acl, "ACL LIST is refused",
+     "Guards cannot verify that a replica admits its master's users. Grant +acl|list, or create "
+     "every user on all servers"},
+    {HS_HEALTH_SERVER_SETTING, is_proxied, "a proxy or port mapping is in use",
      "Guards detect a crash only if the proxy closes its connections when the server exits. Test "
      "this once by stopping a master"},
 };
 
-static void put_finding(struct text *t, const struct finding *f, struct hs_guard_io *p,
-                        bool is_member)
+static void judge(struct assessment *a, const struct finding *f)
 {
-    char names[EXAMPLES_MAX][CHECK_NAME_LEN];
-    struct hs_guard_state state;
+    char names[EXAMPLES_MAX * (HS_HEALTH_ADDRESS_LEN + 2)] = "";
     uint32_t n = 0;
-    const struct hs_guard *g = hs_guard_io_begin(p);
-    hs_guard_state(g, hs_clock().mono, &state);
-    for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
-        const struct hs_guard_node *node = hs_guard_node(g, ix);
-        bool has_master = node->kind == HS_GUARD_REPLICA && node->master != HS_NIL;
-        const struct server s = {node, hs_guard_io_server(p, ix),
-                                 has_master ? hs_guard_io_server(p, node->master) : NULL,
-                                 state.conf.node_timeout_ms, is_member};
-        if ((s.node->kind == HS_GUARD_MASTER || s.node->kind == HS_GUARD_REPLICA) &&
-            f->applies(&s) && n++ < EXAMPLES_MAX)
-            check_name(s.node, names[n - 1]);
+    for (uint32_t ix = 0; ix < a->topo->nodes_n; ix++) {
+        const struct hs_topo_node *node = &a->topo->nodes[ix];
+        const struct hs_health_server *own = health_server(a, ix);
+        const struct hs_health_server *master = health_server(a, node->master);
+        if (own == NULL)
+            continue;
+        const struct server s = {.node = node,
+                                 .is_master = node->slots_n > 0,
+                                 .is = &own->io,
+                                 .master = master != NULL ? &master->io : NULL,
+                                 .conf = &a->guard->state.conf,
+                                 .is_member = a->facts->monitor == NULL};
+        if (!f->applies(&s) || n++ >= EXAMPLES_MAX)
+            continue;
+        size_t used = strlen(names);
+        snprintf(names + used, sizeof(names) - used, "%s%s", n > 1 ? ", " : "", ADDRESS(node));
     }
-    hs_guard_io_end(p);
-    if (n == 0)
-        return;
-    commands_text_printf(t, "%son %" PRIu32 " server%s (", f->verdict, n, n == 1 ? "" : "s");
-    for (uint32_t i = 0; i < n && i < EXAMPLES_MAX; i++)
-        commands_text_printf(t, "%s%s", i > 0 ? ", " : "", names[i]);
-    commands_text_printf(t, "%s) %s. %s\r\n", n > EXAMPLES_MAX ? ", ..." : "", f->what, f->remedy);
+    if (n > 0)
+        health_add(a, f->code, NULL, f->remedy, "on %u server%s (%s%s) %s", n, health_plural(n),
+                   names, n > EXAMPLES_MAX ? ", ..." : "", f->what);
 }
 
-void commands_guard_check_servers(struct call *c, struct text *t)
+void health_judge_settings(struct assessment *a)
 {
     for (size_t i = 0; i < sizeof(findings) / sizeof(findings[0]); i++)
-        put_finding(t, &findings[i], c->a->conf.guard_io, c->a->conf.monitored == NULL);
+        judge(a, &findings[i]);
 }

@@ -1,0 +1,246 @@
+/* health.h - the one judgement of health: assess(facts) -> a verdict and a list of problems.
+ *
+ * HEARSAY STATUS, WHY and GUARD CHECK, hearsayctl, the dashboard, /readyz and the metrics only
+ * render a report. See docs/reference/health.md.
+ *
+ * Pure: no clock, no allocation, no I/O.
+ * Threads: any; nothing is shared.
+ * Bounds:  linear in the number of nodes. A report counts every problem. It describes the first
+ *          HS_HEALTH_ALIKE_MAX of each code, and the most severe HS_HEALTH_PROBLEMS_MAX of those.
+ */
+#ifndef HEARSAY_HEALTH_H
+#define HEARSAY_HEALTH_H
+
+#include "hearsay/agent.h"
+#include "hearsay/guard_io.h"
+#include "hearsay/monitor.h"
+#include "hearsay/topo.h"
+
+/* ---- facts ---- */
+
+/* What a guard knows about one node of the watched cluster. */
+struct hs_health_server {
+    bool is_watched; /* a master with slots, or a replica; otherwise all fields are zero */
+    bool answers;
+    bool is_empty;           /* it restarted without data that a replica still has */
+    bool has_refused;        /* it has answered clients with CLUSTERDOWN, */
+    int64_t refused_ms;      /* most recently this long ago */
+    enum hs_guard_hold hold; /* a master: why no replica could be promoted now */
+    uint16_t survivor;       /* hs_guard_survivor() as an index of the topology, or HS_TOPO_NONE */
+    struct hs_guard_cover cover;
+    struct hs_guard_io_server io;
+};
+
+/* A guard or an agent, this node included; with `monitor`, any member of the guards' cluster. */
+struct hs_health_member {
+    const struct hs_topo_node *node;
+    bool is_self, is_guard;
+    struct hs_guard_peer peer; /* of a guard */
+    enum hs_guard_io_link link;
+    uint32_t servers_n, reported_n; /* on which it has reported as an agent: ever, and lately */
+};
+
+struct hs_health_guard {
+    enum hs_guard_mode mode;
+    struct hs_guard_state state;
+    uint64_t values[HS_GUARD_IO_VALUES];
+    bool has_key, shares_key; /* requirepass is set; it equals guard-auth-pass */
+    bool is_spread;           /* over zones, as the next sentence says */
+    char zones[HS_GUARD_IO_ZONES_LEN];
+    char refusal[HS_GUARD_IO_REFUSAL_LEN];
+    const char *save_error, *promises_error; /* NULL for none */
+    const struct hs_health_server *servers;  /* one for each node of the topology */
+    const struct hs_health_member *members;
+    uint32_t members_n;
+    const struct hs_guard_io_order *orders; /* for display */
+    uint32_t orders_n;
+};
+
+struct hs_health_agent {
+    struct hs_agent_server servers[HS_AGENT_FOR_MAX];
+    uint32_t servers_n, guards_up;
+};
+
+struct hs_health_facts {
+    const struct hs_topo *topo; /* the monitored cluster, or else this node's own */
+    int64_t node_timeout_ms;
+    bool expects_slots;                 /* this node is a guard or a sidecar */
+    int64_t silent_ms, save_waits_ms;   /* since the owner published; since a save began, or 0 */
+    const char *save_file, *save_error; /* save_error is NULL while saves succeed */
+    const struct hs_guard_io_crash *crashes;
+    uint32_t crashes_n;
+    const struct hs_topo_node *focus; /* its problems are always described; or NULL */
+    /* Each is NULL if the node does not have that role. */
+    const struct hs_monitor_status *monitor;
+    const struct hs_health_guard *guard;
+    const struct hs_health_agent *agent;
+};
+
+/* ---- the report ---- */
+
+/* Named for their consequence, the worst first. */
+enum hs_health_severity {
+    HS_HEALTH_OUTAGE,      /* clients fail, or this node cannot tell whether they do */
+    HS_HEALTH_IMPAIRED,    /* clients are served, but a node is down or does not replicate */
+    HS_HEALTH_UNPROTECTED, /* the guards could not fail over now */
+    HS_HEALTH_ADVICE,
+};
+
+/* X(constant, stable code, severity, title). A title continues the name of its subject, if any. */
+#define HS_HEALTH_TABLE(X) \
+    X(VIEW_STALE, "view-stale", OUTAGE, "This view is stale") \
+    X(OWNER_STALLED, "owner-stalled", OUTAGE, "This node is stalled") \
+    X(CLUSTER_DOWN, "cluster-down", OUTAGE, "The cluster is down") \
+    X(MASTER_FAILED, "master-failed", OUTAGE, "has failed") \
+    X(MASTER_DOWN, "master-down", OUTAGE, "does not serve its slots") \
+    X(MASTER_REFUSES, "master-refuses", OUTAGE, "refuses clients") \
+    X(MASTER_EMPTY, "master-empty", OUTAGE, "has lost its data") \
+    X(MASTER_STRANDED, "master-stranded", OUTAGE, "will not be replaced") \
+    X(LEASE_EXPIRED, "lease-expired", OUTAGE, "is fenced") \
+    X(PORT_CLOSED, "port-closed", OUTAGE, "A local server is fenced") \
+    X(SLOTS_UNASSIGNED, "slots-unassigned", IMPAIRED, "Slots are not assigned") \
+    X(NODE_DOWN, "node-down", IMPAIRED, "is down") \
+    X(REPLICA_REFUSES, "replica-refuses", IMPAIRED, "refuses clients") \
+    X(REPLICATION_DOWN, "replication-down", IMPAIRED, "does not replicate") \
+    X(SERVER_UNREACHABLE, "agent-server-unreachable", IMPAIRED, "A local server does not answer") \
+    X(SAVE_HANGS, "save-hangs", IMPAIRED, "This node's disk hangs") \
+    X(GUARD_OFF, "guard-off", UNPROTECTED, "This guard is turned off") \
+    X(GUARD_OBSERVES, "guard-observes", UNPROTECTED, "This guard only observes") \
+    X(PAUSED, "guards-paused", UNPROTECTED, "The guards are paused") \
+    X(NO_QUORUM, "no-quorum", UNPROTECTED, "The guards have no quorum") \
+    X(GUARD_NEEDED, "guard-needed", UNPROTECTED, "is missing from the quorum") \
+    X(GUARDS_DISAGREE, "guards-disagree", UNPROTECTED, "The guards know different guards") \
+    X(GUARD_STALLED, "guard-stalled", UNPROTECTED, "This guard stalled") \
+    X(RATE_LIMITED, "failover-limit", UNPROTECTED, "The failover limit is reached") \
+    X(NO_VOTERS, "no-voters", UNPROTECTED, "Too few masters can vote") \
+    X(FEW_MASTERS, "few-masters", UNPROTECTED, "There are too few masters") \
+    X(MASTER_SILENT, "master-silent", UNPROTECTED, "does not answer this guard") \
+    X(MASTER_REFUSED, "master-refused", UNPROTECTED, "refused clients recently") \
+    X(DENIED, "guard-denied", UNPROTECTED, "Servers refuse this guard's user") \
+    X(NO_CANDIDATE, "no-candidate", UNPROTECTED, "could not be replaced now") \
+    X(NO_ACCESS, "server-access", UNPROTECTED, "This guard cannot watch some servers") \
+    X(AGENT_ALONE, "agent-without-guards", UNPROTECTED, "This agent reaches no guard") \
+    X(NO_REPLICA, "no-replica", ADVICE, "Shards without a replica") \
+    X(LEFT_TO_SERVERS, "left-to-servers", ADVICE, "would be left to the servers") \
+    X(GUARD_DOWN, "guard-down", ADVICE, "is a guard that cannot take part") \
+    X(AGENT_DOWN, "agent-down", ADVICE, "is an agent that does not report") \
+    X(UNLEASED, "master-unleased", ADVICE, "has no lease") \
+    X(FENCE_BROKEN, "fence-broken", ADVICE, "A local server has no working fence") \
+    X(SHARED_HOST, "shared-host", ADVICE, "Too much depends on one host") \
+    X(SHARED_ZONE, "shared-zone", ADVICE, "Too much depends on one zone") \
+    X(SAVE_FAILS, "save-fails", ADVICE, "This node cannot save its state") \
+    X(MONITOR, "monitor", ADVICE, "Monitor") \
+    X(SERVER_LINK, "server-link", ADVICE, "Connections to servers") \
+    X(GUARD_SETTING, "guard-setting", ADVICE, "Settings of the guards") \
+    X(SERVER_SETTING, "server-setting", ADVICE, "Settings of the servers")
+
+enum hs_health_code {
+#define X(constant, code, severity, title) HS_HEALTH_##constant,
+    HS_HEALTH_TABLE(X)
+#undef X
+        HS_HEALTH_CODES
+};
+
+enum hs_health_verdict {
+    HS_HEALTH_HEALTHY,  /* no outage, and nothing impaired */
+    HS_HEALTH_DEGRADED, /* one of those, while the cluster as a whole works */
+    HS_HEALTH_DOWN,
+    HS_HEALTH_UNKNOWN, /* the view is stale */
+    HS_HEALTH_VERDICTS,
+};
+
+/* What the verdict is about. */
+enum hs_health_scope {
+    HS_HEALTH_SLOTS,      /* a cluster that serves slots */
+    HS_HEALTH_MEMBERSHIP, /* a cluster of hearsayd nodes without slots */
+    HS_HEALTH_HOST,       /* an agent's local servers; it watches no cluster */
+};
+
+/* The last that applies. */
+enum hs_health_state {
+    HS_HEALTH_NODE_OK,
+    HS_HEALTH_NODE_REFUSING,    /* it runs, but its clients get errors */
+    HS_HEALTH_NODE_UNREACHABLE, /* it has no bus link, or does not answer this guard */
+    HS_HEALTH_NODE_UNKNOWN,     /* the view is stale */
+    HS_HEALTH_NODE_PFAIL,
+    HS_HEALTH_NODE_CRASHED, /* this guard saw its process exit, or its lease revoked */
+    HS_HEALTH_NODE_FAIL,
+    HS_HEALTH_STATES,
+};
+
+enum hs_health_replication {
+    HS_HEALTH_UNREPORTED, /* a master; or only a guard would know */
+    HS_HEALTH_STREAMING,
+    HS_HEALTH_SYNCING,
+    HS_HEALTH_STALLED, /* the link is up, but the master's writes do not arrive */
+    HS_HEALTH_LINK_DOWN,
+};
+
+struct hs_health_node {
+    enum hs_health_state state;
+    enum hs_health_replication replication;
+    int64_t lag;                           /* bytes behind its master; -1: unknown */
+    uint32_t working_n;                    /* a master: its replicas that work and replicate */
+    const struct hs_guard_io_crash *crash; /* points into the facts; or NULL */
+};
+
+enum {
+    HS_HEALTH_ALIKE_MAX = 8,
+    HS_HEALTH_PROBLEMS_MAX = 96,
+    HS_HEALTH_TEXT_LEN = 448,
+    HS_HEALTH_ADDRESS_LEN = HS_IP_LEN + 8,
+};
+
+struct hs_health_problem {
+    enum hs_health_code code;
+    const struct hs_topo_node *subject; /* points into the facts; NULL: no single node */
+    char evidence[HS_HEALTH_TEXT_LEN];  /* what was observed; may quote a server */
+    const char *remedy;                 /* static; "" if the evidence includes it */
+};
+
+struct hs_health_report {
+    enum hs_health_verdict verdict;
+    enum hs_health_scope scope;
+    char summary[HS_HEALTH_TEXT_LEN];
+    bool is_stale; /* the topology must not be taken for the present */
+    uint32_t slots_served, slots_unavailable;
+    uint32_t masters_n, masters_up;    /* with slots; up: ok or refusing */
+    uint32_t bare_n;                   /* masters without a working replica */
+    bool is_spread[HS_TOPO_ZONES + 1]; /* over several hosts, and zones */
+    uint32_t counts[HS_HEALTH_CODES];
+    struct hs_health_node *nodes; /* one for each node of the topology */
+    uint32_t problems_n;
+    struct hs_health_problem problems[HS_HEALTH_PROBLEMS_MAX]; /* in the order of their codes */
+};
+
+/* `nodes` has room for every node of the topology, and becomes out->nodes. */
+void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *nodes,
+                      struct hs_health_report *out);
+
+/* One node alone, such as another guard, without a guard's knowledge of servers. */
+struct hs_health_node hs_health_node(const struct hs_health_facts *f, uint32_t ix);
+
+/* The lease of a master. NULL for other nodes, and unless this is a guard of a cluster with agents.
+ */
+const struct hs_guard_cover *hs_health_lease(const struct hs_health_facts *f, uint32_t ix);
+
+/* ---- names ---- */
+
+const char *hs_health_code_name(enum hs_health_code c);
+const char *hs_health_title(enum hs_health_code c);
+enum hs_health_severity hs_health_severity(enum hs_health_code c);
+const char *hs_health_severity_name(enum hs_health_severity s);
+const char *hs_health_verdict_name(enum hs_health_verdict v);
+const char *hs_health_scope_name(enum hs_health_scope s);
+const char *hs_health_state_name(enum hs_health_state s);
+/* The same, but "disconnected" for "unreachable", as HEARSAY WHY and hearsay_nodes spell it. */
+const char *hs_health_state_label(enum hs_health_state s);
+const char *hs_health_replication_name(enum hs_health_replication r); /* "" if unreported */
+/* "guard", "observer", "agent", "guard+agent", "observer+agent" or "member". */
+const char *hs_health_member_role(const struct hs_health_member *m);
+/* "ok", "hindered" or "down". */
+const char *hs_health_member_state(const struct hs_health_member *m);
+/* "ip:port", or the ID of a node without an address. Returns out. */
+const char *hs_health_address(const struct hs_topo_node *n, char out[HS_HEALTH_ADDRESS_LEN]);
+
+#endif

@@ -1,0 +1,34 @@
+/* report.h - what the commands that render a health report share. */
+#ifndef COMMANDS_REPORT_H
+#define COMMANDS_REPORT_H
+
+#include "commands_int.h"
+
+static inline void report_text(struct hs_resp_sink *out, const char *key, const char *value)
+{
+    hs_resp_bulk_str(out, key);
+    hs_resp_bulk_str(out, value);
+}
+
+static inline void report_number(struct hs_resp_sink *out, const char *key, int64_t value)
+{
+    hs_resp_bulk_str(out, key);
+    hs_resp_int(out, value);
+}
+
+static inline void report_id(struct hs_resp_sink *out, const char *key, const struct hs_node_id *id)
+{
+    hs_resp_bulk_str(out, key);
+    hs_resp_bulk(out, id != NULL ? id->hex : "", id != NULL ? HS_ID_LEN : 0);
+}
+
+/* NULL after an error reply. End it with hs_commands_health_end(). */
+struct hs_commands_health *report_begin(struct session *s, const struct hs_published *own);
+/* One pair: the problems of that node, or all if it is NULL. */
+void report_problems(struct hs_resp_sink *out, const struct hs_health_report *r,
+                     const struct hs_topo_node *subject);
+enum { REPORT_PAIRS = 3 };
+/* The pairs "health", "members" and "failovers". */
+void report_put(struct hs_resp_sink *out, const struct hs_commands_health *h);
+
+#endif

@@ -1,0 +1,171 @@
+/* health.c - the cluster as a whole, and the verdict that follows from the problems.
+ *
+ * The cluster's own state lags by a node timeout, so it can lower the verdict but never raise it.
+ */
+#include "health_int.h"
+
+static enum hs_health_scope scope_of(const struct hs_health_facts *f)
+{
+    const struct hs_topo *t = f->topo;
+    uint32_t members_n = 0;
+    if (f->agent != NULL && !t->is_monitored)
+        return HS_HEALTH_HOST;
+    for (uint32_t i = 0; i < t->nodes_n; i++)
+        members_n += (t->nodes[i].flags & HS_NODE_HANDSHAKE) == 0;
+    bool is_membership = members_n > 1 && !f->expects_slots && hs_topo_is_membership(t);
+    return is_membership ? HS_HEALTH_MEMBERSHIP : HS_HEALTH_SLOTS;
+}
+
+static void judge_monitor(struct assessment *a)
+{
+    const struct hs_monitor_status *m = a->facts->monitor;
+    bool is_blocked = m->problems_n > 0 && m->problems[0].is_blocking;
+    if (a->report->is_stale && !is_blocked)
+        health_add(a, HS_HEALTH_VIEW_STALE, NULL, "Check the servers and the network",
+                   "the monitor has no current view of the cluster (%s)",
+                   hs_monitor_state_name(m->state));
+    for (uint32_t i = 0; i < m->problems_n; i++)
+        health_add(a, m->problems[i].is_blocking ? HS_HEALTH_VIEW_STALE : HS_HEALTH_MONITOR, NULL,
+                   "", "%s", m->problems[i].text);
+}
+
+static void count_shards(struct assessment *a)
+{
+    struct hs_health_report *r = a->report;
+    for (uint32_t ix = 0; ix < a->topo->nodes_n; ix++) {
+        uint16_t slots_n = a->topo->nodes[ix].slots_n;
+        if (slots_n == 0)
+            continue;
+        r->masters_n++;
+        r->masters_up += r->nodes[ix].state <= HS_HEALTH_NODE_REFUSING;
+        r->slots_served += r->nodes[ix].state == HS_HEALTH_NODE_OK ? slots_n : 0;
+        r->bare_n += r->nodes[ix].working_n == 0;
+    }
+}
+
+static void add_cluster_down(struct assessment *a)
+{
+    const struct hs_topo *t = a->topo;
+    const struct hs_health_report *r = a->report;
+    const enum hs_health_code code = HS_HEALTH_CLUSTER_DOWN;
+    if (t->slots_assigned == 0 && t->nodes_n == 1 && !t->is_monitored)
+        health_add(a, code, NULL, "Join it to a cluster with 'join' or CLUSTER MEET",
+                   "no slots are assigned, and this node knows no other");
+    else if (t->slots_assigned == 0)
+        health_add(a, code, NULL, "Create the cluster", "no slots are assigned");
+    else if (r->masters_up <= r->masters_n / 2)
+        health_add(a, code, NULL, "Start the masters, or restore the network",
+                   "only %u of %u masters can be reached, which is not a majority", r->masters_up,
+                   r->masters_n);
+    else if (t->slots_fail > 0)
+        health_add(a, code, NULL,
+                   "Start the failed masters, or run CLUSTER FAILOVER FORCE on their replicas",
+                   "%u slots have no working master, so clients get CLUSTERDOWN", t->slots_fail);
+    else if (t->slots_assigned < HS_SLOTS)
+        health_add(a, code, NULL, "Assign the slots",
+                   "%u slots are not assigned, so clients get CLUSTERDOWN",
+                   HS_SLOTS - t->slots_assigned);
+    else
+        health_add(a, code, NULL, "The state returns to ok within a node timeout after a recovery",
+                   "the cluster state is fail, so clients get CLUSTERDOWN");
+}
+
+static void judge_slots(struct assessment *a)
+{
+    const struct hs_topo *t = a->topo;
+    struct hs_health_report *r = a->report;
+    count_shards(a);
+    r->slots_unavailable = t->ok && !r->is_stale ? HS_SLOTS - r->slots_served : HS_SLOTS;
+    if (r->is_stale)
+        return;
+    if (!t->ok || r->masters_up <= r->masters_n / 2)
+        add_cluster_down(a);
+    if (t->slots_assigned < HS_SLOTS)
+        health_add(a, HS_HEALTH_SLOTS_UNASSIGNED, NULL,
+                   "'hearsayctl create' assigns slots to hearsayd nodes, and 'redis-cli --cluster "
+                   "create' or 'fix' to servers",
+                   "%u slots are not assigned", HS_SLOTS - t->slots_assigned);
+    if (r->bare_n > 0 && a->guard == NULL) /* a guard names each such shard */
+        health_add(a, HS_HEALTH_NO_REPLICA, NULL, "Such a shard cannot fail over",
+                   "%u of %u shard%s %s no working replica", r->bare_n, r->masters_n,
+                   health_plural(r->masters_n), r->bare_n == 1 ? "has" : "have");
+    health_judge_placement(a);
+}
+
+static enum hs_health_verdict verdict_of(const struct hs_health_report *r)
+{
+    if (r->counts[HS_HEALTH_VIEW_STALE] + r->counts[HS_HEALTH_OWNER_STALLED] > 0)
+        return HS_HEALTH_UNKNOWN;
+    if (r->counts[HS_HEALTH_CLUSTER_DOWN] > 0)
+        return HS_HEALTH_DOWN;
+    bool is_impaired =
+        r->problems_n > 0 && hs_health_severity(r->problems[0].code) <= HS_HEALTH_IMPAIRED;
+    return is_impaired ? HS_HEALTH_DEGRADED : HS_HEALTH_HEALTHY;
+}
+
+static void summarise_slots(const struct assessment *a, char *text, size_t n)
+{
+    const struct hs_health_report *r = a->report;
+    uint32_t down_n = r->counts[HS_HEALTH_NODE_DOWN];
+    uint32_t replicas_n =
+        r->counts[HS_HEALTH_REPLICATION_DOWN] + r->counts[HS_HEALTH_REPLICA_REFUSES];
+    if (r->slots_served < a->topo->slots_assigned)
+        snprintf(text, n, "%u slots have no working master", HS_SLOTS - r->slots_served);
+    else if (r->slots_served < HS_SLOTS)
+        snprintf(text, n, "%u slots are not assigned", HS_SLOTS - r->slots_served);
+    else if (down_n > 0)
+        snprintf(text, n, "all slots are served, but %u node%s down or unreachable", down_n,
+                 down_n == 1 ? " is" : "s are");
+    else if (replicas_n > 0)
+        snprintf(text, n, "all slots are served, but %u replica%s not work", replicas_n,
+                 replicas_n == 1 ? " does" : "s do");
+    else if (r->verdict != HS_HEALTH_HEALTHY)
+        snprintf(text, n, "%s", r->problems[0].evidence);
+    else
+        snprintf(text, n, "all %d slots are served", HS_SLOTS);
+}
+
+static void summarise(const struct assessment *a, char *text, size_t n)
+{
+    const struct hs_health_report *r = a->report;
+    uint32_t down_n = r->counts[HS_HEALTH_NODE_DOWN];
+    if (r->is_stale)
+        snprintf(text, n, "%s",
+                 a->topo->nodes_n > 0 ? "this node's view is stale; the last known state follows"
+                                      : "this node has not found the monitored cluster");
+    else if (r->scope == HS_HEALTH_SLOTS && r->verdict <= HS_HEALTH_DEGRADED)
+        summarise_slots(a, text, n);
+    else if (r->verdict == HS_HEALTH_DEGRADED && down_n > 0)
+        snprintf(text, n, "%u member%s down or unreachable", down_n, down_n == 1 ? " is" : "s are");
+    else if (r->verdict != HS_HEALTH_HEALTHY)
+        snprintf(text, n, "%s", r->problems[0].evidence);
+    else if (r->scope == HS_HEALTH_MEMBERSHIP)
+        snprintf(text, n, "a membership cluster: all members are up, and no slots are assigned");
+    else
+        snprintf(text, n, "this agent watches %u local server%s; ask a guard about the cluster",
+                 a->facts->agent->servers_n, health_plural(a->facts->agent->servers_n));
+}
+
+void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *nodes,
+                      struct hs_health_report *out)
+{
+    struct assessment a = {.facts = f, .topo = f->topo, .guard = f->guard, .report = out};
+    memset(out, 0, offsetof(struct hs_health_report, problems));
+    out->nodes = nodes;
+    out->scope = scope_of(f);
+    out->is_stale = health_is_stale(f);
+    if (f->monitor != NULL)
+        judge_monitor(&a);
+    health_judge_host(&a);
+    health_judge_nodes(&a);
+    if (out->scope == HS_HEALTH_SLOTS)
+        judge_slots(&a);
+    if (f->guard != NULL) {
+        health_judge_guards(&a);
+        health_judge_shards(&a);
+        health_judge_leases(&a);
+        health_judge_settings(&a);
+    }
+    out->verdict = verdict_of(out);
+    summarise(&a, out->summary, sizeof(out->summary));
+}

@@ -1,0 +1,61 @@
+/* host.c - this process, its disk, and an agent's local servers. */
+#include "health_int.h"
+
+enum {
+    OWNER_SILENT_MS = 5000, /* the owner publishes once a second */
+    DISK_HANGS_MS = 30000,
+};
+
+static void judge_process(struct assessment *a)
+{
+    const struct hs_health_facts *f = a->facts;
+    if (f->silent_ms > OWNER_SILENT_MS)
+        health_add(a, HS_HEALTH_OWNER_STALLED, NULL,
+                   "Check the host's load and steal time, then restart the node",
+                   "the owner thread has published nothing for %" PRId64 " ms", f->silent_ms);
+    if (f->save_waits_ms > DISK_HANGS_MS)
+        health_add(a, HS_HEALTH_SAVE_HANGS, NULL, "Check dmesg, and move 'dir' to a local disk",
+                   "a save of %s has been blocked for %" PRId64 " ms", f->save_file,
+                   f->save_waits_ms);
+    const char *error = f->save_error;
+    if (error == NULL && a->guard != NULL)
+        error = a->guard->save_error;
+    if (error != NULL)
+        health_add(a, HS_HEALTH_SAVE_FAILS, NULL, "",
+                   a->guard != NULL ? "this guard cannot save its state, and may forget a pause or "
+                                      "the cluster when it restarts: %s"
+                                    : "this node cannot save its state, and neither votes nor "
+                                      "takes a new epoch until it can: %s",
+                   error);
+}
+
+static void judge_local_server(struct assessment *a, const struct hs_agent_server *s)
+{
+    if (s->is_closed)
+        health_add(a, HS_HEALTH_PORT_CLOSED, NULL,
+                   "Restore this agent's connections to the guards. A guard knows whether a "
+                   "replica has taken over",
+                   "the fence has closed the client port %u, because its lease expired", s->port);
+    else if (!s->is_connected)
+        health_add(a, HS_HEALTH_SERVER_UNREACHABLE, NULL,
+                   "Start the server, or read in this agent's log why the login fails",
+                   "this agent is not logged in to the local server on port %u", s->port);
+    if (s->state.fence == HS_LEASE_FENCE_BROKEN)
+        health_add(a, HS_HEALTH_FENCE_BROKEN, NULL, "",
+                   "the server on port %u can get no lease: %s", s->port,
+                   hs_lease_flaw_text(s->state.flaw));
+}
+
+void health_judge_host(struct assessment *a)
+{
+    const struct hs_health_agent *agent = a->facts->agent;
+    judge_process(a);
+    if (agent == NULL)
+        return;
+    for (uint32_t i = 0; i < agent->servers_n; i++)
+        judge_local_server(a, &agent->servers[i]);
+    if (agent->guards_up == 0 && a->guard == NULL)
+        health_add(a, HS_HEALTH_AGENT_ALONE, NULL,
+                   "Name the guards in 'join', and give all the same requirepass",
+                   "no guard answers this agent");
+}

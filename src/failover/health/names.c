@@ -1,0 +1,98 @@
+/* names.c - the words by which every view shows a report. */
+#include "health_int.h"
+
+static const struct {
+    const char *name;
+    enum hs_health_severity severity;
+    const char *title;
+} codes[HS_HEALTH_CODES] = {
+#define X(constant, code, severity, title) {code, HS_HEALTH_##severity, title},
+    HS_HEALTH_TABLE(X)
+#undef X
+};
+
+const char *hs_health_code_name(enum hs_health_code c)
+{
+    HS_ASSERT(c < HS_HEALTH_CODES);
+    return codes[c].name;
+}
+
+const char *hs_health_title(enum hs_health_code c)
+{
+    HS_ASSERT(c < HS_HEALTH_CODES);
+    return codes[c].title;
+}
+
+enum hs_health_severity hs_health_severity(enum hs_health_code c)
+{
+    HS_ASSERT(c < HS_HEALTH_CODES);
+    return codes[c].severity;
+}
+
+const char *hs_health_severity_name(enum hs_health_severity s)
+{
+    static const char *const names[] = {"outage", "impaired", "unprotected", "advice"};
+    HS_ASSERT(s <= HS_HEALTH_ADVICE);
+    return names[s];
+}
+
+const char *hs_health_verdict_name(enum hs_health_verdict v)
+{
+    static const char *const names[] = {"healthy", "degraded", "down", "unknown"};
+    HS_ASSERT(v < HS_HEALTH_VERDICTS);
+    return names[v];
+}
+
+const char *hs_health_scope_name(enum hs_health_scope s)
+{
+    static const char *const names[] = {"slots", "membership", "host"};
+    HS_ASSERT(s <= HS_HEALTH_HOST);
+    return names[s];
+}
+
+const char *hs_health_state_name(enum hs_health_state s)
+{
+    static const char *const names[] = {"ok",    "refusing", "unreachable", "unknown",
+                                        "pfail", "crashed",  "fail"};
+    HS_ASSERT(s < HS_HEALTH_STATES);
+    return names[s];
+}
+
+const char *hs_health_state_label(enum hs_health_state s)
+{
+    return s == HS_HEALTH_NODE_UNREACHABLE ? "disconnected" : hs_health_state_name(s);
+}
+
+const char *hs_health_replication_name(enum hs_health_replication r)
+{
+    static const char *const names[] = {"", "streaming", "syncing", "stalled", "down"};
+    HS_ASSERT(r <= HS_HEALTH_LINK_DOWN);
+    return names[r];
+}
+
+const char *hs_health_member_role(const struct hs_health_member *m)
+{
+    if (!m->is_guard)
+        return m->servers_n > 0 ? "agent" : "member";
+    if (m->peer.up && !m->peer.acts)
+        return m->servers_n > 0 ? "observer+agent" : "observer";
+    return m->servers_n > 0 ? "guard+agent" : "guard";
+}
+
+const char *hs_health_member_state(const struct hs_health_member *m)
+{
+    if (m->is_guard)
+        return !m->peer.up ? "down" : m->peer.is_hindered ? "hindered" : "ok";
+    if (m->servers_n > 0)
+        return m->reported_n > 0 ? "ok" : "down";
+    return hs_topo_is_connected(m->node) ? "ok" : "down";
+}
+
+const char *hs_health_address(const struct hs_topo_node *n, char out[HS_HEALTH_ADDRESS_LEN])
+{
+    if (n->ip[0] == '\0')
+        snprintf(out, HS_HEALTH_ADDRESS_LEN, "%.*s", HS_ID_LEN, n->id.hex);
+    else
+        snprintf(out, HS_HEALTH_ADDRESS_LEN, "%s:%u", n->ip, n->port != 0 ? n->port : n->tls_port);
+    return out;
+}

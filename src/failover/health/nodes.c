@@ -1,0 +1,207 @@
+/* nodes.c - the state of each node, and of its replication.
+ *
+ * A node is ok only while nothing speaks against it. The cluster's flags lag behind a failure by a
+ * node timeout, so links and a guard's own connections count as well.
+ */
+#include "health_int.h"
+
+enum {
+    VIEW_AGE_MAX_MS = 10000, /* even if the monitor's thread is stalled and cannot say so */
+    STALLED_S = 3,           /* without traffic, for a replica that is known to be behind */
+};
+
+bool health_is_stale(const struct hs_health_facts *f)
+{
+    const struct hs_monitor_status *m = f->monitor;
+    return m != NULL && f->topo->is_monitored &&
+           (m->state != HS_MONITOR_FOLLOWING || m->age_ms > VIEW_AGE_MAX_MS ||
+            (m->problems_n > 0 && m->problems[0].is_blocking));
+}
+
+/* A broken link shows long before the node timeout raises a flag. */
+static bool is_unlinked(const struct hs_health_facts *f, const struct hs_topo_node *n)
+{
+    if ((n->flags & HS_NODE_MYSELF) != 0)
+        return false;
+    if ((n->flags & HS_NODE_NOADDR) != 0)
+        return true;
+    if (f->topo->is_monitored)
+        return n->link_to_ms == 0 || n->is_foreign;
+    return n->ping_sent_ms != 0 && (!hs_topo_is_connected(n) ||
+                                    f->topo->taken_ms - n->ping_sent_ms > f->node_timeout_ms / 2);
+}
+
+struct hs_health_node hs_health_node(const struct hs_health_facts *f, uint32_t ix)
+{
+    HS_ASSERT(ix < f->topo->nodes_n);
+    const struct hs_topo_node *n = &f->topo->nodes[ix];
+    struct hs_health_node h = {.lag = -1};
+    for (uint32_t i = 0; i < f->crashes_n; i++)
+        if (memcmp(&f->crashes[i].id, &n->id, HS_ID_LEN) == 0)
+            h.crash = &f->crashes[i];
+    if ((n->flags & HS_NODE_FAIL) != 0)
+        h.state = HS_HEALTH_NODE_FAIL;
+    else if (h.crash != NULL)
+        h.state = HS_HEALTH_NODE_CRASHED;
+    else if ((n->flags & HS_NODE_PFAIL) != 0)
+        h.state = HS_HEALTH_NODE_PFAIL;
+    else if (health_is_stale(f))
+        h.state = HS_HEALTH_NODE_UNKNOWN;
+    else if (is_unlinked(f, n))
+        h.state = HS_HEALTH_NODE_UNREACHABLE;
+    return h;
+}
+
+/* Silence says nothing about a server that the guard's own settings keep it from asking. */
+static bool is_silent(const struct hs_health_server *s)
+{
+    return !s->answers && s->io.access == HS_GUARD_IO_ACCESS_OK &&
+           (s->io.link == HS_GUARD_IO_LINK_OK || s->io.link == HS_GUARD_IO_LINK_HANGS_UP);
+}
+
+static void judge_replication(const struct assessment *a, uint32_t ix, struct hs_health_node *h)
+{
+    const struct hs_health_server *s = health_server(a, ix);
+    const struct hs_health_server *m = health_server(a, a->topo->nodes[ix].master);
+    const struct hs_guard_io_replication *r = &s->io.replication;
+    if (!s->answers || !r->is_known || !r->is_replica || a->topo->nodes[ix].slots_n > 0)
+        return;
+    bool is_stalled = m != NULL && m->hold == HS_GUARD_BEHIND && r->heard_s >= STALLED_S;
+    h->replication = r->is_syncing || r->is_loading ? HS_HEALTH_SYNCING
+                     : !r->link_up                  ? HS_HEALTH_LINK_DOWN
+                     : is_stalled                   ? HS_HEALTH_STALLED
+                                                    : HS_HEALTH_STREAMING;
+    if (m != NULL && m->answers && m->io.replication.is_known && r->offset >= 0)
+        h->lag = m->io.replication.offset > r->offset ? m->io.replication.offset - r->offset : 0;
+}
+
+static void describe_down(const struct assessment *a, uint32_t ix, char *out, size_t n)
+{
+    const struct hs_health_node *h = &a->report->nodes[ix];
+    const struct hs_topo_node *node = &a->topo->nodes[ix];
+    const char *text = "does not answer this guard: it is down, stalled or unreachable";
+    if (h->crash != NULL)
+        text = h->crash->is_revoked ? "is unreachable, and the guards revoked its lease"
+                                    : "has crashed: this guard saw its process exit";
+    else if (h->state == HS_HEALTH_NODE_FAIL)
+        text = "is marked FAIL";
+    else if (h->state == HS_HEALTH_NODE_PFAIL)
+        text = "does not answer pings, and is suspected (PFAIL)";
+    else if ((node->flags & HS_NODE_NOADDR) != 0 || node->is_foreign)
+        text = "has lost its address to another node";
+    else if (is_unlinked(a->facts, node))
+        text = "has no working bus link";
+    snprintf(out, n, "%s %s %s",
+             node->slots_n > 0                    ? "master"
+             : (node->flags & HS_NODE_SLAVE) != 0 ? "replica"
+                                                  : "node",
+             ADDRESS(node), text);
+}
+
+static void add_down(struct assessment *a, uint32_t ix)
+{
+    const struct hs_topo_node *n = &a->topo->nodes[ix];
+    const struct hs_health_node *h = &a->report->nodes[ix];
+    char text[HS_HEALTH_TEXT_LEN / 2];
+    describe_down(a, ix, text, sizeof(text));
+    if (n->slots_n == 0)
+        health_add(a, HS_HEALTH_NODE_DOWN, n,
+                   "Start it, or remove it with CLUSTER FORGET if it is gone for good", "%s", text);
+    else
+        health_add(
+            a, h->state == HS_HEALTH_NODE_FAIL ? HS_HEALTH_MASTER_FAILED : HS_HEALTH_MASTER_DOWN, n,
+            "Check its process, its host and its network", "%s. It has %u slot%s", text, n->slots_n,
+            health_plural(n->slots_n));
+}
+
+static void add_fenced(struct assessment *a, uint32_t ix, const struct hs_health_server *s)
+{
+    const struct hs_topo_node *n = &a->topo->nodes[ix];
+    health_add(a, HS_HEALTH_LEASE_EXPIRED, n, "Start its agent, or restore the agent's network",
+               "master %s has refused all clients for %" PRId64
+               " s, because its lease expired. Its ports are closed for up to %" PRId64
+               " s more%s%s",
+               ADDRESS(n), s->cover.closed_ms / 1000, (s->cover.opens_in_ms + 999) / 1000,
+               s->hold != HS_GUARD_FREE ? ". No replica is promoted: " : "",
+               s->hold != HS_GUARD_FREE ? hs_guard_hold_text(s->hold) : "");
+}
+
+/* Returns whether a server that runs fails its clients. */
+static bool judge_service(struct assessment *a, uint32_t ix, const struct hs_health_server *s)
+{
+    const struct hs_topo_node *n = &a->topo->nodes[ix];
+    bool is_master = n->slots_n > 0;
+    struct refusal why;
+    if (is_master && health_is_fenced(s))
+        add_fenced(a, ix, s);
+    else if (is_master && s->is_empty)
+        health_add(a, HS_HEALTH_MASTER_EMPTY, n,
+                   "Promote that replica before it copies the empty master",
+                   "master %s restarted without its data, which a replica still has", ADDRESS(n));
+    else if (health_refuses(s, is_master, &why))
+        health_add(a, is_master ? HS_HEALTH_MASTER_REFUSES : HS_HEALTH_REPLICA_REFUSES, n,
+                   why.remedy, "%s %s refuses clients: %s", is_master ? "master" : "replica",
+                   ADDRESS(n), why.evidence);
+    else
+        return false;
+    return true;
+}
+
+static void judge_node(struct assessment *a, uint32_t ix)
+{
+    struct hs_health_node *h = &a->report->nodes[ix];
+    const struct hs_health_server *s = health_server(a, ix);
+    *h = hs_health_node(a->facts, ix);
+    if ((a->topo->nodes[ix].flags & HS_NODE_HANDSHAKE) != 0 || a->report->scope == HS_HEALTH_HOST)
+        return;
+    if (s != NULL) {
+        bool is_refusing = judge_service(a, ix, s);
+        judge_replication(a, ix, h);
+        if (h->state == HS_HEALTH_NODE_OK && is_silent(s))
+            h->state = HS_HEALTH_NODE_UNREACHABLE;
+        else if (h->state == HS_HEALTH_NODE_OK && is_refusing)
+            h->state = HS_HEALTH_NODE_REFUSING;
+    }
+    if (h->state > HS_HEALTH_NODE_REFUSING && h->state != HS_HEALTH_NODE_UNKNOWN)
+        add_down(a, ix);
+}
+
+static void add_unreplicated(struct assessment *a, uint32_t ix)
+{
+    const struct hs_topo_node *n = &a->topo->nodes[ix], *master = &a->topo->nodes[n->master];
+    const struct hs_guard_io_replication *r = &health_server(a, ix)->io.replication;
+    enum hs_health_replication state = a->report->nodes[ix].replication;
+    if (state == HS_HEALTH_SYNCING)
+        health_add(a, HS_HEALTH_REPLICATION_DOWN, n, "Wait until the sync has finished",
+                   "replica %s is in a full sync with %s", ADDRESS(n), ADDRESS(master));
+    else if (state == HS_HEALTH_STALLED)
+        health_add(a, HS_HEALTH_REPLICATION_DOWN, n, "Check the network between the two",
+                   "replica %s is behind %s, and has received nothing for %" PRId64 " s",
+                   ADDRESS(n), ADDRESS(master), r->heard_s);
+    else
+        health_add(a, HS_HEALTH_REPLICATION_DOWN, n, "The replica's log gives the reason",
+                   "replica %s does not replicate %s: INFO reports master_link_status:down",
+                   ADDRESS(n), ADDRESS(master));
+}
+
+/* A replica of a master that is down has no problem of its own. */
+static void judge_replica(struct assessment *a, uint32_t ix)
+{
+    const struct hs_health_node *h = &a->report->nodes[ix];
+    struct hs_health_node *master = &a->report->nodes[a->topo->nodes[ix].master];
+    if (h->state != HS_HEALTH_NODE_OK)
+        return;
+    if (h->replication <= HS_HEALTH_STREAMING || master->state > HS_HEALTH_NODE_REFUSING)
+        master->working_n++;
+    else
+        add_unreplicated(a, ix);
+}
+
+void health_judge_nodes(struct assessment *a)
+{
+    for (uint32_t ix = 0; ix < a->topo->nodes_n; ix++)
+        judge_node(a, ix);
+    for (uint32_t ix = 0; ix < a->topo->nodes_n; ix++)
+        if (a->topo->nodes[ix].master < a->topo->nodes_n)
+            judge_replica(a, ix);
+}

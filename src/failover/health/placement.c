@@ -1,0 +1,29 @@
+/* placement.c - what would be lost with one host or one zone. */
+#include "health_int.h"
+
+static void judge(struct assessment *a, enum hs_topo_places by)
+{
+    enum hs_health_code code = by == HS_TOPO_HOSTS ? HS_HEALTH_SHARED_HOST : HS_HEALTH_SHARED_ZONE;
+    const char *place = by == HS_TOPO_HOSTS ? "host" : "zone";
+    struct hs_topo_crowd c;
+    hs_topo_crowd(a->topo, by, &c);
+    if (c.masters_n > 0)
+        health_add(a, code, NULL, "Spread them with 'hearsayctl switchover'",
+                   "%u of %u masters share %s %s: its failure would leave no majority", c.masters_n,
+                   c.voters_n, place, hs_topo_place(&a->topo->nodes[c.master], by));
+    uint32_t i = 0;
+    for (; i < c.shards_n && i < HS_TOPO_CROWD_SHOWN; i++) {
+        const struct hs_topo_node *n = &a->topo->nodes[c.shards[i]];
+        health_add(a, code, NULL, "Move a replica elsewhere",
+                   "%s and all its replicas share %s %s: its failure would take down the shard",
+                   ADDRESS(n), place, hs_topo_place(n, by));
+    }
+    a->report->counts[code] += c.shards_n - i;
+    a->report->is_spread[by] = c.is_spread;
+}
+
+void health_judge_placement(struct assessment *a)
+{
+    judge(a, HS_TOPO_HOSTS);
+    judge(a, HS_TOPO_ZONES);
+}

@@ -1,0 +1,35 @@
+/* problems.c - the bounded list of problems, kept in the order of their codes. */
+#include "health_int.h"
+
+#include <stdarg.h>
+
+/* Each of these problems is a different finding, and their number does not grow with the cluster.
+ */
+static bool is_always_listed(enum hs_health_code code)
+{
+    return code == HS_HEALTH_SERVER_SETTING || code == HS_HEALTH_GUARD_SETTING;
+}
+
+void health_add(struct assessment *a, enum hs_health_code code, const struct hs_topo_node *subject,
+                const char *remedy, const char *fmt, ...)
+{
+    struct hs_health_report *r = a->report;
+    bool is_focus = subject != NULL && subject == a->facts->focus;
+    if (r->counts[code]++ >= HS_HEALTH_ALIKE_MAX && !is_focus && !is_always_listed(code))
+        return;
+    uint32_t at = r->problems_n;
+    while (at > 0 && r->problems[at - 1].code > code)
+        at--;
+    if (at == HS_HEALTH_PROBLEMS_MAX)
+        return;
+    r->problems_n += r->problems_n < HS_HEALTH_PROBLEMS_MAX;
+    struct hs_health_problem *p = &r->problems[at];
+    memmove(p + 1, p, (r->problems_n - 1 - at) * sizeof(*p));
+    p->code = code;
+    p->subject = subject;
+    p->remedy = remedy;
+    va_list ap;
+    va_start(ap, fmt);
+    vsnprintf(p->evidence, sizeof(p->evidence), fmt, ap);
+    va_end(ap);
+}
