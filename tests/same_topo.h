@@ -55,6 +55,8 @@ static inline const char *other_in_node(const struct hs_topo_node *a, const stru
     SAME(client_port)
     SAME(client_tls_port)
     SAME_TEXT(zone)
+    if (strcmp(hs_topo_tags(a), hs_topo_tags(b)) != 0)
+        return "tags";
     SAME(pfail_ms)
     SAME(fail_ms)
     SAME(split_with)
@@ -80,6 +82,7 @@ static inline const char *other_in_topo(const struct hs_topo *a, const struct hs
     SAME(last_vote_epoch)
     SAME(ok)
     SAME(size)
+    SAME(expects_slots)
     SAME(slots_assigned)
     SAME(slots_ok)
     SAME(slots_pfail)

@@ -8,6 +8,7 @@
 #define HEARSAY_CONF_H
 
 #include "hearsay/base.h"
+#include "hearsay/tags.h"
 #include "hearsay/wire.h"
 
 #include <stddef.h>
@@ -95,7 +96,8 @@ struct hs_conf {
     uint16_t announce_port, announce_tls_port, announce_bus_port;
     uint16_t announce_client_port, announce_client_tls_port; /* 0: those that nodes are told */
     char availability_zone[256];
-    uint32_t cluster_databases; /* always 1 */
+    char announce_tags[HS_TAGS_SIZE]; /* at start; the topology has the tags in effect */
+    uint32_t cluster_databases;       /* always 1 */
     enum hs_endpoint_type endpoint_type;
     bool require_full_coverage, allow_reads_when_down, allow_pubsubshard_when_down;
     uint32_t replica_validity_factor, migration_barrier;

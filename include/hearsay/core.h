@@ -123,6 +123,8 @@ enum hs_cmd_type {
     HS_CMD_PUBLISH,     /* publish, publish_n > 0, sharded: to the other nodes, each gets
                        all of them in one action; number: to how many. Needs
                        hs_core_publish_need() bytes more than other steps, of each */
+    HS_CMD_TAGS_SET,    /* tags; the reply waits for the disk, as for the next one */
+    HS_CMD_TAGS_DEL,    /* tags, of which only the keys count */
 };
 
 enum hs_failover { HS_FAILOVER_DEFAULT, HS_FAILOVER_FORCE, HS_FAILOVER_TAKEOVER };
@@ -149,6 +151,7 @@ struct hs_cmd {
     uint32_t ranges_n;
     bool ranges_bad;
     const struct hs_core_conf *conf;
+    const char *tags;                 /* a valid set (tags.h) */
     const struct hs_publish *publish; /* each at most HS_PUBLISH_MAX */
     uint32_t publish_n;
     bool sharded;
@@ -182,8 +185,9 @@ enum hs_cmd_err {
     HS_CMD_ERR_MASTER_DOWN,
     HS_CMD_ERR_NO_VOTERS,     /* FAILOVER where no master has slots */
     HS_CMD_ERR_TABLE_FULL,    /* MEET when nodes_max are known */
-    HS_CMD_ERR_SAVES_WAITING, /* SAVECONFIG when many wait for the disk */
+    HS_CMD_ERR_SAVES_WAITING, /* SAVECONFIG or TAGS when many wait for the disk */
     HS_CMD_ERR_CUT_OFF,       /* SETSLOT NODE, at a master that may have been replaced */
+    HS_CMD_ERR_TAGS,          /* number: enum hs_tags_err */
     HS_CMD_ERR_CONF_CHANGED,  /* the owner's: a change of a configuration that is no more */
     HS_CMD_ERR_STOPPING,      /* the owner's: it ends. Not done, or of PUBLISH the last `number` */
 };

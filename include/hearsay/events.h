@@ -23,7 +23,10 @@
 #include "hearsay/sync.h"
 #include "hearsay/wire.h"
 
-enum { HS_JOURNAL_MAX = 4096, HS_EVENTS_TEXT_MAX = 640 };
+enum {
+    HS_JOURNAL_MAX = 4096,
+    HS_EVENTS_TEXT_MAX = 3328, /* +tags with the longest name and tags, every byte escaped */
+};
 
 /* One per row of the table in src/events/table.c. */
 enum hs_events_kind {
@@ -40,6 +43,7 @@ enum hs_events_kind {
     HS_EVENTS_STATE,
     HS_EVENTS_ADDRESS,
     HS_EVENTS_NAME,
+    HS_EVENTS_TAGS,
     HS_EVENTS_LINK,
     HS_EVENTS_LINK_OVER,
     HS_EVENTS_VOTE,

@@ -49,6 +49,10 @@ struct hs_store;
 struct hs_store *hs_store_open(const char *path, int64_t now_ms, struct hs_topo **boot, char *why,
                                size_t why_n, int *exit_code);
 
+/* Once, before the first save. Applies to the local node's stored tags whatever has changed in the
+ * configured tags since the file was written. `boot` then borrows them from the store. */
+void hs_store_configure_tags(struct hs_store *s, struct hs_topo *boot, const char *configured);
+
 /* Owner: takes over t (and destroys it later). seq as HS_ACT_SAVE gave it; a
  * submission that was not started yet is replaced, its sync carried over. Every
  * save is flushed; one without sync may wait until the last is 100 ms old. */

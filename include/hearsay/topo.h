@@ -113,6 +113,7 @@ struct hs_topo {
     uint32_t size; /* voting masters */
     /* Without any voter: some member is a data server or an older hearsayd, or knows of slots. */
     bool expects_slots;
+    uint32_t confirmations; /* that FAIL needs without slots; otherwise 0 */
     uint32_t slots_assigned, slots_ok, slots_pfail, slots_fail;
     uint64_t sent[HS_MSG_TYPES], received[HS_MSG_TYPES];
     struct hs_topo_foreign foreign[HS_TOPO_FOREIGN_MAX]; /* those heard last */
@@ -152,6 +153,12 @@ static inline const char *hs_topo_tags(const struct hs_topo_node *n)
 static inline bool hs_topo_is_membership(const struct hs_topo *t)
 {
     return !t->is_monitored && t->slots_assigned == 0 && !t->expects_slots;
+}
+
+/* How many failure reports FAIL needs. */
+static inline uint32_t hs_topo_quorum(const struct hs_topo *t)
+{
+    return t->confirmations != 0 ? t->confirmations : t->size / 2 + 1;
 }
 
 /* The link state in CLUSTER NODES and nodes.conf. A healthy member of a sparse mesh is connected

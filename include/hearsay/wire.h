@@ -50,9 +50,11 @@ enum {
     HS_OFF_MYIP = 2168,
     HS_OFF_EXTENSIONS = 2214,
     /* In the middle of the reserved bytes: stock servers took from both ends. */
-    HS_OFF_MESH = 2223,    /* ours alone: enum hs_wire_mesh */
-    HS_OFF_MEMBERS = 2224, /* ours alone: see HS_EXT_DIGEST; stock servers send zeros */
-    HS_OFF_MODE = 2232,    /* ours alone: enum hs_wire_mode */
+    HS_OFF_TAGS_STAMP = 2218, /* ours alone: 31 bits, and HS_STAMP_ASKS */
+    HS_OFF_ABILITIES = 2222,  /* ours alone: HS_ABLE_* */
+    HS_OFF_MESH = 2223,       /* ours alone: enum hs_wire_mesh */
+    HS_OFF_MEMBERS = 2224,    /* ours alone: see HS_EXT_DIGEST; stock servers send zeros */
+    HS_OFF_MODE = 2232,       /* ours alone: enum hs_wire_mode */
     /* Byte 2233 must stay 0: it announces the incompatible sparse mesh of version 1.2. */
     HS_OFF_PUBLISH_NUMBER = 2234, /* ours alone: of a PUBLISH that was also relayed */
     HS_OFF_PPORT = 2246,
@@ -85,6 +87,12 @@ enum {
     HS_X_DIGEST_ENTRIES = 8,        /* for each: seconds since its last PONG, 0xffff for none, */
     HS_DIGEST_ENTRY_LEN = 4,        /* and a number for what it said of itself; 16 bits each */
 };
+
+enum { HS_ABLE_SLOTLESS = 2 }; /* the sender knows no slots, and confirms failures without voters */
+
+/* The stamp changes with the sender's tags. The top bit of a PING asks for the receiver's tags. */
+#define HS_STAMP_MAX 0x7fffffffU
+#define HS_STAMP_ASKS 0x80000000U
 
 enum hs_wire_mode {
     HS_MODE_MEMBER,  /* of a cluster that may have slots; stock servers send this */
@@ -151,7 +159,8 @@ enum hs_ext_type {
     /* Only between nodes whose headers show the same members: when each answered
      * last, and what it said of itself then, in the order of ids. */
     HS_EXT_DIGEST = 0x6873,
-    HS_EXT_REDIS = 0x10000,           /* with a number as Redis means it */
+    HS_EXT_TAGS = 0x6874,   /* a text of tags.h; in records, and in answer to HS_STAMP_ASKS */
+    HS_EXT_REDIS = 0x10000, /* with a number as Redis means it */
     HS_EXT_SECRET = HS_EXT_REDIS | 4, /* 40 bytes that open Redis 8 to its own cluster */
     HS_EXT_MALFORMED = 0x20000,       /* with a number: the data is not what it calls for */
 };
@@ -365,6 +374,8 @@ uint32_t hs_wire_put_ext_string(uint8_t *dst, enum hs_ext_type type, const char 
 uint32_t hs_wire_put_ext_shardid(uint8_t *dst, const char shard_id[HS_ID_LEN]);
 uint32_t hs_wire_put_ext_forgotten(uint8_t *dst, const struct hs_node_id *id, uint64_t ttl_s);
 uint32_t hs_wire_put_ext_port(uint8_t *dst, enum hs_ext_type type, uint16_t port);
+enum { HS_EXT_TAGS_MAX = 784 };
+uint32_t hs_wire_put_ext_tags(uint8_t *dst, const char *text, uint32_t size); /* with its NUL */
 uint32_t hs_wire_ext_digest_len(uint32_t members_n);
 /* Returns where the entries belong. */
 uint8_t *hs_wire_put_ext_digest(uint8_t *dst, uint32_t wall_s, uint16_t members_n);
@@ -407,7 +418,7 @@ enum {
     HS_MESH_NODES = 64, /* from which `cluster-mesh auto` is sparse; a smaller full mesh is cheap */
     HS_RECORD_OFFSET_LEN = 8, /* a record starts with the replication offset */
     HS_RECORD_FIXED_LEN = 78,
-    HS_RECORD_EXT_MAX = 1536, /* five names at their longest, two ports and a shard ID */
+    HS_RECORD_EXT_MAX = 2304, /* five names at their longest, two ports, a shard ID and tags */
     HS_RECORD_MAX = HS_RECORD_FIXED_LEN + HS_SLOTS_BYTES + HS_RECORD_EXT_MAX,
     HS_ITEM_MAX = 128 + HS_RECORD_MAX, /* also of a tally with a bitmap */
     HS_TALLY_IDS_MAX = 512,

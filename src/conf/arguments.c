@@ -16,7 +16,8 @@ static bool is_file_behind(const struct hs_arg *args, int n)
     struct stat st;
     const char *last = args[n - 1].p;
     const char *dot = strrchr(last, '.');
-    if (n < 3 || strcasecmp(args[0].p, "loadmodule") == 0 || conf_may_be_secret(args[0].p))
+    if (n < (conf_is_tags(&args[0]) ? 4 : 3) || strcasecmp(args[0].p, "loadmodule") == 0 ||
+        conf_may_be_secret(args[0].p))
         return false;
     return last[0] == '/' || strncmp(last, "./", 2) == 0 || strncmp(last, "../", 3) == 0 ||
            (dot != NULL && strcmp(dot, ".conf") == 0) ||

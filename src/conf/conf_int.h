@@ -19,6 +19,7 @@ enum conf_kind {
     CONF_RANGES, /* networks, several to a line */
     CONF_HOSTS,  /* servers, several to a line */
     CONF_PORTS,  /* ports, several to a line */
+    CONF_TAGS,   /* a key and a value; lines add up */
     CONF_DEBUG   /* no, yes, local: two flags */
 };
 
@@ -144,6 +145,13 @@ void conf_hosts_text(const struct hs_conf_host *hosts, uint32_t hosts_n, char *b
 /* The same for agent-for. */
 bool conf_ports_parse(struct hs_conf *c, const char *text, char *why, size_t why_n);
 void conf_ports_text(const struct hs_conf *c, char *buf, size_t n);
+/* tags.c. Adds the tag that two words give. NULL, or what is wrong with them. */
+const char *conf_tags_add(char tags[HS_TAGS_SIZE], const struct hs_arg *args, int n);
+bool conf_is_tags(const struct hs_arg *name);
+enum { CONF_TAG_TEXT_MAX = 2 * HS_TAGS_BYTES_MAX + 4 };
+/* The two words as a file has them. Returns the length. */
+size_t conf_tag_text(const struct hs_tag *tag, char text[CONF_TAG_TEXT_MAX]);
+void conf_tags_text(const char *tags, char *buf, size_t n);
 /* ranges.c: a list of networks between its text and its field. */
 bool conf_ranges_parse(struct hs_ranges *out, const char *text, char *why, size_t why_n);
 void conf_ranges_text(const struct hs_ranges *r, char *buf, size_t n);

@@ -283,6 +283,16 @@ static bool load_user(struct conf_loader *l, const struct hs_arg *args, int n)
     return true;
 }
 
+static bool load_tag(struct conf_loader *l, const struct hs_arg *args, int n)
+{
+    const char *why = conf_tags_add(l->c->announce_tags, args + 1, n - 1);
+    if (why != NULL)
+        return conf_refuse(l, "'cluster-announce-tag %.100s': %s", n > 1 ? args[1].p : "", why);
+    l->r->places[hs_conf_find(args[0].p, args[0].n)] =
+        (struct hs_conf_place){l->file, l->line, true};
+    return true;
+}
+
 bool conf_load_words(struct conf_loader *l, const struct hs_arg *args, int n)
 {
     char name[CONF_VALUE_MAX], value[CONF_VALUE_MAX];
@@ -292,6 +302,8 @@ bool conf_load_words(struct conf_loader *l, const struct hs_arg *args, int n)
         *p = (char)tolower((unsigned char)*p);
     if (strcmp(name, "user") == 0)
         return load_user(l, args + 1, n - 1);
+    if (conf_is_tags(&args[0]))
+        return load_tag(l, args, n);
     /* Long lists (save points) belong to directives we ignore. */
     if (!conf_words_join(args + 1, n - 1, value) && hs_conf_find(name, strlen(name)) != HS_NIL)
         return conf_refuse(l, "the value of '%.100s' is too long", name);

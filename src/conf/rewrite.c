@@ -27,6 +27,7 @@ struct rewrite {
     struct hs_conf left;  /* its users have no line yet */
     struct hs_conf_result loaded;
     bool seen[HS_CONF_ROWS_MAX];
+    char written_tags[HS_TAGS_SIZE];
     bool marked, includes;
     char *out;
     size_t n, max;
@@ -150,6 +151,10 @@ static uint32_t read_line(struct rewrite *w, char *line)
     int args_n = conf_line_split(line, args);
     if (args_n >= 2 && strcasecmp(args[0].p, "include") == 0)
         w->includes = true;
+    if (args_n >= 2 && conf_is_tags(&args[0])) { /* the line is kept, and a later one may win */
+        conf_tags_add(w->written_tags, args + 1, args_n - 1);
+        return HS_NIL;
+    }
     uint32_t i = args_n >= 2 ? hs_conf_find(args[0].p, args[0].n) : HS_NIL;
     if (i != HS_NIL && (!conf_words_join(args + 1, args_n - 1, value) ||
                         !conf_value_set(&w->other, &conf_table[i], value, why, sizeof(why))))
@@ -198,8 +203,28 @@ static void put_mark(struct rewrite *w)
     w->marked = true;
 }
 
+/* Those that the lines so far do not give. */
+static void append_tags(struct rewrite *w, const struct conf_row *row)
+{
+    char text[CONF_TAG_TEXT_MAX];
+    struct hs_tag tag;
+    for (const char *at = w->now.announce_tags; hs_tags_next(&at, &tag);) {
+        if (hs_tags_have(w->written_tags, &tag))
+            continue;
+        put_mark(w);
+        put(w, row->name, strlen(row->name));
+        put(w, " ", 1);
+        put(w, text, conf_tag_text(&tag, text));
+        put(w, "\n", 1);
+    }
+}
+
 static void append(struct rewrite *w, const struct conf_row *row)
 {
+    if (row->kind == CONF_TAGS) {
+        append_tags(w, row);
+        return;
+    }
     put_mark(w);
     put_line(w, row, "");
 }
@@ -249,6 +274,7 @@ static void overrule_included(struct rewrite *w)
     hs_conf_defaults(&w->other);
     if (!w->includes || !conf_load_text(&l, w->out, w->n))
         return;
+    memcpy(w->written_tags, w->other.announce_tags, HS_TAGS_SIZE);
     for (uint32_t i = 0; i < conf_table_n; i++)
         if (!agrees(w, &conf_table[i]))
             append(w, &conf_table[i]);

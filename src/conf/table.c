@@ -306,6 +306,9 @@ const struct conf_row conf_table[] = {
            "TLS port shown to clients (Valkey 9). 0 means the TLS port announced to nodes."),
     TEXT(CONF_CLUSTER, "availability-zone", availability_zone, announced_zone, "", LIVE,
          "Availability zone announced to other nodes and their clients (Valkey 9)."),
+    OTHER(CONF_CLUSTER, CONF_TAGS, "cluster-announce-tag", announce_tags, 0, 0, "", "", ONCE,
+          "A tag of this node, by which applications find it with HEARSAY MEMBERS. Repeat the "
+          "directive for more tags. HEARSAY TAG changes the tags of a running node."),
     NUMBER(CONF_CLUSTER, "cluster-databases", NULL, cluster_databases, 1, INT32_MAX, "1",
            "databases", ONCE,
            "Accepted for compatibility with Valkey. The value in effect is always 1."),

@@ -212,6 +212,8 @@ bool conf_value_set(struct hs_conf *c, const struct conf_row *row, const char *t
         return conf_ports_parse(c, text, why, why_n);
     case CONF_RANGES:
         return conf_ranges_parse((void *)((char *)c + row->off), text, why, why_n);
+    case CONF_TAGS: /* only the default comes this way */
+        return text[0] == '\0' || refuse(why, why_n, "use HEARSAY TAG to change tags");
     case CONF_DEBUG:
         return set_debug(c, text, why, why_n);
     default:
@@ -275,6 +277,9 @@ size_t conf_value_get(const struct hs_conf *c, const struct conf_row *row, char 
                  : c->enable_debug_command ? "yes"
                                            : "no");
         break;
+    case CONF_TAGS:
+        conf_tags_text(field, buf, n);
+        break;
     case CONF_OCTAL:
         snprintf(buf, n, "%" PRIo64, (uint64_t)load(c, row));
         break;
@@ -313,6 +318,9 @@ void conf_value_range(const struct conf_row *row, char *buf, size_t n)
         break;
     case CONF_PORTS:
         snprintf(buf, n, "up to %d", HS_AGENT_FOR_MAX);
+        break;
+    case CONF_TAGS:
+        snprintf(buf, n, "KEY VALUE, up to %d bytes in total", HS_TAGS_BYTES_MAX);
         break;
     case CONF_RANGES:
         snprintf(buf, n, "auto, private, or up to %d", HS_RANGES_MAX);

@@ -86,6 +86,7 @@ static int open_store(struct daemon *d)
                            ". Raise cluster-nodes-max.",
                            d->conf.dir, d->conf.cluster_config_file, d->boot->nodes_n,
                            d->conf.nodes_max);
+    hs_store_configure_tags(d->store, d->boot, d->conf.announce_tags);
     return DAEMON_OK;
 }
 

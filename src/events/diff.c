@@ -80,12 +80,23 @@ static void begin(struct line *l, enum hs_events_kind kind, const struct hs_topo
     line_node(l, n);
 }
 
+static void tags(struct hs_events *w, const char *before, const struct hs_topo_node *n)
+{
+    struct line l;
+    if (strcmp(before, hs_topo_tags(n)) == 0)
+        return;
+    begin(&l, HS_EVENTS_TAGS, n);
+    line_tags(&l, hs_topo_tags(n));
+    events_tell(w, &l);
+}
+
 static void came(struct hs_events *w, const struct hs_topo *t, const struct hs_topo_node *n)
 {
     struct line l;
     begin(&l, HS_EVENTS_NODE, n);
     line_id(&l, "master", master_id(t, n));
     events_tell(w, &l);
+    tags(w, "", n);
 }
 
 static void went(struct hs_events *w, const struct hs_topo *t, const struct hs_topo_node *n)
@@ -193,7 +204,7 @@ static void health(struct hs_events *w, const struct look *k, const struct hs_to
         begin(&l, HS_EVENTS_FAIL, n);
         line_int(&l, "slots", n->slots_n);
         line_int(&l, "reports", n->reports_n);
-        line_int(&l, "quorum", k->new->size / 2 + 1);
+        line_int(&l, "quorum", hs_topo_quorum(k->new));
         accusers(&l, k->new, n);
         events_tell(w, &l);
     }
@@ -241,6 +252,7 @@ static void compare(struct hs_events *w, const struct look *k, const struct hs_t
 {
     address(w, o, n);
     name(w, o, n);
+    tags(w, hs_topo_tags(o), n);
     links(w, k, o, n);
     health(w, k, o, n);
     role(w, k, o, n);

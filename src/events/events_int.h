@@ -35,6 +35,8 @@ void line_begin(struct line *l, enum hs_events_kind kind);
 /* Blanks, '=', '%', quotes, control and non-ASCII bytes become %XX; a value that
  * would be empty is '-'. A pair for which there is no room is left out. */
 void line_text(struct line *l, const char *key, const char *value);
+/* A pair tag.KEY=VALUE for each tag. An empty value stays empty, and a '-' becomes %2D. */
+void line_tags(struct line *l, const char *tags);
 void line_int(struct line *l, const char *key, int64_t value);
 void line_id(struct line *l, const char *key, const struct hs_node_id *id); /* NULL: '-' */
 /* node, name, address, role: what every line about a node begins with. */

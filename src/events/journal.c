@@ -2,7 +2,7 @@
  * can. The lock is held for the copy of one event; nobody on a frame's way
  * takes it.
  *
- * Texts are packed into a ring that has room for the longest ones. They average a fifth of that,
+ * Texts are packed into a ring that has room for the longest ones. Most are far shorter,
  * so the part of the ring that no event uses any more is returned to the kernel.
  */
 #include "events_int.h"

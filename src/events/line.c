@@ -5,6 +5,8 @@
  */
 #include "events_int.h"
 
+#include "hearsay/tags.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,6 +20,11 @@ void line_begin(struct line *l, enum hs_events_kind kind)
 
 /* Room for the longest field of a node, every byte escaped. */
 enum { VALUE_MAX = 3 * (HS_HOSTNAME_MAX + 1) + 1 };
+
+/* The keys, the ID, the address and the role of line_node() take less than 256 bytes. */
+_Static_assert(256 + VALUE_MAX + 3 * HS_TAGS_BYTES_MAX + (sizeof(" tag.=") - 1 - 2) * HS_TAGS_MAX <=
+                   HS_EVENTS_TEXT_MAX,
+               "no tag is left out; the first byte of a key is never escaped");
 
 static void append(struct line *l, const char *p, size_t n)
 {
@@ -39,6 +46,21 @@ void line_text(struct line *l, const char *key, const char *value)
     append(l, "=", 1);
     append(l, safe, safe_len);
     l->text[l->n] = '\0';
+}
+
+void line_tags(struct line *l, const char *tags)
+{
+    char value[HS_TAGS_SIZE], safe[3 * HS_TAGS_BYTES_MAX];
+    HS_ASSERT(events_has_field(l->kind, "tag.KEY"));
+    for (struct hs_tag tag; hs_tags_next(&tags, &tag);) {
+        size_t room = sizeof(l->text) - l->n;
+        snprintf(value, sizeof(value), "%.*s", (int)tag.value_n, tag.value);
+        hs_percent_encode(value, safe, sizeof(safe));
+        size_t n = (size_t)snprintf(l->text + l->n, room, " tag.%.*s=%s", (int)tag.key_n, tag.key,
+                                    strcmp(safe, "-") == 0 ? "%2D" : safe);
+        HS_ASSERT(n < room);
+        l->n += n;
+    }
 }
 
 void line_int(struct line *l, const char *key, int64_t value)

@@ -20,7 +20,8 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
     [HS_EVENTS_PFAIL_OVER] = {"-pfail", ABOUT "slots after_ms", true,
                               "A suspected node answers again."},
     [HS_EVENTS_FAIL] = {"+fail", ABOUT "slots reports quorum accusers", true,
-                        "A majority of the masters agree that a node has failed (FAIL)."},
+                        "A majority of the masters, or enough members of a cluster without slots, "
+                        "agree that a node has failed (FAIL)."},
     [HS_EVENTS_FAIL_OVER] = {"-fail", ABOUT "slots after_ms", true,
                              "A node's FAIL flag was cleared."},
     [HS_EVENTS_SWITCH_MASTER] = {"+switch-master",
@@ -37,6 +38,8 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
     [HS_EVENTS_ADDRESS] = {"+address", ABOUT "old new", false, "A node's address changed."},
     [HS_EVENTS_NAME] = {"+name", ABOUT "old new old_hostname new_hostname", false,
                         "A node's announced name or host name changed."},
+    [HS_EVENTS_TAGS] = {"+tags", ABOUT "tag.KEY", false,
+                        "A node's tags changed or became known. The event lists all its tags."},
     [HS_EVENTS_LINK] = {"+link", ABOUT "direction", false,
                         "A bus link came up: 'to' is outbound and 'from' is inbound."},
     [HS_EVENTS_LINK_OVER] = {"-link", ABOUT "direction after_ms", false, "A bus link was closed."},

@@ -152,12 +152,23 @@ static bool accuses(const struct hs_view *v)
     return false;
 }
 
+static bool is_slotless(const struct observer *o)
+{
+    return o->voters == 0 && o->voters_before == 0;
+}
+
+/* Where the observer knows no slots, every member does. */
+static bool has_a_vote(const struct observer *o, uint32_t i)
+{
+    return is_slotless(o) || ((o->marks[i] | o->before[i]) & VOTER) != 0;
+}
+
 /* A voter's accusation stands until it is two timeouts old or withdrawn. Where nobody accuses a
  * node, its row is not even read: that would take memory. */
 static void hear_report(struct hs_sim *s, struct observer *o, uint32_t from, const uint8_t *id,
                         bool down)
 {
-    bool voter = ((o->marks[from] | o->before[from]) & VOTER) != 0;
+    bool voter = has_a_vote(o, from);
     uint32_t about = ids_find(s, id);
 
     if (about != HS_NIL && (o->accusers_n[about] > 0 || (voter && down))) {
@@ -241,7 +252,8 @@ static bool has_suspected(const struct hs_sim *s, uint32_t by, uint32_t suspect)
 
 /* A verdict of its own needs a majority of the voters it knows, accusations no
  * older than two timeouts (and the grain they are kept in), itself among them. A tally
- * may be older by the delays of the overlay, at most one more timeout. */
+ * may be older by the delays of the overlay, at most one more timeout. Without slots, a verdict
+ * needs at least two members. */
 static void check_verdict(struct hs_sim *s, uint32_t i, uint32_t suspect)
 {
     struct observer *o = checks_observer(s, i);
@@ -257,12 +269,12 @@ static void check_verdict(struct hs_sim *s, uint32_t i, uint32_t suspect)
     for (uint32_t k = 0; k < s->n; k++) {
         int64_t heard = o->heard[(size_t)suspect * s->n + k];
         int64_t tallied = o->tallied[(size_t)suspect * s->n + k];
-        bool is_voter = ((o->marks[k] | o->before[k]) & VOTER) != 0;
+        bool is_voter = has_a_vote(o, k);
         bool is_tallied =
             is_voter && tallied != 0 && tallied >= oldest - timeout && has_suspected(s, k, suspect);
         votes += k == i ? is_voter : is_tallied || (heard != 0 && heard >= oldest);
     }
-    if (votes < voters / 2 + 1) {
+    if (votes < (is_slotless(o) ? 2 : voters / 2 + 1)) {
         violation(s, i, "held node %u for failed with %u of %u voters behind it", suspect, votes,
                   voters);
     }

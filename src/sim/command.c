@@ -169,9 +169,12 @@ bool command_apply(struct hs_sim *s, struct words *w)
     struct hs_slot_range range = {0};
     struct hs_cmd cmd = {.failover = HS_FAILOVER_DEFAULT};
     bool must = is(w->w[0], "command"), good;
+    bool is_tag = is(w->w[2], "tag") || is(w->w[2], "untag");
+    char tags[HS_TAGS_SIZE];
 
     HS_ASSERT(set != NULL);
-    good = w->n >= 3 && sets_read(s, w->w + 1, 1, set) && build(s, w, &cmd, &range);
+    good = w->n >= 3 && sets_read(s, w->w + 1, 1, set) &&
+           (is_tag ? tags_command(w, 2, &cmd, tags) : build(s, w, &cmd, &range));
     if (good && strcmp(w->w[3], "force") == 0) {
         cmd.failover = HS_FAILOVER_FORCE;
     } else if (good && strcmp(w->w[3], "takeover") == 0) {

@@ -36,6 +36,7 @@ struct packed {
     struct packed_node *nodes;
     struct run *runs;
     struct hs_topo_open *open; /* migrating, then importing */
+    char *tags;                /* the node's own */
     uint32_t nodes_n, runs_n, migrating_n, importing_n;
     uint64_t current_epoch, last_vote_epoch;
 };
@@ -43,16 +44,18 @@ struct packed {
 static struct packed *allocate(const struct hs_topo *t)
 {
     uint32_t runs_n = 0, open_n = t->migrating_n + t->importing_n;
+    size_t tags_size = strlen(hs_topo_tags(&t->nodes[0])) + 1;
     struct packed *p;
 
     for (uint32_t slot = 0; slot < HS_SLOTS; slot = view_run_end(t, slot))
         runs_n++;
     p = hs_alloc(sizeof(*p) + t->nodes_n * sizeof(*p->nodes) + runs_n * sizeof(*p->runs) +
-                 open_n * sizeof(*p->open));
+                 open_n * sizeof(*p->open) + tags_size);
     HS_ASSERT(p != NULL);
     p->nodes = (struct packed_node *)(void *)(p + 1);
     p->runs = (struct run *)(void *)(p->nodes + t->nodes_n);
     p->open = (struct hs_topo_open *)(void *)(p->runs + runs_n);
+    p->tags = memcpy(p->open + open_n, hs_topo_tags(&t->nodes[0]), tags_size);
     return p;
 }
 
@@ -179,7 +182,7 @@ static void unpack_node(const struct identities *known, const struct packed_node
 /* Drop it with hs_topo_destroy(). */
 struct hs_topo *disk_unpack(const struct identities *known, const struct packed *p)
 {
-    struct hs_topo *t = hs_topo_create(p->nodes_n, p->migrating_n + p->importing_n, 1);
+    struct hs_topo *t = hs_topo_create(p->nodes_n, p->migrating_n + p->importing_n, HS_TAGS_SIZE);
 
     HS_ASSERT(t != NULL);
     t->nodes_n = p->nodes_n;
@@ -187,6 +190,7 @@ struct hs_topo *disk_unpack(const struct identities *known, const struct packed 
     t->last_vote_epoch = p->last_vote_epoch;
     for (uint32_t i = 0; i < p->nodes_n; i++)
         unpack_node(known, &p->nodes[i], &t->nodes[i]);
+    t->nodes[0].tags = hs_topo_string(t, p->tags);
     for (uint32_t k = 0; k < p->runs_n; k++) {
         uint32_t end = k + 1 < p->runs_n ? p->runs[k + 1].first : HS_SLOTS;
         for (uint32_t slot = p->runs[k].first; slot < end; slot++)

@@ -268,6 +268,10 @@ static bool about_nodes(struct asked *q, bool *known)
     *known = true;
     if (word_is(q, 0, "delivered") && set_from(q, 2))
         return pubsub_complete(q->s, q->set, q->why, q->why_n);
+    if (word_is(q, 0, "tags"))
+        return tags_agree(q->s, q->why, q->why_n);
+    if (word_is(q, 0, "tagged") && sets_read(q->s, q->w->w + 1, 1, q->set))
+        return tags_known(q->s, q->set, q->w->w[2], q->w->w[3]);
     if (word_is(q, 0, "links"))
         return has_few_links(q);
     if (word_is(q, 0, "suspected") && set_from(q, 1))

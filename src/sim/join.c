@@ -28,6 +28,8 @@ void join_start(struct hs_sim *s)
         struct hs_cmd epoch = {.type = HS_CMD_SET_CONFIG_EPOCH, .epoch = i + 1};
         struct hs_cmd slots = {.type = HS_CMD_ADDSLOTS, .ranges = &r, .ranges_n = 1};
         world_command(s, i, &epoch);
+        if (s->opts.is_slotless)
+            continue;
         if (i < masters)
             world_command(s, i, &slots);
         for (uint32_t slot = r.first; i < masters && slot <= r.last; slot++)

@@ -55,7 +55,11 @@ static const char *const forms[] = {
     "command LIST setslot SLOTS stable",
     "command LIST bumpepoch",
     "command LIST reset",
+    "command LIST tag WORD WORD",
+    "command LIST untag WORD",
     "expect agree",
+    "expect tags agree",
+    "expect tagged LIST WORD WORD",
     "expect ok",
     "expect covered",
     "expect replaced",
@@ -116,6 +120,8 @@ static bool fits(struct hs_sim *s, const char *what, const struct words *w, uint
         return software_read(word, &software);
     if (is(what, "COUNT"))
         return below(word, PUBLISHES_MAX + 1);
+    if (is(what, "WORD"))
+        return true;
     if (is(what, "PPM"))
         return below(word, PPM_MAX);
     return is(what, "NUMBER") ? below(word, INT64_MAX) : is(what, word);

@@ -96,12 +96,13 @@ void promises_relayed_vote(struct hs_sim *s, uint32_t i, uint64_t epoch, uint32_
 }
 
 /* Stock servers may count what a master without slots says of others. In a cluster with
- * digests only who is told decides, which is not seen here. */
+ * digests or without slots only who is told decides, which is not seen here. */
 static void check_accusations(struct hs_sim *s, uint32_t i, const uint8_t *frame)
 {
     static const uint8_t none[HS_SLOTS_BYTES];
 
     if (hs_get64(frame + HS_OFF_MEMBERS) != 0 ||
+        (frame[HS_OFF_ABILITIES] & HS_ABLE_SLOTLESS) != 0 ||
         (hs_get16(frame + HS_OFF_FLAGS) & HS_NODE_MASTER) == 0 ||
         memcmp(frame + HS_OFF_SLOTS, none, sizeof(none)) != 0)
         return;

@@ -82,13 +82,16 @@ static bool option(const struct words *w, struct hs_sim_opts *o, const char **wa
         o->run_ms = n / MS;
     } else if (strcmp(name, "alone") == 0) {
         o->alone = true;
+    } else if (is(name, "slotless")) {
+        o->is_slotless = true;
     } else if (is(name, "differential")) {
         o->is_differential = true;
     } else {
         return false;
     }
     if (good) {
-        bool more = w->n > (is(name, "alone") || is(name, "differential") ? 1 : 2);
+        bool is_flag = is(name, "alone") || is(name, "slotless") || is(name, "differential");
+        bool more = w->n > (is_flag ? 1 : 2);
         *wanted = more ? "one option a phrase" : NULL;
     }
     return true;

@@ -26,7 +26,7 @@ uint32_t hs_sim_masters(const struct hs_sim_opts *o)
     uint32_t third = o->nodes / 3 < 3 ? 3 : o->nodes / 3;
     uint32_t n = o->masters == 0 ? third : o->masters;
 
-    return n > o->nodes ? o->nodes : n;
+    return n > o->nodes || o->is_slotless ? o->nodes : n;
 }
 
 static void choose(struct hs_sim *s, const struct hs_sim_opts *opts)
@@ -73,8 +73,8 @@ static bool take_memory(struct hs_sim *s)
     s->ids_mask = power_of_two(4 * s->n) - 1;
     s->ids = hs_alloc((s->ids_mask + 1) * sizeof(*s->ids));
     s->id_keys = hs_alloc((s->ids_mask + 1) * sizeof(*s->id_keys));
-    s->scratch =
-        hs_topo_create(s->core_opts.nodes_max, HS_SLOTS, s->core_opts.nodes_max * 8 + 4096);
+    s->scratch = hs_topo_create(s->core_opts.nodes_max, HS_SLOTS,
+                                s->core_opts.nodes_max * (8 + HS_TAGS_SIZE) + 4096);
     s->samples_max = SAMPLES_MAX;
     s->samples = hs_reserve(s->samples_max * sizeof(*s->samples));
     s->killed = hs_alloc(s->n);

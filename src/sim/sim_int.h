@@ -9,6 +9,7 @@
 #include "checks.h"
 #include "hearsay/core.h"
 #include "hearsay/sim.h"
+#include "hearsay/tags.h"
 #include "moves.h"
 #include "pubsub.h"
 
@@ -345,6 +346,11 @@ uint32_t view_master_of(struct hs_sim *s, uint32_t i);
 bool view_is_master(struct hs_sim *s, uint32_t i);
 uint32_t view_flags(struct hs_sim *s, uint32_t by, uint32_t about);
 uint32_t view_known(const struct hs_sim *s, uint32_t i);
+
+/* tags.c */
+bool tags_command(const struct words *w, uint32_t at, struct hs_cmd *cmd, char text[HS_TAGS_SIZE]);
+bool tags_agree(struct hs_sim *s, char *why, size_t n);
+bool tags_known(struct hs_sim *s, const uint8_t *set, const char *key, const char *value);
 
 /* trace.c */
 void trace_sums(const struct hs_view *v, uint64_t sums[LANES]);

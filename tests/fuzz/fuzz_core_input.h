@@ -167,8 +167,9 @@ static inline struct hs_topo *take_boot(struct run *r)
     }
     for (uint32_t s = 0; s < HS_SLOTS; s++) {
         uint32_t i = s * 8 / HS_SLOTS;
-        t->owner[s] =
-            i < t->nodes_n && t->nodes[i].master == HS_TOPO_NONE ? (uint16_t)i : HS_TOPO_NONE;
+        t->owner[s] = i < t->nodes_n && t->nodes[i].master == HS_TOPO_NONE && r->opts.seed < 192
+                          ? (uint16_t)i
+                          : HS_TOPO_NONE;
     }
     t->current_epoch = take(&r->in) % 32;
     return t;
@@ -201,6 +202,10 @@ static inline void command(struct run *r)
     ranges[0] = (struct hs_slot_range){(uint16_t)(b << 6), (uint16_t)((b << 6) + 2047)};
     ranges[0].last = ranges[0].last >= HS_SLOTS ? HS_SLOTS - 1 : ranges[0].last;
     ranges[1] = (struct hs_slot_range){b, b};
+    if (cmd.type == HS_CMD_RESETSTAT && b >= 64) {
+        cmd.type = b % 2 == 0 ? HS_CMD_TAGS_SET : HS_CMD_TAGS_DEL;
+        cmd.tags = b >= 160 ? "a=1\nb=2\n" : "a=3\n";
+    }
     if (cmd.type == HS_CMD_CONF)
         take_conf(s, &r->conf);
     conf = r->conf;
@@ -254,6 +259,8 @@ static inline void take_header(struct run *r, uint8_t *frame)
     h.mflags = (uint8_t)(b >> 6 & (HS_MFLAG_PAUSED | HS_MFLAG_FORCEACK));
     take_bitmap(s, slots);
     hs_wire_build_hdr(frame, &h);
+    hs_put32(frame + HS_OFF_TAGS_STAMP, (role >> 1 & 3U) | (role >= 192 ? HS_STAMP_ASKS : 0));
+    frame[HS_OFF_ABILITIES] = (role & 8) != 0 ? HS_ABLE_SLOTLESS : 0;
 }
 
 static inline uint32_t put_extension(struct run *r, uint8_t *dst)
@@ -263,6 +270,10 @@ static inline uint32_t put_extension(struct run *r, uint8_t *dst)
     uint8_t b = take(s);
     struct hs_node_id id = b >= 240 ? r->self : id_of(b / 6U);
 
+    if (b % 6 == 1 && b >= 128) {
+        const char *tags = b % 4 == 1 ? "a=1\n" : b >= 192 ? "" : "no tags";
+        return hs_wire_put_ext_tags(dst, tags, (uint32_t)strlen(tags) + 1);
+    }
     switch (b % 6) {
     case HS_EXT_FORGOTTEN_NODE:
         return hs_wire_put_ext_forgotten(dst, &id, take(s) % 4U * 30);

@@ -23,6 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     HS_ASSERT(again->nodes_n == t->nodes_n);
     HS_ASSERT(again->current_epoch == t->current_epoch);
     HS_ASSERT(memcmp(&again->nodes[0].id, &t->nodes[0].id, sizeof(t->nodes[0].id)) == 0);
+    HS_ASSERT(strcmp(hs_topo_tags(&again->nodes[0]), hs_topo_tags(&t->nodes[0])) == 0);
     char *second = hs_nodesconf_text(again, &second_n);
     HS_ASSERT(second_n == first_n);
     /* Nodes only mentioned come in another order the second time. */

@@ -113,6 +113,8 @@ void commands_hearsay_offset(struct call *c);
 void commands_hearsay_events(struct call *c);
 void commands_hearsay_guard(struct call *c);
 void commands_hearsay_links(struct call *c);
+void commands_hearsay_members(struct call *c);
+void commands_hearsay_tag(struct call *c);
 void commands_hearsay_status(struct call *c);
 void commands_hearsay_topology(struct call *c);
 void commands_hearsay_why(struct call *c);

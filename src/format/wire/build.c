@@ -96,6 +96,14 @@ uint32_t hs_wire_put_ext_string(uint8_t *dst, enum hs_ext_type type, const char 
     return len;
 }
 
+uint32_t hs_wire_put_ext_tags(uint8_t *dst, const char *text, uint32_t size)
+{
+    uint32_t len = put_ext_start(dst, HS_EXT_TAGS, HS_X_DATA + (size + 7) / 8 * 8);
+
+    memcpy(dst + HS_X_DATA, text, size);
+    return len;
+}
+
 uint32_t hs_wire_put_ext_shardid(uint8_t *dst, const char shard_id[HS_ID_LEN])
 {
     uint32_t len = put_ext_start(dst, HS_EXT_SHARDID, HS_X_DATA + HS_ID_LEN);

@@ -357,6 +357,8 @@ static void put_ext_type(struct text *t, uint32_t type)
         put_str(t, names[type]);
     else if (type == HS_EXT_DIGEST)
         put_str(t, "digest");
+    else if (type == HS_EXT_TAGS)
+        put_str(t, "tags");
     else if (type == HS_EXT_SECRET)
         put_str(t, "secret");
     else
@@ -371,7 +373,7 @@ size_t hs_wire_ext_text(const struct hs_ext *ext, char *buf, size_t n)
     field_num(&t, "len", ext->len);
     if (ext->type & HS_EXT_MALFORMED) {
         put_str(&t, " malformed");
-    } else if (wire_is_string_ext(ext->type)) {
+    } else if (wire_is_string_ext(ext->type) || ext->type == HS_EXT_TAGS) {
         field(&t, "value");
         put_quoted(&t, ext->data, wire_text_len(ext->data, ext->len));
     } else if (ext->type == HS_EXT_SHARDID) {

@@ -74,6 +74,8 @@ void core_state_update(struct hs_core *c)
     /* Stock servers leave the size at its initial 0 or 1 during the delay below,
      * which would let one report be a quorum. */
     if (c->state.size != c->voters_n) {
+        if (c->state.size == 0)
+            core_reports_reset(c); /* they may be confirmations of members that are no voters */
         c->state.size = c->voters_n;
         core_changed(c);
     }

@@ -248,6 +248,10 @@ static void run(struct hs_core *c, const struct hs_cmd *cmd)
     case HS_CMD_SAVECONFIG:
         saveconfig(c, cmd);
         break;
+    case HS_CMD_TAGS_SET:
+    case HS_CMD_TAGS_DEL:
+        core_cmd_tags(c, cmd);
+        break;
     case HS_CMD_COUNT_REPORTS:
         reply_reports(c, cmd);
         break;

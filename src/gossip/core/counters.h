@@ -67,6 +67,8 @@
     X(mesh_votes_dropped) \
     X(mesh_relays_dropped) \
     X(mesh_outbids_refused) \
+    X(tags_asked) \
+    X(tags_refused) \
     X(blacklist_full) \
     X(resumed) /* times we had not been running for a while */ \
     X(saves) \

@@ -39,6 +39,7 @@ enum part {
     WHEEL_PLACES,
     SHARDS,
     NAMES,
+    MEMBER_TAGS,
     CACHE,
     SUMMARIES,
     TAGS,
@@ -115,6 +116,8 @@ static size_t part_size(const struct hs_core_opts *o, enum part part)
         return o->nodes_max * sizeof(struct hs_node_id);
     case NAMES:
         return o->nodes_max * sizeof(struct names);
+    case MEMBER_TAGS:
+        return o->nodes_max * sizeof(struct member_tags);
     case CACHE:
         return (size_t)o->nodes_max * HS_GOSSIP_LEN;
     case SUMMARIES:
@@ -176,6 +179,7 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->wheel.places = (struct wheel_place *)(void *)at[WHEEL_PLACES];
     c->shards = (struct hs_node_id *)(void *)at[SHARDS];
     c->names = (struct names *)(void *)at[NAMES];
+    c->tags = (struct member_tags *)(void *)at[MEMBER_TAGS];
     c->cache.entries = at[CACHE];
     c->cache.summaries = (struct summary *)(void *)at[SUMMARIES];
     c->cache.tags = (uint64_t *)(void *)at[TAGS];

@@ -10,6 +10,7 @@
 #define HEARSAY_CORE_NODE_H
 
 #include "hearsay/core.h"
+#include "hearsay/tags.h"
 
 /* What is new all the time of each place of the gossip cache, apart from its gossip entry. In
  * numbers, and what gossip and digests are read against. */
@@ -53,6 +54,7 @@ enum { /* cold.name_bits: which of struct names, and of `shards`, are set */
        NAME_SHARD = 16, /* sent by the node itself, not derived */
        NAME_ZONE = 32,
        NAME_PORTS = 64, /* one of both, or both */
+       NAME_TAGS = 128, /* its struct member_tags */
        NAME_NAMES = NAME_HOST | NAME_NODE | NAME_IPV4 | NAME_IPV6 | NAME_ZONE | NAME_PORTS,
 };
 
@@ -82,8 +84,9 @@ struct cold {
     uint8_t name_bits;
     uint8_t dial_fails; /* in a row, for the pause before the next attempt */
     bool has_inbound, has_rtt;
-    bool light_ok;    /* see core_ping() */
-    bool fail_queued; /* this place is in fails.queue, whoever has it */
+    bool light_ok : 1;                   /* see core_ping() */
+    bool fail_queued : 1;                /* this place is in fails.queue, whoever has it */
+    bool confirms : 1, needs_voters : 1; /* its last header had HS_ABLE_SLOTLESS, or lacked it */
 };
 _Static_assert(sizeof(struct cold) == 128, "two cache lines");
 
@@ -97,10 +100,11 @@ struct past {
     int64_t ended_at;            /* mono ms its links ended; 0 if one has come about since */
     int64_t down_at;             /* mono ms an overlay member was last found down; 0 if unknown */
     uint64_t ack_epoch;          /* of its last vote for us */
-    uint16_t split_with; /* node + 1 that owns what it claims, with the same epoch; 0 none */
-    uint16_t split_slot; /* the first such slot */
-    uint16_t voted_for;  /* that replica + 1; 0 none */
-    uint16_t failed_by;  /* who counted the reports, we or the sender of FAIL, + 1; 0 if it left */
+    uint16_t split_with;  /* node + 1 that owns what it claims, with the same epoch; 0 none */
+    uint16_t split_slot;  /* the first such slot */
+    uint16_t voted_for;   /* that replica + 1; 0 none */
+    uint16_t failed_by;   /* who counted the reports, we or the sender of FAIL, + 1; 0 if it left */
+    bool failed_slotless; /* it became FAIL while we knew no slots */
 };
 
 /* Where a node stands in the timer wheel. Apart from the rest, since to put it in or take it
@@ -118,11 +122,17 @@ struct names {
     uint16_t client_port, client_tls_port;
 };
 
+struct member_tags {
+    uint32_t stamp, size;
+    char text[HS_TAGS_SIZE];
+};
+
 /* What the core knows of a connection. */
 struct link {
     uint32_t gen;
     uint32_t unbound_sender; /* its place among them + 1, 0 for none */
     uint32_t pings_n;        /* outbound: those that wait for a PONG, but for a probe */
+    uint32_t asked_stamp;    /* outbound: of the tags that we last asked for */
     uint16_t node;           /* bound to, or NIL16 */
     uint8_t local;           /* index into local_ips */
     bool up, outbound;

@@ -207,6 +207,13 @@ struct fails {
     int64_t last_at; /* mono ms we last made a node FAIL; 0 never */
 };
 
+/* The last survey of a cluster without slots (slotless.c). */
+struct slotless {
+    int64_t survey_at;     /* mono ms of the next one */
+    int64_t cut_off_until; /* mono ms before which we judge no silence */
+    uint32_t quorum;
+};
+
 /* Did this process stand still, or those who read for it (core.c)? */
 struct pause {
     int64_t next_tick_at; /* mono ms of the tick asked for after the last step */

@@ -21,7 +21,7 @@ enum {
     FAILED_HANDSHAKES_MAX = 1024, /* the oldest gives way */
     LOCAL_IPS_MAX = 32,
     /* A digest is smaller than the gossip it stands for, but in the smallest clusters. */
-    EXT_BYTES_MAX = 5 * (8 + 256) + 2 * 16 + 48 + BLACKLIST_MAX * 56 + 64,
+    EXT_BYTES_MAX = 5 * (8 + 256) + 2 * 16 + 48 + BLACKLIST_MAX * 56 + 64 + HS_EXT_TAGS_MAX,
     NOTES_MAX = 256,       /* of one step; more are dropped, counted */
     REPORT_NOTES_MAX = 16, /* once a step has so many, who accuses whom is not noted */
     WALL_SLACK_MS = 100,   /* a smaller jump of the wall clock does not move what is shown */
@@ -115,6 +115,8 @@ struct hs_core {
     struct announcement announcement;
     struct wheel wheel;
     struct vote vote;
+    struct member_tags *tags; /* by node */
+    struct slotless slotless;
     char local_ips[LOCAL_IPS_MAX][HS_IP_LEN];
     struct hs_histogram histograms[HS_CORE_HISTOGRAMS];
     struct blacklisted blacklist[BLACKLIST_MAX];
@@ -132,6 +134,12 @@ static inline bool is_dialling(const struct hs_core *c, uint32_t ix)
 static inline bool is_voter(const struct hs_core *c, uint32_t ix)
 {
     return (c->hot[ix].flags & HS_NODE_MASTER) != 0 && c->cold[ix].slots_n > 0;
+}
+
+/* Whether FAIL follows the rule of slotless.c. Guards and agents judge each other themselves. */
+static inline bool is_slotless(const struct hs_core *c)
+{
+    return c->voters_n == 0 && c->state.size == 0 && !c->conf.is_monitor;
 }
 
 static inline bool has_flag(const struct hs_core *c, uint32_t ix, uint16_t flag)

@@ -266,6 +266,7 @@ void core_tick(struct hs_core *c)
     if (c->turn.is_early)
         c->tick.pass_at = sooner(c->tick.pass_at, c->now.mono.ms);
     core_announce_due(c);
+    core_slotless_survey(c);
     core_broadcast_fails(c);
     c->tick.is_behind = !run_wheel(c) || !run_pass(c) || !send_queued_pings(c);
     if (!c->tick.is_behind && has_direct_members(c) && c->now.mono.ms >= core_turn_at(c))

@@ -70,6 +70,7 @@ void hs_core_topo_need(const struct hs_core *c, uint32_t *nodes, uint32_t *open,
         c->slots.migrating_n > c->slots.importing_n ? c->slots.migrating_n : c->slots.importing_n;
     *strings = 1;
     for (uint32_t i = 0; i < c->nodes_hi; i++) {
+        *strings += is_used(c, i) && core_tags_of(c, i)[0] != '\0' ? core_tags_size(c, i) : 0;
         if (is_used(c, i) && has_names(c, i)) {
             const struct names *n = &c->names[i];
             *strings += text_len(n->hostname, HS_HOSTNAME_MAX) +
@@ -94,6 +95,7 @@ static void show_names(const struct hs_core *c, uint32_t ix, struct hs_topo *t,
 
     memcpy(n->shard_id, c->shards[ix].hex, HS_ID_LEN);
     n->hostname = n->nodename = n->client_ipv4 = n->client_ipv6 = n->zone = "";
+    n->tags = hs_topo_string(t, core_tags_of(c, ix));
     if (!has_names(c, ix))
         return;
     n->hostname = hs_topo_string(t, names->hostname);
@@ -297,6 +299,7 @@ void hs_core_topology(const struct hs_core *c, struct hs_now now, struct hs_topo
     t->last_vote_epoch = c->vote.last_epoch;
     t->ok = c->state.ok;
     t->size = c->state.size;
+    core_slotless_show(c, t);
 }
 
 void hs_core_topology_again(const struct hs_core *c, struct hs_now now, struct hs_topo *t)

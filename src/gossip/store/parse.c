@@ -34,7 +34,11 @@ static bool vars_line(struct nodesconf *p, int args_n)
     for (int i = 1; i < args_n; i += 2) {
         const struct hs_arg *name = &p->args[i], *value = &p->args[i + 1];
         uint64_t *into = NULL;
-        if (is_word(name, "currentEpoch")) {
+        const char **tags = nodesconf_tags_var(p, name);
+        if (tags != NULL) {
+            if (!nodesconf_tags_read(p, value, tags))
+                return false;
+        } else if (is_word(name, "currentEpoch")) {
             into = &p->t->current_epoch;
         } else if (is_word(name, "lastVoteEpoch")) {
             into = &p->t->last_vote_epoch;
@@ -192,6 +196,7 @@ static void complete(struct nodesconf *p)
 {
     struct hs_topo *t = p->t;
     myself_first(p);
+    t->nodes[0].tags = p->own_tags;
     t->migrating_n = list_open(t->migrating, p->migrating);
     t->importing_n = list_open(t->importing, p->importing);
     t->taken_ms = p->now_ms;

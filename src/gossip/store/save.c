@@ -28,6 +28,7 @@ static int save_topology(struct hs_store *s, const struct store_job *job, size_t
     job->t->current_epoch = job->current_epoch;
     job->t->last_vote_epoch = job->last_vote_epoch;
     store_kept_add(&s->kept, job->t);
+    job->t->configured_tags = s->configured_tags;
     char *text = hs_nodesconf_text(job->t, &n);
     if (text == NULL)
         return -ENOMEM;

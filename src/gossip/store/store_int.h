@@ -4,6 +4,7 @@
 
 #include "hearsay/resp.h"
 #include "hearsay/store.h"
+#include "hearsay/tags.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -31,6 +32,7 @@ struct nodesconf {
     uint32_t shards_mended; /* replicas that had another shard-id than their master */
     uint32_t flags_dropped; /* that a newer server knows */
     char flag_dropped[32];  /* the first of them */
+    const char *own_tags;   /* from the vars line, or NULL */
     bool vars_seen;
     bool vote_unsure; /* the last line has no end */
     bool *line_seen;  /* per node: it had a line, so it is no placeholder */
@@ -62,6 +64,13 @@ bool nodesconf_address(struct nodesconf *p, const struct hs_arg *arg, struct hs_
 enum { NODESCONF_EPOCHS_MAX = 80 };
 /* The start of the vars line, up to the last digit of the vote. Returns its length. */
 size_t nodesconf_epochs(char to[NODESCONF_EPOCHS_MAX], uint64_t current, uint64_t last_vote);
+
+/* own_tags.c. Where the value of a name in the vars line belongs; NULL if it is no set of tags. */
+const char **nodesconf_tags_var(struct nodesconf *p, const struct hs_arg *name);
+bool nodesconf_tags_read(struct nodesconf *p, const struct hs_arg *value, const char **into);
+enum { NODESCONF_TAGS_MAX = 2 * (32 + 3 * HS_TAGS_SIZE) };
+/* Their part of the vars line. Returns its length. */
+size_t nodesconf_tags_text(char to[NODESCONF_TAGS_MAX], const struct hs_topo *t);
 
 /* Characters a host name, a node name or an address may have in the file; a
  * stock loader splits at or refuses the others. */
@@ -152,6 +161,7 @@ int store_save(struct hs_store *s, const struct store_job *job, const char **ste
 struct hs_store {
     struct store_file file;
     struct store_kept kept;
+    char configured_tags[HS_TAGS_SIZE], boot_tags[HS_TAGS_SIZE];
     struct hs_wake wake;   /* rung by submit and stop */
     struct hs_wake *owner; /* whom to tell */
     atomic_bool stop;

@@ -211,7 +211,7 @@ size_t nodesconf_epochs(char to[NODESCONF_EPOCHS_MAX], uint64_t current, uint64_
 
 static size_t bound(const struct hs_topo *t, const struct runs *r)
 {
-    size_t n = VARS_MAX + (t->kept_vars != NULL ? strlen(t->kept_vars) : 0) +
+    size_t n = VARS_MAX + NODESCONF_TAGS_MAX + (t->kept_vars != NULL ? strlen(t->kept_vars) : 0) +
                (size_t)r->n * RUN_MAX + ((size_t)t->migrating_n + t->importing_n) * OPEN_MAX;
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         const struct hs_topo_node *node = &t->nodes[i];
@@ -235,6 +235,7 @@ char *hs_nodesconf_text(const struct hs_topo *t, size_t *n)
         for (uint32_t i = 0; i < t->nodes_n; i++)
             node_line(&w, i);
         w.n += nodesconf_epochs(w.buf + w.n, t->current_epoch, t->last_vote_epoch);
+        w.n += nodesconf_tags_text(w.buf + w.n, t);
         put_text(&w, t->kept_vars != NULL ? t->kept_vars : "", "\n");
     }
     hs_free(runs);

@@ -239,6 +239,20 @@ START_TEST(a_late_reader_is_told_how_much_it_missed)
 }
 END_TEST
 
+START_TEST(an_event_lists_all_tags_of_a_node)
+{
+    new->nodes[1].tags = "a=\nb=-\nc=x y=\n";
+    look();
+    ck_told(HS_EVENTS_TAGS, ABOUT_B " tag.a= tag.b=%2D tag.c=x%20y%3D");
+    old->nodes[1].tags = new->nodes[1].tags;
+    look();
+    ck_no_more();
+    new->nodes[1].tags = "";
+    look();
+    ck_told(HS_EVENTS_TAGS, ABOUT_B);
+}
+END_TEST
+
 START_TEST(a_line_never_outgrows_its_event)
 {
     char huge[600];
@@ -246,8 +260,8 @@ START_TEST(a_line_never_outgrows_its_event)
     huge[sizeof(huge) - 1] = '\0';
     struct line l;
     line_begin(&l, HS_EVENTS_NAME);
-    line_text(&l, "old", huge);
-    line_text(&l, "new", huge);
+    for (int i = 0; i < HS_EVENTS_TEXT_MAX / 600; i++)
+        line_text(&l, "old", huge);
     line_text(&l, "role", "master");
     ck_assert_uint_lt(l.n, HS_EVENTS_TEXT_MAX);
     ck_assert_uint_eq(strlen(l.text), l.n);
@@ -291,6 +305,7 @@ int main(void)
     tcase_add_test(tc, links_that_open_on_demand_are_no_events);
     tcase_add_test(tc, a_late_reader_is_told_how_much_it_missed);
     tcase_add_test(tc, a_line_never_outgrows_its_event);
+    tcase_add_test(tc, an_event_lists_all_tags_of_a_node);
     tcase_add_loop_test(tc, an_outage_in_a_sparse_mesh_starts_when_any_node_found_the_master_down,
                         0, 2);
     suite_add_tcase(s, tc);

@@ -142,6 +142,10 @@ static const struct metrics_row rows[] = {
                "Inbound links replaced by a newer connection."),
 
     /* Failures, slots and epochs. */
+    COUNTER_OF(CORE, "hearsay_core_tags_asked_total", "", "", "tags_asked", 0,
+               "Requests for the tags of a directly connected member."),
+    COUNTER_OF(CORE, "hearsay_core_tags_refused_total", "", "", "tags_refused", 0,
+               "Malformed sets of tags received from other members."),
     COUNTER_OF(CORE, "hearsay_core_pfail_total", "", "", "pfail", 0,
                "Nodes this node began to suspect."),
     COUNTER_OF(CORE, "hearsay_core_pfail_refused_total", "", "", "pfail_refused", 0,

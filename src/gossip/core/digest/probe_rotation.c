@@ -165,7 +165,7 @@ void core_ping_overdue(struct hs_core *c, uint16_t ix)
         core_mesh_raise(c, ix, HS_MESH_SUSPECT);
         return;
     }
-    if (!is_voter(c, SELF) || c->hot[ix].ping_sent != 0 || has_flag(c, ix, done))
+    if (!is_reporter(c, SELF) || c->hot[ix].ping_sent != 0 || has_flag(c, ix, done))
         return;
     if (c->cold[ix].link_state != LINK_UP)
         core_await_pong(c, ix);

@@ -12,7 +12,8 @@ static void show_judge(const struct hs_core *c, uint32_t ix, struct hs_topo_node
     uint16_t failed_by = (uint16_t)(past->failed_by - 1);
     int64_t for_s = (c->now.mono.ms - past->fail_at) / 1000;
 
-    if (past->failed_by <= SELF + 1 || !is_voter(c, failed_by) || n->accusers_n == HS_TOPO_ACCUSERS)
+    if (past->failed_by <= SELF + 1 || !is_reporter(c, failed_by) ||
+        n->accusers_n == HS_TOPO_ACCUSERS)
         return;
     for (uint32_t k = 0; k < n->accusers_n; k++)
         if (n->accusers[k].node == failed_by)

@@ -53,7 +53,7 @@ int64_t core_link_refused(struct hs_core *c, uint16_t ix, int64_t dialled_at)
     }
     int64_t enough_at = ended_at + c->conf.restart_timeout_ms;
 
-    if (c->conf.restart_timeout_ms == 0 || !is_voter(c, SELF) || !has_ended ||
+    if (c->conf.restart_timeout_ms == 0 || !core_reports_on(c, ix) || !has_ended ||
         c->cold[ix].has_inbound || has_flag(c, ix, done))
         return INT64_MAX;
     if (dialled_at < enough_at)

@@ -18,10 +18,10 @@ void core_repeats_refresh(struct hs_core *c)
     core_repeats_void(c);
 }
 
-/* A voter's list adds reports, and any other sender's list withdraws them. */
+/* A reporter's list adds reports, and any other sender's list withdraws them. */
 static uint64_t list_hash(const struct hs_core *c, uint16_t sender, const struct hs_parsed *p)
 {
-    return p->suspects_hash + is_voter(c, sender);
+    return p->suspects_hash + is_reporter(c, sender);
 }
 
 bool core_is_repeat(const struct hs_core *c, uint16_t sender, const struct hs_parsed *p)

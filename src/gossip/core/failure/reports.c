@@ -241,13 +241,13 @@ static bool unstamp(struct row *row, uint8_t *stamp)
     return valid;
 }
 
-/* Only voters' opinions count. Whether this one is news. */
+/* Only reporters' opinions count. Whether this one is news. */
 bool core_report_add(struct hs_core *c, uint16_t suspect, uint16_t by)
 {
     struct row *row;
 
     HS_ASSERT(suspect != by && suspect != SELF);
-    if (!is_voter(c, by))
+    if (!is_reporter(c, by))
         return false;
     row = row_of(c, suspect);
     if (row == NULL && (row = take_row(c, suspect)) == NULL)

@@ -24,18 +24,10 @@ static bool can_take_reports(const struct hs_core *c, uint16_t ix)
     int64_t pinged_at = c->hot[ix].ping_sent;
 
     if (is_overlay(c, ix))
-        return is_voter(c, ix) && core_mesh_is_alive(c, ix);
-    return ix != SELF && is_voter(c, ix) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
+        return is_reporter(c, ix) && core_mesh_is_alive(c, ix);
+    return ix != SELF && is_reporter(c, ix) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
            c->cold[ix].link_state == LINK_UP &&
            (pinged_at == 0 || c->now.mono.ms - pinged_at < core_turn_ms(c));
-}
-
-/* Is it PFAIL since its host refuses connections (refused.c), and not for its silence? */
-static bool was_refused(const struct hs_core *c, uint16_t suspect)
-{
-    int64_t ended_at = c->past[suspect].ended_at;
-
-    return ended_at != 0 && c->hot[suspect].ping_sent == ended_at;
 }
 
 /* With digests or direct members of a sparse mesh, few messages carry failure reports from voter to
@@ -61,8 +53,8 @@ bool core_report_to_voters(struct hs_core *c, uint16_t suspect)
 {
     uint16_t picked[COLLECTORS];
 
-    if (!is_voter(c, SELF) || !has_direct_members(c) ||
-        (!core_digests(c) && !c->mesh.is_sparse && !was_refused(c, suspect)))
+    if (!core_reports_on(c, suspect) || !has_direct_members(c) ||
+        (!core_digests(c) && !c->mesh.is_sparse && !is_slotless(c) && !was_refused(c, suspect)))
         return true;
     for (uint32_t k = 0, n = collectors_of(c, suspect, picked); k < n; k++)
         if (!is_overlay(c, picked[k]) && !core_queue_ping(c, picked[k], PING_QUEUE_MAX))
@@ -89,18 +81,21 @@ void core_mark_pfail(struct hs_core *c, uint16_t ix)
     c->counters[COUNT_judges_late] += !core_report_to_voters(c, ix); /* repeat_report() does */
     /* With one voter no other report will come, and with digests they may all be here. Else
      * the next message brings one, and until then the node is seen to be PFAIL. */
-    if (core_digests(c) || c->mesh.is_sparse || (c->state.size == 1 && is_voter(c, SELF)))
+    if (core_digests(c) || c->mesh.is_sparse || is_slotless(c) ||
+        (c->state.size == 1 && is_voter(c, SELF)))
         core_fail_if_majority(c, ix);
 }
 
 /* Redis up to 7.4 counts the failure reports of every master, with slots or without: three
  * that only watch, cut off from a fourth, would make it FAIL. So a master without slots
- * gossips its own PFAIL to other hearsayds only (they send a members hash). Reports of
+ * gossips its own PFAIL to other hearsayds only (they send a members hash, or confirm failures
+ * without slots). Reports of
  * replicas are counted by nobody. */
 bool core_gossips_pfail(const struct hs_core *c, uint16_t to)
 {
     return !i_am_master(c) || c->cold[SELF].slots_n > 0 ||
-           (to != NIL16 && c->cold[to].peer == PEER_HEARSAY);
+           (to != NIL16 &&
+            (c->cold[to].peer == PEER_HEARSAY || (is_slotless(c) && c->cold[to].confirms)));
 }
 
 /* Marks it FAIL: `by` sent the FAIL message, or NIL16 if we counted the reports. */
@@ -114,6 +109,7 @@ void core_mark_fail(struct hs_core *c, uint16_t ix, uint16_t by, uint32_t report
     core_node_flags(c, ix, HS_NODE_FAIL, HS_NODE_PFAIL);
     c->past[ix].fail_at = c->now.mono.ms;
     c->past[ix].failed_by = (uint16_t)((by == NIL16 ? SELF : by) + 1);
+    c->past[ix].failed_slotless = is_slotless(c);
     core_mesh_raise(c, ix, HS_MESH_FAIL);
     COUNT(c, fail);
     core_note(c, HS_NOTE_FAIL, ix, by == NIL16 ? HS_NIL : by, reports);
@@ -136,22 +132,43 @@ int64_t core_verdict_at(const struct hs_core *c, uint16_t ix)
 {
     bool is_gone = is_overlay(c, ix) && c->mesh.entries[ix].status == HS_MESH_GONE;
 
-    return is_gone && !core_was_absent(c) ? 0 : core_stall_guard_until(c, ix, c->past[ix].pfail_at);
+    if (is_gone && !core_was_absent(c))
+        return 0;
+    return later(core_stall_guard_until(c, ix, c->past[ix].pfail_at),
+                 core_is_refused(c, ix) ? 0 : core_cut_off_until(c));
 }
 
-/* PFAIL becomes FAIL if a majority of the voters reports it, and is broadcast. */
+/* How many reports make this node FAIL. The size lags behind the voters until the end of a step,
+ * and reports from before the first voter do not count. */
+static uint32_t reports_needed(const struct hs_core *c, uint16_t ix)
+{
+    if (c->state.size > 0)
+        return c->state.size / 2 + 1;
+    return core_slotless_covers(c, ix) ? c->slotless.quorum : UINT32_MAX;
+}
+
+/* A node that does not probe an overlay member shows PFAIL too, but has nothing to report. */
+static bool has_own_report(const struct hs_core *c, uint16_t ix)
+{
+    return is_voter(c, SELF) ||
+           (is_slotless(c) && (!is_overlay(c, ix) || c->mesh.entries[ix].is_observed));
+}
+
+/* PFAIL becomes FAIL if a majority of the voters reports it, or enough members of a cluster without
+ * slots do. FAIL is broadcast. */
 void core_fail_if_majority(struct hs_core *c, uint16_t ix)
 {
-    uint32_t needed = c->state.size / 2 + 1;
-    uint32_t votes;
-
     if (!has_flag(c, ix, HS_NODE_PFAIL) || has_flag(c, ix, HS_NODE_FAIL))
         return; /* we can reach it, so others' opinions do not matter */
+    core_slotless_survey(c);
+    uint32_t needed = reports_needed(c, ix);
+
     if (c->now.mono.ms < core_verdict_at(c, ix))
         return;
     if (core_report_count(c, ix) + core_tally_size(c, ix) + 1 < needed)
         return; /* saves the count of a tally, which is linear in the members */
-    votes = core_reports_n(c, ix) + (is_voter(c, SELF) ? 1 : 0);
+    uint32_t votes = core_reports_n(c, ix) + has_own_report(c, ix);
+
     if (votes < needed)
         return;
     core_mark_fail(c, ix, NIL16, votes);
@@ -162,10 +179,12 @@ void core_fail_if_majority(struct hs_core *c, uint16_t ix)
     }
 }
 
-/* Of the node that has that place now. */
+/* Of the node that has that place now. A verdict without voters is not passed off as a majority's.
+ */
 static bool is_failed_by_us(const struct hs_core *c, uint16_t ix)
 {
-    return has_flag(c, ix, HS_NODE_FAIL) && c->past[ix].failed_by == SELF + 1;
+    return has_flag(c, ix, HS_NODE_FAIL) && c->past[ix].failed_by == SELF + 1 &&
+           c->past[ix].failed_slotless == is_slotless(c);
 }
 
 bool core_has_fails_to_send(const struct hs_core *c)
@@ -285,12 +304,13 @@ void core_resend_old_fails(struct hs_core *c, uint16_t ix, const uint16_t *about
     }
 }
 
-/* A master that still has slots was not replaced; an election may be under way. */
+/* A master that still has slots was not replaced; an election may be under way. That is not so if
+ * it got its slots after the verdict. */
 int64_t core_fail_held_until(const struct hs_core *c, uint16_t ix)
 {
     int64_t undo_ms = (int64_t)c->conf.node_timeout_ms * FAIL_UNDO_TIMEOUTS;
 
-    return is_voter(c, ix) ? c->past[ix].fail_at + undo_ms + 1 : 0;
+    return is_voter(c, ix) && !c->past[ix].failed_slotless ? c->past[ix].fail_at + undo_ms + 1 : 0;
 }
 
 /* A PONG on our own link, or a newer record: ends PFAIL at once, and FAIL when nobody needs it any

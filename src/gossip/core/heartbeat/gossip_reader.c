@@ -112,7 +112,7 @@ void core_reported_healthy(struct hs_core *c, uint16_t sender, uint16_t ix, uint
 
 struct gossip_sender {
     uint16_t ix;
-    bool voter, times; /* see has_pong_times() */
+    bool reports, times; /* see has_pong_times() */
 };
 
 static void read_known(struct hs_core *c, struct gossip_sender by, uint16_t ix, const uint8_t *g)
@@ -128,7 +128,7 @@ static void read_known(struct hs_core *c, struct gossip_sender by, uint16_t ix, 
         core_reported_healthy(c, by.ix, ix, news ? hs_get32(g + HS_G_PONG_RECEIVED) : 0);
         if ((has_flag(c, ix, down) || is_out_of_reach(c, ix)) && (flags & HS_NODE_NOADDR) == 0)
             take_address(c, ix, g);
-    } else if (by.voter) {
+    } else if (by.reports) {
         if (core_report_add(c, ix, by.ix))
             note_report(c, HS_NOTE_REPORTED, ix, by.ix);
         core_fail_if_majority(c, ix);
@@ -309,7 +309,7 @@ void core_gossip_read(struct hs_core *c, uint16_t sender, const struct message *
         return;
     struct reading r = {
         .view = m->view,
-        .by = {.ix = sender, .voter = is_voter(c, sender), .times = has_pong_times(c, m)}};
+        .by = {.ix = sender, .reports = is_reporter(c, sender), .times = has_pong_times(c, m)}};
     if (n < m->view->gossip_n || !core_table_is_current(c, p)) {
         all = hs_prefilter_all((uint16_t)n);
         p = &all;

@@ -8,7 +8,8 @@
 struct kind {
     enum ext_level level;
     bool valkey;
-    bool asks_mode; /* it sent an anonymous PING */
+    bool asks_mode;           /* it sent an anonymous PING */
+    bool asks_tags, has_tags; /* we ask for its tags; it has asked for ours */
     enum gossip_mode gossip;
 };
 
@@ -28,12 +29,18 @@ static uint32_t build_ping(struct hs_core *c, uint16_t type, uint16_t except, st
 
     if (kind.asks_mode && !c->conf.is_monitor)
         p[HS_OFF_MODE] = HS_MODE_HEARSAY;
+    if (kind.asks_tags)
+        hs_put32(p + HS_OFF_TAGS_STAMP, core_tags_stamp(c, SELF) | HS_STAMP_ASKS);
     *s = kind.gossip == GOSSIP_NONE
              ? (struct section){0}
              : core_cache_section(c, p + len, room > UINT16_MAX - 1 ? UINT16_MAX - 1 : room, except,
                                   kind.gossip);
     len += s->copied_n * HS_GOSSIP_LEN;
     len += core_ext_put(c, kind.level, kind.valkey, p + len, &ext_n);
+    if (kind.has_tags && kind.level == EXT_FULL) {
+        len += core_tags_put(c, p + len);
+        ext_n++;
+    }
     if (digest) {
         core_digest_put(c, p + len);
         len += digest_len;
@@ -113,7 +120,7 @@ static struct kind kind_of(const struct hs_core *c, uint16_t ix)
  * keeps the time of the first attempt: reconnecting proves nothing. Whoever has
  * connected to us knows us, and from this message on whose connection this is:
  * light messages, which name nobody, may follow. Before, a Valkey closes it. */
-static void ping(struct hs_core *c, uint16_t ix, uint16_t type, bool is_short)
+static void ping(struct hs_core *c, uint16_t ix, uint16_t type, bool is_short, bool asks_tags)
 {
     struct hot *n = &c->hot[ix];
     struct cold *m = &c->cold[ix];
@@ -121,6 +128,7 @@ static void ping(struct hs_core *c, uint16_t ix, uint16_t type, bool is_short)
 
     HS_ASSERT(m->link_state == LINK_UP);
     kind.gossip = core_limit_full_gossip(c, kind.gossip, is_short);
+    kind.asks_tags = asks_tags;
     send_ping(c, m->outbound, type, ix, kind);
     c->links[m->outbound.ix].pings_n++;
     m->light_ok = m->light_ok || m->has_inbound;
@@ -134,13 +142,18 @@ static void ping(struct hs_core *c, uint16_t ix, uint16_t type, bool is_short)
 /* The first message on a connection is a short one. */
 void core_ping(struct hs_core *c, uint16_t ix, uint16_t type)
 {
-    ping(c, ix, type, c->cold[ix].link_up_at == c->now.mono.ms);
+    ping(c, ix, type, c->cold[ix].link_up_at == c->now.mono.ms, false);
 }
 
 /* For its answer, or for our failure reports, which every message has. */
 void core_ping_short(struct hs_core *c, uint16_t ix)
 {
-    ping(c, ix, HS_MSG_PING, true);
+    ping(c, ix, HS_MSG_PING, true, false);
+}
+
+void core_ping_for_tags(struct hs_core *c, uint16_t ix)
+{
+    ping(c, ix, HS_MSG_PING, true, true);
 }
 
 /* A PONG came on our own connection to ix. A 7.0 that has no host name looks like a 6.2,
@@ -183,6 +196,7 @@ void core_pong(struct hs_core *c, struct hs_link l, uint16_t ix, const struct me
         .level = ix != NIL16 ? level_of(c, ix) : core_ext_level(m),
         .valkey = (m->flags & HS_NODE_LIGHT) != 0,
         .asks_mode = ix == NIL16 && m->type == HS_MSG_PING && hs_wire_id_is_anonymous(m->sender),
+        .has_tags = (hs_get32(m->view->frame + HS_OFF_TAGS_STAMP) & HS_STAMP_ASKS) != 0,
         .gossip =
             ix != NIL16 ? core_gossip_mode(c, m->members_hash) : core_gossip_mode_stranger(c, m),
     };
@@ -235,7 +249,7 @@ void core_report_overdue(struct hs_core *c, uint16_t ix, const uint16_t watchers
     COUNT(c, pongs_overdue);
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
         if (i == ix || c->cold[i].peer != PEER_HEARSAY || !core_gets_broadcasts(c, i) ||
-            !(is_voter(c, i) || is_watcher(watchers, i)))
+            !(is_reporter(c, i) || is_watcher(watchers, i)))
             continue;
         if (len == 0) {
             len = build_pong_alone(c, EXT_FULL, true, (struct named){.overdue = ix});

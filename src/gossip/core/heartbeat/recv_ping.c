@@ -170,6 +170,7 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
         core_gossip_read(c, ix, m);
     }
     core_ext_read(c, ix, m);
+    core_tags_read_header(c, l, ix, m);
 }
 
 void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const struct message *m)

@@ -62,6 +62,7 @@ struct review {
     uint32_t probes_max; /* that may still begin */
     uint32_t suspect_voters_n;
     uint32_t own_rank; /* among the members */
+    uint32_t probed_n; /* core_slotless_probes(); 0 until it is needed */
 };
 
 /* True if the moment has come; otherwise the review runs again then. */

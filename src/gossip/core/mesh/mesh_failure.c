@@ -95,6 +95,11 @@ static bool probes(struct hs_core *c, uint16_t ix, int64_t wait_ms, struct revie
     return true;
 }
 
+static bool is_prober(const struct hs_core *c, uint16_t ix, struct review *r)
+{
+    return is_voter(c, SELF) || core_slotless_probes(c, ix, r);
+}
+
 /* A refutation shows only that some node reaches the member (rule 22). */
 static bool judge_alive(struct hs_core *c, uint16_t ix, struct review *r)
 {
@@ -111,7 +116,7 @@ static bool judge_alive(struct hs_core *c, uint16_t ix, struct review *r)
     if (e->version != 0 && has_flag(c, ix, HS_NODE_FAIL) &&
         core_review_is_due(c, r, core_fail_held_until(c, ix)))
         core_clear_failure(c, ix);
-    return is_voter(c, SELF) && core_tally_size(c, ix) > 0 &&
+    return core_tally_size(c, ix) > 0 && is_prober(c, ix, r) &&
            (answered_at == 0 ||
             core_review_is_due(
                 c, r, answered_at + REPROBE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms)) &&
@@ -132,8 +137,8 @@ static bool judge_suspect(struct hs_core *c, uint16_t ix, struct review *r)
             core_mesh_raise(c, ix, HS_MESH_FAIL);
         return false;
     }
-    if (is_voter(c, SELF)) {
-        if (has_flag(c, ix, HS_NODE_PFAIL) && !e->is_observed) /* from before we were a voter */
+    if (is_prober(c, ix, r)) {
+        if (has_flag(c, ix, HS_NODE_PFAIL) && !e->is_observed) /* from before we were a prober */
             core_clear_failure(c, ix);
         if (e->status == HS_MESH_GONE && c->conf.restart_timeout_ms != 0)
             wait_ms =
@@ -213,7 +218,7 @@ void core_mesh_report(struct hs_core *c, uint16_t ix, struct review *r)
         report = REPORT_OPENS;
     else if (has_flag(c, ix, HS_NODE_FAIL) && e->is_unanswered && c->hot[ix].ping_sent != 0)
         report = core_review_is_due(c, r, core_pfail_at(c, ix)) ? REPORT_JOINS : REPORT_HELD;
-    int64_t at = e->status == HS_MESH_GONE ? 0 : c->mesh.reports_at;
+    int64_t at = e->status == HS_MESH_GONE ? 0 : later(c->mesh.reports_at, core_cut_off_until(c));
 
     if (report != REPORT_NONE &&
         (c->mesh.majority_suspect_at != 0 || !core_review_is_due(c, r, at)))

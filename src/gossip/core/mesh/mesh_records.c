@@ -2,20 +2,25 @@
  */
 #include "core_int.h"
 
-_Static_assert(sizeof(((struct ext *)0)->bytes) <= HS_RECORD_EXT_MAX, "our extensions fit");
+_Static_assert(sizeof(((struct ext *)0)->bytes) + HS_EXT_TAGS_MAX <= HS_RECORD_EXT_MAX,
+               "our extensions fit");
 
 /* From c->hdr, which holds only what is durable. */
 static uint32_t pack_own(const struct hs_core *c, uint8_t *dst, uint64_t ask_epoch)
 {
     uint8_t pong[HS_HDR_LEN + HS_RECORD_EXT_MAX];
     uint32_t ext_len = c->ext.common_len + c->ext.client_len + c->ext.shard_len;
+    uint16_t ext_n = (uint16_t)(c->ext.common_n + c->ext.client_n + 1);
 
     memcpy(pong, c->hdr, HS_HDR_LEN);
     memcpy(pong + HS_HDR_LEN, c->ext.bytes, ext_len);
+    if (core_tags_of(c, SELF)[0] != '\0') {
+        ext_len += core_tags_put(c, pong + HS_HDR_LEN + ext_len);
+        ext_n++;
+    }
     hs_put64(pong + HS_OFF_OFFSET, (uint64_t)c->cold[SELF].repl_offset);
     hs_put16(pong + HS_OFF_FLAGS, hs_get16(pong + HS_OFF_FLAGS) & ~HS_NODE_MIGRATE_TO & 0xffff);
-    hs_wire_finish(pong, HS_MSG_PONG, 0, (uint16_t)(c->ext.common_n + c->ext.client_n + 1),
-                   HS_HDR_LEN + ext_len);
+    hs_wire_finish(pong, HS_MSG_PONG, 0, ext_n, HS_HDR_LEN + ext_len);
     return hs_wire_record_pack(
         dst, pong,
         &(struct hs_record){.own_epoch = c->mesh.own_epoch,
@@ -147,6 +152,7 @@ void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale)
                                  has_flag(c, old_master, HS_NODE_FAIL))))
         core_hurry_all(c); /* a failover */
     core_ext_read(c, ix, m);
+    core_tags_read_record(c, ix, m);
     if (x.record.ask_epoch != 0) {
         core_election_rival(c, ix, m->current_epoch);
         e->asks = is_voter(c, SELF);

@@ -107,7 +107,7 @@ uint16_t core_tally_next(const struct hs_core *c, uint16_t ix, uint32_t *rank)
         return NIL16;
     for (const uint8_t *bits = bits_of(c, t); *rank < c->members.n;) {
         uint16_t by = c->members.nodes[*rank];
-        if (has_bit(bits, (*rank)++) && by != SELF && is_voter(c, by) &&
+        if (has_bit(bits, (*rank)++) && by != SELF && is_reporter(c, by) &&
             !core_report_has(c, ix, by))
             return by;
     }
@@ -247,7 +247,7 @@ void core_tally_read(struct hs_core *c, struct neighbour *from, const struct hs_
         for (; added != 0; added &= (uint8_t)(added - 1)) {
             uint16_t by = c->members.nodes[8 * k + (uint32_t)__builtin_ctz(added)];
             t->bits_n++;
-            t->voters_n += by != SELF && is_voter(c, by);
+            t->voters_n += by != SELF && is_reporter(c, by);
         }
     }
     if (gained != 0)

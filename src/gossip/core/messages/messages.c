@@ -68,6 +68,8 @@ uint8_t *core_msg_begin_without_slots(struct hs_core *c, uint32_t len_max, uint8
     memcpy(p, c->hdr, HS_OFF_SLOTS);
     memcpy(p + HS_OFF_SLAVEOF, c->hdr + HS_OFF_SLAVEOF, HS_HDR_LEN - HS_OFF_SLAVEOF);
     hs_put64(p + HS_OFF_CURRENT_EPOCH, core_epoch_to_send(c));
+    hs_put32(p + HS_OFF_TAGS_STAMP, core_tags_stamp(c, SELF));
+    p[HS_OFF_ABILITIES] |= is_slotless(c) ? HS_ABLE_SLOTLESS : 0;
     p[HS_OFF_MESH] = (uint8_t)core_mesh_mark(c);
     hs_put64(p + HS_OFF_MEMBERS, core_members_hash(c));
     hs_put64(p + HS_OFF_OFFSET, (uint64_t)c->cold[SELF].repl_offset);
@@ -147,7 +149,8 @@ static void send_all(struct hs_core *c, uint32_t len, uint16_t type)
 }
 
 /* FAIL about each of n nodes to everybody from *to on, max messages at most, and
- * as long as there is room. Returns how many; *to is who is next. */
+ * as long as there is room. Returns how many; *to is who is next. A verdict without voters goes
+ * only to members that can tell it from a majority's. */
 uint32_t core_send_fails(struct hs_core *c, const uint16_t *about, uint32_t n, uint16_t *to,
                          uint32_t max)
 {
@@ -159,7 +162,7 @@ uint32_t core_send_fails(struct hs_core *c, const uint16_t *about, uint32_t n, u
             c, hs_wire_build_fail(core_msg_begin(c, HS_FAIL_LEN, 0), &c->hot[about[k]].id));
     }
     for (; *to < c->nodes_hi && sent + n <= max && core_can_broadcast(c); ++*to) {
-        if (!core_gets_broadcasts(c, *to))
+        if (!core_gets_broadcasts(c, *to) || (is_slotless(c) && !c->cold[*to].confirms))
             continue;
         for (uint32_t k = 0; k < n; k++)
             core_send(c, c->cold[*to].outbound, off[k], HS_FAIL_LEN, HS_MSG_FAIL);

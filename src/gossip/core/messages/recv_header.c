@@ -80,6 +80,7 @@ void core_recv_header(struct hs_core *c, struct hs_link l, uint16_t ix, const st
     learn_abilities(c, l, ix, m);
     if (has_flag(c, ix, HS_NODE_HANDSHAKE))
         return;
+    core_slotless_header(c, ix, m);
     if (m->current_epoch > c->current_epoch) {
         c->current_epoch = m->current_epoch;
         core_changed(c);

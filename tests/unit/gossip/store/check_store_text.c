@@ -475,6 +475,24 @@ START_TEST(what_a_newer_server_says_of_the_whole_is_kept)
 }
 END_TEST
 
+START_TEST(own_tags_are_in_the_vars_line)
+{
+    static const char text[] = ME "vars currentEpoch 9 lastVoteEpoch 8 hearsayTags "
+                                  "a%3Dx%20%22%0A hearsayConfiguredTags b%3D%0A newer 1\n";
+    size_t n;
+    struct hs_topo *t = must_parse(text);
+    ck_assert_str_eq(t->nodes[0].tags, "a=x \"\n");
+    ck_assert_str_eq(t->configured_tags, "b=\n");
+    char *written = hs_nodesconf_text(t, &n);
+    ck_assert_str_eq(strstr(written, "vars"), strstr(text, "vars"));
+    hs_free(written);
+    hs_topo_destroy(t);
+    ck_assert_ptr_null(parse(ME "vars currentEpoch 9 lastVoteEpoch 8 hearsayTags a%3D%0A%00\n"));
+    ck_assert_uint_eq(err.line, 2);
+    ck_assert_ptr_nonnull(strstr(err.text, "not a set of tags"));
+}
+END_TEST
+
 START_TEST(a_field_with_nothing_to_say_is_left_out)
 {
     struct hs_topo *t = must_parse(ME_TO(ADDR ",,tls-port=0", " 0-99") VARS);
@@ -582,6 +600,7 @@ int main(void)
     tcase_add_test(tc, a_replica_has_its_masters_shard_whatever_its_line_says);
     tcase_add_test(tc, a_flag_of_a_newer_server_is_left_out_and_told_of);
     tcase_add_test(tc, what_a_newer_server_says_of_the_whole_is_kept);
+    tcase_add_test(tc, own_tags_are_in_the_vars_line);
     tcase_add_test(tc, a_field_with_nothing_to_say_is_left_out);
     tcase_add_test(tc, a_name_no_loader_could_read_is_left_out);
     tcase_add_test(tc, a_node_in_handshake_is_not_written);

@@ -25,9 +25,11 @@ static uint32_t retold(uint16_t said, int64_t fail_ms, int64_t well_ms, int64_t 
 {
     struct hs_hdr h = solo_hdr(1);
     struct hs_gossip g = {.id = solo_id(DEAD), .flags = said, .ip = "10.0.0.7", .cport = 1};
+    struct hs_topo *boot = solo_topo(NODES);
 
+    boot->owner[0] = 2;
     solo_init(&s);
-    solo_start(&s, solo_topo(NODES));
+    solo_start(&s, boot);
     solo_tick(&s, 3600 * 1000);
     struct hs_link l = solo_connect(&s, 1);
     s.core->cold[1].link_up_at = s.now.mono.ms - connected_ms;

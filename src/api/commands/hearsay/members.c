@@ -1,0 +1,114 @@
+/* members.c - HEARSAY MEMBERS: the members of this node's own cluster, filtered by tags and state.
+ *
+ * A member's state is its failure flag, so it changes exactly with the events +pfail, -pfail, +fail
+ * and -fail. A consumer can therefore list the members once, and again after each event. */
+#include "commands_int.h"
+
+#include "hearsay/tags.h"
+
+enum { FILTERS_MAX = HS_TAGS_MAX }; /* bounds the work per member; no member has more tags */
+enum { MEMBER_PAIRS = 8 };
+
+enum member_state { MEMBER_OK, MEMBER_PFAIL, MEMBER_FAIL, MEMBER_STATES };
+
+static const char *const state_names[MEMBER_STATES] = {"ok", "pfail", "fail"};
+
+struct filters {
+    struct hs_tag tags[FILTERS_MAX];
+    size_t tags_n;
+    enum member_state state; /* MEMBER_STATES for any */
+};
+
+static enum member_state state_of(const struct hs_topo_node *n)
+{
+    if ((n->flags & HS_NODE_FAIL) != 0)
+        return MEMBER_FAIL;
+    return (n->flags & HS_NODE_PFAIL) != 0 ? MEMBER_PFAIL : MEMBER_OK;
+}
+
+static enum member_state state_named(const struct hs_arg *name)
+{
+    int state = 0;
+    while (state < MEMBER_STATES && !commands_arg_is(name, state_names[state]))
+        state++;
+    return (enum member_state)state;
+}
+
+/* NULL, or the error. */
+static const char *read_filters(const struct call *c, struct filters *f)
+{
+    _Static_assert(FILTERS_MAX == 128, "an error names the limit");
+    for (const struct hs_arg *a = c->argv + 2, *end = c->argv + c->argc; a < end;) {
+        if (commands_arg_is(a, "tag") && end - a >= 3) {
+            if (f->tags_n == FILTERS_MAX)
+                return "at most 128 TAG filters are allowed";
+            f->tags[f->tags_n++] = (struct hs_tag){a[1].p, a[2].p, a[1].n, a[2].n};
+            a += 3;
+        } else if (commands_arg_is(a, "state") && end - a >= 2 && f->state == MEMBER_STATES) {
+            f->state = state_named(&a[1]);
+            if (f->state == MEMBER_STATES)
+                return "the state must be ok, pfail or fail";
+            a += 2;
+        } else {
+            return "syntax error: use HEARSAY MEMBERS [TAG key value]... [STATE state]";
+        }
+    }
+    return NULL;
+}
+
+static bool matches(const struct hs_topo_node *n, const struct filters *f)
+{
+    if ((n->flags & HS_NODE_HANDSHAKE) != 0 ||
+        (f->state != MEMBER_STATES && f->state != state_of(n)))
+        return false;
+    for (size_t i = 0; i < f->tags_n; i++)
+        if (!hs_tags_have(hs_topo_tags(n), &f->tags[i]))
+            return false;
+    return true;
+}
+
+static void put_text(struct hs_resp_sink *out, const char *key, const char *value)
+{
+    hs_resp_bulk_str(out, key);
+    hs_resp_bulk_str(out, value);
+}
+
+static void put_member(struct hs_resp_sink *out, const struct hs_topo_node *n)
+{
+    char address[HS_ENDPOINT_TEXT_LEN];
+    const char *tags = hs_topo_tags(n);
+    hs_endpoint_text(n->ip, n->port != 0 ? n->port : n->tls_port, address);
+    hs_resp_map(out, MEMBER_PAIRS);
+    hs_resp_bulk_str(out, "id");
+    hs_resp_bulk(out, n->id.hex, HS_ID_LEN);
+    put_text(out, "name", n->nodename);
+    put_text(out, "address", address);
+    put_text(out, "ip", n->ip);
+    put_text(out, "hostname", n->hostname);
+    put_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
+    put_text(out, "state", state_names[state_of(n)]);
+    hs_resp_bulk_str(out, "tags");
+    hs_resp_map(out, hs_tags_count(tags));
+    for (struct hs_tag tag; hs_tags_next(&tags, &tag);) {
+        hs_resp_bulk(out, tag.key, tag.key_n);
+        hs_resp_bulk(out, tag.value, tag.value_n);
+    }
+}
+
+void commands_hearsay_members(struct call *c)
+{
+    const struct hs_topo *t = c->view->topo;
+    struct filters f = {.state = MEMBER_STATES};
+    const char *wrong = read_filters(c, &f);
+    size_t n = 0;
+    if (wrong != NULL) {
+        commands_error(c->s, "ERR %s", wrong);
+        return;
+    }
+    for (uint32_t i = 0; i < t->nodes_n; i++)
+        n += matches(&t->nodes[i], &f);
+    hs_resp_array(c->out, n);
+    for (uint32_t i = 0; i < t->nodes_n; i++)
+        if (matches(&t->nodes[i], &f))
+            put_member(c->out, &t->nodes[i]);
+}

@@ -1,0 +1,52 @@
+/* tags.c - cluster-announce-tag, whose lines add up instead of replacing each other. */
+#include "conf_int.h"
+
+#include <string.h>
+
+/* A value may contain blanks, so the words are taken before they are joined. */
+const char *conf_tags_add(char tags[HS_TAGS_SIZE], const struct hs_arg *args, int n)
+{
+    if (n != 2)
+        return "it takes a key and a value; quote a value that has blanks";
+    enum hs_tags_err err =
+        hs_tags_put(tags, &(struct hs_tag){args[0].p, args[1].p, args[0].n, args[1].n});
+    return err == HS_TAGS_OK ? NULL : hs_tags_err_text(err);
+}
+
+bool conf_is_tags(const struct hs_arg *name)
+{
+    uint32_t i = hs_conf_find(name->p, name->n);
+    return i != HS_NIL && conf_table[i].kind == CONF_TAGS;
+}
+
+size_t conf_tag_text(const struct hs_tag *tag, char text[CONF_TAG_TEXT_MAX])
+{
+    size_t n = tag->key_n;
+    bool is_quoted = tag->value_n == 0;
+    for (size_t i = 0; i < tag->value_n; i++)
+        is_quoted = is_quoted || (uint8_t)tag->value[i] > '~' || strchr(" \"'\\#", tag->value[i]);
+    memcpy(text, tag->key, n);
+    text[n++] = ' ';
+    if (is_quoted)
+        text[n++] = '"';
+    for (size_t i = 0; i < tag->value_n; i++) {
+        if (tag->value[i] == '"' || tag->value[i] == '\\')
+            text[n++] = '\\';
+        text[n++] = tag->value[i];
+    }
+    if (is_quoted)
+        text[n++] = '"';
+    text[n] = '\0';
+    return n;
+}
+
+void conf_tags_text(const char *tags, char *buf, size_t n)
+{
+    char text[CONF_TAG_TEXT_MAX];
+    size_t used = 0;
+    buf[0] = '\0';
+    for (struct hs_tag tag; used < n && hs_tags_next(&tags, &tag);) {
+        conf_tag_text(&tag, text);
+        used += (size_t)snprintf(buf + used, n - used, "%s%s", used == 0 ? "" : " ", text);
+    }
+}

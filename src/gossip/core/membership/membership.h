@@ -1,0 +1,62 @@
+/* membership.h - member tags, and FAIL in a cluster without slots (docs/internals/membership.md).
+ */
+#ifndef HEARSAY_CORE_MEMBERSHIP_H
+#define HEARSAY_CORE_MEMBERSHIP_H
+
+#include "mesh/mesh_calls.h"
+
+/* member_tags.c, ping.c */
+const char *core_tags_of(const struct hs_core *c, uint32_t ix);
+uint32_t core_tags_size(const struct hs_core *c, uint32_t ix); /* with the NUL */
+uint32_t core_tags_stamp(const struct hs_core *c, uint32_t ix);
+void core_tags_set_own(struct hs_core *c, const char *text);
+void core_cmd_tags(struct hs_core *c, const struct hs_cmd *cmd);
+uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst);
+void core_tags_read_record(struct hs_core *c, uint16_t ix, const struct message *m);
+void core_tags_read_header(struct hs_core *c, struct hs_link l, uint16_t ix,
+                           const struct message *m);
+void core_ping_for_tags(struct hs_core *c, uint16_t ix);
+
+/* slotless.c */
+void core_slotless_header(struct hs_core *c, uint16_t ix, const struct message *m);
+void core_slotless_survey(struct hs_core *c);
+bool core_slotless_probes(const struct hs_core *c, uint16_t ix, struct review *r);
+void core_slotless_show(const struct hs_core *c, struct hs_topo *t);
+
+/* Whether the rule for clusters without slots applies to this member, as a reporter and as a
+ * suspect. A member that this process has never heard is included, or a member that stays down
+ * after a restart of the whole cluster would be suspected for ever. */
+static inline bool core_slotless_covers(const struct hs_core *c, uint32_t ix)
+{
+    return is_slotless(c) && (!c->cold[ix].needs_voters || is_overlay(c, ix));
+}
+
+/* Whether the failure reports of this node count. */
+static inline bool is_reporter(const struct hs_core *c, uint32_t ix)
+{
+    return is_voter(c, ix) || core_slotless_covers(c, ix);
+}
+
+/* Whether our report about this member would count. */
+static inline bool core_reports_on(const struct hs_core *c, uint32_t ix)
+{
+    return is_voter(c, SELF) || core_slotless_covers(c, ix);
+}
+
+static inline int64_t core_cut_off_until(const struct hs_core *c)
+{
+    return is_slotless(c) ? c->slotless.cut_off_until : 0;
+}
+
+/* Whether it is PFAIL because its host refuses connections (refused.c), and not for its silence. */
+static inline bool was_refused(const struct hs_core *c, uint16_t ix)
+{
+    return c->past[ix].ended_at != 0 && c->hot[ix].ping_sent == c->past[ix].ended_at;
+}
+
+static inline bool core_is_refused(const struct hs_core *c, uint16_t ix)
+{
+    return is_overlay(c, ix) ? c->mesh.entries[ix].status == HS_MESH_GONE : was_refused(c, ix);
+}
+
+#endif
