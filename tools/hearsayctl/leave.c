@@ -1,0 +1,136 @@
+/* leave.c - the leave command: a node leaves its cluster without a failure.
+ *
+ * The node keeps answering until the members have forgotten it, so nobody suspects it. Each member
+ * is told directly, because Redis before 7.2 does not pass a CLUSTER FORGET on. The node is reset
+ * last. Up to then, the command can be run again after an interruption.
+ */
+#include "membership.h"
+
+#include <string.h>
+
+enum { SETTLE_MS = 30000 }; /* for one member to see the handover */
+
+static const struct node *find_replica(const struct cluster *c, const char *master_id)
+{
+    for (const struct node *n = c->nodes; n < c->nodes + c->nodes_n; n++)
+        if (n->state == NODE_OK && strcmp(n->master_id, master_id) == 0)
+            return n;
+    return NULL;
+}
+
+static void check_may_leave(const struct server *s, const struct cluster *c)
+{
+    if (c->monitors || c->guard.is_present)
+        die(EXIT_REFUSED, "%s is a guard or a monitor, which leave does not remove", s->address);
+    const struct node *replica = find_replica(c, c->nodes[0].id);
+    if (c->open_slots > 0)
+        die(EXIT_REFUSED, "%s is migrating or importing slots. Finish that first.", s->address);
+    if (c->nodes[0].slots_n == 0 && replica != NULL)
+        die(EXIT_REFUSED, "%s replicates %s. Give it another master, or make it leave first.",
+            replica->address, s->address);
+}
+
+static bool open_member(struct server *s, const struct options *o, const struct cluster *c,
+                        struct node *n)
+{
+    if (n->state != NODE_OK)
+        return false;
+    member_locate(n, c, o);
+    return server_try_open(s, o, n->ip, n->admin_port);
+}
+
+static bool still_relies_on(struct server *s, const struct node *leaver)
+{
+    struct cluster view;
+    cluster_fetch(&view, s);
+    bool relies = find_replica(&view, leaver->id) != NULL;
+    for (const struct node *n = view.nodes; n < view.nodes + view.nodes_n; n++)
+        relies = relies || (n->slots_n > 0 && strcmp(n->id, leaver->id) == 0);
+    cluster_free(&view);
+    return relies;
+}
+
+/* A member that forgot the node too early would see its slots as unassigned. */
+static void await_handover(const struct options *o, struct cluster *c)
+{
+    struct server s;
+    for (uint32_t i = 1; i < c->nodes_n; i++) {
+        int64_t until = hs_clock().mono.ms + SETTLE_MS;
+        progress("Waiting for the new owner to be known: %u of %u nodes", i, c->nodes_n);
+        if (!open_member(&s, o, c, &c->nodes[i]))
+            continue;
+        for (; still_relies_on(&s, &c->nodes[0]); sleep_ms(POLL_MS))
+            if (hs_clock().mono.ms > until)
+                die(EXIT_REFUSED, "after %s, %s has not seen the handover. Run leave again later.",
+                    duration_text(SETTLE_MS), s.address);
+        server_close(&s);
+    }
+}
+
+static bool tell_to_forget(const struct options *o, const struct cluster *c, struct node *n)
+{
+    struct server s;
+    struct hs_reply reply;
+    if (!open_member(&s, o, c, n))
+        return false;
+    bool forgot = HS_REMOTE_CALL(&s.remote, &reply, "CLUSTER", "FORGET", c->nodes[0].id) == 0 &&
+                  (reply.type != HS_REPLY_ERROR || hs_reply_starts(&reply, "ERR Unknown node"));
+    server_close(&s);
+    return forgot;
+}
+
+/* Returns how many members could not be told, and the first of them. */
+static uint32_t tell_all(const struct options *o, struct cluster *c, const struct node **missed)
+{
+    uint32_t missed_n = 0;
+    for (uint32_t i = 1; i < c->nodes_n; i++) {
+        progress("Telling the members: %u of %u", i, c->nodes_n - 1);
+        if (!tell_to_forget(o, c, &c->nodes[i]) && missed_n++ == 0)
+            *missed = &c->nodes[i];
+    }
+    if (missed_n == c->nodes_n - 1)
+        die(EXIT_REFUSED, "no other member accepted CLUSTER FORGET, so the node stays. Their "
+                          "client ports must be "
+                          "reachable from here, with the same password.");
+    return missed_n;
+}
+
+static void leave(struct server *s, const struct options *o, struct cluster *c,
+                  char message[MESSAGE_LEN])
+{
+    const struct node *self = &c->nodes[0], *missed = NULL;
+    if (self->slots_n > 0) {
+        handover_slots(s, o, c);
+        await_handover(o, c);
+    }
+    uint32_t missed_n = tell_all(o, c, &missed);
+    /* With a new ID, a member that was not told cannot bring the node back. */
+    server_call(s, WORDS("CLUSTER", "RESET", "HARD"));
+    int n = snprintf(message, MESSAGE_LEN, "%s has left the cluster%s, and can be stopped.",
+                     self->address, self->slots_n > 0 ? " after handing over its slots" : "");
+    if (missed != NULL)
+        snprintf(message + n, MESSAGE_LEN - (size_t)n,
+                 " %u member%s could not be told, such as %s. If a member still lists the node "
+                 "later, send it CLUSTER FORGET %s.",
+                 missed_n, plural(missed_n), missed->address, self->id);
+}
+
+enum exit_status run_leave(const struct options *o)
+{
+    struct server s;
+    struct cluster c;
+    char message[MESSAGE_LEN];
+    if (o->entries_n > 1)
+        die(EXIT_CANNOT_ASK,
+            "leave removes the node that it connects to, so give only one address");
+    server_open(&s, o, NULL, 0);
+    cluster_parse(&c, &s, server_call(&s, WORDS("HEARSAY", "STATUS")));
+    check_may_leave(&s, &c);
+    if (c.nodes_n > 1)
+        leave(&s, o, &c, message);
+    else
+        snprintf(message, sizeof(message), "%s is not in a cluster with other nodes.", s.address);
+    cluster_free(&c);
+    server_close(&s);
+    return say_outcome(true, message);
+}

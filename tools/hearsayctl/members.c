@@ -1,0 +1,131 @@
+/* members.c - the members command: the reply to HEARSAY MEMBERS as a table or as JSON. */
+#include "membership.h"
+
+#include "hearsay/tags.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { TAGS_TEXT_MAX = HS_TAGS_SIZE + 2 * HS_TAGS_MAX }; /* with quotes around every value */
+
+struct member {
+    char address[ADDRESS_LEN];
+    struct hs_reply reply;
+};
+
+static struct hs_reply ask(struct server *s, const struct options *o)
+{
+    const char *words[2 + 3 * FILTERS_MAX + 2] = {"HEARSAY", "MEMBERS"};
+    char *keys[FILTERS_MAX];
+    size_t n = 2;
+    for (uint32_t i = 0; i < o->tags_n; i++, n += 3) {
+        words[n] = "TAG";
+        words[n + 1] = keys[i] = tag_split(o->tags[i], &words[n + 2]);
+    }
+    if (o->state != NULL) {
+        words[n++] = "STATE";
+        words[n++] = o->state;
+    }
+    server_open(s, o, NULL, 0);
+    struct hs_reply reply = server_call(s, words, n);
+    for (uint32_t i = 0; i < o->tags_n; i++)
+        free(keys[i]);
+    if (reply.type != HS_REPLY_ARRAY || reply.number > UINT16_MAX)
+        die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY MEMBERS", s->address);
+    return reply;
+}
+
+static int by_address(const void *a, const void *b)
+{
+    return strverscmp(((const struct member *)a)->address, ((const struct member *)b)->address);
+}
+
+static void print_json(const struct member *m)
+{
+    static const char *const fields[] = {"id", "name", "ip", "hostname", "role", "state"};
+    struct hs_reply tags = reply_field(m->reply, "tags"), key, value;
+    char name[HS_TAGS_SIZE];
+    json_open(NULL, '{');
+    json_string("address", m->address);
+    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
+        value = reply_field(m->reply, fields[i]);
+        json_text(fields[i], value.text, value.n);
+    }
+    json_open("tags", '{');
+    while (hs_reply_shift(&tags, &key) && hs_reply_shift(&tags, &value)) {
+        reply_copy(&key, name, sizeof(name));
+        json_text(name, value.text, value.n);
+    }
+    json_close('}');
+    json_close('}');
+}
+
+/* Quotes show where a value with blanks ends. Programs read the JSON. */
+static void tags_text(struct hs_reply tags, char text[TAGS_TEXT_MAX])
+{
+    struct hs_reply key, value;
+    text[0] = '\0';
+    while (hs_reply_shift(&tags, &key) && hs_reply_shift(&tags, &value)) {
+        size_t n = strlen(text);
+        const char *quote = memchr(value.text, ' ', value.n) != NULL ? "\"" : "";
+        snprintf(text + n, TAGS_TEXT_MAX - n, "%s%.*s=%s%.*s%s", n > 0 ? " " : "", REPLY_TEXT(key),
+                 quote, REPLY_TEXT(value), quote);
+    }
+}
+
+static void add_row(struct table *t, const struct member *m)
+{
+    struct hs_reply id = reply_field(m->reply, "id"), name = reply_field(m->reply, "name");
+    struct hs_reply role = reply_field(m->reply, "role"), state = reply_field(m->reply, "state");
+    enum colour colour = hs_reply_equals(&state, "ok")      ? GREEN
+                         : hs_reply_equals(&state, "pfail") ? YELLOW
+                                                            : RED;
+    char tags[TAGS_TEXT_MAX];
+    tags_text(reply_field(m->reply, "tags"), tags);
+    table_add(t, PLAIN, "%.*s", id.n < SHORT_ID ? (int)id.n : SHORT_ID, id.text);
+    table_add(t, PLAIN, "%.*s", REPLY_TEXT(name));
+    table_add(t, PLAIN, "%s", m->address);
+    table_add(t, PLAIN, "%.*s", REPLY_TEXT(role));
+    table_add(t, colour, "%.*s", REPLY_TEXT(state));
+    table_add(t, PLAIN, "%s", tags);
+}
+
+static void print_members(const struct member *members, size_t n)
+{
+    static const char *const headings[] = {"ID", "NAME", "ADDRESS", "ROLE", "STATE", "TAGS"};
+    struct table t;
+    if (output_is_json()) {
+        json_open(NULL, '{');
+        json_bool("ok", true);
+        json_open("members", '[');
+        for (size_t i = 0; i < n; i++)
+            print_json(&members[i]);
+        json_close(']');
+        json_close('}');
+    } else if (n == 0) {
+        say_line(PLAIN, "No member matches");
+    } else {
+        table_init(&t, headings, sizeof(headings) / sizeof(headings[0]));
+        for (size_t i = 0; i < n; i++)
+            add_row(&t, &members[i]);
+        table_print(&t);
+    }
+}
+
+enum exit_status run_members(const struct options *o)
+{
+    struct server s;
+    struct hs_reply list = ask(&s, o), item;
+    struct member *members = allocate((size_t)list.number, sizeof(*members));
+    size_t n = 0;
+    for (; hs_reply_shift(&list, &item); n++) {
+        struct hs_reply address = reply_field(item, "address");
+        members[n].reply = item;
+        reply_copy(&address, members[n].address, ADDRESS_LEN);
+    }
+    qsort(members, n, sizeof(*members), by_address);
+    print_members(members, n);
+    free(members);
+    server_close(&s);
+    return EXIT_OK;
+}
