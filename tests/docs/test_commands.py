@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands of the README and the tutorial work as printed.
+"""The commands of the README, the tutorial and two guides work as printed.
 
 The `sh` blocks of a page run in order in one shell, in a private network namespace. Every command
 must succeed. A `text` block shows output of the `sh` block before it: each of its lines must appear
@@ -137,6 +137,10 @@ class Pages(unittest.TestCase):
 
     def test_the_tutorial(self):
         self.check((ROOT / "docs/tutorial.md").read_text())
+
+    def test_the_service_discovery_guide(self):
+        (self.home / "docs").symlink_to(ROOT / "docs")
+        self.check((ROOT / "docs/guides/discovery.md").read_text())
 
     def test_the_tuning_guide_shows_what_explain_prints(self):
         block = blocks_of((ROOT / "docs/guides/tuning.md").read_text())[0]

@@ -1,5 +1,6 @@
 /* commands.c - the table of commands, with the text of 'hearsayctl help COMMAND'. */
 #include "ctl.h"
+#include "membership.h"
 
 #include <limits.h>
 #include <string.h>
@@ -28,6 +29,18 @@ const struct command commands[] = {
      "NODE is the master. For Redis and Valkey servers, send this command to a guard. A cluster\n"
      "of hearsayd nodes needs no guard. The command waits for the result.",
      "switchover 127.0.0.1:7001"},
+    {"members", "", "GXwM", 0, 0, run_members, "List the members and their tags.",
+     "The members must match all filters. The states are ok, pfail and fail. With a guard, the\n"
+     "members are the guards and agents.",
+     "members --tag service=web --state ok"},
+    {"tag", " set|del TAG...", "", 2, INT_MAX, run_tag, "Change the tags of the node.",
+     "Use 'set KEY=VALUE...' or 'del KEY...'. A node has up to 512 bytes of keys and values, and\n"
+     "keeps them over a restart.",
+     "tag set service=web version=2"},
+    {"leave", "", "y", 0, 0, run_leave, "Remove the node from its cluster, without a failure.",
+     "The node hands over its slots, and all members forget it. It then runs alone with a new ID,\n"
+     "and can be stopped. After an interruption, run the same command again.",
+     "leave"},
     {"pause", " DURATION [REASON]", "", 1, INT_MAX, run_pause,
      "Stop all guards from failing over, for up to 7d.",
      "Send this command to any one guard. The servers' own failover is not affected. The guards\n"

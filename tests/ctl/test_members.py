@@ -1,0 +1,133 @@
+#!/usr/bin/env python3
+"""Tags, a cluster without slots, and leaving a cluster, with real hearsayd processes."""
+import pathlib
+import sys
+
+from rig import ctl, report
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import lib  # noqa: E402  (after the path it is found on)
+
+WAIT_S = 60
+
+
+def tags_of(observer, node):
+    members = report(observer.port, "members")["members"]
+    return next((m["tags"] for m in members if m["id"] == node.id), None)
+
+
+def event_names(node):
+    return [line.split()[1] for line in node.call("HEARSAY", "EVENTS", "LAST", 4096).splitlines()]
+
+
+class Members(lib.Case):
+    def node(self, conf=None):
+        node = lib.process.Hearsay(f"n{len(self.owned_nodes)}", lib.harness.CALM_MS, conf)
+        self.owned_nodes.append(node)
+        return node.start()
+
+    def cluster(self, n):
+        nodes = [self.node() for _ in range(n)]
+        for node in nodes[1:]:
+            node.call("CLUSTER", "MEET", "127.0.0.1", nodes[0].port)
+        self.wait(lambda: all(set(x.view()) == {y.id for y in nodes} and x.connected()
+                              for x in nodes), "all know each other")
+        return nodes
+
+    def wait(self, condition, what):
+        return lib.wait_until(condition, WAIT_S, what, self.owned_nodes)
+
+    def expect(self, done, status, text=""):
+        self.assertEqual(done.returncode, status, done)
+        self.assertIn(text, done.stdout + done.stderr)
+
+    def test_tags_spread_and_select_members(self):
+        a, b, c = self.cluster(3)
+        note = '<b>"Zürich" = 100%</b>'
+        self.expect(ctl(a.port, "tag", "set", "service=web", f"note={note}", "empty="), 0)
+        self.expect(ctl(b.port, "tag", "set", "service", "web", "version", "2"), 0)
+        self.wait(lambda: tags_of(c, a) == {"service": "web", "note": note, "empty": ""}
+                  and tags_of(c, b) == {"service": "web", "version": "2"}, "the tags arrive")
+        for filters, nodes in ((("--tag", "service=web"), {a, b}), (("--state", "ok"), {a, b, c}),
+                               (("--tag", "service=web", "--tag", "version=2"), {b}),
+                               (("--tag", "service=we"), set()), (("--state", "fail"), set())):
+            found = report(c.port, "members", *filters)["members"]
+            self.assertEqual({m["id"] for m in found}, {n.id for n in nodes}, filters)
+        self.expect(ctl(c.port, "members"), 0, "service=web version=2")
+        self.expect(ctl(b.port, "tag", "del", "version", "service", "absent"), 0)
+        self.wait(lambda: tags_of(c, b) == {}, "the tags are gone")
+        self.wait(lambda: "tag.empty= tag.note=%3Cb%3E" in c.call("HEARSAY", "EVENTS", "LAST", 99),
+                  "the event")
+
+    def test_a_bad_change_is_refused_whole(self):
+        a = self.node({"cluster-announce-tag": "k " + "x" * 500})
+        for words, text in ((("a=1", "b=" + "x" * 9), "512 bytes"), (("a=1", "b c=1"), "tag key"),
+                            (("a=\033[2J",), "control"), (("a=" + "x" * 5000,), "512 bytes")):
+            self.expect(ctl(a.port, "tag", "set", *words), 1, text)
+        self.assertEqual(tags_of(a, a), {"k": "x" * 500})
+        self.expect(ctl(a.port, "tag", "set", "a"), 2, "KEY=VALUE")
+        self.expect(ctl(a.port, "tag", "add", "a=1"), 2, "tag set")
+        self.expect(ctl(a.port, "members", "--state", "dead"), 1, "ok, pfail or fail")
+        self.assertIn("wrong number", a.text("HEARSAY", "TAG", "SET", "a", "1", "b"))
+        self.assertIn("syntax", a.text("HEARSAY", "MEMBERS", "TAG", "a"))
+        self.assertIn("128", a.text("HEARSAY", "MEMBERS", *["TAG", "a", "1"] * 129))
+
+    def test_a_crash_keeps_the_tags_and_an_edited_directive_wins(self):
+        def lines(*tags):
+            return {"cluster-announce-tag": "\ncluster-announce-tag ".join(tags)}
+
+        a = self.node(lines("edited 1", "kept 1", "deleted 1", "removed 1"))
+        a.call("HEARSAY", "TAG", "SET", "edited", "mine", "kept", "mine", "own", "a b")
+        a.call("HEARSAY", "TAG", "DEL", "deleted")
+        a.kill()
+        a.conf = lines("edited 2", "kept 1", "deleted 1", "added 2")
+        a.start()
+        self.assertEqual(tags_of(a, a), {"edited": "2", "kept": "mine", "own": "a b", "added": "2"})
+
+    def test_a_killed_member_fails_without_slots(self):
+        a, b, c = self.cluster(3)
+        c.kill()
+        self.wait(lambda: all("fail" in x.view()[c.id].flags for x in (a, b)), "FAIL")
+        self.assertEqual(a.info()["cluster_state"], "fail")
+        c.start()
+        self.wait(lambda: len(report(a.port, "members", "--state", "ok")["members"]) == 3, "ok")
+
+    def leave(self, node, others, text):
+        self.expect(ctl(node.port, "leave"), 0, text)
+        self.assertEqual(len(node.view()), 1)
+        node.stop()
+        for other in others:
+            self.assertNotIn(node.id, other.view())
+            self.assertEqual({"+pfail", "+fail"} & set(event_names(other)), set())
+
+    def test_masters_and_replicas_leave_with_every_slot_served(self):
+        nodes = self.cluster(5)
+        self.expect(ctl(nodes[0].port, "create", "--replicas", "0", "--yes"), 0)
+        self.leave(nodes.pop(), nodes, "after handing over its slots")
+        self.assertEqual({x.info()["cluster_slots_ok"] for x in nodes}, {"16384"})
+        master, replicas = nodes.pop(), [self.node(), self.node()]
+        for replica in replicas:
+            replica.call("CLUSTER", "MEET", "127.0.0.1", master.port)
+            self.wait(lambda: replica.call("CLUSTER", "REPLICATE", master.id), "a replica")
+        nodes += replicas
+        self.wait(lambda: all(x.view()[r.id].master == master.id and x.connected()
+                              and x.info()["cluster_known_nodes"] == "6"
+                              for x in [master, *nodes] for r in replicas), "the replicas")
+        self.leave(master, nodes, "after handing over its slots")
+        self.assertEqual({x.info()["cluster_slots_ok"] for x in nodes}, {"16384"})
+        replica, = [r for r in replicas if "slave" in r.me().flags]
+        nodes.remove(replica)
+        self.leave(replica, nodes, "has left the cluster, and")
+
+    def test_a_node_stays_if_nobody_can_take_its_slots(self):
+        a, watcher = self.node(), self.node({"cluster-watch-only": "yes"})
+        self.expect(ctl(a.port, "leave"), 0, "not in a cluster")
+        a.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+        a.call("CLUSTER", "MEET", "127.0.0.1", watcher.port)
+        self.wait(lambda: watcher.id in a.view() and a.connected(), "they meet")
+        self.expect(ctl(a.port, "leave"), 1, "can take the slots")
+        self.assertIn(watcher.id, a.view())
+
+
+if __name__ == "__main__":
+    lib.main()
