@@ -41,10 +41,15 @@ static void update_port(struct batch *b, const char *set, uint32_t timeout_ms)
     rule_update(b, set, timeout_ms);
 }
 
-/* The grace period is the first lease after the port has closed. */
+/* The grace period is the first lease after the port has closed.
+ *
+ * An element keeps its first timeout in listings, and nft cannot load one that expires later than
+ * that. Each element is therefore created with the longest timeout. */
 static void open_port(struct batch *b, const struct ruleset *r, uint32_t ms)
 {
+    update_port(b, "open", r->lease_ms);
     update_port(b, "open", ms);
+    update_port(b, "grace", 2 * r->lease_ms);
     update_port(b, "grace", ms + r->lease_ms);
 }
 

@@ -320,24 +320,29 @@ static int install_first(struct fence *f)
     return install(f);
 }
 
-static void name_table(const uint16_t *ports, uint32_t ports_n, char name[RULESET_NAME_LEN])
+/* An earlier process may have had fewer ports, so its table may be named after any of them. True if
+ * such a table exists. */
+static bool name_table(const uint16_t *ports, uint32_t ports_n, char name[RULESET_NAME_LEN])
 {
+    struct mnl_socket *nl = netlink_open(NETLINK_NETFILTER);
     uint16_t lowest = UINT16_MAX;
-    for (uint32_t i = 0; i < ports_n; i++)
+    bool is_left = false;
+    for (uint32_t i = 0; i < ports_n && !is_left; i++) {
         lowest = ports[i] < lowest ? ports[i] : lowest;
-    snprintf(name, RULESET_NAME_LEN, "hearsay_%u", lowest);
+        snprintf(name, RULESET_NAME_LEN, "hearsay_%u", ports[i]);
+        is_left = nl != NULL && readback_table(nl, name) == 0;
+    }
+    if (!is_left)
+        snprintf(name, RULESET_NAME_LEN, "hearsay_%u", lowest);
+    if (nl != NULL)
+        mnl_socket_close(nl);
+    return is_left;
 }
 
 bool fence_is_left(const uint16_t *ports, uint32_t ports_n)
 {
     char name[RULESET_NAME_LEN];
-    struct mnl_socket *nl = netlink_open(NETLINK_NETFILTER);
-    if (nl == NULL)
-        return false;
-    name_table(ports, ports_n, name);
-    bool is_left = readback_table(nl, name) == 0;
-    mnl_socket_close(nl);
-    return is_left;
+    return name_table(ports, ports_n, name);
 }
 
 static bool start(struct fence *f, const uint16_t *ports, uint32_t ports_n, char *why, size_t why_n)

@@ -15,7 +15,8 @@
 struct fence;
 
 /* Installs the table "hearsay_PORT", named after the lowest port. A table that an earlier process
- * has left keeps its open and closed ports. NULL with a sentence in why. */
+ * has left for any of the ports keeps its name, and its open and closed ports. NULL with a sentence
+ * in why. */
 struct fence *fence_create(const uint16_t *ports, uint32_t ports_n, uint32_t lease_ms, char *why,
                            size_t why_n);
 /* Whether an earlier process has left the table. False also without CAP_NET_ADMIN. */

@@ -300,6 +300,7 @@ START_TEST(the_next_agent_takes_a_closed_fence_over)
     ck_assert(fence_lift(fence, 0, TAG, &ports) && fence_term_tag(fence, 0) == TAG + 1);
     enforce(LONG_MS);
     ck_assert(fence_is_left(ports.v, ports.n));
+    ck_assert(fence_is_left((const uint16_t[]){PORT - 1, PORT}, 2));
     ck_assert_int_eq(fence_remove(fence), 0);
     ck_assert(!fence_is_left(ports.v, ports.n));
     ck_assert(is_open());
