@@ -3,7 +3,7 @@
  * A lease closes the master's port when its agent fails. The guard therefore asks for a lease only
  * while every proof for a promotion is given. Guards with the same view name the same terms.
  */
-#include "guard_int.h"
+#include "revocation.h"
 
 enum {
     AGENT_MS = 2500,          /* an agent reports every second */
@@ -181,9 +181,11 @@ void hs_guard_cover(const struct hs_guard *g, hs_ix ix, struct hs_guard_cover *o
         out->agent = hs_guard_find(g, &n->agent.id);
         out->state = n->agent.state;
     }
-    if (n->is.kind != HS_GUARD_MASTER || g->self == HS_NIL)
+    bool is_closed_replica = n->is.kind == HS_GUARD_REPLICA && guard_is_fenced_off(g, n);
+    if ((n->is.kind != HS_GUARD_MASTER && !is_closed_replica) || g->self == HS_NIL)
         return;
-    out->cover = advise(g, ix, &terms, &out->hold);
+    if (!is_closed_replica)
+        out->cover = advise(g, ix, &terms, &out->hold);
     if (!hs_lease_grantor_armed(g->grantor, hs_lease_grantor_find(g->grantor, &n->is.id), &lease))
         return;
     if (g->now >= lease.expires_at) {

@@ -1,7 +1,7 @@
-/* proof_fence.c - the proof that a master whose lease is revoked can be replaced by force.
+/* proof_fence.c - the proof that the master's fence is closed, and the replica's is not.
  *
- * Its port must refuse new connections, and the replica's agent must not report that its host is
- * cut off from the voters. revocation.c gathers this evidence.
+ * After a revocation, the master's port must refuse new connections, and the replica's agent must
+ * not report that its host is cut off from the voters. revocation.c gathers this evidence.
  */
 #include "proofs.h"
 #include "revocation.h"
@@ -13,12 +13,23 @@ bool guard_doubts_fence(const struct hs_guard *g, const struct node *master)
            g->revocations[i].tested != FENCE_REFUSES;
 }
 
+/* Only its agent lifts the fence of a former master, and would then report a new term. */
+bool guard_is_fenced_off(const struct hs_guard *g, const struct node *replica)
+{
+    struct hs_lease_armed lease;
+    return hs_lease_grantor_armed(g->grantor, hs_lease_grantor_find(g->grantor, &replica->is.id),
+                                  &lease) &&
+           g->now >= lease.expires_at && g->now < lease.fenced_until;
+}
+
 /* A flush removes the fence, and an agent that is dead or stalled cannot restore it. A proxy also
  * accepts connections, but then the fence keeps the master from answering. */
 enum hs_guard_hold guard_prove_fence(const struct promotion *p)
 {
     const struct hs_guard *g = p->g;
     uint32_t i = revocation_position(g, &p->master->is.id);
+    if (guard_is_fenced_off(g, p->replica) && !guard_is_rescue(p))
+        return HS_GUARD_READ_ONLY;
     if (p->is_forecast || p->master->suspect.state != SUSPECT_REVOKED || i == g->revocations_n)
         return HS_GUARD_FREE;
     const struct revocation *v = &g->revocations[i];

@@ -16,6 +16,11 @@ static inline uint32_t revocation_position(const struct hs_guard *g,
     return i;
 }
 
+/* ---- proof_fence.c ---- */
+
+/* Whether a replica's ports are still closed from its time as a master. */
+bool guard_is_fenced_off(const struct hs_guard *g, const struct node *replica);
+
 /* ---- handover.c ---- */
 
 /* Whether the master answers, and its lease has expired while the fence lasts long enough. */

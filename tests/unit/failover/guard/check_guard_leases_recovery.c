@@ -77,6 +77,25 @@ START_TEST(a_master_hands_over_after_the_guards_have_missed_the_time_for_an_orde
 }
 END_TEST
 
+START_TEST(a_former_master_is_not_promoted_while_its_port_is_closed)
+{
+    begin_leased(1);
+    hosts_kill(&w, 0);
+    hosts_run(&w, 3000);
+    ck_assert(w.owners[0] == REPLICA && !hosts_is_open(&w, 0));
+    struct hs_guard_cover cover = hosts_cover(&w, w.first_guard, 0);
+    ck_assert(cover.cover == HS_LEASE_COVER_EXPIRED && cover.opens_in_ms > 0);
+    hosts_run(&w, 2 * HOSTS_TIMEOUT_MS);
+    hosts_kill_server(&w, REPLICA, 1);
+    hosts_run(&w, 1000);
+    ck_assert_int_eq(w.orders, 1);
+    hosts_start(&w, 0);
+    hosts_run(&w, 1000);
+    ck_assert_int_eq(w.owners[0], 0);
+    end();
+}
+END_TEST
+
 START_TEST(a_master_that_is_only_cut_off_from_hearsay_does_not_hand_over)
 {
     begin_leased(1);
@@ -183,6 +202,7 @@ int main(void)
     tcase_add_test(t, a_witness_names_the_lost_terms_after_all_guards_have_restarted);
     tcase_add_test(t, a_master_hands_over_when_all_agents_of_its_shard_are_lost);
     tcase_add_test(t, a_master_hands_over_after_the_guards_have_missed_the_time_for_an_order);
+    tcase_add_test(t, a_former_master_is_not_promoted_while_its_port_is_closed);
     tcase_add_test(t, a_master_that_is_only_cut_off_from_hearsay_does_not_hand_over);
     tcase_add_test(t, a_master_that_answers_is_not_replaced_after_a_flush_without_an_agent);
     tcase_add_loop_test(t, a_replica_that_does_not_reach_the_voters_gets_no_order, 0, 2);
