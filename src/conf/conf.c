@@ -45,6 +45,12 @@ uint32_t hs_conf_find(const char *name, size_t n)
     return HS_NIL;
 }
 
+bool conf_is_tags(const struct hs_arg *name)
+{
+    uint32_t i = hs_conf_find(name->p, name->n);
+    return i != HS_NIL && conf_table[i].kind == CONF_TAGS;
+}
+
 bool hs_conf_was_set(const struct hs_conf_result *r, const char *name)
 {
     uint32_t i = hs_conf_find(name, strlen(name));

@@ -147,7 +147,7 @@ bool conf_ports_parse(struct hs_conf *c, const char *text, char *why, size_t why
 void conf_ports_text(const struct hs_conf *c, char *buf, size_t n);
 /* tags.c. Adds the tag that two words give. NULL, or what is wrong with them. */
 const char *conf_tags_add(char tags[HS_TAGS_SIZE], const struct hs_arg *args, int n);
-bool conf_is_tags(const struct hs_arg *name);
+bool conf_is_tags(const struct hs_arg *name); /* conf.c */
 enum { CONF_TAG_TEXT_MAX = 2 * HS_TAGS_BYTES_MAX + 4 };
 /* The two words as a file has them. Returns the length. */
 size_t conf_tag_text(const struct hs_tag *tag, char text[CONF_TAG_TEXT_MAX]);

@@ -13,12 +13,6 @@ const char *conf_tags_add(char tags[HS_TAGS_SIZE], const struct hs_arg *args, in
     return err == HS_TAGS_OK ? NULL : hs_tags_err_text(err);
 }
 
-bool conf_is_tags(const struct hs_arg *name)
-{
-    uint32_t i = hs_conf_find(name->p, name->n);
-    return i != HS_NIL && conf_table[i].kind == CONF_TAGS;
-}
-
 size_t conf_tag_text(const struct hs_tag *tag, char text[CONF_TAG_TEXT_MAX])
 {
     size_t n = tag->key_n;

@@ -1,5 +1,6 @@
 /* fuzz_core_input.h - the part of fuzz_core_step.c that turns bytes into a
  * configuration, a first topology, commands and frames.
+ * Length: one script format, which the corpus depends on as a whole.
  */
 #ifndef FU_CORE_INPUT_H
 #define FU_CORE_INPUT_H

@@ -5,10 +5,11 @@
 
 #include "mesh/mesh_calls.h"
 
-/* member_tags.c, ping.c */
+/* member_tags.c, tag_commands.c, recv_tags.c, ping.c */
 const char *core_tags_of(const struct hs_core *c, uint32_t ix);
 uint32_t core_tags_size(const struct hs_core *c, uint32_t ix); /* with the NUL */
 uint32_t core_tags_stamp(const struct hs_core *c, uint32_t ix);
+void core_tags_store(struct hs_core *c, uint16_t ix, const char *text, uint32_t stamp);
 void core_tags_set_own(struct hs_core *c, const char *text);
 void core_cmd_tags(struct hs_core *c, const struct hs_cmd *cmd);
 uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst);

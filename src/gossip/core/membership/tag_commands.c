@@ -1,0 +1,25 @@
+/* tag_commands.c - the commands that set and delete this node's tags.
+ */
+#include "core_int.h"
+
+/* The reply waits for the disk, so an acknowledged change survives a crash. */
+void core_cmd_tags(struct hs_core *c, const struct hs_cmd *cmd)
+{
+    char text[HS_TAGS_SIZE];
+    enum hs_tags_err err = HS_TAGS_OK;
+
+    HS_ASSERT(hs_tags_valid(cmd->tags, HS_TAGS_SIZE));
+    memcpy(text, core_tags_of(c, SELF), core_tags_size(c, SELF));
+    if (cmd->type == HS_CMD_TAGS_SET)
+        err = hs_tags_put_all(text, cmd->tags);
+    else
+        hs_tags_drop_all(text, cmd->tags);
+    if (err != HS_TAGS_OK) {
+        core_reply(c, cmd->token, HS_CMD_ERR_TAGS, err);
+    } else if (!core_reply_when_saved(c, cmd->token)) {
+        core_reply(c, cmd->token, HS_CMD_ERR_SAVES_WAITING, 0);
+    } else if (strcmp(text, core_tags_of(c, SELF)) != 0) {
+        core_tags_set_own(c, text);
+        core_announce(c, false);
+    }
+}
