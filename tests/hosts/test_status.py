@@ -58,6 +58,20 @@ class Status(guarded.Case):
         browser.until(f"{TEXT}.includes('revoked its lease')")
         self.assertGreater(int(guard.events("+switch-master")[0]["no_master_ms"]), 400)
 
+    def test_a_closed_port_is_bad_in_the_check_and_on_the_dashboard(self):
+        cluster = Lab(self, guard_conf=METRICS).start()
+        network.ip("address add 10.0.0.254/24 dev majority")
+        guard, master, replica = cluster.guards[0], cluster.servers[0], cluster.servers[3]
+        browser = Browser()
+        self.addCleanup(browser.close)
+        browser.open(f"http://{guard.host}:9121")
+        cluster.agent_of(master).proc.kill()
+        for node in (*cluster.kill_all_on(replica.place), cluster.agent_of(master)):
+            node.kill()
+        cluster.wait(lambda: any(master.endpoint in line and "ports are closed" in line
+                                 for line in guard.check("BAD")), "the check names the port")
+        browser.until(f"{TEXT}.includes('ports are closed')")
+
 
 if __name__ == "__main__":
     guarded.main()

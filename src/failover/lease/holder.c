@@ -55,9 +55,11 @@ struct hs_lease_holder {
     int64_t ask_at;    /* the next round of requests */
     int64_t offer_at;  /* the earliest next offer */
     int64_t open_until, fenced_until;
-    bool is_unenforced;    /* the kernel may have lost the fence */
-    uint32_t lost_tag;     /* of a restored term whose terms are lost */
-    uint64_t run;          /* the server's last known process */
+    bool is_unenforced;            /* the kernel may have lost the fence */
+    uint32_t lost_tag;             /* of a restored term whose terms are lost */
+    uint64_t run;                  /* the server's last known process */
+    struct hs_lease_saved shelved; /* of a closed master whose port another node has taken */
+    int64_t shelved_until;
     int64_t doubted_until; /* the master may have been replaced, although its fence has timed out */
 };
 
@@ -77,6 +79,7 @@ struct hs_lease_holder *hs_lease_holder_init(void *memory, const struct hs_lease
                                   .ask_at = now.ms,
                                   .offer_at = now.ms,
                                   .open_until = NEVER,
+                                  .shelved_until = NEVER,
                                   .doubted_until = NEVER,
                                   .lease.term = conf->first_term};
     return h;
@@ -334,10 +337,29 @@ static void on_restart(struct hs_lease_holder *h)
         fence_anew(h);
 }
 
+/* A master that may have been replaced returns, for example after a start in a wrong directory. */
+static void unshelve(struct hs_lease_holder *h)
+{
+    if (h->now >= h->shelved_until || !is_same_id(&h->lease.server, &h->shelved.server))
+        return;
+    h->shelved_until = NEVER;
+    if (h->server.role != HS_LEASE_MASTER || h->server.fence == HS_LEASE_FENCE_NO || h->is_stopping)
+        return;
+    h->lease = h->shelved;
+    h->disarmed = 0;
+    h->ask_at = h->open_until = h->now;
+    enter(h, HS_LEASE_DISARMING, HS_LEASE_CAUSE_RESTARTED);
+    fence_anew(h);
+}
+
 static void on_server(struct hs_lease_holder *h, const struct hs_node_id *id,
                       const struct hs_lease_server *s)
 {
     bool is_other = h->lease.server.hex[0] != '\0' && !is_same_id(id, &h->lease.server);
+    if (is_other && hs_lease_holder_is_closed(h) && h->lease.terms.reopen_ms != 0) {
+        h->shelved = h->lease;
+        h->shelved_until = h->fenced_until + LEASE_DOUBT_MS;
+    }
     if (h->state != HS_LEASE_IDLE && (is_other || s->role == HS_LEASE_REPLICA))
         end_term(h, HS_LEASE_CAUSE_DEMOTED);
     if (is_other || s->role == HS_LEASE_REPLICA || s->fence == HS_LEASE_FENCE_NO)
@@ -351,6 +373,8 @@ static void on_server(struct hs_lease_holder *h, const struct hs_node_id *id,
     h->server = *s;
     h->has_server = true;
     h->changed_at = h->report_at = h->now;
+    if (is_other)
+        unshelve(h);
 }
 
 /* Without the saved terms no grantor can be asked, until a grantor has named them. */

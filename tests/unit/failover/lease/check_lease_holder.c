@@ -107,6 +107,18 @@ START_TEST(most_guards_or_all_witnesses_grant)
 }
 END_TEST
 
+START_TEST(a_closed_master_is_closed_again_after_another_node_has_had_its_port)
+{
+    arm();
+    wait_ms(_i == 0 ? LEASE_MS : 1);
+    see(STRANGER, HS_LEASE_MASTER);
+    expect(HS_LEASE_IDLE, NULL);
+    see(SERVER, HS_LEASE_MASTER);
+    expect(_i == 0 ? HS_LEASE_DISARMING : HS_LEASE_IDLE, _i == 0 ? "Esssss" : "");
+    ck_assert(_i != 0 || (sent.verb == HS_LEASE_DISARM && sent.term == TERM));
+}
+END_TEST
+
 START_TEST(a_grant_counts_until_its_ticket_expires)
 {
     arm();
@@ -274,6 +286,8 @@ int main(void)
     tcase_add_loop_test(t, a_lease_of_missed_renewals_by_one_quorum_ends_the_term, 0, 3);
     tcase_add_test(t, lost_terms_are_taken_only_for_the_term_in_the_kernel);
     tcase_add_test(t, every_cause_and_cover_has_its_own_words);
+    tcase_add_loop_test(t, a_closed_master_is_closed_again_after_another_node_has_had_its_port, 0,
+                        2);
     tcase_add_test(t, a_run_is_named_by_fnv_1a);
     suite_add_tcase(s, t);
     return hs_test_main(s);
