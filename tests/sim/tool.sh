@@ -89,6 +89,11 @@ printf '%s\n' 10000000000417 10000000000417 >"$work/seeds"
 if "$sim" --seeds "$work/seeds" >"$work/said"; then fail "frequent known limits passed"; fi
 grep -q 'exceed their documented rate' "$work/said" || fail "$(cat "$work/said")"
 
+escape=$(printf '\033')
+refused 'none/?c: No such file' --for 1h --json "$work/none/${escape}c"
+refused 'missing value: --?c' "--${escape}c"
+! small --for 1s --then "at 2s ${escape}c" >"$work/said" 2>&1 || fail "a wrong story passed"
+! grep -q "$escape" "$work/said" || fail "a story controls the terminal"
 refused 'none/run: No such file' --for 1h --json "$work/none/run"
 refused 'none/page: No such file' --for 1h --report "$work/none/page"
 "$sim" -h | grep -q -- '--nodes N .* 1 to 8192' || fail "-h does not tell the range of --nodes"

@@ -359,6 +359,10 @@ class Usage(unittest.TestCase):
         self.assertEqual(decode(b"", "--format", "gif")[0], 2)
         self.assertEqual(decode(b"", "/nonexistent/file")[0], 2)
 
+    def test_arguments_cannot_control_the_terminal(self):
+        for words in (["/none/\x1b[2J"], ["--format", "\x1b[2J"], ["--\x1b[2J"]):
+            self.assertIn("?[2J", decode(b"", *words)[2])
+
     def test_a_directory_cannot_be_read(self):
         with tempfile.TemporaryDirectory() as d:
             status, _, said = decode(b"", d)

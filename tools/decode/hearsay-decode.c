@@ -5,9 +5,12 @@
  */
 #include "hearsay-decode.h"
 
+#include "hearsay/base.h"
+
 #include <ctype.h>
 #include <errno.h>
 #include <getopt.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -128,6 +131,16 @@ static bool decode_input(struct decode *run, struct decode_input *in, enum forma
     return true;
 }
 
+/* An argument without its control characters. Valid until the next call. */
+static const char *printable(const char *argument)
+{
+    static char text[PATH_MAX];
+
+    snprintf(text, sizeof(text), "%s", argument);
+    hs_make_printable(text);
+    return text;
+}
+
 static bool decode_file(struct decode *run, const char *name, enum format format)
 {
     static struct decode_input in;
@@ -135,10 +148,10 @@ static bool decode_file(struct decode *run, const char *name, enum format format
 
     in.at = in.n = 0;
     in.error = 0;
-    in.name = is_stdin ? "standard input" : name;
+    in.name = is_stdin ? "standard input" : printable(name);
     in.f = is_stdin ? stdin : fopen(name, "rb");
     if (!in.f) {
-        fprintf(stderr, "hearsay-decode: cannot open %s: %s\n", name, strerror(errno));
+        fprintf(stderr, "hearsay-decode: cannot open %s: %s\n", in.name, strerror(errno));
         return false;
     }
     bool good = decode_input(run, &in, format);
@@ -160,7 +173,8 @@ static bool parse_format(const char *text, enum format *format)
             return true;
         }
     }
-    fprintf(stderr, "hearsay-decode: unknown format '%s': hex, raw, pcap or auto\n", text);
+    fprintf(stderr, "hearsay-decode: unknown format '%s': hex, raw, pcap or auto\n",
+            printable(text));
     return false;
 }
 
@@ -178,6 +192,7 @@ int main(int argc, char **argv)
     bool good = true;
     int c;
 
+    opterr = 0; /* getopt would print the word as it is */
     while ((c = getopt_long(argc, argv, "f:gh", options, NULL)) != -1) {
         if (c == 'f' && parse_format(optarg, &format))
             continue;
@@ -187,6 +202,9 @@ int main(int argc, char **argv)
             fputs(c == 'h' ? usage : "hearsay-decode " HS_VERSION "\n", stdout);
             return DECODE_OK;
         } else {
+            if (c == '?')
+                fprintf(stderr, "hearsay-decode: unknown option, or missing value: %s\n",
+                        printable(argv[optind - 1]));
             fputs("Try 'hearsay-decode --help'.\n", stderr);
             return DECODE_USAGE;
         }

@@ -6,6 +6,7 @@
  */
 #include "hearsay-sim.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,6 +44,7 @@ static void remember_command(int argc, char **argv)
         n += (size_t)snprintf(replay + n, sizeof(replay) - n, plain ? "%s%s" : "%s'%s'",
                               i == 0 ? "" : " ", argv[i]);
     }
+    terminal_clean(replay);
 }
 
 static void to_file(void *arg, const char *line)
@@ -58,7 +60,7 @@ static FILE *open_out(const char *path)
     FILE *f = strcmp(path, "-") == 0 ? stdout : fopen(path, "w");
 
     if (f == NULL) {
-        perror(path);
+        terminal_printf(stderr, "%s: %s\n", path, strerror(errno));
         exit(2);
     }
     return f;
@@ -72,7 +74,7 @@ static void close_out(FILE *f)
 
 static void refuse_story(const struct hs_sim *s)
 {
-    fprintf(stderr, "hearsay-sim: %s\n", hs_sim_error(s));
+    terminal_printf(stderr, "hearsay-sim: %s\n", hs_sim_error(s));
     exit(2);
 }
 
@@ -132,8 +134,8 @@ static struct outs open_outs(const struct tool *t)
 static void tell(const struct tool *t, struct hs_sim *s, struct outs to, double took)
 {
     if (hs_sim_error(s)[0] != '\0') {
-        fprintf(stderr, "hearsay-sim: %s\nseed %llu; to reproduce:\n  %s\n", hs_sim_error(s),
-                (unsigned long long)t->sim.seed, replay);
+        terminal_printf(stderr, "hearsay-sim: %s\nseed %llu; to reproduce:\n  %s\n",
+                        hs_sim_error(s), (unsigned long long)t->sim.seed, replay);
     }
     if (!t->quiet) {
         char why[HS_SIM_ERROR_MAX];
@@ -166,13 +168,13 @@ static bool go_on(const struct tool *of, struct hs_sim *s, unsigned k)
         t->json = json;
     }
     if (!hs_sim_story(s, t->then[k])) {
-        fprintf(stderr, "hearsay-sim: %s\n", hs_sim_error(s));
+        terminal_printf(stderr, "hearsay-sim: %s\n", hs_sim_error(s));
         return false;
     }
     to = open_outs(t);
     good = run(t, s);
     if (!t->quiet)
-        printf("\nthen: %s\n", t->then[k]);
+        terminal_printf(stdout, "\nthen: %s\n", t->then[k]);
     tell(t, s, to, wall_seconds() - begun);
     return good;
 }

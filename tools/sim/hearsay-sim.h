@@ -33,6 +33,10 @@ void options_read(struct tool *t, int argc, char **argv);
 
 void help_print(void);
 
+/* Both replace control characters other than line ends with '?'. */
+void terminal_clean(char *text);
+void terminal_printf(FILE *out, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
 void print_result(FILE *out, const struct tool *t, const struct hs_sim_result *r, double wall_s);
 void print_json(FILE *out, const struct tool *t, const struct hs_sim_result *r, double wall_s);
 void print_report(FILE *out, const struct tool *t, const struct hs_sim_result *r, double wall_s);

@@ -3,6 +3,7 @@
  */
 #include "hearsay-sim.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -44,14 +45,15 @@ static enum outcome play(const char *story)
     bool good;
 
     if (!hs_sim_story_opts(story, &opts, err)) {
-        fprintf(stderr, "%s\n", err);
+        terminal_printf(stderr, "%s\n", err);
         return RUN_FAILED;
     }
     s = hs_sim_create(&opts);
     good = s != NULL && hs_sim_story(s, story) && hs_sim_run(s) && hs_sim_compare(s, story);
     enum hs_sim_limit limit = s == NULL ? HS_SIM_NO_LIMIT : hs_sim_result(s)->known_limit;
     if (!good)
-        fprintf(stderr, "%s%s\n", limits[limit], s == NULL ? "not enough memory" : hs_sim_error(s));
+        terminal_printf(stderr, "%s%s\n", limits[limit],
+                        s == NULL ? "not enough memory" : hs_sim_error(s));
     hs_sim_destroy(s);
     if (good)
         return RUN_PASSED;
@@ -283,7 +285,7 @@ int many_run(struct tool *t)
     bool more = true;
 
     if (t->seeds != NULL && (q.file = fopen(t->seeds, "r")) == NULL) {
-        perror(t->seeds);
+        terminal_printf(stderr, "%s: %s\n", t->seeds, strerror(errno));
         return 2;
     }
     while (more || under_way > 0) {

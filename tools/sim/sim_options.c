@@ -265,6 +265,7 @@ static void read_all(struct tool *t, int argc, char **argv,
     int o;
 
     optind = 1;
+    opterr = 0; /* getopt would print the word as it is */
     while ((o = getopt_long(argc, argv, "h", options, NULL)) != -1) {
         switch (o) {
         case O_HELP:
@@ -281,6 +282,9 @@ static void read_all(struct tool *t, int argc, char **argv,
             t->whole = true;
             break;
         case '?':
+            terminal_printf(stderr,
+                            "hearsay-sim: unknown option, or missing value: %s (see --help)\n",
+                            argv[optind - 1]);
             exit(2);
         default:
             take(t, o, optarg);
