@@ -1,13 +1,17 @@
 #!/usr/bin/env python3
-"""picture.py FILE.png - the page as the README shows it: a small cluster whose master has just
-died and been replaced. HEARSAYD names the program, build/hearsayd if it is not set."""
+"""picture.py FILE.png - the page as the README shows it: three guards beside a Redis cluster, whose
+master has just died and been replaced. HS_HEARSAYD names the program.
+It needs a network namespace of its own, as the tests of tests/guard do.
+"""
 
+import pathlib
 import sys
 import time
 
-from cluster import Browser, Cluster
+from browser import Browser
 
-NAMES = [f"cache-{shard}{zone}" for zone in "abc" for shard in (1, 2, 3)]
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "guard"))
+import guarded  # noqa: E402  (after the path it is found on)
 
 
 def main() -> int:
@@ -15,18 +19,21 @@ def main() -> int:
     if len(sys.argv) != 2:
         print(__doc__, file=sys.stderr)
         return 2
-    cluster = Cluster(NAMES, 3)
-    browser = Browser(width=1280, height=720)
-    try:
-        browser.open(cluster.url())
-        browser.until("document.querySelectorAll('.tile').length === 3")
-        cluster.nodes[1].process.kill()
-        browser.until("!byId('last').hidden && page.present.state === 'ok'")
-        time.sleep(1)  # what follows a failover has settled
+    guarded.alone()
+    with guarded.Run() as run:
+        cluster = guarded.Guarded(run, replicas=2, timeout_ms=15000)
+        for guard, zone in zip(cluster.guards, "abc"):
+            guard.conf["cluster-announce-human-nodename"] = f"guard-{zone}"
+        cluster.guards[0].conf["metrics-port"] = 9121
+        cluster.start()
+        browser = Browser(width=1280, height=720)
+        run.addCleanup(browser.close)
+        browser.open("http://127.0.0.1:9121/")
+        browser.until("byId('verdict').className === 'good'")
+        cluster.masters[1].die()
+        browser.until("byId('last').innerText.includes('ordered the failover')")
+        time.sleep(5)  # the other replica has found its new master
         browser.screenshot(sys.argv[1])
-    finally:
-        browser.close()
-        cluster.close()
     return 0
 
 

@@ -76,6 +76,22 @@ class Page(PageTest):
                     {quorum: 2, nodes: new Map(), node_timeout_ms: 15000})[0]"""))
         self.assertEqual(browser.errors, [])
 
+    def test_members_without_slots_are_healthy_and_found_by_their_tags(self) -> None:
+        http, markup = free_port(), "<img src=x> a=b"
+        first = Node("--metrics-port", http, "--cluster-announce-tag", "__proto__", "web")
+        second = Node("--join", f"127.0.0.1:{first.port}", "--cluster-announce-human-nodename", "b")
+        for node in (first, second):
+            self.addCleanup(node.close)
+            node.start()
+        second.call("HEARSAY", "TAG", "SET", "__proto__", markup)
+        browser = self.browse(f"http://127.0.0.1:{http}/#group=tag:__proto__")
+        browser.until(f"({text('#verdict')}) === 'All members are up'")
+        browser.until(f"({text('#grid')}).includes('__proto__={markup} 1')")
+        self.assertIn("__proto__=web 1", browser.run(text("#grid")))
+        self.assertEqual(browser.run("search(page.present, 'SRC=x')[0][0].name"), "b")
+        self.assertEqual(browser.run("document.images.length"), 0)
+        self.assertEqual(browser.errors, [])
+
     def test_it_can_be_used_by_keyboard_and_read_by_a_screen_reader(self) -> None:
         cluster = self.cluster()
         browser = self.browse(cluster.url())

@@ -7,12 +7,14 @@ import re
 import socket
 import subprocess
 import sys
+import tempfile
 import time
 import urllib.error
 import urllib.request
 
 import guarded
 from guarded import Case, Guarded, few, harness, process
+import certs
 
 sys.path.append(str(guarded.ROOT / "tests" / "dashboard"))
 from browser import Browser  # noqa: E402  (after the path it is found on)
@@ -178,6 +180,24 @@ class Views(Case):
             server.die()
         self.shows("unknown" if cluster.mode == "monitor" else "down",
                    "view-stale" if cluster.mode == "monitor" else "cluster-down")
+
+    def test_a_certificate_that_new_connections_would_refuse(self):
+        home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        authority = certs.Authority(home / "ca")
+        pair, expired = authority.sign("node"), authority.sign("old", until="20210101000000Z")
+        conf = {"port": 0, "tls-port": lambda node: node.port, "tls-cluster": "yes",
+                "tls-replication": "yes", **certs.directives(authority, pair)}
+        cluster = Guarded(self, timeout_ms=harness.CALM_MS, conf=conf, guard_conf=conf)
+        for node in cluster.nodes:
+            node.tls = authority.context(pair)
+        master = cluster.start().masters[0]
+        files = certs.directives(authority, expired)
+        master.call("CONFIG", "SET", *(word for name in ("tls-cert-file", "tls-key-file")
+                                       for word in (name, files[name])))
+        cluster.wait_check(f"on 1 server .{master.endpoint}. new TLS connections fail", "BAD")
+        master.call("CLIENT", "KILL", "TYPE", "normal")
+        cluster.wait_held("silent")
+        self.assertNotIn("busy", [event["reason"] for event in cluster.events("+guard-held")])
 
     def test_every_guard_names_the_guard_that_acted(self):
         cluster = self.begin()
