@@ -249,7 +249,7 @@ void hs_dashboard_put_cluster(struct hs_dashboard_text *out, const struct hs_top
     json_put_number(out, "epoch", (int64_t)t->current_epoch);
     json_put_number(out, "node_timeout_ms", about->node_timeout_ms);
     json_put_number(out, "voters", t->size);
-    json_put_number(out, "quorum", t->size / 2 + 1);
+    json_put_number(out, "quorum", hs_topo_quorum(t));
     put_slots(out, &v);
     put_open_slots(out, &v, "migrating", t->migrating, t->migrating_n);
     put_open_slots(out, &v, "importing", t->importing, t->importing_n);

@@ -49,8 +49,10 @@ static void add_cluster_down(struct assessment *a)
     const struct hs_health_report *r = a->report;
     const enum hs_health_code code = HS_HEALTH_CLUSTER_DOWN;
     if (t->slots_assigned == 0 && t->nodes_n == 1 && !t->is_monitored)
-        health_add(a, code, NULL, "Join it to a cluster with 'join' or CLUSTER MEET",
-                   "no slots are assigned, and this node knows no other");
+        health_add(
+            a, code, NULL, "Join it to a cluster with 'join' or CLUSTER MEET",
+            "no slots are assigned: this node knows no other, and %d of %d slots have no owner",
+            HS_SLOTS, HS_SLOTS);
     else if (t->slots_assigned == 0)
         health_add(a, code, NULL, "Create the cluster", "no slots are assigned");
     else if (r->masters_up <= r->masters_n / 2)
@@ -63,8 +65,8 @@ static void add_cluster_down(struct assessment *a)
                    "%u slots have no working master, so clients get CLUSTERDOWN", t->slots_fail);
     else if (t->slots_assigned < HS_SLOTS)
         health_add(a, code, NULL, "Assign the slots",
-                   "%u slots are not assigned, so clients get CLUSTERDOWN",
-                   HS_SLOTS - t->slots_assigned);
+                   "%u of %d slots have no owner, so clients get CLUSTERDOWN",
+                   HS_SLOTS - t->slots_assigned, HS_SLOTS);
     else
         health_add(a, code, NULL, "The state returns to ok within a node timeout after a recovery",
                    "the cluster state is fail, so clients get CLUSTERDOWN");

@@ -126,6 +126,9 @@ static void explain_pfail(const struct question *q, struct text *t)
                              "suspected (PFAIL): the node does not answer the servers' pings. FAIL "
                              "needs reports from %u of the %u masters with slots",
                              q->needed, q->topo->size);
+    else if (missing(q) > 0 && q->topo->confirmations != 0)
+        commands_text_printf(t, "suspected here, not FAIL: %u more members must fail to reach it",
+                             missing(q));
     else if (missing(q) > 0)
         commands_text_printf(t,
                              "suspected here, not FAIL: %u more of the %u masters with slots must "
@@ -311,8 +314,8 @@ static void answer_why(struct hs_resp_sink *out, struct session *s, struct comma
             .now_ms = t->taken_ms,
             .timeout_ms = view->conf.node_timeout_ms,
             .others_n = (uint32_t)r->base.number,
-            .ours = (n->flags & down) != 0 && is_voter(&t->nodes[0]),
-            .needed = t->size / 2 + 1,
+            .ours = (n->flags & down) != 0 && (t->confirmations != 0 || is_voter(&t->nodes[0])),
+            .needed = hs_topo_quorum(t),
         };
         uint32_t told = q.others_n < r->base.accusers_max ? q.others_n : r->base.accusers_max;
         put_why(out, &q, r->base.accusers, told, s->admin->conf.watch);
@@ -364,7 +367,7 @@ static bool why_monitored(struct call *c)
             .now_ms = t->taken_ms,
             .timeout_ms = h->facts.node_timeout_ms,
             .others_n = t->nodes[ix].reports_n,
-            .needed = t->size / 2 + 1,
+            .needed = hs_topo_quorum(t),
         };
         put_why(c->out, &q, NULL, 0, c->a->conf.watch);
     }

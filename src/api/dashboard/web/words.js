@@ -27,7 +27,7 @@ function reportedBy(e) {
 
 function whyFailed(e) {
   const by = reportedBy(e);
-  return [...by.length ? by : ['a majority of the masters agreed'], `; the quorum is ${count(e.quorum)}`];
+  return [...by.length ? by : [hasShards(page.present) ? 'a majority of the masters agreed' : 'several members agreed'], `; the quorum is ${count(e.quorum)}`];
 }
 
 const lasted = (e) => e.after_ms > 0 ? [`after ${span(+e.after_ms)}`] : [];
@@ -154,19 +154,20 @@ function explain(node, view) {
   if (node.flags.includes('myself'))
     return ['This node serves the dashboard.'];
   const forHow = (ms) => ms ? ` for ${span(ms)}` : '';
+  const voter = hasShards(view) ? 'master' : 'member';
   const stale = isStale() ? ['The view is stale. '] : [];
   const crash = hasCrashed(node) ? [`Its process exited ${ago(node.crashed_since_ms)}, as seen by this guard. `]
     : isFenced(node) ? [`Its lease was revoked ${ago(node.fenced_since_ms)}, and its host has closed it to clients. `] : [];
   const reports = node.accusers ? ['Reported by ', ...accusersOf(node), '. '] : [];
   const pending = `The servers flag it after the node timeout of ${span(view.node_timeout_ms)}.`;
   if (node.flags.includes('fail'))
-    return [...stale, ...crash, `Marked FAIL${forHow(node.fail_since_ms)}: at least ${many(view.quorum, 'master')} agreed. `, ...reports];
+    return [...stale, ...crash, `Marked FAIL${forHow(node.fail_since_ms)}: at least ${many(view.quorum, voter)} agreed. `, ...reports];
   if (node.flags.includes('fail?')) {
     const self = [...view.nodes.values()].find(({flags}) => flags.includes('myself'));
-    const missing = Math.max(0, view.quorum - (node.reports || 0) - (self?.slots > 0 ? 1 : 0));
+    const missing = Math.max(0, view.quorum - (node.reports || 0) - (self?.slots > 0 || !hasShards(view) ? 1 : 0));
     return [...stale, ...crash, `Suspected (PFAIL)${forHow(node.pfail_since_ms)}. `, ...reports,
       view.monitor ? `FAIL needs reports from ${many(view.quorum, 'master')}.`
-        : missing > 0 ? `FAIL needs reports from ${many(missing, 'more master')}.` : 'The quorum is reached, so FAIL follows.'];
+        : missing > 0 ? `FAIL needs reports from ${many(missing, `more ${voter}`)}.` : 'The quorum is reached, so FAIL follows.'];
   }
   if (crash.length || node.disconnected)
     return [...stale, ...crash.length ? crash : ['The other servers have no link to it. '], pending];
