@@ -33,7 +33,7 @@ class Manual(Case):
         out = self.directory()
         self.expect(run(ROOT / "tools/manual.py", out, BUILD / "hearsayd", BUILD / "hearsayctl"), 0)
         self.assertIn(".It switchover NODE", (out / "man/hearsayctl.1").read_text())
-        self.assertIn("switchover pause", (out / "zsh/_hearsayctl").read_text())
+        self.assertRegex((out / "zsh/_hearsayctl").read_text(), "switchover .*pause resume")
         for words, offered in (("-p 7000 s", "status switchover"), ("-p s", ""),
                                ("events --fo", "--follow")):
             done = run("bash", "-c", f'. {out}/bash/hearsayctl; COMP_WORDS=(hearsayctl {words}); '

@@ -133,7 +133,10 @@ START_TEST(an_expired_lease_outweighs_a_master_that_answers)
     servers[0].cover = (struct hs_guard_cover){.cover = HS_LEASE_COVER_EXPIRED, .opens_in_ms = 1};
     ck_says("degraded; lease-expired");
     ck_assert_ptr_nonnull(hs_health_lease(&facts, 0));
+    servers[3].cover = servers[0].cover;
     servers[0].cover.opens_in_ms = 0;
+    ck_says("degraded; replica-refuses");
+    servers[3].cover.opens_in_ms = 0;
     ck_says("healthy; -");
 }
 END_TEST
