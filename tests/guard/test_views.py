@@ -79,17 +79,17 @@ class Views(Case):
         severities = {severity for _, severity in problems}
         counted = set(re.findall(r'hearsay_problems{code="(.*)",impact="(.*)"} [1-9]', metrics))
         lines = [line["text"] for line in check["checks"]]
+        is_listed = all(any(line.startswith(p["evidence"][:30]) for line in lines)
+                        for p in status["problems"])
+        is_counted = {pair for pair in counted if pair[1] != "advice"} == problems
         claims = {
             "status": status["health"] == verdict and status["ok"] == (verdict == "healthy"),
             "code": code in dict(problems) if code else not problems,
             "api": (api["verdict"], codes(api["problems"])) == (verdict, problems),
-            "metrics": f'hearsay_health{{verdict="{verdict}"}} 1' in metrics
-                       and {pair for pair in counted if pair[1] != "advice"} == problems,
+            "metrics": f'hearsay_health{{verdict="{verdict}"}} 1' in metrics and is_counted,
             "slots": ("hearsay_slots_unavailable 0\n" in metrics) == ("outage" not in severities),
             "readyz": (get("/readyz")[0] == 200) == (verdict in ("healthy", "degraded")),
-            "check": check["ok"] == severities.isdisjoint({"outage", "unprotected"})
-                     and all(any(line.startswith(p["evidence"][:30]) for line in lines)
-                             for p in status["problems"]),
+            "check": check["ok"] == severities.isdisjoint({"outage", "unprotected"}) and is_listed,
             "clients": self.clients_write() == ("outage" not in severities),
         }
         if node:
