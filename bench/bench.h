@@ -212,7 +212,14 @@ static inline bool owns(const struct worker *w, uint32_t peer)
 
 /* ---- links (conn.c) ---- */
 
-enum out_kind { OUT_GOSSIP, OUT_HEARTBEAT, OUT_RECORDS };
+enum out_kind { OUT_GOSSIP, OUT_HEARTBEAT, OUT_RECORDS, OUT_TREE };
+
+/* A peer's place in the target's broadcast tree: always a leaf below the target. */
+struct leaf {
+    struct hs_announcement announcement;
+    uint32_t received; /* bytes of runs that are not acknowledged yet */
+    uint8_t frames[OUT_MAX][HS_TREE_HDR_LEN + HS_ANNOUNCEMENT_MAX]; /* by place in conn.out */
+};
 
 struct out_msg {
     uint8_t own[16]; /* the part of a header that differs by message */
@@ -229,7 +236,8 @@ struct conn {
     bool is_meshed; /* mesh frames may be sent, and on an inbound link have been sent */
     struct conn *next_dirty;
     LIST_ENTRY(conn) of_worker;
-    uint8_t *part; /* the start of a frame that has not all arrived */
+    struct leaf *leaf; /* NULL until the target announces its messages here */
+    uint8_t *part;     /* the start of a frame that has not all arrived */
     uint32_t part_n, part_max;
     uint32_t out_head, out_n, out_sent; /* out_sent: bytes of the first message */
     uint32_t flight_head, flight_n;
@@ -253,6 +261,8 @@ void conn_send(struct worker *w, struct conn *c, uint16_t type, uint32_t window)
 /* These two queue a heartbeat of the sparse mesh, and the records of all peers. */
 void conn_send_heartbeat(struct worker *w, struct conn *c, uint64_t flags);
 void conn_send_records(struct worker *w, struct conn *c);
+/* Queues the leaf's announcement, and acknowledges its runs. */
+void conn_send_leaf(struct worker *w, struct conn *c);
 bool conn_ping(struct worker *w, struct conn *c); /* false if WINDOW_MAX are in flight */
 
 /* ---- what peers do by themselves (board.c, storm.c, beat.c) ---- */

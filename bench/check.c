@@ -115,9 +115,8 @@ static void check_items(struct worker *w, const struct hs_view *v)
 
 static bool check_light(struct worker *w, const struct hs_view *v)
 {
-    bool is_accepted = v->type == HS_MSG_MESH || v->type == HS_MSG_RELAY
-                           ? w->b->o->is_overlay
-                           : w->b->o->light && v->type == HS_MSG_PUBLISH;
+    bool is_accepted = hs_wire_is_overlay(v->type) ? w->b->o->is_overlay
+                                                   : w->b->o->light && v->type == HS_MSG_PUBLISH;
 
     if (!is_accepted) {
         fault(w, BAD_FRAME, "a light frame of type %u, to a peer that did not announce support",

@@ -216,6 +216,22 @@ void conn_send_heartbeat(struct worker *w, struct conn *c, uint64_t flags)
     hs_put64(m->own + HS_OFF_MESH_HASH - HS_OFF_MESH_FLAGS, atomic_load(&w->b->mesh_hash));
 }
 
+void conn_send_leaf(struct worker *w, struct conn *c)
+{
+    struct leaf *leaf = c->leaf;
+    struct out_msg *m = enqueue(w, c, OUT_TREE, sizeof(leaf->frames[0]));
+
+    if (m == NULL)
+        return;
+    uint8_t *frame = leaf->frames[m - c->out];
+
+    memset(leaf->announcement.lows, 0xff, sizeof(leaf->announcement.lows));
+    leaf->announcement.lows[0] = leaf->announcement.next;
+    hs_wire_put_announcement(frame + HS_TREE_HDR_LEN, &leaf->announcement);
+    hs_wire_finish_tree(frame, leaf->received, false, m->len);
+    leaf->received = 0;
+}
+
 void conn_send_records(struct worker *w, struct conn *c)
 {
     (void)enqueue(w, c, OUT_RECORDS, w->b->world.records_len);
@@ -277,6 +293,10 @@ static int gather(const struct worker *w, const struct conn *c, struct iovec *io
             add_piece(iov, &n, world->records, m->len, &skip);
             continue;
         }
+        if (m->kind == OUT_TREE) {
+            add_piece(iov, &n, c->leaf->frames[m - c->out], m->len, &skip);
+            continue;
+        }
         if (m->kind == OUT_HEARTBEAT) {
             add_piece(iov, &n, world->heartbeat, HS_OFF_MESH_FLAGS, &skip);
             add_piece(iov, &n, m->own, sizeof(m->own), &skip);
@@ -319,6 +339,7 @@ static void flush(struct worker *w, struct conn *c)
             c->blocked = true;
             (void)watch(w, c, EPOLL_CTL_MOD, EPOLLIN | EPOLLOUT);
         } else {
+            free(c->leaf);
             count_add(w, N_CLOSED, 1);
             conn_close(w, c, false);
         }

@@ -61,15 +61,51 @@ static void mesh(struct worker *w, struct conn *c, const struct hs_view *v)
 
 static void publish(struct worker *w, const struct hs_view *v)
 {
+    uint32_t n, off = hs_wire_bodies(v, 0, &n);
     struct hs_publish p;
 
-    hs_wire_publish(v, &p);
-    if (p.channel_len != 5 || memcmp(p.channel, "bench", 5) != 0 ||
-        p.message_len != w->b->o->payload_len) {
-        fault(w, BAD_PUBLISH, "a PUBLISH with %u bytes of channel and %u of message", p.channel_len,
-              p.message_len);
+    count_add(w, N_PUBLISHED, n);
+    for (; n > 0; n--) {
+        off += hs_wire_read_body(v->frame + off, &p);
+        if (p.channel_len != 5 || memcmp(p.channel, "bench", 5) != 0 ||
+            p.message_len != w->b->o->payload_len)
+            fault(w, BAD_PUBLISH, "a PUBLISH with %u bytes of channel and %u of message",
+                  p.channel_len, p.message_len);
     }
-    count_add(w, N_PUBLISHED, 1);
+}
+
+/* The target announces its stream, and the peer becomes its child. */
+static void tree(struct worker *w, struct conn *c, const struct hs_view *v)
+{
+    uint32_t off = HS_TREE_HDR_LEN;
+    struct hs_announcement a;
+
+    if (c->leaf != NULL || !hs_wire_announcement_next(v, &off, &a))
+        return;
+    c->leaf = calloc(1, sizeof(*c->leaf));
+    if (c->leaf == NULL) {
+        conn_close(w, c, true);
+        return;
+    }
+    c->leaf->announcement = (struct hs_announcement){
+        .flags = HS_TREE_PARENT, .key = a.key, .incarnation = a.incarnation, .next = a.next};
+    conn_send_leaf(w, c);
+}
+
+static void relayed(struct worker *w, struct conn *c, const struct hs_view *v)
+{
+    struct hs_run r;
+
+    if (c->leaf == NULL) {
+        fault(w, BAD_PUBLISH, "a run of messages that the peer did not ask for");
+        return;
+    }
+    publish(w, v);
+    hs_wire_run(v, &r);
+    c->leaf->announcement.next = r.first + r.messages_n;
+    c->leaf->received += v->len + HS_RUN_COST;
+    if (r.is_marked)
+        conn_send_leaf(w, c);
 }
 
 static void recv_frame(struct worker *w, struct conn *c, const struct hs_view *v)
@@ -93,8 +129,13 @@ static void recv_frame(struct worker *w, struct conn *c, const struct hs_view *v
         mesh(w, c, v);
         break;
     case HS_MSG_PUBLISH:
-    case HS_MSG_RELAY:
         publish(w, v);
+        break;
+    case HS_MSG_TREE:
+        tree(w, c, v);
+        break;
+    case HS_MSG_RUN:
+        relayed(w, c, v);
         break;
     case HS_MSG_UPDATE:
         count_add(w, N_UPDATES, 1);

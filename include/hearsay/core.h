@@ -49,7 +49,8 @@ struct hs_core_opts {
     uint32_t connects_max; /* asked for in one tick (256 is plenty) */
     uint32_t frozen_min;   /* gossip entries worth a place in a lent gossip cache (below); 0: 32 */
     uint32_t mesh_nodes;   /* the sparse mesh starts at so many members; 0: never */
-    uint64_t seed;         /* all the randomness the core will ever have */
+    uint32_t repair_mib; /* of the broadcast trees' repair buffer: a power of two, 2 to 64; 0: 2 */
+    uint64_t seed;       /* all the randomness the core will ever have */
 };
 
 /* What may change while running (CONFIG SET). Names are redis.conf's. */
@@ -220,8 +221,10 @@ enum hs_action_type {
                        With is_deferrable the topology may be written seconds later:
                        sync then needs only hs_core_epochs() on disk. */
     HS_ACT_REPLY,   /* token, err, number: a command's outcome */
-    HS_ACT_DELIVER, /* the event's frame is a PUBLISH for our subscribers;
-                       sharded tells which kind */
+    HS_ACT_DELIVER, /* the event's frame has messages for our subscribers; sharded tells
+                       which kind; number: how many of a run were delivered before */
+    HS_ACT_RELAY,   /* link, off, len: a run of `number` messages in hs_core_runs(), valid
+                       until the next step. The core repairs its loss. */
     HS_ACT_NOTE,    /* note, node, other, number: something worth a log line */
 };
 
@@ -315,6 +318,10 @@ uint32_t hs_core_bytes_need(const struct hs_core *c);
 uint32_t hs_core_bytes_max(const struct hs_core_opts *opts);
 /* What HS_CMD_PUBLISH needs on top of that, of each message. */
 uint32_t hs_core_publish_need(const struct hs_publish *p);
+/* False while the cluster is too far behind this node's messages: an unsharded HS_CMD_PUBLISH
+ * should wait. Only a step changes the answer. */
+bool hs_core_may_publish(const struct hs_core *c);
+const uint8_t *hs_core_runs(const struct hs_core *c);
 
 /* ---- the lent gossip cache ----
  *

@@ -89,14 +89,14 @@ struct hs_in {
 enum hs_out_kind {
     HS_OUT_SEND,    /* conn, chunk, off, len: one or more whole frames; dial: 1 if the
                        struct hs_outline of one frame is at off instead;
-                       messages: not control: how many of pub/sub they are */
+                       messages: not control: how many of pub/sub are lost if it is dropped */
     HS_OUT_CLOSE,   /* conn: what is not in flight is not sent */
     HS_OUT_DIAL,    /* dial, addr in chunk bytes at off: NUL-terminated ip; port.
                        Its chunk comes back like that of a SEND */
     HS_OUT_REPLY,   /* conn, ptr: an answer to HS_IN_REQUEST, for the client ops */
     HS_OUT_ADOPT,   /* len: fd, dial: enum hs_listen, as HS_IN_ACCEPTED had them */
-    HS_OUT_DELIVER, /* chunk, off, len: the body of a PUBLISH frame for subscribers;
-                       dial: 1 if sharded; tag comes back with the chunk */
+    HS_OUT_DELIVER, /* chunk, off, len: the bodies of `messages` PUBLISH frames for subscribers;
+                       dial: 1 if sharded; tag, of a single one, comes back with the chunk */
     HS_OUT_CHANGED, /* what readers see has changed: for the client ops */
     HS_OUT_STOP,    /* close everything, flush replies, leave hs_reactor_run() */
 };

@@ -56,7 +56,9 @@ enum {
     HS_OFF_MEMBERS = 2224,    /* ours alone: see HS_EXT_DIGEST; stock servers send zeros */
     HS_OFF_MODE = 2232,       /* ours alone: enum hs_wire_mode */
     /* Byte 2233 must stay 0: it announces the incompatible sparse mesh of version 1.2. */
-    HS_OFF_PUBLISH_NUMBER = 2234, /* ours alone: of a PUBLISH that was also relayed */
+    /* Ours alone, of a PUBLISH that is also part of a stream: its number plus 1, or else 0. */
+    HS_OFF_PUBLISH_END = 2234,
+    HS_OFF_PUBLISH_INCARNATION = HS_OFF_MEMBERS,
     HS_OFF_PPORT = 2246,
     HS_OFF_CPORT = 2248,
     HS_OFF_FLAGS = 2250,
@@ -115,8 +117,15 @@ enum hs_msg_type {
     HS_MSG_TYPES, /* how many are known; larger ones are tolerated */
     /* Light frames between hearsayd nodes: see "the sparse mesh" below. */
     HS_MSG_MESH = 0x6873,
-    HS_MSG_RELAY = 0x6874,
+    HS_MSG_RELAY = 0x6874, /* of version 1.2; it is only decoded */
+    HS_MSG_RUN = 0x6875,
+    HS_MSG_TREE = 0x6876,
 };
+
+static inline bool hs_wire_is_overlay(uint16_t type)
+{
+    return type >= HS_MSG_MESH && type <= HS_MSG_TREE;
+}
 
 /* The name of the type in CLUSTER INFO ("ping", "auth-req", ...), or NULL. */
 const char *hs_wire_type_name(uint16_t type);
@@ -461,10 +470,6 @@ uint32_t hs_wire_put_item(uint8_t *dst, const struct hs_item *item);
 /* Walks the items of a checked mesh frame; *off starts as HS_MESH_HDR_LEN. False after the last. */
 bool hs_wire_item_next(const struct hs_view *v, uint32_t *off, struct hs_item *item);
 
-uint32_t hs_wire_relay_len(const struct hs_publish *p);
-uint32_t hs_wire_build_relay(uint8_t *dst, const struct hs_node_id *publisher, uint64_t number,
-                             const struct hs_publish *p);
-
 /* Condenses a PONG without gossip into a record and returns the record's length. The PONG has at
  * most HS_RECORD_EXT_MAX bytes of extensions. A replica's slots are kept only if it asks for votes.
  */
@@ -474,5 +479,55 @@ uint32_t hs_wire_record_pack(uint8_t dst[HS_RECORD_MAX], const uint8_t *pong,
  * HS_RECORD_EXT_MAX bytes, and gets no address. Returns the length of the PONG. */
 uint32_t hs_wire_record_unpack(uint8_t *pong, const struct hs_node_id *id, const uint8_t *record,
                                uint32_t len, struct hs_record *r);
+
+/* ---- the broadcast trees (docs/internals/mesh.md) ---- */
+
+#define HS_TREE_NUMBER_MAX ((uint64_t)1 << 62) /* positions and incarnations stay below */
+
+enum {
+    HS_OFF_RUN_INCARNATION = 24,
+    HS_RUN_HDR_LEN = 44,
+    HS_RUN_COST = 512, /* bytes that a run counts extra, which bounds the entries in a queue */
+    HS_OFF_TREE_RECEIVED = 16,
+    HS_OFF_TREE_FLAGS = 20,
+    HS_TREE_HDR_LEN = 21,
+    HS_TREE_RESET = 1, /* the flag of a tree frame */
+    HS_TREE_LOWS = 4,
+    HS_ANNOUNCEMENT_MAX = 65,
+};
+
+/* The flags of an announcement. */
+enum { HS_TREE_PARENT = 1, HS_TREE_RESEND = 2, HS_TREE_ORPHAN = 4 };
+
+struct hs_run {
+    uint64_t key, incarnation, first;
+    uint16_t messages_n;
+    bool is_marked;
+};
+
+struct hs_announcement {
+    uint64_t key, incarnation, next;
+    uint64_t lows[HS_TREE_LOWS]; /* only with HS_TREE_PARENT */
+    uint32_t held_n, age_ms;
+    uint8_t flags;
+};
+
+/* A body is a message as frames carry it: two lengths, the channel and the message. */
+uint32_t hs_wire_body_len(const struct hs_publish *p);
+/* Reads a body of a checked frame, and returns its length. */
+uint32_t hs_wire_read_body(const uint8_t *body, struct hs_publish *p);
+/* The offset and the number of the bodies that fill the rest of a checked PUBLISH, PUBLISHSHARD or
+ * run. The first skipped_n messages of a run are left out. */
+uint32_t hs_wire_bodies(const struct hs_view *v, uint32_t skipped_n, uint32_t *messages_n);
+
+void hs_wire_run(const struct hs_view *v, struct hs_run *run);
+uint32_t hs_wire_build_run(uint8_t *dst, const struct hs_run *run,
+                           const struct hs_publish *messages);
+
+/* Walks a checked tree frame; *off starts as HS_TREE_HDR_LEN. False after the last announcement. */
+bool hs_wire_announcement_next(const struct hs_view *v, uint32_t *off, struct hs_announcement *a);
+uint32_t hs_wire_put_announcement(uint8_t *dst, const struct hs_announcement *a);
+/* Completes a tree frame whose announcements follow HS_TREE_HDR_LEN bytes after dst. */
+void hs_wire_finish_tree(uint8_t *dst, uint32_t received, bool is_reset, uint32_t totlen);
 
 #endif

@@ -16,8 +16,9 @@ enum {
     FRAME_BYTES = 8 << 20,    /* per reactor: received, not yet read by the owner */
     FRAMES_MIN = 4,           /* but at least so many of the longest */
     SEND_PENDING = 1024,      /* entries of one link: minutes of heartbeats */
-    PUBSUB_PENDING = 8192,    /* and of pub/sub, each up to 16 messages of a client: a burst, */
+    PUBSUB_PENDING = 8192,    /* and of pub/sub, each up to 64 messages of a client: a burst, */
     PUBSUB_BYTES = 20 << 20,  /* in a third of the chunks */
+    REPAIR_MIB = 32,          /* eight times what all publishers may have under way */
     CLIENT_OUTBUF = 64 << 20, /* a CLUSTER SLOTS of 16384 ranges is below 4 MiB */
     CONNECTS = 256,
 };
@@ -249,6 +250,7 @@ static int build_owner(struct daemon *d)
                 .links_max = d->reactors_n * d->conns_max,
                 .connects_max = CONNECTS,
                 .mesh_nodes = hs_conf_may_relay(&d->conf) ? HS_MESH_NODES : 0,
+                .repair_mib = REPAIR_MIB,
             },
         .boot = d->boot,
         .net = d->net,

@@ -190,24 +190,15 @@ bool command_apply(struct hs_sim *s, struct words *w)
     return good;
 }
 
-/* "publish COUNT from SET" */
+/* "publish COUNT from SET", "flood COUNT from SET" */
 bool command_publish(struct hs_sim *s, const struct words *w, uint8_t *set)
 {
-    uint8_t body[MESSAGE_LEN];
-    const struct hs_publish message = {.channel = (const uint8_t *)"sim",
-                                       .channel_len = 3,
-                                       .message = body,
-                                       .message_len = sizeof(body)};
-    struct hs_cmd cmd = {.type = HS_CMD_PUBLISH, .publish = &message, .publish_n = 1};
     int64_t count;
 
     if (w->n < 4 || !words_number(w->w[1], &count) || !sets_read(s, w->w + 3, w->n - 3, set))
         return false;
-    for (uint32_t i = 0; i < s->n; i++) {
-        for (int64_t k = 0; set[i] != 0 && s->nodes[i].running && k < count; k++) {
-            pubsub_next(s, i, body);
-            world_command(s, i, &cmd);
-        }
-    }
+    for (uint32_t i = 0; i < s->n; i++)
+        for (int64_t k = 0; set[i] != 0 && s->nodes[i].running && k < count; k++)
+            pubsub_publish(s, i, strcmp(w->w[0], "flood") == 0);
     return true;
 }

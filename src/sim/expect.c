@@ -263,7 +263,7 @@ static bool about_all(struct asked *q, bool *known)
 
 static bool about_nodes(struct asked *q, bool *known)
 {
-    int64_t of;
+    int64_t of, max;
 
     *known = true;
     if (word_is(q, 0, "delivered") && set_from(q, 2))
@@ -272,6 +272,11 @@ static bool about_nodes(struct asked *q, bool *known)
         return tags_agree(q->s, q->why, q->why_n);
     if (word_is(q, 0, "tagged") && sets_read(q->s, q->w->w + 1, 1, q->set))
         return tags_known(q->s, q->set, q->w->w[2], q->w->w[3]);
+    if ((word_is(q, 0, "complete") || word_is(q, 0, "accounted")) && set_from(q, 2))
+        return pubsub_gapless(q->s, q->set, word_is(q, 0, "accounted"), q->why, q->why_n);
+    if (word_is(q, 0, "published") && set_from(q, 5) && words_number(q->w->w[1], &of) &&
+        words_number(q->w->w[3], &max))
+        return pubsub_published(q->s, q->set, of, max, q->why, q->why_n);
     if (word_is(q, 0, "links"))
         return has_few_links(q);
     if (word_is(q, 0, "suspected") && set_from(q, 1))

@@ -161,7 +161,7 @@ static void heal_all(struct hs_sim *s)
 /* May this statement break a link, and so lose a PUBLISH? */
 static bool is_fault(const char *verb)
 {
-    return !is(verb, "publish") && !is(verb, "command") && !is(verb, "try") &&
+    return !is(verb, "publish") && !is(verb, "flood") && !is(verb, "command") && !is(verb, "try") &&
            !is(verb, "reshard") && !is(verb, "starve");
 }
 
@@ -177,7 +177,7 @@ bool faults_apply(struct hs_sim *s, struct words *w)
     s->had_faults |=
         (is_fault(verb) && !is(verb, "heal") && !is(verb, "fix") && !is(verb, "clock")) ||
         is(w->w[2], "failover");
-    if (is(verb, "publish")) {
+    if (is(verb, "publish") || is(verb, "flood")) {
         known = command_publish(s, w, set);
     } else if (is(verb, "starve")) {
         known = cpu_starve(s, w, set);

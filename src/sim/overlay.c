@@ -82,7 +82,7 @@ void overlay_sent(struct hs_sim *s, uint32_t i, const struct hs_view *v, uint32_
     uint32_t off = HS_MESH_HDR_LEN;
     struct hs_item item;
 
-    if (v->type != HS_MSG_MESH && v->type != HS_MSG_RELAY)
+    if (!hs_wire_is_overlay(v->type))
         return;
     if (to != HS_NIL && s->nodes[to].software != SOFTWARE_AUTO)
         violation(s, i, "sends a mesh frame to node %u, which cannot read it", to);

@@ -1,31 +1,60 @@
 /* pubsub.c - the checker of PUBLISH deliveries.
  *
  * A message carries its publisher's index and a sequence number. A process must never deliver a
- * message twice or after a later message of the same publisher. A fault may lose messages, so
- * `expect delivered` asks only for those that were published after the last fault.
+ * message twice or after a later message of the same publisher. `expect delivered` asks only for
+ * the messages after the last fault, which is all that a full mesh promises. `expect complete` asks
+ * for all messages of a living publisher.
  */
 #include "sim_int.h"
 
-/* Writes the next message of node i. */
-void pubsub_next(struct hs_sim *s, uint32_t i, uint8_t body[MESSAGE_LEN])
+enum {
+    SMALL_LEN = 8,
+    LARGE_LEN = 16 * 1024,
+    AGE_US = 1000000, /* a younger message may still be on its way */
+};
+
+/* The running nodes are owed every message of a publisher's new process. */
+static void begin_process(struct hs_sim *s, uint32_t from)
 {
-    struct publisher *p = &s->nodes[i].publisher;
+    struct publisher *p = &s->nodes[from].publisher;
 
     if (p->receipts == NULL)
         p->receipts = hs_alloc(s->n * sizeof(*p->receipts));
     HS_ASSERT(p->receipts != NULL);
-    hs_put32(body, i);
-    hs_put32(body + 4, ++p->last);
+    p->life = s->nodes[from].life;
+    p->first = p->last + 1;
+    for (uint32_t i = 0; i < s->n; i++)
+        p->receipts[i].due = s->nodes[i].running ? p->first : 0;
 }
 
-/* Node i hands the message in `v` to its subscribers. */
-void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_view *v)
+void pubsub_publish(struct hs_sim *s, uint32_t i, bool is_large)
 {
-    struct hs_publish message;
+    struct publisher *p = &s->nodes[i].publisher;
+    uint8_t body[LARGE_LEN] = {0};
+    const struct hs_publish message = {.channel = (const uint8_t *)"sim",
+                                       .channel_len = 3,
+                                       .message = body,
+                                       .message_len = is_large ? LARGE_LEN : SMALL_LEN};
 
-    hs_wire_publish(v, &message);
-    HS_ASSERT(message.message_len == MESSAGE_LEN);
-    uint32_t from = hs_get32(message.message), number = hs_get32(message.message + 4);
+    if (is_large && !hs_core_may_publish(s->nodes[i].core))
+        return;
+    if (p->receipts == NULL || p->life != s->nodes[i].life)
+        begin_process(s, i);
+    if (s->now - p->aging_at >= AGE_US) {
+        p->aged = p->aging;
+        p->aging = p->last;
+        p->aging_at = s->now;
+    }
+    hs_put32(body, i);
+    hs_put32(body + 4, ++p->last);
+    world_command(s, i,
+                  &(struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = &message, .publish_n = 1});
+}
+
+static void delivered(struct hs_sim *s, uint32_t i, const struct hs_publish *message)
+{
+    HS_ASSERT(message->message_len >= SMALL_LEN);
+    uint32_t from = hs_get32(message->message), number = hs_get32(message->message + 4);
     HS_ASSERT(from < s->n);
     const struct publisher *p = &s->nodes[from].publisher;
     struct receipt *r = &p->receipts[i];
@@ -36,14 +65,32 @@ void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_view *v)
         violation(s, i, "delivers message %u of node %u after message %u", number, from, last);
     r->last = number;
     r->owed_n += number > p->owed_after;
+    if (number < p->first)
+        return;
+    r->missed_n += r->due != 0 && number > r->due ? number - r->due : 0;
+    r->due = number + 1;
+}
+
+/* Node i hands the messages in `v` to its subscribers, except the first skipped_n. */
+void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_view *v, uint32_t skipped_n)
+{
+    struct hs_publish message;
+    uint32_t n, off = hs_wire_bodies(v, skipped_n, &n);
+
+    for (; n > 0; n--) {
+        off += hs_wire_read_body(v->frame + off, &message);
+        delivered(s, i, &message);
+    }
 }
 
 /* A new process has new subscribers. */
 void pubsub_started(struct hs_sim *s, uint32_t i)
 {
-    for (uint32_t from = 0; from < s->n; from++)
-        if (s->nodes[from].publisher.receipts != NULL)
-            s->nodes[from].publisher.receipts[i].last = 0;
+    for (uint32_t from = 0; from < s->n; from++) {
+        struct receipt *receipts = s->nodes[from].publisher.receipts;
+        if (receipts != NULL)
+            receipts[i] = (struct receipt){.owed_n = receipts[i].owed_n};
+    }
 }
 
 /* The messages that were published until now may be lost. */
@@ -78,4 +125,67 @@ bool pubsub_complete(const struct hs_sim *s, const uint8_t *receivers, char *why
     if (!any)
         snprintf(why, n, "nothing was published after the last fault");
     return any;
+}
+
+static uint64_t losses_counted(const struct hs_sim *s, uint32_t i)
+{
+    const uint64_t *values;
+    uint32_t k = 0, n = hs_core_counters(s->nodes[i].core, &values);
+
+    while (k < n && strcmp(hs_core_counter_name(k), "mesh_relays_dropped") != 0)
+        k++;
+    HS_ASSERT(k < n);
+    return values[k];
+}
+
+static bool is_gapless(const struct hs_sim *s, uint32_t i, bool may_count, char *why, size_t n)
+{
+    uint64_t missed_n = 0;
+
+    for (uint32_t from = 0; from < s->n; from++) {
+        const struct publisher *p = &s->nodes[from].publisher;
+        if (p->receipts == NULL || from == i)
+            continue;
+        const struct receipt *r = &p->receipts[i];
+        uint32_t aged = s->now - p->aging_at >= 2 * (int64_t)AGE_US ? p->last : p->aged;
+        missed_n += r->missed_n;
+        if (s->nodes[from].running && p->life == s->nodes[from].life && r->due != 0 &&
+            r->due <= aged) {
+            snprintf(why, n, "node %u still lacks message %u of node %u", i, r->due, from);
+            return false;
+        }
+    }
+    snprintf(why, n, "node %u has missed %llu messages, and counted %llu", i,
+             (unsigned long long)missed_n, (unsigned long long)losses_counted(s, i));
+    return losses_counted(s, i) == missed_n && (may_count || missed_n == 0);
+}
+
+/* Has every running receiver delivered every message of the living publishers, from its own first
+ * message on? With may_count, a loss is allowed if the receiver has counted it exactly. */
+bool pubsub_gapless(const struct hs_sim *s, const uint8_t *receivers, bool may_count, char *why,
+                    size_t n)
+{
+    bool any = false;
+
+    for (uint32_t i = 0; i < s->n; i++) {
+        any = any || s->nodes[i].publisher.last > 0;
+        if (receivers[i] != 0 && s->nodes[i].running && !is_gapless(s, i, may_count, why, n))
+            return false;
+    }
+    snprintf(why, n, "nothing was published");
+    return any;
+}
+
+/* Has each of these nodes published between min and max messages? */
+bool pubsub_published(const struct hs_sim *s, const uint8_t *publishers, int64_t min, int64_t max,
+                      char *why, size_t n)
+{
+    for (uint32_t i = 0; i < s->n; i++) {
+        uint32_t last = s->nodes[i].publisher.last;
+        if (publishers[i] != 0 && (last < min || last > max)) {
+            snprintf(why, n, "node %u has published %u messages", i, last);
+            return false;
+        }
+    }
+    return true;
 }

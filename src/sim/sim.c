@@ -8,7 +8,8 @@ enum {
     SMALL = 64,
     /* Handshakes take places in the table beside the nodes they are with. */
     SPARE_NODES = 128,
-    PUBLISH_BYTES = 4096, /* what a step needs in addition to publish or relay a message */
+    PUBLISH_BYTES = 4096, /* what a step needs in addition to publish a message */
+    REPAIR_MIB = 8,       /* less than the daemon's, so that a scenario can exhaust it */
     RUN_MS = 60000,       /* without a story */
 };
 
@@ -46,6 +47,7 @@ static void choose(struct hs_sim *s, const struct hs_sim_opts *opts)
         (struct hs_core_opts){.nodes_max = s->n + s->n / 4 + SPARE_NODES, .connects_max = 256};
     s->core_opts.links_max = 4 * s->core_opts.nodes_max;
     s->core_opts.mesh_nodes = o->mesh_nodes != 0 ? o->mesh_nodes : HS_MESH_NODES;
+    s->core_opts.repair_mib = REPAIR_MIB;
     s->core_opts.frozen_min = o->frozen_min;
     s->conf = (struct hs_core_conf){.node_timeout_ms = o->node_timeout_ms,
                                     .digest_nodes = o->digest_nodes == 0 ? 32 : o->digest_nodes,

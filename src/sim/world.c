@@ -112,6 +112,14 @@ static void act_send(struct hs_sim *s, uint32_t i, const struct hs_action *a, st
     net_send(s, i, a->link, f);
 }
 
+static void act_relay(struct hs_sim *s, uint32_t i, const struct hs_action *a)
+{
+    struct frame *f = frame_take(s, a->len);
+
+    memcpy(f->bytes, hs_core_runs(s->nodes[i].core) + a->off, a->len);
+    act_send(s, i, a, f);
+}
+
 static void act_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
     trace_note(s, i, a);
@@ -166,7 +174,10 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
             act_note(s, i, a);
             break;
         case HS_ACT_DELIVER:
-            pubsub_delivered(s, i, ev->msg);
+            pubsub_delivered(s, i, ev->msg, (uint32_t)a->number);
+            break;
+        case HS_ACT_RELAY:
+            act_relay(s, i, a);
             break;
         }
     }

@@ -20,7 +20,7 @@ NODES = 66  # the sparse mesh starts at 64, and a test removes one
 MASTERS = 6
 LINKS_MAX = 24
 QUIET = {"loglevel": "notice"}
-OWN = {"reactors": 1}
+OWN = {"reactors": 1, "enable-debug-command": "local"}
 
 
 def pairs(reply):
@@ -106,6 +106,28 @@ class Alone(Sparse):
 
     def test_publish_reaches_every_node_once_and_in_order(self):
         self.assert_publish_reaches_all_once([self.c.h[1], self.c.h[-1]])
+
+    def test_publish_loses_nothing_while_relays_stall_and_lose_their_links(self):
+        publisher, count = self.c.h[2], 300
+        peers = [n for n in self.c.h if n.id in linked(publisher)]
+        clients = [resp.Client(n.port) for n in self.c.nodes]
+        for client in clients:
+            self.addCleanup(client.close)
+            client.call("SUBSCRIBE", "faults")
+        self.addCleanup(peers[0].resume)
+        for i in range(count):
+            if i == count // 3:
+                peers[0].pause()
+            if i == count // 2:
+                for peer in peers[1:]:
+                    publisher.call("DEBUG", "CLUSTERLINK", "KILL", "all", peer.id)
+            publisher.call("PUBLISH", "faults", i)
+        stalled = clients.pop(self.c.nodes.index(peers[0]))
+        for client in clients:
+            self.assertEqual([int(client.read()[2]) for _ in range(count)], [*range(count)])
+        peers[0].resume()
+        self.assertEqual([int(stalled.read()[2]) for _ in range(count)], [*range(count)])
+        self.c.wait_equal(60, "the stall")
 
     def test_manual_failover(self):
         master, replica = self.shard()

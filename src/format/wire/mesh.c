@@ -196,20 +196,3 @@ void hs_wire_finish_mesh(uint8_t *dst, const struct hs_mesh_hdr *h, uint32_t tot
     hs_put64(dst + HS_OFF_MESH_EPOCH, h->current_epoch);
     hs_put64(dst + HS_OFF_MESH_OFFSET, h->offset);
 }
-
-uint32_t hs_wire_relay_len(const struct hs_publish *p)
-{
-    return HS_RELAY_HDR_LEN + WIRE_PUBLISH_LENS + p->channel_len + p->message_len;
-}
-
-uint32_t hs_wire_build_relay(uint8_t *dst, const struct hs_node_id *publisher, uint64_t number,
-                             const struct hs_publish *p)
-{
-    uint32_t totlen = hs_wire_relay_len(p);
-
-    wire_put_light(dst, HS_MSG_RELAY, totlen);
-    memcpy(dst + HS_OFF_RELAY_ID, publisher->hex, HS_ID_LEN);
-    hs_put64(dst + HS_OFF_RELAY_NUMBER, number);
-    wire_put_publish_body(dst + HS_RELAY_HDR_LEN, p);
-    return totlen;
-}

@@ -175,10 +175,7 @@ void hs_wire_publish(const struct hs_view *v, struct hs_publish *out)
     *out = (struct hs_publish){0};
     if (!wire_is_publish(v->type) && !is_relay)
         return;
-    out->channel_len = hs_get32(p);
-    out->message_len = hs_get32(p + 4);
-    out->channel = p + WIRE_PUBLISH_LENS;
-    out->message = out->channel + out->channel_len;
+    hs_wire_read_body(p, out);
 }
 
 bool wire_id_is_zero(const uint8_t *id)

@@ -206,13 +206,14 @@ static bool is_mesh(const struct hs_view *v, uint16_t type)
 
 static void put_type(struct text *t, const struct hs_view *v)
 {
+    static const char *const overlay_names[] = {"mesh", "relay", "run", "tree"};
     const char *name = hs_wire_type_name(v->type);
 
     field(t, "type");
     if (name)
         put_str(t, name);
-    else if (is_mesh(v, HS_MSG_MESH) || is_mesh(v, HS_MSG_RELAY))
-        put_str(t, v->type == HS_MSG_MESH ? "mesh" : "relay");
+    else if (hs_wire_is_overlay(v->type) && (v->marks & HS_VIEW_LIGHT) != 0)
+        put_str(t, overlay_names[v->type - HS_MSG_MESH]);
     else
         put_num(t, v->type);
     if (v->marks & HS_VIEW_LIGHT)
@@ -282,6 +283,30 @@ static void put_mesh(struct text *t, const struct hs_view *v)
     field_num(t, "items", items);
 }
 
+static void put_run(struct text *t, const struct hs_view *v)
+{
+    struct hs_run run;
+
+    hs_wire_run(v, &run);
+    field_num(t, "stream", run.key);
+    field_num(t, "incarnation", run.incarnation);
+    field_num(t, "first", run.first);
+    field_num(t, "messages", run.messages_n);
+}
+
+static void put_tree(struct text *t, const struct hs_view *v)
+{
+    static const char *const names[] = {"reset"};
+    uint32_t off = HS_TREE_HDR_LEN, n = 0;
+    struct hs_announcement a;
+
+    while (hs_wire_announcement_next(v, &off, &a))
+        n++;
+    field_bits(t, "flags", v->frame[HS_OFF_TREE_FLAGS], names, 1);
+    field_num(t, "received", hs_get32(v->frame + HS_OFF_TREE_RECEIVED));
+    field_num(t, "announcements", n);
+}
+
 static void put_body(struct text *t, const struct hs_view *v)
 {
     const uint8_t *p = v->frame;
@@ -294,6 +319,10 @@ static void put_body(struct text *t, const struct hs_view *v)
         put_publish(t, v);
     } else if (is_mesh(v, HS_MSG_MESH)) {
         put_mesh(t, v);
+    } else if (is_mesh(v, HS_MSG_RUN)) {
+        put_run(t, v);
+    } else if (is_mesh(v, HS_MSG_TREE)) {
+        put_tree(t, v);
     } else if (v->type == HS_MSG_MODULE) {
         put_module(t, v);
     } else if (v->type == HS_MSG_FAIL) {

@@ -41,6 +41,9 @@ void wire_put_publish_body(uint8_t *body, const struct hs_publish *p);
 /* Are all items of this mesh frame well-formed? */
 bool wire_mesh_valid(const struct hs_view *v);
 
+bool wire_run_valid(const struct hs_view *v);
+bool wire_tree_valid(const struct hs_view *v);
+
 bool wire_record_valid(const uint8_t *record, uint32_t len);
 
 /* Where the publish body of this frame starts. */

@@ -1,7 +1,7 @@
 /* core_int.h - what the files of this module include. Nobody else may.
  *
  *     node.h      a node and a connection
- * mesh.h      the sparse mesh; mesh_calls.h has its functions
+ *     mesh.h      the sparse mesh; mesh_calls.h has its functions, tree_calls.h those of PUBLISH
  *     parts.h     what single parts keep: elections, votes, failure reports, the tick
  *     state.h     struct hs_core, which holds it all, and the bounds
  *     counters.h  what is counted
@@ -13,5 +13,6 @@
 #include "calls.h"
 #include "membership/membership.h"
 #include "mesh/mesh_calls.h"
+#include "tree/tree_calls.h"
 
 #endif

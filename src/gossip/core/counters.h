@@ -69,6 +69,12 @@
     X(mesh_outbids_refused) \
     X(tags_asked) \
     X(tags_refused) \
+    X(tree_frames_sent) \
+    X(tree_grafts) \
+    X(tree_repairs) \
+    X(tree_duplicates) \
+    X(tree_peers_full) \
+    X(tree_streams_evicted) \
     X(blacklist_full) \
     X(resumed) /* times we had not been running for a while */ \
     X(saves) \

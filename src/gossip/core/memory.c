@@ -68,6 +68,7 @@ enum part {
     TALLY_BITS,
     BALLOTS,
     VOTED,
+    TREE,
     PARTS
 };
 
@@ -94,6 +95,8 @@ static size_t mesh_part_size(const struct hs_core_opts *o, enum part part)
         return BALLOTS_MAX * sizeof(struct ballot);
     case VOTED:
         return VOTED_MAX * sizeof(uint64_t);
+    case TREE:
+        return core_tree_size(o);
     default:
         return 0;
     }
@@ -211,6 +214,7 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->mesh.tally_bits = at[TALLY_BITS];
     c->mesh.ballots = (struct ballot *)(void *)at[BALLOTS];
     c->mesh.voted = (uint64_t *)(void *)at[VOTED];
+    c->mesh.tree = o->mesh_nodes == 0 ? NULL : core_tree_init(at[TREE], o);
 }
 
 /* Actions a step can add: to every node at most two messages, every connection

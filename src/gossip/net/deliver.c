@@ -6,7 +6,7 @@
  *
  * One message may be for thousands of clients. So messages wait in a queue of their own, of
  * which each turn delivers a slice (bulk.c).
- * Bound: out_slots messages; one more is dropped, counted.
+ * Bound: out_slots entries; one more is dropped, counted.
  */
 #include "net_int.h"
 
@@ -15,7 +15,7 @@
 void deliver_later(struct hs_reactor *r, const struct hs_out *out)
 {
     if (r->deliveries_n == r->out_slots) {
-        count_add(r->counts, COUNT_pubsub_dropped, 1);
+        count_add(r->counts, COUNT_pubsub_dropped, out->messages);
         atomic_fetch_add_explicit(&r->flow.taken, out->len, memory_order_relaxed);
         push_delivered(r, out, 0);
         return;
@@ -23,17 +23,23 @@ void deliver_later(struct hs_reactor *r, const struct hs_out *out)
     r->deliveries[(r->deliveries_at + r->deliveries_n++) % r->out_slots] = *out;
 }
 
-static void deliver(struct hs_reactor *r, const struct hs_out *out)
+/* Delivers the first message of the oldest entry, and returns the message's length. */
+static uint32_t deliver_next(struct hs_reactor *r)
 {
-    const uint8_t *p = out->chunk->bytes + out->off;
-    struct hs_publish msg = {.channel_len = hs_get32(p), .message_len = hs_get32(p + 4)};
-    uint32_t n = 0;
+    struct hs_out *out = &r->deliveries[r->deliveries_at];
+    struct hs_publish msg;
+    uint32_t len = hs_wire_read_body(out->chunk->bytes + out->off, &msg), n = 0;
 
-    msg.channel = p + 8;
-    msg.message = msg.channel + msg.channel_len;
     if (r->net->ops.deliver != NULL)
         n = r->net->ops.deliver(r->net->ops.ctx, r->ix, &msg, out->dial != 0);
-    push_delivered(r, out, n);
+    out->off += len;
+    out->len -= len;
+    if (out->len == 0) {
+        push_delivered(r, out, n);
+        r->deliveries_at = (r->deliveries_at + 1) % r->out_slots;
+        r->deliveries_n--;
+    }
+    return len;
 }
 
 void deliver_some(struct hs_reactor *r, int64_t ns)
@@ -42,13 +48,8 @@ void deliver_some(struct hs_reactor *r, int64_t ns)
 
     if (r->deliveries_n == 0)
         return;
-    for (int64_t until_ns = hs_clock_ns() + ns; r->deliveries_n > 0 && hs_clock_ns() < until_ns;) {
-        struct hs_out out = r->deliveries[r->deliveries_at];
-        r->deliveries_at = (r->deliveries_at + 1) % r->out_slots;
-        r->deliveries_n--;
-        taken += out.len;
-        deliver(r, &out);
-    }
+    for (int64_t until_ns = hs_clock_ns() + ns; r->deliveries_n > 0 && hs_clock_ns() < until_ns;)
+        taken += deliver_next(r);
     if (r->deliveries_n == 0)
         r->deliveries_at = 0; /* memory that was used before */
     atomic_fetch_add_explicit(&r->flow.taken, taken, memory_order_relaxed);

@@ -21,7 +21,7 @@ static bool has_work(struct hs_owner *o)
 /* Nobody announces room in `out`, and a starved owner is to look often. */
 static bool waits_for_room(const struct hs_owner *o)
 {
-    bool waits = o->starved || o->publishes != NULL;
+    bool waits = o->starved || (o->publishes != NULL && !owner_publishes_await_cluster(o));
     for (uint32_t r = 0; r < o->ports_n; r++)
         waits = waits || owner_port_is_blocked(&o->ports[r]);
     return waits;

@@ -51,14 +51,6 @@ void owner_give_back_frame(struct owner_port *p, struct hs_frame *frame)
     p->gave_back = true;
 }
 
-/* The core forwards a relayed PUBLISH if its step has room for a copy, and else counts a loss. */
-static struct hs_chunk *chunk_for_relay(struct hs_owner *o, const struct hs_view *v)
-{
-    if (v->type != HS_MSG_RELAY)
-        return NULL;
-    return owner_chunks_take_for_publish(&o->chunks, hs_core_bytes_need(o->core) + v->len);
-}
-
 static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs_in *in)
 {
     struct hs_event ev = {
@@ -67,13 +59,7 @@ static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs
         .msg = &in->view,
         .parsed = &in->parsed,
     };
-    struct hs_chunk *chunk = chunk_for_relay(o, &in->view);
-    if (chunk != NULL) {
-        owner_step_into(o, chunk, &ev);
-        owner_chunks_unused(&o->chunks, chunk);
-    } else {
-        owner_step(o, &ev);
-    }
+    owner_step(o, &ev);
     if (o->deliver)
         owner_deliver_frame(o, &in->view);
     owner_give_back_frame(p, in->frame);

@@ -27,7 +27,7 @@ enum {
     OWNER_REFRESH_MS = 1000,       /* between two views, if only times move */
     OWNER_SMALL_NODES = 64,        /* above, saves are deferred and views are made on demand */
     OWNER_QUEUE_MAX = 4096,        /* entries that wait for room in one reactor's ring */
-    OWNER_PUBLISH_MAX = 16,        /* messages of one client in a step */
+    OWNER_PUBLISH_MAX = 64,        /* messages of one client in a step */
     OWNER_PUBSUB_N = 4096,         /* entries in one reactor's ring: publishes wait */
     OWNER_PUBSUB_BYTES = 8 << 20,  /* of pub/sub in it, the same: some ms of sending */
     OWNER_NOTE_BURST = 32,         /* log lines of one kind at once */
@@ -171,6 +171,8 @@ struct hs_owner {
     struct hs_request *rewrites, **rewrites_end;   /* the first is with the store */
     uint64_t rewrites_n;                           /* answered */
     bool deliver, deliver_sharded;                 /* the frame of this step is for our clients */
+    uint32_t deliver_skipped_n;                    /* but for its first messages */
+    uint32_t relays_n;                             /* HS_ACT_RELAY of this step, not sent yet */
     void (*shutdown)(void *ctx);
     void *shutdown_ctx;
 
@@ -214,7 +216,7 @@ struct hs_owner {
 /* One event through the core. A turn of the loop takes an event only when it is
  * certain that a chunk has room for its step. */
 void owner_step(struct hs_owner *o, const struct hs_event *ev);
-/* The same with a chunk that the caller took. */
+/* The same with a chunk that the caller took. The caller then calls owner_relay(). */
 void owner_step_into(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_event *ev);
 /* True if one step can be taken. */
 bool owner_may_step(struct hs_owner *o);
@@ -247,6 +249,8 @@ void owner_wind_down(struct hs_owner *o);
 
 /* dispatch.c: actions of the step that was just encoded into chunk. */
 void owner_dispatch(struct hs_owner *o, struct hs_chunk *chunk);
+/* Sends the runs of that step, once its bytes are accounted for. */
+void owner_relay(struct hs_owner *o);
 /* A connection that was just accepted goes to the reactor that shall hold it. */
 void owner_adopt(struct hs_owner *o, const struct hs_in *in);
 
@@ -270,11 +274,13 @@ void owner_publish(struct hs_owner *o, struct hs_request *req);
 void owner_publishes_resume(struct hs_owner *o);
 /* Some waited for a reactor that has taken enough meanwhile. */
 bool owner_publishes_ready(const struct hs_owner *o);
+/* The first of them waits for other nodes, which only a step can change. */
+bool owner_publishes_await_cluster(const struct hs_owner *o);
 /* Gives up those that still wait: the owner stops. */
 void owner_publishes_abandon(struct hs_owner *o);
 /* A reactor has handed a client's message to n of its clients. */
 void owner_delivered(struct hs_owner *o, struct hs_receivers *to, uint32_t n);
-/* A frame of PUBLISH from a peer, for our clients. */
+/* A PUBLISH or a run from a peer, for our clients. */
 void owner_deliver_frame(struct hs_owner *o, const struct hs_view *v);
 /* Subscribers may have to go where their slots went. */
 void owner_tell_changed(struct hs_owner *o);

@@ -11,9 +11,10 @@
  *
  * Bounds: what a client publishes waits in its request, and the client with it,
  * while half of the chunks are out or a reactor has not taken what it was given
- * (OWNER_PUBSUB_N, OWNER_PUBSUB_BYTES). So publishers are slowed to what links and
- * reactors take, and the cluster's own messages never wait in a reactor's ring for
- * more than that. A message of a peer has nowhere to wait and is lost, counted.
+ * (OWNER_PUBSUB_N, OWNER_PUBSUB_BYTES), or the core says that the cluster is behind. So
+ * publishers are slowed to what links and reactors take, and the cluster's own messages never wait
+ * in a reactor's ring for more than that. A message of a peer has nowhere to wait and is lost,
+ * counted.
  */
 #include "owner_int.h"
 
@@ -21,11 +22,6 @@
 
 /* The body of a PUBLISH frame: two lengths, channel, message. */
 enum { LENGTHS = 8 };
-
-static uint32_t body_len(const struct hs_publish *p)
-{
-    return LENGTHS + p->channel_len + p->message_len;
-}
 
 static void put_body(uint8_t *dst, const struct hs_publish *p)
 {
@@ -43,24 +39,25 @@ static bool anybody_listens(const struct hs_owner *o)
     return false;
 }
 
-/* To all reactors with subscribers; to is NULL for a message of a peer. */
-static void deliver(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_publish *p,
+/* The bodies of n messages at the chunk's end go to all reactors with subscribers. `to` is for one
+ * message of a client, and NULL for those of a peer. */
+static void deliver(struct hs_owner *o, struct hs_chunk *chunk, uint32_t len, uint32_t n,
                     bool sharded, struct hs_receivers *to)
 {
-    put_body(chunk->bytes + chunk->used, p);
     struct hs_out out = {
         .kind = HS_OUT_DELIVER,
         .chunk = chunk,
         .off = chunk->used,
-        .len = body_len(p),
+        .len = len,
         .tag = to,
         .dial = sharded,
+        .messages = (uint16_t)n,
     };
     for (uint32_t r = 0; r < o->ports_n; r++) {
         if (!hs_net_has_subscribers(o->net, r))
             continue;
         if (!owner_port_push(&o->ports[r], &out)) {
-            o->counters[HS_OWNER_PUBLISHES_LOST]++;
+            o->counters[HS_OWNER_PUBLISHES_LOST] += n;
             continue;
         }
         chunk->refs++;
@@ -69,7 +66,7 @@ static void deliver(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_
             o->deliveries_n++;
         }
     }
-    owner_chunks_filled(chunk, body_len(p));
+    owner_chunks_filled(chunk, len);
 }
 
 static void answer_if_done(struct hs_owner *o, struct hs_request *req)
@@ -92,7 +89,7 @@ void owner_delivered(struct hs_owner *o, struct hs_receivers *to, uint32_t n)
 /* Of a chunk, where what is filled in next may begin a little later. */
 static uint32_t need_of(const struct hs_publish *p)
 {
-    return hs_core_publish_need(p) + body_len(p) + OWNER_CHUNK_ALIGN;
+    return hs_core_publish_need(p) + hs_wire_body_len(p) + OWNER_CHUNK_ALIGN;
 }
 
 /* How many of its messages go with the next step: what a chunk can take, and what
@@ -127,13 +124,18 @@ static bool reactors_take(const struct hs_owner *o)
     return all && behind <= links / 2;
 }
 
+static bool awaits_cluster(const struct hs_owner *o, const struct hs_request *req)
+{
+    return !req->cmd.sharded && !hs_core_may_publish(o->core);
+}
+
 /* A part of what is left of a request; false if it has to wait. */
 static bool publish_part(struct hs_owner *o, struct hs_request *req)
 {
     uint32_t need, left = req->cmd.publish_n, n = part_of(o, req, &need);
     uint32_t step = hs_core_bytes_need(o->core) + need;
     o->publishes_starved = false;
-    if (!reactors_take(o))
+    if (awaits_cluster(o, req) || !reactors_take(o))
         return false;
     struct hs_chunk *chunk = owner_chunks_take_for_publish(&o->chunks, step);
     o->publishes_starved = chunk == NULL;
@@ -145,9 +147,13 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
     req->cmd.publish_n = n;
     owner_step_into(o, chunk, &ev);
     o->publish_sends = o->acts.n;
-    for (uint32_t i = 0; i < n && anybody_listens(o); i++)
-        deliver(o, chunk, &req->cmd.publish[i], req->cmd.sharded, &req->receivers[i]);
+    for (uint32_t i = 0; i < n && anybody_listens(o); i++) {
+        const struct hs_publish *p = &req->cmd.publish[i];
+        put_body(chunk->bytes + chunk->used, p);
+        deliver(o, chunk, hs_wire_body_len(p), 1, req->cmd.sharded, &req->receivers[i]);
+    }
     owner_chunks_unused(&o->chunks, chunk);
+    owner_relay(o);
     req->cmd.publish += n;
     req->receivers += n;
     req->cmd.publish_n = left - n;
@@ -174,9 +180,15 @@ void owner_publish(struct hs_owner *o, struct hs_request *req)
     o->publishes_end = &req->next;
 }
 
+bool owner_publishes_await_cluster(const struct hs_owner *o)
+{
+    return o->publishes != NULL && awaits_cluster(o, o->publishes);
+}
+
 bool owner_publishes_ready(const struct hs_owner *o)
 {
-    return o->publishes != NULL && !o->publishes_starved && reactors_take(o);
+    return o->publishes != NULL && !o->publishes_starved && !awaits_cluster(o, o->publishes) &&
+           reactors_take(o);
 }
 
 void owner_publishes_resume(struct hs_owner *o)
@@ -205,17 +217,17 @@ void owner_publishes_abandon(struct hs_owner *o)
 
 void owner_deliver_frame(struct hs_owner *o, const struct hs_view *v)
 {
-    struct hs_publish p;
-    hs_wire_publish(v, &p);
     o->deliver = false;
     if (!anybody_listens(o))
         return;
-    struct hs_chunk *chunk = owner_chunks_take_for_publish(&o->chunks, body_len(&p));
+    uint32_t n, off = hs_wire_bodies(v, o->deliver_skipped_n, &n), len = v->len - off;
+    struct hs_chunk *chunk = owner_chunks_take_for_publish(&o->chunks, len);
     if (chunk == NULL) {
-        o->counters[HS_OWNER_PUBLISHES_LOST]++;
+        o->counters[HS_OWNER_PUBLISHES_LOST] += n;
         return;
     }
-    deliver(o, chunk, &p, o->deliver_sharded, NULL);
+    memcpy(chunk->bytes + chunk->used, v->frame + off, len);
+    deliver(o, chunk, len, n, o->deliver_sharded, NULL);
     owner_chunks_unused(&o->chunks, chunk);
 }
 

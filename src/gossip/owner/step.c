@@ -15,6 +15,7 @@ void owner_step(struct hs_owner *o, const struct hs_event *ev)
     struct hs_chunk *chunk = take_chunk(o);
     HS_ASSERT(chunk != NULL);
     owner_step_into(o, chunk, ev);
+    owner_relay(o);
 }
 
 void owner_step_into(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_event *ev)

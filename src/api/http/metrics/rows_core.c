@@ -194,9 +194,21 @@ static const struct metrics_row rows[] = {
     COUNTER_OF(CORE, "hearsay_core_mesh_votes_dropped_total", "", "", "mesh_votes_dropped", 0,
                "Relayed votes dropped for lack of room or of a path to the candidate."),
     COUNTER_OF(CORE, "hearsay_core_mesh_relays_dropped_total", "", "", "mesh_relays_dropped", 0,
-               "Published messages not forwarded for lack of buffer space."),
+               "Published messages that this node lost because no neighbour still held them."),
     COUNTER_OF(CORE, "hearsay_core_mesh_outbids_refused_total", "", "", "mesh_outbids_refused", 0,
                "Times that this node could not raise its epoch to keep an imported slot."),
+    COUNTER_OF(CORE, "hearsay_core_tree_frames_sent_total", "", "", "tree_frames_sent", 0,
+               "Frames with announcements or acknowledgements of the broadcast trees."),
+    COUNTER_OF(CORE, "hearsay_core_tree_grafts_total", "", "", "tree_grafts", 0,
+               "Times that this node asked a neighbour to be its parent in a broadcast tree."),
+    COUNTER_OF(CORE, "hearsay_core_tree_repairs_total", "", "", "tree_repairs", 0,
+               "Times that an announced message was overdue and had to be requested again."),
+    COUNTER_OF(CORE, "hearsay_core_tree_duplicates_total", "", "", "tree_duplicates", 0,
+               "Relayed messages that arrived a second time and were discarded."),
+    COUNTER_OF(CORE, "hearsay_core_tree_peers_full_total", "", "", "tree_peers_full", 0,
+               "Neighbours that had to wait because 16 others took part in the broadcast trees."),
+    COUNTER_OF(CORE, "hearsay_core_tree_streams_evicted_total", "", "", "tree_streams_evicted", 0,
+               "Idle publishers that were forgotten because the table of streams was full."),
 };
 
 const struct metrics_rows metrics_rows_core = ROWS(rows);

@@ -24,6 +24,7 @@ void core_mesh_start(struct hs_core *c, bool presumes_overlay)
             core_entry_set_overlay(c, ix, true);
     }
     core_record_write(c);
+    core_tree_start(c);
 }
 
 /* After CLUSTER RESET has removed all other members. */
@@ -31,6 +32,8 @@ void core_mesh_stop(struct hs_core *c)
 {
     struct mesh *m = &c->mesh;
 
+    if (m->tree != NULL)
+        core_tree_stop(c);
     if (!m->is_sparse)
         return;
     m->heard_version = m->entries[SELF].version;
@@ -89,6 +92,8 @@ int64_t core_mesh_tick_at(const struct hs_core *c)
     if (!m->is_sparse)
         return NEVER;
     int64_t at = sooner(sooner(m->beat_at, review_at(c)), own_at(c));
+
+    at = sooner(at, core_tree_tick_at(c));
     return later(sooner(at, core_mesh_flush_at(c)), c->now.mono.ms);
 }
 
@@ -102,6 +107,7 @@ void core_mesh_step_end(struct hs_core *c)
     core_hdr_refresh(c);
     if (core_election_asks(c) != c->mesh.own_ask)
         c->mesh.is_own_due = true;
+    core_tree_step_end(c);
 }
 
 static void beat(struct hs_core *c)
@@ -132,6 +138,7 @@ void core_mesh_tick(struct hs_core *c)
         core_record_write(c);
     if (now >= core_mesh_flush_at(c))
         core_mesh_flush(c);
+    core_tree_tick(c);
 }
 
 /* ---- invariants ---- */
@@ -160,4 +167,6 @@ void core_mesh_check(const struct hs_core *c)
     }
     HS_ASSERT(hash == m->hash);
     HS_ASSERT(overlay_n == m->overlay_n);
+    if (m->tree != NULL)
+        core_tree_check(c);
 }

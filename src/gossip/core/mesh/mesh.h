@@ -70,7 +70,6 @@ struct tally {
 
 struct neighbour {
     struct hs_link link;
-    int64_t opened_at;  /* mono ms */
     int64_t differs_at; /* mono ms since when it has other members than we have; 0 if not */
     uint64_t members;   /* their hash, in its last frame */
     uint32_t owed_n;    /* members with a bit set */
@@ -141,7 +140,8 @@ struct mesh {
     struct ballot *ballots;
     uint64_t *voted; /* a ring of VOTED_MAX epochs */
     uint32_t *buckets;
-    uint8_t *own; /* our record */
+    uint8_t *own;      /* our record */
+    struct tree *tree; /* tree/tree.h */
 };
 
 #endif

@@ -186,10 +186,4 @@ uint32_t core_ballots_put(struct hs_core *c, const struct neighbour *n, uint8_t 
                           uint32_t room);
 void core_ballots_sweep(struct hs_core *c, uint16_t removed);
 
-/* mesh_publish.c */
-void core_mesh_publish(struct hs_core *c, const struct hs_cmd *cmd);
-void core_mesh_number(const struct hs_core *c, uint8_t *frames, uint32_t n);
-bool core_mesh_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_view *v);
-void core_recv_relay(struct hs_core *c, uint16_t sender, const struct hs_view *v);
-
 #endif

@@ -183,7 +183,7 @@ static void set_wants(struct hs_core *c, uint16_t ix, uint32_t wants)
     core_reschedule(c, ix);
 }
 
-/* A neighbour link outlives its purpose, so that news and PUBLISH always have a path (rule 30). */
+/* A neighbour link outlives its purpose, so that news and PUBLISH always have a path. */
 static void close_unwanted(struct hs_core *c, uint16_t ix, bool has_successor, struct review *r)
 {
     const struct cold *n = &c->cold[ix];

@@ -96,6 +96,7 @@ static struct neighbour *take_place(struct hs_core *c, uint16_t ix)
 static void free_place(struct hs_core *c, struct neighbour *n)
 {
     struct mesh *m = &c->mesh;
+    uint16_t node = n->node;
 
     if (n->owed_n > 0)
         memset(core_owed_of(c, n), 0, c->nodes_hi / OWED_PER_BYTE + 1U);
@@ -103,6 +104,7 @@ static void free_place(struct hs_core *c, struct neighbour *n)
     *n = (struct neighbour){.node = SELF};
     while (m->neighbours_hi > 0 && m->neighbours[m->neighbours_hi - 1].node == SELF)
         m->neighbours_hi--;
+    core_tree_unlink(c, node);
 }
 
 static void use_link(struct hs_core *c, struct neighbour *n, struct hs_link l)
@@ -111,7 +113,6 @@ static void use_link(struct hs_core *c, struct neighbour *n, struct hs_link l)
 
     n->link = l;
     n->members = 0; /* its next frame makes us send all tallies */
-    n->opened_at = c->now.mono.ms;
     /* While routine news floods in, most differences are already on their way. */
     bool is_busy = m->routine.pause_ms >= BUSY_PAUSE_MS &&
                    c->now.mono.ms < m->routine.at + m->routine.pause_ms;
@@ -119,6 +120,7 @@ static void use_link(struct hs_core *c, struct neighbour *n, struct hs_link l)
     n->owes_summary = !is_busy || m->neighbours_hi == 1 || !core_mesh_is_alive(c, n->node);
     core_owe(c, n, SELF, OWES_RECORD);
     core_hurry(c, n);
+    core_tree_link(c, n);
 }
 
 /* The peer wants this link to join neighbours. Of two such links, the first one carries our news.

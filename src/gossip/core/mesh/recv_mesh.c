@@ -6,8 +6,7 @@
 
 enum { FUTILE_SUMMARY_BEATS = 4 }; /* the pause while news flows, or a difference stays */
 
-/* Beyond this, a version could wrap or overflow the numbers of PUBLISH. It is 270 years of clock.
- */
+/* Beyond this, a version could wrap. It is 270 years of clock. */
 #define VERSION_MAX ((uint64_t)1 << 44)
 
 struct source {

@@ -105,6 +105,7 @@ static void recv_overlay(struct hs_core *c, struct hs_link l, uint16_t ix, const
     if (ix == NIL16 || link->node != ix || has_flag(c, ix, HS_NODE_HANDSHAKE) ||
         !core_mesh_is_enabled(c)) {
         COUNT(c, unknown_sender);
+        core_tree_ignored(c, v);
         if (v->type == HS_MSG_MESH && !link->outbound)
             link->was_greeted = (hs_get64(v->frame + HS_OFF_MESH_FLAGS) & HS_MESH_NEIGHBOUR) != 0;
         return;
@@ -113,8 +114,12 @@ static void recv_overlay(struct hs_core *c, struct hs_link l, uint16_t ix, const
     c->cold[ix].data_received[link->outbound] = c->now.mono.ms;
     if (v->type == HS_MSG_MESH)
         core_recv_mesh(c, l, ix, v);
+    else if (v->type == HS_MSG_RUN)
+        core_recv_run(c, ix, v);
+    else if (v->type == HS_MSG_TREE)
+        core_recv_tree(c, ix, v);
     else
-        core_recv_relay(c, ix, v);
+        COUNT(c, unknown_type);
 }
 
 /* For statistics and DEBUG, a mesh frame counts as a PING if it asks for a reply, else as a PONG.
@@ -156,7 +161,7 @@ void core_recv(struct hs_core *c, struct hs_link l, const struct hs_view *v,
         return;
     }
     ix = sender_of(c, l, &m);
-    if ((v->marks & HS_VIEW_LIGHT) != 0 && (v->type == HS_MSG_MESH || v->type == HS_MSG_RELAY)) {
+    if ((v->marks & HS_VIEW_LIGHT) != 0 && hs_wire_is_overlay(v->type)) {
         recv_overlay(c, l, ix, v);
         return;
     }

@@ -4,7 +4,7 @@
 
 uint32_t hs_core_publish_need(const struct hs_publish *p)
 {
-    return hs_wire_publish_len(p, false) + hs_wire_publish_len(p, true) + HS_RELAY_HDR_LEN;
+    return hs_wire_publish_len(p, false) + hs_wire_publish_len(p, true);
 }
 
 /* Whom a message of ours is for. A shard is one by its shard id or, as peers
@@ -64,10 +64,10 @@ uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
 
     HS_ASSERT(core_bytes_left(c) >= need);
     bool may_ping = core_bytes_left(c) >= hs_core_bytes_need(c) + need;
-    bool is_relayed = !cmd->sharded && c->mesh.neighbours_hi > 0;
+    bool is_relayed = !cmd->sharded && (c->mesh.neighbours_hi > 0 || c->mesh.overlay_n > 0);
 
     if (is_relayed) {
-        core_mesh_publish(c, cmd);
+        core_tree_publish(c, cmd);
         n = c->mesh.overlay_n > c->mesh.down_n ? c->mesh.overlay_n - c->mesh.down_n : 0;
     }
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
@@ -77,13 +77,14 @@ uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
             core_ping(c, i, HS_MSG_PING);
             may_ping = false;
         }
-        /* The relayed copy takes the room of the light one. */
-        bool light = !is_relayed && has_flag(c, i, HS_NODE_LIGHT) && c->cold[i].light_ok;
+        /* A member that may become sparse needs the number, which only the full header has. */
+        bool is_numbered = is_relayed && c->links[c->cold[i].outbound.ix].reads_mesh;
+        bool light = !is_numbered && has_flag(c, i, HS_NODE_LIGHT) && c->cold[i].light_ok;
         if (len[light] == 0) {
             off[light] = c->out->bytes_n;
             len[light] = build_publishes(c, cmd, type, light);
-            if (is_relayed)
-                core_mesh_number(c, c->out->bytes + off[light], cmd->publish_n);
+            if (is_relayed && !light)
+                core_tree_number(c, c->out->bytes + off[light], cmd->publish_n);
         }
         core_send(c, c->cold[i].outbound, off[light], len[light], type)->number = cmd->publish_n;
         c->sent[type] += cmd->publish_n - 1;

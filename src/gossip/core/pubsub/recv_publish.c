@@ -2,10 +2,10 @@
  */
 #include "core_int.h"
 
-/* Never forwarded: the publisher's node sends it to everybody itself. */
+/* The publisher's node has sent this copy to us directly. */
 void core_recv_publish(struct hs_core *c, uint16_t sender, const struct message *m)
 {
-    if (core_mesh_is_duplicate(c, sender, m->view))
+    if (core_tree_is_duplicate(c, sender, m->view))
         return;
     struct hs_action *a = core_act(c, HS_ACT_DELIVER);
 

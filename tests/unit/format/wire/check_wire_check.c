@@ -71,7 +71,7 @@ START_TEST(only_publishes_may_be_light)
     for (uint16_t type = 0; type < 0x7fff; type++) {
         bool publish = type == HS_MSG_PUBLISH || type == HS_MSG_PUBLISHSHARD;
 
-        if (type == HS_MSG_MESH || type == HS_MSG_RELAY)
+        if (hs_wire_is_overlay(type))
             continue; /* they have other bodies, and tests of their own */
         hs_put16(base + HS_OFF_TYPE, (uint16_t)(type | 0x8000));
         ck_assert_int_eq(verdict(base_len), publish ? HS_WIRE_OK : HS_WIRE_LIGHT_TYPE);

@@ -85,8 +85,8 @@ START_TEST(a_batch_goes_out_in_few_steps_and_has_one_answer)
     ask(&req);
     for (uint32_t left = MESSAGES_MAX; left > 0;) {
         struct hs_out sent = get_kind(HS_OUT_SEND);
-        uint32_t n = left < OWNER_PUBLISH_MAX ? left : OWNER_PUBLISH_MAX;
-        ck_assert_uint_eq(sent.messages, n);
+        uint32_t n = sent.messages; /* as many as a chunk has room for */
+        ck_assert(n == left || (n < left && n >= MESSAGES_MAX / 2));
         give_back(&sent);
         left -= n;
     }
@@ -95,6 +95,22 @@ START_TEST(a_batch_goes_out_in_few_steps_and_has_one_answer)
     ck_assert_uint_eq(req.cmd.publish_n, 0);
     ck_assert_uint_eq(owner->counters[HS_OWNER_PUBLISHES_HELD], 0);
     ck_assert_uint_eq(owner_chunks_out(&owner->chunks), 0);
+}
+END_TEST
+
+START_TEST(a_batch_waits_while_the_cluster_is_behind)
+{
+    atomic_store(&cluster_is_behind, true);
+    begin(NULL);
+    struct hs_request req = publish(3, 10);
+    ask(&req);
+    ck_owner_goes_on();
+    ck_assert_uint_eq(req.cmd.publish_n, 3);
+    atomic_store(&cluster_is_behind, false);
+    let_go();
+    ck_answer(&req);
+    end();
+    ck_assert_uint_eq(owner->counters[HS_OWNER_PUBLISHES_HELD], 3);
 }
 END_TEST
 
@@ -296,6 +312,7 @@ int main(void)
     TCase *t = tcase_create("batch");
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, a_batch_goes_out_in_few_steps_and_has_one_answer);
+    tcase_add_test(t, a_batch_waits_while_the_cluster_is_behind);
     tcase_add_test(t, receivers_are_counted_for_each_message_and_all_are_waited_for);
     tcase_add_test(t, a_batch_of_which_a_part_waits_is_answered_when_that_is_delivered);
     tcase_add_test(t, publishes_wait_until_a_reactor_has_taken_what_it_was_given);

@@ -152,14 +152,14 @@ START_TEST(without_a_free_chunk_frames_wait_until_one_comes_back)
 }
 END_TEST
 
-static atomic_uint seen_generation, seen_room;
+static atomic_uint seen_generation;
 
 static void note_frame(const struct hs_event *ev, struct hs_actions *out)
 {
+    (void)out;
     if (ev->type != HS_EV_RECV)
         return;
     atomic_store(&seen_generation, ev->parsed->generation);
-    atomic_store(&seen_room, out->bytes_max);
 }
 
 START_TEST(a_table_is_published_when_it_is_due_and_results_reach_the_core)
@@ -178,17 +178,36 @@ START_TEST(a_table_is_published_when_it_is_due_and_results_reach_the_core)
 }
 END_TEST
 
-START_TEST(the_step_of_a_relayed_publish_has_room_for_a_copy)
+/* Two links get the first run, and one of them the second. */
+static void relay_runs(const struct hs_event *ev, struct hs_actions *out)
 {
-    static const uint8_t frame[HS_FRAME_FLOOR];
-    struct hs_in in = frame_in();
+    for (uint32_t i = 0; ev->type == HS_EV_RECV && i < 3; i++) {
+        struct hs_action *a = add(out, HS_ACT_RELAY);
+        a->link = (struct hs_link){.ix = 1 + i % 2, .gen = 1};
+        a->off = i / 2;
+        a->len = HS_FRAME_FLOOR;
+    }
+}
 
-    begin(note_frame);
-    in.view = (struct hs_view){.frame = frame, .len = sizeof(frame), .type = HS_MSG_RELAY};
+START_TEST(links_share_one_copy_of_a_run_of_any_length)
+{
+    struct hs_in in = frame_in();
+    struct hs_out sent[3];
+
+    runs[1] = 'r';
+    begin(relay_runs);
     give(&in);
-    wait_for(&steps[HS_EV_RECV], 1);
+    for (int i = 0; i < 3; i++) {
+        sent[i] = get();
+        ck_assert_int_eq(sent[i].kind, HS_OUT_SEND);
+        ck_assert(!sent[i].control);
+        ck_assert_mem_eq(sent[i].chunk->bytes + sent[i].off, runs + i / 2, HS_FRAME_FLOOR);
+    }
+    ck_assert_ptr_eq(sent[0].chunk, sent[1].chunk);
+    for (int i = 0; i < 3; i++)
+        give_back(&sent[i]);
     end();
-    ck_assert_uint_gt(atomic_load(&seen_room), sizeof(frame));
+    ck_assert_uint_eq(owner_chunks_out(&owner->chunks), 0);
 }
 END_TEST
 
@@ -202,7 +221,7 @@ int main(void)
     tcase_add_test(t, an_outline_keeps_its_cache_as_it_was);
     tcase_add_test(t, without_a_free_chunk_frames_wait_until_one_comes_back);
     tcase_add_test(t, a_table_is_published_when_it_is_due_and_results_reach_the_core);
-    tcase_add_test(t, the_step_of_a_relayed_publish_has_room_for_a_copy);
+    tcase_add_test(t, links_share_one_copy_of_a_run_of_any_length);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

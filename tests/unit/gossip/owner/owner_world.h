@@ -63,6 +63,21 @@ uint32_t hs_core_publish_need(const struct hs_publish *p)
     return hs_wire_publish_len(p, false) + hs_wire_publish_len(p, true);
 }
 
+static atomic_bool cluster_is_behind;
+static uint8_t runs[HS_FRAME_FLOOR + 1];
+
+bool hs_core_may_publish(const struct hs_core *c)
+{
+    (void)c;
+    return !atomic_load(&cluster_is_behind);
+}
+
+const uint8_t *hs_core_runs(const struct hs_core *c)
+{
+    (void)c;
+    return runs;
+}
+
 size_t hs_core_size(const struct hs_core_opts *opts)
 {
     (void)opts;

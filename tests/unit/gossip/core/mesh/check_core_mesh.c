@@ -17,7 +17,7 @@ static void tap(struct world *world, int from, int to, const struct hs_view *v)
 {
     (void)world;
     (void)from;
-    mesh_frames_to[to] += v->type == HS_MSG_MESH || v->type == HS_MSG_RELAY;
+    mesh_frames_to[to] += hs_wire_is_overlay(v->type);
     ordinary_n += (v->marks & HS_VIEW_LIGHT) == 0;
 }
 
@@ -281,7 +281,6 @@ START_TEST(every_node_knows_when_a_crashed_member_went_down)
 }
 END_TEST
 
-/* The counter is advanced to stand for 3 million messages. */
 START_TEST(messages_are_delivered_after_a_restart_with_the_clock_set_back)
 {
     struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
@@ -290,7 +289,6 @@ START_TEST(messages_are_delivered_after_a_restart_with_the_clock_set_back)
     for (int life = 0; life < 2; life++) {
         for (int i = 0; i < 10; i++) {
             world_command(&w, 9, publish);
-            core(9)->mesh.entries[SELF].published += 300000;
             world_run(&w, 300);
         }
         world_kill(&w, 9);

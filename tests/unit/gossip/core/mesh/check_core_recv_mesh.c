@@ -423,19 +423,6 @@ START_TEST(implausible_versions_and_epochs_change_nothing)
 }
 END_TEST
 
-START_TEST(a_relayed_message_is_delivered_once_and_never_after_a_later_one)
-{
-    static const uint64_t numbers[] = {7, 7, 9, 8};
-    struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
-    struct hs_node_id id = solo_id(MASTER);
-
-    for (uint32_t i = 0; i < 4; i++) {
-        solo_frame(&s, peer, hs_wire_build_relay(s.frame, &id, numbers[i], &p));
-        ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), i % 2 == 0);
-    }
-}
-END_TEST
-
 static void import_from_master(void)
 {
     struct hs_cmd cmd = {.type = HS_CMD_SETSLOT_IMPORTING, .slot = MASTER, .id = solo_id(MASTER)};
@@ -498,7 +485,6 @@ int main(void)
     tcase_add_test(tc, a_forgotten_member_returns_only_with_a_new_record_after_the_ban);
     tcase_add_test(tc, records_survive_the_compaction_of_their_arena);
     tcase_add_test(tc, implausible_versions_and_epochs_change_nothing);
-    tcase_add_test(tc, a_relayed_message_is_delivered_once_and_never_after_a_later_one);
     tcase_add_loop_test(tc, an_imported_slot_is_kept_against_a_late_claim_of_its_source_only, 0, 2);
     tcase_add_test(tc, an_importer_outbids_its_source_at_most_16_times);
     suite_add_tcase(suite, tc);

@@ -1,0 +1,154 @@
+/* tree.c - the frames of the broadcast trees: runs and announcements (docs/internals/mesh.md).
+ */
+#include "wire_int.h"
+
+enum {
+    RUN_KEY = 16,
+    RUN_FIRST = 32,
+    RUN_COUNT = 40,
+    RUN_FLAGS = 42,
+    RUN_MARKED = 1,
+    A_FLAGS = 0,
+    A_KEY = 1,
+    A_INCARNATION = 9,
+    A_NEXT = 17,
+    A_HELD = 25,
+    A_AGE = 29,
+    A_LOWS = 33,
+};
+
+_Static_assert(A_LOWS + 8 * HS_TREE_LOWS == HS_ANNOUNCEMENT_MAX, "the length with positions");
+_Static_assert(HS_RUN_HDR_LEN + WIRE_PUBLISH_LENS + HS_PUBLISH_MAX <= HS_FRAME_FLOOR,
+               "every message fits into a run");
+
+bool wire_run_valid(const struct hs_view *v)
+{
+    uint64_t off = HS_RUN_HDR_LEN;
+    struct hs_run run;
+
+    if (v->len < HS_RUN_HDR_LEN || v->len > HS_FRAME_FLOOR)
+        return false;
+    hs_wire_run(v, &run);
+    for (uint32_t i = 0; i < run.messages_n; i++) {
+        if (off + WIRE_PUBLISH_LENS > v->len)
+            return false;
+        off +=
+            (uint64_t)WIRE_PUBLISH_LENS + hs_get32(v->frame + off) + hs_get32(v->frame + off + 4);
+    }
+    return off == v->len && run.messages_n > 0 && run.first < HS_TREE_NUMBER_MAX - run.messages_n;
+}
+
+void hs_wire_run(const struct hs_view *v, struct hs_run *run)
+{
+    *run = (struct hs_run){.key = hs_get64(v->frame + RUN_KEY),
+                           .incarnation = hs_get64(v->frame + HS_OFF_RUN_INCARNATION),
+                           .first = hs_get64(v->frame + RUN_FIRST),
+                           .messages_n = hs_get16(v->frame + RUN_COUNT),
+                           .is_marked = (hs_get16(v->frame + RUN_FLAGS) & RUN_MARKED) != 0};
+}
+
+uint32_t hs_wire_build_run(uint8_t *dst, const struct hs_run *run,
+                           const struct hs_publish *messages)
+{
+    uint32_t len = HS_RUN_HDR_LEN;
+
+    for (uint32_t i = 0; i < run->messages_n; i++) {
+        wire_put_publish_body(dst + len, &messages[i]);
+        len += hs_wire_body_len(&messages[i]);
+    }
+    wire_put_light(dst, HS_MSG_RUN, len);
+    hs_put64(dst + RUN_KEY, run->key);
+    hs_put64(dst + HS_OFF_RUN_INCARNATION, run->incarnation);
+    hs_put64(dst + RUN_FIRST, run->first);
+    hs_put16(dst + RUN_COUNT, run->messages_n);
+    hs_put16(dst + RUN_FLAGS, run->is_marked ? RUN_MARKED : 0);
+    return len;
+}
+
+uint32_t hs_wire_body_len(const struct hs_publish *p)
+{
+    return WIRE_PUBLISH_LENS + p->channel_len + p->message_len;
+}
+
+uint32_t hs_wire_read_body(const uint8_t *body, struct hs_publish *p)
+{
+    p->channel_len = hs_get32(body);
+    p->message_len = hs_get32(body + 4);
+    p->channel = body + WIRE_PUBLISH_LENS;
+    p->message = p->channel + p->channel_len;
+    return hs_wire_body_len(p);
+}
+
+uint32_t hs_wire_bodies(const struct hs_view *v, uint32_t skipped_n, uint32_t *messages_n)
+{
+    uint32_t off = HS_RUN_HDR_LEN;
+    struct hs_publish p;
+
+    if (v->type != HS_MSG_RUN) {
+        *messages_n = 1;
+        return wire_body_off(v);
+    }
+    *messages_n = hs_get16(v->frame + RUN_COUNT) - skipped_n;
+    for (uint32_t i = 0; i < skipped_n; i++)
+        off += hs_wire_read_body(v->frame + off, &p);
+    return off;
+}
+
+static uint32_t announcement_len(uint8_t flags)
+{
+    return (flags & HS_TREE_PARENT) != 0 ? HS_ANNOUNCEMENT_MAX : A_LOWS;
+}
+
+bool wire_tree_valid(const struct hs_view *v)
+{
+    uint32_t off = HS_TREE_HDR_LEN;
+    struct hs_announcement a;
+
+    while (off < v->len) {
+        if (announcement_len(v->frame[off + A_FLAGS]) > v->len - off ||
+            !hs_wire_announcement_next(v, &off, &a))
+            return false;
+        if (a.incarnation >= HS_TREE_NUMBER_MAX || a.next >= HS_TREE_NUMBER_MAX ||
+            a.held_n > a.next)
+            return false;
+    }
+    return off == v->len;
+}
+
+bool hs_wire_announcement_next(const struct hs_view *v, uint32_t *off, struct hs_announcement *a)
+{
+    if (*off >= v->len)
+        return false;
+    const uint8_t *p = v->frame + *off;
+
+    *a = (struct hs_announcement){.flags = p[A_FLAGS],
+                                  .key = hs_get64(p + A_KEY),
+                                  .incarnation = hs_get64(p + A_INCARNATION),
+                                  .next = hs_get64(p + A_NEXT),
+                                  .held_n = hs_get32(p + A_HELD),
+                                  .age_ms = hs_get32(p + A_AGE)};
+    for (size_t k = 0; (a->flags & HS_TREE_PARENT) != 0 && k < HS_TREE_LOWS; k++)
+        a->lows[k] = hs_get64(p + A_LOWS + 8 * k);
+    *off += announcement_len(a->flags);
+    return true;
+}
+
+uint32_t hs_wire_put_announcement(uint8_t *dst, const struct hs_announcement *a)
+{
+    dst[A_FLAGS] = a->flags;
+    hs_put64(dst + A_KEY, a->key);
+    hs_put64(dst + A_INCARNATION, a->incarnation);
+    hs_put64(dst + A_NEXT, a->next);
+    hs_put32(dst + A_HELD, a->held_n);
+    hs_put32(dst + A_AGE, a->age_ms);
+    for (size_t k = 0; (a->flags & HS_TREE_PARENT) != 0 && k < HS_TREE_LOWS; k++)
+        hs_put64(dst + A_LOWS + 8 * k, a->lows[k]);
+    return announcement_len(a->flags);
+}
+
+void hs_wire_finish_tree(uint8_t *dst, uint32_t received, bool is_reset, uint32_t totlen)
+{
+    wire_put_light(dst, HS_MSG_TREE, totlen);
+    hs_put32(dst + HS_OFF_TREE_RECEIVED, received);
+    dst[HS_OFF_TREE_FLAGS] = is_reset ? HS_TREE_RESET : 0;
+}

@@ -1,0 +1,116 @@
+/* tree_buffer.c - the repair buffer: the runs of all streams, in the order of their arrival.
+ *
+ * The buffer is also the send queue of every link, so a slow peer costs no memory of its own. It
+ * consists of blocks, and takes a further block only if somebody may still need the oldest one. A
+ * healthy cluster therefore touches only a few blocks.
+ */
+#include "tree.h"
+
+enum { BLOCKS_KEPT = 4 }; /* for a neighbour that we do not have yet */
+
+static void drop_run(struct tree *t)
+{
+    uint64_t seq = t->runs_from++, end = run_at(t, seq)->end;
+    struct stream *s = stream_of_run(t, seq);
+
+    if (s != NULL && end > s->oldest)
+        s->oldest = end;
+}
+
+static void drop_block(struct tree *t)
+{
+    while (t->runs_from < t->blocks[0].runs_end)
+        drop_run(t);
+    t->places &= ~((uint64_t)1 << t->blocks[0].place);
+    memmove(t->blocks, t->blocks + 1, --t->blocks_n * sizeof(t->blocks[0]));
+}
+
+void tree_buffer_expire(struct hs_core *c)
+{
+    struct tree *t = c->mesh.tree;
+
+    while (t->blocks_n > 0 && c->now.mono.ms - t->blocks[0].opened_at > 2 * (int64_t)RETENTION_MS)
+        drop_block(t);
+    while (t->runs_from < t->runs_end &&
+           (uint32_t)c->now.mono.ms - run_at(t, t->runs_from)->at > RETENTION_MS)
+        drop_run(t);
+    while (t->blocks_n > 0 && t->blocks[0].runs_end <= t->runs_from)
+        drop_block(t);
+}
+
+static bool may_be_needed(const struct hs_core *c, const struct block *b)
+{
+    const struct tree *t = c->mesh.tree;
+
+    if (t->open == 0 || c->mesh.down_n > 0)
+        return true;
+    for (uint64_t seq = t->runs_from; seq < b->runs_end; seq++) {
+        const struct stream *s = stream_of_run(t, seq);
+        for (uint32_t left = s == NULL ? 0 : t->open; left != 0;) {
+            uint32_t peer = peers_pop(&left);
+            /* A publisher has its own messages. */
+            if (s->edges[peer].next < run_at(t, seq)->end &&
+                c->mesh.entries[t->peers[peer].node].key != s->key)
+                return true;
+        }
+    }
+    return false;
+}
+
+static void open_block(struct hs_core *c)
+{
+    struct tree *t = c->mesh.tree;
+
+    if (t->blocks_n == t->blocks_max ||
+        (t->blocks_n > BLOCKS_KEPT && !may_be_needed(c, &t->blocks[0])))
+        drop_block(t);
+    uint32_t place = (uint32_t)__builtin_ctzll(~t->places);
+
+    t->places |= (uint64_t)1 << place;
+    t->blocks[t->blocks_n++] = (struct block){.place = place, .opened_at = c->now.mono.ms};
+}
+
+static bool has_room(const struct hs_core *c, const struct block *b, uint32_t len)
+{
+    return b->used + len <= BLOCK_BYTES && b->runs_n < BLOCK_RUNS &&
+           c->now.mono.ms - b->opened_at <= RETENTION_MS;
+}
+
+/* Adds a run that leads to the position `end`. The caller writes the frame to the result. */
+uint8_t *tree_buffer_append(struct hs_core *c, struct stream *s, uint32_t len, uint64_t end,
+                            uint16_t messages_n)
+{
+    struct tree *t = c->mesh.tree;
+
+    HS_ASSERT(len <= BLOCK_BYTES);
+    tree_buffer_expire(c);
+    if (t->blocks_n == 0 || !has_room(c, &t->blocks[t->blocks_n - 1], len))
+        open_block(c);
+    struct block *b = &t->blocks[t->blocks_n - 1];
+    struct stored_run *r = run_at(t, t->runs_end);
+
+    *r = (struct stored_run){.end = end,
+                             .previous = s->runs_end,
+                             .off = b->place * BLOCK_BYTES + b->used,
+                             .len = len,
+                             .stream = (uint16_t)(s - t->streams),
+                             .messages_n = messages_n,
+                             .at = (uint32_t)c->now.mono.ms};
+    b->used += len;
+    b->runs_n++;
+    b->runs_end = s->runs_end = ++t->runs_end;
+    t->stored += len;
+    return t->bytes + r->off;
+}
+
+/* The stream's first stored run that a node at this position needs; runs_end if there is none. */
+uint64_t tree_buffer_find(const struct tree *t, const struct stream *s, uint64_t position)
+{
+    uint64_t found = t->runs_end;
+
+    for (uint64_t end = s->runs_end; end > t->runs_from && run_at(t, end - 1)->end > position;) {
+        found = end - 1;
+        end = run_at(t, found)->previous;
+    }
+    return found;
+}

@@ -1,0 +1,34 @@
+/* tree_calls.h - what the broadcast trees offer the rest of the core.
+ */
+#ifndef HEARSAY_CORE_TREE_CALLS_H
+#define HEARSAY_CORE_TREE_CALLS_H
+
+#include "state.h"
+
+/* tree_memory.c */
+size_t core_tree_size(const struct hs_core_opts *opts);
+struct tree *core_tree_init(void *mem, const struct hs_core_opts *opts);
+void core_tree_start(struct hs_core *c);
+void core_tree_stop(struct hs_core *c);
+void core_tree_check(const struct hs_core *c);
+
+/* tree_peers.c */
+void core_tree_link(struct hs_core *c, const struct neighbour *n);
+void core_tree_unlink(struct hs_core *c, uint16_t node);
+
+/* tree_publish.c */
+void core_tree_publish(struct hs_core *c, const struct hs_cmd *cmd);
+void core_tree_number(struct hs_core *c, uint8_t *frames, uint32_t n);
+
+/* recv_tree.c */
+void core_tree_ignored(struct hs_core *c, const struct hs_view *v);
+void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_view *v);
+void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_view *v);
+bool core_tree_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_view *v);
+
+/* tree_send.c */
+void core_tree_step_end(struct hs_core *c);
+void core_tree_tick(struct hs_core *c);
+int64_t core_tree_tick_at(const struct hs_core *c);
+
+#endif

@@ -1,0 +1,84 @@
+/* tree_memory.c - the trees' part of the core's memory, its reset, and its invariants.
+ *
+ * Nothing beyond struct tree is touched before a message is published.
+ */
+#include "tree.h"
+
+enum { BLOCKS_MIN = 2 }; /* one is dropped while the other is filled */
+
+_Static_assert(HS_NODES_MAX <= UINT16_MAX, "a run names its stream in 16 bits");
+
+static uint32_t blocks_of(const struct hs_core_opts *opts)
+{
+    return opts->repair_mib < BLOCKS_MIN ? BLOCKS_MIN : opts->repair_mib;
+}
+
+size_t core_tree_size(const struct hs_core_opts *opts)
+{
+    return sizeof(struct tree) + opts->nodes_max * (sizeof(struct stream) + 2 * sizeof(uint32_t)) +
+           blocks_of(opts) * (BLOCK_RUNS * sizeof(struct stored_run) + BLOCK_BYTES);
+}
+
+/* `mem` is zeroed and core_tree_size() long. */
+struct tree *core_tree_init(void *mem, const struct hs_core_opts *opts)
+{
+    struct tree *t = mem;
+
+    t->blocks_max = blocks_of(opts);
+    HS_ASSERT(t->blocks_max <= BLOCKS_MAX);
+    HS_ASSERT((t->blocks_max & (t->blocks_max - 1)) == 0);
+    t->streams_max = opts->nodes_max;
+    t->streams = (struct stream *)(t + 1);
+    t->runs = (struct stored_run *)(t->streams + t->streams_max);
+    t->buckets = (uint32_t *)(t->runs + (size_t)t->blocks_max * BLOCK_RUNS);
+    t->owes = t->buckets + t->streams_max;
+    t->bytes = (uint8_t *)(t->owes + t->streams_max);
+    return t;
+}
+
+const uint8_t *hs_core_runs(const struct hs_core *c)
+{
+    return c->mesh.tree->bytes;
+}
+
+void core_tree_start(struct hs_core *c)
+{
+    c->mesh.tree->joined_at = c->now.mono.ms;
+}
+
+/* The streams of one cluster must not follow a reset node into another. */
+void core_tree_stop(struct hs_core *c)
+{
+    struct tree *t = c->mesh.tree;
+
+    for (uint32_t i = 0; i < t->streams_n; i++)
+        t->buckets[t->streams[i].key % t->streams_max] = 0;
+    memset(t, 0, offsetof(struct tree, blocks_max));
+}
+
+static void check_stream(const struct tree *t, const struct stream *s)
+{
+    HS_ASSERT(tree_stream_find(t, s->key) == s);
+    HS_ASSERT(s->oldest <= s->next);
+    HS_ASSERT(s->oldest == s->next || s->runs_end > t->runs_from);
+    HS_ASSERT(((s->children | s->served | t->owes[s - t->streams]) & ~t->open) == 0);
+    HS_ASSERT((t->owes[s - t->streams] & ~t->owed) == 0);
+    HS_ASSERT(s->parent == NO_PEER || (t->open & peer_bit(s->parent)) != 0);
+    HS_ASSERT(s->parent == NO_PEER || s != own_stream(t));
+}
+
+void core_tree_check(const struct hs_core *c)
+{
+    const struct tree *t = c->mesh.tree;
+
+    HS_ASSERT(((t->urgent | t->owed | t->backlog) & ~t->open) == 0);
+    HS_ASSERT((uint32_t)__builtin_popcountll(t->places) == t->blocks_n);
+    HS_ASSERT(t->runs_end - t->runs_from <= (uint64_t)t->blocks_n * BLOCK_RUNS);
+    for (uint32_t left = t->open; left != 0;) {
+        const struct tree_peer *p = &t->peers[peers_pop(&left)];
+        const struct neighbour *n = core_neighbour_of(c, p->node);
+        HS_ASSERT(n != NULL && n->link.ix == p->link.ix && n->link.gen == p->link.gen);
+    }
+    for (uint32_t i = 0; i < t->streams_n; i++)
+        check_stream(t, &t->streams[i]);
+}

@@ -1,0 +1,130 @@
+/* tree_parent.c - from which peer a node gets a stream, and how it repairs a gap.
+ *
+ * A node asks only a peer that is ahead. Its descendants are never ahead, so parents form no cycle.
+ */
+#include "tree.h"
+
+enum {
+    SKIP_MS = 600,     /* every peer has had its turn to announce */
+    DOUBLINGS_MAX = 5, /* of the wait: a node that is slow itself gains nothing by asking */
+};
+
+static bool holds_next(const struct stream *s, uint32_t peer)
+{
+    return s->edges[peer].oldest <= s->next && s->next < s->edges[peer].next;
+}
+
+static void wait_for_highest(struct hs_core *c, struct stream *s)
+{
+    s->gap = (struct gap){.target = s->highest, .since = c->now.mono.ms, .tries = s->gap.tries};
+}
+
+/* The awaited messages have arrived. Only a node that keeps up returns to the shortest wait. */
+static void wait_again(struct hs_core *c, struct stream *s, bool has_caught_up)
+{
+    if (has_caught_up || c->now.mono.ms - s->gap.since < REPAIR_MS)
+        s->gap.tries = 0;
+    wait_for_highest(c, s);
+}
+
+/* `peer` may be the present parent, which then sends its runs again. */
+static void ask(struct hs_core *c, struct stream *s, uint32_t peer, bool may_skip)
+{
+    tree_owe_now(c, s, (peer_bit(peer) | peer_bit(s->parent)) & c->mesh.tree->open);
+    s->parent = (uint8_t)peer;
+    s->asks_resend = true;
+    s->may_skip = may_skip;
+    wait_for_highest(c, s);
+    COUNT(c, tree_grafts);
+}
+
+/* The parent has gone, or cannot continue our sequence. */
+void tree_parent_drop(struct hs_core *c, struct stream *s)
+{
+    s->parent = NO_PEER;
+    s->may_skip = false;
+    tree_owe_now(c, s, c->mesh.tree->open);
+}
+
+/* The peer has announced what it holds. */
+void tree_parent_offered(struct hs_core *c, struct stream *s, uint32_t peer)
+{
+    uint64_t position = s->edges[peer].next;
+
+    if (position <= s->next)
+        return;
+    bool has_caught_up = s->highest <= s->next;
+
+    s->highest = position > s->highest ? position : s->highest;
+    if (s->gap.target <= s->next)
+        wait_again(c, s, has_caught_up);
+    if (s->parent == NO_PEER && holds_next(s, peer))
+        ask(c, s, peer, false);
+    tree_schedule(c);
+}
+
+/* The peer that holds our next message and is furthest ahead. The parent is the last resort. */
+static uint32_t best_holder(const struct tree *t, const struct stream *s)
+{
+    uint32_t best = NO_PEER;
+
+    for (uint32_t left = t->open & ~peer_bit(s->parent); left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        if (holds_next(s, peer) && (best == NO_PEER || s->edges[peer].next > s->edges[best].next))
+            best = peer;
+    }
+    return best == NO_PEER && s->parent != NO_PEER && holds_next(s, s->parent) ? s->parent : best;
+}
+
+/* Of the peers that are ahead, the one with which the fewest messages are lost. */
+static uint32_t longest_holder(const struct tree *t, const struct stream *s)
+{
+    uint32_t best = NO_PEER;
+
+    for (uint32_t left = t->open; left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        if (s->edges[peer].next > s->next &&
+            (best == NO_PEER || s->edges[peer].oldest < s->edges[best].oldest))
+            best = peer;
+    }
+    return best;
+}
+
+/* No peer holds our next message. */
+static void give_up(struct hs_core *c, struct stream *s, int64_t waited_ms)
+{
+    uint32_t peer = longest_holder(c->mesh.tree, s);
+
+    if (peer != NO_PEER && waited_ms >= SKIP_MS) {
+        tree_stream_skip(c, s, s->edges[peer].oldest);
+        ask(c, s, peer, true);
+    } else if (waited_ms >= RETENTION_MS) {
+        tree_stream_skip(c, s, s->highest);
+    }
+}
+
+/* Called in each tick. True while announced messages are missing. */
+bool tree_parent_review(struct hs_core *c, struct stream *s)
+{
+    struct gap *g = &s->gap;
+    int64_t waited_ms = c->now.mono.ms - g->since - core_mesh_slack_ms(c);
+
+    if (s->highest <= s->next)
+        return false;
+    if (g->target <= s->next) {
+        wait_again(c, s, false);
+        return true;
+    }
+    if (waited_ms < (int64_t)REPAIR_MS << (s->parent == NO_PEER ? 0 : g->tries))
+        return true;
+    uint32_t peer = best_holder(c->mesh.tree, s);
+
+    if (peer == NO_PEER) {
+        give_up(c, s, waited_ms);
+        return true;
+    }
+    g->tries = (uint8_t)sooner(g->tries + 1, DOUBLINGS_MAX);
+    ask(c, s, peer, false);
+    COUNT(c, tree_repairs);
+    return true;
+}

@@ -1,0 +1,162 @@
+/* tree_send.c - what the trees send at the end of a step, and their timer.
+ *
+ * Other files only note what is owed. A step that runs out of room leaves the rest to a tick.
+ */
+#include "tree.h"
+
+enum {
+    FRAME_BYTES = 16 * 1024, /* of a tree frame: about 500 announcements */
+    STEP_RUNS = 256,
+    ACTIONS_KEPT = 16, /* for the rest of the step */
+    ACTIVE_MS = 1000,
+    /* A run in a link's queue keeps a whole send buffer in use, along with the runs for other
+     * links in that buffer. A link that owes an acknowledgement stops after this much traffic. */
+    PINNED_BYTES = 8 << 20,
+};
+
+static bool has_action(const struct hs_core *c)
+{
+    return c->out->n + ACTIONS_KEPT < c->out->max;
+}
+
+static uint32_t put_announcement(struct hs_core *c, struct stream *s, uint32_t peer, uint8_t *dst)
+{
+    struct hs_announcement a = {
+        .key = s->key,
+        .incarnation = s->incarnation,
+        .next = s->next,
+        .held_n = (uint32_t)(s->next - s->oldest),
+        .age_ms = (uint32_t)sooner(c->now.mono.ms - s->born_at, UINT32_MAX),
+    };
+
+    if (peer == s->parent) {
+        a.flags = HS_TREE_PARENT | (s->asks_resend ? HS_TREE_RESEND : 0);
+        s->asks_resend = false;
+        tree_pace_lows(c, s, s->reported);
+        memcpy(a.lows, s->reported, sizeof(a.lows));
+    } else if (s->parent == NO_PEER && s != own_stream(c->mesh.tree)) {
+        a.flags = HS_TREE_ORPHAN;
+    }
+    return hs_wire_put_announcement(dst, &a);
+}
+
+/* One tree frame. The peer stays urgent if more announcements are owed than fit. */
+static void announce(struct hs_core *c, uint32_t peer)
+{
+    struct tree *t = c->mesh.tree;
+    struct tree_peer *p = &t->peers[peer];
+    uint8_t *frame = c->out->bytes + c->out->bytes_n;
+    uint32_t len = HS_TREE_HDR_LEN, i = 0;
+
+    for (; i < t->streams_n && len + HS_ANNOUNCEMENT_MAX <= FRAME_BYTES; i++) {
+        if ((t->owes[i] & peer_bit(peer)) != 0)
+            len += put_announcement(c, &t->streams[i], peer, frame + len);
+        t->owes[i] &= ~peer_bit(peer);
+    }
+    hs_wire_finish_tree(frame, p->received, p->owes_reset, len);
+    p->received = 0;
+    p->owes_reset = false;
+    if (i == t->streams_n) {
+        t->urgent &= ~peer_bit(peer);
+        t->owed &= ~peer_bit(peer);
+    }
+    struct hs_action *a = core_act(c, HS_ACT_SEND);
+
+    a->link = p->link;
+    a->off = core_msg_end(c, len);
+    a->len = len;
+    a->control = true;
+    COUNT(c, tree_frames_sent);
+}
+
+static bool takes_runs(const struct tree *t, const struct tree_peer *p)
+{
+    return p->in_flight < ACK_BYTES ||
+           (p->in_flight < LINK_BYTES && t->stored - p->waits_at < PINNED_BYTES);
+}
+
+/* Sends the run at the peer's cursor if the peer needs it. */
+static void offer_run(struct hs_core *c, uint32_t peer, uint64_t seq)
+{
+    struct tree *t = c->mesh.tree;
+    struct tree_peer *p = &t->peers[peer];
+    const struct stored_run *r = run_at(t, seq);
+    struct stream *s = stream_of_run(t, seq);
+
+    if (s == NULL || (s->children & peer_bit(peer)) == 0 || r->end <= s->edges[peer].sent)
+        return;
+    struct hs_action *a = core_act(c, HS_ACT_RELAY);
+
+    a->link = p->link;
+    a->off = r->off;
+    a->len = r->len;
+    a->number = r->messages_n;
+    s->edges[peer].sent = r->end;
+    if (p->in_flight < ACK_BYTES)
+        p->waits_at = t->stored;
+    p->in_flight += r->len + HS_RUN_COST;
+    p->moved_at = c->now.mono.ms;
+    c->sent[HS_MSG_PUBLISH] += r->messages_n;
+}
+
+static void relay(struct hs_core *c, uint32_t peer, uint32_t actions_max)
+{
+    struct tree *t = c->mesh.tree;
+    struct tree_peer *p = &t->peers[peer];
+
+    p->cursor = p->cursor > t->runs_from ? p->cursor : t->runs_from;
+    for (; p->cursor < t->runs_end && takes_runs(t, p); p->cursor++) {
+        if (c->out->n >= actions_max || !has_action(c))
+            return;
+        offer_run(c, peer, p->cursor);
+    }
+    t->backlog &= ~peer_bit(peer);
+}
+
+void core_tree_step_end(struct hs_core *c)
+{
+    struct tree *t = c->mesh.tree;
+
+    if ((t->urgent | t->backlog) == 0)
+        return;
+    tree_buffer_expire(c);
+    uint32_t actions_max = c->out->n + STEP_RUNS;
+
+    for (uint32_t left = t->backlog; left != 0;)
+        relay(c, peers_pop(&left), actions_max);
+    for (uint32_t left = t->urgent;
+         left != 0 && has_action(c) && core_bytes_left(c) >= FRAME_BYTES;)
+        announce(c, peers_pop(&left));
+}
+
+int64_t core_tree_tick_at(const struct hs_core *c)
+{
+    const struct tree *t = c->mesh.tree;
+
+    if ((t->urgent | t->backlog) != 0)
+        return c->now.mono.ms;
+    return t->tick_at == 0 ? NEVER : t->tick_at;
+}
+
+void core_tree_tick(struct hs_core *c)
+{
+    struct tree *t = c->mesh.tree;
+    bool is_pending = false;
+
+    if (t->tick_at == 0 || c->now.mono.ms < t->tick_at)
+        return;
+    t->tick_at = 0;
+    t->active_n = 0;
+    for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++) {
+        t->active_n += c->now.mono.ms - s->active_at < ACTIVE_MS;
+        is_pending |= tree_parent_review(c, s);
+        is_pending |= tree_pace_report(c, s);
+    }
+    if (t->owed != 0) {
+        uint32_t after = t->owed & ~(peer_bit(t->turn + 1) - 1);
+        t->turn = (uint32_t)__builtin_ctz(after != 0 ? after : t->owed);
+        t->urgent |= peer_bit(t->turn);
+    }
+    if (is_pending || (t->owed & ~t->urgent) != 0 || !hs_core_may_publish(c))
+        tree_schedule(c);
+}

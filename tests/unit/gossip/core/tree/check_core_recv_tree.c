@@ -1,0 +1,233 @@
+/* A relay in a broadcast tree: delivery, forwarding, repair and the limits. */
+#include "tree_solo.h"
+
+enum { RESENDS = HS_TREE_PARENT | HS_TREE_RESEND, LARGE = 500 * 1000 };
+
+/* Peer 0 is the parent, and has sent the first two messages. */
+static void setup_child(void)
+{
+    setup();
+    holds(0, 0, 2);
+    ck_assert_uint_eq(announced_to(0).flags, RESENDS);
+    ck_assert_uint_eq(run_arrives(0, 0, 2, 1), 2);
+}
+
+START_TEST(a_message_is_delivered_once_and_never_after_a_gap)
+{
+    ck_assert_uint_eq(run_arrives(1, 0, 2, 1), 0);
+    ck_assert_uint_eq(counted(COUNT_tree_duplicates), 2);
+    ck_assert_uint_eq(run_arrives(1, 3, 1, 1), 0);
+    ck_assert_uint_eq(run_arrives(0, 1, 4, 1), 3);
+    ck_assert_uint_eq(s.core->received[HS_MSG_PUBLISH], 5);
+}
+END_TEST
+
+START_TEST(only_children_get_payloads_and_the_others_one_prompt_offer)
+{
+    ck_assert_uint_eq(announced_to(1).next, 2);
+    ck_assert_uint_eq(announced_to(2).next, 2);
+    ck_assert_uint_eq(solo_count(&s, HS_ACT_RELAY), 0);
+    grafts(1, 0);
+    ck_assert_uint_eq(relayed_to(1), 2);
+    run_arrives(0, 2, 3, 1);
+    ck_assert_uint_eq(relayed_to(1), 3);
+    ck_assert_uint_eq(s.acts.n, 2);
+    holds(1, 0, 5);
+    run_arrives(0, 5, 1, 1);
+    ck_assert_uint_eq(solo_count(&s, HS_ACT_RELAY), 0);
+}
+END_TEST
+
+START_TEST(announcements_reach_every_peer_and_then_the_timer_stops)
+{
+    uint32_t told = 0;
+
+    run_arrives(0, 2, 1, 1);
+    for (int ms = 0; ms < PEERS * 160; ms += 10) {
+        pass_ms(10);
+        for (uint32_t k = 0; k < PEERS; k++)
+            told |= announced_to(k).next == 3 ? peer_bit(k) : 0;
+    }
+    ck_assert_uint_eq(told, peer_bit(PEERS) - 1);
+    ck_assert_int_eq(core_tree_tick_at(s.core), NEVER);
+}
+END_TEST
+
+START_TEST(a_node_whose_parent_closes_asks_all_peers_at_once)
+{
+    close_peer(0);
+    ck_assert_uint_eq(announced_to(1).flags, HS_TREE_ORPHAN);
+    holds(1, 3, 9);
+    ck_assert_uint_eq(stream()->parent, NO_PEER);
+    holds(2, 2, 9);
+    ck_assert_uint_eq(announced_to(2).flags, RESENDS);
+    ck_assert_uint_eq(announced_to(2).next, 2);
+}
+END_TEST
+
+START_TEST(a_peer_without_a_parent_hears_of_messages_at_once)
+{
+    announces(1, (struct hs_announcement){.flags = HS_TREE_ORPHAN, .next = 1}, 0);
+    ck_assert_uint_eq(announced_to(1).next, 2);
+    announces(1, (struct hs_announcement){.flags = HS_TREE_ORPHAN, .next = 2}, 0);
+    run_arrives(0, 2, 1, 1);
+    ck_assert_uint_eq(announced_to(1).next, 3);
+    ck_assert_uint_eq(announced_to(2).key, 0);
+}
+END_TEST
+
+START_TEST(a_silent_parent_is_replaced_after_the_repair_period)
+{
+    holds(1, 0, 9);
+    pass_ms(REPAIR_MS - 10);
+    ck_assert_uint_eq(stream()->parent, 0);
+    pass_ms(200);
+    ck_assert_uint_eq(stream()->parent, 1);
+    ck_assert_uint_eq(counted(COUNT_tree_repairs), 1);
+    pass_ms(3000);
+    ck_assert_uint_le(counted(COUNT_tree_repairs), 4);
+}
+END_TEST
+
+START_TEST(messages_that_no_peer_holds_are_skipped_and_counted)
+{
+    ck_assert_uint_eq(run_arrives(0, 20, 1, 1), 0);
+    holds(1, 10, 21);
+    pass_ms(500);
+    ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 0);
+    pass_ms(300);
+    ck_assert_uint_eq(stream()->parent, 1);
+    ck_assert_uint_eq(run_arrives(1, 12, 1, 1), 1);
+    ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 10);
+}
+END_TEST
+
+START_TEST(a_new_incarnation_ends_the_old_stream_and_counts_its_rest)
+{
+    holds(1, 0, 9);
+    announces(2, (struct hs_announcement){.incarnation = INCARNATION + 1}, 0);
+    ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 7);
+    ck_assert_uint_eq(run_arrives(0, 0, 1, 1), 0);
+    holds(0, 0, 9);
+    ck_assert_uint_eq(announced_to(0).incarnation, INCARNATION + 1);
+}
+END_TEST
+
+START_TEST(a_stream_older_than_this_node_starts_at_its_present_position)
+{
+    announces(0, (struct hs_announcement){.key = 9, .next = 50, .held_n = 50, .age_ms = 1}, 0);
+    ck_assert_uint_eq(tree_stream_find(tree(), 9)->next, 50);
+    ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 0);
+}
+END_TEST
+
+START_TEST(a_link_takes_runs_only_as_far_as_they_are_acknowledged)
+{
+    uint32_t relayed_n = 0;
+
+    grafts(1, 2);
+    for (uint64_t i = 2; i < 8; i++) {
+        run_arrives(0, i, 1, LARGE);
+        relayed_n += relayed_to(1);
+    }
+    ck_assert_uint_eq(relayed_n, 3);
+    grafts(1, 2);
+    ck_assert_uint_eq(relayed_to(1), 0);
+    announces(1, (struct hs_announcement){.flags = HS_TREE_PARENT, .next = 3}, LARGE);
+    ck_assert_uint_eq(relayed_to(1), 1);
+    pass_ms(2000);
+    grafts(1, 3); /* the runs were dropped on their way */
+    ck_assert_uint_eq(relayed_to(1), 3);
+}
+END_TEST
+
+/* With peers that keep up, and with one that does not. */
+START_TEST(the_buffer_grows_only_for_a_peer_that_is_behind)
+{
+    for (uint64_t i = 2; i < 40; i++) {
+        run_arrives(0, i, 1, LARGE);
+        holds(1, i, i + 1);
+        holds(2, 0, _i == 0 ? i + 1 : 0);
+    }
+    ck_assert_uint_eq(tree()->blocks_n, _i == 0 ? 5 : 8);
+    ck_assert_uint_eq(stream()->oldest, 40 - 2 * tree()->blocks_n);
+}
+END_TEST
+
+START_TEST(a_run_expires_after_a_minute)
+{
+    solo_tick(&s, RETENTION_MS);
+    holds(1, 0, 0);
+    ck_assert_uint_eq(stream()->oldest, 0);
+    solo_tick(&s, 1);
+    grafts(1, 0);
+    ck_assert_uint_eq(relayed_to(1), 0);
+    ck_assert_uint_eq(tree()->blocks_n, 0);
+}
+END_TEST
+
+START_TEST(a_full_table_forgets_the_idlest_stream)
+{
+    pass_ms(10);
+    for (uint64_t key = 100; key < 100 + s.opts.nodes_max; key++)
+        announces(0, (struct hs_announcement){.key = key}, 0);
+    ck_assert_uint_eq(counted(COUNT_tree_streams_evicted), 1);
+    ck_assert_ptr_null(tree_stream_find(tree(), KEY));
+}
+END_TEST
+
+START_TEST(a_neighbour_beyond_the_limit_gets_the_next_free_place)
+{
+    for (uint32_t k = PEERS; k <= PEERS_MAX; k++)
+        connect_peer(k);
+    ck_assert_uint_eq(counted(COUNT_tree_peers_full), 1);
+    ck_assert_uint_eq(announced_to(PEERS_MAX).key, 0);
+    close_peer(1);
+    ck_assert_uint_eq(announced_to(PEERS_MAX).next, 2);
+}
+END_TEST
+
+START_TEST(a_peer_that_starts_afresh_is_no_child_and_hears_everything_again)
+{
+    grafts(1, 2);
+    hs_wire_finish_tree(s.frame, 0, true, HS_TREE_HDR_LEN);
+    solo_frame(&s, links[1], HS_TREE_HDR_LEN);
+    ck_assert_uint_eq(announced_to(1).next, 2);
+    ck_assert_uint_eq(stream()->children, 0);
+}
+END_TEST
+
+START_TEST(a_reset_node_forgets_all_streams)
+{
+    ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_RESET}), HS_CMD_OK);
+    ck_assert_ptr_null(tree_stream_find(tree(), KEY));
+    ck_assert_uint_eq(tree()->blocks_n, 0);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_recv_tree");
+    TCase *t = tcase_create("relay");
+
+    tcase_set_timeout(t, 120);
+    tcase_add_checked_fixture(t, setup_child, teardown);
+    tcase_add_test(t, a_message_is_delivered_once_and_never_after_a_gap);
+    tcase_add_test(t, only_children_get_payloads_and_the_others_one_prompt_offer);
+    tcase_add_test(t, announcements_reach_every_peer_and_then_the_timer_stops);
+    tcase_add_test(t, a_node_whose_parent_closes_asks_all_peers_at_once);
+    tcase_add_test(t, a_peer_without_a_parent_hears_of_messages_at_once);
+    tcase_add_test(t, a_silent_parent_is_replaced_after_the_repair_period);
+    tcase_add_test(t, messages_that_no_peer_holds_are_skipped_and_counted);
+    tcase_add_test(t, a_new_incarnation_ends_the_old_stream_and_counts_its_rest);
+    tcase_add_test(t, a_stream_older_than_this_node_starts_at_its_present_position);
+    tcase_add_test(t, a_link_takes_runs_only_as_far_as_they_are_acknowledged);
+    tcase_add_loop_test(t, the_buffer_grows_only_for_a_peer_that_is_behind, 0, 2);
+    tcase_add_test(t, a_run_expires_after_a_minute);
+    tcase_add_test(t, a_full_table_forgets_the_idlest_stream);
+    tcase_add_test(t, a_neighbour_beyond_the_limit_gets_the_next_free_place);
+    tcase_add_test(t, a_peer_that_starts_afresh_is_no_child_and_hears_everything_again);
+    tcase_add_test(t, a_reset_node_forgets_all_streams);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}

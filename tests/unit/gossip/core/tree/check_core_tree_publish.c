@@ -1,0 +1,143 @@
+/* The publisher of a broadcast tree: runs, incarnations and backpressure. */
+#include "tree_solo.h"
+
+enum { MESSAGE = 30 * 1000, IN_WINDOW = 35 }; /* so many of these messages fill the window */
+
+static void publish(uint32_t n, uint32_t len)
+{
+    static const uint8_t payload[MESSAGE];
+    struct hs_publish messages[8];
+
+    for (uint32_t i = 0; i < n; i++)
+        messages[i] = (struct hs_publish){payload, payload, 0, len};
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = messages, .publish_n = n});
+}
+
+static struct stream *own(void)
+{
+    return own_stream(tree());
+}
+
+/* The peer is a child at this position, and has one more node at `below` in its subtree. */
+static void reports(uint32_t k, uint64_t next, uint64_t below)
+{
+    announces(k,
+              (struct hs_announcement){.flags = HS_TREE_PARENT,
+                                       .key = own()->key,
+                                       .incarnation = own()->incarnation,
+                                       .next = next,
+                                       .lows = {below, next, UINT64_MAX, UINT64_MAX}},
+              LINK_BYTES);
+}
+
+static uint32_t publish_until_held(void)
+{
+    uint32_t n = 0;
+
+    for (; hs_core_may_publish(s.core) && n < 1000; n++)
+        publish(1, MESSAGE);
+    return n;
+}
+
+START_TEST(a_node_that_never_hears_of_a_message_sends_no_tree_frame)
+{
+    pass_ms(2000);
+    close_peer(0);
+    connect_peer(0);
+    ck_assert_uint_eq(counted(COUNT_tree_frames_sent), 0);
+}
+END_TEST
+
+START_TEST(a_batch_becomes_runs_of_bounded_length)
+{
+    publish(8, 10);
+    reports(0, 0, 0);
+    ck_assert_uint_eq(solo_count(&s, HS_ACT_RELAY), 1);
+    ck_assert_uint_eq(relayed_to(0), 8);
+    publish(3, 25 * 1000);
+    ck_assert_uint_eq(solo_count(&s, HS_ACT_RELAY), 2);
+    ck_assert_uint_eq(relayed_to(0), 3);
+}
+END_TEST
+
+/* Before and after another node has asked for the first message. */
+START_TEST(an_earlier_process_with_a_later_clock_is_outbid)
+{
+    publish(1, 10);
+    uint64_t earlier = own()->incarnation + 3600 * (uint64_t)1000;
+
+    if (_i == 1)
+        reports(1, 0, 0);
+    announces(0, (struct hs_announcement){.key = own()->key, .incarnation = earlier, .next = 9}, 0);
+    publish(1, 10);
+    ck_assert_uint_eq(own()->incarnation, earlier + 1);
+    reports(0, 0, 0);
+    ck_assert_uint_eq(relayed_to(0), _i == 0 ? 2 : 1);
+    ck_assert_uint_eq(hs_get64(hs_core_runs(s.core) + s.acts.v[0].off + HS_OFF_RUN_INCARNATION),
+                      earlier + 1);
+}
+END_TEST
+
+START_TEST(the_publisher_waits_for_all_nodes_but_the_slowest)
+{
+    ck_assert_uint_eq(publish_until_held(), IN_WINDOW);
+    reports(0, IN_WINDOW, 0);
+    reports(1, IN_WINDOW, 0);
+    ck_assert(!hs_core_may_publish(s.core));
+    reports(1, IN_WINDOW, IN_WINDOW);
+    ck_assert(hs_core_may_publish(s.core));
+}
+END_TEST
+
+START_TEST(a_stalled_child_does_not_hold_the_publisher_for_its_subtree)
+{
+    publish(1, 10);
+    reports(0, 0, 0);
+    publish_until_held();
+    pass_ms(REPAIR_MS - 10);
+    ck_assert(!hs_core_may_publish(s.core));
+    pass_ms(10 + core_mesh_slack_ms(s.core));
+    ck_assert(hs_core_may_publish(s.core));
+}
+END_TEST
+
+START_TEST(stalled_children_hold_the_publisher_for_two_seconds)
+{
+    publish(1, 10);
+    reports(0, 0, 0);
+    reports(1, 0, 0);
+    publish_until_held();
+    pass_ms(1990);
+    ck_assert(!hs_core_may_publish(s.core));
+    ck_assert_int_le(hs_core_next_tick(s.core).ms, s.now.mono.ms + 150);
+    pass_ms(10 + core_mesh_slack_ms(s.core));
+    ck_assert(hs_core_may_publish(s.core));
+}
+END_TEST
+
+START_TEST(active_publishers_share_the_windows)
+{
+    for (uint64_t key = 100; key < 116; key++)
+        announces(0, (struct hs_announcement){.key = key, .next = 1, .held_n = 1}, 0);
+    pass_ms(160);
+    ck_assert_uint_eq(publish_until_held(), IN_WINDOW / 4 + 1);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_tree_publish");
+    TCase *t = tcase_create("publisher");
+
+    tcase_set_timeout(t, 120);
+    tcase_add_checked_fixture(t, setup, teardown);
+    tcase_add_test(t, a_node_that_never_hears_of_a_message_sends_no_tree_frame);
+    tcase_add_test(t, a_batch_becomes_runs_of_bounded_length);
+    tcase_add_loop_test(t, an_earlier_process_with_a_later_clock_is_outbid, 0, 2);
+    tcase_add_test(t, the_publisher_waits_for_all_nodes_but_the_slowest);
+    tcase_add_test(t, a_stalled_child_does_not_hold_the_publisher_for_its_subtree);
+    tcase_add_test(t, stalled_children_hold_the_publisher_for_two_seconds);
+    tcase_add_test(t, active_publishers_share_the_windows);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}
