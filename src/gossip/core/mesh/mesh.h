@@ -32,7 +32,6 @@ enum {
 struct entry {
     uint64_t key; /* a hash of the ID; 0 if this is no member */
     uint64_t version;
-    uint64_t published;   /* the number of its last PUBLISH */
     uint64_t voted_epoch; /* of our last vote for one of its replicas */
     int64_t since;        /* mono ms from which the wait for a refutation counts */
     int64_t keep_until;   /* mono ms until which an unwanted link stays */
@@ -55,7 +54,7 @@ struct entry {
     bool is_source : 1;      /* of an import, and we need its header (handover.c) */
     bool awaits_release : 1; /* that import is finished */
 };
-_Static_assert(sizeof(struct entry) == 64, "one cache line");
+_Static_assert(sizeof(struct entry) <= 64, "the review reads every entry");
 
 /* Four bits per member and neighbour. */
 enum { OWES_STATUS = 1, OWES_RECORD = 2, OWES_TALLY = 4, OWES_ANY = 15, OWED_PER_BYTE = 2 };

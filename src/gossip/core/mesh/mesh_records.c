@@ -47,8 +47,6 @@ void core_record_write(struct hs_core *c)
     bool is_outbid = m->heard_version > version;
     m->own_at = c->now.mono.ms + (is_outbid ? core_mesh_beat_ms(c) : 2 * core_mesh_batch_ms(c));
     m->must_refute = false;
-    if (is_outbid)
-        m->entries[SELF].published = 0; /* an earlier process may have used higher numbers */
     memcpy(m->own, record, len);
     m->own_len = (uint16_t)len;
     version = ((is_outbid ? m->heard_version : version) | 1) + 1;
