@@ -60,6 +60,7 @@ class Views(Case):
             self.browser = Browser()
             self.addCleanup(self.browser.close)
             self.browser.open(URL)
+            self.browser.until("page.present !== null")
         self.shows("healthy")
         return self.cluster
 
@@ -131,7 +132,7 @@ class Views(Case):
         with master.connect() as script:
             script.sendall(b'EVAL "while true do end" 0\r\n')
             self.shows("degraded", "master-refuses", master, "BUSY")
-            first_line(master, "SCRIPT", "KILL")
+            master.call("SCRIPT", "KILL")
         self.ctl("pause", "10m")
         self.shows("healthy", "guards-paused")
         self.ctl("resume")

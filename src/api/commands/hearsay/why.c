@@ -1,81 +1,12 @@
-/* why.c - HEARSAY WHY and LINKS: the view, explained.
+/* why.c - HEARSAY WHY: the state of one node, explained.
  *
  * Everything but a node's failure reporters is in the published view; the owner is asked for
  * those. With `monitor`, WHY looks in the monitored cluster first and then among the guards. */
-#include "report.h"
+#include "links.h"
 
 #include <inttypes.h>
 
-/* Milliseconds ago; null for never. */
-static void put_ago(struct hs_resp_sink *out, const char *key, int64_t at_ms, int64_t now_ms)
-{
-    hs_resp_bulk_str(out, key);
-    if (at_ms == 0)
-        hs_resp_null(out);
-    else
-        hs_resp_int(out, at_ms < now_ms ? now_ms - at_ms : 0);
-}
-
-static size_t format_address(const struct hs_topo_node *n, char *buf, size_t cap)
-{
-    return (size_t)snprintf(buf, cap, "%s:%u@%u", n->ip, n->port != 0 ? n->port : n->tls_port,
-                            n->cport);
-}
-
-static void put_node(struct hs_resp_sink *out, const struct hs_topo_node *n) /* 3 pairs */
-{
-    char address[HS_IP_LEN + 16];
-    report_id(out, "node", &n->id);
-    report_text(out, "name", n->nodename);
-    format_address(n, address, sizeof(address));
-    report_text(out, "address", address);
-}
-
-static void put_rtt(struct hs_resp_sink *out, const char *key, const struct hs_topo_node *n,
-                    double ms)
-{
-    hs_resp_bulk_str(out, key);
-    if (n->has_rtt)
-        hs_resp_double(out, ms);
-    else
-        hs_resp_null(out);
-}
-
-enum { LINK_PAIRS = 9, SILENT_MS = 1000 };
-
-static void put_link(struct hs_resp_sink *out, const struct hs_topo_node *n, int64_t now_ms,
-                     int64_t timeout_ms)
-{
-    static const char *const one_way[] = {
-        [HS_ONE_WAY_NO] = "no", [HS_ONE_WAY_TO] = "to", [HS_ONE_WAY_FROM] = "from"};
-    put_ago(out, "to-up-ms", n->link_to_ms, now_ms);
-    put_ago(out, "from-up-ms", n->link_from_ms, now_ms);
-    put_ago(out, "heard-to-ms", n->heard_to_ms, now_ms);
-    put_ago(out, "heard-from-ms", n->heard_from_ms, now_ms);
-    put_ago(out, "unanswered-ms", n->ping_sent_ms, now_ms);
-    put_rtt(out, "rtt-ms", n, n->rtt_ms);
-    put_rtt(out, "rtt-min-ms", n, n->rtt_min_ms);
-    put_rtt(out, "rtt-smoothed-ms", n, (double)n->rtt_smooth_8 / 8);
-    report_text(out, "one-way", one_way[hs_topo_one_way(n, now_ms, timeout_ms)]);
-}
-
-void commands_hearsay_links(struct call *c)
-{
-    const struct hs_topo *t = c->view->topo;
-    size_t n = 0;
-    for (uint32_t i = 1; i < t->nodes_n; i++)
-        n += (t->nodes[i].flags & HS_NODE_HANDSHAKE) == 0;
-    hs_resp_array(c->out, n);
-    for (uint32_t i = 1; i < t->nodes_n; i++) {
-        if ((t->nodes[i].flags & HS_NODE_HANDSHAKE) != 0)
-            continue;
-        hs_resp_map(c->out, 3 + LINK_PAIRS);
-        put_node(c->out, &t->nodes[i]);
-        put_link(c->out, &t->nodes[i], t->taken_ms, c->view->conf.node_timeout_ms);
-    }
-}
-
-/* ---- WHY ---- */
+enum { SILENT_MS = 1000 };
 
 struct question {
     const struct hs_topo *topo;
@@ -224,8 +155,8 @@ static void put_accuser(struct hs_resp_sink *out, const struct question *q,
     hs_resp_map(out, 4);
     report_id(out, "node", &a->id);
     report_text(out, "name", ix != HS_TOPO_NONE ? q->topo->nodes[ix].nodename : "");
-    put_ago(out, "since-ms", a->since_ms, q->now_ms);
-    put_ago(out, "last-ms", a->last_ms, q->now_ms);
+    links_put_ago(out, "since-ms", a->since_ms, q->now_ms);
+    links_put_ago(out, "last-ms", a->last_ms, q->now_ms);
 }
 
 static const char *cluster_state(const struct question *q)
@@ -243,7 +174,7 @@ static void put_switch(struct hs_resp_sink *out, struct hs_events *w, const stru
 {
     struct hs_events_switch s = {.no_master_ms = -1};
     bool found = w != NULL && hs_events_last_switch(w, id, &s);
-    put_ago(out, "switched-ms", found ? s.at_ms : 0, now_ms);
+    links_put_ago(out, "switched-ms", found ? s.at_ms : 0, now_ms);
     hs_resp_bulk_str(out, "no-master-ms");
     if (s.no_master_ms >= 0)
         hs_resp_int(out, s.no_master_ms);
@@ -269,14 +200,14 @@ static void put_why(struct hs_resp_sink *out, const struct question *q, const st
     struct text why = {0};
     explain(q, &why);
     hs_resp_map(out, 3 + 9 + 2 + SWITCH_PAIRS + 3);
-    put_node(out, n);
+    links_put_node(out, n);
     report_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
     report_text(out, "state", hs_health_state_label(q->is.state));
     hs_resp_bulk_str(out, "why");
     hs_resp_bulk(out, why.failed ? "" : why.p, why.failed ? 0 : why.n);
     commands_text_free(&why);
-    put_ago(out, "pfail-since-ms", (n->flags & down) != 0 ? n->pfail_ms : 0, q->now_ms);
-    put_ago(out, "fail-since-ms", (n->flags & HS_NODE_FAIL) != 0 ? n->fail_ms : 0, q->now_ms);
+    links_put_ago(out, "pfail-since-ms", (n->flags & down) != 0 ? n->pfail_ms : 0, q->now_ms);
+    links_put_ago(out, "fail-since-ms", (n->flags & HS_NODE_FAIL) != 0 ? n->fail_ms : 0, q->now_ms);
     report_number(out, "voters", q->topo->size);
     report_number(out, "quorum", q->needed);
     report_number(out, "accusations", q->others_n + q->ours);
@@ -287,9 +218,10 @@ static void put_why(struct hs_resp_sink *out, const struct question *q, const st
         put_accuser(out, q, &v[i]);
     hs_resp_bulk_str(out, "link");
     hs_resp_map(out, LINK_PAIRS);
-    put_link(out, n, q->now_ms, q->timeout_ms);
+    links_put(out, n, q->now_ms, q->timeout_ms);
     put_switch(out, w, &n->id, hs_clock().wall.ms);
-    put_ago(out, "crashed-ms", q->is.crash != NULL ? q->is.crash->at_ms : 0, hs_clock().wall.ms);
+    links_put_ago(out, "crashed-ms", q->is.crash != NULL ? q->is.crash->at_ms : 0,
+                  hs_clock().wall.ms);
     report_text(out, "cluster-state", cluster_state(q));
     report_problems(out, &q->health->report, n);
 }
@@ -341,7 +273,7 @@ static uint16_t find_node(const struct hs_topo *t, const struct hs_arg *a)
     uint16_t found = commands_arg_node(t, a);
     for (uint16_t i = 0; i < t->nodes_n && found == HS_TOPO_NONE; i++) {
         const struct hs_topo_node *n = &t->nodes[i];
-        size_t len = format_address(n, address, sizeof(address));
+        size_t len = links_address(n, address, sizeof(address));
         bool has_address = a->n <= len && memcmp(a->p, address, a->n) == 0 &&
                            (address[a->n] == '@' || address[a->n] == '\0');
         if ((n->flags & HS_NODE_NOADDR) == 0 && (has_address || has_host_name(n, a)))
