@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <strings.h>
 
 static const char BLANKS[] = " \t\r\n";
 static const char MASK[] = "***";
@@ -53,6 +54,8 @@ const char *hs_redact(const char *text, char *out, size_t size)
             secret_n = url_secret_len(p);
         } else if (in_url && out[used - 1] == '?') { /* ?password=... */
             secret_n = strcspn(p, BLANKS);
+        } else if (used >= 9 && strncasecmp(out + used - 9, "password=", 9) == 0) {
+            secret_n = strcspn(p, BLANKS); /* HOST:PORT,password=..., as .NET clients write it */
         } else if (*p != '\'' && (used == 0 || strchr(" \t'", out[used - 1]) != NULL)) {
             secret_n = word_secret_len(p);
         }

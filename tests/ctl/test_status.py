@@ -118,6 +118,7 @@ class Connections(Case):
         self.expect(ctl(port, "events", HEARSAY_ADDR=f"127.0.0.1:{closed}"), 0)
         self.expect(ctl(port, "events", HEARSAY_ADDR="a:b"), 2, "HEARSAY_ADDR 'a:b': the port")
         self.expect(ctl(port, "-h", f"127.0.0.1:{closed}", "events"), 2, "only one port")
+        self.expect(ctl(port, "why", "127.0.0.1", port), 0)
         self.expect(ctl(port, "why", "127.0.0.1", closed), 1, "no node matches")
 
     def test_a_password_comes_from_a_url_or_a_file_and_is_never_printed(self):

@@ -54,10 +54,14 @@ static const struct node *find_at(const struct node *nodes, uint32_t nodes_n, co
                                   long port)
 {
     const struct node *found = NULL;
-    for (const struct node *n = nodes; n < nodes + nodes_n; n++)
-        if (n->port == port && (strcmp(n->ip, host) == 0 || strcasecmp(n->hostname, host) == 0) &&
+    char address[ADDRESS_LEN]; /* all that is known of a node that has met no other */
+    snprintf(address, sizeof(address), "%s:%ld", host, port);
+    for (const struct node *n = nodes; n < nodes + nodes_n; n++) {
+        bool is_on_host = strcmp(n->ip, host) == 0 || strcasecmp(n->hostname, host) == 0;
+        if (((n->port == port && is_on_host) || strcmp(n->address, address) == 0) &&
             (found == NULL || n->state < found->state))
             found = n;
+    }
     return found;
 }
 

@@ -27,8 +27,10 @@ static bool is_unlinked(const struct hs_health_facts *f, const struct hs_topo_no
         return true;
     if (f->topo->is_monitored)
         return n->link_to_ms == 0 || n->is_foreign;
-    return n->ping_sent_ms != 0 && (!hs_topo_is_connected(n) ||
-                                    f->topo->taken_ms - n->ping_sent_ms > f->node_timeout_ms / 2);
+    /* A process that exits closes both links at once, long before the next PING is due. */
+    if (!hs_topo_is_connected(n))
+        return n->ping_sent_ms != 0 || (n->pong_received_ms != 0 && n->link_from_ms == 0);
+    return n->ping_sent_ms != 0 && f->topo->taken_ms - n->ping_sent_ms > f->node_timeout_ms / 2;
 }
 
 struct hs_health_node hs_health_node(const struct hs_health_facts *f, uint32_t ix)

@@ -10,6 +10,7 @@
 static const struct {
     const char *text, *shown;
 } messages[] = {
+    {"h:1,Password=secret is wrong", "h:1,Password=*** is wrong"},
     {"'monitor redis://u:secret@a:1': bad", "'monitor redis://***@a:1': bad"},
     {"redis://secret@a", "redis://***@a"},
     {"http://u:se cr/e@t@a", "http://***@a"},

@@ -205,6 +205,22 @@ START_TEST(a_node_is_ok_only_without_any_evidence_against_it)
 }
 END_TEST
 
+START_TEST(a_member_does_not_wait_for_a_ping_once_both_links_have_closed)
+{
+    struct hs_topo_node *n = &topo->nodes[1];
+    topo->is_monitored = false;
+    facts = (struct hs_health_facts){.topo = topo};
+    n->link_to_ms = 0;
+    ck_says("healthy; -"); /* it has only been heard of */
+    n->pong_received_ms = n->link_from_ms = 1;
+    ck_says("healthy; -");
+    n->link_from_ms = 0;
+    ck_says("degraded; master-down: master 10.0.0.1:7001 has no working bus link");
+    n->mesh = HS_TOPO_INDIRECT;
+    ck_says("healthy; -");
+}
+END_TEST
+
 START_TEST(each_role_judges_only_what_it_watches)
 {
     struct hs_health_agent agent = {
@@ -279,6 +295,7 @@ int main(void)
     tcase_add_test(t, guards_that_cannot_act_do_not_make_the_cluster_unhealthy);
     tcase_add_loop_test(t, a_node_is_ok_only_without_any_evidence_against_it, 0,
                         (int)(sizeof(states) / sizeof(states[0])));
+    tcase_add_test(t, a_member_does_not_wait_for_a_ping_once_both_links_have_closed);
     tcase_add_test(t, each_role_judges_only_what_it_watches);
     tcase_add_test(t, every_problem_is_counted_and_the_first_of_each_code_are_described);
     tcase_add_test(t, a_full_list_keeps_the_most_severe_problems);
