@@ -381,9 +381,9 @@ const struct conf_row conf_table[] = {
     OTHER(CONF_GUARD, CONF_HOSTS, "monitor", monitor, 0, 0, "", "", ONCE,
           "Client addresses of servers in a Redis or Valkey cluster. The node follows that "
           "cluster without becoming a member. One reachable server is enough."),
-    YES_NO(CONF_GUARD, "cluster-watch-only", NULL, watch_only, "no", ONCE,
+    YES_NO(CONF_GUARD, "cluster-watch-only", NULL, watch_only, "no", LIVE,
            "Never take slots or become a replica. 'guard', 'monitor' and 'agent-for' imply this "
-           "setting."),
+           "setting. Set on a running node, it detaches a replica; a master keeps its slots."),
     WORD(CONF_GUARD, "guard", guard, guards, "no", LIVE,
          "Promote a replica when a master crashes. 'observe' only logs what it would do. "
          "CONFIG SET can switch between 'observe' and 'yes', but not from or to 'no'."),
