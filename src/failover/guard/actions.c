@@ -84,7 +84,7 @@ static const struct {
                             "master's maxmemory and maxmemory-policy)"},
     [HS_GUARD_READ_ONLY] = {"replica-refuses-writes",
                             "the promoted replica would refuse writes because its last save "
-                            "failed or its clients are paused"},
+                            "failed, its clients are paused or its fence is still closed"},
     [HS_GUARD_NO_WRITES] = {"replica-min-replicas", "the promoted replica would refuse writes "
                                                     "because of min-replicas-to-write"},
     [HS_GUARD_NO_ROOM] = {"replica-limits", "the promoted replica would refuse clients (give it "

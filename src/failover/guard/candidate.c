@@ -1,6 +1,7 @@
 /* candidate.c - which replica to promote: the best one for which every proof is given.
  */
 #include "proofs.h"
+#include "revocation.h"
 
 enum { OTHER_HOST_MS = 500 }; /* how long a switchover waits for a replica on another host */
 
@@ -37,7 +38,7 @@ static enum hs_guard_hold judge_for_switchover(const struct promotion *p)
         return why;
     if (!guard_has_memory(p))
         return HS_GUARD_NO_MEMORY;
-    if (r->report.info.health.refuses_writes)
+    if (r->report.info.health.refuses_writes || guard_is_fenced_off(g, r))
         return HS_GUARD_READ_ONLY;
     if (r->report.info.offset < g->switchover.offset || should_wait_for_other_host(g, p->master, r))
         return HS_GUARD_BEHIND;
