@@ -72,6 +72,12 @@ class Outlives(Case):
         self.master.call("DEBUG", "SLEEP", 3)
         self.assert_undisturbed()
 
+    def test_a_port_that_config_set_adds_is_fenced(self):
+        self.begin(tls=True)
+        self.master.call("CONFIG", "SET", "port", 6390)
+        self.cluster.wait(lambda: "6390" in self.master.place.run(
+            "nft", "list", "set", "inet", "hearsay_6379", "enforced"), "it is enforced", 30)
+
     def test_a_flushed_ruleset_is_repaired(self):
         self.begin()
         self.master.place.run("nft", "flush", "ruleset")

@@ -125,7 +125,7 @@ bool replies_config(const struct hs_reply *r, struct ports *ports, bool *has_uni
     while (hs_reply_shift(&rest, &name) && hs_reply_shift(&rest, &value))
         if (hs_reply_equals(&name, "unixsocket"))
             *has_unix_socket = hs_text_lines(&value).n > 0;
-        else
+        else if (hs_reply_equals(&name, "port") || hs_reply_equals(&name, "tls-port"))
             ports_add(ports, number(hs_text_lines(&value)));
     return r->type == HS_REPLY_ARRAY;
 }

@@ -42,7 +42,7 @@ struct shard {
 
 /* CLUSTER NODES. False if the reply lacks the server's own line. */
 bool replies_shard(const struct hs_reply *r, struct shard *out);
-/* CONFIG GET of port, tls-port or unixsocket. False if the server refused. */
+/* CONFIG GET: takes port, tls-port and unixsocket. False if the server refused. */
 bool replies_config(const struct hs_reply *r, struct ports *ports, bool *has_unix_socket);
 /* CONFIG GET bind: adds the addresses to `binds`. A wildcard, a host name or a refusal ends a
  * family's is_narrow. */

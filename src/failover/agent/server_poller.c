@@ -15,12 +15,13 @@ enum {
     SHARD_MS = 5000,     /* or longer, so that CLUSTER NODES costs a large cluster little: */
     SHARD_NODE_MS = 20,  /* per node */
     SETTINGS_MS = 60000, /* CONFIG SET can move a port, and a hidden process can appear */
+    PORTS_MS = 2000,     /* of a master with a fence: a new port is not fenced until then */
     IDENTIFY_TRIES = 3,  /* a thread on another CPU can blur one comparison */
 };
 
 struct observer {
     struct facts facts; /* not published yet */
-    int64_t shard_at, settings_at;
+    int64_t shard_at, settings_at, ports_at;
     bool may_config, has_rdma;
     struct coverage coverage;
     struct suspects suspects;
@@ -127,6 +128,19 @@ static bool read_settings(struct observer *o)
     o->facts.ports = server.ports;
     o->settings_at = hs_clock().mono.ms + SETTINGS_MS;
     return find_process(o, server.pid);
+}
+
+/* Reads only what CONFIG SET can change about the ports. */
+static bool read_ports(struct observer *o)
+{
+    struct hs_reply r;
+    o->ports_at = hs_clock().mono.ms + PORTS_MS;
+    if (!o->may_config)
+        return true;
+    if (!SESSION_CALL(&o->session, &r, "CONFIG", "GET", "*port"))
+        return false;
+    replies_config(&r, &o->facts.ports, &o->facts.state.has_unix_socket);
+    return true;
 }
 
 static bool read_shard(struct observer *o)
@@ -273,6 +287,9 @@ static void follow(struct observer *o)
         if (atomic_exchange(&s->wants_shard, false))
             o->shard_at = now;
         if ((now >= o->shard_at && !read_shard(o)) || (now >= o->settings_at && !read_settings(o)))
+            return;
+        if (has_fence(o) && o->facts.state.role == HS_LEASE_MASTER && now >= o->ports_at &&
+            !read_ports(o))
             return;
         publish(o);
     }

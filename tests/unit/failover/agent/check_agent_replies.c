@@ -91,6 +91,7 @@ START_TEST(config_adds_ports_that_are_in_use)
     ck_assert(replies_config(ARRAY("$4\r\nport\r\n$1\r\n0\r\n"), &ports, &has_socket));
     ck_assert(replies_config(ARRAY("$8\r\ntls-port\r\n$4\r\n6380\r\n"), &ports, &has_socket));
     ck_assert(replies_config(ARRAY("$10\r\nunixsocket\r\n$1\r\n7\r\n"), &ports, &has_socket));
+    ck_assert(replies_config(ARRAY("$12\r\ncluster-port\r\n$1\r\n9\r\n"), &ports, &has_socket));
     ck_assert(ports.n == 1 && ports.v[0] == 6380 && has_socket);
     ck_assert(!replies_config(&(struct hs_reply){.type = HS_REPLY_ERROR}, &ports, &has_socket));
 }
