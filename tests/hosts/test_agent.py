@@ -146,17 +146,20 @@ class InACluster(Case):
         self.assertIs(cluster.master(0), traffic.old)
 
     def reopen_after_restart(self, change):
-        """The witness is stalled, so the guards cannot replace the master."""
+        """The replica and its agent are stalled, so the guards cannot replace the master."""
         cluster = Lab(self).start()
         traffic, agent = Traffic(self, cluster), cluster.agents[0]
-        cluster.agents[lab.SHARDS].pause()
-        self.addCleanup(cluster.agents[lab.SHARDS].resume)
+        stalled = cluster.agents[lab.SHARDS], cluster.servers[lab.SHARDS]
+        for node in stalled:
+            node.pause()
+            self.addCleanup(node.resume)
         agent.kill()
         change(agent)
         time.sleep(2 * lab.LEASE_S)
         agent.start()
         traffic.wait_writes(time.monotonic(), seconds=15)
-        self.assertIs(cluster.master(0), traffic.old)
+        self.assertEqual(cluster.promotions(), 0)
+        self.assertTrue(cluster.is_master(traffic.old))
         return cluster
 
     def test_an_agent_with_a_damaged_state_file_gets_the_terms_from_the_guards(self):

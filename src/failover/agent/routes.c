@@ -13,7 +13,8 @@ enum {
     CHECK_MS = 250,  /* then a master that has not accepted counts as unreachable */
     AGAIN_MS = 100,  /* between the starts of two checks */
     FRESH_MS = 400,  /* from the start of a check; longer than AGAIN_MS plus CHECK_MS */
-    RELIST_MS = 500, /* between two reads of CLUSTER NODES that failed checks cause */
+    RELIST_MS = 500, /* between two reads of CLUSTER NODES that slow checks cause */
+    SLOW_MS = 15,    /* without an answer, the list of masters is in doubt */
     IDLE_MS = 60000,
 };
 
@@ -22,6 +23,7 @@ struct check {
     struct hs_transport transports[MASTERS_MAX];
     struct pollfd fds[MASTERS_MAX];
     uint32_t reached_n, pending_n;
+    int64_t next_at, relist_at;
 };
 
 static void request_check(struct hs_agent *a)
@@ -77,28 +79,42 @@ static void collect(struct check *c)
     }
 }
 
-static bool reaches_most(const struct hs_agent *a, struct check *c, int64_t until)
+/* Another shard may have failed over since the masters were listed. True if the list has changed,
+ * which calls for a new check. */
+static bool list_again(struct hs_agent *a, struct check *c, int64_t now)
+{
+    hs_lock_take(a->lock);
+    bool is_due = a->reached_at != 0 && now >= c->relist_at;
+    bool is_changed = memcmp(&a->masters, &c->masters, sizeof(c->masters)) != 0;
+    a->wants_check |= is_changed;
+    hs_lock_release(a->lock);
+    for (struct server *s = a->servers; is_due && s < a->servers + a->servers_n; s++) {
+        c->relist_at = now + RELIST_MS;
+        atomic_store(&s->wants_shard, true);
+        hs_wake_force(&s->observer.wake);
+    }
+    if (is_changed)
+        c->next_at = now;
+    return is_changed;
+}
+
+static bool reaches_most(struct hs_agent *a, struct check *c, int64_t until)
 {
     uint32_t half = c->masters.n / 2;
     c->reached_n = c->pending_n = 0;
     for (uint32_t i = 0; i < c->masters.n; i++)
         dial(a, c, i);
-    for (int64_t left = CHECK_MS; left > 0 && c->pending_n > 0 && c->reached_n <= half;
-         left = until - hs_clock().mono.ms)
-        if (poll(c->fds, c->masters.n, (int)left) > 0)
+    for (int64_t now = 0; c->reached_n <= half && now < until;) {
+        int ready_n = poll(c->fds, c->masters.n, SLOW_MS);
+        now = hs_clock().mono.ms;
+        if (ready_n > 0)
             collect(c);
+        else if (list_again(a, c, now) || c->pending_n == 0)
+            break;
+    }
     for (uint32_t i = 0; i < c->masters.n; i++)
         hs_transport_close(&c->transports[i]);
     return c->reached_n > half;
-}
-
-/* Another shard may have failed over since the masters were listed. */
-static void list_again(struct hs_agent *a)
-{
-    for (struct server *s = a->servers; s < a->servers + a->servers_n; s++) {
-        atomic_store(&s->wants_shard, true);
-        hs_wake_force(&s->observer.wake);
-    }
 }
 
 static bool take_request(struct hs_agent *a, struct masters *out)
@@ -115,23 +131,19 @@ void *routes_run(void *agent)
 {
     struct hs_agent *a = agent;
     struct check *c = hs_reserve(sizeof(*c));
-    int64_t check_at = 0, relist_at = INT64_MAX;
     if (c == NULL)
         hs_log(HS_LOG_WARNING, "Agent: no memory to check the routes to the masters.");
     while (c != NULL && !atomic_load(&a->is_stopped)) {
         int64_t now = hs_clock().mono.ms;
-        if (now < check_at || !take_request(a, &c->masters)) {
-            hs_wake_wait(&a->routes.wake, now < check_at ? (int)(check_at - now) : IDLE_MS);
+        if (now < c->next_at || !take_request(a, &c->masters)) {
+            hs_wake_wait(&a->routes.wake, now < c->next_at ? (int)(c->next_at - now) : IDLE_MS);
             continue;
         }
-        check_at = now + AGAIN_MS;
+        c->next_at = now + AGAIN_MS;
         if (reaches_most(a, c, now + CHECK_MS)) {
             hs_lock_take(a->lock);
-            a->reached_at = relist_at = now;
+            a->reached_at = now;
             hs_lock_release(a->lock);
-        } else if (now >= relist_at) {
-            relist_at = now + RELIST_MS;
-            list_again(a);
         }
     }
     hs_free(c);
