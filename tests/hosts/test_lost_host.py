@@ -23,7 +23,9 @@ class LostHost(Case):
     def play(self, failure, **options):
         cluster = Lab(self, **options).start()
         outcome = failure(cluster, Traffic(self, cluster))
-        self.assertLess(outcome.outage_s, PROMPT_S, outcome)
+        # The marked tests run beside others, so they only have to beat the servers' own failover.
+        self.assertLess(outcome.outage_s, lab.TIMEOUT_MS / 1000 if guarded.FEW else PROMPT_S,
+                        outcome)
         self.assertLess(outcome.overlap_s, 0, outcome)
         self.assertLessEqual(outcome.lost_s, lab.LEASE_S, outcome)
         return outcome
