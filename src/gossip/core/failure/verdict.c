@@ -89,8 +89,7 @@ void core_mark_pfail(struct hs_core *c, uint16_t ix)
 /* Redis up to 7.4 counts the failure reports of every master, with slots or without: three
  * that only watch, cut off from a fourth, would make it FAIL. So a master without slots
  * gossips its own PFAIL to other hearsayds only (they send a members hash, or confirm failures
- * without slots). Reports of
- * replicas are counted by nobody. */
+ * without slots). Reports of replicas are counted by nobody. */
 bool core_gossips_pfail(const struct hs_core *c, uint16_t to)
 {
     return !i_am_master(c) || c->cold[SELF].slots_n > 0 ||
