@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Tags, a cluster without slots, and leaving a cluster, with real hearsayd processes."""
 import pathlib
+import subprocess
 import sys
 
-from rig import ctl, report
+from rig import command, ctl, report
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 import lib  # noqa: E402  (after the path it is found on)
@@ -102,22 +103,54 @@ class Members(lib.Case):
 
     def test_masters_and_replicas_leave_with_every_slot_served(self):
         nodes = self.cluster(5)
-        self.expect(ctl(nodes[0].port, "create", "--replicas", "0", "--yes"), 0)
+        last, *replicas, master, single = nodes
+        for node, first, end in ((single, 0, 9), (master, 10, 19), (last, 20, 16383)):
+            node.call("CLUSTER", "ADDSLOTSRANGE", first, end)
+        for replica in replicas:
+            replica.call("CLUSTER", "REPLICATE", master.id)
+        self.wait(lambda: all(x.view()[r.id].master == master.id
+                              and x.info()["cluster_state"] == "ok"
+                              for x in nodes for r in replicas), "the cluster is formed")
         self.leave(nodes.pop(), nodes, "after handing over its slots")
         self.assertEqual({x.info()["cluster_slots_ok"] for x in nodes}, {"16384"})
-        master, replicas = nodes.pop(), [self.node(), self.node()]
-        for replica in replicas:
-            replica.call("CLUSTER", "MEET", "127.0.0.1", master.port)
-            self.wait(lambda: replica.call("CLUSTER", "REPLICATE", master.id), "a replica")
-        nodes += replicas
-        self.wait(lambda: all(x.view()[r.id].master == master.id and x.connected()
-                              and x.info()["cluster_known_nodes"] == "6"
-                              for x in [master, *nodes] for r in replicas), "the replicas")
+        nodes.remove(master)
         self.leave(master, nodes, "after handing over its slots")
         self.assertEqual({x.info()["cluster_slots_ok"] for x in nodes}, {"16384"})
         replica, = [r for r in replicas if "slave" in r.me().flags]
         nodes.remove(replica)
         self.leave(replica, nodes, "has left the cluster, and")
+
+    def shard_and_spare(self):
+        master, replica, spare = nodes = self.cluster(3)
+        master.call("CLUSTER", "ADDSLOTSRANGE", 0, 9)
+        spare.call("CLUSTER", "ADDSLOTSRANGE", 10, 16383)
+        replica.call("CLUSTER", "REPLICATE", master.id)
+        self.wait(lambda: all(x.info()["cluster_state"] == "ok"
+                              and x.view()[replica.id].master == master.id for x in nodes), "ok")
+        return nodes
+
+    def test_the_last_replica_of_a_dead_master_stays(self):
+        master, replica, _ = self.shard_and_spare()
+        master.kill()
+        self.wait(lambda: any(n["state"] != "ok" for n in report(replica.port, "status")["nodes"]),
+                  "the replica misses its master")
+        self.expect(ctl(replica.port, "leave"), 1, "only working replica")
+
+    def test_slots_gained_while_leaving_are_handed_over(self):
+        master, replica, spare = self.shard_and_spare()
+        spare.pause()  # leave waits for a member after it has read the replica's role
+        master.pause()
+        with subprocess.Popen(command(replica.port, "-t", "5m", "leave"),
+                              stdout=subprocess.PIPE, text=True) as leave:
+            try:
+                self.wait(lambda: "cmdstat_hearsay|status" in replica.server_info(), "the role")
+                replica.call("CLUSTER", "FAILOVER", "TAKEOVER")
+            finally:
+                master.kill()
+                spare.resume()
+            output = leave.communicate()[0]
+        self.assertIn("after handing over its slots", output)
+        self.assertTrue(lib.owns(spare.me(), 0))
 
     def test_a_node_stays_if_nobody_can_take_its_slots(self):
         a, watcher = self.node(), self.node({"cluster-watch-only": "yes"})

@@ -64,6 +64,8 @@ static void outrank(struct server *s, const struct options *o, const struct node
     int64_t until = hs_clock().mono.ms + HANDOVER_MS;
     member_open(s, o, heir, &self);
     while (self.nodes[0].epoch <= leaver->epoch) {
+        if (self.nodes[0].is_replica)
+            die(EXIT_REFUSED, "%s has just become a replica. Run leave again.", heir->address);
         if (self.state != CLUSTER_OK)
             die(EXIT_REFUSED, "%s cannot take over slots while the cluster is down", heir->address);
         server_call(s, WORDS("CLUSTER", "BUMPEPOCH"));

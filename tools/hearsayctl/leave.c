@@ -1,8 +1,10 @@
 /* leave.c - the leave command: a node leaves its cluster without a failure.
  *
- * The node keeps answering until the members have forgotten it, so nobody suspects it. Each member
- * is told directly, because Redis before 7.2 does not pass a CLUSTER FORGET on. The node is reset
- * last. Up to then, the command can be run again after an interruption.
+ * The node becomes watch-only before it is forgotten, so no failover and no other leaving node can
+ * give it slots that the reset would lose. It keeps answering until the members have forgotten it,
+ * so nobody suspects it. Each member is told directly, because Redis before 7.2 does not pass a
+ * CLUSTER FORGET on. The node is reset last. Up to then, the command can be run again after an
+ * interruption.
  */
 #include "membership.h"
 
@@ -18,6 +20,20 @@ static const struct node *find_replica(const struct cluster *c, const char *mast
     return NULL;
 }
 
+/* Whether the node is the only one that could serve the slots of its master. */
+static bool is_last_of_shard(const struct cluster *c)
+{
+    const char *master_id = c->nodes[0].master_id;
+    bool needs_successor = false;
+    for (const struct node *n = c->nodes + 1; n < c->nodes + c->nodes_n; n++) {
+        if (n->state == NODE_OK && strcmp(n->master_id, master_id) == 0)
+            return false;
+        if (strcmp(n->id, master_id) == 0)
+            needs_successor = n->state != NODE_OK && n->slots_n > 0;
+    }
+    return needs_successor;
+}
+
 static void check_may_leave(const struct server *s, const struct cluster *c)
 {
     if (c->monitors || c->guard.is_present)
@@ -25,6 +41,10 @@ static void check_may_leave(const struct server *s, const struct cluster *c)
     const struct node *replica = find_replica(c, c->nodes[0].id);
     if (c->open_slots > 0)
         die(EXIT_REFUSED, "%s is migrating or importing slots. Finish that first.", s->address);
+    if (is_last_of_shard(c))
+        die(EXIT_REFUSED,
+            "%s is the only working replica of a master that is down. Let it take over first.",
+            s->address);
     if (c->nodes[0].slots_n == 0 && replica != NULL)
         die(EXIT_REFUSED, "%s replicates %s. Give it another master, or make it leave first.",
             replica->address, s->address);
@@ -33,10 +53,30 @@ static void check_may_leave(const struct server *s, const struct cluster *c)
 static bool open_member(struct server *s, const struct options *o, const struct cluster *c,
                         struct node *n)
 {
+    struct hs_reply reply;
     if (n->state != NODE_OK)
         return false;
     member_locate(n, c, o);
-    return server_try_open(s, o, n->ip, n->admin_port);
+    if (!server_try_open(s, o, n->ip, n->admin_port))
+        return false;
+    if (HS_REMOTE_CALL(&s->remote, &reply, "CLUSTER", "MYID") == 0 &&
+        hs_reply_equals(&reply, n->id))
+        return true;
+    server_close(s);
+    return false;
+}
+
+static void require_a_member(const struct options *o, struct cluster *c)
+{
+    struct server s;
+    for (uint32_t i = 1; i < c->nodes_n; i++) {
+        if (open_member(&s, o, c, &c->nodes[i])) {
+            server_close(&s);
+            return;
+        }
+    }
+    die(EXIT_REFUSED, "no other member answers, so the node stays. Their client ports must be "
+                      "reachable from here, with the same password.");
 }
 
 static bool still_relies_on(struct server *s, const struct node *leaver)
@@ -88,26 +128,44 @@ static uint32_t tell_all(const struct options *o, struct cluster *c, const struc
         if (!tell_to_forget(o, c, &c->nodes[i]) && missed_n++ == 0)
             *missed = &c->nodes[i];
     }
-    if (missed_n == c->nodes_n - 1)
-        die(EXIT_REFUSED, "no other member accepted CLUSTER FORGET, so the node stays. Their "
-                          "client ports must be "
-                          "reachable from here, with the same password.");
+    if (missed_n > 0 && missed_n == c->nodes_n - 1)
+        die(EXIT_REFUSED, "no other member accepted CLUSTER FORGET. The node has no slots and is "
+                          "watch-only now. Run leave again.");
     return missed_n;
+}
+
+static void read_view(struct server *s, struct cluster *c)
+{
+    cluster_parse(c, s, server_call(s, WORDS("HEARSAY", "STATUS")));
+}
+
+/* Returns whether the node had any. */
+static bool give_up_slots(struct server *s, const struct options *o, struct cluster *c)
+{
+    if (c->nodes[0].slots_n == 0)
+        return false;
+    handover_slots(s, o, c);
+    await_handover(o, c);
+    return true;
 }
 
 static void leave(struct server *s, const struct options *o, struct cluster *c,
                   char message[MESSAGE_LEN])
 {
+    const char *was_watch_only = c->is_watch_only ? "yes" : "no";
+    require_a_member(o, c);
+    bool had_slots = give_up_slots(s, o, c);
+    server_call(s, WORDS("CONFIG", "SET", "cluster-watch-only", "yes"));
+    cluster_free(c);
+    read_view(s, c);
+    had_slots = give_up_slots(s, o, c) || had_slots; /* those that it has gained meanwhile */
     const struct node *self = &c->nodes[0], *missed = NULL;
-    if (self->slots_n > 0) {
-        handover_slots(s, o, c);
-        await_handover(o, c);
-    }
     uint32_t missed_n = tell_all(o, c, &missed);
     /* With a new ID, a member that was not told cannot bring the node back. */
     server_call(s, WORDS("CLUSTER", "RESET", "HARD"));
+    server_call(s, WORDS("CONFIG", "SET", "cluster-watch-only", was_watch_only));
     int n = snprintf(message, MESSAGE_LEN, "%s has left the cluster%s, and can be stopped.",
-                     self->address, self->slots_n > 0 ? " after handing over its slots" : "");
+                     self->address, had_slots ? " after handing over its slots" : "");
     if (missed != NULL)
         snprintf(message + n, MESSAGE_LEN - (size_t)n,
                  " %u member%s could not be told, such as %s. If a member still lists the node "
@@ -124,7 +182,7 @@ enum exit_status run_leave(const struct options *o)
         die(EXIT_CANNOT_ASK,
             "leave removes the node that it connects to, so give only one address");
     server_open(&s, o, NULL, 0);
-    cluster_parse(&c, &s, server_call(&s, WORDS("HEARSAY", "STATUS")));
+    read_view(&s, &c);
     check_may_leave(&s, &c);
     if (c.nodes_n > 1)
         leave(&s, o, &c, message);

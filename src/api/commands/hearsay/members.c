@@ -1,7 +1,8 @@
 /* members.c - HEARSAY MEMBERS: the members of this node's own cluster, filtered by tags and state.
  *
- * A member's state is its failure flag, so it changes exactly with the events +pfail, -pfail, +fail
- * and -fail. A consumer can therefore list the members once, and again after each event. */
+ * A member's state follows from its flags, so it changes only with the events +pfail, -pfail,
+ * +fail, -fail and +address. A consumer can therefore list the members once, and again after each
+ * event. */
 #include "commands_int.h"
 
 #include "hearsay/tags.h"
@@ -19,11 +20,12 @@ struct filters {
     enum member_state state; /* MEMBER_STATES for any */
 };
 
+/* A member loses its address when another node answers there. */
 static enum member_state state_of(const struct hs_topo_node *n)
 {
     if ((n->flags & HS_NODE_FAIL) != 0)
         return MEMBER_FAIL;
-    return (n->flags & HS_NODE_PFAIL) != 0 ? MEMBER_PFAIL : MEMBER_OK;
+    return (n->flags & (HS_NODE_PFAIL | HS_NODE_NOADDR)) != 0 ? MEMBER_PFAIL : MEMBER_OK;
 }
 
 static enum member_state state_named(const struct hs_arg *name)

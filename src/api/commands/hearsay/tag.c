@@ -51,6 +51,11 @@ void commands_hearsay_tag(struct call *c)
         refuse(c->s, err);
         return;
     }
+    if (c->view->save_error[0] != '\0') {
+        commands_error(c->s, "ERR The tags are unchanged: nodes.conf cannot be saved: %s",
+                       c->view->save_error);
+        return;
+    }
     uint8_t *copy = hs_alloc(sizeof(tags));
     if (copy == NULL)
         commands_error(c->s, "ERR out of memory");
