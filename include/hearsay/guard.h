@@ -282,6 +282,7 @@ struct hs_guard_event {
     hs_ix master;
     enum hs_guard_tried tried;
     bool bus, ok;
+    bool fails_tls; /* LOST: the connection used TLS, and ended before its first reply */
 };
 
 /* ---- actions ---- */

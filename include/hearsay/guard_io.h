@@ -163,9 +163,11 @@ struct hs_guard_io_server {
     bool is_unwatched; /* a master that answers, but has no idle connection yet */
     bool is_mistaken;  /* another node of any cluster answered at its address */
     bool is_hearsayd;
-    bool is_proxied;      /* it listens on another port than the one it announces */
-    bool needs_replicas;  /* INFO shows that min-replicas-to-write is on */
-    bool refuses_new_tls; /* a new TLS connection failed, although an older one still works */
+    bool is_proxied;          /* it listens on another port than the one it announces */
+    bool needs_replicas;      /* INFO shows that min-replicas-to-write is on */
+    bool refuses_new_tls;     /* a new TLS connection failed, although an older one still works */
+    bool refuses_connections; /* a new connection was refused, although an older one still works */
+    bool answers_oom;         /* its count of OOM replies has just grown */
     /* Its reply to a command that any client may send, such as BUSY or MISCONF; "" if it works. */
     char error[HS_GUARD_IO_ERROR_LEN];
     struct hs_guard_io_replication replication;

@@ -148,6 +148,9 @@ class Views(Case):
         master = cluster.masters[1]
         with self.setting(master, "maxmemory", 1, 0):
             self.shows("degraded", "master-refuses", master, "OOM")
+        master.call("CONFIG", "SET", "maxmemory-policy", "volatile-lru")
+        with self.setting(master, "maxmemory", 1, 0):
+            self.shows("degraded", "master-refuses", master, "OOM replies")
         with self.setting(master, "min-replicas-to-write", 2, 0):
             self.shows("degraded", "master-refuses", master, "NOREPLICAS")
         with self.setting(master, "maxclients", 4, 1000):
@@ -158,6 +161,11 @@ class Views(Case):
         with self.setting(master, "save", "3600 1", ""):
             master.call("BGSAVE")
             self.shows("degraded", "master-refuses", master, "MISCONF")
+
+    def test_a_master_that_refuses_new_connections(self):
+        master = self.begin().masters[1]
+        with self.setting(master, "bind", "127.0.9.9", master.host):
+            self.shows("degraded", "master-refuses", master, "refused a new connection")
 
     def test_a_replica_that_cannot_log_in_and_servers_that_stall(self):
         cluster = self.begin()

@@ -43,7 +43,7 @@ static void on_sign_of_life(struct hs_guard *g, hs_ix ix)
         n->returned_at = g->now;
     /* This also covers a proxy that takes too long to close the connections of a dead master. */
     if (!is_proven(n) && n->answered_at != NEVER)
-        report_outage(g, ix, HS_GUARD_BUSY);
+        report_outage(g, ix, n->fails_tls ? HS_GUARD_SILENT : HS_GUARD_BUSY);
     guard_acquit(g, ix);
 }
 
@@ -107,6 +107,7 @@ static void on_attempt(struct hs_guard *g, hs_ix ix, enum port port, enum hs_gua
 static void on_reply(struct hs_guard *g, hs_ix ix)
 {
     struct node *n = &g->nodes[ix];
+    n->fails_tls = false;
     if (n->contact == CONTACT_DOWN)
         n->returned_at = g->now;
     n->contact = CONTACT_UP;
@@ -177,6 +178,7 @@ void guard_connection_event(struct hs_guard *g, const struct hs_guard_event *e)
         on_idle_closed(g, e->node, e->ok);
         break;
     case HS_GUARD_EV_LOST:
+        n->fails_tls = e->fails_tls;
         on_command_closed(g, e->node);
         break;
     case HS_GUARD_EV_TRIED:

@@ -146,6 +146,7 @@ struct node {
     bool is_failed;        /* the servers have marked it FAIL */
     hs_ix replicas;        /* the first of its replicas */
     enum contact contact;
+    bool fails_tls;       /* so its silence is no sign of load */
     int64_t answered_at;  /* its last reply */
     int64_t alive_at;     /* the last time its process is known to have run */
     int64_t returned_at;  /* its first reply after a possible restart */

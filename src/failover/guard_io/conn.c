@@ -83,7 +83,8 @@ void guard_io_close(struct hs_guard_io *p, struct conn *c)
     c->closed = true;
     guard_io_set_due(p, c, true);
     struct lane *l = &p->lanes[c->node];
-    struct conn **places[] = {&l->ask, &l->silent, &l->fresh, &l->tries[0], &l->tries[1]};
+    struct conn **places[] = {&l->ask,      &l->silent,   &l->fresh,
+                              &l->tries[0], &l->tries[1], &l->admission};
     for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++)
         if (*places[i] == c)
             *places[i] = NULL;
@@ -96,6 +97,7 @@ void guard_io_close_all(struct hs_guard_io *p, struct lane *l)
     guard_io_close(p, l->fresh);
     guard_io_close(p, l->tries[0]);
     guard_io_close(p, l->tries[1]);
+    guard_io_close(p, l->admission);
 }
 
 bool guard_io_flush(struct hs_guard_io *p, struct conn *c)

@@ -17,6 +17,7 @@ enum use {
     USE_SILENT,
     USE_TRY_CLIENT,
     USE_TRY_BUS,
+    USE_ADMISSION,
     USES
 }; /* TELL: once, to a bus port */
 

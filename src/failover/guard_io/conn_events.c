@@ -61,7 +61,9 @@ static int receive(struct hs_guard_io *p, struct conn *c)
     }
     uint8_t ignored[GUARD_IO_REPLY_MAX];
     int got = hs_transport_read(&c->transport, ignored, sizeof(ignored));
-    if (got > 0 && is_trial(c))
+    if (got > 0 && c->use == USE_ADMISSION)
+        guard_io_admission_end(p, c, true, false);
+    else if (got > 0 && is_trial(c))
         accept_trial(p, c);
     return got;
 }
@@ -70,6 +72,8 @@ static void is_up(struct hs_guard_io *p, struct conn *c)
 {
     if (c->use == USE_ASK) {
         guard_io_greet(p, c);
+    } else if (c->use == USE_ADMISSION) {
+        guard_io_send(p, c, ASKED_PING, (const char *const[]){"QUIT"}, 1);
     } else if (is_trial(c)) {
         struct lane *l = &p->lanes[c->node];
         if (l->was_refused && l->ask == NULL) /* it has restarted, perhaps without its data */

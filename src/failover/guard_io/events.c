@@ -101,8 +101,29 @@ static bool is_leftover(const struct hs_guard_io *p, const struct conn *c)
     return p->now - c->since >= (most_ms > renewed_ms ? most_ms : renewed_ms);
 }
 
+void guard_io_admission_record(struct hs_guard_io *p, hs_ix node, bool is_refused, bool fails_tls)
+{
+    struct lane *l = &p->lanes[node];
+    l->status.refuses_connections = is_refused && l->ask != NULL;
+    l->status.refuses_new_tls = fails_tls && l->ask != NULL;
+    guard_io_publish(p, node);
+}
+
+void guard_io_admission_end(struct hs_guard_io *p, struct conn *c, bool has_replied,
+                            bool is_refused)
+{
+    bool fails_tls = c->up && c->transport.tls != NULL && !has_replied;
+    guard_io_close(p, c);
+    if (c->up || is_refused)
+        guard_io_admission_record(p, c->node, is_refused, fails_tls);
+}
+
 void guard_io_ended(struct hs_guard_io *p, struct conn *c, bool refused)
 {
+    if (c->use == USE_ADMISSION) {
+        guard_io_admission_end(p, c, false, refused);
+        return;
+    }
     hs_ix node = c->node;
     bool known = hs_guard_node(p->guard, node)->life == c->life;
     p->lanes[node].was_refused |= refused && c->use == USE_ASK;
@@ -119,8 +140,13 @@ void guard_io_ended(struct hs_guard_io *p, struct conn *c, bool refused)
         if (!c->has_replied)
             p->lanes[node].status.link =
                 c->transport.tls != NULL ? HS_GUARD_IO_LINK_TLS_FAILED : HS_GUARD_IO_LINK_HANGS_UP;
+        bool has_failed_tls = p->lanes[node].status.link == HS_GUARD_IO_LINK_TLS_FAILED;
+        struct event e = {
+            .e = {.type = HS_GUARD_EV_LOST, .node = node, .fails_tls = has_failed_tls}};
+        p->lanes[node].status.refuses_new_tls = false; /* the next connection shows both */
+        p->lanes[node].status.refuses_connections = false;
         guard_io_publish(p, node);
-        guard_io_emit(p, node, HS_GUARD_EV_LOST);
+        guard_io_tell(p, &e);
     } else if (c->up && c->use != USE_SILENT)
         guard_io_tried(p, node, bus, HS_GUARD_CLOSED);
     else if (c->up && p->now - c->since >= GUARD_IO_STANDS_MS && !is_leftover(p, c)) {

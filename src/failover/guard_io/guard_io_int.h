@@ -54,8 +54,10 @@ struct lane {
     uint32_t users_n;        /* as who, */
     char ip[HS_IP_LEN];      /* and to where */
     uint16_t port;
-    struct conn *ask, *silent, *fresh, *tries[2];
+    struct conn *ask, *silent, *fresh, *tries[2], *admission;
     int64_t ask_at, silent_at, poll_at, again_at, settings_at; /* next */
+    int64_t admission_at;
+    int64_t ooms_n, oom_at; /* its count of OOM replies, or -1; when that last grew, or 0 */
     int64_t trial_wanted_at, tried_at;
     enum trial_class trial_class;
     bool is_leased;      /* as last reported in an event */
@@ -233,6 +235,10 @@ bool guard_io_trials_allow(struct hs_guard_io *p, hs_ix node);
 void guard_io_trials_classify(struct hs_guard_io *p, hs_ix node, enum trial_class class);
 void guard_io_trials_count(struct hs_guard_io *p);
 
+/* ---- admission.c ---- */
+/* Opens a new connection to the server if one is due. */
+void guard_io_admission_care(struct hs_guard_io *p, hs_ix node);
+
 /* ---- leases.c ---- */
 /* Restores the promises. False: out of memory. */
 bool guard_io_leases_open(struct hs_guard_io *p);
@@ -378,6 +384,10 @@ void guard_io_relocate(struct hs_guard_io *p, hs_ix node);
 void guard_io_tell(struct hs_guard_io *p, const struct event *e);
 void guard_io_emit(struct hs_guard_io *p, hs_ix node, enum hs_guard_event_type type);
 void guard_io_tried(struct hs_guard_io *p, hs_ix node, bool bus, enum hs_guard_tried how);
+/* The result of the last attempt of admission.c; and the end of its connection. */
+void guard_io_admission_record(struct hs_guard_io *p, hs_ix node, bool is_refused, bool fails_tls);
+void guard_io_admission_end(struct hs_guard_io *p, struct conn *c, bool has_replied,
+                            bool is_refused);
 /* A connection ended; refused: by the kernel of its host. */
 void guard_io_ended(struct hs_guard_io *p, struct conn *c, bool refused);
 

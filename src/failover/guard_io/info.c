@@ -139,6 +139,8 @@ static void take_extra(const struct field *f, struct info_extra *x)
 {
     if (is(f, "tcp_port"))
         x->port = (uint16_t)number(f);
+    else if (is(f, "errorstat_OOM"))
+        x->ooms_n = item(f, "count");
     else if (is(f, "redis_version"))
         x->major_version = (uint32_t)number(f);
     else if (is(f, "hz"))
@@ -229,7 +231,7 @@ void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
                          struct info_extra *extra)
 {
     struct hs_arg rest = hs_text_lines(r);
-    *extra = (struct info_extra){0};
+    *extra = (struct info_extra){.ooms_n = has_section(r, "# Errorstats") ? 0 : -1};
     clear_sections(r, info);
     for (struct field f; hs_info_next(&rest, &f.name, &f.value);) {
         take(&f, info);

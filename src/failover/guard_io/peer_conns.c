@@ -211,6 +211,7 @@ static void poll_server(struct hs_guard_io *p, struct lane *l, hs_ix node)
         l->again_at = p->now + guard_io_pace_ms(p->servers_n, AGAIN_MS);
         guard_io_ask_again(p, node);
     }
+    guard_io_admission_care(p, node);
 }
 
 /* The child of a master that was killed while saving holds the master's sockets open. Its kernel
@@ -270,6 +271,7 @@ void guard_io_reset_lanes(struct hs_guard_io *p)
         guard_io_close_all(p, l);
         *l = (struct lane){.is_used = true,
                            .life = n->life,
+                           .ooms_n = -1,
                            .info = {.up_s = -1, .keys = -1, .changes = -1, .downs = -1}};
         guard_io_publish(p, ix);
     }

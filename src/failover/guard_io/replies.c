@@ -72,6 +72,16 @@ static void complete_health(struct lane *l, const struct info_extra *x)
     l->status.health = *h;
 }
 
+/* A server with an eviction policy answers OOM once nothing is left to evict. */
+static void take_ooms(const struct hs_guard_io *p, struct lane *l, int64_t ooms_n)
+{
+    enum { FRESH_MS = 5000 }; /* the counter is read every two seconds */
+    if (l->ooms_n >= 0 && ooms_n > l->ooms_n)
+        l->oom_at = p->now;
+    l->ooms_n = ooms_n >= 0 ? ooms_n : l->ooms_n;
+    l->status.answers_oom = l->oom_at != 0 && p->now - l->oom_at <= FRESH_MS;
+}
+
 static void take_replication(struct lane *l)
 {
     const struct hs_guard_info *i = &l->info;
@@ -109,6 +119,7 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     struct hs_guard_info old = l->info;
     guard_io_parse_info(r, &l->info, &extra);
     take_replication(l);
+    take_ooms(p, l, extra.ooms_n);
     l->status.is_hearsayd = l->info.is_hearsayd;
     l->status.needs_replicas = l->info.needs_replicas;
     if (extra.port != 0) /* tcp_port names the plain port if there is one */

@@ -48,6 +48,8 @@ static bool refuses_writes(const struct hs_guard_io_server *io, struct refusal *
                         "it uses %" PRId64 " bytes with maxmemory %" PRId64
                         " and noeviction, so writes get OOM",
                         h->memory, h->memory_max);
+    if (io->answers_oom)
+        return describe(out, "Raise maxmemory, or delete keys", "its count of OOM replies grows");
     if (io->needs_replicas && io->replication.good_replicas < needed)
         return describe(out, "Restore its replicas, or lower min-replicas-to-write",
                         "it has %" PRId64 " good replicas, fewer than min-replicas-to-write, so "
@@ -65,6 +67,9 @@ bool health_refuses(const struct hs_health_server *s, bool is_master, struct ref
     if (io->error[0] != '\0' && (is_master || strncmp(io->error, "MISCONF", 7) != 0))
         return describe(out, remedy_for(io->error), "it answers \"%s%s\"", io->error,
                         strlen(io->error) + 1 == sizeof(io->error) ? "..." : "");
+    if (io->refuses_connections)
+        return describe(out, "Check its bind directive, its firewall and any proxy before it",
+                        "its client port refused a new connection from this guard");
     if (is_master && s->has_refused && s->refused_ms <= CLUSTERDOWN_FRESH_MS)
         return describe(out,
                         "Read its CLUSTER INFO. If it was importing a slot, name the new owner "

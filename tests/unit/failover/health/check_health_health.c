@@ -107,6 +107,8 @@ static const struct {
     {{.health = {.memory = 11, .memory_max = 10, .evicts = true}}, NULL},
     {{.health = {.clients = 10, .clients_max = 10}}, "maxclients 10"},
     {{.health = {.clients = 9, .clients_max = 10}}, NULL},
+    {{.answers_oom = true}, "OOM replies"},
+    {{.refuses_connections = true}, "refused a new connection"},
     {{.needs_replicas = true}, "NOREPLICAS"},
     {{.needs_replicas = true, .replication.good_replicas = 1}, NULL},
     {{.needs_replicas = true, .replication.good_replicas = 1, .settings.min_replicas = 2},
