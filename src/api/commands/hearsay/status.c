@@ -117,8 +117,8 @@ static void put_status(struct call *c, const struct report *r)
     report_number(out, "events-newest", (int64_t)hs_events_newest(c->a->conf.watch));
     put_problems(out, &h->monitor);
     put_guard(out, h->facts.guard);
-    put_nodes(out, r);
     report_put(out, h);
+    put_nodes(out, r); /* last, as in earlier releases */
 }
 
 void commands_hearsay_status(struct call *c)
