@@ -12,6 +12,8 @@ from lab import Lab, guarded
 from traffic import Traffic
 
 PROMPT_S = 5 if os.environ.get("HS_SANITIZED") else 3
+if guarded.FEW:  # these run beside other tests, and only have to beat the servers' own failover
+    PROMPT_S = lab.TIMEOUT_MS / 1000
 DROP_CONNECTS = """table inet pod {
     chain input { type filter hook input priority 0; tcp flags syn drop; }
 }
@@ -23,9 +25,7 @@ class LostHost(Case):
     def play(self, failure, **options):
         cluster = Lab(self, **options).start()
         outcome = failure(cluster, Traffic(self, cluster))
-        # The marked tests run beside others, so they only have to beat the servers' own failover.
-        self.assertLess(outcome.outage_s, lab.TIMEOUT_MS / 1000 if guarded.FEW else PROMPT_S,
-                        outcome)
+        self.assertLess(outcome.outage_s, PROMPT_S, outcome)
         self.assertLess(outcome.overlap_s, 0, outcome)
         self.assertLessEqual(outcome.lost_s, lab.LEASE_S, outcome)
         return outcome
