@@ -17,6 +17,7 @@ enum {
     BLOCKS_MAX = 64,
     RETENTION_MS = 60000,     /* an older message is no longer worth delivering */
     REPAIR_MS = 200,          /* far above the time that a run needs to cross the cluster */
+    SLACK_MAX_MS = 2000,      /* later timers mean a stall, which is over */
     ACK_BYTES = 256 * 1024,   /* of runs, after which a peer acknowledges */
     LINK_BYTES = 1024 * 1024, /* of unacknowledged runs, at which a link takes no more */
 };
@@ -126,6 +127,13 @@ static inline uint32_t peers_pop(uint32_t *set)
 
     *set &= *set - 1;
     return peer;
+}
+
+/* What a starved machine adds to a period. Round trips do not count, or a slow relay would make its
+ * neighbours patient with it. */
+static inline int64_t tree_slack_ms(const struct hs_core *c)
+{
+    return sooner(4 * c->mesh.late_ms, SLACK_MAX_MS);
 }
 
 static inline struct stream *own_stream(const struct tree *t)

@@ -34,8 +34,7 @@ void tree_pace_lows(const struct hs_core *c, const struct stream *s, uint64_t lo
     while (left != 0) {
         uint32_t peer = peers_pop(&left);
         const struct edge *e = &s->edges[peer];
-        int64_t still_ms =
-            e->next >= s->next ? 0 : c->now.mono.ms - e->moved_at - core_mesh_slack_ms(c);
+        int64_t still_ms = e->next >= s->next ? 0 : c->now.mono.ms - e->moved_at - tree_slack_ms(c);
         if (still_ms >= STUCK_MS)
             continue;
         if (still_ms >= REPAIR_MS || (s->children & peer_bit(peer)) == 0) {

@@ -107,7 +107,7 @@ static void give_up(struct hs_core *c, struct stream *s, int64_t waited_ms)
 bool tree_parent_review(struct hs_core *c, struct stream *s)
 {
     struct gap *g = &s->gap;
-    int64_t waited_ms = c->now.mono.ms - g->since - core_mesh_slack_ms(c);
+    int64_t waited_ms = c->now.mono.ms - g->since - tree_slack_ms(c);
 
     if (s->highest <= s->next)
         return false;

@@ -12,7 +12,8 @@ void tree_schedule(struct hs_core *c)
     struct tree *t = c->mesh.tree;
 
     if (t->tick_at == 0)
-        t->tick_at = c->now.mono.ms + TICK_MIN_MS + hs_prng_below(&c->prng, TICK_SPREAD_MS);
+        t->tick_at = c->now.mono.ms + TICK_MIN_MS + tree_slack_ms(c) / 8 +
+                     hs_prng_below(&c->prng, TICK_SPREAD_MS);
 }
 
 /* These peers get the stream's announcement with their next tree frame. */

@@ -96,7 +96,7 @@ START_TEST(a_stalled_child_does_not_hold_the_publisher_for_its_subtree)
     publish_until_held();
     pass_ms(REPAIR_MS - 10);
     ck_assert(!hs_core_may_publish(s.core));
-    pass_ms(10 + core_mesh_slack_ms(s.core));
+    pass_ms(10 + tree_slack_ms(s.core));
     ck_assert(hs_core_may_publish(s.core));
 }
 END_TEST
@@ -110,7 +110,7 @@ START_TEST(stalled_children_hold_the_publisher_for_two_seconds)
     pass_ms(1990);
     ck_assert(!hs_core_may_publish(s.core));
     ck_assert_int_le(hs_core_next_tick(s.core).ms, s.now.mono.ms + 150);
-    pass_ms(10 + core_mesh_slack_ms(s.core));
+    pass_ms(10 + tree_slack_ms(s.core));
     ck_assert(hs_core_may_publish(s.core));
 }
 END_TEST
