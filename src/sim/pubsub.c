@@ -9,7 +9,6 @@
 
 enum {
     SMALL_LEN = 8,
-    LARGE_LEN = 16 * 1024,
     AGE_US = 1000000, /* a younger message may still be on its way */
 };
 
@@ -27,17 +26,10 @@ static void begin_process(struct hs_sim *s, uint32_t from)
         p->receipts[i].due = s->nodes[i].running ? p->first : 0;
 }
 
-void pubsub_publish(struct hs_sim *s, uint32_t i, bool is_large)
+static void number_next(struct hs_sim *s, uint32_t i, uint8_t body[SMALL_LEN])
 {
     struct publisher *p = &s->nodes[i].publisher;
-    uint8_t body[LARGE_LEN] = {0};
-    const struct hs_publish message = {.channel = (const uint8_t *)"sim",
-                                       .channel_len = 3,
-                                       .message = body,
-                                       .message_len = is_large ? LARGE_LEN : SMALL_LEN};
 
-    if (is_large && !hs_core_may_publish(s->nodes[i].core))
-        return;
     if (p->receipts == NULL || p->life != s->nodes[i].life)
         begin_process(s, i);
     if (s->now - p->aging_at >= AGE_US) {
@@ -47,8 +39,16 @@ void pubsub_publish(struct hs_sim *s, uint32_t i, bool is_large)
     }
     hs_put32(body, i);
     hs_put32(body + 4, ++p->last);
-    world_command(s, i,
-                  &(struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = &message, .publish_n = 1});
+}
+
+struct hs_publish pubsub_next(struct hs_sim *s, uint32_t i, bool is_large,
+                              uint8_t body[MESSAGE_MAX])
+{
+    number_next(s, i, body);
+    return (struct hs_publish){.channel = (const uint8_t *)"sim",
+                               .channel_len = 3,
+                               .message = body,
+                               .message_len = is_large ? MESSAGE_MAX : SMALL_LEN};
 }
 
 static void delivered(struct hs_sim *s, uint32_t i, const struct hs_publish *message)

@@ -22,9 +22,11 @@ struct publisher {
     struct receipt *receipts; /* by receiver; NULL until the first message */
 };
 
-/* Node i publishes its next message. A large message is left out while the core applies
- * backpressure. */
-void pubsub_publish(struct hs_sim *s, uint32_t i, bool is_large);
+enum { MESSAGE_MAX = 16 * 1024 };
+
+/* The next message of node i, in `body`. */
+struct hs_publish pubsub_next(struct hs_sim *s, uint32_t i, bool is_large,
+                              uint8_t body[MESSAGE_MAX]);
 void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_view *v, uint32_t skipped_n);
 void pubsub_started(struct hs_sim *s, uint32_t i);
 void pubsub_fault(struct hs_sim *s);

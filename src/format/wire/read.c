@@ -167,6 +167,20 @@ bool hs_wire_ext_next(const struct hs_view *v, uint32_t *off, struct hs_ext *ext
     return true;
 }
 
+uint32_t hs_wire_body_len(const struct hs_publish *p)
+{
+    return WIRE_PUBLISH_LENS + p->channel_len + p->message_len;
+}
+
+uint32_t hs_wire_read_body(const uint8_t *body, struct hs_publish *p)
+{
+    p->channel_len = hs_get32(body);
+    p->message_len = hs_get32(body + 4);
+    p->channel = body + WIRE_PUBLISH_LENS;
+    p->message = p->channel + p->channel_len;
+    return hs_wire_body_len(p);
+}
+
 void hs_wire_publish(const struct hs_view *v, struct hs_publish *out)
 {
     const uint8_t *p = v->frame + wire_body_off(v);

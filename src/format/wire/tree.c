@@ -65,20 +65,6 @@ uint32_t hs_wire_build_run(uint8_t *dst, const struct hs_run *run,
     return len;
 }
 
-uint32_t hs_wire_body_len(const struct hs_publish *p)
-{
-    return WIRE_PUBLISH_LENS + p->channel_len + p->message_len;
-}
-
-uint32_t hs_wire_read_body(const uint8_t *body, struct hs_publish *p)
-{
-    p->channel_len = hs_get32(body);
-    p->message_len = hs_get32(body + 4);
-    p->channel = body + WIRE_PUBLISH_LENS;
-    p->message = p->channel + p->channel_len;
-    return hs_wire_body_len(p);
-}
-
 uint32_t hs_wire_bodies(const struct hs_view *v, uint32_t skipped_n, uint32_t *messages_n)
 {
     uint32_t off = HS_RUN_HDR_LEN;
