@@ -26,8 +26,7 @@ static void add_user(struct hs_arg rules, struct hs_guard_settings *s)
         is_on |= hs_text_is(rule, "on");
         if (!is_on || !(hs_text_is(rule, "nopass") || hs_text_starts(rule, "#")))
             continue;
-        const uint64_t pair[] = {hs_hash(name.p, name.n), hs_hash(rule.p, rule.n)};
-        s->users += hs_hash(pair, sizeof(pair));
+        s->users += (hs_hash(name.p, name.n) | 1) * hs_hash(rule.p, rule.n);
         s->users_n++;
     }
 }
