@@ -15,7 +15,9 @@ status=0
 for archive in "$@"; do
     [ -r "$archive" ] || { echo "$archive: no such archive" >&2; exit 2; }
     # Not nm: of code for the link-time optimiser it leaves out what the compiler knows, like malloc.
-    used=$(readelf -sW "$archive" | awk '$7 == "UND" && NF == 8 { print $8 }' | sort -u)
+    used=$(readelf -sW "$archive" | awk 'NF != 8 { next }
+        $7 == "UND" { used[$8] } $7 != "UND" && $5 == "GLOBAL" { defined[$8] }
+        END { for (name in used) if (!(name in defined)) print name }' | sort)
     if echo "$used" | grep -Eqx "$instrumented"; then
         echo "$archive: instrumented build, not checked"
         continue
