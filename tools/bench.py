@@ -21,6 +21,7 @@ import sys
 import time
 from typing import Callable, NamedTuple, Sequence
 
+import bench_broadcast
 import bench_runs
 from bench_runs import BUILD, CORES, ECHO, HEARSAYD, ROOT, Failure, Load, Server
 from bench_table import Measure, Rounds, best_peer, caveats, row, spread, table, values
@@ -53,10 +54,17 @@ PEAK = Measure("peak memory, MB", reported("target_peak_kb", 1024))
 JOINED = Measure("time to connect to all peers, s", reported("joined_s"))
 
 
+class Broadcast(NamedTuple):
+    """A flood of PUBLISH in one cluster of real nodes."""
+    nodes: int
+    messages: int
+    settle_s: float
+
+
 class Case(NamedTuple):
     name: str
     title: str
-    load: Load | None  # None: idle members of real clusters
+    load: Load | Broadcast | None  # None: idle members of real clusters
     measures: tuple[Measure, ...]  # the first one decides which peer is the best
     is_repeated: bool = True
 
@@ -72,10 +80,11 @@ class Sizes(NamedTuple):
     members: int = 60
     settle_s: float = 25  # longer than a node timeout
     watch_s: float = 15
+    broadcast: Broadcast = Broadcast(100, 20000, 10)
 
 
 MOMENT = ("--warmup", "100ms", "--duration", "200ms")
-TINY = Sizes(50, MOMENT, MOMENT, MOMENT, 2000, 1000, 3, 0, 0.5)
+TINY = Sizes(50, MOMENT, MOMENT, MOMENT, 2000, 1000, 3, 0, 0.5, Broadcast(5, 400, 0))
 
 
 def detail(measure: Measure, baseline: str = "peers") -> Measure:
@@ -106,6 +115,12 @@ def all_cases(s: Sizes) -> list[Case]:
         Case("publish", f"PUBLISH flood, {fanout:,} peers",
              Load("publish", fanout, ("--full-rate", *s.publish), 2000),
              (TAIL, CPU._replace(title="CPU per delivery, µs"))),
+        Case("broadcast", f"PUBLISH among {s.broadcast.nodes:,} real nodes", s.broadcast,
+             (Measure("CPU per message and node at 1,000 B, µs", reported("cpu_us_1000")),
+              Measure("CPU per message and node at 100 B, µs", reported("cpu_us_100")),
+              Measure("copies on the wire at 1,000 B", reported("copies_1000")),
+              Measure("copies that the publisher sends", reported("sent_1000")),
+              Measure("p99 time to reach all nodes, ms", reported("slowest_ms")))),
         Case("idle", f"Idle member among {s.members} real nodes", None,
              (Measure("private memory, MB", reported("private_mb")),
               detail(Measure("wake-ups per second", reported("wakes_per_s"))),
@@ -156,14 +171,20 @@ class Results:
         return first + sum(self.took_s.get((case.name, server.name), 4 / self.sizes.divisor)
                            for server in self.servers(case))
 
+    def measure(self, case: Case, group: list[Server]) -> list[bench_runs.Figures]:
+        s = self.sizes
+        if case.load is None:
+            return bench_runs.measure_idle(group, s.members, s.settle_s, s.watch_s)
+        if isinstance(case.load, Broadcast):
+            return [bench_broadcast.measure(group[0], *case.load)]
+        return [bench_runs.measure(group[0], case.load, self.log)]
+
     def run_round(self, case: Case) -> None:
-        servers, s = self.servers(case), self.sizes
+        servers = self.servers(case)
         for group in [servers] if case.load is None else [[server] for server in servers]:
             began = time.monotonic()
             try:
-                runs = (bench_runs.measure_idle(group, s.members, s.settle_s, s.watch_s)
-                        if case.load is None else [bench_runs.measure(group[0], case.load,
-                                                                      self.log)])
+                runs = self.measure(case, group)
             except (Failure, OSError) as e:
                 self.failures.setdefault(case.name, {}).update({g.name: str(e) for g in group})
                 continue
@@ -276,6 +297,9 @@ def main() -> None:
                         help="start no round that would end later (default 720)")
     parser.add_argument("--members", type=int, default=Sizes().members,
                         help="size of the idle clusters (default %(default)s)")
+    parser.add_argument("--nodes", type=int, default=Sizes().broadcast.nodes,
+                        help="size of the broadcast case's cluster (default %(default)s)")
+    parser.add_argument("--alone", action="store_true", help="run no other server than hearsayd")
     parser.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/performance.md")
     parser.add_argument("--log", type=pathlib.Path, default=BUILD / "bench-all.log")
     parser.add_argument("--tiny", action="store_true", help="use tiny sizes, to test this program")
@@ -284,13 +308,16 @@ def main() -> None:
         parser.error(f"{args.verb} takes numbers of peers")
     if args.rounds < 1:
         parser.error("--rounds must be at least 1")
+    if not 5 <= args.nodes <= 1500:
+        parser.error("--nodes must be between 5 and 1500")
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     args.log.write_text("")
-    programs = [] if args.verb == "scaling" else args.peer or PEER_PROGRAMS
+    programs = [] if args.verb == "scaling" or args.alone else args.peer or PEER_PROGRAMS
+    sizes = Sizes(members=args.members, broadcast=Sizes().broadcast._replace(nodes=args.nodes))
     results = Results([bench_runs.peer_server(program) for program in programs],
-                      TINY if args.tiny else Sizes(members=args.members), args.log)
+                      TINY if args.tiny else sizes, args.log)
     if args.verb == "scaling":
         scaling(int(args.names[0]) if args.names else 1000, args.rounds, results)
     elif args.verb == "grow":

@@ -1,5 +1,6 @@
 """Starts servers and measures them, for bench.py. A measurement is a dictionary of numbers."""
 import contextlib
+import itertools
 import json
 import os
 import pathlib
@@ -81,7 +82,7 @@ def until(condition: Callable[[], bool], what: str) -> None:
 
 def free_ports() -> Iterator[int]:
     """Client ports whose bus ports are free too, below the ports that the kernel assigns."""
-    for port in range(21000, 22700):
+    for port in itertools.cycle(range(21000, 22700)):
         with contextlib.suppress(OSError):
             socket.create_server(("127.0.0.1", port)).close()
             socket.create_server(("127.0.0.1", port + 10000)).close()
