@@ -26,7 +26,7 @@ def main() -> int:
             guard.conf["cluster-announce-human-nodename"] = f"guard-{zone}"
         cluster.guards[0].conf["metrics-port"] = 9121
         cluster.start()
-        browser = Browser(width=1280, height=810)
+        browser = Browser(width=1280, height=780)
         run.addCleanup(browser.close)
         browser.open("http://127.0.0.1:9121/")
         browser.until("byId('verdict').className === 'good'")
