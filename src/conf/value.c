@@ -192,6 +192,24 @@ static bool set_hosts(struct hs_conf *c, const struct conf_row *row, const char 
     return conf_hosts_parse(c->monitor, &c->monitor_n, text, why, why_n);
 }
 
+/* The whole set, as CONFIG GET shows it. */
+static bool set_tags(struct hs_conf *c, const char *text, char *why, size_t why_n)
+{
+    char line[CONF_VALUE_MAX], tags[HS_TAGS_SIZE] = "";
+    struct hs_arg args[2 * HS_TAGS_MAX];
+    snprintf(line, sizeof(line), "%s", text);
+    int n = hs_resp_split(line, args, 2 * HS_TAGS_MAX);
+    if (n < 0 || n % 2 != 0)
+        return refuse(why, why_n, "argument must be pairs of a key and a value");
+    for (int i = 0; i < n; i += 2) {
+        const char *wrong = conf_tags_add(tags, args + i, 2);
+        if (wrong != NULL)
+            return refuse(why, why_n, wrong);
+    }
+    memcpy(c->announce_tags, tags, sizeof(tags));
+    return true;
+}
+
 bool conf_value_set(struct hs_conf *c, const struct conf_row *row, const char *text, char *why,
                     size_t why_n)
 {
@@ -212,8 +230,8 @@ bool conf_value_set(struct hs_conf *c, const struct conf_row *row, const char *t
         return conf_ports_parse(c, text, why, why_n);
     case CONF_RANGES:
         return conf_ranges_parse((void *)((char *)c + row->off), text, why, why_n);
-    case CONF_TAGS: /* only the default comes this way */
-        return text[0] == '\0' || refuse(why, why_n, "use HEARSAY TAG to change tags");
+    case CONF_TAGS:
+        return set_tags(c, text, why, why_n);
     case CONF_DEBUG:
         return set_debug(c, text, why, why_n);
     default:
