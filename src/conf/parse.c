@@ -262,10 +262,12 @@ static bool load_user(struct conf_loader *l, const struct hs_arg *args, int n)
     hs_user_reset(&u);
     for (int i = 1; i < n; i++) {
         const char *why = hs_user_rule(&u, args[i].p, args[i].n);
-        bool is_secret = args[i].n > 0 && strchr("><#!", args[i].p[0]) != NULL;
-        if (why != NULL)
-            return conf_refuse(l, "user '%.100s', rule '%.200s': %s", args[0].p,
-                               is_secret ? "..." : args[i].p, why);
+        if (why == NULL)
+            continue;
+        /* Any other word may be a password, with or without its '>'. */
+        if (args[i].n > 0 && strchr("+-~%&", args[i].p[0]) != NULL)
+            return conf_refuse(l, "user '%.100s', rule '%.200s': %s", args[0].p, args[i].p, why);
+        return conf_refuse(l, "user '%.100s', rule %d: %s", args[0].p, i, why);
     }
     bool is_new = hs_conf_user(l->c, args[0].p, args[0].n) == NULL;
     const char *why = hs_user_put(l->c, args[0].p, args[0].n, &u);

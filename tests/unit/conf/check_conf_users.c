@@ -191,9 +191,9 @@ END_TEST
 static const struct {
     const char *text, *words;
 } broken[] = {
-    {"port 1\nuser bob on >pw +@read bla\n", "main.conf:2: user 'bob', rule 'bla': Syntax error"},
-    {"user bob #5E88\n", "main.conf:1: user 'bob', rule '...': The password hash must be"},
-    {"user bob <secret\n", "main.conf:1: user 'bob', rule '...': The password you are"},
+    {"port 1\nuser bob on >pw +@read bla\n", "main.conf:2: user 'bob', rule 4: Syntax error"},
+    {"user bob #5E88\n", "main.conf:1: user 'bob', rule 1: The password hash must be"},
+    {"user bob <secret\n", "main.conf:1: user 'bob', rule 1: The password you are"},
     {"user\n", "main.conf:1: user takes a name and rules"},
     {"user bob (+get\n", "main.conf:1: user 'bob': Unmatched parenthesis"},
     {"usr bob on\n", "the nearest known name is 'user'"},
