@@ -24,7 +24,8 @@ static bool is_word(const struct hs_arg *a, const char *word)
 /* vars NAME VALUE ...: names we do not know are a later version's, and kept. */
 static bool vars_line(struct nodesconf *p, int args_n)
 {
-    HS_ASSERT(p->t != NULL); /* parse() has seen to it */
+    struct hs_topo *t = p->t;
+    HS_ASSERT(t != NULL); /* parse() has seen to it */
     if (p->vars_seen)
         return nodesconf_refuse(p, "a second vars line");
     if (args_n % 2 == 0)
@@ -39,9 +40,9 @@ static bool vars_line(struct nodesconf *p, int args_n)
             if (!nodesconf_tags_read(p, value, tags))
                 return false;
         } else if (is_word(name, "currentEpoch")) {
-            into = &p->t->current_epoch;
+            into = &t->current_epoch;
         } else if (is_word(name, "lastVoteEpoch")) {
-            into = &p->t->last_vote_epoch;
+            into = &t->last_vote_epoch;
         } else if (nodesconf_word_valid(name->p) && nodesconf_word_valid(value->p)) {
             size_t used = strlen(kept);
             if (used + name->n + value->n + 3 <= sizeof(kept))
@@ -52,7 +53,7 @@ static bool vars_line(struct nodesconf *p, int args_n)
                                     value->p);
         }
     }
-    p->t->kept_vars = hs_topo_string(p->t, kept);
+    t->kept_vars = hs_topo_string(t, kept);
     return true;
 }
 
