@@ -12,8 +12,6 @@ from lab import Lab, guarded
 from traffic import Traffic
 
 PROMPT_S = 5 if os.environ.get("HS_SANITIZED") else 3
-if guarded.FEW:  # these run beside other tests, and only have to beat the servers' own failover
-    PROMPT_S = lab.TIMEOUT_MS / 1000
 DROP_CONNECTS = """table inet pod {
     chain input { type filter hook input priority 0; tcp flags syn drop; }
 }
