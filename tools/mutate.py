@@ -29,6 +29,8 @@ import layout  # pylint: disable=wrong-import-position
 
 FLAGS = ["-std=gnu11", "-O1", "-w", "-fPIC", "-D_GNU_SOURCE", '-DHS_VERSION="mutant"']
 LIBS = ["-lcheck", "-lsubunit", "-lmimalloc", "-lm", "-lrt", "-lpthread"]
+# The simulator's recordings include a health report, which needs these files and the lease module.
+HEALTH = ("src/failover/health/*.c", "src/failover/guard/actions.c", "src/failover/monitor/names.c")
 CPU_S = 20  # of one test program; a mutant that loops is killed by this
 
 SWAPS = {"<": "<=", "<=": "<", ">": ">=", ">=": ">", "==": "!=", "!=": "==", "&&": "||",
@@ -98,7 +100,7 @@ class Bench:
 
     def add_simulator(self, rooms):
         root, sim = self.root, self.work / "hearsay-sim"
-        parts = [p for d in ("src/sim/*.c", "src/api/dashboard/*.c", "tools/sim/*.c")
+        parts = [p for d in ("src/sim/*.c", "src/api/dashboard/*.c", "tools/sim/*.c", *HEALTH)
                  for p in sorted(root.glob(d))]
         self.program(sim, [*map(self.compile, parts), *rooms])
         self.tests["sim_golden"] = ["sh", root / "tests/sim/golden.sh", sim]

@@ -21,9 +21,9 @@ import sys
 from multiprocessing.pool import ThreadPool
 from pathlib import Path
 
-from mutate import FLAGS, LIBS, layout
+from mutate import FLAGS, HEALTH, LIBS, layout
 
-ROOMS = ("base", "wire", "resp", "topo", "prefilter", "core", "sim", "dashboard")
+ROOMS = ("base", "wire", "resp", "topo", "prefilter", "core", "sim", "dashboard", "lease")
 RUN_S = 300
 GUARD_SEEDS = 1000  # the rarest seeded bug of the guard shows in about one scenario of 200
 NO_CHECKERS = ("scenario", "command", "faults", "network_rules")  # they report faults of the input
@@ -34,7 +34,7 @@ class Simulator:
 
     module = "core"  # the one that patches change
     rooms = ROOMS
-    drivers = ("tools/sim/hearsay-sim.c", "tools/sim/sim_*.c")
+    drivers = ("tools/sim/hearsay-sim.c", "tools/sim/sim_*.c", *HEALTH)
 
     def __init__(self, root, work, pool):
         self.root, self.work = root, work
