@@ -123,6 +123,9 @@ static void summarise_slots(const struct assessment *a, char *text, size_t n)
                  replicas_n == 1 ? " does" : "s do");
     else if (r->verdict != HS_HEALTH_HEALTHY)
         snprintf(text, n, "%s", r->problems[0].evidence);
+    else if (a->topo->is_monitored && a->guard == NULL)
+        snprintf(text, n,
+                 "the servers list no failure; only a guard checks that they serve clients");
     else
         snprintf(text, n, "all %d slots are served", HS_SLOTS);
 }
