@@ -49,6 +49,8 @@ void hs_agent_seed(struct hs_agent *a, const char *ip, uint16_t port);
 
 /* ---- status ---- */
 
+enum { HS_AGENT_ERROR_LEN = 160 }; /* longer errors are cut */
+
 struct hs_agent_server {
     uint16_t port;
     struct hs_node_id id; /* zeros until the server has answered */
@@ -56,7 +58,9 @@ struct hs_agent_server {
     bool is_watched;      /* the agent sees the process, and would report its exit */
     struct hs_lease_server state;
     enum hs_lease_state lease;
-    bool is_closed; /* the fence refuses the server's clients */
+    bool is_closed;                 /* the fence refuses the server's clients */
+    int64_t silent_ms;              /* for how long a command has had no reply */
+    char error[HS_AGENT_ERROR_LEN]; /* its last reply, if that was BUSY or LOADING */
 };
 
 /* In the order of agent-for. Returns how many. */

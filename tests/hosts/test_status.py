@@ -2,6 +2,7 @@
 """GUARD CHECK, the metrics and the dashboard show which masters a lease protects."""
 import json
 import re
+import socket
 import sys
 import urllib.request
 
@@ -57,6 +58,32 @@ class Status(guarded.Case):
         failures.power(cluster, Traffic(self, cluster))
         browser.until(f"{TEXT}.includes('revoked its lease')")
         self.assertGreater(int(guard.events("+switch-master")[0]["no_master_ms"]), 400)
+
+    def test_an_agent_reports_a_busy_and_a_stalled_server(self):
+        cluster = Lab(self)
+        cluster.agents[0].conf |= METRICS
+        cluster.start()
+        network.ip("address add 10.0.0.254/24 dev majority")
+        self.url = f"http://{cluster.agents[0].host}:9121"
+        server = cluster.servers[0]
+
+        def shows(verdict, words=""):
+            def holds():
+                health = json.loads(self.get("/api/cluster"))["health"]
+                return health["verdict"] == verdict and words in json.dumps(health["problems"])
+            cluster.wait(holds, f"the agent is {verdict}")
+
+        shows("healthy")
+        server.pause()
+        shows("degraded", "has not answered")
+        server.resume()
+        shows("healthy")
+        server.call("CONFIG", "SET", "lua-time-limit", 100)
+        with socket.create_connection((server.host, server.port), 30) as script:
+            script.sendall(b'EVAL "while true do end" 0\r\n')
+            shows("degraded", "BUSY")
+            server.call("SCRIPT", "KILL")
+        shows("healthy")
 
     def test_a_closed_port_is_bad_in_the_check_and_on_the_dashboard(self):
         cluster = Lab(self, guard_conf=METRICS).start()

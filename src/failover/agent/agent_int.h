@@ -53,11 +53,13 @@ struct server {
     int64_t connect_at;
     struct hs_node_id saved_id; /* of the last lease in the state file, or zeros */
     struct worker observer;
-    atomic_bool is_closing;  /* the lease has expired or is ending */
-    atomic_bool wants_shard; /* CLUSTER NODES should be read again */
+    atomic_bool is_closing;   /* the lease has expired or is ending */
+    atomic_bool wants_shard;  /* CLUSTER NODES should be read again */
+    _Atomic int64_t asked_at; /* when the unanswered command was sent; 0: there is none */
     /* Under the agent's lock. */
     struct facts facts;
-    struct connections guards; /* their command connections; only the peer's side is set */
+    char error[HS_AGENT_ERROR_LEN]; /* only the observer writes it */
+    struct connections guards;      /* their command connections; only the peer's side is set */
     enum hs_lease_state lease;
     enum hs_lease_fence fence;
     bool is_closed;

@@ -60,12 +60,6 @@ static void publish(struct observer *o)
         agent_announce(s->agent);
 }
 
-static bool is_busy(const struct hs_reply *r)
-{
-    return r->type == HS_REPLY_ERROR &&
-           (hs_reply_starts(r, "BUSY") || hs_reply_starts(r, "LOADING"));
-}
-
 /* A command that the agent cannot do without. It is repeated while the server is busy. */
 static bool require(struct observer *o, const char *command, const char *argument,
                     struct hs_reply *r)
@@ -73,7 +67,7 @@ static bool require(struct observer *o, const char *command, const char *argumen
     for (;;) {
         if (!SESSION_CALL(&o->session, r, command, argument))
             return false;
-        if (!is_busy(r))
+        if (!session_is_busy(r))
             break;
         hs_wake_wait(&o->session.server->observer.wake, ROLE_MS);
     }
@@ -117,7 +111,7 @@ static bool read_settings(struct observer *o)
         return false;
     ports_add(&server.ports, o->session.server->port);
     for (size_t i = 0; i < 3 && o->may_config && !server.has_listeners; i++) {
-        if (!SESSION_CALL(&o->session, &r, "CONFIG", "GET", names[i]) || is_busy(&r))
+        if (!SESSION_CALL(&o->session, &r, "CONFIG", "GET", names[i]) || session_is_busy(&r))
             return false;
         o->may_config = replies_config(&r, &server.ports, &server.has_unix_socket);
     }
@@ -239,7 +233,7 @@ static bool is_own_server(struct observer *o)
     if (is_first && !atomic_load(&s->server->is_closing) &&
         sockets_listener(s->server->port, "", &strangers, other) != 0)
         return true;
-    if (!session_log_in(s) || !SESSION_CALL(s, &r, "CLUSTER", "NODES") || is_busy(&r))
+    if (!session_log_in(s) || !SESSION_CALL(s, &r, "CLUSTER", "NODES") || session_is_busy(&r))
         return false;
     if (replies_shard(&r, &shard) && agent_is_same(&shard.self, id))
         return true;

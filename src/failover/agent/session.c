@@ -53,14 +53,34 @@ static bool await(struct session *s)
     return true;
 }
 
+bool session_is_busy(const struct hs_reply *r)
+{
+    return r->type == HS_REPLY_ERROR &&
+           (hs_reply_starts(r, "BUSY") || hs_reply_starts(r, "LOADING"));
+}
+
+/* For the health report. `r` is NULL if no reply came. */
+static void note_reply(struct server *s, const struct hs_reply *r)
+{
+    bool is_busy = r != NULL && session_is_busy(r);
+    atomic_store(&s->asked_at, 0);
+    if (!is_busy && s->error[0] == '\0')
+        return;
+    hs_lock_take(s->agent->lock);
+    snprintf(s->error, sizeof(s->error), "%.*s", is_busy ? (int)r->n : 0, is_busy ? r->text : "");
+    hs_lock_release(s->agent->lock);
+}
+
 bool session_call(struct session *s, const char *const *words, size_t n, struct hs_reply *reply)
 {
     struct hs_transport *t = &s->transport;
     int got = 0;
+    atomic_store(&s->server->asked_at, hs_clock().mono.ms);
     hs_transport_command(t, words, n);
     while (got == 0 && hs_transport_flush(t) == 0 && await(s))
         got = t->state == HS_TRANSPORT_CONNECTING ? hs_transport_complete(t)
                                                   : hs_transport_reply(t, reply);
+    note_reply(s->server, got > 0 ? reply : NULL);
     return got > 0;
 }
 

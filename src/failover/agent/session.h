@@ -32,6 +32,8 @@ bool session_call(struct session *s, const char *const *words, size_t n, struct 
 #define SESSION_CALL(s, reply, ...) \
     session_call(s, (const char *const[]){__VA_ARGS__}, \
                  sizeof((const char *const[]){__VA_ARGS__}) / sizeof(const char *), reply)
+/* Whether the server gives this reply to every client for now. */
+bool session_is_busy(const struct hs_reply *r);
 /* The source port of the connection. */
 uint16_t session_port(const struct session *s);
 /* Logs "Agent: the server on port N " and the text. Returns false. */

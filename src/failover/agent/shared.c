@@ -78,6 +78,9 @@ uint32_t hs_agent_servers(struct hs_agent *a, struct hs_agent_server out[HS_AGEN
             .is_closed = s->is_closed,
         };
         out[i].state.fence = s->fence;
+        int64_t asked_at = atomic_load(&s->asked_at);
+        out[i].silent_ms = asked_at != 0 ? hs_clock().mono.ms - asked_at : 0;
+        memcpy(out[i].error, s->error, sizeof(s->error));
     }
     hs_lock_release(a->lock);
     return a->servers_n;

@@ -57,6 +57,7 @@ struct refusal {
     char evidence[HS_HEALTH_TEXT_LEN / 2];
     const char *remedy;
 };
+const char *health_remedy_for(const char *error);
 bool health_refuses(const struct hs_health_server *s, bool is_master, struct refusal *out);
 
 void health_judge_placement(struct assessment *a); /* placement.c */

@@ -3,6 +3,7 @@
 
 enum {
     OWNER_SILENT_MS = 5000, /* the owner publishes once a second */
+    SERVER_SILENT_MS = 2000,
     DISK_HANGS_MS = 30000,
 };
 
@@ -36,6 +37,13 @@ static void judge_local_server(struct assessment *a, const struct hs_agent_serve
                    "Restore this agent's connections to the guards. A guard knows whether a "
                    "replica has taken over",
                    "the fence has closed the client port %u, because its lease expired", s->port);
+    else if (s->error[0] != '\0')
+        health_add(a, HS_HEALTH_SERVER_UNREACHABLE, NULL, health_remedy_for(s->error),
+                   "the local server on port %u answers \"%s\"", s->port, s->error);
+    else if (s->silent_ms > SERVER_SILENT_MS)
+        health_add(a, HS_HEALTH_SERVER_UNREACHABLE, NULL, "Check its process and its slow log",
+                   "the local server on port %u has not answered for %" PRId64 " s", s->port,
+                   s->silent_ms / 1000);
     else if (!s->is_connected)
         health_add(a, HS_HEALTH_SERVER_UNREACHABLE, NULL,
                    "Start the server, or read in this agent's log why the login fails",

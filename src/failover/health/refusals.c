@@ -20,7 +20,7 @@ __attribute__((format(printf, 3, 4))) static bool describe(struct refusal *out, 
     return true;
 }
 
-static const char *remedy_for(const char *error)
+const char *health_remedy_for(const char *error)
 {
     static const char *const remedies[][2] = {
         {"BUSY", "End the script with SCRIPT KILL or FUNCTION KILL, or wait for it"},
@@ -38,9 +38,10 @@ static bool refuses_writes(const struct hs_guard_io_server *io, struct refusal *
     const struct hs_guard_health *h = &io->health;
     int64_t needed = io->settings.min_replicas > 0 ? io->settings.min_replicas : 1;
     if (io->replication.is_loading)
-        return describe(out, remedy_for("LOADING"), "INFO reports loading:1");
+        return describe(out, health_remedy_for("LOADING"), "INFO reports loading:1");
     if (h->refuses_writes && h->has_disk_error)
-        return describe(out, remedy_for("MISCONF"), "INFO reports that its last save failed");
+        return describe(out, health_remedy_for("MISCONF"),
+                        "INFO reports that its last save failed");
     if (h->refuses_writes)
         return describe(out, "CLIENT UNPAUSE ends the pause", "INFO reports paused clients");
     if (h->memory_max > 0 && !h->evicts && h->memory > h->memory_max)
@@ -65,7 +66,7 @@ bool health_refuses(const struct hs_health_server *s, bool is_master, struct ref
     if (!s->answers)
         return false;
     if (io->error[0] != '\0' && (is_master || strncmp(io->error, "MISCONF", 7) != 0))
-        return describe(out, remedy_for(io->error), "it answers \"%s%s\"", io->error,
+        return describe(out, health_remedy_for(io->error), "it answers \"%s%s\"", io->error,
                         strlen(io->error) + 1 == sizeof(io->error) ? "..." : "");
     if (io->refuses_connections)
         return describe(out, "Check its bind directive, its firewall and any proxy before it",

@@ -241,6 +241,10 @@ START_TEST(each_role_judges_only_what_it_watches)
     facts.agent = &agent;
     ck_says("healthy; -");
     ck_assert_uint_eq(report.slots_unavailable, 0);
+    agent.servers[0].silent_ms = 3000;
+    ck_says("degraded; agent-server-unreachable: the local server on port 6379 has not answered");
+    snprintf(agent.servers[0].error, sizeof(agent.servers[0].error), "BUSY with a script");
+    ck_says("answers \"BUSY with a script\"");
     agent.servers[0].is_closed = true;
     ck_says("degraded; port-closed");
 }
