@@ -11,12 +11,14 @@ static bool read_all(struct hs_reply_reader *r)
     struct hs_reply one;
     struct hs_guard_info info = {0};
     struct info_extra extra;
+    struct hs_guard_settings settings;
     struct hs_nodes_line listed;
     struct hs_guard_answer answer;
     struct hs_guard_question question;
     enum hs_reply_status status;
     while ((status = hs_reply_next(r, &one)) == HS_REPLY_OK) {
         guard_io_parse_info(&one, &info, &extra);
+        guard_io_parse_users(&one, &settings);
         hs_nodes_self(hs_text_lines(&one), &listed);
         if (!guard_io_get_answer(one.text, one.n, &answer))
             continue;

@@ -277,6 +277,7 @@ void guard_io_settings_reply(struct hs_guard_io *p, struct conn *c, const struct
 /* ---- users.c ---- */
 /* Queues ACL LIST, unless the server has refused it recently. */
 void guard_io_users_request(struct hs_guard_io *p, struct conn *c);
+void guard_io_parse_users(const struct hs_reply *r, struct hs_guard_settings *s);
 void guard_io_users_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r);
 
 /* ---- promotion.c ---- */

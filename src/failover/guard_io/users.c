@@ -31,11 +31,18 @@ static void add_user(struct hs_arg rules, struct hs_guard_settings *s)
     }
 }
 
+void guard_io_parse_users(const struct hs_reply *r, struct hs_guard_settings *s)
+{
+    struct hs_reply users = *r, user;
+    s->users = s->users_n = 0;
+    while (!r->is_cut && hs_reply_shift(&users, &user))
+        add_user((struct hs_arg){user.text, user.n}, s);
+}
+
 void guard_io_users_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
 {
     struct lane *l = &p->lanes[c->node];
     struct hs_guard_settings *s = &l->status.settings;
-    struct hs_reply users = *r, user;
     s->is_acl_refused = guard_io_is_denial(r);
     if (s->is_acl_refused)
         guard_io_permission_refused(p, &l->users);
@@ -43,7 +50,5 @@ void guard_io_users_reply(struct hs_guard_io *p, struct conn *c, const struct hs
         l->users.state = HS_GUARD_IO_GRANTED;
     else
         return;
-    s->users = s->users_n = 0;
-    while (!r->is_cut && hs_reply_shift(&users, &user))
-        add_user((struct hs_arg){user.text, user.n}, s);
+    guard_io_parse_users(r, s);
 }
