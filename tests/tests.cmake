@@ -334,16 +334,17 @@ foreach(path ${lint_tests})
   set_tests_properties(lint_${name} PROPERTIES LABELS lint TIMEOUT 600)
 endforeach()
 
-# `tools/dev test` is to answer within five minutes, building included. These it leaves to CI, which
+# `tools/dev test` is to answer within six minutes, building included. These it leaves to CI, which
 # runs the tests of net, daemon and interop with sanitizers anyway and the others in a step of
 # their own. Not one of those that a sanitizer skips.
 string(CONCAT left_to_ci "^("
-       "net_(.*_epoll|bounds|busy|flood)|daemon_test_(cluster|events|live|log|metrics|stall)|"
-       "interop_(chaos|debug|digests|events|failover|failure|frames|hostile|intruder|large|"
+       "net_(.*_epoll|bounds|busy|flood|links)|daemon_test_(cluster|events|live|log|metrics|stall)|"
+       "interop_(chaos|debug|digests|events|failover|failure|form|frames|hostile|intruder|large|"
        "membership|migration|names|orders|pubsub|repair|replication|restart|slots|sparse|tls|votes|"
-       "watcher)|monitor_access|ctl_create|models|"
-       "guard_(alive|hosts|limits|operation|seen|tls_stall)|dashboard_(many|page)|deploy_(peers|seccomp)|"
-       "hosts_.*|episodes_played|docs_commands|lint_test_.*|bench_(flood|join|remote|report|storm.*|topology))$")
+       "watcher)|monitor_access|ctl_(create|guards)|check_guard_choice|models|lint_(house|test_.*)|"
+       "guard_(alive|compared|credentials|hosts|limits|operation|outside|seen|tls_stall)|"
+       "dashboard_(many|page)|deploy_(peers|seccomp)|hosts_.*|episodes_played|docs_commands|"
+       "bench_(flood|join|remote|report|storm.*|topology))$")
 
 # What a test takes of the machine: `tools/dev test` has two places for each core, one
 # for a test that mostly waits and two for one that computes.
