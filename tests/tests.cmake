@@ -337,22 +337,30 @@ endforeach()
 # `tools/dev test` is to answer within six minutes, building included. These it leaves to CI, which
 # runs the tests of net, daemon and interop with sanitizers anyway and the others in a step of
 # their own. Not one of those that a sanitizer skips.
-string(CONCAT left_to_ci "^("
-       "net_(.*_epoll|bounds|busy|flood|links)|daemon_test_(cluster|events|live|log|metrics|stall)|"
-       "interop_(chaos|debug|digests|events|failover|failure|form|frames|hostile|intruder|large|"
-       "membership|migration|names|orders|pubsub|repair|replication|restart|slots|sparse|tls|votes|"
-       "watcher)|monitor_access|ctl_(create|guards)|check_guard_choice|models|lint_(house|test_.*)|"
-       "guard_(alive|compared|credentials|hosts|limits|operation|outside|seen|tls_stall)|"
-       "dashboard_(many|page)|deploy_(peers|seccomp)|hosts_.*|episodes_played|docs_commands|"
-       "bench_(flood|join|remote|report|storm.*|topology))$")
+# The patterns are matched one by one, because CMake allows only nine groups in a pattern.
+set(left_to_ci
+    "net_(.*_epoll|bounds|busy|flood|links)"
+    "daemon_test_(cluster|events|live|log|metrics|stall)"
+    "interop_(chaos|debug|digests|events|failover|failure|form|frames|hostile|intruder|large)"
+    "interop_(membership|migration|names|orders|pubsub|repair|replication|restart|slots|sparse)"
+    "interop_(tls|votes|watcher)"
+    "guard_(alive|compared|credentials|hosts|limits|operation|outside|seen|tls_stall)"
+    "ctl_(create|guards)"
+    "lint_(house|test_.*)"
+    "dashboard_(many|page)"
+    "deploy_(peers|seccomp)"
+    "bench_(flood|join|remote|report|storm.*|topology)"
+    "monitor_access|check_guard_choice|models|hosts_.*|episodes_played|docs_commands")
 
 # What a test takes of the machine: `tools/dev test` has two places for each core, one
 # for a test that mostly waits and two for one that computes.
 get_property(all_tests DIRECTORY PROPERTY TESTS)
 foreach(name ${all_tests})
-  if(name MATCHES "${left_to_ci}")
-    set_property(TEST ${name} APPEND PROPERTY LABELS ci)
-  endif()
+  foreach(pattern ${left_to_ci})
+    if(name MATCHES "^(${pattern})$")
+      set_property(TEST ${name} APPEND PROPERTY LABELS ci)
+    endif()
+  endforeach()
   if(name MATCHES "^hosts_(agent|lost_host)$") # the agent's and the guard's threads, for TSan
     set_property(TEST ${name} APPEND PROPERTY LABELS threads)
   endif()
