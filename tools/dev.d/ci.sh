@@ -78,6 +78,7 @@ verb_ci() {
     local dev=$ROOT/tools/dev
     ci_begin "$@"
     [ -n "${HS_CI_TESTED:-}" ] || ci_step test "$dev" test # .ci/run has done it
+    unset HS_CI_TESTED # the tests of this script run it again
     ci_step rest "$dev" test --rest
     ci_step deps "$dev" deps dev
     ci_step builds "$dev" other-builds
