@@ -75,6 +75,30 @@ static bool has_fallen_back(const struct node *master)
                          : later(m->keys, m->changes) < master->master.last_keys / 2;
 }
 
+/* An AOF has every write of a crashed process. A replica with more keys has then missed deletions,
+ * unless the master's own reports show that the file is outdated. */
+static bool has_loaded_its_log(const struct node *master)
+{
+    const struct hs_guard_info *m = &master->report.info;
+    int64_t loaded = later(m->keys, m->changes);
+    return m->health.has_aof && loaded > 0 && loaded >= master->master.last_keys / 2;
+}
+
+/* Whether a later copy of the same stream has no more data than the master. */
+static bool is_outdated(const struct hs_guard *g, const struct node *master,
+                        const struct hs_guard_info *copy)
+{
+    for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
+        const struct node *other = &g->nodes[ix];
+        const struct hs_guard_info *i = &other->report.info;
+        if (other->report.data_at >= master->suspect.began_at && !other->replica.was_syncing &&
+            i->history == copy->history && i->offset > copy->offset &&
+            !has_more_data(&master->report.info, i))
+            return true;
+    }
+    return false;
+}
+
 bool guard_has_lost_data(const struct node *master, const struct node *replica)
 {
     const struct report *r = &replica->report;
@@ -107,6 +131,9 @@ static enum comparison compare(const struct hs_guard *g, const struct node *mast
             is_missing = true;
             continue;
         }
+        if (!is_predecessor(r) &&
+            (has_loaded_its_log(master) || is_outdated(g, master, &r->report.info)))
+            continue;
         is_lost |= guard_has_lost_data(master, r);
         has_more |= has_more_data(&master->report.info, &r->report.info);
     }

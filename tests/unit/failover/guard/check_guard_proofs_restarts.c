@@ -32,6 +32,34 @@ START_TEST(a_rescue_prefers_the_replica_that_can_stand_in)
 }
 END_TEST
 
+/* Replica 3 has missed deletions. The other replica (0) or the master's AOF (1) shows that. */
+START_TEST(more_keys_on_a_lagging_replica_are_no_loss)
+{
+    start_with_grace(2 - _i, 4000);
+    w.servers[0].health.has_aof = w.servers[3].health.has_aof = _i == 1;
+    world_run(&w, 3000);
+    w.servers[0].keys = w.servers[6].keys = w.servers[3].keys - 20;
+    w.servers[6].offset += 500;
+    w.servers[0].snapshot_keys = w.servers[0].keys;
+    world_restart(&w, 0, 300, false);
+    w.servers[0].offset = 0; /* its file has none */
+    world_run(&w, 10000);
+    ck_assert_int_eq(w.orders, 0);
+    world_fini(&w);
+}
+END_TEST
+
+START_TEST(a_master_whose_aof_lacks_most_keys_is_replaced)
+{
+    start_with_grace(1, 4000);
+    w.servers[0].health.has_aof = w.servers[3].health.has_aof = true;
+    world_run(&w, 3000);
+    w.servers[0].snapshot_keys = _i ? 499 : 0;
+    world_restart(&w, 0, 300, false);
+    expect(HS_GUARD_FREE);
+}
+END_TEST
+
 START_TEST(a_rescue_breaks_a_migration_only_with_a_fit_replica)
 {
     start(1);
@@ -179,6 +207,8 @@ int main(void)
                         SUCCESSOR_CASES);
     tcase_add_loop_test(t, a_rescue_prefers_the_replica_that_can_stand_in, 0, 2);
     tcase_add_loop_test(t, a_rescue_breaks_a_migration_only_with_a_fit_replica, 0, 2);
+    tcase_add_loop_test(t, more_keys_on_a_lagging_replica_are_no_loss, 0, 2);
+    tcase_add_loop_test(t, a_master_whose_aof_lacks_most_keys_is_replaced, 0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
