@@ -314,6 +314,7 @@ void core_migrate(struct hs_core *c);
 int64_t core_migrate_at(const struct hs_core *c);
 
 /* role.c: what a peer says it is, and what we are */
+void core_resume_if_promoted(struct hs_core *c, uint16_t replica, const struct message *m);
 void core_recv_role(struct hs_core *c, uint16_t ix, const struct message *m);
 void core_follow(struct hs_core *c, uint16_t master);
 void core_watch_only(struct hs_core *c);

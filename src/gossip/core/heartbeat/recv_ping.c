@@ -157,6 +157,7 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     }
     if (m->epochs_refused)
         return; /* refused and counted with the header: nothing built on it is believed */
+    core_resume_if_promoted(c, ix, m); /* a replica's record has no slots */
     if (has_record)
         return; /* a header has no version, so it could undo a newer record */
     core_recv_role(c, ix, m);

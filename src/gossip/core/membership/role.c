@@ -45,14 +45,14 @@ static void ask_if_crossed(struct hs_core *c, uint16_t ix)
  * our shard. This node was therefore promoted, and has restarted from an older nodes.conf. The
  * cluster still assigns the slots to this node, so no other node would take them: it resumes its
  * role. */
-static void resume_if_promoted(struct hs_core *c, uint16_t replica, const struct message *m)
+void core_resume_if_promoted(struct hs_core *c, uint16_t replica, const struct message *m)
 {
     static const uint8_t no_slots[HS_SLOTS_BYTES];
     uint64_t epoch = m->config_epoch;
 
-    if (i_am_master(c) || memcmp(m->slots, no_slots, sizeof(no_slots)) == 0 ||
-        epoch <= c->cold[SELF].config_epoch || epoch <= core_epoch_of_master(c, SELF) ||
-        epoch <= c->cold[replica].config_epoch)
+    if (i_am_master(c) || memcmp(m->slaveof, c->hot[SELF].id.hex, HS_ID_LEN) != 0 ||
+        memcmp(m->slots, no_slots, sizeof(no_slots)) == 0 || epoch <= c->cold[SELF].config_epoch ||
+        epoch <= core_epoch_of_master(c, SELF) || epoch <= c->cold[replica].config_epoch)
         return;
     core_become_master(c);
     core_node_epoch(c, SELF, epoch);
@@ -85,8 +85,6 @@ void core_recv_role(struct hs_core *c, uint16_t ix, const struct message *m)
         master = core_index_find(c, slaveof);
     if (master == ix)
         return; /* nobody replicates itself */
-    if (master == SELF)
-        resume_if_promoted(c, ix, m);
     if (!has_flag(c, ix, HS_NODE_SLAVE) || has_flag(c, ix, HS_NODE_MASTER)) {
         if (c->cold[ix].slots_n > 0)
             demoted(c, ix, master, m);

@@ -144,6 +144,29 @@ START_TEST(a_record_from_before_a_known_promotion_does_not_demote)
 }
 END_TEST
 
+/* A replica's record has no slots, so only its header shows what this node had taken over. */
+START_TEST(a_header_after_the_record_restores_a_forgotten_promotion)
+{
+    uint8_t slots[HS_SLOTS_BYTES] = {0};
+    struct hs_node_id self = solo_id(0);
+    struct hs_hdr h = solo_hdr(PEER);
+
+    solo_fini(&s);
+    start(solo_replica());
+    replica_record(PEER, V, 0, 0);
+    hs_slot_set(slots, PEER);
+    h.cport = 17000 + PEER;
+    h.flags = HS_NODE_MYSELF | HS_NODE_SLAVE;
+    h.slaveof = &self;
+    h.slots = slots;
+    h.config_epoch = h.current_epoch = 50;
+    hs_wire_build_hdr(s.frame, &h);
+    s.frame[HS_OFF_MESH] = HS_MESH_SPARSE;
+    solo_frame(&s, peer, hs_wire_build_plain(s.frame, HS_MSG_PING));
+    ck_assert(is_voter(s.core, SELF));
+}
+END_TEST
+
 START_TEST(only_a_newer_record_lifts_fail)
 {
     status_arrives(REPLICA, V, HS_MESH_FAIL, 0);
@@ -465,6 +488,7 @@ int main(void)
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_test(tc, an_older_record_never_overrules_a_newer_one);
     tcase_add_test(tc, a_record_from_before_a_known_promotion_does_not_demote);
+    tcase_add_test(tc, a_header_after_the_record_restores_a_forgotten_promotion);
     tcase_add_test(tc, only_a_newer_record_lifts_fail);
     tcase_add_loop_test(tc, an_old_verdict_waits_for_a_refutation, 0, 2);
     tcase_add_test(tc, a_replica_finds_a_master_whose_record_came_later);
