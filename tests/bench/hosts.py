@@ -26,7 +26,7 @@ HERE4, THERE4, HERE6, THERE6 = "10.9.0.1", "10.9.0.2", "fd00:9::1", "fd00:9::2"
 NAME4, NAME6 = "node4.test", "node6.test"
 ENV = {k: v for k, v in os.environ.items() if k != "REDISCLI_AUTH"}
 TIED = ["setpriv", "--pdeathsig", "KILL"]
-BRIEF = ("--peers", 30, "--warmup", "100ms", "--duration", "200ms")
+BRIEF = ("--peers", 30, "--warmup", "100ms", "--duration", "500ms")
 there: list[str] = []  # the prefix of a command that runs on the other host
 
 

@@ -18,10 +18,10 @@ ci_step() {
 }
 
 # ci_background NAME COMMAND...: starts a step that only computes. Its scheduling policy gives it
-# only the CPU time that the steps before ci_collect leave idle.
+# only the CPU time that the steps before ci_collect leave idle, so its time limit is longer.
 ci_background() {
     ci_is_chosen "$1" || return 0
-    timeout "$CI_STEP_S" chrt --idle 0 "${@:2}" </dev/null >"build/ci-$1.log" 2>&1 &
+    timeout $((2 * CI_STEP_S)) chrt --idle 0 "${@:2}" </dev/null >"build/ci-$1.log" 2>&1 &
     CI_BACKGROUND=$!
 }
 

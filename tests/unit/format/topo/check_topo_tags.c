@@ -94,11 +94,11 @@ END_TEST
 
 START_TEST(only_the_difference_of_two_sets_is_followed)
 {
-    char tags[HS_TAGS_SIZE] = "changed=mine\nkept=mine\nown=1\nremoved=mine\n";
+    char tags[HS_TAGS_SIZE] = "changed=mine\nkept=mine\nprivate=1\nremoved=mine\n";
     ck_assert_int_eq(hs_tags_follow(tags, "changed=1\ndeleted=1\nkept=1\nremoved=1\n",
                                     "added=2\nchanged=2\ndeleted=1\nkept=1\n"),
                      HS_TAGS_OK);
-    ck_assert_str_eq(tags, "added=2\nchanged=2\nkept=mine\nown=1\n");
+    ck_assert_str_eq(tags, "added=2\nchanged=2\nkept=mine\nprivate=1\n");
 }
 END_TEST
 
