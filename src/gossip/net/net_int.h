@@ -27,7 +27,7 @@
 
 enum {
     BUS_BUF = 64 * 1024,       /* bytes: most frames lie whole in one, and stay there */
-    CLIENT_BUF = 16 * 1024,    /* bytes */
+    CLIENT_BUF = 64 * 1024,    /* bytes: a whole batch of pipelined PUBLISH commands */
     BUS_BUFS = 64,             /* powers of two; a group each, so that parked links, */
     CLIENT_BUFS = 64,          /* which keep their buffers, never starve a client */
     LENT_MAX = 2048,           /* frames with the owner that lie in receive buffers */

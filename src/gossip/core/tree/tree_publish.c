@@ -2,7 +2,7 @@
  */
 #include "tree.h"
 
-enum { RUN_BYTES = 60 * 1024 }; /* fits into a receive buffer; a longer message gets its own run */
+enum { RUN_BYTES = 64 * 1024 }; /* fits into a receive buffer; a longer message gets its own run */
 
 static struct stream *start_own(struct hs_core *c)
 {
