@@ -88,9 +88,11 @@ void core_mesh_forget_delays(struct hs_core *c);
 void core_mesh_secured(struct hs_core *c, uint16_t ix);
 int64_t core_mesh_slack_ms(const struct hs_core *c);
 int64_t core_mesh_patience_ms(const struct hs_core *c);
+int64_t core_mesh_caution_ms(const struct hs_core *c);
 int64_t core_mesh_batch_ms(const struct hs_core *c);
 int64_t core_stall_guard_until(const struct hs_core *c, uint16_t ix, int64_t since);
 void core_mesh_flushed(struct hs_core *c, bool is_routine);
+void core_mesh_review_soon(struct hs_core *c);
 int64_t core_mesh_flush_at(const struct hs_core *c);
 
 /* mesh_status.c */

@@ -23,7 +23,8 @@ static void account(struct hs_core *c, const struct entry *e, bool adds)
 
     c->mesh.hash += adds ? hash : 0 - hash;
     c->mesh.buckets[e->key % HS_MESH_BUCKETS] ^= (uint32_t)hash;
-    c->mesh.is_review_due = true;
+    c->mesh.is_review_due = c->mesh.is_review_due || e->status != HS_MESH_ALIVE || e->wants != 0;
+    core_mesh_review_soon(c);
 }
 
 void core_entry_add(struct hs_core *c, uint16_t ix)

@@ -48,7 +48,7 @@ static int64_t may_suspect_at(const struct hs_core *c, uint16_t ix)
 }
 
 /* When the lack of a reply makes the member suspect (rule 18). A TLS handshake has its own time
- * limit (rule 31). */
+ * limit (rule 31). A new link often leads to a node that is busy with joining. */
 int64_t core_mesh_suspect_at(const struct hs_core *c, uint16_t ix)
 {
     const struct entry *e = &c->mesh.entries[ix];
@@ -57,9 +57,12 @@ int64_t core_mesh_suspect_at(const struct hs_core *c, uint16_t ix)
 
     if (e->status != HS_MESH_ALIVE || e->wants == 0 || c->hot[ix].ping_sent == 0 || is_securing)
         return NEVER;
-    return later(
-        later(silent_since + core_mesh_patience_ms(c), core_stall_guard_until(c, ix, silent_since)),
-        may_suspect_at(c, ix));
+    int64_t at = silent_since + core_mesh_patience_ms(c);
+
+    if (c->cold[ix].link_state == LINK_UP)
+        at = later(at, c->cold[ix].link_up_at +
+                           sooner(core_mesh_caution_ms(c), c->conf.node_timeout_ms));
+    return later(later(at, core_stall_guard_until(c, ix, silent_since)), may_suspect_at(c, ix));
 }
 
 /* The member's host refused a connection. Without a record we do not know that it ever ran. */
@@ -120,7 +123,7 @@ static bool judge_alive(struct hs_core *c, uint16_t ix, struct review *r)
            (answered_at == 0 ||
             core_review_is_due(
                 c, r, answered_at + REPROBE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms)) &&
-           probes(c, ix, core_mesh_patience_ms(c), r);
+           probes(c, ix, core_mesh_patience_ms(c) + core_mesh_caution_ms(c), r);
 }
 
 /* Rules 19 and 20. */
@@ -143,6 +146,8 @@ static bool judge_suspect(struct hs_core *c, uint16_t ix, struct review *r)
         if (e->status == HS_MESH_GONE && c->conf.restart_timeout_ms != 0)
             wait_ms =
                 sooner(c->conf.restart_timeout_ms, later(wait_ms, c->conf.node_timeout_ms / 2));
+        else
+            wait_ms += core_mesh_caution_ms(c);
         return !has_flag(c, ix, HS_NODE_PFAIL) && probes(c, ix, wait_ms, r);
     }
     if (!has_flag(c, ix, HS_NODE_PFAIL) && core_review_is_due(c, r, timeout_at)) {

@@ -14,7 +14,7 @@ void core_entry_set_overlay(struct hs_core *c, uint16_t ix, bool is_on)
     e->is_unanswered = false;
     e->keep_until = c->now.mono.ms + 2 * core_mesh_beat_ms(c);
     c->mesh.overlay_n += is_on ? 1 : UINT32_MAX;
-    c->mesh.is_review_due = true;
+    core_mesh_review_soon(c);
     if (is_on) {
         c->hot[ix].ping_sent = 0;
         core_node_peer(c, ix, PEER_HEARSAY);

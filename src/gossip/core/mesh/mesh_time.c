@@ -19,6 +19,8 @@ enum {
     SECURING_MS_MAX = 3750, /* counts as a delay at any node timeout */
     GUARD_STALLS_MAX = 4,   /* a probe on a new connection waits for the CPU four times */
     DELAY_PART = 4,         /* of a node timeout: a longer delay is an outage */
+    CAUTION_VOTERS = 64,    /* whose probes a slow member can answer without falling behind */
+    CAUTION_TIMEOUTS_MAX = 3,
 };
 
 int64_t core_mesh_beat_ms(const struct hs_core *c)
@@ -72,6 +74,14 @@ int64_t core_mesh_patience_ms(const struct hs_core *c)
     return core_mesh_beat_ms(c) + core_mesh_slack_ms(c);
 }
 
+/* What a slow cluster adds before a step that makes every voter probe one member. Hundreds of
+ * probes would stall a member that is merely slow, and the stall would confirm the suspicion. */
+int64_t core_mesh_caution_ms(const struct hs_core *c)
+{
+    return sooner(core_mesh_slack_ms(c) * (c->voters_n / CAUTION_VOTERS),
+                  CAUTION_TIMEOUTS_MAX * (int64_t)c->conf.node_timeout_ms);
+}
+
 int64_t core_mesh_batch_ms(const struct hs_core *c)
 {
     return sooner(BATCH_MS_MIN + 2 * c->mesh.late_ms, sooner(BATCH_MS_MAX, core_mesh_beat_ms(c)));
@@ -103,11 +113,17 @@ void core_mesh_flushed(struct hs_core *c, bool is_routine)
 
     if (is_routine)
         pace(c, &c->mesh.routine, ROUTINE_HALF_LIFE_MS,
-             sooner(n * ROUTINE_MS_PER_NODE, ROUTINE_MS_MAX));
+             sooner(n * ROUTINE_MS_PER_NODE, ROUTINE_MS_MAX + 4 * c->mesh.late_ms));
     int64_t urgent_ms = sooner(n / URGENT_NODES_PER_MS, URGENT_PER_LATE * c->mesh.late_ms);
 
     if (c->mesh.urgent.is_due)
         pace(c, &c->mesh.urgent, URGENT_HALF_LIFE_MS, sooner(urgent_ms, BATCH_MS_MAX / 2));
+}
+
+/* Routine news is reviewed no more often than it is sent. */
+void core_mesh_review_soon(struct hs_core *c)
+{
+    c->mesh.review_at = sooner(c->mesh.review_at, c->mesh.reviewed_at + c->mesh.routine.pause_ms);
 }
 
 int64_t core_mesh_flush_at(const struct hs_core *c)
