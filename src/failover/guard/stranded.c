@@ -36,6 +36,17 @@ static bool is_refused_by_servers(const struct hs_guard *g, const struct node *r
            (!i->link_up && !i->was_synced && validity_factor(&r->report.settings) != 0);
 }
 
+/* A restart resets the offset, so the last offset on a working link shows which copy is later. A
+ * copy with less than half of the other's keys has lost its data in the restart. */
+static bool is_better_copy(const struct node *a, const struct node *b)
+{
+    int64_t a_keys = a->report.info.keys, b_keys = b->report.info.keys;
+    if (a_keys < b_keys / 2 || b_keys < a_keys / 2 ||
+        a->replica.keys_offset == b->replica.keys_offset)
+        return a_keys > b_keys;
+    return a->replica.keys_offset > b->replica.keys_offset;
+}
+
 hs_ix hs_guard_survivor(const struct hs_guard *g, hs_ix master)
 {
     HS_ASSERT(master < g->nodes_n);
@@ -52,7 +63,7 @@ hs_ix hs_guard_survivor(const struct hs_guard *g, hs_ix master)
             continue;
         if (r->report.info_at == NEVER || !i->is_replica || !is_refused_by_servers(g, r))
             return HS_NIL;
-        if (!i->is_loading && i->keys > (best != HS_NIL ? g->nodes[best].report.info.keys : 0))
+        if (!i->is_loading && i->keys > 0 && (best == HS_NIL || is_better_copy(r, &g->nodes[best])))
             best = ix;
     }
     return best;

@@ -191,6 +191,25 @@ START_TEST(a_survivor_that_nobody_will_promote_is_named)
 }
 END_TEST
 
+/* Replica 6 stopped later than replica 3, and has applied deletions (0) or lost its data (1). */
+START_TEST(of_two_survivors_the_later_copy_is_named)
+{
+    start(2);
+    world_kill(&w, 3);
+    w.servers[6].offset += 500;
+    world_run(&w, 5000);
+    world_kill(&w, 6);
+    world_kill(&w, 0);
+    w.servers[3].snapshot_keys = 1000;
+    w.servers[6].snapshot_keys = _i ? 100 : 980;
+    world_start(&w, 3, false);
+    world_start(&w, 6, false);
+    world_run(&w, 5000);
+    ck_assert_uint_eq(hs_guard_survivor(w.guards[0].g, 0), _i ? 3 : 6);
+    world_fini(&w);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("guard proofs and restarts");
@@ -209,6 +228,7 @@ int main(void)
     tcase_add_loop_test(t, a_rescue_breaks_a_migration_only_with_a_fit_replica, 0, 2);
     tcase_add_loop_test(t, more_keys_on_a_lagging_replica_are_no_loss, 0, 2);
     tcase_add_loop_test(t, a_master_whose_aof_lacks_most_keys_is_replaced, 0, 2);
+    tcase_add_loop_test(t, of_two_survivors_the_later_copy_is_named, 0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
