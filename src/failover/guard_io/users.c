@@ -6,10 +6,18 @@
  */
 #include "guard_io_int.h"
 
+/* Redis 6.2 blocks for a millisecond or more to list one user. Later versions cache the text. */
+enum { REDIS_6_FORMAT = 9, REDIS_6_USERS_MAX = 8 };
+
 /* A user that may not read the settings is not expected to read the users. */
 void guard_io_users_request(struct hs_guard_io *p, struct conn *c)
 {
-    const struct lane *l = &p->lanes[c->node];
+    struct lane *l = &p->lanes[c->node];
+    struct hs_guard_settings *s = &l->status.settings;
+    if (l->info.format == REDIS_6_FORMAT && s->users_n > REDIS_6_USERS_MAX) {
+        l->users = (struct permission){.state = HS_GUARD_IO_REFUSED, .retry_at = INT64_MAX};
+        s->users = s->users_n = 0;
+    }
     if (!l->wrong_user && l->config.state == HS_GUARD_IO_GRANTED &&
         guard_io_permission_is_due(p, &l->users))
         guard_io_send(p, c, ASKED_USERS, (const char *const[]){"ACL", "LIST"}, 2);
