@@ -66,6 +66,7 @@ bool guard_can_vote(const struct hs_guard *g, const struct node *n);
 /* The number of masters with slots; `up` receives how many of them can vote. */
 uint32_t guard_voters(const struct hs_guard *g, uint32_t *up);
 bool guard_has_voters(const struct hs_guard *g);
+bool guard_is_polled_bystander(const struct hs_guard *g, const struct node *n);
 void guard_ping_voters(struct hs_guard *g);
 
 /* ---- suspect.c ---- */

@@ -202,15 +202,18 @@ static enum hs_guard_hold judge_other_copies(const struct promotion *p)
 }
 
 /* A master without slots may just have become a replica, or begun to import a slot. Its report is
- * awaited for both reasons, unless it is silent or refuses this guard. */
-static enum hs_guard_hold judge_spares(const struct promotion *p)
+ * awaited for both reasons, unless it is silent or refuses this guard. Another shard's replica may
+ * just have moved too. It often shares the master's host, so it gets less time. */
+static enum hs_guard_hold judge_outsiders(const struct promotion *p)
 {
     const struct hs_guard *g = p->g;
     int64_t began_at = p->master->suspect.began_at;
     for (const struct node *n = g->nodes; is_suspect(p->master) && n < g->nodes + g->nodes_n; n++) {
-        if (!guard_is_answering_spare(n))
+        bool is_spare = guard_is_answering_spare(n);
+        if (!is_spare && !guard_is_polled_bystander(g, n))
             continue;
-        if (n->report.data_at < began_at && g->now - began_at < GUARD_SLOW_REPLY_MS)
+        if ((is_spare ? n->report.data_at : n->report.info_at) < began_at &&
+            g->now - began_at < (is_spare ? GUARD_SLOW_REPLY_MS : GUARD_REPLY_MS))
             return HS_GUARD_LATE;
         if (!is_restarted(p->master) && is_ahead_in_stream(p, n))
             return HS_GUARD_AHEAD;
@@ -222,6 +225,6 @@ enum hs_guard_hold guard_prove_data(const struct promotion *p)
 {
     enum hs_guard_hold why = guard_prove_copy(p);
     if (why == HS_GUARD_FREE)
-        why = judge_spares(p);
+        why = judge_outsiders(p);
     return why != HS_GUARD_FREE ? why : judge_other_copies(p);
 }

@@ -54,6 +54,14 @@ bool guard_has_voters(const struct hs_guard *g)
     return up > all / 2;
 }
 
+/* A replica of a healthy shard may have moved to a suspect's shard since the last view. */
+bool guard_is_polled_bystander(const struct hs_guard *g, const struct node *n)
+{
+    return g->members_n <= LISTED_MEMBERS_MAX && n->is.kind == HS_GUARD_REPLICA &&
+           n->contact == CONTACT_UP && !n->is_failed && !n->report.is_denied &&
+           (n->is.master == HS_NIL || !is_suspect(&g->nodes[n->is.master]));
+}
+
 /* A large cluster takes several steps per round. */
 void guard_ping_voters(struct hs_guard *g)
 {
@@ -72,6 +80,8 @@ void guard_ping_voters(struct hs_guard *g)
             guard_act(g, HS_GUARD_ACT_DATA, ix)->with_listing = is_small;
         else if (is_voter)
             guard_act(g, HS_GUARD_ACT_PING, ix);
+        else if (guard_is_polled_bystander(g, n))
+            guard_act(g, HS_GUARD_ACT_INFO, ix);
     }
     if (g->ping_cursor >= g->nodes_n)
         g->ping_cursor = HS_NIL;

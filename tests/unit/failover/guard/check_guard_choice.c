@@ -203,7 +203,7 @@ END_TEST
 /* All guards hear of the lost one before they turn to the next master. */
 START_TEST(a_lost_election_and_another_death_are_no_two_elections_at_once)
 {
-    for (uint64_t seed = 1; seed <= 300; seed++) {
+    for (uint64_t seed = 1 + (uint64_t)_i; seed <= 300; seed += 5) {
         world_init(&w, seed, 7, 1, 3);
         w.valkey = true;
         w.delay_max = (int)seed % 3;
@@ -328,7 +328,7 @@ int main(void)
     tcase_add_test(tc, a_master_that_did_not_answer_guards_had_lived_all_the_same);
     tcase_add_test(tc, a_replica_that_cannot_keep_up_is_not_told);
     tcase_add_test(tc, who_asks_for_votes_again_is_told_again);
-    tcase_add_test(tc, a_lost_election_and_another_death_are_no_two_elections_at_once);
+    tcase_add_loop_test(tc, a_lost_election_and_another_death_are_no_two_elections_at_once, 0, 5);
     tcase_add_test(tc, who_would_not_is_left_alone);
     tcase_add_test(tc, observers_are_not_in_the_way_of_the_one_that_acts);
     tcase_add_test(tc, a_quorum_of_one_does_not_let_a_guard_act_alone);

@@ -74,6 +74,17 @@ START_TEST(a_replica_that_returned_a_moment_ago_is_asked)
 }
 END_TEST
 
+/* The view still lists replica 4 under its former master. */
+START_TEST(a_replica_that_has_just_moved_in_may_be_ahead)
+{
+    start(1);
+    w.servers[4].master = 0;
+    w.servers[4].copied = w.servers[0].run;
+    w.servers[4].offset += 1;
+    expect(HS_GUARD_AHEAD);
+}
+END_TEST
+
 /* The master still gets its acknowledgements. */
 START_TEST(a_replica_that_only_guards_cannot_reach_may_have_confirmed_more)
 {
@@ -303,6 +314,7 @@ int main(void)
     tcase_add_test(t, a_replica_that_returned_a_moment_ago_is_asked);
     tcase_add_loop_test(t, a_master_that_may_return_is_not_replaced_by_a_smaller_replica, 0,
                         sizeof(rooms) / sizeof(rooms[0]));
+    tcase_add_test(t, a_replica_that_has_just_moved_in_may_be_ahead);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
