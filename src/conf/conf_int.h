@@ -94,7 +94,7 @@ int conf_line_split(char *line, struct hs_arg args[CONF_WORDS_MAX]);
 /* Words into one value; false if it does not fit or has a NUL. */
 bool conf_words_join(const struct hs_arg *args, int n, char value[CONF_VALUE_MAX]);
 
-/* ---- parse.c, and arguments.c on top of it ---- */
+/* ---- messages.c and parse.c, and arguments.c on top of them ---- */
 
 struct conf_loader {
     struct hs_conf *c;
@@ -111,6 +111,8 @@ bool conf_refuse(struct conf_loader *l, const char *fmt, ...) __attribute__((for
 void conf_warn(struct conf_loader *l, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Whether a directive with a name like this one may have a secret value. */
 bool conf_may_be_secret(const char *name);
+/* Warns of a directive that may be a newer server's, and refuses any other. */
+bool conf_unknown(struct conf_loader *l, const char *name, const char *value, int values_n);
 /* The position of an existing user in c->users. */
 uint32_t conf_user_ix(const struct hs_conf *c, const char *name, size_t n);
 /* A directive and its values. */

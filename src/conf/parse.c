@@ -8,7 +8,6 @@
 #include <ctype.h>
 #include <errno.h>
 #include <glob.h>
-#include <stdarg.h>
 #include <string.h>
 #include <strings.h>
 
@@ -16,51 +15,6 @@ enum {
     LINE_MAX_N = 16384,    /* bytes of a line; a longer one is refused */
     INCLUDE_DEPTH_MAX = 16 /* files that include files; also ends a circle */
 };
-
-/* A sentence after the place it is about. Any quoted word may be a URL with a password. */
-static void say(const struct conf_loader *l, char *to, size_t size, const char *fmt, va_list ap)
-{
-    char place[512], sentence[2 * CONF_VALUE_MAX];
-    hs_redact(l->place, place, sizeof(place));
-    int n = l->line != 0 ? snprintf(to, size, "%.500s:%u: ", place, l->line)
-                         : snprintf(to, size, "%.500s: ", place);
-    vsnprintf(sentence, sizeof(sentence), fmt, ap);
-    hs_redact(sentence, to + n, size - (size_t)n);
-    hs_make_printable(to);
-}
-
-bool conf_refuse(struct conf_loader *l, const char *fmt, ...)
-{
-    va_list ap;
-    va_start(ap, fmt);
-    say(l, l->r->why, sizeof(l->r->why), fmt, ap);
-    va_end(ap);
-    return false;
-}
-
-void conf_warn(struct conf_loader *l, const char *fmt, ...)
-{
-    struct hs_conf_result *r = l->r;
-    if (r->warnings_n == HS_CONF_WARNINGS_MAX)
-        return;
-    if (r->warnings_n == HS_CONF_WARNINGS_MAX - 1) {
-        snprintf(r->warnings[r->warnings_n++], sizeof(r->warnings[0]),
-                 "there are more warnings than are shown");
-        return;
-    }
-    va_list ap;
-    va_start(ap, fmt);
-    say(l, r->warnings[r->warnings_n++], sizeof(r->warnings[0]), fmt, ap);
-    va_end(ap);
-}
-
-void hs_conf_warn(struct hs_conf_result *r, const struct hs_conf_place *at, const char *text)
-{
-    struct conf_loader l = {.r = r, .place = "command line", .line = at->line};
-    if (at->file != 0)
-        l.place = r->files[at->file - 1];
-    conf_warn(&l, "%s", text);
-}
 
 /* False if list has the name already. A name that does not fit is left out. */
 static bool add_name(char *list, size_t size, const char *name)
@@ -148,29 +102,6 @@ static void warn_of_value(struct conf_loader *l, const struct conf_row *row, con
                   row->name, value);
 }
 
-bool conf_may_be_secret(const char *name)
-{
-    return strstr(name, "pass") != NULL || strstr(name, "auth") != NULL ||
-           strstr(name, "user") != NULL;
-}
-
-/* On the command line a single word is what somebody typed just now. */
-static bool unknown(struct conf_loader *l, const char *name, const char *value, int values_n)
-{
-    bool meant;
-    bool in_file = l->line != 0;
-    const char *nearest = conf_nearest(name, !in_file, &meant);
-    if (!meant && conf_is_newer(name, value, in_file ? values_n : 0)) {
-        conf_warn(l, "'%.100s' is unknown and has no effect; it may belong to a newer server",
-                  name);
-        return true;
-    }
-    return conf_refuse(
-        l, "unknown directive '%.100s' in '%.100s %.200s'; the nearest known name is '%s'%s", name,
-        name, conf_may_be_secret(nearest) ? "..." : value, nearest,
-        meant ? "" : "; hearsayd --help lists all");
-}
-
 static bool ignored(struct conf_loader *l, const char *name, const char *value, int values_n)
 {
     /* In a file the rest of the line is lost, here it may have been the file. */
@@ -224,7 +155,7 @@ static bool directive(struct conf_loader *l, const char *name, const char *value
     uint32_t i = hs_conf_find(name, strlen(name));
     if (i == HS_NIL)
         return hs_conf_is_ignored(name, strlen(name)) ? ignored(l, name, value, values_n)
-                                                      : unknown(l, name, value, values_n);
+                                                      : conf_unknown(l, name, value, values_n);
     const struct conf_row *row = &conf_table[i];
     /* A password stays out of the log even when it is wrong. */
     const char *shown = is_secret(row) ? "..." : hs_redact(value, redacted, sizeof(redacted));
@@ -312,6 +243,12 @@ bool conf_load_words(struct conf_loader *l, const struct hs_arg *args, int n)
     return directive(l, name, value, n - 1);
 }
 
+static bool is_known(const char *name)
+{
+    return hs_conf_find(name, strlen(name)) != HS_NIL || hs_conf_is_ignored(name, strlen(name)) ||
+           strcasecmp(name, "user") == 0 || strcasecmp(name, "include") == 0;
+}
+
 /* n bytes, its end included. */
 static bool file_line(struct conf_loader *l, const char *text, size_t n)
 {
@@ -328,7 +265,7 @@ static bool file_line(struct conf_loader *l, const char *text, size_t n)
     int args_n = conf_line_split(line, args);
     if (args_n < 0)
         return conf_refuse(l, "unbalanced quotes, or more than %d words, after '%s'",
-                           CONF_WORDS_MAX, name);
+                           CONF_WORDS_MAX, is_known(name) ? name : "...");
     return args_n == 0 || conf_load_words(l, args, args_n);
 }
 

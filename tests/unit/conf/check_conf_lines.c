@@ -130,6 +130,23 @@ START_TEST(a_file_that_is_no_configuration_is_refused_at_its_first_line)
 }
 END_TEST
 
+START_TEST(a_line_that_may_be_a_password_is_not_quoted)
+{
+    static const char *const lines[] = {
+        "9s3cret",   "requirepass=s3cret",   "guard-auth-pass:s3cret", "my s3cret pass phrase",
+        "s3cret\"x", "requirepass=\"s3cret", "REDIS_PASSWORD=s3cret",  "export KEY=s3cret x",
+    };
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+        ck_assert_int_eq(LOAD((char *)file("main.conf", lines[i])), -1);
+        ck_assert_msg(strstr(result.why, "s3cret") == NULL, "%s", result.why);
+    }
+    ck_assert_int_eq(LOAD("--requirepass:s3cret"), -1);
+    ck_assert_ptr_null(strstr(result.why, "s3cret"));
+    ck_assert_int_eq(LOAD((char *)file("main.conf", "my-s3cret-phrase\n")), 0);
+    assert_warning(0, "main.conf:1: this line is a single unknown word");
+}
+END_TEST
+
 START_TEST(of_a_mistyped_password_nothing_is_shown)
 {
     ck_assert_int_eq(LOAD((char *)file("main.conf", "requirepas secret\n")), -1);
@@ -202,6 +219,7 @@ int main(void)
                         (int)(sizeof(mistyped) / sizeof(mistyped[0])));
     tcase_add_loop_test(tc, a_file_that_is_no_configuration_is_refused_at_its_first_line, 0,
                         (int)(sizeof(foreign) / sizeof(foreign[0])));
+    tcase_add_test(tc, a_line_that_may_be_a_password_is_not_quoted);
     tcase_add_test(tc, of_a_mistyped_password_nothing_is_shown);
     tcase_add_test(tc, the_line_that_counts_no_more_is_named);
     tcase_add_test(tc, an_option_and_its_value_may_be_one_word);

@@ -115,7 +115,7 @@ static const struct {
     {"metrics-password my secret\n", "'metrics-password ...': metrics-password takes one"},
     {"requirepass my secret\n", "'requirepass ...': requirepass takes one value"},
     {"\ninclude /nonexistent/x.conf\n", "main.conf:2: cannot open '/nonexistent/x.conf'"},
-    {"p\033[31m 1\n", "unknown directive 'p?[31m'"},
+    {"prot \033[31m\n", "in 'prot ?[31m'"},
 };
 
 START_TEST(an_error_names_file_line_text_and_the_nearest_name)
