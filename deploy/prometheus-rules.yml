@@ -31,7 +31,7 @@ groups:
           runbook: "GET /readyz gives the cause: unassigned slots, failed masters, an unreachable majority or a stale view."
           docs: "docs/guides/troubleshooting.md#failed-nodes"
       - alert: HearsayClientsRefused
-        expr: hearsay_problems{code=~"master-refuses|master-empty|master-stranded"} > 0
+        expr: hearsay_problems{code=~"master-refuses|master-empty|master-stranded|slot-unserved"} > 0
         for: 15s
         labels: {severity: critical}
         annotations:

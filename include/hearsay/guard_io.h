@@ -109,6 +109,9 @@ enum { HS_GUARD_IO_ORDERS_MAX = 16 }; /* one more evicts the oldest */
 uint32_t hs_guard_io_orders(struct hs_guard_io *p,
                             struct hs_guard_io_order out[HS_GUARD_IO_ORDERS_MAX]);
 
+/* Whether some server refuses this guard's user, or is outside guard-auth-networks. */
+bool hs_guard_io_lacks_access(const struct hs_guard_io *p);
+
 /* Which server refused this guard's user last, and its words; "" for none. */
 enum { HS_GUARD_IO_REFUSAL_LEN = 192 };
 void hs_guard_io_refusal(struct hs_guard_io *p, char *buf, size_t n);
@@ -152,6 +155,15 @@ struct hs_guard_io_replication {
     int64_t down_s;        /* since a replica's link ended; -1: it is up, or never was */
     int64_t heard_s;       /* since a replica's last traffic from its master, or -1 */
     int64_t good_replicas; /* min_slaves_good_slaves; valid with needs_replicas */
+    int64_t stuck_ms;      /* for which a replica's offset has stood still behind its master's */
+};
+
+/* Slots for which a master keeps redirecting clients to a server that does not accept them. */
+struct hs_guard_io_dead_end {
+    uint32_t slots_n; /* 0: none; otherwise the other fields describe one of the slots */
+    uint16_t slot;
+    bool is_migrating; /* the redirect is ASK, not MOVED */
+    struct hs_node_id target;
 };
 
 /* What the guard thread knows about a node, beyond what the guard keeps. */
@@ -163,14 +175,18 @@ struct hs_guard_io_server {
     bool is_unwatched; /* a master that answers, but has no idle connection yet */
     bool is_mistaken;  /* another node of any cluster answered at its address */
     bool is_hearsayd;
-    bool is_proxied;          /* it listens on another port than the one it announces */
-    bool needs_replicas;      /* INFO shows that min-replicas-to-write is on */
-    bool refuses_new_tls;     /* a new TLS connection failed, although an older one still works */
-    bool refuses_connections; /* a new connection was refused, although an older one still works */
-    bool answers_oom;         /* its count of OOM replies has just grown */
+    bool is_proxied;           /* it listens on another port than the one it announces */
+    bool needs_replicas;       /* INFO shows that min-replicas-to-write is on */
+    bool refuses_new_tls;      /* a new TLS connection failed, although an older one still works */
+    bool refuses_connections;  /* the last new connection was refused */
+    uint32_t failed_dials_n;   /* new connections in a row that were neither accepted nor refused */
+    bool answers_oom;          /* its count of OOM replies has just grown */
+    bool has_nothing_to_evict; /* it has no key that its maxmemory-policy applies to */
+    bool has_no_replicas;      /* a master whose INFO lists no connected replica */
     /* Its reply to a command that any client may send, such as BUSY or MISCONF; "" if it works. */
     char error[HS_GUARD_IO_ERROR_LEN];
     struct hs_guard_io_replication replication;
+    struct hs_guard_io_dead_end dead_end;
     uint16_t source_port; /* of the command connection; 0 without one */
     struct hs_guard_health health;
     bool has_settings; /* the following fields were read */

@@ -96,6 +96,7 @@ enum hs_health_severity {
     X(MASTER_REFUSES, "master-refuses", OUTAGE, "refuses clients") \
     X(MASTER_EMPTY, "master-empty", OUTAGE, "has lost its data") \
     X(MASTER_STRANDED, "master-stranded", OUTAGE, "will not be replaced") \
+    X(SLOT_UNSERVED, "slot-unserved", OUTAGE, "redirects clients to a dead end") \
     X(LEASE_EXPIRED, "lease-expired", OUTAGE, "is fenced") \
     X(PORT_CLOSED, "port-closed", OUTAGE, "A local server is fenced") \
     X(SLOTS_UNASSIGNED, "slots-unassigned", IMPAIRED, "Slots are not assigned") \
@@ -172,7 +173,7 @@ enum hs_health_replication {
     HS_HEALTH_UNREPORTED, /* a master; or only a guard would know */
     HS_HEALTH_STREAMING,
     HS_HEALTH_SYNCING,
-    HS_HEALTH_STALLED, /* the link is up, but the master's writes do not arrive */
+    HS_HEALTH_STALLED, /* the link is up, but the master's writes are not applied */
     HS_HEALTH_LINK_DOWN,
 };
 

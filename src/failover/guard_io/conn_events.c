@@ -71,6 +71,7 @@ static int receive(struct hs_guard_io *p, struct conn *c)
 static void is_up(struct hs_guard_io *p, struct conn *c)
 {
     if (c->use == USE_ASK) {
+        guard_io_admission_record(p, c->node, false, false);
         guard_io_greet(p, c);
     } else if (c->use == USE_ADMISSION) {
         guard_io_send(p, c, ASKED_PING, (const char *const[]){"QUIT"}, 1);

@@ -33,6 +33,12 @@ bool hs_guard_io_is_no_guard(struct hs_guard_io *p, const struct hs_node_id *id)
     return is_no_guard;
 }
 
+bool hs_guard_io_lacks_access(const struct hs_guard_io *p)
+{
+    return atomic_load_explicit(&p->denied, memory_order_relaxed) > 0 ||
+           atomic_load_explicit(&p->outside, memory_order_relaxed) > 0;
+}
+
 void hs_guard_io_refusal(struct hs_guard_io *p, char *buf, size_t n)
 {
     hs_lock_take(p->lock);
@@ -104,7 +110,8 @@ static bool is_leftover(const struct hs_guard_io *p, const struct conn *c)
 void guard_io_admission_record(struct hs_guard_io *p, hs_ix node, bool is_refused, bool fails_tls)
 {
     struct lane *l = &p->lanes[node];
-    l->status.refuses_connections = is_refused && l->ask != NULL;
+    l->status.refuses_connections = is_refused;
+    l->status.failed_dials_n = 0;
     l->status.refuses_new_tls = fails_tls && l->ask != NULL;
     guard_io_publish(p, node);
 }
@@ -114,8 +121,15 @@ void guard_io_admission_end(struct hs_guard_io *p, struct conn *c, bool has_repl
 {
     bool fails_tls = c->up && c->transport.tls != NULL && !has_replied;
     guard_io_close(p, c);
-    if (c->up || is_refused)
+    if (c->up || is_refused) {
         guard_io_admission_record(p, c->node, is_refused, fails_tls);
+        return;
+    }
+    struct lane *l = &p->lanes[c->node];
+    l->status.failed_dials_n++;
+    l->admission_at =
+        c->since + GUARD_IO_DIAL_MS; /* only a retry tells a lost packet from a fault */
+    guard_io_publish(p, c->node);
 }
 
 void guard_io_ended(struct hs_guard_io *p, struct conn *c, bool refused)
@@ -134,7 +148,7 @@ void guard_io_ended(struct hs_guard_io *p, struct conn *c, bool refused)
     if (!c->up && c->use == USE_ASK) {
         p->lanes[node].status.link = HS_GUARD_IO_LINK_OK;
         guard_io_relocate(p, node);
-        guard_io_publish(p, node);
+        guard_io_admission_record(p, node, refused, false);
     }
     if (c->up && c->use == USE_ASK) {
         if (!c->has_replied)

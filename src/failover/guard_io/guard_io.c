@@ -196,8 +196,7 @@ bool hs_guard_io_ask(struct hs_guard_io *p, const struct hs_arg *args, size_t ar
         p, &(struct hs_guard_event){.type = HS_GUARD_EV_ASKED, .question = &q, .answer = &a});
     if (q.verb == HS_GUARD_DONE)
         guard_io_order_add(p, &q.asker, &q.master, &q.replica);
-    a.is_hindered |= atomic_load_explicit(&p->denied, memory_order_relaxed) > 0 ||
-                     atomic_load_explicit(&p->outside, memory_order_relaxed) > 0;
+    a.is_hindered |= hs_guard_io_lacks_access(p);
     guard_io_put_answer(text, &a);
     return true;
 }

@@ -9,6 +9,7 @@
 
 #include "conn.h"
 #include "messages.h"
+#include "redirects.h"
 
 #include "hearsay/conf.h"
 #include "hearsay/file.h"
@@ -57,6 +58,8 @@ struct lane {
     struct conn *ask, *silent, *fresh, *tries[2], *admission;
     int64_t ask_at, silent_at, poll_at, again_at, settings_at; /* next */
     int64_t admission_at;
+    int64_t stuck_at; /* since when a replica's offset stands still behind its master's, or 0 */
+    struct redirects redirects;
     int64_t ooms_n, oom_at; /* its count of OOM replies, or -1; when that last grew, or 0 */
     int64_t trial_wanted_at, tried_at;
     enum trial_class trial_class;
@@ -385,7 +388,7 @@ void guard_io_relocate(struct hs_guard_io *p, hs_ix node);
 void guard_io_tell(struct hs_guard_io *p, const struct event *e);
 void guard_io_emit(struct hs_guard_io *p, hs_ix node, enum hs_guard_event_type type);
 void guard_io_tried(struct hs_guard_io *p, hs_ix node, bool bus, enum hs_guard_tried how);
-/* The result of the last attempt of admission.c; and the end of its connection. */
+/* The result of the last new connection; and the end of one that admission.c opened. */
 void guard_io_admission_record(struct hs_guard_io *p, hs_ix node, bool is_refused, bool fails_tls);
 void guard_io_admission_end(struct hs_guard_io *p, struct conn *c, bool has_replied,
                             bool is_refused);

@@ -143,6 +143,8 @@ static void take_extra(const struct field *f, struct info_extra *x)
         x->ooms_n = item(f, "count");
     else if (is(f, "redis_version"))
         x->major_version = (uint32_t)number(f);
+    else if (is(f, "maxmemory_policy"))
+        x->evicts_only_expiring = hs_text_starts(f->value, "volatile-");
     else if (is(f, "hz"))
         x->hz = (uint32_t)number(f);
     else if (is(f, "rdb_last_bgsave_status"))

@@ -101,6 +101,7 @@ void guard_io_listing_reply(struct hs_guard_io *p, struct conn *c, const struct 
         guard_io_permission_refused(p, &l->listing);
         p->trust.is_listing_refused |= !l->wrong_user && !hs_reply_starts(r, "NOAUTH");
         l->is_mistaken = false;
+        l->status.dead_end.slots_n = 0;
     }
     if (!hs_nodes_self(hs_text_lines(r), &self))
         return;
@@ -113,6 +114,7 @@ void guard_io_listing_reply(struct hs_guard_io *p, struct conn *c, const struct 
         return;
     }
     guard_io_trust_listing(p, c->node, r, &self);
+    guard_io_redirects_listing(p, c->node, r, &self);
     l->status.settings.knows_no_failover = true;
     l->status.settings.no_failover = (self.flags & HS_NODE_NOFAILOVER) != 0;
     l->info.has_listing = true;

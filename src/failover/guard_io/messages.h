@@ -21,6 +21,7 @@ struct info_extra {         /* what the guard thread needs of INFO, and the guar
     uint32_t major_version; /* of redis_version; 0 if the section lacks it */
     uint32_t hz;
     bool has_aof, has_rdb_error, has_aof_error;
+    bool evicts_only_expiring; /* maxmemory_policy is volatile-* */
     uint32_t replicas_n;
     struct address replicas[GUARD_IO_REPLICAS_MAX];
 };

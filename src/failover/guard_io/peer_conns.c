@@ -38,6 +38,7 @@ static struct conn *dial(struct hs_guard_io *p, enum use use, hs_ix node)
     if (refused)
         guard_io_tried(p, node, bus, HS_GUARD_REFUSED);
     p->lanes[node].was_refused |= refused && use == USE_ASK;
+    p->lanes[node].status.refuses_connections |= refused && use == USE_ASK;
     return c;
 }
 

@@ -70,6 +70,8 @@ static void complete_health(struct lane *l, const struct info_extra *x)
     h->hz = x->hz;
     h->hides_snapshot_age = x->major_version != 0 && x->major_version < 7;
     l->status.health = *h;
+    l->status.has_nothing_to_evict =
+        l->info.keys == 0 || (l->info.keys > 0 && x->evicts_only_expiring && l->info.expiring == 0);
 }
 
 /* A server with an eviction policy answers OOM once nothing is left to evict. */
@@ -82,9 +84,26 @@ static void take_ooms(const struct hs_guard_io *p, struct lane *l, int64_t ooms_
     l->status.answers_oom = l->oom_at != 0 && p->now - l->oom_at <= FRESH_MS;
 }
 
-static void take_replication(struct lane *l)
+/* The master's offset was read earlier, so a lower offset is a real lag. A hearsayd node's offset
+ * moves only when its store reports one. */
+static bool is_stuck(const struct hs_guard_io *p, hs_ix node)
 {
+    const struct lane *l = &p->lanes[node];
+    hs_ix master = hs_guard_node(p->guard, node)->master;
+    return master != HS_NIL && l->info.is_replica && l->info.link_up && !l->info.is_hearsayd &&
+           l->info.offset == l->status.replication.offset &&
+           l->info.history == p->lanes[master].info.history &&
+           l->info.offset < p->lanes[master].info.offset;
+}
+
+static void take_replication(struct hs_guard_io *p, hs_ix node)
+{
+    struct lane *l = &p->lanes[node];
     const struct hs_guard_info *i = &l->info;
+    if (!is_stuck(p, node))
+        l->stuck_at = 0;
+    else if (l->stuck_at == 0)
+        l->stuck_at = p->now;
     l->status.replication = (struct hs_guard_io_replication){
         .is_known = true,
         .is_replica = i->is_replica,
@@ -95,6 +114,7 @@ static void take_replication(struct lane *l)
         .down_s = i->down_s,
         .heard_s = i->heard_s,
         .good_replicas = i->good_replicas,
+        .stuck_ms = l->stuck_at != 0 ? p->now - l->stuck_at : 0,
     };
 }
 
@@ -118,7 +138,7 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     struct info_extra extra;
     struct hs_guard_info old = l->info;
     guard_io_parse_info(r, &l->info, &extra);
-    take_replication(l);
+    take_replication(p, c->node);
     take_ooms(p, l, extra.ooms_n);
     l->status.is_hearsayd = l->info.is_hearsayd;
     l->status.needs_replicas = l->info.needs_replicas;
@@ -128,6 +148,8 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
         l->major_version = extra.major_version;
     if (what == ASKED_MORE)
         return;
+    l->status.has_no_replicas =
+        !l->info.is_replica && !l->info.is_hearsayd && extra.replicas_n == 0;
     if (what != ASKED_INFO)
         complete_health(l, &extra);
     guard_io_trust_info(p, c->node, &extra);

@@ -43,6 +43,32 @@ static void count_shards(struct assessment *a)
     }
 }
 
+/* A server that is down has a problem of its own, and its last listing says nothing. */
+static void judge_redirects(struct assessment *a)
+{
+    struct hs_health_report *r = a->report;
+    bool is_reported[HS_SLOTS] = {false};
+    uint32_t lost_n = 0; /* a lower bound, because several masters may count the same slots */
+    for (uint32_t ix = 0; ix < a->topo->nodes_n; ix++) {
+        const struct hs_health_server *s = health_master(a, ix);
+        if (s == NULL || s->io.dead_end.slots_n == 0 || r->nodes[ix].state != HS_HEALTH_NODE_OK)
+            continue;
+        const struct hs_guard_io_dead_end *d = &s->io.dead_end;
+        uint16_t to = hs_topo_find(a->topo, &d->target);
+        if (to == HS_TOPO_NONE || r->nodes[to].state != HS_HEALTH_NODE_OK || is_reported[d->slot])
+            continue;
+        is_reported[d->slot] = true;
+        if (a->topo->owner[d->slot] != HS_TOPO_NONE && d->slots_n > lost_n)
+            lost_n = d->slots_n;
+        health_add(a, HS_HEALTH_SLOT_UNSERVED, &a->topo->nodes[ix],
+                   "Run 'redis-cli --cluster fix', or correct both nodes with CLUSTER SETSLOT",
+                   "master %s redirects %sslot %u to %s, which does not %s that slot",
+                   ADDRESS(&a->topo->nodes[ix]), d->is_migrating ? "new keys of " : "", d->slot,
+                   ADDRESS(&a->topo->nodes[to]), d->is_migrating ? "import" : "own");
+    }
+    r->slots_served -= lost_n < r->slots_served ? lost_n : r->slots_served;
+}
+
 static void add_cluster_down(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;
@@ -77,6 +103,7 @@ static void judge_slots(struct assessment *a)
     const struct hs_topo *t = a->topo;
     struct hs_health_report *r = a->report;
     count_shards(a);
+    judge_redirects(a);
     r->slots_unavailable = t->ok && !r->is_stale ? HS_SLOTS - r->slots_served : HS_SLOTS;
     if (r->is_stale)
         return;
@@ -112,7 +139,8 @@ static void summarise_slots(const struct assessment *a, char *text, size_t n)
     uint32_t replicas_n =
         r->counts[HS_HEALTH_REPLICATION_DOWN] + r->counts[HS_HEALTH_REPLICA_REFUSES];
     if (r->slots_served < a->topo->slots_assigned)
-        snprintf(text, n, "%u slots have no working master", HS_SLOTS - r->slots_served);
+        snprintf(text, n, "%u slot%s no working master", HS_SLOTS - r->slots_served,
+                 HS_SLOTS - r->slots_served == 1 ? " has" : "s have");
     else if (r->slots_served < HS_SLOTS)
         snprintf(text, n, "%u slots are not assigned", HS_SLOTS - r->slots_served);
     else if (down_n > 0)

@@ -8,6 +8,7 @@
 enum {
     VIEW_AGE_MAX_MS = 10000, /* even if the monitor's thread is stalled and cannot say so */
     STALLED_S = 3,           /* without traffic, for a replica that is known to be behind */
+    STUCK_MS = 5000,         /* without progress; a large value takes a while to arrive */
 };
 
 bool health_is_stale(const struct hs_health_facts *f)
@@ -61,19 +62,27 @@ static bool is_silent(const struct hs_health_server *s)
            (s->io.link == HS_GUARD_IO_LINK_OK || s->io.link == HS_GUARD_IO_LINK_HANGS_UP);
 }
 
+static bool is_readable(const struct hs_health_server *s)
+{
+    return s != NULL && s->answers && s->io.replication.is_known;
+}
+
 static void judge_replication(const struct assessment *a, uint32_t ix, struct hs_health_node *h)
 {
     const struct hs_health_server *s = health_server(a, ix);
     const struct hs_health_server *m = health_server(a, a->topo->nodes[ix].master);
     const struct hs_guard_io_replication *r = &s->io.replication;
-    if (!s->answers || !r->is_known || !r->is_replica || a->topo->nodes[ix].slots_n > 0)
+    if (!is_readable(s) && !is_silent(s) && is_readable(m) && m->io.has_no_replicas)
+        h->replication = HS_HEALTH_LINK_DOWN;
+    if (!is_readable(s) || !r->is_replica || a->topo->nodes[ix].slots_n > 0)
         return;
-    bool is_stalled = m != NULL && m->hold == HS_GUARD_BEHIND && r->heard_s >= STALLED_S;
+    bool is_stalled = r->stuck_ms >= STUCK_MS ||
+                      (m != NULL && m->hold == HS_GUARD_BEHIND && r->heard_s >= STALLED_S);
     h->replication = r->is_syncing || r->is_loading ? HS_HEALTH_SYNCING
                      : !r->link_up                  ? HS_HEALTH_LINK_DOWN
                      : is_stalled                   ? HS_HEALTH_STALLED
                                                     : HS_HEALTH_STREAMING;
-    if (m != NULL && m->answers && m->io.replication.is_known && r->offset >= 0)
+    if (is_readable(m) && r->offset >= 0)
         h->lag = m->io.replication.offset > r->offset ? m->io.replication.offset - r->offset : 0;
 }
 
@@ -181,14 +190,20 @@ static void add_unreplicated(struct assessment *a, uint32_t ix)
     if (state == HS_HEALTH_SYNCING)
         health_add(a, HS_HEALTH_REPLICATION_DOWN, n, "Wait until the sync has finished",
                    "replica %s is in a full sync with %s", ADDRESS(n), ADDRESS(master));
+    else if (state == HS_HEALTH_STALLED && r->heard_s < STALLED_S)
+        health_add(a, HS_HEALTH_REPLICATION_DOWN, n, "If the replica is paused, run CLIENT UNPAUSE",
+                   "replica %s is behind %s, and has applied nothing for %" PRId64 " s", ADDRESS(n),
+                   ADDRESS(master), r->stuck_ms / 1000);
     else if (state == HS_HEALTH_STALLED)
         health_add(a, HS_HEALTH_REPLICATION_DOWN, n, "Check the network between the two",
                    "replica %s is behind %s, and has received nothing for %" PRId64 " s",
                    ADDRESS(n), ADDRESS(master), r->heard_s);
     else
         health_add(a, HS_HEALTH_REPLICATION_DOWN, n, "The replica's log gives the reason",
-                   "replica %s does not replicate %s: INFO reports master_link_status:down",
-                   ADDRESS(n), ADDRESS(master));
+                   "replica %s does not replicate %s: %s", ADDRESS(n), ADDRESS(master),
+                   is_readable(health_server(a, ix))
+                       ? "INFO reports master_link_status:down"
+                       : "the master's INFO lists no connected replica");
 }
 
 /* A replica of a master that is down has no problem of its own. */

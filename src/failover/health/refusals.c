@@ -8,6 +8,7 @@
 #include <stdarg.h>
 
 enum { CLUSTERDOWN_FRESH_MS = 5000 }; /* a guard reads the error counters every two seconds */
+enum { FAILED_DIALS = 3 };            /* fewer may be lost packets, or a stall of the guard */
 
 __attribute__((format(printf, 3, 4))) static bool describe(struct refusal *out, const char *remedy,
                                                            const char *fmt, ...)
@@ -44,11 +45,11 @@ static bool refuses_writes(const struct hs_guard_io_server *io, struct refusal *
                         "INFO reports that its last save failed");
     if (h->refuses_writes)
         return describe(out, "CLIENT UNPAUSE ends the pause", "INFO reports paused clients");
-    if (h->memory_max > 0 && !h->evicts && h->memory > h->memory_max)
+    if (h->memory_max > 0 && (!h->evicts || io->has_nothing_to_evict) && h->memory > h->memory_max)
         return describe(out, "Raise maxmemory, or delete keys",
                         "it uses %" PRId64 " bytes with maxmemory %" PRId64
-                        " and noeviction, so writes get OOM",
-                        h->memory, h->memory_max);
+                        " and %s, so writes get OOM",
+                        h->memory, h->memory_max, h->evicts ? "has no key to evict" : "noeviction");
     if (io->answers_oom)
         return describe(out, "Raise maxmemory, or delete keys", "its count of OOM replies grows");
     if (io->needs_replicas && io->replication.good_replicas < needed)
@@ -69,8 +70,13 @@ bool health_refuses(const struct hs_health_server *s, bool is_master, struct ref
         return describe(out, health_remedy_for(io->error), "it answers \"%s%s\"", io->error,
                         strlen(io->error) + 1 == sizeof(io->error) ? "..." : "");
     if (io->refuses_connections)
-        return describe(out, "Check its bind directive, its firewall and any proxy before it",
+        return describe(out,
+                        "Check its bind directive, its announced port, its firewall and any proxy",
                         "its client port refused a new connection from this guard");
+    if (io->failed_dials_n >= FAILED_DIALS)
+        return describe(out, "Check its firewall, its tcp-backlog and any proxy before it",
+                        "the last %u new connections from this guard to its client port failed",
+                        io->failed_dials_n);
     if (is_master && s->has_refused && s->refused_ms <= CLUSTERDOWN_FRESH_MS)
         return describe(out,
                         "Read its CLUSTER INFO. If it was importing a slot, name the new owner "

@@ -34,6 +34,7 @@ static void copy_members(struct hs_commands_health *h, struct hs_guard_io *p,
 {
     struct hs_guard_peer peers[HS_GUARDS_MAX];
     uint32_t peers_n = hs_guard_peers(g, peers);
+    bool has_voters = h->guard.state.voters_up > h->guard.state.voters / 2;
     for (uint32_t i = 0; i < own->nodes_n; i++) {
         hs_ix ix = hs_guard_find(g, &own->nodes[i].id);
         struct hs_health_member m = {
@@ -43,6 +44,7 @@ static void copy_members(struct hs_commands_health *h, struct hs_guard_io *p,
             .peer = {.node = ix, .up = i == 0, .acts = h->guard.mode == HS_GUARD_YES},
             .link = ix != HS_NIL ? hs_guard_io_server(p, ix)->link : HS_GUARD_IO_LINK_OK,
         };
+        m.peer.is_hindered = m.is_self && (!has_voters || hs_guard_io_lacks_access(p));
         for (uint32_t k = 0; k < peers_n; k++) {
             if (peers[k].node == ix) {
                 m.is_guard = true;

@@ -30,6 +30,44 @@ START_TEST(a_user_that_was_refused_is_tried_again)
 }
 END_TEST
 
+START_TEST(a_port_that_refuses_the_command_connection_is_shown_until_one_is_accepted)
+{
+    int listener = listen_on("127.0.0.1", 0);
+    move(MASTER, "127.0.0.2", port_of(listener));
+    hs_ix node = hs_guard_find(p->guard, &topo->nodes[MASTER].id);
+    wait_told(HS_GUARD_EV_TRIED);
+    ck_assert(p->servers[node].refuses_connections);
+    move(MASTER, "127.0.0.1", port_of(listener));
+    pass(1000);
+    int fd = next_connection(listener);
+    hear(fd, "INFO");
+    ck_assert(!p->servers[node].refuses_connections);
+    close(fd);
+    close(listener);
+}
+END_TEST
+
+START_TEST(new_connections_that_time_out_are_counted_and_are_no_evidence)
+{
+    bool is_refused;
+    int listener = listen_on("127.0.0.1", 0);
+    move(MASTER, "127.0.0.1", port_of(listener));
+    hs_ix node = hs_guard_find(p->guard, &topo->nodes[MASTER].id);
+    for (uint32_t i = 1; i <= 3; i++) {
+        guard_io_dial(p, USE_ADMISSION, node, port_of(listener), false, &is_refused);
+        pass(GUARD_IO_DIAL_MS + 1);
+        guard_io_reap(p);
+        ck_assert_uint_eq(p->servers[node].failed_dials_n, i);
+    }
+    ck_assert_uint_eq(p->events_n, 0);
+    int fd = next_connection(listener);
+    while (p->servers[node].failed_dials_n > 0)
+        turn();
+    close(fd);
+    close(listener);
+}
+END_TEST
+
 /* Servers go on with who is connected: without this nobody would know until the next restart. */
 START_TEST(a_password_that_was_changed_on_a_server_is_noticed_while_the_old_one_still_works)
 {
@@ -265,6 +303,8 @@ static Suite *suite(void)
                         2);
     tcase_add_test(t, a_stuck_connection_to_a_suspect_is_replaced_without_an_event);
     tcase_add_loop_test(t, another_node_at_the_address_is_not_taken_for_the_server, 0, 2);
+    tcase_add_test(t, a_port_that_refuses_the_command_connection_is_shown_until_one_is_accepted);
+    tcase_add_test(t, new_connections_that_time_out_are_counted_and_are_no_evidence);
     suite_add_tcase(s, t);
     return s;
 }

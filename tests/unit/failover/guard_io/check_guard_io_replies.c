@@ -163,6 +163,59 @@ START_TEST(users_are_compared_by_name_and_password)
 }
 END_TEST
 
+/* A second later, that member reports its offset. Returns for how long it has been stuck. */
+static int64_t report_offset(uint32_t member, int offset)
+{
+    char text[160];
+    const char *role = member == MASTER ? "master" : "slave";
+    struct conn c = {.node = hs_guard_find(p->guard, &topo->nodes[member].id),
+                     .asked = {{.what = ASKED_INFO}},
+                     .asked_n = 1};
+    int n =
+        snprintf(text, sizeof(text), "role:%s\r\nmaster_link_status:up\r\n%s_repl_offset:%d\r\n",
+                 role, role, offset);
+    pass(1000);
+    guard_io_reply(p, &c, &(struct hs_reply){.type = HS_REPLY_BULK, .text = text, .n = (size_t)n});
+    return p->servers[c.node].replication.stuck_ms;
+}
+
+START_TEST(a_replica_is_stuck_only_while_it_stands_still_behind_its_master)
+{
+    enum { REPLICA = GUARD };
+    topo->nodes[REPLICA].flags = HS_NODE_SLAVE;
+    topo->nodes[REPLICA].master = MASTER;
+    look();
+    report_offset(MASTER, 10);
+    for (int i = 0; i < 3; i++)
+        ck_assert_int_eq(report_offset(REPLICA, 10), 0);
+    report_offset(MASTER, 99);
+    ck_assert_int_eq(report_offset(REPLICA, 10), 0);
+    ck_assert_int_eq(report_offset(REPLICA, 10), 1000);
+    for (int offset = 11; offset < 14; offset++)
+        ck_assert_int_eq(report_offset(REPLICA, offset), 0);
+}
+END_TEST
+
+START_TEST(info_shows_whether_a_master_has_keys_to_evict_and_replicas)
+{
+    static const char *const texts[] = {
+        "maxmemory_policy:volatile-lru\r\n# Keyspace\r\ndb0:keys=2,expires=0\r\n",
+        "maxmemory_policy:allkeys-lru\r\n# Keyspace\r\n",
+        "maxmemory_policy:volatile-lru\r\n# Keyspace\r\ndb0:keys=2,expires=1\r\n",
+        "slave0:ip=::1,port=1\r\n# Keyspace\r\ndb0:keys=2,expires=0\r\n",
+    };
+    look();
+    struct conn c = {.node = hs_guard_find(p->guard, &topo->nodes[MASTER].id),
+                     .asked = {{.what = ASKED_INFO_ALL}},
+                     .asked_n = 1};
+    guard_io_reply(
+        p, &c,
+        &(struct hs_reply){.type = HS_REPLY_BULK, .text = texts[_i], .n = strlen(texts[_i])});
+    ck_assert_int_eq(p->servers[c.node].has_nothing_to_evict, _i < 2);
+    ck_assert_int_eq(p->servers[c.node].has_no_replicas, _i < 3);
+}
+END_TEST
+
 static Suite *suite(void)
 {
     Suite *s = suite_create("probe_answers");
@@ -173,6 +226,8 @@ static Suite *suite(void)
     tcase_add_loop_test(t, a_guard_that_refuses_us_is_a_guard_all_the_same, 0, 5);
     tcase_add_loop_test(t, a_replica_is_told_until_when_its_order_holds, 0, 5);
     tcase_add_loop_test(t, users_are_compared_by_name_and_password, 0, 5);
+    tcase_add_test(t, a_replica_is_stuck_only_while_it_stands_still_behind_its_master);
+    tcase_add_loop_test(t, info_shows_whether_a_master_has_keys_to_evict_and_replicas, 0, 4);
     suite_add_tcase(s, t);
     return s;
 }

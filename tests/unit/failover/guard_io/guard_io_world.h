@@ -67,7 +67,7 @@ static void look(void)
 }
 
 /* -1: somebody has that port. */
-static int listen_on(const char *ip, uint16_t port)
+static inline int listen_on(const char *ip, uint16_t port)
 {
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_port = htons(port)};
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -78,7 +78,7 @@ static int listen_on(const char *ip, uint16_t port)
     return -1;
 }
 
-static uint16_t port_of(int listener)
+static inline uint16_t port_of(int listener)
 {
     struct sockaddr_in at;
     socklen_t len = sizeof(at);
@@ -87,7 +87,7 @@ static uint16_t port_of(int listener)
 }
 
 /* That member is found there from now on. */
-static void move(uint32_t member, const char *ip, uint16_t port)
+static inline void move(uint32_t member, const char *ip, uint16_t port)
 {
     snprintf(topo->nodes[member].ip, HS_IP_LEN, "%s", ip);
     topo->nodes[member].port = port;
@@ -112,7 +112,7 @@ static inline void pass(int64_t ms)
 
 /* ---- a member's side ---- */
 
-static int next_connection(int listener)
+static inline int next_connection(int listener)
 {
     int fd;
     while ((fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK)) < 0)
@@ -121,7 +121,7 @@ static int next_connection(int listener)
 }
 
 /* Until that was said on it. */
-static void hear(int fd, const char *text)
+static inline void hear(int fd, const char *text)
 {
     char got[4096];
     size_t n = 0;
@@ -140,7 +140,7 @@ static void hear(int fd, const char *text)
 /* The replies to a greeting between AUTH and the test of CLUSTER FAILOVER. */
 #define GREETING NO_NODES NO_CONFIG EMPTY
 
-static void say(int fd, const char *text)
+static inline void say(int fd, const char *text)
 {
     ck_assert_int_eq(send(fd, text, strlen(text), MSG_NOSIGNAL), (ssize_t)strlen(text));
 }
@@ -162,7 +162,7 @@ static bool was_told(enum hs_guard_event_type type)
     return false;
 }
 
-static void wait_told(enum hs_guard_event_type type)
+static inline void wait_told(enum hs_guard_event_type type)
 {
     while (!was_told(type))
         turn();

@@ -105,10 +105,14 @@ static const struct {
     {{.health = {.memory = 11, .memory_max = 10}}, "OOM"},
     {{.health = {.memory = 10, .memory_max = 10}}, NULL},
     {{.health = {.memory = 11, .memory_max = 10, .evicts = true}}, NULL},
+    {{.health = {.memory = 11, .memory_max = 10, .evicts = true}, .has_nothing_to_evict = true},
+     "no key to evict"},
     {{.health = {.clients = 10, .clients_max = 10}}, "maxclients 10"},
     {{.health = {.clients = 9, .clients_max = 10}}, NULL},
     {{.answers_oom = true}, "OOM replies"},
     {{.refuses_connections = true}, "refused a new connection"},
+    {{.failed_dials_n = 2}, NULL},
+    {{.failed_dials_n = 3}, "the last 3 new connections"},
     {{.needs_replicas = true}, "NOREPLICAS"},
     {{.needs_replicas = true, .replication.good_replicas = 1}, NULL},
     {{.needs_replicas = true, .replication.good_replicas = 1, .settings.min_replicas = 2},
@@ -169,6 +173,43 @@ START_TEST(a_replica_counts_only_while_it_replicates)
     topo->nodes[0].flags |= HS_NODE_PFAIL;
     ck_says("master-down");
     ck_assert_uint_eq(report.counts[HS_HEALTH_REPLICATION_DOWN], 0);
+}
+END_TEST
+
+START_TEST(a_replica_that_applies_nothing_is_stalled)
+{
+    servers[3].io.replication.stuck_ms = 4999;
+    ck_says("healthy; -");
+    servers[3].io.replication.stuck_ms = 5000;
+    ck_says("degraded; replication-down");
+    ck_says("has applied nothing for 5 s");
+}
+END_TEST
+
+START_TEST(the_master_speaks_for_a_replica_that_the_guard_cannot_read)
+{
+    servers[0].io.has_no_replicas = true;
+    ck_says("healthy; -");
+    servers[3].io.replication.is_known = false;
+    ck_says("degraded; replication-down");
+    ck_says("lists no connected replica");
+    servers[0].io.has_no_replicas = false;
+    ck_says("healthy; -");
+}
+END_TEST
+
+START_TEST(a_slot_that_no_master_accepts_is_one_outage)
+{
+    topo->owner[866] = 0;
+    for (int i = 0; i < MASTERS; i++)
+        servers[i].io.dead_end = (struct hs_guard_io_dead_end){
+            .slots_n = 1, .slot = 866, .target = topo->nodes[i == 0].id};
+    ck_says("degraded; slot-unserved: master 10.0.0.1:7000 redirects slot 866 to 10.0.0.1:7001");
+    ck_assert_uint_eq(report.counts[HS_HEALTH_SLOT_UNSERVED], 1);
+    ck_assert_uint_eq(report.slots_unavailable, 1);
+    servers[0].answers = false;
+    ck_says("master-down");
+    ck_assert_uint_eq(report.counts[HS_HEALTH_SLOT_UNSERVED], 0);
 }
 END_TEST
 
@@ -298,6 +339,9 @@ int main(void)
     tcase_add_test(t, an_expired_lease_outweighs_a_master_that_answers);
     tcase_add_test(t, silence_counts_unless_the_guard_may_not_ask);
     tcase_add_test(t, a_replica_counts_only_while_it_replicates);
+    tcase_add_test(t, a_replica_that_applies_nothing_is_stalled);
+    tcase_add_test(t, the_master_speaks_for_a_replica_that_the_guard_cannot_read);
+    tcase_add_test(t, a_slot_that_no_master_accepts_is_one_outage);
     tcase_add_test(t, guards_that_cannot_act_do_not_make_the_cluster_unhealthy);
     tcase_add_loop_test(t, a_node_is_ok_only_without_any_evidence_against_it, 0,
                         (int)(sizeof(states) / sizeof(states[0])));

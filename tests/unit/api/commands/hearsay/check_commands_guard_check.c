@@ -150,6 +150,18 @@ START_TEST(a_guard_that_could_not_agree_is_named)
 }
 END_TEST
 
+START_TEST(a_guard_that_reaches_no_master_lists_itself_as_hindered)
+{
+    const struct hs_guard_info info = {.up_s = 60};
+    stand("123456");
+    step((struct hs_guard_event){.type = HS_GUARD_EV_VIEW, .topo = fake.topo});
+    ck_assert_ptr_nonnull(strstr(fake_run("hearsay status"), "hindered"));
+    for (const char *id = "ab"; *id != '\0'; id++)
+        step((struct hs_guard_event){.type = HS_GUARD_EV_INFO, .node = find(*id), .info = &info});
+    ck_assert_ptr_null(strstr(fake_run("hearsay status"), "hindered"));
+}
+END_TEST
+
 /* Most still answer, so all else is well: only this tells whose clients wait. */
 START_TEST(a_master_that_stands_still_is_named)
 {
@@ -250,6 +262,7 @@ int main(void)
         zones_count_where_servers_name_them,
         of_a_cluster_on_one_host_nothing_is_said,
         a_guard_that_could_not_agree_is_named,
+        a_guard_that_reaches_no_master_lists_itself_as_hindered,
         a_master_that_stands_still_is_named,
         a_master_that_could_not_be_replaced_is_named_with_the_reason,
         a_master_that_refuses_clients_is_named_while_it_does,

@@ -1,0 +1,84 @@
+/* check_guard_io_redirects.c - which disagreements about a slot leave clients without a server. */
+#include "guard_io_world.h"
+
+#define B "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
+#define C "cccccccccccccccccccccccccccccccccccccccc"
+
+enum { SOURCE = MASTER, TARGET = GUARD };
+
+/* That member lists these slots for the source and the target. Returns its count of dead ends. */
+static uint32_t list(uint32_t member, const char *const slots[2])
+{
+    char text[512];
+    struct conn c = {.node = hs_guard_find(p->guard, &topo->nodes[member].id)};
+    int n = snprintf(
+        text, sizeof(text),
+        B " :1@2 %smaster - 0 0 1 connected %s\n" C " :3@4 %smaster - 0 0 2 connected %s\n",
+        member == SOURCE ? "myself," : "", slots[0], member == TARGET ? "myself," : "", slots[1]);
+    guard_io_listing_reply(p, &c,
+                           &(struct hs_reply){.type = HS_REPLY_BULK, .text = text, .n = (size_t)n});
+    return p->lanes[c.node].status.dead_end.slots_n;
+}
+
+static void two_masters(void)
+{
+    topo->nodes[SOURCE].slots_n = topo->nodes[TARGET].slots_n = 5;
+    look();
+}
+
+static const struct {
+    const char *source[2], *target[2];
+    uint32_t dead_n;
+} rows[] = {
+    {{"0-4", "5-9"}, {"0-4", "5-9"}, 0},
+    {{"0-2", "3-9"}, {"0-4", "5-9"}, 2},
+    {{"0-4 [4->-" C "]", "5-9"}, {"0-4", "5-9"}, 1},
+    /* The target has deleted a slot. */
+    {{"0-4", "5-9"}, {"0-4", "5-8"}, 1},
+    /* The source has ended the migration, and the target has not. */
+    {{"0-3", "4-9"}, {"0-4", "5-9 [4-<-" B "]"}, 1},
+    /* The steps of a migration, however long each takes. */
+    {{"0-4", "5-9"}, {"0-4", "5-9 [4-<-" B "]"}, 0},
+    {{"0-4 [4->-" C "]", "5-9"}, {"0-4", "5-9 [4-<-" B "]"}, 0},
+    {{"0-4 [4->-" C "]", "5-9"}, {"0-3", "4-9"}, 0},
+    {{"0-3 [4->-" C "]", "4-9"}, {"0-3", "4-9"}, 0},
+};
+
+START_TEST(a_redirect_is_a_dead_end_while_the_target_keeps_rejecting_the_slot)
+{
+    two_masters();
+    list(TARGET, rows[_i].target);
+    ck_assert_uint_eq(list(SOURCE, rows[_i].source), 0);
+    pass(60000);
+    ck_assert_uint_eq(list(SOURCE, rows[_i].source), 0); /* the target's listing is old */
+    list(TARGET, rows[_i].target);
+    ck_assert_uint_eq(list(SOURCE, rows[_i].source), rows[_i].dead_n);
+    list(TARGET, rows[0].target);
+    ck_assert_uint_eq(list(SOURCE, rows[0].source), 0);
+}
+END_TEST
+
+START_TEST(a_resharding_that_is_always_ahead_of_the_targets_listing_is_no_dead_end)
+{
+    static const char *const steps[][2] = {
+        {"0-4", "5-9"}, {"0-3", "4-9"}, {"0-2", "3-9"}, {"0-1", "2-9"}};
+    two_masters();
+    for (int i = 1; i < 4; i++) {
+        list(TARGET, steps[i - 1]);
+        ck_assert_uint_eq(list(SOURCE, steps[i]), 0);
+        pass(60000);
+    }
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("guard_io_redirects");
+    TCase *t = tcase_create("dead_ends");
+    tcase_add_checked_fixture(t, setup, teardown);
+    tcase_add_loop_test(t, a_redirect_is_a_dead_end_while_the_target_keeps_rejecting_the_slot, 0,
+                        (int)(sizeof(rows) / sizeof(rows[0])));
+    tcase_add_test(t, a_resharding_that_is_always_ahead_of_the_targets_listing_is_no_dead_end);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
