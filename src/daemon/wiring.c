@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum {
@@ -71,11 +72,19 @@ static int open_store(struct daemon *d)
 {
     char why[1024];
     int code = DAEMON_REFUSED;
+    struct stat st; /* opening the store creates a missing file */
+    bool was_empty = stat(d->conf.cluster_config_file, &st) == 0 && st.st_size == 0;
     d->store = hs_store_open(d->conf.cluster_config_file, hs_clock().wall.ms, &d->boot, why,
                              sizeof(why), &code);
     if (d->store == NULL)
         return daemon_fail(d, code, "%s (in dir '%s')", why, d->conf.dir);
     d->is_fresh = d->boot == NULL;
+    if (d->is_fresh && was_empty)
+        hs_log(
+            HS_LOG_WARNING,
+            "'%s' (in dir '%s') is empty, so this node starts with a new ID. If it was a cluster "
+            "member, stop it and restore the file, or run CLUSTER FORGET for its old ID.",
+            d->conf.cluster_config_file, d->conf.dir);
     if (d->is_fresh)
         d->boot = fresh_topo();
     if (d->boot == NULL)

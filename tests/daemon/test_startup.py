@@ -139,6 +139,10 @@ class Startup(unittest.TestCase):
         self.assertRegex(node.start().read_log(), rf"Node \w{{40}}, new, kept in {where}, 1 nodes")
         node.stop()
         self.assertRegex(node.start().read_log(), rf"known from before, kept in {where}, 1 nodes")
+        self.assertNotIn("is empty", node.read_log())
+        node.stop()
+        os.truncate(where, 0)
+        self.assertRegex(node.start().read_log(), r" # .*nodes\.conf.* is empty")
 
     def test_a_port_with_tls_and_no_certificate(self):
         path = self.write("r.conf", f"port {self.port}\ntls-port {self.port + 1}\n")
