@@ -109,6 +109,8 @@ class Switchover(Case):
             "HEARSAY", "STATUS")[-1]) == [3, 7, 7])
         self.expect(ctl(master.port, "switchover", master.host, master.port), 0,
                     f"{ahead.address} took over from {master.address}")
+        self.assertIn(master.address,
+                      str(ahead.call("CLUSTER", "REPLICAS", ahead.call("CLUSTER", "MYID"))))
         self.assertEqual(ahead.call("ROLE")[0], "master")
         until(lambda: ahead.call("CLUSTER", "NODES").count(ahead.call("CLUSTER", "MYID")) == 3)
         self.expect(ctl(ahead.port, "switchover", ahead.address, "--to", behind.address), 1,

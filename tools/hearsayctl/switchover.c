@@ -10,6 +10,7 @@
 enum {
     GUARD_MS = 60000,    /* the guard gives up sooner, and says why */
     FAILOVER_MS = 10000, /* the replica gives up after 5 s */
+    ANNOUNCE_MS = 250,   /* over two ticks; one node may hear of a role before the others */
 };
 
 static struct node *require_node(struct cluster *c, const char *name)
@@ -58,6 +59,21 @@ static struct node *choose_replica(struct cluster *c, const struct options *o,
     return best;
 }
 
+/* The old master announces its new role to all nodes on its next tick. Until then the masters would
+ * refuse it their votes, so the next switchover would fail. */
+static void await_announcement(struct server *new, const struct options *o, const char *old_id)
+{
+    int64_t until = hs_clock().mono.ms + FAILOVER_MS;
+    for (bool is_known = false; !is_known && hs_clock().mono.ms < until;) {
+        struct cluster view;
+        member_read(new, o, &view, false);
+        const struct node *old = node_find(view.nodes, view.nodes_n, old_id);
+        is_known = old == NULL || old->is_replica;
+        cluster_free(&view);
+        sleep_ms(is_known ? ANNOUNCE_MS : POLL_MS);
+    }
+}
+
 void member_fail_over(struct cluster *c, const struct options *o, struct node *master,
                       char message[MESSAGE_LEN])
 {
@@ -85,6 +101,8 @@ void member_fail_over(struct cluster *c, const struct options *o, struct node *m
     }
     snprintf(message, MESSAGE_LEN, "%s took over from %s in %s", replica->address, master->address,
              duration_text(hs_clock().mono.ms - start));
+    if (old_self.nodes[0].is_replica)
+        await_announcement(&new, o, master->id);
     cluster_free(&old_self);
     cluster_free(&new_self);
     server_close(&old);
