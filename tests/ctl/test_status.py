@@ -184,6 +184,7 @@ class Connections(Case):
         for words, text in (((), "no command"), (("state",), "unknown command"),
                             (("why",), "why NODE"), (("status", "--follow"), "does not apply"),
                             (("pause", "5x"), "1s to 7d"), (("pause", "8d"), "1s to 7d"),
+                            (("pause", "8", "days", "upgrade"), "not '8 days'"),
                             (("status", "--insecure"), "needs --tls"), (("-h",), "--help")):
             self.expect(ctl(port, *words), 2, text)
             self.assertIn(text, report(port, *words)["error"])

@@ -99,19 +99,37 @@ static void shorten_reason(char *reason)
             REASON_MAX);
 }
 
+static void join_words(const struct options *o, int first, int end, char text[TEXT_LEN])
+{
+    text[0] = '\0';
+    for (int i = first; i < end; i++) {
+        size_t used = strlen(text);
+        snprintf(text + used, TEXT_LEN - used, "%s%s", i > first ? " " : "", o->args[i]);
+    }
+}
+
+/* The duration is the longest run of leading words that is one, as in "1 h 30 min". Returns the
+ * number of its words, which is 1 if there is no such run. */
+static int take_duration(const struct options *o, char text[TEXT_LEN])
+{
+    for (int n = o->args_n;; n--) {
+        join_words(o, 0, n, text);
+        if (n == 1 || duration_parse(text) >= 0)
+            return n;
+    }
+}
+
 enum exit_status run_pause(const struct options *o)
 {
     struct server s;
-    char seconds[24], reason[TEXT_LEN] = "", done[128];
-    int64_t ms = duration_parse(o->args[0]);
+    char seconds[24], duration[TEXT_LEN], reason[TEXT_LEN] = "", done[128];
+    int words_n = take_duration(o, duration);
+    int64_t ms = duration_parse(duration);
     if (ms < 1000 || ms > PAUSE_MAX_S * INT64_C(1000))
         die(EXIT_CANNOT_ASK, "pause takes a duration from 1s to 7d, such as 90s or 1h30m, not '%s'",
-            o->args[0]);
+            duration);
     snprintf(seconds, sizeof(seconds), "%" PRId64, (ms + 999) / 1000);
-    for (int i = 1; i < o->args_n; i++) {
-        size_t used = strlen(reason);
-        snprintf(reason + used, sizeof(reason) - used, "%s%s", i > 1 ? " " : "", o->args[i]);
-    }
+    join_words(o, words_n, o->args_n, reason);
     shorten_reason(reason);
     snprintf(done, sizeof(done), "Guards are paused for %s. 'hearsayctl resume' ends the pause.",
              duration_text(ms));
