@@ -2,7 +2,7 @@
 import subprocess
 import unittest
 
-from rig import Case, ctl, report, until
+from rig import Case, ctl, free_port, report, until
 
 
 class Guards(Case):
@@ -42,6 +42,12 @@ class Guards(Case):
             guards.append(self.node("--guard", "yes", "--guard-zone", zone,
                                     "--monitor", servers[0].address, *join))
         self.operate(guards[0].port, servers)
+
+    def test_why_finds_a_guard_by_its_name(self):
+        guard = self.node("--guard", "yes", "--monitor", f"127.0.0.1:{free_port()}",
+                          "--cluster-announce-human-nodename", "guard-1")
+        self.assertEqual(report(guard.port, "why", "guard-1").get("node"),
+                         guard.call("CLUSTER", "MYID"))
 
     def test_status_describes_the_monitored_cluster(self):
         servers = self.servers()

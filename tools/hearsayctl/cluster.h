@@ -71,6 +71,8 @@ void node_set_address(struct node *n, const struct server *s, uint16_t port, uin
 void node_add_range(struct node *n, uint16_t first, uint16_t last);
 /* The node that the user named by ID, ID prefix, name or address; NULL if there is none. */
 const struct node *node_find(const struct node *nodes, uint32_t nodes_n, const char *name);
+/* Finds a guard or an agent likewise. prefers_down decides between two at one address. */
+const struct peer *peer_find(const struct report *r, const char *name, bool prefers_down);
 _Noreturn void node_reject(const char *name);
 /* By host, then port, with numbers in numeric order. */
 int node_compare(const struct node *a, const struct node *b);

@@ -6,7 +6,6 @@
 #include "member.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct tally {
@@ -17,26 +16,6 @@ struct tally {
 static bool is_down(const struct peer *p)
 {
     return strcmp(p->state, "down") == 0;
-}
-
-static const struct peer *find_peer(const struct report *r, const char *name)
-{
-    struct node *nodes = allocate(r->peers_n, sizeof(*nodes));
-    for (uint32_t i = 0; i < r->peers_n; i++) {
-        memcpy(nodes[i].id, r->peers[i].id, sizeof(nodes[i].id));
-        memcpy(nodes[i].name, r->peers[i].name, sizeof(nodes[i].name));
-        memcpy(nodes[i].ip, r->peers[i].ip, sizeof(nodes[i].ip));
-        nodes[i].port = r->peers[i].port;
-        /* A successor may have the same address, and node_find() prefers the healthier node. */
-        nodes[i].state = is_down(&r->peers[i]) ? NODE_OK : NODE_FAIL;
-    }
-    const struct node *n = node_find(nodes, r->peers_n, name);
-    if (n == NULL)
-        die(EXIT_REFUSED, "no guard or agent matches '%s'. 'hearsayctl status --all' lists them.",
-            name);
-    const struct peer *found = &r->peers[n - nodes];
-    free(nodes);
-    return found;
 }
 
 static void require_lost(const struct cluster *c, const char *id, const char *witness)
@@ -124,7 +103,10 @@ enum exit_status run_forget(const struct options *o)
     cluster_fetch(&c, &s);
     if (c.report.peers_n == 0)
         die(EXIT_REFUSED, "%s is not a guard of release 1.3 or later", s.address);
-    const struct peer *lost = find_peer(&c.report, o->node);
+    const struct peer *lost = peer_find(&c.report, o->node, true);
+    if (lost == NULL)
+        die(EXIT_REFUSED, "no guard or agent matches '%s'. 'hearsayctl status --all' lists them.",
+            o->node);
     require_lost(&c, lost->id, s.address);
     if (!c.monitors && o->password != NULL)
         die(EXIT_REFUSED,

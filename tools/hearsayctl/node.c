@@ -115,6 +115,24 @@ const struct node *node_find(const struct node *nodes, uint32_t nodes_n, const c
     return found != NULL ? found : find_by_resolving(nodes, nodes_n, e.host, e.port);
 }
 
+const struct peer *peer_find(const struct report *r, const char *name, bool prefers_down)
+{
+    struct node *nodes = allocate(r->peers_n, sizeof(*nodes));
+    for (uint32_t i = 0; i < r->peers_n; i++) {
+        memcpy(nodes[i].id, r->peers[i].id, sizeof(nodes[i].id));
+        memcpy(nodes[i].name, r->peers[i].name, sizeof(nodes[i].name));
+        memcpy(nodes[i].ip, r->peers[i].ip, sizeof(nodes[i].ip));
+        nodes[i].port = r->peers[i].port;
+        /* A successor may have the same address, and node_find() prefers the healthier node. */
+        bool is_down = strcmp(r->peers[i].state, "down") == 0;
+        nodes[i].state = is_down == prefers_down ? NODE_OK : NODE_FAIL;
+    }
+    const struct node *n = node_find(nodes, r->peers_n, name);
+    const struct peer *found = n != NULL ? &r->peers[n - nodes] : NULL;
+    free(nodes);
+    return found;
+}
+
 void node_reject(const char *name)
 {
     die(EXIT_REFUSED, "no node matches '%s'. 'hearsayctl status --all' lists the nodes.", name);

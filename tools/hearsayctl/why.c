@@ -134,8 +134,9 @@ enum exit_status run_why(const struct options *o)
     cluster_fetch(&c, &s);
     /* A guard's own peers are not in the monitored cluster, but the server can look them up. */
     const struct node *n = node_find(c.nodes, c.nodes_n, o->node);
+    const struct peer *peer = n == NULL ? peer_find(&c.report, o->node, false) : NULL;
     char name[ADDRESS_LEN];
-    hs_redact(n != NULL ? n->id : o->node, name, sizeof(name));
+    hs_redact(n != NULL ? n->id : peer != NULL ? peer->id : o->node, name, sizeof(name));
     struct hs_reply why = server_try(&s, WORDS("HEARSAY", "WHY", name));
     if (why.type == HS_REPLY_ERROR && hs_reply_starts(&why, "ERR Unknown node"))
         node_reject(o->node);
