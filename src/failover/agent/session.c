@@ -77,9 +77,12 @@ bool session_call(struct session *s, const char *const *words, size_t n, struct 
     int got = 0;
     atomic_store(&s->server->asked_at, hs_clock().mono.ms);
     hs_transport_command(t, words, n);
-    while (got == 0 && hs_transport_flush(t) == 0 && await(s))
-        got = t->state == HS_TRANSPORT_CONNECTING ? hs_transport_complete(t)
-                                                  : hs_transport_reply(t, reply);
+    while (got == 0 && hs_transport_flush(t) == 0 && await(s)) {
+        if (t->state != HS_TRANSPORT_CONNECTING)
+            got = hs_transport_reply(t, reply);
+        else if (hs_transport_complete(t) != 0)
+            break;
+    }
     note_reply(s->server, got > 0 ? reply : NULL);
     return got > 0;
 }
