@@ -71,6 +71,7 @@ enum hs_lease_flaw {
     HS_LEASE_FLAW_UNLOCATED, /* nothing proves that they are in the agent's */
     HS_LEASE_FLAW_REPLICA,   /* a replica's connection cannot be told from those of clients */
     HS_LEASE_FLAW_TERMS,     /* a restarted agent has found a fence, but not its terms */
+    HS_LEASE_FLAW_MPTCP,     /* the server listens with Multipath TCP */
     HS_LEASE_FLAWS,
 };
 
@@ -156,7 +157,7 @@ struct hs_lease_saved {
     struct hs_node_id server;
     uint64_t term;
     struct hs_lease_terms terms;
-    bool is_open; /* the agent's own mark: the lease may not have ended */
+    bool is_open; /* the agent's own mark: the lease may not have ended, or has left a doubt */
 };
 
 enum hs_lease_event_type {
@@ -164,6 +165,8 @@ enum hs_lease_event_type {
     HS_LEASE_EV_SERVER,  /* id, server: whenever either changes */
     HS_LEASE_EV_REPLY,   /* reply */
     HS_LEASE_EV_RESTORE, /* first, if a fence is in force: left_ms; saved, or NULL if it is lost */
+    HS_LEASE_EV_DOUBT,   /* first, if a lease is open in the file but has no fence: saved */
+    HS_LEASE_EV_PROCESS, /* age_ms: the port has a listener that this holder has not seen yet */
     HS_LEASE_EV_RULES,   /* the rules were reinstalled, so the kernel may have any state */
     HS_LEASE_EV_STOP,    /* disarm permanently; done in state IDLE */
 };
@@ -175,6 +178,7 @@ struct hs_lease_event {
     const struct hs_lease_reply *reply;
     const struct hs_lease_saved *saved;
     uint32_t left_ms;
+    int64_t age_ms;    /* of the server's process; 0: unknown */
     uint32_t term_tag; /* RESTORE: as the kernel has kept it from the last EXTEND; 0: unknown */
 };
 
@@ -240,6 +244,8 @@ const struct hs_lease_saved *hs_lease_holder_saved(const struct hs_lease_holder 
 enum hs_lease_state hs_lease_holder_state(const struct hs_lease_holder *h);
 /* As of the last step: the fence is in force, and no ticket holds the port open. */
 bool hs_lease_holder_is_closed(const struct hs_lease_holder *h);
+/* As of the last step: the master may have been replaced, so its next process will be fenced. */
+bool hs_lease_holder_is_in_doubt(const struct hs_lease_holder *h);
 const char *hs_lease_state_name(enum hs_lease_state s); /* "idle", "offering", "held", ... */
 const char *hs_lease_cause_text(enum hs_lease_cause c); /* a clause for the log */
 

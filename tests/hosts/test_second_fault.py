@@ -36,6 +36,22 @@ class SecondFault(Watched):
         self.cluster.switch.heal(self.master.place)
         self.cluster.wait(lambda: self.agent.events("-agent-fenced"), "the port opens")
 
+    def test_a_crashed_master_that_returns_cut_off_and_refuses_its_agent_is_closed(self):
+        self.begin()
+        self.master.kill()
+        self.traffic.wait_promoted()
+        self.cluster.wait(lambda: "elements" not in self.master.place.run(
+            "nft", "list", "set", "inet", "hearsay_6379", "enforced"), "the lease ends")
+        self.cluster.switch.partition(self.master.place, self.cluster.near)
+        self.agent.stop()
+        self.agent.start()
+        self.master.conf["user"] = "default on nopass ~* +@all -info"
+        self.master.start(wait=False)
+        self.cluster.wait(lambda: self.agent.events("+agent-fenced"), "the port closes", 20)
+        time.sleep(4)  # a master accepts writes 2 s after its start
+        self.assertIn("refuses INFO", self.agent.log_text())
+        self.assertLess(self.traffic.outcome().overlap_s, 0)
+
     def test_a_server_with_the_same_port_is_not_taken_for_the_replaced_master(self):
         self.begin()
         self.master.place.run("ip", "address", "add", "10.0.0.200/24", "dev", "eth0")

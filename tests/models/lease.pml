@@ -31,6 +31,8 @@
 #define STALE_TERMS 14     /* a holder without its state ends an older term */
 #define NO_NEW_FENCE 15    /* the fence does not start anew when the server restarts */
 #define SHORT_FENCE 16     /* the fence does not start anew after the host was frozen */
+#define NO_DOUBT 17        /* a master that was replaced after its exit returns without a fence */
+#define LOST_DOUBT 18      /* a restart of the agent forgets the doubt */
 #ifndef BUG
 #define BUG 0
 #endif
@@ -55,6 +57,8 @@ mtype ticket = unissued;
 bool is_opened, is_disarming, is_lifted;
 bool is_server_new; /* it has restarted or resumed, and does not refuse writes yet */
 bool is_fence_new;  /* it was extended after that restart */
+bool is_doubt_lost;
+bool has_exited;    /* the server, which the guards then replace without a revocation */
 byte granted;
 
 /* The grantors. `claims` has a set of grantors for each revoker. */
@@ -69,7 +73,7 @@ mtype era = in_window;
 bool is_replaced, is_unprotected; /* the servers' own protection starts too late for that order */
 
 #define PORT_IS_OPEN (is_lifted || (is_opened && ticket == live) || era == protected)
-#define OLD_MASTER_REFUSES (era == protected && !is_unprotected && !is_server_new)
+#define OLD_MASTER_REFUSES (has_exited || (era == protected && !is_unprotected && !is_server_new))
 
 active proctype holder()
 {
@@ -90,8 +94,17 @@ end:
     /* Rule 14. A new process needs the rest of a new fence until it refuses writes. */
     :: d_step { era != in_window && !is_server_new ->
             is_server_new = true;
-            era = (BUG == NO_NEW_FENCE -> era : late);
-            is_fence_new = BUG != NO_NEW_FENCE }
+            era = (BUG == NO_NEW_FENCE || is_doubt_lost -> era : late);
+            is_fence_new = BUG != NO_NEW_FENCE && !is_doubt_lost }
+    /* Rule 16. The agent restarts after the fence's timeout. */
+    :: d_step { era == protected && BUG == LOST_DOUBT -> is_doubt_lost = true }
+    /* Rule 16. The term of a crashed master ends, and its next process reaches no grantor. */
+    :: d_step { is_lifted && !is_replaced -> has_exited = true; is_replaced = true }
+    :: d_step { has_exited ->
+            has_exited = false;
+            is_disarming = false; ticket = expired; is_opened = true;
+            is_lifted = BUG == NO_DOUBT;
+            era = late; is_server_new = true; is_fence_new = true }
     /* Rule 15. A server that was frozen needs as long. Its agent is assumed to resume first. */
     :: d_step { era != in_window && !is_server_new ->
             is_server_new = true;

@@ -32,6 +32,7 @@ struct facts {                    /* about one local server */
     bool is_connected;
     pid_t pid;          /* 0: not visible */
     int64_t started_at; /* of the process, by this agent's clock */
+    uint32_t listener;  /* the inode of the last listening socket; 0: none yet */
     struct ports ports;
     struct binds binds;
     struct addresses replicas;      /* as they announce themselves */

@@ -126,6 +126,8 @@ bool coverage_update(struct coverage *c, struct session *s, const struct info *r
     if (c->place != PLACE_HERE)
         f->state.flaw =
             c->place == PLACE_UNKNOWN ? HS_LEASE_FLAW_UNLOCATED : HS_LEASE_FLAW_ELSEWHERE;
+    else if (s->listener.is_multipath) /* a reset ends one path, and the held replies survive */
+        f->state.flaw = HS_LEASE_FLAW_MPTCP;
     else
         f->state.flaw = c->are_replicas_exempt ? HS_LEASE_FLAW_NONE : HS_LEASE_FLAW_REPLICA;
     return true;

@@ -25,7 +25,7 @@ struct holder {
     struct ports ports;         /* all that may be enforced */
     struct hs_node_id id;       /* as the machine was last told, */
     struct hs_lease_server fed; /* with this state */
-    uint32_t rules_epoch, installs_n;
+    uint32_t rules_epoch, installs_n, listener;
     uint64_t ticket, opened; /* the last of each */
     bool is_stopping;
     bool is_alias; /* an earlier port of agent-for belongs to the same process */
@@ -171,23 +171,39 @@ static void judge_fence(struct holder *h, struct hs_lease_server *s, int64_t now
         s->fence = s->flaw == HS_LEASE_FLAW_NONE ? HS_LEASE_FENCE_READY : HS_LEASE_FENCE_BROKEN;
 }
 
+/* 0 if the server does not say: such a process counts as new. */
+static int64_t process_age_ms(const struct holder *h, int64_t now)
+{
+    return h->facts.is_connected ? now - h->facts.started_at : 0;
+}
+
 /* A reboot removes the fence, although the master may have been replaced. A process that is older
- * than the fence's duration refuses writes by itself in that case. */
+ * than the fence's duration refuses writes by itself in that case, but its next one will not. */
 static void adopt_orphan(struct holder *h, int64_t now)
 {
     uint32_t reopen_ms = h->saved.terms.reopen_ms;
     h->has_orphan = false;
-    if (h->facts.state.role != HS_LEASE_MASTER || !agent_is_same(&h->facts.id, &h->saved.server) ||
-        now - h->facts.started_at >= reopen_ms)
+    if (h->facts.state.role == HS_LEASE_REPLICA)
         return;
+    bool is_other = h->facts.id.hex[0] != '\0' && !agent_is_same(&h->facts.id, &h->saved.server);
+    if (is_other || process_age_ms(h, now) >= reopen_ms) {
+        step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_DOUBT, .saved = &h->saved});
+        return;
+    }
     step(h, &(struct hs_lease_event){
                 .type = HS_LEASE_EV_RESTORE, .saved = &h->saved, .left_ms = reopen_ms});
     step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_RULES});
 }
 
+/* The file then stays open, so that the agent's next process inherits the doubt. */
+static bool is_in_doubt(const struct holder *h)
+{
+    return h->has_orphan || hs_lease_holder_is_in_doubt(h->machine);
+}
+
 static void close_file(struct holder *h, int64_t now)
 {
-    if (holder_state(h) != HS_LEASE_IDLE || h->has_orphan)
+    if (holder_state(h) != HS_LEASE_IDLE || is_in_doubt(h))
         h->active_at = now;
     else if (h->saved.is_open && h->save == NULL &&
              (h->is_stopping || now - h->active_at >= ENDED_MS))
@@ -212,6 +228,17 @@ static void feed_server(struct holder *h, int64_t now)
     h->server->fence = s.fence;
     hs_lock_release(h->server->agent->lock);
     step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_SERVER, .id = &h->id, .server = &s});
+}
+
+static void feed_process(struct holder *h, int64_t now)
+{
+    if (h->listener == h->facts.listener || h->is_alias || !h->server->agent->wants_leases)
+        return;
+    h->listener = h->facts.listener;
+    if (h->has_orphan)
+        adopt_orphan(h, now);
+    step(h,
+         &(struct hs_lease_event){.type = HS_LEASE_EV_PROCESS, .age_ms = process_age_ms(h, now)});
 }
 
 static void feed_rules(struct holder *h)
@@ -269,6 +296,7 @@ int64_t holder_advance(struct holder *h, bool has_news)
     if (h->is_alias && holder_state(h) == HS_LEASE_IDLE)
         return INT64_MAX;
     feed_server(h, now);
+    feed_process(h, now);
     feed_rules(h);
     if (!h->is_stopping && (h->is_alias || atomic_load(&h->server->agent->is_leaving))) {
         h->is_stopping = true;
@@ -293,7 +321,7 @@ void holder_reply(struct holder *h, const struct hs_lease_reply *r)
 bool holder_is_done(const struct holder *h)
 {
     return holder_state(h) == HS_LEASE_IDLE &&
-           (h->is_alias || h->has_orphan || (!h->saved.is_open && h->save == NULL));
+           (h->is_alias || is_in_doubt(h) || (!h->saved.is_open && h->save == NULL));
 }
 
 bool holder_is_renewed(const struct holder *h)

@@ -34,7 +34,7 @@ static bool is_same(const struct facts *a, const struct facts *b)
     return memcmp(&a->id, &b->id, sizeof(a->id)) == 0 && x->role == y->role &&
            x->process == y->process && x->run == y->run &&
            x->has_unix_socket == y->has_unix_socket && a->is_connected == b->is_connected &&
-           x->flaw == y->flaw && a->pid == b->pid &&
+           x->flaw == y->flaw && a->pid == b->pid && a->listener == b->listener &&
            memcmp(&a->binds, &b->binds, sizeof(a->binds)) == 0 &&
            memcmp(&a->ports, &b->ports, sizeof(a->ports)) == 0 &&
            memcmp(&a->replicas, &b->replicas, sizeof(a->replicas)) == 0 &&
@@ -225,13 +225,13 @@ static bool is_own_server(struct observer *o)
     struct in6_addr address;
     struct hs_reply r;
     struct shard shard;
-    char other[HS_IP_LEN];
-    if (id->hex[0] == '\0' || strcmp(s->ip, s->known_ip) == 0 ||
-        !ip_parse(s->ip, strlen(s->ip), &address))
+    struct listener other;
+    if (id->hex[0] == '\0' || strcmp(s->listener.ip, s->known_ip) == 0 ||
+        !ip_parse(s->listener.ip, strlen(s->listener.ip), &address))
         return true;
     addresses_add(&strangers, &address);
     if (is_first && !atomic_load(&s->server->is_closing) &&
-        sockets_listener(s->server->port, "", &strangers, other) != 0)
+        sockets_listener(s->server->port, "", &strangers, &other) != 0)
         return true;
     if (!session_log_in(s) || !SESSION_CALL(s, &r, "CLUSTER", "NODES") || session_is_busy(&r))
         return false;
@@ -242,9 +242,19 @@ static bool is_own_server(struct observer *o)
         hs_log(HS_LOG_WARNING,
                "Agent: ignoring the server at %s port %u, which is not node %.*s. Restart the "
                "agent if that server has replaced the node.",
-               s->ip, s->server->port, HS_ID_LEN, id->hex);
+               s->listener.ip, s->server->port, HS_ID_LEN, id->hex);
     session_close(s);
     return false;
+}
+
+/* The kernel shows a new process even if that process tells the agent nothing. A listener on
+ * another address may be a stranger's. */
+static void note_listener(struct observer *o)
+{
+    const struct session *s = &o->session;
+    if (s->listener.inode != 0 &&
+        (s->known_ip[0] != '\0' ? strcmp(s->listener.ip, s->known_ip) == 0 : s->strangers.n == 0))
+        o->facts.listener = s->listener.inode;
 }
 
 static bool begin(struct observer *o)
@@ -263,7 +273,8 @@ static bool begin(struct observer *o)
     f->is_connected = true;
     o->session.problem[0] = '\0';
     o->session.strangers.n = 0;
-    memcpy(o->session.known_ip, o->session.ip, HS_IP_LEN);
+    memcpy(o->session.known_ip, o->session.listener.ip, HS_IP_LEN);
+    note_listener(o);
     publish(o);
     describe(o);
     return true;
@@ -309,6 +320,7 @@ void *observer_run(void *server)
         session_close(&o->session);
         o->facts = agent_facts(s);
         o->facts.is_connected = false;
+        note_listener(o);
         publish(o);
         pause_ms =
             was_refused ? (int)agent_earlier(INT64_C(2) * pause_ms, REDIAL_MAX_MS) : REDIAL_MS;

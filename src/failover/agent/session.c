@@ -77,12 +77,11 @@ bool session_call(struct session *s, const char *const *words, size_t n, struct 
     int got = 0;
     atomic_store(&s->server->asked_at, hs_clock().mono.ms);
     hs_transport_command(t, words, n);
-    while (got == 0 && hs_transport_flush(t) == 0 && await(s)) {
+    while (got == 0 && hs_transport_flush(t) == 0 && await(s))
         if (t->state != HS_TRANSPORT_CONNECTING)
             got = hs_transport_reply(t, reply);
         else if (hs_transport_complete(t) != 0)
             break;
-    }
     note_reply(s->server, got > 0 ? reply : NULL);
     return got > 0;
 }
@@ -91,22 +90,22 @@ bool session_open(struct session *s)
 {
     const struct hs_agent *a = s->server->agent;
     struct hs_reply reply;
-    int err = sockets_listener(s->server->port, s->known_ip, &s->strangers, s->ip);
+    int err = sockets_listener(s->server->port, s->known_ip, &s->strangers, &s->listener);
     if (err == -ECONNREFUSED && s->known_ip[0] == '\0')
         s->strangers.n = 0; /* the state file may be outdated */
     if (err == -ECONNREFUSED)
         return session_complain(s, "is not running: nothing listens there in this network "
                                    "namespace");
     if (err != 0) /* the kernel lacks sock_diag */
-        snprintf(s->ip, sizeof(s->ip), "127.0.0.1");
+        snprintf(s->listener.ip, sizeof(s->listener.ip), "127.0.0.1");
     s->deadline = hs_clock().mono.ms + GREETING_MS;
-    struct hs_transport_conf to = {.ip = s->ip,
+    struct hs_transport_conf to = {.ip = s->listener.ip,
                                    .port = s->server->port,
                                    .tls = s->uses_tls ? a->conf.tls : NULL,
                                    .source_port = a->fence != NULL ? fence_own_port(a->fence) : 0};
     err = hs_transport_dial(&s->transport, &to);
     if (err != 0)
-        return session_complain(s, "is unreachable at %s: %s", s->ip, strerror(-err));
+        return session_complain(s, "is unreachable at %s: %s", s->listener.ip, strerror(-err));
     /* No password is sent before the port has shown whether it expects TLS. */
     if (SESSION_CALL(s, &reply, "PING")) {
         s->deadline = INT64_MAX;
@@ -128,14 +127,15 @@ bool session_log_in(struct session *s)
     struct hs_reply reply;
     const struct hs_published *view = hs_snapshot_begin(conf->snapshot, reader);
     const struct hs_conf *c = view != NULL ? &view->conf : conf->conf;
-    bool is_allowed = hs_conf_guard_auth_allows(c, s->ip);
+    bool is_allowed = hs_conf_guard_auth_allows(c, s->listener.ip);
     memcpy(user, c->guard_auth_user, sizeof(user));
     memcpy(password, c->guard_auth_pass, sizeof(password));
     hs_snapshot_end(conf->snapshot, reader);
     if (user[0] == '\0' && password[0] == '\0')
         return true;
     if (!is_allowed)
-        return session_complain(s, "is at %s, which guard-auth-networks does not list", s->ip);
+        return session_complain(s, "is at %s, which guard-auth-networks does not list",
+                                s->listener.ip);
     /* Like the guards, the agent goes on after a refusal: the server may need no password yet. */
     return user[0] != '\0' ? SESSION_CALL(s, &reply, "AUTH", user, password)
                            : SESSION_CALL(s, &reply, "AUTH", password);

@@ -6,6 +6,7 @@
 #define HEARSAY_AGENT_SESSION_H
 
 #include "agent_int.h"
+#include "sockets.h"
 
 #include "hearsay/transport.h"
 
@@ -17,7 +18,7 @@ struct session {
     struct server *server;
     bool uses_tls;
     int64_t deadline;
-    char ip[HS_IP_LEN];
+    struct listener listener; /* as the last session_open() found it; zeros: none */
     char problem[SESSION_PROBLEM_LEN];
     struct hs_transport transport;
 };

@@ -54,6 +54,8 @@ static int each_socket(uint16_t port, uint32_t states, struct visitor v)
 {
     struct inet_diag_req_v2 body = {
         .sdiag_family = AF_INET, .idiag_states = states, .id.idiag_sport = htons(port)};
+    if (states == 1U << TCP_LISTEN) /* for is_multipath() */
+        body.idiag_ext = 1U << (INET_DIAG_INFO - 1);
     int err = call(request_for(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, body), v);
     body.sdiag_family = AF_INET6;
     return err != 0 ? err : call(request_for(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, body), v);
@@ -156,10 +158,35 @@ uint32_t sockets_reset_waiting(const struct ports *ports,
     return w.n;
 }
 
+static int note_multipath(const struct nlattr *a, void *is_found)
+{
+    if (mnl_attr_get_type(a) == INET_ULP_INFO_NAME &&
+        mnl_attr_validate(a, MNL_TYPE_NUL_STRING) == 0)
+        *(bool *)is_found = strcmp(mnl_attr_get_str(a), "mptcp") == 0;
+    return MNL_CB_OK;
+}
+
+static int visit_upper_layer(const struct nlattr *a, void *is_found)
+{
+    if (mnl_attr_get_type(a) == INET_DIAG_ULP_INFO)
+        mnl_attr_parse_nested(a, note_multipath, is_found);
+    return MNL_CB_OK;
+}
+
+/* `s` must still be the payload of its netlink message. */
+static bool is_multipath(const struct inet_diag_msg *s)
+{
+    const struct nlmsghdr *h = (const void *)((const char *)s - sizeof(*h));
+    bool is_found = false;
+    mnl_attr_parse(h, sizeof(*s), visit_upper_layer, &is_found);
+    return is_found;
+}
+
 struct choice {
     const struct addresses *ignored;
-    struct in6_addr preferred, address;
-    int rank; /* of `address`; 0: none */
+    struct in6_addr preferred;
+    struct listener *best;
+    int rank; /* of `best`; 0: none */
 };
 
 static void choose_listener(const struct inet_diag_msg *s, void *choice)
@@ -174,17 +201,17 @@ static void choose_listener(const struct inet_diag_msg *s, void *choice)
     if (rank <= c->rank || addresses_find(c->ignored, &a) != HS_NIL)
         return;
     c->rank = rank;
-    c->address = a;
+    *c->best = (struct listener){.inode = s->idiag_inode, .is_multipath = is_multipath(s)};
+    ip_text(&a, c->best->ip);
 }
 
 int sockets_listener(uint16_t port, const char *preferred, const struct addresses *ignored,
-                     char ip[HS_IP_LEN])
+                     struct listener *out)
 {
-    struct choice c = {.ignored = ignored};
+    struct choice c = {.ignored = ignored, .best = out};
+    *out = (struct listener){0};
     ip_parse(preferred, strlen(preferred), &c.preferred);
     int err = each_socket(port, 1U << TCP_LISTEN, (struct visitor){choose_listener, &c});
-    if (err == 0 && c.rank > 0)
-        ip_text(&c.address, ip);
     return err != 0 || c.rank > 0 ? err : -ECONNREFUSED;
 }
 

@@ -5,10 +5,16 @@
 
 #include "address.h"
 
+struct listener {
+    char ip[HS_IP_LEN];
+    uint32_t inode;    /* differs from one socket to the next */
+    bool is_multipath; /* false without CAP_NET_ADMIN */
+};
+
 /* An address on which the port accepts connections, except those in `ignored`: `preferred` if
  * possible, or else loopback. 0, -ECONNREFUSED if nothing listens, or another negative errno. */
 int sockets_listener(uint16_t port, const char *preferred, const struct addresses *ignored,
-                     char ip[HS_IP_LEN]);
+                     struct listener *out);
 
 /* Whether the server's end of this connection is established here. One lookup in the kernel. */
 bool sockets_has(const struct connection *c);

@@ -17,6 +17,7 @@ enum {
     EXTEND_MS = 500,   /* between two extensions of the fence */
     REFUSAL_MS = 1000, /* a promise that nobody releases lasts until the term ends */
     STALL_MS = 1000,   /* beyond one lease, which is longer than any timer of a fenced holder */
+    CONFIRM_MS = 250,  /* well within the 2 s for which a new process refuses writes */
 };
 
 _Static_assert(RENEWALS < (int)HS_LEASE_TICKETS_MAX, "a ticket expires before its slot is reused");
@@ -60,7 +61,8 @@ struct hs_lease_holder {
     uint64_t run;                  /* the server's last known process */
     struct hs_lease_saved shelved; /* of a closed master whose port another node has taken */
     int64_t shelved_until;
-    int64_t doubted_until; /* the master may have been replaced, although its fence has timed out */
+    int64_t doubted_until; /* the master may have been replaced, although it has no fence */
+    bool was_released;     /* the grantors have agreed to the end of the last fence */
 };
 
 size_t hs_lease_holder_size(void)
@@ -137,13 +139,21 @@ static bool has_lost_terms(const struct hs_lease_holder *h)
     return h->state == HS_LEASE_DISARMING && h->lease.term == 0;
 }
 
+static void doubt(struct hs_lease_holder *h)
+{
+    h->doubted_until = h->now + LEASE_DOUBT_MS;
+}
+
 static void end_term(struct hs_lease_holder *h, enum hs_lease_cause cause)
 {
-    if (is_fenced(h))
+    if (is_fenced(h)) {
         act(h, HS_LEASE_ACT_LIFT);
+        h->was_released = cause == HS_LEASE_CAUSE_GRANTED;
+        if (cause == HS_LEASE_CAUSE_REOPENED || h->server.process != HS_LEASE_RUNNING)
+            doubt(h);
+    }
     if (cause == HS_LEASE_CAUSE_UNGRANTED)
         h->offer_at = h->now + OFFER_AGAIN_MS;
-    h->doubted_until = cause == HS_LEASE_CAUSE_REOPENED ? h->now + LEASE_DOUBT_MS : NEVER;
     h->report_at = h->now;
     h->lease.term = h->lease.term < h->conf.first_term ? h->conf.first_term : h->lease.term + 1;
     enter(h, HS_LEASE_IDLE, cause);
@@ -155,6 +165,8 @@ static void disarm(struct hs_lease_holder *h, enum hs_lease_cause cause)
     if (h->state == HS_LEASE_OFFERING) {
         end_term(h, cause);
     } else if (is_armed(h)) {
+        if (cause == HS_LEASE_CAUSE_UNADVISED) /* also after a failover that needs no revocation */
+            doubt(h);
         h->disarmed = 0;
         h->ask_at = h->now;
         enter(h, HS_LEASE_DISARMING, cause);
@@ -183,6 +195,7 @@ static void open_port(struct hs_lease_holder *h, const struct ticket *t)
     const struct hs_lease_terms *terms = &h->lease.terms;
     if (h->state == HS_LEASE_OFFERING)
         h->ask_at = h->now;
+    h->doubted_until = NEVER;
     act(h, HS_LEASE_ACT_OPEN)->ticket = h->opened = t->number;
     h->open_until = t->asked_at + terms->lease_ms;
     if (h->now + terms->reopen_ms - h->fenced_until >= EXTEND_MS) {
@@ -323,18 +336,36 @@ static void fence_anew(struct hs_lease_holder *h)
     h->fenced_until = h->now + h->lease.terms.reopen_ms;
 }
 
+/* After an ordinary crash the grantors answer at once, so the port gets time to stay open. */
+static void ask_for_release(struct hs_lease_holder *h)
+{
+    if (h->state == HS_LEASE_OFFERING)
+        end_term(h, HS_LEASE_CAUSE_RESTARTED);
+    h->disarmed = 0;
+    h->ask_at = h->now;
+    h->open_until = h->now + (h->was_released ? CONFIRM_MS : 0);
+    h->fenced_until = h->now + h->lease.terms.reopen_ms;
+    h->is_unenforced = h->was_released;
+    enter(h, HS_LEASE_DISARMING, HS_LEASE_CAUSE_RESTARTED);
+}
+
 /* A new process takes writes until its own node timeout has passed, so the fence starts anew. */
 static void on_restart(struct hs_lease_holder *h)
 {
     if (h->lease.terms.reopen_ms == 0)
         return;
-    if (h->state == HS_LEASE_IDLE && h->now < h->doubted_until && !h->is_stopping) {
-        h->disarmed = 0;
-        h->ask_at = h->now;
-        enter(h, HS_LEASE_DISARMING, HS_LEASE_CAUSE_RESTARTED);
-    }
-    if (hs_lease_holder_is_closed(h))
+    if (!is_fenced(h) && hs_lease_holder_is_in_doubt(h) && !h->is_stopping)
+        ask_for_release(h);
+    if (hs_lease_holder_is_closed(h) || (h->state == HS_LEASE_DISARMING && !h->is_unenforced))
         fence_anew(h);
+}
+
+/* A process needs no new fence if it will have run for a whole fence when the port opens. */
+static void on_process(struct hs_lease_holder *h, int64_t age_ms)
+{
+    int64_t left_ms = is_fenced(h) ? h->fenced_until - h->now : 0;
+    if (age_ms + left_ms < h->lease.terms.reopen_ms)
+        on_restart(h);
 }
 
 /* A master that may have been replaced returns, for example after a start in a wrong directory. */
@@ -356,9 +387,11 @@ static void on_server(struct hs_lease_holder *h, const struct hs_node_id *id,
                       const struct hs_lease_server *s)
 {
     bool is_other = h->lease.server.hex[0] != '\0' && !is_same_id(id, &h->lease.server);
-    if (is_other && hs_lease_holder_is_closed(h) && h->lease.terms.reopen_ms != 0) {
+    bool is_closed = hs_lease_holder_is_closed(h);
+    if (is_other && (is_closed || hs_lease_holder_is_in_doubt(h)) &&
+        h->lease.terms.reopen_ms != 0) {
         h->shelved = h->lease;
-        h->shelved_until = h->fenced_until + LEASE_DOUBT_MS;
+        h->shelved_until = is_closed ? h->fenced_until + LEASE_DOUBT_MS : h->doubted_until;
     }
     if (h->state != HS_LEASE_IDLE && (is_other || s->role == HS_LEASE_REPLICA))
         end_term(h, HS_LEASE_CAUSE_DEMOTED);
@@ -385,6 +418,13 @@ static void on_restore(struct hs_lease_holder *h, const struct hs_lease_event *e
     h->open_until = h->now + h->conf.lease_ms; /* at the latest */
     h->fenced_until = h->now + e->left_ms;
     enter(h, HS_LEASE_DISARMING, HS_LEASE_CAUSE_RESTORED);
+}
+
+static void on_doubt(struct hs_lease_holder *h, const struct hs_lease_saved *saved)
+{
+    h->lease.server = saved->server;
+    h->lease.terms = saved->terms;
+    doubt(h);
 }
 
 /* A flush loses the fence, and a saved ruleset brings an old fence back. */
@@ -474,6 +514,12 @@ void hs_lease_holder_step(struct hs_lease_holder *h, const struct hs_lease_event
     case HS_LEASE_EV_RESTORE:
         on_restore(h, e);
         break;
+    case HS_LEASE_EV_DOUBT:
+        on_doubt(h, e->saved);
+        break;
+    case HS_LEASE_EV_PROCESS:
+        on_process(h, e->age_ms);
+        break;
     case HS_LEASE_EV_RULES:
         on_rules(h);
         break;
@@ -543,6 +589,11 @@ const struct hs_lease_saved *hs_lease_holder_saved(const struct hs_lease_holder 
 enum hs_lease_state hs_lease_holder_state(const struct hs_lease_holder *h)
 {
     return h->state;
+}
+
+bool hs_lease_holder_is_in_doubt(const struct hs_lease_holder *h)
+{
+    return h->now < h->doubted_until && (!h->has_server || h->server.fence != HS_LEASE_FENCE_NO);
 }
 
 bool hs_lease_holder_is_closed(const struct hs_lease_holder *h)

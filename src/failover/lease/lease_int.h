@@ -12,7 +12,7 @@
  * comparisons need no special case. */
 #define NEVER (INT64_MIN / 4)
 
-enum { LEASE_DOUBT_MS = 600000 }; /* after a fence has timed out: the partition may still last */
+enum { LEASE_DOUBT_MS = 600000 }; /* for which a replaced master may stay cut off or down */
 
 _Static_assert(HS_LEASE_GRANTORS_MAX < 32, "a set of grantors is a uint32_t");
 

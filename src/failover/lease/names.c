@@ -88,6 +88,9 @@ const char *hs_lease_flaw_text(enum hs_lease_flaw f)
         [HS_LEASE_FLAW_TERMS] =
             "the master's agent has restarted without its state file. The agent "
             "asks the guards for the terms of its earlier lease",
+        [HS_LEASE_FLAW_MPTCP] =
+            "the master listens with Multipath TCP, whose connections the fence "
+            "cannot end. Start the server with 'mptcp no'",
     };
     HS_ASSERT(f < HS_LEASE_FLAWS);
     return texts[f];

@@ -398,15 +398,34 @@ START_TEST(a_pin_keeps_a_port_closed_through_a_flush_and_obeys_commands)
 }
 END_TEST
 
+START_TEST(a_new_listener_and_multipath_are_recognized)
+{
+    enum { MPTCP = 262, FREE_PORT = 7001 };
+    struct sockaddr_in6 a = at("::1", FREE_PORT);
+    struct listener found = {0};
+    for (int i = 0; i < 3; i++) {
+        uint32_t before = found.inode;
+        int fd = socket(AF_INET6, SOCK_STREAM, i == 2 ? MPTCP : 0);
+        if (fd < 0 && i == 2)
+            break; /* the kernel lacks it */
+        ck_assert(fd >= 0 && bind(fd, (struct sockaddr *)&a, sizeof(a)) == 0 && listen(fd, 1) == 0);
+        ck_assert_int_eq(sockets_listener(FREE_PORT, "", &(struct addresses){0}, &found), 0);
+        ck_assert(found.inode != 0 && found.inode != before);
+        ck_assert_int_eq(found.is_multipath, i == 2);
+        close(fd);
+    }
+}
+END_TEST
+
 START_TEST(unacknowledged_bytes_are_counted_by_replica)
 {
     static const char block[65536];
-    char ip[HS_IP_LEN];
+    struct listener found;
     struct backlog b;
     struct addresses replicas = {{at("127.0.0.2", 0).sin6_addr}, 1};
-    ck_assert_int_eq(sockets_listener(PORT, "", &(struct addresses){0}, ip), 0);
-    ck_assert_str_eq(ip, "::1");
-    ck_assert_int_eq(sockets_listener(1, "", &(struct addresses){0}, ip), -ECONNREFUSED);
+    ck_assert_int_eq(sockets_listener(PORT, "", &(struct addresses){0}, &found), 0);
+    ck_assert_str_eq(found.ip, "::1");
+    ck_assert_int_eq(sockets_listener(1, "", &(struct addresses){0}, &found), -ECONNREFUSED);
     dial("127.0.0.2", 0, TLS_PORT);
     int fd = accept(listeners[TLS_PORT], NULL, NULL);
     ck_assert_int_eq(sockets_backlog(&ports, &replicas, &b), 0);
@@ -458,6 +477,7 @@ int main(void)
     tcase_add_loop_test(tc, damage_is_noticed_and_repaired, 0, DAMAGES);
     tcase_add_loop_test(tc, a_pin_keeps_a_port_closed_through_a_flush_and_obeys_commands, 0, 3);
     tcase_add_test(tc, unacknowledged_bytes_are_counted_by_replica);
+    tcase_add_test(tc, a_new_listener_and_multipath_are_recognized);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

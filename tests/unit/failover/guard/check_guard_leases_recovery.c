@@ -176,20 +176,43 @@ START_TEST(a_reload_neither_opens_a_replaced_master_nor_closes_an_unleased_one)
 }
 END_TEST
 
-/* The restart comes shortly before or after the fence's timeout. */
+/* The restart comes shortly before or after the fence's timeout. In the last two rounds, the agent
+ * restarts too: before the server, or after it. */
 START_TEST(a_replaced_master_stays_closed_after_a_restart)
 {
     begin_leased(1);
     hosts_isolate(&w, 0, true);
-    hosts_run(&w, HOSTS_REOPEN_MS + (_i == 0 ? -2000 : 2000));
+    hosts_run(&w, HOSTS_REOPEN_MS + (_i % 3 == 0 ? -2000 : 2000));
+    if (_i >= 2)
+        hosts_kill(&w, 0);
+    if (_i == 2)
+        hosts_start(&w, 0);
+    hosts_run(&w, 200);
     hosts_kill_server(&w, 0, 1);
     hosts_run(&w, 10);
     hosts_start_server(&w, 0);
+    hosts_start(&w, 0);
     hosts_run(&w, 200);
     for (int ms = 0; ms < 2 * HOSTS_TIMEOUT_MS; ms += 100, hosts_run(&w, 100))
         ck_assert(!hosts_is_open(&w, 0));
     hosts_run(&w, HOSTS_REOPEN_MS - 2 * HOSTS_TIMEOUT_MS);
     ck_assert(hosts_is_open(&w, 0));
+    end();
+}
+END_TEST
+
+START_TEST(a_crashed_master_is_closed_only_if_it_returns_in_a_partition)
+{
+    begin_leased(1);
+    hosts_kill_server(&w, 0, 1);
+    hosts_run(&w, 3000);
+    ck_assert_int_eq(w.owners[0], REPLICA);
+    hosts_isolate(&w, 0, _i == 1);
+    hosts_start_server(&w, 0);
+    hosts_run(&w, _i == 1 ? 500 : 0);
+    for (int ms = 0; ms < 2 * HOSTS_TIMEOUT_MS; ms++, hosts_run(&w, 1))
+        if (hosts_is_open(&w, 0) != (_i == 0))
+            ck_abort_msg("the port has the wrong state after %d ms", ms);
     end();
 }
 END_TEST
@@ -209,7 +232,8 @@ int main(void)
     tcase_add_loop_test(t, a_replaced_master_stays_closed_after_a_stall_of_its_agent, 0, 2);
     tcase_add_loop_test(t, a_silent_witness_ends_the_lease_before_the_next_failure, 0, 4);
     tcase_add_test(t, a_reload_neither_opens_a_replaced_master_nor_closes_an_unleased_one);
-    tcase_add_loop_test(t, a_replaced_master_stays_closed_after_a_restart, 0, 2);
+    tcase_add_loop_test(t, a_replaced_master_stays_closed_after_a_restart, 0, 4);
+    tcase_add_loop_test(t, a_crashed_master_is_closed_only_if_it_returns_in_a_partition, 0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

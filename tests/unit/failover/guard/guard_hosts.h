@@ -47,6 +47,7 @@ struct redis {
     struct hs_lease_server told; /* to the holder */
     struct hs_lease_saved saved;
     bool has_saved;
+    bool is_unsettled; /* the file shows a lease that has not ended, or a doubt */
 };
 
 struct host {

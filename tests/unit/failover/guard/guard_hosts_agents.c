@@ -75,6 +75,8 @@ static void step(struct hosts *w, int server, const struct hs_lease_event *e)
     struct host *h = &w->hosts[s->host];
     hs_lease_holder_step(s->holder, e, hosts_clock(w, s->host), &h->pending);
     hosts_wake(w, s->host, hs_lease_holder_due(s->holder));
+    s->is_unsettled =
+        hs_lease_holder_state(s->holder) != HS_LEASE_IDLE || hs_lease_holder_is_in_doubt(s->holder);
     h->trapped = server;
     if (h->trap_ms > 0 && h->pending.n > 0 && h->pending.v[0].type == HS_LEASE_ACT_OPEN) {
         h->stalled_until = w->now + h->trap_ms;
@@ -108,11 +110,16 @@ void hosts_agent_observe(struct hosts *w, int host)
             continue;
         bool is_same = is.role == s->told.role && is.process == s->told.process &&
                        is.run == s->told.run && is.fence == s->told.fence;
+        bool is_new = s->up && is.run != s->told.run;
         s->told = is;
         step(w, i,
              &(struct hs_lease_event){.type = is_same ? HS_LEASE_EV_TICK : HS_LEASE_EV_SERVER,
                                       .id = &id,
                                       .server = &is});
+        if (is_new)
+            step(w, i,
+                 &(struct hs_lease_event){.type = HS_LEASE_EV_PROCESS,
+                                          .age_ms = w->now - s->started_at});
     }
     hosts_wake(w, host, (hs_mono){hosts_clock(w, host).ms + OBSERVE_MS});
 }
@@ -160,6 +167,8 @@ void hosts_agent_start(struct hosts *w, int host)
                      .term_tag = s->port.term_tag,
                      .saved = s->has_saved ? &s->saved : NULL,
                      .left_ms = (uint32_t)((s->port.fenced_until - w->now) * h->rate / 1000)});
+        else if (s->has_saved && s->is_unsettled)
+            step(w, i, &(struct hs_lease_event){.type = HS_LEASE_EV_DOUBT, .saved = &s->saved});
     }
 }
 

@@ -119,6 +119,34 @@ START_TEST(a_closed_master_is_closed_again_after_another_node_has_had_its_port)
 }
 END_TEST
 
+START_TEST(a_process_of_unknown_age_is_fenced_anew_and_an_old_one_is_not)
+{
+    arm();
+    wait_ms(_i < 2 ? REOPEN_MS : 2 * REOPEN_MS);
+    expect(_i < 2 ? HS_LEASE_LAPSED : HS_LEASE_IDLE, NULL);
+    step(
+        (struct hs_lease_event){.type = HS_LEASE_EV_PROCESS, .age_ms = _i % 2 ? 3 * REOPEN_MS : 0});
+    ck_assert_int_eq(done[0] == 'E', _i % 2 == 0);
+}
+END_TEST
+
+/* The agent may not see the exit or the hang for which the master was replaced. */
+START_TEST(withdrawn_advice_leaves_a_doubt_and_a_clean_stop_does_not)
+{
+    arm();
+    struct hs_lease_reply no = {
+        .verb = HS_LEASE_REPORT, .word = HS_LEASE_NO, .from = id(G0), .server = id(SERVER)};
+    step((struct hs_lease_event){.type = _i == 0 ? HS_LEASE_EV_REPLY : HS_LEASE_EV_STOP,
+                                 .reply = &no});
+    answer(sent, SET(G0, G1), HS_LEASE_YES);
+    answer(sent, SET(G0, G1), HS_LEASE_YES);
+    expect(HS_LEASE_IDLE, NULL);
+    ck_assert_int_eq(hs_lease_holder_is_in_doubt(h), _i == 0);
+    see(SERVER, HS_LEASE_REPLICA);
+    ck_assert(!hs_lease_holder_is_in_doubt(h));
+}
+END_TEST
+
 START_TEST(a_grant_counts_until_its_ticket_expires)
 {
     arm();
@@ -277,6 +305,8 @@ int main(void)
     TCase *t = tcase_create("holder");
     tcase_add_loop_test(t, most_guards_or_all_witnesses_grant, 0, 4);
     tcase_add_test(t, a_grant_counts_until_its_ticket_expires);
+    tcase_add_loop_test(t, a_process_of_unknown_age_is_fenced_anew_and_an_old_one_is_not, 0, 4);
+    tcase_add_loop_test(t, withdrawn_advice_leaves_a_doubt_and_a_clean_stop_does_not, 0, 2);
     tcase_add_test(t, slow_grants_do_not_arm);
     tcase_add_test(t, a_stop_lifts_the_fence_only_with_a_quorum);
     tcase_add_loop_test(t, a_replica_or_another_node_is_not_fenced, 0, 2);
