@@ -103,6 +103,13 @@ static struct hs_lease_action *act(struct hs_lease_holder *h, enum hs_lease_acti
     return a;
 }
 
+static void send_to(struct hs_lease_holder *h, hs_ix grantor)
+{
+    struct hs_lease_action *a = act(h, HS_LEASE_ACT_SEND);
+    a->grantor = h->lease.terms.grantors[grantor];
+    a->grantor_ix = grantor;
+}
+
 /* ---- transitions ---- */
 
 #define TO(state) (1u << HS_LEASE_##state)
@@ -263,6 +270,10 @@ static void on_grant(struct hs_lease_holder *h, uint64_t number, hs_ix grantor)
 static void on_verdict(struct hs_lease_holder *h, const struct hs_lease_reply *r, hs_ix grantor)
 {
     struct contact *c = &h->contacts[grantor];
+    /* After a long pause the first reply only brings a new stamp, and clients are waiting. */
+    if (h->state == HS_LEASE_LAPSED && r->word == HS_LEASE_WAIT && r->number > c->ticket &&
+        h->now < h->ask_at)
+        send_to(h, grantor);
     if (r->number >= c->ticket) {
         c->ticket = r->number;
         c->stamp = r->stamp;
@@ -479,11 +490,8 @@ static void ask(struct hs_lease_holder *h)
         h->tickets[h->ticket % HS_LEASE_TICKETS_MAX] =
             (struct ticket){.number = h->ticket, .asked_at = h->now};
     }
-    for (uint32_t i = 0; i < terms->guards_n + terms->witnesses_n; i++) {
-        struct hs_lease_action *a = act(h, HS_LEASE_ACT_SEND);
-        a->grantor = terms->grantors[i];
-        a->grantor_ix = i;
-    }
+    for (uint32_t i = 0; i < terms->guards_n + terms->witnesses_n; i++)
+        send_to(h, i);
 }
 
 static void report(struct hs_lease_holder *h)

@@ -163,6 +163,20 @@ START_TEST(a_grant_counts_until_its_ticket_expires)
 }
 END_TEST
 
+START_TEST(a_lapsed_holder_repeats_a_renewal_once_with_the_new_stamp)
+{
+    arm();
+    wait_ms((int64_t)3 * LEASE_MS);
+    expect(HS_LEASE_LAPSED, NULL);
+    answer(sent, SET(G0, G1), HS_LEASE_WAIT);
+    expect(HS_LEASE_LAPSED, "ss");
+    answer(sent, SET(G0, G1), HS_LEASE_WAIT);
+    expect(HS_LEASE_LAPSED, "");
+    answer(sent, SET(G0, G1), HS_LEASE_YES);
+    expect(HS_LEASE_HELD, "OE");
+}
+END_TEST
+
 START_TEST(slow_grants_do_not_arm)
 {
     offer();
@@ -307,6 +321,7 @@ int main(void)
     tcase_add_test(t, a_grant_counts_until_its_ticket_expires);
     tcase_add_loop_test(t, a_process_of_unknown_age_is_fenced_anew_and_an_old_one_is_not, 0, 4);
     tcase_add_loop_test(t, withdrawn_advice_leaves_a_doubt_and_a_clean_stop_does_not, 0, 2);
+    tcase_add_test(t, a_lapsed_holder_repeats_a_renewal_once_with_the_new_stamp);
     tcase_add_test(t, slow_grants_do_not_arm);
     tcase_add_test(t, a_stop_lifts_the_fence_only_with_a_quorum);
     tcase_add_loop_test(t, a_replica_or_another_node_is_not_fenced, 0, 2);
