@@ -50,6 +50,7 @@ class SecondFault(Watched):
         self.cluster.wait(lambda: self.agent.events("+agent-fenced"), "the port closes", 20)
         time.sleep(4)  # a master accepts writes 2 s after its start
         self.assertIn("refuses INFO", self.agent.log_text())
+        self.master.kill()  # it would refuse the test's INFO too
         self.assertLess(self.traffic.outcome().overlap_s, 0)
 
     def test_a_server_with_the_same_port_is_not_taken_for_the_replaced_master(self):
