@@ -146,7 +146,7 @@ static bool judge_service(struct assessment *a, uint32_t ix, const struct hs_hea
     if (is_master && health_is_fenced(s))
         add_fenced(a, ix, s);
     else if (health_is_fenced(s))
-        health_add(a, HS_HEALTH_REPLICA_REFUSES, n, "Start its agent",
+        health_add(a, HS_HEALTH_LEASE_EXPIRED, n, "Start its agent",
                    "replica %s refuses clients: the fence from its time as a master stays closed "
                    "for up to %" PRId64 " s more",
                    ADDRESS(n), (s->cover.opens_in_ms + 999) / 1000);

@@ -141,7 +141,7 @@ START_TEST(an_expired_lease_outweighs_a_master_that_answers)
     ck_assert_ptr_nonnull(hs_health_lease(&facts, 0));
     servers[3].cover = servers[0].cover;
     servers[0].cover.opens_in_ms = 0;
-    ck_says("degraded; replica-refuses");
+    ck_says("degraded; lease-expired: replica");
     servers[3].cover.opens_in_ms = 0;
     ck_says("healthy; -");
 }
