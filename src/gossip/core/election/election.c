@@ -199,6 +199,9 @@ void core_election(struct hs_core *c)
 {
     if (!core_may_be_candidate(c))
         return;
+    /* A relayed election is timed from its request. A new attempt would only add a save. */
+    if (c->election.phase == ELECTION_SAVING && core_election_is_relayed(c))
+        c->election.at = c->now.mono.ms;
     if (c->election.phase == ELECTION_NONE ||
         age_of(&c->election, c->now.mono.ms) > 2 * auth_timeout_ms(c))
         plan(c);
