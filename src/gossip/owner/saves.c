@@ -11,8 +11,8 @@
 
 enum {
     DEFER_MS_PER_NODE = 10, /* on average; a save costs about a microsecond per node */
-    DEFER_NODES_MAX = 1000,
-    DEFERRALS_MAX = 4, /* quiet spells that a save waits at most, if the changes never pause */
+    DEFER_NODES_MAX = 2000,
+    DEFERRALS_MAX = 8, /* quiet spells that a save waits at most, if the changes never pause */
 };
 
 /* Each member scales its times by a half to one and a half, so that those which share a disk take

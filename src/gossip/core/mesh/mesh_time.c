@@ -11,7 +11,7 @@ enum {
     BATCH_MS_MIN = 20,
     BATCH_MS_MAX = 400,
     URGENT_NODES_PER_MS = 8, /* the longest pause is proportional to the cost of one broadcast, */
-    URGENT_PER_LATE = 16,    /* and to the lateness of our timers: spare CPU buys a fast failover */
+    PAUSE_PER_LATE = 16,     /* and to the lateness of our timers: spare CPU buys a fast failover */
     ROUTINE_MS_PER_NODE = 2,
     ROUTINE_MS_MAX = 1500,
     URGENT_HALF_LIFE_MS = 100, /* of a pause, while nothing is sent */
@@ -113,8 +113,8 @@ void core_mesh_flushed(struct hs_core *c, bool is_routine)
 
     if (is_routine)
         pace(c, &c->mesh.routine, ROUTINE_HALF_LIFE_MS,
-             sooner(n * ROUTINE_MS_PER_NODE, ROUTINE_MS_MAX + 4 * c->mesh.late_ms));
-    int64_t urgent_ms = sooner(n / URGENT_NODES_PER_MS, URGENT_PER_LATE * c->mesh.late_ms);
+             sooner(n * ROUTINE_MS_PER_NODE, ROUTINE_MS_MAX + PAUSE_PER_LATE * c->mesh.late_ms));
+    int64_t urgent_ms = sooner(n / URGENT_NODES_PER_MS, PAUSE_PER_LATE * c->mesh.late_ms);
 
     if (c->mesh.urgent.is_due)
         pace(c, &c->mesh.urgent, URGENT_HALF_LIFE_MS, sooner(urgent_ms, BATCH_MS_MAX / 2));

@@ -35,7 +35,8 @@ static int64_t in_ms(int64_t at_ns)
 static const struct {
     uint32_t nodes;
     int64_t soonest_ms, latest_ms;
-} deferrals[] = {{OWNER_SMALL_NODES + 1, 325, 975}, {LARGE, 5000, 15000}, {5 * LARGE, 5000, 15000}};
+} deferrals[] = {
+    {OWNER_SMALL_NODES + 1, 325, 975}, {LARGE, 5000, 15000}, {5 * LARGE, 10000, 30000}};
 
 START_TEST(changes_extend_a_deferral_up_to_a_limit)
 {
@@ -45,11 +46,11 @@ START_TEST(changes_extend_a_deferral_up_to_a_limit)
     ck_assert_int_ge(in_ms(due_ns), deferrals[_i].soonest_ms);
     ck_assert_int_le(in_ms(due_ns), deferrals[_i].latest_ms);
     int64_t first_ns = owner->now_ns;
-    for (uint64_t seq = 3; seq < 10; seq++) {
+    for (uint64_t seq = 3; seq < 14; seq++) {
         owner->now_ns = owner_save_due_ns(owner) - 1;
         owner_save_wanted(owner, &(struct hs_action){.seq = seq, .is_deferrable = true});
     }
-    ck_assert_int_eq(owner_save_due_ns(owner) - first_ns, 4 * (due_ns - first_ns));
+    ck_assert_int_eq(owner_save_due_ns(owner) - first_ns, 8 * (due_ns - first_ns));
     ck_assert_uint_eq(atomic_load(&submitted_seq), 1);
 }
 END_TEST
