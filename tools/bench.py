@@ -24,7 +24,8 @@ from typing import Callable, NamedTuple, Sequence
 import bench_broadcast
 import bench_runs
 from bench_runs import BUILD, CORES, ECHO, HEARSAYD, ROOT, Failure, Load, Server
-from bench_table import Measure, Rounds, best_peer, caveats, row, spread, table, values
+from bench_table import (Measure, Rounds, best_peer, caveats, keep_unmeasured, row, spread, table,
+                         values)
 
 PEER_PROGRAMS = ("redis-server", f"{ROOT}/peers/redis-8.8/redis-server",
                  f"{ROOT}/peers/valkey-9.1/valkey-server")
@@ -119,7 +120,7 @@ def all_cases(s: Sizes) -> list[Case]:
              (Measure("CPU per message and node at 1,000 B, µs", reported("cpu_us_1000")),
               Measure("CPU per message and node at 100 B, µs", reported("cpu_us_100")),
               Measure("copies on the wire at 1,000 B", reported("copies_1000")),
-              Measure("copies that the publisher sends", reported("sent_1000")),
+              Measure("copies that the publisher sends", reported("sent")),
               Measure("p99 time to reach all nodes, ms", reported("slowest_ms")))),
         Case("idle", f"Idle member among {s.members} real nodes", None,
              (Measure("private memory, MB", reported("private_mb")),
@@ -218,6 +219,7 @@ def schedule(cases: Sequence[Case], rounds_n: int) -> list[Case]:
 
 def write_page(page: pathlib.Path, text: str) -> None:
     head, _, rest = page.read_text().partition(BEGIN)
+    text = keep_unmeasured(text, rest)
     page.write_text(f"{head}{BEGIN}\n\n{text}\n\n{END}{rest.partition(END)[2]}")
 
 

@@ -7,7 +7,6 @@ import pathlib
 import selectors
 import socket
 import time
-from typing import Sequence
 
 import bench_runs
 from bench_runs import CORES, HEARSAYD, SLOTS, Failure, Figures, Node, Server, call, field
@@ -39,9 +38,8 @@ def loopback_bytes() -> int:
     return next(int(line.split(":")[1].split()[0]) for line in lines if "lo:" in line)
 
 
-def sent_by(nodes: Sequence[Node]) -> float:
-    return sum(field(call(node.port, "CLUSTER INFO"), "cluster_stats_messages_publish_sent")
-               for node in nodes)
+def sent_by(node: Node) -> float:
+    return field(call(node.port, "CLUSTER INFO"), "cluster_stats_messages_publish_sent")
 
 
 class Flood:
@@ -104,15 +102,14 @@ def flood(nodes: list[Node], size: int, messages: int, drain_s: float) -> Figure
     with contextlib.ExitStack() as stack:
         load = Flood([connect(stack, node) for node in publishers],
                      [subscribe(stack, node) for node in nodes[-SUBSCRIBERS:]], size)
-        sent, cpu_ms = sent_by(publishers), bench_runs.activity(nodes)[2]
+        cpu_ms = bench_runs.activity(nodes)[2]
         wire = loopback_bytes()
         load.run(each)
         time.sleep(drain_s)  # for the nodes without a subscriber, and for fresh statistics
         wire = loopback_bytes() - wire - load.client_bytes
         cpu_ms = bench_runs.activity(nodes)[2] - cpu_ms
     receipts = each * PUBLISHERS * (len(nodes) - 1)
-    return {f"cpu_us_{size}": 1000 * cpu_ms / receipts, f"copies_{size}": wire / receipts / size,
-            f"sent_{size}": (sent_by(publishers) - sent) / (each * PUBLISHERS)}
+    return {f"cpu_us_{size}": 1000 * cpu_ms / receipts, f"copies_{size}": wire / receipts / size}
 
 
 def slowest_ms(nodes: list[Node], messages: int) -> float:
@@ -145,5 +142,9 @@ def measure(server: Server, size: int, messages: int, settle_s: float) -> Figure
         figures: Figures = {}
         for length in SIZES:
             figures.update(flood(nodes, length, messages, min(settle_s, 1 + size / 500)))
-        figures["slowest_ms"] = slowest_ms(nodes, max(messages // 200, 2))
+        # With several publishers, a node's count would include what it relays for the others.
+        timed, sent = max(messages // 200, 2), sent_by(nodes[0])
+        figures["slowest_ms"] = slowest_ms(nodes, timed)
+        time.sleep(min(settle_s, 2))  # for fresh statistics
+        figures["sent"] = (sent_by(nodes[0]) - sent) / timed
     return figures

@@ -1,5 +1,6 @@
 """Turns the measurements of bench.py into the rows of a Markdown table."""
 import math
+import re
 import statistics
 from typing import Callable, Iterable, NamedTuple, Sequence
 
@@ -20,6 +21,16 @@ class Measure(NamedTuple):
 def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     return "\n".join(["| " + " | ".join(head) + " |", "|" + "---|" * len(head),
                       *("| " + " | ".join(row) + " |" for row in rows)])
+
+
+def keep_unmeasured(text: str, old: str) -> str:
+    """Takes the rows of each case without a round from an older table with the same columns."""
+    head = r"(?m)^\| case .*"
+    case = r"(?m)^\| (\S[^|]*) \((\d+) rounds?\).*(?:\n\|  \|.*)*"
+    if re.findall(head, text) != re.findall(head, old):
+        return text
+    rows = {found[1]: found[0] for found in re.finditer(case, old)}
+    return re.sub(case, lambda m: rows.get(m[1], m[0]) if m[2] == "0" else m[0], text)
 
 
 def short(value: float) -> str:

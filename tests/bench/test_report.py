@@ -90,6 +90,7 @@ class Program(unittest.TestCase):
         self.assertNotIn("-", kept)
         self.assertEqual(self.ours()[-1], "-")
 
+        self.page.with_name("bench-report.json").unlink()  # as in a fresh clone
         subprocess.run([*self.command, "report", *(case.name for case in others)], check=True,
                        stdout=subprocess.DEVNULL, timeout=250)
         text = self.page.read_text()
