@@ -155,6 +155,7 @@ class FullDisk(unittest.TestCase):
         if node.program is None:
             self.skipTest("needs a mount namespace")
         node.start()
+        node.call("CLUSTER", "SAVECONFIG")  # a save in progress would fail early, or free space
         inside = f"/proc/{node.process.pid}/root{node.dir}"
         with open(os.path.join(inside, "ballast"), "wb", buffering=0) as ballast:
             try:
