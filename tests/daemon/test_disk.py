@@ -31,6 +31,7 @@ class FullDisk(unittest.TestCase):
 
     def test_a_running_node_goes_on_says_so_once_and_recovers(self):
         node = self.node().start()
+        node.call("CLUSTER", "SAVECONFIG")  # a save in progress would free space
         inside = f"/proc/{node.process.pid}/root{node.dir}"
         with open(os.path.join(inside, "ballast"), "wb", buffering=0) as ballast:
             try:
