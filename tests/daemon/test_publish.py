@@ -29,6 +29,10 @@ def answers(sock, n):
     return got
 
 
+def counter(node, name):
+    return int(node.call("INFO", "hearsay").split(f"owner_publishes_{name}:")[1].split()[0])
+
+
 class Burst(unittest.TestCase):
     def test_all_publish_while_the_owner_stands_still(self):
         # As small as a node's tables get, so that the bound is near.
@@ -42,7 +46,10 @@ class Burst(unittest.TestCase):
         subscriber, operator, awake = clients.pop(), clients.pop(), clients.pop()
         subscriber.sendall(b"SUBSCRIBE other\r\n")
         subscriber.recv(100)
-        for _ in range(ROUNDS):
+        # A burst reaches the bound only if owner and reactor run at the same moment.
+        rounds, deadline = 0, time.monotonic() + PATIENCE_S
+        while rounds < ROUNDS or (counter(node, "held") == 0 and time.monotonic() < deadline):
+            rounds += 1
             operator.sendall(b"DEBUG SLEEP 0.3\r\n")
             time.sleep(0.02)
             for sock in clients:
@@ -54,10 +61,8 @@ class Burst(unittest.TestCase):
             for sock in clients:
                 self.assertEqual(answers(sock, MESSAGES), b":0\r\n" * MESSAGES)
             self.assertEqual(answers(operator, 1), b"+OK\r\n")
-        counters = dict(line.split(":", 1) for line in node.call("INFO", "hearsay").splitlines()
-                        if ":" in line)
-        self.assertGreater(int(counters["owner_publishes_held"]), 0)
-        self.assertEqual(int(counters["owner_publishes_lost"]), 0)
+        self.assertGreater(counter(node, "held"), 0)
+        self.assertEqual(counter(node, "lost"), 0)
 
 
 if __name__ == "__main__":
