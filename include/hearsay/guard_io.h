@@ -155,7 +155,7 @@ struct hs_guard_io_replication {
     int64_t down_s;        /* since a replica's link ended; -1: it is up, or never was */
     int64_t heard_s;       /* since a replica's last traffic from its master, or -1 */
     int64_t good_replicas; /* min_slaves_good_slaves; valid with needs_replicas */
-    int64_t stuck_ms;      /* for which a replica's offset has stood still behind its master's */
+    int64_t stuck_ms;      /* for which a replica's offset has been stuck behind its master's */
 };
 
 /* Slots for which a master keeps redirecting clients to a server that does not accept them. */

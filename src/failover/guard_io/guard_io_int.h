@@ -58,7 +58,7 @@ struct lane {
     struct conn *ask, *silent, *fresh, *tries[2], *admission;
     int64_t ask_at, silent_at, poll_at, again_at, settings_at; /* next */
     int64_t admission_at;
-    int64_t stuck_at; /* since when a replica's offset stands still behind its master's, or 0 */
+    int64_t stuck_at; /* since when a replica's offset is stuck behind its master's, or 0 */
     struct redirects redirects;
     int64_t ooms_n, oom_at; /* its count of OOM replies, or -1; when that last grew, or 0 */
     int64_t trial_wanted_at, tried_at;
