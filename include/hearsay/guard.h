@@ -408,6 +408,10 @@ void hs_guard_step(struct hs_guard *g, const struct hs_guard_event *e, hs_mono n
                    struct hs_guard_actions *out);
 /* When the next TICK is due. */
 hs_mono hs_guard_due(const struct hs_guard *g);
+/* The process is about to stop, and its successor could not release this guard's revocations. If
+ * the result is true, the guard needs HS_GUARD_LEAVE_MS of further steps to release them. */
+enum { HS_GUARD_LEAVE_MS = 300 }; /* three attempts, and a save */
+bool hs_guard_leave(struct hs_guard *g);
 /* Asserts every invariant, in time linear in the number of nodes. For tests. */
 void hs_guard_check(const struct hs_guard *g);
 

@@ -61,13 +61,25 @@ static void insert_id(struct hs_node_id *ids, uint32_t *n, uint32_t max,
     ids[i] = *id;
 }
 
+static bool guards_disagree(const struct hs_guard *g)
+{
+    for (uint32_t i = 0; i < g->peers_n; i++)
+        if (g->peers[i].up && g->peers[i].guards_n != 1 + g->peers_n)
+            return true;
+    return false;
+}
+
+/* A new guard never learns of a guard that was lost earlier. The guards can then agree only on the
+ * guards that answer. A failover still needs a quorum of all known guards. */
 static void name_grantors(const struct hs_guard *g, const struct node *master,
                           struct hs_lease_terms *t)
 {
+    bool names_all = !guards_disagree(g);
     insert_id(t->grantors, &t->guards_n, HS_LEASE_GUARDS_MAX, &g->nodes[g->self].is.id);
     for (uint32_t i = 0; i < g->peers_n; i++)
-        insert_id(t->grantors, &t->guards_n, HS_LEASE_GUARDS_MAX,
-                  &g->nodes[g->peers[i].node].is.id);
+        if (names_all || g->peers[i].up)
+            insert_id(t->grantors, &t->guards_n, HS_LEASE_GUARDS_MAX,
+                      &g->nodes[g->peers[i].node].is.id);
     for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
         const struct node *r = &g->nodes[ix];
         if (has_agent(g, r) && !r->agent.is_leaving && !has_same_agent(r, master))

@@ -21,8 +21,8 @@ static hs_ix replaceable(struct hs_guard *g, const struct hs_node_id *id)
 {
     hs_ix ix = hs_guard_find(g, id);
     const struct node *n = guard_node(g, ix, HS_GUARD_MASTER);
-    bool is_free =
-        n != NULL && g->conf.acts && g->self != HS_NIL && guard_policy_hold(g, n) == HS_GUARD_FREE;
+    bool is_free = n != NULL && g->conf.acts && !g->is_stopping && g->self != HS_NIL &&
+                   guard_policy_hold(g, n) == HS_GUARD_FREE;
     return is_free ? ix : HS_NIL;
 }
 
@@ -132,6 +132,13 @@ void guard_revocations_step(struct hs_guard *g)
             wake_at(g, g->now);
         i++;
     }
+}
+
+bool hs_guard_leave(struct hs_guard *g)
+{
+    g->is_stopping = true;
+    g->due_at = g->now;
+    return g->revocations_n > 0;
 }
 
 void guard_revocation_reply(struct hs_guard *g, const struct hs_lease_reply *reply)

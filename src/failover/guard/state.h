@@ -252,6 +252,7 @@ struct hs_guard {
     struct hs_lease_grantor *grantor;
     struct revocation revocations[HS_LEASE_PROMISES_MAX];
     uint32_t revocations_n;
+    bool is_stopping; /* it releases its revocations, and starts no others */
     uint64_t run, attempts_n;
     int64_t next_expiry_at; /* no lease expires earlier */
 

@@ -24,7 +24,7 @@ static void add_unleased(struct assessment *a, uint32_t ix, const struct hs_guar
                is_held ? " (" : "", is_held ? hs_guard_hold_text(c->hold) : "", is_held ? ")" : "");
 }
 
-/* Each guard names the guards that it knows in the terms, and a lease needs equal terms. */
+/* The guard that knows most guards sets the quorum, which the other guards cannot explain. */
 static void judge_agreement(struct assessment *a)
 {
     const struct hs_health_guard *g = a->guard;
@@ -40,7 +40,8 @@ static void judge_agreement(struct assessment *a)
         health_add(a, HS_HEALTH_GUARDS_DISAGREE, NULL,
                    "Run 'hearsayctl forget' for each guard that was lost, or CLUSTER FORGET on "
                    "every guard and agent. HEARSAY GUARD CHECK on the other guards may name more",
-                   "the guards disagree on which guards exist, so masters may get no lease%s%.*s",
+                   "the guards disagree on which guards exist, and a lost guard still counts "
+                   "towards the quorum%s%.*s",
                    lost != NULL ? ". This guard gets no answer from " : "",
                    lost != NULL ? HS_ID_LEN : 0, lost != NULL ? lost->id.hex : "");
 }

@@ -217,6 +217,41 @@ START_TEST(a_crashed_master_is_closed_only_if_it_returns_in_a_partition)
 }
 END_TEST
 
+START_TEST(guards_that_stop_during_a_revocation_leave_no_promise_behind)
+{
+    begin_leased(1);
+    w.hosts[0].stalled_until = w.hosts[REPLICA].stalled_until = w.now + 3000;
+    hosts_run(&w, 700);
+    for (int i = w.first_guard; i < w.hosts_n; i++)
+        hosts_stop(&w, i);
+    hosts_run(&w, 1000);
+    for (int i = w.first_guard; i < w.hosts_n; i++)
+        hosts_start(&w, i);
+    hosts_kill(&w, REPLICA);
+    hosts_run(&w, 2000);
+    ck_assert(w.owners[0] == 0 && hosts_is_open(&w, 0));
+    end();
+}
+END_TEST
+
+START_TEST(leases_continue_after_a_guard_with_a_new_id_has_replaced_a_lost_guard)
+{
+    hosts_init(&w, 1, (struct hosts_layout){.replicas = 1, .guards = 4});
+    int newcomer = w.hosts_n - 1;
+    hosts_kill(&w, newcomer);
+    hosts_run(&w, ARM_MS);
+    hosts_kill(&w, newcomer - 1);
+    w.hosts[newcomer].life = 0; /* so that it remembers no guards */
+    hosts_start(&w, newcomer);
+    hosts_run(&w, 2 * ARM_MS);
+    ck_assert(is_leased(0) && w.servers[0].closed_ms == 0);
+    hosts_power(&w, 0, false);
+    hosts_run(&w, 1000);
+    ck_assert_int_eq(w.owners[0], REPLICA);
+    end();
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("guard leases recovery");
@@ -234,6 +269,8 @@ int main(void)
     tcase_add_test(t, a_reload_neither_opens_a_replaced_master_nor_closes_an_unleased_one);
     tcase_add_loop_test(t, a_replaced_master_stays_closed_after_a_restart, 0, 4);
     tcase_add_loop_test(t, a_crashed_master_is_closed_only_if_it_returns_in_a_partition, 0, 2);
+    tcase_add_test(t, guards_that_stop_during_a_revocation_leave_no_promise_behind);
+    tcase_add_test(t, leases_continue_after_a_guard_with_a_new_id_has_replaced_a_lost_guard);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -168,7 +168,9 @@ void hosts_kill(struct hosts *w, int host)
 void hosts_stop(struct hosts *w, int host)
 {
     struct host *h = &w->hosts[host];
-    if (!h->up || !h->has_agent) {
+    if (h->up && !h->has_agent && h->stops_at == 0 && hs_guard_leave(h->guard)) {
+        h->stops_at = w->now + HS_GUARD_LEAVE_MS;
+    } else if (!h->up || !h->has_agent) {
         hosts_kill(w, host);
     } else if (h->stops_at == 0 && w->now >= h->stalled_until && h->trapped < 0) {
         h->stops_at = w->now + STOP_MS;
@@ -186,7 +188,8 @@ static bool has_stopped(const struct hosts *w, int host)
         if (w->servers[i].host == host &&
             hs_lease_holder_state(w->servers[i].holder) != HS_LEASE_IDLE)
             return false;
-    return h->trapped < 0 && !hs_lease_grantor_is_needed(h->witness, hosts_clock(w, host));
+    return h->has_agent && h->trapped < 0 &&
+           !hs_lease_grantor_is_needed(h->witness, hosts_clock(w, host));
 }
 
 void hosts_power(struct hosts *w, int host, bool on)
