@@ -20,7 +20,6 @@
 #include <unistd.h>
 
 enum { FILE_MODE = 0644, OPEN_TRIES_MAX = 10 };
-enum { SECTOR = 512 }; /* the smallest unit that a disk writes completely or not at all */
 
 static int real_open(const char *path, int flags, mode_t mode)
 {
@@ -220,7 +219,7 @@ int store_file_replace(struct store_file *f, const char *text, size_t n, const c
 bool store_file_overwrite(struct store_file *f, size_t off, const char *text, size_t n)
 {
     HS_ASSERT(n > 0);
-    return off / SECTOR == (off + n - 1) / SECTOR && same_file(f->fd, f->path) &&
+    return off / STORE_SECTOR == (off + n - 1) / STORE_SECTOR && same_file(f->fd, f->path) &&
            f->io->pwrite(f->fd, text, n, (off_t)off) == (ssize_t)n && f->io->fdatasync(f->fd) == 0;
 }
 

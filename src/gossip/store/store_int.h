@@ -147,6 +147,11 @@ struct store_job {
     bool is_pending, sync;
 };
 
+enum {
+    STORE_SECTOR = 512, /* the smallest unit that a disk writes completely or not at all */
+    STORE_PADDED_MIN = 128 * 1024, /* about 750 nodes; a smaller file is cheap to replace */
+};
+
 /* Where the file has the text of nodesconf_epochs(). */
 struct store_epochs {
     size_t off, len;

@@ -220,6 +220,50 @@ START_TEST(a_vote_does_not_overtake_an_unsaved_topology)
 }
 END_TEST
 
+static struct hs_topo *large_topology(uint32_t nodes_n)
+{
+    struct hs_topo *small = topology(9, 0, 100), *t = hs_topo_create(nodes_n, 0, 0);
+    ck_assert_ptr_nonnull(t);
+    for (; t->nodes_n < nodes_n; t->nodes_n++) {
+        struct hs_topo_node *n = &t->nodes[t->nodes_n];
+        char digits[16];
+        *n = small->nodes[0];
+        memcpy(n->id.hex, digits, (size_t)snprintf(digits, sizeof(digits), "%u", t->nodes_n));
+        n->flags = t->nodes_n == 0 ? n->flags : HS_NODE_MASTER;
+    }
+    hs_topo_destroy(small);
+    return t;
+}
+
+/* Each further node moves the vars line within its sector. */
+START_TEST(a_large_file_is_not_replaced_when_an_epoch_gains_digits)
+{
+    const uint64_t epoch = INT64_MAX;
+    for (uint32_t nodes_n = 500; nodes_n < 530; nodes_n++) {
+        struct hs_conf_error error;
+        char *text;
+        size_t n;
+        store->kept.vars = nodes_n % 2 == 0 ? " later 1" : "";
+        hs_store_submit(store, large_topology(nodes_n), 1, true);
+        ck_assert(hs_store_flush(store));
+        renames = 0;
+        flush_error = nodes_n % 3 == 0 ? EIO : 0; /* the copy keeps the blanks */
+        ck_assert(save_epochs(10, 10, 2));
+        flush_error = 0;
+        ck_assert(save_epochs(epoch, epoch - 1, 3));
+        ck_assert_int_eq(renames, nodes_n % 3 == 0);
+        ck_assert_int_eq(store_file_read(&store->file, &text, &n), 0);
+        struct hs_topo *t = hs_nodesconf_parse(text, n, 1, &error);
+        ck_assert_msg(t != NULL, "%s", error.text);
+        ck_assert_uint_eq(t->nodes_n, nodes_n);
+        ck_assert(t->current_epoch == epoch && t->last_vote_epoch == epoch - 1);
+        ck_assert_str_eq(t->kept_vars, store->kept.vars);
+        hs_topo_destroy(t);
+        hs_free(text);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("store_save");
@@ -233,6 +277,7 @@ int main(void)
     tcase_add_test(tc, a_deleted_file_is_written_again);
     tcase_add_test(tc, a_vote_in_an_edited_file_waits_for_a_whole_topology);
     tcase_add_loop_test(tc, a_vote_does_not_overtake_an_unsaved_topology, 0, 2);
+    tcase_add_test(tc, a_large_file_is_not_replaced_when_an_epoch_gains_digits);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }
