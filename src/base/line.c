@@ -36,6 +36,11 @@ static void put_text(struct out *o, const char *s, size_t n, enum hs_log_format 
 {
     char escaped[HS_JSON_CHAR_MAX];
     for (size_t i = 0, taken; i < n; i += taken) {
+        if (s[i] >= ' ' && s[i] <= '~' && s[i] != '"' && s[i] != '\\' && o->n + 1 < o->max) {
+            o->p[o->n++] = s[i];
+            taken = 1;
+            continue;
+        }
         const char *shown = escaped;
         size_t len = hs_json_char(s + i, n - i, false, escaped, &taken);
         if (format != HS_LOG_JSON && hs_printable_len(s + i, n - i) == 0) {
