@@ -377,6 +377,10 @@ hs_mono hs_core_next_tick(const struct hs_core *c);
  * new connections from nodes. */
 uint64_t hs_core_version(const struct hs_core *c);
 
+/* Whether this member of a large cluster has recently been short of CPU time. The caller should
+ * then postpone the work that nothing waits for. */
+bool hs_core_is_overloaded(const struct hs_core *c);
+
 /* The vars line of nodes.conf. */
 void hs_core_epochs(const struct hs_core *c, uint64_t *current, uint64_t *last_vote);
 

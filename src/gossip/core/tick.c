@@ -285,14 +285,19 @@ static bool is_busy(const struct hs_core *c)
 {
     uint16_t master = c->cold[SELF].master;
 
-    /* Unassigned slots end with an event, and a large cluster that forms cannot afford to poll. */
-    bool lacks_slots = core_mesh_is_enabled(c) && c->conf.require_full_coverage &&
-                       c->slots.assigned_n < HS_SLOTS && !core_is_cut_off(c);
+    /* A large cluster cannot afford to poll. Unassigned and failed slots end with an event, and a
+     * relayed election has timers of its own. */
+    bool is_uncovered =
+        c->slots.assigned_n < HS_SLOTS || (c->mesh.is_sparse && c->slots.failed_n > 0);
+    bool lacks_slots = core_mesh_is_enabled(c) && c->conf.require_full_coverage && is_uncovered &&
+                       !core_is_cut_off(c);
+    bool may_elect = master != NIL16 && has_flag(c, master, HS_NODE_FAIL) &&
+                     (c->election.phase == ELECTION_NONE || !core_election_is_relayed(c));
     /* A cluster of guards and agents has no voter, so its state is never ok. */
     bool may_recover = !c->state.ok && !lacks_slots && c->voters_n > 0;
 
     return may_recover || c->ping_queue.n > 0 || c->manual.end_at != 0 ||
-           c->second_addresses_n > 0 || (master != NIL16 && has_flag(c, master, HS_NODE_FAIL));
+           c->second_addresses_n > 0 || may_elect;
 }
 
 hs_mono hs_core_next_tick(const struct hs_core *c)

@@ -20,7 +20,7 @@ enum {
     SLACK_MS = 500, /* a short refresh is that much sooner or later, to share a turn with a tick */
     SHORT_NS = 200000,     /* a short refresh: a few hundred nodes */
     UNASKED_CHANGE_MS = 5, /* per node, between two copies on demand: after a change, */
-    UNASKED_IDLE_MS = 15,  /* and if only times move */
+    UNASKED_IDLE_MS = 15,  /* and if only times move or the node is overloaded */
 };
 
 static struct hs_published *build(struct hs_owner *o, int64_t from)
@@ -98,8 +98,9 @@ static int64_t publish_due_ns(const struct hs_owner *o)
     if (!is_on_demand(o, o->seen))
         return outdated_ns(o) + (is_stale(o) ? 0 : slack_ns(o));
     int64_t nodes = o->seen->nodes_n;
-    int64_t ms = is_stale(o) ? nodes * UNASKED_CHANGE_MS
-                             : later(nodes * UNASKED_IDLE_MS, owner_show_after_ms(o));
+    int64_t ms = is_stale(o) && !hs_core_is_overloaded(o->core)
+                     ? nodes * UNASKED_CHANGE_MS
+                     : later(nodes * UNASKED_IDLE_MS, owner_show_after_ms(o));
     return later(outdated_ns(o), o->published_ns + ms * OWNER_NS_PER_MS);
 }
 

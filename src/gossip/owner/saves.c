@@ -12,7 +12,8 @@
 enum {
     DEFER_MS_PER_NODE = 10, /* on average; a save costs about a microsecond per node */
     DEFER_NODES_MAX = 2000,
-    DEFERRALS_MAX = 8, /* quiet spells that a save waits at most, if the changes never pause */
+    DEFERRALS_MAX = 8,    /* quiet spells that a save waits at most, if the changes never pause */
+    OVERLOAD_MS = 600000, /* that an overloaded node adds, because votes may share its disk */
 };
 
 /* Each member scales its times by a half to one and a half, so that those which share a disk take
@@ -72,6 +73,8 @@ int64_t owner_save_due_ns(const struct hs_owner *o)
 {
     if (!o->save_pending)
         return INT64_MAX;
+    if (o->save_deferred_ns != 0 && hs_core_is_overloaded(o->core))
+        return o->save_deferred_ns + OVERLOAD_MS * OWNER_NS_PER_MS;
     int64_t due_ns = o->save_sync ? o->save_ns : o->save_ns + OWNER_PACE * o->save_cost_ns;
     return due_ns > o->save_deferred_ns ? due_ns : o->save_deferred_ns;
 }

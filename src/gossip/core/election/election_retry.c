@@ -58,6 +58,7 @@ void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch)
     if (master == NIL16 || c->cold[ix].master != master || core_relayed_outranks(c, ix))
         return;
     if (core_election_is_relayed(c) || c->voters_down_n > 1)
-        c->election.shard_wait_until =
-            c->now.mono.ms + core_shard_wait_ms(c) + core_rank_delay_ms(c, core_our_rank(c));
+        c->election.shard_wait_until = c->now.mono.ms + core_shard_wait_ms(c) +
+                                       core_mesh_caution_ms(c, 1) +
+                                       core_rank_delay_ms(c, core_our_rank(c));
 }

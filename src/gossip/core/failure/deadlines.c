@@ -90,8 +90,9 @@ int64_t core_handshake_ends_at(const struct hs_core *c, uint16_t ix)
 static int64_t silence_ms(const struct hs_core *c, uint16_t ix)
 {
     int64_t wait_ms = c->conf.tls_cluster ? c->mesh.delay_ms : c->mesh.late_ms;
+    int64_t caution_ms = c->cold[ix].link_state >= LINK_SECURING ? core_mesh_caution_ms(c, 1) : 0;
 
-    return timeout_ms(c) + (is_overlay(c, ix) ? 4 * wait_ms : 0);
+    return timeout_ms(c) + (is_overlay(c, ix) ? later(4 * wait_ms, caution_ms) : 0);
 }
 
 /* Whether the silence may come from a TLS handshake with a member that nobody suspects. */

@@ -153,6 +153,8 @@ void core_dial_failed(struct hs_core *c, const struct hs_event *ev)
         n->dial_fails++;
     core_cache_sync(c, d.node); /* gossip may have another address */
     int64_t again_at = c->now.mono.ms + sooner(pause_ms << n->dial_fails, max_ms);
+    if (is_overlay(c, d.node) && hs_core_is_overloaded(c)) /* the next review may end the probe */
+        again_at += 2 * core_mesh_batch_ms(c);
     if (ev->is_busy && has_flag(c, d.node, HS_NODE_HANDSHAKE))
         n->data_received[true] = c->now.mono.ms; /* see core_handshake_ends_at() */
     if (ev->refused)

@@ -113,9 +113,11 @@ struct mesh {
     uint32_t neighbours_hi, flush_ix;
     uint32_t ballots_n, voted_n, tallies_n;
     uint32_t arena_n, arena_live;
-    uint32_t down_n;  /* overlay members that are not alive, as of the last review */
-    int64_t late_ms;  /* how late our timers ran recently */
-    int64_t delay_ms; /* the same, or the longest recent round trip */
+    uint32_t waiting_n;  /* probes on accepted connections, as of the last review */
+    uint32_t down_n;     /* overlay members that are not alive, as of the last review */
+    int64_t late_ms;     /* how late our timers ran recently */
+    int64_t overload_ms; /* the same beyond a tick, remembered for several node timeouts */
+    int64_t delay_ms;    /* late_ms, or the longest recent round trip */
     int64_t beat_at, own_at, summary_at, probes_at; /* mono ms, the next */
     int64_t reviewed_at, review_at; /* mono ms: the last review, and the next without a change */
     int64_t reports_at;             /* mono ms before which we report no silence (rule 24) */

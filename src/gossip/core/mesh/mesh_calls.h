@@ -60,6 +60,7 @@ static inline uint64_t core_mesh_members(const struct hs_core *c)
 struct review {
     int64_t next_at;     /* mono ms of the earliest deadline found */
     uint32_t probes_max; /* that may still begin */
+    uint32_t waiting_n;  /* mesh.waiting_n, and the probes of silent members that begin */
     uint32_t suspect_voters_n;
     uint32_t own_rank; /* among the members */
     uint32_t probed_n; /* core_slotless_probes(); 0 until it is needed */
@@ -88,7 +89,7 @@ void core_mesh_forget_delays(struct hs_core *c);
 void core_mesh_secured(struct hs_core *c, uint16_t ix);
 int64_t core_mesh_slack_ms(const struct hs_core *c);
 int64_t core_mesh_patience_ms(const struct hs_core *c);
-int64_t core_mesh_caution_ms(const struct hs_core *c);
+int64_t core_mesh_caution_ms(const struct hs_core *c, int64_t timeouts_max);
 int64_t core_mesh_batch_ms(const struct hs_core *c);
 int64_t core_stall_guard_until(const struct hs_core *c, uint16_t ix, int64_t since);
 void core_mesh_flushed(struct hs_core *c, bool is_routine);

@@ -86,6 +86,9 @@ void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_me
     if (status != HS_MESH_ALIVE && e->status == HS_MESH_ALIVE)
         c->past[ix].down_at = down_at(c, status);
     c->mesh.changed_at = c->now.mono.ms;
+    if (status == HS_MESH_FAIL && ix == c->cold[SELF].master && e->is_overlay &&
+        c->manual.end_at == 0)
+        c->election.phase = ELECTION_NONE; /* the backoff of an earlier verdict does not apply */
     if (e->status == HS_MESH_FAIL)
         core_tally_drop(c, ix); /* these reports led to the verdict that has been refuted */
     if (version % 2 == 1)

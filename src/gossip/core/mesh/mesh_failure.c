@@ -12,7 +12,9 @@
 enum {
     RESUSPECT_TIMEOUTS = 2, /* between two suspicions from one failed probe */
     REPROBE_TIMEOUTS = 3,   /* between a member's reply and a probe for another node's report */
+    CAUTION_TIMEOUTS = 3,   /* that an overloaded voter adds before it probes a silent member */
 };
+enum { WAITING_MAX = 8 }; /* probes of an overloaded voter that hosts have accepted */
 
 /* A newer record has arrived. FAIL is left to the review, because a status may follow. */
 void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
@@ -48,7 +50,7 @@ static int64_t may_suspect_at(const struct hs_core *c, uint16_t ix)
 }
 
 /* When the lack of a reply makes the member suspect (rule 18). A TLS handshake has its own time
- * limit (rule 31). A new link often leads to a node that is busy with joining. */
+ * limit (rule 31). */
 int64_t core_mesh_suspect_at(const struct hs_core *c, uint16_t ix)
 {
     const struct entry *e = &c->mesh.entries[ix];
@@ -57,11 +59,8 @@ int64_t core_mesh_suspect_at(const struct hs_core *c, uint16_t ix)
 
     if (e->status != HS_MESH_ALIVE || e->wants == 0 || c->hot[ix].ping_sent == 0 || is_securing)
         return NEVER;
-    int64_t at = silent_since + core_mesh_patience_ms(c);
+    int64_t at = silent_since + core_mesh_patience_ms(c) + core_mesh_caution_ms(c, 1);
 
-    if (c->cold[ix].link_state == LINK_UP)
-        at = later(at, c->cold[ix].link_up_at +
-                           sooner(core_mesh_caution_ms(c), c->conf.node_timeout_ms));
     return later(later(at, core_stall_guard_until(c, ix, silent_since)), may_suspect_at(c, ix));
 }
 
@@ -93,6 +92,10 @@ static bool probes(struct hs_core *c, uint16_t ix, int64_t wait_ms, struct revie
         r->next_at = sooner(r->next_at, later(c->mesh.probes_at, c->now.mono.ms));
         return false;
     }
+    if (e->status != HS_MESH_GONE && hs_core_is_overloaded(c) && r->waiting_n++ >= WAITING_MAX) {
+        COUNT(c, pings_delayed);
+        return core_review_is_due(c, r, c->now.mono.ms + core_mesh_batch_ms(c));
+    }
     r->probes_max--;
     COUNT(c, mesh_probes);
     return true;
@@ -123,7 +126,7 @@ static bool judge_alive(struct hs_core *c, uint16_t ix, struct review *r)
            (answered_at == 0 ||
             core_review_is_due(
                 c, r, answered_at + REPROBE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms)) &&
-           probes(c, ix, core_mesh_patience_ms(c) + core_mesh_caution_ms(c), r);
+           probes(c, ix, core_mesh_patience_ms(c) + core_mesh_caution_ms(c, CAUTION_TIMEOUTS), r);
 }
 
 /* Rules 19 and 20. */
@@ -147,7 +150,7 @@ static bool judge_suspect(struct hs_core *c, uint16_t ix, struct review *r)
             wait_ms =
                 sooner(c->conf.restart_timeout_ms, later(wait_ms, c->conf.node_timeout_ms / 2));
         else
-            wait_ms += core_mesh_caution_ms(c);
+            wait_ms += core_mesh_caution_ms(c, CAUTION_TIMEOUTS);
         return !has_flag(c, ix, HS_NODE_PFAIL) && probes(c, ix, wait_ms, r);
     }
     if (!has_flag(c, ix, HS_NODE_PFAIL) && core_review_is_due(c, r, timeout_at)) {

@@ -235,7 +235,8 @@ static void review_entries(struct hs_core *c, struct review *r)
 {
     struct mesh *m = &c->mesh;
 
-    m->down_n = 0;
+    r->waiting_n = m->waiting_n;
+    m->down_n = m->waiting_n = 0;
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
         struct entry *e = &m->entries[i];
         if (e->key == 0)
@@ -246,6 +247,7 @@ static void review_entries(struct hs_core *c, struct review *r)
         }
         e->has_moved = e->has_moved && e->neighbour == 0 && c->cold[i].dial_fails == 0;
         c->found[i] = core_mesh_judge(c, i, r);
+        m->waiting_n += c->found[i] != 0 && c->cold[i].link_state >= LINK_SECURING;
         if (e->is_unsettled || e->asks)
             core_record_reapply(c, i);
         m->down_n += e->is_overlay && e->status != HS_MESH_ALIVE;

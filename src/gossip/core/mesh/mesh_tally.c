@@ -11,7 +11,7 @@
 
 uint32_t core_tally_stride(const struct hs_core_opts *opts)
 {
-    return opts->nodes_max / 8 + 1;
+    return (opts->nodes_max / 64 + 1) * 8;
 }
 
 static struct tally *tally_of(const struct hs_core *c, uint16_t ix)
@@ -92,7 +92,6 @@ static void spread(struct hs_core *c, uint16_t ix)
 {
     core_owe_all(c, ix, OWES_TALLY);
     core_hurry_all(c);
-    c->mesh.is_review_due = true;
 }
 
 /* ---- counting ---- */
@@ -198,12 +197,12 @@ uint32_t core_tally_put(struct hs_core *c, uint16_t ix, bool lists_ids, uint8_t 
 static const uint8_t *read_set(const struct hs_core *c, const struct hs_item *item,
                                bool has_our_members, uint8_t room[HS_NODES_MAX / 8])
 {
+    memset(room, 0, (bitmap_len(c) + 7) & ~7U);
     if (item->small == HS_TALLY_BITMAP) {
         uint32_t len = bitmap_len(c), last_n = (c->members.n - 1) % 8 + 1;
         bool fits = item->data_len == len && item->data[len - 1] >> last_n == 0;
-        return has_our_members && fits ? item->data : NULL;
+        return has_our_members && fits ? memcpy(room, item->data, len) : NULL;
     }
-    memset(room, 0, bitmap_len(c));
     for (uint32_t off = 0; off < item->data_len; off += HS_ID_LEN) {
         uint16_t by = core_index_find(c, item->data + off);
         if (by != NIL16 && c->mesh.entries[by].key != 0)
@@ -212,23 +211,41 @@ static const uint8_t *read_set(const struct hs_core *c, const struct hs_item *it
     return room;
 }
 
+/* Adds a set to the tally. Returns whether the tally has a report that the set lacks. */
+static bool merge(struct hs_core *c, struct tally *t, const uint8_t *set)
+{
+    uint8_t *bits = bits_of(c, t);
+    uint64_t lacked = 0;
+
+    for (uint32_t rank = 0; rank < c->members.n; rank += 64) {
+        uint64_t ours = core_slots_word(bits, rank), theirs = core_slots_word(set, rank);
+        lacked |= ours & ~theirs;
+        for (uint64_t added = theirs & ~ours; added != 0; added &= added - 1) {
+            uint32_t k = rank + (uint32_t)__builtin_ctzll(added);
+            put_bit(bits, k, true);
+            t->bits_n++;
+            t->voters_n += c->members.nodes[k] != SELF && is_reporter(c, c->members.nodes[k]);
+        }
+    }
+    return lacked != 0;
+}
+
 /* `from` may be NULL. A neighbour with an older round, or an unreadable set, is sent our tally. */
 void core_tally_read(struct hs_core *c, struct neighbour *from, const struct hs_item *item,
                      bool has_our_members)
 {
     uint16_t ix = core_index_find(c, item->id);
-    uint8_t room[HS_NODES_MAX / 8], gained = 0, lacked = 0;
+    uint8_t room[HS_NODES_MAX / 8];
 
     if (ix == NIL16 || ix == SELF || c->mesh.entries[ix].key == 0 ||
         c->mesh.entries[ix].status == HS_MESH_FAIL || item->age_ms >= lifetime_ms(c))
         return;
     struct tally *t = tally_of(c, ix);
     const uint8_t *set = read_set(c, item, has_our_members, room);
+    bool is_new = t == NULL || item->number > t->round;
 
-    if (t == NULL || item->number > t->round) {
+    if (is_new)
         t = open_round(c, ix, item->number);
-        gained = 1;
-    }
     if (item->number == t->round)
         t->opened_at = sooner(t->opened_at, c->now.mono.ms - item->age_ms);
     if (item->number < t->round || set == NULL) {
@@ -237,22 +254,15 @@ void core_tally_read(struct hs_core *c, struct neighbour *from, const struct hs_
         c->mesh.is_review_due = true;
         return;
     }
-    uint8_t *bits = bits_of(c, t);
+    uint32_t had_n = t->bits_n;
+    bool knows_more = merge(c, t, set);
 
-    for (uint32_t k = 0; k < bitmap_len(c); k++) {
-        uint8_t added = set[k] & (uint8_t)~bits[k];
-        lacked |= bits[k] & (uint8_t)~set[k];
-        gained |= added;
-        bits[k] |= added;
-        for (; added != 0; added &= (uint8_t)(added - 1)) {
-            uint16_t by = c->members.nodes[8 * k + (uint32_t)__builtin_ctz(added)];
-            t->bits_n++;
-            t->voters_n += by != SELF && is_reporter(c, by);
-        }
-    }
-    if (gained != 0)
+    if (is_new || t->bits_n > had_n) {
         spread(c, ix);
-    if (lacked == 0)
+        c->mesh.is_review_due = c->mesh.is_review_due || had_n == 0;
+        core_fail_if_majority(c, ix);
+    }
+    if (!knows_more)
         core_owe_no_more(c, from, ix, OWES_TALLY);
 }
 

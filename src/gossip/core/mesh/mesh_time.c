@@ -16,11 +16,12 @@ enum {
     ROUTINE_MS_MAX = 1500,
     URGENT_HALF_LIFE_MS = 100, /* of a pause, while nothing is sent */
     ROUTINE_HALF_LIFE_MS = 1000,
-    SECURING_MS_MAX = 3750, /* counts as a delay at any node timeout */
-    GUARD_STALLS_MAX = 4,   /* a probe on a new connection waits for the CPU four times */
-    DELAY_PART = 4,         /* of a node timeout: a longer delay is an outage */
-    CAUTION_VOTERS = 64,    /* whose probes a slow member can answer without falling behind */
-    CAUTION_TIMEOUTS_MAX = 3,
+    SECURING_MS_MAX = 3750,    /* counts as a delay at any node timeout */
+    GUARD_STALLS_MAX = 4,      /* a probe on a new connection waits for the CPU four times */
+    DELAY_PART = 4,            /* of a node timeout: a longer delay is an outage */
+    CAUTION_VOTERS = 64,       /* whose probes a slow member can answer without falling behind */
+    OVERLOAD_NODES_PER_MS = 2, /* of the longest batch */
+    OVERLOAD_BEATS = 24, /* an idle node runs on time while its busy neighbours still starve */
 };
 
 int64_t core_mesh_beat_ms(const struct hs_core *c)
@@ -34,8 +35,10 @@ void core_mesh_delayed(struct hs_core *c, int64_t ms, bool is_own_timer)
 
     ms = sooner(ms, c->conf.node_timeout_ms / DELAY_PART);
     m->delay_ms = later(m->delay_ms, ms);
-    if (is_own_timer)
-        m->late_ms = later(m->late_ms, ms);
+    if (!is_own_timer)
+        return;
+    m->late_ms = later(m->late_ms, ms);
+    m->overload_ms = later(m->overload_ms, ms - TICK_MS);
 }
 
 /* Once per beat. With TLS, a false suspicion costs a handshake per voter and causes more delay, so
@@ -45,6 +48,7 @@ void core_mesh_forget_delays(struct hs_core *c)
     struct mesh *m = &c->mesh;
 
     m->late_ms /= 2;
+    m->overload_ms = m->overload_ms * (OVERLOAD_BEATS - 1) / OVERLOAD_BEATS;
     if (!c->conf.tls_cluster || m->beats_n % (BEAT_MS_MAX / core_mesh_beat_ms(c)) == 0)
         m->delay_ms = m->delay_ms * 3 / 4;
 }
@@ -74,17 +78,26 @@ int64_t core_mesh_patience_ms(const struct hs_core *c)
     return core_mesh_beat_ms(c) + core_mesh_slack_ms(c);
 }
 
-/* What a slow cluster adds before a step that makes every voter probe one member. Hundreds of
- * probes would stall a member that is merely slow, and the stall would confirm the suspicion. */
-int64_t core_mesh_caution_ms(const struct hs_core *c)
+/* What a large cluster on overloaded hosts adds to every wait for a member that may only be slow.
+ * Hundreds of probes would stall that member, and the stall would confirm the suspicion. */
+int64_t core_mesh_caution_ms(const struct hs_core *c, int64_t timeouts_max)
 {
-    return sooner(core_mesh_slack_ms(c) * (c->voters_n / CAUTION_VOTERS),
-                  CAUTION_TIMEOUTS_MAX * (int64_t)c->conf.node_timeout_ms);
+    return sooner(4 * c->mesh.overload_ms * (c->voters_n / CAUTION_VOTERS),
+                  timeouts_max * c->conf.node_timeout_ms);
 }
 
+bool hs_core_is_overloaded(const struct hs_core *c)
+{
+    return core_mesh_caution_ms(c, 1) >= core_mesh_beat_ms(c);
+}
+
+/* Every frame wakes two threads of its receiver, so small batches would fill overloaded hosts. */
 int64_t core_mesh_batch_ms(const struct hs_core *c)
 {
-    return sooner(BATCH_MS_MIN + 2 * c->mesh.late_ms, sooner(BATCH_MS_MAX, core_mesh_beat_ms(c)));
+    int64_t ms = sooner(BATCH_MS_MIN + 2 * c->mesh.late_ms, BATCH_MS_MAX);
+
+    ms = later(ms, sooner(core_mesh_caution_ms(c, 1), c->members.n / OVERLOAD_NODES_PER_MS));
+    return sooner(ms, core_mesh_beat_ms(c));
 }
 
 /* Until when the stall guard protects a member that has been silent since `since`. Each stall

@@ -327,6 +327,30 @@ START_TEST(a_promoted_replica_with_its_old_nodes_conf_resumes_as_master)
 }
 END_TEST
 
+START_TEST(a_lost_election_does_not_delay_the_election_after_a_new_verdict)
+{
+    for (int i = 1 + MASTERS; i < N; i += MASTERS)
+        core(i)->election = (struct election){.phase = ELECTION_LOST, .at = core(i)->now.mono.ms};
+    world_kill(&w, 1);
+    world_run(&w, T);
+    ck_assert_int_eq(promoted_replicas_of(1), 1);
+}
+END_TEST
+
+START_TEST(a_node_does_not_poll_while_a_shard_has_no_master)
+{
+    int64_t longest_ms = 0;
+
+    for (int i = 1; i < N; i += MASTERS)
+        world_kill(&w, i);
+    world_run(&w, 4 * T);
+    ck_assert(!core(0)->state.ok);
+    for (int k = 0; k < 100; k++, world_run(&w, 10))
+        longest_ms = later(longest_ms, hs_core_next_tick(core(0)).ms - core(0)->now.mono.ms);
+    ck_assert_int_gt(longest_ms, TICK_MS);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/mesh");
@@ -350,6 +374,8 @@ int main(void)
     tcase_add_test(tc, every_node_knows_when_a_crashed_member_went_down);
     tcase_add_test(tc, messages_are_delivered_after_a_restart_with_the_clock_set_back);
     tcase_add_loop_test(tc, a_promoted_replica_with_its_old_nodes_conf_resumes_as_master, 0, 2);
+    tcase_add_test(tc, a_lost_election_does_not_delay_the_election_after_a_new_verdict);
+    tcase_add_test(tc, a_node_does_not_poll_while_a_shard_has_no_master);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }

@@ -26,8 +26,8 @@ static const struct {
     int64_t delay_ms, wait_ms;
 } probes[] = {
     {HS_MESH_SUSPECT, 0, BEAT},
-    {HS_MESH_SUSPECT, 500, BEAT + 2000 + 3 * 2000},
-    {HS_MESH_SUSPECT, T, BEAT + T + 3 * T},
+    {HS_MESH_SUSPECT, 500, BEAT + 2000 + 3 * 4 * 400},
+    {HS_MESH_SUSPECT, T, BEAT + T + 3 * (T - 400)},
     {HS_MESH_GONE, 500, 1000},
 };
 
@@ -44,7 +44,7 @@ START_TEST(a_slow_voter_waits_longer_before_it_probes_a_silent_member)
 }
 END_TEST
 
-START_TEST(only_a_new_link_delays_a_suspicion)
+START_TEST(an_overload_delays_suspicions_until_it_is_forgotten)
 {
     struct hs_core *c = s.core;
     int64_t now = c->now.mono.ms + 2 * (int64_t)T;
@@ -52,12 +52,40 @@ START_TEST(only_a_new_link_delays_a_suspicion)
     core_mesh_delayed(c, 500, true);
     c->mesh.entries[MEMBER].wants = WANT_RING;
     c->hot[MEMBER].ping_sent = now;
-    ck_assert_int_eq(core_mesh_suspect_at(c, MEMBER), now + BEAT + 2000);
-    c->cold[MEMBER].link_state = LINK_UP;
-    c->cold[MEMBER].link_up_at = now - T;
-    ck_assert_int_eq(core_mesh_suspect_at(c, MEMBER), now + BEAT + 2000);
-    c->cold[MEMBER].link_up_at = now;
-    ck_assert_int_eq(core_mesh_suspect_at(c, MEMBER), now + 6000);
+    ck_assert_int_eq(core_mesh_suspect_at(c, MEMBER), now + BEAT + 2000 + 4800);
+    for (int beat = 0; beat < 20; beat++)
+        core_mesh_forget_delays(c);
+    ck_assert_int_gt(core_mesh_suspect_at(c, MEMBER), now + BEAT + 1500);
+    for (int beat = 0; beat < 80; beat++)
+        core_mesh_forget_delays(c);
+    ck_assert_int_eq(core_mesh_suspect_at(c, MEMBER), now + BEAT);
+}
+END_TEST
+
+static const struct {
+    enum hs_mesh_status status;
+    uint32_t delay_ms, waiting_n, begun_n;
+} bursts[] = {
+    {HS_MESH_SUSPECT, 0, 8, 20},
+    {HS_MESH_SUSPECT, 500, 0, 8},
+    {HS_MESH_SUSPECT, 500, 8, 0},
+    {HS_MESH_GONE, 500, 8, 20},
+};
+
+START_TEST(an_overloaded_voter_waits_for_few_silent_members_at_a_time)
+{
+    struct review r = {.next_at = NEVER, .probes_max = 128, .waiting_n = bursts[_i].waiting_n};
+    uint32_t begun_n = 0;
+
+    core_mesh_delayed(s.core, bursts[_i].delay_ms, true);
+    for (uint16_t ix = 1; ix <= 20; ix++)
+        core_mesh_raise(s.core, ix, bursts[_i].status);
+    s.core->now.mono.ms += T;
+    for (uint16_t ix = 1; ix <= 20; ix++)
+        begun_n += core_mesh_judge(s.core, ix, &r);
+    ck_assert_uint_eq(begun_n, bursts[_i].begun_n);
+    ck_assert_uint_eq(s.core->counters[COUNT_pings_delayed], 20 - begun_n);
+    ck_assert(begun_n == 20 || r.next_at != NEVER);
 }
 END_TEST
 
@@ -69,7 +97,9 @@ int main(void)
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_loop_test(tc, a_slow_voter_waits_longer_before_it_probes_a_silent_member, 0,
                         sizeof(probes) / sizeof(probes[0]));
-    tcase_add_test(tc, only_a_new_link_delays_a_suspicion);
+    tcase_add_test(tc, an_overload_delays_suspicions_until_it_is_forgotten);
+    tcase_add_loop_test(tc, an_overloaded_voter_waits_for_few_silent_members_at_a_time, 0,
+                        sizeof(bursts) / sizeof(bursts[0]));
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
