@@ -38,6 +38,7 @@ class Actions:
         self.stage, self.note, self.before_exit = stage, note, before_exit
         self.ended: typing.Set[subprocess.Popen[bytes]] = set()  # on purpose
         self._starting = threading.Lock()
+        self._outages: typing.List[typing.Any] = []  # a host for each power loss that lasts
         self._tables = itertools.count()
         self._rulesets = {f.target: stage.hosts[f.target].run("nft", "list", "ruleset")
                           for f in stage.episode.faults if f.kind == "firewall-reload"}
@@ -74,9 +75,11 @@ class Actions:
             return
         time.sleep(fault.seconds)
         with self._starting:
-            for node in nodes:
-                if not node.alive():
-                    self._prepare(node, fault.variant)
+            if fault.kind == "power-loss":
+                self._outages.remove(self.stage.hosts[fault.target])
+            for node in (n for n in nodes if not n.alive()):
+                self._prepare(node, fault.variant)
+                if node.place not in self._outages:  # otherwise it starts with its host
                     node.start(wait=False)
                     self.note(node.name, "started")
 
@@ -245,6 +248,7 @@ class Actions:
         """The host falls silent before its sockets close, and boots without firewall rules."""
         host = self.stage.hosts[fault.target]
         nodes = [node for node in self.stage.nodes if node.place is host]
+        self._outages.append(host)
         self._drop(fault.target, "all", fault.seconds)
         self._end(nodes, signal.SIGKILL)
         host.run("nft", "flush", "ruleset")
