@@ -63,6 +63,7 @@ void core_mesh_secured(struct hs_core *c, uint16_t ix)
 
     core_mesh_delayed(c, ms, false);
     c->mesh.delay_ms = later(c->mesh.delay_ms, sooner(ms, SECURING_MS_MAX));
+    c->mesh.overload_ms = later(c->mesh.overload_ms, sooner(ms, SECURING_MS_MAX) - TICK_MS);
     c->mesh.is_review_due = true;
 }
 
