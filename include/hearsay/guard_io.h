@@ -49,8 +49,9 @@ void hs_guard_io_destroy(struct hs_guard_io *p);
 /* Until hs_guard_io_stop(). */
 void hs_guard_io_run(struct hs_guard_io *p);
 void hs_guard_io_stop(struct hs_guard_io *p);
-/* Before a stop, while the client port is still served. Blocks for up to HS_GUARD_LEAVE_MS. */
-void hs_guard_io_leave(struct hs_guard_io *p);
+/* Announces a stop. Returns for how many ms, below a second, the other threads must keep running.
+ */
+long hs_guard_io_leave(struct hs_guard_io *p);
 /* The monitored topology has changed: the guard thread reads the snapshot at once. */
 void hs_guard_io_changed(struct hs_guard_io *p);
 

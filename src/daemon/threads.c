@@ -242,7 +242,7 @@ void daemon_stop_threads(struct daemon *d)
     if (d->agent != NULL) /* ending the leases needs the other threads */
         hs_agent_stop(d->agent);
     if (d->guard_io_started)
-        hs_guard_io_leave(d->guard_io);
+        nanosleep(&(struct timespec){.tv_nsec = hs_guard_io_leave(d->guard_io) * 1000000}, NULL);
     if (d->metrics_started) {
         hs_http_stop(d->metrics);
         pthread_join(d->metrics_thread, NULL);

@@ -3,7 +3,6 @@
 #include "guard_io_int.h"
 
 #include <sys/epoll.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { READY_MAX = 128 };
@@ -162,14 +161,13 @@ void hs_guard_io_stop(struct hs_guard_io *p)
 
 /* ---- from other threads ---- */
 
-void hs_guard_io_leave(struct hs_guard_io *p)
+long hs_guard_io_leave(struct hs_guard_io *p)
 {
     hs_lock_take(p->lock);
     bool needs_time = hs_guard_leave(p->guard);
     hs_lock_release(p->lock);
     hs_wake_force(&p->wake);
-    if (needs_time)
-        nanosleep(&(struct timespec){.tv_nsec = HS_GUARD_LEAVE_MS * 1000000L}, NULL);
+    return needs_time ? HS_GUARD_LEAVE_MS : 0;
 }
 
 void hs_guard_io_changed(struct hs_guard_io *p)

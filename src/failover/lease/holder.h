@@ -1,4 +1,4 @@
-/* holder.h - the state of a holder, and what its three files offer each other. */
+/* holder.h - the state of a holder, and what its files offer each other. */
 #ifndef HEARSAY_LEASE_HOLDER_H
 #define HEARSAY_LEASE_HOLDER_H
 

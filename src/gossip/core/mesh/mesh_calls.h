@@ -177,8 +177,8 @@ uint32_t core_tally_peek(const struct hs_core *c, uint16_t ix);
 uint32_t core_tally_size(const struct hs_core *c, uint16_t ix);
 void core_tally_review(struct hs_core *c, uint16_t ix, enum report report, struct review *r);
 uint32_t core_tally_put(struct hs_core *c, uint16_t ix, bool lists_ids, uint8_t *dst);
-void core_tally_read(struct hs_core *c, struct neighbour *from, const struct hs_item *item,
-                     bool has_our_members);
+uint16_t core_tally_read(struct hs_core *c, struct neighbour *from, const struct hs_item *item,
+                         bool has_our_members);
 void core_tally_compare_members(struct hs_core *c, struct neighbour *n, uint64_t members);
 
 /* mesh_votes.c */

@@ -230,16 +230,17 @@ static bool merge(struct hs_core *c, struct tally *t, const uint8_t *set)
     return lacked != 0;
 }
 
-/* `from` may be NULL. A neighbour with an older round, or an unreadable set, is sent our tally. */
-void core_tally_read(struct hs_core *c, struct neighbour *from, const struct hs_item *item,
-                     bool has_our_members)
+/* `from` may be NULL. A neighbour with an older round, or an unreadable set, is sent our tally.
+ * Returns the member if it has gained a report, and otherwise NIL16. */
+uint16_t core_tally_read(struct hs_core *c, struct neighbour *from, const struct hs_item *item,
+                         bool has_our_members)
 {
     uint16_t ix = core_index_find(c, item->id);
     uint8_t room[HS_NODES_MAX / 8];
 
     if (ix == NIL16 || ix == SELF || c->mesh.entries[ix].key == 0 ||
         c->mesh.entries[ix].status == HS_MESH_FAIL || item->age_ms >= lifetime_ms(c))
-        return;
+        return NIL16;
     struct tally *t = tally_of(c, ix);
     const uint8_t *set = read_set(c, item, has_our_members, room);
     bool is_new = t == NULL || item->number > t->round;
@@ -252,7 +253,7 @@ void core_tally_read(struct hs_core *c, struct neighbour *from, const struct hs_
         core_owe(c, from, ix, OWES_TALLY);
         core_hurry(c, from);
         c->mesh.is_review_due = true;
-        return;
+        return NIL16;
     }
     uint32_t had_n = t->bits_n;
     bool knows_more = merge(c, t, set);
@@ -260,10 +261,10 @@ void core_tally_read(struct hs_core *c, struct neighbour *from, const struct hs_
     if (is_new || t->bits_n > had_n) {
         spread(c, ix);
         c->mesh.is_review_due = c->mesh.is_review_due || had_n == 0;
-        core_fail_if_majority(c, ix);
     }
     if (!knows_more)
         core_owe_no_more(c, from, ix, OWES_TALLY);
+    return t->bits_n > had_n ? ix : NIL16;
 }
 
 /* Called after each frame of a neighbour, with the hash of its members. While a join spreads, the

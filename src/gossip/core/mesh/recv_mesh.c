@@ -184,6 +184,14 @@ static void read_status(struct hs_core *c, struct source from, const struct hs_i
         core_owe_no_more(c, from.neighbour, ix, OWES_STATUS);
 }
 
+static void read_tally(struct hs_core *c, struct source from, const struct hs_item *item)
+{
+    uint16_t ix = core_tally_read(c, from.neighbour, item, from.members == core_mesh_members(c));
+
+    if (ix != NIL16)
+        core_fail_if_majority(c, ix);
+}
+
 static void read_vote(struct hs_core *c, const struct hs_item *item)
 {
     uint16_t candidate = core_index_find(c, item->id), voter = core_index_find(c, item->other);
@@ -220,7 +228,7 @@ static void read_item(struct hs_core *c, struct source from, struct hs_item *ite
     else if (item->type == HS_ITEM_FORGET)
         core_forget_heard(c, from.ix, item->id, item->number);
     else if (item->type == HS_ITEM_TALLY && item->number < VERSION_MAX)
-        core_tally_read(c, from.neighbour, item, from.members == core_mesh_members(c));
+        read_tally(c, from, item);
     else if (item->type == HS_ITEM_VOTE)
         read_vote(c, item);
     else if (item->type == HS_ITEM_SUMMARY)
