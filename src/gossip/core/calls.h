@@ -128,7 +128,6 @@ void core_slot_set(struct hs_core *c, uint32_t slot, uint16_t ix);
 void core_slots_clear(struct hs_core *c, uint16_t ix);
 void core_slots_move(struct hs_core *c, uint16_t from, uint16_t to);
 uint64_t core_slots_owned(const struct hs_core *c, uint16_t ix, uint32_t s);
-uint64_t core_slots_word(const uint8_t *bitmap, uint32_t s);
 void core_slots_bitmap(const struct hs_core *c, uint16_t ix, bool claimed_only, uint8_t *bitmap);
 void core_set_migrating(struct hs_core *c, uint32_t slot, uint16_t ix);
 void core_set_importing(struct hs_core *c, uint32_t slot, uint16_t ix);

@@ -266,6 +266,16 @@ static inline uint32_t core_msg_end(struct hs_core *c, uint32_t len)
     return off;
 }
 
+/* The 64 bits of a bitmap from bit `s` on. Written out, this is one load. */
+static inline uint64_t core_slots_word(const uint8_t *bitmap, uint32_t s)
+{
+    const uint8_t *p = bitmap + s / 8;
+
+    return (uint64_t)p[0] | (uint64_t)p[1] << 8 | (uint64_t)p[2] << 16 | (uint64_t)p[3] << 24 |
+           (uint64_t)p[4] << 32 | (uint64_t)p[5] << 40 | (uint64_t)p[6] << 48 |
+           (uint64_t)p[7] << 56;
+}
+
 /* Another master, another election: the last one's times do not bind it. */
 static inline void core_election_reset(struct hs_core *c)
 {

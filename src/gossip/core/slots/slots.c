@@ -98,16 +98,6 @@ uint64_t core_slots_owned(const struct hs_core *c, uint16_t ix, uint32_t s)
     return word;
 }
 
-/* The same 64 slots of a bitmap. Written out, this is one load. */
-uint64_t core_slots_word(const uint8_t *bitmap, uint32_t s)
-{
-    const uint8_t *p = bitmap + s / 8;
-
-    return (uint64_t)p[0] | (uint64_t)p[1] << 8 | (uint64_t)p[2] << 16 | (uint64_t)p[3] << 24 |
-           (uint64_t)p[4] << 32 | (uint64_t)p[5] << 40 | (uint64_t)p[6] << 48 |
-           (uint64_t)p[7] << 56;
-}
-
 /* What a node owns here; claimed_only leaves out what it has stopped claiming. */
 void core_slots_bitmap(const struct hs_core *c, uint16_t ix, bool claimed_only, uint8_t *bitmap)
 {
