@@ -95,12 +95,8 @@ def late_writes(writes: typing.Sequence[Write], orders: typing.Sequence[Entry],
     late if a later term had already started on another server."""
     terms: typing.Dict[str, float] = {}
     late, reply_s = [], REPLY_S + 2 * record.lag_s
-    takeovers = [w for w in writes if w.took_over]
     for write in writes:
-        # A server's two writers may read their replies in either order.
-        may_follow = any(t.server == write.server and t.sent <= write.acked < t.acked
-                         < write.acked + reply_s for t in takeovers)
-        if write.took_over or may_follow or write.server not in terms:
+        if write.took_over or write.server not in terms:
             terms[write.server] = write.acked
         # Only a local reply is known not to have waited in the network.
         taken_after = max(write.sent, write.acked - reply_s) if write.is_local else write.sent

@@ -88,9 +88,6 @@ class Measuring(unittest.TestCase):
         terms = writes("s0", -1, 2) + writes("s3", 2.5, 5) + writes("s0", 5.5, 10)
         orders = [Entry(2.4, "s3", "log", ORDER), Entry(5.4, "s0", "log", ORDER)]
         self.assertEqual(measured(terms, orders).late, 0)
-        for acked, late in ((5.4995, 0), (5.498, 1)):  # after and before the takeover was sent
-            other = Write(acked, acked - 0.001, "s0", "other")
-            self.assertEqual(measured([*terms, other], orders).late, late)
 
 
 class Judging(unittest.TestCase):
