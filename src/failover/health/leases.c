@@ -24,7 +24,7 @@ static void add_unleased(struct assessment *a, uint32_t ix, const struct hs_guar
                is_held ? " (" : "", is_held ? hs_guard_hold_text(c->hold) : "", is_held ? ")" : "");
 }
 
-/* The guard that knows most guards sets the quorum, which the other guards cannot explain. */
+/* A lost guard raises the quorum of all guards for as long as any guard remembers it. */
 static void judge_agreement(struct assessment *a)
 {
     const struct hs_health_guard *g = a->guard;

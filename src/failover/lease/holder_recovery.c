@@ -27,7 +27,7 @@ static void ask_for_release(struct hs_lease_holder *h)
     lease_enter(h, HS_LEASE_DISARMING, HS_LEASE_CAUSE_RESTARTED);
 }
 
-/* A new process takes writes until its own node timeout has passed, so the fence starts anew. */
+/* A restarted server accepts writes for one node timeout, so the fence's timeout is reset. */
 static void on_restart(struct hs_lease_holder *h)
 {
     if (h->lease.terms.reopen_ms == 0)
