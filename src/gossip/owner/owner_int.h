@@ -193,6 +193,7 @@ struct hs_owner {
     int64_t save_ns, save_cost_ns;
     int64_t save_deferred_ns; /* until when the pending save may wait; 0: it is not deferred */
     int64_t save_latest_ns;   /* the limit of that time */
+    uint64_t save_failures;   /* of the store, when it was last given the whole topology */
     uint32_t saved_nodes_n;   /* in the last topology that the store was given */
 
     struct owner_bucket notes[HS_NOTES];

@@ -73,9 +73,12 @@ int64_t owner_save_due_ns(const struct hs_owner *o)
 {
     if (!o->save_pending)
         return INT64_MAX;
-    if (o->save_deferred_ns != 0 && hs_core_is_overloaded(o->core))
-        return o->save_deferred_ns + OVERLOAD_MS * OWNER_NS_PER_MS;
     int64_t due_ns = o->save_sync ? o->save_ns : o->save_ns + OWNER_PACE * o->save_cost_ns;
+    /* Epochs cannot be written into a file that was edited, so a vote needs a whole new file. */
+    if (o->save_deferred_ns == 0 || hs_store_failures(o->store) != o->save_failures)
+        return due_ns;
+    if (hs_core_is_overloaded(o->core))
+        return o->save_deferred_ns + OVERLOAD_MS * OWNER_NS_PER_MS;
     return due_ns > o->save_deferred_ns ? due_ns : o->save_deferred_ns;
 }
 
@@ -89,6 +92,7 @@ static bool submit(struct hs_owner *o, bool sync)
     }
     o->saved_nodes_n = t->nodes_n;
     o->save_deferred_ns = 0;
+    o->save_failures = hs_store_failures(o->store);
     hs_store_submit(o->store, t, o->save_seq, sync);
     o->save_given_seq = o->save_seq;
     o->save_pending = false;

@@ -87,6 +87,37 @@ START_TEST(a_vote_behind_an_unsaved_own_change_saves_everything)
 }
 END_TEST
 
+START_TEST(overload_postpones_news_but_no_vote_and_no_own_change)
+{
+    grow(LARGE);
+    save_now(2, false, true);
+    int64_t due_ns = owner_save_due_ns(owner);
+    atomic_store(&is_overloaded, true);
+    ck_assert_int_eq(owner_save_due_ns(owner) - due_ns, 600000 * OWNER_NS_PER_MS);
+    save_now(3, true, true);
+    ck_assert_uint_eq(atomic_load(&epochs_seq), 3);
+    save_now(4, false, false);
+    ck_assert_uint_eq(atomic_load(&submitted_seq), 4);
+    atomic_store(&is_overloaded, false);
+}
+END_TEST
+
+/* The store cannot put epochs into a file that another program has edited. */
+START_TEST(a_failed_save_of_a_vote_ends_the_deferral)
+{
+    grow(LARGE);
+    atomic_store(&is_overloaded, _i == 1);
+    save_now(2, true, true);
+    ck_assert_uint_eq(atomic_load(&submitted_seq), 1);
+    atomic_fetch_add(&failures, 1);
+    owner_save_if_due(owner);
+    ck_assert_uint_eq(atomic_load(&submitted_seq), 2);
+    save_now(3, false, true);
+    ck_assert_uint_eq(atomic_load(&submitted_seq), 2);
+    atomic_store(&is_overloaded, false);
+}
+END_TEST
+
 /* The last view is half a second old, and the state has changed since. */
 static void change_later(void)
 {
@@ -135,6 +166,8 @@ int main(void)
     tcase_add_test(t, a_small_cluster_saves_a_vote_with_the_whole_topology);
     tcase_add_test(t, a_vote_saves_only_the_epochs_and_an_own_change_everything);
     tcase_add_test(t, a_vote_behind_an_unsaved_own_change_saves_everything);
+    tcase_add_test(t, overload_postpones_news_but_no_vote_and_no_own_change);
+    tcase_add_loop_test(t, a_failed_save_of_a_vote_ends_the_deferral, 0, 2);
     tcase_add_test(t, without_readers_a_change_is_published_on_request);
     tcase_add_loop_test(t, a_followed_view_is_kept_current, 0, 4);
     suite_add_tcase(s, t);

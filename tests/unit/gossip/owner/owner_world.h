@@ -117,6 +117,14 @@ uint64_t hs_core_version(const struct hs_core *c)
     return atomic_load(&version);
 }
 
+static atomic_bool is_overloaded;
+
+bool hs_core_is_overloaded(const struct hs_core *c)
+{
+    (void)c;
+    return atomic_load(&is_overloaded);
+}
+
 void hs_core_epochs(const struct hs_core *c, uint64_t *current, uint64_t *last_vote)
 {
     (void)c;
