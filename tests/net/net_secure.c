@@ -147,6 +147,29 @@ START_TEST(a_handshake_that_was_silent_for_a_second_gives_way_to_a_newcomer)
 }
 END_TEST
 
+/* 0: a burst only queues. 1: the reactor is too slow for the burst. */
+START_TEST(handshakes_that_cannot_start_in_time_are_shed)
+{
+    enum { BURST = 10, STARTS = 2, QUEUE_MS = 5000 };
+    int fds[BURST];
+
+    net_ops.turn = fix_hold_up;
+    start();
+    crowd(fds, BURST);
+    FIX_UNTIL(fix_count("buses_now") == BURST);
+    fix_play_ms(_i == 0 ? 10 : QUEUE_MS + 10);
+    fix_hold();
+    for (int i = 0; i < BURST; i++)
+        peer_write(fds[i], "no TLS record", 13);
+    fix_let_go();
+    FIX_UNTIL(fix_count("tls_failed") + fix_count("tls_refused") == BURST);
+    ck_assert_uint_eq(fix_count("tls_refused"), _i == 0 ? 0 : BURST - STARTS);
+    for (int i = 0; i < BURST; i++)
+        close(fds[i]);
+    fix_stop();
+}
+END_TEST
+
 START_TEST(the_owner_learns_that_a_peer_accepted_and_did_not_finish_the_handshake)
 {
     start();
@@ -224,6 +247,7 @@ int main(void)
     tcase_add_test(tc, for_want_of_places_strangers_give_way_and_what_we_dial_does_not);
     tcase_add_test(tc, among_too_many_handshakes_the_same);
     tcase_add_test(tc, a_handshake_that_was_silent_for_a_second_gives_way_to_a_newcomer);
+    tcase_add_loop_test(tc, handshakes_that_cannot_start_in_time_are_shed, 0, 2);
     tcase_add_test(tc, the_owner_learns_that_a_peer_accepted_and_did_not_finish_the_handshake);
     tcase_add_test(tc, links_are_probed_with_tls_as_without);
     tcase_add_test(tc, slow_readers_are_looked_for_past_a_client_in_its_handshake);

@@ -57,6 +57,8 @@ enum {
     SLOW_FRAME_STALLS = 4,       /* stall timeouts an unfinished frame may take */
     SHAKES_MAX = 256,            /* TLS handshakes under way, some 50 KiB each */
     SHAKES_PER_TURN = 8,         /* steps of them, the others wait for the next turn */
+    SHAKE_STARTS_PER_TURN = 2,   /* first steps of inbound ones; a join causes three more steps */
+    SHAKE_QUEUE_MS = 5 * 1000,   /* before that step; the peer's own time limit is running */
     SHAKE_BYTES_MAX = 64 * 1024, /* received by one: a long chain of certificates fits */
     SHAKE_MS_MAX = 10 * 1000,    /* a shorter limit wastes the work of an overloaded host */
     SHAKE_OLD_MS = 1000,         /* from here on one makes room for another */
@@ -252,10 +254,10 @@ struct hs_reactor {
     struct list bulk[2];                         /* LINK_BULK: bus, client */
     int64_t delivered_ns;                        /* of the current phase: see bulk.c */
     struct list sends, silent, flush, readable;
-    uint32_t conns_n, clients_n, inbound_n; /* inbound_n: links that peers dialed */
-    uint8_t plain[HS_TLS_RECORD_MAX];       /* one record, of whom we are working for */
-    uint32_t shakes_left;                   /* steps of handshakes in this turn */
-    int64_t clients_ns;                     /* what clients had of CLIENTS_NS */
+    uint32_t conns_n, clients_n, inbound_n;  /* inbound_n: links that peers dialed */
+    uint8_t plain[HS_TLS_RECORD_MAX];        /* one record, of whom we are working for */
+    uint32_t shakes_left, shake_starts_left; /* steps of handshakes in this turn */
+    int64_t clients_ns;                      /* what clients had of CLIENTS_NS */
     struct log_limit secure_limit, links_limit, clients_limit, dropped_limit;
     struct dropper droppers[DROPPERS_MAX];
     uint32_t droppers_next;

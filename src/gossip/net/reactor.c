@@ -255,6 +255,7 @@ static bool turn(struct hs_reactor *r)
 {
     look_at_clock(r);
     r->shakes_left = SHAKES_PER_TURN;
+    r->shake_starts_left = SHAKE_STARTS_PER_TURN;
     r->io->take(r);
     take_frames(r);
     push_pending(r);

@@ -9,8 +9,11 @@
  * Until its handshake is over a connection is nobody's: the owner and the
  * client port have not heard of it. Bounds on that time: SHAKES_MAX connections, SHAKE_BYTES_MAX
  * bytes, SHAKE_MS_MAX, and SHAKES_PER_TURN steps, since each may cost a millisecond of arithmetic.
- * At SHAKES_MAX, the oldest inbound handshake makes room for an outbound one, or if its peer has
- * owed a reply for SHAKE_OLD_MS. Otherwise the new connection is closed.
+ * At SHAKES_MAX, an inbound handshake makes room for an outbound one, or if its peer has owed a
+ * reply for SHAKE_OLD_MS. Otherwise the new connection is closed.
+ *
+ * Under overload, inbound handshakes queue before their first step, and are shed there. The CPU
+ * time then goes to handshakes that can finish.
  */
 #include "net_int.h"
 
@@ -34,16 +37,32 @@ static bool keeps_us_waiting(const struct hs_reactor *r, const struct conn *c)
     return c->held_n == 0 && r->now_ms - c->secure->answered_ms >= SHAKE_OLD_MS;
 }
 
+static bool is_queued(const struct conn *c)
+{
+    return !c->outbound && c->secure->shake_bytes == 0;
+}
+
+/* The inbound handshake whose eviction wastes the least work; NULL if there is none. */
+static struct conn *cheapest_guest(struct hs_reactor *r)
+{
+    for (struct conn *c = list_first(r, &r->shaking); c != NULL; c = list_next(r, &r->shaking, c))
+        if (is_queued(c))
+            return c;
+    return secure_oldest_guest(r);
+}
+
 static bool make_room(struct hs_reactor *r, const struct conn *newcomer)
 {
-    struct conn *oldest = secure_oldest_guest(r);
-
     if (r->shaking.n < SHAKES_MAX)
         return true;
-    if (oldest == NULL || (!newcomer->outbound && !keeps_us_waiting(r, oldest)))
+    struct conn *evicted = secure_oldest_guest(r);
+
+    if (evicted != NULL && !keeps_us_waiting(r, evicted))
+        evicted = newcomer->outbound ? cheapest_guest(r) : NULL;
+    if (evicted == NULL)
         return false;
     count_add(r->counts, COUNT_tls_evicted, 1);
-    conn_close(r, oldest, ETIMEDOUT);
+    conn_close(r, evicted, ETIMEDOUT);
     return true;
 }
 
@@ -149,6 +168,25 @@ static void rest(struct hs_reactor *r, struct conn *c)
         conn_set_run(r, c, RUN_REARM);
 }
 
+/* Takes a step from this turn's budget. Otherwise the handshake waits for the next turn, or is
+ * shed. */
+static bool may_step(struct hs_reactor *r, struct conn *c)
+{
+    uint32_t *left = is_queued(c) ? &r->shake_starts_left : &r->shakes_left;
+
+    if (*left > 0) {
+        (*left)--;
+        return true;
+    }
+    if (is_queued(c) && r->now_ms - c->clock_ms >= SHAKE_QUEUE_MS) {
+        count_add(r->counts, COUNT_tls_refused, 1);
+        conn_close(r, c, ENOBUFS);
+    } else {
+        conn_set_run(r, c, RUN_READY);
+    }
+    return false;
+}
+
 void secure_work(struct hs_reactor *r, struct conn *c)
 {
     struct secure *s = c->secure;
@@ -157,11 +195,8 @@ void secure_work(struct hs_reactor *r, struct conn *c)
     do {
         size_t n, used;
         const uint8_t *p = recv_held(r, c, &n);
-        if (r->shakes_left == 0) {
-            conn_set_run(r, c, RUN_READY);
+        if (!may_step(r, c))
             return;
-        }
-        r->shakes_left--;
         size_t left = SHAKE_BYTES_MAX + 1 - s->shake_bytes; /* however much came at once */
         n = n < left ? n : left;
         result = hs_tls_handshake(s->tls, p, n, &used);
