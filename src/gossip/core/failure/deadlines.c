@@ -61,6 +61,8 @@ int64_t core_handshake_timeout_ms(const struct hs_core *c)
     return timeout_ms(c) < HANDSHAKE_MS_MIN ? HANDSHAKE_MS_MIN : timeout_ms(c);
 }
 
+enum { BUSY_PEER_MS = 60000 }; /* several attempts, because not each of them shows the overload */
+
 /* With TLS, nothing is sent before the TLS handshake ends, and a seed needs much CPU time for
  * hundreds of them. The timeout therefore starts again while the peer is only busy. Our end of a
  * TLS handshake finishes first, so the peer may need as long again before it reads our frame. */
@@ -68,7 +70,8 @@ static int64_t secure_handshake_ends_at(const struct hs_core *c, uint16_t ix)
 {
     const struct cold *n = &c->cold[ix];
     int64_t busy_at = later(n->link_up_at, n->data_received[true]);
-    int64_t at = busy_at == 0 ? 0 : busy_at + later(timeout_ms(c), TLS_HANDSHAKE_MS);
+    int64_t wait_ms = n->data_received[true] != 0 ? BUSY_PEER_MS : TLS_HANDSHAKE_MS;
+    int64_t at = busy_at == 0 ? 0 : busy_at + later(timeout_ms(c), wait_ms);
 
     return sooner(n->link_state == LINK_SECURING ? NEVER : at,
                   n->created_at + SECURE_HANDSHAKE_MS_MAX);

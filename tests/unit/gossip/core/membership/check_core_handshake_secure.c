@@ -89,6 +89,21 @@ START_TEST(a_meet_with_a_busy_peer_is_repeated_for_five_minutes)
 }
 END_TEST
 
+START_TEST(a_meet_with_a_busy_peer_outlasts_other_failures_for_a_minute)
+{
+    meet();
+    fails(accepted_by(PEER), true);
+    struct hs_dial d = accepted_by(PEER);
+    pass(TLS_MS);
+    struct hs_link l = solo_connected(&s, d);
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
+    pass(45000);
+    ck_assert(is_meeting());
+    pass(TLS_MS);
+    ck_assert(!is_meeting());
+}
+END_TEST
+
 /* 0: the host is silent. 1: we refuse the peer's certificate. 2: the peer refuses ours. */
 START_TEST(a_meet_that_fails_for_another_reason_ends_after_the_node_timeout)
 {
@@ -209,6 +224,7 @@ int main(void)
     tcase_add_checked_fixture(tc, NULL, teardown);
     tcase_add_test(tc, a_meet_waits_for_a_slow_handshake_and_for_the_reply);
     tcase_add_test(tc, a_meet_with_a_busy_peer_is_repeated_for_five_minutes);
+    tcase_add_test(tc, a_meet_with_a_busy_peer_outlasts_other_failures_for_a_minute);
     tcase_add_loop_test(tc, a_meet_that_fails_for_another_reason_ends_after_the_node_timeout, 0, 3);
     tcase_add_test(tc, a_meet_is_repeated_if_the_peer_evicts_the_connection_before_reading_it);
     tcase_add_test(tc, the_first_reply_of_a_direct_member_may_take_as_long_as_a_handshake);
