@@ -30,7 +30,7 @@ stock_servers() {
         case $wanted in
         all | "$version" | "${version#*-}") found+=("$server") ;;
         esac
-    done < <(command -v redis-server && find -L peers -maxdepth 2 -type f -executable \
+    done < <(command -v redis-server && find -L "$ROOT/peers" -maxdepth 2 -type f -executable \
         \( -name redis-server -o -name valkey-server \) 2>/dev/null | LC_ALL=C sort)
     [ ${#found[@]} -gt 0 ] ||
         die "there is no server of version '$wanted'; 'tools/dev peers' fetches other versions"
