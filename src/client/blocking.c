@@ -62,6 +62,11 @@ static int flush(struct hs_remote *r)
     while (err == 0 && (hs_transport_events(&r->conn) & POLLOUT) != 0)
         if ((err = await(r, POLLOUT)) == 0)
             err = hs_transport_flush(&r->conn);
+    /* With TLS 1.3, a server refuses a certificate after our handshake has ended. Its alert is then
+     * still unread when a send fails. */
+    if ((err == -EPIPE || err == -ECONNRESET) && r->conn.tls != NULL &&
+        hs_transport_read(&r->conn, &(char){0}, 1) == -EPROTO)
+        return -EPROTO;
     return err;
 }
 

@@ -91,6 +91,15 @@ class Mixed(Tls):
                 self.assertIn(str(tls_port(x)), slots.split())
                 self.assertNotIn(str(x.port), slots.split())
 
+    @hearsay_only("the words are ours")
+    def test_hearsayctl_always_reports_why_the_server_refuses(self):
+        """The server's alert and its reset race with the first command."""
+        ctl = os.path.join(os.path.dirname(process.Hearsay.binary), "hearsayctl")
+        for _ in range(20):
+            done = subprocess.run([ctl, "-p", str(tls_port(self.r)), "status", "--tls", "--cacert",
+                                   self.ca.crt], capture_output=True, text=True, check=False)
+            self.assertIn("certificate required", done.stderr)
+
     def test_redirects_lead_to_the_port_of_the_own_transport(self):
         owner = self.c.nodes[-1]  # of slot 16383
         key = next(f"k{i}" for i in range(100000)

@@ -157,8 +157,8 @@ static bool ask_bus(const struct join_asker *a, struct seed *s, const char *note
                  "nodes, and that the seed's 'bus-allow' includes this host",
                  (unsigned)s->cport);
     else if (err != 0)
-        snprintf(s->why, sizeof(s->why), "bus port %u does not answer a PING: %s",
-                 (unsigned)s->cport, strerror(-err));
+        snprintf(s->why, sizeof(s->why), "bus port %u does not answer a PING: %.200s",
+                 (unsigned)s->cport, r.error[0] != '\0' ? r.error : strerror(-err));
     else
         snprintf(s->why, sizeof(s->why), "%s", note);
     return err == 0;

@@ -49,7 +49,8 @@ static bool check(const struct hs_monitor *m, struct source *s, int err)
     else if (err == -EPROTO && s->conn.tls != NULL)
         source_fail(s, true, "TLS failed: %s", hs_tls_why(s->conn.tls));
     else if (is_new && s->conn.state == HS_TRANSPORT_HANDSHAKING)
-        source_fail(s, false, "no TLS handshake (%s); the port may not use TLS", strerror(-err));
+        source_fail(s, false, "no TLS handshake (%s); the server is stalled, or does not use TLS",
+                    strerror(-err));
     else if (is_new && m->wiring.tls == NULL && (err == -ECONNRESET || err == -EBADMSG))
         source_fail(s, false,
                     "no valid reply. If this port uses TLS, set tls-cert-file, "
