@@ -37,6 +37,7 @@ static void setup(void)
 {
     struct hs_topo *boot = solo_topo(NODES);
 
+    memset(suspects, 0, sizeof(suspects)); /* the mutation tests run all cases in one process */
     solo_init(&s);
     s.opts.nodes_max = IDS;
     s.opts.links_max = 2 * NODES;
