@@ -11,8 +11,10 @@ import process
 import resp
 from harness import CALM_MS, Case, Cluster
 
-# MIGRATE finds no key here and says so; the others are the server's own tests.
-APART = {"migrate", "pfdebug"}
+# MIGRATE finds no key here and says so; PFDEBUG is the server's own test. STRALGO exists only in
+# Redis 6, and docs/reference/compatibility.md lists it as unknown.
+APART = {"migrate", "pfdebug", "stralgo"}
+CONTAINERS = {"memory", "object", "xgroup", "xinfo"}  # Redis 6 does not list their subcommands
 FLAGS = {"write": "WRITE", "readonly": "READ", "denyoom": "OOM", "fast": "FAST",
          "blocking": "BLOCK", "noscript": "NOSCRIPT", "movablekeys": "MOVABLE"}
 
@@ -24,7 +26,7 @@ def commands_on_keys(client: resp.Client) -> dict[str, Command]:
     found = {}
     for top in client.call("COMMAND"):
         for c in [top, *(top[9] if len(top) > 9 else [])]:
-            if (c[3] > 0 or "movablekeys" in c[2]) and c[0].lower() not in APART:
+            if (c[3] > 0 or "movablekeys" in c[2]) and c[0].lower() not in APART | CONTAINERS:
                 found[c[0].lower()] = c
     return found
 
@@ -86,8 +88,9 @@ class Keys(Case):
     def test_each_command_on_keys_leads_to_their_node(self) -> None:
         with resp.Client(self.h.port) as h, resp.Client(self.r.port) as r:
             slot = r.call("CLUSTER", "KEYSLOT", "k")
+            ours = commands_on_keys(h)
             for name, c in commands_on_keys(r).items():
-                args = arguments(name, c)
+                args = arguments(name, c if len(c) > 8 else ours[name])  # Redis 6 has no key specs
                 self.assertEqual(h.text(*args), f"-MOVED {slot} 127.0.0.1:{self.r.port}", args)
 
 
