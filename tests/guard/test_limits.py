@@ -1,6 +1,10 @@
 #!/usr/bin/env python3
 """Claims: who cannot be replaced at once is not made worse by the attempt: the servers do what
 they would have done, and no later."""
+import contextlib
+import os
+import re
+import signal
 import time
 
 import guarded
@@ -44,9 +48,12 @@ class Limits(Claims):
         replica.start()
         cluster.wait(lambda: replica.fields()["master_sync_in_progress"] == "1", 30, "it copies")
         cluster.settle(0.5)
+        child = int(re.findall(r"started by pid (\d+)", master.log_text())[-1])
         master.die()
         time.sleep(2)
         self.assertEqual(cluster.told(), 0, "an empty replica was told to take over")
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(child, signal.SIGKILL)  # with Redis 6.2 it keeps the clients' sockets open
         master.start()
         self.served_again(cluster, writers, 0, time.monotonic())
         writers.stop()
