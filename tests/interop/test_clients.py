@@ -112,7 +112,7 @@ class Commands(Port):
         for words in (("PING",), ("PING", "hello"), ("ECHO", "x"), ("SELECT", "0"),
                       ("READONLY",), ("READWRITE",), ("DBSIZE",), ("KEYS", "*"),
                       ("SCAN", "0"), ("WAIT", "0", "0"), ("FLUSHALL",), ("FUNCTION", "LIST"),
-                      ("GET",), ("PING", "a", "b"), ("NOSUCH", "a", "b"), ("NOSUCH",),
+                      ("GET",), ("PING", "a", "b"), ("NOSUCH", "a", "b"),
                       ("CLUSTER",), ("CONFIG", "NOSUCH"), ("CLIENT", "NOSUCH"),
                       ("SELECT", "abc"), ("AUTH", "x"), ("AUTH", "x", "y"),
                       ("CLIENT", "SETNAME", "a b"), ("CLIENT", "KILL", "ID", "999999"),
@@ -124,6 +124,8 @@ class Commands(Port):
                       ("COMMAND", "GETKEYS", "SET", "a", "b"), ("COMMAND", "GETKEYS", "PING", "x"),
                       ("CLUSTER", "COUNTKEYSINSLOT", "0")):
             self.same(*words)
+        self.assertEqual(self.h.text("NOSUCH"),  # Redis 8.8 ends after the name
+                         "-ERR unknown command 'NOSUCH', with args beginning with: ")
 
     def test_time_and_role(self):
         seconds, micros = self.client.call("TIME")

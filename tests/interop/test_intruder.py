@@ -240,7 +240,7 @@ class ClientPort(Intruder):
                          (b"AUTH nobody sesame",), (b"HELLO 3",), (b"HELLO 3 AUTH default wrong",),
                          (b"PING", b"RESET", b"PING"), (b"AUTH",), (b"AUTH a b c",),
                          (b"AUTH sesame", b"PING", b"CONFIG GET requirepass", b"RESET", b"PING"),
-                         (b"AUTH default sesame", b"PING"), (b"NOSUCH",), (b"QUIT",),
+                         (b"AUTH default sesame", b"PING"), (b"NOSUCH a",), (b"QUIT",),
                          (b"SUBSCRIBE c",), (b"CLUSTER",), (b"*100\r\n$",)):
             ours, theirs = (self.said(n, THERE, *commands).replace(b"HELLO <proto>", b"HELLO")
                             for n in nodes)  # as it was before 7.2

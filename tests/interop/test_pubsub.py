@@ -247,10 +247,13 @@ class Sharded(Case):
         c = self.cluster
         channel = self.channel_of(c.h[0])
         slot = c.h[0].call("CLUSTER", "KEYSLOT", channel)
+        moved = f"-MOVED {slot} 127.0.0.1:{c.h[0].port}"
         for n in (c.r[0], c.h[1]):
-            for words in (("SSUBSCRIBE", channel), ("SPUBLISH", channel, "x"),
-                          ("SUNSUBSCRIBE", channel)):
-                self.assertEqual(n.text(*words), f"-MOVED {slot} 127.0.0.1:{c.h[0].port}")
+            self.assertEqual(n.text("SSUBSCRIBE", channel), moved)
+            self.assertEqual(n.text("SPUBLISH", channel, "x"), moved)
+            confirms = n.kind == "redis" and n.maker == "redis" and n.version >= (8, 8)
+            self.assertEqual(n.text("SUNSUBSCRIBE", channel),
+                             ["sunsubscribe", channel, 0] if confirms else moved)
 
 
 class SlotMoves(Case):
