@@ -14,7 +14,10 @@ void core_repeats_refresh(struct hs_core *c)
     if (t->size == c->state.size && t->node_timeout_ms == c->conf.node_timeout_ms &&
         t->self_votes == is_voter(c, SELF))
         return;
-    *t = (struct quorum_terms){c->state.size, c->conf.node_timeout_ms, is_voter(c, SELF)};
+    /* A compound literal would leave the padding undefined for hs_core_check_same(). */
+    t->size = c->state.size;
+    t->node_timeout_ms = c->conf.node_timeout_ms;
+    t->self_votes = is_voter(c, SELF);
     core_repeats_void(c);
 }
 
