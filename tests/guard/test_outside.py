@@ -19,7 +19,10 @@ class Outside(Claims):
             self.assertEqual(int(server.info()["cluster_known_nodes"]), len(ids))
             if server.version >= (7,):
                 shards = server.call("CLUSTER", "SHARDS")  # [slots, ..., nodes, [[id, ID, ...]]]
-                self.assertEqual({node[1] for shard in shards for node in shard[3]}, ids)
+                listed = {node[1] for shard in shards for node in shard[3]}
+                if server.version[:2] == (7, 4):  # its masters omit themselves, also without guards
+                    listed.add(server.id)
+                self.assertEqual(listed, ids)
 
     @few
     def test_a_new_shard_is_guarded_and_no_server_sees_a_guard(self) -> None:
