@@ -82,6 +82,7 @@ class Bench:
         self.includes = [f"-I{root / d}" for d in ("include", "tools/sim", "tests", tests)]
         self.includes += [f"-I{root}/src/{self.modules[name].path}"
                           for name in (module, "base", "wire", "resp", "sim", "dashboard")]
+        self.includes.append(f'-DHS_SOURCE_DIR="{root}"')
         self.core = {p: self.compile(p) for p in self.modules[module].sources(root)}
         self.library = work / "libmutant.so"
         self.link(["-shared"], self.core.values(), self.library)

@@ -480,12 +480,50 @@ START_TEST(an_importer_outbids_its_source_at_most_16_times)
 }
 END_TEST
 
+static void vote_arrives(uint32_t candidate, uint32_t voter, uint8_t hops)
+{
+    item_arrives((struct hs_item){.type = HS_ITEM_VOTE,
+                                  .id = id_of(candidate),
+                                  .other = id_of(voter),
+                                  .number = 7,
+                                  .small = hops});
+}
+
+START_TEST(votes_that_cannot_be_relayed_are_dropped_and_counted)
+{
+    const uint64_t *dropped_n = &s.core->counters[COUNT_mesh_votes_dropped];
+
+    vote_arrives(NEW, PEER, 0);
+    vote_arrives(REPLICA, NEW, 0);
+    vote_arrives(REPLICA, SELF, 0);
+    vote_arrives(REPLICA, PEER, HOPS_MAX);
+    vote_arrives(REPLICA, PEER, HOPS_MAX - 1);
+    ck_assert_uint_eq(*dropped_n, 5);
+    for (int i = 0; i <= BALLOTS_MAX; i++)
+        vote_arrives(REPLICA, PEER, 0);
+    ck_assert_uint_eq(*dropped_n, 6);
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_FORGET, .id = solo_id(_i ? PEER : REPLICA)});
+    ck_assert_uint_eq(*dropped_n, 6 + BALLOTS_MAX);
+}
+END_TEST
+
+START_TEST(a_relayed_member_without_an_address_is_added_as_noaddr)
+{
+    item_arrives((struct hs_item){.type = HS_ITEM_MEMBER, .id = id_of(NEW), .cport = (uint16_t)_i});
+    uint16_t ix = core_index_find(s.core, id_of(NEW));
+    ck_assert_uint_ne(ix, NIL16);
+    ck_assert(has_flag(s.core, ix, HS_NODE_NOADDR));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/recv_mesh");
     TCase *tc = tcase_create("recv_mesh");
 
     tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_loop_test(tc, votes_that_cannot_be_relayed_are_dropped_and_counted, 0, 2);
+    tcase_add_loop_test(tc, a_relayed_member_without_an_address_is_added_as_noaddr, 0, 2);
     tcase_add_test(tc, an_older_record_never_overrules_a_newer_one);
     tcase_add_test(tc, a_record_from_before_a_known_promotion_does_not_demote);
     tcase_add_test(tc, a_header_after_the_record_restores_a_forgotten_promotion);
