@@ -126,11 +126,11 @@ class Crowd:
         for i in nodes:
             self.wait(lambda: holds(i), f"{what} (node {i})", deadline - time.monotonic())
 
-    def cpu_ms(self) -> float:
+    def cpu_ms(self, without: range = range(0)) -> float:
         """The mean of the running processes, since their start."""
-        tasks = (t for p in self.processes.values()
-                 for t in pathlib.Path(f"/proc/{p.pid}/task").glob("*/schedstat"))
-        return sum(int(t.read_text().split()[0]) for t in tasks) / 1e6 / len(self.processes)
+        pids = [p.pid for i, p in self.processes.items() if i not in without]
+        tasks = (t for pid in pids for t in pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat"))
+        return sum(int(t.read_text().split()[0]) for t in tasks) / 1e6 / len(pids)
 
     def measure_rest(self) -> None:
         time.sleep(self.options.calm)
@@ -239,7 +239,7 @@ class Hearsay(Crowd):
 
     def measure_failure(self) -> None:
         self.epoch = fields(0, "HEARSAY", "STATUS", "MYSELF")["epoch"]
-        cpu_ms = self.cpu_ms()
+        cpu_ms = self.cpu_ms(without=self.dead)
         began = self.kill_a_tenth()
         self.wait_each(self.sample, self.is_repaired, "every shard has a master again")
         repaired, cpu_ms = time.monotonic(), self.cpu_ms() - cpu_ms
