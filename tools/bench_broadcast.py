@@ -138,6 +138,8 @@ def measure(server: Server, size: int, messages: int, settle_s: float) -> Figure
             bench_runs.until(
                 lambda: field(call(node.port, "CLUSTER INFO"), "cluster_slots_ok") == SLOTS,
                 "the cluster to form")
+            bench_runs.until(lambda: " disconnected" not in call(node.port, "CLUSTER NODES"),
+                             "the links to open")
         time.sleep(settle_s)
         figures: Figures = {}
         for length in SIZES:
