@@ -102,7 +102,7 @@ static void follow_link(struct store_file *f)
 
 int store_file_open(struct store_file *f, const struct store_io *io, const char *path)
 {
-    *f = (struct store_file){.io = io, .fd = -1};
+    *f = (struct store_file){.io = io, .fd = -1, .replaced_fd = -1};
     if (strlen(path) >= sizeof(f->path))
         return -ENAMETOOLONG;
     snprintf(f->path, sizeof(f->path), "%s", path);
@@ -208,8 +208,9 @@ int store_file_replace(struct store_file *f, const char *text, size_t n, const c
         unlink(f->tmp);
         return err;
     }
-    /* The new file has the name and its own lock: let the old inode go. */
-    close(f->fd);
+    /* The new file has the name and its own lock. */
+    store_file_close_replaced(f);
+    f->replaced_fd = f->fd;
     f->fd = fd;
     *step = "fsync of the directory";
     return flush_dir(f);
@@ -223,8 +224,16 @@ bool store_file_overwrite(struct store_file *f, size_t off, const char *text, si
            f->io->pwrite(f->fd, text, n, (off_t)off) == (ssize_t)n && f->io->fdatasync(f->fd) == 0;
 }
 
+void store_file_close_replaced(struct store_file *f)
+{
+    if (f->replaced_fd >= 0)
+        close(f->replaced_fd);
+    f->replaced_fd = -1;
+}
+
 void store_file_close(struct store_file *f)
 {
+    store_file_close_replaced(f);
     if (f->fd >= 0)
         close(f->fd);
     f->fd = -1;

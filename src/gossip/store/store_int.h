@@ -103,7 +103,8 @@ struct store_file {
     char path[STORE_PATH_MAX];
     char tmp[STORE_PATH_MAX + 32];
     char dir[STORE_PATH_MAX];
-    int fd; /* of the file at path; holds the lock */
+    int fd;          /* of the file at path; holds the lock */
+    int replaced_fd; /* of the file that had the path before; -1 if it is closed */
 };
 
 /* Opens, creates if missing, and locks. 0, or a negative errno: -EWOULDBLOCK
@@ -118,6 +119,8 @@ int store_file_replace(struct store_file *f, const char *text, size_t n, const c
 /* Overwrites n bytes of the file: all of them, or none. False if that cannot be guaranteed or the
  * disk failed. The bytes are then undefined, and the caller must replace the file. */
 bool store_file_overwrite(struct store_file *f, size_t off, const char *text, size_t n);
+/* Frees the replaced file. That can wait for the disk, so a save is confirmed first. */
+void store_file_close_replaced(struct store_file *f);
 void store_file_close(struct store_file *f);
 
 /* ---- kept.c ---- */

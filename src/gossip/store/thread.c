@@ -289,6 +289,7 @@ static bool save(struct hs_store *s)
         succeeded(s, job.seq);
     }
     hs_wake_post(s->owner);
+    store_file_close_replaced(&s->file);
     return err == 0;
 }
 
