@@ -97,7 +97,7 @@ static uint32_t healthy_replicas_of_shard(const struct hs_core *c)
 
 static bool may_move(const struct hs_core *c)
 {
-    return c->cold[SELF].master != NIL16 && c->conf.allow_replica_migration;
+    return c->cold[SELF].master != NIL16 && c->conf.allow_replica_migration && c->state.ok;
 }
 
 /* When core_migrate() has to look again; never, while nothing changes and nobody
@@ -117,7 +117,7 @@ void core_migrate(struct hs_core *c)
         return;
     s = survey(c);
     c->survey_at = s.orphans_n == 0 ? INT64_MAX : c->now.mono.ms + SURVEY_MS;
-    if (s.orphans_n == 0 || s.most < 2 || c->cold[master].working_n != s.most || !c->state.ok ||
+    if (s.orphans_n == 0 || s.most < 2 || c->cold[master].working_n != s.most ||
         healthy_replicas_of_shard(c) <= c->conf.migration_barrier)
         return;
     target = find_target(c);
