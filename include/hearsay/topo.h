@@ -78,6 +78,14 @@ struct hs_topo_node {
     uint16_t split_with, split_slot;
 };
 
+/* When a failed member of the sparse mesh was last known to work, in Unix ms; 0 if unknown. */
+static inline int64_t hs_topo_last_alive_ms(const struct hs_topo_node *n)
+{
+    int64_t heard_ms = n->heard_to_ms > n->heard_from_ms ? n->heard_to_ms : n->heard_from_ms;
+
+    return n->down_ms != 0 && heard_ms > n->down_ms ? heard_ms : n->down_ms;
+}
+
 struct hs_topo_open { /* a slot on the move, seen from its end here */
     uint16_t slot;
     uint16_t node; /* the other end */

@@ -134,8 +134,7 @@ static int64_t last_sign_ms(const struct hs_events *w, const struct look *k,
     if (k->new->is_monitored)
         return old->ping_sent_ms != 0 ? old->ping_sent_ms : old->pong_received_ms;
     if (old->mesh != HS_TOPO_FULL_MESH)
-        return old->down_ms == 0 ? 0
-                                 : newer(old->down_ms, newer(old->heard_to_ms, old->heard_from_ms));
+        return hs_topo_last_alive_ms(old);
     return newer(newer(old->heard_to_ms, old->heard_from_ms), ended_ms(w, k, old));
 }
 

@@ -218,6 +218,36 @@ static bool has_few_links(struct asked *q)
     return true;
 }
 
+/* "outage of NODE accurate to TIME": on every sparse node that reports the start of the outage. At
+ * least one node must report it, unless the run uses a full mesh. */
+static bool dates_outage(struct asked *q)
+{
+    struct hs_sim *s = q->s;
+    int64_t node, error_us;
+    bool is_sparse = false, is_reported = false;
+
+    if (!words_number(q->w->w[2], &node) || node < 0 || node >= s->n ||
+        !words_time(q->w->w[5], &error_us))
+        return false;
+    for (uint32_t by = 0; by < s->n; by++) {
+        const struct hs_topo *t = s->nodes[by].running ? view_of(s, by) : NULL;
+        for (uint32_t k = 1; t != NULL && k < t->nodes_n; k++) {
+            const struct hs_topo_node *n = &t->nodes[k];
+            if (n->mesh == HS_TOPO_FULL_MESH || ids_find(s, &n->id) != (uint32_t)node)
+                continue;
+            int64_t began_ms = hs_topo_last_alive_ms(n);
+            int64_t off_us = (t->taken_ms - began_ms) * MS - (s->now - s->nodes[node].stopped_at);
+            if (began_ms != 0 && (off_us > error_us || off_us < -error_us)) {
+                because(q, "reports another start", by);
+                return false;
+            }
+            is_sparse = true;
+            is_reported = is_reported || began_ms != 0;
+        }
+    }
+    return is_reported || !is_sparse;
+}
+
 static bool about_all(struct asked *q, bool *known)
 {
     int64_t n;
@@ -237,6 +267,8 @@ static bool about_all(struct asked *q, bool *known)
         return sound(q);
     if (word_is(q, 0, "settled"))
         return moves_settled(q->s, q->why, q->why_n);
+    if (word_is(q, 0, "outage"))
+        return dates_outage(q);
     if (word_is(q, 0, "owner"))
         return owned(q);
     if (word_is(q, 0, "epochs") && word_is(q, 1, "differ"))

@@ -72,6 +72,7 @@ void world_stop(struct hs_sim *s, uint32_t i, bool power)
         n->cache = NULL;
         n->core = NULL;
         n->running = false;
+        n->stopped_at = s->now;
         n->life++;
         checks_sick(s, i, 1);
     }

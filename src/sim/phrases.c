@@ -75,6 +75,7 @@ static const char *const forms[] = {
     "expect accounted to SET",
     "expect published NUMBER to NUMBER from SET",
     "expect links of SET below NUMBER",
+    "expect outage of NODE accurate to TIME",
     "expect suspected SET",
     "expect failed SET",
     "expect failed SET by SET",

@@ -76,12 +76,13 @@ static void starved_mass_failure(struct writer *w, struct cluster c)
     recover(w, c);
 }
 
-/* Up to half of the other voters stall for a third of a node timeout, again and again. */
+/* Voters stall for a third of a node timeout, again and again: up to half of them while a master
+ * is silent, and up to all while a master has crashed. */
 static void stalling_voters(struct writer *w, struct cluster c)
 {
-    uint32_t n = c.masters / 3 + writer_below(w, c.masters / 2 - c.masters / 3),
-             stall_ms = c.timeout_ms * 3 / 8;
     bool is_silent = writer_below(w, 2) == 0;
+    uint32_t n = c.masters / 3 + writer_below(w, c.masters / (is_silent ? 2 : 1) - c.masters / 3),
+             stall_ms = c.timeout_ms * 3 / 8;
 
     compare_with_full_mesh(w);
     writer_put(w, "at %ums every %ums pause 1-%u for %ums\n", w->at_ms, 2 * stall_ms, n, stall_ms);
@@ -89,6 +90,7 @@ static void stalling_voters(struct writer *w, struct cluster c)
     writer_put(w, "at %ums %s 0\n", w->at_ms, is_silent ? "unplug" : "kill");
     expect_successors(w, c, 1, is_silent ? 4 : 1);
     writer_put(w, "at %ums expect never failed 1-%u\n", w->at_ms, w->nodes - 1);
+    writer_put(w, "expect outage of 0 accurate to %ums\n", 2 * c.timeout_ms);
 }
 
 /* A master keeps its paths to a few replicas of other shards, and loses all others. */

@@ -151,6 +151,13 @@ struct disk {
 
 enum software { SOFTWARE_AUTO, SOFTWARE_FULL, SOFTWARE_REDIS };
 
+enum { NEWS_HELD_MAX = 15 }; /* the next frame wakes the daemon's owner thread */
+
+struct held_news {
+    int64_t since;
+    uint32_t ev;
+};
+
 struct node {
     struct hs_core *core;
     void *mem;
@@ -159,7 +166,7 @@ struct node {
     enum software software;
     bool running, unplugged;
     uint32_t life;
-    int64_t paused_until;
+    int64_t paused_until, stopped_at;
     int64_t event_cost_us; /* 0 unless the node is starved */
     uint32_t addr;
     int64_t clock_at, clock_mono_us; /* mono then; ppm since */
@@ -170,6 +177,8 @@ struct node {
     uint32_t ticks_n;  /* and how many there were at that moment */
     struct end *ends;
     uint32_t ends_hi, free_end, ends_n;
+    struct held_news news[NEWS_HELD_MAX];
+    uint32_t news_n;
     struct publisher publisher;
     struct disk disk;
     struct hs_node_id id;
@@ -306,12 +315,17 @@ bool cpu_starve(struct hs_sim *s, const struct words *w, uint8_t *set);
 void cpu_charge(struct hs_sim *s, struct event *e);
 void cpu_recover(struct hs_sim *s);
 
+/* news.c */
+bool news_hold(struct hs_sim *s, uint32_t ev);
+void news_release(struct hs_sim *s, uint32_t i);
+
 /* life.c, world.c */
 void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot);
 void world_fresh(struct hs_sim *s, uint32_t i);
 void world_stop(struct hs_sim *s, uint32_t i, bool power);
 void world_restart(struct hs_sim *s, uint32_t i);
 void world_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev);
+void world_deliver_frame(struct hs_sim *s, const struct event *e, uint32_t waited_ms);
 void world_deliver(struct hs_sim *s, struct heap_entry e);
 enum hs_cmd_err world_command(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd);
 void world_schedule_tick(struct hs_sim *s, uint32_t i);

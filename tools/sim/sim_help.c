@@ -79,6 +79,7 @@ static const char help_story[] =
     "          agree | ok | covered | replaced | joined | sound | no false failures |\n"
     "          settled (no slot is open, each is with the shard it was last given to) |\n"
     "          epochs differ | elections N | links of SET below N |\n"
+    "          outage of NODE accurate to TIME (its start, as sparse nodes report it) |\n"
     "          delivered to SET (every message published since the last fault)\n"
     "          complete to SET (every message of a living publisher)\n"
     "          accounted to SET (the same, or counted as lost)\n"
