@@ -197,8 +197,9 @@ struct hs_event {
     enum hs_event_type type;
     struct hs_link link;
     struct hs_dial dial;
-    bool refused; /* DIAL_FAILED: by the kernel of its host, where nobody listens */
-    bool is_busy; /* DIAL_FAILED: the peer accepted, but did not finish the TLS handshake */
+    bool refused;       /* DIAL_FAILED: by the kernel of its host, where nobody listens */
+    bool is_busy;       /* DIAL_FAILED: the peer accepted, but did not finish the TLS handshake */
+    uint32_t waited_ms; /* RECV: since the frame was received */
     uint64_t saved_seq;
     int64_t deaf_ms; /* TICK: what came on some connections so long ago may not be read yet */
     const struct hs_link_up *up;
@@ -380,6 +381,10 @@ uint64_t hs_core_version(const struct hs_core *c);
 /* Whether this member of a large cluster has recently been short of CPU time. The caller should
  * then postpone the work that nothing waits for. */
 bool hs_core_is_overloaded(const struct hs_core *c);
+
+/* Until when frames with news of the sparse mesh may wait, because this node would not relay the
+ * news earlier. They must be delivered before the next tick. Heartbeats never wait. */
+hs_mono hs_core_news_at(const struct hs_core *c);
 
 /* The vars line of nodes.conf. */
 void hs_core_epochs(const struct hs_core *c, uint64_t *current, uint64_t *last_vote);

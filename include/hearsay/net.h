@@ -81,7 +81,10 @@ struct hs_in {
         void *ptr;
     };
     uint8_t kind; /* enum hs_in_kind */
-    uint32_t dial;
+    union {
+        uint32_t dial;
+        uint32_t received_ms; /* of a frame: the low bits of the monotonic clock */
+    };
     int32_t number;
     struct hs_parsed parsed;
 };

@@ -166,6 +166,7 @@ static inline bool hs_doze_must_wake(struct hs_doze *d)
  * polls the fd in its io_uring, the owner and the store wait on it directly. */
 struct hs_wake {
     struct hs_doze doze;
+    atomic_bool is_batching; /* set before hs_doze_begin() by a consumer that wakes itself soon */
     int fd;
 };
 
@@ -174,6 +175,8 @@ int hs_wake_init(struct hs_wake *w);
 void hs_wake_fini(struct hs_wake *w);
 /* Any thread. Costs a fence when the consumer is awake, a write(2) when not. */
 void hs_wake_post(struct hs_wake *w);
+/* The same for work that can wait for the consumer's next batch. */
+void hs_wake_post_unless_batching(struct hs_wake *w);
 /* Wakes unconditionally; safe in a signal handler. */
 void hs_wake_force(struct hs_wake *w);
 /* Consumer, between hs_doze_begin() and hs_doze_end(): sleeps until a post or

@@ -434,6 +434,13 @@ enum {
     HS_TALLY_MAX = 64 + HS_TALLY_IDS_MAX * HS_ID_LEN,
 };
 
+/* A mesh frame that is neither a heartbeat nor its reply. */
+static inline bool hs_view_is_news(const struct hs_view *v)
+{
+    return v->type == HS_MSG_MESH && (v->marks & HS_VIEW_LIGHT) != 0 &&
+           (hs_get64(v->frame + HS_OFF_MESH_FLAGS) & (HS_MESH_ASK | HS_MESH_REPLY)) == 0;
+}
+
 enum hs_item_type {
     HS_ITEM_MEMBER = 1, /* id, number: version, ip, ports, data: the record */
     HS_ITEM_STATUS,     /* id, number: version, small: status, age_ms, other: the judge or NULL */

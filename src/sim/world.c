@@ -20,6 +20,8 @@ void world_schedule_tick(struct hs_sim *s, uint32_t i)
     int64_t at = clocks_when(s, i, hs_core_next_tick(n->core));
     uint32_t ev;
 
+    if (n->news_n > 0 && clocks_when(s, i, hs_core_news_at(n->core)) < at)
+        at = clocks_when(s, i, hs_core_news_at(n->core));
     if (at >= n->tick_at)
         return;
     n->tick_at = at;
@@ -237,7 +239,7 @@ enum hs_cmd_err world_command(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd)
 
 /* ---- delivery ---- */
 
-static void deliver_frame(struct hs_sim *s, const struct event *e)
+void world_deliver_frame(struct hs_sim *s, const struct event *e, uint32_t waited_ms)
 {
     struct frame *f = e->frame;
 
@@ -247,7 +249,8 @@ static void deliver_frame(struct hs_sim *s, const struct event *e)
     trace_event(s, e, f);
     checks_claim(s, (uint32_t)e->number, &f->view);
     world_step(s, e->node,
-               &(struct hs_event){.type = HS_EV_RECV, .link = e->link, .msg = &f->view});
+               &(struct hs_event){
+                   .type = HS_EV_RECV, .link = e->link, .msg = &f->view, .waited_ms = waited_ms});
 }
 
 static void deliver_up(struct hs_sim *s, const struct event *e)
@@ -298,12 +301,16 @@ void world_deliver(struct hs_sim *s, struct heap_entry entry)
         return;
     }
     s->r.events++;
+    if (news_hold(s, entry.ev))
+        return;
+    if (e.type != EV_SYN && e.type != EV_FLUSH)
+        news_release(s, e.node);
     switch ((enum event_type)e.type) {
     case EV_TICK:
         world_tick(s, e.node);
         break;
     case EV_FRAME:
-        deliver_frame(s, &e);
+        world_deliver_frame(s, &e, 0);
         break;
     case EV_UP:
         deliver_up(s, &e);

@@ -40,6 +40,15 @@ void hs_wake_post(struct hs_wake *w)
         hs_wake_force(w);
 }
 
+/* The fence pairs with hs_doze_begin(): a consumer that stops batching sees the work, or this
+ * thread sees that it has stopped. */
+void hs_wake_post_unless_batching(struct hs_wake *w)
+{
+    atomic_thread_fence(memory_order_seq_cst);
+    if (!atomic_load_explicit(&w->is_batching, memory_order_relaxed))
+        hs_wake_post(w);
+}
+
 void hs_wake_clear(struct hs_wake *w)
 {
     uint64_t count;

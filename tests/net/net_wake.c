@@ -59,6 +59,44 @@ START_TEST(the_owner_is_woken_for_a_frame)
 }
 END_TEST
 
+static const struct {
+    bool is_batching;
+    uint32_t flags, frames_n;
+    bool wakes;
+} mesh_frames[] = {
+    {false, 0, 1, true},          {true, 0, 15, false},           {true, 0, 16, true},
+    {true, HS_MESH_ASK, 1, true}, {true, HS_MESH_REPLY, 1, true},
+};
+
+START_TEST(only_a_few_frames_of_news_wait_for_a_batching_owner)
+{
+    uint8_t frame[HS_MESH_HDR_LEN];
+    uint32_t frames_n = mesh_frames[_i].frames_n;
+
+    hs_wire_finish_mesh(frame, &(struct hs_mesh_hdr){.flags = mesh_frames[_i].flags},
+                        sizeof(frame));
+    fix_create();
+    fix_start();
+    int fd = peer_connect(bus_port);
+    FIX_UNTIL(seen.up_n == 1);
+    FIX_STAND_STILL_UNTIL(sleeps(ports[0].wake));
+
+    atomic_store(&owner_wake.is_batching, mesh_frames[_i].is_batching);
+    hs_doze_begin(&owner_wake.doze);
+    for (uint32_t k = 0; k < frames_n; k++)
+        peer_write(fd, frame, sizeof(frame));
+    FIX_STAND_STILL_UNTIL(hs_in_ring_size(ports[0].in) == frames_n && sleeps(ports[0].wake));
+    ck_assert_int_eq(!sleeps(&owner_wake), mesh_frames[_i].wakes);
+    struct hs_in in;
+    while (hs_in_ring_pop(ports[0].in, &in)) {
+        ck_assert_uint_lt((uint32_t)hs_clock().mono.ms - in.received_ms, FIX_WAIT_MS);
+        ck_assert(hs_frame_ring_push(ports[0].frames, &(struct hs_frame_ref){.frame = in.frame}));
+    }
+    close(fd);
+    fix_stop();
+}
+END_TEST
+
 START_TEST(a_reactor_that_sleeps_is_told_of_new_limits)
 {
     net_conf.tune.dial_timeout_ms = 100 * FIX_WAIT_MS;
@@ -131,6 +169,8 @@ int main(void)
     tcase_add_checked_fixture(tc, fix_conf, NULL);
     tcase_add_test(tc, the_owner_is_woken_for_memory_only_if_publishers_may_wait_for_it);
     tcase_add_test(tc, the_owner_is_woken_for_a_frame);
+    tcase_add_loop_test(tc, only_a_few_frames_of_news_wait_for_a_batching_owner, 0,
+                        sizeof(mesh_frames) / sizeof(mesh_frames[0]));
     tcase_add_test(tc, a_reactor_that_sleeps_is_told_of_new_limits);
     tcase_add_test(tc, a_reactor_without_work_turns_a_few_times_a_second);
     tcase_add_test(tc, a_single_send_needs_no_second_turn);

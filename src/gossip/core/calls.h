@@ -226,8 +226,7 @@ bool core_can_ping(const struct hs_core *c);
 bool core_can_broadcast(const struct hs_core *c);
 
 /* recv.c, and what arrives: recv_TYPE.c has core_recv_TYPE() */
-void core_recv(struct hs_core *c, struct hs_link l, const struct hs_view *v,
-               const struct hs_parsed *parsed);
+void core_recv(struct hs_core *c, const struct hs_event *ev);
 struct message core_read_header(const struct hs_view *v);
 uint64_t core_read_epoch(const uint8_t *p);
 void core_recv_header(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m);

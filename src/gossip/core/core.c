@@ -233,7 +233,7 @@ static void apply(struct hs_core *c, const struct hs_event *ev)
         core_dial_securing(c, ev->dial);
         break;
     case HS_EV_RECV:
-        core_recv(c, ev->link, ev->msg, ev->parsed);
+        core_recv(c, ev);
         break;
     case HS_EV_COMMAND:
         core_command(c, ev->cmd);

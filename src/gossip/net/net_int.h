@@ -39,6 +39,7 @@ enum {
     PUBSUB_FLIGHT = 64 * 1024, /* from here on no pub/sub joins a send: control would wait */
     OUT_PER_TURN = 4096,       /* entries of `out` looked at in a turn */
     BURST_MIN = 4,             /* heartbeats in one turn: more are likely to follow at once */
+    NEWS_MAX = 16,             /* frames of mesh news that wake an owner which is batching */
     BATCH_MAX = 128,           /* heartbeats that are collected before the owner is woken */
     IN_SLOTS = 4096,
     OUT_SLOTS_MIN = 1024, /* or one per connection */
@@ -241,6 +242,7 @@ struct hs_reactor {
     int64_t look_ms;        /* when send_look() is due */
     int64_t forgot_ms;      /* when unused memory was given back */
     bool wake_owner;        /* at the end of this turn */
+    bool has_news;          /* of the sparse mesh, handed over in this turn */
     uint32_t heartbeats_n;  /* handed over in this turn, */
     uint32_t unannounced_n; /* and since the owner was last woken */
     enum phase phase;

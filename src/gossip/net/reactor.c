@@ -101,6 +101,11 @@ static void wake_owner(struct hs_reactor *r)
     uint32_t burst_n = r->heartbeats_n;
     bool has_room = r->bufs[0].posted >= BUS_BUFS / 2 && slab_is_ample(&r->slab);
 
+    if (r->has_news && has_room && hs_in_ring_size(&r->in) < NEWS_MAX)
+        hs_wake_post_unless_batching(r->net->owner_wake);
+    else if (r->has_news)
+        r->wake_owner = true;
+    r->has_news = false;
     r->heartbeats_n = 0;
     r->unannounced_n += burst_n;
     if (!r->wake_owner && burst_n >= BURST_MIN && r->unannounced_n < BATCH_MAX && has_room)

@@ -134,8 +134,13 @@ static void hand_over(struct hs_reactor *r, struct conn *c, struct hs_frame *fra
     }
     count_add(r->counts, COUNT_frames, 1);
     r->frames_out++;
+    in.received_ms = (uint32_t)r->now_ms;
     bool pushed = hs_in_ring_push(&r->in, &in);
     HS_ASSERT(pushed); /* push_room() said so */
+    if (hs_view_is_news(&in.view)) {
+        r->has_news = true;
+        return;
+    }
     r->heartbeats_n++;
     r->wake_owner = r->wake_owner || in.view.type > HS_MSG_PONG;
 }

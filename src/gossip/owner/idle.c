@@ -44,8 +44,11 @@ static int64_t idle_ms(const struct hs_owner *o)
 
 void owner_idle(struct hs_owner *o)
 {
+    int64_t news_ms = hs_core_news_at(o->core).ms - hs_clock().mono.ms;
+
+    atomic_store_explicit(&o->wake->is_batching, news_ms > 0, memory_order_relaxed);
     hs_doze_begin(&o->wake->doze);
-    int64_t ms = idle_ms(o);
+    int64_t ms = news_ms > 0 ? sooner(idle_ms(o), news_ms) : idle_ms(o);
     if (ms > 0 && !has_work(o)) {
         if (ms >= LONG_MS)
             hs_forget_freed();

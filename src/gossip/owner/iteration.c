@@ -53,8 +53,10 @@ void owner_give_back_frame(struct owner_port *p, struct hs_frame *frame)
 
 static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs_in *in)
 {
+    int32_t waited_ms = (int32_t)((uint32_t)o->now.mono.ms - in->received_ms);
     struct hs_event ev = {
         .type = HS_EV_RECV,
+        .waited_ms = waited_ms > 0 ? (uint32_t)waited_ms : 0, /* it may be newer than this turn */
         .link = {.ix = in->conn.ix, .gen = in->conn.gen},
         .msg = &in->view,
         .parsed = &in->parsed,

@@ -151,7 +151,7 @@ enum { MESH_FRAME_MAX = 32 * 1024 }; /* fewer status items than a step has notes
 uint8_t *core_mesh_frame(struct hs_core *c);
 void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_t len);
 void core_mesh_flush(struct hs_core *c);
-void core_recv_mesh(struct hs_core *c, struct hs_link l, uint16_t sender, const struct hs_view *v);
+void core_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *ev);
 
 /* mesh_failure.c */
 void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was);

@@ -52,6 +52,7 @@ void core_record_write(struct hs_core *c)
     version = ((is_outbid ? m->heard_version : version) | 1) + 1;
     core_entry_set(c, SELF, version > by_clock ? version : by_clock, HS_MESH_ALIVE);
     core_hurry_all(c);
+    m->urgent.at = sooner(m->urgent.at, c->now.mono.ms); /* own_at paces our records */
     COUNT(c, mesh_records_written);
 }
 

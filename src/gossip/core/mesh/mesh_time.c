@@ -10,7 +10,7 @@ enum {
     BEAT_MS_MAX = 1500,
     BATCH_MS_MIN = 20,
     BATCH_MS_MAX = 400,
-    URGENT_NODES_PER_MS = 8, /* the longest pause is proportional to the cost of one broadcast, */
+    URGENT_NODES_PER_MS = 3, /* the longest pause is proportional to the cost of one broadcast, */
     PAUSE_PER_LATE = 16,     /* and to the lateness of our timers: spare CPU buys a fast failover */
     ROUTINE_MS_PER_NODE = 2,
     ROUTINE_MS_MAX = 1500,
@@ -130,8 +130,9 @@ void core_mesh_flushed(struct hs_core *c, bool is_routine)
              sooner(n * ROUTINE_MS_PER_NODE, ROUTINE_MS_MAX + PAUSE_PER_LATE * c->mesh.late_ms));
     int64_t urgent_ms = sooner(n / URGENT_NODES_PER_MS, PAUSE_PER_LATE * c->mesh.late_ms);
 
+    urgent_ms = sooner(urgent_ms, sooner(BATCH_MS_MAX, core_mesh_beat_ms(c)));
     if (c->mesh.urgent.is_due)
-        pace(c, &c->mesh.urgent, URGENT_HALF_LIFE_MS, sooner(urgent_ms, BATCH_MS_MAX / 2));
+        pace(c, &c->mesh.urgent, URGENT_HALF_LIFE_MS, urgent_ms);
 }
 
 /* Routine news is reviewed no more often than it is sent. */
@@ -146,4 +147,12 @@ int64_t core_mesh_flush_at(const struct hs_core *c)
 
     return sooner(m->urgent.is_due ? m->urgent.at : NEVER,
                   m->routine.is_due ? m->routine.at : NEVER);
+}
+
+/* A candidate's votes cannot wait, and a short pause would save no wake-up. */
+hs_mono hs_core_news_at(const struct hs_core *c)
+{
+    const struct pace *p = &c->mesh.urgent;
+
+    return (hs_mono){p->pause_ms >= TICK_MS && core_election_asks(c) == 0 ? p->at : 0};
 }

@@ -275,8 +275,10 @@ static void read_heartbeat(struct hs_core *c, struct hs_link l, uint16_t ix, con
         compare_hash(c, core_neighbour_of(c, ix), hs_get64(frame + HS_OFF_MESH_HASH));
 }
 
-void core_recv_mesh(struct hs_core *c, struct hs_link l, uint16_t sender, const struct hs_view *v)
+void core_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *ev)
 {
+    const struct hs_view *v = ev->msg;
+    struct hs_link l = ev->link;
     struct hs_item item;
     uint32_t off = HS_MESH_HDR_LEN;
     uint64_t members = hs_get64(v->frame + HS_OFF_MESH_FLAGS) & ~(uint64_t)HS_MESH_FLAGS;
@@ -285,6 +287,7 @@ void core_recv_mesh(struct hs_core *c, struct hs_link l, uint16_t sender, const 
     while (hs_wire_item_next(v, &off, &item)) {
         struct source from = {core_link(c, l), core_neighbour_of(c, sender), members, sender};
         HS_ASSERT(from.link != NULL);
+        item.age_ms = (uint32_t)sooner((int64_t)item.age_ms + ev->waited_ms, UINT32_MAX);
         read_item(c, from, &item);
     }
     if (core_neighbour_of(c, sender) != NULL)

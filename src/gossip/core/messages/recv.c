@@ -98,9 +98,10 @@ static bool is_of_other_mode(const struct hs_core *c, const struct message *m)
 }
 
 /* A stranger's first mesh frame is remembered, because its record may be about to arrive. */
-static void recv_overlay(struct hs_core *c, struct hs_link l, uint16_t ix, const struct hs_view *v)
+static void recv_overlay(struct hs_core *c, uint16_t ix, const struct hs_event *ev)
 {
-    struct link *link = core_link(c, l);
+    const struct hs_view *v = ev->msg;
+    struct link *link = core_link(c, ev->link);
 
     if (ix == NIL16 || link->node != ix || has_flag(c, ix, HS_NODE_HANDSHAKE) ||
         !core_mesh_is_enabled(c)) {
@@ -113,7 +114,7 @@ static void recv_overlay(struct hs_core *c, struct hs_link l, uint16_t ix, const
     core_mesh_start(c, false);
     c->cold[ix].data_received[link->outbound] = c->now.mono.ms;
     if (v->type == HS_MSG_MESH)
-        core_recv_mesh(c, l, ix, v);
+        core_recv_mesh(c, ix, ev);
     else if (v->type == HS_MSG_RUN)
         core_recv_run(c, ix, v);
     else if (v->type == HS_MSG_TREE)
@@ -131,9 +132,10 @@ static uint16_t counted_type(const struct hs_view *v)
     return hs_get64(v->frame + HS_OFF_MESH_FLAGS) & HS_MESH_ASK ? HS_MSG_PING : HS_MSG_PONG;
 }
 
-void core_recv(struct hs_core *c, struct hs_link l, const struct hs_view *v,
-               const struct hs_parsed *parsed)
+void core_recv(struct hs_core *c, const struct hs_event *ev)
 {
+    const struct hs_view *v = ev->msg;
+    struct hs_link l = ev->link;
     uint16_t ix;
 
     if (core_link(c, l) == NULL) {
@@ -150,7 +152,7 @@ void core_recv(struct hs_core *c, struct hs_link l, const struct hs_view *v,
         return;
     }
     struct message m = core_read_header(v);
-    m.parsed = parsed;
+    m.parsed = ev->parsed;
     if (has_wrong_id(c, core_link(c, l), &m)) {
         core_wrong_id(c, core_link(c, l)->node);
         return;
@@ -162,7 +164,7 @@ void core_recv(struct hs_core *c, struct hs_link l, const struct hs_view *v,
     }
     ix = sender_of(c, l, &m);
     if ((v->marks & HS_VIEW_LIGHT) != 0 && hs_wire_is_overlay(v->type)) {
-        recv_overlay(c, l, ix, v);
+        recv_overlay(c, ix, ev);
         return;
     }
     if ((v->marks & HS_VIEW_LIGHT) != 0) {

@@ -47,6 +47,33 @@ START_TEST(a_reactor_has_not_stood_still_by_a_timeout_it_was_not_told_of)
 }
 END_TEST
 
+static atomic_uint waited_ms;
+
+static void note_frame(const struct hs_event *ev, struct hs_actions *out)
+{
+    (void)out;
+    if (ev->type == HS_EV_RECV)
+        atomic_store(&waited_ms, ev->waited_ms);
+}
+
+START_TEST(a_batching_owner_reads_news_without_a_post_and_reports_its_age)
+{
+    enum { AGE_MS = 1000000 };
+    int64_t now_ms = hs_clock().mono.ms;
+    struct hs_in in = {
+        .kind = HS_IN_FRAME, .conn = {1, 1}, .received_ms = (uint32_t)(now_ms - AGE_MS)};
+
+    atomic_store(&news_at_ms, now_ms + AGE_MS);
+    begin(note_frame);
+    WAIT_UNTIL(atomic_load(&owner_wake.is_batching));
+    atomic_store(&news_at_ms, 0);
+    ck_assert(hs_in_ring_push(&in_ring, &in));
+    WAIT_UNTIL(atomic_load(&waited_ms) > 0 && !atomic_load(&owner_wake.is_batching));
+    ck_assert_uint_eq(atomic_load(&waited_ms) / AGE_MS, 1);
+    end();
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("owner idle");
@@ -54,6 +81,7 @@ int main(void)
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, an_idle_owner_wakes_up_to_refresh_the_snapshot);
     tcase_add_test(t, a_reactor_has_not_stood_still_by_a_timeout_it_was_not_told_of);
+    tcase_add_test(t, a_batching_owner_reads_news_without_a_post_and_reports_its_age);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

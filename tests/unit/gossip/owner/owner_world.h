@@ -117,6 +117,14 @@ uint64_t hs_core_version(const struct hs_core *c)
     return atomic_load(&version);
 }
 
+static atomic_int_least64_t news_at_ms;
+
+hs_mono hs_core_news_at(const struct hs_core *c)
+{
+    (void)c;
+    return (hs_mono){atomic_load(&news_at_ms)};
+}
+
 static atomic_bool is_overloaded;
 
 bool hs_core_is_overloaded(const struct hs_core *c)

@@ -89,6 +89,22 @@ START_TEST(an_overloaded_voter_waits_for_few_silent_members_at_a_time)
 }
 END_TEST
 
+START_TEST(news_waits_only_on_a_node_with_late_timers)
+{
+    struct hs_core *c = s.core;
+
+    core_mesh_delayed(c, _i == 0 ? 2 : 100, true);
+    for (int flush = 0; flush < 10; flush++) {
+        c->mesh.urgent.is_due = true;
+        core_mesh_flushed(c, false);
+    }
+    ck_assert_int_eq(hs_core_news_at(c).ms, _i == 0 ? 0 : c->now.mono.ms + 220);
+    c->mesh.must_refute = true;
+    core_record_write(c);
+    ck_assert_int_le(c->mesh.urgent.at, c->now.mono.ms); /* its own record does not wait */
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/mesh_failure");
@@ -100,6 +116,7 @@ int main(void)
     tcase_add_test(tc, an_overload_delays_suspicions_until_it_is_forgotten);
     tcase_add_loop_test(tc, an_overloaded_voter_waits_for_few_silent_members_at_a_time, 0,
                         sizeof(bursts) / sizeof(bursts[0]));
+    tcase_add_loop_test(tc, news_waits_only_on_a_node_with_late_timers, 0, 2);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }

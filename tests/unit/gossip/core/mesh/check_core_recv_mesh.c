@@ -193,6 +193,22 @@ START_TEST(an_old_verdict_waits_for_a_refutation)
 }
 END_TEST
 
+START_TEST(a_verdict_ages_while_its_frame_waits)
+{
+    struct hs_view v;
+
+    status_arrives(MASTER, V + 2, HS_MESH_FAIL, 0); /* ignored, because the version is unknown */
+    uint8_t frame[256];
+    memcpy(frame, s.frame, sizeof(frame));
+    master_record(MASTER, V + 2, 6, MASTER);
+    ck_assert_int_eq(hs_wire_check(frame, hs_get32(frame + HS_OFF_TOTLEN), &v), HS_WIRE_OK);
+    solo_step(&s,
+              &(struct hs_event){
+                  .type = HS_EV_RECV, .link = peer, .msg = &v, .waited_ms = _i == 0 ? 0 : 5000});
+    ck_assert_int_eq(has_flag(s.core, MASTER, HS_NODE_FAIL), _i == 0);
+}
+END_TEST
+
 START_TEST(a_replica_finds_a_master_whose_record_came_later)
 {
     replica_record(REPLICA, V + 2, NEW, 0);
@@ -529,6 +545,7 @@ int main(void)
     tcase_add_test(tc, a_header_after_the_record_restores_a_forgotten_promotion);
     tcase_add_test(tc, only_a_newer_record_lifts_fail);
     tcase_add_loop_test(tc, an_old_verdict_waits_for_a_refutation, 0, 2);
+    tcase_add_loop_test(tc, a_verdict_ages_while_its_frame_waits, 0, 2);
     tcase_add_test(tc, a_replica_finds_a_master_whose_record_came_later);
     tcase_add_test(tc, a_claim_that_lost_wins_when_the_owner_gives_up_the_slot);
     tcase_add_test(tc, a_request_waits_for_fail_and_the_vote_for_the_disk);
