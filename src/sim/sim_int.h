@@ -315,17 +315,13 @@ bool cpu_starve(struct hs_sim *s, const struct words *w, uint8_t *set);
 void cpu_charge(struct hs_sim *s, struct event *e);
 void cpu_recover(struct hs_sim *s);
 
-/* news.c */
-bool news_hold(struct hs_sim *s, uint32_t ev);
-void news_release(struct hs_sim *s, uint32_t i);
-
-/* life.c, world.c */
+/* life.c, world.c, deliver.c */
 void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot);
 void world_fresh(struct hs_sim *s, uint32_t i);
 void world_stop(struct hs_sim *s, uint32_t i, bool power);
 void world_restart(struct hs_sim *s, uint32_t i);
 void world_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev);
-void world_deliver_frame(struct hs_sim *s, const struct event *e, uint32_t waited_ms);
+bool world_check_frame(struct hs_sim *s, uint32_t from, struct frame *f);
 void world_deliver(struct hs_sim *s, struct heap_entry e);
 enum hs_cmd_err world_command(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd);
 void world_schedule_tick(struct hs_sim *s, uint32_t i);

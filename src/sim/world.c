@@ -84,7 +84,7 @@ static struct frame *frame_of(struct hs_sim *s, const struct hs_action *a, struc
     return f;
 }
 
-static bool check_frame(struct hs_sim *s, uint32_t from, struct frame *f)
+bool world_check_frame(struct hs_sim *s, uint32_t from, struct frame *f)
 {
     enum hs_wire_err err = hs_wire_check(f->bytes, f->len, &f->view);
 
@@ -109,7 +109,7 @@ static void act_send(struct hs_sim *s, uint32_t i, const struct hs_action *a, st
         s->r.sent[type]++;
     if (e != NULL && type == hs_get16(f->bytes + HS_OFF_TYPE))
         checks_sent(s, i, f->bytes, e->peer);
-    else if (e != NULL && (f->checked || check_frame(s, i, f)))
+    else if (e != NULL && (f->checked || world_check_frame(s, i, f)))
         overlay_sent(s, i, &f->view, e->far_gone ? HS_NIL : e->peer);
     net_send(s, i, a->link, f);
 }
@@ -235,106 +235,4 @@ enum hs_cmd_err world_command(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd)
     s->nodes[i].last_err = HS_CMD_OK;
     world_step(s, i, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = cmd});
     return (enum hs_cmd_err)s->nodes[i].last_err;
-}
-
-/* ---- delivery ---- */
-
-void world_deliver_frame(struct hs_sim *s, const struct event *e, uint32_t waited_ms)
-{
-    struct frame *f = e->frame;
-
-    if (net_end(s, e->node, e->link) == NULL ||
-        (!f->checked && !check_frame(s, (uint32_t)e->number, f)))
-        return;
-    trace_event(s, e, f);
-    checks_claim(s, (uint32_t)e->number, &f->view);
-    world_step(s, e->node,
-               &(struct hs_event){
-                   .type = HS_EV_RECV, .link = e->link, .msg = &f->view, .waited_ms = waited_ms});
-}
-
-static void deliver_up(struct hs_sim *s, const struct event *e)
-{
-    struct hs_link_up up = {.outbound = e->outbound, .dial = e->dial};
-
-    if (net_end(s, e->node, e->link) == NULL)
-        return;
-    addr_text(e->peer_addr, up.peer_ip);
-    addr_text(e->local_addr, up.local_ip);
-    trace_event(s, e, NULL);
-    world_step(s, e->node, &(struct hs_event){.type = HS_EV_LINK_UP, .link = e->link, .up = &up});
-}
-
-static void deliver_down(struct hs_sim *s, const struct event *e)
-{
-    if (net_end(s, e->node, e->link) == NULL)
-        return;
-    trace_event(s, e, NULL);
-    net_free_end(s, e->node, e->link);
-    world_step(s, e->node, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = e->link});
-}
-
-static void deliver_saved(struct hs_sim *s, const struct event *e)
-{
-    const struct snap *k = s->nodes[e->node].disk.writing;
-
-    if (k == NULL || k->seq != e->number)
-        return;
-    trace_event(s, e, NULL);
-    disk_done(s, e->node);
-    world_step(s, e->node, &(struct hs_event){.type = HS_EV_SAVED, .saved_seq = e->number});
-}
-
-/* Hands a node's event to it, unless it stands still or is another by now. */
-void world_deliver(struct hs_sim *s, struct heap_entry entry)
-{
-    struct event e = *event_at(s, entry.ev);
-    struct node *n = &s->nodes[e.node];
-
-    if (!n->running || n->life != e.life || (e.type == EV_TICK && e.number != n->tick_seq)) {
-        event_drop(s, entry.ev);
-        return;
-    }
-    cpu_charge(s, event_at(s, entry.ev));
-    if (n->paused_until > s->now && e.type != EV_SYN) {
-        event_push_again(s, entry, n->paused_until);
-        return;
-    }
-    s->r.events++;
-    if (news_hold(s, entry.ev))
-        return;
-    if (e.type != EV_SYN && e.type != EV_FLUSH)
-        news_release(s, e.node);
-    switch ((enum event_type)e.type) {
-    case EV_TICK:
-        world_tick(s, e.node);
-        break;
-    case EV_FRAME:
-        world_deliver_frame(s, &e, 0);
-        break;
-    case EV_UP:
-        deliver_up(s, &e);
-        break;
-    case EV_DOWN:
-        deliver_down(s, &e);
-        break;
-    case EV_DIAL_FAILED:
-        trace_event(s, &e, NULL);
-        world_step(
-            s, e.node,
-            &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial = e.dial, .refused = e.refused});
-        break;
-    case EV_SAVED:
-        deliver_saved(s, &e);
-        break;
-    case EV_FLUSH:
-        disk_flush(s, e.node);
-        break;
-    case EV_SYN:
-        net_syn(s, &e);
-        break;
-    default:
-        HS_ASSERT(false);
-    }
-    event_drop(s, entry.ev);
 }

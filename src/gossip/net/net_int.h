@@ -357,6 +357,7 @@ void conn_settle(struct hs_reactor *r, struct conn *c);
 void push_in(struct hs_reactor *r, const struct hs_in *in);
 /* Whether a frame can be handed over now. */
 bool push_room(struct hs_reactor *r);
+void push_frame(struct hs_reactor *r, struct hs_in *in);
 void push_pending(struct hs_reactor *r);
 /* An entry that is done with; control as in struct hs_out. */
 void push_chunk(struct hs_reactor *r, struct hs_chunk *chunk, const struct hs_outline *outline,

@@ -73,3 +73,19 @@ void push_dial_failed(struct hs_reactor *r, uint32_t dial, int err)
     count_add(r->counts, COUNT_dial_failed, 1);
     push_in(r, &in);
 }
+
+/* Hands a frame to the owner, and records how soon the owner must be woken. */
+void push_frame(struct hs_reactor *r, struct hs_in *in)
+{
+    count_add(r->counts, COUNT_frames, 1);
+    r->frames_out++;
+    in->received_ms = (uint32_t)r->now_ms;
+    bool pushed = hs_in_ring_push(&r->in, in);
+    HS_ASSERT(pushed); /* push_room() said so */
+    if (hs_view_is_news(&in->view)) {
+        r->has_news = true;
+        return;
+    }
+    r->heartbeats_n++;
+    r->wake_owner = r->wake_owner || in->view.type > HS_MSG_PONG;
+}

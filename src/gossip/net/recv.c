@@ -132,17 +132,7 @@ static void hand_over(struct hs_reactor *r, struct conn *c, struct hs_frame *fra
         hs_prefilter_gossip(hs_snapshot_begin(r->net->tables, r->ix), &in.view, &in.parsed);
         hs_snapshot_end(r->net->tables, r->ix);
     }
-    count_add(r->counts, COUNT_frames, 1);
-    r->frames_out++;
-    in.received_ms = (uint32_t)r->now_ms;
-    bool pushed = hs_in_ring_push(&r->in, &in);
-    HS_ASSERT(pushed); /* push_room() said so */
-    if (hs_view_is_news(&in.view)) {
-        r->has_news = true;
-        return;
-    }
-    r->heartbeats_n++;
-    r->wake_owner = r->wake_owner || in.view.type > HS_MSG_PONG;
+    push_frame(r, &in);
 }
 
 /* While buffers are scarce, a few small frames must not occupy a whole buffer. Copying a buffer

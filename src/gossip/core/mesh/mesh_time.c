@@ -154,5 +154,5 @@ hs_mono hs_core_news_at(const struct hs_core *c)
 {
     const struct pace *p = &c->mesh.urgent;
 
-    return (hs_mono){p->pause_ms >= TICK_MS && core_election_asks(c) == 0 ? p->at : 0};
+    return (hs_mono){p->pause_ms >= TICK_MS && c->mesh.own_ask == 0 ? p->at : 0};
 }

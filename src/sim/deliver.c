@@ -1,0 +1,136 @@
+/* deliver.c - when an event that is due reaches its node, and as which event of the core.
+ */
+#include "sim_int.h"
+
+static void deliver_frame(struct hs_sim *s, const struct event *e, uint32_t waited_ms)
+{
+    struct frame *f = e->frame;
+
+    if (net_end(s, e->node, e->link) == NULL ||
+        (!f->checked && !world_check_frame(s, (uint32_t)e->number, f)))
+        return;
+    trace_event(s, e, f);
+    checks_claim(s, (uint32_t)e->number, &f->view);
+    world_step(s, e->node,
+               &(struct hs_event){
+                   .type = HS_EV_RECV, .link = e->link, .msg = &f->view, .waited_ms = waited_ms});
+}
+
+/* As in the daemon, news of the sparse mesh waits until hs_core_news_at(), or until another event
+ * wakes the node. Returns whether the event waits. */
+static bool hold_news(struct hs_sim *s, uint32_t ev)
+{
+    const struct event *e = event_at(s, ev);
+    struct node *n = &s->nodes[e->node];
+    struct hs_view view;
+
+    if (e->type != EV_FRAME || n->news_n == NEWS_HELD_MAX ||
+        hs_core_news_at(n->core).ms <= clocks_now(s, e->node).mono.ms ||
+        hs_wire_check(e->frame->bytes, e->frame->len, &view) != HS_WIRE_OK ||
+        !hs_view_is_news(&view))
+        return false;
+    n->news[n->news_n++] = (struct held_news){.ev = ev, .since = s->now};
+    world_schedule_tick(s, e->node);
+    return true;
+}
+
+/* Delivers what waits, in order. The news of an earlier process is dropped. */
+static void release_news(struct hs_sim *s, uint32_t i)
+{
+    struct node *n = &s->nodes[i];
+    uint32_t held_n = n->news_n;
+
+    n->news_n = 0;
+    for (uint32_t k = 0; k < held_n; k++) {
+        struct event e = *event_at(s, n->news[k].ev);
+        if (n->running && n->life == e.life)
+            deliver_frame(s, &e, (uint32_t)((s->now - n->news[k].since) / MS));
+        event_drop(s, n->news[k].ev);
+    }
+}
+
+static void deliver_up(struct hs_sim *s, const struct event *e)
+{
+    struct hs_link_up up = {.outbound = e->outbound, .dial = e->dial};
+
+    if (net_end(s, e->node, e->link) == NULL)
+        return;
+    addr_text(e->peer_addr, up.peer_ip);
+    addr_text(e->local_addr, up.local_ip);
+    trace_event(s, e, NULL);
+    world_step(s, e->node, &(struct hs_event){.type = HS_EV_LINK_UP, .link = e->link, .up = &up});
+}
+
+static void deliver_down(struct hs_sim *s, const struct event *e)
+{
+    if (net_end(s, e->node, e->link) == NULL)
+        return;
+    trace_event(s, e, NULL);
+    net_free_end(s, e->node, e->link);
+    world_step(s, e->node, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = e->link});
+}
+
+static void deliver_saved(struct hs_sim *s, const struct event *e)
+{
+    const struct snap *k = s->nodes[e->node].disk.writing;
+
+    if (k == NULL || k->seq != e->number)
+        return;
+    trace_event(s, e, NULL);
+    disk_done(s, e->node);
+    world_step(s, e->node, &(struct hs_event){.type = HS_EV_SAVED, .saved_seq = e->number});
+}
+
+/* Hands a node's event to it, unless it stands still or is another by now. */
+void world_deliver(struct hs_sim *s, struct heap_entry entry)
+{
+    struct event e = *event_at(s, entry.ev);
+    struct node *n = &s->nodes[e.node];
+
+    if (!n->running || n->life != e.life || (e.type == EV_TICK && e.number != n->tick_seq)) {
+        event_drop(s, entry.ev);
+        return;
+    }
+    cpu_charge(s, event_at(s, entry.ev));
+    if (n->paused_until > s->now && e.type != EV_SYN) {
+        event_push_again(s, entry, n->paused_until);
+        return;
+    }
+    s->r.events++;
+    if (hold_news(s, entry.ev))
+        return;
+    if (e.type != EV_SYN && e.type != EV_FLUSH)
+        release_news(s, e.node);
+    switch ((enum event_type)e.type) {
+    case EV_TICK:
+        world_tick(s, e.node);
+        break;
+    case EV_FRAME:
+        deliver_frame(s, &e, 0);
+        break;
+    case EV_UP:
+        deliver_up(s, &e);
+        break;
+    case EV_DOWN:
+        deliver_down(s, &e);
+        break;
+    case EV_DIAL_FAILED:
+        trace_event(s, &e, NULL);
+        world_step(
+            s, e.node,
+            &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial = e.dial, .refused = e.refused});
+        break;
+    case EV_SAVED:
+        deliver_saved(s, &e);
+        break;
+    case EV_FLUSH:
+        disk_flush(s, e.node);
+        break;
+    case EV_SYN:
+        net_syn(s, &e);
+        break;
+    default:
+        HS_ASSERT(false);
+    }
+    event_drop(s, entry.ev);
+}
