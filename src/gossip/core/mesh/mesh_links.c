@@ -28,6 +28,12 @@ static bool is_on_rings(const struct hs_core *c, uint16_t ix)
     return e->is_overlay && e->status == HS_MESH_ALIVE && !e->is_unanswered;
 }
 
+/* On one ring a voter skips the other members, so that a voter watches each voter (rule 11). */
+static bool may_succeed(const struct hs_core *c, uint16_t ix, uint32_t ring)
+{
+    return is_on_rings(c, ix) && (ring != 0 || !is_voter(c, SELF) || is_voter(c, ix));
+}
+
 static void set_successor(struct hs_core *c, struct ring *ring, uint16_t first)
 {
     /* A slow process is no sign of a partition, and more probes would only add to the load. */
@@ -52,10 +58,11 @@ static void find_successors(struct hs_core *c, uint64_t reach[RINGS])
     for (uint32_t k = 0; k < RINGS; k++)
         best[k] = UINT64_MAX;
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
-        for (uint32_t k = 0; k < RINGS && is_on_rings(c, i); k++) {
-            uint64_t d = distance(c, i, k);
-            first[k] = d < best[k] ? i : first[k];
-            best[k] = d < best[k] ? d : best[k];
+        for (uint32_t k = 0; k < RINGS; k++) {
+            if (distance(c, i, k) < best[k] && may_succeed(c, i, k)) {
+                first[k] = i;
+                best[k] = distance(c, i, k);
+            }
         }
     }
     for (uint32_t k = 0; k < RINGS; k++) {
@@ -77,7 +84,7 @@ static uint32_t wants_of(struct hs_core *c, uint16_t ix, const uint64_t reach[RI
     for (uint32_t k = 0; k < RINGS; k++)
         if (c->mesh.rings[k].first == ix)
             wants |= WANT_RING;
-        else if (reach[k] != 0 && is_on_rings(c, ix) && distance(c, ix, k) <= reach[k])
+        else if (reach[k] != 0 && may_succeed(c, ix, k) && distance(c, ix, k) <= reach[k])
             wants |= WANT_PROBE;
     if (shares_our_master(c, ix) || core_same_shard(c, ix, SELF))
         wants |= WANT_SHARD;
