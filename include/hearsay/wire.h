@@ -442,12 +442,12 @@ static inline bool hs_view_is_news(const struct hs_view *v)
 }
 
 enum hs_item_type {
-    HS_ITEM_MEMBER = 1, /* id, number: version, ip, ports, data: the record */
-    HS_ITEM_STATUS,     /* id, number: version, small: status, age_ms, other: the judge or NULL */
-    HS_ITEM_FORGET,     /* id, number: seconds */
-    HS_ITEM_VOTE = 5,   /* id: the candidate, number: epoch, small: hops, other: the voter */
-    HS_ITEM_SUMMARY,    /* data: HS_MESH_BUCKETS hashes of 4 bytes */
-    HS_ITEM_TALLY,      /* id, number: round, small: form, age_ms, data: who reports the member */
+    HS_ITEM_MEMBER = 1,  /* id, number: version, ip, ports, data: the record */
+    HS_ITEM_STATUS,      /* id, number: version, small: status, age_ms, other: the judge or NULL */
+    HS_ITEM_FORGET,      /* id, number: seconds */
+    HS_ITEM_SUMMARY = 6, /* data: HS_MESH_BUCKETS hashes of 4 bytes */
+    HS_ITEM_TALLY,       /* id, number: round, small: form, age_ms, data: who reports the member */
+    HS_ITEM_VOTES,       /* a tally whose round is an epoch: who votes for the member */
 };
 
 /* One item of a mesh frame. The pointers are borrowed. */

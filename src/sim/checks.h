@@ -34,6 +34,8 @@ struct vote {
 enum { VOTES_KEPT = 2048 }; /* twice as many as a sparse voter remembers */
 
 struct promise {                                   /* what a node has said, over all its lives */
+    uint64_t members;                              /* their hash, in its last frame with votes */
+    uint32_t rank;                                 /* its own place among them */
     uint64_t config_epoch;                         /* largest as a master */
     uint64_t record_epoch;                         /* the same, of its records alone */
     uint64_t current_epoch;                        /* of this life */

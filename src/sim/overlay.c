@@ -58,12 +58,35 @@ static void check_forward(struct hs_sim *s, uint32_t i, uint32_t about, const st
     r->is_fail = r->is_fail || (item->type == HS_ITEM_STATUS && item->small == HS_MESH_FAIL);
 }
 
-static void sent_item(struct hs_sim *s, uint32_t i, const struct hs_item *item)
+/* The place of node i among its members, whose hash is in its frame. */
+static uint32_t own_rank(struct hs_sim *s, uint32_t i, const struct hs_view *v)
 {
-    const struct hs_node_id *self = &s->nodes[i].id;
+    struct promise *p = &s->checks.promises[i];
+    uint64_t members = hs_get64(v->frame + HS_OFF_MESH_FLAGS) | HS_MESH_FLAGS;
 
-    if (item->type == HS_ITEM_VOTE && item->other != NULL &&
-        memcmp(item->other, self, HS_ID_LEN) == 0)
+    if (p->members != members) {
+        const struct hs_topo *t = view_of(s, i);
+        p->members = members;
+        p->rank = 0;
+        for (uint32_t k = 1; k < t->nodes_n; k++)
+            p->rank += (t->nodes[k].flags & HS_NODE_HANDSHAKE) == 0 &&
+                       memcmp(&t->nodes[k].id, &t->nodes[0].id, HS_ID_LEN) < 0;
+    }
+    return p->rank;
+}
+
+static bool has_own_vote(struct hs_sim *s, uint32_t i, const struct hs_view *v,
+                         const struct hs_item *item)
+{
+    if (item->small == HS_TALLY_BITMAP)
+        return hs_slot_test(item->data, own_rank(s, i, v));
+    return memmem(item->data, item->data_len, &s->nodes[i].id, HS_ID_LEN) != NULL;
+}
+
+static void sent_item(struct hs_sim *s, uint32_t i, const struct hs_view *v,
+                      const struct hs_item *item)
+{
+    if (item->type == HS_ITEM_VOTES && has_own_vote(s, i, v, item))
         promises_relayed_vote(s, i, item->number, ids_find(s, item->id));
     if (item->type != HS_ITEM_MEMBER && item->type != HS_ITEM_STATUS)
         return;
@@ -91,7 +114,7 @@ void overlay_sent(struct hs_sim *s, uint32_t i, const struct hs_view *v, uint32_
     s->checks.promises[i].is_sparse = true;
     promises_current_epoch(s, i, hs_get64(v->frame + HS_OFF_MESH_EPOCH));
     while (hs_wire_item_next(v, &off, &item))
-        sent_item(s, i, &item);
+        sent_item(s, i, v, &item);
 }
 
 /* ---- what a node concludes ---- */

@@ -137,12 +137,13 @@ class Mesh(unittest.TestCase):
                  self.item(4, struct.pack(">QB", 4, 1)),
                  self.item(5, struct.pack(">QB40s", 9, 3, self.OTHER.encode())),
                  self.item(7, struct.pack(">QBI2s", 2, 0, 70000, b"\x05\x01")),
+                 self.item(8, struct.pack(">QBI40s", 9, 1, 0, self.OTHER.encode())),
                  struct.pack(">HH", 77, 4)]
         frame = self.light(0x6873, struct.pack(">QQQQ", 5, 0xabc, 9, 0) + b"".join(items))
         status, out, _ = decode(frame, "--gossip")
         self.assertEqual((status, out.splitlines()), (0, [
             f"@0 type=mesh light len={len(frame)} flags=ask,neighbour hash=0000000000000abc "
-            "current_epoch=9 offset=0 items=7",
+            "current_epoch=9 offset=0 items=8",
             f"    item=member id={self.ONE} version=4 ip=10.0.0.? port=7000 pport=0 cport=17000 "
             "slaveof=- config_epoch=7 ask_epoch=0 slots_n=100",
             f"    item=status id={self.ONE} version=4 status=gone age_ms=30 judge=-",
@@ -150,6 +151,7 @@ class Mesh(unittest.TestCase):
             f"    item=report id={self.ONE} version=4 failing=1",
             f"    item=vote id={self.ONE} epoch=9 hops=3 voter={self.OTHER}",
             f"    item=tally id={self.ONE} round=2 age_ms=70000 reports=3",
+            f"    item=votes id={self.ONE} epoch=9 votes=1",
             "    item=77"]))
 
     def test_a_relayed_message_names_its_publisher(self):

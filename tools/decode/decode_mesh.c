@@ -63,9 +63,8 @@ static void put_fields(const struct hs_item *item)
     } else if (item->type == HS_ITEM_TALLY) {
         printf(" round=%" PRIu64 " age_ms=%u reports=%u", item->number, item->age_ms,
                reports_in(item));
-    } else if (item->type == HS_ITEM_VOTE) {
-        printf(" epoch=%" PRIu64 " hops=%u", item->number, item->small);
-        put_text("voter", item->other, HS_ID_LEN);
+    } else if (item->type == HS_ITEM_VOTES) {
+        printf(" epoch=%" PRIu64 " votes=%u", item->number, reports_in(item));
     }
 }
 
@@ -78,17 +77,27 @@ static void put_report(const uint8_t *p)
     printf(" version=%" PRIu64 " failing=%u", hs_get64(p + HS_ID_LEN), p[HS_ID_LEN + 8]);
 }
 
+/* Also from version 1.2: the candidate, an epoch, a hop count and the voter. */
+enum { ITEM_VOTE = 5, VOTE_LEN = REPORT_LEN + HS_ID_LEN };
+
+static void put_vote(const uint8_t *p)
+{
+    put_text("id", p, HS_ID_LEN);
+    printf(" epoch=%" PRIu64 " hops=%u", hs_get64(p + HS_ID_LEN), p[HS_ID_LEN + 8]);
+    put_text("voter", p + REPORT_LEN, HS_ID_LEN);
+}
+
 void decode_mesh_items(const struct hs_view *v)
 {
-    static const char *const names[] = {NULL,     "member", "status",  "forget",
-                                        "report", "vote",   "summary", "tally"};
+    static const char *const names[] = {NULL,   "member",  "status", "forget", "report",
+                                        "vote", "summary", "tally",  "votes"};
     uint32_t off = HS_MESH_HDR_LEN;
     struct hs_item item;
 
     if (v->type != HS_MSG_MESH || (v->marks & HS_VIEW_LIGHT) == 0)
         return;
     while (hs_wire_item_next(v, &off, &item)) {
-        if (item.type >= HS_ITEM_MEMBER && item.type <= HS_ITEM_TALLY)
+        if (item.type >= HS_ITEM_MEMBER && item.type <= HS_ITEM_VOTES)
             printf("    item=%s", names[item.type]);
         else
             printf("    item=%u", item.type);
@@ -96,6 +105,8 @@ void decode_mesh_items(const struct hs_view *v)
             put_fields(&item);
         else if (item.type == ITEM_REPORT && item.data_len >= REPORT_LEN)
             put_report(item.data);
+        else if (item.type == ITEM_VOTE && item.data_len >= VOTE_LEN)
+            put_vote(item.data);
         putchar('\n');
     }
 }

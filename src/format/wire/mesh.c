@@ -20,7 +20,6 @@ enum {
     MEMBER_IP = 59,
     STATUS_AGE = 53,
     STATUS_JUDGE = 55,
-    VOTE_VOTER = 53,
     TALLY_AGE = 53,
     TALLY_SET = 57,
 };
@@ -36,9 +35,8 @@ static uint32_t fixed_len(uint16_t type)
     case HS_ITEM_FORGET:
         return I_NUMBER + 4;
     case HS_ITEM_TALLY:
+    case HS_ITEM_VOTES:
         return TALLY_SET;
-    case HS_ITEM_VOTE:
-        return VOTE_VOTER + HS_ID_LEN;
     case HS_ITEM_SUMMARY:
         return I_DATA + HS_MESH_BUCKETS * 4;
     default:
@@ -46,10 +44,14 @@ static uint32_t fixed_len(uint16_t type)
     }
 }
 
+static bool is_tally(uint16_t type)
+{
+    return type == HS_ITEM_TALLY || type == HS_ITEM_VOTES;
+}
+
 static bool has_id(uint16_t type)
 {
-    return (type >= HS_ITEM_MEMBER && type <= HS_ITEM_FORGET) || type == HS_ITEM_VOTE ||
-           type == HS_ITEM_TALLY;
+    return (type >= HS_ITEM_MEMBER && type <= HS_ITEM_FORGET) || is_tally(type);
 }
 
 static bool member_valid(const uint8_t *p, uint32_t len)
@@ -72,7 +74,7 @@ static bool item_valid(const uint8_t *p, uint32_t len)
         return false;
     if (type == HS_ITEM_STATUS)
         return p[I_SMALL] <= HS_MESH_FAIL;
-    if (type == HS_ITEM_TALLY)
+    if (is_tally(type))
         return len <= HS_TALLY_MAX &&
                (p[I_SMALL] == HS_TALLY_BITMAP ||
                 (p[I_SMALL] == HS_TALLY_IDS && (len - TALLY_SET) % HS_ID_LEN == 0));
@@ -132,8 +134,6 @@ bool hs_wire_item_next(const struct hs_view *v, uint32_t *off, struct hs_item *i
     if (item->type == HS_ITEM_STATUS) {
         item->age_ms = hs_get16(p + STATUS_AGE);
         item->other = wire_id_is_zero(p + STATUS_JUDGE) ? NULL : p + STATUS_JUDGE;
-    } else if (item->type == HS_ITEM_VOTE) {
-        item->other = p + VOTE_VOTER;
     } else {
         item->age_ms = hs_get32(p + TALLY_AGE);
         item->data = p + TALLY_SET;
@@ -176,7 +176,7 @@ uint32_t hs_wire_put_item(uint8_t *dst, const struct hs_item *item)
         len += put_member(dst, item);
     if (item->type == HS_ITEM_STATUS)
         hs_put16(dst + STATUS_AGE, (uint16_t)item->age_ms);
-    if (item->type == HS_ITEM_TALLY) {
+    if (is_tally(item->type)) {
         hs_put32(dst + TALLY_AGE, item->age_ms);
         memcpy(dst + TALLY_SET, item->data, item->data_len);
         len += item->data_len;

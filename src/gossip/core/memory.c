@@ -66,7 +66,6 @@ enum part {
     ARENA,
     TALLIES,
     TALLY_BITS,
-    BALLOTS,
     VOTED,
     TREE,
     PARTS
@@ -88,11 +87,9 @@ static size_t mesh_part_size(const struct hs_core_opts *o, enum part part)
     case ARENA:
         return core_arena_size(o);
     case TALLIES:
-        return o->nodes_max * sizeof(struct tally);
+        return sizeof(struct tally) * TALLY_KINDS * o->nodes_max;
     case TALLY_BITS:
-        return (size_t)o->nodes_max * core_tally_stride(o);
-    case BALLOTS:
-        return BALLOTS_MAX * sizeof(struct ballot);
+        return (size_t)o->nodes_max * TALLY_KINDS * core_tally_stride(o);
     case VOTED:
         return VOTED_MAX * sizeof(uint64_t);
     case TREE:
@@ -212,7 +209,6 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->mesh.arena = at[ARENA];
     c->mesh.tallies = (struct tally *)(void *)at[TALLIES];
     c->mesh.tally_bits = at[TALLY_BITS];
-    c->mesh.ballots = (struct ballot *)(void *)at[BALLOTS];
     c->mesh.voted = (uint64_t *)(void *)at[VOTED];
     c->mesh.tree = o->mesh_nodes == 0 ? NULL : core_tree_init(at[TREE], o);
 }

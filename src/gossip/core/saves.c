@@ -97,7 +97,7 @@ void core_saved(struct hs_core *c, uint64_t seq)
     c->saves.done_seq = seq;
     core_hdr_refresh(c);
     send_votes(c);
-    core_ballots_sweep(c, NIL16);
+    core_mesh_votes_saved(c);
     if (c->election.phase == ELECTION_SAVING && c->election.save_seq <= seq)
         core_election_request(c);
     core_announce_due(c);

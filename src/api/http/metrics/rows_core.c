@@ -192,7 +192,7 @@ static const struct metrics_row rows[] = {
     COUNTER_OF(CORE, "hearsay_core_mesh_neighbours_full_total", "", "", "mesh_neighbours_full", 0,
                "Neighbour links refused because this node had 1,024 neighbours."),
     COUNTER_OF(CORE, "hearsay_core_mesh_votes_dropped_total", "", "", "mesh_votes_dropped", 0,
-               "Relayed votes dropped for lack of room or of a path to the candidate."),
+               "Sets of relayed votes dropped because their candidate is unknown."),
     COUNTER_OF(CORE, "hearsay_core_mesh_relays_dropped_total", "", "", "mesh_relays_dropped", 0,
                "Published messages that this node lost because no neighbour still held them."),
     COUNTER_OF(CORE, "hearsay_core_mesh_outbids_refused_total", "", "", "mesh_outbids_refused", 0,

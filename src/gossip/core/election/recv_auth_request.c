@@ -27,7 +27,8 @@ static int64_t binding_ms(const struct hs_core *c, const struct past *p)
 {
     uint16_t candidate = (uint16_t)(p->voted_for - 1);
     bool may_win = p->voted_for != 0 && is_overlay(c, candidate) &&
-                   c->mesh.entries[candidate].is_candidate && core_mesh_is_alive(c, candidate);
+                   c->mesh.entries[candidate].tally[TALLY_VOTES] != 0 &&
+                   core_mesh_is_alive(c, candidate);
 
     return may_win ? c->conf.node_timeout_ms + core_mesh_slack_ms(c) : core_shard_wait_ms(c);
 }
@@ -92,8 +93,7 @@ static void grant(struct hs_core *c, uint16_t sender, const struct message *m)
     core_want_sync(c);
     uint64_t seq = c->saves.seq + 1;
     if (m->is_relayed) {
-        core_ballot_add(
-            c, (struct ballot){.epoch = epoch, .seq = seq, .candidate = sender, .voter = SELF});
+        core_mesh_vote(c, sender, epoch, seq);
     } else {
         c->vote.pending[c->vote.pending_n++] = (struct vote_pending){
             .seq = seq, .epoch = epoch, .node = sender, .gen = c->hot[sender].gen};

@@ -60,7 +60,7 @@ uint32_t hs_core_accusers(const struct hs_core *c, const struct hs_node_id *susp
     uint32_t n = core_report_accusers(c, ix, now, out, max), rank = 0;
 
     for (uint16_t by; (by = core_tally_next(c, ix, &rank)) != NIL16; n++) {
-        int64_t at_ms = c->mesh.tallies[c->mesh.entries[ix].tally - 1].opened_at + c->wall_ahead_ms;
+        int64_t at_ms = core_tally_of(c, ix, TALLY_REPORTS)->opened_at + c->wall_ahead_ms;
         if (n < max)
             out[n] = (struct hs_accuser){.id = c->hot[by].id, .since_ms = at_ms, .last_ms = at_ms};
     }

@@ -5,7 +5,6 @@
 enum {
     CREDITS_PER_DIRECT = 8, /* rule 5 */
     REVIEW_NODES_PER_MS = 100,
-    REAPPLIED_PER_BEAT = 1,
 };
 
 void core_mesh_start(struct hs_core *c, bool presumes_overlay)
@@ -117,10 +116,8 @@ static void beat(struct hs_core *c)
     m->beat_at = c->now.mono.ms + core_mesh_beat_ms(c);
     core_mesh_forget_delays(c);
     core_mesh_beat(c);
-    for (int k = 0; k < REAPPLIED_PER_BEAT; k++) {
-        m->reapply_ix = (m->reapply_ix + 1) % c->nodes_hi;
-        core_record_reapply(c, (uint16_t)m->reapply_ix);
-    }
+    m->reapply_ix = (m->reapply_ix + 1) % c->nodes_hi;
+    core_record_reapply(c, (uint16_t)m->reapply_ix);
 }
 
 void core_mesh_tick(struct hs_core *c)
@@ -155,8 +152,9 @@ void core_mesh_check(const struct hs_core *c)
         HS_ASSERT(i == SELF || (e->record_len > 0) == is_record_version(e->version));
         HS_ASSERT(!e->is_overlay || e->version % 2 == 0);
         HS_ASSERT(!is_indirect(c, i) || c->wheel.places[i].slot == NIL16);
-        HS_ASSERT(e->tally == 0 ||
-                  (e->tally <= m->tallies_n && m->tallies[e->tally - 1].node == i));
+        for (int k = 0; k < TALLY_KINDS; k++)
+            HS_ASSERT(e->tally[k] == 0 ||
+                      (e->tally[k] <= m->tallies_n && m->tallies[e->tally[k] - 1].node == i));
         if (e->neighbour != 0) {
             const struct neighbour *n = core_neighbour_of(c, i);
             HS_ASSERT(n->node == i);

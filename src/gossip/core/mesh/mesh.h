@@ -15,8 +15,6 @@
 enum {
     RINGS = 3,             /* six neighbours: half of all nodes may fail at once */
     NEIGHBOURS_MAX = 1024, /* a seed has one for each node that is joining; more have to retry */
-    BALLOTS_MAX = 4096,    /* votes that wait for a flush; more are dropped and counted */
-    HOPS_MAX = 64,         /* of a vote, in case the paths form a loop */
     VOTED_MAX = 1024,      /* rule 26 */
 };
 
@@ -29,22 +27,22 @@ enum {
     WANT_SOURCE = 16,
 };
 
+enum tally_kind { TALLY_REPORTS, TALLY_VOTES, TALLY_KINDS };
+
 struct entry {
     uint64_t key; /* a hash of the ID; 0 if this is no member */
     uint64_t version;
-    uint64_t voted_epoch; /* of our last vote for one of its replicas */
-    int64_t since;        /* mono ms from which the wait for a refutation counts */
-    int64_t keep_until;   /* mono ms until which an unwanted link stays */
-    uint32_t record_off;  /* in mesh.arena */
-    uint16_t record_len;  /* 0 for none */
-    uint16_t via;         /* the neighbour that sent this version */
-    uint16_t neighbour;   /* index into mesh.neighbours + 1; 0 for none */
-    uint16_t tally;       /* index into mesh.tallies + 1; 0 for none */
-    uint8_t status;       /* enum hs_mesh_status */
+    uint64_t voted_epoch;        /* of our last vote for one of its replicas */
+    int64_t since;               /* mono ms from which the wait for a refutation counts */
+    int64_t keep_until;          /* mono ms until which an unwanted link stays */
+    uint32_t record_off;         /* in mesh.arena */
+    uint16_t record_len;         /* 0 for none */
+    uint16_t neighbour;          /* index into mesh.neighbours + 1; 0 for none */
+    uint16_t tally[TALLY_KINDS]; /* index into mesh.tallies + 1; 0 for none */
+    uint8_t status;              /* enum hs_mesh_status */
     uint8_t wants;
     bool is_overlay : 1;
     bool is_unsettled : 1;   /* a part of the record could not be applied yet */
-    bool is_candidate : 1;   /* its record requests votes */
     bool asks : 1;           /* its request for votes waits for its master's FAIL */
     bool is_old_fail : 1;    /* the verdict is not fresh, so the member may be back */
     bool is_fail_due : 1;    /* the status is fail and the flag is not set yet */
@@ -56,15 +54,18 @@ struct entry {
 };
 _Static_assert(sizeof(struct entry) <= 64, "the review reads every entry");
 
-/* Four bits per member and neighbour. */
+/* Four bits per member and neighbour. OWES_TALLY is shifted by the kind of the tally. */
 enum { OWES_STATUS = 1, OWES_RECORD = 2, OWES_TALLY = 4, OWES_ANY = 15, OWED_PER_BYTE = 2 };
 
-/* One round of the failure reports about a member. Its set is in mesh.tally_bits. */
+/* One round of the reports about a member, or of the votes for it. Its set is in mesh.tally_bits.
+ */
 struct tally {
-    int64_t opened_at; /* mono ms; no report in the set is older */
-    uint64_t round;
+    int64_t opened_at;         /* mono ms; no report in the set is older */
+    uint64_t round;            /* of votes: their epoch */
+    uint64_t own_seq;          /* the save that our own vote waits for; 0 for none */
     uint32_t bits_n, voters_n; /* that were ever set in this round; of them, for other voters */
     uint16_t node;
+    uint8_t kind;
 };
 
 struct neighbour {
@@ -76,13 +77,6 @@ struct neighbour {
     bool owes_summary, owes_bans;
     bool lists_ids; /* it cannot read our bitmaps */
     bool is_urgent; /* what it is owed does not wait for the routine flush */
-};
-
-/* A vote on its way to the candidate. Our own waits for the save `seq`. */
-struct ballot {
-    uint64_t epoch, seq;
-    uint16_t candidate, voter;
-    uint8_t hops;
 };
 
 /* A pause between flushes that grows while they follow each other (mesh_time.c). */
@@ -111,7 +105,7 @@ struct mesh {
     uint32_t credits; /* rule 5 */
     uint32_t beats_n, reapply_ix;
     uint32_t neighbours_hi, flush_ix;
-    uint32_t ballots_n, voted_n, tallies_n;
+    uint32_t voted_n, tallies_n;
     uint32_t arena_n, arena_live;
     uint32_t waiting_n;  /* probes on accepted connections, as of the last review */
     uint32_t down_n;     /* overlay members that are not alive, as of the last review */
@@ -138,7 +132,6 @@ struct mesh {
     uint8_t *arena;        /* the records of other members */
     struct tally *tallies; /* without gaps */
     uint8_t *tally_bits;
-    struct ballot *ballots;
     uint64_t *voted; /* a ring of VOTED_MAX epochs */
     uint32_t *buckets;
     uint8_t *own;      /* our record */

@@ -169,24 +169,28 @@ enum report {
     REPORT_OPENS, /* and keep a round open */
 };
 uint32_t core_tally_stride(const struct hs_core_opts *opts);
-void core_tally_drop(struct hs_core *c, uint16_t ix);
+struct tally *core_tally_of(const struct hs_core *c, uint16_t ix, enum tally_kind kind);
+struct tally *core_tally_open(struct hs_core *c, uint16_t ix, enum tally_kind kind, uint64_t round);
+void core_tally_drop(struct hs_core *c, uint16_t ix, enum tally_kind kind);
+bool core_tally_has(const struct hs_core *c, const struct tally *t, uint32_t rank);
+void core_tally_join(struct hs_core *c, struct tally *t, uint32_t rank);
 void core_tallies_shift(struct hs_core *c, uint32_t rank, bool is_added);
 uint16_t core_tally_next(const struct hs_core *c, uint16_t ix, uint32_t *rank);
 uint32_t core_tally_count(const struct hs_core *c, uint16_t ix);
 uint32_t core_tally_peek(const struct hs_core *c, uint16_t ix);
 uint32_t core_tally_size(const struct hs_core *c, uint16_t ix);
 void core_tally_review(struct hs_core *c, uint16_t ix, enum report report, struct review *r);
-uint32_t core_tally_put(struct hs_core *c, uint16_t ix, bool lists_ids, uint8_t *dst);
-uint16_t core_tally_read(struct hs_core *c, struct neighbour *from, const struct hs_item *item,
-                         bool has_our_members);
+uint32_t core_tally_put(struct hs_core *c, const struct tally *t, bool lists_ids, uint8_t *dst);
+struct tally *core_tally_for_reports(struct hs_core *c, const struct hs_item *item);
+uint32_t core_tally_read(struct hs_core *c, struct tally *t, struct neighbour *from,
+                         const struct hs_item *item, uint64_t members);
 void core_tally_compare_members(struct hs_core *c, struct neighbour *n, uint64_t members);
 
 /* mesh_votes.c */
 bool core_mesh_may_vote(const struct hs_core *c, uint16_t master, uint64_t epoch);
 void core_mesh_voted(struct hs_core *c, uint16_t master, uint64_t epoch);
-void core_ballot_add(struct hs_core *c, struct ballot b);
-uint32_t core_ballots_put(struct hs_core *c, const struct neighbour *n, uint8_t *dst,
-                          uint32_t room);
-void core_ballots_sweep(struct hs_core *c, uint16_t removed);
+void core_mesh_request(struct hs_core *c, uint16_t candidate, uint64_t epoch);
+void core_mesh_vote(struct hs_core *c, uint16_t candidate, uint64_t epoch, uint64_t seq);
+void core_mesh_votes_saved(struct hs_core *c);
 
 #endif

@@ -41,7 +41,7 @@ static void drop_record(struct hs_core *c, struct entry *e)
 {
     c->mesh.arena_live -= e->record_len > 0 ? PREFIX_LEN + (uint32_t)e->record_len : 0;
     e->record_len = 0;
-    e->is_candidate = e->asks = e->is_unsettled = false;
+    e->asks = e->is_unsettled = false;
 }
 
 /* The member's links are closed already. */
@@ -56,10 +56,10 @@ void core_entry_remove(struct hs_core *c, uint16_t ix)
     HS_ASSERT(e->neighbour == 0);
     account(c, e, false);
     drop_record(c, e);
-    core_tally_drop(c, ix);
+    core_tally_drop(c, ix, TALLY_REPORTS);
+    core_tally_drop(c, ix, TALLY_VOTES);
     m->overlay_n -= e->is_overlay;
     *e = (struct entry){0};
-    core_ballots_sweep(c, ix);
     m->healed = m->healed == ix ? SELF : m->healed;
     for (int k = 0; k < RINGS; k++)
         m->rings[k].first = m->rings[k].first == ix ? SELF : m->rings[k].first;
@@ -90,7 +90,7 @@ void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_me
         c->manual.end_at == 0)
         c->election.phase = ELECTION_NONE; /* the backoff of an earlier verdict does not apply */
     if (e->status == HS_MESH_FAIL)
-        core_tally_drop(c, ix); /* these reports led to the verdict that has been refuted */
+        core_tally_drop(c, ix, TALLY_REPORTS); /* their verdict has been refuted */
     if (version % 2 == 1)
         drop_record(c, e);
     account(c, e, false);

@@ -183,7 +183,8 @@ bool core_mesh_judge(struct hs_core *c, uint16_t ix, struct review *r)
     struct entry *e = &c->mesh.entries[ix];
     bool is_probed = false;
 
-    if (e->wants == 0 && e->tally == 0 && !e->is_unanswered && core_mesh_is_alive(c, ix))
+    if (e->wants == 0 && e->tally[TALLY_REPORTS] == 0 && !e->is_unanswered &&
+        core_mesh_is_alive(c, ix))
         return false; /* nearly every member */
     if (e->status == HS_MESH_ALIVE && e->is_overlay)
         is_probed = judge_alive(c, ix, r);
@@ -232,6 +233,6 @@ void core_mesh_report(struct hs_core *c, uint16_t ix, struct review *r)
         (c->mesh.majority_suspect_at != 0 || !core_review_is_due(c, r, at)))
         report = REPORT_HELD;
     core_tally_review(c, ix, report, r);
-    if (e->tally != 0 && core_review_is_due(c, r, core_verdict_at(c, ix)))
+    if (e->tally[TALLY_REPORTS] != 0 && core_review_is_due(c, r, core_verdict_at(c, ix)))
         core_fail_if_majority(c, ix);
 }

@@ -149,7 +149,7 @@ void core_mesh_answered(struct hs_core *c, uint16_t ix)
     if (c->hot[ix].ping_sent != 0 && e->status == HS_MESH_ALIVE)
         core_mesh_delayed(c, c->now.mono.ms - later(c->hot[ix].ping_sent, c->cold[ix].link_up_at),
                           false);
-    if (e->is_unanswered || e->tally != 0)
+    if (e->is_unanswered || e->tally[TALLY_REPORTS] != 0)
         m->is_review_due = true;
     e->is_unanswered = false;
     if (e->status == HS_MESH_SUSPECT || e->status == HS_MESH_GONE) {
@@ -277,7 +277,8 @@ void core_mesh_review(struct hs_core *c)
     review_entries(c, &r);
     core_mesh_count_majority(c, &r);
     for (uint16_t i = 1; i < c->nodes_hi; i++)
-        if (m->entries[i].tally != 0 || (m->entries[i].key != 0 && has_flag(c, i, HS_NODE_PFAIL)))
+        if (m->entries[i].tally[TALLY_REPORTS] != 0 ||
+            (m->entries[i].key != 0 && has_flag(c, i, HS_NODE_PFAIL)))
             core_mesh_report(c, i, &r);
     find_successors(c, reach);
     m->is_review_due = false;

@@ -41,6 +41,7 @@ void core_record_write(struct hs_core *c)
 
     m->is_own_due = false;
     m->own_ask = ask_epoch;
+    core_mesh_request(c, SELF, ask_epoch);
     if (is_same && !m->must_refute)
         return;
     /* Two processes with one ID outbid each other for ever, so they do it slowly. */
@@ -131,7 +132,7 @@ void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale)
     expand(c, ix, &x);
     const struct message *m = &x.message;
     e->asks = e->is_unsettled = false;
-    e->is_candidate = x.record.ask_epoch != 0;
+    core_mesh_request(c, ix, x.record.ask_epoch);
     if (m->epochs_refused) {
         COUNT(c, epochs_refused);
         return;

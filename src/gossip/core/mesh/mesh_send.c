@@ -78,21 +78,21 @@ static uint32_t put_status(const struct hs_core *c, uint16_t ix, uint8_t *dst)
     return hs_wire_put_item(dst, &item);
 }
 
+/* Votes follow each record that requests them, because a neighbour ignores them before. Two long
+ * tallies would not fit into one frame, so the votes take another pass. */
 static uint32_t put_entries(struct hs_core *c, struct neighbour *n, uint8_t *dst, uint32_t room)
 {
+    const uint32_t owes_votes = OWES_TALLY << TALLY_VOTES;
     const uint8_t *owed = core_owed_of(c, n);
-    uint32_t len = 0, put_n = 0;
+    uint32_t len = 0, put_n = 0, what;
 
-    for (uint16_t ix = 0; n->owed_n > 0 && put_n < FRAME_NOTES_MAX; ix++) {
-        while (owed[ix / OWED_PER_BYTE] == 0)
-            ix = (uint16_t)((ix | 1) + 1);
-        uint32_t what = owed[ix / OWED_PER_BYTE] >> 4 * (ix % OWED_PER_BYTE) & OWES_ANY;
-        uint32_t tally_max = (what & OWES_TALLY) == 0 ? 0
-                             : n->lists_ids           ? HS_TALLY_MAX
-                                                      : HS_ITEM_MAX;
+    for (uint16_t ix = 0; n->owed_n > 0 && put_n < FRAME_NOTES_MAX;) {
+        while ((what = owed[ix / OWED_PER_BYTE] >> 4 * (ix % OWED_PER_BYTE) & OWES_ANY) == 0)
+            ix = (uint16_t)((owed[ix / OWED_PER_BYTE] == 0 ? ix | 1 : ix) + 1);
+        enum tally_kind kind = what == owes_votes ? TALLY_VOTES : TALLY_REPORTS;
+        what &= kind == TALLY_VOTES ? owes_votes : ~owes_votes;
+        uint32_t tally_max = what < OWES_TALLY ? 0 : n->lists_ids ? HS_TALLY_MAX : HS_ITEM_MAX;
         const struct entry *e = &c->mesh.entries[ix];
-        if (what == 0)
-            continue;
         if (len + HS_ITEM_MAX + STATUS_ITEM_MAX + tally_max > room)
             break;
         core_owe_no_more(c, n, ix, what);
@@ -100,11 +100,13 @@ static uint32_t put_entries(struct hs_core *c, struct neighbour *n, uint8_t *dst
             continue; /* forgotten meanwhile */
         if ((what & OWES_RECORD) != 0)
             len += put_member(c, ix, dst + len);
-        if (what != OWES_TALLY && e->status != HS_MESH_ALIVE)
+        if ((what & OWES_RECORD) != 0 && e->tally[TALLY_VOTES] != 0)
+            core_owe(c, n, ix, owes_votes);
+        if ((what & (OWES_RECORD | OWES_STATUS)) != 0 && e->status != HS_MESH_ALIVE)
             len += put_status(c, ix, dst + len);
-        if ((what & OWES_TALLY) != 0)
-            len += core_tally_put(c, ix, n->lists_ids, dst + len);
-        put_n++;
+        if (tally_max > 0)
+            len += core_tally_put(c, core_tally_of(c, ix, kind), n->lists_ids, dst + len);
+        put_n += kind == TALLY_REPORTS;
     }
     return len;
 }
@@ -133,7 +135,6 @@ static uint32_t put_summary(struct hs_core *c, uint8_t *dst)
     return hs_wire_put_item(dst, &(struct hs_item){.type = HS_ITEM_SUMMARY, .data = buckets});
 }
 
-/* Entries come before votes, which may name a member that the neighbour does not know yet. */
 static uint32_t put_items(struct hs_core *c, struct neighbour *n, uint8_t *frame)
 {
     uint32_t len = HS_MESH_HDR_LEN;
@@ -141,8 +142,7 @@ static uint32_t put_items(struct hs_core *c, struct neighbour *n, uint8_t *frame
     len += n->owes_bans ? put_bans(c, frame + len) : 0;
     len += n->owes_summary ? put_summary(c, frame + len) : 0;
     n->owes_bans = n->owes_summary = false;
-    len += put_entries(c, n, frame + len, MESH_FRAME_MAX - len);
-    return len + core_ballots_put(c, n, frame + len, MESH_FRAME_MAX - len);
+    return len + put_entries(c, n, frame + len, MESH_FRAME_MAX - len);
 }
 
 /* False if the step has no room for this neighbour. */
@@ -173,7 +173,6 @@ void core_mesh_flush(struct hs_core *c)
     }
     m->flush_ix = 0;
     core_mesh_flushed(c, is_routine);
-    core_ballots_sweep(c, NIL16);
     for (uint32_t i = 0; i < m->neighbours_hi; i++) {
         const struct neighbour *n = &m->neighbours[i];
         if (n->node != SELF && n->is_urgent)

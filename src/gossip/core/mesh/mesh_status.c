@@ -32,6 +32,7 @@ void core_entry_set_stub(struct hs_core *c, uint16_t ix, uint64_t version)
     HS_ASSERT(version % 2 == 1);
 
     core_entry_set(c, ix, version, HS_MESH_ALIVE);
+    core_tally_drop(c, ix, TALLY_VOTES);
     core_entry_set_overlay(c, ix, false);
 }
 

@@ -1,8 +1,8 @@
-/* mesh_tally.c - failure reports in the overlay (rules 21 to 23).
+/* mesh_tally.c - failure reports and votes in the overlay (rules 21 to 23, and 25).
  *
- * A tally is the set of nodes whose own probe of one member has failed. Neighbours merge their
- * tallies, so every node can count the voters, and a report needs no connection of its own. A set
- * only grows. To withdraw or renew its report, a node opens a higher round, which starts empty.
+ * A tally is the set of nodes that report a member, or that vote for it. Neighbours merge their
+ * tallies, so neither needs a connection of its own, and a closed link loses nothing. A set only
+ * grows. To withdraw or renew its report, a node opens a higher round, which starts empty.
  *
  * A set is a bitmap over the members in the order of their IDs. Two neighbours with different
  * members exchange lists of IDs instead.
@@ -14,9 +14,9 @@ uint32_t core_tally_stride(const struct hs_core_opts *opts)
     return (opts->nodes_max / 64 + 1) * 8;
 }
 
-static struct tally *tally_of(const struct hs_core *c, uint16_t ix)
+struct tally *core_tally_of(const struct hs_core *c, uint16_t ix, enum tally_kind kind)
 {
-    uint16_t place = c->mesh.is_sparse ? c->mesh.entries[ix].tally : 0;
+    uint16_t place = c->mesh.is_sparse ? c->mesh.entries[ix].tally[kind] : 0;
 
     return place == 0 ? NULL : &c->mesh.tallies[place - 1];
 }
@@ -31,9 +31,9 @@ static uint32_t bitmap_len(const struct hs_core *c)
     return (c->members.n + 7) / 8;
 }
 
-static bool has_bit(const uint8_t *bits, uint32_t rank)
+bool core_tally_has(const struct hs_core *c, const struct tally *t, uint32_t rank)
 {
-    return (bits[rank / 8] >> rank % 8 & 1) != 0;
+    return (bits_of(c, t)[rank / 8] >> rank % 8 & 1) != 0;
 }
 
 static void put_bit(uint8_t *bits, uint32_t rank, bool is_set)
@@ -46,22 +46,20 @@ static int64_t lifetime_ms(const struct hs_core *c)
     return 2 * (int64_t)c->conf.node_timeout_ms + core_mesh_slack_ms(c);
 }
 
-static struct tally *open_round(struct hs_core *c, uint16_t ix, uint64_t round)
+struct tally *core_tally_open(struct hs_core *c, uint16_t ix, enum tally_kind kind, uint64_t round)
 {
-    struct mesh *m = &c->mesh;
+    if (c->mesh.entries[ix].tally[kind] == 0)
+        c->mesh.entries[ix].tally[kind] = (uint16_t)++c->mesh.tallies_n;
+    struct tally *t = core_tally_of(c, ix, kind);
 
-    if (m->entries[ix].tally == 0)
-        m->entries[ix].tally = (uint16_t)++m->tallies_n;
-    struct tally *t = tally_of(c, ix);
-
-    *t = (struct tally){.opened_at = c->now.mono.ms, .round = round, .node = ix};
+    *t = (struct tally){.opened_at = c->now.mono.ms, .round = round, .node = ix, .kind = kind};
     memset(bits_of(c, t), 0, core_tally_stride(&c->opts));
     return t;
 }
 
-void core_tally_drop(struct hs_core *c, uint16_t ix)
+void core_tally_drop(struct hs_core *c, uint16_t ix, enum tally_kind kind)
 {
-    struct tally *t = tally_of(c, ix);
+    struct tally *t = core_tally_of(c, ix, kind);
 
     if (t == NULL)
         return;
@@ -69,8 +67,8 @@ void core_tally_drop(struct hs_core *c, uint16_t ix)
 
     memmove(bits_of(c, t), bits_of(c, last), core_tally_stride(&c->opts));
     *t = *last;
-    c->mesh.entries[t->node].tally = c->mesh.entries[ix].tally;
-    c->mesh.entries[ix].tally = 0;
+    c->mesh.entries[t->node].tally[t->kind] = c->mesh.entries[ix].tally[kind];
+    c->mesh.entries[ix].tally[kind] = 0;
 }
 
 /* A member has just been added at `rank`, or removed from there. */
@@ -79,34 +77,44 @@ void core_tallies_shift(struct hs_core *c, uint32_t rank, bool is_added)
     uint32_t n = c->members.n;
 
     for (uint32_t i = 0; i < c->mesh.tallies_n; i++) {
-        uint8_t *bits = bits_of(c, &c->mesh.tallies[i]);
+        const struct tally *t = &c->mesh.tallies[i];
+        uint8_t *bits = bits_of(c, t);
         for (uint32_t k = n - 1; is_added && k > rank; k--)
-            put_bit(bits, k, has_bit(bits, k - 1));
+            put_bit(bits, k, core_tally_has(c, t, k - 1));
         for (uint32_t k = rank; !is_added && k < n; k++)
-            put_bit(bits, k, has_bit(bits, k + 1));
+            put_bit(bits, k, core_tally_has(c, t, k + 1));
         put_bit(bits, is_added ? rank : n, false);
     }
 }
 
-static void spread(struct hs_core *c, uint16_t ix)
+static void spread(struct hs_core *c, const struct tally *t)
 {
-    core_owe_all(c, ix, OWES_TALLY);
+    core_owe_all(c, t->node, OWES_TALLY << t->kind);
     core_hurry_all(c);
 }
 
-/* ---- counting ---- */
+void core_tally_join(struct hs_core *c, struct tally *t, uint32_t rank)
+{
+    if (core_tally_has(c, t, rank))
+        return;
+    put_bit(bits_of(c, t), rank, true);
+    t->bits_n++;
+    spread(c, t);
+}
+
+/* ---- reports ---- */
 
 /* The next voter from *rank on that reports the member, other than this node and the voters whose
  * report came by gossip. NIL16 after the last. */
 uint16_t core_tally_next(const struct hs_core *c, uint16_t ix, uint32_t *rank)
 {
-    const struct tally *t = tally_of(c, ix);
+    const struct tally *t = core_tally_of(c, ix, TALLY_REPORTS);
 
     if (t == NULL || c->now.mono.ms - t->opened_at >= lifetime_ms(c))
         return NIL16;
-    for (const uint8_t *bits = bits_of(c, t); *rank < c->members.n;) {
+    while (*rank < c->members.n) {
         uint16_t by = c->members.nodes[*rank];
-        if (has_bit(bits, (*rank)++) && by != SELF && is_reporter(c, by) &&
+        if (core_tally_has(c, t, (*rank)++) && by != SELF && is_reporter(c, by) &&
             !core_report_has(c, ix, by))
             return by;
     }
@@ -126,56 +134,74 @@ uint32_t core_tally_count(const struct hs_core *c, uint16_t ix)
  * were voters when their reports arrived. */
 uint32_t core_tally_peek(const struct hs_core *c, uint16_t ix)
 {
-    if (tally_of(c, ix) == NULL)
-        return 0;
-    return c->hot[ix].row == NIL16 ? tally_of(c, ix)->voters_n : core_tally_count(c, ix);
+    const struct tally *t = core_tally_of(c, ix, TALLY_REPORTS);
+
+    return t != NULL && c->hot[ix].row == NIL16 ? t->voters_n : core_tally_count(c, ix);
 }
 
 /* How many nodes have reported the member in this round, voters or not. */
 uint32_t core_tally_size(const struct hs_core *c, uint16_t ix)
 {
-    return tally_of(c, ix) == NULL ? 0 : tally_of(c, ix)->bits_n;
+    const struct tally *t = core_tally_of(c, ix, TALLY_REPORTS);
+
+    return t == NULL ? 0 : t->bits_n;
 }
 
 /* Adds, renews or withdraws our own report. A verdict closes the tally. */
 void core_tally_review(struct hs_core *c, uint16_t ix, enum report report, struct review *r)
 {
-    struct tally *t = tally_of(c, ix);
+    struct tally *t = core_tally_of(c, ix, TALLY_REPORTS);
 
     if (t != NULL && core_review_is_due(c, r, t->opened_at + lifetime_ms(c))) {
-        core_tally_drop(c, ix);
+        core_tally_drop(c, ix, TALLY_REPORTS);
         t = NULL;
     }
     if (c->mesh.entries[ix].status == HS_MESH_FAIL || (t == NULL && report != REPORT_OPENS))
         return;
-    bool is_stale = t == NULL || (report == REPORT_NONE && has_bit(bits_of(c, t), r->own_rank));
+    bool is_stale = t == NULL || (report == REPORT_NONE && core_tally_has(c, t, r->own_rank));
 
     if (!is_stale && report == REPORT_OPENS)
         is_stale =
             core_review_is_due(c, r, t->opened_at + lifetime_ms(c) - c->conf.node_timeout_ms / 2);
     if (is_stale) {
-        t = open_round(c, ix, t == NULL ? 1 : t->round + 1);
-        spread(c, ix);
+        t = core_tally_open(c, ix, TALLY_REPORTS, t == NULL ? 1 : t->round + 1);
+        spread(c, t);
     }
-    if (report >= REPORT_JOINS && !has_bit(bits_of(c, t), r->own_rank)) {
-        put_bit(bits_of(c, t), r->own_rank, true);
-        t->bits_n++;
-        spread(c, ix);
+    if (report >= REPORT_JOINS)
+        core_tally_join(c, t, r->own_rank);
+}
+
+/* Our tally for the item's reports, in the higher of both rounds; NULL if they no longer count. */
+struct tally *core_tally_for_reports(struct hs_core *c, const struct hs_item *item)
+{
+    uint16_t ix = core_index_find(c, item->id);
+
+    if (ix == NIL16 || ix == SELF || c->mesh.entries[ix].key == 0 ||
+        c->mesh.entries[ix].status == HS_MESH_FAIL || item->age_ms >= lifetime_ms(c))
+        return NULL;
+    struct tally *t = core_tally_of(c, ix, TALLY_REPORTS);
+
+    if (t == NULL || item->number > t->round) {
+        t = core_tally_open(c, ix, TALLY_REPORTS, item->number);
+        spread(c, t);
     }
+    if (item->number == t->round)
+        t->opened_at = sooner(t->opened_at, c->now.mono.ms - item->age_ms);
+    c->mesh.is_review_due = c->mesh.is_review_due || t->bits_n == 0;
+    return t;
 }
 
 /* ---- the wire ---- */
 
 /* Writes the tally, if it is open. Of a long list, it writes a window at a random position. */
-uint32_t core_tally_put(struct hs_core *c, uint16_t ix, bool lists_ids, uint8_t *dst)
+uint32_t core_tally_put(struct hs_core *c, const struct tally *t, bool lists_ids, uint8_t *dst)
 {
-    const struct tally *t = tally_of(c, ix);
     uint8_t ids[HS_TALLY_IDS_MAX * HS_ID_LEN];
 
-    if (t == NULL || c->mesh.entries[ix].status == HS_MESH_FAIL)
+    if (t == NULL || (t->kind == TALLY_REPORTS && c->mesh.entries[t->node].status == HS_MESH_FAIL))
         return 0;
-    struct hs_item item = {.type = HS_ITEM_TALLY,
-                           .id = (const uint8_t *)c->hot[ix].id.hex,
+    struct hs_item item = {.type = t->kind == TALLY_VOTES ? HS_ITEM_VOTES : HS_ITEM_TALLY,
+                           .id = (const uint8_t *)c->hot[t->node].id.hex,
                            .number = t->round,
                            .small = lists_ids ? HS_TALLY_IDS : HS_TALLY_BITMAP,
                            .age_ms = (uint32_t)sooner(c->now.mono.ms - t->opened_at, UINT32_MAX),
@@ -185,7 +211,7 @@ uint32_t core_tally_put(struct hs_core *c, uint16_t ix, bool lists_ids, uint8_t 
 
     for (uint32_t k = 0; lists_ids && k < c->members.n && item.data_len < sizeof(ids); k++) {
         uint32_t rank = (from + k) % c->members.n;
-        if (has_bit(bits_of(c, t), rank)) {
+        if (core_tally_has(c, t, rank)) {
             memcpy(ids + item.data_len, c->hot[c->members.nodes[rank]].id.hex, HS_ID_LEN);
             item.data_len += HS_ID_LEN;
         }
@@ -220,51 +246,39 @@ static bool merge(struct hs_core *c, struct tally *t, const uint8_t *set)
     for (uint32_t rank = 0; rank < c->members.n; rank += 64) {
         uint64_t ours = core_slots_word(bits, rank), theirs = core_slots_word(set, rank);
         lacked |= ours & ~theirs;
-        for (uint64_t added = theirs & ~ours; added != 0; added &= added - 1) {
-            uint32_t k = rank + (uint32_t)__builtin_ctzll(added);
-            put_bit(bits, k, true);
-            t->bits_n++;
-            t->voters_n += c->members.nodes[k] != SELF && is_reporter(c, c->members.nodes[k]);
+        uint64_t added = theirs & ~ours;
+        t->bits_n += (uint32_t)__builtin_popcountll(added);
+        for (uint32_t k = rank / 8; added != 0 && k < rank / 8 + 8; k++)
+            bits[k] |= set[k];
+        for (; added != 0 && t->kind == TALLY_REPORTS; added &= added - 1) {
+            uint16_t by = c->members.nodes[rank + (uint32_t)__builtin_ctzll(added)];
+            t->voters_n += by != SELF && is_reporter(c, by);
         }
     }
     return lacked != 0;
 }
 
 /* `from` may be NULL. A neighbour with an older round, or an unreadable set, is sent our tally.
- * Returns the member if it has gained a report, and otherwise NIL16. */
-uint16_t core_tally_read(struct hs_core *c, struct neighbour *from, const struct hs_item *item,
-                         bool has_our_members)
+ * Returns how many nodes the tally has gained. */
+uint32_t core_tally_read(struct hs_core *c, struct tally *t, struct neighbour *from,
+                         const struct hs_item *item, uint64_t members)
 {
-    uint16_t ix = core_index_find(c, item->id);
     uint8_t room[HS_NODES_MAX / 8];
-
-    if (ix == NIL16 || ix == SELF || c->mesh.entries[ix].key == 0 ||
-        c->mesh.entries[ix].status == HS_MESH_FAIL || item->age_ms >= lifetime_ms(c))
-        return NIL16;
-    struct tally *t = tally_of(c, ix);
-    const uint8_t *set = read_set(c, item, has_our_members, room);
-    bool is_new = t == NULL || item->number > t->round;
-
-    if (is_new)
-        t = open_round(c, ix, item->number);
-    if (item->number == t->round)
-        t->opened_at = sooner(t->opened_at, c->now.mono.ms - item->age_ms);
-    if (item->number < t->round || set == NULL) {
-        core_owe(c, from, ix, OWES_TALLY);
-        core_hurry(c, from);
-        c->mesh.is_review_due = true;
-        return NIL16;
-    }
+    const uint8_t *set = read_set(c, item, members == core_mesh_members(c), room);
     uint32_t had_n = t->bits_n;
+
+    if (item->number != t->round || set == NULL) {
+        core_owe(c, from, t->node, OWES_TALLY << t->kind);
+        core_hurry(c, from);
+        return 0;
+    }
     bool knows_more = merge(c, t, set);
 
-    if (is_new || t->bits_n > had_n) {
-        spread(c, ix);
-        c->mesh.is_review_due = c->mesh.is_review_due || had_n == 0;
-    }
+    if (t->bits_n > had_n)
+        spread(c, t);
     if (!knows_more)
-        core_owe_no_more(c, from, ix, OWES_TALLY);
-    return t->bits_n > had_n ? ix : NIL16;
+        core_owe_no_more(c, from, t->node, OWES_TALLY << t->kind);
+    return t->bits_n - had_n;
 }
 
 /* Called after each frame of a neighbour, with the hash of its members. While a join spreads, the
@@ -282,7 +296,7 @@ void core_tally_compare_members(struct hs_core *c, struct neighbour *n, uint64_t
     n->members = members;
     n->lists_ids = lists_ids;
     for (uint32_t i = 0; i < c->mesh.tallies_n; i++) {
-        core_owe(c, n, c->mesh.tallies[i].node, OWES_TALLY);
+        core_owe(c, n, c->mesh.tallies[i].node, OWES_TALLY << c->mesh.tallies[i].kind);
         core_hurry(c, n);
     }
 }

@@ -1,9 +1,7 @@
-/* mesh_votes.c - elections over the overlay: which epochs a voter has used, and the way of a vote
- * to its candidate (rules 25 and 26).
+/* mesh_votes.c - elections over the overlay: which epochs a voter has used, and the tallies
+ * that carry the votes (rules 25 and 26).
  */
 #include "core_int.h"
-
-enum { VOTE_ITEM_MAX = 128 };
 
 /* Rule 26. */
 bool core_mesh_may_vote(const struct hs_core *c, uint16_t master, uint64_t epoch)
@@ -36,80 +34,36 @@ void core_mesh_voted(struct hs_core *c, uint16_t master, uint64_t epoch)
     m->entries[master].voted_epoch = epoch;
 }
 
-/* The candidate, or the neighbour that sent the candidate's request. If that link has closed, the
- * vote goes to another neighbour. That neighbour may send the vote back, so the choice depends on
- * the hop count. Returns NULL if this node has no neighbour. */
-static struct neighbour *next_hop(const struct hs_core *c, const struct ballot *b)
+/* A tally of votes lasts for as long as the member's record requests its epoch. */
+void core_mesh_request(struct hs_core *c, uint16_t candidate, uint64_t epoch)
 {
-    const struct mesh *m = &c->mesh;
-    struct neighbour *n = core_neighbour_of(c, b->candidate);
+    const struct tally *t = core_tally_of(c, candidate, TALLY_VOTES);
 
-    if (n == NULL)
-        n = core_neighbour_of(c, m->entries[b->candidate].via);
-    if (n != NULL || m->neighbours_hi == 0)
-        return n;
-    n = &m->neighbours[core_mesh_mix(b->epoch, b->hops) % m->neighbours_hi];
-    while (n->node == SELF) /* the last place is never free */
-        n++;
-    return n;
+    if (epoch == 0)
+        core_tally_drop(c, candidate, TALLY_VOTES);
+    else if (t == NULL || t->round != epoch)
+        core_tally_open(c, candidate, TALLY_VOTES, epoch);
 }
 
-void core_ballot_add(struct hs_core *c, struct ballot b)
+/* Our vote joins the tally when the save `seq` is done (I3). */
+void core_mesh_vote(struct hs_core *c, uint16_t candidate, uint64_t epoch, uint64_t seq)
 {
-    HS_ASSERT(b.candidate != SELF);
-    HS_ASSERT((b.voter == SELF) == (b.seq != 0)); /* exactly our own votes wait for our disk */
-    if (c->mesh.ballots_n == BALLOTS_MAX || b.hops >= HOPS_MAX) {
-        COUNT(c, mesh_votes_dropped);
-        return;
-    }
-    c->mesh.ballots[c->mesh.ballots_n++] = b;
-    if (b.seq == 0)
-        core_hurry(c, next_hop(c, &b));
-    c->mesh.routine.is_due = true; /* which sweeps a vote without a next hop */
+    struct tally *t = core_tally_of(c, candidate, TALLY_VOTES);
+
+    HS_ASSERT(candidate != SELF && t != NULL);
+    t->own_seq = t->round == epoch ? seq : 0;
 }
 
-/* Writes the durable votes that go to this neighbour. Returns their length. */
-uint32_t core_ballots_put(struct hs_core *c, const struct neighbour *n, uint8_t *dst, uint32_t room)
+void core_mesh_votes_saved(struct hs_core *c)
 {
-    struct mesh *m = &c->mesh;
-    uint32_t len = 0, kept = 0;
-
-    for (uint32_t i = 0; i < m->ballots_n; i++) {
-        struct ballot b = m->ballots[i];
-        if (b.seq > c->saves.done_seq || next_hop(c, &b) != n || len + VOTE_ITEM_MAX > room) {
-            m->ballots[kept++] = b;
+    for (uint32_t i = 0; i < c->mesh.tallies_n; i++) {
+        struct tally *t = &c->mesh.tallies[i];
+        if (t->own_seq == 0 || t->own_seq > c->saves.done_seq)
             continue;
-        }
-        HS_ASSERT(b.voter != SELF || b.epoch <= c->vote.last_epoch);
-        struct hs_item item = {.type = HS_ITEM_VOTE,
-                               .id = (const uint8_t *)c->hot[b.candidate].id.hex,
-                               .number = b.epoch,
-                               .small = b.hops,
-                               .other = (const uint8_t *)c->hot[b.voter].id.hex};
-        len += hs_wire_put_item(dst + len, &item);
-        c->counters[COUNT_votes_granted] += b.voter == SELF;
-        c->sent[HS_MSG_AUTH_ACK] += b.voter == SELF;
+        HS_ASSERT(t->kind == TALLY_VOTES && t->round <= c->vote.last_epoch);
+        t->own_seq = 0;
+        core_tally_join(c, t, core_member_rank(c, SELF));
+        COUNT(c, votes_granted);
+        c->sent[HS_MSG_AUTH_ACK]++;
     }
-    m->ballots_n = kept;
-    return len;
-}
-
-/* Drops the votes that name a removed member, or that have no next hop. */
-void core_ballots_sweep(struct hs_core *c, uint16_t removed)
-{
-    struct mesh *m = &c->mesh;
-    uint32_t kept = 0;
-
-    for (uint32_t i = 0; i < m->ballots_n; i++) {
-        struct ballot b = m->ballots[i];
-        bool is_ready = b.seq <= c->saves.done_seq;
-        if (b.candidate == removed || b.voter == removed || (is_ready && next_hop(c, &b) == NULL)) {
-            COUNT(c, mesh_votes_dropped);
-            continue;
-        }
-        m->ballots[kept++] = b;
-        if (is_ready)
-            core_hurry(c, next_hop(c, &b));
-    }
-    m->ballots_n = kept;
 }

@@ -100,7 +100,6 @@ static void take_record(struct hs_core *c, struct source from, uint16_t ix, stru
         return;
     core_entry_set(c, ix, item->number, HS_MESH_ALIVE);
     core_entry_set_overlay(c, ix, true);
-    e->via = from.ix;
     take_address(c, from, ix, item);
     e->has_moved = false; /* it has a neighbour already */
     core_mesh_refuted(c, ix, was);
@@ -184,29 +183,31 @@ static void read_status(struct hs_core *c, struct source from, const struct hs_i
         core_owe_no_more(c, from.neighbour, ix, OWES_STATUS);
 }
 
-static void read_tally(struct hs_core *c, struct source from, const struct hs_item *item)
+static void read_reports(struct hs_core *c, struct source from, const struct hs_item *item)
 {
-    uint16_t ix = core_tally_read(c, from.neighbour, item, from.members == core_mesh_members(c));
+    struct tally *t = core_tally_for_reports(c, item);
 
-    if (ix != NIL16)
-        core_fail_if_majority(c, ix);
+    if (t != NULL && core_tally_read(c, t, from.neighbour, item, from.members) > 0)
+        core_fail_if_majority(c, t->node);
 }
 
-static void read_vote(struct hs_core *c, const struct hs_item *item)
+static void read_votes(struct hs_core *c, struct source from, const struct hs_item *item)
 {
-    uint16_t candidate = core_index_find(c, item->id), voter = core_index_find(c, item->other);
+    uint16_t ix = core_index_find(c, item->id);
+    struct tally *t = ix == NIL16 ? NULL : core_tally_of(c, ix, TALLY_VOTES);
 
-    if (candidate == NIL16 || voter == NIL16 || voter == SELF || item->small >= HOPS_MAX) {
-        COUNT(c, mesh_votes_dropped);
-    } else if (candidate != SELF) {
-        core_ballot_add(c, (struct ballot){.epoch = item->number,
-                                           .candidate = candidate,
-                                           .voter = voter,
-                                           .hops = (uint8_t)(item->small + 1)});
-    } else if (item->number == c->election.epoch) {
-        c->received[HS_MSG_AUTH_ACK]++;
-        core_recv_auth_ack(c, voter, &(struct message){.current_epoch = item->number});
-    }
+    c->counters[COUNT_mesh_votes_dropped] += ix == NIL16;
+    if (t == NULL || t->round != item->number)
+        return;
+    uint32_t added_n = core_tally_read(c, t, from.neighbour, item, from.members);
+
+    if (ix != SELF || added_n == 0 || t->round != c->election.epoch)
+        return;
+    c->received[HS_MSG_AUTH_ACK] += added_n;
+    for (uint32_t k = 0; k < c->members.n; k++)
+        if (core_tally_has(c, t, k))
+            core_recv_auth_ack(c, c->members.nodes[k],
+                               &(struct message){.current_epoch = t->round});
 }
 
 static void read_summary(struct hs_core *c, struct source from, const uint8_t *buckets)
@@ -228,9 +229,9 @@ static void read_item(struct hs_core *c, struct source from, struct hs_item *ite
     else if (item->type == HS_ITEM_FORGET)
         core_forget_heard(c, from.ix, item->id, item->number);
     else if (item->type == HS_ITEM_TALLY && item->number < VERSION_MAX)
-        read_tally(c, from, item);
-    else if (item->type == HS_ITEM_VOTE)
-        read_vote(c, item);
+        read_reports(c, from, item);
+    else if (item->type == HS_ITEM_VOTES)
+        read_votes(c, from, item);
     else if (item->type == HS_ITEM_SUMMARY)
         read_summary(c, from, item->data);
 }

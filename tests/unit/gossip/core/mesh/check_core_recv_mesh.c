@@ -111,7 +111,7 @@ static void teardown(void)
     solo_fini(&s);
 }
 
-/* How many items of that type the last step sent. */
+/* How many items of that type the last step sent, without empty sets of votes. */
 static uint32_t items_sent(uint16_t type)
 {
     uint32_t n = 0;
@@ -124,7 +124,7 @@ static uint32_t items_sent(uint16_t type)
             hs_wire_check(s.acts.bytes + a->off, a->len, &v) != HS_WIRE_OK || v.type != HS_MSG_MESH)
             continue;
         for (uint32_t off = HS_MESH_HDR_LEN; hs_wire_item_next(&v, &off, &item);)
-            n += item.type == type;
+            n += item.type == type && (type != HS_ITEM_VOTES || item.data[0] != 0);
     }
     return n;
 }
@@ -236,12 +236,12 @@ START_TEST(a_request_waits_for_fail_and_the_vote_for_the_disk)
     status_arrives(MASTER, V, HS_MESH_FAIL, 0);
     for (int i = 0; i < 3; i++) {
         solo_tick(&s, 20);
-        ck_assert_uint_eq(items_sent(HS_ITEM_VOTE), 0);
+        ck_assert_uint_eq(items_sent(HS_ITEM_VOTES), 0);
     }
     ck_assert_uint_eq(s.core->vote.last_epoch, 50);
     solo_saved(&s);
     solo_ticks(&s, 1);
-    ck_assert_uint_eq(items_sent(HS_ITEM_VOTE), 1);
+    ck_assert_uint_eq(items_sent(HS_ITEM_VOTES), 1);
 }
 END_TEST
 
@@ -257,7 +257,7 @@ START_TEST(a_lower_epoch_gets_a_vote_only_if_it_is_unused_and_for_another_shard)
     status_arrives(PEER, V, HS_MESH_FAIL, 0);
     replica_record(REPLICA, V + 2, MASTER, 50);
     replica_record(REPLICA, V + 4, seconds[_i].master, seconds[_i].epoch);
-    ck_assert_uint_eq(s.core->mesh.ballots_n, 1 + seconds[_i].is_granted);
+    ck_assert_uint_eq(s.core->mesh.voted_n, 1 + seconds[_i].is_granted);
     ck_assert_uint_ge(s.core->vote.last_epoch, 50);
 }
 END_TEST
@@ -311,16 +311,17 @@ START_TEST(a_candidate_withdraws_only_for_a_better_replica)
 }
 END_TEST
 
-START_TEST(a_vote_takes_another_neighbour_if_the_path_of_the_request_has_closed)
+START_TEST(a_vote_counts_only_while_the_record_requests_its_epoch)
 {
+    static const uint64_t asks[] = {50, 0, 49};
+
     status_arrives(MASTER, V, HS_MESH_FAIL, 0);
     replica_record(REPLICA, V + 2, MASTER, 50);
     solo_tick(&s, 20);
-    s.core->mesh.entries[REPLICA].via = MASTER;
+    replica_record(REPLICA, V + 4, MASTER, asks[_i]);
     solo_saved(&s);
     solo_ticks(&s, 1);
-    ck_assert_uint_eq(items_sent(HS_ITEM_VOTE), 1);
-    ck_assert_uint_eq(s.core->counters[COUNT_mesh_votes_dropped], 0);
+    ck_assert_uint_eq(items_sent(HS_ITEM_VOTES), _i == 0);
 }
 END_TEST
 
@@ -496,30 +497,37 @@ START_TEST(an_importer_outbids_its_source_at_most_16_times)
 }
 END_TEST
 
-static void vote_arrives(uint32_t candidate, uint32_t voter, uint8_t hops)
+static void vote_arrives(uint32_t candidate, uint64_t epoch, enum hs_tally_form form)
 {
-    item_arrives((struct hs_item){.type = HS_ITEM_VOTE,
+    uint8_t bitmap = (uint8_t)(1U << core_member_rank(s.core, PEER));
+
+    item_arrives((struct hs_item){.type = HS_ITEM_VOTES,
                                   .id = id_of(candidate),
-                                  .other = id_of(voter),
-                                  .number = 7,
-                                  .small = hops});
+                                  .number = epoch,
+                                  .small = (uint8_t)form,
+                                  .data = form == HS_TALLY_IDS ? id_of(PEER) : &bitmap,
+                                  .data_len = form == HS_TALLY_IDS ? HS_ID_LEN : 1});
 }
 
-START_TEST(votes_that_cannot_be_relayed_are_dropped_and_counted)
+START_TEST(votes_merge_only_for_a_known_request_and_known_voters)
 {
-    const uint64_t *dropped_n = &s.core->counters[COUNT_mesh_votes_dropped];
+    replica_record(REPLICA, V + 2, MASTER, 50);
+    const struct tally *t = core_tally_of(s.core, REPLICA, TALLY_VOTES);
 
-    vote_arrives(NEW, PEER, 0);
-    vote_arrives(REPLICA, NEW, 0);
-    vote_arrives(REPLICA, SELF, 0);
-    vote_arrives(REPLICA, PEER, HOPS_MAX);
-    vote_arrives(REPLICA, PEER, HOPS_MAX - 1);
-    ck_assert_uint_eq(*dropped_n, 5);
-    for (int i = 0; i <= BALLOTS_MAX; i++)
-        vote_arrives(REPLICA, PEER, 0);
-    ck_assert_uint_eq(*dropped_n, 6);
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_FORGET, .id = solo_id(_i ? PEER : REPLICA)});
-    ck_assert_uint_eq(*dropped_n, 6 + BALLOTS_MAX);
+    vote_arrives(NEW, 50, HS_TALLY_BITMAP);
+    vote_arrives(MASTER, 50, HS_TALLY_BITMAP);
+    vote_arrives(REPLICA, 49, HS_TALLY_BITMAP);
+    vote_arrives(REPLICA, 51, HS_TALLY_BITMAP);
+    other_members = 0x100;
+    vote_arrives(REPLICA, 50, HS_TALLY_BITMAP);
+    ck_assert_uint_eq(t->bits_n, 0);
+    ck_assert_uint_eq(s.core->counters[COUNT_mesh_votes_dropped], 1);
+    other_members = _i == HS_TALLY_IDS ? other_members : 0;
+    vote_arrives(REPLICA, 50, (enum hs_tally_form)_i);
+    ck_assert(core_tally_has(s.core, t, core_member_rank(s.core, PEER)));
+    ck_assert_uint_eq(core_tally_size(s.core, REPLICA), 0); /* a vote is no failure report */
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_FORGET, .id = solo_id(REPLICA)});
+    ck_assert_uint_eq(s.core->mesh.tallies_n, 0);
 }
 END_TEST
 
@@ -538,7 +546,7 @@ int main(void)
     TCase *tc = tcase_create("recv_mesh");
 
     tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_loop_test(tc, votes_that_cannot_be_relayed_are_dropped_and_counted, 0, 2);
+    tcase_add_loop_test(tc, votes_merge_only_for_a_known_request_and_known_voters, 0, 2);
     tcase_add_loop_test(tc, a_relayed_member_without_an_address_is_added_as_noaddr, 0, 2);
     tcase_add_test(tc, an_older_record_never_overrules_a_newer_one);
     tcase_add_test(tc, a_record_from_before_a_known_promotion_does_not_demote);
@@ -553,7 +561,7 @@ int main(void)
                         4);
     tcase_add_loop_test(tc, a_voter_is_bound_to_a_candidate_for_as_long_as_its_record_asks, 0, 6);
     tcase_add_loop_test(tc, a_candidate_withdraws_only_for_a_better_replica, 0, 2);
-    tcase_add_test(tc, a_vote_takes_another_neighbour_if_the_path_of_the_request_has_closed);
+    tcase_add_loop_test(tc, a_vote_counts_only_while_the_record_requests_its_epoch, 0, 3);
     tcase_add_test(tc, epochs_that_the_voter_forgot_stay_used);
     tcase_add_test(tc, the_reports_of_a_round_merge_and_a_higher_round_replaces_them);
     tcase_add_test(tc, a_round_expires_two_timeouts_after_it_was_opened);
