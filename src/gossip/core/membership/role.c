@@ -4,6 +4,18 @@
 
 enum { CROSSED_MS = 1000 };
 
+/* Our view of the old master may predate a slot move. An UPDATE must not present such a slot as the
+ * new master's claim, or its real owner would give the slot up. */
+static void mark_unclaimed(struct hs_core *c, uint16_t old, uint16_t master,
+                           const struct message *m)
+{
+    bool has_claimed = c->cold[master].slots_n > 0;
+
+    for (uint32_t s = 0; s < HS_SLOTS; s++)
+        if (c->slots.owner[s] == old && (has_claimed || !hs_slot_test(m->slots, s)))
+            hs_slot_set(c->slots.abandoned, s);
+}
+
 /* A master that now follows another of its own shard has failed over: the
  * slots go to the new master at once, instead of being nobody's until it
  * claims them. Peers without shard ids show no shard in common. */
@@ -25,6 +37,7 @@ static void demoted(struct hs_core *c, uint16_t ix, uint16_t master, const struc
     }
     if (master != SELF && epoch > c->cold[master].config_epoch)
         core_node_epoch(c, master, epoch);
+    mark_unclaimed(c, ix, master, m);
     core_slots_move(c, ix, master);
     core_marks_follow(c, ix, master);
 }

@@ -45,6 +45,29 @@ START_TEST(a_master_that_follows_its_successor_hands_it_the_slots)
 }
 END_TEST
 
+/* 0: the header confirms the slot. 1: it does not. 2: the successor has claimed other slots. */
+START_TEST(an_update_names_no_slot_that_the_successor_may_never_have_had)
+{
+    uint8_t slots[HS_SLOTS_BYTES] = {0};
+    struct hs_hdr h = solo_hdr(2);
+    struct hs_node_id master = solo_id(3);
+
+    solo_members(&s);
+    if (_i == 2) {
+        core_node_become_master(s.core, 3);
+        core_slot_set(s.core, 9, 3);
+    }
+    hs_slot_set(slots, _i == 1 ? 9 : 2);
+    h.slots = slots;
+    h.slaveof = &master;
+    h.config_epoch = h.current_epoch = 8;
+    solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
+    ck_assert_uint_eq(s.core->slots.owner[2], 3);
+    core_slots_bitmap(s.core, 3, true, slots);
+    ck_assert_int_eq(hs_slot_test(slots, 2), _i == 0);
+}
+END_TEST
+
 START_TEST(an_old_story_of_who_follows_whom_moves_no_slots)
 {
     struct hs_hdr h = solo_hdr(2);
@@ -200,6 +223,7 @@ int main(void)
     tcase_add_test(tc, a_replica_that_its_old_master_follows_is_a_master_with_its_slots);
     tcase_add_test(tc, a_replica_that_owns_slots_gives_them_up_when_it_follows_another);
     tcase_add_test(tc, a_shard_is_not_derived_from_a_master_that_has_none);
+    tcase_add_loop_test(tc, an_update_names_no_slot_that_the_successor_may_never_have_had, 0, 3);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
