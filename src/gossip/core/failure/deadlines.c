@@ -88,6 +88,16 @@ int64_t core_handshake_ends_at(const struct hs_core *c, uint16_t ix)
     return later(at + 1, c->pause.pfail_after);
 }
 
+/* How long a probe has waited for its connection, which a full mesh would have had already. */
+static int64_t connect_ms(const struct hs_core *c, uint16_t ix)
+{
+    const struct cold *n = &c->cold[ix];
+
+    if (n->link_state != LINK_UP || n->link_up_at < later(n->reconnect_at, c->hot[ix].ping_sent))
+        return 0;
+    return sooner(n->link_up_at - later(n->reconnect_at, c->hot[ix].ping_sent), timeout_ms(c));
+}
+
 /* A probe of an overlay member starts with a new connection, so it waits for the CPU four times
  * (rule 19). A TLS handshake waits much longer than a timer does (rule 32). */
 static int64_t silence_ms(const struct hs_core *c, uint16_t ix)
@@ -95,7 +105,8 @@ static int64_t silence_ms(const struct hs_core *c, uint16_t ix)
     int64_t wait_ms = c->conf.tls_cluster ? c->mesh.delay_ms : c->mesh.late_ms;
     int64_t caution_ms = c->cold[ix].link_state >= LINK_SECURING ? core_mesh_caution_ms(c, 1) : 0;
 
-    return timeout_ms(c) + (is_overlay(c, ix) ? later(4 * wait_ms, caution_ms) : 0);
+    return timeout_ms(c) +
+           (is_overlay(c, ix) ? later(later(4 * wait_ms, caution_ms), connect_ms(c, ix)) : 0);
 }
 
 /* Whether the silence may come from a TLS handshake with a member that nobody suspects. */

@@ -149,6 +149,8 @@ void core_mesh_answered(struct hs_core *c, uint16_t ix)
     if (c->hot[ix].ping_sent != 0 && e->status == HS_MESH_ALIVE)
         core_mesh_delayed(c, c->now.mono.ms - later(c->hot[ix].ping_sent, c->cold[ix].link_up_at),
                           false);
+    else if (e->is_unanswered && e->status == HS_MESH_SUSPECT)
+        core_mesh_delayed(c, core_mesh_patience_ms(c) / 4, false); /* we have been impatient */
     if (e->is_unanswered || e->tally[TALLY_REPORTS] != 0)
         m->is_review_due = true;
     e->is_unanswered = false;
@@ -181,7 +183,8 @@ static void set_wants(struct hs_core *c, uint16_t ix, uint32_t wants)
         c->links[n->outbound.ix].was_greeted = false;
     e->wants = (uint8_t)wants;
     if (wants == 0) {
-        e->keep_until = c->now.mono.ms + 2 * core_mesh_beat_ms(c);
+        e->keep_until = c->now.mono.ms + (e->status == HS_MESH_SUSPECT ? c->conf.node_timeout_ms
+                                                                       : 2 * core_mesh_beat_ms(c));
         c->hot[ix].ping_sent = 0;
         core_cache_sync(c, ix);
     } else if ((added & WANT_PROBE) != 0) {
@@ -190,13 +193,15 @@ static void set_wants(struct hs_core *c, uint16_t ix, uint32_t wants)
     core_reschedule(c, ix);
 }
 
-/* A neighbour link outlives its purpose, so that news and PUBLISH always have a path. */
+/* A neighbour link outlives its purpose, so that news and PUBLISH always have a path. A
+ * suspect member may only be slow, and needs its links to refute the suspicion. */
 static void close_unwanted(struct hs_core *c, uint16_t ix, bool has_successor, struct review *r)
 {
     const struct cold *n = &c->cold[ix];
     int64_t until = c->mesh.entries[ix].keep_until;
     bool lingers = n->link_state == LINK_UP && c->links[n->outbound.ix].was_greeted &&
-                   core_mesh_is_alive(c, ix);
+                   c->mesh.entries[ix].status <= HS_MESH_SUSPECT &&
+                   !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
 
     if (lingers && c->now.mono.ms < until) {
         r->next_at = sooner(r->next_at, until);
