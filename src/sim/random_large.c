@@ -60,6 +60,37 @@ static void slot_moves(struct writer *w, struct cluster c)
     writer_put(w, "at %ums expect settled\nexpect agree\nexpect elections 0\n", w->at_ms + 20000);
 }
 
+/* One step of a slot move, a few milliseconds after the last step. */
+static void setslot(struct writer *w, uint32_t on, uint32_t slot, const char *step, uint32_t node)
+{
+    w->at_ms += 10 + writer_below(w, 40);
+    writer_put(w, "at %ums command %u setslot %u-%u %s %u\n", w->at_ms, on, slot, slot, step, node);
+}
+
+/* A few slots pass from master to master faster than their news. */
+static void slot_chains(struct writer *w, struct cluster c)
+{
+    enum { SLOTS = 4, MOVES = 24 };
+    uint32_t group = 3 + writer_below(w, 6), owners[SLOTS] = {0};
+
+    for (uint32_t k = 0; k < 3; k++)
+        writer_put(w, "at %ums slow %u by %ums\n", w->at_ms, k,
+                   1 + writer_below(w, c.timeout_ms / 16));
+    for (uint32_t k = 0; k < MOVES; k++) {
+        uint32_t slot = writer_below(w, SLOTS), from = owners[slot];
+        uint32_t to = (from + 1 + writer_below(w, group - 1)) % group;
+        setslot(w, to, slot, "importing", from);
+        setslot(w, from, slot, "migrating", to);
+        setslot(w, to, slot, "node", to);
+        setslot(w, from, slot, "node", to);
+        owners[slot] = to;
+    }
+    w->at_ms += 5000 + c.timeout_ms;
+    writer_put(w, "at %ums expect agree\nexpect elections 0\n", w->at_ms);
+    for (uint32_t slot = 0; slot < SLOTS; slot++)
+        writer_put(w, "expect owner %u %u\n", slot, owners[slot]);
+}
+
 /* All nodes share a slow CPU, some at three times the cost, while up to 40 % of the masters fail.
  */
 static void starved_mass_failure(struct writer *w, struct cluster c)
@@ -133,5 +164,5 @@ void random_large_scenario(struct writer *w, uint64_t seed)
     w->at_ms = FIRST_MS;
     writer_put(w, "nodes %u\nmasters %u\ntimeout %ums\nseed %llu\n", w->nodes, c.masters,
                c.timeout_ms, (unsigned long long)seed & INT64_MAX / 128);
-    kinds[kind](w, c);
+    (seed % 10 == 5 ? slot_chains : kinds[kind])(w, c);
 }

@@ -133,6 +133,7 @@ void core_set_migrating(struct hs_core *c, uint32_t slot, uint16_t ix);
 void core_set_importing(struct hs_core *c, uint32_t slot, uint16_t ix);
 void core_close_slots(struct hs_core *c);
 void core_marks_follow(struct hs_core *c, uint16_t from, uint16_t to);
+void core_finish_released_imports(struct hs_core *c, uint16_t source, const uint8_t *bitmap);
 void core_finish_import(struct hs_core *c, uint32_t slot);
 void core_claim(struct hs_core *c, uint16_t ix, uint64_t epoch, const uint8_t *bitmap);
 void core_claim_check(struct hs_core *c, uint16_t ix, bool promoted, const struct message *m);
@@ -141,7 +142,8 @@ void core_claim_check(struct hs_core *c, uint16_t ix, bool promoted, const struc
 void core_handover_ask(struct hs_core *c, uint16_t source);
 void core_handover_begin(struct hs_core *c, uint32_t slot, uint16_t source);
 bool core_handover_keeps(struct hs_core *c, uint32_t slot, uint16_t claimer);
-void core_handover_answered(struct hs_core *c, uint16_t ix, const struct message *m);
+void core_handover_verify(struct hs_core *c, uint16_t author);
+bool core_handover_answered(struct hs_core *c, uint16_t ix, const struct message *m);
 
 /* memory.c, reports.c, verdict.c */
 void core_carve(struct hs_core *c, const struct hs_core_opts *o);

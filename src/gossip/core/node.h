@@ -138,6 +138,7 @@ struct link {
     uint8_t local;           /* index into local_ips */
     bool up, outbound;
     bool probed, reads_hostname; /* see core_probe() */
+    bool has_header : 1;         /* the peer has sent a PING or PONG on this link */
     bool reads_mesh : 1;         /* by the peer's last header on this link */
     bool is_meshed : 1;          /* a mesh frame has arrived */
     bool was_greeted : 1; /* outbound: we sent the first mesh frame; inbound: a stranger did */

@@ -161,6 +161,7 @@ struct slots {
     uint16_t migrating[HS_SLOTS]; /* node + 1, 0 for none */
     uint16_t importing[HS_SLOTS];
     uint8_t abandoned[HS_SLOTS_BYTES]; /* the owner has stopped claiming it */
+    uint8_t conceded[HS_SLOTS_BYTES];  /* ours, but claimed in a direct reply (handover.c) */
     uint8_t
         unreleased[HS_SLOTS_BYTES]; /* imported, and the source may still claim it (handover.c) */
 };

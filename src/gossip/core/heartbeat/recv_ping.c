@@ -150,7 +150,8 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     if (m->type == HS_MSG_PONG && on_our_link) {
         core_answered(c, ix);
         core_probe(c, ix);
-        core_handover_answered(c, ix, m);
+        if (core_handover_answered(c, ix, m))
+            core_finish_released_imports(c, ix, m->slots);
         core_link(c, l)->was_greeted = false;
         core_mesh_greet(c, ix);
         core_address_answered(c, l, ix, m);
@@ -185,6 +186,7 @@ void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const 
         core_pong(c, l, NIL16, m);
         return;
     }
+    link->has_header = true;
     link->reads_mesh = m->view->frame[HS_OFF_MESH] != HS_MESH_NONE;
     if (sender != NIL16 && m->view->frame[HS_OFF_MESH] == HS_MESH_SPARSE)
         core_mesh_start(c, false); /* before we answer: see core_mesh_header() */

@@ -131,8 +131,8 @@ void core_mesh_tick(struct hs_core *c)
         beat(c);
     if (now >= review_at(c))
         core_mesh_review(c);
-    if (now >= own_at(c))
-        core_record_write(c);
+    if (now >= own_at(c) && core_record_write(c))
+        core_mesh_tell_replicas(c);
     if (now >= core_mesh_flush_at(c))
         core_mesh_flush(c);
     core_tree_tick(c);

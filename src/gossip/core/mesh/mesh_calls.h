@@ -123,7 +123,7 @@ bool core_entry_store(struct hs_core *c, uint16_t ix, const uint8_t *record, uin
 const uint8_t *core_entry_record(const struct hs_core *c, uint16_t ix);
 
 /* mesh_records.c */
-void core_record_write(struct hs_core *c);
+bool core_record_write(struct hs_core *c);
 void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale);
 void core_record_reapply(struct hs_core *c, uint16_t ix);
 
@@ -150,6 +150,7 @@ void core_hurry_all(struct hs_core *c);
 enum { MESH_FRAME_MAX = 32 * 1024 }; /* fewer status items than a step has notes */
 uint8_t *core_mesh_frame(struct hs_core *c);
 void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_t len);
+void core_mesh_tell_replicas(struct hs_core *c);
 void core_mesh_flush(struct hs_core *c);
 void core_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *ev);
 

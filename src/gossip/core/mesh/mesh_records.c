@@ -29,8 +29,8 @@ static uint32_t pack_own(const struct hs_core *c, uint8_t *dst, uint64_t ask_epo
 }
 
 /* Publishes a new version if our record changed, or has to refute an entry. A new replication
- * offset alone is no change. */
-void core_record_write(struct hs_core *c)
+ * offset alone is no change. Returns whether the record changed. */
+bool core_record_write(struct hs_core *c)
 {
     struct mesh *m = &c->mesh;
     uint8_t record[HS_RECORD_MAX];
@@ -43,7 +43,7 @@ void core_record_write(struct hs_core *c)
     m->own_ask = ask_epoch;
     core_mesh_request(c, SELF, ask_epoch);
     if (is_same && !m->must_refute)
-        return;
+        return false;
     /* Two processes with one ID outbid each other for ever, so they do it slowly. */
     bool is_outbid = m->heard_version > version;
     m->own_at = c->now.mono.ms + (is_outbid ? core_mesh_beat_ms(c) : 2 * core_mesh_batch_ms(c));
@@ -55,6 +55,7 @@ void core_record_write(struct hs_core *c)
     core_hurry_all(c);
     m->urgent.at = sooner(m->urgent.at, c->now.mono.ms); /* own_at paces our records */
     COUNT(c, mesh_records_written);
+    return !is_same;
 }
 
 /* A stored record as the PONG that it stands for. */

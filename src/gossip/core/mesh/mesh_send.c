@@ -61,6 +61,19 @@ static uint32_t put_member(const struct hs_core *c, uint16_t ix, uint8_t *dst)
     return hs_wire_put_item(dst, &item);
 }
 
+/* A replica takes over the slots that it knows of, so it cannot wait for our record to be relayed.
+ */
+void core_mesh_tell_replicas(struct hs_core *c)
+{
+    for (uint16_t i = 1; i < c->nodes_hi && c->cold[SELF].replicas_n > 0; i++) {
+        const struct cold *n = &c->cold[i];
+        uint8_t *frame = is_overlay(c, i) && n->master == SELF ? core_mesh_frame(c) : NULL;
+        if (frame != NULL && n->link_state == LINK_UP && c->links[n->outbound.ix].is_meshed)
+            core_mesh_send(c, n->outbound, 0,
+                           HS_MESH_HDR_LEN + put_member(c, SELF, frame + HS_MESH_HDR_LEN));
+    }
+}
+
 static uint32_t put_status(const struct hs_core *c, uint16_t ix, uint8_t *dst)
 {
     const struct entry *e = &c->mesh.entries[ix];

@@ -30,8 +30,8 @@ static bool may_take(const struct hs_core *c, uint32_t slot, uint64_t epoch)
 
 /* Whether `by` may take a slot that this node imports. A claim from the source's shard is a
  * failover, and the import continues from the new master. A claim from another shard ends the
- * import. This follows Valkey 8. Without shard IDs the slot stays with its source until SETSLOT, as
- * in Redis. */
+ * import, unless it may be a late record of an earlier owner. This follows Valkey 8. Without shard
+ * IDs the slot stays with its source until SETSLOT, as in Redis. */
 static bool import_allows(struct hs_core *c, uint16_t by, uint32_t slot)
 {
     uint16_t source = (uint16_t)(c->slots.importing[slot] - 1);
@@ -40,7 +40,7 @@ static bool import_allows(struct hs_core *c, uint16_t by, uint32_t slot)
         return true;
     if (!core_has_shard(c, by) || !core_has_shard(c, source))
         return false;
-    if (source != by)
+    if (source != by && (core_same_shard(c, source, by) || !is_overlay(c, by)))
         core_set_importing(c, slot, core_same_shard(c, source, by) ? by : NIL16);
     return true;
 }
@@ -65,8 +65,18 @@ static void claim_slot(struct hs_core *c, struct claim *k, uint32_t slot, uint64
     }
     if (c->slots.migrating[slot] != 0)
         core_set_migrating(c, slot, NIL16); /* it is not ours to give any more */
+    if (owner != NIL16 && is_overlay(c, owner))
+        c->mesh.entries[owner].is_unsettled = true; /* it wins the slot back if this claim ends */
     core_slot_set(c, slot, k->by);
     k->taken_n++;
+}
+
+/* Whether the source of an import has stopped claiming the slot. */
+static bool is_released(const struct hs_core *c, uint16_t source, uint32_t slot)
+{
+    return c->slots.importing[slot] == source + 1 && c->slots.owner[slot] == source &&
+           hs_slot_test(c->slots.abandoned, slot) && i_am_master(c) &&
+           has_flag(c, source, HS_NODE_LIGHT);
 }
 
 /* The claimer does not claim this slot. */
@@ -84,8 +94,11 @@ static void unclaimed_slot(struct hs_core *c, struct claim *k, uint32_t slot, ui
     /* The source has finished the migration and we have not: the operator's
      * tool gave it the last word first. A Valkey 8 expects this of the target;
      * others leave the slot to the tool's next command. */
-    if (c->slots.importing[slot] == k->by + 1 && c->slots.owner[slot] == k->by && i_am_master(c) &&
-        has_flag(c, k->by, HS_NODE_LIGHT))
+    if (!is_released(c, k->by, slot))
+        return;
+    if (is_overlay(c, k->by))
+        core_handover_verify(c, k->by);
+    else
         core_finish_import(c, slot);
 }
 
@@ -284,4 +297,13 @@ void core_finish_import(struct hs_core *c, uint32_t slot)
     core_set_importing(c, slot, NIL16);
     core_announce(c, false);
     core_want_sync(c);
+}
+
+/* `bitmap` is the claim in a direct reply that is newer than these imports. A record alone could
+ * predate the source's own import. */
+void core_finish_released_imports(struct hs_core *c, uint16_t source, const uint8_t *bitmap)
+{
+    for (uint32_t slot = 0; slot < HS_SLOTS && c->slots.importing_n > 0; slot++)
+        if (is_released(c, source, slot) && !hs_slot_test(bitmap, slot))
+            core_finish_import(c, slot);
 }

@@ -5,6 +5,10 @@
  * The importer therefore pings the source on a direct link, and keeps its own epoch above the
  * source's epoch until a reply shows that the source no longer claims the slot. Every earlier claim
  * of the source then loses on every node, whenever it arrives.
+ *
+ * A late claim can also come from an earlier owner, or reach the importer after a restart, or reach
+ * its successor. A master therefore believes another shard's claim only if a direct reply repeats
+ * it.
  */
 #include "core_int.h"
 
@@ -22,22 +26,43 @@ void core_handover_ask(struct hs_core *c, uint16_t source)
         core_ping_short(c, source); /* a new link starts with a PING anyway */
 }
 
+/* A record that may be outdated would take a slot or end an import, so its author must confirm the
+ * record. */
+void core_handover_verify(struct hs_core *c, uint16_t author)
+{
+    if (!c->mesh.entries[author].is_source)
+        core_handover_ask(c, author);
+}
+
 /* This node has just finished the import of `slot`. */
 void core_handover_begin(struct hs_core *c, uint32_t slot, uint16_t source)
 {
     HS_ASSERT(c->slots.owner[slot] == SELF);
-    if (!is_overlay(c, source))
+    if (!c->mesh.is_sparse)
         return;
-    hs_slot_set(c->slots.unreleased, slot);
-    c->mesh.entries[source].awaits_release = true;
     c->mesh.outbids_n = 0;
-    core_handover_ask(c, source);
+    if (is_overlay(c, source)) {
+        hs_slot_set(c->slots.unreleased, slot);
+        c->mesh.entries[source].awaits_release = true;
+    }
+    for (uint16_t i = 1; i < c->nodes_hi; i++) /* replies that are under way predate the import */
+        if (i == source || c->mesh.entries[i].is_source)
+            core_handover_ask(c, i);
 }
 
-/* Raises our config epoch above the source's. Returns false if this node must not do so. */
+/* A new epoch would take the whole shard back from the replica that is being promoted. */
+static bool is_switching_over(const struct hs_core *c)
+{
+    int64_t voted_at = c->past[SELF].voted_at;
+
+    return c->manual.end_at != 0 ||
+           (voted_at != 0 && c->now.mono.ms - voted_at < c->conf.node_timeout_ms);
+}
+
+/* Raises our config epoch above the source's. Returns false if this node must give way instead. */
 static bool outbid(struct hs_core *c, uint16_t source)
 {
-    if (c->cold[source].config_epoch <= c->cold[SELF].config_epoch)
+    if (c->cold[source].config_epoch <= c->cold[SELF].config_epoch || is_switching_over(c))
         return true;
     if (!is_voter(c, SELF) || core_may_be_replaced(c) || c->mesh.outbids_n == OUTBIDS_MAX) {
         COUNT(c, mesh_outbids_refused);
@@ -49,21 +74,37 @@ static bool outbid(struct hs_core *c, uint16_t source)
     return true;
 }
 
-/* Whether this node keeps `slot` against a claim with a higher epoch. A slot that is being moved
- * back to its source is not kept. */
+/* Whether this node keeps `slot` against a claim with a higher epoch. A slot that is being moved to
+ * the claimer is not kept, and neither is a slot that a failover may have taken. */
 bool core_handover_keeps(struct hs_core *c, uint32_t slot, uint16_t claimer)
 {
-    return hs_slot_test(c->slots.unreleased, slot) && is_overlay(c, claimer) &&
-           c->mesh.entries[claimer].awaits_release && c->slots.migrating[slot] != claimer + 1 &&
-           outbid(c, claimer);
+    if (c->slots.owner[slot] != SELF || !is_overlay(c, claimer) ||
+        c->slots.migrating[slot] == claimer + 1)
+        return false;
+    if (hs_slot_test(c->slots.unreleased, slot) && c->mesh.entries[claimer].awaits_release)
+        return outbid(c, claimer);
+    if (hs_slot_test(c->slots.conceded, slot) || core_same_shard(c, claimer, SELF) ||
+        has_flag(c, claimer, HS_NODE_PFAIL | HS_NODE_FAIL) || core_is_cut_off(c))
+        return false;
+    core_handover_verify(c, claimer);
+    return true;
 }
 
-/* A PONG on our own link. Only the reply to our last PING is known to be newer than the import. */
-void core_handover_answered(struct hs_core *c, uint16_t ix, const struct message *m)
+/* The next review applies the member's record again, which then takes these slots. */
+static void concede(struct hs_core *c, const uint8_t *claimed)
+{
+    for (uint32_t slot = 0; slot < HS_SLOTS; slot++)
+        if (c->slots.owner[slot] == SELF && hs_slot_test(claimed, slot))
+            hs_slot_set(c->slots.conceded, slot);
+}
+
+/* A PONG on our own link. Only the reply to our last PING is known to be newer than the import.
+ * Returns whether it is that reply. */
+bool core_handover_answered(struct hs_core *c, uint16_t ix, const struct message *m)
 {
     if (!is_overlay(c, ix) || !c->mesh.entries[ix].is_source ||
         c->links[c->cold[ix].outbound.ix].pings_n > 0)
-        return;
+        return false;
     struct entry *e = &c->mesh.entries[ix];
 
     c->mesh.is_review_due = true; /* which asks again, or releases the link */
@@ -71,11 +112,13 @@ void core_handover_answered(struct hs_core *c, uint16_t ix, const struct message
         outbid(c, ix);
         for (uint32_t s = 0; s < HS_SLOTS; s += 64)
             if ((core_slots_word(m->slots, s) & core_slots_word(c->slots.unreleased, s)) != 0)
-                return;
+                return true;
     }
+    concede(c, m->slots);
     e->is_source = e->awaits_release = false;
     for (uint16_t i = 1; i < c->nodes_hi; i++)
         if (c->mesh.entries[i].awaits_release)
-            return;
+            return true;
     memset(c->slots.unreleased, 0, sizeof(c->slots.unreleased));
+    return true;
 }

@@ -474,14 +474,24 @@ static void import_from_master(void)
     solo_saved(&s);
 }
 
-START_TEST(an_imported_slot_is_kept_against_a_late_claim_of_its_source_only)
+START_TEST(an_imported_slot_is_kept_against_a_late_claim_of_its_source)
 {
-    uint16_t claimer = _i == 0 ? MASTER : PEER;
-
     import_from_master();
-    master_record(claimer, V + 2, 90, MASTER);
-    ck_assert_uint_eq(s.core->slots.owner[MASTER], claimer == MASTER ? SELF : PEER);
-    ck_assert_int_eq(s.core->cold[SELF].config_epoch > 90, claimer == MASTER);
+    master_record(MASTER, V + 2, 90, MASTER);
+    ck_assert_uint_eq(s.core->slots.owner[MASTER], SELF);
+    ck_assert_uint_gt(s.core->cold[SELF].config_epoch, 90);
+}
+END_TEST
+
+START_TEST(an_imported_slot_is_not_kept_against_a_member_that_cannot_reply)
+{
+    import_from_master();
+    master_record(PEER, V + 2, 90, MASTER);
+    ck_assert_uint_eq(s.core->slots.owner[MASTER], SELF);
+    ck_assert_uint_lt(s.core->cold[SELF].config_epoch, 90);
+    status_arrives(PEER, V + 2, HS_MESH_FAIL, 0);
+    master_record(PEER, V + 4, 90, MASTER);
+    ck_assert_uint_eq(s.core->slots.owner[MASTER], PEER);
 }
 END_TEST
 
@@ -572,7 +582,8 @@ int main(void)
     tcase_add_test(tc, a_forgotten_member_returns_only_with_a_new_record_after_the_ban);
     tcase_add_test(tc, records_survive_the_compaction_of_their_arena);
     tcase_add_test(tc, implausible_versions_and_epochs_change_nothing);
-    tcase_add_loop_test(tc, an_imported_slot_is_kept_against_a_late_claim_of_its_source_only, 0, 2);
+    tcase_add_test(tc, an_imported_slot_is_kept_against_a_late_claim_of_its_source);
+    tcase_add_test(tc, an_imported_slot_is_not_kept_against_a_member_that_cannot_reply);
     tcase_add_test(tc, an_importer_outbids_its_source_at_most_16_times);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
