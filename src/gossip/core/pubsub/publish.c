@@ -78,7 +78,8 @@ uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
             may_ping = false;
         }
         /* A member that may become sparse needs the number, which only the full header has. */
-        bool is_numbered = is_relayed && c->links[c->cold[i].outbound.ix].reads_mesh;
+        const struct link *link = &c->links[c->cold[i].outbound.ix];
+        bool is_numbered = is_relayed && (link->reads_mesh || !link->has_header);
         bool light = !is_numbered && has_flag(c, i, HS_NODE_LIGHT) && c->cold[i].light_ok;
         if (len[light] == 0) {
             off[light] = c->out->bytes_n;
