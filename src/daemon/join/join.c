@@ -73,6 +73,9 @@ static void mark_members(struct join *j, const struct hs_topo_node *n)
     for (struct seed *s = j->seeds; s < j->seeds + j->seeds_n; s++) {
         bool is_there =
             is_up && strcmp(n->ip, s->ip) == 0 && (n->port == s->port || n->tls_port == s->port);
+        /* A sparse node probes few members, so it may take long to mark a moved seed down. */
+        if (n->mesh != HS_TOPO_FULL_MESH && !j->is_in_touch && strcmp(n->ip, s->ip) != 0)
+            continue;
         if (is_there || (s->verdict == JOIN_ASKED && memcmp(&n->id, &s->id, HS_ID_LEN) == 0))
             s->verdict = JOIN_MEMBER;
     }
