@@ -2,6 +2,7 @@
 """A node that is told of a cluster's servers becomes a member by itself."""
 
 import contextlib
+import datetime
 import os
 import socket
 import threading
@@ -91,6 +92,30 @@ class Join(unittest.TestCase):
             time.sleep(0.05)
         self.assertIn("the cluster in nodes.conf does not answer",
                       guard.read_log())
+
+    def test_a_sparse_node_meets_a_moved_seed_in_its_first_round(self) -> None:
+        """It suspects the seed only later, because most members come before it on the rings."""
+        port = free_port()
+        ids = [f"{k:040x}" for k in range(1, 201)]
+        nodes = [self.keep(Node("--cluster-node-timeout", "2000", port=port)) for _ in range(2)]
+        for k, node in enumerate(nodes):
+            with open(os.path.join(node.dir, "nodes.conf"), "w", encoding="ascii") as conf:
+                for name in ids:
+                    flags = "myself,master" if name == ids[k] else "master"
+                    conf.write(f"{name} 127.0.0.2:{port}@{port + 10000} {flags} "
+                               "- 0 0 0 connected\n")
+                conf.write("vars currentEpoch 0 lastVoteEpoch 0\n")
+            node.address = f"127.0.0.{12 + k}"
+            node.start("--bind", node.address, "--bind-source-addr", node.address,
+                       *(("--join", f"{nodes[0].address}:{port}") if k else ()))
+        end = time.monotonic() + JOIN_S
+        while "meeting" not in nodes[1].read_log():
+            self.assertLess(time.monotonic(), end, nodes[1].read_log())
+            time.sleep(0.05)
+        began, met = (datetime.datetime.strptime(line.split()[4], "%H:%M:%S.%f")
+                      for line in nodes[1].read_log().splitlines()
+                      if "old addresses" in line or "meeting" in line)
+        self.assertEqual((met - began).seconds, 0)
 
     def test_a_node_that_was_a_member_does_not_join_another_cluster(self) -> None:
         """Its own does not answer, and somebody else has got the address."""
