@@ -27,7 +27,10 @@ void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
         core_mesh_delayed(c, core_mesh_patience_ms(c) / 4, false); /* we may have been impatient */
     if (has_flag(c, ix, HS_NODE_PFAIL) && !(e->is_observed && e->is_unanswered))
         core_clear_failure(c, ix);
-    if (!e->is_unanswered) {
+    /* Regular refutations would otherwise restart a slow voter's probe before it can fail. */
+    bool is_reported = was == HS_MESH_SUSPECT && core_tally_size(c, ix) > 0;
+
+    if (!e->is_unanswered && !is_reported) {
         core_reports_about(c, ix);
         c->hot[ix].ping_sent = 0;
     }
