@@ -105,7 +105,8 @@ struct past {
     uint16_t voted_for;   /* that replica + 1; 0 none */
     uint16_t failed_by;   /* who counted the reports, we or the sender of FAIL, + 1; 0 if it left */
     bool failed_slotless; /* it became FAIL while we knew no slots */
-    uint8_t padding[7];   /* explicit, because nodes.c compares the bytes */
+    bool awaits_release;  /* it may still claim a slot that we have imported (handover.c) */
+    uint8_t padding[6];   /* explicit, because nodes.c compares the bytes */
 };
 
 /* Where a node stands in the timer wheel. Apart from the rest, since to put it in or take it

@@ -156,6 +156,7 @@ struct ext {
 /* Which slot is whose (slots.c). */
 struct slots {
     uint32_t migrating_n, importing_n, assigned_n;
+    bool has_unreleased;          /* spares each PONG a look at struct past */
     uint32_t failed_n;            /* owned by FAIL nodes */
     uint16_t owner[HS_SLOTS];     /* node or NIL16 */
     uint16_t migrating[HS_SLOTS]; /* node + 1, 0 for none */

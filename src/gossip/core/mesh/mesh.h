@@ -42,15 +42,14 @@ struct entry {
     uint8_t status;              /* enum hs_mesh_status */
     uint8_t wants;
     bool is_overlay : 1;
-    bool is_unsettled : 1;   /* a part of the record could not be applied yet */
-    bool asks : 1;           /* its request for votes waits for its master's FAIL */
-    bool is_old_fail : 1;    /* the verdict is not fresh, so the member may be back */
-    bool is_fail_due : 1;    /* the status is fail and the flag is not set yet */
-    bool is_observed : 1;    /* its PFAIL comes from a probe of ours */
-    bool is_unanswered : 1;  /* a probe of ours has failed, and no direct reply has come since */
-    bool has_moved : 1;      /* it was heard at a new address, and is no neighbour yet */
-    bool is_source : 1;      /* of an import, and we need its header (handover.c) */
-    bool awaits_release : 1; /* that import is finished */
+    bool is_unsettled : 1;  /* a part of the record could not be applied yet */
+    bool asks : 1;          /* its request for votes waits for its master's FAIL */
+    bool is_old_fail : 1;   /* the verdict is not fresh, so the member may be back */
+    bool is_fail_due : 1;   /* the status is fail and the flag is not set yet */
+    bool is_observed : 1;   /* its PFAIL comes from a probe of ours */
+    bool is_unanswered : 1; /* a probe of ours has failed, and no direct reply has come since */
+    bool has_moved : 1;     /* it was heard at a new address, and is no neighbour yet */
+    bool is_source : 1;     /* of an import, and we need its header (handover.c) */
 };
 _Static_assert(sizeof(struct entry) <= 64, "the review reads every entry");
 

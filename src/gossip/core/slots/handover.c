@@ -4,7 +4,7 @@
  * the source's latest epoch can take seconds, and the source's late claim would take the slot back.
  * The importer therefore pings the source on a direct link, and keeps its own epoch above the
  * source's epoch until a reply shows that the source no longer claims the slot. Every earlier claim
- * of the source then loses on every node, whenever it arrives.
+ * of the source then loses on every node, whenever it arrives. A direct member is pinged anyway.
  *
  * A late claim can also come from an earlier owner, or reach the importer after a restart, or reach
  * its successor. A master therefore believes another shard's claim only if a direct reply repeats
@@ -14,6 +14,11 @@
 
 /* Ends the contest between two masters that were each told to import a slot from the other. */
 enum { OUTBIDS_MAX = 16 };
+
+static bool is_asked(const struct hs_core *c, uint16_t ix)
+{
+    return is_overlay(c, ix) && c->mesh.entries[ix].is_source;
+}
 
 /* Links to the source of an import, and asks for its header. */
 void core_handover_ask(struct hs_core *c, uint16_t source)
@@ -30,7 +35,7 @@ void core_handover_ask(struct hs_core *c, uint16_t source)
  * record. */
 void core_handover_verify(struct hs_core *c, uint16_t author)
 {
-    if (!c->mesh.entries[author].is_source)
+    if (!is_asked(c, author))
         core_handover_ask(c, author);
 }
 
@@ -38,15 +43,11 @@ void core_handover_verify(struct hs_core *c, uint16_t author)
 void core_handover_begin(struct hs_core *c, uint32_t slot, uint16_t source)
 {
     HS_ASSERT(c->slots.owner[slot] == SELF);
-    if (!c->mesh.is_sparse)
-        return;
+    hs_slot_set(c->slots.unreleased, slot);
+    c->past[source].awaits_release = c->slots.has_unreleased = true;
     c->mesh.outbids_n = 0;
-    if (is_overlay(c, source)) {
-        hs_slot_set(c->slots.unreleased, slot);
-        c->mesh.entries[source].awaits_release = true;
-    }
     for (uint16_t i = 1; i < c->nodes_hi; i++) /* replies that are under way predate the import */
-        if (i == source || c->mesh.entries[i].is_source)
+        if (i == source || is_asked(c, i))
             core_handover_ask(c, i);
 }
 
@@ -78,13 +79,13 @@ static bool outbid(struct hs_core *c, uint16_t source)
  * the claimer is not kept, and neither is a slot that a failover may have taken. */
 bool core_handover_keeps(struct hs_core *c, uint32_t slot, uint16_t claimer)
 {
-    if (c->slots.owner[slot] != SELF || !is_overlay(c, claimer) ||
-        c->slots.migrating[slot] == claimer + 1)
+    if (c->slots.owner[slot] != SELF || c->slots.migrating[slot] == claimer + 1)
         return false;
-    if (hs_slot_test(c->slots.unreleased, slot) && c->mesh.entries[claimer].awaits_release)
+    if (hs_slot_test(c->slots.unreleased, slot) && c->past[claimer].awaits_release)
         return outbid(c, claimer);
-    if (hs_slot_test(c->slots.conceded, slot) || core_same_shard(c, claimer, SELF) ||
-        has_flag(c, claimer, HS_NODE_PFAIL | HS_NODE_FAIL) || core_is_cut_off(c))
+    if (!is_overlay(c, claimer) || hs_slot_test(c->slots.conceded, slot) ||
+        core_same_shard(c, claimer, SELF) || has_flag(c, claimer, HS_NODE_PFAIL | HS_NODE_FAIL) ||
+        core_is_cut_off(c))
         return false;
     core_handover_verify(c, claimer);
     return true;
@@ -98,27 +99,38 @@ static void concede(struct hs_core *c, const uint8_t *claimed)
             hs_slot_set(c->slots.conceded, slot);
 }
 
+/* Returns whether the source's claim has none of the imported slots any more. */
+static bool take_release(struct hs_core *c, uint16_t source, const uint8_t *claimed)
+{
+    for (uint32_t s = 0; s < HS_SLOTS; s += 64)
+        if ((core_slots_word(claimed, s) & core_slots_word(c->slots.unreleased, s)) != 0)
+            return false;
+    c->past[source].awaits_release = false;
+    for (uint16_t i = 1; i < c->nodes_hi; i++)
+        if (is_used(c, i) && c->past[i].awaits_release)
+            return true;
+    c->slots.has_unreleased = false;
+    memset(c->slots.unreleased, 0, sizeof(c->slots.unreleased));
+    return true;
+}
+
 /* A PONG on our own link. Only the reply to our last PING is known to be newer than the import.
- * Returns whether it is that reply. */
+ * Returns whether it is that reply, from an overlay member that we have asked. */
 bool core_handover_answered(struct hs_core *c, uint16_t ix, const struct message *m)
 {
-    if (!is_overlay(c, ix) || !c->mesh.entries[ix].is_source ||
-        c->links[c->cold[ix].outbound.ix].pings_n > 0)
-        return false;
-    struct entry *e = &c->mesh.entries[ix];
+    bool awaits_release = c->slots.has_unreleased && c->past[ix].awaits_release;
 
-    c->mesh.is_review_due = true; /* which asks again, or releases the link */
-    if (e->awaits_release) {
+    if (c->links[c->cold[ix].outbound.ix].pings_n > 0)
+        return false;
+    if (awaits_release && is_asked(c, ix))
         outbid(c, ix);
-        for (uint32_t s = 0; s < HS_SLOTS; s += 64)
-            if ((core_slots_word(m->slots, s) & core_slots_word(c->slots.unreleased, s)) != 0)
-                return true;
-    }
-    concede(c, m->slots);
-    e->is_source = e->awaits_release = false;
-    for (uint16_t i = 1; i < c->nodes_hi; i++)
-        if (c->mesh.entries[i].awaits_release)
-            return true;
-    memset(c->slots.unreleased, 0, sizeof(c->slots.unreleased));
+    bool is_released = !awaits_release || take_release(c, ix, m->slots);
+
+    if (!is_asked(c, ix))
+        return false;
+    c->mesh.is_review_due = true; /* which asks again, or releases the link */
+    c->mesh.entries[ix].is_source = !is_released;
+    if (is_released)
+        concede(c, m->slots);
     return true;
 }
