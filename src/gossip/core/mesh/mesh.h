@@ -53,8 +53,13 @@ struct entry {
 };
 _Static_assert(sizeof(struct entry) <= 64, "the review reads every entry");
 
-/* Four bits per member and neighbour. OWES_TALLY is shifted by the kind of the tally. */
+/* Four bits per member and neighbour. */
 enum { OWES_STATUS = 1, OWES_RECORD = 2, OWES_TALLY = 4, OWES_ANY = 15, OWED_PER_BYTE = 2 };
+
+static inline uint32_t owes_tally(enum tally_kind kind)
+{
+    return (uint32_t)OWES_TALLY << kind;
+}
 
 /* One round of the reports about a member, or of the votes for it. Its set is in mesh.tally_bits.
  */

@@ -95,7 +95,7 @@ static uint32_t put_status(const struct hs_core *c, uint16_t ix, uint8_t *dst)
  * tallies would not fit into one frame, so the votes take another pass. */
 static uint32_t put_entries(struct hs_core *c, struct neighbour *n, uint8_t *dst, uint32_t room)
 {
-    const uint32_t owes_votes = OWES_TALLY << TALLY_VOTES;
+    const uint32_t owes_votes = owes_tally(TALLY_VOTES);
     const uint8_t *owed = core_owed_of(c, n);
     uint32_t len = 0, put_n = 0, what;
 

@@ -52,7 +52,8 @@ struct tally *core_tally_open(struct hs_core *c, uint16_t ix, enum tally_kind ki
         c->mesh.entries[ix].tally[kind] = (uint16_t)++c->mesh.tallies_n;
     struct tally *t = core_tally_of(c, ix, kind);
 
-    *t = (struct tally){.opened_at = c->now.mono.ms, .round = round, .node = ix, .kind = kind};
+    *t = (struct tally){
+        .opened_at = c->now.mono.ms, .round = round, .node = ix, .kind = (uint8_t)kind};
     memset(bits_of(c, t), 0, core_tally_stride(&c->opts));
     return t;
 }
@@ -89,7 +90,7 @@ void core_tallies_shift(struct hs_core *c, uint32_t rank, bool is_added)
 
 static void spread(struct hs_core *c, const struct tally *t)
 {
-    core_owe_all(c, t->node, OWES_TALLY << t->kind);
+    core_owe_all(c, t->node, owes_tally(t->kind));
     core_hurry_all(c);
 }
 
@@ -268,7 +269,7 @@ uint32_t core_tally_read(struct hs_core *c, struct tally *t, struct neighbour *f
     uint32_t had_n = t->bits_n;
 
     if (item->number != t->round || set == NULL) {
-        core_owe(c, from, t->node, OWES_TALLY << t->kind);
+        core_owe(c, from, t->node, owes_tally(t->kind));
         core_hurry(c, from);
         return 0;
     }
@@ -277,7 +278,7 @@ uint32_t core_tally_read(struct hs_core *c, struct tally *t, struct neighbour *f
     if (t->bits_n > had_n)
         spread(c, t);
     if (!knows_more)
-        core_owe_no_more(c, from, t->node, OWES_TALLY << t->kind);
+        core_owe_no_more(c, from, t->node, owes_tally(t->kind));
     return t->bits_n - had_n;
 }
 
@@ -296,7 +297,7 @@ void core_tally_compare_members(struct hs_core *c, struct neighbour *n, uint64_t
     n->members = members;
     n->lists_ids = lists_ids;
     for (uint32_t i = 0; i < c->mesh.tallies_n; i++) {
-        core_owe(c, n, c->mesh.tallies[i].node, OWES_TALLY << c->mesh.tallies[i].kind);
+        core_owe(c, n, c->mesh.tallies[i].node, owes_tally(c->mesh.tallies[i].kind));
         core_hurry(c, n);
     }
 }
