@@ -32,6 +32,7 @@ class Outside(Claims):
         operations.move_slot(cluster, "{moving}", master)
         cluster.size += 1
         cluster.wait_guards()
+        cluster.settle(0.5)  # a new idle connection is evidence only after 100 ms
         master.die()
         cluster.wait(lambda: [e["replica"] for e in cluster.events("+guard-replaced")]
                      == [replica.id], 10, "a guard has replaced the new master")
