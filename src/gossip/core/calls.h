@@ -142,6 +142,7 @@ void core_claim_check(struct hs_core *c, uint16_t ix, bool promoted, const struc
 void core_handover_ask(struct hs_core *c, uint16_t source);
 void core_handover_begin(struct hs_core *c, uint32_t slot, uint16_t source);
 bool core_handover_keeps(struct hs_core *c, uint32_t slot, uint16_t claimer);
+void core_handover_inherit(struct hs_core *c, uint16_t old);
 void core_handover_verify(struct hs_core *c, uint16_t author);
 bool core_handover_answered(struct hs_core *c, uint16_t ix, const struct message *m);
 
@@ -270,13 +271,15 @@ void core_announce_due(struct hs_core *c);
 int64_t core_announce_at(const struct hs_core *c);
 
 /* epochs.c, saves.c, cluster_state.c */
-void core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch);
+bool core_is_switching_over(const struct hs_core *c);
+bool core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch);
 bool core_epoch_bump(struct hs_core *c);
 void core_save(struct hs_core *c, bool is_command);            /* at the end of a step */
 bool core_reply_when_saved(struct hs_core *c, uint64_t token); /* false: too many replies wait */
 void core_saved(struct hs_core *c, uint64_t seq);
 bool core_is_cut_off(const struct hs_core *c);
 bool core_was_absent(const struct hs_core *c);
+bool core_is_starting(const struct hs_core *c);
 bool core_may_be_replaced(const struct hs_core *c);
 void core_state_update(struct hs_core *c);
 

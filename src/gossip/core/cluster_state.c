@@ -63,6 +63,12 @@ bool core_may_be_replaced(const struct hs_core *c)
     return false;
 }
 
+/* Whether this node may not have heard yet what happened before it started. */
+bool core_is_starting(const struct hs_core *c)
+{
+    return !c->state.ok && c->now.mono.ms - c->state.started_at < WRITABLE_DELAY_MS;
+}
+
 void core_state_update(struct hs_core *c)
 {
     int64_t now = c->now.mono.ms;
@@ -79,7 +85,7 @@ void core_state_update(struct hs_core *c)
         c->state.size = c->voters_n;
         core_changed(c);
     }
-    if (i_am_master(c) && !c->state.ok && now - c->state.started_at < WRITABLE_DELAY_MS)
+    if (i_am_master(c) && core_is_starting(c))
         return;
     /* Without any voter there is no majority to have lost, and no news to wait for: a cluster
      * that gets its slots is ready when they are known. Stock servers wait here, too. */

@@ -162,7 +162,7 @@ void core_promote(struct hs_core *c)
     HS_ASSERT(!i_am_master(c));
     HS_ASSERT(old != NIL16);
     core_become_master(c);
-    core_slots_move(c, old, SELF);
+    core_handover_inherit(c, old);
     c->offset_at = 0;
     c->manual.end_at = 0;
     core_want_sync(c);

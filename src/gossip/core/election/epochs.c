@@ -9,15 +9,34 @@ static void new_epoch(struct hs_core *c)
     core_want_sync(c);
 }
 
+/* A new epoch would take the whole shard back from the replica that is being promoted. */
+bool core_is_switching_over(const struct hs_core *c)
+{
+    int64_t voted_at = c->past[SELF].voted_at;
+
+    return c->manual.end_at != 0 ||
+           (voted_at != 0 && c->now.mono.ms - voted_at < c->conf.node_timeout_ms);
+}
+
+/* Whether a replica may have been promoted without this master knowing of it yet. */
+static bool may_have_successor(const struct hs_core *c)
+{
+    return is_voter(c, SELF) && c->cold[SELF].replicas_n > 0 &&
+           (core_is_starting(c) || core_is_switching_over(c) || core_may_be_replaced(c));
+}
+
 /* Two masters with one epoch could never settle who owns a slot. The one with
  * the smaller id takes a new epoch; the other does nothing. A fresh cluster,
  * where all start at 0, numbers itself this way. A node that only watches has nothing
- * to settle, and its new epoch would outdate the votes that a replica asks for. */
-void core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch)
+ * to settle, and its new epoch would outdate the votes that a replica asks for.
+ * Returns false if the collision must wait, because a new epoch could undo a failover. */
+bool core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch)
 {
     if (epoch != c->cold[SELF].config_epoch || (c->conf.watch_only && c->cold[SELF].slots_n == 0) ||
         memcmp(c->hot[SELF].id.hex, c->hot[sender].id.hex, HS_ID_LEN) > 0)
-        return;
+        return true;
+    if (may_have_successor(c))
+        return false;
     /* In a sparse mesh all masters collide at once, and would all take the same next epoch. */
     if (c->mesh.is_sparse)
         c->current_epoch += hs_prng_below(&c->prng, 4 * c->members.n);
@@ -28,6 +47,7 @@ void core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch)
      * cluster that forms without distinct epochs has hundreds of collisions. */
     if (c->cold[SELF].slots_n > 0)
         core_announce(c, false);
+    return true;
 }
 
 static uint64_t largest_epoch(const struct hs_core *c)

@@ -88,7 +88,8 @@ static uint32_t slots_claimed(const struct message *m)
     return n;
 }
 
-/* False if something is left to do: the master is unknown, or another node holds a claimed slot. */
+/* False if something is left to do: the master is unknown, another node holds a claimed slot, or an
+ * epoch collision waits. */
 static bool apply_role(struct hs_core *c, uint16_t ix, const struct expanded *x)
 {
     const struct message *m = &x->message;
@@ -105,8 +106,8 @@ static bool apply_role(struct hs_core *c, uint16_t ix, const struct expanded *x)
     uint32_t claimed_n = slots_claimed(m);
     if (claimed_n > 0 || n->slots_n > 0 || was_replica)
         core_claim_check(c, ix, was_replica, m);
-    if (i_am_master(c))
-        core_epoch_collision(c, ix, m->config_epoch);
+    if (i_am_master(c) && !core_epoch_collision(c, ix, m->config_epoch))
+        return false;
     return n->slots_n >= claimed_n;
 }
 
@@ -161,13 +162,15 @@ void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale)
     }
 }
 
-/* Headers are applied again with every heartbeat, and a record only here. */
+/* Headers are applied again with every heartbeat, and a record only here. A replica also applies
+ * its failed master's record, because the replica inherits that claim. */
 void core_record_reapply(struct hs_core *c, uint16_t ix)
 {
     struct entry *e = &c->mesh.entries[ix];
+    bool inherits = ix == c->cold[SELF].master && is_voter(c, ix);
     struct expanded x;
 
-    if (e->record_len == 0 || !core_mesh_is_alive(c, ix))
+    if (e->record_len == 0 || !(inherits || core_mesh_is_alive(c, ix)))
         return;
     expand(c, ix, &x);
     if (x.message.epochs_refused)

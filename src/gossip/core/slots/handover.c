@@ -7,8 +7,8 @@
  * of the source then loses on every node, whenever it arrives. A direct member is pinged anyway.
  *
  * A late claim can also come from an earlier owner, or reach the importer after a restart, or reach
- * its successor. A master therefore believes another shard's claim only if a direct reply repeats
- * it.
+ * a replica that succeeds the importer. A shard's nodes therefore believe another shard's claim on
+ * their slot only if a direct reply repeats the claim.
  */
 #include "core_int.h"
 
@@ -46,24 +46,16 @@ void core_handover_begin(struct hs_core *c, uint32_t slot, uint16_t source)
     hs_slot_set(c->slots.unreleased, slot);
     c->past[source].awaits_release = c->slots.has_unreleased = true;
     c->mesh.outbids_n = 0;
+    c->mesh.own_at = 0;                        /* our replicas need the claim before we can crash */
     for (uint16_t i = 1; i < c->nodes_hi; i++) /* replies that are under way predate the import */
         if (i == source || is_asked(c, i))
             core_handover_ask(c, i);
 }
 
-/* A new epoch would take the whole shard back from the replica that is being promoted. */
-static bool is_switching_over(const struct hs_core *c)
-{
-    int64_t voted_at = c->past[SELF].voted_at;
-
-    return c->manual.end_at != 0 ||
-           (voted_at != 0 && c->now.mono.ms - voted_at < c->conf.node_timeout_ms);
-}
-
 /* Raises our config epoch above the source's. Returns false if this node must give way instead. */
 static bool outbid(struct hs_core *c, uint16_t source)
 {
-    if (c->cold[source].config_epoch <= c->cold[SELF].config_epoch || is_switching_over(c))
+    if (c->cold[source].config_epoch <= c->cold[SELF].config_epoch || core_is_switching_over(c))
         return true;
     if (!is_voter(c, SELF) || core_may_be_replaced(c) || c->mesh.outbids_n == OUTBIDS_MAX) {
         COUNT(c, mesh_outbids_refused);
@@ -75,11 +67,20 @@ static bool outbid(struct hs_core *c, uint16_t source)
     return true;
 }
 
-/* Whether this node keeps `slot` against a claim with a higher epoch. A slot that is being moved to
+/* Whether this node claims the slot, or would claim it after a promotion. */
+static bool is_ours(const struct hs_core *c, uint32_t slot)
+{
+    uint16_t owner = c->slots.owner[slot];
+
+    return owner == SELF || (owner != NIL16 && owner == c->cold[SELF].master &&
+                             !hs_slot_test(c->slots.abandoned, slot));
+}
+
+/* Whether our shard keeps `slot` against a claim with a higher epoch. A slot that is being moved to
  * the claimer is not kept, and neither is a slot that a failover may have taken. */
 bool core_handover_keeps(struct hs_core *c, uint32_t slot, uint16_t claimer)
 {
-    if (c->slots.owner[slot] != SELF || c->slots.migrating[slot] == claimer + 1)
+    if (!is_ours(c, slot) || c->slots.migrating[slot] == claimer + 1)
         return false;
     if (hs_slot_test(c->slots.unreleased, slot) && c->past[claimer].awaits_release)
         return outbid(c, claimer);
@@ -91,11 +92,26 @@ bool core_handover_keeps(struct hs_core *c, uint32_t slot, uint16_t claimer)
     return true;
 }
 
+/* Takes the slots of the master that this node replaces. A slot that the master's record has
+ * released belongs to a target whose claim is under way, and our new epoch would beat that claim.
+ */
+void core_handover_inherit(struct hs_core *c, uint16_t old)
+{
+    if (is_overlay(c, old)) {
+        for (uint32_t slot = 0; slot < HS_SLOTS; slot++)
+            if (c->slots.owner[slot] == old && hs_slot_test(c->slots.abandoned, slot))
+                core_slot_set(c, slot, NIL16);
+        /* The record may have a higher epoch than our election, and then takes the slots back. */
+        c->mesh.entries[old].is_unsettled = c->mesh.is_review_due = true;
+    }
+    core_slots_move(c, old, SELF);
+}
+
 /* The next review applies the member's record again, which then takes these slots. */
 static void concede(struct hs_core *c, const uint8_t *claimed)
 {
     for (uint32_t slot = 0; slot < HS_SLOTS; slot++)
-        if (c->slots.owner[slot] == SELF && hs_slot_test(claimed, slot))
+        if (is_ours(c, slot) && hs_slot_test(claimed, slot))
             hs_slot_set(c->slots.conceded, slot);
 }
 

@@ -22,10 +22,8 @@ void core_slot_set(struct hs_core *c, uint32_t slot, uint16_t ix)
     c->slots.abandoned[slot >> 3] = (uint8_t)(c->slots.abandoned[slot >> 3] & ~(1U << (slot & 7)));
     if (old == ix)
         return;
-    if (old == SELF) {
-        c->slots.unreleased[slot >> 3] &= (uint8_t) ~(1U << (slot & 7));
-        c->slots.conceded[slot >> 3] &= (uint8_t) ~(1U << (slot & 7));
-    }
+    c->slots.unreleased[slot >> 3] &= (uint8_t) ~(1U << (slot & 7));
+    c->slots.conceded[slot >> 3] &= (uint8_t) ~(1U << (slot & 7));
     if (old != NIL16) {
         core_node_account(c, old, -1);
         c->cold[old].slots_n--;
