@@ -95,6 +95,43 @@ START_TEST(one_slot_is_enough_to_stand_for)
 }
 END_TEST
 
+static const struct {
+    uint16_t replicated; /* the master of node 3 */
+    bool has_slot, is_starting, is_paused, was_stalled;
+    int64_t voted_ago_ms; /* for our own replica; 0 for never */
+    bool waits;
+} collisions[] = {
+    {.has_slot = true},
+    {.has_slot = true, .is_starting = true, .waits = true},
+    {.has_slot = true, .is_paused = true, .waits = true},
+    {.has_slot = true, .was_stalled = true, .waits = true},
+    {.has_slot = true, .voted_ago_ms = 999, .waits = true},
+    {.has_slot = true, .voted_ago_ms = 1000},
+    {.has_slot = true, .is_starting = true, .replicated = 2},
+    {.is_starting = true},
+};
+
+START_TEST(a_collision_waits_while_a_replica_may_be_promoted)
+{
+    struct hs_topo *boot = solo_shards(collisions[_i].replicated);
+    int64_t now = s.now.mono.ms, ago_ms = collisions[_i].voted_ago_ms;
+
+    boot->owner[0] = collisions[_i].has_slot ? 0 : HS_TOPO_NONE;
+    solo_start(&s, boot);
+    struct hs_core *c = s.core;
+    uint64_t epoch = c->cold[SELF].config_epoch;
+
+    c->out = &s.acts;
+    c->state.ok = !collisions[_i].is_starting;
+    c->manual.end_at = collisions[_i].is_paused ? now + 5000 : 0;
+    c->pause.absent_until = collisions[_i].was_stalled ? now : 0;
+    c->past[SELF].voted_at = ago_ms == 0 ? 0 : now - ago_ms;
+    ck_assert(core_epoch_collision(c, 1, epoch + 1));
+    ck_assert_int_eq(core_epoch_collision(c, 1, epoch), !collisions[_i].waits);
+    ck_assert_int_eq(c->cold[SELF].config_epoch == epoch, collisions[_i].waits);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/election_epochs");
@@ -104,6 +141,8 @@ int main(void)
     tcase_add_test(tc, each_of_two_votes_names_the_epoch_it_was_given_in);
     tcase_add_test(tc, a_request_names_the_epoch_of_its_election);
     tcase_add_test(tc, one_slot_is_enough_to_stand_for);
+    tcase_add_loop_test(tc, a_collision_waits_while_a_replica_may_be_promoted, 0,
+                        sizeof(collisions) / sizeof(collisions[0]));
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
