@@ -129,6 +129,7 @@ START_TEST(a_collision_waits_while_a_replica_may_be_promoted)
     ck_assert(core_epoch_collision(c, 1, epoch + 1));
     ck_assert_int_eq(core_epoch_collision(c, 1, epoch), !collisions[_i].waits);
     ck_assert_int_eq(c->cold[SELF].config_epoch == epoch, collisions[_i].waits);
+    ck_assert_int_eq(c->announcement.seq != 0, collisions[_i].has_slot && !collisions[_i].waits);
 }
 END_TEST
 
