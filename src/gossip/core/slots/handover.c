@@ -57,6 +57,8 @@ static bool outbid(struct hs_core *c, uint16_t source)
 {
     if (c->cold[source].config_epoch <= c->cold[SELF].config_epoch || core_is_switching_over(c))
         return true;
+    if (is_overlay(c, source) && core_may_be_replaced(c))
+        return true; /* the record may predate a partition, so the slot stays without a new epoch */
     if (!is_voter(c, SELF) || core_may_be_replaced(c) || c->mesh.outbids_n == OUTBIDS_MAX) {
         COUNT(c, mesh_outbids_refused);
         return false;
