@@ -6,10 +6,12 @@
  */
 #include "core_int.h"
 
+/* A replica counts its master's slots and epoch as its own, because it may have to inherit them. */
 static bool own_line_changed(struct hs_core *c)
 {
     const struct cold *self = &c->cold[SELF];
-    struct own_line now = {self->config_epoch, self->slots_ver, self->master, c->hot[SELF].flags};
+    const struct cold *owner = self->master == NIL16 ? self : &c->cold[self->master];
+    struct own_line now = {owner->config_epoch, owner->slots_ver, self->master, c->hot[SELF].flags};
     bool changed = memcmp(&now, &c->saves.own, sizeof(now)) != 0;
 
     c->saves.own = now;
