@@ -73,6 +73,10 @@ static void take_address(struct hs_core *c, uint16_t ix, const uint8_t *g)
     }
     if (core_node_address_is(c, ix, ip, port, pport, cport))
         return;
+    /* Gossip has no version, and a living member's record would not be sent again. */
+    if (is_overlay(c, ix) && c->mesh.entries[ix].record_len > 0 &&
+        c->mesh.entries[ix].status == HS_MESH_ALIVE)
+        return;
     core_close_outbound(c, ix, c->now.mono.ms);
     core_node_address(c, ix, ip, port, pport, cport);
     core_node_flags(c, ix, 0, HS_NODE_NOADDR);

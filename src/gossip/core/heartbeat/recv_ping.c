@@ -158,6 +158,9 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     }
     if (m->epochs_refused)
         return; /* refused and counted with the header: nothing built on it is believed */
+    /* Its gossip is not read any more, so the gossip cannot withdraw its earlier reports. */
+    if ((has_record || is_sparse_peer) && m->view->gossip_n > 0)
+        core_reports_by(c, ix);
     core_resume_if_promoted(c, ix, m); /* a replica's record has no slots */
     if (has_record)
         return; /* a header has no version, so it could undo a newer record */
