@@ -78,13 +78,23 @@ static bool is_ours(const struct hs_core *c, uint32_t slot)
                              !hs_slot_test(c->slots.abandoned, slot));
 }
 
+/* Whether this node awaits a release from the claimer, or from a master that it has replaced. */
+static bool is_source_shard(const struct hs_core *c, uint16_t claimer)
+{
+    for (uint16_t i = 1; i < c->nodes_hi; i++)
+        if (is_used(c, i) && c->past[i].awaits_release &&
+            (i == claimer || core_same_shard(c, i, claimer)))
+            return true;
+    return false;
+}
+
 /* Whether our shard keeps `slot` against a claim with a higher epoch. A slot that is being moved to
  * the claimer is not kept, and neither is a slot that a failover may have taken. */
 bool core_handover_keeps(struct hs_core *c, uint32_t slot, uint16_t claimer)
 {
     if (!is_ours(c, slot) || c->slots.migrating[slot] == claimer + 1)
         return false;
-    if (hs_slot_test(c->slots.unreleased, slot) && c->past[claimer].awaits_release)
+    if (hs_slot_test(c->slots.unreleased, slot) && is_source_shard(c, claimer))
         return outbid(c, claimer);
     if (!is_overlay(c, claimer) || hs_slot_test(c->slots.conceded, slot) ||
         core_same_shard(c, claimer, SELF) || has_flag(c, claimer, HS_NODE_PFAIL | HS_NODE_FAIL) ||
