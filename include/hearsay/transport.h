@@ -49,6 +49,7 @@ struct hs_transport_conf {
     const char *sni;            /* with tls_ctx */
     const char *source_ip;
     uint16_t source_port;  /* several connections may share it; implies resets_on_close */
+    int priority;          /* SO_PRIORITY */
     bool resets_on_close;  /* leaves no TIME_WAIT socket behind */
     int unacknowledged_ms; /* the connection fails if sent bytes stay unacknowledged that long */
 };

@@ -31,7 +31,8 @@ const char *fence_table(const struct fence *f);
  * sockets_reset_waiting() before a replaced master's port opens. False: the kernel cannot do that,
  * and a reply resets only the server's socket. */
 bool fence_resets_clients(const struct fence *f);
-/* Local connections from this TCP port pass. Bind it with SO_REUSEPORT. */
+/* Local connections from this TCP port pass, with RULESET_OWN_PRIORITY. Bind it with SO_REUSEPORT.
+ */
 uint16_t fence_own_port(const struct fence *f);
 /* For how much longer the port's fence is enforced. */
 uint32_t fence_enforced_ms(struct fence *f, uint16_t port);

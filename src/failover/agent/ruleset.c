@@ -18,6 +18,7 @@ enum {
     TYPE_BITS = 6,
     /* Positions in the headers. */
     TCP_FLAGS_OFF = 13,
+    TCP_SYN = 0x02,
     TCP_RST = 0x04,
     TCP_PSH = 0x08,
     TCP_ACK = 0x10,
@@ -74,6 +75,12 @@ static void load_address(struct batch *b, const struct direction *d, size_t fami
     rule_load(b, NFT_PAYLOAD_NETWORK_HEADER, off, families[family].address_n, 1);
 }
 
+static void match_flag(struct batch *b, uint8_t flag)
+{
+    rule_load(b, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_OFF, 1, 0);
+    rule_has_bit(b, flag);
+}
+
 static void add_exempting_rules(struct batch *b, const struct direction *d, size_t family)
 {
     const struct family *f = &families[family];
@@ -89,18 +96,16 @@ static void add_exempting_rules(struct batch *b, const struct direction *d, size
     rule_lookup(b, f->hosts, true);
     rule_verdict(b, NF_ACCEPT, NULL);
 
+    begin_family(b, d, family); /* a client may get the source port of an ended connection */
+    match_flag(b, TCP_SYN);
+    rule_reset(b);
+
     begin_family(b, d, family);
     load_address(b, d, family, d->peer_address_off[family]);
     rule_load(b, NFT_PAYLOAD_TRANSPORT_HEADER, d->peer_port_off, sizeof(uint16_t),
               1 + f->address_n / WORD_LEN);
     rule_lookup(b, f->links, true);
     rule_verdict(b, NF_ACCEPT, NULL);
-}
-
-static void match_flag(struct batch *b, uint8_t flag)
-{
-    rule_load(b, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_OFF, 1, 0);
-    rule_has_bit(b, flag);
 }
 
 static void begin_grace(struct batch *b, const struct direction *d)
@@ -160,6 +165,8 @@ static void add_direction(struct batch *b, const struct ruleset *r, const struct
 
     rule_begin_protocol(b, d->closed_chain, IPPROTO_TCP);
     rule_match_local_port(b, d->interface, d->peer_port_off, r->own_port);
+    if (d->hook == NF_INET_LOCAL_IN) /* the rule outlives the agent's reservation of that port */
+        rule_match_meta(b, NFT_META_PRIORITY, &(uint32_t){RULESET_OWN_PRIORITY}, sizeof(uint32_t));
     rule_verdict(b, NF_ACCEPT, NULL);
 
     for (size_t family = 0; family < 2; family++)

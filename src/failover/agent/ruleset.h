@@ -16,6 +16,10 @@
 
 enum { RULESET_NAME_LEN = 24, RULESET_TIERS = 6 };
 
+/* The SO_PRIORITY of the agent's connections to the servers. Only a privileged process can set this
+ * value, and unlike a mark it affects neither routing nor other programs' rules. */
+enum { RULESET_OWN_PRIORITY = 0x68730001 };
+
 enum command_verb { COMMAND_TICKET = 1, COMMAND_OPEN, COMMAND_EXTEND, COMMAND_LIFT };
 
 struct command { /* the payload of a datagram */

@@ -102,6 +102,7 @@ bool session_open(struct session *s)
     struct hs_transport_conf to = {.ip = s->listener.ip,
                                    .port = s->server->port,
                                    .tls = s->uses_tls ? a->conf.tls : NULL,
+                                   .priority = a->fence != NULL ? RULESET_OWN_PRIORITY : 0,
                                    .source_port = a->fence != NULL ? fence_own_port(a->fence) : 0};
     err = hs_transport_dial(&s->transport, &to);
     if (err != 0)

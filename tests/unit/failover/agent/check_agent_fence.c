@@ -215,7 +215,7 @@ START_TEST(only_the_servers_own_addresses_are_closed)
 }
 END_TEST
 
-START_TEST(exempt_addresses_and_the_agent_pass)
+START_TEST(exempt_addresses_pass)
 {
     static struct exemption v[HS_AGENT_FOR_MAX];
     struct sockaddr_in6 replica = at("127.0.0.2", 0), guard = at("::1", 0);
@@ -227,10 +227,25 @@ START_TEST(exempt_addresses_and_the_agent_pass)
     enforce(LONG_MS);
     ck_assert(passes("127.0.0.2", PORT) && passes("::1", TLS_PORT));
     ck_assert(!passes("127.0.0.3", PORT) && !is_open());
-    ck_assert_int_ge(dial("127.0.0.1", fence_own_port(fence), PORT), 0);
     v[0].addresses.n = 1;
     ck_assert_int_eq(fence_exempt(fence, v), 0);
     ck_assert(!passes("::1", PORT) && fence_verify(fence));
+}
+END_TEST
+
+START_TEST(the_agent_passes_and_a_client_with_its_source_port_does_not)
+{
+    const char *ip = _i == 0 ? "127.0.0.1" : "::1";
+    struct sockaddr_in6 to = at(ip, PORT);
+    char byte;
+    enforce(LONG_MS);
+    ck_assert_int_eq(dial(ip, fence_own_port(fence), PORT), -1);
+    int agent = bound(ip, fence_own_port(fence));
+    setsockopt(agent, SOL_SOCKET, SO_PRIORITY, &(int){RULESET_OWN_PRIORITY}, sizeof(int));
+    ck_assert_int_eq(connect(agent, (struct sockaddr *)&to, sizeof(to)), 0);
+    int server = accept(listeners[PORT], NULL, NULL);
+    ck_assert(send(agent, "q", 1, 0) == 1 && recv(server, &byte, 1, 0) == 1);
+    ck_assert(send(server, "a", 1, 0) == 1 && recv(agent, &byte, 1, 0) == 1);
 }
 END_TEST
 
@@ -250,6 +265,9 @@ START_TEST(an_exempt_connection_passes_and_its_neighbours_do_not)
     ck_assert(!passes(ip, PORT));
     v[0].connections.v[0].peer_port++;
     ck_assert(!sockets_has(&v[0].connections.v[0]));
+    setsockopt(replica, SOL_SOCKET, SO_LINGER, &(struct linger){1, 0}, sizeof(struct linger));
+    close(replica);
+    ck_assert_int_eq(dial(ip, OTHER_PORT + 1, PORT), -1);
 }
 END_TEST
 
@@ -468,8 +486,9 @@ int main(void)
     tcase_add_loop_test(tc, a_short_lapse_delays_a_reply_and_a_demotion_resets_its_client, 0,
                         ENDINGS);
     tcase_add_loop_test(tc, only_the_servers_own_addresses_are_closed, 0, 2);
-    tcase_add_test(tc, exempt_addresses_and_the_agent_pass);
+    tcase_add_test(tc, exempt_addresses_pass);
     tcase_add_loop_test(tc, an_exempt_connection_passes_and_its_neighbours_do_not, 0, 2);
+    tcase_add_loop_test(tc, the_agent_passes_and_a_client_with_its_source_port_does_not, 0, 2);
     tcase_add_test(tc, the_largest_set_of_exemptions_fits);
     tcase_add_test(tc, the_fence_outlives_its_agent_and_then_opens_by_itself);
     tcase_add_test(tc, the_next_agent_takes_a_closed_fence_over);
