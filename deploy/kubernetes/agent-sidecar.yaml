@@ -3,7 +3,7 @@
 #
 #   kubectl patch statefulset redis-cluster --patch-file deploy/kubernetes/agent-sidecar.yaml
 #
-# Adapt the image, the server's port, the guards' service and the Secret.
+# Adapt the image, the server's port, the name of its data volume, the guards' service and the Secret.
 spec:
   template:
     metadata:
@@ -41,17 +41,18 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-              add: [NET_ADMIN]
+              # Server images change the owner of every file on their volume.
+              add: [NET_ADMIN, DAC_OVERRIDE]
           # No probes: a restarted agent can cause a failover. Equal requests and limits keep a
           # Guaranteed pod in its class. The CPU limit is over ten times the agent's usual load.
           resources:
             requests: {cpu: 100m, memory: 64Mi}
             limits: {cpu: 100m, memory: 64Mi}
           volumeMounts:
-            - {name: hearsay-state, mountPath: /var/lib/hearsay}
+            # The server's own volume. A replaced master that returns with its data stays closed
+            # only if the agent's state returns too.
+            - {name: data, mountPath: /var/lib/hearsay, subPath: hearsay-agent}
             - {name: hearsay-auth, mountPath: /etc/hearsay-auth, readOnly: true}
       volumes:
-        - name: hearsay-state
-          emptyDir: {}
         - name: hearsay-auth
           secret: {secretName: guard-auth}

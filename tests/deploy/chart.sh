@@ -103,6 +103,8 @@ pod = spec["template"]["spec"]
 stand_ins = {"/etc/hearsay-auth/auth.conf": "deploy/agent.conf", "/var/lib/hearsay": "."}
 arguments = [stand_ins.get(word, word) for word in pod["initContainers"][0]["args"]]
 subprocess.run([sys.argv[2], *arguments, "--check-config"], check=True, stdout=sys.stderr)
+mounts = {mount["mountPath"]: mount["name"] for mount in pod["initContainers"][0]["volumeMounts"]}
+assert mounts["/var/lib/hearsay"] not in [v["name"] for v in pod["volumes"]], "use the data volume"
 pod["containers"] = [{"name": "redis", "image": "redis"}]
 print(yaml.dump({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "redis"},
                  "spec": {"serviceName": "redis", "selector": {}, **spec}}))
