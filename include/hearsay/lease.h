@@ -31,10 +31,14 @@ enum {
 /* Who grants a lease, and for how long. A holder changes them only by disarming and arming. */
 struct hs_lease_terms {
     uint32_t lease_ms;
-    uint32_t reopen_ms; /* the kernel opens the port this long after the last grant */
+    uint32_t reopen_ms; /* without an agent, the kernel opens the port after this time */
     uint32_t guards_n, witnesses_n;
     struct hs_node_id grantors[HS_LEASE_GRANTORS_MAX]; /* the guards, then the witnesses */
 };
+
+/* The index in `grantors`, or HS_NIL. */
+hs_ix hs_lease_position(const struct hs_lease_terms *t, const struct hs_node_id *id,
+                        bool is_witness);
 
 enum hs_lease_verb {
     HS_LEASE_REPORT,  /* agent to every guard: the state of one local server */
@@ -66,12 +70,13 @@ enum hs_lease_fence {
 enum hs_lease_flaw {
     HS_LEASE_FLAW_NONE,      /* or the agent's release gives no reason that this one knows */
     HS_LEASE_FLAW_RULES,     /* the nftables table is missing or changed */
-    HS_LEASE_FLAW_DISK,      /* the terms cannot be saved */
+    HS_LEASE_FLAW_DISK,      /* the terms, or a promise, cannot be saved */
     HS_LEASE_FLAW_ELSEWHERE, /* the server's sockets are in another network namespace */
     HS_LEASE_FLAW_UNLOCATED, /* nothing proves that they are in the agent's */
     HS_LEASE_FLAW_REPLICA,   /* a replica's connection cannot be told from those of clients */
     HS_LEASE_FLAW_TERMS,     /* a restarted agent has found a fence, but not its terms */
     HS_LEASE_FLAW_MPTCP,     /* the server listens with Multipath TCP */
+    HS_LEASE_FLAW_LOGIN,     /* the server refuses the agent */
     HS_LEASE_FLAWS,
 };
 
@@ -88,6 +93,7 @@ struct hs_lease_server {
     enum hs_lease_flaw flaw;
     /* A closed port refuses a guard's new connections. Release 1.2.1 exempts the guard's host. */
     bool refuses_guards;
+    bool has_no_slots; /* for the holder only; not part of a report */
 };
 
 /* Fields that a verb does not use are zero, so a codec may carry all of them for every verb. */
@@ -95,8 +101,9 @@ struct hs_lease_request {
     enum hs_lease_verb verb;
     bool is_for_witness; /* for the receiver's agent; otherwise for its guard */
     struct hs_node_id from, server;
-    uint64_t term;                /* REPORT: all lower terms have ended */
-    uint64_t number;              /* the holder's ticket, or the revoker's attempt */
+    uint64_t term; /* REPORT: all lower terms have ended */
+    /* The holder's ticket, or the revoker's attempt. REPORT: for how many ms a fence is overdue. */
+    uint64_t number;
     uint64_t stamp;               /* RENEW: from the last reply; REVOKE, RELEASE: the guard's run */
     uint32_t fenced_ms;           /* RENEW: the fence stays in force at least this long */
     struct hs_lease_terms terms;  /* OFFER, RENEW, DISARM */
@@ -125,7 +132,8 @@ struct hs_lease_reply {
     struct hs_lease_terms terms; /* YES to REPORT: arm with these; lease_ms is 0 */
     bool names_port;             /* from a guard; release 1.2.1 does not name its port */
     uint16_t source_port;        /* of the guard's command connection to the server; 0: none */
-    bool is_cut_off; /* a witness, to REVOKE: its host has not just reached most masters */
+    bool is_cut_off;    /* a witness, to REVOKE: its host has not just reached most masters */
+    bool is_unreplaced; /* a guard, to a REPORT of an overdue fence: no replica was promoted */
 };
 
 /* The hash by which agents and guards name a run_id. */
@@ -137,6 +145,7 @@ uint64_t hs_lease_run(const char *run_id, size_t n);
  * (EXTEND, until its timeout or LIFT), clients pass only if the ticket named by the last OPEN has
  * not expired. A ticket's timeout starts at TICKET, never at OPEN, so a late OPEN opens nothing. */
 
+/* What users see of a holder's phase. */
 enum hs_lease_state {
     HS_LEASE_IDLE,      /* no fence */
     HS_LEASE_OFFERING,  /* no fence yet; the grantors are asked */
@@ -157,15 +166,16 @@ struct hs_lease_saved {
     struct hs_node_id server;
     uint64_t term;
     struct hs_lease_terms terms;
-    bool is_open; /* the agent's own mark: the lease may not have ended, or has left a doubt */
+    bool is_open;   /* the lease may not have ended, or has left a doubt */
+    bool is_fenced; /* the lease may not have ended; releases before 1.4 do not save this mark */
 };
 
 enum hs_lease_event_type {
     HS_LEASE_EV_TICK,
-    HS_LEASE_EV_SERVER,  /* id, server: whenever either changes */
+    HS_LEASE_EV_SERVER,  /* id, server, age_ms: whenever the first two change */
     HS_LEASE_EV_REPLY,   /* reply */
     HS_LEASE_EV_RESTORE, /* first, if a fence is in force: left_ms; saved, or NULL if it is lost */
-    HS_LEASE_EV_DOUBT,   /* first, if a lease is open in the file but has no fence: saved */
+    HS_LEASE_EV_ORPHAN,  /* first, if a lease is open in the file but has no fence: saved */
     HS_LEASE_EV_PROCESS, /* age_ms: the port has a listener that this holder has not seen yet */
     HS_LEASE_EV_RULES,   /* the rules were reinstalled, so the kernel may have any state */
     HS_LEASE_EV_STOP,    /* disarm permanently; done in state IDLE */
@@ -194,8 +204,9 @@ enum hs_lease_cause {
     HS_LEASE_CAUSE_BROKEN,    /* the fence is not ready */
     HS_LEASE_CAUSE_STOP,
     HS_LEASE_CAUSE_RESTORED,
-    HS_LEASE_CAUSE_REOPENED,  /* reopen_ms has passed without a grant */
-    HS_LEASE_CAUSE_RESTARTED, /* the server has a new process, and may have been replaced */
+    HS_LEASE_CAUSE_UNREPLACED, /* a guard has checked the replicas */
+    HS_LEASE_CAUSE_DISABLED,   /* agent-fence no */
+    HS_LEASE_CAUSE_RESTARTED,  /* the server has a new process, and may have been replaced */
     HS_LEASE_CAUSES,
 };
 
@@ -204,7 +215,7 @@ enum hs_lease_cause {
 enum hs_lease_action_type {
     HS_LEASE_ACT_REPORT, /* send hs_lease_holder_request() to every guard */
     HS_LEASE_ACT_SEND,   /* grantor: send it hs_lease_holder_request() */
-    HS_LEASE_ACT_SAVE,   /* write hs_lease_holder_saved(); no fsync, a reboot ends the fence */
+    HS_LEASE_ACT_SAVE,   /* write hs_lease_holder_saved() */
     HS_LEASE_ACT_TICKET, /* ticket, ms: create a ticket that expires in ms */
     HS_LEASE_ACT_OPEN,   /* ticket: clients pass while this ticket lasts */
     HS_LEASE_ACT_EXTEND, /* ms: the fence is in force for ms from now */

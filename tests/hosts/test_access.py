@@ -50,6 +50,24 @@ class Access(Case):
         self.lose_power(cluster.start())
 
     @few
+    def test_no_lease_counts_on_an_agent_that_is_unreachable_or_locked_out(self):
+        cluster = Lab(self).start()
+        sources = ", ".join(guard.host for guard in cluster.guards)
+        cluster.servers[3].place.run("nft", "-f", "-", text=f"""table ip host {{ chain in {{
+            type filter hook input priority 0
+            ip saddr {{ {sources} }} tcp dport {lab.HEARSAY_PORT} drop; }}; }}""")
+        for server in (cluster.servers[1], cluster.servers[5]):
+            server.call("ACL", "SETUSER", "nobody", "on", ">secret", "+ping")
+            cluster.agent_of(server).call("CONFIG", "SET", "guard-auth-user", "nobody",
+                                          "guard-auth-pass", "secret")
+            for line in server.call("CLIENT", "LIST", "TYPE", "normal").splitlines():
+                if f" addr={server.host}:" in line:
+                    server.call("CLIENT", "KILL", "ID", line.split()[0].removeprefix("id="))
+        for master, why in zip(cluster.servers, ("no replica", "the server refuses", "no replica")):
+            line = f"ok, but master {master.endpoint} has no lease: {why}"
+            cluster.wait(lambda: cluster.guards[0].check(line), line)
+
+    @few
     def test_three_hosts_that_each_run_one_node_as_guard_and_agent(self):
         cluster = Lab(self, packed=True)
         join = " ".join(lab.endpoint(a.place, a.port) for a in cluster.agents)

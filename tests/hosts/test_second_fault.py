@@ -22,6 +22,31 @@ class SecondFault(Watched):
         time.sleep(lab.LEASE_S)
         self.assertLess(self.traffic.outcome().overlap_s, 0)
 
+    def test_a_stalled_master_stays_closed_beyond_the_fence_timeout(self):
+        self.begin()
+        self.cluster.switch.partition(self.master.place, self.cluster.near)
+        self.master.pause()
+        self.traffic.wait_promoted()
+        time.sleep(REOPEN_S)
+        self.master.resume()
+        time.sleep(WATCH_S)
+        self.assertLess(self.traffic.outcome().overlap_s, 0)
+        self.cluster.switch.heal(self.master.place)
+        self.cluster.wait(lambda: self.agent.events("-agent-fenced"), "the port opens")
+
+    def test_a_guard_reopens_a_master_whose_terms_nobody_knows(self):
+        self.begin()
+        nodes = [*self.cluster.guards, *self.cluster.agents]
+        for node in nodes:
+            node.proc.kill()
+        for node in nodes:
+            node.kill()
+        next(self.agent.dir.glob("*.lease-*")).unlink()
+        for node in nodes:
+            node.start()
+        self.traffic.wait_writes(time.monotonic() + WATCH_S, seconds=2 * REOPEN_S)
+        self.assertIn("the master was not replaced", self.agent.log_text())
+
     def test_a_replaced_master_that_reboots_into_the_partition_is_closed(self):
         self.begin()
         self.cluster.switch.partition(self.master.place, self.cluster.near)

@@ -29,10 +29,12 @@
 #define LATE_ORDER 12      /* a guard orders too close to the fence's timeout */
 #define UNENFORCED 13      /* the holder does not enforce the fence again after a flush */
 #define STALE_TERMS 14     /* a holder without its state ends an older term */
-#define NO_NEW_FENCE 15    /* the fence does not start anew when the server restarts */
-#define SHORT_FENCE 16     /* the fence does not start anew after the host was frozen */
+#define TIMED_REOPEN 15    /* a living agent lets its fence time out */
+#define TIMED_PROMISE 16   /* a promise ends by time */
 #define NO_DOUBT 17        /* a master that was replaced after its exit returns without a fence */
-#define LOST_DOUBT 18      /* a restart of the agent forgets the doubt */
+#define LOST_FILE 18       /* a reboot loses the agent's state, but not the server's */
+#define EARLY_CHECK 19     /* a guard checks the replicas while an order can still win */
+#define BLIND_CHECK 20     /* a guard calls a master unreplaced without asking the replicas */
 #ifndef BUG
 #define BUG 0
 #endif
@@ -50,14 +52,12 @@
 #define CAN_REVOKE(set) ((MOST_GUARDS(set) || (BUG == NO_MAJORITY && GUARDS_IN(set) > 0)) && \
                          (A_WITNESS(set) || BUG == NO_WITNESS))
 
-mtype = {unissued, live, expired, asking, ordered, won, releasing, in_window, late, protected};
+mtype = {unissued, live, expired, asking, ordered, won, releasing, in_window, late, overdue};
 
 /* The holder and its kernel. */
 mtype ticket = unissued;
 bool is_opened, is_disarming, is_lifted;
-bool is_server_new; /* it has restarted or resumed, and does not refuse writes yet */
-bool is_fence_new;  /* it was extended after that restart */
-bool is_doubt_lost;
+bool is_agent_dead;
 bool has_exited;    /* the server, which the guards then replace without a revocation */
 byte granted;
 
@@ -70,10 +70,13 @@ bool has_restarted;
 mtype state[REVOKERS] = asking;
 byte agreed[REVOKERS];
 mtype era = in_window;
-bool is_replaced, is_unprotected; /* the servers' own protection starts too late for that order */
+bool is_replaced;
+bool is_unprotected; /* an order came too late to end before the fence is overdue */
 
-#define PORT_IS_OPEN (is_lifted || (is_opened && ticket == live) || era == protected)
-#define OLD_MASTER_REFUSES (has_exited || (era == protected && !is_unprotected && !is_server_new))
+/* A server may stall or restart at any time, so its own protection counts only without an agent. */
+#define HAS_TIMED_OUT (era == overdue && (is_agent_dead || BUG == TIMED_REOPEN))
+#define PORT_IS_OPEN (is_lifted || (is_opened && ticket == live) || HAS_TIMED_OUT)
+#define OLD_MASTER_REFUSES (has_exited || (is_agent_dead && era == overdue && !is_unprotected))
 
 active proctype holder()
 {
@@ -91,30 +94,20 @@ end:
     :: d_step { BUG == UNENFORCED -> is_lifted = true }
     /* Rule 13. Every grantor agrees to the end of an older term. */
     :: d_step { is_disarming && BUG == STALE_TERMS -> is_lifted = true }
-    /* Rule 14. A new process needs the rest of a new fence until it refuses writes. */
-    :: d_step { era != in_window && !is_server_new ->
-            is_server_new = true;
-            era = (BUG == NO_NEW_FENCE || is_doubt_lost -> era : late);
-            is_fence_new = BUG != NO_NEW_FENCE && !is_doubt_lost }
-    /* Rule 16. The agent restarts after the fence's timeout. */
-    :: d_step { era == protected && BUG == LOST_DOUBT -> is_doubt_lost = true }
-    /* Rule 16. The term of a crashed master ends, and its next process reaches no grantor. */
+    /* Rule 14. A reboot removes the fence, and the next agent restores it from its file. */
+    :: d_step { BUG == LOST_FILE -> is_lifted = true }
+    /* Rule 14. The term of a crashed master ends, and its next process reaches no grantor. */
     :: d_step { is_lifted && !is_replaced -> has_exited = true; is_replaced = true }
     :: d_step { has_exited ->
             has_exited = false;
             is_disarming = false; ticket = expired; is_opened = true;
-            is_lifted = BUG == NO_DOUBT;
-            era = late; is_server_new = true; is_fence_new = true }
-    /* Rule 15. A server that was frozen needs as long. Its agent is assumed to resume first. */
-    :: d_step { era != in_window && !is_server_new ->
-            is_server_new = true;
-            era = (BUG == SHORT_FENCE -> era : late);
-            is_fence_new = BUG != SHORT_FENCE }
+            is_lifted = BUG == NO_DOUBT }
+    /* Rule 15. */
+    :: d_step { (era == overdue || BUG == EARLY_CHECK) && (!is_replaced || BUG == BLIND_CHECK) ->
+            is_lifted = true }
     :: d_step { era == in_window -> era = late }
-    :: d_step { era == late -> /* rule 3 */
-            era = protected;
-            is_server_new = is_server_new && !is_fence_new;
-            is_fence_new = false }
+    :: d_step { era == late -> era = overdue }
+    :: d_step { era == overdue -> is_agent_dead = true }; break /* rule 3 */
     od
 }
 
@@ -153,6 +146,7 @@ end:
     :: d_step { is_disarming && !HAS(promised, ME) ->
             disarmed = disarmed | BIT(ME);
             granted = granted | BIT(ME) }
+    :: d_step { era == overdue && BUG == TIMED_PROMISE -> DROP(promised, ME) }
     :: d_step { revoke(0) }
     :: d_step { revoke(REVOKERS - 1) }
     :: d_step { release(0) }
@@ -178,7 +172,8 @@ end:
                 (era == in_window || BUG == LATE_ORDER) ->
             state[R] = ordered;
             is_unprotected = is_unprotected || era != in_window }
-    :: d_step { state[R] == ordered -> state[R] = won; is_replaced = true }
+    :: d_step { state[R] == ordered && (era != overdue || is_unprotected) ->
+            state[R] = won; is_replaced = true }
     :: d_step { state[R] == ordered -> state[R] = releasing } /* rule 11: the order is void */
     :: d_step { state[R] == asking || (state[R] == won && BUG == EARLY_RELEASE) ->
             state[R] = releasing;

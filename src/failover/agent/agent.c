@@ -72,7 +72,8 @@ struct hs_agent *hs_agent_create(const struct hs_agent_conf *conf, char *why, si
     if (c->requirepass[0] != '\0')
         hs_channel_prepare();
     a->wants_leases = c->agent_fence == HS_AGENT_FENCE_NFTABLES;
-    if (a->wants_leases || fence_is_left(c->agent_for, c->agent_for_n))
+    a->has_found_table = fence_is_left(c->agent_for, c->agent_for_n);
+    if (a->wants_leases || a->has_found_table)
         a->fence =
             fence_create(c->agent_for, c->agent_for_n, c->agent_lease_ms, reason, sizeof(reason));
     if (a->wants_leases) {

@@ -53,6 +53,7 @@ struct server {
      * would refuse it, because its first report makes the guards forget the lease. */
     int64_t connect_at;
     struct hs_node_id saved_id; /* of the last lease in the state file, or zeros */
+    int64_t saved_until;        /* when the fence of that lease would have timed out */
     struct worker observer;
     atomic_bool is_closing;   /* the lease has expired or is ending */
     atomic_bool wants_shard;  /* CLUSTER NODES should be read again */
@@ -76,7 +77,7 @@ struct hs_agent {
     /* With agent-fence no: NULL, unless an earlier process has left a table. That fence retires:
      * the agent ends its leases, takes no new one, and removes the table. */
     struct fence *fence;
-    bool wants_leases;
+    bool wants_leases, has_found_table;
     struct server servers[HS_AGENT_FOR_MAX];
     uint32_t servers_n;
     struct worker leases, exits, keeper, routes;
@@ -103,6 +104,7 @@ struct hs_agent {
     /* The lease thread's own. */
     struct holder *holders[HS_AGENT_FOR_MAX];
     struct peers *peers;
+    int ledger_error;
 };
 
 #define AGENT_COUNT(a, name) \

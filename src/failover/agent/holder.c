@@ -35,8 +35,6 @@ struct holder {
     int64_t save_until, unsavable_until;
     struct hs_lease_saved saved; /* in the file */
     int64_t active_at;           /* when the machine was last seen outside IDLE */
-    /* An open lease of an earlier process, without a fence in the kernel. It waits for facts. */
-    bool has_orphan;
 };
 
 enum hs_lease_state holder_state(const struct holder *h)
@@ -60,11 +58,12 @@ static void give_up_saving(struct holder *h, int err)
     h->done_n = h->actions.n;
 }
 
-static void save(struct holder *h, bool is_open)
+static void save(struct holder *h, bool is_fenced)
 {
     struct hs_agent *a = h->server->agent;
     HS_ASSERT(h->save == NULL); /* the machine gets no advice until a save has ended */
-    h->saved.is_open = is_open;
+    h->saved.is_fenced = is_fenced;
+    h->saved.is_open = is_fenced || hs_lease_holder_is_in_doubt(h->machine);
     int err = terms_file_write(&h->save, h->path, &a->conf.self, &h->saved, a->leases.wake.fd);
     h->save_until = hs_clock().mono.ms + SAVE_MS;
     if (err != 0)
@@ -76,10 +75,10 @@ static void send_request(struct holder *h, const struct hs_lease_action *action)
     struct peers *peers = h->server->agent->peers;
     struct hs_lease_request q;
     hs_lease_holder_request(h->machine, action, &q);
-    if (action->type == HS_LEASE_ACT_REPORT)
-        peers_report(peers, h->server->ix, &q);
-    else
+    if (action->type == HS_LEASE_ACT_SEND)
         peers_send(peers, h->server->ix, &action->grantor, &q);
+    else if (!h->is_alias)
+        peers_report(peers, h->server->ix, &q);
 }
 
 /* False: a command failed, so no grantor may be told that the fence is enforced. */
@@ -161,7 +160,8 @@ static void judge_fence(struct holder *h, struct hs_lease_server *s, int64_t now
     uint32_t epoch = atomic_load(&a->rules_epoch);
     if (epoch != h->rules_epoch || (epoch & 1) != 0)
         s->flaw = HS_LEASE_FLAW_RULES;
-    else if ((h->save != NULL && now >= h->save_until) || now < h->unsavable_until)
+    else if ((h->save != NULL && now >= h->save_until) || now < h->unsavable_until ||
+             a->ledger_error != 0)
         s->flaw = HS_LEASE_FLAW_DISK;
     h->rules_epoch = epoch;
     s->refuses_guards = true;
@@ -177,57 +177,44 @@ static int64_t process_age_ms(const struct holder *h, int64_t now)
     return h->facts.is_connected ? now - h->facts.started_at : 0;
 }
 
-/* A reboot removes the fence, although the master may have been replaced. A process that is older
- * than the fence's duration refuses writes by itself in that case, but its next one will not. */
-static void adopt_orphan(struct holder *h, int64_t now)
+/* Whether the file says more than is true of an idle holder. An orphan is not judged yet. */
+static bool is_file_outdated(const struct holder *h)
 {
-    uint32_t reopen_ms = h->saved.terms.reopen_ms;
-    h->has_orphan = false;
-    if (h->facts.state.role == HS_LEASE_REPLICA)
-        return;
-    bool is_other = h->facts.id.hex[0] != '\0' && !agent_is_same(&h->facts.id, &h->saved.server);
-    if (is_other || process_age_ms(h, now) >= reopen_ms) {
-        step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_DOUBT, .saved = &h->saved});
-        return;
-    }
-    step(h, &(struct hs_lease_event){
-                .type = HS_LEASE_EV_RESTORE, .saved = &h->saved, .left_ms = reopen_ms});
-    step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_RULES});
-}
-
-/* The file then stays open, so that the agent's next process inherits the doubt. */
-static bool is_in_doubt(const struct holder *h)
-{
-    return h->has_orphan || hs_lease_holder_is_in_doubt(h->machine);
+    if (hs_lease_holder_is_in_doubt(h->machine))
+        return h->saved.is_fenced && h->saved.term != hs_lease_holder_saved(h->machine)->term;
+    return h->saved.is_open;
 }
 
 static void close_file(struct holder *h, int64_t now)
 {
-    if (holder_state(h) != HS_LEASE_IDLE || is_in_doubt(h))
+    if (holder_state(h) != HS_LEASE_IDLE)
         h->active_at = now;
-    else if (h->saved.is_open && h->save == NULL &&
+    else if (is_file_outdated(h) && h->save == NULL &&
              (h->is_stopping || now - h->active_at >= ENDED_MS))
         save(h, false);
 }
 
 static void feed_server(struct holder *h, int64_t now)
 {
-    if (is_waiting(h) || h->is_alias || h->facts.id.hex[0] == '\0')
+    if (is_waiting(h) || h->facts.id.hex[0] == '\0')
         return;
-    if (h->has_orphan)
-        adopt_orphan(h, now);
     struct hs_lease_server s = h->facts.state;
     judge_fence(h, &s, now);
+    if (h->is_alias && hs_lease_holder_saved(h->machine)->term == 0)
+        s.role = HS_LEASE_REPLICA; /* ends this fence, which belongs to the first port's lease */
     if (agent_is_same(&h->id, &h->facts.id) && s.role == h->fed.role && s.run == h->fed.run &&
         s.process == h->fed.process && s.fence == h->fed.fence && s.flaw == h->fed.flaw &&
-        s.has_unix_socket == h->fed.has_unix_socket)
+        s.has_unix_socket == h->fed.has_unix_socket && s.has_no_slots == h->fed.has_no_slots)
         return;
     h->id = h->facts.id;
     h->fed = s;
     hs_lock_take(h->server->agent->lock);
     h->server->fence = s.fence;
     hs_lock_release(h->server->agent->lock);
-    step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_SERVER, .id = &h->id, .server = &s});
+    step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_SERVER,
+                                     .id = &h->id,
+                                     .server = &s,
+                                     .age_ms = process_age_ms(h, now)});
 }
 
 static void feed_process(struct holder *h, int64_t now)
@@ -235,8 +222,6 @@ static void feed_process(struct holder *h, int64_t now)
     if (h->listener == h->facts.listener || h->is_alias || !h->server->agent->wants_leases)
         return;
     h->listener = h->facts.listener;
-    if (h->has_orphan)
-        adopt_orphan(h, now);
     step(h,
          &(struct hs_lease_event){.type = HS_LEASE_EV_PROCESS, .age_ms = process_age_ms(h, now)});
 }
@@ -321,7 +306,7 @@ void holder_reply(struct holder *h, const struct hs_lease_reply *r)
 bool holder_is_done(const struct holder *h)
 {
     return holder_state(h) == HS_LEASE_IDLE &&
-           (h->is_alias || is_in_doubt(h) || (!h->saved.is_open && h->save == NULL));
+           (h->is_alias || (!is_file_outdated(h) && h->save == NULL));
 }
 
 bool holder_is_renewed(const struct holder *h)
@@ -340,15 +325,20 @@ static void restore(struct holder *h)
     h->server->saved_id = h->saved.server;
     if (has_terms && fence == NULL)
         h->server->connect_at = hs_clock().mono.ms + h->saved.terms.lease_ms + TICK_MAX_MS;
-    h->has_orphan = left_ms == 0 && h->saved.is_open && h->server->agent->wants_leases;
+    h->server->saved_until = hs_clock().mono.ms + left_ms;
+    if (left_ms == 0 && h->saved.is_open && h->server->agent->wants_leases) {
+        struct hs_lease_saved orphan = h->saved;
+        orphan.is_fenced &= !h->server->agent->has_found_table; /* then the fence has timed out */
+        step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_ORPHAN, .saved = &orphan});
+    }
     if (left_ms == 0)
         return;
     if (!has_terms)
         hs_log(HS_LOG_WARNING,
                "Agent: an earlier agent left port %u fenced, and '%s' is missing or damaged. The "
-               "port opens when a guard or a replica's agent names the lease's terms, when the "
-               "server is a replica, or in %u s.",
-               port, h->path, left_ms / 1000 + 1);
+               "port opens when the guards or the replicas' agents confirm that the master was not "
+               "replaced, or when the server is a replica.",
+               port, h->path);
     step(h, &(struct hs_lease_event){.type = HS_LEASE_EV_RESTORE,
                                      .saved = has_terms ? &h->saved : NULL,
                                      .left_ms = left_ms,

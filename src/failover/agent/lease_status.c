@@ -21,6 +21,11 @@ void lease_status_note(struct server *s, const struct hs_lease_action *n)
     } else if (n->to == HS_LEASE_HELD) {
         hs_log(HS_LOG_NOTICE, "Agent: the master on port %u holds a lease%s.", s->port,
                n->from == HS_LEASE_LAPSED ? " again. Its client ports are open" : "");
+    } else if (n->to == HS_LEASE_DISARMING && n->cause == HS_LEASE_CAUSE_UNGRANTED) {
+        hs_log(HS_LOG_WARNING,
+               "Agent: port %u stays closed, because its master may have been replaced. Restore "
+               "the network and the guards, or restart this agent with 'agent-fence no'.",
+               s->port);
     } else if (n->to == HS_LEASE_DISARMING) {
         hs_log(HS_LOG_NOTICE, "Agent: ending the lease of the server on port %u: %s.", s->port,
                cause);

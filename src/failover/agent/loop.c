@@ -17,6 +17,7 @@ static int64_t advance(struct hs_agent *a)
     due = agent_earlier(due, peers_advance(a->peers, has_news));
     hs_lock_take(a->lock);
     hs_ledger_step(a->ledger, hs_clock().mono);
+    a->ledger_error = hs_ledger_error(a->ledger);
     hs_lock_release(a->lock);
     return due;
 }

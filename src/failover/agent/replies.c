@@ -110,6 +110,7 @@ bool replies_shard(const struct hs_reply *r, struct shard *out)
     if (!hs_nodes_self(hs_text_lines(r), &line))
         return false;
     out->self = line.id;
+    out->has_slots = line.slots_n > 0;
     for (struct hs_nodes_reader nodes = {.rest = hs_text_lines(r)}; hs_nodes_next(&nodes, &line);) {
         out->nodes_n++;
         add_master(&out->masters, &line);

@@ -36,6 +36,7 @@ struct masters { /* those with slots, which vote */
 
 struct shard {
     struct hs_node_id self;
+    bool has_slots;
     struct masters masters;
     uint32_t nodes_n; /* in the cluster */
 };

@@ -32,7 +32,7 @@ static bool is_same(const struct facts *a, const struct facts *b)
 {
     const struct hs_lease_server *x = &a->state, *y = &b->state;
     return memcmp(&a->id, &b->id, sizeof(a->id)) == 0 && x->role == y->role &&
-           x->process == y->process && x->run == y->run &&
+           x->process == y->process && x->run == y->run && x->has_no_slots == y->has_no_slots &&
            x->has_unix_socket == y->has_unix_socket && a->is_connected == b->is_connected &&
            x->flaw == y->flaw && a->pid == b->pid && a->listener == b->listener &&
            memcmp(&a->binds, &b->binds, sizeof(a->binds)) == 0 &&
@@ -147,6 +147,7 @@ static bool read_shard(struct observer *o)
         return session_complain(&o->session, "does not list itself in CLUSTER NODES");
     hs_reply_fini(&o->session.transport.replies); /* the buffer may be large */
     o->facts.id = shard.self;
+    o->facts.state.has_no_slots = !shard.has_slots;
     routes_set_masters(o->session.server->agent, &shard.masters);
     o->shard_at = hs_clock().mono.ms + SHARD_MS + (int64_t)shard.nodes_n * SHARD_NODE_MS;
     return true;
@@ -215,7 +216,7 @@ static void describe(const struct observer *o)
 
 /* Another server may have the same port on another address. Taking it for a new identity of this
  * server would lift the fence. At start-up, the node ID of the state file decides between
- * listeners, and rejects the only listener while a fence is in force. */
+ * listeners, and rejects the only listener until the earlier agent's fence is overdue. */
 static bool is_own_server(struct observer *o)
 {
     struct session *s = &o->session;
@@ -230,7 +231,8 @@ static bool is_own_server(struct observer *o)
         !ip_parse(s->listener.ip, strlen(s->listener.ip), &address))
         return true;
     addresses_add(&strangers, &address);
-    if (is_first && !atomic_load(&s->server->is_closing) &&
+    if (is_first &&
+        (!atomic_load(&s->server->is_closing) || hs_clock().mono.ms >= s->server->saved_until) &&
         sockets_listener(s->server->port, "", &strangers, &other) != 0)
         return true;
     if (!session_log_in(s) || !SESSION_CALL(s, &r, "CLUSTER", "NODES") || session_is_busy(&r))
@@ -266,6 +268,7 @@ static bool begin(struct observer *o)
     f->pid = 0;
     o->may_config = true;
     publish(o);
+    f->state.flaw = HS_LEASE_FLAW_NONE;
     if (!session_log_in(&o->session) || !read_settings(o) ||
         (has_fence(o) && !coverage_begin(&o->coverage, &o->session, f->pid)) || !read_role(o) ||
         !read_shard(o))
@@ -320,6 +323,8 @@ void *observer_run(void *server)
         session_close(&o->session);
         o->facts = agent_facts(s);
         o->facts.is_connected = false;
+        if (was_refused && pause_ms > REDIAL_MS) /* a crash can explain a single refusal */
+            o->facts.state.flaw = HS_LEASE_FLAW_LOGIN;
         note_listener(o);
         publish(o);
         pause_ms =

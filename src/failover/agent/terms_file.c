@@ -27,10 +27,11 @@ static int load(const char *path, struct hs_lease_saved *out)
     close(fd);
     if (n <= 0 || text[n - 1] != '\n' ||
         !hs_channel_get_request((struct hs_arg){text, (size_t)n - 1}, &q) ||
-        q.verb != HS_LEASE_DISARM || q.terms.guards_n == 0)
+        q.verb != HS_LEASE_DISARM || q.term == 0 || q.terms.guards_n == 0 || q.terms.reopen_ms == 0)
         return err;
     *out = (struct hs_lease_saved){.server = q.server, .term = q.term, .terms = q.terms};
     out->is_open = q.fenced_ms != 0;
+    out->is_fenced = q.number != 0;
     return 0;
 }
 
@@ -51,6 +52,7 @@ int terms_file_write(struct hs_save **out, const char *path, const struct hs_nod
                                  .from = *self,
                                  .server = saved->server,
                                  .term = saved->term,
+                                 .number = saved->is_fenced,
                                  .fenced_ms = saved->is_open ? saved->terms.reopen_ms : 0,
                                  .terms = saved->terms};
     size_t n = hs_channel_put_request(&q, text).n;

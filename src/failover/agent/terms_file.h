@@ -1,8 +1,8 @@
 /* terms_file.h - the terms of a server's current lease, on disk.
  *
  * After a crash, the next agent needs them to end the lease, and so to reopen the ports at once.
- * The file holds the text of the DISARM request. Its FENCED_MS is nonzero while the lease is open,
- * that is, from its offer until some seconds after its end. Release 1.2.1 always writes 0.
+ * The file holds the text of the DISARM request. Its FENCED_MS is nonzero for `is_open`, and its
+ * NUMBER for `is_fenced`. Release 1.2.1 writes 0 for both, and release 1.3 for NUMBER.
  */
 #ifndef HEARSAY_AGENT_TERMS_FILE_H
 #define HEARSAY_AGENT_TERMS_FILE_H

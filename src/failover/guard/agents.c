@@ -88,6 +88,21 @@ static void name_grantors(const struct hs_guard *g, const struct node *master,
     }
 }
 
+/* A revocation needs one witness that this guard can ask, and that can save its promise. */
+static bool has_working_witness(const struct hs_guard *g, const struct node *master,
+                                const struct hs_lease_terms *t)
+{
+    for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
+        const struct agent *a = &g->nodes[ix].agent;
+        hs_ix node = hs_guard_find(g, &a->id);
+        if (node != HS_NIL && (node == g->self || g->nodes[node].contact == CONTACT_UP) &&
+            a->state.flaw != HS_LEASE_FLAW_DISK && a->state.flaw != HS_LEASE_FLAW_LOGIN &&
+            hs_lease_position(t, &a->id, true) != HS_NIL)
+            return true;
+    }
+    return false;
+}
+
 /* Masters that share a host fail together. If the others are no majority, a partition of that host
  * would close its ports, although no replica could be elected. */
 static enum hs_lease_cover judge_voters(const struct hs_guard *g, const struct node *master,
@@ -138,7 +153,19 @@ static enum hs_lease_cover advise(const struct hs_guard *g, hs_ix ix, struct hs_
     *t = (struct hs_lease_terms){
         .reopen_ms = (uint32_t)sooner(guard_protect_ms(g, m) + ORDER_WINDOW_MS, INT32_MAX)};
     name_grantors(g, m, t);
-    return t->witnesses_n > 0 ? judge_voters(g, m, hold) : HS_LEASE_COVER_NO_WITNESS;
+    return has_working_witness(g, m, t) ? judge_voters(g, m, hold) : HS_LEASE_COVER_NO_WITNESS;
+}
+
+/* Whether each replica has failed, or has called itself a replica in the last `ms` (rule 15). */
+static bool is_unreplaced(const struct hs_guard *g, const struct node *master, uint64_t ms)
+{
+    for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
+        const struct node *r = &g->nodes[ix];
+        if (!r->is_failed && (r->contact != CONTACT_UP || !r->report.info.is_replica ||
+                              (uint64_t)(g->now - r->report.info_at) >= ms))
+            return false;
+    }
+    return ms > 0 && !master->is_failed;
 }
 
 static void on_report(struct hs_guard *g, const struct hs_lease_request *q,
@@ -154,6 +181,7 @@ static void on_report(struct hs_guard *g, const struct hs_lease_request *q,
         .id = q->from, .state = q->state, .heard_at = g->now, .is_leaving = q->is_leaving};
     if (n->is.kind != HS_GUARD_MASTER)
         return;
+    reply->is_unreplaced = is_unreplaced(g, n, q->number);
     if (guard_has_exited(g, n))
         guard_suspect(g, ix);
     if (is_news)

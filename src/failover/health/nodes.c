@@ -130,8 +130,8 @@ static void add_fenced(struct assessment *a, uint32_t ix, const struct hs_health
     const struct hs_topo_node *n = &a->topo->nodes[ix];
     health_add(a, HS_HEALTH_LEASE_EXPIRED, n, "Start its agent, or restore the agent's network",
                "master %s has refused all clients for %" PRId64
-               " s, because its lease expired. Its ports are closed for up to %" PRId64
-               " s more%s%s",
+               " s, because its lease expired. Without its agent, its ports open in %" PRId64
+               " s%s%s",
                ADDRESS(n), s->cover.closed_ms / 1000, (s->cover.opens_in_ms + 999) / 1000,
                s->hold != HS_GUARD_FREE ? ". No replica is promoted: " : "",
                s->hold != HS_GUARD_FREE ? hs_guard_hold_text(s->hold) : "");
@@ -147,8 +147,8 @@ static bool judge_service(struct assessment *a, uint32_t ix, const struct hs_hea
         add_fenced(a, ix, s);
     else if (health_is_fenced(s))
         health_add(a, HS_HEALTH_LEASE_EXPIRED, n, "Start its agent",
-                   "replica %s refuses clients: the fence from its time as a master stays closed "
-                   "for up to %" PRId64 " s more",
+                   "replica %s refuses clients: the fence from its time as a master stays closed. "
+                   "Without its agent, the fence opens in %" PRId64 " s",
                    ADDRESS(n), (s->cover.opens_in_ms + 999) / 1000);
     else if (is_master && s->is_empty)
         health_add(a, HS_HEALTH_MASTER_EMPTY, n,

@@ -40,6 +40,6 @@ bool lease_is_advised(const struct advice *a, const struct hs_lease_terms *t, ui
     uint32_t n = 0;
     for (uint32_t i = 0; i < a->n; i++)
         n += a->v[i].digest == digest && now - a->v[i].heard_at <= ADVICE_MS &&
-             lease_position(t, &a->v[i].guard, false) != HS_NIL;
+             hs_lease_position(t, &a->v[i].guard, false) != HS_NIL;
     return n > t->guards_n / 2;
 }

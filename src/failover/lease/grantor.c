@@ -124,25 +124,23 @@ static struct record *add(struct hs_lease_grantor *g, const struct hs_node_id *s
     return &g->records[ix];
 }
 
-/* A holder may extend its fence without a grant (rule 14), and must not get one before its server
- * has heard of the successor. A promise therefore outlasts the fence while there is room. */
-static void age(struct hs_lease_grantor *g, struct record *r)
-{
-    bool has_room = g->promises_n <= HS_LEASE_PROMISES_MAX / 2;
-    if (g->now >= r->promised_until + (has_room ? LEASE_DOUBT_MS : 0))
-        set_promise(g, r, false);
-    if (g->now >= r->kept_until && (!r->is_promised || g->now >= r->promised_until))
-        r->phase = r->is_promised ? PHASE_OFFERED : PHASE_FREE;
-}
-
+/* A replaced master may return at any time, so a promise lasts for as long as there is room. */
 static void advance(struct hs_lease_grantor *g, hs_mono now)
 {
+    struct record *oldest = NULL;
     g->now = now.ms > g->now ? now.ms : g->now;
     if (g->now < g->sweep_at)
         return;
     g->sweep_at = g->now + 1000;
-    for (struct record *r = g->records; r < g->records + g->records_n; r++)
-        age(g, r);
+    for (struct record *r = g->records; r < g->records + g->records_n; r++) {
+        bool is_old = r->is_promised && g->now >= r->promised_until;
+        if (is_old && (oldest == NULL || r->promised_until < oldest->promised_until))
+            oldest = r;
+        if (g->now >= r->kept_until && (!r->is_promised || is_old))
+            r->phase = r->is_promised ? PHASE_OFFERED : PHASE_FREE;
+    }
+    if (oldest != NULL && g->promises_n > HS_LEASE_PROMISES_MAX / 2)
+        set_promise(g, oldest, false);
 }
 
 static int64_t expiry(const struct record *r)
@@ -234,7 +232,7 @@ static enum hs_lease_word answer_guard(struct hs_lease_grantor *g, struct record
                                        const struct hs_lease_request *q)
 {
     bool is_armed = r != NULL && r->term == q->term && r->phase == PHASE_ARMED;
-    hs_ix guard = is_armed ? lease_position(&r->terms, &q->from, false) : HS_NIL;
+    hs_ix guard = is_armed ? hs_lease_position(&r->terms, &q->from, false) : HS_NIL;
     if (q->verb == HS_LEASE_REVOKE)
         return guard != HS_NIL ? revoke(g, r, guard, q) : HS_LEASE_NO;
     if (guard != HS_NIL)

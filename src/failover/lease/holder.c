@@ -1,13 +1,13 @@
 /* holder.c - the state machine of an agent's lease for one local server (rules 1 to 4).
  *
- * A term begins with an offer and ends in IDLE. Its grantors and durations never change.
+ * A term begins with an offer and ends in IDLE or DOUBTING. Its grantors and durations never
+ * change.
  */
 #include "holder.h"
 
 enum {
     OFFER_AGAIN_MS = 2000, /* after a failed offer */
-    TERM_MS = 500,   /* between two offers, so that grantors that disagree cause no busy loop */
-    EXTEND_MS = 500, /* between two extensions of the fence */
+    TERM_MS = 500, /* between two offers, so that grantors that disagree cause no busy loop */
 };
 
 size_t hs_lease_holder_size(void)
@@ -26,7 +26,7 @@ struct hs_lease_holder *hs_lease_holder_init(void *memory, const struct hs_lease
                                   .ask_at = now.ms,
                                   .offer_at = now.ms,
                                   .open_until = NEVER,
-                                  .shelved_until = NEVER,
+                                  .extend_at = NEVER,
                                   .doubted_until = NEVER,
                                   .lease.term = conf->first_term};
     return h;
@@ -57,51 +57,64 @@ void lease_send(struct hs_lease_holder *h, hs_ix grantor)
 
 /* ---- transitions ---- */
 
-#define TO(state) (1u << HS_LEASE_##state)
+#define TO(phase) (1u << HOLDER_##phase)
+#define TO_END (TO(IDLE) | TO(DOUBTING))
 
-static const unsigned transitions[HS_LEASE_STATES] = {
-    [HS_LEASE_IDLE] = TO(OFFERING) | TO(DISARMING),
-    [HS_LEASE_OFFERING] = TO(IDLE) | TO(HELD),
-    [HS_LEASE_HELD] = TO(IDLE) | TO(LAPSED) | TO(DISARMING),
-    [HS_LEASE_LAPSED] = TO(IDLE) | TO(HELD) | TO(DISARMING),
-    [HS_LEASE_DISARMING] = TO(IDLE),
+static const struct {
+    enum hs_lease_state state;
+    unsigned next;
+} phases[HOLDER_PHASES] = {
+    [HOLDER_IDLE] = {HS_LEASE_IDLE, TO(ORPHANED) | TO(OFFERING) | TO(DISARMING) | TO(RECOVERING)},
+    [HOLDER_DOUBTING] = {HS_LEASE_IDLE, TO(IDLE) | TO(OFFERING) | TO(DISARMING)},
+    [HOLDER_ORPHANED] = {HS_LEASE_IDLE, TO_END | TO(DISARMING)},
+    [HOLDER_OFFERING] = {HS_LEASE_OFFERING, TO_END | TO(HELD)},
+    [HOLDER_HELD] = {HS_LEASE_HELD, TO_END | TO(LAPSED) | TO(DISARMING)},
+    [HOLDER_LAPSED] = {HS_LEASE_LAPSED, TO_END | TO(HELD) | TO(DISARMING)},
+    [HOLDER_DISARMING] = {HS_LEASE_DISARMING, TO_END},
+    [HOLDER_RECOVERING] = {HS_LEASE_DISARMING, TO(IDLE) | TO(DISARMING)},
 };
 
-void lease_enter(struct hs_lease_holder *h, enum hs_lease_state state, enum hs_lease_cause cause)
+void lease_enter(struct hs_lease_holder *h, enum holder_phase phase, enum hs_lease_cause cause)
 {
-    HS_ASSERT((transitions[h->state] & 1u << state) != 0);
-    struct hs_lease_action *a = lease_act(h, HS_LEASE_ACT_NOTE);
-    a->from = h->state;
-    a->to = h->state = state;
-    a->cause = cause;
+    HS_ASSERT((phases[h->phase].next & 1u << phase) != 0);
+    if (phases[phase].state != phases[h->phase].state) {
+        struct hs_lease_action *a = lease_act(h, HS_LEASE_ACT_NOTE);
+        a->from = phases[h->phase].state;
+        a->to = phases[phase].state;
+        a->cause = cause;
+    }
+    if (phase == HOLDER_DISARMING) {
+        h->disarmed = 0;
+        h->ask_at = h->now;
+    }
+    h->phase = phase;
 }
 
 void lease_end_term(struct hs_lease_holder *h, enum hs_lease_cause cause)
 {
-    if (is_fenced(h)) {
+    if (is_fenced(h))
         lease_act(h, HS_LEASE_ACT_LIFT);
-        h->was_released = cause == HS_LEASE_CAUSE_GRANTED;
-        if (cause == HS_LEASE_CAUSE_REOPENED || h->server.process != HS_LEASE_RUNNING)
-            doubt(h);
-    }
+    if (cause == HS_LEASE_CAUSE_DEMOTED || cause == HS_LEASE_CAUSE_DISABLED)
+        h->doubted_until = NEVER;
+    else if (h->phase == HOLDER_DISARMING && h->server.process != HS_LEASE_RUNNING)
+        doubt(h);
     if (cause == HS_LEASE_CAUSE_UNGRANTED)
         h->offer_at = h->now + OFFER_AGAIN_MS;
     h->report_at = h->now;
     h->lease.term = h->lease.term < h->conf.first_term ? h->conf.first_term : h->lease.term + 1;
-    lease_enter(h, HS_LEASE_IDLE, cause);
+    lease_enter(h, h->now < h->doubted_until ? HOLDER_DOUBTING : HOLDER_IDLE, cause);
 }
 
 /* No guard relies on an offer, so an offer can end at once. */
 void lease_disarm(struct hs_lease_holder *h, enum hs_lease_cause cause)
 {
-    if (h->state == HS_LEASE_OFFERING) {
+    if (h->phase == HOLDER_OFFERING) {
         lease_end_term(h, cause);
     } else if (is_armed(h)) {
-        if (cause == HS_LEASE_CAUSE_UNADVISED) /* also after a failover that needs no revocation */
+        /* A failover after a crash needs no revocation, and the agent may not see the crash. */
+        if (cause == HS_LEASE_CAUSE_UNADVISED || h->server.flaw == HS_LEASE_FLAW_LOGIN)
             doubt(h);
-        h->disarmed = 0;
-        h->ask_at = h->now;
-        lease_enter(h, HS_LEASE_DISARMING, cause);
+        lease_enter(h, HOLDER_DISARMING, cause);
     }
 }
 
@@ -118,14 +131,14 @@ void lease_offer(struct hs_lease_holder *h, const struct hs_lease_terms *advised
     h->fenced_until = NEVER;
     for (uint32_t i = 0; i < HS_LEASE_GRANTORS_MAX; i++)
         h->contacts[i] = (struct contact){.refusing_at = NEVER};
-    lease_enter(h, HS_LEASE_OFFERING, HS_LEASE_CAUSE_ADVISED);
+    lease_enter(h, HOLDER_OFFERING, HS_LEASE_CAUSE_ADVISED);
     lease_act(h, HS_LEASE_ACT_SAVE);
 }
 
 void lease_open_port(struct hs_lease_holder *h, const struct ticket *t)
 {
     const struct hs_lease_terms *terms = &h->lease.terms;
-    if (h->state == HS_LEASE_OFFERING)
+    if (h->phase == HOLDER_OFFERING)
         h->ask_at = h->now;
     h->doubted_until = NEVER;
     lease_act(h, HS_LEASE_ACT_OPEN)->ticket = h->opened = t->number;
@@ -133,10 +146,9 @@ void lease_open_port(struct hs_lease_holder *h, const struct ticket *t)
     if (h->now + terms->reopen_ms - h->fenced_until >= EXTEND_MS) {
         lease_act(h, HS_LEASE_ACT_EXTEND)->ms = terms->reopen_ms;
         h->fenced_until = h->now + terms->reopen_ms;
-        h->is_unenforced = false;
     }
-    if (h->state != HS_LEASE_HELD)
-        lease_enter(h, HS_LEASE_HELD, HS_LEASE_CAUSE_GRANTED);
+    if (h->phase != HOLDER_HELD)
+        lease_enter(h, HOLDER_HELD, HS_LEASE_CAUSE_GRANTED);
 }
 
 /* ---- what the caller reads ---- */
@@ -149,8 +161,10 @@ void hs_lease_holder_request(const struct hs_lease_holder *h, const struct hs_le
     if (a->type == HS_LEASE_ACT_REPORT) {
         out->verb = HS_LEASE_REPORT;
         out->state = h->server;
+        out->number = is_overdue(h) ? (uint64_t)(h->now - h->fenced_until) : 0;
         out->is_leaving = h->is_stopping;
-        if (has_lost_terms(h)) { /* advice would take the place of those terms in the reply */
+        if (h->phase ==
+            HOLDER_RECOVERING) { /* advice would take the place of those terms in the reply */
             out->state.fence = HS_LEASE_FENCE_BROKEN;
             out->state.flaw = HS_LEASE_FLAW_TERMS;
         }
@@ -158,7 +172,7 @@ void hs_lease_holder_request(const struct hs_lease_holder *h, const struct hs_le
     }
     HS_ASSERT(a->type == HS_LEASE_ACT_SEND);
     out->is_for_witness = a->grantor_ix >= h->lease.terms.guards_n;
-    if (has_lost_terms(h)) {
+    if (h->phase == HOLDER_RECOVERING) {
         out->verb = HS_LEASE_REPORT;
         return;
     }
@@ -169,7 +183,7 @@ void hs_lease_holder_request(const struct hs_lease_holder *h, const struct hs_le
         out->stamp = h->contacts[a->grantor_ix].stamp;
         out->fenced_ms = (uint32_t)(h->fenced_until - h->now);
     } else {
-        out->verb = h->state == HS_LEASE_OFFERING ? HS_LEASE_OFFER : HS_LEASE_DISARM;
+        out->verb = h->phase == HOLDER_OFFERING ? HS_LEASE_OFFER : HS_LEASE_DISARM;
     }
 }
 
@@ -180,12 +194,12 @@ const struct hs_lease_saved *hs_lease_holder_saved(const struct hs_lease_holder 
 
 enum hs_lease_state hs_lease_holder_state(const struct hs_lease_holder *h)
 {
-    return h->state;
+    return phases[h->phase].state;
 }
 
 bool hs_lease_holder_is_in_doubt(const struct hs_lease_holder *h)
 {
-    return h->now < h->doubted_until && (!h->has_server || h->server.fence != HS_LEASE_FENCE_NO);
+    return h->phase == HOLDER_ORPHANED || h->now < h->doubted_until;
 }
 
 bool hs_lease_holder_is_closed(const struct hs_lease_holder *h)

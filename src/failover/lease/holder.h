@@ -4,7 +4,23 @@
 
 #include "lease_int.h"
 
-enum { RENEWALS = 5 }; /* per lease: three in a row may be lost */
+enum {
+    RENEWALS = 5,      /* per lease: three in a row may be lost */
+    EXTEND_MS = 500,   /* between two extensions of the fence */
+    DOUBT_MS = 600000, /* a server that runs this long has normally heard of a successor */
+};
+
+enum holder_phase {
+    HOLDER_IDLE,
+    HOLDER_DOUBTING, /* the master may have been replaced, so its next process will be fenced */
+    HOLDER_ORPHANED, /* the file shows an open lease without a fence; waits for the server */
+    HOLDER_OFFERING,
+    HOLDER_HELD,
+    HOLDER_LAPSED,
+    HOLDER_DISARMING,
+    HOLDER_RECOVERING, /* a fence is in force, and a grantor must name its term */
+    HOLDER_PHASES,
+};
 
 _Static_assert(RENEWALS < (int)HS_LEASE_TICKETS_MAX, "a ticket expires before its slot is reused");
 
@@ -23,7 +39,7 @@ struct contact {
 
 struct hs_lease_holder {
     struct hs_lease_holder_conf conf;
-    enum hs_lease_state state;
+    enum holder_phase phase;
     int64_t now;
     struct hs_lease_actions *out; /* of the current step */
 
@@ -41,41 +57,46 @@ struct hs_lease_holder {
     uint32_t disarmed; /* bit per grantor */
     int64_t ask_at;    /* the next round of requests */
     int64_t offer_at;  /* the earliest next offer */
-    int64_t open_until, fenced_until;
-    bool is_unenforced;            /* the kernel may have lost the fence */
-    uint32_t lost_tag;             /* of a restored term whose terms are lost */
-    uint64_t run;                  /* the server's last known process */
-    struct hs_lease_saved shelved; /* of a closed master whose port another node has taken */
-    int64_t shelved_until;
-    int64_t doubted_until; /* the master may have been replaced, although it has no fence */
-    bool was_released;     /* the grantors have agreed to the end of the last fence */
+    int64_t open_until;
+    int64_t fenced_until;  /* as renewals state it; a fence that lasts longer is overdue */
+    int64_t extend_at;     /* the next extension of a closed fence */
+    int64_t doubted_until; /* a term that ends earlier ends in DOUBTING */
+    uint32_t lost_tag;     /* RECOVERING: the kernel's tag of the term */
+    uint64_t run;          /* the server's last known process */
+    struct hs_lease_saved displaced; /* of an unreleased master whose port another node has taken */
 };
+
+static inline bool is_idle(const struct hs_lease_holder *h)
+{
+    return hs_lease_holder_state(h) == HS_LEASE_IDLE;
+}
 
 static inline bool is_armed(const struct hs_lease_holder *h)
 {
-    return h->state == HS_LEASE_HELD || h->state == HS_LEASE_LAPSED;
+    return h->phase == HOLDER_HELD || h->phase == HOLDER_LAPSED;
 }
 
 static inline bool is_fenced(const struct hs_lease_holder *h)
 {
-    return is_armed(h) || h->state == HS_LEASE_DISARMING;
+    return is_armed(h) || hs_lease_holder_state(h) == HS_LEASE_DISARMING;
 }
 
-static inline bool has_lost_terms(const struct hs_lease_holder *h)
+/* No order of this term can win an election any more (rule 10). */
+static inline bool is_overdue(const struct hs_lease_holder *h)
 {
-    return h->state == HS_LEASE_DISARMING && h->lease.term == 0;
+    return is_fenced(h) && h->now >= h->fenced_until;
 }
 
 static inline void doubt(struct hs_lease_holder *h)
 {
-    h->doubted_until = h->now + LEASE_DOUBT_MS;
+    h->doubted_until = h->now + DOUBT_MS;
 }
 
 /* holder.c */
 uint32_t lease_tag(const struct hs_lease_holder *h, uint64_t term);
 struct hs_lease_action *lease_act(struct hs_lease_holder *h, enum hs_lease_action_type type);
 void lease_send(struct hs_lease_holder *h, hs_ix grantor);
-void lease_enter(struct hs_lease_holder *h, enum hs_lease_state state, enum hs_lease_cause cause);
+void lease_enter(struct hs_lease_holder *h, enum holder_phase phase, enum hs_lease_cause cause);
 void lease_end_term(struct hs_lease_holder *h, enum hs_lease_cause cause);
 void lease_disarm(struct hs_lease_holder *h, enum hs_lease_cause cause);
 void lease_offer(struct hs_lease_holder *h, const struct hs_lease_terms *advised, uint64_t digest);
@@ -86,12 +107,8 @@ void lease_on_reply(struct hs_lease_holder *h, const struct hs_lease_reply *r);
 
 /* holder_recovery.c */
 void lease_on_process(struct hs_lease_holder *h, int64_t age_ms);
-void lease_on_server(struct hs_lease_holder *h, const struct hs_node_id *id,
-                     const struct hs_lease_server *s);
+void lease_on_server(struct hs_lease_holder *h, const struct hs_lease_event *e);
 void lease_on_restore(struct hs_lease_holder *h, const struct hs_lease_event *e);
-void lease_on_doubt(struct hs_lease_holder *h, const struct hs_lease_saved *saved);
 void lease_on_rules(struct hs_lease_holder *h);
-void lease_enforce_again(struct hs_lease_holder *h);
-void lease_outlast_stall(struct hs_lease_holder *h, int64_t stalled_ms);
 
 #endif

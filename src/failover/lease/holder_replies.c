@@ -6,8 +6,8 @@ enum { REFUSAL_MS = 1000 }; /* a promise that nobody releases lasts until the te
 static void on_advice(struct hs_lease_holder *h, const struct hs_lease_reply *r)
 {
     lease_advice_record(&h->advice, r, h->now);
-    if (h->state != HS_LEASE_IDLE || r->word != HS_LEASE_YES || h->now < h->offer_at ||
-        h->is_stopping || h->server.role != HS_LEASE_MASTER ||
+    if (!is_idle(h) || r->word != HS_LEASE_YES || r->terms.reopen_ms > INT32_MAX ||
+        h->now < h->offer_at || h->is_stopping || h->server.role != HS_LEASE_MASTER ||
         h->server.fence != HS_LEASE_FENCE_READY)
         return;
     uint64_t digest = lease_digest(&r->terms);
@@ -45,7 +45,7 @@ static void on_grant(struct hs_lease_holder *h, uint64_t number, hs_ix grantor)
         return;
     t->granted |= 1u << grantor;
     int64_t age_ms = h->now - t->asked_at;
-    if (h->state == HS_LEASE_OFFERING) {
+    if (h->phase == HOLDER_OFFERING) {
         if (lease_can_grant_both_ways(terms, t->granted) && age_ms < terms->lease_ms / 2)
             lease_open_port(h, t);
     } else if (lease_can_grant(terms, t->granted) && age_ms < terms->lease_ms) {
@@ -58,7 +58,7 @@ static void on_verdict(struct hs_lease_holder *h, const struct hs_lease_reply *r
 {
     struct contact *c = &h->contacts[grantor];
     /* After a long pause the first reply only brings a new stamp, and clients are waiting. */
-    if (h->state == HS_LEASE_LAPSED && r->word == HS_LEASE_WAIT && r->number > c->ticket &&
+    if (h->phase == HOLDER_LAPSED && r->word == HS_LEASE_WAIT && r->number > c->ticket &&
         h->now < h->ask_at)
         lease_send(h, grantor);
     if (r->number >= c->ticket) {
@@ -92,11 +92,12 @@ static void recover_terms(struct hs_lease_holder *h, const struct hs_lease_reply
 {
     if (r->term == 0 && r->terms.witnesses_n > 0)
         note_witnesses(h, &r->terms);
-    if (r->word != HS_LEASE_NO || r->term == 0 || lease_tag(h, r->term) != h->lost_tag)
+    if (r->word != HS_LEASE_NO || r->term == 0 || r->terms.reopen_ms == 0 ||
+        lease_tag(h, r->term) != h->lost_tag)
         return;
     h->lease.term = r->term;
     h->lease.terms = r->terms;
-    h->ask_at = h->now;
+    lease_enter(h, HOLDER_DISARMING, HS_LEASE_CAUSE_RESTORED);
 }
 
 void lease_on_reply(struct hs_lease_holder *h, const struct hs_lease_reply *r)
@@ -104,26 +105,28 @@ void lease_on_reply(struct hs_lease_holder *h, const struct hs_lease_reply *r)
     if (!is_same_id(&r->server, &h->lease.server))
         return;
     if (r->verb == HS_LEASE_REPORT) {
-        if (has_lost_terms(h))
+        if (h->phase == HOLDER_RECOVERING)
             recover_terms(h, r);
+        if (r->is_unreplaced && is_overdue(h) && (r->term == h->lease.term || h->lease.term == 0))
+            lease_end_term(h, HS_LEASE_CAUSE_UNREPLACED);
         if (!r->is_from_witness)
             on_advice(h, r);
         return;
     }
-    hs_ix grantor = lease_position(&h->lease.terms, &r->from, r->is_from_witness);
-    if (grantor == HS_NIL)
+    hs_ix grantor = hs_lease_position(&h->lease.terms, &r->from, r->is_from_witness);
+    if (grantor == HS_NIL || h->phase == HOLDER_RECOVERING)
         return;
-    if (h->state == HS_LEASE_OFFERING && r->verb == HS_LEASE_OFFER && r->term > h->lease.term) {
+    if (h->phase == HOLDER_OFFERING && r->verb == HS_LEASE_OFFER && r->term > h->lease.term) {
         h->lease.term = r->term; /* the wall clock was set back between two processes */
         lease_end_term(h, HS_LEASE_CAUSE_UNGRANTED);
     } else if (r->term != h->lease.term) {
         return;
-    } else if (h->state == HS_LEASE_DISARMING) {
+    } else if (h->phase == HOLDER_DISARMING) {
         if (r->verb == HS_LEASE_DISARM && r->word == HS_LEASE_YES)
             h->disarmed |= 1u << grantor;
         if (lease_can_grant(&h->lease.terms, h->disarmed))
             lease_end_term(h, HS_LEASE_CAUSE_GRANTED);
-    } else if (h->state != HS_LEASE_IDLE) {
+    } else if (!is_idle(h)) {
         on_verdict(h, r, grantor);
     }
 }

@@ -10,21 +10,50 @@ enum {
 
 static void expire(struct hs_lease_holder *h)
 {
-    if (is_fenced(h) && h->now >= h->fenced_until)
-        lease_end_term(h, HS_LEASE_CAUSE_REOPENED);
-    else if (h->state == HS_LEASE_HELD && h->now >= h->open_until)
-        lease_enter(h, HS_LEASE_LAPSED, HS_LEASE_CAUSE_UNGRANTED);
+    if (h->phase == HOLDER_HELD && h->now >= h->open_until)
+        lease_enter(h, HOLDER_LAPSED, HS_LEASE_CAUSE_UNGRANTED);
+    if (h->phase == HOLDER_DOUBTING && h->server.process != HS_LEASE_RUNNING)
+        doubt(h);
+    else if (h->phase == HOLDER_DOUBTING && h->now >= h->doubted_until)
+        lease_enter(h, HOLDER_IDLE, HS_LEASE_CAUSE_GRANTED);
+    if (!is_overdue(h))
+        return;
+    if (h->server.has_no_slots)
+        lease_end_term(h, HS_LEASE_CAUSE_DEMOTED);
+    else if (h->has_server && h->server.fence == HS_LEASE_FENCE_NO)
+        lease_end_term(h, HS_LEASE_CAUSE_DISABLED);
+    else
+        lease_disarm(h, HS_LEASE_CAUSE_UNGRANTED);
+}
+
+/* The kernel's timeout is only for a dead agent. A flush loses the tickets too, so an extension
+ * waits until the port is due to close. */
+static void keep_closed(struct hs_lease_holder *h)
+{
+    if (!hs_lease_holder_is_closed(h) || h->now < h->extend_at)
+        return;
+    lease_act(h, HS_LEASE_ACT_EXTEND)->ms = h->lease.terms.reopen_ms;
+    h->extend_at = h->now + EXTEND_MS;
+}
+
+static void check_invariants(const struct hs_lease_holder *h)
+{
+    HS_ASSERT((h->phase == HOLDER_RECOVERING) == (h->lease.term == 0));
+    HS_ASSERT(h->phase == HOLDER_IDLE || h->lease.terms.reopen_ms > 0);
+    HS_ASSERT(h->phase == HOLDER_IDLE || h->server.role != HS_LEASE_REPLICA);
+    HS_ASSERT(!is_idle(h) || hs_lease_holder_is_in_doubt(h) == (h->phase != HOLDER_IDLE));
+    HS_ASSERT(!is_armed(h) || (h->server.fence == HS_LEASE_FENCE_READY && !is_overdue(h)));
 }
 
 static void ask(struct hs_lease_holder *h)
 {
     const struct hs_lease_terms *terms = &h->lease.terms;
-    if (h->state == HS_LEASE_OFFERING && h->offers_n++ == OFFERS) {
+    if (h->phase == HOLDER_OFFERING && h->offers_n++ == OFFERS) {
         lease_end_term(h, HS_LEASE_CAUSE_UNGRANTED);
         return;
     }
     h->ask_at = h->now + h->conf.lease_ms / RENEWALS;
-    if (h->state != HS_LEASE_DISARMING) {
+    if (hs_lease_holder_state(h) != HS_LEASE_DISARMING) {
         struct hs_lease_action *a = lease_act(h, HS_LEASE_ACT_TICKET);
         a->ticket = ++h->ticket;
         a->ms = terms->lease_ms;
@@ -47,24 +76,20 @@ void hs_lease_holder_step(struct hs_lease_holder *h, const struct hs_lease_event
 {
     out->n = 0;
     h->out = out;
-    int64_t stalled_ms = now.ms - h->now;
     h->now = now.ms;
-    lease_outlast_stall(h, stalled_ms);
     expire(h);
     switch (e->type) {
     case HS_LEASE_EV_TICK:
         break;
     case HS_LEASE_EV_SERVER:
-        lease_on_server(h, e->id, e->server);
+        lease_on_server(h, e);
         break;
     case HS_LEASE_EV_REPLY:
         lease_on_reply(h, e->reply);
         break;
     case HS_LEASE_EV_RESTORE:
+    case HS_LEASE_EV_ORPHAN:
         lease_on_restore(h, e);
-        break;
-    case HS_LEASE_EV_DOUBT:
-        lease_on_doubt(h, e->saved);
         break;
     case HS_LEASE_EV_PROCESS:
         lease_on_process(h, e->age_ms);
@@ -78,20 +103,21 @@ void hs_lease_holder_step(struct hs_lease_holder *h, const struct hs_lease_event
         lease_disarm(h, HS_LEASE_CAUSE_STOP);
         break;
     }
-    lease_enforce_again(h);
-    if (h->state != HS_LEASE_IDLE && h->now >= h->ask_at)
+    keep_closed(h);
+    if (!is_idle(h) && h->now >= h->ask_at)
         ask(h);
     if (h->has_server && h->now >= h->report_at)
         report(h);
+    check_invariants(h);
     h->out = NULL;
 }
 
 hs_mono hs_lease_holder_due(const struct hs_lease_holder *h)
 {
     int64_t at = h->has_server ? h->report_at : h->now + REPORT_MS;
-    if (h->state != HS_LEASE_IDLE && h->ask_at < at)
+    if (!is_idle(h) && h->ask_at < at)
         at = h->ask_at;
-    if ((h->state == HS_LEASE_HELD || (is_fenced(h) && h->is_unenforced)) && h->open_until < at)
+    if (is_fenced(h) && h->now < h->open_until && h->open_until < at)
         at = h->open_until;
     return (hs_mono){at};
 }

@@ -12,8 +12,6 @@
  * comparisons need no special case. */
 #define NEVER (INT64_MIN / 4)
 
-enum { LEASE_DOUBT_MS = 600000 }; /* for which a replaced master may stay cut off or down */
-
 _Static_assert(HS_LEASE_GRANTORS_MAX < 32, "a set of grantors is a uint32_t");
 
 static inline bool is_same_id(const struct hs_node_id *a, const struct hs_node_id *b)
@@ -23,7 +21,6 @@ static inline bool is_same_id(const struct hs_node_id *a, const struct hs_node_i
 
 /* ---- terms.c: a set of grantors has one bit for each position in the terms ---- */
 uint32_t lease_everyone(const struct hs_lease_terms *t);
-hs_ix lease_position(const struct hs_lease_terms *t, const struct hs_node_id *id, bool is_witness);
 bool lease_can_grant(const struct hs_lease_terms *t, uint32_t set);
 bool lease_can_grant_both_ways(const struct hs_lease_terms *t, uint32_t set);
 bool lease_can_revoke(const struct hs_lease_terms *t, uint32_t set);

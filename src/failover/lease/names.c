@@ -34,7 +34,8 @@ const char *hs_lease_cause_text(enum hs_lease_cause c)
         [HS_LEASE_CAUSE_BROKEN] = "the fence could not be verified",
         [HS_LEASE_CAUSE_STOP] = "the agent is stopping",
         [HS_LEASE_CAUSE_RESTORED] = "the previous agent process left its fence in force",
-        [HS_LEASE_CAUSE_REOPENED] = "the fence timed out, and the node timeout protects the shard",
+        [HS_LEASE_CAUSE_UNREPLACED] = "a guard confirmed that the master was not replaced",
+        [HS_LEASE_CAUSE_DISABLED] = "the agent runs with agent-fence no",
     };
     HS_ASSERT(c < HS_LEASE_CAUSES);
     return texts[c];
@@ -48,7 +49,8 @@ static const struct {
     [HS_LEASE_COVER_NO_FENCE] = {"no-fence", "the master's agent has no fence (agent-fence no)"},
     [HS_LEASE_COVER_BROKEN] = {"fence-broken", "the master's agent cannot verify its fence"},
     [HS_LEASE_COVER_NO_FAILOVER] = {"no-failover", "the guards could not replace the master now"},
-    [HS_LEASE_COVER_NO_WITNESS] = {"no-witness", "no replica on another host has an agent"},
+    [HS_LEASE_COVER_NO_WITNESS] =
+        {"no-witness", "no replica on another host has a working agent that this guard reaches"},
     [HS_LEASE_COVER_SHARED_HOST] = {"shared-host", "too few masters run on other hosts to elect "
                                                    "a replica"},
     [HS_LEASE_COVER_ARMING] = {"arming", "the master's agent has not obtained the lease yet"},
@@ -91,6 +93,8 @@ const char *hs_lease_flaw_text(enum hs_lease_flaw f)
         [HS_LEASE_FLAW_MPTCP] =
             "the master listens with Multipath TCP, whose connections the fence "
             "cannot end. Start the server with 'mptcp no'",
+        [HS_LEASE_FLAW_LOGIN] =
+            "the server refuses its agent. Check the agent's log, guard-auth-pass and TLS settings",
     };
     HS_ASSERT(f < HS_LEASE_FLAWS);
     return texts[f];

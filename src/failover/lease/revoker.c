@@ -104,7 +104,7 @@ void hs_lease_revoker_request(const struct hs_lease_revoker *r, const struct hs_
 void hs_lease_revoker_reply(struct hs_lease_revoker *r, const struct hs_lease_reply *reply,
                             hs_mono now)
 {
-    hs_ix grantor = lease_position(&r->terms, &reply->from, reply->is_from_witness);
+    hs_ix grantor = hs_lease_position(&r->terms, &reply->from, reply->is_from_witness);
     if (grantor == HS_NIL || reply->verb != verb(r) || reply->term != r->term ||
         reply->number != r->attempt)
         return;
@@ -121,7 +121,7 @@ void hs_lease_revoker_reply(struct hs_lease_revoker *r, const struct hs_lease_re
 
 bool hs_lease_revoker_is_cut_off(const struct hs_lease_revoker *r, const struct hs_node_id *agent)
 {
-    hs_ix witness = lease_position(&r->terms, agent, true);
+    hs_ix witness = hs_lease_position(&r->terms, agent, true);
     return witness != HS_NIL && (r->cut_off & 1u << witness) != 0;
 }
 

@@ -18,7 +18,8 @@ static uint32_t witnesses(const struct hs_lease_terms *t)
 }
 
 /* A node that is guard and agent can have two positions. */
-hs_ix lease_position(const struct hs_lease_terms *t, const struct hs_node_id *id, bool is_witness)
+hs_ix hs_lease_position(const struct hs_lease_terms *t, const struct hs_node_id *id,
+                        bool is_witness)
 {
     uint32_t end = t->guards_n + (is_witness ? t->witnesses_n : 0);
     for (hs_ix ix = is_witness ? t->guards_n : 0; ix < end; ix++)

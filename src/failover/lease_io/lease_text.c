@@ -2,7 +2,7 @@
  *
  *     lease VERB guard|witness FROM SERVER TERM NUMBER STAMP LEAVING TERMS FENCED_MS SERVER_STATE
  *     lease VERB guard|witness FROM SERVER TERM NUMBER STAMP LEAVING TERMS WORD
- *           [NAMES_PORT SOURCE_PORT IS_CUT_OFF]
+ *           [NAMES_PORT SOURCE_PORT IS_CUT_OFF [IS_UNREPLACED]]
  *
  *     TERMS         LEASE_MS REOPEN_MS GUARDS_N WITNESSES_N ID...
  *     SERVER_STATE  ROLE PROCESS RUN FENCE HAS_UNIX_SOCKET [FLAW REFUSES_GUARDS]
@@ -161,6 +161,7 @@ static void reply(struct coder *c, struct hs_lease_reply *r)
     r->names_port = later_number(c, r->names_port, 1);
     r->source_port = (uint16_t)later_number(c, r->source_port, UINT16_MAX);
     r->is_cut_off = later_number(c, r->is_cut_off, 1);
+    r->is_unreplaced = later_number(c, r->is_unreplaced, 1);
 }
 
 static struct hs_arg finish(const struct coder *c)

@@ -346,7 +346,7 @@ START_TEST(a_master_that_no_guard_could_replace_is_not_fenced)
     static const enum hs_lease_cover covers[] = {
         HS_LEASE_COVER_NO_FAILOVER, HS_LEASE_COVER_NO_FAILOVER, HS_LEASE_COVER_NO_FAILOVER,
         HS_LEASE_COVER_NO_WITNESS,  HS_LEASE_COVER_BROKEN,      HS_LEASE_COVER_NO_FENCE,
-        HS_LEASE_COVER_NO_FAILOVER};
+        HS_LEASE_COVER_NO_FAILOVER, HS_LEASE_COVER_NO_WITNESS};
     begin_leased(1, plain);
     if (_i == 0)
         hosts_pause(&w, w.first_guard, 60000);
@@ -356,6 +356,7 @@ START_TEST(a_master_that_no_guard_could_replace_is_not_fenced)
         hosts_power(&w, i, false);
     if (_i == 3)
         hosts_kill(&w, REPLICA);
+    w.hosts[REPLICA].drops_guards = _i == 7;
     if (_i == 4 || _i == 5)
         w.hosts[0].fence = _i == 4 ? HS_LEASE_FENCE_BROKEN : HS_LEASE_FENCE_NO;
     for (int i = 0; _i == 6 && i < 3; i += 2)
@@ -410,25 +411,26 @@ START_TEST(guards_that_only_observe_ask_for_no_lease)
 }
 END_TEST
 
-/* The replicas report through the agents that the table names; 'a' is the master's own. */
+/* The replicas report through the agents that the table names; '0' is the master's own. */
 START_TEST(the_terms_name_each_other_agent_once)
 {
-    static const char *const agents[] = {"cbd", "cbc", "aba", "aaa"};
-    static const char *const witnesses[] = {"bcd", "bc", "b", ""};
+    static const char *const agents[] = {"213", "212", "010", "000"};
+    static const char *const witnesses[] = {"123", "12", "1", ""};
     struct hs_lease_reply reply;
     begin(1, (struct hosts_layout){.replicas = 3, .guards = 3, .has_no_agents = true});
     for (int i = 3; i >= 0; i--) {
         struct hs_lease_request q = {.verb = HS_LEASE_REPORT,
                                      .server = server_id(i * HOSTS_SHARDS),
                                      .state.fence = HS_LEASE_FENCE_READY};
-        q.from.hex[0] = i > 0 ? agents[_i][i - 1] : 'a';
+        memset(q.from.hex, 'f', HS_ID_LEN);
+        q.from.hex[HS_ID_LEN - 1] = i > 0 ? agents[_i][i - 1] : '0';
         tell(w.first_guard,
              (struct hs_guard_event){.type = HS_GUARD_EV_REQUEST, .request = &q, .reply = &reply});
     }
     ck_assert_int_eq(reply.word, _i < 3 ? HS_LEASE_YES : HS_LEASE_NO);
     ck_assert_uint_eq(reply.terms.witnesses_n, strlen(witnesses[_i]));
     for (uint32_t i = 0; i < reply.terms.witnesses_n; i++)
-        ck_assert_int_eq(reply.terms.grantors[3 + i].hex[0], witnesses[_i][i]);
+        ck_assert_int_eq(reply.terms.grantors[3 + i].hex[HS_ID_LEN - 1], witnesses[_i][i]);
     ck_assert_int_eq(hosts_cover(&w, w.first_guard, REPLICA).state.fence, HS_LEASE_FENCE_READY);
     end();
 }
@@ -545,7 +547,7 @@ int main(void)
     tcase_add_test(t, a_lost_election_reopens_the_old_master);
     tcase_add_loop_test(t, a_master_that_returns_before_an_order_is_taken_reopens_at_once, 0, 2);
     tcase_add_loop_test(t, a_revocation_survives_the_restart_of_every_grantor, 0, 2);
-    tcase_add_loop_test(t, a_master_that_no_guard_could_replace_is_not_fenced, 0, 7);
+    tcase_add_loop_test(t, a_master_that_no_guard_could_replace_is_not_fenced, 0, 8);
     tcase_add_loop_test(t, a_pause_disarms_within_one_renewal, 0, SEEDS);
     tcase_add_test(t, a_host_with_most_of_the_masters_is_not_fenced);
     tcase_add_loop_test(t, guards_that_only_observe_ask_for_no_lease, 0, 2);

@@ -24,6 +24,59 @@ static void end(void)
     hosts_fini(&w);
 }
 
+static void expect_closed_until_demoted(void)
+{
+    w.servers[0].is_frozen = true;
+    for (int ms = 0; ms < 3 * HOSTS_REOPEN_MS; ms += 100, hosts_run(&w, 100))
+        ck_assert(!hosts_is_open(&w, 0));
+    hosts_heal(&w);
+    hosts_run(&w, 1000);
+    ck_assert(!w.servers[0].is_master && hosts_is_open(&w, 0));
+}
+
+enum { ALONE, WITH_GUARDS, WITHOUT_FILE, WITHOUT_TABLE, SITUATIONS };
+
+START_TEST(a_living_agent_never_reopens_a_replaced_master)
+{
+    begin_leased(1);
+    hosts_run(&w, HOSTS_REOPEN_MS);
+    hosts_isolate(&w, 0, true);
+    hosts_run(&w, _i == WITHOUT_TABLE ? 2 * HOSTS_TIMEOUT_MS : 1000);
+    if (_i == WITHOUT_FILE || _i == WITHOUT_TABLE)
+        hosts_kill(&w, 0);
+    w.servers[0].has_saved = _i != WITHOUT_FILE;
+    if (_i == WITHOUT_TABLE)
+        w.servers[0].port = (struct port){0};
+    hosts_start(&w, 0);
+    for (int i = w.first_guard; _i == WITH_GUARDS && i < w.hosts_n; i++)
+        w.cut[0][i] = w.cut[i][0] = false;
+    hosts_run(&w, _i == WITH_GUARDS ? 700000 : 300);
+    expect_closed_until_demoted();
+    end();
+}
+END_TEST
+
+/* Restarted grantors can neither release their promises nor name the terms. */
+START_TEST(a_guard_reopens_a_master_that_was_not_replaced)
+{
+    begin_leased(1);
+    w.servers[REPLICA].busy_until = w.now + 2000;
+    hosts_isolate(&w, 0, true);
+    hosts_run(&w, 1000);
+    w.servers[0].has_saved = _i == 0;
+    for (int i = 1 - _i; i < w.hosts_n; i++) {
+        hosts_kill(&w, i);
+        hosts_start(&w, i);
+    }
+    hosts_heal(&w);
+    hosts_run(&w, HOSTS_REOPEN_MS / 2);
+    ck_assert(!hosts_is_open(&w, 0));
+    hosts_run(&w, HOSTS_REOPEN_MS / 2 + 2000);
+    ck_assert(w.owners[0] == 0 && hosts_is_open(&w, 0));
+    end();
+}
+END_TEST
+
 START_TEST(an_agent_that_restarts_without_its_state_causes_no_failover)
 {
     begin_leased(1);
@@ -138,10 +191,7 @@ START_TEST(a_replaced_master_stays_closed_after_a_stall_of_its_agent)
     int64_t stall_ms = HOSTS_REOPEN_MS + (_i == 0 ? -2000 : 2000);
     w.hosts[0].stalled_until = w.now + stall_ms;
     hosts_run(&w, stall_ms + 10);
-    for (int ms = 0; ms < 2 * HOSTS_TIMEOUT_MS; ms += 100, hosts_run(&w, 100))
-        ck_assert(!hosts_is_open(&w, 0));
-    hosts_run(&w, HOSTS_REOPEN_MS - 2 * HOSTS_TIMEOUT_MS + 200);
-    ck_assert(hosts_is_open(&w, 0));
+    expect_closed_until_demoted();
     end();
 }
 END_TEST
@@ -193,10 +243,7 @@ START_TEST(a_replaced_master_stays_closed_after_a_restart)
     hosts_start_server(&w, 0);
     hosts_start(&w, 0);
     hosts_run(&w, 200);
-    for (int ms = 0; ms < 2 * HOSTS_TIMEOUT_MS; ms += 100, hosts_run(&w, 100))
-        ck_assert(!hosts_is_open(&w, 0));
-    hosts_run(&w, HOSTS_REOPEN_MS - 2 * HOSTS_TIMEOUT_MS);
-    ck_assert(hosts_is_open(&w, 0));
+    expect_closed_until_demoted();
     end();
 }
 END_TEST
@@ -256,6 +303,8 @@ int main(void)
 {
     Suite *s = suite_create("guard leases recovery");
     TCase *t = tcase_create("recovery");
+    tcase_add_loop_test(t, a_living_agent_never_reopens_a_replaced_master, 0, SITUATIONS);
+    tcase_add_loop_test(t, a_guard_reopens_a_master_that_was_not_replaced, 0, 2);
     tcase_add_test(t, an_agent_that_restarts_without_its_state_causes_no_failover);
     tcase_add_test(t, a_witness_names_the_lost_terms_after_all_guards_have_restarted);
     tcase_add_test(t, a_master_hands_over_when_all_agents_of_its_shard_are_lost);

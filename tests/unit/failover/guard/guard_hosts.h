@@ -38,6 +38,7 @@ struct redis {
     int64_t gossip_at, majority_at; /* its next exchange; its last with most masters */
     int64_t wins_at, order_until;   /* of the last CLUSTER FAILOVER FORCE */
     bool is_deposed;                /* a guard's order has replaced it, and it does not know */
+    bool is_frozen; /* its node timeout does not run, so only the fence stops its writes */
     bool refuses_orders;
     int64_t busy_until;
     int64_t closed_ms; /* how long the fence has kept clients from it as the shard's master */
@@ -52,8 +53,9 @@ struct redis {
 
 struct host {
     bool has_power, has_agent, has_guard;
-    bool is_member; /* of the guards' cluster */
-    int64_t rate;   /* of its clock, in 1/1000 */
+    bool is_member;    /* of the guards' cluster */
+    bool drops_guards; /* its firewall, on the agent's client port */
+    int64_t rate;      /* of its clock, in 1/1000 */
     int64_t clock_offset;
     enum hs_lease_fence fence;
 

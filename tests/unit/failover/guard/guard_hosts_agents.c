@@ -77,6 +77,8 @@ static void step(struct hosts *w, int server, const struct hs_lease_event *e)
     hosts_wake(w, s->host, hs_lease_holder_due(s->holder));
     s->is_unsettled =
         hs_lease_holder_state(s->holder) != HS_LEASE_IDLE || hs_lease_holder_is_in_doubt(s->holder);
+    s->saved.is_fenced = hs_lease_holder_state(s->holder) != HS_LEASE_IDLE ||
+                         (s->saved.is_fenced && s->told.run == 0);
     h->trapped = server;
     if (h->trap_ms > 0 && h->pending.n > 0 && h->pending.v[0].type == HS_LEASE_ACT_OPEN) {
         h->stalled_until = w->now + h->trap_ms;
@@ -115,7 +117,8 @@ void hosts_agent_observe(struct hosts *w, int host)
         step(w, i,
              &(struct hs_lease_event){.type = is_same ? HS_LEASE_EV_TICK : HS_LEASE_EV_SERVER,
                                       .id = &id,
-                                      .server = &is});
+                                      .server = &is,
+                                      .age_ms = w->now - s->started_at});
         if (is_new)
             step(w, i,
                  &(struct hs_lease_event){.type = HS_LEASE_EV_PROCESS,
@@ -160,6 +163,7 @@ void hosts_agent_start(struct hosts *w, int host)
             hs_lease_holder_init(hs_alloc(hs_lease_holder_size()), &conf, hosts_clock(w, host));
         s->told = (struct hs_lease_server){0};
         s->port = (struct port){.fenced_until = s->port.fenced_until, .term_tag = s->port.term_tag};
+        s->saved.is_fenced &= s->port.fenced_until == 0; /* otherwise the table is still there */
         if (w->now < s->port.fenced_until)
             step(w, i,
                  &(struct hs_lease_event){
@@ -168,7 +172,7 @@ void hosts_agent_start(struct hosts *w, int host)
                      .saved = s->has_saved ? &s->saved : NULL,
                      .left_ms = (uint32_t)((s->port.fenced_until - w->now) * h->rate / 1000)});
         else if (s->has_saved && s->is_unsettled)
-            step(w, i, &(struct hs_lease_event){.type = HS_LEASE_EV_DOUBT, .saved = &s->saved});
+            step(w, i, &(struct hs_lease_event){.type = HS_LEASE_EV_ORPHAN, .saved = &s->saved});
     }
 }
 

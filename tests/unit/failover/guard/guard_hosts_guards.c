@@ -166,7 +166,9 @@ void hosts_guard_poll(struct hosts *w, int host)
     }
     for (int i = 0; i < w->hosts_n; i++) {
         struct hs_guard_event e = {.type = HS_GUARD_EV_ALIVE, .node = index_of(w, host, 'f', i)};
-        if (i != host && w->hosts[i].has_guard && e.node != HS_NIL)
+        if (!w->hosts[i].has_guard && (!hosts_reach(w, host, i) || w->hosts[i].drops_guards))
+            e.type = HS_GUARD_EV_QUIET;
+        if (i != host && e.node != HS_NIL)
             hosts_guard_step(w, host, &e);
     }
 }

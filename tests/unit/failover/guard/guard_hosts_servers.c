@@ -39,7 +39,8 @@ bool hosts_takes_writes(const struct hosts *w, int server)
 {
     const struct redis *s = &w->servers[server];
     return s->up && s->is_master && hosts_is_open(w, server) &&
-           w->now - s->majority_at <= hosts_true_ms(w, s->host, HOSTS_TIMEOUT_MS * 3 / 2);
+           (s->is_frozen ||
+            w->now - s->majority_at <= hosts_true_ms(w, s->host, HOSTS_TIMEOUT_MS * 3 / 2));
 }
 
 void hosts_check(struct hosts *w)

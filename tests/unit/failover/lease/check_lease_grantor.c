@@ -147,7 +147,7 @@ START_TEST(a_promise_lasts_until_every_claim_is_released_in_order)
 END_TEST
 
 /* The guard's earlier process may have sent an order, or the grantor has forgotten the claims. */
-START_TEST(a_promise_that_outlived_a_restart_only_times_out)
+START_TEST(a_promise_that_outlived_a_restart_ends_only_with_its_term)
 {
     struct hs_lease_promise promises[HS_LEASE_PROMISES_MAX];
     expire();
@@ -164,10 +164,9 @@ START_TEST(a_promise_that_outlived_a_restart_only_times_out)
     }
     ck_assert_int_eq(revoke(G0, 2, 1), HS_LEASE_YES);
     guard(HS_LEASE_RELEASE, G0, 2, 1);
-    now.ms += REOPEN_MS + 600000 - 1; /* ten minutes beyond the fence */
+    now.ms += INT64_C(365) * 86400 * 1000;
     ck_assert_int_eq(renew(), HS_LEASE_REVOKED);
-    now.ms += 1000;
-    ck_assert_int_eq(renew(), HS_LEASE_YES);
+    ck_assert_int_eq(holder(HS_LEASE_OFFER, TERM + 1, 0), HS_LEASE_YES);
 }
 END_TEST
 
@@ -185,6 +184,10 @@ START_TEST(full_tables_refuse_until_records_time_out)
     now.ms += REOPEN_MS;
     ck_assert_int_eq(renew(), HS_LEASE_YES);
     ck_assert_uint_eq(hs_lease_grantor_n(g), MASTERS);
+    struct hs_lease_promise kept[HS_LEASE_PROMISES_MAX];
+    for (int i = 0; i < HS_LEASE_PROMISES_MAX; i++, now.ms += 1000)
+        renew();
+    ck_assert_uint_eq(hs_lease_grantor_promises(g, kept), HS_LEASE_PROMISES_MAX / 2);
 }
 END_TEST
 
@@ -197,7 +200,7 @@ int main(void)
     tcase_add_test(t, a_late_renewal_does_not_undo_a_disarm);
     tcase_add_loop_test(t, a_higher_term_ends_the_promise, 0, 2);
     tcase_add_test(t, a_promise_lasts_until_every_claim_is_released_in_order);
-    tcase_add_loop_test(t, a_promise_that_outlived_a_restart_only_times_out, 0, 2);
+    tcase_add_loop_test(t, a_promise_that_outlived_a_restart_ends_only_with_its_term, 0, 2);
     tcase_add_test(t, full_tables_refuse_until_records_time_out);
     suite_add_tcase(s, t);
     return hs_test_main(s);

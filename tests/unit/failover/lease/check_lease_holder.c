@@ -46,6 +46,12 @@ static void see(int server, enum hs_lease_role role)
     step((struct hs_lease_event){.type = HS_LEASE_EV_SERVER, .id = &node, .server = &s});
 }
 
+static void report(struct hs_lease_server s)
+{
+    struct hs_node_id node = id(SERVER);
+    step((struct hs_lease_event){.type = HS_LEASE_EV_SERVER, .id = &node, .server = &s});
+}
+
 static void advise(int guard)
 {
     struct hs_lease_reply r = {
@@ -119,14 +125,28 @@ START_TEST(a_closed_master_is_closed_again_after_another_node_has_had_its_port)
 }
 END_TEST
 
-START_TEST(a_process_of_unknown_age_is_fenced_anew_and_an_old_one_is_not)
+START_TEST(an_orphan_is_fenced_if_its_process_is_new_or_its_lease_has_not_ended)
+{
+    struct hs_lease_saved saved = {id(SERVER), TERM - 1, terms(), true, .is_fenced = _i == 1};
+    start();
+    step((struct hs_lease_event){.type = HS_LEASE_EV_ORPHAN, .saved = &saved});
+    step((struct hs_lease_event){.type = HS_LEASE_EV_PROCESS, .age_ms = _i > 0 ? REOPEN_MS : 0});
+    wait_ms(250);
+    ck_assert_int_eq(strchr(done, 'E') != NULL, _i < 2);
+    ck_assert_int_eq(hs_lease_holder_is_in_doubt(h), _i == 2);
+}
+END_TEST
+
+START_TEST(a_doubt_ends_only_while_the_server_runs)
 {
     arm();
-    wait_ms(_i < 2 ? REOPEN_MS : 2 * REOPEN_MS);
-    expect(_i < 2 ? HS_LEASE_LAPSED : HS_LEASE_IDLE, NULL);
-    step(
-        (struct hs_lease_event){.type = HS_LEASE_EV_PROCESS, .age_ms = _i % 2 ? 3 * REOPEN_MS : 0});
-    ck_assert_int_eq(done[0] == 'E', _i % 2 == 0);
+    report((struct hs_lease_server){.process = HS_LEASE_EXITED, .fence = HS_LEASE_FENCE_BROKEN});
+    answer(sent, SET(G0, G1), HS_LEASE_YES);
+    wait_ms(3600000);
+    ck_assert(hs_lease_holder_is_in_doubt(h));
+    see(SERVER, HS_LEASE_MASTER);
+    wait_ms(601000);
+    ck_assert(!hs_lease_holder_is_in_doubt(h));
 }
 END_TEST
 
@@ -155,7 +175,7 @@ START_TEST(a_grant_counts_until_its_ticket_expires)
     struct hs_lease_request last = sent;
     expect(HS_LEASE_HELD, NULL);
     wait_ms(1);
-    expect(HS_LEASE_LAPSED, "Tsssss");
+    expect(HS_LEASE_LAPSED, "ETsssss");
     answer(first, SET(W0, W1), HS_LEASE_YES);
     expect(HS_LEASE_LAPSED, "");
     answer(last, SET(W0, W1), HS_LEASE_YES);
@@ -224,16 +244,18 @@ START_TEST(a_grantor_that_has_ended_the_term_makes_the_holder_disarm)
 }
 END_TEST
 
-START_TEST(a_fence_without_saved_terms_stays_until_its_timeout)
+START_TEST(an_overdue_fence_ends_only_without_slots_or_with_agent_fence_no)
 {
     start();
     step((struct hs_lease_event){.type = HS_LEASE_EV_RESTORE, .left_ms = 3000});
-    see(SERVER, HS_LEASE_MASTER);
+    report((struct hs_lease_server){.role = HS_LEASE_MASTER,
+                                    .fence = _i == 1 ? HS_LEASE_FENCE_NO : HS_LEASE_FENCE_READY,
+                                    .has_no_slots = _i == 2});
     wait_ms(2999);
-    expect(HS_LEASE_DISARMING, "");
+    expect(HS_LEASE_DISARMING, "EEEEE");
     wait_ms(LEASE_MS / 5);
-    expect(HS_LEASE_IDLE, "L");
-    ck_assert_uint_eq(hs_lease_holder_saved(h)->term, TERM);
+    expect(_i == 0 ? HS_LEASE_DISARMING : HS_LEASE_IDLE, _i == 0 ? "E" : "L");
+    ck_assert_uint_eq(hs_lease_holder_saved(h)->term, _i == 0 ? 0 : TERM);
 }
 END_TEST
 
@@ -319,14 +341,16 @@ int main(void)
     TCase *t = tcase_create("holder");
     tcase_add_loop_test(t, most_guards_or_all_witnesses_grant, 0, 4);
     tcase_add_test(t, a_grant_counts_until_its_ticket_expires);
-    tcase_add_loop_test(t, a_process_of_unknown_age_is_fenced_anew_and_an_old_one_is_not, 0, 4);
+    tcase_add_loop_test(t, an_orphan_is_fenced_if_its_process_is_new_or_its_lease_has_not_ended, 0,
+                        3);
+    tcase_add_test(t, a_doubt_ends_only_while_the_server_runs);
     tcase_add_loop_test(t, withdrawn_advice_leaves_a_doubt_and_a_clean_stop_does_not, 0, 2);
     tcase_add_test(t, a_lapsed_holder_repeats_a_renewal_once_with_the_new_stamp);
     tcase_add_test(t, slow_grants_do_not_arm);
     tcase_add_test(t, a_stop_lifts_the_fence_only_with_a_quorum);
     tcase_add_loop_test(t, a_replica_or_another_node_is_not_fenced, 0, 2);
     tcase_add_test(t, a_grantor_that_has_ended_the_term_makes_the_holder_disarm);
-    tcase_add_test(t, a_fence_without_saved_terms_stays_until_its_timeout);
+    tcase_add_loop_test(t, an_overdue_fence_ends_only_without_slots_or_with_agent_fence_no, 0, 3);
     tcase_add_test(t, new_rules_are_brought_to_the_holders_state);
     tcase_add_loop_test(t, a_lease_of_missed_renewals_by_one_quorum_ends_the_term, 0, 3);
     tcase_add_test(t, lost_terms_are_taken_only_for_the_term_in_the_kernel);

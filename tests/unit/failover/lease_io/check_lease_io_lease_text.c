@@ -52,15 +52,15 @@ END_TEST
 START_TEST(a_reply_has_a_fixed_text_and_may_gain_fields)
 {
     static const char line[] =
-        "lease renew witness " A " - 7 8 9 1 500 30000 1 0 " A " revoked 1 40000 1";
+        "lease renew witness " A " - 7 8 9 1 500 30000 1 0 " A " revoked 1 40000 1 1";
     static const char longer[] =
-        "lease renew witness " A " - 7 8 9 1 500 30000 1 0 " A " revoked 1 40000 1 5";
+        "lease renew witness " A " - 7 8 9 1 500 30000 1 0 " A " revoked 1 40000 1 1 5";
     char text[HS_CHANNEL_TEXT_LEN];
     struct hs_lease_reply r;
     ck_assert(hs_channel_get_reply((struct hs_arg){longer, strlen(longer)}, &r));
     ck_assert(r.verb == HS_LEASE_RENEW && r.is_from_witness && r.word == HS_LEASE_REVOKED);
     ck_assert(r.term == 7 && r.number == 8 && r.stamp == 9 && r.is_leaving);
-    ck_assert(r.names_port && r.source_port == 40000 && r.is_cut_off);
+    ck_assert(r.names_port && r.source_port == 40000 && r.is_cut_off && r.is_unreplaced);
     ck_assert_str_eq(hs_channel_put_reply(&r, text).p, line);
 }
 END_TEST
@@ -71,6 +71,7 @@ START_TEST(a_reply_of_release_1_2_1_names_no_port_and_no_route)
     struct hs_lease_reply r;
     ck_assert(hs_channel_get_reply((struct hs_arg){line, strlen(line)}, &r));
     ck_assert(r.word == HS_LEASE_YES && !r.names_port && r.source_port == 0 && !r.is_cut_off);
+    ck_assert(!r.is_unreplaced);
 }
 END_TEST
 
