@@ -72,7 +72,7 @@ hs_module(format/resp)
 hs_module(format/topo HEADERS topo tags USES base wire)
 hs_module(conf USES base wire resp topo LIBS ${CRYPTO_LIB})
 hs_module(tls USES base sync conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
-hs_module(client HEADERS client transport server_text USES base wire resp tls
+hs_module(client HEADERS client transport session server_text USES base wire resp tls
           LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(gossip/prefilter USES base wire)
 hs_module(gossip/core USES base wire topo prefilter)

@@ -1,4 +1,4 @@
-/* server_text.h - reads the text of CLUSTER NODES and INFO replies.
+/* server_text.h - reads the text of replies to CLUSTER NODES, INFO and CONFIG GET.
  *
  * These functions do no I/O and allocate nothing. Every struct hs_arg points into the given text.
  */
@@ -23,6 +23,28 @@ struct hs_arg hs_text_lines(const struct hs_reply *reply);
 bool hs_info_next(struct hs_arg *rest, struct hs_arg *name, struct hs_arg *value);
 /* Empty if the field is missing. */
 struct hs_arg hs_info_find(struct hs_arg text, const char *name);
+
+/* 0 unless the whole text is a decimal number below 10^12. */
+int64_t hs_text_count(struct hs_arg text);
+/* "8.1.3" is 801; 0 if the text is no version. */
+uint32_t hs_text_version(struct hs_arg text);
+/* Whether a field's name is the prefix and a number, as in "slave0". */
+bool hs_info_is_item(struct hs_arg name, const char *prefix);
+
+/* What INFO says about a server's program and process. A missing field is 0. */
+struct hs_server_info {
+    uint32_t redis_version; /* Valkey and hearsayd report a fixed number */
+    bool is_hearsayd, has_zone;
+    uint64_t run; /* hs_hash() of run_id */
+    int64_t pid;  /* in the server's own PID namespace */
+    int64_t uptime_s, cpu_us;
+    bool is_master, is_replica;
+};
+
+struct hs_server_info hs_info_server(const struct hs_reply *info);
+
+/* A setting in a reply to CONFIG GET; empty if the setting is missing. */
+struct hs_arg hs_setting_find(const struct hs_reply *settings, const char *name);
 
 /* ID IP:PORT@CPORT[,HOSTNAME[,NAME=VALUE...]] FLAGS MASTER PING PONG EPOCH LINK [SLOTS...] */
 struct hs_nodes_line {

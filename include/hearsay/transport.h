@@ -65,12 +65,12 @@ void hs_transport_close(struct hs_transport *c);
 short hs_transport_events(const struct hs_transport *c);
 /* In CONNECTING, after poll() has reported the socket. */
 int hs_transport_complete(struct hs_transport *c);
+uint16_t hs_transport_source_port(const struct hs_transport *c);
 /* Whether the server's kernel has received everything that was sent. */
 bool hs_transport_is_acknowledged(const struct hs_transport *c);
 
-/* These queue output for hs_transport_flush(). The first two require that the output fits. */
+/* These queue output for hs_transport_flush(). The first requires that the output fits. */
 void hs_transport_put(struct hs_transport *c, const void *p, size_t n);
-void hs_transport_command(struct hs_transport *c, const char *const *words, size_t words_n);
 /* False if the command does not fit, and then nothing is queued. */
 bool hs_transport_args(struct hs_transport *c, const struct hs_arg *args, size_t args_n);
 int hs_transport_flush(struct hs_transport *c);

@@ -130,6 +130,13 @@ int hs_transport_complete(struct hs_transport *c)
     return has_failed ? -EPROTO : 0;
 }
 
+uint16_t hs_transport_source_port(const struct hs_transport *c)
+{
+    struct sockaddr_in6 own = {0}; /* the port has the same position for IPv4 */
+    getsockname(c->fd, (struct sockaddr *)&own, &(socklen_t){sizeof(own)});
+    return ntohs(own.sin6_port);
+}
+
 bool hs_transport_is_acknowledged(const struct hs_transport *c)
 {
     struct tcp_info info;
@@ -147,11 +154,6 @@ void hs_transport_put(struct hs_transport *c, const void *p, size_t n)
 static void put(void *ctx, const void *p, size_t n)
 {
     hs_transport_put(ctx, p, n);
-}
-
-void hs_transport_command(struct hs_transport *c, const char *const *words, size_t words_n)
-{
-    hs_resp_command(&(struct hs_resp_sink){.put = put, .ctx = c}, words, words_n);
 }
 
 bool hs_transport_args(struct hs_transport *c, const struct hs_arg *args, size_t args_n)

@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct binds binds = {0};
     size_t room;
     replies_info(&r, &info);
-    HS_ASSERT(info.pid >= 0 && info.cpu_us >= 0);
+    HS_ASSERT(info.is.pid >= 0 && info.is.cpu_us >= 0);
     HS_ASSERT(info.replicas.n <= ADDRESSES_MAX);
     if (replies_shard(&r, &shard))
         HS_ASSERT(shard.nodes_n > 0);

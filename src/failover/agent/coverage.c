@@ -19,7 +19,8 @@ static bool ask_for_place(struct coverage *c, struct session *s)
     if (!SESSION_CALL(s, &r, "CLIENT", "INFO"))
         return false;
     if (replies_clients(&r, &own) && own.n == 1)
-        c->place = own.v[0].peer_port == session_port(s) && sockets_has(&own.v[0])
+        c->place = own.v[0].peer_port == hs_transport_source_port(&s->conn.transport) &&
+                           sockets_has(&own.v[0])
                        ? PLACE_HERE
                        : PLACE_ELSEWHERE;
     return true;
@@ -53,7 +54,8 @@ static void infer_replicas(struct coverage *c, struct session *s, const struct i
     for (uint32_t i = 0; i < info->replicas.n; i++) {
         const struct in6_addr *address = &info->replicas.v[i];
         struct connections found;
-        uint32_t n = sockets_from(&f->ports, address, session_port(s), &found);
+        uint32_t n =
+            sockets_from(&f->ports, address, hs_transport_source_port(&s->conn.transport), &found);
         /* Packets for a published port are forwarded, and reach no socket here. */
         if (n > 0 && c->place == PLACE_UNKNOWN && !ip_is_local(address))
             c->place = PLACE_HERE;
@@ -156,7 +158,8 @@ static bool passes_fence(const struct connection *c, void *sweep)
     return (is_narrow && addresses_find(&binds->addresses, &c->local) == HS_NIL) ||
            is_guard_host(w->session->server->agent, &c->peer) ||
            is_guard_connection(w->session->server, c) ||
-           (c->peer_port == session_port(w->session) && IN6_ARE_ADDR_EQUAL(&c->peer, &c->local));
+           (c->peer_port == hs_transport_source_port(&w->session->conn.transport) &&
+            IN6_ARE_ADDR_EQUAL(&c->peer, &c->local));
 }
 
 void coverage_reset_waiting(struct session *s, const struct facts *f)

@@ -1,26 +1,7 @@
 /* replies.c - parses INFO, CLUSTER NODES, CONFIG GET, CLIENT INFO and CLIENT LIST. */
 #include "replies.h"
 
-#include "hearsay/server_text.h"
-
 #include <string.h>
-
-#define NUMBER_MAX UINT64_C(999999999999) /* a number of seconds that fits as microseconds */
-
-enum { MICROSECOND_DIGITS = 6 };
-
-/* 0 unless the text is a whole number of a plausible length. */
-static int64_t number(struct hs_arg text)
-{
-    uint64_t v = 0;
-    return hs_text_number(text, NUMBER_MAX, &v) ? (int64_t)v : 0;
-}
-
-static int64_t microseconds(struct hs_arg text)
-{
-    int64_t seconds = number(hs_text_cut(&text, '.'));
-    return text.n == MICROSECOND_DIGITS ? seconds * 1000000 + number(text) : 0;
-}
 
 /* Splits "ip:port", where an IPv6 address has colons of its own. Returns the port. */
 static struct hs_arg cut_port(struct hs_arg *address)
@@ -34,12 +15,6 @@ static struct hs_arg cut_port(struct hs_arg *address)
 }
 
 /* ---- INFO ---- */
-
-static bool is_numbered(struct hs_arg key, const char *prefix)
-{
-    size_t n = strlen(prefix);
-    return hs_text_starts(key, prefix) && key.n > n && key.p[n] >= '0' && key.p[n] <= '9';
-}
 
 static void add_replica(struct info *out, struct hs_arg ip)
 {
@@ -55,36 +30,25 @@ static void add_replica(struct info *out, struct hs_arg ip)
 
 static void take_field(struct hs_arg key, struct hs_arg value, struct info *out)
 {
-    if (hs_text_is(key, "run_id")) {
-        out->run = hs_lease_run(value.p, value.n);
-    } else if (hs_text_is(key, "process_id")) {
-        out->pid = number(value);
-    } else if (hs_text_is(key, "uptime_in_seconds")) {
-        out->uptime_s = number(value);
-    } else if (hs_text_is(key, "tcp_port")) {
-        ports_add(&out->ports, number(value));
-    } else if (hs_text_is(key, "used_cpu_sys") || hs_text_is(key, "used_cpu_user")) {
-        out->cpu_us = (out->cpu_us + microseconds(value)) % (INT64_MAX / 2);
-    } else if (hs_text_is(key, "role") && hs_text_is(value, "master")) {
-        out->role = HS_LEASE_MASTER;
-    } else if (hs_text_is(key, "role") &&
-               (hs_text_is(value, "slave") || hs_text_is(value, "replica"))) {
-        out->role = HS_LEASE_REPLICA;
-    } else if (is_numbered(key, "slave")) {
+    if (hs_text_is(key, "tcp_port")) {
+        ports_add(&out->ports, hs_text_count(value));
+    } else if (hs_info_is_item(key, "slave")) {
         add_replica(out, hs_text_value(value, ',', "ip"));
-    } else if (is_numbered(key, "listener")) {
+    } else if (hs_info_is_item(key, "listener")) {
         struct hs_arg name = hs_text_value(value, ',', "name");
         out->has_listeners = true;
         out->has_unix_socket = out->has_unix_socket || hs_text_is(name, "unix");
         out->has_rdma = out->has_rdma || hs_text_is(name, "rdma");
         if (hs_text_is(name, "tcp") || hs_text_is(name, "tls"))
-            ports_add(&out->ports, number(hs_text_value(value, ',', "port")));
+            ports_add(&out->ports, hs_text_count(hs_text_value(value, ',', "port")));
     }
 }
 
 void replies_info(const struct hs_reply *r, struct info *out)
 {
-    *out = (struct info){0};
+    *out = (struct info){.is = hs_info_server(r)};
+    if (out->is.is_master || out->is.is_replica)
+        out->role = out->is.is_master ? HS_LEASE_MASTER : HS_LEASE_REPLICA;
     for (struct hs_arg rest = hs_text_lines(r), key, value; hs_info_next(&rest, &key, &value);)
         take_field(key, value, out);
 }
@@ -122,12 +86,9 @@ bool replies_shard(const struct hs_reply *r, struct shard *out)
 
 bool replies_config(const struct hs_reply *r, struct ports *ports, bool *has_unix_socket)
 {
-    struct hs_reply rest = *r, name, value;
-    while (hs_reply_shift(&rest, &name) && hs_reply_shift(&rest, &value))
-        if (hs_reply_equals(&name, "unixsocket"))
-            *has_unix_socket = hs_text_lines(&value).n > 0;
-        else if (hs_reply_equals(&name, "port") || hs_reply_equals(&name, "tls-port"))
-            ports_add(ports, number(hs_text_lines(&value)));
+    *has_unix_socket |= hs_setting_find(r, "unixsocket").n > 0;
+    ports_add(ports, hs_text_count(hs_setting_find(r, "port")));
+    ports_add(ports, hs_text_count(hs_setting_find(r, "tls-port")));
     return r->type == HS_REPLY_ARRAY;
 }
 
@@ -150,10 +111,7 @@ static void add_bind(struct binds *binds, struct hs_arg word)
 /* An empty list, as from Redis 6.2, means all addresses. */
 void replies_binds(const struct hs_reply *r, struct binds *binds)
 {
-    struct hs_reply rest = *r, name, value;
-    struct hs_arg words = {"", 0};
-    if (hs_reply_shift(&rest, &name) && hs_reply_shift(&rest, &value))
-        words = hs_text_lines(&value);
+    struct hs_arg words = hs_setting_find(r, "bind");
     do {
         add_bind(binds, hs_text_cut(&words, ' '));
     } while (words.n > 0);
@@ -162,7 +120,7 @@ void replies_binds(const struct hs_reply *r, struct binds *binds)
 /* "ip:port" or "[ip]:port". */
 static bool parse_endpoint(struct hs_arg text, struct in6_addr *ip, uint16_t *port)
 {
-    int64_t n = number(cut_port(&text));
+    int64_t n = hs_text_count(cut_port(&text));
     if (text.n >= 2 && text.p[0] == '[')
         text = (struct hs_arg){text.p + 1, text.n - 2};
     *port = (uint16_t)n;

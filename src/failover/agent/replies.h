@@ -5,13 +5,10 @@
 #include "address.h"
 
 #include "hearsay/lease.h"
-#include "hearsay/resp.h"
+#include "hearsay/server_text.h"
 
 struct info { /* 0 where the reply lacks a field */
-    uint64_t run;
-    int64_t pid; /* in the server's own PID namespace */
-    int64_t uptime_s;
-    int64_t cpu_us; /* of the whole process */
+    struct hs_server_info is;
     enum hs_lease_role role;
     uint32_t replicas_n;                 /* that are connected */
     struct addresses replicas;           /* their addresses, as they announce them */

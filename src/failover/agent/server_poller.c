@@ -67,15 +67,18 @@ static bool require(struct observer *o, const char *command, const char *argumen
     for (;;) {
         if (!SESSION_CALL(&o->session, r, command, argument))
             return false;
-        if (!session_is_busy(r))
+        if (!hs_reply_is_busy(r))
             break;
         hs_wake_wait(&o->session.server->observer.wake, ROLE_MS);
     }
-    return r->type == HS_REPLY_BULK ||
-           session_complain(&o->session,
-                            "refuses %s %s (%.*s). The agent needs cluster mode, and a "
-                            "guard-auth-user with +info and +cluster|nodes",
-                            command, argument, (int)agent_earlier((int64_t)r->n, 80), r->text);
+    if (r->type == HS_REPLY_BULK)
+        return true;
+    char why[SESSION_PROBLEM_LEN];
+    struct hs_arg code = hs_text_cut(&(struct hs_arg){r->text, r->n}, ' ');
+    hs_session_explain(&o->session.conn, r, "the command", "+info +cluster|nodes", why,
+                       sizeof(why));
+    return session_complain(&o->session, "refuses %s %s (%.*s): %s", command, argument, (int)code.n,
+                            code.p, why);
 }
 
 static bool ask_info(struct observer *o, const char *section, struct info *out)
@@ -97,7 +100,7 @@ static bool find_process(struct observer *o, int64_t own_pid)
             break;
         if (!ask_info(o, "cpu", &cpu))
             return false;
-        o->facts.pid = process_identify(&o->suspects, cpu.cpu_us);
+        o->facts.pid = process_identify(&o->suspects, cpu.is.cpu_us);
     }
     return true;
 }
@@ -111,17 +114,17 @@ static bool read_settings(struct observer *o)
         return false;
     ports_add(&server.ports, o->session.server->port);
     for (size_t i = 0; i < 3 && o->may_config && !server.has_listeners; i++) {
-        if (!SESSION_CALL(&o->session, &r, "CONFIG", "GET", names[i]) || session_is_busy(&r))
+        if (!SESSION_CALL(&o->session, &r, "CONFIG", "GET", names[i]) || hs_reply_is_busy(&r))
             return false;
         o->may_config = replies_config(&r, &server.ports, &server.has_unix_socket);
     }
-    o->facts.state.run = server.run;
-    o->facts.started_at = hs_clock().mono.ms - server.uptime_s * 1000;
+    o->facts.state.run = server.is.run;
+    o->facts.started_at = hs_clock().mono.ms - server.is.uptime_s * 1000;
     o->has_rdma = server.has_rdma;
     o->facts.state.has_unix_socket = server.has_unix_socket;
     o->facts.ports = server.ports;
     o->settings_at = hs_clock().mono.ms + SETTINGS_MS;
-    return find_process(o, server.pid);
+    return find_process(o, server.is.pid);
 }
 
 /* Reads only what CONFIG SET can change about the ports. */
@@ -145,7 +148,7 @@ static bool read_shard(struct observer *o)
         return false;
     if (!replies_shard(&r, &shard))
         return session_complain(&o->session, "does not list itself in CLUSTER NODES");
-    hs_reply_fini(&o->session.transport.replies); /* the buffer may be large */
+    hs_reply_fini(&o->session.conn.transport.replies); /* the buffer may be large */
     o->facts.id = shard.self;
     o->facts.state.has_no_slots = !shard.has_slots;
     routes_set_masters(o->session.server->agent, &shard.masters);
@@ -235,7 +238,7 @@ static bool is_own_server(struct observer *o)
         (!atomic_load(&s->server->is_closing) || hs_clock().mono.ms >= s->server->saved_until) &&
         sockets_listener(s->server->port, "", &strangers, &other) != 0)
         return true;
-    if (!session_log_in(s) || !SESSION_CALL(s, &r, "CLUSTER", "NODES") || session_is_busy(&r))
+    if (!session_log_in(s) || !SESSION_CALL(s, &r, "CLUSTER", "NODES") || hs_reply_is_busy(&r))
         return false;
     if (replies_shard(&r, &shard) && agent_is_same(&shard.self, id))
         return true;
@@ -245,7 +248,7 @@ static bool is_own_server(struct observer *o)
                "Agent: ignoring the server at %s port %u, which is not node %.*s. Restart the "
                "agent if that server has replaced the node.",
                s->listener.ip, s->server->port, HS_ID_LEN, id->hex);
-    session_close(s);
+    hs_session_close(&s->conn);
     return false;
 }
 
@@ -319,8 +322,8 @@ void *observer_run(void *server)
         o->facts = agent_facts(s);
         if (begin(o))
             follow(o);
-        bool was_refused = !o->facts.is_connected && o->session.transport.fd >= 0;
-        session_close(&o->session);
+        bool was_refused = !o->facts.is_connected && o->session.conn.transport.fd >= 0;
+        hs_session_close(&o->session.conn);
         o->facts = agent_facts(s);
         o->facts.is_connected = false;
         if (was_refused && pause_ms > REDIAL_MS) /* a crash can explain a single refusal */

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <sys/socket.h>
 
 enum {
     REPLY_MAX = 8 << 20, /* CLUSTER NODES of the largest cluster */
@@ -20,7 +19,7 @@ void session_init(struct session *s, struct server *server)
     const struct hs_agent_conf *conf = &server->agent->conf;
     s->server = server;
     s->uses_tls = conf->tls != NULL && conf->conf->tls_cluster;
-    hs_transport_init(&s->transport, REPLY_MAX);
+    hs_session_init(&s->conn, REPLY_MAX);
 }
 
 bool session_complain(struct session *s, const char *fmt, ...)
@@ -40,7 +39,7 @@ bool session_complain(struct session *s, const char *fmt, ...)
 static bool await(struct session *s)
 {
     struct hs_wake *wake = &s->server->observer.wake;
-    struct pollfd fds[2] = {{s->transport.fd, hs_transport_events(&s->transport), 0},
+    struct pollfd fds[2] = {{s->conn.transport.fd, hs_transport_events(&s->conn.transport), 0},
                             {wake->fd, POLLIN, 0}};
     while (fds[0].revents == 0) {
         int64_t left = agent_earlier(s->deadline - hs_clock().mono.ms, INT32_MAX);
@@ -53,16 +52,10 @@ static bool await(struct session *s)
     return true;
 }
 
-bool session_is_busy(const struct hs_reply *r)
-{
-    return r->type == HS_REPLY_ERROR &&
-           (hs_reply_starts(r, "BUSY") || hs_reply_starts(r, "LOADING"));
-}
-
 /* For the health report. `r` is NULL if no reply came. */
 static void note_reply(struct server *s, const struct hs_reply *r)
 {
-    bool is_busy = r != NULL && session_is_busy(r);
+    bool is_busy = r != NULL && hs_reply_is_busy(r);
     atomic_store(&s->asked_at, 0);
     if (!is_busy && s->error[0] == '\0')
         return;
@@ -71,19 +64,20 @@ static void note_reply(struct server *s, const struct hs_reply *r)
     hs_lock_release(s->agent->lock);
 }
 
-bool session_call(struct session *s, const char *const *words, size_t n, struct hs_reply *reply)
+static bool receive(struct session *s, struct hs_reply *reply)
 {
-    struct hs_transport *t = &s->transport;
-    int got = 0;
+    struct hs_session_request q;
     atomic_store(&s->server->asked_at, hs_clock().mono.ms);
-    hs_transport_command(t, words, n);
-    while (got == 0 && hs_transport_flush(t) == 0 && await(s))
-        if (t->state != HS_TRANSPORT_CONNECTING)
-            got = hs_transport_reply(t, reply);
-        else if (hs_transport_complete(t) != 0)
-            break;
+    int got = hs_transport_flush(&s->conn.transport);
+    while (got == 0 && await(s))
+        got = hs_session_next(&s->conn, &q, reply);
     note_reply(s->server, got > 0 ? reply : NULL);
     return got > 0;
+}
+
+bool session_call(struct session *s, const char *const *words, size_t n, struct hs_reply *reply)
+{
+    return hs_session_ask(&s->conn, 0, words, n) && receive(s, reply);
 }
 
 bool session_open(struct session *s)
@@ -104,7 +98,7 @@ bool session_open(struct session *s)
                                    .tls = s->uses_tls ? a->conf.tls : NULL,
                                    .priority = a->fence != NULL ? RULESET_OWN_PRIORITY : 0,
                                    .source_port = a->fence != NULL ? fence_own_port(a->fence) : 0};
-    err = hs_transport_dial(&s->transport, &to);
+    err = hs_transport_dial(&s->conn.transport, &to);
     if (err != 0)
         return session_complain(s, "is unreachable at %s: %s", s->listener.ip, strerror(-err));
     /* No password is sent before the port has shown whether it expects TLS. */
@@ -123,33 +117,18 @@ bool session_open(struct session *s)
 bool session_log_in(struct session *s)
 {
     const struct hs_agent_conf *conf = &s->server->agent->conf;
-    char user[sizeof(conf->conf->guard_auth_user)], password[sizeof(conf->conf->guard_auth_pass)];
     uint32_t reader = conf->reader + 1 + s->server->ix;
     struct hs_reply reply;
     const struct hs_published *view = hs_snapshot_begin(conf->snapshot, reader);
     const struct hs_conf *c = view != NULL ? &view->conf : conf->conf;
     bool is_allowed = hs_conf_guard_auth_allows(c, s->listener.ip);
-    memcpy(user, c->guard_auth_user, sizeof(user));
-    memcpy(password, c->guard_auth_pass, sizeof(password));
+    bool has_login = c->guard_auth_user[0] != '\0' || c->guard_auth_pass[0] != '\0';
+    bool is_sent =
+        is_allowed && hs_session_log_in(&s->conn, 0, c->guard_auth_user, c->guard_auth_pass);
     hs_snapshot_end(conf->snapshot, reader);
-    if (user[0] == '\0' && password[0] == '\0')
-        return true;
-    if (!is_allowed)
+    if (has_login && !is_allowed)
         return session_complain(s, "is at %s, which guard-auth-networks does not list",
                                 s->listener.ip);
     /* Like the guards, the agent goes on after a refusal: the server may need no password yet. */
-    return user[0] != '\0' ? SESSION_CALL(s, &reply, "AUTH", user, password)
-                           : SESSION_CALL(s, &reply, "AUTH", password);
-}
-
-void session_close(struct session *s)
-{
-    hs_transport_close(&s->transport);
-}
-
-uint16_t session_port(const struct session *s)
-{
-    struct sockaddr_in6 own = {0}; /* the port has the same position for IPv4 */
-    getsockname(s->transport.fd, (struct sockaddr *)&own, &(socklen_t){sizeof(own)});
-    return ntohs(own.sin6_port);
+    return !is_sent || receive(s, &reply);
 }

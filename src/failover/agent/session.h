@@ -8,7 +8,7 @@
 #include "agent_int.h"
 #include "sockets.h"
 
-#include "hearsay/transport.h"
+#include "hearsay/session.h"
 
 enum { SESSION_PROBLEM_LEN = 256 };
 
@@ -20,23 +20,18 @@ struct session {
     int64_t deadline;
     struct listener listener; /* as the last session_open() found it; zeros: none */
     char problem[SESSION_PROBLEM_LEN];
-    struct hs_transport transport;
+    struct hs_session conn;
 };
 
 void session_init(struct session *s, struct server *server);
 /* Connects, and waits for the answer to a PING. */
 bool session_open(struct session *s);
 bool session_log_in(struct session *s);
-void session_close(struct session *s);
 /* Waits for as long as the server stalls. The reply is valid until the next call. */
 bool session_call(struct session *s, const char *const *words, size_t n, struct hs_reply *reply);
 #define SESSION_CALL(s, reply, ...) \
     session_call(s, (const char *const[]){__VA_ARGS__}, \
                  sizeof((const char *const[]){__VA_ARGS__}) / sizeof(const char *), reply)
-/* Whether the server gives this reply to every client for now. */
-bool session_is_busy(const struct hs_reply *r);
-/* The source port of the connection. */
-uint16_t session_port(const struct session *s);
 /* Logs "Agent: the server on port N " and the text. Returns false. */
 bool session_complain(struct session *s, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));

@@ -5,7 +5,6 @@
  */
 #include "guard_io_int.h"
 
-#include <netinet/in.h>
 #include <stdio.h>
 #include <sys/random.h>
 
@@ -117,14 +116,11 @@ static void publish_source_port(struct hs_guard_io *p, hs_ix node)
 {
     struct lane *l = &p->lanes[node];
     const struct conn *c = guard_io_command_conn(p, node);
-    struct sockaddr_in6 own = {0}; /* the port has the same position for IPv4 */
     int64_t since = c != NULL ? c->since : 0;
     if (since == l->named_since)
         return;
-    if (c != NULL)
-        getsockname(c->transport.fd, (struct sockaddr *)&own, &(socklen_t){sizeof(own)});
     l->named_since = since;
-    l->status.source_port = ntohs(own.sin6_port);
+    l->status.source_port = c != NULL ? hs_transport_source_port(&c->transport) : 0;
     guard_io_publish(p, node);
 }
 

@@ -37,7 +37,7 @@ static void explain_other(struct source *s, const struct view *v, bool is_reset)
         source_fail(s, false, "it was reset, and is no longer a member of the cluster");
     else if (v->topo->slots_assigned > 0)
         source_fail(s, false, "it belongs to another cluster");
-    else if (s->session.is_hearsayd)
+    else if (s->facts.info.is_hearsayd)
         source_fail(s, false,
                     "it is a hearsayd node whose cluster has no slots. 'monitor' takes "
                     "the servers' addresses, and 'join' those of the guards");
@@ -61,7 +61,7 @@ static bool has_views(const struct hs_monitor *m, const struct source *except)
 /* A password that was meant for TLS is not sent to plain ports, even if no others are listed. */
 static bool lists_tls_ports(const struct hs_monitor *m, const struct source *s)
 {
-    return s->is_tls && (!s->session.lists_plain_ports || m->own.conf.guard_auth_pass[0] != '\0');
+    return s->is_tls && (!s->facts.lists_plain_ports || m->own.conf.guard_auth_pass[0] != '\0');
 }
 
 static void accept_view(struct hs_monitor *m, struct source *s, bool is_changed)
@@ -133,14 +133,14 @@ static void choose_settings(struct hs_monitor *m)
 {
     uint32_t sorted[SOURCES], n = 0, partial_n = 0;
     for (uint32_t i = 0; i < m->sources_n; i++) {
-        const struct session *session = &m->sources[i].session;
-        if (!m->sources[i].is_ours || session->node_timeout_ms == 0)
+        const struct facts *facts = &m->sources[i].facts;
+        if (!m->sources[i].is_ours || facts->node_timeout_ms == 0)
             continue;
         uint32_t at = n++;
-        for (; at > 0 && sorted[at - 1] > session->node_timeout_ms; at--)
+        for (; at > 0 && sorted[at - 1] > facts->node_timeout_ms; at--)
             sorted[at] = sorted[at - 1];
-        sorted[at] = session->node_timeout_ms;
-        partial_n += session->allows_partial_coverage;
+        sorted[at] = facts->node_timeout_ms;
+        partial_n += facts->allows_partial_coverage;
     }
     if (n == 0)
         return;

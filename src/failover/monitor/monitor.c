@@ -22,8 +22,8 @@ static void init_sources(struct hs_monitor *m)
     m->sources_n = SEATS + c->monitor_n;
     for (uint32_t i = 0; i < m->sources_n; i++) {
         m->sources[i].seed = i >= SEATS ? &c->monitor[i - SEATS] : NULL;
-        hs_transport_init(&m->sources[i].conn,
-                          REPLY_BYTES_MIN + (size_t)c->nodes_max * REPLY_BYTES_PER_NODE);
+        hs_session_init(&m->sources[i].session,
+                        REPLY_BYTES_MIN + (size_t)c->nodes_max * REPLY_BYTES_PER_NODE);
     }
 }
 
@@ -131,8 +131,8 @@ static void wait_and_serve(struct hs_monitor *m)
     struct pollfd fds[SOURCES + 1];
     struct hs_wake *wake = &m->shared.wake;
     for (uint32_t i = 0; i < m->sources_n; i++)
-        fds[i] =
-            (struct pollfd){m->sources[i].conn.fd, hs_transport_events(&m->sources[i].conn), 0};
+        fds[i] = (struct pollfd){m->sources[i].session.transport.fd,
+                                 hs_transport_events(&m->sources[i].session.transport), 0};
     fds[m->sources_n] = (struct pollfd){wake->fd, POLLIN, 0};
     poll(fds, m->sources_n + 1, sleep_ms(m));
     if (fds[m->sources_n].revents != 0)

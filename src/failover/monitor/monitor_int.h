@@ -12,7 +12,7 @@
 #include "view.h"
 
 #include "hearsay/published.h"
-#include "hearsay/transport.h"
+#include "hearsay/session.h"
 
 enum {
     SEATS = VIEWS_MAX, /* servers that are polled at one time: the panel */
@@ -21,7 +21,6 @@ enum {
     FOREIGNERS_MAX = 32, /* further addresses are still ignored, but not reported */
     AVOIDED_MAX = 32,    /* the oldest is evicted */
     LOGGED_MAX = 32,     /* different problems within ten seconds; more are not logged */
-    REQUESTS_MAX = 8,
     WHY_LEN = 256,
     ADDRESS_LEN = HS_HOST_LEN + 8,
 };
@@ -38,14 +37,12 @@ enum source_state {
 enum request { ASK_PING, ASK_AUTH, ASK_INFO, ASK_CONFIG, ASK_TLS_CLUSTER, ASK_SHARDS, ASK_NODES };
 
 /* What one connection has learned. */
-struct session {
-    enum request pending[REQUESTS_MAX];
-    uint32_t pending_n;
+struct facts {
+    struct hs_server_info info;
     hs_mono config_at;
     uint32_t node_timeout_ms; /* 0: not known */
-    bool allows_partial_coverage, is_hearsayd, has_zones;
-    bool is_before_7_2, lists_plain_ports; /* even to a TLS client */
-    char login_error[WHY_LEN / 2];
+    bool allows_partial_coverage;
+    bool lists_plain_ports; /* even to a TLS client */
 };
 
 struct source {
@@ -55,7 +52,7 @@ struct source {
     uint16_t port;
     bool is_tls;
     enum source_state state;
-    struct session session;
+    struct facts facts;
     hs_mono opened_at, asked_at;
     bool is_wanted,
         is_urgent;     /* to be polled ahead of its turn; at the request of the guard thread */
@@ -67,7 +64,7 @@ struct source {
     uint32_t attempts; /* selects one of a name's addresses */
     bool has_spoken_tls, tries_plain;
     hs_mono failed_at;
-    struct hs_transport conn;
+    struct hs_session session;
 };
 
 /* An address at which a server of another cluster answers. */
@@ -85,7 +82,7 @@ struct settings {
     bool allows_partial_coverage;
     struct view *zones;
     hs_mono zones_at, denied_at;
-    char config_error[WHY_LEN / 2];
+    char config_error[HS_SESSION_ERROR_LEN];
 };
 
 struct panel {

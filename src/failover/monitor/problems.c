@@ -90,7 +90,7 @@ static void add_access(const struct hs_monitor *m, struct hs_monitor_status *sta
                    monitor_since(m, m->found_at) > SETTLE_MS;
     bool lacks_tls_ports = false;
     for (const struct source *s = &m->sources[SEATS]; s < &m->sources[m->sources_n]; s++)
-        lacks_tls_ports = lacks_tls_ports || (s->is_ours && s->session.lists_plain_ports);
+        lacks_tls_ports = lacks_tls_ports || (s->is_ours && s->facts.lists_plain_ports);
     if (lacks_tls_ports && m->uses_tls)
         add(status, false,
             "Without tls-cluster, Redis before 7.2 lists only its plain ports, and the "

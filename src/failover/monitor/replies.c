@@ -1,8 +1,6 @@
 /* replies.c - what a server's replies mean. Only CLUSTER NODES has to succeed. */
 #include "monitor_int.h"
 
-#include "hearsay/server_text.h"
-
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,51 +14,18 @@ void source_fail(struct source *s, bool is_refusal, const char *fmt, ...)
     s->is_refusal = is_refusal;
 }
 
-static bool contains(const struct hs_reply *r, const char *text)
+static void take_config(struct hs_monitor *m, struct source *s, const struct hs_reply *r)
 {
-    return memmem(r->text, r->n, text, strlen(text)) != NULL;
-}
-
-/* An error as printable text. "unknown command" repeats the arguments, which may be a password. */
-static void quote(const struct hs_reply *r, char *out, size_t out_n)
-{
-    static const char unknown[] = "ERR unknown command";
-    size_t n = hs_reply_starts(r, unknown) ? strlen(unknown) : r->n;
-    n = n < out_n ? n : out_n - 1;
-    for (size_t i = 0; i < n; i++)
-        out[i] = (char)(r->text[i] >= ' ' && r->text[i] <= '~' ? r->text[i] : '?');
-    out[n > 0 && out[n - 1] == '.' ? n - 1 : n] = '\0';
-}
-
-static void take_info(struct session *session, const struct hs_reply *r)
-{
-    struct hs_arg text = hs_text_lines(r), version = hs_info_find(text, "redis_version");
-    session->is_hearsayd = hs_info_find(text, "hearsay_version").n > 0;
-    session->has_zones = hs_info_find(text, "availability_zone").n > 0;
-    session->is_before_7_2 = hs_text_starts(version, "6.") || hs_text_starts(version, "7.0.");
-}
-
-static uint32_t milliseconds(const struct hs_reply *r)
-{
-    uint64_t ms = 0;
-    hs_text_number(hs_text_lines(r), UINT64_MAX, &ms);
-    return ms > INT32_MAX ? INT32_MAX : (uint32_t)ms;
-}
-
-static void take_config(struct hs_monitor *m, struct source *s, struct hs_reply r)
-{
-    struct settings *settings = &m->settings;
-    struct hs_reply name, value;
-    if (hs_reply_starts(&r, "NOPERM") || hs_reply_starts(&r, "ERR unknown")) {
-        quote(&r, settings->config_error, sizeof(settings->config_error));
-        settings->denied_at = m->now.mono;
+    uint64_t ms;
+    if (hs_reply_starts(r, "NOPERM") || hs_reply_starts(r, "ERR unknown")) {
+        hs_reply_quote(r, m->settings.config_error);
+        m->settings.denied_at = m->now.mono;
     }
-    while (hs_reply_shift(&r, &name) && hs_reply_shift(&r, &value)) {
-        if (hs_reply_equals(&name, "cluster-node-timeout"))
-            s->session.node_timeout_ms = milliseconds(&value);
-        if (hs_reply_equals(&name, "cluster-require-full-coverage"))
-            s->session.allows_partial_coverage = hs_reply_equals(&value, "no");
-    }
+    if (!hs_text_number(hs_setting_find(r, "cluster-node-timeout"), UINT64_MAX, &ms))
+        return;
+    s->facts.node_timeout_ms = ms > INT32_MAX ? INT32_MAX : (uint32_t)ms;
+    s->facts.allows_partial_coverage =
+        hs_text_is(hs_setting_find(r, "cluster-require-full-coverage"), "no");
 }
 
 static void take_shards(struct hs_monitor *m, const struct hs_reply *r)
@@ -75,31 +40,14 @@ static void take_shards(struct hs_monitor *m, const struct hs_reply *r)
 
 static void explain_error(const struct hs_monitor *m, struct source *s, const struct hs_reply *r)
 {
-    char error[WHY_LEN / 2];
-    bool needs_login = hs_reply_starts(r, "NOAUTH");
-    quote(r, error, sizeof(error));
-    if (s->session.login_error[0] != '\0' && (needs_login || hs_reply_starts(r, "NOPERM")))
-        source_fail(s, true,
-                    "the login was refused (%s). Check guard-auth-user and guard-auth-pass",
-                    s->session.login_error);
-    else if (needs_login && m->own.conf.guard_auth_pass[0] != '\0')
+    if (hs_reply_starts(r, "NOAUTH") && m->own.conf.guard_auth_pass[0] != '\0' &&
+        s->session.login_error[0] == '\0')
         source_fail(s, true, "it requires a password, but guard-auth-networks does not include %s",
                     s->ip);
-    else if (needs_login)
-        source_fail(s, true,
-                    "it requires a password. Set guard-auth-pass, and guard-auth-user if "
-                    "the servers use ACLs");
-    else if (hs_reply_starts(r, "NOPERM"))
-        source_fail(s, true,
-                    "CLUSTER NODES was denied (%s). Give the user +cluster|nodes, or "
-                    "+cluster on Redis 6",
-                    error);
-    else if (contains(r, "cluster support disabled"))
-        source_fail(s, true,
-                    "it is not in cluster mode. Point 'monitor' at a server with "
-                    "'cluster-enabled yes'");
     else
-        source_fail(s, false, "CLUSTER NODES failed (%s)", error);
+        s->is_refusal =
+            hs_session_explain(&s->session, r, "CLUSTER NODES",
+                               "+cluster|nodes, or +cluster on Redis 6", s->why, sizeof(s->why));
 }
 
 static enum outcome take_nodes(struct hs_monitor *m, struct source *s, const struct hs_reply *r,
@@ -135,19 +83,18 @@ enum outcome replies_take(struct hs_monitor *m, struct source *s, enum request r
 {
     switch (request) {
     case ASK_PING:
-        break;
     case ASK_AUTH:
-        if (reply->type == HS_REPLY_ERROR)
-            quote(reply, s->session.login_error, sizeof(s->session.login_error));
         break;
     case ASK_INFO:
-        take_info(&s->session, reply);
+        s->facts.info = hs_info_server(reply);
         break;
     case ASK_CONFIG:
-        take_config(m, s, *reply);
+        take_config(m, s, reply);
         break;
     case ASK_TLS_CLUSTER:
-        s->session.lists_plain_ports = s->session.is_before_7_2 && contains(reply, "\r\nno\r\n");
+        s->facts.lists_plain_ports = s->facts.info.redis_version != 0 &&
+                                     s->facts.info.redis_version < 702 &&
+                                     hs_text_is(hs_setting_find(reply, "tls-cluster"), "no");
         break;
     case ASK_SHARDS:
         take_shards(m, reply);

@@ -25,7 +25,7 @@ static bool may_try_plain(const struct hs_monitor *m, const struct source *s)
 
 void seeds_failed(struct hs_monitor *m, struct source *s)
 {
-    bool lacks_tls = s->conn.state == HS_TRANSPORT_HANDSHAKING;
+    bool lacks_tls = s->session.transport.state == HS_TRANSPORT_HANDSHAKING;
     bool was_answering = s->view != NULL;
     if (s->state == SOURCE_IDLE) /* servers close idle clients; the next attempt tells more */
         s->why[0] = '\0';

@@ -17,7 +17,7 @@ enum {
 
 void source_close(struct source *s)
 {
-    hs_transport_close(&s->conn);
+    hs_session_close(&s->session);
     view_destroy(s->view);
     s->view = NULL;
     s->is_ours = s->is_wanted = s->is_urgent = false;
@@ -38,17 +38,17 @@ static void explain_verification(struct source *s, const char *reason)
 /* True if err is no error. */
 static bool check(const struct hs_monitor *m, struct source *s, int err)
 {
-    bool is_new = s->view == NULL && s->conn.state >= HS_TRANSPORT_HANDSHAKING;
-    bool is_plain_fallback = s->tries_plain && s->session.pending[0] == ASK_PING;
+    bool is_new = s->view == NULL && s->session.transport.state >= HS_TRANSPORT_HANDSHAKING;
+    bool is_plain_fallback = s->tries_plain && hs_session_is_pending(&s->session, ASK_PING);
     if (err >= 0)
         return true;
     if (is_plain_fallback && s->why[0] != '\0')
         return false; /* why TLS failed is more useful */
     if (s->state == SOURCE_VERIFYING)
         explain_verification(s, strerror(-err));
-    else if (err == -EPROTO && s->conn.tls != NULL)
-        source_fail(s, true, "TLS failed: %s", hs_tls_why(s->conn.tls));
-    else if (is_new && s->conn.state == HS_TRANSPORT_HANDSHAKING)
+    else if (err == -EPROTO && s->session.transport.tls != NULL)
+        source_fail(s, true, "TLS failed: %s", hs_tls_why(s->session.transport.tls));
+    else if (is_new && s->session.transport.state == HS_TRANSPORT_HANDSHAKING)
         source_fail(s, false, "no TLS handshake (%s); the server is stalled, or does not use TLS",
                     strerror(-err));
     else if (is_new && m->wiring.tls == NULL && (err == -ECONNRESET || err == -EBADMSG))
@@ -62,39 +62,29 @@ static bool check(const struct hs_monitor *m, struct source *s, int err)
     return false;
 }
 
-static void ask(struct source *s, enum request request, const char *a, const char *b, const char *c)
-{
-    const char *const words[] = {a, b, c};
-    HS_ASSERT(s->session.pending_n < REQUESTS_MAX);
-    s->session.pending[s->session.pending_n++] = request;
-    hs_transport_command(&s->conn, words, c != NULL ? 3 : b != NULL ? 2 : 1);
-}
-
 static void ask_for_view(struct hs_monitor *m, struct source *s)
 {
     struct settings *settings = &m->settings;
-    if (monitor_since(m, s->session.config_at) >= CONFIG_MS &&
+    if (monitor_since(m, s->facts.config_at) >= CONFIG_MS &&
         monitor_since(m, settings->denied_at) >= DENIED_MS) {
-        s->session.config_at = m->now.mono;
-        ask(s, ASK_CONFIG, "CONFIG", "GET", "cluster-*");
+        s->facts.config_at = m->now.mono;
+        HS_SESSION_ASK(&s->session, ASK_CONFIG, "CONFIG", "GET", "cluster-*");
     }
-    if (s->session.has_zones && s->is_ours && monitor_since(m, settings->zones_at) >= ZONES_MS) {
+    if (s->facts.info.has_zone && s->is_ours && monitor_since(m, settings->zones_at) >= ZONES_MS) {
         settings->zones_at = m->now.mono;
-        ask(s, ASK_SHARDS, "CLUSTER", "SHARDS", NULL);
+        HS_SESSION_ASK(&s->session, ASK_SHARDS, "CLUSTER", "SHARDS");
     }
-    ask(s, ASK_NODES, "CLUSTER", "NODES", NULL);
+    HS_SESSION_ASK(&s->session, ASK_NODES, "CLUSTER", "NODES");
 }
 
 static void log_in(struct hs_monitor *m, struct source *s)
 {
     const struct hs_conf *c = &m->own.conf;
-    if (source_sends_password(m, s->ip) && c->guard_auth_user[0] != '\0')
-        ask(s, ASK_AUTH, "AUTH", c->guard_auth_user, c->guard_auth_pass);
-    else if (source_sends_password(m, s->ip))
-        ask(s, ASK_AUTH, "AUTH", c->guard_auth_pass, NULL);
-    ask(s, ASK_INFO, "INFO", "server", NULL);
+    if (source_sends_password(m, s->ip))
+        hs_session_log_in(&s->session, ASK_AUTH, c->guard_auth_user, c->guard_auth_pass);
+    HS_SESSION_ASK(&s->session, ASK_INFO, "INFO", "server");
     if (s->is_tls && s->seed != NULL && monitor_since(m, m->settings.denied_at) >= DENIED_MS)
-        ask(s, ASK_TLS_CLUSTER, "CONFIG", "GET", "tls-cluster");
+        HS_SESSION_ASK(&s->session, ASK_TLS_CLUSTER, "CONFIG", "GET", "tls-cluster");
     ask_for_view(m, s);
 }
 
@@ -102,7 +92,7 @@ static bool dial(struct hs_monitor *m, struct source *s, uint16_t port, struct h
 {
     struct hs_transport_conf to = {
         .ip = s->ip, .port = port, .tls = tls, .source_ip = m->own.conf.bind_source_addr};
-    return check(m, s, hs_transport_dial(&s->conn, &to));
+    return check(m, s, hs_transport_dial(&s->session.transport, &to));
 }
 
 static bool dial_client_port(struct hs_monitor *m, struct source *s)
@@ -110,7 +100,7 @@ static bool dial_client_port(struct hs_monitor *m, struct source *s)
     s->state = SOURCE_ASKING;
     /* A TLS port must not get the password in plain text: first the server has to speak RESP. */
     if (s->tries_plain)
-        ask(s, ASK_PING, "PING", NULL, NULL);
+        HS_SESSION_ASK(&s->session, ASK_PING, "PING");
     else
         log_in(m, s);
     return dial(m, s, s->port, s->is_tls ? m->wiring.tls : NULL);
@@ -124,7 +114,7 @@ static bool dial_bus_port(struct hs_monitor *m, struct source *s, uint16_t cport
     memset(h.sender.hex, '0', sizeof(h.sender.hex));
     hs_wire_build_hdr(ping, &h);
     hs_wire_finish(ping, HS_MSG_PING, 0, 0, HS_HDR_LEN);
-    hs_transport_put(&s->conn, ping, sizeof(ping));
+    hs_transport_put(&s->session.transport, ping, sizeof(ping));
     s->state = SOURCE_VERIFYING;
     return dial(m, s, cport, NULL);
 }
@@ -132,7 +122,7 @@ static bool dial_bus_port(struct hs_monitor *m, struct source *s, uint16_t cport
 bool source_open(struct hs_monitor *m, struct source *s, uint16_t verify_cport)
 {
     HS_ASSERT(s->state == SOURCE_CLOSED);
-    s->session = (struct session){.pending_n = 0};
+    s->facts = (struct facts){0};
     s->opened_at = s->asked_at = m->now.mono;
     return verify_cport != 0 ? dial_bus_port(m, s, verify_cport) : dial_client_port(m, s);
 }
@@ -144,65 +134,55 @@ bool source_poll(struct hs_monitor *m, struct source *s)
     s->asked_at = m->now.mono;
     s->is_wanted = s->is_urgent = false;
     ask_for_view(m, s);
-    return check(m, s, hs_transport_flush(&s->conn));
+    return check(m, s, hs_transport_flush(&s->session.transport));
 }
 
 /* The sender's ID is in the first bytes of the PONG, which arrive in one segment. */
 static bool read_pong(struct hs_monitor *m, struct source *s)
 {
     uint8_t pong[HS_TLS_RECORD_MAX]; /* unread bytes would turn the close into a reset */
-    int n = hs_transport_read(&s->conn, pong, sizeof(pong));
-    if (n <= 0 && !s->conn.has_fin)
+    int n = hs_transport_read(&s->session.transport, pong, sizeof(pong));
+    if (n <= 0 && !s->session.transport.has_fin)
         return check(m, s, n);
     if (n < HS_OFF_SENDER + HS_ID_LEN || memcmp(pong + HS_OFF_SENDER, s->id.hex, HS_ID_LEN) != 0) {
         explain_verification(s, "another program or node answers");
         return false;
     }
-    hs_transport_close(&s->conn);
+    hs_session_close(&s->session);
     return dial_client_port(m, s);
 }
 
 static enum outcome read_replies(struct hs_monitor *m, struct source *s, struct view **view)
 {
-    struct session *session = &s->session;
+    struct hs_session_request q;
     struct hs_reply reply;
     int got;
-    while ((got = hs_transport_reply(&s->conn, &reply)) > 0 && session->pending_n > 0) {
-        enum request request = session->pending[0];
-        memmove(session->pending, session->pending + 1, --session->pending_n * sizeof(request));
-        if (request == ASK_PING)
+    while ((got = hs_session_next(&s->session, &q, &reply)) > 0 && q.kind != HS_SESSION_UNASKED) {
+        if (q.kind == ASK_PING)
             log_in(m, s);
-        enum outcome outcome = replies_take(m, s, request, &reply, view);
+        enum outcome outcome = replies_take(m, s, (enum request)q.kind, &reply, view);
         if (outcome == OUTCOME_VIEW)
             s->state = SOURCE_IDLE;
         if (outcome != OUTCOME_NONE)
             return outcome;
     }
-    if (got > 0)
-        got = -EBADMSG; /* a reply without a request */
-    return check(m, s, got) && check(m, s, hs_transport_flush(&s->conn)) ? OUTCOME_NONE
-                                                                         : OUTCOME_FAILED;
+    return check(m, s, got > 0 ? -EBADMSG : got) ? OUTCOME_NONE : OUTCOME_FAILED;
 }
 
-static enum outcome handle(struct hs_monitor *m, struct source *s, short revents,
-                           struct view **view)
+static enum outcome handle(struct hs_monitor *m, struct source *s, struct view **view)
 {
-    if (s->conn.state == HS_TRANSPORT_CONNECTING && !check(m, s, hs_transport_complete(&s->conn)))
-        return OUTCOME_FAILED;
-    if (!check(m, s, hs_transport_flush(&s->conn)))
-        return OUTCOME_FAILED;
-    if (revents == POLLOUT)
-        return OUTCOME_NONE;
-    if (s->state == SOURCE_VERIFYING)
-        return read_pong(m, s) ? OUTCOME_NONE : OUTCOME_FAILED;
-    return read_replies(m, s, view);
+    if (s->state != SOURCE_VERIFYING || s->session.transport.state == HS_TRANSPORT_CONNECTING)
+        return read_replies(m, s, view);
+    return check(m, s, hs_transport_flush(&s->session.transport)) && read_pong(m, s)
+               ? OUTCOME_NONE
+               : OUTCOME_FAILED;
 }
 
 enum outcome source_step(struct hs_monitor *m, struct source *s, short revents, struct view **view)
 {
     if (s->state == SOURCE_CLOSED)
         return OUTCOME_NONE;
-    enum outcome outcome = revents != 0 ? handle(m, s, revents, view) : OUTCOME_NONE;
+    enum outcome outcome = revents != 0 ? handle(m, s, view) : OUTCOME_NONE;
     if (outcome != OUTCOME_NONE || s->state == SOURCE_IDLE ||
         monitor_since(m, s->asked_at) < TIMEOUT_MS)
         return outcome;

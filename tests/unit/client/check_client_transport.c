@@ -56,7 +56,7 @@ START_TEST(a_command_that_is_queued_before_the_dial_is_sent_and_answered)
 {
     char got[32] = "";
     struct hs_reply reply;
-    hs_transport_command(&conn, (const char *const[]){"PING"}, 1);
+    hs_transport_args(&conn, &(struct hs_arg){"PING", 4}, 1);
     connect_with((struct hs_transport_conf){0});
     ck_assert_int_eq(conn.state, HS_TRANSPORT_OPEN);
     ck_assert_int_eq(hs_transport_flush(&conn), 0);
@@ -76,7 +76,7 @@ END_TEST
 START_TEST(a_stalled_handshake_with_queued_commands_causes_no_wakeup)
 {
     connect_with((struct hs_transport_conf){.tls_ctx = tls});
-    hs_transport_command(&conn, (const char *const[]){"PING"}, 1);
+    hs_transport_args(&conn, &(struct hs_arg){"PING", 4}, 1);
     ck_assert_int_eq(hs_transport_flush(&conn), 0);
     ck_assert_int_eq(conn.state, HS_TRANSPORT_HANDSHAKING);
     ck_assert_uint_gt(conn.out_n, 0);

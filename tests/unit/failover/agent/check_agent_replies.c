@@ -29,9 +29,9 @@ START_TEST(info_names_the_process_and_every_port)
                       "listener3:name=rdma,bind=*,port=6381\r\nused_cpu_sys:1.000002\r\n"
                       "used_cpu_user:0.500000\r\nused_cpu_sys_children:9.000000\r\n"),
                  &info);
-    ck_assert_int_eq(info.pid, 17);
-    ck_assert(info.run == hs_lease_run(A, HS_ID_LEN));
-    ck_assert_int_eq(info.cpu_us, 1500002);
+    ck_assert_int_eq(info.is.pid, 17);
+    ck_assert(info.is.run == hs_lease_run(A, HS_ID_LEN));
+    ck_assert_int_eq(info.is.cpu_us, 1500002);
     ck_assert_uint_eq(info.ports.n, 2);
     ck_assert_uint_eq(info.ports.v[1], 6380);
     ck_assert(info.has_listeners && info.has_unix_socket && info.has_rdma);

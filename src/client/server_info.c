@@ -1,0 +1,64 @@
+/* server_info.c - reads a server's version, process and settings. */
+#include "hearsay/server_text.h"
+
+#include "hearsay/base.h"
+
+#include <string.h>
+
+#define COUNT_MAX UINT64_C(999999999999) /* a number of seconds that fits as microseconds */
+
+enum { MICROSECOND_DIGITS = 6 };
+
+int64_t hs_text_count(struct hs_arg text)
+{
+    uint64_t v = 0;
+    return hs_text_number(text, COUNT_MAX, &v) ? (int64_t)v : 0;
+}
+
+uint32_t hs_text_version(struct hs_arg text)
+{
+    uint64_t major, minor;
+    if (!hs_text_number(hs_text_cut(&text, '.'), 999, &major) ||
+        !hs_text_number(hs_text_cut(&text, '.'), 99, &minor))
+        return 0;
+    return (uint32_t)(100 * major + minor);
+}
+
+bool hs_info_is_item(struct hs_arg name, const char *prefix)
+{
+    size_t n = strlen(prefix);
+    return hs_text_starts(name, prefix) && name.n > n && name.p[n] >= '0' && name.p[n] <= '9';
+}
+
+static int64_t microseconds(struct hs_arg text)
+{
+    int64_t seconds = hs_text_count(hs_text_cut(&text, '.'));
+    return text.n == MICROSECOND_DIGITS ? seconds * 1000000 + hs_text_count(text) : 0;
+}
+
+struct hs_server_info hs_info_server(const struct hs_reply *info)
+{
+    struct hs_arg text = hs_text_lines(info);
+    struct hs_arg run = hs_info_find(text, "run_id"), role = hs_info_find(text, "role");
+    return (struct hs_server_info){
+        .redis_version = hs_text_version(hs_info_find(text, "redis_version")),
+        .is_hearsayd = hs_info_find(text, "hearsay_version").n > 0,
+        .has_zone = hs_info_find(text, "availability_zone").n > 0,
+        .run = run.n > 0 ? hs_hash(run.p, run.n) : 0,
+        .pid = hs_text_count(hs_info_find(text, "process_id")),
+        .uptime_s = hs_text_count(hs_info_find(text, "uptime_in_seconds")),
+        .cpu_us = microseconds(hs_info_find(text, "used_cpu_sys")) +
+                  microseconds(hs_info_find(text, "used_cpu_user")),
+        .is_master = hs_text_is(role, "master"),
+        .is_replica = hs_text_is(role, "slave") || hs_text_is(role, "replica"),
+    };
+}
+
+struct hs_arg hs_setting_find(const struct hs_reply *settings, const char *name)
+{
+    struct hs_reply rest = *settings, key, value;
+    while (hs_reply_shift(&rest, &key) && hs_reply_shift(&rest, &value))
+        if (hs_reply_equals(&key, name))
+            return hs_text_lines(&value);
+    return (struct hs_arg){"", 0};
+}
