@@ -306,6 +306,8 @@ void worker_fini(struct worker *w); /* after all workers were joined */
 
 /* ---- results (report.c, svg.c, measure.c) and runs (run.c, echo.c, compare.c) ---- */
 
+#define NEAR_LIMIT 0.85 /* of a core: above this, the load generator may limit the result */
+
 struct sample {
     float at_s, rate, p50_us, p99_us;
 };
@@ -333,6 +335,11 @@ void outcome_check(struct bench *b, struct result *r);
 int run(const struct options *o, struct result *r, struct sample *samples);
 void report_text(FILE *f, const struct options *o, const struct result *r);
 bool report_json(const struct options *o, const struct result *r);
+/* The parts that all modes share. report_json_begin() returns NULL after printing the reason. */
+void report_latency(FILE *f, const char *title, const struct result *r);
+FILE *report_json_begin(const struct options *o);
+void report_json_latency(FILE *f, const char *prefix, const struct result *r);
+bool report_json_end(FILE *f);
 bool report_svg(const struct options *o, const struct result *r, const struct sample *samples);
 /* What the mode is about: PINGs answered, replies, deliveries; per second, and
  * what one costs the target. */
@@ -341,6 +348,7 @@ double result_rate(const struct options *o, const struct result *r);
 double result_cost_us(const struct options *o, const struct result *r);
 void result_set_latencies(struct result *r, const struct histogram_copy *h);
 enum count result_counts(const struct options *o);
+int broadcast_run(const struct options *o);
 int compare_run(const struct options *o);
 int echo_serve(uint16_t port, uint32_t reply_len); /* returns only if it cannot */
 int echo_run(const struct options *o, struct result *r);

@@ -9,6 +9,7 @@ static const char options[] =
     "\n"
     "Emulates all other members of a cluster against one fresh node (hearsayd, redis-server or\n"
     "valkey-server). Checks every reply, and reports rate, latency, CPU and memory.\n"
+    "Broadcast mode instead measures PUBLISH in a running cluster, and changes nothing there.\n"
     "\n"
     "  --target HOST:PORT   Client port of the node. HOST is a name, IPv4 or [IPv6]. A redis\n"
     "                       or rediss URL also works.\n"
@@ -38,10 +39,12 @@ static const char load[] =
     "                       topology  clients read CLUSTER SLOTS, SHARDS or NODES\n"
     "                       join      measure only how long the cluster takes to form\n"
     "                       echo      similar traffic to an --echo server, as a baseline\n"
+    "                       broadcast  publish and subscribe on a running cluster\n"
     "  --links N            Peers that also connect to the target (default: 64 in flood\n"
     "                       mode, 0 in topology mode, otherwise all, or 3 hearsayd peers).\n"
     "  --window N           Requests in flight per connection, 1 to 64 (default: 4 in flood\n"
-    "                       mode, 32 in publish mode, otherwise 1).\n"
+    "                       mode, 32 in publish mode, otherwise 1). In broadcast mode, up to\n"
+    "                       8192 undelivered messages per publisher (default 250).\n"
     "  --clients N          Client connections (default: 16 for topology, 4 for publish).\n"
     "  --threads N          Threads of the load generator (default 1).\n"
     "  --warmup TIME        Time before measuring (default 2s; with --full-rate, half a\n"
@@ -61,7 +64,18 @@ static const char load[] =
     "  --light              In publish mode, peers accept Valkey 8's light message header.\n"
     "  --answer             Peers answer PING and INFO on port 6379, for measuring a guard.\n"
     "  --command WORD       In topology mode, SLOTS, SHARDS or NODES (default SLOTS).\n"
-    "  --payload BYTES      In publish mode, the message size, 1 to 4000 (default 64).\n"
+    "  --payload BYTES      In publish mode, the message size, 1 to 4000 (default 64). In\n"
+    "                       broadcast mode, 16 to 1000000.\n";
+
+static const char broadcast[] =
+    "  --publishers N       In broadcast mode, members to publish on (default 4).\n"
+    "  --subscribers N      In broadcast mode, members to subscribe on (default 16).\n"
+    "  --rate N             In broadcast mode, messages per second of all publishers together\n"
+    "                       (default 1000). With 0, only --window limits the rate.\n"
+    "  --messages N         In broadcast mode, measure this many messages instead of 10s.\n"
+    "  --loss-timeout TIME  In broadcast mode, the wait for a message or a reply (default 10s).\n";
+
+static const char general[] =
     "  --seed N             Seed for node IDs, gossip and crashed peers (default 1).\n"
     "  --json FILE          Also write the results as JSON. With -, standard output has only\n"
     "                       the JSON, and the report goes to standard error.\n"
@@ -78,6 +92,7 @@ static const char notes[] =
     "TIME has a unit, as in 500ms, 1.5s or 2min. A bare number means seconds, but milliseconds\n"
     "for --node-timeout.\n"
     "\n"
+    "Except in broadcast mode, the target must be fresh.\n"
     "A node that belongs to a cluster, holds data or is a guard is refused. Any other node gets\n"
     "CLUSTER RESET HARD before and after the run, also after SIGINT or SIGTERM. If the tool is\n"
     "killed, send that command yourself. A target on another machine must be able to connect to\n"
@@ -86,6 +101,7 @@ static const char notes[] =
     "Examples:\n"
     "  hearsayd --port 7100 --dir $(mktemp -d) --daemonize yes\n"
     "  hearsay-bench --target localhost:7100 --mode flood --duration 3s\n"
+    "  hearsay-bench --target localhost:7100 --mode broadcast --duration 3s\n"
     "  hearsay-bench --mode flood --compare 'hearsayd --port {port}' \\\n"
     "      'redis-server --port {port} --cluster-enabled yes'\n"
     "\n"
@@ -95,5 +111,7 @@ void help_print(void)
 {
     fputs(options, stdout);
     fputs(load, stdout);
+    fputs(broadcast, stdout);
+    fputs(general, stdout);
     fputs(notes, stdout);
 }

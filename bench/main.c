@@ -1,4 +1,4 @@
-/* main.c - hearsay-bench: every peer of a cluster but one, in one process. */
+/* main.c - hearsay-bench: measures one node among emulated peers, or a running cluster. */
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,7 +36,9 @@ int main(int argc, char **argv)
         return echo_serve((uint16_t)o.echo_port, o.reply_len);
     if (o.compare[0] != NULL || o.mode != MODE_ECHO)
         interrupt_catch();
-    status = o.compare[0] != NULL ? compare_run(&o) : run_once(&o);
+    status = o.compare[0] != NULL       ? compare_run(&o)
+             : o.mode == MODE_BROADCAST ? broadcast_run(&o)
+                                        : run_once(&o);
     interrupt_raise();
     return status;
 }

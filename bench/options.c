@@ -1,4 +1,4 @@
-/* options.c - parses the command line from one table, and fills in the defaults of each mode. */
+/* options.c - parses the command line from one table. */
 #include "options.h"
 
 #include "sys.h"
@@ -12,16 +12,15 @@
 #include <unistd.h>
 
 enum {
-    TOPOLOGY_CLIENTS = 16,
-    PAYLOAD_MAX = 4000, /* two commands fit into a client's send buffer */
-    DAY_MS = 86400000,
+    BROADCAST_PAYLOAD_MAX = 1000000,
+    BROADCAST_WINDOW_MAX = 8192, /* half of the messages that the tool remembers */
     ROW_FIRST = 256, /* getopt_long() returns this plus the row, above every short option */
 };
 
 static const char *const modes[MODES + 1] = {
-    [MODE_STEADY] = "steady",   [MODE_FLOOD] = "flood",       [MODE_STORM] = "storm",
-    [MODE_PUBLISH] = "publish", [MODE_TOPOLOGY] = "topology", [MODE_JOIN] = "join",
-    [MODE_ECHO] = "echo",
+    [MODE_STEADY] = "steady",   [MODE_FLOOD] = "flood",         [MODE_STORM] = "storm",
+    [MODE_PUBLISH] = "publish", [MODE_TOPOLOGY] = "topology",   [MODE_JOIN] = "join",
+    [MODE_ECHO] = "echo",       [MODE_BROADCAST] = "broadcast",
 };
 static const char *const commands[] = {"SLOTS", "SHARDS", "NODES", NULL};
 
@@ -48,7 +47,7 @@ static const char *const formats[] = {
     [PASS_FILE] = "a file that holds the password",
     [SEED] = "a number",
     [TARGET] = "a host and a port, such as localhost:7100 or [::1]:7100",
-    [MODE] = "steady, flood, storm, publish, topology, join or echo",
+    [MODE] = "steady, flood, storm, publish, topology, join, echo or broadcast",
     [PEER_TYPE] = "redis or hearsayd",
     [COMMAND] = "SLOTS, SHARDS or NODES",
     [COMPARE] = "two commands",
@@ -80,7 +79,12 @@ static const struct row {
     {"peer-type", PEER_TYPE, 0, 0, 0},
     {"peers", NUMBER, AT(peers), 2, PEERS_MAX},
     {"links", NUMBER, AT(links), 0, PEERS_MAX},
-    {"window", NUMBER, AT(window), 1, WINDOW_MAX},
+    {"window", NUMBER, AT(window), 1, BROADCAST_WINDOW_MAX},
+    {"publishers", NUMBER, AT(publishers), 1, 1000},
+    {"subscribers", NUMBER, AT(subscribers), 1, PEERS_MAX},
+    {"rate", NUMBER, AT(rate), 0, 100000000},
+    {"messages", NUMBER, AT(messages), 1, INT32_MAX},
+    {"loss-timeout", TIME, AT(loss_ms), 1, 0},
     {"clients", NUMBER, AT(clients), 1, 10000},
     {"threads", NUMBER, AT(threads), 1, THREADS_MAX},
     {"warmup", TIME, AT(warmup_ms), 0, 0},
@@ -95,7 +99,7 @@ static const struct row {
     {"light", FLAG, AT(light), 0, 0},
     {"answer", FLAG, AT(answer), 0, 0},
     {"command", COMMAND, 0, 0, 0},
-    {"payload", NUMBER, AT(payload_len), 1, PAYLOAD_MAX},
+    {"payload", NUMBER, AT(payload_len), 1, BROADCAST_PAYLOAD_MAX},
     {"seed", SEED, 0, 0, 0},
     {"json", TEXT, AT(json), 0, 0},
     {"plot", TEXT, AT(plot), 0, 0},
@@ -229,59 +233,6 @@ static bool set(struct options *o, const struct row *row, const char *value, con
     }
 }
 
-static void apply_mode_defaults(struct options *o)
-{
-    bool clients = o->mode == MODE_TOPOLOGY || o->mode == MODE_PUBLISH;
-    bool flood = o->mode == MODE_FLOOD || (o->mode == MODE_ECHO && !o->full_rate);
-
-    if (o->mode == MODE_ECHO && o->reply_len > 0 && o->links == UNSET)
-        o->links = TOPOLOGY_CLIENTS;
-    if (o->mode == MODE_ECHO && o->reply_len > 0 && o->window == UNSET)
-        o->window = 1;
-    if (o->links == UNSET)
-        o->links = flood                      ? 64
-                   : o->mode == MODE_TOPOLOGY ? 0
-                   : o->is_overlay            ? OVERLAY_RINGS
-                                              : o->peers;
-    if (o->links > o->peers)
-        o->links = o->peers;
-    if (o->window == UNSET)
-        o->window = flood ? 4 : o->mode == MODE_PUBLISH ? 32 : 1;
-    if (o->clients == UNSET || !clients)
-        o->clients = o->mode == MODE_TOPOLOGY ? TOPOLOGY_CLIENTS : clients ? 4 : 0;
-    if (o->duration_ms == UNSET) { /* twice what a storm should take; a silent one has no end */
-        o->duration_ms = o->mode != MODE_STORM ? 10000
-                         : o->silent           ? 3 * o->node_timeout_ms + 1000
-                                               : 5 * o->node_timeout_ms + 10000;
-    }
-    if (o->warmup_ms == UNSET)
-        o->warmup_ms = o->full_rate ? o->node_timeout_ms / 2 + 1000 : 2000;
-}
-
-/* What is wrong with the combination of options, or NULL. */
-static const char *conflict(const struct options *o)
-{
-    bool has_tls_option = o->tls.ca_file != NULL || o->tls.ca_dir != NULL || o->sni != NULL ||
-                          o->tls.key_file != NULL || o->tls.is_insecure;
-
-    if (o->port == 0 && o->compare[0] == NULL && o->echo_port == 0)
-        return "no target given. Name a fresh node with --target HOST:PORT";
-    if (o->compare[0] != NULL && o->json != NULL && strcmp(o->json, "-") == 0)
-        return "--compare prints a table, and no JSON";
-    if (o->suspect_percent > 0 && o->mode != MODE_FLOOD)
-        return "--suspect needs --mode flood";
-    if (o->is_overlay &&
-        (o->mode == MODE_STORM || o->mode == MODE_ECHO || o->full_rate || o->suspect_percent > 0))
-        return "storm mode, echo mode, --suspect and --full-rate need --peer-type redis";
-    if (o->user != NULL && o->password == NULL)
-        return "--user needs a password: set REDISCLI_AUTH or use --pass";
-    if (has_tls_option && !o->use_tls && o->tls.cert_file == NULL)
-        return "the TLS options need --tls for the client port, or --cert for the bus";
-    if (o->mode == MODE_ECHO && (o->use_tls || o->tls.cert_file != NULL))
-        return "echo mode does not support TLS";
-    return NULL;
-}
-
 static int refuse_value(const struct row *row, const char *value, const char *why)
 {
     char range[64], shown[256];
@@ -346,7 +297,7 @@ static int read_arguments(struct options *o, int argc, char **argv)
 
 bool options_parse(struct options *o, int argc, char **argv, int *status)
 {
-    static char payload[PAYLOAD_MAX + 1];
+    static char payload[BROADCAST_PAYLOAD_MAX + 1];
     const char *password = getenv("REDISCLI_AUTH");
 
     *o = (struct options){.peer_port = 20000,
@@ -360,6 +311,10 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
                           .node_timeout_ms = 15000,
                           .form_ms = 120000,
                           .kill_percent = 33,
+                          .publishers = 4,
+                          .subscribers = 16,
+                          .rate = 1000,
+                          .loss_ms = 10000,
                           .seed = 1,
                           .command = "SLOTS",
                           .payload_len = 64,
@@ -372,12 +327,12 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
         return false;
     if (o->password == NULL && password != NULL && password[0] != '\0')
         o->password = password;
-    if (conflict(o) != NULL) {
-        fprintf(stderr, "hearsay-bench: %s. See --help.\n", conflict(o));
+    if (mode_conflict(o) != NULL) {
+        fprintf(stderr, "hearsay-bench: %s. See --help.\n", mode_conflict(o));
         *status = 2;
         return false;
     }
     memset(payload, 'x', o->payload_len);
-    apply_mode_defaults(o);
+    mode_apply_defaults(o);
     return true;
 }

@@ -11,6 +11,8 @@ enum {
     PEERS_MAX = 16000, /* a slot for each, and below the largest table of any server */
     THREADS_MAX = 64,
     WINDOW_MAX = 64, /* requests in flight on one connection */
+    BROADCAST_PAYLOAD_MIN = 16,
+    DAY_MS = 86400000,
     ROUNDS_MAX = 100,
     OVERLAY_RINGS = 3, /* a hearsayd node has a predecessor and a successor on each ring */
     HOST_MAX = 256,    /* the longest DNS name, with its NUL */
@@ -26,6 +28,7 @@ enum mode {
     MODE_TOPOLOGY,
     MODE_JOIN,
     MODE_ECHO,
+    MODE_BROADCAST,
     MODES
 };
 
@@ -44,6 +47,8 @@ struct options {
     uint32_t links, window, clients;
     uint32_t warmup_ms, duration_ms, node_timeout_ms, form_ms;
     uint32_t kill_percent, suspect_percent;
+    uint32_t publishers, subscribers, loss_ms; /* broadcast */
+    uint32_t rate, messages;                   /* broadcast; 0: no limit */
     uint64_t seed;
     bool full_rate, silent, fragmented, light, answer, progress;
     const char *command; /* topology: SLOTS, SHARDS or NODES */
@@ -60,5 +65,8 @@ struct options {
 bool options_parse(struct options *o, int argc, char **argv, int *status);
 void help_print(void);
 const char *mode_name(enum mode m);
+/* What is wrong with the combination of options, or NULL. */
+const char *mode_conflict(const struct options *o);
+void mode_apply_defaults(struct options *o);
 
 #endif

@@ -5,20 +5,18 @@
 
 #include "bench.h"
 
-#define NEAR_LIMIT 0.85 /* of a core: from here on it may be us who is slow */
-
 enum count result_counts(const struct options *o)
 {
-    return o->mode == MODE_TOPOLOGY  ? N_REPLIES
-           : o->mode == MODE_PUBLISH ? N_PUBLISHED
-                                     : N_ANSWERED;
+    return o->mode == MODE_TOPOLOGY                               ? N_REPLIES
+           : o->mode == MODE_PUBLISH || o->mode == MODE_BROADCAST ? N_PUBLISHED
+                                                                  : N_ANSWERED;
 }
 
 const char *result_unit(const struct options *o)
 {
-    return o->mode == MODE_TOPOLOGY  ? "replies"
-           : o->mode == MODE_PUBLISH ? "deliveries"
-                                     : "PINGs answered";
+    return o->mode == MODE_TOPOLOGY                               ? "replies"
+           : o->mode == MODE_PUBLISH || o->mode == MODE_BROADCAST ? "deliveries"
+                                                                  : "PINGs answered";
 }
 
 void result_set_latencies(struct result *r, const struct histogram_copy *h)
@@ -52,7 +50,7 @@ static double owner_share(const struct result *r)
     return r->target_cpu_s > 0 ? r->owner_cpu_s / r->target_cpu_s : 0;
 }
 
-static void text_latency(FILE *f, const char *title, const struct result *r)
+void report_latency(FILE *f, const char *title, const struct result *r)
 {
     fprintf(f, "%-14s p50 %.0f  p90 %.0f  p99 %.0f  p99.9 %.0f  max %.0f us\n", title, r->p50_us,
             r->p90_us, r->p99_us, r->p999_us, r->max_us);
@@ -105,7 +103,7 @@ static void text_measured(FILE *f, const struct options *o, const struct result 
             (per_s(r, N_RX_BYTES) + per_s(r, N_REPLY_BYTES)) / 1e6);
     if (o->answer)
         fprintf(f, "peer commands  %.0f commands/s\n", per_s(r, N_ASKED));
-    text_latency(f, o->mode == MODE_TOPOLOGY ? "reply time" : "PING to PONG", r);
+    report_latency(f, o->mode == MODE_TOPOLOGY ? "reply time" : "PING to PONG", r);
     if (o->mode == MODE_STEADY && o->full_rate &&
         r->counts[N_PINGED] < r->counts[N_ANSWERED] / 4 * 3) {
         fputs("               The target sent fewer PINGs than it received, so its CPU use "
@@ -139,7 +137,7 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
         fprintf(f, "echoed         %.0f/s, %.2f us of server CPU each\n", result_rate(o, r),
                 result_cost_us(o, r));
         if (o->full_rate)
-            text_latency(f, "reply time", r);
+            report_latency(f, "reply time", r);
         return;
     }
     if (o->use_tls || r->is_bus_tls) {
@@ -179,6 +177,15 @@ static void json_number(FILE *f, const char *name, double v)
     fprintf(f, ",\n  \"%s\": %.6g", name, v);
 }
 
+void report_json_latency(FILE *f, const char *prefix, const struct result *r)
+{
+    static const char *const names[] = {"p50", "p90", "p99", "p999", "max"};
+    const double us[] = {r->p50_us, r->p90_us, r->p99_us, r->p999_us, r->max_us};
+
+    for (size_t i = 0; i < sizeof(us) / sizeof(us[0]); i++)
+        fprintf(f, ",\n  \"%s_%s_us\": %.6g", prefix, names[i], us[i]);
+}
+
 static void json_numbers(FILE *f, const struct options *o, const struct result *r)
 {
     json_number(f, "joined_s", r->form_s);
@@ -195,11 +202,7 @@ static void json_numbers(FILE *f, const struct options *o, const struct result *
     json_number(f, "bytes_to_target_per_s", per_s(r, N_TX_BYTES));
     json_number(f, "bytes_from_target_per_s", per_s(r, N_RX_BYTES) + per_s(r, N_REPLY_BYTES));
     json_number(f, "asked_of_peers_per_s", per_s(r, N_ASKED));
-    json_number(f, "latency_p50_us", r->p50_us);
-    json_number(f, "latency_p90_us", r->p90_us);
-    json_number(f, "latency_p99_us", r->p99_us);
-    json_number(f, "latency_p999_us", r->p999_us);
-    json_number(f, "latency_max_us", r->max_us);
+    report_json_latency(f, "latency", r);
     json_number(f, "target_cpu_s", r->target_cpu_s);
     json_number(f, "target_user_s", r->target_user_s);
     json_number(f, "target_system_s", r->target_system_s);
@@ -220,19 +223,34 @@ static void json_numbers(FILE *f, const struct options *o, const struct result *
     json_number(f, "wrong_answers", (double)r->faults);
 }
 
-bool report_json(const struct options *o, const struct result *r)
+FILE *report_json_begin(const struct options *o)
 {
     FILE *f = strcmp(o->json, "-") == 0 ? stdout : fopen(o->json, "w");
     char machine[256];
 
     if (f == NULL) {
         fprintf(stderr, "hearsay-bench: cannot write %s: %s\n", o->json, strerror(errno));
-        return false;
+        return NULL;
     }
     proc_machine(machine, sizeof(machine));
     fprintf(f, "{\n  \"mode\": \"%s\",\n  \"machine\": ", mode_name(o->mode));
     hs_json_print(f, machine, strlen(machine));
     fprintf(f, ",\n  \"unit\": \"%s\"", result_unit(o));
+    return f;
+}
+
+bool report_json_end(FILE *f)
+{
+    fputs("\n}\n", f);
+    return f == stdout ? fflush(f) == 0 : fclose(f) == 0;
+}
+
+bool report_json(const struct options *o, const struct result *r)
+{
+    FILE *f = report_json_begin(o);
+
+    if (f == NULL)
+        return false;
     fprintf(f, ",\n  \"peer_type\": \"%s\"", o->is_overlay ? "hearsayd" : "redis");
     json_number(f, "peers", o->peers);
     json_number(f, "links", o->links);
@@ -240,6 +258,5 @@ bool report_json(const struct options *o, const struct result *r)
     json_number(f, "threads", o->threads);
     json_number(f, "node_timeout_ms", o->node_timeout_ms);
     json_numbers(f, o, r);
-    fputs("\n}\n", f);
-    return f == stdout ? fflush(f) == 0 : fclose(f) == 0;
+    return report_json_end(f);
 }

@@ -21,7 +21,6 @@ import sys
 import time
 from typing import Callable, NamedTuple, Sequence
 
-import bench_broadcast
 import bench_runs
 from bench_runs import BUILD, CORES, ECHO, HEARSAYD, ROOT, Failure, Load, Server
 from bench_table import (Measure, Rounds, best_peer, caveats, keep_unmeasured, row, spread, table,
@@ -177,7 +176,7 @@ class Results:
         if case.load is None:
             return bench_runs.measure_idle(group, s.members, s.settle_s, s.watch_s)
         if isinstance(case.load, Broadcast):
-            return [bench_broadcast.measure(group[0], *case.load)]
+            return [bench_runs.measure_broadcast(group[0], *case.load, self.log)]
         return [bench_runs.measure(group[0], case.load, self.log)]
 
     def run_round(self, case: Case) -> None:

@@ -16,7 +16,7 @@ BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build")).resolve()
 TOOL = str(BUILD / "hearsay-bench")
 CORES = sorted(os.sched_getaffinity(0))
 SLOTS = 16384
-RUN_S = 90  # the limit of one run
+RUN_S = 300  # the limit of one run
 
 Figures = dict[str, float]
 
@@ -124,39 +124,49 @@ def started(server: Server, timeout_ms: int, cores: Sequence[int],
             process.wait()
 
 
+def run_tool(server: Server, words: list[str], cores: Sequence[int], log: pathlib.Path) -> Figures:
+    """Runs hearsay-bench, and appends its report to the log."""
+    try:
+        done = subprocess.run([*pinned(cores), TOOL, *words, "--json", "-"],
+                              capture_output=True, text=True, timeout=RUN_S, check=False)
+    except subprocess.TimeoutExpired as e:
+        raise Failure(f"the run took more than {RUN_S} s") from e
+    with log.open("a") as out:
+        out.write(f"{server.name}: {' '.join(words)}\n{done.stderr}\n")
+    if not done.stdout:
+        raise Failure((done.stderr.strip().splitlines() or ["no figures"])[0])
+    return {k: v for k, v in json.loads(done.stdout).items() if not isinstance(v, str)}
+
+
 def measure(server: Server, load: Load, log: pathlib.Path, options: Sequence[str] = ()) -> Figures:
-    """Runs hearsay-bench against a fresh process, and appends the tool's report to the log."""
+    """Runs hearsay-bench against a fresh process."""
     if server == HEARSAYD and load.peers > 7000:  # to stay within 20,000 descriptors
         options = [*options, "--cluster-nodes-max", str(load.peers + 5), "--maxclients", "32"]
     with started(server, load.timeout_ms, load.server_cores, options) as node:
         words = ["--target", f"127.0.0.1:{node.port}", "--target-pid", str(node.pid), "--mode",
                  "echo" if server == ECHO else load.mode, "--peers", str(load.peers),
                  "--node-timeout", str(load.timeout_ms), "--form-timeout", "40s", *load.options]
-        try:
-            done = subprocess.run([*pinned(load.tool_cores), TOOL, *words, "--json", "-"],
-                                  capture_output=True, text=True, timeout=RUN_S, check=False)
-        except subprocess.TimeoutExpired as e:
-            raise Failure(f"the run took more than {RUN_S} s") from e
-        with log.open("a") as out:
-            out.write(f"{server.name}: {' '.join(words)}\n{done.stderr}\n")
-        if not done.stdout:
-            raise Failure((done.stderr.strip().splitlines() or ["no figures"])[0])
-        figures: Figures = {k: v for k, v in json.loads(done.stdout).items()
-                            if not isinstance(v, str)}
+        figures = run_tool(server, words, load.tool_cores, log)
         if server == HEARSAYD:
             figures["entries_examined"] = field(call(node.port, "INFO hearsay"),
                                                 "core_gossip_entries")
         return figures
 
 
-def form(nodes: list[Node]) -> None:
-    """Makes every node a master with an equal share of the slots."""
+def form(stack: contextlib.ExitStack, server: Server, size: int) -> list[Node]:
+    """Starts a cluster of masters with equal shares of the slots."""
+    options = ("--reactors", "1") if server == HEARSAYD else ("--maxclients", str(4 * size + 200))
+    nodes = [stack.enter_context(started(server, 15000, CORES, options)) for _ in range(size)]
     for i, node in enumerate(nodes):
         call(node.port, f"CLUSTER SET-CONFIG-EPOCH {i + 1}")
         call(node.port, f"CLUSTER ADDSLOTSRANGE {i * SLOTS // len(nodes)} "
                         f"{(i + 1) * SLOTS // len(nodes) - 1}")
     for node in nodes[1:]:
         call(node.port, f"CLUSTER MEET 127.0.0.1 {nodes[0].port}")
+    for node in nodes:
+        until(lambda: field(call(node.port, "CLUSTER INFO"), "cluster_slots_ok") == SLOTS
+              and " disconnected" not in call(node.port, "CLUSTER NODES"), "the cluster to form")
+    return nodes
 
 
 def activity(nodes: list[Node]) -> tuple[float, float, float]:
@@ -167,19 +177,49 @@ def activity(nodes: list[Node]) -> tuple[float, float, float]:
             sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e6)
 
 
+def loopback_bytes() -> float:
+    return field(pathlib.Path("/proc/net/dev").read_text(), r"\s*lo")
+
+
+def measure_broadcast(server: Server, size: int, messages: int, settle_s: float,
+                      log: pathlib.Path) -> Figures:
+    """Runs broadcast mode on a new cluster, and adds the costs that only its machine can see."""
+    def publish(options: str) -> Figures:
+        run = run_tool(server, f"--mode broadcast --target 127.0.0.1:{nodes[0].port} --warmup 0 "
+                       f"--loss-timeout 30s {options}".split(), CORES, log)
+        for fault in ("lost", "duplicated", "out_of_order", "clients_failed"):
+            if run[fault] > 0:
+                raise Failure(f"{fault}: {run[fault]}")
+        time.sleep(min(settle_s, 1 + size / 500))  # for the nodes without a subscriber
+        return run
+
+    def sent() -> float:
+        time.sleep(min(settle_s, 1))  # for fresh statistics
+        return field(call(nodes[0].port, "CLUSTER INFO"), "cluster_stats_messages_publish_sent")
+
+    figures, receipts = {}, messages * (size - 1)
+    with contextlib.ExitStack() as stack:
+        nodes = form(stack, server, size)
+        time.sleep(settle_s)
+        for length in (1000, 100):
+            cpu_ms, wire = activity(nodes)[2], loopback_bytes()
+            run = publish(f"--subscribers 3 --rate 0 --messages {messages} --payload {length}")
+            wire = loopback_bytes() - wire - run["client_bytes"]
+            figures[f"cpu_us_{length}"] = 1000 * (activity(nodes)[2] - cpu_ms) / receipts
+            figures[f"copies_{length}"] = wire / receipts / length
+        # With several publishers, a node's count would include what it relays for the others.
+        timed, before = max(messages // 200, 2), sent()
+        run = publish(f"--publishers 1 --subscribers {size} --rate 10 --messages {timed}")
+        figures.update(slowest_ms=run["reach_all_p99_us"] / 1000, sent=(sent() - before) / timed)
+    return figures
+
+
 def measure_idle(servers: Sequence[Server], size: int, settle_s: float,
                  watch_s: float) -> list[Figures]:
     """Means per member of one real cluster for each server. The clusters run at the same time."""
     results = []
     with contextlib.ExitStack() as stack:
-        clusters = [[stack.enter_context(started(server, 15000, CORES, (
-            ("--reactors", "1") if server == HEARSAYD else ("--maxclients", str(4 * size + 200)))))
-            for _ in range(size)] for server in servers]
-        for nodes in clusters:
-            form(nodes)
-        for node in (node for nodes in clusters for node in nodes):
-            until(lambda: field(call(node.port, "CLUSTER INFO"), "cluster_slots_ok") == SLOTS,
-                  "the clusters to form")
+        clusters = [form(stack, server, size) for server in servers]
         time.sleep(settle_s)
         before = [activity(nodes) for nodes in clusters]
         time.sleep(watch_s)

@@ -84,6 +84,7 @@ class Manual(unittest.TestCase):
         self.assertEqual(self.complete("hearsayd", "--cluster-node-t"), ["--cluster-node-timeout"])
         self.assertEqual(self.complete("hearsayd", "--loglevel", "ver"), ["verbose"])
         self.assertEqual(self.complete("hearsay-bench", "--mode", "st"), ["steady", "storm"])
+        self.assertEqual(self.complete("hearsay-bench", "--mode", "b"), ["broadcast"])
         self.assertEqual(self.complete("hearsay-decode", str(self.dir / "ba")),
                          [str(self.dir / "bash")])
         self.assertEqual(self.complete("hearsayd", "--dir", str(self.dir / "z")),

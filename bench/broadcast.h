@@ -1,0 +1,71 @@
+/* broadcast.h - broadcast mode: ordinary clients publish and subscribe on a running cluster.
+ *
+ * One thread runs all clients, so one clock times both ends of every message. A payload starts with
+ * its publisher's index and its number. Functions that return an int return an exit status.
+ */
+#ifndef HEARSAY_BENCH_BROADCAST_H
+#define HEARSAY_BENCH_BROADCAST_H
+
+#include "bench.h"
+#include "tally.h"
+
+enum session_state {
+    SESSION_CLOSED,
+    SESSION_SUBSCRIBING,
+    SESSION_SUBSCRIBED,
+    SESSION_PUBLISHING,
+    SESSION_STATES
+};
+
+struct session { /* a publisher or a subscriber */
+    enum session_state state;
+    uint32_t ix; /* among the publishers, or among the subscribers */
+    char name[HOST_MAX + 16];
+    struct stream stream;
+    struct hs_reply_reader replies;
+    char *out;
+    size_t out_off, out_n;
+    bool is_blocked;    /* epoll is asked for room to send */
+    struct tally tally; /* of a publisher */
+    int64_t waiting_ns; /* since when it awaits its next reply */
+    uint64_t first;     /* the number of its first message in this phase */
+};
+
+struct broadcast {
+    const struct options *o;
+    struct target target;
+    char channel[24];
+    int epoll_fd;
+    struct session *publishers, *subscribers;
+    uint32_t members_n, unreachable_n, publishers_n, subscribers_n;
+    uint32_t sessions_n[SESSION_STATES]; /* CLOSED: those that have failed */
+    uint64_t client_bytes;
+    int64_t heard_ns; /* the last reply or message */
+    struct totals totals;
+    struct histogram_copy sampled; /* the latencies up to the last sample */
+    struct result result;
+    struct sample samples[SAMPLES_MAX];
+};
+
+/* ---- broadcast_sessions.c ---- */
+
+/* Takes over s->stream. False: out of memory. Call session_close() in either case. */
+bool session_start(struct broadcast *b, struct session *s, enum session_state state);
+void session_close(struct session *s);
+/* Prints the reason, and ends the connection. */
+void session_fail(struct broadcast *b, struct session *s, const char *why);
+/* Sends up to n messages, unless earlier ones still wait for the socket. */
+void session_publish(struct broadcast *b, struct session *s, uint64_t n);
+void sessions_wait(struct broadcast *b, int timeout_ms);
+
+/* ---- broadcast_members.c ---- */
+
+/* Finds the members, and starts the subscribers and the publishers. */
+int members_connect(struct broadcast *b);
+
+/* ---- broadcast_summary.c ---- */
+
+/* Writes the text, and the JSON and the plot if they are wanted. */
+int summary_write(struct broadcast *b);
+
+#endif

@@ -1,0 +1,94 @@
+/* broadcast_summary.c - the results of a broadcast run as text, JSON and a plot. */
+#include "broadcast.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+static void write_text(FILE *f, const struct broadcast *b, const struct result *reach_all)
+{
+    const struct options *o = b->o;
+    const struct totals *t = &b->totals;
+    const struct result *r = &b->result;
+    fprintf(f, "broadcast, %u members, %u publishers, %u subscribers, %u bytes, window %u\n",
+            b->members_n, b->publishers_n, b->subscribers_n, o->payload_len, o->window);
+    fprintf(f, "published      %" PRIu64 " in %.1f s, %.0f/s\n", t->published, r->measured_s,
+            (double)t->published / r->measured_s);
+    if ((double)t->published < 0.9 * o->rate * r->measured_s)
+        fprintf(f, "               This is below --rate %u. The latencies omit the wait to send.\n",
+                o->rate);
+    fprintf(f, "delivered      %" PRIu64 ", %.0f/s\n", t->delivered, result_rate(o, r));
+    report_latency(f, "to each", r);
+    report_latency(f, "to the last", reach_all);
+    fprintf(f, "generator CPU  %.0f %% of a core\n", 100 * r->own_cpu_s / r->measured_s);
+    if (r->own_cpu_s > NEAR_LIMIT * r->measured_s)
+        fputs("               The load generator is saturated. Use fewer --subscribers.\n", f);
+    fprintf(f, "lost           %" PRIu64 "\n", t->lost);
+    fprintf(f, "duplicated     %" PRIu64 "\n", t->duplicated);
+    fprintf(f, "out of order   %" PRIu64 "\n", t->reordered);
+    if (b->sessions_n[SESSION_CLOSED] > 0)
+        fprintf(f, "failed clients %u, with %" PRIu64 " unacknowledged messages\n",
+                b->sessions_n[SESSION_CLOSED], t->unacknowledged);
+    if (b->unreachable_n > 0)
+        fprintf(f, "unreachable    %u of the members\n", b->unreachable_n);
+    (void)fflush(f); /* an interrupted run ends with its signal */
+}
+
+static bool write_json(const struct broadcast *b, const struct result *reach_all)
+{
+    const struct totals *t = &b->totals;
+    const struct result *r = &b->result;
+    const struct {
+        const char *name;
+        double value;
+    } fields[] = {
+        {"members", b->members_n},
+        {"members_unreachable", b->unreachable_n},
+        {"publishers", b->publishers_n},
+        {"subscribers", b->subscribers_n},
+        {"payload_bytes", b->o->payload_len},
+        {"window", b->o->window},
+        {"measured_s", r->measured_s},
+        {"published", (double)t->published},
+        {"published_per_s", (double)t->published / r->measured_s},
+        {"delivered", (double)t->delivered},
+        {"rate_per_s", result_rate(b->o, r)},
+        {"lost", (double)t->lost},
+        {"duplicated", (double)t->duplicated},
+        {"out_of_order", (double)t->reordered},
+        {"unacknowledged", (double)t->unacknowledged},
+        {"clients_failed", b->sessions_n[SESSION_CLOSED]},
+        {"client_bytes", (double)b->client_bytes},
+        {"own_cpu_s", r->own_cpu_s},
+    };
+    FILE *f = report_json_begin(b->o);
+    if (f == NULL)
+        return false;
+    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+        fprintf(f, ",\n  \"%s\": %.15g", fields[i].name, fields[i].value);
+    report_json_latency(f, "latency", r);
+    report_json_latency(f, "reach_all", reach_all);
+    return report_json_end(f);
+}
+
+static void set_latencies(struct result *r, const struct histogram *h)
+{
+    struct histogram_copy copy = {0};
+    histogram_add(&copy, h);
+    result_set_latencies(r, &copy);
+}
+
+int summary_write(struct broadcast *b)
+{
+    const struct totals *t = &b->totals;
+    struct options o = *b->o;
+    struct result reach_all = {0};
+    o.peers = b->members_n; /* for the plot's title */
+    b->result.counts[N_PUBLISHED] = t->delivered;
+    set_latencies(&b->result, &t->latency);
+    set_latencies(&reach_all, &t->reach_all);
+    write_text(o.json != NULL && strcmp(o.json, "-") == 0 ? stderr : stdout, b, &reach_all);
+    if ((o.json != NULL && !write_json(b, &reach_all)) ||
+        (o.plot != NULL && !report_svg(&o, &b->result, b->samples)))
+        return 2;
+    return t->lost + t->duplicated + t->reordered + b->sessions_n[SESSION_CLOSED] > 0;
+}

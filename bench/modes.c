@@ -1,0 +1,73 @@
+/* modes.c - the defaults of each mode, and the options that it does not accept. */
+#include "options.h"
+
+#include <string.h>
+
+enum {
+    TOPOLOGY_CLIENTS = 16,
+    PAYLOAD_MAX = 4000, /* two commands fit into a client's send buffer */
+};
+
+void mode_apply_defaults(struct options *o)
+{
+    bool clients = o->mode == MODE_TOPOLOGY || o->mode == MODE_PUBLISH;
+    bool flood = o->mode == MODE_FLOOD || (o->mode == MODE_ECHO && !o->full_rate);
+
+    if (o->mode == MODE_ECHO && o->reply_len > 0 && o->links == UNSET)
+        o->links = TOPOLOGY_CLIENTS;
+    if (o->mode == MODE_ECHO && o->reply_len > 0 && o->window == UNSET)
+        o->window = 1;
+    if (o->mode == MODE_BROADCAST && o->window == UNSET)
+        o->window = 250;
+    if (o->mode == MODE_BROADCAST && o->messages > 0 && o->duration_ms == UNSET)
+        o->duration_ms = DAY_MS;
+    if (o->links == UNSET)
+        o->links = flood                      ? 64
+                   : o->mode == MODE_TOPOLOGY ? 0
+                   : o->is_overlay            ? OVERLAY_RINGS
+                                              : o->peers;
+    if (o->links > o->peers)
+        o->links = o->peers;
+    if (o->window == UNSET)
+        o->window = flood ? 4 : o->mode == MODE_PUBLISH ? 32 : 1;
+    if (o->clients == UNSET || !clients)
+        o->clients = o->mode == MODE_TOPOLOGY ? TOPOLOGY_CLIENTS : clients ? 4 : 0;
+    if (o->duration_ms == UNSET) { /* twice what a storm should take; a silent one has no end */
+        o->duration_ms = o->mode != MODE_STORM ? 10000
+                         : o->silent           ? 3 * o->node_timeout_ms + 1000
+                                               : 5 * o->node_timeout_ms + 10000;
+    }
+    if (o->warmup_ms == UNSET)
+        o->warmup_ms = o->full_rate ? o->node_timeout_ms / 2 + 1000 : 2000;
+}
+
+const char *mode_conflict(const struct options *o)
+{
+    bool has_tls_option = o->tls.ca_file != NULL || o->tls.ca_dir != NULL || o->sni != NULL ||
+                          o->tls.key_file != NULL || o->tls.is_insecure;
+
+    if (o->mode == MODE_BROADCAST && (o->port == 0 || o->compare[0] != NULL))
+        return "broadcast mode needs one member of a running cluster in --target, and no --compare";
+    if (o->mode == MODE_BROADCAST && o->payload_len < BROADCAST_PAYLOAD_MIN)
+        return "broadcast mode needs a --payload of at least 16 bytes";
+    if (o->mode != MODE_BROADCAST && o->payload_len > PAYLOAD_MAX)
+        return "--payload needs a number, 1 to 4000, except in broadcast mode";
+    if (o->mode != MODE_BROADCAST && o->window != UNSET && o->window > WINDOW_MAX)
+        return "--window needs a number, 1 to 64, except in broadcast mode";
+    if (o->port == 0 && o->compare[0] == NULL && o->echo_port == 0)
+        return "no target given. Name a fresh node with --target HOST:PORT";
+    if (o->compare[0] != NULL && o->json != NULL && strcmp(o->json, "-") == 0)
+        return "--compare prints a table, and no JSON";
+    if (o->suspect_percent > 0 && o->mode != MODE_FLOOD)
+        return "--suspect needs --mode flood";
+    if (o->is_overlay &&
+        (o->mode == MODE_STORM || o->mode == MODE_ECHO || o->full_rate || o->suspect_percent > 0))
+        return "storm mode, echo mode, --suspect and --full-rate need --peer-type redis";
+    if (o->user != NULL && o->password == NULL)
+        return "--user needs a password: set REDISCLI_AUTH or use --pass";
+    if (has_tls_option && !o->use_tls && o->tls.cert_file == NULL)
+        return "the TLS options need --tls for the client port, or --cert for the bus";
+    if (o->mode == MODE_ECHO && (o->use_tls || o->tls.cert_file != NULL))
+        return "echo mode does not support TLS";
+    return NULL;
+}
