@@ -339,9 +339,8 @@ foreach(path ${lint_tests})
   set_tests_properties(lint_${name} PROPERTIES LABELS lint TIMEOUT 600)
 endforeach()
 
-# `tools/dev test` is to answer within six minutes, building included. These it leaves to CI, which
-# runs the tests of net, daemon and interop with sanitizers anyway and the others in a step of
-# their own. Not one of those that a sanitizer skips.
+# `tools/dev test` is to answer within six minutes, building included. It leaves these tests to
+# `tools/dev test --rest`, which CI runs on the same build.
 # The patterns are matched one by one, because CMake allows only nine groups in a pattern.
 set(left_to_ci
     "net_(.*_epoll|bounds|busy|flood|links)"
@@ -354,8 +353,17 @@ set(left_to_ci
     "lint_(house|test_.*)"
     "dashboard_(many|page)"
     "deploy_(peers|seccomp)"
-    "bench_(flood|join|remote|report|storm.*|topology)"
+    "bench_(broadcast|echo.*|flood|join|remote|report|storm.*|topology)"
     "monitor_access|check_guard_choice|models|hosts_.*|episodes_played|docs_commands")
+
+# CI runs these tests on the shipped build only, and the nightly job under the sanitizers too.
+# Tests that send malformed input do not belong here.
+set(sanitized_nightly
+    "net_(links|secure)_epoll"
+    "interop_(chaos|debug|digests|events|failure|form|large|membership|migration|names|orders)"
+    "interop_(repair|replication|restart|slots|votes|watcher)"
+    "guard_(alive|compared|hosts|limits|operation|outside|seen)"
+    "hosts_(outlives|proxies)|ctl_create|check_guard_choice")
 
 # What a test takes of the machine: `tools/dev test` has two places for each core, one
 # for a test that mostly waits and two for one that computes.
@@ -366,6 +374,14 @@ foreach(name ${all_tests})
       set_property(TEST ${name} APPEND PROPERTY LABELS ci)
     endif()
   endforeach()
+  foreach(pattern ${sanitized_nightly})
+    if(name MATCHES "^(${pattern})$")
+      set_property(TEST ${name} APPEND PROPERTY LABELS sanitized_nightly)
+    endif()
+  endforeach()
+  if(name STREQUAL bench_broadcast) # the load tool's reader of messages, for ASan
+    set_property(TEST ${name} APPEND PROPERTY LABELS memory)
+  endif()
   if(name MATCHES "^hosts_(agent|lost_host)$") # the agent's and the guard's threads, for TSan
     set_property(TEST ${name} APPEND PROPERTY LABELS threads)
   endif()

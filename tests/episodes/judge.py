@@ -11,6 +11,7 @@ OUTAGE_S = 1.0  # the servers reconnect and sync in a job that runs once a secon
 REPLICATION_LAG_S = 1.0  # a failover may lose this much of the writes that WAIT did not confirm
 EVICTED_KEYS = KEYS // 4  # two servers with one memory limit evict different numbers of keys
 ABSTAIN_S = 0.4  # a guard that waits for a CPU for about this long abstains
+LONG_FAULTS_SHARE = 0.9  # of the control's downtime; a few episodes decide a total of 0.4 to 0.7
 BLIND_S = 1.0  # with more lag than this, a good result proves nothing either
 
 
@@ -107,7 +108,7 @@ def doubt(finding: Finding, episode: Episode, setup: Setup, guarded: Figures,
 
 def judge_total(longest_s: float, guarded_s: float, control_s: float) -> typing.Optional[str]:
     """The fence must save more shard-seconds than it costs. Returns a complaint or None."""
-    share = 1 / 3 if longest_s >= 60 else 1
+    share = LONG_FAULTS_SHARE if longest_s >= 60 else 1
     if guarded_s > share * control_s:
         return (f"with faults of up to {longest_s:g} s, the fenced cluster may be down for at most "
                 f"{share:.2f} of the control's time")

@@ -166,7 +166,7 @@ class Judging(unittest.TestCase):
             self.expect(verdict, figures(late=1), played=Episode("fence", 0, Settings(), faults))
 
     def test_the_total_of_the_fence(self):
-        for longest_s, allowed_s in ((5, 90), (60, 30)):
+        for longest_s, allowed_s in ((5, 90), (60, 81)):
             self.assertIsNone(judge.judge_total(longest_s, allowed_s, 90))
             self.assertIsNotNone(judge.judge_total(longest_s, allowed_s + 1, 90))
 

@@ -47,6 +47,12 @@ verb_bench() {
         python3 tools/page.py "${@:2}"
         return
         ;;
+    failover)
+        need_test
+        verb_build
+        HS_HEARSAYD=$ROOT/build/hearsayd /usr/bin/python3 tests/hosts/speed.py
+        return
+        ;;
     members)
         verb_bench compare idle --members "${2:-60}"
         return
@@ -55,7 +61,7 @@ verb_bench() {
     for name in "$@"; do
         [[ " wire core ring framer " == *" $name "* ]] ||
             die "there is no benchmark '$name'; there are wire core ring framer compare" \
-                "report grow scaling members page"
+                "report grow scaling members page failover"
     done
     need_test
     verb_build

@@ -73,12 +73,12 @@ need_for() {
     fi
 }
 
-# --rest: those that are left to CI and do not run there with sanitizers. CMakeLists.txt says which.
+# --rest: the tests that a plain run leaves out; see left_to_ci in tests/tests.cmake.
 verb_test() {
     need_for "$@"
     verb_build
     if [ "${1:-}" = --rest ]; then
-        run_tests build -L '^ci$' -LE "$SANITIZED_TESTS"
+        run_tests build -L '^ci$'
     elif [ $# -gt 0 ]; then
         run_tests build -R "$(
             IFS='|'
@@ -107,7 +107,7 @@ servers_in() {
 }
 
 # The interop tests against Debian's redis-server and those in peers/, into the page; or
-# against all that are found in a directory. "chosen": those that CI asks of each in peers/.
+# against all that are found in a directory. "chosen": those that nightly asks of each in peers/.
 verb_interop() {
     local dir=${1:-} server servers=() arguments page=() status=0
     REPORTS=()

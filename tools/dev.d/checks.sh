@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # fmt, lint, sanitizers, fuzzing and coverage.
 
-SANITIZED_TESTS='^(unit|net|daemon|interop|monitor|ctl)$'
+SANITIZED_TESTS='^(unit|net|daemon|interop|monitor|ctl|memory)$'
 THREAD_TESTS='^(unit|net|daemon|monitor|threads)$'
 COVERED=(src/gossip/{core,store} src/format/{wire,resp} src/failover/{lease,guard})
 LINTERS="format shell spelling layers pure house python javascript clang_tidy"
@@ -67,12 +67,23 @@ newer_files() {
     files_of "$1" "${@:3}" | grep -vxFf "tools/lint/$2-older.txt"
 }
 
+# clang_tidy [OPTION...]: checks the files that standard input lists.
+clang_tidy() {
+    xargs -r -P "$JOBS" -n 1 clang-tidy -p build --quiet "$@" \
+        --extra-arg=-Wno-ignored-optimization-argument 2> >(grep -v 'warnings\? generated' >&2)
+}
+
+# The static analyzer takes most of clang-tidy's time. If HS_ANALYZE_SINCE names a commit, the files
+# that are unchanged since then get only the other checks.
 lint_clang_tidy() {
+    local all unchanged='' since=${HS_ANALYZE_SINCE:-}
     verb_build
-    newer_files '*.c' c src tools bench tests |
-        xargs -r -P "$JOBS" -n 1 clang-tidy -p build --quiet \
-            --extra-arg=-Wno-ignored-optimization-argument \
-            2> >(grep -v 'warnings\? generated' >&2)
+    all=$(newer_files '*.c' c src tools bench tests | sort)
+    if git rev-parse --quiet --verify "$since^{commit}" >/dev/null 2>&1; then
+        unchanged=$(comm -23 <(git ls-files | sort) <(git diff --name-only "$since" | sort))
+    fi
+    comm -23 <(echo "$all") <(echo "$unchanged") | clang_tidy
+    comm -12 <(echo "$all") <(echo "$unchanged") | clang_tidy '--checks=-clang-analyzer-*'
 }
 
 lint_javascript() {
@@ -144,19 +155,27 @@ configure_sanitized() {
     CC=clang configure "$1" -DHS_SANITIZE="$2" -DCMAKE_BUILD_TYPE=RelWithDebInfo
 }
 
-# sanitized DIRECTORY SANITIZERS LABELS
+verb_sanitized-builds() {
+    configure_sanitized build-asan address,undefined
+    compile build-asan
+    configure_sanitized build-tsan thread
+    compile build-tsan
+}
+
+# sanitized DIRECTORY SANITIZERS LABELS [--quick]
 sanitized() {
-    local dir=$1 sanitizers=$2 labels=$3
+    local dir=$1 sanitizers=$2 labels=$3 except=()
+    [ "${4:-}" != --quick ] || except=(-LE '^sanitized_nightly$')
     need_dev
     configure_sanitized "$dir" "$sanitizers"
     compile "$dir"
-    run_tests "$dir" -L "$labels"
+    run_tests "$dir" -L "$labels" "${except[@]}"
 }
 
 verb_asan() {
     export ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1
     export UBSAN_OPTIONS=print_stacktrace=1
-    sanitized build-asan address,undefined "$SANITIZED_TESTS"
+    sanitized build-asan address,undefined "$SANITIZED_TESTS" "$@"
 }
 
 # The thread sanitizer of clang 14 does not know the address-space layout of
@@ -167,10 +186,10 @@ verb_tsan() {
         need_dev
         setarch -R true ||
             die "tsan needs 'setarch -R', which is refused here (a container's seccomp?)"
-        HS_NO_RANDOM=1 exec setarch -R "$ROOT/tools/dev" tsan
+        HS_NO_RANDOM=1 exec setarch -R "$ROOT/tools/dev" tsan "$@"
     fi
     export TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1
-    sanitized build-tsan thread "$THREAD_TESTS"
+    sanitized build-tsan thread "$THREAD_TESTS" "$@"
 }
 
 fuzz_one() {

@@ -74,32 +74,40 @@ ci_end() {
     [ $CI_FAILED = 0 ]
 }
 
-verb_ci() {
-    local dev=$ROOT/tools/dev
-    ci_begin "$@"
-    [ -n "${HS_CI_TESTED:-}" ] || ci_step test "$dev" test # .ci/run has done it
-    unset HS_CI_TESTED # the tests of this script run it again
-    ci_step rest "$dev" test --rest
-    ci_step deps "$dev" deps dev
+# Steps of the nightly job that `ci` runs only if they are named.
+ci_slow_steps() {
     ci_step builds "$dev" other-builds
-    # The sanitizers' tests mostly wait, and they do not use build/, which the linters read.
-    ci_background lint "$dev" lint
-    ci_step asan "$dev" asan
-    ci_step tsan "$dev" tsan
-    ci_collect lint
-    # The seeds and inputs are fixed, so that luck decides nothing. The nightly job tries new ones.
-    ci_step sim "$dev" sim --many 300 --seed-from 1000
-    ci_step mesh "$dev" sim --many 100 --seed-from 100000000000000
     ci_step promises "$dev" promises
     ci_step fuzz "$dev" fuzz all 0
     ci_step deploy "$dev" deploy
     ci_step observe "$dev" observe
     ci_step interop "$dev" interop chosen
     ci_step clients "$dev" clients
+}
+
+# Most tests wait, so compilers and linters run behind them, in another build directory.
+verb_ci() {
+    local dev=$ROOT/tools/dev
+    ci_begin "$@"
+    [ -n "${HS_CI_TESTED:-}" ] || ci_step test "$dev" test # .ci/run has done it
+    unset HS_CI_TESTED # the tests of this script run it again
+    ci_step deps "$dev" deps dev
+    ci_background compile "$dev" sanitized-builds
+    ci_step rest "$dev" test --rest
+    ci_step speed "$dev" bench failover
+    ci_collect compile
+    ci_background lint env HS_ANALYZE_SINCE="${HS_ANALYZE_SINCE-HEAD~}" "$dev" lint
+    ci_step asan "$dev" asan --quick
+    ci_step tsan "$dev" tsan --quick
+    ci_collect lint
+    # The seeds are fixed, so that luck decides nothing. The nightly job tries new ones.
+    ci_step sim "$dev" sim --many 300 --seed-from 1000
+    ci_step mesh "$dev" sim --many 100 --seed-from 100000000000000
+    [ $# = 0 ] || ci_slow_steps
     ci_end
 }
 
-# nightly [PERCENT [STEP...]]: the long runs, with seeds from the date. A whole night takes seven
+# nightly [PERCENT [STEP...]]: the long runs, with seeds from the date. A whole night takes eight
 # hours on two cores.
 verb_nightly() {
     local dev=$ROOT/tools/dev percent=${1:-100} day first server CI_STEP_S=28800
@@ -107,6 +115,10 @@ verb_nightly() {
     day=$(date +%Y%m%d)
     ci_begin "${@:2}"
     verb_build
+    ci_step lint "$dev" lint
+    ci_step asan "$dev" asan
+    ci_step tsan "$dev" tsan
+    ci_slow_steps
     ci_step sim "$dev" sim --many $((1000 * percent)) --seed-from "${day}00000"
     ci_step reshard "$dev" sim --many $((100 * percent)) --seed-from "1${day}00000"
     ci_step mesh "$dev" sim --many $((100 * percent)) --seed-from "10${day}00000"
@@ -144,7 +156,6 @@ verb_nightly() {
         --rounds 6
     ci_step fuzz "$dev" fuzz all $((6 * percent))
     ci_step cover "$dev" cover
-    ci_step promises "$dev" promises
     ci_step mutate "$dev" mutate -n $((3 * percent)) --seed "$day"
     ci_step mutate-guard "$dev" mutate --module guard -n "$percent" --seed "$day"
     ci_step epoll env HS_IO_BACKEND=epoll "$dev" test ^net_ ^daemon_ ^interop_
