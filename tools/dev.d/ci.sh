@@ -94,8 +94,8 @@ verb_ci() {
     ci_step deps "$dev" deps dev
     ci_background compile "$dev" sanitized-builds
     ci_step rest "$dev" test --rest
-    ci_step speed "$dev" bench failover
     ci_collect compile
+    ci_step speed "$dev" bench failover
     ci_background lint env HS_ANALYZE_SINCE="${HS_ANALYZE_SINCE-HEAD~}" "$dev" lint
     ci_step asan "$dev" asan --quick
     ci_step tsan "$dev" tsan --quick
