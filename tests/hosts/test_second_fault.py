@@ -34,6 +34,37 @@ class SecondFault(Watched):
         self.cluster.switch.heal(self.master.place)
         self.cluster.wait(lambda: self.agent.events("-agent-fenced"), "the port opens")
 
+    def test_an_operator_opens_a_master_that_has_lost_all_grantors(self):
+        self.begin()
+        nodes = [*self.cluster.guards, self.cluster.agents[lab.SHARDS]]
+        for node in nodes:
+            node.proc.kill()
+        for node in nodes:
+            node.kill()
+        self.cluster.wait(lambda: self.agent.events("+agent-fenced"), "the port closes")
+        self.agent.stop()
+        self.agent.conf["agent-fence"] = "no"
+        self.agent.start()
+        self.traffic.wait_writes(time.monotonic(), seconds=2 * REOPEN_S)
+
+    def test_a_restarted_agent_for_both_ports_opens_both_after_the_demotion(self):
+        self.begin(tls=True, conf={"port": 6390})
+        self.agent.stop()
+        self.agent.conf["agent-for"] += " 6390"
+        self.agent.start()
+        self.cluster.wait_leased(lab.SHARDS)
+        self.cluster.switch.partition(self.master.place, self.cluster.near)
+        self.traffic.wait_promoted()
+        self.agent.kill()
+        self.agent.start()
+        time.sleep(WATCH_S)
+        enforced = ("nft", "list", "set", "inet", "hearsay_6379", "enforced")
+        self.assertIn("6390", self.master.place.run(*enforced))
+        self.assertLess(self.traffic.outcome().overlap_s, 0)
+        self.cluster.switch.heal(self.master.place)
+        self.cluster.wait(lambda: "elements" not in self.master.place.run(*enforced),
+                          "both ports open", REOPEN_S - 2 * WATCH_S)
+
     def test_a_guard_reopens_a_master_whose_terms_nobody_knows(self):
         self.begin()
         nodes = [*self.cluster.guards, *self.cluster.agents]
