@@ -83,7 +83,7 @@ hs_module(gossip/owner USES base sync wire topo conf tls prefilter core publishe
 hs_module(events USES base sync wire topo conf tls published)
 hs_module(failover/lease USES base wire)
 hs_module(failover/lease_io HEADERS channel ledger USES base wire resp lease LIBS ${CRYPTO_LIB})
-hs_module(failover/guard USES base wire topo lease)
+hs_module(failover/guard HEADERS guard guard_reasons USES base wire topo lease)
 hs_module(failover/monitor USES base sync wire resp topo conf tls client published events)
 hs_module(failover/agent USES base sync wire resp topo conf tls client published events lease
           lease_io LIBS ${NFTNL_LIB} ${MNL_LIB})

@@ -17,6 +17,7 @@
 #define HEARSAY_GUARD_H
 
 #include "hearsay/base.h"
+#include "hearsay/guard_reasons.h"
 #include "hearsay/lease.h"
 #include "hearsay/topo.h"
 
@@ -152,9 +153,12 @@ struct hs_guard_settings {
     uint32_t manual_failover_ms; /* cluster-manual-failover-timeout */
     uint32_t databases;          /* cluster-databases */
     uint64_t login;              /* hash of masteruser, and of masterauth if that was read */
-    uint64_t users;              /* hash of the pairs of ACL user and password that can log in */
-    uint32_t users_n;            /* the number of those pairs */
-    bool is_acl_refused;
+    uint64_t digest;             /* hash of all settings that must be equal within a shard */
+    uint64_t acl;                /* hash of all ACL users and their rules */
+    /* The pairs of ACL user and password that can log in: a hash, a Bloom filter and their number.
+     */
+    uint64_t users, users_filter;
+    uint32_t users_n;
 };
 
 /* What a server could carry as a master, from the complete INFO. */
@@ -167,7 +171,10 @@ struct hs_guard_health {
     uint64_t policy;            /* hash of maxmemory-policy */
     int64_t memory, memory_max; /* what counts toward maxmemory; maxmemory, 0 for no limit */
     int64_t clients, clients_max;
-    uint64_t modules;        /* hash of the names of its modules, other than built-in ones */
+    int64_t links;           /* replicas and bus links, which count toward maxclients too */
+    bool refuses_clients;    /* the guard's last new connection was not admitted */
+    int64_t rejected_n;      /* replicated commands that failed: unexpected_error_replies */
+    uint64_t modules;        /* hash of the names and versions of its modules */
     uint32_t hz;             /* 0: not reported */
     bool hides_snapshot_age; /* a master restores no replication offset (Redis 6.2) */
 };
@@ -185,7 +192,8 @@ enum hs_guard_doubt_flag {
 /* Where a server's CLUSTER NODES differs from the view in a way that matters to an election. A
  * replica is compared on masters and on itself, and a master on replicas and on slots. */
 struct hs_guard_listing {
-    bool has_open_slots; /* of its own, which it migrates or imports */
+    uint64_t open_slots; /* hash of the slots that it migrates or imports; 0: none */
+    bool is_exporting;   /* it is the source of a migration */
     bool is_partial;     /* there were more doubts */
     uint32_t linked_n;   /* masters to which it has a link */
     uint32_t doubts_n;
@@ -222,11 +230,10 @@ struct hs_guard_info {
     bool has_settings;         /* the settings were requested together with this reply */
     struct hs_guard_settings settings;
     struct hs_guard_health health; /* valid whenever `keys` is */
-    uint32_t format; /* grows with the RDB version within Redis, and within Valkey; 0: unknown */
+    uint64_t version;              /* hash of its product and version; 0: unknown */
     bool is_valkey;
-    bool writes_older_formats; /* for older replicas (Valkey from 9.1 on) */
-    bool knows_migrations;     /* its master replicates CLUSTER SETSLOT (Valkey from 8.0 on) */
-    bool has_listing;          /* CLUSTER NODES was read together with this reply */
+    bool knows_migrations; /* it replicates CLUSTER SETSLOT (Valkey from 8.0 on) */
+    bool has_listing;      /* CLUSTER NODES was read together with this reply */
     struct hs_guard_listing listing;
 };
 
@@ -287,64 +294,14 @@ struct hs_guard_event {
 
 /* ---- actions ---- */
 
-/* Why nothing is done, or not yet. */
-enum hs_guard_hold {
-    HS_GUARD_FREE,     /* nothing prevents a failover */
-    HS_GUARD_UNSURE,   /* the evidence is incomplete */
-    HS_GUARD_IS_ALIVE, /* it, or a guard, or a replica says so */
-    HS_GUARD_PAUSED,   /* by an operator */
-    HS_GUARD_BLOCKED,  /* it was replaced a moment ago: voters would refuse */
-    HS_GUARD_TOO_MANY, /* failovers in this minute */
-    HS_GUARD_SERVERS,  /* the servers have marked it failed: they elect by themselves */
-    HS_GUARD_GRACE,    /* guard-restart-grace has not passed */
-    /* About its replicas: in ascending order of closeness to a promotion. */
-    HS_GUARD_NO_REPLICA, /* there is none */
-    HS_GUARD_NO_ANSWER,
-    HS_GUARD_NO_FAILOVER, /* cluster-replica-no-failover */
-    HS_GUARD_NO_DATA,     /* it has no complete copy */
-    HS_GUARD_LINK_DOWN,   /* it lost its master while that still answered */
-    HS_GUARD_BEHIND,      /* it could not keep up with it */
-    HS_GUARD_SYNCING,     /* a new copy is on its way, or being loaded */
-    HS_GUARD_STALE,       /* the replica's data is older than its validity factor allows */
-    HS_GUARD_AHEAD,       /* a replica that cannot be promoted has more data */
-    HS_GUARD_UNACCOUNTED, /* a replica that is down or has restarted may have had more data */
-    HS_GUARD_LATE,        /* a replica has not reported its final offset yet */
-    HS_GUARD_NO_MEMORY,   /* the replica would evict keys or refuse writes: maxmemory */
-    HS_GUARD_READ_ONLY,   /* the replica would refuse writes: MISCONF, CLIENT PAUSE */
-    HS_GUARD_NO_WRITES,   /* the replica would refuse writes: min-replicas-to-write */
-    HS_GUARD_NO_ROOM,     /* the replica would refuse clients: maxclients, cluster-databases */
-    HS_GUARD_NO_DISK,     /* the replica has less persistence than its master */
-    HS_GUARD_NEWER,       /* a server of the shard cannot load the replica's snapshots */
-    HS_GUARD_MODULES,     /* the shard's servers have different modules */
-    HS_GUARD_NO_USERS,    /* the replica lacks an ACL user or a password of its master */
-    HS_GUARD_LOGIN,       /* a server of the shard could not log in to the replica */
-    HS_GUARD_BARRED,      /* it stood for election so recently that it would not again */
-    HS_GUARD_VOTER_DISK,  /* a voter could not save its vote */
-    HS_GUARD_NO_VOTERS,   /* too few masters can vote */
-    HS_GUARD_TOO_NEW,     /* voters and replica disagree on its role or its slots */
-    HS_GUARD_NO_ROUTE,    /* it has working links to too few voters */
-    HS_GUARD_MIGRATING,   /* it does not know that a slot is being migrated */
-    HS_GUARD_NO_RIGHTS,   /* it denies INFO; a member guard falls back to FAIL */
-    HS_GUARD_NO_GUARDS,   /* too few guards agree */
-    HS_GUARD_REPLACED,    /* a replica is master already: the next view will say so */
-    HS_GUARD_STALLED,     /* this guard stalled and checks its evidence again */
-    /* Mainly for switchovers: */
-    HS_GUARD_OBSERVES,
-    HS_GUARD_SILENT,    /* the master does not answer */
-    HS_GUARD_DEAD,      /* the master crashed, so a failover takes over */
-    HS_GUARD_ELECTION,  /* of another replica, by guards */
-    HS_GUARD_NOT_TAKEN, /* the order, by the replica */
-    HS_GUARD_TIMEOUT,
-    HS_GUARD_BUSY, /* the master accepts connections but does not answer */
-    HS_GUARD_HOLDS,
+/* What proves that a master must be replaced. */
+enum hs_guard_evidence {
+    HS_GUARD_BY_CRASH,      /* this guard saw the process exit */
+    HS_GUARD_BY_AGENT,      /* the agent reported the exit */
+    HS_GUARD_BY_LOST_DATA,  /* the master runs again, without its data */
+    HS_GUARD_BY_REVOCATION, /* the master may still run behind its fence */
+    HS_GUARD_BY_SILENCE,    /* guard-silent-after or the fence script; the master may still run */
 };
-
-/* "no-usable-replica"; and a sentence. */
-const char *hs_guard_hold_name(enum hs_guard_hold h);
-const char *hs_guard_hold_text(enum hs_guard_hold h);
-/* The missing proof: "gone", "data", "stand-in", "election" or "operation". "-" if the guards hold
- * for a reason of their own, such as a pause. */
-const char *hs_guard_hold_proof(enum hs_guard_hold h);
 
 enum hs_guard_note {
     HS_GUARD_NOTE_DEAD,     /* master: its process has exited */
@@ -385,10 +342,9 @@ struct hs_guard_action {
     bool is_for_witness; /* LEASE: for the node's agent, which may be this guard's own node */
     enum hs_guard_note note;
     enum hs_guard_hold hold;
-    bool acts;          /* false: this guard only observes */
-    bool is_empty;      /* the master lives, without its data */
-    bool is_revoked;    /* the proof is a revoked lease: the master may still run */
-    bool is_reported;   /* the proof is the agent's report of the exit */
+    bool acts; /* false: this guard only observes */
+    enum hs_guard_evidence evidence;
+    bool is_unasked;    /* the guard began this switchover itself */
     bool with_settings; /* INFO, DATA: read the server's settings in the same round trip */
     bool with_listing;  /* DATA: read the server's CLUSTER NODES too, as with_settings does */
     bool reconnect;     /* INFO, DATA: replace a connection that is down or unanswered */
@@ -475,9 +431,29 @@ struct hs_guard_peer {
 };
 uint32_t hs_guard_peers(const struct hs_guard *g, struct hs_guard_peer out[HS_GUARDS_MAX]);
 
-/* The replica that would be promoted if this master crashed now, or HS_NIL with the reason.
+/* The replica that would be promoted if this master's host were lost, or HS_NIL with the reason.
  * The proofs are those of a failover. The state of the guards themselves is not considered. */
 hs_ix hs_guard_candidate(const struct hs_guard *g, hs_ix master, enum hs_guard_hold *why);
+
+/* What the guards would do if a master's process exited now. */
+struct hs_guard_forecast {
+    enum hs_guard_hold hold; /* its row has the outcome */
+    hs_ix replica;           /* the candidate, or HS_NIL */
+    const char *difference;  /* static; "" unless the hold is HS_GUARD_DIFFERS */
+    int64_t wait_ms;         /* if the outcome is HS_GUARD_WAIT */
+};
+
+struct hs_guard_forecast hs_guard_forecast(const struct hs_guard *g, hs_ix master);
+
+/* How a replica's data is known to differ from its master's. */
+struct hs_guard_divergence {
+    int64_t missing_n; /* a lower bound of the keys that it lacks; negative for extra keys */
+    bool has_rejected; /* a replicated command has failed since its last full sync */
+};
+
+struct hs_guard_divergence hs_guard_divergence(const struct hs_guard *g, hs_ix replica);
+/* Whether a switchover is running. EV_SWITCH is ignored meanwhile. */
+bool hs_guard_is_switching(const struct hs_guard *g);
 /* The replica that has data of this failed master, if neither guards nor servers will promote any
  * replica. Otherwise HS_NIL. */
 hs_ix hs_guard_survivor(const struct hs_guard *g, hs_ix master);

@@ -90,12 +90,12 @@ bool hs_guard_io_switch(struct hs_guard_io *p, const struct hs_node_id *master,
                         const struct hs_node_id *replica);
 bool hs_guard_io_switched(struct hs_guard_io *p, bool *ok, char text[HS_GUARD_IO_SWITCHED_LEN]);
 
-/* A master whose process this guard knows to have exited, and that has not answered since. It
+/* A master that this guard has proven to be gone, and that has not answered since. It
  * stays listed after its replica was promoted, until it answers or leaves the cluster. */
 struct hs_guard_io_crash {
     struct hs_node_id id;
-    int64_t at_ms;   /* Unix ms of the first sign */
-    bool is_revoked; /* its lease was revoked; the process may still run behind its fence */
+    int64_t at_ms; /* Unix ms of the first sign */
+    enum hs_guard_evidence evidence;
 };
 enum { HS_GUARD_IO_CRASHES_MAX = 64 }; /* one more evicts the oldest */
 /* Returns how many, oldest first. */
@@ -149,7 +149,8 @@ enum hs_guard_io_access {
 
 enum hs_guard_io_permission { HS_GUARD_IO_UNTRIED, HS_GUARD_IO_GRANTED, HS_GUARD_IO_REFUSED };
 
-enum { HS_GUARD_IO_ERROR_LEN = 160 }; /* longer errors are cut */
+enum { HS_GUARD_IO_ERROR_LEN = 160 };  /* longer errors are cut */
+enum { HS_GUARD_IO_FAILED_DIALS = 3 }; /* fewer may be lost packets, or a stall of the guard */
 
 /* From a server's last INFO. */
 struct hs_guard_io_replication {
@@ -173,8 +174,8 @@ struct hs_guard_io_dead_end {
 struct hs_guard_io_server {
     enum hs_guard_io_link link;
     enum hs_guard_io_access access;
-    enum hs_guard_io_permission config, listing; /* to run CONFIG GET and CLUSTER NODES */
-    bool is_no_guard;                            /* by its last answer */
+    enum hs_guard_io_permission config, listing, users; /* CONFIG GET, CLUSTER NODES, ACL LIST */
+    bool is_no_guard;                                   /* by its last answer */
     bool is_unwatched; /* a master that answers, but has no idle connection yet */
     bool is_mistaken;  /* another node of any cluster answered at its address */
     bool is_hearsayd;
@@ -188,17 +189,23 @@ struct hs_guard_io_server {
     bool has_no_replicas;      /* a master whose INFO lists no connected replica */
     /* Its reply to a command that any client may send, such as BUSY or MISCONF; "" if it works. */
     char error[HS_GUARD_IO_ERROR_LEN];
+    char admission_error[HS_GUARD_IO_ERROR_LEN]; /* with which it turned the last connection away */
     struct hs_guard_io_replication replication;
     struct hs_guard_io_dead_end dead_end;
     uint16_t source_port; /* of the command connection; 0 without one */
     struct hs_guard_health health;
     bool has_settings; /* the following fields were read */
     bool is_diskless, has_aof, has_memcheck, flushes_before_load;
-    uint32_t diskless_delay_s;
+    uint32_t diskless_delay_s, diskless_replicas_max;
     struct hs_guard_settings settings;
 };
 /* Only between hs_guard_io_begin() and hs_guard_io_end(). */
 const struct hs_guard_io_server *hs_guard_io_server(const struct hs_guard_io *p, hs_ix node);
+/* Under the same lock: the forecast's difference, with the names of the settings; "" for none. */
+enum { HS_GUARD_IO_DIFFERENCE_LEN = 160 }; /* a longer list ends with "..." */
+void hs_guard_io_difference(const struct hs_guard_io *p, hs_ix master,
+                            const struct hs_guard_forecast *f,
+                            char out[HS_GUARD_IO_DIFFERENCE_LEN]);
 
 /* What INFO-like texts and metrics show: counters first, then how it is now. */
 enum hs_guard_io_value {

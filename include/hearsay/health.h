@@ -25,8 +25,11 @@ struct hs_health_server {
     bool is_empty;           /* it restarted without data that a replica still has */
     bool has_refused;        /* it has answered clients with CLUSTERDOWN, */
     int64_t refused_ms;      /* most recently this long ago */
-    enum hs_guard_hold hold; /* a master: why no replica could be promoted now */
-    uint16_t survivor;       /* hs_guard_survivor() as an index of the topology, or HS_TOPO_NONE */
+    enum hs_guard_hold hold; /* a master: why no replica would be promoted at once */
+    int64_t wait_ms;         /* if the outcome of that reason is to wait */
+    char difference[HS_GUARD_IO_DIFFERENCE_LEN];
+    struct hs_guard_divergence divergence; /* of a replica */
+    uint16_t survivor; /* hs_guard_survivor() as an index of the topology, or HS_TOPO_NONE */
     struct hs_guard_cover cover;
     struct hs_guard_io_server io;
 };
@@ -103,6 +106,7 @@ enum hs_health_severity {
     X(NODE_DOWN, "node-down", IMPAIRED, "is down") \
     X(REPLICA_REFUSES, "replica-refuses", IMPAIRED, "refuses clients") \
     X(REPLICATION_DOWN, "replication-down", IMPAIRED, "does not replicate") \
+    X(REPLICA_DIVERGED, "replica-diverged", IMPAIRED, "has diverged from its master") \
     X(SERVER_UNREACHABLE, "agent-server-unreachable", IMPAIRED, "A local server does not answer") \
     X(SAVE_HANGS, "save-hangs", IMPAIRED, "This node's disk hangs") \
     X(GUARD_OFF, "guard-off", UNPROTECTED, "This guard is turned off") \
@@ -119,10 +123,12 @@ enum hs_health_severity {
     X(MASTER_REFUSED, "master-refused", UNPROTECTED, "refused clients recently") \
     X(DENIED, "guard-denied", UNPROTECTED, "Servers refuse this guard's user") \
     X(NO_CANDIDATE, "no-candidate", UNPROTECTED, "could not be replaced now") \
+    X(NO_SHARD, "no-shard-protected", UNPROTECTED, "The guards protect no shard") \
     X(NO_ACCESS, "server-access", UNPROTECTED, "This guard cannot watch some servers") \
     X(AGENT_ALONE, "agent-without-guards", UNPROTECTED, "This agent reaches no guard") \
     X(NO_REPLICA, "no-replica", ADVICE, "Shards without a replica") \
     X(LEFT_TO_SERVERS, "left-to-servers", ADVICE, "would be left to the servers") \
+    X(FAILOVER_WAITS, "failover-waits", ADVICE, "would be replaced after a wait") \
     X(GUARD_DOWN, "guard-down", ADVICE, "is a guard that cannot take part") \
     X(AGENT_DOWN, "agent-down", ADVICE, "is an agent that does not report") \
     X(UNLEASED, "master-unleased", ADVICE, "has no lease") \

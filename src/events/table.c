@@ -44,8 +44,9 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
                         "A bus link came up: 'to' is outbound and 'from' is inbound."},
     [HS_EVENTS_LINK_OVER] = {"-link", ABOUT "direction after_ms", false, "A bus link was closed."},
     [HS_EVENTS_VOTE] = {"+vote", "old new", false, "This node voted in a failover election."},
-    [HS_EVENTS_GUARD_DEAD] = {"+guard-dead", ABOUT "known_ms", true,
-                              "This guard detected that a master's process has exited."},
+    [HS_EVENTS_GUARD_DEAD] = {"+guard-dead", ABOUT "known_ms evidence", true,
+                              "A master is gone. 'evidence' is crash or agent if its process has "
+                              "exited, and silence if it is only unreachable."},
     [HS_EVENTS_GUARD_EMPTY] =
         {"+guard-empty", ABOUT "known_ms", true,
          "A crashed master restarted without its data, which a replica still has."},
@@ -59,9 +60,10 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
     [HS_EVENTS_GUARD_LOST] =
         {"+guard-lost", ABOUT STEPS "after_ms", true,
          "The replica did not win its election in time. The failover is left to the servers."},
-    [HS_EVENTS_GUARD_HELD] = {"+guard-held", ABOUT "reason after_ms proof", true,
+    [HS_EVENTS_GUARD_HELD] = {"+guard-held", ABOUT "reason after_ms proof outcome", true,
                               "This guard does not fail over a master that appears to have "
-                              "crashed; 'reason' says why, and 'proof' names the missing proof."},
+                              "crashed; 'reason' says why, 'proof' names the missing proof, and "
+                              "'outcome' is wait or leave."},
     [HS_EVENTS_GUARD_STRANDED] =
         {"+guard-stranded", ABOUT "replica replica_address", true,
          "A master is down, and neither guards nor servers will promote the replica that has its "

@@ -5,6 +5,16 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+static void read_settings(struct hs_reply pairs)
+{
+    static struct setting table[SETTINGS_MAX];
+    static uint32_t values[SETTINGS_MAX];
+    for (struct hs_reply name, value;
+         hs_reply_shift(&pairs, &name) && hs_reply_shift(&pairs, &value);)
+        guard_io_digest(table, values, (struct hs_arg){name.text, name.n},
+                        (struct hs_arg){value.text, value.n});
+}
+
 /* False if the bytes are not RESP. */
 static bool read_all(struct hs_reply_reader *r)
 {
@@ -19,6 +29,7 @@ static bool read_all(struct hs_reply_reader *r)
     while ((status = hs_reply_next(r, &one)) == HS_REPLY_OK) {
         guard_io_parse_info(&one, &info, &extra);
         guard_io_parse_users(&one, &settings);
+        read_settings(one);
         hs_nodes_self(hs_text_lines(&one), &listed);
         if (!guard_io_get_answer(one.text, one.n, &answer))
             continue;

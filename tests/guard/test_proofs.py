@@ -15,8 +15,8 @@ class Proofs(Claims):
                       [(e["reason"], e["proof"]) for e in cluster.events("+guard-held")])
         self.assertEqual(cluster.told(), 0)
 
-    def foretold(self, cluster, words):
-        cluster.wait_check(f"{cluster.masters[0].endpoint} would be left .*{words}", "ok, but")
+    def foretold(self, cluster, words, outcome="left"):
+        cluster.wait_check(f"{cluster.masters[0].endpoint} would be {outcome} .*{words}", "ok, but")
 
     def test_a_replica_that_dies_with_its_master_may_have_confirmed_writes(self):
         cluster = Guarded(self, replicas=2, timeout_ms=CALM_MS).start()
@@ -42,10 +42,10 @@ class Proofs(Claims):
 
     def test_the_master_must_be_able_to_log_in_to_its_successor(self):
         cluster = Guarded(self, timeout_ms=CALM_MS,
-                          conf={"requirepass": "secret", "masterauth": "secret"},
+                          conf={"requirepass": "secret", "masterauth": "secret", **guarded.DURABLE},
                           guard_conf={"guard-auth-pass": "secret"}).start()
         cluster.masters[0].call("CONFIG", "SET", "masterauth", "")
-        self.foretold(cluster, "masterauth")
+        self.foretold(cluster, "masterauth", "replaced after a wait")
         self.held(cluster, cluster.masters[0], "replica-login", "stand-in")
 
     def test_a_voter_that_has_forgotten_the_replica_does_not_count(self):
@@ -112,17 +112,17 @@ class Proofs(Claims):
                      10, "the guards decide")
         self.assertEqual(replica.fields()["role"], "slave")
 
-    def test_a_replica_without_its_masters_persistence_is_not_promoted(self):
+    def test_a_replica_without_its_masters_persistence_has_to_wait(self):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
         cluster.replicas[0].call("CONFIG", "SET", "appendonly", "no")
-        self.foretold(cluster, "appendonly")
+        self.foretold(cluster, "appendonly", "replaced after a wait")
         self.held(cluster, cluster.masters[0], "replica-persistence", "stand-in")
 
-    def test_a_replica_with_a_lower_maxmemory_is_not_promoted(self):
+    def test_a_replica_with_a_lower_maxmemory_has_to_wait(self):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
         cluster.replicas[0].call("CONFIG", "SET", "maxmemory", "1gb")
-        self.foretold(cluster, "maxmemory")
-        self.held(cluster, cluster.masters[0], "replica-maxmemory", "stand-in")
+        self.foretold(cluster, "maxmemory", "replaced after a wait")
+        self.held(cluster, cluster.masters[0], "replica-differs", "stand-in")
 
     def test_a_replica_needs_the_users_and_passwords_of_its_master(self):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()

@@ -126,8 +126,10 @@ void dashboard_put_node_health(struct hs_dashboard_text *out,
         json_put_text(out, "replication", hs_health_replication_name(h->replication));
     if (h->lag >= 0)
         json_put_number(out, "lag_bytes", h->lag);
-    if (h->crash != NULL)
-        json_put_number(out, h->crash->is_revoked ? "fenced_since_ms" : "crashed_since_ms",
+    if (h->crash != NULL && h->crash->evidence != HS_GUARD_BY_SILENCE)
+        json_put_number(out,
+                        h->crash->evidence == HS_GUARD_BY_REVOCATION ? "fenced_since_ms"
+                                                                     : "crashed_since_ms",
                         about->now_ms > h->crash->at_ms ? about->now_ms - h->crash->at_ms : 0);
     if (is_guard(about->facts, ix))
         json_put_bool(out, "guard", true);

@@ -36,6 +36,10 @@ static enum hs_guard_hold judge_for_switchover(const struct promotion *p)
     why = guard_prove_standing(p);
     if (why != HS_GUARD_FREE)
         return why;
+    if (guard_prove_same_data(p) != HS_GUARD_FREE)
+        return HS_GUARD_DIVERGED;
+    if (!guard_admits_clients(p))
+        return HS_GUARD_NO_ROOM;
     if (!guard_has_memory(p))
         return HS_GUARD_NO_MEMORY;
     if (r->report.info.health.refuses_writes || guard_is_fenced_off(g, r))
@@ -45,23 +49,41 @@ static enum hs_guard_hold judge_for_switchover(const struct promotion *p)
     return HS_GUARD_FREE;
 }
 
+/* In a rescue, replicas that would fail clients compete too. */
+static int flaws(const struct promotion *p)
+{
+    return 4 * (guard_prove_same_data(p) != HS_GUARD_FREE) +
+           2 * (guard_prove_service(p) != HS_GUARD_FREE) +
+           (guard_prove_identical(p) != HS_GUARD_FREE);
+}
+
 /* The servers' own ranking: offset, cluster-replica-priority, node ID. The offset of a predecessor
- * may include writes that never reached the shard. In a rescue, unfit replicas compete too. */
+ * may include writes that never reached the shard. */
 static bool is_better(const struct promotion *p, const struct node *b)
 {
     const struct node *a = p->replica;
     struct promotion other = *p;
     other.replica = b;
-    bool is_fit = guard_judge_fitness(p) == HS_GUARD_FREE;
     if (is_predecessor(a) != is_predecessor(b))
         return is_predecessor(b);
     if (a->report.info.offset != b->report.info.offset)
         return a->report.info.offset > b->report.info.offset;
-    if (is_restarted(p->master) && is_fit != (guard_judge_fitness(&other) == HS_GUARD_FREE))
-        return is_fit;
+    if (flaws(p) != flaws(&other))
+        return flaws(p) < flaws(&other);
     if (a->report.settings.priority != b->report.settings.priority)
         return a->report.settings.priority < b->report.settings.priority;
     return memcmp(&a->is.id, &b->is.id, sizeof(a->is.id)) < 0;
+}
+
+/* Lower is closer to a promotion. The grace applies to a replica that has passed every check. */
+static int distance(const struct promotion *p, enum hs_guard_hold h)
+{
+    const struct hs_guard_reason *r = hs_guard_reason(h);
+    if (h == HS_GUARD_FREE || h == HS_GUARD_GRACE)
+        return 0;
+    if (h == HS_GUARD_NO_REPLICA)
+        return INT32_MAX;
+    return ((int)r->outcome + (p->is_forecast ? (int)r->severity : 0)) * HS_GUARD_HOLDS - (int)h;
 }
 
 /* If no replica passes, returns the hold of the one that came closest. */
@@ -78,11 +100,11 @@ choose(struct promotion p, enum hs_guard_hold (*judge)(const struct promotion *p
         enum hs_guard_hold h = judge(&p);
         if (h == HS_GUARD_REPLACED)
             return h;
-        if (h == HS_GUARD_FREE ? why != HS_GUARD_FREE || is_better(&p, &g->nodes[*best])
-                               : h == HS_GUARD_NO_RIGHTS && *best == HS_NIL)
+        int gain = distance(&p, why) - distance(&p, h);
+        if (*best == HS_NIL || gain > 0 || (gain == 0 && is_better(&p, &g->nodes[*best]))) {
             *best = ix;
-        if (h == HS_GUARD_FREE || (why != HS_GUARD_FREE && (why == HS_GUARD_NO_REPLICA || h > why)))
             why = h;
+        }
     }
     return why;
 }
@@ -106,7 +128,10 @@ enum hs_guard_hold guard_policy_hold(const struct hs_guard *g, const struct node
 enum hs_guard_hold guard_hold(const struct hs_guard *g, hs_ix master, bool is_forecast,
                               hs_ix *replica)
 {
-    const struct promotion p = {.g = g, .master = &g->nodes[master], .is_forecast = is_forecast};
+    const struct promotion p = {.g = g,
+                                .master = &g->nodes[master],
+                                .is_forecast = is_forecast,
+                                .is_host_lost = is_forecast};
     enum hs_guard_hold why = choose(p, guard_prove, replica);
     if (why == HS_GUARD_REPLACED)
         return why;
@@ -129,8 +154,25 @@ enum hs_guard_hold guard_switchover_hold(const struct hs_guard *g, hs_ix master,
 hs_ix hs_guard_candidate(const struct hs_guard *g, hs_ix master, enum hs_guard_hold *why)
 {
     HS_ASSERT(master < g->nodes_n);
-    const struct promotion p = {.g = g, .master = &g->nodes[master], .is_forecast = true};
+    const struct promotion p = {
+        .g = g, .master = &g->nodes[master], .is_forecast = true, .is_host_lost = true};
     hs_ix replica;
     *why = choose(p, guard_prove, &replica);
     return *why == HS_GUARD_FREE ? replica : HS_NIL;
+}
+
+struct hs_guard_forecast hs_guard_forecast(const struct hs_guard *g, hs_ix master)
+{
+    HS_ASSERT(master < g->nodes_n);
+    struct promotion p = {.g = g, .master = &g->nodes[master], .is_forecast = true};
+    struct hs_guard_forecast f = {.difference = ""};
+    f.hold = choose(p, guard_prove, &f.replica);
+    f.wait_ms = later(g->conf.restart_grace_ms, f.hold == HS_GUARD_GRACE ? 0 : HS_GUARD_WAIT_MS);
+    if (f.hold == HS_GUARD_DIFFERS) {
+        p.replica = &g->nodes[f.replica];
+        f.difference = guard_difference(&p);
+    }
+    if (hs_guard_reason(f.hold)->outcome == HS_GUARD_LEAVE)
+        f.replica = HS_NIL;
+    return f;
 }

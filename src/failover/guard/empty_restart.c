@@ -15,7 +15,6 @@
 enum {
     /* A close can be seen late by GUARD_INVESTIGATE_MS, and INFO counts whole seconds. */
     PARTED_MS = GUARD_INVESTIGATE_MS + 1000,
-    REDIS_7_FORMAT = 10,
     LOADING_PROBE_MS = 50,
     GIVE_UP_MS = 60000, /* after this long a master may stay empty */
 };
@@ -49,8 +48,7 @@ static bool has_more_data(const struct hs_guard_info *m, const struct hs_guard_i
         return false;
     if (m->offset > 0)
         return r->offset > m->offset && r->keys >= m->keys;
-    if (m->format != 0 &&
-        m->format < REDIS_7_FORMAT) /* it does not count keys that expired on load */
+    if (m->health.hides_snapshot_age) /* it does not count keys that expired on load */
         return r->keys - r->expiring > m->keys - m->expiring;
     return r->keys > later(m->keys, m->changes); /* `changes` includes keys that expired on load */
 }

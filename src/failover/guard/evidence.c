@@ -18,8 +18,9 @@
 #include "guard_int.h"
 
 enum {
-    ACCEPTING_MS = 100, /* ports that accept for this long belong to a running process */
-    IN_FLIGHT_MS = 500, /* a reply this soon after a close may predate the exit */
+    ACCEPTING_MS = 100,   /* ports that accept for this long belong to a running process */
+    IN_FLIGHT_MS = 500,   /* a reply this soon after a close may predate the exit */
+    UNANSWERED_MS = 1500, /* a running master would have answered a poll */
 };
 
 /* Says once per outage why the guard leaves a master that does not answer to the servers. */
@@ -210,6 +211,22 @@ void guard_connection_event(struct hs_guard *g, const struct hs_guard_event *e)
     }
 }
 
+static bool is_refused(const struct attempts *a)
+{
+    return a->rejected_n == GUARD_ATTEMPTS && !a->was_closed;
+}
+
+/* The child of a master that was saving keeps older connections open, and answers none. The exit
+ * of a proxy would close the command connection too, and leave the replica's bus link working. */
+static bool has_left_child(const struct hs_guard *g, const struct node *n,
+                           const struct node *replica)
+{
+    return is_disconnected(n) && n->master.is_close_orderly &&
+           is_refused(&n->suspect.ports[PORT_CLIENT]) && is_refused(&n->suspect.ports[PORT_BUS]) &&
+           ((n->contact != CONTACT_DOWN && g->now - n->answered_at >= UNANSWERED_MS) ||
+            (guard_doubts(g, replica, n) & HS_GUARD_DOUBT_LINK) != 0);
+}
+
 /* What the replicas have reported in this round about their links to the master. */
 enum links { LINKS_PENDING, LINKS_UNKNOWN, LINKS_DOWN, LINKS_UP };
 
@@ -230,7 +247,7 @@ static enum links replica_links(const struct hs_guard *g, const struct node *n)
         /* The link to a silent host stays up until repl-timeout, so only traffic counts. */
         bool hears = is_disconnected(n) || i->heard_s < 0 ||
                      r->report.info_at - (i->heard_s + 1) * 1000 > s->began_at;
-        if (has_vanished(n))
+        if (has_vanished(n) || has_left_child(g, n, r))
             hears = !guard_is_steady(r, GUARD_VANISHED_MS);
         if (i->is_replica && i->link_up && hears)
             return LINKS_UP;
@@ -242,11 +259,6 @@ static enum links replica_links(const struct hs_guard *g, const struct node *n)
 static bool has_failed(const struct attempts *a)
 {
     return a->rejected_n == GUARD_ATTEMPTS || a->unanswered_n == GUARD_ATTEMPTS;
-}
-
-static bool is_refused(const struct attempts *a)
-{
-    return a->rejected_n == GUARD_ATTEMPTS && !a->was_closed;
 }
 
 static bool is_evidence_complete(struct hs_guard *g, const struct node *n)

@@ -33,8 +33,17 @@ void guard_watch_streams(struct hs_guard *g, const struct node *master);
 /* Whether the replica has since reported for that long that nothing arrives. */
 bool guard_is_steady(const struct node *replica, int64_t ms);
 
+/* ---- divergence.c ---- */
+
+/* Call after an INFO with key counts; `old` is the previous report. */
+void guard_record_count(struct hs_guard *g, struct node *n, const struct hs_guard_info *old);
+/* Whether the key counts differ, even if a flush could explain that. */
+bool guard_has_other_keys(const struct node *master, const struct node *replica);
+
 /* ---- listing.c ---- */
 void guard_record_listing(struct hs_guard *g, struct node *n, const struct hs_guard_listing *l);
+/* Whether another master lists an open slot to or from this master. */
+bool guard_has_migration_peer(const struct hs_guard *g, const struct node *master);
 /* Whether the server's listing is newer than the last change of that node. */
 bool guard_has_listed(const struct node *server, const struct node *about);
 /* HS_GUARD_DOUBT_* flags; 0 unless guard_has_listed(). */
@@ -133,8 +142,8 @@ void guard_fence(struct hs_guard *g, hs_ix ix);
 void guard_fence_answer(struct hs_guard *g, uint32_t peer, enum hs_guard_word word, hs_ix master);
 
 /* ---- proofs.c ---- */
-/* Whether guard-restart-grace still protects a master that has exited. */
-bool guard_is_in_grace(const struct hs_guard *g, const struct node *master);
+/* Whether this guard would wait, or knows that the replica has diverged. `replica` may be NULL. */
+bool guard_objects(const struct hs_guard *g, const struct node *master, const struct node *replica);
 
 /* ---- candidate.c ---- */
 /* What prevents a failover of this master now. `replica` receives the candidate. A forecast

@@ -20,15 +20,25 @@ void guard_record_listing(struct hs_guard *g, struct node *n, const struct hs_gu
     n->report.listing = *l;
     n->report.listing_at = g->now;
     n->report.listed_history = n->report.info.history;
-    if (l->has_open_slots)
+    bool is_moving = l->open_slots != old.open_slots && !n->report.info.is_replica;
+    if (is_moving)
         n->master.migrating_at = g->now;
     for (uint32_t i = 0; i < l->doubts_n; i++) {
         struct hs_guard_doubt *d = &n->report.listing.doubts[i];
         if ((d->flags & find(&old, d->node) & HS_GUARD_DOUBT_PING) != 0)
             d->flags |= HS_GUARD_DOUBT_LINK;
-        if ((d->flags & HS_GUARD_DOUBT_MIGRATION) != 0)
+        if (is_moving && (d->flags & HS_GUARD_DOUBT_MIGRATION) != 0)
             g->nodes[d->node].master.migrating_at = g->now;
     }
+}
+
+bool guard_has_migration_peer(const struct hs_guard *g, const struct node *master)
+{
+    for (const struct node *n = g->nodes; n < g->nodes + g->nodes_n; n++)
+        if (!n->report.info.is_replica &&
+            (find(&n->report.listing, (hs_ix)(master - g->nodes)) & HS_GUARD_DOUBT_MIGRATION) != 0)
+            return true;
+    return false;
 }
 
 bool guard_has_listed(const struct node *server, const struct node *about)

@@ -9,7 +9,7 @@ enum { FOREIGN_REPLIES = 3 }; /* a single reply of "another cluster" may come fr
 /* ---- questions from other guards ---- */
 
 /* The question starts an investigation if there is none. */
-static enum hs_guard_word opinion_on(struct hs_guard *g, hs_ix master)
+static enum hs_guard_word opinion_on(struct hs_guard *g, hs_ix master, hs_ix replica)
 {
     const struct node *n = guard_node(g, master, HS_GUARD_MASTER);
     if (n == NULL || is_stalled(g))
@@ -17,7 +17,8 @@ static enum hs_guard_word opinion_on(struct hs_guard *g, hs_ix master)
     if (!is_suspect(n) && g->now - n->master.acquitted_at < GUARD_TICK_MS)
         return HS_GUARD_WORD_ALIVE;
     guard_suspect(g, master);
-    if (guard_is_in_grace(g, n)) /* the asker may have a shorter grace */
+    /* The asker may have a shorter grace, know less, or run an older release. */
+    if (guard_objects(g, n, guard_node(g, replica, HS_GUARD_REPLICA)))
         return HS_GUARD_WORD_UNSURE;
     return guard_is_confirmed(g, master) ? HS_GUARD_WORD_AGREE : HS_GUARD_WORD_UNSURE;
 }
@@ -43,7 +44,7 @@ static void yield_to(struct hs_guard *g, hs_ix asker)
 }
 
 static enum hs_guard_word answer_grant(struct hs_guard *g, hs_ix asker, hs_ix master,
-                                       bool has_replica)
+                                       const struct hs_node_id *replica)
 {
     bool is_renewal =
         !guard_lease_is_taken(g, asker) && g->lease.holder == asker && g->lease.master == master;
@@ -51,8 +52,8 @@ static enum hs_guard_word answer_grant(struct hs_guard *g, hs_ix asker, hs_ix ma
         if (guard_is_paused(g) || guard_is_rate_limited(g) ||
             (master != HS_NIL && g->now < g->nodes[master].unblocked_at))
             return HS_GUARD_WORD_HOLD;
-        enum hs_guard_word opinion = opinion_on(g, master);
-        if (!has_replica)
+        enum hs_guard_word opinion = opinion_on(g, master, hs_guard_find(g, replica));
+        if (replica->hex[0] == '\0')
             return answer_fence_poll(g, master, opinion);
         if (opinion != HS_GUARD_WORD_AGREE)
             return opinion;
@@ -110,7 +111,7 @@ void guard_asked(struct hs_guard *g, const struct hs_guard_event *e)
     if (is_meet) {
         a->is_hindered = !guard_has_voters(g);
     } else if (q->verb == HS_GUARD_GRANT) {
-        a->word = answer_grant(g, asker, master, q->replica.hex[0] != '\0');
+        a->word = answer_grant(g, asker, master, &q->replica);
     } else {
         if (master != HS_NIL)
             on_failover_ended(g, q->verb, master);

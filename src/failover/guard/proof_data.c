@@ -7,9 +7,8 @@
 #include "proofs.h"
 
 enum {
-    STEADY_MS = 5,        /* several turns of the replica's event loop, each of which would read */
-    CATCH_UP_MS = 1000,   /* clients of a Unix socket could keep a replica busy for ever */
-    DELETE_BYTES_MIN = 7, /* of one key in the replication stream */
+    STEADY_MS = 5,      /* several turns of the replica's event loop, each of which would read */
+    CATCH_UP_MS = 1000, /* clients of a Unix socket could keep a replica busy for ever */
 };
 
 /* ---- the replica's own copy ---- */
@@ -19,6 +18,7 @@ enum {
 static bool is_receiving(const struct hs_guard *g, const struct node *master,
                          const struct node *replica)
 {
+    HS_ASSERT(is_proven_by_agent(master));
     const struct suspect *s = &master->suspect;
     int64_t fenced_ms = g->now - s->drain_at;
     if (s->state != SUSPECT_REVOKED)
@@ -58,7 +58,7 @@ static bool was_emptied(const struct node *master, const struct node *r)
     if (i->offset <= 1 && later(m->offset, r->replica.keys_offset) > 1)
         return true;
     return i->keys == 0 && m->keys > 0 &&
-           r->replica.keys > later(0, i->offset - r->replica.keys_offset) / DELETE_BYTES_MIN;
+           r->replica.keys > later(0, i->offset - r->replica.keys_offset) / GUARD_KEY_BYTES_MIN;
 }
 
 static bool has_fresh_report(const struct node *master, const struct node *r)
@@ -132,6 +132,12 @@ enum hs_guard_hold guard_prove_copy(const struct promotion *p)
     return guard_is_stale(p->g, r) ? HS_GUARD_STALE : HS_GUARD_FREE;
 }
 
+enum hs_guard_hold guard_prove_same_data(const struct promotion *p)
+{
+    const struct hs_guard_divergence *d = &p->replica->replica.divergence;
+    return d->missing_n > 0 || d->has_rejected ? HS_GUARD_DIVERGED : HS_GUARD_FREE;
+}
+
 /* ---- the other copies ---- */
 
 /* Whether the replica's offset shows everything that it has ever confirmed. */
@@ -166,6 +172,7 @@ static bool may_be_back(const struct promotion *p, const struct node *r)
  * compared only after the master has stopped. */
 static enum hs_guard_hold judge_other_copy(const struct promotion *p, const struct node *r)
 {
+    HS_ASSERT(r != p->replica);
     const struct node *master = p->master;
     int64_t offset = is_suspect(master) ? p->replica->report.info.offset : INT64_MAX;
     if (r->contact == CONTACT_UP && !r->report.is_denied) {

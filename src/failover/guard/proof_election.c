@@ -42,6 +42,7 @@ static bool is_voter(const struct promotion *p, const struct node *v)
 
 static bool knows_replica(const struct promotion *p, const struct node *v)
 {
+    HS_ASSERT(v->is.kind == HS_GUARD_MASTER);
     if (!guard_has_listed(v, p->replica) || v->report.listing.is_partial)
         return !is_too_new(p);
     return (guard_doubts(p->g, v, p->replica) & HS_GUARD_DOUBT_ROLE) == 0 &&
@@ -56,7 +57,7 @@ static bool is_linked(const struct promotion *p, const struct node *v)
            (guard_doubts(p->g, v, p->replica) & HS_GUARD_DOUBT_LINK) == 0;
 }
 
-static enum hs_guard_hold count_votes(const struct promotion *p)
+enum hs_guard_hold guard_prove_votes(const struct promotion *p)
 {
     const struct hs_guard *g = p->g;
     const struct hs_guard_listing *own = &p->replica->report.listing;
@@ -65,10 +66,6 @@ static enum hs_guard_hold count_votes(const struct promotion *p)
         if (v->is.kind != HS_GUARD_MASTER)
             continue;
         all++;
-        /* A server exits if it cannot save its vote. */
-        if (v != p->master && v->contact == CONTACT_UP && v->report.info.health.has_disk_error &&
-            !guard_is_rescue(p))
-            return HS_GUARD_VOTER_DISK;
         if (!is_voter(p, v))
             continue;
         able++;
@@ -106,7 +103,15 @@ enum hs_guard_hold guard_prove_standing(const struct promotion *p)
 enum hs_guard_hold guard_prove_election(const struct promotion *p)
 {
     enum hs_guard_hold why = guard_election_hold(p->g, p->master);
-    if (why == HS_GUARD_FREE)
-        why = guard_prove_standing(p);
-    return why != HS_GUARD_FREE ? why : count_votes(p);
+    return why != HS_GUARD_FREE ? why : guard_prove_standing(p);
+}
+
+/* A server exits if it cannot save its vote. A failed save may also be a killed child. */
+enum hs_guard_hold guard_prove_voter_disks(const struct promotion *p)
+{
+    for (const struct node *v = p->g->nodes; v < p->g->nodes + p->g->nodes_n; v++)
+        if (v != p->master && v->is.kind == HS_GUARD_MASTER && v->contact == CONTACT_UP &&
+            v->report.info.health.has_disk_error)
+            return HS_GUARD_VOTER_DISK;
+    return HS_GUARD_FREE;
 }

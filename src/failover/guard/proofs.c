@@ -1,61 +1,98 @@
-/* proofs.c - the decision to promote a replica.
+/* proofs.c - the decision: promote now, wait for the master, or leave the shard to the servers.
  *
- * A promotion needs every proof in the list below. Anything else is a hold, which leaves the shard
- * to the servers' own failover and is therefore never worse than having no guards. The failover,
- * GUARD CHECK and the advice to agents all call guard_prove().
+ * Each check returns a reason, and guard_reasons.h has that reason's outcome. The failover, GUARD
+ * CHECK and the advice to agents all call guard_prove().
  *
- * CLUSTER FAILOVER FORCE skips the servers' own checks, and it replaces a master that could have
- * been back in a moment. The proofs are stricter than the servers for that reason.
+ * Nearly all the harm that guards can do comes from replacing a master that was about to return.
+ * A doubt therefore costs a short wait. After that, the servers would promote the same replica.
  */
 #include "proofs.h"
 
-enum { MIGRATION_MS = 5000 }; /* a resharding opens its next slot within this time */
-
-/* A master whose host is lost is not about to return, and an empty one has returned already. If
- * another node has the master's address, the replicas are about to copy that node. */
-bool guard_is_in_grace(const struct hs_guard *g, const struct node *master)
-{
-    bool has_exited = master->master.is_idle_closed || master->suspect.state == SUSPECT_EXITED;
-    return has_exited && !is_restarted(master) && !master->suspect.is_displaced &&
-           !master->report.info.health.is_volatile &&
-           g->now - master->suspect.outage_at < g->conf.restart_grace_ms;
-}
-
-/* evidence.c, agent_evidence.c and empty_restart.c gather this evidence. */
-static enum hs_guard_hold prove_gone(const struct promotion *p)
-{
-    if (p->is_forecast)
-        return HS_GUARD_FREE;
-    if (!is_proven(p->master))
-        return HS_GUARD_IS_ALIVE;
-    return guard_is_in_grace(p->g, p->master) ? HS_GUARD_GRACE : HS_GUARD_FREE;
-}
-
-/* A promoted replica that does not know of a migration hides the keys that have moved. */
-static enum hs_guard_hold prove_no_operation(const struct promotion *p)
+/* Whether the master may still return with its data within that time. A master whose host is lost
+ * is not about to return, and an empty master has returned already. If another node has the
+ * master's address, the replicas are about to copy that node. */
+static bool is_awaited(const struct promotion *p, int64_t ms)
 {
     const struct node *m = p->master;
-    bool is_migrating =
-        m->report.listing.has_open_slots || p->g->now - m->master.migrating_at < MIGRATION_MS;
-    /* A rescue may hide as many keys as it saves, so it must have no other price. */
-    bool is_worth_it = guard_is_rescue(p) && guard_judge_fitness(p) == HS_GUARD_FREE;
-    if (!is_migrating || is_worth_it || p->replica->report.info.knows_migrations)
-        return HS_GUARD_FREE;
-    return HS_GUARD_MIGRATING;
+    if (m->report.info.health.is_volatile || is_restarted(m) || m->suspect.is_displaced)
+        return false;
+    if (p->is_forecast)
+        return !p->is_host_lost && ms > 0;
+    HS_ASSERT(is_suspect(m));
+    return (m->master.is_idle_closed || m->suspect.state == SUSPECT_EXITED) &&
+           p->g->now - m->suspect.outage_at < ms;
 }
+
+static enum hs_guard_hold prove_eligible(const struct promotion *p)
+{
+    return p->replica->replica.no_failover ? HS_GUARD_NO_FAILOVER : HS_GUARD_FREE;
+}
+
+/* A promoted replica that does not know of a migration hides the keys that have moved. An old
+ * IMPORTING marker hides nothing, because clients reach a target only through its source. */
+static enum hs_guard_hold prove_no_operation(const struct promotion *p)
+{
+    const struct report *m = &p->master->report, *r = &p->replica->report;
+    bool is_known = is_resharding(p->master) ? m->info.knows_migrations && r->info.knows_migrations
+                                             : m->listing.open_slots == r->listing.open_slots;
+    /* A rescue that both hides and evicts keys may lose more than it saves. */
+    if (is_known || (guard_is_rescue(p) && guard_has_memory(p)))
+        return HS_GUARD_FREE;
+    bool may_hide = m->listing.is_exporting || guard_has_migration_peer(p->g, p->master) ||
+                    p->g->now - p->master->master.migrating_at < GUARD_MIGRATION_MS;
+    return may_hide ? HS_GUARD_MIGRATING : HS_GUARD_FREE;
+}
+
+/* The checks that only cause a wait come last, because the others take precedence. */
+static const struct check {
+    enum hs_guard_hold (*run)(const struct promotion *p);
+    bool yields_to_rescue;
+} checks[] = {
+    {guard_prove_fence, false},      /* the master's fence is closed, and the replica's is open */
+    {guard_prove_data, false},       /* the replica has a copy, and no other copy can be ahead */
+    {guard_prove_same_data, true},   /* that copy has not diverged */
+    {prove_eligible, false},         /* the operator allows its promotion */
+    {guard_prove_service, true},     /* it keeps its keys, and serves the master's clients */
+    {guard_prove_election, false},   /* it would stand for election */
+    {guard_prove_votes, false},      /* a majority of the masters can and will vote for it */
+    {prove_no_operation, false},     /* it hides no moved keys */
+    {guard_prove_identical, true},   /* it does not differ from its master */
+    {guard_prove_voter_disks, true}, /* the vote endangers no other master */
+};
 
 enum hs_guard_hold guard_prove(const struct promotion *p)
 {
-    static enum hs_guard_hold (*const proofs[])(const struct promotion *p) = {
-        prove_gone,        /* the master is gone or fenced */
-        guard_prove_fence, /* if fenced: its port refuses, and the replica's host reaches voters */
-        guard_prove_data,  /* the replica has the data, and no other copy can be ahead */
-        guard_prove_stand_in, /* it keeps all keys, takes writes and can feed the shard */
-        guard_prove_election, /* a majority of the masters can and will vote for it */
-        prove_no_operation,   /* no operation is under way that a failover would break */
-    };
-    enum hs_guard_hold why = HS_GUARD_FREE;
-    for (size_t i = 0; i < sizeof(proofs) / sizeof(proofs[0]) && why == HS_GUARD_FREE; i++)
-        why = proofs[i](p);
-    return why;
+    HS_ASSERT(p->replica->is.master == (hs_ix)(p->master - p->g->nodes));
+    HS_ASSERT(p->is_forecast || !p->is_host_lost);
+    if (!p->is_forecast && !is_proven(p->master))
+        return HS_GUARD_IS_ALIVE;
+    bool is_in_grace = is_awaited(p, p->g->conf.restart_grace_ms);
+    if (is_in_grace && !p->is_forecast)
+        return HS_GUARD_GRACE;
+    enum hs_guard_hold first = HS_GUARD_FREE;
+    for (const struct check *c = checks; c < checks + sizeof(checks) / sizeof(checks[0]); c++) {
+        enum hs_guard_hold why =
+            c->yields_to_rescue && guard_is_rescue(p) ? HS_GUARD_FREE : c->run(p);
+        const struct hs_guard_reason *reason = hs_guard_reason(why);
+        if (why == HS_GUARD_FREE ||
+            (reason->outcome == HS_GUARD_WAIT && !is_awaited(p, HS_GUARD_WAIT_MS)))
+            continue;
+        /* A forecast goes on, so that a milder reason does not hide an error. */
+        if (!p->is_forecast || reason->severity == HS_GUARD_ERROR)
+            return why;
+        first = first != HS_GUARD_FREE ? first : why;
+    }
+    return first == HS_GUARD_FREE && is_in_grace ? HS_GUARD_GRACE : first;
+}
+
+bool guard_objects(const struct hs_guard *g, const struct node *master, const struct node *replica)
+{
+    const struct promotion p = {.g = g, .master = master, .replica = replica};
+    if (is_awaited(&p, g->conf.restart_grace_ms))
+        return true;
+    if (replica == NULL || is_restarted(master) || master->report.settings_at == NEVER ||
+        replica->report.settings_at == NEVER)
+        return false;
+    return guard_prove_same_data(&p) != HS_GUARD_FREE ||
+           (is_awaited(&p, HS_GUARD_WAIT_MS) && guard_prove_identical(&p) != HS_GUARD_FREE);
 }

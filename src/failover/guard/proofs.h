@@ -8,29 +8,44 @@
 struct promotion {
     const struct hs_guard *g;
     const struct node *master, *replica;
-    bool is_forecast; /* the master is assumed to be gone */
+    bool is_forecast;  /* the master is assumed to be gone */
+    bool is_host_lost; /* a forecast for the loss of its host, instead of a crash */
 };
 
-/* HS_GUARD_FREE if every proof is given, or else the reason for the first that is missing. */
+enum { GUARD_MIGRATION_MS = 5000 }; /* a resharding opens its next slot within this time */
+
+/* The master's last listing may then be outdated. */
+static inline bool is_resharding(const struct node *master)
+{
+    int64_t moved_at = master->master.migrating_at;
+    return moved_at != NEVER && master->report.listing_at - moved_at < GUARD_MIGRATION_MS;
+}
+
+/* HS_GUARD_FREE if the replica may be promoted now, or else the reason. */
 enum hs_guard_hold guard_prove(const struct promotion *p);
 
+/* proofs.c says what each check establishes. */
 enum hs_guard_hold guard_prove_fence(const struct promotion *p);
 enum hs_guard_hold guard_prove_data(const struct promotion *p);
-enum hs_guard_hold guard_prove_stand_in(const struct promotion *p);
+enum hs_guard_hold guard_prove_same_data(const struct promotion *p);
+enum hs_guard_hold guard_prove_service(const struct promotion *p);
 enum hs_guard_hold guard_prove_election(const struct promotion *p);
+enum hs_guard_hold guard_prove_votes(const struct promotion *p);
+enum hs_guard_hold guard_prove_identical(const struct promotion *p);
+enum hs_guard_hold guard_prove_voter_disks(const struct promotion *p);
 
-/* Whether the master has restarted without most of its data. Saving that data then matters more
- * than a longer outage. */
+/* Whether the master has restarted with fewer keys than the promoted replica would keep. */
 bool guard_is_rescue(const struct promotion *p);
-/* The part of the stand-in proof that a rescue waives. */
-enum hs_guard_hold guard_judge_fitness(const struct promotion *p);
+/* The first difference that has no reason of its own, or NULL. */
+const char *guard_difference(const struct promotion *p);
 
 /* ---- the parts that also apply to a switchover ---- */
 
 /* The replica answers, and holds a complete and recent copy. */
 enum hs_guard_hold guard_prove_copy(const struct promotion *p);
-/* As a master, the replica would keep all keys within its maxmemory. */
+/* As a master, the replica would keep its keys within its maxmemory. */
 bool guard_has_memory(const struct promotion *p);
+bool guard_admits_clients(const struct promotion *p);
 /* The replica would stand for election, and a majority of the masters knows it in its role. */
 enum hs_guard_hold guard_prove_standing(const struct promotion *p);
 

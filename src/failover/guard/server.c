@@ -92,6 +92,8 @@ static void record_link(const struct hs_guard *g, struct node *n, const struct h
         n->replica.keys = i->keys;
         n->replica.keys_offset = i->offset;
     }
+    if (i->is_syncing)
+        n->replica.divergence = (struct hs_guard_divergence){0};
     n->replica.was_syncing = !i->link_up && (n->replica.was_syncing || i->is_syncing);
 }
 
@@ -162,7 +164,8 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
     r->info = *info;
     r->info_at = g->now;
     r->is_denied = false;
-    if (info->keys >= 0 && info->changes >= 0) {
+    bool has_data = info->keys >= 0 && info->changes >= 0;
+    if (has_data) {
         r->data_at = g->now;
     } else {
         r->info.keys = old.keys;
@@ -179,6 +182,8 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
     r->is_unfit = r->info.is_loading;
     record_downs(g, r, info->downs);
     record_link(g, n, &old);
+    if (has_data)
+        guard_record_count(g, n, &old);
     if (n->suspect.state == SUSPECT_REVOKED && n->suspect.fenced_offset < 0)
         n->suspect.fenced_offset = info->offset;
     record_stream(g, n, &old);

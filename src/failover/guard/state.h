@@ -25,6 +25,7 @@ enum {
     GUARD_RETRY_TIMEOUTS = 4,    /* node timeouts until a Redis replica starts another election */
     GUARD_VOTER_START_MS = 2000, /* a restarted master does not vote for this long */
     GUARD_ATTEMPTS = 2,          /* consecutive failures per port that count as evidence */
+    GUARD_KEY_BYTES_MIN = 7,     /* of the replication stream, to create or delete one key */
     GUARD_ACTS_MAX = 1024,       /* failovers remembered; also caps guard-max-failovers */
     GUARD_FAILOVER_ROOM = 2 * HS_GUARDS_MAX + 8, /* actions that one failover step can emit */
 };
@@ -80,10 +81,17 @@ struct suspect {
 /* The state of the command connection. */
 enum contact { CONTACT_DOWN, CONTACT_UP, CONTACT_QUIET };
 
+/* A key count at a position in a replication stream. */
+struct count {
+    uint64_t history; /* 0: there is no count */
+    int64_t offset, keys;
+};
+
 /* What a node last reported about itself. */
 struct report {
     struct hs_guard_info info;
     int64_t info_at, data_at; /* the last INFO; the last INFO with key counts */
+    struct count count;
     struct hs_guard_settings settings;
     int64_t settings_at;
     struct hs_guard_listing listing;
@@ -108,6 +116,8 @@ struct replica_role {
     bool has_copy;                   /* it has completed a sync with this shard */
     bool was_syncing;                /* it began a full sync and has not been linked since */
     bool no_failover;                /* from its settings or from the view, whichever is newer */
+    struct hs_guard_divergence divergence;
+    int64_t diverged_at; /* when key counts last proved it */
 };
 
 /* Valid while the node is a master. */
@@ -124,11 +134,11 @@ struct master_role {
     bool is_outage_reported;        /* an event has said that it does not answer */
     int64_t offset, offset_at;      /* replication offset, sampled every GUARD_LAG_MS */
     int64_t due_offset, due_at;     /* the previous sample, which replicas must have reached */
-    int64_t migrating_at; /* when it or another master last listed a migration between them */
-    int64_t bus_at;       /* when its bus port last accepted a connection */
-    bool is_accounted;    /* replicas that answer sent all acknowledgements in its last INFO */
-    bool awaits_retry;    /* its replica lost an election, and would follow another order */
-    bool is_stranded;     /* an event has named its survivor */
+    int64_t migrating_at;           /* when a slot to or from it was last opened or closed */
+    int64_t bus_at;                 /* when its bus port last accepted a connection */
+    bool is_accounted; /* replicas that answer sent all acknowledgements in its last INFO */
+    bool awaits_retry; /* its replica lost an election, and would follow another order */
+    bool is_stranded;  /* an event has named its survivor */
 };
 
 /* The last report of the agent on a server's host. */

@@ -19,7 +19,7 @@ static void report(struct hs_guard *g, enum hs_guard_note what, enum hs_guard_ho
     struct hs_guard_action *a = guard_act(g, HS_GUARD_ACT_NOTE, HS_NIL);
     a->note = what;
     a->hold = why;
-    a->is_revoked = s->is_unasked;
+    a->is_unasked = s->is_unasked;
     a->master = hs_guard_find(g, &s->master);
     a->replica = is_ordered ? hs_guard_find(g, &s->replica) : HS_NIL;
     a->after_ms = g->now - (is_ordered ? s->ordered_at : s->began_at);
@@ -31,10 +31,17 @@ static void finish(struct hs_guard *g, enum hs_guard_hold why)
     g->switchover.state = SWITCHOVER_IDLE;
 }
 
+bool hs_guard_is_switching(const struct hs_guard *g)
+{
+    return g->switchover.state != SWITCHOVER_IDLE;
+}
+
 void guard_switchover_event(struct hs_guard *g, const struct hs_guard_event *e)
 {
     struct switchover *s = &g->switchover;
     if (e->type == HS_GUARD_EV_SWITCH) {
+        if (hs_guard_is_switching(g))
+            return;
         *s = (struct switchover){.state = SWITCHOVER_PREPARING,
                                  .master = *e->id,
                                  .is_chosen = e->replica != NULL,
@@ -88,14 +95,6 @@ static enum hs_guard_hold master_hold(struct hs_guard *g, const struct node *m)
     return guard_has_voters(g) ? HS_GUARD_FREE : HS_GUARD_NO_VOTERS;
 }
 
-/* For example, a replica that has just restarted reconnects and catches up. */
-static bool is_temporary(enum hs_guard_hold why)
-{
-    return why == HS_GUARD_STALLED || why == HS_GUARD_ELECTION || why == HS_GUARD_SILENT ||
-           why == HS_GUARD_NO_VOTERS || why == HS_GUARD_NO_ANSWER || why == HS_GUARD_NO_DATA ||
-           why == HS_GUARD_LINK_DOWN || why == HS_GUARD_SYNCING || why == HS_GUARD_BEHIND;
-}
-
 static void order(struct hs_guard *g, hs_ix replica)
 {
     struct switchover *s = &g->switchover;
@@ -120,7 +119,8 @@ static void prepare(struct hs_guard *g, hs_ix master, bool may_poll)
         s->offset = m->report.info.offset;
     if (why == HS_GUARD_FREE)
         why = guard_switchover_hold(g, master, &replica);
-    if ((is_temporary(why) || awaits_replica(g, m)) && g->now - s->began_at < PREPARE_MS) {
+    if ((hs_guard_reason(why)->is_temporary || awaits_replica(g, m)) &&
+        g->now - s->began_at < PREPARE_MS) {
         if (!may_poll)
             return;
         poll(g, master); /* first, because the replicas must reach its offset */

@@ -1,8 +1,8 @@
 /* admission.c - whether a server would admit a new connection.
  *
  * Open connections outlive a closed listener, and a certificate that expires or is replaced. The
- * guard therefore connects now and then, and sends QUIT, which needs no login. The result is only
- * shown, and is no evidence about the server.
+ * guard therefore connects now and then, and sends QUIT, which needs no login. A refusal counts
+ * against a replica, but is no evidence of a crash.
  */
 #include "guard_io_int.h"
 
@@ -24,11 +24,6 @@ void guard_io_admission_care(struct hs_guard_io *p, hs_ix node)
     /* The remainder spreads the servers, whose connections were all opened together. */
     l->admission_at = p->now + pace_ms - (p->now + (int64_t)node * 97) % pace_ms;
     guard_io_close(p, l->admission);
-    if (!uses_tls && hs_guard_node(p->guard, node)->kind != HS_GUARD_MASTER) {
-        guard_io_admission_record(p, node, false, false);
-        return;
-    }
     l->admission = guard_io_dial(p, USE_ADMISSION, node, l->port, uses_tls, &is_refused);
-    if (is_refused)
-        guard_io_admission_record(p, node, true, false);
+    l->status.refuses_connections |= is_refused;
 }

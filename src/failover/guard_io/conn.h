@@ -58,6 +58,9 @@ struct conn {
     bool closed;    /* freed after the events at hand */
     bool wants_out; /* epoll is asked for room to send */
     bool has_replied;
+    uint64_t digest, login; /* of the settings in the replies so far */
+    bool has_config_error;  /* in one of those replies */
+    int64_t users_asked_at;
     int64_t since; /* it was dialed; then: it came up */
     bool is_due;   /* in the list of those that are */
     struct conn *prev, *next;

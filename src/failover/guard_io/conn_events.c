@@ -52,7 +52,7 @@ void guard_io_reap(struct hs_guard_io *p)
 /* Positive: there may be more to receive. 0: nothing is ready. Negative: the connection ended. */
 static int receive(struct hs_guard_io *p, struct conn *c)
 {
-    if (c->use == USE_ASK || c->use == USE_TELL) {
+    if (c->use == USE_ASK || c->use == USE_TELL || c->use == USE_ADMISSION) {
         struct hs_reply r;
         int got = hs_transport_reply(&c->transport, &r);
         if (got > 0)
@@ -61,9 +61,7 @@ static int receive(struct hs_guard_io *p, struct conn *c)
     }
     uint8_t ignored[GUARD_IO_REPLY_MAX];
     int got = hs_transport_read(&c->transport, ignored, sizeof(ignored));
-    if (got > 0 && c->use == USE_ADMISSION)
-        guard_io_admission_end(p, c, true, false);
-    else if (got > 0 && is_trial(c))
+    if (got > 0 && is_trial(c))
         accept_trial(p, c);
     return got;
 }
@@ -71,7 +69,7 @@ static int receive(struct hs_guard_io *p, struct conn *c)
 static void is_up(struct hs_guard_io *p, struct conn *c)
 {
     if (c->use == USE_ASK) {
-        guard_io_admission_record(p, c->node, false, false);
+        guard_io_admission(p, c, NULL, false);
         guard_io_greet(p, c);
     } else if (c->use == USE_ADMISSION) {
         guard_io_send(p, c, ASKED_PING, (const char *const[]){"QUIT"}, 1);

@@ -40,7 +40,7 @@ void guard_io_crash_add(struct hs_guard_io *p, const struct hs_guard_action *dea
     if (p->crashes_n == HS_GUARD_IO_CRASHES_MAX)
         remove_at(p, 0);
     struct hs_guard_io_crash crash = {hs_guard_node(p->guard, node)->id,
-                                      hs_clock().wall.ms - dead->after_ms, dead->is_revoked};
+                                      hs_clock().wall.ms - dead->after_ms, dead->evidence};
     hs_lock_take(p->lock);
     p->crashes[p->crashes_n++] = crash;
     hs_lock_release(p->lock);

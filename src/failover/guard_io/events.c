@@ -58,6 +58,7 @@ void guard_io_publish(struct hs_guard_io *p, hs_ix node)
     l->status.is_mistaken = l->is_mistaken;
     l->status.config = l->config.state;
     l->status.listing = l->listing.state;
+    l->status.users = l->users.state;
     hs_lock_take(p->lock);
     p->servers[node] = l->status;
     hs_lock_release(p->lock);
@@ -107,35 +108,34 @@ static bool is_leftover(const struct hs_guard_io *p, const struct conn *c)
     return p->now - c->since >= (most_ms > renewed_ms ? most_ms : renewed_ms);
 }
 
-void guard_io_admission_record(struct hs_guard_io *p, hs_ix node, bool is_refused, bool fails_tls)
+/* A command connection may get other errors, which answer its first command. */
+void guard_io_admission(struct hs_guard_io *p, struct conn *c, const struct hs_reply *first,
+                        bool is_refused)
 {
-    struct lane *l = &p->lanes[node];
-    l->status.refuses_connections = is_refused;
-    l->status.failed_dials_n = 0;
-    l->status.refuses_new_tls = fails_tls && l->ask != NULL;
-    guard_io_publish(p, node);
-}
-
-void guard_io_admission_end(struct hs_guard_io *p, struct conn *c, bool has_replied,
-                            bool is_refused)
-{
-    bool fails_tls = c->up && c->transport.tls != NULL && !has_replied;
-    guard_io_close(p, c);
-    if (c->up || is_refused) {
-        guard_io_admission_record(p, c->node, is_refused, fails_tls);
-        return;
-    }
     struct lane *l = &p->lanes[c->node];
-    l->status.failed_dials_n++;
-    l->admission_at =
-        c->since + GUARD_IO_DIAL_MS; /* only a retry tells a lost packet from a fault */
+    struct hs_guard_io_server *s = &l->status;
+    bool is_test = c->use == USE_ADMISSION;
+    bool is_denied = first != NULL && first->type == HS_REPLY_ERROR &&
+                     (hs_reply_starts(first, "ERR max number") || hs_reply_starts(first, "DENIED"));
+    if (first != NULL || !c->up)
+        snprintf(s->admission_error, sizeof(s->admission_error), "%.*s",
+                 is_denied ? (int)first->n : 0, is_denied ? first->text : "");
+    s->refuses_connections = is_refused;
+    s->refuses_new_tls =
+        is_test && c->up && c->transport.tls != NULL && first == NULL && l->ask != NULL;
+    s->failed_dials_n =
+        is_test && first == NULL && !is_refused && !s->refuses_new_tls ? s->failed_dials_n + 1 : 0;
+    if (s->failed_dials_n > 0) /* only a retry tells a lost packet from a fault */
+        l->admission_at = c->since + GUARD_IO_DIAL_MS;
+    if (is_test)
+        guard_io_close(p, c);
     guard_io_publish(p, c->node);
 }
 
 void guard_io_ended(struct hs_guard_io *p, struct conn *c, bool refused)
 {
     if (c->use == USE_ADMISSION) {
-        guard_io_admission_end(p, c, false, refused);
+        guard_io_admission(p, c, NULL, refused);
         return;
     }
     hs_ix node = c->node;
@@ -148,7 +148,7 @@ void guard_io_ended(struct hs_guard_io *p, struct conn *c, bool refused)
     if (!c->up && c->use == USE_ASK) {
         p->lanes[node].status.link = HS_GUARD_IO_LINK_OK;
         guard_io_relocate(p, node);
-        guard_io_admission_record(p, node, refused, false);
+        guard_io_admission(p, c, NULL, refused);
     }
     if (c->up && c->use == USE_ASK) {
         if (!c->has_replied)

@@ -233,9 +233,13 @@ bool hs_guard_io_switch(struct hs_guard_io *p, const struct hs_node_id *master,
                         const struct hs_node_id *replica)
 {
     int state = SWITCH_FREE;
-    if (!atomic_compare_exchange_strong(&p->switchover, &state, SWITCH_RUNS))
-        return false;
-    step_of_others(
-        p, &(struct hs_guard_event){.type = HS_GUARD_EV_SWITCH, .id = master, .replica = replica});
-    return true;
+    const struct hs_guard_event e = {.type = HS_GUARD_EV_SWITCH, .id = master, .replica = replica};
+    hs_lock_take(p->lock);
+    bool is_free = !hs_guard_is_switching(p->guard) &&
+                   atomic_compare_exchange_strong(&p->switchover, &state, SWITCH_RUNS);
+    if (is_free)
+        hs_guard_step(p->guard, &e, hs_clock().mono, &p->others);
+    hs_lock_release(p->lock);
+    hs_wake_post(&p->wake);
+    return is_free;
 }

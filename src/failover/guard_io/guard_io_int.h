@@ -8,6 +8,7 @@
 #define HEARSAY_GUARD_IO_INT_H
 
 #include "conn.h"
+#include "digest.h"
 #include "messages.h"
 #include "redirects.h"
 
@@ -68,15 +69,14 @@ struct lane {
     struct hs_guard_info info;
     struct hs_guard_io_server status;         /* other threads see it after guard_io_publish() */
     struct permission config, listing, users; /* CONFIG GET, CLUSTER NODES and ACL LIST */
-    uint32_t major_version; /* of Redis, on this connection; 0 until it is known */
+    uint32_t values[SETTINGS_MAX];            /* hashes of its settings; under the lock */
     uint32_t min_replicas, max_lag_s;
     bool never_saves, ignores_rdb_error;
-    uint64_t user_hash, password_hash; /* of masteruser and masterauth; 0 until they are read */
-    uint64_t listed_in;                /* the last listing that had this node */
-    bool is_mistaken;                  /* another node answered at its address */
-    uint32_t bus_dials_n;              /* since it last had a silent connection */
-    char bus_ip[HS_IP_LEN];            /* where its bus port is, if not at its address */
-    uint32_t rechecks_n;               /* that it has served */
+    uint64_t listed_in;     /* the last listing that had this node */
+    bool is_mistaken;       /* another node answered at its address */
+    uint32_t bus_dials_n;   /* since it last had a silent connection */
+    char bus_ip[HS_IP_LEN]; /* where its bus port is, if not at its address */
+    uint32_t rechecks_n;    /* that it has served */
     int64_t recheck_at;
     bool is_trusted, may_log_in;  /* may_log_in: when the command connection was opened */
     struct hs_guard_node trusted; /* the address that is trusted */
@@ -145,7 +145,8 @@ struct hs_guard_io {
     atomic_bool has_changed; /* the monitored topology */
     uint32_t users_n;        /* how often they named another user or password */
     struct lane *lanes;
-    struct hs_guard_io_server *servers; /* under the lock */
+    struct setting setting_names[SETTINGS_MAX]; /* under the lock */
+    struct hs_guard_io_server *servers;         /* under the lock */
     struct conn *due; /* not up yet, only told something, or closed; newest first */
     struct event *events;
     uint32_t events_first, events_n;
@@ -280,11 +281,8 @@ void guard_io_settings_reply(struct hs_guard_io *p, struct conn *c, const struct
 /* ---- users.c ---- */
 /* Queues ACL LIST, unless the server has refused it recently. */
 void guard_io_users_request(struct hs_guard_io *p, struct conn *c);
-void guard_io_parse_users(const struct hs_reply *r, struct hs_guard_settings *s);
+uint32_t guard_io_parse_users(const struct hs_reply *r, struct hs_guard_settings *s);
 void guard_io_users_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r);
-
-/* ---- promotion.c ---- */
-void guard_io_order(struct hs_guard_io *p, hs_ix replica);
 
 /* ---- listing.c ---- */
 void guard_io_listing_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r);
@@ -302,6 +300,7 @@ void guard_io_ask_error(struct hs_guard_io *p, hs_ix node);
 void guard_io_ask_ping(struct hs_guard_io *p, hs_ix node);
 /* What changes seldom: whether its user still is one, and whether it serves. */
 void guard_io_ask_again(struct hs_guard_io *p, hs_ix node);
+void guard_io_order(struct hs_guard_io *p, hs_ix replica);
 void guard_io_switch(struct hs_guard_io *p, hs_ix replica);
 void guard_io_got_clock(struct hs_guard_io *p, hs_ix replica, const struct hs_reply *r);
 /* Gives up a replica that does not say its time. */
@@ -388,10 +387,9 @@ void guard_io_relocate(struct hs_guard_io *p, hs_ix node);
 void guard_io_tell(struct hs_guard_io *p, const struct event *e);
 void guard_io_emit(struct hs_guard_io *p, hs_ix node, enum hs_guard_event_type type);
 void guard_io_tried(struct hs_guard_io *p, hs_ix node, bool bus, enum hs_guard_tried how);
-/* The result of the last new connection; and the end of one that admission.c opened. */
-void guard_io_admission_record(struct hs_guard_io *p, hs_ix node, bool is_refused, bool fails_tls);
-void guard_io_admission_end(struct hs_guard_io *p, struct conn *c, bool has_replied,
-                            bool is_refused);
+/* Records the result of a new connection. `first` is its first reply, or NULL. */
+void guard_io_admission(struct hs_guard_io *p, struct conn *c, const struct hs_reply *first,
+                        bool is_refused);
 /* A connection ended; refused: by the kernel of its host. */
 void guard_io_ended(struct hs_guard_io *p, struct conn *c, bool refused);
 

@@ -95,10 +95,13 @@ static void take_health(const struct field *f, struct hs_guard_health *h)
         h->clients = number(f);
     } else if (is(f, "maxclients")) {
         h->clients_max = number(f);
+    } else if (is(f, "cluster_connections")) {
+        h->links = number(f);
+    } else if (is(f, "unexpected_error_replies")) {
+        h->rejected_n = number(f);
     } else if (is(f, "module")) {
-        struct hs_arg name = hs_text_value(f->value, ',', "name");
-        if (!hs_text_is(name, "lua") && !hs_text_is(name, "vectorset"))
-            h->modules ^= hs_hash(name.p, name.n);
+        h->modules += guard_io_hash_pair(hs_text_value(f->value, ',', "name"),
+                                         hs_text_value(f->value, ',', "ver"));
     }
 }
 
@@ -113,25 +116,18 @@ static uint32_t version(const struct field *f)
     return (uint32_t)(100 * major + minor);
 }
 
-/* The RDB version of releases up to 8.0. Each later Redis release is assumed to have a new one. */
-static uint32_t redis_format(uint32_t v)
-{
-    return v == 0 ? 0 : v < 700 ? 9 : v < 702 ? 10 : v < 704 ? 11 : v <= 800 ? 12 : v;
-}
-
 /* Valkey and hearsayd report a fixed redis_version before their own. */
 static void take_version(const struct field *f, struct hs_guard_info *i)
 {
     if (is(f, "redis_version")) {
-        i->format = redis_format(version(f));
-        i->is_valkey = i->restarts_a_vote = i->knows_migrations = i->writes_older_formats = false;
+        i->version = guard_io_hash_pair(f->name, f->value);
+        i->health.hides_snapshot_age = version(f) < 700;
+        i->is_valkey = i->restarts_a_vote = i->knows_migrations = false;
     } else if (is(f, "valkey_version")) {
-        uint32_t v = version(f);
+        i->version = guard_io_hash_pair(f->name, f->value);
         i->is_valkey = true;
-        i->format = v < 900 ? redis_format(702) : v / 100 * 100;
-        i->knows_migrations = v >= 800;
-        i->restarts_a_vote = v >= 801;
-        i->writes_older_formats = v >= 901;
+        i->knows_migrations = version(f) >= 800;
+        i->restarts_a_vote = version(f) >= 801;
     }
 }
 
@@ -141,8 +137,6 @@ static void take_extra(const struct field *f, struct info_extra *x)
         x->port = (uint16_t)number(f);
     else if (is(f, "errorstat_OOM"))
         x->ooms_n = item(f, "count");
-    else if (is(f, "redis_version"))
-        x->major_version = (uint32_t)number(f);
     else if (is(f, "maxmemory_policy"))
         x->evicts_only_expiring = hs_text_starts(f->value, "volatile-");
     else if (is(f, "hz"))

@@ -63,7 +63,9 @@ static void take_open_slots(const struct hs_guard *g, struct hs_nodes_line *self
         if (slots.kind == HS_SLOTS_OWNED)
             continue;
         hs_ix peer = hs_guard_find(g, &slots.peer);
-        out->has_open_slots = true;
+        const uint32_t marker[] = {slots.first, slots.kind};
+        out->open_slots += hs_hash(marker, sizeof(marker));
+        out->is_exporting |= slots.kind == HS_SLOTS_MIGRATING;
         if (peer != HS_NIL)
             doubt(out, peer, HS_GUARD_DOUBT_MIGRATION);
     }

@@ -5,6 +5,7 @@
 #include "hearsay/events.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 
 struct who guard_io_who(const struct hs_guard_io *p, hs_ix node)
@@ -24,27 +25,39 @@ static void event(struct hs_guard_io *p, enum hs_events_kind kind, const char *t
         hs_events_tell(p->conf.watch, kind, text);
 }
 
-static void told_steps(struct hs_guard_io *p, const struct hs_guard_action *a,
-                       enum hs_events_kind kind, const char *last)
+/* An event about a master, with further fields. */
+__attribute__((format(printf, 4, 5))) static void
+about(struct hs_guard_io *p, enum hs_events_kind kind, const struct who *m, const char *fmt, ...)
 {
     char text[HS_EVENTS_TEXT_MAX];
-    struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
-    snprintf(text, sizeof(text),
-             "node=%s name=- address=%s role=master replica=%s replica_address=%s guards=%" PRIu32
-             " known_ms=%" PRId64 " agreed_ms=%" PRId64 " told_ms=%" PRId64 " %s",
-             m.id, m.address, r.id, r.address, a->guards_n, a->known_ms, a->agreed_ms, a->told_ms,
-             last);
+    va_list ap;
+    int n =
+        snprintf(text, sizeof(text), "node=%s name=- address=%s role=master ", m->id, m->address);
+    va_start(ap, fmt);
+    vsnprintf(text + n, sizeof(text) - (size_t)n, fmt, ap);
+    va_end(ap);
     event(p, kind, text);
 }
 
-static const char *proof(const struct hs_guard_action *a)
+static void told_steps(struct hs_guard_io *p, const struct hs_guard_action *a,
+                       enum hs_events_kind kind, const char *last)
 {
-    if (a->is_revoked)
-        return "is unreachable, and its lease is revoked";
-    if (a->is_reported)
-        return "has crashed, as its agent reports";
-    return a->is_empty ? "has lost its data" : "has crashed";
+    struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
+    about(p, kind, &m,
+          "replica=%s replica_address=%s guards=%" PRIu32 " known_ms=%" PRId64 " agreed_ms=%" PRId64
+          " told_ms=%" PRId64 " %s",
+          r.id, r.address, a->guards_n, a->known_ms, a->agreed_ms, a->told_ms, last);
 }
+
+static const struct {
+    const char *name, *text;
+} evidence[] = {
+    [HS_GUARD_BY_CRASH] = {"crash", "has crashed"},
+    [HS_GUARD_BY_AGENT] = {"agent", "has crashed, as its agent reports"},
+    [HS_GUARD_BY_LOST_DATA] = {"lost-data", "has lost its data"},
+    [HS_GUARD_BY_REVOCATION] = {"revocation", "is unreachable, and its lease is revoked"},
+    [HS_GUARD_BY_SILENCE] = {"silence", "is unreachable"},
+};
 
 static void told(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
@@ -58,7 +71,7 @@ static void told(struct hs_guard_io *p, const struct hs_guard_action *a)
     hs_log(HS_LOG_WARNING,
            "Guard: master %s %s (confirmed after %" PRId64 " ms). %" PRIu32
            " guards agree (%" PRId64 " ms). %s replica %s (%" PRId64 " ms)%s",
-           m.address, proof(a), a->known_ms, a->guards_n, a->agreed_ms,
+           m.address, evidence[a->evidence].text, a->known_ms, a->guards_n, a->agreed_ms,
            a->acts ? "Promoting" : "Would promote", r.address, a->told_ms,
            a->acts ? "" : ", but this guard is in observe mode");
 }
@@ -87,25 +100,20 @@ static void ended(struct hs_guard_io *p, const struct hs_guard_action *a, bool w
 
 static void held(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
-    char text[HS_EVENTS_TEXT_MAX];
+    const struct hs_guard_reason *r = hs_guard_reason(a->hold);
     struct who m = guard_io_who(p, a->master);
-    snprintf(text, sizeof(text),
-             "node=%s name=- address=%s role=master reason=%s after_ms=%" PRId64 " proof=%s", m.id,
-             m.address, hs_guard_hold_name(a->hold), a->after_ms, hs_guard_hold_proof(a->hold));
-    event(p, HS_EVENTS_GUARD_HELD, text);
+    about(p, HS_EVENTS_GUARD_HELD, &m, "reason=%s after_ms=%" PRId64 " proof=%s outcome=%s",
+          r->name, a->after_ms, r->proof, hs_guard_outcome_name(r->outcome));
     GUARD_IO_COUNT(p, HOLDS);
-    hs_log(HS_LOG_WARNING, "Guard: no failover of master %s: %s", m.address,
-           hs_guard_hold_text(a->hold));
+    hs_log(HS_LOG_WARNING, "Guard: no failover of master %s%s: %s%s%s", m.address,
+           r->outcome == HS_GUARD_WAIT ? " yet" : "", r->text, r->remedy[0] != '\0' ? ". " : "",
+           r->remedy);
 }
 
 static void stranded(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
-    char text[HS_EVENTS_TEXT_MAX];
     struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
-    snprintf(text, sizeof(text),
-             "node=%s name=- address=%s role=master replica=%s replica_address=%s", m.id, m.address,
-             r.id, r.address);
-    event(p, HS_EVENTS_GUARD_STRANDED, text);
+    about(p, HS_EVENTS_GUARD_STRANDED, &m, "replica=%s replica_address=%s", r.id, r.address);
     hs_log(HS_LOG_WARNING,
            "Guard: master %s is down. Its replica %s has data, but neither guards nor servers will "
            "promote it. Start the master, or accept that data with CLUSTER FAILOVER FORCE on the "
@@ -113,44 +121,43 @@ static void stranded(struct hs_guard_io *p, const struct hs_guard_action *a)
            m.address, r.address);
 }
 
-static void simple(struct hs_guard_io *p, const struct hs_guard_action *a, enum hs_events_kind kind)
+static void returned(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
-    char text[HS_EVENTS_TEXT_MAX];
     struct who m = guard_io_who(p, a->master);
-    snprintf(text, sizeof(text), "node=%s name=- address=%s role=master %s=%" PRId64, m.id,
-             m.address, kind == HS_EVENTS_GUARD_BACK ? "after_ms" : "known_ms", a->after_ms);
-    event(p, kind, text);
-    if (kind == HS_EVENTS_GUARD_BACK)
+    if (a->note == HS_GUARD_NOTE_BACK) {
+        about(p, HS_EVENTS_GUARD_BACK, &m, "after_ms=%" PRId64, a->after_ms);
         hs_log(HS_LOG_NOTICE, "Guard: master %s answered again after %" PRId64 " ms", m.address,
                a->after_ms);
-    else if (kind == HS_EVENTS_GUARD_EMPTY)
+    } else {
+        about(p, HS_EVENTS_GUARD_EMPTY, &m, "known_ms=%" PRId64, a->after_ms);
         hs_log(HS_LOG_WARNING,
                "Guard: master %s restarted without its data, which a replica still has", m.address);
+    }
 }
 
 static void dead(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
+    struct who m = guard_io_who(p, a->master);
     guard_io_crash_add(p, a);
-    simple(p, a, a->is_revoked ? HS_EVENTS_GUARD_REVOKED : HS_EVENTS_GUARD_DEAD);
-    if (a->is_revoked)
+    if (a->evidence == HS_GUARD_BY_REVOCATION) {
+        about(p, HS_EVENTS_GUARD_REVOKED, &m, "known_ms=%" PRId64, a->after_ms);
         GUARD_IO_COUNT(p, REVOKED);
-    else if (a->is_reported)
+        return;
+    }
+    about(p, HS_EVENTS_GUARD_DEAD, &m, "known_ms=%" PRId64 " evidence=%s", a->after_ms,
+          evidence[a->evidence].name);
+    if (a->evidence == HS_GUARD_BY_AGENT)
         GUARD_IO_COUNT(p, EXITS_REPORTED);
 }
 
 void guard_io_note_cover(struct hs_guard_io *p, hs_ix master, const struct hs_guard_cover *c)
 {
-    char text[HS_EVENTS_TEXT_MAX];
     struct who m = guard_io_who(p, master);
     if (c->cover == HS_LEASE_COVER_LEASED) {
-        snprintf(text, sizeof(text), "node=%s name=- address=%s role=master lease_ms=%" PRIu32,
-                 m.id, m.address, c->lease_ms);
-        event(p, HS_EVENTS_GUARD_LEASED, text);
+        about(p, HS_EVENTS_GUARD_LEASED, &m, "lease_ms=%" PRIu32, c->lease_ms);
         return;
     }
-    snprintf(text, sizeof(text), "node=%s name=- address=%s role=master reason=%s", m.id, m.address,
-             hs_lease_cover_name(c->cover));
-    event(p, HS_EVENTS_GUARD_LEASED_OVER, text);
+    about(p, HS_EVENTS_GUARD_LEASED_OVER, &m, "reason=%s", hs_lease_cover_name(c->cover));
     hs_log(HS_LOG_NOTICE, "Guard: master %s no longer has a lease: %s", m.address,
            hs_lease_cover_text(c->cover));
 }
@@ -208,10 +215,8 @@ void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
         dead(p, a);
         break;
     case HS_GUARD_NOTE_EMPTY:
-        simple(p, a, HS_EVENTS_GUARD_EMPTY);
-        break;
     case HS_GUARD_NOTE_BACK:
-        simple(p, a, HS_EVENTS_GUARD_BACK);
+        returned(p, a);
         break;
     case HS_GUARD_NOTE_TOLD:
         told(p, a);

@@ -15,10 +15,9 @@ struct address {
 
 /* ---- info.c ---- */
 enum { GUARD_IO_REPLICAS_MAX = 16 }; /* of one master; further ones are ignored */
-struct info_extra {         /* what the guard thread needs of INFO, and the guard does not */
-    int64_t ooms_n;         /* errorstat_OOM; -1: not reported */
-    uint16_t port;          /* tcp_port; 0 if the section lacks it */
-    uint32_t major_version; /* of redis_version; 0 if the section lacks it */
+struct info_extra { /* what the guard thread needs of INFO, and the guard does not */
+    int64_t ooms_n; /* errorstat_OOM; -1: not reported */
+    uint16_t port;  /* tcp_port; 0 if the section lacks it */
     uint32_t hz;
     bool has_aof, has_rdb_error, has_aof_error;
     bool evicts_only_expiring; /* maxmemory_policy is volatile-* */

@@ -221,7 +221,11 @@ static void poll_server(struct hs_guard_io *p, struct lane *l, hs_ix node)
  * that is merely busy gets one new connection per stall. */
 static bool may_end_at_child(const struct hs_guard_io *p, const struct conn *c)
 {
-    return c->has_replied && c->asked_n > 0 && p->now - c->heard >= UNANSWERED_MS &&
+    const struct lane *l = &p->lanes[c->node];
+    bool lists_users =
+        guard_io_is_pending(c, ASKED_USERS) && p->now < l->users.retry_at; /* slowly */
+    return c->has_replied && c->asked_n > 0 &&
+           p->now - c->heard >= (lists_users ? GUARD_IO_QUIET_MS : UNANSWERED_MS) &&
            hs_transport_is_acknowledged(&c->transport);
 }
 
@@ -270,10 +274,12 @@ void guard_io_reset_lanes(struct hs_guard_io *p)
         if (l->is_used && l->life == n->life)
             continue;
         guard_io_close_all(p, l);
+        hs_lock_take(p->lock);
         *l = (struct lane){.is_used = true,
                            .life = n->life,
                            .ooms_n = -1,
                            .info = {.up_s = -1, .keys = -1, .changes = -1, .downs = -1}};
+        hs_lock_release(p->lock);
         guard_io_publish(p, ix);
     }
 }

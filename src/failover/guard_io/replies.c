@@ -58,17 +58,22 @@ static bool contradicts_view(const struct hs_guard_io *p, hs_ix node,
             (i->master_port != old->master_port || strcmp(i->master_ip, old->master_ip) != 0));
 }
 
-/* Adds what also depends on the settings. The rule for MISCONF is the servers'. */
+/* Adds what also depends on the settings. The rule for MISCONF is the servers'. Without the
+ * settings, only the reply to a PING shows it. */
 static void complete_health(struct lane *l, const struct info_extra *x)
 {
     struct hs_guard_health *h = &l->info.health;
-    bool has_rdb_error = x->has_rdb_error && !l->never_saves;
-    h->has_disk_error = has_rdb_error || x->has_aof_error;
-    h->refuses_writes |= (has_rdb_error && !l->ignores_rdb_error) || x->has_aof_error;
+    const struct hs_guard_io_server *s = &l->status;
+    bool stops_writes = s->has_settings ? !l->never_saves && !l->ignores_rdb_error
+                                        : strncmp(s->error, "MISCONF", 7) == 0;
+    h->has_disk_error = x->has_rdb_error || x->has_aof_error;
+    h->refuses_writes |= (x->has_rdb_error && stops_writes) || x->has_aof_error;
+    h->refuses_clients = s->admission_error[0] != '\0' || s->refuses_connections ||
+                         s->refuses_new_tls || s->failed_dials_n >= HS_GUARD_IO_FAILED_DIALS;
+    h->links += x->replicas_n;
     h->has_aof = x->has_aof;
     h->is_volatile = l->never_saves && !x->has_aof;
     h->hz = x->hz;
-    h->hides_snapshot_age = x->major_version != 0 && x->major_version < 7;
     l->status.health = *h;
     l->status.has_nothing_to_evict =
         l->info.keys == 0 || (l->info.keys > 0 && x->evicts_only_expiring && l->info.expiring == 0);
@@ -118,6 +123,16 @@ static void take_replication(struct hs_guard_io *p, hs_ix node)
     };
 }
 
+/* Only a later count of the master can prove that its replica lacks keys. The sooner that count
+ * follows, the less the writes in between explain. */
+static void count_master(struct hs_guard_io *p, hs_ix node)
+{
+    const struct hs_guard_node *n = hs_guard_node(p->guard, node);
+    if (n->kind == HS_GUARD_REPLICA && n->master != HS_NIL && p->lanes[node].info.link_up)
+        guard_io_inquire(p,
+                         &(struct hs_guard_action){.type = HS_GUARD_ACT_DATA, .node = n->master});
+}
+
 static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
                      const struct hs_reply *r)
 {
@@ -144,8 +159,6 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     l->status.needs_replicas = l->info.needs_replicas;
     if (extra.port != 0) /* tcp_port names the plain port if there is one */
         l->status.is_proxied = c->transport.tls == NULL && extra.port != l->port;
-    if (extra.major_version != 0)
-        l->major_version = extra.major_version;
     if (what == ASKED_MORE)
         return;
     l->status.has_no_replicas =
@@ -159,6 +172,8 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     e.info.has_settings = what == ASKED_INFO_SETTINGS;
     e.info.settings = l->status.settings;
     guard_io_tell(p, &e);
+    if (what == ASKED_INFO_SETTINGS)
+        count_master(p, c->node);
     l->info.has_listing = false;
     l->info.keys = l->info.changes = l->info.downs = -1; /* the next reply may lack them */
     if (l->config.state != HS_GUARD_IO_GRANTED) /* a flag from CLUSTER NODES is not refreshed */
@@ -193,6 +208,10 @@ static void got_switch(struct hs_guard_io *p, struct conn *c, const struct hs_re
 
 void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
 {
+    if (!c->has_replied && c->use != USE_TELL)
+        guard_io_admission(p, c, r, false);
+    if (c->use == USE_ADMISSION)
+        return;
     c->has_replied = true;
     p->trust.has_reply |= p->lanes[c->node].is_trusted && p->lanes[c->node].may_log_in;
     p->lanes[c->node].status.link = HS_GUARD_IO_LINK_OK;

@@ -46,7 +46,6 @@ void guard_io_greet(struct hs_guard_io *p, struct conn *c)
 {
     struct lane *l = &p->lanes[c->node];
     l->wrong_user = l->old_user = false;
-    l->major_version = 0;
     if (l->kind == HS_GUARD_OTHER) {
         guard_io_greet_guard(p, c);
         return;
@@ -133,6 +132,18 @@ void guard_io_ask_again(struct hs_guard_io *p, hs_ix node)
     if (hs_guard_node(p->guard, node)->kind == HS_GUARD_MASTER)
         guard_io_send(p, c, ASKED_MORE, (const char *const[]){"INFO", "errorstats"}, 2);
     guard_io_push(p, c);
+}
+
+/* A replica whose connection has just ended may have died with its master: that is no refusal. */
+void guard_io_order(struct hs_guard_io *p, hs_ix replica)
+{
+    static const char *const words[] = {"CLUSTER", "FAILOVER", "FORCE"};
+    struct conn *c = guard_io_command_conn(p, replica);
+    p->is_late = c == NULL || !guard_io_send(p, c, ASKED_ORDER, words, 3);
+    if (p->is_late)
+        guard_io_emit(p, replica, HS_GUARD_EV_LATE);
+    else
+        guard_io_push(p, c);
 }
 
 /* ---- an operator's switchover ---- */

@@ -7,32 +7,9 @@
 
 enum { RETRY_FIRST_MS = 30000, RETRY_MAX_MS = 3600000, RETRY_FACTOR = 4 };
 
-/* A pattern makes the server scan all its settings, which delays a failover by a millisecond or
- * two. Redis 6.2 takes only one name or pattern per command. No pattern matches a password. */
-static const char *const patterns[] = {
-    "cluster-*", "repl-*",        "min-replicas-*", "appendonly", "crash-memcheck-enabled",
-    "save",      "stop-writes-*", "masteruser"};
-static const char *const by_name[] = {
-    "CONFIG",
-    "GET",
-    "cluster-replica-no-failover",
-    "cluster-replica-validity-factor",
-    "cluster-replica-priority",
-    "cluster-node-timeout",
-    "cluster-manual-failover-timeout",
-    "repl-ping-replica-period",
-    "repl-diskless-sync",
-    "repl-diskless-load",
-    "repl-diskless-sync-delay",
-    "min-replicas-to-write",
-    "min-replicas-max-lag",
-    "appendonly",
-    "crash-memcheck-enabled",
-    "save",
-    "stop-writes-on-bgsave-error",
-    "cluster-databases",
-    "masteruser",
-};
+/* A guard with an ACL user of its own never asks for a password. Together, these patterns match
+ * every name that ends in neither "ass" nor "uth". Redis 6.2 takes one pattern per command. */
+static const char *const patterns[] = {"*[^sh]", "*[^s]s", "*[^a]ss", "*[^t]h", "*[^u]th"};
 
 bool guard_io_permission_is_due(const struct hs_guard_io *p, const struct permission *m)
 {
@@ -61,27 +38,19 @@ bool guard_io_listing_request(struct hs_guard_io *p, struct conn *c)
     return guard_io_send(p, c, ASKED_NODES, (const char *const[]){"CLUSTER", "NODES"}, 2);
 }
 
-/* A guard with an ACL user of its own never asks for another user's password. */
-static bool has_servers_password(const struct hs_guard_io *p)
-{
-    return p->settings.guard_auth_user[0] == '\0' && p->settings.guard_auth_pass[0] != '\0';
-}
-
 void guard_io_settings_request(struct hs_guard_io *p, struct conn *c)
 {
     const struct lane *l = &p->lanes[c->node];
-    size_t n = l->config.state == HS_GUARD_IO_GRANTED ? sizeof(patterns) / sizeof(patterns[0]) : 1;
+    bool reads_all = p->settings.guard_auth_user[0] == '\0';
+    size_t n = reads_all ? 1 : sizeof(patterns) / sizeof(patterns[0]);
     if (l->wrong_user || !guard_io_permission_is_due(p, &l->config))
         return;
-    if (l->config.state == HS_GUARD_IO_GRANTED && has_servers_password(p))
-        guard_io_send(p, c, ASKED_CONFIG, (const char *const[]){"CONFIG", "GET", "masterauth"}, 3);
-    if (l->major_version >= 7) {
-        guard_io_send(p, c, ASKED_CONFIG_LAST, by_name, sizeof(by_name) / sizeof(by_name[0]));
-        return;
-    }
-    for (size_t i = 0; i < n; i++)
-        guard_io_send(p, c, i + 1 < n || n == 1 ? ASKED_CONFIG : ASKED_CONFIG_LAST,
-                      (const char *const[]){"CONFIG", "GET", patterns[i]}, 3);
+    c->transport.replies.max = LISTING_MAX;
+    c->digest = c->login = 0;
+    c->has_config_error = false;
+    for (size_t i = 0; i < (l->config.state == HS_GUARD_IO_GRANTED ? n : 1); i++)
+        guard_io_send(p, c, i + 1 < n ? ASKED_CONFIG : ASKED_CONFIG_LAST,
+                      (const char *const[]){"CONFIG", "GET", reads_all ? "*" : patterns[i]}, 3);
 }
 
 static uint32_t number(const struct hs_reply *value)
@@ -128,34 +97,50 @@ static void take(struct lane *l, const struct hs_reply *name, const struct hs_re
         s->flushes_before_load = hs_reply_starts(value, "flush");
     } else if (hs_reply_equals(name, "cluster-databases")) {
         s->settings.databases = number(value);
-    } else if (hs_reply_equals(name, "masteruser")) {
-        l->user_hash = hs_hash(value->text, value->n);
-    } else if (hs_reply_equals(name, "masterauth")) {
-        l->password_hash = hs_hash(value->text, value->n);
+    } else if (hs_reply_equals(name, "repl-diskless-sync-max-replicas")) {
+        s->diskless_replicas_max = number(value);
     }
+}
+
+static void take_all(struct hs_guard_io *p, struct conn *c, struct hs_reply pairs)
+{
+    struct lane *l = &p->lanes[c->node];
+    hs_lock_take(p->lock);
+    if (c->digest == 0)
+        memset(l->values, 0, sizeof(l->values));
+    for (struct hs_reply name, value;
+         hs_reply_shift(&pairs, &name) && hs_reply_shift(&pairs, &value);) {
+        uint64_t term =
+            guard_io_digest(p->setting_names, l->values, (struct hs_arg){name.text, name.n},
+                            (struct hs_arg){value.text, value.n});
+        c->digest += term;
+        if (hs_reply_equals(&name, "masteruser") || hs_reply_equals(&name, "masterauth"))
+            c->login += term;
+        take(l, &name, &value);
+    }
+    hs_lock_release(p->lock);
 }
 
 void guard_io_settings_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r,
                              bool is_last)
 {
     struct lane *l = &p->lanes[c->node];
-    struct hs_reply pairs = *r, name, value;
-    if (r->type == HS_REPLY_ERROR && guard_io_is_denial(r)) {
+    if (guard_io_is_denial(r)) {
         guard_io_permission_refused(p, &l->config);
-        l->status.has_settings = false;
+        l->status.has_settings = l->never_saves = false;
         l->status.settings = (struct hs_guard_settings){0};
     }
-    if (r->type != HS_REPLY_ARRAY)
+    c->has_config_error |= r->type != HS_REPLY_ARRAY;
+    if (c->has_config_error)
         return;
     if (l->config.state != HS_GUARD_IO_GRANTED)
-        l->settings_at = p->now; /* now for the other patterns */
+        l->settings_at = p->now; /* now for the other patterns, and the users */
     l->config.state = HS_GUARD_IO_GRANTED;
-    while (hs_reply_shift(&pairs, &name) && hs_reply_shift(&pairs, &value))
-        take(l, &name, &value);
+    take_all(p, c, *r);
+    if (!is_last)
+        return;
     l->status.settings.min_replicas = l->max_lag_s > 0 ? l->min_replicas : 0;
-    if (!has_servers_password(p))
-        l->status.settings.login = l->user_hash;
-    else if (l->user_hash != 0 && l->password_hash != 0)
-        l->status.settings.login = 3 * l->user_hash + l->password_hash;
-    l->status.has_settings |= is_last;
+    l->status.settings.digest = c->digest;
+    l->status.settings.login = c->login;
+    l->status.has_settings = true;
 }

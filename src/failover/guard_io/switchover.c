@@ -32,13 +32,13 @@ void guard_io_note_switching(struct hs_guard_io *p, const struct hs_guard_action
 {
     struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
     hs_log(HS_LOG_NOTICE, "Guard: switchover %s: promoting replica %s of master %s",
-           a->is_revoked ? "because an expired lease cannot be revoked" : "requested", r.address,
+           a->is_unasked ? "because an expired lease cannot be revoked" : "requested", r.address,
            m.address);
 }
 
 void guard_io_note_switched(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
-    char event[HS_EVENTS_TEXT_MAX];
+    char event[HS_EVENTS_TEXT_MAX], text[HS_GUARD_IO_SWITCHED_LEN];
     struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
     bool ok = a->hold == HS_GUARD_FREE;
     const char *said = a->hold == HS_GUARD_NOT_TAKEN ? p->switch_refusal : "";
@@ -46,12 +46,12 @@ void guard_io_note_switched(struct hs_guard_io *p, const struct hs_guard_action 
         said = "a stalled replica may still run the switchover when it resumes";
     p->clock_of = HS_NIL; /* it is not told any more */
     if (ok)
-        snprintf(p->switched, sizeof(p->switched), "%s took over from %s in %" PRId64 " ms",
-                 r.address, m.address, a->after_ms);
+        snprintf(text, sizeof(text), "%s took over from %s in %" PRId64 " ms", r.address, m.address,
+                 a->after_ms);
     else
-        snprintf(p->switched, sizeof(p->switched), "no switchover of %s: %s%s%s", m.address,
+        snprintf(text, sizeof(text), "no switchover of %s: %s%s%s", m.address,
                  hs_guard_hold_text(a->hold), said[0] != '\0' ? ": " : "", said);
-    hs_log(ok ? HS_LOG_NOTICE : HS_LOG_WARNING, "Guard: %s", p->switched);
+    hs_log(ok ? HS_LOG_NOTICE : HS_LOG_WARNING, "Guard: %s", text);
     snprintf(event, sizeof(event),
              "node=%s name=- address=%s role=master replica=%s replica_address=%s result=%s "
              "after_ms=%" PRId64,
@@ -63,9 +63,10 @@ void guard_io_note_switched(struct hs_guard_io *p, const struct hs_guard_action 
         GUARD_IO_COUNT(p, SWITCHED);
     else
         GUARD_IO_COUNT(p, NOT_SWITCHED);
-    if (a->is_revoked) /* no client waits for the result */
+    if (a->is_unasked) /* no client waits for the result */
         return;
     p->has_switched = ok;
+    memcpy(p->switched, text, sizeof(text));
     atomic_store(&p->switchover, SWITCH_OVER);
     if (p->conf.switched != NULL)
         p->conf.switched(p->conf.switched_ctx);

@@ -1,29 +1,34 @@
-/* users.c - who can log in to a server, from its ACL LIST.
+/* users.c - who can log in to a server, and with which permissions, from its ACL LIST.
  *
  * ACL SETUSER and CONFIG SET requirepass are not replicated, so a replica may refuse its master's
- * clients. Only names and passwords are compared, because each server version words the same
- * permissions differently. The guard keeps one hash over all users.
+ * clients. The guard keeps only hashes over all users.
+ *
+ * Redis before 7.0.6 blocks for up to a millisecond per user, so requests are paced by their cost.
  */
 #include "guard_io_int.h"
 
-/* Redis 6.2 blocks for a millisecond or more to list one user. Later versions cache the text. */
-enum { REDIS_6_FORMAT = 9, REDIS_6_USERS_MAX = 8 };
+enum {
+    COST_SHARE = 600,      /* five guards take less than 1 % of a server's time */
+    CHEAP_MS = 4,          /* such a request is part of every poll */
+    CURRENT_MS = 10000,    /* a list that is read less often cannot prove that a user is missing */
+    UNANSWERED_MS = 60000, /* the request itself may have stalled the server */
+};
 
 /* A user that may not read the settings is not expected to read the users. */
 void guard_io_users_request(struct hs_guard_io *p, struct conn *c)
 {
     struct lane *l = &p->lanes[c->node];
-    struct hs_guard_settings *s = &l->status.settings;
-    if (l->info.format == REDIS_6_FORMAT && s->users_n > REDIS_6_USERS_MAX) {
-        l->users = (struct permission){.state = HS_GUARD_IO_REFUSED, .retry_at = INT64_MAX};
-        s->users = s->users_n = 0;
-    }
-    if (!l->wrong_user && l->config.state == HS_GUARD_IO_GRANTED &&
-        guard_io_permission_is_due(p, &l->users))
-        guard_io_send(p, c, ASKED_USERS, (const char *const[]){"ACL", "LIST"}, 2);
+    if (l->wrong_user || l->config.state != HS_GUARD_IO_GRANTED || p->now < l->users.retry_at)
+        return;
+    if (l->users.state == HS_GUARD_IO_UNTRIED ||
+        (l->users.state == HS_GUARD_IO_GRANTED && l->users.retry_ms > CURRENT_MS))
+        l->users.retry_at = p->now + UNANSWERED_MS;
+    c->users_asked_at = p->now;
+    guard_io_send(p, c, ASKED_USERS, (const char *const[]){"ACL", "LIST"}, 2);
 }
 
-/* "user app on #SHA256 ~* +@all". The flag "on" precedes the passwords. */
+/* "user app on #SHA256 ~* +@all". The flag "on" precedes the passwords. The order of the commands
+ * differs between processes, and "sanitize-payload" depends on how the user was loaded. */
 static void add_user(struct hs_arg rules, struct hs_guard_settings *s)
 {
     hs_text_cut(&rules, ' ');
@@ -31,32 +36,42 @@ static void add_user(struct hs_arg rules, struct hs_guard_settings *s)
     bool is_on = false;
     while (rules.n > 0) {
         struct hs_arg rule = hs_text_cut(&rules, ' ');
+        uint64_t hash = guard_io_hash_pair(name, rule);
+        s->acl += hs_text_is(rule, "sanitize-payload") ? 0 : hash;
         is_on |= hs_text_is(rule, "on");
         if (!is_on || !(hs_text_is(rule, "nopass") || hs_text_starts(rule, "#")))
             continue;
-        s->users += (hs_hash(name.p, name.n) | 1) * hs_hash(rule.p, rule.n);
+        s->users += hash;
+        s->users_filter |= UINT64_C(1) << (hash >> 58);
         s->users_n++;
     }
 }
 
-void guard_io_parse_users(const struct hs_reply *r, struct hs_guard_settings *s)
+uint32_t guard_io_parse_users(const struct hs_reply *r, struct hs_guard_settings *s)
 {
     struct hs_reply users = *r, user;
-    s->users = s->users_n = 0;
-    while (!r->is_cut && hs_reply_shift(&users, &user))
+    uint32_t n = 0;
+    s->acl = s->users = s->users_filter = s->users_n = 0;
+    for (; !r->is_cut && hs_reply_shift(&users, &user); n++)
         add_user((struct hs_arg){user.text, user.n}, s);
+    return n;
 }
 
 void guard_io_users_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
 {
     struct lane *l = &p->lanes[c->node];
-    struct hs_guard_settings *s = &l->status.settings;
-    s->is_acl_refused = guard_io_is_denial(r);
-    if (s->is_acl_refused)
-        guard_io_permission_refused(p, &l->users);
-    else if (r->type == HS_REPLY_ARRAY)
-        l->users.state = HS_GUARD_IO_GRANTED;
-    else
+    l->users.retry_at = 0;
+    if (r->type != HS_REPLY_ARRAY && !guard_io_is_denial(r))
         return;
-    guard_io_parse_users(r, s);
+    int64_t users_n = guard_io_parse_users(r, &l->status.settings);
+    int64_t cost_ms = p->now - c->users_asked_at;
+    if (users_n < cost_ms && !r->is_cut) /* the rest is the network, or another client's command */
+        cost_ms = users_n;
+    int64_t pace_ms = cost_ms > CHEAP_MS ? cost_ms * COST_SHARE : 0;
+    if (pace_ms > CURRENT_MS)
+        l->status.settings.users_n = 0;
+    if (guard_io_is_denial(r))
+        guard_io_permission_refused(p, &l->users);
+    else
+        l->users = (struct permission){HS_GUARD_IO_GRANTED, p->now + pace_ms, pace_ms};
 }

@@ -136,8 +136,9 @@ static void summarise_slots(const struct assessment *a, char *text, size_t n)
 {
     const struct hs_health_report *r = a->report;
     uint32_t down_n = r->counts[HS_HEALTH_NODE_DOWN];
-    uint32_t replicas_n =
-        r->counts[HS_HEALTH_REPLICATION_DOWN] + r->counts[HS_HEALTH_REPLICA_REFUSES];
+    uint32_t replicas_n = r->counts[HS_HEALTH_REPLICATION_DOWN] +
+                          r->counts[HS_HEALTH_REPLICA_REFUSES] +
+                          r->counts[HS_HEALTH_REPLICA_DIVERGED];
     if (r->slots_served < a->topo->slots_assigned)
         snprintf(text, n, "%u slot%s no working master", HS_SLOTS - r->slots_served,
                  HS_SLOTS - r->slots_served == 1 ? " has" : "s have");

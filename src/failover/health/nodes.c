@@ -44,13 +44,13 @@ struct hs_health_node hs_health_node(const struct hs_health_facts *f, uint32_t i
             h.crash = &f->crashes[i];
     if ((n->flags & HS_NODE_FAIL) != 0)
         h.state = HS_HEALTH_NODE_FAIL;
-    else if (h.crash != NULL)
+    else if (h.crash != NULL && h.crash->evidence != HS_GUARD_BY_SILENCE)
         h.state = HS_HEALTH_NODE_CRASHED;
     else if ((n->flags & HS_NODE_PFAIL) != 0)
         h.state = HS_HEALTH_NODE_PFAIL;
     else if (health_is_stale(f))
         h.state = HS_HEALTH_NODE_UNKNOWN;
-    else if (is_unlinked(f, n))
+    else if (h.crash != NULL || is_unlinked(f, n))
         h.state = HS_HEALTH_NODE_UNREACHABLE;
     return h;
 }
@@ -91,9 +91,12 @@ static void describe_down(const struct assessment *a, uint32_t ix, char *out, si
     const struct hs_health_node *h = &a->report->nodes[ix];
     const struct hs_topo_node *node = &a->topo->nodes[ix];
     const char *text = "does not answer this guard: it is down, stalled or unreachable";
-    if (h->crash != NULL)
-        text = h->crash->is_revoked ? "is unreachable, and the guards revoked its lease"
-                                    : "has crashed: this guard saw its process exit";
+    if (h->crash != NULL && h->crash->evidence == HS_GUARD_BY_SILENCE)
+        text = "is unreachable, and the guards have given it up. Its process may still run";
+    else if (h->crash != NULL)
+        text = h->crash->evidence == HS_GUARD_BY_REVOCATION
+                   ? "is unreachable, and the guards revoked its lease"
+                   : "has crashed: this guard saw its process exit";
     else if (h->state == HS_HEALTH_NODE_FAIL)
         text = "is marked FAIL";
     else if (h->state == HS_HEALTH_NODE_PFAIL)
@@ -128,13 +131,13 @@ static void add_down(struct assessment *a, uint32_t ix)
 static void add_fenced(struct assessment *a, uint32_t ix, const struct hs_health_server *s)
 {
     const struct hs_topo_node *n = &a->topo->nodes[ix];
-    health_add(a, HS_HEALTH_LEASE_EXPIRED, n, "Start its agent, or restore the agent's network",
-               "master %s has refused all clients for %" PRId64
-               " s, because its lease expired. Without its agent, its ports open in %" PRId64
-               " s%s%s",
-               ADDRESS(n), s->cover.closed_ms / 1000, (s->cover.opens_in_ms + 999) / 1000,
-               s->hold != HS_GUARD_FREE ? ". No replica is promoted: " : "",
-               s->hold != HS_GUARD_FREE ? hs_guard_hold_text(s->hold) : "");
+    bool is_left = hs_guard_reason(s->hold)->outcome == HS_GUARD_LEAVE;
+    health_add(
+        a, HS_HEALTH_LEASE_EXPIRED, n, "Start its agent, or restore the agent's network",
+        "master %s has refused all clients for %" PRId64
+        " s, because its lease expired. Without its agent, its ports open in %" PRId64 " s%s%s",
+        ADDRESS(n), s->cover.closed_ms / 1000, (s->cover.opens_in_ms + 999) / 1000,
+        is_left ? ". No replica is promoted: " : "", is_left ? hs_guard_hold_text(s->hold) : "");
 }
 
 /* Returns whether a server that runs fails its clients. */
@@ -206,12 +209,34 @@ static void add_unreplicated(struct assessment *a, uint32_t ix)
                        : "the master's INFO lists no connected replica");
 }
 
+static bool judge_divergence(struct assessment *a, uint32_t ix)
+{
+    const struct hs_topo_node *n = &a->topo->nodes[ix], *master = &a->topo->nodes[n->master];
+    const struct hs_health_server *s = health_server(a, ix);
+    const char *remedy = hs_guard_reason(HS_GUARD_DIVERGED)->remedy;
+    if (s == NULL || (s->divergence.missing_n == 0 && !s->divergence.has_rejected))
+        return false;
+    int64_t keys = s->divergence.missing_n;
+    if (keys != 0)
+        health_add(a, HS_HEALTH_REPLICA_DIVERGED, n, remedy,
+                   "replica %s has diverged from %s: at the same offset, its key count is %s by at "
+                   "least %" PRId64,
+                   ADDRESS(n), ADDRESS(master), keys > 0 ? "lower" : "higher",
+                   keys > 0 ? keys : -keys);
+    else
+        health_add(a, HS_HEALTH_REPLICA_DIVERGED, n, remedy,
+                   "replica %s has diverged from %s: replicated commands have failed "
+                   "(unexpected_error_replies)",
+                   ADDRESS(n), ADDRESS(master));
+    return true;
+}
+
 /* A replica of a master that is down has no problem of its own. */
 static void judge_replica(struct assessment *a, uint32_t ix)
 {
     const struct hs_health_node *h = &a->report->nodes[ix];
     struct hs_health_node *master = &a->report->nodes[a->topo->nodes[ix].master];
-    if (h->state != HS_HEALTH_NODE_OK)
+    if (h->state != HS_HEALTH_NODE_OK || judge_divergence(a, ix))
         return;
     if (h->replication <= HS_HEALTH_STREAMING || master->state > HS_HEALTH_NODE_REFUSING)
         master->working_n++;

@@ -8,7 +8,6 @@
 #include <stdarg.h>
 
 enum { CLUSTERDOWN_FRESH_MS = 5000 }; /* a guard reads the error counters every two seconds */
-enum { FAILED_DIALS = 3 };            /* fewer may be lost packets, or a stall of the guard */
 
 __attribute__((format(printf, 3, 4))) static bool describe(struct refusal *out, const char *remedy,
                                                            const char *fmt, ...)
@@ -27,6 +26,8 @@ const char *health_remedy_for(const char *error)
         {"BUSY", "End the script with SCRIPT KILL or FUNCTION KILL, or wait for it"},
         {"MISCONF", "Fix its disk. Its log has the error"},
         {"LOADING", "Wait until it has loaded its data"},
+        {"ERR max number", "Raise maxclients, or close connections"},
+        {"DENIED", "Set a password, or turn protected-mode off"},
     };
     for (size_t i = 0; i < sizeof(remedies) / sizeof(remedies[0]); i++)
         if (strncmp(error, remedies[i][0], strlen(remedies[i][0])) == 0)
@@ -64,6 +65,9 @@ static bool refuses_writes(const struct hs_guard_io_server *io, struct refusal *
 bool health_refuses(const struct hs_health_server *s, bool is_master, struct refusal *out)
 {
     const struct hs_guard_io_server *io = &s->io;
+    if (io->admission_error[0] != '\0')
+        return describe(out, health_remedy_for(io->admission_error),
+                        "it answers new connections with \"%s\"", io->admission_error);
     if (!s->answers)
         return false;
     if (io->error[0] != '\0' && (is_master || strncmp(io->error, "MISCONF", 7) != 0))
@@ -73,7 +77,7 @@ bool health_refuses(const struct hs_health_server *s, bool is_master, struct ref
         return describe(out,
                         "Check its bind directive, its announced port, its firewall and any proxy",
                         "its client port refused a new connection from this guard");
-    if (io->failed_dials_n >= FAILED_DIALS)
+    if (io->failed_dials_n >= HS_GUARD_IO_FAILED_DIALS)
         return describe(out, "Check its firewall, its tcp-backlog and any proxy before it",
                         "the last %u new connections from this guard to its client port failed",
                         io->failed_dials_n);
@@ -84,10 +88,11 @@ bool health_refuses(const struct hs_health_server *s, bool is_master, struct ref
                         "its count of CLUSTERDOWN replies grows");
     if (!io->replication.is_known)
         return false;
-    if (io->health.clients_max > 0 && io->health.clients >= io->health.clients_max)
+    if (io->health.clients_max > 0 &&
+        io->health.clients + io->health.links >= io->health.clients_max)
         return describe(out, "Raise maxclients, or close connections",
-                        "it has %" PRId64 " clients with maxclients %" PRId64
-                        ", so new connections fail",
-                        io->health.clients, io->health.clients_max);
+                        "it has %" PRId64 " clients and %" PRId64
+                        " cluster links with maxclients %" PRId64 ", so new connections fail",
+                        io->health.clients, io->health.links, io->health.clients_max);
     return is_master && refuses_writes(io, out);
 }

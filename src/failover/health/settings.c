@@ -94,7 +94,8 @@ static bool has_settings(const struct server *s)
 static bool has_no_sync_delay(const struct server *s)
 {
     return has_settings(s) && !s->is->has_aof &&
-           (!s->is->is_diskless || s->is->diskless_delay_s < SYNC_DELAY_MIN_S);
+           (!s->is->is_diskless || s->is->diskless_delay_s < SYNC_DELAY_MIN_S ||
+            s->is->diskless_replicas_max > 0);
 }
 
 static bool syncs_at_once(const struct server *s)
@@ -178,7 +179,7 @@ static bool hides_old_snapshot(const struct server *s)
 
 static bool refuses_acl(const struct server *s)
 {
-    return s->is->settings.is_acl_refused;
+    return s->is->users == HS_GUARD_IO_REFUSED;
 }
 
 static bool has_other_timeout(const struct server *s)
@@ -227,12 +228,13 @@ static const struct finding {
      "This guard cannot verify node IDs, new masters, links to voters or slot migrations. Grant "
      "+cluster|nodes"},
     {HS_HEALTH_SERVER_SETTING, refuses_config, "CONFIG GET is refused",
-     "Grant +config|get, or check crash-memcheck-enabled, repl-diskless-sync, masteruser, "
-     "masterauth and "
-     "cluster-node-timeout yourself"},
+     "Guards cannot compare the settings and users of a replica with its master's. Grant "
+     "+config|get and +acl|list, or keep them equal and check crash-memcheck-enabled, "
+     "repl-diskless-sync and cluster-node-timeout yourself"},
     {HS_HEALTH_SERVER_SETTING, syncs_at_once, "a full sync starts at once and appendonly is off",
      "A master that restarts without its data can overwrite its replicas before the guards act. "
-     "Set repl-diskless-sync yes and repl-diskless-sync-delay 5, or appendonly yes"},
+     "Set repl-diskless-sync yes, repl-diskless-sync-delay 5 and repl-diskless-sync-max-replicas "
+     "0, or appendonly yes"},
     {HS_HEALTH_SERVER_SETTING, will_sync_at_once,
      "a replica would start full syncs without delay after a failover",
      "Give replicas the same repl-diskless-sync and repl-diskless-sync-delay as masters need"},
@@ -241,12 +243,11 @@ static const struct finding {
      "If the master crashes during a full sync, the servers can promote an empty replica. Set "
      "repl-diskless-load to disabled or swapdb"},
     {HS_HEALTH_SERVER_SETTING, drops_durability, "appendonly is off, although the master has it on",
-     "Guards would not promote that replica. Set appendonly yes on the replica"},
+     "After a failover, the shard would have no AOF. Set appendonly yes on the replica"},
     {HS_HEALTH_SERVER_SETTING, has_lower_maxmemory,
      "maxmemory is lower than the master's, or maxmemory-policy differs",
-     "Guards promote such a replica only below 90 % of its limit, and only if its master has "
-     "neither "
-     "persistence nor an agent. Use the same settings in the whole shard"},
+     "Guards promote a much smaller replica only below 90 % of its limit. Use the same settings in "
+     "the whole shard"},
     {HS_HEALTH_SERVER_SETTING, has_no_validity, "cluster-replica-validity-factor is 0",
      "Where guards hold, the servers promote even a replica without data. The default is 10"},
     {HS_HEALTH_SERVER_SETTING, needs_replicas, "min-replicas-to-write is set",
@@ -276,7 +277,7 @@ static const struct finding {
      "Guards recognise a master that restarts from an old snapshot only if it has fewer keys. Set "
      "appendonly yes, or upgrade"},
     {HS_HEALTH_SERVER_SETTING, refuses_acl, "ACL LIST is refused",
-     "Guards cannot verify that a replica admits its master's users. Grant +acl|list, or create "
+     "Guards cannot compare a replica's users with its master's. Grant +acl|list, or create "
      "every user on all servers"},
     {HS_HEALTH_SERVER_SETTING, is_proxied, "a proxy or port mapping is in use",
      "Guards detect a crash only if the proxy closes its connections when the server exits. Test "

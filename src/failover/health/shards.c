@@ -1,12 +1,34 @@
 /* shards.c - whether the masters could vote, and each shard could promote a replica. */
 #include "health_int.h"
 
-/* A shard in such a state has a working replica, which the servers promote after their node
- * timeout. Other problems name the masters that do not answer. */
-static bool is_precaution(enum hs_guard_hold why)
+static void add_outcome(struct assessment *a, const struct hs_topo_node *n,
+                        const struct hs_health_server *s)
 {
-    return why == HS_GUARD_BEHIND || (why >= HS_GUARD_AHEAD && why <= HS_GUARD_MIGRATING &&
-                                      why != HS_GUARD_NO_WRITES && why != HS_GUARD_TOO_NEW);
+    const struct hs_guard_reason *r = hs_guard_reason(s->hold);
+    if (r->severity == HS_GUARD_ERROR)
+        health_add(a, HS_HEALTH_NO_CANDIDATE, n, r->remedy,
+                   "master %s could not be replaced now: %s", ADDRESS(n), r->text);
+    else if (r->outcome == HS_GUARD_LEAVE)
+        health_add(a, HS_HEALTH_LEFT_TO_SERVERS, n, r->remedy,
+                   "master %s would be left to the servers' own failover: %s", ADDRESS(n), r->text);
+    else if (r->outcome == HS_GUARD_WAIT &&
+             s->hold != HS_GUARD_GRACE) /* the operator wants a grace */
+        health_add(a, HS_HEALTH_FAILOVER_WAITS, n, r->remedy,
+                   "master %s would be replaced after a wait of %g s: %s%s%s%s", ADDRESS(n),
+                   (double)s->wait_ms / 1000, r->text, s->difference[0] != '\0' ? " (" : "",
+                   s->difference, s->difference[0] != '\0' ? ")" : "");
+}
+
+static void judge_coverage(struct assessment *a)
+{
+    uint32_t warnings_n = 0;
+    for (uint32_t ix = 0; ix < a->topo->nodes_n; ix++) {
+        const struct hs_health_server *s = health_master(a, ix);
+        warnings_n += s != NULL && hs_guard_reason(s->hold)->severity == HS_GUARD_WARNING;
+    }
+    if (warnings_n > 0 && warnings_n == a->report->masters_n)
+        health_add(a, HS_HEALTH_NO_SHARD, NULL, "Follow the advice for each master",
+                   "no shard has a replica that can stand in for its master");
 }
 
 static void judge_master(struct assessment *a, uint32_t ix, const struct hs_health_server *s)
@@ -28,13 +50,7 @@ static void judge_master(struct assessment *a, uint32_t ix, const struct hs_heal
                    "replica",
                    "master %s is down, and nobody will promote its replica %s, which has data",
                    ADDRESS(n), ADDRESS(&a->topo->nodes[s->survivor]));
-    if (is_precaution(s->hold))
-        health_add(a, HS_HEALTH_LEFT_TO_SERVERS, n, "",
-                   "master %s would be left to the servers' own failover: %s", ADDRESS(n),
-                   hs_guard_hold_text(s->hold));
-    else if (s->hold != HS_GUARD_FREE)
-        health_add(a, HS_HEALTH_NO_CANDIDATE, n, "", "master %s could not be replaced now: %s",
-                   ADDRESS(n), hs_guard_hold_text(s->hold));
+    add_outcome(a, n, s);
 }
 
 void health_judge_shards(struct assessment *a)
@@ -55,6 +71,7 @@ void health_judge_shards(struct assessment *a)
                    "servers refuse this guard's user. Check guard-auth-user and guard-auth-pass, "
                    "and grant +ping +info +cluster|failover. %s",
                    a->guard->refusal);
+    judge_coverage(a);
     for (uint32_t ix = 0; ix < a->topo->nodes_n && a->guard->mode != HS_GUARD_NO; ix++) {
         const struct hs_topo_node *n = &a->topo->nodes[ix];
         if (health_master(a, ix) != NULL)

@@ -23,8 +23,13 @@ static void copy_server(struct hs_guard_io *p, const struct hs_guard *g, hs_ix i
     s->refused_ms = hs_guard_refused_ms(g, ix);
     s->survivor =
         survivor != HS_NIL ? hs_topo_find(t, &hs_guard_node(g, survivor)->id) : HS_TOPO_NONE;
-    if (hs_guard_node(g, ix)->kind == HS_GUARD_MASTER)
-        hs_guard_candidate(g, ix, &s->hold);
+    if (hs_guard_node(g, ix)->kind == HS_GUARD_MASTER) {
+        struct hs_guard_forecast f = hs_guard_forecast(g, ix);
+        s->hold = f.hold;
+        s->wait_ms = f.wait_ms;
+        hs_guard_io_difference(p, ix, &f, s->difference);
+    }
+    s->divergence = hs_guard_divergence(g, ix);
     hs_guard_cover(g, ix, &s->cover);
     s->io = *hs_guard_io_server(p, ix);
 }

@@ -21,21 +21,23 @@ static void put_shards(struct text *t, struct hs_guard_io *p)
     const struct hs_guard *g = hs_guard_io_begin(p);
     for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
         const struct hs_guard_node *n = hs_guard_node(g, ix);
-        enum hs_guard_hold why;
         struct hs_guard_cover cover;
         if (n->kind != HS_GUARD_MASTER)
             continue;
-        hs_ix replica = hs_guard_candidate(g, ix, &why);
+        struct hs_guard_forecast f = hs_guard_forecast(g, ix);
+        const struct hs_guard_reason *why = hs_guard_reason(f.hold);
         commands_text_printf(t, "shard%" PRIu32 ":master=", shard++);
         put_address(t, n);
         commands_text_printf(t, ",id=%.*s,candidate=", HS_ID_LEN, n->id.hex);
-        if (replica != HS_NIL)
-            put_address(t, hs_guard_node(g, replica));
+        if (f.replica != HS_NIL)
+            put_address(t, hs_guard_node(g, f.replica));
         else
-            commands_text_printf(t, "-,reason=%s", hs_guard_hold_name(why));
+            commands_text_printf(t, "-,reason=%s", why->name);
         hs_guard_cover(g, ix, &cover);
         if (cover.cover != HS_LEASE_COVER_NO_AGENT)
             commands_text_printf(t, ",lease=%s", hs_lease_cover_name(cover.cover));
+        if (why->outcome == HS_GUARD_WAIT)
+            commands_text_printf(t, ",wait=%s", why->name);
         commands_text_printf(t, "\r\n");
     }
     hs_guard_io_end(p);

@@ -47,6 +47,26 @@ static void pass(struct text *t, bool has_passed, const char *text)
         commands_text_printf(t, CHECK_OK "%s\r\n", text);
 }
 
+/* The other outcomes are problems. */
+static void put_ready_shards(struct text *t, const struct hs_commands_health *h)
+{
+    const struct hs_topo *topo = h->facts.topo;
+    char address[HS_HEALTH_ADDRESS_LEN];
+    uint32_t n = 0;
+    for (uint32_t ix = 0; ix < topo->nodes_n; ix++) {
+        const struct hs_health_server *s = &h->guard.servers[ix];
+        if (!s->is_watched || topo->nodes[ix].slots_n == 0 ||
+            (s->hold != HS_GUARD_FREE && s->hold != HS_GUARD_GRACE) || n++ >= HS_HEALTH_ALIKE_MAX)
+            continue;
+        commands_text_printf(t, CHECK_OK "master %s would be replaced %s\r\n",
+                             hs_health_address(&topo->nodes[ix], address),
+                             s->hold == HS_GUARD_FREE ? "at once" : "after guard-restart-grace");
+    }
+    if (n > HS_HEALTH_ALIKE_MAX)
+        commands_text_printf(t, CHECK_OK "and %" PRIu32 " more like these\r\n",
+                             n - HS_HEALTH_ALIKE_MAX);
+}
+
 /* One line for each subject that the report examined without finding a problem. */
 static void put_passed(struct text *t, const struct hs_commands_health *h)
 {
@@ -69,6 +89,8 @@ static void put_passed(struct text *t, const struct hs_commands_health *h)
     pass(t,
          v[HS_GUARD_IO_SHARDS] > 0 && n[HS_HEALTH_NO_CANDIDATE] + n[HS_HEALTH_LEFT_TO_SERVERS] == 0,
          "every shard has a replica that can be promoted");
+    if (v[HS_GUARD_IO_READY] != 0 && h->guard.mode == HS_GUARD_YES)
+        put_ready_shards(t, h);
     pass(t, n[HS_HEALTH_PAUSED] == 0, "guards are not paused");
     pass(t, h->report.is_spread[HS_TOPO_HOSTS] && n[HS_HEALTH_SHARED_HOST] == 0,
          "no host has a whole shard, or half of the masters");

@@ -83,7 +83,9 @@ const sentences = {
   '+monitor-foreign': (e) => ['failures', 'warn', [`${e.address} belongs to another cluster`], ['its view is ignored']],
   '+monitor-recreated': (e) => ['failures', 'warn', ['The cluster was recreated'], [`it now has ${many(+e.new_nodes, 'node')}, with new IDs`]],
   '+join-refused': (e) => ['failures', 'warn', [`Did not join ${e.address}`], ['it belongs to a different cluster']],
-  '+guard-dead': (e) => ['failures', 'bad', [who(e), ' crashed'], ['this guard saw its process exit']],
+  '+guard-dead': (e) => e.evidence === 'silence'
+    ? ['failures', 'bad', [who(e), ' is unreachable'], ['its process may still run']]
+    : ['failures', 'bad', [who(e), ' crashed'], ['this guard saw its process exit']],
   '+guard-revoked': (e) => ['failures', 'bad', [who(e), ' lost its lease'], ['its host has closed it to clients']],
   '+guard-leased': (e) => ['changes', 'good', [who(e), ' is protected by a lease'], []],
   '-guard-leased': (e) => ['changes', 'warn', [who(e), ' is no longer protected by a lease'], [e.reason || '']],
@@ -97,7 +99,8 @@ const sentences = {
     ['to replace ', who(e), `; ${many(+e.guards, 'guard')} agreed`, toldHow[e.how] ? `; ${toldHow[e.how]}` : '']],
   '+guard-replaced': (e) => ['failures', 'new', [replica(e), ' has replaced ', who(e)], []],
   '+guard-lost': (e) => ['failures', 'warn', [replica(e), ' did not win its election'], ['the failover of ', who(e), ' is left to the servers']],
-  '+guard-held': (e) => ['failures', 'warn', ['The guards do not fail over ', who(e)], [heldFor[e.reason] || e.reason]],
+  '+guard-held': (e) => ['failures', 'warn', [e.outcome === 'wait' ? 'The guards wait for ' : 'The guards do not fail over ', who(e)],
+    [heldFor[e.reason] || e.reason]],
   '+guard-back': (e) => ['failures', 'good', [who(e), ' came back before a failover'], lasted(e)],
   '+guard-pause': (e) => ['changes', 'warn', [`Guards are paused for ${span(e.left_s * 1000)}`], [e.reason]],
   '+guard-switchover': (e) => e.result === 'ok'
@@ -122,6 +125,7 @@ const heldFor = {
   'replica-nofailover': 'its replica must not fail over', 'replica-link-down': 'its replica lost its link before the crash',
   'replica-stale': 'its replica lacks writes', 'replica-behind': 'its replica lags too far behind',
   'replica-late': 'a replica that may have more data is busy', 'replica-min-replicas': 'its replica would refuse writes (min-replicas-to-write)',
+  'replica-diverged': 'its replica has diverged and lacks data', 'replica-differs': 'its replica is not identical',
 };
 
 /* Also for events that are newer than this page. */

@@ -212,7 +212,8 @@ static bool can_stand_in(const struct server *r)
 {
     for (const struct server *o = w.servers; o < w.servers + w.servers_n; o++)
         if ((o->master == r->master || o == &w.servers[r->master]) &&
-            (o->format < r->format || (o->master >= 0 && (o->offset > r->offset || o->is_flushed))))
+            (o->version != r->version ||
+             (o->master >= 0 && (o->offset > r->offset || o->is_flushed))))
             return false;
     return r->health.memory_max == 0 && !w.servers[r->master].is_migrating;
 }
@@ -293,7 +294,7 @@ static void configure_servers(struct hs_prng *r)
         s->snapshot_keys = hs_prng_below(r, 4) == 0 ? 100 : 0;
         s->settings.no_failover = hs_prng_below(r, 12) == 0;
         s->settings.min_replicas = hs_prng_below(r, 12) == 0 ? WORLD_NODES : 0;
-        s->format = 10 + (hs_prng_below(r, 12) == 0);
+        s->version = 10 + (hs_prng_below(r, 12) == 0);
         s->hides_flush = hs_prng_below(r, 2) == 0;
         s->is_migrating = s->has_slots && hs_prng_below(r, 12) == 0;
         s->offset -= s->has_slots ? 0 : hs_prng_below(r, 3) * 100;

@@ -1,49 +1,52 @@
-/* The proof that +guard-held names for each reason is the proof under which the manual lists it. */
+/* check_guard_holds.c - the manual's table of reasons is the code's table.
+ *
+ * `check_guard_holds --print` prints the rows for docs/reference/failover.md.
+ */
 #include "hs_test.h"
 
 #include "hearsay/guard.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
-/* A row of the manual's table has the proof, or a blank for the proof above, and then reasons. */
-static void find_proof(const char *reason, char proof[32])
+static const char *table(void)
 {
-    FILE *page = fopen(HS_SOURCE_DIR "/docs/guides/troubleshooting.md", "r");
-    char line[1024], first[256], second[256], quoted[64];
-    bool is_found = false;
-
-    ck_assert_ptr_nonnull(page);
-    snprintf(quoted, sizeof(quoted), "`%s`", reason);
-    while (!is_found && fgets(line, sizeof(line), page) != NULL) {
-        if (sscanf(line, "|%255[^|]|%255[^|]", first, second) != 2)
-            continue;
-        if (strcmp(first, " ") != 0 && sscanf(first, " `%31[^`]", proof) != 1)
-            snprintf(proof, 32, "-");
-        is_found = strstr(second, quoted) != NULL;
+    static const char *const severities[] = {"notice", "warning", "error"};
+    static char text[HS_GUARD_HOLDS * 512];
+    char *end = stpcpy(
+        text,
+        "| Reason | Proof | Outcome | Severity | Meaning | Remedy |\n|---|---|---|---|---|---|\n");
+    for (enum hs_guard_hold h = 0; h < HS_GUARD_HOLDS; h++) {
+        const struct hs_guard_reason *r = hs_guard_reason(h);
+        end += snprintf(end, (size_t)(text + sizeof(text) - end),
+                        "| `%s` | `%s` | %s | %s | %c%s | %s |\n", r->name, r->proof,
+                        hs_guard_outcome_name(r->outcome), severities[r->severity],
+                        toupper(r->text[0]), r->text + 1, r->remedy);
     }
-    fclose(page);
-    if (!is_found)
-        snprintf(proof, 32, "-");
+    *end = '\n';
+    return text;
 }
 
-START_TEST(a_reason_has_its_documented_proof)
+START_TEST(the_manual_has_the_generated_table)
 {
-    enum hs_guard_hold hold = (enum hs_guard_hold)_i;
-    char proof[32] = "";
-
-    find_proof(hs_guard_hold_name(hold), proof);
-    ck_assert_msg(strcmp(hs_guard_hold_proof(hold), proof) == 0, "%s has '%s', the manual '%s'",
-                  hs_guard_hold_name(hold), hs_guard_hold_proof(hold), proof);
+    static char page[1 << 16];
+    FILE *f = fopen(HS_SOURCE_DIR "/docs/reference/failover.md", "r");
+    ck_assert_ptr_nonnull(f);
+    ck_assert_uint_gt(fread(page, 1, sizeof(page) - 1, f), 0);
+    fclose(f);
+    ck_assert_msg(strstr(page, table()) != NULL, "replace the table in docs/reference/failover.md "
+                                                 "with the output of check_guard_holds --print");
 }
 END_TEST
 
-int main(void)
+int main(int argc, char **argv)
 {
+    if (argc == 2 && strcmp(argv[1], "--print") == 0)
+        return fputs(table(), stdout) == EOF;
     Suite *suite = suite_create("guard/holds");
     TCase *tc = tcase_create("holds");
-
-    tcase_add_loop_test(tc, a_reason_has_its_documented_proof, 0, HS_GUARD_HOLDS);
+    tcase_add_test(tc, the_manual_has_the_generated_table);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }

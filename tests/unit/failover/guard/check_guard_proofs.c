@@ -103,10 +103,11 @@ static const struct {
 } limits[] = {
     {KEEP(200, 0), LRU(200, 100), false},   {KEEP(200, 0), KEEP(200, 100), false},
     {KEEP(89, 0), KEEP(89, 100), true},     {KEEP(90, 0), KEEP(90, 100), false},
-    {LRU(100, 100), LRU(104, 100), true},   {LRU(100, 101), LRU(100, 100), false},
-    {LRU(100, 100), KEEP(100, 100), false}, {KEEP(99, 100), LRU(99, 100), false},
-    {KEEP(99, 100), KEEP(100, 100), true},  {KEEP(99, 100), KEEP(101, 100), false},
-    {KEEP(101, 100), KEEP(101, 100), true}, {LRU(100, 100), KEEP(100, 0), true},
+    {LRU(100, 100), LRU(104, 100), true},   {LRU(100, 106), LRU(100, 100), false},
+    {LRU(105, 105), LRU(105, 100), true},   {LRU(100, 100), KEEP(100, 100), false},
+    {KEEP(99, 100), LRU(99, 100), false},   {KEEP(99, 100), KEEP(100, 100), true},
+    {KEEP(99, 100), KEEP(101, 100), false}, {KEEP(101, 100), KEEP(101, 100), true},
+    {LRU(100, 100), KEEP(100, 0), true},
 };
 
 START_TEST(near_its_memory_limit_a_replica_must_behave_as_its_master_did)
@@ -126,51 +127,16 @@ static const struct {
 } rooms[] = {
     {KEEP(1, 0), KEEP(1, 100), false},  {LRU(1, 101), LRU(1, 100), false},
     {KEEP(1, 100), LRU(1, 100), false}, {LRU(1, 100), LRU(1, 100), true},
-    {LRU(1, 100), LRU(1, 200), true},   {LRU(1, 100), KEEP(1, 0), true},
+    {LRU(1, 100), LRU(1, 200), false},  {LRU(1, 100), KEEP(1, 0), false},
 };
 
-START_TEST(a_master_that_may_return_is_not_replaced_by_a_smaller_replica)
+START_TEST(another_memory_limit_that_is_far_off_costs_a_wait)
 {
     start(1);
     w.servers[0].health = rooms[_i].master;
     w.servers[3].health = rooms[_i].replica;
     world_run(&w, 3000);
-    expect(rooms[_i].fits ? HS_GUARD_FREE : HS_GUARD_NO_MEMORY);
-}
-END_TEST
-
-static const struct {
-    struct hs_guard_health health;
-    struct hs_guard_settings settings;
-    uint32_t format;
-    enum hs_guard_hold why;
-} replicas[] = {
-    {{.is_known = true, .clients_max = 101}, {.databases = 4, .login = 1}, 11, HS_GUARD_FREE},
-    {{.is_known = true, .clients_max = 100}, {0}, 11, HS_GUARD_NO_ROOM},
-    {{.is_known = true}, {.databases = 3}, 11, HS_GUARD_NO_ROOM},
-    {{.is_known = true}, {0}, 10, HS_GUARD_FREE},
-    {{.is_known = true}, {0}, 12, HS_GUARD_NEWER},
-    {{.is_known = true, .modules = 7}, {0}, 11, HS_GUARD_MODULES},
-    {{.is_known = true}, {.login = 2}, 11, HS_GUARD_LOGIN},
-    {{.is_known = true}, {.users = 5, .users_n = 2}, 11, HS_GUARD_FREE},
-    {{.is_known = true}, {.users = 6, .users_n = 1}, 11, HS_GUARD_NO_USERS},
-    {{.is_known = true}, {.users = 6, .users_n = 2}, 11, HS_GUARD_NO_USERS},
-    {{.is_known = true}, {.users = 6, .users_n = 3}, 11, HS_GUARD_FREE},
-};
-
-START_TEST(a_replica_must_admit_the_clients_and_feed_the_shard)
-{
-    start(1);
-    w.servers[0].health =
-        (struct hs_guard_health){.is_known = true, .clients = 100, .clients_max = 1000};
-    w.servers[0].settings =
-        (struct hs_guard_settings){.databases = 4, .login = 1, .users = 5, .users_n = 2};
-    w.servers[0].format = 11;
-    w.servers[3].health = replicas[_i].health;
-    w.servers[3].settings = replicas[_i].settings;
-    w.servers[3].format = replicas[_i].format;
-    world_run(&w, 3000);
-    expect(replicas[_i].why);
+    expect(rooms[_i].fits ? HS_GUARD_FREE : HS_GUARD_DIFFERS);
 }
 END_TEST
 
@@ -205,7 +171,7 @@ START_TEST(a_busy_master_is_no_voter)
 }
 END_TEST
 
-START_TEST(no_master_is_asked_for_a_vote_that_it_cannot_save)
+START_TEST(a_failed_save_of_a_voter_costs_a_wait)
 {
     start(1);
     w.servers[1].health.has_disk_error = true;
@@ -301,10 +267,8 @@ int main(void)
     tcase_add_test(t, a_replica_that_only_guards_cannot_reach_may_have_confirmed_more);
     tcase_add_loop_test(t, a_replica_must_persist_its_data_as_its_master_did, 0,
                         sizeof(disks) / sizeof(disks[0]));
-    tcase_add_loop_test(t, a_replica_must_admit_the_clients_and_feed_the_shard, 0,
-                        sizeof(replicas) / sizeof(replicas[0]));
     tcase_add_test(t, a_busy_master_is_no_voter);
-    tcase_add_test(t, no_master_is_asked_for_a_vote_that_it_cannot_save);
+    tcase_add_test(t, a_failed_save_of_a_voter_costs_a_wait);
     tcase_add_loop_test(t, a_replica_is_told_when_its_links_to_the_voters_work, 0, 2);
     tcase_add_loop_test(t, after_a_second_crash_the_last_replica_waits_until_the_voters_know_it, 0,
                         2);
@@ -312,7 +276,7 @@ int main(void)
     tcase_add_test(t, a_lost_election_is_repeated_when_the_servers_have_marked_the_master);
     tcase_add_loop_test(t, a_migration_holds_unless_the_replica_knows_of_it, 0, 2);
     tcase_add_test(t, a_replica_that_returned_a_moment_ago_is_asked);
-    tcase_add_loop_test(t, a_master_that_may_return_is_not_replaced_by_a_smaller_replica, 0,
+    tcase_add_loop_test(t, another_memory_limit_that_is_far_off_costs_a_wait, 0,
                         sizeof(rooms) / sizeof(rooms[0]));
     tcase_add_test(t, a_replica_that_has_just_moved_in_may_be_ahead);
     suite_add_tcase(s, t);

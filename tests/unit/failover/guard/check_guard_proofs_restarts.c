@@ -1,11 +1,11 @@
 /* check_guard_proofs_restarts.c - the proofs when a master comes back: rescues and the grace. */
 #include "proofs_fixture.h"
 
-START_TEST(an_unfit_replica_is_promoted_only_to_save_most_of_the_data)
+START_TEST(an_unfit_replica_is_promoted_only_to_save_over_a_hundredth_of_the_keys)
 {
     start(1);
     w.servers[3].health = (struct hs_guard_health)KEEP(200, 100);
-    w.servers[0].snapshot_keys = _i ? 499 : 500;
+    w.servers[0].snapshot_keys = _i ? 989 : 990;
     world_restart(&w, 0, 300, false);
     expect(_i ? HS_GUARD_FREE : HS_GUARD_NO_MEMORY);
 }
@@ -133,7 +133,7 @@ START_TEST(each_reason_of_a_hold_is_reported_once)
     world_run(&w, 3000);
     world_kill(&w, 0);
     for (int i = 0; i < 6; i++) {
-        w.servers[1].health.has_disk_error = i % 2;
+        w.servers[1].is_busy = i % 2;
         world_run(&w, 1000);
     }
     ck_assert_int_eq(w.held, 2 * 3);
@@ -218,7 +218,8 @@ int main(void)
                         GRACE_CASES);
     tcase_add_loop_test(t, one_guard_without_a_grace_does_not_cancel_it, 0, 3);
     tcase_add_loop_test(t, a_survivor_that_nobody_will_promote_is_named, 0, 2);
-    tcase_add_loop_test(t, an_unfit_replica_is_promoted_only_to_save_most_of_the_data, 0, 2);
+    tcase_add_loop_test(t, an_unfit_replica_is_promoted_only_to_save_over_a_hundredth_of_the_keys,
+                        0, 2);
     tcase_add_loop_test(t, another_node_at_the_address_ends_the_grace, 0, 4);
     tcase_add_test(t, another_node_at_the_address_of_a_running_master_proves_nothing);
     tcase_add_test(t, each_reason_of_a_hold_is_reported_once);

@@ -115,6 +115,21 @@ static void ck_over(enum hs_guard_hold why, const char *what)
     ck_assert_uint_eq(over.master, MASTER);
 }
 
+START_TEST(a_second_switchover_does_not_replace_the_first)
+{
+    begin();
+    order();
+    pass(50);
+    ck_assert(hs_guard_is_switching(g));
+    step((struct hs_guard_event){.type = HS_GUARD_EV_SWITCH, .id = &topo->nodes[SELF].id});
+    says[told].is_replica = false;
+    pass(50);
+    ck_over(HS_GUARD_FREE, "the first");
+    ck_assert(!hs_guard_is_switching(g));
+    finish();
+}
+END_TEST
+
 START_TEST(the_replica_that_has_everything_is_told_and_seen_to_win)
 {
     for (int behind = REPLICA; behind <= OTHER; behind++) {
@@ -384,6 +399,7 @@ int main(void)
 {
     Suite *s = suite_create("guard switchover");
     TCase *t = tcase_create("switchover");
+    tcase_add_test(t, a_second_switchover_does_not_replace_the_first);
     tcase_add_test(t, the_replica_that_has_everything_is_told_and_seen_to_win);
     tcase_add_test(t, nobody_is_told_while_anything_is_missing);
     tcase_add_test(t, a_replica_that_catches_up_is_waited_for);

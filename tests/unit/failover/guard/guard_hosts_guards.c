@@ -41,8 +41,9 @@ static void command(struct hosts *w, int host, int server, const struct hs_guard
 static void note(struct hosts *w, int host, const struct hs_guard_action *a)
 {
     hosts_trace(w, "guard %d: note %d, hold %s, revoked %d", host, (int)a->note,
-                hs_guard_hold_name(a->hold), a->is_revoked);
-    if ((a->note != HS_GUARD_NOTE_DEAD && a->note != HS_GUARD_NOTE_TOLD) || !a->is_revoked)
+                hs_guard_hold_name(a->hold), a->evidence == HS_GUARD_BY_REVOCATION);
+    if ((a->note != HS_GUARD_NOTE_DEAD && a->note != HS_GUARD_NOTE_TOLD) ||
+        a->evidence != HS_GUARD_BY_REVOCATION)
         return;
     int server = hosts_number(&hs_guard_node(w->hosts[host].guard, a->master)->id);
     if (hosts_takes_writes(w, server))

@@ -49,10 +49,13 @@ struct server {
     int64_t promoted;
     int64_t changed; /* began or ceased to reject */
     struct hs_guard_health health;
-    uint32_t format;              /* of its snapshots */
+    uint64_t version;
     bool is_failed;               /* the servers have marked it so, although it may run */
     bool is_busy;                 /* it answers BUSY, and does not vote */
-    bool is_migrating;            /* a slot, which its replicas do not know */
+    bool is_migrating;            /* a slot, which only Valkey replicas know */
+    bool is_redis;                /* although the others run Valkey */
+    bool imports;                 /* a slot from server 0 */
+    bool closes_in_order;         /* its idle connections end with a FIN */
     int64_t known_at;             /* a replica: the voters know it under its master from then on */
     int64_t cut_since, cut_until; /* a replica: it reaches no voter in that time */
     int64_t stood;                /* for election, in this process */

@@ -4,6 +4,7 @@
 
 enum {
     LATE_MS = 700,
+    RETURN_MS = 5000, /* a master with a different replica gets this long to return */
     SILENT_MS = 1100, /* a server that says nothing passes for a voter for so long */
     LACKS_MS = 5000,  /* who parted so long before may not be told */
 };
@@ -111,8 +112,9 @@ static void check_price(struct world *w, const struct server *m, int replica)
             world_breach(w, "a confirmed write was lost", replica);
     if (r->health.memory > r->health.memory_max && r->health.evicts && m->health.memory_max == 0)
         world_breach(w, "a replica that evicts keys was promoted", replica);
-    if (was_seen && m->format != 0 && r->format > m->format)
-        world_breach(w, "a replica that its master cannot copy was promoted", replica);
+    if (was_seen && r->version != m->version && !m->health.is_volatile &&
+        w->now - m->died < RETURN_MS)
+        world_breach(w, "a replica of another version was promoted without a wait", replica);
     if (was_seen && w->lists && m->is_migrating && !w->valkey)
         world_breach(w, "a migration was broken", replica);
 }

@@ -38,7 +38,9 @@ static void close_lane(struct world *w, int guard, int server, bool idle, bool c
     struct lane *l = &w->guards[guard].lanes[server];
     bool is_seen = !w->servers[server].unplugged;
     if (idle && l->stands && is_seen)
-        world_hear(w, guard, server, (struct hs_guard_event){.type = HS_GUARD_EV_ENDED},
+        world_hear(w, guard, server,
+                   (struct hs_guard_event){.type = HS_GUARD_EV_ENDED,
+                                           .ok = w->servers[server].closes_in_order},
                    1 + world_delay(w));
     if (command && l->asks && is_seen)
         world_hear(w, guard, server, (struct hs_guard_event){.type = HS_GUARD_EV_LOST},
@@ -259,7 +261,11 @@ static void doubt(const struct world *w, int guard, struct hs_guard_listing *l, 
 /* A broken link shows as a pending PING, as soon as the replica has sent one. */
 static struct hs_guard_listing listing_of(const struct world *w, const struct server *s, int guard)
 {
-    struct hs_guard_listing l = {.has_open_slots = s->is_migrating};
+    const struct server *m = s->master >= 0 ? &w->servers[s->master] : s;
+    bool exports = m->is_migrating && (m == s || (w->valkey && !m->is_redis));
+    struct hs_guard_listing l = {.open_slots = s->imports ? 2 : exports, .is_exporting = exports};
+    if (s->imports)
+        doubt(w, guard, &l, 0, HS_GUARD_DOUBT_MIGRATION);
     bool shows_cut = w->now < s->cut_until && w->now - s->cut_since >= WORLD_PING_MS;
     for (int i = 0; i < w->servers_n; i++) {
         const struct server *other = &w->servers[i];
@@ -303,8 +309,8 @@ static struct hs_guard_info info_of(const struct world *w, const struct server *
         .master_port = (uint16_t)(m != NULL ? FIRST_PORT + s->master : 0),
         .needs_replicas = s->settings.min_replicas > 0,
         .health = s->health,
-        .format = s->format,
-        .knows_migrations = w->valkey,
+        .version = s->version,
+        .knows_migrations = w->valkey && !s->is_redis,
         .has_listing = w->lists && (o->with_settings || o->with_listing),
         .listing = listing_of(w, s, o->guard),
         .confirming_n = count_confirming(w, s),

@@ -26,7 +26,8 @@ static void start(int replicas_n)
     world_run(&w, 5000);
 }
 
-/* Kills the first master, unless it is dead. HS_GUARD_FREE: it must be replaced. */
+/* Kills the first master, unless it is dead. The guards must report that reason, and act on its
+ * outcome. */
 static void expect(enum hs_guard_hold why)
 {
     if (w.servers[0].up)
@@ -36,6 +37,12 @@ static void expect(enum hs_guard_hold why)
     ck_assert_int_eq(w.orders, why == HS_GUARD_FREE);
     if (why != HS_GUARD_FREE)
         ck_assert_str_eq(hs_guard_hold_name(w.hold), hs_guard_hold_name(why));
+    if (hs_guard_reason(why)->outcome == HS_GUARD_WAIT) {
+        world_run(&w, 1990);
+        ck_assert_int_eq(w.orders, 0);
+        world_run(&w, 400);
+        ck_assert_int_eq(w.orders, 1);
+    }
     world_fini(&w);
 }
 

@@ -136,24 +136,25 @@ START_TEST(a_master_reports_its_replicas_its_history_and_min_replicas)
 }
 END_TEST
 
-START_TEST(formats_limits_and_acknowledgements_are_read)
+START_TEST(versions_limits_and_acknowledgements_are_read)
 {
-    ck_assert_uint_lt(info("redis_version:7.0.15\r\n").format,
-                      info("redis_version:7.2.4\r\n").format);
-    ck_assert_uint_eq(info("redis_version:7.4.7\r\n").format,
-                      info("redis_version:8.0.2\r\n").format);
-    ck_assert_uint_lt(info("redis_version:8.0.2\r\n").format,
-                      info("redis_version:8.8.0\r\n").format);
+    ck_assert_uint_ne(info("redis_version:8.0.2\r\n").version,
+                      info("redis_version:8.0.3\r\n").version);
+    ck_assert_uint_ne(info("redis_version:8.0.2\r\n").version,
+                      info("valkey_version:8.0.2\r\n").version);
+    ck_assert_int_eq(info("unexpected_error_replies:3\r\n").health.rejected_n, 3);
+    ck_assert_int_eq(info("cluster_connections:10\r\n").health.links, 10);
     struct hs_guard_info i =
         info("# Memory\r\nused_memory:900\r\nmaxmemory:1000\r\n"
              "maxmemory_policy:allkeys-lru\r\nmem_not_counted_for_evict:100\r\n"
              "# Replication\r\nrole:master\r\nslave0:ip=a,port=1,offset=9,lag=2\r\n"
              "slave1:ip=a,port=2,offset=9,lag=3\r\nslave2:ip=a,port=3,offset=0,lag=0\r\n"
              "module:name=lua,ver=1\r\n");
-    ck_assert(i.health.is_known && i.health.evicts && i.health.modules == 0);
+    ck_assert(i.health.is_known && i.health.evicts);
     ck_assert_int_eq(i.health.memory, 800);
     ck_assert_uint_eq(i.confirming_n, 1);
-    ck_assert_uint_ne(info("module:name=search,ver=1\r\n").health.modules, 0);
+    ck_assert_uint_ne(info("module:name=search,ver=1\r\n").health.modules,
+                      info("module:name=search,ver=2\r\n").health.modules);
 }
 END_TEST
 
@@ -255,7 +256,7 @@ static Suite *suite(void)
     tcase_add_test(t, a_hearsayd_is_known_by_its_name);
     tcase_add_test(t, a_question_is_understood_as_it_was_meant);
     tcase_add_test(t, an_answer_is_understood_as_it_was_meant);
-    tcase_add_test(t, formats_limits_and_acknowledgements_are_read);
+    tcase_add_test(t, versions_limits_and_acknowledgements_are_read);
     tcase_add_loop_test(t, a_guard_names_its_grace_unless_it_is_hindered, 0, 2);
     suite_add_tcase(s, t);
     return s;

@@ -93,6 +93,28 @@ START_TEST(codes_are_unique_and_in_the_order_of_their_severity)
 }
 END_TEST
 
+START_TEST(the_check_fails_for_one_hopeless_shard_or_if_none_is_protected)
+{
+    servers[0].hold = servers[1].hold = servers[2].hold = HS_GUARD_DIFFERS;
+    ck_says("healthy; -");
+    servers[0].hold = servers[1].hold = HS_GUARD_NO_USERS;
+    ck_says("healthy; -");
+    servers[2].hold = HS_GUARD_NO_DISK;
+    ck_says("no-shard-protected");
+    servers[2].hold = HS_GUARD_NO_ROUTE;
+    ck_says("no-candidate");
+}
+END_TEST
+
+START_TEST(a_silent_master_is_not_reported_as_exited)
+{
+    facts.crashes = &(struct hs_guard_io_crash){topo->nodes[0].id, 0, HS_GUARD_BY_SILENCE};
+    facts.crashes_n = 1;
+    ck_says("may still run");
+    ck_assert_int_eq(nodes[0].state, HS_HEALTH_NODE_UNREACHABLE);
+}
+END_TEST
+
 static const struct {
     struct hs_guard_io_server io;
     const char *evidence; /* NULL: the master works */
@@ -108,6 +130,8 @@ static const struct {
     {{.health = {.memory = 11, .memory_max = 10, .evicts = true}, .has_nothing_to_evict = true},
      "no key to evict"},
     {{.health = {.clients = 10, .clients_max = 10}}, "maxclients 10"},
+    {{.health = {.clients = 6, .links = 4, .clients_max = 10}}, "maxclients 10"},
+    {{.admission_error = "ERR max number of clients"}, "max number"},
     {{.health = {.clients = 9, .clients_max = 10}}, NULL},
     {{.answers_oom = true}, "OOM replies"},
     {{.refuses_connections = true}, "refused a new connection"},
@@ -333,6 +357,8 @@ int main(void)
     Suite *s = suite_create("health");
     TCase *t = tcase_create("assess");
     tcase_add_checked_fixture(t, setup, teardown);
+    tcase_add_test(t, the_check_fails_for_one_hopeless_shard_or_if_none_is_protected);
+    tcase_add_test(t, a_silent_master_is_not_reported_as_exited);
     tcase_add_test(t, codes_are_unique_and_in_the_order_of_their_severity);
     tcase_add_loop_test(t, a_master_that_gives_clients_errors_does_not_serve_its_slots, 0,
                         (int)(sizeof(refusals) / sizeof(refusals[0])));

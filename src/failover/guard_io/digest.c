@@ -1,0 +1,70 @@
+/* digest.c - every setting counts as a difference, unless the list below exempts it. */
+#include "guard_io_int.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+
+static bool is_local(const char *name)
+{
+    static const char *const patterns[] = {
+        /* The host. */
+        "port", "tls-port", "cluster-port", "rdma-port", "bind", "rdma-bind", "bind-source-addr",
+        "*-announce-*", "availability-zone", "dir", "dbfilename", "append*name", "pidfile",
+        "aclfile", "cluster-config-file", "unixsocket*", "tls-*-file*", "tls-ca-cert-dir",
+        "*cpulist", "proc-title-template",
+        /* The role. */
+        "replicaof", "slaveof", "*replica-priority", "slave-priority", "cluster-*-no-failover",
+        "repl-diskless-sync-delay",
+        /* Logs. */
+        "logfile", "loglevel", "log-*", "syslog-*", "slowlog-*", "commandlog-*", "acllog-*",
+        "latency-*", "crash-log-enabled", "hide-user-data-from-log", "always-show-logo"};
+    for (size_t i = 0; i < sizeof(patterns) / sizeof(patterns[0]); i++)
+        if (fnmatch(patterns[i], name, 0) == 0)
+            return true;
+    return false;
+}
+
+uint64_t guard_io_hash_pair(struct hs_arg name, struct hs_arg value)
+{
+    const uint64_t both[] = {hs_hash(value.p, value.n), hs_hash(name.p, name.n)};
+    return hs_hash(both, sizeof(both));
+}
+
+uint64_t guard_io_digest(struct setting table[SETTINGS_MAX], uint32_t values[SETTINGS_MAX],
+                         struct hs_arg name, struct hs_arg value)
+{
+    uint64_t term = guard_io_hash_pair(name, value), at = hs_hash(name.p, name.n);
+    for (uint32_t i = 0; i < SETTINGS_MAX && name.n > 0 && name.n < sizeof(table->name); i++) {
+        struct setting *s = &table[(at + i) % SETTINGS_MAX];
+        if (s->name[0] == '\0') {
+            memcpy(s->name, name.p, name.n);
+            s->name[name.n] = '\0';
+            s->is_local = is_local(s->name);
+        } else if (!hs_text_is(name, s->name)) {
+            continue;
+        }
+        /* A port's number names the host, but a closed port turns clients away. */
+        bool is_closed =
+            hs_text_is(value, "0") && (hs_text_is(name, "port") || hs_text_is(name, "tls-port"));
+        term = s->is_local && !is_closed ? 0 : term;
+        values[s - table] = (uint32_t)(term >> 32);
+        break;
+    }
+    return term;
+}
+
+void hs_guard_io_difference(const struct hs_guard_io *p, hs_ix master,
+                            const struct hs_guard_forecast *f, char out[HS_GUARD_IO_DIFFERENCE_LEN])
+{
+    const size_t room = HS_GUARD_IO_DIFFERENCE_LEN;
+    size_t n = (size_t)snprintf(out, room, "%s", f->difference);
+    if (strcmp(f->difference, "settings") != 0 || !p->servers[master].has_settings ||
+        !p->servers[f->replica].has_settings)
+        return;
+    for (uint32_t i = 0; i < SETTINGS_MAX && n < room; i++)
+        if (p->lanes[master].values[i] != p->lanes[f->replica].values[i])
+            n += (size_t)snprintf(out + n, room - n, "%c %s", n > strlen(f->difference) ? ',' : ':',
+                                  p->setting_names[i].name);
+    if (n >= room)
+        memcpy(out + room - sizeof("..."), "...", sizeof("..."));
+}

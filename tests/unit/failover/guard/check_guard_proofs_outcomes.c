@@ -1,0 +1,208 @@
+/* check_guard_proofs_outcomes.c - promote now, wait for the master, or leave it to the servers. */
+#include "proofs_fixture.h"
+
+static const struct {
+    enum hs_guard_hold why;
+    struct server master, replica;
+} pairs[] = {
+    {HS_GUARD_FREE, {.settings.digest = 1}, {.settings.digest = 1}},
+    {HS_GUARD_DIFFERS, {.settings.digest = 1}, {.settings.digest = 2}},
+    {HS_GUARD_DIFFERS, {.settings.digest = 1}, {0}},
+    {HS_GUARD_DIFFERS, {.settings.acl = 1}, {.settings.acl = 2}},
+    {HS_GUARD_DIFFERS, {0}, {.health.has_disk_error = true}},
+    {HS_GUARD_DIFFERS, {0}, {.health.has_aof = true}},
+    {HS_GUARD_DIFFERS, {.health.clients_max = 100}, {.health.clients_max = 200}},
+    {HS_GUARD_DIFFERS,
+     {.health.clients_max = 100},
+     {.health = {.clients = 95, .clients_max = 100}}},
+    {HS_GUARD_DIFFERS, {.health.refuses_clients = true}, {.health.refuses_clients = true}},
+    {HS_GUARD_VERSION, {.version = 2}, {.version = 1}},
+    {HS_GUARD_MODULES, {0}, {.health.modules = 1}},
+    {HS_GUARD_LOGIN, {.settings.login = 1}, {.settings.login = 2}},
+    {HS_GUARD_DIVERGED, {0}, {.health.rejected_n = 1, .version = 1}},
+    {HS_GUARD_NO_ROOM, {0}, {.health.refuses_clients = true}},
+    {HS_GUARD_NO_ROOM, {0}, {.health = {.clients = 90, .links = 10, .clients_max = 100}}},
+    {HS_GUARD_NO_ROOM,
+     {.health = {.clients = 100, .clients_max = 999}},
+     {.health.clients_max = 100}},
+    {HS_GUARD_NO_ROOM, {.settings.databases = 4}, {.settings.databases = 3}},
+    {HS_GUARD_NO_USERS,
+     {.settings = {.users = 5, .users_n = 2}},
+     {.settings = {.users = 6, .users_n = 2}}},
+    {HS_GUARD_NO_USERS,
+     {.settings = {.users = 5, .users_filter = 1, .users_n = 1}},
+     {.settings = {.users = 6, .users_filter = 6, .users_n = 2}}},
+};
+enum { PAIRS = sizeof(pairs) / sizeof(pairs[0]) };
+
+static void start_pair(int row, bool is_volatile)
+{
+    start(1);
+    for (int i = 0; i <= 3; i += 3) {
+        const struct server *from = i == 0 ? &pairs[row].master : &pairs[row].replica;
+        w.servers[i].health = from->health;
+        w.servers[i].health.is_volatile = is_volatile;
+        w.servers[i].settings = from->settings;
+        w.servers[i].version = from->version;
+    }
+    world_run(&w, 5000);
+}
+
+static const char *forecast(hs_ix master)
+{
+    return hs_guard_hold_name(hs_guard_forecast(w.guards[0].g, master).hold);
+}
+
+START_TEST(a_crash_has_the_outcome_of_the_forecast)
+{
+    start_pair(_i, false);
+    ck_assert_str_eq(forecast(0), hs_guard_hold_name(pairs[_i].why));
+    expect(pairs[_i].why);
+}
+END_TEST
+
+START_TEST(nobody_waits_for_a_lost_host_or_a_master_without_persistence)
+{
+    enum hs_guard_hold why = pairs[_i].why, for_lost_host;
+    why = hs_guard_reason(why)->outcome == HS_GUARD_WAIT ? HS_GUARD_FREE : why;
+    start_pair(_i, false);
+    hs_guard_candidate(w.guards[0].g, 0, &for_lost_host);
+    ck_assert_int_eq(for_lost_host, why);
+    world_fini(&w);
+    start_pair(_i, true);
+    expect(why);
+}
+END_TEST
+
+START_TEST(a_master_that_returns_in_time_keeps_its_role)
+{
+    start_pair(_i, false);
+    world_restart(&w, 0, 4500, true);
+    world_run(&w, 10000);
+    ck_assert_int_eq(w.orders, pairs[_i].why == HS_GUARD_FREE);
+    world_fini(&w);
+}
+END_TEST
+
+START_TEST(no_difference_blocks_a_rescue_of_many_keys)
+{
+    start_pair(_i, false);
+    w.servers[0].snapshot_keys = 600;
+    world_restart(&w, 0, 300, false);
+    expect(HS_GUARD_FREE);
+}
+END_TEST
+
+START_TEST(an_identical_replica_is_preferred)
+{
+    start(2);
+    w.servers[0].health.is_volatile = _i / 2;
+    w.servers[_i % 2 ? 6 : 3].settings.digest = 1;
+    world_run(&w, 3000);
+    world_kill(&w, 0);
+    world_run(&w, 500);
+    ck_assert_int_eq(world_owner(&w, 0), _i % 2 ? 3 : 6);
+    world_fini(&w);
+}
+END_TEST
+
+/* A guard that starts later cannot tell whether a full sync has followed the failed command. */
+START_TEST(guards_that_saw_a_divergence_outvote_a_new_guard)
+{
+    start(1);
+    w.servers[3].health.rejected_n = 1;
+    world_run(&w, 3000);
+    world_start_guard(&w, 0);
+    world_run(&w, 5000);
+    ck_assert_str_eq(forecast(0), "replica-differs");
+    world_kill(&w, 0);
+    world_run(&w, 8000);
+    ck_assert_int_eq(w.orders, 0);
+    world_fini(&w);
+}
+END_TEST
+
+START_TEST(a_replica_that_lacks_keys_is_left_until_it_is_repaired)
+{
+    start(1);
+    w.servers[3].keys = 100;
+    world_run(&w, 70000);
+    ck_assert_str_eq(forecast(0), "replica-diverged");
+    w.servers[3].keys = _i ? w.servers[0].keys : 100;
+    world_run(&w, 5000);
+    expect(_i ? HS_GUARD_FREE : HS_GUARD_DIVERGED);
+}
+END_TEST
+
+/* The simulated stream grows by one byte per millisecond. */
+START_TEST(growth_and_flushes_are_no_divergence)
+{
+    start(1);
+    for (int i = 1; i < 5000; i++) {
+        world_run(&w, 20);
+        w.servers[0].keys = w.servers[3].keys = i % 700 == 0 ? 0 : w.servers[0].keys + 1;
+        ck_assert_int_eq(hs_guard_divergence(w.guards[0].g, 3).missing_n, 0);
+    }
+    world_fini(&w);
+}
+END_TEST
+
+START_TEST(a_valkey_replica_does_not_know_the_migration_of_a_redis_master)
+{
+    start(1);
+    w.valkey = w.servers[0].is_migrating = true;
+    w.servers[0].is_redis = _i % 2;
+    world_run(&w, _i / 2 ? 20000 : 3000);
+    expect(_i % 2 ? HS_GUARD_MIGRATING : HS_GUARD_FREE);
+}
+END_TEST
+
+START_TEST(only_a_new_import_marker_may_hide_keys)
+{
+    start(1);
+    w.servers[1].imports = true;
+    world_run(&w, _i ? 12000 : 1);
+    if (_i)
+        ck_assert_str_eq(forecast(1), "replica-differs");
+    expect(_i ? HS_GUARD_FREE : HS_GUARD_MIGRATING);
+}
+END_TEST
+
+START_TEST(a_milder_reason_does_not_hide_a_hopeless_election)
+{
+    start_pair(_i, false);
+    w.servers[3].cut_until = w.now + 60000;
+    world_run(&w, 8000);
+    ck_assert_str_eq(forecast(0), "replica-cut-off");
+    world_fini(&w);
+}
+END_TEST
+
+START_TEST(a_saving_child_does_not_hide_the_crash)
+{
+    start(1);
+    w.servers[0].closes_in_order = true;
+    world_kill_saving(&w, 0, 30000, true);
+    expect(HS_GUARD_FREE);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("guard outcomes");
+    TCase *t = tcase_create("outcomes");
+    tcase_add_loop_test(t, a_crash_has_the_outcome_of_the_forecast, 0, PAIRS);
+    tcase_add_loop_test(t, nobody_waits_for_a_lost_host_or_a_master_without_persistence, 0, PAIRS);
+    tcase_add_loop_test(t, a_master_that_returns_in_time_keeps_its_role, 0, PAIRS);
+    tcase_add_loop_test(t, no_difference_blocks_a_rescue_of_many_keys, 0, PAIRS);
+    tcase_add_loop_test(t, an_identical_replica_is_preferred, 0, 4);
+    tcase_add_test(t, guards_that_saw_a_divergence_outvote_a_new_guard);
+    tcase_add_loop_test(t, a_replica_that_lacks_keys_is_left_until_it_is_repaired, 0, 2);
+    tcase_add_test(t, growth_and_flushes_are_no_divergence);
+    tcase_add_loop_test(t, a_valkey_replica_does_not_know_the_migration_of_a_redis_master, 0, 4);
+    tcase_add_loop_test(t, only_a_new_import_marker_may_hide_keys, 0, 2);
+    tcase_add_loop_test(t, a_milder_reason_does_not_hide_a_hopeless_election, 0, PAIRS);
+    tcase_add_test(t, a_saving_child_does_not_hide_the_crash);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
