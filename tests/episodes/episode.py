@@ -48,7 +48,7 @@ def draw(suite: str, seed: int, longest_s: float = 5) -> Episode:
     rng = random.Random(f"{suite} {seed}")
     replicas = rng.choice((1, 2))
     faults = schedule.SUITES[suite](rng, replicas, longest_s).draw()
-    # A master with a handicap gets no lease, so the fence would have nothing to do.
+    # Most handicaps prevent a lease, so the fence would have nothing to do.
     return Episode(suite, seed, settings.draw(rng, replicas, faults, suite == "guards"), faults)
 
 

@@ -29,8 +29,8 @@ class Settings(typing.NamedTuple):
     load: str = "disabled"  # repl-diskless-load; "flush" stands for the server's word
     is_dual_channel: bool = False  # ignored by Redis
     needs_full_coverage: bool = True
-    # What is wrong in the shard of s0: "no-failover", "small-memory" or "newer-version" on the
-    # replica `unfit`, or "min-replicas" on all its servers.
+    # What is wrong in the shard of s0: "no-failover", "small-memory", "newer-version", "setting",
+    # "lost-keys" or "rejects-writes" on the replica `unfit`, or "min-replicas" on all its servers.
     handicap: str = ""
     unfit: str = ""
 
@@ -46,7 +46,8 @@ def draw(rng: random.Random, replicas: int, faults: typing.Sequence[Fault],
     names = ["s3", "s6"][:replicas]
     others = [name for name in names if name not in lagging]
     handicap = weighted(rng, {"": 3 if lagging and others else 12, "no-failover": 3,
-                              "small-memory": 3, "newer-version": 1.5, "min-replicas": 0.5})
+                              "small-memory": 3, "newer-version": 1.5, "min-replicas": 0.5,
+                              "setting": 5, "lost-keys": 2, "rejects-writes": 2})
     if not has_handicaps:
         handicap = ""
     return Settings(

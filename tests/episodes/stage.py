@@ -2,6 +2,7 @@
 The control has the same hosts, and no hearsayd."""
 import itertools
 import pathlib
+import random
 import sys
 import typing
 
@@ -9,8 +10,9 @@ import settings
 from episode import KEYS, SHARDS, Episode, Setup
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "hosts")]
+sys.path += [str(TESTS), str(TESTS / "hosts"), str(TESTS / "guard")]
 import lib  # noqa: E402  (after the path it is found on)
+import differences  # noqa: E402
 import lab  # noqa: E402
 import network  # noqa: E402
 
@@ -60,6 +62,8 @@ class Stage(lib.Cluster):
             "cluster-node-timeout": self.setup.node_timeout_ms,
             **settings.directives(self.settings, version)})
         server.binary = binary
+        if (self.settings.handicap, self.settings.unfit) == ("rejects-writes", name):
+            server.conf["rename-command"] = "APPEND UNKNOWN"
         with place.entered():
             for direction in "rw":
                 pathlib.Path(f"/proc/sys/net/ipv4/tcp_{direction}mem").write_text(SOCKET_BUFFERS)
@@ -100,6 +104,10 @@ class Stage(lib.Cluster):
         for node in (*self.guards, *self.agents):
             node.wait_ready()
         self.wait(lambda: all(map(self._is_ready, self.guards)), READY_S, "the guards are ready")
+        if self.settings.handicap == "rejects-writes":
+            for number in range(KEYS // 2):
+                self.masters[0].call("DEL", f"{KEYS_TAG}{number}")
+                self.masters[0].call("APPEND", f"{KEYS_TAG}{number}", "x" * VALUE_BYTES)
         return self
 
     def _save(self) -> None:
@@ -122,6 +130,12 @@ class Stage(lib.Cluster):
                 replica.configure("cluster-replica-no-failover", "yes")
             elif handicap == "small-memory":
                 replica.configure("maxmemory", empty_bytes + SMALL_BYTES)
+            elif handicap == "setting":
+                differences.change_any(replica, random.Random(self.episode.seed))
+            elif handicap == "lost-keys":
+                replica.call("CONFIG", "SET", "replica-read-only", "no")
+                replica.call("FLUSHALL")
+                replica.call("CONFIG", "SET", "replica-read-only", "yes")
 
     def _is_ready(self, guard: lab.Hearsayd) -> bool:
         says = guard.says()
