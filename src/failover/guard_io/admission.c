@@ -17,7 +17,7 @@ void guard_io_admission_care(struct hs_guard_io *p, hs_ix node)
     struct lane *l = &p->lanes[node];
     if (l->ask == NULL || !l->ask->has_replied || !l->may_log_in)
         return;
-    bool is_refused, uses_tls = l->ask->transport.tls != NULL;
+    bool is_refused, uses_tls = l->ask->session.transport.tls != NULL;
     int64_t pace_ms = guard_io_pace_ms(p->servers_n * WEIGHT, uses_tls ? TLS_MS : PLAIN_MS);
     if (p->now - l->ask->since < pace_ms || p->now < l->admission_at)
         return;

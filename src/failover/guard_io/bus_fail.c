@@ -37,7 +37,7 @@ static void tell(struct hs_guard_io *p, hs_ix node, const uint8_t *frame, uint32
     uint16_t port = hs_guard_node(p->guard, node)->cport;
     struct conn *c = guard_io_dial(p, USE_TELL, node, port, p->settings.tls_cluster, &refused);
     if (c != NULL)
-        hs_transport_put(&c->transport, frame, n);
+        hs_transport_put(&c->session.transport, frame, n);
 }
 
 void guard_io_fail(struct hs_guard_io *p, hs_ix master)

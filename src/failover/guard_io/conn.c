@@ -7,13 +7,13 @@
 
 static bool watch(const struct hs_guard_io *p, struct conn *c, int how)
 {
-    bool wants_out = (hs_transport_events(&c->transport) & POLLOUT) != 0;
+    bool wants_out = (hs_transport_events(&c->session.transport) & POLLOUT) != 0;
     if (how == EPOLL_CTL_MOD && c->wants_out == wants_out)
         return true;
     c->wants_out = wants_out;
     struct epoll_event e = {.events = EPOLLIN | EPOLLRDHUP | (wants_out ? EPOLLOUT : 0),
                             .data.ptr = c};
-    return epoll_ctl(p->epoll, how, c->transport.fd, &e) == 0;
+    return epoll_ctl(p->epoll, how, c->session.transport.fd, &e) == 0;
 }
 
 /* Only due connections are scanned for deadlines, because there may be thousands of others. */
@@ -61,16 +61,16 @@ struct conn *guard_io_dial(struct hs_guard_io *p, enum use use, hs_ix node, uint
     c->since = p->now;
     c->node = node;
     c->life = n->life;
-    hs_transport_init(&c->transport, GUARD_IO_REPLY_MAX);
-    int err = hs_transport_dial(&c->transport, &to);
+    hs_session_init(&c->session, GUARD_IO_REPLY_MAX);
+    int err = hs_transport_dial(&c->session.transport, &to);
     *refused = err == -ECONNREFUSED;
-    if (c->transport.state != HS_TRANSPORT_CLOSED)
+    if (c->session.transport.state != HS_TRANSPORT_CLOSED)
         GUARD_IO_COUNT(p, DIALS);
     if (err == 0 && watch(p, c, EPOLL_CTL_ADD)) {
         guard_io_set_due(p, c, true);
         return c;
     }
-    hs_transport_close(&c->transport);
+    hs_transport_close(&c->session.transport);
     hs_free(c);
     return NULL;
 }
@@ -79,7 +79,7 @@ void guard_io_close(struct hs_guard_io *p, struct conn *c)
 {
     if (c == NULL || c->closed)
         return;
-    hs_transport_disconnect(&c->transport);
+    hs_transport_disconnect(&c->session.transport);
     c->closed = true;
     guard_io_set_due(p, c, true);
     struct lane *l = &p->lanes[c->node];
@@ -102,5 +102,5 @@ void guard_io_close_all(struct hs_guard_io *p, struct lane *l)
 
 bool guard_io_flush(struct hs_guard_io *p, struct conn *c)
 {
-    return hs_transport_flush(&c->transport) == 0 && watch(p, c, EPOLL_CTL_MOD);
+    return hs_transport_flush(&c->session.transport) == 0 && watch(p, c, EPOLL_CTL_MOD);
 }

@@ -4,12 +4,9 @@
 #define GUARD_IO_CONN_H
 
 #include "hearsay/guard_io.h"
-#include "hearsay/transport.h"
+#include "hearsay/session.h"
 
-enum {
-    GUARD_IO_ASKED_MAX = 32,    /* questions on their way on one connection */
-    GUARD_IO_REPLY_MAX = 16384, /* bytes kept of one reply; the rest is skipped */
-};
+enum { GUARD_IO_REPLY_MAX = 16384 }; /* bytes kept of one reply; the rest is skipped */
 
 enum use {
     USE_ASK,
@@ -44,12 +41,6 @@ enum asked {
     ASKED_RIGHT, /* to give that order */
 };
 
-struct question { /* on its way */
-    enum asked what;
-    enum hs_guard_verb verb;
-    struct hs_node_id master;
-};
-
 struct conn {
     enum use use;
     hs_ix node;
@@ -64,11 +55,9 @@ struct conn {
     int64_t since; /* it was dialed; then: it came up */
     bool is_due;   /* in the list of those that are */
     struct conn *prev, *next;
-    struct question asked[GUARD_IO_ASKED_MAX];
-    uint32_t asked_at, asked_n;
     int64_t heard;             /* the last answer, or when one was waited for again */
     struct hs_channel channel; /* to a guard */
-    struct hs_transport transport;
+    struct hs_session session; /* the kind of a request is an enum asked */
 };
 
 #endif

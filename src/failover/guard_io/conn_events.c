@@ -8,7 +8,7 @@
 static void destroy(struct hs_guard_io *p, struct conn *c)
 {
     guard_io_set_due(p, c, false);
-    hs_transport_close(&c->transport);
+    hs_transport_close(&c->session.transport);
     hs_free(c);
 }
 
@@ -54,13 +54,14 @@ static int receive(struct hs_guard_io *p, struct conn *c)
 {
     if (c->use == USE_ASK || c->use == USE_TELL || c->use == USE_ADMISSION) {
         struct hs_reply r;
-        int got = hs_transport_reply(&c->transport, &r);
+        struct hs_session_request q;
+        int got = hs_session_next(&c->session, &q, &r);
         if (got > 0)
-            guard_io_reply(p, c, &r);
+            guard_io_reply(p, c, &q, &r);
         return got;
     }
     uint8_t ignored[GUARD_IO_REPLY_MAX];
-    int got = hs_transport_read(&c->transport, ignored, sizeof(ignored));
+    int got = hs_transport_read(&c->session.transport, ignored, sizeof(ignored));
     if (got > 0 && is_trial(c))
         accept_trial(p, c);
     return got;
@@ -86,8 +87,8 @@ void guard_io_ready(struct hs_guard_io *p, struct conn *c)
 {
     if (c->closed)
         return;
-    if (c->transport.state == HS_TRANSPORT_CONNECTING) {
-        int err = hs_transport_complete(&c->transport);
+    if (c->session.transport.state == HS_TRANSPORT_CONNECTING) {
+        int err = hs_transport_complete(&c->session.transport);
         if (err != 0) {
             c->up = is_trial(c) && (err == -ECONNRESET || err == -EPIPE); /* accepted, then reset */
             guard_io_ended(p, c, err == -ECONNREFUSED);

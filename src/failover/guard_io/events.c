@@ -122,7 +122,7 @@ void guard_io_admission(struct hs_guard_io *p, struct conn *c, const struct hs_r
                  is_denied ? (int)first->n : 0, is_denied ? first->text : "");
     s->refuses_connections = is_refused;
     s->refuses_new_tls =
-        is_test && c->up && c->transport.tls != NULL && first == NULL && l->ask != NULL;
+        is_test && c->up && c->session.transport.tls != NULL && first == NULL && l->ask != NULL;
     s->failed_dials_n =
         is_test && first == NULL && !is_refused && !s->refuses_new_tls ? s->failed_dials_n + 1 : 0;
     if (s->failed_dials_n > 0) /* only a retry tells a lost packet from a fault */
@@ -152,8 +152,9 @@ void guard_io_ended(struct hs_guard_io *p, struct conn *c, bool refused)
     }
     if (c->up && c->use == USE_ASK) {
         if (!c->has_replied)
-            p->lanes[node].status.link =
-                c->transport.tls != NULL ? HS_GUARD_IO_LINK_TLS_FAILED : HS_GUARD_IO_LINK_HANGS_UP;
+            p->lanes[node].status.link = c->session.transport.tls != NULL
+                                             ? HS_GUARD_IO_LINK_TLS_FAILED
+                                             : HS_GUARD_IO_LINK_HANGS_UP;
         bool has_failed_tls = p->lanes[node].status.link == HS_GUARD_IO_LINK_TLS_FAILED;
         struct event e = {
             .e = {.type = HS_GUARD_EV_LOST, .node = node, .fails_tls = has_failed_tls}};
@@ -165,7 +166,7 @@ void guard_io_ended(struct hs_guard_io *p, struct conn *c, bool refused)
         guard_io_tried(p, node, bus, HS_GUARD_CLOSED);
     else if (c->up && p->now - c->since >= GUARD_IO_STANDS_MS && !is_leftover(p, c)) {
         struct event e = {
-            .e = {.type = HS_GUARD_EV_ENDED, .node = node, .ok = c->transport.has_fin}};
+            .e = {.type = HS_GUARD_EV_ENDED, .node = node, .ok = c->session.transport.has_fin}};
         guard_io_tell(p, &e);
         guard_io_trials_classify(p, node, TRIAL_CLOSED);
         if (p->refresh_at == 0)

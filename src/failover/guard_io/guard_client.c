@@ -13,9 +13,10 @@ static bool has_key(const struct hs_guard_io *p)
 static void send_hello(struct hs_guard_io *p, struct conn *c)
 {
     struct hs_channel_command hello;
-    if (!guard_io_is_pending(c, ASKED_HELLO) &&
+    if (!hs_session_is_pending(&c->session, ASKED_HELLO) &&
         hs_channel_hello(&c->channel, &p->self, &hs_guard_node(p->guard, c->node)->id, &hello))
-        guard_io_send_args(p, c, &(struct question){.what = ASKED_HELLO}, hello.args, hello.args_n);
+        guard_io_send_args(p, c, &(struct hs_session_request){.kind = ASKED_HELLO}, hello.args,
+                           hello.args_n);
 }
 
 bool guard_io_open_channel(struct hs_guard_io *p, struct conn *c)
@@ -34,15 +35,15 @@ void guard_io_greet_guard(struct hs_guard_io *p, struct conn *c)
         guard_io_send(p, c, ASKED_PING, (const char *const[]){"PING"}, 1);
 }
 
-static void send_signed(struct hs_guard_io *p, struct conn *c, const struct question *asked,
-                        const struct question_text *t)
+static void send_signed(struct hs_guard_io *p, struct conn *c,
+                        const struct hs_session_request *asked, const struct question_text *t)
 {
     char text[HS_CHANNEL_TEXT_LEN];
     guard_io_send_request(p, c, asked, (struct hs_arg){text, guard_io_join_question(t, text)});
 }
 
-static void send_unsigned(struct hs_guard_io *p, struct conn *c, const struct question *asked,
-                          const struct question_text *t)
+static void send_unsigned(struct hs_guard_io *p, struct conn *c,
+                          const struct hs_session_request *asked, const struct question_text *t)
 {
     struct hs_arg args[3 + QUESTION_ARGS] = {{"HEARSAY", 7}, {"GUARD", 5}, {"ASK", 3}};
     memcpy(args + 3, t->args, sizeof(t->args));
@@ -60,7 +61,8 @@ void guard_io_ask_guard(struct hs_guard_io *p, const struct hs_guard_action *a)
     hs_guard_question(p->guard, a->master, a->replica, &q);
     hs_guard_io_end(p);
     guard_io_put_question(&text, &q);
-    struct question asked = {.what = ASKED_GUARD, .verb = a->verb, .master = q.master};
+    struct hs_session_request asked = {
+        .kind = ASKED_GUARD, .detail = (int)a->verb, .about = q.master};
     if (!has_key(p))
         send_unsigned(p, c, &asked, &text);
     else if (guard_io_open_channel(p, c)) /* otherwise the guard repeats its question */
@@ -95,10 +97,11 @@ void guard_io_got_hello(struct hs_guard_io *p, struct conn *c, const struct hs_r
     }
 }
 
-void guard_io_got_answer(struct hs_guard_io *p, struct conn *c, const struct question *q,
+void guard_io_got_answer(struct hs_guard_io *p, struct conn *c, const struct hs_session_request *q,
                          const struct hs_reply *r)
 {
-    struct event e = {.e = {.type = HS_GUARD_EV_ANSWER, .node = c->node, .verb = q->verb}};
+    struct event e = {
+        .e = {.type = HS_GUARD_EV_ANSWER, .node = c->node, .verb = (enum hs_guard_verb)q->detail}};
     struct hs_arg text;
     enum hs_channel_result result =
         hs_channel_reply(&c->channel, p->settings.requirepass, r, &text);
@@ -114,6 +117,6 @@ void guard_io_got_answer(struct hs_guard_io *p, struct conn *c, const struct que
         bool is_same = memcmp(&e.answer.id, &hs_guard_node(p->guard, c->node)->id, HS_ID_LEN) == 0;
         e.e.type = is_same ? HS_GUARD_EV_ANSWER : HS_GUARD_EV_NOGUARD;
     }
-    e.e.master = hs_guard_find(p->guard, &q->master);
+    e.e.master = hs_guard_find(p->guard, &q->about);
     guard_io_tell(p, &e);
 }

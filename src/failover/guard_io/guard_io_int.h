@@ -253,20 +253,20 @@ void guard_io_lease_send(struct hs_guard_io *p, const struct hs_guard_action *a)
 void guard_io_lease_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r);
 
 /* ---- send.c ---- */
+/* Takes and returns the result of a function that queues a request on the session. */
+bool guard_io_count_request(struct hs_guard_io *p, struct conn *c, bool is_queued);
 /* Queues a command. False if too many are unanswered. */
 bool guard_io_send(struct hs_guard_io *p, struct conn *c, enum asked what, const char *const *words,
                    size_t n);
-bool guard_io_send_args(struct hs_guard_io *p, struct conn *c, const struct question *q,
+bool guard_io_send_args(struct hs_guard_io *p, struct conn *c, const struct hs_session_request *q,
                         const struct hs_arg *args, size_t n);
 /* Queues a request to a guard or an agent, signed if there is a key. */
-void guard_io_send_request(struct hs_guard_io *p, struct conn *c, const struct question *q,
-                           struct hs_arg text);
+void guard_io_send_request(struct hs_guard_io *p, struct conn *c,
+                           const struct hs_session_request *q, struct hs_arg text);
 /* Sends what is queued, and ends the connection if that fails. */
 void guard_io_push(struct hs_guard_io *p, struct conn *c);
-bool guard_io_is_pending(const struct conn *c, enum asked what);
 /* NULL unless the node's command connection is established. */
 struct conn *guard_io_command_conn(const struct hs_guard_io *p, hs_ix node);
-bool guard_io_is_denial(const struct hs_reply *r);
 
 /* ---- settings.c ---- */
 bool guard_io_permission_is_due(const struct hs_guard_io *p, const struct permission *m);
@@ -321,7 +321,8 @@ void guard_io_look_at_fences(struct hs_guard_io *p);
 void guard_io_end_fences(struct hs_guard_io *p);
 
 /* ---- replies.c ---- */
-void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r);
+void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_session_request *q,
+                    const struct hs_reply *r);
 
 /* ---- guard_client.c ---- */
 void guard_io_greet_guard(struct hs_guard_io *p, struct conn *c);
@@ -329,7 +330,7 @@ void guard_io_greet_guard(struct hs_guard_io *p, struct conn *c);
 bool guard_io_open_channel(struct hs_guard_io *p, struct conn *c);
 void guard_io_ask_guard(struct hs_guard_io *p, const struct hs_guard_action *a);
 void guard_io_got_hello(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r);
-void guard_io_got_answer(struct hs_guard_io *p, struct conn *c, const struct question *q,
+void guard_io_got_answer(struct hs_guard_io *p, struct conn *c, const struct hs_session_request *q,
                          const struct hs_reply *r);
 
 /* ---- trust.c ---- */

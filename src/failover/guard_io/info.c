@@ -67,11 +67,6 @@ static void take_replica(const struct field *f, struct info_extra *x)
     a->port = (uint16_t)item(f, "port");
 }
 
-static bool is_replica_line(const struct field *f)
-{
-    return hs_text_starts(f->name, "slave") && f->name.n > 5 && f->name.p[5] != '_';
-}
-
 /* A replica acknowledges every second. During its full sync it has acknowledged offset 0. */
 static bool is_confirming(const struct field *f)
 {
@@ -105,29 +100,18 @@ static void take_health(const struct field *f, struct hs_guard_health *h)
     }
 }
 
-/* "8.1.3" is 801. */
-static uint32_t version(const struct field *f)
-{
-    struct hs_arg rest = f->value;
-    uint64_t major, minor;
-    if (!hs_text_number(hs_text_cut(&rest, '.'), 999, &major) ||
-        !hs_text_number(hs_text_cut(&rest, '.'), 99, &minor))
-        return 0;
-    return (uint32_t)(100 * major + minor);
-}
-
 /* Valkey and hearsayd report a fixed redis_version before their own. */
 static void take_version(const struct field *f, struct hs_guard_info *i)
 {
     if (is(f, "redis_version")) {
         i->version = guard_io_hash_pair(f->name, f->value);
-        i->health.hides_snapshot_age = version(f) < 700;
+        i->health.hides_snapshot_age = hs_text_version(f->value) < 700;
         i->is_valkey = i->restarts_a_vote = i->knows_migrations = false;
     } else if (is(f, "valkey_version")) {
         i->version = guard_io_hash_pair(f->name, f->value);
         i->is_valkey = true;
-        i->knows_migrations = version(f) >= 800;
-        i->restarts_a_vote = version(f) >= 801;
+        i->knows_migrations = hs_text_version(f->value) >= 800;
+        i->restarts_a_vote = hs_text_version(f->value) >= 801;
     }
 }
 
@@ -147,7 +131,7 @@ static void take_extra(const struct field *f, struct info_extra *x)
         x->has_aof = number(f) != 0;
     else if (is(f, "aof_last_write_status"))
         x->has_aof_error = x->has_aof && !says(f, "ok");
-    else if (is_replica_line(f))
+    else if (hs_info_is_item(f->name, "slave"))
         take_replica(f, x);
 }
 
@@ -187,7 +171,7 @@ static void take(const struct field *f, struct hs_guard_info *i)
         i->run = hs_lease_run(f->value.p, f->value.n);
     else if (is(f, "master_replid"))
         i->history = hash(f);
-    else if (is_replica_line(f))
+    else if (hs_info_is_item(f->name, "slave"))
         i->confirming_n += is_confirming(f);
     else if (is(f, "min_slaves_good_slaves")) {
         i->needs_replicas = true;

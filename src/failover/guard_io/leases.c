@@ -57,10 +57,10 @@ void guard_io_lease_send(struct hs_guard_io *p, const struct hs_guard_action *a)
         ask_own_agent(p, a->node, &q);
         return;
     }
-    if (c == NULL || c->asked_n >= PENDING_MAX)
+    if (c == NULL || c->session.pending_n >= PENDING_MAX)
         return;
     if (guard_io_open_channel(p, c))
-        guard_io_send_request(p, c, &(struct question){.what = ASKED_LEASE},
+        guard_io_send_request(p, c, &(struct hs_session_request){.kind = ASKED_LEASE},
                               hs_channel_put_request(&q, text));
     guard_io_push(p, c);
 }
@@ -120,7 +120,7 @@ static void publish_source_port(struct hs_guard_io *p, hs_ix node)
     if (since == l->named_since)
         return;
     l->named_since = since;
-    l->status.source_port = c != NULL ? hs_transport_source_port(&c->transport) : 0;
+    l->status.source_port = c != NULL ? hs_transport_source_port(&c->session.transport) : 0;
     guard_io_publish(p, node);
 }
 

@@ -99,7 +99,7 @@ void guard_io_listing_reply(struct hs_guard_io *p, struct conn *c, const struct 
 {
     struct lane *l = &p->lanes[c->node];
     struct hs_nodes_line self;
-    if (guard_io_is_denial(r)) {
+    if (hs_reply_is_denial(r)) {
         guard_io_permission_refused(p, &l->listing);
         p->trust.is_listing_refused |= !l->wrong_user && !hs_reply_starts(r, "NOAUTH");
         l->is_mistaken = false;

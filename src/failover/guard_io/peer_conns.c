@@ -173,7 +173,7 @@ bool guard_io_reconnect(struct hs_guard_io *p, hs_ix node)
     const struct conn *c = l->ask;
     bool is_replica = hs_guard_node(p->guard, node)->kind == HS_GUARD_REPLICA;
     if (c != NULL && !is_replica &&
-        (!c->up || c->asked_n == 0 || p->now - c->heard < STUCK_MS ||
+        (!c->up || c->session.pending_n == 0 || p->now - c->heard < STUCK_MS ||
          p->now - c->since < STUCK_AGE_MS))
         return false;
     guard_io_close(p, l->ask);
@@ -223,10 +223,10 @@ static bool may_end_at_child(const struct hs_guard_io *p, const struct conn *c)
 {
     const struct lane *l = &p->lanes[c->node];
     bool lists_users =
-        guard_io_is_pending(c, ASKED_USERS) && p->now < l->users.retry_at; /* slowly */
-    return c->has_replied && c->asked_n > 0 &&
+        hs_session_is_pending(&c->session, ASKED_USERS) && p->now < l->users.retry_at; /* slowly */
+    return c->has_replied && c->session.pending_n > 0 &&
            p->now - c->heard >= (lists_users ? GUARD_IO_QUIET_MS : UNANSWERED_MS) &&
-           hs_transport_is_acknowledged(&c->transport);
+           hs_transport_is_acknowledged(&c->session.transport);
 }
 
 static void care_ask(struct hs_guard_io *p, struct lane *l, hs_ix node, uint32_t *dials)
@@ -248,7 +248,7 @@ static void care_ask(struct hs_guard_io *p, struct lane *l, hs_ix node, uint32_t
         return;
     if (n->kind == HS_GUARD_MASTER && may_end_at_child(p, c) && guard_io_reconnect(p, node))
         return;
-    if (c->asked_n > 0 && p->now - c->heard >= GUARD_IO_QUIET_MS) {
+    if (c->session.pending_n > 0 && p->now - c->heard >= GUARD_IO_QUIET_MS) {
         c->heard = p->now;
         guard_io_emit(p, node, HS_GUARD_EV_QUIET);
     }

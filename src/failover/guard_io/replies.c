@@ -4,22 +4,19 @@
 
 #include <stdio.h>
 
-static bool holds(const struct hs_reply *r, const char *words)
-{
-    return memmem(r->text, r->n, words, strlen(words)) != NULL;
-}
-
 static void keep_refusal(struct hs_guard_io *p, const struct conn *c, const struct hs_reply *r)
 {
+    char text[HS_SESSION_ERROR_LEN];
     struct who server = guard_io_who(p, c->node);
+    hs_reply_quote(r, text);
     hs_guard_io_begin(p);
-    snprintf(p->refusal, sizeof(p->refusal), "%s said: %.*s", server.address, (int)r->n, r->text);
+    snprintf(p->refusal, sizeof(p->refusal), "%s said: %s", server.address, text);
     hs_guard_io_end(p);
 }
 
 static void keep_error(struct lane *l, const struct hs_reply *r)
 {
-    bool is_error = r->type == HS_REPLY_ERROR && !guard_io_is_denial(r);
+    bool is_error = r->type == HS_REPLY_ERROR && !hs_reply_is_denial(r);
     snprintf(l->status.error, sizeof(l->status.error), "%.*s", is_error ? (int)r->n : 0, r->text);
 }
 
@@ -28,7 +25,8 @@ static void got_auth(struct hs_guard_io *p, struct conn *c, enum asked what,
                      const struct hs_reply *r)
 {
     struct lane *l = &p->lanes[c->node];
-    bool is_wrong = r->type == HS_REPLY_ERROR && !holds(r, "without any password configured");
+    bool is_wrong =
+        r->type == HS_REPLY_ERROR && !hs_reply_contains(r, "without any password configured");
     if (what == ASKED_AUTH)
         l->wrong_user = is_wrong;
     else
@@ -42,7 +40,7 @@ static void got_auth(struct hs_guard_io *p, struct conn *c, enum asked what,
 static void got_right(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
 {
     struct lane *l = &p->lanes[c->node];
-    l->no_right = guard_io_is_denial(r);
+    l->no_right = hs_reply_is_denial(r);
     if (l->no_right && !l->wrong_user)
         keep_refusal(p, c, r);
     guard_io_emit(p, c->node, HS_GUARD_EV_ALIVE);
@@ -142,7 +140,7 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
         keep_error(l, r);
     if (r->type == HS_REPLY_ERROR || l->wrong_user) {
         l->status.replication.is_known = false;
-        l->denied = l->wrong_user || guard_io_is_denial(r);
+        l->denied = l->wrong_user || hs_reply_is_denial(r);
         l->info.has_listing = false;
         if (l->denied && !l->wrong_user)
             keep_refusal(p, c, r);
@@ -158,7 +156,7 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     l->status.is_hearsayd = l->info.is_hearsayd;
     l->status.needs_replicas = l->info.needs_replicas;
     if (extra.port != 0) /* tcp_port names the plain port if there is one */
-        l->status.is_proxied = c->transport.tls == NULL && extra.port != l->port;
+        l->status.is_proxied = c->session.transport.tls == NULL && extra.port != l->port;
     if (what == ASKED_MORE)
         return;
     l->status.has_no_replicas =
@@ -183,7 +181,8 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
 /* Who is no replica any more has won already. */
 static bool takes_order(const struct hs_reply *r)
 {
-    return r->type == HS_REPLY_SIMPLE || holds(r, "to a replica") || holds(r, "to a slave");
+    return r->type == HS_REPLY_SIMPLE || hs_reply_contains(r, "to a replica") ||
+           hs_reply_contains(r, "to a slave");
 }
 
 static void got_order(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
@@ -206,7 +205,8 @@ static void got_switch(struct hs_guard_io *p, struct conn *c, const struct hs_re
         guard_io_refused(p, c->node, r->text, r->n);
 }
 
-void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
+void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_session_request *q,
+                    const struct hs_reply *r)
 {
     if (!c->has_replied && c->use != USE_TELL)
         guard_io_admission(p, c, r, false);
@@ -215,21 +215,19 @@ void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply
     c->has_replied = true;
     p->trust.has_reply |= p->lanes[c->node].is_trusted && p->lanes[c->node].may_log_in;
     p->lanes[c->node].status.link = HS_GUARD_IO_LINK_OK;
-    if (c->asked_n == 0) /* it speaks unasked: "max number of clients reached" */
+    if (q->kind == HS_SESSION_UNASKED)
         return;
-    struct question q = c->asked[c->asked_at];
-    c->asked_at = (c->asked_at + 1) % GUARD_IO_ASKED_MAX;
-    c->asked_n--;
+    enum asked what = (enum asked)q->kind;
     c->heard = p->now;
     guard_io_crash_remove(p, c->node);
-    switch (q.what) {
+    switch (what) {
     case ASKED_AUTH:
     case ASKED_AUTH_AGAIN:
-        got_auth(p, c, q.what, r);
+        got_auth(p, c, what, r);
         break;
     case ASKED_PING:
         guard_io_emit(p, c->node,
-                      r->type == HS_REPLY_ERROR && !guard_io_is_denial(r) ? HS_GUARD_EV_UNFIT
+                      r->type == HS_REPLY_ERROR && !hs_reply_is_denial(r) ? HS_GUARD_EV_UNFIT
                                                                           : HS_GUARD_EV_ALIVE);
         break;
     case ASKED_ERROR:
@@ -239,11 +237,11 @@ void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply
     case ASKED_INFO_ALL:
     case ASKED_INFO_SETTINGS:
     case ASKED_MORE:
-        got_info(p, c, q.what, r);
+        got_info(p, c, what, r);
         break;
     case ASKED_CONFIG:
     case ASKED_CONFIG_LAST:
-        guard_io_settings_reply(p, c, r, q.what == ASKED_CONFIG_LAST);
+        guard_io_settings_reply(p, c, r, what == ASKED_CONFIG_LAST);
         break;
     case ASKED_NODES:
         guard_io_listing_reply(p, c, r);
@@ -261,7 +259,7 @@ void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply
         guard_io_got_hello(p, c, r);
         break;
     case ASKED_GUARD:
-        guard_io_got_answer(p, c, &q, r);
+        guard_io_got_answer(p, c, q, r);
         break;
     case ASKED_LEASE:
         guard_io_lease_reply(p, c, r);

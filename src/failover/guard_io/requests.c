@@ -35,11 +35,8 @@ static void ask_auth(struct hs_guard_io *p, struct conn *c, enum asked what)
         strcmp(l->ip, n->ip) != 0 || (l->port != n->port && l->port != n->tls_port) ||
         guard_io_access(p, c->node) != HS_GUARD_IO_ACCESS_OK)
         return;
-    if (s->guard_auth_user[0] != '\0')
-        guard_io_send(p, c, what,
-                      (const char *const[]){"AUTH", s->guard_auth_user, s->guard_auth_pass}, 3);
-    else if (s->guard_auth_pass[0] != '\0')
-        guard_io_send(p, c, what, (const char *const[]){"AUTH", s->guard_auth_pass}, 2);
+    if (hs_session_log_in(&c->session, (int)what, s->guard_auth_user, s->guard_auth_pass))
+        guard_io_count_request(p, c, true);
 }
 
 void guard_io_greet(struct hs_guard_io *p, struct conn *c)
@@ -65,7 +62,8 @@ static void ask_once(struct hs_guard_io *p, hs_ix node, enum asked what, const c
                      size_t n)
 {
     struct conn *c = guard_io_command_conn(p, node);
-    if (c == NULL || guard_io_is_pending(c, what) || !guard_io_send(p, c, what, words, n))
+    if (c == NULL || hs_session_is_pending(&c->session, (int)what) ||
+        !guard_io_send(p, c, what, words, n))
         return;
     guard_io_push(p, c);
 }
@@ -85,7 +83,7 @@ void guard_io_poll(struct hs_guard_io *p, hs_ix node)
 void guard_io_poll_settings(struct hs_guard_io *p, hs_ix node)
 {
     struct conn *c = guard_io_command_conn(p, node);
-    if (c == NULL || guard_io_is_pending(c, ASKED_INFO_SETTINGS))
+    if (c == NULL || hs_session_is_pending(&c->session, ASKED_INFO_SETTINGS))
         return;
     ask_state(p, c, false, true);
     guard_io_push(p, c);
@@ -100,11 +98,14 @@ void guard_io_inquire(struct hs_guard_io *p, const struct hs_guard_action *a)
         ask_once(p, a->node, ASKED_ANONYMOUS, (const char *const[]){"PING"}, 1);
         return;
     }
-    bool with_data = a->type == HS_GUARD_ACT_DATA && !guard_io_is_pending(c, ASKED_INFO_ALL);
-    bool with_settings = a->with_settings && !guard_io_is_pending(c, ASKED_INFO_SETTINGS);
+    bool with_data =
+        a->type == HS_GUARD_ACT_DATA && !hs_session_is_pending(&c->session, ASKED_INFO_ALL);
+    bool with_settings =
+        a->with_settings && !hs_session_is_pending(&c->session, ASKED_INFO_SETTINGS);
     if (!with_data && !with_settings &&
-        (guard_io_is_pending(c, ASKED_INFO) || guard_io_is_pending(c, ASKED_INFO_ALL) ||
-         guard_io_is_pending(c, ASKED_INFO_SETTINGS)))
+        (hs_session_is_pending(&c->session, ASKED_INFO) ||
+         hs_session_is_pending(&c->session, ASKED_INFO_ALL) ||
+         hs_session_is_pending(&c->session, ASKED_INFO_SETTINGS)))
         return;
     if (with_data && a->with_listing)
         guard_io_listing_request(p, c);
@@ -126,7 +127,8 @@ void guard_io_ask_ping(struct hs_guard_io *p, hs_ix node)
 void guard_io_ask_again(struct hs_guard_io *p, hs_ix node)
 {
     struct conn *c = guard_io_command_conn(p, node);
-    if (c == NULL || guard_io_is_pending(c, ASKED_AUTH) || guard_io_is_pending(c, ASKED_AUTH_AGAIN))
+    if (c == NULL || hs_session_is_pending(&c->session, ASKED_AUTH) ||
+        hs_session_is_pending(&c->session, ASKED_AUTH_AGAIN))
         return;
     ask_auth(p, c, ASKED_AUTH_AGAIN);
     if (hs_guard_node(p->guard, node)->kind == HS_GUARD_MASTER)

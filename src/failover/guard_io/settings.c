@@ -32,9 +32,9 @@ bool guard_io_listing_request(struct hs_guard_io *p, struct conn *c)
 {
     const struct lane *l = &p->lanes[c->node];
     if (l->wrong_user || !guard_io_permission_is_due(p, &l->listing) ||
-        guard_io_is_pending(c, ASKED_NODES))
+        hs_session_is_pending(&c->session, ASKED_NODES))
         return false;
-    c->transport.replies.max = LISTING_MAX;
+    c->session.transport.replies.max = LISTING_MAX;
     return guard_io_send(p, c, ASKED_NODES, (const char *const[]){"CLUSTER", "NODES"}, 2);
 }
 
@@ -45,7 +45,7 @@ void guard_io_settings_request(struct hs_guard_io *p, struct conn *c)
     size_t n = reads_all ? 1 : sizeof(patterns) / sizeof(patterns[0]);
     if (l->wrong_user || !guard_io_permission_is_due(p, &l->config))
         return;
-    c->transport.replies.max = LISTING_MAX;
+    c->session.transport.replies.max = LISTING_MAX;
     c->digest = c->login = 0;
     c->has_config_error = false;
     for (size_t i = 0; i < (l->config.state == HS_GUARD_IO_GRANTED ? n : 1); i++)
@@ -125,7 +125,7 @@ void guard_io_settings_reply(struct hs_guard_io *p, struct conn *c, const struct
                              bool is_last)
 {
     struct lane *l = &p->lanes[c->node];
-    if (guard_io_is_denial(r)) {
+    if (hs_reply_is_denial(r)) {
         guard_io_permission_refused(p, &l->config);
         l->status.has_settings = l->never_saves = false;
         l->status.settings = (struct hs_guard_settings){0};

@@ -61,7 +61,7 @@ void guard_io_users_reply(struct hs_guard_io *p, struct conn *c, const struct hs
 {
     struct lane *l = &p->lanes[c->node];
     l->users.retry_at = 0;
-    if (r->type != HS_REPLY_ARRAY && !guard_io_is_denial(r))
+    if (r->type != HS_REPLY_ARRAY && !hs_reply_is_denial(r))
         return;
     int64_t users_n = guard_io_parse_users(r, &l->status.settings);
     int64_t cost_ms = p->now - c->users_asked_at;
@@ -70,7 +70,7 @@ void guard_io_users_reply(struct hs_guard_io *p, struct conn *c, const struct hs
     int64_t pace_ms = cost_ms > CHEAP_MS ? cost_ms * COST_SHARE : 0;
     if (pace_ms > CURRENT_MS)
         l->status.settings.users_n = 0;
-    if (guard_io_is_denial(r))
+    if (hs_reply_is_denial(r))
         guard_io_permission_refused(p, &l->users);
     else
         l->users = (struct permission){HS_GUARD_IO_GRANTED, p->now + pace_ms, pace_ms};

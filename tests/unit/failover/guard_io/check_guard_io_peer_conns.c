@@ -88,7 +88,7 @@ START_TEST(a_password_that_was_changed_on_a_server_is_noticed_while_the_old_one_
     pass(1000);
     hear(fd, "replication");
     say(fd, "$0\r\n\r\n");
-    while (p->lanes[hs_guard_find(p->guard, &topo->nodes[MASTER].id)].ask->asked_n > 0)
+    while (p->lanes[hs_guard_find(p->guard, &topo->nodes[MASTER].id)].ask->session.pending_n > 0)
         turn();
     ck_assert(was_told(HS_GUARD_EV_INFO));
     ck_assert(!was_told(HS_GUARD_EV_DENIED) && !was_told(HS_GUARD_EV_LOST));
@@ -176,7 +176,7 @@ START_TEST(a_vanished_host_is_given_up_and_stays_quiet)
     socklen_t len = sizeof(limit_ms);
     move(MASTER, "127.0.0.1", port_of(listener));
     guard_io_care(p); /* the test does not look whether it is accepted */
-    int fd = p->lanes[hs_guard_find(p->guard, &topo->nodes[MASTER].id)].ask->transport.fd;
+    int fd = p->lanes[hs_guard_find(p->guard, &topo->nodes[MASTER].id)].ask->session.transport.fd;
     ck_assert_int_eq(getsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, &len), 0);
     ck_assert_int_eq(limit_ms, GUARD_IO_GONE_MS);
     ck_assert(!was_told(HS_GUARD_EV_QUIET));

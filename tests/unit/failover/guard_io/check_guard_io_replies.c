@@ -8,7 +8,7 @@ START_TEST(a_server_that_gives_no_info_is_told_from_one_that_cannot_now)
         bool denied;
     } rows[] = {
         {"ERR unknown command 'INFO', with args beginning with: 'server' ", true},
-        {"NOAUTH Authentication required.", true},
+        {"NOAUTH Authentication required", true},
         {"NOPERM this user has no permissions to run the 'info' command", true},
         {"DENIED Redis is running in protected mode", true},
         {"LOADING Redis is loading the dataset in memory", false},
@@ -25,7 +25,7 @@ START_TEST(a_server_that_gives_no_info_is_told_from_one_that_cannot_now)
     ck_assert(was_told(HS_GUARD_EV_DENIED) == rows[_i].denied);
     if (rows[_i].denied)
         snprintf(expected, sizeof(expected), "127.0.0.1:%u said: %s", port_of(listener),
-                 rows[_i].reply);
+                 _i == 0 ? "ERR unknown command" : rows[_i].reply); /* no echoed arguments */
     hs_guard_io_refusal(p, refusal, sizeof(refusal));
     ck_assert_str_eq(refusal, expected);
     close(fd);
@@ -168,14 +168,13 @@ static int64_t report_offset(uint32_t member, int offset)
 {
     char text[160];
     const char *role = member == MASTER ? "master" : "slave";
-    struct conn c = {.node = hs_guard_find(p->guard, &topo->nodes[member].id),
-                     .asked = {{.what = ASKED_INFO}},
-                     .asked_n = 1};
+    struct conn c = {.node = hs_guard_find(p->guard, &topo->nodes[member].id)};
     int n =
         snprintf(text, sizeof(text), "role:%s\r\nmaster_link_status:up\r\n%s_repl_offset:%d\r\n",
                  role, role, offset);
     pass(1000);
-    guard_io_reply(p, &c, &(struct hs_reply){.type = HS_REPLY_BULK, .text = text, .n = (size_t)n});
+    guard_io_reply(p, &c, &(struct hs_session_request){.kind = ASKED_INFO},
+                   &(struct hs_reply){.type = HS_REPLY_BULK, .text = text, .n = (size_t)n});
     return p->servers[c.node].replication.stuck_ms;
 }
 
@@ -205,11 +204,9 @@ START_TEST(info_shows_whether_a_master_has_keys_to_evict_and_replicas)
         "slave0:ip=::1,port=1\r\n# Keyspace\r\ndb0:keys=2,expires=0\r\n",
     };
     look();
-    struct conn c = {.node = hs_guard_find(p->guard, &topo->nodes[MASTER].id),
-                     .asked = {{.what = ASKED_INFO_ALL}},
-                     .asked_n = 1};
+    struct conn c = {.node = hs_guard_find(p->guard, &topo->nodes[MASTER].id)};
     guard_io_reply(
-        p, &c,
+        p, &c, &(struct hs_session_request){.kind = ASKED_INFO_ALL},
         &(struct hs_reply){.type = HS_REPLY_BULK, .text = texts[_i], .n = strlen(texts[_i])});
     ck_assert_int_eq(p->servers[c.node].has_nothing_to_evict, _i < 2);
     ck_assert_int_eq(p->servers[c.node].has_no_replicas, _i < 3);
