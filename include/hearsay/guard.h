@@ -306,7 +306,6 @@ enum hs_guard_evidence {
 enum hs_guard_note {
     HS_GUARD_NOTE_DEAD,     /* master: its process has exited */
     HS_GUARD_NOTE_EMPTY,    /* it is back without its data, which a replica still has */
-    HS_GUARD_NOTE_AGREED,   /* guards_n of them */
     HS_GUARD_NOTE_TOLD,     /* replica was sent the order, or would have been */
     HS_GUARD_NOTE_REPLACED, /* replica is master */
     HS_GUARD_NOTE_LOST,     /* the election was not won in time */
@@ -457,32 +456,11 @@ bool hs_guard_is_switching(const struct hs_guard *g);
 /* The replica that has data of this failed master, if neither guards nor servers will promote any
  * replica. Otherwise HS_NIL. */
 hs_ix hs_guard_survivor(const struct hs_guard *g, hs_ix master);
-/* What this guard knows about a master that is in trouble, or was until it was replaced. */
-enum hs_guard_verdict {
-    HS_GUARD_VERDICT_NONE,
-    HS_GUARD_VERDICT_SUSPECT,      /* it does not answer, but no crash is proven */
-    HS_GUARD_VERDICT_CRASHED,      /* its process exited, and it still owns its slots */
-    HS_GUARD_VERDICT_EMPTY,        /* it restarted without data that a replica still has */
-    HS_GUARD_VERDICT_FAILING_OVER, /* it crashed, and a guard is promoting a replica */
-    HS_GUARD_VERDICT_REPLACED,     /* it crashed, was replaced, and has not answered since */
-};
-
-struct hs_guard_incident {
-    enum hs_guard_verdict verdict;
-    hs_mono since;           /* the first sign of trouble */
-    enum hs_guard_hold hold; /* why no replica is promoted; HS_GUARD_FREE if nothing prevents it */
-};
-
-/* False if the verdict is NONE. Constant time. */
-bool hs_guard_incident(const struct hs_guard *g, hs_ix ix, struct hs_guard_incident *out);
-/* "suspect", "crashed", "empty", "failing-over", "replaced" or "none". */
-const char *hs_guard_verdict_name(enum hs_guard_verdict v);
-
+/* Whether that master has restarted without data that a replica still has. */
+bool hs_guard_is_empty(const struct hs_guard *g, hs_ix ix);
 /* Whether that server answers this guard, and has in the last second. */
 bool hs_guard_answers(const struct hs_guard *g, hs_ix ix);
-/* Whether that server has recently answered clients with CLUSTERDOWN. */
-bool hs_guard_refuses(const struct hs_guard *g, hs_ix ix);
-/* The time since that count of replies last grew; valid if hs_guard_refuses(). */
+/* The time since that server's count of CLUSTERDOWN replies last grew; huge if it never did. */
 int64_t hs_guard_refused_ms(const struct hs_guard *g, hs_ix ix);
 /* The agent that reported on that server last, however long ago; or HS_NIL. */
 hs_ix hs_guard_last_agent(const struct hs_guard *g, hs_ix ix);

@@ -14,6 +14,8 @@ bool hs_text_is(struct hs_arg text, const char *word);
 bool hs_text_starts(struct hs_arg text, const char *prefix);
 /* False unless the whole text is a decimal number of at most max. */
 bool hs_text_number(struct hs_arg text, uint64_t max, uint64_t *out);
+/* False unless the whole text is a node ID. */
+bool hs_text_id(struct hs_arg text, struct hs_node_id *out);
 /* The value of a key in a list such as "ip=10.0.0.2,port=6379"; empty if the key is missing. */
 struct hs_arg hs_text_value(struct hs_arg list, char separator, const char *key);
 /* The text of a bulk reply, without a last line that was cut off. Empty for other replies. */

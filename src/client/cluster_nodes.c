@@ -14,7 +14,7 @@ static bool small_number(struct hs_arg text, uint16_t max, uint16_t *out)
     return ok;
 }
 
-static bool node_id(struct hs_arg text, struct hs_node_id *id)
+bool hs_text_id(struct hs_arg text, struct hs_node_id *id)
 {
     if (text.n != HS_ID_LEN || !hs_wire_id_valid((const uint8_t *)text.p))
         return false;
@@ -90,7 +90,7 @@ static bool open_slot(struct hs_arg item, struct hs_nodes_slots *out)
     struct hs_arg arrow = hs_text_cut(&item, '-');
     out->kind = hs_text_is(arrow, ">") ? HS_SLOTS_MIGRATING : HS_SLOTS_IMPORTING;
     return has_slot && (hs_text_is(arrow, ">") || hs_text_is(arrow, "<")) &&
-           node_id(hs_text_cut(&item, ']'), &out->peer);
+           hs_text_id(hs_text_cut(&item, ']'), &out->peer);
 }
 
 bool hs_nodes_next_slots(struct hs_nodes_line *line, struct hs_nodes_slots *out)
@@ -107,14 +107,14 @@ bool hs_nodes_next_slots(struct hs_nodes_line *line, struct hs_nodes_slots *out)
 static const char *parse_line(struct hs_arg line, struct hs_nodes_line *out)
 {
     uint64_t ping, pong;
-    if (!node_id(hs_text_cut(&line, ' '), &out->id))
+    if (!hs_text_id(hs_text_cut(&line, ' '), &out->id))
         return "invalid node ID";
     if (!address(hs_text_cut(&line, ' '), out))
         return "invalid address";
     out->flags = flags_of(hs_text_cut(&line, ' '));
     if ((out->flags & HS_NODE_MASTER) != 0 && (out->flags & HS_NODE_SLAVE) != 0)
         return "both master and replica";
-    out->has_master = node_id(hs_text_cut(&line, ' '), &out->master);
+    out->has_master = hs_text_id(hs_text_cut(&line, ' '), &out->master);
     if (!hs_text_number(hs_text_cut(&line, ' '), INT64_MAX, &ping) ||
         !hs_text_number(hs_text_cut(&line, ' '), INT64_MAX, &pong) ||
         !hs_text_number(hs_text_cut(&line, ' '), UINT64_MAX, &out->config_epoch))

@@ -1,6 +1,4 @@
 /* actions.c - the actions and notes that a step emits, and the words that users read in them.
- *
- * The names of hold reasons and verdicts are a stable interface.
  */
 #include "guard_int.h"
 
@@ -80,18 +78,4 @@ const char *hs_guard_hold_text(enum hs_guard_hold h)
 const char *hs_guard_outcome_name(enum hs_guard_outcome o)
 {
     return o == HS_GUARD_PROMOTE ? "promote" : o == HS_GUARD_WAIT ? "wait" : "leave";
-}
-
-const char *hs_guard_verdict_name(enum hs_guard_verdict v)
-{
-    static const char *const names[] = {
-        [HS_GUARD_VERDICT_NONE] = "none",
-        [HS_GUARD_VERDICT_SUSPECT] = "suspect",
-        [HS_GUARD_VERDICT_CRASHED] = "crashed",
-        [HS_GUARD_VERDICT_EMPTY] = "empty",
-        [HS_GUARD_VERDICT_FAILING_OVER] = "failing-over",
-        [HS_GUARD_VERDICT_REPLACED] = "replaced",
-    };
-    HS_ASSERT(v <= HS_GUARD_VERDICT_REPLACED);
-    return names[v];
 }

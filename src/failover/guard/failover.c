@@ -85,7 +85,6 @@ static void order(struct hs_guard *g, enum hs_guard_hold how)
     enter(g, FAILOVER_PROMOTING);
     guard_revocation_order(g);
     f->ordered_at = f->polled_at = f->asked_at = g->now;
-    guard_note(g, HS_GUARD_NOTE_AGREED, f->master, HS_GUARD_FREE);
     if (g->conf.acts)
         guard_act(g, how == HS_GUARD_NO_RIGHTS ? HS_GUARD_ACT_FAIL : HS_GUARD_ACT_ORDER, f->replica)
             ->master = f->master;

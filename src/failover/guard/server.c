@@ -2,8 +2,6 @@
  */
 #include "guard_int.h"
 
-enum { CLUSTERDOWN_MS = 25000 }; /* the error counter is read every ten seconds */
-
 static bool has_address(const struct node *n, const struct hs_guard_info *i)
 {
     return (n->is.port == i->master_port || n->is.tls_port == i->master_port) &&
@@ -189,12 +187,6 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
     record_stream(g, n, &old);
     record_ceilings(g, n, is_new_process);
     sample_offset(g, &n->master, info->offset, is_new_process);
-}
-
-bool hs_guard_refuses(const struct hs_guard *g, hs_ix ix)
-{
-    HS_ASSERT(ix < g->nodes_n);
-    return g->now - g->nodes[ix].report.refused_at < CLUSTERDOWN_MS;
 }
 
 int64_t hs_guard_refused_ms(const struct hs_guard *g, hs_ix ix)

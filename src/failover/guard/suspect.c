@@ -11,7 +11,6 @@ enum {
     CLOSING_MS = 60,         /* an exiting process may accept connections for this long */
     ACCEPTING_PROBE_MS = 25,
     SETTINGS_MS = 1000, /* between two reads of the replicas' settings */
-    SPARE_TIMEOUTS = 3, /* by then the servers have marked a replaced master FAIL */
 };
 
 #define TO(state) (1u << SUSPECT_##state)
@@ -194,41 +193,8 @@ void guard_poll_replicas(struct hs_guard *g, hs_ix ix, enum hs_guard_action_type
     s->next_probe_at = g->now + probe_interval_ms(g, n);
 }
 
-/* ---- for status displays ---- */
-
-static enum hs_guard_verdict verdict_of(const struct hs_guard *g, hs_ix ix)
-{
-    const struct node *n = &g->nodes[ix];
-    bool has_crashed = n->crashed_at != NEVER;
-    if (n->is.kind != HS_GUARD_MASTER) {
-        /* A spare that is marked FAIL is not contacted, so its return would go unnoticed. */
-        bool is_outdated = n->is.kind == HS_GUARD_SPARE &&
-                           g->now - n->crashed_at > SPARE_TIMEOUTS * g->node_timeout_ms;
-        return has_crashed && !is_outdated ? HS_GUARD_VERDICT_REPLACED : HS_GUARD_VERDICT_NONE;
-    }
-    if (is_proven(n) && g->lease.holder != HS_NIL && g->lease.master == ix &&
-        g->now < g->lease.expires_at)
-        return HS_GUARD_VERDICT_FAILING_OVER;
-    if (is_restarted(n))
-        return is_proven(n) ? HS_GUARD_VERDICT_EMPTY : HS_GUARD_VERDICT_NONE;
-    if (has_crashed)
-        return HS_GUARD_VERDICT_CRASHED;
-    bool is_missing = n->contact == CONTACT_QUIET || (is_suspect(n) && n->contact == CONTACT_DOWN);
-    return is_missing ? HS_GUARD_VERDICT_SUSPECT : HS_GUARD_VERDICT_NONE;
-}
-
-bool hs_guard_incident(const struct hs_guard *g, hs_ix ix, struct hs_guard_incident *out)
+bool hs_guard_is_empty(const struct hs_guard *g, hs_ix ix)
 {
     HS_ASSERT(ix < g->nodes_n);
-    const struct node *n = &g->nodes[ix];
-    *out = (struct hs_guard_incident){.verdict = verdict_of(g, ix), .hold = n->suspect.hold};
-    if (out->verdict == HS_GUARD_VERDICT_NONE)
-        return false;
-    out->since.ms = n->crashed_at != NEVER ? n->crashed_at : n->suspect.began_at;
-    if (out->verdict == HS_GUARD_VERDICT_SUSPECT) {
-        out->hold = HS_GUARD_UNSURE;
-        if (n->answered_at != NEVER)
-            out->since.ms = n->answered_at;
-    }
-    return true;
+    return g->nodes[ix].suspect.state == SUSPECT_EMPTY;
 }

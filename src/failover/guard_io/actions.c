@@ -11,10 +11,9 @@ static bool is_old(const struct hs_guard_io *p)
  * master that is back. */
 static bool is_late(struct hs_guard_io *p, hs_ix replica)
 {
-    struct event e = {.e = {.type = HS_GUARD_EV_LATE, .node = replica}};
     p->is_late = is_old(p);
     if (p->is_late)
-        guard_io_tell(p, &e);
+        guard_io_emit(p, replica, HS_GUARD_EV_LATE);
     return p->is_late;
 }
 
@@ -29,7 +28,6 @@ static void refresh_after(struct hs_guard_io *p, const struct hs_guard_action *a
 
 void guard_io_act(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
-    static const char stood_still[] = "this guard stalled and did not send the command";
     switch (a->type) {
     case HS_GUARD_ACT_TRY:
         guard_io_try(p, a->node);
@@ -40,7 +38,7 @@ void guard_io_act(struct hs_guard_io *p, const struct hs_guard_action *a)
             guard_io_inquire(p, a);
         break;
     case HS_GUARD_ACT_PING:
-        guard_io_ask_ping(p, a->node);
+        guard_io_ask_ping(p, a->node, ASKED_PING);
         break;
     case HS_GUARD_ACT_ASK:
         guard_io_ask_guard(p, a);
@@ -55,7 +53,7 @@ void guard_io_act(struct hs_guard_io *p, const struct hs_guard_action *a)
         break;
     case HS_GUARD_ACT_SWITCH:
         if (is_old(p))
-            guard_io_refused(p, a->node, stood_still, strlen(stood_still));
+            guard_io_refused(p, a->node, "this guard stalled and did not send the command");
         else
             guard_io_switch(p, a->node);
         break;

@@ -19,23 +19,11 @@ static bool watch(const struct hs_guard_io *p, struct conn *c, int how)
 /* Only due connections are scanned for deadlines, because there may be thousands of others. */
 void guard_io_set_due(struct hs_guard_io *p, struct conn *c, bool due)
 {
-    if (c->is_due == due)
-        return;
+    if (due && !c->is_due)
+        LIST_INSERT_HEAD(&p->due, c, entry);
+    else if (!due && c->is_due)
+        LIST_REMOVE(c, entry);
     c->is_due = due;
-    if (due) {
-        c->prev = NULL;
-        c->next = p->due;
-        if (p->due != NULL)
-            p->due->prev = c;
-        p->due = c;
-        return;
-    }
-    if (c->prev != NULL)
-        c->prev->next = c->next;
-    else
-        p->due = c->next;
-    if (c->next != NULL)
-        c->next->prev = c->prev;
 }
 
 struct conn *guard_io_dial(struct hs_guard_io *p, enum use use, hs_ix node, uint16_t port, bool tls,

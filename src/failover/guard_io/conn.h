@@ -6,6 +6,8 @@
 #include "hearsay/guard_io.h"
 #include "hearsay/session.h"
 
+#include <sys/queue.h>
+
 enum { GUARD_IO_REPLY_MAX = 16384 }; /* bytes kept of one reply; the rest is skipped */
 
 enum use {
@@ -54,7 +56,7 @@ struct conn {
     int64_t users_asked_at;
     int64_t since; /* it was dialed; then: it came up */
     bool is_due;   /* in the list of those that are */
-    struct conn *prev, *next;
+    LIST_ENTRY(conn) entry;
     int64_t heard;             /* the last answer, or when one was waited for again */
     struct hs_channel channel; /* to a guard */
     struct hs_session session; /* the kind of a request is an enum asked */

@@ -31,8 +31,8 @@ static void reap_by(struct hs_guard_io *p, int64_t at)
 void guard_io_reap(struct hs_guard_io *p)
 {
     p->reap_at = INT64_MAX;
-    for (struct conn *c = p->due, *next; c != NULL; c = next) {
-        next = c->next;
+    for (struct conn *c = LIST_FIRST(&p->due), *next; c != NULL; c = next) {
+        next = LIST_NEXT(c, entry);
         int64_t limit = is_trial(c) ? GUARD_IO_TRY_MS : GUARD_IO_DIAL_MS;
         if (!c->closed && !c->up && p->now - c->since > limit)
             guard_io_ended(p, c, false);

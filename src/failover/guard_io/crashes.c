@@ -1,4 +1,4 @@
-/* crashes.c - the masters that this guard knows to have crashed, for status displays.
+/* crashes.c - recent crashes, and which guard ordered their failovers, for status displays.
  *
  * The servers need a node timeout to notice a crash. Until then only the guards know of it.
  */
@@ -58,4 +58,25 @@ void guard_io_crash_prune(struct hs_guard_io *p)
     for (uint32_t i = p->crashes_n; i-- > 0;)
         if (hs_guard_find(p->guard, &p->crashes[i].id) == HS_NIL)
             remove_at(p, i);
+}
+
+void guard_io_order_add(struct hs_guard_io *p, const struct hs_node_id *guard,
+                        const struct hs_node_id *master, const struct hs_node_id *replica)
+{
+    const struct hs_guard_io_order order = {*guard, *master, *replica, hs_clock().wall.ms};
+    hs_lock_take(p->lock);
+    p->orders_n += p->orders_n < HS_GUARD_IO_ORDERS_MAX;
+    memmove(&p->orders[1], &p->orders[0], (p->orders_n - 1) * sizeof(p->orders[0]));
+    p->orders[0] = order;
+    hs_lock_release(p->lock);
+}
+
+uint32_t hs_guard_io_orders(struct hs_guard_io *p,
+                            struct hs_guard_io_order out[HS_GUARD_IO_ORDERS_MAX])
+{
+    hs_lock_take(p->lock);
+    uint32_t n = p->orders_n;
+    memcpy(out, p->orders, n * sizeof(out[0]));
+    hs_lock_release(p->lock);
+    return n;
 }

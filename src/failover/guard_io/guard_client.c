@@ -10,36 +10,16 @@ static bool has_key(const struct hs_guard_io *p)
     return p->settings.requirepass[0] != '\0';
 }
 
-static void send_hello(struct hs_guard_io *p, struct conn *c)
+bool guard_io_open_channel(struct hs_guard_io *p, struct conn *c)
 {
     struct hs_channel_command hello;
+    if (!has_key(p) || c->channel.is_open)
+        return true;
     if (!hs_session_is_pending(&c->session, ASKED_HELLO) &&
         hs_channel_hello(&c->channel, &p->self, &hs_guard_node(p->guard, c->node)->id, &hello))
         guard_io_send_args(p, c, &(struct hs_session_request){.kind = ASKED_HELLO}, hello.args,
                            hello.args_n);
-}
-
-bool guard_io_open_channel(struct hs_guard_io *p, struct conn *c)
-{
-    if (!has_key(p) || c->channel.is_open)
-        return true;
-    send_hello(p, c);
     return false;
-}
-
-void guard_io_greet_guard(struct hs_guard_io *p, struct conn *c)
-{
-    if (has_key(p))
-        send_hello(p, c);
-    else
-        guard_io_send(p, c, ASKED_PING, (const char *const[]){"PING"}, 1);
-}
-
-static void send_signed(struct hs_guard_io *p, struct conn *c,
-                        const struct hs_session_request *asked, const struct question_text *t)
-{
-    char text[HS_CHANNEL_TEXT_LEN];
-    guard_io_send_request(p, c, asked, (struct hs_arg){text, guard_io_join_question(t, text)});
 }
 
 static void send_unsigned(struct hs_guard_io *p, struct conn *c,
@@ -55,6 +35,7 @@ void guard_io_ask_guard(struct hs_guard_io *p, const struct hs_guard_action *a)
     struct conn *c = guard_io_command_conn(p, a->node);
     struct hs_guard_question q = {.verb = a->verb};
     struct question_text text;
+    char line[HS_CHANNEL_TEXT_LEN];
     if (c == NULL)
         return;
     hs_guard_io_begin(p);
@@ -66,7 +47,8 @@ void guard_io_ask_guard(struct hs_guard_io *p, const struct hs_guard_action *a)
     if (!has_key(p))
         send_unsigned(p, c, &asked, &text);
     else if (guard_io_open_channel(p, c)) /* otherwise the guard repeats its question */
-        send_signed(p, c, &asked, &text);
+        guard_io_send_request(p, c, &asked,
+                              (struct hs_arg){line, guard_io_join_question(&text, line)});
     guard_io_push(p, c);
 }
 

@@ -13,7 +13,7 @@ void hs_guard_io_destroy(struct hs_guard_io *p)
         return;
     if (p->lanes != NULL && p->guard != NULL)
         guard_io_rest(p);
-    for (struct conn *c = p->due; c != NULL; c = c->next)
+    for (struct conn *c = LIST_FIRST(&p->due); c != NULL; c = LIST_NEXT(c, entry))
         guard_io_close(p, c);
     guard_io_reap(p);
     hs_save_release(p->save);

@@ -147,7 +147,7 @@ struct hs_guard_io {
     struct lane *lanes;
     struct setting setting_names[SETTINGS_MAX]; /* under the lock */
     struct hs_guard_io_server *servers;         /* under the lock */
-    struct conn *due; /* not up yet, only told something, or closed; newest first */
+    LIST_HEAD(, conn) due; /* not up yet, only told something, or closed; newest first */
     struct event *events;
     uint32_t events_first, events_n;
     int64_t care_at, reap_at, cover_at;
@@ -290,14 +290,10 @@ void guard_io_listing_reply(struct hs_guard_io *p, struct conn *c, const struct 
 /* ---- requests.c ---- */
 /* What is asked first on a new connection. */
 void guard_io_greet(struct hs_guard_io *p, struct conn *c);
-void guard_io_poll(struct hs_guard_io *p, hs_ix node);
-void guard_io_poll_settings(struct hs_guard_io *p, hs_ix node);
 /* HS_GUARD_ACT_INFO or HS_GUARD_ACT_DATA. */
 void guard_io_inquire(struct hs_guard_io *p, const struct hs_guard_action *a);
 void guard_io_ask_right(struct hs_guard_io *p, hs_ix node);
-/* Asks a server that refuses writes for the text of its error. */
-void guard_io_ask_error(struct hs_guard_io *p, hs_ix node);
-void guard_io_ask_ping(struct hs_guard_io *p, hs_ix node);
+void guard_io_ask_ping(struct hs_guard_io *p, hs_ix node, enum asked what);
 /* What changes seldom: whether its user still is one, and whether it serves. */
 void guard_io_ask_again(struct hs_guard_io *p, hs_ix node);
 void guard_io_order(struct hs_guard_io *p, hs_ix replica);
@@ -325,7 +321,6 @@ void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_sessi
                     const struct hs_reply *r);
 
 /* ---- guard_client.c ---- */
-void guard_io_greet_guard(struct hs_guard_io *p, struct conn *c);
 /* Whether requests can be sent. If not, queues the handshake. */
 bool guard_io_open_channel(struct hs_guard_io *p, struct conn *c);
 void guard_io_ask_guard(struct hs_guard_io *p, const struct hs_guard_action *a);
@@ -344,7 +339,7 @@ void guard_io_trust_info(struct hs_guard_io *p, hs_ix source, const struct info_
 
 /* ---- switchover.c ---- */
 /* The replica does not take an operator's order, or was not given it. */
-void guard_io_refused(struct hs_guard_io *p, hs_ix replica, const char *why, size_t n);
+void guard_io_refused(struct hs_guard_io *p, hs_ix replica, const char *why);
 void guard_io_note_switching(struct hs_guard_io *p, const struct hs_guard_action *a);
 void guard_io_note_switched(struct hs_guard_io *p, const struct hs_guard_action *a);
 
@@ -365,8 +360,6 @@ void guard_io_crash_add(struct hs_guard_io *p, const struct hs_guard_action *dea
 void guard_io_crash_remove(struct hs_guard_io *p, hs_ix node);
 /* Drops the nodes that have left the cluster. */
 void guard_io_crash_prune(struct hs_guard_io *p);
-
-/* ---- orders.c ---- */
 /* From any thread. */
 void guard_io_order_add(struct hs_guard_io *p, const struct hs_node_id *guard,
                         const struct hs_node_id *master, const struct hs_node_id *replica);

@@ -13,7 +13,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 static const char *const verbs[HS_GUARD_VERBS] = {"meet", "grant", "done", "release"};
 static const char *const words[HS_GUARD_WORDS] = {"ok",    "agree", "unsure",
@@ -21,15 +20,10 @@ static const char *const words[HS_GUARD_WORDS] = {"ok",    "agree", "unsure",
 
 static const char hindered[] = " hindered", grace[] = " grace=";
 
-static bool is(const struct hs_arg *a, const char *word)
-{
-    return a->n == strlen(word) && memcmp(a->p, word, a->n) == 0;
-}
-
 static uint32_t find(const struct hs_arg *a, const char *const *table, uint32_t n)
 {
     uint32_t i = 0;
-    while (i < n && !is(a, table[i]))
+    while (i < n && !hs_text_is(*a, table[i]))
         i++;
     return i;
 }
@@ -42,23 +36,12 @@ static struct hs_arg put_id(const struct hs_node_id *id)
 
 static bool get_id(const struct hs_arg *a, struct hs_node_id *id)
 {
-    if (is(a, "-"))
-        return true;
-    if (a->n != HS_ID_LEN || !hs_wire_id_valid((const uint8_t *)a->p))
-        return false;
-    memcpy(id->hex, a->p, HS_ID_LEN);
-    return true;
+    return hs_text_is(*a, "-") || hs_text_id(*a, id);
 }
 
 static bool get_number(const struct hs_arg *a, uint64_t *v)
 {
-    *v = 0;
-    for (size_t i = 0; i < a->n; i++) {
-        if (a->p[i] < '0' || a->p[i] > '9')
-            return false;
-        *v = *v * 10 + (uint64_t)(a->p[i] - '0');
-    }
-    return a->n > 0 && a->n <= 18;
+    return a->n <= 18 && hs_text_number(*a, INT64_MAX, v);
 }
 
 static bool get_pause(const struct hs_arg *args, struct hs_guard_pause *out)
@@ -68,7 +51,7 @@ static bool get_pause(const struct hs_arg *args, struct hs_guard_pause *out)
         return false;
     out->left_ms = (int64_t)left;
     size_t n = args[2].n < sizeof(out->reason) ? args[2].n : sizeof(out->reason) - 1;
-    if (!is(&args[2], "-"))
+    if (!hs_text_is(args[2], "-"))
         memcpy(out->reason, args[2].p, n);
     return true;
 }
@@ -159,7 +142,7 @@ bool guard_io_get_answer(const char *text, size_t n, struct hs_guard_answer *a)
         get_second_line(line + 1, text + n, a);
     uint32_t word = find(&args[0], words, HS_GUARD_WORDS);
     a->word = (enum hs_guard_word)word;
-    a->acts = is(&args[2], "acts");
+    a->acts = hs_text_is(args[2], "acts");
     bool ok = word < HS_GUARD_WORDS && get_id(&args[1], &a->id) && get_number(&args[3], &guards) &&
               get_pause(args + 4, &a->pause);
     a->guards = ok && guards <= HS_GUARDS_MAX + 1 ? (uint32_t)guards : 1;

@@ -241,7 +241,6 @@ void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
     case HS_GUARD_NOTE_ZONES:
         zones(p);
         break;
-    case HS_GUARD_NOTE_AGREED:
     case HS_GUARD_NOTE_SWITCHING: /* see switchover.c */
     case HS_GUARD_NOTE_SWITCHED:
     case HS_GUARD_NOTES:

@@ -199,14 +199,17 @@ static void poll_server(struct hs_guard_io *p, struct lane *l, hs_ix node)
         int64_t pace_ms = guard_io_pace_ms(p->servers_n * SETTINGS_WEIGHT, SETTINGS_MS);
         bool is_settled = l->status.has_settings || l->config.state == HS_GUARD_IO_REFUSED;
         l->settings_at = is_settled ? p->now + pace_ms : first(p, node, pace_ms) + POLL_MS;
-        guard_io_poll_settings(p, node);
+        guard_io_inquire(p, &(struct hs_guard_action){
+                                .type = HS_GUARD_ACT_INFO, .node = node, .with_settings = true});
     }
     if (p->now >= l->poll_at) {
         int64_t pace_ms = guard_io_pace_ms(p->servers_n, POLL_MS);
         l->poll_at = l->poll_at == 0 ? first(p, node, pace_ms) : p->now + pace_ms;
-        guard_io_poll(p, node);
+        guard_io_inquire(p, &(struct hs_guard_action){.type = HS_GUARD_ACT_INFO, .node = node});
+        if (l->no_right)
+            guard_io_ask_right(p, node);
         if (l->status.health.has_disk_error)
-            guard_io_ask_error(p, node);
+            guard_io_ask_ping(p, node, ASKED_ERROR);
     }
     if (l->may_log_in && p->now >= l->again_at) {
         l->again_at = p->now + guard_io_pace_ms(p->servers_n, AGAIN_MS);

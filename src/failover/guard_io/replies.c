@@ -198,11 +198,12 @@ static void got_order(struct hs_guard_io *p, struct conn *c, const struct hs_rep
 /* A text is the script's own: CLUSTER FAILOVER says a status, or an error. */
 static void got_switch(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)
 {
-    static const char late[] = "the replica stalled, and the command expired";
+    char text[HS_SESSION_ERROR_LEN];
+    hs_reply_quote(r, text);
     if (r->type == HS_REPLY_BULK)
-        guard_io_refused(p, c->node, late, strlen(late));
+        guard_io_refused(p, c->node, "the replica stalled, and the command expired");
     else if (!takes_order(r))
-        guard_io_refused(p, c->node, r->text, r->n);
+        guard_io_refused(p, c->node, text);
 }
 
 void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_session_request *q,

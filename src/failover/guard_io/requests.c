@@ -44,7 +44,8 @@ void guard_io_greet(struct hs_guard_io *p, struct conn *c)
     struct lane *l = &p->lanes[c->node];
     l->wrong_user = l->old_user = false;
     if (l->kind == HS_GUARD_OTHER) {
-        guard_io_greet_guard(p, c);
+        if (guard_io_open_channel(p, c))
+            guard_io_send(p, c, ASKED_PING, (const char *const[]){"PING"}, 1);
         return;
     }
     if (!l->may_log_in) {
@@ -73,22 +74,6 @@ void guard_io_ask_right(struct hs_guard_io *p, hs_ix node)
     ask_once(p, node, ASKED_RIGHT, right_words, 3);
 }
 
-void guard_io_poll(struct hs_guard_io *p, hs_ix node)
-{
-    guard_io_inquire(p, &(struct hs_guard_action){.type = HS_GUARD_ACT_INFO, .node = node});
-    if (p->lanes[node].no_right)
-        guard_io_ask_right(p, node);
-}
-
-void guard_io_poll_settings(struct hs_guard_io *p, hs_ix node)
-{
-    struct conn *c = guard_io_command_conn(p, node);
-    if (c == NULL || hs_session_is_pending(&c->session, ASKED_INFO_SETTINGS))
-        return;
-    ask_state(p, c, false, true);
-    guard_io_push(p, c);
-}
-
 void guard_io_inquire(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
     struct conn *c = guard_io_command_conn(p, a->node);
@@ -113,14 +98,9 @@ void guard_io_inquire(struct hs_guard_io *p, const struct hs_guard_action *a)
     guard_io_push(p, c);
 }
 
-void guard_io_ask_error(struct hs_guard_io *p, hs_ix node)
+void guard_io_ask_ping(struct hs_guard_io *p, hs_ix node, enum asked what)
 {
-    ask_once(p, node, ASKED_ERROR, (const char *const[]){"PING"}, 1);
-}
-
-void guard_io_ask_ping(struct hs_guard_io *p, hs_ix node)
-{
-    ask_once(p, node, ASKED_PING, (const char *const[]){"PING"}, 1);
+    ask_once(p, node, what, (const char *const[]){"PING"}, 1);
 }
 
 /* Servers go on with who is connected when they get another password. */
@@ -162,12 +142,11 @@ static const char order_script[] = "local t = redis.call('TIME') "
 static void tell(struct hs_guard_io *p, hs_ix replica, enum asked what, const char *const *words,
                  size_t n)
 {
-    static const char gone[] = "the connection to the replica was closed";
     struct conn *c = guard_io_command_conn(p, replica);
     if (c != NULL && guard_io_send(p, c, what, words, n))
         guard_io_push(p, c);
     else
-        guard_io_refused(p, replica, gone, strlen(gone));
+        guard_io_refused(p, replica, "the connection to the replica was closed");
 }
 
 void guard_io_switch(struct hs_guard_io *p, hs_ix replica)
@@ -179,9 +158,9 @@ void guard_io_switch(struct hs_guard_io *p, hs_ix replica)
 
 void guard_io_look_at_clock(struct hs_guard_io *p)
 {
-    static const char silent[] = "the replica does not answer, so the command was not sent";
     if (p->clock_of != HS_NIL && p->now - p->clock_asked > GUARD_IO_ORDER_MS)
-        guard_io_refused(p, p->clock_of, silent, strlen(silent));
+        guard_io_refused(p, p->clock_of,
+                         "the replica does not answer, so the command was not sent");
 }
 
 void guard_io_got_clock(struct hs_guard_io *p, hs_ix replica, const struct hs_reply *r)

@@ -41,15 +41,6 @@ static bool cut_number(struct hs_arg *rest, int64_t *out)
     return ok;
 }
 
-static bool cut_id(struct hs_arg *rest, struct hs_node_id *out)
-{
-    struct hs_arg word = hs_text_cut(rest, ' ');
-    if (word.n != HS_ID_LEN || !hs_wire_id_valid((const uint8_t *)word.p))
-        return false;
-    memcpy(out->hex, word.p, HS_ID_LEN);
-    return true;
-}
-
 static bool take_pause(struct hs_guard_io *p, struct hs_arg rest)
 {
     int64_t number, until, now = hs_clock().wall.ms;
@@ -69,7 +60,7 @@ static bool take_pause(struct hs_guard_io *p, struct hs_arg rest)
 static bool take_guard(struct hs_guard_io *p, struct hs_arg rest)
 {
     struct hs_node_id id;
-    if (!cut_id(&rest, &id))
+    if (!hs_text_id(hs_text_cut(&rest, ' '), &id))
         return false;
     if (p->saved.guards_n < HS_GUARDS_MAX) {
         p->saved.guards[p->saved.guards_n++] = id;
@@ -91,7 +82,7 @@ static bool take_elections(struct reading *r, struct hs_arg rest)
 static bool take_election(struct reading *r, struct hs_arg rest)
 {
     struct hs_guard_election e;
-    if (!cut_id(&rest, &e.id) || !cut_number(&rest, &e.blocked_ms) ||
+    if (!hs_text_id(hs_text_cut(&rest, ' '), &e.id) || !cut_number(&rest, &e.blocked_ms) ||
         !cut_number(&rest, &e.barred_ms))
         return false;
     e.blocked_ms -= r->age_ms;

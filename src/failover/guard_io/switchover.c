@@ -21,10 +21,10 @@ bool hs_guard_io_switched(struct hs_guard_io *p, bool *ok, char text[HS_GUARD_IO
     return true;
 }
 
-void guard_io_refused(struct hs_guard_io *p, hs_ix replica, const char *why, size_t n)
+void guard_io_refused(struct hs_guard_io *p, hs_ix replica, const char *why)
 {
     p->clock_of = HS_NIL;
-    snprintf(p->switch_refusal, sizeof(p->switch_refusal), "%.*s", (int)n, why);
+    snprintf(p->switch_refusal, sizeof(p->switch_refusal), "%s", why);
     guard_io_emit(p, replica, HS_GUARD_EV_REFUSED);
 }
 

@@ -14,13 +14,13 @@ static bool has_same_role(const struct hs_guard_node *known, const struct hs_top
 static void copy_server(struct hs_guard_io *p, const struct hs_guard *g, hs_ix ix,
                         const struct hs_topo *t, struct hs_health_server *s)
 {
-    struct hs_guard_incident incident;
+    enum { CLUSTERDOWN_MS = 25000 }; /* the error counter is read at least every ten seconds */
     hs_ix survivor = hs_guard_survivor(g, ix);
     s->is_watched = true;
     s->answers = hs_guard_answers(g, ix);
-    s->is_empty = hs_guard_incident(g, ix, &incident) && incident.verdict == HS_GUARD_VERDICT_EMPTY;
-    s->has_refused = hs_guard_refuses(g, ix);
+    s->is_empty = hs_guard_is_empty(g, ix);
     s->refused_ms = hs_guard_refused_ms(g, ix);
+    s->has_refused = s->refused_ms < CLUSTERDOWN_MS;
     s->survivor =
         survivor != HS_NIL ? hs_topo_find(t, &hs_guard_node(g, survivor)->id) : HS_TOPO_NONE;
     if (hs_guard_node(g, ix)->kind == HS_GUARD_MASTER) {

@@ -34,14 +34,6 @@ static void ck_held(enum hs_guard_hold why)
     ck_assert_str_eq(hs_guard_hold_name(w.hold), hs_guard_hold_name(why));
 }
 
-/* What the first guard knows about the first master. */
-static struct hs_guard_incident incident(void)
-{
-    struct hs_guard_incident out;
-    hs_guard_incident(w.guards[0].g, w.monitors ? 0 : (hs_ix)w.guards_n, &out);
-    return out;
-}
-
 static int number_of_guard(const struct hs_guard *g, hs_ix ix)
 {
     return hs_guard_node(g, ix)->id.hex[HS_ID_LEN - 1] - '0';
@@ -186,7 +178,6 @@ START_TEST(a_busy_master_is_reported_once_and_replaced_when_it_exits)
     world_run(&w, 10000);
     ck_held(HS_GUARD_BUSY);
     ck_assert_int_eq(w.held, 3);
-    ck_assert_int_eq(incident().verdict, HS_GUARD_VERDICT_SUSPECT);
     kill_and_wait(500);
     ck_assert_int_eq(w.replaced, 1);
     end();
@@ -243,28 +234,6 @@ START_TEST(only_a_member_falls_back_to_fail)
             ck_held(denies ? HS_GUARD_NO_RIGHTS : HS_GUARD_NOT_TAKEN);
         end();
     }
-}
-END_TEST
-
-START_TEST(the_incident_follows_a_crash_until_the_server_is_back)
-{
-    start(_i, 1, 3);
-    int64_t killed_at = w.now;
-    ck_assert_str_eq(hs_guard_verdict_name(incident().verdict), "none");
-    w.servers[1].paused = w.now + 1000;
-    kill_and_wait(500);
-    ck_assert_str_eq(hs_guard_verdict_name(incident().verdict), "crashed");
-    ck_assert_int_eq(incident().hold, HS_GUARD_NO_VOTERS);
-    ck_assert_int_le(incident().since.ms - killed_at, 3);
-    while (w.orders == 0)
-        world_run(&w, 1);
-    ck_assert_str_eq(hs_guard_verdict_name(incident().verdict), "failing-over");
-    world_run(&w, 3000);
-    ck_assert_str_eq(hs_guard_verdict_name(incident().verdict), "replaced");
-    world_start(&w, 0, true);
-    world_run(&w, 2000);
-    ck_assert_int_eq(incident().verdict, HS_GUARD_VERDICT_NONE);
-    end();
 }
 END_TEST
 
@@ -360,7 +329,6 @@ int main(void)
     tcase_add_loop_test(t, a_new_idle_connection_cancels_the_close_of_the_old_one, 0, 2);
     tcase_add_loop_test(t, an_unreachable_master_is_reported_once, 0, 2);
     tcase_add_loop_test(t, only_a_member_falls_back_to_fail, 0, 2);
-    tcase_add_loop_test(t, the_incident_follows_a_crash_until_the_server_is_back, 0, 2);
     tcase_add_loop_test(t, a_lagging_view_causes_no_second_order_and_no_hold, 0, 2);
     tcase_add_loop_test(t, a_lease_is_renewed_at_its_grantor_after_another_peer_has_left, 0, 2);
     tcase_add_loop_test(t, a_rate_limit_above_the_history_is_capped, 0, 2);

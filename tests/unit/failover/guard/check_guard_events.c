@@ -151,15 +151,14 @@ static void any_event(uint64_t runs[], bool monitors)
 
 static void check_status(void)
 {
-    struct hs_guard_incident incident;
     enum hs_guard_hold why;
     for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++) {
-        bool has_incident = hs_guard_incident(g, ix, &incident);
+        struct hs_guard_forecast f = hs_guard_forecast(g, ix);
         hs_ix candidate = hs_guard_candidate(g, ix, &why);
-        if ((has_incident && (incident.since.ms > now || incident.since.ms == NEVER)) ||
+        if ((f.replica == HS_NIL) != (candidate == HS_NIL) ||
             (candidate == HS_NIL) == (why == HS_GUARD_FREE) ||
-            (hs_guard_refuses(g, ix) && g->nodes[ix].report.downs < 0))
-            ck_abort_msg("node %u: %s, %s", ix, hs_guard_verdict_name(incident.verdict),
+            (hs_guard_refused_ms(g, ix) <= now && g->nodes[ix].report.downs < 0))
+            ck_abort_msg("node %u: %s, %s", ix, hs_guard_hold_text(f.hold),
                          hs_guard_hold_text(why));
     }
 }

@@ -186,17 +186,15 @@ END_TEST
 /* The guards cannot agree, and the replica cannot copy. */
 START_TEST(a_master_may_stay_empty_after_a_minute)
 {
-    struct hs_guard_incident incident;
     start(1);
     w.sync_delay_ms = 600000;
     w.guards[1].up = w.guards[2].up = false;
     world_restart(&w, 0, 50, false);
     world_run(&w, 59000);
-    ck_assert(hs_guard_incident(w.guards[0].g, 3, &incident));
-    ck_assert_int_eq(incident.verdict, HS_GUARD_VERDICT_EMPTY);
-    ck_assert_int_eq(incident.hold, HS_GUARD_NO_GUARDS);
+    ck_assert(hs_guard_is_empty(w.guards[0].g, 3));
+    ck_assert_int_eq(w.hold, HS_GUARD_NO_GUARDS);
     world_run(&w, 2000);
-    ck_assert(!hs_guard_incident(w.guards[0].g, 3, &incident));
+    ck_assert(!hs_guard_is_empty(w.guards[0].g, 3));
     end();
 }
 END_TEST

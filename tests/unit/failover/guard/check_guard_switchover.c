@@ -1,4 +1,7 @@
-/* check_guard_switchover.c - a master hands over to a replica in sync, or a hold says why not. */
+/* check_guard_switchover.c - a master hands over to a replica in sync, or a hold says why not.
+ *
+ * Length: the cases share one scripted cluster.
+ */
 #include "guard_world.h"
 #include "hs_test.h"
 
