@@ -95,8 +95,12 @@ def late_writes(writes: typing.Sequence[Write], orders: typing.Sequence[Entry],
     late if a later term had already started on another server."""
     terms: typing.Dict[str, float] = {}
     late, reply_s = [], REPLY_S + 2 * record.lag_s
+    firsts = [write for write in writes if write.took_over]
     for write in writes:
-        if write.took_over or write.server not in terms:
+        # Two writers may read their replies in another order than the server wrote them.
+        has_overtaken = any(first.server == write.server and first.position < write.position
+                            and first.sent < write.acked < first.acked for first in firsts)
+        if write.took_over or has_overtaken or write.server not in terms:
             terms[write.server] = write.acked
         # Only a local reply is known not to have waited in the network.
         taken_after = max(write.sent, write.acked - reply_s) if write.is_local else write.sent

@@ -14,6 +14,7 @@ class Write(typing.NamedTuple):
     is_local: bool = False
     took_over: bool = False  # the server's previous write came from another server, or is gone
     is_confirmed: bool = False  # by WAIT 1
+    position: int = 0  # in the list, as RPUSH returned it
 
 
 class Entry(typing.NamedTuple):

@@ -75,7 +75,7 @@ class Writer(threading.Thread):
             if isinstance(reply, int):
                 took_over = previous != name and not isinstance(previous, lib.resp.Error)
                 self.writes.append(Write(acked, sent, name, value, self.is_local, took_over,
-                                         isinstance(replicas, int) and replicas > 0))
+                                         isinstance(replicas, int) and replicas > 0, reply))
         self._refused("" if isinstance(reply, int) else str(reply).split()[0])
 
     def _refused(self, why: str) -> None:
