@@ -48,7 +48,7 @@ def draw(rng: random.Random, replicas: int, faults: typing.Sequence[Fault],
     handicap = weighted(rng, {"": 3 if lagging and others else 12, "no-failover": 3,
                               "small-memory": 3, "newer-version": 1.5, "min-replicas": 0.5,
                               "setting": 5, "lost-keys": 2, "rejects-writes": 2})
-    if not has_handicaps:
+    if not has_handicaps and handicap != "setting":  # a different setting keeps the lease
         handicap = ""
     return Settings(
         replicas=replicas,

@@ -42,7 +42,7 @@ def change(server: typing.Any, name: str) -> bool:
 
 
 def change_any(server: typing.Any, rng: random.Random) -> str:
-    """Changes one setting, and returns its name."""
-    candidates = names(server)
+    """Changes one setting that does not forbid a failover, and returns its name."""
+    candidates = [n for n in names(server) if not n.endswith(("-no-failover", "-to-write"))]
     rng.shuffle(candidates)
     return next(name for name in candidates if change(server, name))
