@@ -26,8 +26,8 @@ static bool is_local(const char *name)
 
 uint64_t guard_io_hash_pair(struct hs_arg name, struct hs_arg value)
 {
-    const uint64_t both[] = {hs_hash(value.p, value.n), hs_hash(name.p, name.n)};
-    return hs_hash(both, sizeof(both));
+    uint64_t h = (hs_hash(name.p, name.n) | 1) * hs_hash(value.p, value.n);
+    return (h ^ h >> 32) * UINT64_C(0x9e3779b97f4a7c15); /* spreads the bits */
 }
 
 uint64_t guard_io_digest(struct setting table[SETTINGS_MAX], uint32_t values[SETTINGS_MAX],

@@ -63,7 +63,7 @@ static void take_open_slots(const struct hs_guard *g, struct hs_nodes_line *self
         if (slots.kind == HS_SLOTS_OWNED)
             continue;
         hs_ix peer = hs_guard_find(g, &slots.peer);
-        const uint32_t marker[] = {slots.first, slots.kind};
+        uint8_t marker[] = {(uint8_t)slots.first, (uint8_t)(slots.first >> 8), (uint8_t)slots.kind};
         out->open_slots += hs_hash(marker, sizeof(marker));
         out->is_exporting |= slots.kind == HS_SLOTS_MIGRATING;
         if (peer != HS_NIL)
