@@ -161,6 +161,8 @@ void hs_free(void *p);
 void hs_forget(void *p, size_t n);
 /* So does what this thread's heap has free. Some microseconds: for now and then. */
 void hs_forget_freed(void);
+/* Asks for huge pages in a part of hs_reserve() that is about to be filled. */
+void hs_prefer_huge_pages(void *p, size_t n);
 
 /* How values are distributed, by powers of two: buckets[i] counts what is at
  * most 2^i and more than 2^(i-1), the last one all above. To add one costs a few

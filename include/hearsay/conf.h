@@ -71,6 +71,7 @@ struct hs_conf {
     char requirepass[513];
     char users[HS_USERS_LEN]; /* a line each: the name, and rules as ACL LIST shows them */
     struct hs_conf_limit outbuf[HS_LIMITS];
+    uint64_t query_buffer_limit, maxmemory_clients;
     uint32_t maxclients, clients_per_address; /* 0: half of maxclients */
     uint32_t timeout_s, tcp_keepalive_s, tcp_backlog;
     int64_t slowlog_slower_us, slowlog_max_len; /* -1: nothing is slow */

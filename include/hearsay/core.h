@@ -49,8 +49,10 @@ struct hs_core_opts {
     uint32_t connects_max; /* asked for in one tick (256 is plenty) */
     uint32_t frozen_min;   /* gossip entries worth a place in a lent gossip cache (below); 0: 32 */
     uint32_t mesh_nodes;   /* the sparse mesh starts at so many members; 0: never */
-    uint32_t repair_mib; /* of the broadcast trees' repair buffer: a power of two, 2 to 64; 0: 2 */
-    uint64_t seed;       /* all the randomness the core will ever have */
+    /* Of the broadcast trees' repair buffer: a power of two, 2 to 32. With 0, a core that may be
+     * sparse takes 2, and any other core publishes as Redis does. */
+    uint32_t repair_mib;
+    uint64_t seed; /* all the randomness the core will ever have */
 };
 
 /* What may change while running (CONFIG SET). Names are redis.conf's. */
@@ -118,14 +120,18 @@ enum hs_cmd_type {
     HS_CMD_OFFSET,        /* epoch: the fronted store's replication offset */
     HS_CMD_CONF,          /* conf */
     HS_CMD_RESETSTAT,
-    HS_CMD_KILL_LINK,   /* id, kill_to, kill_from: for tests, as the next two */
-    HS_CMD_DROP_FILTER, /* epoch: messages of that type are dropped; -1 none, -2 all */
-    HS_CMD_DROP_CLOSES, /* hard: and their link is closed */
-    HS_CMD_PUBLISH,     /* publish, publish_n > 0, sharded: to the other nodes, each gets
-                       all of them in one action; number: to how many. Needs
-                       hs_core_publish_need() bytes more than other steps, of each */
-    HS_CMD_TAGS_SET,    /* tags; the reply waits for the disk, as for the next one */
-    HS_CMD_TAGS_DEL,    /* tags, of which only the keys count */
+    HS_CMD_KILL_LINK,     /* id, kill_to, kill_from: for tests, as the next two */
+    HS_CMD_DROP_FILTER,   /* epoch: messages of that type are dropped; -1 none, -2 all */
+    HS_CMD_DROP_CLOSES,   /* hard: and their link is closed */
+    HS_CMD_PUBLISH,       /* publish, publish_n > 0, sharded: to the other nodes, each gets
+                         all of them in one action; number: to how many. Needs
+                         hs_core_publish_need() bytes more than other steps, of each */
+    HS_CMD_TAGS_SET,      /* tags; the reply waits for the disk, as for the next one */
+    HS_CMD_TAGS_DEL,      /* tags, of which only the keys count */
+    HS_CMD_PUBLISH_WAITS, /* epoch: the length that hs_core_may_publish() has just refused */
+    HS_CMD_BACKLOG,       /* hard: whether deliveries to our subscribers are piling up */
+    HS_CMD_SAVE_FAILED,   /* commands that wait for the disk get HS_CMD_ERR_NOT_SAVED */
+    HS_CMD_FLUSH,         /* the process is about to stop: see hs_core_is_flushed() */
 };
 
 enum hs_failover { HS_FAILOVER_DEFAULT, HS_FAILOVER_FORCE, HS_FAILOVER_TAKEOVER };
@@ -189,6 +195,7 @@ enum hs_cmd_err {
     HS_CMD_ERR_SAVES_WAITING, /* SAVECONFIG or TAGS when many wait for the disk */
     HS_CMD_ERR_CUT_OFF,       /* SETSLOT NODE, at a master that may have been replaced */
     HS_CMD_ERR_TAGS,          /* number: enum hs_tags_err */
+    HS_CMD_ERR_NOT_SAVED,     /* SAVECONFIG or TAGS: a save has failed, and will be retried */
     HS_CMD_ERR_CONF_CHANGED,  /* the owner's: a change of a configuration that is no more */
     HS_CMD_ERR_STOPPING,      /* the owner's: it ends. Not done, or of PUBLISH the last `number` */
 };
@@ -197,9 +204,11 @@ struct hs_event {
     enum hs_event_type type;
     struct hs_link link;
     struct hs_dial dial;
-    bool refused;       /* DIAL_FAILED: by the kernel of its host, where nobody listens */
-    bool is_busy;       /* DIAL_FAILED: the peer accepted, but did not finish the TLS handshake */
-    uint32_t waited_ms; /* RECV: since the frame was received */
+    bool refused;        /* DIAL_FAILED: by the kernel of its host, where nobody listens */
+    bool is_busy;        /* DIAL_FAILED: the peer accepted, but did not finish the TLS handshake */
+    bool cannot_deliver; /* RECV of a run: the core must fetch these messages again later */
+    bool caller_stores;  /* RECV of a run: HS_ACT_STORE replaces the core's own copying */
+    uint32_t waited_ms;  /* RECV: since the frame was received */
     uint64_t saved_seq;
     int64_t deaf_ms; /* TICK: what came on some connections so long ago may not be read yet */
     const struct hs_link_up *up;
@@ -225,7 +234,8 @@ enum hs_action_type {
     HS_ACT_DELIVER, /* the event's frame has messages for our subscribers; sharded tells
                        which kind; number: how many of a run were delivered before */
     HS_ACT_RELAY,   /* link, off, len: a run of `number` messages in hs_core_runs(), valid
-                       until the next step. The core repairs its loss. */
+                       until the next step or while its block is lent. The core repairs its loss. */
+    HS_ACT_STORE,   /* off: where in hs_core_runs() the caller must copy the event's frame */
     HS_ACT_NOTE,    /* note, node, other, number: something worth a log line */
 };
 
@@ -263,6 +273,7 @@ enum hs_note {
     HS_NOTE_MF_ABORTED,
     HS_NOTE_UPDATE_SENT, /* node: to; other: about */
     HS_NOTE_RESUMED,     /* number: ms we were not running, or deaf */
+    HS_NOTE_MISSED, /* id: the publisher, or zeros if unknown; number: messages. Never dropped */
     HS_NOTES,
 };
 
@@ -311,6 +322,7 @@ struct hs_actions {
     uint32_t n, max;
     uint8_t *bytes;
     uint32_t bytes_n, bytes_max;
+    uint64_t lent_blocks; /* set by the caller: a bit for each block that must not be reused */
 };
 
 uint32_t hs_core_actions_max(const struct hs_core_opts *opts);
@@ -319,10 +331,16 @@ uint32_t hs_core_bytes_need(const struct hs_core *c);
 uint32_t hs_core_bytes_max(const struct hs_core_opts *opts);
 /* What HS_CMD_PUBLISH needs on top of that, of each message. */
 uint32_t hs_core_publish_need(const struct hs_publish *p);
-/* False while the cluster is too far behind this node's messages: an unsharded HS_CMD_PUBLISH
- * should wait. Only a step changes the answer. */
-bool hs_core_may_publish(const struct hs_core *c);
-const uint8_t *hs_core_runs(const struct hs_core *c);
+/* False if an unsharded HS_CMD_PUBLISH with bodies of `len` bytes should wait, because the cluster
+ * is behind. The caller then repeats HS_CMD_PUBLISH_WAITS. Only a step changes the answer. */
+bool hs_core_may_publish(const struct hs_core *c, uint32_t len);
+/* The bytes that this node may have under way. A longer batch should be split. */
+uint32_t hs_core_publish_window(const struct hs_core *c);
+/* Whether other nodes hold all that this node has published. */
+bool hs_core_is_flushed(const struct hs_core *c);
+/* The repair buffer: blocks of HS_FRAME_FLOOR bytes, with a spare for each that may be lent. */
+enum { HS_REPAIR_MIB = 32, HS_LENT_BLOCKS_MAX = 8 };
+uint8_t *hs_core_runs(const struct hs_core *c);
 
 /* ---- the lent gossip cache ----
  *

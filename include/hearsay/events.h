@@ -75,7 +75,8 @@ enum hs_events_kind {
     HS_EVENTS_MONITOR_FOREIGN_OVER,
     HS_EVENTS_MONITOR_RECREATED,
     HS_EVENTS_JOIN_REFUSED,
-    HS_EVENTS_LOST, /* never in the journal: made for a reader that is late */
+    HS_EVENTS_MISSED, /* emitted by the owner */
+    HS_EVENTS_LOST,   /* never in the journal: made for a reader that is late */
     /* Conditions: each has its end right after it. */
     HS_EVENTS_SPLIT,
     HS_EVENTS_SPLIT_OVER,

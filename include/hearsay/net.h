@@ -45,7 +45,7 @@ struct hs_chunk {
     uint32_t size, used;
     uint32_t refs; /* entries pushed; the owner's side only */
     uint32_t done; /* entries returned; the owner's side only */
-    bool cache;    /* a frozen copy of the gossip cache, and not of the pool */
+    bool cache;    /* not of the pool: a frozen gossip cache, or a block of the repair buffer */
     struct hs_chunk *next;
 };
 
@@ -100,6 +100,8 @@ enum hs_out_kind {
     HS_OUT_ADOPT,   /* len: fd, dial: enum hs_listen, as HS_IN_ACCEPTED had them */
     HS_OUT_DELIVER, /* chunk, off, len: the bodies of `messages` PUBLISH frames for subscribers;
                        dial: 1 if sharded; tag, of a single one, comes back with the chunk */
+    HS_OUT_COPY, /* chunk, off, len: filled from the bytes at offset `dial` in the struct hs_frame
+                    `tag`. This returns the frame; the chunk comes back like that of a SEND */
     HS_OUT_CHANGED, /* what readers see has changed: for the client ops */
     HS_OUT_STOP,    /* close everything, flush replies, leave hs_reactor_run() */
 };
@@ -181,6 +183,7 @@ void hs_outbuf_put(struct hs_outbuf *b, const void *p, size_t n);
 struct hs_shared {
     const void *bytes;
     uint32_t len, refs;
+    uint32_t queued_n; /* the references of output buffers; 0 at first */
     void (*last)(struct hs_shared *s);
 };
 void hs_shared_hold(struct hs_shared *s);
@@ -220,6 +223,10 @@ struct hs_client_ops {
     /* Whether it waits to be told something, so that its silence is no idleness;
      * NULL: none does. */
     bool (*listens)(void *session);
+    /* The bytes that a session holds, of which *unread_n belong to commands that have not run; and
+     * those of a request, which must not change while it is out. Both may be NULL. */
+    size_t (*session_bytes)(void *session, size_t *unread_n);
+    size_t (*request_bytes)(void *request);
     /* The connection is gone. If a request was out, it is handed back to
      * `drop` when its answer comes. */
     void (*close)(void *session);
@@ -239,6 +246,8 @@ struct hs_client_ops {
  * (any more). One that leaves too much of them unread is closed, see hs_net_tune. A
  * client whose request is out gets them behind the reply to that. */
 bool hs_client_push(struct hs_net *n, struct hs_conn_id conn, const void *p, size_t len);
+/* The same without a copy for each client. */
+bool hs_client_push_shared(struct hs_net *n, struct hs_conn_id conn, struct hs_shared *s);
 /* As if the owner had answered a client that waits with this request; from turn() only. */
 void hs_client_answer(struct hs_net *n, struct hs_conn_id conn, void *request);
 /* Closes a client of it, the caller's own too, once the caller has returned. */
@@ -275,17 +284,18 @@ struct hs_net_share {
 
 /* What may change while reactors run. */
 struct hs_net_tune {
-    uint64_t sendbuf_limit;    /* cluster-link-sendbuf-limit: a link that at two looks, 100 ms
-                                * apart, has more waiting is closed; 0 for none */
-    uint32_t clients_max;      /* of all reactors; those already there stay */
-    uint32_t dial_timeout_ms;  /* > 0 */
-    uint32_t stall_timeout_ms; /* a send that makes no progress: close; > 0 */
-    uint32_t client_timeout_s; /* idle clients, 0 for never */
-    uint32_t tcp_keepalive_s;  /* of clients: silence before the kernel probes; 0 for none; of
-                                * connections from now on */
-    uint32_t link_keepalive_s; /* the same of bus links; they end after about twice that
-                                * without an answer, also while something is being sent */
-    bool verify_senders;       /* with TLS: a peer's certificate must hold its node id */
+    uint64_t sendbuf_limit;      /* cluster-link-sendbuf-limit: a link that at two looks, 100 ms
+                                  * apart, has more waiting is closed; 0 for none */
+    uint64_t clients_memory_max; /* maxmemory-clients; 0 for no limit */
+    uint32_t clients_max;        /* of all reactors; those already there stay */
+    uint32_t dial_timeout_ms;    /* > 0 */
+    uint32_t stall_timeout_ms;   /* a send that makes no progress: close; > 0 */
+    uint32_t client_timeout_s;   /* idle clients, 0 for never */
+    uint32_t tcp_keepalive_s;    /* of clients: silence before the kernel probes; 0 for none; of
+                                  * connections from now on */
+    uint32_t link_keepalive_s;   /* the same of bus links; they end after about twice that
+                                  * without an answer, also while something is being sent */
+    bool verify_senders;         /* with TLS: a peer's certificate must hold its node id */
     struct hs_net_share links_per_ip, clients_per_ip; /* links: those that peers dialed */
     struct hs_net_limit reply;                        /* of what a client is answered */
     struct hs_net_limit push;                         /* and of what is pushed to it */

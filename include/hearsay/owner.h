@@ -36,6 +36,7 @@ enum hs_request_kind {
 };
 
 enum { HS_WHY_MAX = 512 };
+enum { HS_OWNER_SEND_BYTES = 64 << 20 }; /* of all messages that wait for the reactors */
 
 /* Of one message of HS_REQ_PUBLISH: how many of our own clients got it. */
 struct hs_receivers {
@@ -77,6 +78,9 @@ struct hs_owner_conf {
     struct hs_wake *published;   /* posted after each publication; NULL: nobody waits for them */
     void (*shutdown)(void *ctx); /* a client asked for it */
     void *shutdown_ctx;
+    /* This node has missed n messages of a publisher, whose ID is "" if unknown. May be NULL. */
+    void (*missed)(void *ctx, const char *publisher, uint64_t n);
+    void *missed_ctx;
 };
 
 /* Submits a first save: hs_store_flush() before anything else runs. NULL: no memory. */

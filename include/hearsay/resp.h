@@ -41,6 +41,7 @@ enum hs_resp_err {
     HS_RESP_ERR_UNAUTH_BULK_LENGTH,
     HS_RESP_ERR_UNBALANCED_QUOTES,
     HS_RESP_ERR_MEMORY,
+    HS_RESP_ERR_QUERY_LIMIT,
 };
 
 struct hs_resp_parser {
@@ -58,7 +59,8 @@ struct hs_resp_parser {
     bool again;             /* it was put back: args are its arguments still */
     enum hs_resp_err err;   /* final; HS_RESP_OK before */
     char got;
-    bool limited; /* not authenticated: the small limits hold */
+    size_t query_max; /* bytes of one command; the caller may lower it */
+    bool limited;     /* not authenticated: the small limits hold */
 };
 
 void hs_resp_init(struct hs_resp_parser *p);
@@ -75,6 +77,8 @@ enum hs_resp_err hs_resp_next(struct hs_resp_parser *p);
 /* Puts back the command that hs_resp_next() has just given: it is the next one
  * once more, whatever is fed meanwhile. Nothing is read twice. */
 void hs_resp_put_back(struct hs_resp_parser *p);
+/* Frees the buffer if nothing follows the command given last, whose arguments become invalid. */
+void hs_resp_trim(struct hs_resp_parser *p);
 /* "Protocol error: ..." as the stock server words it. */
 size_t hs_resp_err_text(const struct hs_resp_parser *p, enum hs_resp_err e, char *buf, size_t n);
 

@@ -59,6 +59,8 @@ enum {
     /* Ours alone, of a PUBLISH that is also part of a stream: its number plus 1, or else 0. */
     HS_OFF_PUBLISH_END = 2234,
     HS_OFF_PUBLISH_INCARNATION = HS_OFF_MEMBERS,
+    /* Ours alone, of other types: for how many ms the sender has been a member, 32 bits. */
+    HS_OFF_MEMBER_MS = HS_OFF_PUBLISH_END,
     HS_OFF_PPORT = 2246,
     HS_OFF_CPORT = 2248,
     HS_OFF_FLAGS = 2250,
@@ -91,6 +93,11 @@ enum {
 };
 
 enum { HS_ABLE_SLOTLESS = 2 }; /* the sender knows no slots, and confirms failures without voters */
+
+enum {
+    HS_ABLE_STREAMS = 4,   /* the sender takes part in the broadcast trees in either mesh */
+    HS_ABLE_STREAMING = 8, /* and knows a stream, so the receiver needs peers too */
+};
 
 /* The stamp changes with the sender's tags. The top bit of a PING asks for the receiver's tags. */
 #define HS_STAMP_MAX 0x7fffffffU
@@ -187,7 +194,7 @@ enum hs_wire_err {
     HS_WIRE_MORE,       /* hs_wire_frame_len() only: not enough bytes yet */
     HS_WIRE_SIGNATURE,  /* does not start with RCmb; the link must be closed */
     HS_WIRE_SHORT,      /* totlen below a header; the link must be closed */
-    HS_WIRE_TOO_LONG,   /* totlen above our bound; the link must be closed */
+    HS_WIRE_TOO_LONG,   /* totlen above our bound; the same, unless hs_wire_has_payload() */
     HS_WIRE_VERSION,    /* from here on the frame is dropped and the link kept */
     HS_WIRE_LIGHT_TYPE, /* light header on a type that must not be light */
     HS_WIRE_LENGTH,     /* totlen is not what a fixed-size type has */
@@ -209,6 +216,9 @@ uint32_t hs_wire_frame_max(uint32_t nodes_max);
  * that closes the link. Reads at most HS_FRAME_PEEK bytes. len_max comes from
  * hs_wire_frame_max(). */
 enum hs_wire_err hs_wire_frame_len(const uint8_t *p, size_t n, uint32_t len_max, uint32_t *len);
+
+/* Whether these first bytes begin a PUBLISH, PUBLISHSHARD or MODULE message. */
+bool hs_wire_has_payload(const uint8_t p[HS_FRAME_PEEK]);
 
 enum {                      /* hs_view.marks */
        HS_VIEW_LIGHT = 1,   /* no sender, no header: only a publish body */
@@ -498,18 +508,32 @@ enum {
     HS_OFF_TREE_RECEIVED = 16,
     HS_OFF_TREE_FLAGS = 20,
     HS_TREE_HDR_LEN = 21,
-    HS_TREE_RESET = 1, /* the flag of a tree frame */
     HS_TREE_LOWS = 4,
     HS_ANNOUNCEMENT_MAX = 65,
 };
 
-/* The flags of an announcement. */
-enum { HS_TREE_PARENT = 1, HS_TREE_RESEND = 2, HS_TREE_ORPHAN = 4 };
+/* The flags of a tree frame. */
+enum {
+    HS_TREE_RESET = 1,  /* the sender has forgotten the state of this link */
+    HS_TREE_WANTED = 2, /* the sender has chosen the receiver, a direct member, as a peer */
+};
+
+/* The flags of an announcement. Only nodes with HS_ABLE_STREAMS know those from 8 on. */
+enum {
+    HS_TREE_PARENT = 1,
+    HS_TREE_RESEND = 2,
+    HS_TREE_ORPHAN = 4,
+    HS_TREE_ENDED = 8,       /* a later incarnation has replaced the stream */
+    HS_TREE_TICKETS = 16,    /* the stream carries tickets instead of clients' messages */
+    HS_TREE_SINCE_JOIN = 32, /* held_n counts the messages since the receiver became a member */
+    HS_TREE_ASK = 64,        /* the sender wants the receiver's position at once */
+};
 
 struct hs_run {
     uint64_t key, incarnation, first;
     uint16_t messages_n;
     bool is_marked;
+    bool is_sole_copy; /* direct members with HS_ABLE_STREAMS get these messages in no other way */
 };
 
 struct hs_announcement {
@@ -535,6 +559,6 @@ uint32_t hs_wire_build_run(uint8_t *dst, const struct hs_run *run,
 bool hs_wire_announcement_next(const struct hs_view *v, uint32_t *off, struct hs_announcement *a);
 uint32_t hs_wire_put_announcement(uint8_t *dst, const struct hs_announcement *a);
 /* Completes a tree frame whose announcements follow HS_TREE_HDR_LEN bytes after dst. */
-void hs_wire_finish_tree(uint8_t *dst, uint32_t received, bool is_reset, uint32_t totlen);
+void hs_wire_finish_tree(uint8_t *dst, uint32_t received, uint8_t flags, uint32_t totlen);
 
 #endif

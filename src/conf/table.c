@@ -221,6 +221,14 @@ const struct conf_row conf_table[] = {
           "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60", "bytes, s", LIVE,
           "Close a client whose unread output exceeds the hard limit, or exceeds the soft limit "
           "for the given time. 0 disables a limit."),
+    OTHER(CONF_CLIENTS, CONF_MEMORY, "client-query-buffer-limit", query_buffer_limit, 1 << 20,
+          INT64_MAX, "8388608", "bytes", LIVE,
+          "Close a client that announces a longer command. The largest PUBLISH needs 1 MiB."),
+    OTHER(CONF_CLIENTS, CONF_MEMORY, "maxmemory-clients", maxmemory_clients, 0, INT64_MAX,
+          "50331648", "bytes", LIVE,
+          "Memory for the commands, unread output and subscriptions of all clients together. "
+          "Beyond it, the largest clients are closed. 0 disables the limit. A percentage selects "
+          "the default."),
     NUMBER(CONF_CLIENTS, "slowlog-log-slower-than", "commandlog-execution-slower-than",
            slowlog_slower_us, -1, INT64_MAX, "10000", "us", LIVE,
            "Record commands that take at least this long in SLOWLOG. -1 records none."),

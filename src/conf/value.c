@@ -62,10 +62,20 @@ bool conf_is_capped(const struct conf_row *row)
            row->off == offsetof(struct hs_conf, guard_block_period_s);
 }
 
+/* Redis accepts a percentage of maxmemory here, and hearsayd has no maxmemory. */
+static bool is_share_of_maxmemory(const struct conf_row *row, const char *text)
+{
+    size_t digits_n = strspn(text, "0123456789");
+    return strcmp(row->name, "maxmemory-clients") == 0 && digits_n > 0 &&
+           strcmp(text + digits_n, "%") == 0;
+}
+
 static bool set_number(struct hs_conf *c, const struct conf_row *row, const char *text, char *why,
                        size_t why_n)
 {
     int64_t v = 0;
+    if (is_share_of_maxmemory(row, text))
+        text = row->initial;
     if (row->kind == CONF_MEMORY && !conf_memory(text, &v))
         return refuse(why, why_n, "argument must be a memory value");
     if (row->kind == CONF_OCTAL && !conf_whole(text, 8, &v))

@@ -199,4 +199,10 @@ uint32_t daemon_watchdog_ms(const struct hs_conf *c);
 /* Feeds it if the owner has ticked since the last time. */
 void daemon_watchdog_beat(struct daemon *d);
 
+/* missed.c */
+void daemon_tell_missed(void *events, const char *publisher, uint64_t n);
+
+/* worst_case.c */
+void daemon_print_worst_case(const struct daemon *d);
+
 #endif

@@ -99,6 +99,8 @@ bool daemon_options(struct daemon *d, int argc, char **argv, int *code)
         break;
     case HS_CONF_EXPLAIN:
         hs_conf_print_explain(&d->conf, d->loaded.explain_nodes);
+        daemon_count_reactors(d);
+        daemon_print_worst_case(d);
         break;
     }
     /* A full disk or a closed pipe is not a success. */

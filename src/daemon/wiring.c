@@ -19,7 +19,6 @@ enum {
     SEND_PENDING = 1024,      /* entries of one link: minutes of heartbeats */
     PUBSUB_PENDING = 8192,    /* and of pub/sub, each up to 64 messages of a client: a burst, */
     PUBSUB_BYTES = 20 << 20,  /* in a third of the chunks */
-    REPAIR_MIB = 32,          /* eight times what all publishers may have under way */
     CLIENT_OUTBUF = 64 << 20, /* a CLUSTER SLOTS of 16384 ranges is below 4 MiB */
     CONNECTS = 256,
 };
@@ -259,7 +258,7 @@ static int build_owner(struct daemon *d)
                 .links_max = d->reactors_n * d->conns_max,
                 .connects_max = CONNECTS,
                 .mesh_nodes = hs_conf_may_relay(&d->conf) ? HS_MESH_NODES : 0,
-                .repair_mib = REPAIR_MIB,
+                .repair_mib = HS_REPAIR_MIB,
             },
         .boot = d->boot,
         .net = d->net,
@@ -270,6 +269,8 @@ static int build_owner(struct daemon *d)
         .wake = &d->owner_wake,
         .published = d->monitor != NULL ? hs_monitor_wake(d->monitor) : hs_events_wake(d->watch),
         .shutdown = daemon_signals_stop,
+        .missed = daemon_tell_missed,
+        .missed_ctx = d->watch,
     };
     if (!draw(&conf.core.seed, sizeof(conf.core.seed)))
         return daemon_fail(d, DAEMON_REFUSED, "getrandom() failed: %s.", strerror(errno));

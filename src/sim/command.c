@@ -189,29 +189,3 @@ bool command_apply(struct hs_sim *s, struct words *w)
     hs_free(set);
     return good;
 }
-
-/* A flood of large messages respects backpressure. */
-static void publish(struct hs_sim *s, uint32_t i, bool is_flood)
-{
-    uint8_t body[MESSAGE_MAX] = {0};
-
-    if (is_flood && !hs_core_may_publish(s->nodes[i].core))
-        return;
-    struct hs_publish message = pubsub_next(s, i, is_flood, body);
-
-    world_command(s, i,
-                  &(struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = &message, .publish_n = 1});
-}
-
-/* "publish COUNT from SET", "flood COUNT from SET" */
-bool command_publish(struct hs_sim *s, const struct words *w, uint8_t *set)
-{
-    int64_t count;
-
-    if (w->n < 4 || !words_number(w->w[1], &count) || !sets_read(s, w->w + 3, w->n - 3, set))
-        return false;
-    for (uint32_t i = 0; i < s->n; i++)
-        for (int64_t k = 0; set[i] != 0 && s->nodes[i].running && k < count; k++)
-            publish(s, i, strcmp(w->w[0], "flood") == 0);
-    return true;
-}

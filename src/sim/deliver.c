@@ -133,4 +133,6 @@ void world_deliver(struct hs_sim *s, struct heap_entry entry)
         HS_ASSERT(false);
     }
     event_drop(s, entry.ev);
+    if (n->running && e.type != EV_SYN)
+        publishers_resume(s, e.node);
 }

@@ -39,7 +39,7 @@ static void resume(struct hs_sim *s, uint32_t i, int64_t us)
     }
 }
 
-/* "kill|unplug|restart SET", "restart SET as SOFTWARE", "pause SET for TIME", "break SET" */
+/* "kill|unplug|stop|restart SET", "restart SET as SOFTWARE", "pause SET for TIME", "break SET" */
 static bool on_nodes(struct hs_sim *s, struct words *w, uint8_t *set)
 {
     const char *verb = w->w[0];
@@ -61,6 +61,8 @@ static bool on_nodes(struct hs_sim *s, struct words *w, uint8_t *set)
             continue;
         if (is(verb, "kill") || is(verb, "unplug")) {
             stop(s, i, is(verb, "unplug"));
+        } else if (is(verb, "stop")) {
+            publishers_stop(s, i);
         } else if (is(verb, "restart")) {
             s->nodes[i].software = replaces ? software : s->nodes[i].software;
             restart(s, i);
@@ -161,8 +163,8 @@ static void heal_all(struct hs_sim *s)
 /* May this statement break a link, and so lose a PUBLISH? */
 static bool is_fault(const char *verb)
 {
-    return !is(verb, "publish") && !is(verb, "flood") && !is(verb, "command") && !is(verb, "try") &&
-           !is(verb, "reshard") && !is(verb, "starve");
+    return !is(verb, "publish") && !is(verb, "flood") && !is(verb, "burst") &&
+           !is(verb, "command") && !is(verb, "try") && !is(verb, "reshard") && !is(verb, "starve");
 }
 
 bool faults_apply(struct hs_sim *s, struct words *w)
@@ -177,8 +179,8 @@ bool faults_apply(struct hs_sim *s, struct words *w)
     s->had_faults |=
         (is_fault(verb) && !is(verb, "heal") && !is(verb, "fix") && !is(verb, "clock")) ||
         is(w->w[2], "failover");
-    if (is(verb, "publish") || is(verb, "flood")) {
-        known = command_publish(s, w, set);
+    if (is(verb, "publish") || is(verb, "flood") || is(verb, "burst")) {
+        known = publishers_apply(s, w, set);
     } else if (is(verb, "starve")) {
         known = cpu_starve(s, w, set);
     } else if (is(verb, "reshard") || is(w->w[1], "slots")) {
@@ -186,7 +188,7 @@ bool faults_apply(struct hs_sim *s, struct words *w)
     } else if (is(w->w[1], "disk")) {
         known = on_disks(s, w, set);
     } else if (is(verb, "kill") || is(verb, "unplug") || is(verb, "restart") || is(verb, "pause") ||
-               is(verb, "break")) {
+               is(verb, "break") || is(verb, "stop")) {
         known = on_nodes(s, w, set);
     } else if (is(verb, "clock")) {
         known = on_clocks(s, w, set);

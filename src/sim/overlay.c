@@ -107,7 +107,8 @@ void overlay_sent(struct hs_sim *s, uint32_t i, const struct hs_view *v, uint32_
 
     if (!hs_wire_is_overlay(v->type))
         return;
-    if (to != HS_NIL && s->nodes[to].software != SOFTWARE_AUTO)
+    if (to != HS_NIL && s->nodes[to].software != SOFTWARE_AUTO &&
+        (v->type == HS_MSG_MESH || s->nodes[to].software == SOFTWARE_REDIS))
         violation(s, i, "sends a mesh frame to node %u, which cannot read it", to);
     if (v->type != HS_MSG_MESH)
         return;

@@ -10,6 +10,7 @@
 static const char *const forms[] = {
     "kill SET",
     "unplug SET",
+    "stop SET",
     "restart SET",
     "restart SET as SOFTWARE",
     "break SET",
@@ -17,6 +18,7 @@ static const char *const forms[] = {
     "starve SET by TIME",
     "publish COUNT from SET",
     "flood COUNT from SET",
+    "burst COUNT from SET",
     "partition SET",
     "partition SET | SET",
     "cut SET -> SET",
@@ -73,6 +75,7 @@ static const char *const forms[] = {
     "expect delivered to SET",
     "expect complete to SET",
     "expect accounted to SET",
+    "expect balanced to SET",
     "expect published NUMBER to NUMBER from SET",
     "expect links of SET below NUMBER",
     "expect outage of NODE accurate to TIME",

@@ -2,28 +2,35 @@
  *
  * A message carries its publisher's index and a sequence number. A process must never deliver a
  * message twice or after a later message of the same publisher. `expect delivered` asks only for
- * the messages after the last fault, which is all that a full mesh promises. `expect complete` asks
+ * the messages after the last fault, which is all that a Redis member gets. `expect complete` asks
  * for all messages of a living publisher.
  */
 #include "sim_int.h"
 
 enum {
-    SMALL_LEN = 8,
     AGE_US = 1000000, /* a younger message may still be on its way */
 };
+
+static bool is_member(struct hs_sim *s, uint32_t i)
+{
+    return s->nodes[i].running && view_known(s, i) > 1;
+}
 
 /* The running nodes are owed every message of a publisher's new process. */
 static void begin_process(struct hs_sim *s, uint32_t from)
 {
     struct publisher *p = &s->nodes[from].publisher;
 
-    if (p->receipts == NULL)
+    if (p->receipts == NULL) {
         p->receipts = hs_alloc(s->n * sizeof(*p->receipts));
-    HS_ASSERT(p->receipts != NULL);
+        HS_ASSERT(p->receipts != NULL);
+        for (uint32_t i = 0; i < s->n; i++)
+            p->receipts[i].is_late = !is_member(s, i);
+    }
     p->life = s->nodes[from].life;
     p->first = p->last + 1;
     for (uint32_t i = 0; i < s->n; i++)
-        p->receipts[i].due = s->nodes[i].running ? p->first : 0;
+        p->receipts[i].due = is_member(s, i) ? p->first : 0;
 }
 
 static void number_next(struct hs_sim *s, uint32_t i, uint8_t body[SMALL_LEN])
@@ -41,14 +48,13 @@ static void number_next(struct hs_sim *s, uint32_t i, uint8_t body[SMALL_LEN])
     hs_put32(body + 4, ++p->last);
 }
 
-struct hs_publish pubsub_next(struct hs_sim *s, uint32_t i, bool is_large,
-                              uint8_t body[MESSAGE_MAX])
+struct hs_publish pubsub_next(struct hs_sim *s, uint32_t i, uint32_t len)
 {
+    uint8_t *body = s->message;
+
     number_next(s, i, body);
-    return (struct hs_publish){.channel = (const uint8_t *)"sim",
-                               .channel_len = 3,
-                               .message = body,
-                               .message_len = is_large ? MESSAGE_MAX : SMALL_LEN};
+    return (struct hs_publish){
+        .channel = (const uint8_t *)"sim", .channel_len = 3, .message = body, .message_len = len};
 }
 
 static void delivered(struct hs_sim *s, uint32_t i, const struct hs_publish *message)
@@ -64,6 +70,8 @@ static void delivered(struct hs_sim *s, uint32_t i, const struct hs_publish *mes
     if (number <= last)
         violation(s, i, "delivers message %u of node %u after message %u", number, from, last);
     r->last = number;
+    r->first = r->first == 0 ? number : r->first;
+    r->accounted_n++;
     r->owed_n += number > p->owed_after;
     if (number < p->first)
         return;
@@ -86,10 +94,12 @@ void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_view *v, uin
 /* A new process has new subscribers. */
 void pubsub_started(struct hs_sim *s, uint32_t i)
 {
+    s->nodes[i].publisher.waiting_n = 0;
+    s->nodes[i].publisher.stop_at = 0;
     for (uint32_t from = 0; from < s->n; from++) {
         struct receipt *receipts = s->nodes[from].publisher.receipts;
         if (receipts != NULL)
-            receipts[i] = (struct receipt){.owed_n = receipts[i].owed_n};
+            receipts[i] = (struct receipt){.owed_n = receipts[i].owed_n, .is_late = true};
     }
 }
 
@@ -188,4 +198,40 @@ bool pubsub_published(const struct hs_sim *s, const uint8_t *publishers, int64_t
         }
     }
     return true;
+}
+
+void pubsub_missed(struct hs_sim *s, uint32_t i, const struct hs_action *note)
+{
+    uint32_t from = ids_find(s, (const uint8_t *)note->id.hex);
+
+    if (from != HS_NIL && s->nodes[from].publisher.receipts != NULL)
+        s->nodes[from].publisher.receipts[i].accounted_n += (uint32_t)note->number;
+}
+
+/* Do the delivered and the reported messages add up to the published ones, for every publisher and
+ * running receiver? A late member is owed the messages from its first delivery on. */
+bool pubsub_balanced(const struct hs_sim *s, const uint8_t *receivers, char *why, size_t n)
+{
+    bool any = false;
+
+    for (uint32_t from = 0; from < s->n; from++) {
+        const struct publisher *p = &s->nodes[from].publisher;
+        if (p->waiting_n > 0) {
+            snprintf(why, n, "%u messages of node %u still wait", p->waiting_n, from);
+            return false;
+        }
+        for (uint32_t i = 0; p->receipts != NULL && i < s->n; i++) {
+            const struct receipt *r = &p->receipts[i];
+            uint32_t owed_n = !r->is_late ? p->last : r->first == 0 ? 0 : p->last - r->first + 1;
+            any = true;
+            if (i != from && receivers[i] != 0 && s->nodes[i].running &&
+                (r->accounted_n < owed_n || r->accounted_n > p->last)) {
+                snprintf(why, n, "node %u accounts for %u of the %u messages of node %u", i,
+                         r->accounted_n, owed_n, from);
+                return false;
+            }
+        }
+    }
+    snprintf(why, n, "nothing was published");
+    return any;
 }

@@ -32,7 +32,8 @@ enum {
 };
 
 static const uint64_t RESHARDS_FROM = 10000000000000, SPARSE_FROM = 100000000000000,
-                      LARGE_FROM = 1000000000000000, BROADCAST_FROM = 10000000000000000;
+                      LARGE_FROM = 1000000000000000, BROADCAST_FROM = 10000000000000000,
+                      STREAMS_FROM = 20000000000000000;
 
 static uint32_t later(uint32_t a, uint32_t b)
 {
@@ -312,6 +313,10 @@ void hs_sim_random_story(uint64_t seed, char *out, size_t n)
     bool reshards = seed >= RESHARDS_FROM;
 
     hs_prng_seed(&w.prng, ~seed);
+    if (seed >= STREAMS_FROM) {
+        random_streams_scenario(&w, seed);
+        return;
+    }
     if (seed >= BROADCAST_FROM) {
         random_broadcast_scenario(&w, seed);
         return;

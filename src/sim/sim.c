@@ -8,9 +8,9 @@ enum {
     SMALL = 64,
     /* Handshakes take places in the table beside the nodes they are with. */
     SPARE_NODES = 128,
-    PUBLISH_BYTES = 4096, /* what a step needs in addition to publish a message */
-    REPAIR_MIB = 8,       /* less than the daemon's, so that a scenario can exhaust it */
-    RUN_MS = 60000,       /* without a story */
+    PUBLISH_BYTES = 2 * BURST_LEN + 4096, /* what a step needs in addition to publish a message */
+    REPAIR_MIB = 8, /* less than the daemon's, so that a scenario can exhaust it */
+    RUN_MS = 60000, /* without a story */
 };
 
 static uint32_t power_of_two(uint32_t n)

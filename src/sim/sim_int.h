@@ -224,6 +224,7 @@ struct hs_sim {
     struct end *ends; /* all nodes' */
     struct frame *free_frames[24];
     struct hs_actions acts;
+    uint8_t message[BURST_LEN];
     struct hs_core_opts core_opts;
     struct hs_core_conf conf;
     uint32_t *addr_node; /* who has an address; HS_NIL for nobody */
@@ -387,7 +388,6 @@ bool faults_apply(struct hs_sim *s, struct words *w);
 bool paths_amount(const char *verb, const char *word, enum rule_kind *kind, int64_t *amount);
 bool command_slots(const char *word, struct hs_slot_range *r);
 bool command_apply(struct hs_sim *s, struct words *w);
-bool command_publish(struct hs_sim *s, const struct words *w, uint8_t *set);
 bool paths_apply(struct hs_sim *s, const struct words *w, uint8_t *a, uint8_t *b);
 bool expect_holds(struct hs_sim *s, const char *text, char *why, size_t n);
 void join_start(struct hs_sim *s);

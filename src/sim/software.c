@@ -1,9 +1,8 @@
 /* software.c - what a node runs: a hearsayd with or without the sparse mesh, or a stand-in for
  * Redis.
  *
- * All three are the shipped core with different settings. On the wire, `cluster-mesh full` cannot
- * be told from an older hearsayd. The stand-in for Redis also sends no members hash and ignores
- * refused connections, so its peers treat it as a Redis server.
+ * All three are the shipped core with different settings. The stand-in for Redis has no streams,
+ * sends no members hash and ignores refused connections, so its peers treat it as a Redis server.
  */
 #include "sim_int.h"
 
@@ -37,6 +36,7 @@ void software_configure(enum software software, struct hs_core_opts *opts,
     if (software != SOFTWARE_AUTO)
         opts->mesh_nodes = 0;
     if (software == SOFTWARE_REDIS) {
+        opts->repair_mib = 0;
         conf->digest_nodes = 0;
         conf->restart_timeout_ms = 0;
     }

@@ -117,6 +117,7 @@ static const char *const note_names[HS_NOTES] = {
     [HS_NOTE_MF_ABORTED] = "gave up a manual failover",
     [HS_NOTE_UPDATE_SENT] = "corrects",
     [HS_NOTE_MEET_UNANSWERED] = "met nobody",
+    [HS_NOTE_MISSED] = "missed messages of",
     [HS_NOTE_RESUMED] = "stood still",
 };
 

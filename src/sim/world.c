@@ -128,6 +128,8 @@ static void act_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
     stats_note(s, i, a);
     checks_note(s, i, a);
     overlay_note(s, i, a);
+    if (a->note == HS_NOTE_MISSED)
+        pubsub_missed(s, i, a);
 }
 
 static void forget_frame(struct hs_sim *s, struct frame *f)
@@ -178,6 +180,9 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
         case HS_ACT_DELIVER:
             pubsub_delivered(s, i, ev->msg, (uint32_t)a->number);
             break;
+        case HS_ACT_STORE:
+            memcpy(hs_core_runs(s->nodes[i].core) + a->off, ev->msg->frame, ev->msg->len);
+            break;
         case HS_ACT_RELAY:
             act_relay(s, i, a);
             break;
@@ -199,6 +204,7 @@ static void step_core(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
     if (ev->type == HS_EV_RECV) {
         hs_prefilter_gossip(n->table, ev->msg, &parsed);
         with.parsed = &parsed;
+        with.caller_stores = true;
     }
     hs_core_step(n->core, &with, clocks_now(s, i), &s->acts);
     bool has_gossip = ev->type == HS_EV_RECV && ev->msg->gossip_n > 0;

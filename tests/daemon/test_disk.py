@@ -45,6 +45,8 @@ class FullDisk(unittest.TestCase):
         self.assertEqual(self.info(node)["hearsay_save_error"], "write: No space left on device")
         self.assertEqual(self.info(node)["rdb_last_bgsave_status"], "ok")
         self.assertEqual(node.read_log().count("Cannot save"), 1, node.read_log())
+        self.assertIn("error saving the cluster node config",
+                      str(node.call("CLUSTER", "SAVECONFIG")))
         with open(os.path.join(inside, "nodes.conf"), encoding="utf-8") as f:
             self.assertNotIn("0-16383", f.read())
 

@@ -35,6 +35,13 @@ class Explain(unittest.TestCase):
         self.assertNotIn("sparse", explain("--nodes", "63"))
         self.assertNotIn("sparse", explain("--nodes", "64", "--cluster-mesh", "full"))
 
+    def test_the_worst_case_fits_into_the_limit_of_the_helm_chart(self):
+        chart = ("--nodes", "1000", "--cluster-nodes-max", "1000", "--maxclients", "1000",
+                 "--reactors", "1", "--metrics-port", "9121")
+        self.assertLess(number("worst case", explain(*chart)), 256)
+        self.assertGreater(number("worst case", explain(*chart, "--maxmemory-clients", "1g")), 1000)
+        self.assertIn("unlimited", explain(*chart, "--maxmemory-clients", "0"))
+
     @unittest.skipIf(sanitized(), "a sanitizer's memory is not the program's")
     def test_the_estimate_is_within_a_third_of_the_resident_memory(self):
         options = ("--reactors", "1", "--cluster-node-timeout", "15s")

@@ -186,14 +186,25 @@ class Metrics(unittest.TestCase):
         self.assertIn(b"64 connections per address", body)
         self.assertEqual(self.get("/healthz")[0], 200)
         hold(97)
-        self.assertEqual(held[-1].recv(1), b"")
-        held[0].sendall(b"GET /healthz HTTP/1.0\r\n\r\n")
-        self.assertRegex(held[0].recv(100), rb"^HTTP/1.. 200")
+        self.assertEqual(held[0].recv(1), b"")
+        held[-1].sendall(b"GET /healthz HTTP/1.0\r\n\r\n")
+        self.assertRegex(held[-1].recv(100), rb"^HTTP/1.. 200")
         for s in held:
             s.close()
         self.until(lambda: self.answers())
         self.until(lambda: self.scrape().of("hearsay_http_refused_total", limit="connections") >= 2)
         self.assertEqual(node.read_log().count("refused a request from 127.0.0.1"), 1)
+
+    def test_unfinished_requests_do_not_keep_a_probe_out(self):
+        self.node()
+        for i in range(150):
+            slow = socket.create_connection(("127.0.0.1", self.port), 30,
+                                            (f"127.0.0.{2 + i % 2}", 0))
+            self.addCleanup(slow.close)
+            slow.sendall(b"GET /metrics HTTP/1.1\r\n")
+        with socket.create_connection(("127.0.0.1", self.port), 5) as probe:
+            probe.sendall(b"GET /healthz HTTP/1.0\r\n\r\n")
+            self.assertRegex(probe.recv(100), rb"^HTTP/1.. 200")
 
     def answers(self):
         try:

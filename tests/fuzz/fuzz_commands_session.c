@@ -42,6 +42,11 @@ uint32_t hs_client_cut(struct hs_net *n, uint32_t reactor, const struct hs_share
     return 0;
 }
 
+bool hs_client_push_shared(struct hs_net *n, struct hs_conn_id conn, struct hs_shared *s)
+{
+    return hs_client_push(n, conn, s->bytes, s->len);
+}
+
 bool hs_client_push(struct hs_net *n, struct hs_conn_id conn, const void *p, size_t len)
 {
     (void)n;

@@ -57,6 +57,7 @@ static void put_header(uint32_t k)
                                               .cport = 17000,
                                               .flags = HS_NODE_MYSELF | HS_NODE_MASTER});
     frame[HS_OFF_MESH] = HS_MESH_SPARSE;
+    frame[HS_OFF_ABILITIES] = k == 0 ? 0 : HS_ABLE_STREAMS;
 }
 
 static void reconnect(uint32_t k)
@@ -68,6 +69,8 @@ static void reconnect(uint32_t k)
     step(&(struct hs_event){.type = HS_EV_LINK_UP, .link = links[k], .up = &up});
     put_header(k);
     receive(k, hs_wire_build_plain(frame, HS_MSG_PING));
+    if (links[k].gen % 4 == 3)
+        return; /* a direct member, until it chooses us */
     hs_wire_finish_mesh(frame, &(struct hs_mesh_hdr){.flags = HS_MESH_NEIGHBOUR}, HS_MESH_HDR_LEN);
     receive(k, HS_MESH_HDR_LEN);
 }
@@ -75,7 +78,9 @@ static void reconnect(uint32_t k)
 /* There are more keys than the table holds. The first is the core's own. */
 static uint64_t key_of(uint8_t byte)
 {
-    return core_id_hash(0, id_of(byte % 8U).hex);
+    uint64_t key = core_id_hash(0, id_of(byte % 16U).hex);
+
+    return byte < 0xc0 ? key : ~key;
 }
 
 static uint64_t number_of(uint8_t byte)
@@ -89,18 +94,19 @@ static void send_announcement(uint32_t k, const uint8_t *in)
                                 .incarnation = number_of(in[2]),
                                 .next = number_of(in[3]),
                                 .held_n = in[4] % 16U,
-                                .flags = in[5] % 8U,
+                                .flags = in[5] % 128U,
                                 .age_ms = in[6] * 100U,
                                 .lows = {in[7] % 16U, in[7] / 16U, UINT64_MAX, in[6]}};
     uint32_t len = HS_TREE_HDR_LEN + hs_wire_put_announcement(frame + HS_TREE_HDR_LEN, &a);
 
-    hs_wire_finish_tree(frame, in[7] * 8192U, in[5] >= 0xf0, len);
+    hs_wire_finish_tree(frame, in[7] * 8192U,
+                        (uint8_t)((in[5] >= 0xf0) | (in[4] / 16U & HS_TREE_WANTED)), len);
     receive(k, len);
 }
 
 static void send_run(uint32_t k, const uint8_t *in)
 {
-    const struct hs_publish one = {payload, payload, 0, in[5] < 0x80 ? 1 : sizeof(payload)};
+    const struct hs_publish one = {payload, payload, 0, in[5] < 0x80 ? 8 : sizeof(payload)};
     const struct hs_publish messages[] = {one, one, one};
     const struct hs_run run = {.key = key_of(in[1]),
                                .incarnation = number_of(in[2]),
@@ -140,7 +146,12 @@ static void execute(const uint8_t *in)
         send_direct(k, in);
     } else if (kind == 5) {
         reconnect(k);
-    } else if (kind == 6 && hs_core_may_publish(core)) {
+    } else if (kind == 6 && in[2] >= 0x80) {
+        const enum hs_cmd_type types[] = {HS_CMD_PUBLISH_WAITS, HS_CMD_BACKLOG, HS_CMD_FLUSH};
+        const struct hs_cmd cmd = {
+            .type = types[in[2] % 3], .hard = in[3] % 2, .epoch = in[4] << 12};
+        step(&(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
+    } else if (kind == 6 && hs_core_may_publish(core, 0)) {
         step(&(struct hs_event){.type = HS_EV_COMMAND, .cmd = &publish});
     } else {
         now.mono.ms += (int64_t)in[1] * in[2];

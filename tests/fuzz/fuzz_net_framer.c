@@ -44,11 +44,22 @@ static void feed(struct run *r, const uint8_t *p, size_t n)
     HS_ASSERT(piece != NULL);
     memcpy(piece, p, n);
     for (size_t at = 0, used;; at += used) {
+        bool was_skipping = r->framer.skip_n > 0;
         enum framer_result result =
             framer_feed(&r->framer, &r->slab, FRAME_MAX, piece + at, n - at, &used, &err);
         HS_ASSERT(used <= n - at);
         if (result == FRAMER_WHOLE) {
             expect_frame(r);
+        } else if (result == FRAMER_SKIPS) {
+            len = hs_get32(r->stream + HS_OFF_TOTLEN);
+            HS_ASSERT(len > FRAME_MAX && hs_wire_has_payload(r->stream));
+            len = len < r->n ? len : (uint32_t)r->n;
+            r->stream += len;
+            r->n -= len;
+        } else if (was_skipping) {
+            HS_ASSERT(result == FRAMER_MORE);
+            if (used == n - at)
+                break;
         } else if (result == FRAMER_NO_MEMORY) {
             HS_ASSERT(r->taken_n > 0);
             slab_put(&r->slab, r->taken[--r->taken_n]);
@@ -83,7 +94,8 @@ static void finish(struct run *r)
     uint32_t len;
     enum hs_wire_err err = hs_wire_frame_len(r->stream, r->n, FRAME_MAX, &len);
 
-    HS_ASSERT(r->over || err == HS_WIRE_MORE || (err == HS_WIRE_OK && len > r->n));
+    HS_ASSERT(r->over || err == HS_WIRE_MORE || (err == HS_WIRE_OK && len > r->n) ||
+              (err == HS_WIRE_TOO_LONG && r->n < HS_FRAME_PEEK));
     framer_reset(&r->framer, &r->slab);
     while (r->taken_n > 0)
         slab_put(&r->slab, r->taken[--r->taken_n]);

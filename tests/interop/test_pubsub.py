@@ -301,6 +301,7 @@ class Slow(Case):
     def test_peers_that_stand_still_hold_up_publishers_for_a_moment_only(self):
         c = Cluster(self, "hhh", CALM_MS).form().wait_formed()
         good = Subscriber(self, c.h[0], "SUBSCRIBE", "still")
+        late = Subscriber(self, c.h[1], "SUBSCRIBE", "still")
         c.h[1].pause()
         c.h[2].pause()
         with c.h[0].client() as publisher:
@@ -308,10 +309,10 @@ class Slow(Case):
                 publisher.send(resp.encode("PUBLISH", "still", "x" * 100000) * 20)
                 self.assertEqual({publisher.read() for _ in range(20)}, {1})
                 self.assertEqual({len(good.read()[2]) for _ in range(20)}, {100000})
-        for name in ("net_pubsub_stuck", "owner_publishes_held"):
-            c.wait(lambda n=name: int(c.h[0].server_info()[n]) > 0, 10, f"{name} is counted")
+        c.wait(lambda: int(c.h[0].server_info()["owner_publishes_held"]) > 0, 10, "a wait counts")
         c.h[1].resume()
         c.h[2].resume()
+        self.assertEqual({len(late.read()[2]) for _ in range(80)}, {100000})
 
     def test_the_limit_can_be_lowered_while_it_runs(self):
         node = Cluster(self, "h").nodes[0]

@@ -124,6 +124,7 @@ verb_nightly() {
     ci_step mesh "$dev" sim --many $((100 * percent)) --seed-from "10${day}00000"
     ci_step large "$dev" sim --many "$percent" --seed-from "100${day}00000"
     ci_step broadcast "$dev" sim --many "$percent" --seed-from "1000${day}00000"
+    ci_step streams "$dev" sim --many "$percent" --seed-from "2000${day}00000"
     ci_step overlay build/hearsay-sim --quiet --seed "$day" \
         --scenario tests/sim/long/mesh-pauses-and-losses.scn
     ci_step hour build/hearsay-sim --quiet --seed "$day" \

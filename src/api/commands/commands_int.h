@@ -173,6 +173,7 @@ struct tracking {
 };
 
 struct session {
+    size_t subscriptions_bytes;
     struct hs_commands *admin;
     struct reactor *reactor;
     struct hs_client_info info;
@@ -284,6 +285,8 @@ enum hs_client_verdict commands_feed(void *session, const uint8_t *p, size_t n, 
                                      struct hs_outbuf *out, void **request);
 bool commands_reply(void *session, void *request, struct hs_outbuf *out);
 bool commands_listens(void *session);
+size_t commands_session_bytes(void *session, size_t *unread_n);
+size_t commands_request_bytes(void *request);
 void commands_close(void *session);
 void commands_drop(void *ctx, void *request);
 void commands_turn(void *ctx, uint32_t reactor);

@@ -174,6 +174,7 @@ enum MHD_Result stream_open(struct hs_http *m, struct MHD_Connection *c)
     struct listener *l = join(m, c);
     if (l == NULL)
         return limits_refuse(&m->limits, c, LIMIT_LISTENERS);
+    limits_touch(&m->limits, c, true);
     struct MHD_Response *r =
         MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, BLOCK, read_text, l, leave);
     if (r == NULL)

@@ -107,7 +107,7 @@ static struct MHD_Daemon *serve(struct hs_http *m, int fd)
     unsigned flags =
         MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | (k->cert != NULL ? MHD_USE_TLS : 0U);
     return MHD_start_daemon(
-        flags, 0, limits_accept, &m->limits, http_answer, m, MHD_OPTION_LISTEN_SOCKET, fd,
+        flags, 0, NULL, NULL, http_answer, m, MHD_OPTION_LISTEN_SOCKET, fd,
         MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX, MHD_OPTION_NOTIFY_CONNECTION,
         limits_track, &m->limits, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)REQUEST_MAX,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_S, MHD_OPTION_ARRAY, more, MHD_OPTION_END);
@@ -176,8 +176,11 @@ void hs_http_run(struct hs_http *m)
         if (atomic_exchange(&m->renew, false))
             renew(m);
         stream_go_on(m);
+        m->limits.has_closed = false;
         MHD_run(m->server);
-        wait(m);
+        /* At its connection limit the library stops accepting, and resumes only in its next run. */
+        if (!m->limits.has_closed)
+            wait(m);
     }
     stream_end(m);
 }

@@ -13,9 +13,10 @@ enum {
     /* Beyond these a request gets 503, unless it is a probe. */
     SERVED_PER_ADDRESS = 2 * LISTENERS_MAX,
     SERVED_MAX = 3 * LISTENERS_MAX,
-    /* Reached only by connections that send nothing. The next one is closed unread. */
+    /* Beyond these a new connection displaces an old one, so that a probe always gets in. */
     OPEN_PER_ADDRESS = 3 * LISTENERS_MAX,
-    HEADER_BYTES_MAX = 64 * 1024, /* twice what nginx forwards by default */
+    OPEN_MAX = CONNECTIONS_MAX - 8, /* the library needs a moment to close a displaced one */
+    HEADER_BYTES_MAX = 64 * 1024,   /* twice what nginx forwards by default */
     HEADER_LINES_MAX = 256,
     LOG_EVERY_MS = 10000, /* for each limit, because clients can provoke the line */
 };
@@ -54,7 +55,7 @@ static uint32_t connections_of(const struct limits *l, const struct in6_addr *pe
 {
     uint32_t n = 0;
     for (uint32_t i = 0; i < l->peers_n; i++)
-        n += memcmp(&l->peers[i], peer, sizeof(*peer)) == 0;
+        n += memcmp(&l->peers[i].address, peer, sizeof(*peer)) == 0;
     return n;
 }
 
@@ -74,33 +75,60 @@ static void count(struct limits *l, enum http_limit which, const struct in6_addr
            ip, refusals[which].text, l->refused[which]);
 }
 
-enum MHD_Result limits_accept(void *ctx, const struct sockaddr *peer, socklen_t len)
+/* Closes the connection that has gone longest without a request; of this address, unless that is
+ * NULL. Event streams stay, and are too few to fill either limit. */
+static void displace(struct limits *l, const struct in6_addr *address)
 {
-    struct limits *l = ctx;
-    struct in6_addr address = address_of(peer);
-    (void)len;
-    if (l->peers_n < CONNECTIONS_MAX && connections_of(l, &address) < OPEN_PER_ADDRESS)
-        return MHD_YES;
-    count(l, LIMIT_CONNECTIONS, &address);
-    return MHD_NO;
+    struct http_peer *oldest = NULL;
+    for (struct http_peer *p = l->peers; p < l->peers + l->peers_n; p++)
+        if (!p->is_stream && (oldest == NULL || p->turn < oldest->turn) &&
+            (address == NULL || memcmp(&p->address, address, sizeof(*address)) == 0))
+            oldest = p;
+    if (oldest == NULL)
+        return;
+    count(l, LIMIT_CONNECTIONS, &oldest->address);
+    shutdown(
+        MHD_get_connection_info(oldest->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
+        SHUT_RDWR);
+    *oldest = l->peers[--l->peers_n];
+}
+
+static struct http_peer *find(struct limits *l, const struct MHD_Connection *c)
+{
+    for (struct http_peer *p = l->peers; p < l->peers + l->peers_n; p++)
+        if (p->connection == c)
+            return p;
+    return NULL;
 }
 
 void limits_track(void *ctx, struct MHD_Connection *c, void **socket_ctx,
                   enum MHD_ConnectionNotificationCode code)
 {
     struct limits *l = ctx;
-    struct in6_addr peer = peer_of(c);
+    struct in6_addr address = peer_of(c);
     (void)socket_ctx;
-    if (code == MHD_CONNECTION_NOTIFY_STARTED) {
-        HS_ASSERT(l->peers_n < CONNECTIONS_MAX);
-        l->peers[l->peers_n++] = peer;
+    if (code != MHD_CONNECTION_NOTIFY_STARTED) {
+        l->has_closed = true;
+        struct http_peer *p = find(l, c);
+        if (p != NULL)
+            *p = l->peers[--l->peers_n];
         return;
     }
-    for (uint32_t i = 0; i < l->peers_n; i++) {
-        if (memcmp(&l->peers[i], &peer, sizeof(peer)) == 0) {
-            l->peers[i] = l->peers[--l->peers_n];
-            return;
-        }
+    if (connections_of(l, &address) >= OPEN_PER_ADDRESS)
+        displace(l, &address);
+    if (l->peers_n >= OPEN_MAX)
+        displace(l, NULL);
+    HS_ASSERT(l->peers_n < CONNECTIONS_MAX);
+    l->peers[l->peers_n++] =
+        (struct http_peer){.address = address, .connection = c, .turn = ++l->turns};
+}
+
+void limits_touch(struct limits *l, struct MHD_Connection *c, bool is_stream)
+{
+    struct http_peer *p = find(l, c);
+    if (p != NULL) {
+        p->turn = ++l->turns;
+        p->is_stream = is_stream;
     }
 }
 

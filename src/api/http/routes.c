@@ -228,6 +228,7 @@ enum MHD_Result http_answer(void *ctx, struct MHD_Connection *c, const char *url
         return MHD_YES;
     }
     struct target target = target_of(c, url);
+    limits_touch(&m->limits, c, false);
     enum http_limit limit = limits_exceeded(&m->limits, c, target.is_probe);
     if (limit != HTTP_LIMITS)
         return limits_refuse(&m->limits, c, limit);

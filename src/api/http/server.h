@@ -34,17 +34,27 @@ void https_free(struct https_keys *k);
 
 /* ---- limits.c: how many connections and how large a request ---- */
 
+struct http_peer {
+    struct in6_addr address; /* IPv4 is mapped */
+    struct MHD_Connection *connection;
+    uint64_t turn; /* limits.turns when it was opened, or last completed a request */
+    bool is_stream;
+};
+
 struct limits {
-    struct in6_addr peers[CONNECTIONS_MAX]; /* of the open connections; IPv4 is mapped */
+    struct http_peer peers[CONNECTIONS_MAX]; /* the open connections, except displaced ones */
     uint32_t peers_n;
+    uint64_t turns;
+    bool has_closed; /* a connection, in the last MHD_run() */
     uint64_t refused[HTTP_LIMITS];
     int64_t log_after_ms[HTTP_LIMITS]; /* mono */
 };
 
-/* Callbacks for MHD_start_daemon(); ctx is the struct limits. */
-enum MHD_Result limits_accept(void *ctx, const struct sockaddr *peer, socklen_t len);
+/* A callback for MHD_start_daemon(); ctx is the struct limits. */
 void limits_track(void *ctx, struct MHD_Connection *c, void **socket_ctx,
                   enum MHD_ConnectionNotificationCode code);
+/* The connection has completed a request, or has become an event stream. */
+void limits_touch(struct limits *l, struct MHD_Connection *c, bool is_stream);
 /* The limit that this request exceeds, or HTTP_LIMITS for none. */
 enum http_limit limits_exceeded(const struct limits *l, struct MHD_Connection *c, bool is_probe);
 /* Counts and logs the refusal, answers it and closes the connection. */

@@ -16,7 +16,7 @@ enum { BUF_MIN = 512, ARGS_MIN = 8 };
 
 void hs_resp_init(struct hs_resp_parser *p)
 {
-    *p = (struct hs_resp_parser){.bulk_len = -1};
+    *p = (struct hs_resp_parser){.bulk_len = -1, .query_max = HS_RESP_QUERY_MAX};
 }
 
 void hs_resp_fini(struct hs_resp_parser *p)
@@ -30,8 +30,16 @@ void hs_resp_fini(struct hs_resp_parser *p)
 static void rest(struct hs_resp_parser *p)
 {
     bool limited = p->limited;
+    size_t query_max = p->query_max;
     hs_resp_fini(p);
     p->limited = limited;
+    p->query_max = query_max;
+}
+
+void hs_resp_trim(struct hs_resp_parser *p)
+{
+    if (p->cmd == p->len && p->multibulk_left == 0 && p->err == HS_RESP_OK)
+        rest(p);
 }
 
 /* Copies what is kept, from cmd on, to the start of dst, with all that points
@@ -204,6 +212,8 @@ static enum hs_resp_err read_bulk_length(struct hs_resp_parser *p)
         return HS_RESP_ERR_BULK_LENGTH;
     if (len > HS_RESP_UNAUTH_BULK_MAX && p->limited)
         return HS_RESP_ERR_UNAUTH_BULK_LENGTH;
+    if (p->off - p->cmd + (size_t)len > p->query_max)
+        return HS_RESP_ERR_QUERY_LIMIT;
     consume(p, n + 2);
     p->bulk_len = len;
     return HS_RESP_OK;
@@ -293,6 +303,7 @@ size_t hs_resp_err_text(const struct hs_resp_parser *p, enum hs_resp_err e, char
         [HS_RESP_ERR_UNAUTH_BULK_LENGTH] = "unauthenticated bulk length",
         [HS_RESP_ERR_UNBALANCED_QUOTES] = "unbalanced quotes in request",
         [HS_RESP_ERR_MEMORY] = "out of memory",
+        [HS_RESP_ERR_QUERY_LIMIT] = "the command exceeds client-query-buffer-limit",
     };
     int len = 0;
     if (e == HS_RESP_ERR_EXPECTED_DOLLAR)

@@ -47,3 +47,11 @@ enum hs_wire_err hs_wire_frame_len(const uint8_t *p, size_t n, uint32_t len_max,
     *len = totlen;
     return HS_WIRE_OK;
 }
+
+bool hs_wire_has_payload(const uint8_t p[HS_FRAME_PEEK])
+{
+    uint16_t type = (uint16_t)(hs_get16(p + HS_OFF_TYPE) & ~WIRE_LIGHT_BIT);
+
+    return hs_get16(p + HS_OFF_VER) == WIRE_VERSION &&
+           (wire_is_publish(type) || type == HS_MSG_MODULE);
+}

@@ -149,13 +149,13 @@ static void put_run(struct text *t, const struct hs_view *v)
 
 static void put_tree(struct text *t, const struct hs_view *v)
 {
-    static const char *const names[] = {"reset"};
+    static const char *const names[] = {"reset", "wanted"};
     uint32_t off = HS_TREE_HDR_LEN, n = 0;
     struct hs_announcement a;
 
     while (hs_wire_announcement_next(v, &off, &a))
         n++;
-    field_bits(t, "flags", v->frame[HS_OFF_TREE_FLAGS], names, 1);
+    field_bits(t, "flags", v->frame[HS_OFF_TREE_FLAGS], names, 2);
     field_num(t, "received", hs_get32(v->frame + HS_OFF_TREE_RECEIVED));
     field_num(t, "announcements", n);
 }

@@ -8,6 +8,7 @@ enum {
     RUN_COUNT = 40,
     RUN_FLAGS = 42,
     RUN_MARKED = 1,
+    RUN_SOLE_COPY = 2,
     A_FLAGS = 0,
     A_KEY = 1,
     A_INCARNATION = 9,
@@ -44,7 +45,8 @@ void hs_wire_run(const struct hs_view *v, struct hs_run *run)
                            .incarnation = hs_get64(v->frame + HS_OFF_RUN_INCARNATION),
                            .first = hs_get64(v->frame + RUN_FIRST),
                            .messages_n = hs_get16(v->frame + RUN_COUNT),
-                           .is_marked = (hs_get16(v->frame + RUN_FLAGS) & RUN_MARKED) != 0};
+                           .is_marked = (hs_get16(v->frame + RUN_FLAGS) & RUN_MARKED) != 0,
+                           .is_sole_copy = (hs_get16(v->frame + RUN_FLAGS) & RUN_SOLE_COPY) != 0};
 }
 
 uint32_t hs_wire_build_run(uint8_t *dst, const struct hs_run *run,
@@ -61,7 +63,8 @@ uint32_t hs_wire_build_run(uint8_t *dst, const struct hs_run *run,
     hs_put64(dst + HS_OFF_RUN_INCARNATION, run->incarnation);
     hs_put64(dst + RUN_FIRST, run->first);
     hs_put16(dst + RUN_COUNT, run->messages_n);
-    hs_put16(dst + RUN_FLAGS, run->is_marked ? RUN_MARKED : 0);
+    hs_put16(dst + RUN_FLAGS, (uint16_t)((run->is_marked ? RUN_MARKED : 0) |
+                                         (run->is_sole_copy ? RUN_SOLE_COPY : 0)));
     return len;
 }
 
@@ -132,9 +135,9 @@ uint32_t hs_wire_put_announcement(uint8_t *dst, const struct hs_announcement *a)
     return announcement_len(a->flags);
 }
 
-void hs_wire_finish_tree(uint8_t *dst, uint32_t received, bool is_reset, uint32_t totlen)
+void hs_wire_finish_tree(uint8_t *dst, uint32_t received, uint8_t flags, uint32_t totlen)
 {
     wire_put_light(dst, HS_MSG_TREE, totlen);
     hs_put32(dst + HS_OFF_TREE_RECEIVED, received);
-    dst[HS_OFF_TREE_FLAGS] = is_reset ? HS_TREE_RESET : 0;
+    dst[HS_OFF_TREE_FLAGS] = flags;
 }

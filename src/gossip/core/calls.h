@@ -276,6 +276,7 @@ bool core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch);
 bool core_epoch_bump(struct hs_core *c);
 void core_save(struct hs_core *c, bool is_command);            /* at the end of a step */
 bool core_reply_when_saved(struct hs_core *c, uint64_t token); /* false: too many replies wait */
+void core_save_failed(struct hs_core *c);
 void core_saved(struct hs_core *c, uint64_t seq);
 bool core_is_cut_off(const struct hs_core *c);
 bool core_was_absent(const struct hs_core *c);

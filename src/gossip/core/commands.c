@@ -221,6 +221,14 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
         return HS_CMD_OK;
     case HS_CMD_KILL_LINK:
         return kill_link(c, cmd);
+    case HS_CMD_SAVE_FAILED:
+        core_save_failed(c);
+        return HS_CMD_OK;
+    case HS_CMD_PUBLISH_WAITS:
+    case HS_CMD_BACKLOG:
+    case HS_CMD_FLUSH:
+        core_tree_command(c, cmd);
+        return HS_CMD_OK;
     case HS_CMD_DROP_FILTER:
         c->drop.type = cmd->epoch;
         return HS_CMD_OK;

@@ -127,6 +127,7 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     c->conf = *conf;
     clear_tables(c);
     load(c, boot);
+    core_tree_join(c);
     if (!has_flag(c, SELF, HS_NODE_SLAVE))
         core_node_flags(c, SELF, HS_NODE_MASTER, 0);
     core_node_flags(c, SELF, HS_NODE_MYSELF, HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_NOADDR);
@@ -261,6 +262,7 @@ void hs_core_step(struct hs_core *c, const struct hs_event *ev, struct hs_now no
     notice_pause(c);
     apply(c, ev);
     core_mesh_step_end(c);
+    core_tree_step_end(c);
     if (c->state.is_due)
         core_state_update(c);
     core_save(c, ev->type == HS_EV_COMMAND);

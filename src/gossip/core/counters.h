@@ -75,6 +75,8 @@
     X(tree_duplicates) \
     X(tree_peers_full) \
     X(tree_streams_evicted) \
+    X(tree_tickets) \
+    X(tree_runs_refused) \
     X(blacklist_full) \
     X(resumed) /* times we had not been running for a while */ \
     X(saves) \

@@ -92,8 +92,6 @@ static size_t mesh_part_size(const struct hs_core_opts *o, enum part part)
         return (size_t)o->nodes_max * TALLY_KINDS * core_tally_stride(o);
     case VOTED:
         return VOTED_MAX * sizeof(uint64_t);
-    case TREE:
-        return core_tree_size(o);
     default:
         return 0;
     }
@@ -150,6 +148,8 @@ static size_t part_size(const struct hs_core_opts *o, enum part part)
         return core_reports_max(o);
     case SINCE:
         return core_reports_max(o) * sizeof(uint16_t);
+    case TREE:
+        return core_tree_size(o);
     default:
         return o->mesh_nodes == 0 ? 0 : mesh_part_size(o, part);
     }
@@ -210,7 +210,7 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->mesh.tallies = (struct tally *)(void *)at[TALLIES];
     c->mesh.tally_bits = at[TALLY_BITS];
     c->mesh.voted = (uint64_t *)(void *)at[VOTED];
-    c->mesh.tree = o->mesh_nodes == 0 ? NULL : core_tree_init(at[TREE], o);
+    c->mesh.tree = core_tree_size(o) == 0 ? NULL : core_tree_init(at[TREE], o);
 }
 
 /* Actions a step can add: to every node at most two messages, every connection

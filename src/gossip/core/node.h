@@ -85,6 +85,7 @@ struct cold {
     uint8_t dial_fails; /* in a row, for the pause before the next attempt */
     bool has_inbound, has_rtt;
     bool light_ok : 1;                   /* see core_ping() */
+    bool lacks_streams : 1;              /* its last header had no HS_ABLE_STREAMS */
     bool fail_queued : 1;                /* this place is in fails.queue, whoever has it */
     bool confirms : 1, needs_voters : 1; /* its last header had HS_ABLE_SLOTLESS, or lacked it */
 };
@@ -131,6 +132,7 @@ struct member_tags {
 
 /* What the core knows of a connection. */
 struct link {
+    int64_t joined_at; /* mono ms since when the peer is a member, with reads_streams */
     uint32_t gen;
     uint32_t unbound_sender; /* its place among them + 1, 0 for none */
     uint32_t pings_n;        /* outbound: those that wait for a PONG, but for a probe */
@@ -141,6 +143,7 @@ struct link {
     bool probed, reads_hostname; /* see core_probe() */
     bool has_header : 1;         /* the peer has sent a PING or PONG on this link */
     bool reads_mesh : 1;         /* by the peer's last header on this link */
+    bool reads_streams : 1;      /* that header had HS_ABLE_STREAMS */
     bool is_meshed : 1;          /* a mesh frame has arrived */
     bool was_greeted : 1; /* outbound: we sent the first mesh frame; inbound: a stranger did */
     bool joins_neighbours : 1;

@@ -90,6 +90,13 @@ static void answer_saveconfigs(struct hs_core *c)
     c->saves.saveconfigs_n = kept;
 }
 
+void core_save_failed(struct hs_core *c)
+{
+    for (uint32_t i = 0; i < c->saves.saveconfigs_n; i++)
+        core_reply(c, c->saves.saveconfigs[i].token, HS_CMD_ERR_NOT_SAVED, 0);
+    c->saves.saveconfigs_n = 0;
+}
+
 /* Save `seq` and all before it are durable: what waited for them goes out. */
 void core_saved(struct hs_core *c, uint64_t seq)
 {

@@ -276,6 +276,7 @@ void core_tick(struct hs_core *c)
     core_election(c);
     core_migrate(c);
     core_mesh_tick(c);
+    core_tree_tick(c);
     if (!c->state.ok)
         c->state.is_due = true; /* delays end without an event of their own */
 }
@@ -316,5 +317,6 @@ hs_mono hs_core_next_tick(const struct hs_core *c)
         return (hs_mono){later(c->tick.slice_end, c->now.mono.ms)};
     at = core_wheel_next(c, later(at, c->wheel.at + TICK_MS));
     at = sooner(at, core_mesh_tick_at(c));
+    at = sooner(at, core_tree_tick_at(c));
     return (hs_mono){sooner(at, later(core_election_at(c), c->now.mono.ms))};
 }

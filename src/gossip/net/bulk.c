@@ -45,6 +45,10 @@ void bulk_deliver(struct hs_reactor *r)
         return;
     deliver_some(r, SLICE_NS);
     r->delivered_ns += SLICE_NS;
+    /* Subscribers that read promptly must not be evicted for copies that we have not sent yet. */
+    if (NET_TUNE(r, clients_memory_max) > 0 &&
+        r->memory.used > NET_TUNE(r, clients_memory_max) / 4 / r->net->conf.reactors)
+        r->delivered_ns = DELIVER_NS;
 }
 
 void bulk_send(struct hs_reactor *r)

@@ -54,6 +54,7 @@ bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind)
     }
     c->client->out.max = c->client->fly.max = r->net->conf.client_outbuf_max;
     c->client->held.max = r->net->conf.client_outbuf_max;
+    c->client->out.meter = c->client->fly.meter = c->client->held.meter = &r->memory.used;
     c->clock_ms = r->now_ms;
     list_append(r, &r->idle, c);
     if (kind == HS_LISTEN_UNIX) {
@@ -102,8 +103,10 @@ void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t 
     } else if (verdict == HS_CLIENT_WAIT) {
         struct hs_in in = {.kind = HS_IN_REQUEST, .conn = conn_id(r, c), .ptr = request};
         cl->waiting = true;
-        if (request != NULL)
+        if (request != NULL) {
+            client_memory_request(r, request, true);
             push_in(r, &in);
+        }
     } else if (verdict == HS_CLIENT_CLOSE) {
         c->ending = true;
     }
@@ -112,6 +115,7 @@ void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t 
         c->doomed = true;
     }
     client_let_pushes_go(cl);
+    client_memory_update(r, cl);
     conn_want_flush(r, c);
 }
 
@@ -121,8 +125,10 @@ void client_keep(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t 
     void *none = NULL;
 
     cl->kept_n += (uint32_t)n;
-    if (r->net->ops.feed(cl->session, p, n, 0, &cl->out, &none) != HS_CLIENT_CLOSE)
+    if (r->net->ops.feed(cl->session, p, n, 0, &cl->out, &none) != HS_CLIENT_CLOSE) {
+        client_memory_update(r, cl);
         return;
+    }
     c->doomed = true; /* no memory for it, or it was killed */
     conn_want_flush(r, c);
 }
@@ -132,7 +138,7 @@ static bool is_waiting(const struct hs_reactor *r, const struct conn *c)
 {
     const struct client *cl = c->client;
 
-    return cl->waiting || c->run == RUN_QUEUED ||
+    return cl->waiting || c->run == RUN_QUEUED || c->run == RUN_PARKED ||
            (r->net->ops.listens != NULL && cl->session != NULL && r->net->ops.listens(cl->session));
 }
 

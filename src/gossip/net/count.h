@@ -37,6 +37,8 @@
     X(clients_idle)     /* closed after the idle timeout */ \
     X(clients_over)     /* closed: reply buffer past its limit */ \
     X(clients_slow)     /* closed: left too much unread of what was pushed */ \
+    X(clients_evicted)  /* closed because of maxmemory-clients */ \
+    X(client_bytes_now) /* what counts towards that limit */ \
     X(tls_handshakes)   /* completed */ \
     X(tls_failed)       /* closed: no or a bad certificate, no TLS, damaged bytes */ \
     X(tls_slow)         /* closed: the handshake took too long */ \

@@ -6,7 +6,7 @@
  *
  * One message may be for thousands of clients. So messages wait in a queue of their own, of
  * which each turn delivers a slice (bulk.c).
- * Bound: out_slots entries; one more is dropped, counted.
+ * Bound: the queue has a slot for every entry that the owner may lend.
  */
 #include "net_int.h"
 
@@ -14,13 +14,8 @@
 
 void deliver_later(struct hs_reactor *r, const struct hs_out *out)
 {
-    if (r->deliveries_n == r->out_slots) {
-        count_add(r->counts, COUNT_pubsub_dropped, out->messages);
-        atomic_fetch_add_explicit(&r->flow.taken, out->len, memory_order_relaxed);
-        push_delivered(r, out, 0);
-        return;
-    }
-    r->deliveries[(r->deliveries_at + r->deliveries_n++) % r->out_slots] = *out;
+    HS_ASSERT(r->deliveries_n < r->chunk_slots);
+    r->deliveries[(r->deliveries_at + r->deliveries_n++) % r->chunk_slots] = *out;
 }
 
 /* Delivers the first message of the oldest entry, and returns the message's length. */
@@ -36,7 +31,7 @@ static uint32_t deliver_next(struct hs_reactor *r)
     out->len -= len;
     if (out->len == 0) {
         push_delivered(r, out, n);
-        r->deliveries_at = (r->deliveries_at + 1) % r->out_slots;
+        r->deliveries_at = (r->deliveries_at + 1) % r->chunk_slots;
         r->deliveries_n--;
     }
     return len;
@@ -103,7 +98,9 @@ static struct conn *find_client(struct hs_net *n, struct hs_conn_id id)
     return c == NULL || c->closing || c->kind != CONN_CLIENT ? NULL : c;
 }
 
-bool hs_client_push(struct hs_net *n, struct hs_conn_id id, const void *p, size_t len)
+/* `shared` is NULL, or holds the same bytes. */
+static bool push(struct hs_net *n, struct hs_conn_id id, const void *p, size_t len,
+                 struct hs_shared *shared)
 {
     struct hs_reactor *r = &n->reactors[hs_net_reactor_of(n, id)];
     struct conn *c = find_client(n, id);
@@ -116,10 +113,24 @@ bool hs_client_push(struct hs_net *n, struct hs_conn_id id, const void *p, size_
         c->doomed = true;
     } else {
         bool hold = c->client->waiting || c->client->amid;
-        hs_outbuf_put(hold ? &c->client->held : &c->client->out, p, len);
+        if (shared != NULL && !hold)
+            hs_outbuf_share(&c->client->out, shared);
+        else
+            hs_outbuf_put(hold ? &c->client->held : &c->client->out, p, len);
+        client_memory_enforce(r);
     }
     (c->doomed ? conn_want_flush : conn_want_bulk)(r, c);
     return true;
+}
+
+bool hs_client_push(struct hs_net *n, struct hs_conn_id id, const void *p, size_t len)
+{
+    return push(n, id, p, len, NULL);
+}
+
+bool hs_client_push_shared(struct hs_net *n, struct hs_conn_id id, struct hs_shared *s)
+{
+    return push(n, id, s->bytes, s->len, s);
 }
 
 /* Not at once: the caller may be in the middle of that client's own feed(). */

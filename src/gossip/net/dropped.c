@@ -72,6 +72,13 @@ static const char *type_of(const uint8_t *frame, size_t n, enum hs_wire_err why)
     return name == NULL ? "message" : name;
 }
 
+static const char *reason_of(enum hs_wire_err why, bool closes)
+{
+    if (why == HS_WIRE_TOO_LONG && !closes)
+        return "its payload exceeds the limit of 1 MiB for published messages";
+    return REASONS[why] == NULL ? hs_wire_err_str(why) : REASONS[why];
+}
+
 void dropped(struct hs_reactor *r, const struct conn *c, const uint8_t *frame, size_t n,
              enum hs_wire_err why, bool closes)
 {
@@ -92,7 +99,7 @@ void dropped(struct hs_reactor *r, const struct conn *c, const uint8_t *frame, s
                 "Dropped a %s from %s%s%s: %s. %s This is logged once per peer and reason; "
                 "net_wire_* in INFO hearsay counts every drop.%s",
                 type_of(frame, n, why), ip, id[0] == '\0' ? "" : ", node ", id,
-                REASONS[why] == NULL ? hs_wire_err_str(why) : REASONS[why],
+                reason_of(why, closes),
                 closes ? "The connection was closed."
                        : "The message was ignored. A node whose messages are all "
                          "dropped will be marked as failed.",

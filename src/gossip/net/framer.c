@@ -11,6 +11,8 @@
 
 #include <string.h>
 
+enum { SKIP_MAX = (1 << 30) + (1 << 20) }; /* a server accepts queries of 1 GiB by default */
+
 static uint32_t min_u32(size_t a, size_t b)
 {
     return (uint32_t)(a < b ? a : b);
@@ -32,6 +34,44 @@ static bool learn_length(struct framer *f, uint32_t frame_max, const uint8_t *p,
     return *err == HS_WIRE_OK;
 }
 
+static void move_to(struct framer *f, struct slab *slab, struct hs_frame *larger)
+{
+    if (f->frame != NULL) {
+        memcpy(larger->bytes, f->frame->bytes, f->have);
+        slab_put(slab, f->frame);
+    } else {
+        memcpy(larger->bytes, f->peek, f->have);
+    }
+    f->frame = larger;
+}
+
+bool framer_use_reserve(struct framer *f, struct slab *slab)
+{
+    struct hs_frame *reserve = slab_get_reserve(slab);
+
+    if (reserve != NULL)
+        move_to(f, slab, reserve);
+    return reserve != NULL;
+}
+
+/* A server relays messages of any size for its clients and modules. Any other frame of that length
+ * means that the stream is corrupt. */
+static enum framer_result begin_skip(struct framer *f, const uint8_t *p, size_t n, size_t *used)
+{
+    uint32_t len = hs_get32(f->peek + HS_OFF_TOTLEN);
+
+    if (len > SKIP_MAX)
+        return FRAMER_BAD;
+    while (*used < n && f->have < HS_FRAME_PEEK)
+        f->peek[f->have++] = p[(*used)++];
+    if (f->have < HS_FRAME_PEEK)
+        return FRAMER_MORE;
+    if (!hs_wire_has_payload(f->peek))
+        return FRAMER_BAD;
+    *f = (struct framer){.skip_n = len - HS_FRAME_PEEK};
+    return FRAMER_SKIPS;
+}
+
 /* Makes room for the bytes at hand, or for the whole frame. */
 static bool make_room(struct framer *f, struct slab *slab, size_t n)
 {
@@ -48,13 +88,7 @@ static bool make_room(struct framer *f, struct slab *slab, size_t n)
         larger = slab_get(slab, least);
     if (larger == NULL)
         return false;
-    if (f->frame != NULL) {
-        memcpy(larger->bytes, f->frame->bytes, f->have);
-        slab_put(slab, f->frame);
-    } else {
-        memcpy(larger->bytes, f->peek, f->have);
-    }
-    f->frame = larger;
+    move_to(f, slab, larger);
     return true;
 }
 
@@ -63,8 +97,16 @@ enum framer_result framer_feed(struct framer *f, struct slab *slab, uint32_t fra
 {
     *used = 0;
     *err = HS_WIRE_OK;
-    if (f->want == 0 && !learn_length(f, frame_max, p, n, used, err))
+    if (f->skip_n > 0) {
+        *used = min_u32(n, f->skip_n);
+        f->skip_n -= (uint32_t)*used;
+        return FRAMER_MORE;
+    }
+    if (f->want == 0 && !learn_length(f, frame_max, p, n, used, err)) {
+        if (*err == HS_WIRE_TOO_LONG)
+            return begin_skip(f, p, n, used);
         return *err == HS_WIRE_MORE ? FRAMER_MORE : FRAMER_BAD;
+    }
     HS_ASSERT(f->have <= f->want && f->want <= frame_max);
     if (!make_room(f, slab, n - *used))
         return FRAMER_NO_MEMORY;
@@ -92,7 +134,7 @@ uint8_t *framer_next(struct framer *f, uint32_t *n)
         *n = f->want - f->have;
         to = has_room ? f->frame->bytes : NULL;
     }
-    return to != NULL && *n > 0 ? to + f->have : NULL;
+    return to != NULL && *n > 0 && f->skip_n == 0 ? to + f->have : NULL;
 }
 
 void framer_came(struct framer *f, uint32_t frame_max, uint32_t n)

@@ -13,6 +13,7 @@
 struct framer {
     struct hs_frame *frame; /* what is being assembled, or NULL */
     uint32_t have, want;    /* bytes in hand; length of the frame, 0 unknown */
+    uint32_t skip_n;        /* bytes of an oversized message that are still to be discarded */
     uint8_t peek[HS_FRAME_PEEK];
 };
 
@@ -20,6 +21,7 @@ enum framer_result {
     FRAMER_MORE,      /* all bytes consumed, no whole frame yet */
     FRAMER_WHOLE,     /* framer_take() it, then go on */
     FRAMER_NO_MEMORY, /* the slab is full: again later, with the bytes not used */
+    FRAMER_SKIPS,     /* an oversized message begins, and will be discarded: go on */
     FRAMER_BAD,       /* the stream is lost: *err says why */
 };
 
@@ -34,12 +36,14 @@ uint8_t *framer_next(struct framer *f, uint32_t *n);
 void framer_came(struct framer *f, uint32_t frame_max, uint32_t n);
 /* The whole frame; the caller gives it back to the slab. */
 struct hs_frame *framer_take(struct framer *f);
+/* After FRAMER_NO_MEMORY: moves the frame to the slab's reserve. False if that is in use. */
+bool framer_use_reserve(struct framer *f, struct slab *slab);
 /* Forgets an unfinished frame. */
 void framer_reset(struct framer *f, struct slab *slab);
 
 static inline bool framer_is_partial(const struct framer *f)
 {
-    return f->have > 0;
+    return f->have > 0 || f->skip_n > 0;
 }
 
 #endif

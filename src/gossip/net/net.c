@@ -42,7 +42,7 @@ static bool alloc_rings(struct hs_reactor *r)
     char *mem = hs_reserve(in_n + out_n + frames_n + chunks_n);
     r->ring_mem = mem;
     r->pending = hs_reserve((size_t)r->pending_max * sizeof(r->pending[0]));
-    r->deliveries = hs_reserve(out_n);
+    r->deliveries = hs_reserve(r->chunk_slots * sizeof(struct hs_out));
     if (mem == NULL || r->pending == NULL || r->deliveries == NULL)
         return false;
     hs_in_ring_init(&r->in, (struct hs_in *)(void *)mem, r->in_slots);
@@ -153,6 +153,7 @@ void hs_net_tune(struct hs_net *n, const struct hs_net_tune *tune)
     HS_ASSERT(tune->dial_timeout_ms > 0 && tune->stall_timeout_ms > 0);
     struct net_tune *t = &n->tune;
 
+    atomic_store_explicit(&t->clients_memory_max, tune->clients_memory_max, memory_order_relaxed);
     atomic_store_explicit(&t->sendbuf_limit, tune->sendbuf_limit, memory_order_relaxed);
     atomic_store_explicit(&t->clients_max, tune->clients_max, memory_order_relaxed);
     atomic_store_explicit(&t->dial_timeout_ms, tune->dial_timeout_ms, memory_order_relaxed);

@@ -48,18 +48,19 @@ enum {
     KEPT_MAX = 32 * 1024, /* bytes of a client that waits for the owner; the same */
     PENDING_GATE = 256,   /* entries waiting for room in `in`: refuse strangers from here on */
     LISTENERS_MAX = 64,
-    ACCEPT_BACKOFF_MS = 1000,    /* after running out of descriptors or memory */
-    STOP_FLUSH_MS = 1000,        /* how long a stop waits for replies to leave */
-    STOP_CLOSE_MS = 1000,        /* and then for the kernel to let go */
-    WAIT_MIN_MS = 250,           /* a turn at least this often, */
-    WAIT_TIMEOUT_PART = 8,       /* or in this part of a node timeout: turned_ms of hs_port */
-    BLOCK_WAIT_MS = 100,         /* a large frame, for memory that the owner has */
-    LOOK_AGAIN_MS = 5,           /* while somebody waits for the owner to make room */
-    SLOW_FRAME_STALLS = 4,       /* stall timeouts an unfinished frame may take */
-    SHAKES_MAX = 256,            /* TLS handshakes under way, some 50 KiB each */
-    SHAKES_PER_TURN = 8,         /* steps of them, the others wait for the next turn */
-    SHAKE_STARTS_PER_TURN = 2,   /* first steps of inbound ones; a join causes three more steps */
-    SHAKE_QUEUE_MS = 5 * 1000,   /* before that step; the peer's own time limit is running */
+    ACCEPT_BACKOFF_MS = 1000,  /* after running out of descriptors or memory */
+    STOP_FLUSH_MS = 1000,      /* how long a stop waits for replies to leave */
+    STOP_CLOSE_MS = 1000,      /* and then for the kernel to let go */
+    WAIT_MIN_MS = 250,         /* a turn at least this often, */
+    WAIT_TIMEOUT_PART = 8,     /* or in this part of a node timeout: turned_ms of hs_port */
+    BLOCK_WAIT_MS = 100,       /* a large frame, for memory that the owner has */
+    RESERVE_MS = 1000,         /* for which an unfinished frame may keep others from the reserve */
+    LOOK_AGAIN_MS = 5,         /* while somebody waits for the owner to make room */
+    SLOW_FRAME_STALLS = 4,     /* stall timeouts an unfinished frame may take */
+    SHAKES_MAX = 256,          /* TLS handshakes under way, some 50 KiB each */
+    SHAKES_PER_TURN = 8,       /* steps of them, the others wait for the next turn */
+    SHAKE_STARTS_PER_TURN = 2, /* first steps of inbound ones; a join causes three more steps */
+    SHAKE_QUEUE_MS = 5 * 1000, /* before that step; the peer's own time limit is running */
     SHAKE_BYTES_MAX = 64 * 1024, /* received by one: a long chain of certificates fits */
     SHAKE_MS_MAX = 10 * 1000,    /* a shorter limit wastes the work of an overloaded host */
     SHAKE_OLD_MS = 1000,         /* from here on one makes room for another */
@@ -119,7 +120,9 @@ struct send_queue {
 
 struct client {
     void *session;
-    struct hs_outbuf out; /* collects while fly is in the kernel's hands */
+    size_t session_bytes, unread_n; /* as the session last reported them */
+    size_t evicted_bytes;           /* that its end will free, if it was evicted */
+    struct hs_outbuf out;           /* collects while fly is in the kernel's hands */
     struct hs_outbuf fly;
     struct hs_outbuf held;               /* pushes that wait for the end of a reply */
     bool waiting;                        /* for the owner's answer: its session only keeps */
@@ -132,6 +135,17 @@ struct client {
 struct log_limit {
     int64_t at_ms; /* the last one */
     uint32_t more; /* not written since */
+};
+
+/* The memory of one reactor's clients (client_memory.c). */
+struct client_memory {
+    uint64_t used;               /* output buffers, sessions and requests */
+    uint64_t requests;           /* the part of `used` that is with the owner */
+    uint64_t evicted;            /* the part of `used` that belongs to evicted clients */
+    uint64_t reported;           /* this reactor's part of net->clients_memory */
+    const struct client *reader; /* may finish a large command while memory is short; or NULL */
+    int64_t reader_ms;           /* since when */
+    struct log_limit log;
 };
 
 /* A peer of which the log says that its frames are dropped. */
@@ -220,11 +234,12 @@ struct hs_reactor {
     uint32_t nodes_n, nodes_free_n;
     struct hs_in *pending; /* entries that may not be lost, while `in` is full */
     uint32_t pending_head, pending_n, pending_max;
-    struct hs_out *deliveries; /* a circle of out_slots: messages that wait for their clients */
+    struct hs_out *deliveries; /* a circle of chunk_slots: messages that wait for their clients */
     uint32_t deliveries_at, deliveries_n;
     uint32_t in_slots, out_slots, frame_slots, chunk_slots;
     void *ring_mem; /* the slots of the four rings */
     struct slab slab;
+    int64_t reserve_ms;  /* when the slab's reserve was last taken */
     uint32_t frames_out; /* with the owner, those in receive buffers included; or of links that
                           * are closed, while the kernel may still write into them */
     uint32_t lent_n;     /* which are so many */
@@ -261,6 +276,7 @@ struct hs_reactor {
     uint32_t shakes_left, shake_starts_left; /* steps of handshakes in this turn */
     int64_t clients_ns;                      /* what clients had of CLIENTS_NS */
     struct log_limit secure_limit, links_limit, clients_limit, dropped_limit;
+    struct client_memory memory;
     struct dropper droppers[DROPPERS_MAX];
     uint32_t droppers_next;
 
@@ -274,7 +290,7 @@ struct hs_reactor {
 
 /* struct hs_net_tune as reactors read it: each value for itself. */
 struct net_tune {
-    _Atomic uint64_t sendbuf_limit;
+    _Atomic uint64_t sendbuf_limit, clients_memory_max;
     _Atomic uint32_t clients_max, dial_timeout_ms, stall_timeout_ms, client_timeout_s,
         tcp_keepalive_s, link_keepalive_s;
     atomic_bool verify_senders;
@@ -292,8 +308,9 @@ struct hs_net {
     struct hs_wake *owner_wake;
     struct listener listeners[LISTENERS_MAX];
     uint32_t listeners_n;
-    _Atomic uint32_t clients_n; /* of all reactors */
-    _Atomic uint32_t *shares;   /* connections, by a hash of the peer's address */
+    _Atomic uint32_t clients_n;      /* of all reactors */
+    _Atomic uint64_t clients_memory; /* of all reactors */
+    _Atomic uint32_t *shares;        /* connections, by a hash of the peer's address */
     uint64_t share_key;
     struct hs_snapshot *tables; /* of struct hs_prefilter_table; each reactor is a reader */
     struct hs_reactor *reactors;
@@ -399,7 +416,6 @@ void recv_done(struct hs_reactor *r, struct conn *c, int res, uint16_t buf, bool
 struct recv_wanted recv_wanted(struct hs_reactor *r, struct conn *c);
 /* Works off what was received, as far as there is room and budget. */
 void recv_work(struct hs_reactor *r, struct conn *c);
-void recv_expire(struct hs_reactor *r);
 /* A frame nobody reads any more. */
 void recv_frame_done(struct hs_reactor *r, struct hs_frame *frame);
 
@@ -464,6 +480,16 @@ void client_touch(struct hs_reactor *r, struct conn *c);
 void client_let_pushes_go(struct client *cl);
 void client_closed(struct hs_reactor *r, struct conn *c);
 
+/* ---- client_memory.c ---- */
+/* After the session has run. Like client_memory_enforce(), it may doom any client. */
+void client_memory_update(struct hs_reactor *r, struct client *cl);
+void client_memory_enforce(struct hs_reactor *r);
+/* A request goes to the owner, or has come back. */
+void client_memory_request(struct hs_reactor *r, void *request, bool is_out);
+/* False if the rest of the client's command has to stay in its socket for now. */
+bool client_memory_admits(struct hs_reactor *r, const struct client *cl);
+void client_memory_release(struct hs_reactor *r, const struct client *cl);
+
 /* ---- client.c ---- */
 bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind);
 /* n bytes, or 0 to go on after an answer or with what is left. */
@@ -474,7 +500,7 @@ void client_flush(struct hs_reactor *r, struct conn *c);
 void client_expire(struct hs_reactor *r);
 
 /* ---- deliver.c ---- */
-/* A message for clients waits for its turn, or is dropped if too many do. */
+/* A message for clients waits for its turn. */
 void deliver_later(struct hs_reactor *r, const struct hs_out *out);
 /* Hands out those that came first, for so long. */
 void deliver_some(struct hs_reactor *r, int64_t ns);
@@ -488,6 +514,7 @@ void client_look(struct hs_reactor *r, struct conn *c);
 /* ---- resume.c ---- */
 /* Connections that waited for room or for their turn. */
 void recv_resume(struct hs_reactor *r);
+void recv_expire(struct hs_reactor *r);
 void client_reply(struct hs_reactor *r, const struct hs_out *out);
 
 #endif

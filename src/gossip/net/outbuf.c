@@ -15,7 +15,8 @@
 enum {
     BYTES_FIRST = 4096, /* a buffer's first size */
     PIECES_FIRST = 8,
-    SHARED_MIN = 2048, /* below, a copy costs less than a piece of its own in a send */
+    SLACK_MAX = 512 * 1024, /* a larger buffer is mapped, and its unused pages cost nothing */
+    SHARED_MIN = 2048,      /* below, a copy costs less than a piece of its own in a send */
 };
 
 void hs_shared_hold(struct hs_shared *s)
@@ -29,6 +30,40 @@ void hs_shared_release(struct hs_shared *s)
     HS_ASSERT(s->refs > 0);
     if (--s->refs == 0)
         s->last(s);
+}
+
+static void meter_add(struct hs_outbuf *b, int64_t bytes)
+{
+    if (b->meter != NULL)
+        *b->meter += (uint64_t)bytes;
+}
+
+static void charge(struct hs_outbuf *b)
+{
+    uint32_t bytes = b->cap < b->used + SLACK_MAX ? b->cap : b->used + SLACK_MAX;
+
+    bytes += b->pieces_cap * (uint32_t)sizeof(b->pieces[0]);
+    if (bytes > b->charged) {
+        meter_add(b, bytes - b->charged);
+        b->charged = bytes;
+    }
+}
+
+static void drop_shared(struct hs_outbuf *b, struct hs_shared *s)
+{
+    if (--s->queued_n == 0)
+        meter_add(b, -(int64_t)s->len);
+    hs_shared_release(s);
+}
+
+size_t outbuf_share_of_memory(const struct hs_outbuf *b)
+{
+    size_t bytes = b->charged;
+
+    for (uint32_t i = b->first; i < b->pieces_n; i++)
+        if (b->pieces[i].shared != NULL)
+            bytes += b->pieces[i].shared->len / b->pieces[i].shared->queued_n;
+    return bytes;
 }
 
 /* A larger block with the n bytes of the old one, or NULL. */
@@ -97,6 +132,7 @@ void hs_outbuf_put(struct hs_outbuf *b, const void *p, size_t n)
     b->pieces[b->pieces_n - 1].len += (uint32_t)n;
     b->used += (uint32_t)n;
     b->len += (uint32_t)n;
+    charge(b);
 }
 
 void hs_outbuf_share(struct hs_outbuf *b, struct hs_shared *s)
@@ -114,6 +150,9 @@ void hs_outbuf_share(struct hs_outbuf *b, struct hs_shared *s)
     hs_shared_hold(s);
     b->pieces[b->pieces_n++] = (struct piece){.shared = s, .len = s->len};
     b->len += s->len;
+    if (s->queued_n++ == 0)
+        meter_add(b, s->len);
+    charge(b);
 }
 
 static const uint8_t *start_of(const struct hs_outbuf *b, const struct piece *p)
@@ -149,7 +188,7 @@ void outbuf_advance(struct hs_outbuf *b, uint32_t sent)
             return;
         b->first++;
         if (p->shared != NULL)
-            hs_shared_release(p->shared);
+            drop_shared(b, p->shared);
     }
     if (b->len == 0)
         b->first = b->pieces_n = b->used = 0;
@@ -167,8 +206,9 @@ void outbuf_release(struct hs_outbuf *b)
 {
     for (uint32_t i = b->first; i < b->pieces_n; i++)
         if (b->pieces[i].shared != NULL)
-            hs_shared_release(b->pieces[i].shared);
+            drop_shared(b, b->pieces[i].shared);
     hs_free(b->pieces);
     hs_free(b->bytes);
-    *b = (struct hs_outbuf){.max = b->max, .over = b->over};
+    meter_add(b, -(int64_t)b->charged);
+    *b = (struct hs_outbuf){.max = b->max, .meter = b->meter, .over = b->over};
 }

@@ -43,7 +43,8 @@ bool push_room(struct hs_reactor *r)
 
 /* Nobody is woken for memory alone: the owner takes it back before it next needs
  * some, and looks by itself while it has too little. Those who publish wait for
- * room, though, and for how many clients a message reached. */
+ * room, though, and for how many clients a message reached. Nobody waits for a block of the repair
+ * buffer. */
 static void give_back(struct hs_reactor *r, const struct hs_chunk_ref *ref, bool awaited)
 {
     bool pushed = hs_chunk_ring_push(&r->chunks, ref);
@@ -57,13 +58,13 @@ void push_chunk(struct hs_reactor *r, struct hs_chunk *chunk, const struct hs_ou
 {
     struct hs_chunk_ref ref = {.chunk = chunk, .lender = outline == NULL ? NULL : outline->lender};
 
-    give_back(r, &ref, !control);
+    give_back(r, &ref, !control && !chunk->cache);
 }
 
 void push_delivered(struct hs_reactor *r, const struct hs_out *out, uint32_t clients_n)
 {
     give_back(r, &(struct hs_chunk_ref){.chunk = out->chunk, .tag = out->tag, .number = clients_n},
-              true);
+              out->tag != NULL || !out->chunk->cache);
 }
 
 void push_dial_failed(struct hs_reactor *r, uint32_t dial, int err)

@@ -8,6 +8,7 @@
 #include "net_int.h"
 
 #include <errno.h>
+#include <string.h>
 
 static void take_frames(struct hs_reactor *r)
 {
@@ -43,6 +44,7 @@ static void take_entry(struct hs_reactor *r, const struct hs_out *out)
         dial_start(r, out);
         break;
     case HS_OUT_REPLY:
+        client_memory_request(r, out->ptr, false);
         client_reply(r, out);
         break;
     case HS_OUT_ADOPT:
@@ -50,6 +52,12 @@ static void take_entry(struct hs_reactor *r, const struct hs_out *out)
         break;
     case HS_OUT_DELIVER:
         deliver_later(r, out);
+        break;
+    case HS_OUT_COPY:
+        memcpy(out->chunk->bytes + out->off, (const uint8_t *)out->tag + out->dial, out->len);
+        r->frames_out--;
+        recv_frame_done(r, out->tag);
+        push_chunk(r, out->chunk, NULL, true);
         break;
     case HS_OUT_CHANGED:
         if (r->net->ops.changed != NULL)
@@ -272,6 +280,7 @@ static bool turn(struct hs_reactor *r)
     send_expire(r);
     send_look(r);
     client_expire(r);
+    client_memory_enforce(r);
     if (r->net->ops.turn != NULL)
         r->net->ops.turn(r->net->ops.ctx, r->ix);
     accept_arm_due(r);

@@ -167,13 +167,19 @@ static void lend(struct hs_reactor *r, struct conn *c, const uint8_t *p, uint32_
     recv_used(r, c, len);
 }
 
-/* When no frame is with the owner, no memory will come back by waiting: all of
- * it is in unfinished frames, and the oldest of them has to go. */
-static void evict_unfinished(struct hs_reactor *r)
+/* When no frame is with the owner, all memory is in unfinished frames. They then finish one by one
+ * in the reserve. If that takes too long, the oldest frame has to go, which may be that of c. */
+static void await_memory(struct hs_reactor *r, struct conn *c)
 {
     struct conn *oldest = list_first(r, &r->partial);
 
-    if (r->frames_out > 0 || oldest == NULL)
+    if (framer_use_reserve(&c->framer, &r->slab)) {
+        r->reserve_ms = r->now_ms;
+        conn_set_run(r, c, RUN_READY);
+        return;
+    }
+    park(r, c);
+    if (r->frames_out > 0 || oldest == NULL || r->now_ms - r->reserve_ms < RESERVE_MS)
         return;
     count_add(r->counts, COUNT_links_evicted, 1);
     conn_close(r, oldest, ENOMEM);
@@ -197,6 +203,8 @@ static void rest(struct hs_reactor *r, struct conn *c)
 {
     if (c->eof)
         conn_close(r, c, 0);
+    else if (!c->armed && r->slab.is_reserve_out && recv_wanted(r, c).to != NULL)
+        begin(r, c); /* it needs no buffer, and parked links may hold all buffers */
     else if (!c->armed)
         conn_set_run(r, c, RUN_REARM);
 }
@@ -265,9 +273,11 @@ static void work_bus(struct hs_reactor *r, struct conn *c)
                 return;
             continue;
         case FRAMER_NO_MEMORY:
-            park(r, c);
-            evict_unfinished(r); /* it may be c itself */
+            await_memory(r, c);
             return;
+        case FRAMER_SKIPS:
+            dropped(r, c, NULL, 0, err, false);
+            continue;
         case FRAMER_BAD:
             dropped(r, c, NULL, 0, err, true);
             conn_close(r, c, EPROTO);
@@ -303,6 +313,9 @@ static void work_client(struct hs_reactor *r, struct conn *c)
     else if (c->eof && client_has_output(c)) {
         c->ending = true;
         conn_want_flush(r, c);
+    } else if (!c->eof && !client_memory_admits(r, c->client)) {
+        stop(r, c);
+        conn_set_run(r, c, RUN_PARKED);
     } else
         rest(r, c);
 }
@@ -370,23 +383,5 @@ void recv_done(struct hs_reactor *r, struct conn *c, int res, uint16_t buf, bool
         if (c->run == RUN_QUEUED)
             recv_work(r, c); /* its session keeps what came */
         stop_if_waiting(r, c);
-    }
-}
-
-void recv_expire(struct hs_reactor *r)
-{
-    int64_t limit_ms = (int64_t)NET_TUNE(r, stall_timeout_ms) * SLOW_FRAME_STALLS;
-    struct conn *c;
-
-    while ((c = list_first(r, &r->partial)) != NULL && r->now_ms - c->clock_ms >= limit_ms) {
-        if (c->run == RUN_PARKED || c->run == RUN_READY ||
-            (c->run == RUN_REARM && recv_lacks_buffers(r))) { /* it waits for us */
-            list_remove(r, &r->partial, c);
-            c->clock_ms = r->now_ms;
-            list_append(r, &r->partial, c);
-            continue;
-        }
-        count_add(r->counts, COUNT_links_slow_frame, 1);
-        conn_close(r, c, ETIMEDOUT);
     }
 }

@@ -1,6 +1,9 @@
-/* resume.c - connections that had to wait, and now go on with what they have received.
+/* resume.c - connections that had to wait, and now go on with what they have received; and
+ * links whose frame takes too long.
  */
 #include "net_int.h"
+
+#include <errno.h>
 
 /* Those who have not finished go to the end, so everybody has a turn before anybody has two. */
 static void resume_clients(struct hs_reactor *r)
@@ -59,4 +62,22 @@ void recv_resume(struct hs_reactor *r)
         recv_work(r, c);
     }
     resume_clients(r);
+}
+
+void recv_expire(struct hs_reactor *r)
+{
+    int64_t limit_ms = (int64_t)NET_TUNE(r, stall_timeout_ms) * SLOW_FRAME_STALLS;
+    struct conn *c;
+
+    while ((c = list_first(r, &r->partial)) != NULL && r->now_ms - c->clock_ms >= limit_ms) {
+        if (c->run == RUN_PARKED || c->run == RUN_READY ||
+            (c->run == RUN_REARM && recv_lacks_buffers(r))) { /* it waits for us */
+            list_remove(r, &r->partial, c);
+            c->clock_ms = r->now_ms;
+            list_append(r, &r->partial, c);
+            continue;
+        }
+        count_add(r->counts, COUNT_links_slow_frame, 1);
+        conn_close(r, c, ETIMEDOUT);
+    }
 }

@@ -22,6 +22,7 @@ void client_closed(struct hs_reactor *r, struct conn *c)
     outbuf_release(&c->client->out);
     outbuf_release(&c->client->fly);
     outbuf_release(&c->client->held);
+    client_memory_release(r, c->client);
     hs_free(c->client);
     c->client = NULL;
 }

@@ -53,7 +53,7 @@ int slab_init(struct slab *s, uint32_t bytes_max, uint32_t frame_max)
     if (tops_n < 2)
         tops_n = 2;
     s->pages_n = tops_n * top_pages;
-    s->mem = hs_alloc((size_t)s->pages_n * SLAB_PAGE);
+    s->mem = hs_alloc((size_t)(s->pages_n + top_pages) * SLAB_PAGE);
     s->pages = hs_alloc(s->pages_n * sizeof(s->pages[0]));
     if (s->mem == NULL || s->pages == NULL) {
         slab_fini(s);
@@ -99,12 +99,30 @@ struct hs_frame *slab_get(struct slab *s, uint32_t size)
     return f;
 }
 
+struct hs_frame *slab_get_reserve(struct slab *s)
+{
+    struct hs_frame *f = (struct hs_frame *)(void *)(s->mem + (size_t)s->pages_n * SLAB_PAGE);
+
+    if (s->is_reserve_out)
+        return NULL;
+    s->is_reserve_out = true;
+    f->level = (uint8_t)(s->levels_n - 1);
+    f->len = 0;
+    f->size = (uint32_t)(((uint64_t)SLAB_PAGE << f->level) - sizeof(*f));
+    return f;
+}
+
 void slab_put(struct slab *s, struct hs_frame *f)
 {
     size_t off = (size_t)((uint8_t *)f - s->mem);
     hs_ix page = (hs_ix)(off / SLAB_PAGE);
     uint32_t level = f->level;
 
+    if (page == s->pages_n) {
+        HS_ASSERT(s->is_reserve_out);
+        s->is_reserve_out = false;
+        return;
+    }
     HS_ASSERT(off % SLAB_PAGE == 0 && page < s->pages_n);
     HS_ASSERT(!s->pages[page].free && s->pages[page].level == level);
     s->used -= (uint64_t)SLAB_PAGE << level;

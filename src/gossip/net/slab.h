@@ -43,6 +43,7 @@ struct slab {
     uint32_t levels_n;
     hs_ix free[SLAB_LEVELS_MAX];
     uint64_t used; /* bytes in blocks that are out */
+    bool is_reserve_out;
 };
 
 /* Of all its bytes, what may be out before memory counts as short. */
@@ -54,6 +55,9 @@ int slab_init(struct slab *s, uint32_t bytes_max, uint32_t frame_max);
 void slab_fini(struct slab *s);
 /* A block for at least size bytes, or NULL when there is none. */
 struct hs_frame *slab_get(struct slab *s, uint32_t size);
+/* A largest block beyond the bound, or NULL while it is out. It lets one frame finish when
+ * unfinished frames have taken all other memory. */
+struct hs_frame *slab_get_reserve(struct slab *s);
 void slab_put(struct slab *s, struct hs_frame *f);
 
 static inline bool slab_is_ample(const struct slab *s)

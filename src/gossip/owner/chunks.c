@@ -124,14 +124,35 @@ void owner_chunks_filled(struct hs_chunk *c, uint32_t n)
     c->used += aligned < room ? aligned : room;
 }
 
+bool owner_chunks_have_room(const struct owner_chunks *p, uint32_t need)
+{
+    return bytes_in_use(p) + need <= OWNER_CHUNKS_BYTES / 2 && p->large_n < OWNER_LARGE_MAX &&
+           p->free_n + p->max - p->n >= 2;
+}
+
 struct hs_chunk *owner_chunks_take_for_publish(struct owner_chunks *p, uint32_t need)
 {
+    if (bytes_in_use(p) > OWNER_CHUNKS_BYTES / 2)
+        return NULL;
     if (need <= p->size)
-        return bytes_in_use(p) <= OWNER_CHUNKS_BYTES / 2 ? owner_chunks_take(p, need) : NULL;
+        return owner_chunks_take(p, need);
     struct hs_chunk *c = p->large_n < OWNER_LARGE_MAX ? create_of(need) : NULL;
-    if (c != NULL)
+    if (c != NULL) {
         p->large[p->large_n++] = c;
+        p->held += need;
+    }
     return c;
+}
+
+bool owner_chunks_copy(struct owner_chunks *p, const uint8_t *bytes, struct hs_out *out)
+{
+    out->chunk = owner_chunks_take_for_publish(p, out->len);
+    if (out->chunk == NULL)
+        return false;
+    out->off = out->chunk->used;
+    memcpy(out->chunk->bytes + out->off, bytes, out->len);
+    owner_chunks_filled(out->chunk, out->len);
+    return true;
 }
 
 static void free_large(struct owner_chunks *p, struct hs_chunk *c)
@@ -140,13 +161,14 @@ static void free_large(struct owner_chunks *p, struct hs_chunk *c)
     while (p->large[i] != c)
         i++;
     p->large[i] = p->large[--p->large_n];
+    p->held -= c->size;
     hs_free(c->bytes);
     hs_free(c);
 }
 
 void owner_chunks_unused(struct owner_chunks *p, struct hs_chunk *c)
 {
-    if (c->size > p->size && c->refs == 0)
+    if (!c->cache && c->size > p->size && c->refs == 0)
         free_large(p, c);
 }
 

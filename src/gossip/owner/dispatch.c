@@ -129,10 +129,16 @@ static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_acti
         o->deliver_sharded = a->sharded;
         o->deliver_skipped_n = (uint32_t)a->number;
         break;
+    case HS_ACT_STORE:
+        o->runs.is_store_due = true;
+        o->runs.store_off = a->off;
+        break;
     case HS_ACT_RELAY:
         o->relays_n++;
         break;
     case HS_ACT_NOTE:
+        if (a->note == HS_NOTE_MISSED)
+            owner_missed(o, &a->id, (uint64_t)a->number);
         if (!owner_meet_told(o, a))
             owner_note(o, a);
         break;
@@ -145,36 +151,20 @@ void owner_dispatch(struct hs_owner *o, struct hs_chunk *chunk)
         act(o, chunk, &o->acts.v[i]);
 }
 
-/* The children of a node share one copy of a run. A run that finds no room is not lost: the child
- * notices the gap and asks again. */
+/* A run that finds no room is not lost: the child notices the gap and asks again. */
 void owner_relay(struct hs_owner *o)
 {
-    const struct hs_action *copied = NULL;
-    struct hs_out out = {.kind = HS_OUT_SEND};
-
     for (const struct hs_action *a = o->acts.v; o->relays_n > 0; a++) {
         if (a->type != HS_ACT_RELAY)
             continue;
         o->relays_n--;
-        out.conn = conn_of(a->link);
-        if (was_closed(o, out.conn))
+        struct hs_out out = {.kind = HS_OUT_SEND, .conn = conn_of(a->link), .len = a->len};
+        if (was_closed(o, out.conn) || !owner_runs_borrow(o, a->off, &out))
             continue;
-        if (copied == NULL || copied->off != a->off) {
-            out.chunk = owner_chunks_take_for_publish(&o->chunks, a->len);
-            copied = NULL;
-            if (out.chunk == NULL)
-                continue;
-            out.off = out.chunk->used;
-            out.len = a->len;
-            memcpy(out.chunk->bytes + out.off, hs_core_runs(o->core) + a->off, a->len);
-            owner_chunks_filled(out.chunk, a->len);
-        }
-        if (owner_port_push(port_of(o, out.conn), &out)) {
+        if (owner_port_push(port_of(o, out.conn), &out))
             out.chunk->refs++;
-            copied = a;
-        } else if (copied == NULL) {
+        else
             owner_chunks_unused(&o->chunks, out.chunk);
-        }
     }
 }
 

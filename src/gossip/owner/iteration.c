@@ -60,11 +60,13 @@ static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs
         .link = {.ix = in->conn.ix, .gen = in->conn.gen},
         .msg = &in->view,
         .parsed = &in->parsed,
+        .caller_stores = true,
+        .cannot_deliver = in->view.type == HS_MSG_RUN && !owner_can_deliver(o, in->view.len),
     };
-    owner_step(o, &ev);
-    if (o->deliver)
-        owner_deliver_frame(o, &in->view);
-    owner_give_back_frame(p, in->frame);
+    owner_step_unrelayed(o, &ev);
+    if (!owner_keep_frame(o, in))
+        owner_give_back_frame(p, in->frame);
+    owner_relay(o); /* last, because only a relay can be repeated if room runs out */
 }
 
 static void take(struct hs_owner *o, struct owner_port *p, const struct hs_in *in)
@@ -115,6 +117,7 @@ void owner_take_back_chunks(struct hs_owner *o)
             if (ref.tag != NULL)
                 owner_delivered(o, ref.tag, ref.number);
         }
+    owner_runs_take_back(o);
 }
 
 /* The reactor read these lines of the next frame a whole batch ago, perhaps on another core. */
@@ -161,6 +164,20 @@ static void take_saved(struct hs_owner *o)
     o->saved_seq = seq;
     struct hs_event ev = {.type = HS_EV_SAVED, .saved_seq = seq};
     owner_step(o, &ev);
+}
+
+/* Runs before new commands are taken, which an earlier failure must not affect. */
+static void take_save_failure(struct hs_owner *o)
+{
+    uint64_t failures = hs_store_failures(o->store);
+    if (failures == o->failures_told || !owner_may_step(o))
+        return;
+    o->failures_told = failures;
+    if (o->asked == NULL)
+        return;
+    o->published_stale = true; /* the reply refers to INFO */
+    struct hs_cmd cmd = {.type = HS_CMD_SAVE_FAILED};
+    owner_step(o, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
 }
 
 /* A tick may have something for every node (a verdict, a hundred of them), so
@@ -234,6 +251,7 @@ void owner_turn(struct hs_owner *o)
     owner_take_back_chunks(o);
     owner_publishes_resume(o);
     owner_cache_renew(o);
+    take_save_failure(o);
     for (uint32_t r = 0; r < o->ports_n; r++)
         drain(o, &o->ports[r]);
     owner_table_renew(o);
@@ -242,6 +260,7 @@ void owner_turn(struct hs_owner *o)
         owner_order_take(o);
     owner_rewrites_take(o);
     tick(o);
+    owner_pubsub_report(o);
     owner_save_if_due(o);
     owner_publish_if_due(o);
     owner_answers_flush(o);

@@ -61,6 +61,9 @@ static const struct note_text texts[HS_NOTES] = {
                             "Raise cluster-nodes-max and restart.",
                             NULL},
     [HS_NOTE_BAD_SENDER] = {HS_LOG_DEBUG, "Ignored a packet of type %d from node %n.", NULL},
+    [HS_NOTE_MISSED] = {HS_LOG_WARNING,
+                        "Subscribers of this node missed %d messages that node %n published.",
+                        NULL},
     [HS_NOTE_OWN_ADDRESS] = {HS_LOG_NOTICE, "IP address for this node updated.", NULL},
     [HS_NOTE_VOTE_GRANTED] = {HS_LOG_NOTICE, "Failover auth granted to %n for epoch %d", NULL},
     [HS_NOTE_VOTE_REFUSED] = {HS_LOG_NOTICE, "Failover auth denied to %n: %w", NULL},
@@ -307,4 +310,14 @@ void owner_note(struct hs_owner *o, const struct hs_action *a)
                     dropped);
     else
         hs_log_with(level, fields, n, "%s", line);
+}
+
+void owner_missed(struct hs_owner *o, const struct hs_node_id *publisher, uint64_t n)
+{
+    char id[HS_ID_LEN + 1] = "";
+
+    memcpy(id, publisher->hex, HS_ID_LEN);
+    o->published_stale = true; /* the counter must not lag behind the event */
+    if (o->missed != NULL)
+        o->missed(o->missed_ctx, id, n);
 }

@@ -77,6 +77,9 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->published = conf->published;
     o->shutdown = conf->shutdown;
     o->shutdown_ctx = conf->shutdown_ctx;
+    o->runs.size = (size_t)conf->core.repair_mib * HS_FRAME_FLOOR;
+    o->missed = conf->missed;
+    o->missed_ctx = conf->missed_ctx;
     hs_conf_copy(&o->conf, &conf->conf);
     o->answers_end = &o->answers;
     o->publishes_end = &o->publishes;
@@ -125,6 +128,7 @@ void hs_owner_run(struct hs_owner *o)
         owner_turn(o);
         owner_idle(o);
     }
+    owner_flush_stream(o);
     owner_wind_down(o);
 }
 

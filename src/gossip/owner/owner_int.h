@@ -14,8 +14,9 @@ enum {
     /* A chunk with so much in it is given up for another, however large it is: its
      * pages stay, and one slow link keeps all of them from being used again. */
     OWNER_CHUNK_FILL = 512 * 1024,
-    OWNER_CHUNK_ALIGN = 16,        /* where the next step or body begins */
-    OWNER_CHUNKS_BYTES = 64 << 20, /* in all chunks together, unless OWNER_CHUNKS_MIN need more */
+    OWNER_CHUNK_ALIGN = 16, /* where the next step or body begins */
+    OWNER_CHUNKS_BYTES =
+        HS_OWNER_SEND_BYTES,       /* in all chunks together, unless OWNER_CHUNKS_MIN need more */
     OWNER_MEETS_MAX = 16,          /* CLUSTER MEETs of which the end is told */
     OWNER_CHUNKS_MIN = 8,          /* one being filled, others on their way */
     OWNER_CHUNKS_MAX = 1024,       /* = OWNER_CHUNKS_BYTES / OWNER_CHUNK_MIN */
@@ -38,6 +39,8 @@ enum {
     OWNER_FORGET_MS = 10 * 1000,   /* between two times that unused memory is given back */
     OWNER_QUIET_MS = 2000,         /* without a change: the view has settled */
     OWNER_BURST_MAX_MS = 600000,   /* one that never settles is counted so often */
+    OWNER_FLUSH_MS = 2000,         /* how long a stop waits for other nodes to fetch our messages */
+    OWNER_BACKLOG_BYTES = 2 << 20, /* undelivered in one reactor: our parents must wait */
     OWNER_STOP_MS = 2000,          /* how long a stop waits for the reactors */
 };
 
@@ -64,7 +67,11 @@ struct hs_chunk *owner_chunks_take(struct owner_chunks *p, uint32_t need);
 /* The same for a message of pub/sub, which may be of any size but must leave
  * chunks for the rest. If nothing was borrowed from it: owner_chunks_unused(). */
 struct hs_chunk *owner_chunks_take_for_publish(struct owner_chunks *p, uint32_t need);
+/* Whether pub/sub may take `need` more bytes. */
+bool owner_chunks_have_room(const struct owner_chunks *p, uint32_t need);
 void owner_chunks_unused(struct owner_chunks *p, struct hs_chunk *c);
+/* Points `out` at a copy of out->len bytes of pub/sub. False: no room. */
+bool owner_chunks_copy(struct owner_chunks *p, const uint8_t *bytes, struct hs_out *out);
 /* n bytes at the chunk's end were filled. */
 void owner_chunks_filled(struct hs_chunk *c, uint32_t n);
 /* One entry that borrowed from the chunk, or from a gossip cache, is done. */
@@ -86,6 +93,21 @@ void owner_caches_init(struct owner_caches *p, uint32_t size);
 void owner_caches_fini(struct owner_caches *p);
 /* Entries that were pushed and have not come back. */
 uint64_t owner_caches_out(const struct owner_caches *p);
+
+/* ---- runs.c: the core's repair buffer, lent to reactors ---- */
+
+struct owner_runs {
+    struct hs_chunk blocks[HS_REPAIR_MIB + HS_LENT_BLOCKS_MAX];
+    size_t size;        /* without the spare blocks */
+    uint32_t store_off; /* of the last HS_ACT_STORE */
+    bool is_store_due, has_huge_pages;
+};
+
+/* Carries out HS_ACT_STORE. True if that has returned the frame to its reactor. */
+bool owner_runs_store(struct hs_owner *o, const struct hs_in *in);
+/* Points `out` at out->len bytes from this offset in the buffer. False: no memory. */
+bool owner_runs_borrow(struct hs_owner *o, uint32_t off, struct hs_out *out);
+void owner_runs_take_back(struct hs_owner *o);
 
 /* ---- ports.c: the way to one reactor ---- */
 
@@ -113,6 +135,8 @@ void owner_port_took_back(struct owner_port *p);
 /* Whether more of pub/sub may be pushed: the reactor has taken most of what was, and
  * most has come back. */
 bool owner_port_takes_pubsub(const struct owner_port *p);
+/* Bytes of pub/sub that the reactor has not queued on a link or delivered yet. */
+uint64_t owner_port_backlog(const struct owner_port *p);
 /* Something waits: take nothing more from this reactor. */
 bool owner_port_is_blocked(const struct owner_port *p);
 
@@ -153,6 +177,7 @@ struct hs_owner {
     struct hs_actions acts;
     struct owner_chunks chunks;
     struct owner_caches caches;
+    struct owner_runs runs;
     struct owner_port *ports;
     uint32_t ports_n;
     uint32_t adopt_next;      /* clients go round robin */
@@ -175,6 +200,12 @@ struct hs_owner {
     uint32_t relays_n;                             /* HS_ACT_RELAY of this step, not sent yet */
     void (*shutdown)(void *ctx);
     void *shutdown_ctx;
+    void (*missed)(void *ctx, const char *publisher, uint64_t n);
+    void *missed_ctx;
+    uint64_t undelivered_n; /* lost messages that were not reported yet */
+    int64_t undelivered_ms; /* when the last ones were reported */
+    bool has_backlog;       /* as the core was last told */
+    bool is_flushing;       /* the owner stops, and refuses PUBLISH */
 
     struct hs_conf conf;
     uint64_t conf_n;  /* how often it was changed, */
@@ -194,6 +225,7 @@ struct hs_owner {
     int64_t save_deferred_ns; /* until when the pending save may wait; 0: it is not deferred */
     int64_t save_latest_ns;   /* the limit of that time */
     uint64_t save_failures;   /* of the store, when it was last given the whole topology */
+    uint64_t failures_told;   /* of the store, that the core has heard of */
     uint32_t saved_nodes_n;   /* in the last topology that the store was given */
 
     struct owner_bucket notes[HS_NOTES];
@@ -217,6 +249,8 @@ struct hs_owner {
 /* One event through the core. A turn of the loop takes an event only when it is
  * certain that a chunk has room for its step. */
 void owner_step(struct hs_owner *o, const struct hs_event *ev);
+/* The same, but the caller then calls owner_relay(). */
+void owner_step_unrelayed(struct hs_owner *o, const struct hs_event *ev);
 /* The same with a chunk that the caller took. The caller then calls owner_relay(). */
 void owner_step_into(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_event *ev);
 /* True if one step can be taken. */
@@ -246,6 +280,8 @@ bool owner_order_waits(struct hs_owner *o);
 void owner_order_take(struct hs_owner *o);
 
 /* stop.c */
+/* Keeps the node running until other nodes hold its acknowledged messages. */
+void owner_flush_stream(struct hs_owner *o);
 void owner_wind_down(struct hs_owner *o);
 
 /* dispatch.c: actions of the step that was just encoded into chunk. */
@@ -281,8 +317,13 @@ bool owner_publishes_await_cluster(const struct hs_owner *o);
 void owner_publishes_abandon(struct hs_owner *o);
 /* A reactor has handed a client's message to n of its clients. */
 void owner_delivered(struct hs_owner *o, struct hs_receivers *to, uint32_t n);
-/* A PUBLISH or a run from a peer, for our clients. */
-void owner_deliver_frame(struct hs_owner *o, const struct hs_view *v);
+/* Tells the core about waiting publishers and about a backlog of deliveries. */
+void owner_pubsub_report(struct hs_owner *o);
+/* Whether owner_keep_frame() will find room for a frame of this length after the next step. */
+bool owner_can_deliver(struct hs_owner *o, uint32_t len);
+/* After the step of a frame: stores it and hands it to our clients, as the core has asked. True if
+ * the frame was returned to its reactor. */
+bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in);
 /* Subscribers may have to go where their slots went. */
 void owner_tell_changed(struct hs_owner *o);
 
@@ -327,6 +368,8 @@ bool owner_meet_told(struct hs_owner *o, const struct hs_action *a);
 
 /* log_lines.c */
 void owner_note(struct hs_owner *o, const struct hs_action *a);
+/* Reports messages that our subscribers will never get. The ID is zeros if it is unknown. */
+void owner_missed(struct hs_owner *o, const struct hs_node_id *publisher, uint64_t n);
 /* Now and then: tells how many lines were left out, of kinds that have room again. */
 void owner_notes_flush(struct hs_owner *o);
 /* The line of a note: its level, and its text in buf. */

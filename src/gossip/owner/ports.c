@@ -38,7 +38,8 @@ void owner_port_fini(struct owner_port *p)
 /* It comes back through `chunks`. */
 static bool is_lent(const struct hs_out *out)
 {
-    return out->kind == HS_OUT_SEND || out->kind == HS_OUT_DELIVER || out->kind == HS_OUT_DIAL;
+    return out->kind == HS_OUT_SEND || out->kind == HS_OUT_DELIVER || out->kind == HS_OUT_DIAL ||
+           out->kind == HS_OUT_COPY;
 }
 
 static bool push(struct owner_port *p, const struct hs_out *out)
@@ -71,11 +72,15 @@ void owner_port_took_back(struct owner_port *p)
     p->lent_n--;
 }
 
+uint64_t owner_port_backlog(const struct owner_port *p)
+{
+    return p->pubsub_in - atomic_load_explicit(&p->ends.flow->taken, memory_order_relaxed);
+}
+
 bool owner_port_takes_pubsub(const struct owner_port *p)
 {
-    uint64_t taken = atomic_load_explicit(&p->ends.flow->taken, memory_order_relaxed);
     return p->queue_n == 0 && hs_out_ring_size(p->ends.out) < OWNER_PUBSUB_N &&
-           p->pubsub_in - taken < OWNER_PUBSUB_BYTES && p->lent_n < p->ends.lent_max / 8 * 5;
+           owner_port_backlog(p) < OWNER_PUBSUB_BYTES && p->lent_n < p->ends.lent_max / 8 * 5;
 }
 
 static bool push_reply(struct owner_port *p, struct hs_request *req)

@@ -6,15 +6,14 @@
  * says how many clients it reached, and the last return answers the request.
  * So nothing is counted by two threads.
  *
- * Delivery is best effort, as everywhere on the bus, but in order: what one
- * link or one client sent arrives in the order it was sent.
+ * The messages of one link or one client are delivered in the order in which they were sent.
  *
  * Bounds: what a client publishes waits in its request, and the client with it,
  * while half of the chunks are out or a reactor has not taken what it was given
  * (OWNER_PUBSUB_N, OWNER_PUBSUB_BYTES), or the core says that the cluster is behind. So
  * publishers are slowed to what links and reactors take, and the cluster's own messages never wait
- * in a reactor's ring for more than that. A message of a peer has nowhere to wait and is lost,
- * counted.
+ * in a reactor's ring for more than that. A run without room is fetched again later. An ordinary
+ * PUBLISH of a server has nowhere to wait, so it is lost and reported.
  */
 #include "owner_int.h"
 
@@ -39,34 +38,30 @@ static bool anybody_listens(const struct hs_owner *o)
     return false;
 }
 
-/* The bodies of n messages at the chunk's end go to all reactors with subscribers. `to` is for one
- * message of a client, and NULL for those of a peer. */
-static void deliver(struct hs_owner *o, struct hs_chunk *chunk, uint32_t len, uint32_t n,
-                    bool sharded, struct hs_receivers *to)
+static void lose(struct hs_owner *o, uint32_t n)
 {
-    struct hs_out out = {
-        .kind = HS_OUT_DELIVER,
-        .chunk = chunk,
-        .off = chunk->used,
-        .len = len,
-        .tag = to,
-        .dial = sharded,
-        .messages = (uint16_t)n,
-    };
+    o->counters[HS_OWNER_PUBLISHES_LOST] += n;
+    o->undelivered_n += n;
+}
+
+/* Hands an HS_OUT_DELIVER to all reactors with subscribers. */
+static void deliver(struct hs_owner *o, const struct hs_out *out)
+{
+    struct hs_receivers *to = out->tag; /* of one message of a client; NULL for those of a peer */
+
     for (uint32_t r = 0; r < o->ports_n; r++) {
         if (!hs_net_has_subscribers(o->net, r))
             continue;
-        if (!owner_port_push(&o->ports[r], &out)) {
-            o->counters[HS_OWNER_PUBLISHES_LOST] += n;
+        if (!owner_port_push(&o->ports[r], out)) {
+            lose(o, out->messages);
             continue;
         }
-        chunk->refs++;
+        out->chunk->refs++;
         if (to != NULL) {
             to->of->waits++;
             o->deliveries_n++;
         }
     }
-    owner_chunks_filled(chunk, len);
 }
 
 static void answer_if_done(struct hs_owner *o, struct hs_request *req)
@@ -98,16 +93,24 @@ static uint32_t part_of(const struct hs_owner *o, const struct hs_request *req, 
 {
     const struct hs_publish *p = req->cmd.publish;
     uint32_t room = o->chunks.size - hs_core_bytes_need(o->core), n = 1;
+    uint32_t window = hs_core_publish_window(o->core), len = hs_wire_body_len(p);
 
     *need = need_of(p);
     while (n < req->cmd.publish_n && n < OWNER_PUBLISH_MAX) {
         uint32_t more = *need + need_of(&p[n]);
-        if (more > room || (uint64_t)more * o->publish_sends > OWNER_PUBSUB_BYTES / 2)
+        len += hs_wire_body_len(&p[n]);
+        if (more > room || len > window ||
+            (uint64_t)more * o->publish_sends > OWNER_PUBSUB_BYTES / 2)
             break;
         *need = more;
         n++;
     }
     return n;
+}
+
+static bool has_backlog_at(const struct hs_owner *o, uint32_t r, uint64_t bytes)
+{
+    return hs_net_has_subscribers(o->net, r) && owner_port_backlog(&o->ports[r]) > bytes;
 }
 
 /* Whether they have taken what they were given, and the links of most peers too. */
@@ -118,6 +121,8 @@ static bool reactors_take(const struct hs_owner *o)
     for (uint32_t r = 0; r < o->ports_n; r++) {
         const struct hs_pubsub_flow *flow = o->ports[r].ends.flow;
         all = all && owner_port_takes_pubsub(&o->ports[r]);
+        /* Our own clients must not sustain a backlog, which would starve other publishers. */
+        all = all && !has_backlog_at(o, r, OWNER_BACKLOG_BYTES) && !o->has_backlog;
         links += atomic_load_explicit(&flow->links, memory_order_relaxed);
         behind += atomic_load_explicit(&flow->behind, memory_order_relaxed);
     }
@@ -126,7 +131,7 @@ static bool reactors_take(const struct hs_owner *o)
 
 static bool awaits_cluster(const struct hs_owner *o, const struct hs_request *req)
 {
-    return !req->cmd.sharded && !hs_core_may_publish(o->core);
+    return !req->cmd.sharded && !hs_core_may_publish(o->core, hs_wire_body_len(req->cmd.publish));
 }
 
 /* A part of what is left of a request; false if it has to wait. */
@@ -150,7 +155,15 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
     for (uint32_t i = 0; i < n && anybody_listens(o); i++) {
         const struct hs_publish *p = &req->cmd.publish[i];
         put_body(chunk->bytes + chunk->used, p);
-        deliver(o, chunk, hs_wire_body_len(p), 1, req->cmd.sharded, &req->receivers[i]);
+        struct hs_out out = {.kind = HS_OUT_DELIVER,
+                             .chunk = chunk,
+                             .off = chunk->used,
+                             .len = hs_wire_body_len(p),
+                             .tag = &req->receivers[i],
+                             .dial = req->cmd.sharded,
+                             .messages = 1};
+        deliver(o, &out);
+        owner_chunks_filled(chunk, out.len);
     }
     owner_chunks_unused(&o->chunks, chunk);
     owner_relay(o);
@@ -172,6 +185,11 @@ static bool publish(struct hs_owner *o, struct hs_request *req)
 
 void owner_publish(struct hs_owner *o, struct hs_request *req)
 {
+    if (o->is_flushing) {
+        owner_request_refuse(req);
+        owner_answer(o, req);
+        return;
+    }
     if (o->publishes == NULL && publish(o, req))
         return;
     o->counters[HS_OWNER_PUBLISHES_HELD] += req->cmd.publish_n;
@@ -215,20 +233,65 @@ void owner_publishes_abandon(struct hs_owner *o)
 
 /* ---- what peers publish ---- */
 
-void owner_deliver_frame(struct hs_owner *o, const struct hs_view *v)
+static void tell_core(struct hs_owner *o, const struct hs_cmd *cmd)
 {
-    o->deliver = false;
-    if (!anybody_listens(o))
-        return;
-    uint32_t n, off = hs_wire_bodies(v, o->deliver_skipped_n, &n), len = v->len - off;
-    struct hs_chunk *chunk = owner_chunks_take_for_publish(&o->chunks, len);
-    if (chunk == NULL) {
-        o->counters[HS_OWNER_PUBLISHES_LOST] += n;
-        return;
+    owner_step(o, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = cmd});
+}
+
+void owner_pubsub_report(struct hs_owner *o)
+{
+    bool has_backlog = false;
+
+    for (uint32_t r = 0; r < o->ports_n; r++)
+        has_backlog |= has_backlog_at(o, r, OWNER_BACKLOG_BYTES);
+    if (has_backlog != o->has_backlog && owner_may_step(o)) {
+        o->has_backlog = has_backlog;
+        tell_core(o, &(struct hs_cmd){.type = HS_CMD_BACKLOG, .hard = has_backlog});
     }
-    memcpy(chunk->bytes + chunk->used, v->frame + off, len);
-    deliver(o, chunk, len, n, o->deliver_sharded, NULL);
-    owner_chunks_unused(&o->chunks, chunk);
+    if (owner_publishes_await_cluster(o) && owner_may_step(o))
+        tell_core(o, &(struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS,
+                                      .epoch = hs_wire_body_len(o->publishes->cmd.publish)});
+    if (o->undelivered_n > 0 && o->now.mono.ms - o->undelivered_ms >= OWNER_RETRY_MS) {
+        owner_missed(o, &(struct hs_node_id){{0}}, o->undelivered_n);
+        o->undelivered_n = 0;
+        o->undelivered_ms = o->now.mono.ms;
+    }
+}
+
+bool owner_can_deliver(struct hs_owner *o, uint32_t len)
+{
+    for (uint32_t r = 0; r < o->ports_n; r++) {
+        const struct owner_port *p = &o->ports[r];
+        if (hs_net_has_subscribers(o->net, r) &&
+            (p->queue_n > OWNER_QUEUE_MAX / 2 || p->lent_n > p->ends.lent_max / 4 * 3 ||
+             !owner_chunks_have_room(&o->chunks, len + hs_core_bytes_need(o->core))))
+            return false;
+    }
+    return true;
+}
+
+bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in)
+{
+    bool is_wanted = o->deliver && anybody_listens(o), is_stored = o->runs.is_store_due;
+    uint32_t n = 0, off = is_wanted ? hs_wire_bodies(&in->view, o->deliver_skipped_n, &n) : 0;
+    bool is_returned = is_stored && owner_runs_store(o, in);
+
+    o->deliver = false;
+    if (!is_wanted)
+        return is_returned;
+    struct hs_out out = {.kind = HS_OUT_DELIVER,
+                         .len = in->view.len - off,
+                         .dial = o->deliver_sharded,
+                         .messages = (uint16_t)n};
+
+    if (is_stored ? owner_runs_borrow(o, o->runs.store_off + off, &out)
+                  : owner_chunks_copy(&o->chunks, in->view.frame + off, &out)) {
+        deliver(o, &out);
+        owner_chunks_unused(&o->chunks, out.chunk);
+    } else {
+        lose(o, n);
+    }
+    return is_returned;
 }
 
 void owner_tell_changed(struct hs_owner *o)

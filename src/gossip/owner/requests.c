@@ -40,6 +40,7 @@ void hs_owner_net_tune(const struct hs_conf *conf, struct hs_net_tune *out)
     uint32_t timeout_ms = conf->node_timeout_ms;
     *out = (struct hs_net_tune){
         .sendbuf_limit = conf->link_sendbuf_limit,
+        .clients_memory_max = conf->maxmemory_clients,
         .clients_max = conf->maxclients,
         .dial_timeout_ms = timeout_ms,
         .stall_timeout_ms = timeout_ms > STALL_MIN_MS ? timeout_ms : STALL_MIN_MS,

@@ -10,11 +10,16 @@ static struct hs_chunk *take_chunk(struct hs_owner *o)
     return owner_chunks_take(&o->chunks, hs_core_bytes_need(o->core));
 }
 
-void owner_step(struct hs_owner *o, const struct hs_event *ev)
+void owner_step_unrelayed(struct hs_owner *o, const struct hs_event *ev)
 {
     struct hs_chunk *chunk = take_chunk(o);
     HS_ASSERT(chunk != NULL);
     owner_step_into(o, chunk, ev);
+}
+
+void owner_step(struct hs_owner *o, const struct hs_event *ev)
+{
+    owner_step_unrelayed(o, ev);
     owner_relay(o);
 }
 

@@ -56,9 +56,32 @@ static bool is_settled(struct hs_owner *o)
 {
     bool settled =
         owner_chunks_out(&o->chunks) + owner_caches_out(&o->caches) == 0 && o->rewrites == NULL;
+    settled = settled && o->acts.lent_blocks == 0;
     for (uint32_t r = 0; r < o->ports_n; r++)
         settled = settled && o->ports[r].stop_told && !owner_port_is_blocked(&o->ports[r]);
     return settled;
+}
+
+void owner_flush_stream(struct hs_owner *o)
+{
+    int64_t until = hs_clock_ns() + OWNER_FLUSH_MS * OWNER_NS_PER_MS;
+
+    if (hs_core_is_flushed(o->core))
+        return;
+    o->is_flushing = true;
+    owner_publishes_abandon(o);
+    if (owner_may_step(o))
+        owner_step(o, &(struct hs_event){.type = HS_EV_COMMAND,
+                                         .cmd = &(struct hs_cmd){.type = HS_CMD_FLUSH}});
+    while (!hs_core_is_flushed(o->core) && hs_clock_ns() < until) {
+        owner_turn(o);
+        owner_idle(o);
+    }
+    if (!hs_core_is_flushed(o->core))
+        hs_log(HS_LOG_WARNING,
+               "Other nodes did not confirm the last published messages within %d ms. Their "
+               "subscribers may miss those messages.",
+               OWNER_FLUSH_MS);
 }
 
 void owner_wind_down(struct hs_owner *o)

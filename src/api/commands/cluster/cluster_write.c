@@ -71,6 +71,8 @@ static void put_verdict(struct session *s, const struct commands_request *r)
             "No master has slots, so no node can vote: use CLUSTER FAILOVER TAKEOVER",
         [HS_CMD_ERR_MASTER_DOWN] = "Master is down or failed, please use CLUSTER FAILOVER FORCE",
         [HS_CMD_ERR_SAVES_WAITING] = "Too many SAVECONFIG commands are waiting for the disk",
+        [HS_CMD_ERR_NOT_SAVED] =
+            "error saving the cluster node config: see hearsay_save_error in INFO persistence",
         [HS_CMD_ERR_TABLE_FULL] =
             "The table of nodes is full: FORGET what is gone, or raise cluster-nodes-max",
     };

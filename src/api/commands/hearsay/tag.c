@@ -19,6 +19,9 @@ static void answer(struct hs_resp_sink *out, struct session *s, struct commands_
         hs_resp_simple(out, "OK");
     else if (r->base.err == HS_CMD_ERR_TAGS)
         refuse(s, (enum hs_tags_err)r->base.number);
+    else if (r->base.err == HS_CMD_ERR_NOT_SAVED)
+        commands_error(s, "ERR The tags are changed, but nodes.conf cannot be saved: see "
+                          "hearsay_save_error in INFO persistence");
     else
         commands_error(s, "ERR The tags are unchanged: too many commands are waiting for the disk");
 }

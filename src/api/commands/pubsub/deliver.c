@@ -1,7 +1,7 @@
 /* deliver.c - messages to the subscribers of one reactor, on its thread.
  *
- * A message is encoded once per topic and protocol and appended to each
- * subscriber's output. One who leaves too much of it unread is closed by net,
+ * A message is encoded once per topic and protocol and shared by the
+ * subscribers' output buffers. One who leaves too much of it unread is closed by net,
  * which counts it; the others do not notice. */
 #include "commands_int.h"
 
@@ -10,15 +10,35 @@ struct encoded {
     const char *word;
     const struct topic *topic;
     const struct hs_publish *p;
-    struct text text[2];
+    struct hs_shared *shared[2];
 };
 
-static const struct text *encode(struct encoded *e, int proto)
+enum { FRAMING_MAX = 80 }; /* the header of a push, its first word and three lengths */
+
+static void append(void *ctx, const void *p, size_t n)
 {
-    struct text *t = &e->text[proto == 3];
-    if (t->n > 0 || t->failed)
-        return t;
-    struct hs_resp_sink out = commands_text_sink(t, proto);
+    struct hs_shared *s = ctx;
+    memcpy((char *)(s + 1) + s->len, p, n);
+    s->len += (uint32_t)n;
+}
+
+static void free_encoded(struct hs_shared *s)
+{
+    hs_free(s);
+}
+
+/* NULL if there is no memory. */
+static struct hs_shared *encode(struct encoded *e, int proto)
+{
+    if (e->shared[proto == 3] != NULL)
+        return e->shared[proto == 3];
+    struct hs_shared *t =
+        hs_alloc(sizeof(*t) + FRAMING_MAX + e->topic->n + e->p->channel_len + e->p->message_len);
+    if (t == NULL)
+        return NULL;
+    *t = (struct hs_shared){.bytes = t + 1, .refs = 1, .last = free_encoded};
+    e->shared[proto == 3] = t;
+    struct hs_resp_sink out = {.put = append, .ctx = t, .proto = proto};
     bool by_pattern = e->topic->kind == TOPIC_PATTERN;
     hs_resp_push(&out, by_pattern ? 4 : 3);
     hs_resp_bulk_str(&out, e->word);
@@ -35,12 +55,15 @@ static uint32_t deliver_topic(struct hs_commands *a, const struct topic *topic, 
     struct encoded e = {.word = word, .topic = topic, .p = p};
     uint32_t n = 0;
     for (const struct subscription *sub = topic->first; sub != NULL; sub = sub->next) {
-        const struct text *t = encode(&e, sub->session->sink.proto);
-        if (!t->failed && hs_client_push(*a->conf.net, sub->session->info.conn, t->p, t->n))
+        struct hs_shared *t = encode(&e, sub->session->sink.proto);
+        if (t == NULL) /* a closed connection is a gap that the subscriber can see */
+            hs_client_kill(*a->conf.net, sub->session->info.conn);
+        else if (hs_client_push_shared(*a->conf.net, sub->session->info.conn, t))
             n++;
     }
-    commands_text_free(&e.text[0]);
-    commands_text_free(&e.text[1]);
+    for (int k = 0; k < 2; k++)
+        if (e.shared[k] != NULL)
+            hs_shared_release(e.shared[k]);
     return n;
 }
 

@@ -68,6 +68,13 @@ void commands_events_catch_up(struct hs_commands *a, struct reactor *r)
     r->events_seen = hs_events_newest(a->conf.watch);
 }
 
+/* At most: the subscription, and a topic in both the reactor's table and the directory. */
+static size_t bytes_of(size_t name_len)
+{
+    const size_t allocation = 128; /* a block's header, its alignment and a hash bucket */
+    return sizeof(struct subscription) + 2 * (sizeof(struct topic) + name_len) + 3 * allocation;
+}
+
 bool commands_subscribe(struct call *c, enum topic_kind kind, const struct hs_arg *name)
 {
     struct session *s = c->s;
@@ -83,6 +90,7 @@ bool commands_subscribe(struct call *c, enum topic_kind kind, const struct hs_ar
         commands_events_catch_up(s->admin, s->reactor);
     bool counted = directory_up(s->admin, kind, name->p, name->n);
     if (counted && channels_subscribe(channels, kind, s, &s->listening, name->p, name->n) != NULL) {
+        s->subscriptions_bytes += bytes_of(name->n);
         tell(s, kind);
         return true;
     }
@@ -95,6 +103,7 @@ bool commands_subscribe(struct call *c, enum topic_kind kind, const struct hs_ar
 void commands_unsubscribe(struct session *s, struct subscription *sub)
 {
     enum topic_kind kind = sub->topic->kind;
+    s->subscriptions_bytes -= bytes_of(sub->topic->n);
     directory_down(s->admin, kind, sub->topic->name, sub->topic->n);
     channels_unsubscribe(&s->reactor->channels, &s->listening, sub);
     tell(s, kind);

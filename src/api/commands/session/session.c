@@ -134,6 +134,21 @@ bool commands_listens(void *session)
     return commands_is_subscriber(session);
 }
 
+size_t commands_session_bytes(void *session, size_t *unread_n)
+{
+    const struct session *s = session;
+    const struct hs_resp_parser *p = &s->parser;
+    *unread_n = p->len - p->cmd;
+    return (p->len > p->cap / 2 ? p->len : p->cap / 2) + p->args_cap * sizeof(p->args[0]) +
+           s->queue_bytes + s->subscriptions_bytes + s->tracking.prefixes.cap;
+}
+
+size_t commands_request_bytes(void *request)
+{
+    const struct commands_request *r = request;
+    return r->batch == NULL ? 0 : r->batch->bytes.cap;
+}
+
 void commands_close(void *session)
 {
     struct session *s = session;
@@ -201,6 +216,8 @@ static enum hs_client_verdict run_commands(struct session *s, const struct hs_pu
             commands_dispatch(s, view, s->parser.args, s->parser.args_n);
     }
     commands_batch_fill(s);
+    if (s->request != NULL && s->request->batch != NULL)
+        hs_resp_trim(&s->parser); /* the batch has a copy, and may wait for long */
     return s->request != NULL ? HS_CLIENT_WAIT : HS_CLIENT_CLOSE;
 }
 
@@ -219,6 +236,7 @@ enum hs_client_verdict commands_feed(void *session, const uint8_t *p, size_t n, 
     if (hs_resp_feed(&s->parser, p, n)) {
         const struct hs_published *view = hs_snapshot_begin(snapshot, s->info.reactor);
         HS_ASSERT(view != NULL); /* open() saw one, and they are only replaced */
+        s->parser.query_max = view->conf.query_buffer_limit;
         s->clock_ns = hs_clock_ns();
         s->until_ns = s->clock_ns + ns;
         verdict = run_commands(s, view);

@@ -207,6 +207,11 @@ static const struct metrics_row rows[] = {
                "Relayed messages that arrived a second time and were discarded."),
     COUNTER_OF(CORE, "hearsay_core_tree_peers_full_total", "", "", "tree_peers_full", 0,
                "Neighbours that had to wait because 16 others took part in the broadcast trees."),
+    COUNTER_OF(CORE, "hearsay_core_tree_tickets_total", "", "", "tree_tickets", 0,
+               "Times that this node queued for a large publishing window."),
+    COUNTER_OF(
+        CORE, "hearsay_core_tree_runs_refused_total", "", "", "tree_runs_refused", 0,
+        "Batches of messages that had to be fetched again because delivery queues were full."),
     COUNTER_OF(CORE, "hearsay_core_tree_streams_evicted_total", "", "", "tree_streams_evicted", 0,
                "Idle publishers that were forgotten because the table of streams was full."),
 };

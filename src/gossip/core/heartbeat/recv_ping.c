@@ -189,6 +189,7 @@ void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const 
         core_pong(c, l, NIL16, m);
         return;
     }
+    core_tree_read_header(c, link, m->view->frame);
     link->has_header = true;
     link->reads_mesh = m->view->frame[HS_OFF_MESH] != HS_MESH_NONE;
     if (sender != NIL16 && m->view->frame[HS_OFF_MESH] == HS_MESH_SPARSE)

@@ -77,6 +77,7 @@ static void link_lost(struct hs_core *c, uint16_t ix)
     if (has_standing_link(c, ix))
         core_changed(c);
     core_mesh_relink(c, ix);
+    core_tree_relink(c, ix);
 }
 
 /* A master in the middle of losing its connection is asked again at once. */

@@ -35,4 +35,5 @@ void core_member_remove(struct hs_core *c, uint16_t ix)
     c->members.hash -= core_id_hash(0, c->hot[ix].id.hex);
     core_tallies_shift(c, at, false);
     core_entry_remove(c, ix);
+    core_tree_member_leaves(c, ix);
 }

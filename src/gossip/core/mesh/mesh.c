@@ -23,7 +23,6 @@ void core_mesh_start(struct hs_core *c, bool presumes_overlay)
             core_entry_set_overlay(c, ix, true);
     }
     core_record_write(c);
-    core_tree_start(c);
 }
 
 /* After CLUSTER RESET has removed all other members. */
@@ -92,7 +91,6 @@ int64_t core_mesh_tick_at(const struct hs_core *c)
         return NEVER;
     int64_t at = sooner(sooner(m->beat_at, review_at(c)), own_at(c));
 
-    at = sooner(at, core_tree_tick_at(c));
     return later(sooner(at, core_mesh_flush_at(c)), c->now.mono.ms);
 }
 
@@ -106,7 +104,6 @@ void core_mesh_step_end(struct hs_core *c)
     core_hdr_refresh(c);
     if (core_election_asks(c) != c->mesh.own_ask)
         c->mesh.is_own_due = true;
-    core_tree_step_end(c);
 }
 
 static void beat(struct hs_core *c)
@@ -135,7 +132,6 @@ void core_mesh_tick(struct hs_core *c)
         core_mesh_tell_replicas(c);
     if (now >= core_mesh_flush_at(c))
         core_mesh_flush(c);
-    core_tree_tick(c);
 }
 
 /* ---- invariants ---- */

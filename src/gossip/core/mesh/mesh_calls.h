@@ -82,6 +82,15 @@ static inline uint64_t core_mesh_mix(uint64_t a, uint64_t b)
     return h ^ h >> 32;
 }
 
+/* The keys are hashes already, so each odd factor puts them into an unrelated order. */
+static inline uint64_t core_ring_distance(uint64_t from_key, uint64_t to_key, uint32_t ring)
+{
+    static const uint64_t factors[RINGS] = {0x9e3779b97f4a7c15, 0xd6e8feb86659fd93,
+                                            0xbf58476d1ce4e5b9};
+
+    return (to_key - from_key) * factors[ring];
+}
+
 /* mesh_time.c */
 void core_mesh_delayed(struct hs_core *c, int64_t ms, bool is_own_timer);
 int64_t core_mesh_beat_ms(const struct hs_core *c);

@@ -12,13 +12,9 @@ enum {
     CUT_OFF_PROBES = 8, /* in one beat, while no majority could agree anyway */
 };
 
-/* The keys are hashes already, so each odd factor puts them into an unrelated order. */
 static uint64_t distance(const struct hs_core *c, uint16_t ix, uint32_t ring)
 {
-    static const uint64_t factors[RINGS] = {0x9e3779b97f4a7c15, 0xd6e8feb86659fd93,
-                                            0xbf58476d1ce4e5b9};
-
-    return (c->mesh.entries[ix].key - c->mesh.entries[SELF].key) * factors[ring];
+    return core_ring_distance(c->mesh.entries[SELF].key, c->mesh.entries[ix].key, ring);
 }
 
 static bool is_on_rings(const struct hs_core *c, uint16_t ix)

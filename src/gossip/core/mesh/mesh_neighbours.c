@@ -96,7 +96,6 @@ static struct neighbour *take_place(struct hs_core *c, uint16_t ix)
 static void free_place(struct hs_core *c, struct neighbour *n)
 {
     struct mesh *m = &c->mesh;
-    uint16_t node = n->node;
 
     if (n->owed_n > 0)
         memset(core_owed_of(c, n), 0, c->nodes_hi / OWED_PER_BYTE + 1U);
@@ -104,7 +103,6 @@ static void free_place(struct hs_core *c, struct neighbour *n)
     *n = (struct neighbour){.node = SELF};
     while (m->neighbours_hi > 0 && m->neighbours[m->neighbours_hi - 1].node == SELF)
         m->neighbours_hi--;
-    core_tree_unlink(c, node);
 }
 
 static void use_link(struct hs_core *c, struct neighbour *n, struct hs_link l)

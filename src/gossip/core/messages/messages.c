@@ -70,6 +70,7 @@ uint8_t *core_msg_begin_without_slots(struct hs_core *c, uint32_t len_max, uint8
     hs_put64(p + HS_OFF_CURRENT_EPOCH, core_epoch_to_send(c));
     hs_put32(p + HS_OFF_TAGS_STAMP, core_tags_stamp(c, SELF));
     p[HS_OFF_ABILITIES] |= is_slotless(c) ? HS_ABLE_SLOTLESS : 0;
+    core_tree_put_header(c, p);
     p[HS_OFF_MESH] = (uint8_t)core_mesh_mark(c);
     hs_put64(p + HS_OFF_MEMBERS, core_members_hash(c));
     hs_put64(p + HS_OFF_OFFSET, (uint64_t)c->cold[SELF].repl_offset);

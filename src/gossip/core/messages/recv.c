@@ -104,21 +104,22 @@ static void recv_overlay(struct hs_core *c, uint16_t ix, const struct hs_event *
     struct link *link = core_link(c, ev->link);
 
     if (ix == NIL16 || link->node != ix || has_flag(c, ix, HS_NODE_HANDSHAKE) ||
-        !core_mesh_is_enabled(c)) {
+        (v->type == HS_MSG_MESH ? !core_mesh_is_enabled(c) : c->mesh.tree == NULL)) {
         COUNT(c, unknown_sender);
         core_tree_ignored(c, v);
         if (v->type == HS_MSG_MESH && !link->outbound)
             link->was_greeted = (hs_get64(v->frame + HS_OFF_MESH_FLAGS) & HS_MESH_NEIGHBOUR) != 0;
         return;
     }
-    core_mesh_start(c, false);
+    if (v->type == HS_MSG_MESH)
+        core_mesh_start(c, false);
     c->cold[ix].data_received[link->outbound] = c->now.mono.ms;
     if (v->type == HS_MSG_MESH)
         core_recv_mesh(c, ix, ev);
     else if (v->type == HS_MSG_RUN)
-        core_recv_run(c, ix, v);
+        core_recv_run(c, ix, ev);
     else if (v->type == HS_MSG_TREE)
-        core_recv_tree(c, ix, v);
+        core_recv_tree(c, ix, ev);
     else
         COUNT(c, unknown_type);
 }

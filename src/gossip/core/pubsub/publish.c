@@ -15,6 +15,8 @@ static bool hears_publish(const struct hs_core *c, uint16_t ix, bool sharded)
         return false;
     if (!sharded && c->mesh.is_sparse && (is_overlay(c, ix) || c->mesh.entries[ix].neighbour != 0))
         return false; /* it gets the relayed copy */
+    if (!sharded && c->links[c->cold[ix].outbound.ix].reads_streams)
+        return false;
     if (!sharded || shares_our_master(c, ix))
         return true;
     return core_same_shard(c, ix, SELF);
@@ -38,8 +40,10 @@ static uint32_t build_publishes(struct hs_core *c, const struct hs_cmd *cmd, uin
         const struct hs_publish *p = &cmd->publish[i];
         uint8_t *at = c->out->bytes + c->out->bytes_n;
         HS_ASSERT(core_bytes_left(c) >= hs_wire_publish_len(p, light));
-        if (!light)
+        if (!light) {
             at = core_msg_begin(c, hs_wire_publish_len(p, false), 0);
+            hs_put64(at + HS_OFF_PUBLISH_END, 0);
+        }
         core_msg_end(c, hs_wire_build_publish(at, type, p, light));
     }
     return c->out->bytes_n - from;
@@ -54,6 +58,14 @@ static uint32_t publishes_need(const struct hs_cmd *cmd)
     return need;
 }
 
+/* A member that may also get the stream needs the number, which only the full header has. Version
+ * 1.3 gets the stream as soon as it is sparse, which may be before we are. */
+static bool needs_number(const struct hs_core *c, const struct link *link)
+{
+    return !link->has_header ||
+           (link->reads_mesh && (c->mesh.is_sparse || c->nodes_n >= HS_MESH_NODES / 2));
+}
+
 /* Receivers share two encodings at most: with a header, and without for those
  * that said they take it. At most one PING goes along, to keep the step short; as
  * a control message it leaves before what is published. */
@@ -64,7 +76,7 @@ uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
 
     HS_ASSERT(core_bytes_left(c) >= need);
     bool may_ping = core_bytes_left(c) >= hs_core_bytes_need(c) + need;
-    bool is_relayed = !cmd->sharded && (c->mesh.neighbours_hi > 0 || c->mesh.overlay_n > 0);
+    bool is_relayed = !cmd->sharded && core_tree_has_readers(c);
 
     if (is_relayed) {
         core_tree_publish(c, cmd);
@@ -77,9 +89,7 @@ uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
             core_ping(c, i, HS_MSG_PING);
             may_ping = false;
         }
-        /* A member that may become sparse needs the number, which only the full header has. */
-        const struct link *link = &c->links[c->cold[i].outbound.ix];
-        bool is_numbered = is_relayed && (link->reads_mesh || !link->has_header);
+        bool is_numbered = is_relayed && needs_number(c, &c->links[c->cold[i].outbound.ix]);
         bool light = !is_numbered && has_flag(c, i, HS_NODE_LIGHT) && c->cold[i].light_ok;
         if (len[light] == 0) {
             off[light] = c->out->bytes_n;

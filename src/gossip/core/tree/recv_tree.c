@@ -16,28 +16,40 @@ void core_tree_ignored(struct hs_core *c, const struct hs_view *v)
 static void acknowledge(struct tree *t, uint32_t peer, uint32_t len)
 {
     t->peers[peer].received += len + HS_RUN_COST;
-    if (t->peers[peer].received >= ACK_BYTES)
+    if (t->peers[peer].received >= ACK_BYTES && !t->has_backlog)
         t->urgent |= peer_bit(peer);
 }
 
 /* Stores, forwards and delivers a run that contains our next message. */
 static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *run,
-                     const struct hs_view *v)
+                     const struct hs_event *ev)
 {
+    const struct hs_view *v = ev->msg;
     uint64_t end = run->first + run->messages_n;
 
-    core_act(c, HS_ACT_DELIVER)->number = (int64_t)(s->next - run->first);
-    c->received[HS_MSG_PUBLISH] += end - s->next;
-    memcpy(tree_buffer_append(c, s, v->len, end, run->messages_n), v->frame, v->len);
+    /* Version 1.3 sends unnumbered copies to a member that can never be sparse. */
+    if (s->has_tickets) {
+        tree_ticket_read(c, s, v);
+    } else if (run->is_sole_copy || core_mesh_is_enabled(c)) {
+        core_act(c, HS_ACT_DELIVER)->number = (int64_t)(s->next - run->first);
+        c->received[HS_MSG_PUBLISH] += end - s->next;
+    }
+    uint8_t *stored = tree_buffer_append(c, s, v->len, end, run->messages_n);
+
+    if (ev->caller_stores)
+        core_act(c, HS_ACT_STORE)->off = (uint32_t)(stored - c->mesh.tree->bytes);
+    else
+        memcpy(stored, v->frame, v->len);
     tree_stream_advance(c, s, end);
     if (run->is_marked) {
         tree_pace_mark(s);
-        tree_pace_report(c, s);
+        tree_pace_report(c, s, false);
     }
 }
 
-void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_view *v)
+void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev)
 {
+    const struct hs_view *v = ev->msg;
     struct tree *t = c->mesh.tree;
     uint32_t peer = tree_peer_of(t, sender);
     struct hs_run run;
@@ -49,7 +61,7 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_view *v)
     struct stream *s = tree_stream_find(t, run.key);
     uint64_t end = run.first + run.messages_n;
 
-    if (s == NULL || s == own_stream(t) || s->incarnation != run.incarnation)
+    if (s == NULL || is_own(t, s) || s->incarnation != run.incarnation)
         return;
     struct edge *e = &s->edges[peer];
 
@@ -58,12 +70,18 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_view *v)
         c->counters[COUNT_tree_duplicates] += run.messages_n;
         return;
     }
+    if (ev->cannot_deliver && !s->has_tickets) {
+        COUNT(c, tree_runs_refused);
+        s->may_skip = false;
+        tree_parent_offered(c, s, peer);
+        return;
+    }
     if (peer == s->parent && s->may_skip) {
         tree_stream_skip(c, s, run.first);
         s->may_skip = false;
     }
     if (run.first <= s->next) {
-        take_run(c, s, &run, v);
+        take_run(c, s, &run, ev);
     } else if (peer == s->parent) {
         e->oldest = run.first;
         tree_parent_drop(c, s);
@@ -71,36 +89,63 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_view *v)
     }
 }
 
-static struct stream *learn_stream(struct hs_core *c, const struct hs_announcement *a)
+/* Sets the first position of a stream that is new to us. */
+static struct stream *learn_stream(struct hs_core *c, struct stream *s,
+                                   const struct hs_announcement *a)
 {
-    struct stream *s = tree_stream_start(c, a->key, a->incarnation);
+    const struct tree *t = c->mesh.tree;
 
+    s->has_tickets = (a->flags & HS_TREE_TICKETS) != 0;
     s->born_at = c->now.mono.ms - a->age_ms;
-    if (s->born_at < c->mesh.tree->joined_at) {
-        s->oldest = s->next = a->next;
-        tree_owe_now(c, s, c->mesh.tree->open);
+    if (s->born_at < t->owed_from || a->age_ms == UINT32_MAX) {
+        bool has_forgotten = t->owed_from != t->joined_at;
+        bool is_owed = (a->flags & HS_TREE_SINCE_JOIN) != 0 && !has_forgotten;
+        s->oldest = s->next = a->next - (is_owed ? a->held_n : 0);
+        tree_owe_now(c, s, t->open);
     }
     return s;
+}
+
+/* `s` is NULL if the whole stream has passed us by. */
+static void read_end(struct hs_core *c, struct stream *s, const struct hs_announcement *a)
+{
+    if (s == NULL && c->now.mono.ms - a->age_ms < c->mesh.tree->owed_from)
+        return;
+    if (s == NULL)
+        s = learn_stream(c, tree_stream_add(c, a->key, a->incarnation), a);
+    if (!s->has_ended)
+        tree_stream_end(c, s);
+    tree_stream_skip(c, s, a->next);
 }
 
 /* The stream that an announcement is about; NULL if that stream has ended. */
 static struct stream *announced_stream(struct hs_core *c, uint32_t peer,
                                        const struct hs_announcement *a)
 {
-    struct stream *s = tree_stream_find(c->mesh.tree, a->key);
+    struct stream *present = tree_stream_find(c->mesh.tree, a->key);
+    struct stream *s = tree_stream_find_exact(c->mesh.tree, a->key, a->incarnation);
+    bool has_ended = (a->flags & HS_TREE_ENDED) != 0;
+    uint64_t own_key = tree_key_of(c, SELF);
 
-    if (a->key == c->mesh.entries[SELF].key) {
-        if (s != NULL && a->incarnation == s->incarnation && a->next <= s->next)
+    if (a->key == own_key || a->key == ~own_key) {
+        if (s != NULL && s == present && a->next <= s->next && !has_ended)
             return s;
         tree_own_heard(c, a);
         return NULL;
     }
-    if (s == NULL || a->incarnation > s->incarnation)
-        return learn_stream(c, a);
-    if (a->incarnation == s->incarnation)
+    bool is_outdated = present != NULL && a->incarnation < present->incarnation;
+
+    if (is_outdated && !has_ended)
+        tree_owe_now(c, present, peer_bit(peer));
+    if (has_ended || (s != NULL && s->has_ended)) {
+        if (s != NULL && (!has_ended || a->next < s->next))
+            tree_owe(c, s, peer_bit(peer));
+        read_end(c, s, a);
+        return NULL;
+    }
+    if (s != NULL || is_outdated)
         return s;
-    tree_owe_now(c, s, peer_bit(peer));
-    return NULL;
+    return learn_stream(c, tree_stream_start(c, a->key, a->incarnation), a);
 }
 
 /* The peer gets the stream from this position on. */
@@ -117,11 +162,14 @@ static void adopt(struct hs_core *c, struct stream *s, uint32_t peer, uint64_t p
     if (c->now.mono.ms - p->moved_at >= DROPPED_MS)
         p->in_flight = 0;
     t->backlog |= peer_bit(peer);
-    t->is_own_shared = t->is_own_shared || s == own_stream(t);
+    t->sources[s->has_tickets].is_shared |= is_own(t, s);
+    if (position < s->oldest)
+        tree_owe_now(c, s, peer_bit(peer)); /* it relies on runs that we have dropped since */
 }
 
 static void read_announcement(struct hs_core *c, uint32_t peer, const struct hs_announcement *a)
 {
+    struct tree *t = c->mesh.tree;
     struct stream *s = announced_stream(c, peer, a);
     uint32_t bit = peer_bit(peer);
 
@@ -130,7 +178,13 @@ static void read_announcement(struct hs_core *c, uint32_t peer, const struct hs_
     struct edge *e = &s->edges[peer];
 
     if (a->next > e->next)
-        e->moved_at = c->now.mono.ms;
+        e->moved_at = t->peers[peer].progress_at = c->now.mono.ms;
+    if (s == own_stream(t) && a->next > t->confirmed)
+        t->confirmed = a->next;
+    if ((a->flags & HS_TREE_ASK) != 0)
+        tree_owe_now(c, s, bit);
+    s->heard |= bit;
+    s->attached = (a->flags & HS_TREE_ORPHAN) != 0 ? s->attached & ~bit : s->attached | bit;
     e->oldest = a->next - a->held_n;
     e->next = a->next;
     memcpy(e->lows, a->lows, sizeof(e->lows));
@@ -144,22 +198,30 @@ static void read_announcement(struct hs_core *c, uint32_t peer, const struct hs_
     else if ((a->flags & HS_TREE_ORPHAN) != 0)
         tree_owe_now(c, s, bit);
     tree_parent_offered(c, s, peer);
-    tree_pace_report(c, s);
+    tree_pace_report(c, s, false);
 }
 
-void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_view *v)
+void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *ev)
 {
+    const struct hs_view *v = ev->msg;
+    bool is_wanted = (v->frame[HS_OFF_TREE_FLAGS] & HS_TREE_WANTED) != 0;
     struct tree *t = c->mesh.tree;
     uint32_t peer = tree_peer_of(t, sender), off = HS_TREE_HDR_LEN;
     uint32_t acknowledged = hs_get32(v->frame + HS_OFF_TREE_RECEIVED);
     struct hs_announcement a;
 
+    t->is_streaming |= is_wanted;
+    if (peer == NO_PEER && is_wanted)
+        peer = tree_peer_open(c, sender, ev->link);
     if (peer == NO_PEER) {
         core_tree_ignored(c, v);
         return;
     }
     struct tree_peer *p = &t->peers[peer];
 
+    p->awaited_at = 0;
+    p->chosen_on = ev->link;
+    t->choosers = is_wanted ? t->choosers | peer_bit(peer) : t->choosers & ~peer_bit(peer);
     if ((v->frame[HS_OFF_TREE_FLAGS] & HS_TREE_RESET) != 0)
         tree_peer_reset(c, peer);
     p->in_flight -= acknowledged < p->in_flight ? acknowledged : p->in_flight;
@@ -169,6 +231,8 @@ void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_view *v)
     tree_buffer_expire(c);
     while (hs_wire_announcement_next(v, &off, &a))
         read_announcement(c, peer, &a);
+    tree_pace_watch(c);
+    tree_peer_review(c, peer);
 }
 
 /* Our children need the message too. */
@@ -178,7 +242,7 @@ static void store_direct(struct hs_core *c, struct stream *s, const struct hs_pu
         .key = s->key, .incarnation = s->incarnation, .first = s->next, .messages_n = 1};
     uint32_t len = HS_RUN_HDR_LEN + hs_wire_body_len(message);
 
-    if (!c->mesh.is_sparse || len > BLOCK_BYTES) {
+    if (len > BLOCK_BYTES) {
         s->oldest = ++s->next;
         return;
     }
@@ -190,7 +254,7 @@ static void store_direct(struct hs_core *c, struct stream *s, const struct hs_pu
  * the tree has delivered this ordinary PUBLISH, or is going to. */
 bool core_tree_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_view *v)
 {
-    if (!core_mesh_is_enabled(c) || v->type != HS_MSG_PUBLISH || (v->marks & HS_VIEW_LIGHT) != 0 ||
+    if (c->mesh.tree == NULL || v->type != HS_MSG_PUBLISH || (v->marks & HS_VIEW_LIGHT) != 0 ||
         v->frame[HS_OFF_MESH] != HS_MESH_SPARSE)
         return false;
     uint64_t incarnation = hs_get64(v->frame + HS_OFF_PUBLISH_INCARNATION);
@@ -199,8 +263,10 @@ bool core_tree_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_
     struct stream *s = tree_stream_find(c->mesh.tree, key);
     struct hs_publish message;
 
-    if (end == 0 || end >= HS_TREE_NUMBER_MAX || incarnation >= HS_TREE_NUMBER_MAX ||
-        (s != NULL && incarnation < s->incarnation))
+    if (end != 0 && (v->frame[HS_OFF_ABILITIES] & HS_ABLE_STREAMS) != 0)
+        return true; /* the publisher had not read our header yet */
+    if (!core_mesh_is_enabled(c) || end == 0 || end >= HS_TREE_NUMBER_MAX ||
+        incarnation >= HS_TREE_NUMBER_MAX || (s != NULL && incarnation < s->incarnation))
         return false;
     if (s == NULL || incarnation > s->incarnation) {
         s = tree_stream_start(c, key, incarnation);

@@ -42,15 +42,16 @@ static bool may_be_needed(const struct hs_core *c, const struct block *b)
 {
     const struct tree *t = c->mesh.tree;
 
-    if (t->open == 0 || c->mesh.down_n > 0)
+    if (t->open == 0 || c->mesh.down_n > 0 || c->cache.pfail_n > 0 ||
+        tree_changed_within(c, RETENTION_MS))
         return true;
     for (uint64_t seq = t->runs_from; seq < b->runs_end; seq++) {
         const struct stream *s = stream_of_run(t, seq);
-        for (uint32_t left = s == NULL ? 0 : t->open; left != 0;) {
+        for (uint32_t left = s == NULL ? 0 : tree_audience(t, s); left != 0;) {
             uint32_t peer = peers_pop(&left);
             /* A publisher has its own messages. */
             if (s->edges[peer].next < run_at(t, seq)->end &&
-                c->mesh.entries[t->peers[peer].node].key != s->key)
+                tree_key_of(c, t->peers[peer].node) != s->key)
                 return true;
         }
     }
@@ -64,8 +65,9 @@ static void open_block(struct hs_core *c)
     if (t->blocks_n == t->blocks_max ||
         (t->blocks_n > BLOCKS_KEPT && !may_be_needed(c, &t->blocks[0])))
         drop_block(t);
-    uint32_t place = (uint32_t)__builtin_ctzll(~t->places);
+    uint32_t place = (uint32_t)__builtin_ctzll(~(t->places | c->out->lent_blocks));
 
+    HS_ASSERT(place < t->blocks_max + HS_LENT_BLOCKS_MAX);
     t->places |= (uint64_t)1 << place;
     t->blocks[t->blocks_n++] = (struct block){.place = place, .opened_at = c->now.mono.ms};
 }
@@ -113,4 +115,20 @@ uint64_t tree_buffer_find(const struct tree *t, const struct stream *s, uint64_t
         end = run_at(t, found)->previous;
     }
     return found;
+}
+
+/* Our position at an earlier time, or the oldest stored position if that is higher. */
+uint64_t tree_buffer_position_at(const struct hs_core *c, const struct stream *s, int64_t at)
+{
+    const struct tree *t = c->mesh.tree;
+
+    if (c->now.mono.ms - at > RETENTION_MS)
+        return s->oldest;
+    for (uint64_t end = s->runs_end; end > t->runs_from && run_at(t, end - 1)->end > s->oldest;) {
+        const struct stored_run *r = run_at(t, end - 1);
+        if ((uint32_t)c->now.mono.ms - r->at > c->now.mono.ms - at)
+            return r->end;
+        end = r->previous;
+    }
+    return s->oldest;
 }

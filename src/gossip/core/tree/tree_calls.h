@@ -8,13 +8,24 @@
 /* tree_memory.c */
 size_t core_tree_size(const struct hs_core_opts *opts);
 struct tree *core_tree_init(void *mem, const struct hs_core_opts *opts);
-void core_tree_start(struct hs_core *c);
 void core_tree_stop(struct hs_core *c);
 void core_tree_check(const struct hs_core *c);
 
 /* tree_peers.c */
 void core_tree_link(struct hs_core *c, const struct neighbour *n);
-void core_tree_unlink(struct hs_core *c, uint16_t node);
+void core_tree_relink(struct hs_core *c, uint16_t node);
+
+/* tree_header.c */
+void core_tree_join(struct hs_core *c);
+void core_tree_put_header(const struct hs_core *c, uint8_t *header);
+void core_tree_read_header(struct hs_core *c, struct link *link, const uint8_t *header);
+bool core_tree_has_readers(const struct hs_core *c);
+
+/* tree_streams.c */
+void core_tree_member_leaves(struct hs_core *c, uint16_t node);
+
+/* tree_commands.c */
+void core_tree_command(struct hs_core *c, const struct hs_cmd *cmd);
 
 /* tree_publish.c */
 void core_tree_publish(struct hs_core *c, const struct hs_cmd *cmd);
@@ -22,8 +33,8 @@ void core_tree_number(struct hs_core *c, uint8_t *frames, uint32_t n);
 
 /* recv_tree.c */
 void core_tree_ignored(struct hs_core *c, const struct hs_view *v);
-void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_view *v);
-void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_view *v);
+void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev);
+void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *ev);
 bool core_tree_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_view *v);
 
 /* tree_send.c */

@@ -4,9 +4,10 @@
  */
 #include "tree.h"
 
-enum { BLOCKS_MIN = 2 }; /* one is dropped while the other is filled */
+enum { BLOCKS_MIN = 2 };       /* one is dropped while the other is filled */
+enum { STREAMS_PER_NODE = 3 }; /* its messages, its tickets and an ended stream */
 
-_Static_assert(HS_NODES_MAX <= UINT16_MAX, "a run names its stream in 16 bits");
+_Static_assert(STREAMS_PER_NODE *HS_NODES_MAX <= UINT16_MAX, "a run names its stream in 16 bits");
 
 static uint32_t blocks_of(const struct hs_core_opts *opts)
 {
@@ -15,8 +16,13 @@ static uint32_t blocks_of(const struct hs_core_opts *opts)
 
 size_t core_tree_size(const struct hs_core_opts *opts)
 {
-    return sizeof(struct tree) + opts->nodes_max * (sizeof(struct stream) + 2 * sizeof(uint32_t)) +
-           blocks_of(opts) * (BLOCK_RUNS * sizeof(struct stored_run) + BLOCK_BYTES);
+    if (opts->repair_mib == 0 && opts->mesh_nodes == 0)
+        return 0;
+    return sizeof(struct tree) +
+           (size_t)STREAMS_PER_NODE * opts->nodes_max *
+               (sizeof(struct stream) + 2 * sizeof(uint32_t)) +
+           blocks_of(opts) * (BLOCK_RUNS * sizeof(struct stored_run) + BLOCK_BYTES) +
+           (size_t)HS_LENT_BLOCKS_MAX * BLOCK_BYTES;
 }
 
 /* `mem` is zeroed and core_tree_size() long. */
@@ -27,7 +33,7 @@ struct tree *core_tree_init(void *mem, const struct hs_core_opts *opts)
     t->blocks_max = blocks_of(opts);
     HS_ASSERT(t->blocks_max <= BLOCKS_MAX);
     HS_ASSERT((t->blocks_max & (t->blocks_max - 1)) == 0);
-    t->streams_max = opts->nodes_max;
+    t->streams_max = STREAMS_PER_NODE * opts->nodes_max;
     t->streams = (struct stream *)(t + 1);
     t->runs = (struct stored_run *)(t->streams + t->streams_max);
     t->buckets = (uint32_t *)(t->runs + (size_t)t->blocks_max * BLOCK_RUNS);
@@ -36,14 +42,9 @@ struct tree *core_tree_init(void *mem, const struct hs_core_opts *opts)
     return t;
 }
 
-const uint8_t *hs_core_runs(const struct hs_core *c)
+uint8_t *hs_core_runs(const struct hs_core *c)
 {
     return c->mesh.tree->bytes;
-}
-
-void core_tree_start(struct hs_core *c)
-{
-    c->mesh.tree->joined_at = c->now.mono.ms;
 }
 
 /* The streams of one cluster must not follow a reset node into another. */
@@ -58,26 +59,28 @@ void core_tree_stop(struct hs_core *c)
 
 static void check_stream(const struct tree *t, const struct stream *s)
 {
-    HS_ASSERT(tree_stream_find(t, s->key) == s);
+    HS_ASSERT(s->has_ended || tree_stream_find(t, s->key) == s);
+    HS_ASSERT(!s->has_ended || (s->parent == NO_PEER && s->children == 0 && !is_own(t, s)));
     HS_ASSERT(s->oldest <= s->next);
     HS_ASSERT(s->oldest == s->next || s->runs_end > t->runs_from);
     HS_ASSERT(((s->children | s->served | t->owes[s - t->streams]) & ~t->open) == 0);
     HS_ASSERT((t->owes[s - t->streams] & ~t->owed) == 0);
     HS_ASSERT(s->parent == NO_PEER || (t->open & peer_bit(s->parent)) != 0);
-    HS_ASSERT(s->parent == NO_PEER || s != own_stream(t));
+    HS_ASSERT(s->parent == NO_PEER || !is_own(t, s));
 }
 
 void core_tree_check(const struct hs_core *c)
 {
     const struct tree *t = c->mesh.tree;
 
-    HS_ASSERT(((t->urgent | t->owed | t->backlog) & ~t->open) == 0);
+    HS_ASSERT(
+        ((t->urgent | t->owed | t->backlog | t->modern | t->chosen | t->choosers) & ~t->open) == 0);
     HS_ASSERT((uint32_t)__builtin_popcountll(t->places) == t->blocks_n);
     HS_ASSERT(t->runs_end - t->runs_from <= (uint64_t)t->blocks_n * BLOCK_RUNS);
     for (uint32_t left = t->open; left != 0;) {
         const struct tree_peer *p = &t->peers[peers_pop(&left)];
-        const struct neighbour *n = core_neighbour_of(c, p->node);
-        HS_ASSERT(n != NULL && n->link.ix == p->link.ix && n->link.gen == p->link.gen);
+        const struct link *link = &c->links[p->link.ix];
+        HS_ASSERT(link->up && link->gen == p->link.gen && link->node == p->node);
     }
     for (uint32_t i = 0; i < t->streams_n; i++)
         check_stream(t, &t->streams[i]);

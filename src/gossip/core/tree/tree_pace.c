@@ -6,11 +6,10 @@
 #include "tree.h"
 
 enum {
-    WINDOWS_BYTES = 4 << 20, /* of all publishers together: an eighth of the repair buffer */
-    WINDOW_MAX = 1 << 20,    /* 200 MB/s at a round trip of 5 ms through the tree */
-    WINDOW_MIN = 64 << 10,   /* one full run */
-    STUCK_MS = 2000,
-    MEMBERS_PER_SLOW = 32, /* members for each slow node that the publisher does not wait for */
+    SHARES_PART = 4,       /* of the repair buffer: the small windows of all members together */
+    WINDOW_MIN = 16 << 10, /* below this, reports would outnumber small messages */
+    STRAGGLER_MS = 300,    /* for a quarter of a large window: about 1 MB/s */
+    MEMBERS_PER_SLOW = 32, /* members for each node that may be left behind */
 };
 
 static void insert(uint64_t lows[HS_TREE_LOWS], uint64_t position)
@@ -22,22 +21,42 @@ static void insert(uint64_t lows[HS_TREE_LOWS], uint64_t position)
     }
 }
 
+/* For how long the peer has been behind without progress. A peer that advances in other streams is
+ * busy, and has not stalled. */
+static int64_t still_ms_of(const struct hs_core *c, const struct stream *s, uint32_t peer)
+{
+    const struct edge *e = &s->edges[peer];
+    int64_t moved_at = later(e->moved_at, c->mesh.tree->peers[peer].progress_at);
+
+    return e->next >= s->next ? 0 : c->now.mono.ms - moved_at - tree_slack_ms(c);
+}
+
+bool tree_pace_is_stuck(const struct hs_core *c, const struct stream *s, uint32_t peer)
+{
+    return still_ms_of(c, s, peer) >= STUCK_MS / 2;
+}
+
 /* The lowest positions in our subtree, ascending, and UINT64_MAX where it has no more nodes. */
 void tree_pace_lows(const struct hs_core *c, const struct stream *s, uint64_t lows[HS_TREE_LOWS])
 {
     const struct tree *t = c->mesh.tree;
-    /* A publisher also waits for the peers that are about to become its first children. */
-    uint32_t left = s->children == 0 && s == own_stream(t) ? t->open : s->children;
+    /* While the tree grows, a peer without a parent is in no subtree, and may be about to become
+     * our child. */
+    uint32_t left = s->children | (t->modern & ~s->attached);
+    bool is_rootless = s->children == 0 && is_own(t, s);
 
+    left = is_rootless ? tree_audience(t, s) : left;
     memset(lows, 0xff, HS_TREE_LOWS * sizeof(lows[0]));
     lows[0] = s->next;
     while (left != 0) {
         uint32_t peer = peers_pop(&left);
         const struct edge *e = &s->edges[peer];
-        int64_t still_ms = e->next >= s->next ? 0 : c->now.mono.ms - e->moved_at - tree_slack_ms(c);
-        if (still_ms >= STUCK_MS)
+        int64_t still_ms = still_ms_of(c, s, peer);
+        bool is_child = (s->children & peer_bit(peer)) != 0;
+        bool is_late = e->next > 0 || c->now.mono.ms - e->moved_at >= REPAIR_MS + tree_slack_ms(c);
+        if (still_ms >= STUCK_MS || (!is_child && !is_rootless && is_late))
             continue;
-        if (still_ms >= REPAIR_MS || (s->children & peer_bit(peer)) == 0) {
+        if (still_ms >= REPAIR_MS || !is_child) {
             insert(lows, e->next);
             continue;
         }
@@ -53,19 +72,39 @@ void tree_pace_mark(struct stream *s)
     s->marks[0] = s->next;
 }
 
-/* Our stream has advanced by a run of `len` bytes. True if that run is marked. */
-bool tree_pace_published(struct tree *t, struct stream *s, uint32_t len)
+uint32_t hs_core_publish_window(const struct hs_core *c)
 {
-    int64_t share = WINDOWS_BYTES / later(t->active_n, 1);
-    uint32_t quarter = (uint32_t)later(sooner(share, WINDOW_MAX), WINDOW_MIN) / MARKS;
+    if (!core_tree_has_readers(c) || c->mesh.tree->window.state == TURN_HELD)
+        return WINDOW_MAX;
+    return (uint32_t)later(
+        sooner(c->mesh.tree->blocks_max * (BLOCK_BYTES / SHARES_PART) / c->members.n, WINDOW_MAX),
+        WINDOW_MIN);
+}
 
-    t->unmarked += len + HS_RUN_COST;
-    uint32_t marks_n = t->unmarked / quarter;
+/* Our stream has advanced by a run of `len` bytes. True if that run is marked. */
+bool tree_pace_published(struct hs_core *c, struct stream *s, uint32_t len)
+{
+    struct tree *t = c->mesh.tree;
 
-    t->unmarked %= quarter;
-    for (uint32_t k = 0; k < marks_n && k < MARKS; k++)
-        tree_pace_mark(s);
-    return marks_n > 0;
+    if (!s->has_tickets) {
+        bool begins_turn = t->window.state == TURN_HELD && t->published == t->window.bytes_from;
+        t->published += len + HS_RUN_COST;
+        /* The first run of a turn may be its only one, and the turn ends with a report. */
+        if (!begins_turn &&
+            t->published - t->published_at_mark[0] < hs_core_publish_window(c) / MARKS)
+            return false;
+        memmove(t->published_at_mark + 1, t->published_at_mark, (MARKS - 1) * sizeof(t->published));
+        t->published_at_mark[0] = t->published;
+        t->window.needed_at = c->now.mono.ms;
+    }
+    tree_pace_mark(s);
+    return true;
+}
+
+/* The messages in a quarter of the window. */
+static uint64_t quarter_of(const struct stream *s)
+{
+    return s->marks[0] > s->marks[1] ? s->marks[0] - s->marks[1] : 1;
 }
 
 static bool passes_mark(const struct stream *s, uint64_t from, uint64_t to)
@@ -73,35 +112,91 @@ static bool passes_mark(const struct stream *s, uint64_t from, uint64_t to)
     for (uint32_t k = 0; k < MARKS; k++)
         if (from < s->marks[k] && s->marks[k] <= to)
             return true;
-    return false;
+    return from < to && to < s->marks[MARKS - 1] && to - from >= quarter_of(s);
 }
 
 /* Owes the parent a report if the positions have changed. True while a child is behind, because
  * the report may then change with time alone. */
-bool tree_pace_report(struct hs_core *c, struct stream *s)
+bool tree_pace_report(struct hs_core *c, struct stream *s, bool is_tick)
 {
     uint64_t lows[HS_TREE_LOWS];
 
     if (s->parent == NO_PEER)
         return false;
     tree_pace_lows(c, s, lows);
+    /* While the whole subtree keeps up, one report per mark is enough. */
+    bool has_straggler = is_tick || s->has_tickets || lows[0] < s->marks[MARKS / 2];
+
     for (uint32_t k = 0; k < HS_TREE_LOWS; k++)
-        if (passes_mark(s, s->reported[k], lows[k]))
+        if ((k == 0 || has_straggler) && passes_mark(s, s->reported[k], lows[k]))
             tree_owe_now(c, s, peer_bit(s->parent));
         else if (lows[k] != s->reported[k])
             tree_owe(c, s, peer_bit(s->parent));
     return lows[0] < s->next;
 }
 
-bool hs_core_may_publish(const struct hs_core *c)
+/* The position that all nodes but a few stragglers have reached. */
+static uint64_t bulk_of(const struct hs_core *c, const uint64_t lows[HS_TREE_LOWS])
 {
-    const struct stream *s = c->mesh.is_sparse ? own_stream(c->mesh.tree) : NULL;
+    return lows[later(sooner(c->members.n / MEMBERS_PER_SLOW, HS_TREE_LOWS - 1), 1)];
+}
+
+/* All active publishers share the straggler's rate. */
+static int64_t straggler_ms(const struct hs_core *c)
+{
+    int64_t bytes = later(c->mesh.tree->active_n, 1) * hs_core_publish_window(c);
+
+    return sooner(STRAGGLER_MS * bytes / WINDOW_MAX, STUCK_MS) + tree_slack_ms(c);
+}
+
+/* Measures the rate of the slowest node. We publish at half that rate while the node catches up. */
+void tree_pace_watch(struct hs_core *c)
+{
+    const struct stream *s = own_stream(c->mesh.tree);
+    struct straggler *g = &c->mesh.tree->straggler;
     uint64_t lows[HS_TREE_LOWS];
 
     if (s == NULL)
-        return true;
+        return;
     tree_pace_lows(c, s, lows);
-    int64_t ignored_n = later(sooner(c->members.n / MEMBERS_PER_SLOW, HS_TREE_LOWS - 1), 1);
+    if (lows[0] >= s->marks[0] || lows[0] == bulk_of(c, lows)) {
+        *g = (struct straggler){.position = lows[0], .since = c->now.mono.ms};
+    } else if (lows[0] < g->position) {
+        g->position = lows[0];
+        g->is_too_slow |= lows[0] < s->marks[MARKS - 1]; /* it was out of sight for long */
+    } else if (lows[0] - g->position >= quarter_of(s)) {
+        uint64_t progress = lows[0] - g->position;
+        int64_t quarter_ms = (c->now.mono.ms - g->since) / (int64_t)(progress / quarter_of(s));
+        *g = (struct straggler){.position = lows[0],
+                                .allowed = s->next + progress / 2,
+                                .since = c->now.mono.ms,
+                                .is_too_slow = quarter_ms > straggler_ms(c)};
+    }
+}
 
-    return lows[ignored_n] >= s->marks[MARKS - 1];
+/* Whether all nodes that we wait for have reached this position in one of our streams. */
+bool tree_pace_has_spread(const struct hs_core *c, const struct stream *s, uint64_t position)
+{
+    const struct straggler *g = &c->mesh.tree->straggler;
+    uint64_t lows[HS_TREE_LOWS];
+
+    tree_pace_lows(c, s, lows);
+    if (bulk_of(c, lows) < position)
+        return false;
+    return lows[0] >= position || s->has_tickets || g->is_too_slow || s->next < g->allowed ||
+           c->now.mono.ms - g->since >= straggler_ms(c);
+}
+
+bool hs_core_may_publish(const struct hs_core *c, uint32_t len)
+{
+    const struct tree *t = c->mesh.tree;
+    uint32_t window = hs_core_publish_window(c), k = MARKS - 1;
+
+    if (len > window)
+        return false;
+    if (t == NULL || own_stream(t) == NULL)
+        return true;
+    while (k > 0 && t->published - t->published_at_mark[k] + len > window)
+        k--;
+    return tree_pace_has_spread(c, own_stream(t), own_stream(t)->marks[k]);
 }

@@ -6,6 +6,7 @@
 
 enum {
     SKIP_MS = 600,     /* every peer has had its turn to announce */
+    SETTLE_MS = 5000,  /* after a partition, every peer has reconnected */
     DOUBLINGS_MAX = 5, /* of the wait: a node that is slow itself gains nothing by asking */
 };
 
@@ -30,7 +31,9 @@ static void wait_again(struct hs_core *c, struct stream *s, bool has_caught_up)
 /* `peer` may be the present parent, which then sends its runs again. */
 static void ask(struct hs_core *c, struct stream *s, uint32_t peer, bool may_skip)
 {
-    tree_owe_now(c, s, (peer_bit(peer) | peer_bit(s->parent)) & c->mesh.tree->open);
+    /* The peers of a node without a parent hold the publisher back on its behalf. */
+    tree_owe_now(c, s,
+                 s->parent == NO_PEER ? c->mesh.tree->open : peer_bit(peer) | peer_bit(s->parent));
     s->parent = (uint8_t)peer;
     s->asks_resend = true;
     s->may_skip = may_skip;
@@ -94,11 +97,12 @@ static uint32_t longest_holder(const struct tree *t, const struct stream *s)
 static void give_up(struct hs_core *c, struct stream *s, int64_t waited_ms)
 {
     uint32_t peer = longest_holder(c->mesh.tree, s);
+    bool may_find_holder = c->mesh.tree->open == 0 || tree_changed_within(c, SETTLE_MS);
 
-    if (peer != NO_PEER && waited_ms >= SKIP_MS) {
+    if (peer != NO_PEER && waited_ms >= (tree_changed_within(c, SETTLE_MS) ? SETTLE_MS : SKIP_MS)) {
         tree_stream_skip(c, s, s->edges[peer].oldest);
         ask(c, s, peer, true);
-    } else if (waited_ms >= RETENTION_MS) {
+    } else if (waited_ms >= (may_find_holder ? RETENTION_MS : SETTLE_MS)) {
         tree_stream_skip(c, s, s->highest);
     }
 }
@@ -111,7 +115,7 @@ bool tree_parent_review(struct hs_core *c, struct stream *s)
 
     if (s->highest <= s->next)
         return false;
-    if (g->target <= s->next) {
+    if (g->target <= s->next || c->mesh.tree->has_backlog) {
         wait_again(c, s, false);
         return true;
     }

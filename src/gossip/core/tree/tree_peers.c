@@ -1,4 +1,4 @@
-/* tree_peers.c - the neighbours that take part in the trees.
+/* tree_peers.c - the members that take part in the trees.
  *
  * The state of a peer lasts as long as the link on which we send to it. The two nodes may send on
  * different links, so a node that starts afresh says so, and the other node does the same.
@@ -15,17 +15,17 @@ uint32_t tree_peer_of(const struct tree *t, uint16_t node)
     return NO_PEER;
 }
 
-/* The empty streams of former members are left out, so that they die with the nodes that know them.
- */
+/* Only a node that has seen a stream move passes it on after its publisher has restarted or left.
+ * Such streams therefore die out. */
 static void introduce_streams(struct hs_core *c, uint32_t peer)
 {
     const struct tree *t = c->mesh.tree;
 
     for (const struct stream *s = t->streams; s < t->streams + t->streams_n; s++)
-        if (s->oldest < s->next)
+        if (s->has_moved && c->now.mono.ms - s->active_at < REMEMBER_MS)
             tree_owe_now(c, s, peer_bit(peer));
-    for (uint32_t i = 0; t->streams_n > 0 && i < c->nodes_hi; i++) {
-        const struct stream *s = tree_stream_find(t, c->mesh.entries[i].key);
+    for (uint32_t i = 0; t->streams_n > 0 && i < c->members.n; i++) {
+        const struct stream *s = tree_stream_find(t, tree_key_of(c, c->members.nodes[i]));
         if (s != NULL)
             tree_owe_now(c, s, peer_bit(peer));
     }
@@ -41,9 +41,13 @@ void tree_peer_reset(struct hs_core *c, uint32_t peer)
     t->peers[peer].in_flight = t->peers[peer].received = 0;
     for (uint32_t i = 0; i < t->streams_n; i++) {
         struct stream *s = &t->streams[i];
+        if (c->now.mono.ms - s->born_at > REPAIR_MS + tree_slack_ms(c))
+            t->changed_at = c->now.mono.ms; /* not the peers that the first message brings */
         s->edges[peer] = (struct edge){.moved_at = c->now.mono.ms};
         s->children &= ~bit;
         s->served &= ~bit;
+        s->heard &= ~bit;
+        s->attached &= ~bit;
         t->owes[i] &= ~bit;
         if (s->parent == peer)
             tree_parent_drop(c, s);
@@ -52,39 +56,57 @@ void tree_peer_reset(struct hs_core *c, uint32_t peer)
         introduce_streams(c, peer);
 }
 
-/* The node has become a neighbour, or its link has been replaced. */
-void core_tree_link(struct hs_core *c, const struct neighbour *n)
-{
-    struct tree *t = c->mesh.tree;
-    uint32_t peer = tree_peer_of(t, n->node);
-
-    if (peer == NO_PEER)
-        peer = (uint32_t)__builtin_ctz(~t->open);
-    if (peer == NO_PEER) {
-        COUNT(c, tree_peers_full);
-        return;
-    }
-    /* A cluster in which nobody publishes sends no tree frame. */
-    bool owes_reset = t->streams_n > 0 || t->has_ignored;
-
-    t->peers[peer] = (struct tree_peer){.link = n->link, .node = n->node, .owes_reset = owes_reset};
-    t->open |= peer_bit(peer);
-    t->urgent |= owes_reset ? peer_bit(peer) : 0;
-    tree_peer_reset(c, peer);
-}
-
-/* The node is no longer a neighbour. A neighbour that has waited takes its place. */
-void core_tree_unlink(struct hs_core *c, uint16_t node)
+/* Makes the node a peer, or moves a peer to another link. NO_PEER if all places are taken. */
+uint32_t tree_peer_open(struct hs_core *c, uint16_t node, struct hs_link link)
 {
     struct tree *t = c->mesh.tree;
     uint32_t peer = tree_peer_of(t, node);
 
     if (peer == NO_PEER)
-        return;
+        peer = (uint32_t)__builtin_ctz(~t->open);
+    if (peer == NO_PEER) {
+        COUNT(c, tree_peers_full);
+        return NO_PEER;
+    }
+    /* A cluster in which nobody publishes sends no tree frame. */
+    bool owes_reset = t->is_streaming || t->has_ignored;
+    uint32_t bit = peer_bit(peer);
+
+    t->peers[peer] = (struct tree_peer){.link = link,
+                                        .chosen_on = t->peers[peer].chosen_on,
+                                        .awaited_at = owes_reset ? c->now.mono.ms : 0,
+                                        .node = node,
+                                        .owes_reset = owes_reset};
+    t->open |= bit;
+    t->modern = c->links[link.ix].reads_streams ? t->modern | bit : t->modern & ~bit;
+    t->urgent |= owes_reset ? bit : 0;
+    tree_peer_reset(c, peer);
+    return peer;
+}
+
+/* The node has become a neighbour, or its link has been replaced. */
+void core_tree_link(struct hs_core *c, const struct neighbour *n)
+{
+    tree_peer_open(c, n->node, n->link);
+}
+
+static bool is_up(const struct hs_core *c, struct hs_link l)
+{
+    return c->links[l.ix].up && c->links[l.ix].gen == l.gen;
+}
+
+/* A neighbour that has waited takes the place. */
+static void close_peer(struct hs_core *c, uint32_t peer)
+{
+    struct tree *t = c->mesh.tree;
+
     t->open &= ~peer_bit(peer);
     t->urgent &= t->open;
     t->owed &= t->open;
     t->backlog &= t->open;
+    t->modern &= t->open;
+    t->chosen &= t->open;
+    t->is_choice_due = true;
     tree_peer_reset(c, peer);
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
         const struct neighbour *n = &c->mesh.neighbours[i];
@@ -93,4 +115,30 @@ void core_tree_unlink(struct hs_core *c, uint16_t node)
             return;
         }
     }
+}
+
+/* Closes a peer that has no link left, or that neither side wants. */
+void tree_peer_review(struct hs_core *c, uint32_t peer)
+{
+    struct tree *t = c->mesh.tree;
+    const struct tree_peer *p = &t->peers[peer];
+    uint32_t bit = peer_bit(peer);
+
+    if (!is_up(c, p->chosen_on))
+        t->choosers &= ~bit;
+    if (c->mesh.is_sparse && c->mesh.entries[p->node].neighbour != 0)
+        return;
+    if (!is_up(c, p->link) && (t->choosers & bit) != 0)
+        tree_peer_open(c, p->node, p->chosen_on);
+    else if (!is_up(c, p->link) || ((t->chosen | t->choosers) & bit) == 0)
+        close_peer(c, peer);
+}
+
+/* One of the node's links has closed. */
+void core_tree_relink(struct hs_core *c, uint16_t node)
+{
+    uint32_t peer = c->mesh.tree == NULL ? NO_PEER : tree_peer_of(c->mesh.tree, node);
+
+    if (peer != NO_PEER)
+        tree_peer_review(c, peer);
 }

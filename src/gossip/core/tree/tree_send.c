@@ -21,6 +21,7 @@ static bool has_action(const struct hs_core *c)
 
 static uint32_t put_announcement(struct hs_core *c, struct stream *s, uint32_t peer, uint8_t *dst)
 {
+    const struct tree *t = c->mesh.tree;
     struct hs_announcement a = {
         .key = s->key,
         .incarnation = s->incarnation,
@@ -34,9 +35,18 @@ static uint32_t put_announcement(struct hs_core *c, struct stream *s, uint32_t p
         s->asks_resend = false;
         tree_pace_lows(c, s, s->reported);
         memcpy(a.lows, s->reported, sizeof(a.lows));
-    } else if (s->parent == NO_PEER && s != own_stream(c->mesh.tree)) {
+    } else if (s->parent == NO_PEER && !is_own(t, s)) {
         a.flags = HS_TREE_ORPHAN;
     }
+    if ((t->modern & ~s->heard & peer_bit(peer)) != 0) {
+        int64_t joined_at = c->links[t->peers[peer].link.ix].joined_at;
+        a.flags |= HS_TREE_SINCE_JOIN;
+        if (joined_at > s->born_at)
+            a.held_n = (uint32_t)(s->next - tree_buffer_position_at(c, s, joined_at));
+    }
+    a.flags |= s->has_ended ? HS_TREE_ENDED : 0;
+    a.flags |= s->has_tickets ? HS_TREE_TICKETS : 0;
+    a.flags |= t->is_flushing && s == own_stream(t) ? HS_TREE_ASK : 0;
     return hs_wire_put_announcement(dst, &a);
 }
 
@@ -53,8 +63,12 @@ static void announce(struct hs_core *c, uint32_t peer)
             len += put_announcement(c, &t->streams[i], peer, frame + len);
         t->owes[i] &= ~peer_bit(peer);
     }
-    hs_wire_finish_tree(frame, p->received, p->owes_reset, len);
-    p->received = 0;
+    uint32_t acknowledged = t->has_backlog ? 0 : p->received;
+    uint8_t flags = p->owes_reset ? HS_TREE_RESET : 0;
+
+    flags |= (t->chosen & peer_bit(peer)) != 0 ? HS_TREE_WANTED : 0;
+    hs_wire_finish_tree(frame, acknowledged, flags, len);
+    p->received -= acknowledged;
     p->owes_reset = false;
     if (i == t->streams_n) {
         t->urgent &= ~peer_bit(peer);
@@ -67,6 +81,7 @@ static void announce(struct hs_core *c, uint32_t peer)
     a->len = len;
     a->control = true;
     COUNT(c, tree_frames_sent);
+    tree_peer_review(c, peer);
 }
 
 static bool takes_runs(const struct tree *t, const struct tree_peer *p)
@@ -96,7 +111,7 @@ static void offer_run(struct hs_core *c, uint32_t peer, uint64_t seq)
         p->waits_at = t->stored;
     p->in_flight += r->len + HS_RUN_COST;
     p->moved_at = c->now.mono.ms;
-    c->sent[HS_MSG_PUBLISH] += r->messages_n;
+    c->sent[HS_MSG_PUBLISH] += s->has_tickets ? 0 : r->messages_n;
 }
 
 static void relay(struct hs_core *c, uint32_t peer, uint32_t actions_max)
@@ -117,6 +132,12 @@ void core_tree_step_end(struct hs_core *c)
 {
     struct tree *t = c->mesh.tree;
 
+    if (t == NULL)
+        return;
+    core_tree_join(c);
+    if (t->is_streaming && tree_choose_peers(c))
+        tree_schedule(c);
+    tree_ticket_review(c);
     if ((t->urgent | t->backlog) == 0)
         return;
     tree_buffer_expire(c);
@@ -133,9 +154,11 @@ int64_t core_tree_tick_at(const struct hs_core *c)
 {
     const struct tree *t = c->mesh.tree;
 
+    if (t == NULL)
+        return NEVER;
     if ((t->urgent | t->backlog) != 0)
         return c->now.mono.ms;
-    return t->tick_at == 0 ? NEVER : t->tick_at;
+    return t->tick_at == 0 ? NEVER : later(t->tick_at, c->now.mono.ms);
 }
 
 void core_tree_tick(struct hs_core *c)
@@ -143,20 +166,27 @@ void core_tree_tick(struct hs_core *c)
     struct tree *t = c->mesh.tree;
     bool is_pending = false;
 
-    if (t->tick_at == 0 || c->now.mono.ms < t->tick_at)
+    if (t == NULL || t->tick_at == 0 || c->now.mono.ms < t->tick_at)
         return;
+    t->late_ms = later(t->late_ms * 7 / 8, sooner(c->now.mono.ms - t->tick_at, SLACK_MAX_MS));
     t->tick_at = 0;
+    t->window.is_count_due = true;
     t->active_n = 0;
     for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++) {
-        t->active_n += c->now.mono.ms - s->active_at < ACTIVE_MS;
+        t->active_n += !s->has_tickets && c->now.mono.ms - s->active_at < ACTIVE_MS;
         is_pending |= tree_parent_review(c, s);
-        is_pending |= tree_pace_report(c, s);
+        is_pending |= tree_pace_report(c, s, true);
+        is_pending |= !tree_report_missed(c, s);
     }
+    is_pending |= !tree_report_missed(c, NULL);
+    tree_pace_watch(c);
+    if (t->is_flushing && !hs_core_is_flushed(c))
+        tree_owe_now(c, own_stream(t), t->open);
     if (t->owed != 0) {
         uint32_t after = t->owed & ~(peer_bit(t->turn + 1) - 1);
         t->turn = (uint32_t)__builtin_ctz(after != 0 ? after : t->owed);
         t->urgent |= peer_bit(t->turn);
     }
-    if (is_pending || (t->owed & ~t->urgent) != 0 || !hs_core_may_publish(c))
+    if (is_pending || (t->owed & ~t->urgent) != 0 || !hs_core_may_publish(c, 0))
         tree_schedule(c);
 }

@@ -21,6 +21,7 @@ void tree_owe(struct hs_core *c, const struct stream *s, uint32_t peers)
 {
     struct tree *t = c->mesh.tree;
 
+    peers &= tree_audience(t, s);
     t->owes[s - t->streams] |= peers;
     t->owed |= peers;
     if (peers != 0)
@@ -30,68 +31,198 @@ void tree_owe(struct hs_core *c, const struct stream *s, uint32_t peers)
 void tree_owe_now(struct hs_core *c, const struct stream *s, uint32_t peers)
 {
     tree_owe(c, s, peers);
-    c->mesh.tree->urgent |= peers;
+    c->mesh.tree->urgent |= peers & tree_audience(c->mesh.tree, s);
 }
 
+/* The present stream with this key, or NULL. */
 struct stream *tree_stream_find(const struct tree *t, uint64_t key)
 {
-    uint32_t place = t->buckets[key % t->streams_max];
-
-    while (place != 0 && t->streams[place - 1].key != key)
-        place = t->streams[place - 1].chain;
-    return place == 0 ? NULL : &t->streams[place - 1];
+    for (uint32_t place = t->buckets[key % t->streams_max]; place != 0;) {
+        struct stream *s = &t->streams[place - 1];
+        if (s->key == key && !s->has_ended)
+            return s;
+        place = s->chain;
+    }
+    return NULL;
 }
 
-static struct stream *evict(struct hs_core *c)
+/* Also finds a stream that has ended. */
+struct stream *tree_stream_find_exact(const struct tree *t, uint64_t key, uint64_t incarnation)
 {
-    struct tree *t = c->mesh.tree;
-    struct stream *idlest = NULL;
-
-    for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++)
-        if (s != own_stream(t) && (idlest == NULL || s->active_at < idlest->active_at))
-            idlest = s;
-    HS_ASSERT(idlest != NULL);
-    uint32_t *place = &t->buckets[idlest->key % t->streams_max];
-
-    while (&t->streams[*place - 1] != idlest)
-        place = &t->streams[*place - 1].chain;
-    *place = idlest->chain;
-    tree_stream_skip(c, idlest, idlest->highest);
-    COUNT(c, tree_streams_evicted);
-    return idlest;
+    for (uint32_t place = t->buckets[key % t->streams_max]; place != 0;) {
+        struct stream *s = &t->streams[place - 1];
+        if (s->key == key && s->incarnation == incarnation)
+            return s;
+        place = s->chain;
+    }
+    return NULL;
 }
 
-/* An empty stream at position 0, which replaces any other incarnation. */
-struct stream *tree_stream_start(struct hs_core *c, uint64_t key, uint64_t incarnation)
+/* NIL16 if the publisher is no member. */
+static uint16_t publisher_of(const struct hs_core *c, const struct stream *s)
 {
-    struct tree *t = c->mesh.tree;
-    struct stream *s = tree_stream_find(t, key);
+    for (uint32_t i = 0; i < c->members.n; i++)
+        if (tree_key_of(c, c->members.nodes[i]) == (s->has_tickets ? ~s->key : s->key))
+            return c->members.nodes[i];
+    return NIL16;
+}
+
+/* The member's streams stay, so a member that is added again continues where it was. */
+void core_tree_member_leaves(struct hs_core *c, uint16_t node)
+{
+    const struct tree *t = c->mesh.tree;
+    struct stream *s =
+        t == NULL || t->streams_n == 0 ? NULL : tree_stream_find(t, tree_key_of(c, node));
 
     if (s != NULL) {
-        tree_stream_skip(c, s, s->highest);
-    } else {
-        s = t->streams_n < t->streams_max ? &t->streams[t->streams_n++] : evict(c);
-        s->chain = t->buckets[key % t->streams_max];
-        t->buckets[key % t->streams_max] = (uint32_t)(s - t->streams) + 1;
+        s->publisher = c->hot[node].id;
+        s->kept_until = c->now.mono.ms + REMEMBER_MS;
     }
+}
+
+/* A stream whose publisher restarted or left long ago, or NULL. */
+static struct stream *find_obsolete(struct hs_core *c)
+{
+    struct tree *t = c->mesh.tree;
+
+    for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++) {
+        if (c->now.mono.ms < later(s->kept_until, s->active_at + REMEMBER_MS) || is_own(t, s))
+            continue;
+        if (s->has_ended || publisher_of(c, s) == NIL16)
+            return s;
+        s->kept_until = c->now.mono.ms + REMEMBER_MS;
+    }
+    return NULL;
+}
+
+/* The idlest stream. The present streams of members go last. */
+static struct stream *find_idlest(const struct hs_core *c)
+{
+    const struct tree *t = c->mesh.tree;
+    struct stream *idlest[2] = {NULL, NULL};
+
+    for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++) {
+        bool is_needed = !s->has_ended && !s->has_tickets && s->publisher.hex[0] == '\0';
+        is_needed = is_needed || c->now.mono.ms - s->active_at < RETENTION_MS;
+        if (!is_own(t, s) &&
+            (idlest[is_needed] == NULL || s->active_at < idlest[is_needed]->active_at))
+            idlest[is_needed] = s;
+    }
+    return idlest[idlest[0] == NULL];
+}
+
+static void forget(struct hs_core *c, struct stream *s)
+{
+    struct tree *t = c->mesh.tree;
+
+    HS_ASSERT(s != NULL);
+    uint32_t *place = &t->buckets[s->key % t->streams_max];
+
+    while (&t->streams[*place - 1] != s)
+        place = &t->streams[*place - 1].chain;
+    *place = s->chain;
+    tree_stream_skip(c, s, s->highest);
+    t->evicted_missed_n += s->missed_n;
+    /* If a peer announces the stream again, its messages must not be delivered twice. */
+    t->owed_from = later(t->owed_from, sooner(s->born_at + RETENTION_MS, c->now.mono.ms));
+}
+
+static struct stream *take_place(struct hs_core *c)
+{
+    struct tree *t = c->mesh.tree;
+    struct stream *s = find_obsolete(c);
+
+    if (s == NULL && t->streams_n < t->streams_max)
+        return &t->streams[t->streams_n++];
+    if (s == NULL) {
+        s = find_idlest(c);
+        COUNT(c, tree_streams_evicted);
+    }
+    forget(c, s);
+    return s;
+}
+
+/* An empty stream at position 0. The caller ends either this stream or its other incarnation. */
+struct stream *tree_stream_add(struct hs_core *c, uint64_t key, uint64_t incarnation)
+{
+    struct tree *t = c->mesh.tree;
+    struct stream *s = take_place(c);
+
     *s = (struct stream){.key = key,
                          .incarnation = incarnation,
                          .runs_from = t->runs_end,
                          .born_at = c->now.mono.ms,
                          .active_at = c->now.mono.ms,
-                         .chain = s->chain,
+                         .chain = t->buckets[key % t->streams_max],
                          .parent = NO_PEER};
+    t->buckets[key % t->streams_max] = (uint32_t)(s - t->streams) + 1;
     t->owes[s - t->streams] = 0;
+    t->is_streaming = true;
     return s;
 }
 
-/* Gives up the messages before this position, and counts them. */
+/* The stream's missing messages could now only arrive out of order, so they are reported. */
+void tree_stream_end(struct hs_core *c, struct stream *s)
+{
+    struct tree *t = c->mesh.tree;
+
+    tree_stream_skip(c, s, s->highest);
+    s->has_ended = true;
+    s->oldest = s->next;
+    s->runs_from = t->runs_end;
+    s->parent = NO_PEER;
+    s->children = 0;
+    s->ticket = 0;
+    t->owes[s - t->streams] = 0;
+    if (s->has_moved)
+        tree_owe(c, s, t->open);
+}
+
+/* An empty stream at position 0, which replaces any other incarnation. */
+struct stream *tree_stream_start(struct hs_core *c, uint64_t key, uint64_t incarnation)
+{
+    struct stream *earlier = tree_stream_find(c->mesh.tree, key);
+
+    if (earlier != NULL)
+        tree_stream_end(c, earlier);
+    return tree_stream_add(c, key, incarnation);
+}
+
+/* Gives up the messages before this position. The next tick reports them. */
 void tree_stream_skip(struct hs_core *c, struct stream *s, uint64_t position)
 {
     if (position <= s->next)
         return;
-    c->counters[COUNT_mesh_relays_dropped] += position - s->next;
+    uint64_t missed_n = s->has_tickets ? 0 : position - s->next;
+
+    c->counters[COUNT_mesh_relays_dropped] += missed_n;
+    s->missed_n += missed_n;
     s->oldest = s->next = position;
+    s->ticket = 0;
+    s->has_moved = true;
+    s->active_at = c->now.mono.ms;
+    tree_owe(c, s, c->mesh.tree->open);
+    tree_schedule(c);
+}
+
+/* Reports the skipped messages of a stream, or with NULL those of forgotten streams. False if this
+ * step has no room for the note. */
+bool tree_report_missed(struct hs_core *c, struct stream *s)
+{
+    uint64_t *missed_n = s == NULL ? &c->mesh.tree->evicted_missed_n : &s->missed_n;
+    struct hs_node_id id = {{0}};
+
+    if (*missed_n == 0)
+        return true;
+    if (c->notes_n >= NOTES_MAX)
+        return false;
+    if (s != NULL) {
+        uint16_t ix = publisher_of(c, s);
+        id = ix == NIL16 ? s->publisher : c->hot[ix].id;
+    }
+    core_note_id(c, HS_NOTE_MISSED, id.hex, HS_NIL, (int64_t)(*missed_n & INT64_MAX));
+    *missed_n = 0;
+    return true;
 }
 
 /* A run up to this position has been stored. Children get the run, and the others hear of it. */
@@ -100,16 +231,19 @@ void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position)
     struct tree *t = c->mesh.tree;
     uint32_t offers = 0;
 
-    for (uint32_t left = t->open; left != 0;) {
+    for (uint32_t left = tree_audience(t, s); left != 0;) {
         uint32_t peer = peers_pop(&left);
         struct edge *e = &s->edges[peer];
         if (e->next >= s->next)
             e->moved_at = c->now.mono.ms;
+        if (e->next < position && t->peers[peer].awaited_at == 0)
+            t->peers[peer].awaited_at = c->now.mono.ms;
         if (e->next < position)
             offers |= peer_bit(peer) & ~(s->served | s->children);
     }
     s->next = position;
     s->active_at = c->now.mono.ms;
+    s->has_moved = true;
     s->served |= offers;
     t->backlog |= s->children;
     tree_owe(c, s, t->open);

@@ -178,6 +178,9 @@ static void act(struct world *w, int i, const struct hs_action *a)
         w->node[i].notes[a->note]++;
         w->last_number = a->number;
         break;
+    case HS_ACT_STORE:
+        HS_ASSERT(false); /* no event has caller_stores */
+        break;
     case HS_ACT_RELAY:
         transmit_frame(w, i, a, hs_core_runs(w->node[i].core) + a->off, a->len);
         break;

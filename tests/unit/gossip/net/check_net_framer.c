@@ -131,8 +131,11 @@ START_TEST(received_so_a_lost_stream_is_told_too)
     size_t used;
 
     put_frame(stream, FRAME_MAX + 1, 1);
+    hs_put16(stream + HS_OFF_TYPE, HS_MSG_PING);
     receive(stream, 1);
-    ck_assert_int_eq(framer_feed(&framer, &slab, FRAME_MAX, NULL, 0, &used, &err), FRAMER_BAD);
+    ck_assert_int_eq(
+        framer_feed(&framer, &slab, FRAME_MAX, stream + framer.have, HS_FRAME_PEEK, &used, &err),
+        FRAMER_BAD);
     ck_assert_int_eq(err, HS_WIRE_TOO_LONG);
 }
 END_TEST
@@ -250,9 +253,44 @@ START_TEST(a_lost_stream_is_told_at_the_first_byte_that_proves_it)
     ck_assert_int_eq(err, HS_WIRE_SIGNATURE);
     framer_reset(&framer, &slab);
     put_frame(stream, FRAME_MAX + 1, 1);
+    hs_put16(stream + HS_OFF_TYPE, HS_MSG_PING);
     ck_assert_int_eq(framer_feed(&framer, &slab, FRAME_MAX, stream, 100, &used, &err), FRAMER_BAD);
     ck_assert_int_eq(err, HS_WIRE_TOO_LONG);
     ck_assert_uint_eq(slab.used, 0);
+}
+END_TEST
+
+START_TEST(an_oversized_message_is_skipped_to_its_last_byte)
+{
+    uint32_t n = put_frame(stream, FRAME_MAX + 1, 0), skips_n = 0, off = 0;
+    enum hs_wire_err err;
+    size_t used;
+
+    put_frame(stream + n, LENS[0], 0);
+    for (; off < n; off += (uint32_t)used)
+        skips_n += framer_feed(&framer, &slab, FRAME_MAX, stream + off, (size_t)_i, &used, &err) ==
+                   FRAMER_SKIPS;
+    ck_assert_uint_eq(skips_n, 1);
+    ck_assert_uint_eq(off, n);
+    ck_assert_uint_eq(slab.used, 0);
+    ck_assert_uint_eq(feed(stream + n, LENS[0], 5), 1);
+}
+END_TEST
+
+START_TEST(the_reserve_serves_one_frame_at_a_time)
+{
+    uint32_t n = put_frame(stream, FRAME_MAX, 0);
+    enum hs_wire_err err;
+    size_t used;
+
+    framer_feed(&framer, &slab, FRAME_MAX, stream, 100, &used, &err);
+    ck_assert(framer_use_reserve(&framer, &slab));
+    ck_assert_ptr_null(slab_get_reserve(&slab));
+    ck_assert_int_eq(framer_feed(&framer, &slab, FRAME_MAX, stream + 100, n, &used, &err),
+                     FRAMER_WHOLE);
+    ck_assert_mem_eq(framer.frame->bytes, stream, n);
+    framer_reset(&framer, &slab);
+    ck_assert_ptr_nonnull(slab_get_reserve(&slab));
 }
 END_TEST
 
@@ -272,6 +310,8 @@ int main(void)
     tcase_add_test(tc, without_memory_the_bytes_stay_and_the_frame_is_completed_later);
     tcase_add_test(tc, where_only_small_blocks_are_free_a_frame_begins_in_one);
     tcase_add_test(tc, a_lost_stream_is_told_at_the_first_byte_that_proves_it);
+    tcase_add_loop_test(tc, an_oversized_message_is_skipped_to_its_last_byte, 1, 17);
+    tcase_add_test(tc, the_reserve_serves_one_frame_at_a_time);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

@@ -66,13 +66,26 @@ uint32_t hs_core_publish_need(const struct hs_publish *p)
 static atomic_bool cluster_is_behind;
 static uint8_t runs[HS_FRAME_FLOOR + 1];
 
-bool hs_core_may_publish(const struct hs_core *c)
+uint32_t hs_core_publish_window(const struct hs_core *c)
 {
+    (void)c;
+    return HS_FRAME_FLOOR;
+}
+
+bool hs_core_is_flushed(const struct hs_core *c)
+{
+    (void)c;
+    return true;
+}
+
+bool hs_core_may_publish(const struct hs_core *c, uint32_t len)
+{
+    (void)len;
     (void)c;
     return !atomic_load(&cluster_is_behind);
 }
 
-const uint8_t *hs_core_runs(const struct hs_core *c)
+uint8_t *hs_core_runs(const struct hs_core *c)
 {
     (void)c;
     return runs;
@@ -98,6 +111,9 @@ void hs_core_step(struct hs_core *c, const struct hs_event *ev, struct hs_now no
     (void)c, (void)now;
     out->n = 0;
     out->bytes_n = 0;
+    if (ev->type == HS_EV_COMMAND &&
+        (ev->cmd->type == HS_CMD_BACKLOG || ev->cmd->type == HS_CMD_PUBLISH_WAITS))
+        return; /* their number depends on timing */
     atomic_fetch_add(&steps[ev->type], 1);
     if (ev->type == HS_EV_SAVED)
         atomic_store(&saved_seq_seen, ev->saved_seq);

@@ -169,7 +169,7 @@ END_TEST
 START_TEST(a_full_table_forgets_the_idlest_stream)
 {
     pass_ms(10);
-    for (uint64_t key = 100; key < 100 + s.opts.nodes_max; key++)
+    for (uint64_t key = 100; key < 100 + tree()->streams_max; key++)
         announces(0, (struct hs_announcement){.key = key}, 0);
     ck_assert_uint_eq(counted(COUNT_tree_streams_evicted), 1);
     ck_assert_ptr_null(tree_stream_find(tree(), KEY));
@@ -205,6 +205,84 @@ START_TEST(a_reset_node_forgets_all_streams)
 }
 END_TEST
 
+/* Lets time pass, and returns the number of messages that notes report as missed. */
+static int64_t reported_within(int64_t ms, const struct hs_node_id *publisher)
+{
+    int64_t n = 0;
+
+    for (; ms > 0; ms -= 10) {
+        pass_ms(10);
+        for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++)
+            if (a->type == HS_ACT_NOTE && a->note == HS_NOTE_MISSED &&
+                memcmp(&a->id, publisher, sizeof(a->id)) == 0)
+                n += a->number;
+    }
+    return n;
+}
+
+START_TEST(the_end_of_a_removed_members_stream_is_reported_once_with_its_id)
+{
+    struct hs_node_id id = s.core->hot[NODES - 1].id;
+    struct hs_announcement a = {.key = tree_key_of(s.core, NODES - 1)};
+
+    announces(0, a, 0);
+    ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_FORGET, .id = id}), HS_CMD_OK);
+    a.flags = HS_TREE_ENDED;
+    a.next = 7;
+    announces(0, a, 0);
+    announces(1, a, 0);
+    ck_assert_int_eq(reported_within(500, &id), 7);
+}
+END_TEST
+
+START_TEST(the_stream_of_a_former_member_gives_way_after_an_hour_and_is_not_replayed)
+{
+    solo_tick(&s, REMEMBER_MS);
+    announces(0, (struct hs_announcement){.key = 9}, 0);
+    ck_assert_uint_eq(tree()->streams_n, 1);
+    announces(0, (struct hs_announcement){.next = 2, .held_n = 2, .age_ms = REMEMBER_MS}, 0);
+    ck_assert_uint_eq(stream()->next, 2);
+    ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 0);
+}
+END_TEST
+
+START_TEST(a_new_member_is_offered_the_messages_since_it_joined)
+{
+    pass_ms(100);
+    run_arrives(0, 2, 3, 1);
+    abilities = HS_ABLE_STREAMS;
+    connect_peer(PEERS);
+    abilities = 0;
+    struct hs_announcement a = announced_to(PEERS);
+
+    ck_assert_uint_eq(a.held_n, 3);
+    a.key = 9;
+    a.age_ms = 5000;
+    announces(0, a, 0);
+    ck_assert_uint_eq(tree_stream_find(tree(), 9)->next, 2);
+}
+END_TEST
+
+START_TEST(a_backlog_withholds_acknowledgements_until_it_ends)
+{
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_BACKLOG, .hard = true});
+    run_arrives(0, 2, 1, LARGE);
+    pass_ms(1000);
+    ck_assert_uint_gt(tree()->peers[0].received, LARGE);
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_BACKLOG});
+    ck_assert_uint_eq(tree()->peers[0].received, 0);
+}
+END_TEST
+
+START_TEST(a_lent_block_is_not_reused)
+{
+    s.acts.lent_blocks = 1;
+    for (uint64_t i = 2; i < 40; i++)
+        run_arrives(0, i, 1, LARGE);
+    ck_assert_uint_eq(tree()->places, 0x1fe);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_recv_tree");
@@ -228,6 +306,11 @@ int main(void)
     tcase_add_test(t, a_neighbour_beyond_the_limit_gets_the_next_free_place);
     tcase_add_test(t, a_peer_that_starts_afresh_is_no_child_and_hears_everything_again);
     tcase_add_test(t, a_reset_node_forgets_all_streams);
+    tcase_add_test(t, the_end_of_a_removed_members_stream_is_reported_once_with_its_id);
+    tcase_add_test(t, the_stream_of_a_former_member_gives_way_after_an_hour_and_is_not_replayed);
+    tcase_add_test(t, a_new_member_is_offered_the_messages_since_it_joined);
+    tcase_add_test(t, a_backlog_withholds_acknowledgements_until_it_ends);
+    tcase_add_test(t, a_lent_block_is_not_reused);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

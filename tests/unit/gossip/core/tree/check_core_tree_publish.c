@@ -1,7 +1,7 @@
 /* The publisher of a broadcast tree: runs, incarnations and backpressure. */
 #include "tree_solo.h"
 
-enum { MESSAGE = 30 * 1000, IN_WINDOW = 35 }; /* so many of these messages fill the window */
+enum { MESSAGE = 30 * 1000, IN_WINDOW = 28 }; /* a marked first run, and three more marks */
 
 static void publish(uint32_t n, uint32_t len)
 {
@@ -34,7 +34,9 @@ static uint32_t publish_until_held(void)
 {
     uint32_t n = 0;
 
-    for (; hs_core_may_publish(s.core) && n < 1000; n++)
+    /* Peers of version 1.3 see no tickets, so the large window is ours at once. */
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS, .epoch = MESSAGE});
+    for (; hs_core_may_publish(s.core, 0) && n < 1000; n++)
         publish(1, MESSAGE);
     return n;
 }
@@ -78,14 +80,16 @@ START_TEST(an_earlier_process_with_a_later_clock_is_outbid)
 }
 END_TEST
 
-START_TEST(the_publisher_waits_for_all_nodes_but_the_slowest)
+START_TEST(the_publisher_waits_for_a_single_straggler_only_briefly)
 {
     ck_assert_uint_eq(publish_until_held(), IN_WINDOW);
     reports(0, IN_WINDOW, 0);
     reports(1, IN_WINDOW, 0);
-    ck_assert(!hs_core_may_publish(s.core));
+    ck_assert(!hs_core_may_publish(s.core, 0));
     reports(1, IN_WINDOW, IN_WINDOW);
-    ck_assert(hs_core_may_publish(s.core));
+    ck_assert(!hs_core_may_publish(s.core, 0));
+    pass_ms(300 + tree_slack_ms(s.core) + 50);
+    ck_assert(hs_core_may_publish(s.core, 0));
 }
 END_TEST
 
@@ -95,9 +99,9 @@ START_TEST(a_stalled_child_does_not_hold_the_publisher_for_its_subtree)
     reports(0, 0, 0);
     publish_until_held();
     pass_ms(REPAIR_MS - 10);
-    ck_assert(!hs_core_may_publish(s.core));
-    pass_ms(10 + tree_slack_ms(s.core));
-    ck_assert(hs_core_may_publish(s.core));
+    ck_assert(!hs_core_may_publish(s.core, 0));
+    pass_ms(320 + tree_slack_ms(s.core)); /* it counts as a single straggler */
+    ck_assert(hs_core_may_publish(s.core, 0));
 }
 END_TEST
 
@@ -108,19 +112,47 @@ START_TEST(stalled_children_hold_the_publisher_for_two_seconds)
     reports(1, 0, 0);
     publish_until_held();
     pass_ms(1990);
-    ck_assert(!hs_core_may_publish(s.core));
+    ck_assert(!hs_core_may_publish(s.core, 0));
     ck_assert_int_le(hs_core_next_tick(s.core).ms, s.now.mono.ms + 150);
     pass_ms(10 + tree_slack_ms(s.core));
-    ck_assert(hs_core_may_publish(s.core));
+    ck_assert(hs_core_may_publish(s.core, 0));
 }
 END_TEST
 
-START_TEST(active_publishers_share_the_windows)
+START_TEST(a_stop_waits_until_the_peers_have_the_last_message)
 {
-    for (uint64_t key = 100; key < 116; key++)
-        announces(0, (struct hs_announcement){.key = key, .next = 1, .held_n = 1}, 0);
-    pass_ms(160);
-    ck_assert_uint_eq(publish_until_held(), IN_WINDOW / 4 + 1);
+    ck_assert(hs_core_is_flushed(s.core));
+    publish(2, 10);
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_FLUSH});
+    ck_assert_uint_eq(announced_to(0).flags, HS_TREE_ASK);
+    reports(0, 2, 2);
+    reports(1, 2, 2);
+    reports(2, 1, 1);
+    ck_assert(!hs_core_is_flushed(s.core));
+    reports(2, 2, 2);
+    ck_assert(hs_core_is_flushed(s.core));
+}
+END_TEST
+
+/* Another publisher has the only turn. It ends the turn, or has crashed. */
+START_TEST(a_large_message_waits_for_its_turn)
+{
+    struct hs_cmd waits = {.type = HS_CMD_PUBLISH_WAITS, .epoch = HS_PUBLISH_MAX};
+
+    announces(0, (struct hs_announcement){.flags = HS_TREE_TICKETS, .next = 1, .held_n = 1}, 0);
+    stream()->ticket = tree()->window.highest_ticket = 1;
+    solo_command(&s, waits);
+    pass_ms(9000);
+    ck_assert(hs_core_may_publish(s.core, MESSAGE));
+    ck_assert(!hs_core_may_publish(s.core, HS_PUBLISH_MAX));
+    solo_command(&s, waits);
+    if (_i == 0)
+        ck_assert_uint_eq(run_arrives(0, 0, 1, sizeof(uint64_t)), 0);
+    else
+        pass_ms(1500);
+    ck_assert(hs_core_may_publish(s.core, HS_PUBLISH_MAX));
+    pass_ms(5200);
+    ck_assert_uint_eq(source_of(tree(), true)->ticket, 0);
 }
 END_TEST
 
@@ -134,10 +166,11 @@ int main(void)
     tcase_add_test(t, a_node_that_never_hears_of_a_message_sends_no_tree_frame);
     tcase_add_test(t, a_batch_becomes_runs_of_bounded_length);
     tcase_add_loop_test(t, an_earlier_process_with_a_later_clock_is_outbid, 0, 2);
-    tcase_add_test(t, the_publisher_waits_for_all_nodes_but_the_slowest);
+    tcase_add_test(t, the_publisher_waits_for_a_single_straggler_only_briefly);
     tcase_add_test(t, a_stalled_child_does_not_hold_the_publisher_for_its_subtree);
     tcase_add_test(t, stalled_children_hold_the_publisher_for_two_seconds);
-    tcase_add_test(t, active_publishers_share_the_windows);
+    tcase_add_test(t, a_stop_waits_until_the_peers_have_the_last_message);
+    tcase_add_loop_test(t, a_large_message_waits_for_its_turn, 0, 2);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

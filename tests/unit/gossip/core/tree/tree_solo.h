@@ -11,6 +11,7 @@
 enum { KEY = 77, INCARNATION = 5, PEERS = 3, NODES = PEERS_MAX + 2 };
 
 static struct solo s;
+static uint8_t abilities; /* of the peers that connect from now on; 0 for version 1.3 */
 static struct hs_link links[NODES];
 static uint8_t run_frame[HS_FRAME_FLOOR];
 
@@ -31,6 +32,7 @@ static inline void connect_peer(uint32_t k)
     links[k] = solo_accept(&s);
     hs_wire_build_hdr(s.frame, &h);
     s.frame[HS_OFF_MESH] = HS_MESH_SPARSE;
+    s.frame[HS_OFF_ABILITIES] = abilities;
     solo_frame(&s, links[k], hs_wire_build_plain(s.frame, HS_MSG_PING));
     hs_wire_finish_mesh(s.frame, &(struct hs_mesh_hdr){.flags = HS_MESH_NEIGHBOUR},
                         HS_MESH_HDR_LEN);

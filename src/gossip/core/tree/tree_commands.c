@@ -1,0 +1,46 @@
+/* tree_commands.c - what the core's caller tells the trees: waiting clients, a backlog, a stop.
+ */
+#include "tree.h"
+
+/* Acknowledgements are withheld during a backlog, so parents stop sending and publishers wait. */
+static void set_backlog(struct tree *t, bool has_backlog)
+{
+    t->has_backlog = has_backlog;
+    for (uint32_t left = has_backlog ? 0 : t->open; left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        t->urgent |= t->peers[peer].received >= ACK_BYTES ? peer_bit(peer) : 0;
+    }
+}
+
+void core_tree_command(struct hs_core *c, const struct hs_cmd *cmd)
+{
+    struct tree *t = c->mesh.tree;
+
+    if (t == NULL)
+        return;
+    if (cmd->type == HS_CMD_BACKLOG) {
+        set_backlog(t, cmd->hard);
+    } else if (cmd->type == HS_CMD_PUBLISH_WAITS) {
+        tree_ticket_wanted(c, (uint32_t)cmd->epoch);
+        tree_schedule(c);
+    } else {
+        t->is_flushing = true;
+        if (own_stream(t) != NULL)
+            tree_owe_now(c, own_stream(t), t->open);
+    }
+}
+
+bool hs_core_is_flushed(const struct hs_core *c)
+{
+    const struct tree *t = c->mesh.tree;
+    const struct stream *s = t == NULL ? NULL : own_stream(t);
+
+    if (s == NULL)
+        return true;
+    for (uint32_t left = t->open; left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        if (s->edges[peer].next < s->next && !tree_pace_is_stuck(c, s, peer))
+            return false;
+    }
+    return t->confirmed >= s->next || !tree_may_have_reader(c);
+}

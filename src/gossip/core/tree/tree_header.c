@@ -1,0 +1,58 @@
+/* tree_header.c - what ordinary headers say about streams, and which members read streams.
+ */
+#include "tree.h"
+
+/* A node is owed messages from the moment at which it first knows another member. */
+void core_tree_join(struct hs_core *c)
+{
+    struct tree *t = c->mesh.tree;
+
+    if (t != NULL && t->joined_at == 0 && c->nodes_n > 1)
+        t->joined_at = t->owed_from = c->now.mono.ms;
+}
+
+void core_tree_put_header(const struct hs_core *c, uint8_t *header)
+{
+    const struct tree *t = c->mesh.tree;
+
+    if (t == NULL)
+        return;
+    int64_t member_ms = t->joined_at == 0 ? 0 : c->now.mono.ms - t->joined_at;
+
+    header[HS_OFF_ABILITIES] |= HS_ABLE_STREAMS | (t->streams_n > 0 ? HS_ABLE_STREAMING : 0);
+    hs_put32(header + HS_OFF_MEMBER_MS, (uint32_t)sooner(member_ms, UINT32_MAX));
+}
+
+/* Reads a PING, PONG or MEET, before link->has_header is set. */
+void core_tree_read_header(struct hs_core *c, struct link *link, const uint8_t *header)
+{
+    struct tree *t = c->mesh.tree;
+
+    if (t == NULL)
+        return;
+    link->reads_streams = (header[HS_OFF_ABILITIES] & HS_ABLE_STREAMS) != 0;
+    if (link->node != NIL16)
+        c->cold[link->node].lacks_streams = !link->reads_streams;
+    if (!link->reads_streams)
+        return;
+    link->joined_at = c->now.mono.ms - hs_get32(header + HS_OFF_MEMBER_MS);
+    t->is_streaming |= (header[HS_OFF_ABILITIES] & HS_ABLE_STREAMING) != 0;
+    t->is_choice_due |= link->outbound && !link->has_header;
+}
+
+/* False if all other members are known to be servers or older versions. */
+bool tree_may_have_reader(const struct hs_core *c)
+{
+    if (c->mesh.tree->open != 0 || c->mesh.overlay_n > 0)
+        return true;
+    for (uint16_t i = 1; i < c->nodes_hi; i++)
+        if (is_used(c, i) && !c->cold[i].lacks_streams)
+            return true;
+    return false;
+}
+
+/* Whether our messages form a stream. A reader that has been removed may come back. */
+bool core_tree_has_readers(const struct hs_core *c)
+{
+    return c->mesh.tree != NULL && (c->mesh.tree->confirmed > 0 || tree_may_have_reader(c));
+}

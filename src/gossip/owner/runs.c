@@ -1,0 +1,79 @@
+/* runs.c - the owner lends the core's repair buffer to the reactors.
+ *
+ * A received run is copied once, into the repair buffer. Reactors send and deliver it from there.
+ * The core does not reuse a block while it is lent.
+ *
+ * Bound: HS_LENT_BLOCKS_MAX blocks, which stalled links can keep for a node timeout. Beyond that,
+ * runs are copied into chunks.
+ */
+#include "owner_int.h"
+
+#include <string.h>
+
+enum {
+    DELEGATED_MIN = 8 * 1024, /* a shorter copy is not worth an entry for the reactor */
+    BUSY_BYTES = 256 * 1024,  /* in one block: page faults now cost more than huge pages waste */
+};
+
+/* The block that contains this offset; NULL if too many others are lent. */
+static struct hs_chunk *lend(struct hs_owner *o, uint32_t off)
+{
+    uint32_t ix = off / HS_FRAME_FLOOR;
+    uint64_t lent = o->acts.lent_blocks | (uint64_t)1 << ix;
+    struct hs_chunk *block = &o->runs.blocks[ix];
+
+    if (__builtin_popcountll(lent) > HS_LENT_BLOCKS_MAX)
+        return NULL;
+    o->acts.lent_blocks = lent;
+    if (block->bytes == NULL)
+        *block = (struct hs_chunk){.bytes = hs_core_runs(o->core) + (size_t)ix * HS_FRAME_FLOOR,
+                                   .size = HS_FRAME_FLOOR,
+                                   .cache = true};
+    return block;
+}
+
+void owner_runs_take_back(struct hs_owner *o)
+{
+    for (uint64_t left = o->acts.lent_blocks; left != 0; left &= left - 1) {
+        struct hs_chunk *block = &o->runs.blocks[__builtin_ctzll(left)];
+        if (block->done == block->refs) {
+            block->done = block->refs = 0;
+            o->acts.lent_blocks &= ~((uint64_t)1 << __builtin_ctzll(left));
+        }
+    }
+}
+
+bool owner_runs_borrow(struct hs_owner *o, uint32_t off, struct hs_out *out)
+{
+    out->chunk = lend(o, off);
+    out->off = off % HS_FRAME_FLOOR;
+    if (out->chunk != NULL)
+        return true;
+    /* The block is not lent, so no reactor is still writing to it. */
+    return owner_chunks_copy(&o->chunks, hs_core_runs(o->core) + off, out);
+}
+
+/* A single reactor takes its entries in order, so it copies a run before it sends the run. Several
+ * reactors would have to wait for each other, so the owner copies for them. */
+bool owner_runs_store(struct hs_owner *o, const struct hs_in *in)
+{
+    uint32_t off = o->runs.store_off;
+    struct hs_out out = {.kind = HS_OUT_COPY,
+                         .tag = in->frame,
+                         .off = off % HS_FRAME_FLOOR,
+                         .len = in->view.len,
+                         .dial = (uint32_t)(in->view.frame - (const uint8_t *)in->frame)};
+
+    o->runs.is_store_due = false;
+    if (!o->runs.has_huge_pages && out.off + out.len > BUSY_BYTES) {
+        o->runs.has_huge_pages = true;
+        hs_prefer_huge_pages(hs_core_runs(o->core), o->runs.size);
+    }
+    out.chunk = o->ports_n == 1 && out.len >= DELEGATED_MIN ? lend(o, off) : NULL;
+    if (out.chunk != NULL && owner_port_push(&o->ports[0], &out)) {
+        out.chunk->refs++;
+        return true;
+    }
+    memcpy(hs_core_runs(o->core) + off, in->view.frame, out.len);
+    return false;
+}
