@@ -93,7 +93,8 @@ if(TARGET hearsay-sim)
   add_test(NAME sim_golden COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/golden.sh
                                    $<TARGET_FILE:hearsay-sim>)
   add_test(NAME sim_tool COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/tool.sh $<TARGET_FILE:hearsay-sim>)
-  set_tests_properties(sim_seeds sim_days sim_reshards sim_broadcasts sim_streams sim_golden sim_tool
+  set_tests_properties(sim_seeds sim_days sim_reshards sim_broadcasts sim_streams sim_golden
+                       sim_tool
                        PROPERTIES LABELS sim TIMEOUT 600)
 endif()
 

@@ -35,6 +35,8 @@ bool hs_core_is_flushed(const struct hs_core *c)
     const struct tree *t = c->mesh.tree;
     const struct stream *s = t == NULL ? NULL : own_stream(t);
 
+    if (t != NULL && t->window.state != TURN_NONE)
+        return false; /* HS_CMD_FLUSH returns the ticket */
     if (s == NULL)
         return true;
     for (uint32_t left = t->open; left != 0;) {

@@ -180,7 +180,7 @@ void core_tree_tick(struct hs_core *c)
     }
     is_pending |= !tree_report_missed(c, NULL);
     tree_pace_watch(c);
-    if (t->is_flushing && !hs_core_is_flushed(c))
+    if (t->is_flushing && own_stream(t) != NULL && !hs_core_is_flushed(c))
         tree_owe_now(c, own_stream(t), t->open);
     if (t->owed != 0) {
         uint32_t after = t->owed & ~(peer_bit(t->turn + 1) - 1);

@@ -71,9 +71,14 @@ static uint16_t publisher_of(const struct hs_core *c, const struct stream *s)
 void core_tree_member_leaves(struct hs_core *c, uint16_t node)
 {
     const struct tree *t = c->mesh.tree;
-    struct stream *s =
-        t == NULL || t->streams_n == 0 ? NULL : tree_stream_find(t, tree_key_of(c, node));
 
+    if (t == NULL || t->streams_n == 0)
+        return;
+    struct stream *s = tree_stream_find(t, tree_key_of(c, node));
+    struct stream *tickets = tree_stream_find(t, ~tree_key_of(c, node));
+
+    if (tickets != NULL)
+        tickets->ticket = 0;
     if (s != NULL) {
         s->publisher = c->hot[node].id;
         s->kept_until = c->now.mono.ms + REMEMBER_MS;

@@ -50,14 +50,25 @@ static void insert(struct stream *lowest[TURNS_MAX], struct stream *s)
     }
 }
 
-static void expire(struct hs_core *c, struct stream *s)
+/* True if the holder of this turn has crashed. */
+static bool has_expired(struct hs_core *c, struct stream *s)
 {
     const struct stream *messages = tree_stream_find(c->mesh.tree, ~s->key);
 
     s->turn_at = later(s->turn_at == 0 ? c->now.mono.ms : s->turn_at,
                        messages == NULL ? 0 : messages->active_at);
-    if (c->now.mono.ms - s->turn_at >= EXPIRY_MS + tree_slack_ms(c))
-        s->ticket = 0;
+    return c->now.mono.ms - s->turn_at >= EXPIRY_MS + tree_slack_ms(c);
+}
+
+/* Publishers that crashed in the queue would otherwise cost EXPIRY_MS each. */
+static void drop_tickets_of_failed(struct hs_core *c)
+{
+    for (uint32_t i = 0; i < c->members.n; i++) {
+        uint16_t ix = c->members.nodes[i];
+        struct stream *s = tree_stream_find(c->mesh.tree, ~tree_key_of(c, ix));
+        if (s != NULL && has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL))
+            s->ticket = 0;
+    }
 }
 
 static void count_tickets(struct hs_core *c)
@@ -77,8 +88,12 @@ static void count_tickets(struct hs_core *c)
         w->ahead_n += own != NULL && precedes(s, own);
         insert(lowest, s);
     }
-    for (uint32_t k = 0; k < turns_of(c) && lowest[k] != NULL; k++)
-        expire(c, lowest[k]);
+    for (uint32_t k = 0; k < turns_of(c) && lowest[k] != NULL; k++) {
+        if (has_expired(c, lowest[k])) {
+            lowest[k]->ticket = 0;
+            drop_tickets_of_failed(c);
+        }
+    }
 }
 
 /* A PUBLISH of `len` bytes waits. A message that fits into the small window joins no queue. */
@@ -116,9 +131,9 @@ void tree_ticket_review(struct hs_core *c)
     struct window_turn *w = &t->window;
     const struct stream *tickets = source_of(t, true), *messages = own_stream(t);
 
+    count_tickets(c);
     if (w->state == TURN_NONE)
         return;
-    count_tickets(c);
     if (w->state == TURN_QUEUED && w->ahead_n < turns_of(c) &&
         tree_pace_has_spread(c, tickets, tickets->next)) {
         w->state = TURN_HELD;
