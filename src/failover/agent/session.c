@@ -68,7 +68,7 @@ static bool receive(struct session *s, struct hs_reply *reply)
 {
     struct hs_session_request q;
     atomic_store(&s->server->asked_at, hs_clock().mono.ms);
-    int got = hs_transport_flush(&s->conn.transport);
+    int got = hs_transport_flush(&s->conn.transport) == 0 ? 0 : -1;
     while (got == 0 && await(s))
         got = hs_session_next(&s->conn, &q, reply);
     note_reply(s->server, got > 0 ? reply : NULL);
