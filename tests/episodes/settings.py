@@ -81,7 +81,9 @@ def directives(settings: Settings, version: Version) -> Conf:
         "cluster-require-full-coverage": yes_or_no(settings.needs_full_coverage),
         "cluster-allow-replica-migration": "no",
         # With so little data, these make a save stream out and a loading server answer.
-        "rdbcompression": "no", "loading-process-events-interval-bytes": 16384}
+        "rdbcompression": "no"}
+    if number >= (7,):
+        conf["loading-process-events-interval-bytes"] = 16384
     if maker == "valkey":
         conf["dual-channel-replication-enabled"] = yes_or_no(settings.is_dual_channel)
     return conf

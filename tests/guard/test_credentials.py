@@ -18,6 +18,7 @@ class Recorder:
         self.received = b""
         self.listener = socket.create_server((host, port))
         case.addCleanup(self.listener.close)
+        case.addCleanup(self.listener.shutdown, socket.SHUT_RDWR)  # accept() would keep the port
         threading.Thread(target=self.accept, daemon=True).start()
 
     def accept(self):

@@ -15,6 +15,7 @@ LOCAL = re.compile(r"(.*-)?(sys|slow|command|acl)?log(level)?(-(?!factor|max-len
                    r"dbfilename|proc-title-template|repl-diskless-sync-delay")
 OWN_REASONS = {r"cluster-.*-no-failover": "could not be replaced .*no-failover",
                r"min-.*-to-write": "could not be replaced .*min-replicas-to-write",
+               r"protected-mode": "(left to the servers|wait of 5 s).*protected-mode",
                r"(master|primary)(auth|user)": "wait of 5 s.*masterauth"}
 MINIMAL = "+ping +info +cluster|nodes +cluster|failover"
 CHURN = """for i = 1, 300 do

@@ -150,7 +150,7 @@ class Views(Case):
             self.shows("degraded", "master-refuses", master, "OOM")
         master.call("CONFIG", "SET", "maxmemory-policy", "volatile-lru")
         with self.setting(master, "maxmemory", 1, 0):
-            self.shows("degraded", "master-refuses", master, "OOM replies")
+            self.shows("degraded", "master-refuses", master, "no key to evict")
         with self.setting(master, "min-replicas-to-write", 2, 0):
             self.shows("degraded", "master-refuses", master, "NOREPLICAS")
         with self.setting(master, "maxclients", 4, 1000):
