@@ -143,7 +143,7 @@ class Proofs(Claims):
         cluster.wait_streaming()
         self.held(cluster, master, "restart-grace", "gone")
         master.nodes_conf.unlink()
-        master.conf["key-load-delay"] = 1000  # a loading server does not tell its ID
+        master.conf["key-load-delay"] = 2000  # a loading server does not tell its ID
         master.start()
         cluster.wait(lambda: replica.me().slots, 10, "the replica is promoted")
 

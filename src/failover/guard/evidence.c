@@ -73,7 +73,8 @@ static void on_displaced(struct hs_guard *g, hs_ix ix)
     if (n->master.closed_at == NEVER || seen_at - n->master.closed_at >= IN_FLIGHT_MS)
         return;
     n->master.is_idle_closed = true;
-    n->alive_at = sooner(n->alive_at, n->master.closed_at);
+    const struct master_role *m = &n->master;
+    n->alive_at = sooner(n->alive_at, m->is_restart_pending ? m->exited_at : m->closed_at);
     if (n->suspect.state == SUSPECT_UNRESPONSIVE)
         guard_suspect_enter(g, ix, SUSPECT_DISCONNECTED);
 }

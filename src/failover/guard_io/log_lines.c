@@ -201,15 +201,9 @@ bool hs_guard_io_zones(struct hs_guard_io *p, char text[HS_GUARD_IO_ZONES_LEN])
     return z.verdict == HS_GUARD_ZONES_FINE;
 }
 
-static void zones(struct hs_guard_io *p)
-{
-    char text[HS_GUARD_IO_ZONES_LEN];
-    if (!hs_guard_io_zones(p, text)) /* it may have changed since */
-        hs_log(HS_LOG_WARNING, "Guard: %s", text);
-}
-
 void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
+    char text[HS_GUARD_IO_ZONES_LEN];
     switch (a->note) {
     case HS_GUARD_NOTE_DEAD:
         dead(p, a);
@@ -239,7 +233,8 @@ void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
         hs_log(HS_LOG_NOTICE, "Guard: the pause has ended");
         break;
     case HS_GUARD_NOTE_ZONES:
-        zones(p);
+        if (!hs_guard_io_zones(p, text)) /* they may have changed since */
+            hs_log(HS_LOG_WARNING, "Guard: %s", text);
         break;
     case HS_GUARD_NOTE_SWITCHING: /* see switchover.c */
     case HS_GUARD_NOTE_SWITCHED:
