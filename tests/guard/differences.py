@@ -28,8 +28,8 @@ def change(server: typing.Any, name: str) -> bool:
     old = read(server, name)[name]
     values: typing.List[object] = list(WORDS)
     if re.fullmatch(r"-?\d+", old):
-        is_size = old == "0" and re.search("memory|limit", name)
-        values = [1 << 30] if is_size else [int(old) + 1, int(old) - 1, int(old) * 2]
+        is_limit = old == "0" and re.search("memory|limit|^timeout", name)
+        values = [1 << 30] if is_limit else [int(old) + 1, int(old) - 1, int(old) * 2]
     for value in values:
         try:
             server.call("CONFIG", "SET", name, value)
