@@ -58,7 +58,9 @@ static bool push(struct owner_port *p, const struct hs_out *out)
 
 bool owner_port_push(struct owner_port *p, const struct hs_out *out)
 {
-    p->dirty = true;
+    /* A copy can wait for the reactor's next iteration, like any other returned frame. */
+    p->gave_back = p->gave_back || out->kind == HS_OUT_COPY;
+    p->dirty = p->dirty || out->kind != HS_OUT_COPY;
     bool pushed = push(p, out);
     if (pushed && hs_out_is_pubsub(out))
         p->pubsub_in += out->len;
