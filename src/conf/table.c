@@ -225,7 +225,7 @@ const struct conf_row conf_table[] = {
           INT64_MAX, "8388608", "bytes", LIVE,
           "Close a client that announces a longer command. The largest PUBLISH needs 1 MiB."),
     OTHER(CONF_CLIENTS, CONF_MEMORY, "maxmemory-clients", maxmemory_clients, 0, INT64_MAX,
-          "50331648", "bytes", LIVE,
+          "41943040", "bytes", LIVE,
           "Memory for the commands, unread output and subscriptions of all clients together. "
           "Beyond it, the largest clients are closed. 0 disables the limit. A percentage selects "
           "the default."),

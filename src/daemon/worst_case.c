@@ -42,7 +42,7 @@ void daemon_print_worst_case(const struct daemon *d)
         printf("  %-28s unlimited, because maxmemory-clients is 0\n", "worst case");
         return;
     }
-    /* A buffer that grows exists twice for a moment. */
-    sum += print_part("maxmemory-clients, and slack", (double)c->maxmemory_clients / mib * 4 / 3);
+    /* An estimate of what the allocator keeps of buffers that have grown or were freed. */
+    sum += print_part("maxmemory-clients, and slack", (double)c->maxmemory_clients / mib * 5 / 3);
     print_part("worst case", sum);
 }
