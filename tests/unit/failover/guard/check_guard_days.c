@@ -247,6 +247,8 @@ static void check_deaths(void)
         if (s->lived < CALM_MS || s->since - s->promoted < CALM_MS ||
             s->since - s->changed < CALM_MS || (s->voted != 0 && s->since - s->voted < 60000))
             continue; /* nobody saw it live, or voters would have refused */
+        if (s->health.memory_max != 0)
+            continue; /* a usable replica has no limit, so it differs and the guards wait */
         if (has_usable_replica(i) && w.orders < 15 && w.broken[0] == '\0')
             snprintf(w.broken, sizeof(w.broken), "a dead master was not replaced (node %d)", i);
     }
