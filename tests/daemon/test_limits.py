@@ -21,7 +21,7 @@ class Starts(unittest.TestCase):
     def test_whatever_the_limit_a_start_succeeds_or_says_what_is_missing(self):
         started = refused = 0
         for megabytes in (32, 40, 48, 56, 64, 96, 128, 160, 192, 256,
-                          *range(296, 344, 8), 360, 384, 512):
+                          *range(296, 344, 8), 360, 384, 512, 640):
             node = Node("--reactors", 2, preexec_fn=with_limit(
                 resource.RLIMIT_AS, megabytes << 20))
             try:

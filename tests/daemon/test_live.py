@@ -87,7 +87,8 @@ class Live(unittest.TestCase):
         self.assertIsNotNone(killer.seconds_until_closed())
 
     def test_who_left_without_reading_can_be_killed(self):
-        node = self.node("--cluster-node-timeout", "60000")  # so long may a send stand still
+        node = self.node("--cluster-node-timeout", "60000",  # so long may a send stand still
+                         "--client-query-buffer-limit", "32mb", "--maxmemory-clients", "0")
         gone, killer = self.client(node), self.client(node)
         its_id = gone.call("CLIENT ID")
         much = b"x" * (20 << 20)  # more than sockets hold
