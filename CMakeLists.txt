@@ -71,7 +71,7 @@ hs_module(format/wire)
 hs_module(format/resp)
 hs_module(format/topo HEADERS topo tags USES base wire)
 hs_module(conf USES base wire resp topo LIBS ${CRYPTO_LIB})
-hs_module(tls USES base sync conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
+hs_module(tls HEADERS tls keyring USES base sync wire resp conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(client HEADERS client transport session server_text USES base wire resp tls
           LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(gossip/prefilter USES base wire)
@@ -121,7 +121,7 @@ endif()
 
 file(GLOB ctl_sources CONFIGURE_DEPENDS tools/hearsayctl/*.c)
 add_executable(hearsayctl ${ctl_sources})
-target_link_libraries(hearsayctl PRIVATE hs_client hs_health)
+target_link_libraries(hearsayctl PRIVATE hs_tls hs_client hs_health)
 
 file(GLOB decode_sources CONFIGURE_DEPENDS tools/decode/*.c)
 add_executable(hearsay-decode ${decode_sources})

@@ -88,13 +88,14 @@ if(TARGET hearsay-sim)
   add_test(NAME sim_seeds COMMAND hearsay-sim --seeds ${CMAKE_SOURCE_DIR}/tests/sim/seeds.txt --whole)
   add_test(NAME sim_days COMMAND hearsay-sim --many 20 --whole)
   add_test(NAME sim_reshards COMMAND hearsay-sim --many 10 --seed-from 10000000000000 --whole)
+  add_test(NAME sim_churn COMMAND hearsay-sim --many 20 --seed-from 30000000000000000 --whole)
   add_test(NAME sim_broadcasts COMMAND hearsay-sim --many 4 --seed-from 10000000000000001 --whole)
   add_test(NAME sim_streams COMMAND hearsay-sim --many 4 --seed-from 20000000000000001 --whole)
   add_test(NAME sim_golden COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/golden.sh
                                    $<TARGET_FILE:hearsay-sim>)
   add_test(NAME sim_tool COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/tool.sh $<TARGET_FILE:hearsay-sim>)
   set_tests_properties(sim_seeds sim_days sim_reshards sim_broadcasts sim_streams sim_golden
-                       sim_tool
+                       sim_tool sim_churn
                        PROPERTIES LABELS sim TIMEOUT 600)
 endif()
 

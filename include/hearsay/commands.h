@@ -43,6 +43,10 @@ struct hs_commands_conf {
     void *renewed_ctx;
 };
 
+/* Why the last round of `join` did not succeed, or "". Any thread may set the text. */
+enum { HS_COMMANDS_JOIN_LEN = 384 };
+void hs_commands_set_join_error(struct hs_commands *a, const char *text);
+
 /* Warns of rules of users that name no command or category known here. They are no reason not to
  * start: the file may be shared with a newer server, which has them. */
 void hs_commands_check_users(const struct hs_conf *conf, struct hs_conf_result *r);
@@ -85,6 +89,7 @@ const char *hs_commands_counter_name(enum hs_commands_counter i);
 
 /* What this node knows at one moment, and the health model's report on it. */
 struct hs_commands_health {
+    char join_error[HS_COMMANDS_JOIN_LEN];
     const struct hs_published *cluster; /* the monitored cluster, or else the node's own */
     struct hs_health_facts facts;
     struct hs_health_report report;

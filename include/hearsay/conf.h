@@ -47,6 +47,7 @@ struct hs_ranges {
 struct hs_conf_host {
     char name[HS_HOST_LEN]; /* or a numeric address */
     uint16_t port;
+    uint16_t bus_port; /* 0 unless the address names one */
 };
 
 /* What a client may leave unread: never more than hard bytes, and more than soft
@@ -113,6 +114,10 @@ struct hs_conf {
     char tls_ca_cert_file[HS_PATH_MAX], tls_ca_cert_dir[HS_PATH_MAX];
     char tls_protocols[128], tls_ciphers[1024], tls_ciphersuites[1024];
     uint32_t tls_session_cache_size, tls_session_cache_timeout;
+    /* named clusters and fleets; "" for a text that is not set */
+    char cluster_name[64], fleet[64], key_file[HS_PATH_MAX];
+    uint32_t reap_after_s;
+    bool admit_unnamed;
     /* guarding a cluster */
     struct hs_conf_host join[HS_JOIN_MAX];
     uint32_t join_n;
@@ -161,7 +166,7 @@ enum hs_conf_mode { HS_CONF_RUN, HS_CONF_HELP, HS_CONF_VERSION, HS_CONF_CHECK, H
 enum { HS_REAL_PATH_MAX = 4096 }; /* the kernel's PATH_MAX */
 /* Beyond these, a warning is left out or cut, and a message names no place. */
 enum { HS_CONF_WARNINGS_MAX = 64, HS_CONF_WARNING_LEN = 800 };
-enum { HS_CONF_FILES_MAX = 16, HS_CONF_FILE_LEN = 512, HS_CONF_ROWS_MAX = 128 };
+enum { HS_CONF_FILES_MAX = 16, HS_CONF_FILE_LEN = 512, HS_CONF_ROWS_MAX = 160 };
 
 /* What start-up found. */
 struct hs_conf_result {
@@ -207,6 +212,19 @@ static inline bool hs_conf_is_outside(const struct hs_conf *c)
     return c->monitor_n > 0 || c->agent_for_n > 0;
 }
 
+static inline bool hs_conf_is_fleet(const struct hs_conf *c)
+{
+    return c->fleet[0] != '\0';
+}
+
+static inline bool hs_conf_has_key(const struct hs_conf *c)
+{
+    return c->key_file[0] != '\0';
+}
+
+/* The cluster's name as the bus carries it; 0 for none. */
+uint32_t hs_conf_name_hash(const struct hs_conf *c);
+
 /* Whether this node may use the sparse mesh. A certificate proves who sent a frame, but not who
  * wrote a relayed record or vote. */
 static inline bool hs_conf_may_relay(const struct hs_conf *c)
@@ -241,7 +259,7 @@ static inline uint16_t hs_conf_bus_port(const struct hs_conf *c)
 /* Whether this node never has slots, a master or replicas: a guard is such a one. */
 static inline bool hs_conf_watches_only(const struct hs_conf *c)
 {
-    return c->watch_only || c->guard != HS_GUARD_NO || hs_conf_is_outside(c);
+    return c->watch_only || hs_conf_is_fleet(c) || c->guard != HS_GUARD_NO || hs_conf_is_outside(c);
 }
 
 /* Whether a bus link from this address is welcome by bus-allow. This host's

@@ -70,6 +70,10 @@ struct hs_core_conf {
     bool watch_only; /* no slots and no master, by any way there is */
     bool is_monitor; /* its peers are other monitors only, never members of a user's cluster */
     bool tls_cluster;
+    bool has_key;                   /* the bus uses TLS with a shared key */
+    bool admits_unnamed;            /* a named node also talks to unnamed nodes */
+    uint32_t cluster_name;          /* a hash; 0 for none. This field and the next never change. */
+    uint32_t reap_after_ms;         /* 0 unless this node is a fleet member */
     uint16_t port, tls_port, cport; /* as announced to others */
     char announce_ip[HS_IP_LEN];    /* "": what peers see */
     char hostname[HS_HOSTNAME_MAX + 1];
@@ -101,7 +105,7 @@ struct hs_link_up {
 };
 
 enum hs_cmd_type {
-    HS_CMD_MEET,     /* ip, port, cport */
+    HS_CMD_MEET,     /* ip, port, cport, is_automatic */
     HS_CMD_ADDSLOTS, /* ranges */
     HS_CMD_DELSLOTS, /* ranges */
     HS_CMD_FLUSHSLOTS,
@@ -132,6 +136,8 @@ enum hs_cmd_type {
     HS_CMD_BACKLOG,       /* hard: whether deliveries to our subscribers are piling up */
     HS_CMD_SAVE_FAILED,   /* commands that wait for the disk get HS_CMD_ERR_NOT_SAVED */
     HS_CMD_FLUSH,         /* the process is about to stop: see hs_core_is_flushed() */
+    HS_CMD_LEAVE,         /* hard: the process is stopping. HS_NOTE_LEFT follows. */
+    HS_CMD_KEYS,          /* keys: the shared keys that this node has loaded */
 };
 
 enum hs_failover { HS_FAILOVER_DEFAULT, HS_FAILOVER_FORCE, HS_FAILOVER_TAKEOVER };
@@ -150,6 +156,8 @@ struct hs_cmd {
     uint16_t slot;
     bool hard;
     bool kill_to, kill_from;
+    bool is_automatic; /* no operator asked for the command */
+    struct hs_key_ids keys;
     enum hs_failover failover;
     int64_t epoch;
     /* In the caller's order. If ranges_bad, the argument after the last range
@@ -206,6 +214,7 @@ struct hs_event {
     struct hs_dial dial;
     bool refused;        /* DIAL_FAILED: by the kernel of its host, where nobody listens */
     bool is_busy;        /* DIAL_FAILED: the peer accepted, but did not finish the TLS handshake */
+    bool is_rejected;    /* DIAL_FAILED: the TLS handshake failed */
     bool cannot_deliver; /* RECV of a run: the core must fetch these messages again later */
     bool caller_stores;  /* RECV of a run: HS_ACT_STORE replaces the core's own copying */
     uint32_t waited_ms;  /* RECV: since the frame was received */
@@ -274,6 +283,12 @@ enum hs_note {
     HS_NOTE_UPDATE_SENT, /* node: to; other: about */
     HS_NOTE_RESUMED,     /* number: ms we were not running, or deaf */
     HS_NOTE_MISSED, /* id: the publisher, or zeros if unknown; number: messages. Never dropped */
+    HS_NOTE_MEMBER_LEFT, /* node */
+    HS_NOTE_REAPED,      /* id */
+    HS_NOTE_LEFT,        /* this node has left its fleet */
+    HS_NOTE_UNLISTED,    /* the fleet has removed this node, which joins again */
+    HS_NOTE_CLONED,      /* id: the new ID of this node */
+    HS_NOTE_GHOST,       /* id: a member from nodes.conf that the cluster has removed */
     HS_NOTES,
 };
 
@@ -338,6 +353,9 @@ bool hs_core_may_publish(const struct hs_core *c, uint32_t len);
 uint32_t hs_core_publish_window(const struct hs_core *c);
 /* Whether other nodes hold all that this node has published. */
 bool hs_core_is_flushed(const struct hs_core *c);
+
+/* Whether the node is leaving its fleet. Its caller must then refuse PUBLISH. */
+bool hs_core_is_leaving(const struct hs_core *c);
 /* The repair buffer: blocks of HS_FRAME_FLOOR bytes, with a spare for each that may be lent. */
 enum { HS_REPAIR_MIB = 32, HS_LENT_BLOCKS_MAX = 8 };
 uint8_t *hs_core_runs(const struct hs_core *c);
@@ -414,6 +432,11 @@ void hs_core_topology(const struct hs_core *c, struct hs_now now, struct hs_topo
 /* The same into one that this core filled since its version changed last: only what
  * moves without that is written, a fifth of the work. */
 void hs_core_topology_again(const struct hs_core *c, struct hs_now now, struct hs_topo *t);
+
+/* What nodes.conf gets. A fleet member saves only itself and a few contacts. t has room for
+ * hs_core_topo_need(), and for HS_CONTACTS_MAX further nodes. */
+enum { HS_CONTACTS_MAX = 32 };
+void hs_core_saved_topology(const struct hs_core *c, struct hs_now now, struct hs_topo *t);
 
 /* The id of a node named in a note. */
 const struct hs_node_id *hs_core_node_id(const struct hs_core *c, hs_ix node);

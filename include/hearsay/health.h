@@ -70,6 +70,7 @@ struct hs_health_facts {
     bool expects_slots;                 /* this node is a guard or a sidecar */
     int64_t silent_ms, save_waits_ms;   /* since the owner published; since a save began, or 0 */
     const char *save_file, *save_error; /* save_error is NULL while saves succeed */
+    const char *join_error;             /* of the last round of `join`; NULL or "" for none */
     const struct hs_guard_io_crash *crashes;
     uint32_t crashes_n;
     const struct hs_topo_node *focus; /* its problems are always described; or NULL */
@@ -93,6 +94,7 @@ enum hs_health_severity {
 #define HS_HEALTH_TABLE(X) \
     X(VIEW_STALE, "view-stale", OUTAGE, "This view is stale") \
     X(OWNER_STALLED, "owner-stalled", OUTAGE, "This node is stalled") \
+    X(NOT_JOINED, "not-joined", OUTAGE, "This node is not a member") \
     X(CLUSTER_DOWN, "cluster-down", OUTAGE, "The cluster is down") \
     X(MASTER_FAILED, "master-failed", OUTAGE, "has failed") \
     X(MASTER_DOWN, "master-down", OUTAGE, "does not serve its slots") \
@@ -172,6 +174,7 @@ enum hs_health_state {
     HS_HEALTH_NODE_PFAIL,
     HS_HEALTH_NODE_CRASHED, /* this guard saw its process exit, or its lease revoked */
     HS_HEALTH_NODE_FAIL,
+    HS_HEALTH_NODE_LEFT, /* its fleet, which is no problem */
     HS_HEALTH_STATES,
 };
 

@@ -316,9 +316,10 @@ struct hs_net_conf {
                                   * kernel keeps back what is more, until there is room */
     bool epoll;                  /* not io_uring, where that is refused */
     int backlog;
-    struct hs_tls *tls;        /* the keys, the caller's; NULL if nothing speaks TLS */
-    bool bus_tls;              /* bus links do, in both directions */
-    char source_ip[HS_IP_LEN]; /* bind-source-addr, "" for any */
+    struct hs_tls *tls;         /* the keys, the caller's; NULL if nothing speaks TLS */
+    bool bus_tls;               /* bus links do, in both directions */
+    struct hs_keyring *keyring; /* the caller's; if not NULL, bus links use it instead of tls */
+    char source_ip[HS_IP_LEN];  /* bind-source-addr, "" for any */
 };
 
 struct hs_net *hs_net_create(const struct hs_net_conf *conf, const struct hs_client_ops *ops,

@@ -94,6 +94,8 @@ void hs_owner_stop(struct hs_owner *o);
  * no token: what comes of it shows in the view. Ranges and the like are not copied.
  * False: another one waits still. */
 bool hs_owner_order(struct hs_owner *o, const struct hs_cmd *cmd);
+/* How often this node has finished leaving its fleet. Any thread. */
+uint32_t hs_owner_leaves(const struct hs_owner *o);
 /* From any thread: the monotonic moment of the last tick. It stands still when
  * the owner hangs, or cannot go on for want of chunks. */
 int64_t hs_owner_ticked_ms(const struct hs_owner *o);

@@ -41,6 +41,7 @@ struct hs_sim_opts {
     uint32_t full_percent;  /* of the nodes start with `cluster-mesh full` */
     uint32_t redis_percent; /* of the nodes start as stand-ins for Redis */
     uint32_t check_every;   /* walk a core's invariants every so many steps; 0: by size */
+    uint32_t reap_after_ms; /* not 0: the nodes are a fleet */
     bool is_slotless;       /* the nodes meet, and get no slots and no replicas */
     bool alone;             /* no joining: every node is for itself at first */
     bool is_differential;   /* see hs_sim_compare() */

@@ -29,6 +29,16 @@ enum hs_topo_mesh {
     HS_TOPO_INDIRECT,  /* sparse mesh: none, or only for the length of an exchange */
 };
 
+/* A node's own place in the life cycle. An unnamed node is always HS_LIFE_MEMBER. */
+enum hs_life {
+    HS_LIFE_MEMBER,
+    HS_LIFE_JOINING,
+    HS_LIFE_DRAINING,
+    HS_LIFE_LEAVING,
+    HS_LIFE_LEFT,
+    HS_LIVES
+};
+
 struct hs_topo_node {
     /* What moves without a change of the version comes first: hs_core_topology_again(). */
     int64_t ping_sent_ms;     /* Unix ms of the pending ping, 0 for none */
@@ -76,7 +86,32 @@ struct hs_topo_node {
     /* The node, plus one, that owns a slot it claims with the same epoch; 0 for
      * none. And the first such slot. */
     uint16_t split_with, split_slot;
+    bool has_left;   /* its fleet; it also has HS_NODE_FAIL, unless it is the local node */
+    bool is_doubted; /* without slots: nothing shows that it runs, although it has no flag yet */
+    struct hs_key_ids keys;
 };
+
+/* The state in a member list. Only HS_MEMBER_OK may get traffic. */
+enum hs_member_state {
+    HS_MEMBER_OK,
+    HS_MEMBER_PFAIL,
+    HS_MEMBER_FAIL,
+    HS_MEMBER_LEFT,
+    HS_MEMBER_STATES
+};
+
+const char *hs_member_state_name(enum hs_member_state state);
+
+/* A member loses its address when another node answers there. */
+static inline enum hs_member_state hs_topo_member_state(const struct hs_topo_node *n)
+{
+    if (n->has_left)
+        return HS_MEMBER_LEFT;
+    if ((n->flags & HS_NODE_FAIL) != 0)
+        return HS_MEMBER_FAIL;
+    bool is_suspected = n->is_doubted || (n->flags & (HS_NODE_PFAIL | HS_NODE_NOADDR)) != 0;
+    return is_suspected ? HS_MEMBER_PFAIL : HS_MEMBER_OK;
+}
 
 /* When a failed member of the sparse mesh was last known to work, in Unix ms; 0 if unknown. */
 static inline int64_t hs_topo_last_alive_ms(const struct hs_topo_node *n)
@@ -121,6 +156,12 @@ struct hs_topo {
     uint32_t size; /* voting masters */
     /* Without any voter: some member is a data server or an older hearsayd, or knows of slots. */
     bool expects_slots;
+    bool is_fleet;          /* the local node is a fleet member */
+    bool is_rejected;       /* the local node is isolated, and has failed a TLS handshake */
+    bool was_removed;       /* its fleet has removed the local node, which has not joined again */
+    enum hs_life life;      /* of the local node */
+    uint32_t process;       /* of the local node, as at HS_OFF_PROCESS */
+    uint32_t clones_n;      /* how often the local node has yielded its ID to a clone */
     uint32_t confirmations; /* that FAIL needs without slots; otherwise 0 */
     uint32_t slots_assigned, slots_ok, slots_pfail, slots_fail;
     uint64_t sent[HS_MSG_TYPES], received[HS_MSG_TYPES];
@@ -160,7 +201,7 @@ static inline const char *hs_topo_tags(const struct hs_topo_node *n)
  * cluster is healthy although `ok` is false. */
 static inline bool hs_topo_is_membership(const struct hs_topo *t)
 {
-    return !t->is_monitored && t->slots_assigned == 0 && !t->expects_slots;
+    return !t->is_monitored && t->slots_assigned == 0 && (t->is_fleet || !t->expects_slots);
 }
 
 /* How many failure reports FAIL needs. */

@@ -61,6 +61,9 @@ enum {
     HS_OFF_PUBLISH_INCARNATION = HS_OFF_MEMBERS,
     /* Ours alone, of other types: for how many ms the sender has been a member, 32 bits. */
     HS_OFF_MEMBER_MS = HS_OFF_PUBLISH_END,
+    /* Ours alone, of a PING, PONG or MEET of a named node. */
+    HS_OFF_CLUSTER_NAME = 2238, /* a hash of the name, 32 bits; 0 for none */
+    HS_OFF_PROCESS = 2242,      /* 32 random bits, which tell clones apart */
     HS_OFF_PPORT = 2246,
     HS_OFF_CPORT = 2248,
     HS_OFF_FLAGS = 2250,
@@ -97,6 +100,21 @@ enum { HS_ABLE_SLOTLESS = 2 }; /* the sender knows no slots, and confirms failur
 enum {
     HS_ABLE_STREAMS = 4,   /* the sender takes part in the broadcast trees in either mesh */
     HS_ABLE_STREAMING = 8, /* and knows a stream, so the receiver needs peers too */
+};
+
+/* Further bits of HS_OFF_ABILITIES, in a PING, PONG or MEET of a named node. */
+enum {
+    HS_NAMED_ADMITS = 0x10,    /* the sender admits unnamed nodes */
+    HS_NAMED_AUTOMATIC = 0x20, /* no operator asked for this MEET */
+    HS_NAMED_UNLISTED = 0x40,  /* this PONG comes from a fleet that does not list its receiver */
+    HS_NAMED_LEFT = 0x80,      /* the sender is leaving its cluster, or has left */
+};
+
+enum { HS_KEYS_MAX = 8 }; /* shared keys of one node; a rotation needs two */
+
+/* The public IDs of a node's shared keys. The node connects with the first key. 0 ends the list. */
+struct hs_key_ids {
+    uint32_t v[HS_KEYS_MAX];
 };
 
 /* The stamp changes with the sender's tags. The top bit of a PING asks for the receiver's tags. */
@@ -175,8 +193,10 @@ enum hs_ext_type {
     /* Only between nodes whose headers show the same members: when each answered
      * last, and what it said of itself then, in the order of ids. */
     HS_EXT_DIGEST = 0x6873,
-    HS_EXT_TAGS = 0x6874,   /* a text of tags.h; in records, and in answer to HS_STAMP_ASKS */
-    HS_EXT_REDIS = 0x10000, /* with a number as Redis means it */
+    HS_EXT_TAGS = 0x6874,      /* a text of tags.h; in records, and in answer to HS_STAMP_ASKS */
+    HS_EXT_LIFE = 0x6880,      /* struct hs_life_ext */
+    HS_EXT_ROLL_CALL = 0x6881, /* node IDs, each followed by a byte of enum hs_roll_answer */
+    HS_EXT_REDIS = 0x10000,    /* with a number as Redis means it */
     HS_EXT_SECRET = HS_EXT_REDIS | 4, /* 40 bytes that open Redis 8 to its own cluster */
     HS_EXT_MALFORMED = 0x20000,       /* with a number: the data is not what it calls for */
 };
@@ -401,6 +421,29 @@ uint8_t *hs_wire_put_ext_digest(uint8_t *dst, uint32_t wall_s, uint16_t members_
 /* What hs_wire_put_ext_string() would return. */
 uint32_t hs_wire_ext_string_len(const char *text);
 
+/* What a member says about its life cycle and its keys (docs/internals/fleet.md). */
+struct hs_life_ext {
+    uint32_t reap_after_ms; /* 0: the member is never reaped */
+    uint32_t process;       /* as at HS_OFF_PROCESS */
+    uint32_t cluster_name;  /* as at HS_OFF_CLUSTER_NAME */
+    bool is_invited;        /* by a cluster with slots */
+    bool has_left;
+    struct hs_key_ids keys;
+};
+
+enum { HS_EXT_LIFE_MAX = 56 };
+uint32_t hs_wire_put_ext_life(uint8_t *dst, const struct hs_life_ext *life);
+/* All fields are zero if the frame has no such extension. */
+struct hs_life_ext hs_wire_life(const struct hs_view *v);
+
+enum hs_roll_answer { HS_ROLL_ASKED, HS_ROLL_LISTED, HS_ROLL_SAVED, HS_ROLL_UNKNOWN };
+enum { HS_ROLL_IDS_MAX = 32, HS_ROLL_ENTRY_LEN = HS_ID_LEN + 1 };
+enum { HS_EXT_ROLL_CALL_MAX = HS_X_DATA + HS_ROLL_IDS_MAX * HS_ROLL_ENTRY_LEN };
+/* Completes the extension whose n entries follow HS_X_DATA bytes after dst. Returns its length. */
+uint32_t hs_wire_finish_roll_call(uint8_t *dst, uint32_t n);
+/* Returns the number of entries, at most HS_ROLL_IDS_MAX; 0 if the frame has no roll call. */
+uint32_t hs_wire_roll_call(const struct hs_view *v, const uint8_t **entries);
+
 /* Whole frames. dst has our header already; each returns totlen. */
 uint32_t hs_wire_build_plain(uint8_t *dst, uint16_t type); /* AUTH_*, MFSTART */
 uint32_t hs_wire_build_fail(uint8_t *dst, const struct hs_node_id *about);
@@ -465,6 +508,7 @@ struct hs_item {
     const uint8_t *id, *other, *data;
     uint64_t number;
     uint32_t data_len, age_ms;
+    uint32_t down_ms; /* of a status: for how long a fleet member has been down, or else 0 */
     uint16_t type, port, pport, cport;
     uint8_t small;
     char ip[HS_IP_LEN];

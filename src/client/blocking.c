@@ -133,7 +133,7 @@ int hs_remote_open(struct hs_remote *r, const struct hs_remote_conf *conf)
     *r = (struct hs_remote){.reply_ms = conf->reply_ms, .stop = conf->stop};
     hs_transport_init(&r->conn, conf->reply_max);
     int err = conf->socket_path != NULL ? dial(r, conf, NULL) : dial_host(r, conf);
-    set_deadline(r, conf->connect_ms);
+    set_deadline(r, conf->handshake_ms != 0 ? conf->handshake_ms : conf->connect_ms);
     if (err == 0)
         err = explain(r, shake_hands(r));
     if (err != 0)

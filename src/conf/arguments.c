@@ -155,6 +155,30 @@ static void warn_default_user(struct conf_loader *l)
                        "password. Add '>PASSWORD' to this line to accept it");
 }
 
+static bool is_loopback(const char *host)
+{
+    host += host[0] == '-';
+    return strncmp(host, "127.", 4) == 0 || strcmp(host, "::1") == 0 ||
+           strcmp(host, "localhost") == 0;
+}
+
+/* A seed admits a node only after it has connected back to the node's bus port. */
+static void warn_loopback(struct conf_loader *l)
+{
+    const struct hs_conf *c = l->c;
+    for (uint32_t i = 0; i < c->bind_n; i++)
+        if (!is_loopback(c->bind[i]))
+            return;
+    for (uint32_t i = 0; i < c->join_n; i++) {
+        if (is_loopback(c->join[i].name))
+            continue;
+        hs_conf_warn(l->r, &l->r->places[hs_conf_find("bind", 4)],
+                     "'bind' has only loopback addresses, so a seed of 'join' on another host "
+                     "cannot connect back. Add this host's address to 'bind'");
+        return;
+    }
+}
+
 int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result *r)
 {
     char real[PATH_MAX];
@@ -174,7 +198,9 @@ int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result
     }
     if (argc > first && !options(&l, argc - first, argv + first))
         return -1;
+    conf_fleet_defaults(c, c->fleet, r);
     settle(&l);
+    warn_loopback(&l);
     warn_default_user(&l);
     warn_guard(&l);
     return 0;

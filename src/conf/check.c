@@ -206,11 +206,38 @@ static int check_agent(const struct hs_conf *c, const struct complaint *to)
     return 0;
 }
 
+static int check_fleet(const struct hs_conf *c, const struct complaint *to)
+{
+    bool is_member_guard = c->guard != HS_GUARD_NO && !hs_conf_is_outside(c);
+    if (hs_conf_has_key(c) && c->tls_cluster)
+        return complain(to, "cluster-key-file",
+                        "cluster-key-file and tls-cluster both secure the bus; remove one of them");
+    if (hs_conf_is_fleet(c) && (c->guard != HS_GUARD_NO || hs_conf_is_outside(c)))
+        return complain(
+            to, "fleet",
+            "fleet: guards, monitors and agents must not be reaped; use cluster-name instead");
+    if (is_member_guard && (hs_conf_has_key(c) || c->cluster_name[0] != '\0'))
+        return complain(to, "guard",
+                        "guard: servers support neither cluster-name nor cluster-key-file; give "
+                        "this guard 'monitor' with the address of a server");
+    if (hs_conf_is_fleet(c) && !hs_conf_may_relay(c))
+        return complain(to, "fleet", "fleet: members relay each other's records; remove '%s'",
+                        c->verify_node_id ? "tls-cluster-verify-node-id yes" : "cluster-mesh full");
+    if (hs_conf_is_fleet(c) && c->cluster_name[0] == '\0')
+        return complain(to, "cluster-name",
+                        "cluster-name is empty, but a fleet needs a name; remove cluster-name");
+    if (hs_conf_has_key(c) && c->verify_node_id)
+        return complain(to, "tls-cluster-verify-node-id",
+                        "tls-cluster-verify-node-id needs certificates, which cluster-key-file "
+                        "does not use; remove one of them");
+    return 0;
+}
+
 static int check_values(const struct hs_conf *c, const struct complaint *to)
 {
     if (check_supported(c, to) != 0 || check_ports(c, to) != 0)
         return -1;
-    if (check_metrics_user(c, to) != 0 || check_agent(c, to) != 0)
+    if (check_metrics_user(c, to) != 0 || check_agent(c, to) != 0 || check_fleet(c, to) != 0)
         return -1;
     return check_times(c, to);
 }

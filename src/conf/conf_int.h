@@ -28,6 +28,7 @@ enum conf_group {
     CONF_CLIENTS,
     CONF_PROCESS,
     CONF_CLUSTER,
+    CONF_FLEET,
     CONF_TLS,
     CONF_GUARD,
     CONF_AGENT,
@@ -154,6 +155,9 @@ enum { CONF_TAG_TEXT_MAX = 2 * HS_TAGS_BYTES_MAX + 4 };
 /* The two words as a file has them. Returns the length. */
 size_t conf_tag_text(const struct hs_tag *tag, char text[CONF_TAG_TEXT_MAX]);
 void conf_tags_text(const char *tags, char *buf, size_t n);
+/* fleet.c: gives c the defaults of that fleet, except where r shows an explicit directive. r may be
+ * NULL. Does nothing if the name is empty. */
+void conf_fleet_defaults(struct hs_conf *c, const char *fleet, const struct hs_conf_result *r);
 /* ranges.c: a list of networks between its text and its field. */
 bool conf_ranges_parse(struct hs_ranges *out, const char *text, char *why, size_t why_n);
 void conf_ranges_text(const struct hs_ranges *r, char *buf, size_t n);

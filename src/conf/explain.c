@@ -22,7 +22,9 @@ enum {
     SHARD_EXT_LEN = 48,   /* every ping carries the sender's shard id */
     BEAT_PART = 10,       /* of a node timeout, */
     BEAT_MS_MAX = 1500,   /* in the sparse mesh */
-    SPARSE_LINKS = 10,    /* three rings, and two replicas per master */
+    FLEET_BEAT_PART = 3,
+    FLEET_LINKS = 6,   /* three rings */
+    SPARSE_LINKS = 10, /* three rings, and two replicas per master */
     /* Resident memory, fitted to `hearsay-bench --mode steady` with 100 to 5,000 peers. The
      * kernel's socket buffers are not part of it. */
     PROCESS_BYTES = 10 << 20,
@@ -123,7 +125,21 @@ static void print_sparse(const struct hs_conf *c, uint32_t nodes)
            (3 * beat_ms + timeout_ms) / 1000);
 }
 
-void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes)
+static void print_fleet(const struct hs_conf *c, uint32_t nodes)
+{
+    double timeout_ms = c->node_timeout_ms;
+    double beat_ms = at_least(at_most(timeout_ms / FLEET_BEAT_PART, BEAT_MS_MAX), TICK_MS);
+
+    printf("A fleet of %u members, cluster-node-timeout %u ms, as one member sees it:\n\n", nodes,
+           c->node_timeout_ms);
+    printf("  heartbeats per second        about %.1f, of %d bytes each\n", 2 * 1000 / beat_ms,
+           HS_MESH_HDR_LEN);
+    printf("  links to other nodes         about %.0f\n", at_most(2.0 * (nodes - 1), FLEET_LINKS));
+    printf("  a silent node is ok for      about %.1f s\n", (beat_ms + timeout_ms) / 1000);
+    printf("  a silent node is FAIL after  about %.1f s\n", (3 * beat_ms + timeout_ms) / 1000);
+}
+
+static void print_cluster(const struct hs_conf *c, uint32_t nodes)
 {
     struct estimate e = estimate(c, nodes);
     const double mib = 1 << 20;
@@ -150,6 +166,14 @@ void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes)
         HS_GOSSIP_LEN);
     if (nodes >= HS_MESH_NODES && hs_conf_may_relay(c) && !hs_conf_is_outside(c))
         print_sparse(c, nodes);
+}
+
+void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes)
+{
+    if (hs_conf_is_fleet(c))
+        print_fleet(c, nodes);
+    else
+        print_cluster(c, nodes);
     if (nodes > c->nodes_max)
         printf("\nThis node cannot hold that many nodes: cluster-nodes-max is %u.\n", c->nodes_max);
 }

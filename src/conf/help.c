@@ -7,10 +7,15 @@
 enum { TEXT_WIDTH = 92 };
 
 const char *const conf_group_titles[CONF_GROUPS] = {
-    [CONF_LISTEN] = "Listening", [CONF_CLIENTS] = "Client",
-    [CONF_PROCESS] = "Process",  [CONF_CLUSTER] = "Cluster",
-    [CONF_TLS] = "TLS",          [CONF_GUARD] = "Join, monitor and guard",
-    [CONF_AGENT] = "Host agent", [CONF_OURS] = "Resource, security and metrics",
+    [CONF_LISTEN] = "Listening",
+    [CONF_CLIENTS] = "Client",
+    [CONF_PROCESS] = "Process",
+    [CONF_CLUSTER] = "Cluster",
+    [CONF_FLEET] = "Fleets, names and shared keys",
+    [CONF_TLS] = "TLS",
+    [CONF_GUARD] = "Join, monitor and guard",
+    [CONF_AGENT] = "Host agent",
+    [CONF_OURS] = "Resource, security and metrics",
 };
 
 void conf_print_wrapped(const char *indent, const char *text)

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { CLIENT_PORT = 6379 };
+enum { CLIENT_PORT = 6379, BUS_PORT_OFFSET = 10000 };
 
 static const char SEPARATORS[] = " \t,";
 
@@ -24,7 +24,7 @@ static const char *unsupported(const struct hs_endpoint *e)
 bool conf_hosts_parse(struct hs_conf_host *out, uint32_t *out_n, const char *text, char *why,
                       size_t why_n)
 {
-    struct hs_conf_host list[HS_JOIN_MAX] = {{{0}, 0}};
+    struct hs_conf_host list[HS_JOIN_MAX] = {{{0}, 0, 0}};
     struct hs_endpoint e;
     uint32_t n = 0;
     _Static_assert(sizeof(list[0].name) >= sizeof(e.host), "every host name fits");
@@ -42,6 +42,7 @@ bool conf_hosts_parse(struct hs_conf_host *out, uint32_t *out_n, const char *tex
         }
         memcpy(list[n].name, e.host, sizeof(e.host));
         list[n].port = e.port;
+        list[n].bus_port = e.bus_port;
     }
     memcpy(out, list, sizeof(list));
     *out_n = n;
@@ -72,6 +73,9 @@ void conf_hosts_text(const struct hs_conf_host *hosts, uint32_t hosts_n, char *b
         char text[HS_ENDPOINT_TEXT_LEN];
         hs_endpoint_text(hosts[i].name, hosts[i].port, text);
         used += (size_t)snprintf(buf + used, n - used, "%s%s", i == 0 ? "" : " ", text);
+        if (hosts[i].bus_port != 0 && hosts[i].bus_port != hosts[i].port + BUS_PORT_OFFSET &&
+            used < n)
+            used += (size_t)snprintf(buf + used, n - used, "@%" PRIu16, hosts[i].bus_port);
     }
 }
 

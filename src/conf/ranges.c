@@ -177,8 +177,8 @@ bool hs_conf_bus_allows(const struct hs_conf *c, const char *ip)
         return false;
     if (any_has(loopback_ranges, sizeof(loopback_ranges) / sizeof(loopback_ranges[0]), bytes))
         return true;
-    if (r->automatic && c->tls_cluster)
-        return true; /* its certificate says who it is */
+    if (r->automatic && (c->tls_cluster || hs_conf_has_key(c)))
+        return true; /* TLS authenticates the peer */
     if ((r->automatic || r->with_private) &&
         any_has(private_ranges, sizeof(private_ranges) / sizeof(private_ranges[0]), bytes))
         return true;

@@ -242,6 +242,7 @@ static void append_users(struct rewrite *w, const char *users, const struct hs_c
 static void append_rest(struct rewrite *w)
 {
     hs_conf_defaults(&w->other);
+    conf_fleet_defaults(&w->other, w->now.fleet, NULL);
     for (uint32_t i = 0; i < conf_table_n; i++)
         if (!w->seen[i] && !agrees(w, &conf_table[i]))
             append(w, &conf_table[i]);
@@ -272,6 +273,7 @@ static void overrule_included(struct rewrite *w)
     if (w->now.started_in[0] != '\0')
         l.from = w->now.started_in;
     hs_conf_defaults(&w->other);
+    conf_fleet_defaults(&w->other, w->now.fleet, NULL);
     if (!w->includes || !conf_load_text(&l, w->out, w->n))
         return;
     memcpy(w->written_tags, w->other.announce_tags, HS_TAGS_SIZE);
@@ -305,6 +307,7 @@ char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, 
     *w = (struct rewrite){.now = *c, .left = *c, .out = out, .max = max};
     restore_asked(&w->now);
     hs_conf_defaults(&w->other);
+    conf_fleet_defaults(&w->other, w->now.fleet, NULL);
     size_t at = hs_resp_text_mark(text, n);
     put(w, text, at);
     while (at < n) {

@@ -106,6 +106,11 @@ static const char *nodename(const char *text)
     return NULL;
 }
 
+static const char *cluster_name(const char *text)
+{
+    return made_of(text, "-_.") ? NULL : "a name may only contain letters, digits and '-_.'";
+}
+
 static const char *address(const char *text)
 {
     return made_of(text, "-.:_%") ? NULL : "argument must be an address";
@@ -300,8 +305,9 @@ const struct conf_row conf_table[] = {
            "Bus port announced to other nodes. 0 means the port that the bus listens on."),
     TEXT(CONF_CLUSTER, "cluster-announce-hostname", announce_hostname, hostname, "", LIVE,
          "Host name announced to other nodes and their clients."),
-    TEXT(CONF_CLUSTER, "cluster-announce-human-nodename", announce_nodename, nodename, "", LIVE,
-         "Name that identifies this node in logs and events."),
+    {"cluster-announce-human-nodename", "name", CONF_CLUSTER, CONF_TEXT, FIELD(announce_nodename),
+     0, 0, NULL, nodename, "", "", LIVE,
+     "Name that identifies this node in member lists, logs and events."},
     TEXT(CONF_CLUSTER, "cluster-announce-client-ipv4", announce_client_ipv4, ipv4, "", LIVE,
          "IPv4 address shown to clients, if it differs from the one that nodes use (Valkey 8)."),
     TEXT(CONF_CLUSTER, "cluster-announce-client-ipv6", announce_client_ipv6, ipv6, "", LIVE,
@@ -314,9 +320,11 @@ const struct conf_row conf_table[] = {
            "TLS port shown to clients (Valkey 9). 0 means the TLS port announced to nodes."),
     TEXT(CONF_CLUSTER, "availability-zone", availability_zone, announced_zone, "", LIVE,
          "Availability zone announced to other nodes and their clients (Valkey 9)."),
-    OTHER(CONF_CLUSTER, CONF_TAGS, "cluster-announce-tag", announce_tags, 0, 0, "", "", ONCE,
-          "A tag of this node, by which applications find it with HEARSAY MEMBERS. Repeat the "
-          "directive for more tags. HEARSAY TAG changes the tags of a running node."),
+    {"cluster-announce-tag", "tag", CONF_CLUSTER, CONF_TAGS, FIELD(announce_tags), 0, 0, NULL, NULL,
+     "", "", ONCE,
+     "A tag of this node, by which applications find it with HEARSAY MEMBERS. Repeat the "
+     "directive for more tags. HEARSAY TAG changes the tags of a running node. KEY=VALUE is "
+     "accepted too."},
     NUMBER(CONF_CLUSTER, "cluster-databases", NULL, cluster_databases, 1, INT32_MAX, "1",
            "databases", ONCE,
            "Accepted for compatibility with Valkey. The value in effect is always 1."),
@@ -345,6 +353,21 @@ const struct conf_row conf_table[] = {
           "0", "bytes", LIVE,
           "Close a bus connection that has more than this much unsent data. 0 disables the "
           "limit."),
+
+    TEXT(CONF_FLEET, "fleet", fleet, cluster_name, "", ONCE,
+         "Join the fleet of this name: a named cluster without slots, whose members leave on "
+         "SIGTERM and are reaped. The defaults become 'cluster-name' with this name, "
+         "'cluster-node-timeout 3000', 'reactors 1' and the host name as 'name'."),
+    NUMBER(CONF_FLEET, "fleet-reap-after", NULL, reap_after_s, 1, 30 * 86400, "3600", "s", ONCE,
+           "How long the fleet lists this member after it has left or become unreachable."),
+    TEXT(CONF_FLEET, "cluster-name", cluster_name, cluster_name, "", ONCE,
+         "Talk only to hearsayd nodes with this name, and keep asking the seeds in 'join'."),
+    YES_NO(CONF_FLEET, "cluster-admit-unnamed", NULL, admit_unnamed, "no", LIVE,
+           "Also talk to nodes without a name. Use this while a running cluster gets its name."),
+    TEXT(CONF_FLEET, "cluster-key-file", key_file, NULL, "", ONCE,
+         "File with up to 8 keys from 'hearsayctl keygen', one per line, which encrypt and "
+         "authenticate the bus. The first key is used to connect, and all are accepted. SIGHUP "
+         "reloads the file."),
 
     YES_NO(CONF_TLS, "tls-cluster", NULL, tls_cluster, "no", ONCE,
            "Use mutual TLS on the cluster bus. Use the same value on all nodes."),
@@ -443,7 +466,8 @@ const struct conf_row conf_table[] = {
 
     OTHER(CONF_OURS, CONF_RANGES, "bus-allow", bus_allow, 0, 0, "auto", "networks", LIVE,
           "Networks that may connect to the bus port: CIDR ranges or 'private'. 'auto' means "
-          "'private', or any address with tls-cluster. Loopback is always allowed."),
+          "'private', or any address with tls-cluster or cluster-key-file. Loopback is always "
+          "allowed."),
     YES_NO(CONF_OURS, "tls-cluster-verify-node-id", NULL, verify_node_id, "no", LIVE,
            "Require a peer's certificate to contain its node ID as the CN or a DNS name."),
     NUMBER(CONF_OURS, "cluster-links-per-address", NULL, links_per_address, 0, INT32_MAX, "0",

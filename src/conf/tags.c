@@ -6,10 +6,14 @@
 /* A value may contain blanks, so the words are taken before they are joined. */
 const char *conf_tags_add(char tags[HS_TAGS_SIZE], const struct hs_arg *args, int n)
 {
-    if (n != 2)
-        return "it takes a key and a value; quote a value that has blanks";
-    enum hs_tags_err err =
-        hs_tags_put(tags, &(struct hs_tag){args[0].p, args[1].p, args[0].n, args[1].n});
+    const char *equals = n == 1 ? memchr(args[0].p, '=', args[0].n) : NULL;
+    if (n != 2 && equals == NULL)
+        return "it takes a key and a value, as KEY=VALUE or KEY VALUE; quote a value that has "
+               "blanks";
+    size_t key_n = equals != NULL ? (size_t)(equals - args[0].p) : args[0].n;
+    struct hs_arg value =
+        equals != NULL ? (struct hs_arg){.p = equals + 1, .n = args[0].n - key_n - 1} : args[1];
+    enum hs_tags_err err = hs_tags_put(tags, &(struct hs_tag){args[0].p, value.p, key_n, value.n});
     return err == HS_TAGS_OK ? NULL : hs_tags_err_text(err);
 }
 

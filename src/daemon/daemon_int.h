@@ -12,6 +12,7 @@
 #include "hearsay/events.h"
 #include "hearsay/guard_io.h"
 #include "hearsay/http.h"
+#include "hearsay/keyring.h"
 #include "hearsay/monitor.h"
 #include "hearsay/net.h"
 #include "hearsay/owner.h"
@@ -69,7 +70,8 @@ struct daemon {
     struct hs_commands *admin;
     struct hs_wake owner_wake;
     bool has_owner_wake;
-    struct hs_tls *tls; /* NULL without TLS */
+    struct hs_tls *tls;         /* NULL without TLS */
+    struct hs_keyring *keyring; /* NULL without cluster-key-file */
     struct hs_net *net;
     struct hs_owner *owner;
     struct hs_http *metrics; /* NULL: metrics-port is 0 */
@@ -148,6 +150,18 @@ bool daemon_witness(void *agent, const struct hs_lease_request *q, struct hs_lea
 int daemon_load_keys(struct daemon *d);
 /* From the same files again; the old keys go on serving if the new ones are no good. */
 void daemon_reload_keys(struct daemon *d);
+
+/* shared_keys.c. Each does nothing without cluster-key-file. */
+int daemon_load_keyring(struct daemon *d);
+void daemon_reload_keyring(struct daemon *d);
+/* Tells the members which keys this node has. */
+void daemon_announce_keys(struct daemon *d);
+
+/* orders.c */
+/* False if the owner thread is stalled. */
+bool daemon_order(struct daemon *d, const struct hs_cmd *cmd);
+/* Waits until a fleet member has announced its leave. */
+void daemon_leave(struct daemon *d);
 
 /* duplicate_id.c: refuses to be a node that runs elsewhere. */
 int daemon_check_twin(const struct daemon *d);

@@ -28,13 +28,17 @@ static bool send_ping(struct hs_remote *peer)
     return hs_remote_write(peer, frame, sizeof(frame)) == 0;
 }
 
-static bool who_answers(const char *ip, uint16_t cport, struct hs_node_id *id)
+static bool who_answers(const struct daemon *d, const char *ip, uint16_t cport,
+                        struct hs_node_id *id)
 {
     uint8_t answer[ANSWER_N];
     uint32_t len;
     struct hs_remote peer;
-    struct hs_remote_conf conf = {
-        .host = ip, .port = cport, .connect_ms = CONNECT_MS, .reply_ms = ANSWER_MS};
+    struct hs_remote_conf conf = {.host = ip,
+                                  .tls = d->keyring != NULL ? hs_keyring_probe(d->keyring) : NULL,
+                                  .port = cport,
+                                  .connect_ms = CONNECT_MS,
+                                  .reply_ms = ANSWER_MS};
     if (hs_remote_open(&peer, &conf) != 0)
         return false;
     bool is_node = send_ping(&peer) && hs_remote_read(&peer, answer, sizeof(answer)) == 0 &&
@@ -55,13 +59,14 @@ static bool accepts(const char *ip, uint16_t cport)
     return true;
 }
 
-static bool is_running(const struct hs_conf *c, const char *ip, const struct hs_topo_node *self)
+static bool is_running(const struct daemon *d, const char *ip, const struct hs_topo_node *self)
 {
+    const struct hs_conf *c = &d->conf;
     struct hs_node_id id;
     if (c->tls_cluster)
         return is_beside_servers(c) && self->cport != hs_conf_bus_port(c) &&
                self->cport != c->announce_bus_port && accepts(ip, self->cport);
-    return who_answers(ip, self->cport, &id) && memcmp(id.hex, self->id.hex, HS_ID_LEN) == 0;
+    return who_answers(d, ip, self->cport, &id) && memcmp(id.hex, self->id.hex, HS_ID_LEN) == 0;
 }
 
 int daemon_check_twin(const struct daemon *d)
@@ -69,7 +74,9 @@ int daemon_check_twin(const struct daemon *d)
     const struct hs_topo_node *self = &d->boot->nodes[0];
     /* A server that has met no other does not know its address. */
     const char *ip = self->ip[0] == '\0' && is_beside_servers(&d->conf) ? "127.0.0.1" : self->ip;
-    if (d->is_fresh || ip[0] == '\0' || self->cport == 0 || !is_running(&d->conf, ip, self))
+    if (hs_conf_is_fleet(&d->conf))
+        return DAEMON_OK; /* a clone takes a new ID when it meets the fleet */
+    if (d->is_fresh || ip[0] == '\0' || self->cport == 0 || !is_running(d, ip, self))
         return DAEMON_OK;
     return daemon_fail(d, DAEMON_REFUSED,
                        "%s/%s is the file of a node that is running: %.*s answers at %s, bus port "

@@ -77,15 +77,20 @@ static void announce(const struct daemon *d)
         snprintf(tls, sizeof(tls), ", TLS client port %u", (unsigned)c->tls_port);
     hs_log(HS_LOG_NOTICE, "Ready to accept connections: client port %u%s, cluster bus port %u%s",
            (unsigned)c->port, tls, (unsigned)hs_conf_bus_port(c),
-           c->tls_cluster ? " with TLS" : "");
+           c->tls_cluster       ? " with TLS"
+           : hs_conf_has_key(c) ? " with a shared key"
+                                : "");
 }
 
 static int serve(struct daemon *d)
 {
+    if (d->conf.join_n > 0 && hs_conf_is_fleet(&d->conf))
+        hs_commands_set_join_error(d->admin, "no seed has answered yet");
     daemon_drop_privileges(d);
     daemon_enter_sandbox(d);
     int code = daemon_start_threads(d);
     if (code == DAEMON_OK) {
+        daemon_announce_keys(d);
         daemon_write_pidfile(d);
         announce(d);
         daemon_report(d, DAEMON_OK);
@@ -96,6 +101,7 @@ static int serve(struct daemon *d)
         daemon_supervise_stopping(&d->conf);
     }
     daemon_signals_last();
+    daemon_leave(d);
     daemon_join_stop(d);
     daemon_stop_threads(d);
     return code;

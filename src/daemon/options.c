@@ -31,6 +31,8 @@ static int check_start(struct daemon *d)
         code = daemon_check_log(d);
     if (code == DAEMON_OK)
         code = daemon_raise_fd_limit(d);
+    if (code == DAEMON_OK)
+        code = daemon_load_keyring(d);
     if (code != DAEMON_OK || !hs_conf_has_tls(&d->conf))
         return code;
     struct hs_tls_keys *keys = hs_tls_load(&d->conf, why, sizeof(why));
@@ -104,7 +106,7 @@ bool daemon_options(struct daemon *d, int argc, char **argv, int *code)
         break;
     }
     /* A full disk or a closed pipe is not a success. */
-    if (fflush(stdout) != 0)
+    if (fflush(stdout) != 0 || ferror(stdout))
         *code = DAEMON_REFUSED;
     return true;
 }

@@ -111,6 +111,7 @@ void daemon_signals_wait(struct daemon *d)
         if (signal == SIGHUP) {
             hs_log_reopen();
             daemon_reload_keys(d);
+            daemon_reload_keyring(d);
             if (d->metrics != NULL)
                 hs_http_renew(d->metrics);
             continue;

@@ -89,7 +89,7 @@ static int open_store(struct daemon *d)
     if (d->boot == NULL)
         return daemon_fail(d, DAEMON_REFUSED,
                            "Cannot generate a node ID: out of memory, or getrandom() failed.");
-    if (d->boot->nodes_n > d->conf.nodes_max)
+    if (d->boot->nodes_n > d->conf.nodes_max && !hs_conf_is_fleet(&d->conf))
         return daemon_fail(d, DAEMON_BAD_CONF,
                            "'%s/%s' knows %" PRIu32 " nodes, more than cluster-nodes-max %" PRIu32
                            ". Raise cluster-nodes-max.",
@@ -217,7 +217,8 @@ static int build_net(struct daemon *d)
         .epoll = d->epoll,
         .backlog = (int)c->tcp_backlog,
         .tls = d->tls,
-        .bus_tls = c->tls_cluster,
+        .bus_tls = c->tls_cluster || d->keyring != NULL,
+        .keyring = d->keyring,
     };
     hs_owner_net_tune(c, &conf.tune);
     memcpy(conf.source_ip, c->bind_source_addr, sizeof(conf.source_ip));
@@ -329,6 +330,8 @@ int daemon_build(struct daemon *d)
     d->conns_max = 2 * c->nodes_max + c->maxclients + DAEMON_CONNS_SPARE;
     code = daemon_load_keys(d);
     if (code == DAEMON_OK)
+        code = daemon_load_keyring(d);
+    if (code == DAEMON_OK)
         code = open_store(d);
     if (code == DAEMON_OK)
         code = daemon_check_twin(d);
@@ -377,6 +380,7 @@ void daemon_demolish(struct daemon *d)
     hs_monitor_destroy(d->monitor);
     hs_agent_destroy(d->agent);
     hs_tls_destroy(d->tls);
+    hs_keyring_destroy(d->keyring);
     hs_commands_destroy(d->admin);
     hs_guard_io_destroy(d->guard_io);
     hs_script_destroy(d->script);

@@ -158,6 +158,8 @@ static void check_addresses(struct hs_events *w, const struct look *k)
         const struct hs_topo_node *n = &t->nodes[i];
         if (!is_member(n) || (n->flags & HS_NODE_NOADDR) != 0 || n->ip[0] == '\0')
             continue;
+        if (t->is_fleet && hs_topo_member_state(n) != HS_MEMBER_OK)
+            continue; /* fleets reuse addresses as a matter of routine */
         uint64_t hash = events_hash(n->ip, strlen(n->ip), n->cport);
         const struct hs_topo_node *with = earlier(w, t, i, hash, same_address);
         if (with == NULL)
@@ -184,6 +186,20 @@ static void check_second_addresses(struct hs_events *w, const struct look *k)
         line_at(&l, "other_address", s->ip, s->port != 0 ? s->port : s->tls_port, s->cport);
         events_found(w, k, &l, &n->id, &n->id, recent_ms(k));
     }
+}
+
+/* This node has taken a new ID, so the condition ends at the next look. */
+static void check_clone(struct hs_events *w, const struct look *k)
+{
+    const struct hs_topo_node *self = &k->new->nodes[0];
+    struct line l;
+    if (k->new->clones_n == (k->old != NULL ? k->old->clones_n : 0))
+        return;
+    begin(&l, HS_EVENTS_TWIN, self);
+    other(&l, k->old != NULL ? &k->old->nodes[0] : NULL);
+    line_text(&l, "why", "cloned");
+    line_text(&l, "other_address", "");
+    events_found(w, k, &l, &self->id, &self->id, 0);
 }
 
 static void check_foreign(struct hs_events *w, const struct look *k)
@@ -314,6 +330,7 @@ static void check_bus(struct hs_events *w, const struct look *k)
     }
     check_second_addresses(w, k);
     check_foreign(w, k);
+    check_clone(w, k);
     check_refusals(w, k);
 }
 

@@ -183,11 +183,26 @@ static void accusers(struct line *l, const struct hs_topo *t, const struct hs_to
     line_text(l, "accusers", ids);
 }
 
+/* The flags that explain the node's state in a member list. */
+static uint16_t shown_flags(const struct hs_topo_node *n)
+{
+    return n->has_left ? 0 : (uint16_t)(n->flags | (n->is_doubted ? HS_NODE_PFAIL : 0));
+}
+
 static void health(struct hs_events *w, const struct look *k, const struct hs_topo_node *o,
                    const struct hs_topo_node *n)
 {
     struct line l;
-    uint16_t on = n->flags & (uint16_t)~o->flags, off = o->flags & (uint16_t)~n->flags;
+    uint16_t before = shown_flags(o), after = shown_flags(n);
+    uint16_t on = after & (uint16_t)~before, off = before & (uint16_t)~after;
+    if (n->has_left && !o->has_left) {
+        begin(&l, HS_EVENTS_LEFT, n);
+        line_text(&l, "was", hs_member_state_name(hs_topo_member_state(o)));
+        events_tell(w, &l);
+        return;
+    }
+    if (o->has_left && !n->has_left)
+        over(w, k, HS_EVENTS_LEFT_OVER, n, o->fail_ms);
     if ((off & HS_NODE_FAIL) != 0)
         over(w, k, HS_EVENTS_FAIL_OVER, n, o->fail_ms);
     /* What became FAIL is suspected no less. */

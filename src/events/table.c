@@ -17,13 +17,18 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
     [HS_EVENTS_PFAIL] =
         {"+pfail", ABOUT "slots silent_ms accusers", true,
          "A node is suspected to have failed (PFAIL), because it does not answer pings."},
-    [HS_EVENTS_PFAIL_OVER] = {"-pfail", ABOUT "slots after_ms", true,
-                              "A suspected node answers again."},
+    [HS_EVENTS_PFAIL_OVER] =
+        {"-pfail", ABOUT "slots after_ms", true,
+         "A suspected node answers again, or a member from `nodes.conf` is first heard."},
     [HS_EVENTS_FAIL] = {"+fail", ABOUT "slots reports quorum accusers", true,
                         "A majority of the masters, or enough members of a cluster without slots, "
                         "agree that a node has failed (FAIL)."},
     [HS_EVENTS_FAIL_OVER] = {"-fail", ABOUT "slots after_ms", true,
                              "A node's FAIL flag was cleared."},
+    [HS_EVENTS_LEFT] = {"+left", ABOUT "was", true,
+                        "A member has left its fleet. `was` is its previous state."},
+    [HS_EVENTS_LEFT_OVER] = {"-left", ABOUT "slots after_ms", true,
+                             "A member that had left has joined again."},
     [HS_EVENTS_SWITCH_MASTER] = {"+switch-master",
                                  ABOUT "old old_address new new_address slots epoch no_master_ms "
                                        "silent_ms",

@@ -31,7 +31,9 @@ void violation(struct hs_sim *s, uint32_t i, const char *fmt, ...)
 
 struct observer *checks_observer(struct hs_sim *s, uint32_t i)
 {
-    return i % s->checks.stride == 0 ? &s->checks.observers[i / s->checks.stride] : NULL;
+    return s->opts.reap_after_ms == 0 && i % s->checks.stride == 0
+               ? &s->checks.observers[i / s->checks.stride]
+               : NULL;
 }
 
 bool checks_init(struct hs_sim *s)

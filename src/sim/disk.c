@@ -66,8 +66,9 @@ static void leave_out_handshakes(struct hs_topo *t)
 
 static void hold(struct hs_sim *s, uint32_t i, struct snap *k)
 {
-    struct hs_topo *t = view_of(s, i);
+    struct hs_topo *t = s->scratch;
 
+    hs_core_saved_topology(s->nodes[i].core, clocks_now(s, i), t);
     leave_out_handshakes(t);
     k->packed = disk_pack(&s->known, t);
     k->config_epoch = t->nodes[0].config_epoch;
@@ -125,12 +126,24 @@ void disk_save(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync)
     submit(s, i, k);
 }
 
+/* The daemon saves its ID before it starts its threads. */
+void disk_save_first(struct hs_sim *s, uint32_t i)
+{
+    struct snap *k = hs_alloc(sizeof(*k));
+
+    HS_ASSERT(k != NULL);
+    hold(s, i, k);
+    put(&s->nodes[i].disk.written, k);
+    put(&s->nodes[i].disk.synced, k);
+}
+
 void disk_save_deferrable(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync)
 {
     struct disk *d = &s->nodes[i].disk;
     uint32_t small_max = s->opts.mesh_nodes != 0 ? s->opts.mesh_nodes : DEFER_NODES;
 
-    if (d->whole == NULL || s->opts.forget_disks || view_known(s, i) <= small_max) {
+    if (d->whole == NULL || s->opts.forget_disks ||
+        (s->opts.reap_after_ms == 0 && view_known(s, i) <= small_max)) {
         disk_save(s, i, seq, sync);
         return;
     }

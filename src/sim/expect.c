@@ -357,7 +357,8 @@ bool expect_holds(struct hs_sim *s, const char *text, char *why, size_t n)
         memmove(w.w, w.w + 1, (WORDS_MAX - 1) * sizeof(w.w[0]));
         w.n--;
     }
-    holds = about_all(&q, &known);
+    known = is(w.w[0], "listed") || is(w.w[0], "reaped");
+    holds = known ? fleet_lists_hold(s, is(w.w[0], "reaped"), why, n) : about_all(&q, &known);
     if (!known)
         holds = about_nodes(&q, &known);
     if (!known)

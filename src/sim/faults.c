@@ -190,6 +190,8 @@ bool faults_apply(struct hs_sim *s, struct words *w)
     } else if (is(verb, "kill") || is(verb, "unplug") || is(verb, "restart") || is(verb, "pause") ||
                is(verb, "break") || is(verb, "stop")) {
         known = on_nodes(s, w, set);
+    } else if (fleet_is_statement(verb)) {
+        known = fleet_apply(s, w, set);
     } else if (is(verb, "clock")) {
         known = on_clocks(s, w, set);
     } else if (is(verb, "move")) {

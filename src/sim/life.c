@@ -19,6 +19,12 @@ void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
     n->paused_until = 0;
     n->life++;
     n->tick_at = NEVER;
+    if (s->opts.reap_after_ms != 0) {
+        n->id = boot->nodes[0].id;
+        n->fleet = (struct fleet_host){.backup = n->fleet.backup};
+        fleet_seen(s, i);
+        disk_save_first(s, i);
+    }
     checks_started(s, i);
     promises_started(s, i, boot);
     pubsub_started(s, i);
@@ -31,10 +37,9 @@ static void random_id(struct hs_sim *s, char hex[HS_ID_LEN])
         hex[k] = "0123456789abcdef"[hs_prng_below(&s->prng, 16)];
 }
 
-/* A node nobody ever heard of. */
-void world_fresh(struct hs_sim *s, uint32_t i)
+/* The state of a node without nodes.conf. */
+struct hs_topo *world_fresh_topo(struct hs_sim *s)
 {
-    struct node *n = &s->nodes[i];
     struct hs_topo *boot = hs_topo_create(1, 0, 1);
 
     HS_ASSERT(boot != NULL);
@@ -43,6 +48,14 @@ void world_fresh(struct hs_sim *s, uint32_t i)
     random_id(s, boot->nodes[0].shard_id);
     boot->nodes[0].flags = HS_NODE_MYSELF | HS_NODE_MASTER;
     boot->nodes[0].master = HS_TOPO_NONE;
+    return boot;
+}
+
+void world_fresh(struct hs_sim *s, uint32_t i)
+{
+    struct node *n = &s->nodes[i];
+    struct hs_topo *boot = world_fresh_topo(s);
+
     n->id = boot->nodes[0].id;
     ids_add(s, &n->id, i);
     checks_added(s, i);
@@ -93,7 +106,8 @@ void world_restart(struct hs_sim *s, uint32_t i)
     boot->current_epoch = n->disk.written->current_epoch;
     boot->last_vote_epoch = n->disk.written->vote_epoch;
     world_start(s, i, boot);
-    checks_restored(s, i, boot);
+    if (s->opts.reap_after_ms == 0) /* a fleet member restores no members */
+        checks_restored(s, i, boot);
     hs_topo_destroy(boot);
     checks_sick(s, i, -1);
 }

@@ -31,6 +31,7 @@ enum {
     FIXED_MS = 3000, /* a few slots are open at most, and a fix takes milliseconds for each */
 };
 
+static const uint64_t CHURN_FROM = 30000000000000000;
 static const uint64_t RESHARDS_FROM = 10000000000000, SPARSE_FROM = 100000000000000,
                       LARGE_FROM = 1000000000000000, BROADCAST_FROM = 10000000000000000,
                       STREAMS_FROM = 20000000000000000;
@@ -313,6 +314,10 @@ void hs_sim_random_story(uint64_t seed, char *out, size_t n)
     bool reshards = seed >= RESHARDS_FROM;
 
     hs_prng_seed(&w.prng, ~seed);
+    if (seed >= CHURN_FROM) {
+        random_churn_scenario(&w, seed);
+        return;
+    }
     if (seed >= STREAMS_FROM) {
         random_streams_scenario(&w, seed);
         return;

@@ -76,6 +76,11 @@ static bool option(const struct words *w, struct hs_sim_opts *o, const char **wa
         good = words_time(value, &n) && n >= 10 * MS;
         *wanted = "10ms or more, such as 15s";
         o->node_timeout_ms = (uint32_t)(n / MS);
+    } else if (is(name, "fleet")) {
+        good = words_time(value, &n) && n >= SECOND && n / MS <= UINT32_MAX;
+        *wanted = "the reap time, such as 1h";
+        o->reap_after_ms = (uint32_t)(n / MS);
+        o->is_slotless = true;
     } else if (strcmp(name, "for") == 0) {
         good = words_time(value, &n);
         *wanted = "a time such as 200ms, 20s, 10m or 1h";

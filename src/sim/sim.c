@@ -49,7 +49,10 @@ static void choose(struct hs_sim *s, const struct hs_sim_opts *opts)
     s->core_opts.mesh_nodes = o->mesh_nodes != 0 ? o->mesh_nodes : HS_MESH_NODES;
     s->core_opts.repair_mib = REPAIR_MIB;
     s->core_opts.frozen_min = o->frozen_min;
-    s->conf = (struct hs_core_conf){.node_timeout_ms = o->node_timeout_ms,
+    s->conf = (struct hs_core_conf){.reap_after_ms = o->reap_after_ms,
+                                    .cluster_name = o->reap_after_ms != 0,
+                                    .watch_only = o->reap_after_ms != 0,
+                                    .node_timeout_ms = o->node_timeout_ms,
                                     .digest_nodes = o->digest_nodes == 0 ? 32 : o->digest_nodes,
                                     .restart_timeout_ms = 1000,
                                     .blacklist_ttl_s = 60,
@@ -107,7 +110,10 @@ struct hs_sim *hs_sim_create(const struct hs_sim_opts *opts)
     }
     for (uint32_t i = 0; i < s->n; i++)
         world_fresh(s, i);
-    join_start(s);
+    if (opts->reap_after_ms != 0)
+        fleet_next(s);
+    else
+        join_start(s);
     event_push(s, event_take(s, EV_SAMPLE, HS_NIL), s->sample_us);
     return s;
 }
@@ -122,6 +128,7 @@ void hs_sim_destroy(struct hs_sim *s)
         hs_free(s->nodes[i].table);
         hs_free(s->nodes[i].publisher.receipts);
         disk_fini(&s->nodes[i].disk);
+        hs_topo_destroy(s->nodes[i].fleet.backup);
     }
     for (uint32_t i = 0; s->heap.events != NULL && i < s->heap.events_hi; i++) {
         if (s->heap.events[i].frame != NULL) {
@@ -143,6 +150,7 @@ void hs_sim_destroy(struct hs_sim *s)
     hs_free(s->ends);
     hs_free(s->addr_node);
     hs_free(s->ids);
+    hs_free(s->fleet_ids);
     hs_free(s->id_keys);
     hs_topo_destroy(s->scratch);
     hs_free(s->samples);
@@ -167,7 +175,7 @@ static void handle(struct hs_sim *s, struct heap_entry e)
         break;
     case EV_JOIN:
         event_drop(s, e.ev);
-        join_next(s);
+        (s->opts.reap_after_ms != 0 ? fleet_next : join_next)(s);
         break;
     case EV_MOVE:
         event_drop(s, e.ev);

@@ -2,11 +2,14 @@
  *
  * Time is in microseconds from the start of the run. A node is an index that
  * never changes; its id, address and role may.
+ *
+ * Length: the state of the simulated world, which every file of the module reads.
  */
 #ifndef HEARSAY_SIM_INT_H
 #define HEARSAY_SIM_INT_H
 
 #include "checks.h"
+#include "fleet.h"
 #include "hearsay/core.h"
 #include "hearsay/sim.h"
 #include "hearsay/tags.h"
@@ -181,6 +184,7 @@ struct node {
     uint32_t news_n;
     struct publisher publisher;
     struct disk disk;
+    struct fleet_host fleet;
     struct hs_node_id id;
     char shard_id[HS_ID_LEN]; /* it was born with */
     uint64_t sick;            /* faults in force on it */
@@ -233,6 +237,7 @@ struct hs_sim {
     struct hs_node_id *id_keys;
     uint32_t ids_mask;
     struct identities known;
+    struct fleet_id *fleet_ids;
     struct rule rules[RULES_MAX];
     uint32_t rules_n;
     struct step steps[HS_SIM_STEPS_MAX];
@@ -318,6 +323,7 @@ void cpu_recover(struct hs_sim *s);
 
 /* life.c, world.c, deliver.c */
 void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot);
+struct hs_topo *world_fresh_topo(struct hs_sim *s);
 void world_fresh(struct hs_sim *s, uint32_t i);
 void world_stop(struct hs_sim *s, uint32_t i, bool power);
 void world_restart(struct hs_sim *s, uint32_t i);
@@ -331,6 +337,7 @@ void world_tick(struct hs_sim *s, uint32_t i);
 /* disk.c */
 void disk_save(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync);
 void disk_save_deferrable(struct hs_sim *s, uint32_t i, uint64_t seq, bool sync);
+void disk_save_first(struct hs_sim *s, uint32_t i);
 void disk_flush(struct hs_sim *s, uint32_t i);
 void disk_done(struct hs_sim *s, uint32_t i);
 void disk_crash(struct hs_sim *s, uint32_t i, bool power);

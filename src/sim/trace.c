@@ -118,6 +118,12 @@ static const char *const note_names[HS_NOTES] = {
     [HS_NOTE_UPDATE_SENT] = "corrects",
     [HS_NOTE_MEET_UNANSWERED] = "met nobody",
     [HS_NOTE_MISSED] = "missed messages of",
+    [HS_NOTE_MEMBER_LEFT] = "learns of the leave of",
+    [HS_NOTE_REAPED] = "reaps",
+    [HS_NOTE_LEFT] = "has left",
+    [HS_NOTE_UNLISTED] = "is not listed, and joins again",
+    [HS_NOTE_CLONED] = "takes a new ID",
+    [HS_NOTE_GHOST] = "drops the saved member",
     [HS_NOTE_RESUMED] = "stood still",
 };
 

@@ -100,7 +100,7 @@ bool world_check_frame(struct hs_sim *s, uint32_t from, struct frame *f)
 
 static void act_send(struct hs_sim *s, uint32_t i, const struct hs_action *a, struct frame *f)
 {
-    const struct end *e = net_end(s, i, a->link);
+    const struct end *e = s->opts.reap_after_ms != 0 ? NULL : net_end(s, i, a->link);
     uint16_t type = (uint16_t)(hs_get16(f->bytes + HS_OFF_TYPE) & 0x7fff);
 
     s->r.messages++;
@@ -126,6 +126,10 @@ static void act_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
     trace_note(s, i, a);
     stats_note(s, i, a);
+    if (s->opts.reap_after_ms != 0) {
+        fleet_note(s, i, a);
+        return;
+    }
     checks_note(s, i, a);
     overlay_note(s, i, a);
     if (a->note == HS_NOTE_MISSED)

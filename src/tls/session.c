@@ -25,7 +25,9 @@ struct hs_tls_session {
     size_t in_n;
     struct buffer out, fly;
     size_t fly_off;
-    bool failed, said_goodbye;
+    bool is_established, failed, said_goodbye;
+    enum tls_key_outcome key_outcome;
+    uint32_t key_id;
     char subject[96]; /* of a certificate that was refused */
     char why[HS_TLS_WHY_LEN];
 };
@@ -105,8 +107,7 @@ static void create_bio_method(void)
 
 /* ---- a session's life ---- */
 
-/* Takes over ssl, which may be NULL. */
-static struct hs_tls_session *open_session(SSL *ssl, bool is_client)
+struct hs_tls_session *tls_session_open(SSL *ssl, bool is_client)
 {
     static CRYPTO_ONCE once = CRYPTO_ONCE_STATIC_INIT;
     CRYPTO_THREAD_run_once(&once, create_bio_method);
@@ -135,7 +136,7 @@ struct hs_tls_session *hs_tls_open(struct hs_tls *t, enum hs_tls_side side)
     hs_lock_take(t->lock);
     SSL *ssl = t->keys == NULL ? NULL : SSL_new(t->keys->ctx[side]);
     hs_lock_release(t->lock);
-    return open_session(ssl, side == HS_TLS_BUS_OUT);
+    return tls_session_open(ssl, side == HS_TLS_BUS_OUT);
 }
 
 struct hs_tls_session *hs_tls_open_client(SSL_CTX *ctx, const char *sni)
@@ -145,7 +146,7 @@ struct hs_tls_session *hs_tls_open_client(SSL_CTX *ctx, const char *sni)
         SSL_set_verify(ssl, SSL_CTX_get_verify_mode(ctx), tls_verified);
     if (ssl != NULL && sni != NULL)
         SSL_set_tlsext_host_name(ssl, sni);
-    return open_session(ssl, true);
+    return tls_session_open(ssl, true);
 }
 
 SSL *hs_tls_release(struct hs_tls_session *s, int fd)
@@ -167,6 +168,39 @@ void hs_tls_close(struct hs_tls_session *s)
     hs_free(s->out.bytes);
     hs_free(s->fly.bytes);
     hs_free(s);
+}
+
+/* ---- shared keys ---- */
+
+void tls_session_set_key(struct hs_tls_session *s, uint32_t id, enum tls_key_outcome outcome)
+{
+    s->key_id = id;
+    s->key_outcome = outcome;
+}
+
+uint32_t tls_session_key(const struct hs_tls_session *s)
+{
+    return s->key_outcome == TLS_KEY_USED ? s->key_id : 0;
+}
+
+static bool needs_key(const struct hs_tls_session *s)
+{
+    return SSL_CTX_get_app_data(SSL_get_SSL_CTX(s->ssl)) != NULL;
+}
+
+static void explain_key(struct hs_tls_session *s)
+{
+    if (s->key_outcome == TLS_KEY_NONE)
+        snprintf(s->why, sizeof(s->why), "the peer offers no key; give it the cluster-key-file");
+    else if (s->key_outcome == TLS_KEY_REFLECTED)
+        snprintf(s->why, sizeof(s->why), "this node has connected to itself");
+    else if (s->key_outcome == TLS_KEY_UNKNOWN)
+        snprintf(s->why, sizeof(s->why),
+                 "the peer uses the key %08x, which is not in this node's cluster-key-file",
+                 s->key_id);
+    else
+        snprintf(s->why, sizeof(s->why),
+                 "the peer does not have the key %08x of this node's cluster-key-file", s->key_id);
 }
 
 /* ---- reasons ---- */
@@ -203,7 +237,10 @@ static void explain(struct hs_tls_session *s)
     unsigned long e = ERR_peek_last_error();
     long verdict = SSL_get_verify_result(s->ssl);
     const char *reason = ERR_reason_error_string(e);
-    if (ERR_GET_LIB(e) == ERR_LIB_SSL && ERR_GET_REASON(e) == SSL_R_CERTIFICATE_VERIFY_FAILED) {
+    if (needs_key(s) && !s->is_established) {
+        explain_key(s);
+    } else if (ERR_GET_LIB(e) == ERR_LIB_SSL &&
+               ERR_GET_REASON(e) == SSL_R_CERTIFICATE_VERIFY_FAILED) {
         snprintf(s->why, sizeof(s->why), "its certificate %s is refused: %s", s->subject,
                  X509_verify_cert_error_string(verdict));
     } else if (ERR_GET_LIB(e) == ERR_LIB_SSL && ERR_GET_REASON(e) >= SSL_AD_REASON_OFFSET) {
@@ -255,6 +292,12 @@ enum hs_tls_result hs_tls_handshake(struct hs_tls_session *s, const uint8_t *in,
     int rc = SSL_do_handshake(s->ssl);
     *used = n - s->in_n;
     s->in_n = 0;
+    if (rc == 1 && needs_key(s) && SSL_session_reused(s->ssl) != 1) {
+        explain_key(s);
+        s->failed = true;
+        return HS_TLS_FAILED;
+    }
+    s->is_established = rc == 1;
     return rc == 1 ? HS_TLS_OK : result(s, rc);
 }
 

@@ -3,6 +3,7 @@
 #define TLS_INT_H
 
 #include "hearsay/conf.h"
+#include "hearsay/keyring.h"
 #include "hearsay/sync.h"
 #include "hearsay/tls.h"
 
@@ -28,6 +29,31 @@ struct hs_tls {
     struct hs_tls_refusal refusals[HS_TLS_REFUSALS_MAX];
     uint32_t refusals_n;
 };
+
+enum { TLS_SECRET_LEN = 32 };
+
+/* Both fields are derived from a line of the key file. */
+struct tls_key {
+    uint32_t id; /* public; never 0 */
+    uint8_t secret[TLS_SECRET_LEN];
+};
+
+struct tls_key_set {
+    struct tls_key v[HS_KEYS_MAX];
+    uint32_t n;
+};
+
+/* key_file.c */
+bool tls_key_file_read(const char *path, struct tls_key_set *out, char *why, size_t why_n);
+
+/* What a handshake with a shared key has shown so far. */
+enum tls_key_outcome { TLS_KEY_NONE, TLS_KEY_USED, TLS_KEY_UNKNOWN, TLS_KEY_REFLECTED };
+
+/* session.c. tls_session_open() takes over ssl, which may be NULL. A context with application data
+ * belongs to a keyring. */
+struct hs_tls_session *tls_session_open(SSL *ssl, bool is_client);
+void tls_session_set_key(struct hs_tls_session *s, uint32_t id, enum tls_key_outcome outcome);
+uint32_t tls_session_key(const struct hs_tls_session *s); /* 0 for none */
 
 /* session.c: says the same as ok, and notes whose certificate was refused. */
 int tls_verified(int ok, X509_STORE_CTX *store);

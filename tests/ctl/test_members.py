@@ -68,7 +68,7 @@ class Members(lib.Case):
         self.assertEqual(tags_of(a, a), {"k": "x" * 500})
         self.expect(ctl(a.port, "tag", "set", "a"), 2, "KEY=VALUE")
         self.expect(ctl(a.port, "tag", "add", "a=1"), 2, "tag set")
-        self.expect(ctl(a.port, "members", "--state", "dead"), 1, "ok, pfail or fail")
+        self.expect(ctl(a.port, "members", "--state", "dead"), 1, "ok, pfail, fail or left")
         self.assertIn("wrong number", a.text("HEARSAY", "TAG", "SET", "a", "1", "b"))
         self.assertIn("syntax", a.text("HEARSAY", "MEMBERS", "TAG", "a"))
         self.assertIn("128", a.text("HEARSAY", "MEMBERS", *["TAG", "a", "1"] * 129))

@@ -142,6 +142,9 @@ class Pages(unittest.TestCase):
         (self.home / "docs").symlink_to(ROOT / "docs")
         self.check((ROOT / "docs/guides/discovery.md").read_text())
 
+    def test_the_fleet_guide(self):
+        self.check((ROOT / "docs/guides/fleets.md").read_text())
+
     def test_the_tuning_guide_shows_what_explain_prints(self):
         block = blocks_of((ROOT / "docs/guides/tuning.md").read_text())[0]
         output, = self.run_blocks([Block("build/" + block.commands, [])])

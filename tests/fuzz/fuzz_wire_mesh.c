@@ -31,6 +31,11 @@ static void expand_record(const struct hs_item *item)
         return;
     for (uint32_t off = v.ext_off; hs_wire_ext_next(&v, &off, &ext);)
         require(ext.data + ext.len <= pong + len);
+    const uint8_t *entries = pong;
+    size_t entries_n = hs_wire_roll_call(&v, &entries);
+    require(entries + entries_n * HS_ROLL_ENTRY_LEN <= pong + len);
+    struct hs_life_ext life = hs_wire_life(&v);
+    require(hs_wire_put_ext_life(pong, &life) <= HS_EXT_LIFE_MAX);
 }
 
 static void write_back(const struct hs_item *item)

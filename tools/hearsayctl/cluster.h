@@ -17,6 +17,7 @@ enum node_state {
     NODE_PFAIL,
     NODE_CRASHED,
     NODE_FAIL,
+    NODE_LEFT, /* no problem */
     NODE_STATES
 };
 extern const char *const node_state_names[NODE_STATES];
@@ -45,6 +46,7 @@ enum cluster_state { CLUSTER_OK, CLUSTER_FAIL, CLUSTER_UNKNOWN };
 
 struct cluster {
     enum cluster_state state;
+    bool is_fleet;
     bool monitors, is_watch_only;    /* of the node that answered */
     uint16_t own_port, own_bus_port; /* on which that node listens; 0 if unknown */
     char hash[HASH_LEN];

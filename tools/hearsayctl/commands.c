@@ -30,17 +30,24 @@ const struct command commands[] = {
      "of hearsayd nodes needs no guard. The command waits for the result.",
      "switchover 127.0.0.1:7001"},
     {"members", "", "GXwM", 0, 0, run_members, "List the members and their tags.",
-     "The members must match all filters. The states are ok, pfail and fail. With a guard, the\n"
-     "members are the guards and agents.",
+     "The members must match all filters. The states are ok, pfail, fail and left. With a guard,\n"
+     "the members are the guards and agents.",
      "members --tag service=web --state ok"},
     {"tag", " set|del TAG...", "", 2, INT_MAX, run_tag, "Change the tags of the node.",
      "Use 'set KEY=VALUE...' or 'del KEY...'. A node has up to 512 bytes of keys and values, and\n"
      "keeps them over a restart.",
      "tag set service=web version=2"},
     {"leave", "", "y", 0, 0, run_leave, "Remove the node from its cluster, without a failure.",
-     "The node hands over its slots, and all members forget it. It then runs alone with a new ID,\n"
-     "and can be stopped. After an interruption, run the same command again.",
+     "A fleet member announces its leave over the bus. Any other node hands over its slots, and\n"
+     "all members forget it. The node then runs alone, and can be stopped. After an interruption,\n"
+     "run the same command again.",
      "leave"},
+    {"keygen", "", "", 0, 0, run_keygen, "Print a new key for cluster-key-file.",
+     "The command needs no node.", "keygen"},
+    {"keys", "", "wM", 0, 0, run_keys, "Show which members have which shared keys.",
+     "The exit status is 0 only if all members that have not left have the same keys, and connect\n"
+     "with the same key. Wait for that after each step of a rotation.",
+     "keys"},
     {"pause", " DURATION [REASON]", "", 1, INT_MAX, run_pause,
      "Stop all guards from failing over, for up to 7d.",
      "Send this command to any one guard. The servers' own failover is not affected. The guards\n"

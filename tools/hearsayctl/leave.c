@@ -173,6 +173,23 @@ static void leave(struct server *s, const struct options *o, struct cluster *c,
                  missed_n, plural(missed_n), missed->address, self->id);
 }
 
+/* A fleet member announces its own leave over the bus. */
+static void leave_fleet(struct server *s, char message[MESSAGE_LEN])
+{
+    server_call(s, WORDS("HEARSAY", "LEAVE"));
+    for (int64_t until = hs_clock().mono.ms + SETTLE_MS;; sleep_ms(POLL_MS)) {
+        struct hs_reply life =
+            reply_field(server_call(s, WORDS("HEARSAY", "STATUS", "MYSELF")), "life");
+        if (hs_reply_equals(&life, "left"))
+            break;
+        if (hs_clock().mono.ms > until)
+            die(EXIT_REFUSED, "after %s, %s has not left. Read its log.", duration_text(SETTLE_MS),
+                s->address);
+    }
+    snprintf(message, MESSAGE_LEN,
+             "%s has left the fleet, and can be stopped. A restart joins it again.", s->address);
+}
+
 enum exit_status run_leave(const struct options *o)
 {
     struct server s;
@@ -184,7 +201,9 @@ enum exit_status run_leave(const struct options *o)
     server_open(&s, o, NULL, 0);
     read_view(&s, &c);
     check_may_leave(&s, &c);
-    if (c.nodes_n > 1)
+    if (c.is_fleet)
+        leave_fleet(&s, message);
+    else if (c.nodes_n > 1)
         leave(&s, o, &c, message);
     else
         snprintf(message, sizeof(message), "%s is not in a cluster with other nodes.", s.address);

@@ -79,6 +79,7 @@ static void add_row(struct table *t, const struct member *m)
     struct hs_reply role = reply_field(m->reply, "role"), state = reply_field(m->reply, "state");
     enum colour colour = hs_reply_equals(&state, "ok")      ? GREEN
                          : hs_reply_equals(&state, "pfail") ? YELLOW
+                         : hs_reply_equals(&state, "left")  ? PLAIN
                                                             : RED;
     char tags[TAGS_TEXT_MAX];
     tags_text(reply_field(m->reply, "tags"), tags);

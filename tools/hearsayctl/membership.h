@@ -7,6 +7,8 @@
 enum exit_status run_members(const struct options *o);
 enum exit_status run_tag(const struct options *o);
 enum exit_status run_leave(const struct options *o);
+enum exit_status run_keygen(const struct options *o);
+enum exit_status run_keys(const struct options *o);
 
 /* tag.c. Splits KEY=VALUE into a key, which the caller frees, and the value. */
 char *tag_split(const char *word, const char **value);

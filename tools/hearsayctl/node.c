@@ -10,7 +10,7 @@
 enum { PREFIX_MIN = 4 };
 
 const char *const node_state_names[NODE_STATES] = {"ok",    "refusing", "unreachable", "unknown",
-                                                   "pfail", "crashed",  "fail"};
+                                                   "pfail", "crashed",  "fail",        "left"};
 
 void node_set_address(struct node *n, const struct server *s, uint16_t port, uint16_t tls_port)
 {

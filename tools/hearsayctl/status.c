@@ -9,7 +9,8 @@
 enum { ROWS_SHOWN = 16, PROBLEMS_SHOWN = 6 };
 
 static const enum colour verdict_colours[] = {GREEN, YELLOW, RED, RED};
-static const enum colour state_colours[NODE_STATES] = {GREEN, RED, YELLOW, PLAIN, YELLOW, RED, RED};
+static const enum colour state_colours[NODE_STATES] = {GREEN,  RED, YELLOW, PLAIN,
+                                                       YELLOW, RED, RED,    PLAIN};
 
 static void print_guards(const struct cluster *c)
 {
@@ -144,7 +145,7 @@ static void print_nodes(const struct cluster *c, const struct rows *h, bool all)
     say_end();
     table_print(&t);
     for (uint32_t i = shown; i < c->nodes_n; i++)
-        unwell += h->v[i].node->state != NODE_OK;
+        unwell += h->v[i].node->state != NODE_OK && h->v[i].node->state != NODE_LEFT;
     if (shown < c->nodes_n)
         say_line(PLAIN, "... and %u more nodes, %u with problems. Use --all to list them.",
                  c->nodes_n - shown, unwell);

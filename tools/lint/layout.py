@@ -11,7 +11,7 @@ FOLDER_USES = {
     "sync": "base",
     "format": "base",
     "conf": "base format",
-    "tls": "base sync conf",
+    "tls": "base sync format conf",
     "client": "base format tls",
     "gossip": "base sync format conf tls",
     "events": "base sync format conf tls gossip/published",

@@ -134,6 +134,8 @@ struct sample {
 };
 
 struct hs_commands {
+    struct hs_lock *join_lock; /* of join_error */
+    char join_error[HS_COMMANDS_JOIN_LEN];
     struct hs_commands_conf conf;
     struct reactor *reactors;
     char run_id[HS_ID_LEN + 1];

@@ -6,7 +6,8 @@
  *
  * The thread ends once the node is a member of a cluster, which for a watch-only node means a
  * cluster of servers. With `monitor` or `agent-for` it never ends, so that any two groups of guards
- * merge, and an agent that was forgotten returns.
+ * merge, and an agent that was forgotten returns. Nor does the thread of a named node end, so
+ * that every split heals while a seed is reachable.
  */
 #include "join_int.h"
 
@@ -20,22 +21,13 @@
 enum {
     FIRST_PAUSE_MS = 250,
     PAUSE_MAX_MS = 5000,
-    STEP_MS = 50,          /* between two checks of the view during a pause */
-    MEMBER_ROUNDS_MAX = 8, /* for seeds that answer and still do not become members */
+    NAMED_PAUSE_MS = 20000, /* on average, once a named node is a member */
+    NAMED_STEP_MS = 5000,   /* between two checks whether it still is */
+    MEMBER_PAUSE_MS = 200,  /* for each member, so a seed is asked at most five times a second */
+    MEET_PAUSE_MS = 1000,   /* for a MEET to take effect */
+    STEP_MS = 50,           /* between two checks of the view during a pause */
+    MEMBER_ROUNDS_MAX = 8,  /* for seeds that answer and still do not become members */
     STOP_STEP_NS = 1000000,
-};
-
-/* The thread's own state. */
-struct join {
-    struct daemon *d;
-    struct join_asker asker;
-    struct joiner self;
-    uint32_t others; /* members besides this node */
-    bool is_in_touch, has_handshake;
-    struct hs_node_id chosen; /* the last seed met that settles this node; zeros for none */
-    struct seed seeds[JOIN_SEEDS_MAX];
-    uint32_t seeds_n;
-    struct join_reports reports;
 };
 
 static bool is_stopped(const struct join *j)
@@ -43,84 +35,11 @@ static bool is_stopped(const struct join *j)
     return atomic_load(&j->d->join_stop);
 }
 
-/* ---- this node's view ---- */
-
-/* With tls-cluster-verify-node-id a peer accepts only the id in this node's certificate. */
-static void build_ping(struct join *j, const struct hs_topo *t)
-{
-    struct hs_hdr h = {.myip = "", .flags = HS_NODE_MASTER, .state = 1};
-    const struct hs_topo_node *self = &t->nodes[0];
-    memset(h.sender.hex, '0', sizeof(h.sender.hex));
-    if (j->d->conf.tls_cluster && j->d->conf.verify_node_id) {
-        h.sender = self->id;
-        h.flags = self->flags;
-        h.slaveof = self->master == HS_TOPO_NONE ? NULL : &t->nodes[self->master].id;
-    }
-    hs_wire_build_hdr(j->asker.ping, &h);
-    j->asker.ping[HS_OFF_MODE] = j->self.is_monitor ? HS_MODE_MONITOR : HS_MODE_MEMBER;
-    hs_wire_finish(j->asker.ping, HS_MSG_PING, 0, 0, HS_HDR_LEN);
-}
-
-/* A seed that is a member but marked down has moved, or another node has its address. A guard that
- * has forgotten this node still answers its pings, but opens no link of its own. */
-static void mark_members(struct join *j, const struct hs_topo_node *n)
-{
-    bool is_up = n->link_to_ms != 0 || (n->flags & HS_NODE_MYSELF) != 0;
-    bool is_one_way = j->self.is_monitor && n->mesh == HS_TOPO_FULL_MESH && n->link_to_ms != 0 &&
-                      n->link_from_ms == 0;
-    if ((n->flags & (HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_NOADDR)) != 0 || is_one_way)
-        return;
-    for (struct seed *s = j->seeds; s < j->seeds + j->seeds_n; s++) {
-        bool is_there =
-            is_up && strcmp(n->ip, s->ip) == 0 && (n->port == s->port || n->tls_port == s->port);
-        /* A sparse node probes few members, so it may take long to mark a moved seed down. */
-        if (n->mesh != HS_TOPO_FULL_MESH && !j->is_in_touch && strcmp(n->ip, s->ip) != 0)
-            continue;
-        if (is_there || (s->verdict == JOIN_ASKED && memcmp(&n->id, &s->id, HS_ID_LEN) == 0))
-            s->verdict = JOIN_MEMBER;
-    }
-}
-
-static void read_topo(struct join *j, const struct hs_topo *t)
-{
-    bool has_link = false, has_link_to_slots = false;
-    memset(&j->self.view, 0, sizeof(j->self.view));
-    j->others = 0;
-    j->has_handshake = false;
-    for (uint32_t i = 0; i < t->nodes_n; i++) {
-        const struct hs_topo_node *n = &t->nodes[i];
-        if ((n->flags & HS_NODE_HANDSHAKE) != 0) {
-            j->has_handshake = true;
-            continue;
-        }
-        j->others += i > 0;
-        has_link = has_link || n->link_to_ms != 0;
-        bool leads_to_slots = n->slots_n > 0 || n->mesh != HS_TOPO_FULL_MESH;
-        has_link_to_slots = has_link_to_slots || (n->link_to_ms != 0 && leads_to_slots);
-        if ((n->flags & HS_NODE_SLAVE) != 0 || memcmp(&n->id, &j->chosen, HS_ID_LEN) == 0)
-            j->self.is_settled = true;
-        join_view_add(&j->self.view, n->id.hex);
-        mark_members(j, n);
-    }
-    for (uint32_t slot = 0; slot < HS_SLOTS; slot++)
-        if (t->owner[slot] != HS_TOPO_NONE)
-            hs_slot_set(j->self.view.slots, slot);
-    /* Guards reach each other even when they have lost every server. */
-    j->is_in_touch = t->slots_assigned > t->nodes[0].slots_n ? has_link_to_slots : has_link;
-    build_ping(j, t);
-}
-
-static void read_view(struct join *j)
-{
-    const struct hs_published *view = hs_snapshot_begin(j->d->snapshot, j->d->join_reader);
-    read_topo(j, view->topo);
-    hs_snapshot_end(j->d->snapshot, j->d->join_reader);
-}
-
 static bool has_joined(const struct join *j)
 {
     return !j->self.is_monitor && j->is_in_touch &&
-           (!j->self.is_watch_only || j->self.is_settled || join_view_has_slots(&j->self.view));
+           (j->self.is_named || !j->self.is_watch_only || j->self.is_settled ||
+            join_view_has_slots(&j->self.view));
 }
 
 /* ---- one round ---- */
@@ -138,6 +57,9 @@ static void add_seed(struct join *j, const struct hs_conf_host *host, const stru
     struct seed *s = &j->seeds[j->seeds_n++];
     *s = (struct seed){.name = host->name, .port = host->port, .verdict = JOIN_SILENT};
     memcpy(s->ip, ip, sizeof(ip));
+    s->cport = host->bus_port != 0 || host->port > UINT16_MAX - BUS_PORT_OFFSET
+                   ? host->bus_port
+                   : (uint16_t)(host->port + BUS_PORT_OFFSET);
 }
 
 /* False if it is time to stop. The daemon may be half gone then: see daemon_join_stop(). */
@@ -181,11 +103,23 @@ static bool load_tls(struct join *j)
     return j->asker.tls != NULL;
 }
 
+/* A fleet member meets one seed per round, chosen at random. That spreads the joins over the seeds,
+ * and the remaining seeds are usually members by the next round. */
 static void ask_all(struct join *j)
 {
-    for (struct seed *s = j->seeds; s < j->seeds + j->seeds_n && !is_stopped(j); s++)
-        if (s->verdict != JOIN_MEMBER && load_tls(j) && join_ask(&j->asker, s))
-            s->verdict = JOIN_ASKED;
+    bool is_fleet = hs_conf_is_fleet(&j->d->conf);
+    uint32_t first = is_fleet && j->seeds_n > 0 ? hs_prng_below(&j->prng, j->seeds_n) : 0;
+    for (uint32_t i = 0; i < j->seeds_n && !is_stopped(j); i++) {
+        struct seed *s = &j->seeds[(first + i) % j->seeds_n];
+        if (s->verdict == JOIN_MEMBER || !load_tls(j) || !join_ask(&j->asker, s))
+            continue;
+        s->verdict = s->has_other_name ? JOIN_OTHER_NAME : JOIN_ASKED;
+        if (!is_fleet)
+            continue;
+        join_read_view(j);
+        if (s->verdict == JOIN_ASKED && !join_view_has_slots(&s->view))
+            break;
+    }
     if (j->asker.tls != NULL)
         hs_remote_tls_destroy(j->asker.tls);
     j->asker.tls = NULL;
@@ -211,7 +145,8 @@ static void forget_gone(const struct join *j)
 
 static void meet(struct join *j, const struct seed *s)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_MEET, .port = s->port, .cport = s->cport};
+    struct hs_cmd cmd = {
+        .type = HS_CMD_MEET, .port = s->port, .cport = s->cport, .is_automatic = true};
     memcpy(cmd.ip, s->ip, sizeof(cmd.ip));
     if (!j->self.is_monitor && join_is_binding(&j->self, s))
         j->chosen = s->id;
@@ -228,6 +163,10 @@ static void act(struct join *j, const struct seed *s)
         hs_agent_seed(j->d->agent, s->ip, s->port);
     if (s->verdict == JOIN_MEET) {
         bool is_guess = s->why[0] != '\0';
+        snprintf(j->reports.warning, sizeof(j->reports.warning),
+                 "the seed %s:%u answers, but has not admitted this node. The seed must be able to "
+                 "connect to this node's bus port, and needs room in its table",
+                 s->ip, (unsigned)s->port);
         snprintf(text, sizeof(text), "meeting %s, bus port %u%s%s%s", s->ip, (unsigned)s->cport,
                  is_guess ? " (assumed, because " : "", s->why, is_guess ? ")" : "");
         join_report(&j->reports, HS_LOG_NOTICE, s->name, text);
@@ -248,15 +187,18 @@ static void act(struct join *j, const struct seed *s)
 static uint32_t run_round(struct join *j)
 {
     uint32_t pending = 0;
+    j->reports.warning[0] = '\0';
     j->seeds_n = 0;
     for (uint32_t i = 0; i < j->d->conf.join_n; i++)
         if (!resolve(j, &j->d->conf.join[i]))
             return HS_NIL;
-    read_view(j);
+    join_read_view(j);
+    if (j->is_departing)
+        j->seeds_n = 0;
     ask_all(j);
     if (is_stopped(j))
         return HS_NIL;
-    read_view(j); /* asking takes time, and other nodes may have met this one meanwhile */
+    join_read_view(j); /* asking takes time, and other nodes may have met this one meanwhile */
     /* The view does not show the chosen cluster yet, so other clusters are not recognisable. */
     if (j->chosen.hex[0] != '\0' && !j->self.is_settled && j->has_handshake)
         return 1;
@@ -266,6 +208,7 @@ static uint32_t run_round(struct join *j)
         pending += j->seeds[i].verdict == JOIN_MEET;
     }
     j->seeds_n = 0;
+    hs_commands_set_join_error(j->d->admin, j->reports.warning);
     return pending;
 }
 
@@ -279,14 +222,14 @@ static void pause_for(struct join *j, int64_t ms, bool until_joined)
          ms = until_ms - hs_clock().mono.ms) {
         hs_wake_wait(&j->d->join_wake, until_joined ? STEP_MS : (int)ms);
         if (until_joined)
-            read_view(j);
+            join_read_view(j);
     }
 }
 
 /* A former member tries the addresses in nodes.conf first. True if there is nothing left to do. */
 static bool finds_old_cluster(struct join *j)
 {
-    read_view(j);
+    join_read_view(j);
     if (j->self.is_monitor || j->d->boot_nodes_n == 1)
         return false;
     j->self.is_settled = j->self.is_settled || !j->self.is_watch_only;
@@ -308,6 +251,7 @@ static void run_rounds(struct join *j)
         if (pending == HS_NIL)
             return;
         if (has_joined(j) && pending == 0) {
+            hs_commands_set_join_error(j->d->admin, "");
             hs_log(HS_LOG_NOTICE, "join: joined a cluster of %" PRIu32 " nodes.", j->others + 1);
             return;
         }
@@ -320,6 +264,53 @@ static void run_rounds(struct join *j)
     }
     hs_log(HS_LOG_WARNING, "join: this node has joined a cluster, but some seeds answer without "
                            "becoming members. Check their logs.");
+}
+
+static int64_t jitter(struct join *j, int64_t ms)
+{
+    return ms / 2 + hs_prng_below(&j->prng, (uint32_t)ms);
+}
+
+/* A seed that hundreds of nodes join at once is slow. Further requests would make it slower. */
+static void await_admission(struct join *j)
+{
+    for (int64_t ms = 0; ms < NAMED_PAUSE_MS && !has_joined(j) && j->is_meeting;
+         ms += MEET_PAUSE_MS) {
+        pause_for(j, MEET_PAUSE_MS, false);
+        join_read_view(j);
+    }
+}
+
+/* The pause grows even while the node is a member, because seeds often start a little later. */
+static void run_named(struct join *j)
+{
+    bool was_joined = false;
+    for (int64_t pause_ms = FIRST_PAUSE_MS; !is_stopped(j); pause_ms *= 2) {
+        uint32_t pending = run_round(j);
+        if (pending == HS_NIL)
+            return;
+        if (has_joined(j) && !was_joined)
+            hs_log(HS_LOG_NOTICE, "join: joined the cluster '%s'.", j->d->conf.cluster_name);
+        was_joined = has_joined(j);
+        forget_gone(j);
+        int64_t max_ms = was_joined ? NAMED_PAUSE_MS : PAUSE_MAX_MS;
+        bool is_complete = was_joined && j->reports.warning[0] == '\0';
+        pause_ms = pause_ms > max_ms || is_complete ? max_ms : pause_ms;
+        if (pending > 0 && pause_ms < MEET_PAUSE_MS)
+            pause_ms = MEET_PAUSE_MS;
+        if (was_joined && pause_ms < (int64_t)j->others * MEMBER_PAUSE_MS)
+            pause_ms = (int64_t)j->others * MEMBER_PAUSE_MS;
+        int64_t left_ms = jitter(j, pause_ms);
+        uint32_t others = j->others;
+        do {
+            pause_for(j, left_ms < NAMED_STEP_MS ? left_ms : NAMED_STEP_MS, false);
+            left_ms -= NAMED_STEP_MS;
+            join_read_view(j);
+        } while (left_ms > 0 && 2 * j->others >= others && has_joined(j) == was_joined &&
+                 !is_stopped(j));
+        if (pending > 0)
+            await_admission(j);
+    }
 }
 
 static void *run(void *p)
@@ -336,7 +327,12 @@ static void *run(void *p)
     j->asker.stop = &d->join_stop;
     j->self.is_monitor = hs_conf_is_outside(&d->conf);
     j->self.is_watch_only = hs_conf_watches_only(&d->conf);
-    if (!finds_old_cluster(j))
+    j->self.is_named = d->conf.cluster_name[0] != '\0';
+    j->asker.probe = d->keyring != NULL ? hs_keyring_probe(d->keyring) : NULL;
+    hs_prng_seed(&j->prng, (uint64_t)hs_clock_ns());
+    if (j->self.is_named)
+        run_named(j);
+    else if (!finds_old_cluster(j))
         run_rounds(j);
     hs_free(j);
     return NULL;

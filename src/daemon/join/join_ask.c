@@ -12,8 +12,8 @@
 #include <string.h>
 
 enum {
-    BUS_PORT_OFFSET = 10000,
     CONNECT_MS = 2000,
+    BUSY_SEED_MS = 10000, /* an abandoned TLS handshake only adds to a seed's load */
     ANSWER_MS = 5000,
     NODES_REPLY_MAX = 16 << 20, /* of CLUSTER NODES; the rest is not read */
     PONG_MAX = 4 << 20,
@@ -25,13 +25,15 @@ enum {
 static int dial(struct hs_remote *r, const struct join_asker *a, const char *ip, uint16_t port,
                 struct ssl_ctx_st *tls)
 {
-    return hs_remote_open(r, &(struct hs_remote_conf){.host = ip,
-                                                      .port = port,
-                                                      .tls = tls,
-                                                      .connect_ms = CONNECT_MS,
-                                                      .reply_ms = ANSWER_MS,
-                                                      .reply_max = NODES_REPLY_MAX,
-                                                      .stop = a->stop});
+    return hs_remote_open(
+        r, &(struct hs_remote_conf){.host = ip,
+                                    .port = port,
+                                    .tls = tls,
+                                    .connect_ms = CONNECT_MS,
+                                    .handshake_ms = a->probe != NULL ? BUSY_SEED_MS : 0,
+                                    .reply_ms = ANSWER_MS,
+                                    .reply_max = NODES_REPLY_MAX,
+                                    .stop = a->stop});
 }
 
 /* False if the reply lacks the seed's own line. */
@@ -76,6 +78,8 @@ static int ask_nodes(struct hs_remote *r, const struct hs_conf *auth, struct see
     note[0] = '\0';
     if (err == -ECONNRESET)
         snprintf(note, NOTE_LEN, "the client port closes the connection, as a TLS port does");
+    else if (err == 0 && hs_reply_starts(&reply, "DENIED"))
+        snprintf(note, NOTE_LEN, "the client port is protected");
     else if (err == 0 && reply.type == HS_REPLY_ERROR)
         snprintf(note, NOTE_LEN, "CLUSTER NODES failed with '%.*s'",
                  (int)(reply.n < 100 ? reply.n : 100), reply.text);
@@ -86,11 +90,21 @@ static int ask_nodes(struct hs_remote *r, const struct hs_conf *auth, struct see
 }
 
 /* Without the full list, a cluster that is up or has a replica is assumed to have every slot. */
-static void take_pong(struct seed *s, const struct hs_view *v, bool is_listed)
+static void take_pong(const struct join_asker *a, struct seed *s, const struct hs_view *v,
+                      bool is_listed)
 {
     const uint8_t *p = v->frame;
     uint16_t flags = hs_get16(p + HS_OFF_FLAGS);
     bool is_served = p[HS_OFF_STATE] == 0 || (flags & HS_NODE_SLAVE) != 0;
+    uint32_t ours = hs_conf_name_hash(a->conf), theirs = hs_get32(p + HS_OFF_CLUSTER_NAME);
+    uint8_t bits = p[HS_OFF_ABILITIES];
+    s->is_named = theirs != 0;
+    s->has_other_name = ours != theirs && !(ours == 0 ? (bits & HS_NAMED_ADMITS) != 0
+                                                      : theirs == 0 && a->admits_unnamed);
+    s->has_left = (bits & HS_NAMED_LEFT) != 0;
+    s->process = hs_get32(p + HS_OFF_PROCESS);
+    if (ours != 0) /* a named node never has the list, so any slot counts as all */
+        is_served = (bits & HS_ABLE_SLOTLESS) == 0;
     memcpy(s->id.hex, p + HS_OFF_SENDER, HS_ID_LEN);
     s->is_hearsay = p[HS_OFF_MODE] != HS_MODE_MEMBER;
     s->is_monitor = p[HS_OFF_MODE] == HS_MODE_MONITOR;
@@ -123,7 +137,7 @@ static int ping(const struct join_asker *a, struct hs_remote *r, struct seed *s,
                      !hs_wire_id_valid(frame + HS_OFF_SENDER)))
         err = -EPROTO;
     if (err == 0)
-        take_pong(s, &v, is_listed);
+        take_pong(a, s, &v, is_listed);
     hs_free(frame);
     return err;
 }
@@ -142,33 +156,39 @@ static void explain_closed_bus(struct seed *s, const char *error, const char *no
 static bool ask_bus(const struct join_asker *a, struct seed *s, const char *note)
 {
     struct hs_remote r;
-    bool is_listed = note[0] == '\0';
-    if (dial(&r, a, s->ip, s->cport, a->tls) != 0) {
+    bool is_named = a->conf->cluster_name[0] != '\0', is_listed = !is_named && note[0] == '\0';
+    if (dial(&r, a, s->ip, s->cport, a->probe != NULL ? a->probe : a->tls) != 0) {
         explain_closed_bus(s, r.error, note);
         return false;
     }
     int err = ping(a, &r, s, is_listed);
-    for (int i = 1; err == 0 && i < SAMPLES && !is_listed && !s->is_monitor; i++)
+    bool needs_samples =
+        !is_listed && !s->is_monitor && (!is_named || join_view_has_slots(&s->view));
+    for (int i = 1; err == 0 && i < SAMPLES && needs_samples; i++)
         err = ping(a, &r, s, is_listed);
     hs_remote_close(&r);
-    if (err == -ECONNRESET || err == -EPIPE)
+    if (err == -ECONNRESET || err == -EPIPE ||
+        (err == -EPROTO && a->probe == NULL && a->tls == NULL))
         snprintf(s->why, sizeof(s->why),
-                 "bus port %u closes the connection. Check that 'tls-cluster' is the same on both "
+                 "bus port %u closes the connection. Check that 'tls-cluster' and "
+                 "'cluster-key-file' are the same on both "
                  "nodes, and that the seed's 'bus-allow' includes this host",
                  (unsigned)s->cport);
     else if (err != 0)
         snprintf(s->why, sizeof(s->why), "bus port %u does not answer a PING: %.200s",
                  (unsigned)s->cport, r.error[0] != '\0' ? r.error : strerror(-err));
     else
-        snprintf(s->why, sizeof(s->why), "%s", note);
-    return err == 0;
+        snprintf(s->why, sizeof(s->why), "%s",
+                 s->has_left ? "that node has left the cluster" : note);
+    return err == 0 && !s->has_left;
 }
 
 bool join_ask(const struct join_asker *a, struct seed *s)
 {
     struct hs_remote r;
     char note[NOTE_LEN] = "";
-    s->cport = s->port <= UINT16_MAX - BUS_PORT_OFFSET ? (uint16_t)(s->port + BUS_PORT_OFFSET) : 0;
+    if (a->conf->cluster_name[0] != '\0' && s->cport != 0)
+        return ask_bus(a, s, note);
     int err = dial(&r, a, s->ip, s->port, NULL);
     if (err != 0) {
         snprintf(s->why, sizeof(s->why), "client port %u: %s", (unsigned)s->port, strerror(-err));

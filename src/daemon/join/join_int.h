@@ -9,6 +9,7 @@
 enum {
     JOIN_SEEDS_MAX = 128, /* addresses asked in one round; further ones are left out and logged */
     JOIN_WHY_LEN = 400,
+    BUS_PORT_OFFSET = 10000,
     /* Ids are kept as hashes. Only the first so many of one seed count, which two views of one
      * cluster of any supported size still share with near certainty. */
     JOIN_IDS_MAX = 1024,
@@ -30,6 +31,7 @@ enum join_verdict {
     JOIN_FOREIGN,    /* of another cluster than this node's */
     JOIN_CONFLICT,   /* of another cluster than seeds[other], and this node has none yet */
     JOIN_OTHER_MODE, /* a monitor while this node is none, or the reverse */
+    JOIN_OTHER_NAME, /* its cluster-name differs */
 };
 
 /* One address that `join` leads to. */
@@ -39,6 +41,8 @@ struct seed {
     uint16_t port, cport; /* cport: as it reports, or 10000 above the client port */
     struct hs_node_id id;
     bool is_hearsay, is_monitor;
+    uint32_t process; /* as at HS_OFF_PROCESS */
+    bool is_named, has_other_name, has_left;
     struct join_view view;
     enum join_verdict verdict;
     uint32_t other;
@@ -47,7 +51,7 @@ struct seed {
 
 /* This node, as far as it matters for the choice of seeds. */
 struct joiner {
-    bool is_monitor, is_watch_only;
+    bool is_monitor, is_watch_only, is_named;
     bool is_settled; /* it has chosen a cluster, whether or not its view shows slots */
     struct join_view view;
 };
@@ -65,6 +69,8 @@ struct join_asker {
     const struct hs_conf *conf;
     const atomic_bool *stop;
     struct ssl_ctx_st *tls;   /* NULL: the bus is plain */
+    struct ssl_ctx_st *probe; /* of the keyring, or NULL; only for the bus */
+    bool admits_unnamed;
     uint8_t ping[HS_HDR_LEN]; /* the frame that asks */
 };
 
@@ -86,6 +92,7 @@ enum { JOIN_REPORTS_MAX = 2 * JOIN_SEEDS_MAX }; /* remembered log lines; the old
 struct join_reports {
     uint64_t hashes[JOIN_REPORTS_MAX];
     uint32_t n;
+    char warning[HS_COMMANDS_JOIN_LEN]; /* the last one of this round, or "" */
 };
 
 /* Logs a finding at this level once, and later only verbosely. Returns whether it is new. */
@@ -94,5 +101,23 @@ bool join_report(struct join_reports *r, enum hs_log_level level, const char *su
 /* Explains why `s`, which is one of `seeds`, is not met. */
 void join_refuse(struct join_reports *r, struct hs_events *watch, const struct seed *seeds,
                  const struct seed *s);
+
+/* The thread's state. */
+struct join {
+    struct daemon *d;
+    struct join_asker asker;
+    struct joiner self;
+    uint32_t others; /* members besides this node */
+    bool is_in_touch, has_handshake, is_departing;
+    bool is_meeting;          /* a handshake is under way, or a link is up */
+    struct hs_node_id chosen; /* the last seed met that settles this node; zeros for none */
+    struct hs_prng prng;
+    struct join_reports reports;
+    uint32_t seeds_n;
+    struct seed seeds[JOIN_SEEDS_MAX];
+};
+
+/* join_self.c: reads the snapshot, and marks the seeds that are members. */
+void join_read_view(struct join *j);
 
 #endif

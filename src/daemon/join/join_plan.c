@@ -138,6 +138,8 @@ static enum join_verdict decide(const struct groups *g, uint32_t i, uint32_t *ot
     }
     if (group_binds)
         return JOIN_MEET;
+    if (g->self->is_named && (own_binds || !any_binds))
+        return JOIN_MEET; /* the seed has our name and no slots, as after the loss of its disk */
     if (own_binds && g->seeds[i].view.ids_n > 1)
         return JOIN_FOREIGN;
     /* redis-cli --cluster create refuses a server that already knows another node. */

@@ -10,6 +10,8 @@ bool join_report(struct join_reports *r, enum hs_log_level level, const char *su
     uint64_t hash = 0;
     bool is_new = true;
     snprintf(line, sizeof(line), "join %s: %s.", subject, text);
+    if (level == HS_LOG_WARNING)
+        snprintf(r->warning, sizeof(r->warning), "seed %.60s: %.300s", subject, text);
     for (const char *p = line; *p != '\0'; p++)
         hash = hash * 1000003 + (uint8_t)*p;
     for (uint32_t i = 0; i < r->n && i < JOIN_REPORTS_MAX; i++)
@@ -41,6 +43,12 @@ void join_refuse(struct join_reports *r, struct hs_events *watch, const struct s
         reason = "seeds-disagree";
         detail = "belong to different clusters. Joining both would merge them and destroy data, so "
                  "neither is joined. Remove the wrong address from join";
+    } else if (s->verdict == JOIN_OTHER_NAME) {
+        reason = "other-name";
+        detail = s->is_named ? "has another cluster name. Give both nodes the same 'fleet' or "
+                               "'cluster-name', or remove the address from join"
+                             : "has no cluster name. Give that node this cluster's name, or remove "
+                               "the address from join";
     } else if (s->verdict == JOIN_OTHER_MODE) {
         reason = s->is_monitor ? "is-monitor" : "not-a-monitor";
         detail = s->is_monitor ? "runs with 'monitor', and this node does not; or it is an agent"

@@ -7,12 +7,10 @@
 static enum hs_health_scope scope_of(const struct hs_health_facts *f)
 {
     const struct hs_topo *t = f->topo;
-    uint32_t members_n = 0;
     if (f->agent != NULL && !t->is_monitored)
         return HS_HEALTH_HOST;
-    for (uint32_t i = 0; i < t->nodes_n; i++)
-        members_n += (t->nodes[i].flags & HS_NODE_HANDSHAKE) == 0;
-    bool is_membership = members_n > 1 && !f->expects_slots && hs_topo_is_membership(t);
+    bool is_membership =
+        (t->is_fleet || (health_members(t) > 1 && !f->expects_slots)) && hs_topo_is_membership(t);
     return is_membership ? HS_HEALTH_MEMBERSHIP : HS_HEALTH_SLOTS;
 }
 
@@ -76,7 +74,10 @@ static void add_cluster_down(struct assessment *a)
     const enum hs_health_code code = HS_HEALTH_CLUSTER_DOWN;
     if (t->slots_assigned == 0 && t->nodes_n == 1 && !t->is_monitored)
         health_add(
-            a, code, NULL, "Join it to a cluster with 'join' or CLUSTER MEET",
+            a, code, NULL,
+            r->counts[HS_HEALTH_NOT_JOINED] > 0
+                ? ""
+                : "Join it to a cluster with 'join' or CLUSTER MEET",
             "no slots are assigned: this node knows no other, and %d of %d slots have no owner",
             HS_SLOTS, HS_SLOTS);
     else if (t->slots_assigned == 0)
@@ -125,7 +126,8 @@ static enum hs_health_verdict verdict_of(const struct hs_health_report *r)
 {
     if (r->counts[HS_HEALTH_VIEW_STALE] + r->counts[HS_HEALTH_OWNER_STALLED] > 0)
         return HS_HEALTH_UNKNOWN;
-    if (r->counts[HS_HEALTH_CLUSTER_DOWN] > 0)
+    if (r->counts[HS_HEALTH_CLUSTER_DOWN] > 0 ||
+        (r->counts[HS_HEALTH_NOT_JOINED] > 0 && r->scope == HS_HEALTH_MEMBERSHIP))
         return HS_HEALTH_DOWN;
     bool is_impaired =
         r->problems_n > 0 && hs_health_severity(r->problems[0].code) <= HS_HEALTH_IMPAIRED;
@@ -173,6 +175,8 @@ static void summarise(const struct assessment *a, char *text, size_t n)
         snprintf(text, n, "%u member%s down or unreachable", down_n, down_n == 1 ? " is" : "s are");
     else if (r->verdict != HS_HEALTH_HEALTHY)
         snprintf(text, n, "%s", r->problems[0].evidence);
+    else if (a->topo->is_fleet)
+        snprintf(text, n, "all members of the fleet are up");
     else if (r->scope == HS_HEALTH_MEMBERSHIP)
         snprintf(text, n, "a membership cluster: all members are up, and no slots are assigned");
     else
@@ -191,6 +195,7 @@ void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *no
     if (f->monitor != NULL)
         judge_monitor(&a);
     health_judge_host(&a);
+    health_judge_membership(&a);
     health_judge_nodes(&a);
     if (out->scope == HS_HEALTH_SLOTS)
         judge_slots(&a);

@@ -44,6 +44,14 @@ static inline bool health_is_fenced(const struct hs_health_server *s)
     return s->cover.cover == HS_LEASE_COVER_EXPIRED && s->cover.opens_in_ms > 0;
 }
 
+static inline uint32_t health_members(const struct hs_topo *t)
+{
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < t->nodes_n; i++)
+        n += (t->nodes[i].flags & HS_NODE_HANDSHAKE) == 0;
+    return n;
+}
+
 /* problems.c */
 void health_add(struct assessment *a, enum hs_health_code code, const struct hs_topo_node *subject,
                 const char *remedy, const char *fmt, ...) __attribute__((format(printf, 5, 6)));
@@ -60,8 +68,9 @@ struct refusal {
 const char *health_remedy_for(const char *error);
 bool health_refuses(const struct hs_health_server *s, bool is_master, struct refusal *out);
 
-void health_judge_placement(struct assessment *a); /* placement.c */
-void health_judge_host(struct assessment *a);      /* host.c */
+void health_judge_membership(struct assessment *a); /* membership.c */
+void health_judge_placement(struct assessment *a);  /* placement.c */
+void health_judge_host(struct assessment *a);       /* host.c */
 
 /* Only for a guard. */
 void health_judge_guards(struct assessment *a);   /* guards.c */

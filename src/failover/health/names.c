@@ -53,7 +53,7 @@ const char *hs_health_scope_name(enum hs_health_scope s)
 const char *hs_health_state_name(enum hs_health_state s)
 {
     static const char *const names[] = {"ok",    "refusing", "unreachable", "unknown",
-                                        "pfail", "crashed",  "fail"};
+                                        "pfail", "crashed",  "fail",        "left"};
     HS_ASSERT(s < HS_HEALTH_STATES);
     return names[s];
 }

@@ -24,10 +24,12 @@ static bool is_unlinked(const struct hs_health_facts *f, const struct hs_topo_no
 {
     if ((n->flags & HS_NODE_MYSELF) != 0)
         return false;
-    if ((n->flags & HS_NODE_NOADDR) != 0)
+    if ((n->flags & HS_NODE_NOADDR) != 0 || n->is_doubted)
         return true;
     if (f->topo->is_monitored)
         return n->link_to_ms == 0 || n->is_foreign;
+    if (f->topo->is_fleet) /* links are opening all the time, and a doubt comes within seconds */
+        return false;
     /* A process that exits closes both links at once, long before the next PING is due. */
     if (!hs_topo_is_connected(n))
         return n->ping_sent_ms != 0 || (n->pong_received_ms != 0 && n->link_from_ms == 0);
@@ -42,7 +44,9 @@ struct hs_health_node hs_health_node(const struct hs_health_facts *f, uint32_t i
     for (uint32_t i = 0; i < f->crashes_n; i++)
         if (memcmp(&f->crashes[i].id, &n->id, HS_ID_LEN) == 0)
             h.crash = &f->crashes[i];
-    if ((n->flags & HS_NODE_FAIL) != 0)
+    if (n->has_left)
+        h.state = HS_HEALTH_NODE_LEFT;
+    else if ((n->flags & HS_NODE_FAIL) != 0)
         h.state = HS_HEALTH_NODE_FAIL;
     else if (h.crash != NULL && h.crash->evidence != HS_GUARD_BY_SILENCE)
         h.state = HS_HEALTH_NODE_CRASHED;
@@ -120,7 +124,10 @@ static void add_down(struct assessment *a, uint32_t ix)
     describe_down(a, ix, text, sizeof(text));
     if (n->slots_n == 0)
         health_add(a, HS_HEALTH_NODE_DOWN, n,
-                   "Start it, or remove it with CLUSTER FORGET if it is gone for good", "%s", text);
+                   a->topo->is_fleet
+                       ? "Start it, or wait until the fleet reaps it"
+                       : "Start it, or remove it with CLUSTER FORGET if it is gone for good",
+                   "%s", text);
     else
         health_add(
             a, h->state == HS_HEALTH_NODE_FAIL ? HS_HEALTH_MASTER_FAILED : HS_HEALTH_MASTER_DOWN, n,
@@ -181,7 +188,8 @@ static void judge_node(struct assessment *a, uint32_t ix)
         else if (h->state == HS_HEALTH_NODE_OK && is_refusing)
             h->state = HS_HEALTH_NODE_REFUSING;
     }
-    if (h->state > HS_HEALTH_NODE_REFUSING && h->state != HS_HEALTH_NODE_UNKNOWN)
+    if (h->state > HS_HEALTH_NODE_REFUSING && h->state != HS_HEALTH_NODE_UNKNOWN &&
+        h->state != HS_HEALTH_NODE_LEFT)
         add_down(a, ix);
 }
 

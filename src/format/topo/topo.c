@@ -79,3 +79,10 @@ uint64_t hs_topo_epoch(const struct hs_topo *t, uint32_t node)
     uint16_t master = t->nodes[node].master;
     return t->nodes[master < t->nodes_n ? master : node].config_epoch;
 }
+
+const char *hs_member_state_name(enum hs_member_state state)
+{
+    static const char *const names[HS_MEMBER_STATES] = {"ok", "pfail", "fail", "left"};
+    HS_ASSERT(state < HS_MEMBER_STATES);
+    return names[state];
+}

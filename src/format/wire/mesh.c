@@ -20,6 +20,7 @@ enum {
     MEMBER_IP = 59,
     STATUS_AGE = 53,
     STATUS_JUDGE = 55,
+    STATUS_DOWN = 95, /* optional */
     TALLY_AGE = 53,
     TALLY_SET = 57,
 };
@@ -133,6 +134,7 @@ bool hs_wire_item_next(const struct hs_view *v, uint32_t *off, struct hs_item *i
     item->small = p[I_SMALL];
     if (item->type == HS_ITEM_STATUS) {
         item->age_ms = hs_get16(p + STATUS_AGE);
+        item->down_ms = len >= STATUS_DOWN + 4 ? hs_get32(p + STATUS_DOWN) : 0;
         item->other = wire_id_is_zero(p + STATUS_JUDGE) ? NULL : p + STATUS_JUDGE;
     } else {
         item->age_ms = hs_get32(p + TALLY_AGE);
@@ -183,6 +185,10 @@ uint32_t hs_wire_put_item(uint8_t *dst, const struct hs_item *item)
     }
     if (item->other != NULL)
         memcpy(dst + len - HS_ID_LEN, item->other, HS_ID_LEN);
+    if (item->type == HS_ITEM_STATUS && item->down_ms != 0) {
+        hs_put32(dst + STATUS_DOWN, item->down_ms);
+        len += 4;
+    }
     hs_put16(dst + I_TYPE, item->type);
     hs_put16(dst + I_LEN, (uint16_t)len);
     return len;

@@ -60,8 +60,15 @@ static enum hs_cmd_err meet(struct hs_core *c, const struct hs_cmd *cmd)
         return HS_CMD_ERR_BAD_ADDRESS;
     if (c->nodes_n == c->opts.nodes_max)
         return HS_CMD_ERR_TABLE_FULL;
-    c->mesh.must_refute = true; /* the peer may have forgotten our present record */
-    core_handshake_start(c, cmd->ip, cmd->port, cmd->cport, HS_NODE_MEET);
+    if (!cmd->is_automatic && !c->fleet.is_stopping)
+        core_life_event(c, LIFE_MEET);
+    if (core_is_departing(c))
+        return HS_CMD_OK;
+    if (!is_fleet(c))
+        c->mesh.must_refute = true; /* the peer may have forgotten our present record */
+    uint16_t ix = core_handshake_start(c, cmd->ip, cmd->port, cmd->cport, HS_NODE_MEET);
+    if (ix != NIL16 && cmd->is_automatic)
+        c->past[ix].meet = MEET_SEED;
     return HS_CMD_OK; /* also when one to that address is under way */
 }
 
@@ -117,6 +124,8 @@ static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
         if (c->links[i].up) /* they know us by the id we give up */
             core_close(c, (struct hs_link){i, c->links[i].gen});
     core_mesh_stop(c);
+    core_life_event(c, LIFE_RESET);
+    c->fleet.contacts_n = 0;
     c->blacklist_n = 0;
     c->failed_handshakes_n = 0;
     if (cmd->hard) {
@@ -218,6 +227,15 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
         return core_failover(c, cmd->failover);
     case HS_CMD_OFFSET:
         core_offset(c, cmd->epoch);
+        return HS_CMD_OK;
+    case HS_CMD_LEAVE:
+        core_fleet_leave(c, cmd->hard);
+        return HS_CMD_OK;
+    case HS_CMD_KEYS:
+        c->past[SELF].keys = cmd->keys;
+        c->mesh.is_own_due = true;
+        core_changed(c);
+        core_announce(c, false);
         return HS_CMD_OK;
     case HS_CMD_KILL_LINK:
         return kill_link(c, cmd);

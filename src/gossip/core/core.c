@@ -66,6 +66,19 @@ static void load_node(struct hs_core *c, const struct hs_topo_node *from)
     core_cache_sync(c, ix);
 }
 
+/* A fleet member takes only its own identity from nodes.conf. */
+static void load_fleet_member(struct hs_core *c, const struct hs_topo *boot)
+{
+    HS_ASSERT(c->conf.watch_only && c->conf.cluster_name != 0 && core_mesh_is_enabled(c));
+    load_node(c, &boot->nodes[0]);
+    core_contacts_load(c, boot);
+    c->vote.last_epoch = boot->last_vote_epoch;
+    c->current_epoch = boot->current_epoch;
+    if (c->cold[SELF].config_epoch > c->current_epoch)
+        c->current_epoch = c->cold[SELF].config_epoch;
+    c->fleet.life = HS_LIFE_JOINING;
+}
+
 static void load(struct hs_core *c, const struct hs_topo *boot)
 {
     for (uint32_t i = 0; i < boot->nodes_n; i++)
@@ -111,7 +124,7 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
 
     HS_ASSERT(((uintptr_t)mem & 63) == 0);
     HS_ASSERT(opts->nodes_max >= 2 && opts->nodes_max <= HS_NODES_MAX);
-    HS_ASSERT(boot->nodes_n >= 1 && boot->nodes_n <= opts->nodes_max);
+    HS_ASSERT(boot->nodes_n >= 1 && (boot->nodes_n <= opts->nodes_max || conf->reap_after_ms != 0));
     HS_ASSERT(now.mono.ms > 0); /* 0 means "never" in here */
 
     c->opts = *opts;
@@ -126,7 +139,11 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     c->tick.random_ping_at = now.mono.ms + hs_prng_below(&c->prng, 1000);
     c->conf = *conf;
     clear_tables(c);
-    load(c, boot);
+    c->fleet.process = (uint32_t)core_mesh_mix(opts->seed, 1) | 1;
+    if (is_fleet(c))
+        load_fleet_member(c, boot);
+    else
+        load(c, boot);
     core_tree_join(c);
     if (!has_flag(c, SELF, HS_NODE_SLAVE))
         core_node_flags(c, SELF, HS_NODE_MASTER, 0);
@@ -142,7 +159,8 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     c->sent_epoch = c->current_epoch;
     c->saves.sync_wanted = false;
     core_hdr_refresh(c);
-    if (c->members.n >= opts->mesh_nodes)
+    core_roll_start(c);
+    if (c->members.n >= opts->mesh_nodes || is_fleet(c))
         core_mesh_start(c, true);
     core_want_sync(c); /* who we are is on disk before anybody relies on it */
     return c;
@@ -184,6 +202,7 @@ static void notice_pause(struct hs_core *c)
         if (late_ms >= (int64_t)c->conf.node_timeout_ms)
             c->pause.absent_until = c->now.mono.ms;
         note_pause(c, late_ms);
+        core_reap_after_stall(c, late_ms);
     }
 }
 
@@ -261,6 +280,7 @@ void hs_core_step(struct hs_core *c, const struct hs_event *ev, struct hs_now no
     follow_wall(c);
     notice_pause(c);
     apply(c, ev);
+    core_fleet_step_end(c);
     core_mesh_step_end(c);
     core_tree_step_end(c);
     if (c->state.is_due)

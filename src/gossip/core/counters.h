@@ -80,7 +80,11 @@
     X(blacklist_full) \
     X(resumed) /* times we had not been running for a while */ \
     X(saves) \
-    X(saves_sync)
+    X(saves_sync) \
+    X(other_cluster) \
+    X(reaped) \
+    X(reaped_early) \
+    X(contacts_full)
 
 enum counter {
 #define X(name) COUNT_##name,

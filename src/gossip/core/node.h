@@ -58,6 +58,17 @@ enum { /* cold.name_bits: which of struct names, and of `shards`, are set */
        NAME_NAMES = NAME_HOST | NAME_NODE | NAME_IPV4 | NAME_IPV6 | NAME_ZONE | NAME_PORTS,
 };
 
+/* What shows that a member exists. Only a cluster without slots acts on this. */
+enum standing {
+    STANDING_HEARD,   /* its own frame, or a record that came without an accusation */
+    STANDING_UNHEARD, /* another node lists it, but nothing shows that it runs */
+    STANDING_SAVED,   /* only nodes.conf lists it */
+    STANDING_MASK,
+};
+
+/* Who asked for a handshake with HS_NODE_MEET. */
+enum meet { MEET_BY_OPERATOR, MEET_SEED, MEET_CONTACT };
+
 struct cold {
     uint64_t config_epoch;
     int64_t repl_offset;
@@ -84,6 +95,7 @@ struct cold {
     uint8_t name_bits;
     uint8_t dial_fails; /* in a row, for the pause before the next attempt */
     bool has_inbound, has_rtt;
+    unsigned standing : 2;               /* enum standing */
     bool light_ok : 1;                   /* see core_ping() */
     bool lacks_streams : 1;              /* its last header had no HS_ABLE_STREAMS */
     bool fail_queued : 1;                /* this place is in fails.queue, whoever has it */
@@ -100,14 +112,21 @@ struct past {
     int64_t orphaned_at;         /* mono ms since when a master has no working replica */
     int64_t ended_at;            /* mono ms its links ended; 0 if one has come about since */
     int64_t down_at;             /* mono ms an overlay member was last found down; 0 if unknown */
-    uint64_t ack_epoch;          /* of its last vote for us */
+    int64_t absent_at;           /* mono ms from which a fleet member's reap time counts */
+    uint32_t reap_after_ms, process; /* from its record */
+    struct hs_key_ids keys;
+    uint64_t ack_epoch;   /* of its last vote for us */
     uint16_t split_with;  /* node + 1 that owns what it claims, with the same epoch; 0 none */
     uint16_t split_slot;  /* the first such slot */
     uint16_t voted_for;   /* that replica + 1; 0 none */
     uint16_t failed_by;   /* who counted the reports, we or the sender of FAIL, + 1; 0 if it left */
     bool failed_slotless; /* it became FAIL while we knew no slots */
     bool awaits_release;  /* it may still claim a slot that we have imported (handover.c) */
-    uint8_t padding[6];   /* explicit, because nodes.c compares the bytes */
+    bool has_left;
+    bool was_saved;             /* it was in nodes.conf at the start */
+    uint8_t unknown_n, saved_n; /* such answers in this round of the roll call */
+    uint8_t meet;               /* enum meet */
+    uint8_t padding;            /* explicit, because nodes.c compares the bytes */
 };
 
 /* Where a node stands in the timer wheel. Apart from the rest, since to put it in or take it
@@ -137,6 +156,7 @@ struct link {
     uint32_t unbound_sender; /* its place among them + 1, 0 for none */
     uint32_t pings_n;        /* outbound: those that wait for a PONG, but for a probe */
     uint32_t asked_stamp;    /* outbound: of the tags that we last asked for */
+    uint32_t process;        /* of a named peer */
     uint16_t node;           /* bound to, or NIL16 */
     uint8_t local;           /* index into local_ips */
     bool up, outbound;
@@ -147,6 +167,8 @@ struct link {
     bool is_meshed : 1;          /* a mesh frame has arrived */
     bool was_greeted : 1; /* outbound: we sent the first mesh frame; inbound: a stranger did */
     bool joins_neighbours : 1;
+    bool is_admitted : 1; /* cluster_name.c */
+    bool owes_meet : 1;   /* once the peer has shown its ID */
     char peer_ip[HS_IP_LEN];
 };
 

@@ -153,6 +153,14 @@ struct ext {
     uint8_t bytes[5 * (8 + 256) + 2 * 16 + 48];
 };
 
+/* roll_call.c */
+struct roll_call {
+    int64_t at;       /* mono ms of the next question */
+    uint32_t saved_n; /* members with STANDING_SAVED */
+    uint16_t peer;    /* that was asked last */
+    uint16_t asked_n; /* in this round */
+};
+
 /* Which slot is whose (slots.c). */
 struct slots {
     uint32_t migrating_n, importing_n, assigned_n;

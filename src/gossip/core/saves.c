@@ -22,7 +22,8 @@ static bool own_line_changed(struct hs_core *c)
  * joining saves its members whenever their number has doubled. */
 static bool is_joining(const struct hs_core *c)
 {
-    return c->members.n >= 2 * c->saves.members_n;
+    return c->members.n >= 2 * c->saves.members_n &&
+           (!is_fleet(c) || c->saves.members_n < HS_CONTACTS_MAX / 2);
 }
 
 /* At the end of a step: one save for all that changed in it. What gossip told us about other nodes

@@ -6,6 +6,7 @@
 #define HEARSAY_CORE_STATE_H
 
 #include "counters.h"
+#include "fleet/fleet.h"
 #include "heartbeat/prefilter_state.h"
 #include "mesh/mesh.h"
 #include "parts.h"
@@ -21,7 +22,8 @@ enum {
     FAILED_HANDSHAKES_MAX = 1024, /* the oldest gives way */
     LOCAL_IPS_MAX = 32,
     /* A digest is smaller than the gossip it stands for, but in the smallest clusters. */
-    EXT_BYTES_MAX = 5 * (8 + 256) + 2 * 16 + 48 + BLACKLIST_MAX * 56 + 64 + HS_EXT_TAGS_MAX,
+    EXT_BYTES_MAX = 5 * (8 + 256) + 2 * 16 + 48 + BLACKLIST_MAX * 56 + 64 + HS_EXT_TAGS_MAX +
+                    HS_EXT_LIFE_MAX + HS_EXT_ROLL_CALL_MAX,
     NOTES_MAX = 256,       /* of one step; more are dropped, counted */
     REPORT_NOTES_MAX = 16, /* once a step has so many, who accuses whom is not noted */
     WALL_SLACK_MS = 100,   /* a smaller jump of the wall clock does not move what is shown */
@@ -117,6 +119,8 @@ struct hs_core {
     struct vote vote;
     struct member_tags *tags; /* by node */
     struct slotless slotless;
+    struct roll_call roll;
+    struct fleet fleet;
     char local_ips[LOCAL_IPS_MAX][HS_IP_LEN];
     struct hs_histogram histograms[HS_CORE_HISTOGRAMS];
     struct blacklisted blacklist[BLACKLIST_MAX];
@@ -125,6 +129,12 @@ struct hs_core {
     struct failed_handshake *failed_handshakes; /* a ring of FAILED_HANDSHAKES_MAX */
     struct slots slots;
 };
+
+/* Whether each link starts with a TLS handshake. */
+static inline bool is_bus_secure(const struct hs_core *c)
+{
+    return c->conf.tls_cluster || c->conf.has_key;
+}
 
 static inline bool is_dialling(const struct hs_core *c, uint32_t ix)
 {

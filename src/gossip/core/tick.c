@@ -275,8 +275,10 @@ void core_tick(struct hs_core *c)
     core_manual(c);
     core_election(c);
     core_migrate(c);
+    core_roll_tick(c);
     core_mesh_tick(c);
     core_tree_tick(c);
+    core_fleet_tick(c);
     if (!c->state.ok)
         c->state.is_due = true; /* delays end without an event of their own */
 }
@@ -308,6 +310,7 @@ hs_mono hs_core_next_tick(const struct hs_core *c)
     at = sooner(at, core_migrate_at(c));
 
     at = sooner(at, core_announce_at(c));
+    at = sooner(at, sooner(core_roll_at(c), core_fleet_tick_at(c)));
     at = is_busy(c) ? sooner(at, c->wheel.at + TICK_MS) : at;
 
     if ((core_has_fails_to_send(c) && core_may_send_fails(c)) ||

@@ -148,6 +148,13 @@ static void show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_nod
     n->accusers_n = 0; /* core_show_accusers() */
 }
 
+static bool is_doubted(const struct hs_core *c, uint32_t ix)
+{
+    return is_slotless(c) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
+           (c->cold[ix].standing != STANDING_HEARD ||
+            (is_overlay(c, ix) && c->mesh.entries[ix].status == HS_MESH_FAIL));
+}
+
 static void show_node(const struct hs_core *c, uint32_t ix, const uint16_t *place,
                       struct hs_topo *t)
 {
@@ -174,6 +181,10 @@ static void show_node(const struct hs_core *c, uint32_t ix, const uint16_t *plac
         .fail_ms = wall_of(c, past->fail_at),
         .split_with = split == 0 ? 0 : (uint16_t)(place[split - 1] + 1),
         .split_slot = past->split_slot,
+        .has_left = ix == SELF ? is_fleet(c) && core_is_departing(c)
+                               : past->has_left && has_flag(c, ix, HS_NODE_FAIL),
+        .is_doubted = is_doubted(c, ix),
+        .keys = past->keys,
     };
     hs_wire_ip(entry + HS_G_IP, n->ip);
     show_names(c, ix, t, n);
@@ -300,6 +311,26 @@ void hs_core_topology(const struct hs_core *c, struct hs_now now, struct hs_topo
     t->ok = c->state.ok;
     t->size = c->state.size;
     core_slotless_show(c, t);
+    t->is_fleet = is_fleet(c);
+    t->life = c->fleet.life;
+    t->is_rejected = c->fleet.is_rejected;
+    t->was_removed = c->fleet.was_removed;
+    t->process = c->fleet.process;
+    t->clones_n = c->fleet.clones_n;
+}
+
+void hs_core_saved_topology(const struct hs_core *c, struct hs_now now, struct hs_topo *t)
+{
+    if (!is_fleet(c)) {
+        hs_core_topology(c, now, t);
+        return;
+    }
+    t->strings_n = t->migrating_n = t->importing_n = 0;
+    memset(t->owner, 0xff, sizeof(t->owner));
+    show_node(c, SELF, (const uint16_t[]){0}, t);
+    t->nodes_n = 1;
+    core_contacts_show(c, t);
+    hs_core_epochs(c, &t->current_epoch, &t->last_vote_epoch);
 }
 
 void hs_core_topology_again(const struct hs_core *c, struct hs_now now, struct hs_topo *t)

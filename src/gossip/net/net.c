@@ -189,7 +189,7 @@ struct hs_net *hs_net_create(const struct hs_net_conf *conf, const struct hs_cli
                              struct hs_wake *owner_wake)
 {
     HS_ASSERT(conf->reactors > 0 && conf->reactors <= HS_REACTORS_MAX);
-    HS_ASSERT(!conf->bus_tls || conf->tls != NULL);
+    HS_ASSERT(!conf->bus_tls || conf->tls != NULL || conf->keyring != NULL);
     HS_ASSERT(conf->conns_max > conf->client_places && conf->frame_max >= HS_HDR_LEN);
     struct hs_net *n = hs_alloc(sizeof(*n));
 

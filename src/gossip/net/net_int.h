@@ -275,6 +275,7 @@ struct hs_reactor {
     uint8_t plain[HS_TLS_RECORD_MAX];        /* one record, of whom we are working for */
     uint32_t shakes_left, shake_starts_left; /* steps of handshakes in this turn */
     int64_t clients_ns;                      /* what clients had of CLIENTS_NS */
+    struct revocation revocation;
     struct log_limit secure_limit, links_limit, clients_limit, dropped_limit;
     struct client_memory memory;
     struct dropper droppers[DROPPERS_MAX];

@@ -222,6 +222,8 @@ static int64_t idle_ms(struct hs_reactor *r)
         (NET_TUNE(r, sendbuf_limit) > 0 ||
          atomic_load_explicit(&r->flow.behind, memory_order_relaxed) > 0))
         wait_ms = SEND_LOOK_MS;
+    if (r->revocation.left_n > 0 && wait_ms > REVOKE_PAUSE_MS)
+        wait_ms = REVOKE_PAUSE_MS;
     if (client_ms > 0)
         earlier(r, &r->idle, client_ms, &wait_ms);
     return wait_ms;
@@ -276,6 +278,7 @@ static bool turn(struct hs_reactor *r)
     recv_resume(r);
     dial_expire(r);
     secure_expire(r);
+    revoke_links(r);
     recv_expire(r);
     send_expire(r);
     send_look(r);

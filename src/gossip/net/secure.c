@@ -70,7 +70,9 @@ bool secure_open(struct hs_reactor *r, struct conn *c, enum hs_tls_side side)
 {
     struct secure *s = make_room(r, c) ? hs_alloc(sizeof(*s)) : NULL;
 
-    if (s != NULL)
+    if (s != NULL && side != HS_TLS_CLIENT_PORT && r->net->conf.keyring != NULL)
+        s->tls = hs_keyring_open(r->net->conf.keyring, side == HS_TLS_BUS_OUT);
+    else if (s != NULL)
         s->tls = hs_tls_open(r->net->conf.tls, side);
     if (s == NULL || s->tls == NULL) {
         hs_free(s);
@@ -114,7 +116,7 @@ static void refuse(struct hs_reactor *r, struct conn *c, const char *why)
     const struct secure *s = c->secure;
 
     tell(r, c, why);
-    if (c->kind != CONN_CLIENT && s->ip[0] != '\0')
+    if (c->kind != CONN_CLIENT && s->ip[0] != '\0' && r->net->conf.tls != NULL)
         hs_tls_refused(r->net->conf.tls, s->ip, c->outbound ? s->port : 0, why,
                        (hs_mono){r->now_ms});
 }

@@ -2,6 +2,7 @@
 #ifndef NET_SECURE_H
 #define NET_SECURE_H
 
+#include "hearsay/keyring.h"
 #include "hearsay/tls.h"
 #include "hearsay/wire.h"
 
@@ -40,5 +41,16 @@ void secure_keep(struct hs_reactor *r, struct conn *c);
 void secure_flush(struct hs_reactor *r, struct conn *c);
 void secure_sent(struct hs_reactor *r, struct conn *c, uint32_t n);
 void secure_expire(struct hs_reactor *r);
+
+/* revoke.c */
+enum { REVOKE_PAUSE_MS = 20 };
+
+struct revocation {
+    uint32_t removals_n; /* of the keyring, when the scan began */
+    uint32_t left_n;     /* connections that the scan has yet to visit */
+    int64_t closed_ms;
+};
+
+void revoke_links(struct hs_reactor *r);
 
 #endif

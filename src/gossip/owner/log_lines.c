@@ -85,6 +85,20 @@ static const struct note_text texts[HS_NOTES] = {
                              "Node %n has old slots configuration, sending an UPDATE message "
                              "about %o",
                              NULL},
+    [HS_NOTE_MEMBER_LEFT] = {HS_LOG_NOTICE, "Member %n has left the fleet.", NULL},
+    [HS_NOTE_REAPED] = {HS_LOG_VERBOSE, "Reaping member %n.", NULL},
+    [HS_NOTE_LEFT] = {HS_LOG_NOTICE, "This node has left the fleet.", NULL},
+    [HS_NOTE_UNLISTED] = {HS_LOG_WARNING,
+                          "The fleet has reaped or forgotten this node. Discarding the member list "
+                          "and joining again.",
+                          NULL},
+    [HS_NOTE_CLONED] = {HS_LOG_WARNING,
+                        "Another process runs with a copy of this node's nodes.conf. This node "
+                        "takes the new ID %n.",
+                        NULL},
+    [HS_NOTE_GHOST] = {HS_LOG_NOTICE,
+                       "Forgetting node %n from nodes.conf, which the cluster no longer lists.",
+                       NULL},
     [HS_NOTE_RESUMED] = {HS_LOG_WARNING,
                          "This process, or one of its reactors, was stalled for %d milliseconds. "
                          "Failure detection restarts.",

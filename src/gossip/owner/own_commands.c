@@ -29,3 +29,8 @@ void owner_order_take(struct hs_owner *o)
     owner_step(o, &ev);
     atomic_store(&o->order_state, FREE);
 }
+
+uint32_t hs_owner_leaves(const struct hs_owner *o)
+{
+    return atomic_load(&o->leaves_n);
+}

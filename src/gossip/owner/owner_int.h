@@ -241,6 +241,7 @@ struct hs_owner {
     bool starved;            /* no chunk is free */
     struct hs_cmd order;     /* of another thread, while order_state says so */
     atomic_int order_state;
+    _Atomic uint32_t leaves_n; /* completed leaves of this node */
     atomic_bool stop;
     atomic_int_least64_t beat_ms; /* ticked_at, for other threads */
 };

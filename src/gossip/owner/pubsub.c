@@ -176,6 +176,8 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
 /* False if some of it has to wait. */
 static bool publish(struct hs_owner *o, struct hs_request *req)
 {
+    if (hs_core_is_leaving(o->core))
+        owner_request_refuse(req);
     while (req->cmd.publish_n > 0)
         if (!publish_part(o, req))
             return false;
@@ -205,6 +207,8 @@ bool owner_publishes_await_cluster(const struct hs_owner *o)
 
 bool owner_publishes_ready(const struct hs_owner *o)
 {
+    if (o->publishes != NULL && hs_core_is_leaving(o->core))
+        return true;
     return o->publishes != NULL && !o->publishes_starved && !awaits_cluster(o, o->publishes) &&
            reactors_take(o);
 }

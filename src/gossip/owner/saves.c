@@ -12,8 +12,9 @@
 enum {
     DEFER_MS_PER_NODE = 10, /* on average; a save costs about a microsecond per node */
     DEFER_NODES_MAX = 2000,
-    DEFERRALS_MAX = 8,    /* quiet spells that a save waits at most, if the changes never pause */
-    OVERLOAD_MS = 600000, /* that an overloaded node adds, because votes may share its disk */
+    FLEET_DEFER_MS = 20000, /* a fleet member saves only contacts, which may be old */
+    DEFERRALS_MAX = 8,      /* quiet spells that a save waits at most, if the changes never pause */
+    OVERLOAD_MS = 600000,   /* that an overloaded node adds, because votes may share its disk */
 };
 
 /* Each member scales its times by a half to one and a half, so that those which share a disk take
@@ -21,7 +22,7 @@ enum {
 static void defer(struct hs_owner *o)
 {
     uint32_t nodes = o->saved_nodes_n < DEFER_NODES_MAX ? o->saved_nodes_n : DEFER_NODES_MAX;
-    uint32_t average_ms = nodes * DEFER_MS_PER_NODE;
+    uint32_t average_ms = hs_conf_is_fleet(&o->conf) ? FLEET_DEFER_MS : nodes * DEFER_MS_PER_NODE;
     struct hs_prng prng;
     hs_prng_seed(&prng, (uint64_t)o->save_ns);
     int64_t quiet_ns = (average_ms / 2 + hs_prng_below(&prng, average_ms)) * OWNER_NS_PER_MS;
@@ -46,7 +47,8 @@ void owner_save_wanted(struct hs_owner *o, const struct hs_action *a)
     bool is_behind_prompt = o->save_pending && o->save_deferred_ns == 0;
     o->save_seq = a->seq;
     o->save_pending = true;
-    if (!a->is_deferrable || is_behind_prompt || o->saved_nodes_n <= OWNER_SMALL_NODES) {
+    bool is_small = o->saved_nodes_n <= OWNER_SMALL_NODES && !hs_conf_is_fleet(&o->conf);
+    if (!a->is_deferrable || is_behind_prompt || is_small) {
         o->save_sync = o->save_sync || a->sync;
         o->save_deferred_ns = 0;
         return;
@@ -60,12 +62,12 @@ static struct hs_topo *freeze(struct hs_owner *o)
 {
     uint32_t nodes, open, strings;
     hs_core_topo_need(o->core, &nodes, &open, &strings);
-    struct hs_topo *t = hs_topo_create(nodes, open, strings);
+    struct hs_topo *t = hs_topo_create(nodes + HS_CONTACTS_MAX, open, strings);
     if (t == NULL) {
         o->counters[HS_OWNER_NO_MEMORY]++;
         return NULL;
     }
-    hs_core_topology(o->core, o->now, t);
+    hs_core_saved_topology(o->core, o->now, t);
     return t;
 }
 

@@ -159,6 +159,9 @@ struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
         hs_monitor_status(conf->monitor, &h->monitor);
     h->cluster = h->monitored != NULL ? hs_snapshot_begin(h->monitored, reader) : own;
     add_process(h, own);
+    hs_lock_take(a->join_lock);
+    h->facts.join_error = memcpy(h->join_error, a->join_error, sizeof(h->join_error));
+    hs_lock_release(a->join_lock);
     h->facts.monitor = conf->monitor != NULL ? &h->monitor : NULL;
     if (conf->agent != NULL)
         add_agent(h, conf->agent);
@@ -169,6 +172,13 @@ struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
     }
     hs_health_assess(&h->facts, h->report.nodes, &h->report);
     return h;
+}
+
+void hs_commands_set_join_error(struct hs_commands *a, const char *text)
+{
+    hs_lock_take(a->join_lock);
+    snprintf(a->join_error, sizeof(a->join_error), "%s", text);
+    hs_lock_release(a->join_lock);
 }
 
 void hs_commands_health_end(struct hs_commands_health *h)

@@ -26,3 +26,17 @@ void commands_hearsay_offset(struct call *c)
     r->base.cmd.epoch = offset;
     r->answer = answer_ok;
 }
+
+/* The reply comes at once. HEARSAY STATUS shows when the leave is complete. */
+void commands_hearsay_leave(struct call *c)
+{
+    if (!hs_conf_is_fleet(&c->view->conf)) {
+        commands_error(c->s, "ERR This node is not in a fleet. Use 'hearsayctl leave'");
+        return;
+    }
+    struct commands_request *r = commands_request_new(c, HS_REQ_COMMAND);
+    if (r == NULL)
+        return;
+    r->base.cmd.type = HS_CMD_LEAVE;
+    r->answer = answer_ok;
+}

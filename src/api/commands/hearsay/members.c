@@ -1,8 +1,8 @@
 /* members.c - HEARSAY MEMBERS: the members of this node's own cluster, filtered by tags and state.
  *
- * A member's state follows from its flags, so it changes only with the events +pfail, -pfail,
- * +fail, -fail and +address. A consumer can therefore list the members once, and again after each
- * event. */
+ * A member's state changes only with the events +pfail, -pfail,
+ * +fail, -fail, +left, -left and +address. A consumer can therefore list the members once, and
+ * again after each event. */
 #include "commands_int.h"
 
 #include "hearsay/tags.h"
@@ -10,30 +10,19 @@
 enum { FILTERS_MAX = HS_TAGS_MAX }; /* bounds the work per member; no member has more tags */
 enum { MEMBER_PAIRS = 8 };
 
-enum member_state { MEMBER_OK, MEMBER_PFAIL, MEMBER_FAIL, MEMBER_STATES };
-
-static const char *const state_names[MEMBER_STATES] = {"ok", "pfail", "fail"};
-
 struct filters {
     struct hs_tag tags[FILTERS_MAX];
     size_t tags_n;
-    enum member_state state; /* MEMBER_STATES for any */
+    enum hs_member_state state; /* HS_MEMBER_STATES for any */
 };
 
-/* A member loses its address when another node answers there. */
-static enum member_state state_of(const struct hs_topo_node *n)
-{
-    if ((n->flags & HS_NODE_FAIL) != 0)
-        return MEMBER_FAIL;
-    return (n->flags & (HS_NODE_PFAIL | HS_NODE_NOADDR)) != 0 ? MEMBER_PFAIL : MEMBER_OK;
-}
-
-static enum member_state state_named(const struct hs_arg *name)
+static enum hs_member_state state_named(const struct hs_arg *name)
 {
     int state = 0;
-    while (state < MEMBER_STATES && !commands_arg_is(name, state_names[state]))
+    while (state < HS_MEMBER_STATES &&
+           !commands_arg_is(name, hs_member_state_name((enum hs_member_state)state)))
         state++;
-    return (enum member_state)state;
+    return (enum hs_member_state)state;
 }
 
 /* NULL, or the error. */
@@ -46,10 +35,10 @@ static const char *read_filters(const struct call *c, struct filters *f)
                 return "at most 128 TAG filters are allowed";
             f->tags[f->tags_n++] = (struct hs_tag){a[1].p, a[2].p, a[1].n, a[2].n};
             a += 3;
-        } else if (commands_arg_is(a, "state") && end - a >= 2 && f->state == MEMBER_STATES) {
+        } else if (commands_arg_is(a, "state") && end - a >= 2 && f->state == HS_MEMBER_STATES) {
             f->state = state_named(&a[1]);
-            if (f->state == MEMBER_STATES)
-                return "the state must be ok, pfail or fail";
+            if (f->state == HS_MEMBER_STATES)
+                return "the state must be ok, pfail, fail or left";
             a += 2;
         } else {
             return "syntax error: use HEARSAY MEMBERS [TAG key value]... [STATE state]";
@@ -61,7 +50,7 @@ static const char *read_filters(const struct call *c, struct filters *f)
 static bool matches(const struct hs_topo_node *n, const struct filters *f)
 {
     if ((n->flags & HS_NODE_HANDSHAKE) != 0 ||
-        (f->state != MEMBER_STATES && f->state != state_of(n)))
+        (f->state != HS_MEMBER_STATES && f->state != hs_topo_member_state(n)))
         return false;
     for (size_t i = 0; i < f->tags_n; i++)
         if (!hs_tags_have(hs_topo_tags(n), &f->tags[i]))
@@ -75,12 +64,26 @@ static void put_text(struct hs_resp_sink *out, const char *key, const char *valu
     hs_resp_bulk_str(out, value);
 }
 
-static void put_member(struct hs_resp_sink *out, const struct hs_topo_node *n)
+static void put_keys(struct hs_resp_sink *out, const struct hs_key_ids *keys)
+{
+    size_t n = 0;
+    while (n < HS_KEYS_MAX && keys->v[n] != 0)
+        n++;
+    hs_resp_bulk_str(out, "keys");
+    hs_resp_array(out, n);
+    for (size_t i = 0; i < n; i++) {
+        char id[16];
+        snprintf(id, sizeof(id), "%08x", keys->v[i]);
+        hs_resp_bulk_str(out, id);
+    }
+}
+
+static void put_member(struct hs_resp_sink *out, const struct hs_topo_node *n, bool has_keys)
 {
     char address[HS_ENDPOINT_TEXT_LEN];
     const char *tags = hs_topo_tags(n);
     hs_endpoint_text(n->ip, n->port != 0 ? n->port : n->tls_port, address);
-    hs_resp_map(out, MEMBER_PAIRS);
+    hs_resp_map(out, MEMBER_PAIRS + (size_t)has_keys);
     hs_resp_bulk_str(out, "id");
     hs_resp_bulk(out, n->id.hex, HS_ID_LEN);
     put_text(out, "name", n->nodename);
@@ -88,19 +91,21 @@ static void put_member(struct hs_resp_sink *out, const struct hs_topo_node *n)
     put_text(out, "ip", n->ip);
     put_text(out, "hostname", n->hostname);
     put_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
-    put_text(out, "state", state_names[state_of(n)]);
+    put_text(out, "state", hs_member_state_name(hs_topo_member_state(n)));
     hs_resp_bulk_str(out, "tags");
     hs_resp_map(out, hs_tags_count(tags));
     for (struct hs_tag tag; hs_tags_next(&tags, &tag);) {
         hs_resp_bulk(out, tag.key, tag.key_n);
         hs_resp_bulk(out, tag.value, tag.value_n);
     }
+    if (has_keys)
+        put_keys(out, &n->keys);
 }
 
 void commands_hearsay_members(struct call *c)
 {
     const struct hs_topo *t = c->view->topo;
-    struct filters f = {.state = MEMBER_STATES};
+    struct filters f = {.state = HS_MEMBER_STATES};
     const char *wrong = read_filters(c, &f);
     size_t n = 0;
     if (wrong != NULL) {
@@ -112,5 +117,5 @@ void commands_hearsay_members(struct call *c)
     hs_resp_array(c->out, n);
     for (uint32_t i = 0; i < t->nodes_n; i++)
         if (matches(&t->nodes[i], &f))
-            put_member(c->out, &t->nodes[i]);
+            put_member(c->out, &t->nodes[i], hs_conf_has_key(&c->view->conf));
 }

@@ -103,7 +103,7 @@ static void put_status(struct call *c, const struct report *r)
                                        : h->report.counts[HS_HEALTH_OWNER_STALLED] > 0;
     char hash[17];
     snprintf(hash, sizeof(hash), "%016" PRIx64, hs_topo_hash(t));
-    hs_resp_map(out, STATUS_PAIRS);
+    hs_resp_map(out, STATUS_PAIRS + (t->is_fleet ? 2U : 0U));
     report_text(out, "state", is_stale ? "unknown" : t->ok ? "ok" : "fail");
     report_number(out, "monitors", c->a->conf.monitor != NULL);
     report_number(out, "watch-only", hs_conf_watches_only(&c->view->conf));
@@ -118,6 +118,12 @@ static void put_status(struct call *c, const struct report *r)
     put_problems(out, &h->monitor);
     put_guard(out, h->facts.guard);
     report_put(out, h);
+    if (t->is_fleet) {
+        static const char *const lives[HS_LIVES] = {"member", "joining", "draining", "leaving",
+                                                    "left"};
+        report_text(out, "fleet", c->view->conf.cluster_name);
+        report_text(out, "life", lives[t->life]);
+    }
     put_nodes(out, r); /* last, as in earlier releases */
 }
 

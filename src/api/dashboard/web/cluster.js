@@ -7,6 +7,8 @@ const SLOTS = 16384;
 function readView(json) {
   const view = {...json, nodes: new Map()};
   for (const node of json.nodes) {
+    if (node.health === 'left' && !node.flags.includes('myself'))
+      continue;
     node.state = stateOf(node);
     view.nodes.set(node.id, node);
   }

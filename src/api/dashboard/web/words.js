@@ -48,6 +48,8 @@ const sentences = {
   '+pfail': (e) => ['failures', 'warn', [who(e), ' does not answer'],
     [+e.silent_ms > 0 ? `for ${span(+e.silent_ms)}` : 'suspected', ...reportedBy(e).length ? ['; ', ...reportedBy(e)] : []]],
   '-pfail': (e) => ['failures', 'good', [who(e), ' answers again'], lasted(e)],
+  '+left': (e) => ['changes', 'plain', [who(e), ' has left the fleet'], []],
+  '-left': (e) => ['changes', 'good', [who(e), ' has joined again'], lasted(e)],
   '+switch-master': (e) => ['failures', 'new', [link(e.new, e.name || clientAddress(e.new_address)), ' is the new master'],
     ['took ', many(+e.slots, 'slot'), ' from ', link(e.old, clientAddress(e.old_address)), `, epoch ${e.epoch}`]],
   '+state': (e) => e.new === 'ok'

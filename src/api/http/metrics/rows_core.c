@@ -59,6 +59,16 @@ static const struct metrics_row rows[] = {
     COUNTER_OF(CORE, "hearsay_core_sync_saves_total", "", "", "saves_sync", 0,
                "Saves that messages waited for."),
 
+    /* Fleets. */
+    COUNTER_OF(CORE, "hearsay_core_other_cluster_total", "", "", "other_cluster", 0,
+               "Heartbeats that were refused for their cluster name."),
+    COUNTER_OF(CORE, "hearsay_core_reaped_total", "", "", "reaped", 0,
+               "Fleet members that this node has reaped."),
+    COUNTER_OF(CORE, "hearsay_core_reaped_early_total", "", "", "reaped_early", 0,
+               "Fleet members that were reaped early, because the table was full."),
+    COUNTER_OF(CORE, "hearsay_core_contacts_full_total", "", "", "contacts_full", 0,
+               "Addresses of former members that gave way to newer ones."),
+
     /* Messages. */
     FAMILY(COUNTER, "hearsay_messages_sent_total", metrics_put_messages_sent, "type",
            "Messages sent over the cluster bus, by type."),

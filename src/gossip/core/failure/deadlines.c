@@ -83,7 +83,7 @@ int64_t core_handshake_ends_at(const struct hs_core *c, uint16_t ix)
 {
     int64_t at = c->cold[ix].created_at + core_handshake_timeout_ms(c);
 
-    if (c->conf.tls_cluster)
+    if (is_bus_secure(c))
         at = later(at, secure_handshake_ends_at(c, ix));
     return later(at + 1, c->pause.pfail_after);
 }
@@ -102,7 +102,7 @@ static int64_t connect_ms(const struct hs_core *c, uint16_t ix)
  * (rule 19). A TLS handshake waits much longer than a timer does (rule 32). */
 static int64_t silence_ms(const struct hs_core *c, uint16_t ix)
 {
-    int64_t wait_ms = c->conf.tls_cluster ? c->mesh.delay_ms : c->mesh.late_ms;
+    int64_t wait_ms = is_bus_secure(c) ? c->mesh.delay_ms : c->mesh.late_ms;
     int64_t caution_ms = c->cold[ix].link_state >= LINK_SECURING ? core_mesh_caution_ms(c, 1) : 0;
 
     return timeout_ms(c) +
@@ -116,7 +116,7 @@ static bool is_being_introduced(const struct hs_core *c, uint16_t ix)
 
     if (is_overlay(c, ix))
         return n->link_state == LINK_SECURING && core_mesh_is_alive(c, ix);
-    return c->conf.tls_cluster && !n->has_rtt && n->dial_fails == 0;
+    return is_bus_secure(c) && !n->has_rtt && n->dial_fails == 0;
 }
 
 /* When the silence of a pinged node would be too long. */
@@ -141,7 +141,7 @@ int64_t core_reconnect_at(const struct hs_core *c, uint16_t ix)
     int64_t at = sooner(later(silent, n->link_up_at + silence_ms(c, ix)), no_answer);
 
     /* Replacing a young TLS link would only add a handshake to the load that delays the reply. */
-    return later(at, c->conf.tls_cluster ? n->link_up_at + TLS_HANDSHAKE_MS : 0) + 1;
+    return later(at, is_bus_secure(c) ? n->link_up_at + TLS_HANDSHAKE_MS : 0) + 1;
 }
 
 /* A node is PFAIL, and so many voters are down that FAIL needs the reports of nearly all the

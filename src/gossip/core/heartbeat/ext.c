@@ -82,6 +82,10 @@ uint32_t core_ext_put(struct hs_core *c, enum ext_level level, bool valkey, uint
     memcpy(dst, c->ext.bytes, len);
     *count = (uint16_t)(c->ext.common_n + (valkey ? c->ext.client_n : 0));
     len += put_forgotten(c, dst + len, count);
+    if (c->conf.has_key || c->conf.cluster_name != 0) {
+        len += core_life_put(c, dst + len);
+        ++*count;
+    }
     memcpy(dst + len, c->ext.bytes + c->ext.common_len + c->ext.client_len, c->ext.shard_len);
     ++*count;
     return len + c->ext.shard_len;

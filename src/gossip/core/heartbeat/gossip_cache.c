@@ -118,13 +118,16 @@ void core_cache_sync(struct hs_core *c, uint16_t ix)
     uint8_t *entry = cache_of(c, ix);
     bool is_usual = (n->flags & unusual) == 0 && n->ping_sent == 0 && n->row == NIL16 &&
                     !shares_our_master(c, ix) && !is_out_of_reach(c, ix);
+    /* No server adds an unknown node that is gossiped without an address. */
+    uint16_t flags =
+        (uint16_t)((n->flags & gossiped) | (core_is_withheld(c, ix) ? HS_NODE_NOADDR : 0));
 
-    if (hs_get16(entry + HS_G_FLAGS) != (n->flags & gossiped)) {
+    if (hs_get16(entry + HS_G_FLAGS) != flags) {
         c->cache.frozen.valid = false;
         core_repeats_void(c);
     }
     hs_put32(entry + HS_G_PING_SENT, wall_s(c, n->ping_sent));
-    hs_put16(entry + HS_G_FLAGS, n->flags & gossiped);
+    hs_put16(entry + HS_G_FLAGS, flags);
     n->pong_received = pong_at(c, ix);
     if (wall_s(c, n->pong_received) < b->pong_s)
         core_table_void(c);

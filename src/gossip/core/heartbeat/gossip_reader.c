@@ -167,6 +167,8 @@ static void read_unknown(struct hs_core *c, uint16_t sender, const uint8_t *g)
                       hs_get16(g + HS_G_CPORT));
     if ((flags & HS_NODE_FAIL) != 0)
         c->past[ix].fail_at = c->now.mono.ms;
+    if ((flags & HS_NODE_PFAIL) != 0 && is_slotless(c))
+        core_set_standing(c, ix, STANDING_UNHEARD);
     core_note(c, HS_NOTE_NODE_ADDED, ix, sender, 0);
     core_reschedule(c, ix);
     core_want_save(c);

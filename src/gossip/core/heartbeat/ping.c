@@ -4,6 +4,8 @@
  */
 #include "core_int.h"
 
+enum question { ASKS_NOTHING, ASKS_TAGS, ASKS_ROLL };
+
 /* What a receiver understands. */
 struct kind {
     enum ext_level level;
@@ -11,6 +13,8 @@ struct kind {
     bool asks_mode;           /* it sent an anonymous PING */
     bool asks_tags, has_tags; /* we ask for its tags; it has asked for ours */
     enum gossip_mode gossip;
+    bool calls_roll;
+    const struct hs_view *answered; /* the PING whose roll call this PONG answers, or NULL */
 };
 
 /* A PING, PONG or MEET: header, gossip, extensions. `except` is whom it is for
@@ -29,6 +33,7 @@ static uint32_t build_ping(struct hs_core *c, uint16_t type, uint16_t except, st
 
     if (kind.asks_mode && !c->conf.is_monitor)
         p[HS_OFF_MODE] = HS_MODE_HEARSAY;
+    core_name_put(c, p, type, except);
     if (kind.asks_tags)
         hs_put32(p + HS_OFF_TAGS_STAMP, core_tags_stamp(c, SELF) | HS_STAMP_ASKS);
     *s = kind.gossip == GOSSIP_NONE
@@ -41,6 +46,11 @@ static uint32_t build_ping(struct hs_core *c, uint16_t type, uint16_t except, st
         len += core_tags_put(c, p + len);
         ext_n++;
     }
+    uint32_t roll_len = kind.calls_roll         ? core_roll_put_questions(c, p + len)
+                        : kind.answered != NULL ? core_roll_put_answers(c, kind.answered, p + len)
+                                                : 0;
+    len += roll_len;
+    ext_n = (uint16_t)(ext_n + (roll_len > 0));
     if (digest) {
         core_digest_put(c, p + len);
         len += digest_len;
@@ -67,6 +77,7 @@ static uint32_t build_pong_alone(struct hs_core *c, enum ext_level level, bool v
         core_msg_begin(c, len + NEWEST_MAX * HS_GOSSIP_LEN + EXT_BYTES_MAX, HS_MFLAG_EXT_DATA);
     uint16_t ext_n;
 
+    core_name_put(c, p, HS_MSG_PONG, SELF);
     if (named.overdue != NIL16) {
         uint16_t flags = hs_get16(cache_of(c, named.overdue) + HS_G_FLAGS);
         memcpy(p + len, cache_of(c, named.overdue), HS_GOSSIP_LEN);
@@ -89,6 +100,11 @@ static void send_ping(struct hs_core *c, struct hs_link l, uint16_t type, uint16
 
     if (c->mesh.is_sparse && (c->links[l.ix].reads_mesh || (ix != NIL16 && is_overlay(c, ix))))
         kind.gossip = GOSSIP_NONE;
+    if (!c->links[l.ix].is_admitted) {
+        kind.gossip = GOSSIP_NONE;
+        kind.level = EXT_NONE;
+        kind.answered = NULL;
+    }
     uint32_t len = build_ping(c, type, ix, kind, &s);
     uint32_t frame_len = len + s.frozen_n * HS_GOSSIP_LEN;
     struct hs_outline *outline = core_cache_outline(c, c->out->bytes + c->out->bytes_n, &len, &s);
@@ -120,7 +136,7 @@ static struct kind kind_of(const struct hs_core *c, uint16_t ix)
  * keeps the time of the first attempt: reconnecting proves nothing. Whoever has
  * connected to us knows us, and from this message on whose connection this is:
  * light messages, which name nobody, may follow. Before, a Valkey closes it. */
-static void ping(struct hs_core *c, uint16_t ix, uint16_t type, bool is_short, bool asks_tags)
+static void ping(struct hs_core *c, uint16_t ix, uint16_t type, bool is_short, enum question asks)
 {
     struct hot *n = &c->hot[ix];
     struct cold *m = &c->cold[ix];
@@ -128,7 +144,8 @@ static void ping(struct hs_core *c, uint16_t ix, uint16_t type, bool is_short, b
 
     HS_ASSERT(m->link_state == LINK_UP);
     kind.gossip = core_limit_full_gossip(c, kind.gossip, is_short);
-    kind.asks_tags = asks_tags;
+    kind.asks_tags = asks == ASKS_TAGS;
+    kind.calls_roll = asks == ASKS_ROLL;
     send_ping(c, m->outbound, type, ix, kind);
     c->links[m->outbound.ix].pings_n++;
     m->light_ok = m->light_ok || m->has_inbound;
@@ -142,18 +159,23 @@ static void ping(struct hs_core *c, uint16_t ix, uint16_t type, bool is_short, b
 /* The first message on a connection is a short one. */
 void core_ping(struct hs_core *c, uint16_t ix, uint16_t type)
 {
-    ping(c, ix, type, c->cold[ix].link_up_at == c->now.mono.ms, false);
+    ping(c, ix, type, c->cold[ix].link_up_at == c->now.mono.ms, ASKS_NOTHING);
 }
 
 /* For its answer, or for our failure reports, which every message has. */
 void core_ping_short(struct hs_core *c, uint16_t ix)
 {
-    ping(c, ix, HS_MSG_PING, true, false);
+    ping(c, ix, HS_MSG_PING, true, ASKS_NOTHING);
 }
 
 void core_ping_for_tags(struct hs_core *c, uint16_t ix)
 {
-    ping(c, ix, HS_MSG_PING, true, true);
+    ping(c, ix, HS_MSG_PING, true, ASKS_TAGS);
+}
+
+void core_ping_roll_call(struct hs_core *c, uint16_t ix)
+{
+    ping(c, ix, HS_MSG_PING, true, ASKS_ROLL);
 }
 
 /* A PONG came on our own connection to ix. A 7.0 that has no host name looks like a 6.2,
@@ -196,6 +218,7 @@ void core_pong(struct hs_core *c, struct hs_link l, uint16_t ix, const struct me
         .level = ix != NIL16 ? level_of(c, ix) : core_ext_level(m),
         .valkey = (m->flags & HS_NODE_LIGHT) != 0,
         .asks_mode = ix == NIL16 && m->type == HS_MSG_PING && hs_wire_id_is_anonymous(m->sender),
+        .answered = is_slotless(c) && ix != NIL16 ? m->view : NULL,
         .has_tags = (hs_get32(m->view->frame + HS_OFF_TAGS_STAMP) & HS_STAMP_ASKS) != 0,
         .gossip =
             ix != NIL16 ? core_gossip_mode(c, m->members_hash) : core_gossip_mode_stranger(c, m),

@@ -23,15 +23,19 @@ static void learn_own_address(struct hs_core *c, struct hs_link l, const struct 
 }
 
 /* A stranger asks to be let in, or takes itself for a member after a handshake that only
- * we gave up: connect back to learn who answers there. */
-static void meet(struct hs_core *c, struct hs_link l, const struct message *m)
+ * we gave up: connect back to learn who answers there. In a fleet, a stranger's second PING
+ * shows that its record is not about to arrive. */
+static void meet(struct hs_core *c, struct hs_link l, const struct message *m, bool is_repeated)
 {
     struct address a;
 
     core_address_of(c, l, m, &a);
-    if (a.cport != 0 &&
+    bool is_expected = (is_fleet(c) && is_repeated) || core_is_contact(c, m->sender);
+
+    if (a.cport != 0 && !core_is_departing(c) &&
         (m->type == HS_MSG_MEET ||
-         (!core_blacklisted(c, m->sender) && core_handshake_failed_before(c, a.ip, a.cport))))
+         (!core_blacklisted(c, m->sender) &&
+          (is_expected || core_handshake_failed_before(c, a.ip, a.cport)))))
         core_handshake_start(c, a.ip, a.port, a.cport, 0);
 }
 
@@ -53,6 +57,11 @@ static bool finish_handshake(struct hs_core *c, struct hs_link l, uint16_t node,
     }
     if (!hs_wire_id_valid(id)) {
         COUNT(c, id_mismatch);
+        core_node_remove(c, node);
+        return true;
+    }
+    if (core_is_contact_handshake(c, node) && !core_is_contact(c, id) &&
+        !core_name_is_safe_to_meet(c, m)) {
         core_node_remove(c, node);
         return true;
     }
@@ -82,6 +91,7 @@ void core_wrong_id(struct hs_core *c, uint16_t node)
     core_close_outbound(c, node, 0);
     core_want_save(c);
     core_address_lost(c, node);
+    core_fleet_doubt(c, node);
 }
 
 /* On our own connection to `node`. True if the message needs nothing more. */
@@ -139,6 +149,8 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     bool was_replica = has_flag(c, ix, HS_NODE_SLAVE);
     uint16_t flags = m->flags;
 
+    if (!on_our_link || c->cold[ix].standing != STANDING_SAVED) /* a reset node answers too */
+        core_set_standing(c, ix, STANDING_HEARD);
     core_mesh_header(c, l, ix, m);
     bool is_sparse_peer = c->mesh.is_sparse && m->view->frame[HS_OFF_MESH] == HS_MESH_SPARSE;
     bool has_record = c->mesh.is_sparse && c->mesh.entries[ix].record_len > 0;
@@ -150,6 +162,7 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     if (m->type == HS_MSG_PONG && on_our_link) {
         core_answered(c, ix);
         core_probe(c, ix);
+        core_roll_read(c, m);
         if (core_handover_answered(c, ix, m))
             core_finish_released_imports(c, ix, m->slots);
         core_link(c, l)->was_greeted = false;
@@ -176,6 +189,8 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     }
     core_ext_read(c, ix, m);
     core_tags_read_header(c, l, ix, m);
+    if (m->view->ext_n > 0)
+        core_fleet_read_life(c, ix, m);
 }
 
 void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const struct message *m)
@@ -189,22 +204,31 @@ void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const 
         core_pong(c, l, NIL16, m);
         return;
     }
+    bool is_repeated = link->has_header;
+
+    core_fleet_read_header(c, link, sender, m);
     core_tree_read_header(c, link, m->view->frame);
     link->has_header = true;
     link->reads_mesh = m->view->frame[HS_OFF_MESH] != HS_MESH_NONE;
     if (sender != NIL16 && m->view->frame[HS_OFF_MESH] == HS_MESH_SPARSE)
         core_mesh_start(c, false); /* before we answer: see core_mesh_header() */
-    if (sender != NIL16 && m->type == HS_MSG_MEET)
+    if (sender != NIL16 && m->type == HS_MSG_MEET && !is_fleet(c))
         c->mesh.must_refute = true; /* it may have forgotten our present record */
     if (m->type != HS_MSG_PONG) {
+        if (is_fleet(c) && sender != NIL16 && !is_repeated)
+            c->own_ip_learned = false; /* the host's address may have changed */
         learn_own_address(c, l, m);
         if (sender == NIL16 && !link->outbound &&
             memcmp(m->sender, c->hot[SELF].id.hex, HS_ID_LEN) != 0)
-            meet(c, l, m);
+            meet(c, l, m, is_repeated);
         core_pong(c, l, sender, m);
     }
     if (link->outbound && check_identity(c, l, link->node, &sender, m))
         return;
+    if (link->owes_meet && core_can_ping(c)) {
+        link->owes_meet = false;
+        core_ping(c, link->node, HS_MSG_MEET);
+    }
     if (sender != NIL16 && !has_flag(c, sender, HS_NODE_HANDSHAKE))
         read_sender(c, l, sender, m);
     else

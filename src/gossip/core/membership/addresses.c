@@ -141,6 +141,8 @@ void core_address_heard(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     struct second_address *s = find(c, ix);
     struct address a;
 
+    if (is_fleet_member(c, ix))
+        return; /* it moves by its record, which a clone's header must not undo */
     if (s == NULL && is_where_we_reach_it(c, l, ix, m->view->frame))
         return;
     core_address_of(c, l, m, &a);

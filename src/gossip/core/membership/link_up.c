@@ -38,6 +38,9 @@ static void outbound_up(struct hs_core *c, struct hs_link l, struct hs_dial d)
     core_cache_move(c, d.node);
     if (has_standing_link(c, d.node))
         core_changed(c);
+    /* A fleet member that is down for us may have reaped us. */
+    c->links[l.ix].owes_meet = core_is_contact_handshake(c, d.node) ||
+                               (is_fleet(c) && has_flag(c, d.node, HS_NODE_PFAIL | HS_NODE_FAIL));
     core_ping(c, d.node, has_flag(c, d.node, HS_NODE_MEET) ? HS_MSG_MEET : HS_MSG_PING);
     core_resend_recent_fails(c, d.node);
     core_resend_auth_request(c, d.node);
@@ -53,6 +56,7 @@ void core_link_up(struct hs_core *c, struct hs_link l, const struct hs_link_up *
     *link = (struct link){.gen = l.gen,
                           .node = NIL16,
                           .up = true,
+                          .is_admitted = c->conf.cluster_name == 0,
                           .outbound = up->outbound,
                           .local = intern_local_ip(c, up->local_ip)};
     memcpy(link->peer_ip, up->peer_ip, HS_IP_LEN);

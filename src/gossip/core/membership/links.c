@@ -105,7 +105,7 @@ void core_link_down(struct hs_core *c, struct hs_link l)
     if (ix == NIL16)
         return;
     core_link_ended(c, ix);
-    if (link->outbound && c->conf.tls_cluster && has_flag(c, ix, HS_NODE_HANDSHAKE) &&
+    if (link->outbound && is_bus_secure(c) && has_flag(c, ix, HS_NODE_HANDSHAKE) &&
         c->now.mono.ms - c->cold[ix].link_up_at >= EVICTED_AFTER_MS)
         c->cold[ix].data_received[true] = c->now.mono.ms; /* see core_handshake_ends_at() */
     if (link->outbound) {
@@ -150,6 +150,10 @@ void core_dial_failed(struct hs_core *c, const struct hs_event *ev)
     COUNT(c, dials_failed);
     if (n->dial_gen != d.gen || !is_dialling(c, d.node))
         return;
+    if (ev->is_rejected && is_fleet(c) && c->fleet.life == HS_LIFE_JOINING) {
+        c->fleet.is_rejected = true;
+        core_changed(c);
+    }
     if (n->dial_fails < 8)
         n->dial_fails++;
     core_cache_sync(c, d.node); /* gossip may have another address */
@@ -160,6 +164,8 @@ void core_dial_failed(struct hs_core *c, const struct hs_event *ev)
         n->data_received[true] = c->now.mono.ms; /* see core_handshake_ends_at() */
     if (ev->refused)
         again_at = sooner(again_at, core_link_refused(c, d.node, n->reconnect_at));
+    if (core_is_contact_handshake(c, d.node))
+        again_at = NEVER; /* most contacts are gone for good */
     lost_outbound(c, d.node, again_at);
 }
 

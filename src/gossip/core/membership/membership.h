@@ -18,6 +18,22 @@ void core_tags_read_header(struct hs_core *c, struct hs_link l, uint16_t ix,
                            const struct message *m);
 void core_ping_for_tags(struct hs_core *c, uint16_t ix);
 
+/* standing.c, roll_call.c, ping.c */
+void core_set_standing(struct hs_core *c, uint16_t ix, enum standing standing);
+uint32_t core_roll_put_questions(const struct hs_core *c, uint8_t *dst);
+uint32_t core_roll_put_answers(struct hs_core *c, const struct hs_view *ping, uint8_t *dst);
+void core_roll_start(struct hs_core *c);
+void core_roll_read(struct hs_core *c, const struct message *m);
+int64_t core_roll_at(const struct hs_core *c);
+void core_roll_tick(struct hs_core *c);
+void core_ping_roll_call(struct hs_core *c, uint16_t ix);
+
+/* Whether other nodes must not learn this member from us. */
+static inline bool core_is_withheld(const struct hs_core *c, uint32_t ix)
+{
+    return c->cold[ix].standing == STANDING_SAVED && is_slotless(c);
+}
+
 /* slotless.c */
 void core_slotless_header(struct hs_core *c, uint16_t ix, const struct message *m);
 void core_slotless_survey(struct hs_core *c);

@@ -35,6 +35,7 @@ void core_node_remove(struct hs_core *c, uint16_t ix)
     core_close_outbound(c, ix, 0);
     core_close_inbound(c, ix);
     core_address_forget(c, ix);
+    core_set_standing(c, ix, STANDING_HEARD);
     detach(c, ix);
     core_wheel_remove(c, ix);
     if (!has_flag(c, ix, HS_NODE_HANDSHAKE))

@@ -49,6 +49,7 @@ struct entry {
     bool is_observed : 1;   /* its PFAIL comes from a probe of ours */
     bool is_unanswered : 1; /* a probe of ours has failed, and no direct reply has come since */
     bool has_moved : 1;     /* it was heard at a new address, and is no neighbour yet */
+    bool has_listed_us : 1; /* its process has sent us a mesh frame */
     bool is_source : 1;     /* of an import, and we need its header (handover.c) */
 };
 _Static_assert(sizeof(struct entry) <= 64, "the review reads every entry");

@@ -85,6 +85,12 @@ void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_me
         core_hurry_all(c);
     if (status != HS_MESH_ALIVE && e->status == HS_MESH_ALIVE)
         c->past[ix].down_at = down_at(c, status);
+    if (status != HS_MESH_ALIVE && e->status == HS_MESH_ALIVE && is_fleet_member(c, ix)) {
+        c->past[ix].absent_at = NEVER;
+        core_fleet_down_since(c, ix, c->now.mono.ms);
+    }
+    if ((status == HS_MESH_FAIL || e->status == HS_MESH_FAIL) && is_slotless(c))
+        core_changed(c); /* the member list shows a verdict before the flag does */
     c->mesh.changed_at = c->now.mono.ms;
     if (status == HS_MESH_FAIL && ix == c->cold[SELF].master && e->is_overlay &&
         c->manual.end_at == 0)

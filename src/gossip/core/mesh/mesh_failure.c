@@ -146,6 +146,10 @@ static bool judge_suspect(struct hs_core *c, uint16_t ix, struct review *r)
             core_mesh_raise(c, ix, HS_MESH_FAIL);
         return false;
     }
+    /* A fleet lists a member as ok for a node timeout of silence, of which a beat has passed. */
+    if (is_fleet(c) && c->cold[ix].standing == STANDING_HEARD &&
+        core_review_is_due(c, r, timeout_at - core_mesh_beat_ms(c) + core_mesh_slack_ms(c)))
+        core_set_standing(c, ix, STANDING_UNHEARD);
     if (is_prober(c, ix, r)) {
         if (has_flag(c, ix, HS_NODE_PFAIL) && !e->is_observed) /* from before we were a prober */
             core_clear_failure(c, ix);

@@ -6,8 +6,9 @@
 #include "core_int.h"
 
 enum {
-    WIDTH_MAX = 256,    /* rule 13 */
-    HEAL_DIALS = 4,     /* rule 14 */
+    WIDTH_MAX = 256, /* rule 13 */
+    HEAL_DIALS = 4,  /* rule 14 */
+    HEAL_BACKOFF_MAX = 10,
     PROBES_MAX = 128,   /* that begin in one review */
     CUT_OFF_PROBES = 8, /* in one beat, while no majority could agree anyway */
 };
@@ -300,6 +301,18 @@ void core_mesh_review(struct hs_core *c)
     m->review_at = r.next_at;
 }
 
+/* Most fleet members that stay down are gone for good, so they are dialled less and less often. */
+static bool is_worth_dialling(struct hs_core *c, uint16_t ix)
+{
+    if (!is_fleet_member(c, ix))
+        return true;
+    int64_t timeouts = (c->now.mono.ms - c->past[ix].absent_at) / c->conf.node_timeout_ms;
+
+    return !c->past[ix].has_left &&
+           (c->fleet.life == HS_LIFE_JOINING ||
+            hs_prng_below(&c->prng, (uint32_t)sooner(timeouts + 1, HEAL_BACKOFF_MAX)) == 0);
+}
+
 /* Rule 14. A member that is being dialled keeps its turn for as long as a reply may take. */
 static void pick_healed(struct hs_core *c)
 {
@@ -318,6 +331,7 @@ static void pick_healed(struct hs_core *c)
         for (uint16_t i = 1; i < c->nodes_hi && healed == SELF; i++)
             if (m->entries[i].is_overlay && m->entries[i].status != HS_MESH_ALIVE && left-- == 0)
                 healed = i;
+        healed = is_worth_dialling(c, healed) ? healed : SELF;
     }
     m->is_review_due = m->is_review_due || healed != m->healed;
     m->healed = healed;

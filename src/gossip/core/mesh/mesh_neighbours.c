@@ -132,6 +132,10 @@ void core_mesh_accept(struct hs_core *c, struct hs_link l)
         if (n == NULL)
             return;
         use_link(c, n, l);
+    } else if (is_fleet_member(c, link->node)) {
+        struct neighbour *n = core_neighbour_of(c, link->node);
+        if (c->links[n->link.ix].process != link->process)
+            use_link(c, n, l); /* each clone must hear of the other */
     }
     c->mesh.is_review_due = c->mesh.is_review_due || (link->outbound && !link->joins_neighbours);
     link->joins_neighbours = true;

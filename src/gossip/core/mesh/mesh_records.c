@@ -2,7 +2,8 @@
  */
 #include "core_int.h"
 
-_Static_assert(sizeof(((struct ext *)0)->bytes) + HS_EXT_TAGS_MAX <= HS_RECORD_EXT_MAX,
+_Static_assert(sizeof(((struct ext *)0)->bytes) + HS_EXT_TAGS_MAX + HS_EXT_LIFE_MAX <=
+                   HS_RECORD_EXT_MAX,
                "our extensions fit");
 
 /* From c->hdr, which holds only what is durable. */
@@ -16,6 +17,10 @@ static uint32_t pack_own(const struct hs_core *c, uint8_t *dst, uint64_t ask_epo
     memcpy(pong + HS_HDR_LEN, c->ext.bytes, ext_len);
     if (core_tags_of(c, SELF)[0] != '\0') {
         ext_len += core_tags_put(c, pong + HS_HDR_LEN + ext_len);
+        ext_n++;
+    }
+    if (c->conf.cluster_name != 0 || c->conf.has_key) {
+        ext_len += core_life_put(c, pong + HS_HDR_LEN + ext_len);
         ext_n++;
     }
     hs_put64(pong + HS_OFF_OFFSET, (uint64_t)c->cold[SELF].repl_offset);
@@ -155,6 +160,7 @@ void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale)
         core_hurry_all(c); /* a failover */
     core_ext_read(c, ix, m);
     core_tags_read_record(c, ix, m);
+    core_fleet_read_life(c, ix, m);
     if (x.record.ask_epoch != 0) {
         core_election_rival(c, ix, m->current_epoch);
         e->asks = is_voter(c, SELF);

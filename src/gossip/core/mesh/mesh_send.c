@@ -88,6 +88,8 @@ static uint32_t put_status(const struct hs_core *c, uint16_t ix, uint8_t *dst)
         .other = judge == 0 ? NULL : (const uint8_t *)c->hot[judge - 1].id.hex,
     };
 
+    if (is_fleet_member(c, ix))
+        item.down_ms = (uint32_t)sooner(c->now.mono.ms - c->past[ix].absent_at, UINT32_MAX);
     return hs_wire_put_item(dst, &item);
 }
 
@@ -111,7 +113,7 @@ static uint32_t put_entries(struct hs_core *c, struct neighbour *n, uint8_t *dst
         core_owe_no_more(c, n, ix, what);
         if (e->key == 0)
             continue; /* forgotten meanwhile */
-        if ((what & OWES_RECORD) != 0)
+        if ((what & OWES_RECORD) != 0 && !core_is_withheld(c, ix))
             len += put_member(c, ix, dst + len);
         if ((what & OWES_RECORD) != 0 && e->tally[TALLY_VOTES] != 0)
             core_owe(c, n, ix, owes_votes);

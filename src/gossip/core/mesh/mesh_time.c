@@ -6,7 +6,8 @@
 #include "core_int.h"
 
 enum {
-    BEAT_PART = 10, /* of a node timeout */
+    BEAT_PART = 10,      /* of a node timeout */
+    FLEET_BEAT_PART = 3, /* a fleet has a short timeout, and no election that a beat would delay */
     BEAT_MS_MAX = 1500,
     BATCH_MS_MIN = 20,
     BATCH_MS_MAX = 400,
@@ -26,7 +27,9 @@ enum {
 
 int64_t core_mesh_beat_ms(const struct hs_core *c)
 {
-    return later(sooner(c->conf.node_timeout_ms / BEAT_PART, BEAT_MS_MAX), TICK_MS);
+    uint32_t part = is_fleet(c) ? FLEET_BEAT_PART : BEAT_PART;
+
+    return later(sooner(c->conf.node_timeout_ms / part, BEAT_MS_MAX), TICK_MS);
 }
 
 void core_mesh_delayed(struct hs_core *c, int64_t ms, bool is_own_timer)
@@ -49,7 +52,7 @@ void core_mesh_forget_delays(struct hs_core *c)
 
     m->late_ms /= 2;
     m->overload_ms = m->overload_ms * (OVERLOAD_BEATS - 1) / OVERLOAD_BEATS;
-    if (!c->conf.tls_cluster || m->beats_n % (BEAT_MS_MAX / core_mesh_beat_ms(c)) == 0)
+    if (!is_bus_secure(c) || m->beats_n % (BEAT_MS_MAX / core_mesh_beat_ms(c)) == 0)
         m->delay_ms = m->delay_ms * 3 / 4;
 }
 

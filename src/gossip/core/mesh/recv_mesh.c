@@ -14,6 +14,7 @@ struct source {
     struct neighbour *neighbour; /* or NULL */
     uint64_t members;            /* the hash of its members */
     uint16_t ix;
+    const struct hs_item *status; /* that follows the member item being read, or NULL */
 };
 
 static void heard_of_us(struct hs_core *c, struct source from, uint64_t version, bool is_accused)
@@ -63,6 +64,8 @@ static uint16_t add_member(struct hs_core *c, struct source from, const struct h
     core_note(c, HS_NOTE_NODE_ADDED, ix, from.ix, 0);
     core_want_save(c);
     core_mesh_delayed(c, c->mesh.routine.pause_ms / 2, false); /* a growing cluster is busy */
+    if (is_slotless(c))
+        core_set_standing(c, ix, STANDING_UNHEARD);
     core_entry_set_overlay(c, ix, true);
     core_link_bind_waiting(c, ix);
     if (c->cold[ix].has_inbound && c->links[c->cold[ix].inbound.ix].was_greeted)
@@ -74,8 +77,8 @@ static uint16_t add_member(struct hs_core *c, struct source from, const struct h
 static void take_address(struct hs_core *c, struct source from, uint16_t ix, struct hs_item *item)
 {
     if (ix == from.ix && item->ip[0] == '\0')
-        hs_wire_ip(from.link->outbound ? cache_of(c, ix) + HS_G_IP
-                                       : (const uint8_t *)from.link->peer_ip,
+        hs_wire_ip(from.link->outbound && !is_fleet(c) ? cache_of(c, ix) + HS_G_IP
+                                                       : (const uint8_t *)from.link->peer_ip,
                    item->ip);
     if (core_node_address_is(c, ix, item->ip, item->port, item->pport, item->cport) ||
         !has_address(item))
@@ -102,6 +105,8 @@ static void take_record(struct hs_core *c, struct source from, uint16_t ix, stru
     core_entry_set_overlay(c, ix, true);
     take_address(c, from, ix, item);
     e->has_moved = false; /* it has a neighbour already */
+    if (from.status == NULL || c->cold[ix].standing == STANDING_SAVED)
+        core_set_standing(c, ix, from.status == NULL ? STANDING_HEARD : STANDING_UNHEARD);
     core_mesh_refuted(c, ix, was);
     core_record_apply(c, ix, is_stale);
     COUNT(c, mesh_records);
@@ -112,10 +117,18 @@ static void read_member(struct hs_core *c, struct source from, struct hs_item *i
     uint16_t ix = core_index_find(c, item->id);
 
     if (ix == SELF) {
+        core_fleet_own_record(c, item, from.status);
         heard_of_us(c, from, item->number, false);
         return;
     }
-    if (ix == NIL16 && !is_forgotten(c, from, item))
+    if (core_fleet_is_foreign(c, item)) {
+        COUNT(c, other_cluster);
+        if (ix != NIL16 && ix != from.ix && is_slotless(c) && ix != c->cold[SELF].master &&
+            item->number > c->mesh.entries[ix].version)
+            core_node_remove(c, ix);
+        return;
+    }
+    if (ix == NIL16 && !is_forgotten(c, from, item) && core_fleet_admits(c, item, from.status))
         ix = add_member(c, from, item);
     if (ix == NIL16 || c->mesh.entries[ix].key == 0)
         return;
@@ -129,6 +142,9 @@ static void read_member(struct hs_core *c, struct source from, struct hs_item *i
         take_record(c, from, ix, item);
     else if (item->number > e->version)
         core_entry_set_stub(c, ix, item->number);
+    else if (item->data_len != e->record_len ||
+             memcmp(item->data, core_entry_record(c, ix), e->record_len) != 0)
+        core_fleet_doubt(c, ix); /* two clones wrote the same version */
     core_owe_no_more(c, from.neighbour, ix, OWES_RECORD);
     if (e->status != HS_MESH_ALIVE)
         core_owe(c, from.neighbour, ix, OWES_STATUS); /* unless the same status follows */
@@ -146,7 +162,7 @@ static void take_fail(struct hs_core *c, struct source from, uint16_t ix,
     e->is_old_fail = item->age_ms > core_mesh_patience_ms(c);
     if (has_flag(c, ix, HS_NODE_FAIL))
         return;
-    if (e->is_old_fail) {
+    if (e->is_old_fail && !(is_slotless(c) && c->cold[ix].standing == STANDING_UNHEARD)) {
         e->is_fail_due = true;
         c->past[ix].failed_by = (uint16_t)(judge + 1);
     } else {
@@ -158,6 +174,10 @@ static void read_status(struct hs_core *c, struct source from, const struct hs_i
 {
     uint16_t ix = core_index_find(c, item->id);
 
+    if (ix == SELF && is_fleet(c) && core_is_departing(c)) {
+        core_fleet_own_status(c, from.ix, item);
+        return;
+    }
     /* A fresh verdict gets a beat to reach every node, or the refutation would overtake it. */
     if (ix == SELF && item->small == HS_MESH_FAIL && !c->mesh.must_refute &&
         item->number == c->mesh.entries[SELF].version && item->age_ms <= core_mesh_patience_ms(c))
@@ -179,6 +199,8 @@ static void read_status(struct hs_core *c, struct source from, const struct hs_i
         if (item->small != HS_MESH_SUSPECT && item->age_ms <= core_mesh_patience_ms(c))
             e->since -= item->age_ms;
     }
+    if (e->status != HS_MESH_ALIVE && is_fleet_member(c, ix))
+        core_fleet_down_since(c, ix, c->now.mono.ms - item->down_ms);
     if (item->small == e->status)
         core_owe_no_more(c, from.neighbour, ix, OWES_STATUS);
 }
@@ -261,6 +283,8 @@ static void read_heartbeat(struct hs_core *c, struct hs_link l, uint16_t ix, con
     uint64_t epoch = core_read_epoch(frame + HS_OFF_MESH_EPOCH);
 
     link->is_meshed = link->reads_mesh = true;
+    /* A greeting shows only that we have answered its sender's MEET. */
+    c->mesh.entries[ix].has_listed_us |= (flags & HS_MESH_REPLY) != 0;
     if (epoch > c->current_epoch) {
         c->current_epoch = epoch;
         core_changed(c);
@@ -276,17 +300,27 @@ static void read_heartbeat(struct hs_core *c, struct hs_link l, uint16_t ix, con
         compare_hash(c, core_neighbour_of(c, ix), hs_get64(frame + HS_OFF_MESH_HASH));
 }
 
+/* Whether the item at `off` is a status of the member, and worse than alive. */
+static bool has_status(const struct hs_view *v, uint32_t off, const struct hs_item *member,
+                       struct hs_item *status)
+{
+    return member->type == HS_ITEM_MEMBER && hs_wire_item_next(v, &off, status) &&
+           status->type == HS_ITEM_STATUS && status->small != HS_MESH_ALIVE &&
+           memcmp(status->id, member->id, HS_ID_LEN) == 0;
+}
+
 void core_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *ev)
 {
     const struct hs_view *v = ev->msg;
     struct hs_link l = ev->link;
-    struct hs_item item;
+    struct hs_item item, status;
     uint32_t off = HS_MESH_HDR_LEN;
     uint64_t members = hs_get64(v->frame + HS_OFF_MESH_FLAGS) & ~(uint64_t)HS_MESH_FLAGS;
 
     read_heartbeat(c, l, sender, v->frame);
     while (hs_wire_item_next(v, &off, &item)) {
-        struct source from = {core_link(c, l), core_neighbour_of(c, sender), members, sender};
+        struct source from = {core_link(c, l), core_neighbour_of(c, sender), members, sender,
+                              has_status(v, off, &item, &status) ? &status : NULL};
         HS_ASSERT(from.link != NULL);
         item.age_ms = (uint32_t)sooner((int64_t)item.age_ms + ev->waited_ms, UINT32_MAX);
         read_item(c, from, &item);

@@ -97,6 +97,26 @@ static bool is_of_other_mode(const struct hs_core *c, const struct message *m)
            !(m->type == HS_MSG_PING && hs_wire_id_is_anonymous(m->sender));
 }
 
+/* A bare PONG tells a named node or `join` which cluster answers here. An older node would take
+ * that PONG for an admission, so unnamed nodes get none. */
+static bool is_refused(struct hs_core *c, struct hs_link l, const struct message *m)
+{
+    struct link *link = core_link(c, l);
+    enum admission admission = core_name_admits(c, link, m);
+
+    if (admission == ADMITTED || m->type > HS_MSG_MEET)
+        return admission != ADMITTED;
+    if (link->outbound && has_flag(c, link->node, HS_NODE_HANDSHAKE))
+        core_node_remove(c, link->node);
+    else if (link->outbound)
+        core_wrong_id(c, link->node);
+    else if (admission == REFUSED_NAME && m->type != HS_MSG_PONG &&
+             (hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) != 0 ||
+              hs_wire_id_is_anonymous(m->sender)))
+        core_pong(c, l, NIL16, m);
+    return true;
+}
+
 /* A stranger's first mesh frame is remembered, because its record may be about to arrive. */
 static void recv_overlay(struct hs_core *c, uint16_t ix, const struct hs_event *ev)
 {
@@ -163,6 +183,8 @@ void core_recv(struct hs_core *c, const struct hs_event *ev)
         core_stranger(c, l, &m);
         return;
     }
+    if (is_refused(c, l, &m))
+        return;
     ix = sender_of(c, l, &m);
     if ((v->marks & HS_VIEW_LIGHT) != 0 && hs_wire_is_overlay(v->type)) {
         recv_overlay(c, ix, ev);

@@ -75,6 +75,7 @@ START_TEST(the_next_tick_is_when_the_next_node_is_due)
     solo_start(&s, solo_topo(2));
     for (uint16_t slot = 0; slot < 200; slot++) { /* over all words of the wheel's bits */
         s.core->tick.random_ping_at = s.core->tick.pass_at = s.now.mono.ms + 100000;
+        s.core->roll.at = NEVER;
         s.core->state.ok = true;
         core_wheel_set(s.core, 1, s.now.mono.ms + 5 * TICK_MS);
         ck_assert_int_eq(hs_core_next_tick(s.core).ms, s.now.mono.ms + 5 * TICK_MS);

@@ -72,6 +72,12 @@ uint32_t hs_core_publish_window(const struct hs_core *c)
     return HS_FRAME_FLOOR;
 }
 
+bool hs_core_is_leaving(const struct hs_core *c)
+{
+    (void)c;
+    return false;
+}
+
 bool hs_core_is_flushed(const struct hs_core *c)
 {
     (void)c;
@@ -169,6 +175,11 @@ void hs_core_topology(const struct hs_core *c, struct hs_now now, struct hs_topo
     usleep(1000 * atomic_load(&copy_stalls_ms));
     t->nodes_n = atomic_load(&known_nodes);
     t->version = atomic_load(&version);
+}
+
+void hs_core_saved_topology(const struct hs_core *c, struct hs_now now, struct hs_topo *t)
+{
+    hs_core_topology(c, now, t);
 }
 
 void hs_core_topology_again(const struct hs_core *c, struct hs_now now, struct hs_topo *t)

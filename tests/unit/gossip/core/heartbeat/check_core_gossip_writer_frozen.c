@@ -31,6 +31,7 @@ static uint16_t add_connected(uint32_t n)
     core_node_address(c, ix, "10.0.0.1", 7000, 0, 17000);
     core_reschedule(c, ix);
     c->cold[ix].link_state = LINK_UP;
+    c->links[c->cold[ix].outbound.ix].is_admitted = true;
     core_cache_move(c, ix);
     return ix;
 }

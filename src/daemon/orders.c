@@ -1,0 +1,32 @@
+/* orders.c - the main thread's commands to the owner thread. */
+#include "daemon_int.h"
+
+#include <time.h>
+
+enum { WAIT_MS = 14000, STEP_NS = 5000000 }; /* a leave takes at most 12 s */
+
+static bool sleep_before(int64_t until_ms)
+{
+    nanosleep(&(struct timespec){.tv_nsec = STEP_NS}, NULL);
+    return hs_clock().mono.ms < until_ms;
+}
+
+bool daemon_order(struct daemon *d, const struct hs_cmd *cmd)
+{
+    int64_t until_ms = hs_clock().mono.ms + WAIT_MS;
+    while (!hs_owner_order(d->owner, cmd))
+        if (!sleep_before(until_ms))
+            return false;
+    return true;
+}
+
+void daemon_leave(struct daemon *d)
+{
+    if (!hs_conf_is_fleet(&d->conf) || !d->owner_started)
+        return;
+    int64_t until_ms = hs_clock().mono.ms + WAIT_MS;
+    uint32_t leaves_n = hs_owner_leaves(d->owner);
+    bool waits = daemon_order(d, &(struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true});
+    while (waits && hs_owner_leaves(d->owner) == leaves_n)
+        waits = sleep_before(until_ms);
+}

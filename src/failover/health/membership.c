@@ -1,0 +1,45 @@
+/* membership.c - whether this node is a member of its own cluster. */
+#include "health_int.h"
+
+enum { CONNECT_BACK_MS = 5000 }; /* a peer's pause between connection attempts is shorter */
+
+/* A node that is listed gets connections, in both meshes. Returns a member that has answered for a
+ * while although no member connects, or NULL. */
+static const struct hs_topo_node *find_unlisting_member(const struct hs_topo *t)
+{
+    const struct hs_topo_node *found = NULL;
+    for (const struct hs_topo_node *n = t->nodes + 1; n < t->nodes + t->nodes_n; n++) {
+        if (n->link_from_ms != 0)
+            return NULL;
+        if (n->link_to_ms != 0 && n->heard_to_ms - n->link_to_ms > CONNECT_BACK_MS)
+            found = n;
+    }
+    return found;
+}
+
+void health_judge_membership(struct assessment *a)
+{
+    const struct hs_topo *t = a->topo;
+    const char *error = a->facts->join_error;
+    if (t->is_monitored || a->report->scope == HS_HEALTH_HOST)
+        return;
+    const struct hs_topo_node *unlisting = find_unlisting_member(t);
+    bool is_alone = t->is_fleet ? t->life == HS_LIFE_JOINING : health_members(t) == 1 && !t->ok;
+    if (t->is_fleet && t->nodes[0].has_left)
+        health_add(a, HS_HEALTH_NOT_JOINED, NULL, "Restart the node to join again",
+                   "this node has left its fleet");
+    else if (is_alone && error != NULL && error[0] != '\0')
+        health_add(a, HS_HEALTH_NOT_JOINED, NULL, "", "this node cannot join: %s", error);
+    else if (is_alone && t->is_rejected)
+        health_add(a, HS_HEALTH_NOT_JOINED, NULL, "Compare its key file with that of the members",
+                   "this node cannot join: its former members refuse its key or certificate");
+    else if (is_alone && t->was_removed)
+        health_add(a, HS_HEALTH_NOT_JOINED, NULL, "The node joins again when any ban has ended",
+                   "the fleet has reaped or forgotten this node");
+    else if (unlisting != NULL && a->guard == NULL)
+        health_add(a, HS_HEALTH_NOT_JOINED, NULL,
+                   "If this node was forgotten, use CLUSTER MEET. Otherwise open its bus port",
+                   "%s answers, but no member connects to this node, so the members do not list or "
+                   "cannot reach this node",
+                   ADDRESS(unlisting));
+}

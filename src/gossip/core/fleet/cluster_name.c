@@ -1,0 +1,73 @@
+/* cluster_name.c - with whom a node talks (rule 1).
+ *
+ * Every connection starts with a PING or a MEET, and each such header carries the cluster's name.
+ * A named node reads nothing else on a link, and sends no gossip, until a header has passed.
+ */
+#include "core_int.h"
+
+/* Completes the header of a PING, PONG or MEET. `to` is NIL16 for a stranger, SELF for all. */
+void core_name_put(const struct hs_core *c, uint8_t *frame, uint16_t type, uint16_t to)
+{
+    const struct fleet *f = &c->fleet;
+
+    if (c->conf.cluster_name == 0)
+        return;
+    hs_put32(frame + HS_OFF_CLUSTER_NAME, c->conf.cluster_name);
+    hs_put32(frame + HS_OFF_PROCESS, f->process);
+    if (c->conf.admits_unnamed)
+        frame[HS_OFF_ABILITIES] |= HS_NAMED_ADMITS;
+    if (type == HS_MSG_MEET &&
+        (c->past[to].meet != MEET_BY_OPERATOR || !has_flag(c, to, HS_NODE_MEET)))
+        frame[HS_OFF_ABILITIES] |= HS_NAMED_AUTOMATIC;
+    /* A node that has just joined may not have the whole list yet. */
+    if (to == NIL16 && is_fleet(c) && f->life == HS_LIFE_MEMBER &&
+        c->now.mono.ms - f->joined_at >= c->conf.node_timeout_ms)
+        frame[HS_OFF_ABILITIES] |= HS_NAMED_UNLISTED;
+    if (core_is_departing(c))
+        frame[HS_OFF_ABILITIES] |= HS_NAMED_LEFT;
+}
+
+static bool has_bit(const struct message *m, uint8_t bit)
+{
+    return (m->view->frame[HS_OFF_ABILITIES] & bit) != 0;
+}
+
+/* Whether a stranger at a contact's address may be met without the checks of `join`. */
+bool core_name_is_safe_to_meet(const struct hs_core *c, const struct message *m)
+{
+    return is_slotless(c) && has_bit(m, HS_ABLE_SLOTLESS) &&
+           hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) == c->conf.cluster_name;
+}
+
+static enum admission judge_header(struct hs_core *c, const struct message *m)
+{
+    uint32_t ours = c->conf.cluster_name, theirs = hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME);
+
+    if (ours == 0)
+        return theirs == 0 || has_bit(m, HS_NAMED_ADMITS) ? ADMITTED : REFUSED_NAME;
+    if (theirs != ours && (theirs != 0 || !c->conf.admits_unnamed))
+        return REFUSED_NAME;
+    if (hs_wire_id_is_anonymous(m->sender))
+        return ADMITTED;
+    if (m->type == HS_MSG_MEET && !has_bit(m, HS_NAMED_AUTOMATIC) && !c->fleet.is_stopping)
+        core_life_event(c, LIFE_MEET);
+    /* A banned node's PING is answered, so that the node learns of its removal. */
+    bool is_banned = core_blacklisted(c, m->sender) && m->type != HS_MSG_PING;
+
+    if ((c->fleet.life == HS_LIFE_LEFT && !c->fleet.is_stopping) || is_banned ||
+        (has_bit(m, HS_NAMED_AUTOMATIC) && !core_invitation_accept(c, m)))
+        return REFUSED_QUIETLY;
+    return ADMITTED;
+}
+
+enum admission core_name_admits(struct hs_core *c, struct link *link, const struct message *m)
+{
+    if (m->type > HS_MSG_MEET)
+        return link->is_admitted ? ADMITTED : REFUSED_QUIETLY;
+    enum admission admission = judge_header(c, m);
+
+    link->process = hs_get32(m->view->frame + HS_OFF_PROCESS);
+    link->is_admitted = admission == ADMITTED;
+    c->counters[COUNT_other_cluster] += admission == REFUSED_NAME;
+    return admission;
+}

@@ -1,0 +1,146 @@
+/* fleet.c - drives this node through the life cycle: joining, leaving and starting over.
+ *
+ * The table is cleared only at the end of a step, when no frame is being read.
+ */
+#include "core_int.h"
+
+enum { DRAIN_MS = 2000 };                          /* as long as any stopping node waits */
+enum { LEAVE_TIMEOUTS = 2, LEAVE_MS_MAX = 10000 }; /* time to replace neighbours that are down */
+
+/* Keeps the members as contacts. The living ones come last, and so displace the others. */
+static void drop_members(struct hs_core *c)
+{
+    for (int pass = 0; pass < 2; pass++) {
+        for (uint16_t i = 1; i < c->nodes_hi; i++) {
+            if (!is_used(c, i) || (pass == 0 && core_mesh_is_alive(c, i)))
+                continue;
+            core_contact_add(c, i, pass == 1);
+            core_node_remove(c, i);
+        }
+    }
+    c->fleet.dial_at = 0;
+    c->mesh.must_refute = c->state.is_due = true;
+}
+
+static void take_new_id(struct hs_core *c)
+{
+    struct hs_node_id id, shard;
+
+    drop_members(c);
+    for (uint32_t i = 0; i < c->opts.links_max; i++)
+        if (c->links[i].up)
+            core_close(c, (struct hs_link){i, c->links[i].gen});
+    core_mesh_stop(c);
+    core_random_id(c, &id);
+    core_random_id(c, &shard);
+    core_node_rename(c, SELF, (const uint8_t *)id.hex);
+    core_set_shard(c, SELF, shard.hex);
+    core_hdr_build(c);
+    core_want_sync(c);
+    c->saves.members_n = 0; /* the new ID is saved at once */
+    c->fleet.clones_n++;
+    core_note_id(c, HS_NOTE_CLONED, id.hex, HS_NIL, 0);
+}
+
+static bool awaits_release(const struct hs_core *c)
+{
+    return c->fleet.life == HS_LIFE_DRAINING || c->fleet.life == HS_LIFE_LEAVING;
+}
+
+bool hs_core_is_leaving(const struct hs_core *c)
+{
+    return awaits_release(c) || c->fleet.is_stopping;
+}
+
+void core_fleet_leave(struct hs_core *c, bool is_stopping)
+{
+    struct fleet *f = &c->fleet;
+
+    HS_ASSERT(is_fleet(c));
+    if (!hs_core_is_leaving(c))
+        f->released_at = c->now.mono.ms + DRAIN_MS;
+    f->is_stopping = f->is_stopping || is_stopping;
+    core_life_event(c, LIFE_LEAVE);
+    core_tree_command(c, &(struct hs_cmd){.type = HS_CMD_FLUSH});
+}
+
+/* The neighbours close their links after the final record, so the messages must go first. */
+static void finish_drain(struct hs_core *c)
+{
+    if (c->now.mono.ms < c->fleet.released_at && !hs_core_is_flushed(c))
+        return;
+    c->fleet.released_at =
+        c->now.mono.ms + sooner(LEAVE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms, LEAVE_MS_MAX);
+    core_life_event(c, LIFE_DRAINED);
+}
+
+static bool has_living_member(const struct hs_core *c)
+{
+    for (uint16_t i = 1; i < c->nodes_hi; i++)
+        if (c->mesh.entries[i].key != 0 && core_mesh_is_alive(c, i))
+            return true;
+    return false;
+}
+
+/* A stopping process keeps its list, or local consumers would see every member go. */
+static void finish_leave(struct hs_core *c)
+{
+    if (c->now.mono.ms < c->fleet.released_at && has_living_member(c))
+        return;
+    core_life_event(c, LIFE_RELEASED);
+    core_note(c, HS_NOTE_LEFT, HS_NIL, HS_NIL, 0);
+    if (c->fleet.is_stopping)
+        return;
+    drop_members(c);
+    if (c->mesh.tree != NULL)
+        core_tree_stop(c);
+}
+
+/* A neighbour whose record has arrived lists this node. */
+static bool is_linked(const struct hs_core *c)
+{
+    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
+        uint16_t ix = c->mesh.neighbours[i].node;
+        if (ix != SELF && c->mesh.entries[ix].record_len > 0 &&
+            !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL))
+            return true;
+    }
+    return false;
+}
+
+void core_fleet_step_end(struct hs_core *c)
+{
+    struct fleet *f = &c->fleet;
+
+    if (!is_fleet(c))
+        return;
+    if (f->is_cloned) {
+        take_new_id(c);
+    } else if (f->is_unlisted) {
+        f->was_removed = true;
+        core_note(c, HS_NOTE_UNLISTED, HS_NIL, HS_NIL, 0);
+        drop_members(c);
+    }
+    f->is_cloned = f->is_unlisted = false;
+    core_mesh_start(c, false);
+    if (f->life == HS_LIFE_DRAINING)
+        finish_drain(c);
+    if (f->life == HS_LIFE_LEAVING)
+        finish_leave(c);
+    core_life_event(c, is_linked(c) ? LIFE_LINKED : LIFE_ISOLATED);
+}
+
+/* The ticks of the mesh also serve the reaper and the contacts, which need no precise timer. */
+void core_fleet_tick(struct hs_core *c)
+{
+    if (c->conf.cluster_name == 0 || !c->mesh.is_sparse)
+        return;
+    core_reap(c);
+    if (is_fleet(c) && !core_is_departing(c) && c->now.mono.ms >= c->fleet.dial_at)
+        core_contacts_dial(c);
+}
+
+int64_t core_fleet_tick_at(const struct hs_core *c)
+{
+    return awaits_release(c) ? c->fleet.released_at : NEVER;
+}

@@ -1,0 +1,35 @@
+/* fleet.h - the state of named clusters and fleets. docs/internals/fleet.md has the rules. */
+#ifndef HEARSAY_CORE_FLEET_H
+#define HEARSAY_CORE_FLEET_H
+
+#include "hearsay/core.h"
+
+/* The address of a former member. A contact is dialled, but never listed or relayed. */
+struct contact {
+    struct hs_node_id id;
+    char ip[HS_IP_LEN];
+    uint16_t port, cport;
+    bool is_urgent;   /* it is tried without the usual pause */
+    int64_t added_at; /* mono ms */
+};
+
+/* All times are mono ms. */
+struct fleet {
+    enum hs_life life;
+    uint32_t process; /* as at HS_OFF_PROCESS */
+    uint32_t rival;   /* the last process whose record with our ID we have outbid */
+    uint32_t clones_n;
+    bool was_removed;            /* by the fleet, since we were last a member */
+    bool is_rejected;            /* a TLS handshake of ours has failed since then */
+    bool is_stopping;            /* the leave ends the process */
+    bool is_unlisted, is_cloned; /* found in this step, and handled at its end */
+    int64_t released_at;         /* the end of the states DRAINING and LEAVING */
+    int64_t joined_at, sweep_at;
+    int64_t dial_at, dial_pause_ms;                    /* of the contacts */
+    int64_t invited_until, accepts_at, deferred_until; /* see invitations.c */
+    struct hs_node_id inviter;
+    uint32_t contacts_n, contact_ix;
+    struct contact contacts[HS_CONTACTS_MAX]; /* the oldest first */
+};
+
+#endif

@@ -1,0 +1,47 @@
+/* invitations.c - lets at most one cluster with slots take over empty seeds (rule 4).
+ *
+ * An invitation is an automatic MEET from a stranger that knows slots. Two clusters may invite two
+ * connected seeds at once. A seed therefore tells its members first, and accepts one later
+ * invitation. Of two invited seeds, the lower ID goes ahead.
+ */
+#include "core_int.h"
+
+enum {
+    INVITATION_MS = 60000, /* longer than a round of `join` */
+    NOTICE_MS = 2000,      /* for the members to hear of an invitation */
+};
+
+bool core_invitation_accept(struct hs_core *c, const struct message *m)
+{
+    struct fleet *f = &c->fleet;
+    int64_t now = c->now.mono.ms;
+
+    if ((m->view->frame[HS_OFF_ABILITIES] & HS_ABLE_SLOTLESS) != 0 ||
+        core_index_find(c, m->sender) != NIL16)
+        return true;
+    if (now < f->deferred_until)
+        return false;
+    if (now >= f->invited_until) {
+        if (!is_slotless(c))
+            return true;
+        f->invited_until = now + INVITATION_MS;
+        f->accepts_at = now + (c->nodes_n > 1 ? NOTICE_MS : 0);
+        f->inviter.hex[0] = '\0';
+        c->mesh.must_refute = true;
+        core_announce(c, true);
+        core_want_save(c);
+    }
+    if (now >= f->accepts_at && f->inviter.hex[0] == '\0' && is_slotless(c))
+        memcpy(f->inviter.hex, m->sender, HS_ID_LEN);
+    return memcmp(f->inviter.hex, m->sender, HS_ID_LEN) == 0;
+}
+
+/* The member has an invitation. */
+void core_invitation_heard(struct hs_core *c, uint16_t ix)
+{
+    struct fleet *f = &c->fleet;
+
+    if (c->now.mono.ms >= f->invited_until ||
+        memcmp(&c->hot[ix].id, &c->hot[SELF].id, HS_ID_LEN) < 0)
+        f->deferred_until = c->now.mono.ms + INVITATION_MS;
+}

@@ -1,0 +1,35 @@
+/* lifecycle.h - the life cycle of a fleet member, as pure functions (docs/internals/fleet.md). */
+#ifndef HEARSAY_CORE_LIFECYCLE_H
+#define HEARSAY_CORE_LIFECYCLE_H
+
+#include "hearsay/topo.h"
+
+enum life_event {
+    LIFE_LINKED,   /* a member exchanges records with this node */
+    LIFE_ISOLATED, /* no member does */
+    LIFE_LEAVE,    /* SIGTERM or HEARSAY LEAVE */
+    LIFE_DRAINED,  /* other nodes hold the published messages, or the wait is over */
+    LIFE_RELEASED, /* a staying member has the final record, or the wait is over */
+    LIFE_RESET,    /* CLUSTER RESET */
+    LIFE_MEET,     /* an operator's CLUSTER MEET, from either side */
+};
+
+enum hs_life life_next(enum hs_life life, enum life_event event);
+
+/* The evidence that another process has written a record with this node's ID. */
+struct life_rival {
+    bool is_down;    /* the record is final, or comes with a suspicion or a verdict */
+    bool was_outbid; /* this node has already replaced a record of that process */
+    int64_t uptime_ms, timeout_ms;
+};
+
+/* Whether this node takes a new ID (rule 10). */
+bool life_yields(const struct life_rival *rival);
+
+/* Whether an unknown member that has been down for down_ms may still be added (rule 7). */
+bool life_admits_down(int64_t down_ms, int64_t reap_after_ms, int64_t timeout_ms);
+
+/* Whether the fleet may have reaped a member during a stall of this node (rule 9). */
+bool life_outlasts(int64_t stall_ms, int64_t reap_after_ms, int64_t timeout_ms);
+
+#endif

@@ -1,0 +1,83 @@
+/* reaper.c - removes fleet members from this node's table (rules 6, 8 and 9).
+ *
+ * Every node reaps by itself, without a ban. A reaped member that still runs therefore joins again.
+ */
+#include "core_int.h"
+
+enum { SWEEP_MS_MAX = 10000 }; /* members without a record have no deadline of their own */
+
+/* A fleet member also drops a node that has never sent a record. Redis servers and other direct
+ * members have a stub instead. */
+static bool is_reapable(const struct hs_core *c, uint16_t ix)
+{
+    const struct entry *e = &c->mesh.entries[ix];
+
+    if (e->key == 0 || is_voter(c, ix) || has_flag(c, ix, HS_NODE_SLAVE) ||
+        c->cold[ix].replicas_n > 0)
+        return false;
+    return e->version == 0 ? is_fleet(c) : e->record_len > 0 && is_fleet_member(c, ix);
+}
+
+static bool is_down(const struct hs_core *c, uint16_t ix)
+{
+    const struct entry *e = &c->mesh.entries[ix];
+
+    return has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
+           (e->status != HS_MESH_ALIVE || e->version == 0);
+}
+
+static void reap(struct hs_core *c, uint16_t ix)
+{
+    if (is_fleet(c) && !c->past[ix].has_left)
+        core_contact_add(c, ix, core_mesh_is_alive(c, ix));
+    COUNT(c, reaped);
+    core_note_id(c, HS_NOTE_REAPED, c->hot[ix].id.hex, HS_NIL, 0);
+    core_node_remove(c, ix);
+}
+
+static void make_room(struct hs_core *c)
+{
+    while (core_table_is_crowded(c, c->members.n)) {
+        uint16_t oldest = NIL16;
+        for (uint16_t i = 1; i < c->nodes_hi; i++)
+            if (is_reapable(c, i) && is_down(c, i) &&
+                (oldest == NIL16 || c->past[i].absent_at < c->past[oldest].absent_at))
+                oldest = i;
+        if (oldest == NIL16)
+            return;
+        COUNT(c, reaped_early);
+        reap(c, oldest);
+    }
+}
+
+/* An overdue member without a flag was accused by the other side of a partition. It gets the usual
+ * time to refute the accusation. */
+void core_reap(struct hs_core *c)
+{
+    int64_t now = c->now.mono.ms, next_at = now + SWEEP_MS_MAX;
+
+    make_room(c);
+    if (now < c->fleet.sweep_at)
+        return;
+    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        const struct entry *e = &c->mesh.entries[i];
+        if ((e->status == HS_MESH_ALIVE && e->version != 0) || !is_reapable(c, i))
+            continue;
+        int64_t due_at = e->version == 0 ? now : c->past[i].absent_at + c->past[i].reap_after_ms;
+        if (now >= due_at && is_down(c, i))
+            reap(c, i);
+        else
+            next_at = sooner(next_at, now < due_at ? due_at : now + core_mesh_beat_ms(c));
+    }
+    c->fleet.sweep_at = later(next_at, now + TICK_MS);
+}
+
+/* Removing a member closes its links, whose unread frames are as old as the stall. */
+void core_reap_after_stall(struct hs_core *c, int64_t stall_ms)
+{
+    for (uint16_t i = 1; is_fleet(c) && i < c->nodes_hi; i++) {
+        uint32_t ms = is_fleet_member(c, i) ? c->past[i].reap_after_ms : c->conf.reap_after_ms;
+        if (is_reapable(c, i) && life_outlasts(stall_ms, ms, c->conf.node_timeout_ms))
+            reap(c, i);
+    }
+}

@@ -1,0 +1,123 @@
+/* fleet.c - what happens to the hosts of a fleet, and the daemon's rounds of `join`. */
+#include "sim_int.h"
+
+#define STEP_US (100 * MS)
+#define JOIN_FIRST_US (1 * SECOND)
+#define JOIN_ALONE_US (5 * SECOND)
+#define JOIN_MEMBER_US (20 * SECOND)
+
+/* As src/daemon/join does, meets one seed that answers and is no healthy member. */
+static void join_round(struct hs_sim *s, uint32_t i)
+{
+    struct fleet_host *h = &s->nodes[i].fleet;
+    const struct hs_topo *t = view_of(s, i);
+    int64_t max_us = t->life == HS_LIFE_MEMBER ? JOIN_MEMBER_US : JOIN_ALONE_US;
+    uint32_t first = hs_prng_below(&s->prng, FLEET_SEEDS);
+
+    h->join_pause_us = h->join_pause_us == 0 ? JOIN_FIRST_US : 2 * h->join_pause_us;
+    h->join_pause_us = h->join_pause_us < max_us ? h->join_pause_us : max_us;
+    h->join_at =
+        s->now + h->join_pause_us / 2 + hs_prng_below(&s->prng, (uint32_t)h->join_pause_us);
+    for (uint32_t k = 0; k < FLEET_SEEDS; k++) {
+        uint32_t addr = (first + k) % FLEET_SEEDS,
+                 seed = addr < s->addrs_n ? s->addr_node[addr] : HS_NIL;
+        if (seed == HS_NIL || seed == i || !s->nodes[seed].running || net_blocked(s, i, seed))
+            continue;
+        uint16_t at = hs_topo_find(t, &s->nodes[seed].id);
+        if (at != HS_TOPO_NONE && at != 0 && t->life == HS_LIFE_MEMBER &&
+            hs_topo_member_state(&t->nodes[at]) == HS_MEMBER_OK)
+            continue;
+        struct hs_cmd cmd = {
+            .type = HS_CMD_MEET, .port = CLIENT_PORT, .cport = BUS_PORT, .is_automatic = true};
+        addr_text(addr, cmd.ip);
+        world_command(s, i, &cmd);
+        return;
+    }
+}
+
+void fleet_next(struct hs_sim *s)
+{
+    enum { FIRST_STARTS_PER_STEP = 50 }; /* as fast as the MEETs of join.c */
+
+    for (uint32_t i = 0; i < s->n; i++) {
+        struct node *n = &s->nodes[i];
+        if (!n->running)
+            continue;
+        fleet_seen(s, i);
+        if (n->fleet.has_left)
+            world_stop(s, i, false);
+        else if (s->now >= n->fleet.join_at && s->now > n->paused_until &&
+                 s->now >= i / FIRST_STARTS_PER_STEP * STEP_US)
+            join_round(s, i);
+    }
+    event_push(s, event_take(s, EV_JOIN, HS_NIL), s->now + STEP_US);
+}
+
+/* ---- statements ---- */
+
+static struct hs_topo *read_disk(struct hs_sim *s, uint32_t i)
+{
+    const struct snap *written = s->nodes[i].disk.written;
+
+    return written == NULL ? world_fresh_topo(s) : disk_unpack(&s->known, written->packed);
+}
+
+/* Restarts the host with this nodes.conf. */
+static void boot(struct hs_sim *s, uint32_t i, const struct hs_topo *file, bool moves)
+{
+    struct node *n = &s->nodes[i];
+
+    world_stop(s, i, false);
+    disk_fini(&n->disk);
+    if (moves && s->addr_node[n->addr] == i)
+        s->addr_node[n->addr] = HS_NIL;
+    if (s->addr_node[n->addr] != i)
+        n->addr = addr_new(s, i);
+    s->killed[i] = 0;
+    world_start(s, i, file);
+    checks_sick(s, i, -1);
+}
+
+static void apply_to(struct hs_sim *s, const char *verb, uint32_t i, uint32_t source)
+{
+    struct node *n = &s->nodes[i];
+
+    if (is(verb, "leave")) {
+        if (n->running && s->now > n->paused_until) {
+            n->fleet.is_leaving = true;
+            world_command(s, i, &(struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true});
+        }
+    } else if (is(verb, "backup")) {
+        hs_topo_destroy(n->fleet.backup);
+        n->fleet.backup = read_disk(s, i);
+    } else if (is(verb, "restore") && n->fleet.backup != NULL) {
+        boot(s, i, n->fleet.backup, false);
+    } else {
+        struct hs_topo *file = is(verb, "clone") ? read_disk(s, source) : world_fresh_topo(s);
+        boot(s, i, file,
+             is(verb, "replace") && n->addr >= FLEET_SEEDS &&
+                 s->addrs_n + HS_SIM_STEPS_MAX < s->addrs_max);
+        hs_topo_destroy(file);
+    }
+}
+
+bool fleet_is_statement(const char *verb)
+{
+    return is(verb, "leave") || is(verb, "wipe") || is(verb, "replace") || is(verb, "backup") ||
+           is(verb, "restore") || is(verb, "clone");
+}
+
+/* "VERB SET", or "clone NODE to SET". */
+bool fleet_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
+{
+    uint32_t skipped_n = is(w->w[0], "clone") ? 3 : 1;
+    int64_t source = 0;
+
+    if (s->opts.reap_after_ms == 0 || (skipped_n == 3 && !words_number(w->w[1], &source)) ||
+        !sets_read(s, w->w + skipped_n, w->n - skipped_n, set))
+        return false;
+    for (uint32_t i = 0; i < s->n; i++)
+        if (set[i] != 0)
+            apply_to(s, w->w[0], i, (uint32_t)source);
+    return true;
+}

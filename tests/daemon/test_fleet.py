@@ -1,0 +1,131 @@
+#!/usr/bin/env python3
+"""The life cycle of fleet members, with real processes."""
+import os
+import shutil
+import signal
+import socket
+import unittest
+
+from daemon import HEARSAYD, free_port, run
+from fleet_case import FleetCase, ctl, events, join, members, my_id, states
+
+FLEET = ("--fleet", "prod")
+
+
+class Fleet(FleetCase):
+    def test_a_lone_member_is_healthy_and_has_the_host_name(self):
+        node, = self.cluster(1, *FLEET, "--tag", "role=a=b")
+        self.wait(lambda: ctl(node, "status").returncode == 0)
+        member, = members(node)
+        self.assertEqual((member["name"], member["tags"]), (socket.gethostname(), ["role", "a=b"]))
+
+    def test_a_failing_join_names_the_seed(self):
+        port = free_port()
+        self.expect_problem(self.node(*FLEET, "--join", f"127.0.0.1:1@{port}").start(), str(port))
+
+    def test_members_leave_and_return_without_a_failure(self):
+        seed, stopped, told = nodes = self.cluster(3, *FLEET)
+        ids = [my_id(stopped), my_id(told)]
+        self.assertEqual(stopped.stop(), 0)
+        self.assertEqual(ctl(told, "leave").returncode, 0)
+        self.wait(lambda: [states(seed)[i] for i in ids] == ["left", "left"])
+        self.assertEqual(ctl(seed, "status").returncode, 0)
+        self.expect_problem(told, "has left")
+        stopped.start()
+        told.call("CLUSTER", "MEET", "127.0.0.1", seed.port)
+        self.settle(nodes)
+        self.assertEqual([my_id(stopped), my_id(told)], ids)
+        self.wait(lambda: events(seed).count("-left") == 2)
+        self.assertFalse({"+pfail", "+fail"} & set(events(seed)))
+
+    def test_a_leaving_member_delivers_what_it_has_acknowledged(self):
+        seed, *others = self.cluster(3, *FLEET)
+        message = b"#" * 20000
+        command = b"PUBLISH news " + message + b"\r\n"
+        with socket.create_connection(("127.0.0.1", seed.port), 30) as subscriber:
+            subscriber.sendall(b"SUBSCRIBE news\r\n")
+            subscriber.recv(100)
+            for node, stop in zip(others, (b"HEARSAY LEAVE\r\n", b"SHUTDOWN\r\n")):
+                with socket.create_connection(("127.0.0.1", node.port), 30) as publisher:
+                    publisher.sendall(command * 100 + stop)
+                    replies = publisher.makefile("rb")
+                    self.assertEqual({replies.readline() for _ in range(100)}, {b":0\r\n"})
+                received = 0
+                while received < 100 * len(message):
+                    data = subscriber.recv(1 << 20)
+                    self.assertTrue(data)
+                    received += data.count(b"#")
+
+    def test_an_unnamed_member_does_not_connect_two_fleets(self):
+        bridge = self.node().start()
+        a, b = (self.node("--fleet", name, "--cluster-admit-unnamed", "yes", *join(bridge))
+                for name in "ab")
+        self.settle([bridge, a.start()])
+        b.start()
+        for node, other in (a, b), (b, a):
+            self.wait(lambda n=node: "other_cluster:0" not in n.call("INFO", "hearsay"))
+            self.assertIn(my_id(bridge), states(node))
+            self.assertNotIn(my_id(other), states(node))
+
+    def test_only_fleet_members_are_reaped(self):
+        seed, member = self.cluster(2, *FLEET, "--fleet-reap-after", "1s")
+        named = self.node("--cluster-name", "prod", *join(seed)).start()
+        self.settle([seed, member, named])
+        kept, reaped = my_id(named), my_id(member)
+        named.stop(signal.SIGKILL)
+        self.wait(lambda: states(seed)[kept] != "ok")
+        member.stop(signal.SIGKILL)
+        self.wait(lambda: reaped not in states(seed))
+        self.assertIn(kept, states(seed))
+
+    def test_a_full_table_drops_the_oldest_departed_member(self):
+        seed, = self.cluster(1, *FLEET, "--cluster-nodes-max", 6)
+        ids = []
+        for _ in range(7):
+            node = self.node(*FLEET, *join(seed)).start()
+            self.settle([seed, node])
+            ids.append(my_id(node))
+            node.stop()
+        self.wait(lambda: set(states(seed)) == {my_id(seed), *ids[-3:]})
+
+    def test_clones_of_a_running_seed_become_members(self):
+        nodes = self.cluster(2, *FLEET)
+        for original in list(nodes):
+            nodes.append(self.node(*FLEET, *join(nodes[0])))
+            shutil.copy(os.path.join(original.dir, "nodes.conf"), nodes[-1].dir)
+            nodes[-1].start()
+        self.settle(nodes)
+        self.wait(lambda: any("+twin" in events(node) for node in nodes))
+
+    def test_a_forgotten_member_returns_after_its_ban(self):
+        nodes = self.cluster(3, *FLEET, "--cluster-blacklist-ttl", 4)
+        nodes[0].call("CLUSTER", "FORGET", my_id(nodes[2]))
+        self.expect_problem(nodes[2], "this node")
+        self.settle(nodes)
+
+    def test_a_membership_cluster_becomes_a_fleet_one_node_at_a_time(self):
+        """HS_RELEASED_HEARSAYD may name an earlier release to start from."""
+        nodes = self.cluster(4, program=(os.environ.get("HS_RELEASED_HEARSAYD", HEARSAYD),))
+        nodes[1].call("HEARSAY", "TAG", "SET", "kept", "yes")
+        ids = set(map(my_id, nodes))
+        for node in nodes:
+            node.stop()
+            node.program = (HEARSAYD,)
+            node.start(*FLEET, "--cluster-admit-unnamed", "yes")
+            self.settle(nodes)
+        for node in nodes:
+            self.assertEqual(node.call("CONFIG", "SET", "cluster-admit-unnamed", "no"), "OK")
+        self.assertEqual(set(states(nodes[0])), ids)
+        self.assertIn(["kept", "yes"], [m["tags"] for m in members(nodes[0])])
+        nodes[3].stop()
+        self.wait(lambda: "left" in states(nodes[0]).values())
+
+    def test_contradictory_settings_are_refused(self):
+        for words in (("--guard", "yes"), ("--cluster-mesh", "full"), ("--cluster-name", "")):
+            code, _, error = run(*FLEET, *words, "--check-config")
+            self.assertEqual(code, 1, words)
+            self.assertIn("fleet", error)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,133 @@
+#!/usr/bin/env python3
+"""Named clusters, shared keys, and the member lists of clusters without slots."""
+import os
+import re
+import pathlib
+import signal
+import subprocess
+import unittest
+
+from fleet_case import CTL, FleetCase, ctl, events, join, my_id, states
+
+NAMED = ("--cluster-name", "one")
+
+
+class Names(FleetCase):
+    def test_other_names_and_unnamed_nodes_stay_out(self):
+        nodes = self.cluster(2, *NAMED)
+        for args in (("--fleet", "two"), ()):
+            stranger = self.node(*args, *join(nodes[0])).start()
+            stranger.call("CLUSTER", "MEET", "127.0.0.1", nodes[1].port)
+            nodes[1].call("CLUSTER", "MEET", "127.0.0.1", stranger.port)
+            self.expect_problem(stranger, "another cluster name")
+            self.wait(lambda: all("handshake" not in n.call("CLUSTER", "NODES")
+                                  for n in (stranger, nodes[1])))
+            self.assertEqual([len(states(n)) for n in (stranger, *nodes)], [1, 2, 2])
+
+    def test_a_wiped_seed_rejoins_a_cluster_with_slots(self):
+        seed, master = nodes = self.cluster(2, *NAMED)
+        master.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+        seed.stop()
+        os.remove(os.path.join(seed.dir, "nodes.conf"))
+        seed.start()
+        self.settle(nodes)
+
+    def test_two_clusters_with_slots_stay_apart(self):
+        first, second = (self.node(*NAMED).start() for _ in range(2))
+        for node in first, second:
+            node.call("CLUSTER", "ADDSLOTSRANGE", 0, 100)
+        second.stop()
+        second.start(*join(first))
+        both = self.node(*NAMED, *join(first, second)).start()
+        self.wait(lambda: all("+join-refused" in events(n) for n in (second, both)))
+        self.assertEqual([len(states(n)) for n in (first, second, both)], [1, 1, 1])
+
+    def test_connected_empty_seeds_accept_only_one_cluster_with_slots(self):
+        seeds = self.cluster(2, *NAMED)
+        masters = [self.node(*NAMED).start() for _ in seeds]
+        for master, seed in zip(masters, seeds):
+            master.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+            master.stop()
+            master.args += join(seed)
+        for master in masters:
+            master.start()
+        self.wait(lambda: any("+join-refused" in events(m) for m in masters))
+        self.wait(lambda: sorted(len(states(m)) for m in masters) == [1, 3])
+
+    def test_a_stranger_at_a_saved_address_is_not_met(self):
+        first, second = self.cluster(2)
+        first.stop()
+        second.call("CLUSTER", "RESET", "HARD")
+        second.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+        second.call("CONFIG", "RESETSTAT")
+        first.start("--fleet", "prod", "--cluster-admit-unnamed", "yes")
+        self.wait(lambda: re.search(r"pong_sent:([2-9]|\d\d)", second.call("CLUSTER", "INFO")))
+        self.assertEqual([len(states(first)), len(states(second))], [1, 1])
+
+    def test_a_member_from_the_file_is_not_ok_until_it_is_heard(self):
+        first, second = nodes = self.cluster(2, "--cluster-node-timeout", 60000)
+        absent = my_id(second)
+        first.stop()
+        second.stop()
+        self.assertEqual(states(first.start())[absent], "pfail")
+        second.start()
+        self.settle(nodes)
+        self.wait(lambda: "-pfail" in events(first))
+
+    def test_a_forgotten_node_is_not_healthy(self):
+        first, second = self.cluster(2)
+        self.wait(lambda: "joined a cluster" in second.read_log())
+        first.call("CLUSTER", "FORGET", my_id(second))
+        self.expect_problem(second, "no member connects")
+
+
+class Keys(FleetCase):
+    def setUp(self):
+        self.old, self.new = (subprocess.check_output([CTL, "keygen"], text=True) for _ in "ab")
+
+    def keyed(self, key, *args):
+        node = self.node("--cluster-key-file", "keys", *args)
+        pathlib.Path(node.dir, "keys").write_text(key, encoding="ascii")
+        return node.start()
+
+    def install(self, nodes, text, logged="Loaded "):
+        for node in nodes:
+            before = node.read_log().count(logged)
+            pathlib.Path(node.dir, "keys").write_text(text, encoding="ascii")
+            node.process.send_signal(signal.SIGHUP)
+            self.wait(lambda n=node, k=before: n.read_log().count(logged) > k)
+
+    def rotate(self, *args):
+        nodes = [self.keyed(self.old, *args)]
+        nodes += [self.keyed(self.old, *args, *join(nodes[0])) for _ in range(2)]
+        self.settle(nodes)
+        self.install(nodes[:2], self.old + self.new)
+        self.wait(lambda: f":{nodes[2].port} (ok) lacks" in ctl(nodes[0], "keys").stdout)
+        self.install(nodes, self.new[:-5], "keys:1: this is not a key")
+        for text in self.old + self.new, self.new + self.old, self.new:
+            self.install(nodes, text)
+            self.wait(lambda: ctl(nodes[0], "keys").returncode == 0)
+        strangers = [self.keyed(self.old, *args, *join(nodes[0])),
+                     self.node(*args, *join(nodes[0])).start()]
+        for stranger in strangers:
+            self.expect_problem(stranger, "cluster-key-file")
+            self.assertEqual(len(states(stranger)), 1)
+        self.settle([*nodes, self.keyed(self.new, *args, *join(nodes[0]))])
+        self.assertFalse({"+pfail", "+fail"} & {e for n in nodes for e in events(n)})
+
+    def test_a_fleet_rotates_its_key(self):
+        self.rotate("--fleet", "one")
+
+    def test_an_unnamed_full_mesh_rotates_its_key(self):
+        self.rotate()
+
+    def test_removing_a_key_closes_its_links(self):
+        first = self.keyed(self.old, "--fleet", "one")
+        second = self.keyed(self.old, "--fleet", "one", *join(first))
+        self.settle([first, second])
+        self.install([first], self.new)
+        self.settle([first])
+
+
+if __name__ == "__main__":
+    unittest.main()

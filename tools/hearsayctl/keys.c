@@ -1,0 +1,148 @@
+/* keys.c - the keygen and keys commands. */
+#include "membership.h"
+
+#include "hearsay/keyring.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { KEY_ID_LEN = 16 };
+
+struct key {
+    char id[KEY_ID_LEN];
+    uint32_t held_n, first_n; /* members that have the key; members that connect with it */
+};
+
+struct survey {
+    struct hs_reply members;
+    struct key *keys;
+    uint32_t keys_n, members_n;
+};
+
+enum exit_status run_keygen(const struct options *o)
+{
+    char text[HS_KEY_TEXT_LEN];
+    (void)o;
+    if (!hs_key_generate(text))
+        die(EXIT_CANNOT_ASK, "OpenSSL cannot generate a key");
+    if (!output_is_json()) {
+        say_line(PLAIN, "%s", text);
+        return EXIT_OK;
+    }
+    json_open(NULL, '{');
+    json_bool("ok", true);
+    json_string("key", text);
+    json_close('}');
+    return EXIT_OK;
+}
+
+/* Failed members count, because a member behind a partition needs a common key to return. */
+static bool next_member(struct hs_reply *members, struct hs_reply *member)
+{
+    while (hs_reply_shift(members, member)) {
+        struct hs_reply state = reply_field(*member, "state");
+        if (!hs_reply_equals(&state, "left"))
+            return true;
+    }
+    return false;
+}
+
+static void count_keys(struct survey *s)
+{
+    s->keys = allocate((size_t)s->members.number * HS_KEYS_MAX, sizeof(*s->keys));
+    for (struct hs_reply rest = s->members, member; next_member(&rest, &member); s->members_n++) {
+        struct hs_reply ids = reply_field(member, "keys"), id;
+        for (uint32_t i = 0; i < HS_KEYS_MAX && hs_reply_shift(&ids, &id); i++) {
+            struct key *key = s->keys;
+            while (key < s->keys + s->keys_n && !hs_reply_equals(&id, key->id))
+                key++;
+            s->keys_n += key == s->keys + s->keys_n;
+            reply_copy(&id, key->id, sizeof(key->id));
+            key->held_n++;
+            key->first_n += i == 0;
+        }
+    }
+}
+
+/* The position of the key in the member's file, or -1. */
+static int position_of(struct hs_reply member, const struct key *key)
+{
+    struct hs_reply ids = reply_field(member, "keys"), id;
+    for (int i = 0; hs_reply_shift(&ids, &id); i++)
+        if (hs_reply_equals(&id, key->id))
+            return i;
+    return -1;
+}
+
+/* The first key of the survey is the key with which the asked node connects. */
+static void print_differences(const struct survey *s, const struct key *key)
+{
+    for (struct hs_reply rest = s->members, member; next_member(&rest, &member);) {
+        struct hs_reply name = reply_field(member, "name"), state = reply_field(member, "state");
+        struct hs_reply address = reply_field(member, "address");
+        int position = position_of(member, key);
+        if (output_is_json() && position < 0)
+            json_text(NULL, address.text, address.n);
+        else if (!output_is_json() && (position < 0 || (position > 0 && key == s->keys)))
+            say_line(YELLOW, "%.*s%s%.*s (%.*s) %s the key %s", REPLY_TEXT(name),
+                     name.n > 0 ? " " : "", REPLY_TEXT(address), REPLY_TEXT(state),
+                     position < 0 ? "lacks" : "does not connect with", key->id);
+    }
+}
+
+static void print_json(const struct survey *s, bool agree)
+{
+    json_open(NULL, '{');
+    json_bool("ok", agree);
+    json_number("members", s->members_n);
+    json_open("keys", '[');
+    for (const struct key *key = s->keys; key < s->keys + s->keys_n; key++) {
+        json_open(NULL, '{');
+        json_string("id", key->id);
+        json_number("installed", key->held_n);
+        json_number("first", key->first_n);
+        json_open("lacking", '[');
+        print_differences(s, key);
+        json_close(']');
+        json_close('}');
+    }
+    json_close(']');
+    json_close('}');
+}
+
+static void print_table(const struct survey *s)
+{
+    struct table t;
+    table_init(&t, WORDS("KEY", "INSTALLED", "FIRST"));
+    for (const struct key *key = s->keys; key < s->keys + s->keys_n; key++) {
+        table_add(&t, PLAIN, "%s", key->id);
+        table_add(&t, key->held_n == s->members_n ? GREEN : YELLOW, "%u of %u", key->held_n,
+                  s->members_n);
+        table_add(&t, PLAIN, "%u of %u", key->first_n, s->members_n);
+    }
+    table_print(&t);
+    for (const struct key *key = s->keys; key < s->keys + s->keys_n; key++)
+        print_differences(s, key);
+}
+
+enum exit_status run_keys(const struct options *o)
+{
+    struct server server;
+    server_open(&server, o, NULL, 0);
+    struct survey s = {.members = server_call(&server, WORDS("HEARSAY", "MEMBERS"))};
+    if (s.members.type != HS_REPLY_ARRAY || s.members.number > UINT16_MAX)
+        die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY MEMBERS", server.address);
+    count_keys(&s);
+    if (s.keys_n == 0)
+        die(EXIT_REFUSED, "%s has no cluster-key-file, or has left its fleet", server.address);
+    bool agree = s.keys[0].first_n == s.members_n;
+    for (uint32_t i = 0; i < s.keys_n; i++)
+        agree = agree && s.keys[i].held_n == s.members_n;
+    if (output_is_json())
+        print_json(&s, agree);
+    else
+        print_table(&s);
+    free(s.keys);
+    server_close(&server);
+    return agree ? EXIT_OK : EXIT_REFUSED;
+}
