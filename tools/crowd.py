@@ -342,14 +342,18 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
-def main() -> None:
-    options = parse_options()
+def enter_namespaces() -> None:
     if os.environ.get("HS_CROWD_INSIDE") != "1":
         user = [] if os.geteuid() == 0 else ["--map-root-user"]
         os.execvpe("unshare", ["unshare", *user, "--net", "--pid", "--kill-child", "--mount-proc",
                                "sh", "-c", 'ip link set lo up && exec "$@"', "sh", sys.executable,
                                *sys.argv], {**os.environ, "HS_CROWD_INSIDE": "1"})
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("crowd.py: terminated"))
+
+
+def main() -> None:
+    options = parse_options()
+    enter_namespaces()
     with tempfile.TemporaryDirectory(prefix="hearsay-crowd-") as scratch:
         folder = pathlib.Path(options.keep or scratch).resolve()
         folder.mkdir(exist_ok=True)

@@ -102,6 +102,7 @@ verb_ci() {
     ci_collect lint
     # The seeds are fixed, so that luck decides nothing. The nightly job tries new ones.
     ci_step sim "$dev" sim --many 300 --seed-from 1000
+    ci_step churn "$dev" sim --many 300 --seed-from 30000000000001000
     ci_step mesh "$dev" sim --many 100 --seed-from 100000000000000
     [ $# = 0 ] || ci_slow_steps
     ci_end
@@ -122,6 +123,7 @@ verb_nightly() {
     ci_step sim "$dev" sim --many $((1000 * percent)) --seed-from "${day}00000"
     ci_step reshard "$dev" sim --many $((100 * percent)) --seed-from "1${day}00000"
     ci_step mesh "$dev" sim --many $((100 * percent)) --seed-from "10${day}00000"
+    ci_step churn "$dev" sim --many $((100 * percent)) --seed-from "3000${day}00000"
     ci_step large "$dev" sim --many "$percent" --seed-from "100${day}00000"
     ci_step broadcast "$dev" sim --many "$percent" --seed-from "1000${day}00000"
     ci_step streams "$dev" sim --many "$percent" --seed-from "2000${day}00000"
@@ -131,6 +133,8 @@ verb_nightly() {
         --scenario tests/sim/long/pauses-and-losses-300-nodes.scn
     ci_step crowd build/hearsay-sim --quiet --seed "$day" \
         --scenario tests/sim/long/pauses-and-losses-2000-nodes.scn --for 65s
+    ci_step fleet tools/churn.py 300 --key --changes $((12 * percent)) --pause 1 \
+        --args="--fleet-reap-after 30s"
     ci_step crowd-tls tools/crowd.py 300 --tls
     ci_step days env GUARD_SEED="${day}00000" GUARD_DAYS=$((100 * percent)) CK_DEFAULT_TIMEOUT=0 \
         build/check_guard_days
