@@ -49,13 +49,15 @@ install(SCRIPT deploy/place.cmake)
 install(FILES deploy/sysusers.conf DESTINATION lib/sysusers.d RENAME hearsay.conf)
 install(FILES deploy/tmpfiles.conf DESTINATION lib/tmpfiles.d RENAME hearsay.conf)
 install(FILES deploy/systemd/guard.conf DESTINATION lib/systemd/system/hearsayd@guard.service.d)
+install(FILES deploy/systemd/fleet.conf DESTINATION lib/systemd/system/hearsayd@fleet.service.d)
 install(FILES deploy/systemd/agent.conf DESTINATION lib/systemd/system/hearsayd@agent.service.d)
 install(PROGRAMS deploy/alive deploy/kubernetes/hand-over deploy/kubernetes/meet-peers
         DESTINATION ${CMAKE_INSTALL_DATADIR}/hearsay)
 install(FILES deploy/60-hearsay.conf deploy/seccomp.json deploy/prometheus-rules.yml
               deploy/grafana-dashboard.json deploy/kubernetes/agent-sidecar.yaml
         DESTINATION ${CMAKE_INSTALL_DATADIR}/hearsay)
-install(FILES deploy/hearsay.conf deploy/guard.conf deploy/agent.conf deploy/logrotate.conf
+install(FILES deploy/hearsay.conf deploy/guard.conf deploy/agent.conf deploy/fleet.conf
+              deploy/logrotate.conf
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay/examples)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay RENAME copyright)
 install(FILES ${made}/changelog.gz ${made}/changelog.Debian.gz

@@ -18,7 +18,7 @@ function(install_configuration example directory name)
   endif()
 endfunction()
 
-foreach(name hearsay.conf guard.conf agent.conf)
+foreach(name hearsay.conf guard.conf agent.conf fleet.conf)
   install_configuration(${name} "${etc}/hearsay" ${name})
 endforeach()
 install_configuration(logrotate.conf "${etc}/logrotate.d" hearsay)

@@ -113,6 +113,10 @@ PY
 render members -f - <<<'guard: {mode: "yes", join: "192.0.2.1:6379", zoneFrom: host}'
 has members 'guard yes' 'join 192.0.2.1:6379' spec.nodeName meet-peers
 
+render fleet -f deploy/kubernetes/values-fleet.yaml
+has fleet 'fleet prod' 'cluster-key-file /etc/hearsay-keys/keys' 'secretName: fleet-key'
+lacks fleet meet-peers
+
 refuses 'Use observe, yes or no' -f $GUARDS --set guard.mode=maybe
 refuses 'Use zone or host' -f $GUARDS --set guard.zoneFrom=rack
 refuses 'both set' -f $GUARDS --set guard.join=192.0.2.1:6379
@@ -136,7 +140,7 @@ for one in yaml.safe_load_all(open(sys.argv[1], encoding="utf-8")):
     if one and one["kind"] == "ConfigMap":
         print(one["data"]["hearsay.conf"], one["data"].get("extra.conf", ""), sep="\n")
 PY
-    sed -i -E '/^(dir|include) /d' "$out.conf"
+    sed -i -E '/^(dir|include|cluster-key-file) /d' "$out.conf"
     "${HEARSAYD:-build-package/hearsayd}" "$out.conf" --guard-zone '' --check-config
 done
 grep -qx 'cluster-announce-human-nodename "shown"' "$WORK/other.out.conf" ||

@@ -193,6 +193,12 @@ an_agent_runs() {
     cat /tmp/agent.conf >$conf
 }
 
+a_fleet_member_runs() {
+    claim "the fleet member starts" systemctl start hearsayd@fleet
+    claim "it is healthy alone" hearsayctl -p 7380 status
+    claim "it stops cleanly" systemctl stop hearsayd@fleet
+}
+
 # dpkg leaves out what an administrator has deleted.
 an_upgrade_takes_what_it_finds() {
     rm /etc/hearsay/guard.conf
@@ -235,6 +241,7 @@ logs_rotate
 instances_run
 a_guard_runs
 an_agent_runs
+a_fleet_member_runs
 an_upgrade_takes_what_it_finds
 it_goes
 echo "$PASSED passed, $FAILED failed"

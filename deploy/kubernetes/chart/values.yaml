@@ -4,7 +4,7 @@ replicas: 6
 
 image:
   repository: hearsay
-  tag: 1.3.0
+  tag: 1.4.0
   pullPolicy: IfNotPresent
 
 port: 6379
@@ -31,6 +31,12 @@ extraConfig: ""
 # true: a pod stays pending rather than unbalance the zones. Every host then needs the label
 # topology.kubernetes.io/zone. false: spreading over zones is a preference.
 requireZoneSpread: false
+
+# A fleet instead of a cluster with slots: see values-fleet.yaml.
+fleet:
+  name: ""
+  # Name of a Secret whose key `keys` is the cluster-key-file.
+  keySecret: ""
 
 # Guards for an existing Redis or Valkey cluster: see values-guard.yaml.
 guard:

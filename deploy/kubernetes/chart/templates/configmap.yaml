@@ -28,6 +28,13 @@ data:
 {{- else if .Values.guard.join }}
     join {{ include "hearsay.addresses" .Values.guard.join }}
 {{- end }}
+{{- if (.Values.fleet).name }}
+    fleet {{ .Values.fleet.name }}
+    join {{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:{{ .Values.port }}@{{ .Values.busPort }}
+{{- end }}
+{{- if (.Values.fleet).keySecret }}
+    cluster-key-file /etc/hearsay-keys/keys
+{{- end }}
 {{- if .Values.authSecret }}
     include /etc/hearsay-auth/auth.conf
 {{- else }}

@@ -123,7 +123,7 @@ spec:
             httpGet: {path: /healthz, port: metrics}
             periodSeconds: 5
             timeoutSeconds: 3
-{{- if not .Values.guard.monitor }}
+{{- if not (or .Values.guard.monitor (.Values.fleet).name) }}
           lifecycle:
             preStop:
               exec:
@@ -144,11 +144,15 @@ spec:
               mountPath: /var/lib/hearsay
             - name: config
               mountPath: /etc/hearsay
+{{- if (.Values.fleet).keySecret }}
+            - name: keys
+              mountPath: /etc/hearsay-keys
+{{- end }}
 {{- if .Values.authSecret }}
             - name: auth
               mountPath: /etc/hearsay-auth
 {{- end }}
-{{- if not .Values.guard.monitor }}
+{{- if not (or .Values.guard.monitor (.Values.fleet).name) }}
         # Sends CLUSTER MEET for each pod address that the node does not know. This forms the
         # cluster, and repairs the cluster when all pods get new addresses at once.
         - name: peers
@@ -175,6 +179,10 @@ spec:
       volumes:
         - name: config
           configMap: {name: {{ .Release.Name }}}
+{{- if (.Values.fleet).keySecret }}
+        - name: keys
+          secret: {secretName: {{ .Values.fleet.keySecret }}, defaultMode: 0440}
+{{- end }}
 {{- if .Values.authSecret }}
         - name: auth
           secret: {secretName: {{ .Values.authSecret }}}
