@@ -43,10 +43,11 @@ uint64_t guard_io_digest(struct setting table[SETTINGS_MAX], uint32_t values[SET
         } else if (!hs_text_is(name, s->name)) {
             continue;
         }
-        /* A port's number names the host, but a closed port turns clients away. */
-        bool is_closed =
-            hs_text_is(value, "0") && (hs_text_is(name, "port") || hs_text_is(name, "tls-port"));
-        term = s->is_local && !is_closed ? 0 : term;
+        /* An endpoint names the host, but clients fail if the replica has none of that kind. */
+        bool is_unset = (value.n == 0 || hs_text_is(value, "0")) &&
+                        (hs_text_is(name, "port") || hs_text_is(name, "tls-port") ||
+                         hs_text_is(name, "cluster-announce-hostname"));
+        term = s->is_local && !is_unset ? 0 : term;
         values[s - table] = (uint32_t)(term >> 32);
         break;
     }

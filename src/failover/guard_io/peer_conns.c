@@ -238,8 +238,9 @@ static void care_ask(struct hs_guard_io *p, struct lane *l, hs_ix node, uint32_t
     if (l->ask != NULL && is_outdated(p, l, n)) {
         guard_io_close(p, l->ask);
         l->ask_at = p->now;
-        bool is_shunned = n->kind == HS_GUARD_REPLICA && !is_worth_connecting(p, l, n);
-        if (obstacle(p, l, n) != HS_GUARD_IO_LINK_OK || is_shunned) /* it no longer "answers" */
+        bool tls, has_moved = l->port != client_port(p, n, &tls) || strcmp(l->ip, n->ip) != 0;
+        bool is_lost = n->kind == HS_GUARD_REPLICA && (has_moved || !is_worth_connecting(p, l, n));
+        if (obstacle(p, l, n) != HS_GUARD_IO_LINK_OK || is_lost) /* it no longer "answers" */
             guard_io_emit(p, node, HS_GUARD_EV_QUIET);
     }
     if (l->ask == NULL && p->now >= l->ask_at && *dials < GUARD_IO_DIALS_MAX) {

@@ -22,6 +22,10 @@ START_TEST(ports_may_differ_unless_one_is_closed)
 {
     ck_assert_uint_eq(term("tls-port", "7000"), term("tls-port", "7001"));
     ck_assert_uint_ne(term("tls-port", "7000"), term("tls-port", "0"));
+    ck_assert_uint_eq(term("cluster-announce-hostname", "a"),
+                      term("cluster-announce-hostname", "b"));
+    ck_assert_uint_ne(term("cluster-announce-hostname", "a"),
+                      term("cluster-announce-hostname", ""));
 }
 END_TEST
 
