@@ -104,8 +104,9 @@ struct hs_lease_request {
     uint64_t term; /* REPORT: all lower terms have ended */
     /* The holder's ticket, or the revoker's attempt. REPORT: for how many ms a fence is overdue. */
     uint64_t number;
-    uint64_t stamp;               /* RENEW: from the last reply; REVOKE, RELEASE: the guard's run */
-    uint32_t fenced_ms;           /* RENEW: the fence stays in force at least this long */
+    uint64_t stamp; /* RENEW: from the last reply; REVOKE, RELEASE: the guard's run */
+    /* RENEW: the fence stays in force at least this long. DISARM: 1 if the server has restarted. */
+    uint32_t fenced_ms;
     struct hs_lease_terms terms;  /* OFFER, RENEW, DISARM */
     struct hs_lease_server state; /* REPORT */
     bool is_leaving;              /* REPORT: the agent is stopping */

@@ -196,6 +196,15 @@ static void on_report(struct hs_guard *g, const struct hs_lease_request *q,
     }
 }
 
+/* A failover after a crash leaves no promise behind (rule 14). */
+static bool is_replaced(const struct hs_guard *g, hs_ix server)
+{
+    for (hs_ix ix = g->nodes[server].replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next)
+        if (g->nodes[ix].contact == CONTACT_UP && !g->nodes[ix].report.info.is_replica)
+            return true;
+    return g->nodes[server].is.kind != HS_GUARD_MASTER;
+}
+
 /* Before its first view the guard does not know its own ID, so its reply would count for nobody. */
 void guard_lease_asked(struct hs_guard *g, const struct hs_guard_event *e)
 {
@@ -208,6 +217,10 @@ void guard_lease_asked(struct hs_guard *g, const struct hs_guard_event *e)
     e->reply->is_leaving = guard_is_paused(g); /* maintenance follows sooner than the next report */
     if (e->request->verb == HS_LEASE_REPORT)
         on_report(g, e->request, e->reply);
+    hs_ix ix = e->request->verb == HS_LEASE_DISARM ? hs_guard_find(g, &e->request->server) : HS_NIL;
+    if (ix != HS_NIL && e->reply->word == HS_LEASE_YES && e->request->fenced_ms != 0 &&
+        is_replaced(g, ix))
+        e->reply->word = HS_LEASE_WAIT;
 }
 
 void hs_guard_cover(const struct hs_guard *g, hs_ix ix, struct hs_guard_cover *out)

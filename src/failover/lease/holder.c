@@ -27,6 +27,7 @@ struct hs_lease_holder *hs_lease_holder_init(void *memory, const struct hs_lease
                                   .offer_at = now.ms,
                                   .open_until = NEVER,
                                   .extend_at = NEVER,
+                                  .restarted_at = NEVER,
                                   .doubted_until = NEVER,
                                   .lease.term = conf->first_term};
     return h;
@@ -84,7 +85,7 @@ void lease_enter(struct hs_lease_holder *h, enum holder_phase phase, enum hs_lea
         a->cause = cause;
     }
     if (phase == HOLDER_DISARMING) {
-        h->disarmed = 0;
+        h->disarmed = h->objections = 0;
         h->ask_at = h->now;
     }
     h->phase = phase;
@@ -184,6 +185,7 @@ void hs_lease_holder_request(const struct hs_lease_holder *h, const struct hs_le
         out->fenced_ms = (uint32_t)(h->fenced_until - h->now);
     } else {
         out->verb = h->phase == HOLDER_OFFERING ? HS_LEASE_OFFER : HS_LEASE_DISARM;
+        out->fenced_ms = out->verb == HS_LEASE_DISARM && has_restarted(h);
     }
 }
 

@@ -54,9 +54,10 @@ struct hs_lease_holder {
     uint64_t ticket, opened; /* the last that was issued; the last that opened the port */
     struct contact contacts[HS_LEASE_GRANTORS_MAX];
     uint32_t offers_n;
-    uint32_t disarmed; /* bit per grantor */
-    int64_t ask_at;    /* the next round of requests */
-    int64_t offer_at;  /* the earliest next offer */
+    uint32_t disarmed, objections; /* bit per grantor */
+    int64_t restarted_at;          /* when the server last restarted */
+    int64_t ask_at;                /* the next round of requests */
+    int64_t offer_at;              /* the earliest next offer */
     int64_t open_until;
     int64_t fenced_until;  /* as renewals state it; a fence that lasts longer is overdue */
     int64_t extend_at;     /* the next extension of a closed fence */
@@ -85,6 +86,12 @@ static inline bool is_fenced(const struct hs_lease_holder *h)
 static inline bool is_overdue(const struct hs_lease_holder *h)
 {
     return is_fenced(h) && h->now >= h->fenced_until;
+}
+
+/* A new process accepts writes even if it was replaced, so any guard may keep it closed. */
+static inline bool has_restarted(const struct hs_lease_holder *h)
+{
+    return h->restarted_at > h->open_until - h->lease.terms.reopen_ms && !h->server.has_no_slots;
 }
 
 static inline void doubt(struct hs_lease_holder *h)

@@ -19,12 +19,15 @@ static void ask_for_release(struct hs_lease_holder *h, int64_t open_ms)
         lease_end_term(h, HS_LEASE_CAUSE_RESTARTED);
     h->open_until = h->extend_at = h->now + open_ms;
     h->fenced_until = h->now + h->lease.terms.reopen_ms;
+    h->restarted_at = h->now;
     lease_enter(h, HOLDER_DISARMING, HS_LEASE_CAUSE_RESTARTED);
 }
 
 /* A new process accepts writes for one node timeout, even if it was replaced. */
 void lease_on_process(struct hs_lease_holder *h, int64_t age_ms)
 {
+    if (is_fenced(h) && age_ms < h->lease.terms.reopen_ms)
+        h->restarted_at = h->now;
     if (is_fenced(h) || !hs_lease_holder_is_in_doubt(h))
         return;
     if (age_ms < h->lease.terms.reopen_ms || (h->phase == HOLDER_ORPHANED && h->lease.is_fenced)) {

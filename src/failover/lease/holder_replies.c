@@ -100,6 +100,18 @@ static void recover_terms(struct hs_lease_holder *h, const struct hs_lease_reply
     lease_enter(h, HOLDER_DISARMING, HS_LEASE_CAUSE_RESTORED);
 }
 
+/* After a restart, the guards get one round to object. */
+static void on_disarmed(struct hs_lease_holder *h, enum hs_lease_word word, uint32_t bit)
+{
+    bool is_repeated = (h->disarmed & bit) != 0;
+    h->disarmed |= word == HS_LEASE_YES ? bit : 0;
+    h->objections = word == HS_LEASE_WAIT ? h->objections | bit : h->objections & ~bit;
+    bool is_agreed = h->disarmed == lease_everyone(&h->lease.terms) || is_repeated;
+    if (lease_can_grant(&h->lease.terms, h->disarmed) &&
+        (!has_restarted(h) || (is_agreed && h->objections == 0)))
+        lease_end_term(h, HS_LEASE_CAUSE_GRANTED);
+}
+
 void lease_on_reply(struct hs_lease_holder *h, const struct hs_lease_reply *r)
 {
     if (!is_same_id(&r->server, &h->lease.server))
@@ -122,10 +134,8 @@ void lease_on_reply(struct hs_lease_holder *h, const struct hs_lease_reply *r)
     } else if (r->term != h->lease.term) {
         return;
     } else if (h->phase == HOLDER_DISARMING) {
-        if (r->verb == HS_LEASE_DISARM && r->word == HS_LEASE_YES)
-            h->disarmed |= 1u << grantor;
-        if (lease_can_grant(&h->lease.terms, h->disarmed))
-            lease_end_term(h, HS_LEASE_CAUSE_GRANTED);
+        if (r->verb == HS_LEASE_DISARM)
+            on_disarmed(h, r->word, 1u << grantor);
     } else if (!is_idle(h)) {
         on_verdict(h, r, grantor);
     }

@@ -248,6 +248,24 @@ START_TEST(a_replaced_master_stays_closed_after_a_restart)
 }
 END_TEST
 
+START_TEST(a_crashed_master_stays_closed_if_only_its_bus_is_cut)
+{
+    begin_leased(1);
+    hosts_kill_server(&w, 0, 1);
+    hosts_run(&w, _i == 0 ? 1000 : 5000);
+    ck_assert_int_eq(w.owners[0], REPLICA);
+    hosts_start_server(&w, 0);
+    w.servers[0].is_bus_cut = true;
+    hosts_run(&w, 500);
+    for (int ms = 0; ms < 2 * HOSTS_REOPEN_MS; ms += 100, hosts_run(&w, 100))
+        ck_assert(!hosts_is_open(&w, 0));
+    w.servers[0].is_bus_cut = false;
+    hosts_run(&w, 1000);
+    ck_assert(!w.servers[0].is_master && hosts_is_open(&w, 0));
+    end();
+}
+END_TEST
+
 START_TEST(a_crashed_master_is_closed_only_if_it_returns_in_a_partition)
 {
     begin_leased(1);
@@ -317,6 +335,7 @@ int main(void)
     tcase_add_loop_test(t, a_silent_witness_ends_the_lease_before_the_next_failure, 0, 4);
     tcase_add_test(t, a_reload_neither_opens_a_replaced_master_nor_closes_an_unleased_one);
     tcase_add_loop_test(t, a_replaced_master_stays_closed_after_a_restart, 0, 4);
+    tcase_add_loop_test(t, a_crashed_master_stays_closed_if_only_its_bus_is_cut, 0, 2);
     tcase_add_loop_test(t, a_crashed_master_is_closed_only_if_it_returns_in_a_partition, 0, 2);
     tcase_add_test(t, guards_that_stop_during_a_revocation_leave_no_promise_behind);
     tcase_add_test(t, leases_continue_after_a_guard_with_a_new_id_has_replaced_a_lost_guard);

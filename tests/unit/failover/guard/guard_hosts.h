@@ -38,6 +38,7 @@ struct redis {
     int64_t gossip_at, majority_at; /* its next exchange; its last with most masters */
     int64_t wins_at, order_until;   /* of the last CLUSTER FAILOVER FORCE */
     bool is_deposed;                /* a guard's order has replaced it, and it does not know */
+    bool is_bus_cut;                /* it does not hear of its successor */
     bool is_frozen; /* its node timeout does not run, so only the fence stops its writes */
     bool refuses_orders;
     int64_t busy_until;

@@ -86,7 +86,8 @@ void hosts_cron(struct hosts *w)
             s->gossip_at = w->now + HOSTS_TIMEOUT_MS / 2;
             s->majority_at = w->now;
         }
-        if (is_replaced && (gossips || talk(w, s, &w->servers[w->owners[s->shard]]))) {
+        if (is_replaced && !s->is_bus_cut &&
+            (gossips || talk(w, s, &w->servers[w->owners[s->shard]]))) {
             hosts_trace(w, "server %d: becomes a replica", i);
             s->is_master = s->is_deposed = false;
         }
