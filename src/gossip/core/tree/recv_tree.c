@@ -128,10 +128,13 @@ static struct stream *announced_stream(struct hs_core *c, uint32_t peer,
     uint64_t own_key = tree_key_of(c, SELF);
 
     if (a->key == own_key || a->key == ~own_key) {
-        if (s != NULL && s == present && a->next <= s->next && !has_ended)
+        bool has_published = present != NULL && is_own(c->mesh.tree, present);
+        if (has_published && s == present && a->next <= s->next && !has_ended)
             return s;
         tree_own_heard(c, a);
-        return NULL;
+        /* We pass on the position of our earlier process, because our peers may restart next. */
+        if (has_published || a->key != own_key)
+            return NULL;
     }
     bool is_outdated = present != NULL && a->incarnation < present->incarnation;
 
