@@ -298,9 +298,9 @@ static void run_named(struct join *j)
         pause_ms = pause_ms > max_ms || is_complete ? max_ms : pause_ms;
         if (pending > 0 && pause_ms < MEET_PAUSE_MS)
             pause_ms = MEET_PAUSE_MS;
-        if (was_joined && pause_ms < (int64_t)j->others * MEMBER_PAUSE_MS)
-            pause_ms = (int64_t)j->others * MEMBER_PAUSE_MS;
         int64_t left_ms = jitter(j, pause_ms);
+        if (was_joined && pause_ms < (int64_t)j->others * MEMBER_PAUSE_MS)
+            left_ms = hs_prng_below(&j->prng, 2 * j->others * MEMBER_PAUSE_MS);
         uint32_t others = j->others;
         do {
             pause_for(j, left_ms < NAMED_STEP_MS ? left_ms : NAMED_STEP_MS, false);
