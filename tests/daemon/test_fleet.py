@@ -56,6 +56,20 @@ class Fleet(FleetCase):
                     self.assertTrue(data)
                     received += data.count(b"#")
 
+    def test_messages_from_before_a_join_are_delivered(self):
+        seed, _ = self.cluster(2, *FLEET)
+        late = self.node(*FLEET).start()
+        with socket.create_connection(("127.0.0.1", seed.port), 30) as subscriber:
+            subscriber.sendall(b"SUBSCRIBE news\r\n")
+            subscriber.recv(100)
+            late.call("PUBLISH", "news", "early")
+            late.call("CLUSTER", "MEET", "127.0.0.1", seed.port)
+            self.assertIn(b"early", subscriber.recv(100))
+
+    def test_a_lone_member_does_not_block_publishers(self):
+        node = self.node(*FLEET).start()
+        self.assertEqual({node.call("PUBLISH", "news", "x" * 500000) for _ in range(20)}, {0})
+
     def test_an_unnamed_member_does_not_connect_two_fleets(self):
         bridge = self.node().start()
         a, b = (self.node("--fleet", name, "--cluster-admit-unnamed", "yes", *join(bridge))

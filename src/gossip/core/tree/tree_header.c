@@ -43,7 +43,8 @@ void core_tree_read_header(struct hs_core *c, struct link *link, const uint8_t *
 /* False if all other members are known to be servers or older versions. */
 bool tree_may_have_reader(const struct hs_core *c)
 {
-    if (c->mesh.tree->open != 0 || c->mesh.overlay_n > 0)
+    if (c->mesh.tree->open != 0 || c->mesh.overlay_n > 0 ||
+        (is_fleet(c) && c->fleet.contacts_n > 0))
         return true;
     for (uint16_t i = 1; i < c->nodes_hi; i++)
         if (is_used(c, i) && !c->cold[i].lacks_streams)
@@ -51,8 +52,10 @@ bool tree_may_have_reader(const struct hs_core *c)
     return false;
 }
 
-/* Whether our messages form a stream. A reader that has been removed may come back. */
+/* Whether our messages form a stream. A stream never pauses, because a reader that has been
+ * removed may come back. A named node may be about to find its cluster. */
 bool core_tree_has_readers(const struct hs_core *c)
 {
-    return c->mesh.tree != NULL && (c->mesh.tree->confirmed > 0 || tree_may_have_reader(c));
+    return c->mesh.tree != NULL && (own_stream(c->mesh.tree) != NULL || c->conf.cluster_name != 0 ||
+                                    tree_may_have_reader(c));
 }
