@@ -5,28 +5,6 @@
  */
 #include "core_int.h"
 
-/* Completes the header of a PING, PONG or MEET. `to` is NIL16 for a stranger, SELF for all. */
-void core_name_put(const struct hs_core *c, uint8_t *frame, uint16_t type, uint16_t to)
-{
-    const struct fleet *f = &c->fleet;
-
-    if (c->conf.cluster_name == 0)
-        return;
-    hs_put32(frame + HS_OFF_CLUSTER_NAME, c->conf.cluster_name);
-    hs_put32(frame + HS_OFF_PROCESS, f->process);
-    if (c->conf.admits_unnamed)
-        frame[HS_OFF_ABILITIES] |= HS_NAMED_ADMITS;
-    if (type == HS_MSG_MEET &&
-        (c->past[to].meet != MEET_BY_OPERATOR || !has_flag(c, to, HS_NODE_MEET)))
-        frame[HS_OFF_ABILITIES] |= HS_NAMED_AUTOMATIC;
-    /* A node that has just joined may not have the whole list yet. */
-    if (to == NIL16 && is_fleet(c) && f->life == HS_LIFE_MEMBER &&
-        c->now.mono.ms - f->joined_at >= c->conf.node_timeout_ms)
-        frame[HS_OFF_ABILITIES] |= HS_NAMED_UNLISTED;
-    if (core_is_departing(c))
-        frame[HS_OFF_ABILITIES] |= HS_NAMED_LEFT;
-}
-
 static bool has_bit(const struct message *m, uint8_t bit)
 {
     return (m->view->frame[HS_OFF_ABILITIES] & bit) != 0;

@@ -44,11 +44,11 @@ static inline bool core_table_is_crowded(const struct hs_core *c, uint32_t membe
 
 /* own_life.c */
 void core_life_event(struct hs_core *c, enum life_event event);
+void core_name_put(const struct hs_core *c, uint8_t *frame, uint16_t type, uint16_t to);
 uint32_t core_life_put(const struct hs_core *c, uint8_t *dst);
 
 /* cluster_name.c */
 enum admission { ADMITTED, REFUSED_NAME, REFUSED_QUIETLY };
-void core_name_put(const struct hs_core *c, uint8_t *frame, uint16_t type, uint16_t to);
 bool core_name_is_safe_to_meet(const struct hs_core *c, const struct message *m);
 enum admission core_name_admits(struct hs_core *c, struct link *link, const struct message *m);
 
