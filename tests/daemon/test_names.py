@@ -127,6 +127,8 @@ class Keys(FleetCase):
         self.settle([first, second])
         self.install([first], self.new)
         self.settle([first])
+        first.stop()
+        self.expect_problem(first.start(), "refuse its key")
 
 
 if __name__ == "__main__":
