@@ -60,6 +60,11 @@ class Members(lib.Case):
         self.wait(lambda: "tag.empty= tag.note=%3Cb%3E" in c.call("HEARSAY", "EVENTS", "LAST", 99),
                   "the event")
 
+    def test_the_table_shows_the_longest_tags_whole(self):
+        value = "x" * 500 + "end"
+        node = self.node({"cluster-announce-tag": "k " + value})
+        self.expect(ctl(node.port, "members"), 0, value)
+
     def test_a_bad_change_is_refused_whole(self):
         a = self.node({"cluster-announce-tag": "k " + "x" * 500})
         for words, text in ((("a=1", "b=" + "x" * 9), "512 bytes"), (("a=1", "b c=1"), "tag key"),

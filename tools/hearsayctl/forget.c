@@ -102,7 +102,10 @@ enum exit_status run_forget(const struct options *o)
     server_open(&s, o, NULL, 0);
     cluster_fetch(&c, &s);
     if (c.report.peers_n == 0)
-        die(EXIT_REFUSED, "%s is not a guard of release 1.3 or later", s.address);
+        die(EXIT_REFUSED,
+            "%s is not a guard of release 1.3 or later. To remove a failed member of its cluster, "
+            "send it CLUSTER FORGET with the member's ID.",
+            s.address);
     const struct peer *lost = peer_find(&c.report, o->node, true);
     if (lost == NULL)
         die(EXIT_REFUSED, "no guard or agent matches '%s'. 'hearsayctl status --all' lists them.",

@@ -89,8 +89,6 @@ static void print_header(const struct server *s, const struct cluster *c, const 
     if (c->open_slots > 0)
         say_line(PLAIN, "Note:     %" PRId64 " slot migration%s in progress", c->open_slots,
                  plural((size_t)c->open_slots));
-    if (!has_slots(c) && !c->is_watch_only)
-        say_line(PLAIN, "Note:     'hearsayctl create' assigns slots and replicas");
 }
 
 static bool has_lag(const struct node *n)

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { CELL_MAX = 320, GAP = 2 };
+enum { GAP = 2 };
 
 struct cell {
     char *text;
@@ -26,11 +26,13 @@ void table_init(struct table *t, const char *const *headings, size_t columns)
 
 void table_add(struct table *t, enum colour colour, const char *fmt, ...)
 {
-    char text[CELL_MAX];
+    char *text;
     va_list ap;
     va_start(ap, fmt);
-    vsnprintf(text, sizeof(text), fmt, ap);
+    int written = vasprintf(&text, fmt, ap);
     va_end(ap);
+    if (written < 0)
+        die(EXIT_CANNOT_ASK, "out of memory");
     if (t->cells_n == t->cells_max) {
         t->cells_max = t->cells_max * 2 + 64;
         t->cells = realloc(t->cells, t->cells_max * sizeof(*t->cells));
@@ -38,7 +40,7 @@ void table_add(struct table *t, enum colour colour, const char *fmt, ...)
             die(EXIT_CANNOT_ASK, "out of memory");
     }
     size_t n = strlen(text);
-    struct cell cell = {.text = memcpy(allocate(n + 1, 1), text, n), .colour = colour};
+    struct cell cell = {.text = text, .colour = colour};
     for (size_t i = 0; i < n; cell.width++) {
         size_t len = hs_printable_len(text + i, n - i);
         i += len > 0 ? len : 1;

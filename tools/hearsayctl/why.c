@@ -119,7 +119,10 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
     print_time(link, "unanswered-ms", "Unanswered for:", "");
     if (rtt.type != HS_REPLY_NIL)
         say_line(PLAIN, "Round trip:      %.*s ms", REPLY_TEXT(rtt));
-    if (reports > 0)
+    if (reports > 0 && reply_field(why, "voters").number == 0)
+        say_line(PLAIN, "Reports:         %" PRId64 " (quorum %" PRId64 ")", reports,
+                 reply_field(why, "quorum").number);
+    else if (reports > 0)
         say_line(PLAIN, "Reports:         %" PRId64 " of %" PRId64 " masters (quorum %" PRId64 ")",
                  reports, reply_field(why, "voters").number, reply_field(why, "quorum").number);
     if (accusers.type == HS_REPLY_ARRAY && accusers.number > 0)
