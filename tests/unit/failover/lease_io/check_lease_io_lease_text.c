@@ -31,7 +31,7 @@ START_TEST(the_longest_request_keeps_every_field)
             .fenced_ms = UINT32_MAX,
             .is_leaving = true,
             .state = {HS_LEASE_REPLICA, HS_LEASE_EXITING, UINT64_MAX - 2, HS_LEASE_FENCE_BROKEN,
-                      true, HS_LEASE_FLAW_REPLICA, true},
+                      true, HS_LEASE_FLAW_REPLICA, true, false},
         };
     memset(q.server.hex, 'b', HS_ID_LEN);
     fill(&q.terms);

@@ -117,7 +117,7 @@ void hs_core_step(struct hs_core *c, const struct hs_event *ev, struct hs_now no
     (void)c, (void)now;
     out->n = 0;
     out->bytes_n = 0;
-    if (ev->type == HS_EV_COMMAND &&
+    if (ev->type == HS_EV_COMMAND && ev->cmd != NULL &&
         (ev->cmd->type == HS_CMD_BACKLOG || ev->cmd->type == HS_CMD_PUBLISH_WAITS))
         return; /* their number depends on timing */
     atomic_fetch_add(&steps[ev->type], 1);
