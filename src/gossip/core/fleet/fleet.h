@@ -25,7 +25,8 @@ struct fleet {
     bool is_unlisted, is_cloned; /* found in this step, and handled at its end */
     int64_t released_at;         /* the end of the states DRAINING and LEAVING */
     int64_t joined_at, sweep_at;
-    int64_t dial_at, dial_pause_ms;                    /* of the contacts */
+    int64_t stalled_at, backlog_until; /* frames from our last stall may be read until then */
+    int64_t dial_at, dial_pause_ms;    /* of the contacts */
     int64_t invited_until, accepts_at, deferred_until; /* see invitations.c */
     struct hs_node_id inviter;
     uint32_t contacts_n, contact_ix;

@@ -26,6 +26,12 @@ static inline bool core_is_contact_handshake(const struct hs_core *c, uint16_t i
     return has_flag(c, ix, HS_NODE_HANDSHAKE) && c->past[ix].meet == MEET_CONTACT;
 }
 
+/* The earliest time at which the frame that is being read may have been sent. */
+static inline int64_t core_fleet_sent_at(const struct hs_core *c)
+{
+    return c->now.mono.ms < c->fleet.backlog_until ? c->fleet.stalled_at : c->now.mono.ms;
+}
+
 /* Records that the member has been down since `at`, or longer. */
 static inline void core_fleet_down_since(struct hs_core *c, uint16_t ix, int64_t at)
 {

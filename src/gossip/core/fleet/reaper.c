@@ -75,6 +75,12 @@ void core_reap(struct hs_core *c)
 /* Removing a member closes its links, whose unread frames are as old as the stall. */
 void core_reap_after_stall(struct hs_core *c, int64_t stall_ms)
 {
+    /* A longer stall closes the links, so it leaves no backlog. */
+    if (is_fleet(c) && stall_ms >= c->conf.node_timeout_ms &&
+        !life_outlasts(stall_ms, c->conf.reap_after_ms, c->conf.node_timeout_ms)) {
+        c->fleet.stalled_at = c->now.mono.ms - stall_ms;
+        c->fleet.backlog_until = c->now.mono.ms + core_mesh_beat_ms(c);
+    }
     for (uint16_t i = 1; is_fleet(c) && i < c->nodes_hi; i++) {
         uint32_t ms = is_fleet_member(c, i) ? c->past[i].reap_after_ms : c->conf.reap_after_ms;
         if (is_reapable(c, i) && life_outlasts(stall_ms, ms, c->conf.node_timeout_ms))
