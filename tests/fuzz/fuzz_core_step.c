@@ -49,8 +49,13 @@ static void check_ping(struct run *r, struct end *to, const struct hs_view *v)
         HS_ASSERT(r->damaged || is_one_character(g));
         uint16_t flags = hs_get16(g + HS_G_FLAGS);
         HS_ASSERT((flags & (HS_NODE_MYSELF | HS_NODE_HANDSHAKE)) == 0);
+        /* A cluster without slots marks an unheard member from nodes.conf, so that nobody adds it.
+         */
+        bool is_withheld =
+            (v->frame[HS_OFF_ABILITIES] & HS_ABLE_SLOTLESS) != 0 && hs_wire_ip_valid(ip);
         /* Without an address only one that is down is told of, and marked so. */
-        HS_ASSERT((flags & HS_NODE_NOADDR) == 0 || (flags & (HS_NODE_PFAIL | HS_NODE_FAIL)) != 0);
+        HS_ASSERT((flags & HS_NODE_NOADDR) == 0 || is_withheld ||
+                  (flags & (HS_NODE_PFAIL | HS_NODE_FAIL)) != 0);
         HS_ASSERT((flags & HS_NODE_NOADDR) != 0 ||
                   (hs_wire_ip_valid(ip) && hs_get16(g + HS_G_CPORT) != 0));
     }
