@@ -69,7 +69,7 @@ static void sample(struct broadcast *b, struct period *p, int64_t now_ns)
                 (double)s.rate, (double)s.p99_us);
 }
 
-/* Starts the rates and latencies anew. The faults of the warm-up still count. */
+/* Resets the rates and latencies. The faults of the warm-up still count. */
 static void reset_figures(struct broadcast *b)
 {
     for (uint32_t i = 0; i < b->publishers_n; i++)

@@ -165,7 +165,7 @@ void core_dial_failed(struct hs_core *c, const struct hs_event *ev)
     if (ev->refused)
         again_at = sooner(again_at, core_link_refused(c, d.node, n->reconnect_at));
     if (core_is_contact_handshake(c, d.node))
-        again_at = NEVER; /* most contacts are gone for good */
+        again_at = NEVER; /* most contacts never return */
     lost_outbound(c, d.node, again_at);
 }
 

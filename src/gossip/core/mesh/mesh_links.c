@@ -301,7 +301,7 @@ void core_mesh_review(struct hs_core *c)
     m->review_at = r.next_at;
 }
 
-/* Most fleet members that stay down are gone for good, so they are dialled less and less often. */
+/* Most fleet members that stay down never return, so they are dialled less and less often. */
 static bool is_worth_dialling(struct hs_core *c, uint16_t ix)
 {
     if (!is_fleet_member(c, ix))
