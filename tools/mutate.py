@@ -30,7 +30,7 @@ import layout  # pylint: disable=wrong-import-position
 FLAGS = ["-std=gnu11", "-O1", "-w", "-fPIC", "-D_GNU_SOURCE", '-DHS_VERSION="mutant"']
 LIBS = ["-lcheck", "-lsubunit", "-lmimalloc", "-lm", "-lrt", "-lpthread"]
 # The simulator's recordings include a health report, which needs these files and the lease module.
-HEALTH = ("src/failover/health/*.c", "src/failover/guard/actions.c", "src/failover/monitor/names.c")
+HEALTH = ("src/health/*.c", "src/failover/guard/actions.c", "src/failover/monitor/names.c")
 CPU_S = 20  # of one test program; a mutant that loops is killed by this
 
 SWAPS = {"<": "<=", "<=": "<", ">": ">=", ">=": ">", "==": "!=", "!=": "==", "&&": "||",

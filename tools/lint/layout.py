@@ -16,7 +16,8 @@ FOLDER_USES = {
     "gossip": "base sync format conf tls",
     "events": "base sync format conf tls gossip/published",
     "failover": "base sync format conf tls client gossip/published events",
-    "api": "base sync format conf tls gossip events failover",
+    "health": "base format conf failover",
+    "api": "base sync format conf tls gossip events failover health",
     "sim": "base format gossip",
 }
 
