@@ -101,7 +101,7 @@ class Bench:
 
     def add_simulator(self, rooms):
         root, sim = self.root, self.work / "hearsay-sim"
-        parts = [p for d in ("src/sim/*.c", "src/api/dashboard/*.c", "tools/sim/*.c", *HEALTH)
+        parts = [p for d in ("src/sim/**/*.c", "src/api/dashboard/*.c", "tools/sim/*.c", *HEALTH)
                  for p in sorted(root.glob(d))]
         self.program(sim, [*map(self.compile, parts), *rooms])
         self.tests["sim_golden"] = ["sh", root / "tests/sim/golden.sh", sim]

@@ -148,7 +148,7 @@ def fault(sim, patch, heard):
 
 def silent(root, heard):
     """What the checkers could have said, and did not."""
-    for path in sorted(root.glob("src/sim/*.c")):
+    for path in sorted(root.glob("src/sim/**/*.c")):
         for text in re.findall(r'violation\(s, [^"]*"([^"]+)"', path.read_text()):
             words = ".*".join(map(re.escape, re.split(r"%[a-z]+", text)))
             if path.stem not in NO_CHECKERS and not any(re.search(words, said) for said in heard):

@@ -8,13 +8,13 @@
 #ifndef HEARSAY_SIM_INT_H
 #define HEARSAY_SIM_INT_H
 
-#include "checks.h"
-#include "fleet.h"
+#include "checks/checks.h"
+#include "checks/pubsub.h"
 #include "hearsay/core.h"
 #include "hearsay/sim.h"
 #include "hearsay/tags.h"
-#include "moves.h"
-#include "pubsub.h"
+#include "scenario/fleet.h"
+#include "scenario/moves.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-"""tools/bench.py picks the right baseline, fills every row, and keeps partial results."""
+"""bench/scripts/bench.py picks the right baseline, fills every row, and keeps partial results."""
 import pathlib
 import signal
 import subprocess
@@ -7,7 +7,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests"), str(ROOT / "tools")]
+sys.path[:0] = [str(ROOT / "tests"), str(ROOT / "bench/scripts")]
 import bench  # noqa: E402
 import bench_table  # noqa: E402
 from alone import alone  # noqa: E402
@@ -70,7 +70,7 @@ class Program(unittest.TestCase):
         self.addCleanup(held.cleanup)
         self.page = pathlib.Path(held.name, "page")
         self.page.write_text(f"before\n{bench.BEGIN}\nold\n{bench.END}\nafter\n")
-        self.command = ["env", "--default-signal", sys.executable, ROOT / "tools/bench.py",
+        self.command = ["env", "--default-signal", sys.executable, ROOT / "bench/scripts/bench.py",
                         "--tiny", "--rounds", "1", "--peer", "redis-server", "--page", self.page,
                         "--log", self.page.with_name("log")]
 

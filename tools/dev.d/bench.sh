@@ -27,7 +27,7 @@ bench_micro() {
 
 # The measurements beside Redis and Valkey.
 bench_page() {
-    python3 tools/bench.py "$@" || die "no figures (above, and in build/bench-all.log)"
+    python3 bench/scripts/bench.py "$@" || die "no figures (above, and in build/bench-all.log)"
 }
 
 # Without a name the micro benchmarks and the comparison; the others only by name.
@@ -44,7 +44,7 @@ verb_bench() {
     page)
         need_test
         verb_build
-        python3 tools/page.py "${@:2}"
+        python3 bench/scripts/page.py "${@:2}"
         return
         ;;
     failover)

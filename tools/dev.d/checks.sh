@@ -19,7 +19,7 @@ files_of() {
     local pattern=$1 dirs
     shift
     mapfile -t dirs < <(present "$@")
-    find "${dirs[@]}" -name "$pattern" | LC_ALL=C sort
+    find "${dirs[@]}" -type f -name "$pattern" | LC_ALL=C sort
 }
 
 # Another version formats differently, and then everyone's diffs are noise.
@@ -119,7 +119,7 @@ lint_house() {
 
 lint_python() {
     local files programs
-    mapfile -t files < <(newer_files '*.py' python docs tests tools)
+    mapfile -t files < <(newer_files '*.py' python bench docs tests tools)
     mapfile -t programs < <(printf '%s\n' "${files[@]}" | grep -v '^tests/')
     flake8 --max-line-length 100 "${files[@]}" && mypy --strict "${programs[@]}"
 }

@@ -133,9 +133,9 @@ verb_nightly() {
         --scenario tests/sim/long/pauses-and-losses-300-nodes.scn
     ci_step crowd build/hearsay-sim --quiet --seed "$day" \
         --scenario tests/sim/long/pauses-and-losses-2000-nodes.scn --for 65s
-    ci_step fleet tools/churn.py 300 --key --changes $((12 * percent)) --pause 1 \
+    ci_step fleet bench/scripts/churn.py 300 --key --changes $((12 * percent)) --pause 1 \
         --args="--fleet-reap-after 30s"
-    ci_step crowd-tls tools/crowd.py 300 --tls
+    ci_step crowd-tls bench/scripts/crowd.py 300 --tls
     ci_step days env GUARD_SEED="${day}00000" GUARD_DAYS=$((100 * percent)) CK_DEFAULT_TIMEOUT=0 \
         build/check_guard_days
     ci_step leases env LEASE_SEED="${day}00000" LEASE_RUNS=$((50 * percent)) CK_DEFAULT_TIMEOUT=0 \

@@ -17,7 +17,7 @@ import tempfile
 import time
 from typing import Any, Dict, Iterator, List, Optional
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
 os.environ.setdefault("HEARSAYD", str(BUILD / "hearsayd"))
 sys.path.append(str(ROOT / "tests" / "dashboard"))

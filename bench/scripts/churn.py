@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Measures a fleet of real processes while its members are replaced.
 
-    tools/churn.py 100                                   the cost of rest and of one replacement
-    tools/churn.py 300 --key --changes 1200 --pause 1 --args="--fleet-reap-after 30s"
+    churn.py 100                                   the cost of rest and of one replacement
+    churn.py 300 --key --changes 1200 --pause 1 --args="--fleet-reap-after 30s"
 
 Members are killed in turn, the seeds first. Each successor has an empty directory, and a new
 address unless it is a seed. Eight members stay and are measured. Exit status 0: the lists were true

@@ -11,7 +11,7 @@ import tempfile
 import time
 from typing import Callable, Iterator, NamedTuple, Sequence
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build")).resolve()
 TOOL = str(BUILD / "hearsay-bench")
 CORES = sorted(os.sched_getaffinity(0))
