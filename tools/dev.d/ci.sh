@@ -164,7 +164,8 @@ verb_nightly() {
     ci_step mutate "$dev" mutate -n $((3 * percent)) --seed "$day"
     ci_step mutate-guard "$dev" mutate --module guard -n "$percent" --seed "$day"
     ci_step epoll env HS_IO_BACKEND=epoll "$dev" test ^net_ ^daemon_ ^interop_
-    ci_step demo "$dev" on container demo # the README's first two commands
+    ci_step demo-cluster "$dev" on container demo cluster
+    ci_step demo "$dev" on container demo
     ci_step container "$dev" on container test
     ci_step debian13 "$dev" on debian13 test check_ net_
     ci_step arm64 "$dev" on arm64 test check_ net_

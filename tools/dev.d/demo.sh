@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Guards beside real servers: demo shows a failover, trials runs the tests, figures measures.
+# The demos, and guards beside real servers: trials runs their tests, and figures measures them.
 
 DEMO_PORTS="7000 7001 7002 7003 7004 7005 7100 7101 7102"
 
@@ -7,7 +7,13 @@ verb_demo() {
     local port ports=() busy
     case ${1:-} in
     "" | --stay) ;;
-    *) die "demo: unknown option '$1'; the only option is --stay" ;;
+    cluster)
+        need_to_try
+        [ -x build/hearsayd ] || say "Building hearsay. The first build takes about two minutes."
+        build_to_try
+        exec /usr/bin/python3 "tools/demo_$1.py" "${@:2}"
+        ;;
+    *) die "demo: unknown option '$1'; use 'demo cluster', 'demo' or 'demo --stay'" ;;
     esac
     need_to_try
     for port in $DEMO_PORTS; do
