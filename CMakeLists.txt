@@ -139,8 +139,8 @@ target_link_libraries(config-page PRIVATE hs_conf)
 
 # The load tool, and bench/micro/bench_MODULE.c: one program for each, built by
 # default so that none is forgotten when a public header changes.
-file(GLOB bench_sources CONFIGURE_DEPENDS bench/*.c)
-list(REMOVE_ITEM bench_sources ${CMAKE_SOURCE_DIR}/bench/main.c)
+file(GLOB bench_sources CONFIGURE_DEPENDS bench/*/*.c)
+list(FILTER bench_sources EXCLUDE REGEX "/micro/[^/]*$")
 add_library(hs_bench STATIC ${bench_sources}) # a library, so that unit tests can link it
 target_include_directories(hs_bench PUBLIC bench)
 target_link_libraries(hs_bench PUBLIC hs_wire hs_base hs_resp hs_client m Threads::Threads)

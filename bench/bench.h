@@ -18,13 +18,13 @@
 #include <stdio.h>
 #include <sys/queue.h>
 
+#include "cli/options.h"
 #include "hearsay/base.h"
 #include "hearsay/resp.h"
 #include "hearsay/wire.h"
-#include "histogram.h"
-#include "options.h"
-#include "sys.h"
-#include "target.h"
+#include "os/sys.h"
+#include "output/histogram.h"
+#include "target/target.h"
 
 enum {
     OUT_MAX = 256,           /* messages queued on one link; more closes it, as a full peer would */

@@ -91,7 +91,7 @@ def place(rel, table, cmake):
     for program in ["hearsay-bench"] if top == "bench" else [name, folder, f"hearsay-{folder}"]:
         for room in linked_rooms(cmake, program):
             doors |= floors(table, room)
-    return None, doors, None
+    return None, doors, top == "bench" and pathlib.PurePath("bench")
 
 
 def check_include(root, rel, table, where, kind, what, bad):
@@ -162,7 +162,8 @@ def main(root):
         for path in sorted((root / top).rglob("*.[ch]")):
             bad += check_file(root, path.relative_to(root), table, cmake)
     groups = {f"src/{module.path}": module.sources(root) for module in table.values()}
-    for folder in [root / "bench", root / "bench/micro", *sorted(root.glob("tools/*/"))]:
+    groups["bench"] = sorted(f for f in root.glob("bench/**/*.c") if f.parent.name != "micro")
+    for folder in [root / "bench/micro", *sorted(root.glob("tools/*/"))]:
         groups[folder.relative_to(root)] = sorted(folder.glob("*.c"))
     for folder, files in groups.items():
         names = [f.name for f in files]

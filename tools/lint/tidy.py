@@ -153,7 +153,8 @@ def header_alone(src):
     room = module.path if module else ""
     cmd = [cc, "-std=c11", "-D_GNU_SOURCE", '-DHS_VERSION="0"', '-DHS_SOURCE_DIR="."', "-fsyntax-only",
            f"-I{src.root}/include", f"-I{what.parent}", f"-I{src.root}/src/{room}",
-           f"-I{src.root}/tests", f"-I{src.root}/tests/unit/{room}", "-x", "c", "-"]
+           f"-I{src.root}/tests", f"-I{src.root}/tests/unit/{room}", f"-I{src.root}/bench",
+           "-x", "c", "-"]
     done = subprocess.run(cmd, input=f'#include "{what}"\n', text=True, capture_output=True,
                           check=False, timeout=60)
     if done.returncode != 0:

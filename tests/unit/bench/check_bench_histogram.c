@@ -1,5 +1,5 @@
 /* check_bench_histogram.c - quantiles are right to a 32nd, for any value. */
-#include "histogram.h"
+#include "output/histogram.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* check_bench_tally.c - each kind of faulty delivery is counted exactly. */
 #include "hs_test.h"
-#include "tally.h"
+#include "broadcast/tally.h"
 
 static struct totals totals;
 static struct tally t;

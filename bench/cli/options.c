@@ -1,7 +1,7 @@
 /* options.c - parses the command line from one table. */
 #include "options.h"
 
-#include "sys.h"
+#include "os/sys.h"
 
 #include <errno.h>
 #include <getopt.h>

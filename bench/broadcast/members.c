@@ -1,4 +1,4 @@
-/* broadcast_members.c - reads the members from the target's CLUSTER NODES, and connects to some of
+/* members.c - reads the members from the target's CLUSTER NODES, and connects to some of
  * them.
  *
  * The target comes first, and the others follow by node ID. Publishers are taken from the start of

@@ -2,7 +2,7 @@
 #ifndef HEARSAY_BENCH_TALLY_H
 #define HEARSAY_BENCH_TALLY_H
 
-#include "histogram.h"
+#include "output/histogram.h"
 
 #include <stdbool.h>
 

@@ -1,4 +1,4 @@
-/* broadcast_summary.c - the results of a broadcast run as text, JSON and a plot. */
+/* summary.c - the results of a broadcast run as text, JSON and a plot. */
 #include "broadcast.h"
 
 #include <inttypes.h>

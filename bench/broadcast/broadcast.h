@@ -47,7 +47,7 @@ struct broadcast {
     struct sample samples[SAMPLES_MAX];
 };
 
-/* ---- broadcast_sessions.c ---- */
+/* ---- sessions.c ---- */
 
 /* Takes over s->stream. False: out of memory. Call session_close() in either case. */
 bool session_start(struct broadcast *b, struct session *s, enum session_state state);
@@ -58,12 +58,12 @@ void session_fail(struct broadcast *b, struct session *s, const char *why);
 void session_publish(struct broadcast *b, struct session *s, uint64_t n);
 void sessions_wait(struct broadcast *b, int timeout_ms);
 
-/* ---- broadcast_members.c ---- */
+/* ---- members.c ---- */
 
 /* Finds the members, and starts the subscribers and the publishers. */
 int members_connect(struct broadcast *b);
 
-/* ---- broadcast_summary.c ---- */
+/* ---- summary.c ---- */
 
 /* Writes the text, and the JSON and the plot if they are wanted. */
 int summary_write(struct broadcast *b);

@@ -1,4 +1,4 @@
-/* broadcast_load.c - the phases of a broadcast run: subscribe, warm up, measure. Paces the
+/* load.c - the phases of a broadcast run: subscribe, warm up, measure. Paces the
  * publishers. */
 #include "broadcast.h"
 

@@ -5,9 +5,9 @@
 #ifndef HEARSAY_BENCH_TARGET_H
 #define HEARSAY_BENCH_TARGET_H
 
+#include "cli/options.h"
 #include "hearsay/client.h"
-#include "options.h"
-#include "sys.h"
+#include "os/sys.h"
 
 /* Every emulated peer's ID ends with this mark, so that leftovers of any run are recognized. */
 #define PEER_ID_MARK "be0c4be0"

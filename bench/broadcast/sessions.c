@@ -1,4 +1,4 @@
-/* broadcast_sessions.c - the connections of publishers and subscribers, and the format of their
+/* sessions.c - the connections of publishers and subscribers, and the format of their
  * messages. */
 #include "broadcast.h"
 
