@@ -1,18 +1,16 @@
 #!/usr/bin/env python3
-"""Large clusters as evidence: runs them, and writes docs/reference/scale.md from what came of it.
+"""Large clusters as evidence: runs them, and writes a table of docs/reference/performance.md.
 
     scale.py sim [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...]   in virtual time
     scale.py full [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...]  the same with cluster-mesh full
     scale.py real KIND [NODES[:NODE_TIMEOUT_S]]   real processes (hearsay or redis) on loopback
     scale.py take FILE                         what tests/interop/scale.py wrote elsewhere
-    scale.py page                              the page and its plots again, from what is there
+    scale.py page                              the table again, from what is there
 
 Every run's figures are a line of docs/reference/scale/runs.jsonl; a run replaces the line of an
-earlier one of its kind, size and node timeout. The page and its plots are made from these
-lines alone.
+earlier one of its kind, size and node timeout. The table is made from these lines alone.
 """
 import json
-import math
 import os
 import pathlib
 import subprocess
@@ -23,8 +21,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 SIM = pathlib.Path(os.environ.get("HS_SIM", ROOT / "build" / "hearsay-sim"))
 OUT = ROOT / "build" / "scale"
 DATA = ROOT / "docs/reference/scale" / "runs.jsonl"
-PAGE = ROOT / "docs/reference/scale.md"
-PLOTS = ROOT / "docs/reference/scale"
+PAGE = ROOT / "docs/reference/performance.md"
 SIZES = tuple(f"{nodes}:60:{timeout_s}" for nodes in (100, 300, 1000, 2000, 5000)
               for timeout_s in (15, 1))
 FORM_S = 60  # by then a cluster has formed and settled
@@ -91,23 +88,6 @@ def fault_of(path, name, killed):
             "false_fails": out["false_fails"], "links_peak": out["links_peak"]}
 
 
-def thinned(points, n=200):
-    """A curve of n points at most, each the mean of its span."""
-    step = max(1, math.ceil(len(points) / n))
-    cut = [points[i:i + step] for i in range(0, len(points), step)]
-    return [[round(sum(p[0] for p in c) / len(c), 1), round(sum(p[1] for p in c) / len(c), 2)]
-            for c in cut]
-
-
-def curve(out, nodes, until_s):
-    points, before = [], 0
-    for s in out["samples"]:
-        if s[0] <= until_s * 1000 and s[0] > before:
-            points.append([s[0] / 1000, s[1] / nodes / (s[0] - before) * 1000])
-        before = s[0]
-    return thinned(points)
-
-
 def stories(faults, at, timeout_s, in_turn):
     """One continuation per fault. In turn, each starts by restarting the previous victims."""
     for k, (_, verb, n) in enumerate(faults):
@@ -161,7 +141,7 @@ def summary(nodes, masters, steady_s, out, faults, cost):
             "bytes_node_s": rate(out["samples"], 2, FORM_S * 1000, end_s * 1000, nodes),
             "links_per_node": out["links_per_node"], "links_max": out["links_max"],
             "first_wall_s": out["wall_s"], "virtual_s": end_s, "messages": out["messages"],
-            "faults": faults, "curve": curve(out, nodes, FORM_S),
+            "faults": faults,
             "date": time.strftime("%Y-%m-%d"), **cost}
 
 
@@ -198,147 +178,28 @@ def table(head, rows):
     return "\n".join(lines + ["| " + " | ".join(row) + " |" for row in rows])
 
 
-def full_mesh_of(runs, size):
-    """The run of this (nodes, node timeout) with cluster-mesh full; {} if there is none."""
-    return next((r for r in runs if key_of(r) == ("full", *size)), {})
-
-
-def steady_table(runs):
-    """A row for every size that either mesh was measured at."""
-    rows = []
-    sims = {key_of(r)[1:]: r for r in runs if r["kind"] == "sim"}
-    for size in sorted({key_of(r)[1:] for r in runs if r["kind"] in ("sim", "full")}):
-        r, full = sims.get(size), full_mesh_of(runs, size)
-        sparse = ["-"] * 5 if r is None else [
-            number(r["joined_s"]), f"{r['links_per_node']:.0f} ({r['links_max']})",
-            number(r["messages_node_s"]), number(r["bytes_node_s"] / 1000, "{:.2f}"),
-            str(r["false_fails"])]
-        rows.append([f"{size[0]:,}", str(size[1]), *sparse, number(full.get("joined_s")),
-                     number(full["bytes_node_s"] / 1000 if full else None)])
-    return table(["nodes", "node timeout, s", "formed after, s", "links per node (most)",
-                  "messages/s per node", "kB/s per node", "false FAILs",
-                  "full mesh: formed after, s", "full mesh: kB/s per node"], rows)
-
-
-def fault_table(runs, sims):
-    rows = []
-    for r in sims:
-        full = {f["fault"]: f for f in full_mesh_of(runs, key_of(r)[1:]).get("faults", [])}
-        for row, f in zip(fault_rows(r, ""), r["faults"]):
-            if key_of(r)[2] != TIMEOUT_S or f["fault"] not in ("33 %", SILENT):
-                continue
-            other = full.get(f["fault"], {})
-            rows.append([*row[1:], number(other.get("all_fail_s")), number(other.get("all_ok_s"))])
-    return table([*FAULT_HEAD[1:], "full mesh: FAIL on all nodes", "full mesh: converged"], rows)
-
-
-def fault_rows(r, who):
-    return [[who, f"{r['nodes']:,}", str(key_of(r)[2]), f"{f['fault']} ({f['killed']})",
-             number(f["first_fail_s"]),
-             number(f["all_fail_s"]), number(f.get("last_won_s")), number(f["all_ok_s"]),
-             str(f["false_fails"])] for f in r["faults"]]
-
-
-FAULT_HEAD = ["", "nodes", "node timeout, s", "masters killed", "first FAIL",
-              "FAIL on all nodes", "last election won", "converged", "false FAILs"]
-
-
-def apart(kind, run, sim, key):
-    """How far a hearsayd's figure is from the simulated one."""
-    if kind != "hearsay" or run.get(key) is None or sim.get(key) is None:
-        return "-"
-    return f"{100 * (run[key] / sim[key] - 1):+.0f} %"
-
-
-def real_table(runs):
-    """Real processes in a full mesh, beside the simulated full mesh."""
-    runs = [r for r in runs if r["kind"] != "sim"]
-    sims = {key_of(r)[1:]: r for r in runs if r["kind"] == "full"}
-    shown = {key_of(r)[1:] for r in runs if r["kind"] != "full"} & set(sims)
-    rows, faults = [], []
-    for r in sorted(runs, key=lambda r: (key_of(r)[1:], r["kind"])):
-        if key_of(r)[1:] not in shown:
-            continue
-        sim = sims[key_of(r)[1:]]
-        bytes_s = r.get("wire_bytes_node_s", r.get("bytes_node_s"))
-        rows.append([r["kind"], f"{r['nodes']:,}", str(key_of(r)[2]), number(r["joined_s"]),
-                     number(r.get("agree_after_replicate_s")), number(r["messages_node_s"]),
-                     apart(r["kind"], r, sim, "messages_node_s"),
-                     number(bytes_s and bytes_s / 1000), number(r.get("load"), "{:.0f}")])
-        simulated = {f["fault"]: f for f in sim["faults"]}
-        faults += [[*x, apart(r["kind"], f, simulated[f["fault"]], "all_fail_s"),
-                    number(f.get("load"), "{:.0f}")]
-                   for x, f in zip(fault_rows(r, r["kind"]), r["faults"])
-                   if f["fault"] in simulated and r["kind"] != "full"]
-    return (table(["", "nodes", "node timeout, s", "formed after, s",
-                   "part after REPLICATE, s", "messages/s per node", "difference from simulation",
-                   "kB/s per node", "load average"], rows) + "\n\n"
-            + table([*FAULT_HEAD, "FAIL on all nodes, difference from simulation", "load average"],
-                    faults))
-
-
-def plot(path, title, unit, series, marks=False):
-    """Lines over a common axis, as an SVG that needs nothing else. series: {name: points}."""
-    width, height, left, top = 720, 300, 60, 30
-    colours = ("#0b62a4", "#c2410c", "#15803d", "#7c3aed", "#a16207")
-    xs = [p[0] for points in series.values() for p in points]
-    ys = [p[1] for points in series.values() for p in points]
-    x_max, y_max = max(xs), max(ys) * 1.1
-
-    def at(p):
-        return (left + (width - left - 10) * p[0] / x_max,
-                height - 30 - (height - 30 - top) * p[1] / y_max)
-
-    svg = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {height}" '
-           'font-family="sans-serif" font-size="11">',
-           f'<rect width="{width}" height="{height}" fill="#fff"/>',
-           f'<text x="{left}" y="16" font-size="13">{title}</text>',
-           f'<path d="M{left} {top}V{height - 30}H{width - 10}" fill="none" stroke="#888"/>']
-    for k in range(1, 5):
-        y, x = at([0, y_max * k / 4])[1], at([x_max * k / 4, 0])[0]
-        svg.append(f'<text x="{left - 6}" y="{y + 4:.0f}" text-anchor="end">'
-                   f'{y_max * k / 4:.3g}</text>')
-        svg.append(f'<text x="{x:.0f}" y="{height - 14}" text-anchor="end">'
-                   f'{x_max * k / 4:.4g} {unit}</text>')
-    for k, (name, points) in enumerate(series.items()):
-        colour = colours[k % len(colours)]
-        line = " ".join("{:.1f},{:.1f}".format(*at(p)) for p in points)
-        svg.append(f'<polyline points="{line}" fill="none" stroke="{colour}"/>')
-        if marks:
-            svg += ['<circle cx="{:.1f}" cy="{:.1f}" r="3" fill="{}"/>'.format(*at(p), colour)
-                    for p in points]
-        svg.append(f'<text x="{width - 12}" y="{top + 14 * k}" text-anchor="end" '
-                   f'fill="{colour}">{name}</text>')
-    path.write_text("\n".join(svg) + "\n</svg>\n")
-
-
-def plots(sims):
-    plot(PLOTS / "messages.svg", "messages per node and second while a cluster forms", "s",
-         {f"{r['nodes']:,} nodes": r["curve"] for r in sims})
-    well = {}
-    for name in FAULTS:
-        points = [[r["nodes"], f["all_ok_s"]] for r in sims for f in r["faults"]
-                  if f["fault"] == name and f["all_ok_s"] is not None]
-        if points:
-            well[f"{name} dead"] = points
-    plot(PLOTS / "well.svg", "seconds until the cluster has converged", "nodes", well, marks=True)
+def row_of(run):
+    recovered = {f["fault"]: f["all_ok_s"] for f in run["faults"]}
+    bytes_s = run.get("wire_bytes_node_s", run.get("bytes_node_s"))
+    false_fails = run.get("false_fails", 0) + sum(f["false_fails"] for f in run["faults"])
+    return [f"{run['nodes']:,}", str(key_of(run)[2]), number(run["joined_s"]),
+            number(bytes_s and bytes_s / 1000, "{:.2f}"), number(recovered.get("33 %")),
+            number(recovered.get(SILENT)), str(false_fails)]
 
 
 def page():
+    """Prints every run, and writes the simulated runs of the default mesh to the page."""
     runs = load()
-    sims = [r for r in runs if r["kind"] == "sim"]
-    if not sims:
+    head = ["Nodes", "Node timeout, s", "Formed, s", "Idle kB/s per node",
+            "Recovery from crashes, s", "Recovery from lost hosts, s", "Living nodes marked FAIL"]
+    print(table(["Kind", *head], [[r["kind"], *row_of(r)] for r in runs]))
+    rows = [row_of(r) for r in runs if r["kind"] == "sim"]
+    if not rows:
         sys.exit("scale.py: no simulated run yet; `tools/dev sim --scale` makes them")
-    plots([r for r in sims if key_of(r)[2] == TIMEOUT_S])
-    text = PAGE.read_text()
-    for name, body in (("steady", steady_table(runs)),
-                       ("faults", fault_table(runs, sims)),
-                       ("real", real_table(runs))):
-        begin, end = f"<!-- {name} -->", f"<!-- end {name} -->"
-        head, rest = text.split(begin)
-        text = head + begin + "\n\n" + body + "\n\n" + end + rest.split(end)[1]
-    PAGE.write_text(text)
-    print(f"{PAGE.relative_to(ROOT)} and its plots are renewed from {len(runs)} runs")
+    begin, end = "<!-- simulated -->", "<!-- end simulated -->"
+    before, rest = PAGE.read_text().split(begin)
+    PAGE.write_text(f"{before}{begin}\n\n{table(head, rows)}\n\n{end}{rest.split(end)[1]}")
+    print(f"Wrote {len(rows)} rows to {PAGE.relative_to(ROOT)}")
 
 
 def main():

@@ -8,7 +8,7 @@
 
 A third of the nodes are masters, and the others are their replicas. Everything runs in network and
 PID namespaces of its own, so no process outlives the run. Exit status 0: the cluster formed, every
-failure was handled, and no living node was marked FAIL. The figures are in docs/reference/scale.md.
+failure was handled, and no living node was marked FAIL. See docs/reference/performance.md.
 """
 import argparse
 import json

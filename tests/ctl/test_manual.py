@@ -12,14 +12,6 @@ def run(*words):
 
 
 class Manual(Case):
-    def test_every_option_of_help_is_documented(self):
-        options = re.findall(r"(?m)^  (?:-\w, )?(--[\w-]+)",
-                             run(BUILD / "hearsayctl", "--help").stdout)
-        self.assertGreater(len(options), 20)
-        page = (ROOT / "docs/reference/hearsayctl.md").read_text()
-        for option in options:
-            self.assertRegex(page, rf"(?m)^\| .*`{option}[ `]")
-
     def test_help_describes_each_command_with_only_its_options(self):
         section = run(BUILD / "hearsayctl", "help").stdout.split("Commands:")[1].split("\n\n")[0]
         for name in set(re.findall(r"(?m)^  (\w+)", section)) - {"help"}:

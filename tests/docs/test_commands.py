@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands of the README, the tutorial and two guides work as printed.
+"""The commands of the README, the tutorial and several guides work as printed.
 
 The `sh` blocks of a page run in order in one shell, in a private network namespace. Every command
 must succeed. A `text` block shows output of the `sh` block before it: each of its lines must appear
@@ -32,8 +32,10 @@ COLOUR = re.compile(r"\x1b\[[\d;]*m")
 # Blocks that are not run, by their first words, with the reason.
 GUARD_EXAMPLE = "hearsayd --port 7379 --monitor"
 AGENT_EXAMPLE = "hearsayd --port 7379 --join"
+FLEET_EXAMPLE = "(umask 077; hearsayctl keygen"
 NOT_RUN = {
-    "tools/dev demo": "it rebuilds the tree and starts this test; the nightly job runs it",
+    "tools/dev demo cluster": "it rebuilds the tree and starts this test; tests/ctl runs the demo",
+    FLEET_EXAMPLE: "it needs several hosts; its options are checked, and the fleet guide is run",
     GUARD_EXAMPLE: "it needs three hosts; its options are checked, and the tutorial runs guards",
     AGENT_EXAMPLE: "it needs several hosts; its options are checked, and tests/hosts runs agents",
 }
@@ -159,6 +161,17 @@ class Pages(unittest.TestCase):
         blocks = blocks_of((ROOT / "README.md").read_text())
         example = next(b.commands for b in blocks if b.commands.startswith(AGENT_EXAMPLE))
         self.run_blocks([Block(f"build/{example.rstrip()} --check-config\n", [])])
+
+    def test_the_fleet_example_of_the_readme_has_valid_options(self):
+        blocks = blocks_of((ROOT / "README.md").read_text())
+        example = next(b.commands for b in blocks if b.commands.startswith(FLEET_EXAMPLE))
+        start = example.partition("--daemonize")[0]
+        self.run_blocks([Block(f"PATH=$PWD/build:$PATH\n{start} --check-config\n", [])])
+
+    def test_the_security_guide_makes_a_valid_certificate(self):
+        self.run_blocks([*blocks_of((ROOT / "docs/guides/security.md").read_text()), Block(
+            "openssl verify -CAfile ca.crt -purpose sslserver node.crt\n"
+            "openssl verify -CAfile ca.crt -purpose sslclient node.crt\n", [])])
 
     def test_every_block_listed_as_not_run_exists(self):
         blocks = blocks_of((ROOT / "README.md").read_text())

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""The configuration and command references match the program. --write updates the first."""
+"""The reference pages match the programs. --write updates the generated pages."""
+import contextlib
 import os
 import pathlib
 import re
@@ -7,11 +8,16 @@ import subprocess
 import sys
 import unittest
 
+import generated
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
 CONFIGURATION = ROOT / "docs/reference/configuration.md"
 COMMANDS = ROOT / "docs/reference/commands.md"
+COMMAND_LIST = ROOT / "docs/reference/command-list.md"
+METRICS = ROOT / "docs/reference/metrics.md"
 
+os.environ.setdefault("HEARSAYD", str(BUILD / "hearsayd"))
 sys.path.append(str(ROOT / "tests/daemon"))
 from daemon import Node  # noqa: E402  (after the path it is found on)
 
@@ -19,6 +25,19 @@ from daemon import Node  # noqa: E402  (after the path it is found on)
 def current_configuration():
     prose, mark, _ = CONFIGURATION.read_text().partition("--write`. -->\n")
     return prose + mark + subprocess.check_output([BUILD / "config-page"], text=True)
+
+
+def current_pages(node):
+    return {CONFIGURATION: current_configuration(),
+            COMMAND_LIST: generated.command_list(node),
+            ROOT / "docs/reference/options.md": generated.options(BUILD),
+            ROOT / "docs/reference/problems.md": generated.problems(ROOT)}
+
+
+def write_pages():
+    with contextlib.closing(Node()) as node:
+        for path, text in current_pages(node.start()).items():
+            path.write_text(text)
 
 
 class Reference(unittest.TestCase):
@@ -34,23 +53,26 @@ class Reference(unittest.TestCase):
         self.assertGreater(len(names), 10)
         return names
 
-    def test_the_configuration_page_is_current(self):
-        self.assertTrue(CONFIGURATION.read_text() == current_configuration(),
-                        "run tests/docs/test_reference.py --write")
+    def test_the_generated_pages_are_current(self):
+        stale = [path.name for path, text in current_pages(self.node).items()
+                 if path.read_text() != text]
+        self.assertEqual(stale, [], "run tests/docs/test_reference.py --write")
 
     def test_every_command_and_subcommand_is_in_the_page(self):
         names = [name.upper().partition("|") for name in self.node.call("COMMAND", "LIST")]
         self.assertGreater(len(names), 300)
-        missing = []
+        missing, listed = [], COMMAND_LIST.read_text()
         for command, _, sub in names:
-            lines = re.findall(rf"^.*`{re.escape(command)}[` ].*$", self.page, re.MULTILINE)
+            page = self.page if command == "HEARSAY" else listed
+            lines = re.findall(rf"^.*`{re.escape(command)}[` ].*$", page, re.MULTILINE)
             if not any(sub in ("", "HELP") or re.search(rf"[` ]{sub}[` ]", x) for x in lines):
                 missing.append(f"{command} {sub}")
         self.assertEqual(missing, [])
 
-    def test_every_field_of_hearsay_guard_is_in_the_page(self):
+    def test_every_field_of_hearsay_guard_is_in_the_page_or_has_a_metric(self):
         fields = self.fields("HEARSAY", "GUARD")
-        self.assertEqual([name for name in fields if f"`{name}`" not in self.page], [])
+        pages = self.page + METRICS.read_text()
+        self.assertEqual([name for name in fields if f"`{name}`" not in pages], [])
 
     def test_every_field_of_info_hearsay_is_in_the_page_by_name_or_prefix(self):
         self.assertEqual([name for name in self.fields("INFO", "hearsay")
@@ -60,6 +82,6 @@ class Reference(unittest.TestCase):
 
 if __name__ == "__main__":
     if sys.argv[1:] == ["--write"]:
-        CONFIGURATION.write_text(current_configuration())
+        write_pages()
     else:
         unittest.main(verbosity=2)

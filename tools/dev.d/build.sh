@@ -141,7 +141,7 @@ verb_interop() {
 }
 
 # Clusters in virtual time; a run of many seeds takes all cores.
-# --scale: the large runs of docs/reference/scale.md; --scale-real: its real processes.
+# --scale: the large runs of docs/reference/performance.md; --scale-real: real processes.
 verb_sim() {
     verb_build
     case ${1:-} in

@@ -1,0 +1,65 @@
+"""Renders the reference pages whose whole content comes from the programs and their tables."""
+import collections
+import re
+import subprocess
+
+
+def page(title, source, guide, lines):
+    return "\n".join([f"# {title}", "", f"`tools/dev docs` generates this page from {source}.",
+                      f"See also {guide}.", "", *lines]).rstrip() + "\n"
+
+
+def table(head, rows):
+    return ["| " + " | ".join(head) + " |", "|---" * len(head) + "|",
+            *("| " + " | ".join(row) + " |" for row in rows), ""]
+
+
+def options(build):
+    lines = []
+    for program in ("hearsayctl", "hearsay-bench"):
+        text = subprocess.check_output([build / program, "--help"], text=True)
+        lines += [f"## {program}", "", "```text", text.rstrip(), "```", ""]
+    return page("Command-line options", "each program's `--help`",
+                "[hearsayctl](hearsayctl.md) and [Benchmarking](../guides/benchmarking.md)", lines)
+
+
+def problems(root):
+    header = "include/hearsay/health.h"
+    source = (root / header).read_text().replace("\\\n", " ")
+    macro = re.search(r"#define HS_HEALTH_TABLE\(X\)(.*)", source)[1]
+    entries = re.findall(r'X\(\w+,\s+"([^"]+)",\s+(\w+),\s+"([^"]+)"\)', macro)
+    if len(entries) != macro.count(" X("):
+        raise ValueError(f"{header}: cannot parse every row of HS_HEALTH_TABLE")
+    # A title that starts in lower case continues the name of a node.
+    rows = [(f"`{code}`", severity.lower(), title if title[0].isupper() else f"*Node* {title}")
+            for code, severity, title in entries]
+    return page("Problem codes", f"`{header}`", "[Health](health.md#problems)",
+                table(("Code", "Severity", "Title"), rows))
+
+
+def as_map(reply):
+    return dict(zip(reply[::2], reply[1::2]))
+
+
+def quoted(names):
+    return ", ".join(f"`{name.rpartition('|')[2].upper()}`" for name in sorted(names))
+
+
+def command_list(node):
+    answered, redirected = collections.defaultdict(list), collections.defaultdict(list)
+    containers = {}
+    for name, reply in as_map(node.call("COMMAND", "DOCS")).items():
+        docs = as_map(reply)
+        if "subcommands" in docs:
+            containers[quoted([name])] = as_map(docs["subcommands"])
+        else:
+            has_keys = docs["summary"].startswith("A command on keys")
+            (redirected if has_keys else answered)[docs["group"]].append(name)
+    lines = []
+    for title, head, groups in (
+            ("Commands with subcommands", ("Command", "Subcommands"), containers),
+            ("Commands that hearsayd answers", ("Group", "Commands"), answered),
+            ("Commands that hearsayd redirects", ("Group", "Commands"), redirected)):
+        lines += [f"## {title}", "",
+                  *table(head, [(key, quoted(groups[key])) for key in sorted(groups)])]
+    return page("Command list", "hearsayd's `COMMAND DOCS`", "[Commands](commands.md)", lines)
