@@ -1,10 +1,7 @@
-/* base.h - the floor every module but wire and resp stands on: assertions, time,
- * randomness, memory at start, the log, programs of others.
+/* base.h - assertions, time, text, randomness, allocation, logging and child processes.
  *
- * Threads: hs_log() and hs_assert_fail() may be called from any thread. A
- *          struct hs_prng belongs to its caller.
- * Memory:  hs_alloc() is for start-up and for bounded, rare growth. Hot paths
- *          use what was sized at start.
+ * Threads: any thread may log or assert. A struct hs_prng belongs to its caller.
+ * Memory:  hs_alloc() is for start-up and for rare, bounded growth, never for hot paths.
  */
 #ifndef HEARSAY_BASE_H
 #define HEARSAY_BASE_H
@@ -15,15 +12,15 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-/* Always compiled in, release builds too. For broken invariants only: input
- * from a peer, a file or the kernel must never be able to reach one. */
+/* Active in release builds too. For broken invariants only: input from a peer, a file or the kernel
+ * must never trigger an assertion. */
 __attribute__((cold)) _Noreturn void hs_assert_fail(const char *cond, const char *file, int line,
                                                     const char *func);
 
 #define HS_ASSERT(cond) ((cond) ? (void)0 : hs_assert_fail(#cond, __FILE__, __LINE__, __func__))
 
-/* Two clocks, two types, so that they cannot be mixed by accident. Intervals
- * are measured on mono; wall only ever goes into a wire field or a text. */
+/* Distinct types keep the two clocks from being mixed. Intervals use the monotonic clock. The wall
+ * clock is for wire fields and display. */
 typedef struct {
     int64_t ms;
 } hs_mono;
@@ -43,31 +40,30 @@ struct hs_now {
     hs_wall wall;
 };
 
-/* Both clocks now. Only for modules that face the kernel: what decides something
- * is given its time as an argument. */
+/* Reads both clocks. For I/O modules only: decision logic takes the time as an argument. */
 struct hs_now hs_clock(void);
-/* The monotonic one in ns, to measure how long something took. */
+/* The monotonic clock, for measuring durations. */
 int64_t hs_clock_ns(void);
-/* What this thread has cost so far: the time in which others had the core is not in it. */
+/* The CPU time that this thread has used. */
 int64_t hs_clock_cpu_ns(void);
 
 enum { HS_WALL_TEXT_LEN = 32 };
 /* "2026-12-20T17:09:36.567Z" */
 void hs_wall_text(hs_wall at, char text[HS_WALL_TEXT_LEN]);
 
-/* A place in a table that was sized once, at start. */
+/* An index into a fixed-size table. */
 typedef uint32_t hs_ix;
 #define HS_NIL UINT32_MAX
 
-/* How long the UTF-8 character at s is; 0 if it is none or n bytes cut it short. */
+/* The length of the UTF-8 character at s; 0 if it is invalid or longer than n bytes. */
 size_t hs_utf8_len(const char *s, size_t n);
 
-/* ---- Text that a user or a server chose. These functions are pure. ---- */
+/* ---- Escaping untrusted text. These functions are pure. ---- */
 
 /* The length of the character at s, or 0 if a terminal or a log must not show it: invalid UTF-8,
  * a control character, a line separator, or an override of the writing direction. */
 size_t hs_printable_len(const char *s, size_t n);
-/* Replaces each byte of such characters with '?'. */
+/* Replaces each byte of an unprintable character with '?'. */
 void hs_make_printable(char *text);
 
 enum { HS_JSON_CHAR_MAX = 6 }; /* the longest form of one character */
@@ -84,12 +80,12 @@ void hs_json_print(FILE *f, const char *s, size_t n);
 size_t hs_percent_encode(const char *text, char *out, size_t size);
 size_t hs_percent_decode(const char *s, size_t n, char *out, size_t size);
 
-/* ---- Input as people type it. All but hs_password_read() are pure. ---- */
+/* ---- Parsing user input. All functions but hs_password_read() are pure. ---- */
 
 enum { HS_US_PER_MS = 1000, HS_US_PER_S = 1000000 };
 
-/* A duration in microseconds: one or more numbers with a unit, as in 500ms, 1.5h, 1h30m or
- * "2 min". A whole number without a unit counts in bare_us, or is invalid if that is 0. */
+/* A duration in microseconds: one or more numbers with a unit, as in 500ms, 1.5h, 1h30m or "2 min".
+ * A whole number without a unit is multiplied by bare_us, or is invalid if bare_us is 0. */
 bool hs_duration_parse(const char *text, int64_t bare_us, int64_t *us);
 
 enum {
@@ -110,10 +106,10 @@ struct hs_endpoint {
 
 /* Removes the first address from a list that blanks or commas separate, and leaves *list at the
  * next address or at the end. The forms are HOST, HOST:PORT, HOST PORT, [IPV6], [IPV6]:PORT,
- * IP:PORT@BUS and redis[s]://[[USER:]PASSWORD@]HOST[:PORT]. default_port 0 requires a port.
- * Returns NULL, or the cause as a constant sentence that quotes nothing. */
+ * IP:PORT@BUS and redis[s]://[[USER:]PASSWORD@]HOST[:PORT]. default_port 0 requires a port. Returns
+ * NULL, or a static error message that does not quote the input. */
 const char *hs_endpoint_shift(const char **list, uint16_t default_port, struct hs_endpoint *out);
-/* The same for a text that must hold exactly one address. */
+/* Like hs_endpoint_shift(), for a text that must hold exactly one address. */
 const char *hs_endpoint_parse(const char *text, uint16_t default_port, struct hs_endpoint *out);
 /* HOST:PORT, or [IPV6]:PORT. */
 void hs_endpoint_text(const char *host, uint16_t port, char out[HS_ENDPOINT_TEXT_LEN]);
@@ -127,7 +123,7 @@ const char *hs_redact(const char *text, char *out, size_t size);
 /* The password in a file's content: its only line, without a byte-order mark and the line end.
  * Returns NULL, or the cause. */
 const char *hs_password_parse(const char *s, size_t n, char out[HS_PASSWORD_LEN]);
-/* The same from a file. */
+/* Reads the file and applies hs_password_parse(). */
 const char *hs_password_read(const char *path, char out[HS_PASSWORD_LEN]);
 
 /* 64-bit FNV-1a. Files and messages contain such hashes, so the function must not change. */
@@ -149,24 +145,22 @@ uint64_t hs_prng_next(struct hs_prng *r);
 /* Uniform in [0, bound); bound > 0. */
 uint32_t hs_prng_below(struct hs_prng *r, uint32_t bound);
 
-/* Zeroed memory, 64-byte aligned, lazily backed by the kernel for large n.
- * NULL when there is none. hs_free(NULL) is fine. */
+/* Returns zeroed, 64-byte aligned memory, or NULL. Large blocks are committed on first use.
+ * hs_free(NULL) is allowed. */
 void *hs_alloc(size_t n);
-/* The same for a table that is mostly never used, and for what a thread needs now and then: of
- * whole pages, which are there once they are touched, until it is freed. Costs system calls. */
+/* Like hs_alloc(), but maps whole pages, which take no RAM until they are touched. For sparse
+ * tables and temporary buffers. Costs system calls. */
 void *hs_reserve(size_t n);
 void hs_free(void *p);
-/* Nobody needs what is in these n bytes of such memory: whole pages among them go back to the
- * kernel until they are touched again. */
+/* Discards n bytes of an allocation: the whole pages among them return to the kernel. */
 void hs_forget(void *p, size_t n);
-/* So does what this thread's heap has free. Some microseconds: for now and then. */
+/* Returns this thread's free heap memory to the kernel. Takes several microseconds. */
 void hs_forget_freed(void);
 /* Asks for huge pages in a part of hs_reserve() that is about to be filled. */
 void hs_prefer_huge_pages(void *p, size_t n);
 
-/* How values are distributed, by powers of two: buckets[i] counts what is at
- * most 2^i and more than 2^(i-1), the last one all above. To add one costs a few
- * instructions; a reader on another thread is handed a copy. */
+/* buckets[i] counts the values in (2^(i-1), 2^i], and the last bucket also counts all larger
+ * values. Not thread-safe: other threads read a copy. */
 enum { HS_HISTOGRAM_BUCKETS = 36 };
 
 struct hs_histogram {
@@ -185,55 +179,51 @@ enum hs_log_level { HS_LOG_DEBUG, HS_LOG_VERBOSE, HS_LOG_NOTICE, HS_LOG_WARNING,
 
 enum hs_log_format { HS_LOG_PLAIN, HS_LOG_LOGFMT, HS_LOG_JSON };
 
-/* What a line is about, for the formats that machines read; a plain line has it
- * in its text. Keys are ours, values may be anybody's and are cut at 64 bytes. */
+/* A field of a logfmt or JSON line. Values may be untrusted, and are truncated to 64 bytes. */
 struct hs_log_field {
     const char *key, *value;
 };
 
-/* With its newline; a longer line is cut. */
+/* Includes the newline. Longer lines are truncated. */
 enum { HS_LOG_LINE_MAX = 1024 };
 
-/* One line, whole. Its form is the stock server's (pid:role time level-sign text) unless
- * another is set. A character that is not printable becomes '?', or an escape in JSON. */
+/* Logs one line, by default in the Redis format (pid:role time level-sign text). An unprintable
+ * character becomes '?', or an escape in JSON. */
 void hs_log(enum hs_log_level level, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void hs_log_with(enum hs_log_level level, const struct hs_log_field *fields, uint32_t fields_n,
                  const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 void hs_log_set_format(enum hs_log_format format);
 void hs_log_set_level(enum hs_log_level level);
 enum hs_log_level hs_log_get_level(void);
-/* Sends the log to a file (appending), to standard output for "". 0, or a negative errno and
- * the old destination stays. Before other threads log. */
+/* Appends the log to a file, or to standard output for "". Call before other threads log. Returns
+ * 0, or a negative errno with the destination unchanged. */
 int hs_log_open(const char *path);
-/* From now on a thread of its own writes the log, until the process ends, and nobody else waits
- * for a disk or a terminal: when these hang for long, lines are lost, and the log says how
- * many. Before other threads log. 0, or a negative errno. */
+/* Starts the log thread, so that logging never blocks on a disk or a terminal. If the output
+ * stalls, lines are dropped and counted. Call before other threads log. Returns 0 or -errno. */
 int hs_log_start(void);
-/* After a rotation: that thread opens the same path again, or says why it cannot. */
+/* Asks the log thread to reopen the file after a rotation. A failure is logged. */
 void hs_log_reopen(void);
-/* Waits, but not for ever, until what was logged so far is written. In a signal handler, too. */
+/* Waits, with a timeout, until the queued lines are written. Safe in a signal handler. */
 void hs_log_flush(void);
-/* Lines so far for which there was no room. */
+/* The number of lines dropped because the queue was full. */
 uint64_t hs_log_lost(void);
-/* Sends every line to syslog as well, from now on; once, before other threads
- * log. 0, or a negative errno if nobody listens there: lines are sent all the
- * same, for a syslog daemon that comes later, unless there is no socket at all. */
+/* Also sends every line to syslog. Call once, before other threads log. Returns 0 or -errno. If
+ * only the syslog daemon is missing, lines are still sent, in case it starts later. */
 int hs_log_syslog(const char *ident, int facility);
 /* The role letter of the line prefix: 'M' master, 'S' replica. */
 void hs_log_set_role(char role);
 
-/* Starts argv[0], a path, without a shell: 0, or a negative errno. The process has a
- * group of its own, no signal blocked or ignored, no descriptor of ours, PATH as its only
- * variable, and /dev/null for its standard streams; `out`, if it is not -1, takes what
- * it prints. */
+/* Starts the program at the path argv[0] without a shell. Returns 0 or a negative errno. The child
+ * gets its own process group, default signal handling, no inherited descriptors, and only PATH in
+ * its environment. Its standard streams are /dev/null, but output goes to `out` unless -1. */
 int hs_spawn(pid_t *pid, int out, const char *const argv[]);
 
-/* Runs task(arg) on a thread of its own, which nobody waits for. 0, or a negative errno. */
+/* Runs task(arg) on a detached thread. Returns 0 or a negative errno. */
 int hs_thread_begin(const char *name, void (*task)(void *arg), void *arg);
 
 struct sockaddr_in6;
-/* A numeric address of either family, also of one interface (fe80::1%eth0). Its length, or 0 if
- * the text is none. */
+/* Parses a numeric IPv4 or IPv6 address, with an optional scope (fe80::1%eth0). Returns the length
+ * of the socket address, or 0 if the text is invalid. */
 uint32_t hs_socket_address(const char *ip, uint16_t port, struct sockaddr_in6 *out);
 
 #endif

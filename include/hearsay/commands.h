@@ -1,12 +1,11 @@
 /* commands.h - the client port: RESP commands and their replies.
  *
- * Sessions run on the reactor that holds their connection. What only needs the
- * published view is answered there, with a rendered reply kept per reactor and
- * version and sent from where it is; what changes something goes to the owner as a struct
- * hs_request.
+ * A session runs on the reactor that holds its connection. The reactor answers read-only commands
+ * from the published snapshot, and caches rendered replies per snapshot version. Commands that
+ * change state go to the owner thread as a struct hs_request.
  *
- * Threads: hs_commands_create() before the reactors run; the ops on reactor
- *          threads. Errors: replies, with the stock server's texts.
+ * Threads: call hs_commands_create() before the reactors start. The ops run on reactors.
+ * Errors:  error replies, worded as in Redis.
  */
 #ifndef HEARSAY_COMMANDS_H
 #define HEARSAY_COMMANDS_H
@@ -28,17 +27,17 @@ struct hs_commands_conf {
     struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
     struct hs_monitor *monitor;    /* NULL without `monitor` */
     uint32_t reactors;
-    uint32_t clients_max;    /* that tables were sized for: maxclients goes no higher */
+    uint32_t clients_max;    /* the table size, and so the upper limit of maxclients */
     const char *config_file; /* absolute path, "" if none */
     const char *executable;
     struct hs_net *const *net;    /* *net is set before reactors run */
     struct hs_tls *tls;           /* NULL without TLS */
-    struct hs_events *watch;      /* what happens, and HEARSAY TOPOLOGY SINCE */
-    struct hs_guard_io *guard_io; /* NULL: this is no guard */
-    struct hs_agent *agent;       /* NULL: this is no agent */
-    hs_channel_witness *witness;  /* NULL: this is no agent */
+    struct hs_events *watch;      /* the event journal */
+    struct hs_guard_io *guard_io; /* NULL unless this node is a guard */
+    struct hs_agent *agent;       /* NULL unless this node is an agent */
+    hs_channel_witness *witness;  /* NULL unless this node is an agent */
     void *witness_ctx;
-    /* CONFIG SET named files of TLS, and the view has them. On a reactor; NULL: nobody asks. */
+    /* Called on a reactor once the snapshot has new TLS paths from CONFIG SET. May be NULL. */
     void (*renewed)(void *ctx);
     void *renewed_ctx;
 };
@@ -47,17 +46,16 @@ struct hs_commands_conf {
 enum { HS_COMMANDS_JOIN_LEN = 384 };
 void hs_commands_set_join_error(struct hs_commands *a, const char *text);
 
-/* Warns of rules of users that name no command or category known here. They are no reason not to
- * start: the file may be shared with a newer server, which has them. */
+/* Warns about ACL rules that name an unknown command or category. Such rules are no error, because
+ * the file may be shared with a newer server. */
 void hs_commands_check_users(const struct hs_conf *conf, struct hs_conf_result *r);
 
 struct hs_commands *hs_commands_create(const struct hs_commands_conf *conf);
 void hs_commands_destroy(struct hs_commands *a);
 struct hs_client_ops hs_commands_ops(struct hs_commands *a);
 
-/* What the client port counts, and what the process uses. From any thread, but
- * not for every message: it asks the kernel, and takes the locks under which
- * clients come and go. */
+/* Client port counters and process resource usage. Any thread may read them, but not on a hot path:
+ * reading makes system calls and locks the client tables. */
 enum hs_commands_counter {
     HS_COMMANDS_CLIENTS,
     HS_COMMANDS_CONNECTIONS,
@@ -67,7 +65,7 @@ enum hs_commands_counter {
     HS_COMMANDS_CHANNELS,
     HS_COMMANDS_PATTERNS,
     HS_COMMANDS_SHARD_CHANNELS,
-    HS_COMMANDS_RENDERS, /* the next six are of INFO hearsay */
+    HS_COMMANDS_RENDERS, /* six fields of INFO hearsay start here */
     HS_COMMANDS_PINNED_BYTES,
     HS_COMMANDS_READERS_CUT,
     HS_COMMANDS_EVENTS_LOST,
@@ -77,17 +75,17 @@ enum hs_commands_counter {
     HS_COMMANDS_RSS_PEAK,
     HS_COMMANDS_CPU_SYS_US,
     HS_COMMANDS_CPU_USER_US,
-    HS_COMMANDS_DENIED_AUTH, /* four in the order of what ACL LOG keeps */
+    HS_COMMANDS_DENIED_AUTH, /* the four denial reasons, in the order of ACL LOG */
     HS_COMMANDS_DENIED_CMD,
     HS_COMMANDS_DENIED_KEY,
     HS_COMMANDS_DENIED_CHANNEL,
     HS_COMMANDS_COUNTERS,
 };
 void hs_commands_counters(struct hs_commands *a, uint64_t values[HS_COMMANDS_COUNTERS]);
-/* The name INFO has for it. */
+/* The counter's field name in INFO. */
 const char *hs_commands_counter_name(enum hs_commands_counter i);
 
-/* What this node knows at one moment, and the health model's report on it. */
+/* A snapshot of this node's health facts, and the resulting report. */
 struct hs_commands_health {
     char join_error[HS_COMMANDS_JOIN_LEN];
     const struct hs_published *cluster; /* the monitored cluster, or else the node's own */
@@ -105,14 +103,14 @@ struct hs_commands_health {
     uint32_t reader;
 };
 
-/* Any thread. `own` must stay valid, and the monitored snapshot is read as `reader`, until the
- * end. NULL: out of memory. */
+/* Any thread. Until hs_commands_health_end(), `own` must stay valid and the monitored snapshot is
+ * held as `reader`. Returns NULL if out of memory. */
 struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
                                                     const struct hs_published *own,
                                                     uint32_t reader);
 void hs_commands_health_end(struct hs_commands_health *h);
 
-/* Error replies by their first word; the last code stands for all others. */
+/* Error replies are counted by their first word. The last code counts all unlisted words. */
 enum { HS_COMMANDS_ERROR_CODES = 13 };
 const char *hs_commands_error_code(uint32_t code);
 uint64_t hs_commands_errors(const struct hs_commands *a, uint32_t code);

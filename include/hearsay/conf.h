@@ -1,8 +1,8 @@
-/* conf.h - directives: one table, from which come parsing, --help, CONFIG GET
- * and SET, their checks and their documentation.
+/* conf.h - configuration directives. One table drives parsing, validation, --help, CONFIG GET,
+ * CONFIG SET and the reference page.
  *
- * Threads: a struct hs_conf is filled at start; after that the live ones
- *          change only through the owner. Errors: one sentence in `why`.
+ * Threads: a struct hs_conf is filled at start-up. Afterwards only the owner thread changes it.
+ * Errors:  one sentence in `why`.
  */
 #ifndef HEARSAY_CONF_H
 #define HEARSAY_CONF_H
@@ -17,7 +17,7 @@
 enum { HS_BIND_MAX = 16, HS_PATH_MAX = 1024, HS_RANGES_MAX = 64, HS_RANGE_LEN = 64 };
 enum { HS_JOIN_MAX = 12, HS_HOST_LEN = 256 };
 enum { HS_AGENT_FOR_MAX = 16 }; /* servers of one agent; a host may run several agents */
-enum { HS_USERS_MAX = 1024, HS_USERS_LEN = 131072 }; /* of all; one more is refused */
+enum { HS_USERS_MAX = 1024, HS_USERS_LEN = 131072 }; /* limits for all ACL users together */
 
 enum hs_endpoint_type { HS_ENDPOINT_IP, HS_ENDPOINT_HOSTNAME, HS_ENDPOINT_UNKNOWN };
 
@@ -31,7 +31,7 @@ enum hs_io_backend { HS_IO_AUTO, HS_IO_URING, HS_IO_EPOLL };
 
 enum hs_tls_auth { HS_TLS_AUTH_NO, HS_TLS_AUTH_YES, HS_TLS_AUTH_OPTIONAL };
 
-/* Networks, IPv4 as ::ffff:a.b.c.d: the leading bits count, the others are 0. */
+/* A CIDR range with its host bits zeroed. IPv4 is mapped to ::ffff:a.b.c.d. */
 struct hs_range {
     uint8_t ip[16], bits;
 };
@@ -39,19 +39,19 @@ struct hs_range {
 struct hs_ranges {
     struct hs_range v[HS_RANGES_MAX];
     uint32_t n;
-    bool automatic;    /* nothing was said: what is prudent */
-    bool with_private; /* networks the internet does not route */
+    bool automatic;    /* no explicit list: the safe default applies */
+    bool with_private; /* includes the private address ranges */
 };
 
-/* A server, by the port that its clients use. */
+/* A server's host and client port. */
 struct hs_conf_host {
     char name[HS_HOST_LEN]; /* or a numeric address */
     uint16_t port;
     uint16_t bus_port; /* 0 unless the address names one */
 };
 
-/* What a client may leave unread: never more than hard bytes, and more than soft
- * for less than soft_s seconds. 0 for no limit. */
+/* A client's output buffer may never exceed `hard` bytes, nor `soft` bytes for soft_s seconds. 0
+ * means no limit. */
 struct hs_conf_limit {
     uint64_t hard, soft;
     uint32_t soft_s;
@@ -63,22 +63,22 @@ enum { HS_LIMIT_NORMAL, HS_LIMIT_REPLICA, HS_LIMIT_PUBSUB, HS_LIMITS };
 struct hs_conf {
     /* listening */
     uint16_t port, tls_port;
-    char bind[HS_BIND_MAX][256]; /* addresses or names; one with a leading '-' may fail quietly */
+    char bind[HS_BIND_MAX][256]; /* addresses or names; a leading '-' means optional */
     uint32_t bind_n;
     char bind_source_addr[HS_IP_LEN];
     char unixsocket[HS_PATH_MAX];
     uint32_t unixsocketperm;
     bool protected_mode;
     char requirepass[513];
-    char users[HS_USERS_LEN]; /* a line each: the name, and rules as ACL LIST shows them */
+    char users[HS_USERS_LEN]; /* one line per user: name and rules, as in ACL LIST */
     struct hs_conf_limit outbuf[HS_LIMITS];
     uint64_t query_buffer_limit, maxmemory_clients;
     uint32_t maxclients, clients_per_address; /* 0: half of maxclients */
     uint32_t timeout_s, tcp_keepalive_s, tcp_backlog;
-    int64_t slowlog_slower_us, slowlog_max_len; /* -1: nothing is slow */
+    int64_t slowlog_slower_us, slowlog_max_len; /* -1 disables the slow log */
     int64_t acllog_max_len;
     /* process */
-    char started_in[HS_PATH_MAX]; /* the directory; no directive */
+    char started_in[HS_PATH_MAX]; /* the initial working directory; not a directive */
     char dir[HS_PATH_MAX], pidfile[HS_PATH_MAX], logfile[HS_PATH_MAX];
     enum hs_log_level loglevel;
     enum hs_log_format log_format;
@@ -96,7 +96,7 @@ struct hs_conf {
     char announce_ip[HS_IP_LEN], announce_hostname[256], announce_nodename[256];
     char announce_client_ipv4[16], announce_client_ipv6[HS_IP_LEN];
     uint16_t announce_port, announce_tls_port, announce_bus_port;
-    uint16_t announce_client_port, announce_client_tls_port; /* 0: those that nodes are told */
+    uint16_t announce_client_port, announce_client_tls_port; /* 0: the ports announced to nodes */
     char availability_zone[256];
     char announce_tags[HS_TAGS_SIZE]; /* at start; the topology has the tags in effect */
     uint32_t cluster_databases;       /* always 1 */
@@ -105,7 +105,7 @@ struct hs_conf {
     uint32_t replica_validity_factor, migration_barrier;
     bool replica_no_failover, allow_replica_migration;
     uint64_t link_sendbuf_limit;
-    /* TLS, for whoever has tls_port or tls_cluster; "" for a file that is not set */
+    /* TLS; "" for a file that is not set */
     bool tls_cluster, tls_prefer_server_ciphers, tls_session_caching;
     enum hs_tls_auth tls_auth_clients;
     char tls_cert_file[HS_PATH_MAX], tls_key_file[HS_PATH_MAX], tls_key_file_pass[513];
@@ -123,39 +123,39 @@ struct hs_conf {
     uint32_t join_n;
     struct hs_conf_host monitor[HS_JOIN_MAX]; /* seeds of a cluster to follow from outside */
     uint32_t monitor_n;
-    bool watch_only; /* as it was set: ask hs_conf_watches_only() */
+    bool watch_only; /* raw value: use hs_conf_watches_only() */
     enum hs_guard_mode guard;
     uint32_t guard_quorum; /* 0: a majority of the guards known */
     char guard_zone[256], guard_auth_user[256], guard_auth_pass[513];
-    struct hs_ranges guard_auth_networks; /* ask hs_conf_guard_auth_allows() */
+    struct hs_ranges guard_auth_networks; /* see hs_conf_guard_auth_allows() */
     uint32_t guard_silent_after_ms;       /* 0: silence is left to the servers */
     uint32_t guard_restart_grace_ms;
     char guard_fence_script[HS_PATH_MAX];
-    uint32_t guard_block_period_s, guard_max_failovers; /* of one node; a minute */
+    uint32_t guard_block_period_s, guard_max_failovers; /* per node; per minute */
     /* the host agent */
     uint16_t agent_for[HS_AGENT_FOR_MAX]; /* client ports of the local servers */
     uint32_t agent_for_n;
     enum hs_agent_fence agent_fence;
     uint32_t agent_lease_ms;
-    /* ours */
+    /* hearsay-specific directives */
     uint32_t nodes_max; /* cluster-nodes-max: the largest cluster to prepare for */
-    /* Before this run's limit of open files lowered them; 0: it did not. */
+    /* The configured values if the open-file limit lowered them, otherwise 0. */
     uint32_t nodes_max_asked, maxclients_asked;
-    uint32_t reactors;   /* 0: one per core less the owner's */
-    uint32_t io_threads; /* a hint: stock's thread count, for where reactors is 0 */
+    uint32_t reactors;   /* 0: one per core, minus one for the owner thread */
+    uint32_t io_threads; /* the Redis directive; a hint if reactors is 0 */
     bool cpu_pinning, sandbox;
     char notification_script[HS_PATH_MAX]; /* "" for none */
     struct hs_ranges bus_allow;
-    uint32_t links_per_address; /* that peers dialed; 0: nodes_max */
+    uint32_t links_per_address; /* inbound bus links; 0: nodes_max */
     bool verify_node_id;        /* tls-cluster-verify-node-id */
     uint16_t metrics_port;      /* 0: no metrics over HTTP */
     char metrics_bind[HS_IP_LEN];
-    char metrics_user[256], metrics_password[513]; /* "": nobody is asked */
+    char metrics_user[256], metrics_password[513]; /* "": no authentication */
     bool metrics_tls;
     enum hs_io_backend io_backend;
 };
 
-/* Where a value came from: a number in hs_conf_result.files from 1 on, or 0. */
+/* Where a value was set. `file` is a 1-based index into hs_conf_result.files, or 0. */
 struct hs_conf_place {
     uint32_t file, line;
     bool is_set;
@@ -164,20 +164,20 @@ struct hs_conf_place {
 enum hs_conf_mode { HS_CONF_RUN, HS_CONF_HELP, HS_CONF_VERSION, HS_CONF_CHECK, HS_CONF_EXPLAIN };
 
 enum { HS_REAL_PATH_MAX = 4096 }; /* the kernel's PATH_MAX */
-/* Beyond these, a warning is left out or cut, and a message names no place. */
+/* Beyond these limits, warnings are dropped or truncated, and messages omit the location. */
 enum { HS_CONF_WARNINGS_MAX = 64, HS_CONF_WARNING_LEN = 800 };
 enum { HS_CONF_FILES_MAX = 16, HS_CONF_FILE_LEN = 512, HS_CONF_ROWS_MAX = 160 };
 
-/* What start-up found. */
+/* The outcome of hs_conf_load(). */
 struct hs_conf_result {
     enum hs_conf_mode mode;
     uint32_t explain_nodes;
     char file[HS_REAL_PATH_MAX]; /* absolute, "" if none */
     char ignored[4096];          /* names of ignored data-store directives, once each */
-    /* What is accepted and does not do what somebody may count on, with its place. */
+    /* Accepted settings that may not have the expected effect, with their locations. */
     char warnings[HS_CONF_WARNINGS_MAX][HS_CONF_WARNING_LEN];
     uint32_t warnings_n;
-    char warned[256]; /* names of directives that have had theirs */
+    char warned[256]; /* directives that already have a warning */
     char files[HS_CONF_FILES_MAX][HS_CONF_FILE_LEN];
     uint32_t files_n;
     struct hs_conf_place places[HS_CONF_ROWS_MAX]; /* of each directive's value */
@@ -190,20 +190,20 @@ void hs_conf_defaults(struct hs_conf *c);
 /* argv as main() got it: [CONFIG_FILE] [--directive value ...]; "-" reads
  * standard input; `include` is followed. 0, or -1 with r->why. */
 int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result *r);
-/* One more of r->warnings, after the place it is about. */
+/* Appends a warning to r->warnings, prefixed with the location `at`. */
 void hs_conf_warn(struct hs_conf_result *r, const struct hs_conf_place *at, const char *text);
 
-/* Whether a file or the command line said so, be it the default. */
+/* Whether a file or the command line set the directive, even to its default. */
 bool hs_conf_was_set(const struct hs_conf_result *r, const char *name);
 
-/* Rules that span directives (ports that collide or overflow, an unreachable
- * dir, ...). 0, or -1 with why, after the place in a file that r knows of. */
+/* Checks rules that span directives, such as port collisions, and that paths are usable. Returns 0,
+ * or -1 with the error and its location, if r has one, in `why`. */
 int hs_conf_check(const struct hs_conf *c, const struct hs_conf_result *r, char *why, size_t why_n);
 
-/* Those of them that are about values alone, and ask no disk: CONFIG SET's. */
+/* The subset of hs_conf_check() that needs no file access, for CONFIG SET. */
 int hs_conf_check_values(const struct hs_conf *c, char *why, size_t why_n);
 
-/* As it is from the root, for messages: who reads them is somewhere else. */
+/* Makes a path absolute, for error messages. */
 void hs_conf_full_path(const char *path, char *buf, size_t n);
 
 /* Whether this node belongs to the guards' own gossip cluster, and never to the servers'. */
@@ -256,14 +256,13 @@ static inline uint16_t hs_conf_bus_port(const struct hs_conf *c)
     return c->cluster_port != 0 ? c->cluster_port : (uint16_t)(base + 10000);
 }
 
-/* Whether this node never has slots, a master or replicas: a guard is such a one. */
+/* Whether this node never has slots, a master or replicas. */
 static inline bool hs_conf_watches_only(const struct hs_conf *c)
 {
     return c->watch_only || hs_conf_is_fleet(c) || c->guard != HS_GUARD_NO || hs_conf_is_outside(c);
 }
 
-/* Whether a bus link from this address is welcome by bus-allow. This host's
- * loopback always is. */
+/* Whether bus-allow admits a link from this address. Loopback is always admitted. */
 bool hs_conf_bus_allows(const struct hs_conf *c, const char *ip);
 
 /* Whether guard-auth-networks lets the servers' credentials go to this numeric address.
@@ -279,13 +278,13 @@ size_t hs_conf_get(const struct hs_conf *c, uint32_t i, char *buf, size_t n);
 /* The directive of that name (any case, old spellings too), or HS_NIL. */
 uint32_t hs_conf_find(const char *name, size_t n);
 bool hs_conf_is_live(uint32_t i); /* CONFIG SET may change it */
-bool hs_conf_is_tls(uint32_t i);  /* setting it, to the same value too, loads keys anew */
+bool hs_conf_is_tls(uint32_t i);  /* setting it always reloads the TLS files */
 /* Whether it is a data store's directive: accepted anywhere, and without effect. */
 bool hs_conf_is_ignored(const char *name, size_t n);
-/* What holds of some of these without data, for who asks before it sets them, or counts on an
- * answer: the i-th with its value; NULL after the last. */
+/* Enumerates the data-store directives for which CONFIG GET reports a constant, because tools
+ * expect an answer. Returns the i-th name, or NULL after the last. */
 const char *hs_conf_fixed(uint32_t i, const char **value);
-/* 0, or -1 with why as the stock server words it. */
+/* Returns 0, or -1 with the Redis error text in `why`. */
 int hs_conf_set(struct hs_conf *c, uint32_t i, const char *value, size_t n, char *why,
                 size_t why_n);
 
@@ -302,14 +301,14 @@ enum hs_user_part {
     HS_USER_PASSWORDS, /* as hashes */
     HS_USER_KEYS,
     HS_USER_CHANNELS,
-    HS_USER_COMMANDS, /* +@all or -@all, then what differs: the last rule for a command counts */
+    HS_USER_COMMANDS, /* +@all or -@all, then exceptions; the last matching rule wins */
     HS_USER_SELECTORS,
     HS_USER_PARTS
 };
 
 enum { HS_USER_LEN = HS_USER_PARTS * HS_USER_PART_LEN + 32 };
 
-/* One user, taken apart to be changed or shown: words with blanks between them. */
+/* A parsed ACL user. Each part is a space-separated list. */
 struct hs_user {
     bool is_on;
     char part[HS_USER_PARTS][HS_USER_PART_LEN];
@@ -317,29 +316,29 @@ struct hs_user {
 
 /* The rules of a user in c->users, up to the end of the line; NULL if there are none. */
 const char *hs_conf_user(const struct hs_conf *c, const char *name, size_t n);
-/* "default" is there always: without rules of its own it may do everything with requirepass.
- * False: there is none, and u is as one begins. */
+/* Returns false, with *u reset, if the user does not exist. "default" always exists: without
+ * explicit rules it has all permissions, and requirepass as its password. */
 bool hs_user_get(const struct hs_conf *c, const char *name, size_t n, struct hs_user *u);
-/* As a user begins: off, and without any right. */
+/* Sets the state of a new user: disabled, with no permissions. */
 void hs_user_reset(struct hs_user *u);
-/* One rule, as in ACL SETUSER. NULL, or what is wrong with it as stock servers word it; then u is
- * as before. Whether a command exists is for who has them to say. */
+/* Applies one ACL SETUSER rule. Returns NULL, or the Redis error text with *u unchanged. The caller
+ * validates command names. */
 const char *hs_user_rule(struct hs_user *u, const char *rule, size_t n);
-/* The only password; "" for none needed. */
+/* Replaces all of the user's passwords. "" means nopass. */
 void hs_user_password(struct hs_user *u, const char *password);
-/* As ACL LIST shows it. Returns the length. */
+/* Formats the user as ACL LIST does. Returns the length. */
 size_t hs_user_text(const struct hs_user *u, char text[HS_USER_LEN]);
-/* NULL, or why there cannot be such a user. */
+/* Adds or replaces a user. Returns NULL or an error text. */
 const char *hs_user_put(struct hs_conf *c, const char *name, size_t n, const struct hs_user *u);
 void hs_user_drop(struct hs_conf *c, const char *name, size_t n);
-/* SHA-256, how stock servers show a password. */
+/* The SHA-256 hash of a password, as Redis displays it. */
 void hs_conf_hash(const char *p, size_t n, char hex[HS_HASH_LEN]);
 
 /* ---- CONFIG REWRITE ---- */
 
 /* The text of a configuration file with the values of c; hs_free() it. NULL: no memory. */
 char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, size_t *out_n);
-/* The same for the file, which is replaced at once or not at all. 0, or -1 with why. */
+/* Rewrites the file atomically with the values of c. Returns 0, or -1 with `why`. */
 int hs_conf_rewrite(const struct hs_conf *c, const char *path, char *why, size_t why_n);
 
 /* --help, --version, and --explain --nodes N, to standard output. */

@@ -1,23 +1,18 @@
 /* core.h - the gossip protocol as a function of (state, event, now).
  *
- * hs_core_step() is the only way to change a struct hs_core. It takes one
- * event and the current time, updates the state, and appends what has to
- * happen next to a list of actions. It does no I/O, reads no clock, draws no
- * entropy, allocates no memory and never blocks, so the daemon (src/gossip/owner) and
- * the simulator (src/sim) run the same code.
+ * hs_core_step() takes one event and the current time, updates the state, and returns a list of
+ * actions. It does no I/O, reads no clock, draws no entropy, allocates no memory and never blocks,
+ * so the daemon (src/gossip/owner) and the simulator (src/sim) run the same code.
  *
- * Threads: a struct hs_core belongs to one thread at a time. Nothing locks.
- * Errors:  none. Bad input from a peer is counted and otherwise ignored; a
- *          broken invariant is a bug and stops the process (HS_ASSERT).
- * Memory:  the caller owns every object. Pointers in an event are borrowed for
- *          the call; offsets in an action index the caller's own hs_actions.
+ * This node's epochs, slot claims and votes must be on disk before a message depends on them. The
+ * core therefore requests a save (HS_ACT_SAVE with sync), and keeps sending its old header until
+ * HS_EV_SAVED arrives. Only then does it send the new header or the vote.
  *
- * Durability: own epochs, own slot claims and votes must be on disk before a
- * message that depends on them leaves. The core does this itself: it asks for
- * a save (HS_ACT_SAVE with sync), keeps sending what is already durable, and
- * changes its header and answers the vote when HS_EV_SAVED reports that save.
- * So nothing else ever waits for the disk.
- * Length: one interface, of which most is the list of events, commands and actions.
+ * Threads: a struct hs_core belongs to one thread at a time. There are no locks.
+ * Errors:  invalid input from a peer is counted and ignored. A broken invariant asserts.
+ * Memory:  the caller owns every object. Pointers in an event are borrowed for the call. Offsets in
+ *          an action index the caller's hs_actions.
+ * Length: one interface, which is mostly the lists of events, commands and actions.
  */
 #ifndef HEARSAY_CORE_H
 #define HEARSAY_CORE_H
@@ -27,17 +22,16 @@
 #include "hearsay/wire.h"
 
 struct hs_core;            /* src/gossip/core/state.h */
-struct hs_prefilter_table; /* prefilter.h, as hs_parsed and hs_outline */
+struct hs_prefilter_table; /* prefilter.h */
 
 #define HS_NODES_MAX 16384 /* the largest table: a node is a 16-bit index */
 
-/* A connection, named by whoever owns it: a place below links_max, and a
- * generation, so that a name kept past its connection's end is recognised. */
+/* A connection handle, assigned by the caller. The generation exposes stale handles. */
 struct hs_link {
     uint32_t ix, gen;
 };
 
-/* Names a wish to connect; comes back with the connection. */
+/* Identifies a connection attempt. The event that reports the outcome carries it back. */
 struct hs_dial {
     uint16_t node, gen;
 };
@@ -45,29 +39,29 @@ struct hs_dial {
 /* Fixed at start; every bound in the core derives from these. */
 struct hs_core_opts {
     uint32_t nodes_max;    /* 2..HS_NODES_MAX, the local node included */
-    uint32_t links_max;    /* every hs_link.ix is below */
-    uint32_t connects_max; /* asked for in one tick (256 is plenty) */
-    uint32_t frozen_min;   /* gossip entries worth a place in a lent gossip cache (below); 0: 32 */
-    uint32_t mesh_nodes;   /* the sparse mesh starts at so many members; 0: never */
-    /* Of the broadcast trees' repair buffer: a power of two, 2 to 32. With 0, a core that may be
-     * sparse takes 2, and any other core publishes as Redis does. */
+    uint32_t links_max;    /* exclusive upper bound of hs_link.ix */
+    uint32_t connects_max; /* connection attempts per tick; 256 suffices */
+    uint32_t frozen_min;   /* fewest gossip entries to send without copying; 0: 32 */
+    uint32_t mesh_nodes;   /* cluster size at which the sparse mesh starts; 0: never */
+    /* The size of the broadcast trees' repair buffer: a power of two, 2 to 32. With 0, a core that
+     * may be sparse takes 2, and any other core publishes as Redis does. */
     uint32_t repair_mib;
-    uint64_t seed; /* all the randomness the core will ever have */
+    uint64_t seed; /* the core's only source of randomness */
 };
 
-/* What may change while running (CONFIG SET). Names are redis.conf's. */
+/* Settings that CONFIG SET may change. The names follow redis.conf. */
 struct hs_core_conf {
     uint32_t node_timeout_ms;
     uint32_t ping_interval_ms;   /* 0: half the node timeout */
-    uint32_t digest_nodes;       /* digests in clusters of so many and more; 0: never */
-    uint32_t restart_timeout_ms; /* a process that is gone for longer is accused; 0: never */
+    uint32_t digest_nodes;       /* cluster size at which digests start; 0: never */
+    uint32_t restart_timeout_ms; /* PFAIL after refusing connections this long; 0: off */
     uint32_t blacklist_ttl_s;
     uint32_t migration_barrier;
     uint32_t replica_validity_factor;
     bool require_full_coverage;
     bool replica_no_failover;
     bool allow_replica_migration;
-    bool watch_only; /* no slots and no master, by any way there is */
+    bool watch_only; /* this node never takes slots or a master */
     bool is_monitor; /* its peers are other monitors only, never members of a user's cluster */
     bool tls_cluster;
     bool has_key;                   /* the bus uses TLS with a shared key */
@@ -75,16 +69,16 @@ struct hs_core_conf {
     uint32_t cluster_name;          /* a hash; 0 for none. This field and the next never change. */
     uint32_t reap_after_ms;         /* 0 unless this node is a fleet member */
     uint16_t port, tls_port, cport; /* as announced to others */
-    char announce_ip[HS_IP_LEN];    /* "": what peers see */
+    char announce_ip[HS_IP_LEN];    /* "": peers use our source address */
     char hostname[HS_HOSTNAME_MAX + 1];
     char nodename[HS_HOSTNAME_MAX + 1];
-    /* Valkey's extensions: how clients reach us, if not as nodes do, and where we are. */
+    /* Announced in Valkey's extensions: separate addresses for clients, and the zone. */
     char client_ipv4[16], client_ipv6[HS_IP_LEN];
     uint16_t client_port, client_tls_port; /* 0: none */
     char zone[HS_HOSTNAME_MAX + 1];
 };
 
-/* ---- events ---- */
+/* ---- events: each type's comment starts with the fields that it uses ---- */
 
 enum hs_event_type {
     HS_EV_TICK,        /* time passed; due at hs_core_next_tick() or later */
@@ -121,16 +115,14 @@ enum hs_cmd_type {
     HS_CMD_BUMPEPOCH,
     HS_CMD_COUNT_REPORTS, /* id */
     HS_CMD_FAILOVER,      /* failover */
-    HS_CMD_OFFSET,        /* epoch: the fronted store's replication offset */
+    HS_CMD_OFFSET,        /* epoch: the local data store's replication offset */
     HS_CMD_CONF,          /* conf */
     HS_CMD_RESETSTAT,
-    HS_CMD_KILL_LINK,     /* id, kill_to, kill_from: for tests, as the next two */
+    HS_CMD_KILL_LINK,     /* id, kill_to, kill_from: a DEBUG command, like the next two */
     HS_CMD_DROP_FILTER,   /* epoch: messages of that type are dropped; -1 none, -2 all */
-    HS_CMD_DROP_CLOSES,   /* hard: and their link is closed */
-    HS_CMD_PUBLISH,       /* publish, publish_n > 0, sharded: to the other nodes, each gets
-                         all of them in one action; number: to how many. Needs
-                         hs_core_publish_need() bytes more than other steps, of each */
-    HS_CMD_TAGS_SET,      /* tags; the reply waits for the disk, as for the next one */
+    HS_CMD_DROP_CLOSES,   /* hard: whether a dropped message also closes its link */
+    HS_CMD_PUBLISH,       /* publish, publish_n > 0, sharded; replies with the receiver count */
+    HS_CMD_TAGS_SET,      /* tags; TAGS_SET and TAGS_DEL reply after the save */
     HS_CMD_TAGS_DEL,      /* tags, of which only the keys count */
     HS_CMD_PUBLISH_WAITS, /* epoch: the length that hs_core_may_publish() has just refused */
     HS_CMD_BACKLOG,       /* hard: whether deliveries to our subscribers are piling up */
@@ -172,9 +164,9 @@ struct hs_cmd {
     bool sharded;
 };
 
-/* Outcomes of commands; the client port owns the texts (docs/internals/redis-behaviour.md, 10). */
+/* Command results. The client port maps them to reply texts. */
 enum hs_cmd_err {
-    HS_CMD_OK,        /* number: epoch, count, receivers, as the command has it */
+    HS_CMD_OK,        /* number: an epoch or a count, depending on the command */
     HS_CMD_ERR_STILL, /* BUMPEPOCH changed nothing; number: the epoch */
     HS_CMD_ERR_UNKNOWN_NODE,
     HS_CMD_ERR_BAD_ADDRESS,
@@ -200,48 +192,46 @@ enum hs_cmd_err {
     HS_CMD_ERR_MASTER_DOWN,
     HS_CMD_ERR_NO_VOTERS,     /* FAILOVER where no master has slots */
     HS_CMD_ERR_TABLE_FULL,    /* MEET when nodes_max are known */
-    HS_CMD_ERR_SAVES_WAITING, /* SAVECONFIG or TAGS when many wait for the disk */
+    HS_CMD_ERR_SAVES_WAITING, /* SAVECONFIG or TAGS: too many replies await a save */
     HS_CMD_ERR_CUT_OFF,       /* SETSLOT NODE, at a master that may have been replaced */
     HS_CMD_ERR_TAGS,          /* number: enum hs_tags_err */
     HS_CMD_ERR_NOT_SAVED,     /* SAVECONFIG or TAGS: a save has failed, and will be retried */
-    HS_CMD_ERR_CONF_CHANGED,  /* the owner's: a change of a configuration that is no more */
-    HS_CMD_ERR_STOPPING,      /* the owner's: it ends. Not done, or of PUBLISH the last `number` */
+    HS_CMD_ERR_CONF_CHANGED,  /* from the owner: the configuration changed concurrently */
+    HS_CMD_ERR_STOPPING,      /* from the owner: shutdown; number: messages not published */
 };
 
 struct hs_event {
     enum hs_event_type type;
     struct hs_link link;
     struct hs_dial dial;
-    bool refused;        /* DIAL_FAILED: by the kernel of its host, where nobody listens */
+    bool refused;        /* DIAL_FAILED: ECONNREFUSED */
     bool is_busy;        /* DIAL_FAILED: the peer accepted, but did not finish the TLS handshake */
     bool is_rejected;    /* DIAL_FAILED: the TLS handshake failed */
-    bool cannot_deliver; /* RECV of a run: the core must fetch these messages again later */
-    bool caller_stores;  /* RECV of a run: HS_ACT_STORE replaces the core's own copying */
-    uint32_t waited_ms;  /* RECV: since the frame was received */
+    bool cannot_deliver; /* RECV of HS_MSG_RUN: the core must refetch these messages later */
+    bool caller_stores;  /* RECV of HS_MSG_RUN: the caller copies it, on HS_ACT_STORE */
+    uint32_t waited_ms;  /* RECV: how long the frame was queued */
     uint64_t saved_seq;
-    int64_t deaf_ms; /* TICK: what came on some connections so long ago may not be read yet */
+    int64_t deaf_ms; /* TICK: the longest time that input may have waited unread */
     const struct hs_link_up *up;
     const struct hs_view *msg;
     const struct hs_parsed *parsed; /* RECV: hs_prefilter_gossip() of msg, or NULL */
     const struct hs_cmd *cmd;
 };
 
-/* ---- actions ---- */
+/* ---- actions: each type's comment starts with the fields that it uses ---- */
 
 enum hs_action_type {
     HS_ACT_CONNECT, /* dial, ip, port: LINK_UP or DIAL_FAILED follows */
-    HS_ACT_CLOSE,   /* link: forgotten here already; its LINK_DOWN is ignored */
-    HS_ACT_SEND,    /* link, off, len, control; several actions may share bytes. Not
-                       control: number is how many messages of pub/sub it is. With an
-                       outline, that has the frame of len bytes; it lies in the bytes
-                       from off on, and borrows from the lent gossip cache */
-    HS_ACT_SAVE,    /* seq, sync: write the topology; HS_EV_SAVED when durable.
-                       Without sync fsync may be skipped, SAVED comes anyhow.
-                       With is_deferrable the topology may be written seconds later:
-                       sync then needs only hs_core_epochs() on disk. */
+    HS_ACT_CLOSE,   /* link; the core ignores the LINK_DOWN that follows */
+    HS_ACT_SEND,    /* link, off, len, control; actions may share bytes. Without control, number
+                     * counts the pub/sub messages. If outline is set, it lists the pieces of the
+                     * frame, which lie at off and in the lent gossip cache. */
+    HS_ACT_SAVE,    /* seq, sync: write the topology, then report HS_EV_SAVED. Without sync, fsync
+                     * is optional. With is_deferrable, the topology may be written seconds later,
+                     * and sync applies only to hs_core_epochs(). */
     HS_ACT_REPLY,   /* token, err, number: a command's outcome */
-    HS_ACT_DELIVER, /* the event's frame has messages for our subscribers; sharded tells
-                       which kind; number: how many of a run were delivered before */
+    HS_ACT_DELIVER, /* sharded: pass the messages in the event's frame to our subscribers.
+                     * number: leading messages to skip, because they were already delivered */
     HS_ACT_RELAY,   /* link, off, len: a run of `number` messages in hs_core_runs(), valid
                        until the next step or while its block is lent. The core repairs its loss. */
     HS_ACT_STORE,   /* off: where in hs_core_runs() the caller must copy the event's frame */
@@ -249,14 +239,14 @@ enum hs_action_type {
 };
 
 enum hs_note {
-    HS_NOTE_NODE_ADDED,     /* node; other: whose gossip, HS_NIL for MEET */
+    HS_NOTE_NODE_ADDED,     /* node; other: the gossip's sender, or HS_NIL for MEET */
     HS_NOTE_HANDSHAKE_DONE, /* node */
     HS_NOTE_HANDSHAKE_TIMEOUT,
-    HS_NOTE_MEET_UNANSWERED, /* of a command's: ip text at off, port; number: ms */
+    HS_NOTE_MEET_UNANSWERED, /* a MEET command timed out: IP at off, port; number: ms */
     HS_NOTE_PFAIL,           /* node */
     HS_NOTE_PFAIL_CLEARED,
-    HS_NOTE_REPORTED,       /* node; other: the voter that began to accuse it */
-    HS_NOTE_REPORT_DROPPED, /* node; other: the voter that does so no longer */
+    HS_NOTE_REPORTED,       /* node; other: the voter that reported its failure */
+    HS_NOTE_REPORT_DROPPED, /* node; other: the voter that withdrew its report */
     HS_NOTE_FAIL,           /* node; other: who sent FAIL, HS_NIL for us; number: reports */
     HS_NOTE_FAIL_CLEARED,
     HS_NOTE_STATE_OK,
@@ -266,12 +256,12 @@ enum hs_note {
     HS_NOTE_ROLE_MASTER,      /* node */
     HS_NOTE_ROLE_REPLICA,     /* node; other: its master */
     HS_NOTE_SLOTS_MOVED,      /* node: the new owner; number: how many */
-    HS_NOTE_EPOCH_COLLISION,  /* number: our new epoch; other: with whom */
+    HS_NOTE_EPOCH_COLLISION,  /* number: our new epoch; other: the colliding master */
     HS_NOTE_EPOCH_BUMPED,     /* number */
-    HS_NOTE_FORGOTTEN,        /* id; other: who spread it, HS_NIL for a command */
+    HS_NOTE_FORGOTTEN,        /* id; other: the sender, or HS_NIL for a command */
     HS_NOTE_TABLE_FULL,       /* id: a node that was not added */
     HS_NOTE_BAD_SENDER,       /* a frame that was ignored; number: its type */
-    HS_NOTE_OWN_ADDRESS,      /* ip of ours learned */
+    HS_NOTE_OWN_ADDRESS,      /* this node has learned its own IP address */
     HS_NOTE_VOTE_GRANTED,     /* node, number: epoch */
     HS_NOTE_VOTE_REFUSED,     /* node, number: enum hs_refusal */
     HS_NOTE_ELECTION_PLANNED, /* number: delay in ms; rank, offset */
@@ -280,8 +270,8 @@ enum hs_note {
     HS_NOTE_ELECTION_WON, /* number: epoch */
     HS_NOTE_MF_STARTED,   /* other: the replica that asks us, HS_NIL for a command */
     HS_NOTE_MF_ABORTED,
-    HS_NOTE_UPDATE_SENT, /* node: to; other: about */
-    HS_NOTE_RESUMED,     /* number: ms we were not running, or deaf */
+    HS_NOTE_UPDATE_SENT, /* node: the receiver; other: the slot owner */
+    HS_NOTE_RESUMED,     /* number: ms that the process or its reads stalled */
     HS_NOTE_MISSED, /* id: the publisher, or zeros if unknown; number: messages. Never dropped */
     HS_NOTE_MEMBER_LEFT, /* node */
     HS_NOTE_REAPED,      /* id */
@@ -292,7 +282,7 @@ enum hs_note {
     HS_NOTES,
 };
 
-/* Why a vote was refused, in the order of the questions. */
+/* Why a vote was refused, in the order of the checks. */
 enum hs_refusal {
     HS_REFUSAL_NONE,
     HS_REFUSAL_NOT_A_VOTER,
@@ -330,8 +320,8 @@ struct hs_action {
     struct hs_node_id id; /* of notes, where node is not in the table */
 };
 
-/* Room for one step's worth of actions: hs_core_actions_max() entries and
- * hs_core_bytes_max() bytes are enough for any step. */
+/* The output buffer of one step. hs_core_actions_max() entries and hs_core_bytes_max() bytes
+ * suffice for any step. */
 struct hs_actions {
     struct hs_action *v;
     uint32_t n, max;
@@ -341,15 +331,15 @@ struct hs_actions {
 };
 
 uint32_t hs_core_actions_max(const struct hs_core_opts *opts);
-/* What the next step needs of bytes as things stand, at most bytes_max. */
+/* The output bytes that the next step may need; at most hs_core_bytes_max(). */
 uint32_t hs_core_bytes_need(const struct hs_core *c);
 uint32_t hs_core_bytes_max(const struct hs_core_opts *opts);
-/* What HS_CMD_PUBLISH needs on top of that, of each message. */
+/* The additional output bytes that HS_CMD_PUBLISH needs for each message. */
 uint32_t hs_core_publish_need(const struct hs_publish *p);
 /* False if an unsharded HS_CMD_PUBLISH with bodies of `len` bytes should wait, because the cluster
  * is behind. The caller then repeats HS_CMD_PUBLISH_WAITS. Only a step changes the answer. */
 bool hs_core_may_publish(const struct hs_core *c, uint32_t len);
-/* The bytes that this node may have under way. A longer batch should be split. */
+/* The bytes that this node may have in flight. A longer batch should be split. */
 uint32_t hs_core_publish_window(const struct hs_core *c);
 /* Whether other nodes hold all that this node has published. */
 bool hs_core_is_flushed(const struct hs_core *c);
@@ -362,33 +352,30 @@ uint8_t *hs_core_runs(const struct hs_core *c);
 
 /* ---- the lent gossip cache ----
  *
- * A gossip section is a window of a table of entries. Whoever can send from two
- * places in memory need not have it copied into every message: a copy of the
- * table that no longer changes is made once in a while, and SENDs name windows
- * of it. Without such a copy, or when it is too old, sections are copied. */
+ * A gossip section is a range of the gossip cache. A caller with scatter-gather I/O can
+ * periodically freeze an immutable copy of that cache, and SEND actions then point into the copy.
+ * Without a recent copy, the core copies the entries into each message.
+ */
 
-/* The most that hs_core_cache_freeze() writes. */
+/* The buffer size that hs_core_cache_freeze() needs. */
 uint32_t hs_core_cache_max(const struct hs_core_opts *opts);
 /* Whether a new copy would save more than it costs. */
 bool hs_core_cache_due(const struct hs_core *c);
-/* Writes the table to `to`. SENDs of later steps are of this copy, until the
- * next. Returns its length. */
+/* Copies the cache to `to` and returns the length. SENDs use this copy until the next call. */
 uint32_t hs_core_cache_freeze(struct hs_core *c, uint8_t *to);
 
-/* The same for the table of hs_prefilter_gossip(). Results of an old table are safe to pass in. */
+/* Publishes the table for hs_prefilter_gossip(). The core tolerates results from an old table. */
 bool hs_core_table_due(const struct hs_core *c);
 size_t hs_core_table_size(const struct hs_core *c);
 void hs_core_table_write(struct hs_core *c, struct hs_prefilter_table *t);
 
-/* ---- life ---- */
+/* ---- creating and running a core ---- */
 
-/* Bytes needed for a core with these options. */
 size_t hs_core_size(const struct hs_core_opts *opts);
 
-/* Builds a core in mem, which must be 64-byte aligned, zeroed and
- * hs_core_size() long and must outlive it. boot is what nodes.conf held, the
- * local node first; for a fresh node, one node with id and shard id only. Its
- * nodes must fit nodes_max. There is nothing to undo: drop the memory. */
+/* Builds a core in `mem`, which must be zeroed, 64-byte aligned and hs_core_size() long. `boot` is
+ * the content of nodes.conf, with the local node first, and must fit nodes_max. A new node passes
+ * only its ID and shard ID. To destroy the core, free the memory. */
 struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
                              const struct hs_core_conf *conf, const struct hs_topo *boot,
                              struct hs_now now);
@@ -398,57 +385,53 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
 void hs_core_step(struct hs_core *c, const struct hs_event *ev, struct hs_now now,
                   struct hs_actions *out);
 
-/* A message on `link` will be handed over after `ahead` others. Called with 2, 1 and
- * 0, one after the other, it asks for the memory that the step will need and does
- * not wait: of thousands of peers, or of cores, each has its own, and none is in a
- * cache. `frame` is the whole message, NULL for a tick. Changes nothing. */
+/* Prefetches the state for a frame that will be processed after `ahead` other events. Call it with
+ * ahead = 2, 1 and 0 in turn. `frame` is NULL for a tick. Changes no state. */
 void hs_core_expect(const struct hs_core *c, struct hs_link link, const uint8_t *frame,
                     uint32_t len, uint32_t ahead);
 
-/* When the next HS_EV_TICK is wanted. Later is safe, merely late. */
+/* When the next HS_EV_TICK is due. A late tick is safe. */
 hs_mono hs_core_next_tick(const struct hs_core *c);
 
-/* ---- questions, for the owner, the tests and the simulator ---- */
+/* ---- queries ---- */
 
-/* Grows whenever something a topology shows has changed, but for times and for
- * new connections from nodes. */
+/* Increases with every change of the topology, except timestamps and new inbound links. */
 uint64_t hs_core_version(const struct hs_core *c);
 
 /* Whether this member of a large cluster has recently been short of CPU time. The caller should
  * then postpone the work that nothing waits for. */
 bool hs_core_is_overloaded(const struct hs_core *c);
 
-/* Until when frames with news of the sparse mesh may wait, because this node would not relay the
- * news earlier. They must be delivered before the next tick. Heartbeats never wait. */
+/* The time until which the caller may batch mesh updates, because this node would not relay them
+ * earlier. They must be delivered before the next tick. Heartbeats never wait. */
 hs_mono hs_core_news_at(const struct hs_core *c);
 
 /* The vars line of nodes.conf. */
 void hs_core_epochs(const struct hs_core *c, uint64_t *current, uint64_t *last_vote);
 
-/* A frozen copy of all this core knows. NULL when out of memory is the
- * caller's affair: t has room for hs_core_topo_need(). */
+/* Takes a snapshot of the core. The caller allocates t with the sizes of hs_core_topo_need(). */
 void hs_core_topo_need(const struct hs_core *c, uint32_t *nodes, uint32_t *open, uint32_t *strings);
 void hs_core_topology(const struct hs_core *c, struct hs_now now, struct hs_topo *t);
-/* The same into one that this core filled since its version changed last: only what
- * moves without that is written, a fifth of the work. */
+/* Refreshes only the unversioned fields of t, at a fifth of the cost. This core must have filled t
+ * at its current version. */
 void hs_core_topology_again(const struct hs_core *c, struct hs_now now, struct hs_topo *t);
 
-/* What nodes.conf gets. A fleet member saves only itself and a few contacts. t has room for
- * hs_core_topo_need(), and for HS_CONTACTS_MAX further nodes. */
+/* The topology to write to nodes.conf. A fleet member saves only itself and a few contacts. t has
+ * room for hs_core_topo_need(), and for HS_CONTACTS_MAX further nodes. */
 enum { HS_CONTACTS_MAX = 32 };
 void hs_core_saved_topology(const struct hs_core *c, struct hs_now now, struct hs_topo *t);
 
 /* The id of a node named in a note. */
 const struct hs_node_id *hs_core_node_id(const struct hs_core *c, hs_ix node);
 
-/* One of those whose report about a node counts now. */
+/* A node with a valid failure report about a suspect. */
 struct hs_accuser {
     struct hs_node_id id;
-    int64_t since_ms; /* Unix ms, to the second: has said so ever since; 0: for many hours */
-    int64_t last_ms;  /* Unix ms, to a 32nd of the node timeout: said so last */
+    int64_t since_ms; /* first report: Unix ms, to the second; 0 if many hours ago */
+    int64_t last_ms;  /* latest report: Unix ms, to 1/32 of the node timeout */
 };
 
-/* How many accuse a node, and the first `max` of them. Linear in the table. */
+/* Returns how many nodes report the suspect, and writes up to `max` of them. O(nodes). */
 uint32_t hs_core_accusers(const struct hs_core *c, const struct hs_node_id *suspect,
                           struct hs_now now, struct hs_accuser *out, uint32_t max);
 
@@ -457,17 +440,16 @@ uint32_t hs_core_counters(const struct hs_core *c, const uint64_t **values);
 const char *hs_core_counter_name(uint32_t i);
 uint32_t hs_core_counters_n(void);
 
-/* What the core measures, in milliseconds. */
 enum hs_core_histogram {
     HS_CORE_PONG_MS,  /* from a PING to its PONG */
-    HS_CORE_AGREE_MS, /* from our PFAIL to FAIL, counted by us or another */
+    HS_CORE_AGREE_MS, /* from our PFAIL to FAIL, whichever node decides */
     HS_CORE_HISTOGRAMS,
 };
 const struct hs_histogram *hs_core_histogram(const struct hs_core *c, enum hs_core_histogram which);
 
-/* Walks every invariant; HS_ASSERTs. For tests and the simulator. */
+/* Asserts every invariant. For tests and the simulator. */
 void hs_core_check(const struct hs_core *c);
-/* Asserts that `copy` equals c's memory, apart from the parsing stage's records. Changes `copy`. */
+/* Asserts that `copy` equals c's memory, apart from the prefilter's state. Changes `copy`. */
 void hs_core_check_same(const struct hs_core *c, void *copy);
 
 #endif

@@ -1,12 +1,8 @@
-/* dashboard.h - the cluster for people who look at it: a view as JSON, and the page that draws it.
- *
- * All of it is bytes made of a struct hs_topo. Who serves them, a daemon over HTTP or a
- * simulator into a file, is not known here.
+/* dashboard.h - renders a topology as JSON, and provides the web page that displays it. No I/O.
  *
  * Threads: any; nothing is shared.
- * Memory:  a text grows as it is written and is the caller's to free.
- * Errors:  a text for which there was no memory says so in `failed`, and what is written to
- *          it after that is dropped.
+ * Memory:  a text buffer grows as needed, and the caller frees it.
+ * Errors:  a failed allocation sets the buffer's `failed`, and later writes are dropped.
  */
 #ifndef HEARSAY_DASHBOARD_H
 #define HEARSAY_DASHBOARD_H
@@ -15,7 +11,7 @@
 #include "hearsay/health.h"
 #include "hearsay/topo.h"
 
-/* ---- text that grows ---- */
+/* ---- a growable text buffer ---- */
 
 struct hs_dashboard_text {
     char *p; /* not terminated; NULL for none */
@@ -30,26 +26,25 @@ void hs_dashboard_text_free(struct hs_dashboard_text *out);
 
 /* ---- JSON ---- */
 
-/* What the view itself does not contain. */
+/* Rendering options, and facts that the topology does not contain. */
 struct hs_dashboard_about {
-    uint64_t events; /* the newest event that the view has, or an older one */
+    uint64_t events; /* the topology reflects all events up to this seq */
     int64_t node_timeout_ms;
     const struct hs_node_id *only;         /* this node and its shard; NULL: all */
     const struct hs_health_facts *facts;   /* about the same topology; or NULL */
     const struct hs_health_report *report; /* on those facts; NULL without them */
-    const struct hs_topo_node *self;       /* the node that serves the page; NULL in a film */
+    const struct hs_topo_node *self;       /* the serving node; NULL in a recording */
     int64_t uptime_ms;
     int64_t now_ms;     /* Unix ms */
-    bool without_links; /* nor offsets: nobody reads those of thousands */
-    bool still;         /* without what moves by itself: times, versions, links */
+    bool without_links; /* omit links and offsets, for large clusters */
+    bool still;         /* omit volatile fields: times, versions, links */
 };
 
-/* docs/reference/events.md has every key.
- * Texts that nodes chose are JSON strings whatever their bytes
- * are, and nothing in them ends the element of an HTML page that this stands in. */
+/* Writes the keys listed in docs/reference/events.md. Untrusted strings are escaped, so that the
+ * output is valid JSON and safe to embed in HTML. */
 void hs_dashboard_put_cluster(struct hs_dashboard_text *out, const struct hs_topo *t,
                               const struct hs_dashboard_about *about);
-/* One event as an object: its name, when, and the keys of its line. */
+/* Writes an event as a JSON object: its name, its time and the fields of its line. */
 void hs_dashboard_put_event(struct hs_dashboard_text *out, const char *name, int64_t at_ms,
                             const char *line);
 
@@ -61,21 +56,21 @@ struct hs_dashboard_file {
     size_t n;
 };
 
-/* Of the page itself ("/") and what it loads ("/page.css"). False: there is none. */
+/* Looks up an embedded file, such as "/" or "/page.css". False if there is none. */
 bool hs_dashboard_file(const char *path, struct hs_dashboard_file *out);
 
-/* ---- a film: a view as it changes, for a page without a server ---- */
+/* ---- recordings: topology changes for playback without a server ---- */
 
 struct hs_dashboard_recording {
     struct hs_dashboard_text moments, last;
     uint32_t nodes_n;
 };
 
-/* What differs from the last time is kept; beyond 64 MiB nothing is. */
+/* Appends the changes since the last call. Recording stops at 64 MiB. */
 void hs_dashboard_recording_take(struct hs_dashboard_recording *f, const struct hs_topo *t,
                                  int64_t at_ms);
 void hs_dashboard_recording_free(struct hs_dashboard_recording *f);
-/* The page in one piece, with the film inside, and more HTML below the page. */
+/* Writes a self-contained page that embeds the recording, followed by the HTML in `more`. */
 void hs_dashboard_put_recording(struct hs_dashboard_text *out,
                                 const struct hs_dashboard_recording *f, const char *more,
                                 size_t more_n);

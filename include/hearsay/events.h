@@ -1,20 +1,14 @@
-/* events.h - what changes in the cluster, told: events, and conditions that
- * should not be.
+/* events.h - cluster events and warning conditions.
  *
- * A thread of its own compares each published view with the one before it. Every
- * difference becomes an event: a name ("+fail") and one line of key=value pairs
- * with old and new values. The events go into a ring, the journal, from which
- * client sessions and the notification script take them at their own pace. So
- * nothing here is on the way of a frame, and nothing can hold up the owner.
+ * The event thread compares each published snapshot with the previous snapshot. Each difference
+ * becomes an event: a name ("+fail") and a line of key=value pairs. A change that is reverted
+ * between two snapshots yields no event. Clients and the notification script read the events from a
+ * ring buffer, the journal, so they never delay the owner thread.
  *
- * Events say how views differ. What came and went between two views was never
- * seen by a client either, and is not told.
- *
- * Threads: hs_events_run() and hs_script_run() on threads of their own; the
- *          journal and the counters may be read from any.
- * Bounds:  the journal has HS_JOURNAL_MAX events, the oldest give way and each
- *          reader is told how many it missed. A look at a view waits until
- *          twenty times what the last one took have passed.
+ * Threads: hs_events_run() and hs_script_run() each need a thread. Any thread may read the journal
+ *          and the counters.
+ * Bounds:  the journal keeps the last HS_JOURNAL_MAX events, and tells readers how many they
+ *          missed. After a comparison, the thread waits for 20 times its duration.
  */
 #ifndef HEARSAY_EVENTS_H
 #define HEARSAY_EVENTS_H
@@ -25,7 +19,7 @@
 
 enum {
     HS_JOURNAL_MAX = 4096,
-    HS_EVENTS_TEXT_MAX = 3328, /* +tags with the longest name and tags, every byte escaped */
+    HS_EVENTS_TEXT_MAX = 3328, /* fits a +tags event of maximum size with every byte escaped */
 };
 
 /* One per row of the table in src/events/table.c. */
@@ -49,7 +43,7 @@ enum hs_events_kind {
     HS_EVENTS_LINK,
     HS_EVENTS_LINK_OVER,
     HS_EVENTS_VOTE,
-    /* What a guard does, told by the guard thread. */
+    /* Emitted by the guard thread. */
     HS_EVENTS_GUARD_DEAD,
     HS_EVENTS_GUARD_EMPTY,
     HS_EVENTS_GUARD_TOLD,
@@ -64,7 +58,7 @@ enum hs_events_kind {
     HS_EVENTS_GUARD_LEASED,
     HS_EVENTS_GUARD_LEASED_OVER,
     HS_EVENTS_GUARD_REVOKED,
-    /* What a host agent sees. */
+    /* Emitted by the host agent. */
     HS_EVENTS_AGENT_EXIT,
     HS_EVENTS_AGENT_FENCED,
     HS_EVENTS_AGENT_FENCED_OVER,
@@ -78,8 +72,8 @@ enum hs_events_kind {
     HS_EVENTS_MONITOR_RECREATED,
     HS_EVENTS_JOIN_REFUSED,
     HS_EVENTS_MISSED, /* emitted by the owner */
-    HS_EVENTS_LOST,   /* never in the journal: made for a reader that is late */
-    /* Conditions: each has its end right after it. */
+    HS_EVENTS_LOST,   /* not journalled: generated for a reader that fell behind */
+    /* Conditions. Each _OVER value must directly follow its condition. */
     HS_EVENTS_SPLIT,
     HS_EVENTS_SPLIT_OVER,
     HS_EVENTS_EQUAL_EPOCHS,
@@ -114,8 +108,7 @@ struct hs_events_row {
 
 const struct hs_events_row *hs_events_row(enum hs_events_kind kind);
 
-/* An event. seq grows by one with each; a later run of the daemon begins above
- * all of an earlier one. */
+/* seq increases by one per event. After a restart, it starts above all earlier values. */
 struct hs_events_entry {
     uint64_t seq;
     int64_t at_ms; /* Unix ms */
@@ -130,16 +123,16 @@ struct hs_events_conf {
     struct hs_snapshot *snapshot;  /* of struct hs_published */
     struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
     struct hs_tls *tls;            /* NULL without TLS */
-    uint32_t reader;               /* which of its readers the event thread is */
+    uint32_t reader;               /* the event thread's snapshot reader index */
     uint32_t nodes_max;
-    void (*told)(void *ctx); /* after events were added; on the event thread's thread */
+    void (*told)(void *ctx); /* called on the event thread after events were added */
     void *told_ctx;
 };
 
 /* NULL: no memory. */
 struct hs_events *hs_events_create(const struct hs_events_conf *conf);
 void hs_events_destroy(struct hs_events *w);
-/* Until hs_events_stop(), which any thread may call. */
+/* Runs until any thread calls hs_events_stop(). */
 void hs_events_run(struct hs_events *w);
 void hs_events_stop(struct hs_events *w);
 /* To be posted after each publication, to either snapshot. */
@@ -148,30 +141,29 @@ struct hs_wake *hs_events_wake(struct hs_events *w);
 /* Emits an event that another module detected, and wakes the listeners. The text is key=value
  * pairs, already escaped. Any thread. */
 void hs_events_tell(struct hs_events *w, enum hs_events_kind kind, const char *text);
-/* The same for values that need escaping, such as host names. Each key must be listed in the
- * event's row of src/events/table.c. */
+/* Like hs_events_tell(), for values that need escaping, such as host names. Each key must be listed
+ * in the event's row of src/events/table.c. */
 void hs_events_tell_fields(struct hs_events *w, enum hs_events_kind kind,
                            const struct hs_log_field *fields, uint32_t n);
 
-/* A server asked this node for its data, as a replica does: it has none to give. Any thread. */
+/* Records that a server tried to replicate from this node, which has no data. Any thread. */
 void hs_events_asked_for_data(struct hs_events *w);
 
-/* The newest event's seq; if there was none, where they begin. Any thread, no lock. */
+/* The newest event's seq, or hs_events_first() if there is none. Any thread, lock-free. */
 uint64_t hs_events_newest(const struct hs_events *w);
-/* After which seq those of this run begin. Any thread. */
+/* The seq that precedes this process's first event. Any thread. */
 uint64_t hs_events_first(const struct hs_events *w);
-/* The oldest seq after which every event is still there. */
+/* The seq that precedes the oldest event in the journal. */
 uint64_t hs_events_oldest(struct hs_events *w);
-/* The first event after *seq, which moves to it. If older ones are gone, *lost
- * grows by how many were missed. False: there is none. */
+/* Reads the first event after *seq and advances *seq. Adds the number of overwritten events to
+ * *lost. Returns false if there is no newer event. */
 bool hs_events_next(struct hs_events *w, uint64_t *seq, struct hs_events_entry *out,
                     uint64_t *lost);
 
-/* The last +switch-master in which that node lost or took a master's place, if it is still there.
- * Any thread. */
+/* The journal's last +switch-master with a given node as old or new master. Any thread. */
 struct hs_events_switch {
     int64_t at_ms;        /* Unix ms */
-    int64_t no_master_ms; /* for how long the slots had had none that answered; -1: not known */
+    int64_t no_master_ms; /* how long the slots had no responsive master; -1 if unknown */
 };
 bool hs_events_last_switch(struct hs_events *w, const struct hs_node_id *id,
                            struct hs_events_switch *out);
@@ -187,14 +179,14 @@ struct hs_script;
 
 struct hs_script_conf {
     const char *path;     /* outlives the script */
-    uint32_t limit_ms;    /* then it is killed, with all it started */
+    uint32_t limit_ms;    /* timeout, which kills the script and its children */
     uint32_t retry_ms;    /* before the first retry; doubled before each further one */
-    uint32_t tries_max;   /* of one event, the first included */
-    uint32_t running_max; /* at one time */
-    uint32_t queue_max;   /* waiting or running; the least of those waiting gives way */
+    uint32_t tries_max;   /* attempts per event, including the first */
+    uint32_t running_max; /* concurrent runs */
+    uint32_t queue_max;   /* queued or running; overflow drops the least important */
 };
 
-/* As Sentinel has them. */
+/* The limits that Redis Sentinel uses. */
 #define HS_SCRIPT_CONF(script) \
     (struct hs_script_conf) \
     { \
@@ -202,14 +194,13 @@ struct hs_script_conf {
         .running_max = 16, .queue_max = 256 \
     }
 
-/* "" or NULL path is not for here. NULL: no memory. */
+/* The path must not be NULL or empty. Returns NULL if out of memory. */
 struct hs_script *hs_script_create(struct hs_events *w, const struct hs_script_conf *conf);
 void hs_script_destroy(struct hs_script *s);
-/* Until hs_script_stop(): then what still runs is killed. */
+/* Runs until hs_script_stop(), then kills the scripts that are still running. */
 void hs_script_run(struct hs_script *s);
 void hs_script_stop(struct hs_script *s);
-/* Processes that are nobody's may have ended as children of this one: it takes
- * their statuses, and leaves those of its own runs alone. Any thread. */
+/* Reaps orphans that were reparented to this process, but not its own scripts. Any thread. */
 void hs_script_reap(struct hs_script *s);
 /* To be posted after events were added. */
 struct hs_wake *hs_script_wake(struct hs_script *s);

@@ -20,7 +20,7 @@ struct hs_save;
 /* Replaces the file atomically. Copies the path and the text, and sets *out on success. When the
  * save has ended, its thread adds 1 to a duplicate of the eventfd `done_fd`, unless that is -1. */
 int hs_save_begin(struct hs_save **out, const char *path, const char *text, size_t n, int done_fd);
-/* The same, but overwrites a part of an existing file. That is faster, and not atomic. */
+/* Like hs_save_begin(), but overwrites part of an existing file: faster, and not atomic. */
 int hs_save_begin_at(struct hs_save **out, const char *path, size_t off, const char *text, size_t n,
                      int done_fd);
 /* True once, when the save has ended: *err is 0 if the text is on disk, and *s becomes NULL. */

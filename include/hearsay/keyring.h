@@ -14,7 +14,7 @@ struct hs_keyring;
 
 enum { HS_KEY_TEXT_LEN = 96 };
 
-/* Writes a new random key as a line without its end. False if OpenSSL has no entropy. */
+/* Writes a new random key as text, without a newline. False if OpenSSL has no entropy. */
 bool hs_key_generate(char text[HS_KEY_TEXT_LEN]);
 
 /* NULL: no memory. The keyring is empty until it is loaded. */

@@ -77,12 +77,12 @@ enum { HS_PREFILTER_TROUBLE = HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_OVERDUE };
 
 enum { HS_PREFILTER_MARKS = 384 };
 
-/* What the owner has to read of a gossip section. A sender appends all nodes that it has as PFAIL
- * to every section, so those suspects are summarised by a hash. The entries before them are marked
- * unless they report a healthy node of the table, without a newer PONG. */
+/* The entries of a gossip section that the owner must read. A sender appends all its PFAIL nodes to
+ * every section, so a hash summarises those suspects. Each earlier entry is marked, unless it
+ * reports a node of the table as healthy and has no newer PONG time. */
 struct hs_parsed {
     uint64_t marks[HS_PREFILTER_MARKS / 64];
-    uint64_t suspects_hash; /* of their IDs, in any order */
+    uint64_t suspects_hash; /* an order-independent hash of the suspects' IDs */
     uint32_t generation;    /* of the table; 0 if the section was not parsed */
     uint16_t suspects_from; /* the first entry of the suspects */
     uint16_t per_mark;      /* consecutive entries that share one mark; at least 1 */
@@ -106,9 +106,9 @@ bool hs_prefilter_next(const struct hs_parsed *p, struct hs_entries *e);
 /* A header in three pieces, two windows of the gossip cache in three each, and extensions. */
 enum { HS_OUTLINE_PIECES = 10 };
 
-/* A frame as the pieces of memory that it consists of. */
+/* A frame as a scatter-gather list. */
 struct hs_outline {
-    void *lender; /* not used here: the owner notes whose memory the frame borrows */
+    void *lender; /* opaque; the owner records which buffer the frame borrows */
     uint32_t pieces_n;
     struct iovec pieces[HS_OUTLINE_PIECES];
 };

@@ -1,11 +1,11 @@
-/* resp.h - RESP2 and RESP3 bytes. A leaf: includes nothing of ours.
+/* resp.h - RESP2 and RESP3 parsing and formatting. Depends on no other module.
  *
- * The parser takes client bytes as they come and gives whole commands; the
- * writer formats replies. Limits are the stock server's. For the client side
- * there is a command writer and a reply reader.
+ * Servers get an incremental command parser, with the limits of Redis, and a reply writer. Clients
+ * get a command writer and a reply reader.
  *
- * Threads: no state outside the structs. Errors: verdicts. Memory: a parser
- *          holds one incomplete command, in memory it grows and frees itself.
+ * Threads: no state outside the structs.
+ * Errors:  enum values.
+ * Memory:  a parser allocates and frees its own buffer.
  */
 #ifndef HEARSAY_RESP_H
 #define HEARSAY_RESP_H
@@ -15,12 +15,12 @@
 #include <stdint.h>
 
 enum {
-    HS_RESP_INLINE_MAX = 64 * 1024,       /* stock: PROTO_INLINE_MAX_SIZE */
-    HS_RESP_ARGS_MAX = 1024 * 1024,       /* stock: multibulk length */
-    HS_RESP_BULK_MAX = 512 * 1024 * 1024, /* stock: proto-max-bulk-len */
-    HS_RESP_UNAUTH_ARGS_MAX = 10,         /* stock: before AUTH */
+    HS_RESP_INLINE_MAX = 64 * 1024,       /* Redis: PROTO_INLINE_MAX_SIZE */
+    HS_RESP_ARGS_MAX = 1024 * 1024,       /* Redis: multibulk length */
+    HS_RESP_BULK_MAX = 512 * 1024 * 1024, /* Redis: proto-max-bulk-len */
+    HS_RESP_UNAUTH_ARGS_MAX = 10,         /* Redis: before AUTH */
     HS_RESP_UNAUTH_BULK_MAX = 16384,
-    HS_RESP_QUERY_MAX = 1024 * 1024 * 1024, /* stock: client-query-buffer-limit */
+    HS_RESP_QUERY_MAX = 1024 * 1024 * 1024, /* Redis: client-query-buffer-limit */
 };
 
 struct hs_arg {
@@ -30,7 +30,7 @@ struct hs_arg {
 
 enum hs_resp_err {
     HS_RESP_OK,   /* a whole command is in the parser */
-    HS_RESP_MORE, /* not yet */
+    HS_RESP_MORE, /* more bytes are needed */
     HS_RESP_ERR_TOO_BIG_INLINE,
     HS_RESP_ERR_TOO_BIG_COUNT_STRING,
     HS_RESP_ERR_TOO_BIG_BULK_STRING,
@@ -45,7 +45,7 @@ enum hs_resp_err {
 };
 
 struct hs_resp_parser {
-    char *buf; /* bytes of incomplete and not yet asked for commands */
+    char *buf; /* input that has not been consumed yet */
     size_t len, cap;
     struct hs_arg *args; /* of the command hs_resp_next() found */
     size_t args_n, args_cap;
@@ -55,9 +55,9 @@ struct hs_resp_parser {
     size_t scan;            /* no line ends between off and here */
     int64_t multibulk_left; /* arguments to come, 0 between commands */
     int64_t bulk_len;       /* of the argument being read, -1 before its length */
-    size_t given;           /* where the command given last begins */
-    bool again;             /* it was put back: args are its arguments still */
-    enum hs_resp_err err;   /* final; HS_RESP_OK before */
+    size_t given;           /* start of the last returned command */
+    bool again;             /* that command was put back; args is still valid */
+    enum hs_resp_err err;   /* sticky error, or HS_RESP_OK */
     char got;
     size_t query_max; /* bytes of one command; the caller may lower it */
     bool limited;     /* not authenticated: the small limits hold */
@@ -68,35 +68,29 @@ void hs_resp_fini(struct hs_resp_parser *p);
 /* Appends bytes. False when out of memory or past HS_RESP_QUERY_MAX; nothing
  * was taken then. Arguments handed out before are no longer valid. */
 bool hs_resp_feed(struct hs_resp_parser *p, const void *bytes, size_t n);
-/* The next whole command: args and args_n, borrowed until the next call. An
- * empty line or an empty array is skipped, as the stock server does. When
- * nothing is left over, HS_RESP_MORE also frees the buffer: an idle parser
- * holds no memory. An error is final, every further call gives it again: the
- * connection is to be closed. */
+/* Parses the next command into args and args_n, which are valid until the next call. Skips empty
+ * lines and arrays, as Redis does. HS_RESP_MORE frees the buffer if it is empty. Errors are sticky:
+ * the caller must close the connection. */
 enum hs_resp_err hs_resp_next(struct hs_resp_parser *p);
-/* Puts back the command that hs_resp_next() has just given: it is the next one
- * once more, whatever is fed meanwhile. Nothing is read twice. */
+/* Makes hs_resp_next() return its last command again without reparsing, even after more input. */
 void hs_resp_put_back(struct hs_resp_parser *p);
-/* Frees the buffer if nothing follows the command given last, whose arguments become invalid. */
+/* Frees the buffer if nothing follows the last returned command, whose arguments become invalid. */
 void hs_resp_trim(struct hs_resp_parser *p);
-/* "Protocol error: ..." as the stock server words it. */
+/* Formats "Protocol error: ..." as Redis does. */
 size_t hs_resp_err_text(const struct hs_resp_parser *p, enum hs_resp_err e, char *buf, size_t n);
 
-/* Of a file's n bytes: how long the byte-order mark at the beginning is, whether they are
- * UTF-16, and how long the first line is, with its end: CR, LF or both. */
+/* For the n bytes of a text file, these return the length of the byte-order mark, whether the text
+ * is UTF-16, and the length of the first line including its CR, LF or CRLF. */
 size_t hs_resp_text_mark(const char *text, size_t n);
 bool hs_resp_text_is_utf16(const char *text, size_t n);
 size_t hs_resp_text_line(const char *text, size_t n);
 
-/* Splits a line the way the stock server splits inline commands, redis.conf
- * and nodes.conf: spaces, "..." with escapes, '...'. The line ends at its NUL.
- * In place, each argument gets a NUL; returns the number of arguments, or -1
- * for unbalanced quotes or more than max. */
+/* Splits a string in place into NUL-terminated arguments, with the quoting rules of redis.conf.
+ * Returns the number of arguments, or -1 for unbalanced quotes or more than `max` arguments. */
 int hs_resp_split(char *line, struct hs_arg *args, int max);
 
 /* ---- writing ---- */
 
-/* Where a writer's bytes go. */
 struct hs_resp_sink {
     void (*put)(void *ctx, const void *p, size_t n);
     void *ctx;
@@ -104,7 +98,7 @@ struct hs_resp_sink {
 };
 
 void hs_resp_simple(struct hs_resp_sink *s, const char *text);
-/* text with its code ("ERR ...", "MOVED ..."); CR and LF become spaces. */
+/* The text starts with the error code ("ERR ..."). CR and LF become spaces. */
 void hs_resp_error(struct hs_resp_sink *s, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 void hs_resp_int(struct hs_resp_sink *s, int64_t v);
@@ -145,7 +139,7 @@ struct hs_reply {
     const char *text; /* the string or the digits; of an array, its encoded elements */
     size_t n;
     int64_t number; /* an integer's value, an array's element count, a bulk's full length */
-    bool is_cut;    /* longer than the reader's limit: text holds only the beginning */
+    bool is_cut;    /* truncated to the reader's limit */
 };
 
 /* Finds the end of a reply without storing it. Zero it to begin. It validates every byte once
@@ -172,7 +166,7 @@ struct hs_reply_reader {
     size_t cap, max;
     size_t start, scanned, len; /* offsets into buf, in this order */
     struct hs_reply_scan scan;
-    bool is_skipping; /* the rest of a reply that was returned cut */
+    bool is_skipping; /* discarding the rest of a truncated reply */
 };
 
 /* max (at least 64) is the number of bytes kept of one reply. Allocates nothing yet. */
@@ -182,7 +176,7 @@ void hs_reply_fini(struct hs_reply_reader *r);
 /* Where to receive bytes, and how many fit (*n > 0). Call it only when hs_reply_next() has
  * returned HS_REPLY_MORE, or on a new reader. Invalidates earlier replies. NULL: out of memory. */
 char *hs_reply_room(struct hs_reply_reader *r, size_t *n);
-/* Reports that n bytes were written to the room. */
+/* Reports that n bytes were written to the buffer from hs_reply_room(). */
 void hs_reply_add(struct hs_reply_reader *r, size_t n);
 /* The next reply, valid until hs_reply_room() or hs_reply_fini(). A reply longer than max is
  * returned with is_cut as soon as max bytes have arrived, and its remainder is discarded. */

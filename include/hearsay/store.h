@@ -1,13 +1,13 @@
 /* store.h - nodes.conf: its text, its file, and the thread that writes it.
  *
- * Text and topology convert into each other in pure functions. The file is
- * locked against other processes, and replaced atomically: a temporary file in
- * the same directory, written, fsynced, locked, renamed over the old one, and
- * the directory fsynced. Only the two epochs can also be overwritten in place.
+ * Text and topology convert into each other in pure functions. The file is locked against other
+ * processes, and replaced atomically: a temporary file in the same directory, written, fsynced,
+ * locked, renamed over the old one, and the directory fsynced. Only the two epochs can also be
+ * overwritten in place.
  *
- * Threads: the pure functions anywhere. A struct hs_store belongs to the owner
- *          (hs_store_submit, hs_store_saved, hs_store_ask) and to its own thread
- *          (hs_store_run); the two share one slot, newest topology wins.
+ * Threads: the pure functions anywhere. A struct hs_store belongs to the owner (hs_store_submit,
+ *          hs_store_saved, hs_store_ask) and to its own thread (hs_store_run); the two share a
+ *          one-entry queue, in which the newest topology wins.
  */
 #ifndef HEARSAY_STORE_H
 #define HEARSAY_STORE_H
@@ -19,33 +19,32 @@
 /* ---- text, pure ---- */
 
 struct hs_conf_error {
-    uint32_t line;  /* 1-based; 0 for none: empty, too large, no memory */
+    uint32_t line;  /* 1-based; 0 if the error concerns the whole file */
     char text[256]; /* what is wrong, and with which field */
 };
 
-/* Reads the stock format of Redis 4.0 to 8 and Valkey 8 and 9. NULL with *err filled if
- * part of it would be lost: so a file cut short is refused, a missing vars line included. If
- * only the end of the last line is missing, the node counts as having voted in the current
- * epoch. Names that we do not know, after an address or in the vars line, are kept; flags
- * are left out. After a success err->text says what was, and what was mended. now_ms replaces the
- * times in the file, as stock loaders do. Nodes that were only mentioned (a replica's master) have
- * no flags and no address; there can be more nodes than the reader's table has room for. */
+/* Parses the format of Redis 4.0 to 8 and Valkey 8 and 9. Returns NULL and fills *err if
+ * information would be lost, as with a truncated file or a missing vars line.
+ * - If only the end of the last line is missing, the node counts as having voted in this epoch.
+ * - Unknown address fields and vars are kept. Unknown flags are dropped.
+ * - On success, err->text lists what was dropped or repaired.
+ * - now_ms replaces the file's timestamps, as in Redis.
+ * - A master that is only named by its replica gets no flags and no address.
+ * - The result may have more nodes than the caller's node table holds. */
 struct hs_topo *hs_nodesconf_parse(const char *text, size_t n, int64_t now_ms,
                                    struct hs_conf_error *err);
 
-/* Writes the stock format (7.2's, which 7.0, 7.4 and Valkey 8 load too, and where a node
- * announces what only newer servers know, theirs), without
- * nodes in handshake. Node indices in t must be valid. The text is from hs_alloc(), NUL-terminated,
- * *n its length. NULL: no memory. */
+/* Formats t as Redis 7.2 does, which 7.0, 7.4 and Valkey 8 also load. Newer fields appear only for
+ * nodes that announce them. Omits nodes in handshake. Node indices in t must be valid. Returns a
+ * NUL-terminated text of *n bytes from hs_alloc(), or NULL if out of memory. */
 char *hs_nodesconf_text(const struct hs_topo *t, size_t *n);
 
 /* ---- the file ---- */
 
 struct hs_store;
 
-/* Locks and reads. *boot is NULL when the file is missing or empty. On failure
- * NULL, and why says file, line and reason, ready for the log and exit 2 (the
- * lock, permissions) or 1 (the content). */
+/* Locks and reads the file. *boot is NULL if the file is missing or empty. On failure, returns NULL
+ * with a message in `why`, and *exit_code 2 (lock, permissions) or 1 (content). */
 struct hs_store *hs_store_open(const char *path, int64_t now_ms, struct hs_topo **boot, char *why,
                                size_t why_n, int *exit_code);
 
@@ -53,9 +52,9 @@ struct hs_store *hs_store_open(const char *path, int64_t now_ms, struct hs_topo 
  * configured tags since the file was written. `boot` then borrows them from the store. */
 void hs_store_configure_tags(struct hs_store *s, struct hs_topo *boot, const char *configured);
 
-/* Owner: takes over t (and destroys it later). seq as HS_ACT_SAVE gave it; a
- * submission that was not started yet is replaced, its sync carried over. Every
- * save is flushed; one without sync may wait until the last is 100 ms old. */
+/* Owner thread: queues a save with the seq of HS_ACT_SAVE, and takes ownership of t. The save
+ * replaces any queued save, and inherits its sync flag. Every save is flushed, but a save without
+ * sync may wait until 100 ms after the previous save. */
 void hs_store_submit(struct hs_store *s, struct hs_topo *t, uint64_t seq, bool sync);
 /* Owner: a synchronous save of the last submitted topology with these epochs. Its cost does not
  * depend on the number of nodes, except when an epoch gains a digit. */
@@ -64,23 +63,22 @@ void hs_store_submit_epochs(struct hs_store *s, uint64_t current, uint64_t last_
 uint64_t hs_store_saved(const struct hs_store *s);
 /* Saves that failed since start. */
 uint64_t hs_store_failures(const struct hs_store *s);
-/* Why the last save failed, as a sentence's end; "" if it did not. */
+/* The cause of the last save's failure, or "" if it succeeded. */
 void hs_store_error(struct hs_store *s, char *text, size_t n);
 
-/* Owner: has the store's thread call run(ctx) between two saves, for what else waits
- * for the disk. One at a time: not again before hs_store_asked() counts it. */
+/* Owner thread: runs other blocking disk work on the store thread, between saves. Do not call again
+ * until hs_store_asked() has counted the task. */
 void hs_store_ask(struct hs_store *s, void (*run)(void *ctx), void *ctx);
-/* How many of these have ended since start. */
+/* The number of completed hs_store_ask() tasks. */
 uint64_t hs_store_asked(const struct hs_store *s);
 
-/* Posted after every finished save, and after what was asked for: set before either. */
+/* Sets the wake-up that follows each save or task. Call before submitting either. */
 void hs_store_notify(struct hs_store *s, struct hs_wake *owner);
 
-/* Before the store thread runs: saves what was submitted. False if that failed,
- * and the thread is to try again. */
+/* Runs the queued save before the store thread starts. On false, that thread will retry. */
 bool hs_store_flush(struct hs_store *s);
-/* The store thread: saves until hs_store_stop(), retrying a failed save every
- * second with one log line per new reason. Writes what is left, then returns. */
+/* The store thread's loop. Retries a failed save every second, and logs each new cause once. After
+ * hs_store_stop(), writes any queued save and returns. */
 void hs_store_run(struct hs_store *s);
 void hs_store_stop(struct hs_store *s);
 void hs_store_close(struct hs_store *s);

@@ -14,7 +14,7 @@
 
 enum {
     HS_TAGS_BYTES_MAX = 512, /* of all keys and values of one member */
-    HS_TAGS_MAX = 128,       /* bounds the separators */
+    HS_TAGS_MAX = 128,       /* bounds the bytes spent on '=' and newlines */
     HS_TAGS_SIZE = HS_TAGS_BYTES_MAX + 2 * HS_TAGS_MAX + 1, /* of the longest text, with its NUL */
 };
 

@@ -1,15 +1,11 @@
-/* tls.h - TLS without sockets: ciphertext in, plaintext out, and back.
+/* tls.h - non-blocking TLS over memory buffers. The caller does the socket I/O.
  *
- * A session never waits and never touches a descriptor: it is given the bytes
- * that came and says which are to be sent. Keys are loaded and checked as a
- * whole, apart from those in use, and then swapped; sessions that are open keep
- * the ones they began with.
+ * New keys are loaded and validated as a set, and then swapped in. Open sessions keep their keys.
  *
- * Threads: struct hs_tls may be used by any thread; a session and unadopted
- *          keys belong to one at a time.
- * Memory:  a session has its own, bounded: one record on the way in and
- *          HS_TLS_OUT_MAX bytes on the way out, both given back when idle.
- * Errors:  sentences, for people: they name the file, or what the peer did.
+ * Threads: any thread may use a struct hs_tls. A session, or keys that are not adopted yet, belong
+ *          to one thread at a time.
+ * Memory:  a session buffers one input record and HS_TLS_OUT_MAX output bytes, freed when idle.
+ * Errors:  sentences that name the file or the peer's fault.
  */
 #ifndef HEARSAY_TLS_H
 #define HEARSAY_TLS_H
@@ -19,41 +15,40 @@
 struct hs_conf;
 struct ssl_ctx_st;
 struct ssl_st;
-struct hs_tls;         /* the keys in force */
-struct hs_tls_keys;    /* loaded and checked, not in force yet */
+struct hs_tls;         /* the active keys */
+struct hs_tls_keys;    /* validated keys that are not active yet */
 struct hs_tls_session; /* one connection */
 
 enum {
     HS_TLS_RECORD_MAX = 16384,    /* plaintext of one record */
-    HS_TLS_OUT_MAX = 1024 * 1024, /* ciphertext a session holds; past it the session fails */
+    HS_TLS_OUT_MAX = 1024 * 1024, /* buffered ciphertext; more fails the session */
     HS_TLS_WHY_LEN = 256,
     HS_TLS_IP_LEN = 64,
-    HS_TLS_REFUSALS_MAX = 32, /* the one longest ago gives way */
+    HS_TLS_REFUSALS_MAX = 32, /* the oldest entry is evicted */
 };
 
 /* ---- keys ---- */
 
-/* Reads every file the tls-* directives name. NULL with why: what is wrong and
- * with which file. */
+/* Reads all files that the tls-* directives name. On failure, returns NULL and sets `why`. */
 struct hs_tls_keys *hs_tls_load(const struct hs_conf *conf, char *why, size_t why_n);
 void hs_tls_keys_free(struct hs_tls_keys *k);
-/* Unix seconds: when the first of our own certificates ends. */
+/* The earliest expiry of our own certificates, in Unix seconds. */
 int64_t hs_tls_keys_end_s(const struct hs_tls_keys *k);
-/* What works but should not be so (a key that others can read), "" for nothing. */
+/* A non-fatal problem, such as a world-readable key, or "". */
 const char *hs_tls_keys_warning(const struct hs_tls_keys *k);
 
-/* NULL: no memory. It has no keys yet. */
+/* Creates a context without keys. Returns NULL if out of memory. */
 struct hs_tls *hs_tls_create(void);
 void hs_tls_destroy(struct hs_tls *t);
-/* For sessions from now on; takes the keys over. */
+/* Takes ownership of the keys, and uses them for new sessions. */
 void hs_tls_adopt(struct hs_tls *t, struct hs_tls_keys *k);
-/* The files of those in force, read again. Should others be adopted meanwhile,
- * hs_tls_adopt() drops these as outdated. */
+/* Rereads the files of the active keys. hs_tls_adopt() discards the result if other keys were
+ * adopted meanwhile. */
 struct hs_tls_keys *hs_tls_load_again(struct hs_tls *t, char *why, size_t why_n);
-/* hs_tls_keys_end_s() of those in force, 0 for none. */
+/* hs_tls_keys_end_s() of the active keys, or 0 if there are none. */
 int64_t hs_tls_end_s(struct hs_tls *t);
 
-/* ---- the same, read by a thread of its own ---- */
+/* ---- loading keys on a background thread ---- */
 
 enum { HS_TLS_LOAD_WHY_LEN = 512 };
 
@@ -61,24 +56,24 @@ struct hs_tls_loader;
 struct hs_tls_loader *hs_tls_loader_create(void); /* NULL: no memory */
 /* Does not wait for a read that hangs. */
 void hs_tls_loader_destroy(struct hs_tls_loader *l);
-/* Reads what these directives name, then calls done(ctx) on that thread: it may only wake somebody.
- * 0, -EBUSY while another read is under way or not taken, or why there is no thread. */
+/* Starts a load. The loader thread then calls done(ctx), which may only wake another thread.
+ * Returns 0, -EBUSY if a load is running or uncollected, or the error from creating the thread. */
 int hs_tls_loader_begin(struct hs_tls_loader *l, const struct hs_conf *conf,
                         void (*done)(void *ctx), void *ctx);
-/* True once, when it is done: the keys, or NULL with why. */
+/* Returns true once per finished load, with *keys set, or with *keys NULL and `why` set. */
 bool hs_tls_loader_take(struct hs_tls_loader *l, struct hs_tls_keys **keys, char *why,
                         size_t why_n);
-/* Nobody waits for it any more: when this returns done() has returned, or is never called. */
+/* Abandons the load. On return, done() has either finished or will never be called. */
 void hs_tls_loader_forget(struct hs_tls_loader *l);
 
-/* ---- who was refused ---- */
+/* ---- failed handshakes ---- */
 
-/* Bus links that failed for TLS: a certificate, ours or the peer's, or no TLS at all. */
+/* A bus peer whose handshake failed: a certificate was rejected, or the peer has no TLS. */
 struct hs_tls_refusal {
     char ip[HS_TLS_IP_LEN];
-    uint16_t port;   /* that we dialed; 0: it dialed us */
-    uint32_t times;  /* in a row, with no long pause */
-    int64_t last_ms; /* mono */
+    uint16_t port;   /* the port that we dialled; 0 for inbound */
+    uint32_t times;  /* consecutive failures without a long gap */
+    int64_t last_ms; /* monotonic */
     char why[HS_TLS_WHY_LEN];
 };
 
@@ -89,16 +84,16 @@ uint32_t hs_tls_refusals(struct hs_tls *t, struct hs_tls_refusal out[HS_TLS_REFU
 /* ---- sessions ---- */
 
 enum hs_tls_side {
-    HS_TLS_CLIENT_PORT, /* we answer; tls-auth-clients says whether a certificate is asked for */
-    HS_TLS_BUS_IN,      /* we answer; the peer must have a certificate */
-    HS_TLS_BUS_OUT,     /* we dial */
+    HS_TLS_CLIENT_PORT, /* server; tls-auth-clients controls client certificates */
+    HS_TLS_BUS_IN,      /* server; requires a client certificate */
+    HS_TLS_BUS_OUT,     /* client */
 };
 
 enum hs_tls_result {
     HS_TLS_OK,     /* the handshake is over, or there is plaintext */
-    HS_TLS_MORE,   /* it takes more ciphertext */
-    HS_TLS_CLOSED, /* the peer said goodbye */
-    HS_TLS_FAILED, /* hs_tls_why(); what is in flight tells the peer, then close */
+    HS_TLS_MORE,   /* more ciphertext is needed */
+    HS_TLS_CLOSED, /* the peer sent close_notify */
+    HS_TLS_FAILED, /* see hs_tls_why(); send the pending alert, then close */
 };
 
 /* NULL: no keys, or no memory. */
@@ -109,19 +104,19 @@ struct hs_tls_session *hs_tls_open_client(struct ssl_ctx_st *ctx, const char *sn
  */
 struct ssl_st *hs_tls_release(struct hs_tls_session *s, int fd);
 void hs_tls_close(struct hs_tls_session *s);
-/* n may be 0, to begin. *used of the n bytes were taken. */
+/* Advances the handshake, and sets *used to the bytes consumed. n may be 0 in the first call. */
 enum hs_tls_result hs_tls_handshake(struct hs_tls_session *s, const uint8_t *in, size_t n,
                                     size_t *used);
-/* After the handshake. At most out_n bytes of plaintext, *got of them. */
+/* Decrypts after the handshake. Consumes *used input bytes and writes *got plaintext bytes. */
 enum hs_tls_result hs_tls_read(struct hs_tls_session *s, const uint8_t *in, size_t n, size_t *used,
                                uint8_t *out, size_t out_n, size_t *got);
-/* All n bytes, n <= HS_TLS_RECORD_MAX. False: the session failed. */
+/* Encrypts all n <= HS_TLS_RECORD_MAX bytes. Returns false if the session has failed. */
 bool hs_tls_write(struct hs_tls_session *s, const uint8_t *p, size_t n);
-/* Says goodbye to the peer, once. */
+/* Queues close_notify, at most once. */
 void hs_tls_goodbye(struct hs_tls_session *s);
-/* Ciphertext that waits or flies. */
+/* The number of ciphertext bytes that are queued or being sent. */
 size_t hs_tls_pending(const struct hs_tls_session *s);
-/* The bytes to send next; they stay where they are until _sent() or _close(). */
+/* The next bytes to send, valid until hs_tls_sent() or hs_tls_close(). */
 const uint8_t *hs_tls_flight(struct hs_tls_session *s, size_t *n);
 void hs_tls_sent(struct hs_tls_session *s, size_t n);
 const char *hs_tls_why(const struct hs_tls_session *s);

@@ -1,11 +1,9 @@
-/* topo.h - a view of the cluster, frozen: what one node knew at one moment.
+/* topo.h - a snapshot of the cluster topology as one node sees it.
  *
- * The core fills one (hs_core_topology()), and nodes.conf parses into one. It
- * is what is saved, shown to clients, measured and compared. It is not changed
- * while anybody reads it, so any number of threads may.
+ * hs_core_topology() and the nodes.conf parser produce topologies.
  *
- * Memory: one block from hs_topo_create(), everything inside it; drop it with
- *         hs_topo_destroy(). Strings live in the block too.
+ * Threads: a topology is immutable while it is shared, so any number of threads may read it.
+ * Memory:  hs_topo_create() allocates a single block, which includes the strings.
  */
 #ifndef HEARSAY_TOPO_H
 #define HEARSAY_TOPO_H
@@ -19,7 +17,7 @@ enum { HS_TOPO_FOREIGN_MAX = 32, HS_TOPO_SECOND_MAX = 32, HS_TOPO_ACCUSERS = 4 }
 
 struct hs_topo_accuser {
     uint16_t node;
-    uint16_t for_s; /* UINT16_MAX: longer than can be told */
+    uint16_t for_s; /* age of the report; UINT16_MAX if unknown or too old */
 };
 
 /* Which links to a node are expected. */
@@ -29,7 +27,7 @@ enum hs_topo_mesh {
     HS_TOPO_INDIRECT,  /* sparse mesh: none, or only for the length of an exchange */
 };
 
-/* A node's own place in the life cycle. An unnamed node is always HS_LIFE_MEMBER. */
+/* A node's own life-cycle state. An unnamed node is always HS_LIFE_MEMBER. */
 enum hs_life {
     HS_LIFE_MEMBER,
     HS_LIFE_JOINING,
@@ -40,28 +38,27 @@ enum hs_life {
 };
 
 struct hs_topo_node {
-    /* What moves without a change of the version comes first: hs_core_topology_again(). */
-    int64_t ping_sent_ms;     /* Unix ms of the pending ping, 0 for none */
-    int64_t pong_received_ms; /* Unix ms, 0 for never */
-    int64_t heard_to_ms,
-        heard_from_ms; /* Unix ms of the last frame on our link, on theirs; 0 never */
-    int64_t down_ms;   /* Unix ms that any node of the sparse mesh last found it down; 0 unknown */
+    /* The unversioned fields come first. hs_core_topology_again() refreshes only those. */
+    int64_t ping_sent_ms;               /* Unix ms of the pending ping, 0 for none */
+    int64_t pong_received_ms;           /* Unix ms, 0 for never */
+    int64_t heard_to_ms, heard_from_ms; /* Unix ms of the last frame on each link, or 0 */
+    int64_t down_ms; /* Unix ms that any node of the sparse mesh last found it down; 0 unknown */
     int64_t link_from_ms; /* Unix ms the inbound link came up, 0 if down */
     struct hs_topo_link {
         uint32_t ix, gen; /* of a struct hs_conn_id */
-    } link_from;          /* its connection, while it is up */
+    } link_from;          /* the inbound connection, while it is up */
     int64_t link_to_ms;   /* Unix ms the outbound link came up, 0 if down */
     struct hs_topo_link link_to;
     int64_t repl_offset;
     uint8_t mesh; /* enum hs_topo_mesh */
     bool has_rtt;
-    uint32_t rtt_ms, rtt_min_ms, rtt_smooth_8; /* of its pongs; smooth in eighths of a ms */
-    uint32_t reports_n;                        /* valid failure reports about it */
-    /* The first who made them, and whose verdict was heard; in a storm fewer. */
+    uint32_t rtt_ms, rtt_min_ms, rtt_smooth_8; /* PING round trips; smooth_8 is in 1/8 ms */
+    uint32_t reports_n;                        /* valid failure reports about this node */
+    /* The first reporters, and the sender of FAIL. May be incomplete during a mass failure. */
     struct hs_topo_accuser accusers[HS_TOPO_ACCUSERS];
     uint32_t accusers_n;
 
-    uint16_t flags;  /* HS_NODE_*; only what nodes.conf and CLUSTER NODES know */
+    uint16_t flags;  /* HS_NODE_*; only the flags that CLUSTER NODES shows */
     uint16_t master; /* index of a replica's master, or HS_TOPO_NONE */
     struct hs_node_id id;
     char shard_id[HS_ID_LEN];
@@ -72,22 +69,21 @@ struct hs_topo_node {
     /* Monitored topologies only: the address must not receive the servers' credentials, because
      * another cluster's server, or another node, answers there. */
     bool is_foreign;
-    uint16_t slots_n;      /* entries of owner[] that name it */
-    uint64_t config_epoch; /* a replica's own; show hs_topo_epoch() */
+    uint16_t slots_n;      /* slots that this node owns */
+    uint64_t config_epoch; /* for display, use hs_topo_epoch() */
     const char *hostname;  /* never NULL, "" if none */
     const char *nodename;
     const char *client_ipv4; /* Valkey's announced client addresses */
     const char *client_ipv6;
-    uint16_t client_port, client_tls_port; /* told to clients instead; 0 for none */
+    uint16_t client_port, client_tls_port; /* overrides for clients; 0 for none */
     const char *zone;                      /* availability zone, "" if none */
     const char *tags;                      /* may be NULL: read it with hs_topo_tags() */
-    const char *kept;          /* by the store: what we do not know of its line, or NULL */
-    int64_t pfail_ms, fail_ms; /* Unix ms it was last marked so, 0 for never */
-    /* The node, plus one, that owns a slot it claims with the same epoch; 0 for
-     * none. And the first such slot. */
+    const char *kept;                      /* unknown fields of its nodes.conf line, or NULL */
+    int64_t pfail_ms, fail_ms;             /* Unix ms when the flag was last set; 0 for never */
+    /* A slot conflict at equal epochs: the other owner's index + 1 (or 0), and the first slot. */
     uint16_t split_with, split_slot;
-    bool has_left;   /* its fleet; it also has HS_NODE_FAIL, unless it is the local node */
-    bool is_doubted; /* without slots: nothing shows that it runs, although it has no flag yet */
+    bool has_left;   /* left its fleet; implies HS_NODE_FAIL, except for the local node */
+    bool is_doubted; /* slotless cluster: not known to be alive, but not yet PFAIL */
     struct hs_key_ids keys;
 };
 
@@ -102,7 +98,7 @@ enum hs_member_state {
 
 const char *hs_member_state_name(enum hs_member_state state);
 
-/* A member loses its address when another node answers there. */
+/* NOADDR counts as suspected, because it means that another node answers at the address. */
 static inline enum hs_member_state hs_topo_member_state(const struct hs_topo_node *n)
 {
     if (n->has_left)
@@ -121,20 +117,20 @@ static inline int64_t hs_topo_last_alive_ms(const struct hs_topo_node *n)
     return n->down_ms != 0 && heard_ms > n->down_ms ? heard_ms : n->down_ms;
 }
 
-struct hs_topo_open { /* a slot on the move, seen from its end here */
+struct hs_topo_open { /* a slot that the local node is migrating or importing */
     uint16_t slot;
-    uint16_t node; /* the other end */
+    uint16_t node; /* the target or the source */
 };
 
-/* A sender that is no member, and was heard more than once perhaps. */
+/* A sender that is not a member. */
 struct hs_topo_foreign {
-    struct hs_node_id id;      /* ours: somebody else uses it */
-    char ip[HS_IP_LEN];        /* where it was heard from last */
+    struct hs_node_id id;      /* equals our ID if another process uses that ID */
+    char ip[HS_IP_LEN];        /* source of its last frame */
     int64_t first_ms, last_ms; /* Unix ms */
     uint64_t frames;
 };
 
-/* An id that two processes use: nodes[node] is where the first one is. */
+/* The second address of an ID that two processes use. nodes[node] has the first address. */
 struct hs_topo_second {
     uint16_t node;
     uint16_t port, tls_port, cport;
@@ -142,7 +138,7 @@ struct hs_topo_second {
 };
 
 struct hs_topo {
-    uint64_t version;           /* grows with every topology of one core */
+    uint64_t version;           /* hs_core_version() */
     struct hs_topo_node *nodes; /* nodes[0] is the local node, unless is_monitored */
     uint32_t nodes_n, nodes_max;
     /* Combined from servers' replies (monitor.h): there is no local node, nodes_n may be 0, and
@@ -154,7 +150,7 @@ struct hs_topo {
     uint64_t current_epoch, last_vote_epoch;
     bool ok;       /* cluster state */
     uint32_t size; /* voting masters */
-    /* Without any voter: some member is a data server or an older hearsayd, or knows of slots. */
+    /* Only without voters: some member is a data server or an older hearsayd, or knows of slots. */
     bool expects_slots;
     bool is_fleet;          /* the local node is a fleet member */
     bool is_rejected;       /* the local node is isolated, and has failed a TLS handshake */
@@ -162,30 +158,29 @@ struct hs_topo {
     enum hs_life life;      /* of the local node */
     uint32_t process;       /* of the local node, as at HS_OFF_PROCESS */
     uint32_t clones_n;      /* how often the local node has yielded its ID to a clone */
-    uint32_t confirmations; /* that FAIL needs without slots; otherwise 0 */
+    uint32_t confirmations; /* reports that FAIL needs in a slotless cluster; else 0 */
     uint32_t slots_assigned, slots_ok, slots_pfail, slots_fail;
     uint64_t sent[HS_MSG_TYPES], received[HS_MSG_TYPES];
-    struct hs_topo_foreign foreign[HS_TOPO_FOREIGN_MAX]; /* those heard last */
+    struct hs_topo_foreign foreign[HS_TOPO_FOREIGN_MAX]; /* the most recent senders */
     uint32_t foreign_n;
     struct hs_topo_second second[HS_TOPO_SECOND_MAX];
     uint32_t second_n;
     bool client_ips;       /* some node has a client_ipv4 or _ipv6 */
     int64_t taken_ms;      /* Unix ms */
-    const char *kept_vars; /* the same of the vars line */
+    const char *kept_vars; /* unknown fields of the vars line, or NULL */
     /* In nodes.conf only: the local node's configured tags when the file was written, or NULL. */
     const char *configured_tags;
     char *strings; /* the block's string area */
     uint32_t strings_n, strings_max;
 };
 
-/* Room for that many nodes, slots on the move and bytes of strings. NULL when
- * out of memory. Slots are unowned; everything else is zero. */
+/* Allocates a zeroed topology with unowned slots. open_max limits the migrating or importing slots,
+ * and strings_max is in bytes. Returns NULL if out of memory. */
 struct hs_topo *hs_topo_create(uint32_t nodes_max, uint32_t open_max, uint32_t strings_max);
 void hs_topo_destroy(struct hs_topo *t);
-/* The part of a view on which nodes can agree, as one number: who is a member,
- * each one's role, master, ports, config epoch and slots, and who is marked
- * FAIL. Left out is what is one observer's: suspicion, addresses as seen, links,
- * times, names not announced to all, slots on the move, our own votes. */
+/* Hashes the state on which all nodes should agree: members, roles, masters, ports, config epochs,
+ * slots and FAIL flags. Excludes local state: PFAIL, observed addresses, links, times, optional
+ * names, migrations and votes. */
 uint64_t hs_topo_hash(const struct hs_topo *t);
 
 /* Copies text into the string area; "" costs nothing. NULL if it is full. */
@@ -214,31 +209,30 @@ static inline uint32_t hs_topo_quorum(const struct hs_topo *t)
  * even without a direct link. */
 bool hs_topo_is_connected(const struct hs_topo_node *n);
 
-/* Whether a node is heard in one direction only, as of now_ms (Unix): TO if we
- * do not reach it though it reaches us, FROM if it does not reach us. */
+/* Detects one-way connectivity at Unix time now_ms. TO: only our link to the node fails. FROM: only
+ * the node's link to us fails. */
 enum hs_one_way { HS_ONE_WAY_NO, HS_ONE_WAY_TO, HS_ONE_WAY_FROM };
 enum hs_one_way hs_topo_one_way(const struct hs_topo_node *n, int64_t now_ms, int64_t timeout_ms);
-/* How long ago a sign of life may be: a node timeout, but never less than the
- * pace at which peers send. */
+/* How long a frame counts as recent: the node timeout, but at least the peers' send interval. */
 int64_t hs_topo_recent_ms(int64_t timeout_ms);
 
 /* The index of a node, or HS_TOPO_NONE. Linear. */
 uint16_t hs_topo_find(const struct hs_topo *t, const struct hs_node_id *id);
 
-/* What would be gone with one host, or one availability zone. */
+/* The kind of failure domain. */
 enum hs_topo_places { HS_TOPO_HOSTS, HS_TOPO_ZONES };
 enum { HS_TOPO_CROWD_SHOWN = 8 };
 
 struct hs_topo_crowd {
-    bool is_spread;    /* servers are in more than one place; or else nothing is said here */
-    uint32_t shards_n; /* whose master and replicas are in one place; the first of their masters: */
+    bool is_spread;    /* servers span several domains; otherwise ignore the other fields */
+    uint32_t shards_n; /* shards within a single domain; `shards` has the first masters */
     uint16_t shards[HS_TOPO_CROWD_SHOWN];
-    uint32_t voters_n, masters_n; /* in one place, without which the others elect nobody; or 0 */
-    uint16_t master;              /* one of them */
+    uint32_t voters_n, masters_n; /* all voters; those in a domain with half or more, or 0 */
+    uint16_t master;              /* a master in that domain */
 };
 
 void hs_topo_crowd(const struct hs_topo *t, enum hs_topo_places by, struct hs_topo_crowd *out);
-/* An address, or the name of a zone; "" if it is not known. */
+/* The node's failure domain: an address or a zone, or "" if unknown. */
 const char *hs_topo_place(const struct hs_topo_node *n, enum hs_topo_places by);
 
 /* How many links to and from other nodes are up. */

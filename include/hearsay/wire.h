@@ -1,13 +1,14 @@
-/* wire.h - the cluster bus byte format. A leaf: includes nothing of ours.
+/* wire.h - the cluster bus byte format. Depends on no other module.
  *
- * bytes -> hs_wire_frame_len() -> hs_wire_check() -> struct hs_view, and the
- * readers that take a view. The writers go the other way. All offsets, sizes
- * and rules are those of Redis 4.0 to 8.0 and Valkey 8.0 to 9.1 (docs/internals/protocol.md).
+ * hs_wire_frame_len() delimits a frame, and hs_wire_check() validates it into a struct hs_view for
+ * the readers. The format is that of Redis 4.0 to 8.0 and Valkey 8.0 to 9.1
+ * (docs/internals/protocol.md).
  *
- * Length: one format, whose offsets, readers and writers are looked up together.
+ * Length:  one format, whose offsets, readers and writers are looked up together.
  *
- * Threads: none of this has state. Errors: verdicts, by value; never an
- * assertion on bytes from outside. Memory: borrows, never allocates.
+ * Threads: none of this has state.
+ * Errors:  enum values. External input never triggers an assertion.
+ * Memory:  borrows, never allocates.
  */
 #ifndef HEARSAY_WIRE_H
 #define HEARSAY_WIRE_H
@@ -28,12 +29,12 @@ enum {
     HS_UPDATE_LEN = HS_HDR_LEN + 8 + HS_ID_LEN + HS_SLOTS_BYTES,
     HS_FRAME_PEEK = 14,    /* bytes hs_wire_frame_len() needs at most */
     HS_HOSTNAME_MAX = 255, /* characters of a host name or node name */
-    /* Every node of ours takes frames of this size, however small its cluster. */
+    /* hearsayd accepts frames up to this size in a cluster of any size. */
     HS_FRAME_FLOOR = 1024 * 1024,
     HS_PUBLISH_MAX = HS_FRAME_FLOOR - HS_HDR_LEN - 8, /* channel and message together */
 };
 
-/* Offsets of the header; of a gossip entry (G_); of the bodies. */
+/* Field offsets in a frame (HS_OFF_), a gossip entry (HS_G_) and an extension (HS_X_). */
 enum {
     HS_OFF_SIG = 0,
     HS_OFF_TOTLEN = 4,
@@ -49,21 +50,21 @@ enum {
     HS_OFF_SLAVEOF = 2128,
     HS_OFF_MYIP = 2168,
     HS_OFF_EXTENSIONS = 2214,
-    /* In the middle of the reserved bytes: stock servers took from both ends. */
-    HS_OFF_TAGS_STAMP = 2218, /* ours alone: 31 bits, and HS_STAMP_ASKS */
-    HS_OFF_ABILITIES = 2222,  /* ours alone: HS_ABLE_* */
-    HS_OFF_MESH = 2223,       /* ours alone: enum hs_wire_mesh */
-    HS_OFF_MEMBERS = 2224,    /* ours alone: see HS_EXT_DIGEST; stock servers send zeros */
-    HS_OFF_MODE = 2232,       /* ours alone: enum hs_wire_mode */
+    /* hearsay uses the middle of the reserved bytes, because Redis allocates from both ends. */
+    HS_OFF_TAGS_STAMP = 2218, /* hearsay only: 31 bits, and HS_STAMP_ASKS */
+    HS_OFF_ABILITIES = 2222,  /* hearsay only: HS_ABLE_* */
+    HS_OFF_MESH = 2223,       /* hearsay only: enum hs_wire_mesh */
+    HS_OFF_MEMBERS = 2224,    /* hearsay only: a hash of the member IDs, or 0 */
+    HS_OFF_MODE = 2232,       /* hearsay only: enum hs_wire_mode */
     /* Byte 2233 must stay 0: it announces the incompatible sparse mesh of version 1.2. */
-    /* Ours alone, of a PUBLISH that is also part of a stream: its number plus 1, or else 0. */
+    /* hearsay only, in a PUBLISH: its sequence number in a stream plus 1, or 0. */
     HS_OFF_PUBLISH_END = 2234,
     HS_OFF_PUBLISH_INCARNATION = HS_OFF_MEMBERS,
-    /* Ours alone, of other types: for how many ms the sender has been a member, 32 bits. */
+    /* hearsay only, in other types: for how many ms the sender has been a member, 32 bits. */
     HS_OFF_MEMBER_MS = HS_OFF_PUBLISH_END,
-    /* Ours alone, of a PING, PONG or MEET of a named node. */
+    /* hearsay only, in a PING, PONG or MEET of a named node. */
     HS_OFF_CLUSTER_NAME = 2238, /* a hash of the name, 32 bits; 0 for none */
-    HS_OFF_PROCESS = 2242,      /* 32 random bits, which tell clones apart */
+    HS_OFF_PROCESS = 2242,      /* 32 random bits, which distinguish clones */
     HS_OFF_PPORT = 2246,
     HS_OFF_CPORT = 2248,
     HS_OFF_FLAGS = 2250,
@@ -85,21 +86,21 @@ enum {
     HS_OFF_MODULE_LEN = 2264,
     HS_OFF_MODULE_TYPE = 2268,
     HS_OFF_MODULE_DATA = 2269,
-    HS_X_LEN = 0, /* an extension, from its start; the length counts all of it */
+    HS_X_LEN = 0, /* the length of the extension, including its header */
     HS_X_TYPE = 4,
     HS_X_DATA = 8,
-    HS_X_FORGOTTEN_TTL = HS_ID_LEN, /* seconds, 64 bits, from the start of the data */
+    HS_X_FORGOTTEN_TTL = HS_ID_LEN, /* 64-bit seconds; the offset is relative to HS_X_DATA */
     HS_X_DIGEST_WALL = 0,           /* the sender's clock, seconds, 32 bits */
     HS_X_DIGEST_COUNT = 4,          /* members, 16 bits */
-    HS_X_DIGEST_ENTRIES = 8,        /* for each: seconds since its last PONG, 0xffff for none, */
-    HS_DIGEST_ENTRY_LEN = 4,        /* and a number for what it said of itself; 16 bits each */
+    HS_X_DIGEST_ENTRIES = 8,        /* one entry per member */
+    HS_DIGEST_ENTRY_LEN = 4,        /* 16 bits each: PONG age in s (0xffff: none), fingerprint */
 };
 
 enum { HS_ABLE_SLOTLESS = 2 }; /* the sender knows no slots, and confirms failures without voters */
 
 enum {
     HS_ABLE_STREAMS = 4,   /* the sender takes part in the broadcast trees in either mesh */
-    HS_ABLE_STREAMING = 8, /* and knows a stream, so the receiver needs peers too */
+    HS_ABLE_STREAMING = 8, /* the sender knows a stream, so the receiver needs tree peers */
 };
 
 /* Further bits of HS_OFF_ABILITIES, in a PING, PONG or MEET of a named node. */
@@ -117,12 +118,12 @@ struct hs_key_ids {
     uint32_t v[HS_KEYS_MAX];
 };
 
-/* The stamp changes with the sender's tags. The top bit of a PING asks for the receiver's tags. */
+/* HS_OFF_TAGS_STAMP versions the sender's tags. In a PING, its top bit requests our tags. */
 #define HS_STAMP_MAX 0x7fffffffU
 #define HS_STAMP_ASKS 0x80000000U
 
 enum hs_wire_mode {
-    HS_MODE_MEMBER,  /* of a cluster that may have slots; stock servers send this */
+    HS_MODE_MEMBER,  /* a cluster member; Redis and Valkey send this value */
     HS_MODE_MONITOR, /* the sender runs with `monitor` */
     HS_MODE_HEARSAY, /* a member that is no data server; only in answer to an anonymous PING */
 };
@@ -139,8 +140,8 @@ enum hs_msg_type {
     HS_MSG_MFSTART,
     HS_MSG_MODULE,
     HS_MSG_PUBLISHSHARD,
-    HS_MSG_TYPES, /* how many are known; larger ones are tolerated */
-    /* Light frames between hearsayd nodes: see "the sparse mesh" below. */
+    HS_MSG_TYPES, /* the number of known types; unknown types are tolerated */
+    /* Light frames that only hearsayd nodes exchange. */
     HS_MSG_MESH = 0x6873,
     HS_MSG_RELAY = 0x6874, /* of version 1.2; it is only decoded */
     HS_MSG_RUN = 0x6875,
@@ -155,7 +156,7 @@ static inline bool hs_wire_is_overlay(uint16_t type)
 /* The name of the type in CLUSTER INFO ("ping", "auth-req", ...), or NULL. */
 const char *hs_wire_type_name(uint16_t type);
 
-enum { /* node flags, header and gossip; bit values are the wire's */
+enum { /* node flags, as encoded in headers and gossip entries */
        HS_NODE_MASTER = 1,
        HS_NODE_SLAVE = 2,
        HS_NODE_PFAIL = 4,
@@ -169,7 +170,7 @@ enum { /* node flags, header and gossip; bit values are the wire's */
        HS_NODE_EXTENSIONS = 1024,
        HS_NODE_LIGHT = 2048,
        HS_NODE_MULTI_MEET = 4096, /* Valkey from 8.1 on */
-       HS_NODE_OVERDUE = 32768,   /* in gossip between our own kind: it owes the sender an answer */
+       HS_NODE_OVERDUE = 32768, /* hearsay gossip only: the node's PONG to the sender is overdue */
 };
 
 enum { /* message flags, byte 0 */
@@ -178,8 +179,7 @@ enum { /* message flags, byte 0 */
        HS_MFLAG_EXT_DATA = 4,
 };
 
-/* Up to SHARDID all servers mean the same by a number; from there on Valkey and
- * Redis gave them out each by itself. */
+/* Redis and Valkey agree on the numbers up to SHARDID, and assign higher ones independently. */
 enum hs_ext_type {
     HS_EXT_HOSTNAME,
     HS_EXT_HUMAN_NODENAME,
@@ -187,18 +187,17 @@ enum hs_ext_type {
     HS_EXT_SHARDID,
     HS_EXT_CLIENT_IPV4,
     HS_EXT_CLIENT_IPV6,
-    HS_EXT_CLIENT_PORT, /* for clients, where it is another than for nodes */
+    HS_EXT_CLIENT_PORT, /* sent if clients use a different port than nodes */
     HS_EXT_CLIENT_TLS_PORT,
     HS_EXT_ZONE, /* the availability zone */
-    /* Only between nodes whose headers show the same members: when each answered
-     * last, and what it said of itself then, in the order of ids. */
+    /* Each member's PONG age and header fingerprint, in ID order. Needs equal member hashes. */
     HS_EXT_DIGEST = 0x6873,
     HS_EXT_TAGS = 0x6874,      /* a text of tags.h; in records, and in answer to HS_STAMP_ASKS */
     HS_EXT_LIFE = 0x6880,      /* struct hs_life_ext */
     HS_EXT_ROLL_CALL = 0x6881, /* node IDs, each followed by a byte of enum hs_roll_answer */
-    HS_EXT_REDIS = 0x10000,    /* with a number as Redis means it */
-    HS_EXT_SECRET = HS_EXT_REDIS | 4, /* 40 bytes that open Redis 8 to its own cluster */
-    HS_EXT_MALFORMED = 0x20000,       /* with a number: the data is not what it calls for */
+    HS_EXT_REDIS = 0x10000,    /* flag: the type uses the numbering of Redis */
+    HS_EXT_SECRET = HS_EXT_REDIS | 4, /* the 40-byte internal secret of Redis 8 */
+    HS_EXT_MALFORMED = 0x20000,       /* flag: the data is invalid for the type */
 };
 
 /* 40 characters of [0-9a-z], no terminator. */
@@ -208,19 +207,19 @@ struct hs_node_id {
 
 /* ---- frames ---- */
 
-/* What is wrong with bytes from a peer. The order is fixed: counters index by it. */
+/* Frame errors. The order is fixed, because the values index counters. */
 enum hs_wire_err {
     HS_WIRE_OK,
     HS_WIRE_MORE,       /* hs_wire_frame_len() only: not enough bytes yet */
     HS_WIRE_SIGNATURE,  /* does not start with RCmb; the link must be closed */
     HS_WIRE_SHORT,      /* totlen below a header; the link must be closed */
-    HS_WIRE_TOO_LONG,   /* totlen above our bound; the same, unless hs_wire_has_payload() */
-    HS_WIRE_VERSION,    /* from here on the frame is dropped and the link kept */
+    HS_WIRE_TOO_LONG,   /* totlen over the limit; close unless hs_wire_has_payload() */
+    HS_WIRE_VERSION,    /* this and the following errors keep the link open */
     HS_WIRE_LIGHT_TYPE, /* light header on a type that must not be light */
-    HS_WIRE_LENGTH,     /* totlen is not what a fixed-size type has */
+    HS_WIRE_LENGTH,     /* wrong totlen for a fixed-size type */
     HS_WIRE_COUNT,      /* gossip entries do not fit the length */
-    HS_WIRE_EXTENSION,  /* these two come from hs_view_ext_err() only: the frame passes, */
-    HS_WIRE_EXT_DATA,   /* and what is wrong with its extensions is counted all the same */
+    HS_WIRE_EXTENSION,  /* hs_view_ext_err() only: bad extension length or count */
+    HS_WIRE_EXT_DATA,   /* hs_view_ext_err() only: malformed extension data */
     HS_WIRE_PAYLOAD,    /* lengths of a publish or module body do not add up */
     HS_WIRE_ERRS,
 };
@@ -232,19 +231,18 @@ const char *hs_wire_err_str(enum hs_wire_err e);
  * node gossiped, one extension per node, a margin; never below HS_FRAME_FLOOR. */
 uint32_t hs_wire_frame_max(uint32_t nodes_max);
 
-/* How long is the frame that starts at p? OK with *len set, MORE, or a verdict
- * that closes the link. Reads at most HS_FRAME_PEEK bytes. len_max comes from
- * hs_wire_frame_max(). */
+/* Sets *len to the length of the frame at p. Returns OK, MORE or a framing error. Reads at most
+ * HS_FRAME_PEEK bytes. len_max comes from hs_wire_frame_max(). */
 enum hs_wire_err hs_wire_frame_len(const uint8_t *p, size_t n, uint32_t len_max, uint32_t *len);
 
 /* Whether these first bytes begin a PUBLISH, PUBLISHSHARD or MODULE message. */
 bool hs_wire_has_payload(const uint8_t p[HS_FRAME_PEEK]);
 
 enum {                      /* hs_view.marks */
-       HS_VIEW_LIGHT = 1,   /* no sender, no header: only a publish body */
-       HS_VIEW_UNKNOWN = 2, /* type we do not know: only the header means something */
-       /* An extension costs itself at most, never the message: */
-       HS_VIEW_EXT_CUT = 4, /* lengths or their number are wrong: what follows is not read */
+       HS_VIEW_LIGHT = 1,   /* a 16-byte header, without a sender */
+       HS_VIEW_UNKNOWN = 2, /* unknown type: only the header is valid */
+       /* A bad extension never invalidates its frame. */
+       HS_VIEW_EXT_CUT = 4, /* bad length or count: later extensions are ignored */
        HS_VIEW_EXT_BAD = 8, /* there is an HS_EXT_MALFORMED */
 };
 
@@ -260,8 +258,7 @@ struct hs_view {
     uint16_t marks;
 };
 
-/* One whole frame of len bytes, len from hs_wire_frame_len(). OK and *v filled,
- * or a verdict. After OK every reader below is safe on v. */
+/* Validates a frame that hs_wire_frame_len() delimited. After OK, all readers are safe on *v. */
 enum hs_wire_err hs_wire_check(const uint8_t *p, uint32_t len, struct hs_view *v);
 
 /* The hash in hs_view.slots_hash. Never 0. */
@@ -302,7 +299,7 @@ static inline void hs_put64(uint8_t *p, uint64_t v)
     hs_put32(p + 4, (uint32_t)v);
 }
 
-/* What was wrong with the extensions of a frame that passed, or OK. */
+/* The extension error of an accepted frame, or OK. */
 static inline enum hs_wire_err hs_view_ext_err(const struct hs_view *v)
 {
     if (v->marks & HS_VIEW_EXT_CUT)
@@ -327,33 +324,31 @@ static inline void hs_slot_set(uint8_t *bitmap, uint32_t slot)
 
 /* Exactly 40 characters of [0-9a-z]. */
 bool hs_wire_id_valid(const uint8_t *id);
-/* Forty '0': the sender of a PING that only asks who is there. It is never a member. */
+/* Whether the ID is 40 '0' characters, which marks a probe from a non-member. */
 bool hs_wire_id_is_anonymous(const uint8_t *id);
-/* All ids of a section: if one is not, none of it is to be believed. Not part of
- * the check, because who knows all ids of a section knows that they are valid. */
+/* Whether all IDs in the gossip section are valid. If not, ignore the whole section.
+ * hs_wire_check() omits this check, because a receiver that knows all the IDs does not need it. */
 bool hs_wire_gossip_valid(const struct hs_view *v);
 
-/* Copies an address text of the wire, terminated whatever the sender did. */
+/* Copies an address field, and always NUL-terminates the copy. */
 void hs_wire_ip(const uint8_t src[HS_IP_LEN], char dst[HS_IP_LEN]);
 
 /* A numeric IPv4 or IPv6 address, NUL-terminated within HS_IP_LEN. */
 bool hs_wire_ip_valid(const char *ip);
 
 struct hs_ext {
-    uint32_t type; /* enum hs_ext_type, as the sender's family means it, or unknown */
+    uint32_t type; /* enum hs_ext_type with its flags, or an unknown number */
     uint32_t len;  /* of data, padding included */
     const uint8_t *data;
 };
 
-/* May this text be kept as a host name: 1 to HS_HOSTNAME_MAX of [A-Za-z0-9.-].
- * A frame that carries another one is still a good frame. */
+/* Accepts 1 to HS_HOSTNAME_MAX of [A-Za-z0-9.-]. A bad name does not invalidate its frame. */
 bool hs_wire_hostname_valid(const char *text);
 
-/* The same for a human node name, which need not be ASCII: without blanks and the
- * characters that mean something in nodes.conf or in an address. */
+/* Accepts non-ASCII names, but no spaces and no delimiters of nodes.conf or of addresses. */
 bool hs_wire_nodename_valid(const char *text);
 
-/* And for an availability zone: without what means something in nodes.conf. */
+/* Rejects spaces and the delimiters of nodes.conf. */
 bool hs_wire_zone_valid(const char *text);
 
 /* Walks the extensions; *off starts as v->ext_off. False after the last. */
@@ -367,10 +362,10 @@ struct hs_publish {
 /* The body of a PUBLISH or PUBLISHSHARD, light or not. */
 void hs_wire_publish(const struct hs_view *v, struct hs_publish *out);
 
-/* One line about a frame, for logs, traces and hearsay-decode: fields in wire
- * order, name=value. Returns the length, cut to n - 1; always terminated. */
+/* Formats a frame as one line of name=value fields in wire order. Always NUL-terminates, and
+ * returns the length, at most n - 1. */
 size_t hs_wire_text(const struct hs_view *v, char *buf, size_t n);
-/* The same for gossip entry i and for an extension. */
+/* Like hs_wire_text(), for gossip entry i and for an extension. */
 size_t hs_wire_gossip_text(const struct hs_view *v, uint32_t i, char *buf, size_t n);
 size_t hs_wire_ext_text(const struct hs_ext *ext, char *buf, size_t n);
 
@@ -414,9 +409,9 @@ uint32_t hs_wire_put_ext_shardid(uint8_t *dst, const char shard_id[HS_ID_LEN]);
 uint32_t hs_wire_put_ext_forgotten(uint8_t *dst, const struct hs_node_id *id, uint64_t ttl_s);
 uint32_t hs_wire_put_ext_port(uint8_t *dst, enum hs_ext_type type, uint16_t port);
 enum { HS_EXT_TAGS_MAX = 784 };
-uint32_t hs_wire_put_ext_tags(uint8_t *dst, const char *text, uint32_t size); /* with its NUL */
+uint32_t hs_wire_put_ext_tags(uint8_t *dst, const char *text, uint32_t size); /* NUL included */
 uint32_t hs_wire_ext_digest_len(uint32_t members_n);
-/* Returns where the entries belong. */
+/* Writes the digest's header, and returns where the caller must write the entries. */
 uint8_t *hs_wire_put_ext_digest(uint8_t *dst, uint32_t wall_s, uint16_t members_n);
 /* What hs_wire_put_ext_string() would return. */
 uint32_t hs_wire_ext_string_len(const char *text);
@@ -426,7 +421,7 @@ struct hs_life_ext {
     uint32_t reap_after_ms; /* 0: the member is never reaped */
     uint32_t process;       /* as at HS_OFF_PROCESS */
     uint32_t cluster_name;  /* as at HS_OFF_CLUSTER_NAME */
-    bool is_invited;        /* by a cluster with slots */
+    bool is_invited;        /* the member was invited by a cluster with slots */
     bool has_left;
     struct hs_key_ids keys;
 };
@@ -444,7 +439,7 @@ uint32_t hs_wire_finish_roll_call(uint8_t *dst, uint32_t n);
 /* Returns the number of entries, at most HS_ROLL_IDS_MAX; 0 if the frame has no roll call. */
 uint32_t hs_wire_roll_call(const struct hs_view *v, const uint8_t **entries);
 
-/* Whole frames. dst has our header already; each returns totlen. */
+/* These complete a frame whose header is already at dst, and return totlen. */
 uint32_t hs_wire_build_plain(uint8_t *dst, uint16_t type); /* AUTH_*, MFSTART */
 uint32_t hs_wire_build_fail(uint8_t *dst, const struct hs_node_id *about);
 uint32_t hs_wire_build_update(uint8_t *dst, uint64_t config_epoch, const struct hs_node_id *owner,
@@ -477,12 +472,12 @@ enum {
     HS_OFF_RELAY_NUMBER = 56,
     HS_RELAY_HDR_LEN = 64,
     HS_MESH_BUCKETS = 512,
-    HS_MESH_NODES = 64, /* from which `cluster-mesh auto` is sparse; a smaller full mesh is cheap */
+    HS_MESH_NODES = 64, /* `cluster-mesh auto` is sparse from this size; below, full is cheap */
     HS_RECORD_OFFSET_LEN = 8, /* a record starts with the replication offset */
     HS_RECORD_FIXED_LEN = 78,
     HS_RECORD_EXT_MAX = 2304, /* five names at their longest, two ports, a shard ID and tags */
     HS_RECORD_MAX = HS_RECORD_FIXED_LEN + HS_SLOTS_BYTES + HS_RECORD_EXT_MAX,
-    HS_ITEM_MAX = 128 + HS_RECORD_MAX, /* also of a tally with a bitmap */
+    HS_ITEM_MAX = 128 + HS_RECORD_MAX, /* also bounds a tally in bitmap form */
     HS_TALLY_IDS_MAX = 512,
     HS_TALLY_MAX = 64 + HS_TALLY_IDS_MAX * HS_ID_LEN,
 };
@@ -496,7 +491,7 @@ static inline bool hs_view_is_news(const struct hs_view *v)
 
 enum hs_item_type {
     HS_ITEM_MEMBER = 1,  /* id, number: version, ip, ports, data: the record */
-    HS_ITEM_STATUS,      /* id, number: version, small: status, age_ms, other: the judge or NULL */
+    HS_ITEM_STATUS,      /* id, number: version, small: status, age_ms, other: FAIL's author */
     HS_ITEM_FORGET,      /* id, number: seconds */
     HS_ITEM_SUMMARY = 6, /* data: HS_MESH_BUCKETS hashes of 4 bytes */
     HS_ITEM_TALLY,       /* id, number: round, small: form, age_ms, data: who reports the member */
@@ -536,19 +531,19 @@ bool hs_wire_item_next(const struct hs_view *v, uint32_t *off, struct hs_item *i
  */
 uint32_t hs_wire_record_pack(uint8_t dst[HS_RECORD_MAX], const uint8_t *pong,
                              const struct hs_record *r);
-/* The reverse, for a record from a checked frame. `pong` has room for HS_HDR_LEN +
+/* Expands a record of a checked frame into a PONG. `pong` has room for HS_HDR_LEN +
  * HS_RECORD_EXT_MAX bytes, and gets no address. Returns the length of the PONG. */
 uint32_t hs_wire_record_unpack(uint8_t *pong, const struct hs_node_id *id, const uint8_t *record,
                                uint32_t len, struct hs_record *r);
 
 /* ---- the broadcast trees (docs/internals/mesh.md) ---- */
 
-#define HS_TREE_NUMBER_MAX ((uint64_t)1 << 62) /* positions and incarnations stay below */
+#define HS_TREE_NUMBER_MAX ((uint64_t)1 << 62) /* bounds positions and incarnations */
 
 enum {
     HS_OFF_RUN_INCARNATION = 24,
     HS_RUN_HDR_LEN = 44,
-    HS_RUN_COST = 512, /* bytes that a run counts extra, which bounds the entries in a queue */
+    HS_RUN_COST = 512, /* bytes charged per run, which bounds the entries in a queue */
     HS_OFF_TREE_RECEIVED = 16,
     HS_OFF_TREE_FLAGS = 20,
     HS_TREE_HDR_LEN = 21,

@@ -1,9 +1,8 @@
-/* build.c - writing frames.
+/* build.c - writes frames.
  *
- * Two rules keep old peers alive: every byte nobody names is zero, and nothing
- * is written that a stock server would read past (lengths of extensions are
- * multiples of 8, and below 65536 in what they are sent, strings end in a NUL inside them,
- * extensions come with the EXT_DATA flag).
+ * For compatibility with Redis and Valkey, unused bytes are zero, and extensions follow these
+ * rules: lengths are multiples of 8 and below 65536, strings include their NUL, and the EXT_DATA
+ * flag is set. The servers would otherwise read out of bounds.
  */
 #include "wire_int.h"
 
@@ -15,7 +14,7 @@ static void put_bytes(uint8_t *dst, const uint8_t *src, size_t n)
         memcpy(dst, src, n);
 }
 
-/* An address is cut rather than left without its NUL. */
+/* Truncates a long address, so that the field always ends in a NUL. */
 static void put_ip(uint8_t dst[HS_IP_LEN], const char *ip)
 {
     memset(dst, 0, HS_IP_LEN);
@@ -42,7 +41,7 @@ void hs_wire_build_hdr(uint8_t dst[HS_HDR_LEN], const struct hs_hdr *h)
     dst[HS_OFF_MFLAGS] = h->mflags;
 }
 
-/* The first 16 bytes but for what stands at 10 and 14, which light frames keep zero. */
+/* Writes the fields that full and light headers share. */
 static void put_start(uint8_t *dst, uint16_t type, uint32_t totlen)
 {
     hs_put32(dst + HS_OFF_SIG, WIRE_SIGNATURE);
@@ -56,7 +55,7 @@ void hs_wire_finish(uint8_t *dst, uint16_t type, uint16_t count, uint16_t ext_n,
     put_start(dst, type, totlen);
     hs_put16(dst + HS_OFF_COUNT, count);
     hs_put16(dst + HS_OFF_EXTENSIONS, ext_n);
-    if (ext_n > 0) /* stock servers walk unannounced extensions without checking them */
+    if (ext_n > 0) /* without this flag, Redis reads extensions without validating them */
         dst[HS_OFF_MFLAGS] |= HS_MFLAG_EXT_DATA;
 }
 
@@ -133,7 +132,7 @@ uint8_t *hs_wire_put_ext_digest(uint8_t *dst, uint32_t wall_s, uint16_t members_
 {
     uint32_t len = hs_wire_ext_digest_len(members_n);
 
-    memset(dst + len - 8, 0, 8); /* an odd number leaves a gap at the end */
+    memset(dst + len - 8, 0, 8); /* an odd member count leaves padding */
     hs_put32(dst + HS_X_LEN, len);
     hs_put32(dst + HS_X_TYPE, (uint32_t)HS_EXT_DIGEST << 16);
     hs_put32(dst + HS_X_DATA + HS_X_DIGEST_WALL, wall_s);

@@ -1,12 +1,8 @@
-/* check.c - is one whole frame well-formed?
+/* check.c - validates a complete frame, so that the readers need no bounds checks.
  *
- * Everything the readers will rely on is proved here, once: after OK nobody
- * looks at a length again. A verdict drops the frame and keeps the link, as
- * the stock servers do, because the frame's end is known. What a peer may
- * legitimately send and we do not understand (a newer type) passes; what stock
- * servers would read out of bounds does not. An extension never costs the frame:
- * a PING that is dropped makes its sender look dead, and whoever gives out the
- * next number for one does not ask us.
+ * An error drops the frame but keeps the link, as in Redis, because the frame's end is known.
+ * Unknown types pass. A bad extension never drops the frame: newer servers may define any
+ * extension, and dropped PINGs would make their sender look dead.
  */
 #include "wire_int.h"
 
@@ -35,7 +31,7 @@ static enum hs_wire_err check_module(const struct hs_view *v)
     return HS_OFF_MODULE_DATA + payload_len == v->len ? HS_WIRE_OK : HS_WIRE_PAYLOAD;
 }
 
-/* The length of the extension at off, or 0 if that is nonsense. */
+/* The length of the extension at off, or 0 if that length is invalid. */
 static uint32_t ext_len(const struct hs_view *v, uint32_t off)
 {
     uint32_t left = v->len - off;
@@ -44,7 +40,7 @@ static uint32_t ext_len(const struct hs_view *v, uint32_t off)
     return len >= HS_X_DATA && len % 8 == 0 && len <= left ? len : 0;
 }
 
-/* As many as are told and can be read. They should fill the rest of the frame. */
+/* Reads the declared number of extensions, and stops at the first that does not fit. */
 static void check_extensions(struct hs_view *v, uint32_t told_n)
 {
     uint32_t off = v->ext_off, len;
@@ -60,8 +56,7 @@ static void check_extensions(struct hs_view *v, uint32_t told_n)
     v->len = off;
 }
 
-/* PING, PONG, MEET. Without EXT_DATA the extensions field is not believed:
- * before 7.0 those bytes were reserved. */
+/* Ignores the extension count unless EXT_DATA is set: the field was reserved before Redis 7.0. */
 static enum hs_wire_err check_ping(struct hs_view *v)
 {
     uint32_t count = hs_get16(v->frame + HS_OFF_COUNT);

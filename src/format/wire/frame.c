@@ -1,8 +1,7 @@
-/* frame.c - where a frame ends in a stream of bytes.
+/* frame.c - finds frame boundaries in a byte stream.
  *
- * The bus has no handshake below the message: the only way to lose step is to
- * believe a wrong length. So a verdict here closes the link, and it is given
- * at the first byte that proves it, not when the whole header has arrived.
+ * The stream cannot be resynchronised after a wrong length, so a framing error closes the link.
+ * Errors are reported as early as possible, without waiting for a complete header.
  */
 #include "wire_int.h"
 
@@ -10,7 +9,7 @@
 
 enum {
     FRAME_MAX_MARGIN = 4096, /* four string extensions at their longest, a shard id */
-    FORGOTTEN_EXT_LEN = 56,  /* the longest extension there may be one of per node */
+    FORGOTTEN_EXT_LEN = 56,  /* the longest extension that can occur once per node */
 };
 
 static const uint8_t signature[4] = {'R', 'C', 'm', 'b'};
@@ -37,7 +36,7 @@ enum hs_wire_err hs_wire_frame_len(const uint8_t *p, size_t n, uint32_t len_max,
         return HS_WIRE_SHORT;
     if (totlen > len_max)
         return HS_WIRE_TOO_LONG;
-    /* Only a light frame may be shorter than a header, and its mark is in the type. */
+    /* Only a light frame may be shorter than a full header. */
     if (totlen < HS_HDR_LEN) {
         if (n < HS_FRAME_PEEK)
             return HS_WIRE_MORE;

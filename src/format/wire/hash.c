@@ -1,18 +1,11 @@
-/* hash.c - the fingerprint of a slot bitmap, so that an unchanged one is not walked.
+/* hash.c - hashes a slot bitmap, so that the core can skip an unchanged bitmap.
  *
- * Every PING carries 2048 bytes of bitmap that hardly ever change. Two equal
- * hashes are taken for two equal bitmaps, so a step must not let a difference
- * cancel in the next one: each multiplies two words into 128 bits and folds
- * them, which depends on the data in both factors. Four independent lanes keep
- * the multiplier busy.
+ * Equal hashes are treated as equal bitmaps, so differences must not cancel out. Each step
+ * therefore folds a 128-bit product of two data words. Four independent lanes hide the multiplier's
+ * latency. Most strides are zero and are skipped, so each step mixes in its offset.
  *
- * A master claims a small part of all slots, mostly side by side, so most of its
- * bitmap is zero. Strides that are cost a test and no step; to keep equal bytes
- * at another place different, each step takes its place in.
- *
- * Part of the value is told to other hearsayds (digest/recv_digest.c), and it depends on the
- * byte order, which is the same on all machines we run on. With another hash, or another
- * order, nodes would not spare each other PINGs.
+ * Digests carry part of the hash (digest/recv_digest.c). Nodes with a different hash function or
+ * byte order would still interoperate, but would send more PINGs.
  */
 #include "wire_int.h"
 
@@ -57,7 +50,7 @@ _Static_assert(STRIDE == 64, "four loads");
 
 uint64_t hs_wire_slots_hash(const uint8_t slots[HS_SLOTS_BYTES])
 {
-    /* Odd constants without pattern: digits of pi. Any would do, different in every lane. */
+    /* Arbitrary odd constants (digits of pi), one per lane. */
     static const uint64_t key[LANES] = {0x243f6a8885a308d3, 0x13198a2e03707345, 0xa4093822299f31d1,
                                         0x082efa98ec4e6c89};
     uint64_t lane[LANES] = {key[3], key[2], key[1], key[0]};
@@ -73,5 +66,5 @@ uint64_t hs_wire_slots_hash(const uint8_t slots[HS_SLOTS_BYTES])
     }
     uint64_t h = mix(lane[0] ^ key[1], lane[1] ^ key[2]) ^ mix(lane[2] ^ key[3], lane[3] ^ key[0]);
 
-    return h != 0 ? h : 1; /* 0 is the view of a frame without a bitmap */
+    return h != 0 ? h : 1; /* 0 is reserved for frames without a bitmap */
 }

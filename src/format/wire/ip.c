@@ -1,8 +1,6 @@
-/* ip.c - is a text a numeric address?
+/* ip.c - validates numeric IP addresses. A pure module may not call inet_pton().
  *
- * A gossiped address ends up in nodes.conf and in what clients are redirected
- * to, so a name, a scope or junk must not pass. This room may not call the C
- * library's parser; the grammar is small.
+ * Gossiped addresses reach nodes.conf and client redirects, so names and scopes are rejected.
  */
 #include "wire_int.h"
 
@@ -41,7 +39,7 @@ static bool ipv4(const char *p)
     return *p == '\0';
 }
 
-/* How many hex digits, at most one more than a group may have. */
+/* Counts leading hex digits, up to 5. */
 static unsigned hex_run(const char *p)
 {
     unsigned n = 0;
@@ -60,7 +58,7 @@ static bool ipv6(const char *p)
         gap = true;
         p += 2;
     }
-    /* Every turn takes one group and what separates it from the next. */
+    /* Each iteration consumes one group and its separator. */
     while (*p != '\0') {
         unsigned n = hex_run(p);
 

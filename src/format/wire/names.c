@@ -1,4 +1,4 @@
-/* names.c - the words for message types and verdicts that people and metrics see. */
+/* names.c - the names of message types and frame errors, for logs and metrics. */
 #include "wire_int.h"
 
 const char *hs_wire_type_name(uint16_t type)

@@ -1,14 +1,9 @@
-/* read.c - reading a checked frame in place.
- *
- * Lengths were proved by hs_wire_check(); what is left is text that a sender
- * may not have terminated, and which text may be stored.
- */
+/* read.c - reads a checked frame in place, and validates its strings. */
 #include "wire_int.h"
 
 #include <string.h>
 
-/* Sixteen characters at a time, in the vectors every compiler we use has: the
- * ids of a gossip section are half of what checking a frame costs. */
+/* IDs are validated with vectors, because they are half the cost of checking a frame. */
 typedef uint8_t chars16 __attribute__((vector_size(16)));
 
 static chars16 load16(const uint8_t *p)
@@ -19,7 +14,7 @@ static chars16 load16(const uint8_t *p)
     return c;
 }
 
-/* All bits of a byte set where it is a digit or a lower-case letter. */
+/* Yields 0xff for each digit or lower-case letter, and 0 for other bytes. */
 static chars16 good16(chars16 c)
 {
     chars16 digit = (chars16)((c - (uint8_t)'0') < (uint8_t)10);
@@ -80,7 +75,7 @@ bool hs_wire_hostname_valid(const char *text)
     return n > 0 && n <= HS_HOSTNAME_MAX;
 }
 
-/* 1 to HS_HOSTNAME_MAX bytes, none of them a blank, a control character or refused. */
+/* Accepts 1 to HS_HOSTNAME_MAX bytes without spaces, control characters or any of `refused`. */
 static bool is_name(const char *text, const char *refused)
 {
     size_t n = wire_text_len(text, HS_HOSTNAME_MAX + 1);
@@ -97,7 +92,7 @@ static bool is_name(const char *text, const char *refused)
 
 bool hs_wire_nodename_valid(const char *text)
 {
-    /* What stock servers refuse in a configured name, and what would end a field of nodes.conf. */
+    /* The characters that Redis rejects in a name, and the delimiters of nodes.conf. */
     return is_name(text, "!#$%&()*+;<>?@[]^{|}~,=\"'\\");
 }
 
@@ -106,8 +101,8 @@ bool hs_wire_zone_valid(const char *text)
     return is_name(text, ",=\"'\\");
 }
 
-/* Every Valkey that has extensions of its own shows that it takes light messages.
- * No Redis does, and our own digest is nobody else's. */
+/* Distinguishes Redis numbering from Valkey numbering. Every Valkey version with its own extensions
+ * sets HS_NODE_LIGHT, and Redis never does. */
 static uint32_t ext_type(const struct hs_view *v, uint32_t number)
 {
     bool valkey = (hs_get16(v->frame + HS_OFF_FLAGS) & HS_NODE_LIGHT) != 0;
@@ -124,7 +119,7 @@ uint32_t hs_wire_ext_digest_len(uint32_t members_n)
 static bool is_ext_good(const struct hs_ext *ext)
 {
     if (wire_is_string_ext(ext->type)) {
-        /* A NUL within the data, and soon enough that the text fits wherever it is stored. */
+        /* The string must be NUL-terminated, and at most HS_HOSTNAME_MAX bytes long. */
         size_t max = ext->len < HS_HOSTNAME_MAX + 1 ? ext->len : HS_HOSTNAME_MAX + 1;
 
         return wire_text_len(ext->data, max) < max;

@@ -56,7 +56,7 @@ static uint32_t find_slot(const uint8_t *bitmap, uint32_t s, bool value)
     return s;
 }
 
-/* Writes ranges, or the bitmap if that is no longer. Returns the length. */
+/* Writes the slots as ranges, or as a bitmap if ranges save no space. Returns the length. */
 static uint32_t pack_slots(uint8_t *dst, const uint8_t *bitmap)
 {
     uint32_t len = 0;

@@ -1,8 +1,6 @@
-/* text.c - one line about a frame, a gossip entry or an extension.
+/* text.c - formats a frame, a gossip entry or an extension as one line for logs and traces.
  *
- * For people: logs, traces, hearsay-decode. Names and order are those of the
- * wire. What a peer wrote is never passed on raw: text is quoted and escaped,
- * and long payloads are cut.
+ * Text from a peer is always escaped, and long payloads are truncated.
  */
 #include "text_buffer.h"
 

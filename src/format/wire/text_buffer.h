@@ -62,7 +62,7 @@ static inline void put_hex(struct text *t, const uint8_t *p, size_t n)
     }
 }
 
-/* Printable ASCII as it is, but for what would end the quotes or start an escape. */
+/* Escapes quotes, backslashes and everything outside printable ASCII as \xNN. */
 static inline void put_escaped(struct text *t, const uint8_t *p, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
@@ -123,7 +123,7 @@ static inline void field_ip(struct text *t, const char *name, const uint8_t *ip)
         put_escaped(t, ip, n);
 }
 
-/* The names of the bits that have one, the rest as a number: "master,myself,4096". */
+/* Writes known flags by name, and the remaining bits as a number: "master,myself,4096". */
 static inline void field_bits(struct text *t, const char *name, uint32_t bits,
                               const char *const *names, size_t names_n)
 {

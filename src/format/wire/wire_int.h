@@ -1,4 +1,4 @@
-/* wire_int.h - what the files of this module share and no other module needs. */
+/* wire_int.h - private declarations of the wire module. */
 #ifndef HS_WIRE_INT_H
 #define HS_WIRE_INT_H
 
@@ -7,12 +7,11 @@
 enum {
     WIRE_SIGNATURE = 0x52436d62, /* RCmb */
     WIRE_VERSION = 1,
-    WIRE_LIGHT_BIT = 0x8000, /* of the type field: a 16-byte header follows the signature */
+    WIRE_LIGHT_BIT = 0x8000, /* in the type field: the header has only 16 bytes */
     WIRE_PUBLISH_LENS = 8,   /* two 32-bit lengths before the channel's bytes */
     WIRE_GOSSIP_MAX = UINT16_MAX,
 };
 
-/* Where a publish body starts. */
 static inline uint32_t wire_publish_off(bool light)
 {
     return light ? HS_LIGHT_HDR_LEN : HS_HDR_LEN;
@@ -23,7 +22,7 @@ static inline bool wire_is_publish(uint16_t type)
     return type == HS_MSG_PUBLISH || type == HS_MSG_PUBLISHSHARD;
 }
 
-/* The extension at off, whose length was proved. */
+/* Decodes the extension at off. Its length must already be validated. */
 struct hs_ext wire_ext_at(const struct hs_view *v, uint32_t off);
 
 static inline bool wire_is_string_ext(uint32_t type)
@@ -38,7 +37,6 @@ void wire_put_light(uint8_t *dst, uint16_t type, uint32_t totlen);
 /* Writes the two lengths, the channel and the message. */
 void wire_put_publish_body(uint8_t *body, const struct hs_publish *p);
 
-/* Are all items of this mesh frame well-formed? */
 bool wire_mesh_valid(const struct hs_view *v);
 
 bool wire_run_valid(const struct hs_view *v);
@@ -53,10 +51,10 @@ static inline uint32_t wire_body_off(const struct hs_view *v)
     return light && v->type == HS_MSG_RELAY ? HS_RELAY_HDR_LEN : wire_publish_off(light);
 }
 
-/* Characters before the NUL, max if there is none in the first max bytes. */
+/* Equivalent to strnlen(). */
 size_t wire_text_len(const void *text, size_t max);
 
-/* How a master's slaveof looks. */
+/* Whether all bytes are 0, as in a master's slaveof field. */
 bool wire_id_is_zero(const uint8_t *id);
 
 #endif

@@ -1,5 +1,4 @@
-/* actions.c - what a step asks its caller to do. Most ask for notes, for the log, and replies.
- */
+/* actions.c - appends actions, log notes and command replies to the output of a step. */
 #include "core_int.h"
 
 struct hs_action *core_act(struct hs_core *c, enum hs_action_type type)
@@ -14,7 +13,7 @@ struct hs_action *core_act(struct hs_core *c, enum hs_action_type type)
 
 static struct hs_action *note(struct hs_core *c, enum hs_note what, hs_ix other, int64_t number)
 {
-    /* A step ends with at most one change of the state, and no later note would repeat it. */
+    /* State changes bypass the limit: a step has at most one, and it is never logged again. */
     bool is_state = what == HS_NOTE_STATE_OK || what == HS_NOTE_STATE_FAIL;
     struct hs_action *a;
 
@@ -38,7 +37,7 @@ void core_note_id(struct hs_core *c, enum hs_note what, const void *id, hs_ix ot
         memcpy(a->id.hex, id, HS_ID_LEN);
 }
 
-/* The note, for what else it has to say; NULL if the step has had enough of them. */
+/* Returns the action so that the caller can add fields, or NULL beyond NOTES_MAX. */
 struct hs_action *core_note(struct hs_core *c, enum hs_note what, hs_ix node, hs_ix other,
                             int64_t number)
 {

@@ -1,5 +1,4 @@
-/* calls.h - what the files of this module offer each other, file by file.
- */
+/* calls.h - the core's internal functions, grouped by source file. */
 #ifndef HEARSAY_CORE_CALLS_H
 #define HEARSAY_CORE_CALLS_H
 
@@ -79,18 +78,18 @@ void core_digest_read(struct hs_core *c, uint16_t sender, const struct message *
                       const struct hs_ext *ext);
 
 /* digest_runs.c */
-/* The summaries are in nearly the same order as the members, so that both are read in
- * runs: `n` members from `rank` on have theirs from `pos` on. */
+/* n members, starting at `rank` in ID order, whose summaries are contiguous from `pos` on. */
 struct run {
     uint32_t rank, pos, n;
 };
 struct run core_next_run(const struct hs_core *c, struct run r);
 enum { AGE_NONE = 0xffff }; /* in a digest entry: no PONG, or an unhealthy node */
 enum { UNUSUAL = 1, CHANGED = 2 };
-/* Writes entries, as if all were healthy; whether a node is not usual. */
+/* Writes n digest entries as if all nodes were healthy. Returns whether any node is unusual, which
+ * means that its summary has expected_flags == 0. */
 bool core_digest_put_run(uint8_t *entry, const struct summary *b, uint32_t n, uint32_t wall_s);
-/* Takes newer PONG times of usual nodes whose header is the one we have, and returns what else
- * there is: UNUSUAL nodes, or usual ones with a CHANGED header. */
+/* Copies newer PONG times into the summaries. Skips unusual nodes and nodes whose header
+ * fingerprint differs, and reports those cases as the bits UNUSUAL and CHANGED. */
 uint32_t core_digest_read_run(const uint8_t *entry, struct summary *b, uint32_t n, uint32_t wall_s);
 
 /* refused.c */
@@ -151,15 +150,15 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o);
 size_t core_rows_max(const struct hs_core_opts *opts);
 size_t core_reports_max(const struct hs_core_opts *opts);
 void core_reports_reset(struct hs_core *c);
-void core_reports_check(const struct hs_core *c); /* every invariant, as invariants.c */
+void core_reports_check(const struct hs_core *c);
 bool core_report_add(struct hs_core *c, uint16_t suspect, uint16_t by);
 bool core_report_drop(struct hs_core *c, uint16_t suspect, uint16_t by);
 uint32_t core_report_count(struct hs_core *c, uint16_t suspect);
-void core_reports_about(struct hs_core *c, uint16_t suspect); /* forget them all */
+void core_reports_about(struct hs_core *c, uint16_t suspect); /* drops all reports about it */
 void core_reports_by(struct hs_core *c, uint16_t by);
 bool core_report_has(const struct hs_core *c, uint16_t suspect, uint16_t by);
 uint32_t core_report_peek(const struct hs_core *c, uint16_t suspect);
-/* And the first who made them, as many as looks allow: it is less by the stamps looked at. */
+/* Lists the first reporters. *looks is a work budget, decremented for each stamp examined. */
 uint32_t core_report_names(const struct hs_core *c, uint16_t suspect,
                            struct hs_topo_accuser out[HS_TOPO_ACCUSERS], uint32_t *looks);
 uint32_t core_report_accusers(const struct hs_core *c, uint16_t ix, struct hs_now now,
@@ -203,7 +202,7 @@ void core_reply(struct hs_core *c, uint64_t token, enum hs_cmd_err err, int64_t 
 /* ping.c, publish.c */
 void core_ping(struct hs_core *c, uint16_t ix, uint16_t type);
 void core_ping_short(struct hs_core *c, uint16_t ix);
-enum { WATCHERS = 4 }; /* that ask a node in this turn and the next ones */
+enum { WATCHERS = 4 }; /* the nodes that probe a suspect in this turn and the next three */
 void core_report_overdue(struct hs_core *c, uint16_t ix, const uint16_t watchers[WATCHERS]);
 void core_probe(struct hs_core *c, uint16_t ix);
 void core_pong(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m);
@@ -228,7 +227,7 @@ void core_send_mfstart(struct hs_core *c, uint16_t to);
 bool core_can_ping(const struct hs_core *c);
 bool core_can_broadcast(const struct hs_core *c);
 
-/* recv.c, and what arrives: recv_TYPE.c has core_recv_TYPE() */
+/* recv.c, and recv_TYPE.c for each core_recv_TYPE() */
 void core_recv(struct hs_core *c, const struct hs_event *ev);
 struct message core_read_header(const struct hs_view *v);
 uint64_t core_read_epoch(const uint8_t *p);
@@ -249,16 +248,15 @@ const char *core_stranger_ip(struct hs_core *c, const uint8_t *id);
 void core_stranger(struct hs_core *c, struct hs_link l, const struct message *m);
 
 /* addresses.c */
-/* What the sender says its address is; without an announced one, where its connection
- * comes from. */
+/* The sender's announced address, or else the peer address of the connection. */
 void core_address_of(struct hs_core *c, struct hs_link l, const struct message *m,
                      struct address *a);
-/* It writes on a connection of its own, or answers where we did not expect it. */
+/* Handles the address in an inbound PING, or in a handshake reply from a known node. */
 void core_address_heard(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m);
-/* It answers at the address we have. */
+/* Handles a PONG from the node's current address. */
 void core_address_answered(struct hs_core *c, struct hs_link l, uint16_t ix,
                            const struct message *m);
-void core_address_lost(struct hs_core *c, uint16_t ix); /* somebody else answers there */
+void core_address_lost(struct hs_core *c, uint16_t ix); /* another ID answers at its address */
 void core_address_forget(struct hs_core *c, uint16_t ix);
 void core_address_set(struct hs_core *c, uint16_t ix, const struct address *a);
 void core_address_move(struct hs_core *c, uint16_t ix, const struct address *a);
@@ -317,7 +315,7 @@ void core_offset(struct hs_core *c, int64_t offset);
 void core_migrate(struct hs_core *c);
 int64_t core_migrate_at(const struct hs_core *c);
 
-/* role.c: what a peer says it is, and what we are */
+/* role.c */
 void core_resume_if_promoted(struct hs_core *c, uint16_t replica, const struct message *m);
 void core_recv_role(struct hs_core *c, uint16_t ix, const struct message *m);
 void core_follow(struct hs_core *c, uint16_t master);

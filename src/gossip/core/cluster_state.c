@@ -1,16 +1,12 @@
-/* cluster_state.c - is the cluster fit for use, as seen from here?
- *
- * Fail if a slot has no working owner (under full coverage), or if we cannot
- * see a majority of the voters: then we may be the part that is cut off.
- */
+/* cluster_state.c - computes cluster_state. The state is "fail" if a majority of the voters is
+ * unreachable, or if full coverage is required and a slot has no working owner. */
 #include "core_int.h"
 
-/* A master that restarts would otherwise answer with yesterday's slots before
- * it hears of today's. Reference behaviour. */
+/* As in Redis, a restarted master waits this long, because its saved slots may be stale. */
 #define WRITABLE_DELAY_MS 2000
 
-/* A master back in the majority waits, so that the majority's news reach it
- * first: a node timeout, within these. Reference behaviour. */
+/* As in Redis, a master that rejoins the majority waits for updates. The wait is the node timeout,
+ * clamped to this range. */
 #define REJOIN_DELAY_MS_MIN 500
 #define REJOIN_DELAY_MS_MAX 5000
 
@@ -35,7 +31,7 @@ static bool is_rejoining(const struct hs_core *c)
     return c->state.minority_at != 0 && c->now.mono.ms - c->state.minority_at < rejoin_delay_ms(c);
 }
 
-/* May a majority of the voters have decided what we have not heard of yet? */
+/* Whether this node is in a minority partition, or has only just rejoined the majority. */
 bool core_is_cut_off(const struct hs_core *c)
 {
     return c->voters_n > 0 && (!sees_majority(c) || is_rejoining(c));
@@ -77,25 +73,24 @@ void core_state_update(struct hs_core *c)
     bool ok;
 
     c->state.is_due = false;
-    /* Stock servers leave the size at its initial 0 or 1 during the delay below,
-     * which would let one report be a quorum. */
+    /* Redis keeps the size at 0 or 1 during the start-up delay, so one report could be a quorum. */
     if (c->state.size != c->voters_n) {
         if (c->state.size == 0)
-            core_reports_reset(c); /* they may be confirmations of members that are no voters */
+            core_reports_reset(c); /* reports from the slotless phase may be from non-voters */
         c->state.size = c->voters_n;
         core_changed(c);
     }
     if (i_am_master(c) && core_is_starting(c))
         return;
-    /* Without any voter there is no majority to have lost, and no news to wait for: a cluster
-     * that gets its slots is ready when they are known. Stock servers wait here, too. */
+    /* Unlike Redis, a cluster without voters is no minority. A new cluster is therefore ready as
+     * soon as its slots are assigned. */
     if (!majority && c->voters_n > 0)
         c->state.minority_at = now;
     ok = majority && (covered || !c->conf.require_full_coverage);
     if (ok == c->state.ok || (ok && i_am_master(c) && is_rejoining(c)))
         return;
     c->state.ok = ok;
-    c->survey_at = 0; /* replicas migrate while it is ok */
+    c->survey_at = 0; /* replica migration depends on the state */
     core_note(c, ok ? HS_NOTE_STATE_OK : HS_NOTE_STATE_FAIL, HS_NIL, HS_NIL,
               majority ? REASON_SLOTS : REASON_MINORITY);
     core_changed(c);

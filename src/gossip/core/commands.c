@@ -1,8 +1,7 @@
-/* commands.c - commands that change the cluster as seen from here. Slots: slot_commands.c.
- */
+/* commands.c - executes administrative commands. Slot commands are in slot_commands.c. */
 #include "core_int.h"
 
-/* Puts the configuration where messages are made from. */
+/* Applies c->conf to this node's address, names, flags and extensions. */
 void core_conf_apply(struct hs_core *c)
 {
     const struct hs_core_conf *k = &c->conf;
@@ -13,7 +12,7 @@ void core_conf_apply(struct hs_core *c)
 
     hs_wire_ip((const uint8_t *)k->announce_ip, ip);
     if (ip[0] == '\0')
-        hs_wire_ip(cache_of(c, SELF) + HS_G_IP, ip); /* as learned, or loaded */
+        hs_wire_ip(cache_of(c, SELF) + HS_G_IP, ip); /* keep the learned or saved address */
     if (!core_node_address_is(c, SELF, ip, port, pport, k->cport))
         c->mesh.must_refute = true; /* an address is relayed only with a new record */
     core_node_address(c, SELF, ip, port, pport, k->cport);
@@ -44,7 +43,7 @@ static enum hs_cmd_err configure(struct hs_core *c, const struct hs_core_conf *c
         core_reports_reset(c);
     c->conf = *conf;
     if (forget_ip) {
-        core_node_address(c, SELF, "", 0, 0, 0); /* back to what peers see */
+        core_node_address(c, SELF, "", 0, 0, 0); /* relearn the address from peers */
         c->own_ip_learned = false;
     }
     core_conf_apply(c);
@@ -69,14 +68,14 @@ static enum hs_cmd_err meet(struct hs_core *c, const struct hs_cmd *cmd)
     uint16_t ix = core_handshake_start(c, cmd->ip, cmd->port, cmd->cport, HS_NODE_MEET);
     if (ix != NIL16 && cmd->is_automatic)
         c->past[ix].meet = MEET_SEED;
-    return HS_CMD_OK; /* also when one to that address is under way */
+    return HS_CMD_OK; /* even if a handshake with that address is already running */
 }
 
 static enum hs_cmd_err forget(struct hs_core *c, const struct hs_cmd *cmd)
 {
     uint16_t ix = core_index_find(c, cmd->id.hex);
 
-    if (ix == NIL16) /* forgotten before, here or by what a peer spread: fine */
+    if (ix == NIL16) /* forgetting a blacklisted node again is no error */
         return core_blacklisted(c, cmd->id.hex) ? HS_CMD_OK : HS_CMD_ERR_UNKNOWN_NODE;
     if (ix == SELF)
         return HS_CMD_ERR_FORGET_MYSELF;
@@ -108,7 +107,7 @@ static enum hs_cmd_err replicate(struct hs_core *c, const struct hs_cmd *cmd)
     return HS_CMD_OK;
 }
 
-/* Alone again; hard: as a node nobody ever knew. */
+/* CLUSTER RESET forgets all nodes and slots. HARD also changes the ID and zeroes the epochs. */
 static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
 {
     if (!i_am_master(c))
@@ -121,7 +120,7 @@ static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
         if (is_used(c, i))
             core_node_remove(c, i);
     for (uint32_t i = 0; i < c->opts.links_max && cmd->hard; i++)
-        if (c->links[i].up) /* they know us by the id we give up */
+        if (c->links[i].up) /* peers associate these links with our old ID */
             core_close(c, (struct hs_link){i, c->links[i].gen});
     core_mesh_stop(c);
     core_life_event(c, LIFE_RESET);
@@ -155,14 +154,13 @@ static enum hs_cmd_err set_config_epoch(struct hs_core *c, const struct hs_cmd *
     return HS_CMD_OK;
 }
 
-/* The reply waits for the disk. */
 static void saveconfig(struct hs_core *c, const struct hs_cmd *cmd)
 {
     if (!core_reply_when_saved(c, cmd->token))
         core_reply(c, cmd->token, HS_CMD_ERR_SAVES_WAITING, 0);
 }
 
-/* DEBUG CLUSTERLINK KILL: as if the network had cut them. */
+/* DEBUG CLUSTERLINK KILL. */
 static enum hs_cmd_err kill_link(struct hs_core *c, const struct hs_cmd *cmd)
 {
     uint16_t ix = core_index_find(c, cmd->id.hex);
@@ -201,7 +199,7 @@ static void resetstat(struct hs_core *c)
     core_changed(c);
 }
 
-/* Commands whose outcome is known at once and is an error code only. */
+/* Executes the commands that reply immediately, with only a status code. */
 static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
 {
     switch (cmd->type) {
@@ -253,7 +251,7 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
     case HS_CMD_DROP_CLOSES:
         c->drop.closes_link = cmd->hard;
         return HS_CMD_OK;
-    default: /* the others are core_command()'s */
+    default: /* run() handles the other commands */
         return HS_CMD_OK;
     }
 }
@@ -293,7 +291,7 @@ static void run(struct hs_core *c, const struct hs_cmd *cmd)
     }
 }
 
-/* Others route clients by our slots, and settle by our epoch whose they are. */
+/* Whether the command can change our slots or config epoch, which peers must learn promptly. */
 static bool is_about_slots(enum hs_cmd_type type)
 {
     return type == HS_CMD_ADDSLOTS || type == HS_CMD_DELSLOTS || type == HS_CMD_FLUSHSLOTS ||

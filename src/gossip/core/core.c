@@ -1,5 +1,4 @@
-/* core.c - building a core, and the step that drives it.
- */
+/* core.c - initialises a core and dispatches its events. */
 #include "core_int.h"
 
 /* ---- init ---- */
@@ -35,10 +34,8 @@ static void take_names(struct hs_core *c, uint16_t ix, const struct hs_topo_node
     }
 }
 
-/* A node as nodes.conf had it. Times in the file are from another life: what
- * was set is "now". So is PFAIL: stock servers take them up again, and
- * masters that come back together then make those FAIL that come back with
- * them, before these had the time to answer. FAIL stays. */
+/* Adds a node from nodes.conf, with its timestamps reset to now. Keeps FAIL but, unlike Redis,
+ * drops PFAIL. Otherwise, masters that restart together could fail a node before it can answer. */
 static void load_node(struct hs_core *c, const struct hs_topo_node *from)
 {
     const uint16_t kept = HS_NODE_MASTER | HS_NODE_SLAVE | HS_NODE_FAIL | HS_NODE_MYSELF |
@@ -112,7 +109,7 @@ static void clear_tables(struct hs_core *c)
     c->reports.row_free = NIL16;
     c->reports.accuser_free = NIL16;
     c->manual.replica = NIL16;
-    c->local_ips_n = 1; /* the first one is none */
+    c->local_ips_n = 1; /* index 0 means no address */
     c->drop.type = -1;
 }
 
@@ -125,7 +122,7 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     HS_ASSERT(((uintptr_t)mem & 63) == 0);
     HS_ASSERT(opts->nodes_max >= 2 && opts->nodes_max <= HS_NODES_MAX);
     HS_ASSERT(boot->nodes_n >= 1 && (boot->nodes_n <= opts->nodes_max || conf->reap_after_ms != 0));
-    HS_ASSERT(now.mono.ms > 0); /* 0 means "never" in here */
+    HS_ASSERT(now.mono.ms > 0); /* a timestamp of 0 means "never" */
 
     c->opts = *opts;
     core_carve(c, opts);
@@ -148,7 +145,7 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     if (!has_flag(c, SELF, HS_NODE_SLAVE))
         core_node_flags(c, SELF, HS_NODE_MASTER, 0);
     core_node_flags(c, SELF, HS_NODE_MYSELF, HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_NOADDR);
-    if ((c->cold[SELF].name_bits & NAME_SHARD) == 0) { /* a file of a 7.0 has none */
+    if ((c->cold[SELF].name_bits & NAME_SHARD) == 0) { /* Redis 7.0 saves no shard ID */
         struct hs_node_id shard;
         core_random_id(c, &shard);
         core_set_shard(c, SELF, shard.hex);
@@ -162,7 +159,7 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     core_roll_start(c);
     if (c->members.n >= opts->mesh_nodes || is_fleet(c))
         core_mesh_start(c, true);
-    core_want_sync(c); /* who we are is on disk before anybody relies on it */
+    core_want_sync(c); /* persist our identity before peers rely on it */
     return c;
 }
 
@@ -173,7 +170,7 @@ static bool is_pause(const struct hs_core *c, int64_t ms)
     return ms > later((int64_t)c->conf.node_timeout_ms / PAUSE_TIMEOUT_PART, PAUSE_MS_MIN);
 }
 
-/* The stall guard: replies that arrived during the stall are read first. */
+/* The stall guard postpones PFAIL, so that replies that arrived during a stall are read first. */
 static void delay_pfail(struct hs_core *c, int64_t ms)
 {
     struct pause *p = &c->pause;
@@ -189,8 +186,7 @@ static void note_pause(struct hs_core *c, int64_t ms)
     core_note(c, HS_NOTE_RESUMED, HS_NIL, HS_NIL, ms);
 }
 
-/* Being called long after the time we asked for means that this process stood
- * still, not that the others did. */
+/* Detects a stall of this process: the step comes long after the requested tick. */
 static void notice_pause(struct hs_core *c)
 {
     int64_t late_ms = c->now.mono.ms - c->pause.next_tick_at;
@@ -206,8 +202,8 @@ static void notice_pause(struct hs_core *c)
     }
 }
 
-/* The same of those who read for us. It is told once, when it is noticed, since it may
- * never end; and as part of a pause of ours it is no other one. */
+/* Detects stalled reactor threads. The stall is logged once, at its start, because it may never
+ * end. Time within a stall of the whole process does not count again. */
 static void notice_late_reads(struct hs_core *c, int64_t deaf_ms)
 {
     int64_t ms = sooner(deaf_ms, c->now.mono.ms - c->pause.resumed_at);
@@ -220,10 +216,8 @@ static void notice_late_reads(struct hs_core *c, int64_t deaf_ms)
     c->pause.reads_late = reads_late;
 }
 
-/* Moments are kept in mono and shown as wall time. The two clocks are read one
- * after the other and in whole milliseconds, so their difference is not the same
- * twice; a link that is shown must not seem to be another one for that. A real
- * jump is followed. */
+/* Tracks the offset that converts monotonic timestamps to wall time. Small changes are sampling
+ * jitter and are ignored, so that a link's displayed creation time stays constant. */
 static void follow_wall(struct hs_core *c)
 {
     int64_t ahead_ms = c->now.wall.ms - c->now.mono.ms;
@@ -287,7 +281,7 @@ void hs_core_step(struct hs_core *c, const struct hs_event *ev, struct hs_now no
         core_state_update(c);
     core_save(c, ev->type == HS_EV_COMMAND);
     c->out = NULL;
-    /* A tick that is due already is not a promise: we do run. */
+    /* A tick that is already overdue must not count as a stall in the next step. */
     int64_t tick_at = hs_core_next_tick(c).ms;
     c->pause.next_tick_at = tick_at > now.mono.ms ? tick_at : now.mono.ms;
 }

@@ -1,5 +1,4 @@
-/* counters.h - what is counted; each name is a metric and a field of INFO.
- */
+/* counters.h - the core's counters. Each name is a metric and an INFO field. */
 #ifndef HEARSAY_CORE_COUNTERS_H
 #define HEARSAY_CORE_COUNTERS_H
 
@@ -7,29 +6,29 @@
 
 #define COUNTERS(X) \
     X(steps) \
-    X(stale_links)           /* events of connections we have let go */ \
-    X(unknown_sender)        /* frames ignored for that reason */ \
-    X(strangers)             /* senders that are no members, noticed */ \
-    X(strangers_replaced)    /* forgotten again for want of room */ \
-    X(second_addresses_full) /* nodes taken for moved, since there was no room to wait */ \
+    X(stale_links)           /* events for links that were already closed */ \
+    X(unknown_sender)        /* frames from non-members that were ignored */ \
+    X(strangers)             /* distinct non-member senders */ \
+    X(strangers_replaced)    /* non-members evicted from the full table */ \
+    X(second_addresses_full) /* address changes accepted unverified: table full */ \
     X(unknown_type) \
     X(light_unbound) /* light frames on a link without a node: closed */ \
     X(module_ignored) \
-    X(filtered) /* dropped because DEBUG said so */ \
+    X(filtered) /* frames dropped by the DEBUG filter */ \
     X(gossip_entries) \
-    X(gossip_unchanged) /* of them, settled by the parsing stage */ \
-    X(digests)          /* read */ \
-    X(digests_unread)   /* of other members than ours, or from a clock ahead */ \
-    X(judges_late)      /* PFAIL nodes whose reports found no place in the ping queue */ \
-    X(roles_unasked)    /* the same for nodes that changed their role on both links */ \
-    X(retold)           /* messages that showed a FAIL missed, and were answered with it */ \
-    X(pings_short)      /* with little gossip, since many in that tick had all of it */ \
+    X(gossip_unchanged) /* entries that the prefilter skipped */ \
+    X(digests)          /* digests applied */ \
+    X(digests_unread)   /* ignored: different members, or the sender's clock is ahead */ \
+    X(judges_late)      /* failure reports delayed by a full ping queue */ \
+    X(roles_unasked)    /* role checks skipped because of a full ping queue */ \
+    X(retold)           /* FAIL resent to a peer that had missed it */ \
+    X(pings_short)      /* messages whose gossip was shortened by the per-tick limit */ \
     X(gossip_skipped)   /* sections with an invalid id */ \
     X(gossip_refused)   /* entries with an unusable address */ \
     X(nodes_added) \
     X(nodes_removed) \
     X(handshakes) \
-    X(handshakes_refused) /* too many at once, or one under way */ \
+    X(handshakes_refused) /* too many handshakes, or a duplicate */ \
     X(handshake_timeouts) \
     X(table_full) \
     X(dials) \
@@ -38,18 +37,18 @@
     X(links_replaced) /* inbound links closed for a newer one */ \
     X(notes_dropped) \
     X(gossip_cut)    /* entries beyond nodes_max in one message */ \
-    X(pings_delayed) /* put off to a later tick by the bounds */ \
+    X(pings_delayed) /* deferred by the per-tick limits */ \
     X(pfail) \
-    X(pfail_refused) /* of them, since their hosts refused connections */ \
-    X(pongs_overdue) /* that voters were told of */ \
+    X(pfail_refused) /* PFAIL caused by refused connections */ \
+    X(pongs_overdue) /* overdue PONGs announced to the voters */ \
     X(pfail_cleared) \
     X(fail) \
     X(fail_cleared) \
     X(reports_added) \
-    X(reports_refused) /* no row left */ \
+    X(reports_refused) /* the report table was full */ \
     X(claims_unchanged) \
     X(claims_walked) \
-    X(slots_won) /* bound to a claimer */ \
+    X(slots_won) /* slots reassigned by a peer's claim */ \
     X(updates_sent) \
     X(epochs_refused) /* beyond EPOCH_MAX */ \
     X(collisions) \
@@ -78,7 +77,7 @@
     X(tree_tickets) \
     X(tree_runs_refused) \
     X(blacklist_full) \
-    X(resumed) /* times we had not been running for a while */ \
+    X(resumed) /* stalls of this process */ \
     X(saves) \
     X(saves_sync) \
     X(other_cluster) \
@@ -93,7 +92,6 @@ enum counter {
         COUNTERS_N
 };
 
-/* COUNT(c, pfail) */
 #define COUNT(c, name) ((void)(c)->counters[COUNT_##name]++)
 
 #endif

@@ -1,6 +1,4 @@
-/* invariants.c - every invariant of a core, walked. For tests and the simulator,
- * after every step; never in production.
- */
+/* invariants.c - checks all invariants of a core. For tests and the simulator only. */
 #include "core_int.h"
 
 struct counts {
@@ -8,9 +6,8 @@ struct counts {
         assigned, stock;
 };
 
-/* Something must make us look at a node again, or its silence would go unnoticed: the wheel;
- * or the pass over those that owe us nothing; or the end of an attempt to
- * connect, for one that is down already. */
+/* Whether a timer, run_pass() or a pending connection attempt will revisit the node. Otherwise its
+ * failure would go unnoticed. */
 static bool will_be_looked_at(const struct hs_core *c, uint16_t ix)
 {
     uint8_t to = c->cold[ix].link_state;
@@ -102,7 +99,7 @@ static void check_members(const struct hs_core *c)
         HS_ASSERT(is_used(c, c->members.newest[i]));
 }
 
-/* Four slots at a time: most have the owner of those before and are not open. */
+/* Checks four slots at a time, and skips a group that repeats the previous owners. */
 static void check_slots(const struct hs_core *c)
 {
     uint32_t owned_n = 0, migrating_n = 0, importing_n = 0, of_four = 0;
@@ -168,7 +165,7 @@ void hs_core_check(const struct hs_core *c)
     core_mesh_check(c);
 }
 
-/* Makes the copy agree with n bytes at p, which lie inside the core. */
+/* Excludes n bytes at p from the comparison, by copying them from the core into `copy`. */
 static void ignore(const struct hs_core *c, uint8_t *copy, const void *p, size_t n)
 {
     memcpy(copy + ((const uint8_t *)p - (const uint8_t *)c), p, n);

@@ -1,14 +1,13 @@
-/* memory.c - the one block that a core lives in, and what a step may need outside it.
+/* memory.c - the layout of a core's memory block, and the size of a step's output.
  *
- * All sizes follow from the options, so a core that was built cannot run out of
- * memory, and its caller knows beforehand what to have ready.
+ * All sizes follow from the options, so a core cannot run out of memory after initialisation.
  */
 #include "core_int.h"
 
-enum { STEP_PINGS = 4 }; /* of full length in a step; what is lent of them takes no room */
+enum { STEP_PINGS = 4 }; /* maximum-length PINGs per step; lent entries need no space */
 _Static_assert((int)STEP_PINGS >= (int)PING_KINDS, "news for each kind of peer fit in their place");
 
-/* What one step may need besides them: see hs_core_bytes_max(). */
+/* The output bytes that a step may need in addition to those PINGs. */
 #define STEP_BYTES (80 * 1024)
 _Static_assert(STEP_BYTES >= HS_HDR_LEN + EXT_BYTES_MAX + FAIL_BATCH_MAX * HS_FAIL_LEN,
                "an answer fits, and the FAIL messages for one that was away");
@@ -213,8 +212,7 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->mesh.tree = core_tree_size(o) == 0 ? NULL : core_tree_init(at[TREE], o);
 }
 
-/* Actions a step can add: to every node at most two messages, every connection
- * closed (a hard RESET), bounded notes, and a handful more. */
+/* Allows two messages per node, closing every link (RESET HARD), dials, notes and a margin. */
 uint32_t hs_core_actions_max(const struct hs_core_opts *opts)
 {
     return 2 * opts->nodes_max + opts->links_max + opts->connects_max + NOTES_MAX + 512;
@@ -225,9 +223,8 @@ static uint32_t ping_len_max(uint32_t entries)
     return HS_HDR_LEN + EXT_BYTES_MAX + entries * HS_GOSSIP_LEN;
 }
 
-/* PINGs with a tenth of all nodes and every second one suspected, and the small
- * messages of a step. A section that would need more, as on a node that is cut off
- * and suspects everybody, is cut: see build_ping(). */
+/* Assumes that PINGs gossip a tenth of the nodes, plus half of the nodes as PFAIL. build_ping()
+ * truncates a longer section, as on a partitioned node that suspects all others. */
 uint32_t hs_core_bytes_max(const struct hs_core_opts *opts)
 {
     return STEP_BYTES + STEP_PINGS * ping_len_max(opts->nodes_max / 10 + 3 + opts->nodes_max / 2);

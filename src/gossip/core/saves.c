@@ -1,8 +1,7 @@
-/* saves.c - when something is saved; what waits for that, and leaves once it is on disk.
+/* saves.c - requests saves, and sends the messages and replies that wait for them.
  *
- * A vote that was forgotten in a crash could be given twice, so it leaves only
- * when a save that contains it is durable. So do our request for votes, and the PONG
- * to everybody that has a change of ours.
+ * A vote that a crash erased could be cast twice, so a vote is sent only once it is on disk. Vote
+ * requests and broadcasts of our header also wait for their save.
  */
 #include "core_int.h"
 
@@ -98,7 +97,7 @@ void core_save_failed(struct hs_core *c)
     c->saves.saveconfigs_n = 0;
 }
 
-/* Save `seq` and all before it are durable: what waited for them goes out. */
+/* Sends everything that was waiting for the saves up to `seq`. */
 void core_saved(struct hs_core *c, uint64_t seq)
 {
     HS_ASSERT(seq <= c->saves.seq);

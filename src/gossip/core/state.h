@@ -1,7 +1,4 @@
-/* state.h - struct hs_core, its bounds, and the short questions to it.
- *
- * Memory: one block, carved once (memory.c).
- */
+/* state.h - struct hs_core, its limits and inline accessors. memory.c lays out its memory. */
 #ifndef HEARSAY_CORE_STATE_H
 #define HEARSAY_CORE_STATE_H
 
@@ -16,38 +13,37 @@
 enum {
     SELF = 0,                     /* the local node's index */
     NIL16 = 0xffff,               /* no node, no row, no slot of the wheel */
-    TICK_MS = 100,                /* the stock servers' cron */
-    SLICE_FAILS_MAX = 2048,       /* FAIL messages in a part of a tick: milliseconds of work */
-    BLACKLIST_MAX = 256,          /* the oldest entry gives way, counted */
-    FAILED_HANDSHAKES_MAX = 1024, /* the oldest gives way */
+    TICK_MS = 100,                /* the period of clusterCron() in Redis */
+    SLICE_FAILS_MAX = 2048,       /* FAIL messages per tick slice: milliseconds of work */
+    BLACKLIST_MAX = 256,          /* overflow evicts the entry that expires first */
+    FAILED_HANDSHAKES_MAX = 1024, /* overflow evicts the oldest entry */
     LOCAL_IPS_MAX = 32,
-    /* A digest is smaller than the gossip it stands for, but in the smallest clusters. */
+    /* A digest uses the space of the gossip that it replaces, plus a margin for tiny clusters. */
     EXT_BYTES_MAX = 5 * (8 + 256) + 2 * 16 + 48 + BLACKLIST_MAX * 56 + 64 + HS_EXT_TAGS_MAX +
                     HS_EXT_LIFE_MAX + HS_EXT_ROLL_CALL_MAX,
-    NOTES_MAX = 256,       /* of one step; more are dropped, counted */
-    REPORT_NOTES_MAX = 16, /* once a step has so many, who accuses whom is not noted */
-    WALL_SLACK_MS = 100,   /* a smaller jump of the wall clock does not move what is shown */
+    NOTES_MAX = 256,       /* per step; further notes are dropped and counted */
+    REPORT_NOTES_MAX = 16, /* a step with this many notes logs no more failure reports */
+    WALL_SLACK_MS = 100,   /* smaller wall clock jumps are ignored */
     PAUSE_MS_MIN = 500,
-    /* Standing still for this part of a node timeout puts suspicion off. */
+    /* A stall of more than 1/4 of the node timeout, and of PAUSE_MS_MIN, postpones PFAIL. */
     PAUSE_TIMEOUT_PART = 4,
 };
 
-/* A cluster that took a new epoch every microsecond would need 146,000 years
- * to get here. What claims more would soon wrap everybody's counter to 0. */
+/* Higher epochs are rejected, because they could make the counter wrap. One epoch per microsecond
+ * would take 146,000 years to reach this limit. */
 #define EPOCH_MAX ((uint64_t)1 << 62)
 
-/* A moment that never comes, to which times can still be added. */
+/* An infinite deadline, with headroom so that adding a duration cannot overflow. */
 #define NEVER (INT64_MAX / 2)
 
 struct hs_core {
-    /* What nearly every step reads or writes comes first and side by side, up to
-     * the header and extensions we send: see hs_core_expect(). */
+    /* The fields up to `ext` are used by most steps, and hs_core_expect() prefetches them. */
     struct hs_core_opts opts;
     struct hs_prng prng;
 
-    /* Of the step under way; see hs_core_step(). */
+    /* The current step. */
     struct hs_now now;
-    int64_t wall_ahead_ms; /* of mono, for moments that are shown; see follow_wall() */
+    int64_t wall_ahead_ms; /* wall minus monotonic time: see follow_wall() */
     struct hs_actions *out;
     uint32_t notes_n; /* so far in this step */
     struct pause pause;
@@ -56,11 +52,11 @@ struct hs_core {
     struct hot *hot;
     struct cold *cold;
     struct past *past;
-    struct hs_node_id *shards; /* shard ids have the form of a node's */
+    struct hs_node_id *shards; /* shard IDs have the format of node IDs */
     struct names *names;
     uint32_t nodes_n;    /* known, the local node included */
-    uint16_t nodes_hi;   /* places ever used */
-    bool own_ip_learned; /* in this life */
+    uint16_t nodes_hi;   /* the highest index ever used, plus 1 */
+    bool own_ip_learned; /* since this process started */
     uint16_t *free_nodes;
     uint32_t free_n;
     uint32_t handshakes_n;
@@ -69,27 +65,25 @@ struct hs_core {
     struct index index;
     struct members members;
     struct full_gossip full_gossip;
-    uint16_t *
-        found; /* the places, then the nodes, of the section that is being read (gossip_reader.c) */
+    uint16_t *found; /* scratch space of gossip_reader.c: one element per entry */
     struct link *links;
-    struct unbound_sender *unbound_senders; /* without gaps */
+    struct unbound_sender *unbound_senders; /* a dense array */
     uint32_t unbound_senders_n, local_ips_n;
 
-    /* Counted as nodes change: core_node_account(). */
+    /* Totals that are maintained incrementally (nodes.c). */
     uint32_t voters_n, voters_down_n; /* masters with slots; PFAIL or FAIL ones */
-    uint32_t with_replicas_n;         /* masters that have any */
-    uint32_t stock_n;                 /* of PEER_STOCK */
-    uint32_t replaced_masters_n;      /* FAIL or replicas now, without slots, but with replicas */
+    uint32_t with_replicas_n;         /* nodes that have replicas */
+    uint32_t stock_n;                 /* nodes with PEER_STOCK */
+    uint32_t replaced_masters_n;      /* failed or demoted, with no slots but still with replicas */
 
     struct state state;
     uint64_t current_epoch;
-    uint64_t sent_epoch; /* the current epoch of our last message: never less again */
+    uint64_t sent_epoch; /* the current epoch in our last message */
 
     struct election election;
     struct manual manual;
-    int64_t offset_at; /* mono ms of the fronted store's last report; 0 never */
-    int64_t survey_at; /* mono ms before which no replica migration is considered
-                          (replica_migration.c) */
+    int64_t offset_at; /* mono ms of the data store's last offset report, or 0 */
+    int64_t survey_at; /* mono ms of the next survey in replica_migration.c */
 
     struct reports reports;
     struct fails fails;
@@ -107,7 +101,7 @@ struct hs_core {
     /* Our header as of the last durable change, and extensions (messages.c, ext.c). */
     bool hdr_due;
     uint32_t blacklist_n, strangers_n, second_addresses_n; /* the tables are below */
-    uint32_t failed_handshakes_n;                          /* ever */
+    uint32_t failed_handshakes_n;                          /* total ever added */
     _Alignas(64) uint8_t hdr[HS_HDR_LEN];
     struct ext ext;
 
@@ -162,8 +156,7 @@ static inline bool core_has_shard(const struct hs_core *c, uint32_t ix)
     return (c->cold[ix].name_bits & NAME_SHARD) != 0;
 }
 
-/* A peer may call somebody master and replica at once. The node's own header
- * will settle it; until then it is a master. */
+/* Treats a node with both role flags as a master, until its own header arrives. */
 static inline uint16_t one_role(uint16_t flags)
 {
     return (uint16_t)((flags & HS_NODE_MASTER) != 0 ? flags & ~HS_NODE_SLAVE : flags);
@@ -179,7 +172,7 @@ static inline bool i_am_master(const struct hs_core *c)
     return has_flag(c, SELF, HS_NODE_MASTER);
 }
 
-/* Is it of our own shard, as far as we know? */
+/* Whether the node is in our shard, judged by replication rather than by shard ID. */
 static inline bool shares_our_master(const struct hs_core *c, uint32_t ix)
 {
     uint16_t mine = c->cold[SELF].master, its = c->cold[ix].master;
@@ -187,7 +180,7 @@ static inline bool shares_our_master(const struct hs_core *c, uint32_t ix)
     return (mine == NIL16 ? SELF : mine) == (its == NIL16 ? ix : its);
 }
 
-/* Our last attempt to connect there failed. */
+/* Whether our last attempt to connect to the node failed. */
 static inline bool is_out_of_reach(const struct hs_core *c, uint32_t ix)
 {
     return c->cold[ix].link_state != LINK_UP && c->cold[ix].dial_fails > 0;
@@ -201,7 +194,7 @@ static inline int64_t last_data_received(const struct hs_core *c, uint32_t ix)
     return at[0] > at[1] ? at[0] : at[1];
 }
 
-/* Did its connections end at the other end, with no data from it since? */
+/* Whether the peer has closed a link, and has sent nothing since. */
 static inline bool links_ended(const struct hs_core *c, uint32_t ix)
 {
     int64_t ended_at = c->past[ix].ended_at;
@@ -209,7 +202,7 @@ static inline bool links_ended(const struct hs_core *c, uint32_t ix)
     return ended_at != 0 && ended_at >= last_data_received(c, ix);
 }
 
-/* Four neighbours in one comparison. */
+/* Loads four array elements as one word, for a single comparison. */
 static inline uint64_t load_four(const uint16_t *p)
 {
     uint64_t v;
@@ -228,7 +221,7 @@ static inline int64_t sooner(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-/* Its last PONG, to us or in gossip; mono ms, 0 for never. */
+/* The node's last PONG, direct or gossiped, in mono ms; 0 for never. */
 static inline int64_t pong_at(const struct hs_core *c, uint32_t ix)
 {
     uint32_t pong_s = c->cache.summaries[c->hot[ix].cache_pos].pong_s;
@@ -237,19 +230,18 @@ static inline int64_t pong_at(const struct hs_core *c, uint32_t ix)
     return at > c->hot[ix].pong_received ? at : c->hot[ix].pong_received;
 }
 
-/* The gossip entry at a place of the gossip cache; the time of a PONG is added to copies. */
+/* The cached gossip entry at a position. Its PONG time is not filled in. */
 static inline uint8_t *cache_at(const struct hs_core *c, uint32_t pos)
 {
     return c->cache.entries + (size_t)pos * HS_GOSSIP_LEN;
 }
 
-/* That of a node. */
 static inline uint8_t *cache_of(const struct hs_core *c, uint32_t ix)
 {
     return cache_at(c, c->hot[ix].cache_pos);
 }
 
-/* Do we send digests to other hearsayds (digest.c)? */
+/* Whether the cluster is large enough for digests (digest.c). */
 static inline bool core_digests(const struct hs_core *c)
 {
     return c->conf.digest_nodes != 0 && c->members.n >= c->conf.digest_nodes;
@@ -260,13 +252,13 @@ static inline uint64_t core_members_hash(const struct hs_core *c)
     return core_digests(c) ? c->members.hash : 0;
 }
 
-/* Room for the messages of this step. */
+/* The free space in this step's output buffer. */
 static inline uint32_t core_bytes_left(const struct hs_core *c)
 {
     return c->out->bytes_max - c->out->bytes_n;
 }
 
-/* What core_msg_begin() began is this long. Returns where it is. */
+/* Commits the message that core_msg_begin() started. Returns its offset in the output. */
 static inline uint32_t core_msg_end(struct hs_core *c, uint32_t len)
 {
     uint32_t off = c->out->bytes_n;
@@ -276,7 +268,7 @@ static inline uint32_t core_msg_end(struct hs_core *c, uint32_t len)
     return off;
 }
 
-/* The 64 bits of a bitmap from bit `s` on. Written out, this is one load. */
+/* Reads 64 bits of a bitmap from bit `s` on. Compilers reduce this to one load. */
 static inline uint64_t core_slots_word(const uint8_t *bitmap, uint32_t s)
 {
     const uint8_t *p = bitmap + s / 8;
@@ -286,7 +278,7 @@ static inline uint64_t core_slots_word(const uint8_t *bitmap, uint32_t s)
            (uint64_t)p[7] << 56;
 }
 
-/* Another master, another election: the last one's times do not bind it. */
+/* Clears the election's timers after a change of role or master. */
 static inline void core_election_reset(struct hs_core *c)
 {
     c->election.phase = ELECTION_NONE;
@@ -294,7 +286,7 @@ static inline void core_election_reset(struct hs_core *c)
     c->election.held_until = 0;
 }
 
-/* Something a topology shows has changed; something saved has changed. */
+/* Marks the topology as changed. Use core_want_save() if nodes.conf is also affected. */
 static inline void core_changed(struct hs_core *c)
 {
     c->version++;

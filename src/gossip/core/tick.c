@@ -1,16 +1,11 @@
-/* tick.c - what happens because time passed: connections, pings, PFAIL.
+/* tick.c - timer-driven work: reconnects, PINGs and PFAIL.
  *
- * Ten ticks a second, as the stock servers' cron; but only the nodes that the timer wheel
- * names are looked at: those that owe us an answer, or have no connection. A healthy node is
- * pinged only after nobody got a PONG of it for half a node timeout. Those are found by a
- * pass over the summaries, a nanosecond for each, when the oldest PONG may be that old.
+ * A tick visits only the nodes whose timers expire, which await a PONG or a connection. Healthy
+ * nodes have no timer. A fast scan of the summaries finds those whose last PONG is too old.
  *
- * Three bounds spread the work: so many pings and so many connection attempts a
- * tick, the rest in the next one; so many of both a slice of a tick, the rest in the
- * next one; and so many bytes a step, the rest in a step at once. hs_core_next_tick()
- * says when to go on. Slices are there for the others' latency: each PING is a message
- * of its own and makes another one, and a hundred of both at once keep a PONG waiting
- * for milliseconds.
+ * PINGs and dials are limited per tick and per slice (a tenth of a tick), and output bytes per
+ * step. hs_core_next_tick() says when to resume. Without slices, a burst of PINGs would delay our
+ * replies by milliseconds.
  */
 #include "core_int.h"
 
@@ -18,12 +13,11 @@ enum {
     TICK_PINGS_MIN = 16,
     TICK_SLICES = 10,
     SLICE_PINGS_MIN = 8,
-    PASS_NODES = 256, /* for each, a pass may be a tick later, */
-    PASS_PART = 16,   /* and this part of the ping interval at most */
+    PASS_NODES = 256, /* the scan interval grows by a tick per this many nodes */
+    PASS_PART = 16,   /* the scan interval is at most 1/16 of the ping interval */
 };
 
-/* Twice what an even spread would need, so that a wave passes in half the
- * ping interval. */
+/* Twice the average rate, so that all nodes can be pinged in half the ping interval. */
 static uint32_t tick_pings_max(const struct hs_core *c)
 {
     int64_t ticks = later(core_shortest_ping_after_ms(c) / TICK_MS, 1);
@@ -32,8 +26,7 @@ static uint32_t tick_pings_max(const struct hs_core *c)
     return even < TICK_PINGS_MIN ? TICK_PINGS_MIN : even;
 }
 
-/* A slice is never shorter than its time, so that 100 ms have parts of eleven
- * slices at most: no more than connects_max dials, wherever they begin. */
+/* Any 100 ms overlap at most TICK_SLICES + 1 slices, and so have at most connects_max dials. */
 static bool slice_is_full(const struct hs_core *c)
 {
     uint32_t pings = tick_pings_max(c) / TICK_SLICES;
@@ -43,8 +36,8 @@ static bool slice_is_full(const struct hs_core *c)
            c->tick.slice_dials_n >= (dials == 0 ? 1 : dials);
 }
 
-/* This step has copied as much gossip as there is. Its caller makes a frozen copy before the
- * next one, and what is left goes out from there. */
+/* Whether this step has copied as many entries as the healthy region has. Ending the step lets the
+ * caller freeze the cache, so that the remaining PINGs need no copying. */
 static bool copied_much(const struct hs_core *c)
 {
     return c->cache.frozen.at != 0 && c->cache.healthy_n > 0 &&
@@ -89,7 +82,7 @@ static void silence_due(struct hs_core *c, uint16_t ix)
         core_mark_pfail(c, ix);
 }
 
-/* Everything that could be due for one node. */
+/* Handles a node whose timer has expired. */
 static void look_at(struct hs_core *c, uint16_t ix)
 {
     bool done;
@@ -102,7 +95,7 @@ static void look_at(struct hs_core *c, uint16_t ix)
         done = core_connect_due(c, ix);
     } else {
         silence_due(c, ix);
-        done = core_connect_due(c, ix) && ping_due(c, ix); /* not dialed: not waited for yet */
+        done = core_connect_due(c, ix) && ping_due(c, ix); /* no timeout before the dial */
     }
     if (done)
         core_reschedule(c, ix);
@@ -110,20 +103,18 @@ static void look_at(struct hs_core *c, uint16_t ix)
         core_wheel_put_off(c, ix);
 }
 
-/* The nodes of one slot of the wheel. False if the step's bound or the slice's
- * was reached; the rest stays where it is. */
+/* Runs the timers in one wheel slot. Returns false if a limit leaves some of them pending. */
 static bool run_slot(struct hs_core *c, uint32_t slot)
 {
     while (c->wheel.slots[slot] != NIL16) {
         if (step_is_full(c) || !core_can_broadcast(c))
-            return false; /* a FAIL may have to go to every node */
+            return false; /* leave room for a FAIL broadcast */
         look_at(c, core_wheel_take(c, slot));
     }
     return true;
 }
 
-/* When the next pass may find a node. Large clusters are not passed in every tick: some node
- * is always nearly due there. */
+/* When to scan next. Large clusters scan less often, because some node is always nearly due. */
 static int64_t next_pass(const struct hs_core *c, int64_t first_due)
 {
     int64_t pause = TICK_MS * (1 + c->nodes_n / PASS_NODES);
@@ -132,14 +123,13 @@ static int64_t next_pass(const struct hs_core *c, int64_t first_due)
     return later(first_due, c->wheel.at + pause);
 }
 
-/* The bound on connection attempts puts it off: it cannot be late with an answer yet. */
+/* Whether the node has not been dialled yet, so that its PONG timeout must not start. */
 static bool was_not_tried(const struct hs_core *c, uint16_t ix)
 {
     return c->cold[ix].link_state == LINK_NONE && c->cold[ix].dial_fails == 0;
 }
 
-/* Nearly all nodes: those with nothing unusual and a PONG since then. *first is the oldest of
- * these PONGs. */
+/* Skips healthy nodes with a PONG after `since`, and lowers *first to their oldest PONG time. */
 static void skip_fresh(struct hs_core *c, int64_t since, int64_t *first)
 {
     const struct summary *b = &c->cache.summaries[c->tick.pass_pos],
@@ -152,8 +142,8 @@ static void skip_fresh(struct hs_core *c, int64_t since, int64_t *first)
     *first = sooner(*first, (int64_t)oldest_s * 1000 - c->wall_ahead_ms);
 }
 
-/* Pings healthy nodes, and those that were a moment ago, of which nobody got a PONG for half
- * a node timeout. False if a bound was reached: it goes on from there. */
+/* Scans for nodes whose last PONG is older than the ping interval, and pings them. Returns false if
+ * a limit interrupts the scan, which then resumes at pass_pos. */
 static bool run_pass(struct hs_core *c)
 {
     bool may_skip =
@@ -164,7 +154,7 @@ static bool run_pass(struct hs_core *c)
 
     if (c->now.mono.ms < c->tick.pass_at || !has_direct_members(c))
         return true;
-    core_cache_sort(c); /* or the first PING does, and moves who was not looked at yet */
+    core_cache_sort(c); /* otherwise the first PING would reorder the cache during the scan */
     for (; c->tick.pass_pos < c->nodes_n; c->tick.pass_pos++) {
         if (may_skip)
             skip_fresh(c, since, &first);
@@ -176,7 +166,7 @@ static bool run_pass(struct hs_core *c)
             continue;
         if (step_is_full(c))
             return false;
-        if (!ping_due(c, ix)) { /* this tick has had its pings */
+        if (!ping_due(c, ix)) { /* the per-tick PING limit is reached */
             c->tick.pass_at = c->wheel.at + TICK_MS;
             return true;
         }
@@ -190,7 +180,7 @@ static bool run_pass(struct hs_core *c)
     return true;
 }
 
-/* For failure reports, headers and gossip. False if a bound was reached. */
+/* Returns false if a limit leaves PINGs in the queue. */
 static bool send_queued_pings(struct hs_core *c)
 {
     while (c->ping_queue.n > 0) {
@@ -206,8 +196,7 @@ static bool send_queued_pings(struct hs_core *c)
     return true;
 }
 
-/* Voters that lose a node one after the other report it at different times, and a
- * report is valid for two node timeouts. */
+/* Resends one random failure report, which could expire before the other voters add theirs. */
 static void repeat_report(struct hs_core *c)
 {
     if (c->cache.pfail_n > 0) {
@@ -216,8 +205,7 @@ static void repeat_report(struct hs_core *c)
     }
 }
 
-/* One tick of the wheel after the other, up to now. After a long absence the
- * wheel goes round once: every node is looked at. */
+/* Advances the wheel to now. After a long stall, one full rotation covers all timers. */
 static bool run_wheel(struct hs_core *c)
 {
     int64_t now = c->now.mono.ms / TICK_MS * TICK_MS;
@@ -227,7 +215,7 @@ static bool run_wheel(struct hs_core *c)
     while (c->wheel.at < now) {
         int64_t t = c->wheel.at + TICK_MS;
         uint32_t slot = (uint32_t)((uint64_t)(t / TICK_MS) % WHEEL_SLOTS);
-        /* While a slot runs, "the next tick" is the one after it. */
+        /* Advance first, so that timers set during run_slot() go into a later slot. */
         c->wheel.at = t;
         if (!run_slot(c, slot)) {
             c->wheel.at = t - TICK_MS;
@@ -262,7 +250,7 @@ void core_tick(struct hs_core *c)
         c->tick.slice_fails_n = 0;
         c->tick.slice_end = c->now.mono.ms + TICK_MS / TICK_SLICES;
     }
-    /* With fresher news the pass is due later, and needs no tick of its own. */
+    /* Scan during this wake-up, so that the scan needs no wake-up of its own. */
     if (c->turn.is_early)
         c->tick.pass_at = sooner(c->tick.pass_at, c->now.mono.ms);
     core_announce_due(c);
@@ -280,10 +268,10 @@ void core_tick(struct hs_core *c)
     core_tree_tick(c);
     core_fleet_tick(c);
     if (!c->state.ok)
-        c->state.is_due = true; /* delays end without an event of their own */
+        c->state.is_due = true; /* the start-up and rejoin delays have no timers */
 }
 
-/* Is anything under way that is looked at in every tick? */
+/* Whether any activity needs polling on every tick. */
 static bool is_busy(const struct hs_core *c)
 {
     uint16_t master = c->cold[SELF].master;

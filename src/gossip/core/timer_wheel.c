@@ -1,10 +1,7 @@
-/* timer_wheel.c - which nodes to look at in which tick.
+/* timer_wheel.c - one timer per node that awaits a PONG, a connection or a handshake.
  *
- * A node of which something is expected (an answer, a connection, the end of a
- * handshake) stands in one slot of a wheel of WHEEL_SLOTS ticks, at the earliest
- * moment something could be due for it. Nothing is moved when that moment turns
- * out later (it was heard on another connection): the node is looked at, found
- * fine and set again. Healthy nodes stand in none: see run_pass() in tick.c.
+ * A timer is not moved when its deadline is extended: it fires early and is set again. Healthy
+ * nodes have no timer: see run_pass() in tick.c.
  */
 #include "core_int.h"
 
@@ -32,8 +29,7 @@ void core_wheel_remove(struct hs_core *c, uint16_t ix)
         unlink_node(c, ix);
 }
 
-/* Takes the first node out of a slot; NIL16 if there is none. The second one is
- * asked for meanwhile: looking at it needs a line of each of these. */
+/* Pops the first node of a slot, or returns NIL16. Prefetches the next node's state. */
 uint16_t core_wheel_take(struct hs_core *c, uint32_t slot)
 {
     uint16_t ix = c->wheel.slots[slot], after;
@@ -49,8 +45,8 @@ uint16_t core_wheel_take(struct hs_core *c, uint32_t slot)
     return ix;
 }
 
-/* The first tick at or after `due`, never one that is over, never so far that
- * the wheel would wrap: such a node is looked at early and set again. */
+/* Sets the timer to the first future tick at or after `due`. A deadline beyond the wheel's range
+ * fires early. */
 void core_wheel_set(struct hs_core *c, uint16_t ix, int64_t due)
 {
     struct wheel_place *n = &c->wheel.places[ix];
@@ -70,9 +66,8 @@ void core_wheel_set(struct hs_core *c, uint16_t ix, int64_t due)
     c->wheel.bits[slot / 64] |= UINT64_C(1) << (slot % 64);
 }
 
-/* A bound put it off: to the next tick, ahead of all that are due only then, and behind
- * those that were put off before it. So whoever has waited longest comes first; or of
- * thousands of dead nodes the same ones would get all attempts to connect. */
+/* Defers a rate-limited node to the next tick, in FIFO order and ahead of that tick's own timers.
+ * Otherwise, some of thousands of dead nodes would never be dialled. */
 void core_wheel_put_off(struct hs_core *c, uint16_t ix)
 {
     struct wheel_place *n = &c->wheel.places[ix];
@@ -97,13 +92,13 @@ void core_wheel_put_off(struct hs_core *c, uint16_t ix)
     c->wheel.put_off = ix;
 }
 
-/* The moment of the next tick with somebody in it, at most `limit`. */
+/* The time of the next non-empty slot, or `limit` if that is earlier. */
 int64_t core_wheel_next(const struct hs_core *c, int64_t limit)
 {
     uint32_t first = (uint32_t)((uint64_t)(c->wheel.at / TICK_MS + 1) % WHEEL_SLOTS);
     uint64_t bits = c->wheel.bits[first / 64] & ~UINT64_C(0) << first % 64;
 
-    /* The word it begins in comes last again, for what is before `first` there. */
+    /* The search wraps around to the first word, for the bits below `first`. */
     for (uint32_t k = 1; bits == 0 && k <= WHEEL_SLOTS / 64; k++) {
         bits = c->wheel.bits[(first / 64 + k) % (WHEEL_SLOTS / 64)];
         if (bits != 0)

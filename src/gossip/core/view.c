@@ -1,5 +1,4 @@
-/* view.c - questions: a frozen copy of all we know, and the counters.
- */
+/* view.c - read-only queries: topology snapshots and counters. */
 #include "core_int.h"
 
 uint64_t hs_core_version(const struct hs_core *c)
@@ -57,7 +56,7 @@ static uint32_t text_len(const char *s, uint32_t max)
     return n + 1;
 }
 
-/* Our own come from the configuration and have no bits. */
+/* This node's names come from the configuration, and do not set name_bits. */
 static bool has_names(const struct hs_core *c, uint32_t ix)
 {
     return ix == SELF || (c->cold[ix].name_bits & NAME_NAMES) != 0;
@@ -82,7 +81,7 @@ void hs_core_topo_need(const struct hs_core *c, uint32_t *nodes, uint32_t *open,
     }
 }
 
-/* A moment of ours as Unix time; 0 stays 0. */
+/* Converts monotonic ms to Unix ms. 0, which means "never", stays 0. */
 static int64_t wall_of(const struct hs_core *c, int64_t mono_ms)
 {
     return mono_ms == 0 ? 0 : mono_ms + c->wall_ahead_ms;
@@ -108,8 +107,7 @@ static void show_names(const struct hs_core *c, uint32_t ix, struct hs_topo *t,
     t->client_ips = t->client_ips || n->client_ipv4[0] != '\0' || n->client_ipv6[0] != '\0';
 }
 
-/* The node, plus one, that it shares a slot and an epoch with. Its claim was noted
- * when it came; it may have died since, or the other may have moved on. */
+/* Returns past.split_with if that slot conflict still exists, and otherwise 0. */
 static uint16_t split_with(const struct hs_core *c, uint32_t ix)
 {
     const struct past *n = &c->past[ix];
@@ -121,7 +119,7 @@ static uint16_t split_with(const struct hs_core *c, uint32_t ix)
     return n->split_with;
 }
 
-/* What does not count for the version. */
+/* Fills in the fields that change without a new topology version. */
 static void show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_node *n)
 {
     const struct hot *hot = &c->hot[ix];
@@ -145,7 +143,7 @@ static void show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_nod
     n->rtt_min_ms = cold->rtt_min_ms;
     n->rtt_smooth_8 = cold->rtt_smooth;
     n->reports_n = core_report_peek(c, (uint16_t)ix) + core_tally_peek(c, (uint16_t)ix);
-    n->accusers_n = 0; /* core_show_accusers() */
+    n->accusers_n = 0; /* filled in by core_show_accusers() */
 }
 
 static bool is_doubted(const struct hs_core *c, uint32_t ix)
@@ -239,7 +237,7 @@ static void show_strangers(const struct hs_core *c, struct hs_topo *t)
     t->foreign_n = c->strangers_n;
 }
 
-/* While it is not settled whether a node moved, it is where it was. */
+/* Lists only confirmed duplicates, not address changes that are still being verified. */
 static void show_second_addresses(const struct hs_core *c, const uint16_t *place, struct hs_topo *t)
 {
     t->second_n = 0;
@@ -272,7 +270,7 @@ static void count_slots(const struct hs_core *c, struct hs_topo *t)
 
 static void show(const struct hs_core *c, struct hs_now now, struct hs_topo *t, bool is_known)
 {
-    uint16_t place[HS_NODES_MAX]; /* a node's index in t: places without gaps */
+    uint16_t place[HS_NODES_MAX]; /* maps a node index to its dense index in t */
     uint16_t n = 0;
 
     for (uint32_t i = 0; i < c->nodes_hi; i++)

@@ -6,7 +6,7 @@
  */
 #include "table.h"
 
-enum { BATCH = 64 }; /* entries whose slots are fetched from memory at the same time */
+enum { BATCH = 64 }; /* entries per prefetch batch */
 
 static uint16_t per_mark(uint32_t entries_n)
 {

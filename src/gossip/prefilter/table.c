@@ -6,7 +6,7 @@
 #include <string.h>
 
 enum {
-    SLOTS_PER_NODE = 3, /* at least: a second probe costs a mispredicted branch */
+    SLOTS_PER_NODE = 3, /* keeps the load low, because long probes mispredict branches */
     SPAN_S = TIME_MASK - TIME_NONE,
 };
 _Static_assert(SLOTS_PER_NODE *HS_PREFILTER_NODES_MAX <= TIME_MASK + 1, "16 bits choose the slot");

@@ -37,7 +37,7 @@ static inline uint64_t table_find(const struct hs_prefilter_table *t, uint64_t h
     return t->slots[i];
 }
 
-/* Never later than the time that was added. */
+/* Decodes a slot's PONG time. Clamping can make the time earlier, but never later. */
 static inline uint32_t table_pong_s(const struct hs_prefilter_table *t, uint64_t slot)
 {
     uint32_t time = (uint32_t)slot & TIME_MASK;

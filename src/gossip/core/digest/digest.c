@@ -1,24 +1,19 @@
-/* digest.c - a digest: what hearsayds send each other about all members at once.
+/* digest.c - writes digests, which give the liveness of all members in four bytes each.
  *
- * A gossip entry spends 104 bytes on saying that a node answered a moment ago, so a
- * message has entries for a tenth of the cluster, and large clusters live on thousands of
- * messages. Two nodes with the same members (members.c) need no names: four bytes for each,
- * in the order of ids, say how long ago it last sent a PONG, and which header it sent then.
- * With a digest in every message a node gets fresh PONG times of all members every second,
- * and has to ping hardly anybody itself.
+ * A gossip entry takes 104 bytes, so a message covers only a tenth of the cluster. Two hearsayd
+ * nodes with the same members (members.c) can omit the IDs. A digest lists, in ID order, the age of
+ * each member's last PONG and a 16-bit fingerprint of its header. A node thus gets fresh PONG times
+ * for all members every second, and needs few PINGs of its own.
  *
- * The header is given as a fingerprint of 16 bits. A receiver that has another one does not
- * take the PONG time, and pings the node itself: so a role, epoch or claim that it missed
- * arrives.
- *
- * PFAIL nodes, and a few others, are gossip entries as ever. A peer whose header has no
- * members hash gets gossip alone: stock servers never see a digest.
+ * If a fingerprint differs, the receiver ignores the PONG time and pings that member, to learn the
+ * missed role, epoch or slots. PFAIL nodes still travel as gossip entries. Redis and Valkey send no
+ * members hash, so they never get a digest.
  */
 #include "core_int.h"
 
-enum { FULL_GOSSIP_MAX = 4 }; /* messages with all their gossip, in a tick */
+enum { FULL_GOSSIP_MAX = 4 }; /* messages with a full gossip section per tick */
 
-/* For a peer whose header has that members hash; 0 for none. */
+/* Chooses the gossip mode from the members hash in a peer's header, which is 0 if absent. */
 enum gossip_mode core_gossip_mode(const struct hs_core *c, uint64_t members_hash)
 {
     if (!core_digests(c) || members_hash == 0)
@@ -26,8 +21,7 @@ enum gossip_mode core_gossip_mode(const struct hs_core *c, uint64_t members_hash
     return members_hash == c->members.hash ? GOSSIP_WITH_DIGEST : GOSSIP_MEMBERS_DIFFER;
 }
 
-/* An unknown sender gets what the protocol wants, unless it knows all our members. It
- * counts itself among them, and we do not. */
+/* An unknown sender gets full gossip, unless its members are exactly ours plus itself. */
 enum gossip_mode core_gossip_mode_stranger(const struct hs_core *c, const struct message *m)
 {
     uint64_t members_hash = m->members_hash;
@@ -37,10 +31,9 @@ enum gossip_mode core_gossip_mode_stranger(const struct hs_core *c, const struct
                                                                                  : GOSSIP_FULL;
 }
 
-/* When a large cluster forms, or a node of it is back, thousands of connections begin at
- * once. If the first PING on each, and its PONG, had all their gossip, a node of 5,000 would
- * be sent 200 MB that say the same. So the first ones are short; and other hearsayds, which
- * do not need gossip to learn that we are healthy, get full gossip only so many times in a
+/* Limits gossip when thousands of links open at once. Full sections would send 200 MB of redundant
+ * data to each of 5,000 nodes. A link's first messages are therefore short, and hearsayd peers,
+ * which do not depend on gossip for liveness, get at most FULL_GOSSIP_MAX full sections per
  * tick. */
 enum gossip_mode core_limit_full_gossip(struct hs_core *c, enum gossip_mode mode, bool is_short)
 {

@@ -1,8 +1,6 @@
-/* digest_runs.c - digests and summaries, four members at a time.
+/* digest_runs.c - encodes and compares digest entries with SIMD, four members at a time.
  *
- * A digest of 5,000 members has as many entries to write or to compare, and nearly
- * none is new. So they are taken as vectors of four, for which every processor that matters has
- * instructions, and whoever something has to be done about is looked at again (digest.c).
+ * The callers handle the few members that need more than a new PONG time.
  */
 #include "core_int.h"
 
@@ -23,7 +21,7 @@ static void store(void *to, four v)
     memcpy(to, &v, sizeof(v));
 }
 
-/* Comparisons give all ones where they hold. */
+/* A vector comparison sets all bits of each lane in which it is true. */
 static four is_zero(four v)
 {
     return (four)(v == 0);
@@ -49,7 +47,7 @@ static four swap_halves(four v)
     return v << 16 | v >> 16;
 }
 
-/* Between four entries as they are on the wire and numbers: the age above the fingerprint. */
+/* Converts four entries to or from host byte order, in which the age is the high half. */
 static four entries(four v)
 {
     const four low_bytes = {0x00ff00ff, 0x00ff00ff, 0x00ff00ff, 0x00ff00ff};
@@ -59,7 +57,7 @@ static four entries(four v)
                : swap_halves((v & low_bytes) << 8 | (v >> 8 & low_bytes));
 }
 
-/* Four summaries: their times, and their other two members as they are in memory. */
+/* Four transposed summaries. `rest` holds header_fingerprint and expected_flags. */
 struct summaries {
     four pong_s, rest;
 };
@@ -88,7 +86,7 @@ static four is_unusual(struct summaries v)
     return is_zero(__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? v.rest << 16 : v.rest >> 16);
 }
 
-/* The last of a run, fewer than four: the first of them takes the other places, too. */
+/* The tail of a run, padded to four lanes with copies of its first element. */
 struct last {
     struct summary summaries[FOUR];
     uint8_t entries[FOUR * HS_DIGEST_ENTRY_LEN];
@@ -115,7 +113,7 @@ static inline four put_four(uint8_t *entry, const struct summary *b, four wall_s
     struct summaries v = load_briefs(b);
     four age_s = wall_s - v.pong_s;
 
-    age_s = choose(is_later(v.pong_s, wall_s), (four){0}, age_s); /* a clock was put back */
+    age_s = choose(is_later(v.pong_s, wall_s), (four){0}, age_s); /* the clock went back */
     age_s = choose(is_later(age_s, oldest), oldest, age_s);
     store(entry, entries(age_s << 16 | fingerprints(v)));
     return is_unusual(v);
@@ -189,7 +187,7 @@ struct run core_next_run(const struct hs_core *c, struct run r)
     while (n < max && members[n] == cache[n])
         n++;
     r = (struct run){.rank = r.rank + r.n, .pos = r.pos + r.n, .n = n};
-    if (n == 0) { /* not the same node */
+    if (n == 0) { /* the cache is out of ID order here */
         r.pos = c->hot[*members].cache_pos;
         r.n = 1;
     }

@@ -1,13 +1,12 @@
-/* probe_rotation.c - the PINGs that are due to nobody, but keep news flowing and find silent nodes.
+/* probe_rotation.c - the periodic background PING, which spreads gossip and finds silent nodes.
  *
- * Stock servers ping a random node once a second. Hearsayds take turns: each pings the one
- * that comes so many places after itself in the order of ids, another number in each turn. So
- * every node is pinged once in a turn, however large the cluster is, and by another one every
- * time: none depends on a few that may be down with it or in its zone.
+ * Redis pings one random node per second. hearsayd divides time into turns, which shrink with the
+ * node timeout. In each turn, every node pings the member at the same offset after itself in ID
+ * order. Every node is thus probed once per turn. The offset changes with each turn, so detection
+ * never depends on a few probers that could fail together with their target.
  *
- * With a short node timeout turns are shorter. If a PONG is not there by the next turn, and
- * usually is sooner, it is overdue: all voters are told, and ping that node at once. What they
- * then hold it for depends on their own PINGs alone.
+ * A PONG is overdue if it is unusually late and the next turn has begun. The prober then alerts all
+ * voters, which ping the node immediately. Each voter decides on PFAIL from its own PING alone.
  */
 #include "core_int.h"
 
@@ -28,9 +27,8 @@ static uint16_t random_oldest_pong(struct hs_core *c)
     return best;
 }
 
-/* How many places after itself the node comes that each pings, so many turns from now. The
- * number comes from the wall clock, so that all have the same. Where clocks differ some nodes
- * are pinged twice in a turn, and others in the next one. */
+/* The offset from prober to target in ID order, `turns` turns from now. All nodes derive it from
+ * the wall clock. With clock skew, some nodes are probed twice and others a turn later. */
 static uint32_t places_in(const struct hs_core *c, int64_t turns)
 {
     uint64_t turn = (uint64_t)(c->now.wall.ms / core_turn_ms(c) + turns);
@@ -43,7 +41,7 @@ static uint16_t whose_turn(const struct hs_core *c)
     return c->members.nodes[(core_member_rank(c, SELF) + places_in(c, 0)) % c->members.n];
 }
 
-/* Has the node of the last turn not answered, or not been connected to since its links ended? */
+/* Whether the last turn's target has not answered yet, or its links have closed. */
 static bool is_awaited(const struct hs_core *c)
 {
     const struct turn *t = &c->turn;
@@ -54,9 +52,8 @@ static bool is_awaited(const struct hs_core *c)
     return (n->ping_sent != 0 && n->ping_sent <= t->at) || links_ended(c, t->ix);
 }
 
-/* Twice as long as usual, for this node or for all lately. On long paths and busy machines no
- * PONG is there by the next turn, and to tell all voters each time would make them busier. Who
- * has just stood still has not read the PONGs that came meanwhile. */
+/* Whether the PONG has taken twice the usual round trip, of this node or of all nodes. A fixed
+ * limit would flood the voters on slow networks. After a local stall, the PONG may be unread. */
 static bool is_overdue(const struct hs_core *c)
 {
     const struct turn *t = &c->turn;
@@ -70,9 +67,8 @@ static bool is_overdue(const struct hs_core *c)
            c->now.mono.ms - c->hot[t->ix].ping_sent > sooner(2 * usual_ms, max_ms);
 }
 
-/* Most of those who ask a node in the next turns would tell all voters again, who have pinged it
- * already. So they are told, too; if it is still silent then, somebody tells once more. Whoever
- * had an answer since knows that this is another silence, which nobody was told of. */
+/* Alerts the voters, and also the node's next probers, so that those do not repeat the alert. A
+ * received alert suppresses ours for 3/4 of a node timeout, or until the node answers. */
 static void report_overdue(struct hs_core *c, uint16_t ix)
 {
     const struct overdue *o = &c->overdue[ix % OVERDUE_MAX];
@@ -82,21 +78,20 @@ static void report_overdue(struct hs_core *c, uint16_t ix)
     if (o->ix == ix && o->told_at >= c->hot[ix].pong_received &&
         4 * (c->now.mono.ms - o->told_at) < 3 * (int64_t)c->conf.node_timeout_ms)
         return;
-    for (int k = 0; k < WATCHERS; k++) /* some have not begun this turn yet */
+    for (int k = 0; k < WATCHERS; k++) /* start at this turn, which some nodes have not begun */
         watchers[k] = c->members.nodes[(rank + n - places_in(c, k)) % n];
     core_report_overdue(c, ix, watchers);
 }
 
-/* A PONG came after so long. */
+/* Adds a sample to the smoothed round-trip time over all nodes. */
 void core_pong_took(struct hs_core *c, int64_t ms)
 {
-    int64_t max_ms = (int64_t)c->conf.node_timeout_ms / 2; /* its node was down meanwhile */
+    int64_t max_ms = (int64_t)c->conf.node_timeout_ms / 2; /* longer samples are outages */
 
     c->turn.pong_smooth += sooner(ms, max_ms) - c->turn.pong_smooth / 8;
 }
 
-/* When the next turn is due: at the same moment of each, or a whole turn after the last one if
- * that was early and its node has not answered yet. */
+/* When the next turn is due. After an early PING that is unanswered, one turn after that PING. */
 int64_t core_turn_at(const struct hs_core *c)
 {
     int64_t due = c->tick.random_ping_at;
@@ -106,9 +101,9 @@ int64_t core_turn_at(const struct hs_core *c)
     return is_awaited(c) ? sooner(due, c->turn.taken_at + core_turn_ms(c)) : due;
 }
 
-/* A PING has come in, of our own kind, with the same members. To be woken again for our own one
- * costs more than both, so it leaves with the answer if its turn has begun by the wall clock.
- * Only when nothing was new for a node timeout: PINGs spread over the turn take news further. */
+/* Called for a PING from a hearsayd with the same members. Sends our own probe now, if its turn has
+ * begun, to save a wake-up. Applies only after a node timeout without changes, because evenly
+ * spaced PINGs spread changes faster. */
 void core_turn_hasten(struct hs_core *c)
 {
     int64_t turn_ms = core_turn_ms(c), left_ms = c->tick.random_ping_at - c->now.mono.ms;
@@ -121,8 +116,8 @@ void core_turn_hasten(struct hs_core *c)
         c->turn.is_early = true;
 }
 
-/* One turn in a second has a digest, the others want a PONG only. Stock servers get one PING a
- * second, whatever the node timeout. */
+/* Sends this turn's probe. One probe per second carries a digest, and only that probe may go to a
+ * Redis or Valkey node. The other probes are short. */
 void core_random_ping(struct hs_core *c)
 {
     bool with_digest = c->tick.random_ping_at >= c->turn.digest_at;
@@ -131,7 +126,7 @@ void core_random_ping(struct hs_core *c)
     if (is_awaited(c) && is_overdue(c))
         report_overdue(c, c->turn.ix);
     else if (is_awaited(c) && !with_digest)
-        return; /* this turn is for that node, too */
+        return; /* keep waiting for the previous target */
     c->turn.ix = c->cold[ix].peer == PEER_HEARSAY && !is_overlay(c, ix) ? ix : SELF;
     c->turn.gen = c->hot[ix].gen;
     c->turn.at = c->now.mono.ms;
@@ -146,8 +141,8 @@ void core_random_ping(struct hs_core *c)
     }
 }
 
-/* Without a connection the PING leaves as soon as there is one, and its PONG is awaited from now
- * on, or a host that swallows connections would never fail. */
+/* Starts the PONG timeout before a link exists. Otherwise, a host that drops connection attempts
+ * would never become PFAIL. */
 void core_await_pong(struct hs_core *c, uint16_t ix)
 {
     c->hot[ix].ping_sent = c->now.mono.ms;
@@ -155,7 +150,7 @@ void core_await_pong(struct hs_core *c, uint16_t ix)
     core_reschedule(c, ix);
 }
 
-/* A peer says that the PONG of ix is overdue to it. */
+/* Handles a peer's alert that the PONG of ix is overdue. */
 void core_ping_overdue(struct hs_core *c, uint16_t ix)
 {
     const uint16_t done = HS_NODE_HANDSHAKE | HS_NODE_PFAIL | HS_NODE_FAIL;

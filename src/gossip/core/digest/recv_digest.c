@@ -1,11 +1,9 @@
-/* recv_digest.c - a digest that a peer sent: when members last sent a PONG, and whose
- * header is no longer the one we have (digest.c).
- */
+/* recv_digest.c - applies a peer's digest (digest.c): PONG times and changed headers. */
 #include "core_int.h"
 
-enum { CHANGED_PART = 4 }; /* of the ping queue is for members whose header changed */
+enum { CHANGED_PART = 4 }; /* changed members may fill 1/4 of the ping queue */
 
-/* Of the header of a PING or PONG, without what changes all the time; never 0. */
+/* Hashes the sender's slots, config epoch and master. Never returns 0. */
 static uint16_t header_fingerprint(const struct message *m)
 {
     uint64_t h = m->view->slots_hash ^ m->config_epoch * UINT64_C(0x9e3779b97f4a7c15);
@@ -17,9 +15,8 @@ static uint16_t header_fingerprint(const struct message *m)
     return (uint16_t)(h % UINT16_MAX + 1);
 }
 
-/* A PING, PONG or MEET of a member. If its members are not ours, one of us lacks somebody,
- * so we ping a random node for its gossip: with one message a second it takes a large
- * cluster long to know itself. */
+/* Records a member's header fingerprint. If its members differ from ours, pings a random node for
+ * gossip, because a large cluster converges slowly at one message per second. */
 void core_digest_header(struct hs_core *c, uint16_t ix, const struct message *m)
 {
     uint64_t shown = m->members_hash;
@@ -30,11 +27,10 @@ void core_digest_header(struct hs_core *c, uint16_t ix, const struct message *m)
         core_discover_members(c);
 }
 
-/* It sent somebody a PONG well after its last message to us, with another header than the
- * one we have: a message of its own was lost on the way to us, or overtaken, or the change is
- * one that is not broadcast, such as a slot that went. All nodes see that at about the same
- * time, so none pings again before a quarter of a node timeout. If the queue is full, the
- * next digest says it again. */
+/* Pings the members whose header has changed without our knowledge: a message was lost or
+ * reordered, or the change was not broadcast. All nodes notice this together, so each waits for
+ * half a ping interval after the member's last frame. If the queue is full, the next digest
+ * retries. */
 static void ping_changed(struct hs_core *c, struct run r, const uint8_t *entry, uint32_t wall_s)
 {
     int64_t after_ms = core_ping_after_ms(c) / 2 + c->wall_ahead_ms;
@@ -63,15 +59,15 @@ static void read_unusual(struct hs_core *c, uint16_t sender, struct run r, const
     }
 }
 
-/* Nothing in here adds, removes or moves a node. */
+/* Does not add, remove or reorder nodes, so cache positions stay valid throughout. */
 void core_digest_read(struct hs_core *c, uint16_t sender, const struct message *m,
                       const struct hs_ext *ext)
 {
     uint32_t wall_s = hs_get32(ext->data + HS_X_DIGEST_WALL), latest_s = core_latest_pong_s(c);
     const uint8_t *entries = ext->data + HS_X_DIGEST_ENTRIES;
 
-    /* A member came or went: gossip says who. Or its clock is ahead, and the PONG times of a
-     * node that has died would be believed, and passed on, for too long. */
+    /* With different members, the entries cannot be matched to nodes. With a clock that runs ahead,
+     * they would make a dead node look alive for too long. */
     if (m->members_hash != c->members.hash ||
         hs_get16(ext->data + HS_X_DIGEST_COUNT) != c->members.n || wall_s > latest_s) {
         COUNT(c, digests_unread);

@@ -194,12 +194,12 @@ static int64_t age_of(const struct election *e, int64_t now_ms)
     return now_ms - (again ? later(e->at, e->ask_at) : e->at);
 }
 
-/* Every tick, and at once when a vote arrives or a manual failover is ready. */
+/* Runs on every tick, and when a vote arrives or a manual failover becomes ready. */
 void core_election(struct hs_core *c)
 {
     if (!core_may_be_candidate(c))
         return;
-    /* A relayed election is timed from its request. A new attempt would only add a save. */
+    /* A slow save must not time out a relayed election: the retry would need another save. */
     if (c->election.phase == ELECTION_SAVING && core_election_is_relayed(c))
         c->election.at = c->now.mono.ms;
     if (c->election.phase == ELECTION_NONE ||

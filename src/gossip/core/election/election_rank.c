@@ -6,8 +6,9 @@
 
 enum { REPL_PING_MS = 10000 }; /* the default repl-ping-replica-period of Redis */
 
-/* Applies cluster-replica-validity-factor to the fronted store's last report of its offset. Without
- * any report, this replica has no data. That suffices only if the master is known to have none. */
+/* Applies cluster-replica-validity-factor to the local data store's last report of its offset.
+ * Without any report, this replica has no data. That suffices only if the master is known to have
+ * none. */
 static bool data_is_fresh(const struct hs_core *c)
 {
     uint16_t master = c->cold[SELF].master;
@@ -22,7 +23,7 @@ static bool data_is_fresh(const struct hs_core *c)
     return age_ms <= REPL_PING_MS + t * c->conf.replica_validity_factor;
 }
 
-/* Newer data, or the same data and a smaller ID. */
+/* Whether replica ix has newer data than this node, or equal data and a smaller ID. */
 bool core_ranks_before_us(const struct hs_core *c, uint16_t ix)
 {
     int64_t theirs = c->cold[ix].repl_offset, ours = c->cold[SELF].repl_offset;
@@ -54,7 +55,7 @@ bool core_may_be_candidate(const struct hs_core *c)
            (has_flag(c, master, HS_NODE_FAIL) && !c->conf.replica_no_failover && data_is_fresh(c));
 }
 
-/* The random part keeps replicas from asking at once. */
+/* The jitter keeps replicas from requesting votes simultaneously. */
 int64_t core_rank_delay_ms(struct hs_core *c, uint32_t rank)
 {
     return ELECTION_DELAY_MS + hs_prng_below(&c->prng, ELECTION_JITTER_MS) +

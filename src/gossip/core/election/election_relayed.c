@@ -11,7 +11,7 @@ bool core_election_is_relayed(const struct hs_core *c)
     return c->mesh.is_sparse && 4 * (c->mesh.overlay_n + 1) > 3 * c->members.n;
 }
 
-/* What an election allows for the hops of a request or a vote; 0 in a full mesh. */
+/* The extra time allowed for relaying a request or a vote; 0 in a full mesh. */
 int64_t core_relayed_delay_ms(const struct hs_core *c)
 {
     return core_election_is_relayed(c) ? later(core_mesh_patience_ms(c), core_mesh_caution_ms(c, 1))

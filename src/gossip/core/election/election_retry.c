@@ -9,20 +9,19 @@
 enum {
     RETRY_MS = 1000,      /* the first backoff: time for the rival's election */
     ROUND_RETRY_MS = 250, /* the first backoff in a round, where collisions are expected */
-    JITTER_PART = 30,     /* of a node timeout */
+    JITTER_PART = 30,     /* the jitter is at most 1/30 of the node timeout */
     ROUND_JITTER_MS = 300,
     SHARD_MS = 5000, /* several retries of one replica */
 };
 
-/* For how long the voters and the other replicas leave a shard to the replica that asked last. Two
- * replicas would split the votes. The backoff grows beyond this time, so each replica gets to ask.
- */
+/* How long a shard is reserved for the replica that requested votes last, so that two replicas do
+ * not split the votes. The backoff grows beyond this time, so each replica gets a chance. */
 int64_t core_shard_wait_ms(const struct hs_core *c)
 {
     return sooner(SHARD_MS, c->conf.node_timeout_ms) + core_mesh_slack_ms(c);
 }
 
-/* A random moment after `at`, and after the round, in which other candidates have their slots. */
+/* Adds jitter to `at`, after moving it past the time slots of any election round. */
 int64_t core_retry_at(struct hs_core *c, int64_t at)
 {
     int64_t round_ends_at = core_round_ends_at(c);

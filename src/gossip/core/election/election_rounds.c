@@ -8,10 +8,10 @@
 #include "core_int.h"
 
 enum {
-    CROWD_MIN = 8,       /* failed masters, from which a round is faster than random retries */
+    CROWD_MIN = 8,       /* from this many failed masters, a round beats random retries */
     CROWD_MS = 60000,    /* a master that failed earlier has no active candidate */
     SLOT_MS = 4,         /* per failed master */
-    ROUND_MS_MAX = 4000, /* beyond it, the time slots shrink */
+    ROUND_MS_MAX = 4000, /* time slots shrink to fit this limit */
     SLOT_EPOCHS = 256,   /* consecutive time slots with ascending epochs; a power of two */
     HELD_MS = 20,        /* from taking an epoch to requesting votes: time for the save */
     RANK_GAP_MS = 250,   /* a tick, a save and the network delay */

@@ -1,6 +1,4 @@
-/* epochs.c - every master's claims carry a number of their own, and these two
- * are the ways to get a new one without a vote.
- */
+/* epochs.c - takes a new config epoch without a vote: after a collision, or by an explicit bump. */
 #include "core_int.h"
 
 static void new_epoch(struct hs_core *c)
@@ -9,7 +7,7 @@ static void new_epoch(struct hs_core *c)
     core_want_sync(c);
 }
 
-/* A new epoch would take the whole shard back from the replica that is being promoted. */
+/* Whether our replica is being promoted. A new epoch would then take the shard back from it. */
 bool core_is_switching_over(const struct hs_core *c)
 {
     int64_t voted_at = c->past[SELF].voted_at;
@@ -25,11 +23,9 @@ static bool may_have_successor(const struct hs_core *c)
            (core_is_starting(c) || core_is_switching_over(c) || core_may_be_replaced(c));
 }
 
-/* Two masters with one epoch could never settle who owns a slot. The one with
- * the smaller id takes a new epoch; the other does nothing. A fresh cluster,
- * where all start at 0, numbers itself this way. A node that only watches has nothing
- * to settle, and its new epoch would outdate the votes that a replica asks for.
- * Returns false if the collision must wait, because a new epoch could undo a failover. */
+/* Resolves equal config epochs, which cannot decide slot conflicts: the master with the smaller ID
+ * takes a new epoch. A watch-only node does not, because it has no slots and could invalidate a
+ * running election. Returns false if the collision must wait so as not to undo a failover. */
 bool core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch)
 {
     if (epoch != c->cold[SELF].config_epoch || (c->conf.watch_only && c->cold[SELF].slots_n == 0) ||
@@ -60,7 +56,7 @@ static uint64_t largest_epoch(const struct hs_core *c)
     return max;
 }
 
-/* A new epoch unless ours is the newest already. True if it changed. */
+/* Takes a new config epoch unless ours is already the highest. Returns whether it changed. */
 bool core_epoch_bump(struct hs_core *c)
 {
     if (c->cold[SELF].config_epoch != 0 && c->cold[SELF].config_epoch == largest_epoch(c))

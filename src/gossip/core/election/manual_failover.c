@@ -1,13 +1,11 @@
-/* manual_failover.c - a failover somebody asked for, while the master still works.
+/* manual_failover.c - CLUSTER FAILOVER.
  *
- * The replica asks its master to pause (MFSTART), learns from its paused
- * messages the position to reach, reaches it, and is elected with votes that
- * the flag FORCEACK makes possible. Both sides give up after the same time.
- * We hold no writes to pause; a fronted store does that on its own.
+ * The replica asks its master to pause (MFSTART), catches up with the master's paused offset, and
+ * requests votes with FORCEACK. The core holds no data, so the data store must pause the writes.
  */
 #include "core_int.h"
 
-#define MANUAL_MS 5000 /* reference behaviour, on both sides */
+#define MANUAL_MS 5000 /* the timeout on both master and replica, as in Redis */
 
 void core_manual_start(struct hs_core *c, hs_ix by)
 {
@@ -18,8 +16,8 @@ void core_manual_start(struct hs_core *c, hs_ix by)
     core_note(c, HS_NOTE_MF_STARTED, SELF, by, MANUAL_MS);
 }
 
-/* An attempt without votes ends with it: it would bind the next election for four node
- * timeouts. One with votes goes on: who gave them is bound, and the others may be slow. */
+/* Also cancels an election without votes, which would delay the next by four node timeouts. An
+ * election with votes continues, because its voters are committed and the others may be slow. */
 static void abandon(struct hs_core *c)
 {
     if (c->election.votes_n == 0)
@@ -42,11 +40,11 @@ enum hs_cmd_err core_failover(struct hs_core *c, enum hs_failover how)
         return HS_CMD_ERR_MASTER_DOWN;
     if (how != HS_FAILOVER_TAKEOVER && c->voters_n == 0)
         return HS_CMD_ERR_NO_VOTERS;
-    /* An operator does not wait for the end of an election that is lost. */
+    /* A manual failover does not wait for a lost election to time out. */
     if (c->manual.end_at == 0 && (c->election.phase != ELECTION_ASKED || c->election.votes_n == 0))
         c->election.phase = ELECTION_NONE;
     core_manual_start(c, HS_NIL);
-    if (how == HS_FAILOVER_TAKEOVER) { /* no votes: an operator's own word */
+    if (how == HS_FAILOVER_TAKEOVER) {
         core_epoch_bump(c);
         core_promote(c);
     } else if (how == HS_FAILOVER_FORCE) {
@@ -58,7 +56,7 @@ enum hs_cmd_err core_failover(struct hs_core *c, enum hs_failover how)
     return HS_CMD_OK;
 }
 
-/* Replica: the position our paused master stopped at. */
+/* On a replica, records the replication offset at which the master has paused. */
 void core_manual_offset(struct hs_core *c, uint16_t sender, const struct message *m)
 {
     bool paused = (m->mflags & HS_MFLAG_PAUSED) != 0;
@@ -70,7 +68,7 @@ void core_manual_offset(struct hs_core *c, uint16_t sender, const struct message
     core_manual(c);
 }
 
-/* Every tick: ready, still wanted, over? */
+/* Advances a manual failover or times it out. Runs on every tick. */
 void core_manual(struct hs_core *c)
 {
     if (c->manual.end_at == 0)
@@ -85,15 +83,14 @@ void core_manual(struct hs_core *c)
             core_ping(c, c->manual.replica, HS_MSG_PING);
         return;
     }
-    /* A store that has reported nothing since the start may be empty. Where no store reports,
-     * the master's position is 0. */
+    /* A data store that has not reported yet may be empty, so its offset counts as 0. */
     if (!c->manual.can_start && c->manual.offset >= 0 &&
         c->manual.offset == (c->offset_at != 0 ? c->cold[SELF].repl_offset : 0))
         c->manual.can_start = true;
     core_election(c);
 }
 
-/* The fronted store's position. */
+/* Records the replication offset that the local data store reports. */
 void core_offset(struct hs_core *c, int64_t offset)
 {
     c->cold[SELF].repl_offset = offset;

@@ -2,7 +2,7 @@
  */
 #include "core_int.h"
 
-/* A vote for us: of a voter, for this election or a later epoch, once. */
+/* Counts each voter once, and only for the election's epoch or a later epoch. */
 void core_recv_auth_ack(struct hs_core *c, uint16_t sender, const struct message *m)
 {
     if (c->election.phase != ELECTION_ASKED || !is_voter(c, sender) ||

@@ -1,11 +1,7 @@
-/* recv_auth_request.c - AUTH_REQUEST: a replica asks for our vote.
- *
- * Whether it gets one is decided here; the vote leaves when it is on disk (saves.c).
- */
+/* recv_auth_request.c - decides on a vote request. saves.c sends the vote once it is on disk. */
 #include "core_int.h"
 
-/* For every slot it wants, the candidate must know the owner's latest
- * claim; otherwise it would take slots by an old view. */
+/* False if a requested slot has an owner with a higher config epoch than the candidate claims. */
 static bool knows_latest_owners(const struct hs_core *c, const struct message *m)
 {
     for (uint32_t s = 0; s < HS_SLOTS; s += 64) {
@@ -51,7 +47,7 @@ static bool is_bound(const struct hs_core *c, uint16_t master, uint16_t ix, cons
            c->now.mono.ms - p->voted_at < pause_ms;
 }
 
-/* In the order of stock servers (docs/internals/redis-behaviour.md, 6.4). */
+/* Runs the checks in the same order as Redis. */
 static enum hs_refusal refusal_of(const struct hs_core *c, uint16_t ix, const struct message *m)
 {
     bool forced = (m->mflags & HS_MFLAG_FORCEACK) != 0;

@@ -1,5 +1,4 @@
-/* recv_mfstart.c - MFSTART: one of our replicas wants our place.
- */
+/* recv_mfstart.c - MFSTART: one of our replicas starts a manual failover. */
 #include "core_int.h"
 
 void core_recv_mfstart(struct hs_core *c, struct hs_link l, uint16_t sender)
@@ -8,5 +7,5 @@ void core_recv_mfstart(struct hs_core *c, struct hs_link l, uint16_t sender)
         return;
     core_manual_start(c, sender);
     c->manual.replica = sender;
-    core_ping_on(c, l, sender); /* it waits for our paused position */
+    core_ping_on(c, l, sender); /* tells the replica our paused offset */
 }

@@ -1,11 +1,10 @@
-/* accusers.c - tells readers which voters report a node, by gossip or in its tally.
- */
+/* accusers.c - lists the voters that report a node as failing, by gossip or in a tally. */
 #include "core_int.h"
 
 /* Bounds the owner's work for one snapshot during a mass failure. */
 enum { ACCUSER_LOOKS = 65536 };
 
-/* The voter whose verdict we received is an accuser too, even without its report. */
+/* Lists the sender of FAIL as a reporter, even if its own report has not arrived. */
 static void show_judge(const struct hs_core *c, uint32_t ix, struct hs_topo_node *n)
 {
     const struct past *past = &c->past[ix];
@@ -22,7 +21,7 @@ static void show_judge(const struct hs_core *c, uint32_t ix, struct hs_topo_node
         (struct hs_topo_accuser){failed_by, for_s < UINT16_MAX ? (uint16_t)for_s : UINT16_MAX};
 }
 
-/* A tally does not say since when a voter reports. */
+/* Adds the reporters from the tally, which does not record the age of a report. */
 static void show_tally(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n)
 {
     uint32_t rank = 0;

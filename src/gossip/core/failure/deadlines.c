@@ -1,5 +1,4 @@
-/* deadlines.c - when a node is due for a PING, PFAIL or a new connection because nothing came.
- */
+/* deadlines.c - computes when a silent node is due for a PING, a reconnect or PFAIL. */
 #include "core_int.h"
 
 enum {
@@ -7,11 +6,10 @@ enum {
     TLS_HANDSHAKE_MS = 10 * 1000, /* the limit in src/gossip/net */
     SECURE_HANDSHAKE_MS_MAX = 5 * 60 * 1000,
     DIGEST_PING_MS = 7500,   /* half the default node timeout */
-    TURN_MS_MAX = 1000,      /* as stock servers ping a random node */
-    TURN_PART = 5,           /* of a node timeout */
-    TIGHT_MAJORITY_PART = 4, /* of the voters, that are down */
-    NO_ANSWER_TIMEOUTS =
-        2, /* a peer that needs longer for an answer is as good as one that has none */
+    TURN_MS_MAX = 1000,      /* the interval of the random PING in Redis */
+    TURN_PART = 5,           /* turns per node timeout */
+    TIGHT_MAJORITY_PART = 4, /* the majority is tight if over 1/4 of the voters are down */
+    NO_ANSWER_TIMEOUTS = 2,  /* node timeouts after which an unanswered link is replaced */
 };
 
 static int64_t timeout_ms(const struct hs_core *c)
@@ -19,14 +17,14 @@ static int64_t timeout_ms(const struct hs_core *c)
     return c->conf.node_timeout_ms;
 }
 
-/* How old a node's last PONG may get, as stock servers have it. */
+/* The age of a node's last PONG at which a PING is due, as in Redis. */
 int64_t core_ping_after_ms(const struct hs_core *c)
 {
     return c->conf.ping_interval_ms != 0 ? c->conf.ping_interval_ms : timeout_ms(c) / 2;
 }
 
-/* Among hearsayds digests bring news of all nodes, and a PONG that is overdue is noticed within
- * a turn (probe_rotation.c). That costs the same whatever the node timeout. */
+/* With digests, the probe rotation detects silent nodes, so a short node timeout need not shorten
+ * the ping interval. */
 static int64_t digest_ping_after_ms(const struct hs_core *c)
 {
     int64_t ms = core_ping_after_ms(c);
@@ -34,7 +32,7 @@ static int64_t digest_ping_after_ms(const struct hs_core *c)
     return core_digests(c) && c->conf.ping_interval_ms == 0 ? later(ms, DIGEST_PING_MS) : ms;
 }
 
-/* Only a PONG to us ends PFAIL and FAIL. */
+/* PFAIL and FAIL nodes keep the short interval, because only a direct PONG clears those flags. */
 int64_t core_node_ping_after_ms(const struct hs_core *c, uint16_t ix)
 {
     bool is_short = c->cold[ix].peer == PEER_STOCK || has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
@@ -42,13 +40,13 @@ int64_t core_node_ping_after_ms(const struct hs_core *c, uint16_t ix)
     return is_short ? core_ping_after_ms(c) : digest_ping_after_ms(c);
 }
 
-/* That of healthy nodes: none is due sooner. */
+/* The shortest ping interval of any healthy node. */
 int64_t core_shortest_ping_after_ms(const struct hs_core *c)
 {
     return c->stock_n > 0 ? core_ping_after_ms(c) : digest_ping_after_ms(c);
 }
 
-/* How often a node is pinged that is not due for it (probe_rotation.c). */
+/* The interval between background probes (probe_rotation.c). */
 int64_t core_turn_ms(const struct hs_core *c)
 {
     int64_t part = timeout_ms(c) / TURN_PART;
@@ -61,7 +59,7 @@ int64_t core_handshake_timeout_ms(const struct hs_core *c)
     return timeout_ms(c) < HANDSHAKE_MS_MIN ? HANDSHAKE_MS_MIN : timeout_ms(c);
 }
 
-enum { BUSY_PEER_MS = 60000 }; /* several attempts, because not each of them shows the overload */
+enum { BUSY_PEER_MS = 60000 }; /* spans several attempts, as not all reveal the overload */
 
 /* With TLS, nothing is sent before the TLS handshake ends, and a seed needs much CPU time for
  * hundreds of them. The timeout therefore starts again while the peer is only busy. Our end of a
@@ -77,8 +75,8 @@ static int64_t secure_handshake_ends_at(const struct hs_core *c, uint16_t ix)
                   n->created_at + SECURE_HANDSHAKE_MS_MAX);
 }
 
-/* After a stall of ours the reply may be waiting, as for PFAIL. A starved seed would otherwise give
- * up on most of the nodes that join. */
+/* A local stall extends the timeout, because the reply may be unread. An overloaded seed would
+ * otherwise abandon most joining nodes. */
 int64_t core_handshake_ends_at(const struct hs_core *c, uint16_t ix)
 {
     int64_t at = c->cold[ix].created_at + core_handshake_timeout_ms(c);
@@ -119,7 +117,7 @@ static bool is_being_introduced(const struct hs_core *c, uint16_t ix)
     return is_bus_secure(c) && !n->has_rtt && n->dial_fails == 0;
 }
 
-/* When the silence of a pinged node would be too long. */
+/* When a node with an unanswered PING becomes PFAIL. */
 int64_t core_pfail_at(const struct hs_core *c, uint16_t ix)
 {
     int64_t ms = later(silence_ms(c, ix), is_being_introduced(c, ix) ? TLS_HANDSHAKE_MS : 0);
@@ -128,10 +126,9 @@ int64_t core_pfail_at(const struct hs_core *c, uint16_t ix)
     return later(since + ms + 1, core_stall_guard_until(c, ix, since));
 }
 
-/* When a connection that brings nothing is given up for a new one: soon for a
- * node that is silent, as stock servers do; later for one that goes on talking
- * on its own connection. Stock servers never give that up: if the peer's host
- * died after it took our PING and is back, nobody has its end any more. */
+/* When to replace an outbound link with an unanswered PING. Redis does so only if the node is
+ * entirely silent. We also do so, later, if the node still sends on its own link: after a reboot of
+ * its host, our link may be half-open. */
 int64_t core_reconnect_at(const struct hs_core *c, uint16_t ix)
 {
     const struct cold *n = &c->cold[ix];
@@ -144,16 +141,14 @@ int64_t core_reconnect_at(const struct hs_core *c, uint16_t ix)
     return later(at, is_bus_secure(c) ? n->link_up_at + TLS_HANDSHAKE_MS : 0) + 1;
 }
 
-/* A node is PFAIL, and so many voters are down that FAIL needs the reports of nearly all the
- * others. */
+/* Whether a node is PFAIL while so many voters are down that FAIL needs most of the others. */
 bool core_majority_is_tight(const struct hs_core *c)
 {
     return c->cache.pfail_n > 0 && TIGHT_MAJORITY_PART * c->voters_down_n > c->voters_n &&
            is_voter(c, SELF);
 }
 
-/* Does it follow a master that lost its slots to another? Stock servers do not broadcast
- * that they follow the new one. */
+/* Whether the node's master was replaced. Redis replicas do not broadcast their new master. */
 static bool follows_replaced_master(const struct hs_core *c, uint16_t ix)
 {
     uint16_t master = c->cold[ix].master;
@@ -162,11 +157,11 @@ static bool follows_replaced_master(const struct hs_core *c, uint16_t ix)
            c->cold[master].slots_n == 0;
 }
 
-/* The PONG from which the next PING is counted. A PONG to others, as gossip has it, is as good
- * as one to us (reference behaviour), so a pair of nodes of a large cluster may exchange
- * nothing for minutes. But a failure report is valid for two node timeouts: while a majority
- * is tight, voters ping each other in time. Gossip does not say either whom a node follows,
- * nor how far a replica has got, by which elections in our shard are ranked. */
+/* The time from which the ping interval counts. As in Redis, a gossiped PONG normally counts, so
+ * two nodes may not talk for minutes. Only direct replies count for:
+ * - voters, while the majority is tight, because reports expire after two node timeouts;
+ * - replicas of a replaced master, because gossip does not name their new master;
+ * - our own shard, because gossip lacks the replication offsets that rank candidates. */
 int64_t core_last_pong_at(const struct hs_core *c, uint16_t ix)
 {
     bool only_to_us = (core_majority_is_tight(c) && is_voter(c, ix)) ||
@@ -176,7 +171,7 @@ int64_t core_last_pong_at(const struct hs_core *c, uint16_t ix)
     return only_to_us ? c->cold[ix].data_received[true] : pong_at(c, ix);
 }
 
-/* Puts the node where it will be looked at next, or nowhere: see run_pass(). */
+/* Sets the node's timer to its next deadline. Healthy nodes have no timer: see run_pass(). */
 void core_reschedule(struct hs_core *c, uint16_t ix)
 {
     const struct cold *n = &c->cold[ix];

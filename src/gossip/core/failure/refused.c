@@ -1,29 +1,27 @@
-/* refused.c - a process that has ended, on a host that runs.
+/* refused.c - detects a crashed process on a running host.
  *
- * The kernel of its host ends all its connections and refuses new ones in the same moment. A
- * silent node may be busy, far away or cut off; here a kernel says that nobody listens. So
- * voters do not wait for the node timeout, but for as long as a restart may take: a process
- * that restarts looks the same meanwhile. FAIL takes a majority of them, as ever.
+ * A silent node may be busy or partitioned, but closed links followed by refused connections prove
+ * that no process listens. Voters then wait only for the restart timeout instead of the node
+ * timeout. FAIL still needs a majority.
  */
 #include "core_int.h"
 
-/* The other end of a connection is gone, and not because we closed ours. If no data has come
- * since an earlier one ended, they ended together. */
+/* Records that the peer closed a link. Keeps the first time unless data has arrived since. */
 void core_link_ended(struct hs_core *c, uint16_t ix)
 {
     if (!links_ended(c, ix))
         c->past[ix].ended_at = c->now.mono.ms;
 }
 
-/* Somebody listens there. */
+/* A successful connection cancels the evidence of a crash. */
 void core_link_accepted(struct hs_core *c, uint16_t ix)
 {
-    if (c->past[ix].ended_at != 0) /* most pages of these are never touched */
+    if (c->past[ix].ended_at != 0) /* avoid dirtying an untouched page */
         c->past[ix].ended_at = 0;
 }
 
-/* FAIL helps only if a replica can take over; and stock servers keep it for two node timeouts
- * after a master is back. So one without such a replica is left to the node timeout. */
+/* Whether a replica could take over. Otherwise an early FAIL only does harm, because Redis keeps
+ * the flag for two node timeouts even if the master returns. */
 static bool is_replaceable(const struct hs_core *c, uint16_t master)
 {
     const uint16_t unfit = HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_NOFAILOVER;
@@ -36,10 +34,9 @@ static bool is_replaceable(const struct hs_core *c, uint16_t master)
     return false;
 }
 
-/* The host of ix refused the connection that we began at `dialled_at`. It is PFAIL if it has
- * refused for long enough. Returns when another attempt would show that; the usual pause
- * between two may be longer. A stall of this process cannot cause a refusal, so the stall guard
- * does not apply. */
+/* Handles a refused attempt that began at `dialled_at`, and sets PFAIL once the restart timeout has
+ * passed. Returns when to dial again, ahead of the usual backoff, or INT64_MAX. A local stall
+ * cannot cause a refusal, so the stall guard does not apply. */
 int64_t core_link_refused(struct hs_core *c, uint16_t ix, int64_t dialled_at)
 {
     const uint16_t done = HS_NODE_HANDSHAKE | HS_NODE_PFAIL | HS_NODE_FAIL;
@@ -61,7 +58,7 @@ int64_t core_link_refused(struct hs_core *c, uint16_t ix, int64_t dialled_at)
     if (is_voter(c, ix) && !is_replaceable(c, ix))
         return INT64_MAX;
     COUNT(c, pfail_refused);
-    c->hot[ix].ping_sent = ended_at; /* was_refused() knows it by that */
+    c->hot[ix].ping_sent = ended_at; /* was_refused() tests for this equality */
     core_mark_pfail(c, ix);
     return INT64_MAX;
 }

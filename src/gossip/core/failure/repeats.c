@@ -1,9 +1,8 @@
-/* repeats.c - recognises failure reports that merely repeat.
+/* repeats.c - skips repeated failure reports.
  *
- * A sender lists all its suspects in every heartbeat. Applying the same list again renews time
- * stamps that have the resolution of a span (reports.c), and counts the reports for a quorum. The
- * core remembers the hash of each sender's last list, and skips the list while that would have no
- * effect. A record lasts for one span at most, which is a 32nd of the node timeout.
+ * A sender lists all its suspects in every heartbeat. Report timestamps have a resolution of one
+ * span (reports.c), so applying the same list twice within a span usually changes nothing. The core
+ * keeps a hash of each sender's last list, and skips an identical list for at most one span.
  */
 #include "core_int.h"
 
@@ -39,13 +38,13 @@ struct repeat core_repeat_begin(const struct hs_core *c, uint16_t sender, const 
 {
     int64_t until = (c->now.mono.ms / core_span_ms(c) + 1) * core_span_ms(c);
 
-    if (c->now.mono.ms < c->pause.pfail_after) /* reports are counted from then on */
+    if (c->now.mono.ms < c->pause.pfail_after) /* the quorum check resumes at that time */
         until = sooner(until, c->pause.pfail_after);
     return (struct repeat){
         .suspects_hash = list_hash(c, sender, p), .until = until, .context = c->parsing.context};
 }
 
-/* The sender is told of a FAIL that it missed once core_is_long_failed() holds. */
+/* Expires the record when core_is_long_failed() becomes true, so that FAIL is then resent. */
 void core_repeat_limit(const struct hs_core *c, struct repeat *r, uint16_t suspect)
 {
     const struct past *past = &c->past[suspect];

@@ -1,25 +1,15 @@
-/* reports.c - failure reports: who has whom as PFAIL or FAIL, and since when.
+/* reports.c - stores failure reports: which accuser sees which suspect as PFAIL or FAIL.
  *
- * When a third of 2,000 nodes dies at once, every message of 440 voters
- * accuses 220 nodes, so a report may cost nothing but a byte: each suspect has
- * a row with one stamp per accuser. A stamp is the number of a span of time (a
- * 32nd of the node timeout) counted modulo 255, and the row counts its stamps
- * per span. Adding, dropping and counting are then independent of how many
- * there are; expiry subtracts whole spans.
+ * In a mass failure, every message carries hundreds of reports, so adding, dropping and counting
+ * are O(1). Each suspect has a row with a one-byte stamp per accuser. A stamp is the number of a
+ * time span (1/32 of the node timeout) modulo 255. The row counts its stamps per span, so expiry
+ * subtracts whole spans. A parallel array holds the time of each first report, in seconds.
  *
- * Most nodes get reports of only a few accusers before a FAIL message reaches them. So
- * who accuses gets a number when it first does, and the stamps lie in squares of
- * 64 suspects and 64 accusers: memory is touched for those that there are.
+ * As in Redis, a report is valid for two node timeouts, here rounded up to a whole span. Expired
+ * stamps are swept before their numbers wrap. Rows outlive FAIL, for COUNT-FAILURE-REPORTS.
  *
- * A report is valid for two node timeouts, as in the reference implementation,
- * rounded up to the end of its span. Stamps of expired spans are swept before
- * their number could come round again.
- *
- * When an accuser began is kept beside its stamp, in seconds, and is written
- * only when it begins; repetitions leave it alone.
- *
- * Rows exist only for nodes somebody accuses. They outlive FAIL, as in
- * stock servers: COUNT-FAILURE-REPORTS tells who still agrees with it.
+ * Rows and accuser numbers are allocated on demand. The stamps are stored in tiles of 64 suspects
+ * by 64 accusers, so that a few reports touch only a few pages.
  *
  * Length: one data structure, whose layout only this file knows.
  */
@@ -27,21 +17,21 @@
 
 enum {
     SPANS_PER_TIMEOUT = 32,
-    SPANS_VALID = 2 * SPANS_PER_TIMEOUT, /* after the span of the report itself */
+    SPANS_VALID = 2 * SPANS_PER_TIMEOUT, /* not counting the report's own span */
     STAMP_CYCLE = 255,
     SWEEP_SPANS = 128, /* so no stamp is older than 128 + 66 spans when swept */
     SINCE_CYCLE = 65535,
-    SINCE_S_MAX = 60000, /* for longer than this, a sweep makes it "long ago" */
-    SQUARE = 64,         /* a cache line of stamps, and a page of such lines */
+    SINCE_S_MAX = 60000, /* a sweep marks older first-report times as unknown */
+    SQUARE = 64,         /* tile width: a row fills a cache line, and a tile fills a page */
 };
 
-/* The numbers of spans come round here, where stamps and counts do so too. The reports of that
- * moment are taken for old ones, and are repeated within a few messages. */
+/* Span numbers wrap at a multiple of both smaller cycles. The wrap expires all reports, which their
+ * senders repeat within a few messages. */
 #define SPAN_CYCLE ((uint32_t)STAMP_CYCLE * STAMPS * 131072)
 _Static_assert(SPANS_VALID + 2 <= STAMPS, "every valid span has a count of its own");
 _Static_assert(SPANS_VALID + 2 + SWEEP_SPANS < STAMP_CYCLE, "stamps do not come round unswept");
 
-/* More than half the nodes cannot be judged failed: there is no quorum then. */
+/* Rows for half of the nodes suffice, because no quorum is left if more nodes fail. */
 size_t core_rows_max(const struct hs_core_opts *opts)
 {
     return opts->nodes_max / 2 + 1;
@@ -82,7 +72,7 @@ size_t core_reports_max(const struct hs_core_opts *opts)
            SQUARE;
 }
 
-/* Where stamp and beginning of an accuser are; 64 accusers of a row are in sequence. */
+/* The index into reports.stamps and reports.since for accuser number `no`. */
 static size_t place_of(const struct hs_core *c, const struct row *row, uint32_t no)
 {
     uint32_t r = (uint32_t)(row - c->reports.rows);
@@ -91,7 +81,7 @@ static size_t place_of(const struct hs_core *c, const struct row *row, uint32_t 
     return (square * SQUARE + r % SQUARE) * SQUARE + no % SQUARE;
 }
 
-/* There is a number for every node. */
+/* Returns the node's accuser number, and allocates it on first use. Cannot fail. */
 static uint32_t number_for(struct hs_core *c, uint16_t by)
 {
     if (c->reports.accuser_no[by] == 0) {
@@ -125,7 +115,7 @@ static void clear_stamps(struct hs_core *c, const struct row *row)
 
 /* ---- rows ---- */
 
-/* 0 stands for "longer ago than can be told". */
+/* The current time as a value of reports.since. 0 is reserved for "too old to represent". */
 static uint16_t since_now(const struct hs_core *c)
 {
     return (uint16_t)(c->now.mono.ms / 1000 % SINCE_CYCLE + 1);
@@ -166,13 +156,13 @@ static void sweep(struct hs_core *c, struct row *row, uint32_t span)
     row->swept = span;
 }
 
-/* Brings a row up to the present: spans that have just become too old. */
+/* Subtracts the reports that have expired since the row's last update. */
 static void expire(struct hs_core *c, struct row *row)
 {
     uint32_t span = span_now(c);
 
     if (span - row->bucket >= STAMPS || span - row->swept >= STAMP_CYCLE - SPANS_VALID - 2) {
-        memset(row->stamped_n, 0, sizeof(row->stamped_n)); /* nothing for very long */
+        memset(row->stamped_n, 0, sizeof(row->stamped_n)); /* every report has expired */
         clear_stamps(c, row);
         row->valid_n = 0;
         row->swept = span;
@@ -198,7 +188,7 @@ static struct row *take_row(struct hs_core *c, uint16_t suspect)
     } else if (c->reports.rows_used < c->reports.rows_max) {
         ix = (uint16_t)c->reports.rows_used++;
     } else {
-        COUNT(c, reports_refused); /* FAIL comes later, never wrongly */
+        COUNT(c, reports_refused); /* this can delay FAIL, but never cause it */
         return NULL;
     }
     row = &c->reports.rows[ix];
@@ -206,11 +196,11 @@ static struct row *take_row(struct hs_core *c, uint16_t suspect)
     clear_stamps(c, row);
     c->hot[suspect].row = ix;
     c->reports.suspects_n++;
-    core_cache_sync(c, suspect); /* what others say of it matters now */
+    core_cache_sync(c, suspect); /* gossip about the suspect now needs the slow path */
     return row;
 }
 
-/* The row of a suspect, up to date; NULL if nobody accuses it. */
+/* Expires old reports and returns the suspect's row, or NULL if no report is left. */
 static struct row *row_of(struct hs_core *c, uint16_t suspect)
 {
     struct row *row;
@@ -226,7 +216,7 @@ static struct row *row_of(struct hs_core *c, uint16_t suspect)
     return row;
 }
 
-/* Takes a stamp away. True if it was valid. */
+/* Clears a stamp. Returns whether the report was still valid. */
 static bool unstamp(struct row *row, uint8_t *stamp)
 {
     uint32_t age = *stamp == 0 ? UINT32_MAX : age_of(*stamp, row->bucket);
@@ -241,7 +231,7 @@ static bool unstamp(struct row *row, uint8_t *stamp)
     return valid;
 }
 
-/* Only reporters' opinions count. Whether this one is news. */
+/* Adds or renews a report, if reports from `by` count. Returns whether the report is new. */
 bool core_report_add(struct hs_core *c, uint16_t suspect, uint16_t by)
 {
     struct row *row;
@@ -263,10 +253,10 @@ bool core_report_add(struct hs_core *c, uint16_t suspect, uint16_t by)
     return !is_known;
 }
 
-/* Whether there was a valid one. */
+/* Returns whether a valid report was removed. */
 bool core_report_drop(struct hs_core *c, uint16_t suspect, uint16_t by)
 {
-    struct row *row = row_of(c, suspect); /* gives it back when it is due, whoever speaks */
+    struct row *row = row_of(c, suspect); /* also frees an expired row */
 
     if (row == NULL || c->reports.accuser_no[by] == 0)
         return false;
@@ -286,7 +276,7 @@ uint32_t core_report_count(struct hs_core *c, uint16_t suspect)
     return row == NULL ? 0 : row->valid_n;
 }
 
-/* As of the last change, like core_report_peek(). */
+/* Read-only, so an expired report may still count. */
 bool core_report_has(const struct hs_core *c, uint16_t suspect, uint16_t by)
 {
     if (c->hot[suspect].row == NIL16 || c->reports.accuser_no[by] == 0)
@@ -297,7 +287,7 @@ bool core_report_has(const struct hs_core *c, uint16_t suspect, uint16_t by)
     return stamp != 0 && age_of(stamp, row->bucket) <= SPANS_VALID + 1;
 }
 
-/* For readers: as of the last change, expiry not applied. */
+/* Like core_report_count(), but read-only, so expired reports may still count. */
 uint32_t core_report_peek(const struct hs_core *c, uint16_t suspect)
 {
     return c->hot[suspect].row == NIL16 ? 0 : c->reports.rows[c->hot[suspect].row].valid_n;
@@ -357,7 +347,7 @@ void core_reports_about(struct hs_core *c, uint16_t suspect)
         free_row(c, &c->reports.rows[c->hot[suspect].row]);
 }
 
-/* A node that goes away takes its accusations with it. */
+/* Drops all reports that a node has made. */
 void core_reports_by(struct hs_core *c, uint16_t by)
 {
     for (uint16_t i = 0; i < c->nodes_hi; i++)
@@ -366,8 +356,7 @@ void core_reports_by(struct hs_core *c, uint16_t by)
     free_number(c, by);
 }
 
-/* Stamps mean nothing under another node timeout. Accusers will repeat
- * themselves within a few messages. */
+/* Drops all reports, as when a new node timeout invalidates the stamps. Senders repeat them. */
 void core_reports_reset(struct hs_core *c)
 {
     for (uint16_t i = 0; i < c->nodes_hi; i++)

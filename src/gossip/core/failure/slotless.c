@@ -8,13 +8,13 @@
 enum {
     CONFIRMATIONS = 3,     /* two members may share a bad path or a slow host */
     CONFIRMATIONS_MIN = 2, /* where only two members answer */
-    PROBERS = 5,           /* of a suspect in the overlay; two of them may be slow */
-    LATE_PART = 4,         /* of a node timeout: a member that owes a reply for longer is silent */
-    RECOVERY_TIMEOUTS = 2, /* a connection attempt lasts one, and the pause after it a half */
-    SURVEY_NODES = 256,    /* for each, surveys are a tick further apart */
+    PROBERS = 5,           /* per suspect in the overlay; allows for two slow probers */
+    LATE_PART = 4,         /* a member is silent if its reply takes 1/4 of the node timeout */
+    RECOVERY_TIMEOUTS = 2, /* node timeouts: 1 for a connection attempt, 1/2 for backoff */
+    SURVEY_NODES = 256,    /* the survey interval grows by a tick per this many members */
 };
 
-/* Reads the mark in any header. */
+/* Records whether the sender's header has HS_ABLE_SLOTLESS. */
 void core_slotless_header(struct hs_core *c, uint16_t ix, const struct message *m)
 {
     bool is_marked = (m->view->frame[HS_OFF_ABILITIES] & HS_ABLE_SLOTLESS) != 0;
@@ -37,11 +37,11 @@ static bool is_silent(const struct hs_core *c, uint16_t ix)
 
 struct census {
     uint32_t answering_n, silent_n;
-    uint32_t reporters_n; /* of the answering members */
-    bool needs_voters;    /* some member does */
+    uint32_t reporters_n; /* answering members whose reports count */
+    bool needs_voters;    /* some member does not follow the slotless rule */
 };
 
-/* Failed members and refused members count for neither side. */
+/* Members that are FAIL or refuse connections count as neither answering nor silent. */
 static struct census take_census(const struct hs_core *c)
 {
     struct census n = {0};
@@ -66,8 +66,8 @@ static uint32_t quorum_of(const struct census *n)
     return n->reporters_n < CONFIRMATIONS ? CONFIRMATIONS_MIN : CONFIRMATIONS;
 }
 
-/* A node to which half of the members are silent may be the one that is cut off. It judges no
- * silence until its connections have had time to recover. */
+/* If half of the members are silent, this node may itself be partitioned. It then declares no
+ * silent member FAIL until its links have had time to recover. */
 void core_slotless_survey(struct hs_core *c)
 {
     struct slotless *s = &c->slotless;

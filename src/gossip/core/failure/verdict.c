@@ -1,24 +1,21 @@
 /* verdict.c - failure detection: from PFAIL to FAIL.
  *
- * A node that does not answer is PFAIL, which is our opinion alone. It becomes
- * FAIL once a majority of the voters have it as PFAIL at about the same time,
- * and FAIL is broadcast, because gossip would spread it too slowly for a
- * failover to start on time.
+ * PFAIL is a local suspicion. It becomes FAIL once a majority of the voters report the node. FAIL
+ * is broadcast, because gossip would spread it too slowly for a prompt failover.
  */
 #include "core_int.h"
 
-/* A failed master keeps FAIL for this many node timeouts after it answers
- * again, so that its replicas can finish taking over; reference behaviour. */
+/* As in Redis, a master stays FAIL for this many node timeouts, so that a failover can finish. */
 #define FAIL_UNDO_TIMEOUTS 2
 
 enum {
-    COLLECTORS = 3,    /* one may die, or be wrong */
-    REPORT_PARTS = 16, /* of the order of ids, each with voters of its own */
+    COLLECTORS = 3,    /* redundant, because a collector may fail or disagree */
+    REPORT_PARTS = 16, /* ranges of the ID order, each with its own collectors */
 };
 _Static_assert((int)COLLECTORS *(int)REPORT_PARTS < (int)PING_QUEUE_MAX,
                "a tick has room for all of them");
 
-/* It will read our report, and is not about to be PFAIL itself. */
+/* Whether the node is a responsive reporter, and can therefore collect our report. */
 static bool can_take_reports(const struct hs_core *c, uint16_t ix)
 {
     int64_t pinged_at = c->hot[ix].ping_sent;
@@ -30,9 +27,9 @@ static bool can_take_reports(const struct hs_core *c, uint16_t ix)
            (pinged_at == 0 || c->now.mono.ms - pinged_at < core_turn_ms(c));
 }
 
-/* With digests or direct members of a sparse mesh, few messages carry failure reports from voter to
- * voter. So every voter sends its report to the same collectors at once. They are the first healthy
- * voters, in the order of IDs, of the part that the suspect is in. Returns how many were picked. */
+/* Picks the voters that collect all reports about a suspect, and returns their number. With digests
+ * or a sparse mesh, gossip alone would gather a quorum too slowly. Every voter picks the same
+ * collectors: the first healthy voters in the suspect's range of the ID order. */
 static uint32_t collectors_of(const struct hs_core *c, uint16_t suspect,
                               uint16_t picked[COLLECTORS])
 {
@@ -73,23 +70,21 @@ void core_set_pfail(struct hs_core *c, uint16_t ix, int64_t silent_since)
     core_want_save(c);
 }
 
-/* No answer for a node timeout: our own opinion. */
+/* Sets PFAIL from our own observation, and reports it. */
 void core_mark_pfail(struct hs_core *c, uint16_t ix)
 {
     core_set_pfail(c, ix, c->hot[ix].ping_sent);
     core_mesh_pfail(c, ix);
-    c->counters[COUNT_judges_late] += !core_report_to_voters(c, ix); /* repeat_report() does */
-    /* With one voter no other report will come, and with digests they may all be here. Else
-     * the next message brings one, and until then the node is seen to be PFAIL. */
+    c->counters[COUNT_judges_late] += !core_report_to_voters(c, ix); /* see repeat_report() */
+    /* In these cases, no further report may arrive to trigger the quorum check. */
     if (core_digests(c) || c->mesh.is_sparse || is_slotless(c) ||
         (c->state.size == 1 && is_voter(c, SELF)))
         core_fail_if_majority(c, ix);
 }
 
-/* Redis up to 7.4 counts the failure reports of every master, with slots or without: three
- * that only watch, cut off from a fourth, would make it FAIL. So a master without slots
- * gossips its own PFAIL to other hearsayds only (they send a members hash, or confirm failures
- * without slots). Reports of replicas are counted by nobody. */
+/* Whether to send our PFAIL flags to this peer. Redis up to 7.4 counts reports from masters without
+ * slots, so partitioned watch-only nodes could fail a healthy master. A master without slots
+ * therefore sends PFAIL only to hearsayd peers. No server counts reports from replicas. */
 bool core_gossips_pfail(const struct hs_core *c, uint16_t to)
 {
     return !i_am_master(c) || c->cold[SELF].slots_n > 0 ||
@@ -97,7 +92,7 @@ bool core_gossips_pfail(const struct hs_core *c, uint16_t to)
             (c->cold[to].peer == PEER_HEARSAY || (is_slotless(c) && c->cold[to].confirms)));
 }
 
-/* Marks it FAIL: `by` sent the FAIL message, or NIL16 if we counted the reports. */
+/* `by` is the sender of the FAIL message, or NIL16 if this node counted the quorum. */
 void core_mark_fail(struct hs_core *c, uint16_t ix, uint16_t by, uint32_t reports)
 {
     HS_ASSERT(ix != SELF && !has_flag(c, ix, HS_NODE_FAIL));
@@ -137,8 +132,8 @@ int64_t core_verdict_at(const struct hs_core *c, uint16_t ix)
                  core_is_refused(c, ix) ? 0 : core_cut_off_until(c));
 }
 
-/* How many reports make this node FAIL. The size lags behind the voters until the end of a step,
- * and reports from before the first voter do not count. */
+/* The quorum for FAIL. Uses state.size, which changes only at the end of a step, so that reports
+ * from before the first voter existed cannot count as votes. */
 static uint32_t reports_needed(const struct hs_core *c, uint16_t ix)
 {
     if (c->state.size > 0)
@@ -158,14 +153,14 @@ static bool has_own_report(const struct hs_core *c, uint16_t ix)
 void core_fail_if_majority(struct hs_core *c, uint16_t ix)
 {
     if (!has_flag(c, ix, HS_NODE_PFAIL) || has_flag(c, ix, HS_NODE_FAIL))
-        return; /* we can reach it, so others' opinions do not matter */
+        return; /* reports matter only while we also suspect the node */
     core_slotless_survey(c);
     uint32_t needed = reports_needed(c, ix);
 
     if (c->now.mono.ms < core_verdict_at(c, ix))
         return;
     if (core_report_count(c, ix) + core_tally_size(c, ix) + 1 < needed)
-        return; /* saves the count of a tally, which is linear in the members */
+        return; /* avoids counting the tally, which is O(members) */
     uint32_t votes = core_reports_n(c, ix) + has_own_report(c, ix);
 
     if (votes < needed)
@@ -178,8 +173,7 @@ void core_fail_if_majority(struct hs_core *c, uint16_t ix)
     }
 }
 
-/* Of the node that has that place now. A verdict without voters is not passed off as a majority's.
- */
+/* Whether this node decided the FAIL, and under the quorum rule that applies now. */
 static bool is_failed_by_us(const struct hs_core *c, uint16_t ix)
 {
     return has_flag(c, ix, HS_NODE_FAIL) && c->past[ix].failed_by == SELF + 1 &&
@@ -191,7 +185,7 @@ bool core_has_fails_to_send(const struct hs_core *c)
     return c->fails.batch_n > 0 || c->fails.queue_n > 0;
 }
 
-/* Is there room for queued FAIL messages in this slice of a tick? */
+/* Whether this tick slice has budget left for a batch of FAIL messages. */
 bool core_may_send_fails(const struct hs_core *c)
 {
     uint32_t together = c->fails.batch_n > 0                ? c->fails.batch_n
@@ -213,14 +207,14 @@ static void begin_fail_batch(struct hs_core *c)
     c->fails.batch_to = 1;
 }
 
-/* Goes on where the last slice stopped. */
+/* Resumes the batch at the receiver where the previous slice stopped. */
 static void send_fail_batch(struct hs_core *c)
 {
     uint16_t about[FAIL_BATCH_MAX];
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < c->fails.batch_n; i++)
-        if (is_failed_by_us(c, c->fails.batch[i])) /* still */
+        if (is_failed_by_us(c, c->fails.batch[i])) /* FAIL may have been cleared since */
             about[n++] = c->fails.batch[i];
     if (n > 0) {
         uint32_t max = SLICE_FAILS_MAX - c->tick.slice_fails_n;
@@ -230,12 +224,9 @@ static void send_fail_batch(struct hs_core *c)
         c->fails.batch_n = 0;
 }
 
-/* Sends the queued FAIL messages to every node, so many in a slice of a tick: one gossip
- * section can complete the reports for hundreds of nodes, each FAIL goes to thousands, and
- * healthy nodes want their PONG meanwhile. A slice sends all of a batch to some of the
- * nodes, not the other way round: a node then gets them in one send, which costs little
- * more than one message. Only ticks send them, and ticks are asked for in every slice while
- * any wait, so that the caller may put them off while its output is full. */
+/* Broadcasts queued FAIL messages, rate-limited per tick slice so that a mass failure does not
+ * delay PONGs. Each receiver gets a whole batch at once, which costs a single send. Only ticks call
+ * this function, so the core's caller can apply backpressure by delaying ticks. */
 void core_broadcast_fails(struct hs_core *c)
 {
     while (core_has_fails_to_send(c) && core_may_send_fails(c) && core_can_broadcast(c) &&
@@ -246,19 +237,17 @@ void core_broadcast_fails(struct hs_core *c)
     }
 }
 
-/* Did we mark this master FAIL within the last node timeout, and is it not replaced yet?
- * Others keep such a FAIL longer than this, whether the master answers or not. */
+/* Whether we failed this master within the last node timeout, and it still has slots. Resending
+ * such a FAIL is safe, because other nodes keep the flag longer than that anyway. */
 static bool is_recent_fail(const struct hs_core *c, uint16_t ix)
 {
     return is_failed_by_us(c, ix) && c->cold[ix].slots_n > 0 &&
            c->now.mono.ms - c->past[ix].fail_at <= c->conf.node_timeout_ms;
 }
 
-/* We have just connected to ix, and may not have been when FAIL was broadcast. It would not
- * learn of it for long: nodes that have FAIL send no more reports, and few gossip sections
- * name a failed node. A replica would not start its election, a voter refuse its vote, and
- * the next election be four node timeouts away. Its own master comes first; what does not
- * fit into a batch is left to gossip. */
+/* Resends recent FAILs to a newly connected node, which may have missed the broadcast. Gossip is
+ * too slow: a replica would not start its election, or a voter would refuse its vote and delay the
+ * failover by four node timeouts. Sends at most one batch, with the node's own master first. */
 void core_resend_recent_fails(struct hs_core *c, uint16_t ix)
 {
     uint16_t about[FAIL_BATCH_MAX], at = ix, master = c->cold[ix].master;
@@ -266,7 +255,7 @@ void core_resend_recent_fails(struct hs_core *c, uint16_t ix)
 
     if (c->fails.last_at == 0 || c->now.mono.ms - c->fails.last_at > c->conf.node_timeout_ms ||
         has_flag(c, ix, HS_NODE_HANDSHAKE) || is_overlay(c, ix))
-        return; /* nearly always */
+        return;
     if (master != NIL16 && is_recent_fail(c, master))
         about[n++] = master;
     for (uint16_t i = 1; i < c->nodes_hi && n < FAIL_BATCH_MAX; i++)
@@ -276,8 +265,8 @@ void core_resend_recent_fails(struct hs_core *c, uint16_t ix)
         core_send_fails(c, about, n, &at, n);
 }
 
-/* FAIL for so long that a node which still has it as PFAIL missed the message? Not if it
- * answers us, or anybody else: then we are the ones who are late. */
+/* Whether the node has been FAIL for a node timeout, with no sign of recovery. A peer that still
+ * gossips PFAIL must then have missed the FAIL message. */
 bool core_is_long_failed(const struct hs_core *c, uint16_t ix)
 {
     int64_t before = c->now.mono.ms - c->conf.node_timeout_ms;
@@ -287,11 +276,9 @@ bool core_is_long_failed(const struct hs_core *c, uint16_t ix)
            c->hot[ix].pong_received <= c->past[ix].fail_at;
 }
 
-/* ix gossips these as PFAIL. It was away when they became FAIL, and would keep PFAIL for
- * ever: for FAIL it needs the reports of a majority at about the same time, and the others
- * have ceased to send any. It may be a replica of one of them. Not before we have been
- * connected for a node timeout: after a partition both of us may still have to find out
- * which nodes are healthy again. */
+/* Resends FAIL for nodes that ix still gossips as PFAIL. ix may be their replica, and cannot reach
+ * a quorum itself, because the others have stopped reporting. Waits until the link is a node
+ * timeout old, because our own flags may be stale after a partition. */
 void core_resend_old_fails(struct hs_core *c, uint16_t ix, const uint16_t *about, uint32_t n)
 {
     uint16_t at = ix;
@@ -303,8 +290,8 @@ void core_resend_old_fails(struct hs_core *c, uint16_t ix, const uint16_t *about
     }
 }
 
-/* A master that still has slots was not replaced; an election may be under way. That is not so if
- * it got its slots after the verdict. */
+/* The earliest time to clear FAIL. A master with slots keeps the flag while an election may be
+ * running, unless it got the slots after the verdict. */
 int64_t core_fail_held_until(const struct hs_core *c, uint16_t ix)
 {
     int64_t undo_ms = (int64_t)c->conf.node_timeout_ms * FAIL_UNDO_TIMEOUTS;
@@ -312,14 +299,14 @@ int64_t core_fail_held_until(const struct hs_core *c, uint16_t ix)
     return is_voter(c, ix) && !c->past[ix].failed_slotless ? c->past[ix].fail_at + undo_ms + 1 : 0;
 }
 
-/* A PONG on our own link, or a newer record: ends PFAIL at once, and FAIL when nobody needs it any
- * more. An overlay member has to refute its FAIL first, so that all nodes lift it. */
+/* Called for a direct PONG or a newer record. Clears PFAIL immediately, and FAIL after its hold
+ * time. An overlay member must first refute its FAIL, so that all nodes clear the flag. */
 void core_clear_failure(struct hs_core *c, uint16_t ix)
 {
 
     if (has_flag(c, ix, HS_NODE_PFAIL)) {
         core_node_flags(c, ix, 0, HS_NODE_PFAIL);
-        c->mesh.is_review_due = true; /* which withdraws our report */
+        c->mesh.is_review_due = true; /* the review withdraws our report */
         COUNT(c, pfail_cleared);
         core_note(c, HS_NOTE_PFAIL_CLEARED, ix, HS_NIL, 0);
     } else if (has_flag(c, ix, HS_NODE_FAIL)) {
@@ -337,9 +324,8 @@ void core_clear_failure(struct hs_core *c, uint16_t ix)
     core_want_save(c);
 }
 
-/* A voter gossips ix as healthy, none reports it any more, and FAIL is so old that they may
- * have cleared it. That we do not reach it is our own PFAIL then. Only on a master without
- * slots, which may not gossip its PFAIL to those who would count it. */
+/* Downgrades an old FAIL to PFAIL when a voter sees the node as healthy and no report remains.
+ * Applies only on a master without slots, whose gossiped FAIL Redis would count as a report. */
 void core_fail_to_pfail(struct hs_core *c, uint16_t ix, uint16_t by)
 {
     int64_t undo_ms = (int64_t)c->conf.node_timeout_ms * FAIL_UNDO_TIMEOUTS;

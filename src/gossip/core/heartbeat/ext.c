@@ -1,8 +1,7 @@
-/* ext.c - ping extensions that we send: names, shard ids, forgotten nodes.
+/* ext.c - writes the PING extensions: names, shard ID and forgotten nodes.
  *
- * Ours are encoded once per change. A peer gets only those it has shown to
- * understand: a stock 6.2 drops a PING that has any, a 7.0 logs a line for
- * every type but the host name. See core_probe() for a 7.0 that shows nothing.
+ * The extensions are encoded once per change. A peer gets only those that it is known to support:
+ * Redis 6.2 drops a PING with any extension, and 7.0 logs every type except the host name.
  */
 #include "core_int.h"
 
@@ -16,7 +15,7 @@ static uint32_t put_port(uint8_t *dst, enum hs_ext_type type, uint16_t port)
     return port == 0 ? 0 : hs_wire_put_ext_port(dst, type, port);
 }
 
-/* Those that only Valkey has. An 8.x logs a line for each that came with 9. */
+/* Writes the Valkey-only extensions. Valkey 8 logs a line for each type that 9 introduced. */
 static uint32_t put_valkeys(const struct names *mine, uint8_t *dst, uint16_t *count)
 {
     uint32_t len = put_string(dst, HS_EXT_CLIENT_IPV4, mine->client_ipv4);
@@ -48,8 +47,8 @@ void core_ext_build(struct hs_core *c)
     c->ext.shard_len = hs_wire_put_ext_shardid(p, c->shards[SELF].hex);
 }
 
-/* For whole seconds, and none longer than we: who tells each other in turn would keep a ban
- * alive for ever, as long as an older server goes on telling of the node. */
+/* Rounds each TTL down. Otherwise, nodes could extend each other's bans for as long as an older
+ * server gossips the forgotten node. */
 static uint32_t put_forgotten(struct hs_core *c, uint8_t *dst, uint16_t *count)
 {
     uint32_t len = 0;
@@ -64,7 +63,7 @@ static uint32_t put_forgotten(struct hs_core *c, uint8_t *dst, uint16_t *count)
     return len;
 }
 
-/* Writes what a peer of that level understands; at most EXT_BYTES_MAX bytes. */
+/* Writes the extensions for a peer of that level, at most EXT_BYTES_MAX bytes. */
 uint32_t core_ext_put(struct hs_core *c, enum ext_level level, bool valkey, uint8_t *dst,
                       uint16_t *count)
 {
@@ -91,9 +90,8 @@ uint32_t core_ext_put(struct hs_core *c, enum ext_level level, bool valkey, uint
     return len + c->ext.shard_len;
 }
 
-/* What the sender of this PING, PONG or MEET has shown to understand. A 7.0
- * sets the flag only with a host name; who sets it without any extension, or
- * with one that 7.0 does not have, knows them all. */
+/* Infers the sender's extension support. Redis 7.0 sets EXT_DATA only with a host name. The flag
+ * without extensions, or with any other type, therefore implies full support. */
 enum ext_level core_ext_level(const struct message *m)
 {
     struct hs_ext ext;

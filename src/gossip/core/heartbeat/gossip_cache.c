@@ -1,16 +1,11 @@
-/* gossip_cache.c - the gossip entry of each node, ready to copy.
+/* gossip_cache.c - keeps each node's gossip entry in wire format, for gossip_writer.c to copy.
  *
- * In wire form, kept up to date as the node changes, in three regions:
+ * The array has three regions:
+ * 1. healthy_n candidates for random gossip, sorted by ID (gossip_sort.c).
+ * 2. pfail_n entries for every section: PFAIL nodes, and FAIL masters without an address.
+ * 3. The rest: this node, handshakes, nodes without an address, unreachable nodes without slots.
  *
- *     [0, healthy_n)          may be picked for a gossip section
- *     [healthy_n, + pfail_n)  PFAIL: in every section, after the picks;
- *                             and masters that are FAIL and have no address
- *     the rest                ourselves, handshakes, nodes without an address,
- *                             and unreachable nodes that own nothing
- *
- * Gossip sections are copied from it (gossip_writer.c). The first region is kept in the
- * order of ids (gossip_sort.c). The last PONG of a node changes all the time: it stands
- * apart, in struct summary, and is put into what is copied.
+ * PONG times change constantly, so they live in struct summary and are patched into each copy.
  */
 #include "core_int.h"
 
@@ -23,7 +18,7 @@ struct place core_cache_take(const struct hs_core *c, uint32_t pos)
     return p;
 }
 
-/* The index is the caller's affair. */
+/* The caller must update the ID index. */
 void core_cache_put(struct hs_core *c, uint32_t pos, const struct place *p)
 {
     memcpy(cache_at(c, pos), p->entry, sizeof(p->entry));
@@ -55,8 +50,7 @@ static enum region wanted(const struct hs_core *c, uint16_t ix)
     if ((flags & HS_NODE_PFAIL) != 0)
         return IN_PFAIL; /* without an address too: see core_wrong_id() */
     if ((flags & HS_NODE_NOADDR) != 0) {
-        /* A replica that missed the FAIL, because it is at that address now
-         * and was just being connected to anew, has to learn of it from reports. */
+        /* Keep reporting the master: a replica that took over its address may have missed FAIL. */
         return (flags & HS_NODE_FAIL) != 0 && c->cold[ix].slots_n > 0 ? IN_PFAIL : REST;
     }
     if (c->cold[ix].link_state != LINK_UP && c->cold[ix].slots_n == 0 &&
@@ -72,7 +66,7 @@ static enum region current(const struct hs_core *c, uint32_t pos)
                                                          : REST;
 }
 
-/* Each step moves the entry over one border. */
+/* Moves the node's entry to the correct region, across one boundary per iteration. */
 void core_cache_move(struct hs_core *c, uint16_t ix)
 {
     enum region to = wanted(c, ix);
@@ -84,7 +78,7 @@ void core_cache_move(struct hs_core *c, uint16_t ix)
             return;
         c->cache.frozen.valid = false;
         c->order.unsorted_n += from == HEALTHY || to == HEALTHY;
-        if (from == HEALTHY) { /* becomes the first of PFAIL */
+        if (from == HEALTHY) { /* to the start of the PFAIL region */
             swap(c, pos, --c->cache.healthy_n);
             c->cache.pfail_n++;
         } else if (from == IN_PFAIL && to == HEALTHY) {
@@ -92,13 +86,13 @@ void core_cache_move(struct hs_core *c, uint16_t ix)
             c->cache.pfail_n--;
         } else if (from == IN_PFAIL) {
             swap(c, pos, c->cache.healthy_n + --c->cache.pfail_n);
-        } else { /* becomes the last of PFAIL */
+        } else { /* to the end of the PFAIL region */
             swap(c, pos, c->cache.healthy_n + c->cache.pfail_n++);
         }
     }
 }
 
-/* 0 for never, and for what was before 1970 on a clock that was put back. */
+/* Converts to Unix seconds. Returns 0 for "never" and for times before 1970. */
 static uint32_t wall_s(const struct hs_core *c, int64_t mono_ms)
 {
     int64_t wall_ms = mono_ms + c->wall_ahead_ms;
@@ -106,7 +100,7 @@ static uint32_t wall_s(const struct hs_core *c, int64_t mono_ms)
     return mono_ms == 0 || wall_ms < 0 ? 0 : (uint32_t)(wall_ms / 1000);
 }
 
-/* The entry as it has to be on the wire, with the flags that gossip has. */
+/* Updates the node's cached entry and summary after its flags or times have changed. */
 void core_cache_sync(struct hs_core *c, uint16_t ix)
 {
     const uint16_t gossiped = HS_NODE_MASTER | HS_NODE_SLAVE | HS_NODE_PFAIL | HS_NODE_FAIL |
@@ -136,8 +130,7 @@ void core_cache_sync(struct hs_core *c, uint16_t ix)
     b->expected_flags = is_usual ? n->flags & gossiped : 0;
 }
 
-/* The wall clock is so far ahead of the monotonic one now. PONGs were when they
- * were; the times in the entries are put right. */
+/* Recomputes all cached timestamps after a wall clock jump. ahead_ms is wall minus monotonic. */
 void core_cache_wall(struct hs_core *c, int64_t ahead_ms)
 {
     for (uint32_t pos = 0; pos < c->nodes_n; pos++) {
@@ -148,7 +141,7 @@ void core_cache_wall(struct hs_core *c, int64_t ahead_ms)
     c->wall_ahead_ms = ahead_ms;
     c->cache.frozen.valid = false;
     core_table_void(c);
-    core_changed(c); /* all moments that a view shows */
+    core_changed(c); /* every displayed timestamp changes */
     for (uint32_t pos = 0; pos < c->nodes_n; pos++)
         core_cache_sync(c, c->cache.nodes[pos]);
 }
@@ -161,12 +154,12 @@ static void put_id(struct hs_core *c, uint16_t ix)
     c->cache.tags[pos] = core_index_hash(c, c->hot[ix].id.hex);
     c->cache.summaries[pos].header_fingerprint = 0;
     core_index_add(c, pos);
-    c->cache.frozen.valid = false; /* a section has one more, perhaps */
+    c->cache.frozen.valid = false; /* the section size may have changed */
 }
 
 void core_cache_add(struct hs_core *c, uint16_t ix)
 {
-    uint32_t pos = c->nodes_n - 1; /* counted already; the last region grows */
+    uint32_t pos = c->nodes_n - 1; /* nodes_n already includes the new node */
 
     c->cache.summaries[pos] = (struct summary){0};
     c->cache.nodes[pos] = ix;
@@ -177,7 +170,6 @@ void core_cache_add(struct hs_core *c, uint16_t ix)
     core_cache_move(c, ix);
 }
 
-/* Needs a node whose flags put it in the last region. */
 void core_cache_remove(struct hs_core *c, uint16_t ix)
 {
     HS_ASSERT(current(c, c->hot[ix].cache_pos) == REST);
@@ -187,7 +179,7 @@ void core_cache_remove(struct hs_core *c, uint16_t ix)
     core_repeats_void(c);
 }
 
-/* It turned out to have another id. */
+/* Reindexes the entry after the node's ID has changed. */
 void core_cache_rename(struct hs_core *c, uint16_t ix)
 {
     core_index_remove(c, c->hot[ix].cache_pos);

@@ -1,36 +1,33 @@
 /* gossip_reader.c - reads the gossip section of a PING, PONG or MEET.
  *
- * Most entries say that a node known and healthy here answered a moment ago. The parsing stage
- * (hearsay/prefilter.h) hides those that bring no newer PONG time, and summarises the sender's
- * suspects. Without a current result of that stage, the same code reads every entry.
+ * The prefilter (hearsay/prefilter.h) hides healthy entries without a newer PONG time, and hashes
+ * the sender's suspects. Without a current prefilter result, the same code reads every entry.
  */
 #include "core_int.h"
 
 enum {
-    /* In gossip of stock servers, of healthy nodes too; not in ours. */
+    /* Redis and Valkey gossip these flags for healthy nodes, but our cache omits them. */
     IGNORED_FLAGS = HS_NODE_MIGRATE_TO | HS_NODE_EXTENSIONS | HS_NODE_LIGHT,
 };
 
-/* A peer's clock may be this much ahead of ours; reference behaviour. */
+/* How far a peer's clock may run ahead of ours, as in Redis. */
 #define FUTURE_MS_MAX 500
 
-/* Do we take PONG times from its gossip? Not with a digest, which has them together with the
- * header's fingerprint: without that a node that changed would not be pinged. */
+/* Whether to accept PONG times from the gossip entries. In digest mode they are ignored: entries
+ * have no header fingerprint, so they would suppress the PING to a node that has changed. */
 static bool has_pong_times(const struct hs_core *c, const struct message *m)
 {
     return core_gossip_mode(c, m->members_hash) != GOSSIP_WITH_DIGEST;
 }
 
-/* We have it as a master, and the peer has it as a replica: only its own header will do.
- * Stock servers that become replicas do not broadcast it, and an older header may come in
- * after a newer one, on the other connection. */
+/* Whether gossip lists as a replica a node that we list as a master. Only a PING can settle that:
+ * Redis does not broadcast demotions, and headers can be reordered across the two links. */
 static bool role_is_outdated(const struct hs_core *c, uint16_t ix, uint16_t flags)
 {
     return (flags & HS_NODE_SLAVE) != 0 && has_flag(c, ix, HS_NODE_MASTER);
 }
 
-/* A PONG to a peer is as good as one to us, as long as nobody reports the node: this is
- * what keeps large clusters from pinging everybody. */
+/* A gossiped PONG counts as our own if the node has no reports. This saves most PINGs. */
 static void take_pong_time(const struct hs_core *c, struct summary *b, uint32_t pong_s)
 {
     if (pong_s > b->pong_s && pong_s <= core_latest_pong_s(c))
@@ -60,7 +57,7 @@ static bool named_entry_address(struct hs_core *c, const uint8_t *g, char ip[HS_
     return true;
 }
 
-/* We cannot reach it and the peer can: perhaps at another address. */
+/* Adopts the gossiped address of a node that the sender can reach and we cannot. */
 static void take_address(struct hs_core *c, uint16_t ix, const uint8_t *g)
 {
     char ip[HS_IP_LEN];
@@ -85,8 +82,7 @@ static void take_address(struct hs_core *c, uint16_t ix, const uint8_t *g)
     core_want_save(c);
 }
 
-/* A message may report many nodes, and the log shows few of them: the rest of a step is not
- * noted, so that FAIL always is. */
+/* Logs only a step's first few reports, which leaves room for its FAIL notes. */
 static void note_report(struct hs_core *c, enum hs_note what, uint16_t suspect, uint16_t by)
 {
     if (c->notes_n < REPORT_NOTES_MAX)
@@ -99,8 +95,7 @@ static void drop_report(struct hs_core *c, uint16_t sender, uint16_t ix)
         note_report(c, HS_NOTE_REPORT_DROPPED, ix, sender);
 }
 
-/* A peer gossips this node as healthy, with a PONG at that time; 0 if the time is not to be
- * taken. */
+/* Handles gossip that lists ix as healthy. pong_s is 0 if the PONG time must be ignored. */
 void core_reported_healthy(struct hs_core *c, uint16_t sender, uint16_t ix, uint32_t pong_s)
 {
     drop_report(c, sender, ix);
@@ -108,7 +103,7 @@ void core_reported_healthy(struct hs_core *c, uint16_t sender, uint16_t ix, uint
         c->past[ix].reported_healthy_at = c->now.mono.ms;
         core_fail_to_pfail(c, ix, sender);
     }
-    /* Our own PFAIL ends with a PONG to us only. */
+    /* Only a direct PONG clears our own PFAIL. */
     if (c->hot[ix].ping_sent == 0 && c->hot[ix].row == NIL16 &&
         !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL))
         take_pong_time(c, &c->cache.summaries[c->hot[ix].cache_pos], pong_s);
@@ -116,7 +111,7 @@ void core_reported_healthy(struct hs_core *c, uint16_t sender, uint16_t ix, uint
 
 struct gossip_sender {
     uint16_t ix;
-    bool reports, times; /* see has_pong_times() */
+    bool reports, times; /* its reports count; its PONG times count */
 };
 
 static void read_known(struct hs_core *c, struct gossip_sender by, uint16_t ix, const uint8_t *g)
@@ -125,7 +120,7 @@ static void read_known(struct hs_core *c, struct gossip_sender by, uint16_t ix, 
     uint16_t flags = hs_get16(g + HS_G_FLAGS);
 
     if ((flags & HS_NODE_OVERDUE) != 0 && c->cold[by.ix].peer == PEER_HEARSAY) {
-        drop_report(c, by.ix, ix); /* it is not PFAIL there, or no longer */
+        drop_report(c, by.ix, ix); /* OVERDUE implies that the sender has no PFAIL */
         core_ping_overdue(c, ix);
     } else if ((flags & down) == 0) {
         bool news = by.times && !role_is_outdated(c, ix, flags);
@@ -141,8 +136,7 @@ static void read_known(struct hs_core *c, struct gossip_sender by, uint16_t ix, 
     }
 }
 
-/* A node that we do not know. It is added as the entry has it, but for what would be
- * our own opinion (PFAIL) or mean nothing here. */
+/* Adds a node learned from gossip. PFAIL is not copied, because it is a local observation. */
 static void read_unknown(struct hs_core *c, uint16_t sender, const uint8_t *g)
 {
     const uint16_t kept = HS_NODE_MASTER | HS_NODE_SLAVE | HS_NODE_FAIL | HS_NODE_NOFAILOVER;
@@ -174,16 +168,16 @@ static void read_unknown(struct hs_core *c, uint16_t sender, const uint8_t *g)
     core_want_save(c);
 }
 
-/* One section while it is read. c->found has an element for each of its entries. */
+/* The state of reading one gossip section. c->found has one element per entry. */
 struct reading {
     const struct hs_view *view;
     struct gossip_sender by;
-    uint32_t avoidable_n;            /* entries that a new table would have hidden */
-    uint16_t missed[FAIL_BATCH_MAX]; /* the sender missed their FAIL; more with its next message */
+    uint32_t avoidable_n;            /* entries that a fresh prefilter table would hide */
+    uint16_t missed[FAIL_BATCH_MAX]; /* nodes whose FAIL the sender has missed */
     uint32_t missed_n;
 };
 
-/* Puts the places of the entries' nodes into c->found. False if a node is unknown. */
+/* Stores each entry's cache position in c->found. Returns false if a node is unknown. */
 static bool look_up(struct hs_core *c, const struct reading *r, struct hs_entries e)
 {
     bool known = true;
@@ -194,9 +188,9 @@ static bool look_up(struct hs_core *c, const struct reading *r, struct hs_entrie
     return known;
 }
 
-/* Reads the entries that can only advance a PONG time, which moves no node. Replaces places by
- * nodes in c->found: NIL16 for an unknown node, SELF for an entry that is done with. Returns
- * whether any entry is left. */
+/* The fast path: applies entries that only advance a PONG time, which keeps cache positions valid.
+ * Converts c->found to node indices, with NIL16 for unknown nodes and SELF for finished entries.
+ * Returns whether any entry is left for read_others(). */
 static bool read_healthy(struct hs_core *c, struct reading *r, struct hs_entries e)
 {
     bool left = false;
@@ -232,17 +226,17 @@ static bool is_only_pfail(const uint8_t *g)
     return (hs_get16(g + HS_G_FLAGS) & (HS_NODE_PFAIL | HS_NODE_FAIL)) == HS_NODE_PFAIL;
 }
 
-/* Reads what read_healthy() left. */
+/* The slow path: failure reports, recoveries and unknown nodes. */
 static void read_others(struct hs_core *c, struct reading *r, struct hs_entries e)
 {
     for (uint32_t i = e.from; i < e.from + e.n; i++) {
         const uint8_t *g = hs_view_gossip(r->view, i);
         uint16_t ix = c->found[i];
-        if (ix == NIL16) /* an entry before it may have added it */
+        if (ix == NIL16) /* an earlier entry may have added the node */
             ix = c->found[i] = core_index_find(c, g);
         if (ix == NIL16) {
             read_unknown(c, r->by.ix, g);
-        } else if (ix != SELF && ix != r->by.ix) { /* the sender's header speaks for the sender */
+        } else if (ix != SELF && ix != r->by.ix) { /* the header describes the sender */
             read_known(c, r->by, ix, g);
             if (r->missed_n < FAIL_BATCH_MAX && is_only_pfail(g) && core_is_long_failed(c, ix))
                 r->missed[r->missed_n++] = ix;
@@ -270,7 +264,7 @@ static void read_suspects(struct hs_core *c, struct reading *r, const struct hs_
 }
 
 /* Reads the marked entries and the suspects of a section of n entries. Everything is looked up
- * before any of it is believed, because a section with an invalid ID is skipped. IDs in our table
+ * before any of it is applied, because a section with an invalid ID is skipped. IDs in our table
  * are valid, so only a section that names an unknown node has to be checked. */
 static void read_section(struct hs_core *c, struct reading *r, const struct hs_parsed *p,
                          uint32_t n)
@@ -298,7 +292,7 @@ static void read_section(struct hs_core *c, struct reading *r, const struct hs_p
         unchanged_n += suspects.n;
     } else if (suspects.n > 0) {
         for (uint32_t i = suspects.from; repeated && i < n; i++)
-            c->found[i] = NIL16; /* an earlier entry voided the record: look them up after all */
+            c->found[i] = NIL16; /* the repeat record is now invalid: force a lookup */
         read_suspects(c, r, p, suspects);
     }
     c->counters[COUNT_gossip_unchanged] += unchanged_n;
@@ -306,7 +300,7 @@ static void read_section(struct hs_core *c, struct reading *r, const struct hs_p
 
 void core_gossip_read(struct hs_core *c, uint16_t sender, const struct message *m)
 {
-    /* Nobody can know more than nodes_max: the rest are repetitions. */
+    /* Bounds the work: the node table cannot hold more than nodes_max distinct entries. */
     uint32_t n = (uint32_t)sooner(m->view->gossip_n, c->opts.nodes_max);
     struct hs_parsed all;
     const struct hs_parsed *p = m->parsed;

@@ -1,20 +1,16 @@
-/* gossip_sort.c - the part of the gossip cache that gossip is picked from, in the order of ids.
+/* gossip_sort.c - sorts the healthy region of the gossip cache by ID.
  *
- * Every node of ours keeps the same order, so a section that one copies from its
- * gossip cache is read by another along its own: from one place to the next, which
- * memory is fast at, and not all over the table. Nothing depends on it. Nodes
- * that come, go or are suspected take any place, and are put in order when many
- * have, or a second later.
+ * All hearsayd nodes use this order, so a receiver walks its own cache sequentially. This is only
+ * an optimisation, so the cache is sorted lazily: after many changes, or after a second.
  */
 #include "core_int.h"
 
 enum {
     SORT_MS = 1000,
-    SORT_PART = 8, /* of the nodes: sorting costs as much as reading some sections */
+    SORT_PART = 8, /* sort early once 1/8 of the entries have changed */
 };
 
-/* Moves every node to where it belongs: place i takes who was at from[i]. One
- * circle of moves after the other; from[] is used up. */
+/* Permutes the cache in place, so that position i gets the entry at from[i]. Overwrites from[]. */
 static void arrange(struct hs_core *c, uint16_t *from, uint32_t n)
 {
     for (uint32_t start = 0; start < n; start++) {
@@ -50,7 +46,7 @@ void core_cache_sort(struct hs_core *c)
             from[k++] = pos;
         }
     }
-    HS_ASSERT(k == n); /* who is in gossip is a member */
+    HS_ASSERT(k == n); /* every gossiped node is a member */
     core_index_moved(c, to, n);
     arrange(c, from, n);
     c->order.unsorted_n = 0;

@@ -1,33 +1,31 @@
-/* gossip_writer.c - the gossip section of a message, copied from the gossip cache (gossip_cache.c).
+/* gossip_writer.c - builds a message's gossip section from the gossip cache.
  *
- * A section is a window of the gossip cache's first region at a random place, so that every
- * node has the same chance, and all of the second.
+ * A section is a window at a random position of the healthy region, plus the whole PFAIL region.
  *
- * While our caller holds a frozen copy of both regions and of our slot bitmap, those bytes are
- * not copied: the message becomes an outline that names them (hearsay/prefilter.h). A frozen copy
- * is valid until an entry, its place or our header changes. Its times, which count in seconds, may
- * be frozen_ms() behind.
+ * If the caller holds a frozen copy of those regions and of our slot bitmap, the message becomes an
+ * outline: a scatter-gather list that points into the copy. The copy is valid until an entry, its
+ * position or our header changes. Its timestamps may lag by frozen_ms().
  */
 #include "core_int.h"
 
 enum {
     ENTRIES_MIN = 3,
-    FROZEN_MS_MIN = 200, /* a frozen copy is used so long, */
+    FROZEN_MS_MIN = 200,
     FROZEN_MS_MAX = 1000,
-    FROZEN_TIMEOUT_PART = 16, /* or for this part of a node timeout, if that is between them */
-    FROZEN_MIN = 32, /* entries; fewer are copied sooner than sent from elsewhere, by default */
-    LONG_MIN = 64,   /* entries of a window whose gossip cache does not stay in a cache */
-    SHARED_MAX = 32, /* messages in a row that have the same long window, */
-    SHARED_MS = 50,  /* within less than a tick: a peer's next PING gets another */
+    FROZEN_TIMEOUT_PART = 16, /* a frozen copy lasts 1/16 node timeout, clamped as above */
+    FROZEN_MIN = 32,          /* default frozen_min: fewer entries are cheaper to copy */
+    LONG_MIN = 64,            /* window size at which the gossip cache outgrows the CPU cache */
+    SHARED_MAX = 32,          /* consecutive messages that may share a long window */
+    SHARED_MS = 50,           /* under a tick, so that a peer's next PING gets a new window */
 };
 
 struct window {
-    uint32_t base, of; /* the region it moves in */
-    uint32_t from, n;  /* entries wanted, wrapping inside the region */
+    uint32_t base, of; /* start and size of the region */
+    uint32_t from, n;  /* start and size of the window, which wraps within the region */
     uint32_t skip;     /* a position to leave out */
 };
 
-/* n entries from `from` on, as they have to be on the wire. */
+/* Copies n cached entries, and fills in their PONG times. */
 static void copy(const struct hs_core *c, uint8_t *dst, uint32_t from, uint32_t n)
 {
     memcpy(dst, cache_at(c, from), (size_t)n * HS_GOSSIP_LEN);
@@ -61,7 +59,7 @@ static void add_window(struct hs_core *c, uint8_t *dst, struct section *s, const
     }
 }
 
-/* Picks per section: a tenth of the nodes, at least 3. */
+/* The number of random entries per section, as in Redis. */
 static uint32_t full_entries(const struct hs_core *c)
 {
     return c->nodes_n / 10 < ENTRIES_MIN ? ENTRIES_MIN : c->nodes_n / 10;
@@ -90,13 +88,13 @@ static bool can_use_frozen(const struct hs_core *c)
     return c->cache.frozen.valid && c->now.mono.ms - c->cache.frozen.at < frozen_ms(c);
 }
 
-/* How many places after its first one that position is; for windows at the beginning. */
+/* The wrapping distance from the window's start to pos. Requires w.base == 0. */
 static uint32_t places_on(struct window w, uint32_t pos)
 {
     return (pos < w.from ? pos + w.of : pos) - w.from;
 }
 
-/* Is whom it is for among those n? The window then goes on for one more. */
+/* Whether the window contains the receiver's own entry, and so extends by one position. */
 static bool meets_skip(struct window w)
 {
     return w.skip < w.of && places_on(w, w.skip) < w.n;
@@ -107,21 +105,20 @@ static bool is_in(struct window w, uint32_t pos)
     return pos < w.of && places_on(w, pos) < w.n + (meets_skip(w) ? 1 : 0);
 }
 
-/* Failed nodes without slots are in no section, so who joined after they died would never
- * have the same members as we. One of them, or NIL16. */
+/* Picks a random failed node without slots, or NIL16. Normal gossip omits such nodes, so a node
+ * that joined later would never reach our members hash. */
 static uint16_t pick_failed(struct hs_core *c, uint32_t skip)
 {
     uint32_t others = c->cache.healthy_n + c->cache.pfail_n;
-    uint32_t pos = others + hs_prng_below(&c->prng, c->nodes_n - others); /* we are there, too */
+    uint32_t pos = others + hs_prng_below(&c->prng, c->nodes_n - others); /* includes SELF */
     uint16_t ix = c->cache.nodes[pos];
     bool is_hidden = has_flag(c, ix, HS_NODE_MYSELF | HS_NODE_HANDSHAKE | HS_NODE_NOADDR);
 
     return pos == skip || is_hidden ? NIL16 : ix;
 }
 
-/* Entries that another hearsayd may lack, n at most: a failed node, and the newest members.
- * Few nodes know those, and by chance alone a large cluster would need half a minute to
- * learn of them. What is in the window is in the section anyway. */
+/* Writes up to n entries, outside the window, that a hearsayd peer may lack: a failed node and the
+ * newest members. Random gossip would take half a minute to spread them in a large cluster. */
 static uint32_t copy_newcomers(struct hs_core *c, uint8_t *dst, uint32_t n, struct window w,
                                enum gossip_mode mode)
 {
@@ -157,7 +154,7 @@ static bool is_linked(const struct hs_core *c, uint16_t ix)
     return c->cold[ix].has_inbound || c->cold[ix].slots_n > 0;
 }
 
-/* Applies that rule to the n entries at dst. Returns how many are left. */
+/* Filters the n entries at dst if names_linked_only() holds. Returns how many are left. */
 static uint32_t drop_unlinked(struct hs_core *c, uint8_t *dst, uint32_t n)
 {
     uint32_t kept = 0;
@@ -180,7 +177,7 @@ uint32_t core_cache_newest(struct hs_core *c, uint8_t *dst)
     return drop_unlinked(c, dst, copy_newcomers(c, dst, NEWEST_MAX, none, GOSSIP_SHORT));
 }
 
-/* A quarter of the section is for them. */
+/* Reserves a quarter of the section for copy_newcomers(). */
 static uint32_t newcomers_wanted(uint32_t picks, enum gossip_mode mode)
 {
     uint32_t n = mode == GOSSIP_FULL ? 0 : (picks + 3) / 4;
@@ -200,8 +197,8 @@ static uint32_t entries_of(const struct hs_core *c, enum gossip_mode mode)
     }
 }
 
-/* Where a window of n picks begins. The kernel copies a long one faster if it has just
- * done so for another peer, and to each of them it is as random as one of its own. */
+/* Picks the start of a window of n entries. Consecutive messages share a long window, so that the
+ * kernel copies it from the CPU cache. Each peer still sees random windows. */
 static uint32_t pick_from(struct hs_core *c, uint32_t n)
 {
     struct frozen *f = &c->cache.frozen;
@@ -217,8 +214,8 @@ static uint32_t pick_from(struct hs_core *c, uint32_t n)
     return f->shared_from;
 }
 
-/* Writes a gossip section for `except`: as many picks as the mode wants, then all PFAIL nodes,
- * entries_max in all. Picks that are lent from the caller's frozen copy are not written. */
+/* Writes a section of at most entries_max entries for the receiver `except`: random entries, then
+ * all PFAIL nodes. Entries in the frozen copy are returned as ranges instead of being written. */
 struct section core_cache_section(struct hs_core *c, uint8_t *dst, uint32_t entries_max,
                                   uint16_t except, enum gossip_mode mode)
 {
@@ -254,8 +251,8 @@ struct section core_cache_section(struct hs_core *c, uint8_t *dst, uint32_t entr
     return s;
 }
 
-/* The outline and the rest of the message move into the gap that the slot bitmap leaves. Replies
- * then follow each other closely, which spares the owner most cache misses of its stores. */
+/* The frozen copy supplies the slot bitmap, so the outline and the rest of the message reuse the
+ * bitmap's space. The compact output avoids most cache misses on writes. */
 struct hs_outline *core_cache_outline(struct hs_core *c, uint8_t *p, uint32_t *len,
                                       const struct section *s)
 {
@@ -291,8 +288,8 @@ uint32_t hs_core_cache_max(const struct hs_core_opts *opts)
     return HS_SLOTS_BYTES + opts->nodes_max * HS_GOSSIP_LEN;
 }
 
-/* Sections have wanted as many entries since the last copy as a new one costs. A copy is renewed
- * before it is too old: a tick may then have PINGs for dozens of nodes, and would copy for each. */
+/* A new copy pays off once sections have used as many entries as the copy has. It is renewed at
+ * half its lifetime, so that a burst of PINGs does not find it expired. */
 bool hs_core_cache_due(const struct hs_core *c)
 {
     const struct frozen *f = &c->cache.frozen;
@@ -304,7 +301,7 @@ bool hs_core_cache_due(const struct hs_core *c)
 uint32_t hs_core_cache_freeze(struct hs_core *c, uint8_t *to)
 {
     uint32_t n = c->cache.healthy_n + c->cache.pfail_n;
-    bool has_unlinked = !names_linked_only(c); /* not looked at: as if there were */
+    bool has_unlinked = !names_linked_only(c); /* true skips the scan, and is the safe value */
 
     core_cache_sort(c);
     memcpy(to, c->hdr + HS_OFF_SLOTS, HS_SLOTS_BYTES);

@@ -1,25 +1,21 @@
-/* ping.c - PING, PONG and MEET that we send: header, gossip and extensions.
- *
- * After the header, a peer gets what it has shown to understand.
- */
+/* ping.c - builds and sends PING, PONG and MEET, with only the features that the peer supports. */
 #include "core_int.h"
 
 enum question { ASKS_NOTHING, ASKS_TAGS, ASKS_ROLL };
 
-/* What a receiver understands. */
+/* The content of a message for one receiver. */
 struct kind {
     enum ext_level level;
     bool valkey;
-    bool asks_mode;           /* it sent an anonymous PING */
-    bool asks_tags, has_tags; /* we ask for its tags; it has asked for ours */
+    bool asks_mode;           /* the receiver sent an anonymous PING */
+    bool asks_tags, has_tags; /* request the receiver's tags; include our tags */
     enum gossip_mode gossip;
     bool calls_roll;
     const struct hs_view *answered; /* the PING whose roll call this PONG answers, or NULL */
 };
 
-/* A PING, PONG or MEET: header, gossip, extensions. `except` is whom it is for
- * (no node gets gossip about itself), NIL16 for a stranger. Returns its length here;
- * core_cache_outline() and core_msg_end() it. What it does not have of its gossip is in *s. */
+/* Builds a PING, PONG or MEET for the receiver `except`, which is NIL16 if unknown. Returns the
+ * length without the lent entries in *s. Finish with core_cache_outline() and core_msg_end(). */
 static uint32_t build_ping(struct hs_core *c, uint16_t type, uint16_t except, struct kind kind,
                            struct section *s)
 {
@@ -61,14 +57,14 @@ static uint32_t build_ping(struct hs_core *c, uint16_t type, uint16_t except, st
     return len;
 }
 
-/* Whom a PONG names that answers no PING. */
+/* The gossip entries of an unsolicited PONG. */
 struct named {
-    uint16_t overdue; /* a node whose own PONG is, or NIL16 */
-    bool newest;      /* members */
+    uint16_t overdue; /* a node to flag as overdue, or NIL16 */
+    bool newest;      /* include the newest members */
 };
 
-/* Such a PONG has no other gossip. Stock servers put some in, the same for all: among 5,000 nodes
- * 54 kB for each, 270 MB at once while a new master is waited for. */
+/* Builds a PONG for broadcast. Unlike in Redis, it has no random gossip, which would add 270 MB to
+ * a failover among 5,000 nodes. */
 static uint32_t build_pong_alone(struct hs_core *c, enum ext_level level, bool valkey,
                                  struct named named)
 {
@@ -92,7 +88,6 @@ static uint32_t build_pong_alone(struct hs_core *c, enum ext_level level, bool v
     return len;
 }
 
-/* To one node. */
 static void send_ping(struct hs_core *c, struct hs_link l, uint16_t type, uint16_t ix,
                       struct kind kind)
 {
@@ -112,7 +107,7 @@ static void send_ping(struct hs_core *c, struct hs_link l, uint16_t type, uint16
     core_send(c, l, core_msg_end(c, len), frame_len, type)->outline = outline;
 }
 
-/* What it has shown to understand, or has on our present connection. */
+/* The node's extension support, including the result of core_probe() on the current link. */
 static enum ext_level level_of(const struct hs_core *c, uint16_t ix)
 {
     const struct cold *n = &c->cold[ix];
@@ -122,8 +117,7 @@ static enum ext_level level_of(const struct hs_core *c, uint16_t ix)
     return reads_hostname ? EXT_HOSTNAME_ONLY : (enum ext_level)n->ext_level;
 }
 
-/* Of a peer's members only the answer will tell whether they are ours still: a digest
- * that is left unread does not hurt. */
+/* Assumes that a hearsayd peer still has our members. If not, the peer ignores the digest. */
 static struct kind kind_of(const struct hs_core *c, uint16_t ix)
 {
     return (struct kind){
@@ -132,10 +126,9 @@ static struct kind kind_of(const struct hs_core *c, uint16_t ix)
         .gossip = core_gossip_mode(c, c->cold[ix].peer == PEER_HEARSAY ? c->members.hash : 0)};
 }
 
-/* On our own connection to ix, which is up. A ping that waits for its answer
- * keeps the time of the first attempt: reconnecting proves nothing. Whoever has
- * connected to us knows us, and from this message on whose connection this is:
- * light messages, which name nobody, may follow. Before, a Valkey closes it. */
+/* Sends on the outbound link. A pending PING keeps its first send time, even across a reconnect. If
+ * the peer has connected to us, it knows our ID, and this message binds the link to that ID. Light
+ * frames, which have no sender, are safe only from then on: Valkey would close the link. */
 static void ping(struct hs_core *c, uint16_t ix, uint16_t type, bool is_short, enum question asks)
 {
     struct hot *n = &c->hot[ix];
@@ -152,17 +145,17 @@ static void ping(struct hs_core *c, uint16_t ix, uint16_t type, bool is_short, e
     if (type == HS_MSG_PING && n->ping_sent == 0) {
         n->ping_sent = c->now.mono.ms;
         core_cache_sync(c, ix);
-        core_reschedule(c, ix); /* it is waited for */
+        core_reschedule(c, ix); /* start the PONG timeout */
     }
 }
 
-/* The first message on a connection is a short one. */
+/* The first message on a new link carries minimal gossip. */
 void core_ping(struct hs_core *c, uint16_t ix, uint16_t type)
 {
     ping(c, ix, type, c->cold[ix].link_up_at == c->now.mono.ms, ASKS_NOTHING);
 }
 
-/* For its answer, or for our failure reports, which every message has. */
+/* Sends a PING with minimal gossip, to get a PONG or to deliver our failure reports. */
 void core_ping_short(struct hs_core *c, uint16_t ix)
 {
     ping(c, ix, HS_MSG_PING, true, ASKS_NOTHING);
@@ -178,10 +171,9 @@ void core_ping_roll_call(struct hs_core *c, uint16_t ix)
     ping(c, ix, HS_MSG_PING, true, ASKS_ROLL);
 }
 
-/* A PONG came on our own connection to ix. A 7.0 that has no host name looks like a 6.2,
- * which drops a PING with extensions, and sends clients to "?" until it knows ours. So it
- * gets one such PING in every connection's life, for which nobody waits: each PING has one
- * PONG, and one more than that shows that it was read. */
+/* Called for each direct PONG. Redis 7.0 redirects clients to "?" until it gets our host name. But
+ * without its own host name it looks like 6.2, which drops a PING with extensions. So each link
+ * gets one uncounted PING with the host name, and a surplus PONG shows that the peer read it. */
 void core_probe(struct hs_core *c, uint16_t ix)
 {
     struct link *link = &c->links[c->cold[ix].outbound.ix];
@@ -198,7 +190,7 @@ void core_probe(struct hs_core *c, uint16_t ix)
     }
 }
 
-/* Who sends none wants a PONG and no news. */
+/* A PING without a digest is only a liveness probe, and gets a short PONG. */
 static bool has_digest(const struct hs_view *v)
 {
     uint32_t off = v->ext_off;
@@ -210,8 +202,7 @@ static bool has_digest(const struct hs_view *v)
     return false;
 }
 
-/* The answer on the connection a PING or MEET came on; ix is NIL16 for a
- * sender we do not know, which gets extensions if it has just shown the flag. */
+/* Answers a PING or MEET on its own link. ix is NIL16 for an unknown sender. */
 void core_pong(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m)
 {
     struct kind kind = {
@@ -232,8 +223,8 @@ void core_pong(struct hs_core *c, struct hs_link l, uint16_t ix, const struct me
     send_ping(c, l, HS_MSG_PONG, ix, kind);
 }
 
-/* A change of ours, to everybody now, or to our shard. Peers of one kind share one message, so
- * this costs PING_KINDS messages to build, not one per node. */
+/* Broadcasts our header to all direct members, or only to our shard. Peers with the same extension
+ * support share one message, so at most PING_KINDS messages are built. */
 void core_pong_all(struct hs_core *c, bool only_shard, bool names_newest)
 {
     uint32_t off[PING_KINDS], len[PING_KINDS] = {0};
@@ -261,14 +252,14 @@ static bool is_watcher(const uint16_t watchers[WATCHERS], uint16_t ix)
     return false;
 }
 
-/* The PONG of ix is overdue: tells all voters of our kind, who ping it at once, and those who
- * would find out next, and need not tell them again. */
+/* Tells the hearsayd voters that the PONG of ix is overdue, so that they ping ix immediately. Also
+ * tells the watchers, which probe ix next and would otherwise repeat the alert. */
 void core_report_overdue(struct hs_core *c, uint16_t ix, const uint16_t watchers[WATCHERS])
 {
     uint32_t off = 0, len = 0;
 
     if (!core_can_broadcast(c) || !core_can_ping(c))
-        return; /* somebody else does in the next turn */
+        return; /* the next turn's prober will send the alert */
     COUNT(c, pongs_overdue);
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
         if (i == ix || c->cold[i].peer != PEER_HEARSAY || !core_gets_broadcasts(c, i) ||
@@ -282,7 +273,7 @@ void core_report_overdue(struct hs_core *c, uint16_t ix, const uint16_t watchers
     }
 }
 
-/* A PING on another connection than our own to ix: only in answer to MFSTART. */
+/* Sends a PING on the given link, in reply to MFSTART. */
 void core_ping_on(struct hs_core *c, struct hs_link l, uint16_t ix)
 {
     send_ping(c, l, HS_MSG_PING, ix, kind_of(c, ix));

@@ -1,8 +1,7 @@
-/* ping_queue.c - PINGs of this tick to nodes that are not due for one by time.
- */
+/* ping_queue.c - extra PINGs, sent in the next tick regardless of the ping interval. */
 #include "core_int.h"
 
-enum { DISCOVERY_PINGS_MAX = 128 }; /* one more with every second */
+enum { DISCOVERY_PINGS_MAX = 128 }; /* a token bucket that refills at one per second */
 
 bool core_can_ping_node(const struct hs_core *c, uint16_t ix)
 {
@@ -10,8 +9,8 @@ bool core_can_ping_node(const struct hs_core *c, uint16_t ix)
            !has_flag(c, ix, HS_NODE_HANDSHAKE) && !is_overlay(c, ix);
 }
 
-/* Queues a PING to ix for this tick, unless `max` are queued: to send it our failure reports,
- * which are in every message, or to get its header or gossip. False if there is no room. */
+/* Queues a PING, to deliver our failure reports or to fetch the node's header and gossip. Returns
+ * false if `max` PINGs are already queued. */
 bool core_queue_ping(struct hs_core *c, uint16_t ix, uint32_t max)
 {
     for (uint32_t k = 0; k < c->ping_queue.n; k++)
@@ -23,9 +22,8 @@ bool core_queue_ping(struct hs_core *c, uint16_t ix, uint32_t max)
     return true;
 }
 
-/* Pings a random node for its gossip, since a peer has other members than we. It may know a
- * node for good that nobody else can learn of, which is no reason to ping ten times a second
- * for ever: so many times, and then once a second. */
+/* Pings a random node for its gossip, because a peer's members differ from ours. The rate is
+ * limited, because the difference can be permanent. */
 void core_discover_members(struct hs_core *c)
 {
     uint16_t ix = c->cache.nodes[hs_prng_below(&c->prng, c->nodes_n)];

@@ -1,6 +1,5 @@
-/* prefilter_state.h - the core's side of the parsing stage (hearsay/prefilter.h): the table that it
- * publishes (prefilter_table.c), and the failure reports that it need not apply again (repeats.c).
- */
+/* prefilter_state.h - the core's state for the prefilter: the published table (prefilter_table.c),
+ * and the detection of repeated failure reports (repeats.c). */
 #ifndef HEARSAY_CORE_PARSING_H
 #define HEARSAY_CORE_PARSING_H
 
@@ -11,19 +10,19 @@
 /* The suspects that one sender reported last. */
 struct repeat {
     uint64_t suspects_hash;
-    int64_t until;      /* mono ms from which they have to be applied again */
-    uint32_t context;   /* parsing.context before they were applied */
-    uint32_t reports_n; /* failure reports among them */
+    int64_t until;      /* mono ms at which this record expires */
+    uint32_t context;   /* parsing.context before the suspects were applied */
+    uint32_t reports_n; /* failure reports that the suspects added or renewed */
 };
 
-/* What a failure report is judged by, apart from the suspect and its other reports. */
+/* The inputs of the quorum check that do not depend on the suspect. */
 struct quorum_terms {
     uint32_t size, node_timeout_ms;
     bool self_votes;
 };
 
 struct parsing {
-    uint32_t generations_n; /* that have ended */
+    uint32_t generations_n; /* number of table invalidations */
     uint32_t avoidable_n;   /* entries read since counted_at that a new table would have hidden */
     int64_t counted_at;     /* mono ms */
     uint32_t context;       /* changes whenever a repeated report might have an effect */
@@ -37,9 +36,9 @@ struct parsing {
  * makes this true must be followed by core_cache_sync(). */
 bool core_is_troubled(const struct hs_core *c, uint16_t ix);
 void core_table_sync(struct hs_core *c, uint16_t ix);
-/* Ends the generation: a node has left, or a PONG time went back. */
+/* Invalidates the published table, as when a node is removed or a PONG time decreases. */
 void core_table_void(struct hs_core *c);
-/* A report was withdrawn, or a node's flags changed: all suspects are applied again. */
+/* Invalidates every struct repeat, after a withdrawn report or a change of a node's flags. */
 void core_repeats_void(struct hs_core *c);
 bool core_table_is_current(const struct hs_core *c, const struct hs_parsed *p);
 /* The core has read n entries that a new table would have hidden. */

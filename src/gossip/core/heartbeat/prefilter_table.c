@@ -1,19 +1,17 @@
-/* prefilter_table.c - the table that the core publishes for the parsing stage, and when it is
- * stale.
+/* prefilter_table.c - publishes and invalidates the prefilter's table.
  *
- * The stage hides a healthy gossip entry if the table has the node with a PONG that is no older.
- * Such an entry changes nothing as long as three things hold: the node is still known, it is not
- * troubled, and its PONG time has not gone back. The generation ends when one of them breaks for
- * any node, and the core then reads whole sections until there is a new table.
+ * The prefilter hides a healthy gossip entry that has no newer PONG time than the table. That is
+ * safe while the node is known, is not troubled, and its PONG time has not decreased. Otherwise the
+ * generation ends, and the core reads whole sections until it publishes a new table.
  *
- * A table is due once the core has read, within a second, as many entries as a table would have
- * hidden and as the table has nodes. Publishing therefore never costs more than the reading did.
+ * A new table is due once the avoidable entries read in one second reach the number of nodes.
+ * Publishing therefore never costs more than the reading did.
  */
 #include "core_int.h"
 
 enum {
     COUNT_MS = 1000,
-    AVOIDABLE_MIN = 2048, /* entries, which take some 20 microseconds: less needs no table */
+    AVOIDABLE_MIN = 2048, /* fewer entries take under 20 microseconds, and need no table */
 };
 _Static_assert(HS_NODES_MAX <= HS_PREFILTER_NODES_MAX, "every node fits into a table");
 

@@ -1,16 +1,14 @@
-/* recv_ext.c - the extensions of a PING, PONG or MEET: what its sender is called,
- * its shard, whom it forgot, and its digest.
- */
+/* recv_ext.c - applies received extensions: names, shard ID, forgotten nodes and the digest. */
 #include "core_int.h"
 
-/* One of the texts of struct names. */
+/* A string field of struct names, and its bit in name_bits. */
 struct text {
     uint8_t bit;
     char *field;
     size_t field_n;
 };
 
-/* Stores a text of the wire; "" clears it. */
+/* Stores a received name. "" clears the field. */
 static void set_text(struct hs_core *c, uint16_t ix, struct text t, const char *text)
 {
     uint8_t *bits = &c->cold[ix].name_bits;
@@ -19,7 +17,7 @@ static void set_text(struct hs_core *c, uint16_t ix, struct text t, const char *
     while (text[n] != '\0' && n < t.field_n - 1)
         n++;
     if ((*bits & t.bit) == 0 && n == 0)
-        return; /* it had none, and has none: do not touch the page */
+        return; /* avoid touching an unused page */
     if (memcmp(t.field, text, n) == 0 && t.field[n] == '\0')
         return;
     memset(t.field, 0, t.field_n);
@@ -33,7 +31,7 @@ void core_forget_heard(struct hs_core *c, uint16_t sender, const uint8_t *id, ui
     uint16_t ix = core_index_find(c, id);
 
     if (ix == NIL16 || ix == SELF || ix == sender || ix == c->cold[SELF].master)
-        return;                          /* the sender itself is what we are reading from: never */
+        return; /* never forget this node, its master, or the sender of the current message */
     ttl_s = ttl_s > 3600 ? 3600 : ttl_s; /* an hour bounds what a peer can impose */
     core_blacklist_add(c, id, (int64_t)ttl_s * 1000);
     core_note_id(c, HS_NOTE_FORGOTTEN, id, sender, (int64_t)ttl_s);
@@ -41,8 +39,7 @@ void core_forget_heard(struct hs_core *c, uint16_t sender, const uint8_t *id, ui
     c->state.is_due = true;
 }
 
-/* A replica's shard is its master's; sent or, from peers without the
- * extension, derived. Ours follows our master's. */
+/* Stores the sender's shard ID, which defaults to its master's. We inherit our master's. */
 static void take_shard(struct hs_core *c, uint16_t sender, const uint8_t *shard)
 {
     uint16_t master = c->cold[sender].master;
@@ -56,7 +53,7 @@ static void take_shard(struct hs_core *c, uint16_t sender, const uint8_t *shard)
     }
 }
 
-/* What a node's extensions say of it, and "" or 0 for what they do not. */
+/* The values in one message's extensions; "" or 0 if absent. */
 struct ext_values {
     const char *host, *node, *ipv4, *ipv6, *zone;
     uint16_t port, tls_port;
@@ -78,7 +75,7 @@ static void set_ports(struct hs_core *c, uint16_t ix, uint16_t port, uint16_t tl
     core_want_save(c);
 }
 
-/* Texts that nodes.conf could not carry back are taken as absent. */
+/* Treats a name as absent if nodes.conf could not store it. */
 static void set_names(struct hs_core *c, uint16_t ix, const struct ext_values *x)
 {
     struct names *n = &c->names[ix];
@@ -136,24 +133,23 @@ static void read_ext(struct hs_core *c, uint16_t sender, const struct message *m
         core_digest_read(c, sender, m, ext);
         break;
     default:
-        break; /* from the future, another family's, or malformed */
+        break; /* unknown, Redis-specific or malformed */
     }
 }
 
-/* Who sends extensions sends its shard id always. So one that could and sends none has not
- * heard yet that we read them, and tells nothing of its names. */
+/* Whether the sender supports extensions but omits them, because it does not know yet that we do.
+ * Otherwise it would at least send its shard ID. */
 static bool withholds(const struct message *m)
 {
     return m->view->ext_n == 0 && (m->mflags & HS_MFLAG_EXT_DATA) != 0;
 }
 
-/* Everything a PING, PONG or MEET of a known node carries; what it could carry
- * and does not is taken as "none", unless a part of it could not be read. */
+/* Applies a member's extensions. Clears absent names, unless the list is cut or withheld. */
 void core_ext_read(struct hs_core *c, uint16_t sender, const struct message *m)
 {
     static const struct names none;
     bool is_whole = (m->view->marks & HS_VIEW_EXT_CUT) == 0 && !withholds(m);
-    bool has_none = (c->cold[sender].name_bits & NAME_NAMES) == 0; /* do not touch the page */
+    bool has_none = (c->cold[sender].name_bits & NAME_NAMES) == 0; /* avoids a page fault */
     const struct names *had = is_whole || has_none ? &none : &c->names[sender];
     struct ext_values read = {.host = had->hostname,
                               .node = had->nodename,

@@ -1,10 +1,8 @@
-/* recv_ping.c - PING, PONG and MEET: joining, identity, addresses, liveness,
- * and then what the sender says of itself and of others.
- */
+/* recv_ping.c - handles PING, PONG and MEET: handshake, address, liveness, role, slots, gossip. */
 #include "core_int.h"
 
-/* Our own address is what those who reach us connect to: learned from a MEET,
- * and once in every life, since nodes.conf may have that of an earlier one. */
+/* Takes our IP address from the local end of an inbound link: on every MEET, and once after
+ * start-up, because the address in nodes.conf may be stale. */
 static void learn_own_address(struct hs_core *c, struct hs_link l, const struct message *m)
 {
     const uint8_t *mine = cache_of(c, SELF) + HS_G_IP;
@@ -22,9 +20,8 @@ static void learn_own_address(struct hs_core *c, struct hs_link l, const struct 
     core_want_save(c);
 }
 
-/* A stranger asks to be let in, or takes itself for a member after a handshake that only
- * we gave up: connect back to learn who answers there. In a fleet, a stranger's second PING
- * shows that its record is not about to arrive. */
+/* Starts a handshake with an unknown sender after its MEET, or if an earlier handshake failed only
+ * on our side. In a fleet, a second PING also counts: the sender's record is not coming. */
 static void meet(struct hs_core *c, struct hs_link l, const struct message *m, bool is_repeated)
 {
     struct address a;
@@ -39,8 +36,7 @@ static void meet(struct hs_core *c, struct hs_link l, const struct message *m, b
         core_handshake_start(c, a.ip, a.port, a.cport, 0);
 }
 
-/* The first answer on a connection to somebody known by address only. True if
- * nothing more is to be done with this message. */
+/* Handles the reply that reveals a handshake node's ID. Returns true if the node was removed. */
 static bool finish_handshake(struct hs_core *c, struct hs_link l, uint16_t node, uint16_t sender,
                              const struct message *m)
 {
@@ -48,8 +44,7 @@ static bool finish_handshake(struct hs_core *c, struct hs_link l, uint16_t node,
     uint16_t role = m->flags & (HS_NODE_MASTER | HS_NODE_SLAVE);
 
     if (sender != NIL16 || memcmp(id, c->hot[SELF].id.hex, HS_ID_LEN) == 0) {
-        /* Known already under its own id, or ourselves: this entry is a twin.
-         * But it answers here, which may be news. */
+        /* The handshake entry duplicates a known node, whose address may have changed. */
         if (sender != NIL16 && sender != node)
             core_address_heard(c, l, sender, m);
         core_node_remove(c, node);
@@ -71,15 +66,13 @@ static bool finish_handshake(struct hs_core *c, struct hs_link l, uint16_t node,
     core_note(c, HS_NOTE_HANDSHAKE_DONE, node, HS_NIL, 0);
     core_want_save(c);
     if (c->members.n > 2 && (!c->mesh.is_sparse || c->stock_n > 0 ||
-                             !core_link(c, l)->reads_mesh)) /* the others, who know only us */
+                             !core_link(c, l)->reads_mesh)) /* tell the others */
         core_introduce(c);
     return false;
 }
 
-/* Somebody else answers at the address we have for this node. It keeps no
- * address until it is heard from, but it is still waited for: a dead master
- * whose address was given to another must be found dead. (Stock servers skip
- * nodes without an address and never suspect them.) */
+/* Another ID answers at this node's address. Clears the address but, unlike Redis, keeps the PONG
+ * timeout running: a dead master whose address was reused must still become FAIL. */
 void core_wrong_id(struct hs_core *c, uint16_t node)
 {
     COUNT(c, id_mismatch);
@@ -94,15 +87,14 @@ void core_wrong_id(struct hs_core *c, uint16_t node)
     core_fleet_doubt(c, node);
 }
 
-/* On our own connection to `node`. True if the message needs nothing more. */
+/* Completes any handshake on the outbound link. Returns true if the message must be dropped. */
 static bool check_identity(struct hs_core *c, struct hs_link l, uint16_t node, uint16_t *sender,
                            const struct message *m)
 {
     if (has_flag(c, node, HS_NODE_HANDSHAKE)) {
         if (finish_handshake(c, l, node, *sender, m))
             return true;
-        /* Stock servers read its slots and gossip in its next message, which in
-         * a large cluster may be minutes away: gossip spares it our PINGs. */
+        /* Redis waits for the next message to read slots and gossip, which can take minutes. */
         *sender = node;
         core_recv_header(c, l, node, m);
         core_reschedule(c, node);
@@ -112,14 +104,14 @@ static bool check_identity(struct hs_core *c, struct hs_link l, uint16_t node, u
     return false;
 }
 
-/* How long its answer took. Smoothed as TCP smooths it: an eighth of the news. */
+/* Updates the round-trip times, smoothed with a gain of 1/8 as in TCP. */
 static void measure(struct hs_core *c, uint16_t ix)
 {
     struct cold *n = &c->cold[ix];
     int64_t ms = c->now.mono.ms - c->hot[ix].ping_sent;
 
     if (c->hot[ix].ping_sent == 0 || ms < 0 || ms > INT32_MAX / 8)
-        return; /* an answer to nothing says nothing */
+        return; /* an unsolicited PONG, or an implausible sample */
     hs_histogram_add(&c->histograms[HS_CORE_PONG_MS], (uint64_t)ms);
     core_pong_took(c, ms);
     n->rtt_ms = (uint32_t)ms;
@@ -134,22 +126,22 @@ void core_answered(struct hs_core *c, uint16_t ix)
     core_mesh_answered(c, ix);
     measure(c, ix);
     if (c->hot[ix].ping_sent != 0 && !c->cold[ix].has_inbound)
-        core_link_bind_waiting(c, ix); /* linear in the connections, so only after a ping of ours */
+        core_link_bind_waiting(c, ix); /* O(links), so only after our own PING */
     c->hot[ix].pong_received = c->now.mono.ms;
     c->hot[ix].ping_sent = 0;
     core_cache_sync(c, ix);
     core_clear_failure(c, ix);
-    core_reschedule(c, ix); /* it is not waited for any more */
+    core_reschedule(c, ix); /* cancel the PONG timeout */
 }
 
-/* What a known sender says of itself, in the order of the reference. */
+/* Applies a member's PING, PONG or MEET, in the same order as Redis. */
 static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m)
 {
     bool on_our_link = core_link(c, l)->outbound;
     bool was_replica = has_flag(c, ix, HS_NODE_SLAVE);
     uint16_t flags = m->flags;
 
-    if (!on_our_link || c->cold[ix].standing != STANDING_SAVED) /* a reset node answers too */
+    if (!on_our_link || c->cold[ix].standing != STANDING_SAVED) /* a reset node also replies */
         core_set_standing(c, ix, STANDING_HEARD);
     core_mesh_header(c, l, ix, m);
     bool is_sparse_peer = c->mesh.is_sparse && m->view->frame[HS_OFF_MESH] == HS_MESH_SPARSE;
@@ -170,8 +162,8 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
         core_address_answered(c, l, ix, m);
     }
     if (m->epochs_refused)
-        return; /* refused and counted with the header: nothing built on it is believed */
-    /* Its gossip is not read any more, so the gossip cannot withdraw its earlier reports. */
+        return; /* the role and the slots cannot be trusted without valid epochs */
+    /* The sender's gossip is ignored from now on, so it could never withdraw its reports. */
     if ((has_record || is_sparse_peer) && m->view->gossip_n > 0)
         core_reports_by(c, ix);
     core_resume_if_promoted(c, ix, m); /* a replica's record has no slots */
@@ -198,9 +190,8 @@ void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const 
     struct link *link = core_link(c, l);
 
     if (m->type == HS_MSG_PING && sender == NIL16 && hs_wire_id_is_anonymous(m->sender)) {
-        /* `join` asks this way, and treats a fresh data server with more care than a fresh
-         * hearsayd. The PING changes nothing, not even our own address: it may have come over
-         * loopback. */
+        /* `join` uses this probe to distinguish a data server from a hearsayd. The probe may come
+         * over loopback, so it must not set our own address. */
         core_pong(c, l, NIL16, m);
         return;
     }
@@ -213,7 +204,7 @@ void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const 
     if (sender != NIL16 && m->view->frame[HS_OFF_MESH] == HS_MESH_SPARSE)
         core_mesh_start(c, false); /* before we answer: see core_mesh_header() */
     if (sender != NIL16 && m->type == HS_MSG_MEET && !is_fleet(c))
-        c->mesh.must_refute = true; /* it may have forgotten our present record */
+        c->mesh.must_refute = true; /* the sender may have forgotten our current record */
     if (m->type != HS_MSG_PONG) {
         if (is_fleet(c) && sender != NIL16 && !is_repeated)
             c->own_ip_learned = false; /* the host's address may have changed */

@@ -1,16 +1,14 @@
-/* addresses.c - where a node is, when its id is heard from somewhere else.
+/* addresses.c - handles a known node ID that appears at a second address.
  *
- * Either it has moved, or a second process runs with its nodes.conf. Who moved is gone from
- * where it was; beside a second process the first one still is there, and connects to us again,
- * since the newest connection took the place of its own. So the first address is kept, and
- * asked, and given up when that brings nothing. (Stock servers take whichever was heard
- * last, and their view goes to and fro.)
+ * Either the node has moved, or a second process runs with a copy of its nodes.conf. In the second
+ * case, the original process reconnects to us, because the new link displaced its link. We
+ * therefore probe the first address, and switch only on a timeout. Redis flaps between the two.
  */
 #include "core_int.h"
 
 enum {
-    ANSWER_MS = 1000,    /* for a sign from the first address; half a node timeout at most, */
-    FORGET_TIMEOUTS = 2, /* and a second one is forgotten after so many without a word */
+    ANSWER_MS = 1000,    /* timeout for the first address; at most half a node timeout */
+    FORGET_TIMEOUTS = 2, /* node timeouts of silence that expire a second address */
 };
 
 void core_address_of(struct hs_core *c, struct hs_link l, const struct message *m,
@@ -35,7 +33,7 @@ static bool is_same(const struct address *a, const struct address *b)
            strcmp(a->ip, b->ip) == 0;
 }
 
-/* There are a few at most, and nearly always none. */
+/* A linear search suffices, because the table is small and usually empty. */
 static struct second_address *find(struct hs_core *c, uint16_t ix)
 {
     for (uint32_t i = 0; i < c->second_addresses_n; i++)
@@ -77,7 +75,7 @@ void core_address_set(struct hs_core *c, uint16_t ix, const struct address *a)
     core_want_save(c);
 }
 
-/* Every handshake with a node that has two client ports ends here, because MEET names only one. */
+/* Keeps the link if only client ports change, as after a MEET, which names just one of them. */
 void core_address_move(struct hs_core *c, uint16_t ix, const struct address *a)
 {
     if (!has_bus_at(c, ix, a)) {
@@ -96,8 +94,7 @@ static void follow(struct hs_core *c, struct second_address *s)
     core_address_move(c, ix, &a);
 }
 
-/* It has none, or the last attempt to connect there failed; or it is the same bus port, which
- * no other process can have. */
+/* Whether no probe is needed: the old address is missing, unreachable or the same bus endpoint. */
 static bool is_free_to_move(struct hs_core *c, uint16_t ix, const struct address *a)
 {
     return has_flag(c, ix, HS_NODE_NOADDR) || cache_of(c, ix)[HS_G_IP] == '\0' ||
@@ -122,8 +119,7 @@ static void first_is_there(struct hs_core *c, struct second_address *s)
     s->is_twin = true;
 }
 
-/* The usual case, decided without copying or validating any text. An address that we are connected
- * to is valid. */
+/* The fast path for an unchanged address. A connected address needs no validation. */
 static bool is_where_we_reach_it(struct hs_core *c, struct hs_link l, uint16_t ix,
                                  const uint8_t *frame)
 {
@@ -142,7 +138,7 @@ void core_address_heard(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     struct address a;
 
     if (is_fleet_member(c, ix))
-        return; /* it moves by its record, which a clone's header must not undo */
+        return; /* only records move a fleet member; this header may be a clone's */
     if (s == NULL && is_where_we_reach_it(c, l, ix, m->view->frame))
         return;
     core_address_of(c, l, m, &a);
@@ -150,7 +146,7 @@ void core_address_heard(struct hs_core *c, struct hs_link l, uint16_t ix, const 
         return;
     if (is_at(c, ix, &a)) {
         if (s != NULL && is_same(&a, &s->address))
-            forget(c, s); /* gossip has moved it meanwhile */
+            forget(c, s); /* gossip has already updated the address */
         else if (s != NULL)
             first_is_there(c, s);
         return;
@@ -183,7 +179,7 @@ void core_address_answered(struct hs_core *c, struct hs_link l, uint16_t ix,
         return;
     core_address_of(c, l, m, &a);
     if (is_same(&a, &s->address))
-        follow(c, s); /* the process is the same, and announces another address now */
+        follow(c, s); /* the same process now announces the second address */
     else
         s->has_answered = true;
 }
@@ -196,8 +192,8 @@ void core_address_lost(struct hs_core *c, uint16_t ix)
         follow(c, s);
 }
 
-/* Who answers where it was, and does not connect to us again, may be one process whose
- * connections come from another address: it gets longer. */
+/* Allows more time if the first address answers but has not reconnected to us. That may be a single
+ * process with a different source address. */
 static int64_t patience_ms(const struct hs_core *c, const struct second_address *s)
 {
     int64_t half_ms = c->conf.node_timeout_ms / 2;

@@ -1,24 +1,21 @@
-/* announce.c - a change of our own header, told to everybody at once.
+/* announce.c - broadcasts a PONG after a change of our role, epoch or slots has been saved.
  *
- * Only a node's own header has its role, epoch and slots, and hearsayds exchange few messages. So
- * after a change all get a PONG, once it is saved. Stock servers do that after a failover and an
- * import; here an operator's other orders count, too, or a cluster that is being formed would
- * wait for heartbeats.
+ * Gossip does not carry those fields. Redis broadcasts only after a failover or an import. hearsayd
+ * sends fewer heartbeats, so it also broadcasts after other operator commands.
  *
- * A new role is told in that moment. Slots may change thousands of times in a minute, when a tool
- * moves one after the other: then a PONG has many changes, and all together are ANNOUNCED_MAX a
- * second at most. Only our replicas, which may have to take our place, are told each time.
+ * A role change is sent immediately. Slot changes are frequent during resharding, so they are
+ * coalesced and rate-limited. Our replicas get every change, because they may have to take over.
  */
 #include "core_int.h"
 
-enum { ANNOUNCED_MAX = 2000 }; /* PONGs a second: 5 MB */
+enum { ANNOUNCED_MAX = 2000 }; /* PONGs per second, about 5 MB/s */
 
 static int64_t pause_ms(const struct hs_core *c)
 {
     return later(TICK_MS, (int64_t)c->nodes_n * 1000 / ANNOUNCED_MAX);
 }
 
-/* What this step saves is for everybody to know; at once if it is urgent. */
+/* Schedules a broadcast for after this step's save. An urgent broadcast skips the rate limit. */
 void core_announce(struct hs_core *c, bool is_urgent)
 {
     struct announcement *a = &c->announcement;
@@ -29,17 +26,15 @@ void core_announce(struct hs_core *c, bool is_urgent)
     a->is_news_to_shard = true;
 }
 
-/* Somebody has shaken hands with us, and the others do not know each other: a PONG that names the
- * newest members, so all there are in a small cluster, goes to them all. By chance 30 nodes need
- * 20 s for that. */
+/* Broadcasts the newest members after a handshake. With random gossip alone, 30 nodes would need 20
+ * s to discover each other. */
 void core_introduce(struct hs_core *c)
 {
     c->announcement.names_newest = true;
     core_announce(c, false);
 }
 
-/* A save may hold the header back (a vote for somebody else, when many masters fail at once):
- * sent before it, the PONG would have the old one. */
+/* Whether the new header is ready. A later save, such as that of a vote, can hold it back. */
 static bool can_leave(struct hs_core *c)
 {
     const struct announcement *a = &c->announcement;
@@ -50,7 +45,7 @@ static bool can_leave(struct hs_core *c)
     return !c->hdr_due;
 }
 
-/* After a save, and in every tick. */
+/* Sends a pending broadcast if it is due. Runs after each save and on every tick. */
 void core_announce_due(struct hs_core *c)
 {
     struct announcement *a = &c->announcement;

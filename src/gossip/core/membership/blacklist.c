@@ -1,5 +1,4 @@
-/* blacklist.c - ids that gossip may not bring back for a while.
- */
+/* blacklist.c - temporarily keeps gossip from adding forgotten nodes again. */
 #include "core_int.h"
 
 static struct blacklisted *find_blacklisted(struct hs_core *c, const void *id)
@@ -42,7 +41,7 @@ bool core_blacklisted(struct hs_core *c, const void *id)
     return b != NULL && b->until > c->now.mono.ms;
 }
 
-/* Was the node forgotten after it wrote this version? That holds beyond the end of the ban. */
+/* Whether the node was forgotten after it wrote this record version, even if the ban expired. */
 bool core_blacklist_outlives(struct hs_core *c, const void *id, uint64_t version)
 {
     const struct blacklisted *b = find_blacklisted(c, id);

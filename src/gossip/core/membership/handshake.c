@@ -1,13 +1,11 @@
-/* handshake.c - a node known by address only, until its first PONG has its id.
+/* handshake.c - tracks a node that is known only by address, until its first PONG gives its ID.
  *
- * Both ends shake hands, and one may fail where the other does not, when the path between
- * them breaks in that moment. One is then a member for itself, and its PINGs are a
- * stranger's for the other. So the addresses of failed handshakes are kept for a while, and
- * a stranger that writes from there gets a new one. Stock servers need an operator for that.
+ * A network fault can fail the handshake on one side only, which in Redis needs an operator. We
+ * remember the addresses of failed handshakes, and retry when an unknown node pings from there.
  */
 #include "core_int.h"
 
-#define FAILED_HANDSHAKE_MS (10 * 60 * 1000) /* later another cluster may be there */
+#define FAILED_HANDSHAKE_MS (10 * 60 * 1000) /* later, the address may be another cluster's */
 
 static bool handshake_under_way(const struct hs_core *c, const char *ip, uint16_t cport)
 {
@@ -24,9 +22,8 @@ static bool handshake_under_way(const struct hs_core *c, const char *ip, uint16_
     return false;
 }
 
-/* A node known by address only: its first PONG has its id. Strangers may fill
- * half of the table with such nodes and no more; an operator's MEET may use all
- * of it. NIL16 if there is no room, or if one to that address is under way. */
+/* Adds a placeholder node with a random ID. Inbound handshakes may fill only half of the table, and
+ * MEET commands all of it. Returns NIL16 if there is no room or the handshake is a duplicate. */
 uint16_t core_handshake_start(struct hs_core *c, const char *ip, uint16_t port, uint16_t cport,
                               uint16_t flags)
 {
@@ -49,7 +46,7 @@ uint16_t core_handshake_start(struct hs_core *c, const char *ip, uint16_t port, 
     return ix;
 }
 
-/* The command MEET was answered with OK, long before its outcome was known. */
+/* Logs the timeout, because CLUSTER MEET has already replied OK. */
 static void note_unanswered_meet(struct hs_core *c, const struct failed_handshake *g)
 {
     struct hs_action *a =
@@ -64,7 +61,7 @@ static void note_unanswered_meet(struct hs_core *c, const struct failed_handshak
     }
 }
 
-/* Nobody answered in time. */
+/* Removes a handshake that has timed out, and remembers its address. */
 void core_handshake_give_up(struct hs_core *c, uint16_t ix)
 {
     struct failed_handshake *g =
@@ -81,7 +78,7 @@ void core_handshake_give_up(struct hs_core *c, uint16_t ix)
     core_node_remove(c, ix);
 }
 
-/* Did we want to know who is there? Asked once for every handshake that failed. */
+/* Whether a handshake with this address failed recently. Consumes the entry. */
 bool core_handshake_failed_before(struct hs_core *c, const char *ip, uint16_t cport)
 {
     for (uint32_t i = 0; i < c->failed_handshakes_n && i < FAILED_HANDSHAKES_MAX; i++) {

@@ -1,6 +1,4 @@
-/* link_up.c - a connection is up: ours to a node, or one from a node whose id is not
- * known yet.
- */
+/* link_up.c - registers a new inbound or outbound connection. */
 #include "core_int.h"
 
 static uint8_t intern_local_ip(struct hs_core *c, const char *ip)
@@ -9,7 +7,7 @@ static uint8_t intern_local_ip(struct hs_core *c, const char *ip)
         if (memcmp(c->local_ips[i], ip, HS_IP_LEN) == 0)
             return (uint8_t)i;
     if (c->local_ips_n == LOCAL_IPS_MAX)
-        return 0; /* more addresses than a host has: none is learned from this one */
+        return 0; /* the table is full, so this link cannot set our own address */
     memcpy(c->local_ips[c->local_ips_n], ip, HS_IP_LEN);
     return (uint8_t)c->local_ips_n++;
 }
@@ -30,7 +28,7 @@ static void outbound_up(struct hs_core *c, struct hs_link l, struct hs_dial d)
     n->outbound = l;
     n->link_state = LINK_UP;
     n->light_ok = false;
-    core_node_peer(c, d.node, PEER_UNKNOWN); /* another version may answer now */
+    core_node_peer(c, d.node, PEER_UNKNOWN); /* the peer's version may have changed */
     core_link_accepted(c, d.node);
     n->link_up_at = c->now.mono.ms;
     n->dial_fails = 0;

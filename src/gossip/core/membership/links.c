@@ -1,22 +1,17 @@
-/* links.c - which connection belongs to which node.
+/* links.c - maps connections to nodes.
  *
- * Every pair of nodes has two: ours to them (`outbound`, we connect and ping on it)
- * and theirs to us (`inbound`, we answer on it). Connections are named by whoever
- * owns them; a name we have let go, or never heard of, is ignored wherever it
- * appears, so nothing has to be ordered with their closing.
+ * We ping a node on the outbound link, and answer its PINGs on the inbound link. Events with a
+ * stale link handle are ignored, so closing a link needs no synchronisation with the caller.
  */
 #include "core_int.h"
 
-/* After a refused connection: 200 ms, doubled up to this for a node that is
- * down, so that hundreds of dead nodes do not cost thousands of attempts a
- * second. Stock servers try again every 100 ms for ever. A node that is back
- * connects to us, and is connected to at once then: core_reconnect_now(). After a
- * partition both ends wait, so it is half a node timeout at most: or a node that
- * is healthy again stays PFAIL for several, and becomes FAIL by reports made then. */
+/* The reconnect backoff doubles from 200 ms up to this limit. Redis retries every 100 ms, which is
+ * costly with hundreds of dead nodes. An inbound frame cancels the backoff. After a partition both
+ * ends back off, so the backoff is also capped at half a node timeout to avoid a false FAIL. */
 #define RECONNECT_MS_MAX 4000
-/* A peer that refuses our certificate closes the connection sooner than a busy peer. */
+/* A TLS peer that closes the link after this time was busy, and did not reject our certificate. */
 #define EVICTED_AFTER_MS 1000
-/* A new member connects back sooner than this, and a host needs longer to restart. */
+/* A peer that connects after this much silence may have rebooted: see core_link_bind(). */
 #define IDLE_MS 1000
 
 struct link *core_link(struct hs_core *c, struct hs_link l)
@@ -27,9 +22,9 @@ struct link *core_link(struct hs_core *c, struct hs_link l)
     return link->up && link->gen == l.gen ? link : NULL;
 }
 
-/* ---- connections of nobody yet ---- */
+/* ---- links that are not bound to a node ---- */
 
-/* The id of the last message; NULL if there was none. */
+/* The sender ID of the link's last message, or NULL. */
 const uint8_t *core_link_last_sender(const struct hs_core *c, const struct link *link)
 {
     return link->unbound_sender == 0
@@ -49,7 +44,7 @@ void core_link_set_last_sender(struct hs_core *c, struct hs_link l, const uint8_
     memcpy(c->unbound_senders[link->unbound_sender - 1].id.hex, id, HS_ID_LEN);
 }
 
-/* The last one takes its place. */
+/* Fills the gap with the array's last element. */
 static void forget_unbound_sender(struct hs_core *c, struct link *link)
 {
     if (link->unbound_sender != 0) {
@@ -60,7 +55,7 @@ static void forget_unbound_sender(struct hs_core *c, struct link *link)
     }
 }
 
-/* ---- connections that come and go ---- */
+/* ---- opening and closing links ---- */
 
 void core_close(struct hs_core *c, struct hs_link l)
 {
@@ -80,7 +75,6 @@ static void link_lost(struct hs_core *c, uint16_t ix)
     core_tree_relink(c, ix);
 }
 
-/* A master in the middle of losing its connection is asked again at once. */
 static void lost_outbound(struct hs_core *c, uint16_t ix, int64_t reconnect_at)
 {
     struct cold *n = &c->cold[ix];
@@ -117,7 +111,7 @@ void core_link_down(struct hs_core *c, struct hs_link l)
     }
 }
 
-/* Something came on its connection, so ours need not wait. */
+/* Cancels the reconnect backoff, as when a frame shows that the node is alive. */
 void core_reconnect_now(struct hs_core *c, uint16_t ix)
 {
     struct cold *n = &c->cold[ix];
@@ -169,7 +163,6 @@ void core_dial_failed(struct hs_core *c, const struct hs_event *ev)
     lost_outbound(c, d.node, again_at);
 }
 
-/* Asks for a connection to the node's cluster bus port. */
 void core_dial(struct hs_core *c, uint16_t ix)
 {
     const uint8_t *entry = cache_of(c, ix);
@@ -188,10 +181,8 @@ void core_dial(struct hs_core *c, uint16_t ix)
     c->out->bytes_n += HS_IP_LEN;
 }
 
-/* The newest inbound connection of a node is its inbound connection: a peer
- * connects again only when it has given up on the earlier one. That there is one
- * shows in the next view and asks for none: thousands of peers that write for the
- * first time, one after the other, would have it copied all the time. */
+/* Binds an inbound link to its node, replacing any older link, which the peer has abandoned. Does
+ * not bump the topology version: thousands of connecting peers would each cause a snapshot. */
 void core_link_bind(struct hs_core *c, struct hs_link l, uint16_t ix)
 {
     struct link *link = core_link(c, l);
@@ -201,8 +192,8 @@ void core_link_bind(struct hs_core *c, struct hs_link l, uint16_t ix)
     bool is_idle = n->link_state == LINK_UP && !is_overlay(c, ix) && c->hot[ix].ping_sent == 0 &&
                    c->now.mono.ms - n->data_received[true] >= IDLE_MS;
 
-    /* The peer's host may have vanished and be back. Our own link is dead then, which shows only
-     * when something is sent, and would swallow our next broadcast. */
+    /* After a reboot of the peer's host, our outbound link is half-open and would lose the next
+     * broadcast. A PING detects that. */
     if (n->has_inbound || is_idle)
         core_queue_ping(c, ix, PING_QUEUE_MAX);
     if (n->has_inbound) {
@@ -216,9 +207,8 @@ void core_link_bind(struct hs_core *c, struct hs_link l, uint16_t ix)
     c->cold[ix].inbound_at = c->now.mono.ms;
 }
 
-/* A peer that connected to us before we knew it may have no reason to write
- * again for minutes. Its connection is found by the sender id it had then; of several
- * the one that comes first by name, whatever their order here. */
+/* Binds a link that the node opened before we knew its ID, because its next frame may be minutes
+ * away. Among several such links, the lowest index wins. */
 void core_link_bind_waiting(struct hs_core *c, uint16_t ix)
 {
     uint32_t found = c->opts.links_max;
@@ -251,7 +241,7 @@ void core_close_inbound(struct hs_core *c, uint16_t ix)
     }
 }
 
-/* True if the node was handled; false if a bound puts it off. */
+/* Dials the node if an attempt is due. Returns false if the per-tick limit defers the attempt. */
 bool core_connect_due(struct hs_core *c, uint16_t ix)
 {
     if (c->cold[ix].link_state != LINK_NONE || c->now.mono.ms < c->cold[ix].reconnect_at ||

@@ -19,7 +19,7 @@ uint32_t core_tags_size(const struct hs_core *c, uint32_t ix)
     return has_tags(c, ix) ? c->tags[ix].size : 1;
 }
 
-/* 0 for a member that has had no tags since it started, and for the tags of a record. */
+/* The version of the node's tags. 0 if it never had tags, or if they came from a mesh record. */
 uint32_t core_tags_stamp(const struct hs_core *c, uint32_t ix)
 {
     return has_tags(c, ix) ? c->tags[ix].stamp : 0;
@@ -31,7 +31,7 @@ void core_tags_store(struct hs_core *c, uint16_t ix, const char *text, uint32_t 
     uint32_t size = 1;
 
     if (text[0] == '\0' && stamp == 0 && !has_tags(c, ix))
-        return; /* most of these pages are never touched */
+        return; /* avoid touching an unused page */
     if (strcmp(text, core_tags_of(c, ix)) != 0)
         core_changed(c);
     while (size < HS_TAGS_SIZE && text[size - 1] != '\0')
@@ -56,7 +56,7 @@ void core_tags_set_own(struct hs_core *c, const char *text)
     c->mesh.is_own_due = true;
 }
 
-/* Writes the extension, at most HS_EXT_TAGS_MAX bytes, and returns its length. */
+/* Writes our tags extension, at most HS_EXT_TAGS_MAX bytes, and returns its length. */
 uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst)
 {
     return hs_wire_put_ext_tags(dst, core_tags_of(c, SELF), core_tags_size(c, SELF));

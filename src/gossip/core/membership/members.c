@@ -1,9 +1,6 @@
-/* members.c - everybody we know, in the order of ids, and one number for them all.
+/* members.c - the list of members in ID order, and its hash. Handshake nodes are not members.
  *
- * Two nodes that know the same members have them in the same order, and the same
- * number for them. So the number in a header says whether a place in that order
- * means the same node to both, and a digest (digest.c) need not name anybody.
- * Handshakes are no members: they have no id yet.
+ * Nodes with equal hashes have identical lists, so a digest can identify members by position.
  */
 #include "core_int.h"
 

@@ -65,7 +65,7 @@ static inline int64_t core_cut_off_until(const struct hs_core *c)
     return is_slotless(c) ? c->slotless.cut_off_until : 0;
 }
 
-/* Whether it is PFAIL because its host refuses connections (refused.c), and not for its silence. */
+/* Whether the node is PFAIL because of refused connections (refused.c) rather than a timeout. */
 static inline bool was_refused(const struct hs_core *c, uint16_t ix)
 {
     return c->past[ix].ended_at != 0 && c->hot[ix].ping_sent == c->past[ix].ended_at;

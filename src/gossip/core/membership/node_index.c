@@ -1,26 +1,22 @@
-/* node_index.c - from a node id to its place in the gossip cache.
+/* node_index.c - a hash table from node ID to position in the gossip cache.
  *
- * Open addressing with linear probing over 4-byte slots: 16 bits of the hash
- * beside 16 bits of place, so that 10,000 nodes take 128 KiB. The whole hash is
- * beside the place, and there is all that an ordinary gossip entry needs
- * (struct summary), so such an entry costs three lines of small tables. Ids come from the
- * network, so the hash is seeded.
+ * The table uses linear probing. A slot holds 16 bits of the hash and a 16-bit position, so 10,000
+ * nodes take 128 KiB. cache.tags has the full hash, so a typical gossip entry touches three cache
+ * lines: slot, tag and summary. The hash is seeded, because IDs come from the network.
  *
- * Gossip caches are kept in the order of ids (gossip_sort.c), so a section of another hearsayd
- * names our nodes in the order we have them, and each is found behind the one
- * before it, without a look into the index.
+ * Gossip from a hearsayd is in the order of our own cache, so most of its entries need no lookup.
  */
 #include "core_int.h"
 
 enum {
-    NEAR = 256,        /* nodes whose summaries stay in the fastest cache */
-    AHEAD = 32,        /* entries: some hundred ns, as long as memory takes */
-    STRAYS_PART = 8,   /* of a section in our order, at most, are elsewhere, */
-    STRAYS_ALWAYS = 1, /* and its first one */
+    NEAR = 256,        /* up to this many nodes fit the L1 cache, and need no prefetch */
+    AHEAD = 32,        /* prefetch distance in entries, which covers the memory latency */
+    STRAYS_PART = 8,   /* a section counts as sorted with up to 1/8 out of order */
+    STRAYS_ALWAYS = 1, /* additional allowance for the first entry */
 };
 
-/* Of all 40 digits: ids that somebody numbered differ in their last ones. Seed 0 is
- * for what nodes show each other: a change of it is one of the protocol. */
+/* Hashes all 40 characters, because sequential IDs differ only at the end. The result for seed 0 is
+ * part of the protocol, and must not change. */
 uint64_t core_id_hash(uint64_t seed, const void *id)
 {
     const uint64_t k[] = {UINT64_C(0x9e3779b97f4a7c15), UINT64_C(0xd6e8feb86659fd93),
@@ -38,7 +34,7 @@ uint64_t core_index_hash(const struct hs_core *c, const void *id)
     return hs_prefilter_id_hash(c->index.seed, id);
 }
 
-/* Where it is looked for first. */
+/* The first slot to probe. */
 static uint32_t home(const struct hs_core *c, uint64_t h)
 {
     return (uint32_t)h & c->index.mask;
@@ -49,7 +45,7 @@ static uint32_t fingerprint(uint64_t h)
     return (uint32_t)(h >> 48) << 16;
 }
 
-/* The first slot from i on with the fingerprint of h, or else the free one behind them. */
+/* The first slot from i on that is empty or has the fingerprint of h. */
 static uint32_t likely(const struct hs_core *c, uint64_t h, uint32_t i)
 {
     uint32_t fp = fingerprint(h);
@@ -59,7 +55,7 @@ static uint32_t likely(const struct hs_core *c, uint64_t h, uint32_t i)
     return i;
 }
 
-/* The place of a node with that hash, and that id unless it is NULL; or NIL16. */
+/* The cache position of the node with hash h, or NIL16. Also compares `id` unless it is NULL. */
 static uint16_t probe(const struct hs_core *c, uint64_t h, const void *id)
 {
     uint32_t i = likely(c, h, home(c, h));
@@ -108,7 +104,7 @@ static uint32_t find_in_order(const struct hs_core *c, const uint8_t *entries, u
     return n;
 }
 
-/* The place that the node has, most likely: what is there is needed soon. */
+/* Returns the node's probable cache position, and prefetches its tag and summary. */
 static uint16_t expect(const struct hs_core *c, uint64_t h)
 {
     uint32_t slot = c->index.slots[likely(c, h, home(c, h))];
@@ -119,12 +115,11 @@ static uint16_t expect(const struct hs_core *c, uint64_t h)
     return (uint16_t)pos;
 }
 
-/* In any order. What an entry needs is asked for ahead: its slot of the index,
- * then its place. So their cache lines come at once and not one after the other. */
+/* Looks up unsorted entries. Pipelined prefetches of slots and tags overlap the cache misses. */
 static void find_anywhere(const struct hs_core *c, const uint8_t *entries, uint32_t n,
                           uint16_t *found)
 {
-    uint64_t h[2 * AHEAD]; /* of the entries on their way, in a circle */
+    uint64_t h[2 * AHEAD]; /* a ring of the hashes in the pipeline */
 
     if (c->nodes_n <= NEAR) {
         for (uint32_t i = 0; i < n; i++)
@@ -144,7 +139,7 @@ static void find_anywhere(const struct hs_core *c, const uint8_t *entries, uint3
     }
 }
 
-/* The places of those that n gossip entries are about; NIL16 for who is not known. */
+/* Stores the cache position for each of n gossip entries, or NIL16 for an unknown node. */
 void core_index_find_all(const struct hs_core *c, const uint8_t *entries, uint32_t n,
                          uint16_t *found)
 {
@@ -154,7 +149,7 @@ void core_index_find_all(const struct hs_core *c, const uint8_t *entries, uint32
         find_anywhere(c, entries + (size_t)done * HS_GOSSIP_LEN, n - done, found + done);
 }
 
-/* ---- ahead of time ---- */
+/* ---- prefetching ---- */
 
 static void prefetch(const void *from, size_t len)
 {
@@ -165,7 +160,7 @@ static void prefetch(const void *from, size_t len)
     __builtin_prefetch(p + len - 1);
 }
 
-/* Each look needs what the one before it has asked for. */
+/* Each stage reads only memory that the previous stage has prefetched. */
 void hs_core_expect(const struct hs_core *c, struct hs_link l, const uint8_t *frame, uint32_t len,
                     uint32_t ahead)
 {
@@ -182,7 +177,7 @@ void hs_core_expect(const struct hs_core *c, struct hs_link l, const uint8_t *fr
         __builtin_prefetch(&c->links[l.ix]);
         __builtin_prefetch(&c->hot[SELF]);
         prefetch(&c->cold[SELF], sizeof(*c->cold));
-        if (len > HS_HDR_LEN + hs_wire_ext_digest_len(c->members.n)) /* it may have one */
+        if (len > HS_HDR_LEN + hs_wire_ext_digest_len(c->members.n)) /* may hold a digest */
             prefetch(c->cache.summaries, c->nodes_n * sizeof(*c->cache.summaries));
         __builtin_prefetch(&c->index.slots[home(c, h)]);
         return;
@@ -220,8 +215,7 @@ void core_index_add(struct hs_core *c, uint32_t pos)
     c->index.slots[i] = fingerprint(h) | (pos + 1);
 }
 
-/* Linear probing without tombstones: whatever could have been pushed past the
- * hole moves back into it. */
+/* Uses backward-shift deletion, so the table needs no tombstones. */
 void core_index_remove(struct hs_core *c, uint32_t pos)
 {
     uint32_t hole = slot_of(c, pos);
@@ -237,7 +231,7 @@ void core_index_remove(struct hs_core *c, uint32_t pos)
     c->index.slots[hole] = 0;
 }
 
-/* Two nodes are about to change places. */
+/* Call before swapping the cache entries at positions a and b. */
 void core_index_swap(struct hs_core *c, uint32_t a, uint32_t b)
 {
     uint32_t of_a = slot_of(c, a), of_b = slot_of(c, b);
@@ -246,7 +240,7 @@ void core_index_swap(struct hs_core *c, uint32_t a, uint32_t b)
     c->index.slots[of_b] = (c->index.slots[of_b] & 0xffff0000U) | (a + 1);
 }
 
-/* Whoever was at a place below n is at to[place] now. */
+/* Remaps every cache position below n to to[position]. */
 void core_index_moved(struct hs_core *c, const uint16_t *to, uint32_t n)
 {
     for (uint32_t i = 0; i <= c->index.mask; i++) {
@@ -256,7 +250,7 @@ void core_index_moved(struct hs_core *c, const uint16_t *to, uint32_t n)
     }
 }
 
-/* The node's place among the members in the order of IDs, or the place where it belongs. */
+/* The node's position in the ID-ordered member list, or its insertion point. */
 uint32_t core_member_rank(const struct hs_core *c, uint16_t ix)
 {
     uint32_t from = 0, to = c->members.n;

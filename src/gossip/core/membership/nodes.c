@@ -1,14 +1,11 @@
-/* nodes.c - the node table: add, rename, and the counts that follow from a node's
- * flags and slots. A node leaves it in removal.c.
+/* nodes.c - adds and updates entries of the node table. removal.c removes them.
  *
- * Everything the core wants to know of all nodes at once (how many voters, how
- * many of them unreachable, slots of failed owners) is kept as a number and
- * changed by core_node_account() around each change of a node, so that nothing
- * ever walks the table to find out.
+ * Totals, such as the number of voters, are maintained incrementally: every change of a node is
+ * bracketed by calls to core_node_account().
  */
 #include "core_int.h"
 
-/* Adds or takes away what this node counts for. */
+/* Adds the node's contribution to the totals (sign 1), or subtracts it (sign -1). */
 void core_node_account(struct hs_core *c, uint16_t ix, int sign)
 {
     uint16_t flags = c->hot[ix].flags;
@@ -27,12 +24,12 @@ void core_node_account(struct hs_core *c, uint16_t ix, int sign)
         c->with_replicas_n += one;
         if ((flags & (HS_NODE_SLAVE | HS_NODE_FAIL)) != 0 && c->cold[ix].slots_n == 0) {
             c->replaced_masters_n += one;
-            c->tick.pass_at = 0; /* who follows them is asked now */
+            c->tick.pass_at = 0; /* ping its replicas to learn their new master */
         }
     }
 }
 
-/* The only way to change that. */
+/* All changes of cold.peer must go through here, to keep stock_n correct. */
 void core_node_peer(struct hs_core *c, uint16_t ix, enum peer peer)
 {
     c->stock_n -= c->cold[ix].peer == PEER_STOCK;
@@ -40,7 +37,7 @@ void core_node_peer(struct hs_core *c, uint16_t ix, enum peer peer)
     c->cold[ix].peer = (uint8_t)peer;
 }
 
-/* The only way to change flags: counts, gossip cache and header follow. */
+/* All flag changes must go through here, to update the totals, gossip cache and header. */
 void core_node_flags(struct hs_core *c, uint16_t ix, uint16_t set, uint16_t clear)
 {
     uint16_t old = c->hot[ix].flags;
@@ -59,14 +56,14 @@ void core_node_flags(struct hs_core *c, uint16_t ix, uint16_t set, uint16_t clea
     if ((old & ~new &HS_NODE_HANDSHAKE) != 0)
         core_member_add(c, ix);
     if (((new ^ old) & (HS_NODE_PFAIL | HS_NODE_FAIL)) != 0)
-        c->tick.pass_at = 0; /* voters may have to be asked now */
+        c->tick.pass_at = 0; /* voters may now be due for a PING */
     if (((new ^ old) & ~HS_NODE_MIGRATE_TO) != 0)
         c->mesh.is_review_due = true;
     if (ix == SELF)
         c->hdr_due = true;
 }
 
-/* Whoever had this place before; a page that nobody wrote to is left alone. */
+/* Clears the previous node's history at this index, without dirtying an untouched page. */
 static void forget_past(struct hs_core *c, uint16_t ix)
 {
     static const struct past none;
@@ -75,8 +72,7 @@ static void forget_past(struct hs_core *c, uint16_t ix)
         c->past[ix] = none;
 }
 
-/* NIL16 when the table is full. A new node has no link, slots or address; its
- * flags decide nothing yet but what core_node_flags() would. */
+/* Adds a node without links, slots or address. Returns NIL16 if the table is full. */
 uint16_t core_node_add(struct hs_core *c, const struct hs_node_id *id, uint16_t flags)
 {
     uint16_t ix;
@@ -122,7 +118,7 @@ void core_node_rename(struct hs_core *c, uint16_t ix, const uint8_t *id)
     core_changed(c);
 }
 
-/* IPv6 texts may differ in the case of their digits. */
+/* Ignores the case of IPv6 hex digits. */
 static bool same_ip(const uint8_t *a, const char *b)
 {
     for (uint32_t i = 0; i < HS_IP_LEN; i++) {
@@ -146,7 +142,7 @@ bool core_node_address_is(const struct hs_core *c, uint16_t ix, const char *ip, 
            hs_get16(entry + HS_G_CPORT) == cport && same_ip(entry + HS_G_IP, ip);
 }
 
-/* ip is NUL-terminated. Ports as the wire has them: docs/internals/redis-behaviour.md, 1.2. */
+/* `port` is the TLS port under tls-cluster, else the plain port. `pport` is the other port. */
 void core_node_address(struct hs_core *c, uint16_t ix, const char *ip, uint16_t port,
                        uint16_t pport, uint16_t cport)
 {
@@ -186,7 +182,7 @@ void core_node_set_master(struct hs_core *c, uint16_t ix, uint16_t master)
         count_replica(c, old, -1);
     if (master != NIL16)
         count_replica(c, master, 1);
-    core_cache_sync(c, ix); /* one of our shard is asked by ourselves, see core_last_pong_at() */
+    core_cache_sync(c, ix); /* our own shard is pinged directly: see core_last_pong_at() */
     for (uint16_t i = 1; ix == SELF && i < c->nodes_hi; i++)
         if (is_used(c, i))
             core_cache_sync(c, i);
@@ -195,7 +191,7 @@ void core_node_set_master(struct hs_core *c, uint16_t ix, uint16_t master)
     core_want_save(c);
 }
 
-/* Another node's role. Ours: role.c. */
+/* Updates only the node table. See core_become_master() for this node's own promotion. */
 void core_node_become_master(struct hs_core *c, uint16_t ix)
 {
     uint16_t target = c->cold[ix].master == NIL16 ? 0 : HS_NODE_MIGRATE_TO;
@@ -213,8 +209,7 @@ void core_node_become_replica(struct hs_core *c, uint16_t ix)
     core_want_save(c);
 }
 
-/* Somebody's config epoch was the cluster's current one once, so the current
- * one is never behind any. */
+/* Sets a config epoch, and keeps the current epoch at least as high. */
 void core_node_epoch(struct hs_core *c, uint16_t ix, uint64_t epoch)
 {
     if (c->cold[ix].config_epoch != epoch) {
@@ -240,7 +235,7 @@ void core_random_id(struct hs_core *c, struct hs_node_id *id)
         id->hex[i] = digits[hs_prng_below(&c->prng, 16)];
 }
 
-/* False where one of them never told its shard: peers before 7.2 do not. */
+/* False if either shard ID is unknown, as with Redis before 7.2. */
 bool core_same_shard(const struct hs_core *c, uint16_t a, uint16_t b)
 {
     return core_has_shard(c, a) && core_has_shard(c, b) &&

@@ -32,7 +32,7 @@ void core_tags_read_record(struct hs_core *c, uint16_t ix, const struct message 
         c->links[c->cold[ix].outbound.ix].asked_stamp = 0;
 }
 
-/* Once per stamp and connection. The first PONG on a new connection shows the stamp again. */
+/* Requests the tags once per stamp and link. A new link's first PONG triggers a retry. */
 static void ask(struct hs_core *c, uint16_t ix, uint32_t stamp)
 {
     const struct cold *n = &c->cold[ix];
@@ -45,7 +45,7 @@ static void ask(struct hs_core *c, uint16_t ix, uint32_t stamp)
     core_ping_for_tags(c, ix);
 }
 
-/* A PING, PONG or MEET of a member without a record. */
+/* Stores or requests the tags of a member without a mesh record, after its PING, PONG or MEET. */
 void core_tags_read_header(struct hs_core *c, struct hs_link l, uint16_t ix,
                            const struct message *m)
 {

@@ -1,8 +1,7 @@
-/* removal.c - a node leaves the table, and nothing that names it stays.
- */
+/* removal.c - removes a node from the table. */
 #include "core_int.h"
 
-/* Undoes what refers to a node: linear in nodes and slots, and rare. */
+/* Clears all references to the node. O(nodes + slots), but rare. */
 static void detach(struct hs_core *c, uint16_t ix)
 {
     core_slots_clear(c, ix);

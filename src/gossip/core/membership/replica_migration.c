@@ -1,22 +1,18 @@
-/* replica_migration.c - a replica of a master that has several goes where one is missing.
+/* replica_migration.c - moves a spare replica to an orphan: a master without working replicas.
  *
- * Of all replicas of the best supplied masters only the one with the smallest
- * id moves, whether it works or not: all of them must come to the same choice,
- * and they may differ in whom they have seen fail. It moves only after the
- * target has been without a replica for a while, so that a failover under way
- * is not disturbed.
+ * Among the masters with the most replicas, the replica with the smallest ID moves. Its health is
+ * ignored, so that nodes with different failure flags make the same choice. The move waits for
+ * ORPHANED_MS, so that it does not disturb a running failover.
  */
 #include "core_int.h"
 
 enum {
-    ORPHANED_MS = 5000, /* reference behaviour */
-    /* Stock servers look ten times a second. We do when somebody failed, changed
-     * role or got its first slots, and while there is an orphan this often. */
+    ORPHANED_MS = 5000, /* as in Redis */
+    /* The polling interval while an orphan exists. Otherwise, only changes trigger a survey. */
     SURVEY_MS = 1000,
 };
 
-/* Working replicas of the best supplied master; masters with slots that had
- * replicas and have no working one. */
+/* The most working replicas that any master has, and the number of orphans with slots. */
 struct supply {
     uint32_t most, orphans_n;
 };
@@ -26,7 +22,7 @@ static bool is_replica_of_any(const struct hs_core *c, uint16_t ix)
     return is_used(c, ix) && c->cold[ix].master != NIL16;
 }
 
-/* Leaves in cold.working_n how many replicas of each master work. */
+/* Sets cold.working_n for every master. */
 static void count_working(struct hs_core *c)
 {
     for (uint16_t i = 0; i < c->nodes_hi; i++)
@@ -56,7 +52,7 @@ static struct supply survey(struct hs_core *c)
     return s;
 }
 
-/* Notes since when each orphan is one. The first that has slots, or NIL16. */
+/* Updates orphaned_at for all nodes. Returns the first orphan with slots, or NIL16. */
 static uint16_t find_target(struct hs_core *c)
 {
     uint16_t target = NIL16;
@@ -73,7 +69,7 @@ static uint16_t find_target(struct hs_core *c)
     return target;
 }
 
-/* Is there a replica with a smaller id under an equally well supplied master? */
+/* Whether a master with `most` working replicas has a replica with a smaller ID than ours. */
 static bool another_moves(const struct hs_core *c, uint32_t most)
 {
     for (uint16_t i = 1; i < c->nodes_hi; i++)
@@ -83,7 +79,7 @@ static bool another_moves(const struct hs_core *c, uint32_t most)
     return false;
 }
 
-/* Replicas of our master that nobody here suspects, ourselves among them. */
+/* Counts our master's replicas that are neither PFAIL nor FAIL, including this node. */
 static uint32_t healthy_replicas_of_shard(const struct hs_core *c)
 {
     uint32_t n = 0;
@@ -100,14 +96,13 @@ static bool may_move(const struct hs_core *c)
     return c->cold[SELF].master != NIL16 && c->conf.allow_replica_migration && c->state.ok;
 }
 
-/* When core_migrate() has to look again; never, while nothing changes and nobody
- * is without a replica. */
+/* When core_migrate() is next due, or INT64_MAX. */
 int64_t core_migrate_at(const struct hs_core *c)
 {
     return may_move(c) ? c->survey_at : INT64_MAX;
 }
 
-/* Every tick; what it does when it is time is linear in the nodes. */
+/* Runs on every tick. A survey, when due, is O(nodes). */
 void core_migrate(struct hs_core *c)
 {
     uint16_t master = c->cold[SELF].master, target;

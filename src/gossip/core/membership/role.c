@@ -1,5 +1,4 @@
-/* role.c - masters and replicas: the role in a peer's header, and our own.
- */
+/* role.c - role changes of peers and of this node. */
 #include "core_int.h"
 
 enum { CROSSED_MS = 1000 };
@@ -16,23 +15,23 @@ static void mark_unclaimed(struct hs_core *c, uint16_t old, uint16_t master,
             hs_slot_set(c->slots.abandoned, s);
 }
 
-/* A master that now follows another of its own shard has failed over: the
- * slots go to the new master at once, instead of being nobody's until it
- * claims them. Peers without shard ids show no shard in common. */
+/* Handles a master that has become a replica. Within one shard, that is a failover, so the new
+ * master gets the slots immediately. Otherwise, or without shard IDs, the slots become
+ * unassigned. */
 static void demoted(struct hs_core *c, uint16_t ix, uint16_t master, const struct message *m)
 {
     uint64_t epoch = m->config_epoch;
     bool same_shard = master != NIL16 && core_same_shard(c, ix, master);
 
     if (same_shard && c->cold[ix].config_epoch > epoch)
-        return; /* stale: it still thinks of an older master */
+        return; /* the header is stale */
     if (!same_shard) {
         core_slots_clear(c, ix);
         return;
     }
     if (!has_flag(c, master, HS_NODE_MASTER)) {
         if (master == SELF)
-            return; /* our own role is ours to change */
+            return; /* a peer's header must not promote this node here */
         core_node_become_master(c, master);
     }
     if (master != SELF && epoch > c->cold[master].config_epoch)
@@ -42,16 +41,15 @@ static void demoted(struct hs_core *c, uint16_t ix, uint16_t master, const struc
     core_marks_follow(c, ix, master);
 }
 
-/* Its two connections have no order between them: an answer that was written before the
- * change may arrive after the new role, and would be believed until the next message of
- * this pair, seconds or minutes later. Where both brought something just now, we ask. */
+/* Confirms a role change with a PING if both links were active just now. The links are not ordered,
+ * so an older header may have overwritten the new role, which could last for minutes. */
 static void ask_if_crossed(struct hs_core *c, uint16_t ix)
 {
     int64_t both_at = sooner(c->cold[ix].data_received[false], c->cold[ix].data_received[true]);
 
     if (both_at != 0 && c->now.mono.ms - both_at < CROSSED_MS &&
         !core_queue_ping(c, ix, PING_QUEUE_MAX))
-        COUNT(c, roles_unasked); /* its next message has it */
+        COUNT(c, roles_unasked); /* the node's next message corrects the role */
 }
 
 /* A replica names us as its master, with slots and an epoch that is newer than any that we know for
@@ -78,7 +76,7 @@ void core_resume_if_promoted(struct hs_core *c, uint16_t replica, const struct m
     core_announce(c, true);
 }
 
-/* The role a header claims: only its `slaveof` decides. */
+/* Applies the sender's role, which depends only on `slaveof`, not on the flags. */
 void core_recv_role(struct hs_core *c, uint16_t ix, const struct message *m)
 {
     static const uint8_t none[HS_ID_LEN];
@@ -97,7 +95,7 @@ void core_recv_role(struct hs_core *c, uint16_t ix, const struct message *m)
     if (master == NIL16 || memcmp(c->hot[master].id.hex, slaveof, HS_ID_LEN) != 0)
         master = core_index_find(c, slaveof);
     if (master == ix)
-        return; /* nobody replicates itself */
+        return; /* a node cannot be its own replica */
     if (!has_flag(c, ix, HS_NODE_SLAVE) || has_flag(c, ix, HS_NODE_MASTER)) {
         if (c->cold[ix].slots_n > 0)
             demoted(c, ix, master, m);
@@ -113,9 +111,8 @@ void core_recv_role(struct hs_core *c, uint16_t ix, const struct message *m)
     }
 }
 
-/* No chains: should our master follow somebody, so do we. Redis looks only when
- * slots move, and a master demoted after its last slot went may keep replicas
- * for good; Valkey looks whenever a master is demoted, too. */
+/* If our master is itself a replica, follows its master. Like Valkey, we check on every demotion.
+ * Redis checks only when slots move, which can leave a permanent chain. */
 void core_unchain(struct hs_core *c)
 {
     uint16_t master = c->cold[SELF].master;
@@ -125,8 +122,8 @@ void core_unchain(struct hs_core *c)
         core_follow(c, above);
 }
 
-/* A node that only watches, and did not always: it follows nobody, and what was on its
- * way here stays. Slots that it owns it keeps, since nobody else has them. */
+/* Enters watch-only mode: stops replicating and cancels imports. Keeps any owned slots, because no
+ * other node serves them. */
 void core_watch_only(struct hs_core *c)
 {
     struct hs_node_id shard;
@@ -134,15 +131,14 @@ void core_watch_only(struct hs_core *c)
     if (!i_am_master(c)) {
         core_election_reset(c);
         core_node_become_master(c, SELF);
-        core_random_id(c, &shard); /* the old one is its master's */
+        core_random_id(c, &shard); /* leave the former master's shard */
         core_set_shard(c, SELF, shard.hex);
     }
     for (uint32_t s = 0; s < HS_SLOTS && c->slots.importing_n > 0; s++)
         core_set_importing(c, s, NIL16);
 }
 
-/* We become a replica of `master`: what we owned is no longer ours to claim. All ways
- * there lead through here, the commands' and the cluster's own. */
+/* Makes this node a replica of `master`, and drops its slots. Every demotion goes through here. */
 void core_follow(struct hs_core *c, uint16_t master)
 {
     HS_ASSERT(master != SELF && master != NIL16);
@@ -160,13 +156,11 @@ void core_follow(struct hs_core *c, uint16_t master)
     c->hdr_due = true;
     c->state.is_due = true;
     core_want_save(c);
-    /* Gossip does not carry roles: stock servers leave it to the next message
-     * of each pair, which takes minutes among hundreds of nodes, and a voter
-     * that has not heard of it refuses this node its vote. */
+    /* Broadcast the role, because a voter that does not know our master refuses its vote. Redis
+     * waits for the next heartbeat to each node, which takes minutes in a large cluster. */
     core_announce(c, true);
 }
 
-/* We become a master. */
 void core_become_master(struct hs_core *c)
 {
     core_election_reset(c);

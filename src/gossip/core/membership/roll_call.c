@@ -6,9 +6,9 @@
 #include "core_int.h"
 
 enum {
-    QUESTIONS = 8, /* of one round, each to the next linked peer */
+    QUESTIONS = 8, /* per round, each to a different linked peer in turn */
     QUESTION_MS = 250,
-    START_PART = 3, /* of a node timeout: living members have answered by then */
+    START_PART = 3, /* start after 1/3 node timeout, when live members have answered */
 };
 
 void core_roll_start(struct hs_core *c)
@@ -22,7 +22,7 @@ void core_roll_start(struct hs_core *c)
     c->roll.at = c->now.mono.ms + c->conf.node_timeout_ms / START_PART;
 }
 
-/* A PONG on our own link. */
+/* Counts the roll call answers in a direct PONG. */
 void core_roll_read(struct hs_core *c, const struct message *m)
 {
     const uint8_t *entry = NULL;

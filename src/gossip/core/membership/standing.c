@@ -1,4 +1,4 @@
-/* standing.c - whether anything but nodes.conf speaks for a member of a cluster without slots.
+/* standing.c - tracks the evidence that a member of a slotless cluster still exists.
  *
  * This file also writes the questions and answers of the roll call (roll_call.c).
  */

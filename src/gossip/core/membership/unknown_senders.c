@@ -1,10 +1,8 @@
-/* unknown_senders.c - who keeps sending without being a member: a node that was
- * forgotten here but not everywhere, one of another cluster, or a copy of
- * ourselves with our id.
+/* unknown_senders.c - records strangers, which are senders that are not members: forgotten nodes,
+ * nodes of another cluster, or clones with our ID.
  *
- * Joining makes everybody a stranger for a moment, so this only remembers; what
- * is worth a word is for those who read the view. The table has a bound: who
- * was not heard for longest gives way, counted.
+ * Every joining node is briefly a stranger, so snapshot readers decide when to warn. A full table
+ * evicts the least recently heard sender.
  */
 #include "core_int.h"
 
@@ -26,8 +24,7 @@ static struct stranger *find(struct hs_core *c, const uint8_t *id)
     return NULL;
 }
 
-/* A frame whose sender has no place in the table. A MEET is how one asks for
- * it, and what answers on our own link is under way to it. */
+/* Records an unknown sender. Ignores MEET and handshake replies, which are part of joining. */
 void core_stranger(struct hs_core *c, struct hs_link l, const struct message *m)
 {
     const struct link *link = core_link(c, l);

@@ -1,9 +1,7 @@
-/* messages.c - how every message begins, and the short ones whole.
+/* messages.c - builds the common header, and the messages without gossip.
  *
- * Messages are copies of one header that holds only what is durable. While a
- * change that must be on disk first waits for its save, c->hdr stays as it
- * was, so we look to others as if we had not changed yet, and nothing waits.
- * All begin in core_msg_begin(), so that none can leave with another header.
+ * Every message starts as a copy of c->hdr, which holds only durable state. While a change awaits
+ * its save, messages keep the old header, so sending never waits for the disk.
  */
 #include "core_int.h"
 
@@ -14,8 +12,8 @@ static bool waits_for_disk(const struct hs_core *c)
     return c->saves.sync_wanted || c->saves.sync_seq > c->saves.done_seq;
 }
 
-/* Rebuilds the header, durable or not: who was reset must not be met as what it
- * was, and if a crash takes the reset back, nothing was promised. */
+/* Rebuilds the header even if a save is pending. CLUSTER RESET needs that, so that the old identity
+ * is not sent again. Losing a reset in a crash is harmless. */
 void core_hdr_build(struct hs_core *c)
 {
     const uint16_t sent =
@@ -26,7 +24,7 @@ void core_hdr_build(struct hs_core *c)
     c->hdr_due = false;
     c->mesh.is_own_due = true;
     c->mesh.own_epoch = c->cold[SELF].config_epoch;
-    c->cache.frozen.valid = false; /* it has the slot bitmap */
+    c->cache.frozen.valid = false; /* the frozen copy includes the slot bitmap */
     core_slots_bitmap(c, master == NIL16 ? SELF : master, false, slots);
     hs_wire_build_hdr(c->hdr, &(struct hs_hdr){
                                   .current_epoch = c->current_epoch,
@@ -42,14 +40,15 @@ void core_hdr_build(struct hs_core *c)
                               });
 }
 
-/* The same if something in it changed and all of it is durable. */
+/* Rebuilds the header if it is outdated and the changes are on disk. */
 void core_hdr_refresh(struct hs_core *c)
 {
     if (c->hdr_due && !waits_for_disk(c))
         core_hdr_build(c);
 }
 
-/* What others sent needs no save; what we sent is not taken back. */
+/* The current epoch for outgoing headers. It does not advance while a synchronous save is pending
+ * or an election holds its epoch back. An epoch learned from a peer needs no save. */
 uint64_t core_epoch_to_send(struct hs_core *c)
 {
     if (!waits_for_disk(c) && c->now.mono.ms >= c->election.held_until)
@@ -82,7 +81,7 @@ uint8_t *core_msg_begin_without_slots(struct hs_core *c, uint32_t len_max, uint8
     return p;
 }
 
-/* Starts a message: our header, with what changes from one to the next. */
+/* Starts a message with our header. Finish the message with core_msg_end(). */
 uint8_t *core_msg_begin(struct hs_core *c, uint32_t len_max, uint8_t mflags)
 {
     uint8_t *p = core_msg_begin_without_slots(c, len_max, mflags);
@@ -91,7 +90,7 @@ uint8_t *core_msg_begin(struct hs_core *c, uint32_t len_max, uint8_t mflags)
     return p;
 }
 
-/* One action for bytes that are (or were just) appended. */
+/* Emits a SEND action for a frame in the step's output buffer. */
 struct hs_action *core_send(struct hs_core *c, struct hs_link l, uint32_t off, uint32_t len,
                             uint16_t type)
 {
@@ -105,27 +104,26 @@ struct hs_action *core_send(struct hs_core *c, struct hs_link l, uint32_t off, u
     return a;
 }
 
-/* Room for another PING in this step? Its own size, and what a step must
- * always be able to add after it. */
+/* Whether the step's output has room for another PING, plus a reserve for mandatory messages. */
 bool core_can_ping(const struct hs_core *c)
 {
     uint32_t entries = c->nodes_n / 10 + 3 + c->cache.pfail_n;
 
-    /* A batch of FAIL messages, sent before a tick asks for more. */
+    /* core_broadcast_fails() relies on this check to fit a whole FAIL batch. */
     _Static_assert(FAIL_BATCH_MAX * HS_FAIL_LEN <= HS_HDR_LEN + 2 * EXT_BYTES_MAX + HS_UPDATE_LEN,
                    "and a header of its own is left");
     return core_bytes_left(c) >=
            2 * (HS_HDR_LEN + EXT_BYTES_MAX) + HS_UPDATE_LEN + entries * HS_GOSSIP_LEN;
 }
 
-/* Does it get what is broadcast? Overlay members get entries instead. */
+/* Overlay members get no broadcasts, because the sparse mesh relays changes to them. */
 bool core_gets_broadcasts(const struct hs_core *c, uint16_t ix)
 {
     return is_used(c, ix) && c->cold[ix].link_state == LINK_UP &&
            !has_flag(c, ix, HS_NODE_HANDSHAKE) && !is_overlay(c, ix);
 }
 
-/* Whether a step has room for an action about every node, and for small ones. */
+/* Whether the step has room for one action per node, plus a margin. */
 bool core_can_broadcast(const struct hs_core *c)
 {
     return c->out->max - c->out->n >= c->nodes_n + 64;
@@ -139,7 +137,7 @@ static bool is_linked_sibling(const struct hs_core *c, uint16_t ix)
            c->cold[ix].master == c->cold[SELF].master;
 }
 
-/* The same bytes to every direct member that we are connected to, and to our fellow replicas. */
+/* Sends one frame to all connected direct members, and to our master's other replicas. */
 static void send_all(struct hs_core *c, uint32_t len, uint16_t type)
 {
     uint32_t off = core_msg_end(c, len);
@@ -149,9 +147,9 @@ static void send_all(struct hs_core *c, uint32_t len, uint16_t type)
             core_send(c, c->cold[i].outbound, off, len, type);
 }
 
-/* FAIL about each of n nodes to everybody from *to on, max messages at most, and
- * as long as there is room. Returns how many; *to is who is next. A verdict without voters goes
- * only to members that can tell it from a majority's. */
+/* Sends FAIL about n nodes to each receiver from *to on, and advances *to. Stops at `max` messages
+ * or a full output, and returns the number sent. In a slotless cluster, only members that follow
+ * the slotless rule get the messages. */
 uint32_t core_send_fails(struct hs_core *c, const uint16_t *about, uint32_t n, uint16_t *to,
                          uint32_t max)
 {
@@ -172,8 +170,8 @@ uint32_t core_send_fails(struct hs_core *c, const uint16_t *about, uint32_t n, u
     return sent;
 }
 
-/* For the election of `epoch`, which is durable: exactly that one, or votes of
- * a later epoch would be spent on claims of this one. To that node, or NIL16 for all. */
+/* Requests a vote from `to`, or from all nodes for NIL16. The header carries the saved election
+ * epoch, not the current epoch, or votes for a later epoch would count towards this election. */
 void core_send_auth_request(struct hs_core *c, uint64_t epoch, bool forced, uint16_t to)
 {
     uint8_t *p = core_msg_begin(c, HS_HDR_LEN, forced ? HS_MFLAG_FORCEACK : 0);
@@ -194,7 +192,7 @@ void core_send_mfstart(struct hs_core *c, uint16_t to)
     }
 }
 
-/* Tells `to` who owns what `about` owns; lost if we have no connection. */
+/* Sends `to` an UPDATE with the slots of `about`. Does nothing without an outbound link. */
 void core_send_update(struct hs_core *c, uint16_t to, uint16_t about)
 {
     uint8_t slots[HS_SLOTS_BYTES];
@@ -203,7 +201,7 @@ void core_send_update(struct hs_core *c, uint16_t to, uint16_t about)
     if (c->cold[to].link_state != LINK_UP || (about == SELF && waits_for_disk(c)))
         return;
     if (is_overlay(c, to) && (about == SELF || is_overlay(c, about) || !core_can_ping(c)))
-        return; /* it gets the owner's record */
+        return; /* the receiver gets the owner's record instead */
     core_slots_bitmap(c, about, true, slots);
     len = hs_wire_build_update(core_msg_begin(c, HS_UPDATE_LEN, 0), c->cold[about].config_epoch,
                                &c->hot[about].id, slots);
@@ -212,11 +210,9 @@ void core_send_update(struct hs_core *c, uint16_t to, uint16_t about)
     core_note(c, HS_NOTE_UPDATE_SENT, to, about, 0);
 }
 
-/* AUTH_ACK for the election of `epoch`: exactly that one, which is durable with
- * the vote. Had we heard of a later epoch meanwhile and said that one, the
- * candidate could count this vote in its next election, and we could give
- * another in the same epoch to somebody else. Without a connection of ours it
- * goes on theirs, on which they asked: nobody else of that shard can have it. */
+/* Sends AUTH_ACK with exactly the epoch of the saved vote. With a later epoch, the candidate could
+ * count the vote in its next election while we vote for another candidate. Falls back to the
+ * inbound link, because no other replica of the shard could use this vote. */
 void core_send_vote(struct hs_core *c, uint16_t to, uint64_t epoch)
 {
     const struct cold *n = &c->cold[to];

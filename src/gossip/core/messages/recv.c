@@ -1,12 +1,9 @@
-/* recv.c - a frame arrived: who sent it, what every header means, and on to
- * the part that knows its type.
- */
+/* recv.c - identifies the sender of a frame, and dispatches the frame by type. */
 #include "core_int.h"
 
-/* On a connection we made to a node, a message with another id. Stock servers look
- * for that in PING, PONG and MEET only, and after they have taken the header's
- * epochs for the node's; what else comes there counts as the node's own: a vote,
- * a FAIL. They themselves send nothing but PONG on a connection made to them. */
+/* Whether a frame on an outbound link has an unexpected sender ID. Redis checks only PING, PONG and
+ * MEET, after applying the epochs. We check every type first, including votes and FAIL. That is
+ * compatible, because Redis sends only PONG on a link that it has accepted. */
 static bool has_wrong_id(struct hs_core *c, const struct link *link, const struct message *m)
 {
     return link->outbound && !has_flag(c, link->node, HS_NODE_HANDSHAKE) &&
@@ -14,11 +11,9 @@ static bool has_wrong_id(struct hs_core *c, const struct link *link, const struc
            memcmp(m->sender, c->hot[link->node].id.hex, HS_ID_LEN) != 0;
 }
 
-/* A connection that belongs to a node speaks for that node; one it made itself
- * does whatever id its messages carry, as in stock servers since 7.0. Another is bound
- * to the node whose id comes first on it, once we know that node. It may be met
- * by the time a light message comes, which names nobody: it is from the one that
- * the message before it named. */
+/* Returns the sender's index, or NIL16. As in Redis 7.0 and later, a bound link determines the
+ * sender, whatever ID the frame has. An inbound link is bound to its first known sender. A light
+ * frame has no ID, so an unbound link uses the ID of its previous frame. */
 static uint16_t sender_of(struct hs_core *c, struct hs_link l, const struct message *m)
 {
     const struct link *link = core_link(c, l);
@@ -37,7 +32,7 @@ static uint16_t sender_of(struct hs_core *c, struct hs_link l, const struct mess
     }
     if (!light)
         core_link_set_last_sender(c, l, id);
-    return ix == SELF ? NIL16 : ix; /* our own id: ourselves through MEET, or a twin */
+    return ix == SELF ? NIL16 : ix; /* our own ID: a MEET to ourselves, or a clone */
 }
 
 static void dispatch(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m)
@@ -88,7 +83,7 @@ static void drop_link(struct hs_core *c, struct hs_link l)
 }
 
 /* Monitors and cluster members ignore each other, so that no MEET and no stale address can make a
- * monitor a member. An anonymous PING is still answered: that is how `join` tells them apart. */
+ * monitor a member. An anonymous PING is still answered: that is how `join` distinguishes them. */
 static bool is_of_other_mode(const struct hs_core *c, const struct message *m)
 {
     if ((m->view->marks & HS_VIEW_LIGHT) != 0)
@@ -191,7 +186,7 @@ void core_recv(struct hs_core *c, const struct hs_event *ev)
         return;
     }
     if ((v->marks & HS_VIEW_LIGHT) != 0) {
-        if (ix == NIL16 || has_flag(c, ix, HS_NODE_HANDSHAKE)) { /* from nobody we know */
+        if (ix == NIL16 || has_flag(c, ix, HS_NODE_HANDSHAKE)) {
             COUNT(c, light_unbound);
             drop_link(c, l);
             return;

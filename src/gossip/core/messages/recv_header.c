@@ -1,8 +1,7 @@
-/* recv_header.c - the header that every message begins with.
- */
+/* recv_header.c - decodes and applies the common message header. */
 #include "core_int.h"
 
-/* 0 for one that is refused: no claim or vote wins by it. */
+/* Returns 0 for an epoch above EPOCH_MAX, so that it wins no slot or vote. */
 uint64_t core_read_epoch(const uint8_t *p)
 {
     uint64_t epoch = hs_get64(p);
@@ -10,7 +9,7 @@ uint64_t core_read_epoch(const uint8_t *p)
     return epoch > EPOCH_MAX ? 0 : epoch;
 }
 
-/* Decodes a header, once for all who read it. One epoch that is refused discredits the other. */
+/* Decodes a header. If either epoch exceeds EPOCH_MAX, both are rejected. */
 struct message core_read_header(const struct hs_view *v)
 {
     const uint8_t *p = v->frame;
@@ -36,17 +35,15 @@ struct message core_read_header(const struct hs_view *v)
     };
 }
 
-/* It has started again as an older version: our PING that waits for an answer
- * may have been one that it cannot read. */
+/* Repeats a pending PING after a peer's downgrade, because the peer may have dropped it. */
 static void ping_again(struct hs_core *c, uint16_t ix)
 {
     if (c->hot[ix].ping_sent != 0 && c->cold[ix].link_state == LINK_UP && core_can_ping(c))
         core_ping(c, ix, HS_MSG_PING);
 }
 
-/* Any message may show that the sender understands more than we knew. Less is
- * believed only on the connection it made itself: on ours, an answer of the
- * process that was there before may still come in. */
+/* Updates the sender's feature support. A downgrade counts only on an inbound link, because the
+ * outbound link may still deliver a reply from the previous process. */
 static void learn_abilities(struct hs_core *c, struct hs_link l, uint16_t ix,
                             const struct message *m)
 {
@@ -73,7 +70,7 @@ static bool claims_master(const struct message *m)
     return memcmp(m->slaveof, none, HS_ID_LEN) == 0;
 }
 
-/* What the header of any message says about its sender and the cluster. */
+/* Applies the header fields that all message types share. */
 void core_recv_header(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m)
 {
     c->counters[COUNT_epochs_refused] += m->epochs_refused;
@@ -85,7 +82,7 @@ void core_recv_header(struct hs_core *c, struct hs_link l, uint16_t ix, const st
         c->current_epoch = m->current_epoch;
         core_changed(c);
     }
-    /* A replica's header has its master's epoch: it is not its own. */
+    /* A replica's header carries its master's config epoch. */
     if (m->config_epoch > c->cold[ix].config_epoch && claims_master(m))
         core_node_epoch(c, ix, m->config_epoch);
     c->cold[ix].repl_offset = m->repl_offset;

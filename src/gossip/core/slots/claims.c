@@ -1,25 +1,21 @@
-/* claims.c - the slots that a peer's header claims, against our own view.
+/* claims.c - reconciles a peer's slot claims with our slot table.
  *
- * Every header carries 16,384 bits of claim, and nearly always the same ones.
- * Once a claim was found equal to our view of the claimer, its hash and the
- * version of that view are kept; while both stay, the next claim costs one
- * comparison. Anything else is walked in words of 64 slots, and only where the
- * claim and our view differ bit by bit.
+ * Claims rarely change. Once a bitmap matches the table, its hash and the owner's slots_ver are
+ * cached, so a repeated claim costs one comparison. Other claims are compared 64 slots at a time.
  */
 #include "core_int.h"
 
 struct claim {
     uint16_t by;
-    uint16_t mine;      /* we ourselves, or our master if we are a replica */
-    uint16_t new_owner; /* who took slots of `mine` in this claim; NIL16 none */
-    uint32_t taken_n;   /* slots bound to the claimer */
+    uint16_t mine;      /* the master of our shard, which may be this node */
+    uint16_t new_owner; /* the claimer if it took slots from `mine`, else NIL16 */
+    uint32_t taken_n;   /* slots reassigned to the claimer */
     uint32_t from_mine_n;
     uint32_t claimed_n; /* bits set */
 };
 
-/* A slot changes hands to whoever claims it with a newer epoch, or if its
- * owner is unknown or has stopped claiming it. Equal epochs change nothing:
- * the collision rule makes them differ first. */
+/* A claim wins with a higher epoch, or if the slot is unowned or abandoned. A tie changes nothing
+ * until core_epoch_collision() resolves it. */
 static bool may_take(const struct hs_core *c, uint32_t slot, uint64_t epoch)
 {
     uint16_t owner = c->slots.owner[slot];
@@ -64,9 +60,9 @@ static void claim_slot(struct hs_core *c, struct claim *k, uint32_t slot, uint64
         k->from_mine_n++;
     }
     if (c->slots.migrating[slot] != 0)
-        core_set_migrating(c, slot, NIL16); /* it is not ours to give any more */
+        core_set_migrating(c, slot, NIL16); /* we no longer own the slot */
     if (owner != NIL16 && is_overlay(c, owner))
-        c->mesh.entries[owner].is_unsettled = true; /* it wins the slot back if this claim ends */
+        c->mesh.entries[owner].is_unsettled = true; /* the owner may regain the slot */
     core_slot_set(c, slot, k->by);
     k->taken_n++;
 }
@@ -91,9 +87,8 @@ static void unclaimed_slot(struct hs_core *c, struct claim *k, uint32_t slot, ui
     if (c->slots.migrating[slot] != 0 && target != k->by && core_same_shard(c, target, k->by) &&
         (c->cold[target].config_epoch < epoch || !has_flag(c, target, HS_NODE_MASTER)))
         core_set_migrating(c, slot, k->by); /* the target was failed over */
-    /* The source has finished the migration and we have not: the operator's
-     * tool gave it the last word first. A Valkey 8 expects this of the target;
-     * others leave the slot to the tool's next command. */
+    /* The source got SETSLOT NODE before we did. A Valkey 8 source expects the target to finish the
+     * import by itself. With other sources, we wait for the command. */
     if (!is_released(c, k->by, slot))
         return;
     if (is_overlay(c, k->by))
@@ -102,8 +97,7 @@ static void unclaimed_slot(struct hs_core *c, struct claim *k, uint32_t slot, ui
         core_finish_import(c, slot);
 }
 
-/* A Valkey 8 replica takes the place of a master without slots too; there is
- * no slot then to tell the others of the shard. */
+/* Detects a Valkey 8 failover in our shard when the shard has no slots that could reveal it. */
 static bool is_empty_shards_new_master(const struct hs_core *c, const struct claim *k,
                                        uint64_t epoch)
 {
@@ -112,9 +106,8 @@ static bool is_empty_shards_new_master(const struct hs_core *c, const struct cla
            has_flag(c, k->by, HS_NODE_LIGHT) && core_same_shard(c, k->by, SELF);
 }
 
-/* We, or our master, lost the last slot to the claimer: stay with the data. A
- * move inside our own shard (all it claims is what it just took) is followed
- * even where replica migration is off. */
+/* Follows the claimer if it took our shard's last slot. With replica migration off, does so only
+ * after a failover, in which the claimer claims exactly the slots that it took from us. */
 static void follow_slots(struct hs_core *c, const struct claim *k, uint64_t epoch)
 {
     bool ours_moved = k->claimed_n == k->from_mine_n;
@@ -132,10 +125,10 @@ static void follow_slots(struct hs_core *c, const struct claim *k, uint64_t epoc
 }
 
 struct overlap {
-    uint32_t claimed_n, owned_n; /* slots of a claim; those of them that are a node's */
+    uint32_t claimed_n, owned_n; /* claimed slots, and how many of them the node owns */
 };
 
-/* Only reads the owners of what is claimed, a small part of the table. */
+/* Reads the owner table only where the bitmap has bits set. */
 static struct overlap overlap_with(const struct hs_core *c, uint16_t ix, const uint8_t *bitmap)
 {
     struct overlap o = {0};
@@ -169,7 +162,7 @@ void core_claim(struct hs_core *c, uint16_t ix, uint64_t epoch, const uint8_t *b
         uint64_t owned =
             owns_more || (claimed != 0 && c->cold[ix].slots_n > 0) ? core_slots_owned(c, ix, s) : 0;
         if ((claimed | owned) == 0 && c->slots.migrating_n == 0)
-            continue; /* as most words: it has nothing to do with these slots */
+            continue; /* the common case: nothing is claimed or owned here */
         uint64_t same = claimed & owned & ~core_slots_word(c->slots.abandoned, s);
         uint64_t of_interest = c->slots.migrating_n == 0 ? owned : UINT64_MAX;
         k.claimed_n += (uint32_t)__builtin_popcountll(same);
@@ -185,8 +178,7 @@ void core_claim(struct hs_core *c, uint16_t ix, uint64_t epoch, const uint8_t *b
     follow_slots(c, &k, epoch);
 }
 
-/* Two owners of a slot with one epoch: nothing settles that until their epochs
- * differ. Kept for the view. */
+/* Records for display that two masters claim a slot with the same epoch. NIL16 clears that. */
 static void mark_split(struct hs_core *c, uint16_t ix, uint16_t with, uint32_t slot)
 {
     struct past *n = &c->past[ix];
@@ -211,8 +203,8 @@ static uint32_t next_slot(const uint8_t *bitmap, uint32_t s)
     return HS_SLOTS;
 }
 
-/* What is left between a master's claim, or a replica's of its master's slots,
- * and our view. If the claimer is behind, it gets an UPDATE about the first newer owner. */
+/* Checks the claimed slots that have another owner. Sends an UPDATE about the first owner with a
+ * higher epoch, and records a conflict at equal epochs. */
 static void compare_owners(struct hs_core *c, uint16_t ix, const struct message *m)
 {
     const uint8_t *bitmap = m->slots;
@@ -237,14 +229,13 @@ static void compare_owners(struct hs_core *c, uint16_t ix, const struct message 
     mark_split(c, ix, split_with, split_slot);
 }
 
-/* Whose slots a header's bitmap is about: a replica sends its master's. NIL16
- * for one whose master we do not know: there is nothing to compare it with. */
+/* The node whose slots the sender's header lists: itself or its master. NIL16 if unknown. */
 static uint16_t claimed_for(const struct hs_core *c, uint16_t ix)
 {
     return has_flag(c, ix, HS_NODE_MASTER) ? ix : c->cold[ix].master;
 }
 
-/* True if the bitmap is what we believe of `owner`; remembers it if so. */
+/* Whether the bitmap matches the slots of `owner` in our table. Caches a match. */
 static bool is_known_claim(struct hs_core *c, uint16_t ix, uint16_t owner, const struct message *m)
 {
     struct cold *n = &c->cold[ix];
@@ -260,15 +251,14 @@ static bool is_known_claim(struct hs_core *c, uint16_t ix, uint16_t owner, const
         return false;
     if (owner == ix && c->cold[ix].slots_n > 0) {
         core_claim(c, ix, m->config_epoch, m->slots);
-        ver = c->cold[owner].slots_ver ^ (uint32_t)owner << 16; /* marks of abandonment cleared */
+        ver = c->cold[owner].slots_ver ^ (uint32_t)owner << 16; /* core_claim() may change it */
     }
     n->claim_hash = m->view->slots_hash;
     n->claim_ver = ver;
     return true;
 }
 
-/* The slots of a PING, PONG or MEET from a node whose role is up to date;
- * promoted if this message made it a master. */
+/* Applies a header's slots, after its role. `promoted`: this header made the sender a master. */
 void core_claim_check(struct hs_core *c, uint16_t ix, bool promoted, const struct message *m)
 {
     uint16_t owner = claimed_for(c, ix);
@@ -285,8 +275,7 @@ void core_claim_check(struct hs_core *c, uint16_t ix, bool promoted, const struc
     compare_owners(c, ix, m);
 }
 
-/* An imported slot becomes ours, by an epoch of its own, or the old owner's
- * claim would win. */
+/* Takes over an imported slot, and bumps our epoch so that the old owner's claim loses. */
 void core_finish_import(struct hs_core *c, uint32_t slot)
 {
     HS_ASSERT(i_am_master(c));

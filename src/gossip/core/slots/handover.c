@@ -47,7 +47,7 @@ void core_handover_begin(struct hs_core *c, uint32_t slot, uint16_t source)
     c->past[source].awaits_release = c->slots.has_unreleased = true;
     c->mesh.outbids_n = 0;
     c->mesh.own_at = 0;                        /* our replicas need the claim before we can crash */
-    for (uint16_t i = 1; i < c->nodes_hi; i++) /* replies that are under way predate the import */
+    for (uint16_t i = 1; i < c->nodes_hi; i++) /* replies in flight predate the import */
         if (i == source || is_asked(c, i))
             core_handover_ask(c, i);
 }
@@ -156,7 +156,7 @@ bool core_handover_answered(struct hs_core *c, uint16_t ix, const struct message
 
     if (!is_asked(c, ix))
         return false;
-    c->mesh.is_review_due = true; /* which asks again, or releases the link */
+    c->mesh.is_review_due = true; /* the review asks again, or releases the link */
     c->mesh.entries[ix].is_source = !is_released;
     if (is_released)
         concede(c, m->slots);

@@ -2,9 +2,7 @@
  */
 #include "core_int.h"
 
-/* A newer claim of a node, sent by a third one because we gossip an old one.
- * One about ourselves is dropped: nobody else decides what we own, and stock
- * servers that take it over end with an epoch they never asked for. */
+/* Unlike Redis, ignores an UPDATE about this node, so that no peer can set our slots or epoch. */
 void core_recv_update(struct hs_core *c, uint16_t sender, const struct message *m)
 {
     uint64_t epoch = core_read_epoch(m->view->frame + HS_HDR_LEN);

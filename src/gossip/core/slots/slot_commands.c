@@ -1,5 +1,4 @@
-/* slot_commands.c - ADDSLOTS, DELSLOTS and SETSLOT: an operator's word on slots.
- */
+/* slot_commands.c - CLUSTER ADDSLOTS, DELSLOTS and SETSLOT. */
 #include "core_int.h"
 
 /* All arguments are checked, in their order, before anything changes. */
@@ -65,7 +64,7 @@ static enum hs_cmd_err open_slot(struct hs_core *c, const struct hs_cmd *cmd)
     return HS_CMD_OK;
 }
 
-/* The end of a migration, at either end of it. */
+/* SETSLOT NODE, which ends a migration on the source or the target. */
 static enum hs_cmd_err give_slot(struct hs_core *c, const struct hs_cmd *cmd)
 {
     uint16_t ix = core_index_find(c, cmd->id.hex);
@@ -83,7 +82,7 @@ static enum hs_cmd_err give_slot(struct hs_core *c, const struct hs_cmd *cmd)
         core_set_migrating(c, cmd->slot, NIL16);
     core_slot_set(c, cmd->slot, ix);
     if (was_mine && ix != SELF && c->cold[SELF].slots_n == 0 && c->conf.allow_replica_migration)
-        core_follow(c, ix); /* stay with the data */
+        core_follow(c, ix); /* replicate the node that took our last slot */
     if (ix == SELF && c->slots.importing[cmd->slot] != 0)
         core_finish_import(c, cmd->slot);
     return HS_CMD_OK;

@@ -1,9 +1,7 @@
-/* slots.c - who owns which slot.
+/* slots.c - the table of slot owners.
  *
- * One table, slot -> node, and a count per node; no bitmap per node, because
- * N virtual nodes of a simulation hold N * N node entries. A node's bitmap is
- * made when it is needed, which is rare: unchanged claims are recognised by a
- * hash (claims.c), and our own is in the header.
+ * There is no bitmap per node, because a simulation of N nodes would hold N * N bitmaps. Bitmaps
+ * are built on demand, which is rare because claims.c recognises unchanged claims by their hash.
  */
 #include "core_int.h"
 
@@ -13,7 +11,7 @@ static void mine_changed(struct hs_core *c, uint16_t ix)
         c->hdr_due = true;
 }
 
-/* The only way to change an owner; NIL16 for nobody. */
+/* All changes of a slot's owner must go through here. NIL16 unassigns the slot. */
 void core_slot_set(struct hs_core *c, uint32_t slot, uint16_t ix)
 {
     uint16_t old = c->slots.owner[slot];
@@ -43,7 +41,7 @@ void core_slot_set(struct hs_core *c, uint32_t slot, uint16_t ix)
         c->slots.assigned_n++;
         if (c->cold[ix].slots_n == 1) {
             core_cache_move(c, ix);
-            c->survey_at = 0; /* without a working replica it is an orphan now */
+            c->survey_at = 0; /* the new owner may need a replica */
             if (c->with_replicas_n > 0 && has_flag(c, ix, HS_NODE_MASTER))
                 core_node_flags(c, ix, HS_NODE_MIGRATE_TO, 0);
         }
@@ -54,14 +52,14 @@ void core_slot_set(struct hs_core *c, uint32_t slot, uint16_t ix)
     core_want_save(c);
 }
 
-/* Leaves everything a node owned without an owner. */
+/* Unassigns all slots of the node. */
 void core_slots_clear(struct hs_core *c, uint16_t ix)
 {
     core_slots_move(c, ix, NIL16);
 }
 
-/* To a peer only with the marks of what `from` has stopped claiming: somebody else has that, and
- * would be told in an UPDATE that it is not his. */
+/* Reassigns all slots of `from`. A peer inherits the abandoned marks, because our UPDATE would
+ * otherwise take those slots from their real owner. */
 void core_slots_move(struct hs_core *c, uint16_t from, uint16_t to)
 {
     for (uint32_t s = 0; s < HS_SLOTS && c->cold[from].slots_n > 0; s++) {
@@ -76,7 +74,7 @@ void core_slots_move(struct hs_core *c, uint16_t from, uint16_t to)
 
 typedef uint16_t owners8 __attribute__((vector_size(16)));
 
-/* Which of the 64 slots from `s` on are this node's, as bits: nearly always none or all. */
+/* A bitmask of the node's slots in [s, s + 64), with fast paths for none and all. */
 uint64_t core_slots_owned(const struct hs_core *c, uint16_t ix, uint32_t s)
 {
     owners8 some = {0}, all = ~some, eight;
@@ -98,7 +96,7 @@ uint64_t core_slots_owned(const struct hs_core *c, uint16_t ix, uint32_t s)
     return word;
 }
 
-/* What a node owns here; claimed_only leaves out what it has stopped claiming. */
+/* Builds the node's slot bitmap. claimed_only omits abandoned slots. */
 void core_slots_bitmap(const struct hs_core *c, uint16_t ix, bool claimed_only, uint8_t *bitmap)
 {
     memset(bitmap, 0, HS_SLOTS_BYTES);
@@ -134,8 +132,8 @@ void core_set_importing(struct hs_core *c, uint32_t slot, uint16_t ix)
     core_want_save(c);
 }
 
-/* A failover inside a shard: what is open towards its old master is so towards
- * the new one, unless that is us. NIL16: it is gone, and its marks with it. */
+/* Redirects migrations and imports from a replaced master to its successor. Cancels them if `to` is
+ * NIL16 or this node. */
 void core_marks_follow(struct hs_core *c, uint16_t from, uint16_t to)
 {
     uint16_t new = to == SELF ? NIL16 : to;
