@@ -67,7 +67,7 @@ endfunction()
 
 hs_module(base HEADERS base file LIBS ${MIMALLOC_LIB})
 hs_module(sync USES base LIBS ${CK_LIB})
-hs_module(format/wire)
+hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree)
 hs_module(format/resp)
 hs_module(format/topo HEADERS topo tags USES base wire)
 hs_module(conf USES base wire resp topo LIBS ${CRYPTO_LIB})

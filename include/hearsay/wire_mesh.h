@@ -1,0 +1,92 @@
+/* wire_mesh.h - the frames of the sparse mesh (docs/internals/mesh.md).
+ * Part of wire.h, which states the rules for threads, errors and memory. */
+#ifndef HEARSAY_WIRE_MESH_H
+#define HEARSAY_WIRE_MESH_H
+
+#include "hearsay/wire_read.h"
+
+enum hs_wire_mesh { HS_MESH_NONE, HS_MESH_CAPABLE, HS_MESH_SPARSE };
+
+enum hs_mesh_status { HS_MESH_ALIVE, HS_MESH_SUSPECT, HS_MESH_GONE, HS_MESH_FAIL };
+
+/* The flags of a mesh frame. The other 56 bits of their field are a hash of the sender's members.
+ */
+enum { HS_MESH_ASK = 1, HS_MESH_REPLY = 2, HS_MESH_NEIGHBOUR = 4, HS_MESH_FLAGS = 0xff };
+
+enum hs_tally_form { HS_TALLY_BITMAP, HS_TALLY_IDS };
+
+enum {
+    HS_OFF_MESH_FLAGS = 16,
+    HS_OFF_MESH_HASH = 24,
+    HS_OFF_MESH_EPOCH = 32,
+    HS_OFF_MESH_OFFSET = 40,
+    HS_MESH_HDR_LEN = 48,
+    HS_OFF_RELAY_ID = 16,
+    HS_OFF_RELAY_NUMBER = 56,
+    HS_RELAY_HDR_LEN = 64,
+    HS_MESH_BUCKETS = 512,
+    HS_MESH_NODES = 64, /* `cluster-mesh auto` is sparse from this size; below, full is cheap */
+    HS_RECORD_OFFSET_LEN = 8, /* a record starts with the replication offset */
+    HS_RECORD_FIXED_LEN = 78,
+    HS_RECORD_EXT_MAX = 2304, /* five names at their longest, two ports, a shard ID and tags */
+    HS_RECORD_MAX = HS_RECORD_FIXED_LEN + HS_SLOTS_BYTES + HS_RECORD_EXT_MAX,
+    HS_ITEM_MAX = 128 + HS_RECORD_MAX, /* also bounds a tally in bitmap form */
+    HS_TALLY_IDS_MAX = 512,
+    HS_TALLY_MAX = 64 + HS_TALLY_IDS_MAX * HS_ID_LEN,
+};
+
+/* A mesh frame that is neither a heartbeat nor its reply. */
+static inline bool hs_view_is_news(const struct hs_view *v)
+{
+    return v->type == HS_MSG_MESH && (v->marks & HS_VIEW_LIGHT) != 0 &&
+           (hs_get64(v->frame + HS_OFF_MESH_FLAGS) & (HS_MESH_ASK | HS_MESH_REPLY)) == 0;
+}
+
+enum hs_item_type {
+    HS_ITEM_MEMBER = 1,  /* id, number: version, ip, ports, data: the record */
+    HS_ITEM_STATUS,      /* id, number: version, small: status, age_ms, other: FAIL's author */
+    HS_ITEM_FORGET,      /* id, number: seconds */
+    HS_ITEM_SUMMARY = 6, /* data: HS_MESH_BUCKETS hashes of 4 bytes */
+    HS_ITEM_TALLY,       /* id, number: round, small: form, age_ms, data: who reports the member */
+    HS_ITEM_VOTES,       /* a tally whose round is an epoch: who votes for the member */
+};
+
+/* One item of a mesh frame. The pointers are borrowed. */
+struct hs_item {
+    const uint8_t *id, *other, *data;
+    uint64_t number;
+    uint32_t data_len, age_ms;
+    uint32_t down_ms; /* of a status: for how long a fleet member has been down, or else 0 */
+    uint16_t type, port, pport, cport;
+    uint8_t small;
+    char ip[HS_IP_LEN];
+};
+
+struct hs_mesh_hdr {
+    uint64_t flags, hash, current_epoch, offset;
+};
+
+/* What a record holds besides the fields of an ordinary header. */
+struct hs_record {
+    uint64_t own_epoch, ask_epoch;
+    bool is_forced;
+};
+
+/* Completes a mesh frame of totlen bytes whose items follow HS_MESH_HDR_LEN bytes after dst. */
+void hs_wire_finish_mesh(uint8_t *dst, const struct hs_mesh_hdr *h, uint32_t totlen);
+/* Writes one item and returns its length: at most HS_ITEM_MAX, or HS_TALLY_MAX for a tally. */
+uint32_t hs_wire_put_item(uint8_t *dst, const struct hs_item *item);
+/* Walks the items of a checked mesh frame; *off starts as HS_MESH_HDR_LEN. False after the last. */
+bool hs_wire_item_next(const struct hs_view *v, uint32_t *off, struct hs_item *item);
+
+/* Condenses a PONG without gossip into a record and returns the record's length. The PONG has at
+ * most HS_RECORD_EXT_MAX bytes of extensions. A replica's slots are kept only if it asks for votes.
+ */
+uint32_t hs_wire_record_pack(uint8_t dst[HS_RECORD_MAX], const uint8_t *pong,
+                             const struct hs_record *r);
+/* Expands a record of a checked frame into a PONG. `pong` has room for HS_HDR_LEN +
+ * HS_RECORD_EXT_MAX bytes, and gets no address. Returns the length of the PONG. */
+uint32_t hs_wire_record_unpack(uint8_t *pong, const struct hs_node_id *id, const uint8_t *record,
+                               uint32_t len, struct hs_record *r);
+
+#endif

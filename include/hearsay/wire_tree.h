@@ -1,0 +1,70 @@
+/* wire_tree.h - the frames of the broadcast trees (docs/internals/mesh.md).
+ * Part of wire.h, which states the rules for threads, errors and memory. */
+#ifndef HEARSAY_WIRE_TREE_H
+#define HEARSAY_WIRE_TREE_H
+
+#include "hearsay/wire_read.h"
+
+#define HS_TREE_NUMBER_MAX ((uint64_t)1 << 62) /* bounds positions and incarnations */
+
+enum {
+    HS_OFF_RUN_INCARNATION = 24,
+    HS_RUN_HDR_LEN = 44,
+    HS_RUN_COST = 512, /* bytes charged per run, which bounds the entries in a queue */
+    HS_OFF_TREE_RECEIVED = 16,
+    HS_OFF_TREE_FLAGS = 20,
+    HS_TREE_HDR_LEN = 21,
+    HS_TREE_LOWS = 4,
+    HS_ANNOUNCEMENT_MAX = 65,
+};
+
+/* The flags of a tree frame. */
+enum {
+    HS_TREE_RESET = 1,  /* the sender has forgotten the state of this link */
+    HS_TREE_WANTED = 2, /* the sender has chosen the receiver, a direct member, as a peer */
+};
+
+/* The flags of an announcement. Only nodes with HS_ABLE_STREAMS know those from 8 on. */
+enum {
+    HS_TREE_PARENT = 1,
+    HS_TREE_RESEND = 2,
+    HS_TREE_ORPHAN = 4,
+    HS_TREE_ENDED = 8,       /* a later incarnation has replaced the stream */
+    HS_TREE_TICKETS = 16,    /* the stream carries tickets instead of clients' messages */
+    HS_TREE_SINCE_JOIN = 32, /* held_n counts the messages since the receiver became a member */
+    HS_TREE_ASK = 64,        /* the sender wants the receiver's position at once */
+};
+
+struct hs_run {
+    uint64_t key, incarnation, first;
+    uint16_t messages_n;
+    bool is_marked;
+    bool is_sole_copy; /* direct members with HS_ABLE_STREAMS get these messages in no other way */
+};
+
+struct hs_announcement {
+    uint64_t key, incarnation, next;
+    uint64_t lows[HS_TREE_LOWS]; /* only with HS_TREE_PARENT */
+    uint32_t held_n, age_ms;
+    uint8_t flags;
+};
+
+/* A body is a message as frames carry it: two lengths, the channel and the message. */
+uint32_t hs_wire_body_len(const struct hs_publish *p);
+/* Reads a body of a checked frame, and returns its length. */
+uint32_t hs_wire_read_body(const uint8_t *body, struct hs_publish *p);
+/* The offset and the number of the bodies that fill the rest of a checked PUBLISH, PUBLISHSHARD or
+ * run. The first skipped_n messages of a run are left out. */
+uint32_t hs_wire_bodies(const struct hs_view *v, uint32_t skipped_n, uint32_t *messages_n);
+
+void hs_wire_run(const struct hs_view *v, struct hs_run *run);
+uint32_t hs_wire_build_run(uint8_t *dst, const struct hs_run *run,
+                           const struct hs_publish *messages);
+
+/* Walks a checked tree frame; *off starts as HS_TREE_HDR_LEN. False after the last announcement. */
+bool hs_wire_announcement_next(const struct hs_view *v, uint32_t *off, struct hs_announcement *a);
+uint32_t hs_wire_put_announcement(uint8_t *dst, const struct hs_announcement *a);
+/* Completes a tree frame whose announcements follow HS_TREE_HDR_LEN bytes after dst. */
+void hs_wire_finish_tree(uint8_t *dst, uint32_t received, uint8_t flags, uint32_t totlen);
+
+#endif
