@@ -1,14 +1,11 @@
-/* sync.h - how two threads hand things over: one pushes, the other pops.
+/* sync.h - rings, wake-ups, locks and snapshots for passing data between threads.
  *
- * HS_RING(name, type) declares struct name and name_init(), name_push(),
- * name_pop() for a bounded queue of `type` by value. Exactly one thread may
- * push and exactly one may pop. Neither ever blocks; push says false when the
- * queue is full and the caller decides what that means. name_peek() shows the
- * consumer the entry that it will pop next, or NULL.
+ * HS_RING(name, type) declares a bounded single-producer, single-consumer queue of `type` values.
+ * No operation blocks. name_push() returns false if the ring is full. name_peek() returns the entry
+ * that name_pop() would remove next, or NULL.
  *
- * Normal builds use Concurrency Kit. Thread-sanitizer builds use the same
- * algorithm on C11 atomics, because the sanitizer cannot see through CK's
- * inline assembly and reports a race on every slot.
+ * Normal builds use Concurrency Kit (CK). ThreadSanitizer builds use the same algorithm on C11
+ * atomics, because the sanitizer cannot see CK's inline assembly and would report false races.
  */
 #ifndef HEARSAY_SYNC_H
 #define HEARSAY_SYNC_H
@@ -28,8 +25,8 @@
 #endif
 #endif
 
-/* name_forget(), for who pushes: as its places move on, a ring would come to have memory for each
- * of its slots. While it is empty nobody reads any of them. */
+/* name_forget() returns the pages of an empty ring to the kernel. Producer only. Without this, the
+ * advancing indexes would eventually make every page resident. */
 #define HS_RING_FORGET(name, type, mask) \
     static inline __attribute__((unused)) void name##_forget(struct name *r) \
     { \
@@ -89,9 +86,8 @@
 
 #include <ck_ring.h>
 
-/* CK gives a slot back behind a fence that keeps only stores in order. Where a load may be
- * later than that, as on arm64, the pusher could write to the slot before it was read. So what
- * was read has to be stored before the fence: from here on the compiler must have *v in memory. */
+/* CK frees a slot after a store-only fence. On arm64, the load from the slot could pass that fence
+ * and race with the producer. This barrier forces *v into memory, so the fence orders the copy. */
 #define HS_RING_STORES(v) __asm__ volatile("" : : "r"(v) : "memory")
 
 #define HS_RING(name, type) \
@@ -124,7 +120,7 @@
         ck_pr_fence_load(); \
         return &r->slots[r->ck.c_head & r->ck.mask]; \
     } \
-    static inline uint32_t name##_size(struct name *r) /* a hint from any third thread */ \
+    static inline uint32_t name##_size(struct name *r) /* approximate on a third thread */ \
     { \
         return ck_ring_size(&r->ck); \
     } \
@@ -132,16 +128,15 @@
 
 #endif
 
-/* A sleeper's flag. The consumer raises it before it waits, the producers look
- * at it after they push, and the fences on both sides make sure that at least
- * one of the two sees the other: either the consumer finds the item on its
- * last look, or the producer finds the flag and wakes it. */
+/* Prevents lost wake-ups. The consumer sets the flag before it sleeps, and producers check the flag
+ * after they push. With a fence on each side, either the consumer's last check finds the item or
+ * the producer finds the flag. */
 struct hs_doze {
     alignas(HS_CACHE_LINE) atomic_bool asleep;
 };
 
-/* Consumer: call, look at every ring once more, wait only if all were empty,
- * then call hs_doze_end() whether it waited or not. */
+/* After this call, the consumer checks every ring again and sleeps only if all are empty. It then
+ * calls hs_doze_end() in either case. */
 static inline void hs_doze_begin(struct hs_doze *d)
 {
     atomic_store_explicit(&d->asleep, true, memory_order_relaxed);
@@ -153,8 +148,8 @@ static inline void hs_doze_end(struct hs_doze *d)
     atomic_store_explicit(&d->asleep, false, memory_order_relaxed);
 }
 
-/* Producer, once after a batch of pushes: true if this caller must wake it.
- * At most one producer is told so per sleep. */
+/* A producer calls this after a batch of pushes. Returns true if the caller must wake the consumer,
+ * which happens for at most one producer per sleep. */
 static inline bool hs_doze_must_wake(struct hs_doze *d)
 {
     atomic_thread_fence(memory_order_seq_cst);
@@ -162,56 +157,52 @@ static inline bool hs_doze_must_wake(struct hs_doze *d)
            atomic_exchange_explicit(&d->asleep, false, memory_order_relaxed);
 }
 
-/* A doze with a doorbell (an eventfd). A producer pushes, then posts; a reactor
- * polls the fd in its io_uring, the owner and the store wait on it directly. */
+/* A sleep flag with an eventfd. A producer pushes and then calls hs_wake_post(). Reactors poll the
+ * eventfd in their event loop; other threads call hs_wake_wait(). */
 struct hs_wake {
     struct hs_doze doze;
     atomic_bool is_batching; /* set before hs_doze_begin() by a consumer that wakes itself soon */
     int fd;
 };
 
-/* 0 or a negative errno. */
+/* Returns 0 or a negative errno. */
 int hs_wake_init(struct hs_wake *w);
 void hs_wake_fini(struct hs_wake *w);
 /* Any thread. Costs a fence when the consumer is awake, a write(2) when not. */
 void hs_wake_post(struct hs_wake *w);
-/* The same for work that can wait for the consumer's next batch. */
+/* Like hs_wake_post(), for work that can wait for the consumer's next batch. */
 void hs_wake_post_unless_batching(struct hs_wake *w);
 /* Wakes unconditionally; safe in a signal handler. */
 void hs_wake_force(struct hs_wake *w);
-/* Consumer, between hs_doze_begin() and hs_doze_end(): sleeps until a post or
- * for timeout_ms (negative: for ever), and empties the doorbell. */
+/* Sleeps until a post or for timeout_ms (negative: no timeout), and resets the eventfd. The
+ * consumer calls this between hs_doze_begin() and hs_doze_end(). */
 void hs_wake_wait(struct hs_wake *w, int timeout_ms);
-/* Consumer that polls the fd itself: empties the doorbell. */
+/* Resets the eventfd, for a consumer that polls it directly. */
 void hs_wake_clear(struct hs_wake *w);
 
-/* ---- a lock, for what is rare ---- */
-
-/* For lists that threads share and change seldom (who is connected), and for the owner's
- * state. Nothing on the path of a frame or of an ordinary command waits for one. */
+/* A mutex for rarely changed shared data, such as the client list. Frames and ordinary commands
+ * never wait for a lock. */
 struct hs_lock;
-struct hs_lock *hs_lock_create(void); /* NULL: no memory */
+struct hs_lock *hs_lock_create(void); /* NULL if out of memory */
 void hs_lock_destroy(struct hs_lock *l);
 void hs_lock_take(struct hs_lock *l);
 void hs_lock_release(struct hs_lock *l);
 
-/* ---- snapshots: one writer publishes, readers read without locks ---- */
-
-/* Reclamation is ck_epoch's: an old snapshot is destroyed by the writer once
- * no reader that could see it is inside a section. */
+/* A pointer that one writer replaces and readers load without locks. Epoch-based reclamation
+ * destroys an old value once no reader can still hold it. */
 struct hs_snapshot;
 
-/* readers: how many threads will join. destroy runs on the writer. NULL: no memory. */
+/* `readers` is the number of reader threads. `destroy` runs on the writer's thread. Returns NULL if
+ * out of memory. */
 struct hs_snapshot *hs_snapshot_create(uint32_t readers, void (*destroy)(void *));
-void hs_snapshot_destroy(struct hs_snapshot *s); /* nobody reads any more */
-/* Writer only: makes p what readers see, retires what was there. p is the
- * snapshot's from here on. False: no memory, p was destroyed and readers go on
- * with what they had. */
+void hs_snapshot_destroy(struct hs_snapshot *s); /* all readers must have finished */
+/* Takes ownership of p and makes it the current value. Writer only. If out of memory, destroys p,
+ * keeps the old value and returns false. */
 bool hs_snapshot_publish(struct hs_snapshot *s, void *p);
-/* Writer only, now and then: frees what nobody can see any more. */
+/* Destroys old values that no reader holds. The writer calls this periodically. */
 void hs_snapshot_reclaim(struct hs_snapshot *s);
-/* Reader r (0..readers-1, one thread each): the current snapshot, valid until
- * hs_snapshot_end(). Never hold it across a wait. NULL before the first publish. */
+/* Returns the current value, or NULL before the first publish. The value is valid until
+ * hs_snapshot_end(); do not block before then. Each thread uses its own index below `readers`. */
 const void *hs_snapshot_begin(struct hs_snapshot *s, uint32_t reader);
 void hs_snapshot_end(struct hs_snapshot *s, uint32_t reader);
 

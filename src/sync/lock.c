@@ -1,7 +1,7 @@
-/* lock.c - a mutex behind an interface, so that the modules above need not know threads.
+/* lock.c - wraps a pthread mutex, so that other modules need not use pthreads.
  *
- * Taking one that is held by the same thread is our bug, and the error-checking
- * kind says so instead of hanging. */
+ * The mutex checks errors: recursive locking fails an assertion instead of deadlocking.
+ */
 #include "hearsay/sync.h"
 
 #include <errno.h>

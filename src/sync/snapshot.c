@@ -1,12 +1,9 @@
-/* snapshot.c - one writer replaces, readers read without a lock.
+/* snapshot.c - lock-free reads of a single writer's value, with ck_epoch for reclamation.
  *
- * Readers announce that they are inside a section; what the writer took out of
- * sight is destroyed once every section that could have seen it has ended.
- * ck_epoch keeps that account. Its traps are closed here: one record per
- * thread and none is ever freed before the whole is, no section arguments, and
- * only the writer defers and polls, so destroy always runs there.
+ * Three rules keep ck_epoch safe. Each thread has one record, which lives as long as the snapshot.
+ * Section arguments are unused. Only the writer defers and polls, so destructors run on its thread.
  *
- * Thread-sanitizer builds use snapshot_c11.c, see hearsay/sync.h.
+ * ThreadSanitizer builds use snapshot_c11.c instead.
  */
 #include "hearsay/sync.h"
 
@@ -14,7 +11,7 @@
 
 #include <ck_epoch.h>
 
-/* What readers are led to. It outlives its place as the current one. */
+/* Wraps a published value until that value is reclaimed. */
 struct holder {
     ck_epoch_entry_t retired;
     void *value;
@@ -27,7 +24,7 @@ struct hs_snapshot {
     alignas(HS_CACHE_LINE) struct holder *current;
     void (*destroy)(void *);
     uint32_t readers_n;
-    ck_epoch_record_t readers[]; /* CK pads each to cache lines of its own */
+    ck_epoch_record_t readers[]; /* CK pads each record to whole cache lines */
 };
 
 struct hs_snapshot *hs_snapshot_create(uint32_t readers, void (*destroy)(void *))

@@ -1,11 +1,8 @@
-/* snapshot_c11.c - the promises of snapshot.c on C11 atomics.
+/* snapshot_c11.c - snapshots on C11 atomics, because ThreadSanitizer cannot see CK's assembly.
  *
- * Only for thread-sanitizer builds, which cannot see through CK's assembly and
- * would neither find a race in the users of a snapshot nor believe that there
- * is none. Every publish advances a stamp; a reader shows the stamp it started
- * under; what was retired at a stamp is unseen once nobody shows an older one.
- * All of it is sequentially consistent: a reader whose mark the writer's scan
- * missed set it after the scan, and so loads what was published before it.
+ * Each publish increments a stamp, and each reader records the stamp at which it began. A value
+ * retired at stamp S is freed once no reader has an older stamp. All accesses are sequentially
+ * consistent, so a reader that the writer's scan misses began later and loads the new value.
  */
 #include "hearsay/sync.h"
 
@@ -20,7 +17,7 @@ struct holder {
 };
 
 struct mark {
-    alignas(HS_CACHE_LINE) _Atomic uint64_t began; /* the stamp, or IDLE */
+    alignas(HS_CACHE_LINE) _Atomic uint64_t began; /* the stamp when the read began, or IDLE */
 };
 
 struct hs_snapshot {

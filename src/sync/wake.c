@@ -1,7 +1,7 @@
-/* wake.c - the doorbell behind hs_doze: an eventfd.
+/* wake.c - wakes a sleeping thread through an eventfd.
  *
- * The doze decides who rings; the eventfd only carries it, so its value means
- * nothing and a forgotten ring costs one empty turn, never a lost item.
+ * The eventfd's count has no meaning. A leftover count causes a spurious wake-up, and loses no
+ * work.
  */
 #include "hearsay/sync.h"
 
@@ -28,7 +28,7 @@ void hs_wake_force(struct hs_wake *w)
     int saved_errno = errno;
     uint64_t one = 1;
 
-    /* It can only fail when the count is full, and then the bell is ringing. */
+    /* The write fails only if the counter is full, and then a wake-up is already pending. */
     ssize_t n = write(w->fd, &one, sizeof(one));
     (void)n;
     errno = saved_errno;
@@ -53,7 +53,7 @@ void hs_wake_clear(struct hs_wake *w)
 {
     uint64_t count;
 
-    ssize_t n = read(w->fd, &count, sizeof(count)); /* EAGAIN: nobody rang */
+    ssize_t n = read(w->fd, &count, sizeof(count)); /* EAGAIN: no wake-up was pending */
     (void)n;
 }
 

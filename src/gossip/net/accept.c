@@ -1,14 +1,11 @@
-/* accept.c - who comes in, and who is turned away.
+/* accept.c - accepts connections and applies the admission limits.
  *
- * Bus links are accepted by the first reactor only and offered to the owner,
- * which chooses the reactor where the peer's other link lives. Clients need no
- * such meeting: every reactor accepts and keeps its own, so they are served
- * while the owner is busy.
+ * Only reactor 0 accepts links. The owner then assigns each link to the reactor that has the peer's
+ * other link. Every reactor accepts its own clients, so a busy owner does not delay them.
  *
- * Bounds: an address has its share (share.c). Clients have places of their own, and of
- * those for links a quarter is kept for dialing (conn.c). Past the rest the oldest link that
- * never sent a frame makes room; with none, the newcomer is closed. Out of descriptors: a
- * pause, never a busy loop.
+ * Limits apply per address (share.c) and per kind of connection (conn.c). At the inbound link
+ * limit, the oldest link that never sent a frame is evicted; if there is none, the new link is
+ * closed. When descriptors run out, accepting pauses for ACCEPT_BACKOFF_MS.
  */
 #include "net_int.h"
 
@@ -26,7 +23,7 @@ void accept_arm_due(struct hs_reactor *r)
     for (uint32_t i = 0; i < r->net->listeners_n; i++)
         if (!r->accept_armed[i] && is_ours(r, &r->net->listeners[i]) &&
             r->now_ms >= r->accept_ms[i])
-            r->accept_armed[i] = r->io->accept(r, i); /* if not, in the next turn */
+            r->accept_armed[i] = r->io->accept(r, i); /* the next iteration retries a failure */
 }
 
 bool accept_waits(const struct hs_reactor *r)
@@ -43,14 +40,14 @@ static void refuse(struct hs_reactor *r, int fd)
     close(fd);
 }
 
-/* It was reset already: there is nobody to refuse, and no address to log. */
+/* Closes a socket that the peer has already reset. There is no address to log. */
 static void gone(struct hs_reactor *r, int fd)
 {
     count_add(r->counts, COUNT_conns_gone, 1);
     close(fd);
 }
 
-/* The owner answers with HS_OUT_ADOPT to the reactor that shall have it. */
+/* Passes an accepted link to the owner, which assigns a reactor with HS_OUT_ADOPT. */
 static void offer(struct hs_reactor *r, int fd, enum hs_listen kind)
 {
     struct hs_conn_up *up = hs_alloc(sizeof(*up));
@@ -92,7 +89,7 @@ void accept_done(struct hs_reactor *r, uint32_t listener, int res, bool more)
         return;
     }
     if (res == -ECONNABORTED || res == -EINTR || res == -EPROTO)
-        return; /* that one is gone; the next is fine */
+        return; /* only this connection failed, so no back-off is needed */
     count_add(r->counts, COUNT_accept_errors, 1);
     r->accept_ms[listener] = r->now_ms + ACCEPT_BACKOFF_MS;
     if (!r->accept_logged[listener])
@@ -102,7 +99,7 @@ void accept_done(struct hs_reactor *r, uint32_t listener, int res, bool more)
     r->accept_logged[listener] = true;
 }
 
-/* Room for one more link from outside, made at the cost of a silent one if need be. */
+/* Makes room for an inbound link, if necessary by evicting a link that never sent a frame. */
 static bool make_room(struct hs_reactor *r)
 {
     struct conn *oldest = list_first(r, &r->silent);
@@ -120,10 +117,11 @@ static bool make_room(struct hs_reactor *r)
 
 static void say(int fd, enum hs_listen kind, const char *text)
 {
-    if (kind == HS_LISTEN_BUS || kind == HS_LISTEN_CLIENT_TLS) /* it would be no frame, no TLS */
+    if (kind == HS_LISTEN_BUS ||
+        kind == HS_LISTEN_CLIENT_TLS) /* these peers cannot read plain text */
         return;
     ssize_t n = send(fd, text, strlen(text), MSG_DONTWAIT | MSG_NOSIGNAL);
-    (void)n; /* a new socket has room for a line; if not, the close says it too */
+    (void)n; /* best effort: the socket is closed next */
 }
 
 static void turn_client_away(struct hs_reactor *r, int fd, enum hs_listen kind)

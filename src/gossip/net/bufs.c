@@ -1,10 +1,10 @@
-/* bufs.c - buffers that are free or with the kernel, and counting who still reads them. */
+/* bufs.c - the receive buffer pool and its io_uring buffer ring. */
 #include "bufs.h"
 
 #include <errno.h>
 #include <sys/mman.h>
 
-enum { DEPTH_MIN = 2 }; /* one receive fills as many */
+enum { DEPTH_MIN = 2 }; /* buffers that one receive may fill */
 
 static size_t stride(const struct buf_group *g)
 {
@@ -30,7 +30,7 @@ void bufs_post(struct buf_group *g, uint16_t buf)
     g->free = buf;
 }
 
-/* The free one that was used last. */
+/* Takes the most recently used free buffer. */
 static uint16_t pop(struct buf_group *g)
 {
     uint16_t buf = g->free;
@@ -52,12 +52,13 @@ void bufs_taken(struct buf_group *g)
 bool bufs_missed(struct buf_group *g)
 {
     g->wanted += DEPTH_MIN;
-    if (g->wanted < 2 * g->depth) /* a single stream may want all */
+    if (g->wanted < 2 * g->depth) /* grow fast: one stream may need every buffer */
         g->wanted = 2 * g->depth;
     return g->withheld;
 }
 
-/* The depth rises at once and falls by a quarter, so that a pause in a flood costs little. */
+/* The depth grows at once but shrinks by only a quarter, so a short lull in traffic costs
+ * little. */
 void bufs_fill(struct buf_group *g)
 {
     if (g->wanted > 0) {
@@ -94,7 +95,7 @@ uint16_t bufs_take(struct buf_group *g)
     return buf;
 }
 
-/* The kernel wants whole pages, which is why these are mapped and not hs_alloc(). */
+/* Uses mmap() instead of hs_alloc(), because the kernel requires page alignment. */
 static void *map_pages(size_t n)
 {
     void *p = mmap(NULL, n, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -102,7 +103,7 @@ static void *map_pages(size_t n)
     return p == MAP_FAILED ? NULL : p;
 }
 
-/* liburing 2.3 has no call for it. */
+/* Registers the buffer ring by hand, because liburing 2.3 has no helper for that. */
 static int give_to_kernel(struct io_uring *ring, struct buf_group *g, uint16_t id)
 {
     g->id = id;

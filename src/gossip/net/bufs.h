@@ -1,13 +1,10 @@
-/* bufs.h - memory that is received into.
+/* bufs.h - a reactor's pool of equal-sized, reference-counted receive buffers. Not thread-safe.
  *
- * A group of equal buffers. One is taken when bytes have come, so that an idle
- * connection needs none: by the kernel from an io_uring's buffer ring, by
- * bufs_take() without one. Whoever reads what is in it counts, and the last
- * one's end posts it again. Belongs to the reactor's thread.
+ * A buffer is taken only when data arrives, so idle connections hold none. With io_uring, the
+ * kernel takes it from a buffer ring; with epoll, bufs_take() does.
  *
- * An io_uring uses the buffers of its ring in turn: with all of them there, each message would
- * be copied into memory that no cache has any more. So its ring has only as many as turns have
- * needed lately, and gets the one first that was used last.
+ * The kernel cycles through the whole ring, so a full ring would always yield cache-cold memory.
+ * The ring therefore gets only as many buffers as were recently needed, most recently used first.
  */
 #ifndef NET_BUFS_H
 #define NET_BUFS_H
@@ -18,42 +15,41 @@
 
 enum { BUF_NIL = 0xffff };
 
-/* Provided buffers, each behind a struct hs_frame that stands for all frames in it. */
+/* Each buffer starts with a struct hs_frame, which all frames in that buffer share. */
 struct buf_group {
     struct io_uring_buf_ring *ring; /* NULL without an io_uring */
     uint8_t *mem;
-    uint32_t n;      /* a power of two */
-    uint32_t size;   /* of one */
-    uint32_t posted; /* free to be received into, */
-    uint32_t given;  /* so many of them in the ring, */
-    uint32_t fresh;  /* and those from here on have no memory yet */
-    uint32_t depth;  /* how many the ring is to have */
-    uint32_t wanted; /* by receives, since it was filled */
-    bool withheld;   /* there were more then */
+    uint32_t n;      /* number of buffers; a power of two */
+    uint32_t size;   /* bytes per buffer */
+    uint32_t posted; /* free buffers, including those in the ring */
+    uint32_t given;  /* free buffers in the kernel's ring */
+    uint32_t fresh;  /* index of the first buffer that was never used */
+    uint32_t depth;  /* target number of buffers in the ring */
+    uint32_t wanted; /* demand for buffers since the last bufs_fill() */
+    bool withheld;   /* the last bufs_fill() kept free buffers out of the ring */
     uint16_t id, free;
-    uint16_t *next; /* of a held buffer, and of a free one that is not in the ring */
-    uint16_t *refs; /* its connection's, and one for each frame in it that is lent */
+    uint16_t *next; /* per buffer: link in a connection's queue or the free list */
+    uint16_t *refs; /* per buffer: 1 for the connection, plus 1 per lent frame */
     uint32_t *len;
 };
 
-/* n buffers of size bytes; n is a power of two. ring may be NULL. 0 or a negative errno,
- * and then bufs_close() frees what there is. */
+/* Allocates n buffers of `size` bytes; n must be a power of two. `ring` may be NULL. Returns 0 or a
+ * negative errno. Call bufs_close() even after a failure. */
 int bufs_open(struct io_uring *ring, struct buf_group *g, uint16_t id, uint32_t n, uint32_t size);
-/* After the ring, which knows them. */
+/* Close the io_uring first, because it references the buffers. */
 void bufs_close(struct buf_group *g);
 struct hs_frame *bufs_frame(const struct buf_group *g, uint16_t buf);
 void bufs_post(struct buf_group *g, uint16_t buf);
-/* BUF_NIL if there is none. */
+/* Returns BUF_NIL if no buffer is free. */
 uint16_t bufs_take(struct buf_group *g);
-/* The kernel has taken one from the ring. */
+/* Records that the kernel took a buffer from the ring. */
 void bufs_taken(struct buf_group *g);
-/* It found none there. False if it had been given all that were free. */
+/* Records that the kernel found the ring empty. Returns true if free buffers had been withheld. */
 bool bufs_missed(struct buf_group *g);
-/* Before the kernel is entered. */
+/* Refills the ring. Call before io_uring_enter(). */
 void bufs_fill(struct buf_group *g);
-/* One more frame that lies in it is lent. */
+/* Adds a reference for a frame that the owner will read in place. */
 struct hs_frame *bufs_lend(struct buf_group *g, uint16_t buf);
-/* One of those who need it does so no longer. */
 void bufs_unref(struct buf_group *g, uint16_t buf);
 
 #endif

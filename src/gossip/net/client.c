@@ -1,10 +1,11 @@
-/* client.c - client connections: bytes in, bytes out, the meaning is elsewhere.
+/* client.c - moves bytes between client sockets and their sessions.
  *
- * Bus links are read between two turns, so clients may not make one long: each has
- * CLIENT_NS when it is fed, all together have CLIENTS_NS, and whoever is not done then
- * waits in a queue that has as much time again. What they sent waits in their sessions,
- * which is no more than one arming of a receive brings. So does what comes while one waits for
- * the owner: in receive buffers, one for each packet, it would soon have those of all.
+ * Clients must not delay the bus. Each client gets a time slice of CLIENT_NS, and all clients share
+ * CLIENTS_NS per iteration. Clients with work left join a queue, which has a second such budget. A
+ * queued client buffers at most the input of one receive operation.
+ *
+ * The input of queued and waiting clients is copied to their sessions. Otherwise one client could
+ * exhaust the receive buffers, because each packet takes a buffer.
  */
 #include "net_int.h"
 
@@ -13,11 +14,9 @@
 #include <string.h>
 #include <sys/un.h>
 
-enum { ALONE_MAX = 2 << 20 }; /* bytes in one send, if nobody else has something to send */
+enum { ALONE_MAX = 2 << 20 }; /* bytes per send if no other connection has output */
 
-/* ---- a client's life ---- */
-
-/* An address of a connection as ip:port; IPv6, for which it returns true, in brackets. */
+/* Formats the peer or local address as ip:port or [ip]:port. Returns true for IPv6. */
 static bool describe(int fd, bool peer, char *text, size_t n, bool *loopback)
 {
     char ip[HS_IP_LEN];
@@ -66,14 +65,14 @@ bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind)
     c->client->session = r->net->ops.open(r->net->ops.ctx, &info, &c->client->out);
     if (c->client->session == NULL)
         c->ending = true;
-    else if (!c->armed) /* it is, if there was a handshake before */
+    else if (!c->armed) /* a TLS handshake may have left a receive armed */
         conn_set_run(r, c, RUN_REARM);
     conn_want_flush(r, c);
     return true;
 }
 
-/* Who is queued has its time when it is first; what comes meanwhile is kept, so that its
- * receive buffers are free for others. */
+/* Feeds the session within the time budget. A queued client only buffers the input, which frees the
+ * receive buffer for other clients. */
 static enum hs_client_verdict feed_in_time(struct hs_reactor *r, struct conn *c, const uint8_t *p,
                                            size_t n, void **request)
 {
@@ -129,11 +128,11 @@ void client_keep(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t 
         client_memory_update(r, cl);
         return;
     }
-    c->doomed = true; /* no memory for it, or it was killed */
+    c->doomed = true; /* out of memory, or the client was killed */
     conn_want_flush(r, c);
 }
 
-/* For us: subscribers do as long as nothing is published, and stock servers let them. */
+/* A client that waits for the server is not idle. As in Redis, that includes subscribers. */
 static bool is_waiting(const struct hs_reactor *r, const struct conn *c)
 {
     const struct client *cl = c->client;
@@ -159,10 +158,8 @@ void client_expire(struct hs_reactor *r)
     }
 }
 
-/* ---- replies ---- */
-
-/* A long reply in pieces costs up to half as much again as in one send. While others wait for
- * their turn, each has a share. */
+/* Splitting a long reply into several sends costs up to 50% more. Sends are therefore large, and
+ * shrink only when other connections have output. */
 static size_t flight_max(const struct hs_reactor *r)
 {
     size_t share = ALONE_MAX / (r->flush.n + r->bulk[1].n + 1);
@@ -179,7 +176,7 @@ void client_flush(struct hs_reactor *r, struct conn *c)
     }
     struct scratch *s = r->io->scratch(r);
     if (s == NULL)
-        conn_want_flush(r, c); /* next turn */
+        conn_want_flush(r, c); /* retry in the next iteration */
     else
         send_begin(r, c, s, outbuf_iov(&c->client->fly, s->iov, IOV_MAX_N, flight_max(r)));
 }

@@ -1,5 +1,4 @@
-/* conn.c - a connection's place, its options, its addresses, and the lists it waits on.
- */
+/* conn.c - the connection table, socket options, addresses and scheduling lists. */
 #include "net_int.h"
 
 #include <arpa/inet.h>
@@ -41,7 +40,7 @@ static void gauge_add(struct hs_reactor *r, const struct conn *c, int n)
                           memory_order_relaxed);
 }
 
-/* One that was used before, if there is one: its memory is there. */
+/* Prefers a previously used entry, whose memory is already resident. */
 static struct conn *take_place(struct hs_reactor *r)
 {
     if (r->free_n > 0)
@@ -87,7 +86,7 @@ void conn_give_back(struct hs_reactor *r, struct conn *c)
     r->free_places[r->free_n++] = c->ix;
 }
 
-/* Clients and links have places of their own, so that neither keeps the other out. */
+/* Clients and links have separate quotas, so that neither can crowd out the other. */
 bool conn_client_room(const struct hs_reactor *r)
 {
     return r->clients_n < r->net->conf.client_places;
@@ -103,14 +102,14 @@ bool conn_link_room(const struct hs_reactor *r)
     return r->conns_n - r->clients_n < link_places(r);
 }
 
-/* A quarter of the links' places is for dialing: a crowd at the door must not
- * keep us from reaching our peers. */
+/* A quarter of the link quota is reserved for outbound links, so that a flood of inbound
+ * connections cannot keep this node from reaching its peers. */
 bool conn_inbound_room(const struct hs_reactor *r)
 {
     return conn_link_room(r) && r->inbound_n < link_places(r) - link_places(r) / 4;
 }
 
-enum { KEEPIDLE_S_MAX = 32767 }; /* the kernel refuses more, and would probe after two hours */
+enum { KEEPIDLE_S_MAX = 32767 }; /* larger values fail, leaving the default of two hours */
 
 void conn_tune(const struct hs_reactor *r, const struct conn *c)
 {
@@ -129,8 +128,8 @@ void conn_tune(const struct hs_reactor *r, const struct conn *c)
     setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
     setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof(interval_s));
     setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes_n, sizeof(probes_n));
-    /* While something sent is not acknowledged the kernel does not probe: it sends that
-     * again, for a quarter of an hour if it is not told otherwise. */
+    /* Keepalive is inactive while data is unacknowledged, and by default the kernel retransmits for
+     * about 15 minutes. */
     if (!client)
         setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &end_ms, sizeof(end_ms));
 }
@@ -148,12 +147,12 @@ void conn_address(int fd, bool peer, char *ip, size_t n, uint16_t *port)
     *port = 0;
     int rc = peer ? getpeername(fd, &a.any, &len) : getsockname(fd, &a.any, &len);
     if (rc != 0)
-        return; /* gone already; its end will be noticed by a receive */
+        return; /* already disconnected; the next receive reports that */
     if (a.any.sa_family == AF_INET) {
         inet_ntop(AF_INET, &a.v4.sin_addr, ip, (socklen_t)n);
         *port = ntohs(a.v4.sin_port);
     } else if (a.any.sa_family == AF_INET6) {
-        /* A dual-stack listener shows IPv4 peers mapped; their name is the plain one. */
+        /* A dual-stack listener reports IPv4-mapped addresses. Convert them to plain IPv4. */
         if (IN6_IS_ADDR_V4MAPPED(&a.v6.sin6_addr))
             inet_ntop(AF_INET, &a.v6.sin6_addr.s6_addr[12], ip, (socklen_t)n);
         else
@@ -197,6 +196,6 @@ void conn_want_flush(struct hs_reactor *r, struct conn *c)
 
 void conn_want_bulk(struct hs_reactor *r, struct conn *c)
 {
-    if (!list_has(c, LINK_BULK) && !c->sending) /* or send_done() asks */
+    if (!list_has(c, LINK_BULK) && !c->sending) /* send_done() reschedules a busy connection */
         list_append(r, &r->bulk[c->kind == CONN_CLIENT], c);
 }

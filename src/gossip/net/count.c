@@ -1,4 +1,4 @@
-/* count.c - the counters of all reactors in one list. */
+/* count.c - sums the reactors' counters, and rate-limits log lines. */
 #include "net_int.h"
 
 #include <inttypes.h>
@@ -7,7 +7,7 @@ static const char *const NAMES[COUNTERS_N + HS_WIRE_ERRS] = {
 #define NET_COUNTER_NAME(name) [COUNT_##name] = #name,
     NET_COUNTERS(NET_COUNTER_NAME)
 #undef NET_COUNTER_NAME
-        /* Frames refused, by verdict. */
+        /* Rejected frames, by enum hs_wire_err. */
         [COUNTERS_N + HS_WIRE_OK] = "wire_ok",
     [COUNTERS_N + HS_WIRE_MORE] = "wire_more",
     [COUNTERS_N + HS_WIRE_SIGNATURE] = "wire_signature",

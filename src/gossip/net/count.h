@@ -1,7 +1,7 @@
-/* count.h - the net module's counters: one table, one line each.
+/* count.h - the net module's counters.
  *
- * Each reactor has its own and is their only writer; hs_net_counters() sums
- * them with relaxed loads. "_now" values go up and down, the others only up.
+ * Each reactor writes only its own set, and hs_net_counters() sums the sets. Names that end in
+ * "_now" are gauges; all other values only increase.
  */
 #ifndef NET_COUNT_H
 #define NET_COUNT_H
@@ -11,52 +11,52 @@
 
 #define NET_COUNTERS(X) \
     X(accepted)         /* connections accepted, bus and client */ \
-    X(accept_errors)    /* accept said no: out of descriptors, for one */ \
+    X(accept_errors)    /* accept() failed, for example with EMFILE */ \
     X(dialed)           /* outbound links that came up */ \
-    X(dial_failed)      /* and those that did not */ \
+    X(dial_failed)      /* failed outbound connection attempts */ \
     X(closed)           /* connections closed, for whatever reason */ \
     X(frames)           /* whole, well-formed frames handed to the owner */ \
-    X(bytes_in)         /* received */ \
-    X(bytes_copied)     /* of those, copied to put a frame together */ \
-    X(bytes_out)        /* sent */ \
+    X(bytes_in)         /* bytes received on all connections */ \
+    X(bytes_copied)     /* received bytes copied to reassemble frames */ \
+    X(bytes_out)        /* bytes sent on all connections */ \
     X(parked)           /* a bus link had to wait for the owner or for memory */ \
-    X(enobufs)          /* a receive ended for want of a buffer */ \
-    X(rearmed)          /* receives started again */ \
+    X(enobufs)          /* a receive found no free buffer */ \
+    X(rearmed)          /* receive operations started */ \
     X(pairs_awaited)    /* deprecated and always 0 */ \
-    X(links_over_limit) /* closed: too much waiting to be sent */ \
-    X(links_stalled)    /* closed: the peer takes nothing */ \
+    X(links_over_limit) /* closed: the send queue exceeded a limit */ \
+    X(links_stalled)    /* closed: a send made no progress */ \
     X(links_slow_frame) /* closed: a frame took too long to arrive */ \
     X(links_evicted)    /* closed: unfinished frame, and its memory was needed */ \
-    X(conns_refused)    /* accepted and closed: no place left */ \
-    X(conns_gone)       /* accepted, and reset before anybody looked */ \
+    X(conns_refused)    /* closed after accept(): no capacity left */ \
+    X(conns_gone)       /* reset by the peer right after accept() */ \
     X(conns_silent)     /* closed to make room: never sent a frame */ \
-    X(clients_refused)  /* told that there are too many clients */ \
-    X(clients_per_ip)   /* refused: its address has its share of clients already */ \
-    X(links_per_ip)     /* and the same of bus links */ \
-    X(clients_queued)   /* times one had more to do than fits into its time */ \
+    X(clients_refused)  /* refused: too many clients */ \
+    X(clients_per_ip)   /* clients refused by the per-address limit */ \
+    X(links_per_ip)     /* links refused by the per-address limit */ \
+    X(clients_queued)   /* a client used up its time slice */ \
     X(clients_idle)     /* closed after the idle timeout */ \
     X(clients_over)     /* closed: reply buffer past its limit */ \
-    X(clients_slow)     /* closed: left too much unread of what was pushed */ \
+    X(clients_slow)     /* closed: exceeded a hard or soft output limit */ \
     X(clients_evicted)  /* closed because of maxmemory-clients */ \
-    X(client_bytes_now) /* what counts towards that limit */ \
-    X(tls_handshakes)   /* completed */ \
-    X(tls_failed)       /* closed: no or a bad certificate, no TLS, damaged bytes */ \
+    X(client_bytes_now) /* memory that counts towards maxmemory-clients */ \
+    X(tls_handshakes)   /* completed handshakes */ \
+    X(tls_failed)       /* closed: bad or missing certificate, or a TLS protocol error */ \
     X(tls_slow)         /* closed: the handshake took too long */ \
     X(tls_long)         /* closed: the handshake had too many bytes */ \
-    X(tls_evicted)      /* closed: an old handshake, and a newcomer had no room */ \
-    X(tls_not_sender)   /* closed: the certificate is not of the node it speaks as */ \
+    X(tls_evicted)      /* handshakes closed to make room for a new connection */ \
+    X(tls_not_sender)   /* closed: the certificate lacks the sender's node ID */ \
     X(tls_refused)      /* closed: too many handshakes, or no memory */ \
-    X(pubsub_dropped)   /* messages for a link, or for clients, that have too many waiting */ \
-    X(pubsub_behind)    /* times publishers were to wait for a link */ \
-    X(pubsub_stuck)     /* and were not to any longer, since it took nothing */ \
-    X(sends_stale)      /* entries for a connection that is gone */ \
+    X(pubsub_dropped)   /* pub/sub messages dropped because a queue was full */ \
+    X(pubsub_behind)    /* a link built up a pub/sub backlog */ \
+    X(pubsub_stuck)     /* publishers stopped waiting for a stalled link */ \
+    X(sends_stale)      /* sends discarded because the connection had closed */ \
     X(sqe_full)         /* the submission queue was full, submitted early */ \
-    X(cq_overflow)      /* turns after which the kernel kept completions back */ \
-    X(submit_errors)    /* io_uring_enter() failed for another reason */ \
-    X(frame_bytes_now)  /* memory in frames, here and with the owner */ \
+    X(cq_overflow)      /* iterations in which the completion queue overflowed */ \
+    X(submit_errors)    /* unexpected errors from io_uring_enter() or epoll_wait() */ \
+    X(frame_bytes_now)  /* slab memory in use, including frames lent to the owner */ \
     X(unsent_now)       /* bytes that wait to be sent on bus links */ \
-    X(buses_now)        /* bus links */ \
-    X(clients_now)      /* client connections */
+    X(buses_now)        /* open bus links */ \
+    X(clients_now)      /* open client connections */
 
 enum net_counter {
 #define NET_COUNTER_ID(name) COUNT_##name,

@@ -1,16 +1,11 @@
-/* deliver.c - what clients get without having asked: messages of pub/sub, and
- * what sessions have for other connections.
+/* deliver.c - pushes pub/sub and other unsolicited messages to clients.
  *
- * A client that does not read what is pushed to it is closed before it costs
- * much memory; until then it costs the others nothing.
+ * A slow client delays no other client, and is closed at its output limit.
  *
- * One message may be for thousands of clients. So messages wait in a queue of their own, of
- * which each turn delivers a slice (bulk.c).
- * Bound: the queue has a slot for every entry that the owner may lend.
+ * One message may have thousands of subscribers, so messages are queued and delivered in time
+ * slices (bulk.c). The queue cannot overflow: it has a slot for every possible chunk reference.
  */
 #include "net_int.h"
-
-/* ---- deliveries ---- */
 
 void deliver_later(struct hs_reactor *r, const struct hs_out *out)
 {
@@ -46,7 +41,7 @@ void deliver_some(struct hs_reactor *r, int64_t ns)
     for (int64_t until_ns = hs_clock_ns() + ns; r->deliveries_n > 0 && hs_clock_ns() < until_ns;)
         taken += deliver_next(r);
     if (r->deliveries_n == 0)
-        r->deliveries_at = 0; /* memory that was used before */
+        r->deliveries_at = 0; /* reuse pages that are already resident */
     atomic_fetch_add_explicit(&r->flow.taken, taken, memory_order_relaxed);
 }
 
@@ -88,8 +83,6 @@ void client_look(struct hs_reactor *r, struct conn *c)
     conn_want_flush(r, c);
 }
 
-/* ---- for sessions: other connections of their reactor, and other reactors ---- */
-
 static struct conn *find_client(struct hs_net *n, struct hs_conn_id id)
 {
     struct hs_reactor *r = &n->reactors[hs_net_reactor_of(n, id)];
@@ -98,7 +91,7 @@ static struct conn *find_client(struct hs_net *n, struct hs_conn_id id)
     return c == NULL || c->closing || c->kind != CONN_CLIENT ? NULL : c;
 }
 
-/* `shared` is NULL, or holds the same bytes. */
+/* If `shared` is not NULL, it holds the same bytes as p. */
 static bool push(struct hs_net *n, struct hs_conn_id id, const void *p, size_t len,
                  struct hs_shared *shared)
 {
@@ -108,7 +101,7 @@ static bool push(struct hs_net *n, struct hs_conn_id id, const void *p, size_t l
     if (c == NULL || c->doomed || c->ending)
         return false;
     if (client_is_slow(r, c->client, &n->tune.push, &c->client->push_soft_ms, len)) {
-        /* At once: it would never read what is queued before. */
+        /* Close without flushing, because the client is not reading. */
         count_add(r->counts, COUNT_clients_slow, 1);
         c->doomed = true;
     } else {
@@ -133,7 +126,7 @@ bool hs_client_push_shared(struct hs_net *n, struct hs_conn_id id, struct hs_sha
     return push(n, id, s->bytes, s->len, s);
 }
 
-/* Not at once: the caller may be in the middle of that client's own feed(). */
+/* The close is deferred, because the caller may be inside this client's feed(). */
 bool hs_client_kill(struct hs_net *n, struct hs_conn_id id)
 {
     struct conn *c = find_client(n, id);
@@ -145,7 +138,7 @@ bool hs_client_kill(struct hs_net *n, struct hs_conn_id id)
     return true;
 }
 
-/* In its TLS handshake a connection is not a client yet. */
+/* Whether c's unsent output references s. c->client is NULL during a TLS handshake. */
 static bool is_sent(const struct conn *c, const struct hs_shared *s)
 {
     const struct client *cl = c->kind == CONN_CLIENT ? c->client : NULL;
@@ -174,7 +167,7 @@ uint32_t hs_client_cut(struct hs_net *n, uint32_t reactor, const struct hs_share
     struct hs_reactor *r = &n->reactors[reactor];
 
     HS_ASSERT(reactor < n->conf.reactors);
-    /* Who has something to be sent is on one of these. */
+    /* Every client with unsent output is on one of these lists. */
     return cut_listed(r, &r->flush, s) + cut_listed(r, &r->bulk[1], s) +
            cut_listed(r, &r->sends, s);
 }

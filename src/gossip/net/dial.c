@@ -1,8 +1,7 @@
-/* dial.c - outbound links: a socket, a connect, a deadline.
+/* dial.c - opens outbound links.
  *
- * All dials have the same timeout, so the list of them in order of start is
- * also the order of their deadlines. Every dial ends in HS_IN_UP or in
- * HS_IN_DIAL_FAILED, never in both, never in neither.
+ * All attempts have the same timeout, so the list in start order is also in deadline order. Each
+ * attempt yields exactly one HS_IN_UP or HS_IN_DIAL_FAILED.
  */
 #include "net_int.h"
 
@@ -10,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The configured source; a family that does not fit the target's has no say. */
+/* Binds to bind-source-addr, unless its address family differs from the target's. */
 static int bind_source(const struct hs_reactor *r, int fd, int family)
 {
     struct sockaddr_in6 source;
@@ -19,7 +18,7 @@ static int bind_source(const struct hs_reactor *r, int fd, int family)
 
     if (len == 0 || source.sin6_family != family)
         return 0;
-    /* The port is chosen at connect, when the peer is known: more of them fit. */
+    /* Let connect() choose the port, so that different peers can share an ephemeral port. */
     setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof(on));
     return bind(fd, (struct sockaddr *)&source, len) == 0 ? 0 : -errno;
 }
@@ -38,7 +37,7 @@ static int open_socket(const struct hs_reactor *r, int family)
     return fd;
 }
 
-/* 0 if the end of this dial will be told of, or a negative errno. */
+/* Returns 0 if the connection will report the outcome to the owner, or else a negative errno. */
 static int start(struct hs_reactor *r, const char *ip, uint16_t port, uint32_t dial)
 {
     struct sockaddr_in6 addr;

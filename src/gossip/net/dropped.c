@@ -1,9 +1,8 @@
-/* dropped.c - what the log says of frames that are dropped: a line for each peer and reason.
+/* dropped.c - counts dropped frames, and logs the first drop per peer and reason.
  *
- * A peer whose messages are dropped is soon suspected, and its own log shows nothing. So the
- * first one has a line with what follows from it, and all are counted. Peers are known by
- * address and by the node id they send. Bounds: DROPPERS_MAX peers, of which the one heard of
- * first gives way, and a line a second, since anybody can send what is dropped.
+ * A peer whose frames are dropped is soon suspected of failure, and its own log shows no cause.
+ * Peers are identified by address and claimed node ID. The last DROPPERS_MAX peers are remembered.
+ * Any host can send bad frames, so at most one line per second is logged.
  */
 #include "net_int.h"
 
@@ -11,7 +10,7 @@
 
 _Static_assert(HS_WIRE_ERRS <= 32, "a bit for each reason");
 
-/* How a sentence about the frame goes on. */
+/* Each text completes the log line "Dropped a TYPE from PEER: ...". */
 static const char *const REASONS[HS_WIRE_ERRS] = {
     [HS_WIRE_SIGNATURE] = "it is not a cluster bus message (a client, or TLS on only one side)",
     [HS_WIRE_SHORT] = "it is shorter than its header",
@@ -47,7 +46,7 @@ static void remember(struct hs_reactor *r, const char *ip, const char *id, uint3
     d->reasons |= reason;
 }
 
-/* The sender's node id if a whole header came and has one, else "". */
+/* Extracts the sender's node ID, or "" if the header is incomplete or has no ID. */
 static void sender_of(const uint8_t *frame, size_t n, char id[HS_ID_LEN + 1])
 {
     id[0] = '\0';
@@ -62,12 +61,12 @@ static void sender_of(const uint8_t *frame, size_t n, char id[HS_ID_LEN + 1])
     id[HS_ID_LEN] = '\0';
 }
 
-/* What it was, as far as that can be read. */
+/* Returns the name of the frame's type, or "message" if the type is unreadable. */
 static const char *type_of(const uint8_t *frame, size_t n, enum hs_wire_err why)
 {
     const char *name = NULL;
 
-    if (why != HS_WIRE_SIGNATURE && n >= HS_FRAME_PEEK) /* the type's first bit is the header's */
+    if (why != HS_WIRE_SIGNATURE && n >= HS_FRAME_PEEK) /* the top bit flags a light header */
         name = hs_wire_type_name(hs_get16(frame + HS_OFF_TYPE) & 0x7fff);
     return name == NULL ? "message" : name;
 }

@@ -1,11 +1,8 @@
-/* framer.c - while memory is short, it is taken for bytes that came, not for
- * bytes announced.
+/* framer.c - frame reassembly that slow senders cannot use to exhaust memory.
  *
- * A peer may announce a large frame and send it a byte a minute. As long as
- * most of the slab is free that harms nobody, and a frame gets the block for
- * all of it at once. Past that a block starts small and is exchanged for the
- * next larger size when it is full; those copies cost at most as much again as
- * the frame itself. The same is done when there is no block for all of it.
+ * A peer may announce a large frame and then send it very slowly. A frame therefore gets a
+ * full-size block at once only while most of the slab is free and such a block exists. Otherwise
+ * the block doubles as data arrives, which at most doubles the bytes copied.
  */
 #include "framer.h"
 
@@ -18,7 +15,7 @@ static uint32_t min_u32(size_t a, size_t b)
     return (uint32_t)(a < b ? a : b);
 }
 
-/* Collects the bytes that tell the length. False: not enough yet, or bad. */
+/* Reads the length prefix. Returns false if the prefix is incomplete or invalid. */
 static bool learn_length(struct framer *f, uint32_t frame_max, const uint8_t *p, size_t n,
                          size_t *used, enum hs_wire_err *err)
 {
@@ -29,7 +26,7 @@ static bool learn_length(struct framer *f, uint32_t frame_max, const uint8_t *p,
     }
     if (*err != HS_WIRE_OK)
         f->want = 0;
-    /* With all it may look at, the wire has no reason to ask for more. */
+    /* HS_FRAME_PEEK bytes always suffice to determine the length. */
     HS_ASSERT(*err != HS_WIRE_MORE || f->have < HS_FRAME_PEEK);
     return *err == HS_WIRE_OK;
 }
@@ -72,7 +69,7 @@ static enum framer_result begin_skip(struct framer *f, const uint8_t *p, size_t 
     return FRAMER_SKIPS;
 }
 
-/* Makes room for the bytes at hand, or for the whole frame. */
+/* Grows the block to fit n more bytes, or the whole frame if memory is plentiful. */
 static bool make_room(struct framer *f, struct slab *slab, size_t n)
 {
     uint32_t least = min_u32((size_t)f->have + n, f->want);
@@ -84,7 +81,7 @@ static bool make_room(struct framer *f, struct slab *slab, size_t n)
     struct hs_frame *larger = slab_get(slab, best);
     if (larger == NULL && size >= least)
         return true;
-    if (larger == NULL) /* much may be free, and all of it in small blocks */
+    if (larger == NULL) /* the slab may be fragmented */
         larger = slab_get(slab, least);
     if (larger == NULL)
         return false;
@@ -127,7 +124,7 @@ uint8_t *framer_next(struct framer *f, uint32_t *n)
 {
     uint8_t *to = f->peek;
 
-    if (f->want == 0) { /* few frames need more than their first words for it */
+    if (f->want == 0) { /* the signature and the length field usually suffice */
         *n = (f->have < HS_OFF_VER ? HS_OFF_VER : HS_FRAME_PEEK) - f->have;
     } else {
         bool has_room = f->frame != NULL && f->frame->size >= f->want;
@@ -142,7 +139,7 @@ void framer_came(struct framer *f, uint32_t frame_max, uint32_t n)
     f->have += n;
     HS_ASSERT(f->have <= (f->want == 0 ? HS_FRAME_PEEK : f->want));
     if (f->want == 0 && hs_wire_frame_len(f->peek, f->have, frame_max, &f->want) != HS_WIRE_OK)
-        f->want = 0; /* framer_feed() says why */
+        f->want = 0; /* the next framer_feed() reports any error */
 }
 
 struct hs_frame *framer_take(struct framer *f)

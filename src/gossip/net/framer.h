@@ -1,7 +1,6 @@
-/* framer.h - from a stream of bytes to whole frames, for one connection.
+/* framer.h - reassembles one connection's byte stream into frames, without any I/O.
  *
- * Bytes only: no socket, no clock, no ring. Nothing is held between frames;
- * the few bytes before a length is known live in the connection itself.
+ * No memory is allocated between frames. Bytes are stored inline until the frame's length is known.
  */
 #ifndef NET_FRAMER_H
 #define NET_FRAMER_H
@@ -11,34 +10,34 @@
 #include "hearsay/wire.h"
 
 struct framer {
-    struct hs_frame *frame; /* what is being assembled, or NULL */
-    uint32_t have, want;    /* bytes in hand; length of the frame, 0 unknown */
+    struct hs_frame *frame; /* the frame being assembled, or NULL */
+    uint32_t have, want;    /* bytes received; frame length, or 0 if not yet known */
     uint32_t skip_n;        /* bytes of an oversized message that are still to be discarded */
     uint8_t peek[HS_FRAME_PEEK];
 };
 
 enum framer_result {
     FRAMER_MORE,      /* all bytes consumed, no whole frame yet */
-    FRAMER_WHOLE,     /* framer_take() it, then go on */
-    FRAMER_NO_MEMORY, /* the slab is full: again later, with the bytes not used */
-    FRAMER_SKIPS,     /* an oversized message begins, and will be discarded: go on */
-    FRAMER_BAD,       /* the stream is lost: *err says why */
+    FRAMER_WHOLE,     /* a frame is complete: call framer_take() */
+    FRAMER_NO_MEMORY, /* the slab is full: retry later with the unconsumed bytes */
+    FRAMER_SKIPS,     /* an oversized message begins and will be discarded: keep feeding */
+    FRAMER_BAD,       /* the stream is corrupt; *err has the reason */
 };
 
-/* Consumes at most n bytes, *used of them, and stops at the end of a frame. A
- * whole frame that was not taken yet is reported again, with nothing used. */
+/* Consumes up to n bytes, stops at the end of a frame, and stores the count in *used. Until a
+ * complete frame is taken, further calls return FRAMER_WHOLE and consume nothing. */
 enum framer_result framer_feed(struct framer *f, struct slab *slab, uint32_t frame_max,
                                const uint8_t *p, size_t n, size_t *used, enum hs_wire_err *err);
-/* Where the next *n bytes may be received without a copy: what tells a frame's length, and then
- * its rest. NULL while there is no block for all of it, or it is whole. */
+/* Returns where to receive the next *n bytes without a copy: first the length prefix, then the
+ * rest. Returns NULL if the frame is complete, is being skipped, or has no full-size block. */
 uint8_t *framer_next(struct framer *f, uint32_t *n);
-/* n of them are there. */
+/* Records that n bytes were received at the address from framer_next(). */
 void framer_came(struct framer *f, uint32_t frame_max, uint32_t n);
-/* The whole frame; the caller gives it back to the slab. */
+/* Detaches the complete frame. The caller must return it to the slab. */
 struct hs_frame *framer_take(struct framer *f);
 /* After FRAMER_NO_MEMORY: moves the frame to the slab's reserve. False if that is in use. */
 bool framer_use_reserve(struct framer *f, struct slab *slab);
-/* Forgets an unfinished frame. */
+/* Discards an incomplete frame. */
 void framer_reset(struct framer *f, struct slab *slab);
 
 static inline bool framer_is_partial(const struct framer *f)

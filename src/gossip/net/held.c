@@ -1,7 +1,6 @@
-/* held.c - received buffers that a connection has not worked off.
+/* held.c - a connection's queue of unprocessed receive buffers.
  *
- * A queue through the group's tables. A buffer goes back to the kernel when its
- * connection is done with it and no frame in it is with the owner any more.
+ * A buffer is freed once the connection has consumed it and the owner has returned all its frames.
  */
 #include "net_int.h"
 
@@ -26,7 +25,6 @@ void recv_hold(struct hs_reactor *r, struct conn *c, uint16_t buf, uint32_t len)
     c->held_n++;
 }
 
-/* n bytes of the first held buffer are done with. */
 void recv_used(struct hs_reactor *r, struct conn *c, size_t n)
 {
     struct buf_group *g = recv_group(r, c);

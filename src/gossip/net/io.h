@@ -1,12 +1,8 @@
-/* io.h - what a reactor asks of the kernel, and the two ways to have it done.
+/* io.h - the completion-based I/O interface that io_uring.c and io_epoll.c implement.
  *
- * It asks for seven things: accept, connect, receive, send, end what is under way, be woken,
- * and wait. io_uring.c hands them to the kernel and takes what has become of them;
- * io_epoll.c waits until they can be done and does them. Who asks does not know which.
- *
- * What was asked ends in a call of accept_done(), dial_done(), recv_done() or send_done():
- * from take(), or from within scratch(), send() and connect() if it is over at
- * once. A connection may be gone after any of them.
+ * Each operation completes with a call to accept_done(), dial_done(), recv_done() or send_done().
+ * That call comes from take(), or synchronously from scratch(), send(), connect() or
+ * stop_receive(). Any completion may free the connection.
  */
 #ifndef NET_IO_H
 #define NET_IO_H
@@ -19,34 +15,35 @@
 struct conn;
 struct hs_reactor;
 
-enum { IOV_MAX_N = 64 }; /* entries in one send */
+enum { IOV_MAX_N = 64 }; /* iovecs per send */
 
-/* The pieces of one send. */
+/* Storage for the arguments of one sendmsg(). */
 struct scratch {
     struct msghdr msg;
     struct iovec iov[IOV_MAX_N];
 };
 
 struct io {
-    /* On the reactor's own thread. 0 or a negative errno; close() in either case. */
+    /* Call on the reactor's thread. Returns 0 or a negative errno; call close() in either case. */
     int (*open)(struct hs_reactor *r);
     void (*close)(struct hs_reactor *r);
 
-    /* These begin something. False: there is no room for it in this turn. */
-    bool (*accept)(struct hs_reactor *r, uint32_t listener); /* until accept_done() says no more */
-    bool (*connect)(struct hs_reactor *r, struct conn *c, socklen_t len); /* to c->addr */
-    bool (*receive)(struct hs_reactor *r, struct conn *c); /* until recv_done() says no more */
-    /* Where the next send() has its pieces from, and leave for it; NULL: no room. */
+    /* These three start an operation, or return false if resources are short. Accepts and receives
+     * repeat until a completion has `more` unset. connect() uses c->addr. */
+    bool (*accept)(struct hs_reactor *r, uint32_t listener);
+    bool (*connect)(struct hs_reactor *r, struct conn *c, socklen_t len);
+    bool (*receive)(struct hs_reactor *r, struct conn *c);
+    /* Reserves storage and queue space for the next send(). Returns NULL if there is none. */
     struct scratch *(*scratch)(struct hs_reactor *r);
     void (*send)(struct hs_reactor *r, struct conn *c, struct scratch *s, uint32_t n);
 
-    /* It ends soon with ECANCELED, or does so now. */
+    /* Cancels the receive, which completes with ECANCELED now or later. */
     void (*stop_receive)(struct hs_reactor *r, struct conn *c);
-    /* c was shut down: what is under way ends soon, or has ended. */
+    /* Ends the pending operations of a socket after shutdown(). They may complete later. */
     void (*end)(struct hs_reactor *r, struct conn *c);
 
     void (*take)(struct hs_reactor *r);
-    /* Until something is there to take, or hs_wake_post(), or for timeout_ms; 0: does not wait. */
+    /* Blocks until an I/O event, hs_wake_post() or the timeout. A timeout of 0 only polls. */
     void (*wait)(struct hs_reactor *r, int64_t timeout_ms);
 };
 

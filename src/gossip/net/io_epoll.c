@@ -1,9 +1,8 @@
-/* io_epoll.c - the same without io_uring: wait until something can be done, then do it.
+/* io_epoll.c - implements io.h with epoll and non-blocking calls.
  *
- * Every socket is watched edge-triggered from its first use on, so a connection costs one
- * call in its life. An edge says that something has changed, not that it still is so:
- * `readable` keeps it until a receive got less than it had room for. Receives and sends are plain
- * non-blocking calls, so only a connect is ever in progress in the kernel.
+ * Sockets are registered once, edge-triggered, so a connection costs one epoll_ctl(). An edge is
+ * not repeated, so a socket counts as readable until a short read. Only a connect is ever pending
+ * in the kernel.
  */
 #include "net_int.h"
 
@@ -14,22 +13,22 @@
 #include <unistd.h>
 
 enum {
-    EVENTS_N = 512,       /* taken at once */
-    ACCEPTS_PER_TURN = 64 /* of a listener */
+    EVENTS_N = 512,       /* per epoll_wait() */
+    ACCEPTS_PER_TURN = 64 /* per listener */
 };
 
-/* What an event is of, in its data: of:8 | gen:24 | ix:32. */
+/* The source of an event. epoll_data is packed as of:8 | gen:24 | ix:32. */
 enum of { OF_CONN, OF_WAKE, OF_LISTENER };
 enum { GEN_SHIFT = 32, OF_SHIFT = 56 };
 
 struct poller {
     int fd;
-    int events_n; /* not looked at yet */
+    int events_n; /* events not yet processed */
     struct epoll_event events[EVENTS_N];
     struct scratch scratch;
 };
 
-/* False: the kernel has no memory, or a limit for such watches. */
+/* Returns false if the kernel is out of memory or at its limit of epoll watches. */
 static bool watch(struct hs_reactor *r, int fd, uint32_t events, uint64_t data)
 {
     struct epoll_event e = {.events = events, .data.u64 = data};
@@ -45,7 +44,7 @@ static int open_poller(struct hs_reactor *r)
     r->poller->fd = epoll_create1(EPOLL_CLOEXEC);
     if (r->poller->fd < 0)
         return -errno;
-    /* Each ring of the bell is an edge, whether or not the one before was read. */
+    /* Every write to the eventfd triggers an edge, so the eventfd is never read. */
     if (!watch(r, r->wake.fd, EPOLLIN | EPOLLET, (uint64_t)OF_WAKE << OF_SHIFT))
         return -errno;
     int rc = bufs_open(NULL, &r->bufs[0], 0, BUS_BUFS, BUS_BUF);
@@ -68,8 +67,6 @@ static bool unblock(int fd)
 
     return flags >= 0 && fcntl(fd, F_SETFL, flags | O_NONBLOCK) == 0;
 }
-
-/* ---- connections ---- */
 
 static bool watch_conn(struct hs_reactor *r, struct conn *c)
 {
@@ -171,18 +168,16 @@ static void end(struct hs_reactor *r, struct conn *c)
     if (list_has(c, LINK_IO))
         list_remove(r, &r->readable, c);
     c->armed = c->sending = c->connecting = false;
-    /* Closed with something unread a socket is reset, and our last words may be lost. */
+    /* Discard unread input. Otherwise close() sends a reset, and our last output may be lost. */
     ssize_t n = recv(c->fd, NULL, INT_MAX, MSG_DONTWAIT | MSG_TRUNC);
     (void)n;
 }
-
-/* ---- listeners ---- */
 
 static bool begin_accept(struct hs_reactor *r, uint32_t listener)
 {
     int fd = r->net->listeners[listener].fd;
 
-    /* Another reactor may have taken the one we are told of. */
+    /* accept() must not block, because another reactor may take the connection first. */
     return unblock(fd) &&
            watch(r, fd, EPOLLIN | EPOLLEXCLUSIVE, (uint64_t)OF_LISTENER << OF_SHIFT | listener);
 }
@@ -204,8 +199,6 @@ static void accept_some(struct hs_reactor *r, uint32_t listener)
     }
 }
 
-/* ---- the loop ---- */
-
 static void happened(struct hs_reactor *r, const struct epoll_event *e)
 {
     uint32_t gen = (uint32_t)(e->data.u64 >> GEN_SHIFT) & GEN_MAX;
@@ -218,7 +211,7 @@ static void happened(struct hs_reactor *r, const struct epoll_event *e)
         return;
     struct conn *c = &r->conns[ix];
     if (c->kind == CONN_FREE || c->gen != gen)
-        return; /* closed since */
+        return; /* stale event for a closed connection */
     c->hung_up = c->hung_up || (e->events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
     c->readable = c->readable || c->hung_up || (e->events & EPOLLIN) != 0;
     if (c->connecting) {
@@ -226,7 +219,7 @@ static void happened(struct hs_reactor *r, const struct epoll_event *e)
         return;
     }
     if (c->sending && (c->hung_up || (e->events & EPOLLOUT) != 0))
-        send_done(r, c, 0); /* and so it is tried again */
+        send_done(r, c, 0); /* an empty completion retries the send */
     if (c->armed && c->readable && !list_has(c, LINK_IO))
         list_append(r, &r->readable, c);
 }

@@ -1,7 +1,7 @@
-/* io_uring.c - a reactor's requests to its io_uring, and their completions.
+/* io_uring.c - implements io.h with io_uring.
  *
- * The ring is made by the thread that uses it, because the kernel lets no other in. What is
- * asked of it in a turn is submitted by the system call that waits for the next.
+ * The ring is single-issuer, so the reactor's own thread creates it. One system call submits an
+ * iteration's requests and waits for completions.
  */
 #include "net_int.h"
 #include "uring_ring.h"
@@ -11,15 +11,15 @@
 
 enum {
     CQES_PER_TURN = 2048,
-    LINK_BUFS = 4,    /* filled per arming, so that no connection takes the whole group */
-    SESSION_BUFS = 2, /* the same for a client */
+    LINK_BUFS = 4,    /* buffers per multishot receive, so that no link drains the pool */
+    SESSION_BUFS = 2, /* buffers per multishot receive of a client */
     SCRATCH_N = 64,   /* sends prepared between two submissions */
-    /* Of a frame, received at once. The kernel ends a receive that was woken 128 times in a thread
-     * of its own, which then waits for the peer. These bytes are some 90 packets. */
+    /* Bytes per direct receive, about 90 packets. After 128 wake-ups, the kernel would move the
+     * receive to a worker thread, which would block on the peer. */
     STRAIGHT_MAX = 128 * 1024,
 };
 
-/* What a completion is of, in its user_data: op:8 | gen:24 | ix:32. */
+/* The operation of a completion. user_data is packed as op:8 | gen:24 | ix:32. */
 enum op { OP_WAKE, OP_ACCEPT, OP_RECV, OP_SEND, OP_CONNECT, OP_CANCEL };
 enum { GEN_SHIFT = 32, OP_SHIFT = 56 };
 
@@ -27,7 +27,7 @@ struct uring {
     struct uring_ring queues;
     struct scratch scratch[SCRATCH_N];
     uint32_t scratch_n; /* used since the last submission */
-    bool recv_limited;  /* the kernel takes a byte limit per arming */
+    bool recv_limited;  /* the kernel supports a byte limit on multishot receives */
     bool wake_armed;
 };
 
@@ -35,8 +35,6 @@ static uint64_t user_data(enum op op, const struct conn *c)
 {
     return (uint64_t)op << OP_SHIFT | (uint64_t)c->gen << GEN_SHIFT | c->ix;
 }
-
-/* ---- the ring ---- */
 
 static int open_ring(struct hs_reactor *r)
 {
@@ -59,14 +57,14 @@ static int open_ring(struct hs_reactor *r)
 static void close_ring(struct hs_reactor *r)
 {
     if (r->uring != NULL)
-        uring_ring_close(&r->uring->queues); /* first: it knows the buffers */
+        uring_ring_close(&r->uring->queues); /* first, because the ring references the buffers */
     bufs_close(&r->bufs[0]);
     bufs_close(&r->bufs[1]);
     hs_free(r->uring);
     r->uring = NULL;
 }
 
-/* What was submitted has been copied. */
+/* The kernel copies msghdr and iovecs on submission, so their storage can then be reused. */
 static void free_scratch(struct uring *u)
 {
     if (io_uring_sq_ready(&u->queues.ring) == 0)
@@ -84,13 +82,13 @@ static void submit(struct hs_reactor *r)
     fill_rings(r);
     int rc = io_uring_submit(&r->uring->queues.ring);
 
-    /* EBUSY and EAGAIN: the kernel wants its completions looked at first. */
+    /* EBUSY and EAGAIN only mean that completions must be reaped first. */
     if (rc < 0 && rc != -EBUSY && rc != -EAGAIN && rc != -EINTR)
         count_add(r->counts, COUNT_submit_errors, 1);
     free_scratch(r->uring);
 }
 
-/* NULL if even after a submission there is no room: try again next turn. */
+/* Returns NULL if the queue is still full after a submission. Retry in the next iteration. */
 static struct io_uring_sqe *get_sqe(struct hs_reactor *r, uint64_t data)
 {
     struct io_uring_sqe *sqe = io_uring_get_sqe(&r->uring->queues.ring);
@@ -100,12 +98,10 @@ static struct io_uring_sqe *get_sqe(struct hs_reactor *r, uint64_t data)
         submit(r);
         sqe = io_uring_get_sqe(&r->uring->queues.ring);
     }
-    if (sqe != NULL) /* no io_uring_prep_*() touches it */
+    if (sqe != NULL) /* io_uring_prep_*() preserves user_data */
         sqe->user_data = data;
     return sqe;
 }
-
-/* ---- what is begun ---- */
 
 static bool begin_accept(struct hs_reactor *r, uint32_t listener)
 {
@@ -127,8 +123,8 @@ static bool begin_connect(struct hs_reactor *r, struct conn *c, socklen_t len)
     return true;
 }
 
-/* It ends by itself after a few buffers, which are filled no more than is wanted, where the
- * kernel knows such limits. */
+/* If the kernel supports it, a multishot receive is limited to a few buffers of w.len bytes
+ * each. */
 static bool begin_receive(struct hs_reactor *r, struct conn *c)
 {
     const struct buf_group *g = recv_group(r, c);
@@ -144,7 +140,7 @@ static bool begin_receive(struct hs_reactor *r, struct conn *c)
                            c->straight ? MSG_WAITALL : 0);
     else
         io_uring_prep_recv_multishot(sqe, c->fd, NULL, c->limited ? w.len : 0, 0);
-    if (c->limited) /* newer headers call this word optlen */
+    if (c->limited) /* newer headers call this field optlen */
         sqe->file_index = (c->kind == CONN_CLIENT ? SESSION_BUFS : LINK_BUFS) * w.len;
     if (c->straight)
         return true;
@@ -153,8 +149,8 @@ static bool begin_receive(struct hs_reactor *r, struct conn *c)
     return true;
 }
 
-/* Comes with room for the SQE that will name it: a submission between the two
- * would count this scratch as free again, and a later send would overwrite it. */
+/* Also ensures that an SQE is free. A submission between this call and the send would mark the
+ * scratch as free, and a later send would overwrite it. */
 static struct scratch *get_scratch(struct hs_reactor *r)
 {
     struct uring *u = r->uring;
@@ -166,9 +162,9 @@ static struct scratch *get_scratch(struct hs_reactor *r)
     return &u->scratch[u->scratch_n++];
 }
 
-/* The completion of a send ends the wait that submits it, and the reactor takes a whole turn for
- * that before it sleeps. Many sends share this turn; a single one is cheaper without the ring.
- * False if there are others, or the socket has no room. */
+/* Sends directly if no other connection has output. A send through the ring costs an extra
+ * iteration for its completion, which pays off only for a batch. Returns false if there are other
+ * sends or the socket is full. */
 static bool send_alone(struct hs_reactor *r, struct conn *c, const struct msghdr *msg)
 {
     if (r->flush.n + r->bulk[0].n + r->bulk[1].n > 0 || r->uring->scratch_n > 1)
@@ -186,7 +182,7 @@ static void begin_send(struct hs_reactor *r, struct conn *c, struct scratch *s, 
     if (send_alone(r, c, &s->msg))
         return;
     struct io_uring_sqe *sqe = get_sqe(r, user_data(OP_SEND, c));
-    HS_ASSERT(sqe != NULL); /* it came with the scratch */
+    HS_ASSERT(sqe != NULL); /* get_scratch() ensured a free SQE */
     io_uring_prep_sendmsg(sqe, c->fd, &s->msg, MSG_NOSIGNAL | MSG_WAITALL);
 }
 
@@ -194,7 +190,7 @@ static void cancel(struct hs_reactor *r, enum op op, const struct conn *c)
 {
     struct io_uring_sqe *sqe = get_sqe(r, user_data(OP_CANCEL, c));
 
-    if (sqe != NULL) /* or else it ends by itself, later */
+    if (sqe != NULL) /* without a cancellation, the operation just completes later */
         io_uring_prep_cancel64(sqe, user_data(op, c), 0);
 }
 
@@ -203,16 +199,15 @@ static void stop_receive(struct hs_reactor *r, struct conn *c)
     cancel(r, OP_RECV, c);
 }
 
-/* The shutdown ends the rest. */
+/* Only a connect needs cancelling; shutdown() completes receives and sends. */
 static void end(struct hs_reactor *r, struct conn *c)
 {
     if (c->connecting)
         cancel(r, OP_CONNECT, c);
 }
 
-/* ---- what has ended ---- */
-
-/* Large frames began to come in buffers, and need none. */
+/* Cancels a multishot receive once frames are large enough to be received directly into the
+ * slab. */
 static void end_if_large(struct hs_reactor *r, struct conn *c)
 {
     struct recv_wanted w = recv_wanted(r, c);
@@ -236,11 +231,11 @@ static void received(struct hs_reactor *r, struct conn *c, const struct io_uring
     if (res == -ENOBUFS && bufs_missed(recv_group(r, c)))
         res = -EAGAIN;
     if (res == -EINVAL && c->limited) {
-        r->uring->recv_limited = false; /* a kernel before 6.17: without the limit, then */
+        r->uring->recv_limited = false; /* Linux before 6.17: retry without the limit */
         res = -EAGAIN;
     }
     recv_done(r, c, res, buf, more);
-    if (more) /* so c is still there */
+    if (more) /* the pending receive keeps c allocated */
         end_if_large(r, c);
 }
 
@@ -261,7 +256,7 @@ static void complete(struct hs_reactor *r, const struct io_uring_cqe *cqe)
         return;
     }
     if (op == OP_CANCEL)
-        return; /* what it cancelled says so itself */
+        return; /* the cancelled operation has its own completion */
     struct conn *c = &r->conns[ix];
     HS_ASSERT(ix < r->net->conf.conns_max && c->kind != CONN_FREE && c->gen == gen);
     if (op == OP_RECV)
@@ -283,8 +278,6 @@ static void take(struct hs_reactor *r)
         complete(r, &cqe);
     }
 }
-
-/* ---- sleep ---- */
 
 static void arm_wake(struct hs_reactor *r)
 {
@@ -325,9 +318,7 @@ const struct io io_by_uring = {
     .wait = wait_events,
 };
 
-/* ---- whether there is one ---- */
-
-/* As the reactors do it, and one call to it: a filter may allow the first alone. */
+/* Creates a ring and also enters it, because a seccomp filter may allow only the creation. */
 int io_try_uring(void)
 {
     struct hs_reactor *r = hs_alloc(sizeof(*r));

@@ -1,4 +1,4 @@
-/* io_uring_probe.c - whether there is an io_uring, and if not, what to do about it. */
+/* io_uring_probe.c - tests whether io_uring is usable, and suggests a remedy if it is not. */
 #include "net_int.h"
 
 #include <errno.h>

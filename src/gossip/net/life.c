@@ -1,9 +1,8 @@
-/* life.c - a link goes up, and any connection ends.
+/* life.c - announces new links, and closes connections.
  *
- * Closing takes a while: shutdown(2) makes the kernel finish what it has in
- * hand, and only when every completion is back are the descriptor closed, the
- * owner told, and the place free for another use under a new generation. So a
- * completion always finds the connection it belongs to.
+ * Closing is asynchronous. shutdown(2) makes pending operations complete. Only after the last
+ * completion is the descriptor closed, the owner notified and the table entry freed. A completion
+ * therefore never refers to a reused entry.
  */
 #include "net_int.h"
 
@@ -28,7 +27,7 @@ void conn_up(struct hs_reactor *r, struct conn *c)
     push_in(r, &in);
     if (!c->outbound)
         list_append(r, &r->silent, c);
-    if (!c->armed) /* it is, if there was a handshake before */
+    if (!c->armed) /* a TLS handshake may have left a receive armed */
         conn_set_run(r, c, RUN_REARM);
 }
 
@@ -58,7 +57,8 @@ static void leave_lists(struct hs_reactor *r, struct conn *c)
         list_remove(r, &r->bulk[c->kind == CONN_CLIENT], c);
 }
 
-/* What the kernel still receives into comes back once it has let go. */
+/* Frees the incomplete frame. If the kernel may still write to it, drop_late_frame() does so
+ * later. */
 static void drop_frame(struct hs_reactor *r, struct conn *c)
 {
     if (c->kind != CONN_BUS)

@@ -1,4 +1,4 @@
-/* list.c - lists through the table of connections, by place instead of pointer. */
+/* list.c - intrusive doubly linked lists of connections, linked by table index. */
 #include "net_int.h"
 
 void list_init(struct list *l, enum link_kind kind)
@@ -16,7 +16,7 @@ static struct link *link_of(struct hs_reactor *r, const struct list *l, hs_ix ix
     return &r->conns[ix].link[l->kind];
 }
 
-/* Puts c between two neighbours, either of which may be the end. */
+/* Inserts c between prev and next, either of which may be HS_NIL. */
 static void insert(struct hs_reactor *r, struct list *l, struct conn *c, hs_ix prev, hs_ix next)
 {
     HS_ASSERT(!list_has(c, l->kind));

@@ -1,7 +1,7 @@
-/* net.c - setting reactors up and taking them down, while none of them runs.
+/* net.c - creates, configures and destroys the reactors.
  *
- * All tables are sized here for the worst case and backed by the kernel only
- * as they are used, so a generous conns_max costs address space, not memory.
+ * Tables are sized for the worst case but paged in on demand, so a large conns_max costs only
+ * address space.
  */
 #include "net_int.h"
 
@@ -21,16 +21,14 @@ static uint32_t power_of_two(uint64_t at_least)
     return n;
 }
 
-/* ---- a reactor's tables ---- */
-
 static bool alloc_rings(struct hs_reactor *r)
 {
     uint32_t conns_max = r->net->conf.conns_max;
 
     r->in_slots = IN_SLOTS;
     r->out_slots = power_of_two(conns_max > OUT_SLOTS_MIN ? conns_max : OUT_SLOTS_MIN);
-    /* A slot for everything that can be out at once (for entries with a chunk the
-     * owner sees to it, by lent_max), so that a return never fails. */
+    /* The return rings have a slot for every outstanding frame and chunk reference, so a push never
+     * fails. The owner enforces lent_max for chunk references. */
     r->frame_slots = power_of_two((uint64_t)r->slab.pages_n + LENT_MAX + 1);
     r->chunk_slots = power_of_two((uint64_t)r->out_slots * (NODES_PER_SLOT + 1) + 1);
     r->pending_max = 4 * conns_max + 4 * r->out_slots;
@@ -102,7 +100,7 @@ static bool reactor_init(struct hs_net *n, uint32_t ix)
            alloc_conns(r);
 }
 
-/* What nobody will come for any more. */
+/* Releases the memory and descriptors of entries left in the rings. */
 static void drain(struct hs_reactor *r)
 {
     struct hs_in in;
@@ -139,8 +137,6 @@ static void reactor_fini(struct hs_reactor *r)
     hs_free(r->nodes);
 }
 
-/* ---- the door ---- */
-
 static void tune_limit(struct net_limit *to, const struct hs_net_limit *from)
 {
     atomic_store_explicit(&to->hard, from->hard, memory_order_relaxed);
@@ -167,7 +163,7 @@ void hs_net_tune(struct hs_net *n, const struct hs_net_tune *tune)
     tune_limit(&t->reply, &tune->reply);
     tune_limit(&t->push, &tune->push);
     for (uint32_t i = 0; n->reactors != NULL && i < n->conf.reactors; i++)
-        hs_net_wake(n, i); /* it sleeps by the old ones */
+        hs_net_wake(n, i); /* the current sleep was computed from the old timeouts */
 }
 
 bool hs_net_publish_table(struct hs_net *n, struct hs_prefilter_table *t)
@@ -215,8 +211,8 @@ void hs_net_destroy(struct hs_net *n)
 {
     if (n == NULL)
         return;
-    /* The kernel takes an io_uring apart a while after its process has ended, and would keep
-     * the ports for so long: whoever is started again at once needs them. */
+    /* The kernel tears down an io_uring some time after the process exits, and the ports would stay
+     * bound until then. Release them now, so that an immediate restart can bind. */
     for (uint32_t i = 0; i < n->listeners_n; i++)
         shutdown(n->listeners[i].fd, SHUT_RDWR);
     for (uint32_t i = 0; n->reactors != NULL && i < n->conf.reactors; i++)
@@ -292,7 +288,7 @@ int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode)
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return -errno;
-    struct stat st; /* left behind by a process that did not end well? */
+    struct stat st; /* Remove a stale socket file, such as a crash leaves behind. */
     if (lstat(path, &st) == 0 && S_ISSOCK(st.st_mode))
         unlink(path);
     int rc = listen_on(n, fd, (struct sockaddr *)&a, sizeof(a), HS_LISTEN_UNIX);

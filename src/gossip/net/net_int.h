@@ -1,10 +1,10 @@
-/* net_int.h - a reactor and its connections, shared by the files of net.
+/* net_int.h - the reactor, its connections, and the net module's internal functions.
  *
- * Everything here belongs to one reactor's thread but for what is said to be
- * set up before it starts. A connection is a place in a table; it is on at
- * most one list of each kind, and the lists are what the reactor walks, never
- * the table.
- * Length: one place to look up what the module's files share.
+ * After set-up, only a reactor's own thread uses its state, apart from rings and atomics.
+ * Connections live in a table, whose entries are called places. The event loop walks intrusive
+ * lists instead of that table. A connection is on at most one list of each kind.
+ *
+ * Length: all shared declarations of the module are in one header.
  */
 #ifndef NET_INT_H
 #define NET_INT_H
@@ -26,47 +26,47 @@
 #include <sys/socket.h>
 
 enum {
-    BUS_BUF = 64 * 1024,       /* bytes: most frames lie whole in one, and stay there */
+    BUS_BUF = 64 * 1024,       /* bytes per buffer: most frames fit, and need no copy */
     CLIENT_BUF = 64 * 1024,    /* bytes: a whole batch of pipelined PUBLISH commands */
-    BUS_BUFS = 64,             /* powers of two; a group each, so that parked links, */
-    CLIENT_BUFS = 64,          /* which keep their buffers, never starve a client */
-    LENT_MAX = 2048,           /* frames with the owner that lie in receive buffers */
-    LENT_PART = 4,             /* of a group's buffers, what small frames must leave free */
-    FLIGHT_MAX = 256 * 1024,   /* bytes in one send, but for a single larger entry */
-    FRAMES_PER_TURN = 64,      /* of one connection, then the others have their turn */
-    CLIENT_NS = 1000000,       /* the same of a client, each time it is fed */
-    CLIENTS_NS = 5000000,      /* of all for what comes in a turn, and again for what was left */
-    PUBSUB_FLIGHT = 64 * 1024, /* from here on no pub/sub joins a send: control would wait */
-    OUT_PER_TURN = 4096,       /* entries of `out` looked at in a turn */
-    BURST_MIN = 4,             /* heartbeats in one turn: more are likely to follow at once */
-    NEWS_MAX = 16,             /* frames of mesh news that wake an owner which is batching */
+    BUS_BUFS = 64,             /* receive buffers for links; a power of two */
+    CLIENT_BUFS = 64,          /* a separate pool, so parked links cannot starve clients */
+    LENT_MAX = 2048,           /* frames that the owner may hold in receive buffers */
+    LENT_PART = 4,             /* small frames are copied once under 1/4 of buffers is free */
+    FLIGHT_MAX = 256 * 1024,   /* no entry is added to a send of this many bytes */
+    FRAMES_PER_TURN = 64,      /* per connection, for fairness */
+    CLIENT_NS = 1000000,       /* one client's time slice */
+    CLIENTS_NS = 5000000,      /* budget per iteration for new input, and for queued clients */
+    PUBSUB_FLIGHT = 64 * 1024, /* pub/sub bytes per send; more would delay control messages */
+    OUT_PER_TURN = 4096,       /* entries taken from the `out` ring per iteration */
+    BURST_MIN = 4,             /* heartbeats per iteration that count as a burst */
+    NEWS_MAX = 16,             /* queued mesh updates that wake the owner despite batching */
     BATCH_MAX = 128,           /* heartbeats that are collected before the owner is woken */
     IN_SLOTS = 4096,
-    OUT_SLOTS_MIN = 1024, /* or one per connection */
-    NODES_PER_SLOT = 4,   /* entries of `out` that may wait on all connections together */
-    HELD_MAX = 4,         /* buffers a waiting connection keeps before its receive is stopped */
-    KEPT_MAX = 32 * 1024, /* bytes of a client that waits for the owner; the same */
-    PENDING_GATE = 256,   /* entries waiting for room in `in`: refuse strangers from here on */
+    OUT_SLOTS_MIN = 1024, /* the `out` ring also has at least one slot per connection */
+    NODES_PER_SLOT = 4,   /* send queue nodes per slot of the `out` ring */
+    HELD_MAX = 4,         /* unprocessed buffers at which a connection stops receiving */
+    KEPT_MAX = 32 * 1024, /* input buffered while a client waits for the owner */
+    PENDING_GATE = 256,   /* length of `pending` at which new connections are refused */
     LISTENERS_MAX = 64,
-    ACCEPT_BACKOFF_MS = 1000,  /* after running out of descriptors or memory */
-    STOP_FLUSH_MS = 1000,      /* how long a stop waits for replies to leave */
-    STOP_CLOSE_MS = 1000,      /* and then for the kernel to let go */
-    WAIT_MIN_MS = 250,         /* a turn at least this often, */
-    WAIT_TIMEOUT_PART = 8,     /* or in this part of a node timeout: turned_ms of hs_port */
-    BLOCK_WAIT_MS = 100,       /* a large frame, for memory that the owner has */
-    RESERVE_MS = 1000,         /* for which an unfinished frame may keep others from the reserve */
-    LOOK_AGAIN_MS = 5,         /* while somebody waits for the owner to make room */
-    SLOW_FRAME_STALLS = 4,     /* stall timeouts an unfinished frame may take */
-    SHAKES_MAX = 256,          /* TLS handshakes under way, some 50 KiB each */
-    SHAKES_PER_TURN = 8,       /* steps of them, the others wait for the next turn */
-    SHAKE_STARTS_PER_TURN = 2, /* first steps of inbound ones; a join causes three more steps */
-    SHAKE_QUEUE_MS = 5 * 1000, /* before that step; the peer's own time limit is running */
-    SHAKE_BYTES_MAX = 64 * 1024, /* received by one: a long chain of certificates fits */
+    ACCEPT_BACKOFF_MS = 1000,    /* after running out of descriptors or memory */
+    STOP_FLUSH_MS = 1000,        /* at shutdown: time limit for sending replies */
+    STOP_CLOSE_MS = 1000,        /* at shutdown: time limit for pending I/O to complete */
+    WAIT_MIN_MS = 250,           /* lower bound of an idle reactor's sleep */
+    WAIT_TIMEOUT_PART = 8,       /* an idle reactor wakes this many times per node timeout */
+    BLOCK_WAIT_MS = 100,         /* how long a large frame waits for the owner to free memory */
+    RESERVE_MS = 1000,           /* how long an incomplete frame may block the slab's reserve */
+    LOOK_AGAIN_MS = 5,           /* poll interval while waiting for the owner to free space */
+    SLOW_FRAME_STALLS = 4,       /* time limit for receiving a frame, in stall timeouts */
+    SHAKES_MAX = 256,            /* concurrent TLS handshakes, about 50 KiB each */
+    SHAKES_PER_TURN = 8,         /* TLS handshake steps per iteration */
+    SHAKE_STARTS_PER_TURN = 2,   /* inbound handshakes begun; each join costs 3 more steps */
+    SHAKE_QUEUE_MS = 5 * 1000,   /* longest wait to begin; the peer's timeout is running */
+    SHAKE_BYTES_MAX = 64 * 1024, /* input per handshake; fits a long certificate chain */
     SHAKE_MS_MAX = 10 * 1000,    /* a shorter limit wastes the work of an overloaded host */
-    SHAKE_OLD_MS = 1000,         /* from here on one makes room for another */
-    SECURE_FLIGHT = 64 * 1024,   /* ciphertext in one send, and up to a record more */
-    FORGET_MS = 10 * 1000,       /* between two times that unused memory is given back */
-    TELL_MS = 1000,              /* between two log lines about what anybody can provoke */
+    SHAKE_OLD_MS = 1000,         /* a handshake whose peer is silent this long may be evicted */
+    SECURE_FLIGHT = 64 * 1024,   /* ciphertext per send; may be exceeded by one record */
+    FORGET_MS = 10 * 1000,       /* interval for returning unused memory to the kernel */
+    TELL_MS = 1000,              /* minimum interval of log lines that peers can trigger */
     DROPPERS_MAX = 64,           /* peers remembered for dropped frames */
 };
 
@@ -74,24 +74,24 @@ enum phase { RUNNING, STOPPING, FLUSHING, CLOSING };
 
 enum conn_kind { CONN_FREE, CONN_DIALING, CONN_BUS, CONN_CLIENT };
 
-/* What a connection waits for, each a list of the reactor. */
+/* A connection's scheduling state. The reactor has a list for each state except RUN_NONE. */
 enum run_state {
-    RUN_NONE,   /* armed, or waiting for somebody else */
-    RUN_REARM,  /* wants its receive armed */
-    RUN_READY,  /* has bytes to work on, its budget was used up */
-    RUN_PARKED, /* has bytes, but there is no room in `in` or in the slab */
-    RUN_QUEUED, /* a client whose time was over: what it sent waits in its session */
+    RUN_NONE,   /* waits for the kernel or the owner */
+    RUN_REARM,  /* needs a new receive operation */
+    RUN_READY,  /* has input left after using up its budget */
+    RUN_PARKED, /* paused until the `in` ring or memory has room */
+    RUN_QUEUED, /* a client that used up its time slice; its session buffers the input */
 };
 
 /* The lists a connection may be on at the same time. */
 enum link_kind {
-    LINK_RUN,    /* enum run_state says which */
-    LINK_CLOCK,  /* dialing, shaking, unfinished frames, or clients by idleness */
-    LINK_SEND,   /* sends in flight, by when they last moved */
+    LINK_RUN,    /* the list for the connection's enum run_state */
+    LINK_CLOCK,  /* timeouts: connect, TLS handshake, incomplete frame or idle client */
+    LINK_SEND,   /* sends in flight, ordered by last progress */
     LINK_SILENT, /* accepted links that have not sent a frame yet */
-    LINK_FLUSH,  /* something to send, or to end, at the end of the turn */
+    LINK_FLUSH,  /* to be flushed or closed at the end of the iteration */
     LINK_BULK,   /* bulk.c: only pub/sub to send */
-    LINK_IO,     /* io_epoll.c: a receive has begun, and there is something */
+    LINK_IO,     /* io_epoll.c: readable sockets with an armed receive */
     LINKS_N
 };
 
@@ -105,11 +105,11 @@ struct list {
     enum link_kind kind;
 };
 
-/* One entry of `out` that waits or flies. */
+/* An HS_OUT_SEND that is queued or in flight. */
 struct send_node {
     struct hs_chunk *chunk;
-    const struct hs_outline *outline; /* in the chunk, or NULL */
-    uint32_t off, len;                /* what is unsent: of the outline's frame, or of the chunk */
+    const struct hs_outline *outline; /* points into the chunk, or is NULL */
+    uint32_t off, len;                /* the unsent range of the outlined frame or the chunk */
     hs_ix next;
     bool control;
 };
@@ -120,21 +120,21 @@ struct send_queue {
 
 struct client {
     void *session;
-    size_t session_bytes, unread_n; /* as the session last reported them */
-    size_t evicted_bytes;           /* that its end will free, if it was evicted */
-    struct hs_outbuf out;           /* collects while fly is in the kernel's hands */
+    size_t session_bytes, unread_n; /* last results of hs_client_ops.session_bytes() */
+    size_t evicted_bytes;           /* if evicted: the memory that closing will free */
+    struct hs_outbuf out;           /* collects output while `fly` is being sent */
     struct hs_outbuf fly;
     struct hs_outbuf held;               /* pushes that wait for the end of a reply */
-    bool waiting;                        /* for the owner's answer: its session only keeps */
-    uint32_t kept_n;                     /* what has come since, so many bytes */
-    bool amid;                           /* a reply of several parts: pushes are held */
-    int64_t reply_soft_ms, push_soft_ms; /* since when more than that limit is unread, or 0 */
+    bool waiting;                        /* a request is pending, so input is only buffered */
+    uint32_t kept_n;                     /* bytes buffered during the pending request */
+    bool amid;                           /* a multi-part reply is incomplete, so pushes are held */
+    int64_t reply_soft_ms, push_soft_ms; /* when each soft limit was exceeded, or 0 */
 };
 
-/* Log lines of one kind. */
+/* Rate limiter for one kind of log line. */
 struct log_limit {
-    int64_t at_ms; /* the last one */
-    uint32_t more; /* not written since */
+    int64_t at_ms; /* when the last line was written */
+    uint32_t more; /* lines suppressed since at_ms */
 };
 
 /* The memory of one reactor's clients (client_memory.c). */
@@ -144,65 +144,65 @@ struct client_memory {
     uint64_t evicted;            /* the part of `used` that belongs to evicted clients */
     uint64_t reported;           /* this reactor's part of net->clients_memory */
     const struct client *reader; /* may finish a large command while memory is short; or NULL */
-    int64_t reader_ms;           /* since when */
+    int64_t reader_ms;           /* when `reader` was chosen */
     struct log_limit log;
 };
 
-/* A peer of which the log says that its frames are dropped. */
+/* A peer whose dropped frames have been logged. */
 struct dropper {
     char ip[HS_IP_LEN], id[HS_ID_LEN + 1];
-    uint32_t reasons; /* those that were said: 1 << enum hs_wire_err */
+    uint32_t reasons; /* reasons already logged: 1 << enum hs_wire_err */
 };
 
 struct conn {
     int fd;
-    hs_ix ix;            /* its place */
-    uint32_t gen;        /* 1..GEN_MAX, of this use of the place */
+    hs_ix ix;            /* index in the connection table */
+    uint32_t gen;        /* 1..GEN_MAX; advances when the table entry is reused */
     uint8_t kind;        /* enum conn_kind */
     uint8_t run;         /* enum run_state */
-    bool armed : 1;      /* a receive is with the kernel */
-    bool limited : 1;    /* io_uring.c: with a byte limit, which older kernels refuse */
-    bool straight : 1;   /* io_uring.c: into its framer, and no buffer */
-    bool watched : 1;    /* io_epoll.c: edges are told */
-    bool readable : 1;   /* and one of them was that there is something to receive, */
-    bool hung_up : 1;    /* or that nothing comes behind what is there */
-    bool cancelled : 1;  /* and asked to end */
-    bool sending : 1;    /* a send is with the kernel */
-    bool connecting : 1; /* a connect is with the kernel */
+    bool armed : 1;      /* a receive is pending */
+    bool limited : 1;    /* io_uring.c: the receive has a byte limit */
+    bool straight : 1;   /* io_uring.c: the receive bypasses the buffer pool */
+    bool watched : 1;    /* io_epoll.c: the socket is registered */
+    bool readable : 1;   /* io_epoll.c: the socket may have input */
+    bool hung_up : 1;    /* io_epoll.c: epoll reported a hang-up or an error */
+    bool cancelled : 1;  /* the receive is being cancelled */
+    bool sending : 1;    /* a send is in flight */
+    bool connecting : 1; /* a connect is pending */
     bool closing : 1;    /* shut down, waits for the kernel */
     bool ending : 1;     /* close when everything is sent */
     bool doomed : 1;     /* close at the end of the turn */
     bool outbound : 1;
-    bool shaking : 1; /* the TLS handshake is not over: nobody knows it yet */
-    bool told : 1;    /* the owner knows it: it is up */
-    bool stuck : 1;   /* was counted as parked, and has not moved since */
+    bool shaking : 1; /* the TLS handshake is in progress */
+    bool told : 1;    /* the owner was sent HS_IN_UP */
+    bool stuck : 1;   /* counted as parked, and has delivered no frame since */
     bool eof : 1;     /* the peer has sent its last byte */
-    bool over : 1;    /* had more than sendbuf_limit waiting at the last look */
-    bool paced : 1;   /* it has been sent pub/sub: pace.c */
-    bool wide : 1;    /* its receive window was widened: window.c */
-    bool bulk : 1;    /* nothing but pub/sub was added since bulk.c served it */
+    bool over : 1;    /* exceeded sendbuf_limit at the last check */
+    bool paced : 1;   /* pace.c: the link has carried pub/sub */
+    bool wide : 1;    /* window.c: the receive window was enlarged */
+    bool bulk : 1;    /* bulk.c: only pub/sub was queued since the last bulk send */
     bool behind : 1;
-    bool stuck_send : 1; /* its send has not ended for long at the last look */
-    uint32_t listed;     /* bit per link_kind */
-    hs_ix share;         /* where its address is counted, or HS_NIL */
-    int err;             /* why it was closed */
+    bool stuck_send : 1; /* pace.c: the send was stalled at the last check */
+    uint32_t listed;     /* list membership: one bit per enum link_kind */
+    hs_ix share;         /* index of the per-address counter, or HS_NIL */
+    int err;             /* the errno passed to conn_close() */
     uint32_t dial;
-    uint16_t held_head, held_tail, held_n; /* received buffers not worked off */
-    uint32_t held_off;                     /* bytes used of the first */
-    uint32_t frame_len;                    /* of the last one */
+    uint16_t held_head, held_tail, held_n; /* queue of unprocessed receive buffers */
+    uint32_t held_off;                     /* bytes consumed from the first held buffer */
+    uint32_t frame_len;                    /* length of the previous frame */
     struct link link[LINKS_N];
-    int64_t clock_ms; /* since when it is on its LINK_CLOCK list */
-    int64_t moved_ms; /* when its send last moved */
-    uint64_t acked;   /* what the peer had acknowledged then */
+    int64_t clock_ms; /* when the connection joined its LINK_CLOCK list */
+    int64_t moved_ms; /* when the current send began or last made progress */
+    uint64_t acked;   /* bytes that TCP had acknowledged at the last stall check */
     union {
-        struct framer framer;     /* bus */
-        struct client *client;    /* client */
-        struct sockaddr_in6 addr; /* dialing; an IPv4 address fits too */
+        struct framer framer;     /* CONN_BUS */
+        struct client *client;    /* CONN_CLIENT */
+        struct sockaddr_in6 addr; /* CONN_DIALING; also holds IPv4 addresses */
     };
     struct secure *secure; /* NULL without TLS */
     struct send_queue control, normal, flight;
-    uint32_t queued_n, pubsub_n;         /* control entries, others */
-    uint64_t queued_bytes, pubsub_bytes; /* all; of pub/sub */
+    uint32_t queued_n, pubsub_n;         /* queued control entries; queued pub/sub entries */
+    uint64_t queued_bytes, pubsub_bytes; /* all unsent bytes; the pub/sub part */
 };
 
 _Static_assert(sizeof(struct conn) <= 256, "ten thousand of them are to fit into the cache");
@@ -226,55 +226,54 @@ struct hs_reactor {
     struct hs_frame_ring frames;
     struct hs_chunk_ring chunks;
     struct conn *conns;
-    hs_ix *free_places;        /* a stack of those that were used; others were not touched yet, */
-    uint32_t free_n, places_n; /* from places_n on */
+    hs_ix *free_places;        /* stack of freed indexes into `conns` */
+    uint32_t free_n, places_n; /* stack depth; first index that was never used */
     struct send_node *nodes;
-    hs_ix nodes_free;       /* the same as a list, */
-    uint32_t nodes_touched; /* and from here on */
+    hs_ix nodes_free;       /* head of the free list in `nodes` */
+    uint32_t nodes_touched; /* first index in `nodes` that was never used */
     uint32_t nodes_n, nodes_free_n;
-    struct hs_in *pending; /* entries that may not be lost, while `in` is full */
+    struct hs_in *pending; /* overflow queue for the `in` ring */
     uint32_t pending_head, pending_n, pending_max;
-    struct hs_out *deliveries; /* a circle of chunk_slots: messages that wait for their clients */
+    struct hs_out *deliveries; /* circular queue of messages for subscribers; size chunk_slots */
     uint32_t deliveries_at, deliveries_n;
     uint32_t in_slots, out_slots, frame_slots, chunk_slots;
     void *ring_mem; /* the slots of the four rings */
     struct slab slab;
     int64_t reserve_ms;  /* when the slab's reserve was last taken */
-    uint32_t frames_out; /* with the owner, those in receive buffers included; or of links that
-                          * are closed, while the kernel may still write into them */
-    uint32_t lent_n;     /* which are so many */
+    uint32_t frames_out; /* frames held by the owner, or by a closed link's pending receive */
+    uint32_t lent_n;     /* the part of frames_out that is in receive buffers */
 
-    _Atomic uint64_t *queued; /* per place, for hs_net_unsent() */
+    _Atomic uint64_t *queued; /* unsent bytes per connection, for hs_net_unsent() */
 
-    /* The thread's own. */
+    /* Private to the reactor's thread. */
     const struct io *io;
     union {
-        struct uring *uring;   /* io_uring.c's own */
-        struct poller *poller; /* io_epoll.c's own */
+        struct uring *uring;
+        struct poller *poller;
     };
-    struct buf_group bufs[2]; /* bus, client */
+    struct buf_group bufs[2]; /* [0] for links, [1] for clients */
     int64_t now_ms;
     int64_t look_ms;        /* when send_look() is due */
-    int64_t forgot_ms;      /* when unused memory was given back */
-    bool wake_owner;        /* at the end of this turn */
-    bool has_news;          /* of the sparse mesh, handed over in this turn */
-    uint32_t heartbeats_n;  /* handed over in this turn, */
-    uint32_t unannounced_n; /* and since the owner was last woken */
+    int64_t forgot_ms;      /* when unused memory was last released */
+    bool wake_owner;        /* wake the owner at the end of this iteration */
+    bool has_news;          /* this iteration passed a mesh update to the owner */
+    uint32_t heartbeats_n;  /* heartbeats passed to the owner in this iteration */
+    uint32_t unannounced_n; /* heartbeats passed since the owner was last woken */
     enum phase phase;
-    int64_t phase_ms;                 /* since when */
-    int64_t accept_ms[LISTENERS_MAX]; /* not before */
+    int64_t phase_ms;                 /* when the phase began */
+    int64_t accept_ms[LISTENERS_MAX]; /* end of the back-off after an accept error */
     bool accept_armed[LISTENERS_MAX];
-    bool accept_logged[LISTENERS_MAX];           /* this burst of errors is in the log */
+    bool accept_logged[LISTENERS_MAX];           /* the current run of errors was logged */
     struct list rearm[2];                        /* LINK_RUN: bus, client */
     struct list ready, parked, queued_clients;   /* LINK_RUN */
     struct list dialing, shaking, partial, idle; /* LINK_CLOCK, oldest first */
     struct list bulk[2];                         /* LINK_BULK: bus, client */
-    int64_t delivered_ns;                        /* of the current phase: see bulk.c */
+    int64_t delivered_ns;                        /* time spent in bulk.c's current delivery phase */
     struct list sends, silent, flush, readable;
-    uint32_t conns_n, clients_n, inbound_n;  /* inbound_n: links that peers dialed */
-    uint8_t plain[HS_TLS_RECORD_MAX];        /* one record, of whom we are working for */
-    uint32_t shakes_left, shake_starts_left; /* steps of handshakes in this turn */
-    int64_t clients_ns;                      /* what clients had of CLIENTS_NS */
+    uint32_t conns_n, clients_n, inbound_n;  /* inbound_n counts accepted links */
+    uint8_t plain[HS_TLS_RECORD_MAX];        /* scratch space for one TLS record */
+    uint32_t shakes_left, shake_starts_left; /* this iteration's TLS handshake budgets */
+    int64_t clients_ns;                      /* the used part of CLIENTS_NS */
     struct revocation revocation;
     struct log_limit secure_limit, links_limit, clients_limit, dropped_limit;
     struct client_memory memory;
@@ -284,12 +283,12 @@ struct hs_reactor {
     alignas(HS_CACHE_LINE) net_count counts[COUNTERS_N];
     net_count verdicts[HS_WIRE_ERRS];
     atomic_bool has_subscribers;
-    atomic_bool waits; /* as struct hs_port says */
+    atomic_bool waits; /* see struct hs_port */
     struct hs_pubsub_flow flow;
-    atomic_int_least64_t turned_ms; /* also that */
+    atomic_int_least64_t turned_ms; /* see struct hs_port */
 };
 
-/* struct hs_net_tune as reactors read it: each value for itself. */
+/* The reactors' copy of struct hs_net_tune. Each field is atomic, but the whole is not. */
 struct net_tune {
     _Atomic uint64_t sendbuf_limit, clients_memory_max;
     _Atomic uint32_t clients_max, dial_timeout_ms, stall_timeout_ms, client_timeout_s,
@@ -309,25 +308,25 @@ struct hs_net {
     struct hs_wake *owner_wake;
     struct listener listeners[LISTENERS_MAX];
     uint32_t listeners_n;
-    _Atomic uint32_t clients_n;      /* of all reactors */
-    _Atomic uint64_t clients_memory; /* of all reactors */
-    _Atomic uint32_t *shares;        /* connections, by a hash of the peer's address */
+    _Atomic uint32_t clients_n;      /* total over all reactors */
+    _Atomic uint64_t clients_memory; /* total over all reactors */
+    _Atomic uint32_t *shares; /* connection counts, indexed by a hash of the peer's address */
     uint64_t share_key;
-    struct hs_snapshot *tables; /* of struct hs_prefilter_table; each reactor is a reader */
+    struct hs_snapshot *tables; /* the current struct hs_prefilter_table, read by all reactors */
     struct hs_reactor *reactors;
-    sem_t opened; /* posted by each reactor once it runs, or cannot: open_error */
+    sem_t opened; /* posted by each reactor after its initialization, even a failed one */
     atomic_int open_error;
 };
 
 #define NET_TUNE(r, field) atomic_load_explicit(&(r)->net->tune.field, memory_order_relaxed)
 
 /* ---- count.c ---- */
-/* Whether a line may be written now. Then more is "", or how many were not before it. */
+/* Whether the rate limit allows a log line. If so, `more` gets a suffix with the number of
+ * suppressed lines, or "". */
 bool net_may_log(const struct hs_reactor *r, struct log_limit *t, char *more, size_t n);
 
 /* ---- dropped.c ---- */
-/* A frame is not handed over: counts it, and says so in the log if it is the first of its
- * peer and reason. n bytes of it are there. */
+/* Counts a dropped frame, and logs it once per peer and reason. `frame` has n readable bytes. */
 void dropped(struct hs_reactor *r, const struct conn *c, const uint8_t *frame, size_t n,
              enum hs_wire_err why, bool closes);
 
@@ -340,20 +339,20 @@ struct conn *list_first(struct hs_reactor *r, const struct list *l);
 struct conn *list_next(struct hs_reactor *r, const struct list *l, const struct conn *c);
 
 /* ---- conn.c ---- */
-/* A place for fd, or NULL when there is none; fd stays the caller's then. */
+/* Allocates a connection for fd. Returns NULL if the table is full; the caller then keeps fd. */
 struct conn *conn_open(struct hs_reactor *r, int fd, enum conn_kind kind);
 struct conn *conn_find(struct hs_reactor *r, struct hs_conn_id id);
 struct hs_conn_id conn_id(const struct hs_reactor *r, const struct conn *c);
-/* Its place is free for another. */
+/* Frees the connection's table entry. */
 void conn_give_back(struct hs_reactor *r, struct conn *c);
 void conn_set_run(struct hs_reactor *r, struct conn *c, enum run_state run);
 void conn_want_flush(struct hs_reactor *r, struct conn *c);
-/* As conn_want_flush() for pub/sub, which may wait for some turns. */
+/* Like conn_want_flush(), but for pub/sub, which may be delayed by several iterations. */
 void conn_want_bulk(struct hs_reactor *r, struct conn *c);
-/* TCP_NODELAY and keepalive, by the connection's kind. */
+/* Sets TCP_NODELAY and the keepalive options. */
 void conn_tune(const struct hs_reactor *r, const struct conn *c);
 void conn_address(int fd, bool peer, char *ip, size_t n, uint16_t *port);
-/* Whether there is a place for a client; for a link; for one that a peer dialed. */
+/* Whether the table has room for another client, link or inbound link. */
 bool conn_client_room(const struct hs_reactor *r);
 bool conn_link_room(const struct hs_reactor *r);
 bool conn_inbound_room(const struct hs_reactor *r);
@@ -365,19 +364,19 @@ void window_fit(struct conn *c, const struct hs_view *frame);
 /* ---- life.c ---- */
 /* A bus link is up: tells the owner and starts to receive. */
 void conn_up(struct hs_reactor *r, struct conn *c);
-/* Starts the end of a connection; it may be freed before this returns. */
+/* Starts closing a connection, which may be freed before this returns. */
 void conn_close(struct hs_reactor *r, struct conn *c, int err);
-/* A completion came: frees a closing connection once the kernel has let go. */
+/* Frees a closing connection once it has no pending I/O. Call after each completion. */
 void conn_settle(struct hs_reactor *r, struct conn *c);
 
 /* ---- push.c ---- */
-/* Entries that may not be lost; kept here while `in` is full. */
+/* Passes an entry to the owner. Never fails: if the `in` ring is full, the entry is queued. */
 void push_in(struct hs_reactor *r, const struct hs_in *in);
-/* Whether a frame can be handed over now. */
+/* Whether push_frame() may be called now. */
 bool push_room(struct hs_reactor *r);
 void push_frame(struct hs_reactor *r, struct hs_in *in);
 void push_pending(struct hs_reactor *r);
-/* An entry that is done with; control as in struct hs_out. */
+/* Returns a chunk reference to the owner. `control` is the flag from struct hs_out. */
 void push_chunk(struct hs_reactor *r, struct hs_chunk *chunk, const struct hs_outline *outline,
                 bool control);
 void push_delivered(struct hs_reactor *r, const struct hs_out *out, uint32_t clients_n);
@@ -385,9 +384,9 @@ void push_dial_failed(struct hs_reactor *r, uint32_t dial, int err);
 
 /* ---- accept.c ---- */
 void accept_arm_due(struct hs_reactor *r);
-/* Whether a listener of its is still to be armed. */
+/* Whether any listener of this reactor has no accept pending. */
 bool accept_waits(const struct hs_reactor *r);
-/* A descriptor or a negative errno; more may come without another accept. */
+/* `res` is a descriptor or a negative errno. `more` means that the accept stays armed. */
 void accept_done(struct hs_reactor *r, uint32_t listener, int res, bool more);
 void accept_adopt(struct hs_reactor *r, int fd, enum hs_listen kind);
 
@@ -398,94 +397,94 @@ void dial_expire(struct hs_reactor *r);
 
 /* ---- recv.c ---- */
 struct recv_wanted {
-    uint8_t *to;  /* NULL: a buffer of the connection's group */
-    uint32_t len; /* at once */
-    bool once;    /* what comes next is to go elsewhere */
-    bool large;   /* its frames do not fit into a buffer */
+    uint8_t *to;  /* destination, or NULL to use a pooled buffer */
+    uint32_t len; /* maximum bytes per read */
+    bool once;    /* single-shot, because later bytes need another destination */
+    bool large;   /* the link's frames are larger than a pooled buffer */
 };
 
-/* Begins receives. True: more could be begun at once. */
+/* Whether links wait for the owner to return a receive buffer. */
 bool recv_lacks_buffers(const struct hs_reactor *r);
 bool recv_arm_due(struct hs_reactor *r);
-/* res bytes are in buf, or where recv_wanted() wanted them without one; or it is 0 for the peer's
- * FIN, or a negative errno: EAGAIN, ENOBUFS and ECANCELED say no more than that it has to be begun
- * again. buf may be BUF_NIL then. */
+/* Completes a receive. `res` is a byte count, 0 for EOF, or a negative errno. The data is in `buf`,
+ * or at recv_wanted().to if `buf` is BUF_NIL. EAGAIN, ENOBUFS and ECANCELED only require a new
+ * receive. */
 void recv_done(struct hs_reactor *r, struct conn *c, int res, uint16_t buf, bool more);
-/* What to ask for. A peer's frames on a link are mostly of one length, so as many whole ones as a
- * buffer holds: they are read where they lie. Of a frame that is larger than that, only what tells
- * its length: the rest goes straight into the block in which it is handed on. */
+/* Chooses the size and destination of the next receive, to avoid copies. A link's frames mostly
+ * have the same length, so the size is a multiple of the last length. For frames larger than a
+ * buffer, the length prefix is read first, and the rest goes directly into a slab block. */
 struct recv_wanted recv_wanted(struct hs_reactor *r, struct conn *c);
-/* Works off what was received, as far as there is room and budget. */
+/* Processes received input until the input, the memory or the budget runs out. */
 void recv_work(struct hs_reactor *r, struct conn *c);
-/* A frame nobody reads any more. */
+/* Releases a frame's memory. */
 void recv_frame_done(struct hs_reactor *r, struct hs_frame *frame);
 
 /* ---- held.c ---- */
 struct buf_group *recv_group(struct hs_reactor *r, const struct conn *c);
-/* The kernel has put len bytes for c into a buffer. */
+/* Appends a buffer with `len` received bytes to the connection's input queue. */
 void recv_hold(struct hs_reactor *r, struct conn *c, uint16_t buf, uint32_t len);
 void recv_drop_held(struct hs_reactor *r, struct conn *c);
-/* The first received bytes that are not worked off, as they came; NULL for none. */
+/* Returns the next *n unprocessed bytes, still encrypted under TLS, or NULL if there are none. */
 const uint8_t *recv_held(struct hs_reactor *r, const struct conn *c, size_t *n);
-/* n of them are done with. */
+/* Consumes n of the bytes that recv_held() returned. */
 void recv_used(struct hs_reactor *r, struct conn *c, size_t n);
 
 /* ---- pace.c ---- */
-/* Bytes of pub/sub now wait for a link; and do so no longer. */
+/* Account for pub/sub bytes that enter or leave a link's send queue. */
 void pace_queued(struct hs_reactor *r, struct conn *c, uint32_t bytes);
 void pace_gone(struct hs_reactor *r, struct conn *c, uint32_t bytes);
-/* Now and then, and when a send of its has ended. */
+/* Checks whether the link's send has stalled. Call periodically and after each send. */
 void pace_look(struct hs_reactor *r, struct conn *c);
 void pace_end(struct hs_reactor *r, struct conn *c);
 
 /* ---- bulk.c ---- */
-/* Once per turn each: before the other sends, and after them. */
+/* Each iteration calls bulk_deliver() before the other sends, and bulk_send() after them. */
 void bulk_deliver(struct hs_reactor *r);
 void bulk_send(struct hs_reactor *r);
 
 /* ---- send_queue.c ---- */
-/* NULL if the entry has none. */
+/* Returns NULL if the entry holds encoded frames instead of an outline. */
 const struct hs_outline *send_outline(const struct hs_out *out);
 void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out *out);
-/* Puts what is to be sent next into c->flight. */
+/* Moves the entries for the next send to c->flight. */
 void send_fill_flight(struct hs_reactor *r, struct conn *c);
-/* Lists its bytes, as far as IOV_MAX_N pieces go. Returns the number of pieces. */
+/* Describes c->flight in up to IOV_MAX_N iovecs, and returns their number. */
 uint32_t send_pieces(const struct hs_reactor *r, const struct conn *c, struct iovec *iov);
-/* Copies it, at most max bytes; send_advance() when that was sent. */
+/* Copies up to `max` unsent bytes. Call send_advance() to consume them. */
 size_t send_gather(struct hs_reactor *r, struct conn *c, uint8_t *to, size_t max);
 void send_advance(struct hs_reactor *r, struct conn *c, uint32_t sent);
-/* Sends n pieces; c may be gone then. */
+/* Starts a send of n iovecs. May free c. */
 void send_begin(struct hs_reactor *r, struct conn *c, struct scratch *s, uint32_t n);
 void send_drop_all(struct hs_reactor *r, struct conn *c);
 
 /* ---- send.c ---- */
 void send_queue_entry(struct hs_reactor *r, const struct hs_out *out);
 void send_flush(struct hs_reactor *r, struct conn *c);
-/* So many bytes are sent, maybe none or not all, or a negative errno. */
+/* Completes a send. `res` is a negative errno or the bytes sent, which may be short or 0. */
 void send_done(struct hs_reactor *r, struct conn *c, int res);
 void send_expire(struct hs_reactor *r);
-/* Ten times a second: closes what holds more than sendbuf_limit for the second time. */
+/* Every SEND_LOOK_MS, closes the links that exceeded sendbuf_limit at two consecutive checks. */
 void send_look(struct hs_reactor *r);
 
 /* ---- session.c ---- */
 bool client_has_output(const struct conn *c);
-/* Who was answered more than it may leave unread gets no more, and goes when it has the rest, or
- * does not take it. */
+/* If the output buffer has overflowed, closes the client once the earlier output is sent or
+ * stalls. */
 void client_end_if_over(struct hs_reactor *r, struct conn *c);
-/* Whether something is to be sent; it is in fly then. */
+/* Whether the client has unsent output. If so, the next bytes are in `fly` afterwards. */
 bool client_unsent(struct conn *c);
 void client_sent(struct hs_reactor *r, struct conn *c, int res);
-/* It is not idle. */
+/* Restarts the client's idle timer. */
 void client_touch(struct hs_reactor *r, struct conn *c);
-/* What was held for the end of a reply, if that is there. */
+/* Moves held pushes to the output buffer, unless a reply is still incomplete. */
 void client_let_pushes_go(struct client *cl);
 void client_closed(struct hs_reactor *r, struct conn *c);
 
 /* ---- client_memory.c ---- */
-/* After the session has run. Like client_memory_enforce(), it may doom any client. */
+/* Updates the accounting after a session has run. Both functions may evict any client. */
 void client_memory_update(struct hs_reactor *r, struct client *cl);
 void client_memory_enforce(struct hs_reactor *r);
-/* A request goes to the owner, or has come back. */
+/* Accounts for a request that goes to the owner (is_out) or returns. */
 void client_memory_request(struct hs_reactor *r, void *request, bool is_out);
 /* False if the rest of the client's command has to stay in its socket for now. */
 bool client_memory_admits(struct hs_reactor *r, const struct client *cl);
@@ -493,27 +492,27 @@ void client_memory_release(struct hs_reactor *r, const struct client *cl);
 
 /* ---- client.c ---- */
 bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind);
-/* n bytes, or 0 to go on after an answer or with what is left. */
+/* Runs the session on n new bytes, or resumes its buffered input if n is 0. */
 void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t n);
-/* The same while it waits for the owner. */
+/* Buffers input in the session while the client waits for the owner. */
 void client_keep(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t n);
 void client_flush(struct hs_reactor *r, struct conn *c);
 void client_expire(struct hs_reactor *r);
 
 /* ---- deliver.c ---- */
-/* A message for clients waits for its turn. */
+/* Queues an HS_OUT_DELIVER for deliver_some(). */
 void deliver_later(struct hs_reactor *r, const struct hs_out *out);
-/* Hands out those that came first, for so long. */
+/* Delivers queued messages in order, for up to `ns` nanoseconds. */
 void deliver_some(struct hs_reactor *r, int64_t ns);
-/* Whether a client leaves more unread than a limit allows, with so much more; since_ms
- * is when it began to. */
+/* Whether the client's unsent output plus `more` bytes violates the limit. *since_ms tracks when
+ * the soft limit was first exceeded. */
 bool client_is_slow(const struct hs_reactor *r, const struct client *cl,
                     const struct net_limit *limit, int64_t *since_ms, size_t more);
-/* Now and then: who is past a soft limit for too long goes, though nothing more is sent to it. */
+/* Enforces the soft limits periodically, so that they also apply without new output. */
 void client_look(struct hs_reactor *r, struct conn *c);
 
 /* ---- resume.c ---- */
-/* Connections that waited for room or for their turn. */
+/* Resumes the connections that ran out of budget, ring space or memory. */
 void recv_resume(struct hs_reactor *r);
 void recv_expire(struct hs_reactor *r);
 void client_reply(struct hs_reactor *r, const struct hs_out *out);

@@ -1,22 +1,19 @@
-/* outbuf.c - what a client has still to be sent: pieces of two kinds, in order.
+/* outbuf.c - a client's output buffer: a sequence of copied and shared pieces.
  *
- * Small things are copied into the buffer's own bytes. What many clients are sent
- * alike stays where it is; the buffer has a reference to it and the kernel reads
- * it from there.
+ * Small replies are copied. Large data for many clients is sent by reference.
  *
- * Bounds: `max` for the bytes of both kinds together, so a client that does not
- * read holds no more of other people's memory than it would of copies, but for the
- * one block whose end it has not read yet. All that is unsent counts.
+ * `max` limits the unsent bytes of both kinds together. A slow client therefore pins no more memory
+ * than copies would take, apart from one partly sent block.
  */
 #include "outbuf.h"
 
 #include <string.h>
 
 enum {
-    BYTES_FIRST = 4096, /* a buffer's first size */
+    BYTES_FIRST = 4096, /* initial capacity */
     PIECES_FIRST = 8,
-    SLACK_MAX = 512 * 1024, /* a larger buffer is mapped, and its unused pages cost nothing */
-    SHARED_MIN = 2048,      /* below, a copy costs less than a piece of its own in a send */
+    SLACK_MAX = 512 * 1024, /* most spare capacity that is charged; the rest is not resident */
+    SHARED_MIN = 2048,      /* fewer bytes are cheaper to copy than to send as an iovec */
 };
 
 void hs_shared_hold(struct hs_shared *s)
@@ -66,7 +63,8 @@ size_t outbuf_share_of_memory(const struct hs_outbuf *b)
     return bytes;
 }
 
-/* A larger block with the n bytes of the old one, or NULL. */
+/* Reallocates to `cap` bytes and preserves the first n. On failure, returns NULL and keeps
+ * `old`. */
 static void *grown(void *old, size_t n, size_t cap)
 {
     void *larger = hs_alloc(cap);
@@ -110,7 +108,8 @@ static bool room_for_piece(struct hs_outbuf *b)
     return true;
 }
 
-/* Half a reply would be worse than none, so nothing follows what did not fit. */
+/* After an overflow, all further output is dropped, because a gap would corrupt the reply
+ * stream. */
 static bool has_room(struct hs_outbuf *b, size_t n)
 {
     b->over = b->over || n > b->max - b->len;

@@ -1,4 +1,4 @@
-/* outbuf.h - what a client has still to be sent, see outbuf.c. */
+/* outbuf.h - a client's output buffer. */
 #ifndef NET_OUTBUF_H
 #define NET_OUTBUF_H
 
@@ -6,31 +6,31 @@
 
 #include <sys/uio.h>
 
-/* Bytes of a reply that lie together: the buffer's own, or shared ones. */
+/* A contiguous range of output. */
 struct piece {
-    struct hs_shared *shared; /* NULL for the buffer's own */
-    uint32_t off, len;        /* of what is not sent */
+    struct hs_shared *shared; /* NULL if the range is in hs_outbuf.bytes */
+    uint32_t off, len;        /* the unsent part */
 };
 
 struct hs_outbuf {
-    uint8_t *bytes; /* its own */
+    uint8_t *bytes; /* storage for copied output */
     uint32_t used, cap;
     struct piece *pieces;
-    uint32_t first, pieces_n, pieces_cap; /* those before the first are sent */
-    uint32_t len;                         /* not sent, of all pieces */
-    uint32_t max;                         /* of len; past it `over` is set and bytes are dropped */
-    uint32_t charged;                     /* to the meter, for its own bytes and pieces */
-    uint64_t *meter;                      /* of its reactor, or NULL; shared bytes count once */
+    uint32_t first, pieces_n, pieces_cap; /* `first` is the first unsent piece */
+    uint32_t len;                         /* total unsent bytes */
+    uint32_t max;     /* limit on len; an overflow sets `over` and drops output */
+    uint32_t charged; /* bytes added to *meter for `bytes` and `pieces` */
+    uint64_t *meter;  /* the reactor's total, or NULL; shared bytes count once */
     bool over;
 };
 
-/* What comes next, at most so many pieces and bytes; how many pieces. */
+/* Describes up to bytes_max unsent bytes in up to `max` iovecs, and returns the iovec count. */
 uint32_t outbuf_iov(const struct hs_outbuf *b, struct iovec *iov, uint32_t max, size_t bytes_max);
 void outbuf_advance(struct hs_outbuf *b, uint32_t sent);
 bool outbuf_holds(const struct hs_outbuf *b, const struct hs_shared *s);
-/* Its own memory, and an equal part of each block that it shares with others. */
+/* Returns the buffer's own memory plus its proportional share of each shared block. */
 size_t outbuf_share_of_memory(const struct hs_outbuf *b);
-/* Forgets what is not sent and frees its memory. */
+/* Discards unsent output and frees the buffer's memory. */
 void outbuf_release(struct hs_outbuf *b);
 
 #endif

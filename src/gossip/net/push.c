@@ -1,12 +1,12 @@
-/* push.c - what a reactor hands to the owner, and what it does when `in` is full.
+/* push.c - passes entries to the owner, and handles a full `in` ring.
  *
- * Frames wait on their connection, which is then parked. Entries about the
- * life of a connection have nowhere to wait, so they are kept here, in order,
- * and no frame overtakes them. What bounds them: strangers are refused while
- * PENDING_GATE of them wait; a place causes three at most (securing or request, up, down);
- * the owner takes nothing from `in` while it has entries that do not fit into
- * `out`, and each of those causes three at most. `out` itself is emptied whatever
- * `in` looks like, or the two threads would wait for each other.
+ * While the ring is full, frames stay with their parked connection. Other entries wait in order in
+ * `pending`, and no frame overtakes them. `pending` is bounded because:
+ * - New connections are refused once PENDING_GATE entries wait.
+ * - A connection adds at most three entries: securing or request, up, and down.
+ * - An `out` entry adds at most three, and the owner stops reading `in` while `out` is full.
+ *
+ * The reactor consumes `out` even while `in` is full. Otherwise the two threads would deadlock.
  */
 #include "net_int.h"
 
@@ -35,21 +35,20 @@ void push_pending(struct hs_reactor *r)
     }
 }
 
-/* Only this thread fills the ring, so room that is seen stays. */
+/* Only this thread pushes, so free space cannot disappear after the check. */
 bool push_room(struct hs_reactor *r)
 {
     return r->pending_n == 0 && hs_in_ring_size(&r->in) < r->in_slots - 1;
 }
 
-/* Nobody is woken for memory alone: the owner takes it back before it next needs
- * some, and looks by itself while it has too little. Those who publish wait for
- * room, though, and for how many clients a message reached. Nobody waits for a block of the repair
- * buffer. */
+/* Wakes the owner only if a publisher may be waiting for space or for a receiver count (`awaited`).
+ * Otherwise the owner collects chunks when it next runs, and polls if it is short of them. Nothing
+ * waits for blocks of the repair buffer. */
 static void give_back(struct hs_reactor *r, const struct hs_chunk_ref *ref, bool awaited)
 {
     bool pushed = hs_chunk_ring_push(&r->chunks, ref);
 
-    HS_ASSERT(pushed); /* it has a slot for every entry that the owner lets out */
+    HS_ASSERT(pushed); /* the ring has a slot for every outstanding reference */
     r->wake_owner = r->wake_owner || awaited;
 }
 
@@ -82,7 +81,7 @@ void push_frame(struct hs_reactor *r, struct hs_in *in)
     r->frames_out++;
     in->received_ms = (uint32_t)r->now_ms;
     bool pushed = hs_in_ring_push(&r->in, in);
-    HS_ASSERT(pushed); /* push_room() said so */
+    HS_ASSERT(pushed); /* the caller checked push_room() */
     if (hs_view_is_news(&in->view)) {
         r->has_news = true;
         return;

@@ -1,9 +1,8 @@
-/* reactor.c - the loop: take what came, hand it on, sleep when there is nothing.
+/* reactor.c - the reactor's event loop.
  *
- * Every turn does a bounded amount of everything, in an order that lets what
- * frees resources run before what needs them: the owner's returns and entries,
- * then connections that waited, clients last, then deadlines, new receives, all
- * sends together, one post to the owner, and one system call that submits what is left.
+ * Each iteration does a bounded amount of each kind of work. Work that frees resources runs before
+ * work that needs them. Sends, the owner's wake-up and the submission to the kernel are batched at
+ * the end.
  */
 #include "net_int.h"
 
@@ -98,7 +97,7 @@ static void flush_all(struct hs_reactor *r)
 {
     flush(r);
     bulk_send(r);
-    flush(r); /* most whose send has ended have no more: cheaper to see now than in another turn */
+    flush(r); /* handle sends that completed synchronously, which saves an iteration */
 }
 
 /* A wake-up costs the owner as much as many heartbeats. While heartbeats keep arriving in bursts
@@ -124,9 +123,6 @@ static void wake_owner(struct hs_reactor *r)
     r->unannounced_n = 0;
 }
 
-/* ---- the end ---- */
-
-/* Every connection that is in use, once. */
 static void for_each_conn(struct hs_reactor *r, void (*f)(struct hs_reactor *, struct conn *))
 {
     for (uint32_t i = 0; i < r->net->conf.conns_max && r->conns_n > 0; i++)
@@ -151,7 +147,7 @@ static void end_now(struct hs_reactor *r, struct conn *c)
     conn_close(r, c, ECONNABORTED);
 }
 
-/* What was under way has ended with r->io. */
+/* Frees a connection after the I/O back end has closed, when no completion can arrive. */
 static void abandon(struct hs_reactor *r, struct conn *c)
 {
     c->armed = c->connecting = c->sending = false;
@@ -163,7 +159,7 @@ static void abandon(struct hs_reactor *r, struct conn *c)
     }
 }
 
-/* True when the reactor may leave. */
+/* Advances the shutdown. Returns true when the loop may exit. */
 static bool stop_progress(struct hs_reactor *r)
 {
     if (r->phase == STOPPING) {
@@ -177,8 +173,6 @@ static bool stop_progress(struct hs_reactor *r)
     return r->conns_n == 0 || (r->phase == CLOSING && r->now_ms - r->phase_ms >= STOP_CLOSE_MS);
 }
 
-/* ---- the loop ---- */
-
 static void earlier(struct hs_reactor *r, const struct list *l, int64_t after_ms, int64_t *wait_ms)
 {
     struct conn *c = list_first(r, l);
@@ -191,7 +185,7 @@ static void earlier(struct hs_reactor *r, const struct list *l, int64_t after_ms
         *wait_ms = left_ms < 1 ? 1 : left_ms;
 }
 
-/* How long a reactor sleeps that waits for nothing but the peers. */
+/* The sleep time of a reactor that has no deadline. */
 static int64_t rest_ms(const struct hs_reactor *r)
 {
     int64_t ms = NET_TUNE(r, dial_timeout_ms) / WAIT_TIMEOUT_PART;
@@ -204,8 +198,8 @@ static bool waits_for_frames(const struct hs_reactor *r)
     return r->parked.n > 0 || recv_lacks_buffers(r);
 }
 
-/* How long nothing will be due. The owner need not wake us when it has made
- * room, so whoever waits for room looks again by itself. */
+/* The time until the next deadline. The owner does not always wake the reactor after freeing space,
+ * so a reactor that waits for space polls. */
 static int64_t idle_ms(struct hs_reactor *r)
 {
     int64_t stall_ms = NET_TUNE(r, stall_timeout_ms);
@@ -303,7 +297,7 @@ int hs_net_await_open(struct hs_net *n)
 {
     for (uint32_t i = 0; i < n->conf.reactors; i++)
         while (sem_wait(&n->opened) != 0)
-            ; /* a signal */
+            ; /* interrupted by a signal */
     return atomic_load(&n->open_error);
 }
 
@@ -327,6 +321,6 @@ void hs_reactor_run(struct hs_net *n, uint32_t reactor)
     r->io->close(r);
     for_each_conn(r, abandon);
     take_out(r);
-    deliver_some(r, INT64_MAX / 2); /* to nobody any more */
+    deliver_some(r, INT64_MAX / 2); /* no clients remain; this only returns the chunks */
     hs_wake_post(n->owner_wake);
 }

@@ -1,16 +1,12 @@
-/* recv.c - received buffers, worked off in order as far as there is room.
+/* recv.c - processes received buffers in order, with backpressure.
  *
- * A receive brings a few buffers and has to be begun again, so that no connection can
- * take the whole buffer group. What arrives is held in
- * a queue of buffers until it is worked off; a link that cannot go on, because
- * `in` or the slab is full, is parked with its queue and not armed again, and
- * TCP slows its peer. Nothing is dropped.
+ * A receive operation fills only a few buffers before it must be rearmed, so no connection can
+ * drain the pool. While the `in` ring or the slab is full, a link is parked: it keeps its buffers
+ * and is not rearmed, so TCP slows the peer. No data is dropped.
  */
 #include "net_int.h"
 
 #include <errno.h>
-
-/* ---- arming ---- */
 
 static bool begin(struct hs_reactor *r, struct conn *c)
 {
@@ -25,14 +21,13 @@ static bool begin(struct hs_reactor *r, struct conn *c)
     return false;
 }
 
-/* Whether links wait for the owner to return a receive buffer. */
 bool recv_lacks_buffers(const struct hs_reactor *r)
 {
     return r->rearm[0].n > 0 && r->bufs[0].posted == 0;
 }
 
-/* Oldest first, and no more than there are buffers: a receive without one
- * fails at once, so doing it in a loop would be a busy loop. */
+/* Arms receives, oldest first, and at most one per free buffer. A receive without a buffer fails at
+ * once, which would cause a busy loop. Returns true if more receives could be armed now. */
 bool recv_arm_due(struct hs_reactor *r)
 {
     bool more = false;
@@ -67,8 +62,6 @@ struct recv_wanted recv_wanted(struct hs_reactor *r, struct conn *c)
         w.len = size / len * len;
     return w;
 }
-
-/* ---- working it off ---- */
 
 static const uint8_t *input(struct hs_reactor *r, struct conn *c, size_t *n)
 {
@@ -145,8 +138,7 @@ static bool may_lend(struct hs_reactor *r, const struct conn *c)
            (g->posted >= g->n / LENT_PART || g->len[c->held_head] >= g->size / 2);
 }
 
-/* The length of a frame that lies whole in a received buffer and may stay there
- * until the owner has read it; 0 for none. */
+/* Returns the length of a complete frame at p that the owner may read in place, or else 0. */
 static uint32_t whole_in_place(struct hs_reactor *r, const struct conn *c, const uint8_t *p,
                                size_t n)
 {
@@ -167,8 +159,9 @@ static void lend(struct hs_reactor *r, struct conn *c, const uint8_t *p, uint32_
     recv_used(r, c, len);
 }
 
-/* When no frame is with the owner, all memory is in unfinished frames. They then finish one by one
- * in the reserve. If that takes too long, the oldest frame has to go, which may be that of c. */
+/* Handles a full slab. If the owner holds no frame, incomplete frames hold all memory, and complete
+ * one at a time in the reserve. After RESERVE_MS, the link with the oldest incomplete frame is
+ * closed, which may be c. */
 static void await_memory(struct hs_reactor *r, struct conn *c)
 {
     struct conn *oldest = list_first(r, &r->partial);
@@ -185,7 +178,7 @@ static void await_memory(struct hs_reactor *r, struct conn *c)
     conn_close(r, oldest, ENOMEM);
 }
 
-/* Unfinished frames are on a clock. */
+/* Starts or stops the timeout for an incomplete frame. */
 static void keep_clock(struct hs_reactor *r, struct conn *c)
 {
     bool unfinished = framer_is_partial(&c->framer) && c->framer.have != c->framer.want;
@@ -198,18 +191,18 @@ static void keep_clock(struct hs_reactor *r, struct conn *c)
     }
 }
 
-/* All bytes are worked off, or c is on a list that says why not. */
+/* After all input is processed: closes the connection at EOF, or else rearms its receive. */
 static void rest(struct hs_reactor *r, struct conn *c)
 {
     if (c->eof)
         conn_close(r, c, 0);
     else if (!c->armed && r->slab.is_reserve_out && recv_wanted(r, c).to != NULL)
-        begin(r, c); /* it needs no buffer, and parked links may hold all buffers */
+        begin(r, c); /* a direct receive must not wait for buffers, which parked links may hold */
     else if (!c->armed)
         conn_set_run(r, c, RUN_REARM);
 }
 
-/* Whether c may hand over a frame now; if not, it is on a list that says why. */
+/* Whether c may pass a frame to the owner now. If not, schedules c to resume later. */
 static bool may_hand_over(struct hs_reactor *r, struct conn *c, int *budget)
 {
     if (!push_room(r)) {
@@ -224,8 +217,8 @@ static bool may_hand_over(struct hs_reactor *r, struct conn *c, int *budget)
     return true;
 }
 
-/* A large frame of which nothing is here but its length takes no memory while that is short, if
- * the owner is about to give some back: then it comes without a copy. */
+/* While memory is scarce, delays the body of a large frame until the owner returns some memory. The
+ * body can then be received into a full-size block without a copy. */
 static bool waits_for_block(struct hs_reactor *r, const struct conn *c)
 {
     return c->framer.want > recv_group(r, c)->size && c->framer.frame == NULL &&
@@ -305,11 +298,11 @@ static void work_client(struct hs_reactor *r, struct conn *c)
     if (c->closing)
         return;
     if (c->ending || c->doomed)
-        recv_drop_held(r, c); /* nobody listens any more */
+        recv_drop_held(r, c); /* the client is about to close */
     else if (c->client->waiting && c->client->kept_n >= KEPT_MAX)
-        stop(r, c); /* where an arming has no limit */
+        stop(r, c); /* older kernels do not limit a multishot receive */
     else if (c->client->waiting || c->run == RUN_QUEUED)
-        return; /* resume.c goes on */
+        return; /* resume.c continues this client later */
     else if (c->eof && client_has_output(c)) {
         c->ending = true;
         conn_want_flush(r, c);
@@ -325,7 +318,7 @@ void recv_work(struct hs_reactor *r, struct conn *c)
     if (c->shaking)
         secure_work(r, c);
     if (c->shaking || c->closing)
-        return; /* or else this is what came behind the handshake */
+        return;
     if (c->kind == CONN_CLIENT)
         work_client(r, c);
     else
@@ -333,8 +326,6 @@ void recv_work(struct hs_reactor *r, struct conn *c)
     if (c->secure != NULL && !c->closing)
         secure_keep(r, c);
 }
-
-/* ---- completions ---- */
 
 static void failed(struct hs_reactor *r, struct conn *c, int err)
 {
@@ -348,7 +339,8 @@ static void failed(struct hs_reactor *r, struct conn *c, int err)
         recv_work(r, c);
 }
 
-/* It cannot go on, and an arming without a limit would fill the group, or its session. */
+/* Stops receiving on a paused connection. An unlimited multishot receive would otherwise drain the
+ * buffer pool or keep growing the session's input. */
 static void stop_if_waiting(struct hs_reactor *r, struct conn *c)
 {
     if (c->held_n >= HELD_MAX || c->run == RUN_QUEUED)
@@ -381,7 +373,7 @@ void recv_done(struct hs_reactor *r, struct conn *c, int res, uint16_t buf, bool
         recv_work(r, c);
     } else {
         if (c->run == RUN_QUEUED)
-            recv_work(r, c); /* its session keeps what came */
+            recv_work(r, c); /* only copies the input to the session */
         stop_if_waiting(r, c);
     }
 }

@@ -1,11 +1,9 @@
-/* resume.c - connections that had to wait, and now go on with what they have received; and
- * links whose frame takes too long.
- */
+/* resume.c - resumes paused connections, and times out incomplete frames. */
 #include "net_int.h"
 
 #include <errno.h>
 
-/* Those who have not finished go to the end, so everybody has a turn before anybody has two. */
+/* Serves queued clients round-robin. */
 static void resume_clients(struct hs_reactor *r)
 {
     r->clients_ns = 0;
@@ -50,7 +48,7 @@ void recv_resume(struct hs_reactor *r)
     for (uint32_t n = r->ready.n; n > 0; n--) {
         struct conn *c = list_first(r, &r->ready);
         if (c == NULL)
-            break; /* evicted meanwhile */
+            break; /* this loop has evicted the remaining links */
         conn_set_run(r, c, RUN_NONE);
         recv_work(r, c);
     }
@@ -71,7 +69,8 @@ void recv_expire(struct hs_reactor *r)
 
     while ((c = list_first(r, &r->partial)) != NULL && r->now_ms - c->clock_ms >= limit_ms) {
         if (c->run == RUN_PARKED || c->run == RUN_READY ||
-            (c->run == RUN_REARM && recv_lacks_buffers(r))) { /* it waits for us */
+            (c->run == RUN_REARM &&
+             recv_lacks_buffers(r))) { /* the delay is not the peer's fault */
             list_remove(r, &r->partial, c);
             c->clock_ms = r->now_ms;
             list_append(r, &r->partial, c);

@@ -1,16 +1,12 @@
-/* secure.c - TLS on a connection: between the receive buffers and whoever works
- * on the bytes, and between what waits to be sent and the socket.
+/* secure.c - the TLS layer between a connection's socket and its plaintext queues.
  *
- * On the way in nothing changes for the rest: it asks for input and gets
- * plaintext, one record at a time, and a link that is parked keeps its
- * ciphertext in its receive buffers. On the way out one flight of ciphertext is
- * made at a time, so what waits longer waits in its queue, under its limits.
+ * Input is decrypted one record at a time, so a parked link keeps ciphertext in its receive
+ * buffers. Output is encrypted one send at a time, so the send queue's limits still apply.
  *
- * Until its handshake is over a connection is nobody's: the owner and the
- * client port have not heard of it. Bounds on that time: SHAKES_MAX connections, SHAKE_BYTES_MAX
- * bytes, SHAKE_MS_MAX, and SHAKES_PER_TURN steps, since each may cost a millisecond of arithmetic.
- * At SHAKES_MAX, an inbound handshake makes room for an outbound one, or if its peer has owed a
- * reply for SHAKE_OLD_MS. Otherwise the new connection is closed.
+ * The owner and the sessions see a connection only after its handshake. Handshakes are limited by
+ * SHAKES_MAX, SHAKE_BYTES_MAX and SHAKE_MS_MAX, and by SHAKES_PER_TURN because a step can take a
+ * millisecond. At SHAKES_MAX, an inbound handshake is evicted if the new connection is outbound, or
+ * if its peer has been silent for SHAKE_OLD_MS. Otherwise the new connection is closed.
  *
  * Under overload, inbound handshakes queue before their first step, and are shed there. The CPU
  * time then goes to handshakes that can finish.
@@ -19,8 +15,6 @@
 
 #include <errno.h>
 #include <string.h>
-
-/* ---- beginning and end ---- */
 
 struct conn *secure_oldest_guest(struct hs_reactor *r)
 {
@@ -31,7 +25,8 @@ struct conn *secure_oldest_guest(struct hs_reactor *r)
     return c;
 }
 
-/* A handshake that waits for our own CPU stays, or an overloaded seed would finish none. */
+/* Whether the peer is the slow side. If handshakes that wait for our CPU were evicted too, an
+ * overloaded seed node would finish none. */
 static bool keeps_us_waiting(const struct hs_reactor *r, const struct conn *c)
 {
     return c->held_n == 0 && r->now_ms - c->secure->answered_ms >= SHAKE_OLD_MS;
@@ -87,7 +82,7 @@ bool secure_open(struct hs_reactor *r, struct conn *c, enum hs_tls_side side)
     list_append(r, &r->shaking, c);
     conn_set_run(r, c, RUN_REARM);
     if (c->outbound)
-        secure_work(r, c); /* who dials speaks first */
+        secure_work(r, c); /* sends the ClientHello */
     return true;
 }
 
@@ -98,7 +93,7 @@ static const char *role(const struct conn *c)
     return c->outbound ? "a node we dialed" : "a node";
 }
 
-/* Whoever can reach a port can make it fail, so at most a line per second. */
+/* Logs a TLS failure. Any host can cause failures, so at most one line per second is written. */
 static void tell(struct hs_reactor *r, struct conn *c, const char *why)
 {
     const struct secure *s = c->secure;
@@ -110,7 +105,7 @@ static void tell(struct hs_reactor *r, struct conn *c, const char *why)
                     why, more);
 }
 
-/* Whoever knows the nodes shall know of it, too. */
+/* Logs the failure, and records a link's address so that an event can name the node. */
 static void refuse(struct hs_reactor *r, struct conn *c, const char *why)
 {
     const struct secure *s = c->secure;
@@ -121,8 +116,8 @@ static void refuse(struct hs_reactor *r, struct conn *c, const char *why)
                        (hs_mono){r->now_ms});
 }
 
-/* OpenSSL has an alert for the peer, so that its log has the reason too: it is
- * one small send into a socket that is empty, or it does not go. */
+/* Closes the connection after a TLS error. First tries to send OpenSSL's alert without blocking, so
+ * that the peer can log the reason too. */
 static void fail(struct hs_reactor *r, struct conn *c)
 {
     size_t n;
@@ -130,7 +125,7 @@ static void fail(struct hs_reactor *r, struct conn *c)
 
     if (alert != NULL) {
         ssize_t sent = send(c->fd, alert, n, MSG_DONTWAIT | MSG_NOSIGNAL);
-        (void)sent; /* the close says it too */
+        (void)sent; /* best effort: the socket is closed next */
     }
     count_add(r->counts, COUNT_tls_failed, 1);
     refuse(r, c, hs_tls_why(c->secure->tls));
@@ -148,8 +143,6 @@ void secure_expire(struct hs_reactor *r)
     }
 }
 
-/* ---- the handshake ---- */
-
 static void established(struct hs_reactor *r, struct conn *c)
 {
     list_remove(r, &r->shaking, c);
@@ -161,7 +154,7 @@ static void established(struct hs_reactor *r, struct conn *c)
         conn_up(r, c);
 }
 
-/* Nothing more to work off: a receive, or the end. */
+/* After all input is processed: closes the connection at EOF, or else rearms its receive. */
 static void rest(struct hs_reactor *r, struct conn *c)
 {
     if (c->eof)
@@ -199,7 +192,7 @@ void secure_work(struct hs_reactor *r, struct conn *c)
         const uint8_t *p = recv_held(r, c, &n);
         if (!may_step(r, c))
             return;
-        size_t left = SHAKE_BYTES_MAX + 1 - s->shake_bytes; /* however much came at once */
+        size_t left = SHAKE_BYTES_MAX + 1 - s->shake_bytes; /* also limits a single large read */
         n = n < left ? n : left;
         result = hs_tls_handshake(s->tls, p, n, &used);
         s->shake_bytes += (uint32_t)used;
@@ -224,8 +217,6 @@ void secure_work(struct hs_reactor *r, struct conn *c)
     }
 }
 
-/* ---- in ---- */
-
 bool secure_has_input(const struct conn *c)
 {
     return c->held_n > 0 || c->secure->plain_n > 0;
@@ -244,7 +235,7 @@ const uint8_t *secure_input(struct hs_reactor *r, struct conn *c, size_t *n)
             hs_tls_read(s->tls, p, cipher_n, &used, r->plain, sizeof(r->plain), &got);
         recv_used(r, c, used);
         if (hs_tls_pending(s->tls) > 0)
-            conn_want_flush(r, c); /* an answer of the protocol's own */
+            conn_want_flush(r, c); /* TLS itself has a reply, such as a key update */
         if (result == HS_TLS_FAILED) {
             fail(r, c);
             *n = 0;
@@ -266,7 +257,7 @@ void secure_used(struct conn *c, size_t n)
     struct secure *s = c->secure;
 
     HS_ASSERT(n <= s->plain_n);
-    if (n > 0) /* there may be no plain text at all */
+    if (n > 0) /* s->plain may be NULL */
         s->plain += n;
     s->plain_n -= (uint32_t)n;
     if (s->plain_n > 0)
@@ -275,7 +266,7 @@ void secure_used(struct conn *c, size_t n)
     s->left = NULL;
 }
 
-/* A light frame has no sender; it speaks for the last one that was verified. */
+/* A light frame has no sender field, so it is attributed to the last verified sender. */
 bool secure_is_sender(struct hs_reactor *r, struct conn *c, const struct hs_view *v)
 {
     struct secure *s = c->secure;
@@ -297,8 +288,7 @@ bool secure_is_sender(struct hs_reactor *r, struct conn *c, const struct hs_view
     return false;
 }
 
-/* The reactor's buffer is the next connection's: who has to wait takes along
- * what was decrypted already, at most one record. */
+/* The next connection overwrites the reactor's scratch buffer. The copy is at most one record. */
 void secure_keep(struct hs_reactor *r, struct conn *c)
 {
     struct secure *s = c->secure;
@@ -314,9 +304,7 @@ void secure_keep(struct hs_reactor *r, struct conn *c)
     s->plain = s->left;
 }
 
-/* ---- out ---- */
-
-/* One record of what waits in front; false if there is nothing. */
+/* Encrypts one record from the send queue. Returns false if the queue is empty. */
 static bool encrypt_bus(struct hs_reactor *r, struct conn *c, bool *ok)
 {
     size_t n = send_gather(r, c, r->plain, sizeof(r->plain));
@@ -371,7 +359,7 @@ void secure_flush(struct hs_reactor *r, struct conn *c)
     }
     struct scratch *s = r->io->scratch(r);
     if (s == NULL) {
-        conn_want_flush(r, c); /* next turn */
+        conn_want_flush(r, c); /* retry in the next iteration */
         return;
     }
     s->iov[0] = (struct iovec){(void *)(uintptr_t)p, n};

@@ -1,19 +1,16 @@
-/* send.c - entries of the owner, many of them in one sendmsg.
+/* send.c - batches the owner's output into sendmsg() calls, and enforces the send limits.
  *
- * Bounds: control entries waiting on one link (past them the link is closed: it is
- * slower than the cluster), bytes waiting on it (the same; asked ten times a second
- * as by stock servers, so that what a socket takes at once never counts), entries
- * waiting on all links of the reactor (the same), and time without progress (closed
- * as stalled). Pub/sub is best effort: past its own bound it is dropped and the
- * link lives, and it never takes the last quarter of what all links share. Long
- * before that those who publish are told to wait (pace.c).
+ * A link is closed if it has too many control entries or bytes queued, if the reactor runs out of
+ * queue nodes, or if a send stalls. As in Redis, the byte limit is checked ten times a second, so a
+ * burst that the socket accepts at once does not count.
+ *
+ * Pub/sub beyond its own limit is dropped, and the link stays open. Pub/sub never takes the last
+ * quarter of the queue nodes. Publishers are throttled long before that (pace.c).
  */
 #include "net_int.h"
 
 #include <errno.h>
 #include <linux/tcp.h>
-
-/* ---- in ---- */
 
 static bool is_over_limit(const struct hs_reactor *r, const struct conn *c)
 {
@@ -59,8 +56,6 @@ void send_queue_entry(struct hs_reactor *r, const struct hs_out *out)
     (out->control ? conn_want_flush : conn_want_bulk)(r, c);
 }
 
-/* ---- out ---- */
-
 static void flush_bus(struct hs_reactor *r, struct conn *c)
 {
     send_fill_flight(r, c);
@@ -71,7 +66,7 @@ static void flush_bus(struct hs_reactor *r, struct conn *c)
     }
     struct scratch *s = r->io->scratch(r);
     if (s == NULL) {
-        conn_want_flush(r, c); /* next turn */
+        conn_want_flush(r, c); /* retry in the next iteration */
         return;
     }
     send_begin(r, c, s, send_pieces(r, c, s->iov));
@@ -92,8 +87,6 @@ void send_flush(struct hs_reactor *r, struct conn *c)
     else
         flush_bus(r, c);
 }
-
-/* ---- completions ---- */
 
 /* Whether nothing but pub/sub waits for the connection. */
 static bool is_bulk(const struct conn *c)
@@ -128,8 +121,8 @@ void send_done(struct hs_reactor *r, struct conn *c, int res)
     }
 }
 
-/* The kernel reports a send when all of it is gone, so whether a slow one moves
- * is asked of TCP. 0 where there is no TCP. */
+/* Returns the bytes that TCP has acknowledged, or 0 for other sockets. A send completes only as a
+ * whole, so this is the only sign that a slow send makes progress. */
 static uint64_t acknowledged(const struct conn *c)
 {
     struct tcp_info info = {0};
@@ -138,15 +131,15 @@ static uint64_t acknowledged(const struct conn *c)
     return getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 ? info.tcpi_bytes_acked : 0;
 }
 
-/* A client may read as late as it likes: what it leaves unread has limits of its own. But one
- * that is to go, and does not take the rest, goes. */
+/* Clients have output limits instead of a stall timeout, except during a TLS handshake and the
+ * final flush. */
 static bool may_stall(const struct conn *c)
 {
     return c->kind == CONN_CLIENT && !c->ending && !c->shaking;
 }
 
-/* Closed after one to two timeouts without an acknowledged byte: at the first
- * look there may be nothing to compare with. */
+/* Closes stalled connections. That takes one to two timeouts, because the first check may only
+ * record the baseline of acknowledged bytes. */
 void send_expire(struct hs_reactor *r)
 {
     struct conn *c;
@@ -166,7 +159,7 @@ void send_expire(struct hs_reactor *r)
     }
 }
 
-/* Of what lies here while a send is under way; between two looks it may have gone. */
+/* Only connections with a send in flight can have a lasting backlog. */
 void send_look(struct hs_reactor *r)
 {
     struct conn *next;

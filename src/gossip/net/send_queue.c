@@ -1,9 +1,8 @@
-/* send_queue.c - what waits on a link, and what of it is sent next.
+/* send_queue.c - a link's send queues.
  *
- * One send per connection is in flight, so bytes cannot overtake each other;
- * what comes meanwhile queues and rides on the next one. Control entries go
- * before the others as long as those are not in flight. An entry is whole frames.
- * Whatever happens to a link, each entry's chunk goes back exactly once.
+ * Only one send per connection is in flight, which keeps the bytes in order. Each entry holds whole
+ * frames, so control entries can overtake pub/sub entries that are not yet in flight. Each entry's
+ * chunk reference is returned exactly once, even if the link closes.
  */
 #include "net_int.h"
 
@@ -23,7 +22,7 @@ static hs_ix take(struct hs_reactor *r, struct send_queue *q)
     return ix;
 }
 
-/* Generation and bytes in one word, so that nobody is told of another connection's. */
+/* The generation and the byte count share one atomic word, so readers can detect a reused entry. */
 enum { SHOWN_BITS = 40 };
 
 static void add_queued(struct hs_reactor *r, struct conn *c, int64_t bytes)
@@ -46,7 +45,7 @@ uint64_t hs_net_unsent(const struct hs_net *n, struct hs_conn_id id)
     return shown >> SHOWN_BITS == id.gen ? shown & (((uint64_t)1 << SHOWN_BITS) - 1) : 0;
 }
 
-/* So many bytes of an entry are done with. */
+/* Removes sent or discarded bytes from the front of an entry. */
 static void take_off(struct hs_reactor *r, struct conn *c, struct send_node *n, uint32_t bytes)
 {
     n->off += bytes;
@@ -78,11 +77,11 @@ void send_drop_all(struct hs_reactor *r, struct conn *c)
 {
     drop(r, c, &c->control);
     drop(r, c, &c->normal);
-    if (!c->sending) /* or else the kernel still reads from them */
+    if (!c->sending) /* the kernel still reads the entries of a pending send */
         drop(r, c, &c->flight);
 }
 
-/* One that was used before, if there is one: its memory is there. */
+/* Prefers a previously used node, whose memory is already resident. */
 static hs_ix take_node(struct hs_reactor *r)
 {
     hs_ix ix = r->nodes_free;
@@ -115,9 +114,7 @@ void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out *out)
     add_queued(r, c, out->len);
 }
 
-/* ---- out ---- */
-
-/* What a short send left comes first, then control, then the rest. */
+/* The order is: the remainder of a short send, control entries, pub/sub entries. */
 void send_fill_flight(struct hs_reactor *r, struct conn *c)
 {
     uint32_t n = 0;

@@ -1,8 +1,7 @@
-/* session.c - what a client's connection holds: its session and its buffers.
+/* session.c - a client's session and output buffers.
  *
- * A reply is collected in one buffer (outbuf.c) while the other is in the kernel's
- * hands; both are given back when there is nothing to say, so that an idle client
- * costs its place and its session only.
+ * Output is double-buffered: `out` collects replies while the kernel sends `fly`. Both are freed
+ * when empty, so an idle client holds no output memory.
  */
 #include "net_int.h"
 
@@ -56,7 +55,7 @@ bool client_unsent(struct conn *c)
         return true;
     outbuf_release(&cl->out);
     outbuf_release(&cl->fly);
-    cl->reply_soft_ms = cl->push_soft_ms = 0; /* what comes next has its own time */
+    cl->reply_soft_ms = cl->push_soft_ms = 0; /* restart the soft limits' timers */
     return false;
 }
 
@@ -66,7 +65,8 @@ void client_sent(struct hs_reactor *r, struct conn *c, int res)
     outbuf_advance(&c->client->fly, (uint32_t)res);
 }
 
-/* Inside a reply of several parts, as EXEC's, a push would be taken for one of them. */
+/* Inside a multi-part reply, such as that of EXEC, the client would mistake a push for an
+ * element. */
 void client_let_pushes_go(struct client *cl)
 {
     if (cl->waiting || cl->amid)

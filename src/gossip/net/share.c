@@ -1,13 +1,10 @@
-/* share.c - how many connections one address may hold.
+/* share.c - the connection limit per IP address.
  *
- * Addresses are spread over a table of counters by a hash with a key that is
- * drawn at start; of an IPv6 address the network's 64 bits count, since a host
- * has all addresses behind them. Two addresses in one slot are counted as one.
- * With 65,536 slots and bounds in the hundreds nobody notices that, and nobody
- * can choose whose slot to share. All reactors use one table, since each
- * accepts clients of its own; bus links have a table to themselves.
+ * All reactors share one table of counters for clients and one for links. IPv6 addresses count per
+ * /64, because one host can own a whole prefix. Addresses whose hashes collide share a limit.
+ * Collisions are rare with 65,536 counters, and a random hash key prevents deliberate ones.
  *
- * At the bound the newcomer is closed, counted, and logged once a second.
+ * At the limit, new connections are closed and counted, and one per second is logged.
  */
 #include "net_int.h"
 
@@ -17,7 +14,7 @@
 
 enum { SHARE_PREFIX_LEN = 8 };
 
-/* The generator's first number is a good mix of its seed. */
+/* Uses the PRNG's first output as a hash of its seed. */
 static hs_ix slot_of(const struct hs_net *n, const char *ip, bool bus)
 {
     uint8_t bytes[16] = {0};

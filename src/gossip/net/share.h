@@ -1,4 +1,4 @@
-/* share.h - a bound on the connections of one address. */
+/* share.h - the connection limit per IP address. */
 #ifndef NET_SHARE_H
 #define NET_SHARE_H
 
@@ -7,16 +7,16 @@
 struct hs_net;
 struct hs_reactor;
 
-enum { SHARE_SLOTS = 1 << 16, SHARE_TABLES = 2 }; /* the bus has one for itself */
+enum { SHARE_SLOTS = 1 << 16, SHARE_TABLES = 2 }; /* one table for clients, one for links */
 
 enum share_result {
     SHARE_OK,
-    SHARE_FULL, /* its address has as many as it may; counted and logged */
-    SHARE_GONE, /* it has no address any more */
+    SHARE_FULL, /* the address is at its limit; already counted and logged */
+    SHARE_GONE, /* the peer has already disconnected */
 };
 
-/* Counts a connection, on the bus or of a client. *slot goes to share_give() when
- * it ends; HS_NIL for one that was not counted. */
+/* Counts a connection against its address. Pass *slot to share_give() when the connection closes.
+ * *slot is HS_NIL if the connection was not counted. */
 enum share_result share_take(struct hs_reactor *r, int fd, bool bus, hs_ix *slot);
 void share_give(struct hs_net *n, hs_ix slot);
 

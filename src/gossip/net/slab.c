@@ -1,4 +1,4 @@
-/* slab.c - buddies: a block's other half is found by one bit of its place. */
+/* slab.c - the buddy allocator. The page indexes of two buddies differ in exactly one bit. */
 #include "slab.h"
 
 #include <errno.h>

@@ -1,12 +1,8 @@
-/* slab.h - the memory of one reactor's frames, bounded once and for all.
+/* slab.h - a fixed-size buddy allocator for one reactor's received frames.
  *
- * One region of address space, cut in halves and halves of halves (a buddy
- * allocator), so that any mix of small and large frames fits the same bound
- * and memory returned as one size serves every other. The bookkeeping is kept
- * beside the region: pages of it that were never needed are never touched.
- *
- * Belongs to the reactor's thread. A frame in the owner's hands is still taken
- * here; it comes back through the frames ring.
+ * Any mix of frame sizes shares one limit. Metadata is stored outside the region, so unused pages
+ * are never touched. Only the reactor's thread uses the slab; the owner returns frames through the
+ * `frames` ring.
  */
 #ifndef NET_SLAB_H
 #define NET_SLAB_H
@@ -16,23 +12,22 @@
 enum {
     SLAB_PAGE = 4096, /* the smallest block */
     SLAB_NONE = 0xff,
-    SLAB_LEVELS_MAX = 16 /* the largest is SLAB_PAGE << 15 */
+    SLAB_LEVELS_MAX = 16 /* the largest block is SLAB_PAGE << 15 */
 };
 
-/* The start of every block; the frame's bytes follow it. Also the start of a
- * receive buffer, which is no block: its level is SLAB_NONE. */
+/* The header of a slab block, or of a receive buffer if `level` is SLAB_NONE. */
 struct hs_frame {
-    uint32_t len;  /* of the frame, once it is complete */
-    uint32_t size; /* bytes that fit */
+    uint32_t len;  /* frame length, set once the frame is complete */
+    uint32_t size; /* capacity of `bytes` */
     uint8_t level;
-    uint16_t buf; /* which receive buffer */
+    uint16_t buf; /* index of the receive buffer */
     uint8_t pad[52];
     uint8_t bytes[];
 };
 
 struct slab_page {
     hs_ix prev, next; /* neighbours in a free list */
-    uint8_t level;    /* of the block that starts here */
+    uint8_t level;    /* the block that starts here has 1 << level pages */
     bool free;        /* a free block starts here */
 };
 
@@ -42,21 +37,21 @@ struct slab {
     uint32_t pages_n;
     uint32_t levels_n;
     hs_ix free[SLAB_LEVELS_MAX];
-    uint64_t used; /* bytes in blocks that are out */
+    uint64_t used; /* bytes in allocated blocks */
     bool is_reserve_out;
 };
 
-/* Of all its bytes, what may be out before memory counts as short. */
+/* Memory counts as scarce once a quarter of the slab is allocated. */
 enum { SLAB_AMPLE_PART = 4 };
 
-/* Room for frames of up to frame_max bytes, bytes_max in all (rounded down to
- * whole largest blocks, at least two). 0 or a negative errno. */
+/* Creates a slab for frames of up to frame_max bytes. bytes_max is rounded down to a multiple of
+ * the largest block, with a minimum of two blocks. Returns 0 or a negative errno. */
 int slab_init(struct slab *s, uint32_t bytes_max, uint32_t frame_max);
 void slab_fini(struct slab *s);
-/* A block for at least size bytes, or NULL when there is none. */
+/* Returns a block for at least `size` bytes, or NULL if none is free. */
 struct hs_frame *slab_get(struct slab *s, uint32_t size);
-/* A largest block beyond the bound, or NULL while it is out. It lets one frame finish when
- * unfinished frames have taken all other memory. */
+/* Returns the single maximum-size reserve block, or NULL if it is in use. The reserve lets one
+ * frame complete when incomplete frames hold all other memory. */
 struct hs_frame *slab_get_reserve(struct slab *s);
 void slab_put(struct slab *s, struct hs_frame *f);
 

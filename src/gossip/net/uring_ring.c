@@ -28,7 +28,7 @@ static int create(struct io_uring *ring, uint32_t cqes_max, unsigned task_work)
         .cq_entries = cqes_max == 0 ? CQ_ENTRIES : cqes_max,
     };
 
-    /* The kernel wants no fewer completions than submissions. */
+    /* The completion queue must be at least as large as the submission queue. */
     return io_uring_queue_init_params(p.cq_entries < SQ_ENTRIES ? p.cq_entries : SQ_ENTRIES, ring,
                                       &p);
 }
@@ -70,7 +70,7 @@ void uring_ring_close(struct uring_ring *u)
     io_uring_queue_exit(&u->ring);
 }
 
-/* Edge-triggered, so the eventfd is never read. That pays for the cost of polling the ring. */
+/* Edge-triggered, so the eventfd is never read. The saved call offsets the cost of epoll. */
 bool uring_ring_wake_on(struct uring_ring *u, int event_fd)
 {
     struct epoll_event written = {.events = EPOLLIN | EPOLLET};

@@ -8,8 +8,8 @@
 
 struct uring_ring {
     struct io_uring ring;
-    unsigned enter_flags; /* of a sleep in io_uring_enter() */
-    int epoll_fd;         /* where the thread sleeps instead, or -1 */
+    unsigned enter_flags; /* flags for sleeping in io_uring_enter() */
+    int epoll_fd;         /* used for sleeping on older kernels; otherwise -1 */
 };
 
 /* On the thread that will use the ring. cqes_max 0 is the default size. Returns 0, or a negative

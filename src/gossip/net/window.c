@@ -1,20 +1,20 @@
-/* window.c - a receive window that a large heartbeat fits into.
+/* window.c - enlarges the TCP receive window to fit a large heartbeat.
  *
- * A socket begins with a window of 64 KiB, and the kernel widens it for a stream that fills it.
- * A frame every few seconds is no such stream. So among thousands of nodes the peer would wait for
- * room in the middle of a heartbeat, and each read would send a packet to say that there is some.
+ * The window starts at 64 KiB, and the kernel grows it only for sustained streams. With thousands
+ * of nodes, the peer would stall in the middle of a heartbeat, and each read would send a window
+ * update.
  *
- * Bound: WINDOW, or what net.ipv4.tcp_rmem allows. It takes no memory until bytes wait in it.
+ * The limit is WINDOW or net.ipv4.tcp_rmem. An empty window uses no memory.
  */
 #include "net_int.h"
 
 enum {
-    LARGE_GOSSIP = 200,   /* entries: a heartbeat of 23 kB, among 2,000 nodes */
-    WINDOW = 1024 * 1024, /* the kernel tells of room whenever a read doubles what was left */
+    LARGE_GOSSIP = 200,   /* gossip entries: a 23 kB heartbeat in a cluster of 2,000 nodes */
+    WINDOW = 1024 * 1024, /* generous: a read that doubles the window sends an update */
 };
 
-/* The kernel makes room for as many bytes as a reader waits for, and leaves it at that when the
- * reader wants fewer again. SO_RCVBUF would end its own tuning, and stop at net.core.rmem_max. */
+/* Raising SO_RCVLOWAT grows the receive buffer, and lowering it again does not shrink the buffer.
+ * SO_RCVBUF would disable autotuning, and is capped by net.core.rmem_max. */
 void window_fit(struct conn *c, const struct hs_view *frame)
 {
     int all = WINDOW, any = 1;

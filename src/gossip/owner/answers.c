@@ -1,9 +1,8 @@
-/* answers.c - what goes back to client sessions, once what it tells of was published.
- */
+/* answers.c - holds replies to clients until the snapshot shows their effects. */
 #include "owner_int.h"
 
-/* A message changes nothing that readers see: with a copy for each turn that has one, clients who
- * publish would slow down a large cluster's owner when it changes most. */
+/* PUBLISH changes no visible state, so its reply forces no snapshot. Otherwise publishers would
+ * cause a copy per iteration while a large cluster is changing. */
 void owner_answer(struct hs_owner *o, struct hs_request *req)
 {
     o->answers_show = o->answers_show || req->kind != HS_REQ_PUBLISH;

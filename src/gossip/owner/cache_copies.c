@@ -1,11 +1,8 @@
-/* cache_copies.c - frozen copies of the core's gossip cache, for gossip that is not copied.
+/* cache_copies.c - immutable copies of the core's gossip cache, for zero-copy sends.
  *
- * Reactors hand windows of the current one to the kernel while the core goes on
- * changing its own. A copy is written again only when nothing borrows from it.
- *
- * Bound: OWNER_CACHES. While all are borrowed from there is no new one, and the
- * core, which stops naming an old one, copies: nothing is lost, nobody waits, and it is
- * counted.
+ * Reactors send ranges of the current copy while the core updates the original. A copy is reused
+ * only when it has no references. If all OWNER_CACHES copies are busy, a counter rises and the core
+ * copies gossip into each message instead. Nothing is lost or delayed.
  */
 #include "owner_int.h"
 
@@ -23,7 +20,7 @@ void owner_caches_fini(struct owner_caches *p)
     *p = (struct owner_caches){0};
 }
 
-/* Memory comes with the first use: small clusters have none. */
+/* Returns an unreferenced buffer, or NULL. Allocation is lazy, because small clusters need none. */
 static struct hs_chunk *unused(struct owner_caches *p)
 {
     for (uint32_t i = 0; i < OWNER_CACHES; i++) {
@@ -64,7 +61,7 @@ void owner_table_renew(struct hs_owner *o)
     if (t != NULL)
         hs_core_table_write(o->core, t);
     if (t == NULL || !hs_net_publish_table(o->net, t))
-        o->counters[HS_OWNER_NO_MEMORY]++; /* the core goes on reading whole sections */
+        o->counters[HS_OWNER_NO_MEMORY]++; /* the core falls back to reading all gossip entries */
 }
 
 uint64_t owner_caches_out(const struct owner_caches *p)

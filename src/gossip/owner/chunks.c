@@ -1,20 +1,14 @@
-/* chunks.c - a bounded pool of memory for outgoing bytes.
+/* chunks.c - a bounded pool of send buffers.
  *
- * The core encodes straight into the current chunk, and entries for reactors
- * borrow from it. A chunk counts what was borrowed and what came back, both on
- * the owner's side, so no counter is shared between threads. When all is back,
- * the chunk is used again.
+ * The core encodes directly into the current chunk, and entries for reactors reference its bytes.
+ * Only the owner counts references, so no counter is shared. The first chunk is allocated at
+ * start-up, so the owner makes progress even if later allocations fail.
  *
- * The first one is there from the start, so that without more memory the owner
- * is slow and not stuck.
+ * At OWNER_CHUNKS_BYTES or `max` chunks, the owner takes no new events, and TCP slows the peers.
+ * That wait ends, because reactors close stalled links and return their chunks.
  *
- * Bound: OWNER_CHUNKS_BYTES in `max` chunks. At it the owner takes no new events, which parks
- * connections and lets TCP slow the peers. It ends because reactors cut links
- * that make no progress, and give back what was queued on them.
- *
- * Pub/sub may use half of them: what clients publish waits in their requests
- * while more is in use, so no flood of messages holds up the cluster's own. A
- * message too large for a chunk gets one to itself, of OWNER_LARGE_MAX.
+ * Pub/sub may use only half of the pool, so that it cannot block control messages. An oversized
+ * message gets a dedicated chunk, of which there are at most OWNER_LARGE_MAX.
  */
 #include "owner_int.h"
 
@@ -58,7 +52,7 @@ bool owner_chunks_init(struct owner_chunks *p, uint32_t step_max)
 {
     HS_ASSERT(step_max > 0 && step_max <= UINT32_MAX / 2);
 
-    /* Twice a step: a chunk is given up only when it is at least half used. */
+    /* A chunk holds two maximal steps, so it is at least half full when a step no longer fits. */
     uint32_t size = step_max * 2 > OWNER_CHUNK_MIN ? step_max * 2 : OWNER_CHUNK_MIN;
     uint32_t max = OWNER_CHUNKS_BYTES / (size < OWNER_CHUNK_FILL ? size : OWNER_CHUNK_FILL);
     *p = (struct owner_chunks){
@@ -77,13 +71,12 @@ static void empty(struct hs_chunk *c)
     c->done = 0;
 }
 
-/* In use: on their way, or being filled. */
 static uint64_t bytes_in_use(const struct owner_chunks *p)
 {
     return p->held + p->current->used;
 }
 
-/* An empty one, if the bound allows. */
+/* Returns an empty chunk, or NULL at the pool's limit. */
 static struct hs_chunk *another(struct owner_chunks *p)
 {
     struct hs_chunk *next = p->free;
@@ -108,7 +101,7 @@ struct hs_chunk *owner_chunks_take(struct owner_chunks *p, uint32_t need)
     if (room && c->used < OWNER_CHUNK_FILL)
         return c;
     struct hs_chunk *next = another(p);
-    /* A full chunk stays the current one until there is another: it may empty. */
+    /* Without a replacement, the chunk stays current. It is reset when its references return. */
     if (next == NULL)
         return room ? c : NULL;
     p->held += c->used;

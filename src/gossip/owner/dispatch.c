@@ -1,7 +1,7 @@
-/* dispatch.c - what the core asked for becomes entries for reactors.
+/* dispatch.c - turns the core's actions into entries for the reactors.
  *
- * Called right after each step, while the bytes of its actions are still at the
- * end of the current chunk. An entry that borrows bytes takes one reference.
+ * Runs right after each step, while the step's output still starts at chunk->used. Each entry that
+ * points into a chunk takes one reference.
  */
 #include "owner_int.h"
 
@@ -27,7 +27,7 @@ static bool was_closed(const struct hs_owner *o, struct hs_conn_id conn)
     return o->closed[conn.ix] == conn.gen + 1;
 }
 
-/* Once per use of a place: the port has room for exactly that. */
+/* Sends at most one close per connection, because the port reserves room for only one. */
 static void close_conn(struct hs_owner *o, struct hs_conn_id conn)
 {
     if (was_closed(o, conn))
@@ -38,7 +38,7 @@ static void close_conn(struct hs_owner *o, struct hs_conn_id conn)
     HS_ASSERT(pushed);
 }
 
-/* Without room for the entry, the link is closed if what it was sent matters. */
+/* If the port is full, a control message closes the link, and pub/sub is dropped. */
 static void send(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_action *a)
 {
     struct hs_out out = {
@@ -97,7 +97,7 @@ static void dial(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_act
 
 static void reply(struct hs_owner *o, const struct hs_action *a)
 {
-    /* Commands of the owner's own have no request behind them. */
+    /* Internal commands have no request to answer. */
     if (a->token == 0)
         return;
     struct hs_request *req = (struct hs_request *)(uintptr_t)a->token;
@@ -153,7 +153,8 @@ void owner_dispatch(struct hs_owner *o, struct hs_chunk *chunk)
         act(o, chunk, &o->acts.v[i]);
 }
 
-/* A run that finds no room is not lost: the child notices the gap and asks again. */
+/* A relay may be skipped if there is no room: the receiver detects the gap and requests a
+ * repair. */
 void owner_relay(struct hs_owner *o)
 {
     for (const struct hs_action *a = o->acts.v; o->relays_n > 0; a++) {
@@ -170,13 +171,13 @@ void owner_relay(struct hs_owner *o)
     }
 }
 
-/* A connection between two addresses of one host stays on that host. */
+/* A peer with our own local address is on this host, and is exempt from bus-allow. */
 static bool is_welcome(const struct hs_owner *o, const struct hs_conn_up *up)
 {
     return strcmp(up->peer_ip, up->local_ip) == 0 || hs_conf_bus_allows(&o->conf, up->peer_ip);
 }
 
-/* The line has all it takes to let the peer in, should it be one of ours. */
+/* Logs a refused peer, together with the command that would admit it. */
 static void deny(struct hs_owner *o, const struct hs_conn_up *up)
 {
     char now[HS_RANGES_MAX * HS_RANGE_LEN], more[48] = "";

@@ -19,7 +19,7 @@ static bool has_work(struct hs_owner *o)
     return false;
 }
 
-/* Nobody announces room in `out`, and a starved owner is to look often. */
+/* Whether the owner must poll, because reactors send no wake-up when they free space. */
 static bool waits_for_room(const struct hs_owner *o)
 {
     bool waits = o->starved || o->is_flushing || o->has_backlog ||

@@ -1,8 +1,8 @@
-/* iteration.c - one turn of the owner's loop.
+/* iteration.c - one iteration of the owner's loop.
  *
- * A turn is one batch: clocks are sampled once, every reactor's ring is drained up to a
- * bound, each event goes through the core and its actions are dispatched at once. Then what
- * waits for the whole batch: saves, publication, answers, wake-ups.
+ * An iteration samples the clocks once, and runs a bounded batch of events from each reactor
+ * through the core. Actions are dispatched immediately. Saves, the snapshot, replies and wake-ups
+ * follow once per batch.
  */
 #include "owner_int.h"
 
@@ -44,7 +44,7 @@ static void take_up(struct hs_owner *o, const struct hs_in *in)
 
 void owner_give_back_frame(struct owner_port *p, struct hs_frame *frame)
 {
-    /* The ring back has a slot for every frame the reactor can have out. */
+    /* The return ring has a slot for every outstanding frame. */
     struct hs_frame_ref ref = {.frame = frame};
     bool pushed = hs_frame_ring_push(p->ends.frames, &ref);
     HS_ASSERT(pushed);
@@ -56,7 +56,7 @@ static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs
     int32_t waited_ms = (int32_t)((uint32_t)o->now.mono.ms - in->received_ms);
     struct hs_event ev = {
         .type = HS_EV_RECV,
-        .waited_ms = waited_ms > 0 ? (uint32_t)waited_ms : 0, /* it may be newer than this turn */
+        .waited_ms = waited_ms > 0 ? (uint32_t)waited_ms : 0, /* the frame may postdate o->now */
         .link = {.ix = in->conn.ix, .gen = in->conn.gen},
         .msg = &in->view,
         .parsed = &in->parsed,
@@ -121,7 +121,8 @@ void owner_take_back_chunks(struct hs_owner *o)
     owner_runs_take_back(o);
 }
 
-/* The reactor read these lines of the next frame a whole batch ago, perhaps on another core. */
+/* Prefetches the next frame's header, which the reactor read a batch ago, perhaps on another
+ * CPU. */
 static void prefetch_step(const struct hs_owner *o, const struct hs_in *in,
                           const struct hs_in *next)
 {
@@ -176,14 +177,14 @@ static void take_save_failure(struct hs_owner *o)
     o->failures_told = failures;
     if (o->asked == NULL)
         return;
-    o->published_stale = true; /* the reply refers to INFO */
+    o->published_stale = true; /* the error reply points to INFO, which must be current */
     struct hs_cmd cmd = {.type = HS_CMD_SAVE_FAILED};
     owner_step(o, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
 }
 
-/* A tick may have something for every node (a verdict, a hundred of them), so
- * it waits until the reactors have taken what the last one had; but not for
- * long, since one that hangs must not stop the others' heartbeats. */
+/* A tick may send many messages to every node, so it waits until the reactors have taken earlier
+ * output. The wait is bounded, so that a hung reactor cannot stop the other reactors'
+ * heartbeats. */
 static bool tick_must_wait(const struct hs_owner *o)
 {
     bool blocked = false;
@@ -192,8 +193,8 @@ static bool tick_must_wait(const struct hs_owner *o)
     return blocked && hs_mono_since(o->now.mono, o->ticked_at) < OWNER_TICK_WAIT_MS;
 }
 
-/* How long the reactor that turned least lately has not. While it has nothing to do that may be
- * a part of a node timeout, and so does not count from before that was changed. */
+/* The longest time since any reactor began an iteration. Time before the last reconfiguration does
+ * not count, because an idle reactor's sleep depended on the old node timeout. */
 static int64_t deaf_ms(const struct hs_owner *o)
 {
     int64_t longest_ms = 0, at_most_ms = o->now.mono.ms - o->tuned_ms;
@@ -216,7 +217,7 @@ static void tick(struct hs_owner *o)
     owner_step(o, &ev);
 }
 
-/* Seen too late it costs little: who waits for frames looks again by itself. */
+/* A stale value is harmless, because a reactor that waits for frames also polls. */
 static bool waits_for_frames(const struct owner_port *p)
 {
     return atomic_load_explicit(p->ends.waits, memory_order_relaxed);

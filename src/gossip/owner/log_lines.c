@@ -1,13 +1,11 @@
-/* log_lines.c - what the core found worth telling becomes a log line.
+/* log_lines.c - formats the core's notes as log lines.
  *
- * One table of templates, worded like the stock server's lines so that people's
- * filters and habits keep working. In a template %n is the node, %o the other
- * node, %a an address, %d the number, %w why a vote was refused; %r and %f are a candidate's rank
- * and offset.
+ * The templates follow the wording of Redis, so that existing log filters keep working. %n is the
+ * node, %o the other node, %a an address, %d the number, and %w the reason for a refused vote. %r
+ * and %f are a candidate's rank and offset.
  *
- * Bound: peers can provoke most of these, so each kind has a bucket of
- * OWNER_NOTE_BURST lines that refills by OWNER_NOTE_PER_S. What is left out is
- * counted, and told with the next line of its kind.
+ * Peers can trigger most lines, so each kind has a token bucket (OWNER_NOTE_BURST,
+ * OWNER_NOTE_PER_S). The next line of a kind reports how many were suppressed.
  */
 #include "owner_int.h"
 
@@ -18,7 +16,7 @@
 struct note_text {
     enum hs_log_level level;
     const char *text;
-    const char *alone; /* if there is no other node; NULL: the same text */
+    const char *alone; /* replaces `text` if the note has no other node; may be NULL */
 };
 
 static const struct note_text texts[HS_NOTES] = {
@@ -162,7 +160,7 @@ static void put_refusal(char *buf, size_t n, size_t *at, int64_t number)
     put(buf, n, at, refusals[number], strlen(refusals[number]));
 }
 
-/* One of the letters that stand for something in a template. */
+/* Expands one placeholder of a template. */
 static void put_arg(char *buf, size_t n, size_t *at, char letter,
                     const struct owner_note_args *args)
 {
@@ -182,8 +180,8 @@ static void put_arg(char *buf, size_t n, size_t *at, char letter,
         put_number(buf, n, at, args->number);
 }
 
-/* Who has no vote refuses nobody anything: stock servers say nothing then, and on a guard it
- * would stand beside each failover as if something were wrong. */
+/* A non-voter's refusal to vote is only verbose. Redis logs nothing in this case, and on a guard
+ * the line would make every failover look faulty. */
 static enum hs_log_level level_of(enum hs_note note, int64_t number)
 {
     return note == HS_NOTE_VOTE_REFUSED && number == HS_REFUSAL_NOT_A_VOTER ? HS_LOG_VERBOSE
@@ -228,7 +226,8 @@ bool owner_bucket_take(struct owner_bucket *b, int64_t now_ms, uint32_t *dropped
     return true;
 }
 
-/* The node in the published view, or NULL. It has the core's index there until a node leaves. */
+/* Finds a node in the snapshot, or returns NULL. The core's index matches until a node is
+ * removed. */
 static const struct hs_topo_node *seen_as(const struct hs_owner *o, const struct hs_node_id *id,
                                           hs_ix node)
 {
@@ -242,8 +241,7 @@ static const struct hs_topo_node *seen_as(const struct hs_owner *o, const struct
 
 enum { ADDRESS_N = HS_IP_LEN + sizeof(":65535") };
 
-/* What stands beside an id in a line: of a node without a name its address, by which people know
- * it. */
+/* Returns the label to log beside a node ID: the node's name, or else its address. */
 static const char *name_or_address(const struct hs_topo_node *n, const char *name,
                                    char address[ADDRESS_N])
 {
@@ -273,7 +271,8 @@ static uint32_t fields_of(const struct owner_note_args *args, char ids[2][HS_ID_
     return n;
 }
 
-/* A kind that fell silent would take its count with it. */
+/* Without this, a suppressed count would never be logged if no further line of its kind
+ * followed. */
 void owner_notes_flush(struct hs_owner *o)
 {
     for (int note = 0; note < HS_NOTES; note++) {

@@ -1,12 +1,11 @@
-/* measure.c - what a turn of the loop costs, and how the view and the disk keep up.
+/* measure.c - measures iteration time, convergence time and the progress of saves.
  *
- * Once per turn, whatever it handled: a clock and a few additions.
+ * The cost is one clock read and a few additions per iteration.
  */
 #include "owner_int.h"
 
-/* Changes of the view come in bursts: a failover is a suspicion, a verdict, an
- * election, slots that move. How long such a burst lasts is what an operator
- * calls the time to converge. */
+/* Records the convergence time: the length of a burst of state changes. A failover, for example, is
+ * one burst from the first suspicion until the slots have moved. */
 static void watch_view(struct hs_owner *o, int64_t now_ms)
 {
     struct owner_burst *b = &o->burst;
@@ -24,7 +23,7 @@ static void watch_view(struct hs_owner *o, int64_t now_ms)
     b->first_ms = 0;
 }
 
-/* A disk that refuses ends a save too, so that it can be told from one that hangs. */
+/* A failed save also counts as progress, which distinguishes a failing disk from a hung disk. */
 static void watch_disk(struct hs_owner *o, int64_t now_ms)
 {
     uint64_t saved = hs_store_saved(o->store);

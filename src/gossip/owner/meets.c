@@ -1,9 +1,8 @@
-/* meets.c - what became of CLUSTER MEET, if nobody was there.
+/* meets.c - logs why a CLUSTER MEET failed.
  *
- * It is answered with OK before anybody was asked, as by stock servers. So the log says
- * when the handshake was given up: where it was tried, how that ended, and what is wrong most
- * often, a bus port that is not the port + 10000.
- * Bound: the last OWNER_MEETS_MAX commands are remembered.
+ * As in Redis, the command replies OK before connecting, so only the log can report a failure. The
+ * line gives the address, the error and the usual cause: a bus port other than port + 10000. Only
+ * the last OWNER_MEETS_MAX commands are tracked.
  */
 #include "owner_int.h"
 

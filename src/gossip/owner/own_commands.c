@@ -1,7 +1,7 @@
-/* own_commands.c - commands of this process's own, from any of its threads.
+/* own_commands.c - a single-entry mailbox for internal commands from any thread.
  *
- * There is one place for one command. Who gives it waits for nothing: what came
- * of it shows in the published view. */
+ * The sender does not wait. The result appears in the snapshot.
+ */
 #include "owner_int.h"
 
 enum { FREE, WRITTEN_TO, GIVEN };

@@ -1,6 +1,4 @@
-/* owner.c - creation, and the thread: one turn after the other (iteration.c), and sleep when a
- * turn has left nothing to do (idle.c).
- */
+/* owner.c - creates and destroys the owner, and runs its main loop. */
 #include "owner_int.h"
 
 static const char *const counter_names[HS_OWNER_COUNTERS] = {
@@ -43,7 +41,7 @@ static bool create_tables(struct hs_owner *o, const struct hs_owner_conf *conf)
 {
     o->acts.max = hs_core_actions_max(&conf->core);
     o->acts.v = hs_reserve(o->acts.max * sizeof(o->acts.v[0]));
-    /* The dials of one step, and as many again should a failed one lead to another. */
+    /* Twice the connects of one step, because reporting a failure may trigger another connect. */
     o->undialed_max = o->acts.max * 2;
     o->undialed = hs_reserve(o->undialed_max * sizeof(o->undialed[0]));
     o->closed = hs_reserve(conf->core.links_max * sizeof(o->closed[0]));
@@ -93,10 +91,9 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     }
     o->burst.version = hs_core_version(o->core);
     hs_store_notify(o->store, o->wake);
-    /* A fresh id is on disk before anybody hears of it, and a disk that refuses
-     * is known at once. */
+    /* Saving now makes a new node ID durable before peers see it, and detects a bad disk early. */
     bool ok = owner_save_first(o);
-    /* Readers always find something: reactors start after this. */
+    /* Publish before the reactors start, so that readers always find a snapshot. */
     owner_publish_if_due(o);
     if (!ok || o->seen == NULL) {
         hs_owner_destroy(o);

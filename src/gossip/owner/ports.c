@@ -1,20 +1,16 @@
-/* ports.c - the owner's way to one reactor.
+/* ports.c - the owner's non-blocking output to one reactor.
  *
- * The owner never waits for a reactor. What finds no room in the ring waits in
- * a bounded queue, in order, and while anything waits the owner takes nothing
- * more from that reactor's `in` ring. The reactor empties `out` on every turn
- * whatever `in` looks like, so neither can wait for the other for ever.
+ * Entries that do not fit into the `out` ring wait in a FIFO queue. Meanwhile, the owner takes no
+ * input from that reactor. The reactor always consumes `out`, so the two cannot deadlock.
  *
- * Bounds: OWNER_QUEUE_MAX entries wait; and as many with a chunk are out, here, in the
- * ring, on connections or on their way back, as the reactor has room to give back
- * (lent_max), of which pub/sub takes five eighths at most: three may wait on links
- * (send.c), and the rest is for one step and what the cluster has to say. Beyond them
- *   a SEND is not sent and its link is closed (dispatch.c), unless it was pub/sub,
- *   a DELIVER is lost,
- *   a DIAL fails at once, an ADOPT closes the new connection,
- *   a CLOSE has reserved room: a place has one close at most, since no new use
- *   of it is learned while anything waits. STOP comes once.
- * Replies wait in a list through the requests themselves and need no room.
+ * The limits are OWNER_QUEUE_MAX queued entries and lent_max outstanding chunk references.
+ * Publishing pauses at 5/8 of lent_max; link queues hold up to 3/8 of it (send.c). The rest is
+ * for one step and for control messages. At a limit:
+ * - A control SEND closes its link (dispatch.c). A pub/sub SEND or a DELIVER is dropped.
+ * - A DIAL fails at once, and an ADOPT closes the new connection.
+ * - CLOSE and STOP use reserved room. One CLOSE per table entry suffices, because the owner
+ *   learns of no new connection while the queue is in use. STOP is sent once.
+ * - Replies wait in an intrusive list, and need no room.
  */
 #include "owner_int.h"
 
@@ -35,7 +31,7 @@ void owner_port_fini(struct owner_port *p)
     hs_free(p->queue);
 }
 
-/* It comes back through `chunks`. */
+/* Whether the entry holds a chunk reference, which returns through the `chunks` ring. */
 static bool is_lent(const struct hs_out *out)
 {
     return out->kind == HS_OUT_SEND || out->kind == HS_OUT_DELIVER || out->kind == HS_OUT_DIAL ||
@@ -109,7 +105,7 @@ void owner_port_flush(struct owner_port *p)
         p->dirty = true;
     }
     while (p->replies != NULL) {
-        /* Once pushed it is the session's: read the list before. */
+        /* Read `next` first, because the session owns the request after the push. */
         struct hs_request *req = p->replies, *next = req->next;
         if (!push_reply(p, req))
             return;

@@ -1,26 +1,23 @@
-/* publish.c - when readers get a new copy of the core.
+/* publish.c - decides when to publish a new snapshot of the core.
  *
- * A copy is linear in the table, so it must not follow every change. Readers
- * get one when a client's reply waits for it, otherwise after a pause of twenty
- * times what the last copy cost, so that copying stays below 5 % of the owner's
- * time, and once a second so that the times of pings move. The cost is processor
- * time: on a loaded machine a copy may be interrupted for a second, and readers
- * would then see nothing new for twenty.
+ * A snapshot costs O(nodes), so only a waiting reply gets one immediately. Other changes wait for
+ * 20 times the cost of the last snapshot, which keeps copying below 5% of the owner's time. Without
+ * changes, a snapshot per second refreshes the ping times. The cost is measured in CPU time;
+ * otherwise one second of preemption would delay the next snapshot by 20 seconds.
  *
- * Most members of a large cluster have no reader but the event journal. Their
- * copies are made on demand: a client asks for one when the pace above would
- * have made one, and unasked copies are so rare that their cost per second does
- * not grow with the cluster.
+ * In a large cluster, most members have no reader except the event journal, and publish on demand:
+ * a client requests a snapshot if the current one is outdated by the rules above. Unrequested
+ * snapshots are so rare that their cost per second does not grow with the cluster.
  */
 #include "owner_int.h"
 
 #include <string.h>
 
 enum {
-    SLACK_MS = 500, /* a short refresh is that much sooner or later, to share a turn with a tick */
-    SHORT_NS = 200000,     /* a short refresh: a few hundred nodes */
-    UNASKED_CHANGE_MS = 5, /* per node, between two copies on demand: after a change, */
-    UNASKED_IDLE_MS = 15,  /* and if only times move or the node is overloaded */
+    SLACK_MS = 500,        /* a cheap refresh may shift this far to share a wake-up with a tick */
+    SHORT_NS = 200000,     /* cost below which a refresh is cheap: a few hundred nodes */
+    UNASKED_CHANGE_MS = 5, /* on-demand mode: snapshot interval per node after a change */
+    UNASKED_IDLE_MS = 15,  /* on-demand mode: interval per node when idle or overloaded */
 };
 
 static struct hs_published *build(struct hs_owner *o, int64_t from)
@@ -61,7 +58,7 @@ static int64_t slack_ns(const struct hs_owner *o)
     return (o->publish_cost_ns < SHORT_NS ? SLACK_MS : 0) * OWNER_NS_PER_MS;
 }
 
-/* Whether anybody follows the view without sending commands. */
+/* Whether any consumer reads snapshots without being able to request a refresh. */
 static bool is_followed(const struct hs_owner *o)
 {
     const struct hs_conf *c = &o->conf;
@@ -82,7 +79,7 @@ static int64_t later(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
-/* From when on the published view is too old for a reader. */
+/* The time at which the current snapshot becomes too old for readers. */
 static int64_t outdated_ns(const struct hs_owner *o)
 {
     int64_t pace = OWNER_PACE * o->publish_cost_ns;

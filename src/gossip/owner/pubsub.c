@@ -1,19 +1,14 @@
-/* pubsub.c - messages of pub/sub on their way to clients of ours and to peers.
+/* pubsub.c - routes published messages to local subscribers and to peers.
  *
- * A client's PUBLISH goes through the core, which sends it to the other nodes,
- * and then as one copy to every reactor that has subscribers. The copy is a
- * borrowed piece of a chunk like any other entry; with its return a reactor
- * says how many clients it reached, and the last return answers the request.
- * So nothing is counted by two threads.
+ * The core sends a client's PUBLISH to the other nodes. All reactors with subscribers then share
+ * one copy in a chunk. Each reactor returns its reference with a receiver count, so only the owner
+ * adds up counts. The last return triggers the reply. Messages from one link or client stay in
+ * order.
  *
- * The messages of one link or one client are delivered in the order in which they were sent.
- *
- * Bounds: what a client publishes waits in its request, and the client with it,
- * while half of the chunks are out or a reactor has not taken what it was given
- * (OWNER_PUBSUB_N, OWNER_PUBSUB_BYTES), or the core says that the cluster is behind. So
- * publishers are slowed to what links and reactors take, and the cluster's own messages never wait
- * in a reactor's ring for more than that. A run without room is fetched again later. An ordinary
- * PUBLISH of a server has nowhere to wait, so it is lost and reported.
+ * A PUBLISH blocks its client while half of the chunk pool is in use, a reactor has a backlog
+ * (OWNER_PUBSUB_N, OWNER_PUBSUB_BYTES), or the core reports that the cluster is behind. This also
+ * bounds the delay of control messages in the ring. If there is no room for a peer's messages, a
+ * run (a batch from hearsayd) is fetched again later, but a server's PUBLISH is lost and reported.
  */
 #include "owner_int.h"
 
@@ -47,7 +42,7 @@ static void lose(struct hs_owner *o, uint32_t n)
 /* Hands an HS_OUT_DELIVER to all reactors with subscribers. */
 static void deliver(struct hs_owner *o, const struct hs_out *out)
 {
-    struct hs_receivers *to = out->tag; /* of one message of a client; NULL for those of a peer */
+    struct hs_receivers *to = out->tag; /* NULL for messages from a peer */
 
     for (uint32_t r = 0; r < o->ports_n; r++) {
         if (!hs_net_has_subscribers(o->net, r))
@@ -79,16 +74,15 @@ void owner_delivered(struct hs_owner *o, struct hs_receivers *to, uint32_t n)
     answer_if_done(o, to->of);
 }
 
-/* ---- what clients publish ---- */
-
-/* Of a chunk, where what is filled in next may begin a little later. */
+/* The chunk space that a message needs, including alignment padding. */
 static uint32_t need_of(const struct hs_publish *p)
 {
     return hs_core_publish_need(p) + hs_wire_body_len(p) + OWNER_CHUNK_ALIGN;
 }
 
-/* How many of its messages go with the next step: what a chunk can take, and what
- * makes about half of what may wait for a reactor, going by the step before. */
+/* Returns how many of the request's messages the next step publishes. They must fit into a chunk
+ * and the publish window. At the previous step's fan-out, they may fill half of
+ * OWNER_PUBSUB_BYTES. */
 static uint32_t part_of(const struct hs_owner *o, const struct hs_request *req, uint32_t *need)
 {
     const struct hs_publish *p = req->cmd.publish;
@@ -113,7 +107,7 @@ static bool has_backlog_at(const struct hs_owner *o, uint32_t r, uint64_t bytes)
     return hs_net_has_subscribers(o->net, r) && owner_port_backlog(&o->ports[r]) > bytes;
 }
 
-/* Whether they have taken what they were given, and the links of most peers too. */
+/* Whether all reactors, and at least half of the links, keep up with pub/sub. */
 static bool reactors_take(const struct hs_owner *o)
 {
     uint32_t links = 0, behind = 0;
@@ -134,7 +128,7 @@ static bool awaits_cluster(const struct hs_owner *o, const struct hs_request *re
     return !req->cmd.sharded && !hs_core_may_publish(o->core, hs_wire_body_len(req->cmd.publish));
 }
 
-/* A part of what is left of a request; false if it has to wait. */
+/* Publishes the request's next batch of messages. Returns false if the batch must wait. */
 static bool publish_part(struct hs_owner *o, struct hs_request *req)
 {
     uint32_t need, left = req->cmd.publish_n, n = part_of(o, req, &need);
@@ -148,7 +142,7 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
         return false;
 
     struct hs_event ev = {.type = HS_EV_COMMAND, .cmd = &req->cmd};
-    req->cmd.token = 0; /* answered when all reactors have told */
+    req->cmd.token = 0; /* the reply comes from answer_if_done(), not from the core */
     req->cmd.publish_n = n;
     owner_step_into(o, chunk, &ev);
     o->publish_sends = o->acts.n;
@@ -173,7 +167,7 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
     return true;
 }
 
-/* False if some of it has to wait. */
+/* Returns false if some of the request's messages must wait. */
 static bool publish(struct hs_owner *o, struct hs_request *req)
 {
     if (hs_core_is_leaving(o->core))
@@ -234,8 +228,6 @@ void owner_publishes_abandon(struct hs_owner *o)
     }
     o->publishes_end = &o->publishes;
 }
-
-/* ---- what peers publish ---- */
 
 static void tell_core(struct hs_owner *o, const struct hs_cmd *cmd)
 {
@@ -300,7 +292,7 @@ bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in)
 
 void owner_tell_changed(struct hs_owner *o)
 {
-    /* One that finds no room is made up for by the next publication. */
+    /* A failed push is harmless, because the next snapshot sends another notification. */
     struct hs_out out = {.kind = HS_OUT_CHANGED};
     for (uint32_t r = 0; r < o->ports_n; r++)
         if (hs_net_has_subscribers(o->net, r))

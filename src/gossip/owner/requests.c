@@ -1,17 +1,16 @@
-/* requests.c - what client sessions ask of the owner.
+/* requests.c - executes the requests of client sessions.
  *
- * A request is borrowed from its session until it goes back in an HS_OUT_REPLY.
- * It goes back only after what it changed was published, so a client that reads
- * after a reply sees its own write.
+ * The owner borrows a request until HS_OUT_REPLY. The reply follows the snapshot that contains the
+ * request's effects, so clients read their own writes.
  */
 #include "owner_int.h"
 
 #include <string.h>
 #include <time.h>
 
-enum { STALL_MIN_MS = 5000 }; /* a send may pause that long even with short timeouts */
+enum { STALL_MIN_MS = 5000 }; /* minimum send stall timeout, for short node timeouts */
 
-/* Nearly all are answered within this step; SAVECONFIG waits for the disk. */
+/* The core answers most commands within this step. SAVECONFIG waits for the disk. */
 static void command(struct hs_owner *o, struct hs_request *req)
 {
     req->cmd.token = (uint64_t)(uintptr_t)req;
@@ -28,8 +27,8 @@ static struct hs_net_limit limit_of(const struct hs_conf_limit *l)
     return (struct hs_net_limit){.hard = l->hard, .soft = l->soft, .soft_s = l->soft_s};
 }
 
-/* What is asked for holds for this host's own connections too; the default does
- * not: many nodes, or a load test, may run beside each other. */
+/* An explicit limit also applies to loopback. The default does not, because one host may run many
+ * nodes or a load test. */
 static struct hs_net_share share_of(uint32_t asked, uint32_t otherwise)
 {
     return (struct hs_net_share){.max = asked != 0 ? asked : otherwise, .loopback = asked != 0};
@@ -57,7 +56,7 @@ void hs_owner_net_tune(const struct hs_conf *conf, struct hs_net_tune *out)
 
 static void adopt_conf(struct hs_owner *o, struct hs_request *req)
 {
-    if (req->conf_n != o->conf_n) { /* adopting it would undo what came between */
+    if (req->conf_n != o->conf_n) { /* applying it would undo a concurrent change */
         req->err = HS_CMD_ERR_CONF_CHANGED;
         owner_answer(o, req);
         return;
@@ -83,7 +82,7 @@ static void adopt_conf(struct hs_owner *o, struct hs_request *req)
     owner_answer(o, req);
 }
 
-/* In slices, so that a stop does not wait for the rest of it. */
+/* Sleeps in short slices, so that a shutdown can interrupt DEBUG SLEEP. */
 static void stand_still(struct hs_owner *o, int64_t ms)
 {
     while (ms > 0 && !atomic_load(&o->stop)) {

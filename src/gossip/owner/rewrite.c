@@ -1,14 +1,13 @@
-/* rewrite.c - CONFIG REWRITE: the configuration file is written by the store
- * thread, since whoever writes it waits for the disk.
+/* rewrite.c - runs CONFIG REWRITE on the store thread, because the owner must not wait for the
+ * disk.
  *
- * One at a time, in the order asked; the store looks for a save before each, so
- * that none waits for more than one of them. Each client has one request out at
- * most, which bounds the list. What is written are the values of the moment
- * when it begins: never older ones over newer.
+ * Rewrites run one at a time, in order. Saves take priority, so a save waits for at most one
+ * rewrite. The queue holds at most one request per client. Each rewrite uses the values current at
+ * its start, so older values never overwrite newer ones.
  */
 #include "owner_int.h"
 
-/* On the store's thread. */
+/* Runs on the store thread. */
 static void rewrite(void *ctx)
 {
     struct hs_request *req = ctx;
@@ -55,7 +54,7 @@ void owner_rewrites_abandon(struct hs_owner *o)
     if (o->rewrites == NULL)
         return;
     struct hs_request *req = o->rewrites->next;
-    o->rewrites->next = NULL; /* the store has this one */
+    o->rewrites->next = NULL; /* the first rewrite is already running */
     while (req != NULL) {
         struct hs_request *next = req->next;
         owner_request_refuse(req);

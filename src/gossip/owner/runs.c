@@ -11,11 +11,11 @@
 #include <string.h>
 
 enum {
-    DELEGATED_MIN = 8 * 1024, /* a shorter copy is not worth an entry for the reactor */
-    BUSY_BYTES = 256 * 1024,  /* in one block: page faults now cost more than huge pages waste */
+    DELEGATED_MIN = 8 * 1024, /* the owner copies shorter runs itself, which is cheaper */
+    BUSY_BYTES = 256 * 1024,  /* block fill level from which huge pages pay off */
 };
 
-/* The block that contains this offset; NULL if too many others are lent. */
+/* Lends the block that contains this offset. Returns NULL if too many blocks are lent. */
 static struct hs_chunk *lend(struct hs_owner *o, uint32_t off)
 {
     uint32_t ix = off / HS_FRAME_FLOOR;

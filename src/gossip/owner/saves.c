@@ -1,11 +1,10 @@
-/* saves.c - when the store gets a copy of the core.
+/* saves.c - decides when to pass the core's state to the store thread.
  *
- * A save that something waits for is made at once. Others are paced by their CPU time, like views.
+ * A save that blocks other work starts at once. Other saves are paced by their CPU time.
  *
- * In a large cluster every change reaches every member, and each would rewrite a large file at the
- * same moment. So a deferrable save waits for a quiet spell that grows with the file, and a vote
- * writes only the epochs. The delay follows the size of the last file: a node that has just joined
- * has a small one, and saves what it has learned at once.
+ * In a large cluster, every change would make all members rewrite a large file simultaneously. A
+ * deferrable save therefore waits for a quiet period, and a vote writes only the epochs. The period
+ * grows with the size of the last saved file, so a node that has just joined saves at once.
  */
 #include "owner_int.h"
 
@@ -13,12 +12,12 @@ enum {
     DEFER_MS_PER_NODE = 10, /* on average; a save costs about a microsecond per node */
     DEFER_NODES_MAX = 2000,
     FLEET_DEFER_MS = 20000, /* a fleet member saves only contacts, which may be old */
-    DEFERRALS_MAX = 8,      /* quiet spells that a save waits at most, if the changes never pause */
-    OVERLOAD_MS = 600000,   /* that an overloaded node adds, because votes may share its disk */
+    DEFERRALS_MAX = 8,      /* longest deferral under constant change, in quiet periods */
+    OVERLOAD_MS = 600000,   /* extra deferral under overload, since votes may need the disk */
 };
 
-/* Each member scales its times by a half to one and a half, so that those which share a disk take
- * turns. */
+/* The delay is jittered by a factor of 0.5 to 1.5, to spread the saves of members that share a
+ * disk. */
 static void defer(struct hs_owner *o)
 {
     uint32_t nodes = o->saved_nodes_n < DEFER_NODES_MAX ? o->saved_nodes_n : DEFER_NODES_MAX;
@@ -76,7 +75,7 @@ int64_t owner_save_due_ns(const struct hs_owner *o)
     if (!o->save_pending)
         return INT64_MAX;
     int64_t due_ns = o->save_sync ? o->save_ns : o->save_ns + OWNER_PACE * o->save_cost_ns;
-    /* Epochs cannot be written into a file that was edited, so a vote needs a whole new file. */
+    /* Do not defer after a failure: if the file was edited, a vote needs a full save. */
     if (o->save_deferred_ns == 0 || hs_store_failures(o->store) != o->save_failures)
         return due_ns;
     if (hs_core_is_overloaded(o->core))

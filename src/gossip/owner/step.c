@@ -1,10 +1,9 @@
-/* step.c - one event goes through the core, and its actions to the reactors.
+/* step.c - runs one event through the core, and dispatches the resulting actions.
  *
- * A step writes what it sends into a chunk, so there is one only when a chunk has room.
+ * A step encodes its output into a chunk, so it can run only while a chunk has room.
  */
 #include "owner_int.h"
 
-/* The chunk for the next step. */
 static struct hs_chunk *take_chunk(struct hs_owner *o)
 {
     return owner_chunks_take(&o->chunks, hs_core_bytes_need(o->core));
@@ -40,7 +39,7 @@ void owner_step_into(struct hs_owner *o, struct hs_chunk *chunk, const struct hs
         o->counters[HS_OWNER_STEP_NS_MAX] = ns;
 }
 
-/* Dials that found no room fail first: the core is to know before it hears anything else. */
+/* First reports the connects that could not be queued, which must precede any other event. */
 bool owner_may_step(struct hs_owner *o)
 {
     bool room = take_chunk(o) != NULL;

@@ -1,8 +1,7 @@
-/* stop.c - the end: the state goes to the disk, the reactors are told.
+/* stop.c - shutdown: saves the state and stops the reactors.
  *
- * Answers that clients wait for leave before the stop: a reactor is told when it
- * has taken them all. Waiting for that, and for what the reactors still hold, is
- * bounded by OWNER_STOP_MS, so that one that hangs cannot keep the process alive.
+ * A reactor gets HS_OUT_STOP after all its pending replies. OWNER_STOP_MS bounds the wait for
+ * replies and chunk references, so that a hung reactor cannot keep the process alive.
  */
 #include "owner_int.h"
 
@@ -14,7 +13,7 @@ static void refuse(struct owner_port *p, struct hs_request *req)
     owner_port_reply(p, req);
 }
 
-/* What arrives after the stop is given back unread, and what is asked is refused. */
+/* Discards input that arrives after the stop, and refuses new requests. */
 static void discard(struct owner_port *p)
 {
     struct hs_in in;
@@ -31,7 +30,7 @@ static void discard(struct owner_port *p)
     }
 }
 
-/* What was asked and is not done is refused, but for a rewrite that was begun. */
+/* Answers SHUTDOWN, and refuses all other unfinished requests except a running rewrite. */
 static void answer_all(struct hs_owner *o)
 {
     while (o->shutdowns != NULL) {
@@ -93,7 +92,7 @@ void owner_wind_down(struct hs_owner *o)
         bool late = hs_clock_ns() >= until;
         owner_take_back_chunks(o);
         owner_rewrites_take(o);
-        owner_answers_flush(o); /* of publishes whose last delivery came back */
+        owner_answers_flush(o); /* replies to PUBLISH requests that have just completed */
         for (uint32_t r = 0; r < o->ports_n; r++) {
             struct owner_port *p = &o->ports[r];
             bool answered = p->replies == NULL && o->deliveries_n == 0;

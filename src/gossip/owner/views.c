@@ -1,17 +1,14 @@
-/* views.c - the memory of published views, which is used again.
+/* views.c - recycles the memory of published snapshots.
  *
- * A view is filled anew once a second, and pages that are new each time cost as much
- * as what is written to them. So the owner keeps a few, and takes one that nobody else
- * has; if only times have moved since that one was filled, little of it is written.
- *
- * Bound: OWNER_VIEWS stay with the owner. If readers have all of them there is one
- * more, and the one that it replaces here ends with its last reader.
+ * Faulting in new pages costs as much as filling them, so the owner reuses up to OWNER_VIEWS
+ * snapshots. If only timestamps have changed, little is rewritten. If readers hold all snapshots, a
+ * new one replaces one in the pool, and the last reader frees the replaced snapshot.
  */
 #include "owner_int.h"
 
 enum {
-    SHOW_MS_MIN = 3000,    /* who waits for views is woken for changes, or if only times move, */
-    SHOW_TIMEOUT_PART = 2, /* after this part of a node timeout */
+    SHOW_MS_MIN = 3000,    /* minimum interval for waking consumers if only timestamps change */
+    SHOW_TIMEOUT_PART = 2, /* the normal interval is the node timeout divided by this */
 };
 
 int64_t owner_show_after_ms(const struct hs_owner *o)
@@ -31,16 +28,16 @@ static bool is_free(const struct hs_published *p)
     return atomic_load_explicit(&p->keepers, memory_order_acquire) == 1;
 }
 
-/* It was for a reader that is done. The event thread keeps one until it is woken for another, and
- * then that memory is needed again: new pages would cost more than all that is written to them. */
+/* Whether a snapshot has been unused for long enough to free. The threshold spans two wake-ups of
+ * the event thread, which holds a snapshot between wake-ups and so needs a spare regularly. */
 static bool is_old(const struct hs_owner *o, const struct hs_published *p)
 {
     uint64_t kept_n = (uint64_t)(owner_show_after_ms(o) / OWNER_REFRESH_MS);
     return p->version + 2 * kept_n + OWNER_VIEWS < o->counters[HS_OWNER_PUBLICATIONS];
 }
 
-/* Of those that nobody has the newest, for there is least to write; NULL if there is none. Old
- * ones are given up. */
+/* Returns the newest unreferenced snapshot, which needs the fewest updates, or NULL. Also frees old
+ * snapshots. */
 static struct hs_published *newest_free(struct hs_owner *o)
 {
     struct hs_published *newest = NULL;
@@ -59,7 +56,7 @@ static struct hs_published *newest_free(struct hs_owner *o)
     return newest;
 }
 
-/* NULL: no memory. */
+/* Returns NULL if out of memory. */
 static struct hs_published *take(struct hs_owner *o)
 {
     struct hs_published *p = newest_free(o);
@@ -72,11 +69,11 @@ static struct hs_published *take(struct hs_owner *o)
     atomic_store_explicit(&p->keepers, 1, memory_order_relaxed);
     while (place < OWNER_VIEWS - 1 && o->views[place] != NULL)
         place++;
-    hs_published_drop(o->views[place]); /* readers have all: it ends with its last one */
+    hs_published_drop(o->views[place]); /* if the pool is full, a reader frees this snapshot */
     return o->views[place] = p;
 }
 
-/* Room for some more, so that a cluster that grows has it anew now and then only. */
+/* Adds 25% headroom, so that a growing cluster rarely reallocates. */
 static uint32_t ample(uint32_t n, uint32_t max)
 {
     return n + n / 4 < max ? n + n / 4 : max;
