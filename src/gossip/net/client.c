@@ -65,7 +65,7 @@ bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind)
     c->client->session = r->net->ops.open(r->net->ops.ctx, &info, &c->client->out);
     if (c->client->session == NULL)
         c->ending = true;
-    else if (!c->armed) /* a TLS handshake may have left a receive armed */
+    else if (c->recv == RECV_IDLE) /* a TLS handshake may have left a receive armed */
         conn_set_run(r, c, RUN_REARM);
     conn_want_flush(r, c);
     return true;
@@ -111,7 +111,7 @@ void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t 
     }
     if (client_is_slow(r, cl, &r->net->tune.reply, &cl->reply_soft_ms, 0)) {
         count_add(r->counts, COUNT_clients_slow, 1);
-        c->doomed = true;
+        conn_doom(c);
     }
     client_let_pushes_go(cl);
     client_memory_update(r, cl);
@@ -128,7 +128,7 @@ void client_keep(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t 
         client_memory_update(r, cl);
         return;
     }
-    c->doomed = true; /* out of memory, or the client was killed */
+    conn_doom(c); /* out of memory, or the client was killed */
     conn_want_flush(r, c);
 }
 

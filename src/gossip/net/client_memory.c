@@ -54,7 +54,7 @@ static void evict(struct hs_reactor *r, struct conn *c, uint64_t max)
     cl->out.over = true;
     cl->evicted_bytes = sizeof(*cl) + cl->session_bytes + outbuf_share_of_memory(&cl->fly);
     r->memory.evicted += cl->evicted_bytes;
-    c->doomed = true;
+    conn_doom(c);
     conn_want_flush(r, c);
 }
 

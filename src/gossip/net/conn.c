@@ -178,6 +178,28 @@ static struct list *run_list(struct hs_reactor *r, const struct conn *c, enum ru
     return NULL;
 }
 
+void conn_set_setup(struct conn *c, enum setup_state from, enum setup_state to)
+{
+    HS_ASSERT(c->setup == from);
+    HS_ASSERT((from == SETUP_NONE) != (to == SETUP_NONE));
+    c->setup = to;
+}
+
+void conn_doom(struct conn *c)
+{
+    HS_ASSERT(c->kind == CONN_CLIENT);
+    HS_ASSERT(c->life != LIFE_CLOSING);
+    c->life = LIFE_DOOMED;
+}
+
+void conn_forget_io(struct conn *c)
+{
+    c->recv = RECV_IDLE;
+    c->sending = false;
+    if (c->setup == SETUP_CONNECTING)
+        c->setup = SETUP_NONE;
+}
+
 void conn_set_run(struct hs_reactor *r, struct conn *c, enum run_state run)
 {
     if (c->run != RUN_NONE)

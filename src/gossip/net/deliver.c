@@ -74,12 +74,12 @@ void client_look(struct hs_reactor *r, struct conn *c)
     struct client *cl = c->client;
     const struct net_tune *t = &r->net->tune;
 
-    if (cl == NULL || c->doomed ||
+    if (cl == NULL || c->life == LIFE_DOOMED ||
         !((cl->reply_soft_ms != 0 && client_is_slow(r, cl, &t->reply, &cl->reply_soft_ms, 0)) ||
           (cl->push_soft_ms != 0 && client_is_slow(r, cl, &t->push, &cl->push_soft_ms, 0))))
         return;
     count_add(r->counts, COUNT_clients_slow, 1);
-    c->doomed = true;
+    conn_doom(c);
     conn_want_flush(r, c);
 }
 
@@ -88,7 +88,7 @@ static struct conn *find_client(struct hs_net *n, struct hs_conn_id id)
     struct hs_reactor *r = &n->reactors[hs_net_reactor_of(n, id)];
     struct conn *c = conn_find(r, id);
 
-    return c == NULL || c->closing || c->kind != CONN_CLIENT ? NULL : c;
+    return c == NULL || c->life == LIFE_CLOSING || c->kind != CONN_CLIENT ? NULL : c;
 }
 
 /* If `shared` is not NULL, it holds the same bytes as p. */
@@ -98,12 +98,12 @@ static bool push(struct hs_net *n, struct hs_conn_id id, const void *p, size_t l
     struct hs_reactor *r = &n->reactors[hs_net_reactor_of(n, id)];
     struct conn *c = find_client(n, id);
 
-    if (c == NULL || c->doomed || c->ending)
+    if (c == NULL || c->life == LIFE_DOOMED || c->ending)
         return false;
     if (client_is_slow(r, c->client, &n->tune.push, &c->client->push_soft_ms, len)) {
         /* Close without flushing, because the client is not reading. */
         count_add(r->counts, COUNT_clients_slow, 1);
-        c->doomed = true;
+        conn_doom(c);
     } else {
         bool hold = c->client->waiting || c->client->amid;
         if (shared != NULL && !hold)
@@ -112,7 +112,7 @@ static bool push(struct hs_net *n, struct hs_conn_id id, const void *p, size_t l
             hs_outbuf_put(hold ? &c->client->held : &c->client->out, p, len);
         client_memory_enforce(r);
     }
-    (c->doomed ? conn_want_flush : conn_want_bulk)(r, c);
+    (c->life == LIFE_DOOMED ? conn_want_flush : conn_want_bulk)(r, c);
     return true;
 }
 
@@ -133,7 +133,7 @@ bool hs_client_kill(struct hs_net *n, struct hs_conn_id id)
 
     if (c == NULL)
         return false;
-    c->doomed = true;
+    conn_doom(c);
     conn_want_flush(&n->reactors[hs_net_reactor_of(n, id)], c);
     return true;
 }
@@ -152,10 +152,10 @@ static uint32_t cut_listed(struct hs_reactor *r, const struct list *l, const str
 
     for (hs_ix ix = l->head; ix != HS_NIL; ix = r->conns[ix].link[l->kind].next) {
         struct conn *c = &r->conns[ix];
-        if (c->doomed || !is_sent(c, s))
+        if (c->life == LIFE_DOOMED || !is_sent(c, s))
             continue;
         count_add(r->counts, COUNT_clients_slow, 1);
-        c->doomed = true;
+        conn_doom(c);
         conn_want_flush(r, c);
         n++;
     }

@@ -59,10 +59,10 @@ static int start(struct hs_reactor *r, const char *ip, uint16_t port, uint32_t d
     c->dial = dial;
     c->addr = addr;
     c->clock_ms = r->now_ms;
-    c->connecting = true;
+    conn_set_setup(c, SETUP_NONE, SETUP_CONNECTING);
     list_append(r, &r->dialing, c);
     if (!r->io->connect(r, c, len)) {
-        c->connecting = false;
+        conn_set_setup(c, SETUP_CONNECTING, SETUP_NONE);
         conn_close(r, c, ENOBUFS);
     }
     return 0;
@@ -81,8 +81,8 @@ void dial_start(struct hs_reactor *r, const struct hs_out *out)
 
 void dial_done(struct hs_reactor *r, struct conn *c, int res)
 {
-    c->connecting = false;
-    if (c->closing) {
+    conn_set_setup(c, SETUP_CONNECTING, SETUP_NONE);
+    if (c->life == LIFE_CLOSING) {
         conn_settle(r, c);
     } else if (res < 0) {
         conn_close(r, c, -res);

@@ -70,10 +70,10 @@ static bool unblock(int fd)
 
 static bool watch_conn(struct hs_reactor *r, struct conn *c)
 {
-    if (!c->watched)
-        c->watched = watch(r, c->fd, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET,
-                           (uint64_t)c->gen << GEN_SHIFT | c->ix);
-    return c->watched;
+    if (c->poll == SOCKET_UNWATCHED && watch(r, c->fd, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET,
+                                             (uint64_t)c->gen << GEN_SHIFT | c->ix))
+        c->poll = SOCKET_DRAINED;
+    return c->poll != SOCKET_UNWATCHED;
 }
 
 static bool begin_connect(struct hs_reactor *r, struct conn *c, socklen_t len)
@@ -101,7 +101,7 @@ static bool begin_receive(struct hs_reactor *r, struct conn *c)
 {
     if (!watch_conn(r, c))
         conn_close(r, c, ENOMEM);
-    else if (c->readable)
+    else if (c->poll == SOCKET_READABLE)
         list_append(r, &r->readable, c);
     return true;
 }
@@ -120,13 +120,13 @@ static void receive(struct hs_reactor *r, struct conn *c)
     ssize_t n = recv(c->fd, w.to == NULL ? bufs_frame(g, buf)->bytes : w.to, w.len, MSG_DONTWAIT);
     int res = n < 0 ? -errno : (int)n;
     if (res == -EAGAIN) { /* the receive stays armed */
-        c->readable = false;
+        c->poll = SOCKET_DRAINED;
         if (buf != BUF_NIL)
             bufs_post(g, buf);
         return;
     }
-    c->readable = c->hung_up || res == (int)w.len;
-    recv_done(r, c, res, buf, !c->readable);
+    c->poll = c->hung_up || res == (int)w.len ? SOCKET_READABLE : SOCKET_DRAINED;
+    recv_done(r, c, res, buf, c->poll != SOCKET_READABLE);
 }
 
 static void receive_all(struct hs_reactor *r)
@@ -167,7 +167,7 @@ static void end(struct hs_reactor *r, struct conn *c)
 {
     if (list_has(c, LINK_IO))
         list_remove(r, &r->readable, c);
-    c->armed = c->sending = c->connecting = false;
+    conn_forget_io(c);
     /* Discard unread input. Otherwise close() sends a reset, and our last output may be lost. */
     ssize_t n = recv(c->fd, NULL, INT_MAX, MSG_DONTWAIT | MSG_TRUNC);
     (void)n;
@@ -212,15 +212,17 @@ static void happened(struct hs_reactor *r, const struct epoll_event *e)
     struct conn *c = &r->conns[ix];
     if (c->kind == CONN_FREE || c->gen != gen)
         return; /* stale event for a closed connection */
+    HS_ASSERT(c->poll != SOCKET_UNWATCHED);
     c->hung_up = c->hung_up || (e->events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
-    c->readable = c->readable || c->hung_up || (e->events & EPOLLIN) != 0;
-    if (c->connecting) {
+    if (c->hung_up || (e->events & EPOLLIN) != 0)
+        c->poll = SOCKET_READABLE;
+    if (c->setup == SETUP_CONNECTING) {
         connected(r, c);
         return;
     }
     if (c->sending && (c->hung_up || (e->events & EPOLLOUT) != 0))
         send_done(r, c, 0); /* an empty completion retries the send */
-    if (c->armed && c->readable && !list_has(c, LINK_IO))
+    if (c->recv != RECV_IDLE && c->poll == SOCKET_READABLE && !list_has(c, LINK_IO))
         list_append(r, &r->readable, c);
 }
 

@@ -133,16 +133,19 @@ static bool begin_receive(struct hs_reactor *r, struct conn *c)
     if (sqe == NULL)
         return false;
     struct recv_wanted w = recv_wanted(r, c);
-    c->straight = w.to != NULL;
-    c->limited = !w.once && r->uring->recv_limited;
+    HS_ASSERT(w.to == NULL || w.once);
+    if (w.to != NULL)
+        c->recv_mode = MODE_DIRECT;
+    else
+        c->recv_mode = !w.once && r->uring->recv_limited ? MODE_LIMITED : MODE_POOLED;
     if (w.once)
         io_uring_prep_recv(sqe, c->fd, w.to, w.len < STRAIGHT_MAX ? w.len : STRAIGHT_MAX,
-                           c->straight ? MSG_WAITALL : 0);
+                           c->recv_mode == MODE_DIRECT ? MSG_WAITALL : 0);
     else
-        io_uring_prep_recv_multishot(sqe, c->fd, NULL, c->limited ? w.len : 0, 0);
-    if (c->limited) /* newer headers call this field optlen */
+        io_uring_prep_recv_multishot(sqe, c->fd, NULL, c->recv_mode == MODE_LIMITED ? w.len : 0, 0);
+    if (c->recv_mode == MODE_LIMITED) /* newer headers call this field optlen */
         sqe->file_index = (c->kind == CONN_CLIENT ? SESSION_BUFS : LINK_BUFS) * w.len;
-    if (c->straight)
+    if (c->recv_mode == MODE_DIRECT)
         return true;
     sqe->flags |= IOSQE_BUFFER_SELECT;
     sqe->buf_group = g->id;
@@ -202,7 +205,7 @@ static void stop_receive(struct hs_reactor *r, struct conn *c)
 /* Only a connect needs cancelling; shutdown() completes receives and sends. */
 static void end(struct hs_reactor *r, struct conn *c)
 {
-    if (c->connecting)
+    if (c->setup == SETUP_CONNECTING)
         cancel(r, OP_CONNECT, c);
 }
 
@@ -212,9 +215,9 @@ static void end_if_large(struct hs_reactor *r, struct conn *c)
 {
     struct recv_wanted w = recv_wanted(r, c);
 
-    if (c->closing || c->cancelled || !w.large || w.to == NULL)
+    if (c->life == LIFE_CLOSING || c->recv != RECV_ARMED || !w.large || w.to == NULL)
         return;
-    c->cancelled = true;
+    c->recv = RECV_CANCELLING;
     cancel(r, OP_RECV, c);
 }
 
@@ -230,7 +233,7 @@ static void received(struct hs_reactor *r, struct conn *c, const struct io_uring
     }
     if (res == -ENOBUFS && bufs_missed(recv_group(r, c)))
         res = -EAGAIN;
-    if (res == -EINVAL && c->limited) {
+    if (res == -EINVAL && c->recv_mode == MODE_LIMITED) {
         r->uring->recv_limited = false; /* Linux before 6.17: retry without the limit */
         res = -EAGAIN;
     }

@@ -18,7 +18,7 @@ void conn_up(struct hs_reactor *r, struct conn *c)
         conn_close(r, c, ENOMEM);
         return;
     }
-    c->told = true;
+    conn_set_setup(c, SETUP_NONE, SETUP_ANNOUNCED);
     up->outbound = c->outbound;
     up->dial = c->dial;
     conn_address(c->fd, true, up->peer_ip, sizeof(up->peer_ip), &port);
@@ -27,7 +27,7 @@ void conn_up(struct hs_reactor *r, struct conn *c)
     push_in(r, &in);
     if (!c->outbound)
         list_append(r, &r->silent, c);
-    if (!c->armed) /* a TLS handshake may have left a receive armed */
+    if (c->recv == RECV_IDLE) /* a TLS handshake may have left a receive armed */
         conn_set_run(r, c, RUN_REARM);
 }
 
@@ -36,10 +36,10 @@ static void leave_clock(struct hs_reactor *r, struct conn *c)
     if (!list_has(c, LINK_CLOCK))
         return;
     list_remove(r,
-                c->shaking                ? &r->shaking
-                : c->kind == CONN_DIALING ? &r->dialing
-                : c->kind == CONN_CLIENT  ? &r->idle
-                                          : &r->partial,
+                c->setup == SETUP_HANDSHAKE ? &r->shaking
+                : c->kind == CONN_DIALING   ? &r->dialing
+                : c->kind == CONN_CLIENT    ? &r->idle
+                                            : &r->partial,
                 c);
 }
 
@@ -63,7 +63,7 @@ static void drop_frame(struct hs_reactor *r, struct conn *c)
 {
     if (c->kind != CONN_BUS)
         return;
-    if (c->armed && c->straight && c->framer.frame != NULL)
+    if (c->recv != RECV_IDLE && c->recv_mode == MODE_DIRECT && c->framer.frame != NULL)
         r->frames_out++;
     else
         framer_reset(&c->framer, &r->slab);
@@ -80,10 +80,12 @@ static void drop_late_frame(struct hs_reactor *r, struct conn *c)
 void conn_close(struct hs_reactor *r, struct conn *c, int err)
 {
     HS_ASSERT(c->kind != CONN_FREE);
-    if (c->closing)
+    if (c->life == LIFE_CLOSING)
         return;
-    c->closing = true;
-    c->err = c->shaking && (err == ETIMEDOUT || err == ECONNRESET || err == EPIPE) ? ETIME : err;
+    c->life = LIFE_CLOSING;
+    c->err = c->setup == SETUP_HANDSHAKE && (err == ETIMEDOUT || err == ECONNRESET || err == EPIPE)
+                 ? ETIME
+                 : err;
     leave_lists(r, c);
     shutdown(c->fd, SHUT_RDWR);
     r->io->end(r, c);
@@ -111,7 +113,7 @@ static void tell_end(struct hs_reactor *r, struct conn *c)
 
     if (c->kind == CONN_CLIENT)
         client_closed(r, c);
-    else if (c->told)
+    else if (c->setup == SETUP_ANNOUNCED)
         push_in(r, &in);
     else if (c->outbound)
         push_dial_failed(r, c->dial, c->err);
@@ -119,7 +121,8 @@ static void tell_end(struct hs_reactor *r, struct conn *c)
 
 void conn_settle(struct hs_reactor *r, struct conn *c)
 {
-    if (!c->closing || c->armed || c->sending || c->connecting)
+    if (c->life != LIFE_CLOSING || c->recv != RECV_IDLE || c->sending ||
+        c->setup == SETUP_CONNECTING)
         return;
     HS_ASSERT(c->flight.head == HS_NIL && c->listed == 0 && c->held_n == 0);
     drop_late_frame(r, c);

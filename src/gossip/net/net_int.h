@@ -74,6 +74,35 @@ enum phase { RUNNING, STOPPING, FLUSHING, CLOSING };
 
 enum conn_kind { CONN_FREE, CONN_DIALING, CONN_BUS, CONN_CLIENT };
 
+/* How far a connection's set-up has come. Closing keeps the state, which selects the report to the
+ * owner. */
+enum setup_state {
+    SETUP_NONE,       /* no step is in progress; also the final state of a client */
+    SETUP_CONNECTING, /* a connect is pending */
+    SETUP_HANDSHAKE,  /* the TLS handshake is in progress */
+    SETUP_ANNOUNCED,  /* the owner was sent HS_IN_UP; the final state of a link */
+};
+
+/* A connection only moves forward through these states, and may skip LIFE_DOOMED. */
+enum life_state {
+    LIFE_OPEN,
+    LIFE_DOOMED,  /* a client that the next flush closes, without sending its output */
+    LIFE_CLOSING, /* shut down; freed once no I/O is pending */
+};
+
+/* A receive's last completion returns the connection to RECV_IDLE. */
+enum recv_state { RECV_IDLE, RECV_ARMED, RECV_CANCELLING };
+
+/* How io_uring.c submitted the latest receive. */
+enum recv_mode {
+    MODE_POOLED,  /* into pooled buffers */
+    MODE_LIMITED, /* multishot into pooled buffers, with a byte limit that older kernels refuse */
+    MODE_DIRECT,  /* into the framer's memory */
+};
+
+/* Whether io_epoll.c has registered the socket, and whether the socket may have input. */
+enum poll_state { SOCKET_UNWATCHED, SOCKET_DRAINED, SOCKET_READABLE };
+
 /* A connection's scheduling state. The reactor has a list for each state except RUN_NONE. */
 enum run_state {
     RUN_NONE,   /* waits for the kernel or the owner */
@@ -156,32 +185,26 @@ struct dropper {
 
 struct conn {
     int fd;
-    hs_ix ix;            /* index in the connection table */
-    uint32_t gen;        /* 1..GEN_MAX; advances when the table entry is reused */
-    uint8_t kind;        /* enum conn_kind */
-    uint8_t run;         /* enum run_state */
-    bool armed : 1;      /* a receive is pending */
-    bool limited : 1;    /* io_uring.c: the receive has a byte limit */
-    bool straight : 1;   /* io_uring.c: the receive bypasses the buffer pool */
-    bool watched : 1;    /* io_epoll.c: the socket is registered */
-    bool readable : 1;   /* io_epoll.c: the socket may have input */
-    bool hung_up : 1;    /* io_epoll.c: epoll reported a hang-up or an error */
-    bool cancelled : 1;  /* the receive is being cancelled */
-    bool sending : 1;    /* a send is in flight */
-    bool connecting : 1; /* a connect is pending */
-    bool closing : 1;    /* shut down, waits for the kernel */
-    bool ending : 1;     /* close when everything is sent */
-    bool doomed : 1;     /* close at the end of the turn */
+    hs_ix ix;     /* index in the connection table */
+    uint32_t gen; /* 1..GEN_MAX; advances when the table entry is reused */
+    uint8_t kind; /* enum conn_kind */
+    uint8_t run;  /* enum run_state */
+    enum setup_state setup : 2;
+    enum life_state life : 2;
+    enum recv_state recv : 2;
+    enum recv_mode recv_mode : 2;
+    enum poll_state poll : 2;
+    bool hung_up : 1; /* io_epoll.c: epoll reported a hang-up or an error */
+    bool sending : 1; /* a send is in flight */
+    bool ending : 1;  /* discard input, and close once all output is sent */
     bool outbound : 1;
-    bool shaking : 1; /* the TLS handshake is in progress */
-    bool told : 1;    /* the owner was sent HS_IN_UP */
-    bool stuck : 1;   /* counted as parked, and has delivered no frame since */
-    bool eof : 1;     /* the peer has sent its last byte */
-    bool over : 1;    /* exceeded sendbuf_limit at the last check */
-    bool paced : 1;   /* pace.c: the link has carried pub/sub */
-    bool wide : 1;    /* window.c: the receive window was enlarged */
-    bool bulk : 1;    /* bulk.c: only pub/sub was queued since the last bulk send */
-    bool behind : 1;
+    bool stuck : 1;      /* counted as parked, and has delivered no frame since */
+    bool eof : 1;        /* the peer has sent its last byte */
+    bool over : 1;       /* exceeded sendbuf_limit at the last check */
+    bool paced : 1;      /* pace.c: the link has carried pub/sub */
+    bool wide : 1;       /* window.c: the receive window was enlarged */
+    bool bulk : 1;       /* bulk.c: only pub/sub was queued since the last bulk send */
+    bool behind : 1;     /* pace.c: counted in flow.behind */
     bool stuck_send : 1; /* pace.c: the send was stalled at the last check */
     uint32_t listed;     /* list membership: one bit per enum link_kind */
     hs_ix share;         /* index of the per-address counter, or HS_NIL */
@@ -345,6 +368,12 @@ struct conn *conn_find(struct hs_reactor *r, struct hs_conn_id id);
 struct hs_conn_id conn_id(const struct hs_reactor *r, const struct conn *c);
 /* Frees the connection's table entry. */
 void conn_give_back(struct hs_reactor *r, struct conn *c);
+/* Asserts that the state is `from`. Every transition leaves or enters SETUP_NONE. */
+void conn_set_setup(struct conn *c, enum setup_state from, enum setup_state to);
+/* Marks a client to be closed by its next flush, which the caller must request. */
+void conn_doom(struct conn *c);
+/* Marks all I/O as finished. Call only when no completion can arrive any more. */
+void conn_forget_io(struct conn *c);
 void conn_set_run(struct hs_reactor *r, struct conn *c, enum run_state run);
 void conn_want_flush(struct hs_reactor *r, struct conn *c);
 /* Like conn_want_flush(), but for pub/sub, which may be delayed by several iterations. */

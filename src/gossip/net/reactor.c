@@ -132,7 +132,7 @@ static void for_each_conn(struct hs_reactor *r, void (*f)(struct hs_reactor *, s
 
 static void end_when_sent(struct hs_reactor *r, struct conn *c)
 {
-    if (c->closing)
+    if (c->life == LIFE_CLOSING)
         return;
     if (c->kind == CONN_DIALING) {
         conn_close(r, c, ECONNABORTED);
@@ -150,8 +150,8 @@ static void end_now(struct hs_reactor *r, struct conn *c)
 /* Frees a connection after the I/O back end has closed, when no completion can arrive. */
 static void abandon(struct hs_reactor *r, struct conn *c)
 {
-    c->armed = c->connecting = c->sending = false;
-    if (c->closing) {
+    conn_forget_io(c);
+    if (c->life == LIFE_CLOSING) {
         send_drop_all(r, c);
         conn_settle(r, c);
     } else {

@@ -11,12 +11,13 @@
 static bool begin(struct hs_reactor *r, struct conn *c)
 {
     conn_set_run(r, c, RUN_NONE);
-    c->armed = true;
+    HS_ASSERT(c->recv == RECV_IDLE);
+    c->recv = RECV_ARMED;
     if (r->io->receive(r, c)) {
         count_add(r->counts, COUNT_rearmed, 1);
         return true;
     }
-    c->armed = false;
+    c->recv = RECV_IDLE;
     conn_set_run(r, c, RUN_REARM);
     return false;
 }
@@ -196,9 +197,9 @@ static void rest(struct hs_reactor *r, struct conn *c)
 {
     if (c->eof)
         conn_close(r, c, 0);
-    else if (!c->armed && r->slab.is_reserve_out && recv_wanted(r, c).to != NULL)
+    else if (c->recv == RECV_IDLE && r->slab.is_reserve_out && recv_wanted(r, c).to != NULL)
         begin(r, c); /* a direct receive must not wait for buffers, which parked links may hold */
-    else if (!c->armed)
+    else if (c->recv == RECV_IDLE)
         conn_set_run(r, c, RUN_REARM);
 }
 
@@ -237,7 +238,7 @@ static void work_bus(struct hs_reactor *r, struct conn *c)
         enum hs_wire_err err;
         size_t n, used;
         const uint8_t *p = input(r, c, &n);
-        if (c->closing)
+        if (c->life == LIFE_CLOSING)
             return;
         uint32_t len = whole_in_place(r, c, p, n);
         if (len > 0) {
@@ -262,7 +263,7 @@ static void work_bus(struct hs_reactor *r, struct conn *c)
                 return;
             struct hs_frame *frame = framer_take(&c->framer);
             hand_over(r, c, frame, frame->bytes, frame->len);
-            if (c->closing)
+            if (c->life == LIFE_CLOSING)
                 return;
             continue;
         case FRAMER_NO_MEMORY:
@@ -281,9 +282,9 @@ static void work_bus(struct hs_reactor *r, struct conn *c)
 
 static void stop(struct hs_reactor *r, struct conn *c)
 {
-    if (!c->armed || c->cancelled)
+    if (c->recv != RECV_ARMED)
         return;
-    c->cancelled = true;
+    c->recv = RECV_CANCELLING;
     r->io->stop_receive(r, c);
 }
 
@@ -291,13 +292,13 @@ static void work_client(struct hs_reactor *r, struct conn *c)
 {
     size_t n;
 
-    for (const uint8_t *p; !c->ending && !c->doomed && (p = input(r, c, &n)) != NULL;) {
+    for (const uint8_t *p; !c->ending && c->life != LIFE_DOOMED && (p = input(r, c, &n)) != NULL;) {
         (c->client->waiting ? client_keep : client_feed)(r, c, p, n);
         input_used(r, c, n);
     }
-    if (c->closing)
+    if (c->life == LIFE_CLOSING)
         return;
-    if (c->ending || c->doomed)
+    if (c->ending || c->life == LIFE_DOOMED)
         recv_drop_held(r, c); /* the client is about to close */
     else if (c->client->waiting && c->client->kept_n >= KEPT_MAX)
         stop(r, c); /* older kernels do not limit a multishot receive */
@@ -315,15 +316,15 @@ static void work_client(struct hs_reactor *r, struct conn *c)
 
 void recv_work(struct hs_reactor *r, struct conn *c)
 {
-    if (c->shaking)
+    if (c->setup == SETUP_HANDSHAKE)
         secure_work(r, c);
-    if (c->shaking || c->closing)
+    if (c->setup == SETUP_HANDSHAKE || c->life == LIFE_CLOSING)
         return;
     if (c->kind == CONN_CLIENT)
         work_client(r, c);
     else
         work_bus(r, c);
-    if (c->secure != NULL && !c->closing)
+    if (c->secure != NULL && c->life != LIFE_CLOSING)
         secure_keep(r, c);
 }
 
@@ -349,17 +350,18 @@ static void stop_if_waiting(struct hs_reactor *r, struct conn *c)
 
 void recv_done(struct hs_reactor *r, struct conn *c, int res, uint16_t buf, bool more)
 {
+    HS_ASSERT(c->recv != RECV_IDLE);
     if (!more)
-        c->armed = c->cancelled = false;
-    if (buf != BUF_NIL && (c->closing || c->ending || res <= 0))
+        c->recv = RECV_IDLE;
+    if (buf != BUF_NIL && (c->life == LIFE_CLOSING || c->ending || res <= 0))
         bufs_post(recv_group(r, c), buf);
     else if (buf != BUF_NIL)
         recv_hold(r, c, buf, (uint32_t)res);
-    else if (res > 0 && !c->closing && !c->ending)
+    else if (res > 0 && c->life != LIFE_CLOSING && !c->ending)
         framer_came(&c->framer, r->net->conf.frame_max, (uint32_t)res);
     if (res > 0)
         count_add(r->counts, COUNT_bytes_in, (uint64_t)res);
-    if (c->closing) {
+    if (c->life == LIFE_CLOSING) {
         conn_settle(r, c);
         return;
     }

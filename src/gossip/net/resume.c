@@ -12,7 +12,7 @@ static void resume_clients(struct hs_reactor *r)
         if (c == NULL)
             break;
         conn_set_run(r, c, RUN_NONE);
-        if (!c->ending && !c->doomed)
+        if (!c->ending && c->life != LIFE_DOOMED)
             client_feed(r, c, NULL, 0);
         recv_work(r, c);
     }
@@ -23,7 +23,7 @@ void client_reply(struct hs_reactor *r, const struct hs_out *out)
 {
     struct conn *c = conn_find(r, out->conn);
 
-    if (c == NULL || c->closing || c->kind != CONN_CLIENT) {
+    if (c == NULL || c->life == LIFE_CLOSING || c->kind != CONN_CLIENT) {
         r->net->ops.drop(r->net->ops.ctx, out->ptr);
         return;
     }

@@ -19,7 +19,7 @@ void revoke_links(struct hs_reactor *r)
         *v = (struct revocation){.removals_n = removals_n, .left_n = r->net->conf.conns_max};
     while (v->left_n > 0 && r->now_ms - v->closed_ms >= REVOKE_PAUSE_MS) {
         struct conn *c = &r->conns[--v->left_n];
-        if (c->kind != CONN_FREE && !c->closing && c->secure != NULL &&
+        if (c->kind != CONN_FREE && c->life != LIFE_CLOSING && c->secure != NULL &&
             hs_keyring_is_revoked(keyring, c->secure->tls)) {
             conn_close(r, c, EKEYREVOKED);
             v->closed_ms = r->now_ms;

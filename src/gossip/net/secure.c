@@ -77,7 +77,7 @@ bool secure_open(struct hs_reactor *r, struct conn *c, enum hs_tls_side side)
     }
     conn_address(c->fd, true, s->ip, sizeof(s->ip), &s->port);
     c->secure = s;
-    c->shaking = true;
+    conn_set_setup(c, SETUP_NONE, SETUP_HANDSHAKE);
     c->clock_ms = s->answered_ms = r->now_ms;
     list_append(r, &r->shaking, c);
     conn_set_run(r, c, RUN_REARM);
@@ -146,7 +146,7 @@ void secure_expire(struct hs_reactor *r)
 static void established(struct hs_reactor *r, struct conn *c)
 {
     list_remove(r, &r->shaking, c);
-    c->shaking = false;
+    conn_set_setup(c, SETUP_HANDSHAKE, SETUP_NONE);
     count_add(r->counts, COUNT_tls_handshakes, 1);
     if (c->kind == CONN_CLIENT)
         client_open(r, c, HS_LISTEN_CLIENT_TLS);
@@ -159,7 +159,7 @@ static void rest(struct hs_reactor *r, struct conn *c)
 {
     if (c->eof)
         conn_close(r, c, ECONNRESET);
-    else if (!c->armed)
+    else if (c->recv == RECV_IDLE)
         conn_set_run(r, c, RUN_REARM);
 }
 
@@ -345,7 +345,7 @@ void secure_flush(struct hs_reactor *r, struct conn *c)
     bool ok = true;
     size_t n;
 
-    if (!c->shaking)
+    if (c->setup != SETUP_HANDSHAKE)
         encrypt(r, c, &ok);
     if (!ok) {
         fail(r, c);
@@ -369,6 +369,6 @@ void secure_flush(struct hs_reactor *r, struct conn *c)
 void secure_sent(struct hs_reactor *r, struct conn *c, uint32_t n)
 {
     hs_tls_sent(c->secure->tls, n);
-    if (c->kind == CONN_CLIENT && !c->shaking)
+    if (c->kind == CONN_CLIENT && c->setup != SETUP_HANDSHAKE)
         client_touch(r, c);
 }

@@ -36,7 +36,7 @@ void send_queue_entry(struct hs_reactor *r, const struct hs_out *out)
 {
     struct conn *c = conn_find(r, out->conn);
 
-    if (c == NULL || c->closing || c->kind != CONN_BUS) {
+    if (c == NULL || c->life == LIFE_CLOSING || c->kind != CONN_BUS) {
         count_add(r->counts, COUNT_sends_stale, 1);
         push_chunk(r, out->chunk, send_outline(out), out->control);
         return;
@@ -74,9 +74,9 @@ static void flush_bus(struct hs_reactor *r, struct conn *c)
 
 void send_flush(struct hs_reactor *r, struct conn *c)
 {
-    if (c->kind == CONN_CLIENT && !c->doomed)
+    if (c->kind == CONN_CLIENT && c->life != LIFE_DOOMED)
         client_end_if_over(r, c);
-    if (c->doomed)
+    if (c->life == LIFE_DOOMED)
         conn_close(r, c, ECONNABORTED);
     else if (c->sending || c->kind == CONN_DIALING)
         return;
@@ -91,7 +91,7 @@ void send_flush(struct hs_reactor *r, struct conn *c)
 /* Whether nothing but pub/sub waits for the connection. */
 static bool is_bulk(const struct conn *c)
 {
-    if (c->ending || c->doomed)
+    if (c->ending || c->life == LIFE_DOOMED)
         return false;
     return c->kind == CONN_CLIENT ? c->bulk : c->queued_n == 0 && c->pubsub_n > 0;
 }
@@ -103,7 +103,7 @@ void send_done(struct hs_reactor *r, struct conn *c, int res)
         list_remove(r, &r->sends, c);
     if (res > 0)
         count_add(r->counts, COUNT_bytes_out, (uint64_t)res);
-    if (c->closing) {
+    if (c->life == LIFE_CLOSING) {
         send_drop_all(r, c);
         conn_settle(r, c);
     } else if (res < 0) {
@@ -135,7 +135,7 @@ static uint64_t acknowledged(const struct conn *c)
  * final flush. */
 static bool may_stall(const struct conn *c)
 {
-    return c->kind == CONN_CLIENT && !c->ending && !c->shaking;
+    return c->kind == CONN_CLIENT && !c->ending && c->setup != SETUP_HANDSHAKE;
 }
 
 /* Closes stalled connections. That takes one to two timeouts, because the first check may only
