@@ -7,13 +7,14 @@ find_library(SUBUNIT_LIB subunit REQUIRED)
 # does: they are compiled without optimisation and linked by a faster linker, if it is there and
 # knows what is linked. What they test is optimised.
 set(test_compile -O0 -g1)
-set(test_link "")
-if(NOT HS_SANITIZE)
-  include(CheckLinkerFlag)
-  check_linker_flag(C -fuse-ld=gold HS_HAS_GOLD)
-  if(HS_HAS_GOLD)
-    set(test_link -fuse-ld=gold)
-  endif()
+set(test_link -fuse-ld=gold)
+if(HS_SANITIZE) # gold cannot export the symbols of a sanitizer's runtime
+  set(test_link -fuse-ld=lld)
+endif()
+include(CheckLinkerFlag)
+check_linker_flag(C ${test_link} HS_HAS_FAST_LINKER)
+if(NOT HS_HAS_FAST_LINKER)
+  set(test_link "")
 endif()
 
 # tests/unit mirrors src. A file check_MODULE_WHAT.c links its module and may include the module's
@@ -325,8 +326,6 @@ if(NOT HS_SANITIZE AND NOT HS_COVERAGE AND TARGET hs_core AND TARGET hs_wire AND
                                   $<TARGET_FILE:hs_prefilter> $<TARGET_FILE:hs_guard> $<TARGET_FILE:hs_lease>)
   set_tests_properties(lint_pure PROPERTIES LABELS lint)
 endif()
-add_test(NAME lint_house COMMAND ${CMAKE_SOURCE_DIR}/tools/lint/tidy.py ${CMAKE_SOURCE_DIR})
-set_tests_properties(lint_house PROPERTIES LABELS lint TIMEOUT 600)
 
 if(TARGET metrics-page)
   add_test(NAME lint_metrics_page
@@ -342,56 +341,4 @@ foreach(path ${lint_tests})
   set_tests_properties(lint_${name} PROPERTIES LABELS lint TIMEOUT 600)
 endforeach()
 
-# `tools/dev test` is to answer within six minutes, building included. It leaves these tests to
-# `tools/dev test --rest`, which CI runs on the same build.
-# The patterns are matched one by one, because CMake allows only nine groups in a pattern.
-set(left_to_ci
-    "net_(.*_epoll|bounds|busy|flood|links)"
-    "daemon_test_(cluster|events|live|log|metrics|stall)"
-    "interop_(chaos|debug|digests|events|failover|failure|form|frames|hostile|intruder|large)"
-    "interop_(membership|migration|names|orders|pubsub|repair|replication|restart|slots|sparse)"
-    "interop_(tls|votes|watcher)"
-    "guard_(alive|compared|credentials|hosts|limits|operation|outside|seen|tls_stall)"
-    "ctl_(create|guards)"
-    "lint_(house|test_.*)"
-    "dashboard_(many|page)"
-    "deploy_(peers|seccomp)"
-    "bench_(broadcast|echo.*|flood|join|remote|report|storm.*|topology)"
-    "monitor_access|check_guard_choice|models|hosts_.*|episodes_played|docs_commands")
-
-# CI runs these tests on the shipped build only, and the nightly job under the sanitizers too.
-# Tests that send malformed input do not belong here.
-set(sanitized_nightly
-    "net_(links|secure)_epoll"
-    "interop_(chaos|debug|digests|events|failure|form|large|membership|migration|names|orders)"
-    "interop_(repair|replication|restart|slots|votes|watcher)"
-    "guard_(alive|compared|hosts|limits|operation|outside|seen)"
-    "hosts_(outlives|proxies)|ctl_create|check_guard_choice")
-
-# What a test takes of the machine: `tools/dev test` has two places for each core, one
-# for a test that mostly waits and two for one that computes.
-get_property(all_tests DIRECTORY PROPERTY TESTS)
-foreach(name ${all_tests})
-  foreach(pattern ${left_to_ci})
-    if(name MATCHES "^(${pattern})$")
-      set_property(TEST ${name} APPEND PROPERTY LABELS ci)
-    endif()
-  endforeach()
-  foreach(pattern ${sanitized_nightly})
-    if(name MATCHES "^(${pattern})$")
-      set_property(TEST ${name} APPEND PROPERTY LABELS sanitized_nightly)
-    endif()
-  endforeach()
-  if(name STREQUAL bench_broadcast) # the load tool's reader of messages, for ASan
-    set_property(TEST ${name} APPEND PROPERTY LABELS memory)
-  endif()
-  if(name MATCHES "^hosts_(agent|lost_host)$") # the agent's and the guard's threads, for TSan
-    set_property(TEST ${name} APPEND PROPERTY LABELS threads)
-  endif()
-  if(HS_SANITIZE OR NOT name MATCHES "^(daemon|interop|deploy|monitor|ctl|docs)_")
-    set_tests_properties(${name} PROPERTIES PROCESSORS 2)
-  endif()
-  if(name MATCHES "^(interop|guard|hosts|daemon|dashboard|monitor|ctl|docs)_") # the long ones first, so that none is waited for
-    set_tests_properties(${name} PROPERTIES COST 100)
-  endif()
-endforeach()
+include(tests/schedule.cmake)

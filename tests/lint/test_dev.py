@@ -48,6 +48,7 @@ class Dev(unittest.TestCase):
         tests += labels.format("x_b", "page;ci") + labels.format("x_c", "net;ci")
         self.assertEqual(self.summary(tests), (0, "1 passed, 0 failed"))
         self.assertEqual(self.summary(tests, "--rest"), (0, "2 passed, 0 failed"))
+        self.assertEqual(self.summary(tests, "--rest", "net"), (0, "1 passed, 0 failed"))
         self.assertEqual(self.summary(tests, "x_"), (0, "3 passed, 0 failed"))
 
     def test_nothing_ran_is_a_failure(self):
@@ -84,12 +85,15 @@ class Dev(unittest.TestCase):
 
     def test_the_nightly_job_has_the_steps_that_ci_leaves_out(self):
         with open(self.root / "tools/dev.d/on.sh", "a", encoding="utf-8") as last:
-            last.write('verb_build() { :; }; ci_collect() { :; }; ci_background() { :; }\n'
+            last.write('verb_build() { :; }; ci_background() { ci_step "$@"; }\n'
                        'ci_step() { ! ci_is_chosen "$1" || echo "${*:3}"; }\n')
         ci, nightly = (set(self.dev(verb).stdout.splitlines()) for verb in ("ci", "nightly"))
-        self.assertLessEqual({"test --rest", "bench failover", "asan --quick", "tsan --quick"}, ci)
+        groups = {f"{run} {group}" for run in ("test --rest", "asan --quick", "tsan --quick")
+                  for group in ("compute", "waiting", "alone")} - {"tsan --quick compute"}
+        self.assertLessEqual({"bench failover", *groups}, ci)
+        self.assertIn("tsan --quick alone", self.dev("ci", "tsan").stdout)
         self.assertLessEqual({"asan", "tsan", "other-builds", "promises", "fuzz all 0", "deploy",
-                              "observe", "interop chosen", "clients"}, nightly - ci)
+                              "observe", "interop chosen", "clients", "test --rest nightly"}, nightly - ci)
         self.assertIn("other-builds", self.dev("ci", "builds").stdout)
 
     def test_an_unknown_step_is_refused(self):

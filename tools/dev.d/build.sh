@@ -48,7 +48,7 @@ run_tests() {
     shift
     rm -f "$dir/ctest.xml"
     # The report needs the whole output, because unittest lists skipped cases throughout.
-    ctest --test-dir "$dir" --output-on-failure --output-junit ctest.xml -j $((2 * JOBS)) \
+    ctest --test-dir "$dir" --output-on-failure --output-junit ctest.xml -j $((6 * JOBS)) \
         --test-output-size-passed 1000000 --test-output-size-failed 1000000 "$@" </dev/null ||
         status=$?
     if [ -s "$dir/ctest.xml" ]; then
@@ -73,12 +73,12 @@ need_for() {
     fi
 }
 
-# --rest: the tests that a plain run leaves out; see left_to_ci in tests/tests.cmake.
+# --rest [GROUP]: the tests that a plain run leaves out; see tests/schedule.cmake.
 verb_test() {
     need_for "$@"
     verb_build
     if [ "${1:-}" = --rest ]; then
-        run_tests build -L '^ci$'
+        run_tests build -L '^ci$' ${2:+-L "^$2\$"}
     elif [ $# -gt 0 ]; then
         run_tests build -R "$(
             IFS='|'

@@ -54,7 +54,7 @@ verb_docs() {
     verb_build
     build/metrics-page >build/metrics.md && mv build/metrics.md docs/reference/metrics.md
     HS_BUILD=$ROOT/build tests/docs/test_reference.py --write
-    echo "Regenerated docs/reference/metrics.md and docs/reference/configuration.md."
+    echo "Regenerated the reference pages in docs/reference."
 }
 
 lint_format() {
@@ -150,26 +150,22 @@ verb_lint() {
     [ $failed = 0 ]
 }
 
-# configure_sanitized DIRECTORY SANITIZERS
+# configure_sanitized DIRECTORY SANITIZERS: line tables are enough for a sanitizer's reports.
 configure_sanitized() {
-    CC=clang configure "$1" -DHS_SANITIZE="$2" -DCMAKE_BUILD_TYPE=RelWithDebInfo
+    CC=clang configure "$1" -DHS_SANITIZE="$2" -DCMAKE_BUILD_TYPE=RelWithDebInfo \
+        -DCMAKE_C_FLAGS_RELWITHDEBINFO='-O2 -g1 -DNDEBUG'
 }
 
-verb_sanitized-builds() {
-    configure_sanitized build-asan address,undefined
-    compile build-asan
-    configure_sanitized build-tsan thread
-    compile build-tsan
-}
-
-# sanitized DIRECTORY SANITIZERS LABELS [--quick]
+# sanitized DIRECTORY SANITIZERS LABELS [--build | --quick [GROUP]]
 sanitized() {
-    local dir=$1 sanitizers=$2 labels=$3 except=()
-    [ "${4:-}" != --quick ] || except=(-LE '^sanitized_nightly$')
     need_dev
-    configure_sanitized "$dir" "$sanitizers"
-    compile "$dir"
-    run_tests "$dir" -L "$labels" "${except[@]}"
+    configure_sanitized "$1" "$2"
+    compile "$1"
+    case ${4:-} in
+    --build) ;;
+    --quick) run_tests "$1" -L "$3" -LE '^sanitized_nightly$' ${5:+-L "^$5\$"} ;;
+    *) run_tests "$1" -L "$3" ;;
+    esac
 }
 
 verb_asan() {

@@ -3,8 +3,9 @@
 
 CI_STEP_S=2400 # a step that hangs ends, and the summary names it
 
+# A name also chooses its parts: asan chooses asan.alone.
 ci_is_chosen() {
-    [ ${#CI_CHOSEN[@]} = 0 ] || [[ " ${CI_CHOSEN[*]} " == *" $1 "* ]]
+    [ ${#CI_CHOSEN[@]} = 0 ] || [[ " ${CI_CHOSEN[*]} " =~ \ ("$1"|"${1%.*}")\  ]]
 }
 
 # ci_step NAME COMMAND...
@@ -17,22 +18,26 @@ ci_step() {
     ci_count "$name" $status $started
 }
 
-# ci_background NAME COMMAND...: starts a step that only computes. Its scheduling policy gives it
-# only the CPU time that the steps before ci_collect leave idle, so its time limit is longer.
+# ci_background NAME COMMAND...: queues a step that only computes. Queued steps run one at a time,
+# in any order. They get only idle CPU time, so their time limit is longer.
 ci_background() {
     ci_is_chosen "$1" || return 0
-    timeout $((2 * CI_STEP_S)) chrt --idle 0 "${@:2}" </dev/null >"build/ci-$1.log" 2>&1 &
-    CI_BACKGROUND=$!
+    flock --close build/ci.lock timeout $((2 * CI_STEP_S)) chrt --idle 0 "${@:2}" </dev/null \
+        >"build/ci-$1.log" 2>&1 &
+    CI_BACKGROUND+=("$1 $!")
 }
 
-# ci_collect NAME: waits for the background step. The summary shows the time of this wait.
+# Waits for the queued steps. The summary shows the time of each wait.
 ci_collect() {
-    local status=0 started=$SECONDS
-    ci_is_chosen "$1" || return 0
-    echo "== $1"
-    wait "$CI_BACKGROUND" || status=1
-    cat "build/ci-$1.log"
-    ci_count "$1" $status $started
+    local step
+    for step in "${CI_BACKGROUND[@]}"; do
+        local name=${step% *} status=0 started=$SECONDS
+        echo "== $name"
+        wait "${step#* }" || status=1
+        cat "build/ci-$name.log"
+        ci_count "$name" $status $started
+    done
+    CI_BACKGROUND=()
 }
 
 # ci_count NAME STATUS STARTED: adds the counts of the step's last summary line to the totals. A
@@ -45,7 +50,7 @@ ci_count() {
     CI_PASSED=$((CI_PASSED + passed))
     CI_FAILED=$((CI_FAILED + failed))
     CI_SKIPPED=$((CI_SKIPPED + ${skipped:-0}))
-    CI_RAN+=" $name"
+    CI_RAN+=" $name ${name%.*}"
     CI_TABLE+=$(printf '\n%-12s %6d passed %4d failed %4d skipped %6d s' "$name" "$passed" \
         "$failed" "${skipped:-0}" $((SECONDS - started)))
     CI_WHY+=$(why_failed "$log" "$failed" | cut -c -400 | sed "s/^ */$name: /; 1s/^/\n/")
@@ -61,6 +66,7 @@ why_failed() {
 # ci_begin [STEP...]: without names, every step runs.
 ci_begin() {
     CI_CHOSEN=("$@") CI_PASSED=0 CI_FAILED=0 CI_SKIPPED=0 CI_RAN='' CI_TABLE='' CI_WHY=''
+    CI_BACKGROUND=()
     mkdir -p build
 }
 
@@ -76,6 +82,7 @@ ci_end() {
 
 # Steps of the nightly job that `ci` runs only if they are named.
 ci_slow_steps() {
+    ci_step tools "$dev" test --rest nightly
     ci_step builds "$dev" other-builds
     ci_step promises "$dev" promises
     ci_step fuzz "$dev" fuzz all 0
@@ -85,25 +92,36 @@ ci_slow_steps() {
     ci_step clients "$dev" clients
 }
 
-# Most tests wait, so compilers and linters run behind them, in another build directory.
+# Most tests wait, so the steps that compute run behind them, always in another build directory.
+# The tests that measure time run last, on an idle machine. tests/schedule.cmake has the groups.
 verb_ci() {
     local dev=$ROOT/tools/dev
     ci_begin "$@"
     [ -n "${HS_CI_TESTED:-}" ] || ci_step test "$dev" test # .ci/run has done it
     unset HS_CI_TESTED # the tests of this script run it again
     ci_step deps "$dev" deps dev
-    ci_background compile "$dev" sanitized-builds
-    ci_step rest "$dev" test --rest
-    ci_collect compile
-    ci_step speed "$dev" bench failover
+
+    ci_background asan.compute "$dev" asan --quick compute
+    ci_step rest.waiting "$dev" test --rest waiting
+    ci_collect
+
+    ci_background tsan.build "$dev" tsan --build
     ci_background lint env HS_ANALYZE_SINCE="${HS_ANALYZE_SINCE-HEAD~}" "$dev" lint
-    ci_step asan "$dev" asan --quick
-    ci_step tsan "$dev" tsan --quick
-    ci_collect lint
+    ci_step asan.waiting "$dev" asan --quick waiting
+    ci_collect
+
+    ci_background rest.compute "$dev" test --rest compute
     # The seeds are fixed, so that luck decides nothing. The nightly job tries new ones.
-    ci_step sim "$dev" sim --many 300 --seed-from 1000
-    ci_step churn "$dev" sim --many 300 --seed-from 30000000000001000
-    ci_step mesh "$dev" sim --many 100 --seed-from 100000000000000
+    ci_background sim "$dev" sim --many 300 --seed-from 1000
+    ci_background churn "$dev" sim --many 300 --seed-from 30000000000001000
+    ci_background mesh "$dev" sim --many 100 --seed-from 100000000000000
+    ci_step tsan.waiting "$dev" tsan --quick waiting
+    ci_collect
+
+    ci_step asan.alone "$dev" asan --quick alone
+    ci_step tsan.alone "$dev" tsan --quick alone
+    ci_step rest.alone "$dev" test --rest alone
+    ci_step speed "$dev" bench failover
     [ $# = 0 ] || ci_slow_steps
     ci_end
 }

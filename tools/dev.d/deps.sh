@@ -13,7 +13,7 @@ TRY_PACKAGES=(python3-redis redis-server redis-tools)
 TEST_PACKAGES=("${TRY_PACKAGES[@]}" openssl iproute2 procps mandoc python3-seccomp nftables
     chromium spin make)
 DEV_PACKAGES=(clang clang-format clang-tidy llvm libclang-rt-14-dev shellcheck codespell
-    util-linux flake8 mypy)
+    lld util-linux flake8 mypy)
 
 OBSERVE_PACKAGES=(prometheus) # promtool is in it
 
