@@ -38,6 +38,14 @@ groups:
           summary: "{{ $value }} masters fail their clients ({{ $labels.code }}), as seen from {{ $labels.instance }}"
           runbook: "Run hearsayctl status on that node. It gives the evidence and the remedy."
           docs: "docs/reference/health.md#problems"
+      - alert: HearsayServiceDown
+        expr: max without (instance, pod) (hearsay_service_passing_instances) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The service {{ $labels.name }} has no passing instance"
+          runbook: "Run hearsayctl services on any member. It gives the state and the error of each instance."
+          docs: "docs/reference/discovery.md#instances"
       - alert: HearsayDegraded
         expr: hearsay_problems{impact="impaired"} > 0
         for: 5m

@@ -8,6 +8,7 @@
 #define HEARSAY_CONF_H
 
 #include "hearsay/base.h"
+#include "hearsay/services.h"
 #include "hearsay/tags.h"
 #include "hearsay/wire.h"
 
@@ -59,6 +60,22 @@ struct hs_conf_limit {
 
 /* Classes of client-output-buffer-limit. There are no replica connections here. */
 enum { HS_LIMIT_NORMAL, HS_LIMIT_REPLICA, HS_LIMIT_PUBSUB, HS_LIMITS };
+
+enum hs_check_by { HS_CHECK_BY_TCP, HS_CHECK_BY_HTTP, HS_CHECK_BY_NONE };
+
+struct hs_conf_service {
+    char name[HS_SERVICE_NAME_SIZE], path[128];
+    uint16_t port;
+    enum hs_check_by check;
+};
+
+/* The directives that SIGHUP reloads. */
+struct hs_conf_services {
+    struct hs_conf_service v[HS_SERVICES_MAX];
+    uint32_t n, interval_ms;
+};
+
+enum { HS_DNS_BIND_MAX = 8 };
 
 struct hs_conf {
     /* listening */
@@ -118,6 +135,11 @@ struct hs_conf {
     char cluster_name[64], fleet[64], key_file[HS_PATH_MAX];
     uint32_t reap_after_s;
     bool admit_unnamed;
+    /* service discovery */
+    struct hs_conf_services services; /* at start; the topology has the services in effect */
+    uint32_t service_hold_s;
+    uint16_t dns_port; /* 0: no DNS server */
+    char dns_bind[HS_DNS_BIND_MAX * (HS_IP_LEN + 1)], dns_domain[128];
     /* guarding a cluster */
     struct hs_conf_host join[HS_JOIN_MAX];
     uint32_t join_n;
@@ -190,6 +212,9 @@ void hs_conf_defaults(struct hs_conf *c);
 /* argv as main() got it: [CONFIG_FILE] [--directive value ...]; "-" reads
  * standard input; `include` is followed. 0, or -1 with r->why. */
 int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result *r);
+/* Reads the same arguments and their files again. False with why. */
+bool hs_conf_reload_services(const struct hs_conf *running, int argc, char **argv,
+                             struct hs_conf_services *out, char *why, size_t why_n);
 /* Appends a warning to r->warnings, prefixed with the location `at`. */
 void hs_conf_warn(struct hs_conf_result *r, const struct hs_conf_place *at, const char *text);
 
@@ -224,6 +249,11 @@ static inline bool hs_conf_has_key(const struct hs_conf *c)
 
 /* The cluster's name as the bus carries it; 0 for none. */
 uint32_t hs_conf_name_hash(const struct hs_conf *c);
+
+/* Takes the next address from a list such as dns_bind. False at the end. */
+bool hs_conf_next_address(const char **list, char ip[HS_IP_LEN], bool *is_optional);
+/* This node's address for services, until a peer reports the real address. */
+const char *hs_conf_lone_ip(const struct hs_conf *c);
 
 /* Whether this node may use the sparse mesh. A certificate proves who sent a frame, but not who
  * wrote a relayed record or vote. */

@@ -65,6 +65,8 @@ struct hs_core_conf {
     bool is_monitor; /* its peers are other monitors only, never members of a user's cluster */
     bool tls_cluster;
     bool has_key;                   /* the bus uses TLS with a shared key */
+    bool has_seeds;                 /* `join` is set */
+    uint32_t hold_ms;               /* service-hold-time */
     bool admits_unnamed;            /* a named node also talks to unnamed nodes */
     uint32_t cluster_name;          /* a hash; 0 for none. This field and the next never change. */
     uint32_t reap_after_ms;         /* 0 unless this node is a fleet member */
@@ -130,6 +132,9 @@ enum hs_cmd_type {
     HS_CMD_FLUSH,         /* the process is about to stop: see hs_core_is_flushed() */
     HS_CMD_LEAVE,         /* hard: the process is stopping. HS_NOTE_LEFT follows. */
     HS_CMD_KEYS,          /* keys: the shared keys that this node has loaded */
+    HS_CMD_SERVICES,      /* services; gets no reply */
+    HS_CMD_DRAIN,         /* hard: true to drain, false to undrain; the reply waits for the disk */
+    HS_CMD_NO_SEED,       /* `join` has found that this node is its only seed */
 };
 
 enum hs_failover { HS_FAILOVER_DEFAULT, HS_FAILOVER_FORCE, HS_FAILOVER_TAKEOVER };
@@ -159,6 +164,7 @@ struct hs_cmd {
     bool ranges_bad;
     const struct hs_core_conf *conf;
     const char *tags;                 /* a valid set (tags.h) */
+    const char *services;             /* a valid list (services.h) */
     const struct hs_publish *publish; /* each at most HS_PUBLISH_MAX */
     uint32_t publish_n;
     bool sharded;

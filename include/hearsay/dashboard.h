@@ -44,6 +44,10 @@ struct hs_dashboard_about {
  * output is valid JSON and safe to embed in HTML. */
 void hs_dashboard_put_cluster(struct hs_dashboard_text *out, const struct hs_topo *t,
                               const struct hs_dashboard_about *about);
+/* An array of the instances of the service `name`, or of all services if name is NULL.
+ * for_prometheus selects the http_sd format. */
+void hs_dashboard_put_services(struct hs_dashboard_text *out, const struct hs_topo *t,
+                               const char *name, bool for_prometheus);
 /* Writes an event as a JSON object: its name, its time and the fields of its line. */
 void hs_dashboard_put_event(struct hs_dashboard_text *out, const char *name, int64_t at_ms,
                             const char *line);

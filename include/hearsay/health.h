@@ -12,6 +12,7 @@
 #define HEARSAY_HEALTH_H
 
 #include "hearsay/agent.h"
+#include "hearsay/catalog.h"
 #include "hearsay/guard_io.h"
 #include "hearsay/monitor.h"
 #include "hearsay/topo.h"
@@ -65,7 +66,8 @@ struct hs_health_agent {
 };
 
 struct hs_health_facts {
-    const struct hs_topo *topo; /* the monitored cluster, or else this node's own */
+    const struct hs_topo *topo;       /* the monitored cluster, or else this node's own */
+    const struct hs_catalog *catalog; /* of that topology; NULL if the services are unknown */
     int64_t node_timeout_ms;
     bool expects_slots;                 /* this node is a guard or a sidecar */
     int64_t silent_ms, save_waits_ms;   /* since the owner published; since a save began, or 0 */
@@ -104,6 +106,8 @@ enum hs_health_severity {
     X(SLOT_UNSERVED, "slot-unserved", OUTAGE, "redirects clients to a dead end") \
     X(LEASE_EXPIRED, "lease-expired", OUTAGE, "is fenced") \
     X(PORT_CLOSED, "port-closed", OUTAGE, "A local server is fenced") \
+    X(SERVICE_DOWN, "service-down", OUTAGE, "A service has no passing instance") \
+    X(CUT_OFF, "cut-off", IMPAIRED, "This node is cut off") \
     X(SLOTS_UNASSIGNED, "slots-unassigned", IMPAIRED, "Slots are not assigned") \
     X(NODE_DOWN, "node-down", IMPAIRED, "is down") \
     X(REPLICA_REFUSES, "replica-refuses", IMPAIRED, "refuses clients") \

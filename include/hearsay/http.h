@@ -13,6 +13,7 @@
 #include "hearsay/agent.h"
 #include "hearsay/base.h"
 #include "hearsay/commands.h"
+#include "hearsay/dns.h"
 #include "hearsay/events.h"
 #include "hearsay/guard_io.h"
 #include "hearsay/net.h"
@@ -35,6 +36,7 @@ struct hs_http_conf {
     struct hs_events *watch;
     struct hs_guard_io *guard_io; /* NULL unless this node is a guard */
     struct hs_agent *agent;       /* NULL unless this node is an agent */
+    const struct hs_dns *dns;     /* NULL without dns-port */
 };
 
 /* Binds and listens. On failure, returns NULL and sets *err to a negative errno. */

@@ -51,6 +51,7 @@ struct hs_topo_node {
     struct hs_topo_link link_to;
     int64_t repl_offset;
     uint8_t mesh; /* enum hs_topo_mesh */
+    bool is_held; /* silent, but kept in service because the local node is cut off */
     bool has_rtt;
     uint32_t rtt_ms, rtt_min_ms, rtt_smooth_8; /* PING round trips; smooth_8 is in 1/8 ms */
     uint32_t reports_n;                        /* valid failure reports about this node */
@@ -78,6 +79,8 @@ struct hs_topo_node {
     uint16_t client_port, client_tls_port; /* overrides for clients; 0 for none */
     const char *zone;                      /* availability zone, "" if none */
     const char *tags;                      /* may be NULL: read it with hs_topo_tags() */
+    const char *services;                  /* read it with hs_topo_services() */
+    bool is_drained;                       /* its services are out of rotation */
     const char *kept;                      /* unknown fields of its nodes.conf line, or NULL */
     int64_t pfail_ms, fail_ms;             /* Unix ms when the flag was last set; 0 for never */
     /* A slot conflict at equal epochs: the other owner's index + 1 (or 0), and the first slot. */
@@ -152,13 +155,17 @@ struct hs_topo {
     uint32_t size; /* voting masters */
     /* Only without voters: some member is a data server or an older hearsayd, or knows of slots. */
     bool expects_slots;
-    bool is_fleet;          /* the local node is a fleet member */
-    bool is_rejected;       /* the local node is isolated, and has failed a TLS handshake */
-    bool was_removed;       /* its fleet has removed the local node, which has not joined again */
-    enum hs_life life;      /* of the local node */
-    uint32_t process;       /* of the local node, as at HS_OFF_PROCESS */
-    uint32_t clones_n;      /* how often the local node has yielded its ID to a clone */
-    uint32_t confirmations; /* reports that FAIL needs in a slotless cluster; else 0 */
+    bool is_fleet;           /* the local node is a fleet member */
+    bool is_rejected;        /* the local node is isolated, and has failed a TLS handshake */
+    bool was_removed;        /* its fleet has removed the local node, which has not joined again */
+    enum hs_life life;       /* of the local node */
+    uint32_t process;        /* of the local node, as at HS_OFF_PROCESS */
+    uint32_t clones_n;       /* how often the local node has yielded its ID to a clone */
+    uint32_t confirmations;  /* reports that FAIL needs in a slotless cluster; else 0 */
+    bool has_list;           /* the local node has received the cluster's member list */
+    bool has_services;       /* some member announces a service */
+    uint32_t held_n;         /* members with is_held */
+    char lone_ip[HS_IP_LEN]; /* the local node's address for services while nodes[0] has none */
     uint32_t slots_assigned, slots_ok, slots_pfail, slots_fail;
     uint64_t sent[HS_MSG_TYPES], received[HS_MSG_TYPES];
     struct hs_topo_foreign foreign[HS_TOPO_FOREIGN_MAX]; /* the most recent senders */
@@ -190,6 +197,12 @@ const char *hs_topo_string(struct hs_topo *t, const char *text);
 static inline const char *hs_topo_tags(const struct hs_topo_node *n)
 {
     return n->tags != NULL ? n->tags : "";
+}
+
+/* A node's services, as services.h describes them; "" if it has none or has left. */
+static inline const char *hs_topo_services(const struct hs_topo_node *n)
+{
+    return n->services != NULL && !n->has_left ? n->services : "";
 }
 
 /* Whether the cluster serves membership only: it has no slots, and no member that needs any. Such a

@@ -16,8 +16,8 @@ static bool is_file_behind(const struct hs_arg *args, int n)
     struct stat st;
     const char *last = args[n - 1].p;
     const char *dot = strrchr(last, '.');
-    if (n < (conf_is_tags(&args[0]) ? 4 : 3) || strcasecmp(args[0].p, "loadmodule") == 0 ||
-        conf_may_be_secret(args[0].p))
+    int words_max = strcasecmp(args[0].p, "service") == 0 ? 4 : conf_is_tags(&args[0]) ? 3 : 2;
+    if (n <= words_max || strcasecmp(args[0].p, "loadmodule") == 0 || conf_may_be_secret(args[0].p))
         return false;
     return last[0] == '/' || strncmp(last, "./", 2) == 0 || strncmp(last, "../", 3) == 0 ||
            (dot != NULL && strcmp(dot, ".conf") == 0) ||
@@ -204,4 +204,41 @@ int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result
     warn_default_user(&l);
     warn_guard(&l);
     return 0;
+}
+
+/* The process has entered `dir` since its start. Standard input or a pipe cannot be read twice. */
+static bool load_again(struct conf_loader *l, int argc, char **argv)
+{
+    char path[HS_PATH_MAX + PATH_MAX];
+    struct stat st;
+    if (strncmp(argv[1], "--", 2) == 0)
+        return options(l, argc - 1, argv + 1);
+    bool is_relative = argv[1][0] != '/';
+    snprintf(path, sizeof(path), "%s%s%s", is_relative ? l->from : "", is_relative ? "/" : "",
+             argv[1]);
+    if (strcmp(argv[1], "-") == 0 || (stat(path, &st) == 0 && !S_ISREG(st.st_mode)))
+        return conf_refuse(l, "'%.200s' is not a regular file, so it cannot be read again",
+                           argv[1]);
+    return conf_load_file(l, path) && options(l, argc - 2, argv + 2);
+}
+
+bool hs_conf_reload_services(const struct hs_conf *running, int argc, char **argv,
+                             struct hs_conf_services *out, char *why, size_t why_n)
+{
+    struct conf_loader l = {.c = hs_reserve(sizeof(*l.c)),
+                            .r = hs_reserve(sizeof(*l.r)),
+                            .place = "command line",
+                            .from = running->started_in};
+    bool is_loaded = false;
+    HS_ASSERT(argc > 1);
+    snprintf(why, why_n, "out of memory");
+    if (l.c != NULL && l.r != NULL) {
+        hs_conf_defaults(l.c);
+        is_loaded = load_again(&l, argc, argv);
+        *out = l.c->services;
+        snprintf(why, why_n, "%s", l.r->why);
+    }
+    hs_free(l.c);
+    hs_free(l.r);
+    return is_loaded;
 }

@@ -106,6 +106,11 @@ static int check_ports(const struct hs_conf *c, const struct complaint *to)
         return complain(to, "metrics-port", "metrics-port %u is the %s port too; they must differ",
                         c->metrics_port, c->metrics_port == hs_conf_bus_port(c) ? "bus" : "client");
     }
+    if (c->dns_port != 0 && (c->dns_port == c->port || c->dns_port == c->tls_port ||
+                             c->dns_port == c->metrics_port || c->dns_port == hs_conf_bus_port(c)))
+        return complain(to, "dns-port",
+                        "dns-port %u is another port of this node too; they must differ",
+                        c->dns_port);
     if (c->announce_bus_port != 0 && c->announce_bus_port == c->announce_port) {
         return complain(to, "cluster-announce-bus-port",
                         "cluster-announce-bus-port %u is cluster-announce-port too; they must "

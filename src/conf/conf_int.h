@@ -12,15 +12,16 @@ enum conf_kind {
     CONF_INT,    /* of `size` bytes, min..max */
     CONF_MEMORY, /* bytes, with 1k 1kb 1m 1mb 1g 1gb */
     CONF_OCTAL,
-    CONF_ENUM,   /* a word of `words`, stored as an int */
-    CONF_TEXT,   /* char[size], what `valid` allows */
-    CONF_BIND,   /* addresses, several to a line */
-    CONF_LIMITS, /* client-output-buffer-limit: groups of four words */
-    CONF_RANGES, /* networks, several to a line */
-    CONF_HOSTS,  /* servers, several to a line */
-    CONF_PORTS,  /* ports, several to a line */
-    CONF_TAGS,   /* a key and a value; lines add up */
-    CONF_DEBUG   /* no, yes, local: two flags */
+    CONF_ENUM,     /* a word of `words`, stored as an int */
+    CONF_TEXT,     /* char[size], what `valid` allows */
+    CONF_BIND,     /* addresses, several to a line */
+    CONF_LIMITS,   /* client-output-buffer-limit: groups of four words */
+    CONF_RANGES,   /* networks, several to a line */
+    CONF_HOSTS,    /* servers, several to a line */
+    CONF_PORTS,    /* ports, several to a line */
+    CONF_TAGS,     /* a key and a value; lines add up */
+    CONF_SERVICES, /* a name, a port and a check; lines add up */
+    CONF_DEBUG     /* no, yes, local: two flags */
 };
 
 enum conf_group {
@@ -29,6 +30,7 @@ enum conf_group {
     CONF_PROCESS,
     CONF_CLUSTER,
     CONF_FLEET,
+    CONF_DISCOVERY,
     CONF_TLS,
     CONF_GUARD,
     CONF_AGENT,
@@ -155,6 +157,12 @@ enum { CONF_TAG_TEXT_MAX = 2 * HS_TAGS_BYTES_MAX + 4 };
 /* The two words as a file has them. Returns the length. */
 size_t conf_tag_text(const struct hs_tag *tag, char text[CONF_TAG_TEXT_MAX]);
 void conf_tags_text(const char *tags, char *buf, size_t n);
+/* discovery.c. The functions that return a text return NULL, or what is wrong with the input. */
+const char *conf_services_add(struct hs_conf_services *all, const struct hs_arg *args, int n);
+const char *conf_services_parse(struct hs_conf_services *out, const char *text);
+void conf_services_text(const struct hs_conf_services *all, char *buf, size_t n);
+const char *conf_dns_bind(const char *text);
+const char *conf_dns_domain(const char *text);
 /* fleet.c: gives c the defaults of that fleet, except where r shows an explicit directive. r may be
  * NULL. Does nothing if the name is empty. */
 void conf_fleet_defaults(struct hs_conf *c, const char *fleet, const struct hs_conf_result *r);

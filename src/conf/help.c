@@ -12,6 +12,7 @@ const char *const conf_group_titles[CONF_GROUPS] = {
     [CONF_PROCESS] = "Process",
     [CONF_CLUSTER] = "Cluster",
     [CONF_FLEET] = "Fleets, names and shared keys",
+    [CONF_DISCOVERY] = "Service discovery",
     [CONF_TLS] = "TLS",
     [CONF_GUARD] = "Join, monitor and guard",
     [CONF_AGENT] = "Host agent",

@@ -80,7 +80,7 @@ static bool is_secret(const struct conf_row *row)
 static bool is_list(const struct conf_row *row)
 {
     return row->kind == CONF_BIND || row->kind == CONF_RANGES || row->kind == CONF_LIMITS ||
-           row->kind == CONF_HOSTS || row->kind == CONF_PORTS;
+           row->kind == CONF_HOSTS || row->kind == CONF_PORTS || row->valid == conf_dns_bind;
 }
 
 static void warn_of_value(struct conf_loader *l, const struct conf_row *row, const char *value)
@@ -226,6 +226,12 @@ static bool load_tag(struct conf_loader *l, const struct hs_arg *args, int n)
     return true;
 }
 
+static bool load_service(struct conf_loader *l, const struct hs_arg *args, int n)
+{
+    const char *why = conf_services_add(&l->c->services, args + 1, n - 1);
+    return why == NULL || conf_refuse(l, "'service %.100s': %s", n > 1 ? args[1].p : "", why);
+}
+
 bool conf_load_words(struct conf_loader *l, const struct hs_arg *args, int n)
 {
     char name[CONF_VALUE_MAX], value[CONF_VALUE_MAX];
@@ -235,6 +241,8 @@ bool conf_load_words(struct conf_loader *l, const struct hs_arg *args, int n)
         *p = (char)tolower((unsigned char)*p);
     if (strcmp(name, "user") == 0)
         return load_user(l, args + 1, n - 1);
+    if (strcmp(name, "service") == 0)
+        return load_service(l, args, n);
     if (conf_is_tags(&args[0]))
         return load_tag(l, args, n);
     /* Long lists (save points) belong to directives we ignore. */

@@ -4,11 +4,11 @@
 static const char *type_of(const struct conf_row *row)
 {
     static const char *const types[] = {
-        [CONF_BOOL] = "Boolean",  [CONF_INT] = "Integer",  [CONF_MEMORY] = "Size",
-        [CONF_OCTAL] = "Integer", [CONF_ENUM] = "Keyword", [CONF_TEXT] = "String",
-        [CONF_BIND] = "List",     [CONF_LIMITS] = "List",  [CONF_RANGES] = "List",
-        [CONF_HOSTS] = "List",    [CONF_PORTS] = "List",   [CONF_DEBUG] = "Keyword",
-        [CONF_TAGS] = "List",
+        [CONF_BOOL] = "Boolean",  [CONF_INT] = "Integer",   [CONF_MEMORY] = "Size",
+        [CONF_OCTAL] = "Integer", [CONF_ENUM] = "Keyword",  [CONF_TEXT] = "String",
+        [CONF_BIND] = "List",     [CONF_LIMITS] = "List",   [CONF_RANGES] = "List",
+        [CONF_HOSTS] = "List",    [CONF_PORTS] = "List",    [CONF_DEBUG] = "Keyword",
+        [CONF_TAGS] = "List",     [CONF_SERVICES] = "List",
     };
     return conf_is_duration(row) ? "Time" : types[row->kind];
 }

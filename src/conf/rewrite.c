@@ -143,6 +143,12 @@ static void take_user(struct rewrite *w, const char *line, size_t n, char *copy,
     hs_user_drop(&w->left, args[1].p, args[1].n);
 }
 
+/* Only the file has the current value of a directive that SIGHUP reloads. */
+static bool is_reloaded(const struct conf_row *row)
+{
+    return row->kind == CONF_SERVICES || row->off == offsetof(struct hs_conf, services.interval_ms);
+}
+
 /* The row a line sets, or HS_NIL; its value goes to w->other. */
 static uint32_t read_line(struct rewrite *w, char *line)
 {
@@ -156,8 +162,9 @@ static uint32_t read_line(struct rewrite *w, char *line)
         return HS_NIL;
     }
     uint32_t i = args_n >= 2 ? hs_conf_find(args[0].p, args[0].n) : HS_NIL;
-    if (i != HS_NIL && (!conf_words_join(args + 1, args_n - 1, value) ||
-                        !conf_value_set(&w->other, &conf_table[i], value, why, sizeof(why))))
+    if (i != HS_NIL &&
+        (is_reloaded(&conf_table[i]) || !conf_words_join(args + 1, args_n - 1, value) ||
+         !conf_value_set(&w->other, &conf_table[i], value, why, sizeof(why))))
         return HS_NIL;
     return i;
 }
@@ -221,6 +228,8 @@ static void append_tags(struct rewrite *w, const struct conf_row *row)
 
 static void append(struct rewrite *w, const struct conf_row *row)
 {
+    if (is_reloaded(row))
+        return;
     if (row->kind == CONF_TAGS) {
         append_tags(w, row);
         return;

@@ -369,6 +369,24 @@ const struct conf_row conf_table[] = {
          "authenticate the bus. The first key is used to connect, and all are accepted. SIGHUP "
          "reloads the file."),
 
+    OTHER(CONF_DISCOVERY, CONF_SERVICES, "service", services, 0, 0, "", "", ONCE,
+          "A service at this node's address, and its check: tcp (the default), none, or an HTTP "
+          "path that must answer with 2xx. Repeat the directive for more services. SIGHUP reloads "
+          "them. CONFIG GET shows those of the start, and CONFIG REWRITE leaves the lines alone."),
+    NUMBER(CONF_DISCOVERY, "service-check-interval", NULL, services.interval_ms, 50, 3600000,
+           "1000", "ms", ONCE,
+           "Time between two checks of a service. SIGHUP reloads it with the services."),
+    NUMBER(CONF_DISCOVERY, "service-hold-time", NULL, service_hold_s, 0, 86400, "300", "s", LIVE,
+           "How long this node keeps serving the instances of silent members while it is cut off "
+           "from most members."),
+    NUMBER(CONF_DISCOVERY, "dns-port", NULL, dns_port, 0, 65535, "0", "port", ONCE,
+           "UDP and TCP port of the DNS server. 0 disables it."),
+    TEXT(CONF_DISCOVERY, "dns-bind", dns_bind, conf_dns_bind, "127.0.0.1 -::1", ONCE,
+         "Up to 8 IP addresses that dns-port listens on. An address with a leading '-' is skipped "
+         "if it is unavailable. DNS has no login: anyone who reaches it can read the services."),
+    TEXT(CONF_DISCOVERY, "dns-domain", dns_domain, conf_dns_domain, "hearsay", ONCE,
+         "The zone of the DNS server, as in web.service.hearsay."),
+
     YES_NO(CONF_TLS, "tls-cluster", NULL, tls_cluster, "no", ONCE,
            "Use mutual TLS on the cluster bus. Use the same value on all nodes."),
     TEXT(CONF_TLS, "tls-cert-file", tls_cert_file, NULL, "", LIVE,

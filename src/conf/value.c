@@ -220,6 +220,12 @@ static bool set_tags(struct hs_conf *c, const char *text, char *why, size_t why_
     return true;
 }
 
+static bool set_services(struct hs_conf *c, const char *text, char *why, size_t why_n)
+{
+    const char *wrong = conf_services_parse(&c->services, text);
+    return wrong == NULL || refuse(why, why_n, wrong);
+}
+
 bool conf_value_set(struct hs_conf *c, const struct conf_row *row, const char *text, char *why,
                     size_t why_n)
 {
@@ -240,6 +246,8 @@ bool conf_value_set(struct hs_conf *c, const struct conf_row *row, const char *t
         return conf_ports_parse(c, text, why, why_n);
     case CONF_RANGES:
         return conf_ranges_parse((void *)((char *)c + row->off), text, why, why_n);
+    case CONF_SERVICES:
+        return set_services(c, text, why, why_n);
     case CONF_TAGS:
         return set_tags(c, text, why, why_n);
     case CONF_DEBUG:
@@ -305,6 +313,9 @@ size_t conf_value_get(const struct hs_conf *c, const struct conf_row *row, char 
                  : c->enable_debug_command ? "yes"
                                            : "no");
         break;
+    case CONF_SERVICES:
+        conf_services_text(&c->services, buf, n);
+        break;
     case CONF_TAGS:
         conf_tags_text(field, buf, n);
         break;
@@ -346,6 +357,9 @@ void conf_value_range(const struct conf_row *row, char *buf, size_t n)
         break;
     case CONF_PORTS:
         snprintf(buf, n, "up to %d", HS_AGENT_FOR_MAX);
+        break;
+    case CONF_SERVICES:
+        snprintf(buf, n, "NAME PORT [tcp|none|/PATH], up to %d", HS_SERVICES_MAX);
         break;
     case CONF_TAGS:
         snprintf(buf, n, "KEY VALUE, up to %d bytes in total", HS_TAGS_BYTES_MAX);

@@ -7,6 +7,7 @@
 #define HEARSAY_DAEMON_INT_H
 
 #include "hearsay/agent.h"
+#include "hearsay/checks.h"
 #include "hearsay/commands.h"
 #include "hearsay/conf.h"
 #include "hearsay/events.h"
@@ -47,6 +48,8 @@ struct daemon_file { /* that this process created, and removes at exit */
 struct daemon {
     struct hs_conf conf;
     struct hs_conf_result loaded;
+    char **argv; /* SIGHUP reads the configuration again */
+    int argc;
     uint32_t reactors_n, conns_max; /* conns_max: of one reactor */
     int parent_fd;                  /* daemonized: who waits for our start, or -1 */
     char executable[HS_REAL_PATH_MAX];
@@ -74,7 +77,9 @@ struct daemon {
     struct hs_keyring *keyring; /* NULL without cluster-key-file */
     struct hs_net *net;
     struct hs_owner *owner;
-    struct hs_http *metrics; /* NULL: metrics-port is 0 */
+    struct hs_http *metrics;  /* NULL: metrics-port is 0 */
+    struct hs_dns *dns;       /* NULL: dns-port is 0 */
+    struct hs_checks *checks; /* NULL until the node has a service */
     bool has_logfile;
     bool skips_pidfile, skips_unixsocket; /* another process uses them */
     struct daemon_file pidfile, unixsocket;
@@ -84,8 +89,8 @@ struct daemon {
     uint32_t reactors_started;
     bool owner_started, store_started, events_started, script_started, guard_io_started,
         metrics_started;
-    pthread_t monitor_thread;
-    bool monitor_started;
+    pthread_t monitor_thread, checks_thread, dns_thread;
+    bool monitor_started, checks_started, dns_started;
     pthread_t join_thread;
     bool join_started;
     struct hs_wake join_wake; /* while the thread runs */
@@ -103,6 +108,8 @@ enum daemon_reader {
     READER_GUARD,
     READER_JOIN,
     READER_MONITOR,
+    READER_CHECKS,
+    READER_DNS,
     READER_AGENT,
     READER_SERVER_POLLERS, /* the first of agent_for_n; the agent counts on from its own number */
 };
@@ -157,6 +164,12 @@ void daemon_reload_keyring(struct daemon *d);
 /* Tells the members which keys this node has. */
 void daemon_announce_keys(struct daemon *d);
 
+/* discovery.c */
+int daemon_discovery_start(struct daemon *d);
+void daemon_discovery_stop(struct daemon *d);
+/* After an error in the configuration, the services stay as they are. */
+void daemon_reload_services(struct daemon *d);
+
 /* orders.c */
 /* False if the owner thread is stalled. */
 bool daemon_order(struct daemon *d, const struct hs_cmd *cmd);
@@ -180,6 +193,8 @@ void daemon_enter_sandbox(const struct daemon *d);
 
 /* threads.c */
 uint32_t daemon_cpus(cpu_set_t *set);
+int daemon_start_thread(struct daemon *d, pthread_t *thread, const char *name, void *(*run)(void *),
+                        void *arg);
 int daemon_start_threads(struct daemon *d);
 /* The owner first, since it tells the reactors to stop; the store last, since
  * it writes what the owner left. */

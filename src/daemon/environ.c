@@ -13,8 +13,9 @@
 #include <unistd.h>
 
 enum {
-    FDS_OWN = 64,        /* log, lock, listeners, temporary files, the monitor's 19 connections */
-    FDS_METRICS = 136,   /* 128 connections, the listener, what its library opens */
+    FDS_OWN = 64,      /* log, lock, listeners, temporary files, the monitor's 19 connections */
+    FDS_METRICS = 136, /* 128 connections, the listener, what its library opens */
+    FDS_DNS = HS_DNS_CLIENTS_MAX + 2 * HS_DNS_BIND_MAX + 2,
     FDS_PER_REACTOR = 4, /* ring, doorbell, and what a library may open */
     CLIENTS_MIN = 16,    /* fewer are of no use: redis-cli --cluster needs several */
     NODES_MIN = 16,
@@ -135,7 +136,8 @@ static uint32_t fds_per_peer(const struct daemon *d)
 static uint64_t fds_for(const struct daemon *d, uint32_t nodes, uint32_t clients)
 {
     return fds_per_peer(d) * (uint64_t)(nodes - 1) + clients + FDS_OWN +
-           FDS_PER_REACTOR * d->reactors_n + (d->conf.metrics_port != 0 ? FDS_METRICS : 0);
+           FDS_PER_REACTOR * d->reactors_n + (d->conf.metrics_port != 0 ? FDS_METRICS : 0) +
+           (d->conf.dns_port != 0 ? FDS_DNS : 0) + d->conf.services.n;
 }
 
 /* Each reactor has places for links of all peers, and strangers may take them. Then nodes.conf is

@@ -121,6 +121,30 @@ static int listen_unix(struct daemon *d)
     return DAEMON_OK;
 }
 
+static int listen_dns(struct daemon *d)
+{
+    const struct hs_conf *c = &d->conf;
+    char ip[HS_IP_LEN] = "";
+    bool is_optional, is_bound = false;
+    if (c->dns_port == 0)
+        return DAEMON_OK;
+    d->dns = hs_dns_create(c->dns_domain, d->snapshot, daemon_reader(d, READER_DNS));
+    if (d->dns == NULL)
+        return daemon_fail(d, DAEMON_REFUSED, "Not enough memory for the DNS server.");
+    for (const char *at = c->dns_bind; hs_conf_next_address(&at, ip, &is_optional);) {
+        int err = hs_dns_listen(d->dns, ip, c->dns_port);
+        if (err != 0 && !(is_optional && is_absent(err)))
+            return daemon_fail(
+                d, DAEMON_REFUSED,
+                "Cannot listen on %s, DNS port %u: %s. Check 'dns-bind' and 'dns-port'.", ip,
+                (unsigned)c->dns_port, strerror(-err));
+        is_bound = is_bound || err == 0;
+    }
+    return is_bound
+               ? DAEMON_OK
+               : daemon_fail(d, DAEMON_REFUSED, "No address of 'dns-bind' exists on this host.");
+}
+
 static int listen_metrics(struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
@@ -136,6 +160,7 @@ static int listen_metrics(struct daemon *d)
                                 .monitored = d->monitored,
                                 .monitor = d->monitor,
                                 .guard_io = d->guard_io,
+                                .dns = d->dns,
                                 .agent = d->agent};
     struct endpoint e = {NULL, c->metrics_port, "metrics port", "metrics-port"};
     int err = 0;
@@ -169,6 +194,8 @@ int daemon_listen(struct daemon *d)
         code = listen_on_all(d, &bus);
     if (code == DAEMON_OK)
         code = listen_unix(d);
+    if (code == DAEMON_OK)
+        code = listen_dns(d);
     if (code == DAEMON_OK)
         code = listen_metrics(d);
     return code;

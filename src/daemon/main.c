@@ -71,6 +71,8 @@ static void announce(const struct daemon *d)
         hs_log(HS_LOG_NOTICE, "Metrics: http://%s%s%s:%u/metrics",
                strchr(c->metrics_bind, ':') != NULL ? "[" : "", c->metrics_bind,
                strchr(c->metrics_bind, ':') != NULL ? "]" : "", (unsigned)c->metrics_port);
+    if (c->dns_port != 0)
+        hs_log(HS_LOG_NOTICE, "DNS: port %u, domain %s", (unsigned)c->dns_port, c->dns_domain);
     /* Tools that start a stock server wait for its words. */
     char tls[48] = "";
     if (c->tls_port != 0)
@@ -89,6 +91,8 @@ static int serve(struct daemon *d)
     daemon_drop_privileges(d);
     daemon_enter_sandbox(d);
     int code = daemon_start_threads(d);
+    if (code == DAEMON_OK)
+        code = daemon_discovery_start(d);
     if (code == DAEMON_OK) {
         daemon_announce_keys(d);
         daemon_write_pidfile(d);
@@ -103,6 +107,7 @@ static int serve(struct daemon *d)
     daemon_signals_last();
     daemon_leave(d);
     daemon_join_stop(d);
+    daemon_discovery_stop(d);
     daemon_stop_threads(d);
     return code;
 }
@@ -111,6 +116,8 @@ int main(int argc, char **argv)
 {
     static struct daemon d = {.parent_fd = -1};
     int code = DAEMON_OK;
+    d.argc = argc;
+    d.argv = argv;
     open_standard_streams();
     if (daemon_options(&d, argc, argv, &code))
         return code;

@@ -112,6 +112,7 @@ void daemon_signals_wait(struct daemon *d)
             hs_log_reopen();
             daemon_reload_keys(d);
             daemon_reload_keyring(d);
+            daemon_reload_services(d);
             if (d->metrics != NULL)
                 hs_http_renew(d->metrics);
             continue;

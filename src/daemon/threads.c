@@ -97,8 +97,8 @@ static void *run_metrics(void *p)
     return NULL;
 }
 
-static int start(struct daemon *d, pthread_t *thread, const char *name, void *(*run)(void *),
-                 void *arg)
+int daemon_start_thread(struct daemon *d, pthread_t *thread, const char *name, void *(*run)(void *),
+                        void *arg)
 {
     /* It inherits the name. Another thread's is a file under /proc, which a
      * process that has shut itself in cannot write. */
@@ -121,7 +121,7 @@ static int start_reactor(struct daemon *d, uint32_t r)
     if (arg == NULL)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot start the thread '%s': no memory.", name);
     *arg = (struct reactor_arg){.d = d, .reactor = r};
-    int code = start(d, &d->reactor_threads[r], name, run_reactor, arg);
+    int code = daemon_start_thread(d, &d->reactor_threads[r], name, run_reactor, arg);
     if (code != DAEMON_OK) {
         hs_free(arg);
         return code;
@@ -152,29 +152,29 @@ int daemon_start_threads(struct daemon *d)
     if (log_err != 0)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot start the thread 'log': %s.",
                            strerror(-log_err));
-    int code = start(d, &d->store_thread, "store", run_store, d->store);
+    int code = daemon_start_thread(d, &d->store_thread, "store", run_store, d->store);
     d->store_started = code == DAEMON_OK;
     if (code == DAEMON_OK)
         code = start_reactors(d);
     if (code == DAEMON_OK) {
-        code = start(d, &d->events_thread, "watch", run_watch, d->watch);
+        code = daemon_start_thread(d, &d->events_thread, "watch", run_watch, d->watch);
         d->events_started = code == DAEMON_OK;
     }
     if (code == DAEMON_OK && d->script != NULL) {
-        code = start(d, &d->script_thread, "script", run_script, d->script);
+        code = daemon_start_thread(d, &d->script_thread, "script", run_script, d->script);
         d->script_started = code == DAEMON_OK;
     }
     if (code == DAEMON_OK && d->guard_io != NULL) {
-        code = start(d, &d->guard_io_thread, "guard", run_probe, d->guard_io);
+        code = daemon_start_thread(d, &d->guard_io_thread, "guard", run_probe, d->guard_io);
         d->guard_io_started = code == DAEMON_OK;
     }
     if (code == DAEMON_OK && d->monitor != NULL) {
-        code = start(d, &d->monitor_thread, "monitor", run_monitor, d->monitor);
+        code = daemon_start_thread(d, &d->monitor_thread, "monitor", run_monitor, d->monitor);
         d->monitor_started = code == DAEMON_OK;
     }
     if (code != DAEMON_OK)
         return code;
-    code = start(d, &d->owner_thread, "owner", run_owner, d->owner);
+    code = daemon_start_thread(d, &d->owner_thread, "owner", run_owner, d->owner);
     d->owner_started = code == DAEMON_OK;
     if (d->owner_started && d->conf.cpu_pinning)
         pin(d->owner_thread, 0);
@@ -187,7 +187,7 @@ int daemon_start_threads(struct daemon *d)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot serve metrics: %s. Set 'metrics-port 0'.",
                            strerror(-err));
     if (code == DAEMON_OK && d->metrics != NULL) {
-        code = start(d, &d->metrics_thread, "metrics", run_metrics, d->metrics);
+        code = daemon_start_thread(d, &d->metrics_thread, "metrics", run_metrics, d->metrics);
         d->metrics_started = code == DAEMON_OK;
     }
     return code;

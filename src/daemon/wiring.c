@@ -345,7 +345,6 @@ int daemon_build(struct daemon *d)
     if (err != 0)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot create an eventfd: %s.", strerror(-err));
     d->has_owner_wake = true;
-    /* The readers, in this order: reactors, watch, metrics, probe, join, monitor, the agent's. */
     d->snapshot = hs_snapshot_create(daemon_reader(d, READER_SERVER_POLLERS) + c->agent_for_n,
                                      hs_published_destroy);
     if (c->monitor_n > 0)
@@ -375,6 +374,8 @@ void daemon_demolish(struct daemon *d)
     hs_http_destroy(d->metrics);
     d->metrics = NULL; /* a CONFIG SET that nobody answers any more would wake it */
     hs_owner_destroy(d->owner);
+    hs_checks_destroy(d->checks);
+    hs_dns_destroy(d->dns);
     if (d->net != NULL)
         hs_net_destroy(d->net);
     hs_monitor_destroy(d->monitor);

@@ -11,6 +11,7 @@ enum {
     RUN_INDEX_MIB = 2,      /* of the repair buffer */
     CLIENT_BYTES = 4 << 10, /* of an idle connection */
     TLS_BYTES = 50 << 10,   /* of a busy session */
+    DNS_MIB = 6,            /* a pending reply for each TCP client, and the index */
     HTTP_MIB = 32,          /* 128 connections with the largest request */
 };
 
@@ -38,6 +39,8 @@ void daemon_print_worst_case(const struct daemon *d)
         sum += print_part("TLS sessions", sessions * TLS_BYTES / mib);
     if (c->metrics_port != 0)
         sum += print_part("HTTP requests", HTTP_MIB);
+    if (c->dns_port != 0)
+        sum += print_part("DNS replies", DNS_MIB);
     if (c->maxmemory_clients == 0) {
         printf("  %-28s unlimited, because maxmemory-clients is 0\n", "worst case");
         return;

@@ -97,11 +97,13 @@ static void came(struct hs_events *w, const struct hs_topo *t, const struct hs_t
     line_id(&l, "master", master_id(t, n));
     events_tell(w, &l);
     tags(w, "", n);
+    events_services(w, NULL, n);
 }
 
 static void went(struct hs_events *w, const struct hs_topo *t, const struct hs_topo_node *n)
 {
     struct line l;
+    events_services(w, n, NULL);
     begin(&l, HS_EVENTS_NODE_GONE, n);
     line_id(&l, "master", master_id(t, n));
     line_int(&l, "slots", n->slots_n);
@@ -272,15 +274,20 @@ static void compare(struct hs_events *w, const struct look *k, const struct hs_t
     health(w, k, o, n);
     role(w, k, o, n);
     epoch(w, o, n);
+    events_services(w, o, n);
 }
 
-/* Nodes have the same places in both, and only their links may differ. */
+/* Nodes have the same places in both, and only their links and is_held may differ. */
 void events_moving(struct hs_events *w, const struct look *k)
 {
     HS_ASSERT(k->old->nodes_n == k->new->nodes_n);
-    for (uint32_t i = 0; i < k->new->nodes_n; i++)
-        if (is_member(&k->new->nodes[i]))
-            links(w, k, &k->old->nodes[i], &k->new->nodes[i]);
+    for (uint32_t i = 0; i < k->new->nodes_n; i++) {
+        const struct hs_topo_node *o = &k->old->nodes[i], *n = &k->new->nodes[i];
+        if (is_member(n))
+            links(w, k, o, n);
+        if (o->is_held != n->is_held)
+            events_services(w, o, n);
+    }
 }
 
 /* ---- the cluster ---- */

@@ -173,6 +173,9 @@ void events_diff(struct hs_events *w, const struct look *k);
 void events_moves(struct hs_events *w, const struct look *k);
 /* Of two views of one version. */
 void events_moving(struct hs_events *w, const struct look *k);
+/* services.c. Compares the old and the new entry of one node; either may be NULL. */
+void events_services(struct hs_events *w, const struct hs_topo_node *o,
+                     const struct hs_topo_node *n);
 /* Empties w->buckets, and sizes it for the nodes of t. */
 void events_clear_buckets(struct hs_events *w, const struct hs_topo *t);
 /* Fills w->was and w->is. */

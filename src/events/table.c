@@ -45,6 +45,11 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
                         "A node's announced name or host name changed."},
     [HS_EVENTS_TAGS] = {"+tags", ABOUT "tag.KEY", false,
                         "A node's tags changed or became known. The event lists all its tags."},
+    [HS_EVENTS_SERVICE] = {"+service", ABOUT "service port state error", false,
+                           "A service instance became known, or its state or error changed. The "
+                           "states are passing, failing, drained and down."},
+    [HS_EVENTS_SERVICE_GONE] = {"-service", ABOUT "service port", false,
+                                "A service instance was removed, or its member has left."},
     [HS_EVENTS_LINK] = {"+link", ABOUT "direction", false,
                         "A bus link came up: 'to' is outbound and 'from' is inbound."},
     [HS_EVENTS_LINK_OVER] = {"-link", ABOUT "direction after_ms", false, "A bus link was closed."},

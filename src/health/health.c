@@ -171,7 +171,8 @@ static void summarise(const struct assessment *a, char *text, size_t n)
                                       : "this node has not found the monitored cluster");
     else if (r->scope == HS_HEALTH_SLOTS && r->verdict <= HS_HEALTH_DEGRADED)
         summarise_slots(a, text, n);
-    else if (r->verdict == HS_HEALTH_DEGRADED && down_n > 0)
+    else if (r->verdict == HS_HEALTH_DEGRADED && down_n > 0 &&
+             r->problems[0].code == HS_HEALTH_NODE_DOWN)
         snprintf(text, n, "%u member%s down or unreachable", down_n, down_n == 1 ? " is" : "s are");
     else if (r->verdict != HS_HEALTH_HEALTHY)
         snprintf(text, n, "%s", r->problems[0].evidence);
@@ -197,6 +198,7 @@ void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *no
     health_judge_host(&a);
     health_judge_membership(&a);
     health_judge_nodes(&a);
+    health_judge_services(&a);
     if (out->scope == HS_HEALTH_SLOTS)
         judge_slots(&a);
     if (f->guard != NULL) {

@@ -69,8 +69,9 @@ const char *health_remedy_for(const char *error);
 bool health_refuses(const struct hs_health_server *s, bool is_master, struct refusal *out);
 
 void health_judge_membership(struct assessment *a); /* membership.c */
-void health_judge_placement(struct assessment *a);  /* placement.c */
-void health_judge_host(struct assessment *a);       /* host.c */
+void health_judge_services(struct assessment *a);
+void health_judge_placement(struct assessment *a); /* placement.c */
+void health_judge_host(struct assessment *a);      /* host.c */
 
 /* Only for a guard. */
 void health_judge_guards(struct assessment *a);   /* guards.c */

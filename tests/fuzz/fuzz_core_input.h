@@ -207,6 +207,8 @@ static inline void command(struct run *r)
         cmd.type = b % 2 == 0 ? HS_CMD_TAGS_SET : HS_CMD_TAGS_DEL;
         cmd.tags = b >= 160 ? "a=1\nb=2\n" : "a=3\n";
     }
+    if (cmd.type == HS_CMD_RESETSTAT && b >= 32)
+        cmd.type = HS_CMD_DRAIN;
     if (cmd.type == HS_CMD_CONF)
         take_conf(s, &r->conf);
     conf = r->conf;

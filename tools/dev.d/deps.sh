@@ -3,7 +3,7 @@
 
 COMPILER=(gcc)
 LIBRARIES=(libc6-dev liburing-dev libmimalloc-dev libck-dev libssl-dev check libsubunit-dev
-    libmicrohttpd-dev libnftnl-dev libmnl-dev)
+    libmicrohttpd-dev libldns-dev libnftnl-dev libmnl-dev)
 if [ "${DEB_HOST_ARCH:-amd64}" = arm64 ]; then # `on arm64`
     COMPILER=(gcc-aarch64-linux-gnu qemu-user)
     LIBRARIES=("${LIBRARIES[@]/%/:arm64}")
@@ -11,9 +11,10 @@ fi
 BUILD_PACKAGES=("${COMPILER[@]}" "${LIBRARIES[@]}" cmake ninja-build pkg-config python3)
 TRY_PACKAGES=(python3-redis redis-server redis-tools)
 TEST_PACKAGES=("${TRY_PACKAGES[@]}" openssl iproute2 procps mandoc python3-seccomp nftables
-    chromium spin make)
+    chromium spin make bind9-dnsutils)
+CONSUMER_PACKAGES=(haproxy nginx dnsmasq-base prometheus) # for the test discovery_consumers
 DEV_PACKAGES=(clang clang-format clang-tidy llvm libclang-rt-14-dev shellcheck codespell
-    lld util-linux flake8 mypy)
+    lld util-linux flake8 mypy "${CONSUMER_PACKAGES[@]}")
 
 OBSERVE_PACKAGES=(prometheus) # promtool is in it
 
@@ -69,7 +70,7 @@ install_packages() {
     trap - EXIT
     [ $status = 0 ] ||
         die "apt-get could not install these packages (above). Is there a network and a mirror?"
-    for service in redis-server prometheus; do # nor at the next boot
+    for service in redis-server prometheus haproxy nginx; do # nor at the next boot
         if [[ " $* " == *" $service "* ]] && have systemctl; then
             as_root systemctl disable $service >/dev/null 2>&1 || true
         fi

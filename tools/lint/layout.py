@@ -15,9 +15,10 @@ FOLDER_USES = {
     "client": "base format tls",
     "gossip": "base sync format conf tls",
     "events": "base sync format conf tls gossip/published",
+    "discovery": "base sync format conf gossip/published",
     "failover": "base sync format conf tls client gossip/published events",
     "health": "base format conf failover",
-    "api": "base sync format conf tls gossip events failover health",
+    "api": "base sync format conf tls gossip events discovery failover health",
     "sim": "base format gossip",
 }
 

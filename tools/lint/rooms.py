@@ -20,11 +20,12 @@ SYSTEM_ONLY_IN = [
     (r"ck_", {"sync"}),
     (r"mimalloc", {"base"}),
     (r"microhttpd\.h$", {"http"}),
+    (r"ldns/", {"dns"}),
     (r"libnftnl/|libmnl/", {"agent"}),
     (r"pthread\.h$|threads\.h$", {"agent", "base", "sync", "store", "daemon"}),
     (r"sys/socket\.h$|netinet/tcp\.h$|netdb\.h$|sys/un\.h$", {"net", "daemon", "base", "http",
                                                                "guard_io", "monitor", "client",
-                                                               "agent"}),
+                                                               "agent", "checks", "dns"}),
     (r"sys/time\.h$|time\.h$", {"agent", "base", "store", "owner", "daemon"}),
 ]
 

@@ -116,6 +116,8 @@ void commands_hearsay_leave(struct call *c);
 void commands_hearsay_links(struct call *c);
 void commands_hearsay_members(struct call *c);
 void commands_hearsay_tag(struct call *c);
+void commands_hearsay_services(struct call *c);
+void commands_hearsay_drain(struct call *c);
 void commands_hearsay_status(struct call *c);
 void commands_hearsay_topology(struct call *c);
 void commands_hearsay_why(struct call *c);

@@ -4,8 +4,6 @@
  */
 #include "dashboard_int.h"
 
-#include "hearsay/tags.h"
-
 #include <stdio.h>
 #include <string.h>
 
@@ -81,22 +79,6 @@ static void put_link(struct hs_dashboard_text *out, const struct view *v,
     json_close(out, '}');
 }
 
-static void put_tags(struct hs_dashboard_text *out, const struct hs_topo_node *n)
-{
-    struct hs_tag tag;
-    char key[HS_TAGS_BYTES_MAX + 1];
-    if (hs_topo_tags(n)[0] == '\0')
-        return;
-    json_key(out, "tags");
-    json_open(out, '{');
-    for (const char *at = hs_topo_tags(n); hs_tags_next(&at, &tag);) {
-        snprintf(key, sizeof(key), "%.*s", (int)tag.key_n, tag.key); /* it needs no escapes */
-        json_key(out, key);
-        json_text(out, tag.value, tag.value_n);
-    }
-    json_close(out, '}');
-}
-
 /* Who says that it does not answer, this node included, and for how long. */
 static void put_doubts(struct hs_dashboard_text *out, const struct view *v,
                        const struct hs_topo_node *n)
@@ -143,7 +125,9 @@ static void put_node(struct hs_dashboard_text *out, const struct view *v, uint16
     json_id(out, n->master == HS_TOPO_NONE ? NULL : &v->topo->nodes[n->master].id);
     json_put_number(out, "slots", n->slots_n);
     put_flags(out, n->flags);
-    put_tags(out, n);
+    if (hs_topo_tags(n)[0] != '\0')
+        json_put_tags(out, n);
+    dashboard_put_node_services(out, n);
     json_put_number(out, "epoch", (int64_t)hs_topo_epoch(v->topo, ix));
     put_doubts(out, v, n);
     if (v->topo->is_monitored && n->link_to_ms == 0)

@@ -19,6 +19,10 @@ void json_put_number(struct hs_dashboard_text *out, const char *key, int64_t v);
 void json_put_text(struct hs_dashboard_text *out, const char *key, const char *s);
 void json_put_bool(struct hs_dashboard_text *out, const char *key, bool v);
 void json_put_address(struct hs_dashboard_text *out, const struct hs_topo_node *n);
+void json_put_tags(struct hs_dashboard_text *out, const struct hs_topo_node *n);
+
+/* services.c. Writes nothing for a node without services. */
+void dashboard_put_node_services(struct hs_dashboard_text *out, const struct hs_topo_node *n);
 
 /* health.c. The keys that come from about->facts and about->report: of the cluster, of a node. */
 void dashboard_put_health(struct hs_dashboard_text *out, const struct hs_dashboard_about *about);

@@ -4,6 +4,8 @@
  */
 #include "dashboard_int.h"
 
+#include "hearsay/tags.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -89,4 +91,18 @@ void json_put_address(struct hs_dashboard_text *out, const struct hs_topo_node *
     snprintf(address, sizeof(address), "%s:%u@%u", n->ip, n->port != 0 ? n->port : n->tls_port,
              n->cport);
     json_put_text(out, "address", address);
+}
+
+void json_put_tags(struct hs_dashboard_text *out, const struct hs_topo_node *n)
+{
+    struct hs_tag tag;
+    char key[HS_TAGS_BYTES_MAX + 1];
+    json_key(out, "tags");
+    json_open(out, '{');
+    for (const char *at = hs_topo_tags(n); hs_tags_next(&at, &tag);) {
+        snprintf(key, sizeof(key), "%.*s", (int)tag.key_n, tag.key); /* it needs no escapes */
+        json_key(out, key);
+        json_text(out, tag.value, tag.value_n);
+    }
+    json_close(out, '}');
 }

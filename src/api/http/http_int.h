@@ -24,6 +24,7 @@ enum metrics_source {
     FROM_GUARD,   /* only a guard has it */
     FROM_AGENT,   /* only an agent has it */
     FROM_MONITOR, /* only with `monitor` */
+    FROM_DNS,
     METRICS_SOURCES
 };
 

@@ -7,7 +7,7 @@
 #include <strings.h>
 
 enum {
-    TEXT_MAX = 256 * 1024,
+    TEXT_MAX = 384 * 1024,
     SHARED_MS = 100,  /* so old may a rendering be, */
     SHARED_TIMES = 10 /* or so many times what it took */
 };
@@ -44,6 +44,27 @@ static struct MHD_Response *render_metrics(struct hs_http *m)
     return response_of(t.p, t.n, "text/plain; version=0.0.4; charset=utf-8");
 }
 
+/* Takes over the text. NULL: no memory. */
+static struct MHD_Response *json_response(struct hs_dashboard_text *t)
+{
+    if (t->failed) {
+        hs_dashboard_text_free(t);
+        return NULL;
+    }
+    struct MHD_Response *r = response_of(t->p, t->n, "application/json");
+    if (r != NULL)
+        MHD_add_response_header(r, "Cache-Control", "no-store");
+    return r;
+}
+
+static enum MHD_Result answer_once(struct MHD_Connection *c, struct MHD_Response *r)
+{
+    enum MHD_Result queued = http_queue(c, MHD_HTTP_OK, r);
+    if (r != NULL)
+        MHD_destroy_response(r);
+    return queued;
+}
+
 static struct MHD_Response *render_view(struct hs_http *m, const struct hs_node_id *only,
                                         bool without_links)
 {
@@ -65,14 +86,7 @@ static struct MHD_Response *render_view(struct hs_http *m, const struct hs_node_
     };
     hs_dashboard_put_cluster(&t, now->cluster->topo, &about);
     metrics_end(&m->conf, &m->now);
-    if (t.failed) {
-        hs_dashboard_text_free(&t);
-        return NULL;
-    }
-    struct MHD_Response *r = response_of(t.p, t.n, "application/json");
-    if (r != NULL)
-        MHD_add_response_header(r, "Cache-Control", "no-store");
-    return r;
+    return json_response(&t);
 }
 
 static struct MHD_Response *render_cluster(struct hs_http *m)
@@ -128,14 +142,26 @@ static enum MHD_Result answer_cluster(struct hs_http *m, struct MHD_Connection *
         return http_answer_text(c, MHD_HTTP_BAD_REQUEST, "node= must be a node ID of 40 characters",
                                 NULL, NULL);
     memcpy(id.hex, node, HS_ID_LEN);
-    struct MHD_Response *r = render_view(m, &id, links != NULL);
-    enum MHD_Result queued = http_queue(c, MHD_HTTP_OK, r);
-    if (r != NULL)
-        MHD_destroy_response(r);
-    return queued;
+    return answer_once(c, render_view(m, &id, links != NULL));
 }
 
 /* ---- the others ---- */
+
+/* After an error, Prometheus keeps its targets. An empty list would remove them. */
+static enum MHD_Result answer_services(struct hs_http *m, struct MHD_Connection *c,
+                                       bool for_prometheus)
+{
+    struct hs_dashboard_text t = {.p = NULL};
+    const char *name = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "service");
+    const struct hs_published *view = hs_snapshot_begin(m->conf.snapshot, m->conf.reader);
+    bool has_list = view->topo->has_list;
+    if (has_list)
+        hs_dashboard_put_services(&t, view->topo, name, for_prometheus);
+    hs_snapshot_end(m->conf.snapshot, m->conf.reader);
+    if (!has_list)
+        return http_answer_text(c, MHD_HTTP_SERVICE_UNAVAILABLE, HS_CATALOG_NO_LIST, NULL, NULL);
+    return answer_once(c, json_response(&t));
+}
 
 static enum MHD_Result answer_verdict(struct hs_http *m, struct MHD_Connection *c,
                                       bool (*judge)(const struct hs_commands_health *, char *,
@@ -166,9 +192,7 @@ static enum MHD_Result answer_file(struct MHD_Connection *c, const struct hs_das
     MHD_add_response_header(r, "Content-Security-Policy", policy);
     MHD_add_response_header(r, "Cache-Control", "no-cache");
     http_guard_headers(r);
-    enum MHD_Result queued = http_queue(c, MHD_HTTP_OK, r);
-    MHD_destroy_response(r);
-    return queued;
+    return answer_once(c, r);
 }
 
 static enum MHD_Result answer_get(struct hs_http *m, struct MHD_Connection *c, const char *url,
@@ -183,14 +207,18 @@ static enum MHD_Result answer_get(struct hs_http *m, struct MHD_Connection *c, c
         return answer_verdict(m, c, http_is_ready);
     if (strcmp(url, "/api/cluster") == 0)
         return answer_cluster(m, c);
+    if (strcmp(url, "/api/services") == 0)
+        return answer_services(m, c, false);
+    if (strcmp(url, "/api/prometheus-sd") == 0)
+        return answer_services(m, c, true);
     if (strcmp(url, "/api/events") == 0)
         return is_head ? stream_head(c) : stream_open(m, c);
     if (hs_dashboard_file(url, &file))
         return answer_file(c, &file);
-    return http_answer_text(
-        c, MHD_HTTP_NOT_FOUND,
-        "not found; the paths are /, /api/cluster, /api/events, /metrics, /healthz and /readyz",
-        NULL, NULL);
+    return http_answer_text(c, MHD_HTTP_NOT_FOUND,
+                            "not found; the paths are /, /api/cluster, /api/events, /api/services, "
+                            "/api/prometheus-sd, /metrics, /healthz and /readyz",
+                            NULL, NULL);
 }
 
 /* A proxy may send the absolute form, "http://host/path", whose host overrides the Host header

@@ -209,6 +209,8 @@ static uint32_t run_round(struct join *j)
     }
     j->seeds_n = 0;
     hs_commands_set_join_error(j->d->admin, j->reports.warning);
+    if (pending == 0 && j->reports.warning[0] == '\0' && !has_joined(j))
+        order(j, &(struct hs_cmd){.type = HS_CMD_NO_SEED});
     return pending;
 }
 

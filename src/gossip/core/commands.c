@@ -235,6 +235,9 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
         core_changed(c);
         core_announce(c, false);
         return HS_CMD_OK;
+    case HS_CMD_NO_SEED:
+        core_list_no_seed(c);
+        return HS_CMD_OK;
     case HS_CMD_KILL_LINK:
         return kill_link(c, cmd);
     case HS_CMD_SAVE_FAILED:
@@ -275,6 +278,10 @@ static void run(struct hs_core *c, const struct hs_cmd *cmd)
     case HS_CMD_TAGS_SET:
     case HS_CMD_TAGS_DEL:
         core_cmd_tags(c, cmd);
+        break;
+    case HS_CMD_SERVICES:
+    case HS_CMD_DRAIN:
+        core_cmd_services(c, cmd);
         break;
     case HS_CMD_COUNT_REPORTS:
         reply_reports(c, cmd);

@@ -151,6 +151,8 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
         core_set_shard(c, SELF, shard.hex);
     }
     core_tags_set_own(c, hs_topo_tags(&boot->nodes[0]));
+    core_services_set_own(c, "", boot->nodes[0].is_drained);
+    core_list_reset(c);
     core_conf_apply(c);
     c->state.size = c->voters_n;
     c->sent_epoch = c->current_epoch;

@@ -39,6 +39,7 @@ enum part {
     SHARDS,
     NAMES,
     MEMBER_TAGS,
+    MEMBER_SERVICES,
     CACHE,
     SUMMARIES,
     TAGS,
@@ -113,6 +114,8 @@ static size_t part_size(const struct hs_core_opts *o, enum part part)
         return o->nodes_max * sizeof(struct hs_node_id);
     case NAMES:
         return o->nodes_max * sizeof(struct names);
+    case MEMBER_SERVICES:
+        return o->nodes_max * sizeof(struct member_services);
     case MEMBER_TAGS:
         return o->nodes_max * sizeof(struct member_tags);
     case CACHE:
@@ -179,6 +182,7 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->shards = (struct hs_node_id *)(void *)at[SHARDS];
     c->names = (struct names *)(void *)at[NAMES];
     c->tags = (struct member_tags *)(void *)at[MEMBER_TAGS];
+    c->services = (struct member_services *)(void *)at[MEMBER_SERVICES];
     c->cache.entries = at[CACHE];
     c->cache.summaries = (struct summary *)(void *)at[SUMMARIES];
     c->cache.tags = (uint64_t *)(void *)at[TAGS];

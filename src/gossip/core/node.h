@@ -8,6 +8,7 @@
 #define HEARSAY_CORE_NODE_H
 
 #include "hearsay/core.h"
+#include "hearsay/services.h"
 #include "hearsay/tags.h"
 
 /* The compact per-node state that incoming gossip and digests are compared with. */
@@ -121,7 +122,7 @@ struct past {
     bool was_saved;             /* it was in nodes.conf at the start */
     uint8_t unknown_n, saved_n; /* HS_ROLL_UNKNOWN and HS_ROLL_SAVED answers this round */
     uint8_t meet;               /* enum meet */
-    uint8_t padding;            /* explicit, because nodes.c compares the bytes */
+    bool has_services;          /* its struct member_services is in use */
 };
 
 /* A node's timer. Stored separately, so that relinking does not load other nodes' state. */
@@ -141,6 +142,12 @@ struct names {
 struct member_tags {
     uint32_t stamp, size;
     char text[HS_TAGS_SIZE];
+};
+
+struct member_services {
+    uint16_t size; /* of the text, with its NUL */
+    bool is_drained;
+    char text[HS_SERVICES_SIZE];
 };
 
 struct link {

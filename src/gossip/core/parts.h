@@ -142,7 +142,13 @@ struct ext {
     uint32_t common_len;         /* hostname, node name */
     uint32_t client_len;         /* Valkey's addresses, after the common ones */
     uint32_t shard_len;          /* shard id, last */
-    uint8_t bytes[5 * (8 + 256) + 2 * 16 + 48];
+    uint8_t bytes[3 * (8 + 256) + (8 + 16) + (8 + 48) + 2 * 16 + 48];
+};
+
+/* list_trust.c */
+struct list_trust {
+    int64_t complete_at; /* mono ms from which the member list counts as the cluster's */
+    uint32_t members_n;  /* when an answer last postponed that time; 0 before the first answer */
 };
 
 /* roll_call.c */

@@ -111,7 +111,9 @@ struct hs_core {
     struct announcement announcement;
     struct wheel wheel;
     struct vote vote;
-    struct member_tags *tags; /* by node */
+    struct member_tags *tags;         /* by node */
+    struct member_services *services; /* by node */
+    struct list_trust list;
     struct slotless slotless;
     struct roll_call roll;
     struct fleet fleet;

@@ -70,6 +70,7 @@ void hs_core_topo_need(const struct hs_core *c, uint32_t *nodes, uint32_t *open,
     *strings = 1;
     for (uint32_t i = 0; i < c->nodes_hi; i++) {
         *strings += is_used(c, i) && core_tags_of(c, i)[0] != '\0' ? core_tags_size(c, i) : 0;
+        *strings += is_used(c, i) && c->past[i].has_services ? c->services[i].size : 0;
         if (is_used(c, i) && has_names(c, i)) {
             const struct names *n = &c->names[i];
             *strings += text_len(n->hostname, HS_HOSTNAME_MAX) +
@@ -95,6 +96,9 @@ static void show_names(const struct hs_core *c, uint32_t ix, struct hs_topo *t,
     memcpy(n->shard_id, c->shards[ix].hex, HS_ID_LEN);
     n->hostname = n->nodename = n->client_ipv4 = n->client_ipv6 = n->zone = "";
     n->tags = hs_topo_string(t, core_tags_of(c, ix));
+    n->services = hs_topo_string(t, core_services_of(c, ix)->text);
+    n->is_drained = core_services_of(c, ix)->is_drained;
+    t->has_services = t->has_services || core_services_of(c, ix)->size > 1;
     if (!has_names(c, ix))
         return;
     n->hostname = hs_topo_string(t, names->hostname);
@@ -138,6 +142,7 @@ static void show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_nod
     n->mesh = !is_overlay(c, ix)         ? HS_TOPO_FULL_MESH
               : has_standing_link(c, ix) ? HS_TOPO_NEIGHBOUR
                                          : HS_TOPO_INDIRECT;
+    n->is_held = false; /* core_list_show() sets it */
     n->has_rtt = cold->has_rtt;
     n->rtt_ms = cold->rtt_ms;
     n->rtt_min_ms = cold->rtt_min_ms;
@@ -284,6 +289,7 @@ static void show(const struct hs_core *c, struct hs_now now, struct hs_topo *t, 
         }
     }
     core_show_accusers(c, place, t);
+    core_list_show(c, now.mono.ms, place, t);
     if (!is_known) {
         show_slots(c, place, t);
         count_slots(c, t);
@@ -300,7 +306,7 @@ void hs_core_topology(const struct hs_core *c, struct hs_now now, struct hs_topo
     HS_ASSERT(t->nodes_max >= c->nodes_n && t->open_max >= c->slots.migrating_n &&
               t->open_max >= c->slots.importing_n);
     t->strings_n = t->migrating_n = t->importing_n = 0;
-    t->client_ips = false;
+    t->client_ips = t->has_services = false;
     show(c, now, t, false);
     t->nodes_n = c->nodes_n;
     t->version = c->version;

@@ -27,6 +27,7 @@ static struct hs_published *build(struct hs_owner *o, int64_t from)
         return NULL;
     hs_conf_copy(&p->conf, &o->conf);
     p->conf_n = o->conf_n;
+    snprintf(p->topo->lone_ip, HS_IP_LEN, "%s", hs_conf_lone_ip(&o->conf));
     atomic_store_explicit(&p->refresh_at_ms, 0, memory_order_relaxed);
     p->started_ms = o->started_ms;
     p->version = o->counters[HS_OWNER_PUBLICATIONS] + 1;
@@ -63,7 +64,7 @@ static bool is_followed(const struct hs_owner *o)
 {
     const struct hs_conf *c = &o->conf;
     bool is = c->guard != HS_GUARD_NO || hs_conf_is_outside(c) || c->metrics_port != 0 ||
-              c->notification_script[0] != '\0';
+              c->dns_port != 0 || c->notification_script[0] != '\0';
     for (uint32_t r = 0; r < o->ports_n && !is; r++)
         is = hs_net_has_subscribers(o->net, r);
     return is;

@@ -1,6 +1,6 @@
-/* own_tags.c - the local node's tags in nodes.conf.
+/* own_tags.c - the local node's tags and its drain in nodes.conf.
  *
- * They are two percent-encoded pairs of the vars line, where Redis, Valkey and older versions skip
+ * Tags are two percent-encoded pairs of the vars line, where Redis, Valkey and older versions skip
  * unknown names. One pair holds the tags in effect. The other holds the configured tags, so that
  * the next start can tell an edit of the configuration from a change by HEARSAY TAG.
  */
@@ -34,13 +34,15 @@ static size_t put_var(char *to, const char *name, const char *tags)
 {
     if (tags == NULL || tags[0] == '\0')
         return 0;
-    size_t n = (size_t)snprintf(to, NODESCONF_TAGS_MAX / 2, " %s ", name);
-    return n + hs_percent_encode(tags, to + n, NODESCONF_TAGS_MAX / 2 - n);
+    size_t n = (size_t)snprintf(to, NODESCONF_TAGS_MAX / 3, " %s ", name);
+    return n + hs_percent_encode(tags, to + n, NODESCONF_TAGS_MAX / 3 - n);
 }
 
 size_t nodesconf_tags_text(char to[NODESCONF_TAGS_MAX], const struct hs_topo *t)
 {
     size_t n = put_var(to, tags_name, t->nodes_n > 0 ? t->nodes[0].tags : NULL);
+    if (t->nodes_n > 0 && t->nodes[0].is_drained)
+        n += put_var(to + n, NODESCONF_DRAINED, "1");
     return n + put_var(to + n, configured_name, t->configured_tags);
 }
 

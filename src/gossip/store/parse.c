@@ -39,6 +39,8 @@ static bool vars_line(struct nodesconf *p, int args_n)
         if (tags != NULL) {
             if (!nodesconf_tags_read(p, value, tags))
                 return false;
+        } else if (is_word(name, NODESCONF_DRAINED)) {
+            p->is_drained = strcmp(value->p, "0") != 0;
         } else if (is_word(name, "currentEpoch")) {
             into = &t->current_epoch;
         } else if (is_word(name, "lastVoteEpoch")) {
@@ -198,6 +200,7 @@ static void complete(struct nodesconf *p)
     struct hs_topo *t = p->t;
     myself_first(p);
     t->nodes[0].tags = p->own_tags;
+    t->nodes[0].is_drained = p->is_drained;
     t->migrating_n = list_open(t->migrating, p->migrating);
     t->importing_n = list_open(t->importing, p->importing);
     t->taken_ms = p->now_ms;

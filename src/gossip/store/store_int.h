@@ -33,6 +33,7 @@ struct nodesconf {
     uint32_t flags_dropped; /* that a newer server knows */
     char flag_dropped[32];  /* the first of them */
     const char *own_tags;   /* from the vars line, or NULL */
+    bool is_drained;        /* from the vars line */
     bool vars_seen;
     bool vote_unsure; /* the last line has no end */
     bool *line_seen;  /* per node: it had a line, so it is no placeholder */
@@ -68,7 +69,8 @@ size_t nodesconf_epochs(char to[NODESCONF_EPOCHS_MAX], uint64_t current, uint64_
 /* own_tags.c. Where the value of a name in the vars line belongs; NULL if it is no set of tags. */
 const char **nodesconf_tags_var(struct nodesconf *p, const struct hs_arg *name);
 bool nodesconf_tags_read(struct nodesconf *p, const struct hs_arg *value, const char **into);
-enum { NODESCONF_TAGS_MAX = 2 * (32 + 3 * HS_TAGS_SIZE) };
+enum { NODESCONF_TAGS_MAX = 3 * (32 + 3 * HS_TAGS_SIZE) };
+#define NODESCONF_DRAINED "hearsayDrained"
 /* Their part of the vars line. Returns its length. */
 size_t nodesconf_tags_text(char to[NODESCONF_TAGS_MAX], const struct hs_topo *t);
 

@@ -3,7 +3,7 @@
  * A member's state changes only with the events +pfail, -pfail,
  * +fail, -fail, +left, -left and +address. A consumer can therefore list the members once, and
  * again after each event. */
-#include "commands_int.h"
+#include "report.h"
 
 #include "hearsay/tags.h"
 
@@ -58,12 +58,6 @@ static bool matches(const struct hs_topo_node *n, const struct filters *f)
     return true;
 }
 
-static void put_text(struct hs_resp_sink *out, const char *key, const char *value)
-{
-    hs_resp_bulk_str(out, key);
-    hs_resp_bulk_str(out, value);
-}
-
 static void put_keys(struct hs_resp_sink *out, const struct hs_key_ids *keys)
 {
     size_t n = 0;
@@ -81,23 +75,17 @@ static void put_keys(struct hs_resp_sink *out, const struct hs_key_ids *keys)
 static void put_member(struct hs_resp_sink *out, const struct hs_topo_node *n, bool has_keys)
 {
     char address[HS_ENDPOINT_TEXT_LEN];
-    const char *tags = hs_topo_tags(n);
     hs_endpoint_text(n->ip, n->port != 0 ? n->port : n->tls_port, address);
     hs_resp_map(out, MEMBER_PAIRS + (size_t)has_keys);
     hs_resp_bulk_str(out, "id");
     hs_resp_bulk(out, n->id.hex, HS_ID_LEN);
-    put_text(out, "name", n->nodename);
-    put_text(out, "address", address);
-    put_text(out, "ip", n->ip);
-    put_text(out, "hostname", n->hostname);
-    put_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
-    put_text(out, "state", hs_member_state_name(hs_topo_member_state(n)));
-    hs_resp_bulk_str(out, "tags");
-    hs_resp_map(out, hs_tags_count(tags));
-    for (struct hs_tag tag; hs_tags_next(&tags, &tag);) {
-        hs_resp_bulk(out, tag.key, tag.key_n);
-        hs_resp_bulk(out, tag.value, tag.value_n);
-    }
+    report_text(out, "name", n->nodename);
+    report_text(out, "address", address);
+    report_text(out, "ip", n->ip);
+    report_text(out, "hostname", n->hostname);
+    report_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
+    report_text(out, "state", hs_member_state_name(hs_topo_member_state(n)));
+    report_tags(out, n);
     if (has_keys)
         put_keys(out, &n->keys);
 }

@@ -78,3 +78,14 @@ void report_put(struct hs_resp_sink *out, const struct hs_commands_health *h)
     for (uint32_t i = 0; i < h->guard.orders_n; i++)
         put_failover(out, &h->orders[i]);
 }
+
+void report_tags(struct hs_resp_sink *out, const struct hs_topo_node *n)
+{
+    const char *tags = hs_topo_tags(n);
+    hs_resp_bulk_str(out, "tags");
+    hs_resp_map(out, hs_tags_count(tags));
+    for (struct hs_tag tag; hs_tags_next(&tags, &tag);) {
+        hs_resp_bulk(out, tag.key, tag.key_n);
+        hs_resp_bulk(out, tag.value, tag.value_n);
+    }
+}

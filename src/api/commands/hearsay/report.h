@@ -22,6 +22,9 @@ static inline void report_id(struct hs_resp_sink *out, const char *key, const st
     hs_resp_bulk(out, id != NULL ? id->hex : "", id != NULL ? HS_ID_LEN : 0);
 }
 
+/* The pair "tags". */
+void report_tags(struct hs_resp_sink *out, const struct hs_topo_node *n);
+
 /* NULL after an error reply. End it with hs_commands_health_end(). */
 struct hs_commands_health *report_begin(struct session *s, const struct hs_published *own);
 /* One pair: the problems of that node, or all if it is NULL. */

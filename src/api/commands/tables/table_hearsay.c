@@ -2,6 +2,9 @@
 #include "commands_int.h"
 
 const struct commands_cmd commands_hearsay_subs[] = {
+    CMD("drain", 2, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
+        ": takes this node's services out of rotation, also across a restart",
+        commands_hearsay_drain),
     CMD("events", -3, READ | PUBSUB | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         "LAST [<n>]|ON [<pattern> ...]|OFF: lists past events, or subscribes to new ones",
         commands_hearsay_events),
@@ -21,6 +24,8 @@ const struct commands_cmd commands_hearsay_subs[] = {
     CMD("offset", 3, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         "<n>: sets the replication offset of the store that this node represents",
         commands_hearsay_offset),
+    CMD("services", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
+        "[<name>]: the instances of all services, or of one service", commands_hearsay_services),
     CMD("status", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
         "[MYSELF]: the state of the cluster and of each node, for hearsayctl",
         commands_hearsay_status),
@@ -30,6 +35,8 @@ const struct commands_cmd commands_hearsay_subs[] = {
     CMD("topology", -3, READ | LOADING | STALE, "hearsay", "7.2.0",
         "HASH, or SINCE <version>: a hash of the topology, or its changes",
         commands_hearsay_topology),
+    CMD("undrain", 2, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
+        ": puts this node's services back into rotation", commands_hearsay_drain),
     CMD("why", 3, READ | LOADING | STALE, "hearsay", "7.2.0",
         "<node>: explains a node's state and lists its failure reports", commands_hearsay_why),
     {0},

@@ -14,7 +14,7 @@ struct metrics_rows {
 };
 
 extern const struct metrics_rows metrics_rows_redis, metrics_rows_node, metrics_rows_guard,
-    metrics_rows_agent, metrics_rows_core, metrics_rows_io;
+    metrics_rows_agent, metrics_rows_discovery, metrics_rows_core, metrics_rows_io;
 
 #define ROWS(array) \
     { \

@@ -25,7 +25,7 @@ void core_slotless_header(struct hs_core *c, uint16_t ix, const struct message *
     c->cold[ix].needs_voters = !is_marked;
 }
 
-static bool is_silent(const struct hs_core *c, uint16_t ix)
+bool core_is_silent(const struct hs_core *c, uint16_t ix)
 {
     int64_t pinged_at = c->hot[ix].ping_sent;
 
@@ -53,7 +53,7 @@ static struct census take_census(const struct hs_core *c)
         n.needs_voters = n.needs_voters || !core_slotless_covers(c, ix);
         if (core_is_refused(c, ix))
             continue;
-        bool answers = ix == SELF || !is_silent(c, ix);
+        bool answers = ix == SELF || !core_is_silent(c, ix);
         n.answering_n += answers;
         n.silent_n += !answers;
         n.reporters_n += answers && core_slotless_covers(c, ix);

@@ -2,7 +2,8 @@
  */
 #include "core_int.h"
 
-_Static_assert(HS_EXT_TAGS_MAX == HS_X_DATA + (HS_TAGS_SIZE + 7) / 8 * 8, "the largest set fits");
+_Static_assert(HS_EXT_TAGS_MAX == HS_X_DATA + (HS_TAGS_SIZE + 1 + HS_SERVICES_SIZE + 7) / 8 * 8,
+               "the largest set fits");
 
 static bool has_tags(const struct hs_core *c, uint32_t ix)
 {
@@ -36,7 +37,7 @@ void core_tags_store(struct hs_core *c, uint16_t ix, const char *text, uint32_t 
         core_changed(c);
     while (size < HS_TAGS_SIZE && text[size - 1] != '\0')
         size++;
-    memcpy(t->text, text, size);
+    memmove(t->text, text, size);
     t->size = size;
     t->stamp = stamp;
     c->cold[ix].name_bits |= NAME_TAGS;
@@ -44,20 +45,28 @@ void core_tags_store(struct hs_core *c, uint16_t ix, const char *text, uint32_t 
 
 /* Stamps start at a random number, so that peers do not take the tags of an earlier process for
  * ours, whatever the clock says. */
-void core_tags_set_own(struct hs_core *c, const char *text)
+void core_tags_restamp(struct hs_core *c)
 {
     uint64_t stamp = core_tags_stamp(c, SELF);
 
-    if (strcmp(text, core_tags_of(c, SELF)) == 0)
-        return;
     if (stamp == 0)
         stamp = core_mesh_mix(c->opts.seed, (uint64_t)c->now.wall.ms);
-    core_tags_store(c, SELF, text, (uint32_t)(stamp % HS_STAMP_MAX + 1));
+    core_tags_store(c, SELF, core_tags_of(c, SELF), (uint32_t)(stamp % HS_STAMP_MAX + 1));
     c->mesh.is_own_due = true;
 }
 
-/* Writes our tags extension, at most HS_EXT_TAGS_MAX bytes, and returns its length. */
-uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst)
+void core_tags_set_own(struct hs_core *c, const char *text)
 {
-    return hs_wire_put_ext_tags(dst, core_tags_of(c, SELF), core_tags_size(c, SELF));
+    if (strcmp(text, core_tags_of(c, SELF)) == 0)
+        return;
+    core_tags_store(c, SELF, text, core_tags_stamp(c, SELF));
+    core_tags_restamp(c);
+}
+
+/* Sets NAME_TAGS, also for a member without tags. */
+void core_tags_reserve(struct hs_core *c, uint16_t ix)
+{
+    if (!has_tags(c, ix))
+        c->tags[ix] = (struct member_tags){.size = 1};
+    c->cold[ix].name_bits |= NAME_TAGS;
 }

@@ -12,11 +12,27 @@ uint32_t core_tags_stamp(const struct hs_core *c, uint32_t ix);
 void core_tags_store(struct hs_core *c, uint16_t ix, const char *text, uint32_t stamp);
 void core_tags_set_own(struct hs_core *c, const char *text);
 void core_cmd_tags(struct hs_core *c, const struct hs_cmd *cmd);
-uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst);
+void core_tags_restamp(struct hs_core *c);
+void core_tags_reserve(struct hs_core *c, uint16_t ix);
+void core_cmd_services(struct hs_core *c, const struct hs_cmd *cmd);
 void core_tags_read_record(struct hs_core *c, uint16_t ix, const struct message *m);
 void core_tags_read_header(struct hs_core *c, struct hs_link l, uint16_t ix,
                            const struct message *m);
 void core_ping_for_tags(struct hs_core *c, uint16_t ix);
+
+/* member_services.c */
+const struct member_services *core_services_of(const struct hs_core *c, uint32_t ix);
+/* Returns whether anything has changed. */
+bool core_services_set_own(struct hs_core *c, const char *text, bool is_drained);
+uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst);
+void core_services_read(struct hs_core *c, uint16_t ix, const char *p, uint32_t n);
+
+/* list_trust.c */
+void core_list_reset(struct hs_core *c);
+void core_list_no_seed(struct hs_core *c);
+void core_list_answered(struct hs_core *c);
+void core_list_compare(struct hs_core *c, uint64_t hash);
+void core_list_show(const struct hs_core *c, int64_t now, const uint16_t *place, struct hs_topo *t);
 
 /* standing.c, roll_call.c, ping.c */
 void core_set_standing(struct hs_core *c, uint16_t ix, enum standing standing);
@@ -37,6 +53,7 @@ static inline bool core_is_withheld(const struct hs_core *c, uint32_t ix)
 /* slotless.c */
 void core_slotless_header(struct hs_core *c, uint16_t ix, const struct message *m);
 void core_slotless_survey(struct hs_core *c);
+bool core_is_silent(const struct hs_core *c, uint16_t ix);
 bool core_slotless_probes(const struct hs_core *c, uint16_t ix, struct review *r);
 void core_slotless_show(const struct hs_core *c, struct hs_topo *t);
 

@@ -7,27 +7,36 @@
  */
 #include "core_int.h"
 
-/* The message's tags, or NULL if it has none. Malformed tags count as an empty set. */
-static const char *tags_in(struct hs_core *c, const struct message *m)
+/* `data` has n bytes: valid tags, and any services. */
+static void store(struct hs_core *c, uint16_t ix, const char *data, uint32_t n, uint32_t stamp)
+{
+    core_tags_store(c, ix, data, stamp);
+    core_services_read(c, ix, data + core_tags_size(c, ix), n - core_tags_size(c, ix));
+}
+
+/* False if the message has no tags. Malformed tags count as an empty set. */
+static bool read_extension(struct hs_core *c, uint16_t ix, const struct message *m, uint32_t stamp)
 {
     struct hs_ext ext;
 
     for (uint32_t off = m->view->ext_off; hs_wire_ext_next(m->view, &off, &ext);) {
         if (ext.type != HS_EXT_TAGS)
             continue;
-        if (hs_tags_valid((const char *)ext.data, ext.len))
-            return (const char *)ext.data;
-        COUNT(c, tags_refused);
-        return "";
+        if (hs_tags_valid((const char *)ext.data, ext.len)) {
+            store(c, ix, (const char *)ext.data, ext.len, stamp);
+        } else {
+            COUNT(c, tags_refused);
+            store(c, ix, "", 1, stamp);
+        }
+        return true;
     }
-    return NULL;
+    return false;
 }
 
 void core_tags_read_record(struct hs_core *c, uint16_t ix, const struct message *m)
 {
-    const char *text = tags_in(c, m);
-
-    core_tags_store(c, ix, text == NULL ? "" : text, 0);
+    if (!read_extension(c, ix, m, 0))
+        store(c, ix, "", 1, 0);
     if (c->cold[ix].link_state == LINK_UP) /* the member may become direct again */
         c->links[c->cold[ix].outbound.ix].asked_stamp = 0;
 }
@@ -55,10 +64,8 @@ void core_tags_read_header(struct hs_core *c, struct hs_link l, uint16_t ix,
 
     if (stamp != 0 && stamp == core_tags_stamp(c, ix))
         return;
-    const char *text = !is_answer ? NULL : stamp == 0 ? "" : tags_in(c, m);
-
-    if (text != NULL)
-        core_tags_store(c, ix, text, stamp);
-    else if (stamp != 0)
+    if (stamp == 0 && is_answer)
+        store(c, ix, "", 1, 0);
+    else if (stamp != 0 && !(is_answer && read_extension(c, ix, m, stamp)))
         ask(c, ix, stamp);
 }

@@ -1,5 +1,4 @@
-/* tag_commands.c - the commands that set and delete this node's tags.
- */
+/* tag_commands.c - the commands that change this node's tags and services. */
 #include "core_int.h"
 
 /* The reply waits for the disk, so an acknowledged change survives a crash. */
@@ -22,4 +21,17 @@ void core_cmd_tags(struct hs_core *c, const struct hs_cmd *cmd)
         core_tags_set_own(c, text);
         core_announce(c, false);
     }
+}
+
+/* A drain takes effect at once, also on a full disk. Only its reply waits for the save. */
+void core_cmd_services(struct hs_core *c, const struct hs_cmd *cmd)
+{
+    const struct member_services *own = core_services_of(c, SELF);
+    bool drains = cmd->type == HS_CMD_DRAIN;
+
+    if (drains && !core_reply_when_saved(c, cmd->token))
+        core_reply(c, cmd->token, HS_CMD_ERR_SAVES_WAITING, 0);
+    else if (drains ? core_services_set_own(c, own->text, cmd->hard)
+                    : core_services_set_own(c, cmd->services, own->is_drained))
+        core_announce(c, false);
 }

@@ -7,7 +7,7 @@
 
 enum {
     PREFIX_LEN = 4,
-    ARENA_PER_NODE = 1900,    /* a record with all names and tags at their longest */
+    ARENA_PER_NODE = 2400,    /* a record with the longest names, tags and services */
     ARENA_SLOTS = 256 * 1024, /* four claims for every slot, in the worst order */
     GARBAGE_MIN = 4096,
 };

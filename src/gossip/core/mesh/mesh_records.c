@@ -15,7 +15,7 @@ static uint32_t pack_own(const struct hs_core *c, uint8_t *dst, uint64_t ask_epo
 
     memcpy(pong, c->hdr, HS_HDR_LEN);
     memcpy(pong + HS_HDR_LEN, c->ext.bytes, ext_len);
-    if (core_tags_of(c, SELF)[0] != '\0') {
+    if (core_tags_of(c, SELF)[0] != '\0' || c->past[SELF].has_services) {
         ext_len += core_tags_put(c, pong + HS_HDR_LEN + ext_len);
         ext_n++;
     }

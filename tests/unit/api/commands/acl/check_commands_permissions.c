@@ -13,7 +13,7 @@ static const char viewer_commands[] =
     "cluster|myshardid cluster|nodes cluster|shards cluster|slot-stats cluster|slots "
     "command|count command|docs command|getkeys command|info command|list dbsize debug|help "
     "discard echo exec function|dump function|kill function|list function|stats "
-    "hearsay|events hearsay|guard hearsay|links hearsay|members "
+    "hearsay|events hearsay|guard hearsay|links hearsay|members hearsay|services "
     "hearsay|status hearsay|topology hearsay|why "
     "hello info multi "
     "ping psubscribe pubsub|channels pubsub|numpat pubsub|numsub pubsub|shardchannels "

@@ -1,0 +1,42 @@
+/* dns.h - an authoritative DNS server for the cluster's services and members, over UDP and TCP.
+ *
+ * Threads: hs_dns_run() has a thread of its own, which only reads the snapshot. hs_dns_stop() and
+ *          hs_dns_value() may be called from any thread.
+ * Bounds:  queries of 1,232 bytes; HS_DNS_CLIENTS_MAX TCP clients, each with one pending reply.
+ * Errors:  negative errno.
+ */
+#ifndef HEARSAY_DNS_H
+#define HEARSAY_DNS_H
+
+#include "hearsay/conf.h"
+#include "hearsay/sync.h"
+
+enum { HS_DNS_CLIENTS_MAX = 64 }; /* a further client displaces the longest-idle client */
+
+enum hs_dns_counter {
+    HS_DNS_NOERROR, /* the first six count replies, and have the values of their codes */
+    HS_DNS_FORMERR,
+    HS_DNS_SERVFAIL,
+    HS_DNS_NXDOMAIN,
+    HS_DNS_NOTIMP, /* includes BADVERS */
+    HS_DNS_REFUSED,
+    HS_DNS_DROPPED, /* messages that got no reply */
+    HS_DNS_TRUNCATED,
+    HS_DNS_EVICTED, /* TCP clients that timed out or were displaced */
+    HS_DNS_COUNTERS,
+};
+
+struct hs_dns;
+
+/* `domain` is a valid dns-domain. NULL: no memory or no file descriptor. */
+struct hs_dns *hs_dns_create(const char *domain, struct hs_snapshot *snapshot, uint32_t reader);
+void hs_dns_destroy(struct hs_dns *d);
+/* Binds UDP and TCP. Call it up to HS_DNS_BIND_MAX times, before hs_dns_run(). */
+int hs_dns_listen(struct hs_dns *d, const char *ip, uint16_t port);
+void hs_dns_run(struct hs_dns *d);
+void hs_dns_stop(struct hs_dns *d);
+
+uint64_t hs_dns_value(const struct hs_dns *d, enum hs_dns_counter i);
+const char *hs_dns_counter_name(enum hs_dns_counter i);
+
+#endif

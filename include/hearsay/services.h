@@ -1,0 +1,56 @@
+/* services.h - the services that one member announces, with the results of their checks.
+ *
+ * A list is one NUL-terminated text with a line "NAME PORT RESULT\n" per service. The wire, the
+ * core and the snapshots all use this form.
+ *
+ * Threads: none of this has state. Errors: by value. Memory: never allocates.
+ */
+#ifndef HEARSAY_SERVICES_H
+#define HEARSAY_SERVICES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* With these limits, the largest member record still has a size that version 1.3 relays. */
+enum {
+    HS_SERVICES_MAX = 16,
+    HS_SERVICE_NAMES_MAX = 320, /* characters in all service names of one member */
+    HS_SERVICE_NAME_SIZE = 64,  /* a DNS label and its NUL */
+    HS_SERVICES_SIZE = HS_SERVICE_NAMES_MAX + HS_SERVICES_MAX * (sizeof(" 65535 999\n") - 1) + 1,
+};
+
+/* The result of a check. The numbers are on the wire. Any other number also means a failure. */
+enum {
+    HS_CHECK_PASSED = 0,
+    HS_CHECK_PENDING = 1,
+    HS_CHECK_REFUSED = 2,
+    HS_CHECK_TIMED_OUT = 3,
+    HS_CHECK_UNREACHABLE = 4,
+    HS_CHECK_CLOSED = 5,
+    HS_CHECK_NOT_HTTP = 6,
+    HS_CHECK_TOO_LONG = 7,
+    HS_CHECK_STATUS_MIN = 100, /* a result in this range is an HTTP status other than 2xx */
+    HS_CHECK_STATUS_MAX = 999,
+};
+
+struct hs_service {
+    char name[HS_SERVICE_NAME_SIZE];
+    uint16_t port, result;
+};
+
+/* Whether the n bytes are a DNS label in lower case. */
+bool hs_services_is_label(const char *p, size_t n);
+
+/* Whether a NUL within `size` bytes ends a well-formed list. */
+bool hs_services_valid(const char *text, size_t size);
+/* Reads the service at *at, and advances. False at the end, or at a malformed line. */
+bool hs_services_next(const char **at, struct hs_service *s);
+/* The caller keeps the list within the limits. */
+void hs_services_append(char text[HS_SERVICES_SIZE], const struct hs_service *s);
+
+enum { HS_CHECK_ERROR_SIZE = 32 };
+/* The result as a phrase for the user, or "" for a passed check. May use `buf`. */
+const char *hs_services_error(uint16_t result, char buf[HS_CHECK_ERROR_SIZE]);
+
+#endif

@@ -1,0 +1,43 @@
+/* rows_discovery.c - metrics of the services and of the DNS server. */
+#include "rows.h"
+
+enum { SERVICES_SHOWN_MAX = 512 }; /* with passing instances, and as many without */
+
+static void put_passing(struct metrics_text *t, const struct metrics_row *row,
+                        const struct metrics_now *now)
+{
+    const struct hs_catalog *c = now->health->catalog;
+    uint32_t shown_n[2] = {0};
+    for (uint32_t i = 0, n; c != NULL && i < c->n; i += n) {
+        const struct hs_instance *first = hs_catalog_find(c, c->v[i].service.name, &n);
+        uint32_t passing_n = hs_catalog_passing(now->cluster->topo, first, n);
+        if (shown_n[passing_n > 0]++ < SERVICES_SHOWN_MAX)
+            metrics_printf(t, "%s{name=\"%s\"} %u\n", row->name, first->service.name, passing_n);
+    }
+}
+
+#define REPLIES(code) \
+    COUNTER_OF(DNS, "hearsay_dns_replies_total", "", "code=\"" code "\"", code, 0, \
+               "DNS replies by response code. formerr counts malformed queries.")
+
+static const struct metrics_row rows[] = {
+    FAMILY(GAUGE, "hearsay_service_passing_instances", put_passing, "name",
+           "Passing instances of each service in the cluster. At most 512 services with such "
+           "instances are listed, and 512 without."),
+    REPLIES("noerror"),
+    REPLIES("formerr"),
+    REPLIES("servfail"),
+    REPLIES("nxdomain"),
+    REPLIES("notimp"),
+    REPLIES("refused"),
+    COUNTER_OF(
+        DNS, "hearsay_dns_dropped_total", "", "", "dropped", 0,
+        "DNS messages that got no reply: too short, too long, no query, or not deliverable."),
+    COUNTER_OF(DNS, "hearsay_dns_truncated_total", "", "", "truncated", 0,
+               "DNS replies that had no room for all instances."),
+    COUNTER_OF(
+        DNS, "hearsay_dns_clients_evicted_total", "", "", "evicted", 0,
+        "TCP clients of the DNS server that were idle for 10 s, or displaced by a new client."),
+};
+
+const struct metrics_rows metrics_rows_discovery = ROWS(rows);

@@ -1,0 +1,158 @@
+/* dns.c - the DNS server's set-up, its listening sockets and its thread. */
+#include "dns_int.h"
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+enum {
+    SWEEP_MS = 1000,            /* between searches for idle TCP clients */
+    TCP_SEND_BUFFER = 64 << 10, /* bounds the kernel's memory for a client that does not read */
+};
+
+static bool create_names(struct hs_dns *d, const char *domain)
+{
+    char text[4 * LDNS_MAX_DOMAINLEN];
+    /* The last number is the TTL of negative answers. */
+    snprintf(text, sizeof(text), "%s 0 IN SOA %s hostmaster.%s 1 3600 600 86400 0", domain, domain,
+             domain);
+    if (ldns_rr_new_frm_str(&d->soa, text, 0, NULL, NULL) != LDNS_STATUS_OK)
+        return false;
+    snprintf(text, sizeof(text), "%0*d.node.%s", ZONE_ID_LEN, 0, domain);
+    d->target = ldns_dname_new_frm_str(text);
+    if (d->target != NULL)
+        ldns_dname2canonical(d->target);
+    return d->target != NULL;
+}
+
+struct hs_dns *hs_dns_create(const char *domain, struct hs_snapshot *snapshot, uint32_t reader)
+{
+    struct hs_dns *d = hs_reserve(sizeof(*d));
+    if (d == NULL || hs_wake_init(&d->stop) != 0) {
+        hs_free(d);
+        return NULL;
+    }
+    d->snapshot = snapshot;
+    d->reader = reader;
+    d->reply = ldns_buffer_new(REPLY_TCP_MAX);
+    hs_prng_seed(&d->prng, (uint64_t)hs_clock_ns());
+    if (d->reply != NULL && create_names(d, domain))
+        return d;
+    hs_dns_destroy(d);
+    return NULL;
+}
+
+void hs_dns_destroy(struct hs_dns *d)
+{
+    if (d == NULL)
+        return;
+    for (uint32_t i = 0; i < d->clients_end; i++)
+        tcp_close(&d->clients[i]);
+    for (uint32_t i = 0; i < d->listeners_n; i++) {
+        close(d->listeners[i].udp);
+        close(d->listeners[i].tcp);
+    }
+    zone_fini(&d->zone);
+    ldns_rr_free(d->soa);
+    ldns_rdf_deep_free(d->target);
+    ldns_buffer_free(d->reply);
+    hs_wake_fini(&d->stop);
+    hs_free(d);
+}
+
+static bool set_option(int fd, int level, int name, int value)
+{
+    return setsockopt(fd, level, name, &value, sizeof(value)) == 0;
+}
+
+static bool set_options(int fd, int type, bool is_v6)
+{
+    if (is_v6 && !set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1))
+        return false;
+    if (type == SOCK_DGRAM)
+        return is_v6 ? set_option(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1)
+                     : set_option(fd, IPPROTO_IP, IP_PKTINFO, 1);
+    return set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1) &&
+           set_option(fd, SOL_SOCKET, SO_SNDBUF, TCP_SEND_BUFFER) &&
+           set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
+}
+
+/* The socket, or a negative errno. */
+static int open_socket(const char *ip, uint16_t port, int type)
+{
+    struct sockaddr_in6 address;
+    uint32_t len = hs_socket_address(ip, port, &address);
+    if (len == 0)
+        return -EINVAL;
+    int fd = socket(address.sin6_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return -errno;
+    if (set_options(fd, type, address.sin6_family == AF_INET6) &&
+        bind(fd, (struct sockaddr *)&address, len) == 0 &&
+        (type == SOCK_DGRAM || listen(fd, SOMAXCONN) == 0))
+        return fd;
+    int err = -errno;
+    close(fd);
+    return err;
+}
+
+int hs_dns_listen(struct hs_dns *d, const char *ip, uint16_t port)
+{
+    HS_ASSERT(d->listeners_n < HS_DNS_BIND_MAX);
+    int udp = open_socket(ip, port, SOCK_DGRAM);
+    if (udp < 0)
+        return udp;
+    int tcp = open_socket(ip, port, SOCK_STREAM);
+    if (tcp < 0) {
+        close(udp);
+        return tcp;
+    }
+    d->listeners[d->listeners_n].udp = udp;
+    d->listeners[d->listeners_n++].tcp = tcp;
+    return 0;
+}
+
+void hs_dns_run(struct hs_dns *d)
+{
+    struct pollfd fds[1 + 2 * HS_DNS_BIND_MAX + HS_DNS_CLIENTS_MAX] = {{d->stop.fd, POLLIN, 0}};
+    struct pollfd *udp = fds + 1, *tcp = udp + d->listeners_n, *clients = tcp + d->listeners_n;
+    for (uint32_t i = 0; i < d->listeners_n; i++) {
+        udp[i] = (struct pollfd){.fd = d->listeners[i].udp, .events = POLLIN};
+        tcp[i] = (struct pollfd){.fd = d->listeners[i].tcp, .events = POLLIN};
+    }
+    while (fds[0].revents == 0) {
+        tcp_prepare(d, clients);
+        poll(fds, (nfds_t)(clients - fds) + d->clients_end, d->clients_end > 0 ? SWEEP_MS : -1);
+        for (uint32_t i = 0; i < d->clients_end; i++)
+            if (clients[i].revents != 0)
+                tcp_serve(d, &d->clients[i]);
+        for (uint32_t i = 0; i < d->listeners_n; i++) {
+            if (udp[i].revents != 0)
+                udp_serve(d, udp[i].fd);
+            if (tcp[i].revents != 0)
+                tcp_accept(d, tcp[i].fd);
+        }
+    }
+}
+
+void hs_dns_stop(struct hs_dns *d)
+{
+    hs_wake_force(&d->stop);
+}
+
+uint64_t hs_dns_value(const struct hs_dns *d, enum hs_dns_counter i)
+{
+    return atomic_load_explicit(&d->counters[i], memory_order_relaxed);
+}
+
+const char *hs_dns_counter_name(enum hs_dns_counter i)
+{
+    static const char *const names[HS_DNS_COUNTERS] = {
+        "noerror", "formerr", "servfail",  "nxdomain", "notimp",
+        "refused", "dropped", "truncated", "evicted",
+    };
+    HS_ASSERT(i < HS_DNS_COUNTERS);
+    return names[i];
+}

@@ -1,0 +1,86 @@
+/* dns_int.h - the DNS server's state. A query flows from udp.c or tcp.c through query.c, which
+ * asks zone.c for targets and records.c for their records. */
+#ifndef DNS_INT_H
+#define DNS_INT_H
+
+#include "zone.h"
+
+#include "hearsay/dns.h"
+
+#include <ldns/ldns.h> /* after <stdbool.h>, or ldns defines a bool of its own */
+#include <poll.h>
+
+enum {
+    QUERY_MAX = 1232,
+    REPLY_PLAIN_MAX = 512,     /* over UDP without EDNS */
+    REPLY_REMOTE_MAX = 1232,   /* avoids IP fragmentation, and limits amplification */
+    REPLY_LOOPBACK_MAX = 8192, /* the most that HAProxy accepts */
+    REPLY_TCP_MAX = 65535,
+    TCP_PREFIX_LEN = 2,
+};
+
+enum client_state { CLIENT_FREE, CLIENT_READING, CLIENT_WRITING };
+
+struct client {
+    enum client_state state;
+    int fd;
+    int64_t active_ns; /* when it connected, or last completed a query */
+    uint8_t *reply;    /* with its length prefix */
+    size_t reply_n;
+    size_t done_n; /* bytes read of the query, or written of the reply */
+    uint8_t query[TCP_PREFIX_LEN + QUERY_MAX];
+};
+
+struct hs_dns {
+    struct hs_snapshot *snapshot;
+    uint32_t reader;
+    struct hs_wake stop;
+    _Atomic uint64_t counters[HS_DNS_COUNTERS];
+    struct {
+        int udp, tcp;
+    } listeners[HS_DNS_BIND_MAX];
+    uint32_t listeners_n;
+    struct zone zone;
+    struct hs_prng prng;
+    ldns_rr *soa;         /* its owner is the domain */
+    ldns_rdf *target;     /* ID.node.DOMAIN; the ID is overwritten for each record */
+    ldns_buffer *reply;   /* the last reply */
+    uint32_t clients_end; /* no client has this index or a higher index */
+    struct client clients[HS_DNS_CLIENTS_MAX];
+};
+
+static inline void dns_count(struct hs_dns *d, enum hs_dns_counter i)
+{
+    atomic_fetch_add_explicit(&d->counters[i], 1, memory_order_relaxed);
+}
+
+/* ---- records.c ---- */
+
+struct reply {
+    struct hs_dns *dns;
+    const struct hs_topo *topo;
+    const ldns_rr *question;
+    ldns_pkt *packet;
+    size_t room;     /* bytes that further records may take */
+    bool has_failed; /* out of memory */
+};
+
+/* Answers the question with the zone's last result, or with the SOA record if that is empty. */
+void records_add(struct reply *r, bool is_apex);
+
+/* ---- query.c ---- */
+
+/* Writes the reply to d->reply and returns its length, or 0 if the message gets no reply.
+ * reply_max is the transport's REPLY_*_MAX. Reads only the header if n exceeds QUERY_MAX. */
+size_t query_answer(struct hs_dns *d, const uint8_t *query, size_t n, size_t reply_max);
+
+/* ---- udp.c, tcp.c. Each call does a bounded amount of work. ---- */
+
+void udp_serve(struct hs_dns *d, int fd);
+void tcp_accept(struct hs_dns *d, int fd);
+void tcp_serve(struct hs_dns *d, struct client *c);
+/* Closes idle clients, and fills fds up to d->clients_end. */
+void tcp_prepare(struct hs_dns *d, struct pollfd *fds);
+void tcp_close(struct client *c);
+
+#endif

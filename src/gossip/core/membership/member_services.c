@@ -1,0 +1,79 @@
+/* member_services.c - this node's services, and its copies of the other members' services.
+ *
+ * Services travel behind the tags, in the same extension and under the same stamp: a byte of flags,
+ * then the list of services.h. Version 1.3 stops reading at the end of the tags.
+ */
+#include "core_int.h"
+
+enum { FLAG_DRAINED = 1 };
+
+/* Tests NAME_TAGS first, so that a heartbeat loads no further cache line. */
+const struct member_services *core_services_of(const struct hs_core *c, uint32_t ix)
+{
+    static const struct member_services none = {.size = 1};
+
+    return (c->cold[ix].name_bits & NAME_TAGS) != 0 && c->past[ix].has_services ? &c->services[ix]
+                                                                                : &none;
+}
+
+static bool has_passing(const char *list)
+{
+    for (struct hs_service s; hs_services_next(&list, &s);)
+        if (s.result == HS_CHECK_PASSED)
+            return true;
+    return false;
+}
+
+/* Returns whether anything has changed. `text` may be the stored list itself. */
+static bool store(struct hs_core *c, uint16_t ix, const char *text, bool is_drained)
+{
+    const struct member_services *old = core_services_of(c, ix);
+    struct member_services *s = &c->services[ix];
+    uint16_t size = 1;
+
+    if (old->is_drained == is_drained && strcmp(old->text, text) == 0)
+        return false;
+    if (c->mesh.is_sparse && has_passing(old->text))
+        core_hurry_all(c); /* consumers may be sending traffic to an instance that is gone */
+    while (size < HS_SERVICES_SIZE && text[size - 1] != '\0')
+        size++;
+    core_tags_reserve(c, ix);
+    memmove(s->text, text, size);
+    s->size = size;
+    s->is_drained = is_drained;
+    c->past[ix].has_services = is_drained || size > 1;
+    core_changed(c);
+    return true;
+}
+
+bool core_services_set_own(struct hs_core *c, const char *text, bool is_drained)
+{
+    HS_ASSERT(hs_services_valid(text, HS_SERVICES_SIZE));
+    if (!store(c, SELF, text, is_drained))
+        return false;
+    core_tags_restamp(c);
+    return true;
+}
+
+/* Writes the extension with this node's tags and services, and returns its length. */
+uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst)
+{
+    const struct member_services *own = core_services_of(c, SELF);
+    char data[HS_TAGS_SIZE + 1 + HS_SERVICES_SIZE];
+    uint32_t n = core_tags_size(c, SELF);
+
+    memcpy(data, core_tags_of(c, SELF), n);
+    data[n] = own->is_drained ? FLAG_DRAINED : 0;
+    memcpy(data + n + 1, own->text, own->size);
+    return hs_wire_put_ext_tags(dst, data, n + (c->past[SELF].has_services ? 1U + own->size : 0));
+}
+
+/* Reads the n bytes that follow a member's tags. A malformed list counts as an empty list. */
+void core_services_read(struct hs_core *c, uint16_t ix, const char *p, uint32_t n)
+{
+    bool is_valid = n > 1 && hs_services_valid(p + 1, n - 1);
+
+    if (n > 1 && !is_valid)
+        COUNT(c, tags_refused);
+    store(c, ix, is_valid ? p + 1 : "", is_valid && (p[0] & FLAG_DRAINED) != 0);
+}

@@ -1,0 +1,20 @@
+/* services.c - services that no consumer can reach. */
+#include "health_int.h"
+
+void health_judge_services(struct assessment *a)
+{
+    const struct hs_catalog *c = a->facts->catalog;
+    const struct hs_topo *t = a->topo;
+    if (t->held_n > 0)
+        health_add(
+            a, HS_HEALTH_CUT_OFF, NULL, "Check the network of this host",
+            "this node is cut off from most members, and keeps %u silent member%s in service "
+            "until service-hold-time ends",
+            t->held_n, health_plural(t->held_n));
+    for (uint32_t i = 0, n; c != NULL && i < c->n; i += n) {
+        const struct hs_instance *first = hs_catalog_find(c, c->v[i].service.name, &n);
+        if (hs_catalog_passing(t, first, n) == 0)
+            health_add(a, HS_HEALTH_SERVICE_DOWN, NULL, "'hearsayctl services' shows the causes",
+                       "the service %s has no passing instance (0 of %u)", first->service.name, n);
+    }
+}
