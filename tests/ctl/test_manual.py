@@ -25,7 +25,7 @@ class Manual(Case):
         self.expect(run(ROOT / "tools/manual.py", out, BUILD / "hearsayd", BUILD / "hearsayctl"), 0)
         self.assertIn(".It switchover NODE", (out / "man/hearsayctl.1").read_text())
         self.assertRegex((out / "zsh/_hearsayctl").read_text(), "switchover .*pause resume")
-        for words, offered in (("-p 7000 s", "status switchover"), ("-p s", ""),
+        for words, offered in (("-p 7000 s", "status switchover services"), ("-p s", ""),
                                ("events --fo", "--follow")):
             done = run("bash", "-c", f'. {out}/bash/hearsayctl; COMP_WORDS=(hearsayctl {words}); '
                        'COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _hearsayctl; echo "${COMPREPLY[@]}"')

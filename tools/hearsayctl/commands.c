@@ -37,6 +37,20 @@ const struct command commands[] = {
      "Use 'set KEY=VALUE...' or 'del KEY...'. A node has up to 512 bytes of keys and values, and\n"
      "keeps them over a restart.",
      "tag set service=web version=2"},
+    {"services", " [NAME]", "wM", 0, 1, run_services, "List the instances of the services.",
+     "The states are passing, failing, drained and down. Only a passing instance gets traffic.",
+     "services web"},
+    {"drain", "", "", 0, 0, run_drain, "Take the node's services out of rotation.",
+     "The services stay drained until 'undrain', also across a restart of the node.", "drain"},
+    {"undrain", "", "", 0, 0, run_drain, "Put the node's services back into rotation.",
+     "A service gets traffic again if its check passes.", "undrain"},
+    {"watch", " NAME -- COMMAND", "", 2, INT_MAX, run_service_watch,
+     "Run a command whenever a service's instances change.",
+     "The command reads the passing instances as a JSON array on standard input. It runs at the\n"
+     "start and after each change, one run at a time and without a shell. A failed run is "
+     "repeated\n"
+     "after 1 to 32 s. While the node is down or has no member list, the command does not run.",
+     "watch web -- ./update-backends"},
     {"leave", "", "y", 0, 0, run_leave, "Remove the node from its cluster, without a failure.",
      "A fleet member announces its leave over the bus. Any other node hands over its slots, and\n"
      "all members forget it. The node then runs alone, and can be stopped. After an interruption,\n"
@@ -55,9 +69,11 @@ const struct command commands[] = {
      "pause 30m kernel upgrade"},
     {"resume", "", "", 0, 0, run_resume, "End a pause.", "Send this command to any one guard.",
      "resume"},
-    {"forget", " NODE", "", 1, 1, run_forget, "Remove a guard or an agent that is gone for good.",
-     "Send this command to a guard. It is refused while any guard still gets answers from NODE.\n"
-     "A lost guard counts toward the quorum until it is forgotten.",
+    {"forget", " NODE", "", 1, 1, run_forget,
+     "Remove a member, guard or agent that will not return.",
+     "In a cluster without slots, send this command to any member. To remove a guard or an agent,\n"
+     "send it to a guard. It is refused while NODE still answers. A lost guard counts toward the\n"
+     "quorum until it is forgotten.",
      "forget 10.0.0.13:7379"},
 };
 const size_t commands_n = sizeof(commands) / sizeof(commands[0]);

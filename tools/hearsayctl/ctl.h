@@ -80,6 +80,12 @@ struct server {
 void server_open(struct server *s, const struct options *o, const char *host, uint16_t port);
 /* The same for a host, but false if the connection or the login fails. */
 bool server_try_open(struct server *s, const struct options *o, const char *host, uint16_t port);
+/* Connects to the node on the command line, without a login. 0, or a negative errno. */
+int server_connect(struct server *s, const struct options *o);
+/* These end the program if the reply rejects a login, or denies a command. */
+void server_require_login(const struct server *s, const struct options *o,
+                          const struct hs_reply *reply);
+void server_require_access(const struct server *s, const struct hs_reply *reply);
 void server_close(struct server *s);
 /* Returns error replies too, except those that deny access. */
 struct hs_reply server_try(struct server *s, const char *const *words, size_t words_n);

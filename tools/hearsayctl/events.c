@@ -4,23 +4,34 @@
  * event its time and leaves no gap between the history and new events. */
 #include "cluster.h"
 
+#include "hearsay/events.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-enum { FOLLOW_MS = 100, LINE_LEN = 1024, EVENT_LEN = 64 };
+enum { FOLLOW_MS = 100, LINE_LEN = HS_EVENTS_TEXT_MAX, EVENT_LEN = 64 };
 
 static void print_field(const char *key, const char *value)
 {
     bool is_id = strlen(value) == HS_ID_LEN && hs_wire_id_valid((const uint8_t *)value);
-    const char *quote = strchr(value, ' ') != NULL ? "\"" : "";
     if (output_is_json())
         json_string(key, value);
     else if (value[0] != '\0')
-        say(PLAIN, " %s=%s%.*s%s", key, quote, is_id ? SHORT_ID : LINE_LEN, value, quote);
+        say(PLAIN, " %s=%.*s", key, is_id ? SHORT_ID : LINE_LEN, quoted(value));
 }
 
-static void print_event(struct hs_reply event)
+/* These events and fields mean nothing in a fleet. JSON output keeps them. */
+static bool is_about_slots(const char *word)
+{
+    static const char *const words[] = {"+epoch", "+state", "role", "master", "slots"};
+    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+        if (strcmp(word, words[i]) == 0)
+            return !output_is_json();
+    return false;
+}
+
+static void print_event(struct hs_reply event, bool is_fleet)
 {
     enum { SEQ, AT, NAME, TEXT, FIELDS };
     struct hs_reply f[FIELDS];
@@ -31,6 +42,8 @@ static void print_event(struct hs_reply event)
     hs_wall_text((hs_wall){f[AT].number}, at);
     reply_copy(&f[NAME], name, sizeof(name));
     reply_copy(&f[TEXT], line, sizeof(line));
+    if (is_fleet && is_about_slots(name))
+        return;
     if (output_is_json()) {
         json_open(NULL, '{');
         json_string("event", name);
@@ -41,7 +54,7 @@ static void print_event(struct hs_reply event)
     }
     for (char *value; (value = strsep(&rest, " ")) != NULL;) {
         const char *key = strsep(&value, "=");
-        if (value != NULL) {
+        if (value != NULL && !(is_fleet && is_about_slots(key))) {
             char plain[LINE_LEN]; /* "-" stands for an empty value */
             hs_percent_decode(value, strcmp(value, "-") == 0 ? 0 : strlen(value), plain,
                               sizeof(plain));
@@ -54,17 +67,8 @@ static void print_event(struct hs_reply event)
         say_end();
 }
 
-static void read_bounds(struct server *s, int64_t *oldest, int64_t *newest)
-{
-    struct cluster self;
-    cluster_parse(&self, s, server_call(s, WORDS("HEARSAY", "STATUS", "MYSELF")));
-    *oldest = self.events_oldest;
-    *newest = self.events_newest;
-    cluster_free(&self);
-}
-
 /* Prints the events after *seq and advances it. False if the journal no longer has them. */
-static bool print_since(struct server *s, int64_t *seq)
+static bool print_since(struct server *s, int64_t *seq, bool is_fleet)
 {
     char since[24];
     snprintf(since, sizeof(since), "%" PRId64, *seq);
@@ -72,7 +76,7 @@ static bool print_since(struct server *s, int64_t *seq)
     struct hs_reply changes = reply_field(reply, "changes"), event, number;
     *seq = reply_field(reply, "version").number;
     while (hs_reply_shift(&changes, &event)) {
-        print_event(event);
+        print_event(event, is_fleet);
         if (hs_reply_shift(&event, &number) && number.number > *seq)
             *seq = number.number;
     }
@@ -82,17 +86,19 @@ static bool print_since(struct server *s, int64_t *seq)
 enum exit_status run_events(const struct options *o)
 {
     struct server s;
-    int64_t oldest, newest;
+    struct cluster self;
     server_open(&s, o, NULL, 0);
-    read_bounds(&s, &oldest, &newest);
+    cluster_parse(&self, &s, server_call(&s, WORDS("HEARSAY", "STATUS", "MYSELF")));
+    int64_t oldest = self.events_oldest, newest = self.events_newest;
     int64_t seq = newest - o->last > oldest ? newest - o->last : oldest;
     for (;;) {
-        if (!print_since(&s, &seq))
+        if (!print_since(&s, &seq, self.is_fleet))
             fputs("hearsayctl: some events were overwritten before they could be read\n", stderr);
         if (!o->follow || fflush(stdout) != 0)
             break;
         sleep_ms(FOLLOW_MS);
     }
+    cluster_free(&self);
     server_close(&s);
     return EXIT_OK;
 }

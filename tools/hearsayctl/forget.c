@@ -1,4 +1,4 @@
-/* forget.c - the forget command: removes a lost guard or agent from the nodes that know it.
+/* forget.c - the forget command: removes a lost member, guard or agent.
  *
  * A lost guard counts toward the quorum until it is forgotten. A guard that is merely cut off must
  * keep counting, so nothing is changed while any guard still gets answers from it.
@@ -93,6 +93,30 @@ static void visit_others(const struct cluster *c, const struct options *o, const
     }
 }
 
+/* hearsayd nodes spread the removal by gossip, so one node is enough. */
+static enum exit_status forget_member(struct server *s, struct cluster *c, const char *name)
+{
+    char message[MESSAGE_LEN];
+    uint32_t down_n = 0;
+    for (uint32_t i = 0; i < c->nodes_n; i++) { /* a successor may have the same name or address */
+        struct node n = c->nodes[i];
+        if (n.state < NODE_PFAIL)
+            continue;
+        c->nodes[i] = c->nodes[down_n];
+        c->nodes[down_n++] = n;
+    }
+    const struct node *lost = node_find(c->nodes, down_n, name);
+    if (lost == NULL && node_find(c->nodes, c->nodes_n, name) != NULL)
+        die(EXIT_REFUSED, "%s is running. Use 'hearsayctl leave' on that member.", name);
+    if (lost == NULL)
+        node_reject(name);
+    server_call(s, WORDS("CLUSTER", "FORGET", lost->id));
+    snprintf(message, sizeof(message), "The cluster forgets %s (%s).", lost->address, lost->id);
+    server_close(s);
+    cluster_free(c);
+    return say_outcome(true, message);
+}
+
 enum exit_status run_forget(const struct options *o)
 {
     struct server s;
@@ -101,6 +125,8 @@ enum exit_status run_forget(const struct options *o)
     char message[2 * MESSAGE_LEN];
     server_open(&s, o, NULL, 0);
     cluster_fetch(&c, &s);
+    if (strcmp(c.report.scope, hs_health_scope_name(HS_HEALTH_MEMBERSHIP)) == 0)
+        return forget_member(&s, &c, o->node);
     if (c.report.peers_n == 0)
         die(EXIT_REFUSED,
             "%s is not a guard of release 1.3 or later. To remove a failed member of its cluster, "

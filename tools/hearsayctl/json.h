@@ -5,6 +5,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+
+/* Sends the following JSON to that stream; NULL for standard output. */
+void json_redirect(FILE *to);
 
 /* One JSON value per line. key is NULL at the top level and in arrays. */
 void json_open(const char *key, char bracket);

@@ -6,14 +6,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TAGS_TEXT_MAX = HS_TAGS_SIZE + 2 * HS_TAGS_MAX }; /* with quotes around every value */
+enum { TAGS_TEXT_MAX = 2 * HS_TAGS_SIZE }; /* with quotes and escapes in every value */
 
 struct member {
     char address[ADDRESS_LEN];
     struct hs_reply reply;
 };
 
-static struct hs_reply ask(struct server *s, const struct options *o)
+/* Ignores errors, because the user may be allowed to list the members only. */
+static bool serves_fleet(struct server *s)
+{
+    struct hs_reply status;
+    return HS_REMOTE_CALL(&s->remote, &status, "HEARSAY", "STATUS", "MYSELF") == 0 &&
+           reply_field(status, "fleet").n > 0;
+}
+
+static struct hs_reply ask(struct server *s, const struct options *o, bool *is_fleet)
 {
     const char *words[2 + 3 * FILTERS_MAX + 2] = {"HEARSAY", "MEMBERS"};
     char *keys[FILTERS_MAX];
@@ -27,6 +35,7 @@ static struct hs_reply ask(struct server *s, const struct options *o)
         words[n++] = o->state;
     }
     server_open(s, o, NULL, 0);
+    *is_fleet = !output_is_json() && serves_fleet(s);
     struct hs_reply reply = server_call(s, words, n);
     for (uint32_t i = 0; i < o->tags_n; i++)
         free(keys[i]);
@@ -40,15 +49,12 @@ static int by_address(const void *a, const void *b)
     return strverscmp(((const struct member *)a)->address, ((const struct member *)b)->address);
 }
 
-static void print_json(const struct member *m)
+void member_json(struct hs_reply reply, const char *const *fields, size_t fields_n)
 {
-    static const char *const fields[] = {"id", "name", "ip", "hostname", "role", "state"};
-    struct hs_reply tags = reply_field(m->reply, "tags"), key, value;
+    struct hs_reply tags = reply_field(reply, "tags"), key, value;
     char name[HS_TAGS_SIZE];
-    json_open(NULL, '{');
-    json_string("address", m->address);
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
-        value = reply_field(m->reply, fields[i]);
+    for (size_t i = 0; i < fields_n; i++) {
+        value = reply_field(reply, fields[i]);
         json_text(fields[i], value.text, value.n);
     }
     json_open("tags", '{');
@@ -57,23 +63,29 @@ static void print_json(const struct member *m)
         json_text(name, value.text, value.n);
     }
     json_close('}');
+}
+
+static void print_json(const struct member *m)
+{
+    json_open(NULL, '{');
+    member_json(m->reply, WORDS("address", "id", "name", "ip", "hostname", "role", "state"));
     json_close('}');
 }
 
-/* Quotes show where a value with blanks ends. Programs read the JSON. */
 static void tags_text(struct hs_reply tags, char text[TAGS_TEXT_MAX])
 {
     struct hs_reply key, value;
+    char plain[HS_TAGS_SIZE];
     text[0] = '\0';
     while (hs_reply_shift(&tags, &key) && hs_reply_shift(&tags, &value)) {
         size_t n = strlen(text);
-        const char *quote = memchr(value.text, ' ', value.n) != NULL ? "\"" : "";
-        snprintf(text + n, TAGS_TEXT_MAX - n, "%s%.*s=%s%.*s%s", n > 0 ? " " : "", REPLY_TEXT(key),
-                 quote, REPLY_TEXT(value), quote);
+        reply_copy(&value, plain, sizeof(plain));
+        snprintf(text + n, TAGS_TEXT_MAX - n, "%s%.*s=%s", n > 0 ? " " : "", REPLY_TEXT(key),
+                 quoted(plain));
     }
 }
 
-static void add_row(struct table *t, const struct member *m)
+static void add_row(struct table *t, const struct member *m, bool is_fleet)
 {
     struct hs_reply id = reply_field(m->reply, "id"), name = reply_field(m->reply, "name");
     struct hs_reply role = reply_field(m->reply, "role"), state = reply_field(m->reply, "state");
@@ -86,12 +98,15 @@ static void add_row(struct table *t, const struct member *m)
     table_add(t, PLAIN, "%.*s", id.n < SHORT_ID ? (int)id.n : SHORT_ID, id.text);
     table_add(t, PLAIN, "%.*s", REPLY_TEXT(name));
     table_add(t, PLAIN, "%s", m->address);
-    table_add(t, PLAIN, "%.*s", REPLY_TEXT(role));
+    if (is_fleet)
+        table_add(t, PLAIN, "member");
+    else
+        table_add(t, PLAIN, "%.*s", REPLY_TEXT(role));
     table_add(t, colour, "%.*s", REPLY_TEXT(state));
     table_add(t, PLAIN, "%s", tags);
 }
 
-static void print_members(const struct member *members, size_t n)
+static void print_members(const struct member *members, size_t n, bool is_fleet)
 {
     static const char *const headings[] = {"ID", "NAME", "ADDRESS", "ROLE", "STATE", "TAGS"};
     struct table t;
@@ -108,7 +123,7 @@ static void print_members(const struct member *members, size_t n)
     } else {
         table_init(&t, headings, sizeof(headings) / sizeof(headings[0]));
         for (size_t i = 0; i < n; i++)
-            add_row(&t, &members[i]);
+            add_row(&t, &members[i], is_fleet);
         table_print(&t);
     }
 }
@@ -116,7 +131,8 @@ static void print_members(const struct member *members, size_t n)
 enum exit_status run_members(const struct options *o)
 {
     struct server s;
-    struct hs_reply list = ask(&s, o), item;
+    bool is_fleet;
+    struct hs_reply list = ask(&s, o, &is_fleet), item;
     struct member *members = allocate((size_t)list.number, sizeof(*members));
     size_t n = 0;
     for (; hs_reply_shift(&list, &item); n++) {
@@ -125,7 +141,7 @@ enum exit_status run_members(const struct options *o)
         reply_copy(&address, members[n].address, ADDRESS_LEN);
     }
     qsort(members, n, sizeof(*members), by_address);
-    print_members(members, n);
+    print_members(members, n, is_fleet);
     free(members);
     server_close(&s);
     return EXIT_OK;

@@ -1,4 +1,4 @@
-/* membership.h - the commands that list members, change tags and remove a node. */
+/* membership.h - the commands that deal with members, their tags, their keys and their services. */
 #ifndef HEARSAYCTL_MEMBERSHIP_H
 #define HEARSAYCTL_MEMBERSHIP_H
 
@@ -9,6 +9,15 @@ enum exit_status run_tag(const struct options *o);
 enum exit_status run_leave(const struct options *o);
 enum exit_status run_keygen(const struct options *o);
 enum exit_status run_keys(const struct options *o);
+enum exit_status run_services(const struct options *o);
+enum exit_status run_drain(const struct options *o);
+enum exit_status run_service_watch(const struct options *o);
+
+/* members.c. Writes these text fields of a reply, and then its tags, into the open JSON object. */
+void member_json(struct hs_reply reply, const char *const *fields, size_t fields_n);
+/* services.c. For one element of the reply to HEARSAY SERVICES. */
+bool instance_is_passing(struct hs_reply instance);
+void instance_json(struct hs_reply instance);
 
 /* tag.c. Splits KEY=VALUE into a key, which the caller frees, and the value. */
 char *tag_split(const char *word, const char **value);

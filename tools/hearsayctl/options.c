@@ -194,7 +194,7 @@ static void check_usage(const struct options *o, const struct given *g)
 
 static bool asks_for_json(int argc, char **argv)
 {
-    for (int i = 1; i < argc; i++)
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
         if (strcmp(argv[i], "--json") == 0)
             return true;
     return false;

@@ -129,3 +129,18 @@ const char *plural(size_t n)
 {
     return n == 1 ? "" : "s";
 }
+
+const char *quoted(const char *value)
+{
+    static char text[TEXT_MAX] = "\"";
+    size_t n = 1;
+    if (strpbrk(value, " \"") == NULL)
+        return value;
+    for (; *value != '\0' && n + 4 <= sizeof(text); value++) {
+        if (*value == '"' || *value == '\\')
+            text[n++] = '\\';
+        text[n++] = *value;
+    }
+    memcpy(text + n, "\"", 2);
+    return text;
+}

@@ -32,6 +32,8 @@ enum exit_status say_outcome(bool ok, const char *message);
 _Noreturn void die(enum exit_status status, const char *fmt, ...) PRINTF(2);
 /* Zeroed memory, or the program ends. */
 void *allocate(size_t count, size_t size);
+/* A value with blanks or quotes in double quotes, with escapes. Valid until the next call. */
+const char *quoted(const char *value);
 /* "" or "s". */
 const char *plural(size_t n);
 

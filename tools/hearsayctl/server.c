@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+enum { ERRORS_LEN = 1024 };
+
 static void require_reply(const struct server *s, int err)
 {
     bool may_want_tls = s->remote.conn.tls == NULL && (err == -ECONNRESET || err == -EPROTO);
@@ -42,20 +44,45 @@ static int connect_to(struct server *s, const struct options *o, const char *hos
     return hs_remote_open(&s->remote, &conf);
 }
 
-static void connect_to_entry(struct server *s, const struct options *o)
+/* `errors` gets the cause for each address. */
+static int connect_to_any(struct server *s, const struct options *o, char errors[ERRORS_LEN])
 {
-    char errors[1024] = "";
-    int err = 0;
-    for (const struct entry *e = o->entries; e < o->entries + o->entries_n; e++) {
+    int err = -ENOTCONN;
+    errors[0] = '\0';
+    for (const struct entry *e = o->entries; err != 0 && e < o->entries + o->entries_n; e++) {
         size_t n = strlen(errors);
         err = connect_to(s, o, o->remote.socket_path == NULL ? e->host : NULL, e->port);
-        if (err == 0)
-            return;
-        snprintf(errors + n, sizeof(errors) - n, "%s%s: %s", n > 0 ? "; " : "", s->address,
+        snprintf(errors + n, ERRORS_LEN - n, "%s%s: %s", n > 0 ? "; " : "", s->address,
                  s->remote.error);
     }
-    die(EXIT_CANNOT_ASK, "cannot connect to %s%s", errors,
-        err == -ECONNREFUSED ? ". Name a running node with -h and -p, or in HEARSAY_ADDR." : "");
+    return err;
+}
+
+int server_connect(struct server *s, const struct options *o)
+{
+    char errors[ERRORS_LEN];
+    return connect_to_any(s, o, errors);
+}
+
+static void connect_to_entry(struct server *s, const struct options *o)
+{
+    char errors[ERRORS_LEN];
+    int err = connect_to_any(s, o, errors);
+    if (err != 0)
+        die(EXIT_CANNOT_ASK, "cannot connect to %s%s", errors,
+            err == -ECONNREFUSED ? ". Name a running node with -h and -p, or in HEARSAY_ADDR."
+                                 : "");
+}
+
+void server_require_login(const struct server *s, const struct options *o,
+                          const struct hs_reply *reply)
+{
+    /* A server that does not know AUTH quotes the arguments in its error. */
+    if (reply_is_unknown_command(reply))
+        die(EXIT_CANNOT_ASK, "%s rejected the login: it has no AUTH command", s->address);
+    if (is_rejection(reply))
+        die(EXIT_CANNOT_ASK, "%s rejected the login: %.*s%s", s->address, REPLY_TEXT(*reply),
+            has_outer_space(o->password) ? " The password begins or ends with white space." : "");
 }
 
 void server_open(struct server *s, const struct options *o, const char *host, uint16_t port)
@@ -68,12 +95,7 @@ void server_open(struct server *s, const struct options *o, const char *host, ui
     if (o->password == NULL)
         return;
     require_reply(s, hs_remote_auth(&s->remote, o->user, o->password, &reply));
-    /* A server that does not know AUTH quotes the arguments in its error. */
-    if (reply_is_unknown_command(&reply))
-        die(EXIT_CANNOT_ASK, "%s rejected the login: it has no AUTH command", s->address);
-    if (is_rejection(&reply))
-        die(EXIT_CANNOT_ASK, "%s rejected the login: %.*s%s", s->address, REPLY_TEXT(reply),
-            has_outer_space(o->password) ? " The password begins or ends with white space." : "");
+    server_require_login(s, o, &reply);
 }
 
 bool server_try_open(struct server *s, const struct options *o, const char *host, uint16_t port)
@@ -93,22 +115,27 @@ void server_close(struct server *s)
     hs_remote_close(&s->remote);
 }
 
-struct hs_reply server_try(struct server *s, const char *const *words, size_t words_n)
+void server_require_access(const struct server *s, const struct hs_reply *reply)
 {
     static const char *const denials[] = {"NOPERM", "DENIED", "ERR max number of clients"};
-    struct hs_reply reply;
-    require_reply(s, hs_remote_call(&s->remote, words, words_n, &reply));
-    if (reply.is_cut)
+    if (reply->is_cut)
         die(EXIT_CANNOT_ASK, "the reply from %s is larger than %zu MiB", s->address,
             s->remote.conn.replies.max >> 20);
-    if (reply.type != HS_REPLY_ERROR)
-        return reply;
-    if (hs_reply_starts(&reply, "NOAUTH"))
+    if (reply->type != HS_REPLY_ERROR)
+        return;
+    if (hs_reply_starts(reply, "NOAUTH"))
         die(EXIT_CANNOT_ASK, "%s requires a password: set REDISCLI_AUTH or use --pass-file",
             s->address);
     for (size_t i = 0; i < sizeof(denials) / sizeof(denials[0]); i++)
-        if (hs_reply_starts(&reply, denials[i]))
-            die(EXIT_CANNOT_ASK, "%s denied access: %.*s", s->address, REPLY_TEXT(reply));
+        if (hs_reply_starts(reply, denials[i]))
+            die(EXIT_CANNOT_ASK, "%s denied access: %.*s", s->address, REPLY_TEXT(*reply));
+}
+
+struct hs_reply server_try(struct server *s, const char *const *words, size_t words_n)
+{
+    struct hs_reply reply;
+    require_reply(s, hs_remote_call(&s->remote, words, words_n, &reply));
+    server_require_access(s, &reply);
     return reply;
 }
 

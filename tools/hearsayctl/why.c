@@ -96,7 +96,8 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
     if (n != NULL && n->name[0] != '\0')
         say_line(PLAIN, "Name:            %s", n->name);
     say_line(PLAIN, "Address:         %.*s", REPLY_TEXT(address));
-    say_line(PLAIN, "Role:            %.*s", REPLY_TEXT(role));
+    if (!c->is_fleet)
+        say_line(PLAIN, "Role:            %.*s", REPLY_TEXT(role));
     say(PLAIN, "State:           ");
     say_line(ok ? GREEN : RED, "%.*s", REPLY_TEXT(state));
     say_line(PLAIN, "Explanation:     %.*s", REPLY_TEXT(reason));

@@ -1,0 +1,189 @@
+/* service_watch.c - the watch command: runs a handler with a service's passing instances.
+ *
+ * The command polls the whole list and compares it with the list that the handler last accepted.
+ * No change can be missed that way, and changes during a run are merged into the next run. Without
+ * a list from the node, the handler does not run.
+ */
+#include "membership.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum {
+    INTERVAL_MS = 100,
+    POLL_BYTES_PER_MS = 512, /* a long list is fetched less often */
+    RECONNECT_MS = 250,
+    RETRY_MIN_MS = 1000, /* after a failed run; doubles with each further failure */
+    RETRY_MAX_MS = 32000,
+};
+
+struct watcher {
+    const struct options *options;
+    struct server server;
+    bool is_connected;
+    bool is_waiting;            /* the user has been told that there is no list */
+    char *last;                 /* the input of the last run, or NULL */
+    int64_t retry_at, retry_ms; /* retry_ms is 0 if the last run succeeded */
+};
+
+static sigset_t waited_signals(void)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGINT);
+    sigaddset(&set, SIGTERM);
+    sigaddset(&set, SIGCHLD);
+    return set;
+}
+
+static void report_wait(struct watcher *w, const char *why)
+{
+    if (!w->is_waiting)
+        fprintf(stderr, "hearsayctl: waiting for %s: %s\n", w->server.address, why);
+    w->is_waiting = true;
+}
+
+static bool is_temporary(const struct hs_reply *reply)
+{
+    return hs_reply_starts(reply, "ERR " HS_CATALOG_NO_LIST) ||
+           hs_reply_starts(reply, "ERR max number of clients") ||
+           hs_reply_starts(reply, "ERR out of memory");
+}
+
+/* False if the node has no list now. An error that needs the operator ends the program. */
+static bool ask(struct watcher *w, struct hs_reply *list)
+{
+    const struct options *o = w->options;
+    struct server *s = &w->server;
+    int err = w->is_connected ? 0 : server_connect(s, o);
+    *list = (struct hs_reply){.type = HS_REPLY_NIL, .text = ""};
+    if (err == 0 && !w->is_connected && o->password != NULL)
+        err = hs_remote_auth(&s->remote, o->user, o->password, list);
+    if (err == 0 && !is_temporary(list)) {
+        server_require_login(s, o, list);
+        err = HS_REMOTE_CALL(&s->remote, list, "HEARSAY", "SERVICES", o->args[0]);
+    }
+    w->is_connected = err == 0 && !is_temporary(list);
+    if (!w->is_connected) {
+        report_wait(w, err != 0 ? s->remote.error : "the node cannot give the member list yet");
+        server_close(s);
+        return false;
+    }
+    server_require_access(s, list);
+    server_require_success(s, list);
+    if (list->type != HS_REPLY_ARRAY)
+        die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY SERVICES", s->address);
+    if (w->is_waiting)
+        fprintf(stderr, "hearsayctl: %s answers\n", s->address);
+    w->is_waiting = false;
+    return true;
+}
+
+/* The caller frees the text. */
+static char *render(struct hs_reply list)
+{
+    char *text = NULL;
+    size_t n;
+    FILE *f = open_memstream(&text, &n);
+    if (f == NULL)
+        die(EXIT_CANNOT_ASK, "out of memory");
+    json_redirect(f);
+    json_open(NULL, '[');
+    for (struct hs_reply instance; hs_reply_shift(&list, &instance);)
+        if (instance_is_passing(instance))
+            instance_json(instance);
+    json_close(']');
+    json_redirect(NULL);
+    if (ferror(f) || fclose(f) != 0)
+        die(EXIT_CANNOT_ASK, "out of memory");
+    return text;
+}
+
+/* The input is a file in memory, so the handler need not read it. 0, or an errno. */
+static int spawn(pid_t *pid, char **argv, const char *input)
+{
+    posix_spawnattr_t attributes;
+    sigset_t set;
+    int fd = memfd_create("instances", 0);
+    if (fd < 0 || pwrite(fd, input, strlen(input), 0) != (ssize_t)strlen(input) ||
+        dup2(fd, STDIN_FILENO) < 0)
+        die(EXIT_CANNOT_ASK, "cannot store the list: %s", strerror(errno));
+    close(fd);
+    posix_spawnattr_init(&attributes);
+    sigemptyset(&set);
+    posix_spawnattr_setsigmask(&attributes, &set);
+    sigaddset(&set, SIGPIPE);
+    posix_spawnattr_setsigdefault(&attributes, &set);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+    int err = posix_spawnp(pid, argv[0], NULL, &attributes, argv, environ);
+    posix_spawnattr_destroy(&attributes);
+    return err;
+}
+
+/* Returns the exit status. A signal to stop is passed on, and ends this process after the run. */
+static int await_handler(pid_t pid, const sigset_t *signals)
+{
+    int status = 0, stop = 0;
+    while (waitpid(pid, &status, WNOHANG) == 0) {
+        int received = sigwaitinfo(signals, NULL);
+        if (received == SIGINT || received == SIGTERM)
+            kill(pid, stop = received);
+    }
+    if (stop != 0)
+        raise(stop);
+    return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+static void run_handler(struct watcher *w, const char *input)
+{
+    char **argv = w->options->args + 1;
+    sigset_t signals = waited_signals();
+    pid_t pid;
+    sigprocmask(SIG_BLOCK, &signals, NULL);
+    int err = spawn(&pid, argv, input);
+    if (err != 0 && w->last == NULL)
+        die(EXIT_CANNOT_ASK, "cannot run '%s': %s", argv[0], strerror(err));
+    int status = err != 0 ? 127 : await_handler(pid, &signals);
+    sigprocmask(SIG_UNBLOCK, &signals, NULL);
+    if (status == 0) {
+        w->retry_ms = 0;
+        return;
+    }
+    if (w->retry_ms < RETRY_MAX_MS)
+        w->retry_ms = w->retry_ms == 0 ? RETRY_MIN_MS : 2 * w->retry_ms;
+    w->retry_at = hs_clock().mono.ms + w->retry_ms;
+    fprintf(stderr, "hearsayctl: '%s' ended with status %d, and runs again in %s\n", argv[0],
+            status, duration_text(w->retry_ms));
+}
+
+enum exit_status run_service_watch(const struct options *o)
+{
+    struct watcher w = {.options = o};
+    struct hs_reply list;
+    char *name = o->args[0];
+    for (char *p = name; *p != '\0'; p++)
+        *p = (char)tolower((unsigned char)*p);
+    if (!hs_services_is_label(name, strlen(name)))
+        die(EXIT_CANNOT_ASK, "'%s' is not a service name, which is one DNS label", name);
+    if (fcntl(STDIN_FILENO, F_GETFD) < 0) /* the connection must not get that descriptor */
+        dup2(STDERR_FILENO, STDIN_FILENO);
+    signal(SIGCHLD, SIG_DFL);
+    for (;;) {
+        while (!ask(&w, &list))
+            sleep_ms(RECONNECT_MS);
+        char *input = render(list);
+        if (w.last == NULL || strcmp(input, w.last) != 0 ||
+            (w.retry_ms > 0 && hs_clock().mono.ms >= w.retry_at))
+            run_handler(&w, input);
+        free(w.last);
+        w.last = input;
+        sleep_ms(INTERVAL_MS + (int)(strlen(input) / POLL_BYTES_PER_MS));
+    }
+}

@@ -1,0 +1,75 @@
+/* services.c - the commands services, drain and undrain. */
+#include "membership.h"
+
+#include <inttypes.h>
+
+bool instance_is_passing(struct hs_reply instance)
+{
+    struct hs_reply state = reply_field(instance, "state");
+    return hs_reply_equals(&state, "passing");
+}
+
+void instance_json(struct hs_reply instance)
+{
+    json_open(NULL, '{');
+    member_json(instance, WORDS("service", "member", "id", "address", "state", "error"));
+    json_number("port", reply_field(instance, "port").number);
+    json_close('}');
+}
+
+static void add_row(struct table *t, struct hs_reply instance)
+{
+    struct hs_reply service = reply_field(instance, "service"), id = reply_field(instance, "id");
+    struct hs_reply name = reply_field(instance, "member"), ip = reply_field(instance, "address");
+    struct hs_reply state = reply_field(instance, "state"), error = reply_field(instance, "error");
+    enum colour colour = hs_reply_equals(&state, "drained") ? YELLOW : RED;
+    table_add(t, PLAIN, "%.*s", REPLY_TEXT(service));
+    table_add(t, PLAIN, "%.*s", id.n < SHORT_ID ? (int)id.n : SHORT_ID, id.text);
+    table_add(t, PLAIN, "%.*s%s", REPLY_TEXT(name), name.n == 0 ? "-" : "");
+    table_add(t, PLAIN, "%.*s%s", REPLY_TEXT(ip), ip.n == 0 ? "-" : "");
+    table_add(t, PLAIN, "%" PRId64, reply_field(instance, "port").number);
+    table_add(t, instance_is_passing(instance) ? GREEN : colour, "%.*s", REPLY_TEXT(state));
+    table_add(t, PLAIN, "%.*s", REPLY_TEXT(error));
+}
+
+enum exit_status run_services(const struct options *o)
+{
+    const char *words[] = {"HEARSAY", "SERVICES", o->args[0]};
+    struct server s;
+    struct table t;
+    server_open(&s, o, NULL, 0);
+    struct hs_reply list = server_call(&s, words, 2 + (size_t)o->args_n), instance;
+    if (output_is_json()) {
+        json_open(NULL, '{');
+        json_bool("ok", true);
+        json_open("instances", '[');
+        while (hs_reply_shift(&list, &instance))
+            instance_json(instance);
+        json_close(']');
+        json_close('}');
+    } else if (list.number == 0) {
+        say_line(PLAIN, "No member announces %s", o->args_n > 0 ? o->args[0] : "a service");
+    } else {
+        table_init(&t, WORDS("SERVICE", "ID", "MEMBER", "ADDRESS", "PORT", "STATE", "ERROR"));
+        while (hs_reply_shift(&list, &instance))
+            add_row(&t, instance);
+        table_print(&t);
+    }
+    server_close(&s);
+    return EXIT_OK;
+}
+
+enum exit_status run_drain(const struct options *o)
+{
+    const char *name = o->command->name;
+    struct server s;
+    if (o->entries_n > 1)
+        die(EXIT_CANNOT_ASK, "%s changes the node that it connects to, so give only one address",
+            name);
+    server_open(&s, o, NULL, 0);
+    server_call(&s, WORDS("HEARSAY", name));
+    server_close(&s);
+    return say_outcome(true, strcmp(name, "drain") == 0
+                                 ? "The node's services are out of rotation until 'undrain'"
+                                 : "The node's passing services are back in rotation");
+}
