@@ -15,6 +15,8 @@
     SOURCE("words.js") \
     SOURCE("verdict.js") \
     SOURCE("grid.js") \
+    SOURCE("services.js") \
+    SOURCE("members.js") \
     SOURCE("panel.js") \
     SOURCE("problems.js") \
     SOURCE("story.js") \

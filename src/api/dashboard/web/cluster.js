@@ -5,12 +5,13 @@ const SLOTS = 16384;
 
 /* What /api/cluster answers, with its nodes by id. */
 function readView(json) {
-  const view = {...json, nodes: new Map()};
+  const view = {...json, nodes: new Map(), left: []};
   for (const node of json.nodes) {
-    if (node.health === 'left' && !node.flags.includes('myself'))
-      continue;
     node.state = stateOf(node);
-    view.nodes.set(node.id, node);
+    if (node.health === 'left' && !node.flags.includes('myself'))
+      view.left.push(node);
+    else
+      view.nodes.set(node.id, node);
   }
   return view;
 }
@@ -19,6 +20,7 @@ const hasCrashed = (node) => node.crashed_since_ms !== undefined;
 const isFenced = (node) => node.fenced_since_ms !== undefined;
 
 const hasShards = (view) => (view.health?.scope || 'slots') === 'slots';
+const isFleet = (view) => view.health?.scope === 'membership'; // or any other cluster without slots
 const tagsOf = (node) => new Map(Object.entries(node.tags || {}));
 
 const LOOKS = {fail: 'failed', crashed: 'failed', pfail: 'suspected', unreachable: 'suspected', refusing: 'suspected'};

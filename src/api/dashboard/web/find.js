@@ -11,14 +11,14 @@ function search(view, text) {
   if (/^\d{1,5}$/.test(query) && +query < SLOTS)
     found.push([ownerOf(view, +query), `slot ${+query}`]);
   for (const node of view.nodes.values()) {
-    if (found.length === FOUND_MAX - 1)
-      break;
     const matches = node.id.startsWith(query) ||
       [node.name, node.hostname, node.address].some((field) => field.toLowerCase().includes(query));
     const tag = [...tagsOf(node)].map((pair) => pair.join('=')).find((pair) => pair.toLowerCase().includes(query));
     if (matches || tag)
       found.push([node, `${matches ? node.role : tag}, ${stateWord(node)}`]);
   }
+  if (found.length >= FOUND_MAX)
+    found.splice(FOUND_MAX - 1, Infinity, [false, `${count(found.length - FOUND_MAX + 1)} more: type further to narrow the search`]);
   const slot = slotOf(text.trim());
   found.push([ownerOf(view, slot), `key \u201c${text.trim()}\u201d, slot ${slot}`]);
   return found;
@@ -49,7 +49,7 @@ function listenToFind(form, input, list) {
     const found = page.present ? search(page.present, input.value) : [];
     list.replaceChildren(...found.map(([node, what], i) =>
       el('li', {role: 'option', id: `found-${i}`, 'data-node': node ? node.id : null},
-        el('b', {}, node ? nameOf(node) : 'Unassigned'), ' ', el('span', {}, what))));
+        el('b', {}, node ? nameOf(node) : node === false ? '' : 'Unassigned'), ' ', el('span', {}, what))));
     list.hidden = found.length === 0;
     input.setAttribute('aria-expanded', `${!list.hidden}`);
     mark(0);

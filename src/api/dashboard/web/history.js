@@ -40,7 +40,7 @@ function remember(event) {
   if (after && !(after === 'suspected' && before === 'failed'))
     states.set(event.node, after);
   // A member learns the cluster after its start. Those events are no recovery from an outage.
-  event.isStartup = !past.wasUp && !page.present?.monitor;
+  event.isStartup = !past.wasUp && !page.present?.monitor && !(page.present && isFleet(page.present));
   past.wasUp ||= event.event === '+state' || event.event === '+lost';
   inherit(heirs, event);
   event.order = past.told++;
@@ -54,6 +54,8 @@ const undo = {
   '-node': (view, e) => view.nodes.set(e.node, {
     id: e.node, name: e.name, hostname: '', address: e.address, role: e.role, master: e.master || null,
     slots: +e.slots, flags: [e.role === 'replica' ? 'slave' : 'master'], state: 'well', epoch: 0}),
+  '+left': (view, e) => undo['-node'](view, {...e, slots: 0}),
+  '-left': (view, e) => view.nodes.delete(e.node),
   '+pfail': (view, e) => change(view, e.node, {state: e.before}),
   '+guard-dead': (view, e) => change(view, e.node, {state: e.before}),
   '+guard-revoked': (view, e) => change(view, e.node, {state: e.before}),
@@ -92,7 +94,7 @@ function giveBack(view, e) {
 }
 
 function viewAt(present, atMs) {
-  const view = {...present, nodes: new Map([...present.nodes].map(([id, node]) => [id, node.replication ? {...node, replication: undefined} : node])),
+  const view = {...present, nodes: new Map([...present.nodes].map(([id, node]) => [id, node.replication || node.services ? {...node, replication: undefined, services: undefined} : node])),
     owners: Array(SLOTS).fill(null)};
   for (const [first, last, id] of present.slots)
     view.owners.fill(id, first, last + 1);

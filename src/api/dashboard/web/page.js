@@ -2,7 +2,7 @@
 /* The page: what it is to show stands in its address, and is drawn from there. So every state of it
  * can be sent to somebody, and "back" goes back. */
 
-const asOpened = {node: null, at: null, show: 'main', group: ''};
+const asOpened = {node: null, at: null, show: 'main', group: '', service: '', q: '', sort: 'state', from: 0};
 const page = {state: {...asOpened}, present: null, entries: STORY_STEP, isDue: false};
 
 /* ---- its address ---- */
@@ -22,6 +22,10 @@ function readAddress() {
     at: /^\d+$/.test(words.get('at')) ? +words.get('at') : null,
     show: shownKinds[words.get('show')] ? words.get('show') : asOpened.show,
     group: /^(zone|host|none|tag:.+)$/.test(words.get('group')) ? words.get('group') : asOpened.group,
+    service: words.get('service') || '',
+    q: words.get('q') || '',
+    sort: words.get('sort') || asOpened.sort,
+    from: +words.get('from') || 0,
   };
   page.entries = STORY_STEP;
   draw();
@@ -52,7 +56,8 @@ function draw() {
 function drawAll() {
   const {state, present} = page, atMs = state.at ?? Infinity;
   const view = state.at === null ? present : viewAt(present, state.at);
-  const heirs = heirsAt(state.at), shards = shardsOf(view, heirs);
+  const showsMembers = isFleet(view) && !state.group; // a link with group= still shows the grid
+  const heirs = heirsAt(state.at), shards = showsMembers ? [] : shardsOf(view, heirs);
   const node = view.nodes.get(state.node), hasZones = [...view.nodes.values()].some(({zone}) => zone);
   const group = state.group || (hasZones ? 'zone' : 'none');
   document.body.classList.toggle('past', state.at !== null);
@@ -61,7 +66,12 @@ function drawAll() {
   drawLast(view, atMs);
   drawCards(view, heirs);
   drawPeers(view);
-  drawGrid(view, shards, heirs, group);
+  drawServices(view);
+  chooseLayout(showsMembers);
+  if (showsMembers)
+    drawMembers(view);
+  else
+    drawGrid(view, shards, heirs, group);
   drawPanel(view, shards, node);
   drawStory(node, shards, atMs, page.entries);
   offerTags(view, group);
@@ -73,6 +83,13 @@ function drawAll() {
   const shard = node && shards.find(({id, others}) => id === node.id || others.includes(node));
   if (shard)
     tiles.get(shard.id).element.classList.add('chosen');
+}
+
+function chooseLayout(showsMembers) {
+  const main = showsMembers ? 'members' : 'shards';
+  byId('members').hidden = !showsMembers;
+  byId('shards').hidden = byId('find').hidden = showsMembers;
+  Object.assign(document.querySelector('.skip'), {href: `#${main}`, textContent: `Skip to the ${main}`});
 }
 
 const TAG_KEYS_MAX = 50;
@@ -120,7 +137,7 @@ function onKey(event) {
     return;
   if (event.key === '/') {
     event.preventDefault();
-    byId('query').focus();
+    byId(byId('find').hidden ? 'filter' : 'query').focus();
   } else if (event.key === ',' || event.key === '.') {
     step(event.key === '.' ? 1 : -1);
   }
@@ -128,6 +145,8 @@ function onKey(event) {
 
 function onClick(event) {
   const button = event.target.closest('button');
+  if (event.target.closest('#member-rows a'))
+    afterDrawing(() => afterDrawing(() => byId('panel').focus())); // the panel may be far above the row
   if (!button)
     return;
   if (button.classList.contains('tile')) {
@@ -147,6 +166,7 @@ function start() {
   listenToGrid(byId('grid'));
   listenToFind(byId('find'), byId('query'), byId('found'));
   listenToTime();
+  listenToMembers();
   byId('group').addEventListener('change', (event) => go({group: event.target.value}));
   byId('show').addEventListener('change', (event) => go({show: event.target.value}));
   byId('older').addEventListener('click', () => {

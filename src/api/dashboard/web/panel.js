@@ -23,11 +23,11 @@ function commandsFor(node, view) {
   if (node.role === 'replica' && node.state === 'well' && !isUnreplicated(node))
     commands.push(['Switch over to this replica (no writes are lost)', cli(node, 'cluster', 'failover')]);
   if (node.state === 'failed' && node.slots === 0 && id && member)
-    commands.push(['Remove it permanently (run this on every node)', cli(member, 'cluster', 'forget', id)]);
+    commands.push([`Remove it permanently${isFleet(view) ? '' : ' (run this on every node)'}`, cli(member, 'cluster', 'forget', id)]);
   if (node.guard && node.state === 'well')
     commands.push(['Show the state of this guard', cli(node, 'hearsay', 'guard')]);
   if (node.state === 'well')
-    commands.push(['Show its view of the cluster', cli(node, 'cluster', 'nodes')]);
+    commands.push(['Show its view of the cluster', cli(node, isFleet(view) ? 'hearsay members' : 'cluster nodes')]);
   return commands.filter(([, command]) => command);
 }
 
@@ -96,17 +96,18 @@ function drawPanel(view, shards, node) {
     el('p', {class: 'why'}, ...view.past ? [`As it was at ${clock(view.taken_ms)}.`] : explain(node, view)),
     ...view.past ? [] : evidenceAbout(node, view).map((text) => el('p', {class: 'why'}, text)),
     rows([
-      ['Role', node.guard ? guardWords : node.role === 'replica' ? ['replica of ', link(node.master)] : 'master'],
-      ...node.role === 'replica' || node.guard ? [] : [['Slots', node.slots ? `${count(node.slots)}: ${textOfRanges(ranges, 8)}` : 'none']],
+      ...isFleet(view) ? [] : [['Role', node.guard ? guardWords : node.role === 'replica' ? ['replica of ', link(node.master)] : 'master']],
+      ...node.services ? [['Services', instancesOf(node)]] : [],
+      ...node.role === 'replica' || node.guard || isFleet(view) ? [] : [['Slots', node.slots ? `${count(node.slots)}: ${textOfRanges(ranges, 8)}` : 'none']],
       ...members.length ? [['Same shard', members.map((other, i) => [i ? ', ' : '', link(other.id), other.state === 'well' ? '' : ` (${stateWord(other)})`])]] : [],
       ...node.lease && !view.past ? [['Lease', node.lease === 'leased' ? 'held: a loss of the host fails over at once' : `none: ${node.lease_text}`]] : [],
       ...node.replication ? [['Replication', node.replication + (node.lag_bytes === undefined ? '' : `, ${many(node.lag_bytes, 'byte')} behind`)]] : [],
-      ...node.tags ? [['Tags', textOfTags(node)]] : [],
+      ...node.tags ? [['Tags', isFleet(view) ? tagElements(node) : textOfTags(node)]] : [],
       ['Address', node.address],
       ...node.hostname ? [['Host name', node.hostname]] : [],
       ...node.zone ? [['Zone', node.zone]] : [],
-      ['Epoch', `${node.epoch}`],
-      ...view.past ? [] : linkRows(node),
+      ...isFleet(view) ? [] : [['Epoch', `${node.epoch}`]],
+      ...view.past || (isFleet(view) && !node.link?.to_up_ms && !node.link?.from_up_ms) ? [] : linkRows(node),
       ['ID', el('span', {class: 'copies'}, copyable(node.id, 'the ID'))],
     ]),
     ...view.past ? [] : commandsFor(node, view).map(([what, command]) =>

@@ -89,6 +89,7 @@ const shownKinds = {
 /* Of a failover the new roles and the slots are said already; who joins or restarts tells its name
  * a moment later. */
 const isEcho = (e) => e.event === '+role' || (e.event === '+slots' && (e.isStartup || past.heirs.get(e.old) === e.new)) ||
+  (e.event === '+service' && (e.state === 'down' || isUnchecked(e))) ||
   (e.event === '+name' && (!e.old || !e.new)) || (e.event === '+address' && e.old.startsWith(':'));
 
 const TOGETHER_MS = 3000, TOGETHER_LOOK = 8;
@@ -101,10 +102,12 @@ function entriesOf(kind, ids, atMs, max) {
     // An event that is newer than the view waits for the next view, so that their counts agree.
     if (e.at_ms > atMs || e.seq > page.present.events || !shownKinds[kind](about) || (kind === 'main' && isEcho(e)))
       continue;
+    if (isFleet(page.present) && /epoch|state/.test(e.event))
+      continue;
     if (ids && !ids.has(e.node) && !ids.has(e.old) && !ids.has(e.new) && !ids.has(e.other))
       continue;
     const group = !ids && entries.slice(-TOGETHER_LOOK).find((others) =>
-      others[0].event === e.event && others.at(-1).at_ms - e.at_ms < TOGETHER_MS);
+      others[0].event === e.event && others[0].state === e.state && others.at(-1).at_ms - e.at_ms < TOGETHER_MS);
     if (group) {
       group.push(e);
       continue;
@@ -131,7 +134,8 @@ function entry(group) {
   if (group.length === 1)
     return entryElement(e, tone, title, detail);
   const ids = [...new Set(group.map((one) => one.node || one.new))];
-  const words = e.isStartup && e.event === '+node' ? 'nodes were discovered' : groupWords[e.event] || `times ${e.event}`;
+  const words = e.isStartup && e.event === '+node' ? 'nodes were discovered'
+    : e.event === '+service' ? `instances are ${e.state}` : groupWords[e.event] || `times ${e.event}`;
   const recovered = e.event === '+fail' ? ids.filter((id) => page.present.nodes.get(id)?.state !== 'failed').length : 0;
   return entryElement(e, tone, [`${count(words.startsWith('nodes') ? ids.length : group.length)} ${words}`],
     [...several(ids.slice(0, GROUP_NAMES), ids.length), recovered ? `; ${count(recovered)} since recovered or removed` : '']);
@@ -141,6 +145,7 @@ const groupWords = {
   '+fail': 'nodes have failed', '-fail': 'nodes are back', '+pfail': 'nodes do not answer', '-pfail': 'nodes answer again',
   '+switch-master': 'shards have new masters', '+node': 'nodes joined', '-node': 'nodes were removed',
   '+role': 'nodes have new roles', '+slots': 'slot moves', '+epoch': 'nodes have new epochs',
+  '+left': 'nodes have left', '-left': 'nodes have joined again', '+tags': 'nodes have new tags', '-service': 'instances were removed',
   '+link': 'connections came up', '-link': 'connections closed', '+name': 'nodes were renamed', '+address': 'nodes moved',
 };
 
@@ -150,11 +155,13 @@ function entryElement(e, tone, title, detail) {
   el('div', {}, el('b', {}, ...title), detail.length ? el('p', {}, ...detail) : null));
 }
 
+const subjectWord = () => isFleet(page.present) ? 'member' : 'shard';
+
 function drawStory(node, shards, atMs, max) {
   const shard = node && shards.find(({id, others}) => id === node.id || others.includes(node));
   const ids = page.state.node ? new Set([page.state.node, ...shard ? [shard.id, ...shard.others.map(({id}) => id)] : []]) : null;
   const [entries, more] = entriesOf(page.state.show, ids, atMs, max);
-  byId('events-title').textContent = ids ? 'Events of this shard' : 'Events';
+  byId('events-title').textContent = ids ? `Events of this ${subjectWord()}` : 'Events';
   byId('older').hidden = !more;
   const items = entries.flatMap((group) => group.length < GROUP_MIN ? group.map((e) => [e]) : [group])
     .sort(([a], [b]) => b.order - a.order).map(entry);
@@ -162,5 +169,5 @@ function drawStory(node, shards, atMs, max) {
 }
 
 function nothing(ids) {
-  return ids ? 'No events for this shard since hearsay started.' : 'No such events since hearsay started.';
+  return ids ? `No events for this ${subjectWord()} since hearsay started.` : 'No such events since hearsay started.';
 }

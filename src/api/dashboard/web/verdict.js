@@ -56,7 +56,7 @@ function drawVerdict(view, shards) {
   byId('version').textContent = view.self?.version || '';
   document.body.classList.toggle('stale', isStale());
   show(byId('figures'), ...[
-    [count(nodes.length), nodes.length === 1 ? 'node' : 'nodes', ''],
+    [count(nodes.length), (isFleet(view) ? 'member' : 'node') + (nodes.length === 1 ? '' : 's'), ''],
     ...hasShards(view) ? [[count(slotted), slotted === 1 ? 'shard' : 'shards', '']] : [],
     ...guards ? [[count(guards), guards === 1 ? 'guard' : 'guards', '']] : [],
     ...nodes.some((node) => node.lease) && !view.past ? [[count(nodes.filter((node) => node.lease === 'leased').length), 'leased', '']] : [],

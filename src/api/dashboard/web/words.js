@@ -9,6 +9,8 @@ function link(id, text) {
 }
 
 const who = (e) => link(e.node, e.name || clientAddress(e.address || ''));
+const roleWord = (role) => isFleet(page.present) ? 'member' : role;
+const isUnchecked = (e) => e.error === 'not checked yet';
 const ofSlots = (n) => n > 0 ? ` of ${many(+n, 'slot')}` : '';
 
 /* "a, b and 830 more", of those an event or a node names and those that are only counted. */
@@ -17,7 +19,7 @@ function several(ids, total) {
   ids.forEach((id, i) => {
     parts.push(i === 0 ? '' : i === ids.length - 1 && more <= 0 ? ' and ' : ', ', link(id));
   });
-  return more > 0 ? [...parts, ids.length ? ` and ${count(more)} more` : many(more, 'master')] : parts;
+  return more > 0 ? [...parts, ids.length ? ` and ${count(more)} more` : many(more, roleWord('master'))] : parts;
 }
 
 function reportedBy(e) {
@@ -43,20 +45,25 @@ function outageOf(change) {
 
 /* event: [category, tone, title, detail]. Tones: bad, warn, new, good, plain. */
 const sentences = {
-  '+fail': (e) => ['failures', 'bad', [who(e), ' has failed'], [`a ${e.role}${ofSlots(e.slots)}; `, ...whyFailed(e)]],
+  '+fail': (e) => ['failures', 'bad', [who(e), ' has failed'], [`a ${roleWord(e.role)}${ofSlots(e.slots)}; `, ...whyFailed(e)]],
   '-fail': (e) => ['failures', 'good', [who(e), ' is back'], lasted(e)],
   '+pfail': (e) => ['failures', 'warn', [who(e), ' does not answer'],
     [+e.silent_ms > 0 ? `for ${span(+e.silent_ms)}` : 'suspected', ...reportedBy(e).length ? ['; ', ...reportedBy(e)] : []]],
   '-pfail': (e) => ['failures', 'good', [who(e), ' answers again'], lasted(e)],
   '+left': (e) => ['changes', 'plain', [who(e), ' has left the fleet'], []],
   '-left': (e) => ['changes', 'good', [who(e), ' has joined again'], lasted(e)],
+  '+service': (e) => ['failures', {passing: 'good', drained: 'plain'}[e.state] || (isUnchecked(e) ? 'plain' : 'bad'),
+    [`${e.service}:${e.port} on `, who(e), ` is ${e.state}`], e.state === 'failing' ? [e.error] : []],
+  '-service': (e) => ['changes', 'plain', [`${e.service}:${e.port} on `, who(e), ' was removed'], []],
+  '+tags': (e) => ['changes', 'plain', [who(e), ' has new tags'],
+    [Object.entries(e).filter(([key]) => key.startsWith('tag.')).map(([key, value]) => `${key.slice(4)}=${value}`).join(', ') || 'none']],
   '+switch-master': (e) => ['failures', 'new', [link(e.new, e.name || clientAddress(e.new_address)), ' is the new master'],
     ['took ', many(+e.slots, 'slot'), ' from ', link(e.old, clientAddress(e.old_address)), `, epoch ${e.epoch}`]],
   '+state': (e) => e.new === 'ok'
     ? ['failures', e.isStartup ? 'plain' : 'good', [e.isStartup ? 'Connected to the cluster' : 'The cluster is up'], [`${count(e.slots_ok)} slots are served`]]
     : ['failures', 'bad', ['The cluster is down'], [`${count(e.slots_fail)} slots belong to failed masters, ${count(e.slots_pfail)} to suspected ones`]],
-  '+node': (e) => ['changes', 'plain', [who(e), e.isStartup ? ' was discovered' : ' joined'], [`as ${e.role}`, ...e.master ? [' of ', link(e.master)] : []]],
-  '-node': (e) => ['changes', 'plain', [who(e), ' was removed'], [`a ${e.role}${ofSlots(e.slots)}`]],
+  '+node': (e) => ['changes', 'plain', [who(e), e.isStartup ? ' was discovered' : ' joined'], [`as ${roleWord(e.role)}`, ...e.master ? [' of ', link(e.master)] : []]],
+  '-node': (e) => ['changes', 'plain', [who(e), ' was removed'], [`a ${roleWord(e.role)}${ofSlots(e.slots)}`]],
   '+role': (e) => ['changes', 'plain',
     [who(e), e.new === 'replica' ? ' is now a replica' : ' is now a master'],
     [...e.new_master ? ['of ', link(e.new_master), '; '] : [], `it was a ${e.old}`, ...e.old_master ? [' of ', link(e.old_master)] : []]],
@@ -150,7 +157,7 @@ function accusersOf({accusers, reports = 0}) {
   const more = reports - accusers.length;
   const named = accusers.flatMap(({node, since_ms: sinceMs}, i) =>
     [i ? ', ' : '', link(node), sinceMs >= 1000 ? ` for ${span(sinceMs)}` : '']);
-  return [...named, more <= 0 ? '' : accusers.length ? ` and ${count(more)} more` : many(more, 'master')];
+  return [...named, more <= 0 ? '' : accusers.length ? ` and ${count(more)} more` : many(more, roleWord('master'))];
 }
 
 const SILENT_MS = 1000; // a second without an answer is worth telling
