@@ -32,7 +32,8 @@ label(ci
   "interop_(tls|votes|watcher)"
   "guard_(alive|check|compared|credentials|differences|hosts|limits|operation|outside|proxy)"
   "guard_(restart|seen|settings|tls_stall|views)"
-  "ctl_(create|demo|guards)|dashboard_(many|page|status)|deploy_(peers|seccomp)"
+  "ctl_(create|demo|guards)|dashboard_(fleet|many|page|status)|deploy_(peers|seccomp)"
+  "discovery_(consumers|faults)"
   "bench_(broadcast|echo.*|flood|join|remote|report|steady|storm.*|topology)"
   "check_core_(election|mesh)|check_guard_(choice|days|leases_random)|sim_(seeds|streams)"
   "lint_test_.*|monitor_access|models|hosts_.*|episodes_played|docs_commands")
@@ -48,11 +49,11 @@ label(sanitized_nightly
   "interop_(calm|chaos|debug|digests|events|failover|failure|form|large|membership|migration)"
   "interop_(names|orders|repair|replication|restart|slots|sparse|votes|watcher)"
   "guard_(alive|compared|differences|hosts|limits|operation|outside|seen|tls_stall|views)"
-  "hosts_(outlives|proxies)|ctl_(create|demo)"
+  "hosts_(outlives|proxies)|ctl_(create|demo)|discovery_consumers|dashboard_fleet"
   "check_guard_(choice|days|leases_random|notes)|check_core_prefilter_table")
 if(HS_SANITIZE STREQUAL thread) # other tests exercise the same threads
   label(sanitized_nightly
-    "check_(conf|health)_.*|check_store_text.*|net_bounds|monitor_access"
+    "check_(conf|health)_.*|check_store_text.*|net_bounds|monitor_access|discovery_(faults|terminal)"
     "daemon_test_(backend|disk|explain|join|join_safety|life|limits|sandbox|startup)")
 endif()
 
@@ -83,7 +84,8 @@ endforeach()
 # tools/dev gives CTest six slots per core. The idle tests use at most an eighth of a core.
 set(idle
     "interop_(debug|digests|events|failover|failure|frames|intruder|membership|migration|pubsub)"
-    "interop_(replication|restart|slots|votes|watcher)|daemon_test_(events|metrics|names)")
+    "interop_(replication|restart|slots|votes|watcher)|daemon_test_(events|metrics|names)"
+    "discovery_(dns|faults|services|terminal)")
 assign(PROCESSORS 6 ".*")
 if(HS_SANITIZE)
   assign(PROCESSORS 3 ${idle})
@@ -93,7 +95,7 @@ else()
 endif()
 
 # Long tests start first. Tests of equal size start together, so that no slot stays empty.
-assign(COST 100 "(guard|hosts|dashboard|bench)_.*|models|check_conf_users")
+assign(COST 100 "(guard|hosts|dashboard|discovery|bench)_.*|models|check_conf_users")
 assign(COST 200 "(daemon|interop|deploy|monitor|ctl|docs)_.*")
 assign(COST 300 ${idle})
 assign(COST 400 "interop_(events|failover|failure|membership|watcher)")

@@ -226,6 +226,15 @@ if(TARGET hearsayd)
   endforeach()
 endif()
 
+# tests/discovery: services, DNS and real consumers. Each file has a network namespace of its own.
+file(GLOB discovery_tests CONFIGURE_DEPENDS tests/discovery/test_*.py)
+foreach(path ${discovery_tests})
+  string(REGEX REPLACE ".*/test_(.*)\\.py$" "discovery_\\1" name ${path})
+  add_test(NAME ${name} COMMAND ${HS_PYTHON} ${path})
+  set_tests_properties(${name} PROPERTIES LABELS daemon TIMEOUT 300 SKIP_RETURN_CODE 77
+    ENVIRONMENT "HS_BUILD=${CMAKE_BINARY_DIR};HEARSAYD=$<TARGET_FILE:hearsayd>")
+endforeach()
+
 # tests/episodes: the rules of the seeded differential test, and a few of its episodes.
 foreach(name rules played)
   add_test(NAME episodes_${name}

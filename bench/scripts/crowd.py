@@ -90,7 +90,8 @@ class Crowd:
         self.processes: typing.Dict[int, "subprocess.Popen[bytes]"] = {}
         self.masters = self.n // 3
         self.dead = range(1, 1 + self.n // 10)
-        self.sample = random.Random(1).sample(range(self.masters, self.n), SAMPLE)
+        replicas = range(self.masters, self.n)
+        self.sample = random.Random(1).sample(replicas, min(SAMPLE, len(replicas)))
         self.slab_mb = memory_mb("Slab")
 
     def spawn(self, i: int, command: typing.List[str]) -> None:

@@ -141,7 +141,6 @@ class Pages(unittest.TestCase):
         self.check((ROOT / "docs/tutorial.md").read_text())
 
     def test_the_service_discovery_guide(self):
-        (self.home / "docs").symlink_to(ROOT / "docs")
         self.check((ROOT / "docs/guides/discovery.md").read_text())
 
     def test_the_fleet_guide(self):

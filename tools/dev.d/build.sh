@@ -71,6 +71,7 @@ need_for() {
     else
         need_test
     fi
+    [[ ! $* =~ --rest|discovery|consumers ]] || need "${CONSUMER_PACKAGES[@]}"
 }
 
 # --rest [GROUP]: the tests that a plain run leaves out; see tests/schedule.cmake.

@@ -7,13 +7,14 @@ verb_demo() {
     local port ports=() busy
     case ${1:-} in
     "" | --stay) ;;
-    cluster)
+    cluster | fleet)
         need_to_try
+        [ "$1" != fleet ] || need haproxy
         [ -x build/hearsayd ] || say "Building hearsay. The first build takes about two minutes."
         build_to_try
         exec /usr/bin/python3 "tools/demo_$1.py" "${@:2}"
         ;;
-    *) die "demo: unknown option '$1'; use 'demo cluster', 'demo' or 'demo --stay'" ;;
+    *) die "demo: unknown option '$1'; use 'demo cluster', 'demo fleet', 'demo' or 'demo --stay'" ;;
     esac
     need_to_try
     for port in $DEMO_PORTS; do

@@ -1,0 +1,141 @@
+"""What the discovery tests share. Each file runs in its own network namespace, where member i has
+the address 127.0.1.i and fixed ports."""
+import http.server
+import json
+import pathlib
+import socket
+import socketserver
+import subprocess
+import sys
+import threading
+import unittest
+import urllib.request
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests"), str(ROOT / "tests/daemon")]
+from alone import alone  # noqa: E402
+from daemon import HEARSAYD  # noqa: E402
+from fleet_case import CTL, FleetCase  # noqa: E402
+
+PORT, DNS_PORT, HTTP_PORT, WEB_PORT = 7000, 8600, 9379, 8080
+WEB = "web.service.hearsay"
+
+
+def host(i):
+    return f"127.0.1.{i}"
+
+
+def hosts(*numbers):
+    return sorted(map(host, numbers))
+
+
+def get(url, **headers):
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with opener.open(urllib.request.Request(url, headers=headers), timeout=30) as reply:
+        return reply.read().decode()
+
+
+def api(node, path, **headers):
+    return json.loads(get(f"http://{node.address}:{HTTP_PORT}/api/{path}", **headers))
+
+
+def metric(node, name):
+    lines = get(f"http://{node.address}:{HTTP_PORT}/metrics").splitlines()
+    return next((float(line.split()[-1]) for line in lines if line.startswith(name + " ")), None)
+
+
+def dig(address, *words, port=DNS_PORT):
+    return subprocess.run(["dig", f"@{address}", "-p", str(port), "+tries=1", "+time=20", *words],
+                          capture_output=True, text=True, check=False).stdout
+
+
+def answers(node, *words):
+    return sorted(dig(node.address, "+short", *words).splitlines())
+
+
+def status(node, *words):
+    return dig(node.address, *words).partition("status: ")[2].partition(",")[0]
+
+
+def ctl_command(node, *words):
+    return [CTL, "-h", node.address, "-p", str(node.port), *words]
+
+
+def ctl(node, *words):
+    return subprocess.run(ctl_command(node, *words), capture_output=True, text=True, timeout=60,
+                          check=False)
+
+
+def instances(node):
+    """{"NAME:PORT": the error, or else the state}; empty while the node has no list."""
+    reply = node.call("HEARSAY", "SERVICES")
+    rows = [dict(zip(row[::2], row[1::2])) for row in reply] if isinstance(reply, list) else []
+    return {f"{row['service']}:{row['port']}": row["error"] or row["state"] for row in rows}
+
+
+class Page(http.server.BaseHTTPRequestHandler):
+    """Answers with a metric that names the server's address, or misbehaves as the path says."""
+
+    def do_GET(self):
+        try:
+            if self.path == "/hang":
+                self.rfile.read()
+                return
+            self.send_response(503 if self.path == "/sick" else 200)
+            self.end_headers()
+            self.wfile.write(f'web{{at="{self.server.server_address[0]}"}} 1\n'.encode())
+            while self.path == "/endless":
+                self.wfile.write(bytes(1 << 16))
+        except OSError:
+            pass  # the check has given up
+
+    def log_message(self, *_):
+        pass
+
+
+class Web(socketserver.ThreadingTCPServer):
+    allow_reuse_address = daemon_threads = True
+    request_queue_size = socket.SOMAXCONN
+
+    def __init__(self, address):
+        super().__init__((address, WEB_PORT), Page)
+        threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
+
+    def stop(self):
+        self.shutdown()
+        self.server_close()
+
+
+class DiscoveryCase(FleetCase):
+    def member(self, i, *args, seed=1, file=(), cluster="--fleet"):
+        return self.node(cluster, "prod", "--name", f"m{i}", "--bind-source-addr", host(i),
+                         "--protected-mode", "no", "--dns-port", DNS_PORT, "--dns-bind", host(i),
+                         "--metrics-port", HTTP_PORT, "--metrics-bind", host(i),
+                         "--service-check-interval", "200ms",
+                         *(["--join", f"{host(seed)}:{PORT}"] if i != seed else []), *args,
+                         address=host(i), port=PORT, program=(HEARSAYD, *file)).start()
+
+    def web(self, i):
+        server = Web(host(i))
+        self.addCleanup(server.stop)
+        return server
+
+    def spawn(self, *command, **popen):
+        process = subprocess.Popen(list(map(str, command)), stdin=subprocess.DEVNULL, **popen)
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.terminate)
+        return process
+
+    def becomes(self, read, expected):
+        try:
+            self.wait(lambda: read() == expected, 60)
+        except AssertionError:
+            self.fail(f"timed out: {read()!r} instead of {expected!r}")
+
+    def resolves(self, node, *numbers):
+        self.becomes(lambda: answers(node, WEB), hosts(*numbers))
+
+
+def main():
+    alone()
+    unittest.main()

@@ -1,0 +1,118 @@
+#!/usr/bin/env python3
+"""Checks, drains and reloads, as other members see them."""
+import base64
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+import urllib.error
+
+from discovery_case import HEARSAYD, DiscoveryCase, api, ctl, host, instances, main, metric
+
+
+class Services(DiscoveryCase):
+    def test_a_bad_reply_fails_only_its_own_check(self):
+        self.web(2)
+        checks = {"a": "/hang", "b": "/endless", "c": "/sick", "d": "/", "e": "tcp"}
+        seed = self.member(1)
+        self.member(2, "--service", "f", 1, "--service", "g", 1, "none",
+                    *(w for name, how in checks.items() for w in ("--service", name, 8080, how)))
+        self.becomes(lambda: instances(seed), {
+            "a:8080": "timed out", "b:8080": "the reply exceeds 4 MiB", "c:8080": "HTTP status 503",
+            "d:8080": "passing", "e:8080": "passing", "f:1": "connection refused",
+            "g:1": "passing"})
+        self.assertIn("the service c has no passing instance", ctl(seed, "status").stdout)
+        self.assertEqual(metric(seed, 'hearsay_service_passing_instances{name="c"}'), 0)
+        self.assertEqual(metric(seed, 'hearsay_service_passing_instances{name="d"}'), 1)
+
+    def follow_a_service(self, cluster):
+        seed = self.member(1, cluster=cluster)
+        node = self.member(2, "--service", "Web", 8080, "--tag", "a=b", cluster=cluster)
+        self.becomes(lambda: instances(seed), {"web:8080": "connection refused"})
+        web = self.web(2)
+        self.resolves(seed, 2)
+        self.assertEqual(ctl(node, "drain").returncode, 0)
+        self.resolves(seed)
+        node.stop(signal.SIGKILL)
+        self.becomes(lambda: instances(seed), {"web:8080": "down"})
+        node.start()
+        self.becomes(lambda: instances(seed), {"web:8080": "drained"})
+        self.assertEqual(ctl(node, "undrain").returncode, 0)
+        self.assertNotIn("Drained", node.conf())
+        self.resolves(seed, 2)
+        web.stop()
+        self.resolves(seed)
+        self.assertIn("web port=8080 state=drained", ctl(seed, "events", "--last=99").stdout)
+
+    def test_a_fleet_follows_a_service_and_its_drain(self):
+        self.follow_a_service("--fleet")
+
+    def test_a_full_mesh_follows_a_service_and_its_drain(self):
+        self.follow_a_service("--cluster-name")
+
+    def test_sighup_reloads_the_services_and_survives_a_bad_file(self):
+        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "node.conf")
+        file.write_text("")
+        node = self.member(1, file=[os.path.relpath(file)])
+
+        def reload(text):
+            file.write_text(text)
+            node.process.send_signal(signal.SIGHUP)
+
+        reload("service a 1 none\r\nservice b 2 none\r\n")
+        self.becomes(lambda: instances(node), {"a:1": "passing", "b:2": "passing"})
+        reload("service a 1 none\nservice b_c 2\n")
+        self.wait(lambda: "DNS label" in node.read_log())
+        self.assertRegex(node.read_log(), r"node\.conf\W+(line )?2")
+        self.assertEqual(list(instances(node)), ["a:1", "b:2"])
+        reload("service a 1 none\nservice c 3 none\n")
+        self.becomes(lambda: instances(node), {"a:1": "passing", "c:3": "passing"})
+        self.assertEqual(node.read_log().count("service a on port 1 is passing"), 1)
+        self.assertEqual(node.call("CONFIG", "REWRITE"), "OK")
+        self.assertEqual([line for line in file.read_text().splitlines() if "service" in line],
+                         ["service a 1 none", "service c 3 none"])
+
+    def test_bad_lines_are_refused_with_their_number(self):
+        for lines, why in [
+                (["service -a 1"], "DNS label"), (["service a.b 1"], "DNS label"),
+                ([f"service {'a' * 64} 1"], "DNS label"), (["service a 0"], "port"),
+                (["service a"], "NAME PORT"), (["service a 1 ./script"], "HTTP path"),
+                (['service a 1 "/\\r\\nX: y"'], "ASCII"), ([f"service a 1 /{'p' * 127}"], "127"),
+                ([f"service a {port}" for port in range(1, 18)], "16 services"),
+                ([f"service {'a' * 63} {port}" for port in range(1, 7)], "320"),
+                (["dns-domain a..b"], "labels"), (["dns-bind example"], "numeric"),
+                (["dns-port 6379"], "differ")]:
+            done = subprocess.run([HEARSAYD, "-", "--check-config"], input="\n".join(["", *lines]),
+                                  capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, 1, lines)
+            self.assertRegex(done.stderr, rf"input\W+(line )?{len(lines) + 1}\b.*{why}")
+
+    def test_the_largest_record_reaches_other_members(self):
+        seed = self.member(1)
+        self.member(2, "--name", "n" * 255, "--cluster-announce-hostname", "h" * 255,
+                    "--availability-zone", "z" * 255,
+                    *(f"--tag={i:03}=v" for i in range(128)),
+                    *(f"--service={i:020} 65535 none" for i in range(16)))
+        self.becomes(lambda: list(instances(seed).values()), ["passing"] * 16)
+        self.assertEqual(len(api(seed, "services")[0]["tags"]), 128)
+
+    def test_the_http_lists_need_the_login_and_label_failing_instances(self):
+        node = self.member(1, "--metrics-user", "u", "--metrics-password", "p", "--tag", "a.b=1",
+                           "--tag", 'a_b="2', "--service", "web", 1, "--service", "db", 2, "none")
+        login = {"Authorization": "Basic " + base64.b64encode(b"u:p").decode()}
+        self.becomes(lambda: instances(node), {"db:2": "passing", "web:1": "connection refused"})
+        for path in "services", "prometheus-sd":
+            with self.assertRaisesRegex(urllib.error.HTTPError, "401"):
+                api(node, path)
+            self.assertEqual(len(api(node, path, **login)), 2)
+            self.assertEqual(api(node, path + "?service=other", **login), [])
+        labels = dict(service="web", state="failing", member="m1", tag_a_b='"2',
+                      id=node.call("CLUSTER", "MYID"))
+        self.assertEqual(api(node, "prometheus-sd?service=WEB", **login), [{
+            "targets": [f"{host(1)}:1"],
+            "labels": {f"__meta_hearsay_{key}": value for key, value in labels.items()}}])
+
+
+if __name__ == "__main__":
+    main()
