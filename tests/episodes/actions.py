@@ -57,11 +57,12 @@ class Actions:
         self.before_exit([node for node, _ in running if node in self.stage.guards])
         for node, proc in running:
             self.ended.add(proc)
+            # A note after the signal could be later than the signal's effects.
+            self.note(node.name, "killed" if number == signal.SIGKILL else "stopped")
             if number == signal.SIGKILL:
                 lib.nodes.kill_with_children(proc)
             else:
                 proc.send_signal(number)
-            self.note(node.name, "killed" if number == signal.SIGKILL else "stopped")
         for _, proc in running:
             try:
                 proc.wait(EXIT_S)

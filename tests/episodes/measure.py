@@ -1,4 +1,5 @@
 """Reduces the record of one side to the figures that are compared."""
+import math
 import re
 import typing
 
@@ -6,6 +7,7 @@ from episode import SHARDS, shard_of
 from record import PACE_S, Entry, Record, Write
 
 GAP_S = 0.35  # a longer time between two acknowledgements is an outage
+LOG_TICK_S = 0.001  # the servers round the times in their logs down
 REPLY_S = 0.25  # the most that a reply needs over loopback, if the harness does not lag
 # The servers' logs show what guards did, whatever the guards themselves report.
 ORDERED = re.compile(r"Forced failover user request accepted")
@@ -57,12 +59,13 @@ def measure(record: Record) -> Figures:
     played = [entry for entry in record.timeline if entry.at >= 0]
     orders = [e for e in played if e.source == "log" and ORDERED.search(e.text)]
     crashes = [e for e in played if e.text == "killed" and e.node[0] == "s"
-               and any(w.server == e.node and 0 <= e.at - w.acked < GAP_S for w in record.writes)]
+               and was_master(e, by_shard[shard_of(e.node)])]
     return Figures(
         shards, record.keys_lost,
         late=sum(len(late_writes(writes, orders, record)) for writes in by_shard),
         crashes=len(crashes),
-        handled=sum(is_handled(crash, by_shard[shard_of(crash.node)], orders) for crash in crashes),
+        handled=sum(is_handled(crash, by_shard[shard_of(crash.node)], orders, played)
+                    for crash in crashes),
         orders=len(orders),
         holds=sorted({held[1] for e in played if (held := HELD.match(e.text))}),
         has_rescue=any(e.text.startswith("+guard-empty") for e in played),
@@ -81,11 +84,20 @@ def loss(lost: typing.Sequence[Write]) -> Loss:
     return Loss(len(lost), PACE_S * max(local, len(lost) - local))
 
 
-def is_handled(crash: Entry, writes: typing.Sequence[Write],
-               orders: typing.Sequence[Entry]) -> bool:
-    first = next((w for w in writes if w.sent > crash.at), None)
+def was_master(crash: Entry, writes: typing.Sequence[Write]) -> bool:
+    """Whether the server took its shard's last write. That write's age depends on the load."""
+    return [w.server for w in writes if w.acked <= crash.at][-1:] == [crash.node]
+
+
+def is_handled(crash: Entry, writes: typing.Sequence[Write], orders: typing.Sequence[Entry],
+               timeline: typing.Sequence[Entry]) -> bool:
+    """A crash is noted before its signal, so the old process may still take a write."""
+    back_at = min((e.at for e in timeline if e.at > crash.at
+                   and (e.node, e.text) == (crash.node, "started")), default=math.inf)
+    first = next((w for w in writes
+                  if w.acked > (back_at if w.server == crash.node else crash.at)), None)
     return first is not None and any(
-        order.node == first.server and crash.at - GAP_S < order.at < first.acked
+        order.node == first.server and crash.at - LOG_TICK_S < order.at < first.acked
         for order in orders)
 
 

@@ -30,6 +30,12 @@ def figures_line(figures: Figures) -> str:
             f" lag {figures.lag_s:.2f} s{held}")
 
 
+def needs_explanation(outcome: Outcome) -> bool:
+    return outcome.judgement.verdict != Verdict.OK or any(
+        side.orders and shard.confirmed_lost.count
+        for side in outcome.figures for shard in side.shards)
+
+
 def write_timelines(outcome: Outcome, directory: pathlib.Path) -> None:
     """One file for each side, with the faults, replies, events and logs in the order of time."""
     directory.mkdir(parents=True, exist_ok=True)

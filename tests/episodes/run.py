@@ -65,7 +65,8 @@ def parser() -> argparse.ArgumentParser:
     add("--only", choices=schedule.KINDS, metavar="KIND",
         help=f"skip the seeds that lack this fault: {', '.join(schedule.KINDS)}")
     add("--timelines", type=pathlib.Path, metavar="DIRECTORY",
-        help="write there the timelines of the episodes that are not ok, or of a single seed")
+        help="write there the timelines of a single seed, or of the episodes that are not ok or "
+        "lost confirmed writes despite an order")
     add("--list", action="store_true", help="print the episodes and play none")
     return made
 
@@ -122,7 +123,7 @@ def main() -> int:
         for outcome in outcomes:
             print(report.describe(outcome), flush=True)
             summary.add(outcome)
-            if args.timelines and (outcome.judgement.verdict != Verdict.OK or len(episodes) == 1):
+            if args.timelines and (report.needs_explanation(outcome) or len(episodes) == 1):
                 report.write_timelines(outcome, args.timelines)
     failures = complaints(args, summary, len(episodes))
     failed = len(summary.seeds[Verdict.WORSE] + summary.seeds[Verdict.ERROR] + failures)

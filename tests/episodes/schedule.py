@@ -24,7 +24,7 @@ class Fault(typing.NamedTuple):
     at: float = 0
 
     def __str__(self) -> str:
-        length = "for good" if self.seconds == AWAY else f"for {self.seconds:g} s"
+        length = "permanently" if self.seconds == AWAY else f"for {self.seconds:g} s"
         variant = f" ({self.variant})" if self.variant else ""
         return f"at {self.at:g} s {self.kind} {self.target} {length}{variant}"
 

@@ -13,7 +13,7 @@ from settings import Settings
 from stage import lib
 
 SEEDS = (("guards", 19), ("guards", 81), ("fence", 28))  # short, and with one server version
-PARTITION = Episode("fence", 0, Settings(sync_delay_s=0), (Fault("isolate", "s0", 5),))
+PARTITION = Episode("fence", 0, Settings(sync_delay_s=0), (Fault("isolate", "s0", 8),))
 # The guards replace a partitioned master that no fence stops.
 UNSAFE = {"guard_conf": {"guard-silent-after": 1000}, "agent_conf": {"agent-fence": "no"}}
 

@@ -76,6 +76,18 @@ class Measuring(unittest.TestCase):
             seen = measured(writes("s0", -1, 1) + writes(successor, 2, 10), timeline)
             self.assertEqual((seen.crashes, seen.handled), (1, handled))
 
+    def test_a_delayed_writer_or_signal_does_not_hide_a_handled_crash(self):
+        timeline = [Entry(0.01, "s0", "fault", "killed"), Entry(0.25, "s3", "log", ORDER)]
+        for last in (-0.4, 0.2):
+            seen = measured(writes("s0", -1, last) + writes("s3", 0.3, 10), timeline)
+            self.assertEqual((seen.outage_s, seen.crashes, seen.handled), (0, 1, 1))
+
+    def test_a_crash_is_not_handled_if_the_master_returns_first(self):
+        timeline = [Entry(1.05, "s0", "fault", "killed"), Entry(1.5, "s0", "fault", "started"),
+                    Entry(4, "s3", "log", ORDER)]
+        seen = measured(writes("s0", -1, 1) + writes("s0", 2, 3) + writes("s3", 5, 10), timeline)
+        self.assertEqual((seen.crashes, seen.handled), (1, 0))
+
     def test_a_write_is_late_only_if_its_master_was_protected(self):
         both = writes("s0", -1, 3) + writes("s3", 2.5, 10)
         leased = Entry(-1, "g0", "event", "+guard-leased node=id0")
