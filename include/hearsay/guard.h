@@ -141,9 +141,18 @@ struct hs_guard_answer {
 
 /* ---- events ---- */
 
+enum { HS_GUARD_LOGINS_MAX = 32 }; /* longer lists are compared by their hash and length */
+
+/* An enabled ACL user that may run some command, with one of its passwords. */
+struct hs_guard_login {
+    uint32_t user, password; /* hashes; password 0: nopass */
+    bool has_keys;           /* it may access some key */
+};
+
 /* A server's own settings. 0 means that the guard could not read the setting. */
 struct hs_guard_settings {
     bool knows_no_failover, no_failover; /* cluster-replica-no-failover */
+    bool only_master_deletes; /* it is read-only, and does not flush before a full sync */
     bool knows_validity;
     uint32_t validity_factor;    /* cluster-replica-validity-factor; 0 disables the check */
     uint32_t ping_period_s;      /* repl-ping-replica-period */
@@ -155,10 +164,9 @@ struct hs_guard_settings {
     uint64_t login;              /* hash of masteruser, and of masterauth if that was read */
     uint64_t digest;             /* hash of all settings that must be equal within a shard */
     uint64_t acl;                /* hash of all ACL users and their rules */
-    /* The pairs of ACL user and password that can log in: a hash, a Bloom filter and their number.
-     */
-    uint64_t users, users_filter;
-    uint32_t users_n;
+    uint64_t users;              /* hash of all logins */
+    uint32_t users_n;            /* their number */
+    struct hs_guard_login logins[HS_GUARD_LOGINS_MAX];
 };
 
 /* What a server could carry as a master, from the complete INFO. */
@@ -177,6 +185,7 @@ struct hs_guard_health {
     uint64_t modules;        /* hash of the names and versions of its modules */
     uint32_t hz;             /* 0: not reported */
     bool hides_snapshot_age; /* a master restores no replication offset (Redis 6.2) */
+    bool syncs_at_once;      /* its settings leave no time for a rescue */
 };
 
 enum { HS_GUARD_DOUBTS_MAX = 16 };

@@ -199,6 +199,12 @@ struct hs_guard_io_server {
     uint32_t diskless_delay_s, diskless_replicas_max;
     struct hs_guard_settings settings;
 };
+
+/* Whether a full sync starts too soon for a rescue. A delay of 1 s can end at the next tick. */
+static inline bool hs_guard_io_syncs_at_once(const struct hs_guard_io_server *s)
+{
+    return !s->is_diskless || s->diskless_delay_s < 2 || s->diskless_replicas_max > 0;
+}
 /* Only between hs_guard_io_begin() and hs_guard_io_end(). */
 const struct hs_guard_io_server *hs_guard_io_server(const struct hs_guard_io *p, hs_ix node);
 /* Under the same lock: the forecast's difference, with the names of the settings; "" for none. */

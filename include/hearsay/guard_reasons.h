@@ -86,7 +86,7 @@ enum hs_guard_severity {
       "the promoted replica would refuse clients", \
       "Check its maxclients, protected-mode, cluster-databases, firewall and certificate") \
     X(NO_USERS, "replica-users", "stand-in", LEAVE, WARNING, false, \
-      "the replica lacks an ACL user or a password of its master", \
+      "the replica lacks an ACL user or a password of its master, or denies that user all access", \
       "ACL SETUSER is not replicated, so run it on every server") \
     X(NO_DISK, "replica-persistence", "stand-in", WAIT, WARNING, false, \
       "the replica has less persistence than its master", \

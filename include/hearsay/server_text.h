@@ -12,6 +12,7 @@
 struct hs_arg hs_text_cut(struct hs_arg *rest, char separator);
 bool hs_text_is(struct hs_arg text, const char *word);
 bool hs_text_starts(struct hs_arg text, const char *prefix);
+bool hs_text_contains(struct hs_arg text, const char *part);
 /* False unless the whole text is a decimal number of at most max. */
 bool hs_text_number(struct hs_arg text, uint64_t max, uint64_t *out);
 /* False unless the whole text is a node ID. */

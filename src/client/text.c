@@ -33,6 +33,11 @@ bool hs_text_number(struct hs_arg text, uint64_t max, uint64_t *out)
     return text.n > 0;
 }
 
+bool hs_text_contains(struct hs_arg text, const char *part)
+{
+    return text.n > 0 && memmem(text.p, text.n, part, strlen(part)) != NULL;
+}
+
 struct hs_arg hs_text_value(struct hs_arg list, char separator, const char *key)
 {
     while (list.n > 0) {

@@ -126,7 +126,7 @@ static void add_down(struct assessment *a, uint32_t ix)
         health_add(a, HS_HEALTH_NODE_DOWN, n,
                    a->topo->is_fleet
                        ? "Start it, or wait until the fleet reaps it"
-                       : "Start it, or remove it with CLUSTER FORGET if it is gone for good",
+                       : "Start it, or remove it with CLUSTER FORGET if it will not return",
                    "%s", text);
     else
         health_add(

@@ -8,7 +8,6 @@ enum {
     EXAMPLES_MAX = 3,
     HZ_MIN = 10,               /* the default */
     MANUAL_FAILOVER_MS = 5000, /* the default of Valkey, and the fixed value of Redis */
-    SYNC_DELAY_MIN_S = 2,      /* a delay of one second can expire at the next timer tick */
 };
 
 struct server {
@@ -93,9 +92,7 @@ static bool has_settings(const struct server *s)
 /* A server that may restart without its last writes overwrites its replicas at once. */
 static bool has_no_sync_delay(const struct server *s)
 {
-    return has_settings(s) && !s->is->has_aof &&
-           (!s->is->is_diskless || s->is->diskless_delay_s < SYNC_DELAY_MIN_S ||
-            s->is->diskless_replicas_max > 0);
+    return has_settings(s) && !s->is->has_aof && hs_guard_io_syncs_at_once(s->is);
 }
 
 static bool syncs_at_once(const struct server *s)

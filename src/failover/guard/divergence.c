@@ -6,10 +6,7 @@
  */
 #include "guard_int.h"
 
-enum {
-    FLUSH_BYTES_MIN = 17, /* FLUSHDB, which deletes any number of keys */
-    PROOF_MS = 60000,     /* under heavy writes, no count can refute an outdated proof */
-};
+enum { PROOF_MS = 60000 }; /* under heavy writes, no count can refute an outdated proof */
 
 static bool are_comparable(const struct count *m, const struct count *r)
 {
@@ -28,10 +25,19 @@ static int64_t unexplained(const struct count *m, const struct count *r, int64_t
     return are_comparable(m, r) ? later(0, magnitude(m->keys - r->keys - gap) - slack) : 0;
 }
 
+/* Whether the count with fewer keys is later, by enough bytes for a flush. */
+static bool may_be_flush(const struct count *m, const struct count *r)
+{
+    return (m->keys > r->keys ? r->offset - m->offset : m->offset - r->offset) >=
+           GUARD_FLUSH_BYTES_MIN;
+}
+
 bool guard_has_other_keys(const struct node *master, const struct node *replica)
 {
+    const struct count *m = &master->report.count, *r = &replica->report.count;
     return replica->replica.divergence.missing_n != 0 ||
-           unexplained(&master->report.count, &replica->report.count, 0) > 0;
+           (unexplained(m, r, 0) > 0 &&
+            !(replica->report.settings.only_master_deletes && may_be_flush(m, r)));
 }
 
 static void compare(const struct hs_guard *g, const struct node *master, struct node *replica)
@@ -39,8 +45,7 @@ static void compare(const struct hs_guard *g, const struct node *master, struct 
     const struct count *m = &master->report.count, *r = &replica->report.count;
     int64_t *missing_n = &replica->replica.divergence.missing_n;
     int64_t keys = unexplained(m, r, 0), sign = m->keys > r->keys ? 1 : -1;
-    bool may_be_flush = sign * (r->offset - m->offset) >= FLUSH_BYTES_MIN;
-    if (keys > 0 && !may_be_flush) {
+    if (keys > 0 && !may_be_flush(m, r)) {
         *missing_n = sign * keys;
         replica->replica.diverged_at = g->now;
     } else if (keys == 0 && !is_suspect(master) &&

@@ -39,15 +39,19 @@ static bool has_other_history(const struct hs_guard_info *m, const struct hs_gua
 }
 
 /* Redis 7 and Valkey restore the offset from a snapshot. A snapshot with more keys than the
- * replica has is left alone, because it may be a backup that an operator is restoring. */
-static bool has_more_data(const struct hs_guard_info *m, const struct hs_guard_info *r)
+ * replica has is left alone, because it may be a backup that an operator is restoring. That
+ * exception must not turn a wait into a loss, so it does not apply to an awaited master. */
+static bool has_more_data(const struct node *master, const struct hs_guard_info *r)
 {
+    const struct hs_guard_info *m = &master->report.info;
+    const struct master_role *old = &master->master;
     if (m->keys == 0 && m->changes == 0)
         return r->keys > 0;
     if (!has_other_history(m, r))
         return false;
     if (m->offset > 0)
-        return r->offset > m->offset && r->keys >= m->keys;
+        return r->offset > m->offset && (r->keys >= m->keys || (old->awaited_at >= old->exited_at &&
+                                                                r->keys > old->last_keys / 2));
     if (m->health.hides_snapshot_age) /* it does not count keys that expired on load */
         return r->keys - r->expiring > m->keys - m->expiring;
     return r->keys > later(m->keys, m->changes); /* `changes` includes keys that expired on load */
@@ -90,8 +94,7 @@ static bool is_outdated(const struct hs_guard *g, const struct node *master,
         const struct node *other = &g->nodes[ix];
         const struct hs_guard_info *i = &other->report.info;
         if (other->report.data_at >= master->suspect.began_at && !other->replica.was_syncing &&
-            i->history == copy->history && i->offset > copy->offset &&
-            !has_more_data(&master->report.info, i))
+            i->history == copy->history && i->offset > copy->offset && !has_more_data(master, i))
             return true;
     }
     return false;
@@ -101,7 +104,7 @@ bool guard_has_lost_data(const struct node *master, const struct node *replica)
 {
     const struct report *r = &replica->report;
     if (r->data_at < master->suspect.began_at || r->info.is_syncing ||
-        !has_more_data(&master->report.info, &r->info))
+        !has_more_data(master, &r->info))
         return false;
     if (is_predecessor(replica))
         return has_fallen_back(master);
@@ -133,7 +136,7 @@ static enum comparison compare(const struct hs_guard *g, const struct node *mast
             (has_loaded_its_log(master) || is_outdated(g, master, &r->report.info)))
             continue;
         is_lost |= guard_has_lost_data(master, r);
-        has_more |= has_more_data(&master->report.info, &r->report.info);
+        has_more |= has_more_data(master, &r->report.info);
     }
     if (is_lost && (!is_missing || g->now - round_at >= GUARD_REPLY_MS))
         return DATA_LOST;

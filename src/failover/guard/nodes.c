@@ -69,6 +69,7 @@ const struct master_role guard_new_master_role = {.closed_at = NEVER,
                                                   .offset_at = NEVER,
                                                   .due_at = NEVER,
                                                   .migrating_at = NEVER,
+                                                  .awaited_at = NEVER,
                                                   .bus_at = NEVER};
 
 /* A free index has no history, except for the number that tells its occupants apart. */

@@ -49,7 +49,7 @@ static bool stores_nothing(const struct node *n)
 }
 
 /* A full sync can begin and fail between two polls. It leaves a replica that reports offset 1, and
- * no keys although the stream since the last count was too short to delete them one by one. */
+ * no keys although the stream since the last count was too short to delete them. */
 static bool was_emptied(const struct node *master, const struct node *r)
 {
     const struct hs_guard_info *i = &r->report.info, *m = &master->report.info;
@@ -57,8 +57,10 @@ static bool was_emptied(const struct node *master, const struct node *r)
         return false;
     if (i->offset <= 1 && later(m->offset, r->replica.keys_offset) > 1)
         return true;
-    return i->keys == 0 && m->keys > 0 &&
-           r->replica.keys > later(0, i->offset - r->replica.keys_offset) / GUARD_KEY_BYTES_MIN;
+    int64_t stream = later(0, i->offset - r->replica.keys_offset);
+    if (r->report.settings.only_master_deletes && stream >= GUARD_FLUSH_BYTES_MIN)
+        return false;
+    return i->keys == 0 && m->keys > 0 && r->replica.keys > stream / GUARD_KEY_BYTES_MIN;
 }
 
 static bool has_fresh_report(const struct node *master, const struct node *r)

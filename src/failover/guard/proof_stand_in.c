@@ -10,6 +10,7 @@ enum {
     HEADROOM_SHARE = 10,  /* a master needs up to a tenth of its maxmemory for its clients */
     TOLERANCE_SHARE = 20, /* limits that derive from similar hosts differ by less than this share */
     RESCUE_SHARE = 100,   /* saving this share of the keys is worth an outage */
+    WRITE_BYTES = 30,     /* a short SET in the replication stream, and more than two PINGs */
 };
 
 /* Near its limit, the replica must behave as its master did. */
@@ -24,14 +25,29 @@ bool guard_has_memory(const struct promotion *p)
            (r->evicts || r->memory <= r->memory_max || m->memory > m->memory_max);
 }
 
+/* How many writes the master's snapshot lacks. Offsets alone would count an idle master's PINGs. */
+static int64_t unsaved_writes(const struct promotion *p)
+{
+    const struct master_role *old = &p->master->master;
+    int64_t loaded = p->master->report.info.offset, offset = p->replica->report.info.offset;
+    int64_t unpolled = later(0, offset - old->last_offset) / WRITE_BYTES;
+    return loaded > 0 ? sooner(old->last_writes + unpolled, (offset - loaded) / GUARD_KEY_BYTES_MIN)
+                      : 0;
+}
+
+/* Many writes may concern one key, so they count only if the promotion loses no key. */
 bool guard_is_rescue(const struct promotion *p)
 {
+    if (!is_restarted(p->master))
+        return false;
     const struct hs_guard_info *r = &p->replica->report.info;
     double kept = (double)r->keys;
     if (r->health.evicts && r->health.memory_max > 0 && r->health.memory > r->health.memory_max)
         kept *= (double)r->health.memory_max / (double)r->health.memory;
-    return is_restarted(p->master) &&
-           (double)p->master->report.info.keys < kept - kept / RESCUE_SHARE;
+    bool keeps_all = guard_has_memory(p) && guard_prove_same_data(p) == HS_GUARD_FREE &&
+                     guard_prove_no_migration(p) == HS_GUARD_FREE;
+    return (double)p->master->report.info.keys < kept - kept / RESCUE_SHARE ||
+           (keeps_all && unsaved_writes(p) > r->keys / RESCUE_SHARE);
 }
 
 /* Whether the replica would have enough replicas of its own for min-replicas-to-write. If not,
@@ -69,10 +85,22 @@ bool guard_admits_clients(const struct promotion *p)
            (r->settings.databases == 0 || r->settings.databases >= m->settings.databases);
 }
 
+static bool accepts(const struct hs_guard_settings *s, const struct hs_guard_login *login)
+{
+    for (const struct hs_guard_login *l = s->logins; l < s->logins + s->users_n; l++)
+        if (l->user == login->user && (l->password == 0 || l->password == login->password))
+            return l->has_keys || !login->has_keys;
+    return false;
+}
+
 static bool lacks_users(const struct hs_guard_settings *m, const struct hs_guard_settings *r)
 {
-    return m->users_n != 0 && r->users_n != 0 && r->users != m->users &&
-           (r->users_n <= m->users_n || (m->users_filter & ~r->users_filter) != 0);
+    if (r->users_n > HS_GUARD_LOGINS_MAX)
+        return r->users != m->users && r->users_n <= m->users_n;
+    for (uint32_t i = 0; i < m->users_n && r->users_n != 0; i++)
+        if (i == HS_GUARD_LOGINS_MAX || !accepts(r, &m->logins[i]))
+            return true;
+    return false;
 }
 
 enum hs_guard_hold guard_prove_service(const struct promotion *p)

@@ -23,6 +23,17 @@ static bool is_awaited(const struct promotion *p, int64_t ms)
            p->g->now - m->suspect.outage_at < ms;
 }
 
+/* A master without an AOF may return with an old snapshot. If no rescue could follow, a wait risks
+ * every write since that snapshot. Only a known harm, or a doubt about the data, is worth that. */
+static bool should_wait(const struct promotion *p, enum hs_guard_hold why)
+{
+    const struct hs_guard_health *m = &p->master->report.info.health;
+    bool is_safe = m->has_aof || !(m->hides_snapshot_age || m->syncs_at_once);
+    bool is_minor = why == HS_GUARD_DIFFERS && !guard_has_other_keys(p->master, p->replica) &&
+                    p->replica->report.info.health.rejected_n == 0;
+    return why != HS_GUARD_FREE && (is_safe || !is_minor) && is_awaited(p, HS_GUARD_WAIT_MS);
+}
+
 static enum hs_guard_hold prove_eligible(const struct promotion *p)
 {
     return p->replica->replica.no_failover ? HS_GUARD_NO_FAILOVER : HS_GUARD_FREE;
@@ -30,17 +41,22 @@ static enum hs_guard_hold prove_eligible(const struct promotion *p)
 
 /* A promoted replica that does not know of a migration hides the keys that have moved. An old
  * IMPORTING marker hides nothing, because clients reach a target only through its source. */
-static enum hs_guard_hold prove_no_operation(const struct promotion *p)
+enum hs_guard_hold guard_prove_no_migration(const struct promotion *p)
 {
     const struct report *m = &p->master->report, *r = &p->replica->report;
     bool is_known = is_resharding(p->master) ? m->info.knows_migrations && r->info.knows_migrations
                                              : m->listing.open_slots == r->listing.open_slots;
-    /* A rescue that both hides and evicts keys may lose more than it saves. */
-    if (is_known || (guard_is_rescue(p) && guard_has_memory(p)))
+    if (is_known)
         return HS_GUARD_FREE;
     bool may_hide = m->listing.is_exporting || guard_has_migration_peer(p->g, p->master) ||
                     p->g->now - p->master->master.migrating_at < GUARD_MIGRATION_MS;
     return may_hide ? HS_GUARD_MIGRATING : HS_GUARD_FREE;
+}
+
+/* A rescue that both hides and evicts keys may lose more than it saves. */
+static enum hs_guard_hold prove_no_operation(const struct promotion *p)
+{
+    return guard_is_rescue(p) && guard_has_memory(p) ? HS_GUARD_FREE : guard_prove_no_migration(p);
 }
 
 /* The checks that only cause a wait come last, because the others take precedence. */
@@ -74,8 +90,7 @@ enum hs_guard_hold guard_prove(const struct promotion *p)
         enum hs_guard_hold why =
             c->yields_to_rescue && guard_is_rescue(p) ? HS_GUARD_FREE : c->run(p);
         const struct hs_guard_reason *reason = hs_guard_reason(why);
-        if (why == HS_GUARD_FREE ||
-            (reason->outcome == HS_GUARD_WAIT && !is_awaited(p, HS_GUARD_WAIT_MS)))
+        if (why == HS_GUARD_FREE || (reason->outcome == HS_GUARD_WAIT && !should_wait(p, why)))
             continue;
         /* A forecast goes on, so that a milder reason does not hide an error. */
         if (!p->is_forecast || reason->severity == HS_GUARD_ERROR)
@@ -93,6 +108,5 @@ bool guard_objects(const struct hs_guard *g, const struct node *master, const st
     if (replica == NULL || is_restarted(master) || master->report.settings_at == NEVER ||
         replica->report.settings_at == NEVER)
         return false;
-    return guard_prove_same_data(&p) != HS_GUARD_FREE ||
-           (is_awaited(&p, HS_GUARD_WAIT_MS) && guard_prove_identical(&p) != HS_GUARD_FREE);
+    return guard_prove_same_data(&p) != HS_GUARD_FREE || should_wait(&p, guard_prove_identical(&p));
 }

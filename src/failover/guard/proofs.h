@@ -31,10 +31,11 @@ enum hs_guard_hold guard_prove_same_data(const struct promotion *p);
 enum hs_guard_hold guard_prove_service(const struct promotion *p);
 enum hs_guard_hold guard_prove_election(const struct promotion *p);
 enum hs_guard_hold guard_prove_votes(const struct promotion *p);
+enum hs_guard_hold guard_prove_no_migration(const struct promotion *p);
 enum hs_guard_hold guard_prove_identical(const struct promotion *p);
 enum hs_guard_hold guard_prove_voter_disks(const struct promotion *p);
 
-/* Whether the master has restarted with fewer keys than the promoted replica would keep. */
+/* Whether the master has restarted and lost more data than the promotion would cost. */
 bool guard_is_rescue(const struct promotion *p);
 /* The first difference that has no reason of its own, or NULL. */
 const char *guard_difference(const struct promotion *p);

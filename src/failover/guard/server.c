@@ -46,6 +46,9 @@ static void record_settings(struct hs_guard *g, struct node *n, const struct hs_
     n->report.settings = *s;
     n->report.settings_at = g->now;
     n->replica.no_failover = s->knows_no_failover ? s->no_failover : n->is.nofailover;
+    if (s->node_timeout_ms != 0) /* a guard that had just started could only assume the timeout */
+        n->barred_until =
+            sooner(n->barred_until, g->now + GUARD_RETRY_TIMEOUTS * (int64_t)s->node_timeout_ms);
     if (has_new_timeout)
         guard_update_node_timeout(g);
 }
@@ -152,6 +155,7 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         n->master.exited_at = later(r->info_at, n->master.closed_at);
         n->master.last_offset = old.offset;
         n->master.last_keys = old.keys;
+        n->master.last_writes = old.writes;
         n->master.started_at = n->returned_at = g->now;
         r->data_at = n->barred_until = NEVER;
         n->master.awaits_retry = false;

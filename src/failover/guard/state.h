@@ -26,6 +26,7 @@ enum {
     GUARD_VOTER_START_MS = 2000, /* a restarted master does not vote for this long */
     GUARD_ATTEMPTS = 2,          /* consecutive failures per port that count as evidence */
     GUARD_KEY_BYTES_MIN = 7,     /* of the replication stream, to create or delete one key */
+    GUARD_FLUSH_BYTES_MIN = 17,  /* FLUSHDB, which deletes any number of keys */
     GUARD_ACTS_MAX = 1024,       /* failovers remembered; also caps guard-max-failovers */
     GUARD_FAILOVER_ROOM = 2 * HS_GUARDS_MAX + 8, /* actions that one failover step can emit */
 };
@@ -129,6 +130,8 @@ struct master_role {
     bool is_restart_pending;        /* a new process whose data has not been judged yet */
     int64_t exited_at, started_at;  /* last sign of the old process; first sign of the new */
     int64_t last_offset, last_keys; /* in the last reports of the old process */
+    int64_t last_writes;            /* which that process had not saved */
+    int64_t awaited_at;             /* when a doubt last delayed its failover */
     int64_t promoted_at;            /* NEVER if this guard did not see it */
     int64_t acquitted_at;           /* when an investigation last found it alive */
     bool is_outage_reported;        /* an event has said that it does not answer */

@@ -71,6 +71,7 @@ static void complete_health(struct lane *l, const struct info_extra *x)
     h->links += x->replicas_n;
     h->has_aof = x->has_aof;
     h->is_volatile = l->never_saves && !x->has_aof;
+    h->syncs_at_once = s->has_settings && hs_guard_io_syncs_at_once(s);
     h->hz = x->hz;
     l->status.health = *h;
     l->status.has_nothing_to_evict =

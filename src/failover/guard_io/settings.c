@@ -69,6 +69,8 @@ static void take(struct lane *l, const struct hs_reply *name, const struct hs_re
     } else if (hs_reply_equals(name, "cluster-replica-validity-factor")) {
         s->settings.knows_validity = true;
         s->settings.validity_factor = number(value);
+    } else if (hs_reply_equals(name, "replica-read-only")) {
+        l->is_read_only = yes;
     } else if (hs_reply_equals(name, "cluster-replica-priority")) {
         s->settings.priority = number(value);
     } else if (hs_reply_equals(name, "cluster-node-timeout")) {
@@ -140,6 +142,7 @@ void guard_io_settings_reply(struct hs_guard_io *p, struct conn *c, const struct
     if (!is_last)
         return;
     l->status.settings.min_replicas = l->max_lag_s > 0 ? l->min_replicas : 0;
+    l->status.settings.only_master_deletes = l->is_read_only && !l->status.flushes_before_load;
     l->status.settings.digest = c->digest;
     l->status.settings.login = c->login;
     l->status.has_settings = true;

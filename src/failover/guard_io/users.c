@@ -1,7 +1,7 @@
 /* users.c - who can log in to a server, and with which permissions, from its ACL LIST.
  *
  * ACL SETUSER and CONFIG SET requirepass are not replicated, so a replica may refuse its master's
- * clients. The guard keeps only hashes over all users.
+ * clients. The guard keeps only hashes.
  *
  * Redis before 7.0.6 blocks for up to a millisecond per user, so requests are paced by their cost.
  */
@@ -33,16 +33,20 @@ static void add_user(struct hs_arg rules, struct hs_guard_settings *s)
 {
     hs_text_cut(&rules, ' ');
     struct hs_arg name = hs_text_cut(&rules, ' ');
-    bool is_on = false;
+    struct hs_guard_login login = {.user = (uint32_t)hs_hash(name.p, name.n),
+                                   .has_keys = hs_text_contains(rules, "~")};
+    bool is_on = false, has_commands = hs_text_contains(rules, " +");
     while (rules.n > 0) {
         struct hs_arg rule = hs_text_cut(&rules, ' ');
         uint64_t hash = guard_io_hash_pair(name, rule);
         s->acl += hs_text_is(rule, "sanitize-payload") ? 0 : hash;
         is_on |= hs_text_is(rule, "on");
-        if (!is_on || !(hs_text_is(rule, "nopass") || hs_text_starts(rule, "#")))
+        if (!is_on || !has_commands || !(hs_text_is(rule, "nopass") || hs_text_starts(rule, "#")))
             continue;
+        login.password = hs_text_is(rule, "nopass") ? 0 : (uint32_t)(hash >> 32) | 1;
+        if (s->users_n < HS_GUARD_LOGINS_MAX)
+            s->logins[s->users_n] = login;
         s->users += hash;
-        s->users_filter |= UINT64_C(1) << (hash >> 58);
         s->users_n++;
     }
 }
@@ -51,7 +55,7 @@ uint32_t guard_io_parse_users(const struct hs_reply *r, struct hs_guard_settings
 {
     struct hs_reply users = *r, user;
     uint32_t n = 0;
-    s->acl = s->users = s->users_filter = s->users_n = 0;
+    s->acl = s->users = s->users_n = 0;
     for (; !r->is_cut && hs_reply_shift(&users, &user); n++)
         add_user((struct hs_arg){user.text, user.n}, s);
     return n;

@@ -1,6 +1,9 @@
 /* check_guard_proofs_outcomes.c - promote now, wait for the master, or leave it to the servers. */
 #include "proofs_fixture.h"
 
+#define LOGIN(user, password, has_keys) \
+    .settings = {.acl = (password), .users_n = 1, .logins = {{user, password, has_keys}}}
+
 static const struct {
     enum hs_guard_hold why;
     struct server master, replica;
@@ -27,11 +30,21 @@ static const struct {
      {.health.clients_max = 100}},
     {HS_GUARD_NO_ROOM, {.settings.databases = 4}, {.settings.databases = 3}},
     {HS_GUARD_NO_USERS,
-     {.settings = {.users = 5, .users_n = 2}},
-     {.settings = {.users = 6, .users_n = 2}}},
-    {HS_GUARD_NO_USERS,
-     {.settings = {.users = 5, .users_filter = 1, .users_n = 1}},
-     {.settings = {.users = 6, .users_filter = 6, .users_n = 2}}},
+     {.settings = {.users = 5, .users_n = 33}},
+     {.settings = {.users = 6, .users_n = 33}}},
+    {HS_GUARD_NO_USERS, {.settings.users_n = 33}, {.settings.users_n = 32}},
+    {HS_GUARD_NO_USERS, {LOGIN(1, 1, true)}, {LOGIN(2, 0, true)}},
+    {HS_GUARD_NO_USERS, {LOGIN(1, 1, true)}, {LOGIN(1, 2, true)}},
+    {HS_GUARD_NO_USERS, {LOGIN(1, 0, true)}, {LOGIN(1, 1, true)}},
+    {HS_GUARD_NO_USERS, {LOGIN(1, 1, true)}, {LOGIN(1, 1, false)}},
+    {HS_GUARD_DIFFERS, {LOGIN(1, 1, true)}, {LOGIN(1, 0, true)}},
+    /* An old snapshot of these masters could not be rescued. */
+    {HS_GUARD_FREE, {.health.hides_snapshot_age = true}, {.settings.digest = 2}},
+    {HS_GUARD_FREE, {.health.syncs_at_once = true}, {.settings.digest = 2}},
+    {HS_GUARD_VERSION, {.health.syncs_at_once = true}, {.version = 1}},
+    {HS_GUARD_DIFFERS,
+     {.health = {.has_aof = true, .syncs_at_once = true}},
+     {.health.has_aof = true, .settings.digest = 2}},
 };
 enum { PAIRS = sizeof(pairs) / sizeof(pairs[0]) };
 
@@ -87,9 +100,44 @@ END_TEST
 START_TEST(no_difference_blocks_a_rescue_of_many_keys)
 {
     start_pair(_i, false);
-    w.servers[0].snapshot_keys = 600;
+    w.servers[0].snapshot_keys = w.servers[0].health.has_aof ? 400 : 600;
     world_restart(&w, 0, 300, false);
     expect(HS_GUARD_FREE);
+}
+END_TEST
+
+START_TEST(overwritten_values_are_worth_a_rescue_unless_it_loses_keys)
+{
+    static const enum hs_guard_hold holds[] = {HS_GUARD_FREE, HS_GUARD_NO_ROOM, HS_GUARD_NO_MEMORY};
+    start(1);
+    if (holds[_i] == HS_GUARD_NO_MEMORY)
+        w.servers[3].health = (struct hs_guard_health)LRU(200, 100);
+    w.servers[3].health.refuses_clients = true;
+    w.servers[0].keys = w.servers[3].keys = w.servers[0].snapshot_keys = 100000;
+    w.servers[0].writes = holds[_i] == HS_GUARD_NO_ROOM ? 500 : 1001;
+    world_run(&w, 10000);
+    world_restart(&w, 0, 300, false);
+    expect(holds[_i]);
+}
+END_TEST
+
+START_TEST(an_awaited_master_does_not_bring_deleted_keys_back)
+{
+    start_pair(1, false);
+    w.servers[0].snapshot_keys = w.servers[0].keys + 10;
+    world_restart(&w, 0, 300, false);
+    expect(HS_GUARD_FREE);
+}
+END_TEST
+
+START_TEST(a_last_flush_is_a_doubt_only_if_clients_can_flush_the_replica)
+{
+    start(1);
+    w.servers[3].settings.only_master_deletes = _i % 2;
+    world_run(&w, 3000);
+    w.servers[3].keys = _i / 2;
+    w.servers[3].offset += 50;
+    expect(_i % 2 ? HS_GUARD_FREE : _i / 2 ? HS_GUARD_DIFFERS : HS_GUARD_NO_DATA);
 }
 END_TEST
 
@@ -195,6 +243,9 @@ int main(void)
     tcase_add_loop_test(t, nobody_waits_for_a_lost_host_or_a_master_without_persistence, 0, PAIRS);
     tcase_add_loop_test(t, a_master_that_returns_in_time_keeps_its_role, 0, PAIRS);
     tcase_add_loop_test(t, no_difference_blocks_a_rescue_of_many_keys, 0, PAIRS);
+    tcase_add_loop_test(t, overwritten_values_are_worth_a_rescue_unless_it_loses_keys, 0, 3);
+    tcase_add_test(t, an_awaited_master_does_not_bring_deleted_keys_back);
+    tcase_add_loop_test(t, a_last_flush_is_a_doubt_only_if_clients_can_flush_the_replica, 0, 4);
     tcase_add_loop_test(t, an_identical_replica_is_preferred, 0, 4);
     tcase_add_test(t, guards_that_saw_a_divergence_outvote_a_new_guard);
     tcase_add_loop_test(t, a_replica_that_lacks_keys_is_left_until_it_is_repaired, 0, 2);

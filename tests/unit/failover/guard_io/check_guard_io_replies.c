@@ -92,7 +92,7 @@ START_TEST(a_replica_is_told_until_when_its_order_holds)
         {":1790000000000\r\n", "$13\r\n1790000000800\r\n", "$4\r\nlate\r\n",
          "the replica stalled, and the command expired", 0},
         {":1790000000000\r\n", "$13\r\n1790000000800\r\n", "-ERR no\r\n", "ERR no", 0},
-        /* Who may run no scripts gets an order that holds for good. */
+        /* Without the permission to run scripts, the order does not expire. */
         {"-NOPERM no 'eval'\r\n", "*2\r\n$7\r\nCLUSTER\r\n$8\r\nFAILOVER\r\n", "+OK\r\n", NULL, 0},
         {NULL, NULL, NULL, "the replica does not answer, so the command was not sent", 801},
     };
@@ -149,14 +149,15 @@ START_TEST(users_are_compared_by_name_and_password)
         uint32_t n;
         bool is_same;
     } rows[] = {
-        {"user b on sanitize-payload #2 ~* resetchannels +@all", "user a on #1", 2, true},
-        {"user a on #2", "user b on #1", 2, false},
-        {"user a on #1", "user b on nopass", 2, false},
-        {"user a on #1", "user b off #2", 1, false},
-        {"user a on #1", "user b on #2 #3", 3, false},
+        {"user b on sanitize-payload #2 ~* resetchannels +@all", "user a on #1 +get", 2, true},
+        {"user a on #1 +get", "user b on #2 ~* -@all", 1, false},
+        {"user a on #2 +get", "user b on #1 +get", 2, false},
+        {"user a on #1 +get", "user b on nopass +get", 2, false},
+        {"user a on #1 +get", "user b off #2 +get", 1, false},
+        {"user a on #1 +get", "user b on #2 #3 +get", 3, false},
     };
     look();
-    uint64_t users = read_users("user a on #1 ~*", "user b on #2 ~* &* +@all").users;
+    uint64_t users = read_users("user a on #1 ~* +get", "user b on #2 ~* &* +@all").users;
     struct hs_guard_settings other = read_users(rows[_i].first, rows[_i].second);
     ck_assert_uint_eq(other.users_n, rows[_i].n);
     ck_assert((other.users == users) == rows[_i].is_same);
