@@ -34,6 +34,16 @@ static inline int64_t hs_mono_since(hs_mono now, hs_mono then)
     return now.ms - then.ms;
 }
 
+static inline int64_t hs_min(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static inline int64_t hs_max(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
 /* Both clocks, sampled together once per batch of work. */
 struct hs_now {
     hs_mono mono;

@@ -1,4 +1,4 @@
-/* file.h - replaces a small file durably, directly or on a short-lived thread.
+/* file.h - reads a small file, or replaces it durably, directly or on a short-lived thread.
  *
  * With a thread, a slow or hung disk never blocks the caller. The caller polls the save, and may
  * abandon a save that hangs. Run at most one save per path at a time.
@@ -10,6 +10,9 @@
 #define HEARSAY_FILE_H
 
 #include "hearsay/base.h"
+
+/* Reads the first `room` bytes of a file at most, and returns their number. Blocks. */
+ssize_t hs_file_read(const char *path, char *text, size_t room);
 
 /* Writes and syncs a temporary file with that suffix, renames it, and syncs the directory. Blocks.
  * The file gets exactly the given permissions, or the default ones if mode is 0. */

@@ -87,7 +87,7 @@ const char *hs_lease_flaw_text(enum hs_lease_flaw f);
 struct hs_lease_server {
     enum hs_lease_role role; /* the last role that the server itself reported */
     enum hs_lease_process process;
-    uint64_t run; /* hs_lease_run() of the process that `process` is about; 0: unknown */
+    uint64_t run; /* hs_hash() of the run_id that `process` is about; 0: unknown */
     enum hs_lease_fence fence;
     bool has_unix_socket; /* whose clients the fence does not stop */
     enum hs_lease_flaw flaw;
@@ -104,9 +104,9 @@ struct hs_lease_request {
     uint64_t term; /* REPORT: all lower terms have ended */
     /* The holder's ticket, or the revoker's attempt. REPORT: for how many ms a fence is overdue. */
     uint64_t number;
-    uint64_t stamp; /* RENEW: from the last reply; REVOKE, RELEASE: the guard's run */
-    /* RENEW: the fence stays in force at least this long. DISARM: 1 if the server has restarted. */
-    uint32_t fenced_ms;
+    uint64_t stamp;     /* RENEW: from the last reply; REVOKE, RELEASE: the guard's run */
+    uint32_t fenced_ms; /* RENEW: the fence stays in force at least this long */
+    bool has_restarted; /* DISARM: the server is a new process, which may have been replaced */
     struct hs_lease_terms terms;  /* OFFER, RENEW, DISARM */
     struct hs_lease_server state; /* REPORT */
     bool is_leaving;              /* REPORT: the agent is stopping */
@@ -136,9 +136,6 @@ struct hs_lease_reply {
     bool is_cut_off;    /* a witness, to REVOKE: its host has not just reached most masters */
     bool is_unreplaced; /* a guard, to a REPORT of an overdue fence: no replica was promoted */
 };
-
-/* The hash by which agents and guards name a run_id. */
-uint64_t hs_lease_run(const char *run_id, size_t n);
 
 /* ---- the holder: one for each local server, in any role and with or without a fence ----
  *

@@ -26,9 +26,17 @@ struct hs_arg hs_text_lines(const struct hs_reply *reply);
 bool hs_info_next(struct hs_arg *rest, struct hs_arg *name, struct hs_arg *value);
 /* Empty if the field is missing. */
 struct hs_arg hs_info_find(struct hs_arg text, const char *name);
+/* Both are 0 if the field is missing. */
+int64_t hs_info_number(struct hs_arg text, const char *name);
+uint64_t hs_info_hash(struct hs_arg text, const char *name);
+/* Whether the field is present, with another value. */
+bool hs_info_differs(struct hs_arg text, const char *name, const char *value);
 
 /* 0 unless the whole text is a decimal number below 10^12. */
 int64_t hs_text_count(struct hs_arg text);
+/* A decimal number, or else `otherwise`. Its magnitude is clamped to 10^15, so that sums and
+ * conversions to milliseconds cannot overflow. */
+int64_t hs_text_integer(struct hs_arg text, int64_t otherwise);
 /* "8.1.3" is 801; 0 if the text is no version. */
 uint32_t hs_text_version(struct hs_arg text);
 /* Whether a field's name is the prefix and a number, as in "slave0". */
@@ -37,6 +45,9 @@ bool hs_info_is_item(struct hs_arg name, const char *prefix);
 /* What INFO says about a server's program and process. A missing field is 0. */
 struct hs_server_info {
     uint32_t redis_version; /* Valkey and hearsayd report a fixed number */
+    uint32_t valkey_version;
+    uint64_t release; /* hash of the product and its exact version */
+    uint16_t port;    /* the plain port, if there is one */
     bool is_hearsayd, has_zone;
     uint64_t run; /* hs_hash() of run_id */
     int64_t pid;  /* in the server's own PID namespace */

@@ -142,3 +142,14 @@ void hs_save_release(struct hs_save *s)
         close(s->done_fd);
     hs_free(s);
 }
+
+ssize_t hs_file_read(const char *path, char *text, size_t room)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return -errno;
+    ssize_t n = read(fd, text, room);
+    n = n < 0 ? -errno : n;
+    close(fd);
+    return n;
+}

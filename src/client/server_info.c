@@ -6,6 +6,7 @@
 #include <string.h>
 
 #define COUNT_MAX UINT64_C(999999999999) /* a number of seconds that fits as microseconds */
+#define INTEGER_MAX UINT64_C(1000000000000000)
 
 enum { MICROSECOND_DIGITS = 6 };
 
@@ -13,6 +14,34 @@ int64_t hs_text_count(struct hs_arg text)
 {
     uint64_t v = 0;
     return hs_text_number(text, COUNT_MAX, &v) ? (int64_t)v : 0;
+}
+
+int64_t hs_text_integer(struct hs_arg text, int64_t otherwise)
+{
+    uint64_t v;
+    bool is_negative = hs_text_starts(text, "-");
+    if (is_negative)
+        hs_text_cut(&text, '-');
+    if (!hs_text_number(text, UINT64_MAX, &v))
+        return otherwise;
+    return (is_negative ? -1 : 1) * (int64_t)(v < INTEGER_MAX ? v : INTEGER_MAX);
+}
+
+int64_t hs_info_number(struct hs_arg text, const char *name)
+{
+    return hs_text_integer(hs_info_find(text, name), 0);
+}
+
+uint64_t hs_info_hash(struct hs_arg text, const char *name)
+{
+    struct hs_arg value = hs_info_find(text, name);
+    return value.n > 0 ? hs_hash(value.p, value.n) : 0;
+}
+
+bool hs_info_differs(struct hs_arg text, const char *name, const char *value)
+{
+    struct hs_arg found = hs_info_find(text, name);
+    return found.n > 0 && !hs_text_is(found, value);
 }
 
 uint32_t hs_text_version(struct hs_arg text)
@@ -39,12 +68,16 @@ static int64_t microseconds(struct hs_arg text)
 struct hs_server_info hs_info_server(const struct hs_reply *info)
 {
     struct hs_arg text = hs_text_lines(info);
-    struct hs_arg run = hs_info_find(text, "run_id"), role = hs_info_find(text, "role");
+    struct hs_arg role = hs_info_find(text, "role");
+    int64_t port = hs_text_count(hs_info_find(text, "tcp_port"));
     return (struct hs_server_info){
         .redis_version = hs_text_version(hs_info_find(text, "redis_version")),
+        .valkey_version = hs_text_version(hs_info_find(text, "valkey_version")),
+        .release = hs_info_hash(text, "redis_version") + 2 * hs_info_hash(text, "valkey_version"),
+        .port = port <= UINT16_MAX ? (uint16_t)port : 0,
         .is_hearsayd = hs_info_find(text, "hearsay_version").n > 0,
         .has_zone = hs_info_find(text, "availability_zone").n > 0,
-        .run = run.n > 0 ? hs_hash(run.p, run.n) : 0,
+        .run = hs_info_hash(text, "run_id"),
         .pid = hs_text_count(hs_info_find(text, "process_id")),
         .uptime_s = hs_text_count(hs_info_find(text, "uptime_in_seconds")),
         .cpu_us = microseconds(hs_info_find(text, "used_cpu_sys")) +

@@ -71,10 +71,18 @@ bool hs_info_next(struct hs_arg *rest, struct hs_arg *name, struct hs_arg *value
     return false;
 }
 
+/* A guard looks up dozens of fields in each reply, so only lines with the name are split. */
 struct hs_arg hs_info_find(struct hs_arg text, const char *name)
 {
-    for (struct hs_arg field, value; hs_info_next(&text, &field, &value);)
-        if (hs_text_is(field, name))
+    for (struct hs_arg rest = text, field, value; rest.n > 0;) {
+        const char *at = memmem(rest.p, rest.n, name, strlen(name));
+        if (at == NULL)
+            break;
+        while (at > rest.p && at[-1] != '\n')
+            at--;
+        rest = (struct hs_arg){at, rest.n - (size_t)(at - rest.p)};
+        if (hs_info_next(&rest, &field, &value) && hs_text_is(field, name))
             return value;
-    return text;
+    }
+    return (struct hs_arg){text.p, 0};
 }

@@ -35,6 +35,8 @@
 #define LOST_FILE 18       /* a reboot loses the agent's state, but not the server's */
 #define EARLY_CHECK 19     /* a guard checks the replicas while an order can still win */
 #define BLIND_CHECK 20     /* a guard calls a master unreplaced without asking the replicas */
+#define NO_OBJECTION 21    /* a guard agrees to disarm a restarted master that it has replaced */
+#define NO_ROUND 22        /* the holder of a restarted master does not wait for objections */
 #ifndef BUG
 #define BUG 0
 #endif
@@ -59,7 +61,8 @@ mtype ticket = unissued;
 bool is_opened, is_disarming, is_lifted;
 bool is_agent_dead;
 bool has_exited;    /* the server, which the guards then replace without a revocation */
-byte granted;
+bool is_new_process; /* has_restarted in its DISARM */
+byte granted, objections;
 
 /* The grantors. `claims` has a set of grantors for each revoker. */
 byte armed = BIT(N) - 1, waiting, disarmed, promised, orphaned, on_disk, restarted;
@@ -78,6 +81,9 @@ bool is_unprotected; /* an order came too late to end before the fence is overdu
 #define PORT_IS_OPEN (is_lifted || (is_opened && ticket == live) || HAS_TIMED_OUT)
 #define OLD_MASTER_REFUSES (has_exited || (is_agent_dead && era == overdue && !is_unprotected))
 
+/* Rule 14 assumes that a guard that knows the successor answers within the holder's round. */
+#define IS_UNOPPOSED (BUG == NO_ROUND || (GUARDS_IN(granted | objections) > 0 && objections == 0))
+
 active proctype holder()
 {
 end:
@@ -88,7 +94,8 @@ end:
             is_opened = true;
             ticket = (BUG == LATE_OPEN -> live : ticket) }
     :: d_step { ticket == unissued -> is_disarming = true }
-    :: d_step { is_disarming && (CAN_GRANT(granted) || BUG == HASTY_DISARM) -> /* rule 4 */
+    :: d_step { is_disarming && (CAN_GRANT(granted) || BUG == HASTY_DISARM) && /* rule 4 */
+                (!is_new_process || IS_UNOPPOSED) ->
             is_lifted = true }
     /* Rule 12. The pin covers the time until the repair. */
     :: d_step { BUG == UNENFORCED -> is_lifted = true }
@@ -96,11 +103,12 @@ end:
     :: d_step { is_disarming && BUG == STALE_TERMS -> is_lifted = true }
     /* Rule 14. A reboot removes the fence, and the next agent restores it from its file. */
     :: d_step { BUG == LOST_FILE -> is_lifted = true }
-    /* Rule 14. The term of a crashed master ends, and its next process reaches no grantor. */
+    /* Rule 14. The term of a crashed master ends, and its next process asks to be disarmed. */
     :: d_step { is_lifted && !is_replaced -> has_exited = true; is_replaced = true }
     :: d_step { has_exited ->
             has_exited = false;
-            is_disarming = false; ticket = expired; is_opened = true;
+            is_new_process = true; granted = 0;
+            is_disarming = true; ticket = expired; is_opened = true;
             is_lifted = BUG == NO_DOUBT }
     /* Rule 15. */
     :: d_step { (era == overdue || BUG == EARLY_CHECK) && (!is_replaced || BUG == BLIND_CHECK) ->
@@ -139,13 +147,18 @@ active [N] proctype grantor()
 end:
     do
     /* Rule 5. A restarted grantor rejects the stamp of a request that is older than its start. */
-    :: d_step { ticket != unissued && !HAS(disarmed, ME) && !HAS(restarted, ME) ->
+    :: d_step { ticket != unissued && !is_new_process && !HAS(disarmed, ME) &&
+                !HAS(restarted, ME) ->
             armed = armed | BIT(ME);
             waiting = waiting | ((ticket == live) << ME);
             granted = granted | ((!HAS(promised, ME) || BUG == BROKEN_PROMISE) << ME) }
     :: d_step { is_disarming && !HAS(promised, ME) ->
             disarmed = disarmed | BIT(ME);
-            granted = granted | BIT(ME) }
+            if
+            :: is_new_process && is_replaced && ME < GUARDS && BUG != NO_OBJECTION -> /* rule 14 */
+                objections = objections | BIT(ME)
+            :: else -> granted = granted | BIT(ME)
+            fi }
     :: d_step { era == overdue && BUG == TIMED_PROMISE -> DROP(promised, ME) }
     :: d_step { revoke(0) }
     :: d_step { revoke(REVOKERS - 1) }

@@ -115,11 +115,6 @@ static inline bool agent_is_same(const struct hs_node_id *a, const struct hs_nod
     return memcmp(a, b, sizeof(*a)) == 0;
 }
 
-static inline int64_t agent_earlier(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* ---- shared.c ---- */
 struct facts agent_facts(struct server *s);
 /* After a change of facts: wakes the threads that read them. */

@@ -112,7 +112,7 @@ static void await(struct hs_agent *a, struct watched *all)
     int64_t now = hs_clock().mono.ms, until = now + INT32_MAX;
     for (const struct watched *w = all; w < all + a->servers_n; w++) {
         if (w->phase != UNWATCHED)
-            until = agent_earlier(until, w->look_at);
+            until = hs_min(until, w->look_at);
         for (size_t i = 0; i < PROCESS_THREADS; i++)
             fds[n++] = (struct pollfd){w->is_subscribed ? w->process.threads[i] : -1, POLLIN, 0};
     }

@@ -13,8 +13,8 @@ static int64_t advance(struct hs_agent *a)
     bool has_news = atomic_exchange(&a->has_news, false);
     int64_t due = INT64_MAX;
     for (uint32_t i = 0; i < a->servers_n; i++)
-        due = agent_earlier(due, holder_advance(a->holders[i], has_news));
-    due = agent_earlier(due, peers_advance(a->peers, has_news));
+        due = hs_min(due, holder_advance(a->holders[i], has_news));
+    due = hs_min(due, peers_advance(a->peers, has_news));
     hs_lock_take(a->lock);
     hs_ledger_step(a->ledger, hs_clock().mono);
     a->ledger_error = hs_ledger_error(a->ledger);
@@ -37,7 +37,7 @@ static bool may_doze(const struct hs_agent *a)
 static void serve(struct hs_agent *a, int64_t until)
 {
     struct hs_lease_reply reply;
-    until = agent_earlier(advance(a), until);
+    until = hs_min(advance(a), until);
     peers_wait(a->peers, &a->leases.wake, until, !may_doze(a));
     while (peers_next(a->peers, &reply))
         for (uint32_t i = 0; i < a->servers_n; i++)

@@ -226,7 +226,7 @@ static void scan(struct peers *all, const struct hs_topo *t, int64_t now)
 {
     if (t->nodes_n > all->members_n) {
         all->unscanned_n = t->nodes_n;
-        all->scan_at = agent_earlier(all->scan_at, now + SCAN_MS);
+        all->scan_at = hs_min(all->scan_at, now + SCAN_MS);
     }
     all->members_n = t->nodes_n;
     if (now < all->scan_at)
@@ -292,7 +292,7 @@ int64_t peers_advance(struct peers *all, bool has_news)
         if (all->v[i]->standing != GUARD && now - all->v[i]->used_at > UNUSED_MS)
             drop(all, i);
         else
-            due = agent_earlier(due, link_advance(&all->v[i]->link, now));
+            due = hs_min(due, link_advance(&all->v[i]->link, now));
     return due;
 }
 

@@ -30,9 +30,7 @@ static void add_replica(struct info *out, struct hs_arg ip)
 
 static void take_field(struct hs_arg key, struct hs_arg value, struct info *out)
 {
-    if (hs_text_is(key, "tcp_port")) {
-        ports_add(&out->ports, hs_text_count(value));
-    } else if (hs_info_is_item(key, "slave")) {
+    if (hs_info_is_item(key, "slave")) {
         add_replica(out, hs_text_value(value, ',', "ip"));
     } else if (hs_info_is_item(key, "listener")) {
         struct hs_arg name = hs_text_value(value, ',', "name");
@@ -47,6 +45,7 @@ static void take_field(struct hs_arg key, struct hs_arg value, struct info *out)
 void replies_info(const struct hs_reply *r, struct info *out)
 {
     *out = (struct info){.is = hs_info_server(r)};
+    ports_add(&out->ports, out->is.port);
     if (out->is.is_master || out->is.is_replica)
         out->role = out->is.is_master ? HS_LEASE_MASTER : HS_LEASE_REPLICA;
     for (struct hs_arg rest = hs_text_lines(r), key, value; hs_info_next(&rest, &key, &value);)

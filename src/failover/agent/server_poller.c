@@ -330,8 +330,7 @@ void *observer_run(void *server)
             o->facts.state.flaw = HS_LEASE_FLAW_LOGIN;
         note_listener(o);
         publish(o);
-        pause_ms =
-            was_refused ? (int)agent_earlier(INT64_C(2) * pause_ms, REDIAL_MAX_MS) : REDIAL_MS;
+        pause_ms = was_refused ? (int)hs_min(INT64_C(2) * pause_ms, REDIAL_MAX_MS) : REDIAL_MS;
         if (!atomic_load(&s->agent->is_stopped))
             hs_wake_wait(&s->observer.wake, pause_ms);
     }

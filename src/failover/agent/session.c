@@ -42,7 +42,7 @@ static bool await(struct session *s)
     struct pollfd fds[2] = {{s->conn.transport.fd, hs_transport_events(&s->conn.transport), 0},
                             {wake->fd, POLLIN, 0}};
     while (fds[0].revents == 0) {
-        int64_t left = agent_earlier(s->deadline - hs_clock().mono.ms, INT32_MAX);
+        int64_t left = hs_min(s->deadline - hs_clock().mono.ms, INT32_MAX);
         if (left <= 0 || atomic_load(&s->server->agent->is_stopped))
             return false;
         poll(fds, 2, (int)left);

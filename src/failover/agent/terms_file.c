@@ -4,10 +4,8 @@
 #include "hearsay/channel.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 void terms_file_path(const struct hs_conf *c, uint16_t port, char path[TERMS_PATH_LEN])
 {
@@ -19,16 +17,11 @@ static int load(const char *path, struct hs_lease_saved *out)
 {
     char text[HS_CHANNEL_TEXT_LEN];
     struct hs_lease_request q;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return -errno;
-    ssize_t n = read(fd, text, sizeof(text));
-    int err = n < 0 ? -errno : -EBADMSG;
-    close(fd);
+    ssize_t n = hs_file_read(path, text, sizeof(text));
     if (n <= 0 || text[n - 1] != '\n' ||
         !hs_channel_get_request((struct hs_arg){text, (size_t)n - 1}, &q) ||
         q.verb != HS_LEASE_DISARM || q.term == 0 || q.terms.guards_n == 0 || q.terms.reopen_ms == 0)
-        return err;
+        return n < 0 ? (int)n : -EBADMSG;
     *out = (struct hs_lease_saved){.server = q.server, .term = q.term, .terms = q.terms};
     out->is_open = q.fenced_ms != 0;
     out->is_fenced = q.number != 0;

@@ -30,7 +30,7 @@ void guard_suspect_by_agent(struct hs_guard *g, hs_ix ix)
     }
     if (state == SUSPECT_REVOKED && !is_proven(n) &&
         hs_lease_grantor_armed(g->grantor, hs_lease_grantor_find(g->grantor, &n->is.id), &lease))
-        s->outage_at = sooner(s->outage_at, lease.heard_at);
+        s->outage_at = hs_min(s->outage_at, lease.heard_at);
     guard_suspect_enter(g, ix, state);
     guard_confirm(g, ix);
 }

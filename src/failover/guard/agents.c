@@ -17,7 +17,7 @@ _Static_assert(HS_GUARDS_MAX + 1 <= HS_LEASE_GUARDS_MAX, "the terms name every g
 
 int64_t guard_order_lifetime_ms(const struct node *replica)
 {
-    return later(ORDER_LIFETIME_MS, replica->report.settings.manual_failover_ms) + SLACK_MS;
+    return hs_max(ORDER_LIFETIME_MS, replica->report.settings.manual_failover_ms) + SLACK_MS;
 }
 
 /* A master that is cut off refuses writes after 1.5 node timeouts; the rest allows for drift. */
@@ -25,7 +25,7 @@ int64_t guard_protect_ms(const struct hs_guard *g, const struct node *master)
 {
     int64_t lifetime_ms = 0;
     for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next)
-        lifetime_ms = later(lifetime_ms, guard_order_lifetime_ms(&g->nodes[ix]));
+        lifetime_ms = hs_max(lifetime_ms, guard_order_lifetime_ms(&g->nodes[ix]));
     return lifetime_ms + g->node_timeout_ms * 8 / 5;
 }
 
@@ -151,7 +151,7 @@ static enum hs_lease_cover advise(const struct hs_guard *g, hs_ix ix, struct hs_
     if (*hold != HS_GUARD_FREE)
         return HS_LEASE_COVER_NO_FAILOVER;
     *t = (struct hs_lease_terms){
-        .reopen_ms = (uint32_t)sooner(guard_protect_ms(g, m) + ORDER_WINDOW_MS, INT32_MAX)};
+        .reopen_ms = (uint32_t)hs_min(guard_protect_ms(g, m) + ORDER_WINDOW_MS, INT32_MAX)};
     name_grantors(g, m, t);
     return has_working_witness(g, m, t) ? judge_voters(g, m, hold) : HS_LEASE_COVER_NO_WITNESS;
 }
@@ -218,7 +218,7 @@ void guard_lease_asked(struct hs_guard *g, const struct hs_guard_event *e)
     if (e->request->verb == HS_LEASE_REPORT)
         on_report(g, e->request, e->reply);
     hs_ix ix = e->request->verb == HS_LEASE_DISARM ? hs_guard_find(g, &e->request->server) : HS_NIL;
-    if (ix != HS_NIL && e->reply->word == HS_LEASE_YES && e->request->fenced_ms != 0 &&
+    if (ix != HS_NIL && e->reply->word == HS_LEASE_YES && e->request->has_restarted &&
         is_replaced(g, ix))
         e->reply->word = HS_LEASE_WAIT;
 }

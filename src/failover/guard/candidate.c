@@ -167,7 +167,7 @@ struct hs_guard_forecast hs_guard_forecast(const struct hs_guard *g, hs_ix maste
     struct promotion p = {.g = g, .master = &g->nodes[master], .is_forecast = true};
     struct hs_guard_forecast f = {.difference = ""};
     f.hold = choose(p, guard_prove, &f.replica);
-    f.wait_ms = later(g->conf.restart_grace_ms, f.hold == HS_GUARD_GRACE ? 0 : HS_GUARD_WAIT_MS);
+    f.wait_ms = hs_max(g->conf.restart_grace_ms, f.hold == HS_GUARD_GRACE ? 0 : HS_GUARD_WAIT_MS);
     if (f.hold == HS_GUARD_DIFFERS) {
         p.replica = &g->nodes[f.replica];
         f.difference = guard_difference(&p);

@@ -15,14 +15,14 @@ static bool are_comparable(const struct count *m, const struct count *r)
 
 static int64_t magnitude(int64_t n)
 {
-    return later(n, -n);
+    return hs_max(n, -n);
 }
 
 /* By how many keys the counts miss that gap, beyond what writes to single keys explain. */
 static int64_t unexplained(const struct count *m, const struct count *r, int64_t gap)
 {
     int64_t slack = magnitude(m->offset - r->offset) / GUARD_KEY_BYTES_MIN;
-    return are_comparable(m, r) ? later(0, magnitude(m->keys - r->keys - gap) - slack) : 0;
+    return are_comparable(m, r) ? hs_max(0, magnitude(m->keys - r->keys - gap) - slack) : 0;
 }
 
 /* Whether the count with fewer keys is later, by enough bytes for a flush. */

@@ -7,7 +7,7 @@
 
 void guard_block(struct hs_guard *g, struct node *master, int64_t ms)
 {
-    master->unblocked_at = later(master->unblocked_at, g->now + ms);
+    master->unblocked_at = hs_max(master->unblocked_at, g->now + ms);
     g->elections_version++;
 }
 
@@ -68,7 +68,7 @@ static void add(struct hs_guard_elections *out, const struct hs_node_id *id, int
 {
     if ((blocked_ms > 0 || barred_ms > 0) && out->n < HS_GUARD_ELECTIONS_MAX)
         out->v[out->n++] =
-            (struct hs_guard_election){*id, later(0, blocked_ms), later(0, barred_ms)};
+            (struct hs_guard_election){*id, hs_max(0, blocked_ms), hs_max(0, barred_ms)};
 }
 
 void hs_guard_elections(const struct hs_guard *g, struct hs_guard_elections *out)

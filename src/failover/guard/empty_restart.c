@@ -54,7 +54,7 @@ static bool has_more_data(const struct node *master, const struct hs_guard_info 
                                                                 r->keys > old->last_keys / 2));
     if (m->health.hides_snapshot_age) /* it does not count keys that expired on load */
         return r->keys - r->expiring > m->keys - m->expiring;
-    return r->keys > later(m->keys, m->changes); /* `changes` includes keys that expired on load */
+    return r->keys > hs_max(m->keys, m->changes); /* `changes` includes keys that expired on load */
 }
 
 /* A replica that lost its link earlier may have missed a FLUSHALL. A link that is still up ends
@@ -74,7 +74,7 @@ static bool has_fallen_back(const struct node *master)
 {
     const struct hs_guard_info *m = &master->report.info;
     return m->offset > 0 ? m->offset < master->master.last_offset
-                         : later(m->keys, m->changes) < master->master.last_keys / 2;
+                         : hs_max(m->keys, m->changes) < master->master.last_keys / 2;
 }
 
 /* An AOF has every write of a crashed process. A replica with more keys has then missed deletions,
@@ -82,7 +82,7 @@ static bool has_fallen_back(const struct node *master)
 static bool has_loaded_its_log(const struct node *master)
 {
     const struct hs_guard_info *m = &master->report.info;
-    int64_t loaded = later(m->keys, m->changes);
+    int64_t loaded = hs_max(m->keys, m->changes);
     return m->health.has_aof && loaded > 0 && loaded >= master->master.last_keys / 2;
 }
 

@@ -74,7 +74,7 @@ static void on_displaced(struct hs_guard *g, hs_ix ix)
         return;
     n->master.is_idle_closed = true;
     const struct master_role *m = &n->master;
-    n->alive_at = sooner(n->alive_at, m->is_restart_pending ? m->exited_at : m->closed_at);
+    n->alive_at = hs_min(n->alive_at, m->is_restart_pending ? m->exited_at : m->closed_at);
     if (n->suspect.state == SUSPECT_UNRESPONSIVE)
         guard_suspect_enter(g, ix, SUSPECT_DISCONNECTED);
 }

@@ -102,7 +102,7 @@ static bool refresh_candidate(struct hs_guard *g)
     struct failover *f = &g->failover;
     const struct report *r = &g->nodes[f->replica].report;
     bool needs_settings = r->settings_at != NEVER &&
-                          r->settings_at < later(f->suspected_at, g->now - SETTINGS_AGE_MS);
+                          r->settings_at < hs_max(f->suspected_at, g->now - SETTINGS_AGE_MS);
     if (r->is_denied || (!needs_settings && g->now - r->info_at <= INFO_AGE_MS))
         return true;
     if (g->now - f->polled_at >= POLL_MS) {
@@ -261,7 +261,7 @@ static hs_ix next_master(struct hs_guard *g)
             (best != HS_NIL && g->nodes[best].suspect.proven_at <= s->proven_at))
             continue;
         int64_t start_at =
-            later(s->next_failover_at, later(s->proven_at, g->lease.freed_at) + head_start_ms);
+            hs_max(s->next_failover_at, hs_max(s->proven_at, g->lease.freed_at) + head_start_ms);
         if (g->now < start_at) {
             wake_at(g, start_at);
             continue;

@@ -41,7 +41,7 @@ void guard_lease_free(struct hs_guard *g, hs_ix who)
 
 int64_t guard_block_ms(const struct hs_guard *g)
 {
-    return later(g->conf.block_ms, VOTE_TIMEOUTS * g->node_timeout_ms);
+    return hs_max(g->conf.block_ms, VOTE_TIMEOUTS * g->node_timeout_ms);
 }
 
 uint32_t guard_recent_failovers(const struct hs_guard *g)
@@ -55,7 +55,7 @@ uint32_t guard_recent_failovers(const struct hs_guard *g)
 
 bool guard_is_rate_limited(const struct hs_guard *g)
 {
-    return guard_recent_failovers(g) >= sooner(g->conf.failovers_max, GUARD_ACTS_MAX);
+    return guard_recent_failovers(g) >= hs_min(g->conf.failovers_max, GUARD_ACTS_MAX);
 }
 
 static void count_failover(struct hs_guard *g)

@@ -77,7 +77,7 @@ static bool is_from_client(const struct hs_guard_event *e)
 /* A step on a client thread does not show that the probe thread is running. */
 static void advance_clock(struct hs_guard *g, const struct hs_guard_event *e, int64_t now)
 {
-    g->now = later(g->now, now);
+    g->now = hs_max(g->now, now);
     if (g->now - g->ran_at > STALL_MS) {
         g->trusted_at = g->now + ABSTAIN_MS;
         guard_failover_cancel(g);

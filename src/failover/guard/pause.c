@@ -14,7 +14,7 @@ bool guard_is_paused(const struct hs_guard *g)
 void guard_pause_get(const struct hs_guard *g, struct hs_guard_pause *out)
 {
     *out = g->pause;
-    out->left_ms = later(g->pause_ends_at - g->now, 0);
+    out->left_ms = hs_max(g->pause_ends_at - g->now, 0);
 }
 
 static void set(struct hs_guard *g, const struct hs_guard_pause *p)

@@ -115,7 +115,7 @@ bool hs_guard_is_guard(const struct hs_guard *g, hs_ix ix, hs_mono *heard)
 {
     uint32_t i = peer_ix(g, ix);
     if (i < g->peers_n)
-        heard->ms = later(g->peers[i].heard_at, 0);
+        heard->ms = hs_max(g->peers[i].heard_at, 0);
     return i < g->peers_n;
 }
 

@@ -55,9 +55,9 @@ static bool was_emptied(const struct node *master, const struct node *r)
     const struct hs_guard_info *i = &r->report.info, *m = &master->report.info;
     if (i->link_up)
         return false;
-    if (i->offset <= 1 && later(m->offset, r->replica.keys_offset) > 1)
+    if (i->offset <= 1 && hs_max(m->offset, r->replica.keys_offset) > 1)
         return true;
-    int64_t stream = later(0, i->offset - r->replica.keys_offset);
+    int64_t stream = hs_max(0, i->offset - r->replica.keys_offset);
     if (r->report.settings.only_master_deletes && stream >= GUARD_FLUSH_BYTES_MIN)
         return false;
     return i->keys == 0 && m->keys > 0 && r->replica.keys > stream / GUARD_KEY_BYTES_MIN;
@@ -66,7 +66,7 @@ static bool was_emptied(const struct node *master, const struct node *r)
 static bool has_fresh_report(const struct node *master, const struct node *r)
 {
     return r->report.info_at != NEVER &&
-           r->report.info_at >= later(master->suspect.began_at, r->returned_at);
+           r->report.info_at >= hs_max(master->suspect.began_at, r->returned_at);
 }
 
 static bool has_copied_other_node(const struct node *master, const struct node *r)
@@ -101,7 +101,7 @@ static bool is_behind(const struct node *master, const struct node *r)
     const struct master_role *m = &master->master;
     if (!is_suspect(master) && r->report.info_at < m->due_at + GUARD_LAG_MS)
         return false;
-    return r->report.info.offset < later(m->due_offset, master->suspect.fenced_offset);
+    return r->report.info.offset < hs_max(m->due_offset, master->suspect.fenced_offset);
 }
 
 enum hs_guard_hold guard_prove_copy(const struct promotion *p)

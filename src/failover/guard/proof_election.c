@@ -20,8 +20,8 @@ static bool is_too_new(const struct promotion *p)
     int64_t spread_ms = g->node_timeout_ms / 2;
     if (!r->report.info.restarts_a_vote)
         spread_ms =
-            later(spread_ms, sooner((int64_t)g->members_n * ROLE_SPREAD_MS, ROLE_SPREAD_MAX_MS));
-    return g->now - later(r->replica.demoted_at, r->replica.moved_at) < spread_ms;
+            hs_max(spread_ms, hs_min((int64_t)g->members_n * ROLE_SPREAD_MS, ROLE_SPREAD_MAX_MS));
+    return g->now - hs_max(r->replica.demoted_at, r->replica.moved_at) < spread_ms;
 }
 
 /* After a lost election, only another order makes a Valkey replica stand again soon. */

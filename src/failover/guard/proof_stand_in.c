@@ -30,8 +30,8 @@ static int64_t unsaved_writes(const struct promotion *p)
 {
     const struct master_role *old = &p->master->master;
     int64_t loaded = p->master->report.info.offset, offset = p->replica->report.info.offset;
-    int64_t unpolled = later(0, offset - old->last_offset) / WRITE_BYTES;
-    return loaded > 0 ? sooner(old->last_writes + unpolled, (offset - loaded) / GUARD_KEY_BYTES_MIN)
+    int64_t unpolled = hs_max(0, offset - old->last_offset) / WRITE_BYTES;
+    return loaded > 0 ? hs_min(old->last_writes + unpolled, (offset - loaded) / GUARD_KEY_BYTES_MIN)
                       : 0;
 }
 

@@ -53,7 +53,7 @@ static void look_for_expiry(struct hs_guard *g)
         if (g->now >= lease.expires_at)
             start(g, &lease);
         else
-            g->next_expiry_at = sooner(g->next_expiry_at, lease.expires_at);
+            g->next_expiry_at = hs_min(g->next_expiry_at, lease.expires_at);
     }
 }
 

@@ -36,7 +36,7 @@ void guard_update_node_timeout(struct hs_guard *g)
 {
     int64_t longest = 0;
     for (hs_ix ix = 0; ix < g->nodes_n; ix++)
-        longest = later(longest, g->nodes[ix].report.settings.node_timeout_ms);
+        longest = hs_max(longest, g->nodes[ix].report.settings.node_timeout_ms);
     g->node_timeout_ms = longest != 0 ? longest : g->conf.node_timeout_ms;
 }
 
@@ -48,7 +48,7 @@ static void record_settings(struct hs_guard *g, struct node *n, const struct hs_
     n->replica.no_failover = s->knows_no_failover ? s->no_failover : n->is.nofailover;
     if (s->node_timeout_ms != 0) /* a guard that had just started could only assume the timeout */
         n->barred_until =
-            sooner(n->barred_until, g->now + GUARD_RETRY_TIMEOUTS * (int64_t)s->node_timeout_ms);
+            hs_min(n->barred_until, g->now + GUARD_RETRY_TIMEOUTS * (int64_t)s->node_timeout_ms);
     if (has_new_timeout)
         guard_update_node_timeout(g);
 }
@@ -152,7 +152,7 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
     bool is_new_process = old.run != 0 && info->run != 0 && info->run != old.run;
     if (is_new_process) {
         n->master.is_restart_pending = true;
-        n->master.exited_at = later(r->info_at, n->master.closed_at);
+        n->master.exited_at = hs_max(r->info_at, n->master.closed_at);
         n->master.last_offset = old.offset;
         n->master.last_keys = old.keys;
         n->master.last_writes = old.writes;

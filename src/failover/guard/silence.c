@@ -18,7 +18,7 @@ static void suspect_if_overdue(struct hs_guard *g, hs_ix ix, int64_t interval_ms
 {
     const struct node *n = &g->nodes[ix];
     int64_t patience_ms =
-        later(interval_ms, (int64_t)g->conf.silent_after_ms - ATTEMPTS_MS - interval_ms);
+        hs_max(interval_ms, (int64_t)g->conf.silent_after_ms - ATTEMPTS_MS - interval_ms);
     if (g->now - n->master.unanswered_at >= patience_ms && !n->is_failed &&
         g->now - n->master.acquitted_at >= ACQUITTED_MS)
         guard_suspect(g, ix);
@@ -29,8 +29,8 @@ void guard_watch_silence(struct hs_guard *g)
 {
     if (g->conf.silent_after_ms == 0)
         return;
-    int64_t interval_ms = later(sooner(g->conf.silent_after_ms / PINGS, PING_MAX_MS),
-                                later(PING_MIN_MS, (int64_t)g->members_n * PING_COST_MS));
+    int64_t interval_ms = hs_max(hs_min(g->conf.silent_after_ms / PINGS, PING_MAX_MS),
+                                 hs_max(PING_MIN_MS, (int64_t)g->members_n * PING_COST_MS));
     if (g->now >= g->next_watch_at) {
         for (; g->watch_cursor < g->nodes_n && has_room(g, HS_GUARD_ACTIONS_MAX / 2);
              g->watch_cursor++) {

@@ -295,19 +295,9 @@ struct hs_guard {
     bool is_pause_restored; /* from disk, so the wall clock may have jumped */
 };
 
-static inline int64_t later(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
-static inline int64_t sooner(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 static inline void wake_at(struct hs_guard *g, int64_t at)
 {
-    g->due_at = sooner(g->due_at, at);
+    g->due_at = hs_min(g->due_at, at);
 }
 
 static inline bool is_stalled(const struct hs_guard *g)

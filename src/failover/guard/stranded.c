@@ -26,7 +26,7 @@ bool guard_is_stale(const struct hs_guard *g, const struct node *replica)
     int64_t age_s = r->info.link_up ? r->info.heard_s : r->info.down_s;
     if (is_predecessor(replica) && replica->is.master != HS_NIL)
         age_s = (g->now - g->nodes[replica->is.master].master.promoted_at) / 1000;
-    return factor != 0 && (age_s - ping_s) * 1000 > timeout_ms * sooner(factor + 1, INT32_MAX);
+    return factor != 0 && (age_s - ping_s) * 1000 > timeout_ms * hs_min(factor + 1, INT32_MAX);
 }
 
 static bool is_refused_by_servers(const struct hs_guard *g, const struct node *r)

@@ -139,9 +139,9 @@ static void prepare(struct hs_guard *g, hs_ix master, bool may_poll)
  * have, writers may be blocked and the switchover may still succeed. */
 static int64_t timeout_ms(const struct node *master, const struct node *replica)
 {
-    int64_t longest = later(master->report.settings.manual_failover_ms,
-                            replica->report.settings.manual_failover_ms);
-    return later(longest, MANUAL_FAILOVER_MS) + TIMEOUT_MARGIN_MS;
+    int64_t longest = hs_max(master->report.settings.manual_failover_ms,
+                             replica->report.settings.manual_failover_ms);
+    return hs_max(longest, MANUAL_FAILOVER_MS) + TIMEOUT_MARGIN_MS;
 }
 
 static void await_election(struct hs_guard *g, hs_ix master, bool may_poll)

@@ -18,14 +18,11 @@ enum { GUARD_IO_REPLICAS_MAX = 16 }; /* of one master; further ones are ignored 
 struct info_extra { /* what the guard thread needs of INFO, and the guard does not */
     int64_t ooms_n; /* errorstat_OOM; -1: not reported */
     uint16_t port;  /* tcp_port; 0 if the section lacks it */
-    uint32_t hz;
-    bool has_aof, has_rdb_error, has_aof_error;
+    bool has_rdb_error, has_aof_error;
     bool evicts_only_expiring; /* maxmemory_policy is volatile-* */
     uint32_t replicas_n;
     struct address replicas[GUARD_IO_REPLICAS_MAX];
 };
-/* Clamped, so that sums and conversions to milliseconds cannot overflow. */
-int64_t guard_io_number(const char *text, size_t n);
 /* Updates *info with the sections of INFO that the reply has. */
 void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
                          struct info_extra *extra);

@@ -69,10 +69,8 @@ static void complete_health(struct lane *l, const struct info_extra *x)
     h->refuses_clients = s->admission_error[0] != '\0' || s->refuses_connections ||
                          s->refuses_new_tls || s->failed_dials_n >= HS_GUARD_IO_FAILED_DIALS;
     h->links += x->replicas_n;
-    h->has_aof = x->has_aof;
-    h->is_volatile = l->never_saves && !x->has_aof;
+    h->is_volatile = l->never_saves && !h->has_aof;
     h->syncs_at_once = s->has_settings && hs_guard_io_syncs_at_once(s);
-    h->hz = x->hz;
     l->status.health = *h;
     l->status.has_nothing_to_evict =
         l->info.keys == 0 || (l->info.keys > 0 && x->evicts_only_expiring && l->info.expiring == 0);

@@ -176,6 +176,7 @@ void guard_io_got_clock(struct hs_guard_io *p, hs_ix replica, const struct hs_re
         return;
     }
     int64_t left_ms = GUARD_IO_ORDER_MS - (p->now - p->clock_asked);
-    snprintf(until, sizeof(until), "%" PRId64, guard_io_number(r->text, r->n) + left_ms);
+    snprintf(until, sizeof(until), "%" PRId64,
+             hs_text_integer((struct hs_arg){r->text, r->n}, 0) + left_ms);
     tell(p, replica, ASKED_SWITCH, (const char *const[]){"EVAL", order_script, "0", until}, 4);
 }

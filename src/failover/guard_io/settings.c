@@ -55,7 +55,7 @@ void guard_io_settings_request(struct hs_guard_io *p, struct conn *c)
 
 static uint32_t number(const struct hs_reply *value)
 {
-    int64_t n = guard_io_number(value->text, value->n);
+    int64_t n = hs_text_integer((struct hs_arg){value->text, value->n}, 0);
     return n < 0 ? 0 : n > INT32_MAX ? INT32_MAX : (uint32_t)n;
 }
 

@@ -126,16 +126,11 @@ static bool take_file(struct hs_guard_io *p, struct hs_arg text)
 void guard_io_state_load(struct hs_guard_io *p)
 {
     char text[FILE_LEN];
-    FILE *f = fopen(p->conf.state_file, "re");
-    if (f == NULL) {
-        if (errno != ENOENT)
-            hs_log(HS_LOG_WARNING, "Guard: cannot read '%s': %s. An earlier pause is not restored.",
-                   p->conf.state_file, strerror(errno));
-        return;
-    }
-    size_t n = fread(text, 1, sizeof(text), f);
-    fclose(f);
-    if (!take_file(p, (struct hs_arg){text, n}))
+    ssize_t n = hs_file_read(p->conf.state_file, text, sizeof(text));
+    if (n < 0 && n != -ENOENT)
+        hs_log(HS_LOG_WARNING, "Guard: cannot read '%s': %s. An earlier pause is not restored.",
+               p->conf.state_file, strerror((int)-n));
+    if (n >= 0 && !take_file(p, (struct hs_arg){text, (size_t)n}))
         hs_log(HS_LOG_WARNING,
                "Guard: '%s' is damaged or has an unknown format. A pause, other guards or recent "
                "elections may be forgotten. HEARSAY GUARD shows whether a pause is in force.",

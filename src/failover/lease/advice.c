@@ -10,7 +10,7 @@ uint64_t lease_digest(const struct hs_lease_terms *t)
 {
     size_t n = (t->guards_n + t->witnesses_n) * sizeof(t->grantors[0]);
     uint64_t numbers = (uint64_t)t->reopen_ms << 8 | t->guards_n;
-    return (hs_lease_run((const char *)t->grantors, n) ^ numbers << 1) | 1;
+    return (hs_hash(t->grantors, n) ^ numbers << 1) | 1;
 }
 
 /* A full table forgets the guard that was heard longest ago. */

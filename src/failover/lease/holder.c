@@ -185,7 +185,7 @@ void hs_lease_holder_request(const struct hs_lease_holder *h, const struct hs_le
         out->fenced_ms = (uint32_t)(h->fenced_until - h->now);
     } else {
         out->verb = h->phase == HOLDER_OFFERING ? HS_LEASE_OFFER : HS_LEASE_DISARM;
-        out->fenced_ms = out->verb == HS_LEASE_DISARM && has_restarted(h);
+        out->has_restarted = out->verb == HS_LEASE_DISARM && has_restarted(h);
     }
 }
 

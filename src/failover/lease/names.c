@@ -4,11 +4,6 @@
  */
 #include "hearsay/lease.h"
 
-uint64_t hs_lease_run(const char *run_id, size_t n)
-{
-    return hs_hash(run_id, n);
-}
-
 const char *hs_lease_state_name(enum hs_lease_state s)
 {
     static const char *const names[HS_LEASE_STATES] = {

@@ -5,7 +5,7 @@
  *           [NAMES_PORT SOURCE_PORT IS_CUT_OFF [IS_UNREPLACED]]
  *
  *     TERMS         LEASE_MS REOPEN_MS GUARDS_N WITNESSES_N ID...
- *     SERVER_STATE  ROLE PROCESS RUN FENCE HAS_UNIX_SOCKET [FLAW REFUSES_GUARDS]
+ *     SERVER_STATE  ROLE PROCESS RUN FENCE HAS_UNIX_SOCKET [FLAW REFUSES_GUARDS [HAS_RESTARTED]]
  *
  * A reader ignores further words, so a later release can append fields. One function describes
  * each message for both directions, so the reader and the writer cannot disagree.
@@ -143,6 +143,7 @@ static void request(struct coder *c, struct hs_lease_request *q)
     q->state.has_unix_socket = number(c, q->state.has_unix_socket, 1);
     q->state.flaw = (enum hs_lease_flaw)later_number(c, q->state.flaw, HS_LEASE_FLAWS - 1);
     q->state.refuses_guards = later_number(c, q->state.refuses_guards, 1);
+    q->has_restarted = later_number(c, q->has_restarted, 1);
 }
 
 static void reply(struct coder *c, struct hs_lease_reply *r)

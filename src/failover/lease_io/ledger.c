@@ -11,12 +11,10 @@
 #include "hearsay/file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum {
     SLOT_LEN = 8192, /* whole disk blocks, so that a write cannot damage the other slot */
@@ -71,14 +69,9 @@ static void restore(struct hs_ledger *l, const char *slot, hs_mono now)
 /* NULL, or why the file is of no use. */
 static const char *load(struct hs_ledger *l, hs_mono now)
 {
-    int fd = open(l->path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return errno == ENOENT ? NULL : strerror(errno);
-    ssize_t n = read(fd, l->text, sizeof(l->text));
-    int err = errno;
-    close(fd);
+    ssize_t n = hs_file_read(l->path, l->text, sizeof(l->text));
     if (n < 0)
-        return strerror(err);
+        return n == -ENOENT ? NULL : strerror((int)-n);
     uint64_t even = sequence_of(l->text), odd = sequence_of(l->text + SLOT_LEN);
     l->sequence = even > odd ? even : odd;
     if (l->sequence == 0)

@@ -1,7 +1,6 @@
 /* address.c - where a member is, and whether that is certain. */
 #include "monitor_int.h"
 
-#include <stdio.h>
 #include <string.h>
 
 bool address_is_vouched(const struct hs_monitor *m, const struct hs_topo_node *n)
@@ -29,10 +28,4 @@ void address_doubt(struct hs_monitor *m, const struct hs_node_id *id)
     if (ix != HS_TOPO_NONE)
         resolver_get(&m->resolver, m->known->topo->nodes[ix].ip, RESOLVER_URGENT_MS, m->now.mono,
                      &found);
-}
-
-void address_text(const char *host, uint16_t port, char *out, size_t out_n)
-{
-    bool is_ipv6 = strchr(host, ':') != NULL;
-    snprintf(out, out_n, "%s%s%s:%u", is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "", (unsigned)port);
 }

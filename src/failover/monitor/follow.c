@@ -75,7 +75,7 @@ static void accept_view(struct hs_monitor *m, struct source *s, bool is_changed)
     s->is_ours = true;
     s->why[0] = '\0';
     foreign_gone(m, s->ip, s->port);
-    address_text(s->ip, s->port, m->answered_by, sizeof(m->answered_by));
+    hs_endpoint_text(s->ip, s->port, m->answered_by);
     if (m->state == HS_MONITOR_LOST) {
         char lasted[24];
         snprintf(lasted, sizeof(lasted), "%" PRId64, monitor_since(m, m->answered_at));
@@ -189,7 +189,7 @@ static void combine(struct hs_monitor *m)
 
 /* ---- choosing a cluster ---- */
 
-static bool is_candidate(const struct source *s)
+bool source_has_other_cluster(const struct source *s)
 {
     return s->view != NULL && !s->is_ours && s->view->topo->slots_assigned > 0;
 }
@@ -203,7 +203,7 @@ static struct source *agreed_seed(struct hs_monitor *m, bool *is_ambiguous)
         bool is_pending = s->view == NULL && s->why[0] == '\0';
         if (is_pending && monitor_since(m, m->started_at) < SEEDS_WAIT_MS)
             return NULL;
-        if (!is_candidate(s))
+        if (!source_has_other_cluster(s))
             continue;
         if (first == NULL)
             first = s;
@@ -221,7 +221,7 @@ static void adopt(struct hs_monitor *m, struct source *seed)
         return;
     install(m, first);
     for (struct source *s = seed; s < &m->sources[m->sources_n]; s++)
-        if (is_candidate(s))
+        if (source_has_other_cluster(s))
             accept_view(m, s, false);
 }
 
@@ -238,7 +238,7 @@ static bool replaces(const struct hs_monitor *m, const struct source *seed, int6
 static void forget(struct hs_monitor *m, const struct source *seed)
 {
     char address[ADDRESS_LEN], old_n[16], new_n[16];
-    address_text(seed->ip, seed->port, address, sizeof(address));
+    hs_endpoint_text(seed->ip, seed->port, address);
     snprintf(old_n, sizeof(old_n), "%" PRIu32, m->known->topo->nodes_n);
     snprintf(new_n, sizeof(new_n), "%" PRIu32, seed->view->topo->nodes_n);
     const struct hs_log_field fields[] = {

@@ -41,7 +41,7 @@ static void add(struct hs_monitor *m, const char ip[HS_IP_LEN], uint16_t port,
     memcpy(f->ip, ip, sizeof(f->ip));
     if (member != NULL)
         f->member = *member;
-    address_text(ip, port, address, sizeof(address));
+    hs_endpoint_text(ip, port, address);
     id_text(found, node);
     id_text(member, expected);
     const struct hs_log_field fields[] = {
@@ -54,7 +54,7 @@ static void drop(struct hs_monitor *m, uint32_t i)
 {
     char address[ADDRESS_LEN], lasted[24];
     struct foreigner *f = &m->foreigners[i];
-    address_text(f->ip, f->port, address, sizeof(address));
+    hs_endpoint_text(f->ip, f->port, address);
     snprintf(lasted, sizeof(lasted), "%" PRId64, monitor_since(m, f->since));
     const struct hs_log_field fields[] = {{"address", address}, {"lasted_ms", lasted}};
     hs_events_tell_fields(m->wiring.watch, HS_EVENTS_MONITOR_FOREIGN_OVER, fields, 2);

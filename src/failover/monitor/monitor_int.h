@@ -22,7 +22,7 @@ enum {
     AVOIDED_MAX = 32,    /* the oldest is evicted */
     LOGGED_MAX = 32,     /* different problems within ten seconds; more are not logged */
     WHY_LEN = 256,
-    ADDRESS_LEN = HS_HOST_LEN + 8,
+    ADDRESS_LEN = HS_ENDPOINT_TEXT_LEN,
 };
 
 /* ---- a server that is polled: a seed, or a member on the panel ---- */
@@ -129,7 +129,7 @@ struct hs_monitor {
     bool has_news;      /* a view has changed since the last combination */
     uint32_t views_n, shard_members_n;
     hs_mono started_at, found_at, answered_at, combined_at;
-    char answered_by[HS_IP_LEN + 8];
+    char answered_by[ADDRESS_LEN];
     struct foreigner foreigners[FOREIGNERS_MAX];
     uint32_t foreigners_n;
 
@@ -165,8 +165,6 @@ bool address_is_vouched(const struct hs_monitor *m, const struct hs_topo_node *n
 void address_resolve(struct hs_monitor *m, const struct hs_topo_node *n, char ip[HS_IP_LEN]);
 /* Resolves a member's name again, although the servers may be connected to it. */
 void address_doubt(struct hs_monitor *m, const struct hs_node_id *id);
-/* "host:port", with brackets around an IPv6 address. */
-void address_text(const char *host, uint16_t port, char *out, size_t out_n);
 
 /* ---- server_conn.c ---- */
 
@@ -193,6 +191,7 @@ enum outcome replies_take(struct hs_monitor *m, struct source *s, enum request r
 
 /* ---- follow.c ---- */
 
+bool source_has_other_cluster(const struct source *s);
 /* Takes over a source's new view. False: the source is of no use, see s->why. */
 bool follow_view(struct hs_monitor *m, struct source *s, struct view *v);
 /* Combines the views, and moves between the states. */

@@ -65,7 +65,7 @@ void panel_failed(struct hs_monitor *m, struct source *s)
     uint32_t at = p->avoided_n++ % AVOIDED_MAX;
     p->avoided[at].id = s->id;
     p->avoided[at].at = m->now.mono;
-    address_text(s->ip, s->port, address, sizeof(address));
+    hs_endpoint_text(s->ip, s->port, address);
     hs_log(HS_LOG_VERBOSE, "Monitor: server %s: %s.", address, s->why);
     if (s->is_refusal || monitor_since(m, p->refused_at) > ROTATE_MS)
         snprintf(p->why, sizeof(p->why), "%s: %s", address, s->why);

@@ -31,12 +31,7 @@ __attribute__((format(printf, 3, 4))) static void add(struct hs_monitor_status *
 
 static void name_seed(const struct source *s, char out[ADDRESS_LEN])
 {
-    address_text(s->seed->name, s->seed->port, out, ADDRESS_LEN);
-}
-
-static bool has_other_cluster(const struct source *s)
-{
-    return s->view != NULL && !s->is_ours && s->view->topo->slots_assigned > 0;
+    hs_endpoint_text(s->seed->name, s->seed->port, out);
 }
 
 static void add_disagreement(const struct hs_monitor *m, struct hs_monitor_status *status)
@@ -44,7 +39,7 @@ static void add_disagreement(const struct hs_monitor *m, struct hs_monitor_statu
     const struct source *first = NULL;
     char one[ADDRESS_LEN], other[ADDRESS_LEN];
     for (const struct source *s = &m->sources[SEATS]; s < &m->sources[m->sources_n]; s++) {
-        if (!has_other_cluster(s))
+        if (!source_has_other_cluster(s))
             continue;
         first = first != NULL ? first : s;
         if (first == s || view_relation(first->view, s->view) == RELATION_SAME)
@@ -68,7 +63,7 @@ static void add_seeds(const struct hs_monitor *m, struct hs_monitor_status *stat
         if (s->why[0] == '\0' || shown++ >= SEEDS_SHOWN)
             continue;
         name_seed(s, name);
-        if (!has_other_cluster(s))
+        if (!source_has_other_cluster(s))
             add(status, is_blocking, "Cannot use the seed %s: %s.", name, s->why);
         else if (m->state == HS_MONITOR_FOLLOWING)
             add(status, is_blocking,
@@ -122,7 +117,7 @@ static void add_access(const struct hs_monitor *m, struct hs_monitor_status *sta
 static bool is_seed(const struct hs_monitor *m, const struct foreigner *f)
 {
     for (const struct source *s = &m->sources[SEATS]; s < &m->sources[m->sources_n]; s++)
-        if (has_other_cluster(s) && s->port == f->port && strcmp(s->ip, f->ip) == 0)
+        if (source_has_other_cluster(s) && s->port == f->port && strcmp(s->ip, f->ip) == 0)
             return true;
     return false;
 }
@@ -133,7 +128,7 @@ static void add_foreigners(const struct hs_monitor *m, struct hs_monitor_status 
     for (const struct foreigner *f = m->foreigners; f < m->foreigners + m->foreigners_n; f++) {
         if (f->member.hex[0] == '\0' || is_seed(m, f))
             continue;
-        address_text(f->ip, f->port, address, sizeof(address));
+        hs_endpoint_text(f->ip, f->port, address);
         add(status, false,
             "%s was the address of node %.*s, but now belongs to a server of another cluster, "
             "which is ignored. If the node is gone, remove it with CLUSTER FORGET.",

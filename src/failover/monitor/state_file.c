@@ -31,8 +31,7 @@ static void write_header(const struct hs_monitor *m, bool uses_tls, char out[HEA
         (size_t)snprintf(out, HEADER_LEN, "hearsay-monitor 1 %s", uses_tls ? "tls" : "plain");
     for (uint32_t i = 0; i < m->own.conf.monitor_n; i++) {
         out[n++] = ' ';
-        address_text(m->own.conf.monitor[i].name, m->own.conf.monitor[i].port, out + n,
-                     ADDRESS_LEN);
+        hs_endpoint_text(m->own.conf.monitor[i].name, m->own.conf.monitor[i].port, out + n);
         n += strlen(out + n);
     }
     snprintf(out + n, HEADER_LEN - n, "\n");

@@ -30,7 +30,7 @@ START_TEST(info_names_the_process_and_every_port)
                       "used_cpu_user:0.500000\r\nused_cpu_sys_children:9.000000\r\n"),
                  &info);
     ck_assert_int_eq(info.is.pid, 17);
-    ck_assert(info.is.run == hs_lease_run(A, HS_ID_LEN));
+    ck_assert(info.is.run == hs_hash(A, HS_ID_LEN));
     ck_assert_int_eq(info.is.cpu_us, 1500002);
     ck_assert_uint_eq(info.ports.n, 2);
     ck_assert_uint_eq(info.ports.v[1], 6380);

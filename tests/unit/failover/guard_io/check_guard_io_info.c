@@ -89,7 +89,7 @@ START_TEST(a_process_that_began_with_nothing_is_told_from_others)
     const char *huge =
         "# Persistence\r\nrdb_changes_since_last_save:9223372036854775807\r\nloading:1";
     ck_assert_int_gt(info(huge).changes, 0);
-    ck_assert(info("run_id:1e7c\r\n").run != info("run_id:1e7d\r\n").run);
+    ck_assert(info("# Server\r\nrun_id:1e7c\r\n").run != info("# Server\r\nrun_id:1e7d\r\n").run);
     ck_assert_uint_eq(info("role:master\r\n").run, 0);
 }
 END_TEST
@@ -101,10 +101,10 @@ START_TEST(versions_that_begin_an_election_anew_are_known)
         bool again;
     } rows[] = {{"# Server\r\nredis_version:7.0.15\r\n", false},
                 {"# Server\r\nredis_version:8.0.2\r\n", false},
-                {"redis_version:7.2.4\r\nvalkey_version:8.0.9\r\n", false},
-                {"redis_version:7.2.4\r\nvalkey_version:8.1.1\r\n", true},
-                {"redis_version:7.2.4\r\nvalkey_version:9.0.0\r\n", true},
-                {"valkey_version:10.0\r\n", true}};
+                {"# Server\r\nredis_version:7.2.4\r\nvalkey_version:8.0.9\r\n", false},
+                {"# Server\r\nredis_version:7.2.4\r\nvalkey_version:8.1.1\r\n", true},
+                {"# Server\r\nredis_version:7.2.4\r\nvalkey_version:9.0.0\r\n", true},
+                {"# Server\r\nvalkey_version:10.0\r\n", true}};
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
         ck_assert_msg(info(rows[i].text).restarts_a_vote == rows[i].again, "%s", rows[i].text);
 }
@@ -112,7 +112,7 @@ END_TEST
 
 START_TEST(a_hearsayd_is_known_by_its_name)
 {
-    ck_assert(info("# Server\r\nserver_name:hearsay\r\n").is_hearsayd);
+    ck_assert(info("# Server\r\nhearsay_version:1.0.0\r\n").is_hearsayd);
     ck_assert(!info("# Server\r\nserver_name:valkey\r\n").is_hearsayd);
     ck_assert(!info("# Server\r\nredis_version:7.0.15\r\n").is_hearsayd);
 }
@@ -138,14 +138,14 @@ END_TEST
 
 START_TEST(versions_limits_and_acknowledgements_are_read)
 {
-    ck_assert_uint_ne(info("redis_version:8.0.2\r\n").version,
-                      info("redis_version:8.0.3\r\n").version);
-    ck_assert_uint_ne(info("redis_version:8.0.2\r\n").version,
-                      info("valkey_version:8.0.2\r\n").version);
-    ck_assert_int_eq(info("unexpected_error_replies:3\r\n").health.rejected_n, 3);
-    ck_assert_int_eq(info("cluster_connections:10\r\n").health.links, 10);
+    ck_assert_uint_ne(info("# Server\r\nredis_version:8.0.2\r\n").version,
+                      info("# Server\r\nredis_version:8.0.3\r\n").version);
+    ck_assert_uint_ne(info("# Server\r\nredis_version:8.0.2\r\n").version,
+                      info("# Server\r\nvalkey_version:8.0.2\r\n").version);
+    ck_assert_int_eq(info("# Server\r\nunexpected_error_replies:3\r\n").health.rejected_n, 3);
+    ck_assert_int_eq(info("# Server\r\ncluster_connections:10\r\n").health.links, 10);
     struct hs_guard_info i =
-        info("# Memory\r\nused_memory:900\r\nmaxmemory:1000\r\n"
+        info("# Server\r\n# Memory\r\nused_memory:900\r\nmaxmemory:1000\r\n"
              "maxmemory_policy:allkeys-lru\r\nmem_not_counted_for_evict:100\r\n"
              "# Replication\r\nrole:master\r\nslave0:ip=a,port=1,offset=9,lag=2\r\n"
              "slave1:ip=a,port=2,offset=9,lag=3\r\nslave2:ip=a,port=3,offset=0,lag=0\r\n"

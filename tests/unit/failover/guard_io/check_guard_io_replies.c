@@ -199,9 +199,9 @@ END_TEST
 START_TEST(info_shows_whether_a_master_has_keys_to_evict_and_replicas)
 {
     static const char *const texts[] = {
-        "maxmemory_policy:volatile-lru\r\n# Keyspace\r\ndb0:keys=2,expires=0\r\n",
-        "maxmemory_policy:allkeys-lru\r\n# Keyspace\r\n",
-        "maxmemory_policy:volatile-lru\r\n# Keyspace\r\ndb0:keys=2,expires=1\r\n",
+        "# Server\r\nmaxmemory_policy:volatile-lru\r\n# Keyspace\r\ndb0:keys=2,expires=0\r\n",
+        "# Server\r\nmaxmemory_policy:allkeys-lru\r\n# Keyspace\r\n",
+        "# Server\r\nmaxmemory_policy:volatile-lru\r\n# Keyspace\r\ndb0:keys=2,expires=1\r\n",
         "slave0:ip=::1,port=1\r\n# Keyspace\r\ndb0:keys=2,expires=0\r\n",
     };
     look();

@@ -331,7 +331,7 @@ END_TEST
 /* Agents and guards of different releases must agree on it. */
 START_TEST(a_run_is_named_by_fnv_1a)
 {
-    ck_assert_uint_eq(hs_lease_run("a", 1), 0xaf63dc4c8601ec8cu);
+    ck_assert_uint_eq(hs_hash("a", 1), 0xaf63dc4c8601ec8cu);
 }
 END_TEST
 

@@ -29,6 +29,7 @@ START_TEST(the_longest_request_keeps_every_field)
             .number = UINT64_MAX,
             .stamp = UINT64_MAX - 1,
             .fenced_ms = UINT32_MAX,
+            .has_restarted = true,
             .is_leaving = true,
             .state = {HS_LEASE_REPLICA, HS_LEASE_EXITING, UINT64_MAX - 2, HS_LEASE_FENCE_BROKEN,
                       true, HS_LEASE_FLAW_REPLICA, true, false},
@@ -38,6 +39,7 @@ START_TEST(the_longest_request_keeps_every_field)
     ck_assert(hs_channel_get_request(hs_channel_put_request(&q, text), &got));
     ck_assert(got.verb == q.verb && got.is_for_witness && got.is_leaving);
     ck_assert(got.term == q.term && got.number == q.number && got.stamp == q.stamp);
+    ck_assert(got.has_restarted);
     ck_assert(got.fenced_ms == q.fenced_ms && got.state.run == q.state.run);
     ck_assert(got.state.role == q.state.role && got.state.process == q.state.process);
     ck_assert(got.state.fence == q.state.fence && got.state.has_unix_socket);
