@@ -24,13 +24,13 @@
 enum {
     HS_GUARDS_MAX = 16, /* further guards are ignored */
     HS_GUARD_ACTIONS_MAX = 256,
-    HS_GUARD_REASON_LEN = 128, /* of a pause */
+    HS_GUARD_REASON_LEN = 128, /* the reason text of a pause */
     HS_GUARD_ZONE_LEN = 256,
     HS_GUARD_ORDER_MS = 200, /* an older order must not be sent */
 };
 
 struct hs_guard_conf {
-    bool acts;       /* false: everything but the order */
+    bool acts;       /* false: observe only, and send no order */
     uint32_t quorum; /* guards that must agree; 0: a majority of the known guards */
     uint32_t silent_after_ms;
     uint32_t restart_grace_ms; /* for a crashed master that has persistence */
@@ -46,12 +46,12 @@ size_t hs_guard_size(uint32_t nodes_max);
 /* In hs_guard_size() bytes of zeroed memory, aligned as hs_alloc() does. */
 struct hs_guard *hs_guard_init(void *memory, uint32_t nodes_max, const struct hs_guard_conf *conf,
                                hs_mono now);
-/* Before the first view: that node was a guard when this one last ran. */
+/* Restores a guard that was known before a restart. Call before the first view. */
 void hs_guard_know(struct hs_guard *g, const struct hs_node_id *id);
 
 enum { HS_GUARD_ELECTIONS_MAX = 64 }; /* further nodes are forgotten in a restart */
 
-/* What recent elections still prevent. */
+/* The waiting periods that follow recent elections. */
 struct hs_guard_elections {
     uint64_t epoch; /* the highest config epoch; 0: unknown */
     uint32_t n;
@@ -106,10 +106,10 @@ enum hs_guard_verb {
 };
 
 enum hs_guard_word {
-    HS_GUARD_WORD_OK,     /* of all but GRANT */
+    HS_GUARD_WORD_OK,     /* the reply to every verb except GRANT */
     HS_GUARD_WORD_AGREE,  /* the master is dead, and the asker has the lease */
     HS_GUARD_WORD_UNSURE, /* not known yet; ask again */
-    HS_GUARD_WORD_ALIVE,  /* it gave a sign of life */
+    HS_GUARD_WORD_ALIVE,  /* the master has shown a sign of life */
     HS_GUARD_WORD_TAKEN,  /* another guard has the lease */
     HS_GUARD_WORD_HOLD,   /* pause, block or rate limit; to MEET: another cluster */
     HS_GUARD_WORDS,
@@ -169,7 +169,7 @@ struct hs_guard_settings {
     struct hs_guard_login logins[HS_GUARD_LOGINS_MAX];
 };
 
-/* What a server could carry as a master, from the complete INFO. */
+/* A server's capacity to serve as a master, from the complete INFO. */
 struct hs_guard_health {
     bool is_known;
     bool has_disk_error; /* its last save or AOF write failed */
@@ -212,7 +212,7 @@ struct hs_guard_listing {
     } doubts[HS_GUARD_DOUBTS_MAX];
 };
 
-/* What INFO says. */
+/* The parsed reply to INFO. */
 struct hs_guard_info {
     bool is_replica, link_up, is_syncing, was_synced;
     int64_t offset;            /* replication offset */
@@ -222,12 +222,12 @@ struct hs_guard_info {
     int64_t down_s;            /* a replica: since its link ended; -1: it is up, or never was */
     int64_t keys;              /* -1: not reported */
     int64_t expiring;          /* keys with a time to live; valid with `keys` */
-    int64_t changes;           /* of its data since it began, loading included; -1: not reported */
+    int64_t changes;           /* data changes since start, including loading; -1: not reported */
     int64_t downs;             /* clients it has refused since it takes the cluster for down;
                                   -1: not reported */
-    bool restarts_a_vote;      /* a second order is followed (Valkey from 8.1 on) */
-    bool is_hearsayd;          /* without an offset it has nothing, whatever its link is */
-    char master_ip[HS_IP_LEN]; /* a replica: whom it follows */
+    bool restarts_a_vote;      /* a second order restarts the election (Valkey 8.1+) */
+    bool is_hearsayd;          /* such a node has data only if it reports an offset */
+    char master_ip[HS_IP_LEN]; /* replicas only */
     uint16_t master_port;      /* 0: not reported */
     uint64_t history;          /* hash of master_replid; 0: not reported */
     int64_t writes;            /* rdb_changes_since_last_save; valid whenever `changes` is */
@@ -248,8 +248,8 @@ struct hs_guard_info {
 
 enum hs_guard_tried {
     HS_GUARD_ACCEPTED,
-    HS_GUARD_REFUSED,    /* by the kernel of its host */
-    HS_GUARD_UNANSWERED, /* nothing came, or something else */
+    HS_GUARD_REFUSED,    /* ECONNREFUSED */
+    HS_GUARD_UNANSWERED, /* a timeout or another error */
     HS_GUARD_CLOSED,     /* accepted, then closed by the peer before either side sent a byte */
     HS_GUARD_DISPLACED,  /* not attempted: another node has answered at that address */
 };
@@ -272,7 +272,7 @@ enum hs_guard_event_type {
     HS_GUARD_EV_NOGUARD, /* node: it is not a guard */
     HS_GUARD_EV_ORDERED, /* node, ok: what the replica said to the order */
     HS_GUARD_EV_LATE,    /* node: the order was not sent: too late, or no connection */
-    HS_GUARD_EV_FENCED,  /* node, ok: its host is surely off */
+    HS_GUARD_EV_FENCED,  /* node, ok: the host is confirmed to be off */
     HS_GUARD_EV_PAUSE,   /* pause, numbered by Unix ms: left_ms 0 ends it; ok: read from disk */
     HS_GUARD_EV_SWITCH,  /* id, replica: an operator wants a replica in this master's place */
     HS_GUARD_EV_REFUSED, /* node: it refused the switchover, or did not get it */
@@ -318,13 +318,13 @@ enum hs_guard_note {
     HS_GUARD_NOTE_TOLD,     /* replica was sent the order, or would have been */
     HS_GUARD_NOTE_REPLACED, /* replica is master */
     HS_GUARD_NOTE_LOST,     /* the election was not won in time */
-    HS_GUARD_NOTE_HELD,     /* hold: nothing is done */
+    HS_GUARD_NOTE_HELD,     /* hold: why no replica is promoted */
     HS_GUARD_NOTE_BACK,     /* the master was back before anything was done */
-    HS_GUARD_NOTE_PAUSE,    /* began, or was changed */
+    HS_GUARD_NOTE_PAUSE,    /* a pause began or changed */
     HS_GUARD_NOTE_RESUME,
-    HS_GUARD_NOTE_ZONES,     /* they became what hs_guard_zones() says */
+    HS_GUARD_NOTE_ZONES,     /* the result of hs_guard_zones() changed */
     HS_GUARD_NOTE_SWITCHING, /* master, replica: the switchover was ordered */
-    HS_GUARD_NOTE_SWITCHED,  /* it did so, or hold says why not: one for each EV_SWITCH */
+    HS_GUARD_NOTE_SWITCHED,  /* the result of each EV_SWITCH; hold: why it failed */
     HS_GUARD_NOTE_STRANDED,  /* master, replica: see hs_guard_survivor() */
     HS_GUARD_NOTES,
 };
@@ -332,7 +332,7 @@ enum hs_guard_note {
 enum hs_guard_action_type {
     HS_GUARD_ACT_TRY,   /* node: new connections to both its ports */
     HS_GUARD_ACT_INFO,  /* node: ask it for INFO */
-    HS_GUARD_ACT_DATA,  /* the same, with what it says of its data */
+    HS_GUARD_ACT_DATA,  /* node: ask for INFO, including data statistics */
     HS_GUARD_ACT_PING,  /* node */
     HS_GUARD_ACT_ASK,   /* node: a guard; verb, master, replica */
     HS_GUARD_ACT_ORDER, /* node: a replica: CLUSTER FAILOVER FORCE */
@@ -356,7 +356,7 @@ struct hs_guard_action {
     bool with_settings; /* INFO, DATA: read the server's settings in the same round trip */
     bool with_listing;  /* DATA: read the server's CLUSTER NODES too, as with_settings does */
     bool reconnect;     /* INFO, DATA: replace a connection that is down or unanswered */
-    uint32_t guards_n;  /* who agree */
+    uint32_t guards_n;  /* guards that agree */
     /* Since the first sign: when the crash was proven, when enough
      * guards agreed, when the order was sent, and now. */
     int64_t known_ms, agreed_ms, told_ms, after_ms;
@@ -379,7 +379,7 @@ bool hs_guard_leave(struct hs_guard *g);
 /* Asserts every invariant, in time linear in the number of nodes. For tests. */
 void hs_guard_check(const struct hs_guard *g);
 
-/* Fills in who asks about whom, and the pause in force. */
+/* Fills in the IDs of this guard, the master and the replica, and the current pause. */
 void hs_guard_question(const struct hs_guard *g, hs_ix master, hs_ix replica,
                        struct hs_guard_question *out);
 
@@ -418,7 +418,7 @@ void hs_guard_state(const struct hs_guard *g, hs_mono now, struct hs_guard_state
 /* How the guards are spread over zones. */
 enum hs_guard_zoning {
     HS_GUARD_ZONES_FINE,
-    HS_GUARD_ZONES_UNSAID,  /* by some guards */
+    HS_GUARD_ZONES_UNSAID,  /* some guards have no configured zone */
     HS_GUARD_ZONES_CROWDED, /* one zone has a majority of the guards */
 };
 
@@ -430,7 +430,7 @@ struct hs_guard_zones {
 
 void hs_guard_zones(const struct hs_guard *g, struct hs_guard_zones *out);
 
-/* The other guards that are known; how many. */
+/* Another guard. hs_guard_peers() lists all known guards, and returns their number. */
 struct hs_guard_peer {
     hs_ix node;
     bool up, acts, is_hindered;
@@ -445,7 +445,7 @@ hs_ix hs_guard_candidate(const struct hs_guard *g, hs_ix master, enum hs_guard_h
 
 /* What the guards would do if a master's process exited now. */
 struct hs_guard_forecast {
-    enum hs_guard_hold hold; /* its row has the outcome */
+    enum hs_guard_hold hold; /* hs_guard_reason() gives the outcome */
     hs_ix replica;           /* the candidate, or HS_NIL */
     const char *difference;  /* static; "" unless the hold is HS_GUARD_DIFFERS */
     int64_t wait_ms;         /* if the outcome is HS_GUARD_WAIT */
@@ -467,7 +467,7 @@ bool hs_guard_is_switching(const struct hs_guard *g);
 hs_ix hs_guard_survivor(const struct hs_guard *g, hs_ix master);
 /* Whether that master has restarted without data that a replica still has. */
 bool hs_guard_is_empty(const struct hs_guard *g, hs_ix ix);
-/* Whether that server answers this guard, and has in the last second. */
+/* Whether the server has answered this guard within the last second. */
 bool hs_guard_answers(const struct hs_guard *g, hs_ix ix);
 /* The time since that server's count of CLUSTERDOWN replies last grew; huge if it never did. */
 int64_t hs_guard_refused_ms(const struct hs_guard *g, hs_ix ix);

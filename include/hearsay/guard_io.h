@@ -33,9 +33,9 @@ struct hs_guard_io_conf {
     uint32_t reader; /* the guard thread's reader number in both snapshots */
     uint32_t nodes_max;
     struct hs_tls *tls;      /* NULL without TLS */
-    struct hs_events *watch; /* is told what the guard does */
-    const char *state_file;  /* of a pause; outlives the guard thread */
-    /* On the guard thread's thread: hs_guard_io_switched() has something. NULL for nobody. */
+    struct hs_events *watch; /* receives the guard's events */
+    const char *state_file;  /* stores a pause; must outlive the guard thread */
+    /* Called on the guard thread when hs_guard_io_switched() has a result. May be NULL. */
     void (*switched)(void *ctx);
     void *switched_ctx;
     /* The agent in this process, as a witness. NULL if there is none. */
@@ -115,7 +115,7 @@ uint32_t hs_guard_io_orders(struct hs_guard_io *p,
 /* Whether some server refuses this guard's user, or is outside guard-auth-networks. */
 bool hs_guard_io_lacks_access(const struct hs_guard_io *p);
 
-/* Which server refused this guard's user last, and its words; "" for none. */
+/* The last server that rejected this guard's user, and its error; "" for none. */
 enum { HS_GUARD_IO_REFUSAL_LEN = 192 };
 void hs_guard_io_refusal(struct hs_guard_io *p, char *buf, size_t n);
 
@@ -123,7 +123,7 @@ void hs_guard_io_refusal(struct hs_guard_io *p, char *buf, size_t n);
 enum { HS_GUARD_IO_ZONES_LEN = 512 };
 bool hs_guard_io_zones(struct hs_guard_io *p, char text[HS_GUARD_IO_ZONES_LEN]);
 
-/* The state, for a look; the guard waits meanwhile. */
+/* Locks the guard's state for reading. The guard thread blocks until hs_guard_io_end(). */
 const struct hs_guard *hs_guard_io_begin(struct hs_guard_io *p);
 void hs_guard_io_end(struct hs_guard_io *p);
 
@@ -189,7 +189,7 @@ struct hs_guard_io_server {
     bool has_no_replicas;      /* a master whose INFO lists no connected replica */
     /* Its reply to a command that any client may send, such as BUSY or MISCONF; "" if it works. */
     char error[HS_GUARD_IO_ERROR_LEN];
-    char admission_error[HS_GUARD_IO_ERROR_LEN]; /* with which it turned the last connection away */
+    char admission_error[HS_GUARD_IO_ERROR_LEN]; /* why it rejected the last connection */
     struct hs_guard_io_replication replication;
     struct hs_guard_io_dead_end dead_end;
     uint16_t source_port; /* of the command connection; 0 without one */
@@ -213,18 +213,18 @@ void hs_guard_io_difference(const struct hs_guard_io *p, hs_ix master,
                             const struct hs_guard_forecast *f,
                             char out[HS_GUARD_IO_DIFFERENCE_LEN]);
 
-/* What INFO-like texts and metrics show: counters first, then how it is now. */
+/* The values in status replies and metrics: counters first, then gauges. */
 enum hs_guard_io_value {
     HS_GUARD_IO_TOLD,     /* replicas that were told to take over */
-    HS_GUARD_IO_REPLACED, /* and won */
+    HS_GUARD_IO_REPLACED, /* ordered replicas that won their election */
     HS_GUARD_IO_LOST,
-    HS_GUARD_IO_WOULD,    /* would have been told, were the guard not only to observe */
-    HS_GUARD_IO_HOLDS,    /* deaths about which nothing was done, by reason */
-    HS_GUARD_IO_SWITCHED, /* masters that handed over, as an operator wanted */
+    HS_GUARD_IO_WOULD,    /* orders withheld in observe mode */
+    HS_GUARD_IO_HOLDS,    /* crashes for which no order was sent */
+    HS_GUARD_IO_SWITCHED, /* completed switchovers */
     HS_GUARD_IO_NOT_SWITCHED,
     HS_GUARD_IO_DIALS,
     HS_GUARD_IO_QUESTIONS,      /* sent to servers and guards */
-    HS_GUARD_IO_FULL,           /* left out for want of room */
+    HS_GUARD_IO_FULL,           /* requests dropped because a queue was full */
     HS_GUARD_IO_DIALS_DEFERRED, /* probes of a suspect that the cluster-wide limit postponed */
     HS_GUARD_IO_LEASE_REQUESTS, /* answered */
     HS_GUARD_IO_REVOKED,        /* masters whose lease was revoked */
@@ -233,15 +233,15 @@ enum hs_guard_io_value {
     HS_GUARD_IO_DENIED = HS_GUARD_IO_COUNTERS, /* servers that refuse this guard's user */
     HS_GUARD_IO_GUARDS_KNOWN,                  /* this one included */
     HS_GUARD_IO_GUARDS_UP,
-    HS_GUARD_IO_GUARDS_NEEDED, /* that have to agree */
-    HS_GUARD_IO_QUORUM,        /* 1: so many answer */
+    HS_GUARD_IO_GUARDS_NEEDED, /* the size of the quorum */
+    HS_GUARD_IO_QUORUM,        /* 1 if a quorum of the guards answers */
     HS_GUARD_IO_VOTERS_KNOWN,
     HS_GUARD_IO_VOTERS_UP,
     HS_GUARD_IO_SHARDS,
-    HS_GUARD_IO_SHARDS_BARE, /* without a replica that could be told */
+    HS_GUARD_IO_SHARDS_BARE, /* shards without an eligible replica */
     HS_GUARD_IO_PAUSED_S,
     HS_GUARD_IO_ACTED, /* failovers of the last minute, of all guards */
-    HS_GUARD_IO_READY, /* 1: it could act now */
+    HS_GUARD_IO_READY, /* 1 if this guard could order a failover now */
     HS_GUARD_IO_MASTERS_LEASED,
     HS_GUARD_IO_SERVERS_WITH_AGENT,
     HS_GUARD_IO_VALUES,

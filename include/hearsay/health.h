@@ -49,7 +49,7 @@ struct hs_health_guard {
     struct hs_guard_state state;
     uint64_t values[HS_GUARD_IO_VALUES];
     bool has_key, shares_key; /* requirepass is set; it equals guard-auth-pass */
-    bool is_spread;           /* over zones, as the next sentence says */
+    bool is_spread;           /* the guards are spread over zones; see `zones` */
     char zones[HS_GUARD_IO_ZONES_LEN];
     char refusal[HS_GUARD_IO_REFUSAL_LEN];
     const char *save_error, *promises_error; /* NULL for none */
@@ -156,7 +156,7 @@ enum hs_health_code {
 
 enum hs_health_verdict {
     HS_HEALTH_HEALTHY,  /* no outage, and nothing impaired */
-    HS_HEALTH_DEGRADED, /* one of those, while the cluster as a whole works */
+    HS_HEALTH_DEGRADED, /* a partial outage or an impairment */
     HS_HEALTH_DOWN,
     HS_HEALTH_UNKNOWN, /* the view is stale */
     HS_HEALTH_VERDICTS,
@@ -169,7 +169,7 @@ enum hs_health_scope {
     HS_HEALTH_HOST,       /* an agent's local servers; it watches no cluster */
 };
 
-/* The last that applies. */
+/* A node's state. If several states apply, the last in this list wins. */
 enum hs_health_state {
     HS_HEALTH_NODE_OK,
     HS_HEALTH_NODE_REFUSING,    /* it runs, but its clients get errors */
@@ -178,12 +178,12 @@ enum hs_health_state {
     HS_HEALTH_NODE_PFAIL,
     HS_HEALTH_NODE_CRASHED, /* this guard saw its process exit, or its lease revoked */
     HS_HEALTH_NODE_FAIL,
-    HS_HEALTH_NODE_LEFT, /* its fleet, which is no problem */
+    HS_HEALTH_NODE_LEFT, /* it has left its fleet, which is no fault */
     HS_HEALTH_STATES,
 };
 
 enum hs_health_replication {
-    HS_HEALTH_UNREPORTED, /* a master; or only a guard would know */
+    HS_HEALTH_UNREPORTED, /* a master, or this node has no guard to poll INFO */
     HS_HEALTH_STREAMING,
     HS_HEALTH_SYNCING,
     HS_HEALTH_STALLED, /* the link is up, but the master's writes are not applied */
@@ -216,7 +216,7 @@ struct hs_health_report {
     enum hs_health_verdict verdict;
     enum hs_health_scope scope;
     char summary[HS_HEALTH_TEXT_LEN];
-    bool is_stale; /* the topology must not be taken for the present */
+    bool is_stale; /* the topology may be out of date */
     uint32_t slots_served, slots_unavailable;
     uint32_t masters_n, masters_up;    /* with slots; up: ok or refusing */
     uint32_t bare_n;                   /* masters without a working replica */

@@ -68,11 +68,11 @@ enum hs_lease_fence {
 
 /* Why a fence is broken. The numbers are part of the protocol. */
 enum hs_lease_flaw {
-    HS_LEASE_FLAW_NONE,      /* or the agent's release gives no reason that this one knows */
+    HS_LEASE_FLAW_NONE,      /* also for a reason that this release does not know */
     HS_LEASE_FLAW_RULES,     /* the nftables table is missing or changed */
     HS_LEASE_FLAW_DISK,      /* the terms, or a promise, cannot be saved */
     HS_LEASE_FLAW_ELSEWHERE, /* the server's sockets are in another network namespace */
-    HS_LEASE_FLAW_UNLOCATED, /* nothing proves that they are in the agent's */
+    HS_LEASE_FLAW_UNLOCATED, /* the namespace of the server's sockets is unknown */
     HS_LEASE_FLAW_REPLICA,   /* a replica's connection cannot be told from those of clients */
     HS_LEASE_FLAW_TERMS,     /* a restarted agent has found a fence, but not its terms */
     HS_LEASE_FLAW_MPTCP,     /* the server listens with Multipath TCP */
@@ -261,7 +261,7 @@ const char *hs_lease_cause_text(enum hs_lease_cause c); /* a clause for the log 
 /* ---- the grantor: one in each agent, as its witness, and one inside each hs_guard ---- */
 
 struct hs_lease_grantor;
-/* A request about one master more is refused. */
+/* The grantor refuses requests about more than masters_max masters. */
 size_t hs_lease_grantor_size(uint32_t masters_max);
 /* In zeroed memory, aligned as hs_alloc() does. `seed` must differ from one process to the next. */
 struct hs_lease_grantor *hs_lease_grantor_init(void *memory, uint32_t masters_max, uint64_t seed,
