@@ -25,7 +25,6 @@ class Shard(typing.NamedTuple):
     lost: Loss = Loss()  # acknowledged writes that the final master lacks
     confirmed_lost: Loss = Loss()  # those of them that WAIT 1 had confirmed
     copies: int = 2
-    has_master: bool = True
 
 
 class Figures(typing.NamedTuple):
@@ -54,8 +53,7 @@ def measure(record: Record) -> Figures:
     for writes, remains in zip(by_shard, record.shards):
         lost = [w for w in writes if remains.values is not None and w.value not in remains.values]
         shards.append(Shard(outage_s(writes, record.ended), loss(lost),
-                            loss([w for w in lost if w.is_confirmed]), remains.copies,
-                            remains.values is not None))
+                            loss([w for w in lost if w.is_confirmed]), remains.copies))
     played = [entry for entry in record.timeline if entry.at >= 0]
     orders = [e for e in played if e.source == "log" and ORDERED.search(e.text)]
     crashes = [e for e in played if e.text == "killed" and e.node[0] == "s"

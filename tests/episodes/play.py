@@ -114,10 +114,17 @@ class Side:
                     claims.append((me.epoch, server))
         return max(claims, key=lambda claim: claim[0], default=(0, None))[1]
 
+    def is_wiped(self, shard: int) -> bool:
+        """Whether no server can hold data of the shard, in memory or on disk."""
+        with contextlib.suppress(*Refusal):
+            return self.stage.episode.settings.persistence == "none" and not any(
+                ask(server, "DBSIZE") for server in self.stage.shard(shard) if server.alive())
+        return False
+
     def remains(self, shard: int) -> Remains:
         master = self.owner(lib.slot_of(LOG_TAGS[shard]))
         if not master:
-            return Remains(None, 0)
+            return Remains(frozenset() if self.is_wiped(shard) else None, 0)
         values = frozenset(ask(master, "LRANGE", f"{LOG_TAGS[shard]}log", 0, -1))
         return Remains(values, 1 + sum(map(is_in_sync, self.stage.shard(shard))))
 
@@ -129,7 +136,7 @@ class Side:
         source, target = self.owner(KEYS_SLOT), self.owner(lib.slot_of(LOG_TAGS[1]))
         is_migrating = source and f"[{KEYS_SLOT}->-" in ask(source, "CLUSTER", "NODES")
         if not source or (is_migrating and not target):
-            return None
+            return KEYS if self.is_wiped(0) else None
         reachable = keys(source)
         if is_migrating and f"[{KEYS_SLOT}-<-" in ask(target, "CLUSTER", "NODES"):
             reachable |= keys(target)

@@ -29,7 +29,7 @@ class Entry(typing.NamedTuple):
 class Remains(typing.NamedTuple):
     """What a shard holds in the end."""
 
-    values: typing.Optional[typing.FrozenSet[str]]  # None if no master is running
+    values: typing.Optional[typing.FrozenSet[str]]  # None if unknown, because no master runs
     copies: int  # the running master and the replicas that are in sync with it
 
 
