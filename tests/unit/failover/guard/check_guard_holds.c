@@ -1,6 +1,6 @@
 /* check_guard_holds.c - the manual's table of reasons is the code's table.
  *
- * `check_guard_holds --print` prints the rows for docs/reference/failover.md.
+ * `check_guard_holds --print` prints docs/reference/reasons.md.
  */
 #include "hs_test.h"
 
@@ -16,6 +16,12 @@ static const char *table(void)
     static char text[HS_GUARD_HOLDS * 512];
     char *end = stpcpy(
         text,
+        "# Failover reasons\n\n"
+        "`build/check_guard_holds --print` generates this page.\n\n"
+        "`+guard-held`, `+guard-switchover` and `HEARSAY GUARD` use these names. Each reason has\n"
+        "a [proof](failover.md#proofs) and an\n"
+        "[outcome](../guides/failover-guards.md#three-outcomes). `GUARD CHECK` fails if any shard\n"
+        "has an `error`, or if every shard has a `warning`.\n\n"
         "| Reason | Proof | Outcome | Severity | Meaning | Remedy |\n|---|---|---|---|---|---|\n");
     for (enum hs_guard_hold h = 0; h < HS_GUARD_HOLDS; h++) {
         const struct hs_guard_reason *r = hs_guard_reason(h);
@@ -24,19 +30,18 @@ static const char *table(void)
                         hs_guard_outcome_name(r->outcome), severities[r->severity],
                         toupper(r->text[0]), r->text + 1, r->remedy);
     }
-    *end = '\n';
     return text;
 }
 
 START_TEST(the_manual_has_the_generated_table)
 {
     static char page[1 << 16];
-    FILE *f = fopen(HS_SOURCE_DIR "/docs/reference/failover.md", "r");
+    FILE *f = fopen(HS_SOURCE_DIR "/docs/reference/reasons.md", "r");
     ck_assert_ptr_nonnull(f);
     ck_assert_uint_gt(fread(page, 1, sizeof(page) - 1, f), 0);
     fclose(f);
-    ck_assert_msg(strstr(page, table()) != NULL, "replace the table in docs/reference/failover.md "
-                                                 "with the output of check_guard_holds --print");
+    ck_assert_msg(strcmp(page, table()) == 0, "replace docs/reference/reasons.md "
+                                              "with the output of check_guard_holds --print");
 }
 END_TEST
 
