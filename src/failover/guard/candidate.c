@@ -18,6 +18,16 @@ static bool should_wait_for_other_host(const struct hs_guard *g, const struct no
     return ix != HS_NIL;
 }
 
+/* A switchover that no operator asked for needs the checks of a failover, on fresh facts. The
+ * master may have begun a migration just before its port closed. */
+static enum hs_guard_hold judge_for_handover(struct promotion p)
+{
+    if (p.master->report.settings_at < p.g->switchover.began_at)
+        return HS_GUARD_SILENT;
+    p.is_forecast = p.is_host_lost = true;
+    return guard_prove(&p);
+}
+
 /* The master blocks its writers until the replica has caught up and won, so both must be quick.
  * The operator may want a replica of a newer version or with other modules. */
 static enum hs_guard_hold judge_for_switchover(const struct promotion *p)
@@ -46,7 +56,7 @@ static enum hs_guard_hold judge_for_switchover(const struct promotion *p)
         return HS_GUARD_READ_ONLY;
     if (r->report.info.offset < g->switchover.offset || should_wait_for_other_host(g, p->master, r))
         return HS_GUARD_BEHIND;
-    return HS_GUARD_FREE;
+    return g->switchover.is_unasked ? judge_for_handover(*p) : HS_GUARD_FREE;
 }
 
 /* In a rescue, replicas that would fail clients compete too. */

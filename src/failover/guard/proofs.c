@@ -39,20 +39,6 @@ static enum hs_guard_hold prove_eligible(const struct promotion *p)
     return p->replica->replica.no_failover ? HS_GUARD_NO_FAILOVER : HS_GUARD_FREE;
 }
 
-/* A promoted replica that does not know of a migration hides the keys that have moved. An old
- * IMPORTING marker hides nothing, because clients reach a target only through its source. */
-enum hs_guard_hold guard_prove_no_migration(const struct promotion *p)
-{
-    const struct report *m = &p->master->report, *r = &p->replica->report;
-    bool is_known = is_resharding(p->master) ? m->info.knows_migrations && r->info.knows_migrations
-                                             : m->listing.open_slots == r->listing.open_slots;
-    if (is_known)
-        return HS_GUARD_FREE;
-    bool may_hide = m->listing.is_exporting || guard_has_migration_peer(p->g, p->master) ||
-                    p->g->now - p->master->master.migrating_at < GUARD_MIGRATION_MS;
-    return may_hide ? HS_GUARD_MIGRATING : HS_GUARD_FREE;
-}
-
 /* A rescue that both hides and evicts keys may lose more than it saves. */
 static enum hs_guard_hold prove_no_operation(const struct promotion *p)
 {

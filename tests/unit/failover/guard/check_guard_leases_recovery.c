@@ -118,6 +118,18 @@ START_TEST(a_master_hands_over_when_all_agents_of_its_shard_are_lost)
 }
 END_TEST
 
+START_TEST(a_master_that_has_just_begun_a_migration_does_not_hand_over)
+{
+    begin_leased(1);
+    hosts_kill(&w, 0);
+    hosts_kill(&w, REPLICA);
+    w.servers[0].is_migrating = true;
+    hosts_run(&w, 5000);
+    ck_assert_int_eq(w.owners[0], 0);
+    end();
+}
+END_TEST
+
 START_TEST(a_master_hands_over_after_the_guards_have_missed_the_time_for_an_order)
 {
     begin_leased(1);
@@ -339,6 +351,7 @@ int main(void)
     tcase_add_loop_test(t, a_crashed_master_is_closed_only_if_it_returns_in_a_partition, 0, 2);
     tcase_add_test(t, guards_that_stop_during_a_revocation_leave_no_promise_behind);
     tcase_add_test(t, leases_continue_after_a_guard_with_a_new_id_has_replaced_a_lost_guard);
+    tcase_add_test(t, a_master_that_has_just_begun_a_migration_does_not_hand_over);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

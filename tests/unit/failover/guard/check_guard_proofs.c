@@ -222,6 +222,23 @@ START_TEST(restarted_guards_know_of_recent_elections)
 }
 END_TEST
 
+START_TEST(a_restarted_guard_bars_a_replica_by_the_timeout_of_the_servers)
+{
+    start(1);
+    w.conf.node_timeout_ms = 10 * WORLD_TIMEOUT_MS;
+    w.servers[0].settings.node_timeout_ms = WORLD_TIMEOUT_MS;
+    w.guards[0].up = false;
+    world_fail_over(&w, 3, 50);
+    world_run(&w, 10000);
+    world_start_guard(&w, 0);
+    world_run(&w, 3 * WORLD_TIMEOUT_MS);
+    ck_assert_int_eq(hs_guard_forecast(w.guards[0].g, 3).hold, HS_GUARD_BARRED);
+    world_run(&w, 2 * WORLD_TIMEOUT_MS);
+    ck_assert_int_eq(hs_guard_forecast(w.guards[0].g, 3).hold, HS_GUARD_FREE);
+    world_fini(&w);
+}
+END_TEST
+
 START_TEST(a_lost_election_is_repeated_when_the_servers_have_marked_the_master)
 {
     start(1);
@@ -279,6 +296,7 @@ int main(void)
     tcase_add_loop_test(t, another_memory_limit_that_is_far_off_costs_a_wait, 0,
                         sizeof(rooms) / sizeof(rooms[0]));
     tcase_add_test(t, a_replica_that_has_just_moved_in_may_be_ahead);
+    tcase_add_test(t, a_restarted_guard_bars_a_replica_by_the_timeout_of_the_servers);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

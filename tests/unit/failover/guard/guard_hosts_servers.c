@@ -142,7 +142,8 @@ static bool take_order(struct hosts *w, int server)
     return true;
 }
 
-static struct hs_guard_info info_of(const struct hosts *w, const struct redis *s)
+static struct hs_guard_info info_of(const struct hosts *w, const struct redis *s,
+                                    bool with_settings)
 {
     int owner = w->owners[s->shard];
     bool link_up = !s->is_master && is_linked(w, s);
@@ -158,6 +159,9 @@ static struct hs_guard_info info_of(const struct hosts *w, const struct redis *s
         .keys = 1000,
         .changes = 1000,
         .downs = -1,
+        .has_settings = with_settings,
+        .has_listing = with_settings && s->is_migrating,
+        .listing = {.open_slots = 1, .is_exporting = true},
         .master_port = (uint16_t)(s->is_master ? 0 : 7000 + owner),
     };
     for (const struct redis *r = w->servers; r < w->servers + w->servers_n && s->is_master; r++)
@@ -208,7 +212,8 @@ void hosts_command(struct hosts *w, const struct item *it)
     else if (type == HS_GUARD_ACT_PING)
         hosts_tell(w, it->host, it->peer, HS_GUARD_EV_ALIVE);
     else
-        hosts_tell(w, it->host, it->peer, HS_GUARD_EV_INFO)->info = info_of(w, s);
+        hosts_tell(w, it->host, it->peer, HS_GUARD_EV_INFO)->info =
+            info_of(w, s, it->action.with_settings);
 }
 
 void hosts_sockets_close(struct hosts *w, int server)
