@@ -110,7 +110,10 @@ def late_writes(writes: typing.Sequence[Write], orders: typing.Sequence[Entry],
         # Two writers may read their replies in another order than the server wrote them.
         has_overtaken = any(first.server == write.server and first.position < write.position
                             and first.sent < write.acked < first.acked for first in firsts)
-        if write.took_over or has_overtaken or write.server not in terms:
+        # A rescued former master has none of its successor's writes.
+        is_promoted = any(o.node == write.server and max(terms.values(), default=0) < o.at
+                          < write.sent for o in orders)
+        if write.took_over or has_overtaken or is_promoted or write.server not in terms:
             terms[write.server] = write.acked
         # Only a local reply is known not to have waited in the network.
         taken_after = max(write.sent, write.acked - reply_s) if write.is_local else write.sent

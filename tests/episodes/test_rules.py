@@ -100,11 +100,14 @@ class Measuring(unittest.TestCase):
         terms = writes("s0", -1, 2) + writes("s3", 2.5, 5) + writes("s0", 5.5, 10)
         orders = [Entry(2.4, "s3", "log", ORDER), Entry(5.4, "s0", "log", ORDER)]
         self.assertEqual(measured(terms, orders).late, 0)
+        rescued = [w._replace(took_over=w.took_over and w.acked < 5) for w in terms]
+        self.assertEqual(measured(rescued, orders).late, 0)
+        self.assertGreater(measured(rescued, orders[:1]).late, 0)
         first = Write(5.52, 5.45, "s0", "first", took_over=True, position=70)
         for position, late in ((71, 0), (31, 1)):
             other = Write(5.51, 5.46, "s0", "other", position=position)
             raced = writes("s0", -1, 2) + writes("s3", 2.5, 5) + [other, first]
-            self.assertEqual(measured(raced, orders).late, late)
+            self.assertEqual(measured(raced, orders[:1]).late, late)
 
 
 class Judging(unittest.TestCase):

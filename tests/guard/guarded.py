@@ -34,6 +34,7 @@ BOTH_S = 0.25  # so long two servers take writes for one slot where servers are 
 Test = typing.TypeVar("Test", bound=typing.Callable[..., None])
 # Whatever it acknowledged is there after a SIGKILL; "everysec" may keep writes back for 2 s.
 DURABLE: Conf = {"appendonly": "yes", "appendfsync": "always"}
+UNWATCHED = "this guard has no connection to the bus port"
 SERVER_ADDRESS = r"127\.0\.1\.\d+:70\d\d"
 
 if MODE not in ("monitor", "member"):
@@ -71,11 +72,12 @@ class Guard(lib.Hearsayd):
 
     def knows(self, shards: int, replicas: int, guards: int) -> bool:
         """Whether it would act for every shard: all masters vote, which they do not just after
-        their start, and no replica is new to it."""
+        their start, no replica is new to it, and its idle connections count as evidence."""
         says = self.says()
         return (int(says["guard_shards"]) == int(says["guard_voters_up"]) == shards
                 and int(says["guard_guards_up"]) == guards
-                and (not replicas or says["guard_shards_without_candidate"] == "0"))
+                and (not replicas or says["guard_shards_without_candidate"] == "0")
+                and not any(UNWATCHED in line for line in self.check()))
 
     def told(self) -> int:
         """How many servers it has told to take over since it started."""

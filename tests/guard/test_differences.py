@@ -9,12 +9,13 @@ import differences
 from claims import CALM_MS, Claims
 from guarded import Guarded, few
 
-SAVES = {"save": "3600 1"}
+SAVES = {"appendonly": "yes", "appendfsync": "no"}  # guards wait for such a master on any version
 LOCAL = re.compile(r"(.*-)?(sys|slow|command|acl)?log(level)?(-(?!factor|max-len).*)?|latency-.*|"
                    r"(slow|acl)log-max-len|.*-priority|tls-.*-(file|pass|dir)|availability-zone|"
                    r"dbfilename|proc-title-template|repl-diskless-sync-delay")
 OWN_REASONS = {r"cluster-.*-no-failover": "could not be replaced .*no-failover",
                r"min-.*-to-write": "could not be replaced .*min-replicas-to-write",
+               r"appendonly": "wait of 5 s.*less persistence",
                r"protected-mode": "(left to the servers|wait of 5 s).*protected-mode",
                r"(master|primary)(auth|user)": "wait of 5 s.*masterauth"}
 MINIMAL = "+ping +info +cluster|nodes +cluster|failover"
@@ -69,6 +70,19 @@ class Differences(Claims):
         self.assertGreaterEqual(int(cluster.events("+guard-replaced")[0]["told_ms"]), 5000)
         self.assertIn(("replica-differs", "wait"),
                       [(e["reason"], e["outcome"]) for e in cluster.events("+guard-held")])
+
+    def test_no_wait_risks_writes_that_no_rescue_could_save(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf={"save": "3600 1"}).start()
+        master, replica = cluster.shard(0)
+        replica.call("CONFIG", "SET", "timeout", 999)
+        master.call("CONFIG", "SET", "repl-diskless-sync-delay", 5)
+        if master.version >= (7,):
+            self.foretold(cluster, "wait of 5 s")
+            master.call("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+        self.foretold(cluster, "at once")
+        master.die()
+        cluster.wait(lambda: cluster.events("+guard-replaced"), 15, "the master is replaced")
+        self.assertLess(int(cluster.events("+guard-replaced")[0]["told_ms"]), 5000)
 
     def test_minimal_permissions_keep_the_fast_failover(self):
         cluster = self.with_user(MINIMAL)

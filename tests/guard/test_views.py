@@ -141,7 +141,7 @@ class Views(Case):
                          {("master", None), ("replica", "streaming")})
         master.die()
         self.shows("degraded", "node-down", master)
-        self.assertEqual(cluster.master(0), replica)
+        cluster.wait(lambda: cluster.master(0) is replica, PATIENCE_S, "the election has ended")
 
     def test_masters_that_refuse_writes(self):
         cluster = self.begin()

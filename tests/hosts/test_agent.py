@@ -77,6 +77,8 @@ class OneHost(Case):
             self.wait_log(agent, rf"\(pid {pid}\) has exited")
             server.kill()
             server.start()
+        harness.wait_until(lambda: len(agent.events("+agent-exit")) >= 2, 30,
+                           "the event follows the log line", [agent])
         self.assertEqual(len(agent.events("+agent-exit")), 2)
 
     @few

@@ -57,6 +57,7 @@ class Status(guarded.Case):
         browser.until(f"{TEXT}.includes('{masters[1].endpoint} has no lease')")
         failures.power(cluster, Traffic(self, cluster))
         browser.until(f"{TEXT}.includes('revoked its lease')")
+        cluster.wait(lambda: guard.events("+switch-master"), "the guard sees the new master")
         self.assertGreater(int(guard.events("+switch-master")[0]["no_master_ms"]), 400)
 
     def test_an_agent_reports_a_busy_and_a_stalled_server(self):
