@@ -88,6 +88,7 @@ enum hs_event_type {
     HS_EV_LINK_DOWN,   /* link: gone, and everything queued on it is lost */
     HS_EV_DIAL_FAILED, /* dial: the connect failed */
     HS_EV_SECURING,    /* dial: connected; LINK_UP follows the TLS handshake */
+    HS_EV_RECEIVING,   /* link: more bytes of an incomplete frame have arrived */
     HS_EV_RECV,        /* link, msg: one frame that passed hs_wire_check() */
     HS_EV_COMMAND,     /* cmd */
     HS_EV_SAVED,       /* saved_seq: that save and all before it are durable */
@@ -349,6 +350,8 @@ bool hs_core_may_publish(const struct hs_core *c, uint32_t len);
 uint32_t hs_core_publish_window(const struct hs_core *c);
 /* Whether other nodes hold all that this node has published. */
 bool hs_core_is_flushed(const struct hs_core *c);
+/* The final position of this node's messages, for the last save before a stop. */
+struct hs_topo_stream hs_core_last_stream(const struct hs_core *c);
 
 /* Whether the node is leaving its fleet. Its caller must then refuse PUBLISH. */
 bool hs_core_is_leaving(const struct hs_core *c);

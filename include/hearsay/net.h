@@ -55,6 +55,7 @@ enum hs_in_kind {
     HS_IN_DIAL_FAILED, /* `dial` failed with errno `number`; ETIME means that the peer closed or
                           stalled the TLS handshake. Each dial yields this or HS_IN_UP. */
     HS_IN_SECURING,    /* `dial` has connected, and its TLS handshake begins */
+    HS_IN_RECEIVING, /* more bytes of a slow, incomplete frame have arrived on `conn` */
     HS_IN_REQUEST,     /* `ptr` is an opaque request from client `conn` */
     HS_IN_ACCEPTED,    /* A new bus socket: `number` is the fd, `dial` the enum hs_listen. The owner
                           picks a reactor by the address in `up`, and sends HS_OUT_ADOPT. Clients

@@ -140,6 +140,12 @@ struct hs_topo_second {
     char ip[HS_IP_LEN];
 };
 
+/* The messages that one process of the local node has published. */
+struct hs_topo_stream {
+    uint64_t incarnation, messages_n;
+    uint64_t first_ms, last_ms; /* Unix ms */
+};
+
 struct hs_topo {
     uint64_t version;           /* hs_core_version() */
     struct hs_topo_node *nodes; /* nodes[0] is the local node, unless is_monitored */
@@ -177,7 +183,8 @@ struct hs_topo {
     const char *kept_vars; /* unknown fields of the vars line, or NULL */
     /* In nodes.conf only: the local node's configured tags when the file was written, or NULL. */
     const char *configured_tags;
-    char *strings; /* the block's string area */
+    struct hs_topo_stream last_stream; /* in nodes.conf after a clean stop only; otherwise zeros */
+    char *strings;                     /* the block's string area */
     uint32_t strings_n, strings_max;
 };
 

@@ -22,6 +22,7 @@ enum {
 enum {
     HS_TREE_RESET = 1,  /* the sender has forgotten the state of this link */
     HS_TREE_WANTED = 2, /* the sender has chosen the receiver, a direct member, as a peer */
+    HS_TREE_RECEIVING = 4, /* a long frame from the receiver is still arriving */
 };
 
 /* The flags of an announcement. Only nodes with HS_ABLE_STREAMS know those from 8 on. */
@@ -33,6 +34,7 @@ enum {
     HS_TREE_TICKETS = 16,    /* the stream carries tickets instead of clients' messages */
     HS_TREE_SINCE_JOIN = 32, /* held_n counts the messages since the receiver became a member */
     HS_TREE_ASK = 64,        /* the sender wants the receiver's position at once */
+    HS_TREE_IDLE = 128,      /* the sender holds no message, and sends idle_ms instead of held_n */
 };
 
 struct hs_run {
@@ -46,6 +48,7 @@ struct hs_announcement {
     uint64_t key, incarnation, next;
     uint64_t lows[HS_TREE_LOWS]; /* only with HS_TREE_PARENT */
     uint32_t held_n, age_ms;
+    uint32_t idle_ms; /* since the last message; only with HS_TREE_IDLE */
     uint8_t flags;
 };
 

@@ -1,4 +1,4 @@
-/* decode_mesh.c - the items of a mesh frame, one per line (docs/internals/mesh.md). */
+/* decode_mesh.c - the items of a mesh frame, one per line (docs/internals/protocol.md). */
 #include "hearsay-decode.h"
 
 #include <ctype.h>

@@ -1,4 +1,4 @@
-/* mesh.c - the frames of the sparse mesh and their items (docs/internals/mesh.md).
+/* mesh.c - the frames of the sparse mesh and their items (docs/internals/protocol.md).
  *
  * All items about a member start with its ID and a number, so they share their first offsets.
  */

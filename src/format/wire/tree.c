@@ -1,4 +1,4 @@
-/* tree.c - the frames of the broadcast trees: runs and announcements (docs/internals/mesh.md).
+/* tree.c - the frames of the broadcast trees: runs and announcements (docs/internals/protocol.md).
  */
 #include "wire_int.h"
 
@@ -114,8 +114,8 @@ bool hs_wire_announcement_next(const struct hs_view *v, uint32_t *off, struct hs
                                   .key = hs_get64(p + A_KEY),
                                   .incarnation = hs_get64(p + A_INCARNATION),
                                   .next = hs_get64(p + A_NEXT),
-                                  .held_n = hs_get32(p + A_HELD),
                                   .age_ms = hs_get32(p + A_AGE)};
+    *((a->flags & HS_TREE_IDLE) != 0 ? &a->idle_ms : &a->held_n) = hs_get32(p + A_HELD);
     for (size_t k = 0; (a->flags & HS_TREE_PARENT) != 0 && k < HS_TREE_LOWS; k++)
         a->lows[k] = hs_get64(p + A_LOWS + 8 * k);
     *off += announcement_len(a->flags);
@@ -128,7 +128,7 @@ uint32_t hs_wire_put_announcement(uint8_t *dst, const struct hs_announcement *a)
     hs_put64(dst + A_KEY, a->key);
     hs_put64(dst + A_INCARNATION, a->incarnation);
     hs_put64(dst + A_NEXT, a->next);
-    hs_put32(dst + A_HELD, a->held_n);
+    hs_put32(dst + A_HELD, (a->flags & HS_TREE_IDLE) != 0 ? a->idle_ms : a->held_n);
     hs_put32(dst + A_AGE, a->age_ms);
     for (size_t k = 0; (a->flags & HS_TREE_PARENT) != 0 && k < HS_TREE_LOWS; k++)
         hs_put64(dst + A_LOWS + 8 * k, a->lows[k]);

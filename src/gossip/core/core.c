@@ -142,6 +142,7 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     else
         load(c, boot);
     core_tree_join(c);
+    core_tree_restore(c, &boot->last_stream);
     if (!has_flag(c, SELF, HS_NODE_SLAVE))
         core_node_flags(c, SELF, HS_NODE_MASTER, 0);
     core_node_flags(c, SELF, HS_NODE_MYSELF, HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_NOADDR);
@@ -250,6 +251,9 @@ static void apply(struct hs_core *c, const struct hs_event *ev)
         break;
     case HS_EV_RECV:
         core_recv(c, ev);
+        break;
+    case HS_EV_RECEIVING:
+        core_tree_receiving(c, ev->link);
         break;
     case HS_EV_COMMAND:
         core_command(c, ev->cmd);

@@ -230,7 +230,7 @@ struct conn {
 
 _Static_assert(sizeof(struct conn) <= 256, "ten thousand of them are to fit into the cache");
 
-enum { SEND_LOOK_MS = 100 };
+enum { SEND_LOOK_MS = 100, PROGRESS_MS = 100 };
 
 enum { GEN_MAX = 0xffffff };
 
@@ -277,6 +277,7 @@ struct hs_reactor {
     struct buf_group bufs[2]; /* [0] for links, [1] for clients */
     int64_t now_ms;
     int64_t look_ms;        /* when send_look() is due */
+    int64_t progress_ms; /* when progress_report() last ran */
     int64_t forgot_ms;      /* when unused memory was last released */
     bool wake_owner;        /* wake the owner at the end of this iteration */
     bool has_news;          /* this iteration passed a mesh update to the owner */
@@ -447,6 +448,9 @@ struct recv_wanted recv_wanted(struct hs_reactor *r, struct conn *c);
 void recv_work(struct hs_reactor *r, struct conn *c);
 /* Releases a frame's memory. */
 void recv_frame_done(struct hs_reactor *r, struct hs_frame *frame);
+
+/* ---- progress.c ---- */
+void progress_report(struct hs_reactor *r);
 
 /* ---- held.c ---- */
 struct buf_group *recv_group(struct hs_reactor *r, const struct conn *c);

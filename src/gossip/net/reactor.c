@@ -210,7 +210,8 @@ static int64_t idle_ms(struct hs_reactor *r)
         wait_ms = LOOK_AGAIN_MS;
     earlier(r, &r->dialing, NET_TUNE(r, dial_timeout_ms), &wait_ms);
     earlier(r, &r->shaking, SHAKE_MS_MAX, &wait_ms);
-    earlier(r, &r->partial, stall_ms * SLOW_FRAME_STALLS, &wait_ms);
+    if (r->partial.n > 0 && wait_ms > PROGRESS_MS)
+        wait_ms = PROGRESS_MS;
     earlier(r, &r->sends, stall_ms, &wait_ms);
     if (r->sends.n > 0 && wait_ms > SEND_LOOK_MS &&
         (NET_TUNE(r, sendbuf_limit) > 0 ||
@@ -274,6 +275,7 @@ static bool turn(struct hs_reactor *r)
     secure_expire(r);
     revoke_links(r);
     recv_expire(r);
+    progress_report(r);
     send_expire(r);
     send_look(r);
     client_expire(r);

@@ -80,7 +80,8 @@ static void take(struct hs_owner *o, struct owner_port *p, const struct hs_in *i
         take_up(o, in);
         break;
     case HS_IN_DOWN:
-        ev.type = HS_EV_LINK_DOWN;
+    case HS_IN_RECEIVING:
+        ev.type = in->kind == HS_IN_DOWN ? HS_EV_LINK_DOWN : HS_EV_RECEIVING;
         owner_step(o, &ev);
         break;
     case HS_IN_DIAL_FAILED:

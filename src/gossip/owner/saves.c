@@ -83,7 +83,7 @@ int64_t owner_save_due_ns(const struct hs_owner *o)
     return due_ns > o->save_deferred_ns ? due_ns : o->save_deferred_ns;
 }
 
-static bool submit(struct hs_owner *o, bool sync)
+static bool submit(struct hs_owner *o, bool sync, bool is_last)
 {
     int64_t cpu_from = hs_clock_cpu_ns();
     struct hs_topo *t = freeze(o);
@@ -91,6 +91,8 @@ static bool submit(struct hs_owner *o, bool sync)
         o->save_ns = hs_clock_ns() + OWNER_RETRY_MS * OWNER_NS_PER_MS;
         return false;
     }
+    if (is_last)
+        t->last_stream = hs_core_last_stream(o->core);
     o->saved_nodes_n = t->nodes_n;
     o->save_deferred_ns = 0;
     o->save_failures = hs_store_failures(o->store);
@@ -106,17 +108,17 @@ static bool submit(struct hs_owner *o, bool sync)
 void owner_save_if_due(struct hs_owner *o)
 {
     if (o->save_pending && owner_save_due_ns(o) <= hs_clock_ns())
-        submit(o, o->save_sync);
+        submit(o, o->save_sync, false);
 }
 
 bool owner_save_first(struct hs_owner *o)
 {
-    return submit(o, true);
+    return submit(o, true, false);
 }
 
 void owner_save_last(struct hs_owner *o)
 {
-    if (!submit(o, true))
+    if (!submit(o, true, true))
         hs_log(HS_LOG_WARNING, "The last state could not be saved: out of memory. The cluster "
                                "configuration file holds the previously saved state.");
 }

@@ -21,6 +21,20 @@ static bool is_word(const struct hs_arg *a, const char *word)
     return a->n == strlen(word) && memcmp(a->p, word, a->n) == 0;
 }
 
+/* Four numbers with commas between them. A damaged value is ignored, since a node can do without.
+ */
+static struct hs_topo_stream stream_of(const char *text)
+{
+    uint64_t v[4];
+    for (int i = 0; i < 4; i++) {
+        size_t n = strcspn(text, ",");
+        if (!nodesconf_number(text, n, UINT64_MAX, &v[i]))
+            return (struct hs_topo_stream){0};
+        text += n + (text[n] == ',');
+    }
+    return (struct hs_topo_stream){v[0], v[1], v[2], v[3]};
+}
+
 /* vars NAME VALUE ...: names we do not know are a later version's, and kept. */
 static bool vars_line(struct nodesconf *p, int args_n)
 {
@@ -45,6 +59,8 @@ static bool vars_line(struct nodesconf *p, int args_n)
             into = &t->current_epoch;
         } else if (is_word(name, "lastVoteEpoch")) {
             into = &t->last_vote_epoch;
+        } else if (is_word(name, "hearsayStream")) {
+            t->last_stream = stream_of(value->p);
         } else if (nodesconf_word_valid(name->p) && nodesconf_word_valid(value->p)) {
             size_t used = strlen(kept);
             if (used + name->n + value->n + 3 <= sizeof(kept))

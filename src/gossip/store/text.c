@@ -14,7 +14,7 @@ enum {
     LINE_FIXED_MAX = 512,
     RUN_MAX = sizeof(" 16383-16383"),
     OPEN_MAX = sizeof(" [16383->-]") + HS_ID_LEN,
-    VARS_MAX = 128,
+    VARS_MAX = 256,
 };
 
 /* Runs of slots by owner: one walk over the slots instead of one per node. */
@@ -209,6 +209,16 @@ size_t nodesconf_epochs(char to[NODESCONF_EPOCHS_MAX], uint64_t current, uint64_
     return w.n;
 }
 
+static void put_last_stream(struct writer *w, const struct hs_topo_stream *s)
+{
+    if (s->messages_n == 0)
+        return;
+    put_number(w, " hearsayStream ", s->incarnation);
+    put_number(w, ",", s->messages_n);
+    put_number(w, ",", s->first_ms);
+    put_number(w, ",", s->last_ms);
+}
+
 static size_t bound(const struct hs_topo *t, const struct runs *r)
 {
     size_t n = VARS_MAX + NODESCONF_TAGS_MAX + (t->kept_vars != NULL ? strlen(t->kept_vars) : 0) +
@@ -236,6 +246,7 @@ char *hs_nodesconf_text(const struct hs_topo *t, size_t *n)
             node_line(&w, i);
         w.n += nodesconf_epochs(w.buf + w.n, t->current_epoch, t->last_vote_epoch);
         w.n += nodesconf_tags_text(w.buf + w.n, t);
+        put_last_stream(&w, &t->last_stream);
         put_text(&w, t->kept_vars != NULL ? t->kept_vars : "", "\n");
     }
     hs_free(runs);

@@ -30,7 +30,9 @@ void core_mesh_stop(struct hs_core *c)
 {
     struct mesh *m = &c->mesh;
 
-    if (m->tree != NULL)
+    if (c->fleet.is_cloned)
+        core_tree_yield_id(c);
+    else if (m->tree != NULL)
         core_tree_stop(c);
     if (!m->is_sparse)
         return;

@@ -13,6 +13,22 @@ void core_tree_ignored(struct hs_core *c, const struct hs_view *v)
         c->mesh.tree->has_ignored = true;
 }
 
+/* A long frame delays the heartbeats behind it. Its bytes show that the peer is alive, and the
+ * reply shows the peer that this node is alive. */
+void core_tree_receiving(struct hs_core *c, struct hs_link l)
+{
+    const struct link *link = core_link(c, l);
+    struct tree *t = c->mesh.tree;
+    uint32_t peer = t == NULL || link == NULL ? NO_PEER : tree_peer_of(t, link->node);
+
+    if (peer == NO_PEER || t->streams_n == 0)
+        return;
+    t->peers[peer].received_at = c->now.mono.ms;
+    c->cold[link->node].data_received[link->outbound] = c->now.mono.ms;
+    t->peers[peer].owes_receiving = (t->modern & peer_bit(peer)) != 0;
+    t->urgent |= peer_bit(peer);
+}
+
 static void acknowledge(struct tree *t, uint32_t peer, uint32_t len)
 {
     t->peers[peer].received += len + HS_RUN_COST;
@@ -57,6 +73,7 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev
     if (peer == NO_PEER)
         return;
     acknowledge(t, peer, v->len);
+    t->peers[peer].received_at = c->now.mono.ms;
     hs_wire_run(v, &run);
     struct stream *s = tree_stream_find(t, run.key);
     uint64_t end = run.first + run.messages_n;
@@ -97,6 +114,7 @@ static struct stream *learn_stream(struct hs_core *c, struct stream *s,
 
     s->has_tickets = (a->flags & HS_TREE_TICKETS) != 0;
     s->born_at = c->now.mono.ms - a->age_ms;
+    s->active_at = c->now.mono.ms - a->idle_ms;
     if (s->born_at < t->owed_from || a->age_ms == UINT32_MAX) {
         bool has_forgotten = t->owed_from != t->joined_at;
         bool is_owed = (a->flags & HS_TREE_SINCE_JOIN) != 0 && !has_forgotten;
@@ -106,13 +124,30 @@ static struct stream *learn_stream(struct hs_core *c, struct stream *s,
     return s;
 }
 
-/* `s` is NULL if the whole stream has passed us by. */
+/* Messages from before this node joined are no loss, even if the first peer did not know them. */
+static void skip_unowed(struct hs_core *c, struct stream *s, const struct hs_announcement *a)
+{
+    int64_t active_at = c->now.mono.ms - a->idle_ms;
+
+    if (a->next <= s->next || active_at >= c->mesh.tree->joined_at)
+        return;
+    s->oldest = s->next = a->next;
+    s->active_at = later(s->active_at, active_at);
+    tree_owe(c, s, c->mesh.tree->open);
+}
+
+/* `s` is NULL if the stream is unknown. A stream from before this node joined is recorded too,
+ * because all nodes that saw it may restart before a partitioned node returns. */
 static void read_end(struct hs_core *c, struct stream *s, const struct hs_announcement *a)
 {
-    if (s == NULL && c->now.mono.ms - a->age_ms < c->mesh.tree->owed_from)
+    const struct tree *t = c->mesh.tree;
+
+    if (s == NULL && c->now.mono.ms - a->age_ms < t->owed_from &&
+        (a->idle_ms >= REMEMBER_MS || t->streams_n >= t->streams_max / 2))
         return;
     if (s == NULL)
         s = learn_stream(c, tree_stream_add(c, a->key, a->incarnation), a);
+    skip_unowed(c, s, a);
     if (!s->has_ended)
         tree_stream_end(c, s);
     tree_stream_skip(c, s, a->next);
@@ -122,20 +157,18 @@ static void read_end(struct hs_core *c, struct stream *s, const struct hs_announ
 static struct stream *announced_stream(struct hs_core *c, uint32_t peer,
                                        const struct hs_announcement *a)
 {
-    struct stream *present = tree_stream_find(c->mesh.tree, a->key);
     struct stream *s = tree_stream_find_exact(c->mesh.tree, a->key, a->incarnation);
     bool has_ended = (a->flags & HS_TREE_ENDED) != 0;
     uint64_t own_key = tree_key_of(c, SELF);
 
     if (a->key == own_key || a->key == ~own_key) {
-        bool has_published = present != NULL && is_own(c->mesh.tree, present);
-        if (has_published && s == present && a->next <= s->next && !has_ended)
+        if (s != NULL && is_own(c->mesh.tree, s) && a->next <= s->next && !has_ended)
             return s;
-        tree_own_heard(c, a);
-        /* We pass on the position of our earlier process, because our peers may restart next. */
-        if (has_published || a->key != own_key)
+        if (!tree_own_heard(c, a))
             return NULL;
+        s = tree_stream_find_exact(c->mesh.tree, a->key, a->incarnation);
     }
+    const struct stream *present = tree_stream_find(c->mesh.tree, a->key);
     bool is_outdated = present != NULL && a->incarnation < present->incarnation;
 
     if (is_outdated && !has_ended)
@@ -180,6 +213,7 @@ static void read_announcement(struct hs_core *c, uint32_t peer, const struct hs_
         return;
     struct edge *e = &s->edges[peer];
 
+    skip_unowed(c, s, a);
     if (a->next > e->next)
         e->moved_at = t->peers[peer].progress_at = c->now.mono.ms;
     if (s == own_stream(t) && a->next > t->confirmed)
@@ -227,6 +261,8 @@ void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *e
     t->choosers = is_wanted ? t->choosers | peer_bit(peer) : t->choosers & ~peer_bit(peer);
     if ((v->frame[HS_OFF_TREE_FLAGS] & HS_TREE_RESET) != 0)
         tree_peer_reset(c, peer);
+    if ((v->frame[HS_OFF_TREE_FLAGS] & HS_TREE_RECEIVING) != 0)
+        p->progress_at = p->moved_at = c->now.mono.ms;
     p->in_flight -= acknowledged < p->in_flight ? acknowledged : p->in_flight;
     p->waits_at = t->stored;
     p->moved_at = acknowledged > 0 ? c->now.mono.ms : p->moved_at;

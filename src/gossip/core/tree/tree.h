@@ -1,6 +1,6 @@
 /* tree.h - the state of the broadcast trees, and what their files offer each other.
  *
- * docs/internals/mesh.md has the design. A position is the number of the next message that a node
+ * docs/internals/broadcast.md has the design. A position is the number of the next message that a node
  * needs. A peer is a member with which this node exchanges streams: a neighbour of the sparse mesh,
  * or a direct member that either side has chosen. Sets of peers are bit masks.
  */
@@ -38,6 +38,8 @@ struct edge {
 struct gap {
     uint64_t target; /* the announced position; the wait is over at or above it */
     int64_t since;   /* mono ms */
+    int64_t asked_at; /* mono ms when the parent was chosen */
+    bool was_flowing; /* the previous parent was still sending when it was replaced */
     uint8_t tries;   /* parents asked since we last kept up */
 };
 
@@ -64,7 +66,6 @@ struct stream {
     bool may_skip;    /* a gap before the parent's next run is a loss */
     bool has_tickets; /* instead of clients' messages (tree_tickets.c) */
     bool has_ended;   /* only its last position is kept, for nodes that have not reached it */
-    bool has_moved;   /* since this node first heard of the stream */
     struct hs_node_id publisher; /* once that member has been removed; zeros before */
     struct edge edges[PEERS_MAX];
 };
@@ -90,6 +91,7 @@ struct tree_peer {
     struct hs_link chosen_on; /* where its last HS_TREE_WANTED came, if it is in tree.choosers */
     int64_t progress_at;      /* mono ms when it last announced a higher position in any stream */
     int64_t awaited_at;       /* mono ms since when it owes us a tree frame; 0 if it does not */
+    int64_t received_at;      /* mono ms when a run or a part of a frame last arrived */
     uint64_t cursor;          /* the next run to consider for it */
     uint64_t waits_at;        /* tree.stored when in_flight reached ACK_BYTES */
     int64_t moved_at;         /* mono ms when in_flight last changed */
@@ -97,6 +99,7 @@ struct tree_peer {
     uint32_t received;        /* bytes of runs that we have not acknowledged */
     uint16_t node;
     bool owes_reset;
+    bool owes_receiving; /* HS_TREE_RECEIVING */
 };
 
 /* One of the two streams that this node publishes. */
@@ -290,7 +293,7 @@ bool tree_pace_is_stuck(const struct hs_core *c, const struct stream *s, uint32_
 bool tree_pace_report(struct hs_core *c, struct stream *s, bool is_tick);
 
 /* tree_publish.c */
-void tree_own_heard(struct hs_core *c, const struct hs_announcement *a);
+bool tree_own_heard(struct hs_core *c, const struct hs_announcement *a);
 void tree_publish_ticket(struct hs_core *c, uint64_t ticket);
 
 /* tree_tickets.c */

@@ -56,6 +56,6 @@ bool tree_may_have_reader(const struct hs_core *c)
  * removed may come back. A named node may be about to find its cluster. */
 bool core_tree_has_readers(const struct hs_core *c)
 {
-    return c->mesh.tree != NULL && (own_stream(c->mesh.tree) != NULL || c->conf.cluster_name != 0 ||
-                                    tree_may_have_reader(c));
+    return c->mesh.tree != NULL &&
+           (c->mesh.tree->published > 0 || c->conf.cluster_name != 0 || tree_may_have_reader(c));
 }

@@ -8,6 +8,7 @@ enum {
     SKIP_MS = 600,     /* every peer has had its turn to announce */
     SETTLE_MS = 5000,  /* after a partition, every peer has reconnected */
     DOUBLINGS_MAX = 5, /* of the wait: a node that is slow itself gains nothing by asking */
+    FLOWING_MS = 1000, /* between the packets of a congested link, with a retransmission */
 };
 
 static bool holds_next(const struct stream *s, uint32_t peer)
@@ -17,7 +18,8 @@ static bool holds_next(const struct stream *s, uint32_t peer)
 
 static void wait_for_highest(struct hs_core *c, struct stream *s)
 {
-    s->gap = (struct gap){.target = s->highest, .since = c->now.mono.ms, .tries = s->gap.tries};
+    s->gap.target = s->highest;
+    s->gap.since = c->now.mono.ms;
 }
 
 /* The awaited messages have arrived. Only a node that keeps up returns to the shortest wait. */
@@ -35,6 +37,7 @@ static void ask(struct hs_core *c, struct stream *s, uint32_t peer, bool may_ski
     tree_owe_now(c, s,
                  s->parent == NO_PEER ? c->mesh.tree->open : peer_bit(peer) | peer_bit(s->parent));
     s->parent = (uint8_t)peer;
+    s->gap.asked_at = c->now.mono.ms;
     s->asks_resend = true;
     s->may_skip = may_skip;
     wait_for_highest(c, s);
@@ -107,6 +110,20 @@ static void give_up(struct hs_core *c, struct stream *s, int64_t waited_ms)
     }
 }
 
+static bool is_flowing(const struct hs_core *c, const struct stream *s)
+{
+    return s->parent != NO_PEER && holds_next(s, s->parent) &&
+           c->now.mono.ms - c->mesh.tree->peers[s->parent].received_at < FLOWING_MS;
+}
+
+/* If two parents in a row send steadily but slowly, this node's own link is the bottleneck. Another
+ * request would only add duplicates. */
+static bool is_link_saturated(const struct hs_core *c, const struct stream *s)
+{
+    return s->gap.tries > 0 && s->gap.was_flowing && is_flowing(c, s) &&
+           c->now.mono.ms - s->gap.asked_at < RETENTION_MS;
+}
+
 /* Called in each tick. True while announced messages are missing. */
 bool tree_parent_review(struct hs_core *c, struct stream *s)
 {
@@ -119,7 +136,8 @@ bool tree_parent_review(struct hs_core *c, struct stream *s)
         wait_again(c, s, false);
         return true;
     }
-    if (waited_ms < (int64_t)REPAIR_MS << (s->parent == NO_PEER ? 0 : g->tries))
+    if (waited_ms < (int64_t)REPAIR_MS << (s->parent == NO_PEER ? 0 : g->tries) ||
+        is_link_saturated(c, s))
         return true;
     uint32_t peer = best_holder(c->mesh.tree, s);
 
@@ -127,6 +145,7 @@ bool tree_parent_review(struct hs_core *c, struct stream *s)
         give_up(c, s, waited_ms);
         return true;
     }
+    g->was_flowing = is_flowing(c, s);
     g->tries = (uint8_t)sooner(g->tries + 1, DOUBLINGS_MAX);
     ask(c, s, peer, false);
     COUNT(c, tree_repairs);

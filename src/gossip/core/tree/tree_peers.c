@@ -15,14 +15,13 @@ uint32_t tree_peer_of(const struct tree *t, uint16_t node)
     return NO_PEER;
 }
 
-/* Only a node that has seen a stream move passes it on after its publisher has restarted or left.
- * Such streams therefore die out. */
+/* Announces the streams of members, and all other streams that had a message recently. */
 static void introduce_streams(struct hs_core *c, uint32_t peer)
 {
     const struct tree *t = c->mesh.tree;
 
     for (const struct stream *s = t->streams; s < t->streams + t->streams_n; s++)
-        if (s->has_moved && c->now.mono.ms - s->active_at < REMEMBER_MS)
+        if (s->next > 0 && c->now.mono.ms - s->active_at < REMEMBER_MS)
             tree_owe_now(c, s, peer_bit(peer));
     for (uint32_t i = 0; t->streams_n > 0 && i < c->members.n; i++) {
         const struct stream *s = tree_stream_find(t, tree_key_of(c, c->members.nodes[i]));

@@ -4,6 +4,21 @@
 
 enum { RUN_BYTES = 64 * 1024 }; /* fits into a receive buffer; a longer message gets its own run */
 
+enum { PROCESS_TAGS = 1 << 16 };
+
+/* Leaves room for a higher incarnation. */
+static const uint64_t INCARNATION_MAX = HS_TREE_NUMBER_MAX - 2 * (uint64_t)PROCESS_TAGS;
+
+/* In a fleet the low bits identify the process, because clones may start in the same millisecond.
+ */
+static uint64_t next_incarnation(const struct hs_core *c, const struct source_stream *source)
+{
+    int64_t tags = is_fleet(c) ? PROCESS_TAGS : 1;
+    int64_t min = ((int64_t)source->incarnation_min + tags - 1) / tags;
+
+    return (uint64_t)(later(later(c->now.wall.ms, 1), min) * tags + c->fleet.process % tags);
+}
+
 /* The stream for our next message, which begins now if necessary. */
 static struct stream *open_source(struct hs_core *c, bool has_tickets)
 {
@@ -13,10 +28,9 @@ static struct stream *open_source(struct hs_core *c, bool has_tickets)
 
     if (s != NULL && s->incarnation >= source->incarnation_min)
         return s;
-    uint64_t by_clock = (uint64_t)later(c->now.wall.ms, 1), key = tree_key_of(c, SELF);
+    uint64_t key = tree_key_of(c, SELF);
 
-    s = tree_stream_start(c, has_tickets ? ~key : key,
-                          by_clock > source->incarnation_min ? by_clock : source->incarnation_min);
+    s = tree_stream_start(c, has_tickets ? ~key : key, next_incarnation(c, source));
     s->has_tickets = has_tickets;
     source->place = (uint32_t)(s - t->streams) + 1;
     source->is_shared = false;
@@ -83,24 +97,88 @@ static void rename_own(struct hs_core *c, struct stream *s)
 {
     struct tree *t = c->mesh.tree;
 
-    s->incarnation = t->sources[s->has_tickets].incarnation_min;
+    s->incarnation = next_incarnation(c, &t->sources[s->has_tickets]);
     for (uint64_t end = s->runs_end; end > t->runs_from; end = run_at(t, end - 1)->previous)
         hs_put64(t->bytes + run_at(t, end - 1)->off + HS_OFF_RUN_INCARNATION, s->incarnation);
     tree_owe_now(c, s, t->open);
 }
 
-/* A peer announces a stream with our key that is not our present stream. An earlier process with a
- * later clock may have published it. Peers would then ignore our messages. */
-void tree_own_heard(struct hs_core *c, const struct hs_announcement *a)
+/* Peers learn the last position, and report the messages that they lack. */
+static void end_source(struct hs_core *c, struct stream *s)
+{
+    struct tree *t = c->mesh.tree;
+
+    t->sources[s->has_tickets].place = 0;
+    tree_stream_end(c, s);
+    tree_owe_now(c, s, t->open);
+}
+
+/* A peer announces a stream of another process with this node's ID: a predecessor or a clone. Peers
+ * follow only the highest incarnation. False if the announcement must be ignored. */
+bool tree_own_heard(struct hs_core *c, const struct hs_announcement *a)
 {
     struct tree *t = c->mesh.tree;
     bool has_tickets = a->key != tree_key_of(c, SELF);
+    bool is_predecessor = c->now.mono.ms - a->age_ms <= c->state.started_at;
     struct source_stream *source = &t->sources[has_tickets];
     struct stream *s = source_of(t, has_tickets);
 
-    if (a->incarnation < source->incarnation_min || a->incarnation + 1 >= HS_TREE_NUMBER_MAX)
-        return;
-    source->incarnation_min = a->incarnation + 1;
-    if (s != NULL && s->incarnation < source->incarnation_min && !source->is_shared)
+    if (a->incarnation >= INCARNATION_MAX)
+        return false;
+    if (a->incarnation >= source->incarnation_min)
+        source->incarnation_min = a->incarnation + 1;
+    if (s == NULL || s->incarnation >= source->incarnation_min)
+        return !has_tickets;
+    if (!source->is_shared && (has_tickets || is_predecessor))
         rename_own(c, s);
+    else if (!has_tickets)
+        end_source(c, s);
+    return !has_tickets;
+}
+
+/* A clone gives up its ID. The streams of other publishers continue. */
+void core_tree_yield_id(struct hs_core *c)
+{
+    struct tree *t = c->mesh.tree;
+
+    if (own_stream(t) != NULL)
+        end_source(c, own_stream(t));
+    if (source_of(t, true) != NULL)
+        end_source(c, source_of(t, true));
+    t->window.state = TURN_NONE;
+}
+
+struct hs_topo_stream hs_core_last_stream(const struct hs_core *c)
+{
+    const struct tree *t = c->mesh.tree;
+    const struct stream *s = t == NULL ? NULL : tree_stream_find(t, tree_key_of(c, SELF));
+    int64_t ahead_ms = c->now.wall.ms - c->now.mono.ms;
+
+    if (s == NULL || c->now.mono.ms - s->active_at >= REMEMBER_MS)
+        return (struct hs_topo_stream){0};
+    return (struct hs_topo_stream){.incarnation = s->incarnation,
+                                   .messages_n = s->next,
+                                   .first_ms = (uint64_t)later(s->born_at + ahead_ms, 0),
+                                   .last_ms = (uint64_t)later(s->active_at + ahead_ms, 0)};
+}
+
+/* The mono ms of a saved Unix time, which precedes this process even if the clock was set back. */
+static int64_t saved_at(const struct hs_core *c, uint64_t wall_ms)
+{
+    return c->now.mono.ms - later(c->now.wall.ms - (int64_t)(wall_ms % HS_TREE_NUMBER_MAX), 1);
+}
+
+/* All other nodes that knew the previous process's last position may have restarted too. */
+void core_tree_restore(struct hs_core *c, const struct hs_topo_stream *saved)
+{
+    if (c->mesh.tree == NULL || saved->messages_n == 0 || saved->messages_n >= HS_TREE_NUMBER_MAX ||
+        saved->incarnation >= INCARNATION_MAX ||
+        c->now.mono.ms - saved_at(c, saved->last_ms) >= REMEMBER_MS)
+        return;
+    struct stream *s = tree_stream_add(c, tree_key_of(c, SELF), saved->incarnation);
+
+    s->oldest = s->next = saved->messages_n;
+    s->born_at = saved_at(c, saved->first_ms);
+    s->active_at = saved_at(c, saved->last_ms);
+    c->mesh.tree->sources[false].incarnation_min = s->incarnation + 1;
 }

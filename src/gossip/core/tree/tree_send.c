@@ -44,6 +44,10 @@ static uint32_t put_announcement(struct hs_core *c, struct stream *s, uint32_t p
         if (joined_at > s->born_at)
             a.held_n = (uint32_t)(s->next - tree_buffer_position_at(c, s, joined_at));
     }
+    if (a.held_n == 0 && (t->modern & peer_bit(peer)) != 0) {
+        a.flags |= HS_TREE_IDLE;
+        a.idle_ms = (uint32_t)sooner(c->now.mono.ms - s->active_at, UINT32_MAX);
+    }
     a.flags |= s->has_ended ? HS_TREE_ENDED : 0;
     a.flags |= s->has_tickets ? HS_TREE_TICKETS : 0;
     a.flags |= t->is_flushing && s == own_stream(t) ? HS_TREE_ASK : 0;
@@ -67,9 +71,10 @@ static void announce(struct hs_core *c, uint32_t peer)
     uint8_t flags = p->owes_reset ? HS_TREE_RESET : 0;
 
     flags |= (t->chosen & peer_bit(peer)) != 0 ? HS_TREE_WANTED : 0;
+    flags |= p->owes_receiving ? HS_TREE_RECEIVING : 0;
     hs_wire_finish_tree(frame, acknowledged, flags, len);
     p->received -= acknowledged;
-    p->owes_reset = false;
+    p->owes_reset = p->owes_receiving = false;
     if (i == t->streams_n) {
         t->urgent &= ~peer_bit(peer);
         t->owed &= ~peer_bit(peer);

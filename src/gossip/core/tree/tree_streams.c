@@ -179,7 +179,7 @@ void tree_stream_end(struct hs_core *c, struct stream *s)
     s->children = 0;
     s->ticket = 0;
     t->owes[s - t->streams] = 0;
-    if (s->has_moved)
+    if (s->next > 0)
         tree_owe(c, s, t->open);
 }
 
@@ -204,7 +204,6 @@ void tree_stream_skip(struct hs_core *c, struct stream *s, uint64_t position)
     s->missed_n += missed_n;
     s->oldest = s->next = position;
     s->ticket = 0;
-    s->has_moved = true;
     s->active_at = c->now.mono.ms;
     tree_owe(c, s, c->mesh.tree->open);
     tree_schedule(c);
@@ -248,7 +247,6 @@ void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position)
     }
     s->next = position;
     s->active_at = c->now.mono.ms;
-    s->has_moved = true;
     s->served |= offers;
     t->backlog |= s->children;
     tree_owe(c, s, t->open);

@@ -1,4 +1,4 @@
-/* Mesh and relay frames have the layout of docs/internals/mesh.md, and damage is refused. */
+/* Mesh and relay frames have the layout of docs/internals/protocol.md, and damage is refused. */
 #include "wire_int.h"
 #include "wire_walk.h"
 

@@ -1,4 +1,4 @@
-/* Runs and tree frames have the layout of docs/internals/mesh.md, and damage is refused. */
+/* Runs and tree frames have the layout of docs/internals/protocol.md, and damage is refused. */
 #include "wire_walk.h"
 
 #define BYTES(text) ((const uint8_t *)(text))
