@@ -27,10 +27,10 @@
 #include "target/target.h"
 
 enum {
-    OUT_MAX = 256,           /* messages queued on one link; more closes it, as a full peer would */
-    SEEDS_MAX = 8,           /* peers that MEET the target; it hears of the others from them */
+    OUT_MAX = 256,           /* messages queued on one link, beyond which it is closed */
+    SEEDS_MAX = 8,           /* peers that MEET the target and gossip about the others */
     PEER_CLIENT_PORT = 6379, /* announced to the target; with --answer the peers listen there */
-    SAMPLE_MS = 100,         /* as often as Redis looks at its links */
+    SAMPLE_MS = 100,         /* the period of Redis's cluster timer */
     SAMPLES_MAX = 36000,
     FRAME_MAX = 4 << 20,  /* above a message that names every node */
     RECV_MAX = 256 << 10, /* bytes of one read */
@@ -80,7 +80,7 @@ struct world {
     uint32_t reporters_n; /* only the peers below this number report suspects */
     uint8_t *records;     /* hearsayd peers: mesh frames with the records of all peers */
     uint32_t records_len;
-    uint8_t heartbeat[HS_MESH_HDR_LEN]; /* hearsayd peers: all of it but the flags and the hash */
+    uint8_t heartbeat[HS_MESH_HDR_LEN]; /* hearsayd peers: without the flags and the hash */
 };
 
 bool overlay_build(struct world *w);
@@ -100,7 +100,7 @@ enum count {
     N_TX_BYTES,
     N_RX_ENTRIES,
     N_TX_ENTRIES,
-    N_ANSWERED,  /* PINGs of ours that got their PONG */
+    N_ANSWERED,  /* PINGs that the target answered */
     N_PINGED,    /* PINGs of the target */
     N_PUBLISHED, /* PUBLISH frames that reached a peer */
     N_UPDATES,
@@ -110,14 +110,14 @@ enum count {
     N_ASKED, /* commands on the client ports of peers */
     N_ACCEPTED,
     N_FORMED,     /* peers the target has connected to and pinged */
-    N_LINKED,     /* links of ours that had an answer */
+    N_LINKED,     /* outbound links that got a reply */
     N_CLOSED,     /* links the target closed */
     N_TLS_FAILED, /* handshakes */
     N_CPU_NS,     /* of the worker's thread */
     COUNTS,
 };
 
-enum fault { /* a wrong answer is an error, not a fast answer */
+enum fault { /* kinds of wrong replies */
              BAD_FRAME,
              BAD_SENDER,
              BAD_SLOTS,
@@ -147,21 +147,21 @@ struct bench {
     struct endpoints endpoints;
     struct worker *workers;
     atomic_int phase;
-    _Atomic int64_t killed_at_ns; /* storm: 0 until it breaks */
+    _Atomic int64_t killed_at_ns; /* storm: 0 until the crash */
     _Atomic int64_t last_fail_ns;
     _Atomic uint64_t mesh_hash; /* the latest one that the target sent */
     _Atomic uint8_t *suspected; /* by peer: enum suspicion */
 };
 
-enum suspicion { ALIVE, DEAD, REPORTED_FAIL }; /* dead; and the target said FAIL */
+enum suspicion { ALIVE, DEAD, REPORTED_FAIL }; /* FAIL comes from the target */
 
 struct conn;
 struct client;
 struct server;
 struct result;
 
-/* What the peers gossip, at one moment. A new one is made when somebody's
- * state changes; messages on their way go on pointing to theirs. */
+/* The gossip of all peers at one moment. A change of state creates a new board, because queued
+ * messages still point into the old board. */
 struct board {
     struct board *older;
     uint8_t *entries;  /* healthy or FAIL, shuffled, twice, so that no window wraps */
@@ -188,7 +188,7 @@ struct worker {
     LIST_HEAD(, conn) conns;    /* all links of its peers, in both directions */
     pthread_mutex_t conns_lock; /* on loopback, the first worker accepts links for all workers */
     bool *formed, *linked;      /* by peer */
-    struct conn *dirty;         /* has something to send */
+    struct conn *dirty;         /* links with unsent messages */
     struct client **clients;
     uint32_t clients_n;
     struct server *servers; /* client ports' connections */
@@ -237,12 +237,12 @@ struct conn {
     struct conn *next_dirty;
     LIST_ENTRY(conn) of_worker;
     struct leaf *leaf; /* NULL until the target announces its messages here */
-    uint8_t *part;     /* the start of a frame that has not all arrived */
+    uint8_t *part;     /* an incomplete frame */
     uint32_t part_n, part_max;
     uint32_t out_head, out_n, out_sent; /* out_sent: bytes of the first message */
     uint32_t flight_head, flight_n;
     int64_t opened_at_ns;
-    uint64_t epoch;             /* the target's, as last shown here */
+    uint64_t epoch;             /* the target's last epoch on this link */
     int64_t flight[WINDOW_MAX]; /* when each unanswered PING was queued */
     struct out_msg out[OUT_MAX];
 };
@@ -268,15 +268,15 @@ bool conn_ping(struct worker *w, struct conn *c); /* false if WINDOW_MAX are in 
 /* ---- what peers do by themselves (board.c, storm.c, beat.c) ---- */
 
 void beat_tick(struct worker *w);
-/* Sends the heartbeats that are due. They are spread evenly, as those of real peers are: a
- * target that sleeps is woken for each. */
+/* Sends the heartbeats that are due. They are spread evenly, as in a real cluster, so each
+ * heartbeat wakes an idle target. */
 void beat_due(struct worker *w);
-/* How long none will be due, at most so long. */
+/* The time until the next heartbeat, up to the given limit. */
 int64_t beat_rest_ns(const struct worker *w, int64_t most_ns);
 void storm_tick(struct worker *w);
 void storm_heard_fail(struct worker *w, const struct hs_view *v);
-bool board_renew(struct worker *w);   /* as the peers see each other now */
-void board_refresh(struct worker *w); /* the times in it */
+bool board_renew(struct worker *w);   /* applies the peers' current states */
+void board_refresh(struct worker *w); /* updates the timestamps */
 void board_destroy(struct board *b);
 
 /* ---- whether a message is right (check.c), and the reply to it (recv.c) ---- */
@@ -341,8 +341,7 @@ FILE *report_json_begin(const struct options *o);
 void report_json_latency(FILE *f, const char *prefix, const struct result *r);
 bool report_json_end(FILE *f);
 bool report_svg(const struct options *o, const struct result *r, const struct sample *samples);
-/* What the mode is about: PINGs answered, replies, deliveries; per second, and
- * what one costs the target. */
+/* The mode's unit of work (PINGs, replies or deliveries), its rate, and its cost to the target. */
 const char *result_unit(const struct options *o);
 double result_rate(const struct options *o, const struct result *r);
 double result_cost_us(const struct options *o, const struct result *r);
@@ -350,7 +349,7 @@ void result_set_latencies(struct result *r, const struct histogram_copy *h);
 enum count result_counts(const struct options *o);
 int broadcast_run(const struct options *o);
 int compare_run(const struct options *o);
-int echo_serve(uint16_t port, uint32_t reply_len); /* returns only if it cannot */
+int echo_serve(uint16_t port, uint32_t reply_len); /* returns only on failure */
 int echo_run(const struct options *o, struct result *r);
 
 #endif

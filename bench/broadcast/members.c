@@ -48,8 +48,11 @@ static bool dial(const struct broadcast *b, const struct member *m, struct sessi
                  char why[ERROR_TEXT_MAX])
 {
     struct options o = *b->o;
-    struct target t = {
-        .o = &o, .address = b->target.address, .tls = b->target.tls, .cancel = &is_interrupted};
+    struct target t = {.o = &o,
+                       .address = b->target.address,
+                       .tls = b->target.tls,
+                       .probe_ms = o.loss_ms,
+                       .cancel = &is_interrupted};
     struct addrinfo *found;
     bool is_target = m->host[0] == '\0';
     o.port = is_target ? o.port : m->port;

@@ -1,7 +1,5 @@
-/* bench_core.c - one step of the core: a PING read and answered, a PONG read,
- * a tick in which nothing is due, and the view for readers, whole and with what
- * moved since the last one, in clusters of several sizes.
- */
+/* bench_core.c - the cost of a PING, a PONG, an idle tick, and a full or incremental snapshot,
+ * in clusters of several sizes. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -121,8 +119,8 @@ static void *setup(uint64_t size)
     b->pings = need(calloc(PINGS, HS_HDR_LEN + (size_t)b->entries_n * HS_GOSSIP_LEN));
     for (uint32_t i = 0; i < PINGS; i++)
         ping(b, nodes_n, i);
-    recv_ping(b, PINGS); /* a first claim is walked slot by slot, later ones are recognised */
-    b->seen = boot;      /* it has room for as many */
+    recv_ping(b, PINGS); /* only a sender's first claim is read slot by slot */
+    b->seen = boot;      /* large enough for the snapshot */
     hs_core_topology(b->core, b->now, b->seen);
     return b;
 }

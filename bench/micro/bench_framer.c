@@ -1,6 +1,4 @@
-/* bench_framer.c - from receive buffers to whole frames, each frame cut by the
- * buffers' ends as it is on a busy link; and on to a checked view.
- */
+/* bench_framer.c - the cost of assembling and validating frames that span receive buffers. */
 #include <stdlib.h>
 
 #include "framer.h"

@@ -1,6 +1,4 @@
-/* bench_ring.c - handing an entry over: on one thread, where nothing moves
- * between cores, and between two threads that never sleep.
- */
+/* bench_ring.c - the cost of a ring entry, within one thread and between two spinning threads. */
 #include <pthread.h>
 #include <sched.h>
 #include <stdlib.h>
@@ -51,7 +49,7 @@ static void one_thread(void *ctx, uint64_t n)
     }
 }
 
-/* Both sides yield after a while, so that it also ends on a single core. */
+/* Both threads yield periodically, so that the benchmark also ends on a single core. */
 static void *consume(void *arg)
 {
     struct pair *p = arg;

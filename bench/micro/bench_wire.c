@@ -1,4 +1,4 @@
-/* bench_wire.c - the cost of looking at a frame and of writing one. */
+/* bench_wire.c - the cost of validating and of encoding a frame. */
 #include <stdlib.h>
 
 #include "frames.h"

@@ -50,7 +50,7 @@ uint32_t frames_ping(uint8_t *dst, uint32_t nodes_n, uint32_t node, uint32_t fir
     frames_slots(slots, nodes_n, node);
     hs_wire_build_hdr(dst, &h);
     for (uint32_t i = 0; i < entries_n; i++) {
-        uint32_t about = (first + i * 7) % nodes_n; /* scattered over the table, as chance does */
+        uint32_t about = (first + i * 7) % nodes_n; /* scattered over the table */
         frames_entry(dst + HS_HDR_LEN + (size_t)i * HS_GOSSIP_LEN, about);
     }
     hs_wire_finish(dst, HS_MSG_PING, (uint16_t)entries_n, 0, len);

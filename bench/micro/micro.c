@@ -1,7 +1,5 @@
-/* micro.c - see micro.h. Time is the thread's own CPU time, so that what else the
- * machine does counts little. The median of several rounds is told, with the
- * fastest and the slowest: on a busy machine the fastest is the truest.
- */
+/* micro.c - times cases by thread CPU time, and prints the median, minimum and maximum of
+ * several rounds. On a busy machine, the minimum is the most reliable. */
 #include "micro.h"
 
 #include <stdio.h>
@@ -13,7 +11,7 @@ enum { ROUNDS = 9, ROUND_NS = 20000000 };
 
 void micro_measured(const struct micro_case *c, void *ctx, uint64_t n);
 
-/* A name of its own in the binary, for callgrind's --toggle-collect. */
+/* Keeps a symbol for callgrind's --toggle-collect. */
 __attribute__((noinline)) void micro_measured(const struct micro_case *c, void *ctx, uint64_t n)
 {
     c->body(ctx, n);

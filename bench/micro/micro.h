@@ -1,9 +1,8 @@
-/* micro.h - what one call costs: time with its spread, and one counted batch
- * for callgrind, whose instruction counts repeat where times do not.
+/* micro.h - a harness for micro-benchmarks.
  *
- * A program has a table of cases. Without arguments it times each; with
- * --list it names them; with --only NAME --count N it runs one, N times, all
- * of it inside micro_measured(), which callgrind is told to look at.
+ * Without arguments, a program times each case in its table. --list names the cases. --only NAME
+ * --count N runs one case inside micro_measured(), for callgrind's repeatable instruction
+ * counts.
  */
 #ifndef HEARSAY_MICRO_H
 #define HEARSAY_MICRO_H
@@ -12,14 +11,14 @@
 
 struct micro_case {
     const char *name;
-    void (*body)(void *ctx, uint64_t n); /* does it n times */
-    void *(*setup)(uint64_t size);       /* made once, before its case */
-    uint64_t size;                       /* nodes or bytes, as the case has it */
+    void (*body)(void *ctx, uint64_t n); /* runs n iterations */
+    void *(*setup)(uint64_t size);       /* runs once, before the case */
+    uint64_t size;                       /* nodes or bytes, depending on the case */
 };
 
 int micro_main(int argc, char **argv, const struct micro_case *cases, uint32_t cases_n);
 
-/* Makes the compiler believe that somebody looks at p. */
+/* Keeps the compiler from optimizing away the writes to p. */
 static inline void micro_keep(const void *p)
 {
     __asm__ volatile("" : : "r"(p) : "memory");

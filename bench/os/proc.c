@@ -1,4 +1,4 @@
-/* proc.c - what the kernel knows of the target, of us and of the machine. */
+/* proc.c - resource usage and limits of the target, the tool and the machine. */
 #include <ctype.h>
 #include <dirent.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
-/* histogram.h - latencies in buckets that are 3 % wide, whatever their size.
+/* histogram.h - a latency histogram with logarithmic buckets that are 3 % wide.
  *
- * One thread records, others may read meanwhile: the difference of two copies
- * is the histogram of the time between them.
+ * One thread records while others read. The difference of two copies covers the time between
+ * them.
  */
 #ifndef HEARSAY_BENCH_HISTOGRAM_H
 #define HEARSAY_BENCH_HISTOGRAM_H
@@ -10,8 +10,8 @@
 #include <stdint.h>
 
 enum {
-    HISTOGRAM_SUB = 32,     /* buckets for each doubling: 1/32 is the error */
-    HISTOGRAM_OCTAVES = 36, /* up to 2^40 ns, 18 minutes; longer ones count as that */
+    HISTOGRAM_SUB = 32,     /* buckets per doubling */
+    HISTOGRAM_OCTAVES = 36, /* values are clamped to 2^40 ns, 18 minutes */
     HISTOGRAM_BUCKETS = HISTOGRAM_SUB * (HISTOGRAM_OCTAVES + 1),
 };
 
@@ -28,7 +28,7 @@ void histogram_record(struct histogram *h, uint64_t ns);
 /* Adds what h holds now. */
 void histogram_add(struct histogram_copy *to, const struct histogram *h);
 void histogram_subtract(struct histogram_copy *to, const struct histogram_copy *what);
-/* The value that a share q (0..1) of all is not above; 0 if there is none. */
+/* The quantile q (0..1), or 0 for an empty histogram. */
 double histogram_quantile(const struct histogram_copy *h, double q);
 
 #endif

@@ -1,4 +1,4 @@
-/* report.c - a run in words for a person, and in JSON for a program. */
+/* report.c - the results of a run as text and as JSON. */
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>

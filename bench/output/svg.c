@@ -1,6 +1,4 @@
-/* svg.c - a picture of a run: rate above, latency below on a logarithmic
- * scale, both over time. One file that needs nothing else.
- */
+/* svg.c - plots a run's rate and latency over time, as a self-contained SVG file. */
 #include <errno.h>
 #include <math.h>
 #include <string.h>
@@ -11,7 +9,7 @@ enum { WIDTH = 900, HEIGHT = 520, LEFT = 80, RIGHT = 20, TOP = 50, PANEL = 180, 
 
 struct panel {
     FILE *f;
-    double y, from, to, end_s; /* from and to: the values at its foot and head */
+    double y, from, to, end_s; /* from and to: the range of the vertical axis */
     bool logarithmic;
 };
 
@@ -77,7 +75,7 @@ static double largest(const struct sample *s, uint32_t n, uint32_t which)
     return v;
 }
 
-/* The next number that is easy to read. */
+/* Rounds up to a value that suits an axis label. */
 static double rounded_up(double v)
 {
     double unit = pow(10, floor(log10(v)));

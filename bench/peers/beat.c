@@ -1,20 +1,18 @@
-/* beat.c - what peers do without being asked: meet, gossip, connect, and send
- * PINGs on schedule or as many as a window allows.
+/* beat.c - the peers' timed work: MEET, gossip, connecting, and scheduled or flooded PINGs.
  *
- * The cluster forms as a real one does: SEEDS_MAX peers MEET the target, and it
- * learns the others from their gossip and connects to each.
+ * SEEDS_MAX peers MEET the target. The target learns the other peers from their gossip.
  */
 #include "bench.h"
 
 enum {
     DIALS_PER_TICK = 64,
-    LOOKS_PER_TICK = 128, /* at links; a look at thousands would delay the PONGs being timed */
-    MEET_AGAIN_MS = 3000, /* should the first try be lost */
+    LOOKS_PER_TICK = 128, /* links checked; thousands would delay the PONGs being timed */
+    MEET_AGAIN_MS = 3000, /* in case the first MEET is lost */
     GOSSIP_EVERY_MS = 20,
     SEED_FLIGHT = 2, /* unanswered PINGs of a seed: a slow target is not flooded while it joins */
 };
 
-/* A second MEET on one connection aborts some stock servers: a new one each time. */
+/* Each MEET uses a new connection, because a second MEET aborts some Redis versions. */
 static void meet(struct worker *w, uint32_t peer)
 {
     struct conn *c = w->out[peer];
@@ -32,7 +30,7 @@ static void meet(struct worker *w, uint32_t peer)
     conn_send(w, c, w->formed[peer] ? HS_MSG_PING : HS_MSG_MEET, HS_NIL);
 }
 
-/* One window after the other, so that everybody is named in few messages. */
+/* Sends consecutive gossip windows, which name all peers in few messages. */
 static void spread(struct worker *w, struct conn *c)
 {
     if (c->flight_n >= SEED_FLIGHT)
@@ -58,7 +56,7 @@ static void form(struct worker *w)
     }
 }
 
-/* Opens the links there should be, also again when the target closed one. */
+/* Opens missing links, including those that the target has closed. */
 static void link_up(struct worker *w)
 {
     uint32_t links = w->b->o->links, most = LOOKS_PER_TICK * w->b->o->threads;
@@ -96,7 +94,7 @@ static uint32_t owned_links(const struct worker *w)
     return (w->b->o->links + w->b->o->threads - 1 - w->ix) / w->b->o->threads;
 }
 
-/* When so many have been sent, since the first was due. */
+/* The scheduled end of the given number of heartbeats. */
 static int64_t beats_end_ns(const struct worker *w, uint64_t beats)
 {
     const struct options *o = w->b->o;

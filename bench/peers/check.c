@@ -1,16 +1,16 @@
-/* check.c - is what the target says right? Whatever is not is counted, and the
- * first of each kind is kept in words for the report.
+/* check.c - validates the target's messages. Counts faults, and keeps the first text of each
+ * kind.
  *
- * The target is a fresh master without slots and the peers are all it can
- * know, so every field but its epochs and times has one right value.
+ * The target is a fresh master without slots that knows only the peers. Every field except
+ * epochs and times therefore has one correct value.
  */
 #include <string.h>
 
 #include "bench.h"
 
-/* Peers. A stock node draws three times for each entry it wants and may draw a node
- * again: of 41 nodes about 1 message in 10^7 to 10^8 is an entry short, of 51 one in
- * 10^9, of 101 one in 10^16; two short are 100 to 300 times rarer still. */
+/* Numbers of peers. Redis picks gossip entries at random, with three attempts per entry. A
+ * message lacks one entry with a probability of about 10^-7 at 41 nodes, 10^-9 at 51 and 10^-16
+ * at 101. Lacking two entries is 100 to 300 times rarer. */
 enum { FEW = 50, MANY = 100 };
 
 enum { SHORT_ENTRIES = 3 }; /* in a PING with which hearsayd opens or tests its own link */
@@ -40,7 +40,7 @@ static void check_header(struct worker *w, struct conn *c, const struct hs_view 
         fault(w, BAD_FLAGS, "a header has the flags %u", flags);
 }
 
-/* One entry; true if it is about somebody suspected. */
+/* Returns true if the entry describes a suspected node. */
 static bool check_entry(struct worker *w, const uint8_t *g)
 {
     const struct world *world = &w->b->world;
@@ -68,7 +68,7 @@ static bool check_entry(struct worker *w, const uint8_t *g)
     return (flags & HS_NODE_PFAIL) != 0;
 }
 
-/* How few healthy entries a right message may have. */
+/* The minimum number of healthy entries in a correct message. */
 static uint32_t least_entries(const struct bench *b)
 {
     if (b->world.peers_n < FEW || b->world.killed_n > 0)
@@ -85,7 +85,7 @@ static void check_gossip(struct worker *w, const struct conn *c, const struct hs
     for (uint32_t i = 0; i < v->gossip_n; i++)
         healthy += !check_entry(w, hs_view_gossip(v, i));
     if (atomic_load_explicit(&w->b->phase, memory_order_relaxed) < PHASE_WARM)
-        return; /* it does not know everybody yet */
+        return; /* the target does not know all peers yet */
     if (w->b->o->is_overlay)
         return; /* gossip only opens a link of the sparse mesh, and may have any length */
     if (c->inbound && v->type == HS_MSG_PONG && healthy > wanted)

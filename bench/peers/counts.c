@@ -5,7 +5,7 @@
 
 void count_add(struct worker *w, enum count c, uint64_t n)
 {
-    /* Only its own thread writes: no locked instruction is needed. */
+    /* A counter has a single writer, so no locked instruction is needed. */
     atomic_store_explicit(&w->counts[c],
                           atomic_load_explicit(&w->counts[c], memory_order_relaxed) + n,
                           memory_order_relaxed);

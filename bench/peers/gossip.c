@@ -1,15 +1,12 @@
-/* gossip.c - what the peers say of each other. All of them say the same, except
- * that each picks a window of its own: gossip costs the tool no copying.
- */
+/* gossip.c - the peers' gossip. All peers send windows of one shared board, without copying. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "bench.h"
 
-enum { STAGES = 16 }; /* the dead are noticed in as many steps over half a node timeout */
+enum { STAGES = 16 }; /* steps in which crashes are detected, over half a node timeout */
 
-/* A stock node suspects another a node timeout after a PING that stayed
- * without answer, and it sends one every half timeout. */
+/* Redis sends a PING every half node timeout, and suspects a node one timeout after that PING. */
 static bool noticed(const struct worker *w, uint32_t peer)
 {
     int64_t killed = atomic_load(&w->b->killed_at_ns);
@@ -21,7 +18,7 @@ static bool noticed(const struct worker *w, uint32_t peer)
            w->now_ns >= killed + timeout_ns + timeout_ns / 2 * (peer % STAGES) / STAGES;
 }
 
-/* By then the masters have agreed among themselves, whoever told them. */
+/* By this time, real masters would have agreed on FAIL without the target. */
 static bool agreed(const struct worker *w)
 {
     int64_t killed = atomic_load(&w->b->killed_at_ns);
@@ -80,9 +77,8 @@ bool board_renew(struct worker *w)
     return true;
 }
 
-/* The living were heard of at some time in the last half timeout, the dead
- * are as old as they are. With --full-rate nobody says when it heard of
- * others, so that the target must find out about each by itself. */
+/* Living peers get a PONG time within the last half timeout, and crashed peers keep an old time.
+ * With --full-rate, gossip has no PONG times, so the target must ping every peer. */
 void board_refresh(struct worker *w)
 {
     const struct options *o = w->b->o;

@@ -12,7 +12,7 @@ static void pong(struct worker *w, struct conn *c)
     enum phase phase = (enum phase)atomic_load_explicit(&w->b->phase, memory_order_relaxed);
 
     if (c->inbound || c->flight_n == 0)
-        return; /* news for everybody, not an answer */
+        return; /* a broadcast, not a reply */
     if (phase == PHASE_MEASURE)
         histogram_record(&w->latency, (uint64_t)(w->now_ns - c->flight[c->flight_head]));
     c->flight_head = (c->flight_head + 1) % WINDOW_MAX;
@@ -145,7 +145,7 @@ static void recv_frame(struct worker *w, struct conn *c, const struct hs_view *v
     }
 }
 
-/* The frames in p; returns how many bytes they were. */
+/* Handles the complete frames in p, and returns their total length. */
 static size_t frames(struct worker *w, struct conn *c, const uint8_t *p, size_t n)
 {
     size_t off = 0;
@@ -203,7 +203,7 @@ static bool read_once(struct worker *w, struct conn *c)
         conn_close(w, c, false);
         return false;
     }
-    /* The start of the first frame goes right before what has just come. */
+    /* Prepends the incomplete frame to the new bytes. */
     uint8_t *p = w->buf + FRAME_MAX - c->part_n;
     if (c->part_n > 0)
         memcpy(p, c->part, c->part_n);

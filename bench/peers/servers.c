@@ -1,6 +1,5 @@
-/* servers.c - the client ports of the peers (--answer): as much of a server as a guard
- * asks. Any peer's connection is served alike, by the first worker.
- */
+/* servers.c - the peers' client ports (--answer), which implement only the commands that a guard
+ * sends. The first worker serves all of them. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +19,7 @@ struct server {
     struct server *next, **place; /* of the worker's list */
 };
 
-/* What a master with one replica says of itself. */
+/* The INFO of a master with one replica. */
 static const char info[] = "# Replication\r\n"
                            "role:master\r\n"
                            "connected_slaves:1\r\n"
@@ -87,7 +86,7 @@ static void answer(struct worker *w, const struct server *s)
     int n = s->is_info ? snprintf(text, sizeof(text), "$%zu\r\n%s\r\n", sizeof(info) - 1, info)
                        : snprintf(text, sizeof(text), "+PONG\r\n");
 
-    /* Who asks once a second has room for it; one that has none is a broken peer. */
+    /* A client that polls once a second always has room for the reply, unless it is broken. */
     (void)send(s->fd, text, (size_t)n, MSG_NOSIGNAL | MSG_DONTWAIT);
     count_add(w, N_ASKED, 1);
 }

@@ -1,13 +1,11 @@
-/* storm.c - a part of the peers dies at one moment. The survivors suspect them
- * after a node timeout, as real masters would, and take them for failed when
- * the target says so. In a silent storm they say nothing, and it may not.
- */
+/* storm.c - crashes many peers at once. The survivors suspect them after a node timeout, and
+ * accept the target's FAIL. In a silent storm nobody reports them, so FAIL would be wrong. */
 #include "bench.h"
 
 enum { RENEW_MS = 50 };
 
-/* More are noticed until one and a half timeouts have passed, all are agreed
- * upon after two, and more are FAIL whenever the target says so. */
+/* Suspicions grow for 1.5 node timeouts, and all become FAIL after 2 timeouts or on the target's
+ * message. */
 static bool still_changing(const struct worker *w, int64_t since_ns, int64_t timeout_ns)
 {
     bool noticing = since_ns >= timeout_ns && since_ns <= 2 * timeout_ns + 4 * RENEW_MS * 1000000;

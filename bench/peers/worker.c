@@ -1,6 +1,5 @@
-/* worker.c - the loop of one thread: events, what is due, then everything that
- * was queued goes out, one system call for each link.
- */
+/* worker.c - one thread's loop: events, timers, then one send for each link with queued
+ * messages. */
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <time.h>

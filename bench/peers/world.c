@@ -1,8 +1,6 @@
-/* world.c - who the peers are: address, id, slots, and the bytes of each that
- * never change, encoded once.
+/* world.c - the peers' addresses, IDs and slots, and their pre-encoded headers.
  *
- * A peer's id begins with its number, so that finding the peer of an id is one
- * comparison and the tool stays cheaper than what it measures.
+ * A peer's ID starts with its index, so a lookup needs only one comparison.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +45,7 @@ static void make_slots(uint8_t slots[HS_SLOTS_BYTES], uint32_t peer, uint32_t pe
         hs_slot_set(slots, s);
 }
 
-/* Every one of its slots between two of others: as many ranges as slots. */
+/* Interleaves the peers' slots, so that each slot is a range of its own. */
 static void make_slots_apart(uint8_t slots[HS_SLOTS_BYTES], uint32_t peer, uint32_t peers_n)
 {
     memset(slots, 0, HS_SLOTS_BYTES);

@@ -1,6 +1,5 @@
-/* clients.c - clients on keep-alive connections: they read the topology, or
- * publish. Each repeats one command, a window of them unanswered.
- */
+/* clients.c - persistent clients that read the topology or publish. Each client pipelines one
+ * command repeatedly. */
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
@@ -23,14 +22,14 @@ struct client {
     bool is_started, blocked, dead, lacks_memory;
     struct hs_reply_scan scan;
     struct bytes known; /* the last complete reply */
-    size_t same;        /* so much of this one is equal to it */
-    bool differs;       /* and the rest is not: it is read through, and kept in text */
+    size_t same;        /* bytes of the current reply that match `known` */
+    bool differs;       /* the current reply differs, so it is parsed and kept in `text` */
     struct bytes text;
     uint32_t flight_head, flight_n;
     int64_t flight[WINDOW_MAX];
-    char command[COMMAND_MAX]; /* window times the same, so that one send() has all */
+    char command[COMMAND_MAX]; /* repeated, so that one send() fills the window */
     uint32_t one_len;
-    uint64_t to_send, off; /* bytes still to send; where in one command they begin */
+    uint64_t to_send, off; /* unsent bytes, and their offset within a command */
 };
 
 static uint32_t one_command(const struct options *o, char *buf, size_t n)
@@ -78,7 +77,7 @@ static void fill(struct worker *w, struct client *c)
     push_out(w, c);
 }
 
-/* Every peer is a master with slots: it is named, in a shard or a range of its own. */
+/* Every peer is a master with slots, so it must have its own shard or range. */
 static void check_topology(struct worker *w, const struct bytes *reply)
 {
     const struct options *o = w->b->o;
@@ -94,7 +93,7 @@ static void check_topology(struct worker *w, const struct bytes *reply)
 static void replied(struct worker *w, struct client *c)
 {
     const struct options *o = w->b->o;
-    bool settled = atomic_load(&w->b->phase) == PHASE_MEASURE; /* else it may be learning yet */
+    bool settled = atomic_load(&w->b->phase) == PHASE_MEASURE; /* the target knows all peers */
 
     if (c->known.p[0] == '-')
         fault(w, BAD_REPLY, "a client received %.*s", (int)c->known.n - 2, c->known.p);
@@ -123,8 +122,8 @@ static bool keep(struct bytes *b, const char *p, size_t n)
     return true;
 }
 
-/* What is equal to the last reply is as right as that one was, and comparing costs a
- * fiftieth of reading: the tool is not to be slower than what it measures. */
+/* A reply that equals the previous reply needs no check. Comparing is 50 times cheaper than
+ * parsing, which keeps the tool faster than the target. */
 static bool is_known(struct client *c, const char *p, size_t n, size_t *used, bool *done)
 {
     size_t left = c->known.n - c->same;

@@ -1,7 +1,5 @@
-/* compare.c - two servers in turn on the same machine, A B A B, because what a
- * machine does drifts and only ratios from the same minutes mean something.
- * Each run is a process of its own, so that none inherits from another.
- */
+/* compare.c - measures two servers alternately (A B A B), because a machine's speed drifts. Each
+ * run has its own process. */
 #include <dirent.h>
 #include <errno.h>
 #include <signal.h>
@@ -13,7 +11,7 @@
 #include "bench.h"
 
 enum {
-    PORT_FIRST = 21000, /* below the ports the kernel gives out, bus ports included */
+    PORT_FIRST = 21000, /* below the ephemeral ports, bus ports included */
     PORTS_N = 1000,
     START_MS = 15000, /* for a server to answer, and to stop */
     STEP_MS = 50,
@@ -23,7 +21,7 @@ struct figures { /* of one run */
     double rate, cost_us, core, p50_us, p99_us, p999_us, rss_mb, peak_mb, joined_s, failed_s;
 };
 
-/* The command with its places filled; false if it is too long. */
+/* Expands the command's placeholders. Returns false if the result is too long. */
 static bool fill_in(const char *from, uint16_t port, const char *dir, char *to, size_t n)
 {
     size_t used = 0;
@@ -52,7 +50,7 @@ static pid_t start(const char *command, uint16_t port, const char *dir)
     if (!fill_in(command, port, dir, line + 5, sizeof(line) - 5))
         return -1;
     snprintf(log, sizeof(log), "%s/log", dir);
-    (void)proc_raise_files(1u << 16); /* the server inherits it: its peers need descriptors too */
+    (void)proc_raise_files(1u << 16); /* the server inherits the limit */
     (void)fflush(stdout);             /* or the child would print it again */
     pid = fork();
     if (pid == 0) {
@@ -114,7 +112,7 @@ static struct figures figures_of(const struct options *o, const struct result *r
     };
 }
 
-/* In a process of its own, which prints its report and hands back figures. */
+/* Runs in a child process, which prints its report and returns the figures. */
 static int measure(const struct options *o, struct figures *out)
 {
     int ends[2], status = 2;
@@ -147,7 +145,7 @@ static int measure(const struct options *o, struct figures *out)
     return WEXITSTATUS(status);
 }
 
-/* What a server leaves is flat; a directory that is not stays. */
+/* Removes a server's directory, unless it has subdirectories. */
 static void clear(const char *dir)
 {
     struct dirent *e;
@@ -197,7 +195,7 @@ static int by_size(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* The median of each, the ratio A to B of each round, and how far rounds differ. */
+/* Prints both medians, and the ratio of A to B with its spread over the rounds. */
 static void line(const char *name, const struct figures *f, uint32_t rounds, size_t off)
 {
     double v[2][ROUNDS_MAX], ratio[ROUNDS_MAX];

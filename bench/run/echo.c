@@ -1,9 +1,7 @@
-/* echo.c - the floor: a server that sends back what it gets and parses nothing, and
- * the same load on it as a flood, heartbeats or clients that read the topology put on
- * a node. For the last it answers whatever comes with as many bytes as it was told.
+/* echo.c - the baseline: an echo server that parses nothing, and a load generator for it.
  *
- * What a server costs more than this one is its own; the rest is the kernel's, for
- * the same bytes in messages of the same size.
+ * The load has the message sizes of a flood, of heartbeats or of topology replies. The echo
+ * server's cost is therefore the kernel's share of a real server's cost.
  */
 #include <errno.h>
 #include <netdb.h>
@@ -43,7 +41,7 @@ static bool watch(int epoll_fd, int fd, uint32_t events, uint64_t data)
 
 /* ---- the server ---- */
 
-/* The other side always reads, so waiting for room ends. */
+/* The client always reads, so this cannot block indefinitely. */
 static bool send_all(int fd, const uint8_t *p, size_t n)
 {
     while (n > 0) {
@@ -110,8 +108,8 @@ struct pipe_end {
 struct load {
     const struct options *o;
     int epoll_fd;
-    uint32_t len, answer_len; /* of a message, and of what comes back */
-    int64_t every_ns;         /* a message goes so often, on each link in turn; 0: at once */
+    uint32_t len, answer_len; /* of a request and of its reply */
+    int64_t every_ns;         /* between messages, round-robin over the links; 0: flood */
     int64_t next_ns;
     uint32_t next;
     uint8_t *buf;
@@ -132,7 +130,7 @@ static bool push(struct load *l, struct pipe_end *e)
     return true;
 }
 
-/* Edge triggered: everything that is there. A message back is one more sent. */
+/* Drains the edge-triggered socket. In a flood, each reply triggers another request. */
 static bool pull(struct load *l, struct pipe_end *e)
 {
     ssize_t n;
@@ -169,7 +167,7 @@ static bool connect_all(struct load *l)
     return true;
 }
 
-/* Sends what is due, and says how long nothing is. */
+/* Sends the messages that are due, and returns the time until the next message. */
 static struct timespec beat(struct load *l)
 {
     int64_t now = mono_ns();

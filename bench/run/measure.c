@@ -10,7 +10,7 @@ enum {
     FIRST_PEER_MS = 15000,
 };
 
-/* What the samples of a run are differences of. */
+/* The counters at the previous sample. */
 struct watch {
     struct bench *b;
     struct result *r;

@@ -31,7 +31,7 @@ static bool dial(const struct target *t, struct hs_remote *r, char why[ERROR_TEX
                                   .tls = o->use_tls ? t->tls : NULL,
                                   .sni = o->sni,
                                   .connect_ms = CONNECT_MS,
-                                  .reply_ms = REPLY_MS,
+                                  .reply_ms = t->probe_ms > 0 ? t->probe_ms : REPLY_MS,
                                   .reply_max = REPLY_MAX,
                                   .stop = t->cancel};
     struct hs_reply reply = {.type = HS_REPLY_SIMPLE};
@@ -41,6 +41,8 @@ static bool dial(const struct target *t, struct hs_remote *r, char why[ERROR_TEX
     int err = hs_remote_open(r, &conf);
     if (err == 0 && o->password != NULL)
         err = hs_remote_auth(r, o->user, o->password, &reply);
+    else if (err == 0 && t->probe_ms > 0) /* the kernel accepts connections for a frozen process */
+        err = hs_remote_call(r, (const char *const[]){"PING"}, 1, &(struct hs_reply){0});
     /* REDISCLI_AUTH is often set for other servers. A node without a password needs none. */
     if (err == 0 && (reply.type != HS_REPLY_ERROR || hs_reply_starts(&reply, "ERR AUTH")))
         return true;

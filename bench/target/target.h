@@ -33,6 +33,7 @@ struct target {
     struct ssl_ctx_st *tls;
     bool is_bus_tls, is_hearsay;
     uint32_t bus_port;
+    uint32_t probe_ms;   /* if not 0, a new connection must answer within this time */
     struct members self; /* as of the start of the run */
     pid_t pid;           /* 0: CPU time and memory come from INFO */
     /* Stays open for the whole run, because Redis counts bus links against maxclients. */

@@ -78,6 +78,13 @@ class Broadcast(hosts.Case):
         self.assertEqual([run[k] for k in ("delivered", "lost", "members_unreachable")],
                          [20, 20, 1])
 
+    def test_a_frozen_member_is_skipped(self):
+        nodes = self.cluster([REDIS] * 3, "--cluster-node-timeout", 60000)
+        nodes[2].process.send_signal(signal.SIGSTOP)
+        run = self.figures(self.begin(nodes[0].target, "--messages", 20, "--loss-timeout", "5s"),
+                           0, "skipping the member")
+        self.assertEqual([run[k] for k in ("delivered", "members_unreachable")], [40, 1])
+
     def test_an_interrupted_run_reports_a_crashed_and_a_stalled_member(self):
         nodes = self.cluster([REDIS] * 3)
         bench = self.begin(nodes[0].target, "--loss-timeout", "3s")
