@@ -158,6 +158,8 @@ uint32_t hs_prng_below(struct hs_prng *r, uint32_t bound);
 /* Returns zeroed, 64-byte aligned memory, or NULL. Large blocks are committed on first use.
  * hs_free(NULL) is allowed. */
 void *hs_alloc(size_t n);
+/* Like hs_alloc(), but the bytes are not zeroed. For buffers that are filled at once. */
+void *hs_alloc_raw(size_t n);
 /* Like hs_alloc(), but maps whole pages, which take no RAM until they are touched. For sparse
  * tables and temporary buffers. Costs system calls. */
 void *hs_reserve(size_t n);

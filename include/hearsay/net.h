@@ -55,7 +55,7 @@ enum hs_in_kind {
     HS_IN_DIAL_FAILED, /* `dial` failed with errno `number`; ETIME means that the peer closed or
                           stalled the TLS handshake. Each dial yields this or HS_IN_UP. */
     HS_IN_SECURING,    /* `dial` has connected, and its TLS handshake begins */
-    HS_IN_RECEIVING, /* more bytes of a slow, incomplete frame have arrived on `conn` */
+    HS_IN_RECEIVING,   /* more bytes of a slow, incomplete frame have arrived on `conn` */
     HS_IN_REQUEST,     /* `ptr` is an opaque request from client `conn` */
     HS_IN_ACCEPTED,    /* A new bus socket: `number` is the fd, `dial` the enum hs_listen. The owner
                           picks a reactor by the address in `up`, and sends HS_OUT_ADOPT. Clients
@@ -215,9 +215,10 @@ struct hs_client_ops {
     bool (*reply)(void *session, void *request, struct hs_outbuf *out);
     /* Whether the session awaits pushes, which exempts it from the idle timeout. May be NULL. */
     bool (*listens)(void *session);
-    /* Report memory use. *unread_n is the part held by commands that have not run. A request's size
-     * must not change while the owner has the request. Both callbacks may be NULL. */
-    size_t (*session_bytes)(void *session, size_t *unread_n);
+    /* Report memory use. *unread_n is the part held by commands that have not run, and *missing_n
+     * what the current argument still lacks. A request's size must not change while the owner has
+     * the request. Both callbacks may be NULL. */
+    size_t (*session_bytes)(void *session, size_t *unread_n, size_t *missing_n);
     size_t (*request_bytes)(void *request);
     /* close() ends a session. If a request was pending, drop() receives it once it is answered. */
     void (*close)(void *session);

@@ -74,7 +74,7 @@ bool hs_resp_feed(struct hs_resp_parser *p, const void *bytes, size_t n);
 enum hs_resp_err hs_resp_next(struct hs_resp_parser *p);
 /* Makes hs_resp_next() return its last command again without reparsing, even after more input. */
 void hs_resp_put_back(struct hs_resp_parser *p);
-/* Frees the buffer if nothing follows the last returned command, whose arguments become invalid. */
+/* Frees or shrinks a mostly consumed buffer. The last command's arguments become invalid. */
 void hs_resp_trim(struct hs_resp_parser *p);
 /* Formats "Protocol error: ..." as Redis does. */
 size_t hs_resp_err_text(const struct hs_resp_parser *p, enum hs_resp_err e, char *buf, size_t n);

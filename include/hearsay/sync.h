@@ -161,7 +161,8 @@ static inline bool hs_doze_must_wake(struct hs_doze *d)
  * eventfd in their event loop; other threads call hs_wake_wait(). */
 struct hs_wake {
     struct hs_doze doze;
-    atomic_bool is_batching; /* set before hs_doze_begin() by a consumer that wakes itself soon */
+    atomic_bool is_batching;  /* set before hs_doze_begin() by a consumer that wakes itself soon */
+    _Atomic uint32_t parking; /* the futex of hs_wake_park() */
     int fd;
 };
 
@@ -177,6 +178,9 @@ void hs_wake_force(struct hs_wake *w);
 /* Sleeps until a post or for timeout_ms (negative: no timeout), and resets the eventfd. The
  * consumer calls this between hs_doze_begin() and hs_doze_end(). */
 void hs_wake_wait(struct hs_wake *w, int timeout_ms);
+/* Like hs_wake_wait(), but on a futex: one system call instead of two. A consumer uses either this
+ * function or the descriptor. */
+void hs_wake_park(struct hs_wake *w, int timeout_ms);
 /* Resets the eventfd, for a consumer that polls it directly. */
 void hs_wake_clear(struct hs_wake *w);
 

@@ -38,10 +38,11 @@ _Static_assert(sizeof(struct block) == LINE, "the block after it stays aligned")
 /* The sanitizers bring their own heap, watch its bounds and look for leaks
  * through it, so even large blocks come from there. calloc() is lazy when
  * large, but aligned to 16 only. */
-static void *take(size_t n, size_t map_from, struct block *b)
+static void *take(size_t n, size_t map_from, bool zeroes, struct block *b)
 {
     if (n < map_from)
-        return posix_memalign(&b->start, LINE, n) == 0 ? memset(b->start, 0, n) : NULL;
+        return posix_memalign(&b->start, LINE, n) == 0 ? memset(b->start, zeroes ? 0 : 0xa5, n)
+                                                       : NULL;
     b->start = calloc(1, n + LINE);
     if (b->start == NULL)
         return NULL;
@@ -65,14 +66,14 @@ void hs_forget_freed(void)
 
 #else
 
-static void *take(size_t n, size_t map_from, struct block *b)
+static void *take(size_t n, size_t map_from, bool zeroes, struct block *b)
 {
     void *p = MAP_FAILED;
     if (n >= map_from)
         p = mmap(NULL, n, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1,
                  0);
     if (p == MAP_FAILED) /* the heap may have what others have freed */
-        return b->start = mi_zalloc_aligned(n, LINE);
+        return b->start = zeroes ? mi_zalloc_aligned(n, LINE) : mi_malloc_aligned(n, LINE);
     /* With huge pages a touched byte would make 2 MiB resident. */
     madvise(p, n, MADV_NOHUGEPAGE);
     b->mapped = n;
@@ -103,13 +104,13 @@ void hs_forget_freed(void)
 
 #endif
 
-static void *alloc(size_t n, size_t map_from)
+static void *alloc(size_t n, size_t map_from, bool zeroes)
 {
     struct block b = {.mark = BLOCK_MARK};
 
     if (n > PTRDIFF_MAX - 2 * (size_t)LINE)
         return NULL;
-    struct block *head = take(n + LINE, map_from, &b);
+    struct block *head = take(n + LINE, map_from, zeroes, &b);
     if (head == NULL)
         return NULL;
     *head = b;
@@ -118,12 +119,17 @@ static void *alloc(size_t n, size_t map_from)
 
 void *hs_alloc(size_t n)
 {
-    return alloc(n, MAP_FROM);
+    return alloc(n, MAP_FROM, true);
+}
+
+void *hs_alloc_raw(size_t n)
+{
+    return alloc(n, MAP_FROM, false);
 }
 
 void *hs_reserve(size_t n)
 {
-    return alloc(n, MAP_TABLE_FROM);
+    return alloc(n, MAP_TABLE_FROM, true);
 }
 
 void hs_free(void *p)

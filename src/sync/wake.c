@@ -6,9 +6,14 @@
 #include "hearsay/sync.h"
 
 #include <errno.h>
+#include <linux/futex.h>
 #include <poll.h>
 #include <sys/eventfd.h>
+#include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
+
+enum { AWAKE, PARKED, POSTED };
 
 int hs_wake_init(struct hs_wake *w)
 {
@@ -29,7 +34,9 @@ void hs_wake_force(struct hs_wake *w)
     uint64_t one = 1;
 
     /* The write fails only if the counter is full, and then a wake-up is already pending. */
-    ssize_t n = write(w->fd, &one, sizeof(one));
+    ssize_t n = atomic_exchange(&w->parking, POSTED) == PARKED
+                    ? syscall(SYS_futex, &w->parking, FUTEX_WAKE_PRIVATE, 1)
+                    : write(w->fd, &one, sizeof(one));
     (void)n;
     errno = saved_errno;
 }
@@ -64,4 +71,14 @@ void hs_wake_wait(struct hs_wake *w, int timeout_ms)
     /* A signal ends the sleep early, which every caller's loop allows for. */
     if (poll(&p, 1, timeout_ms) > 0)
         hs_wake_clear(w);
+}
+
+void hs_wake_park(struct hs_wake *w, int timeout_ms)
+{
+    struct timespec t = {.tv_sec = timeout_ms / 1000, .tv_nsec = timeout_ms % 1000 * 1000000L};
+
+    HS_ASSERT(timeout_ms >= 0);
+    if (atomic_exchange(&w->parking, PARKED) == AWAKE)
+        syscall(SYS_futex, &w->parking, FUTEX_WAIT_PRIVATE, PARKED, &t);
+    atomic_exchange(&w->parking, AWAKE); /* acquires the work of a post that it overwrites */
 }

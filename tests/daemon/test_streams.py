@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The guarantee of PUBLISH and the bound on clients' memory, with real processes."""
 
+import contextlib
 import re
 import signal
 import socket
@@ -97,6 +98,18 @@ class Guarantee(Case):
         self.assertEqual(stalled.numbers, sorted(set(stalled.numbers)))
         self.assertEqual(stalled.numbers[-1], 47)
 
+    def test_a_loss_is_reported_after_all_other_nodes_have_restarted_at_once(self):
+        self.nodes[2].call("DEBUG", "DROP-CLUSTER-PACKET-FILTER", -2)
+        self.publish(self.nodes[0], range(10))
+        for node in self.nodes[:2]:
+            self.assertEqual(node.stop(), 0)
+        for node in self.nodes[:2]:
+            node.start()
+        self.nodes[2].call("DEBUG", "DROP-CLUSTER-PACKET-FILTER", -1)
+        self.nodes[2].call("DEBUG", "CLUSTERLINK", "KILL", "ALL", "ALL")
+        self.wait(lambda: self.subscribers[1].missed)
+        self.assertEqual(self.subscribers[1].missed, [(self.nodes[0].call("CLUSTER", "MYID"), 10)])
+
 
 class ClientMemory(Case):
     def test_an_oversized_argument_is_refused_from_its_length(self):
@@ -132,6 +145,45 @@ class ClientMemory(Case):
         with ThreadPoolExecutor(80) as pool:
             list(pool.map(lambda k: self.publish(node, [k], LARGE), range(80)))
         self.assertEqual(counter(node, "net_clients_evicted"), 0)
+
+    def test_many_pipelining_publishers_wait_in_their_sockets(self):
+        def pipeline(sock):
+            sock.sendall(command(b"PUBLISH", b"c", b"." * 60000) * 3)
+            with sock.makefile("rb") as replies:
+                return replies.read(12)
+
+        node = self.node("--maxmemory-clients", "24mb", "--reactors", 1)
+        socks = [self.connect(node) for _ in range(400)]
+        self.connect(node).sendall(b"DEBUG SLEEP 1\r\n")
+        with ThreadPoolExecutor(len(socks)) as pool:
+            self.assertEqual(set(pool.map(pipeline, socks)), {b":0\r\n" * 3})
+
+    def upload(self, node, sent):
+        """Sends a part of a large PUBLISH. Returns the socket and the rest."""
+        sock, data = self.connect(node), command(b"PUBLISH", b"c", b"." * LARGE)
+        sock.sendall(data[:sent])
+        return sock, data[sent:]
+
+    def test_stalled_uploads_do_not_block_a_large_publish(self):
+        node = self.node("--reactors", 1)
+        uploads = [self.upload(node, 600000) for _ in range(30)]
+        self.publish(node, range(3), LARGE)
+        for sock, rest in uploads:
+            sock.sendall(rest)
+            self.assertEqual(sock.recv(100), b":0\r\n")
+
+    def test_a_stalled_upload_is_closed_when_memory_is_nearly_full(self):
+        node = self.node("--maxmemory-clients", "8mb", "--reactors", 1)
+        for n in range(1, 7):
+            self.upload(node, 980000)
+            self.wait(lambda: counter(node, "net_client_bytes_now") >= n * 980000)
+        sock, rest = self.upload(node, 500000)
+
+        def trickle():
+            with contextlib.suppress(OSError):
+                sock.send(rest[:1])
+            return counter(node, "net_clients_evicted") == 1
+        self.wait(trickle)
 
 
 if __name__ == "__main__":

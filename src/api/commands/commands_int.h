@@ -232,14 +232,13 @@ struct call {
     bool rejected; /* set by the handler: redirected or refused, as if it had not run */
 };
 
-enum { COMMANDS_BATCH_MAX = 64 };
-
-/* Messages that go to the owner together. */
+/* Messages that go to the owner together, in one allocation of `size` bytes. */
 struct batch {
-    struct hs_publish messages[COMMANDS_BATCH_MAX]; /* their bytes are named when all are there */
-    struct hs_receivers receivers[COMMANDS_BATCH_MAX];
+    struct hs_receivers *receivers;
+    uint8_t *bytes; /* channel, message, channel, message */
+    size_t size, bytes_n, bytes_max;
     uint32_t n, max;
-    struct text bytes; /* channel, message, channel, message */
+    struct hs_publish messages[];
 };
 
 /* A request to the owner and how its answer becomes a reply. */
@@ -279,7 +278,6 @@ void commands_request_answer(struct session *s, struct commands_request *r);
 /* The answer to what the owner did not do, since it stops. */
 void commands_stopping(struct session *s);
 void commands_request_free(struct commands_request *r);
-void commands_batch_free(struct batch *b);
 
 /* ---- session.c ---- */
 void *commands_open(void *ctx, const struct hs_client_info *info, struct hs_outbuf *out);
@@ -287,7 +285,7 @@ enum hs_client_verdict commands_feed(void *session, const uint8_t *p, size_t n, 
                                      struct hs_outbuf *out, void **request);
 bool commands_reply(void *session, void *request, struct hs_outbuf *out);
 bool commands_listens(void *session);
-size_t commands_session_bytes(void *session, size_t *unread_n);
+size_t commands_session_bytes(void *session, size_t *unread_n, size_t *missing_n);
 size_t commands_request_bytes(void *request);
 void commands_close(void *session);
 void commands_drop(void *ctx, void *request);

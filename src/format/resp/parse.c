@@ -36,12 +36,6 @@ static void rest(struct hs_resp_parser *p)
     p->query_max = query_max;
 }
 
-void hs_resp_trim(struct hs_resp_parser *p)
-{
-    if (p->cmd == p->len && p->multibulk_left == 0 && p->err == HS_RESP_OK)
-        rest(p);
-}
-
 /* Copies what is kept, from cmd on, to the start of dst, with all that points
  * into it. Arguments of a command already handed out are given up. */
 static void move_to(struct hs_resp_parser *p, char *dst)
@@ -59,6 +53,29 @@ static void move_to(struct hs_resp_parser *p, char *dst)
     p->given = p->cmd = 0;
 }
 
+static bool resize(struct hs_resp_parser *p, size_t cap)
+{
+    char *buf = malloc(cap);
+    if (buf == NULL)
+        return false;
+    move_to(p, buf);
+    free(p->buf);
+    p->buf = buf;
+    p->cap = cap;
+    return true;
+}
+
+void hs_resp_trim(struct hs_resp_parser *p)
+{
+    size_t kept = p->len - p->cmd;
+    if (p->err != HS_RESP_OK)
+        return;
+    if (kept == 0 && p->multibulk_left == 0)
+        rest(p);
+    else if (kept + BUF_MIN < p->cap / 4)
+        (void)resize(p, kept + BUF_MIN); /* without memory, the larger buffer stays */
+}
+
 static bool make_room(struct hs_resp_parser *p, size_t n)
 {
     size_t kept = p->len - p->cmd;
@@ -73,14 +90,7 @@ static bool make_room(struct hs_resp_parser *p, size_t n)
     size_t cap = p->cap < BUF_MIN ? BUF_MIN : p->cap;
     while (cap < kept + n)
         cap *= 2;
-    char *buf = malloc(cap);
-    if (buf == NULL)
-        return false;
-    move_to(p, buf);
-    free(p->buf);
-    p->buf = buf;
-    p->cap = cap;
-    return true;
+    return resize(p, cap);
 }
 
 bool hs_resp_feed(struct hs_resp_parser *p, const void *bytes, size_t n)

@@ -19,9 +19,17 @@ static void put(struct hs_resp_sink *s, const char *p, size_t n)
 /* "<type><v>\r\n" */
 static void put_head(struct hs_resp_sink *s, char type, int64_t v)
 {
-    char buf[32];
-    int n = snprintf(buf, sizeof(buf), "%c%lld\r\n", type, (long long)v);
-    put(s, buf, (size_t)n);
+    char buf[32], *p = buf + sizeof(buf);
+    uint64_t rest = v < 0 ? 0 - (uint64_t)v : (uint64_t)v;
+    *--p = '\n';
+    *--p = '\r';
+    do /* snprintf() would cost more than the rest of a published message */
+        *--p = (char)('0' + rest % 10);
+    while ((rest /= 10) > 0);
+    if (v < 0)
+        *--p = '-';
+    *--p = type;
+    put(s, p, (size_t)(buf + sizeof(buf) - p));
 }
 
 void hs_resp_simple(struct hs_resp_sink *s, const char *text)

@@ -77,7 +77,8 @@ static enum hs_client_verdict feed_in_time(struct hs_reactor *r, struct conn *c,
                                            size_t n, void **request)
 {
     struct client *cl = c->client;
-    bool now = c->run != RUN_QUEUED && r->clients_ns < CLIENTS_NS;
+    /* More input usually follows a full buffer in this iteration, and makes a larger batch. */
+    bool now = c->run != RUN_QUEUED && n < CLIENT_BUF && r->clients_ns < CLIENTS_NS;
     int64_t began_ns = hs_clock_ns();
     enum hs_client_verdict verdict =
         r->net->ops.feed(cl->session, p, n, now ? CLIENT_NS : 0, &cl->out, request);
@@ -96,7 +97,7 @@ void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t 
     cl->amid = verdict == HS_CLIENT_AMID;
     if (verdict == HS_CLIENT_MORE || verdict == HS_CLIENT_AMID) {
         if (c->run != RUN_QUEUED) {
-            count_add(r->counts, COUNT_clients_queued, 1);
+            count_add(r->counts, COUNT_clients_queued, n < CLIENT_BUF);
             conn_set_run(r, c, RUN_QUEUED);
         }
     } else if (verdict == HS_CLIENT_WAIT) {
@@ -114,7 +115,7 @@ void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t 
         conn_doom(c);
     }
     client_let_pushes_go(cl);
-    client_memory_update(r, cl);
+    client_memory_update(r, cl, n);
     conn_want_flush(r, c);
 }
 
@@ -125,7 +126,7 @@ void client_keep(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t 
 
     cl->kept_n += (uint32_t)n;
     if (r->net->ops.feed(cl->session, p, n, 0, &cl->out, &none) != HS_CLIENT_CLOSE) {
-        client_memory_update(r, cl);
+        client_memory_update(r, cl, n);
         return;
     }
     conn_doom(c); /* out of memory, or the client was killed */

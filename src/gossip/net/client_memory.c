@@ -1,8 +1,8 @@
 /* client_memory.c - maxmemory-clients: one bound for the memory of all clients.
  *
- * From a quarter of the bound, large commands are read one at a time, so that publishers wait in
- * their sockets. Beyond the bound, the largest clients are closed. Only a reactor that uses more
- * than its equal share closes clients, and there is always such a reactor.
+ * Input is rationed well below the bound (client_input.c). Beyond the bound, the largest clients
+ * are closed. Only a reactor that uses more than its equal share closes clients, and there is
+ * always such a reactor.
  */
 #include "net_int.h"
 
@@ -10,13 +10,10 @@
 
 enum {
     REPORT_BYTES = 64 * 1024, /* of change before a reactor writes to the shared sum */
-    LARGE_BYTES = 16 * 1024,  /* of an unfinished command that may have to wait */
     SMALL_BYTES = 1024,       /* closing a smaller client would free next to nothing */
-    READER_MS = 500,          /* after which a slow reader no longer keeps the others waiting */
 };
 
-/* The memory of all reactors' clients, without the evicted clients. */
-static uint64_t total_of(struct hs_reactor *r)
+uint64_t client_memory_total(struct hs_reactor *r)
 {
     struct client_memory *m = &r->memory;
     uint64_t own = m->used > m->evicted ? m->used - m->evicted : 0;
@@ -35,7 +32,7 @@ static size_t size_of(const struct conn *c)
     return cl->evicted_bytes > 0 ? 0 : cl->session_bytes + cl->out.len + cl->fly.len + cl->held.len;
 }
 
-static void evict(struct hs_reactor *r, struct conn *c, uint64_t max)
+void client_memory_evict(struct hs_reactor *r, struct conn *c, const char *why)
 {
     struct client *cl = c->client;
     char ip[HS_IP_LEN], more[48];
@@ -44,9 +41,9 @@ static void evict(struct hs_reactor *r, struct conn *c, uint64_t max)
     if (net_may_log(r, &r->memory.log, more, sizeof(more))) {
         conn_address(c->fd, true, ip, sizeof(ip), &port);
         hs_log(HS_LOG_WARNING,
-               "Closed the client %s:%u, which held %zu bytes: all clients together exceed "
+               "Closed the client %s:%u, which held %zu bytes: %s "
                "maxmemory-clients (%" PRIu64 " bytes).%s",
-               ip, (unsigned)port, size_of(c), max, more);
+               ip, (unsigned)port, size_of(c), why, NET_TUNE(r, clients_memory_max), more);
     }
     count_add(r->counts, COUNT_clients_evicted, 1);
     outbuf_release(&cl->out);
@@ -59,7 +56,7 @@ static void evict(struct hs_reactor *r, struct conn *c, uint64_t max)
 }
 
 /* Evicts clients of about the largest size, and leaves a margin so that scans are rare. False if
- * no client is worth it. */
+ * all clients are small. */
 static bool evict_largest(struct hs_reactor *r, uint64_t max)
 {
     size_t largest = 0;
@@ -69,8 +66,8 @@ static bool evict_largest(struct hs_reactor *r, uint64_t max)
     if (largest < SMALL_BYTES)
         return false;
     for (struct conn *c = list_first(r, &r->idle); c != NULL; c = list_next(r, &r->idle, c))
-        if (size_of(c) >= largest - largest / 8 && total_of(r) > max - max / 32)
-            evict(r, c, max);
+        if (size_of(c) >= largest - largest / 8 && client_memory_total(r) > max - max / 32)
+            client_memory_evict(r, c, "all clients together exceed");
     return true;
 }
 
@@ -79,7 +76,7 @@ void client_memory_enforce(struct hs_reactor *r)
     struct hs_net *n = r->net;
     uint64_t max = NET_TUNE(r, clients_memory_max), reported = r->memory.reported;
 
-    while (total_of(r) > max && max > 0) {
+    while (client_memory_total(r) > max && max > 0) {
         if (r->memory.used >= r->memory.evicted + max / n->conf.reactors && evict_largest(r, max))
             continue;
         for (uint32_t i = 0; r->memory.reported > reported && i < n->conf.reactors; i++)
@@ -89,15 +86,28 @@ void client_memory_enforce(struct hs_reactor *r)
     count_set(r->counts, COUNT_client_bytes_now, r->memory.used);
 }
 
-void client_memory_update(struct hs_reactor *r, struct client *cl)
+static void free_lane(struct hs_reactor *r, const struct client *cl)
 {
+    for (struct lane *l = r->memory.lanes; l < r->memory.lanes + LANES_N; l++)
+        if (l->conn != NULL && l->conn->client == cl) {
+            l->conn = NULL;
+            r->memory.has_freed_lane = true;
+        }
+}
+
+void client_memory_update(struct hs_reactor *r, struct client *cl, size_t fed_n)
+{
+    size_t input_n = cl->unread_n + fed_n;
+
     if (r->net->ops.session_bytes != NULL) {
         r->memory.used -= cl->session_bytes;
-        cl->session_bytes = r->net->ops.session_bytes(cl->session, &cl->unread_n);
+        cl->session_bytes = r->net->ops.session_bytes(cl->session, &cl->unread_n, &cl->missing_n);
         r->memory.used += cl->session_bytes;
     }
-    if (r->memory.reader == cl && (cl->waiting || cl->unread_n < LARGE_BYTES))
-        r->memory.reader = NULL;
+    if (cl->unread_n < input_n) { /* a command has run */
+        cl->is_slow_sender = false;
+        free_lane(r, cl);
+    }
     client_memory_enforce(r);
 }
 
@@ -109,25 +119,9 @@ void client_memory_request(struct hs_reactor *r, void *request, bool is_out)
     r->memory.used += is_out ? bytes : 0 - bytes;
 }
 
-bool client_memory_admits(struct hs_reactor *r, const struct client *cl)
-{
-    struct client_memory *m = &r->memory;
-    uint64_t max = NET_TUNE(r, clients_memory_max);
-
-    if (max == 0 || cl->unread_n < LARGE_BYTES || m->reader == cl || total_of(r) <= max / 4)
-        return true;
-    if (m->requests > max / 8 / r->net->conf.reactors ||
-        (m->reader != NULL && r->now_ms - m->reader_ms < READER_MS))
-        return false;
-    m->reader = cl;
-    m->reader_ms = r->now_ms;
-    return true;
-}
-
 void client_memory_release(struct hs_reactor *r, const struct client *cl)
 {
     r->memory.used -= cl->session_bytes;
     r->memory.evicted -= cl->evicted_bytes;
-    if (r->memory.reader == cl)
-        r->memory.reader = NULL;
+    free_lane(r, cl);
 }

@@ -12,7 +12,7 @@
 enum {
     CQES_PER_TURN = 2048,
     LINK_BUFS = 4,    /* buffers per multishot receive, so that no link drains the pool */
-    SESSION_BUFS = 2, /* buffers per multishot receive of a client */
+    SESSION_BUFS = 4, /* buffers per multishot receive of a client */
     SCRATCH_N = 64,   /* sends prepared between two submissions */
     /* Bytes per direct receive, about 90 packets. After 128 wake-ups, the kernel would move the
      * receive to a worker thread, which would block on the peer. */
@@ -249,8 +249,7 @@ static void complete(struct hs_reactor *r, const struct io_uring_cqe *cqe)
     uint32_t ix = (uint32_t)cqe->user_data;
     bool more = (cqe->flags & IORING_CQE_F_MORE) != 0;
 
-    if (op == OP_WAKE) {
-        hs_wake_clear(&r->wake);
+    if (op == OP_WAKE) { /* a multishot poll is edge-triggered, so the eventfd is not read */
         r->uring->wake_armed = more;
         return;
     }

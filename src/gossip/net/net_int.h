@@ -149,14 +149,15 @@ struct send_queue {
 
 struct client {
     void *session;
-    size_t session_bytes, unread_n; /* last results of hs_client_ops.session_bytes() */
-    size_t evicted_bytes;           /* if evicted: the memory that closing will free */
-    struct hs_outbuf out;           /* collects output while `fly` is being sent */
+    size_t session_bytes, unread_n, missing_n; /* last results of hs_client_ops.session_bytes() */
+    size_t evicted_bytes;                      /* if evicted: the memory that closing will free */
+    struct hs_outbuf out;                      /* collects output while `fly` is being sent */
     struct hs_outbuf fly;
-    struct hs_outbuf held;               /* pushes that wait for the end of a reply */
-    bool waiting;                        /* a request is pending, so input is only buffered */
-    uint32_t kept_n;                     /* bytes buffered during the pending request */
-    bool amid;                           /* a multi-part reply is incomplete, so pushes are held */
+    struct hs_outbuf held; /* pushes that wait for the end of a reply */
+    bool waiting;          /* a request is pending, so input is only buffered */
+    uint32_t kept_n;       /* bytes buffered during the pending request */
+    bool is_slow_sender;   /* its incomplete command has lost a lane (client_input.c) */
+    bool amid;             /* a multi-part reply is incomplete, so pushes are held */
     int64_t reply_soft_ms, push_soft_ms; /* when each soft limit was exceeded, or 0 */
 };
 
@@ -166,14 +167,24 @@ struct log_limit {
     uint32_t more; /* lines suppressed since at_ms */
 };
 
+enum { LANE_FAST, LANE_SLOW, LANES_N };
+
+/* The permission to finish a large command while memory is short (client_input.c). */
+struct lane {
+    struct conn *conn; /* or NULL */
+    size_t unread_n;   /* of the client at moved_ms */
+    int64_t moved_ms;  /* when the client last made enough progress */
+};
+
 /* The memory of one reactor's clients (client_memory.c). */
 struct client_memory {
-    uint64_t used;               /* output buffers, sessions and requests */
-    uint64_t requests;           /* the part of `used` that is with the owner */
-    uint64_t evicted;            /* the part of `used` that belongs to evicted clients */
-    uint64_t reported;           /* this reactor's part of net->clients_memory */
-    const struct client *reader; /* may finish a large command while memory is short; or NULL */
-    int64_t reader_ms;           /* when `reader` was chosen */
+    uint64_t used;          /* output buffers, sessions and requests */
+    uint64_t requests;      /* the part of `used` that is with the owner */
+    uint64_t evicted;       /* the part of `used` that belongs to evicted clients */
+    uint64_t reported;      /* this reactor's part of net->clients_memory */
+    int64_t short_until_ms; /* input is rationed until then */
+    bool has_freed_lane;    /* in this iteration, so a parked client can continue at once */
+    struct lane lanes[LANES_N];
     struct log_limit log;
 };
 
@@ -277,7 +288,7 @@ struct hs_reactor {
     struct buf_group bufs[2]; /* [0] for links, [1] for clients */
     int64_t now_ms;
     int64_t look_ms;        /* when send_look() is due */
-    int64_t progress_ms; /* when progress_report() last ran */
+    int64_t progress_ms;    /* when progress_report() last ran */
     int64_t forgot_ms;      /* when unused memory was last released */
     bool wake_owner;        /* wake the owner at the end of this iteration */
     bool has_news;          /* this iteration passed a mesh update to the owner */
@@ -436,6 +447,8 @@ struct recv_wanted {
 /* Whether links wait for the owner to return a receive buffer. */
 bool recv_lacks_buffers(const struct hs_reactor *r);
 bool recv_arm_due(struct hs_reactor *r);
+/* Stops the receives of all clients, which are then armed again with new limits. */
+void recv_stop_clients(struct hs_reactor *r);
 /* Completes a receive. `res` is a byte count, 0 for EOF, or a negative errno. The data is in `buf`,
  * or at recv_wanted().to if `buf` is BUF_NIL. EAGAIN, ENOBUFS and ECANCELED only require a new
  * receive. */
@@ -515,13 +528,22 @@ void client_closed(struct hs_reactor *r, struct conn *c);
 
 /* ---- client_memory.c ---- */
 /* Updates the accounting after a session has run. Both functions may evict any client. */
-void client_memory_update(struct hs_reactor *r, struct client *cl);
+void client_memory_update(struct hs_reactor *r, struct client *cl, size_t fed_n);
 void client_memory_enforce(struct hs_reactor *r);
 /* Accounts for a request that goes to the owner (is_out) or returns. */
 void client_memory_request(struct hs_reactor *r, void *request, bool is_out);
-/* False if the rest of the client's command has to stay in its socket for now. */
-bool client_memory_admits(struct hs_reactor *r, const struct client *cl);
 void client_memory_release(struct hs_reactor *r, const struct client *cl);
+/* The memory of all reactors' clients, without the evicted clients. */
+uint64_t client_memory_total(struct hs_reactor *r);
+/* `why` is logged, followed by the limit's name. */
+void client_memory_evict(struct hs_reactor *r, struct conn *c, const char *why);
+
+/* ---- client_input.c ---- */
+/* Runs once per iteration. True if rationing begins, so that armed receives must be stopped. */
+bool client_input_review(struct hs_reactor *r);
+/* False if the rest of the client's command has to stay in its socket for now. */
+bool client_input_admits(struct hs_reactor *r, struct conn *c);
+struct recv_wanted client_input_wanted(struct hs_reactor *r, const struct conn *c);
 
 /* ---- client.c ---- */
 bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind);

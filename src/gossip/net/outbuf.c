@@ -67,7 +67,7 @@ size_t outbuf_share_of_memory(const struct hs_outbuf *b)
  * `old`. */
 static void *grown(void *old, size_t n, size_t cap)
 {
-    void *larger = hs_alloc(cap);
+    void *larger = hs_alloc_raw(cap);
 
     if (larger == NULL)
         return NULL;

@@ -1,16 +1,11 @@
-/* pace.c - how far links are behind with pub/sub, for those who publish.
+/* pace.c - backpressure from the links to local publishers.
  *
- * To publish costs less than to read what was published, so without a word from
- * the links publishers would outrun every peer. A link is behind while more than
- * PUBSUB_BEHIND bytes of pub/sub wait on it. While more than half of those that
- * get any are behind, the owner holds what clients publish; so it goes at the
- * pace of most, and a peer slower than that costs the others nothing, it loses
- * what is past its own bound (send.c). One whose send has not ended for
- * PUBSUB_STUCK_MS is not waited for.
+ * A link is behind while more than PUBSUB_BEHIND bytes of pub/sub are queued on it. The owner
+ * delays PUBLISH while more than half of the links with pub/sub are behind. A slower peer loses
+ * the messages beyond its queue limit (send.c). A link whose send has stalled does not count.
  *
- * A control message cannot overtake what the kernel has, and that would take
- * megabytes for a peer that does not read. So from a link's first message on it
- * takes no more than PUBSUB_UNSENT beyond what the peer has room for.
+ * Control messages cannot overtake data in the kernel, so a link with pub/sub limits the
+ * kernel's unsent data to PUBSUB_UNSENT.
  */
 #include "net_int.h"
 
@@ -19,7 +14,7 @@
 enum {
     PUBSUB_BEHIND = 64 * 1024,
     PUBSUB_UNSENT = 128 * 1024,
-    PUBSUB_STUCK_MS = 500, /* a peer that goes on takes a send's bytes in less */
+    PUBSUB_STUCK_MS = 500, /* a send to a healthy peer completes sooner */
 };
 
 static void judge(struct hs_reactor *r, struct conn *c)

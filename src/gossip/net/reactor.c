@@ -241,7 +241,7 @@ static bool has_arrivals(struct hs_reactor *r)
 
 static void sleep_or_go_on(struct hs_reactor *r, bool may_receive)
 {
-    bool work_left = may_receive || r->unannounced_n > 0 ||
+    bool work_left = may_receive || r->memory.has_freed_lane || r->unannounced_n > 0 ||
                      r->ready.n + r->queued_clients.n + r->flush.n + r->bulk[0].n + r->bulk[1].n +
                              r->deliveries_n >
                          0;
@@ -270,6 +270,8 @@ static bool turn(struct hs_reactor *r)
     take_frames(r);
     push_pending(r);
     take_out(r);
+    if (client_input_review(r))
+        recv_stop_clients(r);
     recv_resume(r);
     dial_expire(r);
     secure_expire(r);

@@ -49,6 +49,8 @@ struct recv_wanted recv_wanted(struct hs_reactor *r, struct conn *c)
     uint32_t size = recv_group(r, c)->size, next;
     struct recv_wanted w = {.len = size};
 
+    if (c->kind == CONN_CLIENT)
+        return client_input_wanted(r, c);
     if (c->kind != CONN_BUS || c->secure != NULL)
         return w;
     uint32_t len = c->framer.want > 0 ? c->framer.want : c->frame_len;
@@ -120,7 +122,9 @@ static void hand_over(struct hs_reactor *r, struct conn *c, struct hs_frame *fra
     }
     if (list_has(c, LINK_SILENT))
         list_remove(r, &r->silent, c);
-    c->frame_len = len;
+    /* Announcements alternate with large runs, which should still bypass the buffers. */
+    c->frame_len =
+        in.view.type == HS_MSG_TREE && c->frame_len > BUS_BUF ? c->frame_len / 8 * 7 : len;
     window_fit(c, &in.view);
     if (in.view.gossip_n > 0) {
         hs_prefilter_gossip(hs_snapshot_begin(r->net->tables, r->ix), &in.view, &in.parsed);
@@ -288,6 +292,14 @@ static void stop(struct hs_reactor *r, struct conn *c)
     r->io->stop_receive(r, c);
 }
 
+void recv_stop_clients(struct hs_reactor *r)
+{
+    for (struct conn *next, *c = list_first(r, &r->idle); c != NULL; c = next) {
+        next = list_next(r, &r->idle, c);
+        stop(r, c);
+    }
+}
+
 static void work_client(struct hs_reactor *r, struct conn *c)
 {
     size_t n;
@@ -307,7 +319,7 @@ static void work_client(struct hs_reactor *r, struct conn *c)
     else if (c->eof && client_has_output(c)) {
         c->ending = true;
         conn_want_flush(r, c);
-    } else if (!c->eof && !client_memory_admits(r, c->client)) {
+    } else if (!c->eof && !client_input_admits(r, c)) {
         stop(r, c);
         conn_set_run(r, c, RUN_PARKED);
     } else

@@ -19,7 +19,9 @@ void window_fit(struct conn *c, const struct hs_view *frame)
 {
     int all = WINDOW, any = 1;
 
-    if (frame->gossip_n < LARGE_GOSSIP || c->wide)
+    if ((frame->gossip_n < LARGE_GOSSIP &&
+         (frame->type != HS_MSG_RUN || frame->len < BUS_BUF / 2)) ||
+        c->wide)
         return;
     c->wide = true;
     setsockopt(c->fd, SOL_SOCKET, SO_RCVLOWAT, &all, sizeof(all));

@@ -54,7 +54,7 @@ void owner_idle(struct hs_owner *o)
     if (ms > 0 && !has_work(o)) {
         if (ms >= LONG_MS)
             hs_forget_freed();
-        hs_wake_wait(o->wake, (int)ms);
+        hs_wake_park(o->wake, (int)ms);
     }
     hs_doze_end(&o->wake->doze);
 }

@@ -27,7 +27,7 @@ enum {
     OWNER_REFRESH_MS = 1000,       /* snapshot interval if only timestamps change */
     OWNER_SMALL_NODES = 64,        /* larger clusters defer saves and make snapshots on demand */
     OWNER_QUEUE_MAX = 4096,        /* entries that wait for room in one reactor's ring */
-    OWNER_PUBLISH_MAX = 64,        /* messages of one client in a step */
+    OWNER_PUBLISH_MAX = 256,       /* messages of one client in a step */
     OWNER_PUBSUB_N = 4096,         /* entries in an `out` ring at which PUBLISH waits */
     OWNER_PUBSUB_BYTES = 8 << 20,  /* a reactor's backlog at which PUBLISH waits: a few ms */
     OWNER_NOTE_BURST = 32,         /* burst limit for each kind of log line */

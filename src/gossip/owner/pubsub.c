@@ -145,7 +145,7 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
     req->cmd.token = 0; /* the reply comes from answer_if_done(), not from the core */
     req->cmd.publish_n = n;
     owner_step_into(o, chunk, &ev);
-    o->publish_sends = o->acts.n;
+    o->publish_sends = o->acts.n - o->relays_n;
     for (uint32_t i = 0; i < n && anybody_listens(o); i++) {
         const struct hs_publish *p = &req->cmd.publish[i];
         put_body(chunk->bytes + chunk->used, p);

@@ -105,7 +105,7 @@ void owner_wind_down(struct hs_owner *o)
         if (is_settled(o) || late)
             return;
         hs_doze_begin(&o->wake->doze);
-        hs_wake_wait(o->wake, OWNER_STARVED_MS);
+        hs_wake_park(o->wake, OWNER_STARVED_MS);
         hs_doze_end(&o->wake->doze);
     }
 }

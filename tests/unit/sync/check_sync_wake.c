@@ -134,6 +134,30 @@ START_TEST(either_the_consumer_finds_the_item_or_the_producer_finds_the_flag)
 }
 END_TEST
 
+static void *post_later(void *arg)
+{
+    poll(NULL, 0, 20);
+    hs_wake_force(arg);
+    return NULL;
+}
+
+/* A lost post would exceed the test's time limit. */
+START_TEST(a_post_before_or_during_a_park_ends_only_that_park)
+{
+    pthread_t thread;
+
+    hs_wake_force(&wake);
+    hs_wake_park(&wake, 1000000);
+    ck_assert_int_eq(pthread_create(&thread, NULL, post_later, &wake), 0);
+    hs_wake_park(&wake, 1000000);
+    pthread_join(thread, NULL);
+    int64_t before = hs_clock().mono.ms;
+
+    hs_wake_park(&wake, 30);
+    ck_assert_int_ge(hs_clock().mono.ms - before, 29);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("ring wake");
@@ -147,6 +171,7 @@ int main(void)
     tcase_add_test(tc, a_wait_ends_at_its_timeout);
     tcase_add_test(tc, a_forced_wake_rings_even_one_who_is_awake);
     tcase_add_test(tc, either_the_consumer_finds_the_item_or_the_producer_finds_the_flag);
+    tcase_add_test(tc, a_post_before_or_during_a_park_ends_only_that_park);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

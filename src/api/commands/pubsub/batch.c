@@ -1,31 +1,58 @@
-/* batch.c - PUBLISH commands of one client that go to the owner together.
+/* batch.c - pipelined PUBLISH commands of one client go to the owner as one request.
  *
- * A session has one request with the owner at a time. Were that one PUBLISH,
- * every message would cost a way there and back, and a send of its own to each
- * peer, however many the client has sent without waiting. So commands of the
- * same kind that follow it join the request, as long as nothing can be wrong
- * with them: an error would have to be answered before those that went ahead.
- * All are answered when the last is delivered.
+ * A batch costs one round trip to the owner, and one send and one wake-up at every other node. A
+ * command joins the batch only if it cannot fail, because replies must stay in order. All commands
+ * are answered when the last message has been delivered locally.
  *
- * Bound: COMMANDS_BATCH_MAX commands that have BATCH_BYTES_MAX together, but for a first
- * one that is larger. What is beyond, and any other command, waits in the parser
- * for the answer. */
+ * Bound: BATCH_MAX commands and BATCH_BYTES_MAX, except for a larger first command. Further
+ * commands wait in the parser. */
 #include "commands_int.h"
 
-enum { BATCH_BYTES_MAX = 64 * 1024 };
+enum {
+    BATCH_MAX = 256,
+    BATCH_MIN = 8, /* spare places, for commands that are shorter than the first */
+    BATCH_BYTES_MAX = 256 * 1024,
+    COMMAND_MIN = 12, /* bytes of the shortest PUBLISH */
+};
 
-/* False: no memory, and nothing more can be put. */
-static bool put(struct batch *b, const struct hs_arg *channel, const struct hs_arg *message)
+static size_t least(size_t a, size_t b)
 {
-    commands_text_put(&b->bytes, channel->p, channel->n);
-    commands_text_put(&b->bytes, message->p, message->n);
-    if (b->bytes.failed)
-        return false;
+    return a < b ? a : b;
+}
+
+/* A batch with room for this command and the input behind it; NULL if there is no memory. */
+static struct batch *create(const struct call *c)
+{
+    size_t first = c->argv[1].n + c->argv[2].n;
+    /* ASKING applies to one command only. */
+    size_t rest = c->asking || first >= BATCH_BYTES_MAX ? 0 : c->s->parser.len - c->s->parser.cmd;
+    size_t max = least(rest == 0 ? 1 : BATCH_MIN + rest / (COMMAND_MIN + first), BATCH_MAX);
+    size_t bytes = rest == 0 ? first : least(first + rest, BATCH_BYTES_MAX);
+    size_t size = sizeof(struct batch) +
+                  max * (sizeof(struct hs_publish) + sizeof(struct hs_receivers)) + bytes;
+    struct batch *b = hs_alloc_raw(size);
+    if (b == NULL)
+        return NULL;
+    *b = (struct batch){.size = size, .bytes_max = bytes, .max = (uint32_t)max};
+    b->receivers = (struct hs_receivers *)(b->messages + max);
+    b->bytes = (uint8_t *)(b->receivers + max);
+    return b;
+}
+
+static void put(struct commands_request *r, const struct hs_arg *channel,
+                const struct hs_arg *message)
+{
+    struct batch *b = r->batch;
+    uint8_t *to = b->bytes + b->bytes_n;
+    b->receivers[b->n] = (struct hs_receivers){.of = &r->base};
     b->messages[b->n++] = (struct hs_publish){
+        .channel = memcpy(to, channel->p, channel->n),
+        .message = memcpy(to + channel->n, message->p, message->n),
         .channel_len = (uint32_t)channel->n,
         .message_len = (uint32_t)message->n,
     };
-    return true;
+    b->bytes_n += channel->n + message->n;
+    r->base.cmd.publish_n = b->n;
 }
 
 static void answer(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
@@ -35,48 +62,47 @@ static void answer(struct hs_resp_sink *out, struct session *s, struct commands_
         hs_resp_int(out, r->batch->receivers[i].n);
     for (; left > 0; left--) {
         commands_stopping(s);
-        if (left > 1) /* the last one is the session's to count */
+        if (left > 1) /* the session counts the last failure */
             commands_cmdstats_failed_late(s);
     }
 }
 
 void commands_batch_begin(struct call *c, bool sharded)
 {
-    struct batch *b = hs_alloc(sizeof(*b));
-    bool ok = b != NULL && put(b, &c->argv[1], &c->argv[2]);
-    struct commands_request *r = ok ? commands_request_new(c, HS_REQ_PUBLISH) : NULL;
+    struct batch *b = create(c);
+    struct commands_request *r = b != NULL ? commands_request_new(c, HS_REQ_PUBLISH) : NULL;
     if (r == NULL) {
-        if (!ok)
+        if (b == NULL)
             commands_error(c->s, "ERR out of memory");
-        commands_batch_free(b);
+        hs_free(b);
         return;
     }
-    /* ASKING may be why this one is served here, and the next would not be. */
-    b->max = c->asking ? 1 : COMMANDS_BATCH_MAX;
     r->batch = b;
     r->answer = answer;
     r->base.cmd.type = HS_CMD_PUBLISH;
     r->base.cmd.sharded = sharded;
+    r->base.cmd.publish = b->messages;
+    r->base.receivers = b->receivers;
+    put(r, &c->argv[1], &c->argv[2]);
 }
 
-/* Whether the command that the parser has just given is one more of the same, and
- * certain to be taken by the owner as the first was. */
+/* Whether the parsed command is of the same kind, fits, and is certain to be accepted. */
 static bool is_alike(const struct session *s, const struct commands_cmd *cmd)
 {
     const struct hs_arg *argv = s->parser.args;
     const struct batch *b = s->request->batch;
     if (s->parser.args_n != 3 || !commands_is_named(cmd, &argv[0]))
         return false;
-    if (argv[1].n + argv[2].n > BATCH_BYTES_MAX - b->bytes.n)
+    if (argv[1].n + argv[2].n > b->bytes_max - b->bytes_n)
         return false;
-    /* Who may not use every channel may use that of the first. */
+    /* A user with channel restrictions was checked only for the first channel. */
     if (s->free_in == 0 &&
-        (argv[1].n != b->messages[0].channel_len || memcmp(argv[1].p, b->bytes.p, argv[1].n) != 0))
+        (argv[1].n != b->messages[0].channel_len || memcmp(argv[1].p, b->bytes, argv[1].n) != 0))
         return false;
     if (!s->request->base.cmd.sharded)
         return !commands_is_event_channel(argv[1].p, argv[1].n);
     return commands_key_slot(argv[1].p, argv[1].n) ==
-           commands_key_slot(b->bytes.p, b->messages[0].channel_len);
+           commands_key_slot((const char *)b->bytes, b->messages[0].channel_len);
 }
 
 static bool join(struct session *s)
@@ -84,20 +110,20 @@ static bool join(struct session *s)
     const struct commands_cmd *cmd = atomic_load_explicit(&s->last_cmd, memory_order_relaxed);
     struct call c = {.s = s, .a = s->admin, .top = cmd, .cmd = cmd};
     int64_t began_ns = hs_clock_ns();
-    if (!is_alike(s, cmd) || !put(s->request->batch, &s->parser.args[1], &s->parser.args[2]))
+    if (!is_alike(s, cmd))
         return false;
+    put(s->request, &s->parser.args[1], &s->parser.args[2]);
     atomic_fetch_add_explicit(&s->reactor->commands, 1, memory_order_relaxed);
     commands_cmdstats_ran(&c, (uint64_t)(hs_clock_ns() - began_ns), false);
     return true;
 }
 
-/* Between the commands of EXEC nothing else is to come, and one answer only is to
- * be left out after CLIENT REPLY SKIP. */
+/* Nothing may run between the commands of EXEC, and CLIENT REPLY SKIP omits only one reply. */
 static bool may_grow(const struct session *s)
 {
     const struct batch *b = s->request->batch;
     return s->executing == NULL && s->reply != REPLY_SKIP && !s->closing && b->n < b->max &&
-           b->bytes.n < BATCH_BYTES_MAX;
+           b->bytes_n < BATCH_BYTES_MAX;
 }
 
 void commands_batch_fill(struct session *s)
@@ -111,15 +137,4 @@ void commands_batch_fill(struct session *s)
             break;
         }
     }
-    struct batch *b = r->batch;
-    const uint8_t *p = (const uint8_t *)b->bytes.p;
-    for (uint32_t i = 0; i < b->n; i++) {
-        b->messages[i].channel = p;
-        b->messages[i].message = p + b->messages[i].channel_len;
-        p = b->messages[i].message + b->messages[i].message_len;
-        b->receivers[i].of = &r->base;
-    }
-    r->base.cmd.publish = b->messages;
-    r->base.cmd.publish_n = b->n;
-    r->base.receivers = b->receivers;
 }

@@ -32,8 +32,8 @@ static struct hs_shared *encode(struct encoded *e, int proto)
 {
     if (e->shared[proto == 3] != NULL)
         return e->shared[proto == 3];
-    struct hs_shared *t =
-        hs_alloc(sizeof(*t) + FRAMING_MAX + e->topic->n + e->p->channel_len + e->p->message_len);
+    struct hs_shared *t = hs_alloc_raw(sizeof(*t) + FRAMING_MAX + e->topic->n + e->p->channel_len +
+                                       e->p->message_len);
     if (t == NULL)
         return NULL;
     *t = (struct hs_shared){.bytes = t + 1, .refs = 1, .last = free_encoded};

@@ -1,13 +1,6 @@
 /* request.c - what goes to the owner and comes back with its answer. */
 #include "commands_int.h"
 
-void commands_batch_free(struct batch *b)
-{
-    if (b != NULL)
-        commands_text_free(&b->bytes);
-    hs_free(b);
-}
-
 struct commands_request *commands_request_new(struct call *c, enum hs_request_kind kind)
 {
     struct commands_request *r = hs_alloc(sizeof(*r));
@@ -39,7 +32,7 @@ void commands_request_answer(struct session *s, struct commands_request *r)
 void commands_request_free(struct commands_request *r)
 {
     hs_free(r->ranges);
-    commands_batch_free(r->batch);
+    hs_free(r->batch);
     commands_slow_free(r->slow);
     hs_free(r->bytes);
     hs_free(r->base.conf);

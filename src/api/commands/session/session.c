@@ -134,11 +134,13 @@ bool commands_listens(void *session)
     return commands_is_subscriber(session);
 }
 
-size_t commands_session_bytes(void *session, size_t *unread_n)
+size_t commands_session_bytes(void *session, size_t *unread_n, size_t *missing_n)
 {
     const struct session *s = session;
     const struct hs_resp_parser *p = &s->parser;
     *unread_n = p->len - p->cmd;
+    size_t end = p->bulk_len < 0 ? 0 : p->off + (size_t)p->bulk_len;
+    *missing_n = end > p->len ? end - p->len : 0;
     return (p->len > p->cap / 2 ? p->len : p->cap / 2) + p->args_cap * sizeof(p->args[0]) +
            s->queue_bytes + s->subscriptions_bytes + s->tracking.prefixes.cap;
 }
@@ -146,7 +148,7 @@ size_t commands_session_bytes(void *session, size_t *unread_n)
 size_t commands_request_bytes(void *request)
 {
     const struct commands_request *r = request;
-    return r->batch == NULL ? 0 : r->batch->bytes.cap;
+    return r->batch == NULL ? 0 : r->batch->size;
 }
 
 void commands_close(void *session)
@@ -202,8 +204,10 @@ static enum hs_client_verdict run_commands(struct session *s, const struct hs_pu
             continue;
         }
         enum hs_resp_err e = hs_resp_next(&s->parser);
-        if (e == HS_RESP_MORE)
+        if (e == HS_RESP_MORE) {
+            hs_resp_trim(&s->parser);
             return HS_CLIENT_OK;
+        }
         if (e != HS_RESP_OK) {
             protocol_error(s, e);
             break;

@@ -1,5 +1,4 @@
-/* publish.c - messages of our own clients, to the nodes that they are for.
- */
+/* publish.c - sends the messages of local clients to other nodes. */
 #include "core_int.h"
 
 uint32_t hs_core_publish_need(const struct hs_publish *p)
@@ -7,14 +6,14 @@ uint32_t hs_core_publish_need(const struct hs_publish *p)
     return hs_wire_publish_len(p, false) + hs_wire_publish_len(p, true);
 }
 
-/* Whom a message of ours is for. A shard is one by its shard id or, as peers
- * without ids see it, by having one master. */
+/* Whether the node gets a direct copy. A shard is identified by its ID, or by a common master
+ * for peers without shard IDs. */
 static bool hears_publish(const struct hs_core *c, uint16_t ix, bool sharded)
 {
     if (!is_used(c, ix) || c->cold[ix].link_state != LINK_UP || has_flag(c, ix, HS_NODE_HANDSHAKE))
         return false;
     if (!sharded && c->mesh.is_sparse && (is_overlay(c, ix) || c->mesh.entries[ix].neighbour != 0))
-        return false; /* it gets the relayed copy */
+        return false; /* the broadcast tree reaches this node */
     if (!sharded && c->links[c->cold[ix].outbound.ix].reads_streams)
         return false;
     if (!sharded || shares_our_master(c, ix))
@@ -22,15 +21,14 @@ static bool hears_publish(const struct hs_core *c, uint16_t ix, bool sharded)
     return core_same_shard(c, ix, SELF);
 }
 
-/* Whether light messages may go to this one but for a PING before them, see
- * core_ping(). It is sent now: nodes that hear of each other in gossip can do
- * without PINGs for minutes. */
+/* Whether the node would accept light messages after a PING (see core_ping()). Gossip can make
+ * regular PINGs unnecessary for minutes. */
 static bool lacks_ping(const struct hs_core *c, uint16_t ix)
 {
     return has_flag(c, ix, HS_NODE_LIGHT) && c->cold[ix].has_inbound && !c->cold[ix].light_ok;
 }
 
-/* All of a command's messages, one after the other; returns their length. */
+/* Encodes all messages of the command, and returns their total length. */
 static uint32_t build_publishes(struct hs_core *c, const struct hs_cmd *cmd, uint16_t type,
                                 bool light)
 {
@@ -66,9 +64,8 @@ static bool needs_number(const struct hs_core *c, const struct link *link)
            (link->reads_mesh && (c->mesh.is_sparse || c->nodes_n >= HS_MESH_NODES / 2));
 }
 
-/* Receivers share two encodings at most: with a header, and without for those
- * that said they take it. At most one PING goes along, to keep the step short; as
- * a control message it leaves before what is published. */
+/* All receivers share two encodings: with the full and with the light header. A step adds at
+ * most one PING, which overtakes the messages. */
 uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
 {
     uint16_t type = cmd->sharded ? HS_MSG_PUBLISHSHARD : HS_MSG_PUBLISH;

@@ -1,8 +1,8 @@
-/* tree.h - the state of the broadcast trees, and what their files offer each other.
+/* tree.h - the state of the broadcast trees, and the functions that their files share.
  *
- * docs/internals/broadcast.md has the design. A position is the number of the next message that a node
- * needs. A peer is a member with which this node exchanges streams: a neighbour of the sparse mesh,
- * or a direct member that either side has chosen. Sets of peers are bit masks.
+ * docs/internals/broadcast.md has the design. A position is the number of the next message that a
+ * node needs. A peer is a member with which this node exchanges streams: a neighbour of the sparse
+ * mesh, or a direct member that either side has chosen. Sets of peers are bit masks.
  */
 #ifndef HEARSAY_CORE_TREE_H
 #define HEARSAY_CORE_TREE_H
@@ -18,7 +18,7 @@ enum {
     BLOCKS_MAX = HS_REPAIR_MIB,
     RETENTION_MS = 60000,      /* an older message is no longer worth delivering */
     REPAIR_MS = 200,           /* far above the time that a run needs to cross the cluster */
-    SLACK_MAX_MS = 2000,       /* later timers mean a stall, which is over */
+    SLACK_MAX_MS = 2000,       /* a longer timer delay is a stall, not overload */
     ACK_BYTES = 256 * 1024,    /* of runs, after which a peer acknowledges */
     LINK_BYTES = 1024 * 1024,  /* of unacknowledged runs, at which a link takes no more */
     WINDOW_MAX = 1 << 20,      /* 200 MB/s at a round trip of 5 ms through the tree */
@@ -28,7 +28,7 @@ enum {
 
 /* What we know about one peer in one stream. */
 struct edge {
-    uint64_t oldest, next;       /* it holds the messages from oldest up to, but not, next */
+    uint64_t oldest, next;       /* the peer holds the messages in [oldest, next) */
     uint64_t sent;               /* of a child: its position once our runs have arrived */
     uint64_t lows[HS_TREE_LOWS]; /* of a child: its last report */
     int64_t moved_at;            /* mono ms since when it is behind without progress */
@@ -36,11 +36,11 @@ struct edge {
 
 /* The wait for announced messages (tree_parent.c). */
 struct gap {
-    uint64_t target; /* the announced position; the wait is over at or above it */
-    int64_t since;   /* mono ms */
+    uint64_t target;  /* the announced position; the wait is over at or above it */
+    int64_t since;    /* mono ms */
     int64_t asked_at; /* mono ms when the parent was chosen */
     bool was_flowing; /* the previous parent was still sending when it was replaced */
-    uint8_t tries;   /* parents asked since we last kept up */
+    uint8_t tries;    /* parents asked since we last kept up */
 };
 
 struct stream {
@@ -57,7 +57,7 @@ struct stream {
     int64_t turn_at; /* mono ms since when that ticket has its turn; 0 while it waits */
     struct gap gap;
     uint32_t heard;    /* peers that have announced the stream */
-    uint32_t attached; /* those of them that have a parent, or are the publisher */
+    uint32_t attached; /* heard peers that have a parent, or are the publisher */
     uint32_t children;
     uint32_t served; /* peers that have a parent or an offer, so their announcements can wait */
     uint32_t chain;  /* the next stream in its hash bucket, plus 1 */
@@ -119,7 +119,7 @@ struct straggler {
 
 enum turn_state { TURN_NONE, TURN_QUEUED, TURN_HELD, TURN_ENDING };
 
-/* Our use of a large window (tree_tickets.c). */
+/* This node's turn with a large window (tree_tickets.c). */
 struct window_turn {
     enum turn_state state;
     uint64_t highest_ticket; /* that any node has drawn */
@@ -127,7 +127,7 @@ struct window_turn {
     uint64_t last_mark;      /* of an ending turn: the position that the cluster has to reach */
     int64_t needed_at;  /* mono ms when a PUBLISH last waited, or filled a part of the window */
     uint32_t tickets_n; /* of other nodes, as of the last count */
-    uint32_t ahead_n;   /* those of them that precede ours */
+    uint32_t ahead_n;   /* tickets that precede ours */
     bool is_count_due;
 };
 
@@ -192,8 +192,8 @@ static inline uint32_t peers_pop(uint32_t *set)
     return peer;
 }
 
-/* What a starved machine adds to a period. Round trips do not count, or a slow relay would make its
- * neighbours patient with it. */
+/* Extends timeouts on an overloaded host. Round-trip times do not count, because a slow relay would
+ * then delay its own replacement. */
 static inline int64_t tree_slack_ms(const struct hs_core *c)
 {
     return sooner(4 * (c->mesh.is_sparse ? c->mesh.late_ms : c->mesh.tree->late_ms), SLACK_MAX_MS);

@@ -1,12 +1,12 @@
 /* tree_buffer.c - the repair buffer: the runs of all streams, in the order of their arrival.
  *
  * The buffer is also the send queue of every link, so a slow peer costs no memory of its own. It
- * consists of blocks, and takes a further block only if somebody may still need the oldest one. A
+ * consists of blocks, and takes a further block only if a peer may still need the oldest block. A
  * healthy cluster therefore touches only a few blocks.
  */
 #include "tree.h"
 
-enum { BLOCKS_KEPT = 4 }; /* for a neighbour that we do not have yet */
+enum { BLOCKS_KEPT = 4 }; /* for a node that becomes a peer later */
 
 static void drop_run(struct tree *t)
 {

@@ -1,4 +1,4 @@
-/* tree_calls.h - what the broadcast trees offer the rest of the core.
+/* tree_calls.h - the interface of the broadcast trees within the core.
  */
 #ifndef HEARSAY_CORE_TREE_CALLS_H
 #define HEARSAY_CORE_TREE_CALLS_H

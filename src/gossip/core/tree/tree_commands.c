@@ -1,4 +1,4 @@
-/* tree_commands.c - what the core's caller tells the trees: waiting clients, a backlog, a stop.
+/* tree_commands.c - the owner's commands: waiting publishers, a delivery backlog, a flush.
  */
 #include "tree.h"
 

@@ -163,7 +163,7 @@ void tree_pace_watch(struct hs_core *c)
         *g = (struct straggler){.position = lows[0], .since = c->now.mono.ms};
     } else if (lows[0] < g->position) {
         g->position = lows[0];
-        g->is_too_slow |= lows[0] < s->marks[MARKS - 1]; /* it was out of sight for long */
+        g->is_too_slow |= lows[0] < s->marks[MARKS - 1]; /* a node has returned far behind */
     } else if (lows[0] - g->position >= quarter_of(s)) {
         uint64_t progress = lows[0] - g->position;
         int64_t quarter_ms = (c->now.mono.ms - g->since) / (int64_t)(progress / quarter_of(s));

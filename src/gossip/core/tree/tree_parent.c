@@ -5,7 +5,7 @@
 #include "tree.h"
 
 enum {
-    SKIP_MS = 600,     /* every peer has had its turn to announce */
+    SKIP_MS = 600,     /* by then, every peer has announced */
     SETTLE_MS = 5000,  /* after a partition, every peer has reconnected */
     DOUBLINGS_MAX = 5, /* of the wait: a node that is slow itself gains nothing by asking */
     FLOWING_MS = 1000, /* between the packets of a congested link, with a retransmission */

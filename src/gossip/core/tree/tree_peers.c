@@ -1,7 +1,7 @@
 /* tree_peers.c - the members that take part in the trees.
  *
  * The state of a peer lasts as long as the link on which we send to it. The two nodes may send on
- * different links, so a node that starts afresh says so, and the other node does the same.
+ * different links, so a node that resets the state sends HS_TREE_RESET.
  */
 #include "tree.h"
 
@@ -30,7 +30,7 @@ static void introduce_streams(struct hs_core *c, uint32_t peer)
     }
 }
 
-/* Forgets what the peer has said. An open peer then hears of the streams again. */
+/* Clears the peer's state. An open peer then gets all announcements again. */
 void tree_peer_reset(struct hs_core *c, uint32_t peer)
 {
     struct tree *t = c->mesh.tree;
@@ -94,7 +94,7 @@ static bool is_up(const struct hs_core *c, struct hs_link l)
     return c->links[l.ix].up && c->links[l.ix].gen == l.gen;
 }
 
-/* A neighbour that has waited takes the place. */
+/* A neighbour that exceeded PEERS_MAX takes the free slot. */
 static void close_peer(struct hs_core *c, uint32_t peer)
 {
     struct tree *t = c->mesh.tree;

@@ -2,7 +2,7 @@
  */
 #include "tree.h"
 
-enum { RUN_BYTES = 64 * 1024 }; /* fits into a receive buffer; a longer message gets its own run */
+enum { RUN_BYTES = 256 * 1024 }; /* a whole batch; a longer message gets its own run */
 
 enum { PROCESS_TAGS = 1 << 16 };
 

@@ -1,6 +1,6 @@
 /* tree_send.c - what the trees send at the end of a step, and their timer.
  *
- * Other files only note what is owed. A step that runs out of room leaves the rest to a tick.
+ * Other files only mark frames as pending. A step that runs out of room leaves the rest to a tick.
  */
 #include "tree.h"
 

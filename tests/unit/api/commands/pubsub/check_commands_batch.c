@@ -2,7 +2,7 @@
  * their answers come in order with all others. */
 #include "commands_fake.h"
 
-enum { BATCH_N = 64, BATCH_BYTES = 64 * 1024, CASES_N = 13, BYTES_CASES_N = 7 };
+enum { BATCH_N = 256, BATCH_BYTES = 256 * 1024, CASES_N = 13, BYTES_CASES_N = 7 };
 
 static void feed(const char *text)
 {
@@ -88,9 +88,9 @@ START_TEST(a_shard_message_after_asking_goes_alone)
 }
 END_TEST
 
-START_TEST(a_batch_has_sixty_four_commands_at_most)
+START_TEST(a_batch_has_256_commands_at_most)
 {
-    char text[128 * 16] = "", replies[128 * 8] = "";
+    char text[512 * 16] = "", replies[512 * 8] = "";
     fake.number = 1;
     for (int i = 0; i < BATCH_N + 2; i++) {
         strcat(text, "PUBLISH a x\n");
@@ -111,7 +111,7 @@ static size_t put_publish(char *to, size_t message_n)
     return (size_t)n + message_n + 2;
 }
 
-START_TEST(a_batch_has_64_kib_at_most_but_for_a_first_that_is_larger)
+START_TEST(a_batch_has_256_kib_at_most_but_for_a_first_that_is_larger)
 {
     static const char one_two[] = ":0\r\n:0\r\n:1\r\n", two_one[] = ":0\r\n:1\r\n:0\r\n",
                       three[] = ":0\r\n:1\r\n:2\r\n";
@@ -125,7 +125,7 @@ START_TEST(a_batch_has_64_kib_at_most_but_for_a_first_that_is_larger)
         {{BATCH_BYTES - 3, 0, 0}, three},
         {{BATCH_BYTES - 2, 0, 0}, two_one},
         {{BATCH_BYTES - 1, 0, 0}, one_two},
-        {{4 * BATCH_BYTES, 0, 0}, one_two},
+        {{3 * BATCH_BYTES, 0, 0}, one_two},
     };
     char *text = malloc(8 * BATCH_BYTES);
     size_t n = 0;
@@ -215,8 +215,8 @@ int main(void)
     tcase_add_loop_test(t, what_follows_goes_along_if_it_is_more_of_the_same, 0, CASES_N);
     tcase_add_test(t, shard_messages_go_along_within_their_slot);
     tcase_add_test(t, a_shard_message_after_asking_goes_alone);
-    tcase_add_test(t, a_batch_has_sixty_four_commands_at_most);
-    tcase_add_loop_test(t, a_batch_has_64_kib_at_most_but_for_a_first_that_is_larger, 0,
+    tcase_add_test(t, a_batch_has_256_commands_at_most);
+    tcase_add_loop_test(t, a_batch_has_256_kib_at_most_but_for_a_first_that_is_larger, 0,
                         BYTES_CASES_N);
     tcase_add_test(t, one_that_is_not_whole_waits_for_its_rest);
     tcase_add_test(t, bytes_that_are_no_command_are_told_after_the_answers);

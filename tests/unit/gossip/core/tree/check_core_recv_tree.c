@@ -283,6 +283,37 @@ START_TEST(a_lent_block_is_not_reused)
 }
 END_TEST
 
+START_TEST(a_slow_link_costs_one_repair_while_bytes_arrive)
+{
+    holds(0, 0, 9);
+    holds(1, 0, 9);
+    for (int i = 0; i < 50; i++) {
+        solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .link = links[stream()->parent]});
+        ck_assert_uint_ge(solo_count(&s, HS_ACT_SEND), 1);
+        pass_ms(100);
+    }
+    ck_assert_uint_eq(counted(COUNT_tree_repairs), 1);
+    pass_ms(1200);
+    ck_assert_uint_eq(counted(COUNT_tree_repairs), 2);
+}
+END_TEST
+
+START_TEST(a_stream_that_ended_before_the_join_is_passed_on_and_is_no_loss)
+{
+    struct hs_announcement a = {
+        .flags = HS_TREE_ENDED | HS_TREE_IDLE, .key = 9, .age_ms = 9000, .idle_ms = 5000};
+
+    for (a.next = 3; a.next <= 4; a.next++)
+        announces(0, a, 0);
+    const struct stream *ended = tree_stream_find_exact(tree(), 9, INCARNATION);
+
+    ck_assert_ptr_nonnull(ended);
+    ck_assert_uint_eq(ended->next, 4);
+    ck_assert_int_eq(ended->active_at, s.now.mono.ms - 5000);
+    ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_recv_tree");
@@ -311,6 +342,8 @@ int main(void)
     tcase_add_test(t, a_new_member_is_offered_the_messages_since_it_joined);
     tcase_add_test(t, a_backlog_withholds_acknowledgements_until_it_ends);
     tcase_add_test(t, a_lent_block_is_not_reused);
+    tcase_add_test(t, a_slow_link_costs_one_repair_while_bytes_arrive);
+    tcase_add_test(t, a_stream_that_ended_before_the_join_is_passed_on_and_is_no_loss);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -5,7 +5,7 @@ enum { MESSAGE = 30 * 1000, IN_WINDOW = 28 }; /* a marked first run, and three m
 
 static void publish(uint32_t n, uint32_t len)
 {
-    static const uint8_t payload[MESSAGE];
+    static const uint8_t payload[100 * 1000];
     struct hs_publish messages[8];
 
     for (uint32_t i = 0; i < n; i++)
@@ -56,7 +56,7 @@ START_TEST(a_batch_becomes_runs_of_bounded_length)
     reports(0, 0, 0);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_RELAY), 1);
     ck_assert_uint_eq(relayed_to(0), 8);
-    publish(3, 25 * 1000);
+    publish(3, 100 * 1000);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_RELAY), 2);
     ck_assert_uint_eq(relayed_to(0), 3);
 }
@@ -156,6 +156,25 @@ START_TEST(a_large_message_waits_for_its_turn)
 }
 END_TEST
 
+START_TEST(a_clone_ends_the_stream_and_its_lost_messages_are_counted)
+{
+    publish(2, 10);
+    pass_ms(100);
+    const struct stream *first = own();
+    struct hs_announcement a = {.flags = HS_TREE_ENDED,
+                                .key = first->key,
+                                .incarnation = first->incarnation + 9,
+                                .next = 5};
+
+    announces(0, a, 0);
+    ck_assert(first->has_ended);
+    ck_assert_uint_eq(first->next, 2);
+    ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 5);
+    publish(1, 10);
+    ck_assert_uint_gt(own()->incarnation, a.incarnation);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_tree_publish");
@@ -171,6 +190,7 @@ int main(void)
     tcase_add_test(t, stalled_children_hold_the_publisher_for_two_seconds);
     tcase_add_test(t, a_stop_waits_until_the_peers_have_the_last_message);
     tcase_add_loop_test(t, a_large_message_waits_for_its_turn, 0, 2);
+    tcase_add_test(t, a_clone_ends_the_stream_and_its_lost_messages_are_counted);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

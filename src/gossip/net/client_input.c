@@ -1,0 +1,118 @@
+/* client_input.c - rations the input of clients, so that overload waits in their sockets.
+ *
+ * Rationing starts at a quarter of maxmemory-clients. Each client then reads a small allowance at a
+ * time. A longer command needs one of two lanes, because many incomplete commands would fill the
+ * memory and none could finish.
+ *
+ * - The fast lane is open up to 3/4 of the bound. A client that cannot keep it busy becomes a slow
+ *   sender, so slow uploads delay other commands only briefly.
+ * - Slow senders read their allowance freely up to 5/8 of the bound.
+ * - The slow lane is open to all. Above 3/4 of the bound, a client that stalls there is closed.
+ */
+#include "net_int.h"
+
+#include <sys/ioctl.h>
+
+enum {
+    SHORT_MS = 1000, /* the minimum duration, because each start visits all clients */
+    ALLOWANCE_MIN = 256,
+    ALLOWANCE_MAX = 16 * 1024,
+    ALLOWANCES_PART = 16, /* of the bound, for the allowances of all clients */
+    REQUESTS_PART = 6,    /* of the bound, for requests that wait for the owner */
+};
+
+/* A client keeps its lane while it sends `bytes` every `ms`. */
+static const struct {
+    uint32_t bytes, ms;
+} paces[LANES_N] = {[LANE_FAST] = {64 * 1024, 20}, [LANE_SLOW] = {16 * 1024, 2000}};
+
+static bool is_above(struct hs_reactor *r, uint32_t eighths)
+{
+    uint64_t max = NET_TUNE(r, clients_memory_max);
+
+    return max > 0 && client_memory_total(r) > max / 8 * eighths;
+}
+
+static bool is_rationed(const struct hs_reactor *r)
+{
+    return r->now_ms < r->memory.short_until_ms;
+}
+
+static size_t allowance(const struct hs_reactor *r)
+{
+    uint64_t bytes = NET_TUNE(r, clients_memory_max) / ALLOWANCES_PART /
+                     (atomic_load_explicit(&r->net->clients_n, memory_order_relaxed) + 1);
+
+    return bytes < ALLOWANCE_MIN ? ALLOWANCE_MIN : bytes > ALLOWANCE_MAX ? ALLOWANCE_MAX : bytes;
+}
+
+static bool has_lane(const struct hs_reactor *r, const struct conn *c)
+{
+    return r->memory.lanes[LANE_FAST].conn == c || r->memory.lanes[LANE_SLOW].conn == c;
+}
+
+/* A delay on this side is not the client's fault. */
+static bool has_pending_input(const struct conn *c)
+{
+    int n = 0;
+
+    return c->run == RUN_QUEUED || (ioctl(c->fd, FIONREAD, &n) == 0 && n > 0);
+}
+
+static void review_lane(struct hs_reactor *r, int k)
+{
+    struct lane *l = &r->memory.lanes[k];
+    struct conn *c = l->conn;
+
+    if (c == NULL)
+        return;
+    if (c->ending || c->life == LIFE_DOOMED || c->life == LIFE_CLOSING) {
+        l->conn = NULL;
+    } else if (c->client->unread_n >= l->unread_n + paces[k].bytes) {
+        *l = (struct lane){c, c->client->unread_n, r->now_ms};
+    } else if (r->now_ms - l->moved_ms >= paces[k].ms && !has_pending_input(c)) {
+        l->conn = NULL;
+        c->client->is_slow_sender = true;
+        if (k == LANE_SLOW && is_above(r, 6))
+            client_memory_evict(r, c, "its upload has stalled, and clients use most of");
+    }
+}
+
+bool client_input_review(struct hs_reactor *r)
+{
+    bool was_rationed = is_rationed(r);
+
+    r->memory.has_freed_lane = false;
+    for (int k = 0; k < LANES_N; k++)
+        review_lane(r, k);
+    if (is_above(r, 2))
+        r->memory.short_until_ms = r->now_ms + SHORT_MS;
+    return !was_rationed && is_rationed(r);
+}
+
+bool client_input_admits(struct hs_reactor *r, struct conn *c)
+{
+    const struct client *cl = c->client;
+    struct client_memory *m = &r->memory;
+
+    if (!is_rationed(r) || cl->unread_n < allowance(r) || has_lane(r, c) ||
+        (cl->is_slow_sender && !is_above(r, 5)))
+        return true;
+    struct lane *l = &m->lanes[cl->is_slow_sender || is_above(r, 6) ? LANE_SLOW : LANE_FAST];
+
+    if (l->conn != NULL ||
+        m->requests > NET_TUNE(r, clients_memory_max) / REQUESTS_PART / r->net->conf.reactors)
+        return false;
+    *l = (struct lane){c, cl->unread_n, r->now_ms};
+    return true;
+}
+
+/* A lane ends with the command, so the next command gets only the allowance. */
+struct recv_wanted client_input_wanted(struct hs_reactor *r, const struct conn *c)
+{
+    if (!is_rationed(r) || c->client == NULL)
+        return (struct recv_wanted){.len = CLIENT_BUF};
+    size_t len = allowance(r) + (has_lane(r, c) ? c->client->missing_n : 0);
+
+    return (struct recv_wanted){.len = len < CLIENT_BUF ? (uint32_t)len : CLIENT_BUF, .once = true};
+}
