@@ -15,14 +15,15 @@ enum {
     HS_OFF_TREE_FLAGS = 20,
     HS_TREE_HDR_LEN = 21,
     HS_TREE_LOWS = 4,
-    HS_ANNOUNCEMENT_MAX = 65,
+    HS_ANNOUNCEMENT_MAX = 73,
 };
 
 /* The flags of a tree frame. */
 enum {
-    HS_TREE_RESET = 1,  /* the sender has forgotten the state of this link */
-    HS_TREE_WANTED = 2, /* the sender has chosen the receiver, a direct member, as a peer */
+    HS_TREE_RESET = 1,     /* the sender has forgotten the state of this link */
+    HS_TREE_WANTED = 2,    /* the sender has chosen the receiver, a direct member, as a peer */
     HS_TREE_RECEIVING = 4, /* a long frame from the receiver is still arriving */
+    HS_TREE_KEY_SUMS = 8,  /* announcements to the parent end with key_sum */
 };
 
 /* The flags of an announcement. Only nodes with HS_ABLE_STREAMS know those from 8 on. */
@@ -39,6 +40,7 @@ enum {
 
 struct hs_run {
     uint64_t key, incarnation, first;
+    uint64_t stable; /* a position that every member has reached; 0 if unknown or far behind */
     uint16_t messages_n;
     bool is_marked;
     bool is_sole_copy; /* direct members with HS_ABLE_STREAMS get these messages in no other way */
@@ -47,9 +49,11 @@ struct hs_run {
 struct hs_announcement {
     uint64_t key, incarnation, next;
     uint64_t lows[HS_TREE_LOWS]; /* only with HS_TREE_PARENT */
+    uint64_t key_sum;            /* of the nodes that have reached lows[0]; only with has_key_sum */
     uint32_t held_n, age_ms;
     uint32_t idle_ms; /* since the last message; only with HS_TREE_IDLE */
     uint8_t flags;
+    bool has_key_sum; /* HS_TREE_PARENT, in a frame with HS_TREE_KEY_SUMS */
 };
 
 /* A body is a message as frames carry it: two lengths, the channel and the message. */

@@ -94,13 +94,15 @@ static void send_announcement(uint32_t k, const uint8_t *in)
                                 .incarnation = number_of(in[2]),
                                 .next = number_of(in[3]),
                                 .held_n = in[4] % 16U,
-                                .flags = in[5] % 128U,
+                                .flags = in[5],
+                                .idle_ms = in[4] * 20000U,
                                 .age_ms = in[6] * 100U,
                                 .lows = {in[7] % 16U, in[7] / 16U, UINT64_MAX, in[6]}};
     uint32_t len = HS_TREE_HDR_LEN + hs_wire_put_announcement(frame + HS_TREE_HDR_LEN, &a);
 
-    hs_wire_finish_tree(frame, in[7] * 8192U,
-                        (uint8_t)((in[5] >= 0xf0) | (in[4] / 16U & HS_TREE_WANTED)), len);
+    hs_wire_finish_tree(
+        frame, in[7] * 8192U,
+        (uint8_t)((in[5] >= 0xf0) | (in[4] / 16U & (HS_TREE_WANTED | HS_TREE_RECEIVING))), len);
     receive(k, len);
 }
 
@@ -112,6 +114,7 @@ static void send_run(uint32_t k, const uint8_t *in)
                                .incarnation = number_of(in[2]),
                                .first = number_of(in[3]),
                                .messages_n = (uint16_t)(1 + in[4] % 3),
+                               .stable = in[7] % 16U,
                                .is_marked = in[6] % 2 == 1};
     const struct stream *s = tree_stream_find(core->mesh.tree, run.key);
     uint64_t before = s == NULL ? 0 : s->next;

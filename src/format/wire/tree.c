@@ -9,6 +9,7 @@ enum {
     RUN_FLAGS = 42,
     RUN_MARKED = 1,
     RUN_SOLE_COPY = 2,
+    RUN_LAG_SHIFT = 2, /* the other flag bits count the messages from `stable` to the run's end */
     A_FLAGS = 0,
     A_KEY = 1,
     A_INCARNATION = 9,
@@ -16,9 +17,10 @@ enum {
     A_HELD = 25,
     A_AGE = 29,
     A_LOWS = 33,
+    A_KEY_SUM = A_LOWS + 8 * HS_TREE_LOWS,
 };
 
-_Static_assert(A_LOWS + 8 * HS_TREE_LOWS == HS_ANNOUNCEMENT_MAX, "the length with positions");
+_Static_assert(A_KEY_SUM + 8 == HS_ANNOUNCEMENT_MAX, "the length with positions");
 _Static_assert(HS_RUN_HDR_LEN + WIRE_PUBLISH_LENS + HS_PUBLISH_MAX <= HS_FRAME_FLOOR,
                "every message fits into a run");
 
@@ -47,13 +49,20 @@ void hs_wire_run(const struct hs_view *v, struct hs_run *run)
                            .messages_n = hs_get16(v->frame + RUN_COUNT),
                            .is_marked = (hs_get16(v->frame + RUN_FLAGS) & RUN_MARKED) != 0,
                            .is_sole_copy = (hs_get16(v->frame + RUN_FLAGS) & RUN_SOLE_COPY) != 0};
+    uint64_t end = run->first + run->messages_n,
+             lag = hs_get16(v->frame + RUN_FLAGS) >> RUN_LAG_SHIFT;
+
+    run->stable = lag == 0 || lag > end ? 0 : end - lag;
 }
 
 uint32_t hs_wire_build_run(uint8_t *dst, const struct hs_run *run,
                            const struct hs_publish *messages)
 {
     uint32_t len = HS_RUN_HDR_LEN;
+    uint64_t lag = run->first + run->messages_n - run->stable;
 
+    if (run->stable == 0 || lag > UINT16_MAX >> RUN_LAG_SHIFT)
+        lag = 0;
     for (uint32_t i = 0; i < run->messages_n; i++) {
         wire_put_publish_body(dst + len, &messages[i]);
         len += hs_wire_body_len(&messages[i]);
@@ -63,7 +72,7 @@ uint32_t hs_wire_build_run(uint8_t *dst, const struct hs_run *run,
     hs_put64(dst + HS_OFF_RUN_INCARNATION, run->incarnation);
     hs_put64(dst + RUN_FIRST, run->first);
     hs_put16(dst + RUN_COUNT, run->messages_n);
-    hs_put16(dst + RUN_FLAGS, (uint16_t)((run->is_marked ? RUN_MARKED : 0) |
+    hs_put16(dst + RUN_FLAGS, (uint16_t)(lag << RUN_LAG_SHIFT | (run->is_marked ? RUN_MARKED : 0) |
                                          (run->is_sole_copy ? RUN_SOLE_COPY : 0)));
     return len;
 }
@@ -83,9 +92,14 @@ uint32_t hs_wire_bodies(const struct hs_view *v, uint32_t skipped_n, uint32_t *m
     return off;
 }
 
-static uint32_t announcement_len(uint8_t flags)
+static bool has_key_sums(const struct hs_view *v)
 {
-    return (flags & HS_TREE_PARENT) != 0 ? HS_ANNOUNCEMENT_MAX : A_LOWS;
+    return (v->frame[HS_OFF_TREE_FLAGS] & HS_TREE_KEY_SUMS) != 0;
+}
+
+static uint32_t announcement_len(uint8_t flags, bool has_key_sum)
+{
+    return (flags & HS_TREE_PARENT) == 0 ? A_LOWS : has_key_sum ? HS_ANNOUNCEMENT_MAX : A_KEY_SUM;
 }
 
 bool wire_tree_valid(const struct hs_view *v)
@@ -94,7 +108,7 @@ bool wire_tree_valid(const struct hs_view *v)
     struct hs_announcement a;
 
     while (off < v->len) {
-        if (announcement_len(v->frame[off + A_FLAGS]) > v->len - off ||
+        if (announcement_len(v->frame[off + A_FLAGS], has_key_sums(v)) > v->len - off ||
             !hs_wire_announcement_next(v, &off, &a))
             return false;
         if (a.incarnation >= HS_TREE_NUMBER_MAX || a.next >= HS_TREE_NUMBER_MAX ||
@@ -118,7 +132,9 @@ bool hs_wire_announcement_next(const struct hs_view *v, uint32_t *off, struct hs
     *((a->flags & HS_TREE_IDLE) != 0 ? &a->idle_ms : &a->held_n) = hs_get32(p + A_HELD);
     for (size_t k = 0; (a->flags & HS_TREE_PARENT) != 0 && k < HS_TREE_LOWS; k++)
         a->lows[k] = hs_get64(p + A_LOWS + 8 * k);
-    *off += announcement_len(a->flags);
+    a->has_key_sum = (a->flags & HS_TREE_PARENT) != 0 && has_key_sums(v);
+    a->key_sum = a->has_key_sum ? hs_get64(p + A_KEY_SUM) : 0;
+    *off += announcement_len(a->flags, a->has_key_sum);
     return true;
 }
 
@@ -132,7 +148,9 @@ uint32_t hs_wire_put_announcement(uint8_t *dst, const struct hs_announcement *a)
     hs_put32(dst + A_AGE, a->age_ms);
     for (size_t k = 0; (a->flags & HS_TREE_PARENT) != 0 && k < HS_TREE_LOWS; k++)
         hs_put64(dst + A_LOWS + 8 * k, a->lows[k]);
-    return announcement_len(a->flags);
+    if (a->has_key_sum)
+        hs_put64(dst + A_KEY_SUM, a->key_sum);
+    return announcement_len(a->flags, a->has_key_sum);
 }
 
 void hs_wire_finish_tree(uint8_t *dst, uint32_t received, uint8_t flags, uint32_t totlen)

@@ -12,7 +12,7 @@ enum {
     BATCH_MAX = 256,
     BATCH_MIN = 8, /* spare places, for commands that are shorter than the first */
     BATCH_BYTES_MAX = 256 * 1024,
-    COMMAND_MIN = 12, /* bytes of the shortest PUBLISH */
+    COMMAND_MIN = 10, /* bytes of an inline PUBLISH without its arguments */
 };
 
 static size_t least(size_t a, size_t b)

@@ -50,6 +50,7 @@ static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *r
         core_act(c, HS_ACT_DELIVER)->number = (int64_t)(s->next - run->first);
         c->received[HS_MSG_PUBLISH] += end - s->next;
     }
+    s->stable = run->stable > s->stable ? run->stable : s->stable;
     uint8_t *stored = tree_buffer_append(c, s, v->len, end, run->messages_n);
 
     if (ev->caller_stores)
@@ -225,6 +226,7 @@ static void read_announcement(struct hs_core *c, uint32_t peer, const struct hs_
     e->oldest = a->next - a->held_n;
     e->next = a->next;
     memcpy(e->lows, a->lows, sizeof(e->lows));
+    e->key_sum = a->key_sum;
     if ((a->flags & HS_TREE_PARENT) == 0)
         s->children &= ~bit;
     else if ((a->flags & HS_TREE_RESEND) != 0 || (s->children & bit) == 0)

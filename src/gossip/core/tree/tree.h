@@ -31,6 +31,7 @@ struct edge {
     uint64_t oldest, next;       /* the peer holds the messages in [oldest, next) */
     uint64_t sent;               /* of a child: its position once our runs have arrived */
     uint64_t lows[HS_TREE_LOWS]; /* of a child: its last report */
+    uint64_t key_sum;            /* of a child: the nodes that have reached lows[0] */
     int64_t moved_at;            /* mono ms since when it is behind without progress */
 };
 
@@ -46,6 +47,7 @@ struct gap {
 struct stream {
     uint64_t key, incarnation;
     uint64_t oldest, next;           /* as in struct edge, for this node */
+    uint64_t stable;                 /* position that every member is known to have reached */
     uint64_t highest;                /* position that a peer has announced */
     uint64_t runs_from, runs_end;    /* its runs have sequence numbers in this range */
     uint64_t marks[MARKS];           /* positions that end a part of the window, newest first */
@@ -158,6 +160,7 @@ struct tree {
     uint64_t published_at_mark[MARKS];
     uint64_t confirmed;        /* the highest position in our stream that a peer has announced */
     uint64_t evicted_missed_n; /* stream.missed_n of forgotten streams */
+    uint64_t members_sum, summed_version; /* the keys of all members, as of this core version + 1 */
     struct straggler straggler;
     struct window_turn window;
     uint32_t active_n; /* streams with a message in the last second */
@@ -291,6 +294,10 @@ void tree_pace_watch(struct hs_core *c);
 bool tree_pace_has_spread(const struct hs_core *c, const struct stream *s, uint64_t position);
 bool tree_pace_is_stuck(const struct hs_core *c, const struct stream *s, uint32_t peer);
 bool tree_pace_report(struct hs_core *c, struct stream *s, bool is_tick);
+
+/* tree_stable.c */
+uint64_t tree_key_sum(const struct hs_core *c, const struct stream *s, uint64_t position);
+void tree_stable_update(struct hs_core *c, struct stream *s);
 
 /* tree_publish.c */
 bool tree_own_heard(struct hs_core *c, const struct hs_announcement *a);

@@ -6,7 +6,7 @@
  */
 #include "tree.h"
 
-enum { BLOCKS_KEPT = 4 }; /* for a node that becomes a peer later */
+enum { BLOCKS_KEPT = 4 }; /* of runs that are not stable, for a node that becomes a peer later */
 
 static void drop_run(struct tree *t)
 {
@@ -47,7 +47,12 @@ static bool may_be_needed(const struct hs_core *c, const struct block *b)
         return true;
     for (uint64_t seq = t->runs_from; seq < b->runs_end; seq++) {
         const struct stream *s = stream_of_run(t, seq);
-        for (uint32_t left = s == NULL ? 0 : tree_audience(t, s); left != 0;) {
+        if (s == NULL || run_at(t, seq)->end <= s->stable)
+            continue;
+        bool is_kept = t->blocks_n <= BLOCKS_KEPT;
+        if (is_kept && !s->has_tickets) /* the last ticket never becomes stable */
+            return true;
+        for (uint32_t left = is_kept ? s->children : tree_audience(t, s); left != 0;) {
             uint32_t peer = peers_pop(&left);
             /* A publisher has its own messages. */
             if (s->edges[peer].next < run_at(t, seq)->end &&
@@ -62,8 +67,7 @@ static void open_block(struct hs_core *c)
 {
     struct tree *t = c->mesh.tree;
 
-    if (t->blocks_n == t->blocks_max ||
-        (t->blocks_n > BLOCKS_KEPT && !may_be_needed(c, &t->blocks[0])))
+    if (t->blocks_n == t->blocks_max || (t->blocks_n > 1 && !may_be_needed(c, &t->blocks[0])))
         drop_block(t);
     uint32_t place = (uint32_t)__builtin_ctzll(~(t->places | c->out->lent_blocks));
 

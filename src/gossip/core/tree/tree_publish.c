@@ -43,8 +43,11 @@ static struct stream *open_source(struct hs_core *c, bool has_tickets)
 static uint32_t publish_run(struct hs_core *c, struct stream *s, const struct hs_publish *messages,
                             uint32_t max)
 {
-    struct hs_run run = {
-        .key = s->key, .incarnation = s->incarnation, .first = s->next, .is_sole_copy = true};
+    struct hs_run run = {.key = s->key,
+                         .incarnation = s->incarnation,
+                         .first = s->next,
+                         .stable = s->stable,
+                         .is_sole_copy = true};
     uint32_t len = HS_RUN_HDR_LEN;
 
     do
@@ -63,6 +66,7 @@ void core_tree_publish(struct hs_core *c, const struct hs_cmd *cmd)
     struct stream *s = open_source(c, false);
 
     tree_pace_watch(c);
+    tree_stable_update(c, s);
     for (uint32_t done = 0; done < cmd->publish_n;)
         done += publish_run(c, s, cmd->publish + done, cmd->publish_n - done);
 }

@@ -35,6 +35,8 @@ static uint32_t put_announcement(struct hs_core *c, struct stream *s, uint32_t p
         s->asks_resend = false;
         tree_pace_lows(c, s, s->reported);
         memcpy(a.lows, s->reported, sizeof(a.lows));
+        a.has_key_sum = (t->modern & peer_bit(peer)) != 0;
+        a.key_sum = tree_key_sum(c, s, a.lows[0]);
     } else if (s->parent == NO_PEER && !is_own(t, s)) {
         a.flags = HS_TREE_ORPHAN;
     }
@@ -72,6 +74,7 @@ static void announce(struct hs_core *c, uint32_t peer)
 
     flags |= (t->chosen & peer_bit(peer)) != 0 ? HS_TREE_WANTED : 0;
     flags |= p->owes_receiving ? HS_TREE_RECEIVING : 0;
+    flags |= (t->modern & peer_bit(peer)) != 0 ? HS_TREE_KEY_SUMS : 0;
     hs_wire_finish_tree(frame, acknowledged, flags, len);
     p->received -= acknowledged;
     p->owes_reset = p->owes_receiving = false;

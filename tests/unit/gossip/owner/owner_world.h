@@ -78,6 +78,12 @@ bool hs_core_is_leaving(const struct hs_core *c)
     return false;
 }
 
+struct hs_topo_stream hs_core_last_stream(const struct hs_core *c)
+{
+    (void)c;
+    return (struct hs_topo_stream){0};
+}
+
 bool hs_core_is_flushed(const struct hs_core *c)
 {
     (void)c;

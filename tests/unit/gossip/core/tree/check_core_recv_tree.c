@@ -314,6 +314,15 @@ START_TEST(a_stream_that_ended_before_the_join_is_passed_on_and_is_no_loss)
 }
 END_TEST
 
+START_TEST(stable_runs_need_no_announcement_to_free_their_block)
+{
+    for (stable = 2; stable < 40; stable++)
+        run_arrives(0, stable, 1, LARGE);
+    stable = 0;
+    ck_assert_uint_eq(tree()->blocks_n, 2);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_recv_tree");
@@ -344,6 +353,7 @@ int main(void)
     tcase_add_test(t, a_lent_block_is_not_reused);
     tcase_add_test(t, a_slow_link_costs_one_repair_while_bytes_arrive);
     tcase_add_test(t, a_stream_that_ended_before_the_join_is_passed_on_and_is_no_loss);
+    tcase_add_test(t, stable_runs_need_no_announcement_to_free_their_block);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -56,7 +56,13 @@ START_TEST(a_batch_becomes_runs_of_bounded_length)
     reports(0, 0, 0);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_RELAY), 1);
     ck_assert_uint_eq(relayed_to(0), 8);
+    struct hs_actions small = s.acts;
+
+    s.acts.bytes = run_frame;
+    s.acts.bytes_max = sizeof(run_frame);
     publish(3, 100 * 1000);
+    s.acts.bytes = small.bytes;
+    s.acts.bytes_max = small.bytes_max;
     ck_assert_uint_eq(solo_count(&s, HS_ACT_RELAY), 2);
     ck_assert_uint_eq(relayed_to(0), 3);
 }
@@ -175,6 +181,26 @@ START_TEST(a_clone_ends_the_stream_and_its_lost_messages_are_counted)
 }
 END_TEST
 
+START_TEST(a_position_is_stable_only_if_the_reports_cover_every_member)
+{
+    publish(1, 10);
+    struct hs_announcement a = {.flags = HS_TREE_PARENT,
+                                .key = own()->key,
+                                .incarnation = own()->incarnation,
+                                .next = 1,
+                                .lows = {1, 1, 1, 1},
+                                .has_key_sum = true};
+
+    for (uint16_t node = 1; node < NODES; node++) {
+        ck_assert_uint_eq(own()->stable, 0);
+        a.key_sum += tree_key_of(s.core, node);
+        announces(0, a, 0);
+        publish(1, 10);
+    }
+    ck_assert_uint_eq(own()->stable, 1);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_tree_publish");
@@ -191,6 +217,7 @@ int main(void)
     tcase_add_test(t, a_stop_waits_until_the_peers_have_the_last_message);
     tcase_add_loop_test(t, a_large_message_waits_for_its_turn, 0, 2);
     tcase_add_test(t, a_clone_ends_the_stream_and_its_lost_messages_are_counted);
+    tcase_add_test(t, a_position_is_stable_only_if_the_reports_cover_every_member);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -12,6 +12,7 @@ enum { KEY = 77, INCARNATION = 5, PEERS = 3, NODES = PEERS_MAX + 2 };
 
 static struct solo s;
 static uint8_t abilities; /* of the peers that connect from now on; 0 for version 1.3 */
+static uint64_t stable;   /* of the runs that arrive from now on */
 static struct hs_link links[NODES];
 static uint8_t run_frame[HS_FRAME_FLOOR];
 
@@ -76,7 +77,7 @@ static inline void announces(uint32_t k, struct hs_announcement a, uint32_t rece
     a.incarnation = a.incarnation == 0 ? INCARNATION : a.incarnation;
     uint32_t len = HS_TREE_HDR_LEN + hs_wire_put_announcement(s.frame + HS_TREE_HDR_LEN, &a);
 
-    hs_wire_finish_tree(s.frame, received, false, len);
+    hs_wire_finish_tree(s.frame, received, a.has_key_sum ? HS_TREE_KEY_SUMS : 0, len);
     solo_frame(&s, links[k], len);
 }
 
@@ -95,7 +96,8 @@ static inline void grafts(uint32_t k, uint64_t next)
 static inline uint32_t run_arrives(uint32_t k, uint64_t first, uint16_t n, uint32_t len)
 {
     static const uint8_t payload[HS_PUBLISH_MAX];
-    struct hs_run run = {.key = KEY, .incarnation = INCARNATION, .first = first, .messages_n = n};
+    struct hs_run run = {
+        .key = KEY, .incarnation = INCARNATION, .first = first, .stable = stable, .messages_n = n};
     struct hs_publish messages[8];
     struct hs_view v;
 
