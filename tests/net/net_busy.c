@@ -159,7 +159,7 @@ END_TEST
 
 START_TEST(a_client_that_is_behind_is_read_no_further)
 {
-    enum { WORKS = 200, FLOOD = 1 << 20, READ_MAX = 256 * 1024 };
+    enum { WORKS = 200, FLOOD = 1 << 20, READ_MAX = 5 * 64 * 1024 }; /* one receive */
     static char flood[FLOOD];
 
     memset(flood, '\n', FLOOD);

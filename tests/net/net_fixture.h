@@ -40,7 +40,7 @@ static struct hs_chunk chunks[FIX_CHUNKS_N];
 
 /* How the test's owner sees the links. */
 static struct {
-    uint32_t up_n, down_n, accepted_n, securing_n, dial_failed_n, frames_n;
+    uint32_t up_n, down_n, accepted_n, securing_n, receiving_n, dial_failed_n, frames_n;
     struct hs_conn_id last_up, last_down;
     int last_number;
     uint32_t last_dial;
@@ -188,6 +188,9 @@ static inline void fix_take(struct hs_in *in)
     case HS_IN_SECURING:
         seen.securing_n++;
         seen.last_dial = in->dial;
+        break;
+    case HS_IN_RECEIVING:
+        seen.receiving_n++;
         break;
     case HS_IN_REQUEST:
         on_request(in);

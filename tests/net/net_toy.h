@@ -30,7 +30,7 @@ struct session {
     struct hs_conn_id id;
     char line[256];
     size_t n;
-    char rest[256 * 1024]; /* what came while a request was out, or in the same piece */
+    char rest[384 * 1024]; /* what came while a request was out, or in the same piece */
     size_t rest_n;
     struct request *again; /* to be asked, before anything else */
     long parts;            /* of a reply, still to come */

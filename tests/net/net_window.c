@@ -1,4 +1,5 @@
-/* Links have a wide receive window once heartbeats are large, and not before. */
+/* Links have a wide receive window once heartbeats are large, and not before. A large frame
+ * that arrives slowly is reported. */
 #include "net_fixture.h"
 
 enum { LARGE = 200, WIDE = 1 << 20 };
@@ -52,6 +53,24 @@ START_TEST(a_large_heartbeat_widens_its_link_and_no_other)
 }
 END_TEST
 
+START_TEST(a_slow_frame_on_a_tree_link_reports_progress)
+{
+    uint8_t frame[HS_TREE_HDR_LEN];
+
+    fix_create();
+    fix_start();
+    int fd = open_link();
+    hs_wire_finish_tree(frame, 0, 0, sizeof(frame));
+    peer_write(fd, frame, sizeof(frame));
+    hs_wire_finish_tree(frame, 0, 0, 60000);
+    peer_write(fd, frame, sizeof(frame));
+    FIX_WAIT(seen.receiving_n > 0, (peer_write(fd, frame, 1), fix_poll(10)));
+    ck_assert_uint_eq(seen.frames_n, 1);
+    close(fd);
+    fix_stop();
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("net window");
@@ -60,6 +79,7 @@ int main(void)
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, fix_conf, NULL);
     tcase_add_test(tc, a_large_heartbeat_widens_its_link_and_no_other);
+    tcase_add_test(tc, a_slow_frame_on_a_tree_link_reports_progress);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

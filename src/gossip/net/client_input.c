@@ -108,11 +108,11 @@ bool client_input_admits(struct hs_reactor *r, struct conn *c)
 }
 
 /* A lane ends with the command, so the next command gets only the allowance. */
-struct recv_wanted client_input_wanted(struct hs_reactor *r, const struct conn *c)
+uint32_t client_input_ration(struct hs_reactor *r, const struct conn *c)
 {
     if (!is_rationed(r) || c->client == NULL)
-        return (struct recv_wanted){.len = CLIENT_BUF};
+        return 0;
     size_t len = allowance(r) + (has_lane(r, c) ? c->client->missing_n : 0);
 
-    return (struct recv_wanted){.len = len < CLIENT_BUF ? (uint32_t)len : CLIENT_BUF, .once = true};
+    return len < CLIENT_BUF ? (uint32_t)len : CLIENT_BUF;
 }

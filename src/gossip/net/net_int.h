@@ -214,6 +214,7 @@ struct conn {
     bool over : 1;       /* exceeded sendbuf_limit at the last check */
     bool paced : 1;      /* pace.c: the link has carried pub/sub */
     bool wide : 1;       /* window.c: the receive window was enlarged */
+    bool has_tree : 1;   /* a tree frame has arrived, so runs may follow */
     bool bulk : 1;       /* bulk.c: only pub/sub was queued since the last bulk send */
     bool behind : 1;     /* pace.c: counted in flow.behind */
     bool stuck_send : 1; /* pace.c: the send was stalled at the last check */
@@ -543,7 +544,8 @@ void client_memory_evict(struct hs_reactor *r, struct conn *c, const char *why);
 bool client_input_review(struct hs_reactor *r);
 /* False if the rest of the client's command has to stay in its socket for now. */
 bool client_input_admits(struct hs_reactor *r, struct conn *c);
-struct recv_wanted client_input_wanted(struct hs_reactor *r, const struct conn *c);
+/* The limit of the client's next receive, or 0 if input is not rationed. */
+uint32_t client_input_ration(struct hs_reactor *r, const struct conn *c);
 
 /* ---- client.c ---- */
 bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind);

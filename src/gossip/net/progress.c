@@ -26,6 +26,6 @@ void progress_report(struct hs_reactor *r)
     for (struct conn *c = list_first(r, &r->partial);
          c != NULL && r->now_ms - c->clock_ms >= PROGRESS_MS && push_room(r);
          c = list_next(r, &r->partial, c))
-        if (c->framer.want > PROGRESS_BYTES && is_receiving(c))
+        if (c->has_tree && c->framer.want > PROGRESS_BYTES && is_receiving(c))
             push_in(r, &(struct hs_in){.kind = HS_IN_RECEIVING, .conn = conn_id(r, c)});
 }

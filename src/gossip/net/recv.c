@@ -48,9 +48,10 @@ struct recv_wanted recv_wanted(struct hs_reactor *r, struct conn *c)
 {
     uint32_t size = recv_group(r, c)->size, next;
     struct recv_wanted w = {.len = size};
+    uint32_t ration = c->kind == CONN_CLIENT ? client_input_ration(r, c) : 0;
 
-    if (c->kind == CONN_CLIENT)
-        return client_input_wanted(r, c);
+    if (ration > 0)
+        return (struct recv_wanted){.len = ration, .once = true};
     if (c->kind != CONN_BUS || c->secure != NULL)
         return w;
     uint32_t len = c->framer.want > 0 ? c->framer.want : c->frame_len;
@@ -125,6 +126,7 @@ static void hand_over(struct hs_reactor *r, struct conn *c, struct hs_frame *fra
     /* Announcements alternate with large runs, which should still bypass the buffers. */
     c->frame_len =
         in.view.type == HS_MSG_TREE && c->frame_len > BUS_BUF ? c->frame_len / 8 * 7 : len;
+    c->has_tree = c->has_tree || in.view.type == HS_MSG_TREE;
     window_fit(c, &in.view);
     if (in.view.gossip_n > 0) {
         hs_prefilter_gossip(hs_snapshot_begin(r->net->tables, r->ix), &in.view, &in.parsed);
