@@ -70,6 +70,7 @@ struct hs_health_facts {
     const struct hs_catalog *catalog; /* of that topology; NULL if the services are unknown */
     int64_t node_timeout_ms;
     bool expects_slots;                 /* this node is a guard or a sidecar */
+    bool owes_list;                     /* this node serves DNS, and has had time to join */
     int64_t silent_ms, save_waits_ms;   /* since the owner published; since a save began, or 0 */
     const char *save_file, *save_error; /* save_error is NULL while saves succeed */
     const char *join_error;             /* of the last round of `join`; NULL or "" for none */
@@ -107,6 +108,7 @@ enum hs_health_severity {
     X(LEASE_EXPIRED, "lease-expired", OUTAGE, "is fenced") \
     X(PORT_CLOSED, "port-closed", OUTAGE, "A local server is fenced") \
     X(SERVICE_DOWN, "service-down", OUTAGE, "A service has no passing instance") \
+    X(NO_LIST, "no-member-list", IMPAIRED, "This node cannot answer DNS queries") \
     X(CUT_OFF, "cut-off", IMPAIRED, "This node is cut off") \
     X(SLOTS_UNASSIGNED, "slots-unassigned", IMPAIRED, "Slots are not assigned") \
     X(NODE_DOWN, "node-down", IMPAIRED, "is down") \

@@ -11,7 +11,14 @@ enum hs_mesh_status { HS_MESH_ALIVE, HS_MESH_SUSPECT, HS_MESH_GONE, HS_MESH_FAIL
 
 /* The flags of a mesh frame. The other 56 bits of their field are a hash of the sender's members.
  */
-enum { HS_MESH_ASK = 1, HS_MESH_REPLY = 2, HS_MESH_NEIGHBOUR = 4, HS_MESH_FLAGS = 0xff };
+enum {
+    HS_MESH_ASK = 1,
+    HS_MESH_REPLY = 2,
+    HS_MESH_NEIGHBOUR = 4,
+    HS_MESH_NO_LIST = 8,      /* the sender may not have the cluster's member list yet */
+    HS_MESH_MISSES_MOST = 16, /* the sender also reaches few of the members that it remembers */
+    HS_MESH_FLAGS = 0xff,
+};
 
 enum hs_tally_form { HS_TALLY_BITMAP, HS_TALLY_IDS };
 

@@ -5,6 +5,9 @@ void health_judge_services(struct assessment *a)
 {
     const struct hs_catalog *c = a->facts->catalog;
     const struct hs_topo *t = a->topo;
+    if (a->facts->owes_list && !t->has_list)
+        health_add(a, HS_HEALTH_NO_LIST, NULL, "Check the seeds and the network of this host",
+                   HS_CATALOG_NO_LIST ", so DNS answers SERVFAIL");
     if (t->held_n > 0)
         health_add(
             a, HS_HEALTH_CUT_OFF, NULL, "Check the network of this host",

@@ -74,11 +74,12 @@ class Consumers(DiscoveryCase):
             self.resolves(self.local, *serving)
             for i in batch:
                 self.assertEqual(ctl(old[i][1], "drain").returncode, 0)
+            serving -= set(batch)
+            self.resolves(self.local, *serving)
             time.sleep(float(re.search(r"Wait (\d+) s for the proxies", GUIDE)[1]))
             for i in batch:
                 old[i][0].stop()
                 old[i][1].stop()
-                serving.remove(i)
         done.set()
         self.assertGreater(len(set(traffic.result())), BACKENDS)  # raises after a failed request
         self.becomes(lambda: reached(2 * BACKENDS), hosts(*serving))

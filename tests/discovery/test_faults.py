@@ -4,7 +4,7 @@ import signal
 import subprocess
 import urllib.error
 
-from discovery_case import (WEB, DiscoveryCase, answers, api, ctl, host, hosts, main, status)
+from discovery_case import (WEB, DiscoveryCase, answers, api, ctl, hosts, main, status)
 
 SERVES = ("--service", "web", 80, "none")
 
@@ -14,9 +14,10 @@ def nft(rules):
 
 
 class Faults(DiscoveryCase):
-    def cut(self, i):
-        rules = "".join(f"ip {side} {host(i)} tcp {port} 17000 drop;"
-                        for side in ("saddr", "daddr") for port in ("sport", "dport"))
+    def cut(self, *numbers):
+        inside = "{" + ",".join(["127.0.0.1", *hosts(*numbers)]) + "}"  # the source of `join`
+        rules = "".join(f"ip saddr {a} {inside} ip daddr {b} {inside} tcp {port} 17000 drop;"
+                        for a, b in (("", "!="), ("!=", "")) for port in ("sport", "dport"))
         nft(f"table ip cut {{ chain c {{ type filter hook input priority 0; {rules} }}; }}\n")
         self.addCleanup(nft, "flush ruleset")
 
@@ -51,6 +52,34 @@ class Faults(DiscoveryCase):
         self.resolves(node, 5)
         nft("flush ruleset")
         self.resolves(node, 1, 2, 3, 4, 5)
+
+    def test_a_minority_that_restarts_behind_a_partition_gives_no_list(self):
+        nodes = [self.member(i, *SERVES) for i in range(1, 8)]
+        self.settle(nodes)
+        for node in nodes[:2]:
+            node.call("CLUSTER", "SAVECONFIG")
+        self.cut(1, 2, 8)
+        for node in nodes[:2]:
+            node.stop(signal.SIGKILL)
+        minority = [nodes[0].start(), nodes[1].start(), self.member(8)]  # with a new host
+        self.settle(minority)
+        self.wait(lambda: "DNS answers SERVFAIL" in ctl(minority[2], "status").stdout)  # in 10 s
+        self.assertEqual([status(node, WEB) for node in minority], ["SERVFAIL"] * 3)
+        nft("flush ruleset")
+        self.resolves(minority[2], *range(1, 8))
+
+    def test_a_full_mesh_needs_no_heartbeat_for_a_change_and_a_reset_ends_the_list(self):
+        web = self.web(2)
+        seed = self.member(1, cluster="--cluster-name")
+        node = self.member(2, "--service", "web", 8080, cluster="--cluster-name")
+        self.resolves(seed, 2)
+        self.resolves(node, 2)
+        for n in seed, node:
+            n.call("CONFIG", "SET", "cluster-node-timeout", "1h", "cluster-ping-interval", "9m")
+        web.stop()
+        self.resolves(seed)
+        node.call("CLUSTER", "RESET", "HARD")
+        self.assertEqual(status(node, WEB), "SERVFAIL")
 
     def test_the_last_third_answers_and_spreads_changes_without_the_seed(self):
         *victims, node, other = [self.member(i, *SERVES) for i in range(1, 7)]

@@ -80,8 +80,8 @@ struct server {
 void server_open(struct server *s, const struct options *o, const char *host, uint16_t port);
 /* The same for a host, but false if the connection or the login fails. */
 bool server_try_open(struct server *s, const struct options *o, const char *host, uint16_t port);
-/* Connects to the node on the command line, without a login. 0, or a negative errno. */
-int server_connect(struct server *s, const struct options *o);
+/* Connects to one address of the command line, without a login. 0, or a negative errno. */
+int server_connect(struct server *s, const struct options *o, const struct entry *e);
 /* These end the program if the reply rejects a login, or denies a command. */
 void server_require_login(const struct server *s, const struct options *o,
                           const struct hs_reply *reply);

@@ -93,6 +93,13 @@ static void visit_others(const struct cluster *c, const struct options *o, const
     }
 }
 
+/* Without a verdict, the member may be unreachable only for the node that was asked. A cluster of
+ * two never reaches a verdict. */
+static bool may_be_running(const struct cluster *c, const struct node *n)
+{
+    return n->state == NODE_PFAIL && c->nodes_n > 2;
+}
+
 /* hearsayd nodes spread the removal by gossip, so one node is enough. */
 static enum exit_status forget_member(struct server *s, struct cluster *c, const char *name)
 {
@@ -110,6 +117,11 @@ static enum exit_status forget_member(struct server *s, struct cluster *c, const
         die(EXIT_REFUSED, "%s is running. Use 'hearsayctl leave' on that member.", name);
     if (lost == NULL)
         node_reject(name);
+    if (may_be_running(c, lost))
+        die(EXIT_REFUSED,
+            "%s is only suspected, and may be running. Wait until its state is fail, or send "
+            "CLUSTER FORGET %s.",
+            name, lost->id);
     server_call(s, WORDS("CLUSTER", "FORGET", lost->id));
     snprintf(message, sizeof(message), "The cluster forgets %s (%s).", lost->address, lost->id);
     server_close(s);

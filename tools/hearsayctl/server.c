@@ -7,8 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { ERRORS_LEN = 1024 };
-
 static void require_reply(const struct server *s, int err)
 {
     bool may_want_tls = s->remote.conn.tls == NULL && (err == -ECONNRESET || err == -EPROTO);
@@ -44,34 +42,25 @@ static int connect_to(struct server *s, const struct options *o, const char *hos
     return hs_remote_open(&s->remote, &conf);
 }
 
-/* `errors` gets the cause for each address. */
-static int connect_to_any(struct server *s, const struct options *o, char errors[ERRORS_LEN])
+int server_connect(struct server *s, const struct options *o, const struct entry *e)
 {
-    int err = -ENOTCONN;
-    errors[0] = '\0';
-    for (const struct entry *e = o->entries; err != 0 && e < o->entries + o->entries_n; e++) {
-        size_t n = strlen(errors);
-        err = connect_to(s, o, o->remote.socket_path == NULL ? e->host : NULL, e->port);
-        snprintf(errors + n, ERRORS_LEN - n, "%s%s: %s", n > 0 ? "; " : "", s->address,
-                 s->remote.error);
-    }
-    return err;
-}
-
-int server_connect(struct server *s, const struct options *o)
-{
-    char errors[ERRORS_LEN];
-    return connect_to_any(s, o, errors);
+    return connect_to(s, o, o->remote.socket_path == NULL ? e->host : NULL, e->port);
 }
 
 static void connect_to_entry(struct server *s, const struct options *o)
 {
-    char errors[ERRORS_LEN];
-    int err = connect_to_any(s, o, errors);
-    if (err != 0)
-        die(EXIT_CANNOT_ASK, "cannot connect to %s%s", errors,
-            err == -ECONNREFUSED ? ". Name a running node with -h and -p, or in HEARSAY_ADDR."
-                                 : "");
+    char errors[1024] = "";
+    int err = 0;
+    for (const struct entry *e = o->entries; e < o->entries + o->entries_n; e++) {
+        size_t n = strlen(errors);
+        err = server_connect(s, o, e);
+        if (err == 0)
+            return;
+        snprintf(errors + n, sizeof(errors) - n, "%s%s: %s", n > 0 ? "; " : "", s->address,
+                 s->remote.error);
+    }
+    die(EXIT_CANNOT_ASK, "cannot connect to %s%s", errors,
+        err == -ECONNREFUSED ? ". Name a running node with -h and -p, or in HEARSAY_ADDR." : "");
 }
 
 void server_require_login(const struct server *s, const struct options *o,

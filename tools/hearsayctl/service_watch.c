@@ -27,6 +27,7 @@ enum {
 struct watcher {
     const struct options *options;
     struct server server;
+    uint32_t connects_n; /* each attempt uses the next address */
     bool is_connected;
     bool is_waiting;            /* the user has been told that there is no list */
     char *last;                 /* the input of the last run, or NULL */
@@ -62,7 +63,8 @@ static bool ask(struct watcher *w, struct hs_reply *list)
 {
     const struct options *o = w->options;
     struct server *s = &w->server;
-    int err = w->is_connected ? 0 : server_connect(s, o);
+    int err =
+        w->is_connected ? 0 : server_connect(s, o, &o->entries[w->connects_n++ % o->entries_n]);
     *list = (struct hs_reply){.type = HS_REPLY_NIL, .text = ""};
     if (err == 0 && !w->is_connected && o->password != NULL)
         err = hs_remote_auth(&s->remote, o->user, o->password, list);

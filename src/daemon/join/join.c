@@ -283,6 +283,15 @@ static void await_admission(struct join *j)
     }
 }
 
+/* Seeds that have lost their files must be found before they serve a short member list. Even a
+ * small cluster therefore makes about two rounds per second in total. */
+static int64_t member_pause_ms(const struct join *j)
+{
+    enum { MIN_MS = 4000, PER_MEMBER_MS = 500 };
+    int64_t ms = (int64_t)j->others * PER_MEMBER_MS;
+    return ms < MIN_MS ? MIN_MS : ms > NAMED_PAUSE_MS ? NAMED_PAUSE_MS : ms;
+}
+
 /* The pause grows even while the node is a member, because seeds often start a little later. */
 static void run_named(struct join *j)
 {
@@ -295,7 +304,7 @@ static void run_named(struct join *j)
             hs_log(HS_LOG_NOTICE, "join: joined the cluster '%s'.", j->d->conf.cluster_name);
         was_joined = has_joined(j);
         forget_gone(j);
-        int64_t max_ms = was_joined ? NAMED_PAUSE_MS : PAUSE_MAX_MS;
+        int64_t max_ms = was_joined ? member_pause_ms(j) : PAUSE_MAX_MS;
         bool is_complete = was_joined && j->reports.warning[0] == '\0';
         pause_ms = pause_ms > max_ms || is_complete ? max_ms : pause_ms;
         if (pending > 0 && pause_ms < MEET_PAUSE_MS)

@@ -74,9 +74,9 @@ uint16_t probe_continue(struct probe *p, const struct hs_conf_service *s)
     if (p->state == PROBE_CONNECTING)
         return finish_connect(p, s);
     ssize_t n = recv(p->fd, buf, sizeof(buf), 0);
-    if (n < 0 && (errno == EAGAIN || errno == EINTR))
-        return CHECK_RUNS;
-    return http_reply_read(&p->reply, buf, n < 0 ? 0 : (size_t)n);
+    if (n < 0)
+        return errno == EAGAIN || errno == EINTR ? CHECK_RUNS : HS_CHECK_CLOSED;
+    return http_reply_read(&p->reply, buf, (size_t)n);
 }
 
 void probe_close(struct probe *p)

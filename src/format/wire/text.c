@@ -120,13 +120,13 @@ static void put_module(struct text *t, const struct hs_view *v)
 
 static void put_mesh(struct text *t, const struct hs_view *v)
 {
-    static const char *const names[] = {"ask", "reply", "neighbour"};
+    static const char *const names[] = {"ask", "reply", "neighbour", "no-list", "misses-most"};
     uint32_t off = HS_MESH_HDR_LEN, items = 0;
     struct hs_item item;
 
     while (hs_wire_item_next(v, &off, &item))
         items++;
-    field_bits(t, "flags", hs_get64(v->frame + HS_OFF_MESH_FLAGS) & HS_MESH_FLAGS, names, 3);
+    field_bits(t, "flags", hs_get64(v->frame + HS_OFF_MESH_FLAGS) & HS_MESH_FLAGS, names, 5);
     field(t, "hash");
     put_hex(t, v->frame + HS_OFF_MESH_HASH, 8);
     field_num(t, "current_epoch", hs_get64(v->frame + HS_OFF_MESH_EPOCH));

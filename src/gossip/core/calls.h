@@ -264,6 +264,7 @@ void core_addresses(struct hs_core *c); /* in every tick */
 
 /* announce.c */
 void core_announce(struct hs_core *c, bool is_urgent);
+void core_announce_unsaved(struct hs_core *c);
 void core_introduce(struct hs_core *c);
 void core_announce_due(struct hs_core *c);
 int64_t core_announce_at(const struct hs_core *c);

@@ -125,6 +125,7 @@ static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
     core_mesh_stop(c);
     core_life_event(c, LIFE_RESET);
     c->fleet.contacts_n = 0;
+    core_list_reset(c, false);
     c->blacklist_n = 0;
     c->failed_handshakes_n = 0;
     if (cmd->hard) {
@@ -233,7 +234,7 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
         c->past[SELF].keys = cmd->keys;
         c->mesh.is_own_due = true;
         core_changed(c);
-        core_announce(c, false);
+        core_announce_unsaved(c);
         return HS_CMD_OK;
     case HS_CMD_NO_SEED:
         core_list_no_seed(c);

@@ -153,7 +153,7 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     }
     core_tags_set_own(c, hs_topo_tags(&boot->nodes[0]));
     core_services_set_own(c, "", boot->nodes[0].is_drained);
-    core_list_reset(c);
+    core_list_reset(c, !conf->has_seeds);
     core_conf_apply(c);
     c->state.size = c->voters_n;
     c->sent_epoch = c->current_epoch;
@@ -281,6 +281,7 @@ void hs_core_step(struct hs_core *c, const struct hs_event *ev, struct hs_now no
     notice_pause(c);
     apply(c, ev);
     core_fleet_step_end(c);
+    core_list_step_end(c);
     core_mesh_step_end(c);
     core_tree_step_end(c);
     if (c->state.is_due)

@@ -146,9 +146,15 @@ struct ext {
 };
 
 /* list_trust.c */
+enum reach { REACHES_NONE, REACHES_FEW, REACHES_MOST };
+
 struct list_trust {
-    int64_t complete_at; /* mono ms from which the member list counts as the cluster's */
-    uint32_t members_n;  /* when an answer last postponed that time; 0 before the first answer */
+    int64_t complete_at;        /* mono ms from which the member list counts as the cluster's */
+    enum reach reach;           /* how many of the expected members this node reaches */
+    int64_t reach_at;           /* mono ms when that last changed */
+    int64_t grew_at, review_at; /* mono ms of the last new member, and of the next review */
+    uint32_t members_n;         /* at the last review */
+    uint32_t remembered_n;      /* the contacts of a fleet member, when it began to wait */
 };
 
 /* roll_call.c */
@@ -309,6 +315,7 @@ struct announcement {
     bool names_newest; /* a member has joined since the last broadcast */
     bool is_urgent;
     bool is_news_to_shard; /* our replicas have not been told yet */
+    bool has_unsaved;      /* some news needs no save */
 };
 
 /* A vote that waits for the save `seq`. */

@@ -130,6 +130,8 @@ static void add_agent(struct hs_commands_health *h, struct hs_agent *agent)
     h->facts.agent = &h->agent;
 }
 
+enum { JOIN_MS = 10000 }; /* a new cluster needs about half of this for its member list */
+
 static void add_process(struct hs_commands_health *h, const struct hs_published *own)
 {
     const struct hs_conf *c = &own->conf;
@@ -139,6 +141,8 @@ static void add_process(struct hs_commands_health *h, const struct hs_published 
         .topo = h->cluster->topo,
         .node_timeout_ms = h->cluster->conf.node_timeout_ms,
         .expects_slots = c->guard != HS_GUARD_NO || is_sidecar,
+        .owes_list = c->dns_port != 0 && h->cluster == own &&
+                     own->topo->taken_ms - own->started_ms > JOIN_MS,
         .silent_ms = now_ms - own->published_ms,
         .save_waits_ms = own->save_waits_ms != 0 ? now_ms - own->save_waits_ms : 0,
         .save_file = c->cluster_config_file,

@@ -19,7 +19,7 @@ static void drop_members(struct hs_core *c)
         }
     }
     c->fleet.dial_at = 0;
-    core_list_reset(c);
+    core_list_reset(c, !c->conf.has_seeds);
     c->mesh.must_refute = c->state.is_due = true;
 }
 

@@ -124,7 +124,6 @@ static void measure(struct hs_core *c, uint16_t ix)
 void core_answered(struct hs_core *c, uint16_t ix)
 {
     core_mesh_answered(c, ix);
-    core_list_answered(c);
     measure(c, ix);
     if (c->hot[ix].ping_sent != 0 && !c->cold[ix].has_inbound)
         core_link_bind_waiting(c, ix); /* O(links), so only after our own PING */

@@ -26,6 +26,13 @@ void core_announce(struct hs_core *c, bool is_urgent)
     a->is_news_to_shard = true;
 }
 
+/* Schedules a broadcast of state that does not wait for the disk, such as a failed service check.
+ */
+void core_announce_unsaved(struct hs_core *c)
+{
+    c->announcement.has_unsaved = true;
+}
+
 /* Broadcasts the newest members after a handshake. With random gossip alone, 30 nodes would need 20
  * s to discover each other. */
 void core_introduce(struct hs_core *c)
@@ -50,8 +57,14 @@ void core_announce_due(struct hs_core *c)
 {
     struct announcement *a = &c->announcement;
 
-    if (!can_leave(c))
+    if (!can_leave(c)) {
+        if (a->has_unsaved && c->now.mono.ms >= a->next_at) {
+            a->has_unsaved = false;
+            a->next_at = c->now.mono.ms + pause_ms(c);
+            core_pong_all(c, false, false); /* with the last durable header */
+        }
         return;
+    }
     if (a->is_urgent || c->now.mono.ms >= a->next_at) {
         bool names_newest = a->names_newest;
         *a = (struct announcement){.next_at = c->now.mono.ms + pause_ms(c)};
@@ -66,5 +79,5 @@ int64_t core_announce_at(const struct hs_core *c)
 {
     const struct announcement *a = &c->announcement;
 
-    return a->seq == 0 || a->seq > c->saves.done_seq ? NEVER : a->next_at;
+    return !a->has_unsaved && (a->seq == 0 || a->seq > c->saves.done_seq) ? NEVER : a->next_at;
 }

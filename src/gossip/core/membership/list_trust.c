@@ -6,61 +6,108 @@
  */
 #include "core_int.h"
 
+/* These times apply where no peer can prove the list: in a full mesh, and in a new cluster. */
 enum {
-    QUIET_MS = 2000,       /* in a full mesh: the list is complete after no growth for this long */
-    TRANSFER_TIMEOUTS = 2, /* in the sparse mesh: the limit, if changes keep the hashes apart */
-    LONE_SEED_MS = 5000,   /* for the members to find a seed that has lost its nodes.conf */
+    QUIET_MS = 2000,       /* without a new member */
+    GROWTH_MS_MAX = 30000, /* a cluster that keeps growing gets a list after this time */
+    FOUNDING_MS = 5000,    /* for an existing cluster to find seeds that have lost their files */
 };
 
-static bool is_complete(const struct hs_core *c)
+/* Whether a verdict, a refused connection or another node at its address shows that it is down. */
+static bool is_known_down(const struct hs_core *c, uint16_t ix)
 {
-    return c->now.mono.ms >= c->list.complete_at;
+    return has_flag(c, ix, HS_NODE_FAIL | HS_NODE_NOADDR) || core_is_refused(c, ix);
+}
+
+static void complete(struct hs_core *c)
+{
+    c->list.complete_at = c->now.mono.ms;
+    core_changed(c);
 }
 
 /* No seed can provide a list. Former members may still be behind a partition. */
 void core_list_no_seed(struct hs_core *c)
 {
     bool knows_members = c->members.n > 1 || c->fleet.contacts_n > 0;
-    int64_t wait_ms = knows_members ? c->conf.hold_ms : c->conf.has_seeds ? LONE_SEED_MS : 0;
+    int64_t wait_ms = knows_members ? c->conf.hold_ms : c->conf.has_seeds ? FOUNDING_MS : 0;
 
     if (c->list.complete_at == NEVER && !core_is_departing(c))
         c->list.complete_at = c->now.mono.ms + wait_ms;
 }
 
 /* At the start, and after this node has discarded its members. */
-void core_list_reset(struct hs_core *c)
+void core_list_reset(struct hs_core *c, bool may_stay_alone)
 {
-    c->list = (struct list_trust){.complete_at = NEVER};
-    if (!c->conf.has_seeds)
+    c->list = (struct list_trust){.complete_at = NEVER, .remembered_n = c->fleet.contacts_n};
+    if (may_stay_alone)
         core_list_no_seed(c);
 }
 
-/* A member has answered a heartbeat. */
-void core_list_answered(struct hs_core *c)
+uint32_t core_list_flags(const struct hs_core *c)
+{
+    if (core_list_is_complete(c))
+        return 0;
+    return HS_MESH_NO_LIST | (c->list.reach == REACHES_FEW ? HS_MESH_MISSES_MOST : 0U);
+}
+
+/* An equal hash proves that this node holds every record of the sender. A new node remembers no
+ * members, so it waits as long as a neighbour misses most of them. */
+void core_list_compare(struct hs_core *c, const uint8_t *frame)
+{
+    uint64_t flags = hs_get64(frame + HS_OFF_MESH_FLAGS);
+
+    if (core_list_is_complete(c))
+        return;
+    if ((flags & HS_MESH_NO_LIST) == 0 && hs_get64(frame + HS_OFF_MESH_HASH) == c->mesh.hash)
+        complete(c);
+    else if ((flags & HS_MESH_MISSES_MOST) != 0 && c->list.reach == REACHES_MOST)
+        c->list.reach_at = c->now.mono.ms;
+}
+
+/* Compares the members that this process has heard of with the members that it expects. */
+static enum reach measure_reach(const struct hs_core *c)
+{
+    uint32_t heard_n = 1, unheard_n = 0;
+    bool is_linked = false;
+
+    for (uint32_t i = 0; i < c->members.n; i++) {
+        uint16_t ix = c->members.nodes[i];
+        if (ix == SELF || is_known_down(c, ix))
+            continue;
+        int64_t at = last_data_received(c, ix);
+        bool is_heard = is_overlay(c, ix) ? c->mesh.entries[ix].record_len > 0 : at != 0;
+        heard_n += is_heard;
+        unheard_n += !is_heard;
+        is_linked = is_linked || (at != 0 && c->now.mono.ms - at < c->conf.node_timeout_ms);
+    }
+    if (!is_linked)
+        return REACHES_NONE;
+    return heard_n > unheard_n && 2 * heard_n > c->list.remembered_n ? REACHES_MOST : REACHES_FEW;
+}
+
+void core_list_step_end(struct hs_core *c)
 {
     struct list_trust *l = &c->list;
+    int64_t now = c->now.mono.ms;
 
-    if (is_complete(c) || l->members_n >= c->members.n || (c->mesh.is_sparse && l->members_n > 0))
+    if (core_list_is_complete(c) || now < l->review_at)
         return;
+    enum reach reach = measure_reach(c);
+
+    l->review_at = now + TICK_MS;
+    if (reach != l->reach)
+        l->reach_at = now;
+    if (reach != l->reach || c->members.n > l->members_n)
+        l->grew_at = now;
+    l->reach = reach;
     l->members_n = c->members.n;
-    l->complete_at =
-        c->now.mono.ms +
-        (c->mesh.is_sparse ? TRANSFER_TIMEOUTS * (int64_t)c->conf.node_timeout_ms : QUIET_MS);
-}
+    int64_t lasted_ms = now - l->reach_at;
 
-/* An equal hash proves that this node holds every record of the sender. */
-void core_list_compare(struct hs_core *c, uint64_t hash)
-{
-    if (is_complete(c) || hash != c->mesh.hash)
+    if (reach == REACHES_NONE || (reach == REACHES_FEW && lasted_ms < c->conf.hold_ms) ||
+        (c->mesh.is_sparse && lasted_ms < FOUNDING_MS))
         return;
-    c->list.complete_at = c->now.mono.ms;
-    core_changed(c);
-}
-
-/* Whether a verdict, a refused connection or another node at its address shows that it is down. */
-static bool is_known_down(const struct hs_core *c, uint16_t ix)
-{
-    return has_flag(c, ix, HS_NODE_FAIL | HS_NODE_NOADDR) || core_is_refused(c, ix);
+    if (now - l->grew_at >= QUIET_MS || lasted_ms >= GROWTH_MS_MAX)
+        complete(c);
 }
 
 static bool is_within_hold(const struct hs_core *c, uint16_t ix, int64_t now)

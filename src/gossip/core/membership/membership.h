@@ -28,10 +28,16 @@ uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst);
 void core_services_read(struct hs_core *c, uint16_t ix, const char *p, uint32_t n);
 
 /* list_trust.c */
-void core_list_reset(struct hs_core *c);
+static inline bool core_list_is_complete(const struct hs_core *c)
+{
+    return c->now.mono.ms >= c->list.complete_at;
+}
+
+void core_list_reset(struct hs_core *c, bool may_stay_alone);
 void core_list_no_seed(struct hs_core *c);
-void core_list_answered(struct hs_core *c);
-void core_list_compare(struct hs_core *c, uint64_t hash);
+void core_list_step_end(struct hs_core *c);
+uint32_t core_list_flags(const struct hs_core *c); /* for a mesh frame */
+void core_list_compare(struct hs_core *c, const uint8_t *frame);
 void core_list_show(const struct hs_core *c, int64_t now, const uint16_t *place, struct hs_topo *t);
 
 /* standing.c, roll_call.c, ping.c */

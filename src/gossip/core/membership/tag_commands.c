@@ -33,5 +33,5 @@ void core_cmd_services(struct hs_core *c, const struct hs_cmd *cmd)
         core_reply(c, cmd->token, HS_CMD_ERR_SAVES_WAITING, 0);
     else if (drains ? core_services_set_own(c, own->text, cmd->hard)
                     : core_services_set_own(c, cmd->services, own->is_drained))
-        core_announce(c, false);
+        core_announce_unsaved(c);
 }

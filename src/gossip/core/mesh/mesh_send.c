@@ -29,7 +29,7 @@ void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_
     if (core_bytes_left(c) < len + HS_HDR_LEN)
         return; /* a heartbeat in a step that is full; the next beat repeats it */
     struct hs_mesh_hdr h = {
-        .flags = flags | core_mesh_members(c) |
+        .flags = flags | core_mesh_members(c) | core_list_flags(c) |
                  (c->links[l.ix].joins_neighbours ? HS_MESH_NEIGHBOUR : 0U),
         .hash = c->mesh.hash,
         .current_epoch = core_epoch_to_send(c),

@@ -325,7 +325,7 @@ void core_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *e
         item.age_ms = (uint32_t)sooner((int64_t)item.age_ms + ev->waited_ms, UINT32_MAX);
         read_item(c, from, &item);
     }
-    core_list_compare(c, hs_get64(v->frame + HS_OFF_MESH_HASH));
+    core_list_compare(c, v->frame);
     if (core_neighbour_of(c, sender) != NULL)
         core_tally_compare_members(c, core_neighbour_of(c, sender), members);
 }
