@@ -36,6 +36,13 @@ static void acknowledge(struct tree *t, uint32_t peer, uint32_t len)
         t->urgent |= peer_bit(peer);
 }
 
+/* Whether this node published the stream before a restart, and so has delivered it. In a fleet, a
+ * stream with this node's ID may instead come from a clone. */
+static bool is_echo(const struct hs_core *c, const struct stream *s)
+{
+    return !is_fleet(c) && s->key == tree_key_of(c, SELF);
+}
+
 /* Stores, forwards and delivers a run that contains our next message. */
 static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *run,
                      const struct hs_event *ev)
@@ -46,7 +53,7 @@ static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *r
     /* Version 1.3 sends unnumbered copies to a member that can never be sparse. */
     if (s->has_tickets) {
         tree_ticket_read(c, s, v);
-    } else if (run->is_sole_copy || core_mesh_is_enabled(c)) {
+    } else if ((run->is_sole_copy || core_mesh_is_enabled(c)) && !is_echo(c, s)) {
         core_act(c, HS_ACT_DELIVER)->number = (int64_t)(s->next - run->first);
         c->received[HS_MSG_PUBLISH] += end - s->next;
     }
