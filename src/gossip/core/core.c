@@ -195,7 +195,7 @@ static void notice_pause(struct hs_core *c)
     int64_t late_ms = c->now.mono.ms - c->pause.next_tick_at;
 
     if (c->mesh.is_sparse)
-        core_mesh_delayed(c, late_ms, true);
+        core_lag_observe(c, late_ms);
     if (is_pause(c, late_ms)) {
         c->pause.resumed_at = c->now.mono.ms;
         if (late_ms >= (int64_t)c->conf.node_timeout_ms)

@@ -14,8 +14,7 @@ bool core_election_is_relayed(const struct hs_core *c)
 /* The extra time allowed for relaying a request or a vote; 0 in a full mesh. */
 int64_t core_relayed_delay_ms(const struct hs_core *c)
 {
-    return core_election_is_relayed(c) ? later(core_mesh_patience_ms(c), core_mesh_caution_ms(c, 1))
-                                       : 0;
+    return core_election_is_relayed(c) ? core_mesh_timeout_ms(c) : 0;
 }
 
 /* When several masters are down, advances to an epoch that no other shard takes (rule 27). */

@@ -18,7 +18,7 @@ enum {
  * not split the votes. The backoff grows beyond this time, so each replica gets a chance. */
 int64_t core_shard_wait_ms(const struct hs_core *c)
 {
-    return sooner(SHARD_MS, c->conf.node_timeout_ms) + core_mesh_slack_ms(c);
+    return sooner(SHARD_MS, c->conf.node_timeout_ms) + core_lag_margin_ms(c);
 }
 
 /* Adds jitter to `at`, after moving it past the time slots of any election round. */
@@ -58,6 +58,6 @@ void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch)
         return;
     if (core_election_is_relayed(c) || c->voters_down_n > 1)
         c->election.shard_wait_until = c->now.mono.ms + core_shard_wait_ms(c) +
-                                       core_mesh_caution_ms(c, 1) +
+
                                        core_rank_delay_ms(c, core_our_rank(c));
 }

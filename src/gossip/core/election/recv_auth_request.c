@@ -26,7 +26,7 @@ static int64_t binding_ms(const struct hs_core *c, const struct past *p)
                    c->mesh.entries[candidate].tally[TALLY_VOTES] != 0 &&
                    core_mesh_is_alive(c, candidate);
 
-    return may_win ? c->conf.node_timeout_ms + core_mesh_slack_ms(c) : core_shard_wait_ms(c);
+    return may_win ? c->conf.node_timeout_ms + core_lag_margin_ms(c) : core_shard_wait_ms(c);
 }
 
 /* Whether an earlier vote for this shard blocks the request. Redis pauses for two node timeouts, so

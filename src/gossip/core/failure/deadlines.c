@@ -100,11 +100,8 @@ static int64_t connect_ms(const struct hs_core *c, uint16_t ix)
  * (rule 19). A TLS handshake waits much longer than a timer does (rule 32). */
 static int64_t silence_ms(const struct hs_core *c, uint16_t ix)
 {
-    int64_t wait_ms = is_bus_secure(c) ? c->mesh.delay_ms : c->mesh.late_ms;
-    int64_t caution_ms = c->cold[ix].link_state >= LINK_SECURING ? core_mesh_caution_ms(c, 1) : 0;
-
     return timeout_ms(c) +
-           (is_overlay(c, ix) ? later(later(4 * wait_ms, caution_ms), connect_ms(c, ix)) : 0);
+           (is_overlay(c, ix) ? later(core_lag_margin_ms(c), connect_ms(c, ix)) : 0);
 }
 
 /* Whether the silence may come from a TLS handshake with a member that nobody suspects. */

@@ -1,4 +1,4 @@
-/* cluster_name.c - with whom a node talks (rule 1).
+/* cluster_name.c - admits or refuses a peer by its cluster name (rule 1).
  *
  * Every connection starts with a PING or a MEET, and each such header carries the cluster's name.
  * A named node reads nothing else on a link, and sends no gossip, until a header has passed.

@@ -1,13 +1,13 @@
 /* contacts.c - the addresses through which a fleet member finds its fleet without a seed (rule 3).
  *
  * The contacts come from nodes.conf and from reaped members. When the list is full, the oldest
- * contact gives way.
+ * contact is dropped.
  */
 #include "core_int.h"
 
 enum {
     SAVED_MAX = 16,                    /* keeps nodes.conf within one disk block */
-    ISOLATED_DIALS = 3,                /* at a time */
+    ISOLATED_DIALS = 3,                /* parallel attempts of an isolated node */
     PAUSE_MS_MAX = 10000,              /* between the attempts of an isolated node */
     PAUSE_MS_PER_MEMBER = 1000,        /* so the whole fleet makes about one attempt a second */
     LIFETIME_MS = 72 * 60 * 60 * 1000, /* a partition over a weekend heals without a seed */

@@ -4,10 +4,10 @@
  */
 #include "core_int.h"
 
-enum { DRAIN_MS = 2000 };                          /* as long as any stopping node waits */
+enum { DRAIN_MS = 2000 };                          /* the same limit as outside a fleet */
 enum { LEAVE_TIMEOUTS = 2, LEAVE_MS_MAX = 10000 }; /* time to replace neighbours that are down */
 
-/* Keeps the members as contacts. The living ones come last, and so displace the others. */
+/* Turns all members into contacts. Living members are added last, so a full list keeps them. */
 static void drop_members(struct hs_core *c)
 {
     for (int pass = 0; pass < 2; pass++) {

@@ -19,8 +19,8 @@ struct fleet {
     uint32_t process; /* as at HS_OFF_PROCESS */
     uint32_t rival;   /* the last process whose record with our ID we have outbid */
     uint32_t clones_n;
-    bool was_removed;            /* by the fleet, since we were last a member */
-    bool is_rejected;            /* a TLS handshake of ours has failed since then */
+    bool was_removed;            /* the fleet removed this node, which has not rejoined yet */
+    bool is_rejected;            /* a TLS handshake has failed since this node last joined */
     bool is_stopping;            /* the leave ends the process */
     bool is_unlisted, is_cloned; /* found in this step, and handled at its end */
     int64_t released_at;         /* the end of the states DRAINING and LEAVING */

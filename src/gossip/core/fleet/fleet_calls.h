@@ -1,4 +1,4 @@
-/* fleet_calls.h - what the files of this folder offer each other and the rest of the core. */
+/* fleet_calls.h - the functions of named clusters and fleets, for the whole core. */
 #ifndef HEARSAY_CORE_FLEET_CALLS_H
 #define HEARSAY_CORE_FLEET_CALLS_H
 
@@ -15,7 +15,7 @@ static inline bool core_is_departing(const struct hs_core *c)
     return c->fleet.life == HS_LIFE_LEAVING || c->fleet.life == HS_LIFE_LEFT;
 }
 
-/* Whether the member's record asks for the life cycle (rule 6). */
+/* Whether the member's record has a reap time (rule 6). */
 static inline bool is_fleet_member(const struct hs_core *c, uint32_t ix)
 {
     return c->conf.cluster_name != 0 && c->past[ix].reap_after_ms != 0;
@@ -41,8 +41,8 @@ static inline void core_fleet_down_since(struct hs_core *c, uint16_t ix, int64_t
     c->fleet.sweep_at = sooner(c->fleet.sweep_at, p->absent_at + p->reap_after_ms);
 }
 
-/* Whether the table is so full that members that are down give way (rule 8). The spare places take
- * handshakes, and the joins of one step. */
+/* Whether down members must be reaped early (rule 8). The spare entries are for handshakes, and
+ * for the joins of one step. */
 static inline bool core_table_is_crowded(const struct hs_core *c, uint32_t members_n)
 {
     return members_n + 2 + c->opts.nodes_max / 64 > c->opts.nodes_max;

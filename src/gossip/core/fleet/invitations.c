@@ -36,7 +36,7 @@ bool core_invitation_accept(struct hs_core *c, const struct message *m)
     return memcmp(f->inviter.hex, m->sender, HS_ID_LEN) == 0;
 }
 
-/* The member has an invitation. */
+/* Another member was invited. This node defers unless it was invited too and has the lower ID. */
 void core_invitation_heard(struct hs_core *c, uint16_t ix)
 {
     struct fleet *f = &c->fleet;

@@ -2,7 +2,7 @@
 #include "lifecycle.h"
 
 enum {
-    SKEW_TIMEOUTS = 2,  /* by which two nodes can disagree about when a member went down */
+    SKEW_TIMEOUTS = 2,  /* the largest disagreement about when a member went down */
     YOUNG_TIMEOUTS = 2, /* a process that has run for longer has the better claim to its ID */
 };
 

@@ -6,7 +6,7 @@
 
 enum life_event {
     LIFE_LINKED,   /* a member exchanges records with this node */
-    LIFE_ISOLATED, /* no member does */
+    LIFE_ISOLATED, /* this node has no such member */
     LIFE_LEAVE,    /* SIGTERM or HEARSAY LEAVE */
     LIFE_DRAINED,  /* other nodes hold the published messages, or the wait is over */
     LIFE_RELEASED, /* a staying member has the final record, or the wait is over */

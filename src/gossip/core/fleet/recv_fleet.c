@@ -27,7 +27,7 @@ void core_fleet_read_header(struct hs_core *c, const struct link *link, uint16_t
     }
     if ((frame[HS_OFF_ABILITIES] & HS_NAMED_UNLISTED) == 0)
         return;
-    /* A ban keeps out the version that was forgotten. A fresh record is still spreading. */
+    /* A ban rejects our old version, so write a new record unless the last is still spreading. */
     if (c->now.mono.ms - c->mesh.entries[SELF].since > 4 * (int64_t)c->conf.node_timeout_ms)
         c->mesh.must_refute = true;
     if (sender != NIL16 && c->mesh.entries[sender].has_listed_us && core_mesh_is_alive(c, sender) &&
@@ -35,7 +35,7 @@ void core_fleet_read_header(struct hs_core *c, const struct link *link, uint16_t
         c->fleet.is_unlisted = true;
 }
 
-/* A member that has left is failed for the mesh, without a verdict. */
+/* A member that has left gets the status fail without failure reports. */
 static void mark_left(struct hs_core *c, uint16_t ix)
 {
     c->past[ix].fail_at = c->now.mono.ms;

@@ -77,7 +77,7 @@ static int64_t review_at(const struct hs_core *c)
     return later(m->is_review_due ? 0 : m->review_at, m->reviewed_at + pause_ms);
 }
 
-/* A header that waits for the disk is about to change, so only a refutation goes ahead of it. */
+/* When to write our next record. Only a refutation may precede a pending save of the header. */
 static int64_t own_at(const struct hs_core *c)
 {
     const struct mesh *m = &c->mesh;
@@ -113,7 +113,7 @@ static void beat(struct hs_core *c)
     struct mesh *m = &c->mesh;
 
     m->beat_at = c->now.mono.ms + core_mesh_beat_ms(c);
-    core_mesh_forget_delays(c);
+    core_lag_decay(c);
     core_mesh_beat(c);
     m->reapply_ix = (m->reapply_ix + 1) % c->nodes_hi;
     core_record_reapply(c, (uint16_t)m->reapply_ix);

@@ -1,5 +1,4 @@
-/* mesh_calls.h - what the files of the sparse mesh offer each other and the rest of the core.
- */
+/* mesh_calls.h - the functions of the sparse mesh, for the whole core. */
 #ifndef HEARSAY_CORE_MESH_CALLS_H
 #define HEARSAY_CORE_MESH_CALLS_H
 
@@ -59,14 +58,14 @@ static inline uint64_t core_mesh_members(const struct hs_core *c)
 /* One scan of the entries. */
 struct review {
     int64_t next_at;     /* mono ms of the earliest deadline found */
-    uint32_t probes_max; /* that may still begin */
+    uint32_t probes_max; /* how many more probes may start */
     uint32_t waiting_n;  /* mesh.waiting_n, and the probes of silent members that begin */
     uint32_t suspect_voters_n;
-    uint32_t own_rank; /* among the members */
+    uint32_t own_rank; /* this node's position in ID order */
     uint32_t probed_n; /* core_slotless_probes(); 0 until it is needed */
 };
 
-/* True if the moment has come; otherwise the review runs again then. */
+/* Returns whether `at` has passed. If not, schedules a review for that time. */
 static inline bool core_review_is_due(const struct hs_core *c, struct review *r, int64_t at)
 {
     if (c->now.mono.ms < at)
@@ -92,13 +91,12 @@ static inline uint64_t core_ring_distance(uint64_t from_key, uint64_t to_key, ui
 }
 
 /* mesh_time.c */
-void core_mesh_delayed(struct hs_core *c, int64_t ms, bool is_own_timer);
+void core_lag_observe(struct hs_core *c, int64_t ms);
 int64_t core_mesh_beat_ms(const struct hs_core *c);
-void core_mesh_forget_delays(struct hs_core *c);
+void core_lag_decay(struct hs_core *c);
 void core_mesh_secured(struct hs_core *c, uint16_t ix);
-int64_t core_mesh_slack_ms(const struct hs_core *c);
-int64_t core_mesh_patience_ms(const struct hs_core *c);
-int64_t core_mesh_caution_ms(const struct hs_core *c, int64_t timeouts_max);
+int64_t core_lag_margin_ms(const struct hs_core *c);
+int64_t core_mesh_timeout_ms(const struct hs_core *c);
 int64_t core_mesh_batch_ms(const struct hs_core *c);
 int64_t core_stall_guard_until(const struct hs_core *c, uint16_t ix, int64_t since);
 void core_mesh_flushed(struct hs_core *c, bool is_routine);

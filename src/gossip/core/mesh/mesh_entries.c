@@ -44,7 +44,7 @@ static void drop_record(struct hs_core *c, struct entry *e)
     e->asks = e->is_unsettled = false;
 }
 
-/* The member's links are closed already. */
+/* The caller has closed the member's links. */
 void core_entry_remove(struct hs_core *c, uint16_t ix)
 {
     struct mesh *m = &c->mesh;
@@ -69,12 +69,12 @@ void core_entry_remove(struct hs_core *c, uint16_t ix)
  * without an earlier status does not say when the member stopped. */
 static int64_t down_at(const struct hs_core *c, enum hs_mesh_status status)
 {
-    int64_t silent_ms = status == HS_MESH_SUSPECT ? core_mesh_patience_ms(c) : 0;
+    int64_t silent_ms = status == HS_MESH_SUSPECT ? core_mesh_timeout_ms(c) : 0;
 
     return status == HS_MESH_FAIL ? 0 : later(c->now.mono.ms - silent_ms, 1);
 }
 
-/* The only way to change a version or a status. All neighbours are owed the change. */
+/* Every change of a version or a status goes through here, and is queued for all neighbours. */
 void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_mesh_status status)
 {
     struct entry *e = &c->mesh.entries[ix];

@@ -4,7 +4,7 @@
  *     suspect, gone -> fail    a node counts the reports of a majority of the voters
  *     any -> alive             the member writes a newer record
  *
- * A suspicion only makes the voters look. PFAIL and FAIL keep their meaning (verdict.c).
+ * A suspicion only makes the voters probe. PFAIL and FAIL keep their meaning (verdict.c).
  */
 #include "core_int.h"
 
@@ -12,9 +12,8 @@
 enum {
     RESUSPECT_TIMEOUTS = 2, /* between two suspicions from one failed probe */
     REPROBE_TIMEOUTS = 3,   /* between a member's reply and a probe for another node's report */
-    CAUTION_TIMEOUTS = 3,   /* that an overloaded voter adds before it probes a silent member */
 };
-enum { WAITING_MAX = 8 }; /* probes of an overloaded voter that hosts have accepted */
+enum { WAITING_MAX = 8 }; /* connected but unanswered probes of an overloaded voter */
 
 /* A newer record has arrived. FAIL is left to the review, because a status may follow. */
 void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
@@ -23,8 +22,6 @@ void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
 
     if (was == HS_MESH_ALIVE && !has_flag(c, ix, HS_NODE_PFAIL) && c->cold[ix].dial_fails == 0)
         return;
-    if (was == HS_MESH_SUSPECT && e->is_unanswered && c->cold[ix].dial_fails == 0)
-        core_mesh_delayed(c, core_mesh_patience_ms(c) / 4, false); /* we may have been impatient */
     if (has_flag(c, ix, HS_NODE_PFAIL) && !(e->is_observed && e->is_unanswered))
         core_clear_failure(c, ix);
     /* Regular refutations would otherwise restart a slow voter's probe before it can fail. */
@@ -40,7 +37,7 @@ void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
     core_reschedule(c, ix);
 }
 
-/* From when our own failed probe may change the status of a member that is alive. */
+/* The earliest time at which our failed probe may make an alive member suspect again. */
 static int64_t may_suspect_at(const struct hs_core *c, uint16_t ix)
 {
     const struct entry *e = &c->mesh.entries[ix];
@@ -62,7 +59,7 @@ int64_t core_mesh_suspect_at(const struct hs_core *c, uint16_t ix)
 
     if (e->status != HS_MESH_ALIVE || e->wants == 0 || c->hot[ix].ping_sent == 0 || is_securing)
         return NEVER;
-    int64_t at = silent_since + core_mesh_patience_ms(c) + core_mesh_caution_ms(c, 1);
+    int64_t at = silent_since + core_mesh_timeout_ms(c);
 
     return later(later(at, core_stall_guard_until(c, ix, silent_since)), may_suspect_at(c, ix));
 }
@@ -82,14 +79,20 @@ void core_mesh_refused(struct hs_core *c, uint16_t ix)
     core_mesh_raise(c, ix, HS_MESH_GONE);
 }
 
-/* Whether a probe that waits `wait_ms` for a refutation is under way, or begins now. */
-static bool probes(struct hs_core *c, uint16_t ix, int64_t wait_ms, struct review *r)
+/* How long a voter waits for a refutation before it probes a silent member. */
+static int64_t refutation_ms(const struct hs_core *c)
+{
+    return core_mesh_timeout_ms(c) * (hs_core_is_overloaded(c) ? 2 : 1);
+}
+
+/* Returns whether the member is being probed. A new probe does not start before `at`. */
+static bool probes(struct hs_core *c, uint16_t ix, int64_t at, struct review *r)
 {
     const struct entry *e = &c->mesh.entries[ix];
 
     if (e->wants != 0 && c->hot[ix].ping_sent != 0)
         return true;
-    if (!core_review_is_due(c, r, e->since + wait_ms))
+    if (!core_review_is_due(c, r, at))
         return false;
     if (r->probes_max == 0) {
         r->next_at = sooner(r->next_at, later(c->mesh.probes_at, c->now.mono.ms));
@@ -125,20 +128,25 @@ static bool judge_alive(struct hs_core *c, uint16_t ix, struct review *r)
     if (e->version != 0 && has_flag(c, ix, HS_NODE_FAIL) &&
         core_review_is_due(c, r, core_fail_held_until(c, ix)))
         core_clear_failure(c, ix);
-    return core_tally_size(c, ix) > 0 && is_prober(c, ix, r) &&
+    if (core_tally_size(c, ix) == 0)
+        return false;
+    /* Frequent refutations must not keep postponing a slow voter's probe. */
+    int64_t since = sooner(e->since, core_tally_of(c, ix, TALLY_REPORTS)->opened_at);
+
+    return is_prober(c, ix, r) &&
            (answered_at == 0 ||
             core_review_is_due(
                 c, r, answered_at + REPROBE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms)) &&
-           probes(c, ix, core_mesh_patience_ms(c) + core_mesh_caution_ms(c, CAUTION_TIMEOUTS), r);
+           probes(c, ix, since + refutation_ms(c), r);
 }
 
-/* Rules 19 and 20. */
+/* Handles a suspect or gone member, and returns whether to probe it (rules 19 and 20). */
 static bool judge_suspect(struct hs_core *c, uint16_t ix, struct review *r)
 {
     struct entry *e = &c->mesh.entries[ix];
     int64_t timeout_at =
         later(e->since + c->conf.node_timeout_ms, core_stall_guard_until(c, ix, e->since));
-    int64_t wait_ms = core_mesh_patience_ms(c);
+    int64_t wait_ms = refutation_ms(c);
 
     if (has_flag(c, ix, HS_NODE_FAIL)) {
         /* The verdict was never lifted here, and voters with this flag make no report. */
@@ -148,7 +156,7 @@ static bool judge_suspect(struct hs_core *c, uint16_t ix, struct review *r)
     }
     /* A fleet lists a member as ok for a node timeout of silence, of which a beat has passed. */
     if (is_fleet(c) && c->cold[ix].standing == STANDING_HEARD &&
-        core_review_is_due(c, r, timeout_at - core_mesh_beat_ms(c) + core_mesh_slack_ms(c)))
+        core_review_is_due(c, r, timeout_at - core_mesh_beat_ms(c) + core_lag_margin_ms(c)))
         core_set_standing(c, ix, STANDING_UNHEARD);
     if (is_prober(c, ix, r)) {
         if (has_flag(c, ix, HS_NODE_PFAIL) && !e->is_observed) /* from before we were a prober */
@@ -156,9 +164,7 @@ static bool judge_suspect(struct hs_core *c, uint16_t ix, struct review *r)
         if (e->status == HS_MESH_GONE && c->conf.restart_timeout_ms != 0)
             wait_ms =
                 sooner(c->conf.restart_timeout_ms, later(wait_ms, c->conf.node_timeout_ms / 2));
-        else
-            wait_ms += core_mesh_caution_ms(c, CAUTION_TIMEOUTS);
-        return !has_flag(c, ix, HS_NODE_PFAIL) && probes(c, ix, wait_ms, r);
+        return !has_flag(c, ix, HS_NODE_PFAIL) && probes(c, ix, e->since + wait_ms, r);
     }
     if (!has_flag(c, ix, HS_NODE_PFAIL) && core_review_is_due(c, r, timeout_at)) {
         e->is_observed = false;
@@ -177,14 +183,14 @@ static void judge_failed(struct hs_core *c, uint16_t ix, struct review *r)
         e->is_fail_due = false;
         return;
     }
-    if (!core_review_is_due(c, r, e->since + 2 * core_mesh_patience_ms(c)) ||
+    if (!core_review_is_due(c, r, e->since + 2 * core_mesh_timeout_ms(c)) ||
         (!e->is_overlay && c->cold[ix].link_state == LINK_UP && !has_flag(c, ix, HS_NODE_PFAIL)))
         return;
     e->is_fail_due = false;
     core_mark_fail(c, ix, judge == 0 ? ix : (uint16_t)(judge - 1), 0);
 }
 
-/* Does what is due for one member. Returns whether this node probes it. */
+/* Runs the failure detector for one member. Returns whether this node probes the member. */
 bool core_mesh_judge(struct hs_core *c, uint16_t ix, struct review *r)
 {
     struct entry *e = &c->mesh.entries[ix];
@@ -203,7 +209,8 @@ bool core_mesh_judge(struct hs_core *c, uint16_t ix, struct review *r)
     return is_probed;
 }
 
-/* Rule 24: PFAIL comes too late for a node that finds the other side step by step. */
+/* Detects that this node is in a minority (rule 24). Suspicions count, because a partitioned
+ * node reaches PFAIL for the other side only gradually. */
 void core_mesh_count_majority(struct hs_core *c, struct review *r)
 {
     struct mesh *m = &c->mesh;

@@ -6,11 +6,11 @@
 #include "core_int.h"
 
 enum {
-    WIDTH_MAX = 256, /* rule 13 */
-    HEAL_DIALS = 4,  /* rule 14 */
+    WIDTH_MAX = 256, /* successors probed at once (rule 13) */
+    HEAL_DIALS = 4,  /* of a down member per timeout, by the whole cluster (rule 14) */
     HEAL_BACKOFF_MAX = 10,
-    PROBES_MAX = 128,   /* that begin in one review */
-    CUT_OFF_PROBES = 8, /* in one beat, while no majority could agree anyway */
+    PROBES_MAX = 128,   /* new probes per review */
+    CUT_OFF_PROBES = 8, /* new probes per beat on a node without a majority */
 };
 
 static uint64_t distance(const struct hs_core *c, uint16_t ix, uint32_t ring)
@@ -115,8 +115,8 @@ static bool needs_neighbour(const struct hs_core *c, uint16_t ix)
     return !e->is_overlay || (e->wants & (WANT_RING | WANT_HEAL)) != 0;
 }
 
-/* Sends the mesh frame that asks for a reply, unless this link has had one. A capable member whose
- * record we lack becomes a neighbour too: that is how a node joins. */
+/* Sends a mesh heartbeat, unless the link is already greeted. A capable member without a record
+ * becomes a neighbour too, which lets a new node join. */
 void core_mesh_greet(struct hs_core *c, uint16_t ix)
 {
     const struct cold *n = &c->cold[ix];
@@ -134,7 +134,7 @@ void core_mesh_greet(struct hs_core *c, uint16_t ix)
                    HS_MESH_HDR_LEN);
 }
 
-/* A reply came on our own link. */
+/* Handles a reply on our outbound link. */
 void core_mesh_answered(struct hs_core *c, uint16_t ix)
 {
     struct mesh *m = &c->mesh;
@@ -142,12 +142,13 @@ void core_mesh_answered(struct hs_core *c, uint16_t ix)
     if (!is_overlay(c, ix))
         return;
     struct entry *e = &m->entries[ix];
+    int64_t round_trip_ms = c->now.mono.ms - later(c->hot[ix].ping_sent, c->cold[ix].link_up_at);
 
+    /* Half a beat is ordinary network latency. */
     if (c->hot[ix].ping_sent != 0 && e->status == HS_MESH_ALIVE)
-        core_mesh_delayed(c, c->now.mono.ms - later(c->hot[ix].ping_sent, c->cold[ix].link_up_at),
-                          false);
-    else if (e->is_unanswered && e->status == HS_MESH_SUSPECT)
-        core_mesh_delayed(c, core_mesh_patience_ms(c) / 4, false); /* we have been impatient */
+        core_lag_observe(c, round_trip_ms - core_mesh_beat_ms(c) / 2);
+    else if (e->is_unanswered && e->status == HS_MESH_SUSPECT) /* our timeout was too short */
+        core_lag_observe(c, c->mesh.lag_ms + core_mesh_beat_ms(c) / 4);
     if (e->is_unanswered || e->tally[TALLY_REPORTS] != 0)
         m->is_review_due = true;
     e->is_unanswered = false;
@@ -190,7 +191,7 @@ static void set_wants(struct hs_core *c, uint16_t ix, uint32_t wants)
     core_reschedule(c, ix);
 }
 
-/* A neighbour link outlives its purpose, so that news and PUBLISH always have a path. A
+/* Closes an unwanted link after a delay, so that updates and PUBLISH always have a path. A
  * suspect member may only be slow, and needs its links to refute the suspicion. */
 static void close_unwanted(struct hs_core *c, uint16_t ix, bool has_successor, struct review *r)
 {
@@ -313,7 +314,7 @@ static bool is_worth_dialling(struct hs_core *c, uint16_t ix)
             hs_prng_below(&c->prng, (uint32_t)sooner(timeouts + 1, HEAL_BACKOFF_MAX)) == 0);
 }
 
-/* Rule 14. A member that is being dialled keeps its turn for as long as a reply may take. */
+/* Picks a down member to dial (rule 14). A running attempt first gets time to finish. */
 static void pick_healed(struct hs_core *c)
 {
     struct mesh *m = &c->mesh;
@@ -321,10 +322,10 @@ static void pick_healed(struct hs_core *c)
 
     if (c->cold[m->healed].link_state == LINK_SECURING)
         m->healed_at = c->now.mono.ms;
-    if (m->healed != SELF && c->now.mono.ms - m->healed_at < 2 * core_mesh_patience_ms(c) &&
+    if (m->healed != SELF && c->now.mono.ms - m->healed_at < 2 * core_mesh_timeout_ms(c) &&
         c->cold[m->healed].link_state != LINK_NONE && m->entries[m->healed].status != HS_MESH_ALIVE)
         return;
-    uint32_t beats = (uint32_t)(core_mesh_patience_ms(c) / core_mesh_beat_ms(c));
+    uint32_t beats = (uint32_t)(core_mesh_timeout_ms(c) / core_mesh_beat_ms(c));
 
     if (m->down_n > 0 && hs_prng_below(&c->prng, beats * c->members.n) < HEAL_DIALS * m->down_n) {
         uint32_t left = hs_prng_below(&c->prng, m->down_n);

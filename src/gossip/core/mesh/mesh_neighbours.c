@@ -1,4 +1,4 @@
-/* mesh_neighbours.c - the members that we exchange news with, and what each of them is owed.
+/* mesh_neighbours.c - the members that we exchange updates with, and their pending updates.
  *
  * A few bits per neighbour and member say that the member's status, record or tally has to be sent.
  * Any number of changes between two flushes therefore costs one item, and no queue can overflow.
@@ -25,7 +25,7 @@ struct neighbour *core_neighbour_of(const struct hs_core *c, uint16_t ix)
     return place == 0 ? NULL : &c->mesh.neighbours[place - 1];
 }
 
-/* `n` may be NULL. A record is always sent together with its status. */
+/* Queues an update for a neighbour, which may be NULL. A record includes its status. */
 void core_owe(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what)
 {
     if (n == NULL)
@@ -56,7 +56,7 @@ void core_owe_all(struct hs_core *c, uint16_t ix, uint32_t what)
             core_owe(c, &c->mesh.neighbours[i], ix, what);
 }
 
-/* `n` may be NULL. */
+/* Moves the neighbour's pending updates to the next urgent flush. `n` may be NULL. */
 void core_hurry(struct hs_core *c, struct neighbour *n)
 {
     if (n != NULL)
@@ -121,8 +121,8 @@ static void use_link(struct hs_core *c, struct neighbour *n, struct hs_link l)
     core_tree_link(c, n);
 }
 
-/* The peer wants this link to join neighbours. Of two such links, the first one carries our news.
- */
+/* Makes the link's peer a neighbour. If a neighbour has two links, the first carries our
+ * updates. */
 void core_mesh_accept(struct hs_core *c, struct hs_link l)
 {
     struct link *link = &c->links[l.ix];

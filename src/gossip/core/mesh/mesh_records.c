@@ -6,7 +6,7 @@ _Static_assert(sizeof(((struct ext *)0)->bytes) + HS_EXT_TAGS_MAX + HS_EXT_LIFE_
                    HS_RECORD_EXT_MAX,
                "our extensions fit");
 
-/* From c->hdr, which holds only what is durable. */
+/* Builds our record from c->hdr, which holds only saved state. */
 static uint32_t pack_own(const struct hs_core *c, uint8_t *dst, uint64_t ask_epoch)
 {
     uint8_t pong[HS_HDR_LEN + HS_RECORD_EXT_MAX];
@@ -49,7 +49,7 @@ bool core_record_write(struct hs_core *c)
     core_mesh_request(c, SELF, ask_epoch);
     if (is_same && !m->must_refute)
         return false;
-    /* Two processes with one ID outbid each other for ever, so they do it slowly. */
+    /* Two processes with one ID refute each other endlessly, so the rate is limited. */
     bool is_outbid = m->heard_version > version;
     m->own_at = c->now.mono.ms + (is_outbid ? core_mesh_beat_ms(c) : 2 * core_mesh_batch_ms(c));
     m->must_refute = false;
@@ -63,7 +63,7 @@ bool core_record_write(struct hs_core *c)
     return !is_same;
 }
 
-/* A stored record as the PONG that it stands for. */
+/* A stored record, expanded into the equivalent PONG. */
 struct expanded {
     uint8_t pong[HS_HDR_LEN + HS_RECORD_EXT_MAX];
     struct hs_view view;
@@ -128,8 +128,8 @@ static void consider_request(struct hs_core *c, uint16_t ix, const struct expand
     core_recv_auth_request(c, ix, &x->message);
 }
 
-/* Applies a record that has just been stored. A stale one is of a member that nodes.conf lists as
- * failed: its slots may have been given away and released since. */
+/* Applies a newly stored record. `is_stale` means that nodes.conf lists the member as failed, so
+ * its slots may have been reassigned and released since. */
 void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale)
 {
     const uint16_t copied = HS_NODE_NOFAILOVER | HS_NODE_LIGHT;
@@ -150,7 +150,7 @@ void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale)
     }
     core_node_flags(c, ix, m->flags & copied, (uint16_t)(copied & ~m->flags));
     c->cold[ix].ext_level = EXT_FULL;
-    if (c->cold[ix].link_state != LINK_UP) /* heartbeats bring a fresher one */
+    if (c->cold[ix].link_state != LINK_UP) /* heartbeats carry a newer offset */
         c->cold[ix].repl_offset = m->repl_offset;
     uint16_t old_master = c->cold[ix].master;
     e->is_unsettled = is_stale || !apply_role(c, ix, &x);
@@ -168,7 +168,7 @@ void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale)
     }
 }
 
-/* Headers are applied again with every heartbeat, and a record only here. A replica also applies
+/* Applies a stored record again, as every heartbeat does with a header. A replica also applies
  * its failed master's record, because the replica inherits that claim. */
 void core_record_reapply(struct hs_core *c, uint16_t ix)
 {

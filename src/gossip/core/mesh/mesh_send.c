@@ -1,15 +1,15 @@
 /* mesh_send.c - mesh frames that we send: heartbeats, and the batches of news (rules 15 to 17).
  *
- * A flush gives every neighbour what it is owed, up to a limit. A step that runs out of room leaves
+ * A flush sends each neighbour its pending updates, up to a limit. A step with a full output leaves
  * the remaining neighbours to the next step.
  */
 #include "core_int.h"
 
 enum {
-    FLUSH_FRAMES_MAX = 4,     /* for one neighbour, which bounds the queue of its link */
-    STEP_RESERVE = 32 * 1024, /* what the rest of a step may need */
+    FLUSH_FRAMES_MAX = 4,     /* per neighbour, to bound the link's send queue */
+    STEP_RESERVE = 32 * 1024, /* output bytes kept free for the rest of the step */
     STATUS_ITEM_MAX = 128,
-    FRAME_NOTES_MAX = 160, /* entries in a frame: the receiver has a note for most of them */
+    FRAME_NOTES_MAX = 160, /* entries per frame; each may cause a note at the receiver */
 };
 
 _Static_assert(HS_MESH_HDR_LEN + HS_ITEM_MAX + STATUS_ITEM_MAX + HS_TALLY_MAX <= MESH_FRAME_MAX,
@@ -41,7 +41,7 @@ void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_
     COUNT(c, mesh_frames_sent);
 }
 
-/* Our own address is left to the receiver, who sees the connection, unless we announce one. */
+/* Writes a member item. Without an announced IP, the receiver takes ours from the connection. */
 static uint32_t put_member(const struct hs_core *c, uint16_t ix, uint8_t *dst)
 {
     const struct entry *e = &c->mesh.entries[ix];
@@ -61,8 +61,8 @@ static uint32_t put_member(const struct hs_core *c, uint16_t ix, uint8_t *dst)
     return hs_wire_put_item(dst, &item);
 }
 
-/* A replica takes over the slots that it knows of, so it cannot wait for our record to be relayed.
- */
+/* Sends our record directly to our replicas, because a promoted replica claims the slots it
+ * knows. */
 void core_mesh_tell_replicas(struct hs_core *c)
 {
     for (uint16_t i = 1; i < c->nodes_hi && c->cold[SELF].replicas_n > 0; i++) {

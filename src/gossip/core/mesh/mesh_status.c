@@ -57,7 +57,7 @@ void core_mesh_pfail(struct hs_core *c, uint16_t ix)
     e->is_unanswered = e->is_unanswered || (e->is_overlay && e->status != HS_MESH_GONE);
 }
 
-/* A direct member cannot refute its entry, so whoever gets its PONG does. */
+/* A direct member cannot refute its entry, so the node that receives its PONG refutes it. */
 void core_mesh_fail_cleared(struct hs_core *c, uint16_t ix)
 {
     if (c->mesh.is_sparse && !is_overlay(c, ix) && c->mesh.entries[ix].status == HS_MESH_FAIL)

@@ -43,7 +43,7 @@ static void put_bit(uint8_t *bits, uint32_t rank, bool is_set)
 
 static int64_t lifetime_ms(const struct hs_core *c)
 {
-    return 2 * (int64_t)c->conf.node_timeout_ms + core_mesh_slack_ms(c);
+    return 2 * (int64_t)c->conf.node_timeout_ms + core_lag_margin_ms(c);
 }
 
 struct tally *core_tally_open(struct hs_core *c, uint16_t ix, enum tally_kind kind, uint64_t round)
@@ -131,8 +131,8 @@ uint32_t core_tally_count(const struct hs_core *c, uint16_t ix)
     return n;
 }
 
-/* For snapshots, which cannot afford a count: without gossiped reports, the number of nodes that
- * were voters when their reports arrived. */
+/* A constant-time estimate for snapshots: the reporters that were voters when their reports
+ * arrived. Gossiped reports are not included. */
 uint32_t core_tally_peek(const struct hs_core *c, uint16_t ix)
 {
     const struct tally *t = core_tally_of(c, ix, TALLY_REPORTS);

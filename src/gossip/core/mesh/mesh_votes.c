@@ -3,7 +3,7 @@
  */
 #include "core_int.h"
 
-/* Rule 26. */
+/* Whether this voter may still vote in `epoch` for a replica of `master` (rule 26). */
 bool core_mesh_may_vote(const struct hs_core *c, uint16_t master, uint64_t epoch)
 {
     const struct mesh *m = &c->mesh;

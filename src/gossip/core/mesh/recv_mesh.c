@@ -1,12 +1,12 @@
 /* recv_mesh.c - a mesh frame: a heartbeat, and items that are merged into our entries.
  *
- * The higher version wins, and then the worse status. A sender that is behind is owed our entry.
+ * The higher version wins, and then the worse status. A sender that is behind is sent our entry.
  */
 #include "core_int.h"
 
-enum { FUTILE_SUMMARY_BEATS = 4 }; /* the pause while news flows, or a difference stays */
+enum { FUTILE_SUMMARY_BEATS = 4 }; /* between summaries that are unlikely to help */
 
-/* Beyond this, a version could wrap. It is 270 years of clock. */
+/* Higher versions could wrap. The limit equals 270 years of wall-clock time. */
 #define VERSION_MAX ((uint64_t)1 << 44)
 
 struct source {
@@ -30,7 +30,7 @@ static void heard_of_us(struct hs_core *c, struct source from, uint64_t version,
     }
 }
 
-/* Rule 10. */
+/* Whether CLUSTER FORGET bans the item's member. An active ban is sent back (rule 10). */
 static bool is_forgotten(struct hs_core *c, struct source from, const struct hs_item *item)
 {
     if (!core_blacklisted(c, item->id))
@@ -63,7 +63,6 @@ static uint16_t add_member(struct hs_core *c, struct source from, const struct h
         core_node_address(c, ix, item->ip, item->port, item->pport, item->cport);
     core_note(c, HS_NOTE_NODE_ADDED, ix, from.ix, 0);
     core_want_save(c);
-    core_mesh_delayed(c, c->mesh.routine.pause_ms / 2, false); /* a growing cluster is busy */
     if (is_slotless(c))
         core_set_standing(c, ix, STANDING_UNHEARD);
     core_entry_set_overlay(c, ix, true);
@@ -159,7 +158,7 @@ static void take_fail(struct hs_core *c, struct source from, uint16_t ix,
     uint16_t judge = item->other == NULL ? NIL16 : core_index_find(c, item->other);
 
     judge = judge == NIL16 || judge == SELF ? from.ix : judge;
-    e->is_old_fail = item->age_ms > core_mesh_patience_ms(c);
+    e->is_old_fail = item->age_ms > core_mesh_timeout_ms(c);
     if (has_flag(c, ix, HS_NODE_FAIL))
         return;
     if (e->is_old_fail && !(is_slotless(c) && c->cold[ix].standing == STANDING_UNHEARD)) {
@@ -180,7 +179,7 @@ static void read_status(struct hs_core *c, struct source from, const struct hs_i
     }
     /* A fresh verdict gets a beat to reach every node, or the refutation would overtake it. */
     if (ix == SELF && item->small == HS_MESH_FAIL && !c->mesh.must_refute &&
-        item->number == c->mesh.entries[SELF].version && item->age_ms <= core_mesh_patience_ms(c))
+        item->number == c->mesh.entries[SELF].version && item->age_ms <= core_mesh_timeout_ms(c))
         c->mesh.own_at = c->now.mono.ms + core_mesh_beat_ms(c);
     if (ix == SELF)
         heard_of_us(c, from, item->number, item->small != HS_MESH_ALIVE);
@@ -196,7 +195,7 @@ static void read_status(struct hs_core *c, struct source from, const struct hs_i
         core_entry_set(c, ix, e->version, (enum hs_mesh_status)item->small);
         if (item->small == HS_MESH_FAIL)
             take_fail(c, from, ix, item);
-        if (item->small != HS_MESH_SUSPECT && item->age_ms <= core_mesh_patience_ms(c))
+        if (item->small != HS_MESH_SUSPECT && item->age_ms <= core_mesh_timeout_ms(c))
             e->since -= item->age_ms;
     }
     if (e->status != HS_MESH_ALIVE && is_fleet_member(c, ix))

@@ -146,7 +146,7 @@ struct tree {
     int64_t tick_at;    /* mono ms; 0 while nothing is pending */
     int64_t joined_at;  /* mono ms since when this node is a member; 0 before */
     int64_t owed_from;  /* mono ms; we are owed the whole of a stream that began since */
-    int64_t late_ms;    /* how late the timer ran recently, in a full mesh */
+    int64_t late_ms;    /* how late the timer ran recently */
     int64_t changed_at; /* mono ms when a peer last came or went while streams existed; or 0 */
     int64_t chosen_at;  /* mono ms of the last choice among the direct members */
     bool is_choice_due;
@@ -199,7 +199,7 @@ static inline uint32_t peers_pop(uint32_t *set)
  * then delay its own replacement. */
 static inline int64_t tree_slack_ms(const struct hs_core *c)
 {
-    return sooner(4 * (c->mesh.is_sparse ? c->mesh.late_ms : c->mesh.tree->late_ms), SLACK_MAX_MS);
+    return sooner(4 * c->mesh.tree->late_ms, SLACK_MAX_MS);
 }
 
 static inline struct stream *source_of(const struct tree *t, bool has_tickets)

@@ -194,13 +194,13 @@ START_TEST(handshakes_without_a_reply_keep_no_member_alive)
 }
 END_TEST
 
-START_TEST(a_slow_handshake_extends_the_patience)
+START_TEST(a_slow_handshake_extends_the_timeout)
 {
     struct hs_dial d = start_sparse();
 
     pass(3 * T);
     solo_connected(&s, d);
-    ck_assert_int_ge(core_mesh_patience_ms(s.core), 12 * T);
+    ck_assert_int_ge(core_mesh_timeout_ms(s.core), 12 * T);
 }
 END_TEST
 
@@ -231,7 +231,7 @@ int main(void)
     tcase_add_loop_test(tc, any_other_direct_member_is_pfail_after_the_node_timeout, 0, 2);
     tcase_add_test(tc, a_successor_becomes_suspect_only_when_its_handshake_fails);
     tcase_add_test(tc, handshakes_without_a_reply_keep_no_member_alive);
-    tcase_add_test(tc, a_slow_handshake_extends_the_patience);
+    tcase_add_test(tc, a_slow_handshake_extends_the_timeout);
     tcase_add_test(tc, a_dial_that_heals_is_not_abandoned_during_its_handshake);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);

@@ -260,7 +260,7 @@ START_TEST(a_slow_best_replica_keeps_its_turn)
         world_run(&w, 10);
     struct hs_core *other = core(first + second - best);
 
-    ck_assert_int_eq(core_election_at(other), other->election.at + core_mesh_patience_ms(other));
+    ck_assert_int_eq(core_election_at(other), other->election.at + core_mesh_timeout_ms(other));
     world_run(&w, 2 * T);
     ck_assert(is_voter(other, SELF));
 }

@@ -26,8 +26,8 @@ static const struct {
     int64_t delay_ms, wait_ms;
 } probes[] = {
     {HS_MESH_SUSPECT, 0, BEAT},
-    {HS_MESH_SUSPECT, 500, BEAT + 2000 + 3 * 4 * 400},
-    {HS_MESH_SUSPECT, T, BEAT + T + 3 * (T - 400)},
+    {HS_MESH_SUSPECT, 500, 2 * (BEAT + 2000 + 3 * 4 * 400)},
+    {HS_MESH_SUSPECT, T, 2 * (BEAT + 2 * T)},
     {HS_MESH_GONE, 500, 1000},
 };
 
@@ -35,7 +35,7 @@ START_TEST(a_slow_voter_waits_longer_before_it_probes_a_silent_member)
 {
     struct review r = {.next_at = NEVER, .probes_max = 1};
 
-    core_mesh_delayed(s.core, probes[_i].delay_ms, true);
+    core_lag_observe(s.core, probes[_i].delay_ms);
     core_mesh_raise(s.core, MEMBER, probes[_i].status);
     s.core->now.mono.ms += probes[_i].wait_ms - 1;
     ck_assert(!core_mesh_judge(s.core, MEMBER, &r));
@@ -49,15 +49,15 @@ START_TEST(an_overload_delays_suspicions_until_it_is_forgotten)
     struct hs_core *c = s.core;
     int64_t now = c->now.mono.ms + 2 * (int64_t)T;
 
-    core_mesh_delayed(c, 500, true);
+    core_lag_observe(c, 500);
     c->mesh.entries[MEMBER].wants = WANT_RING;
     c->hot[MEMBER].ping_sent = now;
     ck_assert_int_eq(core_mesh_suspect_at(c, MEMBER), now + BEAT + 2000 + 4800);
     for (int beat = 0; beat < 20; beat++)
-        core_mesh_forget_delays(c);
+        core_lag_decay(c);
     ck_assert_int_gt(core_mesh_suspect_at(c, MEMBER), now + BEAT + 1500);
     for (int beat = 0; beat < 80; beat++)
-        core_mesh_forget_delays(c);
+        core_lag_decay(c);
     ck_assert_int_eq(core_mesh_suspect_at(c, MEMBER), now + BEAT);
 }
 END_TEST
@@ -77,10 +77,10 @@ START_TEST(an_overloaded_voter_waits_for_few_silent_members_at_a_time)
     struct review r = {.next_at = NEVER, .probes_max = 128, .waiting_n = bursts[_i].waiting_n};
     uint32_t begun_n = 0;
 
-    core_mesh_delayed(s.core, bursts[_i].delay_ms, true);
+    core_lag_observe(s.core, bursts[_i].delay_ms);
     for (uint16_t ix = 1; ix <= 20; ix++)
         core_mesh_raise(s.core, ix, bursts[_i].status);
-    s.core->now.mono.ms += T;
+    s.core->now.mono.ms += 2 * (int64_t)T;
     for (uint16_t ix = 1; ix <= 20; ix++)
         begun_n += core_mesh_judge(s.core, ix, &r);
     ck_assert_uint_eq(begun_n, bursts[_i].begun_n);
@@ -93,12 +93,10 @@ START_TEST(news_waits_only_on_a_node_with_late_timers)
 {
     struct hs_core *c = s.core;
 
-    core_mesh_delayed(c, _i == 0 ? 2 : 100, true);
-    for (int flush = 0; flush < 10; flush++) {
-        c->mesh.urgent.is_due = true;
-        core_mesh_flushed(c, false);
-    }
-    ck_assert_int_eq(hs_core_news_at(c).ms, _i == 0 ? 0 : c->now.mono.ms + 220);
+    core_lag_observe(c, _i == 0 ? 2 : 100);
+    c->mesh.urgent.is_due = true;
+    core_mesh_flushed(c, false);
+    ck_assert_int_eq(hs_core_news_at(c).ms, _i == 0 ? 0 : c->now.mono.ms + 120);
     c->mesh.must_refute = true;
     core_record_write(c);
     ck_assert_int_le(c->mesh.urgent.at, c->now.mono.ms); /* its own record does not wait */
@@ -108,7 +106,7 @@ END_TEST
 int main(void)
 {
     Suite *suite = suite_create("core/mesh_failure");
-    TCase *tc = tcase_create("caution");
+    TCase *tc = tcase_create("lag");
 
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_loop_test(tc, a_slow_voter_waits_longer_before_it_probes_a_silent_member, 0,

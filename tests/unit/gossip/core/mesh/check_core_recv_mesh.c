@@ -279,7 +279,7 @@ START_TEST(a_voter_is_bound_to_a_candidate_for_as_long_as_its_record_asks)
     status_arrives(MASTER, V, HS_MESH_FAIL, 0);
     replica_record(REPLICA, V + 2, MASTER, 50);
     ck_assert_uint_eq(s.core->vote.last_epoch, 50);
-    s.core->mesh.delay_ms = rivals[_i].delay_ms;
+    s.core->mesh.lag_ms = rivals[_i].delay_ms;
     s.core->past[MASTER].voted_at -= rivals[_i].after_ms;
     replica_record(REPLICA, V + 4, MASTER, rivals[_i].still_asks);
     replica_record(NEW, V, MASTER, 60);
