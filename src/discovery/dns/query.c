@@ -12,6 +12,12 @@ enum {
     STALE_MS = 5000, /* a working owner thread publishes a snapshot every second */
 };
 
+/* A dot or a NUL inside a label becomes a blank, which matches no name. */
+static char text_of(uint8_t byte)
+{
+    return (char)(byte == '.' || byte == '\0' ? ' ' : tolower(byte));
+}
+
 /* Writes the labels before the domain as lower-case text. False if the name is in another zone. */
 static bool read_name(const ldns_rdf *name, const ldns_rdf *domain,
                       char out[LDNS_MAX_DOMAINLEN + 1])
@@ -21,8 +27,8 @@ static bool read_name(const ldns_rdf *name, const ldns_rdf *domain,
     if (ldns_rdf_size(name) > LDNS_MAX_DOMAINLEN)
         return false;
     for (; (size_t)(end - p) > domain_n; p += 1 + *p) {
-        for (size_t i = 1; i <= *p; i++) /* no name of ours contains a blank */
-            out[n++] = (char)(p[i] == '.' || p[i] == '\0' ? ' ' : tolower(p[i]));
+        for (size_t i = 1; i <= *p; i++)
+            out[n++] = text_of(p[i]);
         out[n++] = '.';
     }
     out[n > 0 ? n - 1 : 0] = '\0';

@@ -87,10 +87,12 @@ static bool index_members(struct zone *z, const struct hs_topo *t)
 /* Both indexes are sorted by address, so a duplicate follows its original. */
 static void add_target(struct zone *z, const struct hs_topo *t, uint16_t node, uint16_t port)
 {
-    const struct zone_target *last = z->found_n > 0 ? &z->found[z->found_n - 1] : NULL;
-    if (last == NULL || last->port != port ||
-        strcmp(hs_catalog_address(t, last->node), hs_catalog_address(t, node)) != 0)
-        z->found[z->found_n++] = (struct zone_target){node, port};
+    struct zone_target *next = z->found + z->found_n;
+    if (z->found_n > 0 && next[-1].port == port &&
+        strcmp(hs_catalog_address(t, next[-1].node), hs_catalog_address(t, node)) == 0)
+        return;
+    *next = (struct zone_target){node, port};
+    z->found_n++;
 }
 
 static bool is_at_or_below(const struct zone_name *a, const struct zone_name *top)
