@@ -47,7 +47,7 @@ void hs_wake_post(struct hs_wake *w)
 }
 
 /* The fence pairs with hs_doze_begin(): a consumer that stops batching sees the work, or this
- * thread sees that it has stopped. */
+ * thread sees that batching has stopped. */
 void hs_wake_post_unless_batching(struct hs_wake *w)
 {
     atomic_thread_fence(memory_order_seq_cst);
@@ -79,5 +79,5 @@ void hs_wake_park(struct hs_wake *w, int timeout_ms)
     HS_ASSERT(timeout_ms >= 0);
     if (atomic_exchange(&w->parking, PARKED) == AWAKE)
         syscall(SYS_futex, &w->parking, FUTEX_WAIT_PRIVATE, PARKED, &t);
-    atomic_exchange(&w->parking, AWAKE); /* acquires the work of a post that it overwrites */
+    atomic_exchange(&w->parking, AWAKE); /* an exchange, to synchronize with a concurrent post */
 }

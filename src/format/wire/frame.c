@@ -8,7 +8,7 @@
 #include <string.h>
 
 enum {
-    FRAME_MAX_MARGIN = 4096, /* four string extensions at their longest, a shard id */
+    FRAME_MAX_MARGIN = 4096, /* room for four maximum-length string extensions and a shard ID */
     FORGOTTEN_EXT_LEN = 56,  /* the longest extension that can occur once per node */
 };
 

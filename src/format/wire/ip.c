@@ -1,4 +1,4 @@
-/* ip.c - validates numeric IP addresses. A pure module may not call inet_pton().
+/* ip.c - validates numeric IP addresses. This module may not use the socket API.
  *
  * Gossiped addresses reach nodes.conf and client redirects, so names and scopes are rejected.
  */
@@ -16,7 +16,7 @@ static bool is_hex(char c)
     return is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
 }
 
-/* 0 to 255 without a leading zero, which some parsers read as octal. */
+/* Parses 0 to 255 without a leading zero, which some parsers read as octal. */
 static bool octet(const char **p)
 {
     const char *s = *p;

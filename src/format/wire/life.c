@@ -1,4 +1,4 @@
-/* life.c - the extensions for a member's life cycle and for the roll call. */
+/* life.c - encodes and decodes the heartbeat extensions that track members joining and leaving. */
 #include "wire_int.h"
 
 #include <string.h>

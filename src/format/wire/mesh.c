@@ -20,12 +20,12 @@ enum {
     MEMBER_IP = 59,
     STATUS_AGE = 53,
     STATUS_JUDGE = 55,
-    STATUS_DOWN = 95, /* optional */
+    STATUS_DOWN = 95, /* offset of an optional trailing field */
     TALLY_AGE = 53,
     TALLY_SET = 57,
 };
 
-/* The length of an item of this type, without a member's address and record or a tally's set. */
+/* The length of the fixed part of an item of this type, without any variable-length fields. */
 static uint32_t fixed_len(uint16_t type)
 {
     switch (type) {
@@ -144,7 +144,7 @@ bool hs_wire_item_next(const struct hs_view *v, uint32_t *off, struct hs_item *i
     return true;
 }
 
-/* Returns the length of the address and the record. */
+/* Writes a member's ports, address and record. Returns the length of the last two. */
 static uint32_t put_member(uint8_t *dst, const struct hs_item *item)
 {
     uint32_t ip_len = (uint32_t)wire_text_len(item->ip, HS_IP_LEN - 1);

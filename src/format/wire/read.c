@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* IDs are validated with vectors, because they are half the cost of checking a frame. */
+/* IDs are validated with SIMD, because they account for half the cost of checking a frame. */
 typedef uint8_t chars16 __attribute__((vector_size(16)));
 
 static chars16 load16(const uint8_t *p)

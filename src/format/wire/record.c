@@ -48,7 +48,7 @@ bool wire_record_valid(const uint8_t *record, uint32_t len)
     return slots_len == HS_SLOTS_BYTES || ranges_valid(record + R_SLOTS, slots_len);
 }
 
-/* The first slot from `s` on whose bit has that value; HS_SLOTS if there is none. */
+/* The first slot at or after `s` whose bit equals `value`; HS_SLOTS if there is none. */
 static uint32_t find_slot(const uint8_t *bitmap, uint32_t s, bool value)
 {
     while (s < HS_SLOTS && hs_slot_test(bitmap, s) != value)

@@ -23,7 +23,7 @@ static void field_mflags(struct text *t, uint8_t mflags)
     field_bits(t, "mflags", mflags, names, sizeof(names) / sizeof(names[0]));
 }
 
-/* Ranges: "0-5460,6000", or "-". */
+/* Writes the slots as ranges, such as "0-5460,6000", or "-" if there are none. */
 static void field_slots(struct text *t, const char *name, const uint8_t *bitmap)
 {
     bool first = true;

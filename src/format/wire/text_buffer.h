@@ -1,4 +1,4 @@
-/* text_buffer.h - writes name=value fields into a bounded buffer. A pure module has no printf. */
+/* text_buffer.h - writes name=value fields into a bounded buffer, without using stdio. */
 #ifndef HEARSAY_WIRE_TEXT_BUFFER_H
 #define HEARSAY_WIRE_TEXT_BUFFER_H
 

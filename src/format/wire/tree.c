@@ -1,4 +1,5 @@
-/* tree.c - the frames of the broadcast trees: runs and announcements (docs/internals/protocol.md).
+/* tree.c - encodes and decodes the frames of the broadcast trees: message batches (runs) and
+ * progress announcements (docs/internals/protocol.md).
  */
 #include "wire_int.h"
 
@@ -9,7 +10,7 @@ enum {
     RUN_FLAGS = 42,
     RUN_MARKED = 1,
     RUN_SOLE_COPY = 2,
-    RUN_LAG_SHIFT = 2, /* the other flag bits count the messages from `stable` to the run's end */
+    RUN_LAG_SHIFT = 2, /* the upper flag bits hold the batch's end position minus `stable` */
     A_FLAGS = 0,
     A_KEY = 1,
     A_INCARNATION = 9,

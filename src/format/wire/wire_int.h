@@ -5,7 +5,7 @@
 #include "hearsay/wire.h"
 
 enum {
-    WIRE_SIGNATURE = 0x52436d62, /* RCmb */
+    WIRE_SIGNATURE = 0x52436d62, /* "RCmb" in ASCII */
     WIRE_VERSION = 1,
     WIRE_LIGHT_BIT = 0x8000, /* in the type field: the header has only 16 bytes */
     WIRE_PUBLISH_LENS = 8,   /* two 32-bit lengths before the channel's bytes */

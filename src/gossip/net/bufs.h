@@ -29,7 +29,7 @@ struct buf_group {
     bool withheld;   /* the last bufs_fill() kept free buffers out of the ring */
     uint16_t id, free;
     uint16_t *next; /* per buffer: link in a connection's queue or the free list */
-    uint16_t *refs; /* per buffer: 1 for the connection, plus 1 per lent frame */
+    uint16_t *refs; /* per buffer: 1 for the connection, plus 1 per frame in use */
     uint32_t *len;
 };
 

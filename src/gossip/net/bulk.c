@@ -11,8 +11,8 @@
 #include "net_int.h"
 
 enum {
-    TURN_BYTES = 512 * 1024, /* some 0.2 ms of sending, for links and again for subscribers */
-    CALL_BYTES = 16 * 1024,  /* what a socket call costs apart from its bytes */
+    TURN_BYTES = 512 * 1024, /* budget per iteration (0.2 ms), for links and subscribers each */
+    CALL_BYTES = 16 * 1024,  /* fixed cost of a socket call, expressed in bytes */
     DELIVER_NS = 10000000,
     SLICE_NS = 500000,
 };
@@ -45,7 +45,7 @@ void bulk_deliver(struct hs_reactor *r)
         return;
     deliver_some(r, SLICE_NS);
     r->delivered_ns += SLICE_NS;
-    /* Subscribers that read promptly must not be evicted for copies that we have not sent yet. */
+    /* Start sending early, or unsent copies could get fast subscribers evicted for memory use. */
     if (NET_TUNE(r, clients_memory_max) > 0 &&
         r->memory.used > NET_TUNE(r, clients_memory_max) / 4 / r->net->conf.reactors)
         r->delivered_ns = DELIVER_NS;

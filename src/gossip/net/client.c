@@ -77,7 +77,7 @@ static enum hs_client_verdict feed_in_time(struct hs_reactor *r, struct conn *c,
                                            size_t n, void **request)
 {
     struct client *cl = c->client;
-    /* More input usually follows a full buffer in this iteration, and makes a larger batch. */
+    /* After a full buffer, more input usually follows; wait for it to form a larger batch. */
     bool now = c->run != RUN_QUEUED && n < CLIENT_BUF && r->clients_ns < CLIENTS_NS;
     int64_t began_ns = hs_clock_ns();
     enum hs_client_verdict verdict =

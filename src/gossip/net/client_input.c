@@ -1,8 +1,8 @@
-/* client_input.c - rations the input of clients, so that overload waits in their sockets.
+/* client_input.c - throttles reads from clients, so that excess input stays in their sockets.
  *
- * Rationing starts at a quarter of maxmemory-clients. Each client then reads a small allowance at a
- * time. A longer command needs one of two lanes, because many incomplete commands would fill the
- * memory and none could finish.
+ * Throttling starts at a quarter of maxmemory-clients. Each client then reads a small allowance at
+ * a time. A longer command needs one of two exclusive permits (lanes), or incomplete commands could
+ * fill the memory and none could finish.
  *
  * - The fast lane is open up to 3/4 of the bound. A client that cannot keep it busy becomes a slow
  *   sender, so slow uploads delay other commands only briefly.
@@ -14,14 +14,14 @@
 #include <sys/ioctl.h>
 
 enum {
-    SHORT_MS = 1000, /* the minimum duration, because each start visits all clients */
+    SHORT_MS = 1000, /* minimum time to throttle reads; each start visits all clients */
     ALLOWANCE_MIN = 256,
     ALLOWANCE_MAX = 16 * 1024,
-    ALLOWANCES_PART = 16, /* of the bound, for the allowances of all clients */
-    REQUESTS_PART = 6,    /* of the bound, for requests that wait for the owner */
+    ALLOWANCES_PART = 16, /* all read allowances together get 1/16 of maxmemory-clients */
+    REQUESTS_PART = 6,    /* requests queued for the owner get 1/6 of maxmemory-clients */
 };
 
-/* A client keeps its lane while it sends `bytes` every `ms`. */
+/* To keep its permit to send a large command, a client must send `bytes` every `ms`. */
 static const struct {
     uint32_t bytes, ms;
 } paces[LANES_N] = {[LANE_FAST] = {64 * 1024, 20}, [LANE_SLOW] = {16 * 1024, 2000}};
@@ -51,7 +51,7 @@ static bool has_lane(const struct hs_reactor *r, const struct conn *c)
     return r->memory.lanes[LANE_FAST].conn == c || r->memory.lanes[LANE_SLOW].conn == c;
 }
 
-/* A delay on this side is not the client's fault. */
+/* Whether input waits for this node to process it, in which case the client is not slow. */
 static bool has_pending_input(const struct conn *c)
 {
     int n = 0;
@@ -107,7 +107,7 @@ bool client_input_admits(struct hs_reactor *r, struct conn *c)
     return true;
 }
 
-/* A lane ends with the command, so the next command gets only the allowance. */
+/* A permit (lane) covers only the current command; later input gets the normal allowance. */
 uint32_t client_input_ration(struct hs_reactor *r, const struct conn *c)
 {
     if (!is_rationed(r) || c->client == NULL)

@@ -1,6 +1,6 @@
 /* client_memory.c - maxmemory-clients: one bound for the memory of all clients.
  *
- * Input is rationed well below the bound (client_input.c). Beyond the bound, the largest clients
+ * Reads are throttled well below the bound (client_input.c). Beyond the bound, the largest clients
  * are closed. Only a reactor that uses more than its equal share closes clients, and there is
  * always such a reactor.
  */
@@ -9,7 +9,7 @@
 #include <inttypes.h>
 
 enum {
-    REPORT_BYTES = 64 * 1024, /* of change before a reactor writes to the shared sum */
+    REPORT_BYTES = 64 * 1024, /* a reactor updates the shared total after this much change */
     SMALL_BYTES = 1024,       /* closing a smaller client would free next to nothing */
 };
 

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-enum { SKIP_MAX = (1 << 30) + (1 << 20) }; /* a server accepts queries of 1 GiB by default */
+enum { SKIP_MAX = (1 << 30) + (1 << 20) }; /* Redis accepts commands of 1 GiB by default */
 
 static uint32_t min_u32(size_t a, size_t b)
 {
@@ -51,8 +51,8 @@ bool framer_use_reserve(struct framer *f, struct slab *slab)
     return reserve != NULL;
 }
 
-/* A server relays messages of any size for its clients and modules. Any other frame of that length
- * means that the stream is corrupt. */
+/* Starts to discard an oversized frame. Redis and Valkey relay pub/sub and module messages of any
+ * size; an oversized frame of another type means that the stream is corrupt. */
 static enum framer_result begin_skip(struct framer *f, const uint8_t *p, size_t n, size_t *used)
 {
     uint32_t len = hs_get32(f->peek + HS_OFF_TOTLEN);

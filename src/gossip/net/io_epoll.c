@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 enum {
-    EVENTS_N = 512,       /* per epoll_wait() */
-    ACCEPTS_PER_TURN = 64 /* per listener */
+    EVENTS_N = 512,       /* most events per epoll_wait() */
+    ACCEPTS_PER_TURN = 64 /* most accepts per listener and loop iteration */
 };
 
 /* The source of an event. epoll_data is packed as of:8 | gen:24 | ix:32. */
@@ -144,7 +144,7 @@ static struct scratch *get_scratch(struct hs_reactor *r)
     return &r->poller->scratch;
 }
 
-/* If the socket is full, the send stays in progress until the next edge. */
+/* If the socket is full, the send stays in progress until epoll reports EPOLLOUT. */
 static void begin_send(struct hs_reactor *r, struct conn *c, struct scratch *s, uint32_t n)
 {
     s->msg = (struct msghdr){.msg_iov = s->iov, .msg_iovlen = n};

@@ -26,7 +26,7 @@ enum { GEN_SHIFT = 32, OP_SHIFT = 56 };
 struct uring {
     struct uring_ring queues;
     struct scratch scratch[SCRATCH_N];
-    uint32_t scratch_n; /* used since the last submission */
+    uint32_t scratch_n; /* entries of `scratch` used since the last submission */
     bool recv_limited;  /* the kernel supports a byte limit on multishot receives */
     bool wake_armed;
 };

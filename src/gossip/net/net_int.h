@@ -26,16 +26,16 @@
 #include <sys/socket.h>
 
 enum {
-    BUS_BUF = 64 * 1024,       /* bytes per buffer: most frames fit, and need no copy */
-    CLIENT_BUF = 64 * 1024,    /* bytes: a whole batch of pipelined PUBLISH commands */
+    BUS_BUF = 64 * 1024,       /* bytes per link receive buffer; most frames fit uncopied */
+    CLIENT_BUF = 64 * 1024,    /* bytes per client receive buffer; fits a PUBLISH pipeline */
     BUS_BUFS = 64,             /* receive buffers for links; a power of two */
-    CLIENT_BUFS = 64,          /* a separate pool, so parked links cannot starve clients */
+    CLIENT_BUFS = 64,          /* a separate pool, so paused links cannot starve clients */
     LENT_MAX = 2048,           /* frames that the owner may hold in receive buffers */
     LENT_PART = 4,             /* small frames are copied once under 1/4 of buffers is free */
-    FLIGHT_MAX = 256 * 1024,   /* no entry is added to a send of this many bytes */
-    FRAMES_PER_TURN = 64,      /* per connection, for fairness */
+    FLIGHT_MAX = 256 * 1024,   /* a send takes no more queue entries beyond this many bytes */
+    FRAMES_PER_TURN = 64,      /* frames per connection and loop iteration, for fairness */
     CLIENT_NS = 1000000,       /* one client's time slice */
-    CLIENTS_NS = 5000000,      /* budget per iteration for new input, and for queued clients */
+    CLIENTS_NS = 5000000,      /* time per iteration for new input, and again for queued clients */
     PUBSUB_FLIGHT = 64 * 1024, /* pub/sub bytes per send; more would delay control messages */
     OUT_PER_TURN = 4096,       /* entries taken from the `out` ring per iteration */
     BURST_MIN = 4,             /* heartbeats per iteration that count as a burst */
@@ -48,7 +48,7 @@ enum {
     KEPT_MAX = 32 * 1024, /* input buffered while a client waits for the owner */
     PENDING_GATE = 256,   /* length of `pending` at which new connections are refused */
     LISTENERS_MAX = 64,
-    ACCEPT_BACKOFF_MS = 1000,    /* after running out of descriptors or memory */
+    ACCEPT_BACKOFF_MS = 1000,    /* pause in accepting when descriptors or memory run out */
     STOP_FLUSH_MS = 1000,        /* at shutdown: time limit for sending replies */
     STOP_CLOSE_MS = 1000,        /* at shutdown: time limit for pending I/O to complete */
     WAIT_MIN_MS = 250,           /* lower bound of an idle reactor's sleep */
@@ -59,23 +59,23 @@ enum {
     SLOW_FRAME_STALLS = 4,       /* time limit for receiving a frame, in stall timeouts */
     SHAKES_MAX = 256,            /* concurrent TLS handshakes, about 50 KiB each */
     SHAKES_PER_TURN = 8,         /* TLS handshake steps per iteration */
-    SHAKE_STARTS_PER_TURN = 2,   /* inbound handshakes begun; each join costs 3 more steps */
-    SHAKE_QUEUE_MS = 5 * 1000,   /* longest wait to begin; the peer's timeout is running */
+    SHAKE_STARTS_PER_TURN = 2,   /* new inbound handshakes per iteration; each adds 3 steps */
+    SHAKE_QUEUE_MS = 5 * 1000,   /* longest wait to start a handshake, as the peer times out */
     SHAKE_BYTES_MAX = 64 * 1024, /* input per handshake; fits a long certificate chain */
-    SHAKE_MS_MAX = 10 * 1000,    /* a shorter limit wastes the work of an overloaded host */
+    SHAKE_MS_MAX = 10 * 1000,    /* handshake timeout; long, so overloaded hosts can finish */
     SHAKE_OLD_MS = 1000,         /* a handshake whose peer is silent this long may be evicted */
     SECURE_FLIGHT = 64 * 1024,   /* ciphertext per send; may be exceeded by one record */
     FORGET_MS = 10 * 1000,       /* interval for returning unused memory to the kernel */
     TELL_MS = 1000,              /* minimum interval of log lines that peers can trigger */
-    DROPPERS_MAX = 64,           /* peers remembered for dropped frames */
+    DROPPERS_MAX = 64,           /* peers tracked to avoid logging their bad frames twice */
 };
 
 enum phase { RUNNING, STOPPING, FLUSHING, CLOSING };
 
 enum conn_kind { CONN_FREE, CONN_DIALING, CONN_BUS, CONN_CLIENT };
 
-/* How far a connection's set-up has come. Closing keeps the state, which selects the report to the
- * owner. */
+/* Progress of a connection's set-up. The state at the time of closing determines which event the
+ * owner thread receives. */
 enum setup_state {
     SETUP_NONE,       /* no step is in progress; also the final state of a client */
     SETUP_CONNECTING, /* a connect is pending */
@@ -95,9 +95,9 @@ enum recv_state { RECV_IDLE, RECV_ARMED, RECV_CANCELLING };
 
 /* How io_uring.c submitted the latest receive. */
 enum recv_mode {
-    MODE_POOLED,  /* into pooled buffers */
+    MODE_POOLED,  /* receives into pooled buffers */
     MODE_LIMITED, /* multishot into pooled buffers, with a byte limit that older kernels refuse */
-    MODE_DIRECT,  /* into the framer's memory */
+    MODE_DIRECT,  /* receives straight into the frame being assembled */
 };
 
 /* Whether io_epoll.c has registered the socket, and whether the socket may have input. */
@@ -119,7 +119,7 @@ enum link_kind {
     LINK_SEND,   /* sends in flight, ordered by last progress */
     LINK_SILENT, /* accepted links that have not sent a frame yet */
     LINK_FLUSH,  /* to be flushed or closed at the end of the iteration */
-    LINK_BULK,   /* bulk.c: only pub/sub to send */
+    LINK_BULK,   /* connections with only pub/sub to send (bulk.c) */
     LINK_IO,     /* io_epoll.c: readable sockets with an armed receive */
     LINKS_N
 };
@@ -153,10 +153,10 @@ struct client {
     size_t evicted_bytes;                      /* if evicted: the memory that closing will free */
     struct hs_outbuf out;                      /* collects output while `fly` is being sent */
     struct hs_outbuf fly;
-    struct hs_outbuf held; /* pushes that wait for the end of a reply */
+    struct hs_outbuf held; /* push messages delayed until the current reply ends */
     bool waiting;          /* a request is pending, so input is only buffered */
     uint32_t kept_n;       /* bytes buffered during the pending request */
-    bool is_slow_sender;   /* its incomplete command has lost a lane (client_input.c) */
+    bool is_slow_sender;   /* sent a large command too slowly to keep priority (client_input.c) */
     bool amid;             /* a multi-part reply is incomplete, so pushes are held */
     int64_t reply_soft_ms, push_soft_ms; /* when each soft limit was exceeded, or 0 */
 };
@@ -171,19 +171,19 @@ enum { LANE_FAST, LANE_SLOW, LANES_N };
 
 /* The permission to finish a large command while memory is short (client_input.c). */
 struct lane {
-    struct conn *conn; /* or NULL */
-    size_t unread_n;   /* of the client at moved_ms */
+    struct conn *conn; /* the client that holds the permission, or NULL */
+    size_t unread_n;   /* the client's buffered input bytes at moved_ms */
     int64_t moved_ms;  /* when the client last made enough progress */
 };
 
 /* The memory of one reactor's clients (client_memory.c). */
 struct client_memory {
     uint64_t used;          /* output buffers, sessions and requests */
-    uint64_t requests;      /* the part of `used` that is with the owner */
+    uint64_t requests;      /* the part of `used` in requests held by the owner thread */
     uint64_t evicted;       /* the part of `used` that belongs to evicted clients */
     uint64_t reported;      /* this reactor's part of net->clients_memory */
-    int64_t short_until_ms; /* input is rationed until then */
-    bool has_freed_lane;    /* in this iteration, so a parked client can continue at once */
+    int64_t short_until_ms; /* client reads are throttled until this time */
+    bool has_freed_lane;    /* one of `lanes` was freed in this iteration; retry paused clients */
     struct lane lanes[LANES_N];
     struct log_limit log;
 };
@@ -209,14 +209,14 @@ struct conn {
     bool sending : 1; /* a send is in flight */
     bool ending : 1;  /* discard input, and close once all output is sent */
     bool outbound : 1;
-    bool stuck : 1;      /* counted as parked, and has delivered no frame since */
+    bool stuck : 1;      /* already counted in COUNT_parked; cleared by the next frame */
     bool eof : 1;        /* the peer has sent its last byte */
     bool over : 1;       /* exceeded sendbuf_limit at the last check */
     bool paced : 1;      /* pace.c: the link has carried pub/sub */
     bool wide : 1;       /* window.c: the receive window was enlarged */
-    bool has_tree : 1;   /* a tree frame has arrived, so runs may follow */
+    bool has_tree : 1;   /* the link carries tree broadcasts, so large frames may follow */
     bool bulk : 1;       /* bulk.c: only pub/sub was queued since the last bulk send */
-    bool behind : 1;     /* pace.c: counted in flow.behind */
+    bool behind : 1;     /* has a pub/sub backlog, counted in flow.behind (pace.c) */
     bool stuck_send : 1; /* pace.c: the send was stalled at the last check */
     uint32_t listed;     /* list membership: one bit per enum link_kind */
     hs_ix share;         /* index of the per-address counter, or HS_NIL */
@@ -299,17 +299,17 @@ struct hs_reactor {
     int64_t phase_ms;                 /* when the phase began */
     int64_t accept_ms[LISTENERS_MAX]; /* end of the back-off after an accept error */
     bool accept_armed[LISTENERS_MAX];
-    bool accept_logged[LISTENERS_MAX];           /* the current run of errors was logged */
-    struct list rearm[2];                        /* LINK_RUN: bus, client */
-    struct list ready, parked, queued_clients;   /* LINK_RUN */
-    struct list dialing, shaking, partial, idle; /* LINK_CLOCK, oldest first */
-    struct list bulk[2];                         /* LINK_BULK: bus, client */
-    int64_t delivered_ns;                        /* time spent in bulk.c's current delivery phase */
+    bool accept_logged[LISTENERS_MAX]; /* the current series of accept errors was logged */
+    struct list rearm[2]; /* connections that need a new receive: [0] bus, [1] client */
+    struct list ready, parked, queued_clients;   /* one list per enum run_state value */
+    struct list dialing, shaking, partial, idle; /* timeout lists, oldest connection first */
+    struct list bulk[2];  /* connections with only pub/sub to send: [0] bus, [1] client */
+    int64_t delivered_ns; /* time spent in bulk.c's current delivery phase */
     struct list sends, silent, flush, readable;
     uint32_t conns_n, clients_n, inbound_n;  /* inbound_n counts accepted links */
     uint8_t plain[HS_TLS_RECORD_MAX];        /* scratch space for one TLS record */
     uint32_t shakes_left, shake_starts_left; /* this iteration's TLS handshake budgets */
-    int64_t clients_ns;                      /* the used part of CLIENTS_NS */
+    int64_t clients_ns;                      /* time spent so far from the CLIENTS_NS budget */
     struct revocation revocation;
     struct log_limit secure_limit, links_limit, clients_limit, dropped_limit;
     struct client_memory memory;
@@ -319,9 +319,9 @@ struct hs_reactor {
     alignas(HS_CACHE_LINE) net_count counts[COUNTERS_N];
     net_count verdicts[HS_WIRE_ERRS];
     atomic_bool has_subscribers;
-    atomic_bool waits; /* see struct hs_port */
+    atomic_bool waits; /* the reactor waits for the owner thread to return frames */
     struct hs_pubsub_flow flow;
-    atomic_int_least64_t turned_ms; /* see struct hs_port */
+    atomic_int_least64_t turned_ms; /* when the latest loop iteration began */
 };
 
 /* The reactors' copy of struct hs_net_tune. Each field is atomic, but the whole is not. */
@@ -400,7 +400,7 @@ bool conn_link_room(const struct hs_reactor *r);
 bool conn_inbound_room(const struct hs_reactor *r);
 
 /* ---- window.c ---- */
-/* Widens the receive window of a link with its first large heartbeat. */
+/* Enlarges a link's TCP receive window when the first large frame arrives. */
 void window_fit(struct conn *c, const struct hs_view *frame);
 
 /* ---- life.c ---- */
@@ -518,12 +518,12 @@ bool client_has_output(const struct conn *c);
 /* If the output buffer has overflowed, closes the client once the earlier output is sent or
  * stalls. */
 void client_end_if_over(struct hs_reactor *r, struct conn *c);
-/* Whether the client has unsent output. If so, the next bytes are in `fly` afterwards. */
+/* Whether the client has unsent output. If so, puts the next bytes to send in client.fly. */
 bool client_unsent(struct conn *c);
 void client_sent(struct hs_reactor *r, struct conn *c, int res);
 /* Restarts the client's idle timer. */
 void client_touch(struct hs_reactor *r, struct conn *c);
-/* Moves held pushes to the output buffer, unless a reply is still incomplete. */
+/* Moves delayed push messages to the output buffer, unless a reply is still incomplete. */
 void client_let_pushes_go(struct client *cl);
 void client_closed(struct hs_reactor *r, struct conn *c);
 
@@ -536,15 +536,15 @@ void client_memory_request(struct hs_reactor *r, void *request, bool is_out);
 void client_memory_release(struct hs_reactor *r, const struct client *cl);
 /* The memory of all reactors' clients, without the evicted clients. */
 uint64_t client_memory_total(struct hs_reactor *r);
-/* `why` is logged, followed by the limit's name. */
+/* Disconnects a client to free memory. Logs `why`, followed by the limit's name. */
 void client_memory_evict(struct hs_reactor *r, struct conn *c, const char *why);
 
 /* ---- client_input.c ---- */
-/* Runs once per iteration. True if rationing begins, so that armed receives must be stopped. */
+/* Call once per iteration. True if read throttling starts; pending receives must then stop. */
 bool client_input_review(struct hs_reactor *r);
 /* False if the rest of the client's command has to stay in its socket for now. */
 bool client_input_admits(struct hs_reactor *r, struct conn *c);
-/* The limit of the client's next receive, or 0 if input is not rationed. */
+/* The byte limit of the client's next receive, or 0 if reads are not throttled. */
 uint32_t client_input_ration(struct hs_reactor *r, const struct conn *c);
 
 /* ---- client.c ---- */

@@ -20,7 +20,7 @@ struct hs_outbuf {
     uint32_t len;                         /* total unsent bytes */
     uint32_t max;     /* limit on len; an overflow sets `over` and drops output */
     uint32_t charged; /* bytes added to *meter for `bytes` and `pieces` */
-    uint64_t *meter;  /* the reactor's total, or NULL; shared bytes count once */
+    uint64_t *meter;  /* the reactor's memory counter, or NULL; shared bytes count once */
     bool over;
 };
 

@@ -7,7 +7,7 @@
 
 #include <linux/tcp.h>
 
-enum { PROGRESS_BYTES = 16 * 1024 }; /* a shorter frame is its own sign of progress */
+enum { PROGRESS_BYTES = 16 * 1024 }; /* shorter frames arrive too fast to need reports */
 
 static bool is_receiving(const struct conn *c)
 {

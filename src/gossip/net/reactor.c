@@ -100,9 +100,9 @@ static void flush_all(struct hs_reactor *r)
     flush(r); /* handle sends that completed synchronously, which saves an iteration */
 }
 
-/* A wake-up costs the owner as much as many heartbeats. While heartbeats keep arriving in bursts
- * and memory for frames is plentiful, the reactor collects a batch first. It does not sleep
- * meanwhile. */
+/* Waking the owner thread costs as much as processing many heartbeats. While heartbeats keep
+ * arriving in bursts and memory for frames is plentiful, the reactor collects a batch first. It
+ * does not sleep meanwhile. */
 static void wake_owner(struct hs_reactor *r)
 {
     uint32_t burst_n = r->heartbeats_n;

@@ -123,7 +123,7 @@ static void hand_over(struct hs_reactor *r, struct conn *c, struct hs_frame *fra
     }
     if (list_has(c, LINK_SILENT))
         list_remove(r, &r->silent, c);
-    /* Announcements alternate with large runs, which should still bypass the buffers. */
+    /* Small tree frames alternate with large batches, so lower the expected length only slowly. */
     c->frame_len =
         in.view.type == HS_MSG_TREE && c->frame_len > BUS_BUF ? c->frame_len / 8 * 7 : len;
     c->has_tree = c->has_tree || in.view.type == HS_MSG_TREE;
@@ -204,7 +204,7 @@ static void rest(struct hs_reactor *r, struct conn *c)
     if (c->eof)
         conn_close(r, c, 0);
     else if (c->recv == RECV_IDLE && r->slab.is_reserve_out && recv_wanted(r, c).to != NULL)
-        begin(r, c); /* a direct receive must not wait for buffers, which parked links may hold */
+        begin(r, c); /* needs no pooled buffer, so do not wait for paused links to free one */
     else if (c->recv == RECV_IDLE)
         conn_set_run(r, c, RUN_REARM);
 }

@@ -25,8 +25,8 @@ struct conn *secure_oldest_guest(struct hs_reactor *r)
     return c;
 }
 
-/* Whether the peer is the slow side. If handshakes that wait for our CPU were evicted too, an
- * overloaded seed node would finish none. */
+/* Whether the handshake is stalled by the peer. Evicting handshakes that only wait for local CPU
+ * time would keep an overloaded seed node from finishing any. */
 static bool keeps_us_waiting(const struct hs_reactor *r, const struct conn *c)
 {
     return c->held_n == 0 && r->now_ms - c->secure->answered_ms >= SHAKE_OLD_MS;
@@ -163,8 +163,8 @@ static void rest(struct hs_reactor *r, struct conn *c)
         conn_set_run(r, c, RUN_REARM);
 }
 
-/* Takes a step from this turn's budget. Otherwise the handshake waits for the next turn, or is
- * shed. */
+/* Charges one handshake step to this loop iteration's budget. If the budget is spent, the handshake
+ * waits, or is closed if it has queued for too long. */
 static bool may_step(struct hs_reactor *r, struct conn *c)
 {
     uint32_t *left = is_queued(c) ? &r->shake_starts_left : &r->shakes_left;

@@ -17,11 +17,11 @@ struct secure {
     uint16_t port;
     const uint8_t *plain;
     uint8_t *left;       /* heap copy of unprocessed plaintext, or NULL */
-    int64_t answered_ms; /* when we last had a handshake message for the peer */
+    int64_t answered_ms; /* when this node last produced a handshake message */
     uint32_t plain_n;
-    uint32_t shake_bytes;      /* received during the handshake */
+    uint32_t shake_bytes;      /* bytes received during the handshake */
     uint8_t sender[HS_ID_LEN]; /* the node ID last verified against the certificate */
-    bool verified;             /* sender is set */
+    bool verified;             /* `sender` holds a verified node ID */
 };
 
 /* Starts TLS. At the handshake limit or if out of memory, closes c and returns false. */

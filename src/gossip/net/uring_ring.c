@@ -70,7 +70,7 @@ void uring_ring_close(struct uring_ring *u)
     io_uring_queue_exit(&u->ring);
 }
 
-/* Edge-triggered, so the eventfd is never read. The saved call offsets the cost of epoll. */
+/* Edge-triggered, so the eventfd is never read. Skipping read() offsets the cost of epoll. */
 bool uring_ring_wake_on(struct uring_ring *u, int event_fd)
 {
     struct epoll_event written = {.events = EPOLLIN | EPOLLET};
@@ -78,7 +78,7 @@ bool uring_ring_wake_on(struct uring_ring *u, int event_fd)
     return u->epoll_fd >= 0 && epoll_ctl(u->epoll_fd, EPOLL_CTL_ADD, event_fd, &written) == 0;
 }
 
-/* io_uring_submit_and_wait_timeout(), to which liburing 2.3 cannot add a flag. */
+/* Like io_uring_submit_and_wait_timeout(), but with flags that liburing 2.3 cannot pass. */
 static int sleep_in_ring(struct uring_ring *u, int64_t timeout_ms)
 {
     struct io_uring_sq *sq = &u->ring.sq;

@@ -12,8 +12,8 @@ struct uring_ring {
     int epoll_fd;         /* used for sleeping on older kernels; otherwise -1 */
 };
 
-/* On the thread that will use the ring. cqes_max 0 is the default size. Returns 0, or a negative
- * errno with nothing left open. */
+/* Call on the thread that will use the ring. cqes_max 0 selects the default size. Returns 0, or a
+ * negative errno with nothing left open. */
 int uring_ring_open(struct uring_ring *u, uint32_t cqes_max);
 void uring_ring_close(struct uring_ring *u);
 /* Makes every write to the eventfd end a sleep. False if the caller must poll it through the ring.

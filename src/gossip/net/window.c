@@ -10,7 +10,7 @@
 
 enum {
     LARGE_GOSSIP = 200,   /* gossip entries: a 23 kB heartbeat in a cluster of 2,000 nodes */
-    WINDOW = 1024 * 1024, /* generous: a read that doubles the window sends an update */
+    WINDOW = 1024 * 1024, /* large, since TCP sends an update whenever a read doubles the window */
 };
 
 /* Raising SO_RCVLOWAT grows the receive buffer, and lowering it again does not shrink the buffer.

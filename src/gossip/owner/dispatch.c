@@ -27,7 +27,7 @@ static bool was_closed(const struct hs_owner *o, struct hs_conn_id conn)
     return o->closed[conn.ix] == conn.gen + 1;
 }
 
-/* Sends at most one close per connection, because the port reserves room for only one. */
+/* Sends at most one close per connection, because the reactor's queue has room for only one. */
 static void close_conn(struct hs_owner *o, struct hs_conn_id conn)
 {
     if (was_closed(o, conn))
@@ -38,7 +38,7 @@ static void close_conn(struct hs_owner *o, struct hs_conn_id conn)
     HS_ASSERT(pushed);
 }
 
-/* If the port is full, a control message closes the link, and pub/sub is dropped. */
+/* If the reactor's queue is full, a control message closes the link, and pub/sub is dropped. */
 static void send(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_action *a)
 {
     struct hs_out out = {
@@ -171,7 +171,7 @@ void owner_relay(struct hs_owner *o)
     }
 }
 
-/* A peer with our own local address is on this host, and is exempt from bus-allow. */
+/* A peer whose address equals the socket's local address is on this host, and skips bus-allow. */
 static bool is_welcome(const struct hs_owner *o, const struct hs_conn_up *up)
 {
     return strcmp(up->peer_ip, up->local_ip) == 0 || hs_conf_bus_allows(&o->conf, up->peer_ip);

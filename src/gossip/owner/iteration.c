@@ -169,7 +169,7 @@ static void take_saved(struct hs_owner *o)
     owner_step(o, &ev);
 }
 
-/* Runs before new commands are taken, which an earlier failure must not affect. */
+/* Reports a failed save to the core. Runs before new commands, so that they do not fail too. */
 static void take_save_failure(struct hs_owner *o)
 {
     uint64_t failures = hs_store_failures(o->store);

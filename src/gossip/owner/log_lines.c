@@ -1,4 +1,4 @@
-/* log_lines.c - formats the core's notes as log lines.
+/* log_lines.c - formats the core's event reports (notes) as log lines.
  *
  * The templates follow the wording of Redis, so that existing log filters keep working. %n is the
  * node, %o the other node, %a an address, %d the number, and %w the reason for a refused vote. %r
@@ -330,7 +330,7 @@ void owner_missed(struct hs_owner *o, const struct hs_node_id *publisher, uint64
     char id[HS_ID_LEN + 1] = "";
 
     memcpy(id, publisher->hex, HS_ID_LEN);
-    o->published_stale = true; /* the counter must not lag behind the event */
+    o->published_stale = true; /* INFO must show the loss by the time it is announced */
     if (o->missed != NULL)
         o->missed(o->missed_ctx, id, n);
 }

@@ -17,19 +17,19 @@ enum {
     OWNER_CHUNKS_BYTES =
         HS_OWNER_SEND_BYTES,       /* total size limit, unless OWNER_CHUNKS_MIN chunks exceed it */
     OWNER_MEETS_MAX = 16,          /* CLUSTER MEET commands tracked for failure logging */
-    OWNER_CHUNKS_MIN = 8,          /* one is being filled while the others are being sent */
+    OWNER_CHUNKS_MIN = 8,          /* one chunk is filled while the others are being sent */
     OWNER_CHUNKS_MAX = 1024,       /* = OWNER_CHUNKS_BYTES / OWNER_CHUNK_MIN */
     OWNER_LARGE_MAX = 32,          /* dedicated chunks for large messages, about 2 MiB each */
     OWNER_CACHES = 4,              /* shared copies of the gossip cache */
     OWNER_VIEWS = 4,               /* snapshots: 1 current, 2 for the event thread, 1 to fill */
-    OWNER_PACE = 20,               /* pause after copying the state, as a multiple of the cost */
+    OWNER_PACE = 20,               /* after a snapshot or save, pause this many times its cost */
     OWNER_RETRY_MS = 100,          /* retry delay after an allocation failure */
     OWNER_REFRESH_MS = 1000,       /* snapshot interval if only timestamps change */
     OWNER_SMALL_NODES = 64,        /* larger clusters defer saves and make snapshots on demand */
     OWNER_QUEUE_MAX = 4096,        /* entries that wait for room in one reactor's ring */
-    OWNER_PUBLISH_MAX = 256,       /* messages of one client in a step */
+    OWNER_PUBLISH_MAX = 256,       /* most messages of one client published per core step */
     OWNER_PUBSUB_N = 4096,         /* entries in an `out` ring at which PUBLISH waits */
-    OWNER_PUBSUB_BYTES = 8 << 20,  /* a reactor's backlog at which PUBLISH waits: a few ms */
+    OWNER_PUBSUB_BYTES = 8 << 20,  /* reactor backlog (a few ms of work) that blocks PUBLISH */
     OWNER_NOTE_BURST = 32,         /* burst limit for each kind of log line */
     OWNER_NOTE_PER_S = 10,         /* sustained rate for each kind of log line */
     OWNER_STARVED_MS = 1,          /* poll interval while waiting for chunks or ring space */
@@ -38,9 +38,9 @@ enum {
     OWNER_FORGET_MS = 10 * 1000,   /* interval for returning unused memory to the kernel */
     OWNER_QUIET_MS = 2000,         /* time without changes after which the state has converged */
     OWNER_BURST_MAX_MS = 600000,   /* a longer burst of changes is recorded in parts */
-    OWNER_FLUSH_MS = 2000,         /* how long a stop waits for other nodes to fetch our messages */
+    OWNER_FLUSH_MS = 2000,         /* how long shutdown waits for peers to fetch messages */
     OWNER_BACKLOG_BYTES = 2 << 20, /* a reactor's backlog at which upstream nodes must pause */
-    OWNER_STOP_MS = 2000,          /* how long a stop waits for the reactors */
+    OWNER_STOP_MS = 2000,          /* how long shutdown waits for the reactors */
 };
 
 /* 64 bits wide, so that products do not overflow. */
@@ -84,7 +84,7 @@ uint64_t owner_chunks_out(const struct owner_chunks *p);
 
 struct owner_caches {
     struct hs_chunk v[OWNER_CACHES];
-    struct hs_chunk *current; /* the copy that new outlines refer to */
+    struct hs_chunk *current; /* the copy that new outgoing messages refer to */
     uint32_t size;
 };
 
@@ -93,7 +93,7 @@ void owner_caches_fini(struct owner_caches *p);
 /* Returns the number of references that reactors still hold. */
 uint64_t owner_caches_out(const struct owner_caches *p);
 
-/* ---- runs.c: the core's repair buffer, lent to reactors ---- */
+/* ---- runs.c: lets reactors send directly from the core's retransmission buffer ---- */
 
 struct owner_runs {
     struct hs_chunk blocks[HS_REPAIR_MIB + HS_LENT_BLOCKS_MAX];
@@ -102,7 +102,7 @@ struct owner_runs {
     bool is_store_due, has_huge_pages;
 };
 
-/* Carries out HS_ACT_STORE. True if that has returned the frame to its reactor. */
+/* Copies a received batch to the repair buffer. True if the frame went back to its reactor. */
 bool owner_runs_store(struct hs_owner *o, const struct hs_in *in);
 /* Points `out` at out->len bytes from this offset in the buffer. False: no memory. */
 bool owner_runs_borrow(struct hs_owner *o, uint32_t off, struct hs_out *out);
@@ -213,7 +213,7 @@ struct hs_owner {
     uint64_t published_version;
     bool published_stale; /* the snapshot is outdated although the core's version is unchanged */
     int64_t published_ns, publish_cost_ns;
-    int64_t shown_ns; /* when `published` was last posted */
+    int64_t shown_ns; /* when snapshot consumers were last woken */
 
     uint64_t save_seq, saved_seq;
     bool save_pending, save_sync;
@@ -275,7 +275,7 @@ bool owner_order_waits(struct hs_owner *o);
 void owner_order_take(struct hs_owner *o);
 
 /* stop.c */
-/* Keeps the node running until other nodes hold its acknowledged messages. */
+/* Delays shutdown until other nodes hold every message whose PUBLISH was acknowledged. */
 void owner_flush_stream(struct hs_owner *o);
 void owner_wind_down(struct hs_owner *o);
 
@@ -306,7 +306,7 @@ void owner_publish(struct hs_owner *o, struct hs_request *req);
 void owner_publishes_resume(struct hs_owner *o);
 /* Whether a delayed PUBLISH can now proceed. */
 bool owner_publishes_ready(const struct hs_owner *o);
-/* Whether the first delayed PUBLISH waits for other nodes, which only a step can change. */
+/* Whether the first delayed PUBLISH waits for other nodes, so polling cannot help. */
 bool owner_publishes_await_cluster(const struct hs_owner *o);
 /* At shutdown, refuses the delayed PUBLISH requests. */
 void owner_publishes_abandon(struct hs_owner *o);
@@ -316,8 +316,8 @@ void owner_delivered(struct hs_owner *o, struct hs_receivers *to, uint32_t n);
 void owner_pubsub_report(struct hs_owner *o);
 /* Whether owner_keep_frame() will find room for a frame of this length after the next step. */
 bool owner_can_deliver(struct hs_owner *o, uint32_t len);
-/* After the step of a frame: stores it and hands it to our clients, as the core has asked. True if
- * the frame was returned to its reactor. */
+/* Stores a frame that the core has just processed, and delivers it to local subscribers, as the
+ * core requested. Returns true if the frame was returned to its reactor. */
 bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in);
 /* Announces a new snapshot to reactors with subscribers, whose shard channels may have moved. */
 void owner_tell_changed(struct hs_owner *o);
@@ -364,7 +364,7 @@ bool owner_meet_told(struct hs_owner *o, const struct hs_action *a);
 
 /* log_lines.c */
 void owner_note(struct hs_owner *o, const struct hs_action *a);
-/* Reports messages that our subscribers will never get. The ID is zeros if it is unknown. */
+/* Reports n messages that local subscribers will never get. An unknown publisher is all zeros. */
 void owner_missed(struct hs_owner *o, const struct hs_node_id *publisher, uint64_t n);
 /* Logs how many lines were suppressed, where the rate limit allows. Call periodically. */
 void owner_notes_flush(struct hs_owner *o);

@@ -54,7 +54,7 @@ static bool push(struct owner_port *p, const struct hs_out *out)
 
 bool owner_port_push(struct owner_port *p, const struct hs_out *out)
 {
-    /* A copy can wait for the reactor's next iteration, like any other returned frame. */
+    /* HS_OUT_COPY is not urgent: it wakes the reactor only if the reactor waits for frames. */
     p->gave_back = p->gave_back || out->kind == HS_OUT_COPY;
     p->dirty = p->dirty || out->kind != HS_OUT_COPY;
     bool pushed = push(p, out);

@@ -8,7 +8,7 @@
  * A PUBLISH blocks its client while half of the chunk pool is in use, a reactor has a backlog
  * (OWNER_PUBSUB_N, OWNER_PUBSUB_BYTES), or the core reports that the cluster is behind. This also
  * bounds the delay of control messages in the ring. If there is no room for a peer's messages, a
- * run (a batch from hearsayd) is fetched again later, but a server's PUBLISH is lost and reported.
+ * run (a batch from hearsayd) is fetched again later, but a Redis PUBLISH is lost and reported.
  */
 #include "owner_int.h"
 
@@ -115,7 +115,7 @@ static bool reactors_take(const struct hs_owner *o)
     for (uint32_t r = 0; r < o->ports_n; r++) {
         const struct hs_pubsub_flow *flow = o->ports[r].ends.flow;
         all = all && owner_port_takes_pubsub(&o->ports[r]);
-        /* Our own clients must not sustain a backlog, which would starve other publishers. */
+        /* Local publishers must not sustain a backlog, which would starve remote publishers. */
         all = all && !has_backlog_at(o, r, OWNER_BACKLOG_BYTES) && !o->has_backlog;
         links += atomic_load_explicit(&flow->links, memory_order_relaxed);
         behind += atomic_load_explicit(&flow->behind, memory_order_relaxed);

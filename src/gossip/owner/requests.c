@@ -45,7 +45,7 @@ void hs_owner_net_tune(const struct hs_conf *conf, struct hs_net_tune *out)
         .stall_timeout_ms = timeout_ms > STALL_MIN_MS ? timeout_ms : STALL_MIN_MS,
         .client_timeout_s = conf->timeout_s,
         .tcp_keepalive_s = conf->tcp_keepalive_s,
-        .link_keepalive_s = (timeout_ms + 499) / 500, /* two timeouts, in whole seconds */
+        .link_keepalive_s = (timeout_ms + 499) / 500, /* two node timeouts, in seconds */
         .verify_senders = conf->verify_node_id,
         .links_per_ip = share_of(conf->links_per_address, conf->nodes_max),
         .clients_per_ip = share_of(conf->clients_per_address, (conf->maxclients + 1) / 2),
@@ -56,7 +56,7 @@ void hs_owner_net_tune(const struct hs_conf *conf, struct hs_net_tune *out)
 
 static void adopt_conf(struct hs_owner *o, struct hs_request *req)
 {
-    if (req->conf_n != o->conf_n) { /* applying it would undo a concurrent change */
+    if (req->conf_n != o->conf_n) { /* the request would undo a concurrent change */
         req->err = HS_CMD_ERR_CONF_CHANGED;
         owner_answer(o, req);
         return;

@@ -1,7 +1,7 @@
 /* runs.c - the owner lends the core's repair buffer to the reactors.
  *
- * A received run is copied once, into the repair buffer. Reactors send and deliver it from there.
- * The core does not reuse a block while it is lent.
+ * A received message batch (run) is copied once, into the repair buffer. Reactors send and deliver
+ * it from there. The core does not reuse a block while it is lent.
  *
  * Bound: HS_LENT_BLOCKS_MAX blocks, which stalled links can keep for a node timeout. Beyond that,
  * runs are copied into chunks.
@@ -11,7 +11,7 @@
 #include <string.h>
 
 enum {
-    DELEGATED_MIN = 8 * 1024, /* the owner copies shorter runs itself, which is cheaper */
+    DELEGATED_MIN = 8 * 1024, /* smaller batches are cheaper to copy on the owner thread */
     BUSY_BYTES = 256 * 1024,  /* block fill level from which huge pages pay off */
 };
 
@@ -49,12 +49,12 @@ bool owner_runs_borrow(struct hs_owner *o, uint32_t off, struct hs_out *out)
     out->off = off % HS_FRAME_FLOOR;
     if (out->chunk != NULL)
         return true;
-    /* The block is not lent, so no reactor is still writing to it. */
+    /* No reactor holds a reference to the block, so none is still writing to it. */
     return owner_chunks_copy(&o->chunks, hs_core_runs(o->core) + off, out);
 }
 
-/* A single reactor takes its entries in order, so it copies a run before it sends the run. Several
- * reactors would have to wait for each other, so the owner copies for them. */
+/* With one reactor, the reactor does the copy: its queue is ordered, so the copy precedes any send.
+ * Several reactors would have to wait for each other, so the owner thread copies instead. */
 bool owner_runs_store(struct hs_owner *o, const struct hs_in *in)
 {
     uint32_t off = o->runs.store_off;

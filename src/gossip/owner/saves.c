@@ -9,9 +9,9 @@
 #include "owner_int.h"
 
 enum {
-    DEFER_MS_PER_NODE = 10, /* on average; a save costs about a microsecond per node */
+    DEFER_MS_PER_NODE = 10, /* mean delay of a save; saving takes about 1 us per node */
     DEFER_NODES_MAX = 2000,
-    FLEET_DEFER_MS = 20000, /* a fleet member saves only contacts, which may be old */
+    FLEET_DEFER_MS = 20000, /* fleet mode saves only contact addresses, which may be stale */
     DEFERRALS_MAX = 8,      /* longest deferral under constant change, in quiet periods */
     OVERLOAD_MS = 600000,   /* extra deferral under overload, since votes may need the disk */
 };

@@ -39,7 +39,7 @@ void owner_step_into(struct hs_owner *o, struct hs_chunk *chunk, const struct hs
         o->counters[HS_OWNER_STEP_NS_MAX] = ns;
 }
 
-/* First reports the connects that could not be queued, which must precede any other event. */
+/* Also tells the core of connects that could not be queued, before any other event can run. */
 bool owner_may_step(struct hs_owner *o)
 {
     bool room = take_chunk(o) != NULL;

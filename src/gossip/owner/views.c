@@ -63,7 +63,7 @@ static struct hs_published *take(struct hs_owner *o)
     uint32_t place = 0;
     if (p != NULL)
         return p;
-    p = hs_reserve(sizeof(*p)); /* most of the configuration is never touched */
+    p = hs_reserve(sizeof(*p)); /* paged in on demand; most of the struct stays untouched */
     if (p == NULL)
         return NULL;
     atomic_store_explicit(&p->keepers, 1, memory_order_relaxed);

@@ -56,16 +56,16 @@ static uint32_t publishes_need(const struct hs_cmd *cmd)
     return need;
 }
 
-/* A member that may also get the stream needs the number, which only the full header has. Version
- * 1.3 gets the stream as soon as it is sparse, which may be before we are. */
+/* Whether a direct copy needs a sequence number, and so a full header, because the tree may deliver
+ * it too. A version 1.3 peer may switch to the tree before this node does. */
 static bool needs_number(const struct hs_core *c, const struct link *link)
 {
     return !link->has_header ||
            (link->reads_mesh && (c->mesh.is_sparse || c->nodes_n >= HS_MESH_NODES / 2));
 }
 
-/* All receivers share two encodings: with the full and with the light header. A step adds at
- * most one PING, which overtakes the messages. */
+/* Sends the messages, encoded at most twice: with the full and with the light header. At most one
+ * peer also gets a PING (see lacks_ping()), which is sent ahead of the messages. */
 uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
 {
     uint16_t type = cmd->sharded ? HS_MSG_PUBLISHSHARD : HS_MSG_PUBLISH;

@@ -1,8 +1,7 @@
-/* recv_publish.c - PUBLISH and PUBLISHSHARD: a message for our subscribers.
- */
+/* recv_publish.c - passes received PUBLISH and PUBLISHSHARD messages to local subscribers. */
 #include "core_int.h"
 
-/* The publisher's node has sent this copy to us directly. */
+/* Handles a message that came directly from its publisher, not through the broadcast tree. */
 void core_recv_publish(struct hs_core *c, uint16_t sender, const struct message *m)
 {
     if (core_tree_is_duplicate(c, sender, m->view))

@@ -1,12 +1,11 @@
-/* recv_tree.c - runs, announcements, and the numbered copies that a direct member gets.
- */
+/* recv_tree.c - receives message batches (runs), announcements and numbered PUBLISH frames. */
 #include "tree.h"
 
-/* A full queue drops runs, and the peer never acknowledges those. A peer that asks for more after
- * so long without progress has nothing in flight. */
+/* Batches dropped from a full send queue are never acknowledged. If a peer requests messages after
+ * this long without progress, its count of unacknowledged bytes is reset. */
 enum { DROPPED_MS = 2000 };
 
-/* The sender of this frame is no peer yet. It has to repeat its announcements when it is. */
+/* Records a dropped frame from a non-peer, so that new peers are asked to announce again. */
 void core_tree_ignored(struct hs_core *c, const struct hs_view *v)
 {
     if (c->mesh.tree != NULL && v->type == HS_MSG_TREE)
@@ -43,14 +42,14 @@ static bool is_echo(const struct hs_core *c, const struct stream *s)
     return !is_fleet(c) && s->key == tree_key_of(c, SELF);
 }
 
-/* Stores, forwards and delivers a run that contains our next message. */
+/* Stores, forwards and delivers a batch that contains the next expected message. */
 static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *run,
                      const struct hs_event *ev)
 {
     const struct hs_view *v = ev->msg;
     uint64_t end = run->first + run->messages_n;
 
-    /* Version 1.3 sends unnumbered copies to a member that can never be sparse. */
+    /* If this node disables the sparse mesh, a version 1.3 publisher sends it a direct copy. */
     if (s->has_tickets) {
         tree_ticket_read(c, s, v);
     } else if ((run->is_sole_copy || core_mesh_is_enabled(c)) && !is_echo(c, s)) {
@@ -114,7 +113,7 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev
     }
 }
 
-/* Sets the first position of a stream that is new to us. */
+/* Decides from which message this node starts to receive a newly discovered stream. */
 static struct stream *learn_stream(struct hs_core *c, struct stream *s,
                                    const struct hs_announcement *a)
 {
@@ -132,7 +131,7 @@ static struct stream *learn_stream(struct hs_core *c, struct stream *s,
     return s;
 }
 
-/* Messages from before this node joined are no loss, even if the first peer did not know them. */
+/* Skips messages published before this node joined, without counting them as lost. */
 static void skip_unowed(struct hs_core *c, struct stream *s, const struct hs_announcement *a)
 {
     int64_t active_at = c->now.mono.ms - a->idle_ms;
@@ -144,8 +143,8 @@ static void skip_unowed(struct hs_core *c, struct stream *s, const struct hs_ann
     tree_owe(c, s, c->mesh.tree->open);
 }
 
-/* `s` is NULL if the stream is unknown. A stream from before this node joined is recorded too,
- * because all nodes that saw it may restart before a partitioned node returns. */
+/* Records that a stream has ended; `s` is NULL if unknown. Even streams older than this node are
+ * recorded, because all other nodes may restart before a partitioned node returns to ask. */
 static void read_end(struct hs_core *c, struct stream *s, const struct hs_announcement *a)
 {
     const struct tree *t = c->mesh.tree;
@@ -192,7 +191,7 @@ static struct stream *announced_stream(struct hs_core *c, uint32_t peer,
     return learn_stream(c, tree_stream_start(c, a->key, a->incarnation), a);
 }
 
-/* The peer gets the stream from this position on. */
+/* Makes the peer a child: this node forwards the stream to it, starting at `position`. */
 static void adopt(struct hs_core *c, struct stream *s, uint32_t peer, uint64_t position)
 {
     struct tree *t = c->mesh.tree;
@@ -208,7 +207,7 @@ static void adopt(struct hs_core *c, struct stream *s, uint32_t peer, uint64_t p
     t->backlog |= peer_bit(peer);
     t->sources[s->has_tickets].is_shared |= is_own(t, s);
     if (position < s->oldest)
-        tree_owe_now(c, s, peer_bit(peer)); /* it relies on runs that we have dropped since */
+        tree_owe_now(c, s, peer_bit(peer)); /* tell the peer that those messages are gone */
 }
 
 static void read_announcement(struct hs_core *c, uint32_t peer, const struct hs_announcement *a)
@@ -283,7 +282,7 @@ void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *e
     tree_peer_review(c, peer);
 }
 
-/* Our children need the message too. */
+/* Stores a directly received PUBLISH, so that this node can forward it down the tree. */
 static void store_direct(struct hs_core *c, struct stream *s, const struct hs_publish *message)
 {
     struct hs_run run = {
@@ -298,8 +297,8 @@ static void store_direct(struct hs_core *c, struct stream *s, const struct hs_pu
     tree_stream_advance(c, s, s->next + 1);
 }
 
-/* A publisher may take us for a direct member before or while our peers relay its stream. True if
- * the tree has delivered this ordinary PUBLISH, or is going to. */
+/* A message can arrive twice: directly from its publisher, and through the broadcast tree. Returns
+ * true if the tree has delivered, or will deliver, this direct PUBLISH. */
 bool core_tree_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_view *v)
 {
     if (c->mesh.tree == NULL || v->type != HS_MSG_PUBLISH || (v->marks & HS_VIEW_LIGHT) != 0 ||
@@ -312,7 +311,7 @@ bool core_tree_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_
     struct hs_publish message;
 
     if (end != 0 && (v->frame[HS_OFF_ABILITIES] & HS_ABLE_STREAMS) != 0)
-        return true; /* the publisher had not read our header yet */
+        return true; /* the publisher did not yet know that this node receives tree broadcasts */
     if (!core_mesh_is_enabled(c) || end == 0 || end >= HS_TREE_NUMBER_MAX ||
         incarnation >= HS_TREE_NUMBER_MAX || (s != NULL && incarnation < s->incarnation))
         return false;

@@ -1,8 +1,9 @@
 /* tree.h - the state of the broadcast trees, and the functions that their files share.
  *
- * docs/internals/broadcast.md has the design. A position is the number of the next message that a
- * node needs. A peer is a member with which this node exchanges streams: a neighbour of the sparse
- * mesh, or a direct member that either side has chosen. Sets of peers are bit masks.
+ * docs/internals/broadcast.md has the design. A stream is one publisher's numbered messages, and a
+ * run is a frame with a batch of those messages. A position is the number of the next message that
+ * a node needs. A peer is a member with which this node exchanges streams: a neighbour of the
+ * sparse mesh, or a direct member that either side has chosen. Sets of peers are bit masks.
  */
 #ifndef HEARSAY_CORE_TREE_H
 #define HEARSAY_CORE_TREE_H
@@ -10,174 +11,174 @@
 #include "core_int.h"
 
 enum {
-    PEERS_MAX = 16, /* a settled node has about six neighbours */
+    PEERS_MAX = 16, /* a node in a stable mesh has about six neighbours */
     NO_PEER = PEERS_MAX,
-    MARKS = 4,                    /* in a publisher's window */
-    BLOCK_BYTES = HS_FRAME_FLOOR, /* the longest run fits */
+    MARKS = 4,                    /* progress checkpoints per publisher's send window */
+    BLOCK_BYTES = HS_FRAME_FLOOR, /* a repair buffer block fits the largest batch */
     BLOCK_RUNS = 2048,
     BLOCKS_MAX = HS_REPAIR_MIB,
     RETENTION_MS = 60000,      /* an older message is no longer worth delivering */
-    REPAIR_MS = 200,           /* far above the time that a run needs to cross the cluster */
+    REPAIR_MS = 200,           /* repair timeout; far above a broadcast's normal latency */
     SLACK_MAX_MS = 2000,       /* a longer timer delay is a stall, not overload */
-    ACK_BYTES = 256 * 1024,    /* of runs, after which a peer acknowledges */
-    LINK_BYTES = 1024 * 1024,  /* of unacknowledged runs, at which a link takes no more */
-    WINDOW_MAX = 1 << 20,      /* 200 MB/s at a round trip of 5 ms through the tree */
-    STUCK_MS = 2000,           /* without progress, after which nobody waits for a peer */
-    REMEMBER_MS = 3600 * 1000, /* the last position of a publisher that has restarted or left */
+    ACK_BYTES = 256 * 1024,    /* a peer acknowledges after receiving this many bytes */
+    LINK_BYTES = 1024 * 1024,  /* sending on a link pauses at this many unacknowledged bytes */
+    WINDOW_MAX = 1 << 20,      /* largest send window: 200 MB/s at a 5 ms round trip */
+    STUCK_MS = 2000,           /* publishers stop waiting for a peer stalled this long */
+    REMEMBER_MS = 3600 * 1000, /* how long to keep a departed publisher's last position */
 };
 
-/* What we know about one peer in one stream. */
+/* One peer's progress in one message stream, as far as this node knows. */
 struct edge {
     uint64_t oldest, next;       /* the peer holds the messages in [oldest, next) */
-    uint64_t sent;               /* of a child: its position once our runs have arrived */
-    uint64_t lows[HS_TREE_LOWS]; /* of a child: its last report */
-    uint64_t key_sum;            /* of a child: the nodes that have reached lows[0] */
-    int64_t moved_at;            /* mono ms since when it is behind without progress */
+    uint64_t sent;               /* children only: number of the next message to send */
+    uint64_t lows[HS_TREE_LOWS]; /* children only: lowest positions in the child's subtree */
+    uint64_t key_sum;            /* children only: sum of ID hashes of nodes that reached lows[0] */
+    int64_t moved_at;            /* monotonic ms when the peer last advanced or fell behind */
 };
 
-/* The wait for announced messages (tree_parent.c). */
+/* Tracks messages that a peer has announced but that have not arrived (tree_parent.c). */
 struct gap {
-    uint64_t target;  /* the announced position; the wait is over at or above it */
-    int64_t since;    /* mono ms */
-    int64_t asked_at; /* mono ms when the parent was chosen */
+    uint64_t target;  /* the gap is closed once stream.next reaches this number */
+    int64_t since;    /* monotonic ms when the wait began */
+    int64_t asked_at; /* monotonic ms when the parent was chosen */
     bool was_flowing; /* the previous parent was still sending when it was replaced */
-    uint8_t tries;    /* parents asked since we last kept up */
+    uint8_t tries;    /* repair requests since this node was last up to date */
 };
 
 struct stream {
     uint64_t key, incarnation;
-    uint64_t oldest, next;           /* as in struct edge, for this node */
-    uint64_t stable;                 /* position that every member is known to have reached */
-    uint64_t highest;                /* position that a peer has announced */
-    uint64_t runs_from, runs_end;    /* its runs have sequence numbers in this range */
-    uint64_t marks[MARKS];           /* positions that end a part of the window, newest first */
-    uint64_t reported[HS_TREE_LOWS]; /* to the parent */
-    int64_t born_at, active_at;      /* mono ms of the first message, and of the last change */
-    int64_t kept_until;              /* mono ms before which only a full table forgets the stream */
-    uint64_t missed_n;               /* skipped messages that no note has reported yet */
-    uint64_t ticket;                 /* the last message of a ticket stream; 0 for none */
-    int64_t turn_at; /* mono ms since when that ticket has its turn; 0 while it waits */
+    uint64_t oldest, next;           /* this node holds the messages in [oldest, next) */
+    uint64_t stable;                 /* every member has all messages below this number */
+    uint64_t highest;                /* highest `next` that any peer has announced */
+    uint64_t runs_from, runs_end;    /* range of tree.runs that holds this stream's batches */
+    uint64_t marks[MARKS];           /* positions that trigger a progress report, newest first */
+    uint64_t reported[HS_TREE_LOWS]; /* subtree positions last reported to the parent */
+    int64_t born_at, active_at;      /* monotonic ms of the first message and the last change */
+    int64_t kept_until;              /* before this monotonic ms, evict only if the table is full */
+    uint64_t missed_n;               /* lost messages that have not been reported yet */
+    uint64_t ticket;                 /* publisher's queue number for a large send window, or 0 */
+    int64_t turn_at; /* monotonic ms when the large window was granted or used, or 0 */
     struct gap gap;
     uint32_t heard;    /* peers that have announced the stream */
-    uint32_t attached; /* heard peers that have a parent, or are the publisher */
+    uint32_t attached; /* peers known to have a parent or to be the publisher */
     uint32_t children;
-    uint32_t served; /* peers that have a parent or an offer, so their announcements can wait */
-    uint32_t chain;  /* the next stream in its hash bucket, plus 1 */
+    uint32_t served; /* peers that have or were offered a parent; announcing to them can wait */
+    uint32_t chain;  /* 1 + index of the next stream in the hash bucket */
     uint8_t parent;
-    bool asks_resend; /* in the next announcement to the parent */
-    bool may_skip;    /* a gap before the parent's next run is a loss */
-    bool has_tickets; /* instead of clients' messages (tree_tickets.c) */
-    bool has_ended;   /* only its last position is kept, for nodes that have not reached it */
-    struct hs_node_id publisher; /* once that member has been removed; zeros before */
+    bool asks_resend; /* the next announcement asks the parent to retransmit */
+    bool may_skip;    /* treat messages missing before the parent's next batch as lost */
+    bool has_tickets; /* carries send window requests (tree_tickets.c), not client messages */
+    bool has_ended;   /* only the final position is kept, so lagging nodes can detect loss */
+    struct hs_node_id publisher; /* all zeros until the publisher is removed from the cluster */
     struct edge edges[PEERS_MAX];
 };
 
-/* A frame in the repair buffer. */
+/* One batch of messages (a run), kept for forwarding and retransmission. */
 struct stored_run {
-    uint64_t end;      /* the position after it */
-    uint64_t previous; /* the stream's runs_end before this run */
-    uint32_t off, len; /* in tree.bytes */
+    uint64_t end;      /* number of the batch's last message, plus 1 */
+    uint64_t previous; /* 1 + sequence number of the same stream's previous batch */
+    uint32_t off, len; /* the frame's location in tree.bytes */
     uint16_t stream, messages_n;
-    uint32_t at; /* mono ms, truncated; at most RETENTION_MS before its block's last run */
+    uint32_t at; /* arrival, in truncated monotonic ms; a block spans at most RETENTION_MS */
 };
 
 struct block {
     uint64_t runs_end;
-    int64_t opened_at; /* mono ms */
-    uint32_t place;    /* in tree.bytes, in blocks */
+    int64_t opened_at; /* monotonic ms */
+    uint32_t place;    /* the block starts at tree.bytes + place * BLOCK_BYTES */
     uint32_t used, runs_n;
 };
 
 struct tree_peer {
     struct hs_link link;
-    struct hs_link chosen_on; /* where its last HS_TREE_WANTED came, if it is in tree.choosers */
-    int64_t progress_at;      /* mono ms when it last announced a higher position in any stream */
-    int64_t awaited_at;       /* mono ms since when it owes us a tree frame; 0 if it does not */
-    int64_t received_at;      /* mono ms when a run or a part of a frame last arrived */
-    uint64_t cursor;          /* the next run to consider for it */
-    uint64_t waits_at;        /* tree.stored when in_flight reached ACK_BYTES */
-    int64_t moved_at;         /* mono ms when in_flight last changed */
-    uint32_t in_flight;       /* bytes of runs that it has not acknowledged */
-    uint32_t received;        /* bytes of runs that we have not acknowledged */
+    struct hs_link chosen_on; /* link on which the peer last sent HS_TREE_WANTED */
+    int64_t progress_at;      /* monotonic ms when the peer last advanced in any stream */
+    int64_t awaited_at;       /* monotonic ms since when a reply from the peer is due, or 0 */
+    int64_t received_at;      /* monotonic ms when message data last came from the peer */
+    uint64_t cursor;          /* next entry of tree.runs to consider sending to the peer */
+    uint64_t waits_at;        /* value of tree.stored when in_flight reached ACK_BYTES */
+    int64_t moved_at;         /* monotonic ms when in_flight last changed */
+    uint32_t in_flight;       /* bytes sent to the peer and not yet acknowledged */
+    uint32_t received;        /* bytes received from the peer and not yet acknowledged */
     uint16_t node;
     bool owes_reset;
-    bool owes_receiving; /* HS_TREE_RECEIVING */
+    bool owes_receiving; /* set HS_TREE_RECEIVING in the next frame to the peer */
 };
 
-/* One of the two streams that this node publishes. */
+/* A stream that this node publishes: either client messages or send window requests. */
 struct source_stream {
-    uint64_t incarnation_min; /* above all that earlier processes with our ID have used */
+    uint64_t incarnation_min; /* exceeds every incarnation of earlier processes with this ID */
     uint32_t place;           /* the stream's index plus 1; 0 before the first message */
-    bool is_shared;           /* another node may have one of its messages */
+    bool is_shared;           /* a message of this stream may have reached another node */
 };
 
-/* The slowest node of our stream, while that node is behind the rest (tree_pace.c). */
+/* The slowest receiver of this node's messages, while it lags behind the rest (tree_pace.c). */
 struct straggler {
     uint64_t position;
-    uint64_t allowed; /* our position up to which its progress lets us publish */
-    int64_t since;    /* mono ms when it reached `position` */
+    uint64_t allowed; /* this node may publish up to this message number */
+    int64_t since;    /* monotonic ms when the receiver reached `position` */
     bool is_too_slow;
 };
 
 enum turn_state { TURN_NONE, TURN_QUEUED, TURN_HELD, TURN_ENDING };
 
-/* This node's turn with a large window (tree_tickets.c). */
+/* This node's claim on a large send window, which publishers use in turn (tree_tickets.c). */
 struct window_turn {
     enum turn_state state;
-    uint64_t highest_ticket; /* that any node has drawn */
-    uint64_t bytes_from;     /* tree.published when the turn began */
-    uint64_t last_mark;      /* of an ending turn: the position that the cluster has to reach */
-    int64_t needed_at;  /* mono ms when a PUBLISH last waited, or filled a part of the window */
-    uint32_t tickets_n; /* of other nodes, as of the last count */
-    uint32_t ahead_n;   /* tickets that precede ours */
+    uint64_t highest_ticket; /* highest queue number that any node has taken */
+    uint64_t bytes_from;     /* value of tree.published when the window was granted */
+    uint64_t last_mark;      /* release the window once the cluster reaches this position */
+    int64_t needed_at;       /* monotonic ms when a PUBLISH last waited or crossed a checkpoint */
+    uint32_t tickets_n;      /* other nodes that hold or await a large window */
+    uint32_t ahead_n;        /* nodes ahead of this node in the queue */
     bool is_count_due;
 };
 
 struct tree {
-    uint32_t modern;    /* peers with HS_ABLE_STREAMS */
-    uint32_t chosen;    /* direct members that we want as peers */
-    uint32_t choosers;  /* direct members that want us as a peer */
-    uint32_t open;      /* peers */
+    uint32_t modern;    /* peers that advertise HS_ABLE_STREAMS */
+    uint32_t chosen;    /* full-mesh members that this node selected as peers */
+    uint32_t choosers;  /* full-mesh members that selected this node as a peer */
+    uint32_t open;      /* bit mask of the entries in use in `peers` */
     uint32_t urgent;    /* peers that get a tree frame at the end of this step */
-    uint32_t owed;      /* peers that are owed an announcement */
-    uint32_t backlog;   /* peers that may have runs to get, and room for them */
+    uint32_t owed;      /* peers for which a stream announcement is pending */
+    uint32_t backlog;   /* peers that may have unsent batches and can accept more */
     uint32_t turn;      /* the peer that got the last periodic announcement */
-    bool has_ignored;   /* a frame of a neighbour that was no peer */
-    int64_t tick_at;    /* mono ms; 0 while nothing is pending */
-    int64_t joined_at;  /* mono ms since when this node is a member; 0 before */
-    int64_t owed_from;  /* mono ms; we are owed the whole of a stream that began since */
+    bool has_ignored;   /* a tree frame was dropped because its sender was not a peer */
+    int64_t tick_at;    /* monotonic ms when the timer is due; 0 if not armed */
+    int64_t joined_at;  /* monotonic ms when this node joined the cluster, or 0 */
+    int64_t owed_from;  /* streams begun after this monotonic ms must arrive in full */
     int64_t late_ms;    /* how late the timer ran recently */
-    int64_t changed_at; /* mono ms when a peer last came or went while streams existed; or 0 */
-    int64_t chosen_at;  /* mono ms of the last choice among the direct members */
+    int64_t changed_at; /* monotonic ms of the last peer change while streams existed, or 0 */
+    int64_t chosen_at;  /* monotonic ms when tree_choose_peers() last selected peers */
     bool is_choice_due;
-    bool is_streaming; /* this node or another member knows a stream */
-    bool has_backlog;  /* HS_CMD_BACKLOG */
-    bool is_flushing;  /* HS_CMD_FLUSH */
+    bool is_streaming; /* some member is known to have published a message */
+    bool has_backlog;  /* delivery to local subscribers is behind (HS_CMD_BACKLOG) */
+    bool is_flushing;  /* shutdown waits for peers to fetch messages (HS_CMD_FLUSH) */
     struct tree_peer peers[PEERS_MAX];
 
-    struct source_stream sources[2]; /* by has_tickets */
-    uint64_t published;              /* bytes of our runs, ever */
+    struct source_stream sources[2]; /* [0] client messages, [1] send window requests */
+    uint64_t published;              /* total bytes that this node has published */
     uint64_t published_at_mark[MARKS];
-    uint64_t confirmed;        /* the highest position in our stream that a peer has announced */
-    uint64_t evicted_missed_n; /* stream.missed_n of forgotten streams */
-    uint64_t members_sum, summed_version; /* the keys of all members, as of this core version + 1 */
+    uint64_t confirmed;                   /* some peer has this node's messages below this number */
+    uint64_t evicted_missed_n;            /* unreported lost messages of evicted streams */
+    uint64_t members_sum, summed_version; /* cached sum of member ID hashes; its core version + 1 */
     struct straggler straggler;
     struct window_turn window;
     uint32_t active_n; /* streams with a message in the last second */
 
     uint32_t streams_n;
-    uint64_t runs_from, runs_end; /* sequence numbers in the repair buffer */
-    uint64_t stored;              /* bytes, ever */
+    uint64_t runs_from, runs_end; /* range of sequence numbers in use in `runs` */
+    uint64_t stored;              /* total bytes ever added to the repair buffer */
     uint64_t places;              /* a bit for each block in use */
     uint32_t blocks_n;
     struct block blocks[BLOCKS_MAX]; /* oldest first */
 
-    /* Set once. */
+    /* The fields below are set at start-up and survive a reset. */
     uint32_t blocks_max, streams_max;
-    uint32_t *buckets; /* streams_max of them: a stream's index plus 1 */
-    uint32_t *owes;    /* by stream: the peers that are owed its announcement */
+    uint32_t *buckets; /* hash table of streams_max entries: stream index + 1 */
+    uint32_t *owes;    /* per stream: peers for which an announcement is pending */
     struct stream *streams;
-    struct stored_run *runs; /* a ring */
+    struct stored_run *runs; /* ring buffer, indexed by run_at() */
     uint8_t *bytes;
 };
 
@@ -219,13 +220,13 @@ static inline bool is_own(const struct tree *t, const struct stream *s)
     return s == source_of(t, s->has_tickets);
 }
 
-/* The key of a member's stream. Its ticket stream has the complement. */
+/* The ID hash that identifies a member's message stream. The member's ticket stream uses ~key. */
 static inline uint64_t tree_key_of(const struct hs_core *c, uint16_t node)
 {
     return core_id_hash(0, c->hot[node].id.hex);
 }
 
-/* The peers that may hear of the stream. */
+/* The peers that may be told of the stream. Older versions lack ticket and ended streams. */
 static inline uint32_t tree_audience(const struct tree *t, const struct stream *s)
 {
     return s->has_tickets || s->has_ended ? t->modern : t->open;
@@ -241,7 +242,7 @@ static inline struct stored_run *run_at(const struct tree *t, uint64_t seq)
     return &t->runs[seq & ((uint64_t)t->blocks_max * BLOCK_RUNS - 1)];
 }
 
-/* NULL if a newer stream has taken its place. */
+/* The stream of a stored batch; NULL if the stream has ended or its table entry was reused. */
 static inline struct stream *stream_of_run(const struct tree *t, uint64_t seq)
 {
     struct stream *s = &t->streams[run_at(t, seq)->stream];

@@ -1,4 +1,4 @@
-/* tree_buffer.c - the repair buffer: the runs of all streams, in the order of their arrival.
+/* tree_buffer.c - the repair buffer: recent message batches of all streams, in arrival order.
  *
  * The buffer is also the send queue of every link, so a slow peer costs no memory of its own. It
  * consists of blocks, and takes a further block only if a peer may still need the oldest block. A
@@ -6,7 +6,7 @@
  */
 #include "tree.h"
 
-enum { BLOCKS_KEPT = 4 }; /* of runs that are not stable, for a node that becomes a peer later */
+enum { BLOCKS_KEPT = 4 }; /* blocks kept for future peers, unless all members have the data */
 
 static void drop_run(struct tree *t)
 {
@@ -50,11 +50,11 @@ static bool may_be_needed(const struct hs_core *c, const struct block *b)
         if (s == NULL || run_at(t, seq)->end <= s->stable)
             continue;
         bool is_kept = t->blocks_n <= BLOCKS_KEPT;
-        if (is_kept && !s->has_tickets) /* the last ticket never becomes stable */
+        if (is_kept && !s->has_tickets) /* the last ticket never falls below s->stable */
             return true;
         for (uint32_t left = is_kept ? s->children : tree_audience(t, s); left != 0;) {
             uint32_t peer = peers_pop(&left);
-            /* A publisher has its own messages. */
+            /* A peer never needs the messages that it published itself. */
             if (s->edges[peer].next < run_at(t, seq)->end &&
                 tree_key_of(c, t->peers[peer].node) != s->key)
                 return true;
@@ -82,7 +82,7 @@ static bool has_room(const struct hs_core *c, const struct block *b, uint32_t le
            c->now.mono.ms - b->opened_at <= RETENTION_MS;
 }
 
-/* Adds a run that leads to the position `end`. The caller writes the frame to the result. */
+/* Reserves space for a batch of messages below number `end`. Returns where to write the frame. */
 uint8_t *tree_buffer_append(struct hs_core *c, struct stream *s, uint32_t len, uint64_t end,
                             uint16_t messages_n)
 {
@@ -109,7 +109,7 @@ uint8_t *tree_buffer_append(struct hs_core *c, struct stream *s, uint32_t len, u
     return t->bytes + r->off;
 }
 
-/* The stream's first stored run that a node at this position needs; runs_end if there is none. */
+/* The stream's first stored batch with a message at or after `position`; t->runs_end if none. */
 uint64_t tree_buffer_find(const struct tree *t, const struct stream *s, uint64_t position)
 {
     uint64_t found = t->runs_end;
@@ -121,7 +121,7 @@ uint64_t tree_buffer_find(const struct tree *t, const struct stream *s, uint64_t
     return found;
 }
 
-/* Our position at an earlier time, or the oldest stored position if that is higher. */
+/* The value that s->next had at time `at`, or s->oldest if that is higher. */
 uint64_t tree_buffer_position_at(const struct hs_core *c, const struct stream *s, int64_t at)
 {
     const struct tree *t = c->mesh.tree;

@@ -1,16 +1,16 @@
-/* tree_choice.c - which direct members this node chooses as peers.
+/* tree_choice.c - selects this node's broadcast peers among full-mesh members.
  *
  * A full mesh has a link to every member, and the trees use a few of those links. In a small
  * cluster all members are peers, so a message takes one hop. In a larger cluster a node chooses its
- * successors on three rings. An overlay member needs no choice, because the overlay is connected.
+ * successors on three hash rings. Members of the sparse mesh use their mesh neighbours instead.
  */
 #include "tree.h"
 
 enum {
-    ALL_PEERS_MAX = 12,       /* other members; this leaves places for members that are joining */
-    SILENT_KEPT_MAX = 6,      /* silent peers that stay chosen beside their substitutes */
-    CHOICE_MS = 500,          /* between two choices while no link changes */
-    CHOICE_NODES_PER_MS = 50, /* of the pause after a choice, which scans all members */
+    ALL_PEERS_MAX = 12,       /* select all members up to this count; leaves room for joiners */
+    SILENT_KEPT_MAX = 6,      /* unresponsive peers kept in addition to their replacements */
+    CHOICE_MS = 500,          /* interval between peer selections while no link changes */
+    CHOICE_NODES_PER_MS = 50, /* selection scans all members, so pause 1 ms per this many */
 };
 
 struct choice {
@@ -32,7 +32,7 @@ static bool is_candidate(const struct hs_core *c, uint16_t ix)
     return c->cold[ix].link_state == LINK_UP && c->links[c->cold[ix].outbound.ix].reads_streams;
 }
 
-/* The member has stalled, is cut off, does not know us yet, or has no free place. */
+/* Whether a reply is overdue: the peer is stalled, cut off, full, or unaware of this node. */
 static bool is_silent(const struct hs_core *c, uint16_t ix)
 {
     const struct tree *t = c->mesh.tree;
@@ -42,7 +42,7 @@ static bool is_silent(const struct hs_core *c, uint16_t ix)
            c->now.mono.ms - t->peers[peer].awaited_at >= STUCK_MS + tree_slack_ms(c);
 }
 
-/* False if there are too many candidates. */
+/* Selects every eligible member as a peer. Returns false if there are too many. */
 static bool choose_all(const struct hs_core *c, struct choice *choice)
 {
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
@@ -78,7 +78,7 @@ static void choose_successors(const struct hs_core *c, struct choice *choice)
     }
 }
 
-/* A peer that is no longer chosen is closed once it has been told (tree_send.c). */
+/* Opens the selected peers. tree_send.c notifies and then closes the deselected peers. */
 static void apply(struct hs_core *c, const struct choice *choice)
 {
     struct tree *t = c->mesh.tree;
@@ -96,13 +96,13 @@ static void apply(struct hs_core *c, const struct choice *choice)
         chosen |= peer_bit(peer);
         if (t->peers[peer].awaited_at != 0 &&
             c->now.mono.ms - t->peers[peer].awaited_at >= CHOICE_MS)
-            t->urgent |= peer_bit(peer); /* it may have ignored our request */
+            t->urgent |= peer_bit(peer); /* repeat the unanswered request to become peers */
     }
     t->urgent |= chosen ^ t->chosen;
     t->chosen = chosen;
 }
 
-/* Renews the choice if that is due. True if a change still waits for its turn. */
+/* Selects peers again if due. Returns true if the rate limit has postponed a needed selection. */
 bool tree_choose_peers(struct hs_core *c)
 {
     struct tree *t = c->mesh.tree;

@@ -1,8 +1,7 @@
-/* tree_commands.c - the owner's commands: waiting publishers, a delivery backlog, a flush.
- */
+/* tree_commands.c - handles the owner thread's commands for flow control and shutdown. */
 #include "tree.h"
 
-/* Acknowledgements are withheld during a backlog, so parents stop sending and publishers wait. */
+/* While local delivery lags, acknowledgements are withheld, which pauses upstream senders. */
 static void set_backlog(struct tree *t, bool has_backlog)
 {
     t->has_backlog = has_backlog;
@@ -36,7 +35,7 @@ bool hs_core_is_flushed(const struct hs_core *c)
     const struct stream *s = t == NULL ? NULL : own_stream(t);
 
     if (t != NULL && t->window.state != TURN_NONE)
-        return false; /* HS_CMD_FLUSH returns the ticket */
+        return false; /* the claim on a large send window must be released first */
     if (s == NULL)
         return true;
     for (uint32_t left = t->open; left != 0;) {

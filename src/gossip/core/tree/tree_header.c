@@ -1,8 +1,7 @@
-/* tree_header.c - what ordinary headers say about streams, and which members read streams.
- */
+/* tree_header.c - advertises and detects support for tree broadcast in heartbeat headers. */
 #include "tree.h"
 
-/* A node is owed messages from the moment at which it first knows another member. */
+/* Records when this node first knew another member. All later broadcasts must reach this node. */
 void core_tree_join(struct hs_core *c)
 {
     struct tree *t = c->mesh.tree;
@@ -40,7 +39,7 @@ void core_tree_read_header(struct hs_core *c, struct link *link, const uint8_t *
     t->is_choice_due |= link->outbound && !link->has_header;
 }
 
-/* False if all other members are known to be servers or older versions. */
+/* False if no other member supports tree broadcast: all are Redis, Valkey or older hearsayd. */
 bool tree_may_have_reader(const struct hs_core *c)
 {
     if (c->mesh.tree->open != 0 || c->mesh.overlay_n > 0 ||
@@ -52,8 +51,8 @@ bool tree_may_have_reader(const struct hs_core *c)
     return false;
 }
 
-/* Whether our messages form a stream. A stream never pauses, because a reader that has been
- * removed may come back. A named node may be about to find its cluster. */
+/* Whether to publish through the tree. Stays true after the first message, because a removed member
+ * may return. Also true with a cluster name, because the node may be about to join. */
 bool core_tree_has_readers(const struct hs_core *c)
 {
     return c->mesh.tree != NULL &&

@@ -4,8 +4,8 @@
  */
 #include "tree.h"
 
-enum { BLOCKS_MIN = 2 };       /* one is dropped while the other is filled */
-enum { STREAMS_PER_NODE = 3 }; /* its messages, its tickets and an ended stream */
+enum { BLOCKS_MIN = 2 };       /* one block is dropped while the other is filled */
+enum { STREAMS_PER_NODE = 3 }; /* client messages, send window requests, and one ended stream */
 
 _Static_assert(STREAMS_PER_NODE *HS_NODES_MAX <= UINT16_MAX, "a run names its stream in 16 bits");
 
@@ -25,7 +25,7 @@ size_t core_tree_size(const struct hs_core_opts *opts)
            (size_t)HS_LENT_BLOCKS_MAX * BLOCK_BYTES;
 }
 
-/* `mem` is zeroed and core_tree_size() long. */
+/* `mem` must point to core_tree_size() zeroed bytes. */
 struct tree *core_tree_init(void *mem, const struct hs_core_opts *opts)
 {
     struct tree *t = mem;
@@ -47,7 +47,7 @@ uint8_t *hs_core_runs(const struct hs_core *c)
     return c->mesh.tree->bytes;
 }
 
-/* The streams of one cluster must not follow a reset node into another. */
+/* Discards all streams, so that a reset node cannot carry messages into another cluster. */
 void core_tree_stop(struct hs_core *c)
 {
     struct tree *t = c->mesh.tree;

@@ -1,15 +1,15 @@
 /* tree_pace.c - backpressure from the whole cluster to a publisher.
  *
- * Each node reports the lowest positions of its subtree to its parent. The publisher marks one run
- * in each quarter of its window, and a report goes out at once when a position passes a mark.
+ * Each node reports the lowest positions of its subtree to its parent. The publisher marks one
+ * batch per quarter of its send window as a checkpoint. Passing a checkpoint triggers a report.
  */
 #include "tree.h"
 
 enum {
-    SHARES_PART = 4,       /* of the repair buffer: the small windows of all members together */
-    WINDOW_MIN = 16 << 10, /* below this, reports would outnumber small messages */
-    STRAGGLER_MS = 300,    /* for a quarter of a large window: about 1 MB/s */
-    MEMBERS_PER_SLOW = 32, /* members for each node that may be left behind */
+    SHARES_PART = 4,       /* all default send windows together get 1/4 of the repair buffer */
+    WINDOW_MIN = 16 << 10, /* with a smaller send window, reports would outnumber messages */
+    STRAGGLER_MS = 300,    /* time allowed to receive WINDOW_MAX / 4 bytes: about 1 MB/s */
+    MEMBERS_PER_SLOW = 32, /* a publisher may outrun one slow node per this many members */
 };
 
 static void insert(uint64_t lows[HS_TREE_LOWS], uint64_t position)
@@ -36,12 +36,12 @@ bool tree_pace_is_stuck(const struct hs_core *c, const struct stream *s, uint32_
     return still_ms_of(c, s, peer) >= STUCK_MS / 2;
 }
 
-/* The lowest positions in our subtree, ascending, and UINT64_MAX where it has no more nodes. */
+/* Fills `lows` with the lowest positions in this node's subtree, ascending; UINT64_MAX pads. */
 void tree_pace_lows(const struct hs_core *c, const struct stream *s, uint64_t lows[HS_TREE_LOWS])
 {
     const struct tree *t = c->mesh.tree;
-    /* While the tree grows, a peer without a parent is in no subtree, and may be about to become
-     * our child. */
+    /* Also count peers without a parent: no subtree reports their progress yet, and they may soon
+     * become children of this node. */
     uint32_t left = s->children | (t->modern & ~s->attached);
     bool is_rootless = s->children == 0 && is_own(t, s);
 
@@ -65,7 +65,7 @@ void tree_pace_lows(const struct hs_core *c, const struct stream *s, uint64_t lo
     }
 }
 
-/* The run that led to our position was marked. */
+/* Records the current position as a checkpoint, at which progress is reported to the parent. */
 void tree_pace_mark(struct stream *s)
 {
     memmove(s->marks + 1, s->marks, (MARKS - 1) * sizeof(s->marks[0]));
@@ -81,7 +81,7 @@ uint32_t hs_core_publish_window(const struct hs_core *c)
         WINDOW_MIN);
 }
 
-/* Our stream has advanced by a run of `len` bytes. True if that run is marked. */
+/* Accounts for a published batch of `len` bytes. True if the batch becomes a checkpoint. */
 bool tree_pace_published(struct hs_core *c, struct stream *s, uint32_t len)
 {
     struct tree *t = c->mesh.tree;
@@ -89,7 +89,7 @@ bool tree_pace_published(struct hs_core *c, struct stream *s, uint32_t len)
     if (!s->has_tickets) {
         bool begins_turn = t->window.state == TURN_HELD && t->published == t->window.bytes_from;
         t->published += len + HS_RUN_COST;
-        /* The first run of a turn may be its only one, and the turn ends with a report. */
+        /* Always mark the first batch in a large window: its release needs a progress report. */
         if (!begins_turn &&
             t->published - t->published_at_mark[0] < hs_core_publish_window(c) / MARKS)
             return false;
@@ -101,7 +101,7 @@ bool tree_pace_published(struct hs_core *c, struct stream *s, uint32_t len)
     return true;
 }
 
-/* The messages in a quarter of the window. */
+/* The number of messages between the last two checkpoints: a quarter of the send window. */
 static uint64_t quarter_of(const struct stream *s)
 {
     return s->marks[0] > s->marks[1] ? s->marks[0] - s->marks[1] : 1;
@@ -115,8 +115,8 @@ static bool passes_mark(const struct stream *s, uint64_t from, uint64_t to)
     return from < to && to < s->marks[MARKS - 1] && to - from >= quarter_of(s);
 }
 
-/* Owes the parent a report if the positions have changed. True while a child is behind, because
- * the report may then change with time alone. */
+/* Schedules a progress report to the parent if the subtree's positions have changed. Returns true
+ * while a descendant is behind, because a timeout alone may then change the report. */
 bool tree_pace_report(struct hs_core *c, struct stream *s, bool is_tick)
 {
     uint64_t lows[HS_TREE_LOWS];
@@ -124,7 +124,7 @@ bool tree_pace_report(struct hs_core *c, struct stream *s, bool is_tick)
     if (s->parent == NO_PEER)
         return false;
     tree_pace_lows(c, s, lows);
-    /* While the whole subtree keeps up, one report per mark is enough. */
+    /* While the whole subtree keeps up, one report per checkpoint is enough. */
     bool has_straggler = is_tick || s->has_tickets || lows[0] < s->marks[MARKS / 2];
 
     for (uint32_t k = 0; k < HS_TREE_LOWS; k++)
@@ -141,7 +141,7 @@ static uint64_t bulk_of(const struct hs_core *c, const uint64_t lows[HS_TREE_LOW
     return lows[later(sooner(c->members.n / MEMBERS_PER_SLOW, HS_TREE_LOWS - 1), 1)];
 }
 
-/* All active publishers share the straggler's rate. */
+/* Time allowed for the slowest node to receive a quarter of every active publisher's window. */
 static int64_t straggler_ms(const struct hs_core *c)
 {
     int64_t bytes = later(c->mesh.tree->active_n, 1) * hs_core_publish_window(c);
@@ -149,7 +149,7 @@ static int64_t straggler_ms(const struct hs_core *c)
     return sooner(STRAGGLER_MS * bytes / WINDOW_MAX, STUCK_MS) + tree_slack_ms(c);
 }
 
-/* Measures the rate of the slowest node. We publish at half that rate while the node catches up. */
+/* Measures the slowest receiver's rate. Publishing runs at half that rate until it catches up. */
 void tree_pace_watch(struct hs_core *c)
 {
     const struct stream *s = own_stream(c->mesh.tree);
@@ -174,7 +174,7 @@ void tree_pace_watch(struct hs_core *c)
     }
 }
 
-/* Whether all nodes that we wait for have reached this position in one of our streams. */
+/* Whether all receivers, except those too slow to wait for, have reached `position`. */
 bool tree_pace_has_spread(const struct hs_core *c, const struct stream *s, uint64_t position)
 {
     const struct straggler *g = &c->mesh.tree->straggler;

@@ -5,10 +5,10 @@
 #include "tree.h"
 
 enum {
-    SKIP_MS = 600,     /* by then, every peer has announced */
-    SETTLE_MS = 5000,  /* after a partition, every peer has reconnected */
-    DOUBLINGS_MAX = 5, /* of the wait: a node that is slow itself gains nothing by asking */
-    FLOWING_MS = 1000, /* between the packets of a congested link, with a retransmission */
+    SKIP_MS = 600,     /* wait for all peers' announcements before declaring a loss */
+    SETTLE_MS = 5000,  /* time for all peers to reconnect after a partition */
+    DOUBLINGS_MAX = 5, /* limit of the repair back-off; retries do not help a slow receiver */
+    FLOWING_MS = 1000, /* longest packet gap on a congested link, with one retransmission */
 };
 
 static bool holds_next(const struct stream *s, uint32_t peer)
@@ -22,7 +22,7 @@ static void wait_for_highest(struct hs_core *c, struct stream *s)
     s->gap.since = c->now.mono.ms;
 }
 
-/* The awaited messages have arrived. Only a node that keeps up returns to the shortest wait. */
+/* Restarts the repair timer. The back-off is reset only if this node is keeping up. */
 static void wait_again(struct hs_core *c, struct stream *s, bool has_caught_up)
 {
     if (has_caught_up || c->now.mono.ms - s->gap.since < REPAIR_MS)
@@ -30,10 +30,10 @@ static void wait_again(struct hs_core *c, struct stream *s, bool has_caught_up)
     wait_for_highest(c, s);
 }
 
-/* `peer` may be the present parent, which then sends its runs again. */
+/* Makes `peer` the parent and requests the missing messages. `peer` may already be the parent. */
 static void ask(struct hs_core *c, struct stream *s, uint32_t peer, bool may_skip)
 {
-    /* The peers of a node without a parent hold the publisher back on its behalf. */
+    /* If this node had no parent, tell all peers: they were slowing the publisher for it. */
     tree_owe_now(c, s,
                  s->parent == NO_PEER ? c->mesh.tree->open : peer_bit(peer) | peer_bit(s->parent));
     s->parent = (uint8_t)peer;
@@ -44,7 +44,7 @@ static void ask(struct hs_core *c, struct stream *s, uint32_t peer, bool may_ski
     COUNT(c, tree_grafts);
 }
 
-/* The parent has gone, or cannot continue our sequence. */
+/* Detaches from a parent that has disconnected or no longer holds the next needed message. */
 void tree_parent_drop(struct hs_core *c, struct stream *s)
 {
     s->parent = NO_PEER;
@@ -52,7 +52,7 @@ void tree_parent_drop(struct hs_core *c, struct stream *s)
     tree_owe_now(c, s, c->mesh.tree->open);
 }
 
-/* The peer has announced what it holds. */
+/* Handles a peer that may be ahead: starts the repair timer, and picks a parent if none is set. */
 void tree_parent_offered(struct hs_core *c, struct stream *s, uint32_t peer)
 {
     uint64_t position = s->edges[peer].next;
@@ -69,7 +69,7 @@ void tree_parent_offered(struct hs_core *c, struct stream *s, uint32_t peer)
     tree_schedule(c);
 }
 
-/* The peer that holds our next message and is furthest ahead. The parent is the last resort. */
+/* The most advanced peer that holds the next needed message. The parent is the last resort. */
 static uint32_t best_holder(const struct tree *t, const struct stream *s)
 {
     uint32_t best = NO_PEER;
@@ -82,7 +82,7 @@ static uint32_t best_holder(const struct tree *t, const struct stream *s)
     return best == NO_PEER && s->parent != NO_PEER && holds_next(s, s->parent) ? s->parent : best;
 }
 
-/* Of the peers that are ahead, the one with which the fewest messages are lost. */
+/* Among the peers ahead of this node, the one with the oldest messages, which minimizes loss. */
 static uint32_t longest_holder(const struct tree *t, const struct stream *s)
 {
     uint32_t best = NO_PEER;
@@ -96,7 +96,7 @@ static uint32_t longest_holder(const struct tree *t, const struct stream *s)
     return best;
 }
 
-/* No peer holds our next message. */
+/* Called when no peer holds the next needed message. After a timeout, skips the lost messages. */
 static void give_up(struct hs_core *c, struct stream *s, int64_t waited_ms)
 {
     uint32_t peer = longest_holder(c->mesh.tree, s);
@@ -124,7 +124,7 @@ static bool is_link_saturated(const struct hs_core *c, const struct stream *s)
            c->now.mono.ms - s->gap.asked_at < RETENTION_MS;
 }
 
-/* Called in each tick. True while announced messages are missing. */
+/* Requests overdue messages on each tick. Returns true while announced messages are missing. */
 bool tree_parent_review(struct hs_core *c, struct stream *s)
 {
     struct gap *g = &s->gap;

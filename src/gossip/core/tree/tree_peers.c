@@ -1,6 +1,6 @@
 /* tree_peers.c - the members that take part in the trees.
  *
- * The state of a peer lasts as long as the link on which we send to it. The two nodes may send on
+ * The state of a peer lasts as long as the link used to send to it. The two nodes may send on
  * different links, so a node that resets the state sends HS_TREE_RESET.
  */
 #include "tree.h"
@@ -41,7 +41,7 @@ void tree_peer_reset(struct hs_core *c, uint32_t peer)
     for (uint32_t i = 0; i < t->streams_n; i++) {
         struct stream *s = &t->streams[i];
         if (c->now.mono.ms - s->born_at > REPAIR_MS + tree_slack_ms(c))
-            t->changed_at = c->now.mono.ms; /* not the peers that the first message brings */
+            t->changed_at = c->now.mono.ms; /* ignore peers added as a new stream starts */
         s->edges[peer] = (struct edge){.moved_at = c->now.mono.ms};
         s->children &= ~bit;
         s->served &= ~bit;
@@ -55,7 +55,7 @@ void tree_peer_reset(struct hs_core *c, uint32_t peer)
         introduce_streams(c, peer);
 }
 
-/* Makes the node a peer, or moves a peer to another link. NO_PEER if all places are taken. */
+/* Makes the node a peer, or moves a peer to another link. NO_PEER if the peer table is full. */
 uint32_t tree_peer_open(struct hs_core *c, uint16_t node, struct hs_link link)
 {
     struct tree *t = c->mesh.tree;
@@ -83,7 +83,7 @@ uint32_t tree_peer_open(struct hs_core *c, uint16_t node, struct hs_link link)
     return peer;
 }
 
-/* The node has become a neighbour, or its link has been replaced. */
+/* Called when a node becomes a mesh neighbour, or when a neighbour's link is replaced. */
 void core_tree_link(struct hs_core *c, const struct neighbour *n)
 {
     tree_peer_open(c, n->node, n->link);
@@ -94,7 +94,7 @@ static bool is_up(const struct hs_core *c, struct hs_link l)
     return c->links[l.ix].up && c->links[l.ix].gen == l.gen;
 }
 
-/* A neighbour that exceeded PEERS_MAX takes the free slot. */
+/* Removes a peer, and gives its table entry to a mesh neighbour that did not fit before. */
 static void close_peer(struct hs_core *c, uint32_t peer)
 {
     struct tree *t = c->mesh.tree;
@@ -133,7 +133,7 @@ void tree_peer_review(struct hs_core *c, uint32_t peer)
         close_peer(c, peer);
 }
 
-/* One of the node's links has closed. */
+/* Called when a link to `node` closes. Moves the peer to another link, or removes the peer. */
 void core_tree_relink(struct hs_core *c, uint16_t node)
 {
     uint32_t peer = c->mesh.tree == NULL ? NO_PEER : tree_peer_of(c->mesh.tree, node);

@@ -1,15 +1,15 @@
-/* tree_publish.c - this node's own streams: their runs and incarnations.
- */
+/* tree_publish.c - publishes this node's messages, and keeps its streams apart across restarts. */
 #include "tree.h"
 
-enum { RUN_BYTES = 256 * 1024 }; /* a whole batch; a longer message gets its own run */
+enum { RUN_BYTES = 256 * 1024 }; /* size limit of a batch; a longer message is sent alone */
 
 enum { PROCESS_TAGS = 1 << 16 };
 
-/* Leaves room for a higher incarnation. */
+/* The limit for accepted stream incarnations, so that a successor's number cannot overflow. */
 static const uint64_t INCARNATION_MAX = HS_TREE_NUMBER_MAX - 2 * (uint64_t)PROCESS_TAGS;
 
-/* In a fleet the low bits identify the process, because clones may start in the same millisecond.
+/* Returns a stream generation number based on the clock. In fleet mode the low bits identify the
+ * process, because nodes cloned with the same ID may start in the same millisecond.
  */
 static uint64_t next_incarnation(const struct hs_core *c, const struct source_stream *source)
 {
@@ -19,7 +19,7 @@ static uint64_t next_incarnation(const struct hs_core *c, const struct source_st
     return (uint64_t)(later(later(c->now.wall.ms, 1), min) * tags + c->fleet.process % tags);
 }
 
-/* The stream for our next message, which begins now if necessary. */
+/* Returns the stream for this node's next message, and starts a new stream if necessary. */
 static struct stream *open_source(struct hs_core *c, bool has_tickets)
 {
     struct tree *t = c->mesh.tree;
@@ -39,7 +39,7 @@ static struct stream *open_source(struct hs_core *c, bool has_tickets)
     return s;
 }
 
-/* Publishes as many of the messages as fit into one run, and returns their number. */
+/* Publishes as many of the messages as fit into one batch, and returns their number. */
 static uint32_t publish_run(struct hs_core *c, struct stream *s, const struct hs_publish *messages,
                             uint32_t max)
 {
@@ -83,20 +83,20 @@ void tree_publish_ticket(struct hs_core *c, uint64_t ticket)
         &(struct hs_publish){.channel = bytes, .message = bytes, .message_len = sizeof(bytes)}, 1);
 }
 
-/* `frames` are the n messages that were just published, with ordinary headers. */
+/* Adds sequence numbers to the n PUBLISH frames just built, so receivers can drop duplicates. */
 void core_tree_number(struct hs_core *c, uint8_t *frames, uint32_t n)
 {
     const struct stream *s = own_stream(c->mesh.tree);
 
     c->mesh.tree->sources[false].is_shared = true;
     for (uint32_t i = 0; i < n; i++, frames += hs_get32(frames + HS_OFF_TOTLEN)) {
-        frames[HS_OFF_MESH] = HS_MESH_SPARSE; /* version 1.3 reads the number only then */
+        frames[HS_OFF_MESH] = HS_MESH_SPARSE; /* or version 1.3 ignores the sequence number */
         hs_put64(frames + HS_OFF_PUBLISH_INCARNATION, s->incarnation);
         hs_put64(frames + HS_OFF_PUBLISH_END, s->next - n + i + 1);
     }
 }
 
-/* No other node has any of our messages, so they can move to the new incarnation. */
+/* Moves this node's stream to a new incarnation. Safe only while no message has been sent. */
 static void rename_own(struct hs_core *c, struct stream *s)
 {
     struct tree *t = c->mesh.tree;
@@ -107,7 +107,7 @@ static void rename_own(struct hs_core *c, struct stream *s)
     tree_owe_now(c, s, t->open);
 }
 
-/* Peers learn the last position, and report the messages that they lack. */
+/* Ends a stream of this node, and announces its final position so that peers can report losses. */
 static void end_source(struct hs_core *c, struct stream *s)
 {
     struct tree *t = c->mesh.tree;
@@ -140,7 +140,7 @@ bool tree_own_heard(struct hs_core *c, const struct hs_announcement *a)
     return !has_tickets;
 }
 
-/* A clone gives up its ID. The streams of other publishers continue. */
+/* Ends this node's own streams when the node gives up an ID that another process also uses. */
 void core_tree_yield_id(struct hs_core *c)
 {
     struct tree *t = c->mesh.tree;
@@ -166,13 +166,13 @@ struct hs_topo_stream hs_core_last_stream(const struct hs_core *c)
                                    .last_ms = (uint64_t)later(s->active_at + ahead_ms, 0)};
 }
 
-/* The mono ms of a saved Unix time, which precedes this process even if the clock was set back. */
+/* Converts a saved Unix time to monotonic ms. The result is in the past, even after clock steps. */
 static int64_t saved_at(const struct hs_core *c, uint64_t wall_ms)
 {
     return c->now.mono.ms - later(c->now.wall.ms - (int64_t)(wall_ms % HS_TREE_NUMBER_MAX), 1);
 }
 
-/* All other nodes that knew the previous process's last position may have restarted too. */
+/* Restores the last position published before a restart, which no other node may remember. */
 void core_tree_restore(struct hs_core *c, const struct hs_topo_stream *saved)
 {
     if (c->mesh.tree == NULL || saved->messages_n == 0 || saved->messages_n >= HS_TREE_NUMBER_MAX ||

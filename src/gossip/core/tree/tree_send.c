@@ -1,16 +1,16 @@
-/* tree_send.c - what the trees send at the end of a step, and their timer.
+/* tree_send.c - sends pending broadcast frames after each event, and runs the tree timer.
  *
- * Other files only mark frames as pending. A step that runs out of room leaves the rest to a tick.
+ * Other files only mark frames as pending. If the output buffer fills, the timer sends the rest.
  */
 #include "tree.h"
 
 enum {
-    FRAME_BYTES = 16 * 1024, /* of a tree frame: about 500 announcements */
+    FRAME_BYTES = 16 * 1024, /* size limit of a tree frame: about 500 announcements */
     STEP_RUNS = 256,
-    ACTIONS_KEPT = 16, /* for the rest of the step */
+    ACTIONS_KEPT = 16, /* output actions reserved for the rest of the core's step */
     ACTIVE_MS = 1000,
-    /* A run in a link's queue keeps a whole send buffer in use, along with the runs for other
-     * links in that buffer. A link that owes an acknowledgement stops after this much traffic. */
+    /* A batch queued on one link pins a whole send buffer that other links share. Sending to a peer
+     * therefore pauses if this many bytes are stored while its acknowledgement is due. */
     PINNED_BYTES = 8 << 20,
 };
 
@@ -56,7 +56,7 @@ static uint32_t put_announcement(struct hs_core *c, struct stream *s, uint32_t p
     return hs_wire_put_announcement(dst, &a);
 }
 
-/* One tree frame. The peer stays urgent if more announcements are owed than fit. */
+/* Sends one frame of pending announcements. If some do not fit, the peer stays in tree.urgent. */
 static void announce(struct hs_core *c, uint32_t peer)
 {
     struct tree *t = c->mesh.tree;
@@ -98,7 +98,7 @@ static bool takes_runs(const struct tree *t, const struct tree_peer *p)
            (p->in_flight < LINK_BYTES && t->stored - p->waits_at < PINNED_BYTES);
 }
 
-/* Sends the run at the peer's cursor if the peer needs it. */
+/* Sends stored batch `seq` if the peer is a child in that stream and still needs the batch. */
 static void offer_run(struct hs_core *c, uint32_t peer, uint64_t seq)
 {
     struct tree *t = c->mesh.tree;

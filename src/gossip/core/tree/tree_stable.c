@@ -1,12 +1,12 @@
 /* tree_stable.c - proves that every member has a message, so that relays can reuse its memory.
  *
- * A report to the parent carries the sum of the keys of the nodes that it covers. The publisher
+ * A report to the parent carries the sum of the ID hashes of the subtree's nodes. The publisher
  * compares the total with the sum over all members. Unlike a count, the sum cannot hide a missing
  * node behind a node that two parents report.
  */
 #include "tree.h"
 
-/* The keys of this node and of the subtrees that have reached the position. */
+/* Sums the ID hashes of this node and of all nodes in subtrees that have reached `position`. */
 uint64_t tree_key_sum(const struct hs_core *c, const struct stream *s, uint64_t position)
 {
     uint64_t sum = tree_key_of(c, SELF);
@@ -31,7 +31,7 @@ static uint64_t members_sum(struct hs_core *c)
     return t->members_sum;
 }
 
-/* `s` is this node's own stream. A node that is alone may be about to find its cluster. */
+/* Advances s->stable in this node's own stream. A lone node waits, as it may be about to join. */
 void tree_stable_update(struct hs_core *c, struct stream *s)
 {
     uint64_t lows[HS_TREE_LOWS];

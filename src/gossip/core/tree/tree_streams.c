@@ -1,11 +1,11 @@
-/* tree_streams.c - the table of streams, their positions, and the announcements that are owed.
+/* tree_streams.c - the table of streams, their positions, and their pending announcements.
  *
  * The table is independent of the member table, so a node can relay and deliver the messages of a
  * publisher whose record has not arrived yet.
  */
 #include "tree.h"
 
-enum { TICK_MIN_MS = 50, TICK_SPREAD_MS = 100 }; /* random, or all nodes would tick together */
+enum { TICK_MIN_MS = 50, TICK_SPREAD_MS = 100 }; /* jitter keeps nodes from ticking together */
 
 void tree_schedule(struct hs_core *c)
 {
@@ -16,7 +16,7 @@ void tree_schedule(struct hs_core *c)
                      hs_prng_below(&c->prng, TICK_SPREAD_MS);
 }
 
-/* These peers get the stream's announcement with their next tree frame. */
+/* Queues an announcement of the stream for the next tree frame to each of `peers`. */
 void tree_owe(struct hs_core *c, const struct stream *s, uint32_t peers)
 {
     struct tree *t = c->mesh.tree;
@@ -34,7 +34,7 @@ void tree_owe_now(struct hs_core *c, const struct stream *s, uint32_t peers)
     c->mesh.tree->urgent |= peers & tree_audience(c->mesh.tree, s);
 }
 
-/* The present stream with this key, or NULL. */
+/* Returns the stream with this key that has not ended, or NULL. */
 struct stream *tree_stream_find(const struct tree *t, uint64_t key)
 {
     for (uint32_t place = t->buckets[key % t->streams_max]; place != 0;) {
@@ -46,7 +46,7 @@ struct stream *tree_stream_find(const struct tree *t, uint64_t key)
     return NULL;
 }
 
-/* Also finds a stream that has ended. */
+/* Returns the stream with this key and incarnation, even if it has ended; otherwise NULL. */
 struct stream *tree_stream_find_exact(const struct tree *t, uint64_t key, uint64_t incarnation)
 {
     for (uint32_t place = t->buckets[key % t->streams_max]; place != 0;) {
@@ -58,7 +58,7 @@ struct stream *tree_stream_find_exact(const struct tree *t, uint64_t key, uint64
     return NULL;
 }
 
-/* NIL16 if the publisher is no member. */
+/* Returns the node index of the stream's publisher, or NIL16 if the publisher is not a member. */
 static uint16_t publisher_of(const struct hs_core *c, const struct stream *s)
 {
     for (uint32_t i = 0; i < c->members.n; i++)
@@ -67,7 +67,7 @@ static uint16_t publisher_of(const struct hs_core *c, const struct stream *s)
     return NIL16;
 }
 
-/* The member's streams stay, so a member that is added again continues where it was. */
+/* Keeps a removed member's streams, so that delivery resumes in order if the member returns. */
 void core_tree_member_leaves(struct hs_core *c, uint16_t node)
 {
     const struct tree *t = c->mesh.tree;
@@ -100,7 +100,7 @@ static struct stream *find_obsolete(struct hs_core *c)
     return NULL;
 }
 
-/* The idlest stream. The present streams of members go last. */
+/* Picks the least recently used stream to evict, sparing members' live streams if possible. */
 static struct stream *find_idlest(const struct hs_core *c)
 {
     const struct tree *t = c->mesh.tree;
@@ -147,7 +147,7 @@ static struct stream *take_place(struct hs_core *c)
     return s;
 }
 
-/* An empty stream at position 0. The caller ends either this stream or its other incarnation. */
+/* Adds an empty stream. If a live stream has the same key, the caller must end one of the two. */
 struct stream *tree_stream_add(struct hs_core *c, uint64_t key, uint64_t incarnation)
 {
     struct tree *t = c->mesh.tree;
@@ -166,7 +166,7 @@ struct stream *tree_stream_add(struct hs_core *c, uint64_t key, uint64_t incarna
     return s;
 }
 
-/* The stream's missing messages could now only arrive out of order, so they are reported. */
+/* Ends the stream. Missing messages count as lost, because they could only arrive out of order. */
 void tree_stream_end(struct hs_core *c, struct stream *s)
 {
     struct tree *t = c->mesh.tree;
@@ -183,7 +183,7 @@ void tree_stream_end(struct hs_core *c, struct stream *s)
         tree_owe(c, s, t->open);
 }
 
-/* An empty stream at position 0, which replaces any other incarnation. */
+/* Starts an empty stream, and ends any earlier stream with the same key. */
 struct stream *tree_stream_start(struct hs_core *c, uint64_t key, uint64_t incarnation)
 {
     struct stream *earlier = tree_stream_find(c->mesh.tree, key);
@@ -193,7 +193,7 @@ struct stream *tree_stream_start(struct hs_core *c, uint64_t key, uint64_t incar
     return tree_stream_add(c, key, incarnation);
 }
 
-/* Gives up the messages before this position. The next tick reports them. */
+/* Skips the missing messages before `position`. The next tick reports them as lost. */
 void tree_stream_skip(struct hs_core *c, struct stream *s, uint64_t position)
 {
     if (position <= s->next)
@@ -209,8 +209,8 @@ void tree_stream_skip(struct hs_core *c, struct stream *s, uint64_t position)
     tree_schedule(c);
 }
 
-/* Reports the skipped messages of a stream, or with NULL those of forgotten streams. False if this
- * step has no room for the note. */
+/* Reports the lost messages of `s`, or of all evicted streams if `s` is NULL. Returns false if this
+ * step's output has no room for the report. */
 bool tree_report_missed(struct hs_core *c, struct stream *s)
 {
     uint64_t *missed_n = s == NULL ? &c->mesh.tree->evicted_missed_n : &s->missed_n;
@@ -229,7 +229,7 @@ bool tree_report_missed(struct hs_core *c, struct stream *s)
     return true;
 }
 
-/* A run up to this position has been stored. Children get the run, and the others hear of it. */
+/* Call after storing a batch. Schedules forwarding to children and announcements to all peers. */
 void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position)
 {
     struct tree *t = c->mesh.tree;

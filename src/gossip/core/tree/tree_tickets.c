@@ -1,18 +1,18 @@
-/* tree_tickets.c - publishers take turns with the large windows.
+/* tree_tickets.c - publishers take turns using a few large send windows.
  *
  * If all members sent a large message at once, no repair buffer could hold them. A publisher that
  * needs more than its small window therefore draws a ticket, as in Lamport's bakery algorithm. It
  * broadcasts the ticket in a stream of its own, and waits until the cluster has received it. The
- * lowest tickets have their turn. A ticket of 0 ends the turn.
+ * lowest tickets get the large windows. Broadcasting ticket 0 releases a window.
  */
 #include "tree.h"
 
 enum {
     TURNS_MAX = 6,
-    BLOCKS_PER_TURN = 5, /* with the small windows, less than half of the repair buffer */
-    IDLE_MS = 5000,      /* after which an unused turn ends */
-    CONTESTED_MS = 20,   /* the same while other publishers wait */
-    EXPIRY_MS = 10000,   /* a turn without messages for so long belongs to a crashed publisher */
+    BLOCKS_PER_TURN = 5, /* buffer blocks per large send window; all windows fill under half */
+    IDLE_MS = 5000,      /* a large send window is released after this long unused */
+    CONTESTED_MS = 20,   /* replaces IDLE_MS while other publishers are waiting */
+    EXPIRY_MS = 10000,   /* a large window's holder is presumed dead after this much silence */
 };
 
 static uint32_t turns_of(const struct hs_core *c)
@@ -50,7 +50,7 @@ static void insert(struct stream *lowest[TURNS_MAX], struct stream *s)
     }
 }
 
-/* True if the holder of this turn has crashed. */
+/* Whether the holder of a large send window has been silent long enough to be presumed dead. */
 static bool has_expired(struct hs_core *c, struct stream *s)
 {
     const struct stream *messages = tree_stream_find(c->mesh.tree, ~s->key);
@@ -60,7 +60,7 @@ static bool has_expired(struct hs_core *c, struct stream *s)
     return c->now.mono.ms - s->turn_at >= EXPIRY_MS + tree_slack_ms(c);
 }
 
-/* Publishers that crashed in the queue would otherwise cost EXPIRY_MS each. */
+/* Removes failing publishers from the queue, which each would otherwise block for EXPIRY_MS. */
 static void drop_tickets_of_failed(struct hs_core *c)
 {
     for (uint32_t i = 0; i < c->members.n; i++) {
@@ -96,7 +96,7 @@ static void count_tickets(struct hs_core *c)
     }
 }
 
-/* A PUBLISH of `len` bytes waits. A message that fits into the small window joins no queue. */
+/* Requests a large send window for a blocked PUBLISH, if `len` requires one or one is free. */
 void tree_ticket_wanted(struct hs_core *c, uint32_t len)
 {
     struct window_turn *w = &c->mesh.tree->window;
