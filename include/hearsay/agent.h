@@ -20,18 +20,18 @@ struct hs_tls;
 struct hs_events;
 
 struct hs_agent_conf {
-    const struct hs_conf *conf; /* as at start-up; outlives the agent */
+    const struct hs_conf *conf; /* start-up values; must outlive the agent */
     struct hs_node_id self;
-    struct hs_snapshot *snapshot; /* of struct hs_published */
-    uint32_t reader;              /* the first of 1 + agent_for_n reader numbers */
+    struct hs_snapshot *snapshot; /* holds a struct hs_published */
+    uint32_t reader;              /* first of 1 + agent_for_n snapshot reader indexes */
     struct hs_tls *tls;           /* NULL without TLS */
     struct hs_events *watch;
-    /* Asks the guard in this process. False: there is none. */
+    /* Passes a lease request to the guard in this process. Returns false if there is no guard. */
     bool (*ask_guard)(void *ctx, const struct hs_lease_request *q, struct hs_lease_reply *out);
     void *ask_guard_ctx;
 };
 
-/* Installs the fence, if one is configured. NULL with a sentence in why. */
+/* Installs the fence, if configured. On failure, returns NULL with an error message in `why`. */
 struct hs_agent *hs_agent_create(const struct hs_agent_conf *conf, char *why, size_t why_n);
 /* Removes the fence, unless a lease could not be ended. NULL is allowed. */
 void hs_agent_destroy(struct hs_agent *a);
@@ -41,10 +41,10 @@ int hs_agent_start(struct hs_agent *a);
  * still be served meanwhile. */
 void hs_agent_stop(struct hs_agent *a);
 
-/* Answers an authenticated request as a witness. False: the request is not for a witness. */
+/* Answers an authenticated lease request. Returns false unless it is for a witness (lease.h). */
 bool hs_agent_answer(struct hs_agent *a, const struct hs_lease_request *q,
                      struct hs_lease_reply *out);
-/* An address of `join` has answered: the agent asks that member first whether it is a guard. */
+/* Reports a `join` address that has answered. The agent's search for guards starts there. */
 void hs_agent_seed(struct hs_agent *a, const char *ip, uint16_t port);
 
 /* ---- status ---- */
@@ -60,16 +60,16 @@ struct hs_agent_server {
     enum hs_lease_state lease;
     bool is_closed;                 /* the fence refuses the server's clients */
     int64_t silent_ms;              /* for how long a command has had no reply */
-    char error[HS_AGENT_ERROR_LEN]; /* its last reply, if that was BUSY or LOADING */
+    char error[HS_AGENT_ERROR_LEN]; /* the server's last reply, if BUSY or LOADING */
 };
 
-/* In the order of agent-for. Returns how many. */
+/* Writes the status of each local server, in the order of agent-for, and returns the count. */
 uint32_t hs_agent_servers(struct hs_agent *a, struct hs_agent_server out[HS_AGENT_FOR_MAX]);
 
 enum hs_agent_value {
-    HS_AGENT_EXITS,      /* of local servers */
-    HS_AGENT_RENEWALS,   /* of leases */
-    HS_AGENT_EXPIRIES,   /* of leases: each closed a master's ports */
+    HS_AGENT_EXITS,      /* process exits of local servers */
+    HS_AGENT_RENEWALS,   /* lease renewals */
+    HS_AGENT_EXPIRIES,   /* expired leases; each closed a master's ports */
     HS_AGENT_RULES_LOST, /* times the nftables table was found changed or missing */
     HS_AGENT_UNSENT,     /* messages dropped, because a connection was down or full */
     HS_AGENT_COUNTERS,
@@ -78,7 +78,7 @@ enum hs_agent_value {
     HS_AGENT_SERVERS_WATCHED,
     HS_AGENT_MASTERS,
     HS_AGENT_MASTERS_LEASED,
-    HS_AGENT_MASTERS_FENCED, /* whose ports are closed now */
+    HS_AGENT_MASTERS_FENCED, /* masters whose client ports are closed now */
     HS_AGENT_GUARDS_UP,      /* guards that answer this agent */
     HS_AGENT_FENCE_READY,    /* 1: the nftables table is installed and intact */
     HS_AGENT_VALUES,

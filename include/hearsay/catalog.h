@@ -31,7 +31,7 @@ struct hs_catalog *hs_catalog_create(const struct hs_topo *t, const char *name);
 const struct hs_instance *hs_catalog_find(const struct hs_catalog *c, const char *name,
                                           uint32_t *n);
 
-/* Only HS_INSTANCE_PASSING gets traffic. The last state that applies counts. */
+/* Only HS_INSTANCE_PASSING gets traffic. If several states apply, the last in this list wins. */
 enum hs_instance_state {
     HS_INSTANCE_PASSING,
     HS_INSTANCE_FAILING,

@@ -86,7 +86,7 @@ bool hs_channel_sign(const struct hs_channel *ch, const char *key, struct hs_arg
 typedef bool hs_channel_witness(void *ctx, const struct hs_lease_request *q,
                                 struct hs_lease_reply *out);
 
-/* The text is in `out`, and is terminated. */
+/* These encode a message as NUL-terminated text in `out`, and return that text. */
 struct hs_arg hs_channel_put_request(const struct hs_lease_request *q,
                                      char out[HS_CHANNEL_TEXT_LEN]);
 struct hs_arg hs_channel_put_reply(const struct hs_lease_reply *r, char out[HS_CHANNEL_TEXT_LEN]);

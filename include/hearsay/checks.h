@@ -13,10 +13,10 @@
 struct hs_checks;
 
 struct hs_checks_conf {
-    struct hs_snapshot *snapshot; /* of struct hs_published, for this node's address */
+    struct hs_snapshot *snapshot; /* holds a struct hs_published with this node's address */
     uint32_t reader;
-    /* Gets the list of services.h, which stays valid until a later call has returned true.
-     * After false, the call is repeated soon. */
+    /* Receives the service list (format: services.h), which stays valid until a later call returns
+     * true. If the callback returns false, it is called again soon. */
     bool (*announce)(void *ctx, const char *services);
     void *ctx;
 };

@@ -35,9 +35,9 @@ struct hs_remote_conf {
     const char *socket_path; /* a Unix socket, instead of host and port */
     struct ssl_ctx_st *tls;  /* NULL: plain text */
     const char *sni;         /* may be NULL */
-    int64_t connect_ms;      /* per address, and again for the TLS handshake */
-    int64_t handshake_ms;    /* of TLS, if that may take longer than connect_ms */
-    int64_t reply_ms;        /* per call, read or write */
+    int64_t connect_ms;      /* connect timeout per address; also the TLS handshake timeout */
+    int64_t handshake_ms;    /* TLS handshake timeout, if longer than connect_ms */
+    int64_t reply_ms;        /* timeout of each call, read or write */
     size_t reply_max;        /* a longer reply is returned with is_cut */
     const atomic_bool *stop; /* ends any wait within 50 ms, with -ECANCELED; may be NULL */
 };

@@ -23,7 +23,7 @@
 struct hs_commands;
 
 struct hs_commands_conf {
-    struct hs_snapshot *snapshot;  /* of struct hs_published; reader = reactor */
+    struct hs_snapshot *snapshot;  /* holds a struct hs_published; reactor i is reader i */
     struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
     struct hs_monitor *monitor;    /* NULL without `monitor` */
     uint32_t reactors;

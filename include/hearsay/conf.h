@@ -46,7 +46,7 @@ struct hs_ranges {
 
 /* A server's host and client port. */
 struct hs_conf_host {
-    char name[HS_HOST_LEN]; /* or a numeric address */
+    char name[HS_HOST_LEN]; /* host name or numeric address */
     uint16_t port;
     uint16_t bus_port; /* 0 unless the address names one */
 };
@@ -90,7 +90,7 @@ struct hs_conf {
     char users[HS_USERS_LEN]; /* one line per user: name and rules, as in ACL LIST */
     struct hs_conf_limit outbuf[HS_LIMITS];
     uint64_t query_buffer_limit, maxmemory_clients;
-    uint32_t maxclients, clients_per_address; /* 0: half of maxclients */
+    uint32_t maxclients, clients_per_address; /* clients_per_address 0: half of maxclients */
     uint32_t timeout_s, tcp_keepalive_s, tcp_backlog;
     int64_t slowlog_slower_us, slowlog_max_len; /* -1 disables the slow log */
     int64_t acllog_max_len;
@@ -150,10 +150,10 @@ struct hs_conf {
     uint32_t guard_quorum; /* 0: a majority of the guards known */
     char guard_zone[256], guard_auth_user[256], guard_auth_pass[513];
     struct hs_ranges guard_auth_networks; /* see hs_conf_guard_auth_allows() */
-    uint32_t guard_silent_after_ms;       /* 0: silence is left to the servers */
+    uint32_t guard_silent_after_ms;       /* 0: only the servers fail over a silent master */
     uint32_t guard_restart_grace_ms;
     char guard_fence_script[HS_PATH_MAX];
-    uint32_t guard_block_period_s, guard_max_failovers; /* per node; per minute */
+    uint32_t guard_block_period_s, guard_max_failovers; /* per-node cooldown; limit per minute */
     /* the host agent */
     uint16_t agent_for[HS_AGENT_FOR_MAX]; /* client ports of the local servers */
     uint32_t agent_for_n;
@@ -202,8 +202,8 @@ struct hs_conf_result {
     char warned[256]; /* directives that already have a warning */
     char files[HS_CONF_FILES_MAX][HS_CONF_FILE_LEN];
     uint32_t files_n;
-    struct hs_conf_place places[HS_CONF_ROWS_MAX]; /* of each directive's value */
-    struct hs_conf_place users[HS_USERS_MAX];      /* of each line of hs_conf.users */
+    struct hs_conf_place places[HS_CONF_ROWS_MAX]; /* where each directive was set */
+    struct hs_conf_place users[HS_USERS_MAX];      /* where each ACL user was defined */
     char why[1024]; /* the error: file, line, offending text, nearest name */
 };
 
@@ -212,7 +212,7 @@ void hs_conf_defaults(struct hs_conf *c);
 /* argv as main() got it: [CONFIG_FILE] [--directive value ...]; "-" reads
  * standard input; `include` is followed. 0, or -1 with r->why. */
 int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result *r);
-/* Reads the same arguments and their files again. False with why. */
+/* Rereads the services from the command line and its files. On failure, sets `why`. */
 bool hs_conf_reload_services(const struct hs_conf *running, int argc, char **argv,
                              struct hs_conf_services *out, char *why, size_t why_n);
 /* Appends a warning to r->warnings, prefixed with the location `at`. */
@@ -307,9 +307,9 @@ const char *hs_conf_name(uint32_t i);
 size_t hs_conf_get(const struct hs_conf *c, uint32_t i, char *buf, size_t n);
 /* The directive of that name (any case, old spellings too), or HS_NIL. */
 uint32_t hs_conf_find(const char *name, size_t n);
-bool hs_conf_is_live(uint32_t i); /* CONFIG SET may change it */
-bool hs_conf_is_tls(uint32_t i);  /* setting it always reloads the TLS files */
-/* Whether it is a data store's directive: accepted anywhere, and without effect. */
+bool hs_conf_is_live(uint32_t i); /* whether CONFIG SET may change directive i */
+bool hs_conf_is_tls(uint32_t i);  /* whether setting directive i reloads the TLS files */
+/* Whether the name is a data-store directive, which is accepted anywhere and has no effect. */
 bool hs_conf_is_ignored(const char *name, size_t n);
 /* Enumerates the data-store directives for which CONFIG GET reports a constant, because tools
  * expect an answer. Returns the i-th name, or NULL after the last. */

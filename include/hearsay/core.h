@@ -43,8 +43,8 @@ struct hs_core_opts {
     uint32_t connects_max; /* connection attempts per tick; 256 suffices */
     uint32_t frozen_min;   /* fewest gossip entries to send without copying; 0: 32 */
     uint32_t mesh_nodes;   /* cluster size at which the sparse mesh starts; 0: never */
-    /* The size of the broadcast trees' repair buffer: a power of two, 2 to 32. With 0, a core that
-     * may be sparse takes 2, and any other core publishes as Redis does. */
+    /* Size of the pub/sub retransmission buffer: a power of two, 2 to 32. 0 selects 2 if the sparse
+     * mesh is enabled; otherwise 0 sends each message directly, as Redis does. */
     uint32_t repair_mib;
     uint64_t seed; /* the core's only source of randomness */
 };
@@ -62,14 +62,14 @@ struct hs_core_conf {
     bool replica_no_failover;
     bool allow_replica_migration;
     bool watch_only; /* this node never takes slots or a master */
-    bool is_monitor; /* its peers are other monitors only, never members of a user's cluster */
+    bool is_monitor; /* this node peers only with other monitors, never with the servers */
     bool tls_cluster;
     bool has_key;                   /* the bus uses TLS with a shared key */
     bool has_seeds;                 /* `join` is set */
     uint32_t hold_ms;               /* service-hold-time */
-    bool admits_unnamed;            /* a named node also talks to unnamed nodes */
-    uint32_t cluster_name;          /* a hash; 0 for none. This field and the next never change. */
-    uint32_t reap_after_ms;         /* 0 unless this node is a fleet member */
+    bool admits_unnamed;            /* also accept peers that have no cluster name */
+    uint32_t cluster_name;          /* hash of the name, or 0; constant, like reap_after_ms */
+    uint32_t reap_after_ms;         /* delay before down members are removed; 0 outside a fleet */
     uint16_t port, tls_port, cport; /* as announced to others */
     char announce_ip[HS_IP_LEN];    /* "": peers use our source address */
     char hostname[HS_HOSTNAME_MAX + 1];
@@ -98,7 +98,7 @@ struct hs_link_up {
     bool outbound;
     struct hs_dial dial;      /* outbound only */
     char peer_ip[HS_IP_LEN];  /* numeric text */
-    char local_ip[HS_IP_LEN]; /* our end's address */
+    char local_ip[HS_IP_LEN]; /* the address of the local socket */
 };
 
 enum hs_cmd_type {
@@ -126,9 +126,9 @@ enum hs_cmd_type {
     HS_CMD_DROP_CLOSES,   /* hard: whether a dropped message also closes its link */
     HS_CMD_PUBLISH,       /* publish, publish_n > 0, sharded; replies with the receiver count */
     HS_CMD_TAGS_SET,      /* tags; TAGS_SET and TAGS_DEL reply after the save */
-    HS_CMD_TAGS_DEL,      /* tags, of which only the keys count */
-    HS_CMD_PUBLISH_WAITS, /* epoch: the length that hs_core_may_publish() has just refused */
-    HS_CMD_BACKLOG,       /* hard: whether deliveries to our subscribers are piling up */
+    HS_CMD_TAGS_DEL,      /* tags: the keys to delete; values are ignored */
+    HS_CMD_PUBLISH_WAITS, /* epoch: byte count that hs_core_may_publish() has just refused */
+    HS_CMD_BACKLOG,       /* hard: whether deliveries to local subscribers are piling up */
     HS_CMD_SAVE_FAILED,   /* commands that wait for the disk get HS_CMD_ERR_NOT_SAVED */
     HS_CMD_FLUSH,         /* the process is about to stop: see hs_core_is_flushed() */
     HS_CMD_LEAVE,         /* hard: the process is stopping. HS_NOTE_LEFT follows. */
@@ -191,7 +191,7 @@ enum hs_cmd_err {
     HS_CMD_ERR_REPLICATE_MYSELF,
     HS_CMD_ERR_REPLICATE_REPLICA,
     HS_CMD_ERR_NOT_EMPTY,  /* REPLICATE on a master with slots */
-    HS_CMD_ERR_WATCH_ONLY, /* slots or a master for a node that only watches */
+    HS_CMD_ERR_WATCH_ONLY, /* a watch-only node cannot take slots or a master */
     HS_CMD_ERR_EPOCH_KNOWN_NODES,
     HS_CMD_ERR_EPOCH_SET,
     HS_CMD_ERR_FAILOVER_ON_MASTER,
@@ -203,8 +203,8 @@ enum hs_cmd_err {
     HS_CMD_ERR_CUT_OFF,       /* SETSLOT NODE, at a master that may have been replaced */
     HS_CMD_ERR_TAGS,          /* number: enum hs_tags_err */
     HS_CMD_ERR_NOT_SAVED,     /* SAVECONFIG or TAGS: a save has failed, and will be retried */
-    HS_CMD_ERR_CONF_CHANGED,  /* from the owner: the configuration changed concurrently */
-    HS_CMD_ERR_STOPPING,      /* from the owner: shutdown; number: messages not published */
+    HS_CMD_ERR_CONF_CHANGED,  /* owner thread: the configuration changed concurrently */
+    HS_CMD_ERR_STOPPING,      /* owner thread: shutting down; number: unpublished messages */
 };
 
 struct hs_event {
@@ -215,7 +215,7 @@ struct hs_event {
     bool is_busy;        /* DIAL_FAILED: the peer accepted, but did not finish the TLS handshake */
     bool is_rejected;    /* DIAL_FAILED: the TLS handshake failed */
     bool cannot_deliver; /* RECV of HS_MSG_RUN: the core must refetch these messages later */
-    bool caller_stores;  /* RECV of HS_MSG_RUN: the caller copies it, on HS_ACT_STORE */
+    bool caller_stores;  /* RECV of HS_MSG_RUN: the caller copies the frame on HS_ACT_STORE */
     uint32_t waited_ms;  /* RECV: how long the frame was queued */
     uint64_t saved_seq;
     int64_t deaf_ms; /* TICK: the longest time that input may have waited unread */
@@ -254,7 +254,7 @@ enum hs_note {
     HS_NOTE_PFAIL_CLEARED,
     HS_NOTE_REPORTED,       /* node; other: the voter that reported its failure */
     HS_NOTE_REPORT_DROPPED, /* node; other: the voter that withdrew its report */
-    HS_NOTE_FAIL,           /* node; other: who sent FAIL, HS_NIL for us; number: reports */
+    HS_NOTE_FAIL,           /* node; other: FAIL's sender, HS_NIL if local; number: reports */
     HS_NOTE_FAIL_CLEARED,
     HS_NOTE_STATE_OK,
     HS_NOTE_STATE_FAIL,       /* number: 0 slots uncovered, 1 minority */
@@ -263,8 +263,8 @@ enum hs_note {
     HS_NOTE_ROLE_MASTER,      /* node */
     HS_NOTE_ROLE_REPLICA,     /* node; other: its master */
     HS_NOTE_SLOTS_MOVED,      /* node: the new owner; number: how many */
-    HS_NOTE_EPOCH_COLLISION,  /* number: our new epoch; other: the colliding master */
-    HS_NOTE_EPOCH_BUMPED,     /* number */
+    HS_NOTE_EPOCH_COLLISION,  /* number: this node's new epoch; other: the colliding master */
+    HS_NOTE_EPOCH_BUMPED,     /* number: the new epoch */
     HS_NOTE_FORGOTTEN,        /* id; other: the sender, or HS_NIL for a command */
     HS_NOTE_TABLE_FULL,       /* id: a node that was not added */
     HS_NOTE_BAD_SENDER,       /* a frame that was ignored; number: its type */
@@ -275,7 +275,7 @@ enum hs_note {
     HS_NOTE_ELECTION_STARTED, /* number: epoch */
     HS_NOTE_ELECTION_EXPIRED,
     HS_NOTE_ELECTION_WON, /* number: epoch */
-    HS_NOTE_MF_STARTED,   /* other: the replica that asks us, HS_NIL for a command */
+    HS_NOTE_MF_STARTED,   /* other: replica asking for manual failover; HS_NIL: a command */
     HS_NOTE_MF_ABORTED,
     HS_NOTE_UPDATE_SENT, /* node: the receiver; other: the slot owner */
     HS_NOTE_RESUMED,     /* number: ms that the process or its reads stalled */
@@ -308,23 +308,23 @@ struct hs_action {
     uint8_t note; /* enum hs_note */
     bool sync, sharded;
     bool is_deferrable; /* SAVE: only the two epochs and other nodes changed; see HS_ACT_SAVE */
-    bool control;       /* goes before pub/sub on the same link */
+    bool control;       /* SEND: overtakes queued pub/sub on the same link */
     uint16_t err;       /* enum hs_cmd_err */
     uint16_t port;
     struct hs_link link;
     struct hs_dial dial;
-    uint32_t off, len; /* into hs_actions.bytes; of the ip text for CONNECT */
+    uint32_t off, len; /* a range of hs_actions.bytes; for CONNECT, the IP address */
     union {
-        struct hs_outline *outline; /* of SEND, or NULL */
-        uint32_t rank;              /* of ELECTION_PLANNED */
+        struct hs_outline *outline; /* SEND: the frame as a scatter-gather list, or NULL */
+        uint32_t rank;              /* ELECTION_PLANNED: this replica's rank */
     };
-    hs_ix node, other; /* of notes; HS_NIL for none */
+    hs_ix node, other; /* NOTE: the nodes concerned, or HS_NIL */
     union {
         uint64_t seq, token;
-        int64_t offset; /* of ELECTION_PLANNED */
+        int64_t offset; /* ELECTION_PLANNED: the replication offset */
     };
     int64_t number;
-    struct hs_node_id id; /* of notes, where node is not in the table */
+    struct hs_node_id id; /* NOTE: identifies a node that is not in the node table */
 };
 
 /* The output buffer of one step. hs_core_actions_max() entries and hs_core_bytes_max() bytes
@@ -334,7 +334,7 @@ struct hs_actions {
     uint32_t n, max;
     uint8_t *bytes;
     uint32_t bytes_n, bytes_max;
-    uint64_t lent_blocks; /* set by the caller: a bit for each block that must not be reused */
+    uint64_t lent_blocks; /* set by the caller: bitmap of repair buffer blocks still in use */
 };
 
 uint32_t hs_core_actions_max(const struct hs_core_opts *opts);
@@ -346,16 +346,16 @@ uint32_t hs_core_publish_need(const struct hs_publish *p);
 /* False if an unsharded HS_CMD_PUBLISH with bodies of `len` bytes should wait, because the cluster
  * is behind. The caller then repeats HS_CMD_PUBLISH_WAITS. Only a step changes the answer. */
 bool hs_core_may_publish(const struct hs_core *c, uint32_t len);
-/* The bytes that this node may have in flight. A longer batch should be split. */
+/* The pub/sub bytes that this node may have in flight. Split a batch that is longer. */
 uint32_t hs_core_publish_window(const struct hs_core *c);
 /* Whether other nodes hold all that this node has published. */
 bool hs_core_is_flushed(const struct hs_core *c);
-/* The final position of this node's messages, for the last save before a stop. */
+/* The final position of this node's pub/sub stream, for the last save before shutdown. */
 struct hs_topo_stream hs_core_last_stream(const struct hs_core *c);
 
 /* Whether the node is leaving its fleet. Its caller must then refuse PUBLISH. */
 bool hs_core_is_leaving(const struct hs_core *c);
-/* The repair buffer: blocks of HS_FRAME_FLOOR bytes, with a spare for each that may be lent. */
+/* Pub/sub retransmission buffer: HS_FRAME_FLOOR-byte blocks, plus spares for blocks being sent. */
 enum { HS_REPAIR_MIB = 32, HS_LENT_BLOCKS_MAX = 8 };
 uint8_t *hs_core_runs(const struct hs_core *c);
 
@@ -450,8 +450,8 @@ const char *hs_core_counter_name(uint32_t i);
 uint32_t hs_core_counters_n(void);
 
 enum hs_core_histogram {
-    HS_CORE_PONG_MS,  /* from a PING to its PONG */
-    HS_CORE_AGREE_MS, /* from our PFAIL to FAIL, whichever node decides */
+    HS_CORE_PONG_MS,  /* time from a PING to its PONG */
+    HS_CORE_AGREE_MS, /* time from the local PFAIL to FAIL, whichever node decides */
     HS_CORE_HISTOGRAMS,
 };
 const struct hs_histogram *hs_core_histogram(const struct hs_core *c, enum hs_core_histogram which);

@@ -30,9 +30,9 @@ void hs_dashboard_text_free(struct hs_dashboard_text *out);
 struct hs_dashboard_about {
     uint64_t events; /* the topology reflects all events up to this seq */
     int64_t node_timeout_ms;
-    const struct hs_node_id *only;         /* this node and its shard; NULL: all */
-    const struct hs_health_facts *facts;   /* about the same topology; or NULL */
-    const struct hs_health_report *report; /* on those facts; NULL without them */
+    const struct hs_node_id *only;         /* render only this node and its shard; NULL: all */
+    const struct hs_health_facts *facts;   /* health facts of the same topology, or NULL */
+    const struct hs_health_report *report; /* assessment of `facts`; NULL if that is NULL */
     const struct hs_topo_node *self;       /* the serving node; NULL in a recording */
     int64_t uptime_ms;
     int64_t now_ms;     /* Unix ms */

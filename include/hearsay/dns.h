@@ -14,7 +14,7 @@
 enum { HS_DNS_CLIENTS_MAX = 64 }; /* a further client displaces the longest-idle client */
 
 enum hs_dns_counter {
-    HS_DNS_NOERROR, /* the first six count replies, and have the values of their codes */
+    HS_DNS_NOERROR, /* the first six count replies; each value equals its DNS RCODE */
     HS_DNS_FORMERR,
     HS_DNS_SERVFAIL,
     HS_DNS_NXDOMAIN,

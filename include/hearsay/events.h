@@ -103,8 +103,8 @@ enum hs_events_kind {
 
 struct hs_events_row {
     const char *name;   /* "+fail" */
-    const char *fields; /* the keys its line may have, in their order */
-    bool urgent;        /* the notification script is called for it */
+    const char *fields; /* the keys that the event's line may have, in order */
+    bool urgent;        /* the event triggers the notification script */
     const char *help;
 };
 
@@ -122,7 +122,7 @@ struct hs_events;
 struct hs_tls;
 
 struct hs_events_conf {
-    struct hs_snapshot *snapshot;  /* of struct hs_published */
+    struct hs_snapshot *snapshot;  /* holds a struct hs_published */
     struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
     struct hs_tls *tls;            /* NULL without TLS */
     uint32_t reader;               /* the event thread's snapshot reader index */
@@ -137,7 +137,7 @@ void hs_events_destroy(struct hs_events *w);
 /* Runs until any thread calls hs_events_stop(). */
 void hs_events_run(struct hs_events *w);
 void hs_events_stop(struct hs_events *w);
-/* To be posted after each publication, to either snapshot. */
+/* The event thread's wake-up. Post it after publishing `snapshot` or `monitored`. */
 struct hs_wake *hs_events_wake(struct hs_events *w);
 
 /* Emits an event that another module detected, and wakes the listeners. The text is key=value
@@ -180,9 +180,9 @@ uint64_t hs_events_counter(const struct hs_events *w, uint32_t i);
 struct hs_script;
 
 struct hs_script_conf {
-    const char *path;     /* outlives the script */
+    const char *path;     /* must outlive the struct hs_script */
     uint32_t limit_ms;    /* timeout, which kills the script and its children */
-    uint32_t retry_ms;    /* before the first retry; doubled before each further one */
+    uint32_t retry_ms;    /* delay before the first retry; doubles with each retry */
     uint32_t tries_max;   /* attempts per event, including the first */
     uint32_t running_max; /* concurrent runs */
     uint32_t queue_max;   /* queued or running; overflow drops the least important */
@@ -204,7 +204,7 @@ void hs_script_run(struct hs_script *s);
 void hs_script_stop(struct hs_script *s);
 /* Reaps orphans that were reparented to this process, but not its own scripts. Any thread. */
 void hs_script_reap(struct hs_script *s);
-/* To be posted after events were added. */
+/* The script thread's wake-up. Post it after adding events. */
 struct hs_wake *hs_script_wake(struct hs_script *s);
 
 #endif

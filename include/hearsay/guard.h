@@ -26,16 +26,16 @@ enum {
     HS_GUARD_ACTIONS_MAX = 256,
     HS_GUARD_REASON_LEN = 128, /* the reason text of a pause */
     HS_GUARD_ZONE_LEN = 256,
-    HS_GUARD_ORDER_MS = 200, /* an older order must not be sent */
+    HS_GUARD_ORDER_MS = 200, /* a failover command older than this must not be sent */
 };
 
 struct hs_guard_conf {
-    bool acts;       /* false: observe only, and send no order */
+    bool acts;       /* false: observe only, and never start a failover */
     uint32_t quorum; /* guards that must agree; 0: a majority of the known guards */
     uint32_t silent_after_ms;
-    uint32_t restart_grace_ms; /* for a crashed master that has persistence */
-    uint32_t block_ms;         /* between two failovers of the same node */
-    uint32_t failovers_max;    /* per minute, in the whole cluster */
+    uint32_t restart_grace_ms; /* time for a crashed master with persistence to restart */
+    uint32_t block_ms;         /* minimum time between two failovers of the same node */
+    uint32_t failovers_max;    /* failover limit per minute, for the whole cluster */
     uint32_t node_timeout_ms;
     bool has_fence;               /* a fence script is configured */
     char zone[HS_GUARD_ZONE_LEN]; /* "" if not configured */
@@ -43,10 +43,10 @@ struct hs_guard_conf {
 
 struct hs_guard;
 size_t hs_guard_size(uint32_t nodes_max);
-/* In hs_guard_size() bytes of zeroed memory, aligned as hs_alloc() does. */
+/* Builds a guard in hs_guard_size() bytes of zeroed memory, aligned as by hs_alloc(). */
 struct hs_guard *hs_guard_init(void *memory, uint32_t nodes_max, const struct hs_guard_conf *conf,
                                hs_mono now);
-/* Restores a guard that was known before a restart. Call before the first view. */
+/* Restores a peer guard that was known before a restart. Call before the first EV_VIEW. */
 void hs_guard_know(struct hs_guard *g, const struct hs_node_id *id);
 
 enum { HS_GUARD_ELECTIONS_MAX = 64 }; /* further nodes are forgotten in a restart */
@@ -57,15 +57,14 @@ struct hs_guard_elections {
     uint32_t n;
     struct hs_guard_election {
         struct hs_node_id id;
-        int64_t blocked_ms,
-            barred_ms; /* until it can be replaced again; until it can stand again */
+        int64_t blocked_ms, barred_ms; /* time until the node may be replaced; may be a candidate */
     } v[HS_GUARD_ELECTIONS_MAX];
 };
 
 void hs_guard_elections(const struct hs_guard *g, struct hs_guard_elections *out);
 /* Changes with every election, and not with the passing of time. */
 uint64_t hs_guard_elections_version(const struct hs_guard *g);
-/* Before the first view: the elections that this guard knew when it last ran. */
+/* Restores the elections saved by this guard's previous process. Call before the first EV_VIEW. */
 void hs_guard_recall(struct hs_guard *g, const struct hs_guard_elections *e);
 
 /* ---- nodes, by an index that is stable while they are in the view ---- */
@@ -73,9 +72,9 @@ void hs_guard_recall(struct hs_guard *g, const struct hs_guard_elections *e);
 enum hs_guard_kind {
     HS_GUARD_NOBODY,  /* a free index */
     HS_GUARD_SELF,    /* this guard */
-    HS_GUARD_MASTER,  /* with slots: it votes, and is watched */
+    HS_GUARD_MASTER,  /* a master with slots: a voter that the guard watches */
     HS_GUARD_REPLICA, /* a candidate for promotion */
-    HS_GUARD_OTHER,   /* without slots: possibly a guard */
+    HS_GUARD_OTHER,   /* a node without slots, possibly a guard */
     HS_GUARD_SPARE,   /* a monitored master without slots: never a guard, and no voter */
 };
 
@@ -84,11 +83,11 @@ struct hs_guard_node {
     enum hs_guard_kind kind;
     char ip[HS_IP_LEN];
     uint16_t port, tls_port, cport;
-    hs_ix master;    /* of a replica, or HS_NIL */
+    hs_ix master;    /* a replica's master, or HS_NIL */
     uint32_t life;   /* changes when another node takes this index */
     bool nofailover; /* the nofailover flag in the view */
     uint16_t slots_n;
-    uint64_t epoch; /* of a master */
+    uint64_t epoch; /* a master's config epoch */
 };
 
 uint32_t hs_guard_nodes(const struct hs_guard *g); /* indexes in use are below this */
@@ -99,7 +98,7 @@ hs_ix hs_guard_find(const struct hs_guard *g, const struct hs_node_id *id); /* o
 
 enum hs_guard_verb {
     HS_GUARD_MEET,    /* discovery and heartbeat */
-    HS_GUARD_GRANT,   /* is this master dead, and may I act? */
+    HS_GUARD_GRANT,   /* asks the peer to confirm a master's crash and allow a failover */
     HS_GUARD_DONE,    /* the failover has ended: free the lease and block the master */
     HS_GUARD_RELEASE, /* free the lease; with a master: retry its lost election later */
     HS_GUARD_VERBS,
@@ -111,14 +110,14 @@ enum hs_guard_word {
     HS_GUARD_WORD_UNSURE, /* not known yet; ask again */
     HS_GUARD_WORD_ALIVE,  /* the master has shown a sign of life */
     HS_GUARD_WORD_TAKEN,  /* another guard has the lease */
-    HS_GUARD_WORD_HOLD,   /* pause, block or rate limit; to MEET: another cluster */
+    HS_GUARD_WORD_HOLD,   /* paused, blocked or rate-limited; reply to MEET: wrong cluster */
     HS_GUARD_WORDS,
 };
 
-/* The pause in force. The highest number wins. */
+/* An operator's pause of failovers. Among the guards, the pause with the highest number wins. */
 struct hs_guard_pause {
     uint64_t number;
-    int64_t left_ms; /* 0: there is none */
+    int64_t left_ms; /* remaining time; 0 if not paused */
     char reason[HS_GUARD_REASON_LEN];
 };
 
@@ -132,9 +131,9 @@ struct hs_guard_answer {
     enum hs_guard_word word;
     struct hs_node_id id;
     bool acts;
-    uint32_t guards;           /* the number it knows, including itself */
-    bool is_hindered;          /* of MEET: it does not reach the masters, or may not give orders */
-    uint32_t restart_grace_ms; /* unknown if it is hindered */
+    uint32_t guards;           /* guards known to the sender, including itself */
+    bool is_hindered;          /* MEET: the sender cannot reach the masters, or may not fail over */
+    uint32_t restart_grace_ms; /* not valid if is_hindered */
     struct hs_guard_pause pause;
     char zone[HS_GUARD_ZONE_LEN];
 };
@@ -146,13 +145,13 @@ enum { HS_GUARD_LOGINS_MAX = 32 }; /* longer lists are compared by their hash an
 /* An enabled ACL user that may run some command, with one of its passwords. */
 struct hs_guard_login {
     uint32_t user, password; /* hashes; password 0: nopass */
-    bool has_keys;           /* it may access some key */
+    bool has_keys;           /* the user may access at least one key */
 };
 
 /* A server's own settings. 0 means that the guard could not read the setting. */
 struct hs_guard_settings {
     bool knows_no_failover, no_failover; /* cluster-replica-no-failover */
-    bool only_master_deletes; /* it is read-only, and does not flush before a full sync */
+    bool only_master_deletes; /* read-only replica that does not flush before a full sync */
     bool knows_validity;
     uint32_t validity_factor;    /* cluster-replica-validity-factor; 0 disables the check */
     uint32_t ping_period_s;      /* repl-ping-replica-period */
@@ -165,27 +164,27 @@ struct hs_guard_settings {
     uint64_t digest;             /* hash of all settings that must be equal within a shard */
     uint64_t acl;                /* hash of all ACL users and their rules */
     uint64_t users;              /* hash of all logins */
-    uint32_t users_n;            /* their number */
+    uint32_t users_n;            /* number of logins */
     struct hs_guard_login logins[HS_GUARD_LOGINS_MAX];
 };
 
 /* A server's capacity to serve as a master, from the complete INFO. */
 struct hs_guard_health {
     bool is_known;
-    bool has_disk_error; /* its last save or AOF write failed */
+    bool has_disk_error; /* the last save or AOF write failed */
     bool refuses_writes; /* MISCONF, or CLIENT PAUSE */
-    bool is_volatile;    /* it is known to have neither an AOF nor save points */
+    bool is_volatile;    /* the server is known to have neither an AOF nor save points */
     bool has_aof, evicts;
     uint64_t policy;            /* hash of maxmemory-policy */
-    int64_t memory, memory_max; /* what counts toward maxmemory; maxmemory, 0 for no limit */
+    int64_t memory, memory_max; /* bytes that count toward maxmemory; that limit, or 0 */
     int64_t clients, clients_max;
     int64_t links;           /* replicas and bus links, which count toward maxclients too */
     bool refuses_clients;    /* the guard's last new connection was not admitted */
     int64_t rejected_n;      /* replicated commands that failed: unexpected_error_replies */
-    uint64_t modules;        /* hash of the names and versions of its modules */
+    uint64_t modules;        /* hash of the names and versions of the loaded modules */
     uint32_t hz;             /* 0: not reported */
     bool hides_snapshot_age; /* a master restores no replication offset (Redis 6.2) */
-    bool syncs_at_once;      /* its settings leave no time for a rescue */
+    bool syncs_at_once;      /* a full sync starts too soon to save the replicas' data */
 };
 
 enum { HS_GUARD_DOUBTS_MAX = 16 };
@@ -193,18 +192,18 @@ enum { HS_GUARD_DOUBTS_MAX = 16 };
 enum hs_guard_doubt_flag {
     HS_GUARD_DOUBT_LINK = 1,  /* the server has no working link to the node */
     HS_GUARD_DOUBT_PING = 2,  /* a PING to the node is pending */
-    HS_GUARD_DOUBT_ROLE = 4,  /* it does not know this replica under the view's master */
-    HS_GUARD_DOUBT_SLOTS = 8, /* a replica knows older slots of this master, or a voter newer */
-    HS_GUARD_DOUBT_MIGRATION = 16, /* it migrates a slot to or from the node */
+    HS_GUARD_DOUBT_ROLE = 4,  /* the server does not list this replica under its master */
+    HS_GUARD_DOUBT_SLOTS = 8, /* this master's slots are older at a replica, or newer at a voter */
+    HS_GUARD_DOUBT_MIGRATION = 16, /* the server migrates a slot to or from the node */
 };
 
 /* Where a server's CLUSTER NODES differs from the view in a way that matters to an election. A
  * replica is compared on masters and on itself, and a master on replicas and on slots. */
 struct hs_guard_listing {
-    uint64_t open_slots; /* hash of the slots that it migrates or imports; 0: none */
-    bool is_exporting;   /* it is the source of a migration */
-    bool is_partial;     /* there were more doubts */
-    uint32_t linked_n;   /* masters to which it has a link */
+    uint64_t open_slots; /* hash of the migrating and importing slots; 0: none */
+    bool is_exporting;   /* the server is the source of a migration */
+    bool is_partial;     /* more differences exist than `doubts` holds */
+    uint32_t linked_n;   /* masters to which the server has a bus link */
     uint32_t doubts_n;
     struct hs_guard_doubt {
         hs_ix node;
@@ -216,32 +215,31 @@ struct hs_guard_listing {
 struct hs_guard_info {
     bool is_replica, link_up, is_syncing, was_synced;
     int64_t offset;            /* replication offset */
-    int64_t heard_s;           /* a replica: since the last traffic from its master, or -1 */
-    int64_t up_s;              /* since the process began; -1: not reported */
+    int64_t heard_s;           /* replica: time since the last traffic from its master, or -1 */
+    int64_t up_s;              /* process uptime; -1: not reported */
     uint64_t run;              /* hash of run_id; 0: not reported */
-    int64_t down_s;            /* a replica: since its link ended; -1: it is up, or never was */
+    int64_t down_s;            /* replica: replication link downtime; -1 if up or never up */
     int64_t keys;              /* -1: not reported */
     int64_t expiring;          /* keys with a time to live; valid with `keys` */
     int64_t changes;           /* data changes since start, including loading; -1: not reported */
-    int64_t downs;             /* clients it has refused since it takes the cluster for down;
-                                  -1: not reported */
-    bool restarts_a_vote;      /* a second order restarts the election (Valkey 8.1+) */
-    bool is_hearsayd;          /* such a node has data only if it reports an offset */
+    int64_t downs;             /* number of CLUSTERDOWN replies; -1: not reported */
+    bool restarts_a_vote;      /* a second FAILOVER restarts the election (Valkey 8.1+) */
+    bool is_hearsayd;          /* a hearsayd node has data only if it reports an offset */
     char master_ip[HS_IP_LEN]; /* replicas only */
     uint16_t master_port;      /* 0: not reported */
     uint64_t history;          /* hash of master_replid; 0: not reported */
     int64_t writes;            /* rdb_changes_since_last_save; valid whenever `changes` is */
     bool is_loading;           /* loading:1; valid whenever `changes` is */
     bool needs_replicas;       /* min_slaves_good_slaves is present: min-replicas-to-write is on */
-    int64_t good_replicas;     /* its value */
-    uint32_t confirming_n;     /* a master: its replicas that have acknowledged data lately */
+    int64_t good_replicas;     /* the value of min_slaves_good_slaves */
+    uint32_t confirming_n;     /* master: replicas that have acknowledged data recently */
     int64_t read_offset;       /* slave_read_repl_offset; 0: not reported */
     bool has_settings;         /* the settings were requested together with this reply */
     struct hs_guard_settings settings;
     struct hs_guard_health health; /* valid whenever `keys` is */
-    uint64_t version;              /* hash of its product and version; 0: unknown */
+    uint64_t version;              /* hash of the server's product and version; 0: unknown */
     bool is_valkey;
-    bool knows_migrations; /* it replicates CLUSTER SETSLOT (Valkey from 8.0 on) */
+    bool knows_migrations; /* the server replicates CLUSTER SETSLOT (Valkey 8.0+) */
     bool has_listing;      /* CLUSTER NODES was read together with this reply */
     struct hs_guard_listing listing;
 };
@@ -261,23 +259,23 @@ enum hs_guard_event_type {
     HS_GUARD_EV_STANDS,  /* node: an idle connection is established */
     HS_GUARD_EV_ENDED,   /* node: the peer closed the idle connection; ok: by FIN, not RST */
     HS_GUARD_EV_LOST,    /* node: the command connection closed */
-    HS_GUARD_EV_TRIED,   /* node, bus, tried: a new connection */
-    HS_GUARD_EV_ALIVE,   /* node: it answered something */
-    HS_GUARD_EV_UNFIT,   /* node: it answered with an error such as BUSY or LOADING */
-    HS_GUARD_EV_QUIET,   /* node: it has not answered for a second */
+    HS_GUARD_EV_TRIED,   /* node, bus, tried: the result of a connection attempt */
+    HS_GUARD_EV_ALIVE,   /* node: the server sent any reply */
+    HS_GUARD_EV_UNFIT,   /* node: the server replied with an error such as BUSY or LOADING */
+    HS_GUARD_EV_QUIET,   /* node: the server has not answered for a second */
     HS_GUARD_EV_INFO,    /* node, info */
-    HS_GUARD_EV_DENIED,  /* node: it answers, but gives us no INFO */
-    HS_GUARD_EV_ASKED,   /* question; answer is filled in */
+    HS_GUARD_EV_DENIED,  /* node: the server answers, but denies this guard INFO */
+    HS_GUARD_EV_ASKED,   /* question: from another guard; the step fills in `answer` */
     HS_GUARD_EV_ANSWER,  /* node, verb, master: a guard's answer */
-    HS_GUARD_EV_NOGUARD, /* node: it is not a guard */
-    HS_GUARD_EV_ORDERED, /* node, ok: what the replica said to the order */
-    HS_GUARD_EV_LATE,    /* node: the order was not sent: too late, or no connection */
+    HS_GUARD_EV_NOGUARD, /* node: the peer is not a guard */
+    HS_GUARD_EV_ORDERED, /* node, ok: the replica's reply to CLUSTER FAILOVER FORCE */
+    HS_GUARD_EV_LATE,    /* node: FAILOVER was not sent: too late, or no connection */
     HS_GUARD_EV_FENCED,  /* node, ok: the host is confirmed to be off */
     HS_GUARD_EV_PAUSE,   /* pause, numbered by Unix ms: left_ms 0 ends it; ok: read from disk */
     HS_GUARD_EV_SWITCH,  /* id, replica: an operator wants a replica in this master's place */
-    HS_GUARD_EV_REFUSED, /* node: it refused the switchover, or did not get it */
+    HS_GUARD_EV_REFUSED, /* node: the replica refused or never received the switchover */
     HS_GUARD_EV_REQUEST, /* request, from an agent or a guard; reply is filled in; no actions */
-    HS_GUARD_EV_REPLY,   /* reply: to an ACT_LEASE */
+    HS_GUARD_EV_REPLY,   /* reply: the response to an HS_GUARD_ACT_LEASE request */
 };
 
 struct hs_guard_event {
@@ -314,9 +312,9 @@ enum hs_guard_evidence {
 
 enum hs_guard_note {
     HS_GUARD_NOTE_DEAD,     /* master: its process has exited */
-    HS_GUARD_NOTE_EMPTY,    /* it is back without its data, which a replica still has */
-    HS_GUARD_NOTE_TOLD,     /* replica was sent the order, or would have been */
-    HS_GUARD_NOTE_REPLACED, /* replica is master */
+    HS_GUARD_NOTE_EMPTY,    /* the master restarted without data that a replica still has */
+    HS_GUARD_NOTE_TOLD,     /* `replica` was told to fail over, or would be if not observing */
+    HS_GUARD_NOTE_REPLACED, /* `replica` has become the master */
     HS_GUARD_NOTE_LOST,     /* the election was not won in time */
     HS_GUARD_NOTE_HELD,     /* hold: why no replica is promoted */
     HS_GUARD_NOTE_BACK,     /* the master was back before anything was done */
@@ -330,16 +328,16 @@ enum hs_guard_note {
 };
 
 enum hs_guard_action_type {
-    HS_GUARD_ACT_TRY,   /* node: new connections to both its ports */
+    HS_GUARD_ACT_TRY,   /* node: try new connections to its client and bus ports */
     HS_GUARD_ACT_INFO,  /* node: ask it for INFO */
     HS_GUARD_ACT_DATA,  /* node: ask for INFO, including data statistics */
     HS_GUARD_ACT_PING,  /* node */
     HS_GUARD_ACT_ASK,   /* node: a guard; verb, master, replica */
-    HS_GUARD_ACT_ORDER, /* node: a replica: CLUSTER FAILOVER FORCE */
+    HS_GUARD_ACT_ORDER, /* node: send this replica CLUSTER FAILOVER FORCE */
     HS_GUARD_ACT_FAIL,  /* master: send FAIL on the bus; only in member mode */
-    HS_GUARD_ACT_FENCE, /* node: ask whether its host is off */
+    HS_GUARD_ACT_FENCE, /* node: ask the fence script whether the node's host is off */
     HS_GUARD_ACT_NOTE,
-    HS_GUARD_ACT_SWITCH, /* node: a replica: CLUSTER FAILOVER */
+    HS_GUARD_ACT_SWITCH, /* node: send this replica CLUSTER FAILOVER */
     HS_GUARD_ACT_LEASE,  /* node: a guard or an agent: send it hs_guard_lease_request() */
 };
 
@@ -357,8 +355,8 @@ struct hs_guard_action {
     bool with_listing;  /* DATA: read the server's CLUSTER NODES too, as with_settings does */
     bool reconnect;     /* INFO, DATA: replace a connection that is down or unanswered */
     uint32_t guards_n;  /* guards that agree */
-    /* Since the first sign: when the crash was proven, when enough
-     * guards agreed, when the order was sent, and now. */
+    /* Time from the first sign of the crash until the crash was proven, until enough guards agreed,
+     * until the failover command was sent, and until now. */
     int64_t known_ms, agreed_ms, told_ms, after_ms;
 };
 
@@ -374,7 +372,7 @@ void hs_guard_step(struct hs_guard *g, const struct hs_guard_event *e, hs_mono n
 hs_mono hs_guard_due(const struct hs_guard *g);
 /* The process is about to stop, and its successor could not release this guard's revocations. If
  * the result is true, the guard needs HS_GUARD_LEAVE_MS of further steps to release them. */
-enum { HS_GUARD_LEAVE_MS = 300 }; /* three attempts, and a save */
+enum { HS_GUARD_LEAVE_MS = 300 }; /* time for three release attempts and a save */
 bool hs_guard_leave(struct hs_guard *g);
 /* Asserts every invariant, in time linear in the number of nodes. For tests. */
 void hs_guard_check(const struct hs_guard *g);
@@ -383,34 +381,34 @@ void hs_guard_check(const struct hs_guard *g);
 void hs_guard_question(const struct hs_guard *g, hs_ix master, hs_ix replica,
                        struct hs_guard_question *out);
 
-/* The message of an ACT_LEASE, before the next step that is not an EV_REQUEST or EV_ASKED. */
+/* Builds an ACT_LEASE's request. Only EV_REQUEST and EV_ASKED steps may run before this call. */
 void hs_guard_lease_request(const struct hs_guard *g, const struct hs_guard_action *a,
                             struct hs_lease_request *out);
 /* Call once, before the first step, with a number that differs from one process to the next. */
 void hs_guard_seed(struct hs_guard *g, uint64_t seed);
-/* For saving and restoring its promises. Step with a TICK after hs_lease_grantor_saved(). */
+/* The guard's lease grantor, for saving and restoring. TICK after hs_lease_grantor_saved(). */
 struct hs_lease_grantor *hs_guard_grantor(struct hs_guard *g);
 
 /* ---- state for status displays ---- */
 
-/* What agents add for a server. `cover`, `hold` and `lease_ms` apply to masters only. */
+/* A server's agent and lease status. `cover`, `hold` and `lease_ms` apply to masters only. */
 struct hs_guard_cover {
-    hs_ix agent; /* HS_NIL: none has reported recently */
+    hs_ix agent; /* HS_NIL if no agent has reported recently */
     struct hs_lease_server state;
     enum hs_lease_cover cover;
     enum hs_guard_hold hold;
-    uint32_t lease_ms, reopen_ms;   /* if leased */
-    int64_t closed_ms, opens_in_ms; /* if expired: since when, and until its fence times out */
+    uint32_t lease_ms, reopen_ms;   /* valid while the master has a lease */
+    int64_t closed_ms, opens_in_ms; /* expired lease: time fenced so far, and time left */
 };
 void hs_guard_cover(const struct hs_guard *g, hs_ix ix, struct hs_guard_cover *out);
 
 struct hs_guard_state {
     struct hs_guard_conf conf;
-    uint32_t guards, guards_up, quorum; /* ourselves included */
+    uint32_t guards, guards_up, quorum; /* all three counts include this guard */
     uint32_t voters, voters_up;
     struct hs_guard_pause pause;
     bool is_stalled;
-    uint32_t acted; /* orders of the last minute, of the whole cluster */
+    uint32_t acted; /* failovers ordered in the last minute, in the whole cluster */
 };
 
 void hs_guard_state(const struct hs_guard *g, hs_mono now, struct hs_guard_state *out);
@@ -424,7 +422,7 @@ enum hs_guard_zoning {
 
 struct hs_guard_zones {
     enum hs_guard_zoning verdict;
-    uint32_t unsaid, crowd; /* guards without a zone, and in the fullest one */
+    uint32_t unsaid, crowd; /* number of guards without a zone, and in the largest zone */
     char fullest[HS_GUARD_ZONE_LEN];
 };
 
@@ -434,8 +432,8 @@ void hs_guard_zones(const struct hs_guard *g, struct hs_guard_zones *out);
 struct hs_guard_peer {
     hs_ix node;
     bool up, acts, is_hindered;
-    uint32_t guards_n;         /* the number of guards that it knows */
-    uint32_t restart_grace_ms; /* unknown if it is hindered */
+    uint32_t guards_n;         /* the number of guards that the peer knows */
+    uint32_t restart_grace_ms; /* not valid if is_hindered */
 };
 uint32_t hs_guard_peers(const struct hs_guard *g, struct hs_guard_peer out[HS_GUARDS_MAX]);
 
@@ -448,14 +446,14 @@ struct hs_guard_forecast {
     enum hs_guard_hold hold; /* hs_guard_reason() gives the outcome */
     hs_ix replica;           /* the candidate, or HS_NIL */
     const char *difference;  /* static; "" unless the hold is HS_GUARD_DIFFERS */
-    int64_t wait_ms;         /* if the outcome is HS_GUARD_WAIT */
+    int64_t wait_ms;         /* the delay, if the outcome is HS_GUARD_WAIT */
 };
 
 struct hs_guard_forecast hs_guard_forecast(const struct hs_guard *g, hs_ix master);
 
 /* How a replica's data is known to differ from its master's. */
 struct hs_guard_divergence {
-    int64_t missing_n; /* a lower bound of the keys that it lacks; negative for extra keys */
+    int64_t missing_n; /* lower bound of the keys the replica lacks; negative for extra keys */
     bool has_rejected; /* a replicated command has failed since its last full sync */
 };
 

@@ -152,10 +152,10 @@ enum hs_guard_hold {
 
 struct hs_guard_reason {
     const char *name;
-    const char *proof; /* the missing proof; "-" if the reason lies with the guards */
+    const char *proof; /* the safety check that failed; "-" if the guards are the cause */
     enum hs_guard_outcome outcome;
     enum hs_guard_severity severity;
-    bool is_temporary; /* a switchover waits for it to pass */
+    bool is_temporary; /* a switchover waits for this reason to clear */
     const char *text;
     const char *remedy; /* "" if there is nothing to do */
 };

@@ -23,13 +23,13 @@
 struct hs_health_server {
     bool is_watched; /* a master with slots, or a replica; otherwise all fields are zero */
     bool answers;
-    bool is_empty;           /* it restarted without data that a replica still has */
-    bool has_refused;        /* it has answered clients with CLUSTERDOWN, */
-    int64_t refused_ms;      /* most recently this long ago */
+    bool is_empty;           /* the server restarted without data that a replica still has */
+    bool has_refused;        /* the server has replied CLUSTERDOWN to clients */
+    int64_t refused_ms;      /* time since the server last replied CLUSTERDOWN */
     enum hs_guard_hold hold; /* a master: why no replica would be promoted at once */
-    int64_t wait_ms;         /* if the outcome of that reason is to wait */
+    int64_t wait_ms;         /* the delay, if the outcome of `hold` is HS_GUARD_WAIT */
     char difference[HS_GUARD_IO_DIFFERENCE_LEN];
-    struct hs_guard_divergence divergence; /* of a replica */
+    struct hs_guard_divergence divergence; /* how a replica's data differs from its master's */
     uint16_t survivor; /* hs_guard_survivor() as an index of the topology, or HS_TOPO_NONE */
     struct hs_guard_cover cover;
     struct hs_guard_io_server io;
@@ -39,9 +39,9 @@ struct hs_health_server {
 struct hs_health_member {
     const struct hs_topo_node *node;
     bool is_self, is_guard;
-    struct hs_guard_peer peer; /* of a guard */
+    struct hs_guard_peer peer; /* valid if is_guard */
     enum hs_guard_io_link link;
-    uint32_t servers_n, reported_n; /* on which it has reported as an agent: ever, and lately */
+    uint32_t servers_n, reported_n; /* servers that this agent has reported: ever, and recently */
 };
 
 struct hs_health_guard {
@@ -67,16 +67,16 @@ struct hs_health_agent {
 
 struct hs_health_facts {
     const struct hs_topo *topo;       /* the monitored cluster, or else this node's own */
-    const struct hs_catalog *catalog; /* of that topology; NULL if the services are unknown */
+    const struct hs_catalog *catalog; /* the services in `topo`; NULL if unknown */
     int64_t node_timeout_ms;
-    bool expects_slots;                 /* this node is a guard or a sidecar */
-    bool owes_list;                     /* this node serves DNS, and has had time to join */
-    int64_t silent_ms, save_waits_ms;   /* since the owner published; since a save began, or 0 */
+    bool expects_slots; /* this node is a guard or a sidecar */
+    bool owes_list;     /* this node serves DNS and should have the member list by now */
+    int64_t silent_ms, save_waits_ms;   /* age of the snapshot; age of the pending save, or 0 */
     const char *save_file, *save_error; /* save_error is NULL while saves succeed */
-    const char *join_error;             /* of the last round of `join`; NULL or "" for none */
+    const char *join_error; /* why the last `join` attempt failed; NULL or "" for none */
     const struct hs_guard_io_crash *crashes;
     uint32_t crashes_n;
-    const struct hs_topo_node *focus; /* its problems are always described; or NULL */
+    const struct hs_topo_node *focus; /* a node whose problems are always listed, or NULL */
     /* Each is NULL if the node does not have that role. */
     const struct hs_monitor_status *monitor;
     const struct hs_health_guard *guard;
@@ -85,7 +85,7 @@ struct hs_health_facts {
 
 /* ---- the report ---- */
 
-/* Named for their consequence, the worst first. */
+/* Severities, named for their consequence. The worst comes first. */
 enum hs_health_severity {
     HS_HEALTH_OUTAGE,      /* clients fail, or this node cannot tell whether they do */
     HS_HEALTH_IMPAIRED,    /* clients are served, but a node is down or does not replicate */
@@ -174,13 +174,13 @@ enum hs_health_scope {
 /* A node's state. If several states apply, the last in this list wins. */
 enum hs_health_state {
     HS_HEALTH_NODE_OK,
-    HS_HEALTH_NODE_REFUSING,    /* it runs, but its clients get errors */
-    HS_HEALTH_NODE_UNREACHABLE, /* it has no bus link, or does not answer this guard */
+    HS_HEALTH_NODE_REFUSING,    /* the node runs, but its clients get errors */
+    HS_HEALTH_NODE_UNREACHABLE, /* the node has no bus link, or does not answer this guard */
     HS_HEALTH_NODE_UNKNOWN,     /* the view is stale */
     HS_HEALTH_NODE_PFAIL,
     HS_HEALTH_NODE_CRASHED, /* this guard saw its process exit, or its lease revoked */
     HS_HEALTH_NODE_FAIL,
-    HS_HEALTH_NODE_LEFT, /* it has left its fleet, which is no fault */
+    HS_HEALTH_NODE_LEFT, /* the node has left its fleet deliberately */
     HS_HEALTH_STATES,
 };
 
@@ -220,9 +220,9 @@ struct hs_health_report {
     char summary[HS_HEALTH_TEXT_LEN];
     bool is_stale; /* the topology may be out of date */
     uint32_t slots_served, slots_unavailable;
-    uint32_t masters_n, masters_up;    /* with slots; up: ok or refusing */
+    uint32_t masters_n, masters_up;    /* masters with slots; those in state OK or REFUSING */
     uint32_t bare_n;                   /* masters without a working replica */
-    bool is_spread[HS_TOPO_ZONES + 1]; /* over several hosts, and zones */
+    bool is_spread[HS_TOPO_ZONES + 1]; /* whether the servers span several hosts; several zones */
     uint32_t counts[HS_HEALTH_CODES];
     struct hs_health_node *nodes; /* one for each node of the topology */
     uint32_t problems_n;
@@ -233,7 +233,7 @@ struct hs_health_report {
 void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *nodes,
                       struct hs_health_report *out);
 
-/* One node alone, such as another guard, without a guard's knowledge of servers. */
+/* Assesses a single node, such as another guard, without the guard's facts about servers. */
 struct hs_health_node hs_health_node(const struct hs_health_facts *f, uint32_t ix);
 
 /* The lease of a master. NULL for other nodes, and unless this is a guard of a cluster with agents.

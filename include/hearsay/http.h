@@ -26,7 +26,7 @@ struct hs_http;
 
 struct hs_http_conf {
     const struct hs_conf *conf;    /* start-up values; must outlive the server */
-    struct hs_snapshot *snapshot;  /* of struct hs_published */
+    struct hs_snapshot *snapshot;  /* holds a struct hs_published */
     struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
     struct hs_monitor *monitor;    /* NULL without `monitor` */
     uint32_t reader;               /* the HTTP thread's snapshot reader index */

@@ -24,7 +24,7 @@ void hs_keyring_destroy(struct hs_keyring *k);
 bool hs_keyring_load(struct hs_keyring *k, const char *path, char *why, size_t why_n);
 struct hs_key_ids hs_keyring_ids(struct hs_keyring *k);
 
-/* A session of a bus link. NULL: no memory. */
+/* Opens a TLS session for a bus link. Returns NULL if out of memory. */
 struct hs_tls_session *hs_keyring_open(struct hs_keyring *k, bool is_outbound);
 /* A client context for anonymous PINGs. Unlike a link, such a probe may reach this process. */
 struct ssl_ctx_st *hs_keyring_probe(struct hs_keyring *k);

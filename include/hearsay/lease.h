@@ -23,12 +23,12 @@ enum {
     HS_LEASE_ACTIONS_MAX = HS_LEASE_GRANTORS_MAX + 8,
     HS_LEASE_TICKETS_MAX = 8, /* unexpired tickets of one holder */
     HS_LEASE_MS_MAX = 10000,
-    HS_LEASE_TAG_BITS = 28, /* of a term_tag */
+    HS_LEASE_TAG_BITS = 28, /* width of term_tag */
 };
 
 /* ---- messages ---- */
 
-/* Who grants a lease, and for how long. A holder changes them only by disarming and arming. */
+/* Who grants a lease, and for how long. A holder changes these terms only by ending the lease. */
 struct hs_lease_terms {
     uint32_t lease_ms;
     uint32_t reopen_ms; /* without an agent, the kernel opens the port after this time */
@@ -36,7 +36,7 @@ struct hs_lease_terms {
     struct hs_node_id grantors[HS_LEASE_GRANTORS_MAX]; /* the guards, then the witnesses */
 };
 
-/* The index in `grantors`, or HS_NIL. */
+/* Returns the index of the guard or witness `id` in t->grantors, or HS_NIL. */
 hs_ix hs_lease_position(const struct hs_lease_terms *t, const struct hs_node_id *id,
                         bool is_witness);
 
@@ -46,16 +46,16 @@ enum hs_lease_verb {
     HS_LEASE_RENEW,   /* holder to grantor: the fence is in force; grant the lease */
     HS_LEASE_DISARM,  /* holder to grantor: never rely on this term again */
     HS_LEASE_REVOKE,  /* guard to grantor: promise to grant nothing more in this term */
-    HS_LEASE_RELEASE, /* guard to grantor: that promise is no longer needed */
+    HS_LEASE_RELEASE, /* guard to grantor: the promise made for REVOKE is no longer needed */
     HS_LEASE_VERBS,
 };
 
 enum hs_lease_role { HS_LEASE_ROLE_UNKNOWN, HS_LEASE_MASTER, HS_LEASE_REPLICA, HS_LEASE_ROLES };
 
 enum hs_lease_process {
-    HS_LEASE_RUNNING, /* or unknown */
-    HS_LEASE_EXITING, /* it runs no more commands, but its sockets still deliver to replicas */
-    HS_LEASE_EXITED,  /* and the replicas' hosts have acknowledged all that it had sent */
+    HS_LEASE_RUNNING, /* the process is running, or its state is unknown */
+    HS_LEASE_EXITING, /* the server runs no more commands, but still has data in flight */
+    HS_LEASE_EXITED,  /* the server has exited, and the replicas' hosts have all that it sent */
     HS_LEASE_PROCESSES,
 };
 
@@ -80,7 +80,7 @@ enum hs_lease_flaw {
     HS_LEASE_FLAWS,
 };
 
-/* A clause about the master's agent, and a sentence with the remedy. No final period. */
+/* Describes the flaw of the master's agent and its remedy, without a final period. */
 const char *hs_lease_flaw_text(enum hs_lease_flaw f);
 
 /* What an agent knows about a local server. */
@@ -89,7 +89,7 @@ struct hs_lease_server {
     enum hs_lease_process process;
     uint64_t run; /* hs_hash() of the run_id that `process` is about; 0: unknown */
     enum hs_lease_fence fence;
-    bool has_unix_socket; /* whose clients the fence does not stop */
+    bool has_unix_socket; /* the fence does not block Unix socket clients */
     enum hs_lease_flaw flaw;
     /* A closed port refuses a guard's new connections. Release 1.2.1 exempts the guard's host. */
     bool refuses_guards;
@@ -104,7 +104,7 @@ struct hs_lease_request {
     uint64_t term; /* REPORT: all lower terms have ended */
     /* The holder's ticket, or the revoker's attempt. REPORT: for how many ms a fence is overdue. */
     uint64_t number;
-    uint64_t stamp;     /* RENEW: from the last reply; REVOKE, RELEASE: the guard's run */
+    uint64_t stamp;     /* RENEW: the last reply's stamp; REVOKE, RELEASE: the guard's run ID */
     uint32_t fenced_ms; /* RENEW: the fence stays in force at least this long */
     bool has_restarted; /* DISARM: the server is a new process, which may have been replaced */
     struct hs_lease_terms terms;  /* OFFER, RENEW, DISARM */
@@ -125,16 +125,16 @@ struct hs_lease_reply {
     enum hs_lease_verb verb;
     bool is_from_witness;
     struct hs_node_id from, server;
-    uint64_t term; /* of the request; NO to OFFER: the grantor's higher term */
+    uint64_t term; /* the request's term; in a NO to OFFER, the grantor's higher term */
     uint64_t number;
     enum hs_lease_word word;
     uint64_t stamp;              /* the grantor's clock */
-    bool is_leaving;             /* the grantor is stopping or paused: disarm */
-    struct hs_lease_terms terms; /* YES to REPORT: arm with these; lease_ms is 0 */
-    bool names_port;             /* from a guard; release 1.2.1 does not name its port */
-    uint16_t source_port;        /* of the guard's command connection to the server; 0: none */
-    bool is_cut_off;    /* a witness, to REVOKE: its host has not just reached most masters */
-    bool is_unreplaced; /* a guard, to a REPORT of an overdue fence: no replica was promoted */
+    bool is_leaving;             /* the grantor is stopping or paused, so end the lease */
+    struct hs_lease_terms terms; /* in a YES to REPORT: the proposed terms; lease_ms is 0 */
+    bool names_port;             /* source_port is valid; guards of release 1.2.1 omit it */
+    uint16_t source_port;        /* local port of the guard's connection to the server, or 0 */
+    bool is_cut_off;             /* witness's REVOKE reply: no recent contact with most masters */
+    bool is_unreplaced;          /* guard's reply about an overdue fence: no replica was promoted */
 };
 
 /* ---- the holder: one for each local server, in any role and with or without a fence ----
@@ -149,7 +149,7 @@ enum hs_lease_state {
     HS_LEASE_OFFERING,  /* no fence yet; the grantors are asked */
     HS_LEASE_HELD,      /* fence in force, port open */
     HS_LEASE_LAPSED,    /* fence in force, port closed */
-    HS_LEASE_DISARMING, /* fence in force until the grantors agree */
+    HS_LEASE_DISARMING, /* fence in force until the grantors agree to end the lease */
     HS_LEASE_STATES,
 };
 
@@ -164,19 +164,19 @@ struct hs_lease_saved {
     struct hs_node_id server;
     uint64_t term;
     struct hs_lease_terms terms;
-    bool is_open;   /* the lease may not have ended, or has left a doubt */
+    bool is_open;   /* the lease may still be active, or the master may have been replaced */
     bool is_fenced; /* the lease may not have ended; releases before 1.4 do not save this mark */
 };
 
 enum hs_lease_event_type {
     HS_LEASE_EV_TICK,
-    HS_LEASE_EV_SERVER,  /* id, server, age_ms: whenever the first two change */
+    HS_LEASE_EV_SERVER,  /* id, server, age_ms: sent whenever `id` or `server` changes */
     HS_LEASE_EV_REPLY,   /* reply */
-    HS_LEASE_EV_RESTORE, /* first, if a fence is in force: left_ms; saved, or NULL if it is lost */
-    HS_LEASE_EV_ORPHAN,  /* first, if a lease is open in the file but has no fence: saved */
+    HS_LEASE_EV_RESTORE, /* left_ms, saved (NULL if lost): first event if a fence is in force */
+    HS_LEASE_EV_ORPHAN,  /* saved: first event if the saved lease is open but has no fence */
     HS_LEASE_EV_PROCESS, /* age_ms: the port has a listener that this holder has not seen yet */
     HS_LEASE_EV_RULES,   /* the rules were reinstalled, so the kernel may have any state */
-    HS_LEASE_EV_STOP,    /* disarm permanently; done in state IDLE */
+    HS_LEASE_EV_STOP,    /* end the lease for good; complete when the state is HS_LEASE_IDLE */
 };
 
 struct hs_lease_event {
@@ -186,29 +186,29 @@ struct hs_lease_event {
     const struct hs_lease_reply *reply;
     const struct hs_lease_saved *saved;
     uint32_t left_ms;
-    int64_t age_ms;    /* of the server's process; 0: unknown */
-    uint32_t term_tag; /* RESTORE: as the kernel has kept it from the last EXTEND; 0: unknown */
+    int64_t age_ms;    /* age of the server's process; 0: unknown */
+    uint32_t term_tag; /* RESTORE: the last EXTEND's tag, read from the kernel; 0: unknown */
 };
 
 /* Why the holder changed its state. */
 enum hs_lease_cause {
     HS_LEASE_CAUSE_ADVISED,   /* a majority of the guards asked for a lease */
-    HS_LEASE_CAUSE_GRANTED,   /* the lease, or the end of the term */
+    HS_LEASE_CAUSE_GRANTED,   /* the grantors agreed to the lease, or to ending it */
     HS_LEASE_CAUSE_UNGRANTED, /* too few grantors agreed in time */
     HS_LEASE_CAUSE_UNADVISED, /* the guards want other terms or none, or do not answer */
     HS_LEASE_CAUSE_GRANTOR,   /* a grantor is stopping, is paused, or keeps refusing */
-    HS_LEASE_CAUSE_SILENT,    /* a witness, or most guards, have missed a lease of renewals */
+    HS_LEASE_CAUSE_SILENT,    /* a witness or most guards were silent for a lease period */
     HS_LEASE_CAUSE_DEMOTED,   /* the server is a replica, or another node */
     HS_LEASE_CAUSE_BROKEN,    /* the fence is not ready */
     HS_LEASE_CAUSE_STOP,
     HS_LEASE_CAUSE_RESTORED,
-    HS_LEASE_CAUSE_UNREPLACED, /* a guard has checked the replicas */
+    HS_LEASE_CAUSE_UNREPLACED, /* a guard has confirmed that no replica was promoted */
     HS_LEASE_CAUSE_DISABLED,   /* agent-fence no */
     HS_LEASE_CAUSE_RESTARTED,  /* the server has a new process, and may have been replaced */
     HS_LEASE_CAUSES,
 };
 
-/* Perform them in order. If SAVE, TICKET, OPEN or EXTEND fails, drop the remaining actions and
+/* Perform actions in order. If SAVE, TICKET, OPEN or EXTEND fails, drop the remaining actions and
  * report HS_LEASE_FENCE_BROKEN at once. Consecutive kernel actions may share a transaction. */
 enum hs_lease_action_type {
     HS_LEASE_ACT_REPORT, /* send hs_lease_holder_request() to every guard */
@@ -224,7 +224,7 @@ enum hs_lease_action_type {
 struct hs_lease_action {
     enum hs_lease_action_type type;
     struct hs_node_id grantor;
-    uint32_t grantor_ix; /* in the terms */
+    uint32_t grantor_ix; /* index into hs_lease_terms.grantors */
     uint64_t ticket;     /* 1, 2, 3, ...: delete an earlier process's tickets before the first */
     uint32_t ms;
     uint32_t term_tag; /* EXTEND, LIFT: names the term, for the agent's next process */
@@ -239,7 +239,7 @@ struct hs_lease_actions {
 
 struct hs_lease_holder;
 size_t hs_lease_holder_size(void);
-/* In hs_lease_holder_size() bytes, aligned as hs_alloc() does. */
+/* Builds a holder in hs_lease_holder_size() bytes, aligned as by hs_alloc(). */
 struct hs_lease_holder *hs_lease_holder_init(void *memory, const struct hs_lease_holder_conf *conf,
                                              hs_mono now);
 /* Empties `out` first. Read `now` before the step, and perform the actions before the next. */
@@ -263,27 +263,27 @@ const char *hs_lease_cause_text(enum hs_lease_cause c); /* a clause for the log 
 struct hs_lease_grantor;
 /* The grantor refuses requests about more than masters_max masters. */
 size_t hs_lease_grantor_size(uint32_t masters_max);
-/* In zeroed memory, aligned as hs_alloc() does. `seed` must differ from one process to the next. */
+/* `memory` must be zeroed and aligned as by hs_alloc(). `seed` must differ for each process. */
 struct hs_lease_grantor *hs_lease_grantor_init(void *memory, uint32_t masters_max, uint64_t seed,
                                                hs_mono now);
-/* Afterwards, look at hs_lease_grantor_unsaved(). The answer to a REPORT is NO. If the report has
- * term 0, the answer names the last renewed term and its terms. */
+/* Answers a request; check hs_lease_grantor_unsaved() afterwards. A REPORT gets NO; if its term is
+ * 0, the reply carries the last renewed term number and lease terms. */
 void hs_lease_grantor_ask(struct hs_lease_grantor *g, const struct hs_node_id *self,
                           const struct hs_lease_request *q, hs_mono now,
                           struct hs_lease_reply *out);
 /* Before a clean stop: replies ask the holders to disarm from now on. */
 void hs_lease_grantor_leave(struct hs_lease_grantor *g);
-/* Whether a holder that was heard in the last lease still counts on this grantor. */
+/* Whether a holder heard from within the last lease period still depends on this grantor. */
 bool hs_lease_grantor_is_needed(const struct hs_lease_grantor *g, hs_mono now);
 
-/* A promise is confirmed only when it is on disk. Until then, REVOKE is answered with WAIT. */
+/* A promise not to renew a lease. REVOKE is answered with WAIT until the promise is on disk. */
 struct hs_lease_promise {
     struct hs_node_id server;
     uint64_t term;
-    uint32_t ms; /* how long it lasts after a restart */
+    uint32_t ms; /* how long the promise lasts after a restart */
 };
 
-enum { HS_LEASE_PROMISES_MAX = 64 }; /* one more revocation is refused */
+enum { HS_LEASE_PROMISES_MAX = 64 }; /* further revocations are refused */
 
 /* 0 if the disk is up to date. Otherwise a version: write hs_lease_grantor_promises(), fsync, and
  * pass the version to hs_lease_grantor_saved(). */
@@ -291,7 +291,7 @@ uint64_t hs_lease_grantor_unsaved(const struct hs_lease_grantor *g);
 uint32_t hs_lease_grantor_promises(const struct hs_lease_grantor *g,
                                    struct hs_lease_promise out[HS_LEASE_PROMISES_MAX]);
 void hs_lease_grantor_saved(struct hs_lease_grantor *g, uint64_t version);
-/* For each promise on disk, before the first request. */
+/* Restores a saved promise. Call for each promise on disk, before the first request. */
 void hs_lease_grantor_restore(struct hs_lease_grantor *g, const struct hs_lease_promise *p,
                               hs_mono now);
 
@@ -302,7 +302,7 @@ struct hs_lease_armed {
     const struct hs_node_id *server;
     const struct hs_lease_terms *terms;
     uint64_t term;
-    int64_t heard_at, expires_at; /* the last renewal; from when the lease may be revoked */
+    int64_t heard_at, expires_at; /* time of the last renewal; earliest time to revoke */
     int64_t fenced_until;         /* the kernel does not reopen the port earlier */
 };
 
@@ -317,9 +317,9 @@ void hs_lease_grantor_report(struct hs_lease_grantor *g, const struct hs_node_id
 enum hs_lease_revoker_state {
     HS_LEASE_REVOKER_DONE,
     HS_LEASE_REVOKER_ASKING,
-    HS_LEASE_REVOKER_REVOKED,   /* the port is closed, and stays closed: an order may be sent */
-    HS_LEASE_REVOKER_ORDERED,   /* the order may take effect, so the promises must stand */
-    HS_LEASE_REVOKER_RELEASING, /* no order will take effect */
+    HS_LEASE_REVOKER_REVOKED,   /* the master's port stays closed, so a failover may start */
+    HS_LEASE_REVOKER_ORDERED,   /* a failover may succeed, so the lease must stay revoked */
+    HS_LEASE_REVOKER_RELEASING, /* no failover will happen; the revocation is being undone */
 };
 
 struct hs_lease_revoker {
@@ -333,7 +333,7 @@ struct hs_lease_revoker {
 };
 
 /* `r` is zeroed, or holds the previous attempt for this master. `run` names this process, and
- * `attempt` grows with each call. After an order, the servers need `protect_ms` until the old
+ * `attempt` grows with each call. After a failover, the servers need `protect_ms` until the old
  * master refuses writes by itself. False if the fence may end sooner, or if `r` is still busy. */
 bool hs_lease_revoker_start(struct hs_lease_revoker *r, const struct hs_lease_armed *lease,
                             uint64_t run, uint64_t attempt, int64_t protect_ms, hs_mono now);
@@ -347,9 +347,9 @@ void hs_lease_revoker_reply(struct hs_lease_revoker *r, const struct hs_lease_re
 bool hs_lease_revoker_is_cut_off(const struct hs_lease_revoker *r, const struct hs_node_id *agent);
 bool hs_lease_revoker_may_order(const struct hs_lease_revoker *r, hs_mono now);
 void hs_lease_revoker_order(struct hs_lease_revoker *r, hs_mono now);
-/* The order has had no effect, and never will. */
+/* Reports that the failover command has had no effect, and never will. */
 void hs_lease_revoker_void(struct hs_lease_revoker *r, hs_mono now);
-/* Releases the promises, unless an order relies on them. */
+/* Undoes the revocation, unless a failover command that was already sent relies on it. */
 void hs_lease_revoker_cancel(struct hs_lease_revoker *r, hs_mono now);
 
 /* ---- for status displays: whether a guard can rely on a master's lease ---- */

@@ -22,14 +22,14 @@ struct hs_tls;
 struct hs_events;
 
 struct hs_monitor_conf {
-    const struct hs_conf *conf;    /* as it is at start */
-    struct hs_snapshot *snapshot;  /* the node's own; read for its conf and counters */
-    uint32_t reader;               /* which reader of that snapshot the monitor is */
-    struct hs_snapshot *monitored; /* the monitor is its only writer */
+    const struct hs_conf *conf;    /* start-up values */
+    struct hs_snapshot *snapshot;  /* this node's snapshot, read for its conf and counters */
+    uint32_t reader;               /* the monitor's reader index in `snapshot` */
+    struct hs_snapshot *monitored; /* the monitored cluster; only the monitor writes it */
     struct hs_tls *tls;            /* NULL without TLS */
     struct hs_events *watch;       /* receives events, and is woken after each publication */
-    const char *state_file;        /* the remembered cluster; outlives the monitor */
-    /* On the monitor's thread, after a publication that changed the topology. May be NULL. */
+    const char *state_file;        /* stores the last known cluster; must outlive the monitor */
+    /* Called on the monitor thread after it has published a changed topology. May be NULL. */
     void (*changed)(void *ctx);
     void *changed_ctx;
 };
@@ -37,10 +37,10 @@ struct hs_monitor_conf {
 /* Publishes an empty topology, so that readers never see NULL. NULL: no memory or descriptors. */
 struct hs_monitor *hs_monitor_create(const struct hs_monitor_conf *conf);
 void hs_monitor_destroy(struct hs_monitor *m);
-/* Until hs_monitor_stop(). */
+/* Runs the monitor thread until hs_monitor_stop(). */
 void hs_monitor_run(struct hs_monitor *m);
 void hs_monitor_stop(struct hs_monitor *m);
-/* To be posted after each publication of the node's own snapshot, instead of the event thread's. */
+/* Post this wake-up, instead of hs_events_wake(), after publishing this node's own snapshot. */
 struct hs_wake *hs_monitor_wake(struct hs_monitor *m);
 
 /* Polls this server now, or several servers if id is NULL. Call it when a server's role or epoch
@@ -64,19 +64,19 @@ const char *hs_monitor_state_name(enum hs_monitor_state state);
 enum { HS_MONITOR_PROBLEMS_MAX = 8, HS_MONITOR_PROBLEM_LEN = 384 };
 
 struct hs_monitor_problem {
-    bool is_blocking; /* the topology is missing or stale because of it; otherwise advice */
+    bool is_blocking; /* the problem makes the topology missing or stale; otherwise advice */
     char text[HS_MONITOR_PROBLEM_LEN]; /* sentences with the remedy; one line */
 };
 
 struct hs_monitor_status {
     enum hs_monitor_state state;
     char source[HS_IP_LEN + 8]; /* "ip:port" of the server that answered last; "" for none */
-    int64_t age_ms;             /* of the newest view; -1 if there was none */
+    int64_t age_ms;             /* age of the newest CLUSTER NODES reply; -1 if none */
     uint32_t views_n;           /* servers whose views are combined now */
     uint32_t nodes_n;
     uint32_t foreign_n; /* addresses that now belong to another cluster */
     int64_t node_timeout_ms;
-    bool is_timeout_from_servers; /* otherwise it is the local cluster-node-timeout */
+    bool is_timeout_from_servers; /* false: node_timeout_ms is the local setting */
     uint32_t problems_n;          /* blocking problems come first */
     struct hs_monitor_problem problems[HS_MONITOR_PROBLEMS_MAX];
 };

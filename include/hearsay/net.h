@@ -138,7 +138,7 @@ struct hs_frame_ref {
 };
 struct hs_chunk_ref {
     struct hs_chunk *chunk;
-    struct hs_chunk *lender; /* the gossip cache copy that a sent outline referenced */
+    struct hs_chunk *lender; /* the gossip cache copy that the sent frame pointed into */
     void *tag;               /* from HS_OUT_DELIVER, or NULL */
     uint32_t number;         /* clients that received the tagged message */
 };

@@ -75,7 +75,7 @@ struct hs_owner_conf {
     struct hs_wake *published;   /* posted for new snapshots; may be NULL */
     void (*shutdown)(void *ctx); /* called for a client's SHUTDOWN */
     void *shutdown_ctx;
-    /* This node has missed n messages of a publisher, whose ID is "" if unknown. May be NULL. */
+    /* Called when n pub/sub messages were lost. `publisher` is "" if unknown. May be NULL. */
     void (*missed)(void *ctx, const char *publisher, uint64_t n);
     void *missed_ctx;
 };

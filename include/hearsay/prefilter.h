@@ -61,7 +61,7 @@ struct hs_prefilter_table_opts {
     uint32_t nodes_max;  /* at most HS_PREFILTER_NODES_MAX */
     uint32_t generation; /* not 0 */
     uint32_t latest_s;   /* PONG times of the 18 hours up to this Unix time are kept exactly */
-    uint64_t seed;       /* of hs_prefilter_id_hash() */
+    uint64_t seed;       /* seed for hs_prefilter_id_hash() */
 };
 
 size_t hs_prefilter_table_size(uint32_t nodes_max);
@@ -83,8 +83,8 @@ enum { HS_PREFILTER_MARKS = 384 };
 struct hs_parsed {
     uint64_t marks[HS_PREFILTER_MARKS / 64];
     uint64_t suspects_hash; /* an order-independent hash of the suspects' IDs */
-    uint32_t generation;    /* of the table; 0 if the section was not parsed */
-    uint16_t suspects_from; /* the first entry of the suspects */
+    uint32_t generation;    /* the table's generation; 0 if the section was not parsed */
+    uint16_t suspects_from; /* index of the first of the trailing PFAIL entries */
     uint16_t per_mark;      /* consecutive entries that share one mark; at least 1 */
 };
 
@@ -103,7 +103,7 @@ bool hs_prefilter_next(const struct hs_parsed *p, struct hs_entries *e);
 
 /* ---- outlines ---- */
 
-/* A header in three pieces, two windows of the gossip cache in three each, and extensions. */
+/* Three pieces for the header, three for each of two gossip cache ranges, one for extensions. */
 enum { HS_OUTLINE_PIECES = 10 };
 
 /* A frame as a scatter-gather list. */

@@ -18,9 +18,9 @@ enum hs_owner_counter {
     HS_OWNER_STEPS,
     HS_OWNER_STEP_NS_MAX,
     HS_OWNER_IN_DEPTH_MAX, /* peak depth of a reactor's input ring */
-    HS_OWNER_CHUNK_WAITS,  /* times no chunk was free and events had to wait */
+    HS_OWNER_CHUNK_WAITS,  /* times no send buffer was free and events had to wait */
     HS_OWNER_OVERFLOWS,    /* links closed because their reactor's queue was full */
-    HS_OWNER_REFUSALS,     /* new connections dropped because that queue was full */
+    HS_OWNER_REFUSALS,     /* new connections dropped because a reactor's queue was full */
     HS_OWNER_BUS_DENIED,   /* bus connections from addresses that bus-allow does not name */
     HS_OWNER_PUBLICATIONS,
     HS_OWNER_PUBLISH_NS_MAX,

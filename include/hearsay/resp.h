@@ -47,20 +47,20 @@ enum hs_resp_err {
 struct hs_resp_parser {
     char *buf; /* input that has not been consumed yet */
     size_t len, cap;
-    struct hs_arg *args; /* of the command hs_resp_next() found */
+    struct hs_arg *args; /* arguments of the command that hs_resp_next() found */
     size_t args_n, args_cap;
     /* progress: offsets into buf, cmd <= off <= scan <= len */
     size_t cmd;             /* where the command being read begins */
     size_t off;             /* next byte to be read */
     size_t scan;            /* no line ends between off and here */
     int64_t multibulk_left; /* arguments to come, 0 between commands */
-    int64_t bulk_len;       /* of the argument being read, -1 before its length */
+    int64_t bulk_len;       /* length of the current argument; -1 until it is parsed */
     size_t given;           /* start of the last returned command */
-    bool again;             /* that command was put back; args is still valid */
+    bool again;             /* hs_resp_put_back() was called; args is still valid */
     enum hs_resp_err err;   /* sticky error, or HS_RESP_OK */
     char got;
-    size_t query_max; /* bytes of one command; the caller may lower it */
-    bool limited;     /* not authenticated: the small limits hold */
+    size_t query_max; /* size limit of one command; the caller may lower it */
+    bool limited;     /* not authenticated: the HS_RESP_UNAUTH_* limits apply */
 };
 
 void hs_resp_init(struct hs_resp_parser *p);

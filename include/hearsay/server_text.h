@@ -77,7 +77,7 @@ struct hs_nodes_line {
 /* Set rest to the text, and the other fields to zero. */
 struct hs_nodes_reader {
     struct hs_arg rest;
-    unsigned line_n;   /* of the last line read, from 1 */
+    unsigned line_n;   /* number of the last line read, from 1 */
     const char *error; /* what is wrong with that line, or NULL */
 };
 

@@ -16,7 +16,7 @@ enum {
     HS_SESSION_PENDING_MAX = 32, /* a further request is refused */
     HS_SESSION_WORDS_MAX = 20,
     HS_SESSION_ERROR_LEN = 128, /* longer errors are cut */
-    HS_SESSION_UNASKED = -1,    /* the kind of a reply such as "max number of clients reached" */
+    HS_SESSION_UNASKED = -1,    /* `kind` of an unsolicited reply, such as the maxclients error */
 };
 
 /* What the caller needs in order to interpret a reply. */
@@ -45,7 +45,7 @@ bool hs_session_ask(struct hs_session *s, int kind, const char *const *words, si
 #define HS_SESSION_ASK(s, kind, ...) \
     hs_session_ask(s, kind, (const char *const[]){__VA_ARGS__}, \
                    sizeof((const char *const[]){__VA_ARGS__}) / sizeof(const char *))
-/* AUTH. Also false if both strings are empty. */
+/* Queues AUTH. Returns false if the queue is full, or if user and password are both empty. */
 bool hs_session_log_in(struct hs_session *s, int kind, const char *user, const char *password);
 bool hs_session_is_pending(const struct hs_session *s, int kind);
 
@@ -62,7 +62,7 @@ bool hs_session_explain(const struct hs_session *s, const struct hs_reply *error
 bool hs_reply_contains(const struct hs_reply *r, const char *text);
 /* Whether this client may not run the command. */
 bool hs_reply_is_denial(const struct hs_reply *r);
-/* Whether the server gives this reply to every client for now. */
+/* Whether the error is temporary and affects every client, such as BUSY or LOADING. */
 bool hs_reply_is_busy(const struct hs_reply *r);
 /* An error as printable text, without echoed arguments and without a final period. */
 void hs_reply_quote(const struct hs_reply *r, char out[HS_SESSION_ERROR_LEN]);

@@ -19,7 +19,7 @@ struct hs_sim;
 
 enum {
     HS_SIM_NODES_MAX = 8192,
-    HS_SIM_STEPS_MAX = 512, /* lines of a story */
+    HS_SIM_STEPS_MAX = 512, /* lines in a scenario script */
     HS_SIM_LINE_MAX = 256,
     HS_SIM_ERROR_MAX = 2 * HS_SIM_LINE_MAX + 16, /* a quoted line and the reason */
 };
@@ -51,7 +51,7 @@ struct hs_sim_opts {
 /* Cluster statistics for one interval of virtual time. */
 struct hs_sim_sample {
     int64_t at_ms;
-    uint64_t messages, bytes; /* since the sample before */
+    uint64_t messages, bytes; /* traffic since the previous sample */
     uint32_t running;
     uint32_t suspicions; /* PFAIL marks set since the sample before */
     uint32_t verdicts;   /* FAIL marks set */
@@ -74,7 +74,7 @@ struct hs_sim_result {
     uint32_t links_max;   /* the most links of one node at the last sample */
     uint64_t links_n;     /* the links of all nodes at the last sample; each end counts */
     int64_t at_ms;
-    int64_t joined_ms; /* first equal views, with all replicas in place; -1 never */
+    int64_t joined_ms; /* when all nodes first agreed, with replicas in place; -1: never */
     int64_t fault_ms;  /* the first kill or unplug of the story; -1 none */
     int64_t first_fail_ms, all_fail_ms; /* after fault_ms; -1 if never */
     int64_t last_won_ms, all_ok_ms;     /* last election won; all nodes ok; -1 if never */

@@ -13,12 +13,12 @@
 #include <stddef.h>
 
 enum {
-    HS_TAGS_BYTES_MAX = 512, /* of all keys and values of one member */
+    HS_TAGS_BYTES_MAX = 512, /* total size of one member's keys and values */
     HS_TAGS_MAX = 128,       /* bounds the bytes spent on '=' and newlines */
-    HS_TAGS_SIZE = HS_TAGS_BYTES_MAX + 2 * HS_TAGS_MAX + 1, /* of the longest text, with its NUL */
+    HS_TAGS_SIZE = HS_TAGS_BYTES_MAX + 2 * HS_TAGS_MAX + 1, /* buffer size for any set, with NUL */
 };
 
-/* Neither text is terminated. */
+/* Neither key nor value is NUL-terminated. */
 struct hs_tag {
     const char *key, *value;
     size_t key_n, value_n;

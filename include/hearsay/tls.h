@@ -32,7 +32,7 @@ enum {
 /* Reads all files that the tls-* directives name. On failure, returns NULL and sets `why`. */
 struct hs_tls_keys *hs_tls_load(const struct hs_conf *conf, char *why, size_t why_n);
 void hs_tls_keys_free(struct hs_tls_keys *k);
-/* The earliest expiry of our own certificates, in Unix seconds. */
+/* The earliest expiry of this node's certificates, in Unix seconds. */
 int64_t hs_tls_keys_end_s(const struct hs_tls_keys *k);
 /* A non-fatal problem, such as a world-readable key, or "". */
 const char *hs_tls_keys_warning(const struct hs_tls_keys *k);
@@ -71,13 +71,13 @@ void hs_tls_loader_forget(struct hs_tls_loader *l);
 /* A bus peer whose handshake failed: a certificate was rejected, or the peer has no TLS. */
 struct hs_tls_refusal {
     char ip[HS_TLS_IP_LEN];
-    uint16_t port;   /* the port that we dialled; 0 for inbound */
+    uint16_t port;   /* the peer's port if outbound; 0 if inbound */
     uint32_t times;  /* consecutive failures without a long gap */
     int64_t last_ms; /* monotonic */
     char why[HS_TLS_WHY_LEN];
 };
 
-/* Any thread. */
+/* Records a failed handshake. Thread-safe. */
 void hs_tls_refused(struct hs_tls *t, const char *ip, uint16_t port, const char *why, hs_mono now);
 uint32_t hs_tls_refusals(struct hs_tls *t, struct hs_tls_refusal out[HS_TLS_REFUSALS_MAX]);
 

@@ -23,11 +23,11 @@ struct hs_topo_accuser {
 /* Which links to a node are expected. */
 enum hs_topo_mesh {
     HS_TOPO_FULL_MESH, /* one in each direction */
-    HS_TOPO_NEIGHBOUR, /* sparse mesh: a standing link, in either direction */
+    HS_TOPO_NEIGHBOUR, /* sparse mesh: a permanent link, in either direction */
     HS_TOPO_INDIRECT,  /* sparse mesh: none, or only for the length of an exchange */
 };
 
-/* A node's own life-cycle state. An unnamed node is always HS_LIFE_MEMBER. */
+/* A node's own life-cycle state. Without a cluster name, it is always HS_LIFE_MEMBER. */
 enum hs_life {
     HS_LIFE_MEMBER,
     HS_LIFE_JOINING,
@@ -42,10 +42,10 @@ struct hs_topo_node {
     int64_t ping_sent_ms;               /* Unix ms of the pending ping, 0 for none */
     int64_t pong_received_ms;           /* Unix ms, 0 for never */
     int64_t heard_to_ms, heard_from_ms; /* Unix ms of the last frame on each link, or 0 */
-    int64_t down_ms; /* Unix ms that any node of the sparse mesh last found it down; 0 unknown */
+    int64_t down_ms;      /* Unix ms when the sparse mesh last found this node down; 0: unknown */
     int64_t link_from_ms; /* Unix ms the inbound link came up, 0 if down */
     struct hs_topo_link {
-        uint32_t ix, gen; /* of a struct hs_conn_id */
+        uint32_t ix, gen; /* as in struct hs_conn_id */
     } link_from;          /* the inbound connection, while it is up */
     int64_t link_to_ms;   /* Unix ms the outbound link came up, 0 if down */
     struct hs_topo_link link_to;
@@ -80,9 +80,9 @@ struct hs_topo_node {
     const char *zone;                      /* availability zone, "" if none */
     const char *tags;                      /* may be NULL: read it with hs_topo_tags() */
     const char *services;                  /* read it with hs_topo_services() */
-    bool is_drained;                       /* its services are out of rotation */
-    const char *kept;                      /* unknown fields of its nodes.conf line, or NULL */
-    int64_t pfail_ms, fail_ms;             /* Unix ms when the flag was last set; 0 for never */
+    bool is_drained;                       /* the node's services are out of rotation */
+    const char *kept;          /* unknown fields of the node's nodes.conf line, or NULL */
+    int64_t pfail_ms, fail_ms; /* Unix ms when the flag was last set; 0 for never */
     /* A slot conflict at equal epochs: the other owner's index + 1 (or 0), and the first slot. */
     uint16_t split_with, split_slot;
     bool has_left;   /* left its fleet; implies HS_NODE_FAIL, except for the local node */
@@ -127,8 +127,8 @@ struct hs_topo_open { /* a slot that the local node is migrating or importing */
 
 /* A sender that is not a member. */
 struct hs_topo_foreign {
-    struct hs_node_id id;      /* equals our ID if another process uses that ID */
-    char ip[HS_IP_LEN];        /* source of its last frame */
+    struct hs_node_id id;      /* the local node's ID if another process also uses that ID */
+    char ip[HS_IP_LEN];        /* source address of the sender's last frame */
     int64_t first_ms, last_ms; /* Unix ms */
     uint64_t frames;
 };
@@ -140,7 +140,7 @@ struct hs_topo_second {
     char ip[HS_IP_LEN];
 };
 
-/* The messages that one process of the local node has published. */
+/* The pub/sub messages that the local node has published between one start and stop. */
 struct hs_topo_stream {
     uint64_t incarnation, messages_n;
     uint64_t first_ms, last_ms; /* Unix ms */
@@ -164,8 +164,8 @@ struct hs_topo {
     bool is_fleet;           /* the local node is a fleet member */
     bool is_rejected;        /* the local node is isolated, and has failed a TLS handshake */
     bool was_removed;        /* its fleet has removed the local node, which has not joined again */
-    enum hs_life life;       /* of the local node */
-    uint32_t process;        /* of the local node, as at HS_OFF_PROCESS */
+    enum hs_life life;       /* the local node's life-cycle state */
+    uint32_t process;        /* random ID of the local process; see HS_OFF_PROCESS */
     uint32_t clones_n;       /* how often the local node has yielded its ID to a clone */
     uint32_t confirmations;  /* reports that FAIL needs in a slotless cluster; else 0 */
     bool has_list;           /* the local node has received the cluster's member list */
@@ -245,10 +245,10 @@ enum { HS_TOPO_CROWD_SHOWN = 8 };
 
 struct hs_topo_crowd {
     bool is_spread;    /* servers span several domains; otherwise ignore the other fields */
-    uint32_t shards_n; /* shards within a single domain; `shards` has the first masters */
+    uint32_t shards_n; /* shards within one failure domain; `shards` lists their masters */
     uint16_t shards[HS_TOPO_CROWD_SHOWN];
     uint32_t voters_n, masters_n; /* all voters; those in a domain with half or more, or 0 */
-    uint16_t master;              /* a master in that domain */
+    uint16_t master;              /* a master in the domain that holds half or more of the voters */
 };
 
 void hs_topo_crowd(const struct hs_topo *t, enum hs_topo_places by, struct hs_topo_crowd *out);

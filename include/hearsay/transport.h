@@ -19,7 +19,7 @@
 #include "hearsay/resp.h"
 #include "hearsay/tls.h"
 
-enum { HS_TRANSPORT_OUT_MAX = 4096 }; /* a login with all first requests, or one bus frame */
+enum { HS_TRANSPORT_OUT_MAX = 4096 }; /* fits AUTH and the first requests, or one bus frame */
 
 enum hs_transport_state {
     HS_TRANSPORT_CLOSED,
@@ -31,7 +31,7 @@ enum hs_transport_state {
 struct hs_transport {
     enum hs_transport_state state;
     int fd;       /* -1 in CLOSED */
-    bool has_fin; /* the server closed the connection in order */
+    bool has_fin; /* the server closed the connection with FIN, not RST */
     struct hs_tls_session *tls;
     struct hs_reply_reader replies;
     uint8_t *in; /* with TLS: received ciphertext that is not decrypted yet */
@@ -44,9 +44,9 @@ struct hs_transport_conf {
     const char *ip; /* numeric */
     uint16_t port;
     const char *socket_path;    /* a Unix socket, instead of ip and port */
-    struct hs_tls *tls;         /* TLS with the daemon's keys, */
-    struct ssl_ctx_st *tls_ctx; /* or with a context from hs_remote_tls_create() */
-    const char *sni;            /* with tls_ctx */
+    struct hs_tls *tls;         /* if set, use TLS with the daemon's keys */
+    struct ssl_ctx_st *tls_ctx; /* alternative to `tls`, from hs_remote_tls_create() */
+    const char *sni;            /* TLS server name; only used with tls_ctx */
     const char *source_ip;
     uint16_t source_port;  /* several connections may share it; implies resets_on_close */
     int priority;          /* SO_PRIORITY */
@@ -63,7 +63,7 @@ void hs_transport_disconnect(struct hs_transport *c);
 void hs_transport_close(struct hs_transport *c);
 /* For poll(). POLLOUT is set only while a writable socket would allow progress. */
 short hs_transport_events(const struct hs_transport *c);
-/* In CONNECTING, after poll() has reported the socket. */
+/* Finishes a connect. Call in state CONNECTING, after poll() has reported the socket. */
 int hs_transport_complete(struct hs_transport *c);
 uint16_t hs_transport_source_port(const struct hs_transport *c);
 /* Whether the server's kernel has received everything that was sent. */

@@ -41,7 +41,7 @@ enum {
     HS_OFF_MYIP = 2168,
     HS_OFF_EXTENSIONS = 2214,
     /* hearsay uses the middle of the reserved bytes, because Redis allocates from both ends. */
-    HS_OFF_TAGS_STAMP = 2218, /* hearsay only: 31 bits, and HS_STAMP_ASKS */
+    HS_OFF_TAGS_STAMP = 2218, /* hearsay only: 31-bit tags version, and HS_STAMP_ASKS */
     HS_OFF_ABILITIES = 2222,  /* hearsay only: HS_ABLE_* */
     HS_OFF_MESH = 2223,       /* hearsay only: enum hs_wire_mesh */
     HS_OFF_MEMBERS = 2224,    /* hearsay only: a hash of the member IDs, or 0 */
@@ -50,11 +50,11 @@ enum {
     /* hearsay only, in a PUBLISH: its sequence number in a stream plus 1, or 0. */
     HS_OFF_PUBLISH_END = 2234,
     HS_OFF_PUBLISH_INCARNATION = HS_OFF_MEMBERS,
-    /* hearsay only, in other types: for how many ms the sender has been a member, 32 bits. */
+    /* hearsay only, except in PUBLISH: ms since the sender became a member, 32 bits. */
     HS_OFF_MEMBER_MS = HS_OFF_PUBLISH_END,
-    /* hearsay only, in a PING, PONG or MEET of a named node. */
+    /* hearsay only, in a PING, PONG or MEET of a node that has a cluster name. */
     HS_OFF_CLUSTER_NAME = 2238, /* a hash of the name, 32 bits; 0 for none */
-    HS_OFF_PROCESS = 2242,      /* 32 random bits, which distinguish clones */
+    HS_OFF_PROCESS = 2242,      /* 32 random bits that tell processes with one node ID apart */
     HS_OFF_PPORT = 2246,
     HS_OFF_CPORT = 2248,
     HS_OFF_FLAGS = 2250,
@@ -90,12 +90,12 @@ enum { HS_ABLE_SLOTLESS = 2 }; /* the sender knows no slots, and confirms failur
 
 enum {
     HS_ABLE_STREAMS = 4,   /* the sender takes part in the broadcast trees in either mesh */
-    HS_ABLE_STREAMING = 8, /* the sender knows a stream, so the receiver needs tree peers */
+    HS_ABLE_STREAMING = 8, /* the sender has seen pub/sub, so the receiver needs tree peers */
 };
 
-/* Further bits of HS_OFF_ABILITIES, in a PING, PONG or MEET of a named node. */
+/* Further bits of HS_OFF_ABILITIES, in a PING, PONG or MEET of a node that has a cluster name. */
 enum {
-    HS_NAMED_ADMITS = 0x10,    /* the sender admits unnamed nodes */
+    HS_NAMED_ADMITS = 0x10,    /* the sender accepts nodes without a cluster name */
     HS_NAMED_AUTOMATIC = 0x20, /* no operator asked for this MEET */
     HS_NAMED_UNLISTED = 0x40,  /* this PONG comes from a fleet that does not list its receiver */
     HS_NAMED_LEFT = 0x80,      /* the sender is leaving its cluster, or has left */
@@ -108,7 +108,7 @@ struct hs_key_ids {
     uint32_t v[HS_KEYS_MAX];
 };
 
-/* HS_OFF_TAGS_STAMP versions the sender's tags. In a PING, its top bit requests our tags. */
+/* HS_OFF_TAGS_STAMP versions the sender's tags. In a PING, the top bit asks for the receiver's. */
 #define HS_STAMP_MAX 0x7fffffffU
 #define HS_STAMP_ASKS 0x80000000U
 
@@ -133,7 +133,7 @@ enum hs_msg_type {
     HS_MSG_TYPES, /* the number of known types; unknown types are tolerated */
     /* Light frames that only hearsayd nodes exchange. */
     HS_MSG_MESH = 0x6873,
-    HS_MSG_RELAY = 0x6874, /* of version 1.2; it is only decoded */
+    HS_MSG_RELAY = 0x6874, /* sent by version 1.2; now only decoded */
     HS_MSG_RUN = 0x6875,
     HS_MSG_TREE = 0x6876,
 };
@@ -182,10 +182,10 @@ enum hs_ext_type {
     HS_EXT_ZONE, /* the availability zone */
     /* Each member's PONG age and header fingerprint, in ID order. Needs equal member hashes. */
     HS_EXT_DIGEST = 0x6873,
-    HS_EXT_TAGS = 0x6874,      /* a text of tags.h; in records, and in answer to HS_STAMP_ASKS */
-    HS_EXT_LIFE = 0x6880,      /* struct hs_life_ext */
-    HS_EXT_ROLL_CALL = 0x6881, /* node IDs, each followed by a byte of enum hs_roll_answer */
-    HS_EXT_REDIS = 0x10000,    /* flag: the type uses the numbering of Redis */
+    HS_EXT_TAGS = 0x6874,             /* tags (tags.h); in member records, or after HS_STAMP_ASKS */
+    HS_EXT_LIFE = 0x6880,             /* struct hs_life_ext */
+    HS_EXT_ROLL_CALL = 0x6881,        /* node IDs, each followed by a byte of enum hs_roll_answer */
+    HS_EXT_REDIS = 0x10000,           /* flag: the type uses the numbering of Redis */
     HS_EXT_SECRET = HS_EXT_REDIS | 4, /* the 40-byte internal secret of Redis 8 */
     HS_EXT_MALFORMED = 0x20000,       /* flag: the data is invalid for the type */
 };

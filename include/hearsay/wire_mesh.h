@@ -16,7 +16,7 @@ enum {
     HS_MESH_REPLY = 2,
     HS_MESH_NEIGHBOUR = 4,
     HS_MESH_NO_LIST = 8,      /* the sender may not have the cluster's member list yet */
-    HS_MESH_MISSES_MOST = 16, /* the sender also reaches few of the members that it remembers */
+    HS_MESH_MISSES_MOST = 16, /* the sender can reach only a few of the members that it knows */
     HS_MESH_FLAGS = 0xff,
 };
 
@@ -32,7 +32,7 @@ enum {
     HS_OFF_RELAY_NUMBER = 56,
     HS_RELAY_HDR_LEN = 64,
     HS_MESH_BUCKETS = 512,
-    HS_MESH_NODES = 64, /* `cluster-mesh auto` is sparse from this size; below, full is cheap */
+    HS_MESH_NODES = 64,       /* cluster size at which `cluster-mesh auto` turns sparse */
     HS_RECORD_OFFSET_LEN = 8, /* a record starts with the replication offset */
     HS_RECORD_FIXED_LEN = 78,
     HS_RECORD_EXT_MAX = 2304, /* five names at their longest, two ports, a shard ID and tags */
@@ -55,7 +55,7 @@ enum hs_item_type {
     HS_ITEM_FORGET,      /* id, number: seconds */
     HS_ITEM_SUMMARY = 6, /* data: HS_MESH_BUCKETS hashes of 4 bytes */
     HS_ITEM_TALLY,       /* id, number: round, small: form, age_ms, data: who reports the member */
-    HS_ITEM_VOTES,       /* a tally whose round is an epoch: who votes for the member */
+    HS_ITEM_VOTES,       /* like HS_ITEM_TALLY, but lists the member's voters in an epoch */
 };
 
 /* One item of a mesh frame. The pointers are borrowed. */
@@ -63,7 +63,7 @@ struct hs_item {
     const uint8_t *id, *other, *data;
     uint64_t number;
     uint32_t data_len, age_ms;
-    uint32_t down_ms; /* of a status: for how long a fleet member has been down, or else 0 */
+    uint32_t down_ms; /* HS_ITEM_STATUS: how long a fleet member has been down, or 0 */
     uint16_t type, port, pport, cport;
     uint8_t small;
     char ip[HS_IP_LEN];
@@ -73,7 +73,7 @@ struct hs_mesh_hdr {
     uint64_t flags, hash, current_epoch, offset;
 };
 
-/* What a record holds besides the fields of an ordinary header. */
+/* The fields of a member record (a compacted PONG) that an ordinary header lacks. */
 struct hs_record {
     uint64_t own_epoch, ask_epoch;
     bool is_forced;

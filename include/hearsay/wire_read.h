@@ -47,9 +47,9 @@ enum {                      /* hs_view.marks */
 /* What hs_wire_check() learned about one frame. Borrows the bytes. */
 struct hs_view {
     const uint8_t *frame;
-    uint32_t len;        /* up to the last extension that can be read */
+    uint32_t len;        /* frame length, up to the last readable extension */
     uint32_t ext_off;    /* first extension; len if there is none */
-    uint64_t slots_hash; /* of the slots bitmap; 0 for a light frame */
+    uint64_t slots_hash; /* hash of the slots bitmap; 0 for a light frame */
     uint16_t type;       /* enum hs_msg_type or unknown, without the light bit */
     uint16_t gossip_n;
     uint16_t ext_n;
@@ -134,7 +134,7 @@ bool hs_wire_ip_valid(const char *ip);
 
 struct hs_ext {
     uint32_t type; /* enum hs_ext_type with its flags, or an unknown number */
-    uint32_t len;  /* of data, padding included */
+    uint32_t len;  /* length of `data`, including padding */
     const uint8_t *data;
 };
 

@@ -10,7 +10,7 @@
 enum {
     HS_OFF_RUN_INCARNATION = 24,
     HS_RUN_HDR_LEN = 44,
-    HS_RUN_COST = 512, /* bytes charged per run, which bounds the entries in a queue */
+    HS_RUN_COST = 512, /* overhead charged per message batch, to bound queue entries */
     HS_OFF_TREE_RECEIVED = 16,
     HS_OFF_TREE_FLAGS = 20,
     HS_TREE_HDR_LEN = 21,
@@ -26,7 +26,7 @@ enum {
     HS_TREE_KEY_SUMS = 8,  /* announcements to the parent end with key_sum */
 };
 
-/* The flags of an announcement. Only nodes with HS_ABLE_STREAMS know those from 8 on. */
+/* The flags of an announcement. Only nodes with HS_ABLE_STREAMS understand values from 8 up. */
 enum {
     HS_TREE_PARENT = 1,
     HS_TREE_RESEND = 2,
@@ -49,11 +49,11 @@ struct hs_run {
 struct hs_announcement {
     uint64_t key, incarnation, next;
     uint64_t lows[HS_TREE_LOWS]; /* only with HS_TREE_PARENT */
-    uint64_t key_sum;            /* of the nodes that have reached lows[0]; only with has_key_sum */
+    uint64_t key_sum;            /* sum of the keys of the nodes at lows[0], if has_key_sum */
     uint32_t held_n, age_ms;
-    uint32_t idle_ms; /* since the last message; only with HS_TREE_IDLE */
+    uint32_t idle_ms; /* time since the last message; only with HS_TREE_IDLE */
     uint8_t flags;
-    bool has_key_sum; /* HS_TREE_PARENT, in a frame with HS_TREE_KEY_SUMS */
+    bool has_key_sum; /* set with HS_TREE_PARENT in a frame that has HS_TREE_KEY_SUMS */
 };
 
 /* A body is a message as frames carry it: two lengths, the channel and the message. */

@@ -42,7 +42,7 @@ uint32_t hs_wire_put_ext_string(uint8_t *dst, enum hs_ext_type type, const char 
 uint32_t hs_wire_put_ext_shardid(uint8_t *dst, const char shard_id[HS_ID_LEN]);
 uint32_t hs_wire_put_ext_forgotten(uint8_t *dst, const struct hs_node_id *id, uint64_t ttl_s);
 uint32_t hs_wire_put_ext_port(uint8_t *dst, enum hs_ext_type type, uint16_t port);
-enum { HS_EXT_TAGS_MAX = 1280 }; /* with the services that follow the tags */
+enum { HS_EXT_TAGS_MAX = 1280 }; /* includes the service list that follows the tags */
 uint32_t hs_wire_put_ext_tags(uint8_t *dst, const char *text, uint32_t size); /* NUL included */
 uint32_t hs_wire_ext_digest_len(uint32_t members_n);
 /* Writes the digest's header, and returns where the caller must write the entries. */
