@@ -154,7 +154,7 @@ void core_reports_check(const struct hs_core *c);
 bool core_report_add(struct hs_core *c, uint16_t suspect, uint16_t by);
 bool core_report_drop(struct hs_core *c, uint16_t suspect, uint16_t by);
 uint32_t core_report_count(struct hs_core *c, uint16_t suspect);
-void core_reports_about(struct hs_core *c, uint16_t suspect); /* drops all reports about it */
+void core_reports_about(struct hs_core *c, uint16_t suspect); /* drops all reports on `suspect` */
 void core_reports_by(struct hs_core *c, uint16_t by);
 bool core_report_has(const struct hs_core *c, uint16_t suspect, uint16_t by);
 uint32_t core_report_peek(const struct hs_core *c, uint16_t suspect);
@@ -256,11 +256,11 @@ void core_address_heard(struct hs_core *c, struct hs_link l, uint16_t ix, const 
 /* Handles a PONG from the node's current address. */
 void core_address_answered(struct hs_core *c, struct hs_link l, uint16_t ix,
                            const struct message *m);
-void core_address_lost(struct hs_core *c, uint16_t ix); /* another ID answers at its address */
+void core_address_lost(struct hs_core *c, uint16_t ix); /* another ID answers at ix's address */
 void core_address_forget(struct hs_core *c, uint16_t ix);
 void core_address_set(struct hs_core *c, uint16_t ix, const struct address *a);
 void core_address_move(struct hs_core *c, uint16_t ix, const struct address *a);
-void core_addresses(struct hs_core *c); /* in every tick */
+void core_addresses(struct hs_core *c); /* expires second addresses; runs every tick */
 
 /* announce.c */
 void core_announce(struct hs_core *c, bool is_urgent);

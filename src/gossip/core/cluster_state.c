@@ -37,17 +37,17 @@ bool core_is_cut_off(const struct hs_core *c)
     return c->voters_n > 0 && (!sees_majority(c) || is_rejoining(c));
 }
 
-/* Whether this process was recently stalled for so long that the others may have failed it. Their
- * messages wait in its sockets, and a command can be read first. */
+/* Whether this process recently stalled long enough for peers to mark it FAIL. Their messages may
+ * still be unread when a command arrives. */
 bool core_was_absent(const struct hs_core *c)
 {
     return c->pause.absent_until != 0 &&
            c->now.mono.ms - c->pause.absent_until < (int64_t)c->conf.node_timeout_ms / 2;
 }
 
-/* Whether an unreachable majority may have promoted one of our replicas. This node must then take
- * no epoch without a vote: that epoch would win all its slots back, and lose the successor's
- * writes. Redis has no such check. */
+/* Whether an unreachable majority may have promoted a replica of this node. This node must then not
+ * bump its epoch without a vote: it would win its slots back, and the new master's writes would be
+ * lost. Redis has no such check. */
 bool core_may_be_replaced(const struct hs_core *c)
 {
     if (core_was_absent(c))
@@ -59,7 +59,7 @@ bool core_may_be_replaced(const struct hs_core *c)
     return false;
 }
 
-/* Whether this node may not have heard yet what happened before it started. */
+/* Whether this node has only just started, so that its saved view of the cluster may be stale. */
 bool core_is_starting(const struct hs_core *c)
 {
     return !c->state.ok && c->now.mono.ms - c->state.started_at < WRITABLE_DELAY_MS;

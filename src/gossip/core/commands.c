@@ -14,7 +14,7 @@ void core_conf_apply(struct hs_core *c)
     if (ip[0] == '\0')
         hs_wire_ip(cache_of(c, SELF) + HS_G_IP, ip); /* keep the learned or saved address */
     if (!core_node_address_is(c, SELF, ip, port, pport, k->cport))
-        c->mesh.must_refute = true; /* an address is relayed only with a new record */
+        c->mesh.must_refute = true; /* the mesh relays an address only with a new record */
     core_node_address(c, SELF, ip, port, pport, k->cport);
     memcpy(mine->hostname, k->hostname, sizeof(mine->hostname));
     memcpy(mine->nodename, k->nodename, sizeof(mine->nodename));
@@ -120,7 +120,7 @@ static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
         if (is_used(c, i))
             core_node_remove(c, i);
     for (uint32_t i = 0; i < c->opts.links_max && cmd->hard; i++)
-        if (c->links[i].up) /* peers associate these links with our old ID */
+        if (c->links[i].up) /* peers associate these links with the old node ID */
             core_close(c, (struct hs_link){i, c->links[i].gen});
     core_mesh_stop(c);
     core_life_event(c, LIFE_RESET);
@@ -299,7 +299,7 @@ static void run(struct hs_core *c, const struct hs_cmd *cmd)
     }
 }
 
-/* Whether the command can change our slots or config epoch, which peers must learn promptly. */
+/* Whether the command can change this node's slots or epoch, which peers must learn promptly. */
 static bool is_about_slots(enum hs_cmd_type type)
 {
     return type == HS_CMD_ADDSLOTS || type == HS_CMD_DELSLOTS || type == HS_CMD_FLUSHSLOTS ||

@@ -162,7 +162,7 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     core_roll_start(c);
     if (c->members.n >= opts->mesh_nodes || is_fleet(c))
         core_mesh_start(c, true);
-    core_want_sync(c); /* persist our identity before peers rely on it */
+    core_want_sync(c); /* persist this node's identity before peers rely on it */
     return c;
 }
 
@@ -173,7 +173,7 @@ static bool is_pause(const struct hs_core *c, int64_t ms)
     return ms > later((int64_t)c->conf.node_timeout_ms / PAUSE_TIMEOUT_PART, PAUSE_MS_MIN);
 }
 
-/* The stall guard postpones PFAIL, so that replies that arrived during a stall are read first. */
+/* Postpones PFAIL after a local stall, so that replies that arrived meanwhile are read first. */
 static void delay_pfail(struct hs_core *c, int64_t ms)
 {
     struct pause *p = &c->pause;

@@ -4,7 +4,7 @@
  */
 #include "core_int.h"
 
-enum { STEP_PINGS = 4 }; /* maximum-length PINGs per step; lent entries need no space */
+enum { STEP_PINGS = 4 }; /* maximum-length PINGs per step; zero-copy entries need no space */
 _Static_assert((int)STEP_PINGS >= (int)PING_KINDS, "news for each kind of peer fit in their place");
 
 /* The output bytes that a step may need in addition to those PINGs. */

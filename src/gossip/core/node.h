@@ -14,7 +14,7 @@
 /* The compact per-node state that incoming gossip and digests are compared with. */
 struct summary {
     uint32_t pong_s;             /* Unix time of the last PONG, direct or gossiped, or 0 */
-    uint16_t header_fingerprint; /* of its last PING or PONG (recv_digest.c); 0 for none */
+    uint16_t header_fingerprint; /* hash of the node's last header (recv_digest.c); 0 for none */
     uint16_t expected_flags;     /* flags for the gossip fast path; 0 forces the slow path */
 };
 _Static_assert(sizeof(struct summary) == 8, "eight to a cache line");
@@ -42,7 +42,7 @@ enum ext_level { EXT_NONE, EXT_HOSTNAME_ONLY, EXT_FULL };
 /* Variants of a broadcast PONG: one per level, and one with Valkey's extensions. */
 enum { PING_KINDS = EXT_FULL + 2 };
 
-enum { /* cold.name_bits: which of struct names, and of `shards`, are set */
+enum { /* bits of cold.name_bits: which optional attributes of a node are set */
        NAME_HOST = 1,
        NAME_NODE = 2,
        NAME_IPV4 = 4,
@@ -50,15 +50,15 @@ enum { /* cold.name_bits: which of struct names, and of `shards`, are set */
        NAME_SHARD = 16, /* the shard ID is known */
        NAME_ZONE = 32,
        NAME_PORTS = 64, /* client_port, client_tls_port or both */
-       NAME_TAGS = 128, /* its struct member_tags */
+       NAME_TAGS = 128, /* the node's struct member_tags is in use */
        NAME_NAMES = NAME_HOST | NAME_NODE | NAME_IPV4 | NAME_IPV6 | NAME_ZONE | NAME_PORTS,
 };
 
 /* The evidence that a member exists. Only a slotless cluster uses it. */
 enum standing {
-    STANDING_HEARD,   /* we got its own frame, or its record without a suspicion */
-    STANDING_UNHEARD, /* another node lists it, but nothing shows that it runs */
-    STANDING_SAVED,   /* only nodes.conf lists it */
+    STANDING_HEARD,   /* a frame from the member, or its unsuspected mesh record, has arrived */
+    STANDING_UNHEARD, /* a peer lists the member, but nothing shows that the member runs */
+    STANDING_SAVED,   /* only nodes.conf lists the member */
     STANDING_MASK,
 };
 
@@ -73,13 +73,13 @@ struct cold {
     int64_t link_up_at;       /* mono ms the outbound link came up */
     int64_t inbound_at;
     int64_t reconnect_at; /* mono ms of the next dial, or of the current link's dial */
-    uint64_t claim_hash;  /* of the last slot bitmap that matched our slot table */
+    uint64_t claim_hash;  /* hash of the last slot bitmap that matched the local slot table */
     struct hs_link outbound, inbound;
     uint32_t claim_ver; /* the owner's slots_ver when claim_hash was stored */
     uint32_t slots_ver; /* changes with every slot won or lost */
-    uint16_t master;    /* of a replica; NIL16 if unknown */
+    uint16_t master;    /* a replica's master; NIL16 if unknown */
     uint16_t slots_n;
-    uint16_t dial_gen; /* of the last connection attempt; survives index reuse */
+    uint16_t dial_gen; /* generation of the last connection attempt; survives index reuse */
     uint16_t replicas_n;
     uint16_t working_n; /* working replicas at the last survey (replica_migration.c) */
     bool is_split;      /* see past.split_with */
@@ -93,9 +93,9 @@ struct cold {
     bool has_inbound, has_rtt;
     unsigned standing : 2;               /* enum standing */
     bool light_ok : 1;                   /* light frames may be sent: see ping() */
-    bool lacks_streams : 1;              /* its last header had no HS_ABLE_STREAMS */
+    bool lacks_streams : 1;              /* the node's last header had no HS_ABLE_STREAMS */
     bool fail_queued : 1;                /* in fails.queue; survives index reuse */
-    bool confirms : 1, needs_voters : 1; /* its last header had HS_ABLE_SLOTLESS, or lacked it */
+    bool confirms : 1, needs_voters : 1; /* the last header had, or lacked, HS_ABLE_SLOTLESS */
 };
 _Static_assert(sizeof(struct cold) == 128, "two cache lines");
 
@@ -103,26 +103,26 @@ _Static_assert(sizeof(struct cold) == 128, "two cache lines");
 struct past {
     int64_t pfail_at;            /* mono ms PFAIL was set */
     int64_t fail_at;             /* mono ms FAIL was set */
-    int64_t reported_healthy_at; /* mono ms a peer last gossiped it as healthy while it was FAIL */
-    int64_t voted_at;            /* mono ms of our last vote to replace this master */
+    int64_t reported_healthy_at; /* mono ms a peer last gossiped this FAIL node as healthy */
+    int64_t voted_at;            /* mono ms of the local node's last vote to replace this master */
     int64_t orphaned_at;         /* mono ms since when a master has no working replica */
     int64_t ended_at;            /* mono ms the peer closed its links; 0 after a reconnect */
     int64_t down_at;             /* mono ms an overlay member was last found down; 0 if unknown */
-    int64_t absent_at;           /* mono ms from which a fleet member's reap time counts */
-    uint32_t reap_after_ms, process; /* from its mesh record */
+    int64_t absent_at;           /* mono ms a fleet member went down; starts the removal timer */
+    uint32_t reap_after_ms, process; /* copied from the member's mesh record */
     struct hs_key_ids keys;
-    uint64_t ack_epoch;   /* the epoch of its last vote for us */
+    uint64_t ack_epoch;   /* the epoch in which this voter last voted for the local node */
     uint16_t split_with;  /* index + 1 of a rival slot owner with the same epoch, or 0 */
     uint16_t split_slot;  /* the first contested slot */
     uint16_t voted_for;   /* index + 1 of the replica that got our vote, or 0 */
     uint16_t failed_by;   /* index + 1 of the node that decided FAIL; 0 if removed */
-    bool failed_slotless; /* it became FAIL while we knew no slots */
-    bool awaits_release;  /* it may still claim a slot that we have imported (handover.c) */
+    bool failed_slotless; /* the node became FAIL while no slots were known */
+    bool awaits_release;  /* the node may still claim a slot imported from it (handover.c) */
     bool has_left;
-    bool was_saved;             /* it was in nodes.conf at the start */
+    bool was_saved;             /* the node was in nodes.conf at start-up */
     uint8_t unknown_n, saved_n; /* HS_ROLL_UNKNOWN and HS_ROLL_SAVED answers this round */
     uint8_t meet;               /* enum meet */
-    bool has_services;          /* its struct member_services is in use */
+    bool has_services;          /* the node's struct member_services is in use */
 };
 
 /* A node's timer. Stored separately, so that relinking does not load other nodes' state. */
@@ -145,17 +145,17 @@ struct member_tags {
 };
 
 struct member_services {
-    uint16_t size; /* of the text, with its NUL */
+    uint16_t size; /* size of `text`, including the NUL */
     bool is_drained;
     char text[HS_SERVICES_SIZE];
 };
 
 struct link {
-    int64_t joined_at; /* mono ms since when the peer is a member, with reads_streams */
+    int64_t joined_at; /* mono ms the peer became a member; valid with reads_streams */
     uint32_t gen;
     uint32_t unbound_sender; /* index + 1 into unbound_senders, or 0 */
     uint32_t pings_n;        /* outbound: unanswered PINGs, excluding core_probe() */
-    uint32_t asked_stamp;    /* outbound: of the tags that we last asked for */
+    uint32_t asked_stamp;    /* outbound: the version of the peer's tags last requested */
     uint32_t process;        /* the peer's HS_OFF_PROCESS */
     uint16_t node;           /* the bound node, or NIL16 */
     uint8_t local;           /* index into local_ips */
@@ -165,7 +165,7 @@ struct link {
     bool reads_mesh : 1;         /* the peer's last header showed sparse mesh support */
     bool reads_streams : 1;      /* the peer's last header had HS_ABLE_STREAMS */
     bool is_meshed : 1;          /* a mesh frame has arrived */
-    bool was_greeted : 1; /* outbound: we sent the first mesh frame; inbound: a stranger did */
+    bool was_greeted : 1; /* first mesh frame sent (outbound), or received from a non-member */
     bool joins_neighbours : 1;
     bool is_admitted : 1; /* the peer passed the check in cluster_name.c */
     bool owes_meet : 1;   /* send MEET once the peer has shown its ID */

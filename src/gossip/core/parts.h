@@ -28,7 +28,7 @@ struct second_address {
     struct address address;
     uint16_t node;
     bool has_answered; /* the first address has answered since asked_at */
-    bool is_twin;      /* both addresses connect to us, so there are two processes */
+    bool is_twin;      /* both addresses connect to this node, so there are two processes */
     int64_t heard_at;  /* mono ms of the last frame from the second address */
     int64_t asked_at;  /* mono ms of the pending probe of the first address, or 0 */
 };
@@ -52,16 +52,16 @@ struct failed_handshake {
 struct blacklisted {
     struct hs_node_id id;
     int64_t until;    /* mono ms */
-    uint64_t version; /* of its entry in the sparse mesh when it was forgotten */
+    uint64_t version; /* version of the node's mesh entry when the node was forgotten */
 };
 
-/* The copy of the gossip cache that our caller holds; see gossip_writer.c. */
+/* An immutable, caller-held copy of the gossip cache for zero-copy sends (gossip_writer.c). */
 struct frozen {
-    uint8_t *bytes;       /* our slot bitmap, then the entries */
-    uint32_t wanted_n;    /* entries eligible for lending since the freeze */
+    uint8_t *bytes;       /* this node's slot bitmap, then the entries */
+    uint32_t wanted_n;    /* gossip entries that could have used the copy since it was made */
     bool has_unlinked;    /* see names_linked_only() */
     bool valid;           /* matches the gossip cache, except for timestamps */
-    int64_t at;           /* mono ms it was frozen */
+    int64_t at;           /* mono ms the copy was made */
     uint32_t copied_n;    /* entries copied into messages since the freeze */
     uint32_t shared_from; /* start of the shared window: see pick_from() */
     uint32_t shared_left; /* messages that may still use the shared window */
@@ -74,7 +74,7 @@ struct cache {
     struct summary *summaries;
     uint16_t *nodes;             /* node indices */
     uint64_t *tags;              /* ID hashes; colliding nodes would share PONG times */
-    uint32_t healthy_n, pfail_n; /* sizes of the first two regions */
+    uint32_t healthy_n, pfail_n; /* sizes of the cache's leading healthy and PFAIL regions */
     struct frozen frozen;
 };
 
@@ -103,7 +103,7 @@ struct index {
 /* All known nodes, including this node and excluding handshakes (members.c). */
 enum { NEWEST_MAX = 32 }; /* the newest members get priority in gossip to hearsayd peers */
 struct members {
-    uint16_t *nodes; /* in the order of ids */
+    uint16_t *nodes; /* node indexes, sorted by node ID */
     uint32_t n;
     uint32_t newest_n; /* total ever added; the write cursor of newest[] */
     uint64_t hash;
@@ -113,10 +113,10 @@ struct members {
 /* How much gossip a message has (digest.c). */
 enum gossip_mode {
     GOSSIP_FULL,           /* a tenth of the nodes, as in Redis */
-    GOSSIP_WITH_DIGEST,    /* few nodes: the digest has the rest */
+    GOSSIP_WITH_DIGEST,    /* only a few gossip entries; a digest covers the other nodes */
     GOSSIP_MEMBERS_DIFFER, /* full size, with the newest members first */
-    GOSSIP_SHORT,          /* three nodes */
-    GOSSIP_NONE,           /* the peer gets entries of the sparse mesh instead */
+    GOSSIP_SHORT,          /* three gossip entries */
+    GOSSIP_NONE,           /* no gossip; the peer gets sparse mesh updates instead */
 };
 
 /* Counts the full gossip sections in tick number `at`, for core_limit_full_gossip(). */
@@ -135,13 +135,13 @@ struct section {
     } ranges[LENT_RANGES_MAX];
 };
 
-/* Our own extensions, encoded, without forgotten nodes (ext.c). */
+/* This node's extensions, encoded, without forgotten nodes (ext.c). */
 struct ext {
     uint16_t common_n, client_n; /* extension counts of the common and client parts */
     uint32_t hostname_len;       /* 0 without a host name */
-    uint32_t common_len;         /* hostname, node name */
-    uint32_t client_len;         /* Valkey's addresses, after the common ones */
-    uint32_t shard_len;          /* shard id, last */
+    uint32_t common_len;         /* bytes of the hostname and node name extensions */
+    uint32_t client_len;         /* bytes of Valkey's client extensions, which come next */
+    uint32_t shard_len;          /* bytes of the shard ID extension, which comes last */
     uint8_t bytes[3 * (8 + 256) + (8 + 16) + (8 + 48) + 2 * 16 + 48];
 };
 
@@ -149,12 +149,12 @@ struct ext {
 enum reach { REACHES_NONE, REACHES_FEW, REACHES_MOST };
 
 struct list_trust {
-    int64_t complete_at;        /* mono ms from which the member list counts as the cluster's */
+    int64_t complete_at;        /* mono ms from which the member list counts as complete */
     enum reach reach;           /* how many of the expected members this node reaches */
-    int64_t reach_at;           /* mono ms when that last changed */
+    int64_t reach_at;           /* mono ms when `reach` last changed */
     int64_t grew_at, review_at; /* mono ms of the last new member, and of the next review */
-    uint32_t members_n;         /* at the last review */
-    uint32_t remembered_n;      /* the contacts of a fleet member, when it began to wait */
+    uint32_t members_n;         /* member count at the last review */
+    uint32_t remembered_n;      /* saved fleet contacts when the wait for the list began */
 };
 
 /* roll_call.c */
@@ -169,31 +169,30 @@ struct roll_call {
 struct slots {
     uint32_t migrating_n, importing_n, assigned_n;
     bool has_unreleased;          /* some node may have past.awaits_release set */
-    uint32_t failed_n;            /* owned by FAIL nodes */
+    uint32_t failed_n;            /* slots owned by FAIL nodes */
     uint16_t owner[HS_SLOTS];     /* node or NIL16 */
     uint16_t migrating[HS_SLOTS]; /* node + 1, 0 for none */
     uint16_t importing[HS_SLOTS];
-    uint8_t abandoned[HS_SLOTS_BYTES]; /* the owner has stopped claiming it */
-    uint8_t conceded[HS_SLOTS_BYTES];  /* our slot, but a direct reply claimed it (handover.c) */
-    uint8_t
-        unreleased[HS_SLOTS_BYTES]; /* imported, and the source may still claim it (handover.c) */
+    uint8_t abandoned[HS_SLOTS_BYTES];  /* bitmap: slots that their owner no longer claims */
+    uint8_t conceded[HS_SLOTS_BYTES];   /* bitmap: own slots that a reply claimed (handover.c) */
+    uint8_t unreleased[HS_SLOTS_BYTES]; /* bitmap: imported slots the source may still claim */
 };
 
 /* The cluster state of CLUSTER INFO (cluster_state.c). */
 struct state {
     bool ok;
-    bool is_due;         /* to be computed at the end of this step */
-    uint32_t size;       /* voters_n when it was last computed */
+    bool is_due;         /* recompute the state at the end of this step */
+    uint32_t size;       /* voters_n when the state was last computed */
     int64_t started_at;  /* mono ms of init */
-    int64_t minority_at; /* mono ms we last saw no majority; 0 never */
+    int64_t minority_at; /* mono ms this node last lacked a majority; 0: never */
 };
 
 /* The counts of failure reports about one suspect, per time span (reports.c). */
 enum { STAMPS = 128 };
 struct row {
-    uint16_t suspect; /* or, when free, the next free row */
+    uint16_t suspect; /* the reported node; in a free row, the next free row */
     uint16_t valid_n; /* unexpired reports */
-    uint32_t bucket;  /* the span of the last expiry */
+    uint32_t bucket;  /* the time span in which reports were last expired */
     uint32_t swept;   /* the span of the last sweep */
     uint16_t stamped_n[STAMPS];
 };
@@ -215,9 +214,9 @@ enum { FAIL_BATCH_MAX = 16 }; /* FAIL messages per receiver and send */
 struct fails {
     uint16_t *queue; /* a ring of nodes_max elements */
     uint32_t queue_head, queue_n;
-    uint16_t batch[FAIL_BATCH_MAX]; /* already sent to the nodes below batch_to */
+    uint16_t batch[FAIL_BATCH_MAX]; /* failed nodes; FAIL was sent to peers below batch_to */
     uint16_t batch_n, batch_to;
-    int64_t last_at; /* mono ms we last made a node FAIL; 0 never */
+    int64_t last_at; /* mono ms this node last marked a node FAIL; 0: never */
 };
 
 /* The last survey of a cluster without slots (slotless.c). */
@@ -232,19 +231,19 @@ struct pause {
     int64_t next_tick_at; /* mono ms of the tick asked for after the last step */
     int64_t resumed_at;   /* mono ms of the end of the last pause */
     int64_t absent_until; /* mono ms the last stall of a node timeout or more ended, or 0 */
-    int64_t pfail_after;  /* mono ms until which the stall guard blocks PFAIL and FAIL */
-    int64_t longest_ms;   /* the longest stall since the stall guard became active */
-    bool reads_late;      /* at the last tick: see notice_late_reads() */
+    int64_t pfail_after;  /* mono ms until which PFAIL and FAIL are suppressed after a stall */
+    int64_t longest_ms;   /* the longest stall of the current suppression period */
+    bool reads_late;      /* input was read late at the last tick: see notice_late_reads() */
 };
 
 /* The timer wheel (timer_wheel.c). */
 enum { WHEEL_SLOTS = 512 };
 struct wheel {
-    struct wheel_place *places;      /* by node */
+    struct wheel_place *places;      /* indexed by node */
     int64_t at;                      /* mono ms of the last processed tick */
     uint64_t bits[WHEEL_SLOTS / 64]; /* a bitmap of the non-empty slots */
     uint16_t put_off;                /* the last node deferred by core_wheel_put_off(), or NIL16 */
-    uint16_t slots[WHEEL_SLOTS];     /* the first node of each, or NIL16 */
+    uint16_t slots[WHEEL_SLOTS];     /* the first node in each slot's list, or NIL16 */
 };
 
 /* Extra PINGs for the next tick (ping_queue.c). */
@@ -266,7 +265,7 @@ struct turn {
     bool is_early;        /* take the next turn immediately */
 };
 
-/* A received overdue alert, in a direct-mapped table by node index (probe_rotation.c). */
+/* A peer's alert that a node's PONG is overdue; direct-mapped by node index (probe_rotation.c). */
 enum { OVERDUE_MAX = 256 };
 struct overdue {
     uint16_t ix;
@@ -303,19 +302,19 @@ struct saves {
         uint32_t slots_ver;
         uint16_t master, flags;
     } own;
-    uint32_t members_n; /* as of the last save that could not be deferred */
+    uint32_t members_n; /* member count at the last save that could not be deferred */
     uint32_t saveconfigs_n;
     struct saveconfig saveconfigs[SAVECONFIGS_MAX];
 };
 
-/* A pending broadcast of our header (announce.c). */
+/* A pending broadcast of this node's header (announce.c). */
 struct announcement {
     uint64_t seq;      /* the save that has to be done first; 0 for none */
     int64_t next_at;   /* mono ms of the earliest non-urgent broadcast */
     bool names_newest; /* a member has joined since the last broadcast */
     bool is_urgent;
-    bool is_news_to_shard; /* our replicas have not been told yet */
-    bool has_unsaved;      /* some news needs no save */
+    bool is_news_to_shard; /* this node's replicas have not been sent the change yet */
+    bool has_unsaved;      /* a pending change may be broadcast without a save */
 };
 
 /* A vote that waits for the save `seq`. */
@@ -324,7 +323,7 @@ struct vote_pending {
     uint16_t node, gen;
 };
 
-/* Our votes for others (recv_auth_request.c); they are sent once they are on disk (saves.c). */
+/* This node's votes (recv_auth_request.c), which are sent once they are on disk (saves.c). */
 enum { VOTES_PENDING_MAX = 28 };
 struct vote {
     uint64_t last_epoch;
@@ -345,7 +344,7 @@ struct vote {
  */
 enum election_phase {
     ELECTION_NONE,
-    ELECTION_PLANNED, /* begins at `at` */
+    ELECTION_PLANNED, /* the election starts at election.at */
     ELECTION_MISSED,  /* timed out before requesting votes */
     ELECTION_SAVING,  /* waiting for save_seq to persist the epoch */
     ELECTION_ASKED,   /* votes are counted */
@@ -356,21 +355,21 @@ enum election_phase {
 enum {
     ELECTION_DELAY_MS = 500,  /* lets FAIL reach the voters */
     ELECTION_JITTER_MS = 500, /* the largest random addition */
-    ELECTION_RANK_MS = 1000,  /* for each better replica */
+    ELECTION_RANK_MS = 1000,  /* added for each replica with a better rank */
 };
 
 struct election {
     enum election_phase phase;
     bool has_shard_epoch; /* see core_relayed_take_epoch() */
     bool is_forced;       /* a manual failover */
-    bool is_crowded;      /* votes may be lost: we retry at `ask_at` */
+    bool is_crowded;      /* rival elections may take the votes, so retry at `ask_at` */
     int64_t at;           /* mono ms of the planned or actual start */
     uint64_t epoch;
     uint64_t save_seq;
     int64_t held_until;   /* mono ms before which the new epoch is not sent */
     uint64_t rival_epoch; /* the highest epoch in another candidate's request */
     uint32_t votes_n, rank;
-    uint32_t asks_n;          /* requests that were sent */
+    uint32_t asks_n;          /* vote requests sent */
     int64_t sent_at;          /* mono ms of the last request */
     int64_t ask_at;           /* mono ms of the earliest next request */
     int64_t shard_wait_until; /* mono ms until which another replica of the shard has its turn */

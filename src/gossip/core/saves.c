@@ -25,8 +25,8 @@ static bool is_joining(const struct hs_core *c)
            (!is_fleet(c) || c->saves.members_n < HS_CONTACTS_MAX / 2);
 }
 
-/* At the end of a step: one save for all that changed in it. What gossip told us about other nodes
- * can be learned again after a crash, so that save may be deferred. */
+/* Requests one save for all changes of this step. Gossip about other nodes can be learned again
+ * after a crash, so a save of only such changes may be deferred. */
 void core_save(struct hs_core *c, bool is_command)
 {
     struct hs_action *a;

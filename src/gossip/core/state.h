@@ -45,7 +45,7 @@ struct hs_core {
     struct hs_now now;
     int64_t wall_ahead_ms; /* wall minus monotonic time: see follow_wall() */
     struct hs_actions *out;
-    uint32_t notes_n; /* so far in this step */
+    uint32_t notes_n; /* log notes emitted so far in this step */
     struct pause pause;
 
     /* The nodes (nodes.c, removal.c): arrays by node, as node.h explains. */
@@ -54,9 +54,9 @@ struct hs_core {
     struct past *past;
     struct hs_node_id *shards; /* shard IDs have the format of node IDs */
     struct names *names;
-    uint32_t nodes_n;    /* known, the local node included */
+    uint32_t nodes_n;    /* known nodes, including the local node */
     uint16_t nodes_hi;   /* the highest index ever used, plus 1 */
-    bool own_ip_learned; /* since this process started */
+    bool own_ip_learned; /* this process has learned its own IP address */
     uint16_t *free_nodes;
     uint32_t free_n;
     uint32_t handshakes_n;
@@ -78,7 +78,7 @@ struct hs_core {
 
     struct state state;
     uint64_t current_epoch;
-    uint64_t sent_epoch; /* the current epoch in our last message */
+    uint64_t sent_epoch; /* the current epoch in the last message sent */
 
     struct election election;
     struct manual manual;
@@ -98,9 +98,9 @@ struct hs_core {
     uint64_t sent[HS_MSG_TYPES], received[HS_MSG_TYPES];
     uint64_t counters[COUNTERS_N];
 
-    /* Our header as of the last durable change, and extensions (messages.c, ext.c). */
+    /* This node's encoded header (durable state only) and extensions (messages.c, ext.c). */
     bool hdr_due;
-    uint32_t blacklist_n, strangers_n, second_addresses_n; /* the tables are below */
+    uint32_t blacklist_n, strangers_n, second_addresses_n; /* entries in use in the tables below */
     uint32_t failed_handshakes_n;                          /* total ever added */
     _Alignas(64) uint8_t hdr[HS_HDR_LEN];
     struct ext ext;
@@ -111,8 +111,8 @@ struct hs_core {
     struct announcement announcement;
     struct wheel wheel;
     struct vote vote;
-    struct member_tags *tags;         /* by node */
-    struct member_services *services; /* by node */
+    struct member_tags *tags;         /* indexed by node */
+    struct member_services *services; /* indexed by node */
     struct list_trust list;
     struct slotless slotless;
     struct roll_call roll;
@@ -142,7 +142,7 @@ static inline bool is_voter(const struct hs_core *c, uint32_t ix)
     return (c->hot[ix].flags & HS_NODE_MASTER) != 0 && c->cold[ix].slots_n > 0;
 }
 
-/* Whether FAIL follows the rule of slotless.c. Guards and agents judge each other themselves. */
+/* Whether slotless.c decides FAIL, as in a cluster without slots. Never for guards and agents. */
 static inline bool is_slotless(const struct hs_core *c)
 {
     return c->voters_n == 0 && c->state.size == 0 && !c->conf.is_monitor;
@@ -174,7 +174,7 @@ static inline bool i_am_master(const struct hs_core *c)
     return has_flag(c, SELF, HS_NODE_MASTER);
 }
 
-/* Whether the node is in our shard, judged by replication rather than by shard ID. */
+/* Whether node ix is in the local node's shard, judged by replication rather than by shard ID. */
 static inline bool shares_our_master(const struct hs_core *c, uint32_t ix)
 {
     uint16_t mine = c->cold[SELF].master, its = c->cold[ix].master;
@@ -182,7 +182,7 @@ static inline bool shares_our_master(const struct hs_core *c, uint32_t ix)
     return (mine == NIL16 ? SELF : mine) == (its == NIL16 ? ix : its);
 }
 
-/* Whether our last attempt to connect to the node failed. */
+/* Whether the last attempt to connect to the node failed. */
 static inline bool is_out_of_reach(const struct hs_core *c, uint32_t ix)
 {
     return c->cold[ix].link_state != LINK_UP && c->cold[ix].dial_fails > 0;
@@ -300,7 +300,7 @@ static inline void core_want_save(struct hs_core *c)
     c->saves.wanted = true;
 }
 
-/* The change must be durable before anything we send depends on it. */
+/* Requests a save that must be durable before any outgoing message reflects the change. */
 static inline void core_want_sync(struct hs_core *c)
 {
     core_want_save(c);

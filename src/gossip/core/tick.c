@@ -276,8 +276,8 @@ static bool is_busy(const struct hs_core *c)
 {
     uint16_t master = c->cold[SELF].master;
 
-    /* A large cluster cannot afford to poll. Unassigned and failed slots end with an event, and a
-     * relayed election has timers of its own. */
+    /* A large cluster cannot afford to poll. Unassigned or failed slots recover only through an
+     * event, and an election over the sparse mesh has its own timers. */
     bool is_uncovered =
         c->slots.assigned_n < HS_SLOTS || (c->mesh.is_sparse && c->slots.failed_n > 0);
     bool lacks_slots = core_mesh_is_enabled(c) && c->conf.require_full_coverage && is_uncovered &&

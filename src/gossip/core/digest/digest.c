@@ -21,7 +21,7 @@ enum gossip_mode core_gossip_mode(const struct hs_core *c, uint64_t members_hash
     return members_hash == c->members.hash ? GOSSIP_WITH_DIGEST : GOSSIP_MEMBERS_DIFFER;
 }
 
-/* An unknown sender gets full gossip, unless its members are exactly ours plus itself. */
+/* An unknown sender gets full gossip, unless its member list is the local list plus itself. */
 enum gossip_mode core_gossip_mode_stranger(const struct hs_core *c, const struct message *m)
 {
     uint64_t members_hash = m->members_hash;

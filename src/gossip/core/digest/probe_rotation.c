@@ -68,7 +68,7 @@ static bool is_overdue(const struct hs_core *c)
 }
 
 /* Alerts the voters, and also the node's next probers, so that those do not repeat the alert. A
- * received alert suppresses ours for 3/4 of a node timeout, or until the node answers. */
+ * received alert suppresses a local one for 3/4 of a node timeout, or until the node answers. */
 static void report_overdue(struct hs_core *c, uint16_t ix)
 {
     const struct overdue *o = &c->overdue[ix % OVERDUE_MAX];
@@ -91,7 +91,7 @@ void core_pong_took(struct hs_core *c, int64_t ms)
     c->turn.pong_smooth += sooner(ms, max_ms) - c->turn.pong_smooth / 8;
 }
 
-/* When the next turn is due. After an early PING that is unanswered, one turn after that PING. */
+/* When the next probe is due; at most one interval after the last probe if that is unanswered. */
 int64_t core_turn_at(const struct hs_core *c)
 {
     int64_t due = c->tick.random_ping_at;
@@ -101,9 +101,9 @@ int64_t core_turn_at(const struct hs_core *c)
     return is_awaited(c) ? sooner(due, c->turn.taken_at + core_turn_ms(c)) : due;
 }
 
-/* Called for a PING from a hearsayd with the same members. Sends our own probe now, if its turn has
- * begun, to save a wake-up. Applies only after a node timeout without changes, because evenly
- * spaced PINGs spread changes faster. */
+/* Called for a PING from a hearsayd with the same members. Sends this interval's probe early, to
+ * save a wake-up. Applies only after a node timeout without changes, because evenly spaced PINGs
+ * spread changes faster. */
 void core_turn_hasten(struct hs_core *c)
 {
     int64_t turn_ms = core_turn_ms(c), left_ms = c->tick.random_ping_at - c->now.mono.ms;

@@ -16,7 +16,7 @@ static int64_t auth_timeout_ms(const struct hs_core *c)
     return t < AUTH_MS_MIN ? AUTH_MS_MIN : t;
 }
 
-/* The other replicas of our shard need our offset for their ranks. */
+/* The shard's other replicas need this node's replication offset to compute their ranks. */
 static void send_offset_to_replicas(struct hs_core *c)
 {
     for (uint16_t i = 1; i < c->nodes_hi; i++)
@@ -44,7 +44,7 @@ static void plan(struct hs_core *c)
     send_offset_to_replicas(c);
 }
 
-/* A change of our rank moves the start, in either direction. */
+/* Moves the planned election earlier or later if this replica's rank has changed. */
 static void replan(struct hs_core *c)
 {
     bool waits = c->election.phase == ELECTION_PLANNED || c->election.phase == ELECTION_MISSED;
@@ -57,7 +57,7 @@ static void replan(struct hs_core *c)
     }
 }
 
-/* Takes the next epoch, or a later epoch where candidates are kept apart, and saves it. */
+/* Picks and saves the election epoch: the next epoch, or a later one that avoids rivals. */
 static void ask(struct hs_core *c)
 {
     struct election *e = &c->election;
@@ -110,13 +110,13 @@ void core_election_request(struct hs_core *c)
     core_send_auth_request(c, c->election.epoch, c->election.is_forced, NIL16);
 }
 
-/* The epoch in which our record requests votes; 0 for none. */
+/* The epoch in which this node's mesh record requests votes; 0 for none. */
 uint64_t core_election_asks(const struct hs_core *c)
 {
     return c->election.phase == ELECTION_ASKED && core_may_be_candidate(c) ? c->election.epoch : 0;
 }
 
-/* While relayed votes keep arriving, a new epoch would only discard them. */
+/* Counts a vote. Relayed votes postpone the retry, because a new epoch would discard them. */
 void core_election_got_vote(struct hs_core *c)
 {
     HS_ASSERT(c->election.phase == ELECTION_ASKED);
@@ -125,7 +125,7 @@ void core_election_got_vote(struct hs_core *c)
     core_election(c);
 }
 
-/* A link to ix has come up, so ix may have missed our request. A repeated request is harmless,
+/* A link to ix has come up, so ix may have missed the vote request. A repeated request is harmless,
  * because a voter votes once per epoch. It is useless once a later epoch exists. */
 void core_resend_auth_request(struct hs_core *c, uint16_t ix)
 {
@@ -154,7 +154,7 @@ int64_t core_election_at(const struct hs_core *c)
     return later(later(at, e->ask_at), c->manual.end_at == 0 ? e->shard_wait_until : 0);
 }
 
-/* Takes over our master's slots. The caller has set our config epoch. */
+/* Takes over the slots of this node's master. The caller has set the new config epoch. */
 void core_promote(struct hs_core *c)
 {
     uint16_t old = c->cold[SELF].master;

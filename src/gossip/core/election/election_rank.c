@@ -32,7 +32,7 @@ bool core_ranks_before_us(const struct hs_core *c, uint16_t ix)
            (theirs == ours && memcmp(c->hot[ix].id.hex, c->hot[SELF].id.hex, HS_ID_LEN) < 0);
 }
 
-/* How many other replicas of our master rank before this one. */
+/* How many other replicas of the same master rank before this one. */
 uint32_t core_our_rank(const struct hs_core *c)
 {
     uint16_t master = c->cold[SELF].master;

@@ -33,8 +33,8 @@ void core_relayed_take_epoch(struct hs_core *c)
     e->epoch += (slot - e->epoch) % HS_SLOTS;
 }
 
-/* Another replica of our shard requests votes. If our requests have crossed, the worse replica
- * withdraws, which releases its voters (rule 28). Returns whether our request stands. */
+/* Handles a vote request from another replica of this shard. If both are asking, the worse one
+ * withdraws to free its voters (rule 28). Returns whether this node's request stands. */
 bool core_relayed_outranks(struct hs_core *c, uint16_t rival)
 {
     if (!core_election_is_relayed(c) || c->election.phase != ELECTION_ASKED)

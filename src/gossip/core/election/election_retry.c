@@ -8,10 +8,10 @@
 
 enum {
     RETRY_MS = 1000,      /* the first backoff: time for the rival's election */
-    ROUND_RETRY_MS = 250, /* the first backoff in a round, where collisions are expected */
+    ROUND_RETRY_MS = 250, /* the first backoff in a mass failure, which expects collisions */
     JITTER_PART = 30,     /* the jitter is at most 1/30 of the node timeout */
     ROUND_JITTER_MS = 300,
-    SHARD_MS = 5000, /* several retries of one replica */
+    SHARD_MS = 5000, /* long enough for several retries of one replica */
 };
 
 /* How long a shard is reserved for the replica that requested votes last, so that two replicas do
@@ -41,8 +41,8 @@ int64_t core_retry_backoff_ms(const struct hs_core *c, int64_t max_ms)
     return sooner(ms, max_ms);
 }
 
-/* Another node requests votes. A request in our epoch or a later epoch, just after our own request,
- * takes some of our votes. */
+/* Handles another candidate's vote request. If it closely follows this node's request, in the same
+ * or a later epoch, it takes some of this node's votes. */
 void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch)
 {
     uint16_t master = c->cold[SELF].master;

@@ -8,18 +8,18 @@
 #include "core_int.h"
 
 enum {
-    CROWD_MIN = 8,       /* from this many failed masters, a round beats random retries */
-    CROWD_MS = 60000,    /* a master that failed earlier has no active candidate */
-    SLOT_MS = 4,         /* per failed master */
+    CROWD_MIN = 8,       /* from this many failed masters, time slots beat random retries */
+    CROWD_MS = 60000,    /* a master that failed longer ago has no active candidate */
+    SLOT_MS = 4,         /* length of each failed master's time slot */
     ROUND_MS_MAX = 4000, /* time slots shrink to fit this limit */
     SLOT_EPOCHS = 256,   /* consecutive time slots with ascending epochs; a power of two */
-    HELD_MS = 20,        /* from taking an epoch to requesting votes: time for the save */
-    RANK_GAP_MS = 250,   /* a tick, a save and the network delay */
+    HELD_MS = 20,        /* delay between taking an epoch and requesting votes, for the save */
+    RANK_GAP_MS = 250,   /* gap between ranks: a tick, a save and the network delay */
 };
 
 struct round {
     int64_t length_ms; /* 0 if there is no round */
-    int64_t slot_ms;   /* from the start of the round to our master's time slot */
+    int64_t slot_ms;   /* offset of this shard's time slot within the round */
 };
 
 static struct round find_round(const struct hs_core *c)
@@ -43,7 +43,7 @@ static struct round find_round(const struct hs_core *c)
     return (struct round){length_ms, before_n * length_ms / failed_n};
 }
 
-/* When the first candidates of our shard may start: all FAIL messages have arrived by then. */
+/* When the first candidates of this shard may start: all FAIL messages have arrived by then. */
 static int64_t starts_at(const struct hs_core *c)
 {
     return c->past[c->cold[SELF].master].fail_at + ELECTION_DELAY_MS;
@@ -57,7 +57,7 @@ int64_t core_round_ends_at(const struct hs_core *c)
     return length_ms == 0 ? 0 : starts_at(c) + length_ms;
 }
 
-/* Moves a planned first attempt into our time slot. */
+/* Moves a planned first attempt into this shard's time slot. */
 void core_round_schedule(struct hs_core *c)
 {
     bool is_planned = c->election.phase == ELECTION_PLANNED && c->election.ask_at == 0;

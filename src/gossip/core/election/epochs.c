@@ -7,7 +7,7 @@ static void new_epoch(struct hs_core *c)
     core_want_sync(c);
 }
 
-/* Whether our replica is being promoted. A new epoch would then take the shard back from it. */
+/* Whether a replica of this node is being promoted. A new epoch would undo that promotion. */
 bool core_is_switching_over(const struct hs_core *c)
 {
     int64_t voted_at = c->past[SELF].voted_at;
@@ -39,7 +39,7 @@ bool core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch)
     new_epoch(c);
     COUNT(c, collisions);
     core_note(c, HS_NOTE_EPOCH_COLLISION, HS_NIL, sender, (int64_t)c->current_epoch);
-    /* Peers rank our slot claim by this epoch. Masters without slots stay quiet, because a
+    /* Peers rank this node's slot claim by this epoch. Masters without slots stay quiet, because a
      * cluster that forms without distinct epochs has hundreds of collisions. */
     if (c->cold[SELF].slots_n > 0)
         core_announce(c, false);
@@ -56,7 +56,7 @@ static uint64_t largest_epoch(const struct hs_core *c)
     return max;
 }
 
-/* Takes a new config epoch unless ours is already the highest. Returns whether it changed. */
+/* Takes a new config epoch unless this node has the highest. Returns whether the epoch changed. */
 bool core_epoch_bump(struct hs_core *c)
 {
     if (c->cold[SELF].config_epoch != 0 && c->cold[SELF].config_epoch == largest_epoch(c))

@@ -1,5 +1,4 @@
-/* recv_auth_ack.c - AUTH_ACK: a vote for us.
- */
+/* recv_auth_ack.c - AUTH_ACK: a vote for this node. */
 #include "core_int.h"
 
 /* Counts each voter once, and only for the election's epoch or a later epoch. */

@@ -1,4 +1,4 @@
-/* recv_mfstart.c - MFSTART: one of our replicas starts a manual failover. */
+/* recv_mfstart.c - MFSTART: a replica of this node starts a manual failover. */
 #include "core_int.h"
 
 void core_recv_mfstart(struct hs_core *c, struct hs_link l, uint16_t sender)
@@ -7,5 +7,5 @@ void core_recv_mfstart(struct hs_core *c, struct hs_link l, uint16_t sender)
         return;
     core_manual_start(c, sender);
     c->manual.replica = sender;
-    core_ping_on(c, l, sender); /* tells the replica our paused offset */
+    core_ping_on(c, l, sender); /* tells the replica the offset at which writes paused */
 }

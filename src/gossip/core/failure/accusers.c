@@ -1,7 +1,7 @@
 /* accusers.c - lists the voters that report a node as failing, by gossip or in a tally. */
 #include "core_int.h"
 
-/* Bounds the owner's work for one snapshot during a mass failure. */
+/* Limits the report stamps examined per snapshot, to bound the work during a mass failure. */
 enum { ACCUSER_LOOKS = 65536 };
 
 /* Lists the sender of FAIL as a reporter, even if its own report has not arrived. */
@@ -48,7 +48,7 @@ void core_show_accusers(const struct hs_core *c, const uint16_t *place, struct h
     }
 }
 
-/* The reports of a tally are dated by the start of its round. */
+/* Reports relayed by the sparse mesh have no timestamps, so they get their round's start time. */
 uint32_t hs_core_accusers(const struct hs_core *c, const struct hs_node_id *suspect,
                           struct hs_now now, struct hs_accuser *out, uint32_t max)
 {

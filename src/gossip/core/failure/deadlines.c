@@ -3,11 +3,11 @@
 
 enum {
     HANDSHAKE_MS_MIN = 1000,
-    TLS_HANDSHAKE_MS = 10 * 1000, /* the limit in src/gossip/net */
+    TLS_HANDSHAKE_MS = 10 * 1000, /* must match the TLS handshake timeout in src/gossip/net */
     SECURE_HANDSHAKE_MS_MAX = 5 * 60 * 1000,
     DIGEST_PING_MS = 7500,   /* half the default node timeout */
     TURN_MS_MAX = 1000,      /* the interval of the random PING in Redis */
-    TURN_PART = 5,           /* turns per node timeout */
+    TURN_PART = 5,           /* probe intervals per node timeout */
     TIGHT_MAJORITY_PART = 4, /* the majority is tight if over 1/4 of the voters are down */
     NO_ANSWER_TIMEOUTS = 2,  /* node timeouts after which an unanswered link is replaced */
 };
@@ -59,11 +59,11 @@ int64_t core_handshake_timeout_ms(const struct hs_core *c)
     return timeout_ms(c) < HANDSHAKE_MS_MIN ? HANDSHAKE_MS_MIN : timeout_ms(c);
 }
 
-enum { BUSY_PEER_MS = 60000 }; /* spans several attempts, as not all reveal the overload */
+enum { BUSY_PEER_MS = 60000 }; /* spans several dials, as not all show that a peer is busy */
 
-/* With TLS, nothing is sent before the TLS handshake ends, and a seed needs much CPU time for
- * hundreds of them. The timeout therefore starts again while the peer is only busy. Our end of a
- * TLS handshake finishes first, so the peer may need as long again before it reads our frame. */
+/* The MEET handshake's deadline with TLS. A seed needs much CPU time for hundreds of TLS
+ * handshakes, and sends nothing before they end, so the timeout restarts while the peer is busy.
+ * The dialling side finishes first, so the peer may need as long again to read the frame. */
 static int64_t secure_handshake_ends_at(const struct hs_core *c, uint16_t ix)
 {
     const struct cold *n = &c->cold[ix];
@@ -86,7 +86,7 @@ int64_t core_handshake_ends_at(const struct hs_core *c, uint16_t ix)
     return later(at + 1, c->pause.pfail_after);
 }
 
-/* How long a probe has waited for its connection, which a full mesh would have had already. */
+/* The time that a probe spent connecting. In a full mesh, the link would already be open. */
 static int64_t connect_ms(const struct hs_core *c, uint16_t ix)
 {
     const struct cold *n = &c->cold[ix];
@@ -96,8 +96,8 @@ static int64_t connect_ms(const struct hs_core *c, uint16_t ix)
     return sooner(n->link_up_at - later(n->reconnect_at, c->hot[ix].ping_sent), timeout_ms(c));
 }
 
-/* A probe of an overlay member starts with a new connection, so it waits for the CPU four times
- * (rule 19). A TLS handshake waits much longer than a timer does (rule 32). */
+/* The silence that causes PFAIL. A sparse mesh probe gets extra time, as its new connection waits
+ * for the CPU four times (rule 19), and much longer with TLS (rule 32). */
 static int64_t silence_ms(const struct hs_core *c, uint16_t ix)
 {
     return timeout_ms(c) +
@@ -179,7 +179,7 @@ void core_reschedule(struct hs_core *c, uint16_t ix)
     bool down = has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
 
     if (ix == SELF || is_indirect(c, ix) || (no_address && (down || h->ping_sent == 0))) {
-        core_wheel_remove(c, ix); /* nothing to do until it is heard from */
+        core_wheel_remove(c, ix); /* nothing to do until the node is heard from */
         return;
     }
     if (n->link_state == LINK_NONE && !no_address)

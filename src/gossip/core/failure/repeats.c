@@ -20,7 +20,7 @@ void core_repeats_refresh(struct hs_core *c)
     core_repeats_void(c);
 }
 
-/* A reporter's list adds reports, and any other sender's list withdraws them. */
+/* Includes whether the sender's reports count: if not, the same list withdraws its reports. */
 static uint64_t list_hash(const struct hs_core *c, uint16_t sender, const struct hs_parsed *p)
 {
     return p->suspects_hash + is_reporter(c, sender);

@@ -6,9 +6,9 @@
 #include "core_int.h"
 
 enum {
-    CONFIRMATIONS = 3,     /* two members may share a bad path or a slow host */
-    CONFIRMATIONS_MIN = 2, /* where only two members answer */
-    PROBERS = 5,           /* per suspect in the overlay; allows for two slow probers */
+    CONFIRMATIONS = 3,     /* reports for FAIL; two members may share a bad path or host */
+    CONFIRMATIONS_MIN = 2, /* reports for FAIL if only two members answer */
+    PROBERS = 5,           /* probers per suspect in the sparse mesh; two may be slow */
     LATE_PART = 4,         /* a member is silent if its reply takes 1/4 of the node timeout */
     RECOVERY_TIMEOUTS = 2, /* node timeouts: 1 for a connection attempt, 1/2 for backoff */
     SURVEY_NODES = 256,    /* the survey interval grows by a tick per this many members */
@@ -83,7 +83,7 @@ void core_slotless_survey(struct hs_core *c)
         s->cut_off_until = s->survey_at + RECOVERY_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
 }
 
-/* How many members before this node, in the order of IDs, have it as one of their probers. */
+/* How many of the members that precede this node in ID order it must probe when suspected. */
 static uint32_t count_probed(const struct hs_core *c, uint32_t own_rank)
 {
     uint32_t n = 1;

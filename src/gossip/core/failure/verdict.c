@@ -9,13 +9,13 @@
 #define FAIL_UNDO_TIMEOUTS 2
 
 enum {
-    COLLECTORS = 3,    /* redundant, because a collector may fail or disagree */
+    COLLECTORS = 3,    /* voters that gather the reports on a node; one may fail or disagree */
     REPORT_PARTS = 16, /* ranges of the ID order, each with its own collectors */
 };
 _Static_assert((int)COLLECTORS *(int)REPORT_PARTS < (int)PING_QUEUE_MAX,
                "a tick has room for all of them");
 
-/* Whether the node is a responsive reporter, and can therefore collect our report. */
+/* Whether the node is responsive and its reports count, so that it can collect failure reports. */
 static bool can_take_reports(const struct hs_core *c, uint16_t ix)
 {
     int64_t pinged_at = c->hot[ix].ping_sent;
@@ -70,7 +70,7 @@ void core_set_pfail(struct hs_core *c, uint16_t ix, int64_t silent_since)
     core_want_save(c);
 }
 
-/* Sets PFAIL from our own observation, and reports it. */
+/* Sets PFAIL from this node's own observation, and reports it. */
 void core_mark_pfail(struct hs_core *c, uint16_t ix)
 {
     core_set_pfail(c, ix, c->hot[ix].ping_sent);
@@ -82,9 +82,9 @@ void core_mark_pfail(struct hs_core *c, uint16_t ix)
         core_fail_if_majority(c, ix);
 }
 
-/* Whether to send our PFAIL flags to this peer. Redis up to 7.4 counts reports from masters without
- * slots, so partitioned watch-only nodes could fail a healthy master. A master without slots
- * therefore sends PFAIL only to hearsayd peers. No server counts reports from replicas. */
+/* Whether to send local PFAIL flags to this peer. Redis up to 7.4 counts reports from masters
+ * without slots, so partitioned watch-only nodes could fail a healthy master. A master without
+ * slots therefore sends PFAIL only to hearsayd peers. No server counts reports from replicas. */
 bool core_gossips_pfail(const struct hs_core *c, uint16_t to)
 {
     return !i_am_master(c) || c->cold[SELF].slots_n > 0 ||
@@ -119,9 +119,9 @@ uint32_t core_reports_n(struct hs_core *c, uint16_t ix)
     return gossiped_n + core_tally_count(c, ix);
 }
 
-/* After a stall of this process, the reports may be old, and their withdrawals may wait unread. A
- * crashed overlay member is exempt after a short stall, because a mass failure causes such stalls.
- */
+/* The earliest time to declare FAIL. After a local stall, reports may be stale and their
+ * withdrawals unread. A crashed mesh member is exempt after a short stall, because a mass failure
+ * causes such stalls. */
 int64_t core_verdict_at(const struct hs_core *c, uint16_t ix)
 {
     bool is_gone = is_overlay(c, ix) && c->mesh.entries[ix].status == HS_MESH_GONE;
@@ -141,7 +141,7 @@ static uint32_t reports_needed(const struct hs_core *c, uint16_t ix)
     return core_slotless_covers(c, ix) ? c->slotless.quorum : UINT32_MAX;
 }
 
-/* A node that does not probe an overlay member shows PFAIL too, but has nothing to report. */
+/* Whether this node counts as a reporter. A non-voter must have probed a mesh member itself. */
 static bool has_own_report(const struct hs_core *c, uint16_t ix)
 {
     return is_voter(c, SELF) ||
@@ -153,7 +153,7 @@ static bool has_own_report(const struct hs_core *c, uint16_t ix)
 void core_fail_if_majority(struct hs_core *c, uint16_t ix)
 {
     if (!has_flag(c, ix, HS_NODE_PFAIL) || has_flag(c, ix, HS_NODE_FAIL))
-        return; /* reports matter only while we also suspect the node */
+        return; /* reports matter only while the node is PFAIL locally too */
     core_slotless_survey(c);
     uint32_t needed = reports_needed(c, ix);
 
@@ -237,8 +237,8 @@ void core_broadcast_fails(struct hs_core *c)
     }
 }
 
-/* Whether we failed this master within the last node timeout, and it still has slots. Resending
- * such a FAIL is safe, because other nodes keep the flag longer than that anyway. */
+/* Whether this node declared the master FAIL within the last node timeout, and it still has slots.
+ * Resending such a FAIL is safe, because other nodes keep the flag longer anyway. */
 static bool is_recent_fail(const struct hs_core *c, uint16_t ix)
 {
     return is_failed_by_us(c, ix) && c->cold[ix].slots_n > 0 &&
@@ -306,7 +306,7 @@ void core_clear_failure(struct hs_core *c, uint16_t ix)
 
     if (has_flag(c, ix, HS_NODE_PFAIL)) {
         core_node_flags(c, ix, 0, HS_NODE_PFAIL);
-        c->mesh.is_review_due = true; /* the review withdraws our report */
+        c->mesh.is_review_due = true; /* the next mesh scan withdraws this node's report */
         COUNT(c, pfail_cleared);
         core_note(c, HS_NOTE_PFAIL_CLEARED, ix, HS_NIL, 0);
     } else if (has_flag(c, ix, HS_NODE_FAIL)) {

@@ -10,7 +10,7 @@ static bool has_bit(const struct message *m, uint8_t bit)
     return (m->view->frame[HS_OFF_ABILITIES] & bit) != 0;
 }
 
-/* Whether a stranger at a contact's address may be met without the checks of `join`. */
+/* Whether an unknown node at a saved address may be sent MEET without the checks of `join`. */
 bool core_name_is_safe_to_meet(const struct hs_core *c, const struct message *m)
 {
     return is_slotless(c) && has_bit(m, HS_ABLE_SLOTLESS) &&

@@ -8,7 +8,7 @@
 enum {
     SAVED_MAX = 16,                    /* keeps nodes.conf within one disk block */
     ISOLATED_DIALS = 3,                /* parallel attempts of an isolated node */
-    PAUSE_MS_MAX = 10000,              /* between the attempts of an isolated node */
+    PAUSE_MS_MAX = 10000,              /* longest pause between an isolated node's attempts */
     PAUSE_MS_PER_MEMBER = 1000,        /* so the whole fleet makes about one attempt a second */
     LIFETIME_MS = 72 * 60 * 60 * 1000, /* a partition over a weekend heals without a seed */
 };
@@ -78,7 +78,7 @@ bool core_is_contact(const struct hs_core *c, const uint8_t *id)
 
 /* ---- dialling ---- */
 
-/* The MEET follows once the peer is known: another cluster may have taken the address. */
+/* Starts a handshake. MEET waits for the peer's ID, as another cluster may own the address now. */
 static void meet(struct hs_core *c, const struct contact *contact)
 {
     uint16_t ix = core_handshake_start(c, contact->ip, contact->port, contact->cport, 0);
@@ -157,7 +157,7 @@ static void show(const struct hs_core *c, struct contact contact, struct hs_topo
     memcpy(n->ip, contact.ip, HS_IP_LEN);
 }
 
-/* The members follow this node in ID order, so the files of a fleet form a connected ring. */
+/* Lists the members after this node in ID order, so a fleet's nodes.conf files form a ring. */
 static void show_members(const struct hs_core *c, bool are_alive, struct hs_topo *t)
 {
     uint32_t rank = core_member_rank(c, SELF);

@@ -4,7 +4,7 @@
  */
 #include "core_int.h"
 
-enum { DRAIN_MS = 2000 };                          /* the same limit as outside a fleet */
+enum { DRAIN_MS = 2000 }; /* time limit for flushing pub/sub, as outside a fleet */
 enum { LEAVE_TIMEOUTS = 2, LEAVE_MS_MAX = 10000 }; /* time to replace neighbours that are down */
 
 /* Turns all members into contacts. Living members are added last, so a full list keeps them. */
@@ -65,7 +65,7 @@ void core_fleet_leave(struct hs_core *c, bool is_stopping)
     core_tree_command(c, &(struct hs_cmd){.type = HS_CMD_FLUSH});
 }
 
-/* The neighbours close their links after the final record, so the messages must go first. */
+/* Waits for pub/sub to drain, because neighbours disconnect once this node announces its leave. */
 static void finish_drain(struct hs_core *c)
 {
     if (c->now.mono.ms < c->fleet.released_at && !hs_core_is_flushed(c))
@@ -83,7 +83,7 @@ static bool has_living_member(const struct hs_core *c)
     return false;
 }
 
-/* A stopping process keeps its list, or local consumers would see every member go. */
+/* A stopping process keeps its member list, or local clients would see all members disappear. */
 static void finish_leave(struct hs_core *c)
 {
     if (c->now.mono.ms < c->fleet.released_at && has_living_member(c))
@@ -97,7 +97,7 @@ static void finish_leave(struct hs_core *c)
         core_tree_stop(c);
 }
 
-/* A neighbour whose record has arrived lists this node. */
+/* Whether a healthy neighbour's record has arrived, which shows that it lists this node. */
 static bool is_linked(const struct hs_core *c)
 {
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {

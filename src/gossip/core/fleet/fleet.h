@@ -9,24 +9,24 @@ struct contact {
     struct hs_node_id id;
     char ip[HS_IP_LEN];
     uint16_t port, cport;
-    bool is_urgent;   /* it is tried without the usual pause */
+    bool is_urgent;   /* dial this contact without the usual pause */
     int64_t added_at; /* mono ms */
 };
 
 /* All times are mono ms. */
 struct fleet {
     enum hs_life life;
-    uint32_t process; /* as at HS_OFF_PROCESS */
-    uint32_t rival;   /* the last process whose record with our ID we have outbid */
+    uint32_t process; /* random ID of this process; see HS_OFF_PROCESS */
+    uint32_t rival;   /* the last other process seen using this node's ID */
     uint32_t clones_n;
     bool was_removed;            /* the fleet removed this node, which has not rejoined yet */
     bool is_rejected;            /* a TLS handshake has failed since this node last joined */
-    bool is_stopping;            /* the leave ends the process */
-    bool is_unlisted, is_cloned; /* found in this step, and handled at its end */
-    int64_t released_at;         /* the end of the states DRAINING and LEAVING */
+    bool is_stopping;            /* the process exits once it has left the fleet */
+    bool is_unlisted, is_cloned; /* removed by the fleet; duplicate ID. Handled at step end. */
+    int64_t released_at;         /* deadline of the DRAINING or LEAVING state */
     int64_t joined_at, sweep_at;
-    int64_t stalled_at, backlog_until; /* frames from our last stall may be read until then */
-    int64_t dial_at, dial_pause_ms;    /* of the contacts */
+    int64_t stalled_at, backlog_until; /* start of the last stall; end of its input backlog */
+    int64_t dial_at, dial_pause_ms;    /* next dial of a contact; the current backoff */
     int64_t invited_until, accepts_at, deferred_until; /* see invitations.c */
     struct hs_node_id inviter;
     uint32_t contacts_n, contact_ix;

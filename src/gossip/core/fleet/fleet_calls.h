@@ -15,7 +15,7 @@ static inline bool core_is_departing(const struct hs_core *c)
     return c->fleet.life == HS_LIFE_LEAVING || c->fleet.life == HS_LIFE_LEFT;
 }
 
-/* Whether the member's record has a reap time (rule 6). */
+/* Whether the member's record sets reap_after_ms, which marks a fleet member (rule 6). */
 static inline bool is_fleet_member(const struct hs_core *c, uint32_t ix)
 {
     return c->conf.cluster_name != 0 && c->past[ix].reap_after_ms != 0;

@@ -7,8 +7,8 @@
 #include "core_int.h"
 
 enum {
-    INVITATION_MS = 60000, /* longer than a round of `join` */
-    NOTICE_MS = 2000,      /* for the members to hear of an invitation */
+    INVITATION_MS = 60000, /* an invitation's lifetime; longer than a round of `join` */
+    NOTICE_MS = 2000,      /* time for the members to hear of an invitation */
 };
 
 bool core_invitation_accept(struct hs_core *c, const struct message *m)

@@ -3,7 +3,7 @@
 
 enum {
     SKEW_TIMEOUTS = 2,  /* the largest disagreement about when a member went down */
-    YOUNG_TIMEOUTS = 2, /* a process that has run for longer has the better claim to its ID */
+    YOUNG_TIMEOUTS = 2, /* node timeouts of uptime after which a process keeps a contested ID */
 };
 
 enum hs_life life_next(enum hs_life life, enum life_event event)
@@ -28,7 +28,7 @@ enum hs_life life_next(enum hs_life life, enum life_event event)
     return life;
 }
 
-/* A process that is down is an earlier run of this node, whose clock was ahead. */
+/* A rival that is down is no clone, but an earlier run of this node whose clock was ahead. */
 bool life_yields(const struct life_rival *rival)
 {
     return !rival->is_down &&

@@ -6,10 +6,10 @@
 
 enum life_event {
     LIFE_LINKED,   /* a member exchanges records with this node */
-    LIFE_ISOLATED, /* this node has no such member */
+    LIFE_ISOLATED, /* no member exchanges records with this node */
     LIFE_LEAVE,    /* SIGTERM or HEARSAY LEAVE */
     LIFE_DRAINED,  /* other nodes hold the published messages, or the wait is over */
-    LIFE_RELEASED, /* a staying member has the final record, or the wait is over */
+    LIFE_RELEASED, /* a remaining member has acknowledged the leave, or the wait is over */
     LIFE_RESET,    /* CLUSTER RESET */
     LIFE_MEET,     /* an operator's CLUSTER MEET, from either side */
 };
@@ -18,7 +18,7 @@ enum hs_life life_next(enum hs_life life, enum life_event event);
 
 /* The evidence that another process has written a record with this node's ID. */
 struct life_rival {
-    bool is_down;    /* the record is final, or comes with a suspicion or a verdict */
+    bool is_down;    /* the record announces a leave, or has a suspect or failed status */
     bool was_outbid; /* this node has already replaced a record of that process */
     int64_t uptime_ms, timeout_ms;
 };

@@ -36,7 +36,7 @@ uint32_t core_life_put(const struct hs_core *c, uint8_t *dst)
              });
 }
 
-/* Completes the header of a PING, PONG or MEET. `to` is NIL16 for a stranger, SELF for all. */
+/* Completes the header of a PING, PONG or MEET. `to` is NIL16 for a non-member, SELF for all. */
 void core_name_put(const struct hs_core *c, uint8_t *frame, uint16_t type, uint16_t to)
 {
     const struct fleet *f = &c->fleet;

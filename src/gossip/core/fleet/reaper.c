@@ -4,7 +4,7 @@
  */
 #include "core_int.h"
 
-enum { SWEEP_MS_MAX = 10000 }; /* members without a record have no deadline of their own */
+enum { SWEEP_MS_MAX = 10000 }; /* longest sweep interval; finds members without a record */
 
 /* A fleet member also drops a node that has never sent a record. Redis servers and other direct
  * members have a stub instead. */
@@ -50,8 +50,8 @@ static void make_room(struct hs_core *c)
     }
 }
 
-/* An overdue member without a flag was accused by the other side of a partition. It gets the usual
- * time to refute the accusation. */
+/* Removes members that have been down too long. One that is not PFAIL or FAIL here was reported
+ * from across a partition, and gets the usual time to prove itself alive. */
 void core_reap(struct hs_core *c)
 {
     int64_t now = c->now.mono.ms, next_at = now + SWEEP_MS_MAX;
@@ -72,7 +72,7 @@ void core_reap(struct hs_core *c)
     c->fleet.sweep_at = later(next_at, now + TICK_MS);
 }
 
-/* Removing a member closes its links, whose unread frames are as old as the stall. */
+/* After a long local stall, removes members, which also discards their stale unread frames. */
 void core_reap_after_stall(struct hs_core *c, int64_t stall_ms)
 {
     /* A longer stall closes the links, so it leaves no backlog. */

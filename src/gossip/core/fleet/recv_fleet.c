@@ -27,7 +27,7 @@ void core_fleet_read_header(struct hs_core *c, const struct link *link, uint16_t
     }
     if ((frame[HS_OFF_ABILITIES] & HS_NAMED_UNLISTED) == 0)
         return;
-    /* A ban rejects our old version, so write a new record unless the last is still spreading. */
+    /* Peers that forgot this node reject its old record. Write a new one, unless just done. */
     if (c->now.mono.ms - c->mesh.entries[SELF].since > 4 * (int64_t)c->conf.node_timeout_ms)
         c->mesh.must_refute = true;
     if (sender != NIL16 && c->mesh.entries[sender].has_listed_us && core_mesh_is_alive(c, sender) &&
@@ -45,7 +45,7 @@ static void mark_left(struct hs_core *c, uint16_t ix)
     core_note(c, HS_NOTE_MEMBER_LEFT, ix, HS_NIL, 0);
 }
 
-/* Our probes and the reports were about the member's previous process. */
+/* Discards the probes and failure reports that concerned the member's previous process. */
 static void restarted(struct hs_core *c, uint16_t ix)
 {
     struct entry *e = &c->mesh.entries[ix];
@@ -61,7 +61,7 @@ static void restarted(struct hs_core *c, uint16_t ix)
     }
 }
 
-/* A member's record, or the header of a member without a record. */
+/* Reads the life-cycle extension from a member's record, or from its header if it has none. */
 void core_fleet_read_life(struct hs_core *c, uint16_t ix, const struct message *m)
 {
     if (c->conf.cluster_name == 0 && !c->conf.has_key)
@@ -109,7 +109,7 @@ static struct hs_life_ext life_of(const struct hs_item *item)
     return hs_wire_life(&view);
 }
 
-/* An unnamed member may relay the records of another cluster (rule 1). */
+/* Whether the item is of another cluster. A member with no cluster name may relay one (rule 1). */
 bool core_fleet_is_foreign(const struct hs_core *c, const struct hs_item *item)
 {
     uint32_t name =
@@ -132,7 +132,7 @@ bool core_fleet_admits(struct hs_core *c, const struct hs_item *item, const stru
             !core_table_is_crowded(c, c->members.n + 1));
 }
 
-/* A record with our own ID (rule 10). */
+/* Handles a received record that carries this node's own ID (rule 10). */
 void core_fleet_own_record(struct hs_core *c, const struct hs_item *item,
                            const struct hs_item *status)
 {
@@ -155,8 +155,8 @@ void core_fleet_own_record(struct hs_core *c, const struct hs_item *item,
     c->mesh.must_refute = true;
 }
 
-/* A neighbour acknowledges the final record by relaying the status that follows from it (rule 5).
- */
+/* Detects that a neighbour has acknowledged this node's leave, which it does by relaying the
+ * resulting FAIL status (rule 5). */
 void core_fleet_own_status(struct hs_core *c, uint16_t sender, const struct hs_item *status)
 {
     HS_ASSERT(core_is_departing(c));

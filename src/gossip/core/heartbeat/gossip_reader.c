@@ -10,7 +10,7 @@ enum {
     IGNORED_FLAGS = HS_NODE_MIGRATE_TO | HS_NODE_EXTENSIONS | HS_NODE_LIGHT,
 };
 
-/* How far a peer's clock may run ahead of ours, as in Redis. */
+/* How far a peer's clock may run ahead of the local clock, as in Redis. */
 #define FUTURE_MS_MAX 500
 
 /* Whether to accept PONG times from the gossip entries. In digest mode they are ignored: entries
@@ -27,7 +27,7 @@ static bool role_is_outdated(const struct hs_core *c, uint16_t ix, uint16_t flag
     return (flags & HS_NODE_SLAVE) != 0 && has_flag(c, ix, HS_NODE_MASTER);
 }
 
-/* A gossiped PONG counts as our own if the node has no reports. This saves most PINGs. */
+/* A gossiped PONG counts like a direct one if nobody reports the node. This saves most PINGs. */
 static void take_pong_time(const struct hs_core *c, struct summary *b, uint32_t pong_s)
 {
     if (pong_s > b->pong_s && pong_s <= core_latest_pong_s(c))
@@ -45,8 +45,8 @@ static bool entry_address(const uint8_t *g, char ip[HS_IP_LEN])
     return hs_get16(g + HS_G_CPORT) != 0 && hs_wire_ip_valid(ip);
 }
 
-/* Servers accept a host name in cluster-announce-ip and gossip it. The core resolves no names.
- * That server also hears of us and connects, so its source address stands in for the name. */
+/* Servers may gossip a host name from cluster-announce-ip, but the core resolves no names. The
+ * named server also connects to this node, so its source address replaces the name. */
 static bool named_entry_address(struct hs_core *c, const uint8_t *g, char ip[HS_IP_LEN])
 {
     const char *source = core_stranger_ip(c, g + HS_G_ID);
@@ -57,7 +57,7 @@ static bool named_entry_address(struct hs_core *c, const uint8_t *g, char ip[HS_
     return true;
 }
 
-/* Adopts the gossiped address of a node that the sender can reach and we cannot. */
+/* Adopts the gossiped address of a node that the sender can reach and this node cannot. */
 static void take_address(struct hs_core *c, uint16_t ix, const uint8_t *g)
 {
     char ip[HS_IP_LEN];
@@ -70,7 +70,7 @@ static void take_address(struct hs_core *c, uint16_t ix, const uint8_t *g)
     }
     if (core_node_address_is(c, ix, ip, port, pport, cport))
         return;
-    /* Gossip has no version, and a living member's record would not be sent again. */
+    /* Unversioned gossip must not override a live member's record, which would not be resent. */
     if (is_overlay(c, ix) && c->mesh.entries[ix].record_len > 0 &&
         c->mesh.entries[ix].status == HS_MESH_ALIVE)
         return;
@@ -103,7 +103,7 @@ void core_reported_healthy(struct hs_core *c, uint16_t sender, uint16_t ix, uint
         c->past[ix].reported_healthy_at = c->now.mono.ms;
         core_fail_to_pfail(c, ix, sender);
     }
-    /* Only a direct PONG clears our own PFAIL. */
+    /* Only a direct PONG clears the local PFAIL. */
     if (c->hot[ix].ping_sent == 0 && c->hot[ix].row == NIL16 &&
         !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL))
         take_pong_time(c, &c->cache.summaries[c->hot[ix].cache_pos], pong_s);
@@ -111,7 +111,7 @@ void core_reported_healthy(struct hs_core *c, uint16_t sender, uint16_t ix, uint
 
 struct gossip_sender {
     uint16_t ix;
-    bool reports, times; /* its reports count; its PONG times count */
+    bool reports, times; /* whether to accept the sender's failure reports; its PONG times */
 };
 
 static void read_known(struct hs_core *c, struct gossip_sender by, uint16_t ix, const uint8_t *g)

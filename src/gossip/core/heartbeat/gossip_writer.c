@@ -34,7 +34,7 @@ static void copy(const struct hs_core *c, uint8_t *dst, uint32_t from, uint32_t 
                  c->cache.summaries[from + i].pong_s);
 }
 
-/* Adds a window to the section at dst: as ranges of the frozen copy if it is lent. */
+/* Adds a window of cache entries to the section: by reference if `lent`, else copied to dst. */
 static void add_window(struct hs_core *c, uint8_t *dst, struct section *s, const struct window *w,
                        bool lent)
 {
@@ -106,7 +106,7 @@ static bool is_in(struct window w, uint32_t pos)
 }
 
 /* Picks a random failed node without slots, or NIL16. Normal gossip omits such nodes, so a node
- * that joined later would never reach our members hash. */
+ * that joined later would never get the same member list. */
 static uint16_t pick_failed(struct hs_core *c, uint32_t skip)
 {
     uint32_t others = c->cache.healthy_n + c->cache.pfail_n;
@@ -143,7 +143,7 @@ static uint32_t copy_newcomers(struct hs_core *c, uint8_t *dst, uint32_t n, stru
 }
 
 /* redis-cli --cluster del-node sends no FORGET to a watch-only member, which would then gossip the
- * deleted node back into the cluster. That node has no slots, and no link to us. */
+ * deleted node back into the cluster. That node has no slots, and no link to this node. */
 static bool names_linked_only(const struct hs_core *c)
 {
     return c->conf.watch_only && c->voters_n > 0 && c->cold[SELF].slots_n == 0;

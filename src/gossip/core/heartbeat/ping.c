@@ -8,7 +8,7 @@ struct kind {
     enum ext_level level;
     bool valkey;
     bool asks_mode;           /* the receiver sent an anonymous PING */
-    bool asks_tags, has_tags; /* request the receiver's tags; include our tags */
+    bool asks_tags, has_tags; /* request the receiver's tags; include this node's tags */
     enum gossip_mode gossip;
     bool calls_roll;
     const struct hs_view *answered; /* the PING whose roll call this PONG answers, or NULL */
@@ -117,7 +117,7 @@ static enum ext_level level_of(const struct hs_core *c, uint16_t ix)
     return reads_hostname ? EXT_HOSTNAME_ONLY : (enum ext_level)n->ext_level;
 }
 
-/* Assumes that a hearsayd peer still has our members. If not, the peer ignores the digest. */
+/* Assumes that a hearsayd peer has the same member list. If not, the peer ignores the digest. */
 static struct kind kind_of(const struct hs_core *c, uint16_t ix)
 {
     return (struct kind){
@@ -155,7 +155,7 @@ void core_ping(struct hs_core *c, uint16_t ix, uint16_t type)
     ping(c, ix, type, c->cold[ix].link_up_at == c->now.mono.ms, ASKS_NOTHING);
 }
 
-/* Sends a PING with minimal gossip, to get a PONG or to deliver our failure reports. */
+/* Sends a PING with minimal gossip, to get a PONG or to deliver local failure reports. */
 void core_ping_short(struct hs_core *c, uint16_t ix)
 {
     ping(c, ix, HS_MSG_PING, true, ASKS_NOTHING);
@@ -223,8 +223,8 @@ void core_pong(struct hs_core *c, struct hs_link l, uint16_t ix, const struct me
     send_ping(c, l, HS_MSG_PONG, ix, kind);
 }
 
-/* Broadcasts our header to all direct members, or only to our shard. Peers with the same extension
- * support share one message, so at most PING_KINDS messages are built. */
+/* Broadcasts this node's header to all direct members, or only to its shard. Peers with the same
+ * extension support share one message, so at most PING_KINDS messages are built. */
 void core_pong_all(struct hs_core *c, bool only_shard, bool names_newest)
 {
     uint32_t off[PING_KINDS], len[PING_KINDS] = {0};

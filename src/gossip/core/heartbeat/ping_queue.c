@@ -9,7 +9,7 @@ bool core_can_ping_node(const struct hs_core *c, uint16_t ix)
            !has_flag(c, ix, HS_NODE_HANDSHAKE) && !is_overlay(c, ix);
 }
 
-/* Queues a PING, to deliver our failure reports or to fetch the node's header and gossip. Returns
+/* Queues a PING, to deliver local failure reports or to fetch the node's header and gossip. Returns
  * false if `max` PINGs are already queued. */
 bool core_queue_ping(struct hs_core *c, uint16_t ix, uint32_t max)
 {
@@ -22,8 +22,8 @@ bool core_queue_ping(struct hs_core *c, uint16_t ix, uint32_t max)
     return true;
 }
 
-/* Pings a random node for its gossip, because a peer's members differ from ours. The rate is
- * limited, because the difference can be permanent. */
+/* Pings a random node for its gossip, because a peer's member list differs. The rate is limited,
+ * because the difference can be permanent. */
 void core_discover_members(struct hs_core *c)
 {
     uint16_t ix = c->cache.nodes[hs_prng_below(&c->prng, c->nodes_n)];

@@ -23,11 +23,11 @@ struct quorum_terms {
 
 struct parsing {
     uint32_t generations_n; /* number of table invalidations */
-    uint32_t avoidable_n;   /* entries read since counted_at that a new table would have hidden */
+    uint32_t avoidable_n;   /* gossip entries read since counted_at that a fresh table would skip */
     int64_t counted_at;     /* mono ms */
     uint32_t context;       /* changes whenever a repeated report might have an effect */
     struct quorum_terms terms;
-    struct repeat *repeats;               /* by sender */
+    struct repeat *repeats;               /* indexed by sender */
     uint64_t troubled[HS_NODES_MAX / 64]; /* by node: core_is_troubled() at core_cache_sync() */
 };
 
@@ -41,19 +41,19 @@ void core_table_void(struct hs_core *c);
 /* Invalidates every struct repeat, after a withdrawn report or a change of a node's flags. */
 void core_repeats_void(struct hs_core *c);
 bool core_table_is_current(const struct hs_core *c, const struct hs_parsed *p);
-/* The core has read n entries that a new table would have hidden. */
+/* Counts n gossip entries that the core read, but that a fresh prefilter table would skip. */
 void core_table_missed(struct hs_core *c, uint32_t n);
 void core_table_check(const struct hs_core *c);
 
 /* repeats.c */
 /* Called before each gossip section is read. */
 void core_repeats_refresh(struct hs_core *c);
-/* Whether the section's suspects would change nothing. */
+/* Whether the PFAIL entries of this gossip section only repeat the sender's last reports. */
 bool core_is_repeat(const struct hs_core *c, uint16_t sender, const struct hs_parsed *p);
 /* A record of the section's suspects, made before they are applied. */
 struct repeat core_repeat_begin(const struct hs_core *c, uint16_t sender,
                                 const struct hs_parsed *p);
-/* Shortens the record's life to what one suspect allows, after that suspect was applied. */
+/* Call after applying the report about `suspect`: moves r->until earlier if that node needs it. */
 void core_repeat_limit(const struct hs_core *c, struct repeat *r, uint16_t suspect);
 
 /* reports.c */

@@ -39,7 +39,7 @@ void core_forget_heard(struct hs_core *c, uint16_t sender, const uint8_t *id, ui
     c->state.is_due = true;
 }
 
-/* Stores the sender's shard ID, which defaults to its master's. We inherit our master's. */
+/* Stores the sender's shard ID, or else its master's. A replica adopts its master's shard ID. */
 static void take_shard(struct hs_core *c, uint16_t sender, const uint8_t *shard)
 {
     uint16_t master = c->cold[sender].master;
@@ -137,8 +137,8 @@ static void read_ext(struct hs_core *c, uint16_t sender, const struct message *m
     }
 }
 
-/* Whether the sender supports extensions but omits them, because it does not know yet that we do.
- * Otherwise it would at least send its shard ID. */
+/* Whether the sender supports extensions but omits them, because it does not know yet that this
+ * node does. Otherwise it would at least send its shard ID. */
 static bool withholds(const struct message *m)
 {
     return m->view->ext_n == 0 && (m->mflags & HS_MFLAG_EXT_DATA) != 0;

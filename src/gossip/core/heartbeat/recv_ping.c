@@ -1,7 +1,7 @@
 /* recv_ping.c - handles PING, PONG and MEET: handshake, address, liveness, role, slots, gossip. */
 #include "core_int.h"
 
-/* Takes our IP address from the local end of an inbound link: on every MEET, and once after
+/* Takes this node's IP address from the local end of an inbound link: on every MEET, and once after
  * start-up, because the address in nodes.conf may be stale. */
 static void learn_own_address(struct hs_core *c, struct hs_link l, const struct message *m)
 {
@@ -20,8 +20,8 @@ static void learn_own_address(struct hs_core *c, struct hs_link l, const struct 
     core_want_save(c);
 }
 
-/* Starts a handshake with an unknown sender after its MEET, or if an earlier handshake failed only
- * on our side. In a fleet, a second PING also counts: the sender's record is not coming. */
+/* Starts a handshake with an unknown sender after its MEET, or if an earlier handshake failed on
+ * this side only. In a fleet, a second PING also counts, as no mesh record is coming. */
 static void meet(struct hs_core *c, struct hs_link l, const struct message *m, bool is_repeated)
 {
     struct address a;
@@ -120,13 +120,13 @@ static void measure(struct hs_core *c, uint16_t ix)
     n->has_rtt = true;
 }
 
-/* A PONG, or the reply to a heartbeat of the sparse mesh, on our own link. */
+/* Handles a PONG or a mesh heartbeat reply that arrived on the outbound link. */
 void core_answered(struct hs_core *c, uint16_t ix)
 {
     core_mesh_answered(c, ix);
     measure(c, ix);
     if (c->hot[ix].ping_sent != 0 && !c->cold[ix].has_inbound)
-        core_link_bind_waiting(c, ix); /* O(links), so only after our own PING */
+        core_link_bind_waiting(c, ix); /* O(links), so only for a solicited reply */
     c->hot[ix].pong_received = c->now.mono.ms;
     c->hot[ix].ping_sent = 0;
     core_cache_sync(c, ix);
@@ -202,9 +202,9 @@ void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const 
     link->has_header = true;
     link->reads_mesh = m->view->frame[HS_OFF_MESH] != HS_MESH_NONE;
     if (sender != NIL16 && m->view->frame[HS_OFF_MESH] == HS_MESH_SPARSE)
-        core_mesh_start(c, false); /* before we answer: see core_mesh_header() */
+        core_mesh_start(c, false); /* before replying: see core_mesh_header() */
     if (sender != NIL16 && m->type == HS_MSG_MEET && !is_fleet(c))
-        c->mesh.must_refute = true; /* the sender may have forgotten our current record */
+        c->mesh.must_refute = true; /* the sender may have forgotten this node's current record */
     if (m->type != HS_MSG_PONG) {
         if (is_fleet(c) && sender != NIL16 && !is_repeated)
             c->own_ip_learned = false; /* the host's address may have changed */

@@ -64,7 +64,7 @@ static bool has_bus_at(const struct hs_core *c, uint16_t ix, const struct addres
                                 hs_get16(entry + HS_G_PPORT), a->cport);
 }
 
-/* Changes the address, and keeps our connection to the node. */
+/* Changes the address, and keeps the connection to the node. */
 void core_address_set(struct hs_core *c, uint16_t ix, const struct address *a)
 {
     core_node_address(c, ix, a->ip, a->port, a->pport, a->cport);
@@ -138,7 +138,7 @@ void core_address_heard(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     struct address a;
 
     if (is_fleet_member(c, ix))
-        return; /* only records move a fleet member; this header may be a clone's */
+        return; /* this header may be a clone's; only mesh records change the address */
     if (s == NULL && is_where_we_reach_it(c, l, ix, m->view->frame))
         return;
     core_address_of(c, l, m, &a);

@@ -5,7 +5,7 @@
  */
 #include "core_int.h"
 
-#define FAILED_HANDSHAKE_MS (10 * 60 * 1000) /* later, the address may be another cluster's */
+#define FAILED_HANDSHAKE_MS (10 * 60 * 1000) /* afterwards, another cluster may own the address */
 
 static bool handshake_under_way(const struct hs_core *c, const char *ip, uint16_t cport)
 {

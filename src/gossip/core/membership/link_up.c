@@ -7,7 +7,7 @@ static uint8_t intern_local_ip(struct hs_core *c, const char *ip)
         if (memcmp(c->local_ips[i], ip, HS_IP_LEN) == 0)
             return (uint8_t)i;
     if (c->local_ips_n == LOCAL_IPS_MAX)
-        return 0; /* the table is full, so this link cannot set our own address */
+        return 0; /* the table is full, so this link cannot set this node's address */
     memcpy(c->local_ips[c->local_ips_n], ip, HS_IP_LEN);
     return (uint8_t)c->local_ips_n++;
 }
@@ -36,7 +36,7 @@ static void outbound_up(struct hs_core *c, struct hs_link l, struct hs_dial d)
     core_cache_move(c, d.node);
     if (has_standing_link(c, d.node))
         core_changed(c);
-    /* A fleet member that is down for us may have reaped us. */
+    /* A fleet member that seems down from here may have removed this node, so send MEET again. */
     c->links[l.ix].owes_meet = core_is_contact_handshake(c, d.node) ||
                                (is_fleet(c) && has_flag(c, d.node, HS_NODE_PFAIL | HS_NODE_FAIL));
     core_ping(c, d.node, has_flag(c, d.node, HS_NODE_MEET) ? HS_MSG_MEET : HS_MSG_PING);

@@ -92,7 +92,7 @@ void core_link_down(struct hs_core *c, struct hs_link l)
     struct link *link = core_link(c, l);
 
     if (link == NULL)
-        return; /* we closed it ourselves */
+        return; /* the core has already closed this link */
     uint16_t ix = link->node;
     forget_unbound_sender(c, link);
     link->up = false;
@@ -159,7 +159,7 @@ void core_dial_failed(struct hs_core *c, const struct hs_event *ev)
     if (ev->refused)
         again_at = sooner(again_at, core_link_refused(c, d.node, n->reconnect_at));
     if (core_is_contact_handshake(c, d.node))
-        again_at = NEVER; /* most contacts never return */
+        again_at = NEVER; /* no retry: most former members never return */
     lost_outbound(c, d.node, again_at);
 }
 

@@ -6,14 +6,14 @@
  */
 #include "core_int.h"
 
-/* These times apply where no peer can prove the list: in a full mesh, and in a new cluster. */
+/* Waits used when no peer can confirm the member list: in a full mesh, and in a new cluster. */
 enum {
-    QUIET_MS = 2000,       /* without a new member */
+    QUIET_MS = 2000,       /* the list is complete after this long without a new member */
     GROWTH_MS_MAX = 30000, /* a cluster that keeps growing gets a list after this time */
-    FOUNDING_MS = 5000,    /* for an existing cluster to find seeds that have lost their files */
+    FOUNDING_MS = 5000, /* time for an existing cluster to find seeds that have lost their files */
 };
 
-/* Whether a verdict, a refused connection or another node at its address shows that it is down. */
+/* Whether FAIL, a refused connection or another ID at its address proves the member down. */
 static bool is_known_down(const struct hs_core *c, uint16_t ix)
 {
     return has_flag(c, ix, HS_NODE_FAIL | HS_NODE_NOADDR) || core_is_refused(c, ix);
@@ -25,7 +25,7 @@ static void complete(struct hs_core *c)
     core_changed(c);
 }
 
-/* No seed can provide a list. Former members may still be behind a partition. */
+/* Called when no seed can supply the member list. Waits for members that may be partitioned. */
 void core_list_no_seed(struct hs_core *c)
 {
     bool knows_members = c->members.n > 1 || c->fleet.contacts_n > 0;
@@ -35,7 +35,7 @@ void core_list_no_seed(struct hs_core *c)
         c->list.complete_at = c->now.mono.ms + wait_ms;
 }
 
-/* At the start, and after this node has discarded its members. */
+/* Marks the member list incomplete: at start-up, and after this node has dropped its members. */
 void core_list_reset(struct hs_core *c, bool may_stay_alone)
 {
     c->list = (struct list_trust){.complete_at = NEVER, .remembered_n = c->fleet.contacts_n};

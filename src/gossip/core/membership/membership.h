@@ -50,7 +50,7 @@ int64_t core_roll_at(const struct hs_core *c);
 void core_roll_tick(struct hs_core *c);
 void core_ping_roll_call(struct hs_core *c, uint16_t ix);
 
-/* Whether other nodes must not learn this member from us. */
+/* Whether the member is known only from nodes.conf, and so must not be gossiped to others. */
 static inline bool core_is_withheld(const struct hs_core *c, uint32_t ix)
 {
     return c->cold[ix].standing == STANDING_SAVED && is_slotless(c);
@@ -77,7 +77,7 @@ static inline bool is_reporter(const struct hs_core *c, uint32_t ix)
     return is_voter(c, ix) || core_slotless_covers(c, ix);
 }
 
-/* Whether our report about this member would count. */
+/* Whether the local node's failure report about this member would count. */
 static inline bool core_reports_on(const struct hs_core *c, uint32_t ix)
 {
     return is_voter(c, SELF) || core_slotless_covers(c, ix);

@@ -81,8 +81,8 @@ static const uint8_t *id_at(const uint8_t *entries, uint32_t i)
     return entries + (size_t)i * HS_GOSSIP_LEN + HS_G_ID;
 }
 
-/* Finds the first entries of a section as long as they follow our order, and
- * returns how many. */
+/* Looks up the leading gossip entries for as long as they follow the order of the local cache, and
+ * returns their number. */
 static uint32_t find_in_order(const struct hs_core *c, const uint8_t *entries, uint32_t n,
                               uint16_t *found)
 {

@@ -182,7 +182,7 @@ void core_node_set_master(struct hs_core *c, uint16_t ix, uint16_t master)
         count_replica(c, old, -1);
     if (master != NIL16)
         count_replica(c, master, 1);
-    core_cache_sync(c, ix); /* our own shard is pinged directly: see core_last_pong_at() */
+    core_cache_sync(c, ix); /* this node's shard is pinged directly: see core_last_pong_at() */
     for (uint16_t i = 1; ix == SELF && i < c->nodes_hi; i++)
         if (is_used(c, i))
             core_cache_sync(c, i);

@@ -39,7 +39,7 @@ void core_node_remove(struct hs_core *c, uint16_t ix)
     core_wheel_remove(c, ix);
     if (!has_flag(c, ix, HS_NODE_HANDSHAKE))
         core_member_remove(c, ix);
-    core_node_flags(c, ix, HS_NODE_NOADDR, HS_NODE_PFAIL); /* into the gossip cache's last region */
+    core_node_flags(c, ix, HS_NODE_NOADDR, HS_NODE_PFAIL); /* moves it to the cache's end */
     core_cache_remove(c, ix);
     core_node_account(c, ix, -1);
     core_node_peer(c, ix, PEER_UNKNOWN);

@@ -6,7 +6,7 @@
 #include "core_int.h"
 
 enum {
-    QUESTIONS = 8, /* per round, each to a different linked peer in turn */
+    QUESTIONS = 8, /* queries per round, each to the next connected peer */
     QUESTION_MS = 250,
     START_PART = 3, /* start after 1/3 node timeout, when live members have answered */
 };

@@ -51,7 +51,7 @@ void core_stranger(struct hs_core *c, struct hs_link l, const struct message *m)
     s->frames_n++;
 }
 
-/* The address that this stranger's last frame came from, or NULL. */
+/* The address that this non-member's last frame came from, or NULL. */
 const char *core_stranger_ip(struct hs_core *c, const uint8_t *id)
 {
     const struct stranger *s = find(c, id);

@@ -1,9 +1,9 @@
-/* mesh.c - when a node is sparse, which members are direct, and the timers of the overlay.
- */
+/* mesh.c - starts and stops the sparse mesh (the overlay), finds the members that still need direct
+ * links, and runs the mesh timers. */
 #include "core_int.h"
 
 enum {
-    CREDITS_PER_DIRECT = 8, /* rule 5 */
+    CREDITS_PER_DIRECT = 8, /* members to dial directly per non-mesh member found (rule 5) */
     REVIEW_NODES_PER_MS = 100,
 };
 
@@ -25,7 +25,7 @@ void core_mesh_start(struct hs_core *c, bool presumes_overlay)
     core_record_write(c);
 }
 
-/* After CLUSTER RESET has removed all other members. */
+/* Stops the sparse mesh. Call after all other members were removed, as by CLUSTER RESET. */
 void core_mesh_stop(struct hs_core *c)
 {
     struct mesh *m = &c->mesh;
@@ -43,8 +43,8 @@ void core_mesh_stop(struct hs_core *c)
     m->credits = m->voted_n = 0;
 }
 
-/* Reads the mark in a member's PING, PONG or MEET (rules 1, 4 and 5). A capable member becomes
- * sparse before it answers a sparse one. If it has not, it does not know us: it was reset. */
+/* Reads the mesh mode in a member's PING, PONG or MEET (rules 1, 4 and 5). A mesh-capable member
+ * turns sparse before it answers a sparse node that it knows; otherwise it was reset. */
 void core_mesh_header(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m)
 {
     struct link *link = core_link(c, l);
@@ -62,7 +62,7 @@ void core_mesh_header(struct hs_core *c, struct hs_link l, uint16_t ix, const st
     if (e->version == 0)
         c->mesh.credits += CREDITS_PER_DIRECT;
     if (mark != HS_MESH_NONE && e->version == 0)
-        core_entry_set_overlay(c, ix, false); /* it may be joining */
+        core_entry_set_overlay(c, ix, false); /* the member may still be joining */
     else
         core_entry_set_stub(c, ix, e->version + 1);
 }
@@ -77,7 +77,7 @@ static int64_t review_at(const struct hs_core *c)
     return later(m->is_review_due ? 0 : m->review_at, m->reviewed_at + pause_ms);
 }
 
-/* When to write our next record. Only a refutation may precede a pending save of the header. */
+/* When this node's next record is due. Only refuting a suspicion may precede a pending save. */
 static int64_t own_at(const struct hs_core *c)
 {
     const struct mesh *m = &c->mesh;

@@ -32,10 +32,10 @@ enum tally_kind { TALLY_REPORTS, TALLY_VOTES, TALLY_KINDS };
 struct entry {
     uint64_t key; /* a hash of the ID; 0 for an unused entry */
     uint64_t version;
-    uint64_t voted_epoch;        /* epoch of our last vote for a replica of this member */
-    int64_t since;               /* mono ms from which the wait for a refutation counts */
+    uint64_t voted_epoch;        /* epoch of the last local vote for a replica of this member */
+    int64_t since;               /* mono ms the wait began for the member to refute its status */
     int64_t keep_until;          /* mono ms until which an unwanted link stays */
-    uint32_t record_off;         /* in mesh.arena */
+    uint32_t record_off;         /* offset of the member's record in mesh.arena */
     uint16_t record_len;         /* 0 for none */
     uint16_t neighbour;          /* index into mesh.neighbours + 1; 0 for none */
     uint16_t tally[TALLY_KINDS]; /* index into mesh.tallies + 1; 0 for none */
@@ -43,14 +43,14 @@ struct entry {
     uint8_t wants;
     bool is_overlay : 1;
     bool is_unsettled : 1;  /* a part of the record could not be applied yet */
-    bool asks : 1;          /* its request for votes waits for its master's FAIL */
-    bool is_old_fail : 1;   /* the verdict is not fresh, so the member may be back */
-    bool is_fail_due : 1;   /* the status is fail and the flag is not set yet */
-    bool is_observed : 1;   /* its PFAIL comes from a probe of ours */
-    bool is_unanswered : 1; /* a probe of ours has failed, and no direct reply has come since */
-    bool has_moved : 1;     /* it was heard at a new address, and is no neighbour yet */
-    bool has_listed_us : 1; /* its process has sent us a mesh frame */
-    bool is_source : 1;     /* we import a slot from this member (handover.c) */
+    bool asks : 1;          /* the member's vote request is held until its master is FAIL */
+    bool is_old_fail : 1;   /* the FAIL status arrived late, so the member may be back */
+    bool is_fail_due : 1;   /* the status is HS_MESH_FAIL, but HS_NODE_FAIL is not set yet */
+    bool is_observed : 1;   /* PFAIL comes from this node's own probe of the member */
+    bool is_unanswered : 1; /* this node's probe failed, with no direct reply since */
+    bool has_moved : 1;     /* the member has a new address, and is not a neighbour yet */
+    bool has_listed_us : 1; /* the member's process has replied, so it knows this node */
+    bool is_source : 1;     /* this node imports a slot from the member (handover.c) */
 };
 _Static_assert(sizeof(struct entry) <= 64, "the review reads every entry");
 
@@ -66,7 +66,7 @@ static inline uint32_t owes_tally(enum tally_kind kind)
 struct tally {
     int64_t opened_at;         /* mono ms; no report in the set is older */
     uint64_t round;            /* for votes, the election epoch */
-    uint64_t own_seq;          /* the save that our own vote waits for; 0 for none */
+    uint64_t own_seq;          /* the save that this node's own vote waits for; 0 for none */
     uint32_t bits_n, voters_n; /* bits set in this round: all, and those of other voters */
     uint16_t node;
     uint8_t kind;
@@ -74,13 +74,13 @@ struct tally {
 
 struct neighbour {
     struct hs_link link;
-    int64_t differs_at; /* mono ms since when its member list differs from ours, or 0 */
-    uint64_t members;   /* hash of the member list in its last frame */
+    int64_t differs_at; /* mono ms the neighbour's member list began to differ, or 0 */
+    uint64_t members;   /* hash of the member list in the neighbour's last frame */
     uint32_t owed_n;    /* members with pending updates */
     uint16_t node;      /* SELF for an unused element */
     bool owes_summary, owes_bans;
-    bool lists_ids; /* it cannot read our bitmaps */
-    bool is_urgent; /* its pending updates go out with the next urgent flush */
+    bool lists_ids; /* member lists differ, so send tallies as IDs, not bitmaps */
+    bool is_urgent; /* send the pending updates with the next urgent flush */
 };
 
 /* Limits the rate of flushes (mesh_time.c). */
@@ -91,18 +91,18 @@ struct flush_timer {
 };
 
 struct ring {
-    uint16_t first;    /* our successor; SELF for none */
+    uint16_t first;    /* this node's successor on the ring; SELF for none */
     uint8_t misses;    /* successors in a row whose hosts were out of reach */
-    bool is_reachable; /* the current successor's host accepted our connection */
+    bool is_reachable; /* the current successor's host accepted the connection */
 };
 
 struct mesh {
     bool is_sparse;
     bool is_review_due;
-    bool is_own_due;   /* our record may have changed */
-    bool must_refute;  /* we write a record even if nothing changed */
+    bool is_own_due;   /* this node's record may have changed */
+    bool must_refute;  /* publish a new record even if nothing has changed */
     bool is_cut_off;   /* this node is in a minority (rule 24) */
-    uint8_t outbids_n; /* new epochs since our last import (handover.c) */
+    uint8_t outbids_n; /* epoch bumps since the last slot import (handover.c) */
     uint16_t healed;   /* the down member that is being dialled (rule 14), or SELF */
     uint16_t own_len;
     uint32_t overlay_n;
@@ -113,30 +113,30 @@ struct mesh {
     uint32_t arena_n, arena_live;
     uint32_t waiting_n; /* probes on accepted connections, as of the last review */
     uint32_t down_n;    /* overlay members that are not alive, as of the last review */
-    int64_t lag_ms;     /* the measure of local health (mesh_time.c) */
+    int64_t lag_ms;     /* longest recent delay; extends timeouts (mesh_time.c) */
     int64_t beat_at, own_at, summary_at, probes_at; /* deadlines in mono ms */
     int64_t reviewed_at, review_at; /* mono ms: the last review, and the next without a change */
-    int64_t reports_at;             /* mono ms before which we report no silence (rule 24) */
-    int64_t healed_at;              /* mono ms */
-    int64_t majority_suspect_at;    /* mono ms since when most voters are suspect, or 0 */
-    uint64_t hash;                  /* of all entries */
-    uint64_t summary_diff;          /* difference of the entry hashes at our last summary */
-    uint64_t heard_version;         /* highest version of our entry seen from others */
-    uint64_t own_epoch;             /* our own config epoch as of c->hdr */
-    uint64_t own_ask;               /* the epoch that our record asks for */
-    uint64_t vote_floor;            /* no votes up to this epoch (rule 26) */
-    int64_t changed_at;             /* mono ms of the last change of an entry */
+    int64_t reports_at;          /* mono ms until which silent members are not reported (rule 24) */
+    int64_t healed_at;           /* mono ms */
+    int64_t majority_suspect_at; /* mono ms since when most voters are suspect, or 0 */
+    uint64_t hash;               /* sum of the hashes of all entries */
+    uint64_t summary_diff;       /* neighbour's hash minus `hash` when a summary was last sent */
+    uint64_t heard_version;      /* highest version of this node's entry seen from others */
+    uint64_t own_epoch;          /* this node's config epoch as of c->hdr */
+    uint64_t own_ask;            /* epoch in which this node's record requests votes, or 0 */
+    uint64_t vote_floor;         /* no votes up to this epoch (rule 26) */
+    int64_t changed_at;          /* mono ms of the last change of an entry */
     struct flush_timer urgent, routine;
     struct ring rings[RINGS];
-    struct entry *entries; /* by node */
+    struct entry *entries; /* indexed by node */
     struct neighbour *neighbours;
     uint8_t *owed;         /* for each neighbour, OWES_* of every node */
     uint8_t *arena;        /* the records of other members */
-    struct tally *tallies; /* without gaps */
+    struct tally *tallies; /* dense array of tallies_n elements */
     uint8_t *tally_bits;
     uint64_t *voted; /* a ring of VOTED_MAX epochs */
     uint32_t *buckets;
-    uint8_t *own;      /* our record */
+    uint8_t *own;      /* this node's own record */
     struct tree *tree; /* tree/tree.h */
 };
 

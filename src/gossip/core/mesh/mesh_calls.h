@@ -4,7 +4,7 @@
 
 #include "state.h"
 
-/* Do we reach this member through the overlay (rule 2)? */
+/* Whether this member is reached through the sparse mesh rather than direct links (rule 2). */
 static inline bool is_overlay(const struct hs_core *c, uint32_t ix)
 {
     return c->mesh.is_sparse && c->mesh.entries[ix].is_overlay;
@@ -49,7 +49,7 @@ static inline bool core_mesh_is_alive(const struct hs_core *c, uint16_t ix)
            !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
 }
 
-/* The hash of our members, as a mesh frame carries it. */
+/* The hash of the local member list, as a mesh frame carries it. */
 static inline uint64_t core_mesh_members(const struct hs_core *c)
 {
     return c->members.hash & ~(uint64_t)HS_MESH_FLAGS;
@@ -59,7 +59,7 @@ static inline uint64_t core_mesh_members(const struct hs_core *c)
 struct review {
     int64_t next_at;     /* mono ms of the earliest deadline found */
     uint32_t probes_max; /* how many more probes may start */
-    uint32_t waiting_n;  /* mesh.waiting_n, and the probes of silent members that begin */
+    uint32_t waiting_n;  /* mesh.waiting_n plus the probes of silent members started by this scan */
     uint32_t suspect_voters_n;
     uint32_t own_rank; /* this node's position in ID order */
     uint32_t probed_n; /* core_slotless_probes(); 0 until it is needed */
@@ -154,7 +154,7 @@ void core_hurry(struct hs_core *c, struct neighbour *n);
 void core_hurry_all(struct hs_core *c);
 
 /* mesh_send.c, recv_mesh.c */
-enum { MESH_FRAME_MAX = 32 * 1024 }; /* fewer status items than a step has notes */
+enum { MESH_FRAME_MAX = 32 * 1024 }; /* a frame holds fewer status items than NOTES_MAX */
 uint8_t *core_mesh_frame(struct hs_core *c);
 void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_t len);
 void core_mesh_tell_replicas(struct hs_core *c);
@@ -171,10 +171,10 @@ void core_mesh_refused(struct hs_core *c, uint16_t ix);
 
 /* mesh_tally.c */
 enum report {
-    REPORT_NONE,  /* our probe has not failed, so a report of ours is withdrawn */
-    REPORT_HELD,  /* we neither add nor withdraw a report */
-    REPORT_JOINS, /* we report in an open round */
-    REPORT_OPENS, /* and keep a round open */
+    REPORT_NONE,  /* no local probe has failed, so withdraw this node's report */
+    REPORT_HELD,  /* neither add nor withdraw this node's report */
+    REPORT_JOINS, /* add this node's report if a round is already open */
+    REPORT_OPENS, /* add this node's report, and open or renew the round if needed */
 };
 uint32_t core_tally_stride(const struct hs_core_opts *opts);
 struct tally *core_tally_of(const struct hs_core *c, uint16_t ix, enum tally_kind kind);

@@ -65,8 +65,8 @@ void core_entry_remove(struct hs_core *c, uint16_t ix)
         m->rings[k].first = m->rings[k].first == ix ? SELF : m->rings[k].first;
 }
 
-/* A member becomes suspect one period after its first unanswered heartbeat. A verdict that arrives
- * without an earlier status does not say when the member stopped. */
+/* Estimates when the member went down. SUSPECT is set one mesh timeout after the first unanswered
+ * heartbeat. FAIL without an earlier status gives no time, so the result is 0. */
 static int64_t down_at(const struct hs_core *c, enum hs_mesh_status status)
 {
     int64_t silent_ms = status == HS_MESH_SUSPECT ? core_mesh_timeout_ms(c) : 0;
@@ -90,13 +90,13 @@ void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_me
         core_fleet_down_since(c, ix, c->now.mono.ms);
     }
     if ((status == HS_MESH_FAIL || e->status == HS_MESH_FAIL) && is_slotless(c))
-        core_changed(c); /* the member list shows a verdict before the flag does */
+        core_changed(c); /* the member list shows FAIL before HS_NODE_FAIL is set */
     c->mesh.changed_at = c->now.mono.ms;
     if (status == HS_MESH_FAIL && ix == c->cold[SELF].master && e->is_overlay &&
         c->manual.end_at == 0)
-        c->election.phase = ELECTION_NONE; /* the backoff of an earlier verdict does not apply */
+        c->election.phase = ELECTION_NONE; /* drop the election backoff of an earlier failure */
     if (e->status == HS_MESH_FAIL)
-        core_tally_drop(c, ix, TALLY_REPORTS); /* their verdict has been refuted */
+        core_tally_drop(c, ix, TALLY_REPORTS); /* the member has refuted its FAIL status */
     if (version % 2 == 1)
         drop_record(c, e);
     account(c, e, false);

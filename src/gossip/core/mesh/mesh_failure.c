@@ -8,14 +8,14 @@
  */
 #include "core_int.h"
 
-/* In node timeouts. They bound the cost of a member that some nodes cannot reach. */
+/* Intervals in node timeouts. They bound the cost of a member that some nodes cannot reach. */
 enum {
-    RESUSPECT_TIMEOUTS = 2, /* between two suspicions from one failed probe */
-    REPROBE_TIMEOUTS = 3,   /* between a member's reply and a probe for another node's report */
+    RESUSPECT_TIMEOUTS = 2, /* wait before the same failed probe raises another suspicion */
+    REPROBE_TIMEOUTS = 3,   /* wait after a member's reply before a peer's report causes a probe */
 };
-enum { WAITING_MAX = 8 }; /* connected but unanswered probes of an overloaded voter */
+enum { WAITING_MAX = 8 }; /* limit on an overloaded voter's connected, unanswered probes */
 
-/* A newer record has arrived. FAIL is left to the review, because a status may follow. */
+/* A newer record shows the member alive. The next scan clears FAIL, as a status may follow. */
 void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
 {
     struct entry *e = &c->mesh.entries[ix];
@@ -24,7 +24,7 @@ void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
         return;
     if (has_flag(c, ix, HS_NODE_PFAIL) && !(e->is_observed && e->is_unanswered))
         core_clear_failure(c, ix);
-    /* Regular refutations would otherwise restart a slow voter's probe before it can fail. */
+    /* Keep a running probe, or frequent new records would restart it before it can time out. */
     bool is_reported = was == HS_MESH_SUSPECT && core_tally_size(c, ix) > 0;
 
     if (!e->is_unanswered && !is_reported) {
@@ -37,7 +37,7 @@ void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
     core_reschedule(c, ix);
 }
 
-/* The earliest time at which our failed probe may make an alive member suspect again. */
+/* The earliest time at which a failed local probe may make an alive member suspect again. */
 static int64_t may_suspect_at(const struct hs_core *c, uint16_t ix)
 {
     const struct entry *e = &c->mesh.entries[ix];
@@ -64,7 +64,7 @@ int64_t core_mesh_suspect_at(const struct hs_core *c, uint16_t ix)
     return later(later(at, core_stall_guard_until(c, ix, silent_since)), may_suspect_at(c, ix));
 }
 
-/* The member's host refused a connection. Without a record we do not know that it ever ran. */
+/* Handles a refused connection. Ignores a member without a record, which may never have run. */
 void core_mesh_refused(struct hs_core *c, uint16_t ix)
 {
     struct entry *e = &c->mesh.entries[ix];
@@ -79,7 +79,7 @@ void core_mesh_refused(struct hs_core *c, uint16_t ix)
     core_mesh_raise(c, ix, HS_MESH_GONE);
 }
 
-/* How long a voter waits for a refutation before it probes a silent member. */
+/* How long a voter lets a suspected member prove itself alive before probing that member. */
 static int64_t refutation_ms(const struct hs_core *c)
 {
     return core_mesh_timeout_ms(c) * (hs_core_is_overloaded(c) ? 2 : 1);
@@ -112,7 +112,7 @@ static bool is_prober(const struct hs_core *c, uint16_t ix, struct review *r)
     return is_voter(c, SELF) || core_slotless_probes(c, ix, r);
 }
 
-/* A refutation shows only that some node reaches the member (rule 22). */
+/* Returns whether to probe an alive member, which perhaps only other nodes can reach (rule 22). */
 static bool judge_alive(struct hs_core *c, uint16_t ix, struct review *r)
 {
     struct entry *e = &c->mesh.entries[ix];
@@ -149,17 +149,17 @@ static bool judge_suspect(struct hs_core *c, uint16_t ix, struct review *r)
     int64_t wait_ms = refutation_ms(c);
 
     if (has_flag(c, ix, HS_NODE_FAIL)) {
-        /* The verdict was never lifted here, and voters with this flag make no report. */
+        /* The FAIL flag was never cleared here, and voters with that flag send no report. */
         if (core_review_is_due(c, r, timeout_at))
             core_mesh_raise(c, ix, HS_MESH_FAIL);
         return false;
     }
-    /* A fleet lists a member as ok for a node timeout of silence, of which a beat has passed. */
+    /* A fleet member stays "ok" for a node timeout of silence; one heartbeat period has passed. */
     if (is_fleet(c) && c->cold[ix].standing == STANDING_HEARD &&
         core_review_is_due(c, r, timeout_at - core_mesh_beat_ms(c) + core_lag_margin_ms(c)))
         core_set_standing(c, ix, STANDING_UNHEARD);
     if (is_prober(c, ix, r)) {
-        if (has_flag(c, ix, HS_NODE_PFAIL) && !e->is_observed) /* from before we were a prober */
+        if (has_flag(c, ix, HS_NODE_PFAIL) && !e->is_observed) /* not set by a local probe */
             core_clear_failure(c, ix);
         if (e->status == HS_MESH_GONE && c->conf.restart_timeout_ms != 0)
             wait_ms =
@@ -173,7 +173,7 @@ static bool judge_suspect(struct hs_core *c, uint16_t ix, struct review *r)
     return false;
 }
 
-/* An old verdict about a direct member counts only if our own link agrees. */
+/* Applies a FAIL that arrived late, unless the member has a working direct link to this node. */
 static void judge_failed(struct hs_core *c, uint16_t ix, struct review *r)
 {
     struct entry *e = &c->mesh.entries[ix];
@@ -198,7 +198,7 @@ bool core_mesh_judge(struct hs_core *c, uint16_t ix, struct review *r)
 
     if (e->wants == 0 && e->tally[TALLY_REPORTS] == 0 && !e->is_unanswered &&
         core_mesh_is_alive(c, ix))
-        return false; /* nearly every member */
+        return false; /* fast path for healthy members */
     if (e->status == HS_MESH_ALIVE && e->is_overlay)
         is_probed = judge_alive(c, ix, r);
     if (e->status == HS_MESH_FAIL)
@@ -230,8 +230,8 @@ void core_mesh_count_majority(struct hs_core *c, struct review *r)
     m->is_cut_off = is_cut_off;
 }
 
-/* Rule 21. A node without a majority may be the one that is cut off, so it adds no report. A node
- * that holds a verdict needs no other verdict, but supports the nodes that missed it. */
+/* Updates this node's failure report (rule 21). A node without a majority may itself be cut off, so
+ * it adds none. If the member is already FAIL here, it only joins rounds that others open. */
 void core_mesh_report(struct hs_core *c, uint16_t ix, struct review *r)
 {
     const struct entry *e = &c->mesh.entries[ix];

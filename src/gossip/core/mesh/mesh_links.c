@@ -7,10 +7,10 @@
 
 enum {
     WIDTH_MAX = 256, /* successors probed at once (rule 13) */
-    HEAL_DIALS = 4,  /* of a down member per timeout, by the whole cluster (rule 14) */
+    HEAL_DIALS = 4,  /* cluster-wide dials to a down member per mesh timeout (rule 14) */
     HEAL_BACKOFF_MAX = 10,
     PROBES_MAX = 128,   /* new probes per review */
-    CUT_OFF_PROBES = 8, /* new probes per beat on a node without a majority */
+    CUT_OFF_PROBES = 8, /* new probes per heartbeat period on a node without a majority */
 };
 
 static uint64_t distance(const struct hs_core *c, uint16_t ix, uint32_t ring)
@@ -25,7 +25,7 @@ static bool is_on_rings(const struct hs_core *c, uint16_t ix)
     return e->is_overlay && e->status == HS_MESH_ALIVE && !e->is_unanswered;
 }
 
-/* On one ring a voter skips the other members, so that a voter watches each voter (rule 11). */
+/* On ring 0, a voter's successor must be a voter, so a voter watches each voter (rule 11). */
 static bool may_succeed(const struct hs_core *c, uint16_t ix, uint32_t ring)
 {
     return is_on_rings(c, ix) && (ring != 0 || !is_voter(c, SELF) || is_voter(c, ix));
@@ -90,7 +90,7 @@ static uint32_t wants_of(struct hs_core *c, uint16_t ix, const uint64_t reach[RI
     return wants;
 }
 
-/* A compact heartbeat once the peer has sent a mesh frame on this link, and a PING before. */
+/* Sends a compact mesh heartbeat if the peer has sent a mesh frame on this link, else a PING. */
 static void heartbeat(struct hs_core *c, uint16_t ix)
 {
     const struct cold *n = &c->cold[ix];
@@ -134,7 +134,7 @@ void core_mesh_greet(struct hs_core *c, uint16_t ix)
                    HS_MESH_HDR_LEN);
 }
 
-/* Handles a reply on our outbound link. */
+/* Handles a reply from member ix on the outbound link. */
 void core_mesh_answered(struct hs_core *c, uint16_t ix)
 {
     struct mesh *m = &c->mesh;
@@ -144,17 +144,16 @@ void core_mesh_answered(struct hs_core *c, uint16_t ix)
     struct entry *e = &m->entries[ix];
     int64_t round_trip_ms = c->now.mono.ms - later(c->hot[ix].ping_sent, c->cold[ix].link_up_at);
 
-    /* Half a beat is ordinary network latency. */
+    /* Up to half a heartbeat period counts as network latency, not as lag. */
     if (c->hot[ix].ping_sent != 0 && e->status == HS_MESH_ALIVE)
         core_lag_observe(c, round_trip_ms - core_mesh_beat_ms(c) / 2);
-    else if (e->is_unanswered && e->status == HS_MESH_SUSPECT) /* our timeout was too short */
+    else if (e->is_unanswered && e->status == HS_MESH_SUSPECT) /* the timeout was too short */
         core_lag_observe(c, c->mesh.lag_ms + core_mesh_beat_ms(c) / 4);
     if (e->is_unanswered || e->tally[TALLY_REPORTS] != 0)
         m->is_review_due = true;
     e->is_unanswered = false;
     if (e->status == HS_MESH_SUSPECT || e->status == HS_MESH_GONE) {
-        e->since =
-            c->now.mono.ms + c->conf.node_timeout_ms; /* the next probe, if it never refutes */
+        e->since = c->now.mono.ms + c->conf.node_timeout_ms; /* postpones the next probe */
         m->is_review_due = true;
     }
     for (int k = 0; k < RINGS; k++) {
@@ -173,7 +172,7 @@ static void set_wants(struct hs_core *c, uint16_t ix, uint32_t wants)
 
     if (wants == e->wants)
         return;
-    if (e->wants == 0) /* the PING of a link that came up unwanted is no probe */
+    if (e->wants == 0) /* a PING sent while the link was not needed is not a probe */
         c->hot[ix].ping_sent = 0;
     if (e->wants == 0 && n->link_state == LINK_NONE)
         n->reconnect_at = c->now.mono.ms;
@@ -226,7 +225,7 @@ static void keep_link(struct hs_core *c, uint16_t ix, struct review *r)
     } else if ((e->wants & WANT_SHARD) != 0 &&
                c->now.mono.ms - c->hot[ix].pong_received >= core_node_ping_after_ms(c, ix) / 2) {
         heartbeat(c, ix);
-        return; /* the watchers on the rings notice its silence, so this needs no timer */
+        return; /* no timer needed: the member's ring neighbours detect its silence */
     }
     core_mesh_greet(c, ix);
     r->next_at = sooner(r->next_at, core_mesh_suspect_at(c, ix));
@@ -349,7 +348,7 @@ void core_mesh_beat(struct hs_core *c)
         if (c->hot[m->rings[k].first].ping_sent != 0)
             m->is_review_due = true;
     if (c->now.mono.ms - m->reviewed_at >= shard_ms)
-        m->is_review_due = true; /* it sends the heartbeats within our shard */
+        m->is_review_due = true; /* the review sends the heartbeats within this node's shard */
     uint16_t first = m->rings[m->beats_n % RINGS].first;
     if (is_overlay(c, first) && !is_indirect(c, first))
         heartbeat(c, first);

@@ -110,8 +110,8 @@ static void use_link(struct hs_core *c, struct neighbour *n, struct hs_link l)
     const struct mesh *m = &c->mesh;
 
     n->link = l;
-    n->members = 0; /* its next frame makes us send all tallies */
-    /* While routine news floods in, most differences are already on their way. */
+    n->members = 0; /* forces all tallies to be sent after the neighbour's next frame */
+    /* During a flood of updates, skip the summary: most differences are already in flight. */
     bool is_busy = m->routine.pause_ms >= BUSY_PAUSE_MS &&
                    c->now.mono.ms < m->routine.at + m->routine.pause_ms;
 
@@ -135,13 +135,13 @@ void core_mesh_accept(struct hs_core *c, struct hs_link l)
     } else if (is_fleet_member(c, link->node)) {
         struct neighbour *n = core_neighbour_of(c, link->node);
         if (c->links[n->link.ix].process != link->process)
-            use_link(c, n, l); /* each clone must hear of the other */
+            use_link(c, n, l); /* two processes with one node ID must learn of each other */
     }
     c->mesh.is_review_due = c->mesh.is_review_due || (link->outbound && !link->joins_neighbours);
     link->joins_neighbours = true;
 }
 
-/* One of the member's links has closed. */
+/* Handles a closed link: moves the member's updates to its other link, or drops the neighbour. */
 void core_mesh_relink(struct hs_core *c, uint16_t ix)
 {
     if (!c->mesh.is_sparse)

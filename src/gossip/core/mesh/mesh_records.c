@@ -6,7 +6,7 @@ _Static_assert(sizeof(((struct ext *)0)->bytes) + HS_EXT_TAGS_MAX + HS_EXT_LIFE_
                    HS_RECORD_EXT_MAX,
                "our extensions fit");
 
-/* Builds our record from c->hdr, which holds only saved state. */
+/* Builds this node's record from c->hdr, which holds only saved state. */
 static uint32_t pack_own(const struct hs_core *c, uint8_t *dst, uint64_t ask_epoch)
 {
     uint8_t pong[HS_HDR_LEN + HS_RECORD_EXT_MAX];
@@ -33,8 +33,8 @@ static uint32_t pack_own(const struct hs_core *c, uint8_t *dst, uint64_t ask_epo
                             .is_forced = ask_epoch != 0 && c->election.is_forced});
 }
 
-/* Publishes a new version if our record changed, or has to refute an entry. A new replication
- * offset alone is no change. Returns whether the record changed. */
+/* Publishes a new version if this node's record changed, or has to refute a suspicion. A new
+ * replication offset alone is no change. Returns whether the record changed. */
 bool core_record_write(struct hs_core *c)
 {
     struct mesh *m = &c->mesh;
@@ -49,7 +49,7 @@ bool core_record_write(struct hs_core *c)
     core_mesh_request(c, SELF, ask_epoch);
     if (is_same && !m->must_refute)
         return false;
-    /* Two processes with one ID refute each other endlessly, so the rate is limited. */
+    /* Two processes with one ID would supersede each other's record forever, so limit the rate. */
     bool is_outbid = m->heard_version > version;
     m->own_at = c->now.mono.ms + (is_outbid ? core_mesh_beat_ms(c) : 2 * core_mesh_batch_ms(c));
     m->must_refute = false;
@@ -58,7 +58,7 @@ bool core_record_write(struct hs_core *c)
     version = ((is_outbid ? m->heard_version : version) | 1) + 1;
     core_entry_set(c, SELF, version > by_clock ? version : by_clock, HS_MESH_ALIVE);
     core_hurry_all(c);
-    m->urgent.at = sooner(m->urgent.at, c->now.mono.ms); /* own_at paces our records */
+    m->urgent.at = sooner(m->urgent.at, c->now.mono.ms); /* own_at already limits the rate */
     COUNT(c, mesh_records_written);
     return !is_same;
 }
@@ -116,7 +116,7 @@ static bool apply_role(struct hs_core *c, uint16_t ix, const struct expanded *x)
     return n->slots_n >= claimed_n;
 }
 
-/* A request may overtake the FAIL that it depends on. It waits for that FAIL then. */
+/* Handles a record's vote request. A request that overtakes its master's FAIL waits for it. */
 static void consider_request(struct hs_core *c, uint16_t ix, const struct expanded *x)
 {
     struct entry *e = &c->mesh.entries[ix];
@@ -157,7 +157,7 @@ void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale)
     if (x.record.ask_epoch != 0 ||
         (old_master != NIL16 && (is_voter(c, ix) || c->cold[old_master].slots_n == 0 ||
                                  has_flag(c, old_master, HS_NODE_FAIL))))
-        core_hurry_all(c); /* a failover */
+        core_hurry_all(c); /* records about a failover are relayed urgently */
     core_ext_read(c, ix, m);
     core_tags_read_record(c, ix, m);
     core_fleet_read_life(c, ix, m);

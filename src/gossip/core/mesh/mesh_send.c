@@ -9,7 +9,7 @@ enum {
     FLUSH_FRAMES_MAX = 4,     /* per neighbour, to bound the link's send queue */
     STEP_RESERVE = 32 * 1024, /* output bytes kept free for the rest of the step */
     STATUS_ITEM_MAX = 128,
-    FRAME_NOTES_MAX = 160, /* entries per frame; each may cause a note at the receiver */
+    FRAME_NOTES_MAX = 160, /* entries per frame; each may cause a log note at the receiver */
 };
 
 _Static_assert(HS_MESH_HDR_LEN + HS_ITEM_MAX + STATUS_ITEM_MAX + HS_TALLY_MAX <= MESH_FRAME_MAX,
@@ -27,7 +27,7 @@ uint8_t *core_mesh_frame(struct hs_core *c)
 void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_t len)
 {
     if (core_bytes_left(c) < len + HS_HDR_LEN)
-        return; /* a heartbeat in a step that is full; the next beat repeats it */
+        return; /* the output buffer is full; the next heartbeat makes up for this one */
     struct hs_mesh_hdr h = {
         .flags = flags | core_mesh_members(c) | core_list_flags(c) |
                  (c->links[l.ix].joins_neighbours ? HS_MESH_NEIGHBOUR : 0U),
@@ -41,7 +41,7 @@ void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_
     COUNT(c, mesh_frames_sent);
 }
 
-/* Writes a member item. Without an announced IP, the receiver takes ours from the connection. */
+/* Writes a member item. If this node announces no IP, the receiver uses the connection's. */
 static uint32_t put_member(const struct hs_core *c, uint16_t ix, uint8_t *dst)
 {
     const struct entry *e = &c->mesh.entries[ix];
@@ -93,8 +93,8 @@ static uint32_t put_status(const struct hs_core *c, uint16_t ix, uint8_t *dst)
     return hs_wire_put_item(dst, &item);
 }
 
-/* Votes follow each record that requests them, because a neighbour ignores them before. Two long
- * tallies would not fit into one frame, so the votes take another pass. */
+/* Writes a neighbour's pending updates. Votes follow the record that requests them, or they would
+ * be ignored. They take a separate pass, because two long tallies would not fit one frame. */
 static uint32_t put_entries(struct hs_core *c, struct neighbour *n, uint8_t *dst, uint32_t room)
 {
     const uint32_t owes_votes = owes_tally(TALLY_VOTES);
@@ -112,7 +112,7 @@ static uint32_t put_entries(struct hs_core *c, struct neighbour *n, uint8_t *dst
             break;
         core_owe_no_more(c, n, ix, what);
         if (e->key == 0)
-            continue; /* forgotten meanwhile */
+            continue; /* the member was removed after the update was queued */
         if ((what & OWES_RECORD) != 0 && !core_is_withheld(c, ix))
             len += put_member(c, ix, dst + len);
         if ((what & OWES_RECORD) != 0 && e->tally[TALLY_VOTES] != 0)
@@ -160,7 +160,7 @@ static uint32_t put_items(struct hs_core *c, struct neighbour *n, uint8_t *frame
     return len + put_entries(c, n, frame + len, MESH_FRAME_MAX - len);
 }
 
-/* False if the step has no room for this neighbour. */
+/* Sends a neighbour's pending updates. Returns false if this step's output buffer is full. */
 static bool flush_to(struct hs_core *c, struct neighbour *n)
 {
     for (int k = 0; k < FLUSH_FRAMES_MAX; k++) {

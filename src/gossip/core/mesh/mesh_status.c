@@ -46,7 +46,7 @@ void core_mesh_raise(struct hs_core *c, uint16_t ix, enum hs_mesh_status status)
         core_entry_set(c, ix, e->version, status);
 }
 
-/* A probe of ours has failed. A newer record explains a refusal, but not a silence. */
+/* Records a failed local probe. A newer record cancels a refused connection, but not a timeout. */
 void core_mesh_pfail(struct hs_core *c, uint16_t ix)
 {
     if (!c->mesh.is_sparse)
@@ -57,7 +57,7 @@ void core_mesh_pfail(struct hs_core *c, uint16_t ix)
     e->is_unanswered = e->is_unanswered || (e->is_overlay && e->status != HS_MESH_GONE);
 }
 
-/* A direct member cannot refute its entry, so the node that receives its PONG refutes it. */
+/* A member outside the mesh cannot clear its own FAIL status, so a node with its PONG does so. */
 void core_mesh_fail_cleared(struct hs_core *c, uint16_t ix)
 {
     if (c->mesh.is_sparse && !is_overlay(c, ix) && c->mesh.entries[ix].status == HS_MESH_FAIL)

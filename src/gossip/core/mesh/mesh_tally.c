@@ -72,7 +72,7 @@ void core_tally_drop(struct hs_core *c, uint16_t ix, enum tally_kind kind)
     c->mesh.entries[ix].tally[kind] = 0;
 }
 
-/* A member has just been added at `rank`, or removed from there. */
+/* Shifts all tally bitmaps after a member was inserted or removed at position `rank`. */
 void core_tallies_shift(struct hs_core *c, uint32_t rank, bool is_added)
 {
     uint32_t n = c->members.n;
@@ -148,7 +148,7 @@ uint32_t core_tally_size(const struct hs_core *c, uint16_t ix)
     return t == NULL ? 0 : t->bits_n;
 }
 
-/* Adds, renews or withdraws our own report. A verdict closes the tally. */
+/* Adds, renews or withdraws this node's failure report. The FAIL status closes the tally. */
 void core_tally_review(struct hs_core *c, uint16_t ix, enum report report, struct review *r)
 {
     struct tally *t = core_tally_of(c, ix, TALLY_REPORTS);
@@ -172,7 +172,7 @@ void core_tally_review(struct hs_core *c, uint16_t ix, enum report report, struc
         core_tally_join(c, t, r->own_rank);
 }
 
-/* Our tally for the item's reports, in the higher of both rounds; NULL if they no longer count. */
+/* The local tally for the item's reports, at the higher round; NULL if the reports are stale. */
 struct tally *core_tally_for_reports(struct hs_core *c, const struct hs_item *item)
 {
     uint16_t ix = core_index_find(c, item->id);
@@ -194,7 +194,7 @@ struct tally *core_tally_for_reports(struct hs_core *c, const struct hs_item *it
 
 /* ---- the wire ---- */
 
-/* Writes the tally, if it is open. Of a long list, it writes a window at a random position. */
+/* Encodes the tally, if open. An ID list that is too long is cut to a randomly placed window. */
 uint32_t core_tally_put(struct hs_core *c, const struct tally *t, bool lists_ids, uint8_t *dst)
 {
     uint8_t ids[HS_TALLY_IDS_MAX * HS_ID_LEN];
@@ -220,7 +220,7 @@ uint32_t core_tally_put(struct hs_core *c, const struct tally *t, bool lists_ids
     return hs_wire_put_item(dst, &item);
 }
 
-/* The item's set as a bitmap over our members; NULL if it is a bitmap over other members. */
+/* The item's set as a bitmap over the local member list; NULL if its bitmap uses another list. */
 static const uint8_t *read_set(const struct hs_core *c, const struct hs_item *item,
                                bool has_our_members, uint8_t room[HS_NODES_MAX / 8])
 {
@@ -282,8 +282,8 @@ uint32_t core_tally_read(struct hs_core *c, struct tally *t, struct neighbour *f
     return t->bits_n - had_n;
 }
 
-/* Called after each frame of a neighbour, with the hash of its members. While a join spreads, the
- * members differ only briefly. Lists are long, so they are used only after a beat. */
+/* Call after each frame of a neighbour, with its member list hash. The lists differ briefly during
+ * a join, so tallies switch to the bulky ID form only after a heartbeat period. */
 void core_tally_compare_members(struct hs_core *c, struct neighbour *n, uint64_t members)
 {
     if (members == core_mesh_members(c))

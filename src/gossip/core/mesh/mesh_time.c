@@ -7,20 +7,20 @@
 #include "core_int.h"
 
 enum {
-    BEAT_PART = 10,      /* of a node timeout */
-    FLEET_BEAT_PART = 3, /* a fleet has a short timeout, and no election that a beat would delay */
+    BEAT_PART = 10,      /* heartbeat periods ("beats") per node timeout */
+    FLEET_BEAT_PART = 3, /* beats per timeout in a fleet: short timeout, no elections */
     BEAT_MS_MAX = 1500,
     PROBE_WAKEUPS = 4,       /* a probe on a new connection waits for the CPU four times */
-    HANDSHAKE_MS_MAX = 3750, /* a TLS handshake may count this much, even with a short timeout */
+    HANDSHAKE_MS_MAX = 3750, /* cap on lag from a TLS handshake, whatever the node timeout */
     CROWD_VOTERS = 64,       /* a slow member can answer this many probes without falling behind */
-    DECAY_PART = 2,          /* of the lag is forgotten in each beat */
-    TLS_DECAY_PART = 4,      /* a false suspicion costs a TLS handshake per voter */
-    CROWD_DECAY_PART = 24,   /* an idle node runs on time while its busy neighbours still starve */
+    DECAY_PART = 2,          /* the lag loses 1/2 of its value per heartbeat period */
+    TLS_DECAY_PART = 4,      /* slower decay: a false suspicion costs a handshake per voter */
+    CROWD_DECAY_PART = 24,   /* slowest decay: an idle node recovers before busy neighbours */
     BATCH_MS_MIN = 20,
-    BATCH_NODES_PER_MS = 2, /* of the longest interval: a broadcast costs a frame per member */
+    BATCH_NODES_PER_MS = 2, /* members per ms of flush interval; each costs a frame */
     ROUTINE_MS_PER_NODE = 2,
     ROUTINE_MS_MAX = 1500,
-    ROUTINE_HALF_LIFE_MS = 1000, /* of the backoff, while nothing is sent */
+    ROUTINE_HALF_LIFE_MS = 1000, /* half-life of the flush backoff while nothing is sent */
 };
 
 int64_t core_mesh_beat_ms(const struct hs_core *c)
@@ -48,15 +48,15 @@ void core_mesh_secured(struct hs_core *c, uint16_t ix)
     c->mesh.is_review_due = true;
 }
 
-/* Lag beyond a tick counts again for every 64 voters. Hundreds of probes would stall a member that
- * is only slow, and the stall would confirm the suspicion. */
+/* Extra timeout: the lag beyond one tick counts again per 64 voters. Hundreds of probes would stall
+ * a member that is only slow, and the stall would confirm the suspicion. */
 static int64_t crowd_ms(const struct hs_core *c)
 {
     return sooner(PROBE_WAKEUPS * later(c->mesh.lag_ms - TICK_MS, 0) * (c->voters_n / CROWD_VOTERS),
                   c->conf.node_timeout_ms);
 }
 
-/* Called once per beat. With TLS, a short beat does not speed up the decay. */
+/* Called once per heartbeat period. With TLS, a short period does not speed up the decay. */
 void core_lag_decay(struct hs_core *c)
 {
     int64_t part = is_bus_secure(c) ? TLS_DECAY_PART : DECAY_PART;
@@ -124,7 +124,7 @@ void core_mesh_flushed(struct hs_core *c, bool is_routine)
         rearm(c, &m->urgent, 0);
 }
 
-/* Routine news is reviewed no more often than it is sent. */
+/* Schedules a scan of the entries, no more often than non-urgent updates are flushed. */
 void core_mesh_review_soon(struct hs_core *c)
 {
     c->mesh.review_at = sooner(c->mesh.review_at, c->mesh.reviewed_at + c->mesh.routine.pause_ms);
@@ -138,7 +138,7 @@ int64_t core_mesh_flush_at(const struct hs_core *c)
                   m->routine.is_due ? m->routine.at : NEVER);
 }
 
-/* A candidate's votes cannot wait, and a short pause would save no wake-up. */
+/* No batching while this node awaits votes, or if the pause is too short to save a wake-up. */
 hs_mono hs_core_news_at(const struct hs_core *c)
 {
     const struct flush_timer *p = &c->mesh.urgent;

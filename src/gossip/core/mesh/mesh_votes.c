@@ -16,7 +16,7 @@ bool core_mesh_may_vote(const struct hs_core *c, uint16_t master, uint64_t epoch
     return true;
 }
 
-/* Every vote of a sparse node is remembered, also one for a direct candidate. */
+/* Records a vote cast in sparse mode, even if the candidate is outside the mesh. */
 void core_mesh_voted(struct hs_core *c, uint16_t master, uint64_t epoch)
 {
     struct mesh *m = &c->mesh;
@@ -45,7 +45,7 @@ void core_mesh_request(struct hs_core *c, uint16_t candidate, uint64_t epoch)
         core_tally_open(c, candidate, TALLY_VOTES, epoch);
 }
 
-/* Our vote joins the tally when the save `seq` is done (I3). */
+/* Adds this node's vote to the tally only once the save `seq` is durable (invariant I3). */
 void core_mesh_vote(struct hs_core *c, uint16_t candidate, uint64_t epoch, uint64_t seq)
 {
     struct tally *t = core_tally_of(c, candidate, TALLY_VOTES);

@@ -4,7 +4,7 @@
  */
 #include "core_int.h"
 
-enum { FUTILE_SUMMARY_BEATS = 4 }; /* between summaries that are unlikely to help */
+enum { FUTILE_SUMMARY_BEATS = 4 }; /* heartbeat periods between summaries unlikely to help */
 
 /* Higher versions could wrap. The limit equals 270 years of wall-clock time. */
 #define VERSION_MAX ((uint64_t)1 << 44)
@@ -12,9 +12,9 @@ enum { FUTILE_SUMMARY_BEATS = 4 }; /* between summaries that are unlikely to hel
 struct source {
     const struct link *link;
     struct neighbour *neighbour; /* or NULL */
-    uint64_t members;            /* the hash of its members */
+    uint64_t members;            /* hash of the sender's member list */
     uint16_t ix;
-    const struct hs_item *status; /* that follows the member item being read, or NULL */
+    const struct hs_item *status; /* the status item after the current member item, or NULL */
 };
 
 static void heard_of_us(struct hs_core *c, struct source from, uint64_t version, bool is_accused)
@@ -72,7 +72,7 @@ static uint16_t add_member(struct hs_core *c, struct source from, const struct h
     return ix;
 }
 
-/* A member's own item has no address unless it announces one. The connection shows it. */
+/* Updates a member's address. If the sender's own item has no IP, the connection supplies it. */
 static void take_address(struct hs_core *c, struct source from, uint16_t ix, struct hs_item *item)
 {
     if (ix == from.ix && item->ip[0] == '\0')
@@ -85,7 +85,7 @@ static void take_address(struct hs_core *c, struct source from, uint16_t ix, str
     struct address a = {.port = item->port, .pport = item->pport, .cport = item->cport};
 
     memcpy(a.ip, item->ip, HS_IP_LEN);
-    /* The frame's own link must outlive the frame. */
+    /* Do not close the link whose frame is still being read. */
     if (ix == from.ix && from.link->outbound)
         core_address_set(c, ix, &a);
     else
@@ -103,7 +103,7 @@ static void take_record(struct hs_core *c, struct source from, uint16_t ix, stru
     core_entry_set(c, ix, item->number, HS_MESH_ALIVE);
     core_entry_set_overlay(c, ix, true);
     take_address(c, from, ix, item);
-    e->has_moved = false; /* it has a neighbour already */
+    e->has_moved = false; /* the record arrived, so the member already has a neighbour */
     if (from.status == NULL || c->cold[ix].standing == STANDING_SAVED)
         core_set_standing(c, ix, from.status == NULL ? STANDING_HEARD : STANDING_UNHEARD);
     core_mesh_refuted(c, ix, was);
@@ -143,14 +143,14 @@ static void read_member(struct hs_core *c, struct source from, struct hs_item *i
         core_entry_set_stub(c, ix, item->number);
     else if (item->data_len != e->record_len ||
              memcmp(item->data, core_entry_record(c, ix), e->record_len) != 0)
-        core_fleet_doubt(c, ix); /* two clones wrote the same version */
+        core_fleet_doubt(c, ix); /* two processes with one ID wrote the same version */
     core_owe_no_more(c, from.neighbour, ix, OWES_RECORD);
     if (e->status != HS_MESH_ALIVE)
-        core_owe(c, from.neighbour, ix, OWES_STATUS); /* unless the same status follows */
+        core_owe(c, from.neighbour, ix, OWES_STATUS); /* cancelled if the same status follows */
 }
 
-/* A fresh verdict takes effect at once. An old one may have crossed a partition that has just
- * healed, so the member gets time to refute it: see core_mesh_judge(). */
+/* A fresh FAIL takes effect at once. An old one may have crossed a partition that has just healed,
+ * so the member gets time to refute it: see core_mesh_judge(). */
 static void take_fail(struct hs_core *c, struct source from, uint16_t ix,
                       const struct hs_item *item)
 {
@@ -177,7 +177,7 @@ static void read_status(struct hs_core *c, struct source from, const struct hs_i
         core_fleet_own_status(c, from.ix, item);
         return;
     }
-    /* A fresh verdict gets a beat to reach every node, or the refutation would overtake it. */
+    /* Delay refuting a fresh FAIL by a heartbeat period, so that FAIL reaches every node first. */
     if (ix == SELF && item->small == HS_MESH_FAIL && !c->mesh.must_refute &&
         item->number == c->mesh.entries[SELF].version && item->age_ms <= core_mesh_timeout_ms(c))
         c->mesh.own_at = c->now.mono.ms + core_mesh_beat_ms(c);
@@ -190,7 +190,7 @@ static void read_status(struct hs_core *c, struct source from, const struct hs_i
     if (item->number < e->version)
         core_owe(c, from.neighbour, ix, OWES_RECORD);
     if (item->number != e->version)
-        return; /* the next summary fetches a version that we lack */
+        return; /* the next hash summary exchange fetches a missing version */
     if (item->small > e->status) {
         core_entry_set(c, ix, e->version, (enum hs_mesh_status)item->small);
         if (item->small == HS_MESH_FAIL)
@@ -257,7 +257,7 @@ static void read_item(struct hs_core *c, struct source from, struct hs_item *ite
         read_summary(c, from, item->data);
 }
 
-/* Rule 17. Hashes also differ while news is under way, so one summary per beat is the limit. */
+/* Queues a summary if hashes differ (rule 17), once per heartbeat: updates may be in flight. */
 static void compare_hash(struct hs_core *c, struct neighbour *n, uint64_t hash)
 {
     struct mesh *m = &c->mesh;
@@ -282,7 +282,7 @@ static void read_heartbeat(struct hs_core *c, struct hs_link l, uint16_t ix, con
     uint64_t epoch = core_read_epoch(frame + HS_OFF_MESH_EPOCH);
 
     link->is_meshed = link->reads_mesh = true;
-    /* A greeting shows only that we have answered its sender's MEET. */
+    /* Only a reply proves that the sender lists this node; a request may just follow its MEET. */
     c->mesh.entries[ix].has_listed_us |= (flags & HS_MESH_REPLY) != 0;
     if (epoch > c->current_epoch) {
         c->current_epoch = epoch;

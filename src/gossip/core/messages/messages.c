@@ -81,7 +81,7 @@ uint8_t *core_msg_begin_without_slots(struct hs_core *c, uint32_t len_max, uint8
     return p;
 }
 
-/* Starts a message with our header. Finish the message with core_msg_end(). */
+/* Starts a message with this node's header. Finish the message with core_msg_end(). */
 uint8_t *core_msg_begin(struct hs_core *c, uint32_t len_max, uint8_t mflags)
 {
     uint8_t *p = core_msg_begin_without_slots(c, len_max, mflags);
@@ -129,15 +129,15 @@ bool core_can_broadcast(const struct hs_core *c)
     return c->out->max - c->out->n >= c->nodes_n + 64;
 }
 
-/* Another replica of our master holds back once it sees our request. Over a busy overlay it would
- * see the request too late, and split the votes. */
+/* Other replicas of the shard defer once they see this node's vote request. Relayed over a busy
+ * mesh, the request would arrive too late, and the votes would be split. */
 static bool is_linked_sibling(const struct hs_core *c, uint16_t ix)
 {
     return is_overlay(c, ix) && c->cold[ix].link_state == LINK_UP &&
            c->cold[ix].master == c->cold[SELF].master;
 }
 
-/* Sends one frame to all connected direct members, and to our master's other replicas. */
+/* Sends one frame to all connected direct members, and to the shard's other replicas. */
 static void send_all(struct hs_core *c, uint32_t len, uint16_t type)
 {
     uint32_t off = core_msg_end(c, len);

@@ -32,7 +32,7 @@ static uint16_t sender_of(struct hs_core *c, struct hs_link l, const struct mess
     }
     if (!light)
         core_link_set_last_sender(c, l, id);
-    return ix == SELF ? NIL16 : ix; /* our own ID: a MEET to ourselves, or a clone */
+    return ix == SELF ? NIL16 : ix; /* this node's ID: a MEET to itself, or a clone */
 }
 
 static void dispatch(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m)
@@ -87,13 +87,13 @@ static void drop_link(struct hs_core *c, struct hs_link l)
 static bool is_of_other_mode(const struct hs_core *c, const struct message *m)
 {
     if ((m->view->marks & HS_VIEW_LIGHT) != 0)
-        return false; /* its link is bound to a member, or gets closed */
+        return false; /* a light frame's link is already bound to a member, or gets closed */
     return (m->view->frame[HS_OFF_MODE] == HS_MODE_MONITOR) != c->conf.is_monitor &&
            !(m->type == HS_MSG_PING && hs_wire_id_is_anonymous(m->sender));
 }
 
-/* A bare PONG tells a named node or `join` which cluster answers here. An older node would take
- * that PONG for an admission, so unnamed nodes get none. */
+/* Refuses frames from another cluster. Peers with a cluster name, and `join`, get a bare PONG that
+ * names this cluster. Others get none: an older node would take it as acceptance. */
 static bool is_refused(struct hs_core *c, struct hs_link l, const struct message *m)
 {
     struct link *link = core_link(c, l);
@@ -112,7 +112,7 @@ static bool is_refused(struct hs_core *c, struct hs_link l, const struct message
     return true;
 }
 
-/* A stranger's first mesh frame is remembered, because its record may be about to arrive. */
+/* Dispatches a mesh or tree frame. Remembers a non-member's greeting, as its record may follow. */
 static void recv_overlay(struct hs_core *c, uint16_t ix, const struct hs_event *ev)
 {
     const struct hs_view *v = ev->msg;

@@ -1,13 +1,13 @@
-/* claims.c - reconciles a peer's slot claims with our slot table.
+/* claims.c - reconciles a peer's slot claims with the local slot table.
  *
  * Claims rarely change. Once a bitmap matches the table, its hash and the owner's slots_ver are
- * cached, so a repeated claim costs one comparison. Other claims are compared 64 slots at a time.
- */
+ * cached, so a repeated claim costs one comparison. Other claims are compared 64 slots at a
+ * time. */
 #include "core_int.h"
 
 struct claim {
     uint16_t by;
-    uint16_t mine;      /* the master of our shard, which may be this node */
+    uint16_t mine;      /* the master of the local shard, which may be this node */
     uint16_t new_owner; /* the claimer if it took slots from `mine`, else NIL16 */
     uint32_t taken_n;   /* slots reassigned to the claimer */
     uint32_t from_mine_n;
@@ -60,7 +60,7 @@ static void claim_slot(struct hs_core *c, struct claim *k, uint32_t slot, uint64
         k->from_mine_n++;
     }
     if (c->slots.migrating[slot] != 0)
-        core_set_migrating(c, slot, NIL16); /* we no longer own the slot */
+        core_set_migrating(c, slot, NIL16); /* this node no longer owns the slot */
     if (owner != NIL16 && is_overlay(c, owner))
         c->mesh.entries[owner].is_unsettled = true; /* the owner may regain the slot */
     core_slot_set(c, slot, k->by);
@@ -87,8 +87,8 @@ static void unclaimed_slot(struct hs_core *c, struct claim *k, uint32_t slot, ui
     if (c->slots.migrating[slot] != 0 && target != k->by && core_same_shard(c, target, k->by) &&
         (c->cold[target].config_epoch < epoch || !has_flag(c, target, HS_NODE_MASTER)))
         core_set_migrating(c, slot, k->by); /* the target was failed over */
-    /* The source got SETSLOT NODE before we did. A Valkey 8 source expects the target to finish the
-     * import by itself. With other sources, we wait for the command. */
+    /* The source got SETSLOT NODE before this node. A Valkey 8 source expects the target to finish
+     * the import by itself. With other sources, wait for the command. */
     if (!is_released(c, k->by, slot))
         return;
     if (is_overlay(c, k->by))
@@ -106,8 +106,8 @@ static bool is_empty_shards_new_master(const struct hs_core *c, const struct cla
            has_flag(c, k->by, HS_NODE_LIGHT) && core_same_shard(c, k->by, SELF);
 }
 
-/* Follows the claimer if it took our shard's last slot. With replica migration off, does so only
- * after a failover, in which the claimer claims exactly the slots that it took from us. */
+/* Replicates the claimer if it took this shard's last slot. With replica migration off, does so
+ * only after a failover, where the claimer has exactly the slots taken from this shard. */
 static void follow_slots(struct hs_core *c, const struct claim *k, uint64_t epoch)
 {
     bool ours_moved = k->claimed_n == k->from_mine_n;
@@ -275,7 +275,7 @@ void core_claim_check(struct hs_core *c, uint16_t ix, bool promoted, const struc
     compare_owners(c, ix, m);
 }
 
-/* Takes over an imported slot, and bumps our epoch so that the old owner's claim loses. */
+/* Takes over an imported slot, and bumps the config epoch so that the old owner's claim loses. */
 void core_finish_import(struct hs_core *c, uint32_t slot)
 {
     HS_ASSERT(i_am_master(c));
@@ -288,8 +288,8 @@ void core_finish_import(struct hs_core *c, uint32_t slot)
     core_want_sync(c);
 }
 
-/* `bitmap` is the claim in a direct reply that is newer than these imports. A record alone could
- * predate the source's own import. */
+/* Finishes the imports of slots that the source has released. `bitmap` comes from a direct reply
+ * newer than the imports; a relayed record could predate the source's own import. */
 void core_finish_released_imports(struct hs_core *c, uint16_t source, const uint8_t *bitmap)
 {
     for (uint32_t slot = 0; slot < HS_SLOTS && c->slots.importing_n > 0; slot++)

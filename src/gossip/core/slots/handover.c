@@ -12,7 +12,7 @@
  */
 #include "core_int.h"
 
-/* Ends the contest between two masters that were each told to import a slot from the other. */
+/* Limits the epoch bumps of two masters that were each told to import a slot from the other. */
 enum { OUTBIDS_MAX = 16 };
 
 static bool is_asked(const struct hs_core *c, uint16_t ix)
@@ -46,13 +46,13 @@ void core_handover_begin(struct hs_core *c, uint32_t slot, uint16_t source)
     hs_slot_set(c->slots.unreleased, slot);
     c->past[source].awaits_release = c->slots.has_unreleased = true;
     c->mesh.outbids_n = 0;
-    c->mesh.own_at = 0;                        /* our replicas need the claim before we can crash */
+    c->mesh.own_at = 0; /* publish now, so the replicas have the claim if this node crashes */
     for (uint16_t i = 1; i < c->nodes_hi; i++) /* replies in flight predate the import */
         if (i == source || is_asked(c, i))
             core_handover_ask(c, i);
 }
 
-/* Raises our config epoch above the source's. Returns false if this node must give way instead. */
+/* Raises the local config epoch above the source's. False if this node must give up the slot. */
 static bool outbid(struct hs_core *c, uint16_t source)
 {
     if (c->cold[source].config_epoch <= c->cold[SELF].config_epoch || core_is_switching_over(c))
@@ -88,8 +88,8 @@ static bool is_source_shard(const struct hs_core *c, uint16_t claimer)
     return false;
 }
 
-/* Whether our shard keeps `slot` against a claim with a higher epoch. A slot that is being moved to
- * the claimer is not kept, and neither is a slot that a failover may have taken. */
+/* Whether this node's shard keeps `slot` against a claim with a higher epoch. A slot that is being
+ * moved to the claimer is not kept, and neither is a slot that a failover may have taken. */
 bool core_handover_keeps(struct hs_core *c, uint32_t slot, uint16_t claimer)
 {
     if (!is_ours(c, slot) || c->slots.migrating[slot] == claimer + 1)
@@ -104,22 +104,22 @@ bool core_handover_keeps(struct hs_core *c, uint32_t slot, uint16_t claimer)
     return true;
 }
 
-/* Takes the slots of the master that this node replaces. A slot that the master's record has
- * released belongs to a target whose claim is under way, and our new epoch would beat that claim.
- */
+/* Takes the slots of the master that this node replaces, except those that the master has released.
+ * Their migration target's claim is still in flight, and this node's new epoch would override
+ * it. */
 void core_handover_inherit(struct hs_core *c, uint16_t old)
 {
     if (is_overlay(c, old)) {
         for (uint32_t slot = 0; slot < HS_SLOTS; slot++)
             if (c->slots.owner[slot] == old && hs_slot_test(c->slots.abandoned, slot))
                 core_slot_set(c, slot, NIL16);
-        /* The record may have a higher epoch than our election, and then takes the slots back. */
+        /* Reapply the old master's record: if its epoch is higher, it takes the slots back. */
         c->mesh.entries[old].is_unsettled = c->mesh.is_review_due = true;
     }
     core_slots_move(c, old, SELF);
 }
 
-/* The next review applies the member's record again, which then takes these slots. */
+/* Marks this shard's slots in `claimed` as given up. The next mesh scan reassigns them. */
 static void concede(struct hs_core *c, const uint8_t *claimed)
 {
     for (uint32_t slot = 0; slot < HS_SLOTS; slot++)
@@ -142,8 +142,8 @@ static bool take_release(struct hs_core *c, uint16_t source, const uint8_t *clai
     return true;
 }
 
-/* A PONG on our own link. Only the reply to our last PING is known to be newer than the import.
- * Returns whether it is that reply, from an overlay member that we have asked. */
+/* Handles a PONG on the outbound link. Returns whether it answers the last PING, and so is newer
+ * than the import, and comes from a mesh member that was asked about its slots. */
 bool core_handover_answered(struct hs_core *c, uint16_t ix, const struct message *m)
 {
     bool awaits_release = c->slots.has_unreleased && c->past[ix].awaits_release;
@@ -156,7 +156,7 @@ bool core_handover_answered(struct hs_core *c, uint16_t ix, const struct message
 
     if (!is_asked(c, ix))
         return false;
-    c->mesh.is_review_due = true; /* the review asks again, or releases the link */
+    c->mesh.is_review_due = true; /* the next mesh scan asks again, or closes the link */
     c->mesh.entries[ix].is_source = !is_released;
     if (is_released)
         concede(c, m->slots);

@@ -2,7 +2,7 @@
  */
 #include "core_int.h"
 
-/* Unlike Redis, ignores an UPDATE about this node, so that no peer can set our slots or epoch. */
+/* Unlike Redis, ignores an UPDATE about this node, so that no peer can set its slots or epoch. */
 void core_recv_update(struct hs_core *c, uint16_t sender, const struct message *m)
 {
     uint64_t epoch = core_read_epoch(m->view->frame + HS_HDR_LEN);
