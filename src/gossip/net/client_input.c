@@ -11,8 +11,6 @@
  */
 #include "net_int.h"
 
-#include <sys/ioctl.h>
-
 enum {
     SHORT_MS = 1000, /* minimum time to throttle reads; each start visits all clients */
     ALLOWANCE_MIN = 256,
@@ -54,9 +52,7 @@ static bool has_lane(const struct hs_reactor *r, const struct conn *c)
 /* Whether input waits for this node to process it, in which case the client is not slow. */
 static bool has_pending_input(const struct conn *c)
 {
-    int n = 0;
-
-    return c->run == RUN_QUEUED || (ioctl(c->fd, FIONREAD, &n) == 0 && n > 0);
+    return c->run == RUN_QUEUED || conn_has_unread(c);
 }
 
 static void review_lane(struct hs_reactor *r, int k)

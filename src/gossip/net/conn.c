@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 
 uint32_t hs_net_reactor_of(const struct hs_net *n, struct hs_conn_id conn)
 {
@@ -220,4 +221,11 @@ void conn_want_bulk(struct hs_reactor *r, struct conn *c)
 {
     if (!list_has(c, LINK_BULK) && !c->sending) /* send_done() reschedules a busy connection */
         list_append(r, &r->bulk[c->kind == CONN_CLIENT], c);
+}
+
+bool conn_has_unread(const struct conn *c)
+{
+    int n = 0;
+
+    return ioctl(c->fd, FIONREAD, &n) == 0 && n > 0;
 }

@@ -77,6 +77,18 @@ static void drop_late_frame(struct hs_reactor *r, struct conn *c)
     r->frames_out--;
 }
 
+/* close(2) resets a connection with unread input. A pending receive could drain that input first,
+ * without reopening the TCP window, and the client would then block in send(2) for a minute. */
+static void shut_down(const struct conn *c)
+{
+    const struct linger reset = {.l_onoff = 1};
+    bool had_input = c->kind == CONN_CLIENT && conn_has_unread(c);
+
+    shutdown(c->fd, SHUT_RDWR);
+    if (had_input || (c->kind == CONN_CLIENT && conn_has_unread(c)))
+        setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+}
+
 void conn_close(struct hs_reactor *r, struct conn *c, int err)
 {
     HS_ASSERT(c->kind != CONN_FREE);
@@ -87,7 +99,7 @@ void conn_close(struct hs_reactor *r, struct conn *c, int err)
                  ? ETIME
                  : err;
     leave_lists(r, c);
-    shutdown(c->fd, SHUT_RDWR);
+    shut_down(c);
     r->io->end(r, c);
     recv_drop_held(r, c);
     drop_frame(r, c);

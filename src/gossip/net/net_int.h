@@ -388,6 +388,7 @@ void conn_doom(struct conn *c);
 /* Marks all I/O as finished. Call only when no completion can arrive any more. */
 void conn_forget_io(struct conn *c);
 void conn_set_run(struct hs_reactor *r, struct conn *c, enum run_state run);
+bool conn_has_unread(const struct conn *c); /* whether the kernel holds received bytes */
 void conn_want_flush(struct hs_reactor *r, struct conn *c);
 /* Like conn_want_flush(), but for pub/sub, which may be delayed by several iterations. */
 void conn_want_bulk(struct hs_reactor *r, struct conn *c);
