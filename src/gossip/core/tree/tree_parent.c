@@ -117,11 +117,11 @@ static bool is_flowing(const struct hs_core *c, const struct stream *s)
 }
 
 /* If two parents in a row send steadily but slowly, this node's own link is the bottleneck. Another
- * request would only add duplicates. */
+ * request would only add duplicates. The wait ends while the neighbours still hold the message. */
 static bool is_link_saturated(const struct hs_core *c, const struct stream *s)
 {
     return s->gap.tries > 0 && s->gap.was_flowing && is_flowing(c, s) &&
-           c->now.mono.ms - s->gap.asked_at < RETENTION_MS;
+           c->now.mono.ms - s->gap.asked_at < RETENTION_MS / 2;
 }
 
 /* Requests overdue messages on each tick. Returns true while announced messages are missing. */

@@ -298,6 +298,18 @@ START_TEST(a_slow_link_costs_one_repair_while_bytes_arrive)
 }
 END_TEST
 
+START_TEST(other_traffic_does_not_delay_a_repair_until_the_message_expires)
+{
+    holds(0, 0, 9);
+    holds(1, 0, 9);
+    for (int ms = 0; ms < RETENTION_MS * 2 / 3; ms += 500) {
+        solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .link = links[stream()->parent]});
+        pass_ms(500);
+    }
+    ck_assert_uint_eq(counted(COUNT_tree_repairs), 2);
+}
+END_TEST
+
 START_TEST(a_stream_that_ended_before_the_join_is_passed_on_and_is_no_loss)
 {
     struct hs_announcement a = {
@@ -352,6 +364,7 @@ int main(void)
     tcase_add_test(t, a_backlog_withholds_acknowledgements_until_it_ends);
     tcase_add_test(t, a_lent_block_is_not_reused);
     tcase_add_test(t, a_slow_link_costs_one_repair_while_bytes_arrive);
+    tcase_add_test(t, other_traffic_does_not_delay_a_repair_until_the_message_expires);
     tcase_add_test(t, a_stream_that_ended_before_the_join_is_passed_on_and_is_no_loss);
     tcase_add_test(t, stable_runs_need_no_announcement_to_free_their_block);
     suite_add_tcase(suite, t);
