@@ -39,7 +39,7 @@ groups:
           runbook: "Run hearsayctl status on that node. It gives the evidence and the remedy."
           docs: "docs/reference/health.md#problems"
       - alert: HearsayServiceDown
-        expr: max without (instance, pod) (hearsay_service_passing_instances) == 0
+        expr: max by (job, namespace, service, name) (hearsay_service_passing_instances) == 0
         for: 30s
         labels: {severity: critical}
         annotations:

@@ -1,6 +1,6 @@
 /* check_bench_tally.c - each kind of faulty delivery is counted exactly. */
-#include "hs_test.h"
 #include "broadcast/tally.h"
+#include "hs_test.h"
 
 static struct totals totals;
 static struct tally t;
