@@ -51,7 +51,8 @@ class Discovery(Fleet):
 
     def spawn(self, i: int, command: list[str]) -> None:
         service = f"web {WEB_PORT}" if i in WEBS else f"other-{i % 50} 80 none"
-        super().spawn(i, [*command, f"--service={service}", f"--dns-port={DNS_PORT}",
+        port = DNS_PORT if i == OBSERVER or i in WEBS or not self.options.dns_only else 0
+        super().spawn(i, [*command, f"--service={service}", f"--dns-port={port}",
                           f"--dns-bind={host(i)}"])
 
     def await_all(self) -> None:
@@ -135,7 +136,8 @@ def main() -> None:
     p = argparse.ArgumentParser(description=__doc__)
     p.add_argument("nodes", type=int, help="at least 10")
     p.add_argument("--build", default="build", metavar="DIR", help="has the programs (build)")
-    p.add_argument("--dns-only", action="store_true", help="do not time the changes")
+    p.add_argument("--dns-only", action="store_true",
+                   help="do not time the changes, and run only four DNS servers")
     p.set_defaults(calm=15, reserve=1, key=False, args="")
     options = p.parse_args()
     if options.nodes < 10:
