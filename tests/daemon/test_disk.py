@@ -33,6 +33,8 @@ class FullDisk(unittest.TestCase):
         node = self.node().start()
         node.call("CLUSTER", "SAVECONFIG")  # a save in progress would free space
         inside = f"/proc/{node.process.pid}/root{node.dir}"
+        # The node closes the replaced file after its reply, which frees a block too.
+        self.wait(node, lambda: (disk := os.statvfs(inside)).f_blocks - disk.f_bfree == 1)
         with open(os.path.join(inside, "ballast"), "wb", buffering=0) as ballast:
             try:
                 while ballast.write(b"x" * 4096):
