@@ -157,6 +157,8 @@ class FullDisk(unittest.TestCase):
         node.start()
         node.call("CLUSTER", "SAVECONFIG")  # a save in progress would fail early, or free space
         inside = f"/proc/{node.process.pid}/root{node.dir}"
+        wait(self, lambda: (disk := os.statvfs(inside)).f_blocks - disk.f_bfree == 1,
+             lambda: "the replaced nodes.conf still takes a block")
         with open(os.path.join(inside, "ballast"), "wb", buffering=0) as ballast:
             try:
                 while ballast.write(b"x" * 4096):
