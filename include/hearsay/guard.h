@@ -313,7 +313,7 @@ enum hs_guard_evidence {
 enum hs_guard_note {
     HS_GUARD_NOTE_DEAD,     /* master: its process has exited */
     HS_GUARD_NOTE_EMPTY,    /* the master restarted without data that a replica still has */
-    HS_GUARD_NOTE_TOLD,     /* `replica` was told to fail over, or would be if not observing */
+    HS_GUARD_NOTE_TOLD,     /* `replica` got the failover order; an observer only reports it */
     HS_GUARD_NOTE_REPLACED, /* `replica` has become the master */
     HS_GUARD_NOTE_LOST,     /* the election was not won in time */
     HS_GUARD_NOTE_HELD,     /* hold: why no replica is promoted */

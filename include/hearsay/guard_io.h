@@ -215,7 +215,7 @@ void hs_guard_io_difference(const struct hs_guard_io *p, hs_ix master,
 /* The values in status replies and metrics: counters first, then gauges. */
 enum hs_guard_io_value {
     HS_GUARD_IO_TOLD,     /* replicas that were told to take over */
-    HS_GUARD_IO_REPLACED, /* replicas that were told to take over and were elected */
+    HS_GUARD_IO_REPLACED, /* replicas that won the election after a failover order */
     HS_GUARD_IO_LOST,
     HS_GUARD_IO_WOULD,    /* failovers withheld in observe mode */
     HS_GUARD_IO_HOLDS,    /* crashes for which no failover was started */

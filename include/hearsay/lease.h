@@ -176,7 +176,7 @@ enum hs_lease_event_type {
     HS_LEASE_EV_ORPHAN,  /* saved: first event if the saved lease is open but has no fence */
     HS_LEASE_EV_PROCESS, /* age_ms: the port has a listener that this holder has not seen yet */
     HS_LEASE_EV_RULES,   /* the rules were reinstalled, so the kernel may have any state */
-    HS_LEASE_EV_STOP,    /* end the lease for good; complete when the state is HS_LEASE_IDLE */
+    HS_LEASE_EV_STOP,    /* end the lease permanently; done when the state is HS_LEASE_IDLE */
 };
 
 struct hs_lease_event {

@@ -226,7 +226,7 @@ static inline uint64_t tree_key_of(const struct hs_core *c, uint16_t node)
     return core_id_hash(0, c->hot[node].id.hex);
 }
 
-/* The peers that may be told of the stream. Older versions lack ticket and ended streams. */
+/* The peers that get announcements of the stream. Version 1.3 lacks ticket and ended streams. */
 static inline uint32_t tree_audience(const struct tree *t, const struct stream *s)
 {
     return s->has_tickets || s->has_ended ? t->modern : t->open;
