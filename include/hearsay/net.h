@@ -340,6 +340,10 @@ void hs_reactor_run(struct hs_net *n, uint32_t reactor);
  * 0, or the negative errno of a reactor that failed. */
 int hs_net_await_open(struct hs_net *n);
 
+/* Any thread. Sets how many stalled peers the broadcast trees have found. The counter pubsub_stuck
+ * includes them, because a send window can fill up before the socket does. */
+void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total);
+
 /* Counters of all reactors, summed with relaxed loads; names are static. */
 uint32_t hs_net_counters(const struct hs_net *n, const char *const **names, uint64_t *values,
                          uint32_t max);

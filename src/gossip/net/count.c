@@ -35,9 +35,15 @@ bool net_may_log(const struct hs_reactor *r, struct log_limit *t, char *more, si
     return true;
 }
 
+void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total)
+{
+    atomic_store_explicit(&n->tree_stalls, total, memory_order_relaxed);
+}
+
 static uint64_t sum(const struct hs_net *n, uint32_t i)
 {
-    uint64_t total = 0;
+    uint64_t total =
+        i == COUNT_pubsub_stuck ? atomic_load_explicit(&n->tree_stalls, memory_order_relaxed) : 0;
 
     for (uint32_t k = 0; k < n->conf.reactors; k++) {
         const struct hs_reactor *r = &n->reactors[k];

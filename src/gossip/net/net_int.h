@@ -346,6 +346,7 @@ struct hs_net {
     uint32_t listeners_n;
     _Atomic uint32_t clients_n;      /* total over all reactors */
     _Atomic uint64_t clients_memory; /* total over all reactors */
+    _Atomic uint64_t tree_stalls;
     _Atomic uint32_t *shares; /* connection counts, indexed by a hash of the peer's address */
     uint64_t share_key;
     struct hs_snapshot *tables; /* the current struct hs_prefilter_table, read by all reactors */
