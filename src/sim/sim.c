@@ -52,6 +52,7 @@ static void choose(struct hs_sim *s, const struct hs_sim_opts *opts)
     s->conf = (struct hs_core_conf){.reap_after_ms = o->reap_after_ms,
                                     .cluster_name = o->reap_after_ms != 0,
                                     .watch_only = o->reap_after_ms != 0,
+                                    .has_key = o->handshake_us != 0,
                                     .node_timeout_ms = o->node_timeout_ms,
                                     .digest_nodes = o->digest_nodes == 0 ? 32 : o->digest_nodes,
                                     .restart_timeout_ms = 1000,
@@ -151,6 +152,7 @@ void hs_sim_destroy(struct hs_sim *s)
     hs_free(s->addr_node);
     hs_free(s->ids);
     hs_free(s->fleet_ids);
+    hs_free(s->steadiness.hosts);
     hs_free(s->id_keys);
     hs_topo_destroy(s->scratch);
     hs_free(s->samples);

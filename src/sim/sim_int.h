@@ -10,6 +10,7 @@
 
 #include "checks/checks.h"
 #include "checks/pubsub.h"
+#include "checks/steadiness.h"
 #include "hearsay/core.h"
 #include "hearsay/sim.h"
 #include "hearsay/tags.h"
@@ -42,12 +43,13 @@ enum event_type {
     EV_DOWN,
     EV_DIAL_FAILED,
     EV_SAVED,
-    EV_SYN,    /* a connection attempt reaches its address */
-    EV_FLUSH,  /* deferred saves are due */
-    EV_STORY,  /* number: the step */
-    EV_SAMPLE, /* look at the cluster as a whole */
-    EV_JOIN,   /* the set-up's next move */
-    EV_MOVE,   /* the next order of who moves slots; number: its token */
+    EV_SYN,      /* a connection attempt reaches its address */
+    EV_FLUSH,    /* deferred saves are due */
+    EV_STORY,    /* number: the step */
+    EV_SAMPLE,   /* look at the cluster as a whole */
+    EV_JOIN,     /* the set-up's next move */
+    EV_MOVE,     /* the next order of who moves slots; number: its token */
+    EV_SECURING, /* a connection is open, and its TLS handshake starts */
 };
 
 enum { LANES = 4 };
@@ -69,6 +71,7 @@ struct event {
     uint8_t type;
     bool outbound;
     bool refused;    /* EV_DIAL_FAILED: by a kernel that has nobody for it */
+    bool is_busy;    /* EV_DIAL_FAILED: the TLS handshake has timed out */
     bool is_charged; /* to the shared processor (cpu.c) */
     struct hs_link link;
     struct hs_dial dial;
@@ -206,6 +209,7 @@ struct step {
     bool expect;
     int64_t within; /* of an expectation */
     int64_t every;  /* happens again after so long; 0: once */
+    int64_t until;  /* the latest time of a repetition */
     char text[HS_SIM_LINE_MAX];
     bool done;
 };
@@ -251,6 +255,7 @@ struct hs_sim {
     struct hs_topo *scratch;
     uint32_t fail_cursor, agree_cursor;
     struct checks checks;
+    struct steadiness steadiness;
     int64_t sample_us;
     struct hs_sim_sample *samples;
     uint32_t samples_max;
@@ -288,6 +293,7 @@ static inline struct event *event_at(struct hs_sim *s, uint32_t ev)
 bool net_init(struct hs_sim *s);
 void net_connect(struct hs_sim *s, uint32_t i, const struct hs_action *a);
 void net_syn(struct hs_sim *s, const struct event *syn_in);
+void net_secured(struct hs_sim *s, const struct event *up);
 void net_send(struct hs_sim *s, uint32_t i, struct hs_link l, struct frame *f);
 void net_close(struct hs_sim *s, uint32_t i, struct hs_link l, bool silently);
 struct end *net_end(struct hs_sim *s, uint32_t i, struct hs_link l);

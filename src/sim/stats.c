@@ -115,6 +115,7 @@ void stats_sample(struct hs_sim *s)
         p->running += s->nodes[i].running;
         p->ok += s->nodes[i].running && s->nodes[i].ok;
     }
+    steadiness_sample(s);
     if (s->opts.reap_after_ms != 0)
         return; /* the milestones are about slots */
     p->agree = view_agree(s);

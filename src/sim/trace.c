@@ -40,6 +40,7 @@ static const char *const event_names[] = {
     [EV_DIAL_FAILED] = "dial-failed",
     [EV_SAVED] = "saved",
     [EV_SYN] = "syn",
+    [EV_SECURING] = "securing",
 };
 
 static int stamp(struct hs_sim *s)

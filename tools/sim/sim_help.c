@@ -47,7 +47,9 @@ static const char help_story[] =
     "  nodes N; masters N; timeout TIME; seed S; for TIME; alone (nodes do not meet)\n"
     "  slotless                    the cluster gets no slots and no replicas\n"
     "  fleet TIME                  the nodes are a fleet with this reap time; 0-2 are the seeds.\n"
-    "                              Seeds from 30000000000000000 draw such scenarios.\n"
+    "                              Seeds from 30000000000000000 draw churn in a fleet, and\n"
+    "                              seeds from 35000000000000000 draw half-broken members.\n"
+    "  handshake TIME              links use TLS, and a handshake costs each end this CPU time\n"
     "  digests N                   clusters of N or more nodes use digests (default 32)\n"
     "  frozen N                    send gossip sections of N or more entries from the cache,\n"
     "                              as hearsayd does from 32 (default: always copy)\n"
@@ -67,6 +69,7 @@ static const char help_story[] =
     "          flood N from SET    the same with 16 KiB each, as far as backpressure allows\n"
     "          leave SET | wipe SET | replace SET | backup SET | restore SET | clone A to SET\n"
     "                              in a fleet; wipe keeps the address, and replace does not\n"
+    "          blame SET|nobody    measure from now on how a fleet treats these faulty members\n"
     "          move A [to B]       A restarts at a new address, or at B's former address\n"
     "          command SET meet B | forget B | replicate B | failover [force|takeover] | addslots "
     "A-B\n"
@@ -78,7 +81,9 @@ static const char help_story[] =
     "          reshard A-B to SET in TIME    move slots as redis-cli does, until a node\n"
     "                              refuses or crashes\n"
     "          fix slots           close open slots as redis-cli --cluster fix does\n"
-    "  [at TIME] every TIME ...    repeat a statement\n"
+    "  [at TIME] every TIME [until TIME] ...    repeat a statement\n";
+
+static const char help_expectations[] =
     "  [at TIME] expect WHAT [within TIME]; WHAT may begin with \"not\":\n"
     "          agree | ok | covered | replaced | joined | sound | no false failures |\n"
     "          settled (no slot is open, each is with the shard it was last given to) |\n"
@@ -88,6 +93,8 @@ static const char help_story[] =
     "          complete to SET (every message of a living publisher)\n"
     "          accounted to SET (the same, or counted as lost)\n"
     "          listed (a fleet lists exactly its running members as ok) | reaped (and no others)\n"
+    "          no accusations | changes below N | listed below PERCENT (since `blame`)\n"
+    "          connections below N (opened per node)\n"
     "          published MIN to MAX from SET\n"
     "          suspected SET | failed SET [by SET] | healthy SET [by SET] | never failed SET\n"
     "          | forgotten SET | knows SET N | tags agree | tagged SET KEY VALUE\n"
@@ -104,4 +111,5 @@ void help_print(void)
 {
     fputs(help, stdout);
     fputs(help_story, stdout);
+    fputs(help_expectations, stdout);
 }

@@ -41,6 +41,13 @@ static const struct node *holder_of(struct hs_sim *s, const struct hs_node_id *i
     return n->running && memcmp(&n->id, id, HS_ID_LEN) == 0 ? n : NULL;
 }
 
+uint32_t fleet_host_of(struct hs_sim *s, const struct hs_node_id *id)
+{
+    const struct node *n = holder_of(s, id);
+
+    return n == NULL ? HS_NIL : (uint32_t)(n - s->nodes);
+}
+
 static void check_return(struct hs_sim *s, uint32_t i, const struct hs_node_id *id)
 {
     int64_t gone_ms = (s->now - id_of(s, id)->seen_at) / MS;

@@ -357,8 +357,13 @@ bool expect_holds(struct hs_sim *s, const char *text, char *why, size_t n)
         memmove(w.w, w.w + 1, (WORDS_MAX - 1) * sizeof(w.w[0]));
         w.n--;
     }
-    known = is(w.w[0], "listed") || is(w.w[0], "reaped");
-    holds = known ? fleet_lists_hold(s, is(w.w[0], "reaped"), why, n) : about_all(&q, &known);
+    holds = steadiness_holds(s, &w, &known, why, n);
+    if (!known && (is(w.w[0], "listed") || is(w.w[0], "reaped"))) {
+        known = true;
+        holds = fleet_lists_hold(s, is(w.w[0], "reaped"), why, n);
+    }
+    if (!known)
+        holds = about_all(&q, &known);
     if (!known)
         holds = about_nodes(&q, &known);
     if (!known)

@@ -104,7 +104,7 @@ static void apply_to(struct hs_sim *s, const char *verb, uint32_t i, uint32_t so
 bool fleet_is_statement(const char *verb)
 {
     return is(verb, "leave") || is(verb, "wipe") || is(verb, "replace") || is(verb, "backup") ||
-           is(verb, "restore") || is(verb, "clone");
+           is(verb, "restore") || is(verb, "clone") || is(verb, "blame");
 }
 
 /* "VERB SET", or "clone NODE to SET". */
@@ -114,8 +114,12 @@ bool fleet_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
     int64_t source = 0;
 
     if (s->opts.reap_after_ms == 0 || (skipped_n == 3 && !words_number(w->w[1], &source)) ||
-        !sets_read(s, w->w + skipped_n, w->n - skipped_n, set))
+        (!is(w->w[1], "nobody") && !sets_read(s, w->w + skipped_n, w->n - skipped_n, set)))
         return false;
+    if (is(w->w[0], "blame")) {
+        steadiness_start(s, set);
+        return true;
+    }
     for (uint32_t i = 0; i < s->n; i++)
         if (set[i] != 0)
             apply_to(s, w->w[0], i, (uint32_t)source);

@@ -29,6 +29,8 @@ bool fleet_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
 
 /* fleet_checks.c */
 void fleet_seen(struct hs_sim *s, uint32_t i);
+/* The host on which a process with this ID runs, or HS_NIL. */
+uint32_t fleet_host_of(struct hs_sim *s, const struct hs_node_id *id);
 void fleet_note(struct hs_sim *s, uint32_t i, const struct hs_action *a);
 /* Whether each running node lists exactly the running nodes as ok; with is_reaped, nothing else. */
 bool fleet_lists_hold(struct hs_sim *s, bool is_reaped, char *why, size_t n);

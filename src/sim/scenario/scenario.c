@@ -81,6 +81,10 @@ static bool option(const struct words *w, struct hs_sim_opts *o, const char **wa
         *wanted = "the reap time, such as 1h";
         o->reap_after_ms = (uint32_t)(n / MS);
         o->is_slotless = true;
+    } else if (is(name, "handshake")) {
+        good = words_time(value, &n) && n >= 1 && n <= SECOND;
+        *wanted = "the CPU time of a TLS handshake, at most 1s";
+        o->handshake_us = (uint32_t)n;
     } else if (strcmp(name, "for") == 0) {
         good = words_time(value, &n);
         *wanted = "a time such as 200ms, 20s, 10m or 1h";
@@ -141,7 +145,7 @@ static bool add(struct hs_sim *s, const char *phrase, int64_t *at)
     struct step *step = &s->steps[s->steps_n];
     const char *wanted;
     char why[HS_SIM_LINE_MAX];
-    int64_t every = 0;
+    int64_t every = 0, until = NEVER;
 
     words_split(phrase, &w);
     if (w.n == 0 || option(&w, &ignored, &wanted))
@@ -149,6 +153,8 @@ static bool add(struct hs_sim *s, const char *phrase, int64_t *at)
     bool timed = strcmp(w.w[0], "at") != 0 || take_time(&rest, &w, at);
     if (timed && strcmp(w.w[0], "every") == 0)
         timed = take_time(&rest, &w, &every) && every > 0;
+    if (timed && every > 0 && is(w.w[0], "until"))
+        timed = take_time(&rest, &w, &until);
     if (!timed) {
         snprintf(s->error, sizeof(s->error), "\"%s\": \"%s\" needs a time such as 90s", phrase,
                  w.w[0]);
@@ -158,7 +164,8 @@ static bool add(struct hs_sim *s, const char *phrase, int64_t *at)
         snprintf(s->error, sizeof(s->error), "a scenario has at most %d steps", HS_SIM_STEPS_MAX);
         return false;
     }
-    *step = (struct step){.at = *at, .every = every, .expect = strcmp(w.w[0], "expect") == 0};
+    *step = (struct step){
+        .at = *at, .every = every, .until = until, .expect = strcmp(w.w[0], "expect") == 0};
     if (step->expect) {
         if (w.n > 3 && strcmp(w.w[w.n - 2], "within") == 0 &&
             words_time(w.w[w.n - 1], &step->within))
@@ -268,7 +275,7 @@ void story_step(struct hs_sim *s, uint32_t step_ix)
     }
     p->done = true;
     trace_step(s, p->text);
-    if (p->every > 0)
+    if (p->every > 0 && s->now + p->every <= p->until)
         post_step(s, step_ix, s->now + p->every);
     words_split(p->text, &w);
     if (!faults_apply(s, &w) && !s->failed)

@@ -4,7 +4,8 @@
  * waits for the backlog to drain, and then handles all its events in one batch. The delay therefore
  * grows with the work that the protocol causes, as it does on an overloaded host. A starved node
  * counts as healthy, so a FAIL mark on it is a false failure, unless one wait has lasted for a
- * whole node timeout.
+ * whole node timeout. A TLS handshake costs CPU time at both ends, also on a node that is not
+ * starved.
  */
 #include "sim_int.h"
 
@@ -41,11 +42,16 @@ bool cpu_starve(struct hs_sim *s, const struct words *w, uint8_t *set)
 void cpu_charge(struct hs_sim *s, struct event *e)
 {
     struct node *n = &s->nodes[e->node];
+    int64_t cost_us = n->event_cost_us + (e->type == EV_UP ? s->opts.handshake_us : 0);
 
-    if (n->event_cost_us == 0 || e->is_charged)
+    if (cost_us == 0 || e->is_charged)
         return;
     e->is_charged = true;
-    s->cpu_free_at = (s->cpu_free_at > s->now ? s->cpu_free_at : s->now) + n->event_cost_us;
+    if (n->event_cost_us == 0) { /* a processor of its own */
+        n->paused_until = (n->paused_until > s->now ? n->paused_until : s->now) + cost_us;
+        return;
+    }
+    s->cpu_free_at = (s->cpu_free_at > s->now ? s->cpu_free_at : s->now) + cost_us;
     if (n->paused_until >= s->now)
         return;
     n->paused_until = s->cpu_free_at;

@@ -58,6 +58,7 @@ static void deliver_up(struct hs_sim *s, const struct event *e)
     addr_text(e->peer_addr, up.peer_ip);
     addr_text(e->local_addr, up.local_ip);
     trace_event(s, e, NULL);
+    net_secured(s, e);
     world_step(s, e->node, &(struct hs_event){.type = HS_EV_LINK_UP, .link = e->link, .up = &up});
 }
 
@@ -116,9 +117,15 @@ void world_deliver(struct hs_sim *s, struct heap_entry entry)
         break;
     case EV_DIAL_FAILED:
         trace_event(s, &e, NULL);
-        world_step(
-            s, e.node,
-            &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial = e.dial, .refused = e.refused});
+        world_step(s, e.node,
+                   &(struct hs_event){.type = HS_EV_DIAL_FAILED,
+                                      .dial = e.dial,
+                                      .refused = e.refused,
+                                      .is_busy = e.is_busy});
+        break;
+    case EV_SECURING:
+        trace_event(s, &e, NULL);
+        world_step(s, e.node, &(struct hs_event){.type = HS_EV_SECURING, .dial = e.dial});
         break;
     case EV_SAVED:
         deliver_saved(s, &e);

@@ -8,10 +8,11 @@
 #include "sim_int.h"
 
 enum {
-    REFUSED_US = 150,       /* the news that a connection is gone takes a way, too */
-    RETRY_US = 200000,      /* a kernel tries a stalled direction again about as often, */
-    SYN_RETRY_US = 1000000, /* and to connect */
-    DIAL_US_MAX = 2000000,  /* an attempt nobody answers is given up */
+    REFUSED_US = 150,            /* the news that a connection is gone takes a way, too */
+    RETRY_US = 200000,           /* a kernel tries a stalled direction again about as often, */
+    SYN_RETRY_US = 1000000,      /* and to connect */
+    DIAL_US_MAX = 2000000,       /* an attempt nobody answers is given up */
+    HANDSHAKE_US_MAX = 10000000, /* as in src/gossip/net */
 };
 
 /* ---- ends ---- */
@@ -282,6 +283,35 @@ static void post_up(struct hs_sim *s, uint32_t i, struct hs_link l, const struct
     event_push(s, ev, at);
 }
 
+/* Starts a TLS handshake, which net_secured() ends. The core ignores the timeout after that. */
+static void start_handshake(struct hs_sim *s, const struct event *syn, int64_t at)
+{
+    uint32_t securing = event_take(s, EV_SECURING, syn->node);
+    uint32_t timeout = event_take(s, EV_DIAL_FAILED, syn->node);
+
+    event_at(s, securing)->dial = event_at(s, timeout)->dial = syn->dial;
+    event_at(s, timeout)->is_busy = true;
+    event_push(s, securing, at);
+    event_push(s, timeout, at + HANDSHAKE_US_MAX);
+}
+
+/* The accepting process has done its half of a TLS handshake, so the dialling end comes up. */
+void net_secured(struct hs_sim *s, const struct event *up)
+{
+    if (s->opts.handshake_us == 0 || up->outbound || net_end(s, up->node, up->link)->far_gone)
+        return;
+    struct end *e = net_end(s, up->node, up->link);
+    uint32_t ev = event_take(s, EV_UP, e->peer);
+    struct event *far = event_at(s, ev);
+
+    far->link = e->far;
+    far->dial = up->dial;
+    far->outbound = true;
+    far->local_addr = up->peer_addr;
+    far->peer_addr = up->local_addr;
+    post_over(s, up->node, e, ev);
+}
+
 /* An attempt reaches its address: kernels accept even while a process stands
  * still; without one they refuse. */
 void net_syn(struct hs_sim *s, const struct event *syn_in)
@@ -311,7 +341,10 @@ void net_syn(struct hs_sim *s, const struct event *syn_in)
     from_me->free_at = from_them->up_at = s->now;
     from_them->free_at = from_me->up_at = back;
     post_up(s, j, theirs, &syn, false, s->now);
-    post_up(s, i, mine, &syn, true, back);
+    if (s->opts.handshake_us != 0)
+        start_handshake(s, &syn, back);
+    else
+        post_up(s, i, mine, &syn, true, back);
 }
 
 void net_heal(struct hs_sim *s)

@@ -128,6 +128,7 @@ static void act_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
     stats_note(s, i, a);
     if (s->opts.reap_after_ms != 0) {
         fleet_note(s, i, a);
+        steadiness_note(s, i, a);
         return;
     }
     checks_note(s, i, a);
