@@ -3,7 +3,7 @@
  * Each instruction has eight bytes. The neighbours need not follow the protocol. The core must
  * keep its invariants, send only valid frames, and deliver a stream's messages in order.
  */
-#include "tree/tree.h"
+#include "overlay/tree/tree.h"
 
 #include <stdlib.h>
 

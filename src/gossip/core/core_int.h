@@ -3,9 +3,9 @@
 #define HEARSAY_CORE_INT_H
 
 #include "calls.h"
+#include "cluster/membership/membership.h"
+#include "cluster/mesh/mesh_calls.h"
 #include "fleet/fleet_calls.h"
-#include "membership/membership.h"
-#include "mesh/mesh_calls.h"
-#include "tree/tree_calls.h"
+#include "overlay/tree/tree_calls.h"
 
 #endif

@@ -2,7 +2,7 @@
 #ifndef HEARSAY_CORE_PARTS_H
 #define HEARSAY_CORE_PARTS_H
 
-#include "node.h"
+#include "table/node.h"
 
 /* A decoded header (recv_header.c). A light frame sets only `view` and `type`. */
 struct message {

@@ -4,9 +4,9 @@
 
 #include "counters.h"
 #include "fleet/fleet.h"
-#include "heartbeat/prefilter_state.h"
-#include "mesh/mesh.h"
+#include "overlay/mesh.h"
 #include "parts.h"
+#include "table/prefilter_state.h"
 
 #include <string.h>
 

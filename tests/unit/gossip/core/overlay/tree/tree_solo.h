@@ -6,7 +6,7 @@
 #define TREE_SOLO_H
 
 #include "core_solo.h"
-#include "tree/tree.h"
+#include "overlay/tree/tree.h"
 
 enum { KEY = 77, INCARNATION = 5, PEERS = 3, NODES = PEERS_MAX + 2 };
 

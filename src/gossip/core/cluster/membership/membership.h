@@ -3,7 +3,7 @@
 #ifndef HEARSAY_CORE_MEMBERSHIP_H
 #define HEARSAY_CORE_MEMBERSHIP_H
 
-#include "mesh/mesh_calls.h"
+#include "cluster/mesh/mesh_calls.h"
 
 /* member_tags.c, tag_commands.c, recv_tags.c, ping.c */
 const char *core_tags_of(const struct hs_core *c, uint32_t ix);
