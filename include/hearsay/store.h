@@ -48,9 +48,17 @@ struct hs_store;
 struct hs_store *hs_store_open(const char *path, int64_t now_ms, struct hs_topo **boot, char *why,
                                size_t why_n, int *exit_code);
 
+/* The same for a file that is only a cache, as in a fleet. A damaged file is renamed to
+ * PATH.damaged with a warning, and the disk may be full or read-only. */
+struct hs_store *hs_store_open_cache(const char *path, int64_t now_ms, struct hs_topo **boot,
+                                     char *why, size_t why_n, int *exit_code);
+
 /* Once, before the first save. Applies to the local node's stored tags whatever has changed in the
  * configured tags since the file was written. `boot` then borrows them from the store. */
 void hs_store_configure_tags(struct hs_store *s, struct hs_topo *boot, const char *configured);
+
+/* Any thread. Later saves record these as the configured tags. */
+void hs_store_set_configured_tags(struct hs_store *s, const char *configured);
 
 /* Owner thread: queues a save with the seq of HS_ACT_SAVE, and takes ownership of t. The save
  * replaces any queued save, and inherits its sync flag. Every save is flushed, but a save without
@@ -63,7 +71,9 @@ void hs_store_submit_epochs(struct hs_store *s, uint64_t current, uint64_t last_
 uint64_t hs_store_saved(const struct hs_store *s);
 /* Saves that failed since start. */
 uint64_t hs_store_failures(const struct hs_store *s);
-/* The cause of the last save's failure, or "" if it succeeded. */
+/* Whether a save of a cache is so late that nobody should wait for it. Always false otherwise. */
+bool hs_store_hangs(struct hs_store *s);
+/* The cause of the last save's failure, or "" if it succeeded. A hanging save counts as failed. */
 void hs_store_error(struct hs_store *s, char *text, size_t n);
 
 /* Owner thread: runs other blocking disk work on the store thread, between saves. Do not call again

@@ -236,6 +236,21 @@ static void stop_watch(struct daemon *d)
     }
 }
 
+/* A fleet member does not wait for a hanging disk. The thread still uses the store, so nothing can
+ * be freed. */
+static void stop_store(struct daemon *d)
+{
+    hs_store_stop(d->store);
+    while (!join_until(d->store_thread, hs_clock().mono.ms + 100)) {
+        if (!hs_store_hangs(d->store))
+            continue;
+        hs_log(HS_LOG_WARNING, "The disk does not respond, so this member stops without saving.");
+        daemon_remove_files(d);
+        hs_log_flush();
+        _exit(DAEMON_OK);
+    }
+}
+
 void daemon_stop_threads(struct daemon *d)
 {
     bool stopped = true;
@@ -257,10 +272,8 @@ void daemon_stop_threads(struct daemon *d)
     }
     stop_watch(d);
     stopped = join_reactors(d);
-    if (d->store_started) {
-        hs_store_stop(d->store);
-        pthread_join(d->store_thread, NULL);
-    }
+    if (d->store_started)
+        stop_store(d);
     if (!stopped) {
         hs_log(HS_LOG_WARNING, "A reactor did not stop within %d s. The state was saved.",
                REACTOR_STOP_S);

@@ -73,8 +73,8 @@ static int open_store(struct daemon *d)
     int code = DAEMON_REFUSED;
     struct stat st; /* opening the store creates a missing file */
     bool was_empty = stat(d->conf.cluster_config_file, &st) == 0 && st.st_size == 0;
-    d->store = hs_store_open(d->conf.cluster_config_file, hs_clock().wall.ms, &d->boot, why,
-                             sizeof(why), &code);
+    d->store = (hs_conf_is_fleet(&d->conf) ? hs_store_open_cache : hs_store_open)(
+        d->conf.cluster_config_file, hs_clock().wall.ms, &d->boot, why, sizeof(why), &code);
     if (d->store == NULL)
         return daemon_fail(d, code, "%s (in dir '%s')", why, d->conf.dir);
     d->is_fresh = d->boot == NULL;
@@ -285,12 +285,12 @@ static int build_owner(struct daemon *d)
     return DAEMON_OK;
 }
 
-/* A node that others knew by an id it has forgotten would be worse than none. One
- * that has a file can start on a full disk: it knows who it is. */
+/* A cluster with slots never drops the ID of a node that has forgotten it, so a new node must save
+ * its ID. A fleet reaps such IDs. */
 static int save_first(struct daemon *d)
 {
     char why[256];
-    if (hs_store_flush(d->store) || !d->is_fresh)
+    if (hs_store_flush(d->store) || !d->is_fresh || hs_conf_is_fleet(&d->conf))
         return DAEMON_OK;
     hs_store_error(d->store, why, sizeof(why));
     return daemon_fail(d, DAEMON_REFUSED,

@@ -2,10 +2,12 @@
 """A disk without room: a running node goes on, says so once, and saves when there is room."""
 
 import os
+import pathlib
 import time
 import unittest
 
-from daemon import Node, with_mounts
+from daemon import WALL, Node, StoppedThread, with_mounts
+from fleet_case import FleetCase, join, my_id, states
 
 MOUNT = 'mount -t tmpfs -o size=64k none "$1"'
 
@@ -66,6 +68,67 @@ class FullDisk(unittest.TestCase):
         with self.assertRaisesRegex(RuntimeError,
                                     "(?s)ended with 2: .*Cannot save the new node's id"):
             node.start()
+
+
+class FleetDisk(FleetCase):
+    """In a fleet, the state file is only a cache."""
+
+    def pair(self):
+        seed = self.node("--fleet", "one").start()
+        return seed, self.node("--fleet", "one", *join(seed))
+
+    def test_a_damaged_file_is_set_aside_only_in_a_fleet(self):
+        seed, node = self.pair()
+        node.start().stop()
+        whole, file = node.conf(), pathlib.Path(node.dir, "nodes.conf")
+        for damaged in whole[:60], "\0" * len(whole):
+            file.write_text(damaged)
+            self.assertIn("nodes.conf.damaged", node.start().read_log())
+            self.assertEqual(node.conf("nodes.conf.damaged"), damaged)
+            self.settle([seed, node])
+            self.assertEqual(node.stop(), 0)
+        other = self.node()
+        pathlib.Path(other.dir, "nodes.conf").write_text(whole[:60])
+        with self.assertRaisesRegex(RuntimeError, "ended with 1"):
+            other.start()
+
+    def start_on(self, script, node):
+        node.program = with_mounts(script, node.dir)
+        if node.program is None:
+            self.skipTest("needs a mount namespace")
+        self.assertIn("Cannot save", node.start().read_log())
+
+    def test_a_new_member_joins_with_a_full_or_read_only_disk(self):
+        for script in '; cat /dev/zero >"$1/ballast" || true', '; mount -o remount,ro "$1"':
+            seed, node = self.pair()
+            self.start_on(MOUNT + script, node)
+            self.settle([seed, node])
+            self.assertEqual(node.stop(), 0)
+
+    def test_a_member_keeps_its_id_and_its_lock_on_a_read_only_disk(self):
+        node = self.node("--fleet", "one").start()
+        before = my_id(node)
+        node.stop()
+        self.start_on('mount --bind -o ro "$1" "$1"', node)
+        self.assertEqual(my_id(node), before)
+        with self.assertRaisesRegex(RuntimeError, "already used by a different node"):
+            self.node("--fleet", "one", "--dir", node.dir).start()
+
+    def test_a_hanging_disk_blocks_neither_a_drain_nor_a_leave(self):
+        seed, node = self.pair()
+        self.settle([seed, node.start()])
+        node_id = my_id(node)
+        with StoppedThread(node, "store"):
+            self.assertIn("The change is in effect", node.call("HEARSAY", "DRAIN"))
+            self.assertIn("the disk does not respond", node.call("INFO", "persistence"))
+            self.assertEqual(node.call("HEARSAY", "UNDRAIN")[:3], "ERR")
+        self.wait(lambda: node.call("HEARSAY", "DRAIN") == "OK")
+        hold = StoppedThread(node, "store")
+        hold.__enter__()
+        node.process.terminate()
+        self.assertEqual(os.waitpid(hold.tid, WALL)[1], 0)  # the exit ends the held thread
+        self.assertEqual(node.stop(), 0)
+        self.wait(lambda: states(seed)[node_id] == "left")
 
 
 if __name__ == "__main__":

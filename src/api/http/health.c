@@ -1,8 +1,8 @@
 /* health.c - /healthz and /readyz, from the health report.
  *
  * /healthz fails only when a restart can help: the owner thread is stalled, or a save hangs. A
- * full disk is no reason, and neither is the state of the cluster. /readyz also fails while the
- * verdict is down or unknown.
+ * full disk is no reason, and neither is the state of the cluster. A fleet member works without its
+ * disk. /readyz also fails while the verdict is down or unknown.
  */
 #include "http_int.h"
 
@@ -11,7 +11,8 @@ bool http_is_healthy(const struct hs_commands_health *h, char *why, size_t n)
     const struct hs_health_report *r = &h->report;
     const char *error = h->facts.save_error;
     for (const struct hs_health_problem *p = r->problems; p < r->problems + r->problems_n; p++) {
-        if (p->code == HS_HEALTH_OWNER_STALLED || p->code == HS_HEALTH_SAVE_HANGS) {
+        if (p->code == HS_HEALTH_OWNER_STALLED ||
+            (p->code == HS_HEALTH_SAVE_HANGS && !h->facts.topo->is_fleet)) {
             snprintf(why, n, "%s", p->evidence);
             return false;
         }

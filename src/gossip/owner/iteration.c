@@ -169,11 +169,13 @@ static void take_saved(struct hs_owner *o)
     owner_step(o, &ev);
 }
 
-/* Reports a failed save to the core. Runs before new commands, so that they do not fail too. */
+/* Reports a failed or hanging save to the core. Runs before new commands, so that they do not fail
+ * too. */
 static void take_save_failure(struct hs_owner *o)
 {
     uint64_t failures = hs_store_failures(o->store);
-    if (failures == o->failures_told || !owner_may_step(o))
+    bool hangs = o->asked != NULL && hs_store_hangs(o->store);
+    if ((failures == o->failures_told && !hangs) || !owner_may_step(o))
         return;
     o->failures_told = failures;
     if (o->asked == NULL)

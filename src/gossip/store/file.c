@@ -43,10 +43,10 @@ static bool same_file(int fd, const char *path)
 
 /* Between our open and our lock the holder may have replaced the file: then the
  * lock is on an inode that no longer has the name, and we try again. */
-static int open_locked(struct store_file *f)
+static int open_locked(struct store_file *f, int flags)
 {
     for (int i = 0; i < OPEN_TRIES_MAX; i++) {
-        int fd = f->io->open(f->path, O_RDWR | O_CREAT | O_CLOEXEC, FILE_MODE);
+        int fd = f->io->open(f->path, flags | O_CLOEXEC, FILE_MODE);
         if (fd < 0)
             return -errno;
         if (f->io->lock(fd) != 0) {
@@ -106,7 +106,7 @@ int store_file_open(struct store_file *f, const struct store_io *io, const char 
     if (strlen(path) >= sizeof(f->path))
         return -ENAMETOOLONG;
     snprintf(f->path, sizeof(f->path), "%s", path);
-    int err = open_locked(f);
+    int err = open_locked(f, O_RDWR | O_CREAT);
     if (err == 0)
         follow_link(f);
     snprintf(f->tmp, sizeof(f->tmp), "%s.tmp-%ld", f->path, (long)getpid());
@@ -119,6 +119,25 @@ int store_file_open(struct store_file *f, const struct store_io *io, const char 
     if (err == 0)
         remove_leftovers(f);
     return err;
+}
+
+int store_file_open_unwritable(struct store_file *f, int err)
+{
+    if (err != -EROFS && err != -ENOSPC && err != -EDQUOT && err != -EACCES && err != -EPERM)
+        return err;
+    err = open_locked(f, O_RDONLY);
+    return err == -ENOENT ? 0 : err;
+}
+
+int store_file_set_aside(struct store_file *f)
+{
+    char aside[STORE_PATH_MAX + 16];
+    snprintf(aside, sizeof(aside), "%s.damaged", f->path);
+    if (f->io->rename(f->path, aside) != 0)
+        return -errno;
+    store_file_close(f);
+    open_locked(f, O_RDWR | O_CREAT); /* after a failure, each save tries again */
+    return 0;
 }
 
 int store_file_read(const struct store_file *f, char **text, size_t *n)
@@ -199,10 +218,13 @@ static int write_temporary(struct store_file *f, int fd, const char *text, size_
 int store_file_replace(struct store_file *f, const char *text, size_t n, const char **step)
 {
     *step = "open";
+    int err = f->fd < 0 ? open_locked(f, O_RDWR | O_CREAT) : 0;
+    if (err != 0)
+        return err;
     int fd = f->io->open(f->tmp, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, FILE_MODE);
     if (fd < 0)
         return -errno;
-    int err = write_temporary(f, fd, text, n, step);
+    err = write_temporary(f, fd, text, n, step);
     if (err != 0) {
         close(fd);
         unlink(f->tmp);

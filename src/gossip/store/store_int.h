@@ -105,13 +105,18 @@ struct store_file {
     char path[STORE_PATH_MAX];
     char tmp[STORE_PATH_MAX + 32];
     char dir[STORE_PATH_MAX];
-    int fd;          /* of the file at path; holds the lock */
+    int fd;          /* of the file at path; holds the lock. -1 if it could not be created */
     int replaced_fd; /* of the file that had the path before; -1 if it is closed */
 };
 
 /* Opens, creates if missing, and locks. 0, or a negative errno: -EWOULDBLOCK
  * when another process holds it. */
 int store_file_open(struct store_file *f, const struct store_io *io, const char *path);
+/* After store_file_open() has failed with `err`. If the disk only refuses writes, locks the file
+ * for reading, or leaves a missing file to the first store_file_replace(). Otherwise fails. */
+int store_file_open_unwritable(struct store_file *f, int err);
+/* Renames the file to PATH.damaged, and locks a new one if it can. 0 or a negative errno. */
+int store_file_set_aside(struct store_file *f);
 /* The whole file, from hs_alloc(), NUL-terminated. 0 or a negative errno; *text
  * is NULL for an empty file. */
 int store_file_read(const struct store_file *f, char **text, size_t *n);
@@ -168,10 +173,13 @@ int store_save(struct hs_store *s, const struct store_job *job, const char **ste
 
 /* ---- the thread ---- */
 
+enum { STORE_COALESCE_MS = 100 }; /* between saves that nothing waits for */
+
 struct hs_store {
     struct store_file file;
     struct store_kept kept;
-    char configured_tags[HS_TAGS_SIZE], boot_tags[HS_TAGS_SIZE];
+    bool is_cache;
+    char boot_tags[HS_TAGS_SIZE];
     struct hs_wake wake;   /* rung by submit and stop */
     struct hs_wake *owner; /* whom to tell */
     atomic_bool stop;
@@ -179,6 +187,8 @@ struct hs_store {
     /* The slot. The lock is held for a few assignments, never across I/O. */
     pthread_mutex_t lock;
     struct store_job slot;
+    int64_t due_since_ms; /* when the current wait for a save began; 0 if none is due */
+    char configured_tags[HS_TAGS_SIZE];
     void (*ask)(void *ctx); /* NULL: nothing */
     void *ask_ctx;
     char reason[STORE_REASON_MAX]; /* of the last failure, "" after a success */

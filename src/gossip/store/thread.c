@@ -8,103 +8,17 @@
  */
 #include "store_int.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 enum {
-    COALESCE_MS = 100, /* between saves that nothing waits for */
-    RETRY_MS = 1000,   /* after a failed one */
+    RETRY_MS = 1000, /* after a failed save */
+    HANG_MS = 2500,  /* clients get their error before a usual timeout of 5 s */
 };
 
 static int64_t clock_ms(void)
 {
     return hs_clock().mono.ms;
-}
-
-/* ---- opening ---- */
-
-static int refuse_open(const struct hs_store *s, int err, char *why, size_t why_n)
-{
-    if (err == -EWOULDBLOCK) {
-        snprintf(why, why_n,
-                 "%s is already used by a different node (another process holds its lock); give "
-                 "each node its own dir or cluster-config-file",
-                 s->file.path);
-    } else {
-        snprintf(why, why_n,
-                 "%s: %s; the node must be able to read and write it and to create "
-                 "files beside it",
-                 s->file.path, strerror(-err));
-    }
-    return 2;
-}
-
-static int read_boot(struct hs_store *s, int64_t now_ms, struct hs_topo **boot, char *why,
-                     size_t why_n)
-{
-    char *text;
-    size_t n;
-    struct hs_conf_error err;
-    int rc = store_file_read(&s->file, &text, &n);
-    if (rc != 0)
-        return refuse_open(s, rc, why, why_n);
-    if (text == NULL)
-        return 0;
-    *boot = hs_nodesconf_parse(text, n, now_ms, &err);
-    hs_free(text);
-    if (*boot != NULL && !store_kept_read(&s->kept, *boot)) {
-        snprintf(why, why_n, "%s: out of memory", s->file.path);
-        return 2;
-    }
-    if (*boot != NULL && err.text[0] != '\0')
-        hs_log(HS_LOG_NOTICE, "%s: %s", s->file.path, err.text);
-    if (*boot != NULL)
-        return 0;
-    if (err.line != 0)
-        snprintf(why, why_n, "%s:%u: %s", s->file.path, err.line, err.text);
-    else
-        snprintf(why, why_n, "%s: %s", s->file.path, err.text);
-    return 1;
-}
-
-struct hs_store *hs_store_open(const char *path, int64_t now_ms, struct hs_topo **boot, char *why,
-                               size_t why_n, int *exit_code)
-{
-    *boot = NULL;
-    *exit_code = 2;
-    struct hs_store *s = hs_alloc(sizeof(*s));
-    if (s == NULL) {
-        snprintf(why, why_n, "out of memory");
-        return NULL;
-    }
-    int rc = store_file_open(&s->file, &store_io_real, path);
-    *exit_code = rc != 0 ? refuse_open(s, rc, why, why_n) : read_boot(s, now_ms, boot, why, why_n);
-    if (*exit_code == 0 && (rc = hs_wake_init(&s->wake)) != 0) {
-        snprintf(why, why_n, "eventfd: %s", strerror(-rc));
-        *exit_code = 2;
-    }
-    if (*exit_code != 0) {
-        hs_topo_destroy(*boot);
-        *boot = NULL;
-        store_file_close(&s->file);
-        hs_free(s->kept.v);
-        hs_free(s);
-        return NULL;
-    }
-    pthread_mutex_init(&s->lock, NULL);
-    s->last_save_ms = clock_ms() - COALESCE_MS;
-    return s;
-}
-
-void hs_store_close(struct hs_store *s)
-{
-    hs_topo_destroy(s->slot.t);
-    hs_wake_fini(&s->wake);
-    pthread_mutex_destroy(&s->lock);
-    store_file_close(&s->file);
-    hs_free(s->kept.v);
-    hs_free(s);
 }
 
 /* ---- the owner's side ---- */
@@ -125,6 +39,7 @@ static void submit(struct hs_store *s, struct store_job job)
     pthread_mutex_lock(&s->lock);
     struct hs_topo *replaced = merge(&job, &s->slot);
     s->slot = job;
+    s->due_since_ms = s->due_since_ms != 0 ? s->due_since_ms : clock_ms();
     pthread_mutex_unlock(&s->lock);
     hs_topo_destroy(replaced);
     hs_wake_post(&s->wake);
@@ -172,10 +87,19 @@ uint64_t hs_store_failures(const struct hs_store *s)
     return atomic_load_explicit(&s->failures, memory_order_acquire);
 }
 
-void hs_store_error(struct hs_store *s, char *text, size_t n)
+bool hs_store_hangs(struct hs_store *s)
 {
     pthread_mutex_lock(&s->lock);
-    snprintf(text, n, "%s", s->reason);
+    bool hangs = s->is_cache && s->due_since_ms != 0 && clock_ms() - s->due_since_ms > HANG_MS;
+    pthread_mutex_unlock(&s->lock);
+    return hangs;
+}
+
+void hs_store_error(struct hs_store *s, char *text, size_t n)
+{
+    bool hangs = hs_store_hangs(s);
+    pthread_mutex_lock(&s->lock);
+    snprintf(text, n, "%s", hangs ? "the disk does not respond" : s->reason);
     pthread_mutex_unlock(&s->lock);
 }
 
@@ -237,14 +161,15 @@ static int due_in_ms(struct hs_store *s)
     pthread_mutex_unlock(&s->lock);
     if (empty)
         return -1;
-    int64_t wait_ms = s->last_save_ms + COALESCE_MS - clock_ms();
+    int64_t wait_ms = s->last_save_ms + STORE_COALESCE_MS - clock_ms();
     return sync || wait_ms < 0 ? 0 : (int)wait_ms;
 }
 
-/* Replaces the reason. True if it is another than before. */
-static bool set_reason(struct hs_store *s, const char *reason)
+/* Records the end of a save. True if the reason differs from the last one. */
+static bool set_outcome(struct hs_store *s, const char *reason)
 {
     pthread_mutex_lock(&s->lock);
+    s->due_since_ms = s->slot.is_pending || reason[0] != '\0' ? clock_ms() : 0;
     bool is_new = strcmp(reason, s->reason) != 0;
     snprintf(s->reason, sizeof(s->reason), "%s", reason);
     pthread_mutex_unlock(&s->lock);
@@ -256,19 +181,20 @@ static void failed(struct hs_store *s, int err, const char *step)
 {
     char reason[STORE_REASON_MAX];
     snprintf(reason, sizeof(reason), "%s: %s", step, strerror(-err));
-    bool is_new = set_reason(s, reason);
+    bool is_new = set_outcome(s, reason);
     atomic_fetch_add_explicit(&s->failures, 1, memory_order_release); /* with its reason */
     if (is_new) {
         hs_log(HS_LOG_WARNING,
-               "Cannot save %s (%s). The old file is intact; trying again every second. Votes and "
-               "epoch changes wait until the save succeeds.",
-               s->file.path, reason);
+               "Cannot save %s (%s). The old file is intact; trying again every second. %s.",
+               s->file.path, reason,
+               s->is_cache ? "This member keeps working, but a restart loses what is unsaved"
+                           : "Votes and epoch changes wait until the save succeeds");
     }
 }
 
 static void succeeded(struct hs_store *s, uint64_t seq)
 {
-    if (set_reason(s, ""))
+    if (set_outcome(s, ""))
         hs_log(HS_LOG_NOTICE, "Saved %s again.", s->file.path);
     atomic_store_explicit(&s->saved, seq, memory_order_release);
 }
