@@ -123,6 +123,15 @@ static size_t narrow(char *text, size_t n)
     return kept_n;
 }
 
+/* Serf and Consul write keys in Base64, and other tools in hexadecimal. */
+static bool may_be_foreign_key(const char *path)
+{
+    enum { KEY_TEXT_MIN = 24 }; /* 128 bits in Base64 */
+    size_t n = strlen(path);
+    return n >= KEY_TEXT_MIN && access(path, F_OK) != 0 &&
+           (path[n - 1] == '=' || strspn(path, "0123456789abcdefABCDEF") == n);
+}
+
 bool tls_key_file_read(const char *path, struct tls_key_set *out, char *why, size_t why_n)
 {
     char text[FILE_MAX] = "", full_path[2 * HS_PATH_MAX];
@@ -137,10 +146,26 @@ bool tls_key_file_read(const char *path, struct tls_key_set *out, char *why, siz
     }
     OPENSSL_cleanse(text, sizeof(text));
     hs_conf_full_path(path, full_path, sizeof(full_path));
+    if (may_be_foreign_key(path))
+        snprintf(full_path, sizeof(full_path), "(not shown, because it may be a key and no path)");
     if (wrong != NULL && line > 0)
         snprintf(why, why_n, "cluster-key-file %.600s:%" PRIu32 ": %s", full_path, line, wrong);
     else if (wrong != NULL || out->n == 0)
         snprintf(why, why_n, "cluster-key-file %.600s: %s", full_path,
                  wrong != NULL ? wrong : "the file has no key; add one with 'hearsayctl keygen'");
     return wrong == NULL && out->n > 0;
+}
+
+void tls_key_describe(enum tls_key_outcome outcome, uint32_t id, char why[HS_TLS_WHY_LEN])
+{
+    if (outcome == TLS_KEY_USED)
+        snprintf(why, HS_TLS_WHY_LEN,
+                 "the peer does not have the key %08x of this node's cluster-key-file", id);
+    else if (outcome == TLS_KEY_REFLECTED)
+        snprintf(why, HS_TLS_WHY_LEN, "this node has connected to itself");
+    else if (outcome == TLS_KEY_UNKNOWN)
+        snprintf(why, HS_TLS_WHY_LEN,
+                 "the peer uses the key %08x, which is not in this node's cluster-key-file", id);
+    else
+        snprintf(why, HS_TLS_WHY_LEN, "the peer offers no key; give it the cluster-key-file");
 }

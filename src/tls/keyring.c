@@ -84,6 +84,21 @@ static int accept_key(SSL *ssl, const uint8_t *identity, size_t identity_n, SSL_
     return 1;
 }
 
+/* OpenSSL calls this after it has read a ClientHello, with or without a server name. The alert lets
+ * the peer tell a wrong key from any other failure. */
+static int require_key(SSL *ssl, int *alert, void *unused)
+{
+    struct hs_tls_session *s = SSL_get_app_data(ssl);
+    (void)unused;
+    if (tls_session_outcome(s) == TLS_KEY_USED)
+        return SSL_TLSEXT_ERR_NOACK;
+    if (tls_session_outcome(s) == TLS_KEY_UNDECIDED)
+        tls_session_set_key(s, 0, TLS_KEY_ABSENT);
+    *alert = SSL_AD_UNKNOWN_PSK_IDENTITY;
+    return SSL_TLSEXT_ERR_ALERT_FATAL;
+}
+
+/* The protocol version and the cipher suite override the system's openssl.cnf. */
 static bool create_context(struct hs_keyring *k, enum context which)
 {
     SSL_CTX *ctx = SSL_CTX_new(which == INBOUND ? TLS_server_method() : TLS_client_method());
@@ -93,17 +108,21 @@ static bool create_context(struct hs_keyring *k, enum context which)
     SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
     SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_options(ctx, SSL_OP_NO_TICKET);
-    SSL_CTX_clear_options(ctx, SSL_OP_ALLOW_NO_DHE_KEX | SSL_OP_ENABLE_MIDDLEBOX_COMPAT);
+    SSL_CTX_clear_options(ctx, SSL_OP_ALLOW_NO_DHE_KEX | SSL_OP_ENABLE_MIDDLEBOX_COMPAT |
+                                   SSL_OP_NO_TLSv1_3);
     SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-    if (which == INBOUND)
+    if (which == INBOUND) {
         SSL_CTX_set_psk_find_session_callback(ctx, accept_key);
-    else
+        SSL_CTX_set_tlsext_servername_callback(ctx, require_key);
+    } else {
         SSL_CTX_set_psk_use_session_callback(ctx, offer_key);
+    }
     static const uint8_t name[] = "hearsay bus";
     return SSL_CTX_set_app_data(ctx, k) == 1 && SSL_CTX_set_num_tickets(ctx, 0) == 1 &&
            (which != INBOUND || SSL_CTX_set_session_id_context(ctx, name, sizeof(name)) == 1) &&
            SSL_CTX_set_max_early_data(ctx, 0) == 1 &&
            SSL_CTX_set_min_proto_version(ctx, TLS1_3_VERSION) == 1 &&
+           SSL_CTX_set_max_proto_version(ctx, TLS1_3_VERSION) == 1 &&
            SSL_CTX_set_ciphersuites(ctx, "TLS_AES_128_GCM_SHA256") == 1;
 }
 

@@ -25,7 +25,7 @@ struct hs_tls_session {
     size_t in_n;
     struct buffer out, fly;
     size_t fly_off;
-    bool is_established, failed, said_goodbye;
+    bool failed, said_goodbye;
     enum tls_key_outcome key_outcome;
     uint32_t key_id;
     char subject[96]; /* of a certificate that was refused */
@@ -178,6 +178,11 @@ void tls_session_set_key(struct hs_tls_session *s, uint32_t id, enum tls_key_out
     s->key_outcome = outcome;
 }
 
+enum tls_key_outcome tls_session_outcome(const struct hs_tls_session *s)
+{
+    return s->key_outcome;
+}
+
 uint32_t tls_session_key(const struct hs_tls_session *s)
 {
     return s->key_outcome == TLS_KEY_USED ? s->key_id : 0;
@@ -188,19 +193,15 @@ static bool needs_key(const struct hs_tls_session *s)
     return SSL_CTX_get_app_data(SSL_get_SSL_CTX(s->ssl)) != NULL;
 }
 
-static void explain_key(struct hs_tls_session *s)
+/* Returns false, and leaves s->why alone, unless a missing common key caused OpenSSL's `error`. */
+static bool explain_key(struct hs_tls_session *s, unsigned long error)
 {
-    if (s->key_outcome == TLS_KEY_NONE)
-        snprintf(s->why, sizeof(s->why), "the peer offers no key; give it the cluster-key-file");
-    else if (s->key_outcome == TLS_KEY_REFLECTED)
-        snprintf(s->why, sizeof(s->why), "this node has connected to itself");
-    else if (s->key_outcome == TLS_KEY_UNKNOWN)
-        snprintf(s->why, sizeof(s->why),
-                 "the peer uses the key %08x, which is not in this node's cluster-key-file",
-                 s->key_id);
-    else
-        snprintf(s->why, sizeof(s->why),
-                 "the peer does not have the key %08x of this node's cluster-key-file", s->key_id);
+    bool is_refused = ERR_GET_LIB(error) == ERR_LIB_SSL &&
+                      ERR_GET_REASON(error) == SSL_AD_REASON_OFFSET + SSL_AD_UNKNOWN_PSK_IDENTITY;
+    if (s->key_outcome == TLS_KEY_UNDECIDED || (s->key_outcome == TLS_KEY_USED && !is_refused))
+        return false;
+    tls_key_describe(s->key_outcome, s->key_id, s->why);
+    return true;
 }
 
 /* ---- reasons ---- */
@@ -221,6 +222,8 @@ static const char *meaning(int alert)
     switch (alert) {
     case SSL_AD_UNKNOWN_CA:
         return ": it does not trust the certificate authority that signed our certificate";
+    case SSL_AD_HANDSHAKE_FAILURE:
+        return ": the peer's log has the reason";
     case SSL_AD_CERTIFICATE_EXPIRED:
         return ": by its clock, our certificate has expired";
     case SSL_AD_BAD_CERTIFICATE:
@@ -237,10 +240,9 @@ static void explain(struct hs_tls_session *s)
     unsigned long e = ERR_peek_last_error();
     long verdict = SSL_get_verify_result(s->ssl);
     const char *reason = ERR_reason_error_string(e);
-    if (needs_key(s) && !s->is_established) {
-        explain_key(s);
-    } else if (ERR_GET_LIB(e) == ERR_LIB_SSL &&
-               ERR_GET_REASON(e) == SSL_R_CERTIFICATE_VERIFY_FAILED) {
+    if (explain_key(s, e))
+        return;
+    if (ERR_GET_LIB(e) == ERR_LIB_SSL && ERR_GET_REASON(e) == SSL_R_CERTIFICATE_VERIFY_FAILED) {
         snprintf(s->why, sizeof(s->why), "its certificate %s is refused: %s", s->subject,
                  X509_verify_cert_error_string(verdict));
     } else if (ERR_GET_LIB(e) == ERR_LIB_SSL && ERR_GET_REASON(e) >= SSL_AD_REASON_OFFSET) {
@@ -248,7 +250,8 @@ static void explain(struct hs_tls_session *s)
                  meaning(ERR_GET_REASON(e) - SSL_AD_REASON_OFFSET));
     } else if (ERR_GET_LIB(e) == ERR_LIB_SSL && (ERR_GET_REASON(e) == SSL_R_WRONG_VERSION_NUMBER ||
                                                  ERR_GET_REASON(e) == SSL_R_HTTP_REQUEST)) {
-        snprintf(s->why, sizeof(s->why), "%s: the peer does not speak TLS", reason);
+        snprintf(s->why, sizeof(s->why), "%s: the peer does not speak TLS%s", reason,
+                 needs_key(s) ? "; give it the cluster-key-file" : "");
     } else {
         snprintf(s->why, sizeof(s->why), "%s", reason != NULL ? reason : "no reason given");
     }
@@ -293,11 +296,10 @@ enum hs_tls_result hs_tls_handshake(struct hs_tls_session *s, const uint8_t *in,
     *used = n - s->in_n;
     s->in_n = 0;
     if (rc == 1 && needs_key(s) && SSL_session_reused(s->ssl) != 1) {
-        explain_key(s);
+        tls_key_describe(s->key_outcome, s->key_id, s->why);
         s->failed = true;
         return HS_TLS_FAILED;
     }
-    s->is_established = rc == 1;
     return rc == 1 ? HS_TLS_OK : result(s, rc);
 }
 

@@ -47,12 +47,22 @@ struct tls_key_set {
 bool tls_key_file_read(const char *path, struct tls_key_set *out, char *why, size_t why_n);
 
 /* What a handshake with a shared key has shown so far. */
-enum tls_key_outcome { TLS_KEY_NONE, TLS_KEY_USED, TLS_KEY_UNKNOWN, TLS_KEY_REFLECTED };
+enum tls_key_outcome {
+    TLS_KEY_UNDECIDED,
+    TLS_KEY_USED,
+    TLS_KEY_ABSENT, /* the peer's hello is valid, but offers no key */
+    TLS_KEY_UNKNOWN,
+    TLS_KEY_REFLECTED,
+};
+
+/* key_file.c: why a handshake with this outcome has found no common key. */
+void tls_key_describe(enum tls_key_outcome outcome, uint32_t id, char why[HS_TLS_WHY_LEN]);
 
 /* session.c. tls_session_open() takes over ssl, which may be NULL. A context with application data
  * belongs to a keyring. */
 struct hs_tls_session *tls_session_open(SSL *ssl, bool is_client);
 void tls_session_set_key(struct hs_tls_session *s, uint32_t id, enum tls_key_outcome outcome);
+enum tls_key_outcome tls_session_outcome(const struct hs_tls_session *s);
 uint32_t tls_session_key(const struct hs_tls_session *s); /* 0 for none */
 
 /* session.c: says the same as ok, and notes whose certificate was refused. */
