@@ -126,7 +126,7 @@ void hs_endpoint_text(const char *host, uint16_t port, char out[HS_ENDPOINT_TEXT
 /* Whether the n bytes at s are a port from 1 to 65535. */
 bool hs_port_parse(const char *s, size_t n, uint16_t *port);
 
-/* Copies a text that may quote addresses, with "***" in place of their credentials. Valid or not,
+/* Copies a text with "***" in place of secret keys and of credentials in addresses. Valid or not,
  * every address passes through here before it is printed. Returns out. */
 const char *hs_redact(const char *text, char *out, size_t size);
 

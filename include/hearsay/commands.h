@@ -46,6 +46,15 @@ struct hs_commands_conf {
 enum { HS_COMMANDS_JOIN_LEN = 384 };
 void hs_commands_set_join_error(struct hs_commands *a, const char *text);
 
+/* The outcome of the last SIGHUP. Both texts are "" if everything was applied. */
+struct hs_commands_reload {
+    char error[384];       /* the first error */
+    char restart_for[256]; /* the changed directives that need a restart, as many as fit */
+};
+
+/* Any thread. */
+void hs_commands_set_reload(struct hs_commands *a, const struct hs_commands_reload *outcome);
+
 /* Warns about ACL rules that name an unknown command or category. Such rules are no error, because
  * the file may be shared with a newer server. */
 void hs_commands_check_users(const struct hs_conf *conf, struct hs_conf_result *r);
@@ -88,6 +97,7 @@ const char *hs_commands_counter_name(enum hs_commands_counter i);
 /* A snapshot of this node's health facts, and the resulting report. */
 struct hs_commands_health {
     char join_error[HS_COMMANDS_JOIN_LEN];
+    struct hs_commands_reload reload;
     const struct hs_published *cluster; /* the monitored cluster, or else the node's own */
     struct hs_health_facts facts;
     struct hs_health_report report;

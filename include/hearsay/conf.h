@@ -69,7 +69,7 @@ struct hs_conf_service {
     enum hs_check_by check;
 };
 
-/* The directives that SIGHUP reloads. */
+/* SIGHUP reloads these directives. */
 struct hs_conf_services {
     struct hs_conf_service v[HS_SERVICES_MAX];
     uint32_t n, interval_ms;
@@ -116,6 +116,7 @@ struct hs_conf {
     uint16_t announce_client_port, announce_client_tls_port; /* 0: the ports announced to nodes */
     char availability_zone[256];
     char announce_tags[HS_TAGS_SIZE]; /* at start; the topology has the tags in effect */
+    char file_tags[HS_TAGS_SIZE];     /* the tags that came from files; not a directive */
     uint32_t cluster_databases;       /* always 1 */
     enum hs_endpoint_type endpoint_type;
     bool require_full_coverage, allow_reads_when_down, allow_pubsubshard_when_down;
@@ -195,6 +196,7 @@ struct hs_conf_result {
     enum hs_conf_mode mode;
     uint32_t explain_nodes;
     char file[HS_REAL_PATH_MAX]; /* absolute, "" if none */
+    bool is_from_pipe;           /* the file cannot be read again */
     char ignored[4096];          /* names of ignored data-store directives, once each */
     /* Accepted settings that may not have the expected effect, with their locations. */
     char warnings[HS_CONF_WARNINGS_MAX][HS_CONF_WARNING_LEN];
@@ -212,9 +214,22 @@ void hs_conf_defaults(struct hs_conf *c);
 /* argv as main() got it: [CONFIG_FILE] [--directive value ...]; "-" reads
  * standard input; `include` is followed. 0, or -1 with r->why. */
 int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result *r);
-/* Rereads the services from the command line and its files. On failure, sets `why`. */
-bool hs_conf_reload_services(const struct hs_conf *running, int argc, char **argv,
-                             struct hs_conf_services *out, char *why, size_t why_n);
+/* Reads the same command line and its files again, and checks the result. `started` is what
+ * hs_conf_load() returned. On failure, sets r->why. */
+bool hs_conf_reload(const struct hs_conf *started, int argc, char **argv, struct hs_conf *out,
+                    struct hs_conf_result *r);
+
+struct hs_conf_changes {
+    const struct hs_conf *started, *running; /* as loaded at the start; after CONFIG SET */
+    const struct hs_conf *written;           /* from hs_conf_reload(), like `loaded` */
+    const struct hs_conf_result *loaded;
+    void (*report)(void *ctx, const char *directive, const char *sentence);
+    void *ctx;
+};
+
+/* Reports each directive that was edited since the start, is not in effect, and is not reloaded. */
+void hs_conf_report_changes(const struct hs_conf_changes *x);
+
 /* Appends a warning to r->warnings, prefixed with the location `at`. */
 void hs_conf_warn(struct hs_conf_result *r, const struct hs_conf_place *at, const char *text);
 
@@ -249,6 +264,9 @@ static inline bool hs_conf_has_key(const struct hs_conf *c)
 
 /* The cluster's name as the bus carries it; 0 for none. */
 uint32_t hs_conf_name_hash(const struct hs_conf *c);
+
+/* The client port, if that is not the default but a seed has the default port. Otherwise 0. */
+uint16_t hs_conf_port_unlike_seed(const struct hs_conf *c);
 
 /* Takes the next address from a list such as dns_bind. False at the end. */
 bool hs_conf_next_address(const char **list, char ip[HS_IP_LEN], bool *is_optional);

@@ -68,12 +68,15 @@ struct hs_health_agent {
 struct hs_health_facts {
     const struct hs_topo *topo;       /* the monitored cluster, or else this node's own */
     const struct hs_catalog *catalog; /* the services in `topo`; NULL if unknown */
+    const char *cluster_name;         /* for display; NULL or "" for none */
     int64_t node_timeout_ms;
     bool expects_slots; /* this node is a guard or a sidecar */
     bool owes_list;     /* this node serves DNS and should have the member list by now */
     int64_t silent_ms, save_waits_ms;   /* age of the snapshot; age of the pending save, or 0 */
     const char *save_file, *save_error; /* save_error is NULL while saves succeed */
     const char *join_error; /* why the last `join` attempt failed; NULL or "" for none */
+    uint16_t other_port;    /* this node's port, if that is not 6379 but a seed's port is; or 0 */
+    const char *reload_error, *restart_for; /* see struct hs_commands_reload; NULL or "" for none */
     const struct hs_guard_io_crash *crashes;
     uint32_t crashes_n;
     const struct hs_topo_node *focus; /* a node whose problems are always listed, or NULL */
@@ -117,6 +120,7 @@ enum hs_health_severity {
     X(REPLICA_DIVERGED, "replica-diverged", IMPAIRED, "has diverged from its master") \
     X(SERVER_UNREACHABLE, "agent-server-unreachable", IMPAIRED, "A local server does not answer") \
     X(SAVE_HANGS, "save-hangs", IMPAIRED, "This node's disk hangs") \
+    X(RELOAD_FAILED, "reload-failed", IMPAIRED, "The last reload failed") \
     X(GUARD_OFF, "guard-off", UNPROTECTED, "This guard is turned off") \
     X(GUARD_OBSERVES, "guard-observes", UNPROTECTED, "This guard only observes") \
     X(PAUSED, "guards-paused", UNPROTECTED, "The guards are paused") \
@@ -144,6 +148,7 @@ enum hs_health_severity {
     X(SHARED_HOST, "shared-host", ADVICE, "Too much depends on one host") \
     X(SHARED_ZONE, "shared-zone", ADVICE, "Too much depends on one zone") \
     X(SAVE_FAILS, "save-fails", ADVICE, "This node cannot save its state") \
+    X(RESTART_NEEDED, "restart-needed", ADVICE, "Changed settings are not in effect") \
     X(MONITOR, "monitor", ADVICE, "Monitor") \
     X(SERVER_LINK, "server-link", ADVICE, "Connections to servers") \
     X(GUARD_SETTING, "guard-setting", ADVICE, "Settings of the guards") \

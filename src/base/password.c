@@ -42,6 +42,21 @@ static size_t word_secret_len(const char *p)
     return 0;
 }
 
+/* The length of a shared key or a private PEM key that starts at p, or 0. A truncated key counts
+ * too. */
+static size_t key_len(const char *p)
+{
+    enum { ID_OFF = 8, ID_LEN = 8, SECRET_OFF = ID_OFF + ID_LEN + 1, SECRET_MIN = 16 };
+    static const char hex[] = "0123456789abcdefABCDEF", pem[] = "PRIVATE KEY-----";
+    if (strncmp(p, pem, strlen(pem)) == 0)
+        return strlen(p);
+    if (strncasecmp(p, "hearsay-", ID_OFF) != 0 || strspn(p + ID_OFF, hex) != ID_LEN ||
+        p[SECRET_OFF - 1] != '-')
+        return 0;
+    size_t n = strspn(p + SECRET_OFF, hex);
+    return n >= SECRET_MIN ? SECRET_OFF + n : 0;
+}
+
 const char *hs_redact(const char *text, char *out, size_t size)
 {
     size_t used = 0;
@@ -59,6 +74,8 @@ const char *hs_redact(const char *text, char *out, size_t size)
         } else if (*p != '\'' && (used == 0 || strchr(" \t'", out[used - 1]) != NULL)) {
             secret_n = word_secret_len(p);
         }
+        if (secret_n == 0)
+            secret_n = key_len(p);
         if (secret_n > 0 && used + sizeof(MASK) > size)
             break;
         size_t n = secret_n > 0 ? strlen(MASK) : 1;

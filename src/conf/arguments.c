@@ -19,6 +19,8 @@ static bool is_file_behind(const struct hs_arg *args, int n)
     int words_max = strcasecmp(args[0].p, "service") == 0 ? 4 : conf_is_tags(&args[0]) ? 3 : 2;
     if (n <= words_max || strcasecmp(args[0].p, "loadmodule") == 0 || conf_may_be_secret(args[0].p))
         return false;
+    if (conf_is_tags(&args[0]) && strchr(last, '=') != NULL)
+        return false;
     return last[0] == '/' || strncmp(last, "./", 2) == 0 || strncmp(last, "../", 3) == 0 ||
            (dot != NULL && strcmp(dot, ".conf") == 0) ||
            (stat(last, &st) == 0 && S_ISREG(st.st_mode));
@@ -182,6 +184,7 @@ static void warn_loopback(struct conf_loader *l)
 int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result *r)
 {
     char real[PATH_MAX];
+    struct stat st;
     *r = (struct hs_conf_result){.mode = HS_CONF_RUN};
     hs_conf_defaults(c);
     if (getcwd(c->started_in, sizeof(c->started_in)) == NULL)
@@ -194,6 +197,8 @@ int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result
             return -1;
         if (!standard && realpath(argv[1], real) != NULL)
             snprintf(r->file, sizeof(r->file), "%s", real);
+        memcpy(c->file_tags, c->announce_tags, sizeof(c->file_tags));
+        r->is_from_pipe = standard || stat(argv[1], &st) != 0 || !S_ISREG(st.st_mode);
         first = 2;
     }
     if (argc > first && !options(&l, argc - first, argv + first))
@@ -206,39 +211,18 @@ int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result
     return 0;
 }
 
-/* The process has entered `dir` since its start. Standard input or a pipe cannot be read twice. */
-static bool load_again(struct conf_loader *l, int argc, char **argv)
+/* The process has entered `dir` since its start. */
+bool conf_load_again(struct conf_loader *l, int argc, char **argv)
 {
     char path[HS_PATH_MAX + PATH_MAX];
-    struct stat st;
-    if (strncmp(argv[1], "--", 2) == 0)
-        return options(l, argc - 1, argv + 1);
+    int first = strncmp(argv[1], "--", 2) == 0 ? 1 : 2;
     bool is_relative = argv[1][0] != '/';
     snprintf(path, sizeof(path), "%s%s%s", is_relative ? l->from : "", is_relative ? "/" : "",
              argv[1]);
-    if (strcmp(argv[1], "-") == 0 || (stat(path, &st) == 0 && !S_ISREG(st.st_mode)))
-        return conf_refuse(l, "'%.200s' is not a regular file, so it cannot be read again",
-                           argv[1]);
-    return conf_load_file(l, path) && options(l, argc - 2, argv + 2);
-}
-
-bool hs_conf_reload_services(const struct hs_conf *running, int argc, char **argv,
-                             struct hs_conf_services *out, char *why, size_t why_n)
-{
-    struct conf_loader l = {.c = hs_reserve(sizeof(*l.c)),
-                            .r = hs_reserve(sizeof(*l.r)),
-                            .place = "command line",
-                            .from = running->started_in};
-    bool is_loaded = false;
-    HS_ASSERT(argc > 1);
-    snprintf(why, why_n, "out of memory");
-    if (l.c != NULL && l.r != NULL) {
-        hs_conf_defaults(l.c);
-        is_loaded = load_again(&l, argc, argv);
-        *out = l.c->services;
-        snprintf(why, why_n, "%s", l.r->why);
-    }
-    hs_free(l.c);
-    hs_free(l.r);
-    return is_loaded;
+    hs_conf_defaults(l->c);
+    if ((first == 2 && !conf_load_file(l, path)) || !options(l, argc - first, argv + first))
+        return false;
+    conf_fleet_defaults(l->c, l->c->fleet, l->r);
+    settle(l);
+    return true;
 }

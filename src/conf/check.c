@@ -145,7 +145,7 @@ static int check_dir(const struct hs_conf *c, const struct complaint *to)
         return complain(to, "dir", "dir '%s': %s", dir, strerror(errno));
     if (!S_ISDIR(st.st_mode))
         return complain(to, "dir", "dir '%s' is not a directory", dir);
-    if (access(c->dir, W_OK | X_OK) != 0) {
+    if (access(c->dir, hs_conf_is_fleet(c) ? X_OK : W_OK | X_OK) != 0) {
         return complain(to, "dir", "dir '%s': %s; %s must be written there", dir, strerror(errno),
                         c->cluster_config_file);
     }
@@ -253,14 +253,20 @@ int hs_conf_check_values(const struct hs_conf *c, char *why, size_t why_n)
     return check_values(c, &to);
 }
 
-int hs_conf_check(const struct hs_conf *c, const struct hs_conf_result *r, char *why, size_t why_n)
+int conf_check_again(const struct hs_conf *c, const struct hs_conf_result *r, char *why,
+                     size_t why_n)
 {
     struct complaint to = {r, why, why_n};
     if (check_values(c, &to) != 0 || check_tls(c, &to) != 0 ||
-        check_script(&to, "notification-script", c->notification_script) != 0 ||
-        check_script(&to, "guard-fence-script", c->guard_fence_script) != 0)
+        check_script(&to, "notification-script", c->notification_script) != 0)
         return -1;
-    return check_dir(c, &to);
+    return check_script(&to, "guard-fence-script", c->guard_fence_script);
+}
+
+int hs_conf_check(const struct hs_conf *c, const struct hs_conf_result *r, char *why, size_t why_n)
+{
+    struct complaint to = {r, why, why_n};
+    return conf_check_again(c, r, why, why_n) != 0 ? -1 : check_dir(c, &to);
 }
 
 void hs_conf_full_path(const char *path, char *buf, size_t n)

@@ -79,6 +79,14 @@ void conf_hosts_text(const struct hs_conf_host *hosts, uint32_t hosts_n, char *b
     }
 }
 
+uint16_t hs_conf_port_unlike_seed(const struct hs_conf *c)
+{
+    for (uint32_t i = 0; i < c->join_n && c->port != CLIENT_PORT; i++)
+        if (c->join[i].port == CLIENT_PORT && c->join[i].bus_port == 0)
+            return c->port;
+    return 0;
+}
+
 bool conf_ports_parse(struct hs_conf *c, const char *text, char *why, size_t why_n)
 {
     uint16_t list[HS_AGENT_FOR_MAX] = {0};

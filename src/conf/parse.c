@@ -83,6 +83,11 @@ static bool is_list(const struct conf_row *row)
            row->kind == CONF_HOSTS || row->kind == CONF_PORTS || row->valid == conf_dns_bind;
 }
 
+static bool is_repeated_flag(const struct conf_loader *l, uint32_t i)
+{
+    return l->line == 0 && l->r->places[i].is_set && l->r->places[i].line == 0;
+}
+
 static void warn_of_value(struct conf_loader *l, const struct conf_row *row, const char *value)
 {
     int64_t v;
@@ -93,6 +98,8 @@ static void warn_of_value(struct conf_loader *l, const struct conf_row *row, con
     if (conf_is_capped(row) && conf_duration(value, "s", &v) && v > row->max)
         conf_warn(l, "'%s %.200s' is above the maximum; using %lld", row->name, value,
                   (long long)row->max);
+    if (row->off == offsetof(struct hs_conf, cluster_name) && value[0] == '\0')
+        conf_warn(l, "cluster-name is empty, so this node talks to any node without a name");
     /* Stock servers take a name, and connect to it. */
     if (row->off == offsetof(struct hs_conf, announce_ip) && value[0] != '\0' &&
         !hs_wire_ip_valid(value))
@@ -111,20 +118,40 @@ static bool ignored(struct conf_loader *l, const char *name, const char *value, 
     return true;
 }
 
-/* Of two lines in a file the last one counts, which who wrote both may not know. */
+/* Of two lines in a file, or of two flags, the last one counts. Their author may not know that. */
 static void warn_of_first(struct conf_loader *l, uint32_t i, const char *before)
 {
     const struct conf_row *row = &conf_table[i];
+    const struct hs_conf_place *earlier = &l->r->places[i];
     struct conf_loader first = *l;
     char now[CONF_VALUE_MAX];
-    first.line = l->r->places[i].line;
-    if (l->file == 0 || l->r->places[i].file != l->file || row->kind == CONF_LIMITS)
-        return;
+    first.line = earlier->line;
     conf_value_get(l->c, row, now, sizeof(now));
-    if (strcmp(before, now) != 0)
+    if (strcmp(before, now) == 0 || row->kind == CONF_LIMITS)
+        return;
+    if (is_repeated_flag(l, i))
+        conf_warn(l, "only the last --%s has an effect%s", row->name,
+                  is_list(row) ? ". List all values after one flag" : "");
+    else if (l->file != 0 && earlier->file == l->file)
         conf_warn(
             &first, "this '%s' has no effect: line %u sets it again, and the last line wins%s",
             row->name, (unsigned)l->line, is_list(row) ? ". List all values on one line" : "");
+}
+
+/* An unset shell variable must not turn a protection off. Release 1.4 accepted the empty values,
+ * so a file from its CONFIG REWRITE only gets a warning. */
+static bool check_not_empty(struct conf_loader *l, const struct conf_row *row, const char *value)
+{
+    const char *effect = row->off == offsetof(struct hs_conf, key_file) ? "leaves the bus open"
+                         : row->off == offsetof(struct hs_conf, fleet)  ? "joins no fleet"
+                                                                        : NULL;
+    if (effect == NULL || value[0] != '\0')
+        return true;
+    if (!l->is_rewritten)
+        return conf_refuse(l, "%s is empty; give a value, or leave the directive out", row->name);
+    conf_warn(l, "%s is empty, so this node %s; give a value, or remove the line", row->name,
+              effect);
+    return true;
 }
 
 /* " (1-100 ms; default 50)" */
@@ -149,7 +176,7 @@ static bool is_spaced_duration(const struct conf_row *row, const char *value)
 
 static bool directive(struct conf_loader *l, const char *name, const char *value, int values_n)
 {
-    char why[256], amounts[128], redacted[256], before[CONF_VALUE_MAX];
+    char why[256], amounts[128], redacted[256], before[CONF_VALUE_MAX], all[2 * CONF_VALUE_MAX];
     if (strcasecmp(name, "include") == 0 && values_n == 1)
         return include(l, value);
     uint32_t i = hs_conf_find(name, strlen(name));
@@ -163,13 +190,18 @@ static bool directive(struct conf_loader *l, const char *name, const char *value
         return conf_refuse(l, "'%.100s %.200s': %s takes %s value%s", name, shown, row->name,
                            is_list(row) ? "at least one" : "one",
                            l->line == 0 && values_n > 1 ? FILE_FIRST : "");
+    if (!check_not_empty(l, row, value))
+        return false;
+    HS_ASSERT(i < HS_CONF_ROWS_MAX);
     conf_value_get(l->c, row, before, sizeof(before));
-    if (!conf_value_set(l->c, row, value, why, sizeof(why))) {
+    bool adds_up = row->off == offsetof(struct hs_conf, join) && is_repeated_flag(l, i);
+    snprintf(all, sizeof(all), "%s%s%s", adds_up ? before : "", adds_up ? " " : "", value);
+    if (!conf_value_set(l->c, row, all, why, sizeof(why))) {
         put_amounts(row, amounts, sizeof(amounts));
         return conf_refuse(l, "'%.100s %.200s': %s%s", name, shown, why, amounts);
     }
-    HS_ASSERT(i < HS_CONF_ROWS_MAX);
-    warn_of_first(l, i, before);
+    if (!adds_up)
+        warn_of_first(l, i, before);
     l->r->places[i] = (struct hs_conf_place){l->file, l->line, true};
     warn_of_value(l, row, value);
     return true;
@@ -232,6 +264,23 @@ static bool load_service(struct conf_loader *l, const struct hs_arg *args, int n
     return why == NULL || conf_refuse(l, "'service %.100s': %s", n > 1 ? args[1].p : "", why);
 }
 
+/* hs_redact() masks a key together with the words by which it is recognized. */
+static bool is_masked(const char *word, const char *sign)
+{
+    char shown[2 * CONF_VALUE_MAX];
+    return strcasestr(word, sign) != NULL && strlen(word) < CONF_VALUE_MAX &&
+           strcasestr(hs_redact(word, shown, sizeof(shown)), sign) == NULL;
+}
+
+/* Values other than passwords appear in the log and in replies. */
+static bool exposes_key(const char *name, const struct hs_arg *args, int n)
+{
+    for (int i = 1; i < n && !conf_may_be_secret(name); i++)
+        if (is_masked(args[i].p, "hearsay-") || is_masked(args[i].p, "PRIVATE KEY"))
+            return true;
+    return false;
+}
+
 bool conf_load_words(struct conf_loader *l, const struct hs_arg *args, int n)
 {
     char name[CONF_VALUE_MAX], value[CONF_VALUE_MAX];
@@ -239,6 +288,11 @@ bool conf_load_words(struct conf_loader *l, const struct hs_arg *args, int n)
         return conf_refuse(l, "the directive's name is too long");
     for (char *p = name; *p != '\0'; p++)
         *p = (char)tolower((unsigned char)*p);
+    if (exposes_key(name, args, n))
+        return conf_refuse(l,
+                           "the value of '%.100s' is a secret key; save the key in a file, and "
+                           "give the path of that file",
+                           name);
     if (strcmp(name, "user") == 0)
         return load_user(l, args + 1, n - 1);
     if (strcmp(name, "service") == 0)
@@ -281,6 +335,7 @@ bool conf_load_text(struct conf_loader *l, const char *text, size_t n)
 {
     size_t at = hs_resp_text_mark(text, n);
     l->line = 1;
+    l->is_rewritten = memmem(text, n, CONF_REWRITE_MARK, strlen(CONF_REWRITE_MARK)) != NULL;
     if (hs_resp_text_is_utf16(text, n))
         return conf_refuse(l, "this is UTF-16 text: save it as UTF-8");
     for (; at < n; l->line++) {

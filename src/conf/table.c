@@ -250,7 +250,8 @@ const struct conf_row conf_table[] = {
     TEXT(CONF_PROCESS, "pidfile", pidfile, NULL, "", ONCE,
          "File that holds the process ID while the node runs."),
     TEXT(CONF_PROCESS, "logfile", logfile, NULL, "", ONCE,
-         "Log file. If it is not set, the log goes to standard output."),
+         "Log file. If it is not set, the log goes to standard output, or to hearsayd.log in 'dir' "
+         "if the node runs in the background without syslog."),
     WORD(CONF_PROCESS, "loglevel", loglevel, loglevels, "notice", LIVE,
          "Lowest severity that is logged."),
     WORD(CONF_PROCESS, "log-format", log_format, log_formats, "plain", LIVE,
@@ -323,8 +324,8 @@ const struct conf_row conf_table[] = {
     {"cluster-announce-tag", "tag", CONF_CLUSTER, CONF_TAGS, FIELD(announce_tags), 0, 0, NULL, NULL,
      "", "", ONCE,
      "A tag of this node, by which applications find it with HEARSAY MEMBERS. Repeat the "
-     "directive for more tags. HEARSAY TAG changes the tags of a running node. KEY=VALUE is "
-     "accepted too."},
+     "directive for more tags, or write KEY=VALUE KEY=VALUE. SIGHUP reloads the tags, and HEARSAY "
+     "TAG changes them on a running node."},
     NUMBER(CONF_CLUSTER, "cluster-databases", NULL, cluster_databases, 1, INT32_MAX, "1",
            "databases", ONCE,
            "Accepted for compatibility with Valkey. The value in effect is always 1."),
@@ -426,7 +427,7 @@ const struct conf_row conf_table[] = {
     OTHER(CONF_GUARD, CONF_HOSTS, "join", join, 0, 0, "", "", ONCE,
           "Client addresses of nodes whose cluster this node joins. With 'monitor' or "
           "'agent-for', list the guards. The list may include this node. Seeds of different "
-          "clusters are refused."),
+          "clusters are refused. Repeated flags add up, and together replace the file's seeds."),
     OTHER(CONF_GUARD, CONF_HOSTS, "monitor", monitor, 0, 0, "", "", ONCE,
           "Client addresses of servers in a Redis or Valkey cluster. The node follows that "
           "cluster without becoming a member. One reachable server is enough."),

@@ -3,18 +3,30 @@
 
 #include <string.h>
 
-/* A value may contain blanks, so the words are taken before they are joined. */
+static const char USAGE[] =
+    "it takes a key and a value, as KEY=VALUE or KEY VALUE; quote a value that has blanks";
+
+static const char *put(char tags[HS_TAGS_SIZE], struct hs_tag tag)
+{
+    enum hs_tags_err err = hs_tags_put(tags, &tag);
+    return err == HS_TAGS_OK ? NULL : hs_tags_err_text(err);
+}
+
+/* A value may contain blanks, so the words are taken before they are joined. A key has no '=', so
+ * the first word tells the two forms apart. */
 const char *conf_tags_add(char tags[HS_TAGS_SIZE], const struct hs_arg *args, int n)
 {
-    const char *equals = n == 1 ? memchr(args[0].p, '=', args[0].n) : NULL;
-    if (n != 2 && equals == NULL)
-        return "it takes a key and a value, as KEY=VALUE or KEY VALUE; quote a value that has "
-               "blanks";
-    size_t key_n = equals != NULL ? (size_t)(equals - args[0].p) : args[0].n;
-    struct hs_arg value =
-        equals != NULL ? (struct hs_arg){.p = equals + 1, .n = args[0].n - key_n - 1} : args[1];
-    enum hs_tags_err err = hs_tags_put(tags, &(struct hs_tag){args[0].p, value.p, key_n, value.n});
-    return err == HS_TAGS_OK ? NULL : hs_tags_err_text(err);
+    const char *wrong = n > 0 ? NULL : USAGE;
+    if (n == 2 && memchr(args[0].p, '=', args[0].n) == NULL)
+        return put(tags, (struct hs_tag){args[0].p, args[1].p, args[0].n, args[1].n});
+    for (const struct hs_arg *a = args; a < args + n && wrong == NULL; a++) {
+        const char *equals = memchr(a->p, '=', a->n);
+        if (equals == NULL)
+            return USAGE;
+        size_t key_n = (size_t)(equals - a->p);
+        wrong = put(tags, (struct hs_tag){a->p, equals + 1, key_n, a->n - key_n - 1});
+    }
+    return wrong;
 }
 
 size_t conf_tag_text(const struct hs_tag *tag, char text[CONF_TAG_TEXT_MAX])

@@ -32,6 +32,9 @@ enum { /* exit codes */
        DAEMON_BROKEN = 3,  /* an invariant */
 };
 
+/* The log of a node that runs in the background without `logfile`; it is in `dir`. */
+#define DAEMON_OWN_LOG "hearsayd.log"
+
 enum { DAEMON_CONNS_SPARE = 64 }; /* places of each reactor: handshakes, strangers */
 
 /* A guard or an agent. */
@@ -47,7 +50,11 @@ struct daemon_file { /* that this process created, and removes at exit */
 
 struct daemon {
     struct hs_conf conf;
+    struct hs_conf started; /* conf as it was loaded, before start-up adjusted it */
     struct hs_conf_result loaded;
+    char configured_tags[HS_TAGS_SIZE]; /* as of the last successful reload */
+    char ordered_tags[2][HS_TAGS_SIZE]; /* lent to the owner thread */
+    uint32_t tag_orders_n;
     char **argv; /* SIGHUP reads the configuration again */
     int argc;
     uint32_t reactors_n, conns_max; /* conns_max: of one reactor */
@@ -81,6 +88,7 @@ struct daemon {
     struct hs_dns *dns;       /* NULL: dns-port is 0 */
     struct hs_checks *checks; /* NULL until the node has a service */
     bool has_logfile;
+    off_t own_log_from; /* where this run begins in DAEMON_OWN_LOG; -1 if that file is not used */
     bool skips_pidfile, skips_unixsocket; /* another process uses them */
     struct daemon_file pidfile, unixsocket;
 
@@ -110,6 +118,7 @@ enum daemon_reader {
     READER_MONITOR,
     READER_CHECKS,
     READER_DNS,
+    READER_MAIN,
     READER_AGENT,
     READER_SERVER_POLLERS, /* the first of agent_for_n; the agent counts on from its own number */
 };
@@ -129,11 +138,14 @@ int daemon_fail(const struct daemon *d, int code, const char *fmt, ...)
 bool daemon_options(struct daemon *d, int argc, char **argv, int *code);
 void daemon_count_reactors(struct daemon *d);
 
+/* log_file.c. Both return an exit code; the check creates no file. */
+int daemon_open_log(struct daemon *d);
+int daemon_check_log(const struct daemon *d);
+/* For the parent of a daemon: prints what the start-up has written to DAEMON_OWN_LOG. */
+void daemon_show_own_log(const struct daemon *d);
+
 /* environ.c: in this order. Each returns an exit code. */
 int daemon_enter_dir(struct daemon *d);
-int daemon_open_log(struct daemon *d);
-/* Whether that would work, without making the file. */
-int daemon_check_log(const struct daemon *d);
 int daemon_detach(struct daemon *d);
 /* For d->reactors_n. Lowers what nobody asked for to what the limit allows. */
 int daemon_raise_fd_limit(struct daemon *d);
@@ -155,20 +167,23 @@ bool daemon_witness(void *agent, const struct hs_lease_request *q, struct hs_lea
 /* keys.c */
 /* Loads what TLS needs, if it is asked for. */
 int daemon_load_keys(struct daemon *d);
-/* From the same files again; the old keys go on serving if the new ones are no good. */
-void daemon_reload_keys(struct daemon *d);
+/* Reads the same files again. On false, sets `why`, and the old keys stay in use. */
+bool daemon_reload_keys(struct daemon *d, char *why, size_t why_n);
 
 /* shared_keys.c. Each does nothing without cluster-key-file. */
 int daemon_load_keyring(struct daemon *d);
-void daemon_reload_keyring(struct daemon *d);
+bool daemon_reload_keyring(struct daemon *d, char *why, size_t why_n);
 /* Tells the members which keys this node has. */
 void daemon_announce_keys(struct daemon *d);
 
 /* discovery.c */
 int daemon_discovery_start(struct daemon *d);
 void daemon_discovery_stop(struct daemon *d);
-/* After an error in the configuration, the services stay as they are. */
-void daemon_reload_services(struct daemon *d);
+/* Replaces the services. Returns an exit code. */
+int daemon_check_services(struct daemon *d, const struct hs_conf_services *services);
+
+/* reload.c: everything that SIGHUP does. */
+void daemon_reload(struct daemon *d);
 
 /* orders.c */
 /* False if the owner thread is stalled. */

@@ -1,5 +1,4 @@
-/* discovery.c - starts and stops the service checks and the DNS server, and reloads the services.
- */
+/* discovery.c - starts and stops the service checks and the DNS server. */
 #include "daemon_int.h"
 
 static bool announce(void *daemon, const char *services)
@@ -22,7 +21,7 @@ static void *run_dns(void *dns)
 }
 
 /* The thread starts with the first service. */
-static int check_services(struct daemon *d, const struct hs_conf_services *services)
+int daemon_check_services(struct daemon *d, const struct hs_conf_services *services)
 {
     const struct hs_checks_conf conf = {d->snapshot, daemon_reader(d, READER_CHECKS), announce, d};
     if (d->checks == NULL && services->n == 0)
@@ -39,7 +38,7 @@ static int check_services(struct daemon *d, const struct hs_conf_services *servi
 
 int daemon_discovery_start(struct daemon *d)
 {
-    int code = check_services(d, &d->conf.services);
+    int code = daemon_check_services(d, &d->conf.services);
     if (code != DAEMON_OK || d->dns == NULL)
         return code;
     code = daemon_start_thread(d, &d->dns_thread, "dns", run_dns, d->dns);
@@ -57,16 +56,4 @@ void daemon_discovery_stop(struct daemon *d)
         hs_dns_stop(d->dns);
         pthread_join(d->dns_thread, NULL);
     }
-}
-
-void daemon_reload_services(struct daemon *d)
-{
-    struct hs_conf_services services;
-    char why[sizeof(d->loaded.why)];
-    if (d->loaded.files_n == 0)
-        return; /* only flags were given, and those cannot have changed */
-    if (!hs_conf_reload_services(&d->conf, d->argc, d->argv, &services, why, sizeof(why)))
-        hs_log(HS_LOG_WARNING, "The services stay as they are: %s", why);
-    else if (check_services(d, &services) == DAEMON_OK && d->checks != NULL)
-        hs_log(HS_LOG_NOTICE, "Reloaded the services; this node has %u.", services.n);
 }

@@ -1,10 +1,9 @@
-/* environ.c - the process: its directory, log, terminal, limits and pid file. */
+/* environ.c - the process: its directory, terminal, limits and pid file. */
 #include "daemon_int.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +25,7 @@ int daemon_enter_dir(struct daemon *d)
     char *dir = d->conf.dir;
     char full[2 * HS_PATH_MAX];
     hs_conf_full_path(dir, full, sizeof(full));
-    if (chdir(dir) != 0 || access(".", W_OK | X_OK) != 0)
+    if (chdir(dir) != 0 || (!hs_conf_is_fleet(&d->conf) && access(".", W_OK | X_OK) != 0))
         return daemon_fail(
             d, DAEMON_REFUSED,
             "The directory '%s' cannot be used: %s. nodes.conf has to be written there: create the "
@@ -36,42 +35,6 @@ int daemon_enter_dir(struct daemon *d)
     char absolute[HS_PATH_MAX];
     if (getcwd(absolute, sizeof(absolute)) != NULL)
         memcpy(dir, absolute, sizeof(absolute));
-    return DAEMON_OK;
-}
-
-static int refuse_log(const struct daemon *d, int err)
-{
-    return daemon_fail(d, DAEMON_REFUSED, "Cannot open the log file '%s': %s. Change 'logfile'.",
-                       d->conf.logfile, strerror(err));
-}
-
-int daemon_check_log(const struct daemon *d)
-{
-    char copy[HS_PATH_MAX];
-    if (d->conf.logfile[0] == '\0' || access(d->conf.logfile, W_OK) == 0)
-        return DAEMON_OK;
-    int err = errno;
-    memcpy(copy, d->conf.logfile, sizeof(copy));
-    if (err == ENOENT && access(dirname(copy), W_OK | X_OK) == 0)
-        return DAEMON_OK; /* it would be made */
-    return refuse_log(d, err);
-}
-
-int daemon_open_log(struct daemon *d)
-{
-    hs_log_set_level(d->conf.loglevel);
-    hs_log_set_format(d->conf.log_format);
-    int err = hs_log_open(d->conf.logfile);
-    if (err != 0)
-        return refuse_log(d, -err);
-    d->has_logfile = d->conf.logfile[0] != 0;
-    if (d->conf.syslog_enabled) {
-        err = hs_log_syslog(d->conf.syslog_ident, d->conf.syslog_facility);
-        if (err != 0)
-            hs_log(HS_LOG_WARNING,
-                   "syslog-enabled is yes, but no syslog daemon listens at /dev/log: %s.",
-                   strerror(-err));
-    }
     return DAEMON_OK;
 }
 
@@ -101,8 +64,12 @@ int daemon_detach(struct daemon *d)
     if (pid < 0)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot daemonize: fork: %s.", strerror(errno));
     close(fds[pid == 0 ? 0 : 1]);
-    if (pid > 0)
-        _exit(wait_for_child(fds[0]));
+    if (pid > 0) {
+        int code = wait_for_child(fds[0]);
+        if (code == DAEMON_OK)
+            daemon_show_own_log(d);
+        _exit(code);
+    }
     d->parent_fd = fds[1];
     setsid();
     return DAEMON_OK;

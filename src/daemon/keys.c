@@ -35,16 +35,14 @@ int daemon_load_keys(struct daemon *d)
     return DAEMON_OK;
 }
 
-void daemon_reload_keys(struct daemon *d)
+bool daemon_reload_keys(struct daemon *d, char *why, size_t why_n)
 {
-    char why[1024];
     if (d->tls == NULL)
-        return;
-    struct hs_tls_keys *keys = hs_tls_load_again(d->tls, why, sizeof(why));
-    if (keys == NULL) {
-        hs_log(HS_LOG_WARNING, "TLS keeps its old certificates and keys: %s.", why);
-        return;
-    }
+        return true;
+    struct hs_tls_keys *keys = hs_tls_load_again(d->tls, why, why_n);
+    if (keys == NULL)
+        return false;
     tell(keys, "loaded again");
     hs_tls_adopt(d->tls, keys);
+    return true;
 }

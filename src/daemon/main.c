@@ -114,7 +114,7 @@ static int serve(struct daemon *d)
 
 int main(int argc, char **argv)
 {
-    static struct daemon d = {.parent_fd = -1};
+    static struct daemon d = {.parent_fd = -1, .own_log_from = -1};
     int code = DAEMON_OK;
     d.argc = argc;
     d.argv = argv;

@@ -51,6 +51,8 @@ static int load(struct daemon *d, int argc, char **argv)
         fprintf(stderr, "hearsayd: %s\n", d->loaded.why);
         return DAEMON_BAD_CONF;
     }
+    hs_conf_copy(&d->started, &d->conf);
+    memcpy(d->configured_tags, d->conf.announce_tags, sizeof(d->configured_tags));
     if (d->loaded.mode == HS_CONF_HELP || d->loaded.mode == HS_CONF_VERSION)
         return DAEMON_OK;
     /* Before the check, which looks into the directory too: for it a directory

@@ -38,17 +38,15 @@ void daemon_announce_keys(struct daemon *d)
                                "keys this node has. Send SIGHUP again.");
 }
 
-void daemon_reload_keyring(struct daemon *d)
+bool daemon_reload_keyring(struct daemon *d, char *why, size_t why_n)
 {
-    char why[1024];
     if (d->keyring == NULL)
-        return;
-    if (!hs_keyring_load(d->keyring, d->conf.key_file, why, sizeof(why))) {
-        hs_log(HS_LOG_WARNING, "The loaded keys stay in force: %s.", why);
-        return;
-    }
+        return true;
+    if (!hs_keyring_load(d->keyring, d->conf.key_file, why, why_n))
+        return false;
     log_keys(d);
     daemon_announce_keys(d);
     for (uint32_t r = 0; r < d->reactors_n; r++)
         hs_net_wake(d->net, r);
+    return true;
 }

@@ -108,15 +108,8 @@ void daemon_signals_wait(struct daemon *d)
             daemon_watchdog_beat(d);
             due_ms = hs_clock().mono.ms + beat_ms;
         }
-        if (signal == SIGHUP) {
-            hs_log_reopen();
-            daemon_reload_keys(d);
-            daemon_reload_keyring(d);
-            daemon_reload_services(d);
-            if (d->metrics != NULL)
-                hs_http_renew(d->metrics);
-            continue;
-        }
+        if (signal == SIGHUP)
+            daemon_reload(d);
         if (signal == SIGCHLD)
             reap(d);
         if (signal == SIGTERM || signal == SIGINT) {

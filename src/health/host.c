@@ -25,9 +25,23 @@ static void judge_process(struct assessment *a)
         health_add(a, HS_HEALTH_SAVE_FAILS, NULL, "",
                    a->guard != NULL ? "this guard cannot save its state, and may forget a pause or "
                                       "the cluster when it restarts: %s"
-                                    : "this node cannot save its state, and neither votes nor "
-                                      "takes a new epoch until it can: %s",
+                   : a->topo->is_fleet ? "this member cannot save its state, so a restart loses a "
+                                         "drain, changed tags and perhaps its ID: %s"
+                                       : "this node cannot save its state, and neither votes nor "
+                                         "takes a new epoch until it can: %s",
                    error);
+}
+
+static void judge_reload(struct assessment *a)
+{
+    const struct hs_health_facts *f = a->facts;
+    if (f->reload_error != NULL && f->reload_error[0] != '\0')
+        health_add(a, HS_HEALTH_RELOAD_FAILED, NULL,
+                   "Correct the file and send SIGHUP, because a restart would fail too",
+                   "the last reload failed: %s", f->reload_error);
+    if (f->restart_for != NULL && f->restart_for[0] != '\0')
+        health_add(a, HS_HEALTH_RESTART_NEEDED, NULL, "Restart the node",
+                   "the last reload could not apply these changed directives: %s", f->restart_for);
 }
 
 static void judge_local_server(struct assessment *a, const struct hs_agent_server *s)
@@ -58,6 +72,7 @@ void health_judge_host(struct assessment *a)
 {
     const struct hs_health_agent *agent = a->facts->agent;
     judge_process(a);
+    judge_reload(a);
     if (agent == NULL)
         return;
     for (uint32_t i = 0; i < agent->servers_n; i++)

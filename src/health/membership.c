@@ -17,6 +17,17 @@ static const struct hs_topo_node *find_unlisting_member(const struct hs_topo *t)
     return found;
 }
 
+static void add_join_error(struct assessment *a, const char *error)
+{
+    if (a->topo->is_fleet && a->facts->other_port != 0)
+        health_add(a, HS_HEALTH_NOT_JOINED, NULL, "",
+                   "this node cannot join: %.330s. A seed without a port means port 6379; write "
+                   "HOST:%u if the seed uses this node's port",
+                   error, a->facts->other_port);
+    else
+        health_add(a, HS_HEALTH_NOT_JOINED, NULL, "", "this node cannot join: %s", error);
+}
+
 void health_judge_membership(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;
@@ -29,10 +40,11 @@ void health_judge_membership(struct assessment *a)
         health_add(a, HS_HEALTH_NOT_JOINED, NULL, "Restart the node to join again",
                    "this node has left its fleet");
     else if (is_alone && error != NULL && error[0] != '\0')
-        health_add(a, HS_HEALTH_NOT_JOINED, NULL, "", "this node cannot join: %s", error);
+        add_join_error(a, error);
     else if (is_alone && t->is_rejected)
-        health_add(a, HS_HEALTH_NOT_JOINED, NULL, "Compare its key file with that of the members",
-                   "this node cannot join: its former members refuse its key or certificate");
+        health_add(a, HS_HEALTH_NOT_JOINED, NULL, "The log has the reason",
+                   "this node cannot join: TLS with its former members fails. They may refuse its "
+                   "key, its certificate or its TLS settings");
     else if (is_alone && t->was_removed)
         health_add(a, HS_HEALTH_NOT_JOINED, NULL, "The node joins again when any ban has ended",
                    "the fleet has reaped or forgotten this node");

@@ -134,7 +134,8 @@ struct sample {
 };
 
 struct hs_commands {
-    struct hs_lock *join_lock; /* of join_error */
+    struct hs_lock *join_lock; /* of join_error and reload */
+    struct hs_commands_reload reload;
     char join_error[HS_COMMANDS_JOIN_LEN];
     struct hs_commands_conf conf;
     struct reactor *reactors;

@@ -1,0 +1,128 @@
+/* reload.c - SIGHUP: reopens the log, and reloads the keys, the services and the tags.
+ *
+ * The key files and the configuration succeed or fail independently. The health report shows the
+ * outcome until the next reload.
+ */
+#include "daemon_int.h"
+
+#include <stdio.h>
+
+struct reload {
+    struct hs_conf written;
+    struct hs_conf_result loaded;
+};
+
+static void fail(struct hs_commands_reload *outcome, const char *effect, const char *why)
+{
+    hs_log(HS_LOG_WARNING, "%s: %s.", effect, why);
+    if (outcome->error[0] == '\0')
+        snprintf(outcome->error, sizeof(outcome->error), "%.*s", (int)sizeof(outcome->error) - 1,
+                 why);
+}
+
+static void note_change(void *ctx, const char *directive, const char *sentence)
+{
+    struct hs_commands_reload *outcome = ctx;
+    size_t n = strlen(outcome->restart_for);
+    hs_log(HS_LOG_WARNING, "%s.", sentence);
+    if (n + strlen(directive) + 2 < sizeof(outcome->restart_for))
+        snprintf(outcome->restart_for + n, sizeof(outcome->restart_for) - n, "%s%s",
+                 n > 0 ? ", " : "", directive);
+}
+
+/* The tags of `tags` that `others` lacks: with any value, or with the same value. */
+static void subtract(char out[HS_TAGS_SIZE], const char *tags, const char *others, bool by_key)
+{
+    struct hs_tag tag, other;
+    out[0] = '\0';
+    while (hs_tags_next(&tags, &tag))
+        if (by_key ? !hs_tags_find(others, tag.key, tag.key_n, &other)
+                   : !hs_tags_have(others, &tag))
+            hs_tags_put(out, &tag); /* a subset always fits */
+}
+
+/* The owner borrows the text. It has finished with one order when it accepts the next, so two
+ * buffers are enough. */
+static bool order_tags(struct daemon *d, enum hs_cmd_type type, const char tags[HS_TAGS_SIZE])
+{
+    char *lent = memcpy(d->ordered_tags[d->tag_orders_n % 2], tags, strlen(tags) + 1);
+    bool is_ordered = daemon_order(d, &(struct hs_cmd){.type = type, .tags = lent});
+    d->tag_orders_n += is_ordered;
+    return is_ordered;
+}
+
+/* As at a start, only the edits are applied, so other changes by HEARSAY TAG stay. `tags` begins
+ * as the tags in effect. Returns NULL, or why the edits were not applied. */
+static const char *apply_tags(struct daemon *d, char tags[HS_TAGS_SIZE], const char *written)
+{
+    char removed[HS_TAGS_SIZE], changed[HS_TAGS_SIZE];
+    subtract(removed, d->configured_tags, written, true);
+    subtract(changed, written, d->configured_tags, false);
+    if (removed[0] == '\0' && changed[0] == '\0')
+        return NULL;
+    enum hs_tags_err err = hs_tags_follow(tags, d->configured_tags, written);
+    if (err != HS_TAGS_OK)
+        return hs_tags_err_text(err);
+    if ((removed[0] != '\0' && !order_tags(d, HS_CMD_TAGS_DEL, removed)) ||
+        (changed[0] != '\0' && !order_tags(d, HS_CMD_TAGS_SET, changed)))
+        return "the owner thread is stalled";
+    memcpy(d->configured_tags, written, HS_TAGS_SIZE);
+    hs_store_set_configured_tags(d->store, written);
+    hs_log(HS_LOG_NOTICE, "Reloaded the tags; this node has %zu.", hs_tags_count(tags));
+    return NULL;
+}
+
+static void apply(struct daemon *d, const struct reload *r, struct hs_commands_reload *outcome)
+{
+    char tags[HS_TAGS_SIZE];
+    uint32_t reader = daemon_reader(d, READER_MAIN);
+    const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
+    snprintf(tags, sizeof(tags), "%s", hs_topo_tags(&view->topo->nodes[0]));
+    hs_conf_report_changes(&(struct hs_conf_changes){.started = &d->started,
+                                                     .running = &view->conf,
+                                                     .written = &r->written,
+                                                     .loaded = &r->loaded,
+                                                     .report = note_change,
+                                                     .ctx = outcome});
+    hs_snapshot_end(d->snapshot, reader);
+    const char *why = apply_tags(d, tags, r->written.announce_tags);
+    if (why != NULL)
+        fail(outcome, "The tags stay as they are", why);
+    if (daemon_check_services(d, &r->written.services) != DAEMON_OK)
+        fail(outcome, "The services are not checked", "the thread for the checks cannot start");
+    else if (d->checks != NULL)
+        hs_log(HS_LOG_NOTICE, "Reloaded the services; this node has %u.", r->written.services.n);
+}
+
+static void reload_configuration(struct daemon *d, struct hs_commands_reload *outcome)
+{
+    if (d->loaded.files_n == 0)
+        return; /* only flags were given, and those cannot have changed */
+    if (d->loaded.is_from_pipe) {
+        hs_log(HS_LOG_WARNING, "The services and tags stay as they are: the configuration is not a "
+                               "regular file, so it cannot be read again.");
+        return;
+    }
+    struct reload *r = hs_reserve(sizeof(*r));
+    if (r != NULL && hs_conf_reload(&d->started, d->argc, d->argv, &r->written, &r->loaded))
+        apply(d, r, outcome);
+    else
+        fail(outcome, "The services and tags stay as they are",
+             r != NULL ? r->loaded.why : "out of memory");
+    hs_free(r);
+}
+
+void daemon_reload(struct daemon *d)
+{
+    struct hs_commands_reload outcome = {0};
+    char why[1024];
+    hs_log_reopen();
+    if (!daemon_reload_keys(d, why, sizeof(why)))
+        fail(&outcome, "TLS keeps its old certificates and keys", why);
+    if (!daemon_reload_keyring(d, why, sizeof(why)))
+        fail(&outcome, "The loaded keys stay in force", why);
+    reload_configuration(d, &outcome);
+    hs_commands_set_reload(d->admin, &outcome);
+    if (d->metrics != NULL)
+        hs_http_renew(d->metrics);
+}
