@@ -75,6 +75,10 @@ class Terminal(DiscoveryCase):
         self.becomes(self.log.read_text, f"{host(1)}:80\n")
         node.call("HEARSAY", "TAG", "DEL", "service")
         self.becomes(self.log.read_text, "")
+        node.call("HEARSAY", "TAG", "SET", "service", "web")
+        self.becomes(self.log.read_text, f"{host(1)}:80\n")
+        node.stop()
+        self.becomes(self.log.read_text, "")
 
 
 if __name__ == "__main__":

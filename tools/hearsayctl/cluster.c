@@ -86,6 +86,7 @@ void cluster_parse(struct cluster *c, const struct server *s, struct hs_reply re
                                                    : CLUSTER_UNKNOWN,
         .monitors = reply_field(reply, "monitors").number != 0,
         .is_fleet = reply_field(reply, "fleet").n > 0,
+        .is_drained = reply_field(reply, "drained").number != 0,
         .is_watch_only = reply_field(reply, "watch-only").number != 0,
         .own_port =
             (uint16_t)reply_field(reply, s->remote.conn.tls != NULL ? "tls-port" : "port").number,

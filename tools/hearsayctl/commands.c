@@ -31,7 +31,8 @@ const struct command commands[] = {
      "switchover 127.0.0.1:7001"},
     {"members", "", "GXwM", 0, 0, run_members, "List the members and their tags.",
      "The members must match all filters. The states are ok, pfail, fail and left. With a guard,\n"
-     "the members are the guards and agents.",
+     "the members are the guards and agents. A warning on standard error says if the node has not\n"
+     "joined, or if its list may be incomplete.",
      "members --tag service=web --state ok"},
     {"tag", " set|del TAG...", "", 2, INT_MAX, run_tag, "Change the tags of the node.",
      "Use 'set KEY=VALUE...' or 'del KEY...'. A node has up to 512 bytes of keys and values, and\n"
@@ -60,7 +61,8 @@ const struct command commands[] = {
      "The command needs no node.", "keygen"},
     {"keys", "", "wM", 0, 0, run_keys, "Show which members have which shared keys.",
      "The exit status is 0 only if all members that have not left have the same keys, and connect\n"
-     "with the same key. Wait for that after each step of a rotation.",
+     "with the same key. Wait for that after each step of a rotation. Members that have left\n"
+     "are named, but not checked. A node without the complete member list gives the status 1.",
      "keys"},
     {"pause", " DURATION [REASON]", "", 1, INT_MAX, run_pause,
      "Stop all guards from failing over, for up to 7d.",

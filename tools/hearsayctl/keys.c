@@ -1,5 +1,6 @@
 /* keys.c - the keygen and keys commands. */
 #include "membership.h"
+#include "standing.h"
 
 #include "hearsay/keyring.h"
 
@@ -15,6 +16,7 @@ struct key {
 
 struct survey {
     struct hs_reply members;
+    struct standing standing;
     struct key *keys;
     uint32_t keys_n, members_n;
 };
@@ -90,6 +92,23 @@ static void print_differences(const struct survey *s, const struct key *key)
     }
 }
 
+/* A stopped member reads its key file when it starts, so its last known keys prove nothing. */
+static void print_stopped(const struct survey *s)
+{
+    for (struct hs_reply rest = s->members, member; hs_reply_shift(&rest, &member);) {
+        struct hs_reply name = reply_field(member, "name"), state = reply_field(member, "state");
+        struct hs_reply address = reply_field(member, "address");
+        if (!hs_reply_equals(&state, "left"))
+            continue;
+        if (output_is_json())
+            json_text(NULL, address.text, address.n);
+        else
+            say_line(YELLOW,
+                     "%.*s%s%.*s (left) is not checked: update its key file before it returns",
+                     REPLY_TEXT(name), name.n > 0 ? " " : "", REPLY_TEXT(address));
+    }
+}
+
 static void print_json(const struct survey *s, bool agree)
 {
     json_open(NULL, '{');
@@ -107,6 +126,10 @@ static void print_json(const struct survey *s, bool agree)
         json_close('}');
     }
     json_close(']');
+    json_open("unchecked", '[');
+    print_stopped(s);
+    json_close(']');
+    json_bool("complete", s->standing.has_list);
     json_close('}');
 }
 
@@ -123,25 +146,29 @@ static void print_table(const struct survey *s)
     table_print(&t);
     for (const struct key *key = s->keys; key < s->keys + s->keys_n; key++)
         print_differences(s, key);
+    print_stopped(s);
 }
 
 enum exit_status run_keys(const struct options *o)
 {
     struct server server;
     server_open(&server, o, NULL, 0);
-    struct survey s = {.members = server_call(&server, WORDS("HEARSAY", "MEMBERS"))};
+    struct survey s = {.standing = standing_ask(&server)};
+    s.members = server_call(&server, WORDS("HEARSAY", "MEMBERS"));
     if (s.members.type != HS_REPLY_ARRAY || s.members.number > UINT16_MAX)
         die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY MEMBERS", server.address);
+    standing_update(&s.standing, s.members);
     count_keys(&s);
     if (s.keys_n == 0)
         die(EXIT_REFUSED, "%s has no cluster-key-file, or has left its fleet", server.address);
-    bool agree = s.keys[0].first_n == s.members_n;
+    bool agree = s.standing.has_list && s.keys[0].first_n == s.members_n;
     for (uint32_t i = 0; i < s.keys_n; i++)
         agree = agree && s.keys[i].held_n == s.members_n;
     if (output_is_json())
         print_json(&s, agree);
     else
         print_table(&s);
+    standing_warn(&s.standing, &server);
     free(s.keys);
     server_close(&server);
     return agree ? EXIT_OK : EXIT_REFUSED;

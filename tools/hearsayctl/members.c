@@ -1,5 +1,6 @@
 /* members.c - the members command: the reply to HEARSAY MEMBERS as a table or as JSON. */
 #include "membership.h"
+#include "standing.h"
 
 #include "hearsay/tags.h"
 
@@ -13,15 +14,7 @@ struct member {
     struct hs_reply reply;
 };
 
-/* Ignores errors, because the user may be allowed to list the members only. */
-static bool serves_fleet(struct server *s)
-{
-    struct hs_reply status;
-    return HS_REMOTE_CALL(&s->remote, &status, "HEARSAY", "STATUS", "MYSELF") == 0 &&
-           reply_field(status, "fleet").n > 0;
-}
-
-static struct hs_reply ask(struct server *s, const struct options *o, bool *is_fleet)
+static struct hs_reply ask(struct server *s, const struct options *o, struct standing *standing)
 {
     const char *words[2 + 3 * FILTERS_MAX + 2] = {"HEARSAY", "MEMBERS"};
     char *keys[FILTERS_MAX];
@@ -35,12 +28,13 @@ static struct hs_reply ask(struct server *s, const struct options *o, bool *is_f
         words[n++] = o->state;
     }
     server_open(s, o, NULL, 0);
-    *is_fleet = !output_is_json() && serves_fleet(s);
+    *standing = standing_ask(s);
     struct hs_reply reply = server_call(s, words, n);
     for (uint32_t i = 0; i < o->tags_n; i++)
         free(keys[i]);
     if (reply.type != HS_REPLY_ARRAY || reply.number > UINT16_MAX)
         die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY MEMBERS", s->address);
+    standing_update(standing, reply);
     return reply;
 }
 
@@ -106,7 +100,7 @@ static void add_row(struct table *t, const struct member *m, bool is_fleet)
     table_add(t, PLAIN, "%s", tags);
 }
 
-static void print_members(const struct member *members, size_t n, bool is_fleet)
+static void print_members(const struct member *members, size_t n, const struct standing *standing)
 {
     static const char *const headings[] = {"ID", "NAME", "ADDRESS", "ROLE", "STATE", "TAGS"};
     struct table t;
@@ -117,13 +111,14 @@ static void print_members(const struct member *members, size_t n, bool is_fleet)
         for (size_t i = 0; i < n; i++)
             print_json(&members[i]);
         json_close(']');
+        json_bool("complete", standing->has_list);
         json_close('}');
     } else if (n == 0) {
         say_line(PLAIN, "No member matches");
     } else {
         table_init(&t, headings, sizeof(headings) / sizeof(headings[0]));
         for (size_t i = 0; i < n; i++)
-            add_row(&t, &members[i], is_fleet);
+            add_row(&t, &members[i], standing->is_fleet);
         table_print(&t);
     }
 }
@@ -131,8 +126,8 @@ static void print_members(const struct member *members, size_t n, bool is_fleet)
 enum exit_status run_members(const struct options *o)
 {
     struct server s;
-    bool is_fleet;
-    struct hs_reply list = ask(&s, o, &is_fleet), item;
+    struct standing standing;
+    struct hs_reply list = ask(&s, o, &standing), item;
     struct member *members = allocate((size_t)list.number, sizeof(*members));
     size_t n = 0;
     for (; hs_reply_shift(&list, &item); n++) {
@@ -141,7 +136,8 @@ enum exit_status run_members(const struct options *o)
         reply_copy(&address, members[n].address, ADDRESS_LEN);
     }
     qsort(members, n, sizeof(*members), by_address);
-    print_members(members, n, is_fleet);
+    print_members(members, n, &standing);
+    standing_warn(&standing, &s);
     free(members);
     server_close(&s);
     return EXIT_OK;

@@ -96,6 +96,18 @@ enum exit_status say_outcome(bool ok, const char *message)
     return ok ? EXIT_OK : EXIT_REFUSED;
 }
 
+void warn(const char *fmt, ...)
+{
+    char text[TEXT_MAX];
+    va_list ap;
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof(text), fmt, ap);
+    va_end(ap);
+    hs_make_printable(text);
+    fflush(stdout);
+    fprintf(stderr, "hearsayctl: warning: %s\n", text);
+}
+
 void die(enum exit_status status, const char *fmt, ...)
 {
     char raw[TEXT_MAX], text[TEXT_MAX];

@@ -28,6 +28,8 @@ void say_end(void);
 void say_new_screen(void);
 /* Prints the outcome of an order, as text or JSON, and returns its exit status. */
 enum exit_status say_outcome(bool ok, const char *message);
+/* A line on standard error, also with --json. */
+void warn(const char *fmt, ...) PRINTF(1);
 /* Reports the error on standard error, with --json also on standard output, and exits. */
 _Noreturn void die(enum exit_status status, const char *fmt, ...) PRINTF(2);
 /* Zeroed memory, or the program ends. */

@@ -86,6 +86,9 @@ static void print_header(const struct server *s, const struct cluster *c, const 
     say_line(PLAIN, "Seen by:  %s%s", s->address, c->monitors ? " (monitor mode)" : "");
     peers_print_failover(c, "Failover: ", NULL);
     print_problems(c, all);
+    if (c->is_drained)
+        say_line(PLAIN,
+                 "Note:     this node is drained: its services get no traffic until 'undrain'");
     if (c->open_slots > 0)
         say_line(PLAIN, "Note:     %" PRId64 " slot migration%s in progress", c->open_slots,
                  plural((size_t)c->open_slots));
@@ -110,13 +113,22 @@ static void add_replication(struct table *t, const struct node *n)
         table_add(t, PLAIN, "%s", "");
 }
 
+/* An IPv6 address gets brackets here, but keeps its released form in JSON. n may be NULL. */
+static void add_address(struct table *t, const struct node *n)
+{
+    if (n != NULL && strchr(n->ip, ':') != NULL)
+        table_add(t, PLAIN, "[%s]:%u", n->ip, n->port);
+    else
+        table_add(t, PLAIN, "%s", n != NULL ? n->address : "");
+}
+
 static void add_row(struct table *t, const struct cluster *c, const struct row *r)
 {
     const struct node *n = r->node;
     bool is_stale = c->report.verdict == HS_HEALTH_UNKNOWN && n->state != NODE_UNKNOWN;
     table_add(t, PLAIN, "%.*s", SHORT_ID, n->id);
     table_add(t, PLAIN, "%s", n->name);
-    table_add(t, PLAIN, "%s", n->address);
+    add_address(t, n);
     table_add(t, PLAIN, "%s", n->is_replica ? "replica" : has_slots(c) ? "master" : "member");
     table_add(t, is_stale ? PLAIN : state_colours[n->state], "%s%s", is_stale ? "was " : "",
               node_state_names[n->state]);
@@ -126,7 +138,7 @@ static void add_row(struct table *t, const struct cluster *c, const struct row *
         table_add(t, PLAIN, "%u in %u ranges", n->slots_n, n->ranges_n);
     else
         table_add(t, PLAIN, "%s", n->is_replica || !has_slots(c) ? "" : "none");
-    table_add(t, PLAIN, "%s", r->master != n ? r->master->address : "");
+    add_address(t, r->master != n ? r->master : NULL);
     add_replication(t, n);
     table_add(t, PLAIN, "%s", n->zone);
     table_add(t, PLAIN, "%s", n->hostname);
@@ -208,6 +220,7 @@ static void json_status(const struct cluster *c, const struct rows *h)
     json_string("summary", c->report.summary);
     json_string("state", states[c->state]);
     json_bool("monitored", c->monitors);
+    json_bool("drained", c->is_drained);
     json_number("epoch", c->epoch);
     json_number("masters", h->masters);
     json_number("replicas", h->replicas);

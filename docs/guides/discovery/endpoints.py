@@ -9,10 +9,12 @@ The program ends when the hearsayd at HOST:PORT does, and FILE then keeps the la
 import os
 import socket
 import sys
+import time
 import typing
 
 # After +lost, any of the other events may have been missed.
-EVENTS = ("+tags", "+address", "-node", "+pfail", "-pfail", "+fail", "-fail", "+lost")
+EVENTS = ("+tags", "+address", "-node", "+pfail", "-pfail", "+fail", "-fail", "+left", "-left",
+          "+lost")
 
 
 class Connection:
@@ -33,6 +35,8 @@ class Connection:
         kind, rest = line[:1], line[1:].strip().decode()
         if kind in (b"", b"-"):
             raise ConnectionError(rest or "hearsayd closed the connection")
+        if rest == "-1" and kind in b"*$":
+            return None
         if kind == b"*":
             return [self.read() for _ in range(int(rest))]
         return self.stream.read(int(rest) + 2)[:-2].decode() if kind == b"$" else rest
@@ -58,6 +62,9 @@ def follow(host: str, port: int, service: str, path: str) -> None:
         events.call("SUBSCRIBE", f"__hearsay__:{name}")
     written = None
     while True:
+        if as_dict(node.call("HEARSAY", "STATUS", "MYSELF"))["has-list"] == "0":
+            time.sleep(0.5)  # a short list would remove working endpoints
+            continue
         lines = endpoints(node, service)
         if lines != written:
             with open(path + ".new", "w") as new:

@@ -5,6 +5,7 @@
  * again after each event. */
 #include "report.h"
 
+#include "hearsay/catalog.h"
 #include "hearsay/tags.h"
 
 enum { FILTERS_MAX = HS_TAGS_MAX }; /* bounds the work per member; no member has more tags */
@@ -72,11 +73,12 @@ static void put_keys(struct hs_resp_sink *out, const struct hs_key_ids *keys)
     }
 }
 
-static void put_member(struct hs_resp_sink *out, const struct hs_topo_node *n, bool has_keys)
+static void put_member(struct hs_resp_sink *out, const struct hs_topo_node *n, bool has_keys,
+                       bool has_list)
 {
     char address[HS_ENDPOINT_TEXT_LEN];
     hs_endpoint_text(n->ip, n->port != 0 ? n->port : n->tls_port, address);
-    hs_resp_map(out, MEMBER_PAIRS + (size_t)has_keys);
+    hs_resp_map(out, MEMBER_PAIRS + (size_t)has_keys + (size_t)!has_list);
     hs_resp_bulk_str(out, "id");
     hs_resp_bulk(out, n->id.hex, HS_ID_LEN);
     report_text(out, "name", n->nodename);
@@ -88,6 +90,8 @@ static void put_member(struct hs_resp_sink *out, const struct hs_topo_node *n, b
     report_tags(out, n);
     if (has_keys)
         put_keys(out, &n->keys);
+    if (!has_list)
+        report_text(out, "warning", HS_CATALOG_NO_LIST);
 }
 
 void commands_hearsay_members(struct call *c)
@@ -105,5 +109,5 @@ void commands_hearsay_members(struct call *c)
     hs_resp_array(c->out, n);
     for (uint32_t i = 0; i < t->nodes_n; i++)
         if (matches(&t->nodes[i], &f))
-            put_member(c->out, &t->nodes[i], hs_conf_has_key(&c->view->conf));
+            put_member(c->out, &t->nodes[i], hs_conf_has_key(&c->view->conf), t->has_list);
 }

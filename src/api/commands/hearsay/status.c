@@ -6,7 +6,7 @@
 
 #include <inttypes.h>
 
-enum { NODE_FIELDS = 16, STATUS_PAIRS = 16 + REPORT_PAIRS };
+enum { NODE_FIELDS = 16, STATUS_PAIRS = 18 + REPORT_PAIRS };
 
 struct report {
     const struct hs_topo *topo; /* the cluster that is described */
@@ -124,6 +124,8 @@ static void put_status(struct call *c, const struct report *r)
         report_text(out, "fleet", c->view->conf.cluster_name);
         report_text(out, "life", lives[t->life]);
     }
+    report_number(out, "has-list", c->view->topo->has_list);
+    report_number(out, "drained", c->view->topo->nodes[0].is_drained);
     put_nodes(out, r); /* last, as in earlier releases */
 }
 
