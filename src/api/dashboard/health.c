@@ -101,7 +101,10 @@ static void put_guards(struct hs_dashboard_text *out, const struct hs_health_gua
 
 void dashboard_put_health(struct hs_dashboard_text *out, const struct hs_dashboard_about *about)
 {
+    const char *name = about->facts->cluster_name;
     put_report(out, about->report);
+    if (name != NULL && name[0] != '\0')
+        json_put_text(out, "cluster_name", name);
     if (about->facts->monitor != NULL)
         put_monitor(out, about->facts->monitor, about->report->is_stale);
     if (about->facts->guard != NULL)

@@ -76,6 +76,14 @@ function rows(pairs) {
   return el('dl', {}, pairs.map(([term, ...value]) => [el('dt', {}, term), el('dd', {}, ...value.flat())]).flat());
 }
 
+/* A member that is up can still have services that get no traffic. */
+function headingOf(node) {
+  const failing = (node.services || []).filter(({state}) => state === 'failing').length;
+  const note = node.state !== 'well' || isStale() ? '' : failing > 0 ? `${many(failing, 'service')} failing`
+    : node.services?.some(({state}) => state === 'drained') ? 'drained' : '';
+  return el('p', {class: `pill ${note ? 'unused' : stateWord(node)}`}, note ? `up, but ${note}` : stateWord(node));
+}
+
 function drawPanel(view, shards, node) {
   const panel = byId('panel');
   panel.hidden = !page.state.node;
@@ -91,7 +99,7 @@ function drawPanel(view, shards, node) {
   const ranges = rangesOf(view, node.id);
   const members = shard ? [shard.master, ...shard.others].filter((other) => other !== node) : [];
   show(panel, close,
-    el('p', {class: `pill ${stateWord(node)}`}, stateWord(node)),
+    headingOf(node),
     el('h2', {id: 'panel-title'}, nameOf(node)),
     el('p', {class: 'why'}, ...view.past ? [`As it was at ${clock(view.taken_ms)}.`] : explain(node, view)),
     ...view.past ? [] : evidenceAbout(node, view).map((text) => el('p', {class: 'why'}, text)),

@@ -50,6 +50,7 @@ function drawVerdict(view, shards) {
   const guards = view.monitor ? view.guards?.known : nodes.filter((node) => node.guard).length;
   const [tone, text] = verdictOf(view), slotted = shards.filter((shard) => shard.master.slots > 0).length;
   const self = view.self || nodes.find((node) => node.flags.includes('myself'));
+  const name = page.present.cluster_name;
   byId('verdict').className = tone;
   byId('verdict-text').textContent = view.past ? `${text} at ${clock(view.taken_ms)}` : text;
   byId('shards-title').textContent = hasShards(view) ? 'Shards' : 'Members';
@@ -62,6 +63,6 @@ function drawVerdict(view, shards) {
     ...nodes.some((node) => node.lease) && !view.past ? [[count(nodes.filter((node) => node.lease === 'leased').length), 'leased', '']] : [],
     ...isStale() ? [] : [[count(failed), 'failed', failed ? 'bad' : ''], [count(suspected), 'suspected', suspected ? 'warn' : '']],
   ].map(([n, word, mark]) => el('li', {class: mark || null}, el('b', {}, n), ` ${word}`)),
-  self && el('li', {class: 'self'}, ...view.monitor ? [self.name ? `monitored by ${self.name}` : 'monitor mode'] : ['seen by ', link(self.id)]));
-  document.title = `${tone === 'warn' && failed ? `${count(failed)} failed` : text} \u2013 hearsay${self?.name ? ` ${self.name}` : ''}`;
+  self && el('li', {class: 'self'}, ...name ? [el('b', {id: 'cluster-name'}, name), ', '] : [], ...view.monitor ? [self.name ? `monitored by ${self.name}` : 'monitor mode'] : ['seen by ', link(self.id)]));
+  document.title = `${tone === 'warn' && failed ? `${count(failed)} failed` : text} \u2013 ${name ? `${name} \u2013 ` : ''}hearsay${self?.name ? ` ${self.name}` : ''}`;
 }

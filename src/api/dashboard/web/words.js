@@ -29,7 +29,8 @@ function reportedBy(e) {
 
 function whyFailed(e) {
   const by = reportedBy(e);
-  return [...by.length ? by : [hasShards(page.present) ? 'a majority of the masters agreed' : 'several members agreed'], `; the quorum is ${count(e.quorum)}`];
+  return [...by.length ? by : [hasShards(page.present) ? 'a majority of the masters agreed' : 'several members agreed'], `; the quorum is ${count(e.quorum)}`,
+    by.length > 0 && +e.reports === e.quorum - 1 ? ', counting the node that decided' : ''];
 }
 
 const lasted = (e) => e.after_ms > 0 ? [`after ${span(+e.after_ms)}`] : [];
