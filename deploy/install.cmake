@@ -52,6 +52,7 @@ install(FILES deploy/systemd/guard.conf DESTINATION lib/systemd/system/hearsayd@
 install(FILES deploy/systemd/fleet.conf DESTINATION lib/systemd/system/hearsayd@fleet.service.d)
 install(FILES deploy/systemd/agent.conf DESTINATION lib/systemd/system/hearsayd@agent.service.d)
 install(PROGRAMS deploy/alive deploy/kubernetes/hand-over deploy/kubernetes/meet-peers
+                 deploy/kubernetes/reload-keys
         DESTINATION ${CMAKE_INSTALL_DATADIR}/hearsay)
 install(FILES deploy/60-hearsay.conf deploy/seccomp.json deploy/prometheus-rules.yml
               deploy/grafana-dashboard.json deploy/kubernetes/agent-sidecar.yaml

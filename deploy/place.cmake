@@ -14,7 +14,11 @@ function(install_configuration example directory name)
   if(EXISTS "${path}" OR IS_SYMLINK "${path}")
     message(STATUS "Keeping: ${path}")
   else()
-    file(INSTALL DESTINATION "${directory}" TYPE FILE RENAME ${name} FILES "${source}/${example}")
+    file(READ "${source}/${example}" text)
+    string(REPLACE "/etc/hearsay/" "${etc}/hearsay/" text "${text}")
+    file(WRITE "${made}/placed/${example}" "${text}")
+    file(INSTALL DESTINATION "${directory}" TYPE FILE RENAME ${name}
+         FILES "${made}/placed/${example}")
   endif()
 endfunction()
 

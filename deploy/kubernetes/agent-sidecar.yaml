@@ -50,8 +50,10 @@ spec:
             limits: {cpu: 100m, memory: 64Mi}
           volumeMounts:
             # The server's own volume. A replaced master that returns with its data stays closed
-            # only if the agent's state returns too.
-            - {name: data, mountPath: /var/lib/hearsay, subPath: hearsay-agent}
+            # only if the agent's state returns too. The official Redis 8 image takes ownership of
+            # a new volume only if every name in it ends in .rdb. If your agents already use the
+            # folder hearsay-agent, keep that name.
+            - {name: data, mountPath: /var/lib/hearsay, subPath: hearsay-agent.rdb}
             - {name: hearsay-auth, mountPath: /etc/hearsay-auth, readOnly: true}
       volumes:
         - name: hearsay-auth

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Named clusters, shared keys, and the member lists of clusters without slots."""
+import json
 import os
-import re
 import pathlib
+import re
 import signal
 import subprocess
+import tempfile
 import unittest
 
 from fleet_case import CTL, FleetCase, ctl, events, join, my_id, states
@@ -85,8 +87,8 @@ class Keys(FleetCase):
     def setUp(self):
         self.old, self.new = (subprocess.check_output([CTL, "keygen"], text=True) for _ in "ab")
 
-    def keyed(self, key, *args):
-        node = self.node("--cluster-key-file", "keys", *args)
+    def keyed(self, key, *args, **more):
+        node = self.node("--cluster-key-file", "keys", *args, **more)
         pathlib.Path(node.dir, "keys").write_text(key, encoding="ascii")
         return node.start()
 
@@ -120,6 +122,54 @@ class Keys(FleetCase):
 
     def test_an_unnamed_full_mesh_rotates_its_key(self):
         self.rotate()
+
+    def test_the_key_check_names_a_stopped_member(self):
+        first = self.keyed(self.old, "--fleet", "one")
+        second = self.keyed(self.old, "--fleet", "one", "--name", "away", *join(first))
+        self.settle([first, second])
+        second.stop()
+        self.wait(lambda: f"away 127.0.0.1:{second.port} (left)" in ctl(first, "keys").stdout)
+        self.assertEqual(json.loads(ctl(first, "--json", "keys").stdout)["unchecked"],
+                         [f"127.0.0.1:{second.port}"])
+
+    def test_a_node_that_cannot_join_does_not_pass_its_list_off_as_complete(self):
+        seed = self.keyed(self.old, "--fleet", "one")
+        node = self.keyed(self.new, "--fleet", "one", *join(seed))
+        self.wait(lambda: "does not have the key" in ctl(node, "members").stderr)
+        self.assertIn("may be incomplete", ctl(node, "members", "--tag", "a=b").stderr)
+        self.assertIs(json.loads(ctl(node, "--json", "members").stdout)["complete"], False)
+        self.assertIn("member list", node.call("HEARSAY", "MEMBERS")[0][-1])
+        self.assertEqual(ctl(node, "keys").returncode, 1)
+        self.wait(lambda: ctl(seed, "members").stderr == "")
+        self.assertNotIn("warning", seed.call("HEARSAY", "MEMBERS")[0])
+
+    def test_the_helper_of_the_chart_reloads_a_changed_key_file(self):
+        node = self.keyed(self.old, "--fleet", "one", "--pidfile", "pid")
+        script = pathlib.Path(__file__).resolve().parents[2] / "deploy/kubernetes/reload-keys"
+        helper = subprocess.Popen([script, "keys", "pid"], cwd=node.dir, stdout=subprocess.DEVNULL)
+        self.addCleanup(helper.wait)
+        self.addCleanup(helper.terminate)
+        self.wait(lambda: node.read_log().count("Loaded 1 key") == 2)
+        pathlib.Path(node.dir, "keys").write_text(self.old + self.new, encoding="ascii")
+        self.wait(lambda: "Loaded 2 keys" in node.read_log())
+
+    def with_openssl_line(self, line, *args):
+        file = self.enterContext(tempfile.NamedTemporaryFile("w"))
+        print("openssl_conf=a\n[a]\nssl_conf=b\n[b]\nsystem_default=c\n[c]", line, sep="\n",
+              file=file, flush=True)
+        return self.keyed(self.old, "--fleet", "one", *args,
+                          env=dict(os.environ, OPENSSL_CONF=file.name))
+
+    def test_the_system_cannot_lower_the_tls_version(self):
+        seed = self.with_openssl_line("MaxProtocol = TLSv1.2")
+        self.settle([seed, self.with_openssl_line("Protocol = -TLSv1.3", *join(seed))])
+
+    def test_another_failure_of_the_handshake_does_not_blame_the_key(self):
+        seed = self.with_openssl_line("Groups = X25519")
+        node = self.with_openssl_line("Groups = P-256", *join(seed))
+        self.expect_problem(node, "handshake failure")
+        self.wait(lambda: "no suitable key share" in seed.read_log())
+        self.assertNotRegex(seed.read_log() + node.read_log(), "have the key|offers no key")
 
     def test_removing_a_key_closes_its_links(self):
         first = self.keyed(self.old, "--fleet", "one")

@@ -115,7 +115,11 @@ has members 'guard yes' 'join 192.0.2.1:6379' spec.nodeName meet-peers
 
 render fleet -f deploy/kubernetes/values-fleet.yaml
 has fleet 'fleet prod' 'cluster-key-file /etc/hearsay-keys/keys' 'secretName: fleet-key'
+has fleet reload-keys 'shareProcessNamespace: true'
 lacks fleet meet-peers
+render keyless -f deploy/kubernetes/values-fleet.yaml --set fleet.keySecret=
+lacks keyless reload-keys
+tests/deploy/chart_rules.py "$WORK" "${HEARSAYD:-build-package/hearsayd}"
 
 refuses 'Use observe, yes or no' -f $GUARDS --set guard.mode=maybe
 refuses 'Use zone or host' -f $GUARDS --set guard.zoneFrom=rack
@@ -140,7 +144,7 @@ for one in yaml.safe_load_all(open(sys.argv[1], encoding="utf-8")):
     if one and one["kind"] == "ConfigMap":
         print(one["data"]["hearsay.conf"], one["data"].get("extra.conf", ""), sep="\n")
 PY
-    sed -i -E '/^(dir|include|cluster-key-file) /d' "$out.conf"
+    sed -i -E '/^(dir|include|cluster-key-file|pidfile) /d' "$out.conf"
     "${HEARSAYD:-build-package/hearsayd}" "$out.conf" --guard-zone '' --check-config
 done
 grep -qx 'cluster-announce-human-nodename "shown"' "$WORK/other.out.conf" ||

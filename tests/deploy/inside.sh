@@ -197,6 +197,21 @@ a_fleet_member_runs() {
     claim "the fleet member starts" systemctl start hearsayd@fleet
     claim "it is healthy alone" hearsayctl -p 7380 status
     claim "it stops cleanly" systemctl stop hearsayd@fleet
+    local conf=/etc/hearsay/fleet.conf
+    cp $conf /tmp/fleet.conf
+    hearsayctl keygen | install -m 640 -g hearsay /dev/stdin /etc/hearsay/fleet.key
+    printf 'cluster-key-file /etc/hearsay/fleet.key\ndns-port 53\n' >>$conf
+    claim "it starts with a key and on port 53" systemctl start hearsayd@fleet
+    claim "and keeps no capability" grep -qE '^CapEff:\s0+$' \
+        "/proc/$(systemctl show -P MainPID hearsayd@fleet)/status"
+    echo 'tag role=web' >>$conf
+    mv /bin/kill /tmp/kill
+    claim "it reloads without procps" systemctl reload hearsayd@fleet
+    mv /tmp/kill /bin/kill
+    claim "and has the new tag" within 60 sh -c 'hearsayctl -p 7380 members | grep role=web'
+    systemctl stop hearsayd@fleet
+    cat /tmp/fleet.conf >$conf
+    rm /etc/hearsay/fleet.key
 }
 
 # dpkg leaves out what an administrator has deleted.

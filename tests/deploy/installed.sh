@@ -31,6 +31,8 @@ cd "$DIR"
 mkdir state
 grep -q "^ExecStart=$DIR/there/bin/hearsayd $DIR/there/etc/hearsay/hearsay.conf" \
     there/lib/systemd/system/hearsayd.service || fail "the unit does not start what is installed"
+grep -q "cluster-key-file $DIR/there/etc/hearsay/fleet.key" there/etc/hearsay/fleet.conf ||
+    fail "fleet.conf names a key file outside the prefix"
 for program in hearsay-bench hearsay-sim hearsay-decode; do
     "there/bin/$program" --help >/dev/null
 done

@@ -121,18 +121,22 @@ deploy_hosts() {
     as_root unshare --net tests/deploy/hosts.sh play "$(the_package)" $BASE $dir
 }
 
-# Helm comes from conda-forge unless it is installed. Kubernetes' schemas come from npm.
+# Helm comes from conda-forge unless it is installed.
+helm_on_path() {
+    ! have helm || return 0
+    [ -x $PACKAGE_DIR/helm/bin/helm ] || conda_install $PACKAGE_DIR/helm kubernetes-helm ||
+        die "the chart test needs Helm"
+    PATH=$ROOT/$PACKAGE_DIR/helm/bin:$PATH
+}
+
+# Kubernetes' schemas come from npm.
 deploy_chart() {
     have npm || need nodejs npm
-    if ! have helm; then
-        [ -x $PACKAGE_DIR/helm/bin/helm ] || conda_install $PACKAGE_DIR/helm kubernetes-helm ||
-            die "the chart test needs Helm"
-        PATH=$ROOT/$PACKAGE_DIR/helm/bin:$PATH
-    fi
+    helm_on_path
     tests/deploy/chart.sh $PACKAGE_DIR/chart
 }
 
-# The role's syntax, and the configuration it writes.
+# The role's syntax, and its configurations. Its fleet member must join the other deployments.
 deploy_ansible() {
     local dir=$PACKAGE_DIR/ansible role=deploy/ansible/roles/hearsay
     mkdir -p $dir
@@ -149,6 +153,15 @@ deploy_ansible() {
     grep -qx 'requirepass "two words"' $dir/hearsay.conf
     grep -qx 'loglevel verbose' $dir/hearsay.conf
     $PACKAGE_DIR/hearsayd $dir/hearsay.conf --check-config
+    ansible all -i localhost, -c local -m ansible.builtin.template -a \
+        "src=$ROOT/$role/templates/hearsay.conf.j2 dest=$ROOT/$dir/fleet.conf" \
+        -e "@$role/defaults/main.yml" -e ansible_host=192.0.2.12 -e hearsay_fleet=prod \
+        -e hearsay_keys=k -e '{"hearsay_services": ["web 80"], "hearsay_join": ["192.0.2.11"]}'
+    $PACKAGE_DIR/hearsayctl keygen >$dir/fleet.key
+    helm_on_path
+    helm template seeds deploy/kubernetes/chart -f deploy/kubernetes/values-fleet.yaml \
+        >$dir/chart.yaml
+    tests/deploy/one_fleet.py $PACKAGE_DIR $dir
 }
 
 DEPLOY_STEPS="lintian chart prefix ansible boot"

@@ -35,7 +35,8 @@ requireZoneSpread: false
 # A fleet instead of a cluster with slots: see values-fleet.yaml.
 fleet:
   name: ""
-  # Name of a Secret whose key `keys` is the cluster-key-file.
+  # Name of a Secret whose key `keys` is the cluster-key-file. Without a key, only pods with the
+  # label hearsay-fleet: NAME can join.
   keySecret: ""
 
 # Guards for an existing Redis or Valkey cluster: see values-guard.yaml.

@@ -34,6 +34,7 @@ data:
 {{- end }}
 {{- if (.Values.fleet).keySecret }}
     cluster-key-file /etc/hearsay-keys/keys
+    pidfile /var/lib/hearsay/pid
 {{- end }}
 {{- if .Values.authSecret }}
     include /etc/hearsay-auth/auth.conf

@@ -15,6 +15,10 @@ spec:
 ---
 {{- if .Values.guard.join }}
 # The guarded servers connect to a member guard's bus port. busAllow limits their networks.
+{{- else if and (.Values.fleet).name (.Values.fleet).keySecret }}
+# Any pod or host may reach the bus port, because the key admits the fleet's members.
+{{- else if (.Values.fleet).name }}
+# Without a key, other pods of this namespace need the label hearsay-fleet to reach the bus port.
 {{- else }}
 # Only this release's pods may reach the bus port. Every pod may reach the other ports.
 {{- end }}
@@ -32,7 +36,7 @@ spec:
       app.kubernetes.io/instance: {{ .Release.Name }}
   policyTypes: [Ingress]
   ingress:
-{{- if .Values.guard.join }}
+{{- if or .Values.guard.join (and (.Values.fleet).name (.Values.fleet).keySecret) }}
     - ports:
         - port: {{ .Values.busPort }}
 {{- else }}
@@ -41,6 +45,11 @@ spec:
             matchLabels:
               app.kubernetes.io/name: hearsay
               app.kubernetes.io/instance: {{ .Release.Name }}
+{{- if (.Values.fleet).name }}
+        - podSelector:
+            matchLabels:
+              hearsay-fleet: {{ quote .Values.fleet.name }}
+{{- end }}
 {{- if .Values.guard.agents }}
         - podSelector:
             matchLabels:

@@ -28,6 +28,9 @@ spec:
         prometheus.io/port: "{{ .Values.metricsPort }}"
     spec:
       automountServiceAccountToken: false
+{{- if (.Values.fleet).keySecret }}
+      shareProcessNamespace: true # for the container `keys`
+{{- end }}
       # Covers the preStop hook and the shutdown.
       terminationGracePeriodSeconds: 60
       securityContext:
@@ -175,6 +178,24 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
             seccompProfile: {type: RuntimeDefault}
+{{- end }}
+{{- if (.Values.fleet).keySecret }}
+        # Makes hearsayd reload its keys when the Secret changes.
+        - name: keys
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command: [/usr/share/hearsay/reload-keys, /etc/hearsay-keys/keys, /var/lib/hearsay/pid]
+          resources:
+            requests: {cpu: 5m, memory: 8Mi}
+            limits: {memory: 64Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
+          volumeMounts:
+            - {name: state, mountPath: /var/lib/hearsay, readOnly: true}
+            - {name: keys, mountPath: /etc/hearsay-keys}
 {{- end }}
       volumes:
         - name: config

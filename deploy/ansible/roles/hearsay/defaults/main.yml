@@ -3,10 +3,16 @@ hearsay_deb: build-package/hearsay.deb
 hearsay_port: 6379
 # What the node listens on beside loopback, and tells the others.
 hearsay_address: "{{ ansible_host }}"
-hearsay_node_timeout_ms: 15000
-# Whose cluster a new node joins: any of its members, HOST:PORT. By default the play's other hosts.
+# The name of a fleet. Empty: the hosts form a cluster with slots.
+hearsay_fleet: ""
+# The text of the key file, from `hearsayctl keygen`; keep it in a vault. A fleet needs a key.
+hearsay_keys: ""
+# This host's services, each as "NAME PORT [CHECK]".
+hearsay_services: []
+hearsay_node_timeout_ms: "{{ 3000 if hearsay_fleet else 15000 }}"
+# Whose cluster a new node joins: any of its members, HOST:PORT. By default the play's first 12 hosts.
 hearsay_join: "{{ ansible_play_hosts_all | map('extract', hostvars, 'ansible_host')
-  | product([hearsay_port]) | map('join', ':') | list }}"
+  | product([hearsay_port]) | map('join', ':') | list | batch(12) | first }}"
 # Seed addresses (HOST:PORT) of a Redis or Valkey cluster to monitor. The hosts then join each other.
 hearsay_monitor: []
 # Client ports of the Redis or Valkey servers on this host. The node is then their host agent, and

@@ -1,6 +1,11 @@
 - name: Load the kernel settings
   ansible.builtin.command: sysctl --system
 
+- name: Reload the node
+  ansible.builtin.systemd:
+    name: hearsayd
+    state: reloaded
+
 # What the cluster is not before, the restart cannot be asked to make of it: one that is down,
 # or has no slots yet, is upgraded all the same.
 - name: Look how the cluster is before
@@ -14,7 +19,7 @@
 - name: Hand the slots over
   ansible.builtin.command: /usr/share/hearsay/hand-over 30
   environment: "{{ hearsay_client_env }}"
-  when: "'cluster_state:' in hearsay_before.stdout"
+  when: "'cluster_state:' in hearsay_before.stdout and not hearsay_fleet"
   # Without a password, replicas take no commands from other hosts.
   register: hearsay_handed
   failed_when: hearsay_handed.rc != 0 and hearsay_password | length > 0

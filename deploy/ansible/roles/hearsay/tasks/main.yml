@@ -1,3 +1,10 @@
+- name: A fleet has a key
+  ansible.builtin.assert:
+    that: hearsay_keys | length > 0
+    fail_msg: hearsay_fleet needs hearsay_keys. Create a key with `hearsayctl keygen`.
+    quiet: true
+  when: hearsay_fleet | length > 0
+
 - name: The package is on the host
   ansible.builtin.copy:
     src: "{{ hearsay_deb }}"
@@ -22,6 +29,18 @@
   ansible.builtin.apt:
     name: redis-tools
     install_recommends: false
+
+- name: The keys are in place
+  ansible.builtin.copy:
+    content: "{{ hearsay_keys }}\n"
+    dest: /etc/hearsay/fleet.key
+    owner: root
+    group: hearsay
+    mode: "0640"
+    validate: /usr/bin/hearsayd --cluster-key-file %s --check-config
+  diff: false
+  when: hearsay_keys | length > 0
+  notify: Reload the node
 
 - name: The configuration is in place, if hearsayd takes it
   ansible.builtin.template:

@@ -1,0 +1,51 @@
+#!/usr/bin/python3
+"""chart_rules.py DIRECTORY HEARSAYD - checks the manifests that chart.sh has rendered: whom the
+NetworkPolicy admits to the bus port, and that the memory limit covers the worst case."""
+import pathlib
+import re
+import subprocess
+import sys
+
+import yaml
+
+WORK, HEARSAYD = pathlib.Path(sys.argv[1]), sys.argv[2]
+RELEASE = {"app.kubernetes.io/name": "hearsay", "app.kubernetes.io/instance": "hearsay"}
+PEERS = {"release": RELEASE, "labelled": {"hearsay-fleet": "prod"},
+         "other fleet": {"hearsay-fleet": "test"}, "any pod": {}, "host": None}
+
+
+def manifest(name, kind):
+    documents = yaml.safe_load_all((WORK / f"{name}.out").read_text())
+    return next(d for d in documents if d and d["kind"] == kind)
+
+
+def admitted(name):
+    def admits(rule, labels):
+        return "from" not in rule or labels is not None and any(
+            peer["podSelector"]["matchLabels"].items() <= labels.items() for peer in rule["from"])
+
+    rules = [rule for rule in manifest(name, "NetworkPolicy")["spec"]["ingress"]
+             if {"port": 16379} in rule["ports"]]
+    return {peer for peer, labels in PEERS.items() if any(admits(r, labels) for r in rules)}
+
+
+def check_memory(name):
+    conf = re.sub(r"(?m)^(dir|cluster-key-file) .*", "",
+                  manifest(name, "ConfigMap")["data"]["hearsay.conf"])
+    if name == "fleet":
+        conf += "cluster-key-file keys\n"  # --explain counts TLS, but does not read the file
+    nodes = re.search(r"cluster-nodes-max (\d+)", conf)[1]
+    explained = subprocess.check_output([HEARSAYD, "-", "--explain", "--nodes", nodes], input=conf,
+                                        text=True)
+    worst = int(re.search(r"worst case +(\d+) MiB", explained)[1])
+    pod = manifest(name, "StatefulSet")["spec"]["template"]["spec"]
+    limit = int(pod["containers"][0]["resources"]["limits"]["memory"].removesuffix("Mi"))
+    print(f"{name}: the worst case is {worst} MiB, and the limit is {limit} MiB")
+    assert worst <= limit, name
+
+
+for values, expected in (("defaults", {"release"}), ("observing", {"release"}),
+                         ("keyless", {"release", "labelled"}), ("fleet", set(PEERS))):
+    assert admitted(values) == expected, f"{values}: the bus port admits {admitted(values)}"
+for values in "defaults", "fleet":
+    check_memory(values)
