@@ -93,7 +93,8 @@ class Dev(unittest.TestCase):
         self.assertLessEqual({"bench failover", *groups}, ci)
         self.assertIn("tsan --quick alone", self.dev("ci", "tsan").stdout)
         self.assertLessEqual({"asan", "tsan", "other-builds", "promises", "fuzz all 0", "deploy",
-                              "observe", "interop chosen", "clients", "test --rest nightly"}, nightly - ci)
+                              "observe", "interop chosen", "clients", "previous",
+                              "test --rest nightly"}, nightly - ci)
         self.assertIn("other-builds", self.dev("ci", "builds").stdout)
 
     def test_an_unknown_step_is_refused(self):

@@ -90,6 +90,7 @@ ci_slow_steps() {
     ci_step observe "$dev" observe
     ci_step interop "$dev" interop chosen
     ci_step clients "$dev" clients
+    ci_step previous "$dev" previous
 }
 
 # Most tests wait, so the steps that compute run behind them, always in another build directory.

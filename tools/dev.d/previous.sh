@@ -1,0 +1,31 @@
+# shellcheck shell=bash
+# previous: the tests of the previous release, against this tree's programs.
+
+PREVIOUS_RELEASE=f006c1fa53985c074223c60a8601f5f27b2cb839 # 1.4.0; update it after each release
+PREVIOUS_LABELS='^(daemon|interop|monitor|ctl|dashboard)$'
+PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install))$' # they compare with the old manual
+
+metric_names() {
+    grep -oE '^\| .(hearsay|redis)_[a-z_0-9]+' "$1"
+}
+
+# A failure means that a promise is broken, or that the changelog must name the change.
+verb_previous() {
+    local dir=build/previous page=docs/reference/metrics.md names
+    need_test
+    need "${CONSUMER_PACKAGES[@]}"
+    build_to_try
+    rm -rf $dir
+    mkdir -p $dir
+    git archive $PREVIOUS_RELEASE | tar -x -C $dir ||
+        die "this clone lacks the previous release, $PREVIOUS_RELEASE; run 'git fetch --unshallow'"
+    ! metric_names $dir/$page | grep -vxFf <(metric_names $page) ||
+        die "the metrics above were released, and no longer exist"
+    cp $page $dir/$page # the old tests require the page to list the new metrics too
+    cd $dir || return
+    configure build
+    cmake --build build --target clock_jump exec_probe save_fault slow_log -- --quiet
+    cp "$ROOT"/build/{hearsayd,hearsayctl,hearsay-bench} build
+    names=$(IFS='|' && echo "$*")
+    run_tests build -L "$PREVIOUS_LABELS" -E "$PREVIOUS_LEFT_OUT" ${names:+-R "$names"}
+}
