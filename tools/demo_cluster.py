@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Forms a cluster of real hearsayd processes, broadcasts, kills a tenth, and prints the times."""
+"""Forms a fleet of real processes with a key, broadcasts, kills a tenth, and prints the times."""
 import argparse
 import itertools
+import os
 import pathlib
 import re
 import shutil
@@ -16,8 +17,9 @@ import typing
 
 import redis  # type: ignore[import]
 
-from demo import HEARSAYD, HOST, Trouble
+from demo import HEARSAYD, HOST, ROOT, Trouble
 
+HEARSAYCTL = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"), "hearsayctl")
 BUS_OFFSET = 10000
 PORTS_END = 32768 - BUS_OFFSET  # Linux gives the higher ports to outgoing connections
 NODES_MIN, NODES_MAX = 20, 300  # two connections per node fit into 1,024 descriptors
@@ -132,10 +134,15 @@ def require_no_false_failure(survivors: list[Node]) -> None:
 
 def play(home: pathlib.Path, ports: list[int], nodes: list[Node]) -> None:
     """Adds each process to `nodes`, so that the caller can stop them after a failure."""
-    report("start", f"{len(ports)} hearsayd processes on {HOST}, ports {ports[0]}-{ports[-1]}")
+    key = home / "fleet.key"
+    key.touch(0o600)
+    key.write_bytes(subprocess.check_output([HEARSAYCTL, "keygen"]))
+    report("start", f"a fleet of {len(ports)} hearsayd processes with a shared key on {HOST}, "
+           f"ports {ports[0]}-{ports[-1]}")
     began = time.monotonic()
     for port in ports:
-        nodes.append(Node(home, port, "--cluster-name", home.name, "--join", f"{HOST}:{ports[0]}"))
+        nodes.append(Node(home, port, "--fleet", "demo", "--cluster-key-file", key,
+                          "--name", f"demo-{port}", "--join", f"{HOST}:{ports[0]}"))
         wait_for_all(nodes[:1], Node.id, "start")
     wait_for_all(nodes, Node.id, "start")
     wait_for_all(nodes, lambda node: len(node.members("ok")) == len(nodes), "find all members")

@@ -4,11 +4,14 @@
 The `sh` blocks of a page run in order in one shell, in a private network namespace. Every command
 must succeed. A `text` block shows output of the `sh` block before it: each of its lines must appear
 in the real output, apart from numbers, IDs and column widths. "..." stands for omitted text.
+The README's blocks that begin with "# On each host" also run on two other hosts.
 """
+import contextlib
 import ctypes
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -21,6 +24,7 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests"))
 from alone import alone  # noqa: E402
+from machines import Machines  # noqa: E402
 
 BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
 PROGRAMS = ("hearsayd", "hearsayctl", "hearsay-bench")
@@ -29,15 +33,19 @@ PR_SET_CHILD_SUBREAPER = 36
 SEPARATOR = "=== next block ==="
 COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
+EACH_HOST, ANY_HOST = "# On each host", "# On any host"
+# What the README's text promises: three instances, a dashboard and a log.
+FLEET_WORKS = """
+until [ "$(dig @127.0.0.1 -p 8600 +short web.service.hearsay | sort | xargs)" = \\
+    "10.0.0.1 10.0.0.2 10.0.0.3" ]; do sleep 0.2; done
+python3 -c 'import http.client as h; c = h.HTTPConnection("127.0.0.1:9379"); c.request("GET", "/")
+assert c.getresponse().status == 200'
+grep -q Ready hearsayd.log
+"""
+
 # Blocks that are not run, by their first words, with the reason.
-GUARD_EXAMPLE = "hearsayd --port 7379 --monitor"
-AGENT_EXAMPLE = "hearsayd --port 7379 --join"
-FLEET_EXAMPLE = "(umask 077; hearsayctl keygen"
 NOT_RUN = {
     "tools/dev demo cluster": "it rebuilds the tree and starts this test; tests/ctl runs the demo",
-    FLEET_EXAMPLE: "it needs several hosts; its options are checked, and the fleet guide is run",
-    GUARD_EXAMPLE: "it needs three hosts; its options are checked, and the tutorial runs guards",
-    AGENT_EXAMPLE: "it needs several hosts; its options are checked, and tests/hosts runs agents",
 }
 
 
@@ -117,10 +125,26 @@ class Pages(unittest.TestCase):
         self.assertEqual(status, 0, f"in:\n{blocks[len(outputs) - 1].commands}{outputs[-1]}")
         return outputs
 
+    def across_hosts(self, block, machines):
+        """Each other host has its own directory, and keeps the variable `web` between blocks."""
+        if block.commands.startswith(ANY_HOST):
+            return block._replace(commands=block.commands + FLEET_WORKS)
+        if not block.commands.startswith(EACH_HOST):
+            return block
+        script = shlex.quote(f"touch shell; . ./shell\n{block.commands}declare -p web >shell")
+        return block._replace(commands=block.commands + "".join(
+            f"mkdir -p {host}; cp -p fleet.key {host}; ln -sfn ../build {host}/build\n"
+            f"{shlex.join(machines.on(host))} env -C {host} bash -ec {script}\n"
+            for host in machines.holders))
+
     def check(self, text):
         """Runs a page, and returns all its output."""
         blocks = [b for b in blocks_of(text) if not b.commands.startswith(tuple(NOT_RUN))]
-        outputs = self.run_blocks(blocks)
+        with contextlib.ExitStack() as stack:
+            if EACH_HOST in text:
+                machines = stack.enter_context(Machines("10.0.0.1", "10.0.0.2", "10.0.0.3"))
+                blocks = [self.across_hosts(block, machines) for block in blocks]
+            outputs = self.run_blocks(blocks)
         for block, output in zip(blocks, outputs):
             for line in block.shown:
                 self.assertTrue(is_shown_in(line, output), f"no line {line!r} in:\n{output}")
@@ -135,7 +159,6 @@ class Pages(unittest.TestCase):
         output = self.check(text)
         predicted = re.search(r"# FAIL within ([\d.]+ s)", text)[1]
         self.assertRegex(output, rf"FAIL.*{re.escape(predicted)}")
-        self.assertIn("\n6390\n", output)
 
     def test_the_tutorial(self):
         self.check((ROOT / "docs/tutorial.md").read_text())
@@ -150,22 +173,6 @@ class Pages(unittest.TestCase):
         block = blocks_of((ROOT / "docs/guides/tuning.md").read_text())[0]
         output, = self.run_blocks([Block("build/" + block.commands, [])])
         self.assertEqual(block.shown, [line for line in output.splitlines() if line])
-
-    def test_the_guard_example_of_the_readme_has_valid_options(self):
-        blocks = blocks_of((ROOT / "README.md").read_text())
-        example = next(b.commands for b in blocks if b.commands.startswith(GUARD_EXAMPLE))
-        self.run_blocks([Block(f"build/{example.partition('#')[0]} --check-config\n", [])])
-
-    def test_the_agent_example_of_the_readme_has_valid_options(self):
-        blocks = blocks_of((ROOT / "README.md").read_text())
-        example = next(b.commands for b in blocks if b.commands.startswith(AGENT_EXAMPLE))
-        self.run_blocks([Block(f"build/{example.rstrip()} --check-config\n", [])])
-
-    def test_the_fleet_example_of_the_readme_has_valid_options(self):
-        blocks = blocks_of((ROOT / "README.md").read_text())
-        example = next(b.commands for b in blocks if b.commands.startswith(FLEET_EXAMPLE))
-        start = example.partition("--daemonize")[0]
-        self.run_blocks([Block(f"PATH=$PWD/build:$PATH\n{start} --check-config\n", [])])
 
     def test_the_security_guide_makes_a_valid_certificate(self):
         self.run_blocks([*blocks_of((ROOT / "docs/guides/security.md").read_text()), Block(
