@@ -68,7 +68,8 @@ endfunction()
 
 hs_module(base HEADERS base file LIBS ${MIMALLOC_LIB})
 hs_module(sync USES base LIBS ${CK_LIB})
-hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree)
+hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree
+          wire_hash)
 hs_module(format/resp)
 hs_module(format/topo HEADERS topo tags services catalog USES base wire)
 hs_module(conf USES base wire resp topo LIBS ${CRYPTO_LIB})
@@ -146,9 +147,11 @@ file(GLOB bench_sources CONFIGURE_DEPENDS bench/*/*.c)
 list(FILTER bench_sources EXCLUDE REGEX "/micro/[^/]*$")
 add_library(hs_bench STATIC ${bench_sources}) # a library, so that unit tests can link it
 target_include_directories(hs_bench PUBLIC bench)
-target_link_libraries(hs_bench PUBLIC hs_wire hs_base hs_resp hs_client m Threads::Threads)
+target_link_libraries(hs_bench PUBLIC hs_wire hs_base hs_resp hs_topo hs_tls hs_client ${LDNS_LIB}
+                                      m Threads::Threads)
 add_executable(hearsay-bench bench/main.c)
-target_link_libraries(hearsay-bench PRIVATE hs_bench hs_wire hs_base hs_resp hs_client)
+target_link_libraries(hearsay-bench PRIVATE hs_bench hs_wire hs_base hs_resp hs_topo hs_tls
+                                            hs_client)
 file(GLOB micro_helpers CONFIGURE_DEPENDS bench/micro/[!b]*.c)
 file(GLOB micro_benches CONFIGURE_DEPENDS bench/micro/bench_*.c)
 set(micro_module_framer net) # a part of that module, reached through its private header

@@ -59,12 +59,16 @@ struct endpoints {
 };
 
 /* Returns 0, or 2 after printing the reason. Call endpoints_close() in either case. */
-int endpoints_open(struct endpoints *e, const struct target *t);
+int endpoints_open(struct endpoints *e, const struct target *t, uint32_t peers_n);
 void endpoints_close(struct endpoints *e);
 union address endpoint_address(const struct endpoints *e, uint32_t peer); /* with port 0 */
 uint16_t endpoint_port(const struct endpoints *e, uint32_t peer);
 /* The peer for which the listener accepted fd, or HS_NIL. */
 uint32_t endpoint_peer(const struct endpoints *e, const struct listener *l, int fd);
+/* The peer with this loopback address, which is in host order, or HS_NIL. */
+uint32_t endpoint_peer_at(const struct endpoints *e, uint32_t address);
+/* Starts to connect the peer to the target's bus. Returns the socket, or -1. */
+int endpoint_dial(const struct endpoints *e, uint32_t peer, const struct target *t);
 
 /* ---- who the peers are (overlay.c, world.c); read-only once built ---- */
 
@@ -113,6 +117,10 @@ enum count {
     N_LINKED,     /* outbound links that got a reply */
     N_CLOSED,     /* links the target closed */
     N_TLS_FAILED, /* handshakes */
+    N_UNSENT,     /* requests that were due, and that the tool could not send */
+    N_CHANGES,    /* of a fleet; joins in join mode */
+    N_ACCUSED,    /* living members of a fleet that the target has suspected */
+    N_RETRIES,    /* of joins */
     N_CPU_NS,     /* of the worker's thread */
     COUNTS,
 };
@@ -243,7 +251,7 @@ struct conn {
     uint32_t flight_head, flight_n;
     int64_t opened_at_ns;
     uint64_t epoch;             /* the target's last epoch on this link */
-    int64_t flight[WINDOW_MAX]; /* when each unanswered PING was queued */
+    int64_t flight[WINDOW_MAX]; /* when each unanswered PING was due */
     struct out_msg out[OUT_MAX];
 };
 
@@ -263,7 +271,8 @@ void conn_send_heartbeat(struct worker *w, struct conn *c, uint64_t flags);
 void conn_send_records(struct worker *w, struct conn *c);
 /* Queues the leaf's announcement, and acknowledges its runs. */
 void conn_send_leaf(struct worker *w, struct conn *c);
-bool conn_ping(struct worker *w, struct conn *c); /* false if WINDOW_MAX are in flight */
+/* The latency counts from planned_ns. False if WINDOW_MAX PINGs are in flight. */
+bool conn_ping(struct worker *w, struct conn *c, int64_t planned_ns);
 
 /* ---- what peers do by themselves (board.c, storm.c, beat.c) ---- */
 
@@ -325,6 +334,14 @@ struct result {
     double form_cpu_s, owner_cpu_s;
     uint64_t rss_kb, peak_kb;
     uint32_t samples_n;
+    bool is_fleet; /* the latencies are those of changes or joins */
+    struct {
+        double rest_cores; /* the target's CPU use without changes */
+        double reply_p50_us, reply_p99_us, heartbeat_max_us;
+        uint64_t timed_n;
+        uint32_t node_timeout_ms;
+        bool has_dns;
+    } fleet;
 };
 
 /* The phases of a run, with the workers running. Returns 0, or 2 after printing the reason. */
@@ -337,16 +354,23 @@ void report_text(FILE *f, const struct options *o, const struct result *r);
 bool report_json(const struct options *o, const struct result *r);
 /* The parts that all modes share. report_json_begin() returns NULL after printing the reason. */
 void report_latency(FILE *f, const char *title, const struct result *r);
-FILE *report_json_begin(const struct options *o);
+void report_unsent(FILE *f, const struct result *r);
+FILE *report_json_begin(const struct options *o, const struct result *r);
 void report_json_latency(FILE *f, const char *prefix, const struct result *r);
 bool report_json_end(FILE *f);
 bool report_svg(const struct options *o, const struct result *r, const struct sample *samples);
 /* The mode's unit of work (PINGs, replies or deliveries), its rate, and its cost to the target. */
-const char *result_unit(const struct options *o);
+const char *result_unit(const struct options *o, const struct result *r);
 double result_rate(const struct options *o, const struct result *r);
 double result_cost_us(const struct options *o, const struct result *r);
 void result_set_latencies(struct result *r, const struct histogram_copy *h);
-enum count result_counts(const struct options *o);
+/* Sets the CPU times of a period of r->measured_s. busy_s is the time of all cores. */
+void result_set_usage(struct result *r, const struct usage *before, const struct usage *after,
+                      double own_s, double busy_s);
+enum count result_counts(const struct options *o, const struct result *r);
+int fleet_run(const struct options *o, struct result *r, struct sample *samples);
+/* Runs any mode but broadcast once, and returns the exit status. */
+int dispatch_run(const struct options *o, struct result *r, struct sample *samples);
 int broadcast_run(const struct options *o);
 int compare_run(const struct options *o);
 int echo_serve(uint16_t port, uint32_t reply_len); /* returns only on failure */

@@ -12,7 +12,7 @@ static int run_once(const struct options *o)
 
     if (samples == NULL)
         return refuse("not enough memory");
-    int status = o->mode == MODE_ECHO ? echo_run(o, &r) : run(o, &r, samples);
+    int status = dispatch_run(o, &r, samples);
     if (r.is_complete) {
         bool is_json_on_stdout = o->json != NULL && strcmp(o->json, "-") == 0;
         report_text(is_json_on_stdout ? stderr : stdout, o, &r);

@@ -40,6 +40,7 @@ struct broadcast {
     uint32_t members_n, unreachable_n, publishers_n, subscribers_n;
     uint32_t sessions_n[SESSION_STATES]; /* CLOSED: those that have failed */
     uint64_t client_bytes;
+    int64_t began_ns; /* of this phase */
     int64_t heard_ns; /* the last reply or message */
     struct totals totals;
     struct histogram_copy sampled; /* the latencies up to the last sample */
@@ -54,9 +55,11 @@ bool session_start(struct broadcast *b, struct session *s, enum session_state st
 void session_close(struct session *s);
 /* Prints the reason, and ends the connection. */
 void session_fail(struct broadcast *b, struct session *s, const char *why);
+/* When the publisher's next message is due. Needs a --rate. */
+int64_t session_due_ns(const struct broadcast *b, const struct session *s);
 /* Sends up to n messages, unless earlier ones still wait for the socket. */
 void session_publish(struct broadcast *b, struct session *s, uint64_t n);
-void sessions_wait(struct broadcast *b, int timeout_ms);
+void sessions_wait(struct broadcast *b, int64_t timeout_ns);
 
 /* ---- members.c ---- */
 

@@ -11,10 +11,14 @@
 #define NS_PER_MS INT64_C(1000000)
 
 enum { OTHER_FILES = 32, WAIT_MS = 10 };
+enum {
+    WAIT_NS_MIN = 100000
+}; /* higher rates are sent in batches, or the tool would only wake up */
 
 struct period {
     const char *name;
     int64_t began_ns, ends_ns, sampled_ns;
+    int64_t tried_ns; /* the publishers have had their turn for all messages due before this time */
     uint64_t messages_max;
 };
 
@@ -22,6 +26,14 @@ struct period {
 static uint64_t share(const struct broadcast *b, const struct session *s, uint64_t n)
 {
     return n / b->publishers_n + (s->ix < n % b->publishers_n);
+}
+
+/* How many of the publisher's messages were due by that time. Needs a --rate. */
+static uint64_t count_due(const struct broadcast *b, const struct session *s,
+                          const struct period *p, int64_t at_ns)
+{
+    uint64_t n = 1 + (uint64_t)((double)(at_ns - p->began_ns) * b->o->rate / 1e9);
+    return share(b, s, n < p->messages_max ? n : p->messages_max);
 }
 
 /* Sends what is due. False when the publisher has nothing left to send or to wait for. */
@@ -37,15 +49,35 @@ static bool publish(struct broadcast *b, struct session *s, const struct period 
         session_fail(b, s, "PUBLISH got no reply within --loss-timeout");
         return true;
     }
-    if (n == 0 || now_ns >= p->ends_ns)
+    if (n == 0 || p->tried_ns >= p->ends_ns)
         return t->settled < t->sent;
-    if (o->rate > 0) {
-        uint64_t due = share(b, s, 1 + (uint64_t)((double)(now_ns - p->began_ns) * o->rate / 1e9));
-        n = n < due - sent ? n : due - sent;
-    }
+    if (o->rate > 0)
+        n = count_due(b, s, p, now_ns < p->ends_ns ? now_ns : p->ends_ns - 1) - sent;
     if (o->rate > 0 || room >= o->window / 2) /* a flood is sent in batches */
         session_publish(b, s, n < room ? n : room);
     return true;
+}
+
+/* The time until the next message is due. An overdue message waits for a reply instead. */
+static int64_t wait_ns(const struct broadcast *b, int64_t now_ns)
+{
+    int64_t ns = WAIT_MS * NS_PER_MS;
+    for (uint32_t i = 0; b->o->rate > 0 && i < b->publishers_n; i++) {
+        int64_t left_ns = session_due_ns(b, &b->publishers[i]) - now_ns;
+        ns = left_ns >= 0 && left_ns < ns ? left_ns : ns;
+    }
+    return ns > WAIT_NS_MIN ? ns : WAIT_NS_MIN;
+}
+
+static uint64_t count_unsent(const struct broadcast *b, const struct period *p)
+{
+    uint64_t n = 0;
+    for (uint32_t i = 0; b->o->rate > 0 && i < b->publishers_n; i++) {
+        const struct session *s = &b->publishers[i];
+        n += count_due(b, s, p, (p->tried_ns < p->ends_ns ? p->tried_ns : p->ends_ns - 1)) -
+             (s->tally.sent - s->first);
+    }
+    return n;
 }
 
 static void sample(struct broadcast *b, struct period *p, int64_t now_ns)
@@ -85,12 +117,13 @@ static void run_period(struct broadcast *b, const char *name, uint32_t ms, uint3
 {
     int64_t now_ns = mono_ns(), sending_ns = now_ns;
     clock_t cpu = clock();
-    struct period p = {name, now_ns, now_ns + ms * NS_PER_MS, now_ns,
-                       messages > 0 ? messages : UINT64_MAX};
+    struct period p = {name,   now_ns, now_ns + ms * NS_PER_MS,
+                       now_ns, 0,      messages > 0 ? messages : UINT64_MAX};
     reset_figures(b);
+    b->began_ns = now_ns;
     for (bool is_busy = true; is_busy; now_ns = mono_ns()) {
         if (is_interrupted || b->sessions_n[SESSION_SUBSCRIBED] == 0)
-            p.ends_ns = 0;
+            p.ends_ns = p.ends_ns <= now_ns ? p.ends_ns : now_ns + 1;
         if (now_ns < p.ends_ns && b->totals.published < p.messages_max)
             sending_ns = now_ns;
         if (now_ns - p.sampled_ns >= SAMPLE_MS * NS_PER_MS)
@@ -98,8 +131,10 @@ static void run_period(struct broadcast *b, const char *name, uint32_t ms, uint3
         is_busy = false;
         for (uint32_t i = 0; i < b->publishers_n; i++)
             is_busy |= publish(b, &b->publishers[i], &p, now_ns);
-        sessions_wait(b, b->o->rate > 1000 / WAIT_MS ? 1 : WAIT_MS);
+        p.tried_ns = now_ns;
+        sessions_wait(b, wait_ns(b, now_ns));
     }
+    b->result.counts[N_UNSENT] = count_unsent(b, &p);
     /* The wait for lost messages does not lower the rate. */
     b->result.measured_s =
         (double)((b->heard_ns > sending_ns ? b->heard_ns : sending_ns) - p.began_ns) / 1e9;
@@ -113,7 +148,7 @@ static int measure(struct broadcast *b)
         return 2;
     int64_t until_ns = mono_ns() + o->loss_ms * NS_PER_MS;
     while (b->sessions_n[SESSION_SUBSCRIBING] > 0 && mono_ns() < until_ns && !is_interrupted)
-        sessions_wait(b, WAIT_MS);
+        sessions_wait(b, WAIT_MS * NS_PER_MS);
     for (uint32_t i = 0; i < b->subscribers_n; i++)
         if (b->subscribers[i].state != SESSION_SUBSCRIBED)
             return refuse("%s did not confirm SUBSCRIBE %s", b->subscribers[i].name, b->channel);

@@ -78,6 +78,12 @@ void session_close(struct session *s)
     free(s->out);
 }
 
+int64_t session_due_ns(const struct broadcast *b, const struct session *s)
+{
+    uint64_t turn = (s->tally.sent - s->first) * b->publishers_n + s->ix;
+    return b->began_ns + (int64_t)((double)turn * 1e9 / b->o->rate);
+}
+
 void session_publish(struct broadcast *b, struct session *s, uint64_t n)
 {
     uint32_t len = b->o->payload_len;
@@ -88,8 +94,9 @@ void session_publish(struct broadcast *b, struct session *s, uint64_t n)
     if (s->tally.acknowledged == s->tally.sent)
         s->waiting_ns = now_ns;
     for (; n > 0 && s->out_n < BATCH_MAX; n--) {
-        struct stamp stamp = {s->ix,
-                              tally_send(&s->tally, b->sessions_n[SESSION_SUBSCRIBED], now_ns)};
+        int64_t planned_ns = b->o->rate > 0 ? session_due_ns(b, s) : now_ns;
+        struct stamp stamp = {
+            s->ix, tally_send(&s->tally, b->sessions_n[SESSION_SUBSCRIBED], planned_ns, now_ns)};
         char *p = s->out + s->out_n;
         p += snprintf(p, FRAMING_MAX, "*3\r\n$7\r\nPUBLISH\r\n$%zu\r\n%s\r\n$%u\r\n",
                       strlen(b->channel), b->channel, len);
@@ -161,10 +168,11 @@ static void receive(struct broadcast *b, struct session *s)
     }
 }
 
-void sessions_wait(struct broadcast *b, int timeout_ms)
+void sessions_wait(struct broadcast *b, int64_t timeout_ns)
 {
     struct epoll_event events[EVENTS_MAX];
-    int n = epoll_wait(b->epoll_fd, events, EVENTS_MAX, timeout_ms);
+    int n = epoll_pwait2(b->epoll_fd, events, EVENTS_MAX, &(struct timespec){.tv_nsec = timeout_ns},
+                         NULL);
     for (int i = 0; i < n; i++) {
         struct session *s = events[i].data.ptr;
         if (events[i].events != EPOLLOUT)

@@ -13,9 +13,7 @@ static void write_text(FILE *f, const struct broadcast *b, const struct result *
             b->members_n, b->publishers_n, b->subscribers_n, o->payload_len, o->window);
     fprintf(f, "published      %" PRIu64 " in %.1f s, %.0f/s\n", t->published, r->measured_s,
             (double)t->published / r->measured_s);
-    if ((double)t->published < 0.9 * o->rate * r->measured_s)
-        fprintf(f, "               This is below --rate %u. The latencies omit the wait to send.\n",
-                o->rate);
+    report_unsent(f, r);
     fprintf(f, "delivered      %" PRIu64 ", %.0f/s\n", t->delivered, result_rate(o, r));
     report_latency(f, "to each", r);
     report_latency(f, "to the last", reach_all);
@@ -50,6 +48,7 @@ static bool write_json(const struct broadcast *b, const struct result *reach_all
         {"measured_s", r->measured_s},
         {"published", (double)t->published},
         {"published_per_s", (double)t->published / r->measured_s},
+        {"unsent", (double)r->counts[N_UNSENT]},
         {"delivered", (double)t->delivered},
         {"rate_per_s", result_rate(b->o, r)},
         {"lost", (double)t->lost},
@@ -60,7 +59,7 @@ static bool write_json(const struct broadcast *b, const struct result *reach_all
         {"client_bytes", (double)b->client_bytes},
         {"own_cpu_s", r->own_cpu_s},
     };
-    FILE *f = report_json_begin(b->o);
+    FILE *f = report_json_begin(b->o, r);
     if (f == NULL)
         return false;
     for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)

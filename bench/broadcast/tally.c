@@ -7,7 +7,7 @@
 #include <string.h>
 
 struct tally_message {
-    int64_t sent_ns;
+    int64_t planned_ns, sent_ns;
     uint32_t missing_n; /* subscribers */
 };
 
@@ -38,12 +38,12 @@ void tally_fini(struct tally *t)
     free(t->next);
 }
 
-uint64_t tally_send(struct tally *t, uint32_t expected_n, int64_t now_ns)
+uint64_t tally_send(struct tally *t, uint32_t expected_n, int64_t planned_ns, int64_t now_ns)
 {
     struct tally_message *m = &t->ring[t->sent % TALLY_RING];
     HS_ASSERT(t->sent - t->settled < TALLY_RING);
     t->totals->lost += m->missing_n;
-    *m = (struct tally_message){now_ns, expected_n};
+    *m = (struct tally_message){planned_ns, now_ns, expected_n};
     memset(t->seen + t->sent % TALLY_RING * row_len(t), 0, row_len(t));
     return t->sent++;
 }
@@ -75,9 +75,9 @@ bool tally_receive(struct tally *t, uint32_t subscriber, uint64_t number, int64_
         t->totals->reordered++;
     else
         t->next[subscriber] = number + 1;
-    histogram_record(&t->totals->latency, (uint64_t)(now_ns - m->sent_ns));
+    histogram_record(&t->totals->latency, (uint64_t)(now_ns - m->planned_ns));
     if (--m->missing_n == 0)
-        histogram_record(&t->totals->reach_all, (uint64_t)(now_ns - m->sent_ns));
+        histogram_record(&t->totals->reach_all, (uint64_t)(now_ns - m->planned_ns));
     return true;
 }
 

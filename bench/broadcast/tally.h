@@ -28,8 +28,9 @@ struct tally {
 bool tally_init(struct tally *t, struct totals *totals, uint32_t subscribers_n);
 /* Adds the remaining losses to the totals. */
 void tally_fini(struct tally *t);
-/* Returns the number of a new message, which `expected_n` subscribers should receive. */
-uint64_t tally_send(struct tally *t, uint32_t expected_n, int64_t now_ns);
+/* Returns the number of a new message, which `expected_n` subscribers should receive. Its
+ * latency counts from planned_ns, and its loss timeout from now_ns. */
+uint64_t tally_send(struct tally *t, uint32_t expected_n, int64_t planned_ns, int64_t now_ns);
 /* Both are false if no such message was sent. */
 bool tally_acknowledge(struct tally *t);
 bool tally_receive(struct tally *t, uint32_t subscriber, uint64_t number, int64_t now_ns);

@@ -26,7 +26,8 @@ static const char options[] =
     "  --cert FILE          Certificate for the client port, and for a bus that uses TLS.\n"
     "  --key FILE           Private key of the certificate.\n"
     "  --sni NAME           Server name to send in the TLS handshake on the client port.\n"
-    "  --insecure           Do not verify the target's certificate.\n";
+    "  --insecure           Do not verify the target's certificate.\n"
+    "  --cluster-key-file FILE  Shared key of the target's bus.\n";
 
 static const char load[] =
     "  --peers N            Emulated peers, 2 to 16000 (default 1000).\n"
@@ -37,25 +38,29 @@ static const char load[] =
     "                       storm     --kill percent of the peers crash at once\n"
     "                       publish   clients publish, and the peers count deliveries\n"
     "                       topology  clients read CLUSTER SLOTS, SHARDS or NODES\n"
-    "                       join      measure only how long the cluster takes to form\n"
+    "                       join      measure only how long the cluster takes to form. With a\n"
+    "                                 fleet member as the target, all peers join through it\n"
+    "                       fleet     a changing fleet with services, and DNS queries\n"
     "                       echo      similar traffic to an --echo server, as a baseline\n"
     "                       broadcast  publish and subscribe on a running cluster\n"
     "  --links N            Peers that also connect to the target (default: 64 in flood\n"
     "                       mode, 0 in topology mode, otherwise all, or 3 hearsayd peers).\n"
+    "                       For a fleet in join mode, the peers that join at the same time.\n"
     "  --window N           Requests in flight per connection, 1 to 64 (default: 4 in flood\n"
     "                       mode, 32 in publish mode, otherwise 1). In broadcast mode, up to\n"
     "                       8192 undelivered messages per publisher (default 250).\n"
     "  --clients N          Client connections (default: 16 for topology, 4 for publish).\n"
     "  --threads N          Threads of the load generator (default 1).\n"
     "  --warmup TIME        Time before measuring (default 2s; with --full-rate, half a\n"
-    "                       node timeout plus 1s).\n"
+    "                       node timeout plus 1s; 6s in fleet mode).\n"
     "  --duration TIME      Time to measure (default 10s). By default a storm runs until all\n"
     "                       crashes are detected, at most five node timeouts plus 10s.\n"
     "  --node-timeout TIME  The target's cluster-node-timeout (default 15s).\n"
     "  --form-timeout TIME  Limit for the target to connect to all peers (default 120s).\n"
     "  --full-rate          Omit timestamps from gossip, so that the target must PING every\n"
     "                       peer each half node timeout.\n"
-    "  --kill PERCENT       In storm mode, the share of peers that crash (default 33).\n"
+    "  --kill PERCENT       In storm mode, the share of peers that crash (default 33). In fleet\n"
+    "                       mode, the share that crashes in addition to --churn (default 0).\n"
     "  --silent             In storm mode, peers report no failures. The target must suspect\n"
     "                       the crashed peers but mark none as failed.\n"
     "  --suspect PERCENT    In flood mode, the share of peers that crash first and remain\n"
@@ -73,10 +78,18 @@ static const char broadcast[] =
     "  --rate N             In broadcast mode, messages per second of all publishers together\n"
     "                       (default 1000). With 0, only --window limits the rate.\n"
     "  --messages N         In broadcast mode, measure this many messages instead of 10s.\n"
-    "  --loss-timeout TIME  In broadcast mode, the wait for a message or a reply (default 10s).\n";
+    "  --loss-timeout TIME  In broadcast and fleet mode, the wait for a message, a change or a\n"
+    "                       reply (default 10s).\n";
+
+static const char fleet[] =
+    "  --services N         In a fleet, service instances per peer, 0 to 16 (default 3).\n"
+    "  --churn N            In fleet mode, changes per second: joins, leaves, crashes, lost\n"
+    "                       hosts, check results and tags (default 10).\n"
+    "  --queries N          In fleet mode, DNS queries per second, if the target has dns-port\n"
+    "                       (default 100). With 0, the delay of changes is not measured.\n";
 
 static const char general[] =
-    "  --seed N             Seed for node IDs, gossip and crashed peers (default 1).\n"
+    "  --seed N             Seed for node IDs, gossip, crashed peers and churn (default 1).\n"
     "  --json FILE          Also write the results as JSON. With -, standard output has only\n"
     "                       the JSON, and the report goes to standard error.\n"
     "  --plot FILE.svg      Plot rate and latency over time.\n"
@@ -112,6 +125,7 @@ void help_print(void)
     fputs(options, stdout);
     fputs(load, stdout);
     fputs(broadcast, stdout);
+    fputs(fleet, stdout);
     fputs(general, stdout);
     fputs(notes, stdout);
 }

@@ -5,7 +5,8 @@
 
 enum {
     TOPOLOGY_CLIENTS = 16,
-    PAYLOAD_MAX = 4000, /* two commands fit into a client's send buffer */
+    FLEET_WARMUP_MS = 6000, /* until the first members are reaped, with the default node timeout */
+    PAYLOAD_MAX = 4000,     /* two commands fit into a client's send buffer */
 };
 
 void mode_apply_defaults(struct options *o)
@@ -21,6 +22,10 @@ void mode_apply_defaults(struct options *o)
         o->window = 250;
     if (o->mode == MODE_BROADCAST && o->messages > 0 && o->duration_ms == UNSET)
         o->duration_ms = DAY_MS;
+    if (o->kill_percent == UNSET)
+        o->kill_percent = o->mode == MODE_FLEET ? 0 : 33;
+    if (o->warmup_ms == UNSET && o->mode == MODE_FLEET)
+        o->warmup_ms = FLEET_WARMUP_MS;
     if (o->links == UNSET)
         o->links = flood                      ? 64
                    : o->mode == MODE_TOPOLOGY ? 0
@@ -58,6 +63,8 @@ const char *mode_conflict(const struct options *o)
         return "no target given. Name a fresh node with --target HOST:PORT";
     if (o->compare[0] != NULL && o->json != NULL && strcmp(o->json, "-") == 0)
         return "--compare prints a table, and no JSON";
+    if (o->mode == MODE_FLEET && o->threads > 1)
+        return "fleet mode uses one thread";
     if (o->suspect_percent > 0 && o->mode != MODE_FLOOD)
         return "--suspect needs --mode flood";
     if (o->is_overlay &&

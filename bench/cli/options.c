@@ -1,6 +1,7 @@
 /* options.c - parses the command line from one table. */
 #include "options.h"
 
+#include "hearsay/services.h"
 #include "os/sys.h"
 
 #include <errno.h>
@@ -20,7 +21,7 @@ enum {
 static const char *const modes[MODES + 1] = {
     [MODE_STEADY] = "steady",   [MODE_FLOOD] = "flood",         [MODE_STORM] = "storm",
     [MODE_PUBLISH] = "publish", [MODE_TOPOLOGY] = "topology",   [MODE_JOIN] = "join",
-    [MODE_ECHO] = "echo",       [MODE_BROADCAST] = "broadcast",
+    [MODE_ECHO] = "echo",       [MODE_BROADCAST] = "broadcast", [MODE_FLEET] = "fleet",
 };
 static const char *const commands[] = {"SLOTS", "SHARDS", "NODES", NULL};
 
@@ -47,7 +48,7 @@ static const char *const formats[] = {
     [PASS_FILE] = "a file that holds the password",
     [SEED] = "a number",
     [TARGET] = "a host and a port, such as localhost:7100 or [::1]:7100",
-    [MODE] = "steady, flood, storm, publish, topology, join, echo or broadcast",
+    [MODE] = "steady, flood, storm, publish, topology, join, echo, broadcast or fleet",
     [PEER_TYPE] = "redis or hearsayd",
     [COMMAND] = "SLOTS, SHARDS or NODES",
     [COMPARE] = "two commands",
@@ -75,6 +76,7 @@ static const struct row {
     {"key", TEXT, AT(tls.key_file), 0, 0},
     {"sni", TEXT, AT(sni), 0, 0},
     {"insecure", FLAG, AT(tls.is_insecure), 0, 0},
+    {"cluster-key-file", TEXT, AT(key_file), 0, 0},
     {"mode", MODE, 0, 0, 0},
     {"peer-type", PEER_TYPE, 0, 0, 0},
     {"peers", NUMBER, AT(peers), 2, PEERS_MAX},
@@ -85,6 +87,9 @@ static const struct row {
     {"rate", NUMBER, AT(rate), 0, 100000000},
     {"messages", NUMBER, AT(messages), 1, INT32_MAX},
     {"loss-timeout", TIME, AT(loss_ms), 1, 0},
+    {"services", NUMBER, AT(services), 0, HS_SERVICES_MAX},
+    {"churn", NUMBER, AT(churn), 0, 100000},
+    {"queries", NUMBER, AT(queries), 0, 1000000},
     {"clients", NUMBER, AT(clients), 1, 10000},
     {"threads", NUMBER, AT(threads), 1, THREADS_MAX},
     {"warmup", TIME, AT(warmup_ms), 0, 0},
@@ -310,7 +315,10 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
                           .duration_ms = UNSET,
                           .node_timeout_ms = 15000,
                           .form_ms = 120000,
-                          .kill_percent = 33,
+                          .kill_percent = UNSET,
+                          .services = 3,
+                          .churn = 10,
+                          .queries = 100,
                           .publishers = 4,
                           .subscribers = 16,
                           .rate = 1000,

@@ -29,6 +29,7 @@ enum mode {
     MODE_JOIN,
     MODE_ECHO,
     MODE_BROADCAST,
+    MODE_FLEET,
     MODES
 };
 
@@ -49,6 +50,8 @@ struct options {
     uint32_t kill_percent, suspect_percent;
     uint32_t publishers, subscribers, loss_ms; /* broadcast */
     uint32_t rate, messages;                   /* broadcast; 0: no limit */
+    uint32_t services, churn, queries;         /* fleet */
+    const char *key_file;                      /* the shared key of the bus */
     uint64_t seed;
     bool full_rate, silent, fragmented, light, answer, progress;
     const char *command; /* topology: SLOTS, SHARDS or NODES */

@@ -142,6 +142,15 @@ bool proc_usage(pid_t pid, struct usage *u)
     return true;
 }
 
+double proc_own_cpu_s(void)
+{
+    struct rusage u;
+
+    getrusage(RUSAGE_SELF, &u);
+    return (double)(u.ru_utime.tv_sec + u.ru_stime.tv_sec) +
+           (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec) / 1e6;
+}
+
 double proc_busy_s(void)
 {
     unsigned long long user = 0, nice = 0, system = 0, idle, wait, irq = 0, soft = 0;

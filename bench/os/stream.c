@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "hearsay/keyring.h"
 #include "sys.h"
 
 enum { RECORD_MAX = SSL3_RT_MAX_PLAIN_LENGTH };
@@ -30,6 +31,14 @@ bool stream_start_tls(struct stream *s, SSL_CTX *tls, bool is_server)
     SSL_set_num_tickets(s->ssl, 0);
     SSL_set_accept_state(s->ssl);
     return true;
+}
+
+bool stream_start_keyed(struct stream *s, struct hs_keyring *keyring, bool is_server)
+{
+    s->key_session = hs_keyring_open(keyring, !is_server);
+    s->ssl = s->key_session != NULL ? hs_tls_release(s->key_session, s->fd) : NULL;
+    /* The keyring's callbacks still need the session during the handshake. */
+    return s->ssl != NULL && SSL_set_app_data(s->ssl, s->key_session) == 1;
 }
 
 int stream_handshake(struct stream *s)
@@ -100,6 +109,7 @@ ssize_t stream_write(struct stream *s, struct iovec *iov, size_t iov_n)
 void stream_close(struct stream *s)
 {
     SSL_free(s->ssl);
+    hs_tls_close(s->key_session);
     if (s->fd >= 0)
         close(s->fd);
     *s = (struct stream){.fd = -1};

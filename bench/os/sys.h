@@ -40,13 +40,17 @@ bool address_is_ipv4_loopback(const union address *a);
 
 struct ssl_ctx_st;
 struct ssl_st;
+struct hs_keyring;
+struct hs_tls_session;
 
 struct stream {
     int fd;
-    struct ssl_st *ssl; /* NULL: plain text */
+    struct ssl_st *ssl;                 /* NULL: plain text */
+    struct hs_tls_session *key_session; /* with a shared key, what the handshake records */
 };
 
 bool stream_start_tls(struct stream *s, struct ssl_ctx_st *tls, bool is_server);
+bool stream_start_keyed(struct stream *s, struct hs_keyring *keyring, bool is_server);
 /* Continues the TLS handshake. Returns 0 when it is complete or the stream is plain, -1 if it
  * failed, and otherwise the epoll event to wait for. */
 int stream_handshake(struct stream *s);
@@ -67,6 +71,7 @@ struct usage {
 
 pid_t proc_listening_on(uint32_t port); /* 0 if no such process is visible */
 bool proc_usage(pid_t pid, struct usage *u);
+double proc_own_cpu_s(void);
 double proc_busy_s(void); /* of all cores, since boot */
 /* Descriptors allowed after raising the limit as far as it goes. */
 uint64_t proc_raise_files(uint64_t wanted);

@@ -5,18 +5,33 @@
 
 #include "bench.h"
 
-enum count result_counts(const struct options *o)
+enum count result_counts(const struct options *o, const struct result *r)
 {
-    return o->mode == MODE_TOPOLOGY                               ? N_REPLIES
+    return r->is_fleet                                            ? N_CHANGES
+           : o->mode == MODE_TOPOLOGY                             ? N_REPLIES
            : o->mode == MODE_PUBLISH || o->mode == MODE_BROADCAST ? N_PUBLISHED
                                                                   : N_ANSWERED;
 }
 
-const char *result_unit(const struct options *o)
+const char *result_unit(const struct options *o, const struct result *r)
 {
+    if (r->is_fleet)
+        return o->mode == MODE_JOIN ? "joins" : "changes";
     return o->mode == MODE_TOPOLOGY                               ? "replies"
            : o->mode == MODE_PUBLISH || o->mode == MODE_BROADCAST ? "deliveries"
                                                                   : "PINGs answered";
+}
+
+void result_set_usage(struct result *r, const struct usage *before, const struct usage *after,
+                      double own_s, double busy_s)
+{
+    r->target_cpu_s = after->cpu_s - before->cpu_s;
+    r->target_user_s = after->user_s - before->user_s;
+    r->target_system_s = after->system_s - before->system_s;
+    r->owner_cpu_s = after->owner_s - before->owner_s;
+    r->own_cpu_s = own_s;
+    r->others = (busy_s - own_s - (r->is_from_info ? 0 : r->target_cpu_s)) / r->measured_s;
+    r->others = r->others < 0 ? 0 : r->others;
 }
 
 void result_set_latencies(struct result *r, const struct histogram_copy *h)
@@ -30,14 +45,15 @@ void result_set_latencies(struct result *r, const struct histogram_copy *h)
 
 double result_rate(const struct options *o, const struct result *r)
 {
-    return r->measured_s > 0 ? (double)r->counts[result_counts(o)] / r->measured_s : 0;
+    return r->measured_s > 0 ? (double)r->counts[result_counts(o, r)] / r->measured_s : 0;
 }
 
 double result_cost_us(const struct options *o, const struct result *r)
 {
-    double n = (double)r->counts[result_counts(o)];
+    double n = (double)r->counts[result_counts(o, r)];
+    double cpu_s = r->target_cpu_s - r->fleet.rest_cores * r->measured_s;
 
-    return n > 0 ? r->target_cpu_s * 1e6 / n : 0;
+    return n > 0 && cpu_s > 0 ? cpu_s * 1e6 / n : 0;
 }
 
 static double per_s(const struct result *r, enum count c)
@@ -56,6 +72,14 @@ void report_latency(FILE *f, const char *title, const struct result *r)
             r->p90_us, r->p99_us, r->p999_us, r->max_us);
 }
 
+void report_unsent(FILE *f, const struct result *r)
+{
+    if (r->counts[N_UNSENT] > 0) {
+        fprintf(f, "not sent       %llu requests that were due. The latencies omit them.\n",
+                (unsigned long long)r->counts[N_UNSENT]);
+    }
+}
+
 static void text_limits(FILE *f, const struct result *r)
 {
     double cores = (double)sysconf(_SC_NPROCESSORS_ONLN);
@@ -66,9 +90,9 @@ static void text_limits(FILE *f, const struct result *r)
             "generator CPU  %.0f %% of a core (busiest thread %.0f %%); other processes %.0f %%\n",
             r->own_cpu_s / r->measured_s * 100, r->busiest * 100, r->others * 100);
     if (r->busiest > NEAR_LIMIT) {
-        fputs("               The load generator is saturated, so the target may be faster.\n"
-              "               Use --threads, fewer --links or a smaller --window.\n",
-              f);
+        fputs("               The load generator is saturated, so the target may be faster.\n", f);
+        if (!r->is_fleet)
+            fputs("               Use --threads, fewer --links or a smaller --window.\n", f);
     }
     if (used > NEAR_LIMIT * cores) {
         fprintf(f,
@@ -95,7 +119,7 @@ static void text_storm(FILE *f, const struct options *o, const struct result *r)
 
 static void text_measured(FILE *f, const struct options *o, const struct result *r)
 {
-    fprintf(f, "%-14s %.0f/s for %.1f s\n", result_unit(o), result_rate(o, r), r->measured_s);
+    fprintf(f, "%-14s %.0f/s for %.1f s\n", result_unit(o, r), result_rate(o, r), r->measured_s);
     fprintf(f, "to target      %.0f messages/s, %.0f gossip entries/s, %.1f MB/s\n", per_s(r, N_TX),
             per_s(r, N_TX_ENTRIES), per_s(r, N_TX_BYTES) / 1e6);
     fprintf(f, "from target    %.0f messages/s (%.0f PINGs), %.0f gossip entries/s, %.1f MB/s\n",
@@ -116,13 +140,80 @@ static void text_measured(FILE *f, const struct options *o, const struct result 
                 "target CPU     %.1f %% of a core (user %.2f s, system %.2f s), %.2f s per "
                 "million %s\n",
                 r->target_cpu_s / r->measured_s * 100, r->target_user_s, r->target_system_s,
-                result_cost_us(o, r), result_unit(o));
+                result_cost_us(o, r), result_unit(o, r));
     }
     if (r->owner_cpu_s > 0) {
         fprintf(f, "owner thread   %.3f of the target's CPU, %.2f s per million %s\n",
-                owner_share(r), owner_share(r) * result_cost_us(o, r), result_unit(o));
+                owner_share(r), owner_share(r) * result_cost_us(o, r), result_unit(o, r));
     }
     text_limits(f, r);
+}
+
+static void text_ending(FILE *f, const struct result *r)
+{
+    if (r->target_known) {
+        fprintf(f, "target memory  %.1f MB, peak %.1f MB%s\n", (double)r->rss_kb / 1024,
+                (double)r->peak_kb / 1024, r->is_from_info ? " (CPU and memory from INFO)" : "");
+    } else {
+        fputs("The target's CPU time and memory could not be read.\n", f);
+    }
+    if (r->counts[N_CLOSED] > 0) {
+        fprintf(f, "links          %llu closed by the target during the measurement\n",
+                (unsigned long long)r->counts[N_CLOSED]);
+    }
+    report_unsent(f, r);
+    fprintf(f, "wrong replies  %llu\n", (unsigned long long)r->faults);
+}
+
+static void text_churn(FILE *f, const struct options *o, const struct result *r)
+{
+    fprintf(f, "changes        %llu in %.1f s, %.0f/s\n", (unsigned long long)r->counts[N_CHANGES],
+            r->measured_s, result_rate(o, r));
+    if (r->fleet.timed_n > 0)
+        report_latency(f, r->fleet.has_dns ? "change to DNS" : "change to list", r);
+    if (r->fleet.has_dns) {
+        fprintf(f, "DNS            %.0f queries/s, %.0f replies/s, p50 %.0f  p99 %.0f us\n",
+                per_s(r, N_ASKED), per_s(r, N_REPLIES), r->fleet.reply_p50_us,
+                r->fleet.reply_p99_us);
+    }
+    if (r->killed_n > 0) {
+        fprintf(f, "mass failure   %llu members; the slowest heartbeat took %.1f ms\n",
+                (unsigned long long)r->killed_n, r->fleet.heartbeat_max_us / 1000);
+    }
+    fprintf(f, "bus traffic    %.1f kB/s to the target, %.1f kB/s from it\n",
+            per_s(r, N_TX_BYTES) / 1000, per_s(r, N_RX_BYTES) / 1000);
+    if (r->target_known) {
+        fprintf(
+            f, "target CPU     %.2f %% of a core, %.2f %% without changes, %.0f us per change\n",
+            r->target_cpu_s / r->measured_s * 100, r->fleet.rest_cores * 100, result_cost_us(o, r));
+    }
+}
+
+static void text_rush(FILE *f, const struct options *o, const struct result *r)
+{
+    double joins = (double)r->counts[N_CHANGES];
+
+    report_latency(f, "start to list", r);
+    fprintf(f, "per joiner     %.1f connections, %.1f kB from the target, %.0f us of target CPU\n",
+            (double)r->counts[N_ACCEPTED] / joins, (double)r->counts[N_RX_BYTES] / joins / 1000,
+            result_cost_us(o, r));
+    fprintf(f, "retries        %llu\n", (unsigned long long)r->counts[N_RETRIES]);
+}
+
+static void text_fleet(FILE *f, const struct options *o, const struct result *r,
+                       const char *machine)
+{
+    fprintf(f, "%s, %u members with %u services each, node timeout %u ms, %s; %s\n",
+            mode_name(o->mode), o->peers, o->services, r->fleet.node_timeout_ms,
+            r->is_bus_tls ? "TLS" : "no TLS", machine);
+    fprintf(f, "joined         %llu members listed after %.2f s, %.2f s of target CPU\n",
+            (unsigned long long)r->formed, r->form_s, r->form_cpu_s);
+    (o->mode == MODE_JOIN ? text_rush : text_churn)(f, o, r);
+    if (r->counts[N_ACCUSED] > 0)
+        fprintf(f, "suspicions     %llu of living members\n",
+                (unsigned long long)r->counts[N_ACCUSED]);
+    text_limits(f, r);
+    text_ending(f, r);
 }
 
 void report_text(FILE *f, const struct options *o, const struct result *r)
@@ -130,6 +221,10 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
     char machine[256];
 
     proc_machine(machine, sizeof(machine));
+    if (r->is_fleet) {
+        text_fleet(f, o, r, machine);
+        return;
+    }
     fprintf(f, "%s, %u %speers, %u links, window %u, node timeout %u ms, %u thread%s; %s\n",
             mode_name(o->mode), o->peers, o->is_overlay ? "hearsayd " : "", o->links, o->window,
             o->node_timeout_ms, o->threads, o->threads == 1 ? "" : "s", machine);
@@ -138,6 +233,7 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
                 result_cost_us(o, r));
         if (o->full_rate)
             report_latency(f, "reply time", r);
+        report_unsent(f, r);
         return;
     }
     if (o->use_tls || r->is_bus_tls) {
@@ -159,17 +255,7 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
         fprintf(f, "suspected      %llu of %llu crashed peers\n",
                 (unsigned long long)r->suspected_n, (unsigned long long)r->killed_n);
     }
-    if (r->target_known) {
-        fprintf(f, "target memory  %.1f MB, peak %.1f MB%s\n", (double)r->rss_kb / 1024,
-                (double)r->peak_kb / 1024, r->is_from_info ? " (CPU and memory from INFO)" : "");
-    } else {
-        fputs("The target's CPU time and memory could not be read.\n", f);
-    }
-    if (r->counts[N_CLOSED] > 0) {
-        fprintf(f, "links          %llu closed by the target during the measurement\n",
-                (unsigned long long)r->counts[N_CLOSED]);
-    }
-    fprintf(f, "wrong replies  %llu\n", (unsigned long long)r->faults);
+    text_ending(f, r);
 }
 
 static void json_number(FILE *f, const char *name, double v)
@@ -210,6 +296,7 @@ static void json_numbers(FILE *f, const struct options *o, const struct result *
     json_number(f, "owner_share", owner_share(r));
     json_number(f, "target_rss_kb", (double)r->rss_kb);
     json_number(f, "target_peak_kb", (double)r->peak_kb);
+    json_number(f, "unsent", (double)r->counts[N_UNSENT]);
     json_number(f, "links_closed", (double)r->counts[N_CLOSED]);
     json_number(f, "updates", (double)r->counts[N_UPDATES]);
     json_number(f, "killed", (double)r->killed_n);
@@ -223,7 +310,29 @@ static void json_numbers(FILE *f, const struct options *o, const struct result *
     json_number(f, "wrong_answers", (double)r->faults);
 }
 
-FILE *report_json_begin(const struct options *o)
+static void json_fleet(FILE *f, const struct options *o, const struct result *r)
+{
+    json_number(f, "members", (double)r->formed);
+    json_number(f, "services", o->services);
+    json_number(f, "changes", (double)r->counts[N_CHANGES]);
+    json_number(f, "cpu_per_change_us", result_cost_us(o, r));
+    json_number(f, "cpu_cores", r->target_cpu_s / r->measured_s);
+    json_number(f, "cpu_cores_without_changes", r->fleet.rest_cores);
+    json_number(f, "visible_changes", (double)r->fleet.timed_n);
+    json_number(f, "visible_p50_ms", r->p50_us / 1000);
+    json_number(f, "visible_p99_ms", r->p99_us / 1000);
+    json_number(f, "queries", (double)r->counts[N_ASKED]);
+    json_number(f, "replies", (double)r->counts[N_REPLIES]);
+    json_number(f, "reply_p50_us", r->fleet.reply_p50_us);
+    json_number(f, "reply_p99_us", r->fleet.reply_p99_us);
+    json_number(f, "heartbeat_max_ms", r->fleet.heartbeat_max_us / 1000);
+    json_number(f, "bus_bytes_from_target_per_s", per_s(r, N_RX_BYTES));
+    json_number(f, "connections", (double)r->counts[N_ACCEPTED]);
+    json_number(f, "retries", (double)r->counts[N_RETRIES]);
+    json_number(f, "accused", (double)r->counts[N_ACCUSED]);
+}
+
+FILE *report_json_begin(const struct options *o, const struct result *r)
 {
     FILE *f = strcmp(o->json, "-") == 0 ? stdout : fopen(o->json, "w");
     char machine[256];
@@ -235,7 +344,7 @@ FILE *report_json_begin(const struct options *o)
     proc_machine(machine, sizeof(machine));
     fprintf(f, "{\n  \"mode\": \"%s\",\n  \"machine\": ", mode_name(o->mode));
     hs_json_print(f, machine, strlen(machine));
-    fprintf(f, ",\n  \"unit\": \"%s\"", result_unit(o));
+    fprintf(f, ",\n  \"unit\": \"%s\"", result_unit(o, r));
     return f;
 }
 
@@ -247,16 +356,18 @@ bool report_json_end(FILE *f)
 
 bool report_json(const struct options *o, const struct result *r)
 {
-    FILE *f = report_json_begin(o);
+    FILE *f = report_json_begin(o, r);
 
     if (f == NULL)
         return false;
-    fprintf(f, ",\n  \"peer_type\": \"%s\"", o->is_overlay ? "hearsayd" : "redis");
+    fprintf(f, ",\n  \"peer_type\": \"%s\"", o->is_overlay || r->is_fleet ? "hearsayd" : "redis");
     json_number(f, "peers", o->peers);
     json_number(f, "links", o->links);
     json_number(f, "window", o->window);
     json_number(f, "threads", o->threads);
-    json_number(f, "node_timeout_ms", o->node_timeout_ms);
+    json_number(f, "node_timeout_ms", r->is_fleet ? r->fleet.node_timeout_ms : o->node_timeout_ms);
     json_numbers(f, o, r);
+    if (r->is_fleet)
+        json_fleet(f, o, r);
     return report_json_end(f);
 }

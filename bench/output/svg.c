@@ -105,8 +105,8 @@ bool report_svg(const struct options *o, const struct result *r, const struct sa
         "<text x='%d' y='%d'>microseconds: <tspan fill='#06c'>p50</tspan> "
         "<tspan fill='#c30'>p99</tspan></text>\n"
         "<text x='%d' y='%d' text-anchor='end'>%.1f s</text>\n",
-        WIDTH, HEIGHT, LEFT, mode_name(o->mode), o->peers, result_rate(o, r), result_unit(o),
-        r->p99_us, LEFT, result_unit(o), LEFT, TOP + PANEL + GAP - 8, WIDTH - RIGHT,
+        WIDTH, HEIGHT, LEFT, mode_name(o->mode), o->peers, result_rate(o, r), result_unit(o, r),
+        r->p99_us, LEFT, result_unit(o, r), LEFT, TOP + PANEL + GAP - 8, WIDTH - RIGHT,
         TOP + 2 * PANEL + GAP + 18, end_s);
     rules(&rate);
     curve(&rate, samples, n, 0, "#093");

@@ -77,7 +77,7 @@ static void link_up(struct worker *w)
         }
         if (c != NULL && !c->connecting && (!c->greeted || !w->linked[peer]) && c->flight_n == 0) {
             c->greeted = true;
-            (void)conn_ping(w, c);
+            (void)conn_ping(w, c, w->now_ns);
         }
     }
 }
@@ -113,8 +113,11 @@ void beat_due(struct worker *w)
         w->beat_from_ns = w->now_ns;
     for (; w->beat_from_ns + beats_end_ns(w, w->beats + 1) <= w->now_ns; w->beats++) {
         uint32_t peer = (uint32_t)(w->beats % owned) * w->b->o->threads + w->ix;
-        if (w->out[peer] != NULL && !w->out[peer]->connecting)
-            (void)conn_ping(w, w->out[peer]);
+        struct conn *c = w->out[peer];
+        bool is_sent = c != NULL && !c->connecting &&
+                       conn_ping(w, c, w->beat_from_ns + beats_end_ns(w, w->beats + 1));
+        if (!is_sent && atomic_load(&w->b->suspected[peer]) == ALIVE)
+            count_add(w, N_UNSENT, 1);
     }
 }
 
@@ -132,7 +135,7 @@ static void fill_windows(struct worker *w)
         struct conn *c = w->out[peer];
         while (owns(w, peer) && c != NULL && !c->connecting && !c->closed &&
                c->flight_n < w->b->o->window)
-            (void)conn_ping(w, c);
+            (void)conn_ping(w, c, w->now_ns);
     }
 }
 

@@ -38,8 +38,7 @@ static struct conn *conn_new(struct bench *b, int fd, uint32_t peer, bool inboun
     int one = 1;
 
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
-    bool ok =
-        c != NULL && (!b->target.is_bus_tls || stream_start_tls(&stream, b->target.tls, inbound));
+    bool ok = c != NULL && target_secure_link(&b->target, &stream, inbound);
     if (ok) {
         c->handle.kind = HANDLE_CONN;
         c->stream = stream;
@@ -62,21 +61,10 @@ static struct conn *conn_new(struct bench *b, int fd, uint32_t peer, bool inboun
 
 struct conn *conn_dial(struct worker *w, uint32_t peer)
 {
-    const struct target *t = &w->b->target;
-    union address from = endpoint_address(&w->b->endpoints, peer);
-    union address to = address_with_port(&t->address, t->bus_port);
-    int one = 1;
-    int fd = socket(to.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = endpoint_dial(&w->b->endpoints, peer, &w->b->target);
 
     if (fd < 0)
         return NULL;
-    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
-    (void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &one, sizeof(one));
-    if (bind(fd, &from.any, address_len(&from)) != 0 ||
-        (connect(fd, &to.any, address_len(&to)) != 0 && errno != EINPROGRESS)) {
-        close(fd);
-        return NULL;
-    }
     w->out[peer] = conn_new(w->b, fd, peer, false);
     return w->out[peer];
 }
@@ -258,11 +246,11 @@ void conn_send(struct worker *w, struct conn *c, uint16_t type, uint32_t window)
     count_add(w, N_TX_ENTRIES, entries_n);
 }
 
-bool conn_ping(struct worker *w, struct conn *c)
+bool conn_ping(struct worker *w, struct conn *c, int64_t planned_ns)
 {
     if (c->closed || c->flight_n == WINDOW_MAX)
         return false;
-    c->flight[(c->flight_head + c->flight_n++) % WINDOW_MAX] = w->now_ns;
+    c->flight[(c->flight_head + c->flight_n++) % WINDOW_MAX] = planned_ns;
     if (!c->is_meshed)
         conn_send(w, c, HS_MSG_PING, HS_NIL);
     else /* the first peers stand for the target's predecessors */
@@ -339,7 +327,6 @@ static void flush(struct worker *w, struct conn *c)
             c->blocked = true;
             (void)watch(w, c, EPOLL_CTL_MOD, EPOLLIN | EPOLLOUT);
         } else {
-            free(c->leaf);
             count_add(w, N_CLOSED, 1);
             conn_close(w, c, false);
         }
@@ -359,6 +346,7 @@ void conn_flush_all(struct worker *w)
             pthread_mutex_lock(&w->conns_lock);
             LIST_REMOVE(c, of_worker);
             pthread_mutex_unlock(&w->conns_lock);
+            free(c->leaf);
             free(c->part);
             free(c);
         }

@@ -38,6 +38,13 @@ uint16_t endpoint_port(const struct endpoints *e, uint32_t peer)
     return e->listeners[e->is_loopback ? 0 : peer].port;
 }
 
+uint32_t endpoint_peer_at(const struct endpoints *e, uint32_t address)
+{
+    uint32_t off = address - FIRST_ADDRESS, peer = (off >> 8) * HOSTS_PER_NET + (off & 255U) - 1;
+
+    return off < 1U << 16 && peer < e->peers_n && loopback_address(peer) == address ? peer : HS_NIL;
+}
+
 uint32_t endpoint_peer(const struct endpoints *e, const struct listener *l, int fd)
 {
     struct sockaddr_in self = {0};
@@ -47,9 +54,26 @@ uint32_t endpoint_peer(const struct endpoints *e, const struct listener *l, int 
         return (uint32_t)(l - e->listeners);
     if (getsockname(fd, (struct sockaddr *)&self, &len) != 0)
         return HS_NIL;
-    uint32_t address = ntohl(self.sin_addr.s_addr), off = address - FIRST_ADDRESS;
-    uint32_t peer = (off >> 8) * HOSTS_PER_NET + (off & 255U) - 1;
-    return off < 1U << 16 && peer < e->peers_n && loopback_address(peer) == address ? peer : HS_NIL;
+    return endpoint_peer_at(e, ntohl(self.sin_addr.s_addr));
+}
+
+int endpoint_dial(const struct endpoints *e, uint32_t peer, const struct target *t)
+{
+    union address from = endpoint_address(e, peer);
+    union address to = address_with_port(&t->address, t->bus_port);
+    int one = 1;
+    int fd = socket(to.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+    if (fd < 0)
+        return -1;
+    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
+    (void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &one, sizeof(one));
+    if (bind(fd, &from.any, address_len(&from)) != 0 ||
+        (connect(fd, &to.any, address_len(&to)) != 0 && errno != EINPROGRESS)) {
+        close(fd);
+        return -1;
+    }
+    return fd;
 }
 
 /* Returns 0 or a negative errno. On loopback, port 0 asks for any free port. */
@@ -76,17 +100,17 @@ static int open_listener(const struct endpoints *e, struct listener *l, uint32_t
     return 0;
 }
 
-int endpoints_open(struct endpoints *e, const struct target *t)
+int endpoints_open(struct endpoints *e, const struct target *t, uint32_t peers_n)
 {
     const struct options *o = t->o;
     bool is_loopback = address_is_ipv4_loopback(&t->address);
-    uint32_t wanted = is_loopback ? 1 : o->peers;
+    uint32_t wanted = is_loopback ? 1 : peers_n;
     char ip[HS_IP_LEN];
 
-    *e = (struct endpoints){.is_loopback = is_loopback, .local = t->local, .peers_n = o->peers};
+    *e = (struct endpoints){.is_loopback = is_loopback, .local = t->local, .peers_n = peers_n};
     e->listeners = calloc(wanted, sizeof(*e->listeners));
     if (e->listeners == NULL)
-        return refuse("not enough memory for %u peers", o->peers);
+        return refuse("not enough memory for %u peers", peers_n);
     for (uint32_t port = is_loopback ? 0 : o->peer_port; e->listeners_n < wanted; port++) {
         if (port > UINT16_MAX)
             return refuse("fewer than %u ports are free from --peer-port %u", wanted, o->peer_port);

@@ -20,7 +20,7 @@ static void pong(struct worker *w, struct conn *c)
     count_add(w, N_ANSWERED, 1);
     if (w->b->o->is_overlay && !c->is_meshed && phase >= PHASE_LINK) {
         c->is_meshed = true; /* the target now knows whose link this is */
-        (void)conn_ping(w, c);
+        (void)conn_ping(w, c, w->now_ns);
         return;
     }
     if (!w->linked[c->peer] && phase >= PHASE_LINK) {
@@ -29,7 +29,7 @@ static void pong(struct worker *w, struct conn *c)
     }
     if (w->b->o->mode == MODE_FLOOD && phase >= PHASE_WARM && phase < PHASE_STOP &&
         c->flight_n < w->b->o->window)
-        (void)conn_ping(w, c);
+        (void)conn_ping(w, c, w->now_ns);
 }
 
 static void ping(struct worker *w, struct conn *c)

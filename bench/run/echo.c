@@ -102,7 +102,7 @@ int echo_serve(uint16_t port, uint32_t reply_len)
 struct pipe_end {
     int fd;
     uint64_t to_send, received; /* bytes */
-    int64_t sent_ns;            /* of the scheduled message that is being timed; 0: none */
+    int64_t planned_ns; /* of the oldest scheduled message without a reply; 0 before the first */
 };
 
 struct load {
@@ -140,9 +140,9 @@ static bool pull(struct load *l, struct pipe_end *e)
         for (; e->received >= l->answer_len; e->received -= l->answer_len) {
             e->to_send += l->every_ns == 0 ? l->len : 0;
             l->answered++;
-            if (e->sent_ns != 0)
-                histogram_record(&l->latency, (uint64_t)(mono_ns() - e->sent_ns));
-            e->sent_ns = 0;
+            if (e->planned_ns != 0)
+                histogram_record(&l->latency, (uint64_t)(mono_ns() - e->planned_ns));
+            e->planned_ns += l->every_ns * l->o->links;
         }
         if (!push(l, e))
             return false;
@@ -179,7 +179,7 @@ static struct timespec beat(struct load *l)
     for (; l->next_ns <= now; l->next_ns += l->every_ns) {
         struct pipe_end *e = &l->ends[l->next++ % l->o->links];
         e->to_send += l->len;
-        e->sent_ns = e->sent_ns != 0 ? e->sent_ns : now;
+        e->planned_ns = e->planned_ns != 0 ? e->planned_ns : l->next_ns;
         (void)push(l, e);
     }
     return (struct timespec){.tv_nsec = l->next_ns - now};
@@ -221,6 +221,8 @@ static bool measure(struct load *l, struct result *r, pid_t pid)
     r->rss_kb = after.rss_kb;
     r->peak_kb = after.peak_kb;
     r->counts[N_ANSWERED] = l->answered - answered;
+    for (uint32_t i = 0; l->every_ns != 0 && i < l->o->links; i++)
+        r->counts[N_UNSENT] += l->ends[i].to_send / l->len;
     histogram_add(&timed, &l->latency);
     histogram_subtract(&timed, &warmup);
     result_set_latencies(r, &timed);

@@ -1,6 +1,5 @@
 /* measure.c - the phases of a run: form the cluster, open the links, warm up and measure. */
 #include <stdlib.h>
-#include <sys/resource.h>
 
 #include "bench.h"
 
@@ -75,7 +74,7 @@ static void latencies(const struct bench *b, struct histogram_copy *h)
 static void take_sample(struct watch *w)
 {
     struct histogram_copy *h = calloc(1, sizeof(*h));
-    uint64_t n = count_sum(w->b, result_counts(w->b->o));
+    uint64_t n = count_sum(w->b, result_counts(w->b->o, w->r));
     int64_t now = mono_ns();
 
     if (h == NULL || w->r->samples_n == SAMPLES_MAX) {
@@ -121,15 +120,6 @@ static bool await_suspicion(struct watch *w)
     return true;
 }
 
-static double own_cpu_s(void)
-{
-    struct rusage u;
-
-    getrusage(RUSAGE_SELF, &u);
-    return (double)(u.ru_utime.tv_sec + u.ru_stime.tv_sec) +
-           (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec) / 1e6;
-}
-
 static void sampling(struct watch *w)
 {
     const struct options *o = w->b->o;
@@ -160,14 +150,14 @@ static void measure(struct watch *w)
     struct usage before = {0}, after = {0};
     uint64_t counts[COUNTS], cpu[THREADS_MAX];
     bool has_before = target_usage(&b->target, &before);
-    double own = own_cpu_s(), busy = proc_busy_s();
+    double own = proc_own_cpu_s(), busy = proc_busy_s();
 
     for (uint32_t c = 0; c < COUNTS; c++)
         counts[c] = count_sum(b, (enum count)c);
     for (uint32_t i = 0; i < b->o->threads; i++)
         cpu[i] = atomic_load(&b->workers[i].counts[N_CPU_NS]);
     w->from_ns = w->last_ns = mono_ns();
-    w->last_n = counts[result_counts(b->o)];
+    w->last_n = counts[result_counts(b->o, r)];
     atomic_store(&b->phase, PHASE_MEASURE);
     sampling(w);
     if (!target_usage(&b->target, &after) || !has_before)
@@ -179,14 +169,7 @@ static void measure(struct watch *w)
         double share = (double)(atomic_load(&b->workers[i].counts[N_CPU_NS]) - cpu[i]) / 1e9;
         r->busiest = share / r->measured_s > r->busiest ? share / r->measured_s : r->busiest;
     }
-    r->target_cpu_s = after.cpu_s - before.cpu_s;
-    r->target_user_s = after.user_s - before.user_s;
-    r->target_system_s = after.system_s - before.system_s;
-    r->owner_cpu_s = after.owner_s - before.owner_s;
-    r->own_cpu_s = own_cpu_s() - own;
-    r->others = (proc_busy_s() - busy - r->own_cpu_s - (r->is_from_info ? 0 : r->target_cpu_s)) /
-                r->measured_s;
-    r->others = r->others < 0 ? 0 : r->others;
+    result_set_usage(r, &before, &after, proc_own_cpu_s() - own, proc_busy_s() - busy);
 }
 
 static int refuse_unreachable(const struct bench *b)

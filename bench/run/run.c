@@ -37,8 +37,10 @@ static int prepare(struct bench *b)
 
     if (!target_open(&b->target, o))
         return refuse("cannot connect to %s port %u: %s", o->host, o->port, b->target.error);
+    if (target_is_fleet(&b->target))
+        return refuse("the target is a fleet member, which only --mode fleet and join can measure");
     if (target_admit(&b->target) != 0 || check_files(b) != 0 ||
-        endpoints_open(&b->endpoints, &b->target) != 0)
+        endpoints_open(&b->endpoints, &b->target, o->peers) != 0)
         return 2;
     b->workers = calloc(o->threads, sizeof(*b->workers));
     b->suspected = calloc(o->peers, sizeof(*b->suspected));

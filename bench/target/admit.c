@@ -95,13 +95,29 @@ static int check_duties(struct target *t)
     return 0;
 }
 
+/* A restarted fleet member lists nobody until it has found the members in its nodes.conf again. It
+ * gives no answers meanwhile, unlike a new member. A member that was reset has left its fleet. */
+static int check_contacts(struct target *t)
+{
+    struct hs_reply status;
+
+    if (!target_is_fleet(t) || TARGET_CALL(t, "HEARSAY", "SERVICES", "none") != NULL)
+        return 0;
+    if (!TARGET_ASK(t, &status, "HEARSAY", "STATUS"))
+        return refuse_command(t, "HEARSAY STATUS");
+    struct hs_reply life = reply_value(status, "life");
+    return hs_reply_equals(&life, "left") ? 0 : refuse_used("is looking for its former fleet");
+}
+
 /* Sends an anonymous PING, from which a node learns nothing, and reads the reply's header. */
 static bool probe_bus(const struct target *t, uint8_t frame[HS_HDR_LEN], char why[ERROR_TEXT_MAX])
 {
     char ip[HS_IP_LEN];
     struct hs_remote_conf conf = {.host = address_ip(&t->address, ip),
                                   .port = (uint16_t)t->bus_port,
-                                  .tls = t->is_bus_tls ? t->tls : NULL,
+                                  .tls = t->keyring != NULL ? hs_keyring_probe(t->keyring)
+                                         : t->is_bus_tls    ? t->tls
+                                                            : NULL,
                                   .connect_ms = PROBE_MS,
                                   .reply_ms = PROBE_MS,
                                   .reply_max = HS_HDR_LEN,
@@ -120,6 +136,25 @@ static bool probe_bus(const struct target *t, uint8_t frame[HS_HDR_LEN], char wh
     return has_reply && memcmp(frame, "RCmb", 4) == 0;
 }
 
+static int load_key(struct target *t)
+{
+    const char *path = t->o->key_file,
+               *theirs = TARGET_CALL(t, "CONFIG", "GET", "cluster-key-file");
+    char why[ERROR_TEXT_MAX] = "out of memory";
+    bool has_key = theirs != NULL && theirs[0] != '\0';
+
+    if (has_key != (path != NULL)) {
+        return refuse(has_key ? "the target's bus uses a shared key, which needs --cluster-key-file"
+                              : "the target has no cluster-key-file, so omit --cluster-key-file");
+    }
+    if (!has_key)
+        return 0;
+    t->keyring = hs_keyring_create();
+    return t->keyring != NULL && hs_keyring_load(t->keyring, path, why, sizeof(why))
+               ? 0
+               : refuse("%s", why);
+}
+
 /* Finds out whether the bus uses TLS, and makes sure that the bus port is not another node's. */
 static int check_bus(struct target *t)
 {
@@ -133,12 +168,13 @@ static int check_bus(struct target *t)
     if (t->is_bus_tls && t->o->tls.cert_file == NULL)
         return refuse("the target's bus uses TLS, which needs --cert and --key");
     if (!probe_bus(t, frame, why)) {
-        return refuse("no reply on bus port %u: %s. Check --bus-port, firewalls and the target's "
+        return refuse("no reply on bus port %u: %s. Check %s--bus-port, firewalls and the target's "
                       "log. hearsayd admits only the networks of bus-allow.",
-                      t->bus_port, why);
+                      t->bus_port, why, t->keyring != NULL ? "--cluster-key-file, " : "");
     }
     if (memcmp(frame + HS_OFF_SENDER, t->self.id.hex, HS_ID_LEN) != 0)
         return refuse("bus port %u belongs to another node. Check --bus-port.", t->bus_port);
+    t->cluster_name = hs_get32(frame + HS_OFF_CLUSTER_NAME);
     if (t->o->is_overlay && frame[HS_OFF_MESH] == HS_MESH_NONE)
         return refuse("--peer-type hearsayd needs a hearsayd target with cluster-mesh auto");
     return 0;
@@ -152,5 +188,9 @@ int target_admit(struct target *t)
         status = check_info(t);
     if (status == 0 && t->is_hearsay)
         status = check_duties(t);
+    if (status == 0 && t->is_hearsay)
+        status = check_contacts(t);
+    if (status == 0)
+        status = load_key(t);
     return status == 0 ? check_bus(t) : status;
 }

@@ -60,8 +60,8 @@ bool target_dial(const struct target *t, struct stream *s, char why[ERROR_TEXT_M
 
     if (!dial(t, &r, why))
         return false;
-    *s = (struct stream){r.conn.fd,
-                         r.conn.tls != NULL ? hs_tls_release(r.conn.tls, r.conn.fd) : NULL};
+    *s = (struct stream){.fd = r.conn.fd,
+                         .ssl = r.conn.tls != NULL ? hs_tls_release(r.conn.tls, r.conn.fd) : NULL};
     bool ok = r.conn.tls == NULL || s->ssl != NULL;
     if (ok)
         r.conn.fd = -1; /* the stream owns the socket now */
@@ -112,33 +112,45 @@ void target_close(struct target *t)
 {
     hs_remote_close(&t->control);
     hs_remote_tls_destroy(t->tls);
+    hs_keyring_destroy(t->keyring);
     free(t->reply);
+}
+
+bool target_secure_link(const struct target *t, struct stream *s, bool is_server)
+{
+    if (t->keyring != NULL)
+        return stream_start_keyed(s, t->keyring, is_server);
+    return !t->is_bus_tls || stream_start_tls(s, t->tls, is_server);
+}
+
+bool target_ask(struct target *t, struct hs_reply *reply, const char *const *words, size_t words_n)
+{
+    int err = hs_remote_call(&t->control, words, words_n, reply);
+
+    if (err == -ENOTCONN || err == -ECONNRESET || err == -EPIPE) { /* idle clients may be closed */
+        hs_remote_close(&t->control);
+        if (!dial(t, &t->control, t->error))
+            return false;
+        err = hs_remote_call(&t->control, words, words_n, reply);
+    }
+    if (err != 0) {
+        snprintf(t->error, sizeof(t->error), "%s%s", t->control.error, hint(t, err));
+        hs_remote_close(&t->control);
+        return false;
+    }
+    if (reply->is_cut)
+        snprintf(t->error, sizeof(t->error), "the reply exceeds %d bytes", REPLY_MAX);
+    else if (reply->type == HS_REPLY_ERROR)
+        snprintf(t->error, sizeof(t->error), "%.*s", (int)reply->n, reply->text);
+    return !reply->is_cut && reply->type != HS_REPLY_ERROR;
 }
 
 const char *target_call(struct target *t, const char *const *words, size_t words_n)
 {
     struct hs_reply reply;
-    int err = hs_remote_call(&t->control, words, words_n, &reply);
 
-    if (err == -ENOTCONN || err == -ECONNRESET || err == -EPIPE) { /* idle clients may be closed */
-        hs_remote_close(&t->control);
-        if (!dial(t, &t->control, t->error))
-            return NULL;
-        err = hs_remote_call(&t->control, words, words_n, &reply);
-    }
-    if (err != 0) {
-        snprintf(t->error, sizeof(t->error), "%s%s", t->control.error, hint(t, err));
-        hs_remote_close(&t->control);
+    if (!target_ask(t, &reply, words, words_n))
         return NULL;
-    }
-    if (reply.is_cut) {
-        snprintf(t->error, sizeof(t->error), "the reply exceeds %d bytes", REPLY_MAX);
-        return NULL;
-    }
-    if (reply.type == HS_REPLY_ERROR) {
-        snprintf(t->error, sizeof(t->error), "%.*s", (int)reply.n, reply.text);
-        return NULL;
-    }
     struct hs_reply array = reply;
     for (struct hs_reply element; hs_reply_shift(&array, &element);)
         reply = element;
@@ -147,11 +159,34 @@ const char *target_call(struct target *t, const char *const *words, size_t words
     return t->reply;
 }
 
+struct hs_reply reply_value(struct hs_reply map, const char *key)
+{
+    for (struct hs_reply name, value; hs_reply_shift(&map, &name) && hs_reply_shift(&map, &value);)
+        if (hs_reply_equals(&name, key))
+            return value;
+    return (struct hs_reply){.type = HS_REPLY_NIL, .text = ""};
+}
+
 double info_number(const char *info, const char *name)
 {
     struct hs_arg value = hs_info_find((struct hs_arg){info, strlen(info)}, name);
 
     return value.n > 0 ? strtod(value.p, NULL) : 0;
+}
+
+uint32_t target_setting(struct target *t, const char *directive)
+{
+    const char *value = TARGET_CALL(t, "CONFIG", "GET", directive);
+
+    return value != NULL ? (uint32_t)strtoul(value, NULL, 10) : 0;
+}
+
+bool target_is_fleet(struct target *t)
+{
+    t->error[0] = '\0';
+    const char *name = TARGET_CALL(t, "CONFIG", "GET", "fleet");
+
+    return name != NULL && name[0] != '\0';
 }
 
 static void count_member(const struct hs_nodes_line *line, struct members *m)

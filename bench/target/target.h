@@ -7,6 +7,7 @@
 
 #include "cli/options.h"
 #include "hearsay/client.h"
+#include "hearsay/keyring.h"
 #include "os/sys.h"
 
 /* Every emulated peer's ID ends with this mark, so that leftovers of any run are recognized. */
@@ -31,11 +32,13 @@ struct target {
     union address address; /* resolved once, so that all connections reach one node */
     union address local;   /* this machine's address on the route to the target */
     struct ssl_ctx_st *tls;
+    struct hs_keyring *keyring; /* NULL unless the bus uses a shared key */
     bool is_bus_tls, is_hearsay;
     uint32_t bus_port;
-    uint32_t probe_ms;   /* if not 0, a new connection must answer within this time */
-    struct members self; /* as of the start of the run */
-    pid_t pid;           /* 0: CPU time and memory come from INFO */
+    uint32_t cluster_name; /* the hash in its headers */
+    uint32_t probe_ms;     /* if not 0, a new connection must answer within this time */
+    struct members self;   /* as of the start of the run */
+    pid_t pid;             /* 0: CPU time and memory come from INFO */
     /* Stays open for the whole run, because Redis counts bus links against maxclients. */
     struct hs_remote control;
     const atomic_bool *cancel; /* ends waits for the target; NULL once cleanup is needed */
@@ -51,14 +54,28 @@ bool target_open(struct target *t, const struct options *o);
 void target_close(struct target *t);
 /* Opens another authenticated client connection. Any thread may call it. */
 bool target_dial(const struct target *t, struct stream *s, char why[ERROR_TEXT_MAX]);
+/* Starts TLS on a bus link, if the target's bus needs it. False: out of memory. */
+bool target_secure_link(const struct target *t, struct stream *s, bool is_server);
+/* Sends a command. The reply is valid until the next command. Returns false with the reason in
+ * t->error for an error reply or a failure. */
+bool target_ask(struct target *t, struct hs_reply *reply, const char *const *words, size_t words_n);
+#define TARGET_ASK(t, reply, ...) \
+    target_ask(t, reply, (const char *const[]){__VA_ARGS__}, \
+               sizeof((const char *const[]){__VA_ARGS__}) / sizeof(const char *))
 /* Sends a command. Returns the reply's text, or the last element of an array, which is valid until
  * the next command. Returns NULL with the reason in t->error for an error reply or a failure. */
 const char *target_call(struct target *t, const char *const *words, size_t words_n);
 #define TARGET_CALL(t, ...) \
     target_call(t, (const char *const[]){__VA_ARGS__}, \
                 sizeof((const char *const[]){__VA_ARGS__}) / sizeof(const char *))
+/* The value of a key in a reply that is a map; an empty text if there is none. */
+struct hs_reply reply_value(struct hs_reply map, const char *key);
 /* The number in the line "name:number" of an INFO reply, or 0. */
 double info_number(const char *info, const char *name);
+/* The value of a numeric directive, or 0. */
+uint32_t target_setting(struct target *t, const char *directive);
+/* Leaves t->error empty if the target has answered. */
+bool target_is_fleet(struct target *t);
 bool target_members(struct target *t, struct members *m);
 bool target_usage(struct target *t, struct usage *u);
 

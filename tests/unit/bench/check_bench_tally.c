@@ -15,12 +15,12 @@ START_TEST(losses_duplicates_and_reordering_are_told_apart)
 {
     ck_assert(tally_init(&t, &totals, 9));
     for (int i = 0; i < 4; i++)
-        ck_assert(tally_receive(&t, 0, tally_send(&t, 2, 0), 1) && tally_acknowledge(&t));
+        ck_assert(tally_receive(&t, 0, tally_send(&t, 2, 0, 0), 1) && tally_acknowledge(&t));
     ck_assert(!tally_acknowledge(&t) && !tally_receive(&t, 0, 4, 1));
     for (const char *p = cases[_i].arrivals; *p != '\0'; p++)
         ck_assert(tally_receive(&t, 8, (uint64_t)(*p - '0'), 1000));
     ck_assert_int_eq(tally_in_flight(&t, 0) > 0, cases[_i].lost > 0);
-    tally_send(&t, 2, 0);
+    tally_send(&t, 2, 0, 0);
     ck_assert_uint_eq(tally_in_flight(&t, 1), 1);
     tally_fini(&t);
     ck_assert(totals.lost == cases[_i].lost && totals.delivered + totals.lost == 8);
@@ -36,7 +36,7 @@ START_TEST(a_message_that_has_left_the_ring_stays_lost)
 {
     ck_assert(tally_init(&t, &totals, 1));
     for (int i = 0; i < TALLY_RING + _i; i++) {
-        uint64_t number = tally_send(&t, 1, 0);
+        uint64_t number = tally_send(&t, 1, 0, 0);
         ck_assert(tally_acknowledge(&t) && tally_in_flight(&t, 1) == 0);
         if (i > 0)
             tally_receive(&t, 0, number, 1);

@@ -1,0 +1,168 @@
+/* fleet.h - fleet mode, and join mode with a fleet: hollow members against one real member.
+ *
+ * One thread runs everything, so one clock times both ends of a change. The members share one
+ * roster, and only those that talk to the target have sockets. The sections below are in call
+ * order. Functions that return an int return 0, or the exit status 2 after printing the reason.
+ */
+#ifndef HEARSAY_BENCH_FLEET_H
+#define HEARSAY_BENCH_FLEET_H
+
+#include "bench.h"
+#include "judge.h"
+
+#define NS_PER_MS INT64_C(1000000)
+
+enum {
+    RELAYS = HS_MESH_RINGS,
+    DNS_IDS = 1 << 16,
+};
+
+enum link_role {
+    LINK_ACCEPTED, /* the target has dialled the member */
+    LINK_RELAY,    /* a predecessor of the target on a ring */
+    LINK_PROBE,    /* a joiner asks the seed who it is */
+    LINK_MEET,     /* a joiner introduces itself */
+};
+
+struct bytes {
+    uint8_t *p;
+    size_t off, n, max; /* the content lies between off and n */
+};
+
+struct link {
+    struct handle handle;
+    LIST_ENTRY(link) all;
+    struct stream stream;
+    enum link_role role;
+    uint32_t place, process;
+    bool is_connecting, is_blocked, is_closed;
+    bool is_neighbour; /* mesh frames flow in both directions */
+    struct bytes in, out;
+    int64_t asked_ns; /* the planned time of the unanswered heartbeat, or 0 */
+    /* The answer to the target's summary: the buckets that differ, and the next place to send. */
+    uint8_t owed[HS_MESH_BUCKETS / 8];
+    uint32_t owed_place; /* HS_NIL: nothing is owed */
+};
+
+enum joiner_state { JOINER_WAITING, JOINER_PROBING, JOINER_MEETING, JOINER_JOINED };
+
+struct joiner {
+    enum joiner_state state;
+    struct link *link; /* the one that it has dialled, or NULL */
+    int64_t began_ns, retry_ns;
+    uint32_t missing_n; /* records that it needs for a complete list */
+};
+
+struct query {
+    int64_t planned_ns, asked_ns; /* asked_ns is 0 once it is answered */
+    uint32_t service;
+};
+
+struct fleet {
+    const struct options *o;
+    struct target target;
+    struct endpoints endpoints;
+    struct roster roster;
+    struct schedule schedule;
+    struct judge judge;
+    struct result *result;
+    int epoll_fd;
+    int64_t now_ns;
+    bool is_measuring;
+    uint64_t counts[COUNTS], faults;
+
+    LIST_HEAD(, link) links;
+    struct link *relays[RELAYS];
+    uint32_t relay_places[RELAYS], relays_n;
+    uint64_t target_hash; /* in its last frame */
+    int64_t beat_ns, beat_gap_ns, summary_ns, flush_ns;
+    uint64_t beats_n;
+    struct histogram heartbeats;
+
+    struct joiner *joiners; /* by place; NULL in fleet mode */
+    uint32_t joiners_begun, joined_n;
+    int64_t retry_ns;
+    struct histogram joins;
+
+    struct handle dns;
+    int dns_fd; /* -1: the client port answers the queries */
+    char domain[HOST_MAX];
+    struct query *queries; /* by DNS ID */
+    uint16_t query_id;
+    int64_t queries_began_ns; /* 0: stopped */
+    uint64_t queries_planned, queries_ahead;
+    struct hs_prng prng;
+    struct histogram replies;
+};
+
+/* ---- links.c ---- */
+
+/* Counts a wrong answer, and prints the first few. */
+void fleet_fault(struct fleet *f, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+struct link *link_dial(struct fleet *f, uint32_t place, enum link_role role);
+void links_accept(struct fleet *f, const struct listener *l);
+void link_close(struct fleet *f, struct link *l);
+/* Room for n bytes at the end of the output, or NULL if the link is closed. */
+uint8_t *link_room(struct fleet *f, struct link *l, size_t n);
+/* Queues the frame that was written into the room. */
+void link_send(struct fleet *f, struct link *l, uint32_t len);
+/* Handles an epoll event, and reads what has arrived. */
+void link_ready(struct fleet *f, struct link *l, uint32_t events);
+/* The next frame, valid until link_ready(). False if there is none. */
+bool link_next_frame(struct fleet *f, struct link *l, struct hs_view *v);
+/* Sends all queued frames, and frees closed links. */
+void links_flush(struct fleet *f);
+
+/* ---- frames.c ---- */
+
+void send_header(struct fleet *f, struct link *l, uint16_t type);
+void send_heartbeat(struct fleet *f, struct link *l, uint64_t flags);
+void send_entry(struct fleet *f, struct link *l, uint32_t place, bool has_record);
+void send_summary(struct fleet *f, struct link *l, const uint32_t buckets[HS_MESH_BUCKETS]);
+/* Continues the answers to summaries, at the pace of a real neighbour. */
+void send_owed(struct fleet *f);
+
+/* ---- joiners.c ---- */
+
+void joiners_tick(struct fleet *f);
+void joiner_heard_pong(struct fleet *f, struct link *l);
+/* The target has made the joiner its neighbour on this link. */
+void joiner_greeted(struct fleet *f, struct link *l);
+void joiner_heard_record(struct fleet *f, uint32_t place);
+
+/* ---- neighbours.c ---- */
+
+void neighbours_receive(struct fleet *f, struct link *l);
+/* Sends a change that the schedule has made. */
+void neighbours_tell(struct fleet *f, const struct change *c);
+/* Keeps the relays linked, and sends their heartbeats. */
+void neighbours_tick(struct fleet *f);
+
+/* ---- queries.c ---- */
+
+int queries_open(struct fleet *f);
+void queries_close(struct fleet *f);
+/* Asks for one service. The answer is judged now or in queries_receive(). */
+void queries_ask(struct fleet *f, uint32_t service, int64_t planned_ns);
+void queries_receive(struct fleet *f);
+/* Sends the due queries, and returns the time of the next one. */
+int64_t queries_tick(struct fleet *f);
+
+/* ---- loop.c ---- */
+
+/* Runs the members until the time has come. False if the run was interrupted. */
+bool loop_until(struct fleet *f, int64_t until_ns);
+/* Waits for one round of events, at most until that time. */
+void loop_once(struct fleet *f, int64_t until_ns);
+
+/* ---- audit.c ---- */
+
+/* Waits until the target's members, hash and services equal the roster, or counts a fault. */
+void audit_run(struct fleet *f);
+
+/* ---- phases.c ---- */
+
+/* `joiners` has an element for each place in join mode, and is NULL in fleet mode. */
+int phases_run(struct fleet *f, struct joiner *joiners, struct sample *samples);
+
+#endif

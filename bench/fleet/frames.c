@@ -1,0 +1,102 @@
+/* frames.c - the frames that hollow members send. */
+#include "fleet.h"
+
+#include <string.h>
+
+enum { /* the limits of a real neighbour's flush */
+       FLUSH_MS = 20,
+       FLUSH_FRAMES = 4,
+       FRAME_ENTRIES = 160,
+       FRAME_FILL = 48 << 10,
+};
+
+void send_header(struct fleet *f, struct link *l, uint16_t type)
+{
+    uint8_t *p = link_room(f, l, HS_HDR_LEN);
+
+    if (p == NULL)
+        return;
+    roster_put_header(&f->roster, l->place, type, p);
+    if (l->role == LINK_PROBE)
+        memset(p + HS_OFF_SENDER, '0', HS_ID_LEN);
+    link_send(f, l, HS_HDR_LEN);
+}
+
+static void finish_mesh(struct fleet *f, struct link *l, uint8_t *frame, uint64_t flags,
+                        uint32_t len)
+{
+    const struct roster *r = &f->roster;
+
+    flags |=
+        (r->members_hash & ~(uint64_t)HS_MESH_FLAGS) | (l->is_neighbour ? HS_MESH_NEIGHBOUR : 0);
+    hs_wire_finish_mesh(frame, &(struct hs_mesh_hdr){.flags = flags, .hash = r->hash}, len);
+    link_send(f, l, len);
+}
+
+void send_heartbeat(struct fleet *f, struct link *l, uint64_t flags)
+{
+    uint8_t *p = link_room(f, l, HS_MESH_HDR_LEN);
+
+    if (p != NULL)
+        finish_mesh(f, l, p, flags, HS_MESH_HDR_LEN);
+}
+
+void send_entry(struct fleet *f, struct link *l, uint32_t place, bool has_record)
+{
+    uint8_t *p = link_room(f, l, HS_MESH_HDR_LEN + ROSTER_ITEMS_MAX);
+
+    if (p == NULL)
+        return;
+    uint32_t len = roster_put_items(&f->roster, place, has_record, f->now_ns, p + HS_MESH_HDR_LEN);
+    f->counts[N_TX_ENTRIES]++;
+    finish_mesh(f, l, p, 0, HS_MESH_HDR_LEN + len);
+}
+
+void send_summary(struct fleet *f, struct link *l, const uint32_t buckets[HS_MESH_BUCKETS])
+{
+    uint8_t data[HS_MESH_BUCKETS * 4], *p = link_room(f, l, HS_MESH_HDR_LEN + HS_ITEM_MAX);
+
+    if (p == NULL)
+        return;
+    for (size_t i = 0; i < HS_MESH_BUCKETS; i++)
+        hs_put32(data + 4 * i, buckets[i]);
+    uint32_t len = hs_wire_put_item(p + HS_MESH_HDR_LEN,
+                                    &(struct hs_item){.type = HS_ITEM_SUMMARY, .data = data});
+    finish_mesh(f, l, p, 0, HS_MESH_HDR_LEN + len);
+}
+
+static void send_owed_frame(struct fleet *f, struct link *l)
+{
+    const struct roster *r = &f->roster;
+    uint8_t *p = link_room(f, l, FRAME_FILL + ROSTER_ITEMS_MAX);
+    uint32_t len = HS_MESH_HDR_LEN, n = 0;
+
+    if (p == NULL)
+        return;
+    for (; l->owed_place < r->places_n && n < FRAME_ENTRIES && len < FRAME_FILL; l->owed_place++) {
+        uint64_t key = r->members[l->owed_place].entry.key;
+        if (key == 0 || !hs_slot_test(l->owed, key % HS_MESH_BUCKETS))
+            continue;
+        len += roster_put_items(r, l->owed_place, true, f->now_ns, p + len);
+        n++;
+    }
+    if (l->owed_place == r->places_n)
+        l->owed_place = HS_NIL;
+    f->counts[N_TX_ENTRIES] += n;
+    if (n > 0)
+        finish_mesh(f, l, p, 0, len);
+}
+
+void send_owed(struct fleet *f)
+{
+    bool is_owed = false;
+
+    if (f->now_ns < f->flush_ns)
+        return;
+    for (struct link *l = LIST_FIRST(&f->links); l != NULL; l = LIST_NEXT(l, all)) {
+        for (int i = 0; i < FLUSH_FRAMES && l->owed_place != HS_NIL && !l->is_blocked; i++)
+            send_owed_frame(f, l);
+        is_owed = is_owed || l->owed_place != HS_NIL;
+    }
+    f->flush_ns = is_owed ? f->now_ns + FLUSH_MS * NS_PER_MS : INT64_MAX;
+}

@@ -1,0 +1,92 @@
+/* joiners.c - join mode: every member joins through the target, as through its only seed.
+ *
+ *     WAITING -> PROBING -> MEETING -> JOINED
+ *
+ * A joiner has joined when it has received as many records as the fleet had at its start. It then
+ * closes its link, as a real member moves on to its ring neighbours.
+ */
+#include "fleet.h"
+
+enum {
+    RETRY_MS = 15000, /* above the target's limit for a TLS handshake */
+    REFUSED_RETRY_MS = 1000,
+    SCAN_MS = 100,
+};
+
+static void dial(struct fleet *f, uint32_t place, enum joiner_state state)
+{
+    struct joiner *j = &f->joiners[place];
+
+    if (j->link != NULL)
+        link_close(f, j->link);
+    j->state = state;
+    j->retry_ns = f->now_ns + RETRY_MS * NS_PER_MS;
+    j->link = link_dial(f, place, state == JOINER_PROBING ? LINK_PROBE : LINK_MEET);
+    if (j->link != NULL)
+        send_header(f, j->link, state == JOINER_PROBING ? HS_MSG_PING : HS_MSG_MEET);
+}
+
+static void retry_due(struct fleet *f)
+{
+    f->retry_ns = f->now_ns + SCAN_MS * NS_PER_MS;
+    for (uint32_t place = 0; place < f->joiners_begun; place++) {
+        struct joiner *j = &f->joiners[place];
+        int64_t soon_ns = f->now_ns + REFUSED_RETRY_MS * NS_PER_MS;
+        if (j->state == JOINER_JOINED)
+            continue;
+        if (j->link == NULL && j->retry_ns > soon_ns)
+            j->retry_ns = soon_ns;
+        if (f->now_ns >= j->retry_ns) {
+            f->counts[N_RETRIES]++;
+            dial(f, place, JOINER_PROBING);
+        }
+    }
+}
+
+void joiners_tick(struct fleet *f)
+{
+    while (f->joiners_begun < f->o->peers && f->joiners_begun - f->joined_n < f->o->links) {
+        uint32_t place = f->joiners_begun++;
+        roster_start(&f->roster, place);
+        f->joiners[place] = (struct joiner){.began_ns = f->now_ns, .missing_n = f->joined_n + 1};
+        dial(f, place, JOINER_PROBING);
+    }
+    if (f->now_ns >= f->retry_ns)
+        retry_due(f);
+}
+
+void joiner_heard_pong(struct fleet *f, struct link *l)
+{
+    if (l->role == LINK_PROBE) {
+        dial(f, l->place, JOINER_MEETING);
+    } else if (!l->is_neighbour) {
+        l->is_neighbour = true;
+        send_heartbeat(f, l, HS_MESH_ASK);
+    }
+}
+
+void joiner_greeted(struct fleet *f, struct link *l)
+{
+    static const uint32_t empty[HS_MESH_BUCKETS];
+
+    if (f->joiners[l->place].state != JOINER_MEETING)
+        return;
+    if (f->roster.members[l->place].entry.key == 0)
+        roster_renew(&f->roster, l->place);
+    send_entry(f, l, l->place, true);
+    send_summary(f, l, empty);
+}
+
+void joiner_heard_record(struct fleet *f, uint32_t place)
+{
+    struct joiner *j = &f->joiners[place];
+
+    if (j->state != JOINER_MEETING || f->roster.members[place].entry.key == 0 || --j->missing_n > 0)
+        return;
+    j->state = JOINER_JOINED;
+    f->joined_n++;
+    f->counts[N_CHANGES]++;
+    histogram_record(&f->joins, (uint64_t)(f->now_ns - j->began_ns));
+    if (j->link != NULL)
+        link_close(f, j->link);
+}

@@ -1,0 +1,62 @@
+/* loop.c - the event loop: the due changes and queries, and then the sockets. */
+#include "fleet.h"
+
+#include <sys/epoll.h>
+
+enum { EVENTS_MAX = 256, WAIT_MS_MAX = 50 };
+
+static int64_t sooner(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* Returns the time at which more work is due. */
+static int64_t do_due_work(struct fleet *f)
+{
+    f->now_ns = mono_ns();
+    for (struct change c; schedule_next(&f->schedule, f->now_ns, &c);) {
+        f->counts[N_CHANGES] += c.kind < CHANGES_PLANNED;
+        if (f->queries_began_ns != 0)
+            judge_change(&f->judge, &c, f->is_measuring);
+        neighbours_tell(f, &c);
+    }
+    if (f->joiners != NULL)
+        joiners_tick(f);
+    neighbours_tick(f);
+    send_owed(f);
+    links_flush(f);
+    int64_t due_ns = sooner(queries_tick(f), sooner(schedule_due_ns(&f->schedule), f->flush_ns));
+    return f->relays_n > 0 ? sooner(due_ns, f->beat_ns) : due_ns;
+}
+
+void loop_once(struct fleet *f, int64_t until_ns)
+{
+    struct epoll_event events[EVENTS_MAX];
+    int64_t due_ns = sooner(do_due_work(f), until_ns);
+    int64_t wait_ns = sooner(due_ns - mono_ns(), WAIT_MS_MAX * NS_PER_MS);
+    int n = epoll_pwait2(f->epoll_fd, events, EVENTS_MAX,
+                         &(struct timespec){.tv_nsec = wait_ns > 0 ? wait_ns : 0}, NULL);
+
+    for (int i = 0; i < n; i++) {
+        const struct handle *h = events[i].data.ptr;
+        f->now_ns = mono_ns();
+        if (h->kind == HANDLE_LISTEN) {
+            links_accept(f, events[i].data.ptr);
+        } else if (h->kind == HANDLE_CLIENT) {
+            queries_receive(f);
+        } else {
+            link_ready(f, events[i].data.ptr, events[i].events);
+            neighbours_receive(f, events[i].data.ptr);
+        }
+    }
+    links_flush(f);
+    f->now_ns = mono_ns();
+}
+
+bool loop_until(struct fleet *f, int64_t until_ns)
+{
+    do
+        loop_once(f, until_ns);
+    while (f->now_ns < until_ns && !is_interrupted);
+    return !is_interrupted;
+}

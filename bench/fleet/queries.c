@@ -1,0 +1,224 @@
+/* queries.c - asks the target for the instances of services, and has the answers judged.
+ *
+ * While a change is awaited, the planned queries ask for its service. Watching the changes thus
+ * adds no load. A target without DNS is asked on its client port, and only for awaited changes.
+ */
+#include "fleet.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <ldns/ldns.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <unistd.h>
+
+enum {
+    DATAGRAM_MAX = 1232,
+    RECEIVE_BUFFER = 4 << 20,
+    RECEIVES_MAX = 256, /* before the links get their turn */
+    SRV_PORT_FIELD = 2,
+};
+
+int queries_open(struct fleet *f)
+{
+    struct target *t = &f->target;
+    const char *domain = TARGET_CALL(t, "CONFIG", "GET", "dns-domain");
+    int size = RECEIVE_BUFFER;
+
+    snprintf(f->domain, sizeof(f->domain), "%s", domain != NULL ? domain : "");
+    uint32_t port = target_setting(t, "dns-port");
+    if (port == 0 || f->o->queries == 0)
+        return 0;
+    union address to = address_with_port(&t->address, port);
+    struct epoll_event e = {.events = EPOLLIN, .data.ptr = &f->dns};
+    f->dns.kind = HANDLE_CLIENT;
+    f->queries = calloc(DNS_IDS, sizeof(*f->queries));
+    f->dns_fd = socket(to.any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (f->queries == NULL || f->dns_fd < 0 || connect(f->dns_fd, &to.any, address_len(&to)) != 0 ||
+        epoll_ctl(f->epoll_fd, EPOLL_CTL_ADD, f->dns_fd, &e) != 0)
+        return refuse("cannot open a socket for DNS: %s", strerror(errno));
+    (void)setsockopt(f->dns_fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof(size));
+    return 0;
+}
+
+void queries_close(struct fleet *f)
+{
+    if (f->dns_fd >= 0)
+        close(f->dns_fd);
+    free(f->queries);
+}
+
+/* Returns whether the answer shows an awaited change. */
+static bool take_answer(struct fleet *f, const struct query *q, uint32_t slots)
+{
+    int64_t now_ns = mono_ns();
+    struct verdict v = judge_answer(&f->judge, q->service, slots, q->asked_ns, now_ns);
+    char name[HS_SERVICE_NAME_SIZE];
+
+    f->counts[N_REPLIES]++;
+    if (f->is_measuring)
+        histogram_record(&f->replies, (uint64_t)(now_ns - q->planned_ns));
+    if (v.wrong_place != HS_NIL) {
+        bool is_passing = roster_is_passing(&f->roster, q->service, v.wrong_place);
+        roster_service_name(q->service, name);
+        fleet_fault(f, "the answer for %s %s the member %.12s, whose instance is %s", name,
+                    is_passing ? "lacks" : "has", f->roster.members[v.wrong_place].id.hex,
+                    is_passing ? "passing" : "not passing");
+    }
+    return v.shown_n > 0;
+}
+
+/* ---- the client port ---- */
+
+static void ask_client_port(struct fleet *f, const struct query *q, const char *name)
+{
+    struct hs_reply list;
+    uint32_t slots = 0;
+
+    links_flush(f); /* the call blocks, and must not hold back the change that it looks for */
+    if (!TARGET_ASK(&f->target, &list, "HEARSAY", "SERVICES", name)) {
+        fleet_fault(f, "HEARSAY SERVICES %s failed: %s", name, f->target.error);
+        return;
+    }
+    for (struct hs_reply instance; hs_reply_shift(&list, &instance);) {
+        struct hs_reply state = reply_value(instance, "state");
+        if (hs_reply_equals(&state, "passing"))
+            slots |= 1U << roster_slot_of_port((uint32_t)reply_value(instance, "port").number);
+    }
+    (void)take_answer(f, q, slots);
+}
+
+/* ---- DNS ---- */
+
+/* Members that share an address differ only in their ports, which an A record lacks. */
+static ldns_rr_type query_type(const struct fleet *f)
+{
+    return f->endpoints.is_loopback ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_SRV;
+}
+
+static void ask_dns(struct fleet *f, const struct query *q, const char *service)
+{
+    char name[2 * HOST_MAX];
+    ldns_pkt *packet = NULL;
+    uint8_t *wire = NULL;
+    size_t n;
+
+    snprintf(name, sizeof(name), "%s.service.%s", service, f->domain);
+    bool is_sent = ldns_pkt_query_new_frm_str(&packet, name, query_type(f), LDNS_RR_CLASS_IN, 0) ==
+                   LDNS_STATUS_OK;
+    if (is_sent) {
+        ldns_pkt_set_id(packet, ++f->query_id);
+        ldns_pkt_set_edns_udp_size(packet, DATAGRAM_MAX);
+        f->queries[f->query_id] = *q;
+        is_sent =
+            ldns_pkt2wire(&wire, packet, &n) == LDNS_STATUS_OK && send(f->dns_fd, wire, n, 0) > 0;
+    }
+    f->counts[N_UNSENT] += !is_sent;
+    free(wire);
+    ldns_pkt_free(packet);
+}
+
+void queries_ask(struct fleet *f, uint32_t service, int64_t planned_ns)
+{
+    struct query q = {.planned_ns = planned_ns, .asked_ns = mono_ns(), .service = service};
+    char name[HS_SERVICE_NAME_SIZE];
+
+    roster_service_name(service, name);
+    f->counts[N_ASKED]++;
+    if (f->dns_fd >= 0)
+        ask_dns(f, &q, name);
+    else
+        ask_client_port(f, &q, name);
+}
+
+/* HS_NIL if the record names no instance of the service. */
+static uint32_t slot_of(const struct fleet *f, uint32_t service, const ldns_rr *rr)
+{
+    if (ldns_rr_get_type(rr) != query_type(f) || ldns_rr_rd_count(rr) == 0)
+        return HS_NIL;
+    if (query_type(f) == LDNS_RR_TYPE_SRV) {
+        const ldns_rdf *port = ldns_rr_rdf(rr, SRV_PORT_FIELD);
+        return port == NULL ? HS_NIL : roster_slot_of_port(ldns_rdf2native_int16(port));
+    }
+    uint32_t place = endpoint_peer_at(&f->endpoints, ldns_rdf2native_int32(ldns_rr_rdf(rr, 0)));
+    uint32_t slot = place / f->roster.groups_n;
+    return place != HS_NIL && roster_instance(&f->roster, service, slot) == place ? slot : HS_NIL;
+}
+
+/* Returns whether the reply shows an awaited change. */
+static bool take_reply(struct fleet *f, const ldns_pkt *reply)
+{
+    struct query q = f->queries[ldns_pkt_id(reply)];
+    const ldns_rr_list *records = ldns_pkt_answer(reply);
+    ldns_pkt_rcode code = ldns_pkt_get_rcode(reply);
+    uint32_t slots = 0;
+
+    f->queries[ldns_pkt_id(reply)].asked_ns = 0;
+    if (q.asked_ns == 0 || ldns_pkt_tc(reply) ||
+        (code != LDNS_RCODE_NOERROR && code != LDNS_RCODE_NXDOMAIN)) {
+        fleet_fault(f, "a DNS reply is unrequested, truncated or an error (RCODE %d)", code);
+        return false;
+    }
+    for (size_t i = 0; i < ldns_rr_list_rr_count(records); i++) {
+        uint32_t slot = slot_of(f, q.service, ldns_rr_list_rr(records, i));
+        if (slot == HS_NIL || (slots >> slot & 1) != 0)
+            fleet_fault(f, "a DNS answer has a record twice, or a record of another service");
+        else
+            slots |= 1U << slot;
+    }
+    return take_answer(f, &q, slots);
+}
+
+/* False if no change is awaited. */
+static bool ask_awaited(struct fleet *f, int64_t planned_ns)
+{
+    uint32_t place = judge_next_awaited(&f->judge);
+
+    if (place == HS_NIL)
+        return false;
+    const struct expectation *e = &f->judge.expected[place];
+    if (f->now_ns - e->since_ns > f->o->loss_ms * NS_PER_MS) {
+        fleet_fault(f, "no answer has shown a change of the member %.12s within --loss-timeout",
+                    f->roster.members[place].id.hex);
+        judge_give_up(&f->judge, place);
+    }
+    queries_ask(f, e->service, planned_ns);
+    return true;
+}
+
+void queries_receive(struct fleet *f)
+{
+    uint8_t wire[DATAGRAM_MAX];
+    ssize_t n;
+
+    for (int i = 0; i < RECEIVES_MAX && (n = recv(f->dns_fd, wire, sizeof(wire), 0)) >= 0; i++) {
+        ldns_pkt *reply = NULL;
+        f->counts[N_REPLY_BYTES] += (size_t)n;
+        if (ldns_wire2pkt(&reply, wire, (size_t)n) != LDNS_STATUS_OK)
+            fleet_fault(f, "a DNS reply is malformed");
+        else if (take_reply(f, reply) && ask_awaited(f, f->now_ns))
+            f->queries_ahead++; /* changes become visible in batches */
+        ldns_pkt_free(reply);
+    }
+}
+
+int64_t queries_tick(struct fleet *f)
+{
+    if (f->queries_began_ns == 0)
+        return INT64_MAX;
+    for (;; f->queries_planned++) {
+        int64_t at_ns =
+            f->queries_began_ns + (int64_t)((double)f->queries_planned * 1e9 / f->o->queries);
+        if (at_ns > f->now_ns)
+            return at_ns;
+        /* The client port answers one query at a time, so late queries are not made up for. */
+        if (f->dns_fd < 0 && (f->now_ns - at_ns) * f->o->queries > 1000 * NS_PER_MS)
+            continue;
+        if (ask_awaited(f, at_ns) || f->dns_fd < 0)
+            continue;
+        if (f->queries_ahead > 0)
+            f->queries_ahead--;
+        else
+            queries_ask(f, hs_prng_below(&f->prng, roster_services_n(&f->roster)), at_ns);
+    }
+}

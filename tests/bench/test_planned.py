@@ -1,0 +1,54 @@
+"""Latencies count from the planned time, so a stalled server cannot hide its own delay.
+
+The server stops for 3 s of 10. The slowest 30 % of the requests then wait evenly between 0 and 3 s,
+so p90 is 2 s. Load on the machine can only add to that.
+"""
+import json
+import signal
+import time
+
+from hosts import HEARSAYD, Case, main, until
+
+RUN = ("--warmup", 0, "--duration", "10s")
+
+
+class Planned(Case):
+    def begin(self, node, *options):
+        path = self.directory() / "json"
+        return self.start(node.target, *RUN, *options, "--json", path), path
+
+    def figures(self, bench, path):
+        self.finish(bench, 0)
+        return json.loads(path.read_text())
+
+    def test_a_stall_of_three_seconds_in_ten_shows_in_every_paced_mode(self):
+        nodes = [self.node(HEARSAYD, *options, is_local=True) for options in
+                 ((), (), ("--fleet", "test", "--cluster-node-timeout", 5000, "--dns-port", 8600))]
+        fleet = self.begin(nodes[2], "--mode", "fleet", "--peers", 500, "--churn", 50)
+        until(lambda: nodes[2].info("known_nodes") > 500 and
+              nodes[2].call("HEARSAY", "MEMBERS", "STATE", "left"))
+        broadcast = self.begin(nodes[0], "--mode", "broadcast", "--window", 10, "--publishers", 1)
+        steady = self.begin(nodes[1], "--node-timeout", 1000)
+        until(lambda: nodes[1].info("known_nodes") > 30 and nodes[0].call("PUBSUB", "CHANNELS"))
+        time.sleep(2)
+        for node in nodes:
+            node.process.send_signal(signal.SIGSTOP)
+        time.sleep(3)
+        for node in nodes:
+            node.process.send_signal(signal.SIGCONT)
+        for name, run in (("broadcast", broadcast), ("steady", steady), ("fleet", fleet)):
+            with self.subTest(name):
+                self.assertGreater(self.figures(*run)["latency_p90_us"], 1.3e6)
+
+    def test_messages_that_were_due_and_not_sent_are_reported(self):
+        node = self.node(HEARSAYD, is_local=True)
+        bench, path = self.begin(node, "--mode", "broadcast", "--window", 1, "--publishers", 1,
+                                 "--rate", 1000000, "--duration", "1s")
+        self.finish(bench, 0, "not sent")
+        run = json.loads(path.read_text())
+        self.assertGreater(run["unsent"], 0)
+        self.assertEqual(run["published"] + run["unsent"], 1000000)
+
+
+if __name__ == "__main__":
+    main()
