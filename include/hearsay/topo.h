@@ -85,8 +85,9 @@ struct hs_topo_node {
     int64_t pfail_ms, fail_ms; /* Unix ms when the flag was last set; 0 for never */
     /* A slot conflict at equal epochs: the other owner's index + 1 (or 0), and the first slot. */
     uint16_t split_with, split_slot;
-    bool has_left;   /* left its fleet; implies HS_NODE_FAIL, except for the local node */
-    bool is_doubted; /* slotless cluster: not known to be alive, but not yet PFAIL */
+    bool has_left;    /* left its fleet; implies HS_NODE_FAIL, except for the local node */
+    bool is_doubted;  /* slotless cluster: not known to be alive, but not yet PFAIL */
+    bool is_unstable; /* a fleet member that is held down because it keeps failing; implies pfail */
     struct hs_key_ids keys;
 };
 

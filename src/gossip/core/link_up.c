@@ -35,7 +35,7 @@ static void outbound_up(struct hs_core *c, struct hs_link l, struct hs_dial d)
     core_cache_sync(c, d.node);
     core_cache_move(c, d.node);
     if (has_standing_link(c, d.node))
-        core_changed(c);
+        core_node_changed(c, d.node);
     /* A fleet member that seems down from here may have removed this node, so send MEET again. */
     c->links[l.ix].owes_meet = core_is_contact_handshake(c, d.node) ||
                                (is_fleet(c) && has_flag(c, d.node, HS_NODE_PFAIL | HS_NODE_FAIL));

@@ -36,6 +36,15 @@ enum {
 /* An infinite deadline, with headroom so that adding a duration cannot overflow. */
 #define NEVER (INT64_MAX / 2)
 
+/* A ring of the nodes that have changed since the last snapshot. After an overflow, the next
+ * snapshot shows every node again. */
+enum { CHANGES_MAX = 2048 };
+
+struct changes {
+    uint64_t n, read_n;
+    uint16_t nodes[CHANGES_MAX];
+};
+
 struct hs_core {
     /* The fields up to `ext` are used by most steps, and hs_core_expect() prefetches them. */
     struct hs_core_opts opts;
@@ -124,6 +133,7 @@ struct hs_core {
     struct second_address second_addresses[HS_TOPO_SECOND_MAX];
     struct failed_handshake *failed_handshakes; /* a ring of FAILED_HANDSHAKES_MAX */
     struct slots slots;
+    struct changes changes;
 };
 
 /* Whether each link starts with a TLS handshake. */
@@ -292,6 +302,23 @@ static inline void core_election_reset(struct hs_core *c)
 static inline void core_changed(struct hs_core *c)
 {
     c->version++;
+}
+
+/* Marks a change of what a snapshot shows of one node: its presence, or a versioned field. Without
+ * this mark, a fleet's snapshots keep the old value. */
+static inline void core_node_changed(struct hs_core *c, uint32_t ix)
+{
+    struct changes *j = &c->changes;
+
+    c->version++;
+    if (j->n == j->read_n || j->nodes[(j->n - 1) % CHANGES_MAX] != ix)
+        j->nodes[j->n++ % CHANGES_MAX] = (uint16_t)ix;
+}
+
+static inline void core_all_nodes_changed(struct hs_core *c)
+{
+    c->version++;
+    c->changes.n += CHANGES_MAX + 1;
 }
 
 static inline void core_want_save(struct hs_core *c)

@@ -71,7 +71,7 @@ void core_fleet_read_life(struct hs_core *c, uint16_t ix, const struct message *
     bool had_left = p->has_left;
 
     if (memcmp(&p->keys, &life.keys, sizeof(life.keys)) != 0)
-        core_changed(c);
+        core_node_changed(c, ix);
     p->keys = life.keys;
     if (life.is_invited && is_slotless(c))
         core_invitation_heard(c, ix);
@@ -89,7 +89,7 @@ void core_fleet_read_life(struct hs_core *c, uint16_t ix, const struct message *
     else if (had_left)
         core_clear_failure(c, ix);
     if (p->has_left != had_left)
-        core_changed(c);
+        core_node_changed(c, ix);
 }
 
 static struct hs_life_ext life_of(const struct hs_item *item)

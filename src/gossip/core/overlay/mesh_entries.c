@@ -90,7 +90,7 @@ void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_me
         core_fleet_down_since(c, ix, c->now.mono.ms);
     }
     if ((status == HS_MESH_FAIL || e->status == HS_MESH_FAIL) && is_slotless(c))
-        core_changed(c); /* the member list shows FAIL before HS_NODE_FAIL is set */
+        core_node_changed(c, ix); /* the member list shows FAIL before HS_NODE_FAIL is set */
     c->mesh.changed_at = c->now.mono.ms;
     if (status == HS_MESH_FAIL && ix == c->cold[SELF].master && e->is_overlay &&
         c->manual.end_at == 0)

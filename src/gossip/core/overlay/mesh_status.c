@@ -24,7 +24,7 @@ void core_entry_set_overlay(struct hs_core *c, uint16_t ix, bool is_on)
     core_cache_sync(c, ix);
     core_cache_move(c, ix);
     core_reschedule(c, ix);
-    core_changed(c);
+    core_node_changed(c, ix);
 }
 
 void core_entry_set_stub(struct hs_core *c, uint16_t ix, uint64_t version)

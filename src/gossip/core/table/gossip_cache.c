@@ -141,7 +141,7 @@ void core_cache_wall(struct hs_core *c, int64_t ahead_ms)
     c->wall_ahead_ms = ahead_ms;
     c->cache.frozen.valid = false;
     core_table_void(c);
-    core_changed(c); /* every displayed timestamp changes */
+    core_all_nodes_changed(c); /* every displayed timestamp changes */
     for (uint32_t pos = 0; pos < c->nodes_n; pos++)
         core_cache_sync(c, c->cache.nodes[pos]);
 }

@@ -70,7 +70,7 @@ void core_close(struct hs_core *c, struct hs_link l)
 static void link_lost(struct hs_core *c, uint16_t ix)
 {
     if (has_standing_link(c, ix))
-        core_changed(c);
+        core_node_changed(c, ix);
     core_mesh_relink(c, ix);
     core_tree_relink(c, ix);
 }

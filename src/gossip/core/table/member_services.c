@@ -42,7 +42,7 @@ static bool store(struct hs_core *c, uint16_t ix, const char *text, bool is_drai
     s->size = size;
     s->is_drained = is_drained;
     c->past[ix].has_services = is_drained || size > 1;
-    core_changed(c);
+    core_node_changed(c, ix);
     return true;
 }
 

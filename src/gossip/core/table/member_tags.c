@@ -34,7 +34,7 @@ void core_tags_store(struct hs_core *c, uint16_t ix, const char *text, uint32_t 
     if (text[0] == '\0' && stamp == 0 && !has_tags(c, ix))
         return; /* avoid touching an unused page */
     if (strcmp(text, core_tags_of(c, ix)) != 0)
-        core_changed(c);
+        core_node_changed(c, ix);
     while (size < HS_TAGS_SIZE && text[size - 1] != '\0')
         size++;
     memmove(t->text, text, size);

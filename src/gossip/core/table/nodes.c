@@ -50,7 +50,7 @@ void core_node_flags(struct hs_core *c, uint16_t ix, uint16_t set, uint16_t clea
     core_node_account(c, ix, 1);
     core_cache_sync(c, ix);
     core_cache_move(c, ix);
-    core_changed(c);
+    core_node_changed(c, ix);
     if (((new ^ old) & (HS_NODE_MASTER | HS_NODE_FAIL)) != 0)
         c->survey_at = 0; /* a master may have lost its last working replica */
     if ((old & ~new &HS_NODE_HANDSHAKE) != 0)
@@ -101,7 +101,7 @@ uint16_t core_node_add(struct hs_core *c, const struct hs_node_id *id, uint16_t 
     if ((flags & HS_NODE_HANDSHAKE) == 0)
         core_member_add(c, ix);
     COUNT(c, nodes_added);
-    core_changed(c);
+    core_node_changed(c, ix);
     return ix;
 }
 
@@ -115,7 +115,7 @@ void core_node_rename(struct hs_core *c, uint16_t ix, const uint8_t *id)
     core_cache_rename(c, ix);
     if (member)
         core_member_add(c, ix);
-    core_changed(c);
+    core_node_changed(c, ix);
 }
 
 /* Ignores the case of IPv6 hex digits. */
@@ -155,7 +155,7 @@ void core_node_address(struct hs_core *c, uint16_t ix, const char *ip, uint16_t 
     hs_put16(entry + HS_G_PPORT, pport);
     hs_put16(entry + HS_G_CPORT, cport);
     c->cache.frozen.valid = false;
-    core_changed(c);
+    core_node_changed(c, ix);
 }
 
 static void count_replica(struct hs_core *c, uint16_t master, int sign)
@@ -188,6 +188,7 @@ void core_node_set_master(struct hs_core *c, uint16_t ix, uint16_t master)
             core_cache_sync(c, i);
     if (ix == SELF)
         c->hdr_due = true;
+    core_node_changed(c, ix);
     core_want_save(c);
 }
 
@@ -216,6 +217,7 @@ void core_node_epoch(struct hs_core *c, uint16_t ix, uint64_t epoch)
         c->cold[ix].config_epoch = epoch;
         c->current_epoch = epoch > c->current_epoch ? epoch : c->current_epoch;
         c->hdr_due = c->hdr_due || ix == SELF || ix == c->cold[SELF].master;
+        core_node_changed(c, ix);
         core_want_save(c);
     }
 }
@@ -248,6 +250,7 @@ void core_set_shard(struct hs_core *c, uint16_t ix, const void *shard_id)
         return;
     memcpy(c->shards[ix].hex, shard_id, HS_ID_LEN);
     c->cold[ix].name_bits |= NAME_SHARD;
+    core_node_changed(c, ix);
     core_want_save(c);
     if (ix == SELF)
         core_ext_build(c);

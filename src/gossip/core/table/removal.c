@@ -51,5 +51,6 @@ void core_node_remove(struct hs_core *c, uint16_t ix)
     c->nodes_n--;
     c->free_nodes[c->free_n++] = ix;
     COUNT(c, nodes_removed);
+    core_node_changed(c, ix);
     core_want_save(c);
 }

@@ -13,7 +13,7 @@ void core_set_standing(struct hs_core *c, uint16_t ix, enum standing standing)
     c->roll.saved_n += (uint32_t)(standing == STANDING_SAVED) - (n->standing == STANDING_SAVED);
     n->standing = standing & STANDING_MASK;
     core_cache_sync(c, ix);
-    core_changed(c);
+    core_node_changed(c, ix);
 }
 
 /* The next two functions return the length of the extension, or 0 if they write none. */

@@ -23,6 +23,7 @@ static void set_text(struct hs_core *c, uint16_t ix, struct text t, const char *
     memset(t.field, 0, t.field_n);
     memcpy(t.field, text, n);
     *bits = (uint8_t)(n > 0 ? *bits | t.bit : *bits & ~t.bit);
+    core_node_changed(c, ix);
     core_want_save(c);
 }
 
@@ -72,6 +73,7 @@ static void set_ports(struct hs_core *c, uint16_t ix, uint16_t port, uint16_t tl
     n->client_port = port;
     n->client_tls_port = tls_port;
     *bits = (uint8_t)(port != 0 || tls_port != 0 ? *bits | NAME_PORTS : *bits & ~NAME_PORTS);
+    core_node_changed(c, ix);
     core_want_save(c);
 }
 
