@@ -4,6 +4,7 @@
 A guard and an agent of one installation wrote them, after the guards had revoked a lease and an
 operator had paused the guards. check_agent_terms_golden reads the lease file. The files name
 addresses in 10.0.0.0/24, so the test needs a network of its own."""
+import gzip
 import os
 import pathlib
 import re
@@ -34,12 +35,14 @@ class Release121(unittest.TestCase):
         node = Node("--join", "10.0.0.11:19010", *args)
         self.addCleanup(node.close)
         shutil.copytree(FILES / role, node.dir, dirs_exist_ok=True)
+        for packed in pathlib.Path(node.dir).glob("*.gz"):
+            packed.with_suffix("").write_bytes(gzip.decompress(packed.read_bytes()))
         return node
 
     def assert_keeps_peers_and_promises(self, node, role, ledger):
         self.assertEqual(node.call("cluster", "saveconfig"), "OK")
         self.assertEqual(peers(node.conf()), peers((FILES / role / "nodes.conf").read_text()))
-        old = (FILES / role / ledger).read_text()
+        old = gzip.decompress((FILES / role / f"{ledger}.gz").read_bytes()).decode()
         lib.wait_until(lambda: node.conf(ledger) != old, 30, f"{ledger} is written again")
         self.assertIn(re.search(r"promise \w+ \d+ ", old)[0], node.conf(ledger))
         self.assertNotRegex(node.read_log(), r" # .*nodes\.conf")

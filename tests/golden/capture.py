@@ -11,6 +11,7 @@ import collections
 import functools
 import os
 import pathlib
+import re
 import socket
 import struct
 import sys
@@ -318,8 +319,9 @@ def write(capture: Capture, directory: pathlib.Path, version: str) -> None:
             continue
         text = seen.raw.hex()
         path = directory / f"{version}-{what}"
+        rows = "".join(text[i:i + 64] + "\n" for i in range(0, len(text), 64))
         path.with_name(path.name + ".hex").write_text(
-            "".join(text[i:i + 64] + "\n" for i in range(0, len(text), 64)))
+            re.sub(r"(?m)^(0{64})\n(?=0{64}$)", r"\1", rows))
         path.with_name(path.name + ".txt").write_text(
             f"server version: {version}\n{describe(seen)}\n")
 

@@ -84,8 +84,8 @@ START_TEST(bodies_follow_the_header)
                                  " module=00946e879a2debb5 payload_len=14 module_type=7 "
                                  "payload=\"module payload\""));
     ck_assert_ptr_nonnull(
-        strstr(line("redis-4.0-UPDATE"),
-               " update_epoch=5 update_id=fd1a119803d00427e17a980bc1be4d170b857547 "
+        strstr(line("redis-6.2-UPDATE"),
+               " update_epoch=5 update_id=2da8961899f4352a05f528eb8759694c5aee7bd1 "
                "update_slots=0-5460"));
     ck_assert_ptr_nonnull(strstr(line("redis-7.0-FAIL"), " mflags=- about="));
     ck_assert_ptr_nonnull(strstr(line("redis-6.2-MEET"), " slaveof=- "));
