@@ -14,30 +14,30 @@ import daemon
 from daemon import Node, with_limit
 
 PATIENCE_S = 30
+ENOUGH_MB = 576  # of address space for two reactors; they need between 528 and 544 MB
 
 
 class Starts(unittest.TestCase):
     @unittest.skipIf(daemon.sanitized(), "a sanitizer needs the whole address space")
     def test_whatever_the_limit_a_start_succeeds_or_says_what_is_missing(self):
-        started = refused = 0
+        refused = 0
         for megabytes in (32, 40, 48, 56, 64, 96, 128, 160, 192, 256,
-                          *range(296, 344, 8), 360, 384, 512, 640):
+                          *range(296, 344, 8), 360, 384, 512, ENOUGH_MB):
             node = Node("--reactors", 2, preexec_fn=with_limit(
                 resource.RLIMIT_AS, megabytes << 20))
             try:
                 node.start()
             except RuntimeError as e:
                 refused += 1
+                self.assertLess(megabytes, ENOUGH_MB, e)
                 self.assertRegex(str(e), r"^ended with 2: ", f"{megabytes} MB")
                 self.assertRegex(str(e), r"(?i)memory|thread|load", f"{megabytes} MB")
             else:
-                started += 1
                 self.assertEqual(node.call("PING"), "PONG")
                 self.assertEqual(node.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383), "OK")
                 self.assertEqual(node.stop(), 0, node.read_log())
             finally:
                 node.close()
-        self.assertGreater(started, 0)
         self.assertGreater(refused, 0)
 
 

@@ -11,7 +11,7 @@ OUTAGE_S = 1.0  # the servers reconnect and sync in a job that runs once a secon
 REPLICATION_LAG_S = 1.0  # a failover may lose this much of the writes that WAIT did not confirm
 EVICTED_KEYS = KEYS // 4  # two servers with one memory limit evict different numbers of keys
 ABSTAIN_S = 0.4  # a guard that waits for a CPU for about this long abstains
-LONG_FAULTS_SHARE = 0.9  # of the control's downtime; a few episodes decide a total of 0.4 to 0.7
+LONG_FAULTS_SHARE = 0.75  # of the control's downtime; measured totals are 0.4 to 0.7
 BLIND_S = 1.0  # with more lag than this, a good result proves nothing either
 
 
@@ -72,11 +72,11 @@ def findings(episode: Episode, guarded: Figures, control: Figures) -> typing.Ite
                           f"{other.outage_s:.1f} s", one.outage_s - other.outage_s - OUTAGE_S)
         if one.copies < other.copies:
             yield Finding("copies", f"{shard} has {one.copies} copies, against {other.copies}")
-        if number == 0 and theirs:
-            continue  # the control has evicted or lost data too, which the keys compare
         if exceeds(one.confirmed_lost, other.confirmed_lost, is_strict=True):
             yield Finding("confirmed", f"{shard} lost {one.confirmed_lost.count} confirmed writes,"
                           f" against {other.confirmed_lost.count}")
+        elif number == 0 and theirs:
+            continue  # the control has evicted or lost data too, which the keys compare
         elif exceeds(one.lost, other.lost, is_strict=False):
             yield Finding("writes", f"{shard} lost {one.lost.seconds:.1f} s of writes, against "
                           f"{other.lost.seconds:.1f} s",

@@ -131,6 +131,8 @@ class Judging(unittest.TestCase):
     def test_a_loss_that_the_control_shares_is_not_worse(self):
         wiped = figures(Shard(lost=Loss(30, 3), confirmed_lost=Loss(30, 3)), keys_lost=episode.KEYS)
         self.expect(Verdict.OK, wiped, wiped)
+        more = figures(Shard(lost=Loss(50, 5), confirmed_lost=Loss(50, 5)), keys_lost=episode.KEYS)
+        self.expect(Verdict.WORSE, more, wiped)
 
     def test_a_plain_crash_must_be_handled(self):
         crash = STALL._replace(faults=(Fault("crash", "s0", AWAY),))
@@ -186,7 +188,7 @@ class Judging(unittest.TestCase):
             self.expect(verdict, figures(late=1), played=Episode("fence", 0, Settings(), faults))
 
     def test_the_total_of_the_fence(self):
-        for longest_s, allowed_s in ((5, 90), (60, 81)):
+        for longest_s, allowed_s in ((5, 90), (60, 67.5)):
             self.assertIsNone(judge.judge_total(longest_s, allowed_s, 90))
             self.assertIsNotNone(judge.judge_total(longest_s, allowed_s + 1, 90))
 

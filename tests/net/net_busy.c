@@ -8,7 +8,9 @@ enum {
 };
 
 static int holder = -1;
-static _Atomic int most_in_turn; /* works between two turns */
+static _Atomic int most_in_turn;           /* works between two turns */
+static _Atomic int behind_until;           /* works */
+static _Atomic uint64_t read_while_behind; /* bytes, as of the last turn before those were done */
 
 static void count_turn(void *ctx, uint32_t reactor)
 {
@@ -20,6 +22,8 @@ static void count_turn(void *ctx, uint32_t reactor)
     if (n - before > atomic_load(&most_in_turn))
         atomic_store(&most_in_turn, n - before);
     before = n;
+    if (n > 0 && n < atomic_load(&behind_until))
+        atomic_store(&read_while_behind, fix_count("bytes_in"));
 }
 
 /* What is said until go_on() comes to the reactor at once. */
@@ -163,6 +167,7 @@ START_TEST(a_client_that_is_behind_is_read_no_further)
     static char flood[FLOOD];
 
     memset(flood, '\n', FLOOD);
+    atomic_store(&behind_until, WORKS);
     start();
     int fd = client();
     hold();
@@ -176,10 +181,10 @@ START_TEST(a_client_that_is_behind_is_read_no_further)
         fix_play_ms(5);
     }
     ck_assert_int_gt(sent, READ_MAX);
-    uint64_t bytes = fix_count("bytes_in");
-    ck_assert(atomic_load(&worked_n) == WORKS || bytes < READ_MAX);
     say(fd, "echo end\n");
     expect(fd, "end\n");
+    ck_assert_uint_gt(atomic_load(&read_while_behind), 0);
+    ck_assert_uint_lt(atomic_load(&read_while_behind), READ_MAX);
     close(fd);
     stop();
 }
