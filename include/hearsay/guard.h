@@ -62,10 +62,44 @@ struct hs_guard_elections {
 };
 
 void hs_guard_elections(const struct hs_guard *g, struct hs_guard_elections *out);
-/* Changes with every election, and not with the passing of time. */
-uint64_t hs_guard_elections_version(const struct hs_guard *g);
 /* Restores the elections saved by this guard's previous process. Call before the first EV_VIEW. */
 void hs_guard_recall(struct hs_guard *g, const struct hs_guard_elections *e);
+
+/* What is known against a replica's copy. Every kind after DOUBTED is a proof. */
+enum hs_guard_damage_kind {
+    HS_GUARD_INTACT,
+    HS_GUARD_DOUBTED,    /* it rejected a command, possibly before a full sync or without a key */
+    HS_GUARD_EVICTED,    /* it evicted keys by itself */
+    HS_GUARD_REJECTED,   /* it rejected a write */
+    HS_GUARD_LACKS_KEYS, /* it had fewer keys than its master at the same offset */
+    HS_GUARD_DAMAGE_KINDS,
+};
+
+/* Damage, and the facts by which a later full sync can be told from a partial one. */
+struct hs_guard_damage {
+    enum hs_guard_damage_kind kind;
+    bool is_linked; /* the replica's link has not been seen down since `link` was taken */
+    struct hs_guard_link {
+        uint64_t run, history, master_run; /* as in struct hs_guard_info */
+        int64_t full_n, partial_n;         /* the syncs that the master had granted */
+    } link;
+};
+
+enum { HS_GUARD_DAMAGED_MAX = 256 }; /* a restart forgets further replicas, doubted ones first */
+
+struct hs_guard_damaged {
+    uint32_t n;
+    struct hs_guard_damaged_node {
+        struct hs_node_id id;
+        struct hs_guard_damage damage;
+    } v[HS_GUARD_DAMAGED_MAX];
+};
+
+void hs_guard_damaged(const struct hs_guard *g, struct hs_guard_damaged *out);
+/* Restores the list saved by this guard's previous process. Call before the first EV_VIEW. */
+void hs_guard_recall_damage(struct hs_guard *g, const struct hs_guard_damaged *d);
+/* Changes with every election and with the list of damage, and not with the passing of time. */
+uint64_t hs_guard_memory_version(const struct hs_guard *g);
 
 /* ---- nodes, by an index that is stable while they are in the view ---- */
 
@@ -163,6 +197,7 @@ struct hs_guard_settings {
     uint64_t login;              /* hash of masteruser, and of masterauth if that was read */
     uint64_t digest;             /* hash of all settings that must be equal within a shard */
     uint64_t acl;                /* hash of all ACL users and their rules */
+    uint64_t acl_order;          /* hash of the order in which rules grant and revoke commands */
     uint64_t users;              /* hash of all logins */
     uint32_t users_n;            /* number of logins */
     struct hs_guard_login logins[HS_GUARD_LOGINS_MAX];
@@ -171,20 +206,30 @@ struct hs_guard_settings {
 /* A server's capacity to serve as a master, from the complete INFO. */
 struct hs_guard_health {
     bool is_known;
-    bool has_disk_error; /* the last save or AOF write failed */
-    bool refuses_writes; /* MISCONF, or CLIENT PAUSE */
+    bool has_disk_error; /* the last save, AOF write or AOF rewrite failed */
+    bool refuses_writes; /* MISCONF, CLIENT PAUSE, or a shutdown under way */
     bool is_volatile;    /* the server is known to have neither an AOF nor save points */
     bool has_aof, evicts;
     uint64_t policy;            /* hash of maxmemory-policy */
     int64_t memory, memory_max; /* bytes that count toward maxmemory; that limit, or 0 */
+    int64_t host_memory;        /* total_system_memory; 0: not reported */
+    int64_t evicted_n;          /* evicted_keys */
     int64_t clients, clients_max;
-    int64_t links;           /* replicas and bus links, which count toward maxclients too */
-    bool refuses_clients;    /* the guard's last new connection was not admitted */
-    int64_t rejected_n;      /* replicated commands that failed: unexpected_error_replies */
+    int64_t links;             /* replicas and bus links, which count toward maxclients too */
+    bool refuses_clients;      /* the guard's last new connection was not admitted */
+    int64_t errors_n;          /* replicated commands that failed: unexpected_error_replies */
+    int64_t rejected_n;        /* those that may have been other commands than CLUSTER SETSLOT */
+    int64_t rejected_writes_n; /* those that concerned neither a slot nor a function */
+    int64_t full_syncs_n, partial_syncs_n; /* granted to replicas */
+    int64_t functions_n, arch_bits;
+    bool has_expiry; /* some key or hash field has a time to live */
+    /* Bounds of the server's clock minus the guard's monotonic clock. Both 0: not reported. */
+    int64_t clock_min_ms, clock_max_ms;
     uint64_t modules;        /* hash of the names and versions of the loaded modules */
     uint32_t hz;             /* 0: not reported */
     bool hides_snapshot_age; /* a master restores no replication offset (Redis 6.2) */
     bool syncs_at_once;      /* a full sync starts too soon to save the replicas' data */
+    uint32_t sync_delay_s;   /* repl-diskless-sync-delay; 0: unknown */
 };
 
 enum { HS_GUARD_DOUBTS_MAX = 16 };
@@ -203,11 +248,13 @@ struct hs_guard_listing {
     uint64_t open_slots; /* hash of the migrating and importing slots; 0: none */
     bool is_exporting;   /* the server is the source of a migration */
     bool is_partial;     /* more differences exist than `doubts` holds */
+    uint32_t slots_n;    /* slots that have an owner */
     uint32_t linked_n;   /* masters to which the server has a bus link */
     uint32_t doubts_n;
     struct hs_guard_doubt {
         hs_ix node;
         unsigned flags;
+        uint64_t open_slots; /* MIGRATION: those slots' share of the node's own open_slots */
     } doubts[HS_GUARD_DOUBTS_MAX];
 };
 
@@ -228,6 +275,7 @@ struct hs_guard_info {
     char master_ip[HS_IP_LEN]; /* replicas only */
     uint16_t master_port;      /* 0: not reported */
     uint64_t history;          /* hash of master_replid; 0: not reported */
+    bool has_one_history;      /* master_replid2 is unset */
     int64_t writes;            /* rdb_changes_since_last_save; valid whenever `changes` is */
     bool is_loading;           /* loading:1; valid whenever `changes` is */
     bool needs_replicas;       /* min_slaves_good_slaves is present: min-replicas-to-write is on */
@@ -240,6 +288,7 @@ struct hs_guard_info {
     uint64_t version;              /* hash of the server's product and version; 0: unknown */
     bool is_valkey;
     bool knows_migrations; /* the server replicates CLUSTER SETSLOT (Valkey 8.0+) */
+    bool keeps_acl_order;  /* ACL LIST shows the rules as they were given (Redis 7.2+, Valkey) */
     bool has_listing;      /* CLUSTER NODES was read together with this reply */
     struct hs_guard_listing listing;
 };
@@ -374,8 +423,6 @@ hs_mono hs_guard_due(const struct hs_guard *g);
  * the result is true, the guard needs HS_GUARD_LEAVE_MS of further steps to release them. */
 enum { HS_GUARD_LEAVE_MS = 300 }; /* time for three release attempts and a save */
 bool hs_guard_leave(struct hs_guard *g);
-/* Asserts every invariant, in time linear in the number of nodes. For tests. */
-void hs_guard_check(const struct hs_guard *g);
 
 /* Fills in the IDs of this guard, the master and the replica, and the current pause. */
 void hs_guard_question(const struct hs_guard *g, hs_ix master, hs_ix replica,
@@ -454,7 +501,7 @@ struct hs_guard_forecast hs_guard_forecast(const struct hs_guard *g, hs_ix maste
 /* How a replica's data is known to differ from its master's. */
 struct hs_guard_divergence {
     int64_t missing_n; /* lower bound of the keys the replica lacks; negative for extra keys */
-    bool has_rejected; /* a replicated command has failed since its last full sync */
+    enum hs_guard_damage_kind damage; /* since its last full sync */
 };
 
 struct hs_guard_divergence hs_guard_divergence(const struct hs_guard *g, hs_ix replica);

@@ -75,10 +75,13 @@ enum hs_guard_severity {
     X(NO_MEMORY, "replica-maxmemory", "stand-in", LEAVE, WARNING, false, \
       "the promoted replica would evict keys or refuse writes", \
       "Give the replica the master's maxmemory and maxmemory-policy") \
+    X(CLOCK, "replica-clock", "stand-in", LEAVE, WARNING, false, \
+      "the replica's clock is over 5 s ahead of its master's, so keys would expire early", \
+      "Synchronize the clocks of the servers' hosts") \
     X(READ_ONLY, "replica-refuses-writes", "stand-in", LEAVE, WARNING, false, \
-      "the promoted replica would refuse writes because its last save failed, its clients are " \
-      "paused or its fence is still closed", \
-      "Fix its disk, run CLIENT UNPAUSE, or start its agent") \
+      "the promoted replica would refuse writes or exit because its last save failed, its " \
+      "clients are paused or its fence is still closed", \
+      "Fix its disk and repeat the save, run CLIENT UNPAUSE, or start its agent") \
     X(NO_WRITES, "replica-min-replicas", "stand-in", LEAVE, ERROR, false, \
       "the promoted replica would refuse writes because of min-replicas-to-write", \
       "Add a replica") \
@@ -91,6 +94,9 @@ enum hs_guard_severity {
     X(NO_DISK, "replica-persistence", "stand-in", WAIT, WARNING, false, \
       "the replica has less persistence than its master", \
       "Give the replica the master's appendonly and save") \
+    X(UNKNOWN, "replica-unknown", "data", WAIT, NOTICE, false, \
+      "a replica outside the cluster confirms writes, which the shard's replicas may lack", \
+      "Read the master's INFO replication, and disconnect that replica or count it in WAIT") \
     X(VERSION, "replica-version", "stand-in", WAIT, NOTICE, false, \
       "the replica runs another version than its master", "Finish the upgrade") \
     X(MODULES, "replica-modules", "stand-in", WAIT, NOTICE, false, \

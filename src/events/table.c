@@ -70,10 +70,12 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
     [HS_EVENTS_GUARD_LOST] =
         {"+guard-lost", ABOUT STEPS "after_ms", true,
          "The replica did not win its election in time. The failover is left to the servers."},
-    [HS_EVENTS_GUARD_HELD] = {"+guard-held", ABOUT "reason after_ms proof outcome", true,
+    [HS_EVENTS_GUARD_HELD] = {"+guard-held",
+                              ABOUT "reason after_ms proof outcome replica replica_address", true,
                               "This guard does not fail over a master that appears to have "
                               "crashed; 'reason' says why, 'proof' names the missing proof, and "
-                              "'outcome' is wait or leave."},
+                              "'outcome' is wait or leave. 'replica' is the copy with the latest "
+                              "data if a rescue waits for it, or else '-'."},
     [HS_EVENTS_GUARD_STRANDED] =
         {"+guard-stranded", ABOUT "replica replica_address", true,
          "A master is down, and neither guards nor servers will promote the replica that has its "

@@ -222,7 +222,11 @@ static bool judge_divergence(struct assessment *a, uint32_t ix)
     const struct hs_topo_node *n = &a->topo->nodes[ix], *master = &a->topo->nodes[n->master];
     const struct hs_health_server *s = health_server(a, ix);
     const char *remedy = hs_guard_reason(HS_GUARD_DIVERGED)->remedy;
-    if (s == NULL || (s->divergence.missing_n == 0 && !s->divergence.has_rejected))
+    static const char *const causes[HS_GUARD_DAMAGE_KINDS] = {
+        [HS_GUARD_EVICTED] = "it has evicted keys by itself (evicted_keys)",
+        [HS_GUARD_REJECTED] = "replicated commands have failed (unexpected_error_replies)",
+        [HS_GUARD_LACKS_KEYS] = "it has lacked keys, and has had no full sync since"};
+    if (s == NULL || (s->divergence.missing_n == 0 && s->divergence.damage <= HS_GUARD_DOUBTED))
         return false;
     int64_t keys = s->divergence.missing_n;
     if (keys != 0)
@@ -232,10 +236,8 @@ static bool judge_divergence(struct assessment *a, uint32_t ix)
                    ADDRESS(n), ADDRESS(master), keys > 0 ? "lower" : "higher",
                    keys > 0 ? keys : -keys);
     else
-        health_add(a, HS_HEALTH_REPLICA_DIVERGED, n, remedy,
-                   "replica %s has diverged from %s: replicated commands have failed "
-                   "(unexpected_error_replies)",
-                   ADDRESS(n), ADDRESS(master));
+        health_add(a, HS_HEALTH_REPLICA_DIVERGED, n, remedy, "replica %s has diverged from %s: %s",
+                   ADDRESS(n), ADDRESS(master), causes[s->divergence.damage]);
     return true;
 }
 

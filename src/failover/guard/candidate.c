@@ -52,7 +52,9 @@ static enum hs_guard_hold judge_for_switchover(const struct promotion *p)
         return HS_GUARD_NO_ROOM;
     if (!guard_has_memory(p))
         return HS_GUARD_NO_MEMORY;
-    if (r->report.info.health.refuses_writes || guard_is_fenced_off(g, r))
+    if (!guard_keeps_time(p))
+        return HS_GUARD_CLOCK;
+    if (!takes_writes(r) || guard_is_fenced_off(g, r))
         return HS_GUARD_READ_ONLY;
     if (r->report.info.offset < g->switchover.offset || should_wait_for_other_host(g, p->master, r))
         return HS_GUARD_BEHIND;
@@ -62,13 +64,12 @@ static enum hs_guard_hold judge_for_switchover(const struct promotion *p)
 /* In a rescue, replicas that would fail clients compete too. */
 static int flaws(const struct promotion *p)
 {
-    return 4 * (guard_prove_same_data(p) != HS_GUARD_FREE) +
-           2 * (guard_prove_service(p) != HS_GUARD_FREE) +
+    return 4 * p->replica->replica.no_failover + 2 * (guard_prove_service(p) != HS_GUARD_FREE) +
            (guard_prove_identical(p) != HS_GUARD_FREE);
 }
 
 /* The servers' own ranking: offset, cluster-replica-priority, node ID. The offset of a predecessor
- * may include writes that never reached the shard. */
+ * may include writes that never reached the shard, and that of a diverged replica lost writes. */
 static bool is_better(const struct promotion *p, const struct node *b)
 {
     const struct node *a = p->replica;
@@ -76,6 +77,8 @@ static bool is_better(const struct promotion *p, const struct node *b)
     other.replica = b;
     if (is_predecessor(a) != is_predecessor(b))
         return is_predecessor(b);
+    if (guard_has_diverged(p->master, a) != guard_has_diverged(p->master, b))
+        return guard_has_diverged(p->master, b);
     if (a->report.info.offset != b->report.info.offset)
         return a->report.info.offset > b->report.info.offset;
     if (flaws(p) != flaws(&other))

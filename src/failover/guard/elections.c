@@ -8,13 +8,13 @@
 void guard_block(struct hs_guard *g, struct node *master, int64_t ms)
 {
     master->unblocked_at = hs_max(master->unblocked_at, g->now + ms);
-    g->elections_version++;
+    g->memory_version++;
 }
 
 void guard_bar(struct hs_guard *g, struct node *candidate)
 {
     candidate->barred_until = g->now + GUARD_RETRY_TIMEOUTS * g->node_timeout_ms;
-    g->elections_version++;
+    g->memory_version++;
 }
 
 void hs_guard_recall(struct hs_guard *g, const struct hs_guard_elections *e)
@@ -54,13 +54,13 @@ void guard_review_elections(struct hs_guard *g)
     if (!g->has_masters)
         restore(g);
     g->has_masters = true;
-    g->elections_version += epoch != g->epoch;
+    g->memory_version += epoch != g->epoch;
     g->epoch = epoch;
 }
 
-uint64_t hs_guard_elections_version(const struct hs_guard *g)
+uint64_t hs_guard_memory_version(const struct hs_guard *g)
 {
-    return g->elections_version;
+    return g->memory_version;
 }
 
 static void add(struct hs_guard_elections *out, const struct hs_node_id *id, int64_t blocked_ms,

@@ -175,7 +175,8 @@ void guard_investigate_restart(struct hs_guard *g, hs_ix ix)
     enum comparison data = compare(g, n);
     if (m->is_replica) { /* another guard was faster */
         accept_restart(g, ix, HS_GUARD_FREE);
-    } else if (m->writes > 0 && !m->is_loading) {
+    } else if (m->writes > 0 && !m->is_loading && g->now - s->deferred_at > GUARD_SLOW_REPLY_MS) {
+        /* A rescue that has waited gets time for its order. No replica can confirm such a write. */
         accept_restart(g, ix, HS_GUARD_IS_ALIVE);
     } else if (data == DATA_INTACT) {
         accept_restart(g, ix, is_proven(n) ? HS_GUARD_SYNCING : HS_GUARD_FREE);

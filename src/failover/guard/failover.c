@@ -62,6 +62,7 @@ static void hold(struct hs_guard *g, hs_ix master, enum hs_guard_hold why)
     bool is_young = g->now - s->proven_at < EAGER_MS;
     s->next_failover_at = g->now + (is_young ? RETRY_EAGER_MS : RETRY_MS);
     s->hold = why;
+    guard_defer_rescue(g, master);
     if (hs_guard_reason(why)->outcome == HS_GUARD_WAIT && why != HS_GUARD_GRACE)
         g->nodes[master].master.awaited_at = g->now;
     if (!is_young && why != HS_GUARD_REPLACED)

@@ -35,15 +35,26 @@ bool guard_is_steady(const struct node *replica, int64_t ms);
 
 /* ---- divergence.c ---- */
 
-/* Call after an INFO with key counts; `old` is the previous report. */
-void guard_record_count(struct hs_guard *g, struct node *n, const struct hs_guard_info *old);
+/* Call after an INFO with key counts. */
+void guard_record_count(struct hs_guard *g, struct node *n);
+bool guard_has_diverged(const struct node *master, const struct node *replica);
 /* Whether the key counts differ, even if a flush could explain that. */
 bool guard_has_other_keys(const struct node *master, const struct node *replica);
+
+/* ---- repair.c ---- */
+/* Records the damage with the replica's current link. A more serious kind on record stays. */
+void guard_record_damage(struct hs_guard *g, struct node *n, enum hs_guard_damage_kind kind);
+/* Call after each INFO. was_syncing: the node had begun a full sync before this report. */
+void guard_review_repair(struct hs_guard *g, struct node *n, bool was_syncing);
+/* Gives a new node the damage that was on record before the guard's restart. */
+void guard_restore_damage(struct hs_guard *g, struct node *n);
 
 /* ---- listing.c ---- */
 void guard_record_listing(struct hs_guard *g, struct node *n, const struct hs_guard_listing *l);
 /* Whether another master lists an open slot to or from this master. */
 bool guard_has_migration_peer(const struct hs_guard *g, const struct node *master);
+/* The open_slots that the master must have, according to the other masters. */
+uint64_t guard_expected_open_slots(const struct hs_guard *g, const struct node *master);
 /* Whether the server's listing is newer than the last change of that node. */
 bool guard_has_listed(const struct node *server, const struct node *about);
 /* HS_GUARD_DOUBT_* flags; 0 unless guard_has_listed(). */
@@ -142,8 +153,12 @@ void guard_fence(struct hs_guard *g, hs_ix ix);
 void guard_fence_answer(struct hs_guard *g, uint32_t peer, enum hs_guard_word word, hs_ix master);
 
 /* ---- proofs.c ---- */
-/* Whether this guard would wait, or knows that the replica has diverged. `replica` may be NULL. */
+/* Whether this guard would wait, or knows that the promotion loses data. `replica` may be NULL. */
 bool guard_objects(const struct hs_guard *g, const struct node *master, const struct node *replica);
+
+/* ---- rescue.c ---- */
+/* Call when the failover of a proven master is held. Notes which copy a rescue is waiting for. */
+void guard_defer_rescue(struct hs_guard *g, hs_ix master);
 
 /* ---- candidate.c ---- */
 /* What prevents a failover of this master now. `replica` receives the candidate. A forecast

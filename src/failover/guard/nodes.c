@@ -69,6 +69,7 @@ const struct master_role guard_new_master_role = {.closed_at = NEVER,
                                                   .offset_at = NEVER,
                                                   .due_at = NEVER,
                                                   .migrating_at = NEVER,
+                                                  .shed_at = NEVER,
                                                   .awaited_at = NEVER,
                                                   .bus_at = NEVER};
 
@@ -118,6 +119,7 @@ hs_ix guard_node_add(struct hs_guard *g, const struct hs_node_id *id)
     reset_node(&g->nodes[ix], g->nodes[ix].is.life);
     g->nodes[ix].is.id = *id;
     g->buckets[bucket(g, id)] = ix;
+    guard_restore_damage(g, &g->nodes[ix]);
     return ix;
 }
 

@@ -136,14 +136,12 @@ enum hs_guard_hold guard_prove_copy(const struct promotion *p)
 
 enum hs_guard_hold guard_prove_same_data(const struct promotion *p)
 {
-    const struct hs_guard_divergence *d = &p->replica->replica.divergence;
-    return d->missing_n > 0 || d->has_rejected ? HS_GUARD_DIVERGED : HS_GUARD_FREE;
+    return guard_has_diverged(p->master, p->replica) ? HS_GUARD_DIVERGED : HS_GUARD_FREE;
 }
 
 /* ---- the other copies ---- */
 
-/* Whether the replica's offset shows everything that it has ever confirmed. */
-static bool has_true_offset(const struct node *master, const struct node *r)
+bool guard_has_true_offset(const struct node *master, const struct node *r)
 {
     const struct hs_guard_info *i = &r->report.info;
     return i->link_up || (i->was_synced && r->replica.has_copy && !r->replica.was_syncing &&
@@ -182,7 +180,7 @@ static enum hs_guard_hold judge_other_copy(const struct promotion *p, const stru
             return HS_GUARD_LATE;
         if (is_ahead_in_stream(p, r))
             return HS_GUARD_AHEAD;
-        if (has_true_offset(master, r))
+        if (guard_has_true_offset(master, r))
             return r->report.info.offset > offset ? HS_GUARD_AHEAD : HS_GUARD_FREE;
     }
     /* The candidate has reached the offset of a fenced master, so no copy has more. */
@@ -193,7 +191,7 @@ static enum hs_guard_hold judge_other_copy(const struct promotion *p, const stru
     return may_be_back(p, r) && !is_restarted(master) ? HS_GUARD_LATE : HS_GUARD_FREE;
 }
 
-/* A master that lost its data is about to overwrite every copy, so any copy is worth saving. */
+/* A master that lost its data is about to overwrite every copy, so rescue.c ranks those. */
 static enum hs_guard_hold judge_other_copies(const struct promotion *p)
 {
     const struct hs_guard *g = p->g;
@@ -228,6 +226,23 @@ static enum hs_guard_hold judge_outsiders(const struct promotion *p)
             return HS_GUARD_AHEAD;
     }
     return HS_GUARD_FREE;
+}
+
+/* The master's count of acknowledgements may be newer than the view, or than a replica's report.
+ * Every server that has followed its stream to the end accounts for one acknowledgement. */
+enum hs_guard_hold guard_prove_known_replicas(const struct promotion *p)
+{
+    const struct hs_guard_info *m = &p->master->report.info;
+    uint32_t known_n = 0;
+    if (p->master->master.is_accounted)
+        return HS_GUARD_FREE;
+    for (const struct node *n = p->g->nodes; n < p->g->nodes + p->g->nodes_n; n++) {
+        const struct hs_guard_info *i = &n->report.info;
+        known_n += n->contact == CONTACT_UP && i->is_replica && i->history == m->history &&
+                   i->offset > 0 && guard_has_true_offset(p->master, n) &&
+                   !parted_early(p->master, n);
+    }
+    return m->confirming_n > known_n ? HS_GUARD_UNKNOWN : HS_GUARD_FREE;
 }
 
 enum hs_guard_hold guard_prove_data(const struct promotion *p)

@@ -9,9 +9,17 @@
 enum {
     HEADROOM_SHARE = 10,  /* a master needs up to a tenth of its maxmemory for its clients */
     TOLERANCE_SHARE = 20, /* limits that derive from similar hosts differ by less than this share */
-    RESCUE_SHARE = 100,   /* saving this share of the keys is worth an outage */
-    WRITE_BYTES = 30,     /* a short SET in the replication stream, and more than two PINGs */
+    STREAM_FACTOR = 4,    /* a small key takes about this many times its bytes in the stream */
+    SKEW_MS = 1000,       /* clocks that differ by less count as equal */
 };
+
+/* A replica ignores its limit, so a promotion evicts the whole excess. That is routine only if the
+ * master was evicting at about the same size. */
+static bool evicts_alike(const struct hs_guard_health *m, const struct hs_guard_health *r)
+{
+    return (m->evicted_n > 0 || m->memory >= m->memory_max) &&
+           r->memory <= m->memory + m->memory_max / HEADROOM_SHARE;
+}
 
 /* Near its limit, the replica must behave as its master did. */
 bool guard_has_memory(const struct promotion *p)
@@ -22,46 +30,68 @@ bool guard_has_memory(const struct promotion *p)
         return true;
     return m->memory_max != 0 && r->policy == m->policy &&
            r->memory_max >= m->memory_max - m->memory_max / TOLERANCE_SHARE &&
-           (r->evicts || r->memory <= r->memory_max || m->memory > m->memory_max);
+           (r->memory <= r->memory_max ||
+            (r->evicts ? evicts_alike(m, r) : m->memory > m->memory_max));
+}
+
+/* Whether the replica is near that limit, and much nearer than its master was to its own. The
+ * replica's report may include writes that the master's report lacks. */
+static bool has_less_room(const struct promotion *p, int64_t master_max, int64_t replica_max)
+{
+    const struct report *m = &p->master->report, *r = &p->replica->report;
+    int64_t newer = STREAM_FACTOR * hs_max(0, r->info.offset - m->count.offset);
+    int64_t room = replica_max - r->info.health.memory, headroom = replica_max / HEADROOM_SHARE;
+    return master_max > 0 && replica_max > 0 && room < headroom &&
+           master_max - m->info.health.memory - newer > room + headroom;
+}
+
+/* The least time by which the clock of `a` is ahead; not positive if either clock is unknown. */
+static int64_t lead_ms(const struct node *a, const struct node *b)
+{
+    const struct hs_guard_health *ah = &a->report.info.health, *bh = &b->report.info.health;
+    return ah->clock_max_ms != 0 && bh->clock_max_ms != 0 ? ah->clock_min_ms - bh->clock_max_ms : 0;
+}
+
+/* Times to live travel as absolute times, and a replica starts to enforce them when promoted. */
+bool guard_keeps_time(const struct promotion *p)
+{
+    return !p->replica->report.info.health.has_expiry ||
+           lead_ms(p->replica, p->master) <= HS_GUARD_WAIT_MS;
+}
+
+/* During a resharding, the master's last listing is outdated at once. The masters at the other end
+ * are read after the crash, and show which slots the replica must know. */
+static bool may_lack_open_slot(const struct promotion *p)
+{
+    if (p->is_forecast || !is_resharding(p->master))
+        return false;
+    uint64_t expected = guard_expected_open_slots(p->g, p->master);
+    return expected != 0 && expected != p->replica->report.listing.open_slots;
+}
+
+/* A slot may be open at the other end only, if the master stopped before it got its own command.
+ * A server that passes CLUSTER SETSLOT on therefore gets a wait, unless it listed that slot too. */
+static bool has_missed_open_slot(const struct promotion *p)
+{
+    const struct report *m = &p->master->report, *r = &p->replica->report;
+    if (!is_resharding(p->master))
+        return m->listing.open_slots != r->listing.open_slots;
+    if (!m->info.knows_migrations || !r->info.knows_migrations)
+        return true;
+    return may_lack_open_slot(p) &&
+           guard_expected_open_slots(p->g, p->master) == m->listing.open_slots;
 }
 
 /* A promoted replica that does not know of a migration hides the keys that have moved. An old
  * IMPORTING marker hides nothing, because clients reach a target only through its source. */
 enum hs_guard_hold guard_prove_no_migration(const struct promotion *p)
 {
-    const struct report *m = &p->master->report, *r = &p->replica->report;
-    bool is_known = is_resharding(p->master) ? m->info.knows_migrations && r->info.knows_migrations
-                                             : m->listing.open_slots == r->listing.open_slots;
-    if (is_known)
+    const struct report *m = &p->master->report;
+    if (!has_missed_open_slot(p))
         return HS_GUARD_FREE;
     bool may_hide = m->listing.is_exporting || guard_has_migration_peer(p->g, p->master) ||
                     p->g->now - p->master->master.migrating_at < GUARD_MIGRATION_MS;
     return may_hide ? HS_GUARD_MIGRATING : HS_GUARD_FREE;
-}
-
-/* How many writes the master's snapshot lacks. Offsets alone would count an idle master's PINGs. */
-static int64_t unsaved_writes(const struct promotion *p)
-{
-    const struct master_role *old = &p->master->master;
-    int64_t loaded = p->master->report.info.offset, offset = p->replica->report.info.offset;
-    int64_t unpolled = hs_max(0, offset - old->last_offset) / WRITE_BYTES;
-    return loaded > 0 ? hs_min(old->last_writes + unpolled, (offset - loaded) / GUARD_KEY_BYTES_MIN)
-                      : 0;
-}
-
-/* Many writes may concern one key, so they count only if the promotion loses no key. */
-bool guard_is_rescue(const struct promotion *p)
-{
-    if (!is_restarted(p->master))
-        return false;
-    const struct hs_guard_info *r = &p->replica->report.info;
-    double kept = (double)r->keys;
-    if (r->health.evicts && r->health.memory_max > 0 && r->health.memory > r->health.memory_max)
-        kept *= (double)r->health.memory_max / (double)r->health.memory;
-    bool keeps_all = guard_has_memory(p) && guard_prove_same_data(p) == HS_GUARD_FREE &&
-                     guard_prove_no_migration(p) == HS_GUARD_FREE;
-    return (double)p->master->report.info.keys < kept - kept / RESCUE_SHARE ||
-           (keeps_all && unsaved_writes(p) > r->keys / RESCUE_SHARE);
 }
 
 /* Whether the replica would have enough replicas of its own for min-replicas-to-write. If not,
@@ -124,13 +154,32 @@ enum hs_guard_hold guard_prove_service(const struct promotion *p)
         return HS_GUARD_NO_RIGHTS;
     if (!guard_has_memory(p))
         return HS_GUARD_NO_MEMORY;
-    if (r->info.health.refuses_writes)
+    if (!guard_keeps_time(p))
+        return HS_GUARD_CLOCK;
+    if (!takes_writes(p->replica))
         return HS_GUARD_READ_ONLY;
     if (!has_min_replicas(p->g, p->master, p->replica))
         return HS_GUARD_NO_WRITES;
     if (!guard_admits_clients(p))
         return HS_GUARD_NO_ROOM;
     return lacks_users(&m->settings, &r->settings) ? HS_GUARD_NO_USERS : HS_GUARD_FREE;
+}
+
+const char *guard_data_difference(const struct promotion *p)
+{
+    const struct hs_guard_health *mh = &p->master->report.info.health;
+    const struct hs_guard_health *rh = &p->replica->report.info.health;
+    if (guard_has_other_keys(p->master, p->replica))
+        return "key count";
+    if (p->replica->replica.damage.kind == HS_GUARD_DOUBTED)
+        return "unexpected_error_replies";
+    if (may_lack_open_slot(p))
+        return "open slots";
+    if (lead_ms(p->replica, p->master) > SKEW_MS || lead_ms(p->master, p->replica) > SKEW_MS)
+        return "clock";
+    if (has_less_room(p, mh->memory_max, rh->memory_max))
+        return "used_memory near maxmemory";
+    return has_less_room(p, mh->host_memory, rh->host_memory) ? "total_system_memory" : NULL;
 }
 
 /* A fact that neither server reveals is 0 on both. INFO has some settings without CONFIG GET. */
@@ -142,23 +191,25 @@ const char *guard_difference(const struct promotion *p)
         bool applies;
         const char *name;
     } differences[] = {
-        {guard_has_other_keys(p->master, p->replica), "key count"},
-        {rh->rejected_n > 0, "unexpected_error_replies"},
-        {rh->has_disk_error, "a failed save"},
         {rh->refuses_clients || free_places(&r->info) < rh->clients_max / HEADROOM_SHARE,
          "room for new clients"},
         {m->settings.digest != r->settings.digest && !r->info.is_hearsayd, "settings"},
-        {m->settings.acl != r->settings.acl, "ACL users or their permissions"},
+        {m->settings.acl != r->settings.acl ||
+             (m->info.keeps_acl_order && m->settings.acl_order != r->settings.acl_order),
+         "ACL users or their permissions"},
         {mh->memory_max != rh->memory_max, "maxmemory"},
         {mh->policy != rh->policy, "maxmemory-policy"},
         {mh->clients_max != rh->clients_max, "maxclients"},
         {mh->has_aof != rh->has_aof, "appendonly"},
         {m->listing.open_slots != r->listing.open_slots && !is_resharding(p->master), "open slots"},
+        {mh->arch_bits != rh->arch_bits, "arch_bits"},
+        {mh->functions_n > rh->functions_n, "number_of_functions"},
+        {r->listing_at != NEVER && r->listing.slots_n < m->listing.slots_n, "assigned slots"},
     };
     for (size_t i = 0; i < sizeof(differences) / sizeof(differences[0]); i++)
         if (differences[i].applies)
             return differences[i].name;
-    return NULL;
+    return guard_data_difference(p);
 }
 
 enum hs_guard_hold guard_prove_identical(const struct promotion *p)

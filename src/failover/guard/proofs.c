@@ -29,14 +29,8 @@ static bool should_wait(const struct promotion *p, enum hs_guard_hold why)
 {
     const struct hs_guard_health *m = &p->master->report.info.health;
     bool is_safe = m->has_aof || !(m->hides_snapshot_age || m->syncs_at_once);
-    bool is_minor = why == HS_GUARD_DIFFERS && !guard_has_other_keys(p->master, p->replica) &&
-                    p->replica->report.info.health.rejected_n == 0;
+    bool is_minor = why == HS_GUARD_DIFFERS && guard_data_difference(p) == NULL;
     return why != HS_GUARD_FREE && (is_safe || !is_minor) && is_awaited(p, HS_GUARD_WAIT_MS);
-}
-
-static enum hs_guard_hold prove_eligible(const struct promotion *p)
-{
-    return p->replica->replica.no_failover ? HS_GUARD_NO_FAILOVER : HS_GUARD_FREE;
 }
 
 /* A rescue that both hides and evicts keys may lose more than it saves. */
@@ -50,16 +44,18 @@ static const struct check {
     enum hs_guard_hold (*run)(const struct promotion *p);
     bool yields_to_rescue;
 } checks[] = {
-    {guard_prove_fence, false},      /* the master's fence is closed, and the replica's is open */
-    {guard_prove_data, false},       /* the replica has a copy, and no other copy can be ahead */
-    {guard_prove_same_data, true},   /* that copy has not diverged */
-    {prove_eligible, false},         /* the operator allows its promotion */
-    {guard_prove_service, true},     /* it keeps its keys, and serves the master's clients */
-    {guard_prove_election, false},   /* it would stand for election */
-    {guard_prove_votes, false},      /* a majority of the masters can and will vote for it */
-    {prove_no_operation, false},     /* it hides no moved keys */
-    {guard_prove_identical, true},   /* it does not differ from its master */
-    {guard_prove_voter_disks, true}, /* the vote endangers no other master */
+    {guard_prove_fence, false},     /* the master's fence is closed, and the replica's is open */
+    {guard_prove_data, false},      /* the replica has a copy, and no other copy can be ahead */
+    {guard_prove_same_data, true},  /* that copy has not diverged */
+    {guard_prove_eligible, false},  /* the operator allows its promotion */
+    {guard_prove_service, true},    /* it keeps its keys, and serves the master's clients */
+    {guard_prove_election, false},  /* it would stand for election */
+    {guard_prove_votes, false},     /* a majority of the masters can and will vote for it */
+    {prove_no_operation, false},    /* it hides no moved keys */
+    {guard_prove_best_copy, false}, /* a rescue gives up no better copy that it could still save */
+    {guard_prove_known_replicas, true}, /* only the shard's replicas have confirmed writes */
+    {guard_prove_identical, true},      /* it does not differ from its master */
+    {guard_prove_voter_disks, true},    /* the vote endangers no other master */
 };
 
 enum hs_guard_hold guard_prove(const struct promotion *p)
@@ -94,5 +90,8 @@ bool guard_objects(const struct hs_guard *g, const struct node *master, const st
     if (replica == NULL || is_restarted(master) || master->report.settings_at == NEVER ||
         replica->report.settings_at == NEVER)
         return false;
-    return guard_prove_same_data(&p) != HS_GUARD_FREE || should_wait(&p, guard_prove_identical(&p));
+    return guard_prove_same_data(&p) != HS_GUARD_FREE || !guard_has_memory(&p) ||
+           !guard_keeps_time(&p) || !takes_writes(replica) ||
+           should_wait(&p, guard_prove_known_replicas(&p)) ||
+           should_wait(&p, guard_prove_identical(&p));
 }

@@ -28,6 +28,9 @@ enum hs_guard_hold guard_prove(const struct promotion *p);
 enum hs_guard_hold guard_prove_fence(const struct promotion *p);
 enum hs_guard_hold guard_prove_data(const struct promotion *p);
 enum hs_guard_hold guard_prove_same_data(const struct promotion *p);
+enum hs_guard_hold guard_prove_known_replicas(const struct promotion *p);
+enum hs_guard_hold guard_prove_best_copy(const struct promotion *p);
+enum hs_guard_hold guard_prove_eligible(const struct promotion *p);
 enum hs_guard_hold guard_prove_service(const struct promotion *p);
 enum hs_guard_hold guard_prove_election(const struct promotion *p);
 enum hs_guard_hold guard_prove_votes(const struct promotion *p);
@@ -39,6 +42,10 @@ enum hs_guard_hold guard_prove_voter_disks(const struct promotion *p);
 bool guard_is_rescue(const struct promotion *p);
 /* The first difference that has no reason of its own, or NULL. */
 const char *guard_difference(const struct promotion *p);
+/* The same, among the differences that put data at risk. */
+const char *guard_data_difference(const struct promotion *p);
+/* Whether the replica's offset shows everything that it has ever confirmed. */
+bool guard_has_true_offset(const struct node *master, const struct node *replica);
 
 /* ---- the parts that also apply to a switchover ---- */
 
@@ -47,6 +54,14 @@ enum hs_guard_hold guard_prove_copy(const struct promotion *p);
 /* As a master, the replica would keep its keys within its maxmemory. */
 bool guard_has_memory(const struct promotion *p);
 bool guard_admits_clients(const struct promotion *p);
+/* No key would expire early on the replica, apart from the time that a wait covers. */
+bool guard_keeps_time(const struct promotion *p);
+/* A candidate exits if it cannot save its epoch, whatever stop-writes-on-bgsave-error says. */
+static inline bool takes_writes(const struct node *replica)
+{
+    const struct hs_guard_health *h = &replica->report.info.health;
+    return !h->refuses_writes && !h->has_disk_error;
+}
 /* The replica would stand for election, and a majority of the masters knows it in its role. */
 enum hs_guard_hold guard_prove_standing(const struct promotion *p);
 

@@ -93,8 +93,6 @@ static void record_link(const struct hs_guard *g, struct node *n, const struct h
         n->replica.keys = i->keys;
         n->replica.keys_offset = i->offset;
     }
-    if (i->is_syncing)
-        n->replica.divergence = (struct hs_guard_divergence){0};
     n->replica.was_syncing = !i->link_up && (n->replica.was_syncing || i->is_syncing);
 }
 
@@ -156,10 +154,11 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         n->master.last_offset = old.offset;
         n->master.last_keys = old.keys;
         n->master.last_writes = old.writes;
+        n->master.last_history = old.history;
         n->master.started_at = n->returned_at = g->now;
         r->data_at = n->barred_until = NEVER;
         n->master.awaits_retry = false;
-        g->elections_version++;
+        g->memory_version++;
     }
     if (info->up_s * 1000 >= GUARD_VOTER_START_MS)
         n->returned_at = NEVER;
@@ -183,9 +182,10 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         guard_record_listing(g, n, &info->listing);
     r->is_unfit = r->info.is_loading;
     record_downs(g, r, info->downs);
+    guard_review_repair(g, n, n->replica.was_syncing && !is_new_process);
     record_link(g, n, &old);
     if (has_data)
-        guard_record_count(g, n, &old);
+        guard_record_count(g, n);
     if (n->suspect.state == SUSPECT_REVOKED && n->suspect.fenced_offset < 0)
         n->suspect.fenced_offset = info->offset;
     record_stream(g, n, &old);

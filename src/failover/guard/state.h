@@ -74,7 +74,9 @@ struct suspect {
     int64_t next_probe_at, next_settings_at, next_failover_at;
     struct attempts ports[PORTS];
     struct fence fence;
-    bool is_displaced; /* another node answers at its address */
+    int64_t deferred_at; /* when a rescue last waited for a better copy */
+    hs_ix better;        /* that copy */
+    bool is_displaced;   /* another node answers at its address */
     enum hs_guard_hold hold;
     uint64_t holds_reported; /* a bit for each reason */
 };
@@ -86,6 +88,21 @@ enum contact { CONTACT_DOWN, CONTACT_UP, CONTACT_QUIET };
 struct count {
     uint64_t history; /* 0: there is no count */
     int64_t offset, keys;
+};
+
+/* A difference between the key counts of a master and its replica that no stream explains. */
+struct gap {
+    int64_t keys;              /* that the replica lacks at least; negative: extra keys; 0: none */
+    int64_t began_at, seen_at; /* the first and the last counts that showed it */
+    int64_t least, least_at;   /* the smallest difference so far */
+    bool is_steady;            /* it has stopped narrowing */
+};
+
+/* Counters of struct hs_guard_health, with the process and the role in which they were read. */
+struct counters {
+    uint64_t run;
+    bool is_replica;
+    int64_t rejected_n, rejected_writes_n, evicted_n;
 };
 
 /* What a node last reported about itself. */
@@ -117,8 +134,9 @@ struct replica_role {
     bool has_copy;                   /* it has completed a sync with this shard */
     bool was_syncing;                /* it began a full sync and has not been linked since */
     bool no_failover;                /* from its settings or from the view, whichever is newer */
-    struct hs_guard_divergence divergence;
-    int64_t diverged_at; /* when key counts last proved it */
+    struct gap gap;
+    struct counters counters;
+    struct hs_guard_damage damage;
 };
 
 /* Valid while the node is a master. */
@@ -131,6 +149,8 @@ struct master_role {
     int64_t exited_at, started_at;  /* last sign of the old process; first sign of the new */
     int64_t last_offset, last_keys; /* in the last reports of the old process */
     int64_t last_writes;            /* which that process had not saved */
+    uint64_t last_history;          /* its replication ID */
+    int64_t shed_at;                /* when the view last showed it with fewer slots */
     int64_t awaited_at;             /* when a doubt last delayed its failover */
     int64_t promoted_at;            /* NEVER if this guard did not see it */
     int64_t acquitted_at;           /* when an investigation last found it alive */
@@ -286,8 +306,9 @@ struct hs_guard {
 
     struct hs_guard_elections recalled; /* from before the last restart */
     int64_t recalled_at;
-    bool has_masters; /* a view has had masters, so `recalled` is applied */
-    uint64_t epoch, elections_version;
+    struct hs_guard_damaged recalled_damage; /* of nodes that no view has had yet */
+    bool has_masters;                        /* a view has had masters, so `recalled` is applied */
+    uint64_t epoch, memory_version;
     int64_t next_stranded_at;
 
     struct hs_guard_pause pause;

@@ -51,6 +51,7 @@ static void open_suspect(struct hs_guard *g, hs_ix ix)
         .proven_at = NEVER,
         .fenced_offset = -1,
         .accepting_at = NEVER,
+        .deferred_at = NEVER,
         .next_settings_at = g->now,
         .next_failover_at = g->now,
         .fence = {.poll_began_at = NEVER, .next_poll_at = NEVER, .next_script_at = NEVER},
@@ -152,6 +153,7 @@ void guard_report_hold(struct hs_guard *g, hs_ix ix, enum hs_guard_hold why)
         return;
     s->holds_reported |= bit;
     guard_note(g, HS_GUARD_NOTE_HELD, ix, why);
+    g->out->v[g->out->n - 1].replica = s->deferred_at == g->now ? s->better : HS_NIL;
 }
 
 static int64_t probe_interval_ms(const struct hs_guard *g, const struct node *n)

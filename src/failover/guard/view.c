@@ -84,6 +84,8 @@ static void update_node(struct hs_guard *g, const struct hs_topo_node *from,
     if (kind == HS_GUARD_MASTER &&
         (n->is.epoch != from->config_epoch || n->is.slots_n != from->slots_n))
         n->changed_at = g->now;
+    if (from->slots_n < n->is.slots_n)
+        n->master.shed_at = g->now;
     n->is.epoch = from->config_epoch;
     n->is.slots_n = from->slots_n;
     n->replicas = HS_NIL;

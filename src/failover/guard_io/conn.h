@@ -8,7 +8,8 @@
 
 #include <sys/queue.h>
 
-enum { GUARD_IO_REPLY_MAX = 16384 }; /* bytes kept of one reply; the rest is skipped */
+/* Bytes kept of one reply; the rest is skipped. */
+enum { GUARD_IO_REPLY_MAX = 16384, GUARD_IO_LIST_MAX = 8 * 1024 * 1024 };
 
 enum use {
     USE_ASK,
@@ -54,8 +55,9 @@ struct conn {
     uint64_t digest, login; /* of the settings in the replies so far */
     bool has_config_error;  /* in one of those replies */
     int64_t users_asked_at;
-    int64_t since; /* it was dialed; then: it came up */
-    bool is_due;   /* in the list of those that are */
+    int64_t asked_at; /* no request that awaits its reply was sent earlier */
+    int64_t since;    /* it was dialed; then: it came up */
+    bool is_due;      /* in the list of those that are */
     LIST_ENTRY(conn) entry;
     int64_t heard;             /* the last answer, or when one was waited for again */
     struct hs_channel channel; /* to a guard */

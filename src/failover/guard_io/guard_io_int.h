@@ -105,8 +105,8 @@ struct trust {
     hs_ix source; /* of the last listing */
 };
 
-struct saved {                 /* what the state file holds */
-    uint64_t pause, elections; /* their version numbers */
+struct saved {              /* what the state file holds */
+    uint64_t pause, memory; /* their version numbers */
     uint32_t guards_n;
     struct hs_node_id guards[HS_GUARDS_MAX];
 };

@@ -1,5 +1,7 @@
 /* info.c - turns INFO into the guard's facts. A reply has all sections, or only Replication or
  * Errorstats. A section omits the fields that do not apply.
+ *
+ * tests/guard/info_fields.txt classifies every field, and says why the other fields are ignored.
  */
 #include "guard_io_int.h"
 
@@ -36,15 +38,61 @@ static struct hs_guard_health health(struct hs_arg t, const struct hs_server_inf
         .memory_max = hs_info_number(t, "maxmemory"),
         .evicts = hs_info_differs(t, "maxmemory_policy", "noeviction"),
         .policy = hs_info_hash(t, "maxmemory_policy"),
-        .refuses_writes = hs_info_differs(t, "paused_actions", "none"),
+        .host_memory = hs_info_number(t, "total_system_memory"),
+        .evicted_n = hs_info_number(t, "evicted_keys"),
+        .refuses_writes = hs_info_differs(t, "paused_actions", "none") ||
+                          hs_info_find(t, "shutdown_in_milliseconds").n > 0,
         .clients = hs_info_number(t, "connected_clients"),
         .clients_max = hs_info_number(t, "maxclients"),
         .links = hs_info_number(t, "cluster_connections"),
-        .rejected_n = hs_info_number(t, "unexpected_error_replies"),
+        .errors_n = hs_info_number(t, "unexpected_error_replies"),
+        .full_syncs_n = hs_info_number(t, "sync_full"),
+        .partial_syncs_n = hs_info_number(t, "sync_partial_ok"),
+        .functions_n = hs_info_number(t, "number_of_functions"),
+        .arch_bits = hs_info_number(t, "arch_bits"),
         .has_aof = hs_info_number(t, "aof_enabled") != 0,
         .hz = (uint32_t)hs_info_number(t, "hz"),
         .hides_snapshot_age = server->redis_version < 700,
     };
+}
+
+/* The value exceeds what hs_info_number() returns. */
+static int64_t clock_ms(struct hs_arg t)
+{
+    uint64_t us;
+    return hs_text_number(hs_info_find(t, "server_time_usec"), INT64_MAX, &us) ? (int64_t)us / 1000
+                                                                               : 0;
+}
+
+static int64_t failed_calls(struct hs_arg t, const char *name)
+{
+    return item(hs_info_find(t, name), "failed_calls");
+}
+
+bool guard_io_needs_commandstats(const struct hs_reply *r, const struct hs_guard_info *info)
+{
+    struct hs_arg t = hs_text_lines(r);
+    int64_t errors_n = hs_info_number(t, "unexpected_error_replies");
+    return errors_n > 0 && !hs_text_contains(t, "# Commandstats") &&
+           (errors_n != info->health.errors_n || hs_info_hash(t, "run_id") != info->run);
+}
+
+/* A replica rejects CLUSTER SETSLOT for a node that it has not met yet, and learns the slot's owner
+ * by gossip. failed_calls also counts the commands of clients. If it exceeds the errors, it
+ * therefore leaves a doubt. */
+static void take_rejections(struct hs_arg t, const struct hs_guard_health *old,
+                            struct hs_guard_info *i)
+{
+    struct hs_guard_health *h = &i->health;
+    int64_t slots_n = i->knows_migrations ? failed_calls(t, "cmdstat_cluster|setslot") : 0;
+    int64_t functions_n = failed_calls(t, "cmdstat_function|load") +
+                          failed_calls(t, "cmdstat_function|delete") +
+                          failed_calls(t, "cmdstat_function|restore");
+    bool is_known = h->errors_n == old->errors_n && !hs_text_contains(t, "# Commandstats");
+    h->rejected_n =
+        is_known ? old->rejected_n : h->errors_n - (slots_n <= h->errors_n ? slots_n : 0);
+    h->rejected_writes_n =
+        is_known ? old->rejected_writes_n : hs_max(0, h->errors_n - slots_n - functions_n);
 }
 
 static void take_server(const struct hs_server_info *server, struct hs_guard_info *i)
@@ -55,6 +103,7 @@ static void take_server(const struct hs_server_info *server, struct hs_guard_inf
     i->is_hearsayd = server->is_hearsayd;
     i->is_valkey = server->valkey_version != 0;
     i->knows_migrations = server->valkey_version >= 800;
+    i->keeps_acl_order = server->redis_version >= 702;
     i->restarts_a_vote = server->valkey_version >= 801;
 }
 
@@ -72,6 +121,7 @@ static void take_replication(struct hs_arg t, bool is_replica, struct hs_guard_i
     i->offset = hs_info_number(t, is_replica ? "slave_repl_offset" : "master_repl_offset");
     i->read_offset = hs_info_number(t, "slave_read_repl_offset");
     i->history = hs_info_hash(t, "master_replid");
+    i->has_one_history = hs_info_number(t, "second_repl_offset") < 0;
     i->needs_replicas = hs_info_find(t, "min_slaves_good_slaves").n > 0;
     i->good_replicas = hs_info_number(t, "min_slaves_good_slaves");
     i->confirming_n = 0;
@@ -85,6 +135,8 @@ static void take_persistence(struct hs_arg t, struct hs_guard_info *i, struct in
                  hs_info_number(t, "rdb_last_load_keys_expired");
     x->has_rdb_error = hs_info_differs(t, "rdb_last_bgsave_status", "ok");
     x->has_aof_error = i->health.has_aof && hs_info_differs(t, "aof_last_write_status", "ok");
+    x->has_rewrite_error =
+        i->health.has_aof && hs_info_differs(t, "aof_last_bgrewrite_status", "ok");
 }
 
 /* The fields that can occur more than once. */
@@ -96,6 +148,8 @@ static void take_lists(struct hs_arg t, struct hs_guard_info *i, struct info_ext
         } else if (hs_info_is_item(name, "db")) {
             i->keys += item(list, "keys");
             i->expiring += item(list, "expires");
+            i->health.has_expiry |= item(list, "expires") > 0 || item(list, "subexpiry") > 0 ||
+                                    item(list, "keys_with_volatile_items") > 0;
         } else if (hs_text_is(name, "module")) {
             i->health.modules += guard_io_hash_pair(hs_text_value(list, ',', "name"),
                                                     hs_text_value(list, ',', "ver"));
@@ -110,8 +164,11 @@ void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
     struct hs_server_info server = hs_info_server(r);
     *extra = (struct info_extra){.ooms_n = -1, .port = server.port};
     if (hs_text_contains(t, "# Server")) {
+        struct hs_guard_health old = info->health;
         take_server(&server, info);
         info->health = health(t, &server);
+        take_rejections(t, &old, info);
+        extra->clock_ms = clock_ms(t);
         extra->evicts_only_expiring =
             hs_text_starts(hs_info_find(t, "maxmemory_policy"), "volatile-");
     }

@@ -2,7 +2,7 @@
  */
 #include "guard_io_int.h"
 
-static void doubt(struct hs_guard_listing *l, hs_ix node, unsigned flags)
+static void doubt(struct hs_guard_listing *l, hs_ix node, unsigned flags, uint64_t open_slots)
 {
     uint32_t i = 0;
     if (flags == 0)
@@ -16,6 +16,7 @@ static void doubt(struct hs_guard_listing *l, hs_ix node, unsigned flags)
     l->doubts_n += i == l->doubts_n;
     l->doubts[i].node = node;
     l->doubts[i].flags |= flags;
+    l->doubts[i].open_slots += open_slots;
 }
 
 static unsigned link_doubts(const struct hs_nodes_line *line)
@@ -56,6 +57,12 @@ static unsigned voters_doubts(const struct hs_guard *g, hs_ix ix, const struct h
     return n->kind == HS_GUARD_MASTER && line->config_epoch > n->epoch ? HS_GUARD_DOUBT_SLOTS : 0;
 }
 
+static uint64_t hash_marker(uint16_t slot, enum hs_slots_kind kind)
+{
+    uint8_t marker[] = {(uint8_t)slot, (uint8_t)(slot >> 8), (uint8_t)kind};
+    return hs_hash(marker, sizeof(marker));
+}
+
 static void take_open_slots(const struct hs_guard *g, struct hs_nodes_line *self,
                             struct hs_guard_listing *out)
 {
@@ -63,11 +70,12 @@ static void take_open_slots(const struct hs_guard *g, struct hs_nodes_line *self
         if (slots.kind == HS_SLOTS_OWNED)
             continue;
         hs_ix peer = hs_guard_find(g, &slots.peer);
-        uint8_t marker[] = {(uint8_t)slots.first, (uint8_t)(slots.first >> 8), (uint8_t)slots.kind};
-        out->open_slots += hs_hash(marker, sizeof(marker));
-        out->is_exporting |= slots.kind == HS_SLOTS_MIGRATING;
+        bool exports = slots.kind == HS_SLOTS_MIGRATING;
+        out->open_slots += hash_marker(slots.first, slots.kind);
+        out->is_exporting |= exports;
         if (peer != HS_NIL)
-            doubt(out, peer, HS_GUARD_DOUBT_MIGRATION);
+            doubt(out, peer, HS_GUARD_DOUBT_MIGRATION,
+                  hash_marker(slots.first, exports ? HS_SLOTS_IMPORTING : HS_SLOTS_MIGRATING));
     }
 }
 
@@ -80,19 +88,20 @@ static void compare(struct hs_guard_io *p, hs_ix source, const struct hs_reply *
     p->listings_n++;
     for (struct hs_nodes_line line; hs_nodes_next(&nodes, &line);) {
         hs_ix ix = hs_guard_find(g, &line.id);
+        out->slots_n += line.slots_n;
         if (ix == HS_NIL)
             continue;
         p->lanes[ix].listed_in = p->listings_n;
         out->linked_n += hs_guard_node(g, ix)->kind == HS_GUARD_MASTER &&
                          link_doubts(&line) != HS_GUARD_DOUBT_LINK;
         doubt(out, ix,
-              is_replica ? replicas_doubts(g, source, ix, &line) : voters_doubts(g, ix, &line));
+              is_replica ? replicas_doubts(g, source, ix, &line) : voters_doubts(g, ix, &line), 0);
     }
     /* The server has forgotten these nodes, or has not met them yet. */
     for (hs_ix ix = 0; ix < hs_guard_nodes(g); ix++)
         if (p->lanes[ix].listed_in != p->listings_n &&
             hs_guard_node(g, ix)->kind == (is_replica ? HS_GUARD_MASTER : HS_GUARD_REPLICA))
-            doubt(out, ix, HS_GUARD_DOUBT_LINK | HS_GUARD_DOUBT_ROLE);
+            doubt(out, ix, HS_GUARD_DOUBT_LINK | HS_GUARD_DOUBT_ROLE, 0);
 }
 
 void guard_io_listing_reply(struct hs_guard_io *p, struct conn *c, const struct hs_reply *r)

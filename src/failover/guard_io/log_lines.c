@@ -101,13 +101,18 @@ static void ended(struct hs_guard_io *p, const struct hs_guard_action *a, bool w
 static void held(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
     const struct hs_guard_reason *r = hs_guard_reason(a->hold);
-    struct who m = guard_io_who(p, a->master);
-    about(p, HS_EVENTS_GUARD_HELD, &m, "reason=%s after_ms=%" PRId64 " proof=%s outcome=%s",
-          r->name, a->after_ms, r->proof, hs_guard_outcome_name(r->outcome));
+    struct who m = guard_io_who(p, a->master), best = guard_io_who(p, a->replica);
+    about(p, HS_EVENTS_GUARD_HELD, &m,
+          "reason=%s after_ms=%" PRId64 " proof=%s outcome=%s replica=%s replica_address=%s",
+          r->name, a->after_ms, r->proof, hs_guard_outcome_name(r->outcome), best.id, best.address);
     GUARD_IO_COUNT(p, HOLDS);
     hs_log(HS_LOG_WARNING, "Guard: no failover of master %s%s: %s%s%s", m.address,
            r->outcome == HS_GUARD_WAIT ? " yet" : "", r->text, r->remedy[0] != '\0' ? ". " : "",
            r->remedy);
+    if (a->replica != HS_NIL)
+        hs_log(HS_LOG_WARNING,
+               "Guard: the rescue of master %s waits for replica %s, which has the latest data",
+               m.address, best.address);
 }
 
 static void stranded(struct hs_guard_io *p, const struct hs_guard_action *a)

@@ -18,11 +18,15 @@ enum { GUARD_IO_REPLICAS_MAX = 16 }; /* of one master; further ones are ignored 
 struct info_extra { /* what the guard thread needs of INFO, and the guard does not */
     int64_t ooms_n; /* errorstat_OOM; -1: not reported */
     uint16_t port;  /* tcp_port; 0 if the section lacks it */
-    bool has_rdb_error, has_aof_error;
+    bool has_rdb_error, has_aof_error, has_rewrite_error;
+    int64_t clock_ms;          /* server_time_usec; 0: not reported */
     bool evicts_only_expiring; /* maxmemory_policy is volatile-* */
     uint32_t replicas_n;
     struct address replicas[GUARD_IO_REPLICAS_MAX];
 };
+/* Whether the reply shows other rejected commands than *info, and does not say which they were.
+ * Only INFO ALL does, so the reply must not be parsed. */
+bool guard_io_needs_commandstats(const struct hs_reply *r, const struct hs_guard_info *info);
 /* Updates *info with the sections of INFO that the reply has. */
 void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
                          struct info_extra *extra);

@@ -58,19 +58,24 @@ static bool contradicts_view(const struct hs_guard_io *p, hs_ix node,
 
 /* Adds what also depends on the settings. The rule for MISCONF is the servers'. Without the
  * settings, only the reply to a PING shows it. */
-static void complete_health(struct lane *l, const struct info_extra *x)
+static void complete_health(struct lane *l, const struct conn *c, const struct info_extra *x)
 {
     struct hs_guard_health *h = &l->info.health;
     const struct hs_guard_io_server *s = &l->status;
     bool stops_writes = s->has_settings ? !l->never_saves && !l->ignores_rdb_error
                                         : strncmp(s->error, "MISCONF", 7) == 0;
-    h->has_disk_error = x->has_rdb_error || x->has_aof_error;
+    h->has_disk_error = x->has_rdb_error || x->has_aof_error || x->has_rewrite_error;
     h->refuses_writes |= (x->has_rdb_error && stops_writes) || x->has_aof_error;
     h->refuses_clients = s->admission_error[0] != '\0' || s->refuses_connections ||
                          s->refuses_new_tls || s->failed_dials_n >= HS_GUARD_IO_FAILED_DIALS;
     h->links += x->replicas_n;
     h->is_volatile = l->never_saves && !h->has_aof;
     h->syncs_at_once = s->has_settings && hs_guard_io_syncs_at_once(s);
+    h->sync_delay_s = s->has_settings ? s->diskless_delay_s : 0;
+    if (x->clock_ms != 0) { /* the server read its clock between the request and now */
+        h->clock_min_ms = x->clock_ms - hs_clock().mono.ms;
+        h->clock_max_ms = x->clock_ms - c->asked_at;
+    }
     l->status.health = *h;
     l->status.has_nothing_to_evict =
         l->info.keys == 0 || (l->info.keys > 0 && x->evicts_only_expiring && l->info.expiring == 0);
@@ -147,6 +152,12 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
         return;
     }
     l->denied = false;
+    if (guard_io_needs_commandstats(r, &l->info)) {
+        c->session.transport.replies.max = GUARD_IO_LIST_MAX;
+        if (guard_io_send(p, c, what, (const char *const[]){"INFO", "all"}, 2))
+            guard_io_push(p, c);
+        return;
+    }
     struct info_extra extra;
     struct hs_guard_info old = l->info;
     guard_io_parse_info(r, &l->info, &extra);
@@ -161,7 +172,7 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     l->status.has_no_replicas =
         !l->info.is_replica && !l->info.is_hearsayd && extra.replicas_n == 0;
     if (what != ASKED_INFO)
-        complete_health(l, &extra);
+        complete_health(l, c, &extra);
     guard_io_trust_info(p, c->node, &extra);
     if (contradicts_view(p, c->node, &old))
         guard_io_refresh(p, c->node);

@@ -11,7 +11,7 @@ bool guard_io_count_request(struct hs_guard_io *p, struct conn *c, bool is_queue
         return false;
     }
     if (c->session.pending_n == 1)
-        c->heard = p->now;
+        c->heard = c->asked_at = p->now;
     GUARD_IO_COUNT(p, QUESTIONS);
     return true;
 }

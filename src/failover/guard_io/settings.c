@@ -26,15 +26,13 @@ void guard_io_permission_refused(const struct hs_guard_io *p, struct permission 
     m->retry_at = p->now + m->retry_ms;
 }
 
-enum { LISTING_MAX = 8 * 1024 * 1024 }; /* bytes kept of one reply; later lines are ignored */
-
 bool guard_io_listing_request(struct hs_guard_io *p, struct conn *c)
 {
     const struct lane *l = &p->lanes[c->node];
     if (l->wrong_user || !guard_io_permission_is_due(p, &l->listing) ||
         hs_session_is_pending(&c->session, ASKED_NODES))
         return false;
-    c->session.transport.replies.max = LISTING_MAX;
+    c->session.transport.replies.max = GUARD_IO_LIST_MAX;
     return guard_io_send(p, c, ASKED_NODES, (const char *const[]){"CLUSTER", "NODES"}, 2);
 }
 
@@ -45,7 +43,7 @@ void guard_io_settings_request(struct hs_guard_io *p, struct conn *c)
     size_t n = reads_all ? 1 : sizeof(patterns) / sizeof(patterns[0]);
     if (l->wrong_user || !guard_io_permission_is_due(p, &l->config))
         return;
-    c->session.transport.replies.max = LISTING_MAX;
+    c->session.transport.replies.max = GUARD_IO_LIST_MAX;
     c->digest = c->login = 0;
     c->has_config_error = false;
     for (size_t i = 0; i < (l->config.state == HS_GUARD_IO_GRANTED ? n : 1); i++)

@@ -1,15 +1,17 @@
-/* state_file.c - what a guard remembers across a restart: the pause, the other guards, and recent
- * elections.
+/* state_file.c - what a guard remembers across a restart: the pause, the other guards, recent
+ * elections, and damaged replicas.
  *
  *     hearsay-guard 1              optional, like `elections`; a file that has it ends with `end`
  *     pause NUMBER UNTIL REASON    UNTIL is in Unix milliseconds
  *     guard ID
  *     elections SAVED EPOCH        SAVED is in Unix milliseconds
  *     election ID BLOCKED BARRED   milliseconds from SAVED
+ *     damage ID KIND LINKED RUN HISTORY MASTER_RUN FULL PARTIAL
  *     end
  *
- * Unknown lines are skipped. A short-lived thread writes the file, so a slow or hung disk never
- * delays a decision.
+ * `damage` is a struct hs_guard_damage in decimal numbers, with a word of `kinds` for its kind.
+ * Unknown lines are skipped. Release 1.4 reads only the first 8,704 bytes, so `damage` comes last.
+ * A short-lived thread writes the file, so a slow or hung disk never delays a decision.
  */
 #include "guard_io_int.h"
 
@@ -20,10 +22,16 @@
 
 enum {
     LINE_LEN = 512,
-    FILE_LEN = 2 * LINE_LEN + (HS_GUARDS_MAX + HS_GUARD_ELECTIONS_MAX) * (HS_ID_LEN + 56),
+    FILE_LEN = 2 * LINE_LEN + (HS_GUARDS_MAX + HS_GUARD_ELECTIONS_MAX) * (HS_ID_LEN + 56) +
+               HS_GUARD_DAMAGED_MAX * (HS_ID_LEN + 128),
     SAVE_AGAIN_MS = 10000, /* after a failure */
     LAST_SAVE_MS = 2000,   /* shutdown waits this long for the disk */
 };
+
+static const char *const kinds[HS_GUARD_DAMAGE_KINDS] = {[HS_GUARD_DOUBTED] = "doubted",
+                                                         [HS_GUARD_EVICTED] = "evicted",
+                                                         [HS_GUARD_REJECTED] = "rejected",
+                                                         [HS_GUARD_LACKS_KEYS] = "lacks-keys"};
 
 /* ---- reading, at start ---- */
 
@@ -31,6 +39,7 @@ struct reading {
     bool has_header, has_pause, has_end;
     int64_t age_ms; /* of the elections */
     struct hs_guard_elections elections;
+    struct hs_guard_damaged damaged;
 };
 
 static bool cut_number(struct hs_arg *rest, int64_t *out)
@@ -92,6 +101,29 @@ static bool take_election(struct reading *r, struct hs_arg rest)
     return true;
 }
 
+/* A kind that a later release has added counts as a doubt. */
+static bool take_damage(struct reading *r, struct hs_arg rest)
+{
+    struct hs_guard_damaged_node v = {.damage.kind = HS_GUARD_DOUBTED};
+    struct hs_guard_link *link = &v.damage.link;
+    int64_t is_linked = 0;
+    bool has_id = hs_text_id(hs_text_cut(&rest, ' '), &v.id);
+    struct hs_arg kind = hs_text_cut(&rest, ' ');
+    if (!has_id || !cut_number(&rest, &is_linked) ||
+        !hs_text_number(hs_text_cut(&rest, ' '), UINT64_MAX, &link->run) ||
+        !hs_text_number(hs_text_cut(&rest, ' '), UINT64_MAX, &link->history) ||
+        !hs_text_number(hs_text_cut(&rest, ' '), UINT64_MAX, &link->master_run) ||
+        !cut_number(&rest, &link->full_n) || !cut_number(&rest, &link->partial_n))
+        return false;
+    for (int k = HS_GUARD_DOUBTED; k < HS_GUARD_DAMAGE_KINDS; k++)
+        if (hs_text_is(kind, kinds[k]))
+            v.damage.kind = (enum hs_guard_damage_kind)k;
+    v.damage.is_linked = is_linked != 0;
+    if (r->damaged.n < HS_GUARD_DAMAGED_MAX)
+        r->damaged.v[r->damaged.n++] = v;
+    return true;
+}
+
 /* False if the line is damaged. */
 static bool take_line(struct hs_guard_io *p, struct reading *r, struct hs_arg line)
 {
@@ -108,6 +140,8 @@ static bool take_line(struct hs_guard_io *p, struct reading *r, struct hs_arg li
         return take_guard(p, line);
     if (hs_text_is(word, "elections"))
         return take_elections(r, line);
+    if (hs_text_is(word, "damage"))
+        return take_damage(r, line);
     return !hs_text_is(word, "election") || take_election(r, line);
 }
 
@@ -120,6 +154,7 @@ static bool take_file(struct hs_guard_io *p, struct hs_arg text)
     while (text.n > 0)
         is_whole &= take_line(p, &r, hs_text_cut(&text, '\n'));
     hs_guard_recall(p->guard, &r.elections);
+    hs_guard_recall_damage(p->guard, &r.damaged);
     return is_whole && r.has_pause && (r.has_end || !r.has_header);
 }
 
@@ -132,8 +167,9 @@ void guard_io_state_load(struct hs_guard_io *p)
                p->conf.state_file, strerror((int)-n));
     if (n >= 0 && !take_file(p, (struct hs_arg){text, (size_t)n}))
         hs_log(HS_LOG_WARNING,
-               "Guard: '%s' is damaged or has an unknown format. A pause, other guards or recent "
-               "elections may be forgotten. HEARSAY GUARD shows whether a pause is in force.",
+               "Guard: '%s' is damaged or has an unknown format. A pause, other guards, recent "
+               "elections or diverged replicas may be forgotten. HEARSAY GUARD shows whether a "
+               "pause is in force.",
                p->conf.state_file);
 }
 
@@ -181,6 +217,23 @@ static size_t put_elections(struct hs_guard_io *p, char *text, size_t room)
     return n;
 }
 
+static size_t put_damage(struct hs_guard_io *p, char *text, size_t room)
+{
+    struct hs_guard_damaged d;
+    size_t n = 0;
+    hs_guard_damaged(hs_guard_io_begin(p), &d);
+    hs_guard_io_end(p);
+    for (const struct hs_guard_damaged_node *v = d.v; v < d.v + d.n; v++) {
+        const struct hs_guard_link *l = &v->damage.link;
+        n += (size_t)snprintf(text + n, room - n,
+                              "damage %.*s %s %d %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRId64
+                              " %" PRId64 "\n",
+                              HS_ID_LEN, v->id.hex, kinds[v->damage.kind], v->damage.is_linked,
+                              l->run, l->history, l->master_run, l->full_n, l->partial_n);
+    }
+    return n;
+}
+
 static void begin_save(struct hs_guard_io *p, const struct saved *content,
                        const struct hs_guard_pause *pause)
 {
@@ -193,6 +246,7 @@ static void begin_save(struct hs_guard_io *p, const struct saved *content,
         n += (size_t)snprintf(text + n, sizeof(text) - n, "guard %.*s\n", HS_ID_LEN,
                               content->guards[i].hex);
     n += put_elections(p, text + n, sizeof(text) - n);
+    n += put_damage(p, text + n, sizeof(text) - n);
     n += (size_t)snprintf(text + n, sizeof(text) - n, "end\n");
     p->saving = *content;
     int err = hs_save_begin(&p->save, p->conf.state_file, text, n, -1);
@@ -214,10 +268,10 @@ void guard_io_state_save(struct hs_guard_io *p)
         for (uint32_t i = 0; i < content.guards_n; i++)
             content.guards[i] = hs_guard_node(g, peers[i].node)->id;
     }
-    content.elections = hs_guard_elections_version(g);
+    content.memory = hs_guard_memory_version(g);
     hs_guard_io_end(p);
     content.pause = now.pause.number;
-    if (content.pause != p->saved.pause || content.elections != p->saved.elections ||
+    if (content.pause != p->saved.pause || content.memory != p->saved.memory ||
         content.guards_n != p->saved.guards_n ||
         memcmp(content.guards, p->saved.guards, content.guards_n * sizeof(content.guards[0])) != 0)
         begin_save(p, &content, &now.pause);

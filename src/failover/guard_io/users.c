@@ -27,8 +27,45 @@ void guard_io_users_request(struct hs_guard_io *p, struct conn *c)
     guard_io_send(p, c, ASKED_USERS, (const char *const[]){"ACL", "LIST"}, 2);
 }
 
-/* "user app on #SHA256 ~* +@all". The flag "on" precedes the passwords. The order of the commands
- * differs between processes, and "sanitize-payload" depends on how the user was loaded. */
+static uint64_t seal(uint64_t sum)
+{
+    return hs_hash(&sum, sizeof(sum));
+}
+
+/* Adds the rules of a user, or of one selector. A later command rule overrides an earlier one, so
+ * only neighbours with the same sign may change places. "sanitize-payload" depends on how the user
+ * was loaded. */
+static void add_rules(struct hs_arg name, struct hs_arg rules, struct hs_guard_settings *s)
+{
+    uint64_t sum = 0, order = 0, turns_n = 0;
+    char sign = '\0';
+    while (rules.n > 0) {
+        struct hs_arg rule = hs_text_cut(&rules, ' ');
+        if (rule.n == 0 || hs_text_is(rule, "sanitize-payload"))
+            continue;
+        sum += guard_io_hash_pair(name, rule);
+        if (rule.p[0] != '+' && rule.p[0] != '-')
+            continue;
+        turns_n += rule.p[0] != sign;
+        sign = rule.p[0];
+        order += seal(guard_io_hash_pair(name, rule) + turns_n);
+    }
+    s->acl += seal(sum);
+    s->acl_order += seal(sum + order);
+}
+
+/* "RULES (RULES) (RULES)". The order of the selectors means nothing. */
+static void add_selectors(struct hs_arg name, struct hs_arg text, struct hs_guard_settings *s)
+{
+    for (size_t from = 0, at = 0; at <= text.n; at++) {
+        if (at < text.n && (at == 0 || text.p[at] != '(' || text.p[at - 1] != ' '))
+            continue;
+        add_rules(name, (struct hs_arg){text.p + from, at - from}, s);
+        from = at;
+    }
+}
+
+/* "user app on #SHA256 ~* +@all". The flag "on" precedes the passwords. */
 static void add_user(struct hs_arg rules, struct hs_guard_settings *s)
 {
     hs_text_cut(&rules, ' ');
@@ -36,10 +73,10 @@ static void add_user(struct hs_arg rules, struct hs_guard_settings *s)
     struct hs_guard_login login = {.user = (uint32_t)hs_hash(name.p, name.n),
                                    .has_keys = hs_text_contains(rules, "~")};
     bool is_on = false, has_commands = hs_text_contains(rules, " +");
+    add_selectors(name, rules, s);
     while (rules.n > 0) {
         struct hs_arg rule = hs_text_cut(&rules, ' ');
         uint64_t hash = guard_io_hash_pair(name, rule);
-        s->acl += hs_text_is(rule, "sanitize-payload") ? 0 : hash;
         is_on |= hs_text_is(rule, "on");
         if (!is_on || !has_commands || !(hs_text_is(rule, "nopass") || hs_text_starts(rule, "#")))
             continue;
@@ -55,7 +92,7 @@ uint32_t guard_io_parse_users(const struct hs_reply *r, struct hs_guard_settings
 {
     struct hs_reply users = *r, user;
     uint32_t n = 0;
-    s->acl = s->users = s->users_n = 0;
+    s->acl = s->acl_order = s->users = s->users_n = 0;
     for (; !r->is_cut && hs_reply_shift(&users, &user); n++)
         add_user((struct hs_arg){user.text, user.n}, s);
     return n;

@@ -67,6 +67,17 @@ static void put_ready_shards(struct text *t, const struct hs_commands_health *h)
                              n - HS_HEALTH_ALIKE_MAX);
 }
 
+static void put_grace(struct text *t, uint32_t grace_ms)
+{
+    if (grace_ms == 0)
+        pass(t, true, "guard-restart-grace is 0: guards do not wait for a master that restarts");
+    else
+        commands_text_printf(t,
+                             CHECK_OK "guard-restart-grace is %" PRIu32
+                                      ": a master with persistence has %g s to restart\r\n",
+                             grace_ms, (double)grace_ms / 1000);
+}
+
 /* One line for each subject that the report examined without finding a problem. */
 static void put_passed(struct text *t, const struct hs_commands_health *h)
 {
@@ -91,6 +102,7 @@ static void put_passed(struct text *t, const struct hs_commands_health *h)
          "every shard has a replica that can be promoted");
     if (v[HS_GUARD_IO_READY] != 0 && h->guard.mode == HS_GUARD_YES)
         put_ready_shards(t, h);
+    put_grace(t, h->guard.state.conf.restart_grace_ms);
     pass(t, n[HS_HEALTH_PAUSED] == 0, "guards are not paused");
     pass(t, h->report.is_spread[HS_TOPO_HOSTS] && n[HS_HEALTH_SHARED_HOST] == 0,
          "no host has a whole shard, or half of the masters");

@@ -1,6 +1,7 @@
 /* check_guard_doubts.c - what a guard must not take for granted: of a replica that said all is
  * well a while ago, and of a host that only it cannot reach. */
 #include "guard_int.h"
+#include "guard_invariants.h"
 #include "guard_world.h"
 #include "guard_world_int.h"
 #include "hs_test.h"
@@ -14,7 +15,7 @@ static bool fenced; /* somebody was asked whether a host is off, who may turn it
 static void step(int guard, const struct hs_guard_event *e)
 {
     hs_guard_step(w.guards[guard].g, e, (hs_mono){w.now}, &out);
-    hs_guard_check(w.guards[guard].g);
+    guard_check(w.guards[guard].g);
     for (uint32_t i = 0; i < out.n; i++)
         fenced |= out.v[i].type == HS_GUARD_ACT_FENCE;
 }

@@ -1,6 +1,7 @@
 /* check_guard_events.c - the invariants hold for any sequence of events, even one that no real
  * cluster would produce, and when a step has more to do than fits into its actions. */
 #include "guard_int.h"
+#include "guard_invariants.h"
 #include "hs_test.h"
 
 #include <stdio.h>
@@ -36,7 +37,7 @@ static struct hs_node_id id_of(uint32_t i)
 static void step(struct hs_guard_event e)
 {
     hs_guard_step(g, &e, (hs_mono){now}, &out);
-    hs_guard_check(g);
+    guard_check(g);
     for (uint32_t i = 0; i < out.n; i++) {
         const struct hs_guard_action *a = &out.v[i];
         if (a->type != HS_GUARD_ACT_ORDER && a->type != HS_GUARD_ACT_FAIL)

@@ -101,13 +101,24 @@ static const struct {
     struct hs_guard_health master, replica;
     bool fits;
 } limits[] = {
-    {KEEP(200, 0), LRU(200, 100), false},   {KEEP(200, 0), KEEP(200, 100), false},
-    {KEEP(89, 0), KEEP(89, 100), true},     {KEEP(90, 0), KEEP(90, 100), false},
-    {LRU(100, 100), LRU(104, 100), true},   {LRU(100, 106), LRU(100, 100), false},
-    {LRU(105, 105), LRU(105, 100), true},   {LRU(100, 100), KEEP(100, 100), false},
-    {KEEP(99, 100), LRU(99, 100), false},   {KEEP(99, 100), KEEP(100, 100), true},
-    {KEEP(99, 100), KEEP(101, 100), false}, {KEEP(101, 100), KEEP(101, 100), true},
+    {KEEP(200, 0), LRU(200, 100), false},
+    {KEEP(200, 0), KEEP(200, 100), false},
+    {KEEP(89, 0), KEEP(89, 100), true},
+    {KEEP(90, 0), KEEP(90, 100), false},
+    {LRU(100, 100), LRU(104, 100), true},
+    {LRU(100, 106), LRU(100, 100), false},
+    {LRU(105, 105), LRU(105, 100), true},
+    {LRU(100, 100), KEEP(100, 100), false},
+    {KEEP(99, 100), LRU(99, 100), false},
+    {KEEP(99, 100), KEEP(100, 100), true},
+    {KEEP(99, 100), KEEP(101, 100), false},
+    {KEEP(101, 100), KEEP(101, 100), true},
     {LRU(100, 100), KEEP(100, 0), true},
+    {LRU(99, 100), LRU(101, 100), false},
+    {LRU(100, 100), LRU(110, 100), true},
+    {LRU(100, 100), LRU(111, 100), false},
+    {{.memory = 99, .memory_max = 100, .policy = 1, .evicted_n = 1}, LRU(101, 100), true},
+    {{.memory = 60, .memory_max = 100, .policy = 1, .evicted_n = 1}, LRU(101, 100), false},
 };
 
 START_TEST(near_its_memory_limit_a_replica_must_behave_as_its_master_did)

@@ -4,6 +4,8 @@
 #define LOGIN(user, password, has_keys) \
     .settings = {.acl = (password), .users_n = 1, .logins = {{user, password, has_keys}}}
 
+#define CLOCK(from_ms, to_ms) .clock_min_ms = 100000 + (from_ms), .clock_max_ms = 100000 + (to_ms)
+
 static const struct {
     enum hs_guard_hold why;
     struct server master, replica;
@@ -12,7 +14,30 @@ static const struct {
     {HS_GUARD_DIFFERS, {.settings.digest = 1}, {.settings.digest = 2}},
     {HS_GUARD_DIFFERS, {.settings.digest = 1}, {0}},
     {HS_GUARD_DIFFERS, {.settings.acl = 1}, {.settings.acl = 2}},
-    {HS_GUARD_DIFFERS, {0}, {.health.has_disk_error = true}},
+    {HS_GUARD_READ_ONLY, {0}, {.health.has_disk_error = true}},
+    {HS_GUARD_READ_ONLY, {.health.syncs_at_once = true}, {.health.has_disk_error = true}},
+    {HS_GUARD_FREE, {.health = {CLOCK(0, 0)}}, {.health = {CLOCK(1000, 1000), .has_expiry = true}}},
+    {HS_GUARD_FREE, {.health = {CLOCK(0, 9000)}}, {.health = {CLOCK(9000, 9000)}}}, /* a stall */
+    {HS_GUARD_FREE, {0}, {.health = {CLOCK(0, 0), .has_expiry = true}}},
+    {HS_GUARD_DIFFERS, {.health = {CLOCK(1001, 1001)}}, {.health = {CLOCK(0, 0)}}},
+    {HS_GUARD_DIFFERS,
+     {.health = {CLOCK(0, 0), .syncs_at_once = true}},
+     {.health = {CLOCK(5000, 5000), .has_expiry = true}}},
+    {HS_GUARD_DIFFERS, {.health = {CLOCK(0, 0)}}, {.health = {CLOCK(5001, 5001)}}},
+    {HS_GUARD_CLOCK,
+     {.health = {CLOCK(0, 0)}},
+     {.health = {CLOCK(5001, 5001), .has_expiry = true}}},
+    {HS_GUARD_UNKNOWN, {.outside_n = 1}, {0}},
+    {HS_GUARD_UNKNOWN, {.outside_n = 1, .health.syncs_at_once = true}, {0}},
+    {HS_GUARD_FREE, {.health = LRU(50000000, 100000000)}, {.health = LRU(89000000, 100000000)}},
+    {HS_GUARD_FREE, {.health = LRU(90000000, 100000000)}, {.health = LRU(99000000, 100000000)}},
+    {HS_GUARD_DIFFERS, {.health = LRU(70000000, 100000000)}, {.health = LRU(95000000, 100000000)}},
+    {HS_GUARD_DIFFERS,
+     {.health = {.memory = 95000000, .host_memory = 200000000}},
+     {.health = {.memory = 95000000, .host_memory = 100000000}}},
+    {HS_GUARD_DIFFERS, {.health.arch_bits = 64}, {.health.arch_bits = 32}},
+    {HS_GUARD_DIFFERS, {.health.functions_n = 1}, {0}},
+    {HS_GUARD_FREE, {.health.errors_n = 0}, {.health.errors_n = 1}}, /* CLUSTER SETSLOT */
     {HS_GUARD_DIFFERS, {0}, {.health.has_aof = true}},
     {HS_GUARD_DIFFERS, {.health.clients_max = 100}, {.health.clients_max = 200}},
     {HS_GUARD_DIFFERS,
@@ -22,7 +47,7 @@ static const struct {
     {HS_GUARD_VERSION, {.version = 2}, {.version = 1}},
     {HS_GUARD_MODULES, {0}, {.health.modules = 1}},
     {HS_GUARD_LOGIN, {.settings.login = 1}, {.settings.login = 2}},
-    {HS_GUARD_DIVERGED, {0}, {.health.rejected_n = 1, .version = 1}},
+    {HS_GUARD_DIVERGED, {0}, {.health.rejected_writes_n = 1, .version = 1}},
     {HS_GUARD_NO_ROOM, {0}, {.health.refuses_clients = true}},
     {HS_GUARD_NO_ROOM, {0}, {.health = {.clients = 90, .links = 10, .clients_max = 100}}},
     {HS_GUARD_NO_ROOM,
@@ -57,6 +82,7 @@ static void start_pair(int row, bool is_volatile)
         w.servers[i].health.is_volatile = is_volatile;
         w.servers[i].settings = from->settings;
         w.servers[i].version = from->version;
+        w.servers[i].outside_n = from->outside_n;
     }
     world_run(&w, 5000);
 }
@@ -154,12 +180,14 @@ START_TEST(an_identical_replica_is_preferred)
 }
 END_TEST
 
-/* A guard that starts later cannot tell whether a full sync has followed the failed command. */
+/* A new guard cannot tell whether a full sync has followed the failed command. */
 START_TEST(guards_that_saw_a_divergence_outvote_a_new_guard)
 {
     start(1);
-    w.servers[3].health.rejected_n = 1;
+    w.servers[3].health.rejected_n = w.servers[3].health.rejected_writes_n = 1;
     world_run(&w, 3000);
+    hs_free(w.guards[0].g);
+    w.guards[0].g = NULL; /* it has lost its files */
     world_start_guard(&w, 0);
     world_run(&w, 5000);
     ck_assert_str_eq(forecast(0), "replica-differs");
@@ -170,15 +198,36 @@ START_TEST(guards_that_saw_a_divergence_outvote_a_new_guard)
 }
 END_TEST
 
-START_TEST(a_replica_that_lacks_keys_is_left_until_it_is_repaired)
+/* Redis 7.0 lists the rules of two equal users in different orders. */
+START_TEST(the_order_of_acl_rules_counts_if_the_server_keeps_it)
 {
     start(1);
-    w.servers[3].keys = 100;
-    world_run(&w, 70000);
-    ck_assert_str_eq(forecast(0), "replica-diverged");
-    w.servers[3].keys = _i ? w.servers[0].keys : 100;
-    world_run(&w, 5000);
-    expect(_i ? HS_GUARD_FREE : HS_GUARD_DIVERGED);
+    w.valkey = _i;
+    w.servers[3].settings.acl_order = 1;
+    world_run(&w, 3000);
+    expect(_i ? HS_GUARD_DIFFERS : HS_GUARD_FREE);
+}
+END_TEST
+
+/* Server 1 imports a slot from the master. */
+START_TEST(a_valkey_replica_must_list_the_slot_that_is_open)
+{
+    static const struct {
+        int64_t open_ms;
+        bool has_missed;
+        enum hs_guard_hold why;
+    } rows[] = {{3000, false, HS_GUARD_FREE},
+                {3000, true, HS_GUARD_MIGRATING},
+                {20000, true, HS_GUARD_MIGRATING},
+                {0, false, HS_GUARD_FREE},
+                {0, true, HS_GUARD_DIFFERS}};
+    start(1);
+    w.valkey = true;
+    world_run(&w, 3000);
+    w.servers[0].is_migrating = w.servers[1].imports = true;
+    w.servers[3].missed_setslot = rows[_i].has_missed;
+    world_run(&w, rows[_i].open_ms);
+    expect(rows[_i].why);
 }
 END_TEST
 
@@ -248,7 +297,8 @@ int main(void)
     tcase_add_loop_test(t, a_last_flush_is_a_doubt_only_if_clients_can_flush_the_replica, 0, 4);
     tcase_add_loop_test(t, an_identical_replica_is_preferred, 0, 4);
     tcase_add_test(t, guards_that_saw_a_divergence_outvote_a_new_guard);
-    tcase_add_loop_test(t, a_replica_that_lacks_keys_is_left_until_it_is_repaired, 0, 2);
+    tcase_add_loop_test(t, the_order_of_acl_rules_counts_if_the_server_keeps_it, 0, 2);
+    tcase_add_loop_test(t, a_valkey_replica_must_list_the_slot_that_is_open, 0, 5);
     tcase_add_test(t, growth_and_flushes_are_no_divergence);
     tcase_add_loop_test(t, a_valkey_replica_does_not_know_the_migration_of_a_redis_master, 0, 4);
     tcase_add_loop_test(t, only_a_new_import_marker_may_hide_keys, 0, 2);

@@ -2,6 +2,7 @@
  *
  * Length: the cases share one scripted cluster.
  */
+#include "guard_invariants.h"
 #include "guard_world.h"
 #include "hs_test.h"
 
@@ -22,7 +23,7 @@ static void step(struct hs_guard_event e)
     static struct hs_guard_actions out;
     bool asked[NODES] = {false};
     hs_guard_step(g, &e, (hs_mono){now}, &out);
-    hs_guard_check(g);
+    guard_check(g);
     for (uint32_t i = 0; i < out.n; i++) {
         const struct hs_guard_action *a = &out.v[i];
         if (a->type == HS_GUARD_ACT_INFO)

@@ -1,5 +1,6 @@
 /* guard_hosts_guards.c - what a probe does for each guard of the simulated hosts. */
 #include "guard_hosts_int.h"
+#include "guard_invariants.h"
 
 #include <stdio.h>
 
@@ -77,7 +78,7 @@ void hosts_guard_step(struct hosts *w, int host, const struct hs_guard_event *e)
     struct hs_guard *g = w->hosts[host].guard;
     hs_guard_step(g, e, hosts_clock(w, host), &out);
     if (e->type != HS_GUARD_EV_REQUEST)
-        hs_guard_check(g);
+        guard_check(g);
     hosts_wake(w, host, hs_guard_due(g));
     for (uint32_t i = 0; i < out.n; i++)
         perform(w, host, &out.v[i]);

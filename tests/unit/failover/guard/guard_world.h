@@ -54,6 +54,8 @@ struct server {
     bool is_busy;                 /* it answers BUSY, and does not vote */
     bool is_migrating;            /* a slot, which only Valkey replicas know */
     bool is_redis;                /* although the others run Valkey */
+    bool missed_setslot;          /* a Valkey replica that does not know its master's migration */
+    uint32_t outside_n;           /* replicas outside the cluster that confirm its writes */
     bool imports;                 /* a slot from server 0 */
     bool closes_in_order;         /* its idle connections end with a FIN */
     int64_t known_at;             /* a replica: the voters know it under its master from then on */
@@ -118,6 +120,7 @@ struct world {
     int died;                /* a master's process has ended: so often told */
     int held;                /* nothing is done about a master: so often told */
     enum hs_guard_hold hold; /* the reason of the last of those */
+    hs_ix awaited;           /* the better copy that a rescue last named */
     int stranded;            /* a survivor was named: so often */
     int fails;               /* FAIL messages sent */
     int64_t slowest;         /* from a death to the order */

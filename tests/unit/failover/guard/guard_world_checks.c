@@ -130,6 +130,17 @@ static void check_election(struct world *w, int replica)
         world_breach(w, "a replica that cannot stand again was told", replica);
 }
 
+/* Whether a replica that may fail over lacks data of this one. */
+static bool has_lesser_rival(const struct world *w, const struct server *r)
+{
+    for (const struct server *o = w->servers; o < w->servers + w->servers_n; o++)
+        if (o->master == r->master && !o->settings.no_failover &&
+            (!o->up || !o->synced ||
+             o->offset + world_written(w, o) < r->offset + world_written(w, r)))
+            return true;
+    return false;
+}
+
 /* The first promises: never against the living, one at a time, only who can win. */
 void world_check_order(struct world *w, int guard, int replica)
 {
@@ -155,7 +166,7 @@ void world_check_order(struct world *w, int guard, int replica)
         world_breach(w, "an order about a node that was voted about", r->master);
     if (!m->up && !saves && m->died - world_written(w, r) > LACKS_MS)
         world_breach(w, "a replica that lacks seconds was told", replica);
-    if (r->settings.no_failover)
+    if (r->settings.no_failover && !(saves && has_lesser_rival(w, r)))
         world_breach(w, "a replica with cluster-replica-no-failover was promoted", replica);
     if (!m->up && m->lived > 2 * LACKS_MS && r->settings.min_replicas >= (uint32_t)w->servers_n)
         world_breach(w, "a replica that refuses writes was promoted", replica);

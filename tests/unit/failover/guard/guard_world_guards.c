@@ -1,5 +1,6 @@
 /* guard_world_guards.c - the guards beside the simulated servers: what reaches them, and what
  * becomes of what they do. */
+#include "guard_invariants.h"
 #include "guard_world_int.h"
 
 #include <stdio.h>
@@ -113,7 +114,7 @@ void world_step(struct world *w, int guard, struct hs_guard_event *e)
     static struct hs_guard_actions out;
     struct sentry *s = &w->guards[guard];
     hs_guard_step(s->g, e, (hs_mono){w->now}, &out);
-    hs_guard_check(s->g);
+    guard_check(s->g);
     s->stepped_at = w->now;
     int64_t due = hs_guard_due(s->g).ms;
     if (s->tick_at <= w->now || due < s->tick_at) {
@@ -129,6 +130,7 @@ void world_step(struct world *w, int guard, struct hs_guard_event *e)
         if (a->type == HS_GUARD_ACT_NOTE && a->note == HS_GUARD_NOTE_HELD) {
             w->held++;
             w->hold = a->hold;
+            w->awaited = a->replica != HS_NIL ? a->replica : w->awaited;
         }
         w->stranded += a->type == HS_GUARD_ACT_NOTE && a->note == HS_GUARD_NOTE_STRANDED;
         w->fails += a->type == HS_GUARD_ACT_FAIL;
@@ -259,8 +261,11 @@ void world_start_guard(struct world *w, int guard)
     size_t size = hs_guard_size(WORLD_NODES + WORLD_GUARDS);
     uint32_t known = guards_known(w, guard);
     struct hs_guard_elections elections = {0};
-    if (s->g != NULL)
+    struct hs_guard_damaged damaged = {0};
+    if (s->g != NULL) {
         hs_guard_elections(s->g, &elections);
+        hs_guard_damaged(s->g, &damaged);
+    }
     for (uint32_t i = 0; i < elections.n; i++) {
         elections.v[i].blocked_ms -= w->now - s->stepped_at;
         elections.v[i].barred_ms -= w->now - s->stepped_at;
@@ -269,6 +274,7 @@ void world_start_guard(struct world *w, int guard)
     *s = (struct sentry){.up = true, .g = hs_alloc(size)};
     hs_guard_init(s->g, WORLD_NODES + WORLD_GUARDS, &w->conf, (hs_mono){w->now});
     hs_guard_recall(s->g, &elections);
+    hs_guard_recall_damage(s->g, &damaged);
     for (int i = 0; i < w->guards_n; i++) {
         struct hs_node_id id = id_of(i, true);
         if ((known & 1u << i) != 0)

@@ -242,7 +242,7 @@ static uint64_t history_of(const struct server *s)
 /* A master sees the lag of a replica that has stopped grow. */
 static uint32_t count_confirming(const struct world *w, const struct server *m)
 {
-    uint32_t n = 0;
+    uint32_t n = m->outside_n;
     for (const struct server *r = w->servers; r < w->servers + w->servers_n; r++)
         n += r->master == m - w->servers && !r->is_hearsayd && world_is_linked(w, r) && r->up &&
              w->now - r->confirmed < LAG_MS;
@@ -255,14 +255,15 @@ static void doubt(const struct world *w, int guard, struct hs_guard_listing *l, 
     hs_ix ix = world_place(w, guard, about);
     l->is_partial |= l->doubts_n == HS_GUARD_DOUBTS_MAX;
     if (ix != HS_NIL && !l->is_partial)
-        l->doubts[l->doubts_n++] = (struct hs_guard_doubt){ix, flags};
+        l->doubts[l->doubts_n++] =
+            (struct hs_guard_doubt){ix, flags, flags == HS_GUARD_DOUBT_MIGRATION};
 }
 
 /* A broken link shows as a pending PING, as soon as the replica has sent one. */
 static struct hs_guard_listing listing_of(const struct world *w, const struct server *s, int guard)
 {
     const struct server *m = s->master >= 0 ? &w->servers[s->master] : s;
-    bool exports = m->is_migrating && (m == s || (w->valkey && !m->is_redis));
+    bool exports = m->is_migrating && (m == s || (w->valkey && !m->is_redis && !s->missed_setslot));
     struct hs_guard_listing l = {.open_slots = s->imports ? 2 : exports, .is_exporting = exports};
     if (s->imports)
         doubt(w, guard, &l, 0, HS_GUARD_DOUBT_MIGRATION);
@@ -311,6 +312,7 @@ static struct hs_guard_info info_of(const struct world *w, const struct server *
         .health = s->health,
         .version = s->version,
         .knows_migrations = w->valkey && !s->is_redis,
+        .keeps_acl_order = w->valkey,
         .has_listing = w->lists && (o->with_settings || o->with_listing),
         .listing = listing_of(w, s, o->guard),
         .confirming_n = count_confirming(w, s),

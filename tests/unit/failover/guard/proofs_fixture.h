@@ -28,7 +28,7 @@ static void start(int replicas_n)
 
 /* Kills the first master, unless it is dead. The guards must report that reason, and act on its
  * outcome. */
-static void expect(enum hs_guard_hold why)
+static inline void expect(enum hs_guard_hold why)
 {
     if (w.servers[0].up)
         world_kill(&w, 0);

@@ -158,6 +158,89 @@ START_TEST(versions_limits_and_acknowledgements_are_read)
 }
 END_TEST
 
+#define ERRORS(n) "# Server\r\nvalkey_version:8.1.1\r\nunexpected_error_replies:" #n "\r\n"
+#define FAILED(command, n) "# Commandstats\r\ncmdstat_" command ":calls=9,failed_calls=" #n "\r\n"
+
+static bool needs_commandstats(const char *text, const struct hs_guard_info *i)
+{
+    return guard_io_needs_commandstats(
+        &(struct hs_reply){.type = HS_REPLY_BULK, .text = text, .n = strlen(text)}, i);
+}
+
+START_TEST(rejected_commands_count_by_what_they_concern)
+{
+    static const struct {
+        const char *text;
+        int64_t rejected_n, writes_n;
+    } rows[] = {
+        {ERRORS(3) FAILED("hset", 3), 3, 3},
+        {ERRORS(3) FAILED("cluster|setslot", 3), 0, 0},
+        {ERRORS(3) FAILED("cluster|setslot", 2), 1, 1},
+        {ERRORS(3) FAILED("cluster|setslot", 4), 3, 0}, /* clients have sent some */
+        {ERRORS(3) FAILED("function|load", 3), 3, 0},
+    };
+    struct hs_guard_info i = info(ERRORS(0));
+    ck_assert(!needs_commandstats(ERRORS(0), &i) && needs_commandstats(ERRORS(3), &i));
+    ck_assert(!needs_commandstats(rows[_i].text, &i));
+    parse(rows[_i].text, &i);
+    ck_assert(!needs_commandstats(ERRORS(3), &i) && needs_commandstats(ERRORS(4), &i));
+    ck_assert(needs_commandstats(ERRORS(3) "run_id:1e7c\r\n", &i));
+    parse(ERRORS(3), &i);
+    ck_assert_int_eq(i.health.rejected_n, rows[_i].rejected_n);
+    ck_assert_int_eq(i.health.rejected_writes_n, rows[_i].writes_n);
+    parse(ERRORS(0), &i);
+    ck_assert(i.health.rejected_n == 0 && i.health.rejected_writes_n == 0);
+}
+END_TEST
+
+START_TEST(the_clock_expiry_and_failed_rewrites_are_read)
+{
+    ck_assert(
+        info(
+            "# Server\r\nserver_time_usec:1798507200123456\r\ndb0:keys=1,expires=0,subexpiry=1\r\n")
+            .health.has_expiry);
+    ck_assert_int_eq(extra.clock_ms, 1798507200123);
+    ck_assert(info("db0:keys=1,expires=0,keys_with_volatile_items=1\r\n").health.has_expiry);
+    ck_assert(!info("db0:keys=1,expires=0,subexpiry=0\r\n").health.has_expiry);
+    info("# Server\r\n# Persistence\r\naof_enabled:1\r\naof_last_bgrewrite_status:err\r\n");
+    ck_assert(extra.has_rewrite_error);
+    ck_assert(info("# Server\r\nshutdown_in_milliseconds:9000\r\n").health.refuses_writes);
+}
+END_TEST
+
+/* ---- ACL LIST ---- */
+
+static struct hs_guard_settings user(const char *rules)
+{
+    char text[256];
+    struct hs_guard_settings s = {0};
+    struct hs_reply list = {.type = HS_REPLY_ARRAY, .text = text};
+    list.n = (size_t)snprintf(text, sizeof(text), "$%zu\r\nuser app on %s\r\n",
+                              strlen("user app on ") + strlen(rules), rules);
+    ck_assert_uint_eq(guard_io_parse_users(&list, &s), 1);
+    return s;
+}
+
+START_TEST(acl_rules_may_change_places_only_if_their_meaning_stays)
+{
+    static const struct {
+        const char *a, *b;
+        bool is_same_set, is_same;
+    } rows[] = {
+        {"~* +@all -@dangerous +keys", "~* +@all +keys -@dangerous", true, false},
+        {"~a ~b -@all +get +set", "~b ~a -@all +set +get", true, true},
+        {"-@all (~a -@all +get) (~b -@all +set)", "-@all (~b -@all +set) (~a -@all +get)", true,
+         true},
+        {"-@all (~a -@all +get) (~b -@all +set)", "-@all (~a -@all +set) (~b -@all +get)", false,
+         false},
+        {"sanitize-payload +@all", "+@all", true, true},
+    };
+    struct hs_guard_settings a = user(rows[_i].a), b = user(rows[_i].b);
+    ck_assert_int_eq(a.acl == b.acl, rows[_i].is_same_set);
+    ck_assert_int_eq(a.acl_order == b.acl_order, rows[_i].is_same);
+}
+END_TEST
+
 /* ---- between guards ---- */
 
 static struct hs_node_id id(char c)
@@ -257,6 +340,9 @@ static Suite *suite(void)
     tcase_add_test(t, a_question_is_understood_as_it_was_meant);
     tcase_add_test(t, an_answer_is_understood_as_it_was_meant);
     tcase_add_test(t, versions_limits_and_acknowledgements_are_read);
+    tcase_add_loop_test(t, rejected_commands_count_by_what_they_concern, 0, 5);
+    tcase_add_test(t, the_clock_expiry_and_failed_rewrites_are_read);
+    tcase_add_loop_test(t, acl_rules_may_change_places_only_if_their_meaning_stays, 0, 5);
     tcase_add_loop_test(t, a_guard_names_its_grace_unless_it_is_hindered, 0, 2);
     suite_add_tcase(s, t);
     return s;

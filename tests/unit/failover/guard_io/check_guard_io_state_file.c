@@ -62,6 +62,39 @@ START_TEST(recent_elections_are_saved_again_with_the_time_that_is_left)
 }
 END_TEST
 
+START_TEST(the_longest_list_of_damage_is_saved_again_whole)
+{
+    static const char *const kinds[] = {"doubted", "evicted", "rejected", "lacks-keys", "newer"};
+    static struct hs_guard_damaged d;
+    FILE *f = fopen(state_file, "w");
+    ck_assert_ptr_nonnull(f);
+    fputs("hearsay-guard 1\npause 0 0 \n", f);
+    for (int i = 0; i <= HS_GUARD_DAMAGED_MAX; i++)
+        fprintf(f, "damage %040d %s 1 %ju %ju %ju 1000000000000000 999999999999999\n", i,
+                kinds[i % 5], (uintmax_t)UINT64_MAX, (uintmax_t)UINT64_MAX - 1,
+                (uintmax_t)UINT64_MAX - 2);
+    ck_assert(fputs("end\n", f) >= 0 && fclose(f) == 0);
+    for (int start = 0; start < 2; start++) {
+        struct hs_guard_io *p = hs_guard_io_create(
+            &(struct hs_guard_io_conf){.nodes_max = 3, .state_file = state_file});
+        ck_assert_ptr_nonnull(p);
+        hs_guard_damaged(p->guard, &d);
+        ck_assert_uint_eq(d.n, HS_GUARD_DAMAGED_MAX);
+        for (uint32_t i = 0; i < d.n; i++) {
+            const struct hs_guard_link *l = &d.v[i].damage.link;
+            ck_assert_uint_eq(d.v[i].damage.kind, HS_GUARD_DOUBTED + i % 5 % 4);
+            ck_assert(d.v[i].damage.is_linked && l->run == UINT64_MAX && l->history == l->run - 1);
+            ck_assert(l->master_run == l->run - 2 && l->full_n == l->partial_n + 1);
+        }
+        unlink(state_file);
+        hs_guard_io_pause(p, 60, "makes it save");
+        guard_io_state_flush(p);
+        hs_guard_io_destroy(p);
+    }
+    unlink(state_file);
+}
+END_TEST
+
 /* So the last word holds, whichever guard was given it. */
 START_TEST(an_order_is_numbered_by_the_time_it_was_given)
 {
@@ -143,6 +176,7 @@ int main(void)
     tcase_add_test(t, an_order_is_numbered_by_the_time_it_was_given);
     tcase_add_test(t, a_hung_disk_does_not_block_the_probe);
     tcase_add_test(t, recent_elections_are_saved_again_with_the_time_that_is_left);
+    tcase_add_test(t, the_longest_list_of_damage_is_saved_again_whole);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

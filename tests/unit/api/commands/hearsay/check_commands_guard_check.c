@@ -88,6 +88,7 @@ START_TEST(of_a_cluster_on_one_host_nothing_is_said)
 {
     stand("111111");
     ck_assert(says("\r\nok   guards are not paused\r\n"));
+    ck_assert(says("\r\nok   guard-restart-grace is 0: guards do not wait for a master that"));
     ck_assert(!says("host"));
 }
 END_TEST

@@ -1,5 +1,5 @@
-/* invariants.c - the invariants that hold between two steps. Tests check them; production does not.
- */
+/* guard_invariants.c - the invariants that hold between two steps. */
+#include "guard_invariants.h"
 #include "guard_int.h"
 
 static void check_suspect(const struct hs_guard *g, hs_ix ix)
@@ -89,7 +89,7 @@ static void check_failover(const struct hs_guard *g)
     }
 }
 
-void hs_guard_check(const struct hs_guard *g)
+void guard_check(const struct hs_guard *g)
 {
     HS_ASSERT(g->out == NULL);
     check_nodes(g);

@@ -1,0 +1,112 @@
+/* rescue.c - what a promotion saves after the master has lost its data, and which copy to save.
+ *
+ * The restarted master is about to overwrite every copy. A rescue therefore ranks the copies by
+ * their data alone. It waits for the best copy until that copy is as good as lost.
+ */
+#include "proofs.h"
+
+enum {
+    RESCUE_SHARE = 100,  /* saving this share of the keys is worth an outage */
+    WRITE_BYTES = 30,    /* a short SET in the replication stream, and more than two PINGs */
+    WRITABLE_MS = 1400,  /* a master takes writes 2 s after its start, which a probe may see late */
+    SYNC_LEAD_MS = 1700, /* a full sync can start 1 s before its delay ends; the same probe */
+    PATIENCE_MS = 10000, /* the voters learn a replica's role within half a node timeout */
+};
+
+/* How many writes the master's snapshot lacks. Offsets alone would count an idle master's PINGs. */
+static int64_t unsaved_writes(const struct promotion *p)
+{
+    const struct master_role *old = &p->master->master;
+    int64_t loaded = p->master->report.info.offset, offset = p->replica->report.info.offset;
+    int64_t unpolled = hs_max(0, offset - old->last_offset) / WRITE_BYTES;
+    return loaded > 0 ? hs_min(old->last_writes + unpolled, (offset - loaded) / GUARD_KEY_BYTES_MIN)
+                      : 0;
+}
+
+/* Many writes may concern one key, so they count only if the promotion loses no key. */
+bool guard_is_rescue(const struct promotion *p)
+{
+    if (!is_restarted(p->master))
+        return false;
+    const struct hs_guard_info *r = &p->replica->report.info;
+    double kept = (double)r->keys;
+    if (r->health.evicts && r->health.memory_max > 0 && r->health.memory > r->health.memory_max)
+        kept *= (double)r->health.memory_max / (double)r->health.memory;
+    if (!guard_keeps_time(p))
+        kept *= 1 - (double)r->expiring / (double)hs_max(1, r->keys);
+    bool keeps_all = guard_has_memory(p) && guard_prove_same_data(p) == HS_GUARD_FREE &&
+                     guard_prove_no_migration(p) == HS_GUARD_FREE && guard_keeps_time(p);
+    return (double)p->master->report.info.keys < kept - kept / RESCUE_SHARE ||
+           (keeps_all && unsaved_writes(p) > r->keys / RESCUE_SHARE);
+}
+
+/* cluster-replica-no-failover means that other replicas are to take over. It does not make guards
+ * prefer their older data. A shard without such other replicas is never failed over. */
+enum hs_guard_hold guard_prove_eligible(const struct promotion *p)
+{
+    if (!p->replica->replica.no_failover)
+        return HS_GUARD_FREE;
+    bool has_other = false;
+    for (hs_ix ix = p->master->replicas; ix != HS_NIL; ix = p->g->nodes[ix].replica.next)
+        has_other |= !p->g->nodes[ix].replica.no_failover;
+    return has_other && is_restarted(p->master) ? HS_GUARD_FREE : HS_GUARD_NO_FAILOVER;
+}
+
+/* Whether a wait still leaves time for a rescue with another copy. Clients that the master has
+ * refused with CLUSTERDOWN will write as soon as they can. */
+static bool can_wait(const struct hs_guard *g, const struct node *master)
+{
+    const struct report *m = &master->report;
+    int64_t delay_s = m->info.health.sync_delay_s;
+    int64_t ms = hs_min(delay_s * 1000 - SYNC_LEAD_MS, PATIENCE_MS);
+    if (delay_s == 0 || (m->downs > 0 && ms > WRITABLE_MS))
+        ms = WRITABLE_MS;
+    return !m->info.health.syncs_at_once && m->info.writes == 0 &&
+           g->now - master->suspect.proven_at < ms;
+}
+
+/* The view may not list the copy under this master yet. A stalled replica's last report counts. */
+static bool has_lost_writes(const struct hs_guard *g, const struct node *master,
+                            const struct node *r)
+{
+    const struct hs_guard_info *i = &r->report.info;
+    bool follows = (r->is.master == (hs_ix)(master - g->nodes) && !guard_has_moved(g, r)) ||
+                   i->history == master->master.last_history;
+    if (r->contact == CONTACT_DOWN || !i->is_replica || !follows || is_predecessor(r) ||
+        !guard_has_true_offset(master, r) || guard_has_diverged(master, r))
+        return false;
+    return r->report.data_at < master->suspect.began_at || guard_has_lost_data(master, r);
+}
+
+/* The latest copy that a rescue can still wait for, or NULL. */
+static const struct node *best_copy(const struct hs_guard *g, const struct node *master)
+{
+    const struct node *best = NULL;
+    if (master->suspect.state != SUSPECT_EMPTY || !can_wait(g, master))
+        return NULL;
+    for (const struct node *r = g->nodes; r < g->nodes + g->nodes_n; r++)
+        if (has_lost_writes(g, master, r) &&
+            (best == NULL || r->report.info.offset > best->report.info.offset))
+            best = r;
+    return best;
+}
+
+enum hs_guard_hold guard_prove_best_copy(const struct promotion *p)
+{
+    const struct node *best = best_copy(p->g, p->master), *r = p->replica;
+    if (best == NULL)
+        return HS_GUARD_FREE;
+    bool is_worse = is_predecessor(r) || guard_has_diverged(p->master, r) ||
+                    r->report.info.offset < best->report.info.offset;
+    return is_worse ? HS_GUARD_AHEAD : HS_GUARD_FREE;
+}
+
+void guard_defer_rescue(struct hs_guard *g, hs_ix master)
+{
+    struct suspect *s = &g->nodes[master].suspect;
+    const struct node *best = best_copy(g, &g->nodes[master]);
+    if (best == NULL)
+        return;
+    s->deferred_at = g->now;
+    s->better = (hs_ix)(best - g->nodes);
+}
