@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # hosts.sh unpack|play PACKAGE BASE DIRECTORY - the Ansible role puts PACKAGE on two hosts
 # that have nothing yet, makes them one cluster, and changes its configuration while it works.
+# Then the role makes them a fleet.
 # The hosts are containers booted from BASE, the archive of a minimal Debian. "unpack" needs
 # the mirror; "play" a network namespace of its own (unshare --net), which the hosts are in.
 set -euo pipefail
@@ -136,6 +137,28 @@ play() {
     built_anew
     apply -e "hearsay_deb=$DIR/anew.deb" -e '{"hearsay_extra": ["loglevel verbose"]}'
     [ -s "$DIR/1/usr/share/hearsay/again" ] || fail "another build of that version is not installed"
+    become_a_fleet
+}
+
+both_have() { # both_have PATTERN HEARSAYCTL_COMMAND
+    [ "$(enter 2 --all env REDISCLI_AUTH="two words" hearsayctl "$2" | grep -c "$1")" = 2 ]
+}
+
+become_a_fleet() {
+    local n old new pid
+    local fleet=(-e "hearsay_deb=$DIR/anew.deb" -e hearsay_fleet=prod
+        -e '{"hearsay_services": ["web 80 none"]}')
+    for n in $HOSTS; do
+        enter "$n" --all sh -c 'systemctl stop hearsayd && rm /var/lib/hearsay/nodes.conf'
+    done
+    old=$(enter 1 --all hearsayctl keygen) new=$(enter 1 --all hearsayctl keygen)
+    apply "${fleet[@]}" -e "hearsay_keys=$old"
+    within $LATER_S both_have passing services || fail "the hosts do not form a fleet"
+    pid=$(enter 1 --all systemctl show -P MainPID hearsayd)
+    apply "${fleet[@]}" -e "{\"hearsay_keys\": \"$old\\n$new\"}"
+    within $LATER_S both_have ' 2 of 2 ' keys || fail "the second key is not loaded"
+    [ "$(enter 1 --all systemctl show -P MainPID hearsayd)" = "$pid" ] ||
+        fail "a new key restarts the node"
 }
 
 case $WHAT in

@@ -202,7 +202,7 @@ a_fleet_member_runs() {
     hearsayctl keygen | install -m 640 -g hearsay /dev/stdin /etc/hearsay/fleet.key
     printf 'cluster-key-file /etc/hearsay/fleet.key\ndns-port 53\n' >>$conf
     claim "it starts with a key and on port 53" systemctl start hearsayd@fleet
-    claim "and keeps no capability" grep -qE '^CapEff:\s0+$' \
+    claim "CAP_NET_BIND_SERVICE is its only capability" grep -qE '^CapBnd:\s0+400$' \
         "/proc/$(systemctl show -P MainPID hearsayd@fleet)/status"
     echo 'tag role=web' >>$conf
     mv /bin/kill /tmp/kill

@@ -68,6 +68,18 @@ class Terminal(DiscoveryCase):
         self.assertEqual(ctl(seed, "forget", "m3").returncode, 0)
         self.becomes(lambda: len(other.call("HEARSAY", "MEMBERS")), 2)
 
+    def test_status_shows_a_drain_and_brackets_an_ipv6_address(self):
+        node = self.node("--fleet", "prod", "--cluster-announce-ip", "::1", address="::1",
+                         port=PORT).start()
+        self.assertNotIn("drained", ctl(node, "status").stdout)
+        node.call("HEARSAY", "DRAIN")
+        self.assertRegex(ctl(node, "status").stdout, rf"(?s)is drained.* \[::1\]:{PORT} ")
+
+    def test_members_names_protected_mode(self):
+        subprocess.run(["ip", "address", "add", "10.0.0.1/32", "dev", "lo"], check=True)
+        node = self.node("--fleet", "prod", address="10.0.0.1", port=PORT).start()
+        self.assertIn("protected mode", ctl(node, "members").stderr)
+
     def test_the_example_consumer_follows_tags(self):
         node = self.member(1, "--tag", "service=web", "--tag", "port=80")
         self.member(2)
