@@ -358,7 +358,8 @@ const struct conf_row conf_table[] = {
     TEXT(CONF_FLEET, "fleet", fleet, cluster_name, "", ONCE,
          "Join the fleet of this name: a named cluster without slots, whose members leave on "
          "SIGTERM and are reaped. The defaults become 'cluster-name' with this name, "
-         "'cluster-node-timeout 3000', 'reactors 1' and the host name as 'name'."),
+         "'cluster-node-timeout 3000', 'cluster-nodes-max 16384', 'reactors 1' and the host name "
+         "as 'name'."),
     NUMBER(CONF_FLEET, "fleet-reap-after", NULL, reap_after_s, 1, 30 * 86400, "3600", "s", ONCE,
            "How long the fleet lists this member after it has left or become unreachable."),
     TEXT(CONF_FLEET, "cluster-name", cluster_name, cluster_name, "", ONCE,

@@ -18,6 +18,7 @@ enum {
     FDS_PER_REACTOR = 4, /* ring, doorbell, and what a library may open */
     CLIENTS_MIN = 16,    /* fewer are of no use: redis-cli --cluster needs several */
     NODES_MIN = 16,
+    FLEET_PEERS_MAX = 2048, /* a fleet member links only to its neighbours, joiners and suspects */
 };
 
 int daemon_enter_dir(struct daemon *d)
@@ -102,9 +103,12 @@ static uint32_t fds_per_peer(const struct daemon *d)
 
 static uint64_t fds_for(const struct daemon *d, uint32_t nodes, uint32_t clients)
 {
-    return fds_per_peer(d) * (uint64_t)(nodes - 1) + clients + FDS_OWN +
-           FDS_PER_REACTOR * d->reactors_n + (d->conf.metrics_port != 0 ? FDS_METRICS : 0) +
-           (d->conf.dns_port != 0 ? FDS_DNS : 0) + d->conf.services.n;
+    uint32_t peers = nodes - 1;
+    if (hs_conf_is_fleet(&d->conf) && peers > FLEET_PEERS_MAX)
+        peers = FLEET_PEERS_MAX;
+    return fds_per_peer(d) * (uint64_t)peers + clients + FDS_OWN + FDS_PER_REACTOR * d->reactors_n +
+           (d->conf.metrics_port != 0 ? FDS_METRICS : 0) + (d->conf.dns_port != 0 ? FDS_DNS : 0) +
+           d->conf.services.n;
 }
 
 /* Each reactor has places for links of all peers, and strangers may take them. Then nodes.conf is
@@ -138,13 +142,15 @@ static uint64_t raise_limit(uint64_t need)
 }
 
 /* Nobody asked for a cluster of the default size: it shares the shortage with
- * the clients, a quarter for them. */
-static void share_limit(struct daemon *d, uint64_t limit)
+ * the clients, a quarter for them. False if the cluster needs no share of it. */
+static bool share_limit(struct daemon *d, uint64_t limit)
 {
     struct hs_conf *c = &d->conf;
     uint64_t quarter = limit / 4 > CLIENTS_MIN ? limit / 4 : CLIENTS_MIN;
     uint32_t clients = quarter < c->maxclients ? (uint32_t)quarter : c->maxclients;
     uint32_t nodes = (uint32_t)((limit - fds_for(d, 1, clients)) / fds_per_peer(d)) + 1;
+    if (fds_for(d, c->nodes_max, clients) <= limit)
+        return false;
     hs_log(HS_LOG_NOTICE,
            "cluster-nodes-max lowered from %" PRIu32 " to %" PRIu32 " and maxclients from %" PRIu32
            " to %" PRIu32 ": the limit of open files is %" PRIu64 ", and %" PRIu64
@@ -155,6 +161,7 @@ static void share_limit(struct daemon *d, uint64_t limit)
     c->maxclients_asked = c->maxclients;
     c->nodes_max = nodes;
     c->maxclients = clients;
+    return true;
 }
 
 int daemon_raise_fd_limit(struct daemon *d)
@@ -167,10 +174,8 @@ int daemon_raise_fd_limit(struct daemon *d)
     if (limit >= need)
         return DAEMON_OK;
     if (!hs_conf_was_set(&d->loaded, "cluster-nodes-max") &&
-        limit >= 2 * fds_for(d, NODES_MIN, CLIENTS_MIN)) {
-        share_limit(d, limit);
+        limit >= 2 * fds_for(d, NODES_MIN, CLIENTS_MIN) && share_limit(d, limit))
         return DAEMON_OK;
-    }
     if (limit < fds_for(d, c->nodes_max, CLIENTS_MIN))
         return daemon_fail(d, DAEMON_REFUSED,
                            "cluster-nodes-max %" PRIu32 " needs at least %" PRIu64

@@ -271,6 +271,13 @@ class Startup(unittest.TestCase):
         self.assertRegex(node.read_log(), r"cluster-nodes-max lowered from \d+ to \d+")
         self.assertEqual(node.stop(), 0)
 
+    def test_the_largest_fleet_needs_no_descriptors_for_members_without_links(self):
+        node = Node("--fleet", "test", "--cluster-nodes-max", "16384", preexec_fn=limit_files(8192))
+        self.addCleanup(node.close)
+        node.start()
+        self.assertNotIn("cluster-nodes-max lowered", node.read_log())
+        self.assertEqual(node.stop(), 0)
+
     def test_a_log_file_that_cannot_be_opened(self):
         for what in ((), ("--check-config",)):
             self.expect(self.start("--logfile", "/nonexistent/log", *what), 2,
