@@ -34,7 +34,7 @@ static bool dial(const struct target *t, struct hs_remote *r, char why[ERROR_TEX
                                   .reply_ms = t->probe_ms > 0 ? t->probe_ms : REPLY_MS,
                                   .reply_max = REPLY_MAX,
                                   .stop = t->cancel};
-    struct hs_reply reply = {.type = HS_REPLY_SIMPLE};
+    struct hs_reply reply = {.type = HS_REPLY_SIMPLE}, pong = {.text = ""};
 
     (void)getnameinfo(&t->address.any, address_len(&t->address), ip, sizeof(ip), NULL, 0,
                       NI_NUMERICHOST);
@@ -42,7 +42,9 @@ static bool dial(const struct target *t, struct hs_remote *r, char why[ERROR_TEX
     if (err == 0 && o->password != NULL)
         err = hs_remote_auth(r, o->user, o->password, &reply);
     else if (err == 0 && t->probe_ms > 0) /* the kernel accepts connections for a frozen process */
-        err = hs_remote_call(r, (const char *const[]){"PING"}, 1, &(struct hs_reply){0});
+        err = hs_remote_call(r, (const char *const[]){"PING"}, 1, &pong);
+    if (err == 0 && hs_reply_starts(&pong, "DENIED")) /* protected mode closes the connection */
+        reply = pong;
     /* REDISCLI_AUTH is often set for other servers. A node without a password needs none. */
     if (err == 0 && (reply.type != HS_REPLY_ERROR || hs_reply_starts(&reply, "ERR AUTH")))
         return true;

@@ -45,7 +45,8 @@ class Fleet(PageTest):
             self.page.screenshot(f"{os.environ['HS_SHOTS']}/{name}.png")
 
     def test_services_members_and_events(self):
-        self.open("--service", "db", free_port(), "--tag", "note=<img src=x> a=b")
+        self.open("--service", "db", free_port(), "--tag", "note=<img src=x> a=b",
+                  "--tag", "long=" + "x" * 300)
         webs = [self.member(f"web-{i}", "--join", f"127.0.0.1:{self.seed.port}", "--tag", "zone=a",
                             "--service", "web", 8000 + i, "none") for i in (1, 2, 3, 10)]
         self.shows(CARDS, "db0 of 1 passing1 failing,web4 of 4 passing")
@@ -57,6 +58,10 @@ class Fleet(PageTest):
         self.page.until("byId('story').textContent.includes('web-3 has failed')")
         self.assertIn("db has no passing instance", self.page.run("byId('verdict').textContent"))
         self.assertEqual(self.page.run("document.images.length"), 0)
+        self.shows("byId('cluster-name').textContent", "prod")
+        self.assertGreater(self.page.run("byId('member-head').cells[3].offsetWidth"), 200)
+        self.page.run("document.querySelectorAll('#member-rows a')[1].click()")
+        self.shows("document.querySelector('.pill')?.textContent", "up, but 1 service failing")
         self.look("fleet")
         self.page.run("go({show: 'all'}); drawAll()")
         self.look("events")

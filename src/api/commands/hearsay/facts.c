@@ -139,10 +139,12 @@ static void add_process(struct hs_commands_health *h, const struct hs_published 
     bool is_sidecar = c->announce_port != 0 && c->announce_port != c->port;
     h->facts = (struct hs_health_facts){
         .topo = h->cluster->topo,
+        .cluster_name = h->cluster == own ? c->cluster_name : NULL,
         .node_timeout_ms = h->cluster->conf.node_timeout_ms,
         .expects_slots = c->guard != HS_GUARD_NO || is_sidecar,
         .owes_list = c->dns_port != 0 && h->cluster == own &&
                      own->topo->taken_ms - own->started_ms > JOIN_MS,
+        .other_port = hs_conf_port_unlike_seed(c),
         .silent_ms = now_ms - own->published_ms,
         .save_waits_ms = own->save_waits_ms != 0 ? now_ms - own->save_waits_ms : 0,
         .save_file = c->cluster_config_file,
@@ -165,7 +167,10 @@ struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
     add_process(h, own);
     hs_lock_take(a->join_lock);
     h->facts.join_error = memcpy(h->join_error, a->join_error, sizeof(h->join_error));
+    h->reload = a->reload;
     hs_lock_release(a->join_lock);
+    h->facts.reload_error = h->reload.error;
+    h->facts.restart_for = h->reload.restart_for;
     h->facts.monitor = conf->monitor != NULL ? &h->monitor : NULL;
     if (conf->agent != NULL)
         add_agent(h, conf->agent);

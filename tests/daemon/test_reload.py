@@ -1,0 +1,144 @@
+#!/usr/bin/env python3
+"""What the operator wrote takes effect, or is named: in flags, at the start and on SIGHUP."""
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+import unittest
+
+from daemon import HEARSAYD, run
+from fleet_case import CTL, FleetCase, ctl, join, members, my_id
+from alone import alone
+from ports import free_port
+
+
+class Files(FleetCase):
+    def setUp(self):
+        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.file = self.home / "node.conf"
+        self.key = subprocess.check_output([CTL, "keygen"], text=True).strip()
+
+    def member(self, text, *args):
+        self.file.write_text(text)
+        return self.node("--fleet", "one", *args, program=(HEARSAYD, self.file)).start()
+
+    def reload(self, node, text):
+        self.file.write_text(text)
+        node.process.send_signal(signal.SIGHUP)
+
+    def problem(self, node, code):
+        problems = json.loads(ctl(node, "--json", "status").stdout)["problems"]
+        return "".join(p["evidence"] for p in problems if p["code"] == code)
+
+    def check(self, *args):
+        code, out, err = run(*args, "--dir", self.home, "--check-config")
+        return code, out + err
+
+
+class Reload(Files):
+    def test_edited_tags_spread_and_survive_a_rewrite_and_a_restart(self):
+        node = self.member("tag version 1\ntag old x\n", "--tag", "flag=1")
+        other = self.node("--fleet", "one", *join(node)).start()
+
+        def tags(seen_by):
+            found = [m["tags"] for m in members(seen_by) if m["id"] == my_id(node)]
+            return found and dict(zip(found[0][::2], found[0][1::2]))
+
+        self.assertEqual(node.call("HEARSAY", "TAG", "SET", "live", "1"), "OK")
+        self.reload(node, "tag version 2\n")
+        self.wait(lambda: tags(other) == {"version": "2", "flag": "1", "live": "1"})
+        self.assertEqual(node.call("CONFIG", "REWRITE"), "OK")
+        self.assertNotRegex(self.file.read_text(), "version 1|old")
+        self.assertEqual(node.call("HEARSAY", "TAG", "SET", "version", "3"), "OK")
+        node.stop()
+        self.assertEqual(tags(node.start()), {"version": "3", "flag": "1", "live": "1"})
+
+    def test_changes_that_need_a_restart_are_named_without_their_values(self):
+        node = self.member("maxclients 50\ntimeout 5\nuser old on >a\n")
+        self.assertEqual(node.call("CONFIG", "SET", "timeout", 6), "OK")
+        self.reload(node, "timeout 6\nfleet-reap-after 5\nguard-auth-pass hush\nuser new on >b\n")
+        self.wait(lambda: self.problem(node, "restart-needed"))
+        self.assertEqual(set(self.problem(node, "restart-needed").split(": ")[1].split(", ")),
+                         {"maxclients", "fleet-reap-after", "guard-auth-pass", "user new",
+                          "user old"})
+        self.assertIn("node.conf:2: 'fleet-reap-after' has changed", node.read_log())
+        self.assertIn("'maxclients' is no longer set", node.read_log())
+        self.assertNotIn("hush", node.read_log())
+        self.reload(node, "maxclients 50\ntimeout 5\nuser old on >a\n")
+        self.wait(lambda: not self.problem(node, "restart-needed"))
+
+    def test_a_failed_reload_is_a_problem_until_a_reload_succeeds(self):
+        keys = self.home / "keys"
+        keys.write_text(self.key)
+        node = self.member("", "--cluster-key-file", keys)
+        for key, text, evidence in ((self.key[:30], "", "keys:1: this is not a key"),
+                                    (self.key, "service my_db 1\n", "node.conf:1: "),
+                                    (self.key, "\ntls-cluster yes\n", "node.conf:|tls-")):
+            keys.write_text(key)
+            self.reload(node, text)
+            self.wait(lambda: self.problem(node, "reload-failed"))
+            self.assertRegex(self.problem(node, "reload-failed"), evidence)
+            self.assertEqual(ctl(node, "status").returncode, 1)
+            keys.write_text(self.key)
+            self.reload(node, "")
+            self.wait(lambda: not self.problem(node, "reload-failed"))
+
+
+class Start(Files):
+    def test_join_flags_add_up_and_replace_the_seeds_of_the_file(self):
+        a, b, c = (f"127.0.0.1:{free_port()}" for _ in "abc")
+        node = self.member(f"join {a}\n", "--join", b, "--join", c)
+        self.assertEqual(node.call("CONFIG", "GET", "join")[1], f"{b} {c}")
+        self.assertNotIn("last --join", node.read_log())
+
+    def test_a_failing_join_says_that_a_seed_may_lack_its_port(self):
+        node = self.member("join 127.0.0.254\n")
+        self.expect_problem(node, f"write HOST:{node.port}")
+
+    def test_other_repeated_flags_are_named(self):
+        self.assertIn("only the last --bind", self.check("--bind", "::1", "--bind", "::2")[1])
+        self.assertNotIn("only the last", self.check("--fleet", "a", "--fleet", "a")[1])
+
+    def test_one_flag_takes_several_tags(self):
+        node = self.member("", "--tag", "a=1", "b=2", "c=/x.conf")
+        self.assertEqual(members(node)[0]["tags"], ["a", "1", "b", "2", "c", "/x.conf"])
+
+    def test_an_empty_key_path_or_fleet_name_is_refused_unless_a_rewrite_wrote_it(self):
+        for name in "cluster-key-file", "fleet":
+            self.file.write_text(f'{name} ""\n')
+            for args in [f"--{name}", ""], [f"--{name}="], [self.file]:
+                code, said = self.check(*args)
+                self.assertEqual((code, f"{name} is empty" in said), (1, True), said)
+            self.file.write_text(f'{name} ""\n\n# Generated by CONFIG REWRITE\nport 7000\n')
+            code, said = self.check(self.file)
+            self.assertEqual((code, f"{name} is empty" in said), (0, True), said)
+
+    def test_no_error_repeats_a_key(self):
+        self.file.write_text(f"cluster-key-file {self.key}\n")
+        secret, foreign = self.key[-40:], "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s="
+        for args in ([self.file], [self.key], ["--fleet", self.key], ["--dir", self.key],
+                     ["--cluster-key", self.key], ["--cluster-key-file", "keys", self.key],
+                     [f"--tls-key-file=-----BEGIN PRIVATE KEY-----\n{secret}"],
+                     ["--cluster-key-file", foreign]):
+            code, said = self.check(*args)
+            self.assertEqual(code, 1, said)
+            self.assertNotIn(secret, said)
+            self.assertNotIn(foreign, said)
+        self.assertEqual(self.check("--requirepass", self.key)[0], 0)
+
+    def test_a_daemon_leaves_a_log(self):
+        pid, log = self.home / "pid", self.home / "hearsayd.log"
+        code, out, err = run("--port", free_port(), "--bind", "127.0.0.1", "--dir", self.home,
+                             "--pidfile", pid, "--daemonize", "yes")
+        self.assertEqual(code, 0, err)
+        os.kill(int(pid.read_text()), signal.SIGTERM)
+        self.assertIn("Ready to accept connections", out)
+        self.assertIn(str(log.resolve()), err)
+        self.wait(lambda: "bye bye" in log.read_text())
+
+
+if __name__ == "__main__":
+    alone()  # a test uses the default port
+    unittest.main()
