@@ -348,6 +348,8 @@ uint32_t hs_core_publish_need(const struct hs_publish *p);
 bool hs_core_may_publish(const struct hs_core *c, uint32_t len);
 /* The pub/sub bytes that this node may have in flight. Split a batch that is longer. */
 uint32_t hs_core_publish_window(const struct hs_core *c);
+/* How often a peer has stopped taking this node's messages. */
+uint64_t hs_core_publish_stalls(const struct hs_core *c);
 /* Whether other nodes hold all that this node has published. */
 bool hs_core_is_flushed(const struct hs_core *c);
 /* The final position of this node's pub/sub stream, for the last save before shutdown. */

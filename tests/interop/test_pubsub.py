@@ -309,7 +309,8 @@ class Slow(Case):
                 publisher.send(resp.encode("PUBLISH", "still", "x" * 100000) * 20)
                 self.assertEqual({publisher.read() for _ in range(20)}, {1})
                 self.assertEqual({len(good.read()[2]) for _ in range(20)}, {100000})
-        c.wait(lambda: int(c.h[0].server_info()["owner_publishes_held"]) > 0, 10, "a wait counts")
+        for name in ("net_pubsub_stuck", "owner_publishes_held"):
+            c.wait(lambda n=name: int(c.h[0].server_info()[n]) > 0, 10, f"{name} is counted")
         c.h[1].resume()
         c.h[2].resume()
         self.assertEqual({len(late.read()[2]) for _ in range(80)}, {100000})

@@ -238,6 +238,7 @@ void owner_pubsub_report(struct hs_owner *o)
 {
     bool has_backlog = false;
 
+    hs_net_set_tree_stalls(o->net, hs_core_publish_stalls(o->core));
     for (uint32_t r = 0; r < o->ports_n; r++)
         has_backlog |= has_backlog_at(o, r, OWNER_BACKLOG_BYTES);
     if (has_backlog != o->has_backlog && owner_may_step(o)) {

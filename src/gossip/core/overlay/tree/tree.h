@@ -163,6 +163,8 @@ struct tree {
     uint64_t evicted_missed_n;            /* unreported lost messages of evicted streams */
     uint64_t members_sum, summed_version; /* cached sum of member ID hashes; its core version + 1 */
     struct straggler straggler;
+    uint32_t stalled;  /* peers that have stopped taking this node's messages */
+    uint64_t stalls_n; /* how often a peer has entered `stalled` */
     struct window_turn window;
     uint32_t active_n; /* streams with a message in the last second */
 

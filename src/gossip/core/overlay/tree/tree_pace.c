@@ -149,6 +149,26 @@ static int64_t straggler_ms(const struct hs_core *c)
     return sooner(STRAGGLER_MS * bytes / WINDOW_MAX, STUCK_MS) + tree_slack_ms(c);
 }
 
+/* A silent peer that misses less than half of the send window delays no publisher. */
+static void count_stalls(struct hs_core *c, const struct stream *s)
+{
+    struct tree *t = c->mesh.tree;
+    uint32_t stalled = 0;
+
+    for (uint32_t left = tree_audience(t, s); left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        if (s->edges[peer].next < s->marks[MARKS / 2] && tree_pace_is_stuck(c, s, peer))
+            stalled |= peer_bit(peer);
+    }
+    t->stalls_n += (uint64_t)__builtin_popcount(stalled & ~t->stalled);
+    t->stalled = stalled;
+}
+
+uint64_t hs_core_publish_stalls(const struct hs_core *c)
+{
+    return c->mesh.tree != NULL ? c->mesh.tree->stalls_n : 0;
+}
+
 /* Measures the slowest receiver's rate. Publishing runs at half that rate until it catches up. */
 void tree_pace_watch(struct hs_core *c)
 {
@@ -158,6 +178,7 @@ void tree_pace_watch(struct hs_core *c)
 
     if (s == NULL)
         return;
+    count_stalls(c, s);
     tree_pace_lows(c, s, lows);
     if (lows[0] >= s->marks[0] || lows[0] == bulk_of(c, lows)) {
         *g = (struct straggler){.position = lows[0], .since = c->now.mono.ms};
