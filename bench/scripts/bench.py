@@ -8,7 +8,8 @@
     grow [PEERS...]    prints cost against the number of peers
 
 The first round runs every server. Later rounds alternate between hearsayd and the best peer of the
-case. The table is saved after every round of a case, so an interrupted report keeps its results.
+case, or with --all-peers run every server again. The table is saved after every round of a
+case, so an interrupted report keeps its results.
 """
 import argparse
 import json
@@ -120,6 +121,7 @@ def all_cases(s: Sizes) -> list[Case]:
               Measure("CPU per message and node at 100 B, µs", reported("cpu_us_100")),
               Measure("copies on the wire at 1,000 B", reported("copies_1000")),
               Measure("copies that the publisher sends", reported("sent")),
+              Measure("p50 time to reach all nodes, ms", reported("median_ms")),
               Measure("p99 time to reach all nodes, ms", reported("slowest_ms")))),
         Case("idle", f"Idle member among {s.members} real nodes", None,
              (Measure("private memory, MB", reported("private_mb")),
@@ -148,8 +150,9 @@ def machine() -> str:
 class Results:
     """The rounds of all cases so far."""
 
-    def __init__(self, peers: Sequence[Server], sizes: Sizes, log: pathlib.Path) -> None:
-        self.peers, self.sizes, self.log = peers, sizes, log
+    def __init__(self, peers: Sequence[Server], sizes: Sizes, log: pathlib.Path,
+                 repeats_all: bool = False) -> None:
+        self.peers, self.sizes, self.log, self.repeats_all = peers, sizes, log, repeats_all
         self.names = [peer.name for peer in peers]
         self.rounds: dict[str, Rounds] = {}
         self.failures: dict[str, dict[str, str]] = {}
@@ -161,7 +164,8 @@ class Results:
         failed = self.failures.get(case.name, {})
         baselines = {measure.baseline for measure in case.measures}
         best = best_peer(case.measures[0], first, self.names) if "peers" in baselines else None
-        peers = [p for p in self.peers if "peers" in baselines and best in (None, p.name)]
+        peers = [p for p in self.peers
+                 if "peers" in baselines and (self.repeats_all or best in (None, p.name))]
         servers = [HEARSAYD, *peers, *([ECHO] if "echo" in baselines else [])]
         return [server for server in servers if server.name not in failed]
 
@@ -300,6 +304,7 @@ def main() -> None:
                         help="size of the idle clusters (default %(default)s)")
     parser.add_argument("--nodes", type=int, default=Sizes().broadcast.nodes,
                         help="size of the broadcast case's cluster (default %(default)s)")
+    parser.add_argument("--all-peers", action="store_true", help="run every server in every round")
     parser.add_argument("--alone", action="store_true", help="run no other server than hearsayd")
     parser.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/performance.md")
     parser.add_argument("--log", type=pathlib.Path, default=BUILD / "bench-all.log")
@@ -318,7 +323,7 @@ def main() -> None:
     programs = [] if args.verb == "scaling" or args.alone else args.peer or PEER_PROGRAMS
     sizes = Sizes(members=args.members, broadcast=Sizes().broadcast._replace(nodes=args.nodes))
     results = Results([bench_runs.peer_server(program) for program in programs],
-                      TINY if args.tiny else sizes, args.log)
+                      TINY if args.tiny else sizes, args.log, args.all_peers)
     if args.verb == "scaling":
         scaling(int(args.names[0]) if args.names else 1000, args.rounds, results)
     elif args.verb == "grow":

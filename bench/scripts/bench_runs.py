@@ -208,9 +208,11 @@ def measure_broadcast(server: Server, size: int, messages: int, settle_s: float,
             figures[f"cpu_us_{length}"] = 1000 * (activity(nodes)[2] - cpu_ms) / receipts
             figures[f"copies_{length}"] = wire / receipts / length
         # With several publishers, a node's count would include what it relays for the others.
-        timed, before = max(messages // 200, 2), sent()
-        run = publish(f"--publishers 1 --subscribers {size} --rate 10 --messages {timed}")
-        figures.update(slowest_ms=run["reach_all_p99_us"] / 1000, sent=(sent() - before) / timed)
+        timed, before = max(3 * messages // 200, 2), sent()
+        run = publish(f"--publishers 1 --subscribers {size} --rate 20 --payload 100 "
+                      f"--messages {timed}")
+        figures.update(median_ms=run["reach_all_p50_us"] / 1000,
+                       slowest_ms=run["reach_all_p99_us"] / 1000, sent=(sent() - before) / timed)
     return figures
 
 

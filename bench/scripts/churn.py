@@ -40,9 +40,12 @@ class Fleet(Crowd):
                        "--dir", str(self.folder / str(i)), *key,
                        "--join", *(f"{host(seed)}:{PORT}" for seed in range(SEEDS))])
 
+    def id_of(self, i: int) -> str:
+        return str(call(i, "CLUSTER", "MYID"))
+
     def settle(self) -> None:
         self.wait_each(self.processes, lambda i: call(i, "PING"), "the members start")
-        ids = {call(i, "CLUSTER", "MYID") for i in self.processes}
+        ids = {self.id_of(i) for i in self.processes}
         self.wait_each(self.sample, lambda i: ids == {
             m[1] for m in call(i, "HEARSAY", "MEMBERS", "STATE", "ok")}, "the lists are true", 300)
 
@@ -70,7 +73,7 @@ class Fleet(Crowd):
         began = time.monotonic()
         for k in range(1, self.options.changes + 1):
             i = queue.popleft()
-            self.killed_at[call(i, "CLUSTER", "MYID")] = time.time()
+            self.killed_at[self.id_of(i)] = time.time()
             self.processes[i].kill()
             self.processes.pop(i).wait()
             shutil.rmtree(self.folder / str(i))

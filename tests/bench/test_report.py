@@ -1,5 +1,6 @@
 """bench/scripts/bench.py picks the right baseline, fills every row, and keeps partial results."""
 import pathlib
+import shutil
 import signal
 import subprocess
 import sys
@@ -49,6 +50,8 @@ class Rows(unittest.TestCase):
                          ["hearsayd", "A", "B", "echo server"])
         results.rounds[flood.name] = {"A": runs("cpu_us_each", 9), "B": runs("cpu_us_each", 8)}
         self.assertEqual([s.name for s in results.servers(flood)], ["hearsayd", "B", "echo server"])
+        results.repeats_all = True
+        self.assertIn("A", [s.name for s in results.servers(flood)])
 
     def test_skipped_gossip_and_wrong_replies_are_noted(self):
         run = {"entries_to_target_per_s": 100, "measured_s": 2, "entries_examined": 200}
@@ -104,6 +107,19 @@ class Program(unittest.TestCase):
         figures = bench.bench_runs.measure(bench.ECHO, case.load, self.page.with_name("log"))
         self.assertLess(0, figures["latency_p50_us"])
         self.assertLessEqual(figures["latency_p50_us"], figures["latency_p999_us"])
+
+    def test_fleets_are_measured_in_two_sizes_and_beside_serf(self):
+        for verb, sizes, row in (("sizes", ("100", "200"), "CPU, % of a core"),
+                                 ("serf", ("12",), "A lost host is detected, s")):
+            with self.subTest(verb):
+                if verb == "serf" and not (shutil.which("serf") and shutil.which("nft")):
+                    self.skipTest("serf or nft is not installed")
+                self.page.write_text(f"before\n<!-- {verb} -->old<!-- end {verb} -->\nafter\n")
+                subprocess.run([sys.executable, ROOT / "bench/scripts/fleets.py", verb, *sizes,
+                                "--tiny", "--rounds", "1", "--page", self.page, "--log",
+                                self.page.with_name("log")], check=True, timeout=200)
+                self.assertRegex(self.page.read_text(),
+                                 rf"(?s)\Abefore\n.*\| {row}( \| [\d.]+){{3}} \|.*\nafter\n\Z")
 
     def test_scaling_has_a_row_for_each_number_of_reactors(self):
         text = subprocess.check_output([*self.command, "scaling", "20"], text=True, timeout=120)
