@@ -9,7 +9,8 @@
 
 enum { SUMMARY_GAP_MS = 4000 }; /* as between a real member's summaries while changes keep coming */
 
-/* One member's changes take one link, so they keep their order. NULL if no relay is linked. */
+/* One member's changes take one link, so they keep their order. While the target joins, its seed
+ * stands in for the relays. NULL if there is no such link. */
 static struct link *relay_for(const struct fleet *f, uint32_t place)
 {
     for (uint32_t k = 0; k < RELAYS; k++) {
@@ -17,7 +18,11 @@ static struct link *relay_for(const struct fleet *f, uint32_t place)
         if (l != NULL && l->is_neighbour)
             return l;
     }
-    return NULL;
+    struct link *oldest = NULL;
+    for (struct link *l = LIST_FIRST(&f->links); l != NULL; l = LIST_NEXT(l, all))
+        if (l->is_neighbour && !l->is_closed && f->roster.members[l->place].fate == FATE_ALIVE)
+            oldest = l;
+    return oldest;
 }
 
 void neighbours_tell(struct fleet *f, const struct change *c)
