@@ -10,6 +10,9 @@ The patches named guard-* seed bugs into the guard. Their `run:` line gives the 
 guard's model test starts to look for the bug. That seed only saves time: if a change has shifted
 the random draws, a later seed finds the bug. Those named lease-* seed bugs into the lease, for the
 simulation of hosts. tests/models/lease.pml has the same bugs.
+
+The patches named bench-* seed bugs into hearsayd, which hearsay-bench has to find. They need a
+current build in ROOT/build.
 """
 import argparse
 import functools
@@ -113,7 +116,38 @@ class LeaseModel(Model):
                "tests/unit/failover/guard/guard_hosts*.c")
 
 
-MODELS = {"guard": GuardModel, "lease": LeaseModel}  # by the first word of a patch's name
+class Daemon:
+    """hearsayd as it was built. A patched object is linked before the libraries."""
+
+    module = "daemon"
+
+    def __init__(self, root: Path, work: Path, _pool: ThreadPool) -> None:
+        self.root, self.work, self.whole = root, work, root / "build/hearsayd"
+        shutil.rmtree(work, ignore_errors=True)
+        work.mkdir(parents=True)
+
+    def without(self, patch: Path) -> Path:
+        name = re.findall(r"^\+\+\+ b/(\S+)", patch.read_text(), re.MULTILINE)[0]
+        source, program = self.work / f"{patch.stem}.c", self.work / patch.stem
+        subprocess.run(["patch", "-s", "-f", "-o", source, self.root / name, patch], check=True)
+        subprocess.run(["cc", *FLAGS, f"-I{self.root}/include", f"-I{(self.root / name).parent}",
+                        "-c", source, "-o", f"{program}.o"], check=True)
+        link = subprocess.check_output(["ninja", "-t", "commands", "-s", "hearsayd"],
+                                       cwd=self.whole.parent, text=True)
+        link = link.replace("-o hearsayd", shlex.join([f"{program}.o", "-o", str(program)]))
+        subprocess.run(link, shell=True, cwd=self.whole.parent, check=True)
+        return program
+
+    def command(self, program: Path, options: list[str]) -> list[str | Path]:
+        servers = [f"{p} --port {{port}} --fleet test" for p in (program, self.whole)]
+        return [self.root / "build/hearsay-bench", *options, "--rounds", "1", "--compare", *servers]
+
+    def hunt(self, program: Path, options: list[str], _says: str) -> tuple[bool, str, list[str]]:
+        return (*run(self.command(program, options), self.root), options)
+
+
+# By the first word of a patch's name.
+MODELS = {"guard": GuardModel, "lease": LeaseModel, "bench": Daemon}
 
 
 def run(command, root):

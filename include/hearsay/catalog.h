@@ -1,9 +1,10 @@
-/* catalog.h - the service instances of all members, sorted for look-up.
+/* catalog.h - the service instances and the member names of a topology, sorted for look-up.
  *
- * DNS, the commands, the HTTP API and the health model all take an instance's state from here.
- * A catalog stays valid for every topology with the same version.
+ * DNS, the commands, the HTTP API, events and the health model all take an instance's state from
+ * here. A catalog belongs to its topology, and refers to members by their index there. The owner
+ * updates it in place before it publishes the topology, at a cost that depends on the changes.
  *
- * Threads: a catalog is immutable. Memory: one block; release it with hs_free().
+ * Threads: immutable while its topology is shared. Memory: hs_topo_destroy() frees it.
  */
 #ifndef HEARSAY_CATALOG_H
 #define HEARSAY_CATALOG_H
@@ -14,22 +15,7 @@
 /* The error while hs_topo.has_list is false. */
 #define HS_CATALOG_NO_LIST "this node does not have the cluster's member list yet"
 
-struct hs_instance {
-    struct hs_service service;
-    uint16_t node; /* an index into the topology's nodes */
-};
-
-/* Sorted by service name, address and port. Members that have left have no instances. */
-struct hs_catalog {
-    uint32_t n;
-    struct hs_instance v[];
-};
-
-/* Lists the service `name`, in any case, or all services if name is NULL. NULL: no memory. */
-struct hs_catalog *hs_catalog_create(const struct hs_topo *t, const char *name);
-/* Returns the first instance of the service with that lower-case name, and their number in *n. */
-const struct hs_instance *hs_catalog_find(const struct hs_catalog *c, const char *name,
-                                          uint32_t *n);
+enum { HS_CATALOG_ID_LEN = 12 }; /* a prefix of the node ID names a member, as names can repeat */
 
 /* Only HS_INSTANCE_PASSING gets traffic. If several states apply, the last in this list wins. */
 enum hs_instance_state {
@@ -37,22 +23,93 @@ enum hs_instance_state {
     HS_INSTANCE_FAILING,
     HS_INSTANCE_DRAINED,
     HS_INSTANCE_DOWN, /* the member is not in service */
+    /* Only in hs_instance.state: the check passes, but the member is held down as unstable. A hold
+     * never empties a service, so the instance counts as passing if no other instance does. */
+    HS_INSTANCE_RESERVE,
 };
+
+struct hs_instance {
+    uint16_t node; /* an index into the topology's nodes */
+    uint16_t port, result;
+    uint8_t state; /* read it with hs_instance_state() */
+    bool is_ipv6;
+    /* In network order, or 0 for none. With this copy, an A answer reads no member's entry. */
+    uint32_t ipv4;
+};
+
+struct hs_instances {
+    struct hs_instance *v;
+    uint32_t n, max;
+};
+
+/* A service exists while it has an instance. Members that have left have no instances. */
+struct hs_catalog_service {
+    struct hs_instances instances; /* sorted by address, port and node ID */
+    uint32_t passing_n, reserve_n; /* by hs_instance.state */
+    /* A hash of everything that is listed of its instances. Nodes that agree have equal digests. */
+    uint64_t digest;
+    uint64_t version; /* the serial of the topology in which the digest last changed */
+    char name[];
+};
+
+struct hs_catalog {
+    uint64_t version; /* the serial of the topology in which a service last changed or ended */
+    uint64_t flips_n; /* how often reserve instances have begun or ceased to count as passing */
+    struct hs_catalog_service **services; /* sorted by name */
+    uint32_t services_n;
+    struct hs_instances names; /* see hs_catalog_members() */
+};
+
+/* ---- reading. A topology without a catalog has no services. ---- */
+
+/* The service with this lower-case name, or NULL. */
+const struct hs_catalog_service *hs_catalog_find(const struct hs_topo *t, const char *name);
+/* The service `name`, in any case, or all services if name is NULL. Sets *n to their number. */
+const struct hs_catalog_service *const *hs_catalog_select(const struct hs_topo *t, const char *name,
+                                                          uint32_t *n);
+/* The members whose name or ID prefix is the lower-case `name`, sorted by address. Only their
+ * `node` and their address are valid. *exists also covers a name that ends with ".name". */
+const struct hs_instance *hs_catalog_members(const struct hs_topo *t, const char *name,
+                                             size_t name_n, uint32_t *n, bool *exists);
 
 static inline bool hs_catalog_is_in_service(const struct hs_topo_node *n)
 {
     return hs_topo_member_state(n) == HS_MEMBER_OK || n->is_held;
 }
 
-enum hs_instance_state hs_catalog_state(const struct hs_topo_node *n, const struct hs_service *s);
+static inline enum hs_instance_state hs_instance_state(const struct hs_catalog_service *s,
+                                                       const struct hs_instance *in)
+{
+    if (in->state != HS_INSTANCE_RESERVE)
+        return (enum hs_instance_state)in->state;
+    return s->passing_n == 0 ? HS_INSTANCE_PASSING : HS_INSTANCE_DOWN;
+}
+
+static inline uint32_t hs_catalog_passing(const struct hs_catalog_service *s)
+{
+    return s->passing_n > 0 ? s->passing_n : s->reserve_n;
+}
+
+/* hs_instance_state() for an entry in the service list of the member n of t. */
+enum hs_instance_state hs_catalog_state(const struct hs_topo *t, const struct hs_topo_node *n,
+                                        const struct hs_service *s);
 const char *hs_catalog_state_name(enum hs_instance_state state);
-/* Counts the passing instances among the n that start at `first`. */
-uint32_t hs_catalog_passing(const struct hs_topo *t, const struct hs_instance *first, uint32_t n);
 
 /* The address of a member's services. */
 static inline const char *hs_catalog_address(const struct hs_topo *t, uint32_t node)
 {
     return node == 0 && t->nodes[0].ip[0] == '\0' ? t->lone_ip : t->nodes[node].ip;
 }
+
+/* ---- writing ---- */
+
+/* Turns *c, the catalog of `before`, into the catalog of `after`. *c and `before` are NULL for the
+ * first catalog. `has_names` must be the same in every call. If out of memory, destroys *c, sets it
+ * to NULL and returns false. */
+bool hs_catalog_update(struct hs_catalog **c, const struct hs_topo *before,
+                       const struct hs_topo *after, bool has_names);
+/* NULL: no memory. */
+struct hs_catalog *hs_catalog_clone(const struct hs_catalog *c);
+void hs_catalog_destroy(struct hs_catalog *c);
 
 #endif

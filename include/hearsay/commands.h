@@ -105,7 +105,6 @@ struct hs_commands_health {
     struct hs_monitor_status monitor;
     struct hs_health_guard guard;
     struct hs_health_agent agent;
-    struct hs_catalog *catalog;
     struct hs_health_server *servers;
     struct hs_health_member *members;
     struct hs_guard_io_crash crashes[HS_GUARD_IO_CRASHES_MAX];

@@ -427,6 +427,26 @@ void hs_core_topology(const struct hs_core *c, struct hs_now now, struct hs_topo
  * at its current version. */
 void hs_core_topology_again(const struct hs_core *c, struct hs_now now, struct hs_topo *t);
 
+/* Where a fleet's nodes lie in its snapshots. Starts zeroed, and belongs to one core. */
+struct hs_core_places {
+    uint32_t n, refresh_ix;
+    hs_mono refreshed_at;
+    uint16_t place[HS_NODES_MAX]; /* by node; valid if `node` points back */
+    uint16_t node[HS_NODES_MAX];  /* by place */
+    uint8_t marks[HS_NODES_MAX];  /* by place */
+};
+
+/* Whether the next two functions apply: in a fleet without slots. */
+bool hs_core_has_places(const struct hs_core *c);
+/* Like hs_core_topology(), but nodes keep their places from the last call of either function. */
+void hs_core_topology_placed(struct hs_core *c, struct hs_now now, struct hs_core_places *v,
+                             struct hs_topo *t);
+/* Updates t, which has the nodes of that last call, at a cost that depends on the changes. The
+ * unversioned fields of other nodes may be a second old. Returns false if t lacks room or too much
+ * has changed. The caller must then use hs_core_topology_placed(). */
+bool hs_core_topology_patch(struct hs_core *c, struct hs_now now, struct hs_core_places *v,
+                            struct hs_topo *t);
+
 /* The topology to write to nodes.conf. A fleet member saves only itself and a few contacts. t has
  * room for hs_core_topo_need(), and for HS_CONTACTS_MAX further nodes. */
 enum { HS_CONTACTS_MAX = 32 };

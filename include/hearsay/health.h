@@ -66,9 +66,8 @@ struct hs_health_agent {
 };
 
 struct hs_health_facts {
-    const struct hs_topo *topo;       /* the monitored cluster, or else this node's own */
-    const struct hs_catalog *catalog; /* the services in `topo`; NULL if unknown */
-    const char *cluster_name;         /* for display; NULL or "" for none */
+    const struct hs_topo *topo; /* the monitored cluster, or else this node's own */
+    const char *cluster_name;   /* for display; NULL or "" for none */
     int64_t node_timeout_ms;
     bool expects_slots; /* this node is a guard or a sidecar */
     bool owes_list;     /* this node serves DNS and should have the member list by now */

@@ -62,6 +62,13 @@ struct hs_published {
     uint64_t version;   /* increases with every publication, even if only times changed */
 };
 
+/* Whether the publishing thread has stalled, so that service discovery must not trust the snapshot.
+ * That thread publishes every second while dns-port or metrics-port is set. */
+static inline bool hs_published_is_stale(const struct hs_published *p, hs_mono now)
+{
+    return now.ms - p->published_ms > 5000;
+}
+
 /* The destructor to pass to hs_snapshot_create(). */
 void hs_published_destroy(void *p);
 /* Takes a reference that outlives the read section. Call it inside the section. Drop the reference

@@ -3,7 +3,8 @@
  * hs_core_topology() and the nodes.conf parser produce topologies.
  *
  * Threads: a topology is immutable while it is shared, so any number of threads may read it.
- * Memory:  hs_topo_create() allocates a single block, which includes the strings.
+ * Memory:  hs_topo_create() allocates a single block, which includes the strings. A topology
+ *          owns its catalog.
  */
 #ifndef HEARSAY_TOPO_H
 #define HEARSAY_TOPO_H
@@ -14,6 +15,8 @@
 enum { HS_TOPO_FOREIGN_MAX = 32, HS_TOPO_SECOND_MAX = 32, HS_TOPO_ACCUSERS = 4 };
 
 #define HS_TOPO_NONE UINT16_MAX /* no node: an unowned slot, an unknown master */
+
+struct hs_catalog;
 
 struct hs_topo_accuser {
     uint16_t node;
@@ -187,7 +190,44 @@ struct hs_topo {
     struct hs_topo_stream last_stream; /* in nodes.conf after a clean stop only; otherwise zeros */
     char *strings;                     /* the block's string area */
     uint32_t strings_n, strings_max;
+    struct hs_catalog *catalog; /* catalog.h; NULL unless a published node needs it */
+    uint64_t serial;            /* counts the owner's snapshots from 1; 0 in other topologies */
+    uint64_t base_serial;       /* of the snapshot before this one */
+    /* A patch differs from the snapshot before it only in the nodes that `changed` lists. That list
+     * includes the indexes that have become vacant. Only a fleet without slots has patches. */
+    bool is_patch;
+    uint16_t *changed;
+    uint32_t changed_n;
 };
+
+/* The indexes at which two topologies may have different nodes. */
+struct hs_topo_changes {
+    const uint16_t *nodes; /* NULL: all indexes below n */
+    uint32_t n;
+};
+
+/* `before` may be NULL. */
+static inline struct hs_topo_changes hs_topo_changes(const struct hs_topo *before,
+                                                     const struct hs_topo *after)
+{
+    if (before != NULL && after->is_patch && after->base_serial == before->serial)
+        return (struct hs_topo_changes){after->changed, after->changed_n};
+    bool has_shrunk = before != NULL && before->nodes_n > after->nodes_n;
+    return (struct hs_topo_changes){NULL, has_shrunk ? before->nodes_n : after->nodes_n};
+}
+
+static inline uint32_t hs_topo_changed(struct hs_topo_changes changes, uint32_t i)
+{
+    return changes.nodes != NULL ? changes.nodes[i] : i;
+}
+
+/* Gives `to` the nodes of `from`, as the basis of a patch. `to` must have room for them. */
+void hs_topo_follow(struct hs_topo *to, const struct hs_topo *from);
+enum { HS_TOPO_NODE_TEXTS_MAX = 2304 }; /* bytes of one node in the string area */
+/* The node n has replaced `old`, and its texts start at the offset strings_n. Frees those texts
+ * that `old` has too. */
+void hs_topo_reuse_texts(struct hs_topo *t, struct hs_topo_node *n, struct hs_topo_node old,
+                         uint32_t strings_n);
 
 /* Allocates a zeroed topology with unowned slots. open_max limits the migrating or importing slots,
  * and strings_max is in bytes. Returns NULL if out of memory. */

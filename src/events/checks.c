@@ -126,7 +126,7 @@ static bool settles_epochs(const struct hs_topo_node *n)
 static void check_epochs(struct hs_events *w, const struct look *k)
 {
     const struct hs_topo *t = k->new;
-    events_clear_buckets(w, t);
+    events_clear_buckets(w, t->nodes_n);
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         const struct hs_topo_node *n = &t->nodes[i];
         if (!settles_epochs(n))
@@ -153,7 +153,7 @@ static bool same_address(const struct hs_topo_node *a, const struct hs_topo_node
 static void check_addresses(struct hs_events *w, const struct look *k)
 {
     const struct hs_topo *t = k->new;
-    events_clear_buckets(w, t);
+    events_clear_buckets(w, t->nodes_n);
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         const struct hs_topo_node *n = &t->nodes[i];
         if (!is_member(n) || (n->flags & HS_NODE_NOADDR) != 0 || n->ip[0] == '\0')

@@ -3,6 +3,8 @@
  */
 #include "events_int.h"
 
+#include "hearsay/catalog.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -14,9 +16,9 @@ uint64_t events_hash(const void *p, size_t n, uint64_t seed)
     return h ^ h >> 29;
 }
 
-void events_clear_buckets(struct hs_events *w, const struct hs_topo *t)
+void events_clear_buckets(struct hs_events *w, uint32_t n)
 {
-    for (w->buckets_n = 16; w->buckets_n < 2 * t->nodes_n;)
+    for (w->buckets_n = 16; w->buckets_n < 2 * n;)
         w->buckets_n *= 2;
     memset(w->buckets, 0, w->buckets_n * sizeof(w->buckets[0]));
 }
@@ -32,32 +34,41 @@ static uint16_t *bucket_of(struct hs_events *w, const struct hs_topo *t,
     return &w->buckets[at];
 }
 
-/* Nodes keep their places until one leaves, so usually no node has to be looked up. */
-static uint32_t count_unmoved(const struct look *k)
+static uint64_t flips_of(const struct hs_topo *t)
 {
-    uint32_t n = 0;
-    while (n < k->old->nodes_n &&
-           n < k->new->nodes_n &&memcmp(&k->old->nodes[n].id, &k->new->nodes[n].id, HS_ID_LEN) == 0)
-        n++;
-    return n;
+    return t->catalog != NULL ? t->catalog->flips_n : 0;
 }
 
+/* A flip changes the instances of members that have not changed themselves. */
+static struct hs_topo_changes changes_of(const struct look *k)
+{
+    if (flips_of(k->old) == flips_of(k->new))
+        return hs_topo_changes(k->old, k->new);
+    uint32_t old_n = k->old->nodes_n, new_n = k->new->nodes_n;
+    return (struct hs_topo_changes){NULL, old_n > new_n ? old_n : new_n};
+}
+
+static bool has_member(const struct hs_topo *t, uint32_t ix)
+{
+    return ix < t->nodes_n && is_member(&t->nodes[ix]);
+}
+
+/* Most nodes keep their places, so only the others are looked up. */
 void events_match(struct hs_events *w, const struct look *k)
 {
-    uint32_t unmoved_n = count_unmoved(k);
-    for (uint32_t i = 0; i < unmoved_n; i++) {
-        bool stays = is_member(&k->old->nodes[i]) && is_member(&k->new->nodes[i]);
+    struct hs_topo_changes changes = changes_of(k);
+    events_clear_buckets(w, changes.n);
+    for (uint32_t c = 0; c < changes.n; c++) {
+        uint32_t i = hs_topo_changed(changes, c);
+        bool stays = has_member(k->old, i) && has_member(k->new, i) &&
+                     memcmp(&k->old->nodes[i].id, &k->new->nodes[i].id, HS_ID_LEN) == 0;
         w->was[i] = w->is[i] = stays ? (uint16_t)i : HS_TOPO_NONE;
-    }
-    events_clear_buckets(w, k->old);
-    for (uint32_t i = unmoved_n; i < k->old->nodes_n; i++) {
-        w->is[i] = HS_TOPO_NONE;
-        if (is_member(&k->old->nodes[i]))
+        if (!stays && has_member(k->old, i))
             *bucket_of(w, k->old, &k->old->nodes[i].id) = (uint16_t)(i + 1);
     }
-    for (uint32_t i = unmoved_n; i < k->new->nodes_n; i++) {
-        w->was[i] = HS_TOPO_NONE;
-        if (!is_member(&k->new->nodes[i]))
+    for (uint32_t c = 0; c < changes.n; c++) {
+        uint32_t i = hs_topo_changed(changes, c);
+        if (!has_member(k->new, i) || w->was[i] != HS_TOPO_NONE)
             continue;
         uint16_t found = *bucket_of(w, k->old, &k->new->nodes[i].id);
         if (found == 0)
@@ -90,22 +101,22 @@ static void tags(struct hs_events *w, const char *before, const struct hs_topo_n
     events_tell(w, &l);
 }
 
-static void came(struct hs_events *w, const struct hs_topo *t, const struct hs_topo_node *n)
+static void came(struct hs_events *w, const struct look *k, const struct hs_topo_node *n)
 {
     struct line l;
     begin(&l, HS_EVENTS_NODE, n);
-    line_id(&l, "master", master_id(t, n));
+    line_id(&l, "master", master_id(k->new, n));
     events_tell(w, &l);
     tags(w, "", n);
-    events_services(w, NULL, n);
+    events_services(w, k, NULL, n);
 }
 
-static void went(struct hs_events *w, const struct hs_topo *t, const struct hs_topo_node *n)
+static void went(struct hs_events *w, const struct look *k, const struct hs_topo_node *n)
 {
     struct line l;
-    events_services(w, n, NULL);
+    events_services(w, k, n, NULL);
     begin(&l, HS_EVENTS_NODE_GONE, n);
-    line_id(&l, "master", master_id(t, n));
+    line_id(&l, "master", master_id(k->old, n));
     line_int(&l, "slots", n->slots_n);
     events_tell(w, &l);
 }
@@ -274,19 +285,21 @@ static void compare(struct hs_events *w, const struct look *k, const struct hs_t
     health(w, k, o, n);
     role(w, k, o, n);
     epoch(w, o, n);
-    events_services(w, o, n);
+    events_services(w, k, o, n);
 }
 
 /* Nodes have the same places in both, and only their links and is_held may differ. */
 void events_moving(struct hs_events *w, const struct look *k)
 {
     HS_ASSERT(k->old->nodes_n == k->new->nodes_n);
-    for (uint32_t i = 0; i < k->new->nodes_n; i++) {
+    struct hs_topo_changes changes = changes_of(k);
+    for (uint32_t c = 0; c < changes.n; c++) {
+        uint32_t i = hs_topo_changed(changes, c);
         const struct hs_topo_node *o = &k->old->nodes[i], *n = &k->new->nodes[i];
         if (is_member(n))
             links(w, k, o, n);
-        if (o->is_held != n->is_held)
-            events_services(w, o, n);
+        if (o->is_held != n->is_held || n->is_unstable)
+            events_services(w, k, o, n);
     }
 }
 
@@ -315,18 +328,22 @@ static void state(struct hs_events *w, const struct hs_topo *o, const struct hs_
 
 void events_diff(struct hs_events *w, const struct look *k)
 {
-    for (uint32_t i = 0; i < k->new->nodes_n; i++) {
-        const struct hs_topo_node *n = &k->new->nodes[i];
-        if (!is_member(n))
+    struct hs_topo_changes changes = changes_of(k);
+    for (uint32_t c = 0; c < changes.n; c++) {
+        uint32_t i = hs_topo_changed(changes, c);
+        if (!has_member(k->new, i))
             continue;
         if (w->was[i] == HS_TOPO_NONE)
-            came(w, k->new, n);
+            came(w, k, &k->new->nodes[i]);
         else
-            compare(w, k, &k->old->nodes[w->was[i]], n);
+            compare(w, k, &k->old->nodes[w->was[i]], &k->new->nodes[i]);
     }
-    events_moves(w, k);
-    for (uint32_t i = 0; i < k->old->nodes_n; i++)
-        if (w->is[i] == HS_TOPO_NONE && is_member(&k->old->nodes[i]))
-            went(w, k->old, &k->old->nodes[i]);
+    if (changes.nodes == NULL) /* a patch has no slots */
+        events_moves(w, k);
+    for (uint32_t c = 0; c < changes.n; c++) {
+        uint32_t i = hs_topo_changed(changes, c);
+        if (has_member(k->old, i) && w->is[i] == HS_TOPO_NONE)
+            went(w, k, &k->old->nodes[i]);
+    }
     state(w, k->old, k->new);
 }

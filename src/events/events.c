@@ -125,6 +125,11 @@ void events_look(struct hs_events *w, const struct look *k)
         events_match(w, k);
         events_diff(w, k);
     }
+    /* That search visits every node, so the patches of a large fleet share it. */
+    if (k->new->is_patch && k->new->nodes_n > EVENTS_CHECK_NODES_MIN && k->old != NULL &&
+        k->old->clones_n == k->new->clones_n && k->now.mono.ms < w->check_ms)
+        return;
+    w->check_ms = k->now.mono.ms + k->new->nodes_n / EVENTS_CHECK_NODES_PER_MS;
     events_check(w, k);
 }
 
@@ -210,12 +215,14 @@ static void take_a_look(struct hs_events *w)
     const struct hs_published *cluster = w->conf.monitored != NULL ? monitored : own;
     if (own != NULL && cluster != NULL)
         compare(w, own, cluster);
+    /* A fleet's next snapshot waits for this thread, and its owner sets the pace. */
+    int64_t pace = cluster != NULL && cluster->topo->is_fleet ? 0 : EVENTS_PACE;
     hs_published_drop(own);
     hs_published_drop(monitored);
     wake_listeners(w);
     int64_t to = clock_ms();
     /* A second without a core must not cost twenty without events. */
-    w->next_ms = to + EVENTS_PACE * (hs_clock_cpu_ns() - cpu_from) / 1000000;
+    w->next_ms = to + pace * (hs_clock_cpu_ns() - cpu_from) / 1000000;
     if ((uint64_t)(to - from) > atomic_load(&w->counters[EVENTS_look_ms_max]))
         atomic_store(&w->counters[EVENTS_look_ms_max], (uint64_t)(to - from));
 }

@@ -11,13 +11,15 @@
 #include "hearsay/topo.h"
 
 enum {
-    EVENTS_CONDITIONS_MAX = 256, /* at one time; one more is not told, counted */
-    EVENTS_MOVES_MAX = 128,      /* +slots of one look; what is beyond is told as one sum */
-    EVENTS_LINES_BURST = 32,     /* log lines at once, since peers can provoke them */
-    EVENTS_LINES_PER_S = 10,     /* and per second after that */
-    EVENTS_PACE = 20,            /* a look costs a twentieth of the time at most */
-    EVENTS_REST_MS = 60 * 1000,  /* the owner wakes it before */
-    EVENTS_ENDED_MAX = 256,      /* ends of connections that are remembered; the oldest give way */
+    EVENTS_CONDITIONS_MAX = 256,   /* at one time; one more is not told, counted */
+    EVENTS_MOVES_MAX = 128,        /* +slots of one look; what is beyond is told as one sum */
+    EVENTS_LINES_BURST = 32,       /* log lines at once, since peers can provoke them */
+    EVENTS_LINES_PER_S = 10,       /* and per second after that */
+    EVENTS_PACE = 20,              /* a look costs a twentieth of the time at most */
+    EVENTS_CHECK_NODES_PER_MS = 4, /* the pause between searches for conditions in a fleet */
+    EVENTS_CHECK_NODES_MIN = 512,  /* a smaller fleet is searched in every look */
+    EVENTS_REST_MS = 60 * 1000,    /* the owner wakes it before */
+    EVENTS_ENDED_MAX = 256, /* ends of connections that are remembered; the oldest give way */
 };
 
 /* ---- table.c ---- */
@@ -134,8 +136,9 @@ struct hs_events {
     uint64_t looked_at;              /* publications() at the last look */
     uint64_t announced;              /* the newest event that listeners were woken for */
     int64_t next_ms;                 /* no look before */
-    uint64_t sound;                  /* version + 1 of the last view that had none of the
-                                        conditions which only a new version can bring; or 0 */
+    int64_t check_ms; /* no search for conditions before this time, if the view is a patch */
+    uint64_t sound;   /* version + 1 of the last view that had none of the
+                         conditions which only a new version can bring; or 0 */
     /* Of the look under way. */
     uint16_t *was;     /* index in new -> in old, or HS_TOPO_NONE */
     uint16_t *is;      /* and back */
@@ -174,11 +177,11 @@ void events_moves(struct hs_events *w, const struct look *k);
 /* Of two views of one version. */
 void events_moving(struct hs_events *w, const struct look *k);
 /* services.c. Compares the old and the new entry of one node; either may be NULL. */
-void events_services(struct hs_events *w, const struct hs_topo_node *o,
+void events_services(struct hs_events *w, const struct look *k, const struct hs_topo_node *o,
                      const struct hs_topo_node *n);
-/* Empties w->buckets, and sizes it for the nodes of t. */
-void events_clear_buckets(struct hs_events *w, const struct hs_topo *t);
-/* Fills w->was and w->is. */
+/* Empties w->buckets, and sizes it for n nodes. */
+void events_clear_buckets(struct hs_events *w, uint32_t n);
+/* Fills w->was and w->is, at least for the nodes that may have changed. */
 void events_match(struct hs_events *w, const struct look *k);
 
 /* conditions.c, checks.c */

@@ -3,7 +3,6 @@
 
 void health_judge_services(struct assessment *a)
 {
-    const struct hs_catalog *c = a->facts->catalog;
     const struct hs_topo *t = a->topo;
     if (a->facts->owes_list && !t->has_list)
         health_add(a, HS_HEALTH_NO_LIST, NULL, "Check the seeds and the network of this host",
@@ -14,10 +13,11 @@ void health_judge_services(struct assessment *a)
             "this node is cut off from most members, and keeps %u silent member%s in service "
             "until service-hold-time ends",
             t->held_n, health_plural(t->held_n));
-    for (uint32_t i = 0, n; c != NULL && i < c->n; i += n) {
-        const struct hs_instance *first = hs_catalog_find(c, c->v[i].service.name, &n);
-        if (hs_catalog_passing(t, first, n) == 0)
+    uint32_t n;
+    const struct hs_catalog_service *const *all = hs_catalog_select(t, NULL, &n);
+    for (uint32_t i = 0; t->has_list && i < n; i++)
+        if (hs_catalog_passing(all[i]) == 0)
             health_add(a, HS_HEALTH_SERVICE_DOWN, NULL, "'hearsayctl services' shows the causes",
-                       "the service %s has no passing instance (0 of %u)", first->service.name, n);
-    }
+                       "the service %s has no passing instance (0 of %u)", all[i]->name,
+                       all[i]->instances.n);
 }

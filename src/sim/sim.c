@@ -154,6 +154,7 @@ void hs_sim_destroy(struct hs_sim *s)
     hs_free(s->fleet_ids);
     hs_free(s->steadiness.hosts);
     hs_free(s->id_keys);
+    patches_destroy(s);
     hs_topo_destroy(s->scratch);
     hs_free(s->samples);
     hs_free(s->killed);

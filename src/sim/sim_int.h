@@ -241,6 +241,7 @@ struct hs_sim {
     struct hs_node_id *id_keys;
     uint32_t ids_mask;
     struct identities known;
+    struct patches *patches;
     struct fleet_id *fleet_ids;
     struct rule rules[RULES_MAX];
     uint32_t rules_n;
@@ -370,6 +371,10 @@ uint32_t view_master_of(struct hs_sim *s, uint32_t i);
 bool view_is_master(struct hs_sim *s, uint32_t i);
 uint32_t view_flags(struct hs_sim *s, uint32_t by, uint32_t about);
 uint32_t view_known(const struct hs_sim *s, uint32_t i);
+
+/* patches.c */
+void patches_check(struct hs_sim *s, uint32_t i);
+void patches_destroy(struct hs_sim *s);
 
 /* tags.c */
 bool tags_command(const struct words *w, uint32_t at, struct hs_cmd *cmd, char text[HS_TAGS_SIZE]);

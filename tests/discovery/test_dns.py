@@ -36,6 +36,16 @@ class Dns(DiscoveryCase):
                 f"{WEB} +edns=1 +noednsnegotiation": "BADVERS"}.items():
             self.assertEqual(status(node, *query.split()), code, query)
 
+    def test_the_apex_names_this_node_and_errors_keep_edns(self):
+        node = self.member(1)
+        own = node.call("CLUSTER", "MYID")[:12] + ".node.hearsay."
+        self.becomes(lambda: answers(node, "hearsay", "NS"), [own])
+        self.assertEqual(answers(node, own), hosts(1))
+        self.assertEqual(answers(node, "hearsay", "SOA"),
+                         [f"{own} hostmaster.hearsay. 1 3600 600 86400 0"])
+        for option, code in ("+opcode=update", "NOTIMP"), ("+header-only", "FORMERR"):
+            self.assertRegex(dig(host(1), "hearsay", option), f"(?s){code}.*EDNS: version: 0")
+
     def test_ipv6_another_domain_and_wildcard_addresses(self):
         node = self.member(1, *SERVES, "--cluster-announce-ip", "::1",
                            "--dns-domain", "Dc.Example.", "--dns-bind", "0.0.0.0", "::")

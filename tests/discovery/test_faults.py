@@ -5,6 +5,7 @@ import subprocess
 import urllib.error
 
 from discovery_case import (WEB, DiscoveryCase, answers, api, ctl, hosts, main, status)
+from daemon import StoppedThread
 
 SERVES = ("--service", "web", 80, "none")
 
@@ -80,6 +81,17 @@ class Faults(DiscoveryCase):
         self.resolves(seed)
         node.call("CLUSTER", "RESET", "HARD")
         self.assertEqual(status(node, WEB), "SERVFAIL")
+
+    def test_dns_and_http_give_no_list_while_the_owner_hangs(self):
+        node = self.member(1, *SERVES)
+        self.resolves(node, 1)
+        with StoppedThread(node, "owner"):
+            self.becomes(lambda: status(node, WEB), "SERVFAIL")
+            for path in "services", "prometheus-sd":
+                with self.assertRaisesRegex(urllib.error.HTTPError, "503"):
+                    api(node, path)
+        self.resolves(node, 1)
+        self.assertEqual(len(api(node, "services")), 1)
 
     def test_the_last_third_answers_and_spreads_changes_without_the_seed(self):
         *victims, node, other = [self.member(i, *SERVES) for i in range(1, 7)]

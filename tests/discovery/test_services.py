@@ -108,10 +108,22 @@ class Services(DiscoveryCase):
             self.assertEqual(len(api(node, path, **login)), 2)
             self.assertEqual(api(node, path + "?service=other", **login), [])
         labels = dict(service="web", state="failing", member="m1", tag_a_b='"2',
+                      exact_tag_a_2eb="1", exact_tag_a_5fb='"2',
                       id=node.call("CLUSTER", "MYID"))
         self.assertEqual(api(node, "prometheus-sd?service=WEB", **login), [{
             "targets": [f"{host(1)}:1"],
             "labels": {f"__meta_hearsay_{key}": value for key, value in labels.items()}}])
+
+    def test_a_poll_gets_the_list_only_after_a_change_of_its_service(self):
+        node = self.member(1, "--service", "web", 1, "none")
+        self.becomes(lambda: instances(node), {"web:1": "passing"})
+        digest, listed = node.call("HEARSAY", "SERVICES", "web", "UNLESS", "")
+        self.assertEqual(listed, node.call("HEARSAY", "SERVICES", "web"))
+        self.member(2, "--service", "db", 2, "none")
+        self.becomes(lambda: len(instances(node)), 2)
+        self.assertEqual(node.call("HEARSAY", "SERVICES", "web", "UNLESS", digest), [digest])
+        node.call("HEARSAY", "DRAIN")
+        self.assertIn("drained", node.call("HEARSAY", "SERVICES", "web", "UNLESS", digest)[1][0])
 
 
 if __name__ == "__main__":

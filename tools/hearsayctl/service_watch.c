@@ -1,8 +1,9 @@
 /* service_watch.c - the watch command: runs a handler with a service's passing instances.
  *
- * The command polls the whole list and compares it with the list that the handler last accepted.
- * No change can be missed that way, and changes during a run are merged into the next run. Without
- * a list from the node, the handler does not run.
+ * The command polls the service's digest, and gets the list only if the digest has changed. It
+ * compares that list with the list that the handler last accepted. No change can be missed that
+ * way, and changes during a run are merged into the next run. Without a list from the node, the
+ * handler does not run.
  */
 #include "membership.h"
 
@@ -30,6 +31,8 @@ struct watcher {
     uint32_t connects_n; /* each attempt uses the next address */
     bool is_connected;
     bool is_waiting;            /* the user has been told that there is no list */
+    bool lacks_digests;         /* the node is older than UNLESS, and sends the list every time */
+    char digest[32];            /* of `last` */
     char *last;                 /* the input of the last run, or NULL */
     int64_t retry_at, retry_ms; /* retry_ms is 0 if the last run succeeded */
 };
@@ -58,6 +61,32 @@ static bool is_temporary(const struct hs_reply *reply)
            hs_reply_starts(reply, "ERR out of memory");
 }
 
+static int call(struct watcher *w, struct hs_reply *reply)
+{
+    struct hs_remote *r = &w->server.remote;
+    const char *name = w->options->args[0];
+    if (!w->is_connected)
+        w->lacks_digests = false;
+    if (!w->lacks_digests) {
+        int err = HS_REMOTE_CALL(r, reply, "HEARSAY", "SERVICES", name, "UNLESS", w->digest);
+        w->lacks_digests = err == 0 && hs_reply_starts(reply, "ERR wrong number of arguments");
+        if (!w->lacks_digests)
+            return err;
+    }
+    w->digest[0] = '\0';
+    return HS_REMOTE_CALL(r, reply, "HEARSAY", "SERVICES", name);
+}
+
+/* Leaves only the list in the reply. False if the reply has none, because nothing has changed. */
+static bool take_digest(struct watcher *w, struct hs_reply *reply)
+{
+    struct hs_reply rest = *reply, digest;
+    if (w->lacks_digests || !hs_reply_shift(&rest, &digest))
+        return true;
+    snprintf(w->digest, sizeof(w->digest), "%.*s", REPLY_TEXT(digest));
+    return hs_reply_shift(&rest, reply) || w->last == NULL;
+}
+
 /* False if the node has no list now. An error that needs the operator ends the program. */
 static bool ask(struct watcher *w, struct hs_reply *list)
 {
@@ -70,7 +99,7 @@ static bool ask(struct watcher *w, struct hs_reply *list)
         err = hs_remote_auth(&s->remote, o->user, o->password, list);
     if (err == 0 && !is_temporary(list)) {
         server_require_login(s, o, list);
-        err = HS_REMOTE_CALL(&s->remote, list, "HEARSAY", "SERVICES", o->args[0]);
+        err = call(w, list);
     }
     w->is_connected = err == 0 && !is_temporary(list);
     if (!w->is_connected) {
@@ -180,12 +209,14 @@ enum exit_status run_service_watch(const struct options *o)
     for (;;) {
         while (!ask(&w, &list))
             sleep_ms(RECONNECT_MS);
-        char *input = render(list);
-        if (w.last == NULL || strcmp(input, w.last) != 0 ||
+        char *input = take_digest(&w, &list) ? render(list) : w.last;
+        bool is_new = input != w.last;
+        if (w.last == NULL || (is_new && strcmp(input, w.last) != 0) ||
             (w.retry_ms > 0 && hs_clock().mono.ms >= w.retry_at))
             run_handler(&w, input);
-        free(w.last);
+        if (is_new)
+            free(w.last);
         w.last = input;
-        sleep_ms(INTERVAL_MS + (int)(strlen(input) / POLL_BYTES_PER_MS));
+        sleep_ms(INTERVAL_MS + (is_new ? (int)(strlen(input) / POLL_BYTES_PER_MS) : 0));
     }
 }

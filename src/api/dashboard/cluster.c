@@ -127,7 +127,7 @@ static void put_node(struct hs_dashboard_text *out, const struct view *v, uint16
     put_flags(out, n->flags);
     if (hs_topo_tags(n)[0] != '\0')
         json_put_tags(out, n);
-    dashboard_put_node_services(out, n);
+    dashboard_put_node_services(out, v->topo, n);
     json_put_number(out, "epoch", (int64_t)hs_topo_epoch(v->topo, ix));
     put_doubts(out, v, n);
     if (v->topo->is_monitored && n->link_to_ms == 0)

@@ -22,7 +22,8 @@ void json_put_address(struct hs_dashboard_text *out, const struct hs_topo_node *
 void json_put_tags(struct hs_dashboard_text *out, const struct hs_topo_node *n);
 
 /* services.c. Writes nothing for a node without services. */
-void dashboard_put_node_services(struct hs_dashboard_text *out, const struct hs_topo_node *n);
+void dashboard_put_node_services(struct hs_dashboard_text *out, const struct hs_topo *t,
+                                 const struct hs_topo_node *n);
 
 /* health.c. The keys that come from about->facts and about->report: of the cluster, of a node. */
 void dashboard_put_health(struct hs_dashboard_text *out, const struct hs_dashboard_about *about);

@@ -9,22 +9,18 @@
 
 #define LABEL "__meta_hearsay_"
 
-static const char *state_of(const struct hs_topo_node *n, const struct hs_service *s)
-{
-    return hs_catalog_state_name(hs_catalog_state(n, s));
-}
-
-static void put_service(struct hs_dashboard_text *out, const struct hs_topo_node *n,
-                        const struct hs_service *s)
+static void put_service(struct hs_dashboard_text *out, const char *name, uint16_t port,
+                        enum hs_instance_state state, uint16_t result)
 {
     char buf[HS_CHECK_ERROR_SIZE];
-    json_put_text(out, "service", s->name);
-    json_put_number(out, "port", s->port);
-    json_put_text(out, "state", state_of(n, s));
-    json_put_text(out, "error", hs_services_error(s->result, buf));
+    json_put_text(out, "service", name);
+    json_put_number(out, "port", port);
+    json_put_text(out, "state", hs_catalog_state_name(state));
+    json_put_text(out, "error", hs_services_error(result, buf));
 }
 
-void dashboard_put_node_services(struct hs_dashboard_text *out, const struct hs_topo_node *n)
+void dashboard_put_node_services(struct hs_dashboard_text *out, const struct hs_topo *t,
+                                 const struct hs_topo_node *n)
 {
     const char *at = hs_topo_services(n);
     if (at[0] == '\0')
@@ -33,22 +29,58 @@ void dashboard_put_node_services(struct hs_dashboard_text *out, const struct hs_
     json_open(out, '[');
     for (struct hs_service s; hs_services_next(&at, &s);) {
         json_open(out, '{');
-        put_service(out, n, &s);
+        put_service(out, s.name, s.port, hs_catalog_state(t, n, &s), s.result);
         json_close(out, '}');
     }
     json_close(out, ']');
 }
 
 static void put_instance(struct hs_dashboard_text *out, const struct hs_topo *t,
-                         const struct hs_instance *in)
+                         const struct hs_catalog_service *s, const struct hs_instance *in)
 {
     const struct hs_topo_node *n = &t->nodes[in->node];
-    put_service(out, n, &in->service);
+    put_service(out, s->name, in->port, hs_instance_state(s, in), in->result);
     json_put_text(out, "member", n->nodename);
     json_key(out, "id");
     json_id(out, &n->id);
     json_put_text(out, "address", hs_catalog_address(t, in->node));
     json_put_tags(out, n);
+}
+
+static char label_char(char c)
+{
+    return isalnum((unsigned char)c) ? c : '_';
+}
+
+static bool shares_label(const char *tags, const struct hs_tag *tag)
+{
+    for (struct hs_tag other; hs_tags_next(&tags, &other);) {
+        size_t i = 0;
+        while (other.key_n == tag->key_n && i < tag->key_n &&
+               label_char(other.key[i]) == label_char(tag->key[i]))
+            i++;
+        if (i == tag->key_n && other.key != tag->key)
+            return true;
+    }
+    return false;
+}
+
+/* Keys that share a label also get a label each, with their punctuation in hexadecimal. */
+static void put_exact_labels(struct hs_dashboard_text *out, const char *tags)
+{
+    enum { KEY_SIZE = sizeof(LABEL "exact_tag_") + 3 * (size_t)HS_TAGS_BYTES_MAX };
+    char key[KEY_SIZE];
+    struct hs_tag tag;
+    for (const char *at = tags; hs_tags_next(&at, &tag);) {
+        if (!shares_label(tags, &tag))
+            continue;
+        size_t n = (size_t)snprintf(key, sizeof(key), LABEL "exact_tag_");
+        for (size_t i = 0; i < tag.key_n; i++)
+            n += (size_t)snprintf(key + n, sizeof(key) - n,
+                                  isalnum((unsigned char)tag.key[i]) ? "%c" : "_%02x", tag.key[i]);
+        json_key(out, key);
+        json_text(out, tag.value, tag.value_n);
+    }
 }
 
 /* A label name has only letters, digits and underscores. If two keys give the same name, the value
@@ -57,12 +89,14 @@ static void put_tag_labels(struct hs_dashboard_text *out, const char *tags)
 {
     char labels[HS_TAGS_SIZE] = "", key[sizeof(LABEL "tag_") + HS_TAGS_BYTES_MAX];
     struct hs_tag tag;
-    while (hs_tags_next(&tags, &tag)) {
+    for (const char *at = tags; hs_tags_next(&at, &tag);) {
         for (size_t i = 0; i < tag.key_n; i++)
-            key[i] = (char)(isalnum((unsigned char)tag.key[i]) ? tag.key[i] : '_');
+            key[i] = label_char(tag.key[i]);
         tag.key = key;
         hs_tags_put(labels, &tag);
     }
+    if (hs_tags_count(labels) < hs_tags_count(tags))
+        put_exact_labels(out, tags);
     for (const char *at = labels; hs_tags_next(&at, &tag);) {
         snprintf(key, sizeof(key), LABEL "tag_%.*s", (int)tag.key_n, tag.key);
         json_key(out, key);
@@ -72,11 +106,11 @@ static void put_tag_labels(struct hs_dashboard_text *out, const char *tags)
 
 /* Prometheus drops __meta labels after relabelling, so a new state starts no new series. */
 static void put_target_group(struct hs_dashboard_text *out, const struct hs_topo *t,
-                             const struct hs_instance *in)
+                             const struct hs_catalog_service *s, const struct hs_instance *in)
 {
     const struct hs_topo_node *n = &t->nodes[in->node];
     char target[HS_ENDPOINT_TEXT_LEN];
-    hs_endpoint_text(hs_catalog_address(t, in->node), in->service.port, target);
+    hs_endpoint_text(hs_catalog_address(t, in->node), in->port, target);
     json_key(out, "targets");
     json_open(out, '[');
     if (hs_catalog_address(t, in->node)[0] != '\0')
@@ -84,8 +118,8 @@ static void put_target_group(struct hs_dashboard_text *out, const struct hs_topo
     json_close(out, ']');
     json_key(out, "labels");
     json_open(out, '{');
-    json_put_text(out, LABEL "service", in->service.name);
-    json_put_text(out, LABEL "state", state_of(n, &in->service));
+    json_put_text(out, LABEL "service", s->name);
+    json_put_text(out, LABEL "state", hs_catalog_state_name(hs_instance_state(s, in)));
     json_put_text(out, LABEL "member", n->nodename);
     json_key(out, LABEL "id");
     json_id(out, &n->id);
@@ -96,14 +130,16 @@ static void put_target_group(struct hs_dashboard_text *out, const struct hs_topo
 void hs_dashboard_put_services(struct hs_dashboard_text *out, const struct hs_topo *t,
                                const char *name, bool for_prometheus)
 {
-    struct hs_catalog *catalog = hs_catalog_create(t, name);
-    out->failed = out->failed || catalog == NULL;
+    uint32_t n;
+    const struct hs_catalog_service *const *all = hs_catalog_select(t, name, &n);
     json_open(out, '[');
-    for (uint32_t i = 0; catalog != NULL && i < catalog->n; i++) {
-        json_open(out, '{');
-        (for_prometheus ? put_target_group : put_instance)(out, t, &catalog->v[i]);
-        json_close(out, '}');
+    for (uint32_t i = 0; i < n; i++) {
+        for (uint32_t k = 0; k < all[i]->instances.n; k++) {
+            json_open(out, '{');
+            (for_prometheus ? put_target_group : put_instance)(out, t, all[i],
+                                                               &all[i]->instances.v[k]);
+            json_close(out, '}');
+        }
     }
     hs_dashboard_put(out, "]\n", 2);
-    hs_free(catalog);
 }

@@ -154,12 +154,15 @@ static enum MHD_Result answer_services(struct hs_http *m, struct MHD_Connection 
     struct hs_dashboard_text t = {.p = NULL};
     const char *name = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "service");
     const struct hs_published *view = hs_snapshot_begin(m->conf.snapshot, m->conf.reader);
-    bool has_list = view->topo->has_list;
-    if (has_list)
+    const char *error = hs_published_is_stale(view, hs_clock().mono)
+                            ? "this node's member list is out of date: its owner thread has stalled"
+                        : !view->topo->has_list ? HS_CATALOG_NO_LIST
+                                                : NULL;
+    if (error == NULL)
         hs_dashboard_put_services(&t, view->topo, name, for_prometheus);
     hs_snapshot_end(m->conf.snapshot, m->conf.reader);
-    if (!has_list)
-        return http_answer_text(c, MHD_HTTP_SERVICE_UNAVAILABLE, HS_CATALOG_NO_LIST, NULL, NULL);
+    if (error != NULL)
+        return http_answer_text(c, MHD_HTTP_SERVICE_UNAVAILABLE, error, NULL, NULL);
     return answer_once(c, json_response(&t));
 }
 

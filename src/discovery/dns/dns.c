@@ -12,21 +12,6 @@ enum {
     TCP_SEND_BUFFER = 64 << 10, /* bounds the kernel's memory for a client that does not read */
 };
 
-static bool create_names(struct hs_dns *d, const char *domain)
-{
-    char text[4 * LDNS_MAX_DOMAINLEN];
-    /* The last number is the TTL of negative answers. */
-    snprintf(text, sizeof(text), "%s 0 IN SOA %s hostmaster.%s 1 3600 600 86400 0", domain, domain,
-             domain);
-    if (ldns_rr_new_frm_str(&d->soa, text, 0, NULL, NULL) != LDNS_STATUS_OK)
-        return false;
-    snprintf(text, sizeof(text), "%0*d.node.%s", ZONE_ID_LEN, 0, domain);
-    d->target = ldns_dname_new_frm_str(text);
-    if (d->target != NULL)
-        ldns_dname2canonical(d->target);
-    return d->target != NULL;
-}
-
 struct hs_dns *hs_dns_create(const char *domain, struct hs_snapshot *snapshot, uint32_t reader)
 {
     struct hs_dns *d = hs_reserve(sizeof(*d));
@@ -38,8 +23,11 @@ struct hs_dns *hs_dns_create(const char *domain, struct hs_snapshot *snapshot, u
     d->reader = reader;
     d->reply = ldns_buffer_new(REPLY_TCP_MAX);
     hs_prng_seed(&d->prng, (uint64_t)hs_clock_ns());
-    if (d->reply != NULL && create_names(d, domain))
+    d->domain = ldns_dname_new_frm_str(domain);
+    if (d->reply != NULL && d->domain != NULL) {
+        ldns_dname2canonical(d->domain);
         return d;
+    }
     hs_dns_destroy(d);
     return NULL;
 }
@@ -54,9 +42,7 @@ void hs_dns_destroy(struct hs_dns *d)
         close(d->listeners[i].udp);
         close(d->listeners[i].tcp);
     }
-    zone_fini(&d->zone);
-    ldns_rr_free(d->soa);
-    ldns_rdf_deep_free(d->target);
+    ldns_rdf_deep_free(d->domain);
     ldns_buffer_free(d->reply);
     hs_wake_fini(&d->stop);
     hs_free(d);

@@ -40,10 +40,8 @@ struct hs_dns {
         int udp, tcp;
     } listeners[HS_DNS_BIND_MAX];
     uint32_t listeners_n;
-    struct zone zone;
     struct hs_prng prng;
-    ldns_rr *soa;         /* its owner is the domain */
-    ldns_rdf *target;     /* ID.node.DOMAIN; the ID is overwritten for each record */
+    ldns_rdf *domain;     /* in lower case */
     ldns_buffer *reply;   /* the last reply */
     uint32_t clients_end; /* no client has this index or a higher index */
     struct client clients[HS_DNS_CLIENTS_MAX];
@@ -58,15 +56,14 @@ static inline void dns_count(struct hs_dns *d, enum hs_dns_counter i)
 
 struct reply {
     struct hs_dns *dns;
-    const struct hs_topo *topo;
-    const ldns_rr *question;
-    ldns_pkt *packet;
-    size_t room;     /* bytes that further records may take */
-    bool has_failed; /* out of memory */
+    ldns_buffer *out;  /* has the header and the question */
+    ldns_rr_type type; /* of the question */
+    size_t domain_off; /* where the domain starts in the question */
+    size_t size_max;   /* of the reply without its OPT record */
 };
 
-/* Answers the question with the zone's last result, or with the SOA record if that is empty. */
-void records_add(struct reply *r, bool is_apex);
+/* Answers the question from the entry, or with the SOA record if that gives no answer. */
+void records_add(struct reply *r, const struct zone_entry *e, bool is_apex);
 
 /* ---- query.c ---- */
 

@@ -1,4 +1,4 @@
-/* query.c - validates a query, and turns it into its reply. ldns reads and writes the packets. */
+/* query.c - validates a query, and turns it into its reply. ldns parses the query. */
 #include "dns_int.h"
 
 #include "hearsay/published.h"
@@ -6,10 +6,10 @@
 #include <ctype.h>
 
 enum {
-    QUESTION_LEN = 4, /* without its name */
     OPT_LEN = 11,
     BADVERS_HIGH_BITS = 1,
-    STALE_MS = 5000, /* a working owner thread publishes a snapshot every second */
+    EDNS_DO = 0x8000,
+    RECORDS_MAX = 8, /* a query with more is not parsed */
 };
 
 /* A dot or a NUL inside a label becomes a blank, which matches no name. */
@@ -36,23 +36,22 @@ static bool read_name(const ldns_rdf *name, const ldns_rdf *domain,
            strncasecmp((const char *)p, (const char *)ldns_rdf_data(domain), domain_n) == 0;
 }
 
-static enum hs_dns_counter resolve(struct reply *r, const struct hs_published *view)
+static enum hs_dns_counter resolve(struct reply *r, const ldns_rr *question,
+                                   const struct hs_published *view)
 {
     char name[LDNS_MAX_DOMAINLEN + 1];
-    ldns_rr_type type = ldns_rr_get_type(r->question);
-    if (ldns_rr_get_class(r->question) != LDNS_RR_CLASS_IN || type == LDNS_RR_TYPE_AXFR ||
-        type == LDNS_RR_TYPE_IXFR ||
-        !read_name(ldns_rr_owner(r->question), ldns_rr_owner(r->dns->soa), name))
+    struct zone_entry entry;
+    if (ldns_rr_get_class(question) != LDNS_RR_CLASS_IN || r->type == LDNS_RR_TYPE_AXFR ||
+        r->type == LDNS_RR_TYPE_IXFR || !read_name(ldns_rr_owner(question), r->dns->domain, name))
         return HS_DNS_REFUSED;
-    if (view == NULL || !view->topo->has_list || hs_clock().mono.ms - view->published_ms > STALE_MS)
+    if (view == NULL || !view->topo->has_list || hs_published_is_stale(view, hs_clock().mono))
         return HS_DNS_SERVFAIL;
-    r->topo = view->topo;
-    enum zone_result found = zone_find(&r->dns->zone, r->topo, name, type != LDNS_RR_TYPE_SRV);
-    if (found == ZONE_NO_MEMORY)
-        return HS_DNS_SERVFAIL;
-    ldns_pkt_set_aa(r->packet, true);
-    records_add(r, name[0] == '\0');
-    return found == ZONE_EXISTS ? HS_DNS_NOERROR : HS_DNS_NXDOMAIN;
+    bool exists = zone_find(view->topo, name, &entry);
+    r->domain_off =
+        LDNS_HEADER_SIZE + ldns_rdf_size(ldns_rr_owner(question)) - ldns_rdf_size(r->dns->domain);
+    LDNS_AA_SET(ldns_buffer_begin(r->out));
+    records_add(r, &entry, name[0] == '\0');
+    return exists ? HS_DNS_NOERROR : HS_DNS_NXDOMAIN;
 }
 
 static size_t size_limit(const ldns_pkt *query, size_t reply_max)
@@ -63,67 +62,83 @@ static size_t size_limit(const ldns_pkt *query, size_t reply_max)
     return offered > REPLY_PLAIN_MAX ? offered : REPLY_PLAIN_MAX;
 }
 
-/* Moves the question from the query to the reply, which preserves the case of its name. */
-static enum hs_dns_counter answer(struct reply *r, ldns_pkt *query, size_t reply_max)
+/* Repeats the question, which preserves the case of its name. */
+static enum hs_dns_counter answer(struct hs_dns *d, const ldns_pkt *query, size_t reply_max)
 {
-    struct hs_dns *d = r->dns;
-    ldns_rr_list *questions = ldns_pkt_question(query);
-    ldns_pkt_set_question(query, ldns_pkt_question(r->packet));
-    ldns_pkt_set_question(r->packet, questions);
-    ldns_pkt_set_qdcount(r->packet, 1);
-    r->question = ldns_rr_list_rr(questions, 0);
-    r->room = size_limit(query, reply_max) - LDNS_HEADER_SIZE - QUESTION_LEN -
-              ldns_rdf_size(ldns_rr_owner(r->question));
-    if (ldns_pkt_edns(query)) {
-        ldns_pkt_set_edns_udp_size(r->packet, QUERY_MAX);
-        ldns_pkt_set_edns_do(r->packet, ldns_pkt_edns_do(query));
-        r->room -= OPT_LEN;
-    }
-    if (ldns_pkt_edns_version(query) != 0) {
-        ldns_pkt_set_edns_extended_rcode(r->packet, BADVERS_HIGH_BITS);
+    const ldns_rr *question = ldns_rr_list_rr(ldns_pkt_question(query), 0);
+    const ldns_rdf *name = ldns_rr_owner(question);
+    struct reply r = {.dns = d,
+                      .out = d->reply,
+                      .type = ldns_rr_get_type(question),
+                      .size_max =
+                          size_limit(query, reply_max) - (ldns_pkt_edns(query) ? OPT_LEN : 0)};
+    ldns_buffer_write_u16_at(r.out, LDNS_QDCOUNT_OFF, 1);
+    ldns_buffer_write(r.out, ldns_rdf_data(name), ldns_rdf_size(name));
+    ldns_buffer_write_u16(r.out, (uint16_t)r.type);
+    ldns_buffer_write_u16(r.out, (uint16_t)ldns_rr_get_class(question));
+    if (ldns_pkt_edns_version(query) != 0)
         return HS_DNS_NOTIMP;
-    }
-    enum hs_dns_counter code = resolve(r, hs_snapshot_begin(d->snapshot, d->reader));
+    enum hs_dns_counter code = resolve(&r, question, hs_snapshot_begin(d->snapshot, d->reader));
     hs_snapshot_end(d->snapshot, d->reader);
     return code;
 }
 
-/* The counts are checked first, so ldns parses at most a question and an EDNS record. */
-static enum hs_dns_counter fill_reply(struct reply *r, const uint8_t *p, size_t n, size_t reply_max)
+static void put_header(ldns_buffer *out, const uint8_t *query)
+{
+    const uint8_t header[LDNS_HEADER_SIZE] = {
+        query[0], query[1], LDNS_QR_MASK | (query[2] & (LDNS_OPCODE_MASK | LDNS_RD_MASK)),
+        query[3] & LDNS_CD_MASK};
+    ldns_buffer_clear(out);
+    ldns_buffer_write(out, header, sizeof(header));
+}
+
+/* Every reply to a query with EDNS has this record, also an error (RFC 6891, section 7). */
+static void put_opt(ldns_buffer *out, const ldns_pkt *query, bool is_bad_version)
+{
+    ldns_buffer_write_u16_at(out, LDNS_ARCOUNT_OFF,
+                             (uint16_t)(LDNS_ARCOUNT(ldns_buffer_begin(out)) + 1));
+    ldns_buffer_write_u8(out, 0);
+    ldns_buffer_write_u16(out, LDNS_RR_TYPE_OPT);
+    ldns_buffer_write_u16(out, QUERY_MAX);
+    ldns_buffer_write_u8(out, is_bad_version ? BADVERS_HIGH_BITS : 0);
+    ldns_buffer_write_u8(out, 0);
+    ldns_buffer_write_u16(out, ldns_pkt_edns_do(query) ? EDNS_DO : 0);
+    ldns_buffer_write_u16(out, 0);
+}
+
+/* NULL if the query is malformed. The counts are checked first, which bounds the work of ldns. */
+static ldns_pkt *parse(const uint8_t *p, size_t n)
 {
     ldns_pkt *query = NULL;
-    ldns_pkt_set_id(r->packet, LDNS_ID_WIRE(p));
-    ldns_pkt_set_qr(r->packet, true);
-    ldns_pkt_set_rd(r->packet, LDNS_RD_WIRE(p) != 0);
-    ldns_pkt_set_cd(r->packet, LDNS_CD_WIRE(p) != 0);
-    ldns_pkt_set_opcode(r->packet, (ldns_pkt_opcode)LDNS_OPCODE_WIRE(p));
-    if (n > QUERY_MAX || LDNS_QDCOUNT(p) != 1 || LDNS_ANCOUNT(p) != 0 || LDNS_NSCOUNT(p) != 0 ||
-        LDNS_ARCOUNT(p) > 1 || ldns_wire2pkt(&query, p, n) != LDNS_STATUS_OK)
-        return HS_DNS_FORMERR;
-    enum hs_dns_counter code =
-        LDNS_OPCODE_WIRE(p) == LDNS_PACKET_QUERY ? answer(r, query, reply_max) : HS_DNS_NOTIMP;
-    ldns_pkt_free(query);
-    return code;
+    int records_n = LDNS_QDCOUNT(p) + LDNS_ANCOUNT(p) + LDNS_NSCOUNT(p) + LDNS_ARCOUNT(p);
+    bool is_parsed =
+        n <= QUERY_MAX && records_n <= RECORDS_MAX && ldns_wire2pkt(&query, p, n) == LDNS_STATUS_OK;
+    return is_parsed ? query : NULL;
 }
 
 size_t query_answer(struct hs_dns *d, const uint8_t *query, size_t n, size_t reply_max)
 {
     /* A reply to a reply could loop between two servers. */
-    bool is_query = n >= LDNS_HEADER_SIZE && LDNS_QR_WIRE(query) == 0;
-    struct reply r = {.dns = d, .packet = is_query ? ldns_pkt_new() : NULL};
-    if (r.packet == NULL) {
+    if (n < LDNS_HEADER_SIZE || LDNS_QR_WIRE(query) != 0) {
         dns_count(d, HS_DNS_DROPPED);
         return 0;
     }
-    enum hs_dns_counter code = fill_reply(&r, query, n, reply_max);
-    if (ldns_pkt_edns_extended_rcode(r.packet) == 0)
-        ldns_pkt_set_rcode(r.packet, (uint8_t)code);
-    ldns_buffer_clear(d->reply);
-    bool is_written = !r.has_failed && ldns_pkt2buffer_wire(d->reply, r.packet) == LDNS_STATUS_OK &&
-                      ldns_buffer_position(d->reply) <= reply_max;
-    dns_count(d, is_written ? code : HS_DNS_DROPPED);
-    if (ldns_pkt_tc(r.packet))
+    ldns_pkt *parsed = parse(query, n);
+    enum hs_dns_counter code = HS_DNS_FORMERR;
+    put_header(d->reply, query);
+    if (parsed != NULL && LDNS_QDCOUNT(query) == 1 && LDNS_ANCOUNT(query) == 0 &&
+        LDNS_NSCOUNT(query) == 0 && LDNS_ARCOUNT(query) <= 1)
+        code = LDNS_OPCODE_WIRE(query) == LDNS_PACKET_QUERY ? answer(d, parsed, reply_max)
+                                                            : HS_DNS_NOTIMP;
+    bool is_bad_version = code == HS_DNS_NOTIMP && ldns_pkt_edns_version(parsed) != 0;
+    uint8_t *header = ldns_buffer_begin(d->reply);
+    header[3] |= is_bad_version ? 0 : (uint8_t)code;
+    if (parsed != NULL && ldns_pkt_edns(parsed))
+        put_opt(d->reply, parsed, is_bad_version);
+    ldns_pkt_free(parsed);
+    HS_ASSERT(ldns_buffer_position(d->reply) <= reply_max);
+    dns_count(d, code);
+    if (LDNS_TC_WIRE(header) != 0)
         dns_count(d, HS_DNS_TRUNCATED);
-    ldns_pkt_free(r.packet);
-    return is_written ? ldns_buffer_position(d->reply) : 0;
+    return ldns_buffer_position(d->reply);
 }

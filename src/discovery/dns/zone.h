@@ -4,34 +4,19 @@
 
 #include "hearsay/catalog.h"
 
-enum { ZONE_ID_LEN = 12 }; /* a prefix of the node ID names a member, because names can repeat */
-
-struct zone_target {
-    uint16_t node, port; /* port is 0 for the name of a member */
+/* The candidates for an answer, sorted by address. They lie in the topology's catalog. */
+struct zone_entry {
+    const struct hs_topo *topo;
+    const struct hs_catalog_service *service; /* NULL for the name of a member */
+    const struct hs_instance *v;
+    uint32_t n;
 };
 
-struct zone_name {
-    const char *text; /* not terminated; points into zone.texts */
-    uint16_t n, node;
-};
-
-/* Indexes of one topology version. Starts zeroed. */
-struct zone {
-    uint64_t version;
-    struct hs_catalog *catalog; /* NULL: nothing is indexed */
-    struct zone_name *names;    /* built by the first query for a member */
-    uint32_t names_n;
-    char *texts;
-    struct zone_target *found; /* the result of the last look-up */
-    uint32_t found_n;
-};
-
-enum zone_result { ZONE_EXISTS, ZONE_NO_NAME, ZONE_NO_MEMORY };
-
-/* Fills z->found. `name` is in lower case and without the domain, as in "web.service". A name can
- * exist without targets. With `by_address`, targets that differ only in their port count once. */
-enum zone_result zone_find(struct zone *z, const struct hs_topo *t, const char *name,
-                           bool by_address);
-void zone_fini(struct zone *z);
+/* Returns whether the name exists, which it can do without candidates. `name` is in lower case and
+ * without the domain, as in "web.service". */
+bool zone_find(const struct hs_topo *t, const char *name, struct zone_entry *e);
+/* Whether candidate i is in service, and repeats no earlier target. With `by_address`, targets that
+ * differ only in their port count once. */
+bool zone_is_target(const struct zone_entry *e, uint32_t i, bool by_address);
 
 #endif

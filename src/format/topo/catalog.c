@@ -1,58 +1,96 @@
-/* catalog.c - collects and sorts the service instances of a topology. */
-#include "hearsay/catalog.h"
+/* catalog.c - a catalog's memory, its orders, and look-ups by binary search. */
+#include "catalog_int.h"
 
-#include <stdlib.h>
+#include <ctype.h>
 #include <string.h>
-#include <strings.h>
 
-/* Only counts if `out` is NULL. */
-static uint32_t collect(const struct hs_topo *t, const char *name, struct hs_instance *out)
+/* ---- memory ---- */
+
+struct hs_catalog_service *catalog_service_create(const char *name, size_t n)
 {
-    uint32_t n = 0;
-    for (uint32_t ix = 0; ix < t->nodes_n; ix++) {
-        struct hs_instance in = {.node = (uint16_t)ix};
-        for (const char *at = hs_topo_services(&t->nodes[ix]);
-             hs_services_next(&at, &in.service);) {
-            if (name != NULL && strcasecmp(name, in.service.name) != 0)
-                continue;
-            if (out != NULL)
-                out[n] = in;
-            n++;
+    struct hs_catalog_service *s = hs_alloc(sizeof(*s) + n + 1);
+    if (s != NULL)
+        memcpy(s->name, name, n);
+    return s;
+}
+
+void catalog_service_destroy(struct hs_catalog_service *s)
+{
+    hs_free(s->instances.v);
+    hs_free(s);
+}
+
+void hs_catalog_destroy(struct hs_catalog *c)
+{
+    if (c == NULL)
+        return;
+    for (uint32_t i = 0; i < c->services_n; i++)
+        catalog_service_destroy(c->services[i]);
+    hs_free(c->services);
+    hs_free(c->names.v);
+    hs_free(c);
+}
+
+/* Gives the list a copy of the array that it shares with its original. */
+static bool own_list(struct hs_instances *list)
+{
+    const struct hs_instance *shared = list->v;
+    if (list->max == 0)
+        return true;
+    list->v = hs_alloc_raw(list->max * sizeof(list->v[0]));
+    if (list->v != NULL)
+        memcpy(list->v, shared, list->n * sizeof(list->v[0]));
+    return list->v != NULL;
+}
+
+struct hs_catalog *hs_catalog_clone(const struct hs_catalog *c)
+{
+    struct hs_catalog *copy = hs_alloc(sizeof(*copy));
+    if (copy == NULL)
+        return NULL;
+    *copy = *c;
+    copy->services_n = 0;
+    copy->services = hs_alloc_raw((c->services_n + 1) * sizeof(struct hs_catalog_service *));
+    bool ok = own_list(&copy->names) && copy->services != NULL;
+    for (uint32_t i = 0; ok && i < c->services_n; i++) {
+        const struct hs_catalog_service *from = c->services[i];
+        struct hs_catalog_service *s = catalog_service_create(from->name, strlen(from->name));
+        if (s != NULL) {
+            memcpy(s, from, offsetof(struct hs_catalog_service, name));
+            copy->services[copy->services_n++] = s;
         }
+        ok = s != NULL && own_list(&s->instances);
     }
-    return n;
+    if (ok)
+        return copy;
+    hs_catalog_destroy(copy);
+    return NULL;
 }
 
-static int compare(const void *left, const void *right, void *ctx)
+/* ---- services ---- */
+
+int catalog_order_instances(const struct hs_topo *t, const struct hs_instance *a,
+                            const struct hs_instance *b)
 {
-    const struct hs_instance *a = left, *b = right;
-    const struct hs_topo *t = *(const struct hs_topo **)ctx;
-    int order = strcmp(a->service.name, b->service.name);
+    int order = strverscmp(hs_catalog_address(t, a->node), hs_catalog_address(t, b->node));
     if (order == 0)
-        order = strverscmp(hs_catalog_address(t, a->node), hs_catalog_address(t, b->node));
+        order = a->port - b->port;
     if (order == 0)
-        order = a->service.port - b->service.port;
-    return order != 0 ? order : memcmp(&t->nodes[a->node].id, &t->nodes[b->node].id, HS_ID_LEN);
+        order = memcmp(&t->nodes[a->node].id, &t->nodes[b->node].id, HS_ID_LEN);
+    return order != 0 ? order : a->node != b->node ? a->node - b->node : a->result - b->result;
 }
 
-struct hs_catalog *hs_catalog_create(const struct hs_topo *t, const char *name)
+int catalog_compare_name(const struct hs_catalog_service *s, const char *name, size_t n)
 {
-    uint32_t n = collect(t, name, NULL);
-    struct hs_catalog *c = hs_alloc(sizeof(*c) + n * sizeof(c->v[0]));
-    if (c == NULL || n == 0)
-        return c;
-    c->n = collect(t, name, c->v);
-    qsort_r(c->v, c->n, sizeof(c->v[0]), compare, (void *)&t);
-    return c;
+    int order = strncmp(s->name, name, n);
+    return order != 0 ? order : s->name[n] != '\0';
 }
 
-/* The first instance for which strcmp(its name, name) is at least `order`. */
-static uint32_t bisect(const struct hs_catalog *c, const char *name, int order)
+uint32_t catalog_bisect(const struct hs_catalog *c, uint32_t low, const char *name, size_t n)
 {
-    uint32_t low = 0;
-    for (uint32_t high = c->n; low < high;) {
+    for (uint32_t high = c->services_n; low < high;) {
         uint32_t middle = (low + high) / 2;
-        if (strcmp(c->v[middle].service.name, name) < order)
+        if (catalog_compare_name(c->services[middle], name, n) < 0)
             low = middle + 1;
         else
             high = middle;
@@ -60,20 +98,51 @@ static uint32_t bisect(const struct hs_catalog *c, const char *name, int order)
     return low;
 }
 
-const struct hs_instance *hs_catalog_find(const struct hs_catalog *c, const char *name, uint32_t *n)
+const struct hs_catalog_service *const *hs_catalog_select(const struct hs_topo *t, const char *name,
+                                                          uint32_t *n)
 {
-    uint32_t first = bisect(c, name, 0);
-    *n = bisect(c, name, 1) - first;
-    return c->v + first;
+    const struct hs_catalog *c = t->catalog;
+    char lower[HS_SERVICE_NAME_SIZE] = "";
+    uint32_t first = 0;
+    *n = c != NULL ? c->services_n : 0;
+    if (*n == 0)
+        return NULL;
+    if (name != NULL) {
+        size_t len = strnlen(name, sizeof(lower));
+        for (size_t i = 0; len < sizeof(lower) && i < len; i++)
+            lower[i] = (char)tolower((unsigned char)name[i]);
+        first = catalog_bisect(c, 0, lower, strlen(lower));
+        *n = first < c->services_n && strcmp(c->services[first]->name, lower) == 0;
+    }
+    return (const struct hs_catalog_service *const *)c->services + first;
 }
 
-enum hs_instance_state hs_catalog_state(const struct hs_topo_node *n, const struct hs_service *s)
+const struct hs_catalog_service *hs_catalog_find(const struct hs_topo *t, const char *name)
 {
-    if (!hs_catalog_is_in_service(n))
-        return HS_INSTANCE_DOWN;
-    if (n->is_drained)
-        return HS_INSTANCE_DRAINED;
-    return s->result == HS_CHECK_PASSED ? HS_INSTANCE_PASSING : HS_INSTANCE_FAILING;
+    uint32_t n;
+    const struct hs_catalog_service *const *found = hs_catalog_select(t, name, &n);
+    return n > 0 ? found[0] : NULL;
+}
+
+enum hs_instance_state catalog_own_state(const struct hs_topo_node *n, uint16_t result)
+{
+    enum hs_instance_state state = n->is_drained               ? HS_INSTANCE_DRAINED
+                                   : result == HS_CHECK_PASSED ? HS_INSTANCE_PASSING
+                                                               : HS_INSTANCE_FAILING;
+    if (hs_catalog_is_in_service(n))
+        return state;
+    bool is_held_down = n->is_unstable && hs_topo_member_state(n) == HS_MEMBER_PFAIL;
+    return is_held_down && state == HS_INSTANCE_PASSING ? HS_INSTANCE_RESERVE : HS_INSTANCE_DOWN;
+}
+
+enum hs_instance_state hs_catalog_state(const struct hs_topo *t, const struct hs_topo_node *n,
+                                        const struct hs_service *s)
+{
+    struct hs_instance in = {.state = (uint8_t)catalog_own_state(n, s->result)};
+    if (in.state != HS_INSTANCE_RESERVE)
+        return (enum hs_instance_state)in.state;
+    const struct hs_catalog_service *service = hs_catalog_find(t, s->name);
+    return service != NULL ? hs_instance_state(service, &in) : HS_INSTANCE_DOWN;
 }
 
 const char *hs_catalog_state_name(enum hs_instance_state state)
@@ -83,10 +152,75 @@ const char *hs_catalog_state_name(enum hs_instance_state state)
     return names[state];
 }
 
-uint32_t hs_catalog_passing(const struct hs_topo *t, const struct hs_instance *first, uint32_t n)
+/* ---- the names of members ---- */
+
+struct name {
+    const char *text;
+    size_t n;
+};
+
+static struct name name_of(const struct hs_topo *t, const struct hs_instance *in)
 {
-    uint32_t passing_n = 0;
-    for (const struct hs_instance *in = first; in < first + n; in++)
-        passing_n += hs_catalog_state(&t->nodes[in->node], &in->service) == HS_INSTANCE_PASSING;
-    return passing_n;
+    const struct hs_topo_node *n = &t->nodes[in->node];
+    return in->port == NAME_BY_ID ? (struct name){n->id.hex, HS_CATALOG_ID_LEN}
+                                  : (struct name){n->nodename, strlen(n->nodename)};
+}
+
+/* Compares from the end, with the dot before any other byte. The descendants of a name therefore
+ * follow that name directly. Returns 0 if one name ends with the other. */
+static int compare_ends(struct name a, struct name b)
+{
+    for (size_t i = 1; i <= a.n && i <= b.n; i++) {
+        int x = tolower((unsigned char)a.text[a.n - i]),
+            y = tolower((unsigned char)b.text[b.n - i]);
+        if (x != y)
+            return (x == '.' ? 0 : x) - (y == '.' ? 0 : y);
+    }
+    return 0;
+}
+
+static int compare_names(struct name a, struct name b)
+{
+    int order = compare_ends(a, b);
+    return order != 0 ? order : (int)a.n - (int)b.n;
+}
+
+int catalog_order_names(const struct hs_topo *t, const struct hs_instance *a,
+                        const struct hs_instance *b)
+{
+    int order = compare_names(name_of(t, a), name_of(t, b));
+    if (order == 0)
+        order = strcmp(hs_catalog_address(t, a->node), hs_catalog_address(t, b->node));
+    return order != 0 ? order : a->node != b->node ? a->node - b->node : a->port - b->port;
+}
+
+/* The first element for which compare_names(its name, name) is at least `order`. */
+static uint32_t bisect_names(const struct hs_topo *t, struct name name, int order)
+{
+    const struct hs_instances *all = &t->catalog->names;
+    uint32_t low = 0;
+    for (uint32_t high = all->n; low < high;) {
+        uint32_t middle = (low + high) / 2;
+        if (compare_names(name_of(t, &all->v[middle]), name) < order)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+const struct hs_instance *hs_catalog_members(const struct hs_topo *t, const char *name,
+                                             size_t name_n, uint32_t *n, bool *exists)
+{
+    struct name wanted = {name, name_n};
+    uint32_t first = t->catalog != NULL ? bisect_names(t, wanted, 0) : 0;
+    *n = 0;
+    *exists = false;
+    if (t->catalog == NULL || first == t->catalog->names.n)
+        return NULL;
+    struct name next = name_of(t, &t->catalog->names.v[first]);
+    *n = bisect_names(t, wanted, 1) - first;
+    *exists = *n > 0 || (next.n > name_n && compare_ends(next, wanted) == 0 &&
+                         next.text[next.n - name_n - 1] == '.');
+    return t->catalog->names.v + first;
 }

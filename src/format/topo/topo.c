@@ -6,6 +6,8 @@
  */
 #include "hearsay/topo.h"
 
+#include "hearsay/catalog.h"
+
 #include <stdalign.h>
 #include <string.h>
 
@@ -22,7 +24,8 @@ struct hs_topo *hs_topo_create(uint32_t nodes_max, uint32_t open_max, uint32_t s
     size_t open_size = aligned((size_t)open_max * sizeof(struct hs_topo_open));
     size_t migrating_off = nodes_off + aligned((size_t)nodes_max * sizeof(struct hs_topo_node));
     size_t importing_off = migrating_off + open_size;
-    size_t strings_off = importing_off + open_size;
+    size_t changed_off = importing_off + open_size;
+    size_t strings_off = changed_off + aligned((size_t)nodes_max * sizeof(uint16_t));
     char *block = hs_reserve(strings_off + strings_max);
     if (block == NULL)
         return NULL;
@@ -33,6 +36,7 @@ struct hs_topo *hs_topo_create(uint32_t nodes_max, uint32_t open_max, uint32_t s
     t->migrating = (struct hs_topo_open *)(void *)(block + migrating_off);
     t->importing = (struct hs_topo_open *)(void *)(block + importing_off);
     t->open_max = open_max;
+    t->changed = (uint16_t *)(void *)(block + changed_off);
     t->strings = block + strings_off;
     t->strings_max = strings_max;
     memset(t->owner, 0xff, sizeof(t->owner)); /* every entry HS_TOPO_NONE */
@@ -41,6 +45,8 @@ struct hs_topo *hs_topo_create(uint32_t nodes_max, uint32_t open_max, uint32_t s
 
 void hs_topo_destroy(struct hs_topo *t)
 {
+    if (t != NULL)
+        hs_catalog_destroy(t->catalog);
     hs_free(t);
 }
 

@@ -163,6 +163,8 @@ uint32_t core_report_names(const struct hs_core *c, uint16_t suspect,
                            struct hs_topo_accuser out[HS_TOPO_ACCUSERS], uint32_t *looks);
 uint32_t core_report_accusers(const struct hs_core *c, uint16_t ix, struct hs_now now,
                               struct hs_accuser *out, uint32_t max);
+void core_show_node_accusers(const struct hs_core *c, uint16_t ix, const uint16_t *place,
+                             struct hs_topo_node *n, uint32_t *looks);
 void core_show_accusers(const struct hs_core *c, const uint16_t *place, struct hs_topo *t);
 void core_set_pfail(struct hs_core *c, uint16_t ix, int64_t silent_since);
 void core_mark_pfail(struct hs_core *c, uint16_t ix);

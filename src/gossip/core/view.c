@@ -1,5 +1,5 @@
 /* view.c - read-only queries: topology snapshots and counters. */
-#include "core_int.h"
+#include "view.h"
 
 uint64_t hs_core_version(const struct hs_core *c)
 {
@@ -124,7 +124,7 @@ static uint16_t split_with(const struct hs_core *c, uint32_t ix)
 }
 
 /* Fills in the fields that change without a new topology version. */
-static void show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_node *n)
+void core_show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_node *n)
 {
     const struct hot *hot = &c->hot[ix];
     const struct cold *cold = &c->cold[ix];
@@ -158,8 +158,7 @@ static bool is_doubted(const struct hs_core *c, uint32_t ix)
             (is_overlay(c, ix) && c->mesh.entries[ix].status == HS_MESH_FAIL));
 }
 
-static void show_node(const struct hs_core *c, uint32_t ix, const uint16_t *place,
-                      struct hs_topo *t)
+void core_show_node(const struct hs_core *c, uint32_t ix, const uint16_t *place, struct hs_topo *t)
 {
     const uint16_t shown = HS_NODE_MASTER | HS_NODE_SLAVE | HS_NODE_PFAIL | HS_NODE_FAIL |
                            HS_NODE_MYSELF | HS_NODE_HANDSHAKE | HS_NODE_NOADDR | HS_NODE_NOFAILOVER;
@@ -273,6 +272,33 @@ static void count_slots(const struct hs_core *c, struct hs_topo *t)
     t->slots_ok = c->slots.assigned_n - c->slots.failed_n - pfail_n;
 }
 
+/* Fills in everything but the nodes and the slots. */
+void core_show_totals(const struct hs_core *c, struct hs_now now, const uint16_t *place,
+                      struct hs_topo *t)
+{
+    core_list_show(c, now.mono.ms, place, t);
+    show_strangers(c, t);
+    show_second_addresses(c, place, t);
+    memcpy(t->sent, c->sent, sizeof(t->sent));
+    memcpy(t->received, c->received, sizeof(t->received));
+    t->taken_ms = now.wall.ms;
+    t->nodes_n = c->nodes_n;
+    t->version = c->version;
+    t->current_epoch = c->current_epoch;
+    t->last_vote_epoch = c->vote.last_epoch;
+    t->ok = c->state.ok;
+    t->size = c->state.size;
+    if (c->slots.assigned_n == 0)
+        t->slots_assigned = t->slots_ok = t->slots_pfail = t->slots_fail = 0;
+    core_slotless_show(c, t);
+    t->is_fleet = is_fleet(c);
+    t->life = c->fleet.life;
+    t->is_rejected = c->fleet.is_rejected;
+    t->was_removed = c->fleet.was_removed;
+    t->process = c->fleet.process;
+    t->clones_n = c->fleet.clones_n;
+}
+
 static void show(const struct hs_core *c, struct hs_now now, struct hs_topo *t, bool is_known)
 {
     uint16_t place[HS_NODES_MAX]; /* maps a node index to its dense index in t */
@@ -284,21 +310,17 @@ static void show(const struct hs_core *c, struct hs_now now, struct hs_topo *t, 
     for (uint32_t i = 0; i < c->nodes_hi; i++) {
         if (is_used(c, i)) {
             if (!is_known)
-                show_node(c, i, place, t);
-            show_moving(c, i, &t->nodes[place[i]]);
+                core_show_node(c, i, place, t);
+            core_show_moving(c, i, &t->nodes[place[i]]);
         }
     }
     core_show_accusers(c, place, t);
-    core_list_show(c, now.mono.ms, place, t);
     if (!is_known) {
         show_slots(c, place, t);
         count_slots(c, t);
     }
-    show_strangers(c, t);
-    show_second_addresses(c, place, t);
-    memcpy(t->sent, c->sent, sizeof(t->sent));
-    memcpy(t->received, c->received, sizeof(t->received));
-    t->taken_ms = now.wall.ms;
+    core_show_totals(c, now, place, t);
+    t->is_patch = false;
 }
 
 void hs_core_topology(const struct hs_core *c, struct hs_now now, struct hs_topo *t)
@@ -308,19 +330,6 @@ void hs_core_topology(const struct hs_core *c, struct hs_now now, struct hs_topo
     t->strings_n = t->migrating_n = t->importing_n = 0;
     t->client_ips = t->has_services = false;
     show(c, now, t, false);
-    t->nodes_n = c->nodes_n;
-    t->version = c->version;
-    t->current_epoch = c->current_epoch;
-    t->last_vote_epoch = c->vote.last_epoch;
-    t->ok = c->state.ok;
-    t->size = c->state.size;
-    core_slotless_show(c, t);
-    t->is_fleet = is_fleet(c);
-    t->life = c->fleet.life;
-    t->is_rejected = c->fleet.is_rejected;
-    t->was_removed = c->fleet.was_removed;
-    t->process = c->fleet.process;
-    t->clones_n = c->fleet.clones_n;
 }
 
 void hs_core_saved_topology(const struct hs_core *c, struct hs_now now, struct hs_topo *t)
@@ -331,7 +340,7 @@ void hs_core_saved_topology(const struct hs_core *c, struct hs_now now, struct h
     }
     t->strings_n = t->migrating_n = t->importing_n = 0;
     memset(t->owner, 0xff, sizeof(t->owner));
-    show_node(c, SELF, (const uint16_t[]){0}, t);
+    core_show_node(c, SELF, (const uint16_t[]){0}, t);
     t->nodes_n = 1;
     core_contacts_show(c, t);
     hs_core_epochs(c, &t->current_epoch, &t->last_vote_epoch);

@@ -210,10 +210,14 @@ struct hs_owner {
     struct hs_published *views[OWNER_VIEWS];
     struct hs_published *shown; /* the current snapshot */
     const struct hs_topo *seen; /* shown->topo, which supplies node names for the log */
+    struct hs_core_places places;
+    uint64_t serial, placed_serial; /* of the last topology; of the last one that used `places` */
     uint64_t published_version;
     bool published_stale; /* the snapshot is outdated although the core's version is unchanged */
     int64_t published_ns, publish_cost_ns;
-    int64_t shown_ns; /* when snapshot consumers were last woken */
+    int64_t last_cost_ns; /* unlike publish_cost_ns, always that of the last snapshot */
+    int64_t postponed_ns; /* since when a due snapshot has waited for its memory, or 0 */
+    int64_t shown_ns;     /* when snapshot consumers were last woken */
 
     uint64_t save_seq, saved_seq;
     bool save_pending, save_sync;
@@ -346,6 +350,8 @@ int64_t owner_publish_next_ns(const struct hs_owner *o);
 /* views.c */
 /* Returns an unpublished snapshot with the current topology. If out of memory, counts the failure
  * and returns NULL. */
+/* Whether a snapshot would need new memory only because a reader still has the last but one. */
+bool owner_views_are_busy(struct hs_owner *o);
 struct hs_published *owner_view_renew(struct hs_owner *o);
 void owner_views_fini(struct hs_owner *o);
 /* The interval for waking snapshot consumers while only timestamps change. */

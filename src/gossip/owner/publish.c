@@ -5,6 +5,9 @@
  * changes, a snapshot per second refreshes the ping times. The cost is measured in CPU time;
  * otherwise one second of preemption would delay the next snapshot by 20 seconds.
  *
+ * A fleet's snapshot costs only what has changed. A large fleet publishes at most every GAP_MS, and
+ * waits briefly for readers instead of filling a third snapshot, which would cost O(nodes).
+ *
  * In a large cluster, most members have no reader except the event journal, and publish on demand:
  * a client requests a snapshot if the current one is outdated by the rules above. Unrequested
  * snapshots are so rare that their cost per second does not grow with the cluster.
@@ -14,8 +17,12 @@
 #include <string.h>
 
 enum {
-    SLACK_MS = 500,        /* a cheap refresh may shift this far to share a wake-up with a tick */
-    SHORT_NS = 200000,     /* cost below which a refresh is cheap: a few hundred nodes */
+    SLACK_MS = 500,    /* a cheap refresh may shift this far to share a wake-up with a tick */
+    SHORT_NS = 200000, /* cost below which a refresh is cheap: a few hundred nodes */
+    LARGE_FLEET_NODES = 512,
+    GAP_MS = 10,      /* changes that follow each other closely share the wake-ups of readers */
+    POSTPONE_MS = 40, /* the longest wait for a reader of the last snapshot but one */
+    POSTPONE_STEP_MS = 2,
     UNASKED_CHANGE_MS = 5, /* on-demand mode: snapshot interval per node after a change */
     UNASKED_IDLE_MS = 15,  /* on-demand mode: interval per node when idle or overloaded */
 };
@@ -27,7 +34,6 @@ static struct hs_published *build(struct hs_owner *o, int64_t from)
         return NULL;
     hs_conf_copy(&p->conf, &o->conf);
     p->conf_n = o->conf_n;
-    snprintf(p->topo->lone_ip, HS_IP_LEN, "%s", hs_conf_lone_ip(&o->conf));
     atomic_store_explicit(&p->refresh_at_ms, 0, memory_order_relaxed);
     p->started_ms = o->started_ms;
     p->version = o->counters[HS_OWNER_PUBLICATIONS] + 1;
@@ -80,10 +86,16 @@ static int64_t later(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
+static bool is_large_fleet(const struct hs_owner *o)
+{
+    return o->seen != NULL && o->seen->is_fleet && o->seen->nodes_n > LARGE_FLEET_NODES;
+}
+
 /* The time at which the current snapshot becomes too old for readers. */
 static int64_t outdated_ns(const struct hs_owner *o)
 {
-    int64_t pace = OWNER_PACE * o->publish_cost_ns;
+    int64_t pace =
+        later(OWNER_PACE * o->publish_cost_ns, is_large_fleet(o) ? GAP_MS * OWNER_NS_PER_MS : 0);
     return o->published_ns + (is_stale(o) ? pace : later(pace, OWNER_REFRESH_MS * OWNER_NS_PER_MS));
 }
 
@@ -131,25 +143,37 @@ static void publish(struct hs_owner *o, int64_t from)
     o->published_stale = false;
     owner_tell_changed(o);
     owner_notes_flush(o);
-    if (o->published != NULL &&
-        (changed || from - o->shown_ns >= owner_show_after_ms(o) * OWNER_NS_PER_MS)) {
+    if (o->published != NULL && (changed || is_large_fleet(o) ||
+                                 from - o->shown_ns >= owner_show_after_ms(o) * OWNER_NS_PER_MS)) {
         hs_wake_post(o->published);
         o->shown_ns = from;
     }
     hs_log_set_role((topo->nodes[0].flags & HS_NODE_SLAVE) != 0 ? 'S' : 'M');
 
     o->published_ns = hs_clock_ns();
-    o->publish_cost_ns = hs_clock_cpu_ns() - cpu_from;
+    int64_t cost_ns = hs_clock_cpu_ns() - cpu_from;
+    /* A fleet's rare full snapshot says nothing about the cost of the next patch. */
+    o->publish_cost_ns = topo->is_fleet && o->last_cost_ns < cost_ns ? o->last_cost_ns : cost_ns;
+    o->last_cost_ns = cost_ns;
+    o->postponed_ns = 0;
     o->counters[HS_OWNER_PUBLICATIONS]++;
-    if ((uint64_t)o->publish_cost_ns > o->counters[HS_OWNER_PUBLISH_NS_MAX])
-        o->counters[HS_OWNER_PUBLISH_NS_MAX] = (uint64_t)o->publish_cost_ns;
+    if ((uint64_t)cost_ns > o->counters[HS_OWNER_PUBLISH_NS_MAX])
+        o->counters[HS_OWNER_PUBLISH_NS_MAX] = (uint64_t)cost_ns;
+}
+
+static bool postpones(struct hs_owner *o, int64_t now_ns)
+{
+    if (!is_large_fleet(o) || o->answers_show || !owner_views_are_busy(o))
+        return false;
+    o->postponed_ns = o->postponed_ns != 0 ? o->postponed_ns : now_ns;
+    return now_ns - o->postponed_ns < POSTPONE_MS * OWNER_NS_PER_MS;
 }
 
 void owner_publish_if_due(struct hs_owner *o)
 {
     int64_t from = hs_clock_ns();
     bool early = !is_stale(o) && o->ticked_at.ms == o->now.mono.ms;
-    if (publish_due_ns(o) <= from + (early ? 2 * slack_ns(o) : 0))
+    if (publish_due_ns(o) <= from + (early ? 2 * slack_ns(o) : 0) && !postpones(o, from))
         publish(o, from);
     if (o->shown != NULL)
         set_refresh_time(o);
@@ -158,5 +182,7 @@ void owner_publish_if_due(struct hs_owner *o)
 int64_t owner_publish_next_ns(const struct hs_owner *o)
 {
     int64_t publish = publish_due_ns(o), save = owner_save_due_ns(o);
+    if (o->postponed_ns != 0)
+        publish = later(publish, o->now_ns + POSTPONE_STEP_MS * OWNER_NS_PER_MS);
     return publish < save ? publish : save;
 }

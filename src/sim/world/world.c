@@ -236,6 +236,7 @@ void world_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
     if (s->r.steps % s->opts.check_every == 0)
         hs_core_check(n->core);
     checks_after(s, i, ev, from);
+    patches_check(s, i);
     act_all(s, i, ev);
     world_schedule_tick(s, i);
 }

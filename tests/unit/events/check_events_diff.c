@@ -1,6 +1,8 @@
 /* What differs between two views is told once, with old and new. */
 #include "events_views.h"
 
+#include "hearsay/catalog.h"
+
 START_TEST(equal_views_tell_nothing)
 {
     look();
@@ -285,6 +287,48 @@ START_TEST(an_outage_in_a_sparse_mesh_starts_when_any_node_found_the_master_down
 }
 END_TEST
 
+/* The last node takes the place of a removed node. Node 2 differs too, but the patch omits it. */
+START_TEST(a_patch_is_compared_only_where_it_has_changed)
+{
+    old->serial = new->base_serial = 7;
+    new->is_patch = true;
+    new->nodes[2].nodename = "unlisted";
+    new->nodes[4] = new->nodes[--new->nodes_n];
+    new->changed[new->changed_n++] = 4;
+    new->changed[new->changed_n++] = 5;
+    look();
+    ck_told(HS_EVENTS_NODE_GONE, NULL);
+    ck_no_more();
+    old->serial = 6; /* the thread has missed a snapshot */
+    look();
+    ck_told(HS_EVENTS_NAME, NULL);
+    ck_told(HS_EVENTS_NODE_GONE, NULL);
+    ck_no_more();
+}
+END_TEST
+
+START_TEST(a_held_down_instance_that_becomes_the_last_one_is_told)
+{
+    old->serial = new->base_serial = 7;
+    for (struct hs_topo *t = old; t != NULL; t = t == old ? new : NULL) {
+        t->has_services = t->nodes[4].is_doubted = t->nodes[4].is_unstable = true;
+        t->nodes[4].services = "web 80 0\n";
+        t->nodes[5].services = t == old ? "web 80 0\n" : "web 80 2\n";
+    }
+    new->is_patch = true;
+    new->changed[new->changed_n++] = 5;
+    ck_assert(hs_catalog_update(&old->catalog, NULL, old, false));
+    new->catalog = hs_catalog_clone(old->catalog);
+    ck_assert(hs_catalog_update(&new->catalog, old, new, false));
+    look();
+    ck_told(HS_EVENTS_SERVICE,
+            "node=eeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee name=- address=10.0.0.4:7004@17004 "
+            "role=master service=web port=80 state=passing error=-");
+    ck_told(HS_EVENTS_SERVICE, NULL);
+    ck_no_more();
+}
+END_TEST
+
 int main(void)
 {
     hs_log_set_level(HS_LOG_NOTHING);
@@ -299,6 +343,8 @@ int main(void)
     tcase_add_test(tc, a_master_that_was_emptied_and_follows_is_no_switch);
     tcase_add_test(tc, many_ranges_are_cut_and_still_counted);
     tcase_add_test(tc, places_of_nodes_do_not_matter);
+    tcase_add_test(tc, a_patch_is_compared_only_where_it_has_changed);
+    tcase_add_test(tc, a_held_down_instance_that_becomes_the_last_one_is_told);
     tcase_add_test(tc, who_comes_and_who_goes_is_told_and_handshakes_are_not);
     tcase_add_test(tc, addresses_names_links_votes_and_state_are_told_with_old_and_new);
     tcase_add_test(tc, who_connects_to_us_is_told_without_a_new_version);

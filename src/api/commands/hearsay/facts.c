@@ -174,8 +174,6 @@ struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
     h->facts.monitor = conf->monitor != NULL ? &h->monitor : NULL;
     if (conf->agent != NULL)
         add_agent(h, conf->agent);
-    if (h->facts.topo->has_services && h->facts.topo->has_list)
-        h->facts.catalog = h->catalog = hs_catalog_create(h->facts.topo, NULL);
     h->report.nodes = hs_alloc((h->facts.topo->nodes_n + 1) * sizeof(*h->report.nodes));
     if (h->report.nodes == NULL || (conf->guard_io != NULL && !add_guard(h, conf->guard_io, own))) {
         hs_commands_health_end(h);
@@ -197,7 +195,6 @@ void hs_commands_health_end(struct hs_commands_health *h)
     if (h->monitored != NULL)
         hs_snapshot_end(h->monitored, h->reader);
     hs_free(h->report.nodes);
-    hs_free(h->catalog);
     hs_free(h->servers);
     hs_free(h->members);
     hs_free(h);

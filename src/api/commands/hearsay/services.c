@@ -3,29 +3,44 @@
 
 #include "hearsay/catalog.h"
 
+#include <inttypes.h>
+
 enum { INSTANCE_PAIRS = 8 };
 
 static void put_instance(struct hs_resp_sink *out, const struct hs_topo *t,
-                         const struct hs_instance *in)
+                         const struct hs_catalog_service *s, const struct hs_instance *in)
 {
     const struct hs_topo_node *n = &t->nodes[in->node];
     char buf[HS_CHECK_ERROR_SIZE];
     hs_resp_map(out, INSTANCE_PAIRS);
-    report_text(out, "service", in->service.name);
+    report_text(out, "service", s->name);
     report_text(out, "member", n->nodename);
     report_id(out, "id", &n->id);
     report_text(out, "address", hs_catalog_address(t, in->node));
-    report_number(out, "port", in->service.port);
-    report_text(out, "state", hs_catalog_state_name(hs_catalog_state(n, &in->service)));
-    report_text(out, "error", hs_services_error(in->service.result, buf));
+    report_number(out, "port", in->port);
+    report_text(out, "state", hs_catalog_state_name(hs_instance_state(s, in)));
+    report_text(out, "error", hs_services_error(in->result, buf));
     report_tags(out, n);
+}
+
+/* The reply to UNLESS starts with the service's digest. Returns false if the caller has that list
+ * already, so that a poll costs a look-up instead of the list. */
+static bool put_digest(struct call *c, const struct hs_catalog_service *s)
+{
+    char digest[2 * sizeof(uint64_t) + 1];
+    snprintf(digest, sizeof(digest), "%016" PRIx64, s != NULL ? s->digest : 0);
+    bool is_known = commands_arg_is(&c->argv[4], digest);
+    hs_resp_array(c->out, is_known ? 1 : 2);
+    hs_resp_bulk_str(c->out, digest);
+    return !is_known;
 }
 
 void commands_hearsay_services(struct call *c)
 {
     const struct hs_topo *t = c->view->topo;
     char name[HS_SERVICE_NAME_SIZE] = "";
-    if (c->argc > 3) {
+    bool has_unless = c->argc == 5 && commands_arg_is(&c->argv[3], "unless");
+    if (c->argc > 3 && !has_unless) {
         commands_wrong_arity(c);
         return;
     }
@@ -33,17 +48,20 @@ void commands_hearsay_services(struct call *c)
         commands_error(c->s, "ERR " HS_CATALOG_NO_LIST);
         return;
     }
-    if (c->argc == 3 && c->argv[2].n < sizeof(name))
+    if (c->argc >= 3 && c->argv[2].n < sizeof(name))
         memcpy(name, c->argv[2].p, c->argv[2].n);
-    struct hs_catalog *catalog = hs_catalog_create(t, c->argc == 3 ? name : NULL);
-    if (catalog == NULL) {
-        commands_error(c->s, "ERR out of memory");
+    uint32_t n;
+    size_t instances_n = 0;
+    const struct hs_catalog_service *const *all =
+        hs_catalog_select(t, c->argc >= 3 ? name : NULL, &n);
+    if (has_unless && !put_digest(c, n > 0 ? all[0] : NULL))
         return;
-    }
-    hs_resp_array(c->out, catalog->n);
-    for (uint32_t i = 0; i < catalog->n; i++)
-        put_instance(c->out, t, &catalog->v[i]);
-    hs_free(catalog);
+    for (uint32_t i = 0; i < n; i++)
+        instances_n += all[i]->instances.n;
+    hs_resp_array(c->out, instances_n);
+    for (uint32_t i = 0; i < n; i++)
+        for (uint32_t k = 0; k < all[i]->instances.n; k++)
+            put_instance(c->out, t, all[i], &all[i]->instances.v[k]);
 }
 
 static void answer_drain(struct hs_resp_sink *out, struct session *s, struct commands_request *r)

@@ -6,13 +6,13 @@ enum { SERVICES_SHOWN_MAX = 512 }; /* with passing instances, and as many withou
 static void put_passing(struct metrics_text *t, const struct metrics_row *row,
                         const struct metrics_now *now)
 {
-    const struct hs_catalog *c = now->health->catalog;
-    uint32_t shown_n[2] = {0};
-    for (uint32_t i = 0, n; c != NULL && i < c->n; i += n) {
-        const struct hs_instance *first = hs_catalog_find(c, c->v[i].service.name, &n);
-        uint32_t passing_n = hs_catalog_passing(now->cluster->topo, first, n);
+    const struct hs_topo *topo = now->cluster->topo;
+    uint32_t shown_n[2] = {0}, n;
+    const struct hs_catalog_service *const *all = hs_catalog_select(topo, NULL, &n);
+    for (uint32_t i = 0; topo->has_list && i < n; i++) {
+        uint32_t passing_n = hs_catalog_passing(all[i]);
         if (shown_n[passing_n > 0]++ < SERVICES_SHOWN_MAX)
-            metrics_printf(t, "%s{name=\"%s\"} %u\n", row->name, first->service.name, passing_n);
+            metrics_printf(t, "%s{name=\"%s\"} %u\n", row->name, all[i]->name, passing_n);
     }
 }
 

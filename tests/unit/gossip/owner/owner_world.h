@@ -90,6 +90,17 @@ bool hs_core_is_flushed(const struct hs_core *c)
     return true;
 }
 
+void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total)
+{
+    (void)n, (void)total;
+}
+
+uint64_t hs_core_publish_stalls(const struct hs_core *c)
+{
+    (void)c;
+    return 0;
+}
+
 bool hs_core_may_publish(const struct hs_core *c, uint32_t len)
 {
     (void)len;
@@ -192,6 +203,27 @@ void hs_core_topology_again(const struct hs_core *c, struct hs_now now, struct h
 {
     atomic_fetch_add(&renewals, 1);
     hs_core_topology(c, now, t);
+}
+
+/* The simulator tests a fleet's snapshots with the real core. */
+bool hs_core_has_places(const struct hs_core *c)
+{
+    (void)c;
+    return false;
+}
+
+void hs_core_topology_placed(struct hs_core *c, struct hs_now now, struct hs_core_places *v,
+                             struct hs_topo *t)
+{
+    (void)c, (void)now, (void)v, (void)t;
+    ck_abort_msg("this core has no places");
+}
+
+bool hs_core_topology_patch(struct hs_core *c, struct hs_now now, struct hs_core_places *v,
+                            struct hs_topo *t)
+{
+    hs_core_topology_placed(c, now, v, t);
+    return false;
 }
 
 const struct hs_node_id *hs_core_node_id(const struct hs_core *c, hs_ix node)
@@ -369,6 +401,12 @@ uint64_t hs_store_failures(const struct hs_store *s)
 {
     (void)s;
     return atomic_load(&failures);
+}
+
+bool hs_store_hangs(struct hs_store *s)
+{
+    (void)s;
+    return 0;
 }
 
 void hs_store_error(struct hs_store *s, char *text, size_t n)

@@ -31,21 +31,27 @@ static void show_tally(const struct hs_core *c, uint16_t ix, struct hs_topo_node
         n->accusers[n->accusers_n++] = (struct hs_topo_accuser){by, UINT16_MAX};
 }
 
+/* Examines at most *looks report stamps, and lowers that number. */
+void core_show_node_accusers(const struct hs_core *c, uint16_t ix, const uint16_t *place,
+                             struct hs_topo_node *n, uint32_t *looks)
+{
+    if (n->reports_n == 0 && !has_flag(c, ix, HS_NODE_FAIL))
+        return;
+    n->accusers_n = core_report_names(c, ix, n->accusers, looks);
+    show_tally(c, ix, n);
+    if (has_flag(c, ix, HS_NODE_FAIL))
+        show_judge(c, ix, n);
+    for (uint32_t k = 0; k < n->accusers_n; k++)
+        n->accusers[k].node = place[n->accusers[k].node];
+}
+
 void core_show_accusers(const struct hs_core *c, const uint16_t *place, struct hs_topo *t)
 {
     uint32_t looks = ACCUSER_LOOKS;
 
-    for (uint32_t i = 0; i < c->nodes_hi; i++) {
-        if (is_used(c, i) && (t->nodes[place[i]].reports_n > 0 || has_flag(c, i, HS_NODE_FAIL))) {
-            struct hs_topo_node *n = &t->nodes[place[i]];
-            n->accusers_n = core_report_names(c, (uint16_t)i, n->accusers, &looks);
-            show_tally(c, (uint16_t)i, n);
-            if (has_flag(c, i, HS_NODE_FAIL))
-                show_judge(c, i, n);
-            for (uint32_t k = 0; k < n->accusers_n; k++)
-                n->accusers[k].node = place[n->accusers[k].node];
-        }
-    }
+    for (uint16_t i = 0; i < c->nodes_hi; i++)
+        if (is_used(c, i))
+            core_show_node_accusers(c, i, place, &t->nodes[place[i]], &looks);
 }
 
 /* Reports relayed by the sparse mesh have no timestamps, so they get their round's start time. */

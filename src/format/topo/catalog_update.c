@@ -1,0 +1,315 @@
+/* catalog_update.c - applies the difference between two topologies to a catalog.
+ *
+ * A changed member becomes edits: its old instances go, and its new instances come. The edits are
+ * sorted, and then merged into each list that they touch in one pass. One change therefore costs a
+ * few binary searches, and a mass change is not quadratic.
+ */
+#include "catalog_int.h"
+
+#include <arpa/inet.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { EDITS_MIN = 32 };
+
+struct edit {
+    const char *service; /* not terminated; "" for an edit of the names */
+    uint64_t digest;
+    struct hs_instance in;
+    uint8_t service_n;
+    bool is_added;
+};
+
+struct update {
+    const struct hs_topo *before, *after;
+    struct hs_catalog *catalog;
+    bool has_names, has_failed;
+    struct edit *edits;
+    uint32_t edits_n, edits_max;
+};
+
+/* ---- from changed members to edits ---- */
+
+static void add_edit(struct update *u, struct edit e)
+{
+    if (u->edits_n == u->edits_max) {
+        uint32_t max = u->edits_max > 0 ? 2 * u->edits_max : EDITS_MIN;
+        struct edit *more = hs_alloc_raw(max * sizeof(*more));
+        u->has_failed = u->has_failed || more == NULL;
+        if (more == NULL)
+            return;
+        if (u->edits_n > 0)
+            memcpy(more, u->edits, u->edits_n * sizeof(*more));
+        hs_free(u->edits);
+        u->edits = more;
+        u->edits_max = max;
+    }
+    u->edits[u->edits_n++] = e;
+}
+
+static uint64_t hash_text(uint64_t hash, const char *text)
+{
+    return hs_wire_mix(hash, hs_hash(text, strlen(text)));
+}
+
+static struct hs_instance instance_at(const struct hs_topo *t, uint32_t node, uint16_t port)
+{
+    const char *address = hs_catalog_address(t, node);
+    struct hs_instance in = {
+        .node = (uint16_t)node, .port = port, .is_ipv6 = strchr(address, ':') != NULL};
+    (void)inet_pton(AF_INET, address, &in.ipv4);
+    return in;
+}
+
+static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t node, bool is_added)
+{
+    const struct hs_topo_node *n = &t->nodes[node];
+    const char *line = hs_topo_services(n), *at = line;
+    if (line[0] == '\0')
+        return;
+    uint64_t member = hash_text(hs_wire_id_hash(0, n->id.hex), hs_catalog_address(t, node));
+    member = hash_text(hash_text(member, n->nodename), hs_topo_tags(n));
+    for (struct hs_service s; hs_services_next(&at, &s); line = at) {
+        struct hs_instance in = instance_at(t, node, s.port);
+        in.result = s.result;
+        in.state = (uint8_t)catalog_own_state(n, s.result);
+        uint64_t own = (uint64_t)in.state << 32 | (uint64_t)in.result << 16 | in.port;
+        add_edit(u, (struct edit){line, hs_wire_mix(member, own), in, (uint8_t)strlen(s.name),
+                                  is_added});
+    }
+}
+
+static void edit_names(struct update *u, const struct hs_topo *t, uint32_t node, bool is_added)
+{
+    if (!u->has_names)
+        return;
+    add_edit(u, (struct edit){"", 0, instance_at(t, node, NAME_BY_ID), 0, is_added});
+    if (t->nodes[node].nodename[0] != '\0')
+        add_edit(u, (struct edit){"", 0, instance_at(t, node, NAME_BY_NAME), 0, is_added});
+}
+
+static bool has_same_instances(const struct hs_topo_node *a, const struct hs_topo_node *b)
+{
+    return strcmp(hs_topo_services(a), hs_topo_services(b)) == 0 &&
+           strcmp(hs_topo_tags(a), hs_topo_tags(b)) == 0 &&
+           catalog_own_state(a, HS_CHECK_PASSED) == catalog_own_state(b, HS_CHECK_PASSED);
+}
+
+static void edit_member(struct update *u, uint32_t node)
+{
+    const struct hs_topo *before = u->before, *after = u->after;
+    bool was = before != NULL && node < before->nodes_n, is = node < after->nodes_n;
+    bool is_same = was && is &&
+                   memcmp(&before->nodes[node].id, &after->nodes[node].id, HS_ID_LEN) == 0 &&
+                   strcmp(hs_catalog_address(before, node), hs_catalog_address(after, node)) == 0 &&
+                   strcmp(before->nodes[node].nodename, after->nodes[node].nodename) == 0;
+    if (is_same && has_same_instances(&before->nodes[node], &after->nodes[node]))
+        return;
+    if (was)
+        edit_instances(u, before, node, false);
+    if (is)
+        edit_instances(u, after, node, true);
+    if (was && !is_same)
+        edit_names(u, before, node, false);
+    if (is && !is_same)
+        edit_names(u, after, node, true);
+}
+
+static int compare_services(const struct edit *a, const struct edit *b)
+{
+    int order =
+        memcmp(a->service, b->service, a->service_n < b->service_n ? a->service_n : b->service_n);
+    return order != 0 ? order : a->service_n - b->service_n;
+}
+
+/* An edit is ordered in the topology that has its member. */
+static int order_of(const struct update *u, const struct edit *e, const struct hs_instance *other)
+{
+    catalog_order *order = e->service_n == 0 ? catalog_order_names : catalog_order_instances;
+    return order(e->is_added ? u->after : u->before, &e->in, other);
+}
+
+static int compare_edits(const void *left, const void *right, void *update)
+{
+    const struct edit *a = left, *b = right;
+    int order = compare_services(a, b);
+    if (order == 0)
+        order = a->is_added - b->is_added;
+    return order != 0 ? order : order_of(update, a, &b->in);
+}
+
+/* ---- merging the edits into one list ---- */
+
+/* The first element between low and high that is not below the edit. */
+static uint32_t bisect(const struct update *u, const struct hs_instance *v, uint32_t low,
+                       uint32_t high, const struct edit *e)
+{
+    while (low < high) {
+        uint32_t middle = (low + high) / 2;
+        if (order_of(u, e, &v[middle]) > 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static void remove_all(const struct update *u, struct hs_instances *list, const struct edit *edits,
+                       uint32_t n)
+{
+    struct hs_instance *v = list->v;
+    uint32_t from = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t at = bisect(u, v, from, list->n, &edits[i]);
+        HS_ASSERT(at < list->n);
+        HS_ASSERT(v[at].node == edits[i].in.node);
+        if (i > 0)
+            memmove(v + from - i, v + from, (at - from) * sizeof(*v));
+        from = at + 1;
+    }
+    if (n > 0)
+        memmove(v + from - n, v + from, (list->n - from) * sizeof(*v));
+    list->n -= n;
+}
+
+/* Leaves a quarter of headroom, and frees the memory of a list that has shrunk to a quarter. */
+static bool resize(struct hs_instances *list, uint32_t n)
+{
+    if (n <= list->max && n >= list->max / 4)
+        return true;
+    struct hs_instance *v = hs_alloc_raw((n + n / 4 + 1) * sizeof(*v));
+    if (v == NULL)
+        return false;
+    if (list->n > 0)
+        memcpy(v, list->v, list->n * sizeof(*v));
+    hs_free(list->v);
+    list->v = v;
+    list->max = n + n / 4 + 1;
+    return true;
+}
+
+/* The members that stay have the same keys in both topologies, so the list stays sorted. */
+static bool merge(const struct update *u, struct hs_instances *list, const struct edit *edits,
+                  uint32_t n)
+{
+    uint32_t removed_n = 0;
+    while (removed_n < n && !edits[removed_n].is_added)
+        removed_n++;
+    remove_all(u, list, edits, removed_n);
+    uint32_t added_n = n - removed_n, end = list->n;
+    if (!resize(list, list->n + added_n))
+        return false;
+    for (uint32_t i = added_n; i > 0; i--) {
+        const struct edit *e = &edits[removed_n + i - 1];
+        uint32_t at = bisect(u, list->v, 0, end, e);
+        memmove(list->v + at + i, list->v + at, (end - at) * sizeof(list->v[0]));
+        list->v[at + i - 1] = e->in;
+        end = at;
+    }
+    list->n += added_n;
+    return true;
+}
+
+static bool edit_service(struct update *u, struct hs_catalog_service *s, const struct edit *edits,
+                         uint32_t n)
+{
+    uint64_t digest = s->digest;
+    bool had_passing = s->passing_n > 0, had_reserve = s->reserve_n > 0;
+    for (const struct edit *e = edits; e < edits + n; e++) {
+        uint32_t step = e->is_added ? 1 : UINT32_MAX;
+        s->digest += e->is_added ? e->digest : 0 - e->digest;
+        s->passing_n += e->in.state == HS_INSTANCE_PASSING ? step : 0;
+        s->reserve_n += e->in.state == HS_INSTANCE_RESERVE ? step : 0;
+    }
+    if (s->digest != digest)
+        s->version = u->catalog->version = u->after->serial;
+    u->catalog->flips_n += had_reserve && s->reserve_n > 0 && had_passing != (s->passing_n > 0);
+    return merge(u, &s->instances, edits, n);
+}
+
+/* ---- the list of services ---- */
+
+/* The new array of services. It exists only once a service has begun or ended. */
+struct listing {
+    struct hs_catalog_service **v;
+    uint32_t n, taken_n; /* taken_n: the old services that are in v, or have ended */
+};
+
+/* Takes over the old services before `end`. */
+static bool take_until(const struct update *u, struct listing *l, uint32_t end)
+{
+    const struct hs_catalog *c = u->catalog;
+    const size_t size = sizeof(struct hs_catalog_service *);
+    if (l->v == NULL && (l->v = hs_alloc_raw((c->services_n + u->edits_n) * size)) == NULL)
+        return false;
+    if (end > l->taken_n)
+        memcpy(l->v + l->n, c->services + l->taken_n, (end - l->taken_n) * size);
+    l->n += end - l->taken_n;
+    l->taken_n = end;
+    return true;
+}
+
+/* Applies the n edits of one service, which may begin or end with them. */
+static bool apply_to_service(struct update *u, struct listing *l, const struct edit *e, uint32_t n)
+{
+    struct hs_catalog *c = u->catalog;
+    uint32_t at = catalog_bisect(c, l->taken_n, e->service, e->service_n);
+    if (at == c->services_n ||
+        catalog_compare_name(c->services[at], e->service, e->service_n) != 0) {
+        struct hs_catalog_service *s =
+            take_until(u, l, at) ? catalog_service_create(e->service, e->service_n) : NULL;
+        if (s != NULL)
+            l->v[l->n++] = s;
+        return s != NULL && edit_service(u, s, e, n);
+    }
+    if (!edit_service(u, c->services[at], e, n))
+        return false;
+    if (c->services[at]->instances.n > 0)
+        return true;
+    if (!take_until(u, l, at))
+        return false;
+    catalog_service_destroy(c->services[l->taken_n++]);
+    return true;
+}
+
+static bool apply(struct update *u)
+{
+    struct hs_catalog *c = u->catalog;
+    struct listing l = {.v = NULL};
+    bool ok = true;
+    qsort_r(u->edits, u->edits_n, sizeof(u->edits[0]), compare_edits, u);
+    for (uint32_t first = 0, end = 0; ok && first < u->edits_n; first = end) {
+        const struct edit *e = &u->edits[first];
+        while (end < u->edits_n && compare_services(e, &u->edits[end]) == 0)
+            end++;
+        ok = e->service_n == 0 ? merge(u, &c->names, e, end - first)
+                               : apply_to_service(u, &l, e, end - first);
+    }
+    if (l.v != NULL) {
+        take_until(u, &l, c->services_n);
+        hs_free(c->services);
+        c->services = l.v;
+        c->services_n = l.n;
+    }
+    return ok;
+}
+
+bool hs_catalog_update(struct hs_catalog **c, const struct hs_topo *before,
+                       const struct hs_topo *after, bool has_names)
+{
+    if (*c == NULL && !has_names && !after->has_services)
+        return true;
+    struct update u = {
+        .before = *c != NULL ? before : NULL, .after = after, .has_names = has_names};
+    struct hs_topo_changes changes = hs_topo_changes(u.before, after);
+    u.catalog = *c = *c != NULL ? *c : hs_alloc(sizeof(**c));
+    for (uint32_t i = 0; u.catalog != NULL && i < changes.n; i++)
+        edit_member(&u, hs_topo_changed(changes, i));
+    bool ok = u.catalog != NULL && !u.has_failed && (u.edits_n == 0 || apply(&u));
+    hs_free(u.edits);
+    if (!ok) {
+        hs_catalog_destroy(*c);
+        *c = NULL;
+    }
+    return ok;
+}

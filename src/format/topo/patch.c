@@ -1,0 +1,75 @@
+/* patch.c - brings a topology's nodes up to date by copying only the nodes that have changed.
+ *
+ * A patch appends to the string area and never moves a text. Two topologies that hold the same
+ * nodes therefore have each text at the same offset.
+ */
+#include "hearsay/topo.h"
+
+#include <string.h>
+
+#define TEXT(field) offsetof(struct hs_topo_node, field)
+
+static const size_t texts[] = {TEXT(hostname), TEXT(nodename), TEXT(client_ipv4), TEXT(client_ipv6),
+                               TEXT(zone),     TEXT(tags),     TEXT(services)};
+
+enum { TEXTS_N = sizeof(texts) / sizeof(texts[0]) };
+
+static const char **text_of(struct hs_topo_node *n, size_t i)
+{
+    return (const char **)(void *)((char *)n + texts[i]);
+}
+
+/* At least t->strings_n for a text outside the string area, such as "". */
+static size_t offset_of(const struct hs_topo *t, const char *text)
+{
+    return (uintptr_t)text - (uintptr_t)t->strings;
+}
+
+static void copy_node(struct hs_topo *to, const struct hs_topo *from, uint32_t ix)
+{
+    struct hs_topo_node *n = &to->nodes[ix];
+    *n = from->nodes[ix];
+    for (size_t i = 0; i < TEXTS_N; i++) {
+        size_t off = offset_of(from, *text_of(n, i));
+        if (off < from->strings_n)
+            *text_of(n, i) = to->strings + off;
+    }
+}
+
+void hs_topo_follow(struct hs_topo *to, const struct hs_topo *from)
+{
+    struct hs_topo_changes changes = hs_topo_changes(to, from);
+    uint32_t kept = changes.nodes != NULL ? to->strings_n : 0;
+    HS_ASSERT(to->nodes_max >= from->nodes_n);
+    HS_ASSERT(to->strings_max >= from->strings_n);
+    for (uint32_t i = 0; i < changes.n; i++)
+        if (hs_topo_changed(changes, i) < from->nodes_n)
+            copy_node(to, from, hs_topo_changed(changes, i));
+    if (changes.nodes == NULL) {
+        memcpy(to->owner, from->owner, sizeof(to->owner));
+        to->migrating_n = to->importing_n = 0;
+    }
+    memcpy(to->strings + kept, from->strings + kept, from->strings_n - kept);
+    to->strings_n = from->strings_n;
+    to->nodes_n = from->nodes_n;
+    to->held_n = from->held_n;
+    to->has_services = from->has_services;
+    to->client_ips = from->client_ips;
+}
+
+void hs_topo_reuse_texts(struct hs_topo *t, struct hs_topo_node *n, struct hs_topo_node old,
+                         uint32_t strings_n)
+{
+    char added[HS_TOPO_NODE_TEXTS_MAX];
+    uint32_t added_n = t->strings_n - strings_n;
+    HS_ASSERT(added_n <= sizeof(added));
+    memcpy(added, t->strings + strings_n, added_n);
+    t->strings_n = strings_n;
+    for (size_t i = 0; i < TEXTS_N; i++) {
+        size_t off = offset_of(t, *text_of(n, i)) - strings_n;
+        const char *was = *text_of(&old, i);
+        if (off < added_n)
+            *text_of(n, i) =
+                was != NULL && strcmp(was, added + off) == 0 ? was : hs_topo_string(t, added + off);
+    }
+}
