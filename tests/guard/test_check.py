@@ -51,7 +51,7 @@ class Check(guarded.Case):
         cluster = guarded.Guarded(self)
         wall = Wall(cluster)
         wall.close_port([g.host for g in cluster.guards], cluster.masters[0].cport)
-        cluster.start().wait_check(f"{cluster.masters[0].endpoint}.*bus port", "BAD")
+        cluster.start(ready=False).wait_check(f"{cluster.masters[0].endpoint}.*bus port", "BAD")
         wall.open()
         cluster.wait(lambda: not any(g.check("BAD") for g in cluster.guards), 30, "all is well")
 

@@ -48,6 +48,7 @@ class Death(Claims):
         master, writers = cluster.masters[0], Writers(cluster)
         master.configure("crash-memcheck-enabled", "no")
         master.call("SETRANGE", cluster.key(0, "large"), 100_000_000, "x")
+        cluster.wait_streaming()
         resource.prlimit(master.proc.pid, resource.RLIMIT_CORE, (0, 0))
         since = time.monotonic()
         master.proc.send_signal(signal.SIGSEGV)
@@ -59,7 +60,7 @@ class Death(Claims):
         """Its child keeps the old connections open for up to two seconds."""
         cluster = Guarded(self).start()
         master, writers = cluster.masters[1], Writers(cluster)
-        master.call("DEBUG", "POPULATE", 2000, cluster.key(1, "fill"))
+        master.fill(cluster.key(1, "fill"))
         master.call("CONFIG", "SET", "rdb-key-save-delay", 2000)
         master.call("BGSAVE")
         time.sleep(0.2)

@@ -89,7 +89,8 @@ class Upkeep(Claims):
         target.call("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id)
         source.call("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id)
         writers = Writers(cluster, [0, 1], pace_s=0.05)
-        self.replaced(cluster, writers, source, source.die())
+        # Guards leave a migration on Redis to the servers.
+        writers.wait_taken(source.shard, source, source.die(), guarded.SERVERS_S)
         cluster.wait(lambda: target.info()["cluster_state"] == "fail" or
                      heir.view()[source.id].flags >= {"fail"}, 30, "the dead one is marked so")
         time.sleep(1)

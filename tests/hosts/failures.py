@@ -3,7 +3,13 @@ import time
 
 AFTER_S = 0.5  # the clients go on, in case the old master takes another write
 VALUE_BYTES = 1000
-FILL_KEYS = 100000
+FILL_KEYS = 10000
+FILL_SCRIPT = """for i = 1, ARGV[1] do
+    redis.set_repl(redis.REPL_ALL)
+    redis.call('SET', KEYS[1] .. i, '')
+    redis.set_repl(redis.REPL_NONE)
+    redis.call('SET', KEYS[1] .. i, ARGV[2])
+end"""
 
 
 def _finish(traffic, killed):
@@ -65,10 +71,10 @@ def kill_saving(cluster, traffic):
     return kill(cluster, traffic, saving=True)
 
 
-def fill(server, gigabytes):
-    """DEBUG POPULATE is not replicated, so only the master grows. A single command would stall the
-    master for longer than the node timeout."""
+def fill(server, prefix, gigabytes):
+    """Only the master grows. Its replica gets the keys without their values, because guards would
+    not promote a replica that lacks keys. A single script would stall the master for too long."""
     keys = int(gigabytes * 2**30) // (VALUE_BYTES + 100)
     for first in range(0, keys, FILL_KEYS):
-        server.call("DEBUG", "POPULATE", min(FILL_KEYS, keys - first), f"filler{first}",
-                    VALUE_BYTES)
+        server.call("EVAL", FILL_SCRIPT, 1, f"{prefix}filler{first}-", min(FILL_KEYS, keys - first),
+                    "x" * VALUE_BYTES)

@@ -21,7 +21,7 @@ import failures
 import lab
 import network
 from lab import Lab, guarded, process
-from traffic import Traffic
+from traffic import Traffic, tag_of
 
 RUNS = int(os.environ.get("HS_RUNS", "10"))
 GB = float(os.environ.get("HS_GB", "4"))
@@ -51,7 +51,7 @@ def play(name):
                     and int(g.says()["guard_masters_leased"]) >= lab.SHARDS - s
                     for g in cluster.guards), "the guards are ready again")
                 if name.startswith("large"):
-                    failures.fill(cluster.servers[shard], GB)
+                    failures.fill(cluster.servers[shard], tag_of(shard), GB)
                 assert cluster.master(shard) is cluster.servers[shard], "a failover came too early"
                 traffic = Traffic(run, cluster, shard)
                 time.sleep(random.uniform(1, 1.5))  # out of step with the servers' timers
@@ -107,8 +107,8 @@ def soak():
     with Run() as run:
         cluster = Lab(run, switch=network.LossySwitch(0.02, 0.01, 0.01)).start()
         masters = cluster.servers[:lab.SHARDS]
-        for master in masters:
-            failures.fill(master, 0.1)
+        for shard, master in enumerate(masters):
+            failures.fill(master, tag_of(shard), 0.1)
         for _ in range(int(os.environ.get("HS_BURNERS", os.cpu_count()))):
             burner = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "sh", "-c",
                                        "while :; do :; done"])

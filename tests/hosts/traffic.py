@@ -10,6 +10,12 @@ from guarded import formed, slot_of
 PACE_S = 0.005
 
 
+def tag_of(shard):
+    """A hash tag for keys of that shard."""
+    first, last = formed.span(shard, lab.SHARDS)
+    return next(f"{{{n}}}" for n in itertools.count() if first <= slot_of(str(n)) <= last)
+
+
 class Route:
     """The way from a client's host to a server."""
 
@@ -32,8 +38,7 @@ class Traffic:
     def __init__(self, case, cluster, shard=0, pace_s=PACE_S):
         self.ended = None
         self.cluster, self.shard, self.old = cluster, shard, cluster.master(shard)
-        first, last = formed.span(shard, lab.SHARDS)
-        self.tag = next(f"{{{n}}}" for n in itertools.count() if first <= slot_of(str(n)) <= last)
+        self.tag = tag_of(shard)
         routes = [Route(cluster.far, s) for s in cluster.servers if s.shard == shard]
         self.writers = [writers.Writer(route, f"{self.tag}{i}", pace_s)
                         for i, route in enumerate([*routes, Route(cluster.near, self.old)])]
