@@ -118,7 +118,7 @@ static void run_period(struct broadcast *b, const char *name, uint32_t ms, uint3
     int64_t now_ns = mono_ns(), sending_ns = now_ns;
     clock_t cpu = clock();
     struct period p = {name,   now_ns, now_ns + ms * NS_PER_MS,
-                       now_ns, 0,      messages > 0 ? messages : UINT64_MAX};
+                       now_ns, now_ns, messages > 0 ? messages : UINT64_MAX};
     reset_figures(b);
     b->began_ns = now_ns;
     for (bool is_busy = true; is_busy; now_ns = mono_ns()) {
