@@ -237,5 +237,10 @@ struct sockaddr_in6;
 /* Parses a numeric IPv4 or IPv6 address, with an optional scope (fe80::1%eth0). Returns the length
  * of the socket address, or 0 if the text is invalid. */
 uint32_t hs_socket_address(const char *ip, uint16_t port, struct sockaddr_in6 *out);
+/* Writes the source address that the routing table chooses for `peer`. Returns false if there is
+ * no route. */
+bool hs_address_towards(const char *peer, char ip[46]);
+/* Whether this host owns the address now. */
+bool hs_address_is_local(const char *ip);
 
 #endif

@@ -34,6 +34,7 @@ struct hs_remote_conf {
     uint16_t port;
     const char *socket_path; /* a Unix socket, instead of host and port */
     struct ssl_ctx_st *tls;  /* NULL: plain text */
+    const char *source_ip;   /* NULL or "": any */
     const char *sni;         /* may be NULL */
     int64_t connect_ms;      /* connect timeout per address; also the TLS handshake timeout */
     int64_t handshake_ms;    /* TLS handshake timeout, if longer than connect_ms */

@@ -135,6 +135,7 @@ struct hs_conf {
     /* named clusters and fleets; "" for a text that is not set */
     char cluster_name[64], fleet[64], key_file[HS_PATH_MAX];
     uint32_t reap_after_s;
+    uint32_t hold_down_s;
     bool admit_unnamed;
     /* service discovery */
     struct hs_conf_services services; /* at start; the topology has the services in effect */

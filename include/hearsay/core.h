@@ -67,6 +67,7 @@ struct hs_core_conf {
     bool has_key;                   /* the bus uses TLS with a shared key */
     bool has_seeds;                 /* `join` is set */
     uint32_t hold_ms;               /* service-hold-time */
+    uint32_t hold_down_ms;          /* fleet-hold-down */
     bool admits_unnamed;            /* also accept peers that have no cluster name */
     uint32_t cluster_name;          /* hash of the name, or 0; constant, like reap_after_ms */
     uint32_t reap_after_ms;         /* delay before down members are removed; 0 outside a fleet */
@@ -136,12 +137,19 @@ enum hs_cmd_type {
     HS_CMD_SERVICES,      /* services; gets no reply */
     HS_CMD_DRAIN,         /* hard: true to drain, false to undrain; the reply waits for the disk */
     HS_CMD_NO_SEED,       /* `join` has found that this node is its only seed */
+    HS_CMD_SEEDS,         /* in a fleet: seeds; hard: every name in `join` is resolved */
+    HS_CMD_ADDRESS,       /* in a fleet: ip, source */
 };
 
 enum hs_failover { HS_FAILOVER_DEFAULT, HS_FAILOVER_FORCE, HS_FAILOVER_TAKEOVER };
 
 struct hs_slot_range {
     uint16_t first, last; /* inclusive, first <= last < HS_SLOTS */
+};
+
+struct hs_seed {
+    char ip[HS_IP_LEN];
+    uint16_t port, cport;
 };
 
 struct hs_cmd {
@@ -168,6 +176,9 @@ struct hs_cmd {
     const char *services;             /* a valid list (services.h) */
     const struct hs_publish *publish; /* each at most HS_PUBLISH_MAX */
     uint32_t publish_n;
+    const struct hs_seed *seeds;
+    uint32_t seeds_n; /* at most HS_SEEDS_MAX */
+    enum hs_address_source source;
     bool sharded;
 };
 
@@ -286,6 +297,8 @@ enum hs_note {
     HS_NOTE_UNLISTED,    /* the fleet has removed this node, which joins again */
     HS_NOTE_CLONED,      /* id: the new ID of this node */
     HS_NOTE_GHOST,       /* id: a member from nodes.conf that the cluster has removed */
+    HS_NOTE_UNSTABLE,    /* node, which may be this node; number: seconds of its hold */
+    HS_NOTE_STEADY,      /* the hold of this node has ended */
     HS_NOTES,
 };
 

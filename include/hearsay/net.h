@@ -305,7 +305,6 @@ struct hs_net_conf {
     struct hs_tls *tls;         /* borrowed; NULL if TLS is unused */
     bool bus_tls;               /* inbound and outbound links use TLS */
     struct hs_keyring *keyring; /* borrowed; if not NULL, links use it instead of `tls` */
-    char source_ip[HS_IP_LEN];  /* bind-source-addr, "" for any */
 };
 
 struct hs_net *hs_net_create(const struct hs_net_conf *conf, const struct hs_client_ops *ops,
@@ -317,6 +316,8 @@ int hs_net_listen_client(struct hs_net *n, const char *ip, uint16_t port);
 /* Requires conf.tls with its keys loaded. */
 int hs_net_listen_client_tls(struct hs_net *n, const char *ip, uint16_t port);
 int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode);
+/* Sets the source address of outbound connections; "" for any. Call before the reactors run. */
+void hs_net_dial_from(struct hs_net *n, const char *ip);
 struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor);
 /* Replaces the table that reactors compare gossip with; no wake-up is needed. Takes ownership of t,
  * which hs_free() must accept. Call from one thread only. Returns false if out of memory. */

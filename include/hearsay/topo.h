@@ -40,6 +40,15 @@ enum hs_life {
     HS_LIVES
 };
 
+/* How a fleet member has chosen its address. */
+enum hs_address_source {
+    HS_ADDRESS_NONE,      /* it has no address yet, or its address has left the host */
+    HS_ADDRESS_ANNOUNCED, /* cluster-announce-ip */
+    HS_ADDRESS_BOUND,     /* a specific address in `bind` */
+    HS_ADDRESS_ROUTED,    /* the host's source address towards a seed or a member */
+    HS_ADDRESS_LINKED,    /* the local end of a link with a member */
+};
+
 struct hs_topo_node {
     /* The unversioned fields come first. hs_core_topology_again() refreshes only those. */
     int64_t ping_sent_ms;               /* Unix ms of the pending ping, 0 for none */
@@ -92,6 +101,7 @@ struct hs_topo_node {
     bool is_doubted;  /* slotless cluster: not known to be alive, but not yet PFAIL */
     bool is_unstable; /* a fleet member that is held down because it keeps failing; implies pfail */
     struct hs_key_ids keys;
+    int64_t steady_ms; /* Unix ms before which an unstable member does not return, by its clock */
 };
 
 /* The state in a member list. Only HS_MEMBER_OK may get traffic. */
@@ -150,6 +160,15 @@ struct hs_topo_stream {
     uint64_t first_ms, last_ms; /* Unix ms */
 };
 
+enum { HS_SEEDS_MAX = 128 };
+
+/* What a fleet member has found at the seeds of its last HS_CMD_SEEDS. */
+struct hs_topo_seeds {
+    uint32_t failures_n;           /* attempts in total */
+    bool has_failed[HS_SEEDS_MAX]; /* the last attempt */
+    bool is_only_seed;             /* the last round found no seed but the local node */
+};
+
 struct hs_topo {
     uint64_t version;           /* hs_core_version() */
     struct hs_topo_node *nodes; /* nodes[0] is the local node, unless is_monitored */
@@ -165,17 +184,20 @@ struct hs_topo {
     uint32_t size; /* voting masters */
     /* Only without voters: some member is a data server or an older hearsayd, or knows of slots. */
     bool expects_slots;
-    bool is_fleet;           /* the local node is a fleet member */
-    bool is_rejected;        /* the local node is isolated, and has failed a TLS handshake */
-    bool was_removed;        /* its fleet has removed the local node, which has not joined again */
-    enum hs_life life;       /* the local node's life-cycle state */
-    uint32_t process;        /* random ID of the local process; see HS_OFF_PROCESS */
-    uint32_t clones_n;       /* how often the local node has yielded its ID to a clone */
-    uint32_t confirmations;  /* reports that FAIL needs in a slotless cluster; else 0 */
-    bool has_list;           /* the local node has received the cluster's member list */
-    bool has_services;       /* some member announces a service */
-    uint32_t held_n;         /* members with is_held */
-    char lone_ip[HS_IP_LEN]; /* the local node's address for services while nodes[0] has none */
+    bool is_fleet;     /* the local node is a fleet member */
+    bool is_rejected;  /* the local node is isolated, and has failed a TLS handshake */
+    bool was_removed;  /* its fleet has removed the local node, which has not joined again */
+    enum hs_life life; /* the local node's life-cycle state */
+    uint32_t clones_n; /* how often the local node has yielded its ID to a clone */
+    struct hs_topo_seeds seeds; /* of a fleet member */
+    bool is_unhealthy;          /* the local fleet member misses many replies, and accuses nobody */
+    enum hs_address_source address_source; /* of a fleet member's own address */
+    char local_ip[HS_IP_LEN]; /* the host's address that a fleet member has chosen, or "" */
+    uint32_t confirmations;   /* reports that FAIL needs in a slotless cluster; else 0 */
+    bool has_list;            /* the local node has received the cluster's member list */
+    bool has_services;        /* some member announces a service */
+    uint32_t held_n;          /* members with is_held */
+    char lone_ip[HS_IP_LEN];  /* the local node's address for services while nodes[0] has none */
     uint32_t slots_assigned, slots_ok, slots_pfail, slots_fail;
     uint64_t sent[HS_MSG_TYPES], received[HS_MSG_TYPES];
     struct hs_topo_foreign foreign[HS_TOPO_FOREIGN_MAX]; /* the most recent senders */

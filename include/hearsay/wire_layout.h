@@ -41,6 +41,7 @@ enum {
     HS_OFF_MYIP = 2168,
     HS_OFF_EXTENSIONS = 2214,
     /* hearsay uses the middle of the reserved bytes, because Redis allocates from both ends. */
+    HS_OFF_FLEET = 2217,      /* hearsay only: HS_FLEET_* */
     HS_OFF_TAGS_STAMP = 2218, /* hearsay only: 31-bit tags version, and HS_STAMP_ASKS */
     HS_OFF_ABILITIES = 2222,  /* hearsay only: HS_ABLE_* */
     HS_OFF_MESH = 2223,       /* hearsay only: enum hs_wire_mesh */
@@ -99,6 +100,12 @@ enum {
     HS_NAMED_AUTOMATIC = 0x20, /* no operator asked for this MEET */
     HS_NAMED_UNLISTED = 0x40,  /* this PONG comes from a fleet that does not list its receiver */
     HS_NAMED_LEFT = 0x80,      /* the sender is leaving its cluster, or has left */
+};
+
+/* The bits of HS_OFF_FLEET, in a PING, PONG or MEET of a fleet member. */
+enum {
+    HS_FLEET_MEMBER = 1,   /* the sender admits a stranger by its record, without MEET */
+    HS_FLEET_REFERRAL = 2, /* a PING accepts a referral; the gossip entries of a PONG are one */
 };
 
 enum { HS_KEYS_MAX = 8 }; /* shared keys of one node; a rotation needs two */

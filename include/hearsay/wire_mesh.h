@@ -4,6 +4,7 @@
 #define HEARSAY_WIRE_MESH_H
 
 #include "hearsay/wire_read.h"
+#include "hearsay/wire_write.h"
 
 enum hs_wire_mesh { HS_MESH_NONE, HS_MESH_CAPABLE, HS_MESH_SPARSE };
 
@@ -17,6 +18,9 @@ enum {
     HS_MESH_NEIGHBOUR = 4,
     HS_MESH_NO_LIST = 8,      /* the sender may not have the cluster's member list yet */
     HS_MESH_MISSES_MOST = 16, /* the sender can reach only a few of the members that it knows */
+    HS_MESH_UNHEALTHY = 32,   /* the sender misses many replies */
+    HS_MESH_TABLE_END = 64,   /* the frame completes the reply to the receiver's summary */
+    HS_MESH_CLOSING = 128,    /* the sender needs its link no more, and the receiver closes it */
     HS_MESH_FLAGS = 0xff,
 };
 
@@ -95,5 +99,22 @@ uint32_t hs_wire_record_pack(uint8_t dst[HS_RECORD_MAX], const uint8_t *pong,
  * HS_RECORD_EXT_MAX bytes, and gets no address. Returns the length of the PONG. */
 uint32_t hs_wire_record_unpack(uint8_t *pong, const struct hs_node_id *id, const uint8_t *record,
                                uint32_t len, struct hs_record *r);
+
+/* What a record says about its member. The pointers are borrowed from the record. */
+struct hs_record_fields {
+    const char *hostname, *nodename, *client_ipv4, *client_ipv6,
+        *zone;               /* "" if absent or invalid */
+    const uint8_t *shard_id; /* or NULL */
+    const char *tags;        /* the unchecked data of HS_EXT_TAGS, or NULL */
+    uint32_t tags_len;
+    uint16_t client_port, client_tls_port;
+    uint16_t flags;
+    bool has_role; /* the member has slots or a master */
+    uint64_t config_epoch;
+    struct hs_life_ext life;
+};
+
+/* Reads a record of a checked frame in place. */
+void hs_wire_record_read(const uint8_t *record, uint32_t len, struct hs_record_fields *f);
 
 #endif

@@ -131,6 +131,7 @@ void hs_wire_ip(const uint8_t src[HS_IP_LEN], char dst[HS_IP_LEN]);
 
 /* A numeric IPv4 or IPv6 address, NUL-terminated within HS_IP_LEN. */
 bool hs_wire_ip_valid(const char *ip);
+bool hs_wire_ip_is_loopback(const char *ip);
 
 struct hs_ext {
     uint32_t type; /* enum hs_ext_type with its flags, or an unknown number */

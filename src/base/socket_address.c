@@ -2,10 +2,13 @@
 #include "hearsay/base.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 /* By the interface's name or its number. 0 for one that does not exist. */
 static uint32_t scope(const char *name)
@@ -37,4 +40,44 @@ uint32_t hs_socket_address(const char *ip, uint16_t port, struct sockaddr_in6 *o
         return sizeof(v6);
     }
     return 0;
+}
+
+/* Returns 0 or a negative errno. Connecting a UDP socket sends nothing, but looks up the route. */
+static int find_route(const char *from, const char *to, struct sockaddr_in6 *source)
+{
+    enum { ANY_PORT = 9 };
+    struct sockaddr_in6 target;
+    socklen_t len = hs_socket_address(to, ANY_PORT, &target);
+    int fd = len == 0 ? -1 : socket(target.sin6_family, SOCK_DGRAM | SOCK_CLOEXEC, 0), err = 0;
+
+    if (fd < 0)
+        return len == 0 ? -EINVAL : -errno;
+    if ((from != NULL && (hs_socket_address(from, 0, source) != len ||
+                          bind(fd, (struct sockaddr *)source, len) != 0)) ||
+        connect(fd, (struct sockaddr *)&target, len) != 0 ||
+        getsockname(fd, (struct sockaddr *)source, &len) != 0)
+        err = -errno;
+    close(fd);
+    return err;
+}
+
+bool hs_address_towards(const char *peer, char ip[46])
+{
+    struct sockaddr_in6 source = {0};
+    const struct sockaddr_in *v4 = (const struct sockaddr_in *)(const void *)&source;
+
+    return find_route(NULL, peer, &source) == 0 &&
+           inet_ntop(source.sin6_family,
+                     source.sin6_family == AF_INET ? (const void *)&v4->sin_addr
+                                                   : &source.sin6_addr,
+                     ip, INET6_ADDRSTRLEN) != NULL;
+}
+
+/* Binding alone proves nothing where ip_nonlocal_bind is set. */
+bool hs_address_is_local(const char *ip)
+{
+    struct sockaddr_in6 source;
+    int err = find_route(ip, ip, &source);
+
+    return err == 0 || err == -EMFILE || err == -ENFILE || err == -ENOBUFS || err == -ENOMEM;
 }

@@ -103,6 +103,7 @@ static int dial(struct hs_remote *r, const struct hs_remote_conf *conf, const ch
                                                                 .port = conf->port,
                                                                 .socket_path = conf->socket_path,
                                                                 .tls_ctx = conf->tls,
+                                                                .source_ip = conf->source_ip,
                                                                 .sni = conf->sni});
     if (err == 0)
         err = await(r, POLLOUT);

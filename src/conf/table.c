@@ -362,6 +362,9 @@ const struct conf_row conf_table[] = {
          "as 'name'."),
     NUMBER(CONF_FLEET, "fleet-reap-after", NULL, reap_after_s, 1, 30 * 86400, "3600", "s", ONCE,
            "How long the fleet lists this member after it has left or become unreachable."),
+    NUMBER(CONF_FLEET, "fleet-hold-down", NULL, hold_down_s, 0, 3600, "30", "s", LIVE,
+           "How long this member must be steady after repeated failures before it is ok again. "
+           "0 turns the hold off."),
     TEXT(CONF_FLEET, "cluster-name", cluster_name, cluster_name, "", ONCE,
          "Talk only to hearsayd nodes with this name, and keep asking the seeds in 'join'."),
     YES_NO(CONF_FLEET, "cluster-admit-unnamed", NULL, admit_unnamed, "no", LIVE,

@@ -103,7 +103,10 @@ struct daemon {
     bool join_started;
     struct hs_wake join_wake; /* while the thread runs */
     uint32_t join_reader;     /* which of the view's it is */
-    atomic_bool join_stop, join_looks_up;
+    atomic_bool join_stop;
+    struct hs_seed seed_lists[2][HS_SEEDS_MAX]; /* the owner may still be reading the older list */
+    char bound_ips[HS_BIND_MAX][HS_IP_LEN];     /* on which the bus listens, wildcards included */
+    uint32_t bound_n;
     int64_t watchdog_seen_ms; /* the owner's tick at the last beat */
     bool watchdog_alive;
 };
@@ -220,6 +223,12 @@ void daemon_join_start(struct daemon *d, uint32_t reader);
 void daemon_join_stop(struct daemon *d);
 /* Refuses `monitor` with the nodes.conf of a cluster member. Returns an exit code. */
 int daemon_join_check(const struct daemon *d);
+/* own_address.c. Writes the address of this host that a fleet member should use towards the n
+ * peers, and returns how it was chosen. HS_ADDRESS_NONE leaves `ip` empty. */
+enum hs_address_source daemon_choose_address(const struct daemon *d, const struct hs_seed *peers,
+                                             uint32_t n, char ip[HS_IP_LEN]);
+/* The source address of connections on the bus, or "" for any. */
+const char *daemon_source_address(const struct daemon *d);
 /* For a node without `join` that needs other nodes. */
 void daemon_join_warn(const struct daemon *d);
 

@@ -95,10 +95,11 @@ static int listen_on_all(struct daemon *d, const struct endpoint *e)
                                name, gai_strerror(unknown));
         int err = listen_when_free(d, e, ip);
         if (err == 0)
-            bound++;
+            snprintf(d->bound_ips[bound++], HS_IP_LEN, "%.*s", HS_IP_LEN - 1, ip);
         else if (!optional || !is_absent(err))
             return refuse(d, e, ip, err);
     }
+    d->bound_n = bound;
     if (bound > 0)
         return DAEMON_OK;
     return daemon_fail(d, DAEMON_REFUSED,

@@ -221,7 +221,6 @@ static int build_net(struct daemon *d)
         .keyring = d->keyring,
     };
     hs_owner_net_tune(c, &conf.tune);
-    memcpy(conf.source_ip, c->bind_source_addr, sizeof(conf.source_ip));
 
     struct hs_commands_conf admin = {
         .snapshot = d->snapshot,
@@ -362,8 +361,10 @@ int daemon_build(struct daemon *d)
         code = build_net(d);
     if (code == DAEMON_OK)
         code = daemon_listen(d);
-    if (code == DAEMON_OK)
+    if (code == DAEMON_OK) {
+        hs_net_dial_from(d->net, daemon_source_address(d));
         code = build_owner(d);
+    }
     if (code == DAEMON_OK)
         code = save_first(d);
     return code;

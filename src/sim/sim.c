@@ -56,6 +56,8 @@ static void choose(struct hs_sim *s, const struct hs_sim_opts *opts)
                                     .node_timeout_ms = o->node_timeout_ms,
                                     .digest_nodes = o->digest_nodes == 0 ? 32 : o->digest_nodes,
                                     .restart_timeout_ms = 1000,
+                                    .has_seeds = o->reap_after_ms != 0,
+                                    .hold_down_ms = 30000,
                                     .blacklist_ttl_s = 60,
                                     .migration_barrier = 1,
                                     .replica_validity_factor = 0, /* nobody here has data */

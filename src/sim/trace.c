@@ -124,6 +124,8 @@ static const char *const note_names[HS_NOTES] = {
     [HS_NOTE_LEFT] = "has left",
     [HS_NOTE_UNLISTED] = "is not listed, and joins again",
     [HS_NOTE_CLONED] = "takes a new ID",
+    [HS_NOTE_UNSTABLE] = "holds for unstable",
+    [HS_NOTE_STEADY] = "is steady again",
     [HS_NOTE_GHOST] = "drops the saved member",
     [HS_NOTE_RESUMED] = "stood still",
 };

@@ -176,19 +176,19 @@ class Rooms(unittest.TestCase):
         self.assertIn("tools/ctl: files call each other in a circle", self.lint()[1])
 
     def test_subfolders_of_a_module_call_each_other_one_way(self):
-        self.accepts("src/gossip/core/x/a.c", "int a(void)\n{\n    return b();\n}\n")
-        self.put("src/gossip/core/y/b.c", "int b(void)\n{\n    return a();\n}\n")
+        self.accepts("src/gossip/core/cluster/x/a.c", "int a(void)\n{\n    return b();\n}\n")
+        self.put("src/gossip/core/cluster/y/b.c", "int b(void)\n{\n    return a();\n}\n")
         self.assertIn("src/gossip/core: files call each other in a circle", self.lint()[1])
 
     def test_file_names_are_unique_in_a_module(self):
-        self.accepts("src/gossip/core/x/a.c", "")
-        self.put("src/gossip/core/y/a.c", "")
+        self.accepts("src/gossip/core/cluster/x/a.c", "")
+        self.put("src/gossip/core/cluster/y/a.c", "")
         self.assertIn("two files are named a.c", self.lint()[1])
 
     def test_a_module_includes_the_headers_of_its_subfolders(self):
-        self.put("src/gossip/core/x/x.h", "")
-        self.accepts("src/gossip/core/y/a.c", '#include "x/x.h"\n')
-        self.refuses("src/gossip/net/a.c", '#include "x/x.h"\n', "private header")
+        self.put("src/gossip/core/cluster/x/x.h", "")
+        self.accepts("src/gossip/core/cluster/y/a.c", '#include "cluster/x/x.h"\n')
+        self.refuses("src/gossip/net/a.c", '#include "cluster/x/x.h"\n', "private header")
 
     def test_a_module_may_have_several_public_headers(self):
         self.accepts("include/hearsay/ledger.h", '#include "hearsay/channel.h"\n')
@@ -200,6 +200,27 @@ class Rooms(unittest.TestCase):
     def test_failover_does_not_use_the_gossip_server(self):
         self.refuses("CMakeLists.txt", CMAKE + "hs_module(failover/guard USES net)\n",
                      "failover/guard uses gossip/net, which the order of the folders forbids")
+
+    def test_a_layer_of_the_core_calls_only_lower_layers(self):
+        self.put("src/gossip/core/overlay/b.c", "int b(void)\n{\n    return 1;\n}\n")
+        self.accepts("src/gossip/core/fleet/a.c", "int a(void)\n{\n    return b();\n}\n")
+        for layer in ("overlay", "cluster", "table"):
+            with self.subTest(layer):
+                self.refuses(f"src/gossip/core/{layer}/{layer}.c", "int x = a();\n",
+                             f"the {layer} layer may not call a() of the fleet layer")
+
+    def test_a_layer_of_the_core_includes_only_lower_layers(self):
+        self.put("src/gossip/core/cluster/calls.h", "")
+        self.accepts("src/gossip/core/a.c", '#include "cluster/calls.h"\n')
+        self.refuses("src/gossip/core/fleet/b.c", '#include "cluster/calls.h"\n',
+                     "the fleet layer may not include a header of the cluster layer")
+
+    def test_the_overlay_knows_no_voters(self):
+        self.refuses("src/gossip/core/overlay/a.c", "int n = c->voters_n;\n",
+                     "the overlay layer may not use voters_n")
+
+    def test_the_core_has_no_other_layers(self):
+        self.refuses("src/gossip/core/more/a.c", "", "more is not a layer of the core")
 
     def test_a_table_of_functions_is_no_call(self):
         self.put("src/gossip/core/a.c", "int a(void)\n{\n    return b();\n}\n")

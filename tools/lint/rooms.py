@@ -11,6 +11,7 @@ import re
 import sys
 from graphlib import CycleError, TopologicalSorter
 
+import core_layers
 import csource
 import layout
 
@@ -158,7 +159,7 @@ def circle(files):
 def main(root):
     cmake = (root / "CMakeLists.txt").read_text()
     table = layout.read(root)
-    bad = list(check_table(table))
+    bad = [*check_table(table), *core_layers.check(root)]
     for top in ("include", "src", "tests", "tools", "bench"):
         for path in sorted((root / top).rglob("*.[ch]")):
             bad += check_file(root, path.relative_to(root), table, cmake)

@@ -29,6 +29,7 @@ static int dial(struct hs_remote *r, const struct join_asker *a, const char *ip,
         r, &(struct hs_remote_conf){.host = ip,
                                     .port = port,
                                     .tls = tls,
+                                    .source_ip = a->source_ip,
                                     .connect_ms = CONNECT_MS,
                                     .handshake_ms = a->probe != NULL ? BUSY_SEED_MS : 0,
                                     .reply_ms = ANSWER_MS,
@@ -102,7 +103,6 @@ static void take_pong(const struct join_asker *a, struct seed *s, const struct h
     s->has_other_name = ours != theirs && !(ours == 0 ? (bits & HS_NAMED_ADMITS) != 0
                                                       : theirs == 0 && a->admits_unnamed);
     s->has_left = (bits & HS_NAMED_LEFT) != 0;
-    s->process = hs_get32(p + HS_OFF_PROCESS);
     if (ours != 0) /* a named node never has the list, so any slot counts as all */
         is_served = (bits & HS_ABLE_SLOTLESS) == 0;
     memcpy(s->id.hex, p + HS_OFF_SENDER, HS_ID_LEN);

@@ -7,7 +7,8 @@
 #include "hearsay/client.h"
 
 enum {
-    JOIN_SEEDS_MAX = 128, /* addresses asked in one round; further ones are left out and logged */
+    JOIN_SEEDS_MAX =
+        HS_SEEDS_MAX, /* addresses asked in one round; further ones are left out and logged */
     JOIN_WHY_LEN = 400,
     BUS_PORT_OFFSET = 10000,
     /* Ids are kept as hashes. Only the first so many of one seed count, which two views of one
@@ -41,8 +42,8 @@ struct seed {
     uint16_t port, cport; /* cport: as it reports, or 10000 above the client port */
     struct hs_node_id id;
     bool is_hearsay, is_monitor;
-    uint32_t process; /* as at HS_OFF_PROCESS */
     bool is_named, has_other_name, has_left;
+    bool is_dialled_by_core; /* this thread only finds out why the core has failed to join */
     struct join_view view;
     enum join_verdict verdict;
     uint32_t other;
@@ -70,6 +71,7 @@ struct join_asker {
     const atomic_bool *stop;
     struct ssl_ctx_st *tls;   /* NULL: the bus is plain */
     struct ssl_ctx_st *probe; /* of the keyring, or NULL; only for the bus */
+    const char *source_ip;
     bool admits_unnamed;
     uint8_t ping[HS_HDR_LEN]; /* the frame that asks */
 };
@@ -113,11 +115,36 @@ struct join {
     struct hs_node_id chosen; /* the last seed met that settles this node; zeros for none */
     struct hs_prng prng;
     struct join_reports reports;
+    struct lookup *lookups[HS_JOIN_MAX]; /* join_names.c */
     uint32_t seeds_n;
     struct seed seeds[JOIN_SEEDS_MAX];
 };
 
 /* join_self.c: reads the snapshot, and marks the seeds that are members. */
 void join_read_view(struct join *j);
+
+static inline bool join_is_stopped(const struct join *j)
+{
+    return atomic_load(&j->d->join_stop);
+}
+
+/* ---- join_names.c ---- */
+
+/* Starts to resolve every name in `join` whose previous look-up has ended. */
+void join_names_look_up(struct join *j);
+/* Fills j->seeds with the latest addresses, and starts a new j->reports.warning. Returns false
+ * while a look-up is under way. */
+bool join_names_collect(struct join *j);
+void join_names_release(struct join *j);
+
+/* ---- join_round.c ---- */
+
+/* Passes a command to the owner thread. */
+void join_order(const struct join *j, const struct hs_cmd *cmd);
+/* Asks j->seeds. Returns how many are still to become members, or HS_NIL if it is time to stop. */
+uint32_t join_round(struct join *j);
+
+/* join_fleet.c: returns when it is time to stop. */
+void join_fleet_run(struct join *j);
 
 #endif

@@ -41,8 +41,7 @@ static void mark_members(struct join *j, const struct hs_topo_node *n)
     }
 }
 
-/* A named node that its members do not list meets its seeds again. In a fleet, a seed with this
- * node's ID may be a clone, which the MEET resolves. */
+/* A named node that its members do not list meets its seeds again. */
 static void mark_named_members(struct join *j, const struct hs_topo *t,
                                const struct hs_topo_node *n)
 {
@@ -52,8 +51,7 @@ static void mark_named_members(struct join *j, const struct hs_topo *t,
     for (struct seed *s = j->seeds; s < j->seeds + j->seeds_n; s++) {
         bool is_there = j->is_in_touch && n->cport == s->cport && strcmp(n->ip, s->ip) == 0;
         bool has_id = s->verdict == JOIN_ASKED && memcmp(&n->id, &s->id, HS_ID_LEN) == 0;
-        bool is_clone = is_self && t->is_fleet && s->process != t->process;
-        if (s->verdict == JOIN_ASKED ? has_id && !is_clone : is_there)
+        if (s->verdict == JOIN_ASKED ? has_id : is_there)
             s->verdict = JOIN_MEMBER;
     }
 }

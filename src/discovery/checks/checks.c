@@ -106,13 +106,19 @@ static void adopt_services(struct hs_checks *k)
     k->must_announce = true;
 }
 
-/* A check uses the address that consumers get, so a service that listens elsewhere fails. */
+/* A check uses the address that consumers get, so a service that listens elsewhere fails. If this
+ * host does not own that address, as behind NAT, the check must not reach the host that does. */
 static bool read_address(const struct hs_checks *k, char ip[HS_IP_LEN])
 {
     const struct hs_published *p = hs_snapshot_begin(k->conf.snapshot, k->conf.reader);
     bool is_known = p != NULL && (p->topo->has_list || p->topo->nodes[0].ip[0] != '\0');
-    if (is_known)
-        snprintf(ip, HS_IP_LEN, "%s", hs_catalog_address(p->topo, 0));
+    if (is_known) {
+        const char *announced = hs_catalog_address(p->topo, 0), *local = p->topo->local_ip;
+        snprintf(ip, HS_IP_LEN, "%s",
+                 hs_address_is_local(announced) ? announced
+                 : hs_address_is_local(local)   ? local
+                                                : p->topo->lone_ip);
+    }
     hs_snapshot_end(k->conf.snapshot, k->conf.reader);
     return is_known;
 }

@@ -31,21 +31,12 @@ static enum hs_wire_err check_module(const struct hs_view *v)
     return HS_OFF_MODULE_DATA + payload_len == v->len ? HS_WIRE_OK : HS_WIRE_PAYLOAD;
 }
 
-/* The length of the extension at off, or 0 if that length is invalid. */
-static uint32_t ext_len(const struct hs_view *v, uint32_t off)
-{
-    uint32_t left = v->len - off;
-    uint32_t len = left < HS_X_DATA ? 0 : hs_get32(v->frame + off + HS_X_LEN);
-
-    return len >= HS_X_DATA && len % 8 == 0 && len <= left ? len : 0;
-}
-
 /* Reads the declared number of extensions, and stops at the first that does not fit. */
 static void check_extensions(struct hs_view *v, uint32_t told_n)
 {
     uint32_t off = v->ext_off, len;
 
-    while (v->ext_n < told_n && (len = ext_len(v, off)) != 0) {
+    while (v->ext_n < told_n && (len = wire_ext_len(v->frame + off, v->len - off)) != 0) {
         if (wire_ext_at(v, off).type & HS_EXT_MALFORMED)
             v->marks |= HS_VIEW_EXT_BAD;
         off += len;

@@ -4,6 +4,8 @@
  */
 #include "wire_int.h"
 
+#include <string.h>
+
 enum { IPV4_PARTS = 4, IPV6_GROUPS = 8 };
 
 static bool is_digit(char c)
@@ -90,4 +92,10 @@ bool hs_wire_ip_valid(const char *ip)
     if (wire_text_len(ip, HS_IP_LEN) == HS_IP_LEN)
         return false;
     return ipv4(ip) || ipv6(ip);
+}
+
+bool hs_wire_ip_is_loopback(const char *ip)
+{
+    size_t len = wire_text_len(ip, HS_IP_LEN);
+    return (len > 4 && memcmp(ip, "127.", 4) == 0) || (len == 3 && memcmp(ip, "::1", 3) == 0);
 }

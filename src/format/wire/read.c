@@ -103,9 +103,9 @@ bool hs_wire_zone_valid(const char *text)
 
 /* Distinguishes Redis numbering from Valkey numbering. Every Valkey version with its own extensions
  * sets HS_NODE_LIGHT, and Redis never does. */
-static uint32_t ext_type(const struct hs_view *v, uint32_t number)
+static uint32_t ext_type(uint16_t flags, uint32_t number)
 {
-    bool valkey = (hs_get16(v->frame + HS_OFF_FLAGS) & HS_NODE_LIGHT) != 0;
+    bool valkey = (flags & HS_NODE_LIGHT) != 0;
 
     return number <= HS_EXT_SHARDID || number == HS_EXT_DIGEST || valkey ? number
                                                                          : HS_EXT_REDIS | number;
@@ -141,16 +141,20 @@ static bool is_ext_good(const struct hs_ext *ext)
     }
 }
 
-struct hs_ext wire_ext_at(const struct hs_view *v, uint32_t off)
+struct hs_ext wire_ext_read(const uint8_t *p, uint16_t flags)
 {
-    const uint8_t *p = v->frame + off;
-    struct hs_ext ext = {.type = ext_type(v, hs_get16(p + HS_X_TYPE)),
+    struct hs_ext ext = {.type = ext_type(flags, hs_get16(p + HS_X_TYPE)),
                          .len = hs_get32(p + HS_X_LEN) - HS_X_DATA,
                          .data = p + HS_X_DATA};
 
     if (!is_ext_good(&ext))
         ext.type |= HS_EXT_MALFORMED;
     return ext;
+}
+
+struct hs_ext wire_ext_at(const struct hs_view *v, uint32_t off)
+{
+    return wire_ext_read(v->frame + off, hs_get16(v->frame + HS_OFF_FLAGS));
 }
 
 bool hs_wire_ext_next(const struct hs_view *v, uint32_t *off, struct hs_ext *ext)

@@ -133,3 +133,63 @@ uint32_t hs_wire_record_unpack(uint8_t *pong, const struct hs_node_id *id, const
     hs_wire_finish(pong, HS_MSG_PONG, 0, record[R_EXT_N], HS_HDR_LEN + ext_len);
     return HS_HDR_LEN + ext_len;
 }
+
+static const char *text_if(bool (*is_valid)(const char *text), const struct hs_ext *ext)
+{
+    return is_valid((const char *)ext->data) ? (const char *)ext->data : "";
+}
+
+static void read_field(const struct hs_ext *ext, struct hs_record_fields *f)
+{
+    switch (ext->type) {
+    case HS_EXT_HOSTNAME:
+        f->hostname = text_if(hs_wire_hostname_valid, ext);
+        break;
+    case HS_EXT_HUMAN_NODENAME:
+        f->nodename = text_if(hs_wire_nodename_valid, ext);
+        break;
+    case HS_EXT_CLIENT_IPV4:
+        f->client_ipv4 = text_if(hs_wire_ip_valid, ext);
+        break;
+    case HS_EXT_CLIENT_IPV6:
+        f->client_ipv6 = text_if(hs_wire_ip_valid, ext);
+        break;
+    case HS_EXT_ZONE:
+        f->zone = text_if(hs_wire_zone_valid, ext);
+        break;
+    case HS_EXT_CLIENT_PORT:
+        f->client_port = hs_get16(ext->data);
+        break;
+    case HS_EXT_CLIENT_TLS_PORT:
+        f->client_tls_port = hs_get16(ext->data);
+        break;
+    case HS_EXT_SHARDID:
+        f->shard_id = ext->data;
+        break;
+    case HS_EXT_TAGS:
+        f->tags = (const char *)ext->data;
+        f->tags_len = ext->len;
+        break;
+    case HS_EXT_LIFE:
+        f->life = wire_life_of(*ext);
+        break;
+    default:
+        break; /* unknown or malformed */
+    }
+}
+
+void hs_wire_record_read(const uint8_t *record, uint32_t len, struct hs_record_fields *f)
+{
+    uint32_t off = R_SLOTS + (uint32_t)hs_get16(record + R_SLOTS_LEN), ext_len;
+
+    *f =
+        (struct hs_record_fields){.flags = hs_get16(record + R_FLAGS),
+                                  .config_epoch = hs_get64(record + R_CONFIG_EPOCH),
+                                  .has_role = off > R_SLOTS || !wire_id_is_zero(record + R_MASTER)};
+    f->hostname = f->nodename = f->client_ipv4 = f->client_ipv6 = f->zone = "";
+    for (uint32_t n = record[R_EXT_N];
+         n > 0 && (ext_len = wire_ext_len(record + off, len - off)) != 0; n--, off += ext_len) {
+        struct hs_ext ext = wire_ext_read(record + off, f->flags);
+        read_field(&ext, f);
+    }
+}

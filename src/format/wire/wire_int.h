@@ -37,6 +37,18 @@ void wire_put_light(uint8_t *dst, uint16_t type, uint32_t totlen);
 /* Writes the two lengths, the channel and the message. */
 void wire_put_publish_body(uint8_t *body, const struct hs_publish *p);
 
+/* The length of the extension at p, where `left` bytes remain, or 0 if that length is invalid. */
+static inline uint32_t wire_ext_len(const uint8_t *p, uint32_t left)
+{
+    uint32_t len = left < HS_X_DATA ? 0 : hs_get32(p + HS_X_LEN);
+
+    return len >= HS_X_DATA && len % 8 == 0 && len <= left ? len : 0;
+}
+
+/* Reads an extension of valid length. The sender's node flags select the numbering of the types. */
+struct hs_ext wire_ext_read(const uint8_t *p, uint16_t flags);
+struct hs_life_ext wire_life_of(struct hs_ext ext);
+
 bool wire_mesh_valid(const struct hs_view *v);
 
 bool wire_run_valid(const struct hs_view *v);

@@ -1,4 +1,4 @@
-/* cluster_name.c - admits or refuses a peer by its cluster name (rule 1).
+/* cluster_name.c - admits or refuses a peer by its cluster name.
  *
  * Every connection starts with a PING or a MEET, and each such header carries the cluster's name.
  * A named node reads nothing else on a link, and sends no gossip, until a header has passed.
@@ -8,13 +8,6 @@
 static bool has_bit(const struct message *m, uint8_t bit)
 {
     return (m->view->frame[HS_OFF_ABILITIES] & bit) != 0;
-}
-
-/* Whether an unknown node at a saved address may be sent MEET without the checks of `join`. */
-bool core_name_is_safe_to_meet(const struct hs_core *c, const struct message *m)
-{
-    return is_slotless(c) && has_bit(m, HS_ABLE_SLOTLESS) &&
-           hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) == c->conf.cluster_name;
 }
 
 static enum admission judge_header(struct hs_core *c, const struct message *m)
@@ -32,7 +25,7 @@ static enum admission judge_header(struct hs_core *c, const struct message *m)
     /* A banned node's PING is answered, so that the node learns of its removal. */
     bool is_banned = core_blacklisted(c, m->sender) && m->type != HS_MSG_PING;
 
-    if ((c->fleet.life == HS_LIFE_LEFT && !c->fleet.is_stopping) || is_banned ||
+    if ((c->own.life == HS_LIFE_LEFT && !c->fleet.is_stopping) || is_banned ||
         (has_bit(m, HS_NAMED_AUTOMATIC) && !core_invitation_accept(c, m)))
         return REFUSED_QUIETLY;
     return ADMITTED;

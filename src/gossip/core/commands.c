@@ -37,12 +37,14 @@ static enum hs_cmd_err configure(struct hs_core *c, const struct hs_core_conf *c
 {
     bool retime = conf->node_timeout_ms != c->conf.node_timeout_ms ||
                   conf->ping_interval_ms != c->conf.ping_interval_ms;
-    bool forget_ip = c->conf.announce_ip[0] != '\0' && conf->announce_ip[0] == '\0';
+    bool had_ip = c->conf.announce_ip[0] != '\0';
 
     if (conf->node_timeout_ms != c->conf.node_timeout_ms)
         core_reports_reset(c);
     c->conf = *conf;
-    if (forget_ip) {
+    if (is_fleet(c))
+        core_fleet_conf_address(c);
+    if (had_ip && c->conf.announce_ip[0] == '\0') {
         core_node_address(c, SELF, "", 0, 0, 0); /* relearn the address from peers */
         c->own_ip_learned = false;
     }
@@ -124,8 +126,11 @@ static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
             core_close(c, (struct hs_link){i, c->links[i].gen});
     core_mesh_stop(c);
     core_life_event(c, LIFE_RESET);
-    c->fleet.contacts_n = 0;
-    core_list_reset(c, false);
+    c->contacts.n = 0;
+    if (is_fleet(c))
+        core_fleet_list_reset(c);
+    else
+        core_list_reset(c, false);
     c->blacklist_n = 0;
     c->failed_handshakes_n = 0;
     if (cmd->hard) {
@@ -231,13 +236,18 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
         core_fleet_leave(c, cmd->hard);
         return HS_CMD_OK;
     case HS_CMD_KEYS:
-        c->past[SELF].keys = cmd->keys;
+        core_node_keys(c, SELF, &cmd->keys);
         c->mesh.is_own_due = true;
-        core_changed(c);
         core_announce_unsaved(c);
         return HS_CMD_OK;
     case HS_CMD_NO_SEED:
         core_list_no_seed(c);
+        return HS_CMD_OK;
+    case HS_CMD_SEEDS:
+        core_fleet_set_seeds(c, cmd);
+        return HS_CMD_OK;
+    case HS_CMD_ADDRESS:
+        core_fleet_set_address(c, cmd->ip, cmd->source);
         return HS_CMD_OK;
     case HS_CMD_KILL_LINK:
         return kill_link(c, cmd);

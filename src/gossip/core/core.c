@@ -1,6 +1,9 @@
 /* core.c - initialises a core and dispatches its events. */
 #include "core_int.h"
 
+/* Heartbeat periods per node timeout. A fleet has a short timeout, and no elections. */
+enum { CLUSTER_BEATS = 10, FLEET_BEATS = 3 };
+
 /* ---- init ---- */
 
 static void take_names(struct hs_core *c, uint16_t ix, const struct hs_topo_node *from)
@@ -73,7 +76,9 @@ static void load_fleet_member(struct hs_core *c, const struct hs_topo *boot)
     c->current_epoch = boot->current_epoch;
     if (c->cold[SELF].config_epoch > c->current_epoch)
         c->current_epoch = c->cold[SELF].config_epoch;
-    c->fleet.life = HS_LIFE_JOINING;
+    c->own.life = HS_LIFE_JOINING;
+    c->fleet.heard_at = c->now.mono.ms;
+    core_fleet_conf_address(c);
 }
 
 static void load(struct hs_core *c, const struct hs_topo *boot)
@@ -125,6 +130,7 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     HS_ASSERT(now.mono.ms > 0); /* a timestamp of 0 means "never" */
 
     c->opts = *opts;
+    c->above = core_above();
     core_carve(c, opts);
     hs_prng_seed(&c->prng, opts->seed);
     c->index.seed = hs_prng_next(&c->prng);
@@ -135,8 +141,9 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     c->pause.next_tick_at = now.mono.ms + TICK_MS;
     c->tick.random_ping_at = now.mono.ms + hs_prng_below(&c->prng, 1000);
     c->conf = *conf;
+    c->mesh.beats_per_timeout = is_fleet(c) ? FLEET_BEATS : CLUSTER_BEATS;
     clear_tables(c);
-    c->fleet.process = (uint32_t)core_mesh_mix(opts->seed, 1) | 1;
+    c->own.process = (uint32_t)core_mesh_mix(opts->seed, 1) | 1;
     if (is_fleet(c))
         load_fleet_member(c, boot);
     else
@@ -153,7 +160,10 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     }
     core_tags_set_own(c, hs_topo_tags(&boot->nodes[0]));
     core_services_set_own(c, "", boot->nodes[0].is_drained);
-    core_list_reset(c, !conf->has_seeds);
+    if (is_fleet(c))
+        core_fleet_list_reset(c);
+    else
+        core_list_reset(c, !conf->has_seeds);
     core_conf_apply(c);
     c->state.size = c->voters_n;
     c->sent_epoch = c->current_epoch;
@@ -162,6 +172,8 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     core_roll_start(c);
     if (c->members.n >= opts->mesh_nodes || is_fleet(c))
         core_mesh_start(c, true);
+    if (is_fleet(c))
+        c->fleet.health.counted_version = c->mesh.entries[SELF].version - 1;
     core_want_sync(c); /* persist this node's identity before peers rely on it */
     return c;
 }
@@ -194,14 +206,15 @@ static void notice_pause(struct hs_core *c)
 {
     int64_t late_ms = c->now.mono.ms - c->pause.next_tick_at;
 
-    if (c->mesh.is_sparse)
+    if (c->mesh.is_sparse && !is_fleet(c))
         core_lag_observe(c, late_ms);
     if (is_pause(c, late_ms)) {
         c->pause.resumed_at = c->now.mono.ms;
         if (late_ms >= (int64_t)c->conf.node_timeout_ms)
             c->pause.absent_until = c->now.mono.ms;
         note_pause(c, late_ms);
-        core_reap_after_stall(c, late_ms);
+        if (is_fleet(c))
+            core_fleet_stalled(c, late_ms);
     }
 }
 
@@ -230,24 +243,94 @@ static void follow_wall(struct hs_core *c)
         core_cache_wall(c, ahead_ms);
 }
 
+static void tick(struct hs_core *c)
+{
+    core_tick(c);
+    if (is_fleet(c))
+        core_fleet_tick(c);
+    else
+        core_mesh_tick(c);
+    core_tree_tick(c);
+    if (c->conf.cluster_name != 0 && c->mesh.is_sparse)
+        core_reap(c);
+}
+
+hs_mono hs_core_next_tick(const struct hs_core *c)
+{
+    int64_t at =
+        sooner(is_fleet(c) ? core_fleet_tick_at(c) : core_mesh_tick_at(c), core_tree_tick_at(c));
+
+    return (hs_mono){core_tick_at(c, at)};
+}
+
+/* Handles the outcome of a current connection attempt. */
+static void dialled(struct hs_core *c, const struct hs_event *ev, uint16_t ix)
+{
+    bool is_fleets = core_fleet_covers(c, ix) || is_join_attempt(c, ix);
+
+    if (ev->is_rejected && is_fleet(c) && c->own.life == HS_LIFE_JOINING) {
+        c->fleet.is_rejected = true;
+        core_changed(c);
+    }
+    if (ev->type == HS_EV_LINK_UP) {
+        (is_fleets ? core_fleet_connected : core_dial_succeeded)(c, ev->link, ix);
+    } else if (ev->type == HS_EV_SECURING) {
+        c->cold[ix].link_state = LINK_SECURING;
+        core_dial_securing(c, ix);
+    } else if (is_join_attempt(c, ix)) {
+        core_fleet_attempt_failed(c, ix, ev->refused, ev->is_busy);
+    } else if (is_fleets) {
+        core_fleet_dial_failed(c, ix, ev->refused);
+    } else {
+        core_dial_failed(c, ev);
+    }
+}
+
+static void link_down(struct hs_core *c, struct hs_link l)
+{
+    const struct link *link = core_link(c, l);
+    bool is_stillborn = link != NULL && link->outbound && !link->has_header;
+    uint16_t ix = is_stillborn ? link->node : SELF;
+
+    core_link_down(c, l);
+    if (core_fleet_covers(c,
+                          ix)) /* backs off, or a peer that closes every link would cause a loop */
+        core_fleet_dial_failed(c, ix, false);
+}
+
+static void end_step(struct hs_core *c)
+{
+    if (is_fleet(c)) {
+        core_fleet_step_end(c);
+        core_mesh_start(c, false); /* after a reset, or with a new ID */
+    } else {
+        core_list_step_end(c);
+        core_mesh_step_end(c);
+    }
+    core_tree_step_end(c);
+    if (c->state.is_due)
+        core_state_update(c);
+}
+
 static void apply(struct hs_core *c, const struct hs_event *ev)
 {
     switch (ev->type) {
     case HS_EV_TICK:
         notice_late_reads(c, ev->deaf_ms);
-        core_tick(c);
+        tick(c);
         break;
     case HS_EV_LINK_UP:
-        core_link_up(c, ev->link, ev->up);
+        if (core_link_up(c, ev->link, ev->up))
+            dialled(c, ev, ev->up->dial.node);
         break;
     case HS_EV_LINK_DOWN:
-        core_link_down(c, ev->link);
+        link_down(c, ev->link);
         break;
     case HS_EV_DIAL_FAILED:
-        core_dial_failed(c, ev);
-        break;
     case HS_EV_SECURING:
-        core_dial_securing(c, ev->dial);
+        c->counters[COUNT_dials_failed] += ev->type == HS_EV_DIAL_FAILED;
+        if (core_dial_is_current(c, ev->dial))
+            dialled(c, ev, ev->dial.node);
         break;
     case HS_EV_RECV:
         core_recv(c, ev);
@@ -280,12 +363,7 @@ void hs_core_step(struct hs_core *c, const struct hs_event *ev, struct hs_now no
     follow_wall(c);
     notice_pause(c);
     apply(c, ev);
-    core_fleet_step_end(c);
-    core_list_step_end(c);
-    core_mesh_step_end(c);
-    core_tree_step_end(c);
-    if (c->state.is_due)
-        core_state_update(c);
+    end_step(c);
     core_save(c, ev->type == HS_EV_COMMAND);
     c->out = NULL;
     /* A tick that is already overdue must not count as a stall in the next step. */

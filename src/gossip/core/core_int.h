@@ -1,11 +1,43 @@
-/* core_int.h - the private header that every file of the core includes. */
+/* core_int.h - the header of the core's top, which passes each event to the part that handles it.
+ *
+ * The layers below have a header each, and see only the layers below them
+ * (docs/internals/architecture.md).
+ */
 #ifndef HEARSAY_CORE_INT_H
 #define HEARSAY_CORE_INT_H
 
-#include "calls.h"
-#include "cluster/membership/membership.h"
-#include "cluster/mesh/mesh_calls.h"
+#include "cluster/calls.h"
 #include "fleet/fleet_calls.h"
-#include "overlay/tree/tree_calls.h"
+
+enum admission { ADMITTED, REFUSED_NAME, REFUSED_QUIETLY };
+
+/* above.c */
+const struct above *core_above(void);
+
+/* cluster_name.c */
+enum admission core_name_admits(struct hs_core *c, struct link *link, const struct message *m);
+
+/* commands.c */
+void core_conf_apply(struct hs_core *c);
+void core_command(struct hs_core *c, const struct hs_cmd *cmd);
+
+/* memory.c */
+void core_carve(struct hs_core *c, const struct hs_core_opts *o);
+
+/* recv.c */
+void core_recv(struct hs_core *c, const struct hs_event *ev);
+
+/* recv_mesh.c */
+void core_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *ev);
+uint16_t core_recv_introduction(struct hs_core *c, const struct hs_event *ev);
+
+/* saves.c */
+void core_save(struct hs_core *c, bool is_command); /* at the end of a step */
+void core_save_failed(struct hs_core *c);
+void core_saved(struct hs_core *c, uint64_t seq);
+
+/* tag_commands.c */
+void core_cmd_tags(struct hs_core *c, const struct hs_cmd *cmd);
+void core_cmd_services(struct hs_core *c, const struct hs_cmd *cmd);
 
 #endif

@@ -83,7 +83,10 @@
     X(other_cluster) \
     X(reaped) \
     X(reaped_early) \
-    X(contacts_full)
+    X(contacts_full) \
+    X(fleet_unhealthy) \
+    X(fleet_holds) \
+    X(fleet_referrals)
 
 enum counter {
 #define X(name) COUNT_##name,

@@ -13,8 +13,8 @@ static bool will_be_looked_at(const struct hs_core *c, uint16_t ix)
     uint8_t to = c->cold[ix].link_state;
     bool down = has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
 
-    if (ix == SELF || is_overlay(c, ix) || has_flag(c, ix, HS_NODE_NOADDR) ||
-        c->wheel.places[ix].slot != NIL16)
+    if (ix == SELF || is_overlay(c, ix) || is_join_attempt(c, ix) ||
+        has_flag(c, ix, HS_NODE_NOADDR) || c->wheel.places[ix].slot != NIL16)
         return true;
     return !has_flag(c, ix, HS_NODE_HANDSHAKE) &&
            ((to != LINK_NONE && c->hot[ix].ping_sent == 0) || (is_dialling(c, ix) && down));
@@ -163,6 +163,8 @@ void hs_core_check(const struct hs_core *c)
     check_slots(c);
     check_replicas(c);
     core_mesh_check(c);
+    if (is_fleet(c))
+        core_fleet_check(c);
 }
 
 /* Excludes n bytes at p from the comparison, by copying them from the core into `copy`. */

@@ -1,19 +1,8 @@
-/* memory.c - the layout of a core's memory block, and the size of a step's output.
+/* memory.c - the layout of a core's memory block.
  *
  * All sizes follow from the options, so a core cannot run out of memory after initialisation.
  */
 #include "core_int.h"
-
-enum { STEP_PINGS = 4 }; /* maximum-length PINGs per step; zero-copy entries need no space */
-_Static_assert((int)STEP_PINGS >= (int)PING_KINDS, "news for each kind of peer fit in their place");
-
-/* The output bytes that a step may need in addition to those PINGs. */
-#define STEP_BYTES (80 * 1024)
-_Static_assert(STEP_BYTES >= HS_HDR_LEN + EXT_BYTES_MAX + FAIL_BATCH_MAX * HS_FAIL_LEN,
-               "an answer fits, and the FAIL messages for one that was away");
-_Static_assert(STEP_BYTES >= (int)VOTES_PENDING_MAX * (int)HS_HDR_LEN +
-                                 (int)PING_KINDS * (int)NEWEST_MAX * (int)HS_GOSSIP_LEN,
-               "one save may let go all votes that wait, and name the newest members");
 
 static size_t align64(size_t n)
 {
@@ -68,6 +57,9 @@ enum part {
     TALLY_BITS,
     VOTED,
     TREE,
+    FLEET_MEMBERS,
+    SUSPECTS,
+    WATCHES,
     PARTS
 };
 
@@ -90,6 +82,12 @@ static size_t mesh_part_size(const struct hs_core_opts *o, enum part part)
         return sizeof(struct tally) * TALLY_KINDS * o->nodes_max;
     case TALLY_BITS:
         return (size_t)o->nodes_max * TALLY_KINDS * core_tally_stride(o);
+    case FLEET_MEMBERS:
+        return o->nodes_max * sizeof(struct member);
+    case SUSPECTS:
+        return o->nodes_max * sizeof(uint16_t);
+    case WATCHES:
+        return WATCHES_MAX * sizeof(struct watch);
     case VOTED:
         return VOTED_MAX * sizeof(uint64_t);
     default:
@@ -213,36 +211,8 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->mesh.tallies = (struct tally *)(void *)at[TALLIES];
     c->mesh.tally_bits = at[TALLY_BITS];
     c->mesh.voted = (uint64_t *)(void *)at[VOTED];
+    c->fleet.members = (struct member *)(void *)at[FLEET_MEMBERS];
+    c->fleet.suspects = (uint16_t *)(void *)at[SUSPECTS];
+    c->fleet.watches = (struct watch *)(void *)at[WATCHES];
     c->mesh.tree = core_tree_size(o) == 0 ? NULL : core_tree_init(at[TREE], o);
-}
-
-/* Allows two messages per node, closing every link (RESET HARD), dials, notes and a margin. */
-uint32_t hs_core_actions_max(const struct hs_core_opts *opts)
-{
-    return 2 * opts->nodes_max + opts->links_max + opts->connects_max + NOTES_MAX + 512;
-}
-
-static uint32_t ping_len_max(uint32_t entries)
-{
-    return HS_HDR_LEN + EXT_BYTES_MAX + entries * HS_GOSSIP_LEN;
-}
-
-/* Assumes that PINGs gossip a tenth of the nodes, plus half of the nodes as PFAIL. build_ping()
- * truncates a longer section, as on a partitioned node that suspects all others. */
-uint32_t hs_core_bytes_max(const struct hs_core_opts *opts)
-{
-    return STEP_BYTES + STEP_PINGS * ping_len_max(opts->nodes_max / 10 + 3 + opts->nodes_max / 2);
-}
-
-static uint32_t entries_max(const struct hs_core *c)
-{
-    uint32_t suspects_max = c->opts.nodes_max / 2;
-
-    return c->nodes_n / 10 + 3 +
-           (c->cache.pfail_n < suspects_max ? c->cache.pfail_n : suspects_max);
-}
-
-uint32_t hs_core_bytes_need(const struct hs_core *c)
-{
-    return STEP_BYTES + STEP_PINGS * ping_len_max(entries_max(c));
 }

@@ -154,7 +154,30 @@ struct list_trust {
     int64_t reach_at;           /* mono ms when `reach` last changed */
     int64_t grew_at, review_at; /* mono ms of the last new member, and of the next review */
     uint32_t members_n;         /* member count at the last review */
-    uint32_t remembered_n;      /* saved fleet contacts when the wait for the list began */
+};
+
+/* The address of a former member. A contact is dialled, but never listed or relayed. */
+struct contact {
+    struct hs_node_id id;
+    char ip[HS_IP_LEN];
+    uint16_t port, cport;
+    bool is_urgent;   /* dial this contact without the usual pause */
+    bool is_awaited;  /* the member was alive when last seen, and its host has not refused since */
+    int64_t added_at; /* mono ms */
+};
+
+struct contacts {
+    uint32_t n;
+    struct contact v[HS_CONTACTS_MAX]; /* the oldest first */
+};
+
+/* What a node with a cluster name tells its peers about itself. Times are mono ms. */
+struct own {
+    enum hs_life life;
+    uint32_t process; /* random ID of this process; see HS_OFF_PROCESS */
+    uint16_t hold_s;  /* as in struct hs_life_ext */
+    int64_t invited_until, accepts_at, deferred_until; /* see invitations.c */
+    struct hs_node_id inviter;
 };
 
 /* roll_call.c */
@@ -315,72 +338,6 @@ struct announcement {
     bool is_urgent;
     bool is_news_to_shard; /* this node's replicas have not been sent the change yet */
     bool has_unsaved;      /* a pending change may be broadcast without a save */
-};
-
-/* A vote that waits for the save `seq`. */
-struct vote_pending {
-    uint64_t seq, epoch;
-    uint16_t node, gen;
-};
-
-/* This node's votes (recv_auth_request.c), which are sent once they are on disk (saves.c). */
-enum { VOTES_PENDING_MAX = 28 };
-struct vote {
-    uint64_t last_epoch;
-    uint32_t pending_n;
-    struct vote_pending pending[VOTES_PENDING_MAX];
-};
-
-/* The phases of this replica's election (election.c):
- *
- * NONE -> PLANNED -> SAVING -> ASKED -> NONE (promoted)
- *
- * SAVING -> PLANNED       a rival requested votes in our epoch or a later epoch
- * ASKED -> SAVING         a retry with a new epoch after a collision
- * PLANNED -> MISSED       timeout
- * SAVING, ASKED -> LOST   timeout
- * any -> PLANNED          after twice the timeout, if the master is still FAIL
- * any -> NONE             our role or our master has changed
- */
-enum election_phase {
-    ELECTION_NONE,
-    ELECTION_PLANNED, /* the election starts at election.at */
-    ELECTION_MISSED,  /* timed out before requesting votes */
-    ELECTION_SAVING,  /* waiting for save_seq to persist the epoch */
-    ELECTION_ASKED,   /* votes are counted */
-    ELECTION_LOST,
-};
-
-/* A candidate's first request follows its master's FAIL by these times, as in Redis. */
-enum {
-    ELECTION_DELAY_MS = 500,  /* lets FAIL reach the voters */
-    ELECTION_JITTER_MS = 500, /* the largest random addition */
-    ELECTION_RANK_MS = 1000,  /* added for each replica with a better rank */
-};
-
-struct election {
-    enum election_phase phase;
-    bool has_shard_epoch; /* see core_relayed_take_epoch() */
-    bool is_forced;       /* a manual failover */
-    bool is_crowded;      /* rival elections may take the votes, so retry at `ask_at` */
-    int64_t at;           /* mono ms of the planned or actual start */
-    uint64_t epoch;
-    uint64_t save_seq;
-    int64_t held_until;   /* mono ms before which the new epoch is not sent */
-    uint64_t rival_epoch; /* the highest epoch in another candidate's request */
-    uint32_t votes_n, rank;
-    uint32_t asks_n;          /* vote requests sent */
-    int64_t sent_at;          /* mono ms of the last request */
-    int64_t ask_at;           /* mono ms of the earliest next request */
-    int64_t shard_wait_until; /* mono ms until which another replica of the shard has its turn */
-};
-
-/* A manual failover, on the replica or on its master (manual_failover.c). */
-struct manual {
-    int64_t end_at;   /* mono ms of the timeout; 0 if no failover is running */
-    int64_t offset;   /* on the replica: the offset to reach; -1 if unknown */
-    uint16_t replica; /* on the master: the requesting replica */
-    bool can_start;
 };
 
 /* The DEBUG filter for incoming frames (recv.c). */

@@ -92,6 +92,26 @@ static bool is_of_other_mode(const struct hs_core *c, const struct message *m)
            !(m->type == HS_MSG_PING && hs_wire_id_is_anonymous(m->sender));
 }
 
+static void wrong_id(struct hs_core *c, uint16_t ix)
+{
+    (core_fleet_covers(c, ix) ? core_fleet_wrong_id : core_wrong_id)(c, ix);
+}
+
+/* The fleet part opens the links of overlay members. A full mesh needs the cluster's heartbeats,
+ * and so does a member that has been reset or downgraded. */
+static bool is_fleet_hello(struct hs_core *c, const struct link *link, uint16_t sender,
+                           const struct message *m)
+{
+    uint8_t mark = m->view->frame[HS_OFF_MESH];
+
+    if (!is_fleet(c) || m->type > HS_MSG_MEET)
+        return false;
+    if (link->outbound)
+        return is_join_attempt(c, link->node) ||
+               (core_fleet_covers(c, link->node) && mark == HS_MESH_SPARSE);
+    return mark != HS_MESH_NONE && (sender == NIL16 || core_fleet_covers(c, sender));
+}
+
 /* Refuses frames from another cluster. Peers with a cluster name, and `join`, get a bare PONG that
  * names this cluster. Others get none: an older node would take it as acceptance. */
 static bool is_refused(struct hs_core *c, struct hs_link l, const struct message *m)
@@ -101,10 +121,12 @@ static bool is_refused(struct hs_core *c, struct hs_link l, const struct message
 
     if (admission == ADMITTED || m->type > HS_MSG_MEET)
         return admission != ADMITTED;
-    if (link->outbound && has_flag(c, link->node, HS_NODE_HANDSHAKE))
+    if (link->outbound && is_join_attempt(c, link->node))
+        core_fleet_attempt_failed(c, link->node, true, false);
+    else if (link->outbound && has_flag(c, link->node, HS_NODE_HANDSHAKE))
         core_node_remove(c, link->node);
     else if (link->outbound)
-        core_wrong_id(c, link->node);
+        wrong_id(c, link->node);
     else if (admission == REFUSED_NAME && m->type != HS_MSG_PONG &&
              (hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) != 0 ||
               hs_wire_id_is_anonymous(m->sender)))
@@ -118,6 +140,8 @@ static void recv_overlay(struct hs_core *c, uint16_t ix, const struct hs_event *
     const struct hs_view *v = ev->msg;
     struct link *link = core_link(c, ev->link);
 
+    if (is_fleet(c) && v->type == HS_MSG_MESH && (ix == NIL16 || link->node != ix))
+        ix = core_recv_introduction(c, ev);
     if (ix == NIL16 || link->node != ix || has_flag(c, ix, HS_NODE_HANDSHAKE) ||
         (v->type == HS_MSG_MESH ? !core_mesh_is_enabled(c) : c->mesh.tree == NULL)) {
         COUNT(c, unknown_sender);
@@ -148,6 +172,30 @@ static uint16_t counted_type(const struct hs_view *v)
     return hs_get64(v->frame + HS_OFF_MESH_FLAGS) & HS_MESH_ASK ? HS_MSG_PING : HS_MSG_PONG;
 }
 
+/* A node that joins a fleet is no stranger, unless it is banned or has this node's ID. */
+static bool is_joiner(struct hs_core *c, struct hs_link l, const struct message *m)
+{
+    bool has_own_id = memcmp(m->sender, c->hot[SELF].id.hex, HS_ID_LEN) == 0;
+
+    return is_fleet_hello(c, core_link(c, l), NIL16, m) && !core_blacklisted(c, m->sender) &&
+           (!has_own_id || core_link(c, l)->process == c->own.process);
+}
+
+static void recv_full(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m)
+{
+    if (ix != NIL16) {
+        c->cold[ix].data_received[core_link(c, l)->outbound] = c->now.mono.ms;
+        core_reconnect_now(c, ix);
+        core_recv_header(c, l, ix, m);
+    } else if (!is_joiner(c, l, m)) {
+        core_stranger(c, l, m);
+    }
+    if (is_fleet_hello(c, core_link(c, l), ix, m))
+        core_fleet_read_hello(c, l, ix, m);
+    else
+        dispatch(c, l, ix, m);
+}
+
 void core_recv(struct hs_core *c, const struct hs_event *ev)
 {
     const struct hs_view *v = ev->msg;
@@ -170,7 +218,7 @@ void core_recv(struct hs_core *c, const struct hs_event *ev)
     struct message m = core_read_header(v);
     m.parsed = ev->parsed;
     if (has_wrong_id(c, core_link(c, l), &m)) {
-        core_wrong_id(c, core_link(c, l)->node);
+        wrong_id(c, core_link(c, l)->node);
         return;
     }
     if (is_of_other_mode(c, &m)) {
@@ -195,12 +243,5 @@ void core_recv(struct hs_core *c, const struct hs_event *ev)
         core_recv_publish(c, ix, &m);
         return;
     }
-    if (ix != NIL16) {
-        c->cold[ix].data_received[core_link(c, l)->outbound] = c->now.mono.ms;
-        core_reconnect_now(c, ix);
-        core_recv_header(c, l, ix, &m);
-    } else {
-        core_stranger(c, l, &m);
-    }
-    dispatch(c, l, ix, &m);
+    recv_full(c, l, ix, &m);
 }

@@ -61,7 +61,7 @@ static uint16_t add_member(struct hs_core *c, struct source from, const struct h
     }
     if (is_placed)
         core_node_address(c, ix, item->ip, item->port, item->pport, item->cport);
-    core_note(c, HS_NOTE_NODE_ADDED, ix, from.ix, 0);
+    core_note(c, HS_NOTE_NODE_ADDED, ix, from.ix == SELF ? HS_NIL : from.ix, 0);
     core_want_save(c);
     if (is_slotless(c))
         core_set_standing(c, ix, STANDING_UNHEARD);
@@ -92,11 +92,38 @@ static void take_address(struct hs_core *c, struct source from, uint16_t ix, str
         core_address_move(c, ix, &a);
 }
 
+/* Stores what every node needs to know about a member that leaves, restarts or expires. */
+static void store_life(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life)
+{
+    struct past *p = &c->past[ix];
+
+    if (p->has_left != life->has_left)
+        core_node_changed(c, ix);
+    c->mesh.entries[ix].has_listed_us &= life->process == p->process;
+    p->process = life->process;
+    p->reap_after_ms = life->reap_after_ms;
+    p->has_left = life->has_left;
+}
+
+static void take_life(struct hs_core *c, struct source from, uint16_t ix, struct hs_life_ext life)
+{
+    life.has_left =
+        life.has_left && life.reap_after_ms != 0 && c->conf.cluster_name != 0 && !is_voter(c, ix);
+    if (is_fleet(c))
+        core_fleet_record(c, ix, &life, from.status);
+    else if (c->conf.cluster_name != 0)
+        core_mesh_read_life(c, ix, &life);
+    if (c->conf.cluster_name != 0)
+        store_life(c, ix, &life);
+}
+
 static void take_record(struct hs_core *c, struct source from, uint16_t ix, struct hs_item *item)
 {
     struct entry *e = &c->mesh.entries[ix];
     enum hs_mesh_status was = (enum hs_mesh_status)e->status;
     bool is_stale = e->version == 0 && has_flag(c, ix, HS_NODE_FAIL);
+    bool is_heard = from.status == NULL || is_fleet(c);
+    struct hs_record_fields fields;
 
     if (!core_entry_store(c, ix, item->data, item->data_len))
         return;
@@ -104,10 +131,13 @@ static void take_record(struct hs_core *c, struct source from, uint16_t ix, stru
     core_entry_set_overlay(c, ix, true);
     take_address(c, from, ix, item);
     e->has_moved = false; /* the record arrived, so the member already has a neighbour */
-    if (from.status == NULL || c->cold[ix].standing == STANDING_SAVED)
-        core_set_standing(c, ix, from.status == NULL ? STANDING_HEARD : STANDING_UNHEARD);
-    core_mesh_refuted(c, ix, was);
+    if (is_heard || c->cold[ix].standing == STANDING_SAVED)
+        core_set_standing(c, ix, is_heard ? STANDING_HEARD : STANDING_UNHEARD);
+    if (!is_fleet(c))
+        core_mesh_refuted(c, ix, was);
+    hs_wire_record_read(item->data, item->data_len, &fields);
     core_record_apply(c, ix, is_stale);
+    take_life(c, from, ix, fields.life);
     COUNT(c, mesh_records);
 }
 
@@ -143,30 +173,10 @@ static void read_member(struct hs_core *c, struct source from, struct hs_item *i
         core_entry_set_stub(c, ix, item->number);
     else if (item->data_len != e->record_len ||
              memcmp(item->data, core_entry_record(c, ix), e->record_len) != 0)
-        core_fleet_doubt(c, ix); /* two processes with one ID wrote the same version */
+        core_entry_doubt(c, ix); /* two processes with one ID wrote the same version */
     core_owe_no_more(c, from.neighbour, ix, OWES_RECORD);
     if (e->status != HS_MESH_ALIVE)
         core_owe(c, from.neighbour, ix, OWES_STATUS); /* cancelled if the same status follows */
-}
-
-/* A fresh FAIL takes effect at once. An old one may have crossed a partition that has just healed,
- * so the member gets time to refute it: see core_mesh_judge(). */
-static void take_fail(struct hs_core *c, struct source from, uint16_t ix,
-                      const struct hs_item *item)
-{
-    struct entry *e = &c->mesh.entries[ix];
-    uint16_t judge = item->other == NULL ? NIL16 : core_index_find(c, item->other);
-
-    judge = judge == NIL16 || judge == SELF ? from.ix : judge;
-    e->is_old_fail = item->age_ms > core_mesh_timeout_ms(c);
-    if (has_flag(c, ix, HS_NODE_FAIL))
-        return;
-    if (e->is_old_fail && !(is_slotless(c) && c->cold[ix].standing == STANDING_UNHEARD)) {
-        e->is_fail_due = true;
-        c->past[ix].failed_by = (uint16_t)(judge + 1);
-    } else {
-        core_mark_fail(c, ix, judge, 0);
-    }
 }
 
 static void read_status(struct hs_core *c, struct source from, const struct hs_item *item)
@@ -177,9 +187,12 @@ static void read_status(struct hs_core *c, struct source from, const struct hs_i
         core_fleet_own_status(c, from.ix, item);
         return;
     }
+    if (ix == SELF && is_fleet(c) && item->small != HS_MESH_ALIVE)
+        core_fleet_accused(c, item);
     /* Delay refuting a fresh FAIL by a heartbeat period, so that FAIL reaches every node first. */
-    if (ix == SELF && item->small == HS_MESH_FAIL && !c->mesh.must_refute &&
-        item->number == c->mesh.entries[SELF].version && item->age_ms <= core_mesh_timeout_ms(c))
+    else if (ix == SELF && item->small == HS_MESH_FAIL && !c->mesh.must_refute &&
+             item->number == c->mesh.entries[SELF].version &&
+             item->age_ms <= core_mesh_timeout_ms(c))
         c->mesh.own_at = c->now.mono.ms + core_mesh_beat_ms(c);
     if (ix == SELF)
         heard_of_us(c, from, item->number, item->small != HS_MESH_ALIVE);
@@ -193,12 +206,12 @@ static void read_status(struct hs_core *c, struct source from, const struct hs_i
         return; /* the next hash summary exchange fetches a missing version */
     if (item->small > e->status) {
         core_entry_set(c, ix, e->version, (enum hs_mesh_status)item->small);
-        if (item->small == HS_MESH_FAIL)
-            take_fail(c, from, ix, item);
+        if (item->small == HS_MESH_FAIL && !core_fleet_covers(c, ix))
+            core_mesh_take_fail(c, from.ix, ix, item);
         if (item->small != HS_MESH_SUSPECT && item->age_ms <= core_mesh_timeout_ms(c))
             e->since -= item->age_ms;
     }
-    if (e->status != HS_MESH_ALIVE && is_fleet_member(c, ix))
+    if (e->status != HS_MESH_ALIVE && core_expires(c, ix))
         core_fleet_down_since(c, ix, core_fleet_sent_at(c) - item->down_ms);
     if (item->small == e->status)
         core_owe_no_more(c, from.neighbour, ix, OWES_STATUS);
@@ -206,34 +219,19 @@ static void read_status(struct hs_core *c, struct source from, const struct hs_i
 
 static void read_reports(struct hs_core *c, struct source from, const struct hs_item *item)
 {
-    struct tally *t = core_tally_for_reports(c, item);
+    uint16_t ix = is_fleet(c) ? core_index_find(c, item->id) : NIL16;
 
-    if (t != NULL && core_tally_read(c, t, from.neighbour, item, from.members) > 0)
-        core_fail_if_majority(c, t->node);
-}
-
-static void read_votes(struct hs_core *c, struct source from, const struct hs_item *item)
-{
-    uint16_t ix = core_index_find(c, item->id);
-    struct tally *t = ix == NIL16 ? NULL : core_tally_of(c, ix, TALLY_VOTES);
-
-    c->counters[COUNT_mesh_votes_dropped] += ix == NIL16;
-    if (t == NULL || t->round != item->number)
-        return;
-    uint32_t added_n = core_tally_read(c, t, from.neighbour, item, from.members);
-
-    if (ix != SELF || added_n == 0 || t->round != c->election.epoch)
-        return;
-    c->received[HS_MSG_AUTH_ACK] += added_n;
-    for (uint32_t k = 0; k < c->members.n; k++)
-        if (core_tally_has(c, t, k))
-            core_recv_auth_ack(c, c->members.nodes[k],
-                               &(struct message){.current_epoch = t->round});
+    if (ix != NIL16 && core_fleet_judges(c, ix))
+        core_fleet_read_reports(c, ix, from.neighbour, item, from.members);
+    else
+        core_mesh_read_reports(c, from.neighbour, item, from.members);
 }
 
 static void read_summary(struct hs_core *c, struct source from, const uint8_t *buckets)
 {
     core_hurry(c, from.neighbour);
+    if (is_fleet(c) && from.neighbour != NULL)
+        from.neighbour->owes_end = true;
     for (uint16_t i = 0; i < c->nodes_hi; i++) {
         uint64_t key = c->mesh.entries[i].key, bucket = key % HS_MESH_BUCKETS;
         if (key != 0 && hs_get32(buckets + 4 * bucket) != c->mesh.buckets[bucket])
@@ -252,7 +250,7 @@ static void read_item(struct hs_core *c, struct source from, struct hs_item *ite
     else if (item->type == HS_ITEM_TALLY && item->number < VERSION_MAX)
         read_reports(c, from, item);
     else if (item->type == HS_ITEM_VOTES)
-        read_votes(c, from, item);
+        core_mesh_read_votes(c, from.neighbour, item, from.members);
     else if (item->type == HS_ITEM_SUMMARY)
         read_summary(c, from, item->data);
 }
@@ -293,7 +291,9 @@ static void read_heartbeat(struct hs_core *c, struct hs_link l, uint16_t ix, con
         core_mesh_accept(c, l);
     if ((flags & HS_MESH_ASK) != 0)
         core_mesh_send(c, l, HS_MESH_REPLY, HS_MESH_HDR_LEN);
-    if ((flags & HS_MESH_REPLY) != 0 && link->outbound)
+    if ((flags & HS_MESH_REPLY) != 0 && core_fleet_covers(c, ix))
+        core_fleet_answered(c, ix);
+    else if ((flags & HS_MESH_REPLY) != 0 && link->outbound)
         core_answered(c, ix);
     if ((flags & (HS_MESH_ASK | HS_MESH_REPLY)) != 0)
         compare_hash(c, core_neighbour_of(c, ix), hs_get64(frame + HS_OFF_MESH_HASH));
@@ -324,7 +324,42 @@ void core_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *e
         item.age_ms = (uint32_t)sooner((int64_t)item.age_ms + ev->waited_ms, UINT32_MAX);
         read_item(c, from, &item);
     }
-    core_list_compare(c, v->frame);
     if (core_neighbour_of(c, sender) != NULL)
         core_tally_compare_members(c, core_neighbour_of(c, sender), members);
+    if (is_fleet(c))
+        core_fleet_read_frame(c, l, sender, v->frame);
+    else
+        core_list_compare(c, v->frame);
+}
+
+/* A fleet admits a stranger whose frame has its own record. A stranger that only asks for a reply
+ * gets one, and then sends its record. Returns the member that the link now belongs to, or NIL16.
+ */
+uint16_t core_recv_introduction(struct hs_core *c, const struct hs_event *ev)
+{
+    struct link *link = core_link(c, ev->link);
+    const uint8_t *sender = core_link_last_sender(c, link);
+    uint16_t placeholder = link->node;
+    struct hs_node_id id;
+    struct hs_item item;
+
+    if (sender == NULL || core_is_departing(c) || core_blacklisted(c, sender) ||
+        (link->outbound && !is_join_attempt(c, placeholder)))
+        return NIL16;
+    memcpy(id.hex, sender, HS_ID_LEN);
+    for (uint32_t off = HS_MESH_HDR_LEN; hs_wire_item_next(ev->msg, &off, &item);) {
+        if (item.type != HS_ITEM_MEMBER || memcmp(item.id, id.hex, HS_ID_LEN) != 0 ||
+            core_index_find(c, id.hex) != NIL16)
+            continue;
+        if (item.ip[0] == '\0')
+            memcpy(item.ip, link->peer_ip, HS_IP_LEN);
+        read_item(c, (struct source){.link = link, .ix = SELF}, &item);
+    }
+    uint16_t ix = core_index_find(c, id.hex);
+
+    if (ix != NIL16 && link->outbound)
+        core_fleet_attempt_admitted(c, placeholder, ix);
+    else if (ix == NIL16 && (hs_get64(ev->msg->frame + HS_OFF_MESH_FLAGS) & HS_MESH_ASK) != 0)
+        core_mesh_send(c, ev->link, HS_MESH_REPLY | HS_MESH_NEIGHBOUR, HS_MESH_HDR_LEN);
+    return link->up ? link->node : NIL16;
 }

@@ -2,6 +2,7 @@
 #ifndef HEARSAY_CORE_STATE_H
 #define HEARSAY_CORE_STATE_H
 
+#include "cluster/election/election_state.h"
 #include "counters.h"
 #include "fleet/fleet.h"
 #include "overlay/mesh.h"
@@ -18,6 +19,7 @@ enum {
     BLACKLIST_MAX = 256,          /* overflow evicts the entry that expires first */
     FAILED_HANDSHAKES_MAX = 1024, /* overflow evicts the oldest entry */
     LOCAL_IPS_MAX = 32,
+    TLS_HANDSHAKE_MS = 10000, /* must match the TLS handshake timeout in src/gossip/net */
     /* A digest uses the space of the gossip that it replaces, plus a margin for tiny clusters. */
     EXT_BYTES_MAX = 5 * (8 + 256) + 2 * 16 + 48 + BLACKLIST_MAX * 56 + 64 + HS_EXT_TAGS_MAX +
                     HS_EXT_LIFE_MAX + HS_EXT_ROLL_CALL_MAX,
@@ -49,6 +51,7 @@ struct hs_core {
     /* The fields up to `ext` are used by most steps, and hs_core_expect() prefetches them. */
     struct hs_core_opts opts;
     struct hs_prng prng;
+    const struct above *above; /* table.h */
 
     /* The current step. */
     struct hs_now now;
@@ -125,6 +128,8 @@ struct hs_core {
     struct list_trust list;
     struct slotless slotless;
     struct roll_call roll;
+    struct own own;
+    struct contacts contacts;
     struct fleet fleet;
     char local_ips[LOCAL_IPS_MAX][HS_IP_LEN];
     struct hs_histogram histograms[HS_CORE_HISTOGRAMS];

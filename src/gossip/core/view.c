@@ -142,13 +142,29 @@ void core_show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_node 
     n->mesh = !is_overlay(c, ix)         ? HS_TOPO_FULL_MESH
               : has_standing_link(c, ix) ? HS_TOPO_NEIGHBOUR
                                          : HS_TOPO_INDIRECT;
-    n->is_held = false; /* core_list_show() sets it */
+    if (!is_fleet(c))
+        n->is_held = false; /* core_list_show() sets it */
     n->has_rtt = cold->has_rtt;
     n->rtt_ms = cold->rtt_ms;
     n->rtt_min_ms = cold->rtt_min_ms;
     n->rtt_smooth_8 = cold->rtt_smooth;
-    n->reports_n = core_report_peek(c, (uint16_t)ix) + core_tally_peek(c, (uint16_t)ix);
-    n->accusers_n = 0; /* filled in by core_show_accusers() */
+}
+
+/* Limits the report stamps examined per snapshot, to bound the work during a mass failure. */
+enum { ACCUSER_LOOKS = 65536 };
+
+void core_show_reports(const struct hs_core *c, uint16_t ix, const uint16_t *place,
+                       struct hs_topo_node *n, uint32_t *looks)
+{
+    n->accusers_n = 0;
+    if (core_fleet_covers(c, ix) && is_slotless(c)) {
+        core_fleet_show_reports(c, ix, n);
+    } else {
+        n->reports_n = core_report_peek(c, ix) + core_tally_peek(c, ix);
+        core_show_accusers(c, ix, n, looks);
+    }
+    for (uint32_t k = 0; k < n->accusers_n; k++)
+        n->accusers[k].node = place[n->accusers[k].node];
 }
 
 static bool is_doubted(const struct hs_core *c, uint32_t ix)
@@ -188,6 +204,8 @@ void core_show_node(const struct hs_core *c, uint32_t ix, const uint16_t *place,
         .is_doubted = is_doubted(c, ix),
         .keys = past->keys,
     };
+    if (core_fleet_covers(c, ix) || (ix == SELF && is_fleet(c)))
+        core_fleet_show_member(c, (uint16_t)ix, n);
     hs_wire_ip(entry + HS_G_IP, n->ip);
     show_names(c, ix, t, n);
 }
@@ -276,7 +294,10 @@ static void count_slots(const struct hs_core *c, struct hs_topo *t)
 void core_show_totals(const struct hs_core *c, struct hs_now now, const uint16_t *place,
                       struct hs_topo *t)
 {
-    core_list_show(c, now.mono.ms, place, t);
+    if (is_fleet(c))
+        core_fleet_show(c, t);
+    else
+        core_list_show(c, now.mono.ms, place, t);
     show_strangers(c, t);
     show_second_addresses(c, place, t);
     memcpy(t->sent, c->sent, sizeof(t->sent));
@@ -290,12 +311,12 @@ void core_show_totals(const struct hs_core *c, struct hs_now now, const uint16_t
     t->size = c->state.size;
     if (c->slots.assigned_n == 0)
         t->slots_assigned = t->slots_ok = t->slots_pfail = t->slots_fail = 0;
-    core_slotless_show(c, t);
+    if (!is_fleet(c))
+        core_slotless_show(c, t);
     t->is_fleet = is_fleet(c);
-    t->life = c->fleet.life;
+    t->life = c->own.life;
     t->is_rejected = c->fleet.is_rejected;
     t->was_removed = c->fleet.was_removed;
-    t->process = c->fleet.process;
     t->clones_n = c->fleet.clones_n;
 }
 
@@ -303,6 +324,7 @@ static void show(const struct hs_core *c, struct hs_now now, struct hs_topo *t, 
 {
     uint16_t place[HS_NODES_MAX]; /* maps a node index to its dense index in t */
     uint16_t n = 0;
+    uint32_t looks = ACCUSER_LOOKS;
 
     for (uint32_t i = 0; i < c->nodes_hi; i++)
         if (is_used(c, i))
@@ -312,9 +334,9 @@ static void show(const struct hs_core *c, struct hs_now now, struct hs_topo *t, 
             if (!is_known)
                 core_show_node(c, i, place, t);
             core_show_moving(c, i, &t->nodes[place[i]]);
+            core_show_reports(c, (uint16_t)i, place, &t->nodes[place[i]], &looks);
         }
     }
-    core_show_accusers(c, place, t);
     if (!is_known) {
         show_slots(c, place, t);
         count_slots(c, t);

@@ -39,7 +39,7 @@ static void show_accusers(const struct hs_core *c, struct hs_core_places *v, uin
 {
     uint32_t looks = c->nodes_n;
 
-    core_show_node_accusers(c, v->node[place], v->place, n, &looks);
+    core_show_reports(c, v->node[place], v->place, n, &looks);
     for (uint32_t k = 0; k < n->accusers_n; k++)
         v->marks[n->accusers[k].node] |= MARK_ACCUSER;
 }
@@ -124,7 +124,7 @@ bool hs_core_topology_patch(struct hs_core *c, struct hs_now now, struct hs_core
 
     HS_ASSERT(hs_core_has_places(c));
     HS_ASSERT(t->nodes_n == v->n);
-    if (j->n - j->read_n > CHANGES_MAX || c->nodes_n > t->nodes_max || t->held_n > 0)
+    if (j->n - j->read_n > CHANGES_MAX || c->nodes_n > t->nodes_max)
         return false;
     t->changed_n = 0;
     list_place(v, 0, t); /* the local node also changes with the configuration */
@@ -146,6 +146,6 @@ bool hs_core_topology_patch(struct hs_core *c, struct hs_now now, struct hs_core
     for (uint32_t i = 0; i < t->changed_n; i++)
         v->marks[t->changed[i]] &= MARK_ACCUSER;
     core_show_totals(c, now, v->place, t);
-    t->is_patch = t->held_n == 0; /* core_list_show() holds members without listing them */
+    t->is_patch = true;
     return true;
 }

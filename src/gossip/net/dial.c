@@ -6,15 +6,21 @@
 #include "net_int.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-/* Binds to bind-source-addr, unless its address family differs from the target's. */
+void hs_net_dial_from(struct hs_net *n, const char *ip)
+{
+    snprintf(n->source_ip, sizeof(n->source_ip), "%s", ip);
+}
+
+/* Binds to the source address, unless its address family differs from the target's. */
 static int bind_source(const struct hs_reactor *r, int fd, int family)
 {
     struct sockaddr_in6 source;
     int on = 1;
-    socklen_t len = hs_socket_address(r->net->conf.source_ip, 0, &source);
+    socklen_t len = hs_socket_address(r->net->source_ip, 0, &source);
 
     if (len == 0 || source.sin6_family != family)
         return 0;

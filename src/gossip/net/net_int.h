@@ -339,6 +339,7 @@ struct net_tune {
 
 struct hs_net {
     struct hs_net_conf conf;
+    char source_ip[HS_IP_LEN];
     struct net_tune tune;
     struct hs_client_ops ops;
     struct hs_wake *owner_wake;

@@ -94,6 +94,11 @@ static const struct note_text texts[HS_NOTES] = {
                         "Another process runs with a copy of this node's nodes.conf. This node "
                         "takes the new ID %n.",
                         NULL},
+    [HS_NOTE_UNSTABLE] = {HS_LOG_NOTICE,
+                          "Node %n keeps failing, and is held down until it has been steady for "
+                          "fleet-hold-down.",
+                          NULL},
+    [HS_NOTE_STEADY] = {HS_LOG_NOTICE, "This node is steady again, and ends its hold.", NULL},
     [HS_NOTE_GHOST] = {HS_LOG_NOTICE,
                        "Forgetting node %n from nodes.conf, which the cluster no longer lists.",
                        NULL},

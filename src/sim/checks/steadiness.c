@@ -34,7 +34,8 @@ static void accuse(struct hs_sim *s, uint32_t by, uint32_t host)
 
 void steadiness_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
-    bool accuses = a->note == HS_NOTE_PFAIL || a->note == HS_NOTE_FAIL;
+    bool accuses =
+        a->note == HS_NOTE_PFAIL || a->note == HS_NOTE_FAIL || a->note == HS_NOTE_UNSTABLE;
 
     if (accuses && fleet_host_of(s, &a->id) != HS_NIL)
         accuse(s, i, fleet_host_of(s, &a->id));
@@ -45,6 +46,8 @@ static void sample_watcher(struct hs_sim *s, uint32_t k)
     struct steadiness *m = &s->steadiness;
     const struct hs_topo *t = view_of(s, m->watchers[k]);
 
+    m->versions[k] = t->version;
+    m->faulty_n[k] = m->faulty_ok_n[k] = 0;
     for (const struct hs_topo_node *n = t->nodes + 1; n < t->nodes + t->nodes_n; n++) {
         uint32_t host = (n->flags & HS_NODE_HANDSHAKE) != 0 ? HS_NIL : fleet_host_of(s, &n->id);
         if (host == HS_NIL)
@@ -57,16 +60,22 @@ static void sample_watcher(struct hs_sim *s, uint32_t k)
         h->changes_n[k] += is_out != h->is_out[k];
         h->is_out[k] = is_out;
         m->changes_max = h->changes_n[k] > m->changes_max ? h->changes_n[k] : m->changes_max;
-        m->samples_n += h->is_faulty;
-        m->listed_n += h->is_faulty && !is_out;
+        m->faulty_n[k] += h->is_faulty;
+        m->faulty_ok_n[k] += h->is_faulty && !is_out;
     }
 }
 
 void steadiness_sample(struct hs_sim *s)
 {
-    for (uint32_t k = 0; k < s->steadiness.watchers_n; k++)
-        if (s->nodes[s->steadiness.watchers[k]].running)
+    struct steadiness *m = &s->steadiness;
+
+    for (uint32_t k = 0; k < m->watchers_n; k++) {
+        const struct node *n = &s->nodes[m->watchers[k]];
+        if (n->running && hs_core_version(n->core) != m->versions[k])
             sample_watcher(s, k);
+        m->samples_n += m->faulty_n[k];
+        m->listed_n += m->faulty_ok_n[k];
+    }
 }
 
 /* "no accusations", "changes below N", "listed below PERCENT" or "connections below N". */

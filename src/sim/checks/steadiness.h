@@ -18,6 +18,8 @@ struct watched_host {
 struct steadiness {
     struct watched_host *hosts; /* NULL before the first `blame` */
     uint32_t watchers[WATCHERS_MAX], watchers_n;
+    uint64_t versions[WATCHERS_MAX]; /* of the last snapshots, which the next two summarise */
+    uint32_t faulty_n[WATCHERS_MAX], faulty_ok_n[WATCHERS_MAX];
     uint32_t changes_max;         /* of one member, at one watcher */
     uint64_t samples_n, listed_n; /* of faulty members: all, and those in the state ok */
     char accusation[64];          /* the first accusation of a healthy member, or "" */

@@ -1,38 +1,24 @@
-/* fleet.c - what happens to the hosts of a fleet, and the daemon's rounds of `join`. */
+/* fleet.c - what happens to the hosts of a fleet. */
 #include "sim_int.h"
 
 #define STEP_US (100 * MS)
-#define JOIN_FIRST_US (1 * SECOND)
-#define JOIN_ALONE_US (5 * SECOND)
-#define JOIN_MEMBER_US (20 * SECOND)
 
-/* As src/daemon/join does, meets one seed that answers and is no healthy member. */
-static void join_round(struct hs_sim *s, uint32_t i)
+/* Tells a new process its address and its seeds, as src/daemon/join does. */
+static void configure(struct hs_sim *s, uint32_t i)
 {
-    struct fleet_host *h = &s->nodes[i].fleet;
-    const struct hs_topo *t = view_of(s, i);
-    int64_t max_us = t->life == HS_LIFE_MEMBER ? JOIN_MEMBER_US : JOIN_ALONE_US;
-    uint32_t first = hs_prng_below(&s->prng, FLEET_SEEDS);
+    struct hs_seed seeds[FLEET_SEEDS];
+    struct hs_cmd address = {.type = HS_CMD_ADDRESS, .source = HS_ADDRESS_ROUTED};
 
-    h->join_pause_us = h->join_pause_us == 0 ? JOIN_FIRST_US : 2 * h->join_pause_us;
-    h->join_pause_us = h->join_pause_us < max_us ? h->join_pause_us : max_us;
-    h->join_at =
-        s->now + h->join_pause_us / 2 + hs_prng_below(&s->prng, (uint32_t)h->join_pause_us);
     for (uint32_t k = 0; k < FLEET_SEEDS; k++) {
-        uint32_t addr = (first + k) % FLEET_SEEDS,
-                 seed = addr < s->addrs_n ? s->addr_node[addr] : HS_NIL;
-        if (seed == HS_NIL || seed == i || !s->nodes[seed].running || net_blocked(s, i, seed))
-            continue;
-        uint16_t at = hs_topo_find(t, &s->nodes[seed].id);
-        if (at != HS_TOPO_NONE && at != 0 && t->life == HS_LIFE_MEMBER &&
-            hs_topo_member_state(&t->nodes[at]) == HS_MEMBER_OK)
-            continue;
-        struct hs_cmd cmd = {
-            .type = HS_CMD_MEET, .port = CLIENT_PORT, .cport = BUS_PORT, .is_automatic = true};
-        addr_text(addr, cmd.ip);
-        world_command(s, i, &cmd);
-        return;
+        seeds[k] = (struct hs_seed){.port = CLIENT_PORT, .cport = BUS_PORT};
+        addr_text(k, seeds[k].ip);
     }
+    addr_text(s->nodes[i].addr, address.ip);
+    s->nodes[i].fleet.is_configured = true;
+    world_command(s, i, &address);
+    world_command(s, i,
+                  &(struct hs_cmd){
+                      .type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = FLEET_SEEDS, .hard = true});
 }
 
 void fleet_next(struct hs_sim *s)
@@ -46,9 +32,9 @@ void fleet_next(struct hs_sim *s)
         fleet_seen(s, i);
         if (n->fleet.has_left)
             world_stop(s, i, false);
-        else if (s->now >= n->fleet.join_at && s->now > n->paused_until &&
+        else if (!n->fleet.is_configured && s->now > n->paused_until &&
                  s->now >= i / FIRST_STARTS_PER_STEP * STEP_US)
-            join_round(s, i);
+            configure(s, i);
     }
     event_push(s, event_take(s, EV_JOIN, HS_NIL), s->now + STEP_US);
 }

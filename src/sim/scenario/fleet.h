@@ -10,8 +10,7 @@ struct words;
 enum { FLEET_SEEDS = 3 }; /* the first addresses are in every member's `join` */
 
 struct fleet_host {
-    int64_t join_at, join_pause_us;
-    bool is_leaving, has_left;
+    bool is_configured, is_leaving, has_left;
     struct hs_topo *backup; /* of nodes.conf, or NULL */
 };
 

@@ -66,6 +66,13 @@ static const struct metrics_row rows[] = {
                "Fleet members that this node has reaped."),
     COUNTER_OF(CORE, "hearsay_core_reaped_early_total", "", "", "reaped_early", 0,
                "Fleet members that were reaped early, because the table was full."),
+    COUNTER_OF(
+        CORE, "hearsay_core_fleet_unhealthy_total", "", "", "fleet_unhealthy", 0,
+        "Times that this fleet member missed so many replies that it stopped accusing others."),
+    COUNTER_OF(CORE, "hearsay_core_fleet_holds_total", "", "", "fleet_holds", 0,
+               "Times that this fleet member held itself down after repeated failures."),
+    COUNTER_OF(CORE, "hearsay_core_fleet_referrals_total", "", "", "fleet_referrals", 0,
+               "Joining nodes that this busy fleet member referred to other members."),
     COUNTER_OF(CORE, "hearsay_core_contacts_full_total", "", "", "contacts_full", 0,
                "Addresses of former members that gave way to newer ones."),
 

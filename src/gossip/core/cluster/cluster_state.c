@@ -1,6 +1,6 @@
 /* cluster_state.c - computes cluster_state. The state is "fail" if a majority of the voters is
  * unreachable, or if full coverage is required and a slot has no working owner. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* As in Redis, a restarted master waits this long, because its saved slots may be stale. */
 #define WRITABLE_DELAY_MS 2000

@@ -7,7 +7,7 @@
  * step. hs_core_next_tick() says when to resume. Without slices, a burst of PINGs would delay our
  * replies by milliseconds.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
     TICK_PINGS_MIN = 16,
@@ -264,9 +264,6 @@ void core_tick(struct hs_core *c)
     core_election(c);
     core_migrate(c);
     core_roll_tick(c);
-    core_mesh_tick(c);
-    core_tree_tick(c);
-    core_fleet_tick(c);
     if (!c->state.ok)
         c->state.is_due = true; /* the start-up and rejoin delays have no timers */
 }
@@ -291,23 +288,22 @@ static bool is_busy(const struct hs_core *c)
            c->second_addresses_n > 0 || may_elect;
 }
 
-hs_mono hs_core_next_tick(const struct hs_core *c)
+/* The time of the next tick, if other parts need a tick at `others_at`. */
+int64_t core_tick_at(const struct hs_core *c, int64_t others_at)
 {
     int64_t at = has_direct_members(c) ? sooner(core_turn_at(c), c->tick.pass_at) : NEVER;
 
     at = sooner(at, core_migrate_at(c));
 
     at = sooner(at, core_announce_at(c));
-    at = sooner(at, sooner(core_roll_at(c), core_fleet_tick_at(c)));
+    at = sooner(at, core_roll_at(c));
     at = is_busy(c) ? sooner(at, c->wheel.at + TICK_MS) : at;
 
     if ((core_has_fails_to_send(c) && core_may_send_fails(c)) ||
         (c->tick.is_behind && !slice_is_full(c)))
-        return (hs_mono){c->now.mono.ms};
+        return c->now.mono.ms;
     if (core_has_fails_to_send(c) || c->tick.is_behind)
-        return (hs_mono){later(c->tick.slice_end, c->now.mono.ms)};
+        return later(c->tick.slice_end, c->now.mono.ms);
     at = core_wheel_next(c, later(at, c->wheel.at + TICK_MS));
-    at = sooner(at, core_mesh_tick_at(c));
-    at = sooner(at, core_tree_tick_at(c));
-    return (hs_mono){sooner(at, later(core_election_at(c), c->now.mono.ms))};
+    return sooner(sooner(at, others_at), later(core_election_at(c), c->now.mono.ms));
 }

@@ -2,7 +2,7 @@
  *
  * The table is cleared only at the end of a step, when no frame is being read.
  */
-#include "core_int.h"
+#include "fleet/fleet_calls.h"
 
 enum { DRAIN_MS = 2000 }; /* time limit for flushing pub/sub, as outside a fleet */
 enum { LEAVE_TIMEOUTS = 2, LEAVE_MS_MAX = 10000 }; /* time to replace neighbours that are down */
@@ -14,12 +14,13 @@ static void drop_members(struct hs_core *c)
         for (uint16_t i = 1; i < c->nodes_hi; i++) {
             if (!is_used(c, i) || (pass == 0 && core_mesh_is_alive(c, i)))
                 continue;
-            core_contact_add(c, i, pass == 1);
+            if (!has_flag(c, i, HS_NODE_HANDSHAKE))
+                core_contact_add(c, i, pass == 1);
             core_node_remove(c, i);
         }
     }
-    c->fleet.dial_at = 0;
-    core_list_reset(c, !c->conf.has_seeds);
+    c->fleet.join.contacts_at = 0;
+    core_fleet_list_reset(c);
     c->mesh.must_refute = c->state.is_due = true;
 }
 
@@ -31,7 +32,8 @@ static void take_new_id(struct hs_core *c)
     for (uint32_t i = 0; i < c->opts.links_max; i++)
         if (c->links[i].up)
             core_close(c, (struct hs_link){i, c->links[i].gen});
-    core_mesh_stop(c);
+    core_tree_yield_id(c);
+    core_overlay_stop(c);
     core_random_id(c, &id);
     core_random_id(c, &shard);
     core_node_rename(c, SELF, (const uint8_t *)id.hex);
@@ -43,14 +45,9 @@ static void take_new_id(struct hs_core *c)
     core_note_id(c, HS_NOTE_CLONED, id.hex, HS_NIL, 0);
 }
 
-static bool awaits_release(const struct hs_core *c)
-{
-    return c->fleet.life == HS_LIFE_DRAINING || c->fleet.life == HS_LIFE_LEAVING;
-}
-
 bool hs_core_is_leaving(const struct hs_core *c)
 {
-    return awaits_release(c) || c->fleet.is_stopping;
+    return fleet_awaits_release(c) || c->fleet.is_stopping;
 }
 
 void core_fleet_leave(struct hs_core *c, bool is_stopping)
@@ -113,8 +110,6 @@ void core_fleet_step_end(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
 
-    if (!is_fleet(c))
-        return;
     if (f->is_cloned) {
         take_new_id(c);
     } else if (f->is_unlisted) {
@@ -123,25 +118,25 @@ void core_fleet_step_end(struct hs_core *c)
         drop_members(c);
     }
     f->is_cloned = f->is_unlisted = false;
-    core_mesh_start(c, false);
-    if (f->life == HS_LIFE_DRAINING)
+    if (c->hdr_due)
+        core_hdr_build(c); /* a fleet member promises nothing that has to be on disk first */
+    if (c->own.life == HS_LIFE_DRAINING)
         finish_drain(c);
-    if (f->life == HS_LIFE_LEAVING)
+    if (c->own.life == HS_LIFE_LEAVING)
         finish_leave(c);
     core_life_event(c, is_linked(c) ? LIFE_LINKED : LIFE_ISOLATED);
 }
 
-/* The ticks of the mesh also serve the reaper and the contacts, which need no precise timer. */
-void core_fleet_tick(struct hs_core *c)
+/* Fills in what a snapshot shows of this node's place in the fleet. */
+void core_fleet_show(const struct hs_core *c, struct hs_topo *t)
 {
-    if (c->conf.cluster_name == 0 || !c->mesh.is_sparse)
-        return;
-    core_reap(c);
-    if (is_fleet(c) && !core_is_departing(c) && c->now.mono.ms >= c->fleet.dial_at)
-        core_contacts_dial(c);
-}
+    const struct fleet *f = &c->fleet;
 
-int64_t core_fleet_tick_at(const struct hs_core *c)
-{
-    return awaits_release(c) ? c->fleet.released_at : NEVER;
+    t->has_list = core_list_is_complete(c);
+    t->held_n = f->counts[MEMBER_KEPT];
+    t->confirmations = is_slotless(c) ? fleet_quorum(c, SELF) : 0;
+    t->seeds = f->join.results;
+    t->is_unhealthy = f->health.is_unhealthy;
+    t->address_source = f->is_ip_announced ? HS_ADDRESS_ANNOUNCED : f->source;
+    memcpy(t->local_ip, f->ip, HS_IP_LEN);
 }

@@ -1,23 +1,120 @@
-/* fleet.h - the state of named clusters and fleets. docs/internals/fleet.md has the rules. */
+/* fleet.h - the state of a fleet member. docs/internals/fleet.md has the rules.
+ *
+ * All times are mono ms.
+ */
 #ifndef HEARSAY_CORE_FLEET_H
 #define HEARSAY_CORE_FLEET_H
 
-#include "hearsay/core.h"
+#include "member.h"
+#include "overlay/mesh.h"
 
-/* The address of a former member. A contact is dialled, but never listed or relayed. */
-struct contact {
-    struct hs_node_id id;
-    char ip[HS_IP_LEN];
-    uint16_t port, cport;
-    bool is_urgent;   /* dial this contact without the usual pause */
-    int64_t added_at; /* mono ms */
+enum {
+    QUORUM = 3,                         /* reports for a verdict; two members may share a fault */
+    WATCHES_MAX = NEIGHBOURS_MAX + 128, /* further probes wait */
+    ATTEMPTS_MAX = 8,                   /* further seeds and contacts wait for the next round */
+    REFERRALS_MAX = 3,
 };
 
-/* All times are mono ms. */
+/* Another member, by node index. */
+struct member {
+    int64_t suspect_at;    /* when this node first suspected the current record, or 0 */
+    int64_t due_at;        /* when the suspect's silence is long enough for a report */
+    int64_t shunned_until; /* a dial has failed, so the member is no successor until then */
+    uint16_t suspect;      /* index into fleet.suspects + 1; 0 for none */
+    uint16_t watch;        /* index into fleet.watches + 1; 0 for none */
+    uint16_t reporters[QUORUM];
+    uint16_t hold_s; /* from the member's record */
+    uint8_t reporters_n;
+    uint8_t state; /* enum member_state */
+    bool was_gone; /* the member's host has refused a connection during this suspicion */
+};
+
+/* A member with which this node has a link, or wants a link. */
+struct watch {
+    int64_t wanted_until;
+    int64_t refused_at; /* start of the last dial if that was refused, or 0 */
+    int64_t closes_at;  /* deadline for the peer to close the outbound link, or 0 */
+    uint16_t node;
+    bool has_missed; /* the pending request is overdue */
+};
+
+/* This node's own health, and the hold that follows repeated failures (own_health.c). */
+struct own_health {
+    uint32_t score;
+    uint32_t bad_beats_n; /* in a row, in which this node was unhealthy or split off */
+    bool is_unhealthy;
+    int64_t troubled_until;     /* a verdict about this node is believed until then */
+    uint64_t suspected_version; /* the last record of this node that was suspected, */
+    int64_t suspected_at;       /* and when this node first heard of that */
+    uint64_t counted_version;   /* verdicts up to this version do not count as failures */
+    int64_t failed_at;          /* the last verdict that counted, or 0 */
+    int64_t steady_at;          /* the end of the hold, or 0 */
+    int64_t announced_at;       /* steady_at as of the current record */
+};
+
+enum target_kind { TARGET_SEED, TARGET_REFERRAL, TARGET_CONTACT };
+
+/* A connection to an address whose member is not known yet (attempts.c). */
+struct attempt {
+    uint16_t node; /* a placeholder; SELF if the element is unused */
+    enum target_kind kind;
+    struct hs_seed target;
+    struct hs_node_id peer; /* zeros until the peer has answered */
+    int64_t started_at;
+};
+
+struct join {
+    struct hs_seed seeds[HS_SEEDS_MAX], referrals[REFERRALS_MAX];
+    uint32_t seeds_n, referrals_n;
+    bool knows_seeds; /* every name in `join` is resolved */
+    struct hs_topo_seeds results;
+    bool has_other_seed;         /* the current round has found a seed other than this node */
+    uint32_t seed_ix, untried_n; /* the current round */
+    uint32_t contact_ix;
+    int64_t round_at, round_pause_ms, contacts_at, contacts_pause_ms;
+    int64_t slots_met_at; /* when a stranger that knows slots was last met, or 0 */
+    struct attempt attempts[ATTEMPTS_MAX];
+};
+
+/* The wait for the fleet's member list (list.c). */
+struct list_wait {
+    int64_t started_at;
+    int64_t table_at;   /* when a neighbour's whole table had arrived, or 0 */
+    int64_t peer_until; /* a peer that may have the list is reachable until then */
+    int64_t founds_at;  /* when this node may declare its own list complete */
+    int64_t asked_at;
+    uint32_t awaited_n; /* contacts that were awaited at the start */
+};
+
+struct successor {
+    uint16_t node;  /* SELF for none */
+    uint8_t misses; /* unreachable successors in a row */
+    bool is_due;    /* look for a nearer successor */
+};
+
 struct fleet {
-    enum hs_life life;
-    uint32_t process; /* random ID of this process; see HS_OFF_PROCESS */
-    uint32_t rival;   /* the last other process seen using this node's ID */
+    struct member *members;
+    uint16_t *suspects; /* the members with suspect_at, in any order */
+    struct watch *watches;
+    uint32_t suspects_n, watches_n;
+    uint32_t counts[MEMBER_STATES];
+    bool is_split; /* at least half of the members are silent */
+    int64_t review_at, reviewed_at;
+    int64_t heard_at;      /* the last frame from any member */
+    int64_t cohort_at;     /* the first of several suspicions in quick succession */
+    int64_t asked_all_at;  /* when every neighbour was last sent a heartbeat */
+    int64_t many_since;    /* since when many members are silent */
+    int64_t reports_at;    /* no silence is reported before this time */
+    int64_t keeps_until;   /* silent members stay in service until this time */
+    int64_t growing_until; /* the member table grows quickly, so links are not chosen yet */
+    int64_t rebalance_at;
+    uint32_t size_at_beat, size_at_rebalance;
+    struct successor rings[RINGS];
+    struct own_health health;
+    struct join join;
+    struct list_wait list;
+
+    uint32_t rival; /* the last other process seen using this node's ID */
     uint32_t clones_n;
     bool was_removed;            /* the fleet removed this node, which has not rejoined yet */
     bool is_rejected;            /* a TLS handshake has failed since this node last joined */
@@ -26,11 +123,10 @@ struct fleet {
     int64_t released_at;         /* deadline of the DRAINING or LEAVING state */
     int64_t joined_at, sweep_at;
     int64_t stalled_at, backlog_until; /* start of the last stall; end of its input backlog */
-    int64_t dial_at, dial_pause_ms;    /* next dial of a contact; the current backoff */
-    int64_t invited_until, accepts_at, deferred_until; /* see invitations.c */
-    struct hs_node_id inviter;
-    uint32_t contacts_n, contact_ix;
-    struct contact contacts[HS_CONTACTS_MAX]; /* the oldest first */
+
+    bool is_ip_announced;          /* cluster-announce-ip overrides `ip` */
+    enum hs_address_source source; /* of `ip` */
+    char ip[HS_IP_LEN];            /* the address of this host that the node has chosen */
 };
 
 #endif

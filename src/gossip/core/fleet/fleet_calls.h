@@ -1,29 +1,80 @@
-/* fleet_calls.h - the functions of named clusters and fleets, for the whole core. */
+/* fleet_calls.h - the functions of the fleet part. Those named core_* are for the core's top. */
 #ifndef HEARSAY_CORE_FLEET_CALLS_H
 #define HEARSAY_CORE_FLEET_CALLS_H
 
 #include "lifecycle.h"
-#include "state.h"
+#include "overlay/overlay.h"
+
+enum score_change { SCORE_ANSWERED = -1, SCORE_REFUTED = 1, SCORE_MISSED = 2 };
 
 static inline bool is_fleet(const struct hs_core *c)
 {
     return c->conf.reap_after_ms != 0;
 }
 
-static inline bool core_is_departing(const struct hs_core *c)
+/* Whether the fleet part keeps the member's links and state. */
+static inline bool core_fleet_covers(const struct hs_core *c, uint32_t ix)
 {
-    return c->fleet.life == HS_LIFE_LEAVING || c->fleet.life == HS_LIFE_LEFT;
+    return is_fleet(c) && c->fleet.members[ix].state != MEMBER_UNKNOWN;
 }
 
-/* Whether the member's record sets reap_after_ms, which marks a fleet member (rule 6). */
-static inline bool is_fleet_member(const struct hs_core *c, uint32_t ix)
+/* Whether the fleet's observers decide about the member. With slots, the voters do. */
+static inline bool core_fleet_judges(const struct hs_core *c, uint32_t ix)
 {
-    return c->conf.cluster_name != 0 && c->past[ix].reap_after_ms != 0;
+    return core_fleet_covers(c, ix) && is_slotless(c);
 }
 
-static inline bool core_is_contact_handshake(const struct hs_core *c, uint16_t ix)
+/* Whether the member runs, and no node is known to suspect it. */
+static inline bool fleet_is_trusted(const struct hs_core *c, uint16_t ix)
 {
-    return has_flag(c, ix, HS_NODE_HANDSHAKE) && c->past[ix].meet == MEET_CONTACT;
+    const struct member *m = &c->fleet.members[ix];
+
+    return m->state == MEMBER_ALIVE || (m->state == MEMBER_UNSTABLE && m->suspect == 0);
+}
+
+/* Whether this node suspects the member without having told other nodes. */
+static inline bool fleet_is_doubted(const struct hs_core *c, uint16_t ix)
+{
+    return c->fleet.members[ix].suspect != 0 && c->mesh.entries[ix].status == HS_MESH_ALIVE;
+}
+
+static inline bool fleet_is_successor(const struct hs_core *c, uint16_t ix)
+{
+    const struct successor *rings = c->fleet.rings;
+
+    _Static_assert(RINGS == 3, "every ring is compared");
+    return rings[0].node == ix || rings[1].node == ix || rings[2].node == ix;
+}
+
+static inline uint64_t fleet_distance(const struct hs_core *c, uint16_t ix, uint32_t ring)
+{
+    return core_ring_distance(c->mesh.entries[SELF].key, c->mesh.entries[ix].key, ring);
+}
+
+/* NULL if the member is not watched. */
+static inline struct watch *fleet_watch_of(const struct hs_core *c, uint16_t ix)
+{
+    uint16_t place = c->fleet.members[ix].watch;
+
+    return place == 0 ? NULL : &c->fleet.watches[place - 1];
+}
+
+static inline void fleet_review_soon(struct hs_core *c)
+{
+    c->fleet.review_at = 0;
+}
+
+/* Returns whether `at` has passed. If not, schedules a review for that time. */
+static inline bool fleet_is_due(struct hs_core *c, int64_t at)
+{
+    if (c->now.mono.ms < at)
+        c->fleet.review_at = sooner(c->fleet.review_at, at);
+    return c->now.mono.ms >= at;
+}
+
+static inline bool fleet_awaits_release(const struct hs_core *c)
+{
+    return c->own.life == HS_LIFE_DRAINING || c->own.life == HS_LIFE_LEAVING;
 }
 
 /* The earliest time at which the frame that is being read may have been sent. */
@@ -41,53 +92,120 @@ static inline void core_fleet_down_since(struct hs_core *c, uint16_t ix, int64_t
     c->fleet.sweep_at = sooner(c->fleet.sweep_at, p->absent_at + p->reap_after_ms);
 }
 
-/* Whether down members must be reaped early (rule 8). The spare entries are for handshakes, and
- * for the joins of one step. */
+/* Whether down members must be reaped early. The spare entries are for handshakes, and for the
+ * joins of one step. */
 static inline bool core_table_is_crowded(const struct hs_core *c, uint32_t members_n)
 {
     return members_n + 2 + c->opts.nodes_max / 64 > c->opts.nodes_max;
 }
 
+/* attempts.c */
+bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind);
+void fleet_attempt_removed(struct hs_core *c, uint16_t ix);
+void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused, bool is_busy);
+void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
+void core_fleet_attempt_admitted(struct hs_core *c, uint16_t placeholder, uint16_t ix);
+void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender,
+                            const struct message *m);
+void fleet_review_attempts(struct hs_core *c);
+
+/* fleet.c */
+void core_fleet_leave(struct hs_core *c, bool is_stopping);
+void core_fleet_step_end(struct hs_core *c);
+void core_fleet_show(const struct hs_core *c, struct hs_topo *t);
+
+/* hello.c */
+void fleet_send_hello(struct hs_core *c, struct hs_link l, uint16_t type, uint8_t marks,
+                      uint8_t abilities);
+void fleet_answer_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
+                        const struct message *m);
+
+/* join.c */
+void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd);
+void fleet_review_join(struct hs_core *c);
+
+/* list.c */
+void core_fleet_list_reset(struct hs_core *c);
+void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t hash);
+void fleet_review_list(struct hs_core *c);
+
+/* member_states.c */
+void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event);
+int64_t fleet_verdict_at(const struct hs_core *c, uint16_t ix);
+void core_fleet_entry_changed(struct hs_core *c, uint16_t ix);
+void fleet_doubt(struct hs_core *c, uint16_t ix);
+void fleet_resolve_doubts(struct hs_core *c, bool are_true);
+void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
+                       const struct hs_item *status);
+void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n);
+void core_fleet_show_reports(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n);
+
+/* observers.c */
+uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect);
+void core_fleet_read_reports(struct hs_core *c, uint16_t ix, struct neighbour *from,
+                             const struct hs_item *item, uint64_t members);
+uint32_t core_fleet_put_reports(const struct hs_core *c, uint16_t ix, uint8_t *dst);
+void fleet_review_suspects(struct hs_core *c);
+
+/* own_address.c */
+void core_fleet_conf_address(struct hs_core *c);
+void core_fleet_set_address(struct hs_core *c, const char *ip, enum hs_address_source source);
+void fleet_learn_address(struct hs_core *c, const struct link *link);
+
+/* own_health.c */
+void fleet_troubled(struct hs_core *c);
+void fleet_health_beat(struct hs_core *c);
+void fleet_score(struct hs_core *c, enum score_change change);
+int64_t core_fleet_margin_ms(const struct hs_core *c);
+void core_fleet_accused(struct hs_core *c, const struct hs_item *status);
+int64_t fleet_record_at(const struct hs_core *c);
+void fleet_write_record(struct hs_core *c);
+
 /* own_life.c */
 void core_life_event(struct hs_core *c, enum life_event event);
-void core_name_put(const struct hs_core *c, uint8_t *frame, uint16_t type, uint16_t to);
-uint32_t core_life_put(const struct hs_core *c, uint8_t *dst);
 
-/* cluster_name.c */
-enum admission { ADMITTED, REFUSED_NAME, REFUSED_QUIETLY };
-bool core_name_is_safe_to_meet(const struct hs_core *c, const struct message *m);
-enum admission core_name_admits(struct hs_core *c, struct link *link, const struct message *m);
+/* reaper.c */
+void core_reap(struct hs_core *c);
+void core_fleet_stalled(struct hs_core *c, int64_t stall_ms);
 
-/* invitations.c */
-bool core_invitation_accept(struct hs_core *c, const struct message *m);
-void core_invitation_heard(struct hs_core *c, uint16_t ix);
-
-/* contacts.c */
-void core_contact_add(struct hs_core *c, uint16_t ix, bool is_urgent);
-void core_contacts_load(struct hs_core *c, const struct hs_topo *boot);
-bool core_is_contact(const struct hs_core *c, const uint8_t *id);
-void core_contacts_dial(struct hs_core *c);
-void core_contacts_show(const struct hs_core *c, struct hs_topo *t);
-
-/* recv_fleet.c. `status` is the status that follows a member's item, or NULL. */
-void core_fleet_doubt(struct hs_core *c, uint16_t ix);
-void core_fleet_read_header(struct hs_core *c, const struct link *link, uint16_t sender,
-                            const struct message *m);
-void core_fleet_read_life(struct hs_core *c, uint16_t ix, const struct message *m);
+/* recv_fleet.c */
+void core_fleet_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
+void core_fleet_wrong_id(struct hs_core *c, uint16_t ix);
+void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
+                           const struct message *m);
+void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, const uint8_t *frame);
 bool core_fleet_is_foreign(const struct hs_core *c, const struct hs_item *item);
 bool core_fleet_admits(struct hs_core *c, const struct hs_item *item, const struct hs_item *status);
 void core_fleet_own_record(struct hs_core *c, const struct hs_item *item,
                            const struct hs_item *status);
 void core_fleet_own_status(struct hs_core *c, uint16_t sender, const struct hs_item *status);
 
-/* reaper.c */
-void core_reap(struct hs_core *c);
-void core_reap_after_stall(struct hs_core *c, int64_t stall_ms);
-
-/* fleet.c */
-void core_fleet_leave(struct hs_core *c, bool is_stopping);
-void core_fleet_step_end(struct hs_core *c);
+/* review.c */
 void core_fleet_tick(struct hs_core *c);
 int64_t core_fleet_tick_at(const struct hs_core *c);
+void core_fleet_node_leaves(struct hs_core *c, uint16_t ix);
+void core_fleet_check(const struct hs_core *c);
+
+/* saved_contacts.c */
+void core_contacts_show(const struct hs_core *c, struct hs_topo *t);
+
+/* successors.c */
+bool fleet_review_successors(struct hs_core *c);
+void fleet_successors_beat(struct hs_core *c);
+
+/* watches.c */
+struct watch *fleet_watch(struct hs_core *c, uint16_t ix);
+bool fleet_has_working_link(const struct hs_core *c);
+void fleet_unwatch(struct hs_core *c, uint16_t ix);
+struct watch *fleet_want(struct hs_core *c, uint16_t ix, int64_t ms);
+void fleet_linger(struct hs_core *c, uint16_t ix);
+void fleet_ask(struct hs_core *c, uint16_t ix);
+void fleet_greet(struct hs_core *c, uint16_t ix);
+void core_fleet_answered(struct hs_core *c, uint16_t ix);
+void core_fleet_closing(struct hs_core *c, uint16_t ix);
+void core_fleet_link_lost(struct hs_core *c, uint16_t ix, bool was_neighbour);
+void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused);
+void fleet_review_watches(struct hs_core *c, bool has_successors);
+void fleet_ask_neighbours(struct hs_core *c, bool asks_all);
 
 #endif

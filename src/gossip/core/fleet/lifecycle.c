@@ -35,7 +35,7 @@ bool life_yields(const struct life_rival *rival)
            (rival->was_outbid || rival->uptime_ms < YOUNG_TIMEOUTS * rival->timeout_ms);
 }
 
-static int64_t skew_ms(int64_t reap_after_ms, int64_t timeout_ms)
+int64_t life_skew_ms(int64_t reap_after_ms, int64_t timeout_ms)
 {
     int64_t ms = SKEW_TIMEOUTS * timeout_ms;
 
@@ -44,7 +44,7 @@ static int64_t skew_ms(int64_t reap_after_ms, int64_t timeout_ms)
 
 bool life_admits_down(int64_t down_ms, int64_t reap_after_ms, int64_t timeout_ms)
 {
-    return down_ms + skew_ms(reap_after_ms, timeout_ms) < reap_after_ms;
+    return down_ms + life_skew_ms(reap_after_ms, timeout_ms) < reap_after_ms;
 }
 
 bool life_outlasts(int64_t stall_ms, int64_t reap_after_ms, int64_t timeout_ms)

@@ -26,6 +26,9 @@ struct life_rival {
 /* Whether this node takes a new ID (rule 10). */
 bool life_yields(const struct life_rival *rival);
 
+/* The most by which nodes disagree on when a member went down. */
+int64_t life_skew_ms(int64_t reap_after_ms, int64_t timeout_ms);
+
 /* Whether an unknown member that has been down for down_ms may still be added (rule 7). */
 bool life_admits_down(int64_t down_ms, int64_t reap_after_ms, int64_t timeout_ms);
 

@@ -1,10 +1,14 @@
-/* reaper.c - removes fleet members from this node's table (rules 6, 8 and 9).
+/* reaper.c - removes fleet members from this node's table.
  *
  * Every node reaps by itself, without a ban. A reaped member that still runs therefore joins again.
  */
-#include "core_int.h"
+#include "fleet/fleet_calls.h"
 
-enum { SWEEP_MS_MAX = 10000 }; /* longest sweep interval; finds members without a record */
+enum {
+    SWEEP_MS_MAX = 10000,   /* longest sweep interval; finds members without a record */
+    SWEPT_PER_MS = 16,      /* members; paces the sweeps of a large table */
+    SWEEP_REAPED_MAX = 200, /* per step, below NOTES_MAX */
+};
 
 /* A fleet member also drops a node that has never sent a record. Redis servers and other direct
  * members have a stub instead. */
@@ -15,15 +19,20 @@ static bool is_reapable(const struct hs_core *c, uint16_t ix)
     if (e->key == 0 || is_voter(c, ix) || has_flag(c, ix, HS_NODE_SLAVE) ||
         c->cold[ix].replicas_n > 0)
         return false;
-    return e->version == 0 ? is_fleet(c) : e->record_len > 0 && is_fleet_member(c, ix);
+    return e->version == 0 ? is_fleet(c) : e->record_len > 0 && core_expires(c, ix);
+}
+
+static bool is_absent(const struct hs_core *c, uint16_t ix)
+{
+    const struct entry *e = &c->mesh.entries[ix];
+
+    return e->status != HS_MESH_ALIVE || e->version == 0 ||
+           (is_fleet(c) && fleet_is_doubted(c, ix));
 }
 
 static bool is_down(const struct hs_core *c, uint16_t ix)
 {
-    const struct entry *e = &c->mesh.entries[ix];
-
-    return has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
-           (e->status != HS_MESH_ALIVE || e->version == 0);
+    return has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) && is_absent(c, ix);
 }
 
 static void reap(struct hs_core *c, uint16_t ix)
@@ -59,9 +68,11 @@ void core_reap(struct hs_core *c)
     make_room(c);
     if (now < c->fleet.sweep_at)
         return;
-    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+    uint32_t left = c->nodes_n > SWEEP_REAPED_MAX ? c->nodes_n - SWEEP_REAPED_MAX : 0;
+
+    for (uint16_t i = 1; i < c->nodes_hi && c->nodes_n > left; i++) {
         const struct entry *e = &c->mesh.entries[i];
-        if ((e->status == HS_MESH_ALIVE && e->version != 0) || !is_reapable(c, i))
+        if (!is_absent(c, i) || !is_reapable(c, i))
             continue;
         int64_t due_at = e->version == 0 ? now : c->past[i].absent_at + c->past[i].reap_after_ms;
         if (now >= due_at && is_down(c, i))
@@ -69,20 +80,23 @@ void core_reap(struct hs_core *c)
         else
             next_at = sooner(next_at, now < due_at ? due_at : now + core_mesh_beat_ms(c));
     }
-    c->fleet.sweep_at = later(next_at, now + TICK_MS);
+    c->fleet.sweep_at =
+        c->nodes_n == left ? now : later(next_at, now + later(TICK_MS, c->nodes_n / SWEPT_PER_MS));
 }
 
 /* After a long local stall, removes members, which also discards their stale unread frames. */
-void core_reap_after_stall(struct hs_core *c, int64_t stall_ms)
+void core_fleet_stalled(struct hs_core *c, int64_t stall_ms)
 {
+    if (stall_ms >= c->conf.node_timeout_ms - core_mesh_beat_ms(c) / 2)
+        fleet_troubled(c);
     /* A longer stall closes the links, so it leaves no backlog. */
-    if (is_fleet(c) && stall_ms >= c->conf.node_timeout_ms &&
+    if (stall_ms >= c->conf.node_timeout_ms &&
         !life_outlasts(stall_ms, c->conf.reap_after_ms, c->conf.node_timeout_ms)) {
         c->fleet.stalled_at = c->now.mono.ms - stall_ms;
         c->fleet.backlog_until = c->now.mono.ms + core_mesh_beat_ms(c);
     }
-    for (uint16_t i = 1; is_fleet(c) && i < c->nodes_hi; i++) {
-        uint32_t ms = is_fleet_member(c, i) ? c->past[i].reap_after_ms : c->conf.reap_after_ms;
+    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        uint32_t ms = core_expires(c, i) ? c->past[i].reap_after_ms : c->conf.reap_after_ms;
         if (is_reapable(c, i) && life_outlasts(stall_ms, ms, c->conf.node_timeout_ms))
             reap(c, i);
     }

@@ -1,28 +1,17 @@
 /* recv_fleet.c - what headers, records and statuses mean for the life cycle. */
-#include "core_int.h"
+#include "fleet/fleet_calls.h"
 
 /* A leaving node relays for this long after the acknowledgement, because its neighbours may be
  * leaving too. */
 enum { LINGER_MS = 100 };
 
-/* Another process contradicts the member's record. If the member runs, it answers with a new
- * record. */
-void core_fleet_doubt(struct hs_core *c, uint16_t ix)
-{
-    if (is_fleet_member(c, ix))
-        core_mesh_raise(c, ix, HS_MESH_SUSPECT);
-}
-
-/* A PING, PONG or MEET that has passed the name check. `sender` may be NIL16. */
-void core_fleet_read_header(struct hs_core *c, const struct link *link, uint16_t sender,
-                            const struct message *m)
+/* A PONG on an outbound link can show that this node is a clone, or that it was removed. */
+static void read_own_standing(struct hs_core *c, uint16_t sender, const struct message *m)
 {
     const uint8_t *frame = m->view->frame;
 
-    if (!is_fleet(c) || core_is_departing(c) || !link->outbound)
-        return;
     if (memcmp(m->sender, c->hot[SELF].id.hex, HS_ID_LEN) == 0) {
-        c->fleet.is_cloned = hs_get32(frame + HS_OFF_PROCESS) != c->fleet.process;
+        c->fleet.is_cloned = hs_get32(frame + HS_OFF_PROCESS) != c->own.process;
         return;
     }
     if ((frame[HS_OFF_ABILITIES] & HS_NAMED_UNLISTED) == 0)
@@ -30,83 +19,86 @@ void core_fleet_read_header(struct hs_core *c, const struct link *link, uint16_t
     /* Peers that forgot this node reject its old record. Write a new one, unless just done. */
     if (c->now.mono.ms - c->mesh.entries[SELF].since > 4 * (int64_t)c->conf.node_timeout_ms)
         c->mesh.must_refute = true;
-    if (sender != NIL16 && c->mesh.entries[sender].has_listed_us && core_mesh_is_alive(c, sender) &&
+    if (sender != NIL16 && c->mesh.entries[sender].has_listed_us && fleet_is_trusted(c, sender) &&
         c->past[sender].process == hs_get32(frame + HS_OFF_PROCESS))
         c->fleet.is_unlisted = true;
 }
 
-/* A member that has left gets the status fail without failure reports. */
-static void mark_left(struct hs_core *c, uint16_t ix)
+void core_fleet_connected(struct hs_core *c, struct hs_link l, uint16_t ix)
 {
-    c->past[ix].fail_at = c->now.mono.ms;
-    c->past[ix].failed_by = 0;
-    core_node_flags(c, ix, HS_NODE_FAIL, HS_NODE_PFAIL);
-    core_mesh_raise(c, ix, HS_MESH_FAIL);
-    core_note(c, HS_NOTE_MEMBER_LEFT, ix, HS_NIL, 0);
+    core_outbound_up(c, l, ix);
+    fleet_review_soon(c);
+    if (is_join_attempt(c, ix))
+        fleet_attempt_connected(c, l, ix);
+    else
+        fleet_send_hello(c, l, HS_MSG_PING, 0, 0);
 }
 
-/* Discards the probes and failure reports that concerned the member's previous process. */
-static void restarted(struct hs_core *c, uint16_t ix)
+/* Another node answers at the address. That node may be a seed that has lost its file. */
+void core_fleet_wrong_id(struct hs_core *c, uint16_t ix)
 {
-    struct entry *e = &c->mesh.entries[ix];
+    COUNT(c, id_mismatch);
+    core_note(c, HS_NOTE_ID_MISMATCH, ix, HS_NIL, 0);
+    core_fleet_dial_failed(c, ix, true);
+}
 
-    e->has_listed_us = e->is_unanswered = false;
-    core_tally_drop(c, ix, TALLY_REPORTS);
-    if (has_flag(c, ix, HS_NODE_PFAIL))
-        core_clear_failure(c, ix);
-    if (c->hot[ix].ping_sent != 0) {
-        c->hot[ix].ping_sent = c->now.mono.ms;
-        core_cache_sync(c, ix);
-        core_reschedule(c, ix);
+/* Handles a PING, PONG or MEET that has passed the name check. `sender` may be NIL16. A peer
+ * without the fleet's marks needs MEET if it may have removed this node. */
+void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
+                           const struct message *m)
+{
+    struct link *link = &c->links[l.ix];
+    const uint8_t *frame = m->view->frame;
+
+    core_tree_read_header(c, link, frame);
+    link->has_header = true;
+    link->reads_mesh = frame[HS_OFF_MESH] != HS_MESH_NONE;
+    link->is_fleet_link = (frame[HS_OFF_FLEET] & HS_FLEET_MEMBER) != 0;
+    fleet_learn_address(c, link);
+    if (m->type != HS_MSG_PONG)
+        fleet_answer_hello(c, l, sender, m);
+    if (m->type != HS_MSG_PONG || !link->outbound)
+        return;
+    if (!core_is_departing(c))
+        read_own_standing(c, sender, m);
+    if (is_join_attempt(c, link->node)) {
+        fleet_attempt_answered(c, l, sender, m);
+        return;
     }
+    core_fleet_answered(c, sender);
+    if (link->was_greeted)
+        return;
+    if (!link->is_fleet_link &&
+        (!fleet_is_trusted(c, sender) || (frame[HS_OFF_ABILITIES] & HS_NAMED_UNLISTED) != 0))
+        fleet_send_hello(c, l, HS_MSG_MEET, 0, 0);
+    fleet_greet(c, sender);
 }
 
-/* Reads the life-cycle extension from a member's record, or from its header if it has none. */
-void core_fleet_read_life(struct hs_core *c, uint16_t ix, const struct message *m)
+/* Call after the items of a member's mesh frame. */
+void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, const uint8_t *frame)
 {
-    if (c->conf.cluster_name == 0 && !c->conf.has_key)
-        return;
-    struct past *p = &c->past[ix];
-    struct hs_life_ext life = hs_wire_life(m->view);
-    bool had_left = p->has_left;
+    struct neighbour *n = core_neighbour_of(c, ix);
+    uint8_t flags = (uint8_t)hs_get64(frame + HS_OFF_MESH_FLAGS);
 
-    if (memcmp(&p->keys, &life.keys, sizeof(life.keys)) != 0)
-        core_node_changed(c, ix);
-    p->keys = life.keys;
-    if (life.is_invited && is_slotless(c))
-        core_invitation_heard(c, ix);
-    if (!m->is_relayed)
+    c->fleet.heard_at = c->now.mono.ms;
+    if (n != NULL) {
+        n->flags = flags;
+        core_fleet_list_compare(c, n, hs_get64(frame + HS_OFF_MESH_HASH));
+    }
+    if (!core_fleet_covers(c, ix))
         return;
-    if (life.reap_after_ms != 0)
-        core_address_forget(c, ix);
-    if (life.reap_after_ms != 0 && life.process != p->process)
-        restarted(c, ix);
-    p->process = life.process;
-    p->reap_after_ms = life.reap_after_ms;
-    p->has_left = life.has_left && is_fleet_member(c, ix) && !is_voter(c, ix);
-    if (p->has_left)
-        mark_left(c, ix);
-    else if (had_left)
-        core_clear_failure(c, ix);
-    if (p->has_left != had_left)
-        core_node_changed(c, ix);
+    fleet_watch(c, ix);
+    if ((flags & HS_MESH_CLOSING) != 0 && !c->links[l.ix].outbound)
+        core_fleet_closing(c, ix);
 }
 
 static struct hs_life_ext life_of(const struct hs_item *item)
 {
-    uint8_t pong[HS_HDR_LEN + HS_RECORD_EXT_MAX];
-    struct hs_node_id id;
-    struct hs_record record;
-    struct hs_view view;
+    struct hs_record_fields fields = {0};
 
-    if (!is_record_version(item->number))
-        return (struct hs_life_ext){0};
-    memcpy(id.hex, item->id, HS_ID_LEN);
-    uint32_t len = hs_wire_record_unpack(pong, &id, item->data, item->data_len, &record);
-    enum hs_wire_err err = hs_wire_check(pong, len, &view);
-
-    HS_ASSERT(err == HS_WIRE_OK);
-    return hs_wire_life(&view);
+    if (is_record_version(item->number))
+        hs_wire_record_read(item->data, item->data_len, &fields);
+    return fields.life;
 }
 
 /* Whether the item is of another cluster. A member with no cluster name may relay one (rule 1). */
@@ -147,7 +139,7 @@ void core_fleet_own_record(struct hs_core *c, const struct hs_item *item,
                                .uptime_ms = c->now.mono.ms - c->state.started_at,
                                .timeout_ms = c->conf.node_timeout_ms};
 
-    if (life.reap_after_ms == 0 || life.process == f->process)
+    if (life.reap_after_ms == 0 || life.process == c->own.process)
         return;
     f->is_cloned = f->is_cloned || (life_yields(&rival) && !core_is_departing(c));
     f->rival = life.process;

@@ -15,7 +15,9 @@
 enum {
     RINGS = 3,             /* six neighbours keep the overlay connected if half of the nodes fail */
     NEIGHBOURS_MAX = 1024, /* a seed has a neighbour per joining node; further nodes retry */
-    VOTED_MAX = 1024,      /* remembered votes (rule 26) */
+    BEAT_MS_MAX = 1500,
+    PROBE_WAKEUPS = 4, /* a probe on a new connection waits for the CPU four times */
+    VOTED_MAX = 1024,  /* remembered votes (rule 26) */
 };
 
 /* Why this node keeps a connection to an overlay member. */
@@ -79,6 +81,8 @@ struct neighbour {
     uint32_t owed_n;    /* members with pending updates */
     uint16_t node;      /* SELF for an unused element */
     bool owes_summary, owes_bans;
+    bool owes_end;  /* mark the frame that carries the last pending update */
+    uint8_t flags;  /* HS_MESH_* of the neighbour's last frame */
     bool lists_ids; /* member lists differ, so send tallies as IDs, not bitmaps */
     bool is_urgent; /* send the pending updates with the next urgent flush */
 };
@@ -105,6 +109,8 @@ struct mesh {
     uint8_t outbids_n; /* epoch bumps since the last slot import (handover.c) */
     uint16_t healed;   /* the down member that is being dialled (rule 14), or SELF */
     uint16_t own_len;
+    uint8_t own_flags; /* further HS_MESH_* flags for every frame */
+    uint8_t beats_per_timeout;
     uint32_t overlay_n;
     uint32_t credits; /* presumed overlay members to dial directly (rule 5) */
     uint32_t beats_n, reapply_ix;

@@ -3,12 +3,12 @@
  * Records differ in length, so they lie one after the other in an arena. Each has a prefix with its
  * node and length. The arena is compacted when a third of it is garbage.
  */
-#include "core_int.h"
+#include "overlay/overlay.h"
 
 enum {
     PREFIX_LEN = 4,
     ARENA_PER_NODE = 2400,    /* a record with the longest names, tags and services */
-    ARENA_SLOTS = 256 * 1024, /* four claims for every slot, in the worst order */
+    ARENA_SPARE = 256 * 1024, /* four claims for every slot, in the worst order */
     GARBAGE_MIN = 4096,
 };
 
@@ -56,13 +56,8 @@ void core_entry_remove(struct hs_core *c, uint16_t ix)
     HS_ASSERT(e->neighbour == 0);
     account(c, e, false);
     drop_record(c, e);
-    core_tally_drop(c, ix, TALLY_REPORTS);
-    core_tally_drop(c, ix, TALLY_VOTES);
     m->overlay_n -= e->is_overlay;
     *e = (struct entry){0};
-    m->healed = m->healed == ix ? SELF : m->healed;
-    for (int k = 0; k < RINGS; k++)
-        m->rings[k].first = m->rings[k].first == ix ? SELF : m->rings[k].first;
 }
 
 /* Estimates when the member went down. SUSPECT is set one mesh timeout after the first unanswered
@@ -78,25 +73,15 @@ static int64_t down_at(const struct hs_core *c, enum hs_mesh_status status)
 void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_mesh_status status)
 {
     struct entry *e = &c->mesh.entries[ix];
+    enum hs_mesh_status was = (enum hs_mesh_status)e->status;
 
     HS_ASSERT(version > e->version || (version == e->version && status > e->status));
     core_owe_all(c, ix, version > e->version ? OWES_RECORD : OWES_STATUS);
     if (status != HS_MESH_ALIVE || e->status != HS_MESH_ALIVE)
         core_hurry_all(c);
-    if (status != HS_MESH_ALIVE && e->status == HS_MESH_ALIVE)
+    if (status != HS_MESH_ALIVE && was == HS_MESH_ALIVE)
         c->past[ix].down_at = down_at(c, status);
-    if (status != HS_MESH_ALIVE && e->status == HS_MESH_ALIVE && is_fleet_member(c, ix)) {
-        c->past[ix].absent_at = NEVER;
-        core_fleet_down_since(c, ix, c->now.mono.ms);
-    }
-    if ((status == HS_MESH_FAIL || e->status == HS_MESH_FAIL) && is_slotless(c))
-        core_node_changed(c, ix); /* the member list shows FAIL before HS_NODE_FAIL is set */
     c->mesh.changed_at = c->now.mono.ms;
-    if (status == HS_MESH_FAIL && ix == c->cold[SELF].master && e->is_overlay &&
-        c->manual.end_at == 0)
-        c->election.phase = ELECTION_NONE; /* drop the election backoff of an earlier failure */
-    if (e->status == HS_MESH_FAIL)
-        core_tally_drop(c, ix, TALLY_REPORTS); /* the member has refuted its FAIL status */
     if (version % 2 == 1)
         drop_record(c, e);
     account(c, e, false);
@@ -105,13 +90,14 @@ void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_me
     e->since = c->now.mono.ms;
     e->is_fail_due = e->is_old_fail = false;
     account(c, e, true);
+    c->above->entry_changed(c, ix, was);
 }
 
 /* ---- records ---- */
 
 size_t core_arena_size(const struct hs_core_opts *opts)
 {
-    return (size_t)opts->nodes_max * ARENA_PER_NODE + ARENA_SLOTS;
+    return (size_t)opts->nodes_max * ARENA_PER_NODE + ARENA_SPARE;
 }
 
 static void compact(struct mesh *m)

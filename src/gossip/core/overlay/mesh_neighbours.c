@@ -3,13 +3,13 @@
  * A few bits per neighbour and member say that the member's status, record or tally has to be sent.
  * Any number of changes between two flushes therefore costs one item, and no queue can overflow.
  */
-#include "core_int.h"
+#include "overlay/overlay.h"
 
 enum { BUSY_PAUSE_MS = 500 };
 
 uint32_t core_owed_stride(const struct hs_core_opts *opts)
 {
-    return opts->nodes_max / OWED_PER_BYTE + 1;
+    return opts->nodes_max / OWED_PER_BYTE + 8; /* the last byte can be read as a whole word */
 }
 
 uint8_t *core_owed_of(const struct hs_core *c, const struct neighbour *n)
@@ -132,7 +132,7 @@ void core_mesh_accept(struct hs_core *c, struct hs_link l)
         if (n == NULL)
             return;
         use_link(c, n, l);
-    } else if (is_fleet_member(c, link->node)) {
+    } else if (core_expires(c, link->node)) {
         struct neighbour *n = core_neighbour_of(c, link->node);
         if (c->links[n->link.ix].process != link->process)
             use_link(c, n, l); /* two processes with one node ID must learn of each other */
@@ -147,15 +147,8 @@ void core_mesh_relink(struct hs_core *c, uint16_t ix)
     if (!c->mesh.is_sparse)
         return;
     const struct cold *node = &c->cold[ix];
-    const struct entry *e = &c->mesh.entries[ix];
     struct neighbour *n = core_neighbour_of(c, ix);
 
-    if (e->wants != 0 && node->link_state != LINK_UP && c->hot[ix].ping_sent == 0)
-        c->mesh.is_review_due = true;
-    if (is_indirect(c, ix) && node->link_state == LINK_NONE && c->hot[ix].ping_sent != 0) {
-        c->hot[ix].ping_sent = 0; /* the member is not dialled again, so no reply can come */
-        core_cache_sync(c, ix);
-    }
     if (n == NULL || c->links[n->link.ix].up)
         return;
     if (node->link_state == LINK_UP && c->links[node->outbound.ix].joins_neighbours)

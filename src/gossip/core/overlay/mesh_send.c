@@ -3,12 +3,13 @@
  * A flush sends each neighbour its pending updates, up to a limit. A step with a full output leaves
  * the remaining neighbours to the next step.
  */
-#include "core_int.h"
+#include "overlay/overlay.h"
 
 enum {
     FLUSH_FRAMES_MAX = 4,     /* per neighbour, to bound the link's send queue */
     STEP_RESERVE = 32 * 1024, /* output bytes kept free for the rest of the step */
     STATUS_ITEM_MAX = 128,
+    OWED_PER_WORD = 8 * OWED_PER_BYTE,
     FRAME_NOTES_MAX = 160, /* entries per frame; each may cause a log note at the receiver */
 };
 
@@ -29,7 +30,7 @@ void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_
     if (core_bytes_left(c) < len + HS_HDR_LEN)
         return; /* the output buffer is full; the next heartbeat makes up for this one */
     struct hs_mesh_hdr h = {
-        .flags = flags | core_mesh_members(c) | core_list_flags(c) |
+        .flags = flags | core_mesh_members(c) | core_list_flags(c) | c->mesh.own_flags |
                  (c->links[l.ix].joins_neighbours ? HS_MESH_NEIGHBOUR : 0U),
         .hash = c->mesh.hash,
         .current_epoch = core_epoch_to_send(c),
@@ -42,7 +43,7 @@ void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_
 }
 
 /* Writes a member item. If this node announces no IP, the receiver uses the connection's. */
-static uint32_t put_member(const struct hs_core *c, uint16_t ix, uint8_t *dst)
+uint32_t core_mesh_put_member(const struct hs_core *c, uint16_t ix, uint8_t *dst)
 {
     const struct entry *e = &c->mesh.entries[ix];
     const uint8_t *address = cache_of(c, ix);
@@ -61,19 +62,6 @@ static uint32_t put_member(const struct hs_core *c, uint16_t ix, uint8_t *dst)
     return hs_wire_put_item(dst, &item);
 }
 
-/* Sends our record directly to our replicas, because a promoted replica claims the slots it
- * knows. */
-void core_mesh_tell_replicas(struct hs_core *c)
-{
-    for (uint16_t i = 1; i < c->nodes_hi && c->cold[SELF].replicas_n > 0; i++) {
-        const struct cold *n = &c->cold[i];
-        uint8_t *frame = is_overlay(c, i) && n->master == SELF ? core_mesh_frame(c) : NULL;
-        if (frame != NULL && n->link_state == LINK_UP && c->links[n->outbound.ix].is_meshed)
-            core_mesh_send(c, n->outbound, 0,
-                           HS_MESH_HDR_LEN + put_member(c, SELF, frame + HS_MESH_HDR_LEN));
-    }
-}
-
 static uint32_t put_status(const struct hs_core *c, uint16_t ix, uint8_t *dst)
 {
     const struct entry *e = &c->mesh.entries[ix];
@@ -88,7 +76,7 @@ static uint32_t put_status(const struct hs_core *c, uint16_t ix, uint8_t *dst)
         .other = judge == 0 ? NULL : (const uint8_t *)c->hot[judge - 1].id.hex,
     };
 
-    if (is_fleet_member(c, ix))
+    if (core_expires(c, ix))
         item.down_ms = (uint32_t)sooner(c->now.mono.ms - c->past[ix].absent_at, UINT32_MAX);
     return hs_wire_put_item(dst, &item);
 }
@@ -102,8 +90,10 @@ static uint32_t put_entries(struct hs_core *c, struct neighbour *n, uint8_t *dst
     uint32_t len = 0, put_n = 0, what;
 
     for (uint16_t ix = 0; n->owed_n > 0 && put_n < FRAME_NOTES_MAX;) {
-        while ((what = owed[ix / OWED_PER_BYTE] >> 4 * (ix % OWED_PER_BYTE) & OWES_ANY) == 0)
-            ix = (uint16_t)((owed[ix / OWED_PER_BYTE] == 0 ? ix | 1 : ix) + 1);
+        while ((what = owed[ix / OWED_PER_BYTE] >> 4 * (ix % OWED_PER_BYTE) & OWES_ANY) == 0) {
+            bool skips = ix % OWED_PER_WORD == 0 && hs_get64(owed + ix / OWED_PER_BYTE) == 0;
+            ix = (uint16_t)(ix + (skips ? OWED_PER_WORD : 1));
+        }
         enum tally_kind kind = what == owes_votes ? TALLY_VOTES : TALLY_REPORTS;
         what &= kind == TALLY_VOTES ? owes_votes : ~owes_votes;
         uint32_t tally_max = what < OWES_TALLY ? 0 : n->lists_ids ? HS_TALLY_MAX : HS_ITEM_MAX;
@@ -114,13 +104,13 @@ static uint32_t put_entries(struct hs_core *c, struct neighbour *n, uint8_t *dst
         if (e->key == 0)
             continue; /* the member was removed after the update was queued */
         if ((what & OWES_RECORD) != 0 && !core_is_withheld(c, ix))
-            len += put_member(c, ix, dst + len);
+            len += core_mesh_put_member(c, ix, dst + len);
         if ((what & OWES_RECORD) != 0 && e->tally[TALLY_VOTES] != 0)
             core_owe(c, n, ix, owes_votes);
         if ((what & (OWES_RECORD | OWES_STATUS)) != 0 && e->status != HS_MESH_ALIVE)
             len += put_status(c, ix, dst + len);
         if (tally_max > 0)
-            len += core_tally_put(c, core_tally_of(c, ix, kind), n->lists_ids, dst + len);
+            len += c->above->put_tally(c, ix, kind, n->lists_ids, dst + len);
         put_n += kind == TALLY_REPORTS;
     }
     return len;
@@ -169,9 +159,12 @@ static bool flush_to(struct hs_core *c, struct neighbour *n)
             return k > 0;
         uint32_t len = put_items(c, n, frame);
         n->is_urgent = n->is_urgent && n->owed_n > 0;
-        if (len == HS_MESH_HDR_LEN)
+        bool ends_table = n->owes_end && n->owed_n == 0;
+
+        if (len == HS_MESH_HDR_LEN && !ends_table)
             break;
-        core_mesh_send(c, n->link, 0, len);
+        n->owes_end = n->owes_end && !ends_table;
+        core_mesh_send(c, n->link, ends_table ? HS_MESH_TABLE_END : 0, len);
     }
     return true;
 }

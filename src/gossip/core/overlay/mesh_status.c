@@ -1,7 +1,7 @@
 /* mesh_status.c - how this node's own observations change an entry, and what the rest of the core
  * has to do when a member becomes direct or an overlay member.
  */
-#include "core_int.h"
+#include "overlay/overlay.h"
 
 void core_entry_set_overlay(struct hs_core *c, uint16_t ix, bool is_on)
 {
@@ -23,7 +23,7 @@ void core_entry_set_overlay(struct hs_core *c, uint16_t ix, bool is_on)
     }
     core_cache_sync(c, ix);
     core_cache_move(c, ix);
-    core_reschedule(c, ix);
+    c->above->timer_changed(c, ix);
     core_node_changed(c, ix);
 }
 
@@ -32,7 +32,6 @@ void core_entry_set_stub(struct hs_core *c, uint16_t ix, uint64_t version)
     HS_ASSERT(version % 2 == 1);
 
     core_entry_set(c, ix, version, HS_MESH_ALIVE);
-    core_tally_drop(c, ix, TALLY_VOTES);
     core_entry_set_overlay(c, ix, false);
 }
 
@@ -46,30 +45,19 @@ void core_mesh_raise(struct hs_core *c, uint16_t ix, enum hs_mesh_status status)
         core_entry_set(c, ix, e->version, status);
 }
 
-/* Records a failed local probe. A newer record cancels a refused connection, but not a timeout. */
-void core_mesh_pfail(struct hs_core *c, uint16_t ix)
+/* Another process contradicts the member's record. If the member runs, it writes a new record. */
+void core_entry_doubt(struct hs_core *c, uint16_t ix)
+{
+    if (core_expires(c, ix))
+        core_mesh_raise(c, ix, HS_MESH_SUSPECT);
+}
+
+/* Leaves the overlay. Call after all other members were removed. */
+void core_overlay_stop(struct hs_core *c)
 {
     if (!c->mesh.is_sparse)
         return;
-    struct entry *e = &c->mesh.entries[ix];
-
-    e->is_observed = c->mesh.is_review_due = true;
-    e->is_unanswered = e->is_unanswered || (e->is_overlay && e->status != HS_MESH_GONE);
-}
-
-/* A member outside the mesh cannot clear its own FAIL status, so a node with its PONG does so. */
-void core_mesh_fail_cleared(struct hs_core *c, uint16_t ix)
-{
-    if (c->mesh.is_sparse && !is_overlay(c, ix) && c->mesh.entries[ix].status == HS_MESH_FAIL)
-        core_entry_set_stub(c, ix, (c->mesh.entries[ix].version + 1) | 1);
-}
-
-/* The member has a new address, at which no probe has failed yet (rule 14). */
-void core_mesh_moved(struct hs_core *c, uint16_t ix)
-{
-    if (!is_overlay(c, ix))
-        return;
-    c->mesh.entries[ix].is_unanswered = false;
-    c->mesh.entries[ix].has_moved = c->mesh.is_review_due = true;
-    c->cold[ix].dial_fails = 0;
+    c->mesh.heard_version = c->mesh.entries[SELF].version;
+    core_entry_remove(c, SELF);
+    c->mesh.is_sparse = false;
 }

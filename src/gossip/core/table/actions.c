@@ -1,5 +1,5 @@
 /* actions.c - appends actions, log notes and command replies to the output of a step. */
-#include "core_int.h"
+#include "table/table.h"
 
 struct hs_action *core_act(struct hs_core *c, enum hs_action_type type)
 {
@@ -57,4 +57,16 @@ void core_reply(struct hs_core *c, uint64_t token, enum hs_cmd_err err, int64_t 
     a->token = token;
     a->err = (uint16_t)err;
     a->number = number;
+}
+
+/* A client waits, so the save is urgent: the store would otherwise delay it to merge later ones. */
+bool core_reply_when_saved(struct hs_core *c, uint64_t token)
+{
+    if (c->saves.saveconfigs_n == SAVECONFIGS_MAX)
+        return false;
+    core_want_save(c);
+    c->saves.sync_wanted = true;
+    c->saves.saveconfigs[c->saves.saveconfigs_n++] =
+        (struct saveconfig){.token = token, .seq = c->saves.seq + 1};
+    return true;
 }

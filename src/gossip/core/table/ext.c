@@ -3,7 +3,7 @@
  * The extensions are encoded once per change. A peer gets only those that it is known to support:
  * Redis 6.2 drops a PING with any extension, and 7.0 logs every type except the host name.
  */
-#include "core_int.h"
+#include "table/table.h"
 
 static uint32_t put_string(uint8_t *dst, enum hs_ext_type type, const char *text)
 {
@@ -45,6 +45,21 @@ void core_ext_build(struct hs_core *c)
     p += c->ext.client_len;
     c->ext.common_n = (uint16_t)((mine->hostname[0] != '\0') + (mine->nodename[0] != '\0'));
     c->ext.shard_len = hs_wire_put_ext_shardid(p, c->shards[SELF].hex);
+}
+
+/* Writes the life-cycle extension, at most HS_EXT_LIFE_MAX bytes, and returns its length. */
+uint32_t core_life_put(const struct hs_core *c, uint8_t *dst)
+{
+    return hs_wire_put_ext_life(
+        dst, &(struct hs_life_ext){
+                 .reap_after_ms = c->conf.reap_after_ms,
+                 .process = c->own.process,
+                 .cluster_name = c->conf.cluster_name,
+                 .has_left = c->conf.reap_after_ms != 0 && core_is_departing(c),
+                 .is_invited = is_slotless(c) && c->now.mono.ms < c->own.invited_until,
+                 .hold_s = c->own.hold_s,
+                 .keys = c->past[SELF].keys,
+             });
 }
 
 /* Rounds each TTL down. Otherwise, nodes could extend each other's bans for as long as an older

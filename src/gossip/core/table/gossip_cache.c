@@ -7,7 +7,7 @@
  *
  * PONG times change constantly, so they live in struct summary and are patched into each copy.
  */
-#include "core_int.h"
+#include "table/table.h"
 
 struct place core_cache_take(const struct hs_core *c, uint32_t pos)
 {

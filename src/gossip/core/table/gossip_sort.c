@@ -3,7 +3,7 @@
  * All hearsayd nodes use this order, so a receiver walks its own cache sequentially. This is only
  * an optimisation, so the cache is sorted lazily: after many changes, or after a second.
  */
-#include "core_int.h"
+#include "table/table.h"
 
 enum {
     SORT_MS = 1000,

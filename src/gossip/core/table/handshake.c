@@ -3,16 +3,23 @@
  * A network fault can fail the handshake on one side only, which in Redis needs an operator. We
  * remember the addresses of failed handshakes, and retry when an unknown node pings from there.
  */
-#include "core_int.h"
+#include "table/table.h"
 
 #define FAILED_HANDSHAKE_MS (10 * 60 * 1000) /* afterwards, another cluster may own the address */
+
+enum { HANDSHAKE_MS_MIN = 1000 };
+
+int64_t core_handshake_timeout_ms(const struct hs_core *c)
+{
+    return c->conf.node_timeout_ms < HANDSHAKE_MS_MIN ? HANDSHAKE_MS_MIN : c->conf.node_timeout_ms;
+}
 
 static bool handshake_under_way(const struct hs_core *c, const char *ip, uint16_t cport)
 {
     if (c->handshakes_n == 0)
         return false;
     for (uint16_t i = 0; i < c->nodes_hi; i++) {
-        if (is_used(c, i) && has_flag(c, i, HS_NODE_HANDSHAKE)) {
+        if (is_used(c, i) && has_flag(c, i, HS_NODE_HANDSHAKE) && !is_join_attempt(c, i)) {
             const uint8_t *e = cache_of(c, i);
             if (core_node_address_is(c, i, ip, hs_get16(e + HS_G_PORT), hs_get16(e + HS_G_PPORT),
                                      cport))
@@ -42,7 +49,7 @@ uint16_t core_handshake_start(struct hs_core *c, const char *ip, uint16_t port, 
         return NIL16;
     COUNT(c, handshakes);
     core_node_address(c, ix, ip, port, 0, cport);
-    core_reschedule(c, ix);
+    c->above->timer_changed(c, ix);
     return ix;
 }
 

@@ -3,12 +3,8 @@
  * We ping a node on the outbound link, and answer its PINGs on the inbound link. Events with a
  * stale link handle are ignored, so closing a link needs no synchronisation with the caller.
  */
-#include "core_int.h"
+#include "table/table.h"
 
-/* The reconnect backoff doubles from 200 ms up to this limit. Redis retries every 100 ms, which is
- * costly with hundreds of dead nodes. An inbound frame cancels the backoff. After a partition both
- * ends back off, so the backoff is also capped at half a node timeout to avoid a false FAIL. */
-#define RECONNECT_MS_MAX 4000
 /* A TLS peer that closes the link after this time was busy, and did not reject our certificate. */
 #define EVICTED_AFTER_MS 1000
 /* A peer that connects after this much silence may have rebooted: see core_link_bind(). */
@@ -67,15 +63,7 @@ void core_close(struct hs_core *c, struct hs_link l)
     core_act(c, HS_ACT_CLOSE)->link = l;
 }
 
-static void link_lost(struct hs_core *c, uint16_t ix)
-{
-    if (has_standing_link(c, ix))
-        core_node_changed(c, ix);
-    core_mesh_relink(c, ix);
-    core_tree_relink(c, ix);
-}
-
-static void lost_outbound(struct hs_core *c, uint16_t ix, int64_t reconnect_at)
+void core_outbound_lost(struct hs_core *c, uint16_t ix, int64_t reconnect_at)
 {
     struct cold *n = &c->cold[ix];
 
@@ -83,8 +71,32 @@ static void lost_outbound(struct hs_core *c, uint16_t ix, int64_t reconnect_at)
     n->link_up_at = 0;
     n->reconnect_at = reconnect_at;
     core_cache_move(c, ix);
-    link_lost(c, ix);
-    core_reschedule(c, ix);
+    c->above->link_lost(c, ix);
+    c->above->timer_changed(c, ix);
+}
+
+/* Makes the link the node's outbound link. */
+void core_outbound_up(struct hs_core *c, struct hs_link l, uint16_t ix)
+{
+    struct cold *n = &c->cold[ix];
+
+    c->links[l.ix].node = ix;
+    n->outbound = l;
+    n->link_state = LINK_UP;
+    n->light_ok = false;
+    if (c->past[ix].ended_at != 0) /* avoid dirtying an untouched page */
+        c->past[ix].ended_at = 0;  /* the connection cancels the evidence of a crash */
+    n->link_up_at = c->now.mono.ms;
+    n->dial_fails = 0;
+    core_cache_sync(c, ix);
+    core_cache_move(c, ix);
+}
+
+/* Records that the peer closed a link. Keeps the first time unless data has arrived since. */
+static void link_ended(struct hs_core *c, uint16_t ix)
+{
+    if (!links_ended(c, ix))
+        c->past[ix].ended_at = c->now.mono.ms;
 }
 
 void core_link_down(struct hs_core *c, struct hs_link l)
@@ -98,16 +110,16 @@ void core_link_down(struct hs_core *c, struct hs_link l)
     link->up = false;
     if (ix == NIL16)
         return;
-    core_link_ended(c, ix);
+    link_ended(c, ix);
     if (link->outbound && is_bus_secure(c) && has_flag(c, ix, HS_NODE_HANDSHAKE) &&
         c->now.mono.ms - c->cold[ix].link_up_at >= EVICTED_AFTER_MS)
         c->cold[ix].data_received[true] = c->now.mono.ms; /* see core_handshake_ends_at() */
     if (link->outbound) {
-        lost_outbound(c, ix, c->now.mono.ms);
+        core_outbound_lost(c, ix, c->now.mono.ms);
     } else {
         c->cold[ix].has_inbound = false;
         c->cold[ix].inbound_at = 0;
-        link_lost(c, ix);
+        c->above->link_lost(c, ix);
     }
 }
 
@@ -118,49 +130,8 @@ void core_reconnect_now(struct hs_core *c, uint16_t ix)
 
     if (n->link_state == LINK_NONE && n->reconnect_at > c->now.mono.ms) {
         n->reconnect_at = c->now.mono.ms;
-        core_reschedule(c, ix);
+        c->above->timer_changed(c, ix);
     }
-}
-
-void core_dial_securing(struct hs_core *c, struct hs_dial d)
-{
-    HS_ASSERT(d.node < c->opts.nodes_max);
-    if (c->cold[d.node].dial_gen != d.gen || !is_dialling(c, d.node))
-        return;
-    c->cold[d.node].link_state = LINK_SECURING;
-    for (int k = 0; k < RINGS; k++)
-        if (c->mesh.rings[k].first == d.node)
-            c->mesh.rings[k].is_reachable = true;
-    core_reschedule(c, d.node);
-}
-
-void core_dial_failed(struct hs_core *c, const struct hs_event *ev)
-{
-    struct hs_dial d = ev->dial;
-    HS_ASSERT(d.node < c->opts.nodes_max);
-    struct cold *n = &c->cold[d.node];
-    int64_t pause_ms = TICK_MS, max_ms = sooner(RECONNECT_MS_MAX, c->conf.node_timeout_ms / 2);
-
-    COUNT(c, dials_failed);
-    if (n->dial_gen != d.gen || !is_dialling(c, d.node))
-        return;
-    if (ev->is_rejected && is_fleet(c) && c->fleet.life == HS_LIFE_JOINING) {
-        c->fleet.is_rejected = true;
-        core_changed(c);
-    }
-    if (n->dial_fails < 8)
-        n->dial_fails++;
-    core_cache_sync(c, d.node); /* gossip may have another address */
-    int64_t again_at = c->now.mono.ms + sooner(pause_ms << n->dial_fails, max_ms);
-    if (is_overlay(c, d.node) && hs_core_is_overloaded(c)) /* the next review may end the probe */
-        again_at += 2 * core_mesh_batch_ms(c);
-    if (ev->is_busy && has_flag(c, d.node, HS_NODE_HANDSHAKE))
-        n->data_received[true] = c->now.mono.ms; /* see core_handshake_ends_at() */
-    if (ev->refused)
-        again_at = sooner(again_at, core_link_refused(c, d.node, n->reconnect_at));
-    if (core_is_contact_handshake(c, d.node))
-        again_at = NEVER; /* no retry: most former members never return */
-    lost_outbound(c, d.node, again_at);
 }
 
 void core_dial(struct hs_core *c, uint16_t ix)
@@ -179,6 +150,19 @@ void core_dial(struct hs_core *c, uint16_t ix)
     a->len = HS_IP_LEN;
     hs_wire_ip(entry + HS_G_IP, (char *)c->out->bytes + c->out->bytes_n);
     c->out->bytes_n += HS_IP_LEN;
+}
+
+/* Queues a PING, to deliver local failure reports or to fetch the node's header and gossip. Returns
+ * false if `max` PINGs are already queued. */
+bool core_queue_ping(struct hs_core *c, uint16_t ix, uint32_t max)
+{
+    for (uint32_t k = 0; k < c->ping_queue.n; k++)
+        if (c->ping_queue.nodes[k] == ix)
+            return true;
+    if (c->ping_queue.n >= max)
+        return false;
+    c->ping_queue.nodes[c->ping_queue.n++] = ix;
+    return true;
 }
 
 /* Binds an inbound link to its node, replacing any older link, which the peer has abandoned. Does
@@ -228,7 +212,18 @@ void core_close_outbound(struct hs_core *c, uint16_t ix, int64_t reconnect_at)
     if (c->cold[ix].link_state == LINK_UP)
         core_close(c, c->cold[ix].outbound);
     if (c->cold[ix].link_state != LINK_NONE)
-        lost_outbound(c, ix, reconnect_at);
+        core_outbound_lost(c, ix, reconnect_at);
+}
+
+/* Gives a placeholder's outbound link to the member that has answered on that link. */
+void core_outbound_transfer(struct hs_core *c, uint16_t from, uint16_t to)
+{
+    struct hs_link l = c->cold[from].outbound;
+
+    HS_ASSERT(c->cold[from].link_state == LINK_UP && c->cold[to].link_state == LINK_NONE);
+    c->cold[from].link_state = LINK_NONE;
+    forget_unbound_sender(c, &c->links[l.ix]);
+    core_outbound_up(c, l, to);
 }
 
 void core_close_inbound(struct hs_core *c, uint16_t ix)
@@ -237,7 +232,7 @@ void core_close_inbound(struct hs_core *c, uint16_t ix)
         core_close(c, c->cold[ix].inbound);
         c->cold[ix].has_inbound = false;
         c->cold[ix].inbound_at = 0;
-        link_lost(c, ix);
+        c->above->link_lost(c, ix);
     }
 }
 

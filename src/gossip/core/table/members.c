@@ -2,7 +2,7 @@
  *
  * Nodes with equal hashes have identical lists, so a digest can identify members by position.
  */
-#include "core_int.h"
+#include "table/table.h"
 
 void core_member_add(struct hs_core *c, uint16_t ix)
 {
@@ -15,8 +15,7 @@ void core_member_add(struct hs_core *c, uint16_t ix)
     c->members.n++;
     c->members.newest[c->members.newest_n++ % NEWEST_MAX] = ix;
     c->members.hash += core_id_hash(0, c->hot[ix].id.hex);
-    core_tallies_shift(c, at, true);
-    core_entry_add(c, ix);
+    c->above->member_added(c, ix, at);
 }
 
 void core_member_remove(struct hs_core *c, uint16_t ix)
@@ -30,7 +29,5 @@ void core_member_remove(struct hs_core *c, uint16_t ix)
     memmove(&c->members.nodes[at], &c->members.nodes[at + 1],
             (c->members.n - at) * sizeof(*c->members.nodes));
     c->members.hash -= core_id_hash(0, c->hot[ix].id.hex);
-    core_tallies_shift(c, at, false);
-    core_entry_remove(c, ix);
-    core_tree_member_leaves(c, ix);
+    c->above->member_removed(c, ix, at);
 }

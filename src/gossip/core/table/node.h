@@ -62,8 +62,8 @@ enum standing {
     STANDING_MASK,
 };
 
-/* Who asked for a handshake with HS_NODE_MEET. */
-enum meet { MEET_BY_OPERATOR, MEET_SEED, MEET_CONTACT };
+/* Who asked for a handshake. MEET_JOIN marks a placeholder that has no timer of its own. */
+enum meet { MEET_BY_OPERATOR, MEET_SEED, MEET_JOIN };
 
 struct cold {
     uint64_t config_epoch;
@@ -119,7 +119,8 @@ struct past {
     bool failed_slotless; /* the node became FAIL while no slots were known */
     bool awaits_release;  /* the node may still claim a slot imported from it (handover.c) */
     bool has_left;
-    bool was_saved;             /* the node was in nodes.conf at start-up */
+    bool is_referenced; /* another node's split_with, voted_for or failed_by may name this node */
+    bool was_saved;     /* the node was in nodes.conf at start-up */
     uint8_t unknown_n, saved_n; /* HS_ROLL_UNKNOWN and HS_ROLL_SAVED answers this round */
     uint8_t meet;               /* enum meet */
     bool has_services;          /* the node's struct member_services is in use */
@@ -167,8 +168,8 @@ struct link {
     bool is_meshed : 1;          /* a mesh frame has arrived */
     bool was_greeted : 1; /* first mesh frame sent (outbound), or received from a non-member */
     bool joins_neighbours : 1;
-    bool is_admitted : 1; /* the peer passed the check in cluster_name.c */
-    bool owes_meet : 1;   /* send MEET once the peer has shown its ID */
+    bool is_fleet_link : 1; /* the peer's last header had HS_FLEET_MEMBER */
+    bool is_admitted : 1;   /* the peer passed the check in cluster_name.c */
     char peer_ip[HS_IP_LEN];
 };
 

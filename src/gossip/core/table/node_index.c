@@ -6,7 +6,7 @@
  *
  * Gossip from a hearsayd is in the order of our own cache, so most of its entries need no lookup.
  */
-#include "core_int.h"
+#include "table/table.h"
 
 enum {
     NEAR = 256,        /* up to this many nodes fit the L1 cache, and need no prefetch */

@@ -3,7 +3,7 @@
  * Totals, such as the number of voters, are maintained incrementally: every change of a node is
  * bracketed by calls to core_node_account().
  */
-#include "core_int.h"
+#include "table/table.h"
 
 /* Adds the node's contribution to the totals (sign 1), or subtracts it (sign -1). */
 void core_node_account(struct hs_core *c, uint16_t ix, int sign)
@@ -254,4 +254,33 @@ void core_set_shard(struct hs_core *c, uint16_t ix, const void *shard_id)
     core_want_save(c);
     if (ix == SELF)
         core_ext_build(c);
+}
+
+/* Records a reply, and updates the round-trip times. They are smoothed with a gain of 1/8, as in
+ * TCP. Returns the round-trip time, or -1 if no request was pending. */
+int64_t core_node_answered(struct hs_core *c, uint16_t ix)
+{
+    struct cold *n = &c->cold[ix];
+    int64_t ms = c->hot[ix].ping_sent == 0 ? -1 : c->now.mono.ms - c->hot[ix].ping_sent;
+
+    c->hot[ix].pong_received = c->now.mono.ms;
+    c->hot[ix].ping_sent = 0;
+    core_cache_sync(c, ix);
+    if (ms < 0 || ms > INT32_MAX / 8)
+        return -1;
+    hs_histogram_add(&c->histograms[HS_CORE_PONG_MS], (uint64_t)ms);
+    n->rtt_ms = (uint32_t)ms;
+    n->rtt_min_ms = n->has_rtt && n->rtt_min_ms < n->rtt_ms ? n->rtt_min_ms : n->rtt_ms;
+    n->rtt_smooth = n->has_rtt ? n->rtt_smooth - n->rtt_smooth / 8 + n->rtt_ms : n->rtt_ms * 8;
+    n->has_rtt = true;
+    return ms;
+}
+
+/* Stores the IDs of the shared keys that a member has loaded. */
+void core_node_keys(struct hs_core *c, uint16_t ix, const struct hs_key_ids *keys)
+{
+    if (memcmp(&c->past[ix].keys, keys, sizeof(*keys)) == 0)
+        return;
+    c->past[ix].keys = *keys;
+    core_node_changed(c, ix);
 }

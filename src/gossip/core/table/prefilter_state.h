@@ -46,26 +46,10 @@ void core_table_missed(struct hs_core *c, uint32_t n);
 void core_table_check(const struct hs_core *c);
 
 /* repeats.c */
-/* Called before each gossip section is read. */
-void core_repeats_refresh(struct hs_core *c);
-/* Whether the PFAIL entries of this gossip section only repeat the sender's last reports. */
-bool core_is_repeat(const struct hs_core *c, uint16_t sender, const struct hs_parsed *p);
-/* A record of the section's suspects, made before they are applied. */
-struct repeat core_repeat_begin(const struct hs_core *c, uint16_t sender,
-                                const struct hs_parsed *p);
-/* Call after applying the report about `suspect`: moves r->until earlier if that node needs it. */
-void core_repeat_limit(const struct hs_core *c, struct repeat *r, uint16_t suspect);
 
 /* reports.c */
-/* The resolution of the time stamps of reports. */
-uint32_t core_span_ms(const struct hs_core *c);
 
 /* gossip_writer.c */
-/* Completes the PING, PONG or MEET at p, of which *len bytes are written without the slot bitmap
- * and without the lent entries of s. Returns its outline, or NULL if all of it is at p now. *len
- * becomes the number of bytes that are in use at p. */
-struct hs_outline *core_cache_outline(struct hs_core *c, uint8_t *p, uint32_t *len,
-                                      const struct section *s);
 
 /* messages.c */
 /* As core_msg_begin(), but leaves the slot bitmap to core_cache_outline(). */

@@ -7,7 +7,7 @@
  * A new table is due once the avoidable entries read in one second reach the number of nodes.
  * Publishing therefore never costs more than the reading did.
  */
-#include "core_int.h"
+#include "table/table.h"
 
 enum {
     COUNT_MS = 1000,

@@ -1,7 +1,7 @@
 /* removal.c - removes a node from the table. */
-#include "core_int.h"
+#include "table/table.h"
 
-/* Clears all references to the node. O(nodes + slots), but rare. */
+/* Clears the table's references to the node. Only a node that others refer to costs a scan. */
 static void detach(struct hs_core *c, uint16_t ix)
 {
     core_slots_clear(c, ix);
@@ -10,7 +10,7 @@ static void detach(struct hs_core *c, uint16_t ix)
     for (uint16_t i = 0; i < c->nodes_hi && c->cold[ix].replicas_n > 0; i++)
         if (is_used(c, i) && c->cold[i].master == ix)
             core_node_set_master(c, i, NIL16);
-    for (uint16_t i = 0; i < c->nodes_hi; i++) {
+    for (uint16_t i = 0; i < c->nodes_hi && c->past[ix].is_referenced; i++) {
         if (c->past[i].split_with == ix + 1) {
             c->past[i].split_with = 0;
             c->cold[i].is_split = false;
@@ -20,10 +20,6 @@ static void detach(struct hs_core *c, uint16_t ix)
         if (c->past[i].failed_by == ix + 1)
             c->past[i].failed_by = 0;
     }
-    core_reports_about(c, ix);
-    core_reports_by(c, ix);
-    if (c->manual.replica == ix)
-        c->manual.replica = NIL16;
 }
 
 void core_node_remove(struct hs_core *c, uint16_t ix)
@@ -33,9 +29,9 @@ void core_node_remove(struct hs_core *c, uint16_t ix)
 
     core_close_outbound(c, ix, 0);
     core_close_inbound(c, ix);
-    core_address_forget(c, ix);
     core_set_standing(c, ix, STANDING_HEARD);
     detach(c, ix);
+    c->above->node_leaves(c, ix);
     core_wheel_remove(c, ix);
     if (!has_flag(c, ix, HS_NODE_HANDSHAKE))
         core_member_remove(c, ix);

@@ -3,7 +3,7 @@
  * There is no bitmap per node, because a simulation of N nodes would hold N * N bitmaps. Bitmaps
  * are built on demand, which is rare because claims.c recognises unchanged claims by their hash.
  */
-#include "core_int.h"
+#include "table/table.h"
 
 static void mine_changed(struct hs_core *c, uint16_t ix)
 {

@@ -2,7 +2,7 @@
  *
  * This file also writes the questions and answers of the roll call (roll_call.c).
  */
-#include "core_int.h"
+#include "table/table.h"
 
 void core_set_standing(struct hs_core *c, uint16_t ix, enum standing standing)
 {

@@ -3,7 +3,7 @@
  * A timer is not moved when its deadline is extended: it fires early and is set again. Healthy
  * nodes have no timer: see run_pass() in tick.c.
  */
-#include "core_int.h"
+#include "table/table.h"
 
 static void unlink_node(struct hs_core *c, uint16_t ix)
 {

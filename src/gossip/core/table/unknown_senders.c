@@ -4,7 +4,7 @@
  * Every joining node is briefly a stranger, so snapshot readers decide when to warn. A full table
  * evicts the least recently heard sender.
  */
-#include "core_int.h"
+#include "table/table.h"
 
 static struct stranger *oldest(struct hs_core *c)
 {

@@ -9,7 +9,7 @@
  * missed role, epoch or slots. PFAIL nodes still travel as gossip entries. Redis and Valkey send no
  * members hash, so they never get a digest.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum { FULL_GOSSIP_MAX = 4 }; /* messages with a full gossip section per tick */
 

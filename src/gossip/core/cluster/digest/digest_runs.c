@@ -2,7 +2,7 @@
  *
  * The callers handle the few members that need more than a new PONG time.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum { FOUR = 4 };
 

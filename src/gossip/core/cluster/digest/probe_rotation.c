@@ -8,7 +8,7 @@
  * A PONG is overdue if it is unusually late and the next turn has begun. The prober then alerts all
  * voters, which ping the node immediately. Each voter decides on PFAIL from its own PING alone.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
     DIGEST_MS = 1000,

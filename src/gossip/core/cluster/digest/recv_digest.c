@@ -1,5 +1,5 @@
 /* recv_digest.c - applies a peer's digest (digest.c): PONG times and changed headers. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum { CHANGED_PART = 4 }; /* changed members may fill 1/4 of the ping queue */
 

@@ -5,7 +5,7 @@
  * on disk, and the announcement when the takeover is. The election_*.c files hold the ranking, and
  * three algorithms that keep simultaneous candidates apart.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum { AUTH_MS_MIN = 2000 }; /* as in Redis */
 

@@ -2,7 +2,7 @@
  *
  * As in Redis, the replica with the newest data has rank 0 and requests votes first.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum { REPL_PING_MS = 10000 }; /* the default repl-ping-replica-period of Redis */
 

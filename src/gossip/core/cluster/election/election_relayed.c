@@ -3,7 +3,7 @@
  * Voters accept relayed requests in any order, so candidates need no time slots. Each shard has its
  * own epochs instead (docs/internals/mesh.md, rules 25 to 28).
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* Whether enough voters accept requests in any order. */
 bool core_election_is_relayed(const struct hs_core *c)

@@ -4,7 +4,7 @@
  * node timeouts, when its voters are free again. hearsayd voters may vote for the same replica in a
  * later epoch, so a candidate retries with exponential backoff and jitter.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
     RETRY_MS = 1000,      /* the first backoff: time for the rival's election */

@@ -5,7 +5,7 @@
  * All candidates count the same masters, including those that are already replaced, and take the
  * time from the wall clock (docs/internals/extensions.md, rules 7 to 11).
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
     CROWD_MIN = 8,       /* from this many failed masters, time slots beat random retries */

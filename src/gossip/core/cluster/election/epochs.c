@@ -1,5 +1,5 @@
 /* epochs.c - takes a new config epoch without a vote: after a collision, or by an explicit bump. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 static void new_epoch(struct hs_core *c)
 {

@@ -3,7 +3,7 @@
  * The replica asks its master to pause (MFSTART), catches up with the master's paused offset, and
  * requests votes with FORCEACK. The core holds no data, so the data store must pause the writes.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 #define MANUAL_MS 5000 /* the timeout on both master and replica, as in Redis */
 

@@ -1,5 +1,5 @@
 /* recv_auth_ack.c - AUTH_ACK: a vote for this node. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* Counts each voter once, and only for the election's epoch or a later epoch. */
 void core_recv_auth_ack(struct hs_core *c, uint16_t sender, const struct message *m)

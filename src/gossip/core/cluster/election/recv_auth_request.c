@@ -1,5 +1,5 @@
 /* recv_auth_request.c - decides on a vote request. saves.c sends the vote once it is on disk. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* False if a requested slot has an owner with a higher config epoch than the candidate claims. */
 static bool knows_latest_owners(const struct hs_core *c, const struct message *m)
@@ -85,6 +85,7 @@ static void grant(struct hs_core *c, uint16_t sender, const struct message *m)
     c->vote.last_epoch = epoch > c->vote.last_epoch ? epoch : c->vote.last_epoch;
     c->past[master].voted_at = c->now.mono.ms;
     c->past[master].voted_for = (uint16_t)(sender + 1);
+    c->past[sender].is_referenced = true;
     core_mesh_voted(c, master, epoch);
     core_want_sync(c);
     uint64_t seq = c->saves.seq + 1;

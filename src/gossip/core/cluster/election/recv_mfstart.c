@@ -1,5 +1,5 @@
 /* recv_mfstart.c - MFSTART: a replica of this node starts a manual failover. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 void core_recv_mfstart(struct hs_core *c, struct hs_link l, uint16_t sender)
 {

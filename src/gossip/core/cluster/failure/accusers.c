@@ -1,8 +1,5 @@
 /* accusers.c - lists the voters that report a node as failing, by gossip or in a tally. */
-#include "core_int.h"
-
-/* Limits the report stamps examined per snapshot, to bound the work during a mass failure. */
-enum { ACCUSER_LOOKS = 65536 };
+#include "cluster/calls.h"
 
 /* Lists the sender of FAIL as a reporter, even if its own report has not arrived. */
 static void show_judge(const struct hs_core *c, uint32_t ix, struct hs_topo_node *n)
@@ -32,8 +29,8 @@ static void show_tally(const struct hs_core *c, uint16_t ix, struct hs_topo_node
 }
 
 /* Examines at most *looks report stamps, and lowers that number. */
-void core_show_node_accusers(const struct hs_core *c, uint16_t ix, const uint16_t *place,
-                             struct hs_topo_node *n, uint32_t *looks)
+void core_show_accusers(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n,
+                        uint32_t *looks)
 {
     if (n->reports_n == 0 && !has_flag(c, ix, HS_NODE_FAIL))
         return;
@@ -41,17 +38,6 @@ void core_show_node_accusers(const struct hs_core *c, uint16_t ix, const uint16_
     show_tally(c, ix, n);
     if (has_flag(c, ix, HS_NODE_FAIL))
         show_judge(c, ix, n);
-    for (uint32_t k = 0; k < n->accusers_n; k++)
-        n->accusers[k].node = place[n->accusers[k].node];
-}
-
-void core_show_accusers(const struct hs_core *c, const uint16_t *place, struct hs_topo *t)
-{
-    uint32_t looks = ACCUSER_LOOKS;
-
-    for (uint16_t i = 0; i < c->nodes_hi; i++)
-        if (is_used(c, i))
-            core_show_node_accusers(c, i, place, &t->nodes[place[i]], &looks);
 }
 
 /* Reports relayed by the sparse mesh have no timestamps, so they get their round's start time. */

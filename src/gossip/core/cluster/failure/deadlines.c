@@ -1,9 +1,7 @@
 /* deadlines.c - computes when a silent node is due for a PING, a reconnect or PFAIL. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
-    HANDSHAKE_MS_MIN = 1000,
-    TLS_HANDSHAKE_MS = 10 * 1000, /* must match the TLS handshake timeout in src/gossip/net */
     SECURE_HANDSHAKE_MS_MAX = 5 * 60 * 1000,
     DIGEST_PING_MS = 7500,   /* half the default node timeout */
     TURN_MS_MAX = 1000,      /* the interval of the random PING in Redis */
@@ -52,11 +50,6 @@ int64_t core_turn_ms(const struct hs_core *c)
     int64_t part = timeout_ms(c) / TURN_PART;
 
     return core_digests(c) ? later(sooner(part, TURN_MS_MAX), TICK_MS) : TURN_MS_MAX;
-}
-
-int64_t core_handshake_timeout_ms(const struct hs_core *c)
-{
-    return timeout_ms(c) < HANDSHAKE_MS_MIN ? HANDSHAKE_MS_MIN : timeout_ms(c);
 }
 
 enum { BUSY_PEER_MS = 60000 }; /* spans several dials, as not all show that a peer is busy */
@@ -178,7 +171,8 @@ void core_reschedule(struct hs_core *c, uint16_t ix)
     bool no_address = has_flag(c, ix, HS_NODE_NOADDR);
     bool down = has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
 
-    if (ix == SELF || is_indirect(c, ix) || (no_address && (down || h->ping_sent == 0))) {
+    if (ix == SELF || is_indirect(c, ix) || is_join_attempt(c, ix) ||
+        (no_address && (down || h->ping_sent == 0))) {
         core_wheel_remove(c, ix); /* nothing to do until the node is heard from */
         return;
     }

@@ -1,5 +1,5 @@
 /* recv_fail.c - FAIL: a peer announces that a quorum has reported a node as failing. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 void core_recv_fail(struct hs_core *c, uint16_t sender, const struct message *m)
 {

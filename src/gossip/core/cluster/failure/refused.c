@@ -4,21 +4,7 @@
  * that no process listens. Voters then wait only for the restart timeout instead of the node
  * timeout. FAIL still needs a majority.
  */
-#include "core_int.h"
-
-/* Records that the peer closed a link. Keeps the first time unless data has arrived since. */
-void core_link_ended(struct hs_core *c, uint16_t ix)
-{
-    if (!links_ended(c, ix))
-        c->past[ix].ended_at = c->now.mono.ms;
-}
-
-/* A successful connection cancels the evidence of a crash. */
-void core_link_accepted(struct hs_core *c, uint16_t ix)
-{
-    if (c->past[ix].ended_at != 0) /* avoid dirtying an untouched page */
-        c->past[ix].ended_at = 0;
-}
+#include "cluster/calls.h"
 
 /* Whether a replica could take over. Otherwise an early FAIL only does harm, because Redis keeps
  * the flag for two node timeouts even if the master returns. */

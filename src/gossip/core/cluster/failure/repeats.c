@@ -4,7 +4,7 @@
  * span (reports.c), so applying the same list twice within a span usually changes nothing. The core
  * keeps a hash of each sender's last list, and skips an identical list for at most one span.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 void core_repeats_refresh(struct hs_core *c)
 {

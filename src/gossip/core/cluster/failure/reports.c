@@ -13,7 +13,7 @@
  *
  * Length: one data structure, whose layout only this file knows.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
     SPANS_PER_TIMEOUT = 32,

@@ -3,7 +3,7 @@
  * Such a cluster has no voters, and its verdicts start no failover. Every member therefore reports
  * its own failed probes, and a few reports make a verdict. Reports travel as they do among voters.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
     CONFIRMATIONS = 3,     /* reports for FAIL; two members may share a bad path or host */

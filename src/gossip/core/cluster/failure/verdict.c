@@ -3,7 +3,7 @@
  * PFAIL is a local suspicion. It becomes FAIL once a majority of the voters report the node. FAIL
  * is broadcast, because gossip would spread it too slowly for a prompt failover.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* As in Redis, a master stays FAIL for this many node timeouts, so that a failover can finish. */
 #define FAIL_UNDO_TIMEOUTS 2
@@ -103,6 +103,7 @@ void core_mark_fail(struct hs_core *c, uint16_t ix, uint16_t by, uint32_t report
     core_node_flags(c, ix, HS_NODE_FAIL, HS_NODE_PFAIL);
     c->past[ix].fail_at = c->now.mono.ms;
     c->past[ix].failed_by = (uint16_t)((by == NIL16 ? SELF : by) + 1);
+    c->past[by == NIL16 ? SELF : by].is_referenced = true;
     c->past[ix].failed_slotless = is_slotless(c);
     core_mesh_raise(c, ix, HS_MESH_FAIL);
     COUNT(c, fail);

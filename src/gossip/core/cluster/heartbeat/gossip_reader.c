@@ -3,7 +3,7 @@
  * The prefilter (hearsay/prefilter.h) hides healthy entries without a newer PONG time, and hashes
  * the sender's suspects. Without a current prefilter result, the same code reads every entry.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
     /* Redis and Valkey gossip these flags for healthy nodes, but our cache omits them. */

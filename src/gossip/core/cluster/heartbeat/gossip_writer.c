@@ -6,7 +6,7 @@
  * outline: a scatter-gather list that points into the copy. The copy is valid until an entry, its
  * position or our header changes. Its timestamps may lag by frozen_ms().
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
     ENTRIES_MIN = 3,

@@ -1,5 +1,5 @@
 /* ping.c - builds and sends PING, PONG and MEET, with only the features that the peer supports. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum question { ASKS_NOTHING, ASKS_TAGS, ASKS_ROLL };
 
@@ -29,7 +29,7 @@ static uint32_t build_ping(struct hs_core *c, uint16_t type, uint16_t except, st
 
     if (kind.asks_mode && !c->conf.is_monitor)
         p[HS_OFF_MODE] = HS_MODE_HEARSAY;
-    core_name_put(c, p, type, except);
+    core_name_put(c, p, type == HS_MSG_MEET && c->past[except].meet != MEET_BY_OPERATOR);
     if (kind.asks_tags)
         hs_put32(p + HS_OFF_TAGS_STAMP, core_tags_stamp(c, SELF) | HS_STAMP_ASKS);
     *s = kind.gossip == GOSSIP_NONE
@@ -73,7 +73,7 @@ static uint32_t build_pong_alone(struct hs_core *c, enum ext_level level, bool v
         core_msg_begin(c, len + NEWEST_MAX * HS_GOSSIP_LEN + EXT_BYTES_MAX, HS_MFLAG_EXT_DATA);
     uint16_t ext_n;
 
-    core_name_put(c, p, HS_MSG_PONG, SELF);
+    core_name_put(c, p, false);
     if (named.overdue != NIL16) {
         uint16_t flags = hs_get16(cache_of(c, named.overdue) + HS_G_FLAGS);
         memcpy(p + len, cache_of(c, named.overdue), HS_GOSSIP_LEN);

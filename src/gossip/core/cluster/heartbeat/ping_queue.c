@@ -1,5 +1,5 @@
 /* ping_queue.c - extra PINGs, sent in the next tick regardless of the ping interval. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum { DISCOVERY_PINGS_MAX = 128 }; /* a token bucket that refills at one per second */
 
@@ -7,19 +7,6 @@ bool core_can_ping_node(const struct hs_core *c, uint16_t ix)
 {
     return ix != SELF && c->cold[ix].link_state == LINK_UP && c->hot[ix].ping_sent == 0 &&
            !has_flag(c, ix, HS_NODE_HANDSHAKE) && !is_overlay(c, ix);
-}
-
-/* Queues a PING, to deliver local failure reports or to fetch the node's header and gossip. Returns
- * false if `max` PINGs are already queued. */
-bool core_queue_ping(struct hs_core *c, uint16_t ix, uint32_t max)
-{
-    for (uint32_t k = 0; k < c->ping_queue.n; k++)
-        if (c->ping_queue.nodes[k] == ix)
-            return true;
-    if (c->ping_queue.n >= max)
-        return false;
-    c->ping_queue.nodes[c->ping_queue.n++] = ix;
-    return true;
 }
 
 /* Pings a random node for its gossip, because a peer's member list differs. The rate is limited,

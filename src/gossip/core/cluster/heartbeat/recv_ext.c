@@ -1,5 +1,5 @@
 /* recv_ext.c - applies received extensions: names, shard ID, forgotten nodes and the digest. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* A string field of struct names, and its bit in name_bits. */
 struct text {

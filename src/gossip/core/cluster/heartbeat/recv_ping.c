@@ -1,5 +1,5 @@
 /* recv_ping.c - handles PING, PONG and MEET: handshake, address, liveness, role, slots, gossip. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* Takes this node's IP address from the local end of an inbound link: on every MEET, and once after
  * start-up, because the address in nodes.conf may be stale. */
@@ -21,18 +21,16 @@ static void learn_own_address(struct hs_core *c, struct hs_link l, const struct 
 }
 
 /* Starts a handshake with an unknown sender after its MEET, or if an earlier handshake failed on
- * this side only. In a fleet, a second PING also counts, as no mesh record is coming. */
-static void meet(struct hs_core *c, struct hs_link l, const struct message *m, bool is_repeated)
+ * this side only. */
+static void meet(struct hs_core *c, struct hs_link l, const struct message *m)
 {
     struct address a;
 
     core_address_of(c, l, m, &a);
-    bool is_expected = (is_fleet(c) && is_repeated) || core_is_contact(c, m->sender);
-
     if (a.cport != 0 && !core_is_departing(c) &&
         (m->type == HS_MSG_MEET ||
          (!core_blacklisted(c, m->sender) &&
-          (is_expected || core_handshake_failed_before(c, a.ip, a.cport)))))
+          (core_is_contact(c, m->sender) || core_handshake_failed_before(c, a.ip, a.cport)))))
         core_handshake_start(c, a.ip, a.port, a.cport, 0);
 }
 
@@ -52,11 +50,6 @@ static bool finish_handshake(struct hs_core *c, struct hs_link l, uint16_t node,
     }
     if (!hs_wire_id_valid(id)) {
         COUNT(c, id_mismatch);
-        core_node_remove(c, node);
-        return true;
-    }
-    if (core_is_contact_handshake(c, node) && !core_is_contact(c, id) &&
-        !core_name_is_safe_to_meet(c, m)) {
         core_node_remove(c, node);
         return true;
     }
@@ -84,7 +77,7 @@ void core_wrong_id(struct hs_core *c, uint16_t node)
     core_close_outbound(c, node, 0);
     core_want_save(c);
     core_address_lost(c, node);
-    core_fleet_doubt(c, node);
+    core_entry_doubt(c, node);
 }
 
 /* Completes any handshake on the outbound link. Returns true if the message must be dropped. */
@@ -104,32 +97,16 @@ static bool check_identity(struct hs_core *c, struct hs_link l, uint16_t node, u
     return false;
 }
 
-/* Updates the round-trip times, smoothed with a gain of 1/8 as in TCP. */
-static void measure(struct hs_core *c, uint16_t ix)
-{
-    struct cold *n = &c->cold[ix];
-    int64_t ms = c->now.mono.ms - c->hot[ix].ping_sent;
-
-    if (c->hot[ix].ping_sent == 0 || ms < 0 || ms > INT32_MAX / 8)
-        return; /* an unsolicited PONG, or an implausible sample */
-    hs_histogram_add(&c->histograms[HS_CORE_PONG_MS], (uint64_t)ms);
-    core_pong_took(c, ms);
-    n->rtt_ms = (uint32_t)ms;
-    n->rtt_min_ms = n->has_rtt && n->rtt_min_ms < n->rtt_ms ? n->rtt_min_ms : n->rtt_ms;
-    n->rtt_smooth = n->has_rtt ? n->rtt_smooth - n->rtt_smooth / 8 + n->rtt_ms : n->rtt_ms * 8;
-    n->has_rtt = true;
-}
-
 /* Handles a PONG or a mesh heartbeat reply that arrived on the outbound link. */
 void core_answered(struct hs_core *c, uint16_t ix)
 {
     core_mesh_answered(c, ix);
-    measure(c, ix);
     if (c->hot[ix].ping_sent != 0 && !c->cold[ix].has_inbound)
         core_link_bind_waiting(c, ix); /* O(links), so only for a solicited reply */
-    c->hot[ix].pong_received = c->now.mono.ms;
-    c->hot[ix].ping_sent = 0;
-    core_cache_sync(c, ix);
+    int64_t ms = core_node_answered(c, ix);
+
+    if (ms >= 0)
+        core_pong_took(c, ms);
     core_clear_failure(c, ix);
     core_reschedule(c, ix); /* cancel the PONG timeout */
 }
@@ -182,7 +159,7 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     core_ext_read(c, ix, m);
     core_tags_read_header(c, l, ix, m);
     if (m->view->ext_n > 0)
-        core_fleet_read_life(c, ix, m);
+        core_read_life(c, ix, m);
 }
 
 void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const struct message *m)
@@ -195,31 +172,22 @@ void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const 
         core_pong(c, l, NIL16, m);
         return;
     }
-    bool is_repeated = link->has_header;
-
-    core_fleet_read_header(c, link, sender, m);
     core_tree_read_header(c, link, m->view->frame);
     link->has_header = true;
     link->reads_mesh = m->view->frame[HS_OFF_MESH] != HS_MESH_NONE;
     if (sender != NIL16 && m->view->frame[HS_OFF_MESH] == HS_MESH_SPARSE)
         core_mesh_start(c, false); /* before replying: see core_mesh_header() */
-    if (sender != NIL16 && m->type == HS_MSG_MEET && !is_fleet(c))
+    if (sender != NIL16 && m->type == HS_MSG_MEET)
         c->mesh.must_refute = true; /* the sender may have forgotten this node's current record */
     if (m->type != HS_MSG_PONG) {
-        if (is_fleet(c) && sender != NIL16 && !is_repeated)
-            c->own_ip_learned = false; /* the host's address may have changed */
         learn_own_address(c, l, m);
         if (sender == NIL16 && !link->outbound &&
             memcmp(m->sender, c->hot[SELF].id.hex, HS_ID_LEN) != 0)
-            meet(c, l, m, is_repeated);
+            meet(c, l, m);
         core_pong(c, l, sender, m);
     }
     if (link->outbound && check_identity(c, l, link->node, &sender, m))
         return;
-    if (link->owes_meet && core_can_ping(c)) {
-        link->owes_meet = false;
-        core_ping(c, link->node, HS_MSG_MEET);
-    }
     if (sender != NIL16 && !has_flag(c, sender, HS_NODE_HANDSHAKE))
         read_sender(c, l, sender, m);
     else

@@ -6,7 +6,7 @@
  * A role change is sent immediately. Slot changes are frequent during resharding, so they are
  * coalesced and rate-limited. Our replicas get every change, because they may have to take over.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum { ANNOUNCED_MAX = 2000 }; /* PONGs per second, about 5 MB/s */
 

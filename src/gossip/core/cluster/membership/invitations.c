@@ -1,10 +1,10 @@
-/* invitations.c - lets at most one cluster with slots take over empty seeds (rule 4).
+/* invitations.c - lets at most one cluster with slots take over empty seeds.
  *
  * An invitation is an automatic MEET from a stranger that knows slots. Two clusters may invite two
  * connected seeds at once. A seed therefore tells its members first, and accepts one later
  * invitation. Of two invited seeds, the lower ID goes ahead.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
     INVITATION_MS = 60000, /* an invitation's lifetime; longer than a round of `join` */
@@ -13,7 +13,7 @@ enum {
 
 bool core_invitation_accept(struct hs_core *c, const struct message *m)
 {
-    struct fleet *f = &c->fleet;
+    struct own *f = &c->own;
     int64_t now = c->now.mono.ms;
 
     if ((m->view->frame[HS_OFF_ABILITIES] & HS_ABLE_SLOTLESS) != 0 ||
@@ -37,11 +37,23 @@ bool core_invitation_accept(struct hs_core *c, const struct message *m)
 }
 
 /* Another member was invited. This node defers unless it was invited too and has the lower ID. */
-void core_invitation_heard(struct hs_core *c, uint16_t ix)
+static void invitation_heard(struct hs_core *c, uint16_t ix)
 {
-    struct fleet *f = &c->fleet;
+    struct own *f = &c->own;
 
     if (c->now.mono.ms >= f->invited_until ||
         memcmp(&c->hot[ix].id, &c->hot[SELF].id, HS_ID_LEN) < 0)
         f->deferred_until = c->now.mono.ms + INVITATION_MS;
+}
+
+/* Reads the key IDs and the invitation from a member's header or record. */
+void core_read_life(struct hs_core *c, uint16_t ix, const struct message *m)
+{
+    if (c->conf.cluster_name == 0 && !c->conf.has_key)
+        return;
+    struct hs_life_ext life = hs_wire_life(m->view);
+
+    core_node_keys(c, ix, &life.keys);
+    if (life.is_invited && is_slotless(c))
+        invitation_heard(c, ix);
 }

@@ -4,7 +4,7 @@
  * gives no list until it has received the cluster's. While this node is cut off, it also keeps
  * silent members in service. Neither decision affects the protocol.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* Waits used when no peer can confirm the member list: in a full mesh, and in a new cluster. */
 enum {
@@ -28,7 +28,7 @@ static void complete(struct hs_core *c)
 /* Called when no seed can supply the member list. Waits for members that may be partitioned. */
 void core_list_no_seed(struct hs_core *c)
 {
-    bool knows_members = c->members.n > 1 || c->fleet.contacts_n > 0;
+    bool knows_members = c->members.n > 1 || c->contacts.n > 0;
     int64_t wait_ms = knows_members ? c->conf.hold_ms : c->conf.has_seeds ? FOUNDING_MS : 0;
 
     if (c->list.complete_at == NEVER && !core_is_departing(c))
@@ -38,16 +38,9 @@ void core_list_no_seed(struct hs_core *c)
 /* Marks the member list incomplete: at start-up, and after this node has dropped its members. */
 void core_list_reset(struct hs_core *c, bool may_stay_alone)
 {
-    c->list = (struct list_trust){.complete_at = NEVER, .remembered_n = c->fleet.contacts_n};
+    c->list = (struct list_trust){.complete_at = NEVER};
     if (may_stay_alone)
         core_list_no_seed(c);
-}
-
-uint32_t core_list_flags(const struct hs_core *c)
-{
-    if (core_list_is_complete(c))
-        return 0;
-    return HS_MESH_NO_LIST | (c->list.reach == REACHES_FEW ? HS_MESH_MISSES_MOST : 0U);
 }
 
 /* An equal hash proves that this node holds every record of the sender. A new node remembers no
@@ -82,7 +75,7 @@ static enum reach measure_reach(const struct hs_core *c)
     }
     if (!is_linked)
         return REACHES_NONE;
-    return heard_n > unheard_n && 2 * heard_n > c->list.remembered_n ? REACHES_MOST : REACHES_FEW;
+    return heard_n > unheard_n ? REACHES_MOST : REACHES_FEW;
 }
 
 void core_list_step_end(struct hs_core *c)

@@ -6,55 +6,25 @@
 #include "cluster/mesh/mesh_calls.h"
 
 /* member_tags.c, tag_commands.c, recv_tags.c, ping.c */
-const char *core_tags_of(const struct hs_core *c, uint32_t ix);
-uint32_t core_tags_size(const struct hs_core *c, uint32_t ix); /* with the NUL */
-uint32_t core_tags_stamp(const struct hs_core *c, uint32_t ix);
-void core_tags_store(struct hs_core *c, uint16_t ix, const char *text, uint32_t stamp);
-void core_tags_set_own(struct hs_core *c, const char *text);
-void core_cmd_tags(struct hs_core *c, const struct hs_cmd *cmd);
-void core_tags_restamp(struct hs_core *c);
-void core_tags_reserve(struct hs_core *c, uint16_t ix);
-void core_cmd_services(struct hs_core *c, const struct hs_cmd *cmd);
 void core_tags_read_record(struct hs_core *c, uint16_t ix, const struct message *m);
 void core_tags_read_header(struct hs_core *c, struct hs_link l, uint16_t ix,
                            const struct message *m);
 void core_ping_for_tags(struct hs_core *c, uint16_t ix);
 
 /* member_services.c */
-const struct member_services *core_services_of(const struct hs_core *c, uint32_t ix);
-/* Returns whether anything has changed. */
-bool core_services_set_own(struct hs_core *c, const char *text, bool is_drained);
-uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst);
-void core_services_read(struct hs_core *c, uint16_t ix, const char *p, uint32_t n);
-
-/* list_trust.c */
-static inline bool core_list_is_complete(const struct hs_core *c)
-{
-    return c->now.mono.ms >= c->list.complete_at;
-}
 
 void core_list_reset(struct hs_core *c, bool may_stay_alone);
 void core_list_no_seed(struct hs_core *c);
 void core_list_step_end(struct hs_core *c);
-uint32_t core_list_flags(const struct hs_core *c); /* for a mesh frame */
 void core_list_compare(struct hs_core *c, const uint8_t *frame);
 void core_list_show(const struct hs_core *c, int64_t now, const uint16_t *place, struct hs_topo *t);
 
 /* standing.c, roll_call.c, ping.c */
-void core_set_standing(struct hs_core *c, uint16_t ix, enum standing standing);
-uint32_t core_roll_put_questions(const struct hs_core *c, uint8_t *dst);
-uint32_t core_roll_put_answers(struct hs_core *c, const struct hs_view *ping, uint8_t *dst);
 void core_roll_start(struct hs_core *c);
 void core_roll_read(struct hs_core *c, const struct message *m);
 int64_t core_roll_at(const struct hs_core *c);
 void core_roll_tick(struct hs_core *c);
 void core_ping_roll_call(struct hs_core *c, uint16_t ix);
-
-/* Whether the member is known only from nodes.conf, and so must not be gossiped to others. */
-static inline bool core_is_withheld(const struct hs_core *c, uint32_t ix)
-{
-    return c->cold[ix].standing == STANDING_SAVED && is_slotless(c);
-}
 
 /* slotless.c */
 void core_slotless_header(struct hs_core *c, uint16_t ix, const struct message *m);

@@ -5,7 +5,7 @@
  * them in the PONG. Heartbeats therefore do not grow, and servers that never ask never get tags.
  * All answers arrive on the asker's own connection, so an older answer cannot follow a newer one.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* `data` has n bytes: valid tags, and any services. */
 static void store(struct hs_core *c, uint16_t ix, const char *data, uint32_t n, uint32_t stamp)

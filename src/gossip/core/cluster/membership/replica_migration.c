@@ -4,7 +4,7 @@
  * ignored, so that nodes with different failure flags make the same choice. The move waits for
  * ORPHANED_MS, so that it does not disturb a running failover.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
     ORPHANED_MS = 5000, /* as in Redis */

@@ -1,5 +1,5 @@
 /* role.c - role changes of peers and of this node. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum { CROSSED_MS = 1000 };
 

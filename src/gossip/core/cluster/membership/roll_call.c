@@ -3,7 +3,7 @@
  * The node asks its peers about each saved member that it has not heard. Only peers from the same
  * file are asked, because a newer peer may never have known the member.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
     QUESTIONS = 8, /* queries per round, each to the next connected peer */

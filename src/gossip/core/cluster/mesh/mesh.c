@@ -1,6 +1,6 @@
 /* mesh.c - starts and stops the sparse mesh (the overlay), finds the members that still need direct
  * links, and runs the mesh timers. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
     CREDITS_PER_DIRECT = 8, /* members to dial directly per non-mesh member found (rule 5) */
@@ -30,15 +30,11 @@ void core_mesh_stop(struct hs_core *c)
 {
     struct mesh *m = &c->mesh;
 
-    if (c->fleet.is_cloned)
-        core_tree_yield_id(c);
-    else if (m->tree != NULL)
+    if (m->tree != NULL)
         core_tree_stop(c);
-    if (!m->is_sparse)
-        return;
-    m->heard_version = m->entries[SELF].version;
-    core_entry_remove(c, SELF);
-    m->is_sparse = m->is_cut_off = false;
+    core_mesh_member_removed(c, SELF);
+    core_overlay_stop(c);
+    m->is_cut_off = false;
     m->majority_suspect_at = 0;
     m->credits = m->voted_n = 0;
 }

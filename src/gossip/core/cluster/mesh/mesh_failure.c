@@ -6,7 +6,7 @@
  *
  * A suspicion only makes the voters probe. PFAIL and FAIL keep their meaning (verdict.c).
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* Intervals in node timeouts. They bound the cost of a member that some nodes cannot reach. */
 enum {
@@ -154,10 +154,6 @@ static bool judge_suspect(struct hs_core *c, uint16_t ix, struct review *r)
             core_mesh_raise(c, ix, HS_MESH_FAIL);
         return false;
     }
-    /* A fleet member stays "ok" for a node timeout of silence; one heartbeat period has passed. */
-    if (is_fleet(c) && c->cold[ix].standing == STANDING_HEARD &&
-        core_review_is_due(c, r, timeout_at - core_mesh_beat_ms(c) + core_lag_margin_ms(c)))
-        core_set_standing(c, ix, STANDING_UNHEARD);
     if (is_prober(c, ix, r)) {
         if (has_flag(c, ix, HS_NODE_PFAIL) && !e->is_observed) /* not set by a local probe */
             core_clear_failure(c, ix);

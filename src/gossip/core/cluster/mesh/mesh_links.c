@@ -3,7 +3,7 @@
  * The review computes the wanted links from the entries. A wanted member is dialled, pinged and
  * marked PFAIL by the same code as a direct member (tick.c).
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
     WIDTH_MAX = 256, /* successors probed at once (rule 13) */
@@ -301,18 +301,6 @@ void core_mesh_review(struct hs_core *c)
     m->review_at = r.next_at;
 }
 
-/* Most fleet members that stay down never return, so they are dialled less and less often. */
-static bool is_worth_dialling(struct hs_core *c, uint16_t ix)
-{
-    if (!is_fleet_member(c, ix))
-        return true;
-    int64_t timeouts = (c->now.mono.ms - c->past[ix].absent_at) / c->conf.node_timeout_ms;
-
-    return !c->past[ix].has_left &&
-           (c->fleet.life == HS_LIFE_JOINING ||
-            hs_prng_below(&c->prng, (uint32_t)sooner(timeouts + 1, HEAL_BACKOFF_MAX)) == 0);
-}
-
 /* Picks a down member to dial (rule 14). A running attempt first gets time to finish. */
 static void pick_healed(struct hs_core *c)
 {
@@ -331,7 +319,7 @@ static void pick_healed(struct hs_core *c)
         for (uint16_t i = 1; i < c->nodes_hi && healed == SELF; i++)
             if (m->entries[i].is_overlay && m->entries[i].status != HS_MESH_ALIVE && left-- == 0)
                 healed = i;
-        healed = is_worth_dialling(c, healed) ? healed : SELF;
+        healed = c->past[healed].has_left ? SELF : healed;
     }
     m->is_review_due = m->is_review_due || healed != m->healed;
     m->healed = healed;

@@ -1,7 +1,7 @@
 /* mesh_votes.c - elections over the overlay: which epochs a voter has used, and the tallies
  * that carry the votes (rules 25 and 26).
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* Whether this voter may still vote in `epoch` for a replica of `master` (rule 26). */
 bool core_mesh_may_vote(const struct hs_core *c, uint16_t master, uint64_t epoch)

@@ -1,5 +1,5 @@
 /* recv_header.c - decodes and applies the common message header. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* Returns 0 for an epoch above EPOCH_MAX, so that it wins no slot or vote. */
 uint64_t core_read_epoch(const uint8_t *p)

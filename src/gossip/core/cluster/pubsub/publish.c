@@ -1,5 +1,5 @@
 /* publish.c - sends the messages of local clients to other nodes. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 uint32_t hs_core_publish_need(const struct hs_publish *p)
 {

@@ -1,5 +1,5 @@
 /* recv_publish.c - passes received PUBLISH and PUBLISHSHARD messages to local subscribers. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* Handles a message that came directly from its publisher, not through the broadcast tree. */
 void core_recv_publish(struct hs_core *c, uint16_t sender, const struct message *m)

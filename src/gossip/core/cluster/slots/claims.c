@@ -3,7 +3,7 @@
  * Claims rarely change. Once a bitmap matches the table, its hash and the owner's slots_ver are
  * cached, so a repeated claim costs one comparison. Other claims are compared 64 slots at a
  * time. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 struct claim {
     uint16_t by;
@@ -185,6 +185,7 @@ static void mark_split(struct hs_core *c, uint16_t ix, uint16_t with, uint32_t s
 
     if (with == NIL16 ? c->cold[ix].is_split : n->split_with != with + 1) {
         n->split_with = with == NIL16 ? 0 : (uint16_t)(with + 1);
+        c->past[with == NIL16 ? SELF : with].is_referenced = true;
         n->split_slot = (uint16_t)slot;
         c->cold[ix].is_split = with != NIL16;
         core_changed(c);

@@ -10,7 +10,7 @@
  * a replica that succeeds the importer. A shard's nodes therefore believe another shard's claim on
  * their slot only if a direct reply repeats the claim.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* Limits the epoch bumps of two masters that were each told to import a slot from the other. */
 enum { OUTBIDS_MAX = 16 };

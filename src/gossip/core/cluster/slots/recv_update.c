@@ -1,6 +1,6 @@
 /* recv_update.c - UPDATE: a newer slot claim, sent by a third node.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* Unlike Redis, ignores an UPDATE about this node, so that no peer can set its slots or epoch. */
 void core_recv_update(struct hs_core *c, uint16_t sender, const struct message *m)

@@ -1,5 +1,5 @@
 /* slot_commands.c - CLUSTER ADDSLOTS, DELSLOTS and SETSLOT. */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 /* All arguments are checked, in their order, before anything changes. */
 static enum hs_cmd_err check_slots(const struct hs_core *c, const struct hs_cmd *cmd,

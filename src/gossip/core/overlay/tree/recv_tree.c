@@ -35,11 +35,11 @@ static void acknowledge(struct tree *t, uint32_t peer, uint32_t len)
         t->urgent |= peer_bit(peer);
 }
 
-/* Whether this node published the stream before a restart, and so has delivered it. In a fleet, a
- * stream with this node's ID may instead come from a clone. */
+/* Whether this node published the stream before a restart, and so has delivered it. A stream with
+ * this node's ID may instead come from a clone. */
 static bool is_echo(const struct hs_core *c, const struct stream *s)
 {
-    return !is_fleet(c) && s->key == tree_key_of(c, SELF);
+    return !core_may_have_clones(c) && s->key == tree_key_of(c, SELF);
 }
 
 /* Stores, forwards and delivers a batch that contains the next expected message. */

@@ -8,7 +8,7 @@
 #ifndef HEARSAY_CORE_TREE_H
 #define HEARSAY_CORE_TREE_H
 
-#include "core_int.h"
+#include "overlay/overlay.h"
 
 enum {
     PEERS_MAX = 16, /* a node in a stable mesh has about six neighbours */

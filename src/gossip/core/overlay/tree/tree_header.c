@@ -43,7 +43,7 @@ void core_tree_read_header(struct hs_core *c, struct link *link, const uint8_t *
 bool tree_may_have_reader(const struct hs_core *c)
 {
     if (c->mesh.tree->open != 0 || c->mesh.overlay_n > 0 ||
-        (is_fleet(c) && c->fleet.contacts_n > 0))
+        (core_may_have_clones(c) && c->contacts.n > 0))
         return true;
     for (uint16_t i = 1; i < c->nodes_hi; i++)
         if (is_used(c, i) && !c->cold[i].lacks_streams)

@@ -13,10 +13,10 @@ static const uint64_t INCARNATION_MAX = HS_TREE_NUMBER_MAX - 2 * (uint64_t)PROCE
  */
 static uint64_t next_incarnation(const struct hs_core *c, const struct source_stream *source)
 {
-    int64_t tags = is_fleet(c) ? PROCESS_TAGS : 1;
+    int64_t tags = core_may_have_clones(c) ? PROCESS_TAGS : 1;
     int64_t min = ((int64_t)source->incarnation_min + tags - 1) / tags;
 
-    return (uint64_t)(later(later(c->now.wall.ms, 1), min) * tags + c->fleet.process % tags);
+    return (uint64_t)(later(later(c->now.wall.ms, 1), min) * tags + c->own.process % tags);
 }
 
 /* Returns the stream for this node's next message, and starts a new stream if necessary. */

@@ -3,7 +3,7 @@
  * Services travel behind the tags, in the same extension and under the same stamp: a byte of flags,
  * then the list of services.h. Version 1.3 stops reading at the end of the tags.
  */
-#include "core_int.h"
+#include "overlay/overlay.h"
 
 enum { FLAG_DRAINED = 1 };
 
@@ -52,6 +52,7 @@ bool core_services_set_own(struct hs_core *c, const char *text, bool is_drained)
     if (!store(c, SELF, text, is_drained))
         return false;
     core_tags_restamp(c);
+    c->mesh.must_refute |= c->mesh.is_sparse && c->hdr_due; /* do not wait for the pending save */
     return true;
 }
 

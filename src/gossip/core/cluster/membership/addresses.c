@@ -4,7 +4,7 @@
  * case, the original process reconnects to us, because the new link displaced its link. We
  * therefore probe the first address, and switch only on a timeout. Redis flaps between the two.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 enum {
     ANSWER_MS = 1000,    /* timeout for the first address; at most half a node timeout */
@@ -137,7 +137,7 @@ void core_address_heard(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     struct second_address *s = find(c, ix);
     struct address a;
 
-    if (is_fleet_member(c, ix))
+    if (core_expires(c, ix))
         return; /* this header may be a clone's; only mesh records change the address */
     if (s == NULL && is_where_we_reach_it(c, l, ix, m->view->frame))
         return;

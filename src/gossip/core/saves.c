@@ -66,18 +66,6 @@ static void send_votes(struct hs_core *c)
     c->vote.pending_n = kept;
 }
 
-/* A client waits, so the save is urgent: the store would otherwise delay it to merge later ones. */
-bool core_reply_when_saved(struct hs_core *c, uint64_t token)
-{
-    if (c->saves.saveconfigs_n == SAVECONFIGS_MAX)
-        return false;
-    core_want_save(c);
-    c->saves.sync_wanted = true;
-    c->saves.saveconfigs[c->saves.saveconfigs_n++] =
-        (struct saveconfig){.token = token, .seq = c->saves.seq + 1};
-    return true;
-}
-
 static void answer_saveconfigs(struct hs_core *c)
 {
     uint32_t kept = 0;

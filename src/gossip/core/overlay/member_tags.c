@@ -1,6 +1,6 @@
 /* member_tags.c - this node's tags, and its copies of the other members' tags.
  */
-#include "core_int.h"
+#include "overlay/overlay.h"
 
 _Static_assert(HS_EXT_TAGS_MAX == HS_X_DATA + (HS_TAGS_SIZE + 1 + HS_SERVICES_SIZE + 7) / 8 * 8,
                "the largest set fits");

@@ -1,5 +1,5 @@
 /* blacklist.c - temporarily keeps gossip from adding forgotten nodes again. */
-#include "core_int.h"
+#include "overlay/overlay.h"
 
 static struct blacklisted *find_blacklisted(struct hs_core *c, const void *id)
 {

@@ -7,7 +7,7 @@
  * A set is a bitmap over the members in the order of their IDs. Two neighbours with different
  * members exchange lists of IDs instead.
  */
-#include "core_int.h"
+#include "cluster/calls.h"
 
 uint32_t core_tally_stride(const struct hs_core_opts *opts)
 {

@@ -1,0 +1,110 @@
+/* join_round.c - asks every seed that is not a member yet, and meets those that are safe to meet.
+ */
+#include "join_int.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+enum { ORDER_STEP_NS = 1000000 };
+
+/* Loaded for each round that needs it, so that renewed certificates are used. */
+static bool load_tls(struct join *j)
+{
+    const struct hs_conf *c = &j->d->conf;
+    bool own = c->tls_client_cert_file[0] != '\0';
+    char why[JOIN_WHY_LEN];
+    if (!c->tls_cluster || j->asker.tls != NULL)
+        return true;
+    struct hs_remote_tls_conf conf = {
+        .ca_file = c->tls_ca_cert_file[0] != '\0' ? c->tls_ca_cert_file : NULL,
+        .ca_dir = c->tls_ca_cert_dir[0] != '\0' ? c->tls_ca_cert_dir : NULL,
+        .cert_file = own ? c->tls_client_cert_file : c->tls_cert_file,
+        .key_file = own ? c->tls_client_key_file : c->tls_key_file,
+        .key_password = own ? c->tls_client_key_file_pass : c->tls_key_file_pass};
+    j->asker.tls = hs_remote_tls_create(&conf, why, sizeof(why));
+    if (j->asker.tls == NULL)
+        join_report(&j->reports, HS_LOG_WARNING, "over TLS", why);
+    return j->asker.tls != NULL;
+}
+
+static void ask_all(struct join *j)
+{
+    for (struct seed *s = j->seeds; s < j->seeds + j->seeds_n && !join_is_stopped(j); s++)
+        if (s->verdict != JOIN_MEMBER && load_tls(j) && join_ask(&j->asker, s))
+            s->verdict = s->has_other_name ? JOIN_OTHER_NAME : JOIN_ASKED;
+    if (j->asker.tls != NULL)
+        hs_remote_tls_destroy(j->asker.tls);
+    j->asker.tls = NULL;
+}
+
+void join_order(const struct join *j, const struct hs_cmd *cmd)
+{
+    while (!hs_owner_order(j->d->owner, cmd) && !join_is_stopped(j))
+        nanosleep(&(struct timespec){.tv_nsec = ORDER_STEP_NS}, NULL);
+}
+
+static void meet(struct join *j, const struct seed *s)
+{
+    struct hs_cmd cmd = {
+        .type = HS_CMD_MEET, .port = s->port, .cport = s->cport, .is_automatic = true};
+    memcpy(cmd.ip, s->ip, sizeof(cmd.ip));
+    if (!j->self.is_monitor && join_is_binding(&j->self, s))
+        j->chosen = s->id;
+    join_order(j, &cmd);
+}
+
+static void act(struct join *j, const struct seed *s)
+{
+    char text[2 * JOIN_WHY_LEN];
+    bool is_welcome = s->verdict == JOIN_MEET || s->verdict == JOIN_MEMBER;
+    if (j->d->guard_io != NULL && is_welcome)
+        hs_guard_io_seed(j->d->guard_io, s->ip, s->port);
+    if (j->d->agent != NULL && is_welcome)
+        hs_agent_seed(j->d->agent, s->ip, s->port);
+    if (s->verdict == JOIN_MEET) {
+        bool is_guess = s->why[0] != '\0';
+        snprintf(j->reports.warning, sizeof(j->reports.warning),
+                 "the seed %s:%u answers, but has not admitted this node. The seed must be able to "
+                 "connect to this node's bus port, and needs room in its table",
+                 s->ip, (unsigned)s->port);
+        if (s->is_dialled_by_core)
+            return;
+        snprintf(text, sizeof(text), "meeting %s, bus port %u%s%s%s", s->ip, (unsigned)s->cport,
+                 is_guess ? " (assumed, because " : "", s->why, is_guess ? ")" : "");
+        join_report(&j->reports, HS_LOG_NOTICE, s->name, text);
+        meet(j, s);
+    } else if (s->verdict == JOIN_SILENT && s->why[0] != '\0') {
+        snprintf(text, sizeof(text), "%s: %s", s->ip, s->why);
+        join_report(&j->reports, HS_LOG_WARNING, s->name, text);
+    } else if (s->verdict == JOIN_EMPTY) {
+        snprintf(text, sizeof(text), "skipping %s:%u, which is not in a cluster with slots yet",
+                 s->ip, (unsigned)s->port);
+        join_report(&j->reports, HS_LOG_NOTICE, s->name, text);
+    } else if (s->verdict != JOIN_SILENT && s->verdict != JOIN_MEMBER) {
+        join_refuse(&j->reports, j->d->watch, j->seeds, s);
+    }
+}
+
+uint32_t join_round(struct join *j)
+{
+    uint32_t pending = 0;
+    join_read_view(j);
+    if (j->is_departing)
+        j->seeds_n = 0;
+    ask_all(j);
+    if (join_is_stopped(j))
+        return HS_NIL;
+    join_read_view(j); /* asking takes time, and other nodes may have met this one meanwhile */
+    /* The view does not show the chosen cluster yet, so other clusters are not recognisable. */
+    if (j->chosen.hex[0] != '\0' && !j->self.is_settled && j->has_handshake)
+        return 1;
+    join_plan(&j->self, j->seeds, j->seeds_n);
+    for (uint32_t i = 0; i < j->seeds_n; i++) {
+        act(j, &j->seeds[i]);
+        pending += j->seeds[i].verdict == JOIN_MEET;
+    }
+    j->seeds_n = 0;
+    hs_commands_set_join_error(j->d->admin, j->reports.warning);
+    return pending;
+}

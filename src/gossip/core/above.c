@@ -1,0 +1,100 @@
+/* above.c - passes the notifications of the table and the overlay on to the parts above them.
+ *
+ * In a fleet, the fleet part covers every member that has a record. The cluster part covers all
+ * other nodes.
+ */
+#include "core_int.h"
+
+static void member_added(struct hs_core *c, uint16_t ix, uint32_t rank)
+{
+    core_tallies_shift(c, rank, true);
+    core_entry_add(c, ix);
+}
+
+static void member_removed(struct hs_core *c, uint16_t ix, uint32_t rank)
+{
+    core_tallies_shift(c, rank, false);
+    core_mesh_member_removed(c, ix);
+    if (is_fleet(c))
+        c->mesh.down_n -= c->mesh.entries[ix].status != HS_MESH_ALIVE;
+    core_entry_remove(c, ix);
+    core_tree_member_leaves(c, ix);
+}
+
+static void node_leaves(struct hs_core *c, uint16_t ix)
+{
+    core_address_forget(c, ix);
+    core_reports_about(c, ix);
+    core_reports_by(c, ix);
+    if (c->manual.replica == ix)
+        c->manual.replica = NIL16;
+    if (is_fleet(c))
+        core_fleet_node_leaves(c, ix);
+}
+
+static void link_lost(struct hs_core *c, uint16_t ix)
+{
+    bool is_fleets = core_fleet_covers(c, ix);
+    bool was_neighbour = is_fleets && core_neighbour_of(c, ix) != NULL;
+
+    if (!is_fleets)
+        core_mesh_link_lost(c, ix);
+    core_mesh_relink(c, ix);
+    core_tree_relink(c, ix);
+    if (is_fleets)
+        core_fleet_link_lost(c, ix, was_neighbour);
+}
+
+static void entry_changed(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
+{
+    enum hs_mesh_status status = (enum hs_mesh_status)c->mesh.entries[ix].status;
+
+    if (status != HS_MESH_ALIVE && was == HS_MESH_ALIVE && core_expires(c, ix)) {
+        c->past[ix].absent_at = NEVER;
+        core_fleet_down_since(c, ix, c->now.mono.ms);
+    }
+    core_mesh_entry_changed(c, ix, was);
+    if (is_fleet(c)) {
+        c->mesh.down_n += (uint32_t)(status != HS_MESH_ALIVE) - (was != HS_MESH_ALIVE);
+        core_fleet_entry_changed(c, ix);
+    } else if ((status == HS_MESH_FAIL || was == HS_MESH_FAIL) && is_slotless(c)) {
+        core_node_changed(c, ix); /* the member list shows FAIL before HS_NODE_FAIL is set */
+    }
+}
+
+static int64_t margin_ms(const struct hs_core *c)
+{
+    return is_fleet(c) ? core_fleet_margin_ms(c) : core_lag_margin_ms(c);
+}
+
+static void mark_header(const struct hs_core *c, uint8_t *header)
+{
+    hs_put32(header + HS_OFF_TAGS_STAMP, core_tags_stamp(c, SELF));
+    core_tree_put_header(c, header);
+    header[HS_OFF_MESH] = (uint8_t)core_mesh_mark(c);
+}
+
+static uint32_t put_tally(struct hs_core *c, uint16_t ix, enum tally_kind kind, bool lists_ids,
+                          uint8_t *dst)
+{
+    if (kind == TALLY_REPORTS && core_fleet_judges(c, ix))
+        return core_fleet_put_reports(c, ix, dst);
+    return core_tally_put(c, core_tally_of(c, ix, kind), lists_ids, dst);
+}
+
+const struct above *core_above(void)
+{
+    static const struct above above = {
+        .member_added = member_added,
+        .member_removed = member_removed,
+        .node_leaves = node_leaves,
+        .link_lost = link_lost,
+        .timer_changed = core_reschedule,
+        .entry_changed = entry_changed,
+        .margin_ms = margin_ms,
+        .mark_header = mark_header,
+        .put_tally = put_tally,
+    };
+
+    return &above;
+}

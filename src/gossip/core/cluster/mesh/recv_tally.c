@@ -1,0 +1,52 @@
+/* recv_tally.c - the verdicts, failure reports and votes in a mesh frame. */
+#include "cluster/calls.h"
+
+/* A fresh FAIL takes effect at once. An old one may have crossed a partition that has just healed,
+ * so the member gets time to refute it: see core_mesh_judge(). */
+void core_mesh_take_fail(struct hs_core *c, uint16_t sender, uint16_t ix,
+                         const struct hs_item *item)
+{
+    struct entry *e = &c->mesh.entries[ix];
+    uint16_t judge = item->other == NULL ? NIL16 : core_index_find(c, item->other);
+
+    judge = judge == NIL16 || judge == SELF ? sender : judge;
+    e->is_old_fail = item->age_ms > core_mesh_timeout_ms(c);
+    if (has_flag(c, ix, HS_NODE_FAIL))
+        return;
+    if (e->is_old_fail && !(is_slotless(c) && c->cold[ix].standing == STANDING_UNHEARD)) {
+        e->is_fail_due = true;
+        c->past[ix].failed_by = (uint16_t)(judge + 1);
+        c->past[judge].is_referenced = true;
+    } else {
+        core_mark_fail(c, ix, judge, 0);
+    }
+}
+
+void core_mesh_read_reports(struct hs_core *c, struct neighbour *from, const struct hs_item *item,
+                            uint64_t members)
+{
+    struct tally *t = core_tally_for_reports(c, item);
+
+    if (t != NULL && core_tally_read(c, t, from, item, members) > 0)
+        core_fail_if_majority(c, t->node);
+}
+
+void core_mesh_read_votes(struct hs_core *c, struct neighbour *from, const struct hs_item *item,
+                          uint64_t members)
+{
+    uint16_t ix = core_index_find(c, item->id);
+    struct tally *t = ix == NIL16 ? NULL : core_tally_of(c, ix, TALLY_VOTES);
+
+    c->counters[COUNT_mesh_votes_dropped] += ix == NIL16;
+    if (t == NULL || t->round != item->number)
+        return;
+    uint32_t added_n = core_tally_read(c, t, from, item, members);
+
+    if (ix != SELF || added_n == 0 || t->round != c->election.epoch)
+        return;
+    c->received[HS_MSG_AUTH_ACK] += added_n;
+    for (uint32_t k = 0; k < c->members.n; k++)
+        if (core_tally_has(c, t, k))
+            core_recv_auth_ack(c, c->members.nodes[k],
+                               &(struct message){.current_epoch = t->round});
+}

@@ -1,0 +1,247 @@
+/* attempts.c - one connection that finds out who runs at an address, and joins that node.
+ *
+ * The connection belongs to a placeholder until the peer's record arrives. It then becomes the
+ * member's link, and carries the table. A failed attempt ends at once.
+ */
+#include "fleet/fleet_calls.h"
+
+enum {
+    ADMISSION_MS = 10000, /* from the peer's reply to its record; the peer may be overloaded */
+    RETRY_MS = 15000,     /* longer than the pause between an isolated node's rounds */
+    SLOTS_MET_MS = 60000, /* time to learn the slots of a cluster that this node has met */
+};
+
+enum outcome { FOUND_MEMBER, FOUND_SELF, FOUND_NOTHING, FOUND_BUSY };
+
+static bool has_answered(const struct attempt *a)
+{
+    return a->peer.hex[0] != '\0';
+}
+
+static struct attempt *attempt_of(struct hs_core *c, uint16_t node)
+{
+    for (uint32_t i = 0; i < ATTEMPTS_MAX; i++)
+        if (c->fleet.join.attempts[i].node == node)
+            return &c->fleet.join.attempts[i];
+    return NULL;
+}
+
+static bool is_target(const struct hs_seed *target, const char *ip, uint16_t cport)
+{
+    return target->cport == cport && strcmp(target->ip, ip) == 0;
+}
+
+/* Returns false if there is no room, or if an attempt at that address is under way. */
+bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind)
+{
+    struct attempt *a = attempt_of(c, SELF), *all = c->fleet.join.attempts;
+    struct hs_node_id id;
+
+    for (uint32_t i = 0; i < ATTEMPTS_MAX; i++)
+        if (all[i].node != SELF && is_target(&all[i].target, target->ip, target->cport))
+            a = NULL;
+    core_random_id(c, &id);
+    uint16_t ix = a == NULL ? NIL16 : core_node_add(c, &id, HS_NODE_HANDSHAKE);
+
+    COUNT(c, handshakes);
+    if (ix == NIL16) {
+        COUNT(c, handshakes_refused);
+        return false;
+    }
+    *a =
+        (struct attempt){.node = ix, .kind = kind, .target = *target, .started_at = c->now.mono.ms};
+    c->past[ix].meet = MEET_JOIN;
+    core_node_address(c, ix, target->ip, target->port, 0, target->cport);
+    core_dial(c, ix);
+    return true;
+}
+
+static void end(struct hs_core *c, struct attempt *a, enum outcome outcome)
+{
+    struct join *j = &c->fleet.join;
+
+    if (a->kind != TARGET_CONTACT && outcome != FOUND_SELF)
+        j->has_other_seed = true;
+    for (uint32_t i = 0; i < j->seeds_n && outcome == FOUND_NOTHING; i++) {
+        if (is_target(&j->seeds[i], a->target.ip, a->target.cport)) {
+            j->results.has_failed[i] = true;
+            j->results.failures_n++;
+        }
+    }
+    core_node_remove(c, a->node);
+}
+
+/* Call when a placeholder is removed, for whatever reason. */
+void fleet_attempt_removed(struct hs_core *c, uint16_t ix)
+{
+    attempt_of(c, ix)->node = SELF;
+    fleet_review_soon(c);
+}
+
+/* The address has shown that its former member does not run there. */
+static void stop_awaiting(struct hs_core *c, const struct attempt *a)
+{
+    for (uint32_t i = 0; i < c->contacts.n; i++)
+        if (is_target(&a->target, c->contacts.v[i].ip, c->contacts.v[i].cport))
+            c->contacts.v[i].is_awaited = false;
+}
+
+void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused, bool is_busy)
+{
+    struct attempt *a = attempt_of(c, ix);
+
+    if (is_refused)
+        stop_awaiting(c, a);
+    end(c, a, is_busy ? FOUND_BUSY : FOUND_NOTHING);
+}
+
+/* Only a seed may refer this node, so a join takes at most two connections. */
+void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix)
+{
+    bool may_refer = attempt_of(c, ix)->kind == TARGET_SEED && c->own.life == HS_LIFE_JOINING;
+
+    fleet_send_hello(c, l, HS_MSG_PING, may_refer ? HS_FLEET_REFERRAL : 0, 0);
+}
+
+/* Gives the connection to the member that has answered, unless the member has a link already. */
+static void adopt(struct hs_core *c, struct attempt *a, uint16_t ix)
+{
+    if (c->fleet.members[ix].state != MEMBER_UNKNOWN && c->cold[a->node].link_state == LINK_UP &&
+        c->cold[ix].link_state != LINK_UP) {
+        core_close_outbound(c, ix, c->now.mono.ms);
+        core_outbound_transfer(c, a->node, ix);
+        fleet_greet(c, ix);
+        if (a->kind == TARGET_REFERRAL) /* a random member is as good a neighbour as any */
+            c->fleet.rings[RINGS - 1] = (struct successor){.node = ix};
+    }
+    end(c, a, FOUND_MEMBER);
+}
+
+/* The record of the placeholder's peer has arrived on its link. */
+void core_fleet_attempt_admitted(struct hs_core *c, uint16_t placeholder, uint16_t ix)
+{
+    core_note(c, HS_NOTE_HANDSHAKE_DONE, ix, HS_NIL, 0);
+    adopt(c, attempt_of(c, placeholder), ix);
+}
+
+/* Meeting two clusters with slots would merge them. Another cluster may also own the address of a
+ * former member by now. */
+static bool is_safe_to_meet(struct hs_core *c, const struct attempt *a, const struct message *m)
+{
+    struct join *j = &c->fleet.join;
+    const uint8_t *frame = m->view->frame;
+    bool knows_slots = (frame[HS_OFF_ABILITIES] & HS_ABLE_SLOTLESS) == 0;
+
+    if (core_is_contact(c, m->sender))
+        return true;
+    if (a->kind == TARGET_CONTACT)
+        return is_slotless(c) && !knows_slots &&
+               hs_get32(frame + HS_OFF_CLUSTER_NAME) == c->conf.cluster_name;
+    if (!knows_slots)
+        return true;
+    if (!is_slotless(c) ||
+        (j->slots_met_at != 0 && c->now.mono.ms - j->slots_met_at < SLOTS_MET_MS))
+        return false;
+    j->slots_met_at = c->now.mono.ms;
+    return true;
+}
+
+static void take_referrals(struct hs_core *c, const struct hs_view *v)
+{
+    struct join *j = &c->fleet.join;
+
+    j->referrals_n = 0;
+    for (uint32_t i = 0; i < v->gossip_n && j->referrals_n < REFERRALS_MAX; i++) {
+        const uint8_t *g = hs_view_gossip(v, i);
+        struct hs_seed *s = &j->referrals[j->referrals_n];
+        *s = (struct hs_seed){.port = hs_get16(g + HS_G_PORT), .cport = hs_get16(g + HS_G_CPORT)};
+        hs_wire_ip(g + HS_G_IP, s->ip);
+        j->referrals_n += s->cport != 0 && hs_wire_ip_valid(s->ip);
+    }
+}
+
+/* A peer without the fleet's marks expects MEET, and then connects to this node. */
+static void introduce(struct hs_core *c, struct hs_link l)
+{
+    uint8_t *frame = core_mesh_frame(c);
+
+    if (!c->links[l.ix].is_fleet_link)
+        fleet_send_hello(c, l, HS_MSG_MEET, 0, 0);
+    else if (frame != NULL)
+        core_mesh_send(c, l, HS_MESH_ASK | HS_MESH_NEIGHBOUR,
+                       HS_MESH_HDR_LEN + core_mesh_put_member(c, SELF, frame + HS_MESH_HDR_LEN));
+}
+
+static void meet_stranger(struct hs_core *c, struct hs_link l, struct attempt *a,
+                          const struct message *m)
+{
+    struct hs_seed target = a->target;
+
+    if (!c->links[l.ix].reads_mesh) { /* only the heartbeats of a full mesh can reach this peer */
+        end(c, a, FOUND_MEMBER);
+        uint16_t ix = core_handshake_start(c, target.ip, target.port, target.cport, HS_NODE_MEET);
+        if (ix != NIL16)
+            c->past[ix].meet = MEET_SEED;
+    } else if (m->view->gossip_n > 0 && c->links[l.ix].is_fleet_link) {
+        take_referrals(c, m->view);
+        end(c, a, FOUND_BUSY);
+    } else {
+        introduce(c, l);
+    }
+}
+
+/* Handles a PONG on the link of a placeholder. `sender` is NIL16 if the peer is no member. */
+void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender,
+                            const struct message *m)
+{
+    struct attempt *a = attempt_of(c, c->links[l.ix].node);
+
+    if (has_answered(a))
+        return;
+    memcpy(a->peer.hex, m->sender, HS_ID_LEN);
+    c->cold[a->node].data_received[true] = c->now.mono.ms;
+    if (!core_is_contact(c, m->sender))
+        stop_awaiting(c, a);
+    if (memcmp(m->sender, c->hot[SELF].id.hex, HS_ID_LEN) == 0) {
+        end(c, a, FOUND_SELF);
+    } else if (sender != NIL16 && fleet_is_trusted(c, sender) && c->own.life == HS_LIFE_MEMBER) {
+        end(c, a, FOUND_MEMBER);
+    } else if (sender != NIL16) {
+        if (!c->links[l.ix].is_fleet_link)
+            fleet_send_hello(c, l, HS_MSG_MEET, 0, 0);
+        adopt(c, a, sender);
+    } else if (!hs_wire_id_valid(m->sender) || core_is_departing(c) ||
+               (m->view->frame[HS_OFF_ABILITIES] & HS_NAMED_LEFT) != 0 ||
+               !is_safe_to_meet(c, a, m)) {
+        end(c, a, FOUND_NOTHING);
+    } else {
+        meet_stranger(c, l, a, m);
+    }
+}
+
+/* A peer that answers but does not admit this node may have the list that this node lacks. */
+void fleet_review_attempts(struct hs_core *c)
+{
+    struct fleet *f = &c->fleet;
+
+    for (struct attempt *a = f->join.attempts; a < f->join.attempts + ATTEMPTS_MAX; a++) {
+        if (a->node == SELF)
+            continue;
+        const struct cold *n = &c->cold[a->node];
+        uint16_t ix = has_answered(a) ? core_index_find(c, a->peer.hex) : NIL16;
+        int64_t wait_ms = is_bus_secure(c) ? ADMISSION_MS : core_handshake_timeout_ms(c);
+
+        if (ix != NIL16 && f->members[ix].state != MEMBER_UNKNOWN) {
+            adopt(c, a, ix);
+        } else if (n->link_state == LINK_NONE ||
+                   (n->link_state == LINK_UP &&
+                    fleet_is_due(c, later(n->link_up_at, n->data_received[true]) + wait_ms))) {
+            c->counters[COUNT_handshake_timeouts] += n->link_state == LINK_UP;
+            if (has_answered(a))
+                f->list.peer_until = c->now.mono.ms + RETRY_MS;
+            end(c, a, FOUND_NOTHING);
+        } else if (has_answered(a)) {
+            f->list.peer_until = later(f->list.peer_until, c->now.mono.ms + TICK_MS);
+        }
+    }
+}

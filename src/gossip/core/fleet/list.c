@@ -1,0 +1,92 @@
+/* list.c - decides when a fleet member's list is complete.
+ *
+ * A consumer takes a short list for the truth, and removes working backends. If a reachable peer
+ * has a list, only that list therefore completes this node's. Otherwise the node founds a list.
+ */
+#include "fleet/fleet_calls.h"
+
+enum {
+    FOUNDING_MS = 5000,    /* time for an existing fleet to find seeds that have lost their files */
+    GROWTH_MS_MAX = 30000, /* a new fleet that keeps growing gets its list after this time */
+    OLD_PEER_BEATS = 5,    /* version 1.4 does not mark the end of its table */
+};
+
+/* The contacts that were alive when last seen, and of which nothing is known since. */
+static uint32_t count_awaited(const struct hs_core *c)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < c->contacts.n; i++)
+        n += c->contacts.v[i].is_awaited && core_index_find(c, c->contacts.v[i].id.hex) == NIL16;
+    return n;
+}
+
+static void complete(struct hs_core *c)
+{
+    c->list.complete_at = c->now.mono.ms;
+    core_changed(c);
+}
+
+/* Starts the wait: at start-up, and after this node has dropped its members. */
+void core_fleet_list_reset(struct hs_core *c)
+{
+    bool is_founder = !c->conf.has_seeds && c->contacts.n == 0 && !core_is_departing(c);
+
+    c->list = (struct list_trust){.complete_at = is_founder ? c->now.mono.ms : NEVER};
+    c->fleet.list = (struct list_wait){
+        .started_at = c->now.mono.ms, .founds_at = NEVER, .awaited_n = count_awaited(c)};
+    core_changed(c);
+}
+
+/* Call after the items of each frame. The end of a table, or an equal hash, proves that this node
+ * holds every record of the neighbour. */
+void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t hash)
+{
+    struct list_wait *l = &c->fleet.list;
+    int64_t now = c->now.mono.ms;
+    bool has_table = (n->flags & HS_MESH_TABLE_END) != 0 || hash == c->mesh.hash;
+
+    if (has_table && l->table_at == 0) {
+        l->table_at = now;
+        c->fleet.size_at_beat = c->members.n;
+    }
+    if (core_list_is_complete(c))
+        return;
+    if ((n->flags & HS_MESH_MISSES_MOST) != 0 && c->list.reach != REACHES_FEW)
+        l->founds_at = NEVER; /* a new node remembers no members, so it waits with its neighbour */
+    if ((n->flags & HS_MESH_NO_LIST) != 0)
+        return;
+    l->peer_until = later(l->peer_until, now + 2 * (int64_t)c->conf.node_timeout_ms);
+    if (has_table) {
+        complete(c);
+    } else if (l->table_at != 0 && now - l->asked_at >= core_mesh_beat_ms(c)) {
+        l->asked_at = now;
+        n->owes_summary = true;
+        core_hurry(c, n);
+    }
+}
+
+void fleet_review_list(struct hs_core *c)
+{
+    struct fleet *f = &c->fleet;
+    struct list_wait *l = &f->list;
+    int64_t now = c->now.mono.ms;
+    bool is_linked = c->own.life == HS_LIFE_MEMBER || has_direct_members(c);
+
+    if (l->table_at == 0 && is_linked &&
+        now - f->joined_at >= OLD_PEER_BEATS * core_mesh_beat_ms(c))
+        l->table_at = now;
+    if (core_list_is_complete(c) || core_is_departing(c))
+        return;
+    c->list.reach = 2 * count_awaited(c) > l->awaited_n ? REACHES_FEW : REACHES_MOST;
+    if (c->list.reach == REACHES_FEW ||
+        !(is_linked || f->join.results.is_only_seed || !c->conf.has_seeds))
+        l->founds_at = NEVER;
+    else if (l->founds_at == NEVER)
+        l->founds_at = now + FOUNDING_MS;
+    int64_t at = later(l->founds_at, sooner(f->growing_until, l->founds_at + GROWTH_MS_MAX));
+
+    at = sooner(at, l->started_at + later(c->conf.hold_ms, FOUNDING_MS));
+    if (fleet_is_due(c, later(at, l->peer_until)))
+        complete(c);
+}

@@ -1,0 +1,217 @@
+/* member_states.c - applies records, statuses and this node's own doubts to the members' states.
+ *
+ * A suspicion is shared when it is the status of the member's entry. An unhealthy node keeps its
+ * suspicions to itself. Those are called doubts, and leave the entry alive.
+ */
+#include "fleet/fleet_calls.h"
+
+static uint16_t flags_of(enum member_state state)
+{
+    if (member_is_gone(state))
+        return HS_NODE_FAIL;
+    return state == MEMBER_KEPT || state == MEMBER_SILENT ? HS_NODE_PFAIL : 0;
+}
+
+static void note_change(struct hs_core *c, uint16_t ix, enum member_state old)
+{
+    const struct member *m = &c->fleet.members[ix];
+    uint16_t had = flags_of(old), has = flags_of(m->state);
+
+    if (m->state == MEMBER_LEFT) {
+        core_note(c, HS_NOTE_MEMBER_LEFT, ix, HS_NIL, 0);
+    } else if (m->state == MEMBER_UNSTABLE) {
+        core_note(c, HS_NOTE_UNSTABLE, ix, HS_NIL, m->hold_s);
+    } else if (has == HS_NODE_FAIL) {
+        COUNT(c, fail);
+        hs_histogram_add(&c->histograms[HS_CORE_AGREE_MS],
+                         (uint64_t)(c->now.mono.ms - m->suspect_at));
+        core_note(c, HS_NOTE_FAIL, ix, HS_NIL, m->reporters_n);
+    } else if (has == HS_NODE_PFAIL && had != has) {
+        COUNT(c, pfail);
+        core_note(c, HS_NOTE_PFAIL, ix, HS_NIL, c->now.mono.ms - c->past[ix].down_at);
+    } else if (has == 0 && (had != 0 || old == MEMBER_UNSTABLE)) {
+        c->counters[had == HS_NODE_FAIL ? COUNT_fail_cleared : COUNT_pfail_cleared]++;
+        core_note(c, had == HS_NODE_FAIL ? HS_NOTE_FAIL_CLEARED : HS_NOTE_PFAIL_CLEARED, ix, HS_NIL,
+                  0);
+    }
+}
+
+static void end_suspicion(struct hs_core *c, uint16_t ix)
+{
+    struct fleet *f = &c->fleet;
+    struct member *m = &f->members[ix];
+
+    if (m->suspect == 0)
+        return;
+    uint16_t last = f->suspects[--f->suspects_n];
+
+    f->suspects[m->suspect - 1] = last;
+    f->members[last].suspect = m->suspect;
+    m->suspect = 0;
+    m->suspect_at = 0;
+    m->was_gone = false;
+}
+
+/* Every change of a member's state goes through here. */
+void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
+{
+    struct fleet *f = &c->fleet;
+    struct member *m = &f->members[ix];
+    enum member_state old = m->state, state = member_next(old, event);
+    uint16_t flags = flags_of(state);
+
+    m->state = (uint8_t)state;
+    if (state != old) {
+        f->counts[old] -= old != MEMBER_UNKNOWN;
+        f->counts[state] += state != MEMBER_UNKNOWN;
+        if (flags != 0 && !has_flag(c, ix, flags))
+            *(flags == HS_NODE_FAIL ? &c->past[ix].fail_at : &c->past[ix].pfail_at) =
+                c->now.mono.ms;
+        if (flags != flags_of(old))
+            core_want_save(c);
+        core_node_flags(c, ix, flags, (uint16_t)((HS_NODE_PFAIL | HS_NODE_FAIL) & ~flags));
+        if (state != MEMBER_UNKNOWN)
+            note_change(c, ix, old);
+        if (old != MEMBER_SUSPECT ? state != MEMBER_SUSPECT : state != MEMBER_ALIVE)
+            core_node_changed(c, ix);
+    }
+    if (event <= MEMBER_IS_DROPPED || member_is_gone(state))
+        end_suspicion(c, ix);
+}
+
+/* Hosts that fail together are found within a beat of each other. Their deadlines are drawn closer,
+ * so that consumers see one change. */
+static void suspect(struct hs_core *c, uint16_t ix)
+{
+    struct fleet *f = &c->fleet;
+    struct member *m = &f->members[ix];
+    int64_t now = c->now.mono.ms, beat_ms = core_mesh_beat_ms(c);
+
+    fleet_review_soon(c);
+    if (m->suspect != 0)
+        return;
+    if (c->mesh.entries[ix].status <= HS_MESH_SUSPECT && now - f->cohort_at > 2 * beat_ms)
+        f->cohort_at = now;
+    f->suspects[f->suspects_n++] = ix;
+    m->suspect = (uint16_t)f->suspects_n;
+    m->suspect_at = now;
+    m->due_at = later(f->cohort_at + beat_ms / 2, now) + c->conf.node_timeout_ms - beat_ms;
+    fleet_member_event(c, ix, MEMBER_IS_SUSPECTED);
+}
+
+/* A verdict that arrives with its suspicion may have crossed a partition that has just healed. A
+ * member in service therefore gets time to refute the verdict (rule 7). */
+int64_t fleet_verdict_at(const struct hs_core *c, uint16_t ix)
+{
+    const struct member *m = &c->fleet.members[ix];
+    int64_t beat_ms = core_mesh_beat_ms(c);
+
+    if (!member_is_in_service(m->state))
+        return 0;
+    return m->suspect_at +
+           (m->was_gone ? sooner(beat_ms, c->conf.restart_timeout_ms) / 2 : beat_ms + beat_ms / 2);
+}
+
+void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
+{
+    const struct entry *e = &c->mesh.entries[ix];
+    struct member *m = &c->fleet.members[ix];
+
+    if (m->state != MEMBER_UNKNOWN && !is_record_version(e->version))
+        fleet_member_event(c, ix, MEMBER_IS_DROPPED);
+    if (e->status == HS_MESH_ALIVE || m->state == MEMBER_UNKNOWN || member_is_gone(m->state))
+        return;
+    suspect(c, ix);
+    core_fleet_down_since(c, ix, m->suspect_at);
+    m->was_gone = m->was_gone || e->status == HS_MESH_GONE;
+    if (e->status == HS_MESH_FAIL && c->now.mono.ms >= fleet_verdict_at(c, ix))
+        fleet_member_event(c, ix, MEMBER_HAS_FAILED);
+}
+
+/* Suspects the member without telling other nodes. A doubted member is reaped early, or this node
+ * could bring back a member that the fleet has reaped meanwhile. */
+void fleet_doubt(struct hs_core *c, uint16_t ix)
+{
+    struct past *p = &c->past[ix];
+
+    if (!fleet_is_trusted(c, ix))
+        return;
+    suspect(c, ix);
+    p->down_at = later(c->now.mono.ms - core_mesh_timeout_ms(c), 1);
+    p->absent_at = NEVER;
+    core_fleet_down_since(c, ix,
+                          c->now.mono.ms - life_skew_ms(p->reap_after_ms, c->conf.node_timeout_ms));
+}
+
+/* A member that returns gets its links back, or the links would stop being a random sample. */
+static void revive(struct hs_core *c, uint16_t ix)
+{
+    struct member *m = &c->fleet.members[ix];
+    bool returns = has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
+
+    if (returns)
+        m->shunned_until = 0;
+    fleet_member_event(c, ix, m->hold_s != 0 ? MEMBER_IS_UNSTEADY : MEMBER_IS_STEADY);
+    for (uint32_t k = 0; k < (returns ? RINGS : 1); k++) {
+        struct successor *s = &c->fleet.rings[k];
+        if (s->node == SELF || fleet_distance(c, ix, k) < fleet_distance(c, s->node, k)) {
+            s->is_due = true;
+            fleet_review_soon(c);
+        }
+    }
+}
+
+/* Doubts stand or fall together, because they have one likely cause: this node. */
+void fleet_resolve_doubts(struct hs_core *c, bool are_true)
+{
+    for (uint32_t i = c->fleet.suspects_n; i-- > 0;) {
+        uint16_t ix = c->fleet.suspects[i];
+        if (!fleet_is_doubted(c, ix))
+            continue;
+        if (are_true) {
+            core_mesh_raise(c, ix, HS_MESH_SUSPECT);
+        } else {
+            c->fleet.members[ix].shunned_until = 0;
+            revive(c, ix);
+        }
+    }
+}
+
+/* Applies a member's new record. `status` is the status that came with the record, or NULL. Call
+ * before the life cycle of the record is stored. */
+void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
+                       const struct hs_item *status)
+{
+    struct member *m = &c->fleet.members[ix];
+
+    if (life->process != c->past[ix].process)
+        m->shunned_until = 0;
+    if (life->hold_s != 0 || m->hold_s != 0)
+        core_node_changed(c, ix);
+    m->hold_s = life->hold_s;
+    m->reporters_n = 0;
+    if (life->has_left) {
+        fleet_member_event(c, ix, MEMBER_LEAVES);
+        core_mesh_raise(c, ix, HS_MESH_FAIL); /* acknowledges the leave */
+        fleet_review_soon(c);
+    } else if (status != NULL && !member_is_in_service(m->state) &&
+               (status->small == HS_MESH_FAIL || status->down_ms >= c->conf.node_timeout_ms)) {
+        c->past[ix].down_at = later(c->now.mono.ms - status->down_ms, 1);
+        fleet_member_event(c, ix, MEMBER_WAS_DOWN);
+        suspect(c, ix);
+    } else {
+        revive(c, ix);
+    }
+}
+
+void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n)
+{
+    const struct member *m = &c->fleet.members[ix];
+    uint16_t hold_s = ix == SELF ? c->own.hold_s : m->hold_s;
+
+    n->is_held = m->state == MEMBER_KEPT;
+    n->is_unstable = n->is_doubted = ix == SELF ? hold_s != 0 : m->state == MEMBER_UNSTABLE;
+    /* A record's version is twice the Unix time at which its member wrote the record. */
+    n->steady_ms =
+        hold_s == 0 ? 0 : (int64_t)(c->mesh.entries[ix].version / 2) + 1000 * (int64_t)hold_s;
+}

@@ -1,0 +1,51 @@
+/* own_address.c - the one address that a fleet member puts into its record.
+ *
+ * The daemon chooses the address. A node that has no seed on the network takes the local end of its
+ * first link instead. No peer has to guess the address, so all members agree on it.
+ */
+#include "fleet/fleet_calls.h"
+
+/* Call after c->conf was replaced. Without cluster-announce-ip, the chosen address is announced. */
+void core_fleet_conf_address(struct hs_core *c)
+{
+    c->fleet.is_ip_announced = c->conf.announce_ip[0] != '\0';
+    if (!c->fleet.is_ip_announced)
+        memcpy(c->conf.announce_ip, c->fleet.ip, HS_IP_LEN);
+}
+
+/* `ip` has HS_IP_LEN bytes. HS_ADDRESS_NONE keeps the address until a link shows a better one. */
+void core_fleet_set_address(struct hs_core *c, const char *ip, enum hs_address_source source)
+{
+    struct fleet *f = &c->fleet;
+    const uint8_t *own = cache_of(c, SELF);
+
+    core_changed(c);
+    if (source == HS_ADDRESS_NONE ||
+        (hs_wire_ip_is_loopback(ip) && f->ip[0] != '\0' && !hs_wire_ip_is_loopback(f->ip))) {
+        f->source = HS_ADDRESS_NONE;
+        return;
+    }
+    f->source = source;
+    if (strcmp(ip, f->ip) == 0)
+        return;
+    hs_wire_ip((const uint8_t *)ip, f->ip);
+    if (f->is_ip_announced)
+        return;
+    memcpy(c->conf.announce_ip, f->ip, HS_IP_LEN);
+    core_node_address(c, SELF, f->ip, hs_get16(own + HS_G_PORT), hs_get16(own + HS_G_PPORT),
+                      c->conf.cport);
+    core_note(c, HS_NOTE_OWN_ADDRESS, SELF, HS_NIL, 0);
+    c->hdr_due = c->mesh.must_refute = true;
+    core_want_save(c);
+}
+
+void fleet_learn_address(struct hs_core *c, const struct link *link)
+{
+    const struct fleet *f = &c->fleet;
+    const char *local = c->local_ips[link->local];
+    bool is_better = hs_wire_ip_is_loopback(f->ip) && !hs_wire_ip_is_loopback(local) &&
+                     f->source != HS_ADDRESS_BOUND;
+
+    if (local[0] != '\0' && (f->source == HS_ADDRESS_NONE || is_better))
+        core_fleet_set_address(c, local, HS_ADDRESS_LINKED);
+}

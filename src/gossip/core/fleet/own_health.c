@@ -1,0 +1,163 @@
+/* own_health.c - this node's health score, its refutations, and its hold (rules 3, 5 and 10).
+ *
+ * The score asks whether other members hear this node, as memberlist's awareness does.
+ */
+#include "fleet/fleet_calls.h"
+
+enum {
+    SCORE_MAX = 8,
+    SCORE_UNHEALTHY = 5, /* three missed replies, or half of a node's links */
+    SCORE_HEALTHY = 1,   /* far below, so that a lucky reply does not end the state */
+    TROUBLE_BEATS = 2,
+    TROUBLE_TIMEOUTS = 2, /* time to reconnect and hear the verdict */
+    MEMORY_HOLDS = 10,    /* a failure is remembered for this many times fleet-hold-down */
+};
+
+static bool remembers_failure(const struct hs_core *c)
+{
+    int64_t at = c->fleet.health.failed_at;
+
+    return at != 0 && c->now.mono.ms - at < MEMORY_HOLDS * (int64_t)c->conf.hold_down_ms;
+}
+
+/* Records that other nodes have probably been unable to reach this node. That extends a hold, but
+ * a partition cannot extend it for ever. */
+void fleet_troubled(struct hs_core *c)
+{
+    struct own_health *h = &c->fleet.health;
+
+    h->troubled_until = c->now.mono.ms + TROUBLE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
+    if (h->steady_at != 0 && (remembers_failure(c) || !c->fleet.is_split))
+        h->steady_at = c->now.mono.ms + c->conf.hold_down_ms;
+}
+
+/* A node that loses several neighbours at once is unhealthy for a moment, but is not in trouble. */
+void fleet_health_beat(struct hs_core *c)
+{
+    struct own_health *h = &c->fleet.health;
+
+    h->bad_beats_n = h->is_unhealthy || c->fleet.is_split ? h->bad_beats_n + 1 : 0;
+    if (h->bad_beats_n >= TROUBLE_BEATS)
+        fleet_troubled(c);
+}
+
+void fleet_score(struct hs_core *c, enum score_change change)
+{
+    struct own_health *h = &c->fleet.health;
+    bool was_unhealthy = h->is_unhealthy;
+
+    h->score = (uint32_t)later(sooner((int64_t)h->score + change, SCORE_MAX), 0);
+    h->is_unhealthy = h->score >= (was_unhealthy ? SCORE_HEALTHY + 1 : SCORE_UNHEALTHY);
+    if (h->is_unhealthy == was_unhealthy)
+        return;
+    c->mesh.own_flags = h->is_unhealthy ? HS_MESH_UNHEALTHY : 0;
+    c->counters[COUNT_fleet_unhealthy] += h->is_unhealthy;
+    fleet_review_soon(c);
+    core_changed(c);
+}
+
+/* The time that the score adds to every timeout: at most two beats. */
+int64_t core_fleet_margin_ms(const struct hs_core *c)
+{
+    return 2 * core_mesh_beat_ms(c) * c->fleet.health.score / SCORE_MAX;
+}
+
+/* A verdict about an earlier process is no failure. Nor is a verdict that arrives with its
+ * suspicion at a node without trouble: it comes from the small side of a partition. */
+static void count_failure(struct hs_core *c, uint64_t version)
+{
+    struct own_health *h = &c->fleet.health;
+    const uint32_t *counts = c->fleet.counts;
+
+    bool was_unheard =
+        version == h->suspected_version && c->now.mono.ms - h->suspected_at >= core_mesh_beat_ms(c);
+
+    if (version <= h->counted_version || version > c->mesh.entries[SELF].version ||
+        (c->now.mono.ms >= h->troubled_until && !was_unheard))
+        return;
+    h->counted_version = version;
+    bool is_fleet_unstable = 2 * (counts[MEMBER_UNSTABLE] + 1) >
+                             c->members.n - counts[MEMBER_LEFT] - counts[MEMBER_FAILED];
+
+    if (remembers_failure(c) && (h->steady_at != 0 || !is_fleet_unstable)) {
+        c->counters[COUNT_fleet_holds] += h->steady_at == 0;
+        h->steady_at = c->now.mono.ms + c->conf.hold_down_ms;
+    }
+    h->failed_at = c->now.mono.ms;
+}
+
+static bool is_accused(const struct hs_core *c)
+{
+    return c->fleet.health.suspected_version == c->mesh.entries[SELF].version;
+}
+
+/* Handles a status other than alive about this node. */
+void core_fleet_accused(struct hs_core *c, const struct hs_item *status)
+{
+    struct own_health *h = &c->fleet.health;
+
+    if (status->small == HS_MESH_FAIL)
+        count_failure(c, status->number);
+    if (status->number != c->mesh.entries[SELF].version || is_accused(c))
+        return;
+    h->suspected_version = status->number;
+    h->suspected_at = c->now.mono.ms;
+}
+
+/* If most neighbours are unhealthy too, the fault is not this node's. */
+static bool is_at_fault(const struct hs_core *c)
+{
+    int balance = 0;
+
+    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++)
+        if (c->mesh.neighbours[i].node != SELF)
+            balance += (c->mesh.neighbours[i].flags & HS_MESH_UNHEALTHY) != 0 ? -1 : 1;
+    return balance > 0 || c->mesh.neighbours_hi == 0;
+}
+
+static bool is_hold_news(const struct hs_core *c)
+{
+    const struct own_health *h = &c->fleet.health;
+
+    return h->steady_at - h->announced_at > (h->announced_at == 0 ? 0 : c->conf.hold_down_ms / 2);
+}
+
+/* When this node's next record is due. Every record refutes a suspicion. After trouble, the node
+ * waits a beat for a verdict, because it would never hear the verdict once the record is out. */
+int64_t fleet_record_at(const struct hs_core *c)
+{
+    const struct mesh *m = &c->mesh;
+    const struct own_health *h = &c->fleet.health;
+    int64_t at = m->is_own_due || m->must_refute || is_hold_news(c) ? m->own_at
+                 : h->steady_at != 0                                ? h->steady_at
+                                                                    : NEVER;
+
+    if (!is_accused(c) || core_is_departing(c))
+        return at;
+    if ((h->is_unhealthy || (remembers_failure(c) && h->score > SCORE_HEALTHY)) && is_at_fault(c))
+        return NEVER;
+    bool awaits_verdict = c->conf.hold_down_ms != 0 && h->suspected_at < h->troubled_until;
+
+    return later(at, awaits_verdict ? h->suspected_at + core_mesh_beat_ms(c) : 0);
+}
+
+void fleet_write_record(struct hs_core *c)
+{
+    struct own_health *h = &c->fleet.health;
+    uint16_t had_s = c->own.hold_s;
+
+    if (h->is_unhealthy && h->steady_at != 0)
+        fleet_troubled(c);
+    if (c->now.mono.ms >= h->steady_at || c->conf.hold_down_ms == 0)
+        h->steady_at = 0;
+    h->announced_at = h->steady_at;
+    c->own.hold_s =
+        (uint16_t)sooner(later(h->steady_at - c->now.mono.ms + 999, 0) / 1000, UINT16_MAX);
+    if ((had_s == 0) != (c->own.hold_s == 0))
+        core_note(c, had_s == 0 ? HS_NOTE_UNSTABLE : HS_NOTE_STEADY, SELF, HS_NIL, c->own.hold_s);
+    if (had_s != 0 || c->own.hold_s != 0)
+        core_node_changed(c, SELF);
+    if (is_accused(c))
+        fleet_score(c, SCORE_REFUTED);
+    core_record_publish(c, 0, false);
+}

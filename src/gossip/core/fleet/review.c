@@ -1,0 +1,118 @@
+/* review.c - the timed work of a fleet member, and the upkeep of its tables.
+ *
+ * A review visits only links, suspects and attempts, so its cost does not grow with the fleet.
+ */
+#include "fleet/fleet_calls.h"
+
+enum { REVIEWED_PER_MS = 100 }; /* suspects; paces the reviews during a mass failure */
+
+/* A node that hears nobody need not try every member to learn that it reaches none. */
+static void notice_isolation(struct hs_core *c)
+{
+    struct fleet *f = &c->fleet;
+    int64_t now = c->now.mono.ms;
+
+    if (now - f->heard_at < c->conf.node_timeout_ms + core_mesh_beat_ms(c) / 2 ||
+        now < c->pause.pfail_after || fleet_has_working_link(c))
+        return;
+    for (uint16_t i = 1; i < c->nodes_hi && f->counts[MEMBER_ALIVE] > 0; i++)
+        fleet_doubt(c, i);
+}
+
+static void beat(struct hs_core *c)
+{
+    c->mesh.beat_at = c->now.mono.ms + core_mesh_beat_ms(c);
+    c->mesh.beats_n++;
+    notice_isolation(c);
+    fleet_successors_beat(c);
+    fleet_ask_neighbours(c, c->fleet.health.score > 0);
+    fleet_health_beat(c);
+}
+
+/* Hosts often fail together, so a new suspicion makes every node test all its links. */
+static void review(struct hs_core *c)
+{
+    struct fleet *f = &c->fleet;
+
+    f->review_at = NEVER;
+    f->reviewed_at = c->now.mono.ms;
+    if (f->cohort_at > f->asked_all_at)
+        fleet_ask_neighbours(c, true);
+    fleet_review_join(c);
+    fleet_review_suspects(c);
+    fleet_review_watches(c, fleet_review_successors(c));
+    fleet_review_list(c);
+}
+
+static int64_t review_at(const struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+
+    return later(f->review_at, f->reviewed_at + 1 + f->suspects_n / REVIEWED_PER_MS);
+}
+
+void core_fleet_tick(struct hs_core *c)
+{
+    int64_t now = c->now.mono.ms;
+    bool is_beat = now >= c->mesh.beat_at;
+
+    if (is_beat)
+        beat(c);
+    if (is_beat || now >= review_at(c))
+        review(c);
+    if (now >= fleet_record_at(c))
+        fleet_write_record(c);
+    if (now >= core_mesh_flush_at(c))
+        core_mesh_flush(c);
+}
+
+int64_t core_fleet_tick_at(const struct hs_core *c)
+{
+    int64_t at = sooner(sooner(c->mesh.beat_at, review_at(c)), fleet_record_at(c));
+
+    at = sooner(at, fleet_awaits_release(c) ? c->fleet.released_at : NEVER);
+    return later(sooner(at, core_mesh_flush_at(c)), c->now.mono.ms);
+}
+
+/* Call before the node is removed from the table, once its links are closed. */
+void core_fleet_node_leaves(struct hs_core *c, uint16_t ix)
+{
+    struct fleet *f = &c->fleet;
+
+    if (is_join_attempt(c, ix))
+        fleet_attempt_removed(c, ix);
+    fleet_unwatch(c, ix);
+    fleet_member_event(c, ix, MEMBER_IS_DROPPED);
+    f->members[ix] = (struct member){0};
+    for (uint32_t k = 0; k < RINGS; k++)
+        if (f->rings[k].node == ix)
+            f->rings[k] = (struct successor){.is_due = true};
+}
+
+void core_fleet_check(const struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+    uint32_t counts[MEMBER_STATES] = {0}, suspects_n = 0, watches_n = 0, down_n = 0;
+
+    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        const struct member *m = &f->members[i];
+        const struct entry *e = &c->mesh.entries[i];
+        suspects_n += m->suspect != 0;
+        watches_n += m->watch != 0;
+        down_n += e->status != HS_MESH_ALIVE;
+        HS_ASSERT((m->state != MEMBER_UNKNOWN) == (e->record_len > 0));
+        HS_ASSERT(m->suspect == 0 || f->suspects[m->suspect - 1] == i);
+        HS_ASSERT(m->watch == 0 || f->watches[m->watch - 1].node == i);
+        if (m->state == MEMBER_UNKNOWN)
+            continue;
+        counts[m->state]++;
+        HS_ASSERT(member_is_gone(m->state) == has_flag(c, i, HS_NODE_FAIL));
+        HS_ASSERT(!member_is_gone(m->state) || (e->status == HS_MESH_FAIL && m->suspect == 0));
+        HS_ASSERT(e->status == HS_MESH_ALIVE || m->suspect != 0 || member_is_gone(m->state));
+        HS_ASSERT(m->state == MEMBER_UNSTABLE || member_is_gone(m->state) ||
+                  (m->state == MEMBER_ALIVE) == (m->suspect == 0));
+    }
+    HS_ASSERT(memcmp(counts, f->counts, sizeof(counts)) == 0);
+    HS_ASSERT(suspects_n == f->suspects_n && watches_n == f->watches_n);
+    HS_ASSERT(down_n == c->mesh.down_n);
+}

@@ -1,0 +1,158 @@
+/* successors.c - chooses the members that this node dials (rules 1 and 9).
+ *
+ * The successor on ring 0 is always the nearest reachable member. That ring therefore connects the
+ * fleet, and gives every member a watcher. The other rings keep a link for as long as it works.
+ */
+#include "fleet/fleet_calls.h"
+
+enum {
+    WIDTH_MAX = 8,              /* members dialled at once after unreachable successors */
+    GROWTH_PART = 8,            /* the table grows quickly if it gains 1/8 within a beat, */
+    GROWTH_MIN = 8,             /* and more than this many members */
+    REBALANCE_MS = 60000,       /* on average between two replacements of a working link */
+    REBALANCE_GROWTH_PART = 16, /* no link is replaced if the fleet gained more meanwhile */
+    HEAL_SAMPLES = 2,           /* so each down member gets two dials per beat from the fleet */
+    ISOLATED_SAMPLES = 3,
+    HEAL_BACKOFF_MAX = 10,
+};
+
+static bool is_candidate(const struct hs_core *c, uint16_t ix)
+{
+    return fleet_is_trusted(c, ix) && c->now.mono.ms >= c->fleet.members[ix].shunned_until;
+}
+
+/* The nearest candidate behind `after` on the ring, or SELF. */
+static uint16_t find_next(const struct hs_core *c, uint32_t ring, uint16_t after)
+{
+    uint64_t from = fleet_distance(c, after, ring), best = UINT64_MAX;
+    uint16_t found = SELF;
+
+    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        uint64_t distance = fleet_distance(c, i, ring);
+        if (distance > from && distance < best && is_candidate(c, i)) {
+            best = distance;
+            found = i;
+        }
+    }
+    return found;
+}
+
+/* A suspect stays a successor while its link lasts, so that a slow member costs few handshakes. */
+static bool is_usable(const struct hs_core *c, uint32_t ring, uint16_t ix)
+{
+    enum member_state state = c->fleet.members[ix].state;
+
+    if (state == MEMBER_UNKNOWN || member_is_gone(state))
+        return false;
+    if (core_neighbour_of(c, ix) == NULL)
+        return is_candidate(c, ix);
+    return ring != 0 || fleet_is_trusted(c, ix);
+}
+
+static void replace(struct hs_core *c, uint32_t ring, bool has_failed)
+{
+    struct successor *s = &c->fleet.rings[ring];
+    const struct watch *old = fleet_watch_of(c, s->node);
+    uint16_t next = find_next(c, ring, SELF);
+
+    if (has_failed && old != NULL && old->has_missed && (1U << s->misses) < WIDTH_MAX)
+        s->misses++;
+    if (!has_failed && s->node != SELF && next != s->node)
+        fleet_linger(c, s->node);
+    s->node = next != SELF && fleet_watch(c, next) != NULL ? next : SELF;
+    s->is_due = false;
+    for (uint32_t k = 1; has_failed && next != SELF && k < 1U << s->misses; k++)
+        if ((next = find_next(c, ring, next)) != SELF)
+            fleet_want(c, next, core_mesh_timeout_ms(c));
+}
+
+/* Successors that are chosen from a short or growing table would soon have to be replaced. */
+static bool is_table_ready(struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+
+    return !fleet_has_working_link(c) ||
+           (f->list.table_at != 0 &&
+            fleet_is_due(c, later(f->list.table_at + core_mesh_beat_ms(c), f->growing_until)));
+}
+
+/* Returns whether every ring has its successor, with a link that works. */
+bool fleet_review_successors(struct hs_core *c)
+{
+    bool are_linked = true;
+
+    for (uint32_t k = 0; k < RINGS; k++) {
+        struct successor *s = &c->fleet.rings[k];
+        bool has_failed = s->node != SELF && !is_usable(c, k, s->node);
+
+        if (has_failed || (s->is_due && is_table_ready(c)))
+            replace(c, k, has_failed);
+        bool is_linked = s->node != SELF && core_neighbour_of(c, s->node) != NULL;
+
+        s->misses = is_linked ? 0 : s->misses;
+        are_linked = are_linked && is_linked && !s->is_due;
+    }
+    return are_linked;
+}
+
+/* Most members that stay down never return, so they are dialled less and less often. */
+static bool is_worth_dialling(struct hs_core *c, uint16_t ix)
+{
+    enum member_state state = c->fleet.members[ix].state;
+    int64_t timeouts = (c->now.mono.ms - c->past[ix].absent_at) / c->conf.node_timeout_ms;
+
+    if (state == MEMBER_UNKNOWN || state == MEMBER_LEFT)
+        return false;
+    if (!fleet_has_working_link(c))
+        return true;
+    return has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
+           hs_prng_below(&c->prng, (uint32_t)sooner(later(timeouts, 0) + 1, HEAL_BACKOFF_MAX)) == 0;
+}
+
+/* Dials a few members that are down, which heals partitions. A healthy node tests its doubts. */
+static void heal(struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+
+    for (uint32_t k = fleet_has_working_link(c) ? HEAL_SAMPLES : ISOLATED_SAMPLES; k > 0; k--) {
+        uint16_t ix = c->members.nodes[hs_prng_below(&c->prng, c->members.n)];
+        if (is_worth_dialling(c, ix))
+            fleet_want(c, ix, TICK_MS);
+    }
+    for (uint32_t i = 0; i < f->suspects_n && !f->health.is_unhealthy; i++) {
+        if (fleet_is_doubted(c, f->suspects[i]) && f->members[f->suspects[i]].watch == 0) {
+            fleet_want(c, f->suspects[i], TICK_MS);
+            break;
+        }
+    }
+}
+
+static void rebalance(struct hs_core *c)
+{
+    struct fleet *f = &c->fleet;
+    bool is_calm =
+        c->members.n <= f->size_at_rebalance + f->size_at_rebalance / REBALANCE_GROWTH_PART;
+
+    f->rebalance_at = c->now.mono.ms + REBALANCE_MS / 2 + hs_prng_below(&c->prng, REBALANCE_MS);
+    f->size_at_rebalance = c->members.n;
+    f->rings[0].is_due = true; /* a member may no longer be shunned */
+    if (is_calm && !f->health.is_unhealthy)
+        f->rings[1 + hs_prng_below(&c->prng, RINGS - 1)].is_due = true;
+}
+
+void fleet_successors_beat(struct hs_core *c)
+{
+    struct fleet *f = &c->fleet;
+
+    if (f->list.table_at != 0 &&
+        c->members.n > f->size_at_beat + later(f->size_at_beat / GROWTH_PART, GROWTH_MIN))
+        f->growing_until = c->now.mono.ms + core_mesh_beat_ms(c) + TICK_MS;
+    f->size_at_beat = c->members.n;
+    if (c->now.mono.ms >= f->rebalance_at)
+        rebalance(c);
+    for (uint32_t k = 0; k < RINGS; k++) /* a young or small fleet has too few links otherwise */
+        if (f->rings[k].node == SELF || (c->members.n <= 2 * GROWTH_MIN && k != 0))
+            f->rings[k].is_due = true;
+    fleet_ask(c, f->rings[c->mesh.beats_n % RINGS].node);
+    heal(c);
+}

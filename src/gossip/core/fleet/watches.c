@@ -1,0 +1,307 @@
+/* watches.c - a fleet member's links: dials, heartbeats, missed replies and closing (rules 1, 2).
+ *
+ * A request is a dial or a heartbeat. hot.ping_sent is the time of the oldest unanswered request.
+ */
+#include "fleet/fleet_calls.h"
+
+enum {
+    SHUN_TIMEOUTS = 20, /* bounds the suspicions of a member that only this node cannot reach */
+    LINGER_BEATS = 2,   /* an unwanted link first delivers what it carries */
+    BACKOFF_STEPS_MAX = 5,
+};
+
+/* Returns NULL if the table is full. */
+struct watch *fleet_watch(struct hs_core *c, uint16_t ix)
+{
+    struct fleet *f = &c->fleet;
+    struct member *m = &f->members[ix];
+
+    if (m->watch == 0) {
+        if (f->watches_n == WATCHES_MAX) {
+            COUNT(c, pings_delayed);
+            return NULL;
+        }
+        f->watches[f->watches_n++] = (struct watch){.node = ix};
+        m->watch = (uint16_t)f->watches_n;
+        fleet_review_soon(c);
+    }
+    return &f->watches[m->watch - 1];
+}
+
+bool fleet_has_working_link(const struct hs_core *c)
+{
+    for (const struct watch *w = c->fleet.watches; w < c->fleet.watches + c->fleet.watches_n; w++)
+        if (!w->has_missed && core_neighbour_of(c, w->node) != NULL)
+            return true;
+    return false;
+}
+
+static void set_request(struct hs_core *c, struct watch *w, int64_t at)
+{
+    c->hot[w->node].ping_sent = at;
+    w->has_missed = false;
+    core_cache_sync(c, w->node);
+}
+
+void fleet_unwatch(struct hs_core *c, uint16_t ix)
+{
+    struct fleet *f = &c->fleet;
+    struct watch *w = fleet_watch_of(c, ix);
+
+    if (w == NULL)
+        return;
+    set_request(c, w, 0);
+    *w = f->watches[--f->watches_n];
+    f->members[w->node].watch = f->members[ix].watch;
+    f->members[ix].watch = 0;
+}
+
+/* Keeps a link to the member for at least `ms`, and dials the member if necessary. */
+struct watch *fleet_want(struct hs_core *c, uint16_t ix, int64_t ms)
+{
+    struct watch *w = fleet_watch(c, ix);
+
+    if (w != NULL)
+        w->wanted_until = later(w->wanted_until, c->now.mono.ms + ms);
+    return w;
+}
+
+void fleet_linger(struct hs_core *c, uint16_t ix)
+{
+    if (c->cold[ix].link_state == LINK_UP)
+        fleet_want(c, ix, LINGER_BEATS * core_mesh_beat_ms(c));
+}
+
+/* Sends a heartbeat to a neighbour, unless a request is pending. */
+void fleet_ask(struct hs_core *c, uint16_t ix)
+{
+    const struct neighbour *n = core_neighbour_of(c, ix);
+    struct watch *w = fleet_watch_of(c, ix);
+
+    if (n == NULL || w == NULL || c->hot[ix].ping_sent != 0 || w->closes_at != 0)
+        return;
+    set_request(c, w, c->now.mono.ms);
+    core_mesh_send(c, n->link, HS_MESH_ASK, HS_MESH_HDR_LEN);
+    c->fleet.review_at = sooner(c->fleet.review_at, c->now.mono.ms + core_mesh_timeout_ms(c));
+}
+
+/* Asks the peer of a new outbound link to become a neighbour. */
+void fleet_greet(struct hs_core *c, uint16_t ix)
+{
+    struct watch *w = fleet_watch(c, ix);
+    struct hs_link l = c->cold[ix].outbound;
+
+    if (w == NULL) {
+        core_close_outbound(c, ix, c->now.mono.ms);
+        return;
+    }
+    fleet_linger(c, ix);
+    if (c->hot[ix].ping_sent == 0)
+        set_request(c, w, c->now.mono.ms);
+    c->links[l.ix].was_greeted = true;
+    core_mesh_send(c, l, HS_MESH_ASK | HS_MESH_NEIGHBOUR, HS_MESH_HDR_LEN);
+    fleet_review_soon(c);
+}
+
+void core_fleet_answered(struct hs_core *c, uint16_t ix)
+{
+    struct watch *w = fleet_watch(c, ix);
+    int64_t ms = core_node_answered(c, ix);
+
+    if (ms >= 0 && ms <= core_mesh_beat_ms(c))
+        fleet_score(c, SCORE_ANSWERED);
+    c->fleet.members[ix].shunned_until = 0;
+    if (fleet_is_doubted(c, ix))
+        fleet_resolve_doubts(c, false);
+    if (w == NULL)
+        return;
+    w->has_missed = false;
+    w->refused_at = 0;
+}
+
+/* Handles the peer's request to close its link. Closing it here shows that no process has ended. */
+void core_fleet_closing(struct hs_core *c, uint16_t ix)
+{
+    struct watch *w = fleet_watch_of(c, ix);
+
+    if (w != NULL)
+        w->closes_at = c->now.mono.ms;
+    core_close_inbound(c, ix);
+}
+
+/* A link that ends without notice may mean a crash, so this node dials the member. */
+void core_fleet_link_lost(struct hs_core *c, uint16_t ix, bool was_neighbour)
+{
+    struct watch *w = fleet_watch_of(c, ix);
+
+    fleet_review_soon(c);
+    if (w == NULL || !was_neighbour)
+        return;
+    if (fleet_is_trusted(c, ix) || core_neighbour_of(c, ix) != NULL)
+        set_request(c, w, 0); /* the request may have been lost with the link */
+    if (fleet_is_trusted(c, ix) && core_neighbour_of(c, ix) == NULL && w->closes_at == 0)
+        fleet_want(c, ix, c->conf.node_timeout_ms);
+    w->closes_at = 0;
+}
+
+static void shun(struct hs_core *c, uint16_t ix)
+{
+    c->fleet.members[ix].shunned_until =
+        c->now.mono.ms + SHUN_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
+}
+
+/* Ends the current dial. A refusal, or another node at the address, shows that no process runs. */
+void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused)
+{
+    struct cold *n = &c->cold[ix];
+    struct watch *w = fleet_watch_of(c, ix);
+    int64_t dialled_at = n->reconnect_at;
+
+    n->dial_fails = (uint8_t)sooner(n->dial_fails + 1, BACKOFF_STEPS_MAX);
+    core_close_outbound(c, ix, 0);
+    n->reconnect_at = c->now.mono.ms + ((int64_t)TICK_MS / 2 << n->dial_fails);
+    core_cache_sync(c, ix);
+    is_refused = is_refused && c->conf.restart_timeout_ms != 0 && core_neighbour_of(c, ix) == NULL;
+    if (w != NULL)
+        w->refused_at = is_refused ? dialled_at : 0;
+    if (w == NULL || !is_refused)
+        return;
+    w->wanted_until = 0;
+    shun(c, ix);
+    if (c->fleet.health.is_unhealthy)
+        fleet_doubt(c, ix);
+    else
+        core_mesh_raise(c, ix, HS_MESH_GONE);
+}
+
+/* ---- the review ---- */
+
+/* Only a member that no other node suspects tells this node something about its own health. */
+static void miss(struct hs_core *c, struct watch *w, bool is_healthy)
+{
+    uint16_t ix = w->node;
+    bool has_link = core_neighbour_of(c, ix) != NULL;
+
+    w->has_missed = true;
+    if (!has_link)
+        shun(c, ix);
+    if (fleet_is_trusted(c, ix) || (fleet_is_doubted(c, ix) && has_link))
+        fleet_score(c, SCORE_MISSED);
+    if (fleet_is_doubted(c, ix)) {
+        if (is_healthy && fleet_has_working_link(c))
+            fleet_resolve_doubts(c, true);
+    } else if (fleet_is_trusted(c, ix) && is_healthy) {
+        COUNT(c, mesh_suspicions);
+        core_mesh_raise(c, ix, HS_MESH_SUSPECT);
+    } else {
+        fleet_doubt(c, ix);
+    }
+}
+
+/* A host that has accepted a connection is reachable, but its TLS handshake may need CPU time. */
+static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
+{
+    uint16_t ix = w->node;
+    const struct cold *n = &c->cold[ix];
+    const struct neighbour *neighbour = core_neighbour_of(c, ix);
+    int64_t since = c->hot[ix].ping_sent, extra_ms = 0;
+
+    if (neighbour != NULL)
+        since = later(since, n->data_received[c->links[neighbour->link.ix].outbound]);
+    else if (is_bus_secure(c) && n->link_state >= LINK_SECURING && n->dial_fails == 0)
+        extra_ms = TLS_HANDSHAKE_MS;
+    int64_t guard = core_stall_guard_until(c, ix, since);
+
+    if (!w->has_missed && fleet_is_due(c, later(since + core_mesh_timeout_ms(c) + extra_ms, guard)))
+        miss(c, w, is_healthy);
+    /* TCP's backoff would keep the link silent long after the path has recovered. */
+    since = later(since, neighbour == NULL ? n->link_up_at : 0);
+    if ((neighbour == NULL && n->link_state != LINK_UP) || !w->has_missed ||
+        !fleet_is_due(c, later(since + c->conf.node_timeout_ms + core_fleet_margin_ms(c), guard)))
+        return;
+    COUNT(c, links_reset);
+    core_close_outbound(c, ix, c->now.mono.ms);
+    if (neighbour != NULL)
+        core_close_inbound(c, ix);
+}
+
+/* Version 1.4 and nodes outside a fleet expect a connection from some member. */
+static bool needs_dial(const struct hs_core *c, uint16_t ix)
+{
+    const struct neighbour *n = core_neighbour_of(c, ix);
+
+    return n == NULL || (fleet_is_successor(c, ix) && !c->links[n->link.ix].is_fleet_link);
+}
+
+static void dial(struct hs_core *c, struct watch *w)
+{
+    const struct cold *n = &c->cold[w->node];
+    bool has_link = core_neighbour_of(c, w->node) != NULL;
+
+    if (!has_link && c->hot[w->node].ping_sent == 0) {
+        /* A new inbound link becomes a neighbour's link with its next frame. */
+        if (n->has_inbound && !fleet_is_due(c, n->inbound_at + core_mesh_beat_ms(c)))
+            return;
+        set_request(c, w, c->now.mono.ms);
+    }
+    if (fleet_is_due(c, n->reconnect_at) && !has_flag(c, w->node, HS_NODE_NOADDR))
+        core_dial(c, w->node);
+}
+
+/* A link to a member that is down stays while it works, because it may be healing a partition. */
+static void close_unwanted(struct hs_core *c, struct watch *w, bool has_successors)
+{
+    uint16_t ix = w->node;
+    bool has_left = c->fleet.members[ix].state == MEMBER_LEFT;
+
+    if (w->closes_at != 0) {
+        if (fleet_is_due(c, w->closes_at))
+            core_close_outbound(c, ix, c->now.mono.ms);
+    } else if (!has_left && !fleet_is_trusted(c, ix)) {
+        fleet_linger(c, ix);
+    } else if (!has_left && has_successors && c->hot[ix].ping_sent == 0) {
+        w->closes_at = c->now.mono.ms + core_mesh_beat_ms(c);
+        core_mesh_send(c, c->cold[ix].outbound, HS_MESH_CLOSING, HS_MESH_HDR_LEN);
+    }
+}
+
+/* All misses of one review are judged by the health before it, as they have happened together. */
+void fleet_review_watches(struct hs_core *c, bool has_successors)
+{
+    struct fleet *f = &c->fleet;
+    bool is_healthy = !f->health.is_unhealthy;
+
+    for (uint32_t i = f->watches_n; i-- > 0;) {
+        struct watch *w = &f->watches[i];
+        uint16_t ix = w->node;
+        const struct cold *n = &c->cold[ix];
+        bool is_wanted = fleet_is_successor(c, ix) || c->now.mono.ms < w->wanted_until;
+
+        if (f->members[ix].state == MEMBER_UNKNOWN) {
+            fleet_unwatch(c, ix);
+            continue;
+        }
+        if (is_wanted && n->link_state == LINK_NONE && needs_dial(c, ix))
+            dial(c, w);
+        if (c->hot[ix].ping_sent != 0)
+            review_request(c, w, is_healthy);
+        if (n->link_state == LINK_UP && (!is_wanted || w->closes_at != 0))
+            close_unwanted(c, w, has_successors);
+        else if (!is_wanted && n->link_state == LINK_NONE && core_neighbour_of(c, ix) == NULL)
+            fleet_unwatch(c, ix);
+    }
+}
+
+/* A link that has been silent for RINGS beats has missed its dialler's heartbeat. */
+void fleet_ask_neighbours(struct hs_core *c, bool asks_all)
+{
+    int64_t silent_since = c->now.mono.ms - RINGS * core_mesh_beat_ms(c) - TICK_MS;
+
+    if (asks_all)
+        c->fleet.asked_all_at = c->now.mono.ms;
+    for (uint32_t i = 0; i < c->fleet.watches_n; i++) {
+        uint16_t ix = c->fleet.watches[i].node;
+        if (asks_all || last_data_received(c, ix) <= silent_since)
+            fleet_ask(c, ix);
+    }
+}

@@ -1,0 +1,116 @@
+/* overlay.h - the overlay: records, neighbours, the spreading of news, and the broadcast trees. */
+#ifndef HEARSAY_CORE_OVERLAY_H
+#define HEARSAY_CORE_OVERLAY_H
+
+#include "overlay/tree/tree_calls.h"
+#include "table/table.h"
+
+enum { MESH_FRAME_MAX = 32 * 1024 }; /* a frame holds fewer status items than NOTES_MAX */
+
+static inline bool has_direct_members(const struct hs_core *c)
+{
+    return !c->mesh.is_sparse || c->mesh.overlay_n + 1 < c->members.n;
+}
+
+static inline bool is_record_version(uint64_t version)
+{
+    return version != 0 && version % 2 == 0;
+}
+
+static inline enum hs_wire_mesh core_mesh_mark(const struct hs_core *c)
+{
+    if (c->mesh.is_sparse)
+        return HS_MESH_SPARSE;
+    return core_mesh_is_enabled(c) ? HS_MESH_CAPABLE : HS_MESH_NONE;
+}
+
+static inline bool core_mesh_is_alive(const struct hs_core *c, uint16_t ix)
+{
+    return c->mesh.entries[ix].status == HS_MESH_ALIVE &&
+           !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
+}
+
+/* The hash of the local member list, as a mesh frame carries it. */
+static inline uint64_t core_mesh_members(const struct hs_core *c)
+{
+    return c->members.hash & ~(uint64_t)HS_MESH_FLAGS;
+}
+
+/* The keys are hashes already, so each odd factor puts them into an unrelated order. */
+static inline uint64_t core_ring_distance(uint64_t from_key, uint64_t to_key, uint32_t ring)
+{
+    static const uint64_t factors[RINGS] = {0x9e3779b97f4a7c15, 0xd6e8feb86659fd93,
+                                            0xbf58476d1ce4e5b9};
+
+    return (to_key - from_key) * factors[ring];
+}
+
+/* blacklist.c */
+void core_blacklist_add(struct hs_core *c, const void *id, int64_t ttl_ms);
+bool core_blacklisted(struct hs_core *c, const void *id);
+bool core_blacklist_outlives(struct hs_core *c, const void *id, uint64_t version);
+
+/* member_services.c */
+const struct member_services *core_services_of(const struct hs_core *c, uint32_t ix);
+/* Returns whether anything has changed. */
+bool core_services_set_own(struct hs_core *c, const char *text, bool is_drained);
+uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst);
+void core_services_read(struct hs_core *c, uint16_t ix, const char *p, uint32_t n);
+
+/* member_tags.c */
+const char *core_tags_of(const struct hs_core *c, uint32_t ix);
+uint32_t core_tags_size(const struct hs_core *c, uint32_t ix); /* with the NUL */
+uint32_t core_tags_stamp(const struct hs_core *c, uint32_t ix);
+void core_tags_store(struct hs_core *c, uint16_t ix, const char *text, uint32_t stamp);
+void core_tags_restamp(struct hs_core *c);
+void core_tags_set_own(struct hs_core *c, const char *text);
+void core_tags_reserve(struct hs_core *c, uint16_t ix);
+
+/* mesh_entries.c */
+uint64_t core_entry_hash(const struct entry *e);
+void core_entry_add(struct hs_core *c, uint16_t ix);
+void core_entry_remove(struct hs_core *c, uint16_t ix);
+void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_mesh_status status);
+size_t core_arena_size(const struct hs_core_opts *opts);
+bool core_entry_store(struct hs_core *c, uint16_t ix, const uint8_t *record, uint32_t len);
+const uint8_t *core_entry_record(const struct hs_core *c, uint16_t ix);
+
+/* mesh_neighbours.c */
+uint32_t core_owed_stride(const struct hs_core_opts *opts);
+uint8_t *core_owed_of(const struct hs_core *c, const struct neighbour *n);
+struct neighbour *core_neighbour_of(const struct hs_core *c, uint16_t ix);
+void core_owe(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what);
+void core_owe_no_more(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what);
+void core_owe_all(struct hs_core *c, uint16_t ix, uint32_t what);
+void core_hurry(struct hs_core *c, struct neighbour *n);
+void core_hurry_all(struct hs_core *c);
+void core_owe_bans(struct hs_core *c);
+void core_mesh_accept(struct hs_core *c, struct hs_link l);
+void core_mesh_relink(struct hs_core *c, uint16_t ix);
+
+/* mesh_send.c */
+uint8_t *core_mesh_frame(struct hs_core *c);
+void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_t len);
+uint32_t core_mesh_put_member(const struct hs_core *c, uint16_t ix, uint8_t *dst);
+void core_mesh_flush(struct hs_core *c);
+
+/* mesh_status.c */
+void core_entry_set_overlay(struct hs_core *c, uint16_t ix, bool is_on);
+void core_entry_set_stub(struct hs_core *c, uint16_t ix, uint64_t version);
+void core_mesh_raise(struct hs_core *c, uint16_t ix, enum hs_mesh_status status);
+void core_entry_doubt(struct hs_core *c, uint16_t ix);
+void core_overlay_stop(struct hs_core *c);
+
+/* mesh_time.c */
+int64_t core_mesh_beat_ms(const struct hs_core *c);
+int64_t core_mesh_timeout_ms(const struct hs_core *c);
+int64_t core_mesh_batch_ms(const struct hs_core *c);
+int64_t core_stall_guard_until(const struct hs_core *c, uint16_t ix, int64_t since);
+void core_mesh_flushed(struct hs_core *c, bool is_routine);
+void core_mesh_review_soon(struct hs_core *c);
+int64_t core_mesh_flush_at(const struct hs_core *c);
+
+/* own_record.c */
+bool core_record_publish(struct hs_core *c, uint64_t ask_epoch, bool is_forced);
+
+#endif

@@ -1,0 +1,41 @@
+/* link_up.c - registers a new inbound or outbound connection. */
+#include "table/table.h"
+
+static uint8_t intern_local_ip(struct hs_core *c, const char *ip)
+{
+    for (uint32_t i = 0; i < c->local_ips_n; i++)
+        if (memcmp(c->local_ips[i], ip, HS_IP_LEN) == 0)
+            return (uint8_t)i;
+    if (c->local_ips_n == LOCAL_IPS_MAX)
+        return 0; /* the table is full, so this link cannot set this node's address */
+    memcpy(c->local_ips[c->local_ips_n], ip, HS_IP_LEN);
+    return (uint8_t)c->local_ips_n++;
+}
+
+/* Whether the outcome belongs to the node's current connection attempt. */
+bool core_dial_is_current(const struct hs_core *c, struct hs_dial d)
+{
+    HS_ASSERT(d.node < c->opts.nodes_max);
+    return c->cold[d.node].dial_gen == d.gen && is_dialling(c, d.node);
+}
+
+/* Returns whether the link is the result of a current connection attempt. */
+bool core_link_up(struct hs_core *c, struct hs_link l, const struct hs_link_up *up)
+{
+    HS_ASSERT(l.ix < c->opts.links_max);
+    struct link *link = &c->links[l.ix];
+
+    HS_ASSERT(!link->up);
+    *link = (struct link){.gen = l.gen,
+                          .node = NIL16,
+                          .up = true,
+                          .is_admitted = c->conf.cluster_name == 0,
+                          .outbound = up->outbound,
+                          .local = intern_local_ip(c, up->local_ip)};
+    memcpy(link->peer_ip, up->peer_ip, HS_IP_LEN);
+    if (!up->outbound || core_dial_is_current(c, up->dial))
+        return up->outbound;
+    COUNT(c, stale_links);
+    core_close(c, l); /* the node is gone, or was given another address */
+    return false;
+}
