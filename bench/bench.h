@@ -120,6 +120,7 @@ enum count {
     N_UNSENT,     /* requests that were due, and that the tool could not send */
     N_CHANGES,    /* of a fleet; joins in join mode */
     N_ACCUSED,    /* living members of a fleet that the target has suspected */
+    N_REFERRED,   /* joiners that the target has sent to another member */
     N_RETRIES,    /* of joins */
     N_CPU_NS,     /* of the worker's thread */
     COUNTS,

@@ -20,8 +20,8 @@ enum {
 enum link_role {
     LINK_ACCEPTED, /* the target has dialled the member */
     LINK_RELAY,    /* a predecessor of the target on a ring */
-    LINK_PROBE,    /* a joiner asks the seed who it is */
-    LINK_MEET,     /* a joiner introduces itself */
+    LINK_PROBE,    /* a joiner asks a seed of version 1.4 who it is */
+    LINK_JOIN,     /* a joiner introduces itself */
 };
 
 struct bytes {
@@ -50,7 +50,7 @@ struct joiner {
     enum joiner_state state;
     struct link *link; /* the one that it has dialled, or NULL */
     int64_t began_ns, retry_ns;
-    uint32_t missing_n; /* records that it needs for a complete list */
+    uint32_t missing_n; /* records that it needs from a seed of version 1.4 */
 };
 
 struct query {
@@ -74,7 +74,8 @@ struct fleet {
     LIST_HEAD(, link) links;
     struct link *relays[RELAYS];
     uint32_t relay_places[RELAYS], relays_n;
-    uint64_t target_hash; /* in its last frame */
+    bool admits_by_record; /* the target is newer than version 1.4, and needs no MEET */
+    uint64_t target_hash;  /* in its last frame */
     int64_t beat_ns, beat_gap_ns, summary_ns, flush_ns;
     uint64_t beats_n;
     struct histogram heartbeats;
@@ -115,9 +116,12 @@ void links_flush(struct fleet *f);
 
 /* ---- frames.c ---- */
 
+/* The link for news of the member at `place`, or NULL if there is none. */
+struct link *relay_for(const struct fleet *f, uint32_t place);
 void send_header(struct fleet *f, struct link *l, uint16_t type);
 void send_heartbeat(struct fleet *f, struct link *l, uint64_t flags);
 void send_entry(struct fleet *f, struct link *l, uint32_t place, bool has_record);
+void send_verdict(struct fleet *f, struct link *l, uint32_t place);
 void send_summary(struct fleet *f, struct link *l, const uint32_t buckets[HS_MESH_BUCKETS]);
 /* Continues the answers to summaries, at the pace of a real neighbour. */
 void send_owed(struct fleet *f);
@@ -125,10 +129,11 @@ void send_owed(struct fleet *f);
 /* ---- joiners.c ---- */
 
 void joiners_tick(struct fleet *f);
-void joiner_heard_pong(struct fleet *f, struct link *l);
-/* The target has made the joiner its neighbour on this link. */
+void joiner_heard_pong(struct fleet *f, struct link *l, const struct hs_view *v);
+/* The joiner and the target have become neighbours on this link. */
 void joiner_greeted(struct fleet *f, struct link *l);
 void joiner_heard_record(struct fleet *f, uint32_t place);
+void joiner_heard_table_end(struct fleet *f, uint32_t place);
 
 /* ---- neighbours.c ---- */
 

@@ -10,6 +10,22 @@ enum { /* the limits of a real neighbour's flush */
        FRAME_FILL = 48 << 10,
 };
 
+/* One member's changes take one link, so they keep their order. While the target joins, its seed
+ * stands in for the relays. */
+struct link *relay_for(const struct fleet *f, uint32_t place)
+{
+    for (uint32_t k = 0; k < RELAYS; k++) {
+        struct link *l = f->relays[(place + k) % RELAYS];
+        if (l != NULL && l->is_neighbour)
+            return l;
+    }
+    struct link *oldest = NULL;
+    for (struct link *l = LIST_FIRST(&f->links); l != NULL; l = LIST_NEXT(l, all))
+        if (l->is_neighbour && !l->is_closed && f->roster.members[l->place].fate == FATE_ALIVE)
+            oldest = l;
+    return oldest;
+}
+
 void send_header(struct fleet *f, struct link *l, uint16_t type)
 {
     uint8_t *p = link_room(f, l, HS_HDR_LEN);
@@ -19,6 +35,8 @@ void send_header(struct fleet *f, struct link *l, uint16_t type)
     roster_put_header(&f->roster, l->place, type, p);
     if (l->role == LINK_PROBE)
         memset(p + HS_OFF_SENDER, '0', HS_ID_LEN);
+    if (l->role == LINK_JOIN && type == HS_MSG_PING)
+        p[HS_OFF_FLEET] |= HS_FLEET_REFERRAL;
     link_send(f, l, HS_HDR_LEN);
 }
 
@@ -52,6 +70,18 @@ void send_entry(struct fleet *f, struct link *l, uint32_t place, bool has_record
     finish_mesh(f, l, p, 0, HS_MESH_HDR_LEN + len);
 }
 
+void send_verdict(struct fleet *f, struct link *l, uint32_t place)
+{
+    uint8_t *p = link_room(f, l, HS_MESH_HDR_LEN + ROSTER_ITEMS_MAX);
+
+    if (p == NULL)
+        return;
+    uint32_t len = HS_MESH_HDR_LEN + roster_put_reports(&f->roster, place, p + HS_MESH_HDR_LEN);
+    len += roster_put_items(&f->roster, place, false, f->now_ns, p + len);
+    f->counts[N_TX_ENTRIES]++;
+    finish_mesh(f, l, p, 0, len);
+}
+
 void send_summary(struct fleet *f, struct link *l, const uint32_t buckets[HS_MESH_BUCKETS])
 {
     uint8_t data[HS_MESH_BUCKETS * 4], *p = link_room(f, l, HS_MESH_HDR_LEN + HS_ITEM_MAX);
@@ -83,8 +113,7 @@ static void send_owed_frame(struct fleet *f, struct link *l)
     if (l->owed_place == r->places_n)
         l->owed_place = HS_NIL;
     f->counts[N_TX_ENTRIES] += n;
-    if (n > 0)
-        finish_mesh(f, l, p, 0, len);
+    finish_mesh(f, l, p, l->owed_place == HS_NIL ? HS_MESH_TABLE_END : 0, len);
 }
 
 void send_owed(struct fleet *f)

@@ -2,8 +2,10 @@
  *
  *     WAITING -> PROBING -> MEETING -> JOINED
  *
- * A joiner has joined when it has received as many records as the fleet had at its start. It then
- * closes its link, as a real member moves on to its ring neighbours.
+ * A joiner has joined when it has the target's table, and then closes its link, as a real member
+ * moves on to its ring neighbours. A joiner that the target refers elsewhere has joined at once,
+ * and a relay brings its record. Only a seed of version 1.4 is probed first. Such a seed does not
+ * mark the end of its table, so the joiner counts as many records as the fleet had at its start.
  */
 #include "fleet.h"
 
@@ -13,6 +15,11 @@ enum {
     SCAN_MS = 100,
 };
 
+static enum joiner_state first_state(const struct fleet *f)
+{
+    return f->admits_by_record ? JOINER_MEETING : JOINER_PROBING;
+}
+
 static void dial(struct fleet *f, uint32_t place, enum joiner_state state)
 {
     struct joiner *j = &f->joiners[place];
@@ -21,9 +28,9 @@ static void dial(struct fleet *f, uint32_t place, enum joiner_state state)
         link_close(f, j->link);
     j->state = state;
     j->retry_ns = f->now_ns + RETRY_MS * NS_PER_MS;
-    j->link = link_dial(f, place, state == JOINER_PROBING ? LINK_PROBE : LINK_MEET);
+    j->link = link_dial(f, place, state == JOINER_PROBING ? LINK_PROBE : LINK_JOIN);
     if (j->link != NULL)
-        send_header(f, j->link, state == JOINER_PROBING ? HS_MSG_PING : HS_MSG_MEET);
+        send_header(f, j->link, state == first_state(f) ? HS_MSG_PING : HS_MSG_MEET);
 }
 
 static void retry_due(struct fleet *f)
@@ -38,7 +45,7 @@ static void retry_due(struct fleet *f)
             j->retry_ns = soon_ns;
         if (f->now_ns >= j->retry_ns) {
             f->counts[N_RETRIES]++;
-            dial(f, place, JOINER_PROBING);
+            dial(f, place, first_state(f));
         }
     }
 }
@@ -49,20 +56,27 @@ void joiners_tick(struct fleet *f)
         uint32_t place = f->joiners_begun++;
         roster_start(&f->roster, place);
         f->joiners[place] = (struct joiner){.began_ns = f->now_ns, .missing_n = f->joined_n + 1};
-        dial(f, place, JOINER_PROBING);
+        dial(f, place, first_state(f));
     }
     if (f->now_ns >= f->retry_ns)
         retry_due(f);
 }
 
-void joiner_heard_pong(struct fleet *f, struct link *l)
+static void finish(struct fleet *f, struct joiner *j)
 {
-    if (l->role == LINK_PROBE) {
-        dial(f, l->place, JOINER_MEETING);
-    } else if (!l->is_neighbour) {
-        l->is_neighbour = true;
-        send_heartbeat(f, l, HS_MESH_ASK);
-    }
+    j->state = JOINER_JOINED;
+    f->joined_n++;
+    f->counts[N_CHANGES]++;
+    histogram_record(&f->joins, (uint64_t)(f->now_ns - j->began_ns));
+    if (j->link != NULL)
+        link_close(f, j->link);
+}
+
+static void announce(struct fleet *f, struct link *l, uint32_t place)
+{
+    if (f->roster.members[place].entry.key == 0)
+        roster_renew(&f->roster, place);
+    send_entry(f, l, place, true);
 }
 
 void joiner_greeted(struct fleet *f, struct link *l)
@@ -71,22 +85,41 @@ void joiner_greeted(struct fleet *f, struct link *l)
 
     if (f->joiners[l->place].state != JOINER_MEETING)
         return;
-    if (f->roster.members[l->place].entry.key == 0)
-        roster_renew(&f->roster, l->place);
-    send_entry(f, l, l->place, true);
+    announce(f, l, l->place);
     send_summary(f, l, empty);
+}
+
+void joiner_heard_pong(struct fleet *f, struct link *l, const struct hs_view *v)
+{
+    if (l->role == LINK_PROBE) {
+        dial(f, l->place, JOINER_MEETING);
+    } else if (f->admits_by_record && v->gossip_n > 0) {
+        f->counts[N_REFERRED]++;
+        if (f->relays[0] == NULL) { /* the joiner tries again */
+            link_close(f, l);
+            return;
+        }
+        announce(f, f->relays[0], l->place);
+        finish(f, &f->joiners[l->place]);
+    } else if (!l->is_neighbour) {
+        l->is_neighbour = true;
+        if (f->admits_by_record)
+            joiner_greeted(f, l);
+        send_heartbeat(f, l, HS_MESH_ASK);
+    }
 }
 
 void joiner_heard_record(struct fleet *f, uint32_t place)
 {
     struct joiner *j = &f->joiners[place];
 
-    if (j->state != JOINER_MEETING || f->roster.members[place].entry.key == 0 || --j->missing_n > 0)
-        return;
-    j->state = JOINER_JOINED;
-    f->joined_n++;
-    f->counts[N_CHANGES]++;
-    histogram_record(&f->joins, (uint64_t)(f->now_ns - j->began_ns));
-    if (j->link != NULL)
-        link_close(f, j->link);
+    if (!f->admits_by_record && j->state == JOINER_MEETING &&
+        f->roster.members[place].entry.key != 0 && --j->missing_n == 0)
+        finish(f, j);
+}
+
+void joiner_heard_table_end(struct fleet *f, uint32_t place)
+{
+    if (f->joiners[place].state == JOINER_MEETING)
+        finish(f, &f->joiners[place]);
 }

@@ -8,6 +8,8 @@ bool judge_init(struct judge *j, const struct roster *r)
     j->roster = r;
     j->expected = calloc(r->places_n, sizeof(*j->expected));
     j->queue = calloc(r->places_n, sizeof(*j->queue));
+    for (uint32_t place = 0; j->expected != NULL && place < r->places_n; place++)
+        j->expected[place].since_ns = INT64_MAX;
     return j->expected != NULL && j->queue != NULL;
 }
 

@@ -38,7 +38,8 @@ struct verdict {
     uint32_t wrong_place; /* a member that the answer has wrong, or HS_NIL */
 };
 
-/* False: out of memory. Call judge_fini() in either case. */
+/* No member is judged before its first change or judge_settle().
+ * False: out of memory. Call judge_fini() in either case. */
 bool judge_init(struct judge *j, const struct roster *r);
 void judge_fini(struct judge *j);
 void judge_change(struct judge *j, const struct change *c, bool is_timed);

@@ -9,31 +9,17 @@
 
 enum { SUMMARY_GAP_MS = 4000 }; /* as between a real member's summaries while changes keep coming */
 
-/* One member's changes take one link, so they keep their order. While the target joins, its seed
- * stands in for the relays. NULL if there is no such link. */
-static struct link *relay_for(const struct fleet *f, uint32_t place)
-{
-    for (uint32_t k = 0; k < RELAYS; k++) {
-        struct link *l = f->relays[(place + k) % RELAYS];
-        if (l != NULL && l->is_neighbour)
-            return l;
-    }
-    struct link *oldest = NULL;
-    for (struct link *l = LIST_FIRST(&f->links); l != NULL; l = LIST_NEXT(l, all))
-        if (l->is_neighbour && !l->is_closed && f->roster.members[l->place].fate == FATE_ALIVE)
-            oldest = l;
-    return oldest;
-}
-
 void neighbours_tell(struct fleet *f, const struct change *c)
 {
     struct link *relay = relay_for(f, c->place);
-    bool is_status = c->kind == CHANGE_CRASH || c->kind == CHANGE_LOSS || c->kind == CHANGE_VERDICT;
+    bool is_status = c->kind == CHANGE_CRASH || c->kind == CHANGE_LOSS;
 
-    if (relay != NULL)
-        send_entry(f, relay, c->place, !is_status);
-    else
+    if (relay == NULL)
         f->counts[N_UNSENT]++;
+    else if (c->kind == CHANGE_VERDICT)
+        send_verdict(f, relay, c->place);
+    else
+        send_entry(f, relay, c->place, !is_status);
     if (c->kind != CHANGE_LEAVE && c->kind != CHANGE_CRASH)
         return;
     for (struct link *l = LIST_FIRST(&f->links); l != NULL; l = LIST_NEXT(l, all))
@@ -134,14 +120,18 @@ static void read_mesh(struct fleet *f, struct link *l, const struct hs_view *v)
 
     f->target_hash = hs_get64(v->frame + HS_OFF_MESH_HASH);
     l->is_neighbour = l->is_neighbour || is_greeting;
-    if ((flags & (HS_MESH_ASK | HS_MESH_REPLY)) != 0)
-        read_heartbeat(f, l, flags);
     if (is_greeting && f->joiners != NULL && f->joiners[l->place].state != JOINER_JOINED)
         joiner_greeted(f, l);
     else if (is_greeting)
         send_entry(f, l, l->place, true);
+    if ((flags & (HS_MESH_ASK | HS_MESH_REPLY)) != 0)
+        read_heartbeat(f, l, flags);
     for (uint32_t off = HS_MESH_HDR_LEN; !l->is_closed && hs_wire_item_next(v, &off, &item);)
         read_item(f, l, &item);
+    if (f->joiners != NULL && (flags & HS_MESH_TABLE_END) != 0)
+        joiner_heard_table_end(f, l->place);
+    if ((flags & HS_MESH_CLOSING) != 0)
+        link_close(f, l);
 }
 
 static void read_header(struct fleet *f, struct link *l, const struct hs_view *v)
@@ -151,11 +141,14 @@ static void read_header(struct fleet *f, struct link *l, const struct hs_view *v
         fleet_fault(f, "the node %.40s, which is not the target, has connected",
                     (const char *)v->frame + HS_OFF_SENDER);
         link_close(f, l);
-    } else if (v->type != HS_MSG_PONG) {
+        return;
+    }
+    f->admits_by_record = f->admits_by_record || (v->frame[HS_OFF_FLEET] & HS_FLEET_MEMBER) != 0;
+    if (v->type != HS_MSG_PONG) {
         f->counts[N_PINGED]++;
         send_header(f, l, HS_MSG_PONG);
-    } else if (l->role == LINK_PROBE || l->role == LINK_MEET) {
-        joiner_heard_pong(f, l);
+    } else if (l->role == LINK_PROBE || l->role == LINK_JOIN) {
+        joiner_heard_pong(f, l, v);
     } else if (l->role == LINK_RELAY && !l->is_neighbour) {
         l->is_neighbour = true;
         send_heartbeat(f, l, HS_MESH_ASK);

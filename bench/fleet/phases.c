@@ -200,18 +200,36 @@ static void crash_many(struct fleet *f)
     f->beat_ns = f->now_ns;
 }
 
+/* Answers can lag behind the target's entries. Once they show one further change, they have all
+ * earlier changes too. */
+static int start_queries(struct fleet *f)
+{
+    struct change c = {CHANGE_CHECK, f->relay_places[0], f->now_ns};
+    struct member *m = &f->roster.members[c.place];
+    int64_t limit_ns = f->now_ns + f->o->loss_ms * NS_PER_MS / 2;
+
+    m->is_failing = !m->is_failing;
+    roster_renew(&f->roster, c.place);
+    judge_change(&f->judge, &c, false);
+    neighbours_tell(f, &c);
+    f->queries_began_ns = f->now_ns;
+    while (f->judge.awaited_n > 0 && !is_interrupted) {
+        if (f->dns_fd >= 0 && f->counts[N_REPLY_BYTES] == 0 && f->now_ns > limit_ns)
+            return refuse("the target's DNS does not answer. Check dns-bind, or use --queries 0.");
+        loop_once(f, INT64_MAX);
+    }
+    judge_settle(&f->judge, f->now_ns);
+    return is_interrupted ? 2 : 0;
+}
+
 /* What the target spends on queries and heartbeats alone. */
 static int measure_rest(struct fleet *f)
 {
     struct result rest = {.is_from_info = f->result->is_from_info};
     struct meter m;
 
-    if (f->o->queries > 0 && f->o->services > 0)
-        f->queries_began_ns = f->now_ns;
-    if (!pass_time(f, "settling, s", REST_MS / 2)) /* the first query may build an index */
+    if (f->o->queries > 0 && f->o->services > 0 && start_queries(f) != 0)
         return 2;
-    if (f->dns_fd >= 0 && f->queries_began_ns != 0 && f->counts[N_REPLY_BYTES] == 0)
-        return refuse("the target's DNS does not answer. Check dns-bind, or use --queries 0.");
     meter_start(f, &m);
     if (!pass_time(f, "no changes, s", f->o->duration_ms / 2))
         return 2;

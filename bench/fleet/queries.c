@@ -59,11 +59,13 @@ static bool take_answer(struct fleet *f, const struct query *q, uint32_t slots)
     if (f->is_measuring)
         histogram_record(&f->replies, (uint64_t)(now_ns - q->planned_ns));
     if (v.wrong_place != HS_NIL) {
+        static const char *const fates[] = {"reaped", "alive", "gone", "crashed", "lost"};
+        const struct member *m = &f->roster.members[v.wrong_place];
         bool is_passing = roster_is_passing(&f->roster, q->service, v.wrong_place);
         roster_service_name(q->service, name);
-        fleet_fault(f, "the answer for %s %s the member %.12s, whose instance is %s", name,
-                    is_passing ? "lacks" : "has", f->roster.members[v.wrong_place].id.hex,
-                    is_passing ? "passing" : "not passing");
+        fleet_fault(f, "the answer for %s %s the member %.12s, which is %s%s", name,
+                    is_passing ? "lacks" : "has", m->id.hex, fates[m->fate],
+                    m->fate == FATE_ALIVE && !is_passing ? " with a failing check" : "");
     }
     return v.shown_n > 0;
 }

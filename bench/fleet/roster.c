@@ -11,6 +11,7 @@ enum {
     PLACE_LEN = 4, /* an ID ends with its member's place in hexadecimal, and the mark */
     PLACE_OFF = HS_ID_LEN - PEER_ID_MARK_LEN - PLACE_LEN,
     ZONES = 3,
+    REPORTS = 2, /* the third observer sends the verdict instead of its report */
 };
 
 bool roster_init(struct roster *r, uint64_t seed)
@@ -186,6 +187,7 @@ void roster_put_header(const struct roster *r, uint32_t place, uint16_t type, ui
                                        .flags = HS_NODE_MYSELF | HS_NODE_MASTER | HS_NODE_LIGHT,
                                        .state = 1});
     dst[HS_OFF_ABILITIES] |= HS_ABLE_SLOTLESS | (type == HS_MSG_MEET ? HS_NAMED_AUTOMATIC : 0);
+    dst[HS_OFF_FLEET] = HS_FLEET_MEMBER;
     dst[HS_OFF_MESH] = HS_MESH_SPARSE;
     hs_put32(dst + HS_OFF_CLUSTER_NAME, r->cluster_name);
     hs_put32(dst + HS_OFF_PROCESS, m->process);
@@ -235,6 +237,26 @@ static uint32_t put_record(const struct roster *r, uint32_t place, uint8_t *dst)
                            .data = record,
                            .data_len = hs_wire_record_pack(record, pong, &(struct hs_record){0})};
     memcpy(item.ip, m->ip, HS_IP_LEN);
+    return hs_wire_put_item(dst, &item);
+}
+
+uint32_t roster_put_reports(const struct roster *r, uint32_t place, uint8_t *dst)
+{
+    const struct member *m = &r->members[place];
+    uint8_t ids[REPORTS * HS_ID_LEN];
+    struct hs_item item = {.type = HS_ITEM_TALLY,
+                           .id = (const uint8_t *)m->id.hex,
+                           .number = m->entry.version,
+                           .small = HS_TALLY_IDS,
+                           .data = ids};
+
+    for (uint32_t k = 1; k < r->places_n && item.data_len < sizeof(ids); k++) {
+        const struct member *observer = &r->members[(place + k) % r->places_n];
+        if (observer->fate != FATE_ALIVE)
+            continue;
+        memcpy(ids + item.data_len, observer->id.hex, HS_ID_LEN);
+        item.data_len += HS_ID_LEN;
+    }
     return hs_wire_put_item(dst, &item);
 }
 

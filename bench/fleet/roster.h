@@ -95,6 +95,8 @@ void roster_tags(const struct roster *r, uint32_t place, char tags[HS_TAGS_SIZE]
 /* Writes the member's PING, PONG or MEET of HS_HDR_LEN bytes. */
 void roster_put_header(const struct roster *r, uint32_t place, uint16_t type, uint8_t *dst);
 enum { ROSTER_ITEMS_MAX = 2048 }; /* the record and the status of one member */
+/* Writes the failure reports that precede the verdict on the member. Returns the length. */
+uint32_t roster_put_reports(const struct roster *r, uint32_t place, uint8_t *dst);
 /* Writes the member's record if wanted, and its status unless it is alive. Returns the length. */
 uint32_t roster_put_items(const struct roster *r, uint32_t place, bool has_record, int64_t now_ns,
                           uint8_t *dst);

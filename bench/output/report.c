@@ -193,10 +193,12 @@ static void text_rush(FILE *f, const struct options *o, const struct result *r)
 {
     double joins = (double)r->counts[N_CHANGES];
 
-    report_latency(f, "start to list", r);
+    report_latency(f, "time to join", r);
     fprintf(f, "per joiner     %.1f connections, %.1f kB from the target, %.0f us of target CPU\n",
             (double)r->counts[N_ACCEPTED] / joins, (double)r->counts[N_RX_BYTES] / joins / 1000,
             result_cost_us(o, r));
+    fprintf(f, "referred       %llu joiners to other members\n",
+            (unsigned long long)r->counts[N_REFERRED]);
     fprintf(f, "retries        %llu\n", (unsigned long long)r->counts[N_RETRIES]);
 }
 
@@ -328,6 +330,7 @@ static void json_fleet(FILE *f, const struct options *o, const struct result *r)
     json_number(f, "heartbeat_max_ms", r->fleet.heartbeat_max_us / 1000);
     json_number(f, "bus_bytes_from_target_per_s", per_s(r, N_RX_BYTES));
     json_number(f, "connections", (double)r->counts[N_ACCEPTED]);
+    json_number(f, "referred", (double)r->counts[N_REFERRED]);
     json_number(f, "retries", (double)r->counts[N_RETRIES]);
     json_number(f, "accused", (double)r->counts[N_ACCUSED]);
 }

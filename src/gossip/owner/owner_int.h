@@ -215,7 +215,6 @@ struct hs_owner {
     uint64_t published_version;
     bool published_stale; /* the snapshot is outdated although the core's version is unchanged */
     int64_t published_ns, publish_cost_ns;
-    int64_t last_cost_ns; /* unlike publish_cost_ns, always that of the last snapshot */
     int64_t postponed_ns; /* since when a due snapshot has waited for its memory, or 0 */
     int64_t shown_ns;     /* when snapshot consumers were last woken */
 

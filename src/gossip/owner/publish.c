@@ -20,8 +20,9 @@ enum {
     SLACK_MS = 500,    /* a cheap refresh may shift this far to share a wake-up with a tick */
     SHORT_NS = 200000, /* cost below which a refresh is cheap: a few hundred nodes */
     LARGE_FLEET_NODES = 512,
-    GAP_MS = 10,      /* changes that follow each other closely share the wake-ups of readers */
-    POSTPONE_MS = 40, /* the longest wait for a reader of the last snapshot but one */
+    GAP_MS = 10, /* changes that follow each other closely share the wake-ups of readers */
+    FLEET_PACE_MS_MAX = 30, /* a longer pause saves nothing: the changes only add up */
+    POSTPONE_MS = 40,       /* the longest wait for a reader of the last snapshot but one */
     POSTPONE_STEP_MS = 2,
     UNASKED_CHANGE_MS = 5, /* on-demand mode: snapshot interval per node after a change */
     UNASKED_IDLE_MS = 15,  /* on-demand mode: interval per node when idle or overloaded */
@@ -96,6 +97,8 @@ static int64_t outdated_ns(const struct hs_owner *o)
 {
     int64_t pace =
         later(OWNER_PACE * o->publish_cost_ns, is_large_fleet(o) ? GAP_MS * OWNER_NS_PER_MS : 0);
+    if (hs_core_has_places(o->core) && pace > FLEET_PACE_MS_MAX * OWNER_NS_PER_MS)
+        pace = FLEET_PACE_MS_MAX * OWNER_NS_PER_MS;
     return o->published_ns + (is_stale(o) ? pace : later(pace, OWNER_REFRESH_MS * OWNER_NS_PER_MS));
 }
 
@@ -151,14 +154,11 @@ static void publish(struct hs_owner *o, int64_t from)
     hs_log_set_role((topo->nodes[0].flags & HS_NODE_SLAVE) != 0 ? 'S' : 'M');
 
     o->published_ns = hs_clock_ns();
-    int64_t cost_ns = hs_clock_cpu_ns() - cpu_from;
-    /* A fleet's rare full snapshot says nothing about the cost of the next patch. */
-    o->publish_cost_ns = topo->is_fleet && o->last_cost_ns < cost_ns ? o->last_cost_ns : cost_ns;
-    o->last_cost_ns = cost_ns;
+    o->publish_cost_ns = hs_clock_cpu_ns() - cpu_from;
     o->postponed_ns = 0;
     o->counters[HS_OWNER_PUBLICATIONS]++;
-    if ((uint64_t)cost_ns > o->counters[HS_OWNER_PUBLISH_NS_MAX])
-        o->counters[HS_OWNER_PUBLISH_NS_MAX] = (uint64_t)cost_ns;
+    if ((uint64_t)o->publish_cost_ns > o->counters[HS_OWNER_PUBLISH_NS_MAX])
+        o->counters[HS_OWNER_PUBLISH_NS_MAX] = (uint64_t)o->publish_cost_ns;
 }
 
 static bool postpones(struct hs_owner *o, int64_t now_ns)

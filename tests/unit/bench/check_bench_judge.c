@@ -25,6 +25,7 @@ static void start(uint64_t seed)
         roster_start(&r, place);
         roster_renew(&r, place);
     }
+    judge_settle(&j, 0);
 }
 
 static void stop(void)
