@@ -82,7 +82,7 @@ static bool take_memory(struct hs_sim *s)
     s->ids = hs_alloc((s->ids_mask + 1) * sizeof(*s->ids));
     s->id_keys = hs_alloc((s->ids_mask + 1) * sizeof(*s->id_keys));
     s->scratch = hs_topo_create(s->core_opts.nodes_max, HS_SLOTS,
-                                s->core_opts.nodes_max * (8 + HS_TAGS_SIZE) + 4096);
+                                s->core_opts.nodes_max * (128 + HS_TAGS_SIZE) + 4096);
     s->samples_max = SAMPLES_MAX;
     s->samples = hs_reserve(s->samples_max * sizeof(*s->samples));
     s->killed = hs_alloc(s->n);

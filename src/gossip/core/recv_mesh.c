@@ -117,6 +117,17 @@ static void take_life(struct hs_core *c, struct source from, uint16_t ix, struct
         store_life(c, ix, &life);
 }
 
+/* A fleet reads the texts from the record that is about to replace the member's last record. */
+static void replace_texts(struct hs_core *c, uint16_t ix, const struct hs_record_fields *fields)
+{
+    struct member_texts before = core_texts_of(c, ix), after = core_texts_of_record(fields);
+
+    c->counters[COUNT_tags_refused] += after.is_malformed;
+    core_services_replace(c, before.services, after.services,
+                          before.is_drained != after.is_drained);
+    core_node_changed(c, ix);
+}
+
 static void take_record(struct hs_core *c, struct source from, uint16_t ix, struct hs_item *item)
 {
     struct entry *e = &c->mesh.entries[ix];
@@ -125,8 +136,12 @@ static void take_record(struct hs_core *c, struct source from, uint16_t ix, stru
     bool is_heard = from.status == NULL || is_fleet(c);
     struct hs_record_fields fields;
 
+    hs_wire_record_read(item->data, item->data_len, &fields);
+    if (is_fleet(c))
+        replace_texts(c, ix, &fields);
     if (!core_entry_store(c, ix, item->data, item->data_len))
         return;
+    e->has_texts = is_fleet(c);
     core_entry_set(c, ix, item->number, HS_MESH_ALIVE);
     core_entry_set_overlay(c, ix, true);
     take_address(c, from, ix, item);
@@ -135,7 +150,6 @@ static void take_record(struct hs_core *c, struct source from, uint16_t ix, stru
         core_set_standing(c, ix, is_heard ? STANDING_HEARD : STANDING_UNHEARD);
     if (!is_fleet(c))
         core_mesh_refuted(c, ix, was);
-    hs_wire_record_read(item->data, item->data_len, &fields);
     core_record_apply(c, ix, is_stale);
     take_life(c, from, ix, fields.life);
     COUNT(c, mesh_records);

@@ -40,7 +40,7 @@ enum {
 
 /* A ring of the nodes that have changed since the last snapshot. After an overflow, the next
  * snapshot shows every node again. */
-enum { CHANGES_MAX = 2048 };
+enum { CHANGES_MAX = 8192 };
 
 struct changes {
     uint64_t n, read_n;

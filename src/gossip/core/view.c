@@ -47,19 +47,26 @@ const struct hs_histogram *hs_core_histogram(const struct hs_core *c, enum hs_co
     return &c->histograms[which];
 }
 
-static uint32_t text_len(const char *s, uint32_t max)
+static uint32_t text_size(const char *s)
 {
     uint32_t n = 0;
 
-    while (n < max && s[n] != '\0')
+    while (s[n] != '\0')
         n++;
-    return n + 1;
+    return n == 0 ? 0 : n + 1;
 }
 
-/* This node's names come from the configuration, and do not set name_bits. */
-static bool has_names(const struct hs_core *c, uint32_t ix)
+/* An upper bound for a record, which saves reading the record twice. */
+static uint32_t texts_size(const struct hs_core *c, uint32_t ix)
 {
-    return ix == SELF || (c->cold[ix].name_bits & NAME_NAMES) != 0;
+    if (core_texts_are_in_record(c, ix))
+        return c->mesh.entries[ix].record_len - (uint32_t)HS_RECORD_FIXED_LEN;
+    if (ix != SELF && (c->cold[ix].name_bits & (NAME_NAMES | NAME_TAGS)) == 0)
+        return 0;
+    struct member_texts t = core_texts_of(c, ix);
+
+    return text_size(t.hostname) + text_size(t.nodename) + text_size(t.client_ipv4) +
+           text_size(t.client_ipv6) + text_size(t.zone) + text_size(t.tags) + text_size(t.services);
 }
 
 void hs_core_topo_need(const struct hs_core *c, uint32_t *nodes, uint32_t *open, uint32_t *strings)
@@ -68,18 +75,8 @@ void hs_core_topo_need(const struct hs_core *c, uint32_t *nodes, uint32_t *open,
     *open =
         c->slots.migrating_n > c->slots.importing_n ? c->slots.migrating_n : c->slots.importing_n;
     *strings = 1;
-    for (uint32_t i = 0; i < c->nodes_hi; i++) {
-        *strings += is_used(c, i) && core_tags_of(c, i)[0] != '\0' ? core_tags_size(c, i) : 0;
-        *strings += is_used(c, i) && c->past[i].has_services ? c->services[i].size : 0;
-        if (is_used(c, i) && has_names(c, i)) {
-            const struct names *n = &c->names[i];
-            *strings += text_len(n->hostname, HS_HOSTNAME_MAX) +
-                        text_len(n->nodename, HS_HOSTNAME_MAX) +
-                        text_len(n->client_ipv4, sizeof(n->client_ipv4)) +
-                        text_len(n->client_ipv6, sizeof(n->client_ipv6)) +
-                        text_len(n->zone, HS_HOSTNAME_MAX);
-        }
-    }
+    for (uint32_t i = 0; i < c->nodes_hi; i++)
+        *strings += is_used(c, i) ? texts_size(c, i) : 0;
 }
 
 /* Converts monotonic ms to Unix ms. 0, which means "never", stays 0. */
@@ -91,23 +88,20 @@ static int64_t wall_of(const struct hs_core *c, int64_t mono_ms)
 static void show_names(const struct hs_core *c, uint32_t ix, struct hs_topo *t,
                        struct hs_topo_node *n)
 {
-    const struct names *names = &c->names[ix];
+    struct member_texts texts = core_texts_of(c, ix);
 
     memcpy(n->shard_id, c->shards[ix].hex, HS_ID_LEN);
-    n->hostname = n->nodename = n->client_ipv4 = n->client_ipv6 = n->zone = "";
-    n->tags = hs_topo_string(t, core_tags_of(c, ix));
-    n->services = hs_topo_string(t, core_services_of(c, ix)->text);
-    n->is_drained = core_services_of(c, ix)->is_drained;
-    t->has_services = t->has_services || core_services_of(c, ix)->size > 1;
-    if (!has_names(c, ix))
-        return;
-    n->hostname = hs_topo_string(t, names->hostname);
-    n->nodename = hs_topo_string(t, names->nodename);
-    n->client_ipv4 = hs_topo_string(t, names->client_ipv4);
-    n->client_ipv6 = hs_topo_string(t, names->client_ipv6);
-    n->zone = hs_topo_string(t, names->zone);
-    n->client_port = names->client_port;
-    n->client_tls_port = names->client_tls_port;
+    n->tags = hs_topo_string(t, texts.tags);
+    n->services = hs_topo_string(t, texts.services);
+    n->is_drained = texts.is_drained;
+    n->hostname = hs_topo_string(t, texts.hostname);
+    n->nodename = hs_topo_string(t, texts.nodename);
+    n->client_ipv4 = hs_topo_string(t, texts.client_ipv4);
+    n->client_ipv6 = hs_topo_string(t, texts.client_ipv6);
+    n->zone = hs_topo_string(t, texts.zone);
+    n->client_port = texts.client_port;
+    n->client_tls_port = texts.client_tls_port;
+    t->has_services = t->has_services || texts.services[0] != '\0';
     t->client_ips = t->client_ips || n->client_ipv4[0] != '\0' || n->client_ipv6[0] != '\0';
 }
 

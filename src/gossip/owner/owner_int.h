@@ -212,6 +212,7 @@ struct hs_owner {
     const struct hs_topo *seen; /* shown->topo, which supplies node names for the log */
     struct hs_core_places places;
     uint64_t serial, placed_serial; /* of the last topology; of the last one that used `places` */
+    uint32_t strings_limit; /* bytes of texts beyond which a patch gives way to a full snapshot */
     uint64_t published_version;
     bool published_stale; /* the snapshot is outdated although the core's version is unchanged */
     int64_t published_ns, publish_cost_ns;

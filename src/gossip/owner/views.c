@@ -15,9 +15,10 @@
 #include <stdio.h>
 
 enum {
-    SHOW_MS_MIN = 3000,    /* minimum interval for waking consumers if only timestamps change */
-    SPARE_MS = 1000,       /* a fleet publishes often, and keeps a spare for at least this long */
-    SHOW_TIMEOUT_PART = 2, /* the normal interval is the node timeout divided by this */
+    SHOW_MS_MIN = 3000, /* minimum interval for waking consumers if only timestamps change */
+    SPARE_MS = 1000,    /* a fleet publishes often, and keeps a spare for at least this long */
+    SPARE_TEXT_BYTES = 16 << 10, /* replaced texts that a small fleet keeps */
+    SHOW_TIMEOUT_PART = 2,       /* the normal interval is the node timeout divided by this */
 };
 
 int64_t owner_show_after_ms(const struct hs_owner *o)
@@ -108,7 +109,7 @@ static bool make_room(struct hs_owner *o, struct hs_published *p)
     struct hs_topo *t = p->topo;
     hs_core_topo_need(o->core, &nodes, &open, &strings);
     if (hs_core_has_places(o->core)) /* patches append their texts */
-        strings += strings / 8 + 2 * HS_TOPO_NODE_TEXTS_MAX;
+        strings += SPARE_TEXT_BYTES + HS_TOPO_NODE_TEXTS_MAX;
     if (t != NULL && t->nodes_max >= nodes && t->open_max >= open && t->strings_max >= strings)
         return true;
     struct hs_catalog *catalog = t != NULL ? t->catalog : NULL;
@@ -140,7 +141,7 @@ static bool patch(struct hs_owner *o, struct hs_topo *t)
 {
     const struct hs_topo *seen = o->seen;
     if (seen == NULL || seen->serial != o->placed_serial || t->nodes_max < seen->nodes_n ||
-        t->strings_max < seen->strings_n)
+        t->strings_max < seen->strings_n || seen->strings_n > o->strings_limit)
         return false;
     hs_topo_follow(t, seen);
     return hs_core_topology_patch(o->core, o->now, &o->places, t);
@@ -151,10 +152,12 @@ static bool fill_nodes(struct hs_owner *o, struct hs_published *p)
     if (hs_core_has_places(o->core)) {
         bool is_patched = patch(o, p->topo);
         o->placed_serial = o->serial;
-        if (!is_patched && !make_room(o, p))
+        if (is_patched)
+            return true;
+        if (!make_room(o, p))
             return false;
-        if (!is_patched)
-            hs_core_topology_placed(o->core, o->now, &o->places, p->topo);
+        hs_core_topology_placed(o->core, o->now, &o->places, p->topo);
+        o->strings_limit = ample(p->topo->strings_n, UINT32_MAX) + SPARE_TEXT_BYTES;
     } else if (p->topo->serial != 0 && p->topo->version == hs_core_version(o->core)) {
         hs_core_topology_again(o->core, o->now, p->topo);
     } else {

@@ -5,8 +5,6 @@
  */
 #include "overlay/overlay.h"
 
-enum { FLAG_DRAINED = 1 };
-
 /* Tests NAME_TAGS first, so that a heartbeat loads no further cache line. */
 const struct member_services *core_services_of(const struct hs_core *c, uint32_t ix)
 {
@@ -24,6 +22,14 @@ static bool has_passing(const char *list)
     return false;
 }
 
+/* Consumers may be sending traffic to an instance that is gone. */
+void core_services_replace(struct hs_core *c, const char *before, const char *after,
+                           bool changes_drain)
+{
+    if (c->mesh.is_sparse && (changes_drain || strcmp(before, after) != 0) && has_passing(before))
+        core_hurry_all(c);
+}
+
 /* Returns whether anything has changed. `text` may be the stored list itself. */
 static bool store(struct hs_core *c, uint16_t ix, const char *text, bool is_drained)
 {
@@ -33,8 +39,7 @@ static bool store(struct hs_core *c, uint16_t ix, const char *text, bool is_drai
 
     if (old->is_drained == is_drained && strcmp(old->text, text) == 0)
         return false;
-    if (c->mesh.is_sparse && has_passing(old->text))
-        core_hurry_all(c); /* consumers may be sending traffic to an instance that is gone */
+    core_services_replace(c, old->text, text, old->is_drained != is_drained);
     while (size < HS_SERVICES_SIZE && text[size - 1] != '\0')
         size++;
     core_tags_reserve(c, ix);
@@ -64,7 +69,7 @@ uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst)
     uint32_t n = core_tags_size(c, SELF);
 
     memcpy(data, core_tags_of(c, SELF), n);
-    data[n] = own->is_drained ? FLAG_DRAINED : 0;
+    data[n] = own->is_drained ? SERVICES_DRAINED : 0;
     memcpy(data + n + 1, own->text, own->size);
     return hs_wire_put_ext_tags(dst, data, n + (c->past[SELF].has_services ? 1U + own->size : 0));
 }
@@ -76,5 +81,5 @@ void core_services_read(struct hs_core *c, uint16_t ix, const char *p, uint32_t 
 
     if (n > 1 && !is_valid)
         COUNT(c, tags_refused);
-    store(c, ix, is_valid ? p + 1 : "", is_valid && (p[0] & FLAG_DRAINED) != 0);
+    store(c, ix, is_valid ? p + 1 : "", is_valid && (p[0] & SERVICES_DRAINED) != 0);
 }

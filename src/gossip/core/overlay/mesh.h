@@ -44,6 +44,7 @@ struct entry {
     uint8_t status;              /* enum hs_mesh_status */
     uint8_t wants;
     bool is_overlay : 1;
+    bool has_texts : 1;     /* only the record stores the names, tags and services */
     bool is_unsettled : 1;  /* a part of the record could not be applied yet */
     bool asks : 1;          /* the member's vote request is held until its master is FAIL */
     bool is_old_fail : 1;   /* the FAIL status arrived late, so the member may be back */

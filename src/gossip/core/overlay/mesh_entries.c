@@ -1,7 +1,7 @@
 /* mesh_entries.c - the replicated table: one entry per member, its hashes, and the stored records.
  *
  * Records differ in length, so they lie one after the other in an arena. Each has a prefix with its
- * node and length. The arena is compacted when a third of it is garbage.
+ * node and length. The arena is compacted when a ninth of it is garbage.
  */
 #include "overlay/overlay.h"
 
@@ -41,7 +41,7 @@ static void drop_record(struct hs_core *c, struct entry *e)
 {
     c->mesh.arena_live -= e->record_len > 0 ? PREFIX_LEN + (uint32_t)e->record_len : 0;
     e->record_len = 0;
-    e->asks = e->is_unsettled = false;
+    e->asks = e->is_unsettled = e->has_texts = false;
 }
 
 /* The caller has closed the member's links. */
@@ -130,7 +130,7 @@ bool core_entry_store(struct hs_core *c, uint16_t ix, const uint8_t *record, uin
             return false;
         }
         drop_record(c, e);
-        if (m->arena_n - m->arena_live > m->arena_live / 2 + GARBAGE_MIN ||
+        if (m->arena_n - m->arena_live > m->arena_live / 8 + GARBAGE_MIN ||
             m->arena_n + PREFIX_LEN + len > size)
             compact(m);
         hs_put16(m->arena + m->arena_n, ix);

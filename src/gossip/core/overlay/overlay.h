@@ -51,11 +51,27 @@ bool core_blacklisted(struct hs_core *c, const void *id);
 bool core_blacklist_outlives(struct hs_core *c, const void *id, uint64_t version);
 
 /* member_services.c */
+enum { SERVICES_DRAINED = 1 }; /* in the byte of flags before the list */
+/* Relays the member's next record at once if an instance in `before` may have ended. */
+void core_services_replace(struct hs_core *c, const char *before, const char *after,
+                           bool changes_drain);
 const struct member_services *core_services_of(const struct hs_core *c, uint32_t ix);
 /* Returns whether anything has changed. */
 bool core_services_set_own(struct hs_core *c, const char *text, bool is_drained);
 uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst);
 void core_services_read(struct hs_core *c, uint16_t ix, const char *p, uint32_t n);
+
+/* member_texts.c. The pointers are valid until the next record is stored. */
+struct member_texts {
+    const char *hostname, *nodename, *client_ipv4, *client_ipv6, *zone, *tags, *services;
+    uint16_t client_port, client_tls_port;
+    bool is_drained;
+    bool is_malformed; /* the record's tags or services were refused */
+};
+
+bool core_texts_are_in_record(const struct hs_core *c, uint32_t ix);
+struct member_texts core_texts_of_record(const struct hs_record_fields *f);
+struct member_texts core_texts_of(const struct hs_core *c, uint32_t ix);
 
 /* member_tags.c */
 const char *core_tags_of(const struct hs_core *c, uint32_t ix);

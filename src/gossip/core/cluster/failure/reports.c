@@ -350,6 +350,8 @@ void core_reports_about(struct hs_core *c, uint16_t suspect)
 /* Drops all reports that a node has made. */
 void core_reports_by(struct hs_core *c, uint16_t by)
 {
+    if (c->reports.accuser_no[by] == 0)
+        return; /* the node has reported nobody */
     for (uint16_t i = 0; i < c->nodes_hi; i++)
         if (is_used(c, i) && c->hot[i].row != NIL16)
             core_report_drop(c, i, by);

@@ -165,6 +165,7 @@ void core_ext_read(struct hs_core *c, uint16_t sender, const struct message *m)
 
     while (hs_wire_ext_next(m->view, &off, &ext))
         read_ext(c, sender, m, &ext, &read);
-    set_names(c, sender, &read);
+    if (!core_texts_are_in_record(c, sender))
+        set_names(c, sender, &read);
     take_shard(c, sender, read.shard);
 }

@@ -35,7 +35,7 @@ static bool read_extension(struct hs_core *c, uint16_t ix, const struct message 
 
 void core_tags_read_record(struct hs_core *c, uint16_t ix, const struct message *m)
 {
-    if (!read_extension(c, ix, m, 0))
+    if (!core_texts_are_in_record(c, ix) && !read_extension(c, ix, m, 0))
         store(c, ix, "", 1, 0);
     if (c->cold[ix].link_state == LINK_UP) /* the member may become direct again */
         c->links[c->cold[ix].outbound.ix].asked_stamp = 0;
