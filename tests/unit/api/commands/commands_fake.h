@@ -127,6 +127,12 @@ uint64_t hs_net_unsent(const struct hs_net *n, struct hs_conn_id conn)
     return conn.ix == 7 && conn.gen == 3 ? 4321 : 0;
 }
 
+void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total)
+{
+    (void)n;
+    (void)total;
+}
+
 void hs_net_wake(struct hs_net *n, uint32_t reactor)
 {
     (void)n;
