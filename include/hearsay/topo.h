@@ -126,6 +126,12 @@ static inline enum hs_member_state hs_topo_member_state(const struct hs_topo_nod
     return is_suspected ? HS_MEMBER_PFAIL : HS_MEMBER_OK;
 }
 
+/* The earliest end of an unstable member's hold, in seconds from now. */
+static inline int64_t hs_topo_hold_left_s(const struct hs_topo_node *n, int64_t now_ms)
+{
+    return n->steady_ms > now_ms ? (n->steady_ms - now_ms + 999) / 1000 : 0;
+}
+
 /* When a failed member of the sparse mesh was last known to work, in Unix ms; 0 if unknown. */
 static inline int64_t hs_topo_last_alive_ms(const struct hs_topo_node *n)
 {

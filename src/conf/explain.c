@@ -136,7 +136,7 @@ static void print_fleet(const struct hs_conf *c, uint32_t nodes)
            HS_MESH_HDR_LEN);
     printf("  links to other nodes         about %.0f\n", at_most(2.0 * (nodes - 1), FLEET_LINKS));
     printf("  a silent node is ok for      about %.1f s\n", (beat_ms + timeout_ms) / 1000);
-    printf("  a silent node is FAIL after  about %.1f s\n", (3 * beat_ms + timeout_ms) / 1000);
+    printf("  a silent node is FAIL after  about %.1f s\n", (beat_ms + timeout_ms) / 1000);
 }
 
 static void print_cluster(const struct hs_conf *c, uint32_t nodes)

@@ -238,6 +238,20 @@ static void health(struct hs_events *w, const struct look *k, const struct hs_to
     }
 }
 
+static void hold(struct hs_events *w, const struct look *k, const struct hs_topo_node *o,
+                 const struct hs_topo_node *n)
+{
+    struct line l;
+    if (o->is_unstable == n->is_unstable)
+        return;
+    begin(&l, n->is_unstable ? HS_EVENTS_UNSTABLE : HS_EVENTS_UNSTABLE_OVER, n);
+    if (n->is_unstable)
+        line_int(&l, "left_s", hs_topo_hold_left_s(n, k->new->taken_ms));
+    else
+        line_text(&l, "state", hs_member_state_name(hs_topo_member_state(n)));
+    events_tell(w, &l);
+}
+
 static void epoch(struct hs_events *w, const struct hs_topo_node *o, const struct hs_topo_node *n)
 {
     if (o->config_epoch == n->config_epoch)
@@ -283,6 +297,7 @@ static void compare(struct hs_events *w, const struct look *k, const struct hs_t
     tags(w, hs_topo_tags(o), n);
     links(w, k, o, n);
     health(w, k, o, n);
+    hold(w, k, o, n);
     role(w, k, o, n);
     epoch(w, o, n);
     events_services(w, k, o, n);

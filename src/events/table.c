@@ -29,6 +29,11 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
                         "A member has left its fleet. `was` is its previous state."},
     [HS_EVENTS_LEFT_OVER] = {"-left", ABOUT "slots after_ms", true,
                              "A member that had left has joined again."},
+    [HS_EVENTS_UNSTABLE] = {"+unstable", ABOUT "left_s", true,
+                            "A fleet member keeps failing, and is held down. `left_s` is the "
+                            "earliest end of the hold."},
+    [HS_EVENTS_UNSTABLE_OVER] = {"-unstable", ABOUT "state", true,
+                                 "A member is no longer held down. `state` is its new state."},
     [HS_EVENTS_SWITCH_MASTER] = {"+switch-master",
                                  ABOUT "old old_address new new_address slots epoch no_master_ms "
                                        "silent_ms",

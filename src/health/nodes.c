@@ -50,7 +50,7 @@ struct hs_health_node hs_health_node(const struct hs_health_facts *f, uint32_t i
         h.state = HS_HEALTH_NODE_FAIL;
     else if (h.crash != NULL && h.crash->evidence != HS_GUARD_BY_SILENCE)
         h.state = HS_HEALTH_NODE_CRASHED;
-    else if ((n->flags & HS_NODE_PFAIL) != 0)
+    else if ((n->flags & HS_NODE_PFAIL) != 0 || n->is_unstable)
         h.state = HS_HEALTH_NODE_PFAIL;
     else if (health_is_stale(f))
         h.state = HS_HEALTH_NODE_UNKNOWN;
@@ -122,7 +122,12 @@ static void add_down(struct assessment *a, uint32_t ix)
     const struct hs_health_node *h = &a->report->nodes[ix];
     char text[HS_HEALTH_TEXT_LEN / 2];
     describe_down(a, ix, text, sizeof(text));
-    if (n->slots_n == 0)
+    if (n->is_unstable)
+        health_add(a, HS_HEALTH_NODE_DOWN, n, "Check the load and the network of its host",
+                   "node %s is unstable: it has failed repeatedly, and is held down until it has "
+                   "been steady for fleet-hold-down. It can return in %" PRId64 " s",
+                   ADDRESS(n), hs_topo_hold_left_s(n, a->topo->taken_ms));
+    else if (n->slots_n == 0)
         health_add(a, HS_HEALTH_NODE_DOWN, n,
                    a->topo->is_fleet
                        ? "Start it, or wait until the fleet reaps it"

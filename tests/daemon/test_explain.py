@@ -31,6 +31,17 @@ class Explain(unittest.TestCase):
             expected = number(theirs, simulated)
             self.assertAlmostEqual(number(ours, predicted), expected, delta=expected / 4, msg=ours)
 
+    def test_a_fleet_is_predicted_as_simulated(self):
+        predicted = number("a silent node is FAIL after",
+                           explain("--nodes", "30", "--fleet", "prod"))
+        early, late = (20 + factor * predicted for factor in (0.75, 1.3))
+        subprocess.run(
+            [os.path.join(os.path.dirname(HEARSAYD), "hearsay-sim"), "--quiet", "--story",
+             f"nodes 30; fleet 1h; timeout 3s; at 20s blame 9; unplug 9; "
+             f"at {early * 1000:.0f}ms expect changes below 1; "
+             f"at {late * 1000:.0f}ms expect listed"],
+            check=True)
+
     def test_a_full_mesh_has_no_sparse_prediction(self):
         self.assertNotIn("sparse", explain("--nodes", "63"))
         self.assertNotIn("sparse", explain("--nodes", "64", "--cluster-mesh", "full"))

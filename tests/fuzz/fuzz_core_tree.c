@@ -78,7 +78,7 @@ static void reconnect(uint32_t k)
 /* There are more keys than the table holds. The first is the core's own. */
 static uint64_t key_of(uint8_t byte)
 {
-    uint64_t key = core_id_hash(0, id_of(byte % 16U).hex);
+    uint64_t key = hs_wire_id_hash(0, id_of(byte % 16U).hex);
 
     return byte < 0xc0 ? key : ~key;
 }

@@ -71,6 +71,19 @@ static void print_problems(const struct cluster *c, bool all)
                  plural(advice));
 }
 
+static void print_address(const struct cluster *c)
+{
+    static const char *const reasons[][2] = {
+        {"announced", "set by cluster-announce-ip"},
+        {"bind", "the specific address in bind"},
+        {"route", "this host's source address towards the seeds or members"},
+        {"link", "the address at which a member reached this host"},
+        {"none", "no usable address is known now"}};
+    for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
+        if (strcmp(c->ip_source, reasons[i][0]) == 0)
+            say_line(PLAIN, "Address:  %s (%s)", c->ip[0] != '\0' ? c->ip : "-", reasons[i][1]);
+}
+
 static void print_header(const struct server *s, const struct cluster *c, const struct rows *h,
                          bool all)
 {
@@ -84,6 +97,7 @@ static void print_header(const struct server *s, const struct cluster *c, const 
     if (c->guard.is_present)
         print_guards(c);
     say_line(PLAIN, "Seen by:  %s%s", s->address, c->monitors ? " (monitor mode)" : "");
+    print_address(c);
     peers_print_failover(c, "Failover: ", NULL);
     print_problems(c, all);
     if (c->is_drained)
@@ -221,6 +235,10 @@ static void json_status(const struct cluster *c, const struct rows *h)
     json_string("state", states[c->state]);
     json_bool("monitored", c->monitors);
     json_bool("drained", c->is_drained);
+    if (c->ip_source[0] != '\0') {
+        json_string("ip", c->ip);
+        json_string("ip_source", c->ip_source);
+    }
     json_number("epoch", c->epoch);
     json_number("masters", h->masters);
     json_number("replicas", h->replicas);

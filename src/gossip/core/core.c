@@ -143,7 +143,7 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     c->conf = *conf;
     c->mesh.beats_per_timeout = is_fleet(c) ? FLEET_BEATS : CLUSTER_BEATS;
     clear_tables(c);
-    c->own.process = (uint32_t)core_mesh_mix(opts->seed, 1) | 1;
+    c->own.process = (uint32_t)hs_wire_mix(opts->seed, 1) | 1;
     if (is_fleet(c))
         load_fleet_member(c, boot);
     else

@@ -92,7 +92,7 @@ static void check_members(const struct hs_core *c)
         HS_ASSERT(is_used(c, c->members.nodes[i]));
         HS_ASSERT(i == 0 || memcmp(c->hot[c->members.nodes[i - 1]].id.hex,
                                    c->hot[c->members.nodes[i]].id.hex, HS_ID_LEN) < 0);
-        sum += core_id_hash(0, c->hot[c->members.nodes[i]].id.hex);
+        sum += hs_wire_id_hash(0, c->hot[c->members.nodes[i]].id.hex);
     }
     HS_ASSERT(sum == c->members.hash);
     for (uint32_t i = 0; i < NEWEST_MAX; i++)

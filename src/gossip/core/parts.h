@@ -153,6 +153,8 @@ struct list_trust {
     enum reach reach;           /* how many of the expected members this node reaches */
     int64_t reach_at;           /* mono ms when `reach` last changed */
     int64_t grew_at, review_at; /* mono ms of the last new member, and of the next review */
+    int64_t started_at;         /* mono ms when the wait began */
+    int64_t peer_until;         /* mono ms until which a peer with a list counts as reachable */
     uint32_t members_n;         /* member count at the last review */
 };
 
@@ -246,6 +248,7 @@ struct fails {
 struct slotless {
     int64_t survey_at;     /* mono ms of the next survey */
     int64_t cut_off_until; /* mono ms before which silence cannot cause FAIL */
+    int64_t keeps_until;   /* mono ms before which silent members stay in service */
     uint32_t quorum;
 };
 

@@ -144,23 +144,6 @@ void core_show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_node 
     n->rtt_smooth_8 = cold->rtt_smooth;
 }
 
-/* Limits the report stamps examined per snapshot, to bound the work during a mass failure. */
-enum { ACCUSER_LOOKS = 65536 };
-
-void core_show_reports(const struct hs_core *c, uint16_t ix, const uint16_t *place,
-                       struct hs_topo_node *n, uint32_t *looks)
-{
-    n->accusers_n = 0;
-    if (core_fleet_covers(c, ix) && is_slotless(c)) {
-        core_fleet_show_reports(c, ix, n);
-    } else {
-        n->reports_n = core_report_peek(c, ix) + core_tally_peek(c, ix);
-        core_show_accusers(c, ix, n, looks);
-    }
-    for (uint32_t k = 0; k < n->accusers_n; k++)
-        n->accusers[k].node = place[n->accusers[k].node];
-}
-
 static bool is_doubted(const struct hs_core *c, uint32_t ix)
 {
     return is_slotless(c) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
@@ -313,6 +296,9 @@ void core_show_totals(const struct hs_core *c, struct hs_now now, const uint16_t
     t->was_removed = c->fleet.was_removed;
     t->clones_n = c->fleet.clones_n;
 }
+
+/* Limits the report stamps examined per snapshot, to bound the work during a mass failure. */
+enum { ACCUSER_LOOKS = 65536 };
 
 static void show(const struct hs_core *c, struct hs_now now, struct hs_topo *t, bool is_known)
 {

@@ -1,4 +1,4 @@
-/* view.h - the parts of a snapshot that view.c and view_patch.c share. `place` maps a node's index
+/* view.h - the parts of a snapshot that the view files share. `place` maps a node's index
  * in the core to its index in t. */
 #ifndef HEARSAY_CORE_VIEW_H
 #define HEARSAY_CORE_VIEW_H

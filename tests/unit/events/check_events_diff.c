@@ -39,6 +39,20 @@ START_TEST(suspicion_and_verdict_are_told_with_their_slots_and_quorum)
 }
 END_TEST
 
+START_TEST(a_hold_is_told_with_its_earliest_end)
+{
+    old->nodes[1].is_doubted = new->nodes[1].is_doubted = new->nodes[1].is_unstable = true;
+    new->nodes[1].steady_ms = new->taken_ms + 29500;
+    look();
+    ck_told(HS_EVENTS_UNSTABLE, ABOUT_B " left_s=30");
+    old->nodes[1].is_unstable = true;
+    new->nodes[1].is_unstable = false;
+    look();
+    ck_told(HS_EVENTS_UNSTABLE_OVER, ABOUT_B " state=pfail");
+    ck_no_more();
+}
+END_TEST
+
 START_TEST(a_failover_is_told_as_role_slots_and_switch)
 {
     old->nodes[5].flags = HS_NODE_SLAVE;
@@ -337,6 +351,7 @@ int main(void)
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_test(tc, equal_views_tell_nothing);
     tcase_add_test(tc, suspicion_and_verdict_are_told_with_their_slots_and_quorum);
+    tcase_add_test(tc, a_hold_is_told_with_its_earliest_end);
     tcase_add_test(tc, a_failover_is_told_as_role_slots_and_switch);
     tcase_add_loop_test(tc, a_switch_tells_how_long_there_was_no_master, 0, 5);
     tcase_add_test(tc, slots_that_move_between_masters_are_no_switch);

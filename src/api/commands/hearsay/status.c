@@ -103,7 +103,7 @@ static void put_status(struct call *c, const struct report *r)
                                        : h->report.counts[HS_HEALTH_OWNER_STALLED] > 0;
     char hash[17];
     snprintf(hash, sizeof(hash), "%016" PRIx64, hs_topo_hash(t));
-    hs_resp_map(out, STATUS_PAIRS + (t->is_fleet ? 2U : 0U));
+    hs_resp_map(out, STATUS_PAIRS + (t->is_fleet ? 4U : 0U));
     report_text(out, "state", is_stale ? "unknown" : t->ok ? "ok" : "fail");
     report_number(out, "monitors", c->a->conf.monitor != NULL);
     report_number(out, "watch-only", hs_conf_watches_only(&c->view->conf));
@@ -121,8 +121,15 @@ static void put_status(struct call *c, const struct report *r)
     if (t->is_fleet) {
         static const char *const lives[HS_LIVES] = {"member", "joining", "draining", "leaving",
                                                     "left"};
+        static const char *const sources[] = {[HS_ADDRESS_NONE] = "none",
+                                              [HS_ADDRESS_ANNOUNCED] = "announced",
+                                              [HS_ADDRESS_BOUND] = "bind",
+                                              [HS_ADDRESS_ROUTED] = "route",
+                                              [HS_ADDRESS_LINKED] = "link"};
         report_text(out, "fleet", c->view->conf.cluster_name);
         report_text(out, "life", lives[t->life]);
+        report_text(out, "ip", t->nodes[0].ip);
+        report_text(out, "ip-source", sources[t->address_source]);
     }
     report_number(out, "has-list", c->view->topo->has_list);
     report_number(out, "drained", c->view->topo->nodes[0].is_drained);

@@ -36,6 +36,10 @@ static void explain_fail(const struct question *q, struct text *t)
     if (q->topo->is_monitored)
         commands_text_printf(t, "FAIL: a majority of the masters agreed that the node is down. The "
                                 "servers clear the flag after it answers again");
+    else if (q->topo->is_fleet && q->topo->size == 0)
+        commands_text_printf(t, "FAIL stays until the member announces that it is alive. %s",
+                             node->has_left ? "The member has left the fleet"
+                                            : "Its observers could not reach it");
     else if (answers && is_voter(node) && left_ms > 0)
         commands_text_printf(t,
                              "FAIL stays for %" PRId64
@@ -57,6 +61,9 @@ static void explain_pfail(const struct question *q, struct text *t)
                              "suspected (PFAIL): the node does not answer the servers' pings. FAIL "
                              "needs reports from %u of the %u masters with slots",
                              q->needed, q->topo->size);
+    else if (q->topo->is_unhealthy)
+        commands_text_printf(t, "suspected here, not FAIL: this node misses many replies, so it "
+                                "reports nobody");
     else if (missing(q) > 0 && q->topo->confirmations != 0)
         commands_text_printf(t, "suspected here, not FAIL: %u more members must fail to reach it",
                              missing(q));
@@ -133,6 +140,8 @@ static void explain(const struct question *q, struct text *t)
                              q->node->slots_n > 0 ? "its slots are not served" : "it was replaced");
     if ((q->node->flags & HS_NODE_FAIL) != 0)
         explain_fail(q, t);
+    else if (q->node->is_unstable && p != NULL)
+        commands_text_printf(t, "%s", p->evidence);
     else if ((q->node->flags & HS_NODE_PFAIL) != 0)
         explain_pfail(q, t);
     else if (state == HS_HEALTH_NODE_CRASHED)

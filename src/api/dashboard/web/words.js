@@ -52,6 +52,8 @@ const sentences = {
     [+e.silent_ms > 0 ? `for ${span(+e.silent_ms)}` : 'suspected', ...reportedBy(e).length ? ['; ', ...reportedBy(e)] : []]],
   '-pfail': (e) => ['failures', 'good', [who(e), ' answers again'], lasted(e)],
   '+left': (e) => ['changes', 'plain', [who(e), ' has left the fleet'], []],
+  '+unstable': (e) => ['failures', 'warn', [who(e), ' is unstable, and is held down'], [`it can return in ${span(e.left_s * 1000)}`]],
+  '-unstable': (e) => ['failures', e.state === 'ok' ? 'good' : 'plain', [who(e), ' is no longer held down'], [`its state is ${e.state}`]],
   '-left': (e) => ['changes', 'good', [who(e), ' has joined again'], lasted(e)],
   '+service': (e) => ['failures', {passing: 'good', drained: 'plain'}[e.state] || (isUnchecked(e) ? 'plain' : 'bad'),
     [`${e.service}:${e.port} on `, who(e), ` is ${e.state}`], e.state === 'failing' ? [e.error] : []],

@@ -77,6 +77,8 @@ void core_recv_auth_request(struct hs_core *c, uint16_t sender, const struct mes
 void core_recv_mfstart(struct hs_core *c, struct hs_link l, uint16_t sender);
 
 /* cluster/failure/ */
+uint32_t core_accusers(const struct hs_core *c, uint16_t ix, struct hs_now now,
+                       struct hs_accuser *out, uint32_t max);
 void core_show_accusers(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n,
                         uint32_t *looks);
 int64_t core_ping_after_ms(const struct hs_core *c);

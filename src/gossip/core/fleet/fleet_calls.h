@@ -48,7 +48,7 @@ static inline bool fleet_is_successor(const struct hs_core *c, uint16_t ix)
 
 static inline uint64_t fleet_distance(const struct hs_core *c, uint16_t ix, uint32_t ring)
 {
-    return core_ring_distance(c->mesh.entries[SELF].key, c->mesh.entries[ix].key, ring);
+    return hs_wire_ring_distance(c->mesh.entries[SELF].key, c->mesh.entries[ix].key, ring);
 }
 
 /* NULL if the member is not watched. */

@@ -23,16 +23,16 @@ struct life_rival {
     int64_t uptime_ms, timeout_ms;
 };
 
-/* Whether this node takes a new ID (rule 10). */
+/* Whether this node takes a new ID. */
 bool life_yields(const struct life_rival *rival);
 
 /* The most by which nodes disagree on when a member went down. */
 int64_t life_skew_ms(int64_t reap_after_ms, int64_t timeout_ms);
 
-/* Whether an unknown member that has been down for down_ms may still be added (rule 7). */
+/* Whether an unknown member that has been down for down_ms may still be added. */
 bool life_admits_down(int64_t down_ms, int64_t reap_after_ms, int64_t timeout_ms);
 
-/* Whether the fleet may have reaped a member during a stall of this node (rule 9). */
+/* Whether the fleet may have reaped a member during a stall of this node. */
 bool life_outlasts(int64_t stall_ms, int64_t reap_after_ms, int64_t timeout_ms);
 
 #endif

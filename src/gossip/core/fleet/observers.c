@@ -222,13 +222,13 @@ void fleet_review_suspects(struct hs_core *c)
         review_suspect(c, f->suspects[i], &n);
 }
 
-/* A report does not record its age. */
+/* Lists the other members that report the suspect. A report does not record its age. */
 void core_fleet_show_reports(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n)
 {
     const struct member *m = &c->fleet.members[ix];
 
     for (uint32_t k = 0; k < m->reporters_n; k++)
-        if (is_used(c, m->reporters[k]))
+        if (m->reporters[k] != SELF && is_used(c, m->reporters[k]))
             n->accusers[n->accusers_n++] = (struct hs_topo_accuser){m->reporters[k], UINT16_MAX};
     n->reports_n = n->accusers_n;
 }

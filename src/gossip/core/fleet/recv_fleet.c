@@ -101,7 +101,7 @@ static struct hs_life_ext life_of(const struct hs_item *item)
     return fields.life;
 }
 
-/* Whether the item is of another cluster. A member with no cluster name may relay one (rule 1). */
+/* Whether the item is of another cluster. A member with no cluster name may relay one. */
 bool core_fleet_is_foreign(const struct hs_core *c, const struct hs_item *item)
 {
     uint32_t name =
@@ -110,7 +110,7 @@ bool core_fleet_is_foreign(const struct hs_core *c, const struct hs_item *item)
     return name != 0 && name != c->conf.cluster_name;
 }
 
-/* Whether a relayed item may add an unknown member (rules 2, 7 and 8). */
+/* Whether a relayed item may add an unknown member. */
 bool core_fleet_admits(struct hs_core *c, const struct hs_item *item, const struct hs_item *status)
 {
     if (is_fleet(c) && item->number == 0)
@@ -124,7 +124,7 @@ bool core_fleet_admits(struct hs_core *c, const struct hs_item *item, const stru
             !core_table_is_crowded(c, c->members.n + 1));
 }
 
-/* Handles a received record that carries this node's own ID (rule 10). */
+/* Handles a received record that carries this node's own ID. */
 void core_fleet_own_record(struct hs_core *c, const struct hs_item *item,
                            const struct hs_item *status)
 {
@@ -148,7 +148,7 @@ void core_fleet_own_record(struct hs_core *c, const struct hs_item *item,
 }
 
 /* Detects that a neighbour has acknowledged this node's leave, which it does by relaying the
- * resulting FAIL status (rule 5). */
+ * resulting FAIL status. */
 void core_fleet_own_status(struct hs_core *c, uint16_t sender, const struct hs_item *status)
 {
     HS_ASSERT(core_is_departing(c));

@@ -50,7 +50,7 @@ void core_tags_restamp(struct hs_core *c)
     uint64_t stamp = core_tags_stamp(c, SELF);
 
     if (stamp == 0)
-        stamp = core_mesh_mix(c->opts.seed, (uint64_t)c->now.wall.ms);
+        stamp = hs_wire_mix(c->opts.seed, (uint64_t)c->now.wall.ms);
     core_tags_store(c, SELF, core_tags_of(c, SELF), (uint32_t)(stamp % HS_STAMP_MAX + 1));
     c->mesh.is_own_due = true;
 }

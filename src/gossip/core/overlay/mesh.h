@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 enum {
-    RINGS = 3,             /* six neighbours keep the overlay connected if half of the nodes fail */
+    RINGS = HS_MESH_RINGS, /* six neighbours keep the overlay connected if half of the nodes fail */
     NEIGHBOURS_MAX = 1024, /* a seed has a neighbour per joining node; further nodes retry */
     BEAT_MS_MAX = 1500,
     PROBE_WAKEUPS = 4, /* a probe on a new connection waits for the CPU four times */

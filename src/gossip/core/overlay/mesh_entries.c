@@ -14,7 +14,7 @@ enum {
 
 uint64_t core_entry_hash(const struct entry *e)
 {
-    return core_mesh_mix(e->key, e->version * 4 + e->status);
+    return hs_wire_entry_hash(e->key, e->version, e->status);
 }
 
 static void account(struct hs_core *c, const struct entry *e, bool adds)
@@ -31,7 +31,7 @@ void core_entry_add(struct hs_core *c, uint16_t ix)
 {
     if (!c->mesh.is_sparse)
         return;
-    uint64_t key = core_id_hash(0, c->hot[ix].id.hex);
+    uint64_t key = hs_wire_id_hash(0, c->hot[ix].id.hex);
 
     c->mesh.entries[ix] = (struct entry){.key = key != 0 ? key : 1};
     account(c, &c->mesh.entries[ix], true);

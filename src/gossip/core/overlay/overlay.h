@@ -36,15 +36,6 @@ static inline uint64_t core_mesh_members(const struct hs_core *c)
     return c->members.hash & ~(uint64_t)HS_MESH_FLAGS;
 }
 
-/* The keys are hashes already, so each odd factor puts them into an unrelated order. */
-static inline uint64_t core_ring_distance(uint64_t from_key, uint64_t to_key, uint32_t ring)
-{
-    static const uint64_t factors[RINGS] = {0x9e3779b97f4a7c15, 0xd6e8feb86659fd93,
-                                            0xbf58476d1ce4e5b9};
-
-    return (to_key - from_key) * factors[ring];
-}
-
 /* blacklist.c */
 void core_blacklist_add(struct hs_core *c, const void *id, int64_t ttl_ms);
 bool core_blacklisted(struct hs_core *c, const void *id);

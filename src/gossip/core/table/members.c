@@ -14,7 +14,7 @@ void core_member_add(struct hs_core *c, uint16_t ix)
     c->members.nodes[at] = ix;
     c->members.n++;
     c->members.newest[c->members.newest_n++ % NEWEST_MAX] = ix;
-    c->members.hash += core_id_hash(0, c->hot[ix].id.hex);
+    c->members.hash += hs_wire_id_hash(0, c->hot[ix].id.hex);
     c->above->member_added(c, ix, at);
 }
 
@@ -28,6 +28,6 @@ void core_member_remove(struct hs_core *c, uint16_t ix)
     c->members.n--;
     memmove(&c->members.nodes[at], &c->members.nodes[at + 1],
             (c->members.n - at) * sizeof(*c->members.nodes));
-    c->members.hash -= core_id_hash(0, c->hot[ix].id.hex);
+    c->members.hash -= hs_wire_id_hash(0, c->hot[ix].id.hex);
     c->above->member_removed(c, ix, at);
 }

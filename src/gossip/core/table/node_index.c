@@ -15,20 +15,6 @@ enum {
     STRAYS_ALWAYS = 1, /* additional allowance for the first entry */
 };
 
-/* Hashes all 40 characters, because sequential IDs differ only at the end. The result for seed 0 is
- * part of the protocol, and must not change. */
-uint64_t core_id_hash(uint64_t seed, const void *id)
-{
-    const uint64_t k[] = {UINT64_C(0x9e3779b97f4a7c15), UINT64_C(0xd6e8feb86659fd93),
-                          UINT64_C(0xa0761d6478bd642f), UINT64_C(0xe7037ed1a0b428db),
-                          UINT64_C(0x8ebc6af09c88c6e3)};
-    const uint8_t *p = id;
-    uint64_t a = hs_prefilter_mix(hs_get64(p) ^ seed ^ k[0], hs_get64(p + 8) ^ k[1]);
-    uint64_t b = hs_prefilter_mix(hs_get64(p + 16) ^ seed ^ k[2], hs_get64(p + 24) ^ k[3]);
-
-    return hs_prefilter_mix(a ^ k[4], b ^ hs_get64(p + 32) ^ seed);
-}
-
 uint64_t core_index_hash(const struct hs_core *c, const void *id)
 {
     return hs_prefilter_id_hash(c->index.seed, id);

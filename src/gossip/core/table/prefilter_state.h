@@ -45,12 +45,6 @@ bool core_table_is_current(const struct hs_core *c, const struct hs_parsed *p);
 void core_table_missed(struct hs_core *c, uint32_t n);
 void core_table_check(const struct hs_core *c);
 
-/* repeats.c */
-
-/* reports.c */
-
-/* gossip_writer.c */
-
 /* messages.c */
 /* As core_msg_begin(), but leaves the slot bitmap to core_cache_outline(). */
 uint8_t *core_msg_begin_without_slots(struct hs_core *c, uint32_t len_max, uint8_t mflags);

@@ -31,14 +31,6 @@ static inline bool core_mesh_is_enabled(const struct hs_core *c)
     return c->opts.mesh_nodes != 0 && !c->conf.is_monitor;
 }
 
-static inline uint64_t core_mesh_mix(uint64_t a, uint64_t b)
-{
-    uint64_t h = (a ^ b * UINT64_C(0x9e3779b97f4a7c15)) * UINT64_C(0xd6e8feb86659fd93);
-
-    h = (h ^ h >> 32) * UINT64_C(0xd6e8feb86659fd93);
-    return h ^ h >> 32;
-}
-
 /* list_trust.c */
 static inline bool core_list_is_complete(const struct hs_core *c)
 {
@@ -162,7 +154,6 @@ void core_member_add(struct hs_core *c, uint16_t ix);
 void core_member_remove(struct hs_core *c, uint16_t ix);
 
 /* node_index.c */
-uint64_t core_id_hash(uint64_t seed, const void *id);
 uint64_t core_index_hash(const struct hs_core *c, const void *id);
 uint16_t core_index_find(const struct hs_core *c, const void *id);
 void core_index_find_all(const struct hs_core *c, const uint8_t *entries, uint32_t n,

@@ -25,7 +25,7 @@ enum gossip_mode core_gossip_mode(const struct hs_core *c, uint64_t members_hash
 enum gossip_mode core_gossip_mode_stranger(const struct hs_core *c, const struct message *m)
 {
     uint64_t members_hash = m->members_hash;
-    uint64_t without_it = members_hash - core_id_hash(0, m->sender);
+    uint64_t without_it = members_hash - hs_wire_id_hash(0, m->sender);
 
     return core_digests(c) && members_hash != 0 && without_it == c->members.hash ? GOSSIP_SHORT
                                                                                  : GOSSIP_FULL;

@@ -41,13 +41,9 @@ void core_show_accusers(const struct hs_core *c, uint16_t ix, struct hs_topo_nod
 }
 
 /* Reports relayed by the sparse mesh have no timestamps, so they get their round's start time. */
-uint32_t hs_core_accusers(const struct hs_core *c, const struct hs_node_id *suspect,
-                          struct hs_now now, struct hs_accuser *out, uint32_t max)
+uint32_t core_accusers(const struct hs_core *c, uint16_t ix, struct hs_now now,
+                       struct hs_accuser *out, uint32_t max)
 {
-    uint16_t ix = core_index_find(c, suspect->hex);
-
-    if (ix == NIL16)
-        return 0;
     uint32_t n = core_report_accusers(c, ix, now, out, max), rank = 0;
 
     for (uint16_t by; (by = core_tally_next(c, ix, &rank)) != NIL16; n++) {

@@ -90,7 +90,7 @@ static int64_t connect_ms(const struct hs_core *c, uint16_t ix)
 }
 
 /* The silence that causes PFAIL. A sparse mesh probe gets extra time, as its new connection waits
- * for the CPU four times (rule 19), and much longer with TLS (rule 32). */
+ * for the CPU four times (rule 19), and much longer with TLS (rule 30). */
 static int64_t silence_ms(const struct hs_core *c, uint16_t ix)
 {
     return timeout_ms(c) +

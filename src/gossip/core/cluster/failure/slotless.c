@@ -81,6 +81,8 @@ void core_slotless_survey(struct hs_core *c)
     s->quorum = quorum_of(&n);
     if (n.silent_n >= n.answering_n)
         s->cut_off_until = s->survey_at + RECOVERY_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
+    if (n.silent_n > n.answering_n)
+        s->keeps_until = s->cut_off_until;
 }
 
 /* How many of the members that precede this node in ID order it must probe when suspected. */

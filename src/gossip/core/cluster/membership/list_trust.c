@@ -38,7 +38,7 @@ void core_list_no_seed(struct hs_core *c)
 /* Marks the member list incomplete: at start-up, and after this node has dropped its members. */
 void core_list_reset(struct hs_core *c, bool may_stay_alone)
 {
-    c->list = (struct list_trust){.complete_at = NEVER};
+    c->list = (struct list_trust){.complete_at = NEVER, .started_at = c->now.mono.ms};
     if (may_stay_alone)
         core_list_no_seed(c);
 }
@@ -53,6 +53,8 @@ void core_list_compare(struct hs_core *c, const uint8_t *frame)
         return;
     if ((flags & HS_MESH_NO_LIST) == 0 && hs_get64(frame + HS_OFF_MESH_HASH) == c->mesh.hash)
         complete(c);
+    else if ((flags & HS_MESH_NO_LIST) == 0)
+        c->list.peer_until = c->now.mono.ms + 2 * (int64_t)c->conf.node_timeout_ms;
     else if ((flags & HS_MESH_MISSES_MOST) != 0 && c->list.reach == REACHES_MOST)
         c->list.reach_at = c->now.mono.ms;
 }
@@ -95,11 +97,11 @@ void core_list_step_end(struct hs_core *c)
     l->reach = reach;
     l->members_n = c->members.n;
     int64_t lasted_ms = now - l->reach_at;
+    bool is_overdue = now - l->started_at >= later(c->conf.hold_ms, FOUNDING_MS);
+    bool is_settled = reach == REACHES_MOST && (!c->mesh.is_sparse || lasted_ms >= FOUNDING_MS) &&
+                      (now - l->grew_at >= QUIET_MS || lasted_ms >= GROWTH_MS_MAX);
 
-    if (reach == REACHES_NONE || (reach == REACHES_FEW && lasted_ms < c->conf.hold_ms) ||
-        (c->mesh.is_sparse && lasted_ms < FOUNDING_MS))
-        return;
-    if (now - l->grew_at >= QUIET_MS || lasted_ms >= GROWTH_MS_MAX)
+    if ((is_overdue || is_settled) && now >= l->peer_until && !core_is_departing(c))
         complete(c);
 }
 
@@ -131,9 +133,9 @@ static bool is_cut_off(const struct hs_core *c, int64_t now)
             expired_n++;
         }
     }
-    bool is_recovering = now < core_cut_off_until(c) && expired_n == 0;
+    bool is_recovering = is_slotless(c) && now < c->slotless.keeps_until && expired_n == 0;
 
-    return silent_n >= others_n || dead_links_n > live_links_n || is_recovering;
+    return silent_n > others_n || dead_links_n > live_links_n || is_recovering;
 }
 
 /* `place` maps a node's index in the core to its index in t. */

@@ -11,8 +11,6 @@ void core_tags_read_header(struct hs_core *c, struct hs_link l, uint16_t ix,
                            const struct message *m);
 void core_ping_for_tags(struct hs_core *c, uint16_t ix);
 
-/* member_services.c */
-
 void core_list_reset(struct hs_core *c, bool may_stay_alone);
 void core_list_no_seed(struct hs_core *c);
 void core_list_step_end(struct hs_core *c);

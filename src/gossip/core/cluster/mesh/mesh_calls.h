@@ -53,8 +53,6 @@ void core_mesh_tick(struct hs_core *c);
 int64_t core_mesh_tick_at(const struct hs_core *c);
 void core_mesh_check(const struct hs_core *c);
 
-/* mesh_entries.c */
-
 /* mesh_records.c */
 bool core_record_write(struct hs_core *c);
 void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale);
@@ -65,8 +63,6 @@ void core_mesh_review(struct hs_core *c);
 void core_mesh_beat(struct hs_core *c);
 void core_mesh_greet(struct hs_core *c, uint16_t ix);
 void core_mesh_answered(struct hs_core *c, uint16_t ix);
-
-/* mesh_neighbours.c */
 
 /* mesh_send.c, recv_mesh.c */
 void core_mesh_tell_replicas(struct hs_core *c);

@@ -50,7 +50,7 @@ static int64_t may_suspect_at(const struct hs_core *c, uint16_t ix)
 }
 
 /* When the lack of a reply makes the member suspect (rule 18). A TLS handshake has its own time
- * limit (rule 31). */
+ * limit (rule 29). */
 int64_t core_mesh_suspect_at(const struct hs_core *c, uint16_t ix)
 {
     const struct entry *e = &c->mesh.entries[ix];

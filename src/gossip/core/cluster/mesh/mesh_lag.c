@@ -20,7 +20,7 @@ void core_lag_observe(struct hs_core *c, int64_t ms)
     c->mesh.lag_ms = later(c->mesh.lag_ms, sooner(ms, c->conf.node_timeout_ms / PROBE_WAKEUPS));
 }
 
-/* Records the duration of a successful TLS handshake with this member (rule 32). */
+/* Records the duration of a successful TLS handshake with this member (rule 30). */
 void core_mesh_secured(struct hs_core *c, uint16_t ix)
 {
     if (!is_overlay(c, ix))

@@ -15,7 +15,7 @@ enum {
 
 static uint64_t distance(const struct hs_core *c, uint16_t ix, uint32_t ring)
 {
-    return core_ring_distance(c->mesh.entries[SELF].key, c->mesh.entries[ix].key, ring);
+    return hs_wire_ring_distance(c->mesh.entries[SELF].key, c->mesh.entries[ix].key, ring);
 }
 
 static bool is_on_rings(const struct hs_core *c, uint16_t ix)

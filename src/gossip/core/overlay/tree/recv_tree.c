@@ -306,7 +306,7 @@ bool core_tree_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_
         return false;
     uint64_t incarnation = hs_get64(v->frame + HS_OFF_PUBLISH_INCARNATION);
     uint64_t end = hs_get64(v->frame + HS_OFF_PUBLISH_END);
-    uint64_t key = core_id_hash(0, c->hot[sender].id.hex);
+    uint64_t key = hs_wire_id_hash(0, c->hot[sender].id.hex);
     struct stream *s = tree_stream_find(c->mesh.tree, key);
     struct hs_publish message;
 

@@ -225,7 +225,7 @@ static inline bool is_own(const struct tree *t, const struct stream *s)
 /* The ID hash that identifies a member's message stream. The member's ticket stream uses ~key. */
 static inline uint64_t tree_key_of(const struct hs_core *c, uint16_t node)
 {
-    return core_id_hash(0, c->hot[node].id.hex);
+    return hs_wire_id_hash(0, c->hot[node].id.hex);
 }
 
 /* The peers that get announcements of the stream. Version 1.3 lacks ticket and ended streams. */

@@ -71,7 +71,7 @@ static void choose_successors(const struct hs_core *c, struct choice *choice)
         }
         uint64_t key = tree_key_of(c, i);
         for (uint32_t k = 0; k < RINGS; k++) {
-            uint64_t distance = core_ring_distance(own_key, key, k);
+            uint64_t distance = hs_wire_ring_distance(own_key, key, k);
             choice->nodes[k] = distance < best[k] ? i : choice->nodes[k];
             best[k] = distance < best[k] ? distance : best[k];
         }

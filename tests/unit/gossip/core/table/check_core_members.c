@@ -35,7 +35,7 @@ static uint64_t sum_of(const char *ids)
 
     for (; *ids != '\0'; ids++) {
         struct hs_node_id id = solo_id((uint32_t)(*ids - 'a'));
-        sum += core_id_hash(0, id.hex);
+        sum += hs_wire_id_hash(0, id.hex);
     }
     return sum;
 }

@@ -180,7 +180,7 @@ START_TEST(a_stranger_that_knows_all_of_us_needs_to_hear_of_few)
     connect_all();
     struct hs_hdr h = solo_hdr(0);
     h.sender = id_of(NODES);
-    uint64_t us_and_it = s.core->members.hash + core_id_hash(0, h.sender.hex);
+    uint64_t us_and_it = s.core->members.hash + hs_wire_id_hash(0, h.sender.hex);
     arrives(solo_accept(&s), HS_MSG_PING, &h, us_and_it);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).gossip_n, FEW);
     /* Nor does it get a digest, whatever it shows. */
@@ -211,7 +211,7 @@ START_TEST(who_knows_others_hears_of_who_came_last)
     ck_assert_uint_eq(s.core->members.n, NODES + 1);
     for (int k = 0; k < 20; k++) {
         s.now.mono.ms += TICK_MS;
-        arrives(from, HS_MSG_PING, &h, s.core->members.hash - core_id_hash(0, g.id.hex));
+        arrives(from, HS_MSG_PING, &h, s.core->members.hash - hs_wire_id_hash(0, g.id.hex));
         struct hs_view v = solo_msg(&s, HS_MSG_PONG, 0);
         ck_assert(names(&v, &g.id));
         ck_assert_uint_eq(v.gossip_n, FULL);
