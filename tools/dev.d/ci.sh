@@ -115,6 +115,8 @@ verb_ci() {
     # The seeds are fixed, so that luck decides nothing. The nightly job tries new ones.
     ci_background sim "$dev" sim --many 300 --seed-from 1000
     ci_background churn "$dev" sim --many 300 --seed-from 30000000000001000
+    ci_background gray "$dev" sim --many 70 --seed-from 35000000000001000
+    ci_background answers "$dev" sim --many 200 --seed-from 35500000000001000
     ci_background mesh "$dev" sim --many 100 --seed-from 100000000000000
     ci_step tsan.waiting "$dev" tsan --quick waiting
     ci_collect
@@ -143,6 +145,8 @@ verb_nightly() {
     ci_step reshard "$dev" sim --many $((100 * percent)) --seed-from "1${day}00000"
     ci_step mesh "$dev" sim --many $((100 * percent)) --seed-from "10${day}00000"
     ci_step churn "$dev" sim --many $((100 * percent)) --seed-from "3000${day}00000"
+    ci_step gray "$dev" sim --many $((20 * percent)) --seed-from "3500${day}00000"
+    ci_step answers "$dev" sim --many $((100 * percent)) --seed-from "3550${day}00000"
     ci_step large "$dev" sim --many "$percent" --seed-from "100${day}00000"
     ci_step broadcast "$dev" sim --many "$percent" --seed-from "1000${day}00000"
     ci_step streams "$dev" sim --many "$percent" --seed-from "2000${day}00000"

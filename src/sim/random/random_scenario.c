@@ -32,7 +32,7 @@ enum {
 };
 
 static const uint64_t CHURN_FROM = 30000000000000000;
-static const uint64_t GRAY_FROM = 35000000000000000;
+static const uint64_t GRAY_FROM = 35000000000000000, HOSTS_FROM = 35500000000000000;
 static const uint64_t RESHARDS_FROM = 10000000000000, SPARSE_FROM = 100000000000000,
                       LARGE_FROM = 1000000000000000, BROADCAST_FROM = 10000000000000000,
                       STREAMS_FROM = 20000000000000000;
@@ -315,6 +315,10 @@ void hs_sim_random_story(uint64_t seed, char *out, size_t n)
     bool reshards = seed >= RESHARDS_FROM;
 
     hs_prng_seed(&w.prng, ~seed);
+    if (seed >= HOSTS_FROM) {
+        random_hosts_scenario(&w, seed);
+        return;
+    }
     if (seed >= GRAY_FROM) {
         random_gray_scenario(&w, seed);
         return;

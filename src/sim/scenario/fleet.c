@@ -1,21 +1,44 @@
 /* fleet.c - what happens to the hosts of a fleet. */
+#include "hearsay/services.h"
 #include "sim_int.h"
 
 #define STEP_US (100 * MS)
+
+static void announce_address(struct hs_sim *s, uint32_t i)
+{
+    struct hs_cmd cmd = {.type = HS_CMD_ADDRESS, .source = HS_ADDRESS_ROUTED};
+
+    addr_text(s->nodes[i].addr, cmd.ip);
+    s->nodes[i].fleet.changed_at = s->now;
+    world_command(s, i, &cmd);
+}
+
+static void announce_service(struct hs_sim *s, uint32_t i)
+{
+    struct fleet_host *h = &s->nodes[i].fleet;
+    struct hs_service web = {"web", 80,
+                             h->service == SERVICE_PASSES ? HS_CHECK_PASSED : HS_CHECK_REFUSED};
+    char list[HS_SERVICES_SIZE] = "";
+
+    if (h->service == SERVICE_NONE || !s->nodes[i].running)
+        return;
+    hs_services_append(list, &web);
+    h->changed_at = s->now;
+    world_command(s, i, &(struct hs_cmd){.type = HS_CMD_SERVICES, .services = list});
+}
 
 /* Tells a new process its address and its seeds, as src/daemon/join does. */
 static void configure(struct hs_sim *s, uint32_t i)
 {
     struct hs_seed seeds[FLEET_SEEDS];
-    struct hs_cmd address = {.type = HS_CMD_ADDRESS, .source = HS_ADDRESS_ROUTED};
 
     for (uint32_t k = 0; k < FLEET_SEEDS; k++) {
         seeds[k] = (struct hs_seed){.port = CLIENT_PORT, .cport = BUS_PORT};
         addr_text(k, seeds[k].ip);
     }
-    addr_text(s->nodes[i].addr, address.ip);
     s->nodes[i].fleet.is_configured = true;
-    world_command(s, i, &address);
+    announce_address(s, i);
+    announce_service(s, i);
     world_command(s, i,
                   &(struct hs_cmd){
                       .type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = FLEET_SEEDS, .hard = true});
@@ -36,6 +59,7 @@ void fleet_next(struct hs_sim *s)
                  s->now >= i / FIRST_STARTS_PER_STEP * STEP_US)
             configure(s, i);
     }
+    answers_check(s);
     event_push(s, event_take(s, EV_JOIN, HS_NIL), s->now + STEP_US);
 }
 
@@ -64,6 +88,19 @@ static void boot(struct hs_sim *s, uint32_t i, const struct hs_topo *file, bool 
     checks_sick(s, i, -1);
 }
 
+/* The host's address changes under the running process. Its connections break. */
+static void renumber(struct hs_sim *s, uint32_t i)
+{
+    struct node *n = &s->nodes[i];
+
+    if (!n->running || s->addrs_n + HS_SIM_STEPS_MAX >= s->addrs_max)
+        return;
+    s->addr_node[n->addr] = HS_NIL;
+    n->addr = addr_new(s, i);
+    net_break_all(s, i);
+    announce_address(s, i);
+}
+
 static void apply_to(struct hs_sim *s, const char *verb, uint32_t i, uint32_t source)
 {
     struct node *n = &s->nodes[i];
@@ -73,6 +110,11 @@ static void apply_to(struct hs_sim *s, const char *verb, uint32_t i, uint32_t so
             n->fleet.is_leaving = true;
             world_command(s, i, &(struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true});
         }
+    } else if (is(verb, "renumber")) {
+        renumber(s, i);
+    } else if (is(verb, "pass") || is(verb, "flunk")) {
+        n->fleet.service = is(verb, "pass") ? SERVICE_PASSES : SERVICE_FAILS;
+        announce_service(s, i);
     } else if (is(verb, "backup")) {
         hs_topo_destroy(n->fleet.backup);
         n->fleet.backup = read_disk(s, i);
@@ -90,7 +132,8 @@ static void apply_to(struct hs_sim *s, const char *verb, uint32_t i, uint32_t so
 bool fleet_is_statement(const char *verb)
 {
     return is(verb, "leave") || is(verb, "wipe") || is(verb, "replace") || is(verb, "backup") ||
-           is(verb, "restore") || is(verb, "clone") || is(verb, "blame");
+           is(verb, "restore") || is(verb, "clone") || is(verb, "blame") || is(verb, "renumber") ||
+           is(verb, "pass") || is(verb, "flunk");
 }
 
 /* "VERB SET", or "clone NODE to SET". */

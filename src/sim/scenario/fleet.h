@@ -9,7 +9,13 @@ struct words;
 
 enum { FLEET_SEEDS = 3 }; /* the first addresses are in every member's `join` */
 
+enum fleet_service { SERVICE_NONE, SERVICE_PASSES, SERVICE_FAILS };
+
 struct fleet_host {
+    enum fleet_service service; /* outlasts the process */
+    uint64_t checked;           /* a hash of the inputs of the last check of its answer */
+    int64_t blocked_at;         /* when some host last could not connect to this host */
+    int64_t changed_at;         /* of the process, its address or its service */
     bool is_configured, is_leaving, has_left;
     struct hs_topo *backup; /* of nodes.conf, or NULL */
 };
@@ -25,6 +31,9 @@ struct fleet_id {
 void fleet_next(struct hs_sim *s);
 bool fleet_is_statement(const char *verb);
 bool fleet_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
+
+/* answers.c */
+void answers_check(struct hs_sim *s);
 
 /* fleet_checks.c */
 void fleet_seen(struct hs_sim *s, uint32_t i);

@@ -89,6 +89,10 @@ bool paths_apply(struct hs_sim *s, const struct words *w, uint8_t *a, uint8_t *b
         return two_sets(s, w, word_at(w, "->"), w->n, a, b) &&
                net_rule(s, &(struct rule){.kind = RULE_BLOCK, .from = a, .to = b});
     }
+    if (strcmp(verb, "firewall") == 0) { /* drops only new connections */
+        return two_sets(s, w, word_at(w, "->"), w->n, a, b) &&
+               net_rule(s, &(struct rule){.kind = RULE_FIREWALL, .amount = 1, .from = a, .to = b});
+    }
     if (strcmp(verb, "slow") == 0 || strcmp(verb, "clog") == 0 || strcmp(verb, "flaky") == 0 ||
         strcmp(verb, "lossy") == 0)
         return impair(s, w, a, b);

@@ -21,7 +21,7 @@ void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
     n->tick_at = NEVER;
     if (s->opts.reap_after_ms != 0) {
         n->id = boot->nodes[0].id;
-        n->fleet = (struct fleet_host){.backup = n->fleet.backup};
+        n->fleet = (struct fleet_host){.backup = n->fleet.backup, .service = n->fleet.service};
         fleet_seen(s, i);
         disk_save_first(s, i);
     }

@@ -253,7 +253,8 @@ void net_connect(struct hs_sim *s, uint32_t i, const struct hs_action *a)
     given_up = given_up > DIAL_US_MAX ? DIAL_US_MAX : given_up;
     if (to != HS_NIL)
         late = net_again(s, i, to, SYN_RETRY_US) + net_again(s, to, i, SYN_RETRY_US);
-    if (to == HS_NIL || net_blocked(s, i, to) || net_blocked(s, to, i) || late >= given_up) {
+    if (to == HS_NIL || net_blocked(s, i, to) || net_blocked(s, to, i) || late >= given_up ||
+        net_amount(s, RULE_FIREWALL, i, to) != 0) {
         post_dial_failed(s, i, a->dial, false, s->now + given_up);
         return;
     }

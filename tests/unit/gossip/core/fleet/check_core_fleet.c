@@ -1,0 +1,155 @@
+/* check_core_fleet.c - the detector, the hold and the address in a fleet of real cores. */
+#include "core_world.h"
+
+enum { N = 7, VICTIM = N - 1, TIMEOUT_MS = 3000, HOLD_MS = 20000 };
+
+static struct world w;
+
+static void set_up(void)
+{
+    world_init(&w, TIMEOUT_MS);
+    w.mesh_nodes = HS_MESH_NODES;
+    w.conf.reap_after_ms = 3600000;
+    w.conf.cluster_name = 1;
+    w.conf.watch_only = true;
+    w.conf.restart_timeout_ms = 1000;
+    w.conf.hold_down_ms = HOLD_MS;
+    w.conf.hold_ms = 300000;
+    for (int i = 0; i < N; i++)
+        world_add(&w);
+    for (int i = 1; i < N; i++)
+        world_meet(&w, i, 0);
+    world_run(&w, 10000);
+}
+
+static void tear_down(void)
+{
+    world_fini(&w);
+}
+
+static uint16_t index_of(int by, int about)
+{
+    char id[HS_ID_LEN];
+
+    return core_index_find(w.node[by].core, memset(id, '0' + about, sizeof(id)));
+}
+
+static enum member_state state_of(int by, int about)
+{
+    return (enum member_state)w.node[by].core->fleet.members[index_of(by, about)].state;
+}
+
+static void all_see_victim_as(enum member_state state)
+{
+    for (int i = 0; i < VICTIM; i++)
+        ck_assert_msg(state_of(i, VICTIM) == state, "node %d has state %d, not %d", i,
+                      state_of(i, VICTIM), state);
+}
+
+static void fail_and_return(void)
+{
+    w.node[VICTIM].deaf = true;
+    world_run(&w, 3 * TIMEOUT_MS);
+    all_see_victim_as(MEMBER_FAILED);
+    w.node[VICTIM].deaf = false;
+    world_run(&w, 4 * TIMEOUT_MS);
+}
+
+START_TEST(a_crash_is_a_verdict_after_the_restart_timeout)
+{
+    world_kill(&w, VICTIM);
+    world_run(&w, 900);
+    all_see_victim_as(MEMBER_SUSPECT);
+    world_run(&w, 400);
+    all_see_victim_as(MEMBER_FAILED);
+}
+END_TEST
+
+START_TEST(a_cut_off_node_accuses_nobody_and_keeps_its_members)
+{
+    w.node[VICTIM].deaf = true;
+    world_run(&w, 5 * TIMEOUT_MS);
+    ck_assert(w.node[VICTIM].core->fleet.health.is_unhealthy);
+    for (int i = 0; i < VICTIM; i++)
+        ck_assert(member_is_in_service(state_of(VICTIM, i)));
+    w.node[VICTIM].deaf = false;
+    world_run(&w, 5 * TIMEOUT_MS);
+    for (int i = 0; i < VICTIM; i++) {
+        ck_assert_uint_eq(w.node[i].notes[HS_NOTE_FAIL] + w.node[i].notes[HS_NOTE_PFAIL], 1);
+        ck_assert_int_eq(state_of(VICTIM, i), MEMBER_ALIVE);
+    }
+}
+END_TEST
+
+START_TEST(the_second_failure_starts_a_hold_that_all_nodes_show)
+{
+    fail_and_return();
+    all_see_victim_as(MEMBER_ALIVE);
+    fail_and_return();
+    all_see_victim_as(MEMBER_UNSTABLE);
+    const struct hs_topo *t = w.node[0].seen;
+    const struct hs_topo_node *n = &t->nodes[hs_topo_find(t, &w.node[VICTIM].core->hot[SELF].id)];
+
+    ck_assert(n->is_unstable && hs_topo_member_state(n) == HS_MEMBER_PFAIL);
+    ck_assert_int_gt(hs_topo_hold_left_s(n, t->taken_ms), 0);
+    world_run(&w, HOLD_MS);
+    all_see_victim_as(MEMBER_ALIVE);
+}
+END_TEST
+
+START_TEST(restarts_cause_no_hold)
+{
+    for (int k = 0; k < 3; k++) {
+        world_kill(&w, VICTIM);
+        world_run(&w, TIMEOUT_MS);
+        all_see_victim_as(MEMBER_FAILED);
+        world_restart(&w, VICTIM);
+        world_meet(&w, VICTIM, 0);
+        world_run(&w, TIMEOUT_MS);
+        all_see_victim_as(MEMBER_ALIVE);
+    }
+}
+END_TEST
+
+START_TEST(a_hold_of_zero_is_off)
+{
+    w.node[VICTIM].core->conf.hold_down_ms = 0;
+    fail_and_return();
+    fail_and_return();
+    all_see_victim_as(MEMBER_ALIVE);
+}
+END_TEST
+
+static const char *address_after(struct hs_cmd cmd)
+{
+    cmd.type = HS_CMD_ADDRESS;
+    cmd.source = HS_ADDRESS_ROUTED;
+    world_command(&w, VICTIM, cmd);
+    world_run(&w, TIMEOUT_MS);
+    return (const char *)cache_of(w.node[0].core, index_of(0, VICTIM)) + HS_G_IP;
+}
+
+START_TEST(an_address_spreads_without_a_disk_and_never_returns_to_loopback)
+{
+    w.node[VICTIM].disk_stuck = true;
+    ck_assert_str_eq(address_after((struct hs_cmd){.ip = "10.0.0.7"}), "10.0.0.7");
+    ck_assert_str_eq(address_after((struct hs_cmd){.ip = "127.0.0.1"}), "10.0.0.7");
+    ck_assert_str_eq(address_after((struct hs_cmd){.ip = "10.0.0.8"}), "10.0.0.8");
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("core_fleet");
+    TCase *t = tcase_create("all");
+    tcase_set_timeout(t, 60);
+    tcase_add_checked_fixture(t, set_up, tear_down);
+    tcase_add_test(t, a_crash_is_a_verdict_after_the_restart_timeout);
+    tcase_add_test(t, a_cut_off_node_accuses_nobody_and_keeps_its_members);
+    tcase_add_test(t, the_second_failure_starts_a_hold_that_all_nodes_show);
+    tcase_add_test(t, restarts_cause_no_hold);
+    tcase_add_test(t, a_hold_of_zero_is_off);
+    tcase_add_test(t, an_address_spreads_without_a_disk_and_never_returns_to_loopback);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
