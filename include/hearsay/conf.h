@@ -193,9 +193,17 @@ enum { HS_CONF_WARNINGS_MAX = 64, HS_CONF_WARNING_LEN = 800 };
 enum { HS_CONF_FILES_MAX = 16, HS_CONF_FILE_LEN = 512, HS_CONF_ROWS_MAX = 160 };
 
 /* The outcome of hs_conf_load(). */
+/* What --explain assumes of a fleet. The defaults are those of hearsay-bench. */
+struct hs_conf_workload {
+    uint32_t services;       /* instances per member */
+    uint32_t churn, queries; /* changes in the fleet, and DNS queries to this member, per second */
+    bool is_given;
+};
+
 struct hs_conf_result {
     enum hs_conf_mode mode;
     uint32_t explain_nodes;
+    struct hs_conf_workload workload;
     char file[HS_REAL_PATH_MAX]; /* absolute, "" if none */
     bool is_from_pipe;           /* the file cannot be read again */
     char ignored[4096];          /* names of ignored data-store directives, once each */
@@ -393,7 +401,8 @@ int hs_conf_rewrite(const struct hs_conf *c, const char *path, char *why, size_t
 /* --help, --version, and --explain --nodes N, to standard output. */
 void hs_conf_print_help(void);
 void hs_conf_print_version(void);
-void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes);
+void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes,
+                           const struct hs_conf_workload *w);
 /* The generated part of docs/reference/configuration.md, to standard output. */
 void hs_conf_print_reference(void);
 

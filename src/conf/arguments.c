@@ -61,15 +61,41 @@ static int option(struct conf_loader *l, int argc, char **argv)
     return conf_load_words(l, args, n) ? used : 0;
 }
 
-static bool explain_nodes(struct conf_loader *l, const char *text)
+static bool explain_number(struct conf_loader *l, const char *name, const char *text, uint32_t min,
+                           uint32_t max, uint32_t *to)
 {
     char *end;
     errno = 0;
     unsigned long v = text == NULL ? 0 : strtoul(text, &end, 10);
-    if (text == NULL || errno != 0 || *end != '\0' || v < 2 || v > HS_SLOTS)
-        return conf_refuse(l, "--nodes takes a number from 2 to %d", HS_SLOTS);
-    l->r->explain_nodes = (uint32_t)v;
+    if (text == NULL || errno != 0 || end == text || *end != '\0' || v < min || v > max)
+        return conf_refuse(l, "%s takes a number from %u to %u", name, min, max);
+    *to = (uint32_t)v;
     return true;
+}
+
+/* The options of --explain, with the result of mode(). Their limits are those of hearsay-bench. */
+static int explain_option(struct conf_loader *l, int argc, char **argv)
+{
+    struct hs_conf_workload *w = &l->r->workload;
+    const struct {
+        const char *name;
+        uint32_t min, max, *to;
+    } rows[] = {{"--nodes", 2, HS_SLOTS, &l->r->explain_nodes},
+                {"--services", 0, HS_SERVICES_MAX, &w->services},
+                {"--churn", 0, 100000, &w->churn},
+                {"--queries", 0, 1000000, &w->queries}};
+    size_t n = strcspn(argv[0], "=");
+    bool has_value = argv[0][n] == '=';
+    const char *text = has_value ? argv[0] + n + 1 : argc > 1 ? argv[1] : NULL;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        if (strlen(rows[i].name) != n || strncmp(argv[0], rows[i].name, n) != 0)
+            continue;
+        if (!explain_number(l, rows[i].name, text, rows[i].min, rows[i].max, rows[i].to))
+            return -1;
+        w->is_given = w->is_given || i > 0;
+        return has_value ? 1 : 2;
+    }
+    return 0;
 }
 
 /* What to do instead of running. Returns the arguments used, 0 if it is none of
@@ -85,17 +111,14 @@ static int mode(struct conf_loader *l, int argc, char **argv)
         l->r->mode = HS_CONF_CHECK;
     else if (strcmp(a, "--explain") == 0)
         l->r->mode = HS_CONF_EXPLAIN;
-    else if (strncmp(a, "--nodes=", 8) == 0)
-        return explain_nodes(l, a + 8) ? 1 : -1;
-    else if (strcmp(a, "--nodes") == 0)
-        return explain_nodes(l, argc > 1 ? argv[1] : NULL) ? 2 : -1;
     else
-        return 0;
+        return explain_option(l, argc, argv);
     return 1;
 }
 
 static bool options(struct conf_loader *l, int argc, char **argv)
 {
+    l->r->workload = (struct hs_conf_workload){.services = 3, .churn = 10, .queries = 100};
     for (int i = 0; i < argc;) {
         int used = mode(l, argc - i, argv + i);
         if (used == 0 && strncmp(argv[i], "--", 2) != 0)
@@ -114,6 +137,9 @@ static bool options(struct conf_loader *l, int argc, char **argv)
     if (l->r->mode == HS_CONF_RUN && l->r->explain_nodes != 0)
         return conf_refuse(
             l, "--nodes goes with --explain; to size a running node, set cluster-nodes-max");
+    if (l->r->mode == HS_CONF_RUN && l->r->workload.is_given)
+        return conf_refuse(l, "--services, --churn and --queries go with --explain; to announce a "
+                              "service, use --service");
     return true;
 }
 

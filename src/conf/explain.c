@@ -34,6 +34,21 @@ enum {
     BUFFER_NODES = 1000,        /* until all are in use at this cluster size */
 };
 
+/* A fleet's costs, fitted to `hearsay-bench --mode fleet` with 1,000 and 16,000 members. The CPU
+ * times are those of an AMD EPYC in a virtual machine. */
+enum {
+    FLEET_PROCESS_BYTES = 11 << 20,
+    KEY_BYTES = 4 << 20,  /* the pages of OpenSSL */
+    MEMBER_BYTES = 1700,  /* its table entry and its record, and its part of two snapshots */
+    INSTANCE_BYTES = 190, /* its line in the record and the snapshots, and two catalogs */
+    CHANGE_BYTES = 305,
+    SERVICE_BYTES = 15,
+    IDLE_US = 300, /* per second */
+    HEARTBEAT_US = 100,
+    CHANGE_US = 300,
+    QUERY_US = 70,
+};
+
 struct estimate {
     double entries, ping_bytes;
     double own_floor, own_ceiling;     /* bytes that a hearsayd sends to others, per second */
@@ -125,18 +140,51 @@ static void print_sparse(const struct hs_conf *c, uint32_t nodes)
            (3 * beat_ms + timeout_ms) / 1000);
 }
 
-static void print_fleet(const struct hs_conf *c, uint32_t nodes)
+/* A record holds a name, two short tags and the services. A change also has an address and a
+ * share of a frame's header. */
+static double change_bytes(const struct hs_conf_workload *w)
+{
+    return CHANGE_BYTES + (double)w->services * SERVICE_BYTES;
+}
+
+static void print_fleet_costs(const struct hs_conf *c, uint32_t nodes,
+                              const struct hs_conf_workload *w, double heartbeats)
+{
+    double links = at_most(nodes - 1.0, FLEET_LINKS), queries = c->dns_port != 0 ? w->queries : 0;
+    double cpu_us =
+        IDLE_US + heartbeats * HEARTBEAT_US + (double)w->churn * CHANGE_US + queries * QUERY_US;
+    double reactors = c->reactors != 0 ? c->reactors : 1;
+    double memory = FLEET_PROCESS_BYTES + (hs_conf_has_key(c) ? KEY_BYTES : 0) +
+                    (reactors - 1) * REACTOR_BYTES +
+                    nodes * (MEMBER_BYTES + (double)w->services * INSTANCE_BYTES);
+
+    printf("  CPU time                     about %.2f %% of a core\n", cpu_us / 1e4);
+    printf("  memory                       about %.1f MiB\n", memory / (1 << 20));
+    /* A change goes to every neighbour that has not sent it. */
+    printf("  bytes sent per second        about %.0f, and as many received\n",
+           heartbeats * HS_MESH_HDR_LEN + w->churn * change_bytes(w) * (links - 1));
+}
+
+/* Each of the six links carries a heartbeat every three beats. */
+static void print_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w)
 {
     double timeout_ms = c->node_timeout_ms;
     double beat_ms = at_least(at_most(timeout_ms / FLEET_BEAT_PART, BEAT_MS_MAX), TICK_MS);
+    double heartbeats = 2 * 1000 / beat_ms, lost_ms = beat_ms + timeout_ms;
 
-    printf("A fleet of %u members, cluster-node-timeout %u ms, as one member sees it:\n\n", nodes,
+    printf("A fleet of %u members, cluster-node-timeout %u ms, as one member sees it.\n", nodes,
            c->node_timeout_ms);
-    printf("  heartbeats per second        about %.1f, of %d bytes each\n", 2 * 1000 / beat_ms,
+    printf("Instances per member: %u. Changes per second: %u. DNS queries per second: %u.\n\n",
+           w->services, w->churn, c->dns_port != 0 ? w->queries : 0);
+    print_fleet_costs(c, nodes, w, heartbeats);
+    printf("  heartbeats per second        about %.1f, of %d bytes each\n", heartbeats,
            HS_MESH_HDR_LEN);
-    printf("  links to other nodes         about %.0f\n", at_most(2.0 * (nodes - 1), FLEET_LINKS));
-    printf("  a silent node is ok for      about %.1f s\n", (beat_ms + timeout_ms) / 1000);
-    printf("  a silent node is FAIL after  about %.1f s\n", (beat_ms + timeout_ms) / 1000);
+    printf("  links to other nodes         about %.0f\n", at_most(nodes - 1.0, FLEET_LINKS));
+    printf("  a crash is FAIL after        about %.1f s\n",
+           (c->restart_timeout_ms != 0 ? c->restart_timeout_ms : lost_ms) / 1000.0);
+    printf("  a silent node is ok for      about %.1f s\n", lost_ms / 1000);
+    printf("  a silent node is FAIL after  about %.1f s\n", lost_ms / 1000);
+    printf("\nThe CPU time depends on the machine. 'hearsay-bench --mode fleet' measures it.\n");
 }
 
 static void print_cluster(const struct hs_conf *c, uint32_t nodes)
@@ -168,10 +216,11 @@ static void print_cluster(const struct hs_conf *c, uint32_t nodes)
         print_sparse(c, nodes);
 }
 
-void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes)
+void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes,
+                           const struct hs_conf_workload *w)
 {
     if (hs_conf_is_fleet(c))
-        print_fleet(c, nodes);
+        print_fleet(c, nodes, w);
     else
         print_cluster(c, nodes);
     if (nodes > c->nodes_max)

@@ -80,7 +80,11 @@ void hs_conf_print_help(void)
         "  --include FILE       read directives from FILE\n"
         "  --user NAME RULES    define an ACL user, as in redis.conf\n"
         "  --check-config       validate the configuration and exit\n"
-        "  --explain --nodes N  estimate the cost of this configuration in a cluster of N nodes\n");
+        "  --explain --nodes N  estimate the cost of this configuration in a cluster of N nodes\n"
+        "  --services N         with --explain and --fleet, the instances per member (default 3)\n"
+        "  --churn N            likewise, the changes per second in the fleet (default 10)\n"
+        "  --queries N          likewise, the DNS queries per second to one member (default "
+        "100)\n");
     for (enum conf_group g = 0; g < CONF_GROUPS; g++) {
         printf("\n%s directives:\n", conf_group_titles[g]);
         for (uint32_t i = 0; i < conf_table_n; i++)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """What --explain predicts is what a node uses."""
 
+import json
 import os
 import re
 import subprocess
@@ -41,6 +42,34 @@ class Explain(unittest.TestCase):
              f"at {early * 1000:.0f}ms expect changes below 1; "
              f"at {late * 1000:.0f}ms expect listed"],
             check=True)
+
+    def test_a_fleets_links_and_crashes_are_predicted_as_simulated(self):
+        predicted = explain("--fleet", "test", "--nodes", "60")
+        simulated = subprocess.check_output(
+            [os.path.join(os.path.dirname(HEARSAYD), "hearsay-sim"), "--story",
+             "nodes 60; fleet 1h; timeout 3s; for 200s; at 190s kill 7"], text=True)
+        for ours, theirs in (("heartbeats per second", "per node and second"),
+                             ("links to other nodes", "links per node"),
+                             ("a crash is FAIL after", "first FAIL after")):
+            expected = number(theirs, simulated)
+            self.assertAlmostEqual(number(ours, predicted), expected, delta=expected / 4, msg=ours)
+
+    @unittest.skipIf(sanitized(), "a sanitizer's memory is not the program's")
+    def test_a_fleets_memory_and_traffic_are_within_a_quarter_of_the_load_tools(self):
+        for peers, services in (500, 1), (4000, 8):
+            load = ("--services", str(services), "--churn", "50")
+            predicted = explain("--fleet", "test", "--nodes", str(peers), *load)
+            node = Node("--fleet", "test")
+            self.addCleanup(node.close)
+            node.start()
+            run = json.loads(subprocess.check_output(
+                [os.path.join(os.path.dirname(HEARSAYD), "hearsay-bench"), "--mode", "fleet",
+                 "--target", f"127.0.0.1:{node.port}", "--peers", str(peers), *load,
+                 "--warmup", "2s", "--duration", "4s", "--json", "-"], timeout=200))
+            for ours, measured in (("memory", run["target_rss_kb"] / 1024),
+                                   ("bytes sent per second", run["bus_bytes_from_target_per_s"])):
+                self.assertAlmostEqual(number(ours, predicted), measured, delta=measured / 4,
+                                       msg=f"{ours}, {peers} members")
 
     def test_a_full_mesh_has_no_sparse_prediction(self):
         self.assertNotIn("sparse", explain("--nodes", "63"))
