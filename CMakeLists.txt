@@ -69,7 +69,7 @@ endfunction()
 hs_module(base HEADERS base file LIBS ${MIMALLOC_LIB})
 hs_module(sync USES base LIBS ${CK_LIB})
 hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree
-          wire_hash)
+          wire_hash wire_marks)
 hs_module(format/resp)
 hs_module(format/topo HEADERS topo tags services catalog USES base wire)
 hs_module(conf USES base wire resp topo LIBS ${CRYPTO_LIB})

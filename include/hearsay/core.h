@@ -355,7 +355,7 @@ uint32_t hs_core_actions_max(const struct hs_core_opts *opts);
 uint32_t hs_core_bytes_need(const struct hs_core *c);
 uint32_t hs_core_bytes_max(const struct hs_core_opts *opts);
 /* The additional output bytes that HS_CMD_PUBLISH needs for each message. */
-uint32_t hs_core_publish_need(const struct hs_publish *p);
+uint32_t hs_core_publish_need(const struct hs_core *c, const struct hs_publish *p);
 /* False if an unsharded HS_CMD_PUBLISH with bodies of `len` bytes should wait, because the cluster
  * is behind. The caller then repeats HS_CMD_PUBLISH_WAITS. Only a step changes the answer. */
 bool hs_core_may_publish(const struct hs_core *c, uint32_t len);

@@ -13,6 +13,7 @@
 
 #include "hearsay/wire_hash.h"
 #include "hearsay/wire_layout.h"
+#include "hearsay/wire_marks.h"
 #include "hearsay/wire_mesh.h"
 #include "hearsay/wire_read.h"
 #include "hearsay/wire_tree.h"

@@ -41,18 +41,21 @@ enum {
     HS_OFF_MYIP = 2168,
     HS_OFF_EXTENSIONS = 2214,
     /* hearsay uses the middle of the reserved bytes, because Redis allocates from both ends. */
-    HS_OFF_FLEET = 2217,      /* hearsay only: HS_FLEET_* */
-    HS_OFF_TAGS_STAMP = 2218, /* hearsay only: 31-bit tags version, and HS_STAMP_ASKS */
-    HS_OFF_ABILITIES = 2222,  /* hearsay only: HS_ABLE_* */
-    HS_OFF_MESH = 2223,       /* hearsay only: enum hs_wire_mesh */
-    HS_OFF_MEMBERS = 2224,    /* hearsay only: a hash of the member IDs, or 0 */
-    HS_OFF_MODE = 2232,       /* hearsay only: enum hs_wire_mode */
+    HS_OFF_READS_FOLDED = 2216, /* hearsay only: 1 if the sender reads HS_OFF_FOLDED */
+    HS_OFF_FLEET = 2217,        /* hearsay only: HS_FLEET_* */
+    HS_OFF_TAGS_STAMP = 2218,   /* hearsay only: 31-bit tags version, and HS_STAMP_ASKS */
+    HS_OFF_ABILITIES = 2222,    /* hearsay only: HS_ABLE_* */
+    HS_OFF_MESH = 2223,         /* hearsay only: enum hs_wire_mesh */
+    HS_OFF_MEMBERS = 2224,      /* hearsay only: a hash of the member IDs, or 0 */
+    HS_OFF_MODE = 2232,         /* hearsay only: enum hs_wire_mode */
     /* Byte 2233 must stay 0: it announces the incompatible sparse mesh of version 1.2. */
     /* hearsay only, in a PUBLISH: its sequence number in a stream plus 1, or 0. */
     HS_OFF_PUBLISH_END = 2234,
     HS_OFF_PUBLISH_INCARNATION = HS_OFF_MEMBERS,
     /* hearsay only, except in PUBLISH: ms since the sender became a member, 32 bits. */
     HS_OFF_MEMBER_MS = HS_OFF_PUBLISH_END,
+    /* hearsay only, if bytes 2216 to 2223 are zero: the marks in one byte (wire_marks.h). */
+    HS_OFF_FOLDED = HS_OFF_PUBLISH_END,
     /* hearsay only, in a PING, PONG or MEET of a node that has a cluster name. */
     HS_OFF_CLUSTER_NAME = 2238, /* a hash of the name, 32 bits; 0 for none */
     HS_OFF_PROCESS = 2242,      /* 32 random bits that tell processes with one node ID apart */

@@ -22,8 +22,8 @@ def complaints(frame, slots_of_sender=None):
         bad.append(f"signature {frame.sig} version {frame.ver}")
     if frame.totlen != 2256 + len(frame.body):
         bad.append(f"totlen {frame.totlen}")
-    # hearsayd's abilities, mesh mark and time as a member; servers ignore these bytes
-    allowed = {2222: 0x0c, 2223: 1, 2234: 0xff, 2235: 0xff, 2236: 0xff, 2237: 0xff}
+    # hearsayd's folded marks and time as a member; servers ignore these bytes
+    allowed = {2234: 0x9c, 2235: 0xff, 2236: 0xff, 2237: 0xff}
     if any(byte & ~allowed.get(off, 0) for off, byte in enumerate(frame.reserved, 2216)):
         bad.append("reserved bytes are not zero")
     if not bus.ID.match(frame.sender.encode()):

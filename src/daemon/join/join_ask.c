@@ -98,7 +98,7 @@ static void take_pong(const struct join_asker *a, struct seed *s, const struct h
     uint16_t flags = hs_get16(p + HS_OFF_FLAGS);
     bool is_served = p[HS_OFF_STATE] == 0 || (flags & HS_NODE_SLAVE) != 0;
     uint32_t ours = hs_conf_name_hash(a->conf), theirs = hs_get32(p + HS_OFF_CLUSTER_NAME);
-    uint8_t bits = p[HS_OFF_ABILITIES];
+    uint8_t bits = hs_wire_marks(p).abilities;
     s->is_named = theirs != 0;
     s->has_other_name = ours != theirs && !(ours == 0 ? (bits & HS_NAMED_ADMITS) != 0
                                                       : theirs == 0 && a->admits_unnamed);

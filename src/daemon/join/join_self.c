@@ -17,7 +17,8 @@ static void build_ping(struct join *j, const struct hs_topo *t)
     hs_wire_build_hdr(j->asker.ping, &h);
     j->asker.ping[HS_OFF_MODE] = j->self.is_monitor ? HS_MODE_MONITOR : HS_MODE_MEMBER;
     hs_put32(j->asker.ping + HS_OFF_CLUSTER_NAME, hs_conf_name_hash(&j->d->conf));
-    j->asker.ping[HS_OFF_ABILITIES] = j->asker.admits_unnamed ? HS_NAMED_ADMITS : 0;
+    if (j->asker.admits_unnamed && hs_conf_name_hash(&j->d->conf) != 0)
+        j->asker.ping[HS_OFF_ABILITIES] = HS_NAMED_ADMITS;
     hs_wire_finish(j->asker.ping, HS_MSG_PING, 0, 0, HS_HDR_LEN);
 }
 

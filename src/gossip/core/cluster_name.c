@@ -7,7 +7,7 @@
 
 static bool has_bit(const struct message *m, uint8_t bit)
 {
-    return (m->view->frame[HS_OFF_ABILITIES] & bit) != 0;
+    return (hs_wire_marks(m->view->frame).abilities & bit) != 0;
 }
 
 static enum admission judge_header(struct hs_core *c, const struct message *m)

@@ -102,7 +102,7 @@ static void wrong_id(struct hs_core *c, uint16_t ix)
 static bool is_fleet_hello(struct hs_core *c, const struct link *link, uint16_t sender,
                            const struct message *m)
 {
-    uint8_t mark = m->view->frame[HS_OFF_MESH];
+    uint8_t mark = hs_wire_marks(m->view->frame).mesh;
 
     if (!is_fleet(c) || m->type > HS_MSG_MEET)
         return false;
@@ -215,6 +215,8 @@ void core_recv(struct hs_core *c, const struct hs_event *ev)
             drop_link(c, l);
         return;
     }
+    if ((v->marks & HS_VIEW_LIGHT) == 0)
+        core_marks_heard(c, core_link(c, l), v->frame, core_tags_stamp(c, SELF) != 0);
     struct message m = core_read_header(v);
     m.parsed = ev->parsed;
     if (has_wrong_id(c, core_link(c, l), &m)) {

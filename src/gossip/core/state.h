@@ -59,6 +59,7 @@ struct hs_core {
     struct hs_actions *out;
     uint32_t notes_n; /* log notes emitted so far in this step */
     struct pause pause;
+    bool has_older_peers; /* hearsayd 1.4 or older has been heard since start-up */
 
     /* The nodes (nodes.c, removal.c): arrays by node, as node.h explains. */
     struct hot *hot;

@@ -75,9 +75,9 @@ void owner_delivered(struct hs_owner *o, struct hs_receivers *to, uint32_t n)
 }
 
 /* The chunk space that a message needs, including alignment padding. */
-static uint32_t need_of(const struct hs_publish *p)
+static uint32_t need_of(const struct hs_owner *o, const struct hs_publish *p)
 {
-    return hs_core_publish_need(p) + hs_wire_body_len(p) + OWNER_CHUNK_ALIGN;
+    return hs_core_publish_need(o->core, p) + hs_wire_body_len(p) + OWNER_CHUNK_ALIGN;
 }
 
 /* Returns how many of the request's messages the next step publishes. They must fit into a chunk
@@ -89,9 +89,9 @@ static uint32_t part_of(const struct hs_owner *o, const struct hs_request *req, 
     uint32_t room = o->chunks.size - hs_core_bytes_need(o->core), n = 1;
     uint32_t window = hs_core_publish_window(o->core), len = hs_wire_body_len(p);
 
-    *need = need_of(p);
+    *need = need_of(o, p);
     while (n < req->cmd.publish_n && n < OWNER_PUBLISH_MAX) {
-        uint32_t more = *need + need_of(&p[n]);
+        uint32_t more = *need + need_of(o, &p[n]);
         len += hs_wire_body_len(&p[n]);
         if (more > room || len > window ||
             (uint64_t)more * o->publish_sends > OWNER_PUBSUB_BYTES / 2)

@@ -102,7 +102,7 @@ static void check_accusations(struct hs_sim *s, uint32_t i, const uint8_t *frame
     static const uint8_t none[HS_SLOTS_BYTES];
 
     if (hs_get64(frame + HS_OFF_MEMBERS) != 0 ||
-        (frame[HS_OFF_ABILITIES] & HS_ABLE_SLOTLESS) != 0 ||
+        (hs_wire_marks(frame).abilities & HS_ABLE_SLOTLESS) != 0 ||
         (hs_get16(frame + HS_OFF_FLAGS) & HS_NODE_MASTER) == 0 ||
         memcmp(frame + HS_OFF_SLOTS, none, sizeof(none)) != 0)
         return;
@@ -161,7 +161,7 @@ void checks_sent(struct hs_sim *s, uint32_t i, const uint8_t *frame, uint32_t to
     uint16_t type = hs_get16(frame + HS_OFF_TYPE);
     uint64_t current = hs_get64(frame + HS_OFF_CURRENT_EPOCH);
 
-    s->checks.promises[i].is_sparse |= frame[HS_OFF_MESH] == HS_MESH_SPARSE;
+    s->checks.promises[i].is_sparse |= hs_wire_marks(frame).mesh == HS_MESH_SPARSE;
     if (type <= HS_MSG_MEET)
         check_accusations(s, i, frame);
     if (type == HS_MSG_AUTH_ACK) {

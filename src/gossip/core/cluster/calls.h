@@ -157,6 +157,7 @@ void core_report_overdue(struct hs_core *c, uint16_t ix, const uint16_t watchers
 void core_probe(struct hs_core *c, uint16_t ix);
 void core_pong(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m);
 void core_pong_all(struct hs_core *c, bool only_shard, bool names_newest);
+void core_ping_with_marks(struct hs_core *c, uint16_t ix);
 void core_ping_on(struct hs_core *c, struct hs_link l, uint16_t ix);
 void core_discover_members(struct hs_core *c);
 bool core_can_ping_node(const struct hs_core *c, uint16_t ix);

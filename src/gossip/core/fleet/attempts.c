@@ -130,7 +130,7 @@ static bool is_safe_to_meet(struct hs_core *c, const struct attempt *a, const st
 {
     struct join *j = &c->fleet.join;
     const uint8_t *frame = m->view->frame;
-    bool knows_slots = (frame[HS_OFF_ABILITIES] & HS_ABLE_SLOTLESS) == 0;
+    bool knows_slots = (hs_wire_marks(frame).abilities & HS_ABLE_SLOTLESS) == 0;
 
     if (core_is_contact(c, m->sender))
         return true;
@@ -211,7 +211,7 @@ void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender
             fleet_send_hello(c, l, HS_MSG_MEET, 0, 0);
         adopt(c, a, sender);
     } else if (!hs_wire_id_valid(m->sender) || core_is_departing(c) ||
-               (m->view->frame[HS_OFF_ABILITIES] & HS_NAMED_LEFT) != 0 ||
+               (hs_wire_marks(m->view->frame).abilities & HS_NAMED_LEFT) != 0 ||
                !is_safe_to_meet(c, a, m)) {
         end(c, a, FOUND_NOTHING);
     } else {

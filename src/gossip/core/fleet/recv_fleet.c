@@ -14,7 +14,7 @@ static void read_own_standing(struct hs_core *c, uint16_t sender, const struct m
         c->fleet.is_cloned = hs_get32(frame + HS_OFF_PROCESS) != c->own.process;
         return;
     }
-    if ((frame[HS_OFF_ABILITIES] & HS_NAMED_UNLISTED) == 0)
+    if ((hs_wire_marks(frame).abilities & HS_NAMED_UNLISTED) == 0)
         return;
     /* Peers that forgot this node reject its old record. Write a new one, unless just done. */
     if (c->now.mono.ms - c->mesh.entries[SELF].since > 4 * (int64_t)c->conf.node_timeout_ms)
@@ -52,7 +52,7 @@ void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
 
     core_tree_read_header(c, link, frame);
     link->has_header = true;
-    link->reads_mesh = frame[HS_OFF_MESH] != HS_MESH_NONE;
+    link->reads_mesh = hs_wire_marks(frame).mesh != HS_MESH_NONE;
     link->is_fleet_link = (frame[HS_OFF_FLEET] & HS_FLEET_MEMBER) != 0;
     fleet_learn_address(c, link);
     if (m->type != HS_MSG_PONG)
@@ -69,7 +69,7 @@ void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
     if (link->was_greeted)
         return;
     if (!link->is_fleet_link &&
-        (!fleet_is_trusted(c, sender) || (frame[HS_OFF_ABILITIES] & HS_NAMED_UNLISTED) != 0))
+        (!fleet_is_trusted(c, sender) || (hs_wire_marks(frame).abilities & HS_NAMED_UNLISTED) != 0))
         fleet_send_hello(c, l, HS_MSG_MEET, 0, 0);
     fleet_greet(c, sender);
 }

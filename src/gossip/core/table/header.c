@@ -63,6 +63,7 @@ uint8_t *core_msg_begin_without_slots(struct hs_core *c, uint32_t len_max, uint8
     memcpy(p, c->hdr, HS_OFF_SLOTS);
     memcpy(p + HS_OFF_SLAVEOF, c->hdr + HS_OFF_SLAVEOF, HS_HDR_LEN - HS_OFF_SLAVEOF);
     hs_put64(p + HS_OFF_CURRENT_EPOCH, core_epoch_to_send(c));
+    p[HS_OFF_READS_FOLDED] = 1;
     p[HS_OFF_ABILITIES] |= is_slotless(c) ? HS_ABLE_SLOTLESS : 0;
     c->above->mark_header(c, p);
     hs_put64(p + HS_OFF_MEMBERS, core_members_hash(c));
@@ -75,7 +76,8 @@ uint8_t *core_msg_begin_without_slots(struct hs_core *c, uint32_t len_max, uint8
     return p;
 }
 
-/* Starts a message with this node's header. Finish the message with core_msg_end(). */
+/* Starts a message with this node's header. Fold the marks if core_folds_marks() holds for the
+ * receiver, and finish the message with core_msg_end(). */
 uint8_t *core_msg_begin(struct hs_core *c, uint32_t len_max, uint8_t mflags)
 {
     uint8_t *p = core_msg_begin_without_slots(c, len_max, mflags);

@@ -33,8 +33,12 @@ bool core_link_up(struct hs_core *c, struct hs_link l, const struct hs_link_up *
                           .outbound = up->outbound,
                           .local = intern_local_ip(c, up->local_ip)};
     memcpy(link->peer_ip, up->peer_ip, HS_IP_LEN);
-    if (!up->outbound || core_dial_is_current(c, up->dial))
-        return up->outbound;
+    if (!up->outbound)
+        return false;
+    if (core_dial_is_current(c, up->dial)) {
+        core_marks_dialled(c, link, up->dial.node);
+        return true;
+    }
     COUNT(c, stale_links);
     core_close(c, l); /* the node is gone, or was given another address */
     return false;

@@ -1,15 +1,15 @@
 /* step_output.c - the largest output of one step. */
 #include "table/table.h"
 
-enum { STEP_PINGS = 4 }; /* maximum-length PINGs per step; zero-copy entries need no space */
-_Static_assert((int)STEP_PINGS >= (int)PING_KINDS, "news for each kind of peer fit in their place");
+enum { STEP_PINGS = 5 }; /* maximum-length PINGs per step; zero-copy entries need no space */
+_Static_assert((int)STEP_PINGS > (int)PING_KINDS, "a PONG fits for each kind, and for hearsayd");
 
 /* The output bytes that a step may need in addition to those PINGs. */
 #define STEP_BYTES (80 * 1024)
 _Static_assert(STEP_BYTES >= HS_HDR_LEN + EXT_BYTES_MAX + FAIL_BATCH_MAX * HS_FAIL_LEN,
                "an answer fits, and the FAIL messages for one that was away");
 _Static_assert(STEP_BYTES >= (int)VOTES_PENDING_MAX * (int)HS_HDR_LEN +
-                                 (int)PING_KINDS * (int)NEWEST_MAX * (int)HS_GOSSIP_LEN,
+                                 (int)STEP_PINGS * (int)NEWEST_MAX * (int)HS_GOSSIP_LEN,
                "one save may let go all votes that wait, and name the newest members");
 
 /* Allows two messages per node, closing every link (RESET HARD), dials, notes and a margin. */

@@ -127,6 +127,11 @@ struct hs_action *core_send(struct hs_core *c, struct hs_link l, uint32_t off, u
 bool core_can_broadcast(const struct hs_core *c);
 void core_name_put(const struct hs_core *c, uint8_t *frame, bool is_automatic_meet);
 
+/* link_marks.c */
+void core_marks_dialled(const struct hs_core *c, struct link *link, uint16_t ix);
+void core_marks_heard(struct hs_core *c, struct link *link, const uint8_t *header, bool has_stamp);
+bool core_folds_marks(const struct hs_core *c, const struct link *link);
+
 /* link_up.c */
 bool core_dial_is_current(const struct hs_core *c, struct hs_dial d);
 bool core_link_up(struct hs_core *c, struct hs_link l, const struct hs_link_up *up);

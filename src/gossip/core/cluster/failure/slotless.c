@@ -17,7 +17,7 @@ enum {
 /* Records whether the sender's header has HS_ABLE_SLOTLESS. */
 void core_slotless_header(struct hs_core *c, uint16_t ix, const struct message *m)
 {
-    bool is_marked = (m->view->frame[HS_OFF_ABILITIES] & HS_ABLE_SLOTLESS) != 0;
+    bool is_marked = (hs_wire_marks(m->view->frame).abilities & HS_ABLE_SLOTLESS) != 0;
 
     if (is_slotless(c) && c->cold[ix].needs_voters == is_marked)
         core_changed(c);

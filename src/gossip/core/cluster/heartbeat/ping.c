@@ -102,6 +102,9 @@ static void send_ping(struct hs_core *c, struct hs_link l, uint16_t type, uint16
     }
     uint32_t len = build_ping(c, type, ix, kind, &s);
     uint32_t frame_len = len + s.frozen_n * HS_GOSSIP_LEN;
+
+    if (core_folds_marks(c, &c->links[l.ix]))
+        hs_wire_fold_marks(c->out->bytes + c->out->bytes_n);
     struct hs_outline *outline = core_cache_outline(c, c->out->bytes + c->out->bytes_n, &len, &s);
 
     core_send(c, l, core_msg_end(c, len), frame_len, type)->outline = outline;
@@ -171,6 +174,19 @@ void core_ping_roll_call(struct hs_core *c, uint16_t ix)
     ping(c, ix, HS_MSG_PING, true, ASKS_ROLL);
 }
 
+/* Repeats the link's first PING with unfolded marks (link_marks.c). */
+void core_ping_with_marks(struct hs_core *c, uint16_t ix)
+{
+    struct kind kind = {.level = level_of(c, ix), .valkey = true, .gossip = GOSSIP_NONE};
+    struct hs_link l = c->cold[ix].outbound;
+
+    if (c->cold[ix].link_state != LINK_UP || !core_can_ping(c))
+        return;
+    c->links[l.ix].owes_marks = false;
+    c->links[l.ix].pings_n++;
+    send_ping(c, l, HS_MSG_PING, ix, kind);
+}
+
 /* Called for each direct PONG. Redis 7.0 redirects clients to "?" until it gets our host name. But
  * without its own host name it looks like 6.2, which drops a PING with extensions. So each link
  * gets one uncounted PING with the host name, and a surplus PONG shows that the peer read it. */
@@ -210,7 +226,7 @@ void core_pong(struct hs_core *c, struct hs_link l, uint16_t ix, const struct me
         .valkey = (m->flags & HS_NODE_LIGHT) != 0,
         .asks_mode = ix == NIL16 && m->type == HS_MSG_PING && hs_wire_id_is_anonymous(m->sender),
         .answered = is_slotless(c) && ix != NIL16 ? m->view : NULL,
-        .has_tags = (hs_get32(m->view->frame + HS_OFF_TAGS_STAMP) & HS_STAMP_ASKS) != 0,
+        .has_tags = (hs_wire_marks(m->view->frame).tags_stamp & HS_STAMP_ASKS) != 0,
         .gossip =
             ix != NIL16 ? core_gossip_mode(c, m->members_hash) : core_gossip_mode_stranger(c, m),
     };
@@ -224,20 +240,24 @@ void core_pong(struct hs_core *c, struct hs_link l, uint16_t ix, const struct me
 }
 
 /* Broadcasts this node's header to all direct members, or only to its shard. Peers with the same
- * extension support share one message, so at most PING_KINDS messages are built. */
+ * extension support and the same form of the marks share one message. */
 void core_pong_all(struct hs_core *c, bool only_shard, bool names_newest)
 {
-    uint32_t off[PING_KINDS], len[PING_KINDS] = {0};
+    uint32_t off[PING_KINDS + 1], len[PING_KINDS + 1] = {0};
 
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
         const struct cold *n = &c->cold[i];
         if (!core_gets_broadcasts(c, i) || (only_shard && !shares_our_master(c, i)))
             continue;
-        enum ext_level level = level_of(c, i);
-        bool valkey = has_flag(c, i, HS_NODE_LIGHT) && level == EXT_FULL;
-        uint32_t kind = level + (valkey ? 1U : 0U);
+        const struct link *link = &c->links[n->outbound.ix];
+        bool is_unfolded = c->conf.cluster_name == 0 && link->is_hearsay;
+        enum ext_level level = is_unfolded ? EXT_FULL : level_of(c, i);
+        bool valkey = is_unfolded || (has_flag(c, i, HS_NODE_LIGHT) && level == EXT_FULL);
+        uint32_t kind = is_unfolded ? PING_KINDS : level + (valkey ? 1U : 0U);
         if (len[kind] == 0) {
             len[kind] = build_pong_alone(c, level, valkey, (struct named){NIL16, names_newest});
+            if (core_folds_marks(c, link))
+                hs_wire_fold_marks(c->out->bytes + c->out->bytes_n);
             off[kind] = core_msg_end(c, len[kind]);
         }
         core_send(c, n->outbound, off[kind], len[kind], HS_MSG_PONG);
@@ -263,7 +283,8 @@ void core_report_overdue(struct hs_core *c, uint16_t ix, const uint16_t watchers
     COUNT(c, pongs_overdue);
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
         if (i == ix || c->cold[i].peer != PEER_HEARSAY || !core_gets_broadcasts(c, i) ||
-            !(is_reporter(c, i) || is_watcher(watchers, i)))
+            !(is_reporter(c, i) || is_watcher(watchers, i)) ||
+            core_folds_marks(c, &c->links[c->cold[i].outbound.ix]))
             continue;
         if (len == 0) {
             len = build_pong_alone(c, EXT_FULL, true, (struct named){.overdue = ix});

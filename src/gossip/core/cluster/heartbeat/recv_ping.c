@@ -121,7 +121,7 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     if (!on_our_link || c->cold[ix].standing != STANDING_SAVED) /* a reset node also replies */
         core_set_standing(c, ix, STANDING_HEARD);
     core_mesh_header(c, l, ix, m);
-    bool is_sparse_peer = c->mesh.is_sparse && m->view->frame[HS_OFF_MESH] == HS_MESH_SPARSE;
+    bool is_sparse_peer = c->mesh.is_sparse && hs_wire_marks(m->view->frame).mesh == HS_MESH_SPARSE;
     bool has_record = c->mesh.is_sparse && c->mesh.entries[ix].record_len > 0;
 
     if (!has_record)
@@ -174,8 +174,8 @@ void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const 
     }
     core_tree_read_header(c, link, m->view->frame);
     link->has_header = true;
-    link->reads_mesh = m->view->frame[HS_OFF_MESH] != HS_MESH_NONE;
-    if (sender != NIL16 && m->view->frame[HS_OFF_MESH] == HS_MESH_SPARSE)
+    link->reads_mesh = hs_wire_marks(m->view->frame).mesh != HS_MESH_NONE;
+    if (sender != NIL16 && hs_wire_marks(m->view->frame).mesh == HS_MESH_SPARSE)
         core_mesh_start(c, false); /* before replying: see core_mesh_header() */
     if (sender != NIL16 && m->type == HS_MSG_MEET)
         c->mesh.must_refute = true; /* the sender may have forgotten this node's current record */
@@ -188,6 +188,8 @@ void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const 
     }
     if (link->outbound && check_identity(c, l, link->node, &sender, m))
         return;
+    if (link->owes_marks && sender != NIL16)
+        core_ping_with_marks(c, sender); /* before read_sender() sends the first mesh frame */
     if (sender != NIL16 && !has_flag(c, sender, HS_NODE_HANDSHAKE))
         read_sender(c, l, sender, m);
     else

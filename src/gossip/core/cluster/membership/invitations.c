@@ -16,7 +16,7 @@ bool core_invitation_accept(struct hs_core *c, const struct message *m)
     struct own *f = &c->own;
     int64_t now = c->now.mono.ms;
 
-    if ((m->view->frame[HS_OFF_ABILITIES] & HS_ABLE_SLOTLESS) != 0 ||
+    if ((hs_wire_marks(m->view->frame).abilities & HS_ABLE_SLOTLESS) != 0 ||
         core_index_find(c, m->sender) != NIL16)
         return true;
     if (now < f->deferred_until)

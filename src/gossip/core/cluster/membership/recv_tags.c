@@ -50,6 +50,7 @@ static void ask(struct hs_core *c, uint16_t ix, uint32_t stamp)
         is_overlay(c, ix) || !core_can_ping(c))
         return;
     c->links[n->outbound.ix].asked_stamp = stamp;
+    c->links[n->outbound.ix].is_hearsay = true; /* the stamp shows it; a folded PING cannot ask */
     COUNT(c, tags_asked);
     core_ping_for_tags(c, ix);
 }
@@ -59,7 +60,7 @@ void core_tags_read_header(struct hs_core *c, struct hs_link l, uint16_t ix,
                            const struct message *m)
 {
     const struct link *link = core_link(c, l);
-    uint32_t stamp = hs_get32(m->view->frame + HS_OFF_TAGS_STAMP) & HS_STAMP_MAX;
+    uint32_t stamp = hs_wire_marks(m->view->frame).tags_stamp & HS_STAMP_MAX;
     bool is_answer = link != NULL && link->outbound && m->type == HS_MSG_PONG;
 
     if (stamp != 0 && stamp == core_tags_stamp(c, ix))

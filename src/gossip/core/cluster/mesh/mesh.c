@@ -44,7 +44,7 @@ void core_mesh_stop(struct hs_core *c)
 void core_mesh_header(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m)
 {
     struct link *link = core_link(c, l);
-    uint8_t mark = m->view->frame[HS_OFF_MESH];
+    uint8_t mark = hs_wire_marks(m->view->frame).mesh;
 
     if (mark == HS_MESH_SPARSE)
         core_mesh_start(c, false);

@@ -28,10 +28,24 @@ static bool is_linked_sibling(const struct hs_core *c, uint16_t ix)
            c->cold[ix].master == c->cold[SELF].master;
 }
 
+/* Commits a message without gossip. Older hearsayd versions read only HS_ABLE_SLOTLESS from the
+ * marks of such a message. If this node knows slots, one folded copy therefore suits every peer. */
+static uint32_t end_message(struct hs_core *c, uint32_t len, bool is_for_confirmers)
+{
+    if (c->conf.cluster_name == 0 && !is_for_confirmers)
+        hs_wire_fold_marks(c->out->bytes + c->out->bytes_n);
+    return core_msg_end(c, len);
+}
+
+static void send_one(struct hs_core *c, struct hs_link l, uint32_t len, uint16_t type)
+{
+    core_send(c, l, end_message(c, len, false), len, type);
+}
+
 /* Sends one frame to all connected direct members, and to the shard's other replicas. */
 static void send_all(struct hs_core *c, uint32_t len, uint16_t type)
 {
-    uint32_t off = core_msg_end(c, len);
+    uint32_t off = end_message(c, len, false);
 
     for (uint16_t i = 1; i < c->nodes_hi; i++)
         if (core_gets_broadcasts(c, i) || is_linked_sibling(c, i))
@@ -48,8 +62,8 @@ uint32_t core_send_fails(struct hs_core *c, const uint16_t *about, uint32_t n, u
 
     HS_ASSERT(n <= FAIL_BATCH_MAX);
     for (uint32_t k = 0; k < n; k++) {
-        off[k] = core_msg_end(
-            c, hs_wire_build_fail(core_msg_begin(c, HS_FAIL_LEN, 0), &c->hot[about[k]].id));
+        uint32_t len = hs_wire_build_fail(core_msg_begin(c, HS_FAIL_LEN, 0), &c->hot[about[k]].id);
+        off[k] = end_message(c, len, is_slotless(c));
     }
     for (; *to < c->nodes_hi && sent + n <= max && core_can_broadcast(c); ++*to) {
         if (!core_gets_broadcasts(c, *to) || (is_slotless(c) && !c->cold[*to].confirms))
@@ -72,14 +86,14 @@ void core_send_auth_request(struct hs_core *c, uint64_t epoch, bool forced, uint
     if (to == NIL16)
         send_all(c, len, HS_MSG_AUTH_REQUEST);
     else
-        core_send(c, c->cold[to].outbound, core_msg_end(c, len), len, HS_MSG_AUTH_REQUEST);
+        send_one(c, c->cold[to].outbound, len, HS_MSG_AUTH_REQUEST);
 }
 
 void core_send_mfstart(struct hs_core *c, uint16_t to)
 {
     if (c->cold[to].link_state == LINK_UP) {
         uint32_t len = hs_wire_build_plain(core_msg_begin(c, HS_HDR_LEN, 0), HS_MSG_MFSTART);
-        core_send(c, c->cold[to].outbound, core_msg_end(c, len), len, HS_MSG_MFSTART);
+        send_one(c, c->cold[to].outbound, len, HS_MSG_MFSTART);
     }
 }
 
@@ -96,7 +110,7 @@ void core_send_update(struct hs_core *c, uint16_t to, uint16_t about)
     core_slots_bitmap(c, about, true, slots);
     len = hs_wire_build_update(core_msg_begin(c, HS_UPDATE_LEN, 0), c->cold[about].config_epoch,
                                &c->hot[about].id, slots);
-    core_send(c, c->cold[to].outbound, core_msg_end(c, len), len, HS_MSG_UPDATE);
+    send_one(c, c->cold[to].outbound, len, HS_MSG_UPDATE);
     COUNT(c, updates_sent);
     core_note(c, HS_NOTE_UPDATE_SENT, to, about, 0);
 }
@@ -115,6 +129,5 @@ void core_send_vote(struct hs_core *c, uint16_t to, uint64_t epoch)
     p = core_msg_begin(c, HS_HDR_LEN, 0);
     hs_put64(p + HS_OFF_CURRENT_EPOCH, epoch);
     len = hs_wire_build_plain(p, HS_MSG_AUTH_ACK);
-    core_send(c, n->link_state == LINK_UP ? n->outbound : n->inbound, core_msg_end(c, len), len,
-              HS_MSG_AUTH_ACK);
+    send_one(c, n->link_state == LINK_UP ? n->outbound : n->inbound, len, HS_MSG_AUTH_ACK);
 }

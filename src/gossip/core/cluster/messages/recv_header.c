@@ -51,6 +51,9 @@ static void learn_abilities(struct hs_core *c, struct hs_link l, uint16_t ix,
 
     if (m->type != HS_MSG_PING && m->type != HS_MSG_PONG && m->type != HS_MSG_MEET)
         return;
+    struct hs_marks marks = hs_wire_marks(m->view->frame);
+
+    c->cold[ix].is_older_hearsay = marks.is_hearsay && !marks.reads_folded;
     shown = core_ext_level(m);
     if (shown > known || (shown < known && !core_link(c, l)->outbound)) {
         c->cold[ix].ext_level = (uint8_t)shown;

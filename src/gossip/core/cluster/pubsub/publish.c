@@ -1,9 +1,18 @@
 /* publish.c - sends the messages of local clients to other nodes. */
 #include "cluster/calls.h"
 
-uint32_t hs_core_publish_need(const struct hs_publish *p)
+/* The encodings of a message. FORM_OLDER is a full header whose marks are not folded. */
+enum form { FORM_LIGHT, FORM_FULL, FORM_OLDER, FORMS };
+
+static bool needs_older_form(const struct hs_core *c)
 {
-    return hs_wire_publish_len(p, false) + hs_wire_publish_len(p, true);
+    return c->has_older_peers && c->conf.cluster_name == 0;
+}
+
+uint32_t hs_core_publish_need(const struct hs_core *c, const struct hs_publish *p)
+{
+    return (needs_older_form(c) ? 2U : 1U) * hs_wire_publish_len(p, false) +
+           hs_wire_publish_len(p, true);
 }
 
 /* Whether the node gets a direct copy. A shard is identified by its ID, or by a common master
@@ -47,12 +56,18 @@ static uint32_t build_publishes(struct hs_core *c, const struct hs_cmd *cmd, uin
     return c->out->bytes_n - from;
 }
 
-static uint32_t publishes_need(const struct hs_cmd *cmd)
+static void fold_marks(uint8_t *frames, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++, frames += hs_get32(frames + HS_OFF_TOTLEN))
+        hs_wire_fold_marks(frames);
+}
+
+static uint32_t publishes_need(const struct hs_core *c, const struct hs_cmd *cmd)
 {
     uint32_t need = 0;
 
     for (uint32_t i = 0; i < cmd->publish_n; i++)
-        need += hs_core_publish_need(&cmd->publish[i]);
+        need += hs_core_publish_need(c, &cmd->publish[i]);
     return need;
 }
 
@@ -64,12 +79,22 @@ static bool needs_number(const struct hs_core *c, const struct link *link)
            (link->reads_mesh && (c->mesh.is_sparse || c->nodes_n >= HS_MESH_NODES / 2));
 }
 
-/* Sends the messages, encoded at most twice: with the full and with the light header. At most one
+static enum form form_of(const struct hs_core *c, uint16_t ix, bool is_relayed)
+{
+    const struct link *link = &c->links[c->cold[ix].outbound.ix];
+
+    if (!(is_relayed && needs_number(c, link)) && has_flag(c, ix, HS_NODE_LIGHT) &&
+        c->cold[ix].light_ok)
+        return FORM_LIGHT;
+    return needs_older_form(c) && link->is_hearsay ? FORM_OLDER : FORM_FULL;
+}
+
+/* Sends the messages, encoded at most once in each form. At most one
  * peer also gets a PING (see lacks_ping()), which is sent ahead of the messages. */
 uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
 {
     uint16_t type = cmd->sharded ? HS_MSG_PUBLISHSHARD : HS_MSG_PUBLISH;
-    uint32_t off[2], len[2] = {0}, n = 0, need = publishes_need(cmd);
+    uint32_t off[FORMS], len[FORMS] = {0}, n = 0, need = publishes_need(c, cmd);
 
     HS_ASSERT(core_bytes_left(c) >= need);
     bool may_ping = core_bytes_left(c) >= hs_core_bytes_need(c) + need;
@@ -86,15 +111,16 @@ uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
             core_ping(c, i, HS_MSG_PING);
             may_ping = false;
         }
-        bool is_numbered = is_relayed && needs_number(c, &c->links[c->cold[i].outbound.ix]);
-        bool light = !is_numbered && has_flag(c, i, HS_NODE_LIGHT) && c->cold[i].light_ok;
-        if (len[light] == 0) {
-            off[light] = c->out->bytes_n;
-            len[light] = build_publishes(c, cmd, type, light);
-            if (is_relayed && !light)
-                core_tree_number(c, c->out->bytes + off[light], cmd->publish_n);
+        enum form form = form_of(c, i, is_relayed);
+        if (len[form] == 0) {
+            off[form] = c->out->bytes_n;
+            len[form] = build_publishes(c, cmd, type, form == FORM_LIGHT);
+            if (is_relayed && form != FORM_LIGHT)
+                core_tree_number(c, c->out->bytes + off[form], cmd->publish_n);
+            if (form == FORM_FULL && c->conf.cluster_name == 0)
+                fold_marks(c->out->bytes + off[form], cmd->publish_n);
         }
-        core_send(c, c->cold[i].outbound, off[light], len[light], type)->number = cmd->publish_n;
+        core_send(c, c->cold[i].outbound, off[form], len[form], type)->number = cmd->publish_n;
         c->sent[type] += cmd->publish_n - 1;
         n++;
     }

@@ -302,15 +302,15 @@ static void store_direct(struct hs_core *c, struct stream *s, const struct hs_pu
 bool core_tree_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_view *v)
 {
     if (c->mesh.tree == NULL || v->type != HS_MSG_PUBLISH || (v->marks & HS_VIEW_LIGHT) != 0 ||
-        v->frame[HS_OFF_MESH] != HS_MESH_SPARSE)
+        hs_wire_marks(v->frame).mesh != HS_MESH_SPARSE)
         return false;
     uint64_t incarnation = hs_get64(v->frame + HS_OFF_PUBLISH_INCARNATION);
-    uint64_t end = hs_get64(v->frame + HS_OFF_PUBLISH_END);
+    uint64_t end = hs_wire_publish_end(v->frame);
     uint64_t key = hs_wire_id_hash(0, c->hot[sender].id.hex);
     struct stream *s = tree_stream_find(c->mesh.tree, key);
     struct hs_publish message;
 
-    if (end != 0 && (v->frame[HS_OFF_ABILITIES] & HS_ABLE_STREAMS) != 0)
+    if (end != 0 && (hs_wire_marks(v->frame).abilities & HS_ABLE_STREAMS) != 0)
         return true; /* the publisher did not yet know that this node receives tree broadcasts */
     if (!core_mesh_is_enabled(c) || end == 0 || end >= HS_TREE_NUMBER_MAX ||
         incarnation >= HS_TREE_NUMBER_MAX || (s != NULL && incarnation < s->incarnation))

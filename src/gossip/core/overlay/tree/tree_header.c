@@ -29,13 +29,13 @@ void core_tree_read_header(struct hs_core *c, struct link *link, const uint8_t *
 
     if (t == NULL)
         return;
-    link->reads_streams = (header[HS_OFF_ABILITIES] & HS_ABLE_STREAMS) != 0;
+    link->reads_streams = (hs_wire_marks(header).abilities & HS_ABLE_STREAMS) != 0;
     if (link->node != NIL16)
         c->cold[link->node].lacks_streams = !link->reads_streams;
     if (!link->reads_streams)
         return;
-    link->joined_at = c->now.mono.ms - hs_get32(header + HS_OFF_MEMBER_MS);
-    t->is_streaming |= (header[HS_OFF_ABILITIES] & HS_ABLE_STREAMING) != 0;
+    link->joined_at = c->now.mono.ms - hs_wire_member_ms(header);
+    t->is_streaming |= (hs_wire_marks(header).abilities & HS_ABLE_STREAMING) != 0;
     t->is_choice_due |= link->outbound && !link->has_header;
 }
 

@@ -13,6 +13,7 @@ static void heartbeat(struct hs_link l, uint16_t type, uint32_t stamp, const cha
     hs_wire_build_hdr(s.frame, &h);
     hs_put16(s.frame + HS_OFF_FLAGS, h.flags | HS_NODE_LIGHT);
     hs_put32(s.frame + HS_OFF_TAGS_STAMP, stamp);
+    s.frame[HS_OFF_READS_FOLDED] = 1;
     len += hs_wire_put_ext_shardid(s.frame + len, h.sender.hex);
     if (tags != NULL)
         len += hs_wire_put_ext_tags(s.frame + len, tags, (uint32_t)strlen(tags) + 1);

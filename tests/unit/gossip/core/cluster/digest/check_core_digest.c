@@ -91,6 +91,8 @@ START_TEST(only_who_shows_the_same_members_in_a_large_cluster_gets_a_digest)
         ck_assert(len == plain_len || len == plain_len + HS_GOSSIP_LEN);
     } else if (!peers[_i].digest) { /* and nothing else in it is different */
         memset(frame + HS_OFF_MEMBERS, 0, 8);
+        if (peers[_i].shown != NOTHING) /* the hash has shown that the peer is hearsayd */
+            hs_wire_fold_marks(frame);
         ck_assert_uint_eq(len, plain_len);
         ck_assert_mem_eq(frame, plain, len);
     }

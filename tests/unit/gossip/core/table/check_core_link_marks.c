@@ -1,0 +1,153 @@
+/* check_core_link_marks.c - only a peer that has shown itself as hearsayd gets bytes 2216 to 2223.
+ */
+#include "core_solo.h"
+
+/* What node 1 sends in bytes 2216 to 2223. */
+#define STOCK UINT64_C(0)
+#define CHECKSUM UINT64_C(0x9d3f6c01a47be202)
+#define OLDER ((uint64_t)HS_ABLE_STREAMS << 8 | HS_MESH_CAPABLE)
+#define CURRENT (UINT64_C(1) << 56 | OLDER)
+
+static struct solo s;
+
+static void heartbeat(struct hs_link l, uint16_t type, uint64_t marks, bool is_folded)
+{
+    solo_header(&s, 1);
+    hs_put64(s.frame + HS_OFF_READS_FOLDED, marks);
+    hs_wire_finish(s.frame, type, 0, 0, HS_HDR_LEN);
+    if (is_folded)
+        hs_wire_fold_marks(s.frame);
+    solo_frame(&s, l, HS_HDR_LEN);
+}
+
+/* Whether the last step's first message of this type is unfolded. */
+static bool has_marks(uint16_t type)
+{
+    const uint8_t *frame = solo_msg(&s, type, 0).frame;
+
+    ck_assert(hs_wire_marks(frame).reads_folded);
+    return hs_get64(frame + HS_OFF_READS_FOLDED) != 0;
+}
+
+static void setup(void)
+{
+    solo_init(&s);
+    solo_start(&s, solo_topo(2));
+}
+
+static void teardown(void)
+{
+    solo_fini(&s);
+}
+
+static const struct {
+    uint64_t marks;
+    bool is_folded, is_hearsay, is_older;
+} PEERS[] = {
+    {STOCK, false, false, false},  {CHECKSUM, false, false, false}, {OLDER, false, true, true},
+    {CURRENT, false, true, false}, {CURRENT, true, true, false},
+};
+
+START_TEST(a_reply_has_marks_only_for_hearsayd)
+{
+    heartbeat(solo_accept(&s), HS_MSG_PING, PEERS[_i].marks, PEERS[_i].is_folded);
+    ck_assert_int_eq(has_marks(HS_MSG_PONG), PEERS[_i].is_hearsay);
+}
+END_TEST
+
+START_TEST(only_an_older_hearsayd_gets_the_first_ping_again)
+{
+    struct hs_link to = solo_connect(&s, 1);
+
+    ck_assert(!has_marks(HS_MSG_PING));
+    heartbeat(to, HS_MSG_PONG, PEERS[_i].marks, PEERS[_i].is_folded);
+    ck_assert_uint_eq(solo_sent(&s, HS_MSG_PING), PEERS[_i].is_older);
+    ck_assert(!PEERS[_i].is_older || has_marks(HS_MSG_PING));
+    heartbeat(to, HS_MSG_PONG, PEERS[_i].marks, PEERS[_i].is_folded);
+    ck_assert_uint_eq(solo_sent(&s, HS_MSG_PING), 0);
+}
+END_TEST
+
+START_TEST(a_node_with_tags_sends_its_stamp_once_the_peer_has_answered)
+{
+    core_tags_set_own(s.core, "a=1\n");
+    heartbeat(solo_connect(&s, 1), HS_MSG_PONG, CURRENT, false);
+    ck_assert_uint_ne(hs_wire_marks(solo_msg(&s, HS_MSG_PING, 0).frame).tags_stamp, 0);
+}
+END_TEST
+
+START_TEST(a_new_link_starts_with_marks_only_for_an_older_hearsayd)
+{
+    heartbeat(solo_accept(&s), HS_MSG_PING, PEERS[_i].marks, PEERS[_i].is_folded);
+    solo_connect(&s, 1);
+    ck_assert_int_eq(has_marks(HS_MSG_PING), PEERS[_i].is_older);
+}
+END_TEST
+
+START_TEST(a_server_that_replaces_an_older_hearsayd_gets_no_marks)
+{
+    heartbeat(solo_accept(&s), HS_MSG_PING, OLDER, false);
+    heartbeat(solo_accept(&s), HS_MSG_PING, STOCK, false);
+    ck_assert(!has_marks(HS_MSG_PONG));
+    solo_connect(&s, 1);
+    ck_assert(!has_marks(HS_MSG_PING));
+}
+END_TEST
+
+START_TEST(a_publish_has_marks_only_for_an_older_hearsayd)
+{
+    struct hs_publish p = {.channel = (const uint8_t *)"c", .channel_len = 1};
+
+    p.message = p.channel;
+    heartbeat(solo_connect(&s, 1), HS_MSG_PONG, _i == 0 ? CHECKSUM : HS_MESH_CAPABLE, false);
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = &p, .publish_n = 1});
+    ck_assert_int_eq(has_marks(HS_MSG_PUBLISH), _i == 1);
+}
+END_TEST
+
+START_TEST(a_named_cluster_sends_marks_at_once)
+{
+    solo_fini(&s);
+    solo_init(&s);
+    s.conf.cluster_name = 7;
+    solo_start(&s, solo_topo(2));
+    solo_connect(&s, 1);
+    ck_assert(has_marks(HS_MSG_PING));
+}
+END_TEST
+
+START_TEST(folding_keeps_the_marks_and_the_numbers)
+{
+    solo_header(&s, 1);
+    s.frame[HS_OFF_ABILITIES] = HS_ABLE_SLOTLESS | HS_ABLE_STREAMING;
+    s.frame[HS_OFF_MESH] = HS_MESH_SPARSE;
+    hs_put64(s.frame + HS_OFF_PUBLISH_END, UINT64_C(0x123456789a));
+    hs_wire_fold_marks(s.frame);
+    ck_assert_uint_eq(hs_get64(s.frame + HS_OFF_READS_FOLDED), 0);
+    ck_assert_uint_eq(hs_wire_marks(s.frame).abilities, HS_ABLE_SLOTLESS | HS_ABLE_STREAMING);
+    ck_assert_uint_eq(hs_wire_marks(s.frame).mesh, HS_MESH_SPARSE);
+    ck_assert_uint_eq(hs_wire_publish_end(s.frame), UINT64_C(0x123456789a));
+    solo_header(&s, 1);
+    hs_put32(s.frame + HS_OFF_MEMBER_MS, 0x1000000);
+    hs_wire_fold_marks(s.frame);
+    ck_assert_uint_eq(hs_wire_member_ms(s.frame), 0xffffff);
+}
+END_TEST
+
+int main(void)
+{
+    const int peers_n = sizeof(PEERS) / sizeof(PEERS[0]);
+    Suite *suite = suite_create("core link marks");
+    TCase *t = tcase_create("marks");
+    tcase_add_checked_fixture(t, setup, teardown);
+    tcase_add_loop_test(t, a_reply_has_marks_only_for_hearsayd, 0, peers_n);
+    tcase_add_loop_test(t, only_an_older_hearsayd_gets_the_first_ping_again, 0, peers_n);
+    tcase_add_loop_test(t, a_new_link_starts_with_marks_only_for_an_older_hearsayd, 0, peers_n);
+    tcase_add_test(t, a_server_that_replaces_an_older_hearsayd_gets_no_marks);
+    tcase_add_loop_test(t, a_publish_has_marks_only_for_an_older_hearsayd, 0, 2);
+    tcase_add_test(t, a_node_with_tags_sends_its_stamp_once_the_peer_has_answered);
+    tcase_add_test(t, a_named_cluster_sends_marks_at_once);
+    tcase_add_test(t, folding_keeps_the_marks_and_the_numbers);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}
