@@ -152,7 +152,9 @@ static void recv_overlay(struct hs_core *c, uint16_t ix, const struct hs_event *
     }
     if (v->type == HS_MSG_MESH)
         core_mesh_start(c, false);
-    c->cold[ix].data_received[link->outbound] = c->now.mono.ms;
+    /* Broadcast frames always count, because a long message may be delaying the heartbeat. */
+    if (v->type != HS_MSG_MESH || !link->outbound || is_fleet(c) || !core_is_deaf(c, ix))
+        c->cold[ix].data_received[link->outbound] = c->now.mono.ms;
     if (v->type == HS_MSG_MESH)
         core_recv_mesh(c, ix, ev);
     else if (v->type == HS_MSG_RUN)

@@ -87,6 +87,7 @@ int64_t core_shortest_ping_after_ms(const struct hs_core *c);
 int64_t core_turn_ms(const struct hs_core *c);
 int64_t core_handshake_ends_at(const struct hs_core *c, uint16_t ix);
 int64_t core_pfail_at(const struct hs_core *c, uint16_t ix);
+bool core_is_deaf(const struct hs_core *c, uint16_t ix);
 int64_t core_reconnect_at(const struct hs_core *c, uint16_t ix);
 int64_t core_last_pong_at(const struct hs_core *c, uint16_t ix);
 bool core_majority_is_tight(const struct hs_core *c);

@@ -116,6 +116,15 @@ int64_t core_pfail_at(const struct hs_core *c, uint16_t ix)
     return later(since + ms + 1, core_stall_guard_until(c, ix, since));
 }
 
+/* Whether a heartbeat on the outbound link has been unanswered for so long that the member cannot
+ * be receiving this node's frames, even if it keeps sending changes on that link. */
+bool core_is_deaf(const struct hs_core *c, uint16_t ix)
+{
+    int64_t asked = later(c->hot[ix].ping_sent, c->cold[ix].link_up_at);
+
+    return c->hot[ix].ping_sent != 0 && c->now.mono.ms - asked > NO_ANSWER_TIMEOUTS * timeout_ms(c);
+}
+
 /* When to replace an outbound link with an unanswered PING. Redis does so only if the node is
  * entirely silent. We also do so, later, if the node still sends on its own link: after a reboot of
  * its host, our link may be half-open. */
