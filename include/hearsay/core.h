@@ -225,6 +225,7 @@ struct hs_event {
     bool refused;        /* DIAL_FAILED: ECONNREFUSED */
     bool is_busy;        /* DIAL_FAILED: the peer accepted, but did not finish the TLS handshake */
     bool is_rejected;    /* DIAL_FAILED: the TLS handshake failed */
+    bool is_self;        /* DIAL_FAILED: the TLS handshake has reached this process */
     bool cannot_deliver; /* RECV of HS_MSG_RUN: the core must refetch these messages later */
     bool caller_stores;  /* RECV of HS_MSG_RUN: the caller copies the frame on HS_ACT_STORE */
     uint32_t waited_ms;  /* RECV: how long the frame was queued */

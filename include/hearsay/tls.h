@@ -120,6 +120,8 @@ size_t hs_tls_pending(const struct hs_tls_session *s);
 const uint8_t *hs_tls_flight(struct hs_tls_session *s, size_t *n);
 void hs_tls_sent(struct hs_tls_session *s, size_t n);
 const char *hs_tls_why(const struct hs_tls_session *s);
+/* After HS_TLS_FAILED with a shared key: whether both ends were this process. */
+bool hs_tls_reached_self(const struct hs_tls_session *s);
 /* Whether the peer's certificate holds this name: as its CN or as a DNS name. */
 bool hs_tls_peer_is(const struct hs_tls_session *s, const char *name, size_t n);
 

@@ -20,6 +20,7 @@ struct hs_keyring {
     SSL_CTX *contexts[CONTEXTS];
     uint8_t nonce[NONCE_LEN];
     _Atomic uint32_t removals_n;
+    _Atomic uint64_t reflected; /* tls_handshake_id() of the last handshake with this process */
 };
 
 static const struct tls_key *find(const struct tls_key_set *keys, uint32_t id)
@@ -64,6 +65,7 @@ static int offer_key(SSL *ssl, const EVP_MD *digest, const uint8_t **identity, s
     *identity_n = sizeof(offered);
     *session = session_of(k, ssl, id);
     tls_session_set_key(s, id, TLS_KEY_USED);
+    tls_session_set_reflected(s, &k->reflected);
     return *session != NULL;
 }
 
@@ -75,7 +77,9 @@ static int accept_key(SSL *ssl, const uint8_t *identity, size_t identity_n, SSL_
     if (identity_n != IDENTITY_LEN)
         return 1;
     bool is_reflected = memcmp(identity + ID_LEN, k->nonce, NONCE_LEN) == 0;
-    if (!is_reflected)
+    if (is_reflected)
+        atomic_store(&k->reflected, tls_handshake_id(ssl));
+    else
         *session = session_of(k, ssl, hs_get32(identity));
     tls_session_set_key(SSL_get_app_data(ssl), hs_get32(identity),
                         is_reflected       ? TLS_KEY_REFLECTED

@@ -27,6 +27,7 @@ struct hs_tls_session {
     size_t fly_off;
     bool failed, said_goodbye;
     enum tls_key_outcome key_outcome;
+    const _Atomic uint64_t *reflected; /* see tls_session_set_reflected() */
     uint32_t key_id;
     char subject[96]; /* of a certificate that was refused */
     char why[HS_TLS_WHY_LEN];
@@ -178,6 +179,18 @@ void tls_session_set_key(struct hs_tls_session *s, uint32_t id, enum tls_key_out
     s->key_outcome = outcome;
 }
 
+uint64_t tls_handshake_id(const SSL *ssl)
+{
+    uint64_t id = 0;
+    SSL_get_client_random(ssl, (uint8_t *)&id, sizeof(id));
+    return id;
+}
+
+void tls_session_set_reflected(struct hs_tls_session *s, const _Atomic uint64_t *id)
+{
+    s->reflected = id;
+}
+
 enum tls_key_outcome tls_session_outcome(const struct hs_tls_session *s)
 {
     return s->key_outcome;
@@ -200,8 +213,15 @@ static bool explain_key(struct hs_tls_session *s, unsigned long error)
                       ERR_GET_REASON(error) == SSL_AD_REASON_OFFSET + SSL_AD_UNKNOWN_PSK_IDENTITY;
     if (s->key_outcome == TLS_KEY_UNDECIDED || (s->key_outcome == TLS_KEY_USED && !is_refused))
         return false;
+    if (s->reflected != NULL && *s->reflected == tls_handshake_id(s->ssl))
+        s->key_outcome = TLS_KEY_REFLECTED;
     tls_key_describe(s->key_outcome, s->key_id, s->why);
     return true;
+}
+
+bool hs_tls_reached_self(const struct hs_tls_session *s)
+{
+    return s->key_outcome == TLS_KEY_REFLECTED;
 }
 
 /* ---- reasons ---- */

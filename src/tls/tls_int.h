@@ -63,6 +63,10 @@ void tls_key_describe(enum tls_key_outcome outcome, uint32_t id, char why[HS_TLS
 struct hs_tls_session *tls_session_open(SSL *ssl, bool is_client);
 void tls_session_set_key(struct hs_tls_session *s, uint32_t id, enum tls_key_outcome outcome);
 enum tls_key_outcome tls_session_outcome(const struct hs_tls_session *s);
+/* The start of the ClientHello's random bytes, which both ends of a handshake know. */
+uint64_t tls_handshake_id(const SSL *ssl);
+/* Tells an outbound session where this process records a handshake that it got from itself. */
+void tls_session_set_reflected(struct hs_tls_session *s, const _Atomic uint64_t *id);
 uint32_t tls_session_key(const struct hs_tls_session *s); /* 0 for none */
 
 /* session.c: says the same as ok, and notes whose certificate was refused. */

@@ -277,6 +277,8 @@ static void dialled(struct hs_core *c, const struct hs_event *ev, uint16_t ix)
     } else if (ev->type == HS_EV_SECURING) {
         c->cold[ix].link_state = LINK_SECURING;
         core_dial_securing(c, ix);
+    } else if (is_join_attempt(c, ix) && ev->is_self) {
+        core_fleet_attempt_found_self(c, ix);
     } else if (is_join_attempt(c, ix)) {
         core_fleet_attempt_failed(c, ix, ev->refused, ev->is_busy);
     } else if (is_fleets) {

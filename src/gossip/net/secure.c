@@ -129,7 +129,7 @@ static void fail(struct hs_reactor *r, struct conn *c)
     }
     count_add(r->counts, COUNT_tls_failed, 1);
     refuse(r, c, hs_tls_why(c->secure->tls));
-    conn_close(r, c, EPROTO);
+    conn_close(r, c, hs_tls_reached_self(c->secure->tls) ? ELOOP : EPROTO);
 }
 
 void secure_expire(struct hs_reactor *r)

@@ -87,9 +87,10 @@ static void take(struct hs_owner *o, struct owner_port *p, const struct hs_in *i
     case HS_IN_DIAL_FAILED:
         ev.type = HS_EV_DIAL_FAILED;
         ev.refused = in->number == ECONNREFUSED;
-        ev.is_rejected = in->number == EPROTO;
+        ev.is_self = in->number == ELOOP;
+        ev.is_rejected = in->number == EPROTO || ev.is_self;
         ev.is_busy = in->number == ETIME;
-        owner_meet_failed(o, (uint16_t)in->dial, in->number);
+        owner_meet_failed(o, (uint16_t)in->dial, ev.is_self ? EPROTO : in->number);
         ev.dial = dial_of(in->dial);
         owner_step(o, &ev);
         break;

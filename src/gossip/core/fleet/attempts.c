@@ -95,6 +95,12 @@ void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused, 
     end(c, a, is_busy ? FOUND_BUSY : FOUND_NOTHING);
 }
 
+/* With a key, a node refuses its own handshake, so no header shows that the seed is this node. */
+void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix)
+{
+    end(c, attempt_of(c, ix), FOUND_SELF);
+}
+
 /* Only a seed may refer this node, so a join takes at most two connections. */
 void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix)
 {

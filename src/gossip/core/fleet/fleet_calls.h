@@ -102,6 +102,7 @@ static inline bool core_table_is_crowded(const struct hs_core *c, uint32_t membe
 /* attempts.c */
 bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind);
 void fleet_attempt_removed(struct hs_core *c, uint16_t ix);
+void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix);
 void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused, bool is_busy);
 void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
 void core_fleet_attempt_admitted(struct hs_core *c, uint16_t placeholder, uint16_t ix);
