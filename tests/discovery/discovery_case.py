@@ -108,7 +108,9 @@ class Web(socketserver.ThreadingTCPServer):
 
 class DiscoveryCase(FleetCase):
     def member(self, i, *args, seed=1, file=(), cluster="--fleet"):
-        return self.node(cluster, "prod", "--name", f"m{i}", "--bind-source-addr", host(i),
+        # Only a fleet's outgoing connections follow `bind`.
+        source = [] if cluster == "--fleet" else ["--bind-source-addr", host(i)]
+        return self.node(cluster, "prod", "--name", f"m{i}", *source,
                          "--protected-mode", "no", "--dns-port", DNS_PORT, "--dns-bind", host(i),
                          "--metrics-port", HTTP_PORT, "--metrics-bind", host(i),
                          "--service-check-interval", "200ms",

@@ -1,0 +1,236 @@
+"""Fleets on hosts that have two IPv4 addresses and an IPv6 address each.
+
+Host i is a network namespace with 10.0.0.i, 10.0.0.(100 + i) and fd00::i. Members get the README's
+flags, so they choose their own addresses. Every test has its own hosts, and all tests run at once.
+"""
+import os
+import pathlib
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+
+from discovery_case import (CTL, DNS_PORT, HEARSAYD, HTTP_PORT, ROOT, WEB, WEB_PORT, DiscoveryCase,
+                            Web)
+from alone import SKIPPED, own_network
+from daemon import Node
+from fleet_case import members
+
+sys.path.append(str(ROOT / "tests/hosts"))
+from network import Switch, ip  # noqa: E402
+
+PORT, BUS_PORT = 6379, 16379
+SEEDS = "10.0.0.1 10.0.0.2"
+
+
+def first(*numbers):
+    return sorted(f"10.0.0.{i}" for i in numbers)
+
+
+class Member(Node):
+    """A node on a host. Unlike other test nodes, it has no `bind` and the default timeouts."""
+
+    def __init__(self, host, *args):
+        super().__init__(port=PORT, program=(*host.inside, HEARSAYD))
+        self.host, self.args = host, ["--dir", self.dir, *args]
+
+    def call(self, *words):
+        with self.host.entered():
+            return super().call(*words)
+
+    def dns(self, kind="A"):
+        """The sorted addresses of the web service, or the status of a refusal."""
+        reply = self.host.run("dig", "@127.0.0.1", "-p", str(DNS_PORT), "+tries=1", "+time=20",
+                              "+noall", "+comments", "+answer", WEB, kind)
+        status = reply.partition("status: ")[2].partition(",")[0]
+        found = sorted(line.split()[-1] for line in reply.splitlines() if line[:1] not in ";")
+        return found if status == "NOERROR" else status
+
+    def addresses(self):
+        return sorted(m["ip"] for m in members(self) if m["state"] == "ok")
+
+
+class Hosts(DiscoveryCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(prefix="hearsay-")
+        self.addCleanup(folder.cleanup)
+        self.folder = pathlib.Path(folder.name)
+        self.key = self.folder / "fleet.key"
+        self.key.touch(0o600)
+        self.key.write_bytes(subprocess.check_output([CTL, "keygen"]))
+        switch = Switch()
+        self.addCleanup(switch.close)
+        self.hosts, self.webs = {i: switch.host() for i in range(1, 6)}, {}
+        for i, host in self.hosts.items():
+            ip(f"address add 10.0.0.{100 + i}/24 dev eth0",
+               f"address add fd00::{i}/64 dev eth0 nodad", inside=host.inside)
+            host.run("sh", "-c", "echo 1 > /proc/sys/net/ipv4/conf/eth0/promote_secondaries")
+            with host.entered():
+                self.webs[i] = Web("0.0.0.0")
+            self.addCleanup(self.webs[i].stop)
+
+    def start(self, i, *args, seeds=SEEDS):
+        node = Member(self.hosts[i], "--fleet", "prod", "--cluster-key-file", self.key,
+                      "--join", seeds, "--service", "web", WEB_PORT, "/", "--dns-port", DNS_PORT,
+                      "--metrics-port", HTTP_PORT, *args)
+        self.addCleanup(node.close)
+        return node.start()
+
+    def fleet(self, *numbers, seeds=SEEDS):
+        nodes = [self.start(i, seeds=seeds) for i in numbers]
+        self.all_answer(nodes, first(*numbers))
+        return nodes
+
+    def all_answer(self, nodes, addresses):
+        for node in nodes:
+            self.becomes(node.dns, sorted(addresses))
+
+    def mount(self, *words):
+        subprocess.run(["mount", *map(str, words)], check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", words[-1]], check=True)
+
+    def nft(self, i, hook, rule):
+        self.hosts[i].run("nft", "-f", "-",
+                          text=f"table inet test {{\nchain test {{\ntype {hook};\n{rule}\n}}\n}}\n")
+
+    def test_the_address_is_the_announced_one_then_the_bound_one_then_the_routed_one(self):
+        nodes = [self.start(1), self.start(2),
+                 self.start(3, "--bind", "fd00::3 10.0.0.103 127.0.0.1"),
+                 self.start(4, "--bind", "10.0.0.4 10.0.0.104 127.0.0.1",
+                            "--cluster-announce-ip", "10.0.0.104"),
+                 self.start(5, seeds="fd00::1")]
+        ipv4 = [*first(1, 2), "10.0.0.103", "10.0.0.104"]
+        for node in nodes:
+            self.becomes(node.addresses, sorted([*ipv4, "fd00::5"]))
+        self.all_answer(nodes, ipv4)
+
+    def test_outgoing_connections_follow_bind(self):
+        self.nft(3, "filter hook output priority 0", f"ip saddr 10.0.0.3 tcp dport {BUS_PORT} drop")
+        nodes = [self.start(1), self.start(2), self.start(3, "--bind", "10.0.0.103 127.0.0.1")]
+        self.all_answer(nodes, [*first(1, 2), "10.0.0.103"])
+
+    def test_a_seed_name_with_both_families_gives_ipv4_addresses(self):
+        names = self.folder / "hosts"
+        names.write_text("fd00::1 seeds\nfd00::2 seeds\n10.0.0.1 seeds\n10.0.0.2 seeds\n")
+        self.mount("--bind", names, "/etc/hosts")
+        for node in self.fleet(1, 2, 3, 4, seeds="seeds"):
+            self.assertEqual(node.addresses(), first(1, 2, 3, 4))
+            self.assertEqual(node.dns("AAAA"), [])
+
+    def test_a_virtual_seed_address_never_enters_a_list(self):
+        nodes = []
+        for i in (1, 2, 3):
+            self.nft(i, "nat hook output priority -100",
+                     f"ip daddr 10.0.0.200 tcp dport {BUS_PORT} dnat ip to 10.0.0.1")
+            nodes.append(self.start(i, seeds="10.0.0.200"))
+
+        def views():
+            seen = [[node.addresses(), node.dns()] for node in nodes]
+            self.assertNotIn("10.0.0.200", str(seen))
+            return seen
+        self.wait(lambda: views() == [[first(1, 2, 3)] * 2] * 3)
+
+    def test_the_address_changes_only_when_it_leaves_the_host(self):
+        nodes = self.fleet(1, 2, 3)
+        inside = self.hosts[3].inside
+        ip("route replace 10.0.0.0/24 dev eth0 src 10.0.0.103", inside=inside)
+        nodes.append(self.start(4, seeds="10.0.0.103"))
+        self.all_answer(nodes, first(1, 2, 3, 4))
+        ip("address delete 10.0.0.3/24 dev eth0", inside=inside)
+        self.all_answer(nodes, [*first(1, 2, 4), "10.0.0.103"])
+
+    def test_a_host_that_has_lost_its_addresses_never_takes_loopback(self):
+        nodes = self.fleet(1, 3, seeds="10.0.0.1 127.0.0.1")
+        ip("address flush dev eth0", inside=self.hosts[3].inside)
+        end = time.monotonic() + 8  # several rounds of `join`, which chooses the address
+        while time.monotonic() < end:
+            self.assertEqual(sorted(m["ip"] for m in members(nodes[1])), first(1, 3))
+            time.sleep(0.2)
+        ip("address add 10.0.0.33/24 dev eth0", inside=self.hosts[3].inside)
+        self.all_answer(nodes, first(1, 33))
+
+    def test_a_default_check_goes_only_to_an_address_of_the_host(self):
+        """Host 4 has the announced address and both services, and host 3 has neither."""
+        self.webs[3].stop()
+        with self.hosts[4].entered():
+            other = socket.create_server(("10.0.0.4", 9000))
+        self.addCleanup(other.close)
+        node = self.start(3, "--cluster-announce-ip", "10.0.0.4", "--service", "other", 9000,
+                          seeds="127.0.0.1")
+
+        def errors():
+            reply = node.call("HEARSAY", "SERVICES")
+            rows = reply if isinstance(reply, list) else []
+            return [dict(zip(row[::2], row[1::2]))["error"] for row in rows]
+        self.wait(lambda: len(found := errors()) == 2 and all(found), 60)
+        self.assertEqual(node.dns(), [])
+        other.setblocking(False)
+        self.assertRaises(BlockingIOError, other.accept)
+
+    def test_a_node_whose_seeds_are_all_its_own_addresses_founds_a_list(self):
+        self.all_answer([self.start(1, seeds="10.0.0.1 10.0.0.101 fd00::1")], first(1))
+
+    def test_a_node_that_gets_no_list_refuses_to_answer(self):
+        nodes = self.fleet(1, 2, 3)
+        self.nft(4, "filter hook output priority 0", f"tcp dport {BUS_PORT} drop")
+        self.nft(5, "filter hook input priority 0", f"tcp dport {BUS_PORT} drop")
+        cut_off, unreachable = self.start(4), self.start(5)
+        end = time.monotonic() + 10  # twice the time after which a lone node founds a list
+        while time.monotonic() < end:
+            self.assertEqual(cut_off.dns(), "SERVFAIL")
+            if (answer := unreachable.dns()) != "SERVFAIL":
+                self.assertLessEqual(set(first(1, 2, 3)), set(answer))
+            time.sleep(0.2)
+        unreachable.stop()
+        self.hosts[4].run("nft", "flush", "ruleset")
+        self.all_answer([*nodes, cut_off], first(1, 2, 3, 4))
+
+    def test_a_restart_after_scale_in_waits_for_no_member_that_has_left(self):
+        """The deadline of all_answer() is a fifth of service-hold-time."""
+        nodes = self.fleet(1, 2, 3, 4, 5)
+        for node in nodes[2:]:
+            node.stop()
+        for node in nodes[:2]:
+            self.becomes(lambda n=node: [m["state"] for m in members(n)].count("left"), 3)
+        for node in nodes[:2]:
+            node.stop()
+        self.all_answer([node.start() for node in nodes[:2]], first(1, 2))
+
+    def test_check_results_and_drains_spread_from_a_full_disk(self):
+        disk = self.folder / "disk"
+        disk.mkdir()
+        self.mount("-t", "tmpfs", "-o", "size=256k", "tmpfs", disk)
+        nodes = [self.start(1), self.start(2), full := self.start(3, "--dir", disk)]
+        self.all_answer(nodes, first(1, 2, 3))
+        with self.assertRaises(OSError):
+            (disk / "filler").write_bytes(bytes(1 << 20))
+        full.call("HEARSAY", "TAG", "SET", "note", "unsaved")
+        self.wait(lambda: "No space left" in full.read_log())
+        self.webs[3].stop()
+        self.all_answer(nodes, first(1, 2))
+        with self.hosts[3].entered():
+            self.addCleanup(Web("0.0.0.0").stop)
+        self.all_answer(nodes, first(1, 2, 3))
+        subprocess.run([*self.hosts[3].inside, CTL, "drain"], capture_output=True, check=False)
+        self.all_answer(nodes, first(1, 2))
+
+
+def main():
+    """Runs each test in a process with its own network and mount namespaces."""
+    if os.environ.get("HS_HOSTS") == "1":
+        unittest.main()
+    command = own_network()
+    if command is None:
+        print("skipped: this user may have no network namespace here", file=sys.stderr)
+        sys.exit(SKIPPED)
+    names = sys.argv[1:] or unittest.TestLoader().getTestCaseNames(Hosts)
+    runs = [subprocess.Popen([*command, "unshare", "--mount", sys.executable, __file__,
+                              f"Hosts.{name}"], env=dict(os.environ, HS_HOSTS="1"))
+            for name in names]
+    sys.exit(any([run.wait() != 0 for run in runs]))
+
+
+if __name__ == "__main__":
+    main()
