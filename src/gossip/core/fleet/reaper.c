@@ -7,7 +7,7 @@
 enum {
     SWEEP_MS_MAX = 10000,   /* longest sweep interval; finds members without a record */
     SWEPT_PER_MS = 16,      /* members; paces the sweeps of a large table */
-    SWEEP_REAPED_MAX = 200, /* per step, below NOTES_MAX */
+    SWEEP_REAPED_MAX = 100, /* per step; bounds its notes, and the cost of the next snapshot */
 };
 
 /* A fleet member also drops a node that has never sent a record. Redis servers and other direct
