@@ -3,6 +3,7 @@
  *
  * Threads: a struct hs_conf is filled at start-up. Afterwards only the owner thread changes it.
  * Errors:  one sentence in `why`.
+ * Length: the struct of all directives, its limits and its accessors belong together.
  */
 #ifndef HEARSAY_CONF_H
 #define HEARSAY_CONF_H
