@@ -40,7 +40,9 @@ void neighbours_tick(struct fleet *f)
         l->asked_ns = f->beat_ns;
         send_heartbeat(f, l, HS_MESH_ASK);
     }
-    f->beat_ns += f->beat_gap_ns;
+    /* Beats that the tool has slept through are skipped, or its lag would add up. */
+    while (f->beat_ns <= f->now_ns)
+        f->beat_ns += f->beat_gap_ns;
 }
 
 static void read_summary(struct fleet *f, struct link *l, const uint8_t *buckets)
