@@ -124,7 +124,6 @@ static void transmit(uint32_t i, const struct hs_action *a)
 static void step(uint32_t i, const struct hs_event *ev)
 {
     hs_core_step(hosts[i].core, ev, now, &acts);
-    hs_core_check(hosts[i].core);
     for (const struct hs_action *a = acts.v; a < acts.v + acts.n; a++)
         if (a->type == HS_ACT_CONNECT)
             dial(i, a);
@@ -274,7 +273,7 @@ static void check_view(const struct hs_core *core)
     uint32_t nodes, open, strings;
 
     hs_core_topo_need(core, &nodes, &open, &strings);
-    struct hs_topo *t = hs_topo_create(nodes, open, strings);
+    struct hs_topo *t = hs_topo_create(nodes + HS_CONTACTS_MAX, open, strings);
 
     hs_core_topology(core, now, t);
     hs_core_saved_topology(core, now, t);
@@ -291,8 +290,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     starts_n = 0;
     for (uint32_t i = 0; i < HOSTS; i++)
         start(i, i);
-    for (size_t k = 0; k < size / INSTRUCTION && k < INSTRUCTIONS_MAX; k++)
+    for (size_t k = 0; k < size / INSTRUCTION && k < INSTRUCTIONS_MAX; k++) {
         execute(data + k * INSTRUCTION);
+        for (uint32_t i = 0; i < HOSTS; i++)
+            hs_core_check(hosts[i].core);
+    }
     for (uint32_t i = 0; i < HOSTS; i++) {
         check_view(hosts[i].core);
         free(hosts[i].core);

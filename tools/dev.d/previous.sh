@@ -24,7 +24,9 @@ verb_previous() {
     cp $page $dir/$page # the old tests require the page to list the new metrics too
     cd $dir || return
     configure build
-    cmake --build build --target clock_jump exec_probe save_fault slow_log -- --quiet
+    cmake --build build --target clock_jump exec_probe save_fault slow_log hearsayd -- --quiet
+    HEARSAYD=$ROOT/build/hearsayd "$ROOT"/tests/daemon/rolling_upgrade.py "$PWD/build/hearsayd" ||
+        die "a fleet cannot be upgraded from the previous release"
     cp "$ROOT"/build/{hearsayd,hearsayctl,hearsay-bench} build
     names=$(IFS='|' && echo "$*")
     run_tests build -L "$PREVIOUS_LABELS" -E "$PREVIOUS_LEFT_OUT" ${names:+-R "$names"}

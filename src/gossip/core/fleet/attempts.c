@@ -166,16 +166,23 @@ static void take_referrals(struct hs_core *c, const struct hs_view *v)
     }
 }
 
-/* A peer without the fleet's marks expects MEET, and then connects to this node. */
+/* A peer without the fleet's marks admits a stranger by MEET, and then connects to the stranger. If
+ * that peer still lists this node, only a summary makes it send its own record. */
 static void introduce(struct hs_core *c, struct hs_link l)
 {
+    bool is_fleet_link = c->links[l.ix].is_fleet_link;
+    uint32_t len = HS_MESH_HDR_LEN;
+
+    if (!is_fleet_link)
+        fleet_send_hello(c, l, HS_MSG_MEET, 0, 0);
     uint8_t *frame = core_mesh_frame(c);
 
-    if (!c->links[l.ix].is_fleet_link)
-        fleet_send_hello(c, l, HS_MSG_MEET, 0, 0);
-    else if (frame != NULL)
-        core_mesh_send(c, l, HS_MESH_ASK | HS_MESH_NEIGHBOUR,
-                       HS_MESH_HDR_LEN + core_mesh_put_member(c, SELF, frame + HS_MESH_HDR_LEN));
+    if (frame == NULL)
+        return;
+    len += core_mesh_put_member(c, SELF, frame + len);
+    if (!is_fleet_link)
+        len += core_mesh_put_summary(c, frame + len);
+    core_mesh_send(c, l, HS_MESH_ASK | HS_MESH_NEIGHBOUR, len);
 }
 
 static void meet_stranger(struct hs_core *c, struct hs_link l, struct attempt *a,

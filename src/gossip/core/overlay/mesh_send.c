@@ -130,7 +130,7 @@ static uint32_t put_bans(const struct hs_core *c, uint8_t *dst)
     return len;
 }
 
-static uint32_t put_summary(struct hs_core *c, uint8_t *dst)
+uint32_t core_mesh_put_summary(struct hs_core *c, uint8_t *dst)
 {
     uint8_t buckets[HS_MESH_BUCKETS * 4];
 
@@ -145,7 +145,7 @@ static uint32_t put_items(struct hs_core *c, struct neighbour *n, uint8_t *frame
     uint32_t len = HS_MESH_HDR_LEN;
 
     len += n->owes_bans ? put_bans(c, frame + len) : 0;
-    len += n->owes_summary ? put_summary(c, frame + len) : 0;
+    len += n->owes_summary ? core_mesh_put_summary(c, frame + len) : 0;
     n->owes_bans = n->owes_summary = false;
     return len + put_entries(c, n, frame + len, MESH_FRAME_MAX - len);
 }

@@ -97,6 +97,7 @@ void core_mesh_relink(struct hs_core *c, uint16_t ix);
 
 /* mesh_send.c */
 uint8_t *core_mesh_frame(struct hs_core *c);
+uint32_t core_mesh_put_summary(struct hs_core *c, uint8_t *dst);
 void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_t len);
 uint32_t core_mesh_put_member(const struct hs_core *c, uint16_t ix, uint8_t *dst);
 void core_mesh_flush(struct hs_core *c);

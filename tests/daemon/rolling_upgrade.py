@@ -1,0 +1,71 @@
+#!/usr/bin/env python3
+"""rolling_upgrade.py OLD_HEARSAYD: a fleet with a key is upgraded and downgraded member by member.
+
+`tools/dev previous` runs this with the previous release.
+"""
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+
+from daemon import HEARSAYD
+from fleet_case import CTL, FleetCase, events, join, my_id, states
+
+OLD = sys.argv.pop(1)
+SIZE = 8
+
+
+def services(node):
+    reply = node.call("HEARSAY", "SERVICES")
+    return len(reply) if isinstance(reply, list) else None
+
+
+class RollingUpgrade(FleetCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        key = os.path.join(folder.name, "key")
+        with open(os.open(key, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as file:
+            file.write(subprocess.check_output([CTL, "keygen"]))
+        self.flags = ("--fleet", "prod", "--cluster-key-file", key, "--service", "web", 80, "none")
+
+    def settle(self, nodes):
+        super().settle(nodes)
+        self.wait(lambda: all(services(node) == len(nodes) for node in nodes), 30)
+
+    def test_no_member_fails_on_the_way_up_or_down(self):
+        nodes = self.cluster(SIZE, *self.flags, program=(OLD,))
+        ids = [my_id(node) for node in nodes]
+        for program in HEARSAYD, OLD:
+            for node in nodes:
+                self.assertFalse({"+pfail", "+fail"} & set(events(node)))
+                node.stop()
+                node.program = (program,)
+                node.start()
+                self.settle(nodes)
+        self.assertEqual([my_id(node) for node in nodes], ids)
+
+    def test_a_mixed_fleet_admits_members_and_detects_failures(self):
+        nodes = self.cluster(1, *self.flags, program=(OLD,))
+        for k in range(SIZE - 1):  # each version joins through each version
+            program = (HEARSAYD, HEARSAYD, OLD, OLD)[k % 4]
+            nodes.append(self.node(*self.flags, *join(nodes[-1]), program=(program,)).start())
+            self.settle(nodes)
+        for victim in nodes[2:4]:
+            victim_id, others = my_id(victim), [node for node in nodes if node is not victim]
+            for how in signal.SIGSTOP, signal.SIGKILL:
+                victim.process.send_signal(how)
+                self.wait(lambda i=victim_id, o=others: all(states(n)[i] == "fail" for n in o), 15)
+                victim.stop(signal.SIGKILL)
+                victim.start()
+                self.settle(nodes)
+        time.sleep(10)
+        self.assertEqual(events(nodes[0]).count("+fail"), 4)
+        self.assertEqual(events(nodes[1]).count("+fail"), 4)
+
+
+if __name__ == "__main__":
+    unittest.main()
