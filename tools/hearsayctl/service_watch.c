@@ -209,8 +209,8 @@ enum exit_status run_service_watch(const struct options *o)
     for (;;) {
         while (!ask(&w, &list))
             sleep_ms(RECONNECT_MS);
-        char *input = take_digest(&w, &list) ? render(list) : w.last;
-        bool is_new = input != w.last;
+        bool is_new = take_digest(&w, &list) || w.last == NULL;
+        char *input = is_new ? render(list) : w.last;
         if (w.last == NULL || (is_new && strcmp(input, w.last) != 0) ||
             (w.retry_ms > 0 && hs_clock().mono.ms >= w.retry_at))
             run_handler(&w, input);
