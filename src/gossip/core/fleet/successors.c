@@ -120,10 +120,14 @@ static void heal(struct hs_core *c)
             fleet_want(c, ix, TICK_MS);
     }
     for (uint32_t i = 0; i < f->suspects_n && !f->health.is_unhealthy; i++) {
-        if (fleet_is_doubted(c, f->suspects[i]) && f->members[f->suspects[i]].watch == 0) {
-            fleet_want(c, f->suspects[i], TICK_MS);
+        uint16_t ix = f->suspects[i];
+        if (!fleet_is_doubted(c, ix))
+            continue;
+        if (f->members[ix].watch == 0) {
+            fleet_want(c, ix, TICK_MS);
             break;
         }
+        fleet_ask(c, ix); /* only a reply ends a doubt, and a neighbour that talks is never asked */
     }
 }
 
