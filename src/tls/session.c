@@ -7,31 +7,12 @@
  * Every call begins with an empty error queue: it belongs to the thread, and
  * what another connection left in it would be read as this one's failure.
  */
-#include "tls_int.h"
+#include "session.h"
 
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
 #include <string.h>
-
-struct buffer {
-    uint8_t *bytes;
-    size_t len, cap;
-};
-
-struct hs_tls_session {
-    SSL *ssl;
-    const uint8_t *in; /* of the call that is under way */
-    size_t in_n;
-    struct buffer out, fly;
-    size_t fly_off;
-    bool failed, said_goodbye;
-    enum tls_key_outcome key_outcome;
-    const _Atomic uint64_t *reflected; /* see tls_session_set_reflected() */
-    uint32_t key_id;
-    char subject[96]; /* of a certificate that was refused */
-    char why[HS_TLS_WHY_LEN];
-};
 
 enum { OUT_FIRST = 4096 };
 
@@ -171,116 +152,6 @@ void hs_tls_close(struct hs_tls_session *s)
     hs_free(s);
 }
 
-/* ---- shared keys ---- */
-
-void tls_session_set_key(struct hs_tls_session *s, uint32_t id, enum tls_key_outcome outcome)
-{
-    s->key_id = id;
-    s->key_outcome = outcome;
-}
-
-uint64_t tls_handshake_id(const SSL *ssl)
-{
-    uint64_t id = 0;
-    SSL_get_client_random(ssl, (uint8_t *)&id, sizeof(id));
-    return id;
-}
-
-void tls_session_set_reflected(struct hs_tls_session *s, const _Atomic uint64_t *id)
-{
-    s->reflected = id;
-}
-
-enum tls_key_outcome tls_session_outcome(const struct hs_tls_session *s)
-{
-    return s->key_outcome;
-}
-
-uint32_t tls_session_key(const struct hs_tls_session *s)
-{
-    return s->key_outcome == TLS_KEY_USED ? s->key_id : 0;
-}
-
-static bool needs_key(const struct hs_tls_session *s)
-{
-    return SSL_CTX_get_app_data(SSL_get_SSL_CTX(s->ssl)) != NULL;
-}
-
-/* Returns false, and leaves s->why alone, unless a missing common key caused OpenSSL's `error`. */
-static bool explain_key(struct hs_tls_session *s, unsigned long error)
-{
-    bool is_refused = ERR_GET_LIB(error) == ERR_LIB_SSL &&
-                      ERR_GET_REASON(error) == SSL_AD_REASON_OFFSET + SSL_AD_UNKNOWN_PSK_IDENTITY;
-    if (s->key_outcome == TLS_KEY_UNDECIDED || (s->key_outcome == TLS_KEY_USED && !is_refused))
-        return false;
-    if (s->reflected != NULL && *s->reflected == tls_handshake_id(s->ssl))
-        s->key_outcome = TLS_KEY_REFLECTED;
-    tls_key_describe(s->key_outcome, s->key_id, s->why);
-    return true;
-}
-
-bool hs_tls_reached_self(const struct hs_tls_session *s)
-{
-    return s->key_outcome == TLS_KEY_REFLECTED;
-}
-
-/* ---- reasons ---- */
-
-int tls_verified(int ok, X509_STORE_CTX *store)
-{
-    SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
-    struct hs_tls_session *s = SSL_get_app_data(ssl);
-    X509 *cert = X509_STORE_CTX_get_current_cert(store);
-    if (ok == 0 && s != NULL && cert != NULL)
-        X509_NAME_oneline(X509_get_subject_name(cert), s->subject, sizeof(s->subject));
-    return ok;
-}
-
-/* What an alert says of our side, behind OpenSSL's word for it. */
-static const char *meaning(int alert)
-{
-    switch (alert) {
-    case SSL_AD_UNKNOWN_CA:
-        return ": it does not trust the certificate authority that signed our certificate";
-    case SSL_AD_HANDSHAKE_FAILURE:
-        return ": the peer's log has the reason";
-    case SSL_AD_CERTIFICATE_EXPIRED:
-        return ": by its clock, our certificate has expired";
-    case SSL_AD_BAD_CERTIFICATE:
-    case SSL_AD_CERTIFICATE_UNKNOWN:
-    case SSL_AD_UNSUPPORTED_CERTIFICATE:
-        return ": it rejects our certificate";
-    default:
-        return "";
-    }
-}
-
-static void explain(struct hs_tls_session *s)
-{
-    unsigned long e = ERR_peek_last_error();
-    long verdict = SSL_get_verify_result(s->ssl);
-    const char *reason = ERR_reason_error_string(e);
-    if (explain_key(s, e))
-        return;
-    if (ERR_GET_LIB(e) == ERR_LIB_SSL && ERR_GET_REASON(e) == SSL_R_CERTIFICATE_VERIFY_FAILED) {
-        snprintf(s->why, sizeof(s->why), "its certificate %s is refused: %s", s->subject,
-                 X509_verify_cert_error_string(verdict));
-    } else if (ERR_GET_LIB(e) == ERR_LIB_SSL && ERR_GET_REASON(e) >= SSL_AD_REASON_OFFSET) {
-        snprintf(s->why, sizeof(s->why), "the peer refuses: %s%s", reason,
-                 meaning(ERR_GET_REASON(e) - SSL_AD_REASON_OFFSET));
-    } else if (ERR_GET_LIB(e) == ERR_LIB_SSL && (ERR_GET_REASON(e) == SSL_R_WRONG_VERSION_NUMBER ||
-                                                 ERR_GET_REASON(e) == SSL_R_HTTP_REQUEST)) {
-        snprintf(s->why, sizeof(s->why), "%s: the peer does not speak TLS%s", reason,
-                 needs_key(s) ? "; give it the cluster-key-file" : "");
-    } else {
-        snprintf(s->why, sizeof(s->why), "%s", reason != NULL ? reason : "no reason given");
-    }
-    /* A subject is the peer's text. */
-    for (char *p = s->why; *p != '\0'; p++)
-        if (*p < ' ' || *p > '~')
-            *p = '?';
-}
-
 static enum hs_tls_result result(struct hs_tls_session *s, int rc)
 {
     switch (SSL_get_error(s->ssl, rc)) {
@@ -289,7 +160,7 @@ static enum hs_tls_result result(struct hs_tls_session *s, int rc)
     case SSL_ERROR_ZERO_RETURN:
         return HS_TLS_CLOSED;
     default:
-        explain(s);
+        tls_explain(s);
         s->failed = true;
         ERR_clear_error();
         return HS_TLS_FAILED;

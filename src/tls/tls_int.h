@@ -58,8 +58,8 @@ enum tls_key_outcome {
 /* key_file.c: why a handshake with this outcome has found no common key. */
 void tls_key_describe(enum tls_key_outcome outcome, uint32_t id, char why[HS_TLS_WHY_LEN]);
 
-/* session.c. tls_session_open() takes over ssl, which may be NULL. A context with application data
- * belongs to a keyring. */
+/* session.c, outcome.c. tls_session_open() takes over ssl, which may be NULL. A context with
+ * application data belongs to a keyring. */
 struct hs_tls_session *tls_session_open(SSL *ssl, bool is_client);
 void tls_session_set_key(struct hs_tls_session *s, uint32_t id, enum tls_key_outcome outcome);
 enum tls_key_outcome tls_session_outcome(const struct hs_tls_session *s);
@@ -69,7 +69,7 @@ uint64_t tls_handshake_id(const SSL *ssl);
 void tls_session_set_reflected(struct hs_tls_session *s, const _Atomic uint64_t *id);
 uint32_t tls_session_key(const struct hs_tls_session *s); /* 0 for none */
 
-/* session.c: says the same as ok, and notes whose certificate was refused. */
+/* outcome.c: says the same as ok, and notes whose certificate was refused. */
 int tls_verified(int ok, X509_STORE_CTX *store);
 
 /* warnings.c: each may set the one warning of these keys; the last one stays. */

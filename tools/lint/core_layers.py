@@ -4,14 +4,13 @@ A file's layer is its first folder below the core. Files at the core's root may 
 """
 import pathlib
 import re
-from collections.abc import Iterator
-
-import csource
+from collections.abc import Callable, Iterator
 
 CORE = pathlib.PurePath("src/gossip/core")
 # The layers that each layer may call and include, besides itself.
-BELOW = {"table": set(), "overlay": {"table"}, "cluster": {"table", "overlay"},
-         "fleet": {"table", "overlay"}}
+BELOW: dict[str, set[str]] = {
+    "table": set(), "overlay": {"table"}, "cluster": {"table", "overlay"},
+    "fleet": {"table", "overlay"}}
 # Words that the code of a layer may not contain, because they name another layer's state.
 FOREIGN = {
     "overlay": re.compile(r"\w*(voter|slot|fleet)\w*", re.IGNORECASE),
@@ -26,10 +25,11 @@ def layer_of(file: pathlib.PurePath) -> str:
     return file.parts[0] if len(file.parts) > 1 else "root"
 
 
-def check_file(file: pathlib.PurePath, text: str, homes: dict[str, str]) -> Iterator[str]:
+def check_file(file: pathlib.PurePath, text: str, stripped: str,
+               homes: dict[str, str]) -> Iterator[str]:
     layer = layer_of(file)
     allowed = BELOW[layer] | {layer}
-    lines = zip(text.splitlines(), csource.strip(text).splitlines())
+    lines = zip(text.splitlines(), stripped.splitlines())
     for n, (line, code) in enumerate(lines, 1):
         where = f"{CORE / file}:{n}: the {layer} layer may not"
         include = INCLUDE.match(line)
@@ -43,14 +43,14 @@ def check_file(file: pathlib.PurePath, text: str, homes: dict[str, str]) -> Iter
             yield f"{where} use {foreign.group(0)}"
 
 
-def check(root: pathlib.Path) -> Iterator[str]:
-    """Yields one line for each violation."""
+def check(root: pathlib.Path, strip: Callable[[str], str]) -> Iterator[str]:
+    """Yields one line for each violation. `strip` removes comments and strings from C code."""
     texts = {f.relative_to(root / CORE): f.read_text()
              for f in sorted((root / CORE).rglob("*.[ch]"))}
     homes = {name: layer_of(file) for file, text in texts.items()
-             for name in DEFINITION.findall(csource.strip(text))}
+             for name in DEFINITION.findall(strip(text))}
     for file, text in texts.items():
         if layer_of(file) in BELOW:
-            yield from check_file(file, text, homes)
+            yield from check_file(file, text, strip(text), homes)
         elif layer_of(file) != "root":
             yield f"{CORE / file}: {layer_of(file)} is not a layer of the core"

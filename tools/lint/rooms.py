@@ -159,7 +159,7 @@ def circle(files):
 def main(root):
     cmake = (root / "CMakeLists.txt").read_text()
     table = layout.read(root)
-    bad = [*check_table(table), *core_layers.check(root)]
+    bad = [*check_table(table), *core_layers.check(root, csource.strip)]
     for top in ("include", "src", "tests", "tools", "bench"):
         for path in sorted((root / top).rglob("*.[ch]")):
             bad += check_file(root, path.relative_to(root), table, cmake)

@@ -97,8 +97,7 @@ void patches_check(struct hs_sim *s, uint32_t i)
 
     for (uint32_t k = 0; k < whole->nodes_n; k++) {
         if (p->seen->nodes_n != whole->nodes_n || !has_node(p->seen, &whole->nodes[k])) {
-            violation(s, i, "its snapshot misses a change of %.12s",
-                      whole->nodes[k].id.hex);
+            violation(s, i, "its snapshot misses a change of %.12s", whole->nodes[k].id.hex);
             return;
         }
     }

@@ -1,0 +1,29 @@
+/* session.h - the state of one connection's TLS, which session.c and outcome.c share. */
+#ifndef HEARSAY_TLS_SESSION_H
+#define HEARSAY_TLS_SESSION_H
+
+#include "tls_int.h"
+
+struct buffer {
+    uint8_t *bytes;
+    size_t len, cap;
+};
+
+struct hs_tls_session {
+    SSL *ssl;
+    const uint8_t *in; /* of the call that is under way */
+    size_t in_n;
+    struct buffer out, fly;
+    size_t fly_off;
+    bool failed, said_goodbye;
+    enum tls_key_outcome key_outcome;
+    const _Atomic uint64_t *reflected; /* see tls_session_set_reflected() */
+    uint32_t key_id;
+    char subject[96]; /* of a certificate that was refused */
+    char why[HS_TLS_WHY_LEN];
+};
+
+/* Writes the reason for OpenSSL's last error to s->why. */
+void tls_explain(struct hs_tls_session *s);
+
+#endif
