@@ -39,6 +39,8 @@ find_library(SSL_LIB ssl REQUIRED)
 find_library(CRYPTO_LIB crypto REQUIRED)
 find_library(MICROHTTPD_LIB microhttpd REQUIRED)
 find_library(LDNS_LIB ldns REQUIRED)
+find_library(CURL_LIB curl REQUIRED)
+find_library(JANSSON_LIB jansson REQUIRED)
 find_library(NFTNL_LIB nftnl REQUIRED)
 find_library(MNL_LIB mnl REQUIRED)
 # Linking mimalloc replaces malloc in the whole process; sanitizers bring their own.
@@ -71,7 +73,7 @@ hs_module(sync USES base LIBS ${CK_LIB})
 hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree
           wire_hash wire_marks)
 hs_module(format/resp)
-hs_module(format/topo HEADERS topo tags services catalog USES base wire)
+hs_module(format/topo HEADERS topo tags services definitions catalog USES base wire)
 hs_module(conf USES base wire resp topo LIBS ${CRYPTO_LIB})
 hs_module(tls HEADERS tls keyring USES base sync wire resp conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(client HEADERS client transport session server_text USES base wire resp tls
@@ -83,7 +85,7 @@ hs_module(gossip/store USES base sync wire resp topo)
 hs_module(gossip/net USES base sync wire tls prefilter LIBS ${URING_LIB})
 hs_module(gossip/owner USES base sync wire topo conf tls prefilter core published store net)
 hs_module(events USES base sync wire topo conf tls published)
-hs_module(discovery/checks USES base sync topo conf published)
+hs_module(discovery/checks USES base sync topo conf published LIBS ${CURL_LIB})
 hs_module(discovery/dns USES base sync topo conf published LIBS ${LDNS_LIB})
 hs_module(failover/lease USES base wire)
 hs_module(failover/lease_io HEADERS channel ledger USES base wire resp lease LIBS ${CRYPTO_LIB})
@@ -99,6 +101,8 @@ hs_module(api/commands USES base sync wire resp topo conf tls core published net
           lease_io guard monitor agent guard_io health LIBS ${CRYPTO_LIB})
 hs_module(api/http USES base sync wire topo conf tls core published net owner events monitor agent
           guard_io health dashboard commands dns LIBS ${MICROHTTPD_LIB})
+hs_module(api/consul USES base sync wire topo conf published checks
+          LIBS ${MICROHTTPD_LIB} ${JANSSON_LIB})
 hs_module(sim USES base wire topo prefilter core)
 
 # The dashboard's sources become part of the program, so a change to them recompiles files.c.
@@ -110,7 +114,7 @@ file(GLOB_RECURSE daemon_sources CONFIGURE_DEPENDS src/daemon/*.c)
 add_executable(hearsayd ${daemon_sources})
 target_include_directories(hearsayd PRIVATE src/daemon)
 target_link_libraries(hearsayd PRIVATE hs_http hs_commands hs_owner hs_net hs_store hs_conf hs_core
-                                       hs_client hs_checks Threads::Threads)
+                                       hs_client hs_checks hs_consul Threads::Threads)
 
 # A heartbeat passes through these modules after a sleep, when none of their code is in a cache.
 # In hearsayd they are optimised as one, which makes that way shorter. The archives keep their plain

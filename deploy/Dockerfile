@@ -14,10 +14,11 @@ RUN tools/dev package
 
 FROM $BASE
 COPY --from=build /src/build-package/hearsay_*.deb /tmp/
-# redis-cli is for people, and for what Kubernetes runs before it stops a node.
+# redis-cli is for people, and for what Kubernetes runs before it stops a node. HTTPS checks
+# need ca-certificates.
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-        /tmp/hearsay_*.deb redis-tools \
+        /tmp/hearsay_*.deb redis-tools ca-certificates \
     && rm -rf /tmp/hearsay_*.deb /var/lib/apt/lists/* /var/cache/apt/*.bin \
     && install -d -o hearsay -g hearsay -m 0750 /var/lib/hearsay
 USER hearsay

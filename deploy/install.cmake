@@ -87,6 +87,7 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 # the small ones first, for containers: a host that has systemd has what is needed.
 set(CPACK_DEBIAN_PACKAGE_DEPENDS 
     "systemd-standalone-sysusers | systemd, systemd-standalone-tmpfiles | systemd, passwd")
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS ca-certificates) # for HTTPS checks
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS "logrotate, procps, redis-tools")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA

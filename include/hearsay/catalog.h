@@ -9,7 +9,7 @@
 #ifndef HEARSAY_CATALOG_H
 #define HEARSAY_CATALOG_H
 
-#include "hearsay/services.h"
+#include "hearsay/definitions.h"
 #include "hearsay/topo.h"
 
 /* The error while hs_topo.has_list is false. */
@@ -31,8 +31,10 @@ enum hs_instance_state {
 struct hs_instance {
     uint16_t node; /* an index into the topology's nodes */
     uint16_t port, result;
-    uint8_t state; /* read it with hs_instance_state() */
-    bool is_ipv6;
+    uint8_t state;        /* read it with hs_instance_state() */
+    unsigned index : 6;   /* among the instances of its member */
+    bool has_address : 1; /* of its own, in place of the member's */
+    bool is_ipv6 : 1;
     /* In network order, or 0 for none. With this copy, an A answer reads no member's entry. */
     uint32_t ipv4;
 };
@@ -100,6 +102,35 @@ static inline const char *hs_catalog_address(const struct hs_topo *t, uint32_t n
 {
     return node == 0 && t->nodes[0].ip[0] == '\0' ? t->lone_ip : t->nodes[node].ip;
 }
+
+/* The instance's own address, which may be a host name, or else its member's. */
+static inline const char *hs_instance_address(const struct hs_topo *t, const struct hs_instance *in)
+{
+    return in->has_address ? t->listings[in->node]->definitions->v[in->index].address
+                           : hs_catalog_address(t, in->node);
+}
+
+/* The lower-case name, port and result of a member's instance. False after its last instance. */
+bool hs_catalog_instance_at(const struct hs_topo *t, uint32_t node, uint32_t index,
+                            struct hs_service *s);
+
+/* Everything about one instance, whether its member has definitions or a plain list. The pointers
+ * may refer to the struct itself, so do not copy it. */
+struct hs_description {
+    struct hs_definition definition;
+    const uint16_t *results; /* of the instance's checks, in their order */
+    struct hs_service service;
+    char plain[HS_PLAIN_FIELDS_SIZE];
+};
+
+/* False after the member's last instance. */
+bool hs_catalog_describe(const struct hs_topo *t, uint32_t node, uint32_t index,
+                         struct hs_description *out);
+
+/* Whether another member that is in service has the node's name. Needs a catalog with names. */
+bool hs_catalog_has_namesake(const struct hs_topo *t, uint32_t node);
+/* A hash of the IDs of all such nodes. Visits every member. */
+uint64_t hs_catalog_namesakes(const struct hs_topo *t);
 
 /* ---- writing ---- */
 

@@ -1,8 +1,10 @@
-/* checks.h - checks this node's services by TCP or HTTP, and announces changes of the results.
+/* checks.h - this node's service instances: their registration, their checks and their results.
+ *
+ * Instances come from the configuration, or are registered at run time and kept in a file.
  *
  * Threads: hs_checks_run() has a thread of its own, and runs all checks concurrently. The other
- *          functions may be called from any thread.
- * Bounds:  one connection per service, for at most 2 s and 4 MiB.
+ *          functions may be called from any thread, and never wait for a check or for the disk.
+ * Bounds:  one connection per check, for at most its timeout and 4 MiB.
  */
 #ifndef HEARSAY_CHECKS_H
 #define HEARSAY_CHECKS_H
@@ -12,21 +14,59 @@
 
 struct hs_checks;
 
+struct hs_checks_announcement {
+    char services[HS_SERVICES_SIZE];    /* a plain list, or a summary (services.h) */
+    char fallback[HS_SERVICES_SIZE];    /* with a summary: the plain list for version 1.4 */
+    struct hs_definitions *definitions; /* those of the summary, or NULL */
+};
+
 struct hs_checks_conf {
     struct hs_snapshot *snapshot; /* holds a struct hs_published with this node's address */
     uint32_t reader;
-    /* Receives the service list (format: services.h), which stays valid until a later call returns
-     * true. If the callback returns false, it is called again soon. */
-    bool (*announce)(void *ctx, const char *services);
+    /* The announcement stays valid until a later call returns true. If the callback returns false,
+     * it is called again soon. */
+    bool (*announce)(void *ctx, const struct hs_checks_announcement *a);
     void *ctx;
+    struct hs_wake *progress; /* posted when hs_checks_progress() has news; may be NULL */
 };
 
 /* NULL: no memory or no file descriptor. */
 struct hs_checks *hs_checks_create(const struct hs_checks_conf *conf);
 void hs_checks_destroy(struct hs_checks *k);
-/* Replaces the services. A service whose name and port stay the same keeps its state. */
-void hs_checks_configure(struct hs_checks *k, const struct hs_conf_services *services);
+/* Reads the file of registrations, which may be missing, and saves to that file from now on. Call
+ * it before any other change. On false, `why` names the file and the line. */
+bool hs_checks_restore(struct hs_checks *k, const char *path, char *why, size_t why_n);
 void hs_checks_run(struct hs_checks *k);
 void hs_checks_stop(struct hs_checks *k);
+
+/* ---- changes. A refused change has no effect. ---- */
+
+struct hs_checks_change {
+    const char *why; /* NULL if the change was accepted */
+    bool is_unknown; /* refused, because no instance or check has that ID */
+    uint64_t number; /* for hs_checks_progress() */
+};
+
+/* Replaces the configured instances. A check whose ID and port stay the same keeps its state. */
+struct hs_checks_change hs_checks_configure(struct hs_checks *k,
+                                            const struct hs_conf_services *services);
+/* Adds the one instance in `fields`, or replaces the registered instance with its ID. The instance
+ * keeps its maintenance, and its checks keep their results. */
+struct hs_checks_change hs_checks_register(struct hs_checks *k, struct hs_fields fields);
+struct hs_checks_change hs_checks_deregister(struct hs_checks *k, const char *id);
+/* Takes a registered instance out of rotation, or puts it back if `reason` is NULL. */
+struct hs_checks_change hs_checks_maintain(struct hs_checks *k, const char *id, const char *reason);
+/* Sets the result of a TTL check, and restarts its TTL. */
+struct hs_checks_change hs_checks_report(struct hs_checks *k, const char *check_id,
+                                         uint16_t result);
+
+enum hs_checks_progress {
+    HS_CHANGE_PENDING,
+    HS_CHANGE_DONE,    /* the change is in this node's snapshot, and on disk */
+    HS_CHANGE_UNSAVED, /* the change is in the snapshot, but the save has failed and is retried */
+};
+
+/* Needs hs_checks_conf.progress. */
+enum hs_checks_progress hs_checks_progress(struct hs_checks *k, uint64_t number);
 
 #endif

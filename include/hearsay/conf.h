@@ -9,7 +9,7 @@
 #define HEARSAY_CONF_H
 
 #include "hearsay/base.h"
-#include "hearsay/services.h"
+#include "hearsay/definitions.h"
 #include "hearsay/tags.h"
 #include "hearsay/wire.h"
 
@@ -62,18 +62,10 @@ struct hs_conf_limit {
 /* Classes of client-output-buffer-limit. There are no replica connections here. */
 enum { HS_LIMIT_NORMAL, HS_LIMIT_REPLICA, HS_LIMIT_PUBSUB, HS_LIMITS };
 
-enum hs_check_by { HS_CHECK_BY_TCP, HS_CHECK_BY_HTTP, HS_CHECK_BY_NONE };
-
-struct hs_conf_service {
-    char name[HS_SERVICE_NAME_SIZE], path[128];
-    uint16_t port;
-    enum hs_check_by check;
-};
-
 /* SIGHUP reloads these directives. */
 struct hs_conf_services {
-    struct hs_conf_service v[HS_SERVICES_MAX];
-    uint32_t n, interval_ms;
+    uint32_t interval_ms;
+    struct hs_field_buffer fields;
 };
 
 enum { HS_DNS_BIND_MAX = 8 };
@@ -139,10 +131,12 @@ struct hs_conf {
     uint32_t hold_down_s;
     bool admit_unnamed;
     /* service discovery */
-    struct hs_conf_services services; /* at start; the topology has the services in effect */
     uint32_t service_hold_s;
     uint16_t dns_port; /* 0: no DNS server */
     char dns_bind[HS_DNS_BIND_MAX * (HS_IP_LEN + 1)], dns_domain[128];
+    uint16_t consul_port; /* 0: no Consul API */
+    char consul_bind[HS_DNS_BIND_MAX * (HS_IP_LEN + 1)];
+    bool consul_register;
     /* guarding a cluster */
     struct hs_conf_host join[HS_JOIN_MAX];
     uint32_t join_n;
@@ -178,6 +172,8 @@ struct hs_conf {
     char metrics_user[256], metrics_password[513]; /* "": no authentication */
     bool metrics_tls;
     enum hs_io_backend io_backend;
+    /* At start; the topology has the services in effect. Last, for hs_conf_copy(). */
+    struct hs_conf_services services;
 };
 
 /* Where a value was set. `file` is a 1-based index into hs_conf_result.files, or 0. */
@@ -299,12 +295,19 @@ static inline bool hs_conf_has_tls(const struct hs_conf *c)
     return c->tls_port != 0 || c->tls_cluster || dials;
 }
 
-/* Like an assignment, but skips the unused part of `users`, which is most of the struct. */
+/* Like an assignment, but skips the unused parts of `users` and `services`. */
 static inline void hs_conf_copy(struct hs_conf *to, const struct hs_conf *from)
 {
     size_t users_off = offsetof(struct hs_conf, users), rest_off = users_off + HS_USERS_LEN;
     memcpy(to, from, users_off + strlen(from->users) + 1);
-    memcpy((char *)to + rest_off, (const char *)from + rest_off, sizeof(*to) - rest_off);
+    size_t end_off = offsetof(struct hs_conf, services.fields.p) + from->services.fields.n;
+    memcpy((char *)to + rest_off, (const char *)from + rest_off, end_off - rest_off);
+}
+
+/* The cluster's name, where Consul's clients expect a datacenter. */
+static inline const char *hs_conf_datacenter(const struct hs_conf *c)
+{
+    return c->fleet[0] != '\0' ? c->fleet : c->cluster_name[0] != '\0' ? c->cluster_name : "dc1";
 }
 
 /* Where the cluster bus listens: cluster-port, or 10000 above the client port. */

@@ -134,11 +134,15 @@ enum hs_cmd_type {
     HS_CMD_FLUSH,         /* the process is about to stop: see hs_core_is_flushed() */
     HS_CMD_LEAVE,         /* hard: the process is stopping. HS_NOTE_LEFT follows. */
     HS_CMD_KEYS,          /* keys: the shared keys that this node has loaded */
-    HS_CMD_SERVICES,      /* services; gets no reply */
+    HS_CMD_SERVICES,      /* services, fallback; gets no reply */
     HS_CMD_DRAIN,         /* hard: true to drain, false to undrain; the reply waits for the disk */
     HS_CMD_NO_SEED,       /* `join` has found that this node is its only seed */
     HS_CMD_SEEDS,         /* in a fleet: seeds; hard: every name in `join` is resolved */
     HS_CMD_ADDRESS,       /* in a fleet: ip, source */
+    /* These three have `definitions`, and the id of a member with that hash. They get no reply. */
+    HS_CMD_DEFINITIONS_ASK,
+    HS_CMD_DEFINITIONS_SEND,
+    HS_CMD_DEFINITIONS_KNOWN, /* marks the member as changed; hard: all members */
 };
 
 enum hs_failover { HS_FAILOVER_DEFAULT, HS_FAILOVER_FORCE, HS_FAILOVER_TAKEOVER };
@@ -150,6 +154,16 @@ struct hs_slot_range {
 struct hs_seed {
     char ip[HS_IP_LEN];
     uint16_t port, cport;
+};
+
+enum { HS_DEFINITIONS_ATTEMPTS = 4 }; /* one round of requests, each to another kind of peer */
+
+struct hs_definitions_message {
+    uint64_t hash;
+    uint32_t attempt;    /* ASK: below HS_DEFINITIONS_ATTEMPTS */
+    struct hs_link link; /* SEND */
+    const uint8_t *fields;
+    uint32_t fields_n;
 };
 
 struct hs_cmd {
@@ -172,8 +186,11 @@ struct hs_cmd {
     uint32_t ranges_n;
     bool ranges_bad;
     const struct hs_core_conf *conf;
-    const char *tags;                 /* a valid set (tags.h) */
-    const char *services;             /* a valid list (services.h) */
+    const char *tags;     /* a valid set (tags.h) */
+    const char *services; /* a valid list or summary (services.h) */
+    const char *fallback; /* with a summary: a list for version 1.4; both fit HS_SERVICES_SIZE */
+    struct hs_definitions *own_definitions; /* those of the summary; only the owner reads this */
+    const struct hs_definitions_message *definitions;
     const struct hs_publish *publish; /* each at most HS_PUBLISH_MAX */
     uint32_t publish_n;
     const struct hs_seed *seeds;
@@ -254,7 +271,8 @@ enum hs_action_type {
     HS_ACT_RELAY,   /* link, off, len: a run of `number` messages in hs_core_runs(), valid
                        until the next step or while its block is lent. The core repairs its loss. */
     HS_ACT_STORE,   /* off: where in hs_core_runs() the caller must copy the event's frame */
-    HS_ACT_NOTE,    /* note, node, other, number: something worth a log line */
+    HS_ACT_DEFINITIONS, /* a member has sent the event's frame, whose item is for the caller */
+    HS_ACT_NOTE,        /* note, node, other, number: something worth a log line */
 };
 
 enum hs_note {
@@ -422,6 +440,8 @@ hs_mono hs_core_next_tick(const struct hs_core *c);
 
 /* Increases with every change of the topology, except timestamps and new inbound links. */
 uint64_t hs_core_version(const struct hs_core *c);
+/* The hash in the member's summary (services.h), or 0. */
+uint64_t hs_core_definitions_of(struct hs_core *c, const struct hs_node_id *id);
 
 /* Whether this member of a large cluster has recently been short of CPU time. The caller should
  * then postpone the work that nothing waits for. */

@@ -73,6 +73,7 @@ struct hs_owner_conf {
     struct hs_snapshot *snapshot;
     struct hs_wake *wake;
     struct hs_wake *published;   /* posted for new snapshots; may be NULL */
+    struct hs_wake *followed;    /* posted for snapshots with a change; may be NULL */
     void (*shutdown)(void *ctx); /* called for a client's SHUTDOWN */
     void *shutdown_ctx;
     /* Called when n pub/sub messages were lost. `publisher` is "" if unknown. May be NULL. */

@@ -24,11 +24,12 @@ enum hs_owner_counter {
     HS_OWNER_BUS_DENIED,   /* bus connections from addresses that bus-allow does not name */
     HS_OWNER_PUBLICATIONS,
     HS_OWNER_PUBLISH_NS_MAX,
-    HS_OWNER_NO_MEMORY,      /* snapshots or saves postponed for lack of memory */
-    HS_OWNER_NOTES_DROPPED,  /* log lines dropped by the rate limit */
-    HS_OWNER_CACHES_BUSY,    /* loop iterations with all frozen gossip caches in use */
-    HS_OWNER_PUBLISHES_HELD, /* client messages that waited for a chunk or a reactor */
-    HS_OWNER_PUBLISHES_LOST, /* messages dropped because a reactor's queue was full */
+    HS_OWNER_NO_MEMORY,           /* snapshots or saves postponed for lack of memory */
+    HS_OWNER_NOTES_DROPPED,       /* log lines dropped by the rate limit */
+    HS_OWNER_CACHES_BUSY,         /* loop iterations with all frozen gossip caches in use */
+    HS_OWNER_PUBLISHES_HELD,      /* client messages that waited for a chunk or a reactor */
+    HS_OWNER_PUBLISHES_LOST,      /* messages dropped because a reactor's queue was full */
+    HS_OWNER_DEFINITIONS_REFUSED, /* malformed, or beyond the limits of the store */
     HS_OWNER_COUNTERS,
 };
 
@@ -63,7 +64,7 @@ struct hs_published {
 };
 
 /* Whether the publishing thread has stalled, so that service discovery must not trust the snapshot.
- * That thread publishes every second while dns-port or metrics-port is set. */
+ * That thread publishes every second while DNS or HTTP is served. */
 static inline bool hs_published_is_stale(const struct hs_published *p, hs_mono now)
 {
     return now.ms - p->published_ms > 5000;

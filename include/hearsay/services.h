@@ -1,7 +1,8 @@
 /* services.h - the services that one member announces, with the results of their checks.
  *
- * A list is one NUL-terminated text with a line "NAME PORT RESULT\n" per service. The wire, the
- * core and the snapshots all use this form.
+ * A plain list is one NUL-terminated text with a line "NAME PORT RESULT\n" per service. A member
+ * whose instances need more than that has a summary in its place: '#', the hash of its definitions
+ * (definitions.h) and the result of each check. The core and the snapshots hold either text.
  *
  * Threads: none of this has state. Errors: by value. Memory: never allocates.
  */
@@ -14,7 +15,8 @@
 
 /* With these limits, the largest member record still has a size that version 1.3 relays. */
 enum {
-    HS_SERVICES_MAX = 16,
+    HS_SERVICES_MAX = 16,       /* in a plain list */
+    HS_CHECKS_MAX = 128,        /* in a summary */
     HS_SERVICE_NAMES_MAX = 320, /* characters in all service names of one member */
     HS_SERVICE_NAME_SIZE = 64,  /* a DNS label and its NUL */
     HS_SERVICES_SIZE = HS_SERVICE_NAMES_MAX + HS_SERVICES_MAX * (sizeof(" 65535 999\n") - 1) + 1,
@@ -30,9 +32,23 @@ enum {
     HS_CHECK_CLOSED = 5,
     HS_CHECK_NOT_HTTP = 6,
     HS_CHECK_TOO_LONG = 7,
+    HS_CHECK_NO_RESOURCES = 8,
+    HS_CHECK_FLAPS = 9,
+    HS_CHECK_TLS = 10,
+    HS_CHECK_UNRESOLVED = 11,
+    HS_CHECK_EXPIRED = 12,
+    HS_CHECK_WARNED = 13,
+    HS_CHECK_FAILED = 14,
+    HS_CHECK_MAINTENANCE = 15, /* of an instance, never of a single check */
     HS_CHECK_STATUS_MIN = 100, /* a result in this range is an HTTP status other than 2xx */
     HS_CHECK_STATUS_MAX = 999,
 };
+
+/* A failure that Consul's clients see as a warning. 429 is the HTTP status Too Many Requests. */
+static inline bool hs_services_is_warning(uint16_t result)
+{
+    return result == HS_CHECK_WARNED || result == 429;
+}
 
 struct hs_service {
     char name[HS_SERVICE_NAME_SIZE];
@@ -42,12 +58,33 @@ struct hs_service {
 /* Whether the n bytes are a DNS label in lower case. */
 bool hs_services_is_label(const char *p, size_t n);
 
-/* Whether a NUL within `size` bytes ends a well-formed list. */
+/* Whether the text can name a service. Only a name that is also a label appears in DNS. */
+bool hs_services_is_name(const char *name);
+
+/* Whether a NUL within `size` bytes ends a well-formed list or summary. */
 bool hs_services_valid(const char *text, size_t size);
 /* Reads the service at *at, and advances. False at the end, or at a malformed line. */
 bool hs_services_next(const char **at, struct hs_service *s);
+bool hs_services_at(const char *list, uint32_t index, struct hs_service *s);
 /* The caller keeps the list within the limits. */
 void hs_services_append(char text[HS_SERVICES_SIZE], const struct hs_service *s);
+
+static inline bool hs_services_is_summary(const char *text)
+{
+    return text[0] == '#';
+}
+
+struct hs_services_summary {
+    uint64_t hash;
+    uint32_t n;
+    uint16_t results[HS_CHECKS_MAX];
+};
+
+bool hs_services_read_summary(const char *text, struct hs_services_summary *s);
+void hs_services_put_summary(char text[HS_SERVICES_SIZE], const struct hs_services_summary *s);
+/* On the bus, a summary follows the plain list that version 1.4 reads. Returns the summary in those
+ * `size` bytes, or else the list. NULL if either is malformed. */
+const char *hs_services_from_wire(const char *p, size_t size);
 
 enum { HS_CHECK_ERROR_SIZE = 32 };
 /* The result as a phrase for the user, or "" for a passed check. May use `buf`. */

@@ -4,7 +4,7 @@
  *
  * Threads: a topology is immutable while it is shared, so any number of threads may read it.
  * Memory:  hs_topo_create() allocates a single block, which includes the strings. A topology
- *          owns its catalog.
+ *          owns its catalog, and keeps its listings.
  */
 #ifndef HEARSAY_TOPO_H
 #define HEARSAY_TOPO_H
@@ -17,6 +17,7 @@ enum { HS_TOPO_FOREIGN_MAX = 32, HS_TOPO_SECOND_MAX = 32, HS_TOPO_ACCUSERS = 4 }
 #define HS_TOPO_NONE UINT16_MAX /* no node: an unowned slot, an unknown master */
 
 struct hs_catalog;
+struct hs_listing;
 
 struct hs_topo_accuser {
     uint16_t node;
@@ -219,8 +220,10 @@ struct hs_topo {
     char *strings;                     /* the block's string area */
     uint32_t strings_n, strings_max;
     struct hs_catalog *catalog; /* catalog.h; NULL unless a published node needs it */
-    uint64_t serial;            /* counts the owner's snapshots from 1; 0 in other topologies */
-    uint64_t base_serial;       /* of the snapshot before this one */
+    /* definitions.h. NULL, or nodes_max elements: the instances of the nodes with a summary. */
+    struct hs_listing **listings;
+    uint64_t serial;      /* counts the owner's snapshots from 1; 0 in other topologies */
+    uint64_t base_serial; /* of the snapshot before this one */
     /* A patch differs from the snapshot before it only in the nodes that `changed` lists. That list
      * includes the indexes that have become vacant. Only a fleet without slots has patches. */
     bool is_patch;
@@ -261,6 +264,8 @@ void hs_topo_reuse_texts(struct hs_topo *t, struct hs_topo_node *n, struct hs_to
  * and strings_max is in bytes. Returns NULL if out of memory. */
 struct hs_topo *hs_topo_create(uint32_t nodes_max, uint32_t open_max, uint32_t strings_max);
 void hs_topo_destroy(struct hs_topo *t);
+/* Allocates `listings`. False if out of memory. */
+bool hs_topo_add_listings(struct hs_topo *t);
 /* Hashes the state on which all nodes should agree: members, roles, masters, ports, config epochs,
  * slots and FAIL flags. Excludes local state: PFAIL, observed addresses, links, times, optional
  * names, migrations and votes. */
@@ -279,6 +284,12 @@ static inline const char *hs_topo_tags(const struct hs_topo_node *n)
 static inline const char *hs_topo_services(const struct hs_topo_node *n)
 {
     return n->services != NULL && !n->has_left ? n->services : "";
+}
+
+/* NULL if the node has a plain list, or if none of its definitions have arrived. */
+static inline struct hs_listing *hs_topo_listing(const struct hs_topo *t, uint32_t node)
+{
+    return t->listings != NULL ? t->listings[node] : NULL;
 }
 
 /* Whether the cluster serves membership only: it has no slots, and no member that needs any. Such a

@@ -60,6 +60,8 @@ enum hs_item_type {
     HS_ITEM_SUMMARY = 6, /* data: HS_MESH_BUCKETS hashes of 4 bytes */
     HS_ITEM_TALLY,       /* id, number: round, small: form, age_ms, data: who reports the member */
     HS_ITEM_VOTES,       /* like HS_ITEM_TALLY, but lists the member's voters in an epoch */
+    HS_ITEM_DEFINITIONS_WANTED, /* id, number: the hash in that member's summary (services.h) */
+    HS_ITEM_DEFINITIONS,        /* the same, and data: the definitions with that hash */
 };
 
 /* One item of a mesh frame. The pointers are borrowed. */
@@ -85,7 +87,8 @@ struct hs_record {
 
 /* Completes a mesh frame of totlen bytes whose items follow HS_MESH_HDR_LEN bytes after dst. */
 void hs_wire_finish_mesh(uint8_t *dst, const struct hs_mesh_hdr *h, uint32_t totlen);
-/* Writes one item and returns its length: at most HS_ITEM_MAX, or HS_TALLY_MAX for a tally. */
+/* Writes one item and returns its length: at most HS_ITEM_MAX, or HS_TALLY_MAX for a tally.
+ * Definitions add their own length. */
 uint32_t hs_wire_put_item(uint8_t *dst, const struct hs_item *item);
 /* Walks the items of a checked mesh frame; *off starts as HS_MESH_HDR_LEN. False after the last. */
 bool hs_wire_item_next(const struct hs_view *v, uint32_t *off, struct hs_item *item);

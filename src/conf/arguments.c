@@ -19,7 +19,7 @@ static bool is_file_behind(const struct hs_arg *args, int n)
     int words_max = strcasecmp(args[0].p, "service") == 0 ? 4 : conf_is_tags(&args[0]) ? 3 : 2;
     if (n <= words_max || strcasecmp(args[0].p, "loadmodule") == 0 || conf_may_be_secret(args[0].p))
         return false;
-    if (conf_is_tags(&args[0]) && strchr(last, '=') != NULL)
+    if (words_max > 2 && strchr(last, '=') != NULL)
         return false;
     return last[0] == '/' || strncmp(last, "./", 2) == 0 || strncmp(last, "../", 3) == 0 ||
            (dot != NULL && strcmp(dot, ".conf") == 0) ||

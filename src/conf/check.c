@@ -111,6 +111,15 @@ static int check_ports(const struct hs_conf *c, const struct complaint *to)
         return complain(to, "dns-port",
                         "dns-port %u is another port of this node too; they must differ",
                         c->dns_port);
+    if (c->consul_port != 0 &&
+        (c->consul_port == c->port || c->consul_port == c->tls_port ||
+         c->consul_port == c->metrics_port || c->consul_port == c->dns_port ||
+         c->consul_port == hs_conf_bus_port(c)))
+        return complain(to, "consul-port",
+                        "consul-port %u is another port of this node too; they must differ",
+                        c->consul_port);
+    if (c->consul_register && c->consul_port == 0)
+        return complain(to, "consul-register", "consul-register needs consul-port, such as 8500");
     if (c->announce_bus_port != 0 && c->announce_bus_port == c->announce_port) {
         return complain(to, "cluster-announce-bus-port",
                         "cluster-announce-bus-port %u is cluster-announce-port too; they must "

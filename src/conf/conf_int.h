@@ -173,6 +173,8 @@ void conf_tags_text(const char *tags, char *buf, size_t n);
 const char *conf_services_add(struct hs_conf_services *all, const struct hs_arg *args, int n);
 const char *conf_services_parse(struct hs_conf_services *out, const char *text);
 void conf_services_text(const struct hs_conf_services *all, char *buf, size_t n);
+/* Copies a DNS label in lower case. */
+bool conf_read_label(const char *p, size_t n, char out[HS_SERVICE_NAME_SIZE]);
 const char *conf_dns_bind(const char *text);
 const char *conf_dns_domain(const char *text);
 /* fleet.c: gives c the defaults of that fleet, except where r shows an explicit directive. r may be

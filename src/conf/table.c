@@ -375,9 +375,11 @@ const struct conf_row conf_table[] = {
          "reloads the file."),
 
     OTHER(CONF_DISCOVERY, CONF_SERVICES, "service", services, 0, 0, "", "", ONCE,
-          "A service at this node's address, and its check: tcp (the default), none, or an HTTP "
-          "path that must answer with 2xx. Repeat the directive for more services. SIGHUP reloads "
-          "them. CONFIG GET shows those of the start, and CONFIG REWRITE leaves the lines alone."),
+          "An instance of a service. CHECK is tcp (the default), none, an HTTP path that must "
+          "answer with 2xx, or a URL with http://, https:// or tcp://. The options are id=, "
+          "address=, tag=, meta.KEY=, timeout=, interval=, host= and verify=. Repeat the directive "
+          "for more instances. SIGHUP reloads them. CONFIG GET shows those of the start without "
+          "their options, and CONFIG REWRITE leaves the lines alone."),
     NUMBER(CONF_DISCOVERY, "service-check-interval", NULL, services.interval_ms, 50, 3600000,
            "1000", "ms", ONCE,
            "Time between two checks of a service. SIGHUP reloads it with the services."),
@@ -391,6 +393,13 @@ const struct conf_row conf_table[] = {
          "if it is unavailable. DNS has no login: anyone who reaches it can read the services."),
     TEXT(CONF_DISCOVERY, "dns-domain", dns_domain, conf_dns_domain, "hearsay", ONCE,
          "The zone of the DNS server, as in web.service.hearsay."),
+    NUMBER(CONF_DISCOVERY, "consul-port", NULL, consul_port, 0, 65535, "0", "port", ONCE,
+           "TCP port that serves the discovery part of Consul's HTTP API. 0 disables it."),
+    TEXT(CONF_DISCOVERY, "consul-bind", consul_bind, conf_dns_bind, "127.0.0.1 -::1", ONCE,
+         "Up to 8 IP addresses that consul-port listens on, as in dns-bind. The API has no login: "
+         "anyone who reaches it can read the services."),
+    YES_NO(CONF_DISCOVERY, "consul-register", NULL, consul_register, "no", ONCE,
+           "Let programs on this host register instances and report TTL checks on consul-port."),
 
     YES_NO(CONF_TLS, "tls-cluster", NULL, tls_cluster, "no", ONCE,
            "Use mutual TLS on the cluster bus. Use the same value on all nodes."),

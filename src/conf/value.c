@@ -359,7 +359,7 @@ void conf_value_range(const struct conf_row *row, char *buf, size_t n)
         snprintf(buf, n, "up to %d", HS_AGENT_FOR_MAX);
         break;
     case CONF_SERVICES:
-        snprintf(buf, n, "NAME PORT [tcp|none|/PATH], up to %d", HS_SERVICES_MAX);
+        snprintf(buf, n, "NAME PORT [CHECK] [OPTION=VALUE...], up to %d", HS_INSTANCES_MAX);
         break;
     case CONF_TAGS:
         snprintf(buf, n, "KEY VALUE, up to %d bytes in total", HS_TAGS_BYTES_MAX);

@@ -10,6 +10,7 @@
 #include "hearsay/checks.h"
 #include "hearsay/commands.h"
 #include "hearsay/conf.h"
+#include "hearsay/consul.h"
 #include "hearsay/events.h"
 #include "hearsay/guard_io.h"
 #include "hearsay/http.h"
@@ -86,7 +87,8 @@ struct daemon {
     struct hs_owner *owner;
     struct hs_http *metrics;  /* NULL: metrics-port is 0 */
     struct hs_dns *dns;       /* NULL: dns-port is 0 */
-    struct hs_checks *checks; /* NULL until the node has a service */
+    struct hs_consul *consul; /* NULL: consul-port is 0 */
+    struct hs_checks *checks; /* NULL until the node has a service, or may get one */
     bool has_logfile;
     off_t own_log_from; /* where this run begins in DAEMON_OWN_LOG; -1 if that file is not used */
     bool skips_pidfile, skips_unixsocket; /* another process uses them */
@@ -97,8 +99,8 @@ struct daemon {
     uint32_t reactors_started;
     bool owner_started, store_started, events_started, script_started, guard_io_started,
         metrics_started;
-    pthread_t monitor_thread, checks_thread, dns_thread;
-    bool monitor_started, checks_started, dns_started;
+    pthread_t monitor_thread, checks_thread, dns_thread, consul_thread;
+    bool monitor_started, checks_started, dns_started, consul_started;
     pthread_t join_thread;
     bool join_started;
     struct hs_wake join_wake; /* while the thread runs */
@@ -121,6 +123,7 @@ enum daemon_reader {
     READER_MONITOR,
     READER_CHECKS,
     READER_DNS,
+    READER_CONSUL,
     READER_MAIN,
     READER_AGENT,
     READER_SERVER_POLLERS, /* the first of agent_for_n; the agent counts on from its own number */
@@ -152,6 +155,8 @@ int daemon_enter_dir(struct daemon *d);
 int daemon_detach(struct daemon *d);
 /* For d->reactors_n. Lowers what nobody asked for to what the limit allows. */
 int daemon_raise_fd_limit(struct daemon *d);
+/* What the limit of open files leaves for the connections of consul-port. */
+uint32_t daemon_consul_connections(const struct daemon *d);
 void daemon_write_pidfile(struct daemon *d);
 /* Tells whoever waits for our start how it went. */
 void daemon_report(struct daemon *d, int code);
@@ -180,10 +185,12 @@ bool daemon_reload_keyring(struct daemon *d, char *why, size_t why_n);
 void daemon_announce_keys(struct daemon *d);
 
 /* discovery.c */
+/* Reads the registered instances, before any thread runs. */
+int daemon_discovery_build(struct daemon *d);
 int daemon_discovery_start(struct daemon *d);
 void daemon_discovery_stop(struct daemon *d);
-/* Replaces the services. Returns an exit code. */
-int daemon_check_services(struct daemon *d, const struct hs_conf_services *services);
+/* Replaces the configured instances. Returns NULL, or why they stay as they are. */
+const char *daemon_reload_services(struct daemon *d, const struct hs_conf_services *services);
 
 /* reload.c: everything that SIGHUP does. */
 void daemon_reload(struct daemon *d);

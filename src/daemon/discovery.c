@@ -1,11 +1,13 @@
-/* discovery.c - starts and stops the service checks and the DNS server. */
+/* discovery.c - starts and stops the service checks, the DNS server and the Consul API. */
 #include "daemon_int.h"
 
-static bool announce(void *daemon, const char *services)
+static bool announce(void *daemon, const struct hs_checks_announcement *a)
 {
     const struct daemon *d = daemon;
-    return hs_owner_order(d->owner,
-                          &(struct hs_cmd){.type = HS_CMD_SERVICES, .services = services});
+    return hs_owner_order(d->owner, &(struct hs_cmd){.type = HS_CMD_SERVICES,
+                                                     .services = a->services,
+                                                     .fallback = a->fallback,
+                                                     .own_definitions = a->definitions});
 }
 
 static void *run_checks(void *checks)
@@ -20,34 +22,83 @@ static void *run_dns(void *dns)
     return NULL;
 }
 
-/* The thread starts with the first service. */
-int daemon_check_services(struct daemon *d, const struct hs_conf_services *services)
+static void *run_consul(void *consul)
 {
-    const struct hs_checks_conf conf = {d->snapshot, daemon_reader(d, READER_CHECKS), announce, d};
-    if (d->checks == NULL && services->n == 0)
-        return DAEMON_OK;
-    if (d->checks == NULL && (d->checks = hs_checks_create(&conf)) == NULL)
-        return daemon_fail(d, DAEMON_REFUSED,
-                           "Cannot check the services: out of memory or file descriptors.");
-    hs_checks_configure(d->checks, services);
+    hs_consul_run(consul);
+    return NULL;
+}
+
+static bool create_checks(struct daemon *d)
+{
+    const struct hs_checks_conf conf = {d->snapshot, daemon_reader(d, READER_CHECKS), announce, d,
+                                        d->consul != NULL ? hs_consul_wake(d->consul) : NULL};
+    return d->checks != NULL || (d->checks = hs_checks_create(&conf)) != NULL;
+}
+
+static bool start_checks(struct daemon *d)
+{
     d->checks_started =
         d->checks_started ||
         daemon_start_thread(d, &d->checks_thread, "checks", run_checks, d->checks) == DAEMON_OK;
-    return d->checks_started ? DAEMON_OK : DAEMON_REFUSED;
+    return d->checks_started;
+}
+
+int daemon_discovery_build(struct daemon *d)
+{
+    char path[HS_PATH_MAX + 16], why[HS_PATH_MAX + 256];
+    if (d->conf.services.fields.n == 0 && !d->conf.consul_register)
+        return DAEMON_OK;
+    if (!create_checks(d))
+        return daemon_fail(d, DAEMON_REFUSED,
+                           "Cannot check the services: out of memory or file descriptors.");
+    snprintf(path, sizeof(path), "%s.services", d->conf.cluster_config_file);
+    if (d->conf.consul_register && !hs_checks_restore(d->checks, path, why, sizeof(why)))
+        return daemon_fail(
+            d, DAEMON_BAD_CONF,
+            "Cannot read the registered services (in dir '%s'): %s. Repair the file, "
+            "or remove it and register the services again.",
+            d->conf.dir, why);
+    struct hs_checks_change first = hs_checks_configure(d->checks, &d->conf.services);
+    if (first.why != NULL)
+        return daemon_fail(d, DAEMON_BAD_CONF,
+                           "The 'service' lines do not fit beside the registered services in "
+                           "'%s': %s.",
+                           path, first.why);
+    if (d->consul != NULL)
+        hs_consul_attach(d->consul, d->checks, first.number);
+    return DAEMON_OK;
+}
+
+/* The thread starts with the first service. */
+const char *daemon_reload_services(struct daemon *d, const struct hs_conf_services *services)
+{
+    if (d->checks == NULL && services->fields.n == 0)
+        return NULL;
+    if (!create_checks(d) || !start_checks(d))
+        return "the thread for the checks cannot start";
+    return hs_checks_configure(d->checks, services).why;
 }
 
 int daemon_discovery_start(struct daemon *d)
 {
-    int code = daemon_check_services(d, &d->conf.services);
-    if (code != DAEMON_OK || d->dns == NULL)
-        return code;
-    code = daemon_start_thread(d, &d->dns_thread, "dns", run_dns, d->dns);
-    d->dns_started = code == DAEMON_OK;
+    int code = d->checks == NULL || start_checks(d) ? DAEMON_OK : DAEMON_REFUSED;
+    if (code == DAEMON_OK && d->dns != NULL) {
+        code = daemon_start_thread(d, &d->dns_thread, "dns", run_dns, d->dns);
+        d->dns_started = code == DAEMON_OK;
+    }
+    if (code == DAEMON_OK && d->consul != NULL) {
+        code = daemon_start_thread(d, &d->consul_thread, "consul", run_consul, d->consul);
+        d->consul_started = code == DAEMON_OK;
+    }
     return code;
 }
 
 void daemon_discovery_stop(struct daemon *d)
 {
+    if (d->consul_started) {
+        hs_consul_stop(d->consul);
+        pthread_join(d->consul_thread, NULL);
+    }
     if (d->checks_started) {
         hs_checks_stop(d->checks);
         pthread_join(d->checks_thread, NULL);

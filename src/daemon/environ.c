@@ -15,6 +15,9 @@ enum {
     FDS_OWN = 64,      /* log, lock, listeners, temporary files, the monitor's 19 connections */
     FDS_METRICS = 136, /* 128 connections, the listener, what its library opens */
     FDS_DNS = HS_DNS_CLIENTS_MAX + 2 * HS_DNS_BIND_MAX + 2,
+    FDS_PER_CHECK = 3,       /* the socket, and a pair for a name's look-up */
+    CONSUL_CLIENTS_MIN = 64, /* consul-port has more connections if the limit allows */
+    FDS_CONSUL = CONSUL_CLIENTS_MIN + HS_DNS_BIND_MAX + 4,
     FDS_PER_REACTOR = 4, /* ring, doorbell, and what a library may open */
     CLIENTS_MIN = 16,    /* fewer are of no use: redis-cli --cluster needs several */
     NODES_MIN = 16,
@@ -108,7 +111,11 @@ static uint64_t fds_for(const struct daemon *d, uint32_t nodes, uint32_t clients
         peers = FLEET_PEERS_MAX;
     return fds_per_peer(d) * (uint64_t)peers + clients + FDS_OWN + FDS_PER_REACTOR * d->reactors_n +
            (d->conf.metrics_port != 0 ? FDS_METRICS : 0) + (d->conf.dns_port != 0 ? FDS_DNS : 0) +
-           d->conf.services.n;
+           (d->conf.consul_port != 0 ? FDS_CONSUL : 0) +
+           FDS_PER_CHECK *
+               (d->conf.consul_register
+                    ? HS_CHECKS_MAX
+                    : hs_fields_count(hs_fields_of(&d->conf.services.fields), "check="));
 }
 
 /* Each reactor has places for links of all peers, and strangers may take them. Then nodes.conf is
@@ -117,7 +124,24 @@ static uint64_t fds_at_most(const struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
     uint64_t links = 2 * (uint64_t)c->nodes_max + DAEMON_CONNS_SPARE;
-    return fds_for(d, c->nodes_max, c->maxclients) + d->reactors_n * links;
+    return fds_for(d, c->nodes_max, c->maxclients) + d->reactors_n * links +
+           (c->consul_port != 0 ? HS_CONSUL_CONNECTIONS_MAX : 0);
+}
+
+/* The bus and the client port keep what they need. */
+uint32_t daemon_consul_connections(const struct daemon *d)
+{
+    struct rlimit limit = {0};
+    uint64_t taken = fds_for(d, d->conf.nodes_max, d->conf.maxclients);
+    getrlimit(RLIMIT_NOFILE, &limit);
+    uint64_t n = CONSUL_CLIENTS_MIN + (limit.rlim_cur > taken ? limit.rlim_cur - taken : 0);
+    if (n >= HS_CONSUL_CONNECTIONS_MAX)
+        return HS_CONSUL_CONNECTIONS_MAX;
+    hs_log(HS_LOG_WARNING,
+           "consul-port serves %" PRIu64 " connections instead of %d: the limit of open files is "
+           "%" PRIu64 ". Raise 'ulimit -n'.",
+           n, HS_CONSUL_CONNECTIONS_MAX, (uint64_t)limit.rlim_cur);
+    return (uint32_t)n;
 }
 
 /* The soft limit after asking for need. Only a privileged process may raise the

@@ -146,6 +146,31 @@ static int listen_dns(struct daemon *d)
                : daemon_fail(d, DAEMON_REFUSED, "No address of 'dns-bind' exists on this host.");
 }
 
+static int listen_consul(struct daemon *d)
+{
+    const struct hs_conf *c = &d->conf;
+    char ip[HS_IP_LEN] = "";
+    bool is_optional, is_bound = false;
+    if (c->consul_port == 0)
+        return DAEMON_OK;
+    d->consul = hs_consul_create(d->snapshot, daemon_reader(d, READER_CONSUL),
+                                 daemon_consul_connections(d));
+    if (d->consul == NULL)
+        return daemon_fail(d, DAEMON_REFUSED, "Not enough memory or open files for consul-port.");
+    for (const char *at = c->consul_bind; hs_conf_next_address(&at, ip, &is_optional);) {
+        int err = hs_consul_listen(d->consul, ip, c->consul_port);
+        if (err != 0 && !(is_optional && is_absent(err)))
+            return daemon_fail(
+                d, DAEMON_REFUSED,
+                "Cannot listen on %s, Consul port %u: %s. Check 'consul-bind' and 'consul-port'.",
+                ip, (unsigned)c->consul_port, strerror(-err));
+        is_bound = is_bound || err == 0;
+    }
+    return is_bound
+               ? DAEMON_OK
+               : daemon_fail(d, DAEMON_REFUSED, "No address of 'consul-bind' exists on this host.");
+}
+
 static int listen_metrics(struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
@@ -197,6 +222,8 @@ int daemon_listen(struct daemon *d)
         code = listen_unix(d);
     if (code == DAEMON_OK)
         code = listen_dns(d);
+    if (code == DAEMON_OK)
+        code = listen_consul(d);
     if (code == DAEMON_OK)
         code = listen_metrics(d);
     return code;

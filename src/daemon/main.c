@@ -73,6 +73,9 @@ static void announce(const struct daemon *d)
                strchr(c->metrics_bind, ':') != NULL ? "]" : "", (unsigned)c->metrics_port);
     if (c->dns_port != 0)
         hs_log(HS_LOG_NOTICE, "DNS: port %u, domain %s", (unsigned)c->dns_port, c->dns_domain);
+    if (c->consul_port != 0)
+        hs_log(HS_LOG_NOTICE, "Consul API: port %u, datacenter %s, registration %s",
+               (unsigned)c->consul_port, hs_conf_datacenter(c), c->consul_register ? "on" : "off");
     /* Tools that start a stock server wait for its words. */
     char tls[48] = "";
     if (c->tls_port != 0)
@@ -125,6 +128,8 @@ int main(int argc, char **argv)
     code = prepare(&d);
     if (code == DAEMON_OK)
         code = daemon_build(&d);
+    if (code == DAEMON_OK)
+        code = daemon_discovery_build(&d);
     if (code == DAEMON_OK)
         code = serve(&d);
     daemon_demolish(&d);

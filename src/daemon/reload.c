@@ -88,10 +88,12 @@ static void apply(struct daemon *d, const struct reload *r, struct hs_commands_r
     const char *why = apply_tags(d, tags, r->written.announce_tags);
     if (why != NULL)
         fail(outcome, "The tags stay as they are", why);
-    if (daemon_check_services(d, &r->written.services) != DAEMON_OK)
-        fail(outcome, "The services are not checked", "the thread for the checks cannot start");
+    why = daemon_reload_services(d, &r->written.services);
+    if (why != NULL)
+        fail(outcome, "The services stay as they are", why);
     else if (d->checks != NULL)
-        hs_log(HS_LOG_NOTICE, "Reloaded the services; this node has %u.", r->written.services.n);
+        hs_log(HS_LOG_NOTICE, "Reloaded the services; this node has %zu.",
+               hs_fields_count(hs_fields_of(&r->written.services.fields), "service="));
 }
 
 static void reload_configuration(struct daemon *d, struct hs_commands_reload *outcome)

@@ -268,6 +268,7 @@ static int build_owner(struct daemon *d)
         .snapshot = d->snapshot,
         .wake = &d->owner_wake,
         .published = d->monitor != NULL ? hs_monitor_wake(d->monitor) : hs_events_wake(d->watch),
+        .followed = d->consul != NULL ? hs_consul_wake(d->consul) : NULL,
         .shutdown = daemon_signals_stop,
         .missed = daemon_tell_missed,
         .missed_ctx = d->watch,
@@ -365,9 +366,7 @@ int daemon_build(struct daemon *d)
         hs_net_dial_from(d->net, daemon_source_address(d));
         code = build_owner(d);
     }
-    if (code == DAEMON_OK)
-        code = save_first(d);
-    return code;
+    return code == DAEMON_OK ? save_first(d) : code;
 }
 
 void daemon_demolish(struct daemon *d)
@@ -377,6 +376,7 @@ void daemon_demolish(struct daemon *d)
     hs_owner_destroy(d->owner);
     hs_checks_destroy(d->checks);
     hs_dns_destroy(d->dns);
+    hs_consul_destroy(d->consul);
     if (d->net != NULL)
         hs_net_destroy(d->net);
     hs_monitor_destroy(d->monitor);

@@ -12,6 +12,7 @@ enum {
     CLIENT_BYTES = 4 << 10, /* of an idle connection */
     TLS_BYTES = 50 << 10,   /* of a busy session */
     DNS_MIB = 6,            /* a pending reply for each TCP client, and the index */
+    CONSUL_MIB = 116,       /* 4,096 connections, the cached replies and unfinished bodies */
     HTTP_MIB = 32,          /* 128 connections with the largest request */
 };
 
@@ -41,6 +42,8 @@ void daemon_print_worst_case(const struct daemon *d)
         sum += print_part("HTTP requests", HTTP_MIB);
     if (c->dns_port != 0)
         sum += print_part("DNS replies", DNS_MIB);
+    if (c->consul_port != 0)
+        sum += print_part("Consul API", CONSUL_MIB);
     if (c->maxmemory_clients == 0) {
         printf("  %-28s unlimited, because maxmemory-clients is 0\n", "worst case");
         return;

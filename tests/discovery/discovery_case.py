@@ -8,6 +8,7 @@ import socketserver
 import subprocess
 import sys
 import threading
+import time
 import unittest
 import urllib.request
 
@@ -19,6 +20,10 @@ from fleet_case import CTL, FleetCase  # noqa: E402
 
 PORT, DNS_PORT, HTTP_PORT, WEB_PORT = 7000, 8600, 9379, 8080
 WEB = "web.service.hearsay"
+RAW_REPLIES = {"/cut": b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nshort",
+               "/junk": b"SSH-2.0-server\r\n",
+               "/chunks": b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
+                          b"1\r\nx\r\n0\r\n\r\n"}
 
 
 def host(i):
@@ -81,7 +86,13 @@ class Page(http.server.BaseHTTPRequestHandler):
             if self.path == "/hang":
                 self.rfile.read()
                 return
-            self.send_response(503 if self.path == "/sick" else 200)
+            if self.path in RAW_REPLIES:
+                self.wfile.write(RAW_REPLIES[self.path])
+                return
+            if self.path == "/slow":
+                time.sleep(2.5)
+            is_misnamed = self.path == "/named" and self.headers["Host"] != "web.example"
+            self.send_response(503 if self.path == "/sick" or is_misnamed else 200)
             self.end_headers()
             self.wfile.write(f'web{{at="{self.server.server_address[0]}"}} 1\n'.encode())
             while self.path == "/endless":
@@ -97,8 +108,10 @@ class Web(socketserver.ThreadingTCPServer):
     allow_reuse_address = daemon_threads = True
     request_queue_size = socket.SOMAXCONN
 
-    def __init__(self, address):
+    def __init__(self, address, tls=None):
         super().__init__((address, WEB_PORT), Page)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
         threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
 
     def stop(self):
@@ -117,8 +130,8 @@ class DiscoveryCase(FleetCase):
                          *(["--join", f"{host(seed)}:{PORT}"] if i != seed else []), *args,
                          address=host(i), port=PORT, program=(HEARSAYD, *file)).start()
 
-    def web(self, i):
-        server = Web(host(i))
+    def web(self, i, tls=None):
+        server = Web(host(i), tls)
         self.addCleanup(server.stop)
         return server
 

@@ -3,12 +3,14 @@
 import base64
 import os
 import pathlib
+import resource
 import signal
+import ssl
 import subprocess
 import tempfile
 import urllib.error
 
-from discovery_case import HEARSAYD, DiscoveryCase, api, ctl, host, instances, main, metric
+from discovery_case import HEARSAYD, DiscoveryCase, Web, api, ctl, host, instances, main, metric
 
 
 class Services(DiscoveryCase):
@@ -25,6 +27,51 @@ class Services(DiscoveryCase):
         self.assertIn("the service c has no passing instance", ctl(seed, "status").stdout)
         self.assertEqual(metric(seed, 'hearsay_service_passing_instances{name="c"}'), 0)
         self.assertEqual(metric(seed, 'hearsay_service_passing_instances{name="d"}'), 1)
+
+    def test_checks_have_options_and_a_slow_check_delays_no_other(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj",
+                        "/CN=web",
+                        "-keyout", "key", "-out", "cert"], cwd=folder, capture_output=True,
+                       check=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(f"{folder}/cert", f"{folder}/key")
+        self.web(1)
+        self.web(3, tls)
+        self.addCleanup(Web("127.0.0.1").stop)
+        lines = {"hung": ("/hang timeout=1h", "not checked yet"),
+                 "slow": ("/slow timeout=30s", "passing"),
+                 "late": ("/slow timeout=1s", "timed out"),
+                 "tls": (f"https://{host(3)}:8080/ verify=no", "passing"),
+                 "untrusted": (f"https://{host(3)}:8080/",
+                               "the TLS handshake or the certificate check failed"),
+                 "host": ("/named host=web.example", "passing"),
+                 "bare": ("/named", "HTTP status 503"),
+                 "cut": ("/cut", "connection closed before the reply ended"),
+                 "junk": ("/junk", "the reply is not HTTP"), "chunks": ("/chunks", "passing"),
+                 "name": ("tcp://localhost:8080", "passing"),
+                 "other": ("tcp://localhost:1", "connection refused"),
+                 "url": (f"http://{host(1)}:1/", "connection refused"),
+                 "plain": (f"tcp://{host(1)}:1", "connection refused")}
+        node = self.member(1, *(f"--service={name} 8080 {how}" for name, (how, _) in lines.items()))
+        self.becomes(lambda: instances(node),
+                     {f"{name}:8080": end for name, (_, end) in lines.items()})
+
+    def test_a_shortage_of_descriptors_is_reported_and_withdraws_no_instance(self):
+        self.web(2)
+        seed = self.member(1)
+        node = self.member(2, "--service", "a", 8080, "--service", "b", 8080, "/",
+                           "--service", "c", 1)
+        healthy = {"a:8080": "passing", "b:8080": "passing"}
+        self.becomes(lambda: instances(seed), {**healthy, "c:1": "connection refused"})
+        had = resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE)
+        resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (8, had[1]))
+        self.wait(lambda: all(f"Cannot check the service {x}:" in node.read_log() for x in "ab"))
+        self.becomes(lambda: instances(seed), {
+            **healthy, "c:1": "the node lacks file descriptors or memory for the check"})
+        resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, had)
+        self.becomes(lambda: instances(seed), {**healthy, "c:1": "connection refused"})
+        self.assertNotRegex(node.read_log(), "service [ab] at .* is failing")
 
     def follow_a_service(self, cluster):
         seed = self.member(1, cluster=cluster)
@@ -79,8 +126,13 @@ class Services(DiscoveryCase):
                 ([f"service {'a' * 64} 1"], "DNS label"), (["service a 0"], "port"),
                 (["service a"], "NAME PORT"), (["service a 1 ./script"], "HTTP path"),
                 (['service a 1 "/\\r\\nX: y"'], "ASCII"), ([f"service a 1 /{'p' * 127}"], "127"),
-                ([f"service a {port}" for port in range(1, 18)], "16 services"),
-                ([f"service {'a' * 63} {port}" for port in range(1, 7)], "320"),
+                ([f"service a {port}" for port in range(1, 66)], "64 instances"),
+                ([f"service a 1 tag={'t' * 4097}"], "4 KiB"),
+                ([f"service a {port} tag={'t' * 4096}" for port in range(1, 10)], "32 KiB"),
+                (["service a 1 tcp tga=x"], "options"), (["service a 1 host=x"], "HTTP check"),
+                (["service a 1 timeout=5"], "unit"), (["service a 1 id=x id=y"], "repeated"),
+                (["service a 1 tcp://localhost"], "HOST:PORT"), (["service a 1 https://"], "HOST"),
+                (["consul-register yes"], "consul-port"), (["consul-port 6379"], "differ"),
                 (["dns-domain a..b"], "labels"), (["dns-bind example"], "numeric"),
                 (["dns-port 6379"], "differ")]:
             done = subprocess.run([HEARSAYD, "-", "--check-config"], input="\n".join(["", *lines]),

@@ -150,6 +150,8 @@ static void check_action(struct run *r, const struct hs_action *a)
         HS_ASSERT(a->token != 0 && a->token <= r->token);
         r->replies++;
         break;
+    case HS_ACT_DEFINITIONS:
+        break;
     case HS_ACT_STORE:
     case HS_ACT_RELAY:
         HS_ASSERT(r->opts.mesh_nodes != 0);

@@ -3,7 +3,7 @@
 
 COMPILER=(gcc)
 LIBRARIES=(libc6-dev liburing-dev libmimalloc-dev libck-dev libssl-dev check libsubunit-dev
-    libmicrohttpd-dev libldns-dev libnftnl-dev libmnl-dev)
+    libmicrohttpd-dev libldns-dev libcurl4-openssl-dev libjansson-dev libnftnl-dev libmnl-dev)
 if [ "${DEB_HOST_ARCH:-amd64}" = arm64 ]; then # `on arm64`
     COMPILER=(gcc-aarch64-linux-gnu qemu-user)
     LIBRARIES=("${LIBRARIES[@]/%/:arm64}")

@@ -201,8 +201,11 @@ enum exit_status run_service_watch(const struct options *o)
     char *name = o->args[0];
     for (char *p = name; *p != '\0'; p++)
         *p = (char)tolower((unsigned char)*p);
-    if (!hs_services_is_label(name, strlen(name)))
-        die(EXIT_CANNOT_ASK, "'%s' is not a service name, which is one DNS label", name);
+    if (!hs_services_is_name(name))
+        die(EXIT_CANNOT_ASK,
+            "'%s' is not a service name, which has up to 63 letters, digits "
+            "or characters of -_.:",
+            name);
     if (fcntl(STDIN_FILENO, F_GETFD) < 0) /* the connection must not get that descriptor */
         dup2(STDERR_FILENO, STDIN_FILENO);
     signal(SIGCHLD, SIG_DFL);

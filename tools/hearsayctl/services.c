@@ -9,11 +9,64 @@ bool instance_is_passing(struct hs_reply instance)
     return hs_reply_equals(&state, "passing");
 }
 
+/* A node of version 1.4 has none of these fields. */
+static void definition_json(struct hs_reply instance)
+{
+    struct hs_reply id = reply_field(instance, "instance"), meta = reply_field(instance, "meta");
+    struct hs_reply tags = reply_field(instance, "service_tags"), key, value;
+    char name[HS_INSTANCE_ID_SIZE];
+    if (id.n == 0)
+        return;
+    json_text("instance", id.text, id.n);
+    json_open("service_tags", '[');
+    while (hs_reply_shift(&tags, &value))
+        json_text(NULL, value.text, value.n);
+    json_close(']');
+    json_open("meta", '{');
+    while (hs_reply_shift(&meta, &key) && hs_reply_shift(&meta, &value)) {
+        reply_copy(&key, name, sizeof(name));
+        json_text(name, value.text, value.n);
+    }
+    json_close('}');
+}
+
+/* Whether an instance has tags, or an ID other than its name. */
+static bool needs_details(struct hs_reply list)
+{
+    char name[HS_SERVICE_NAME_SIZE];
+    for (struct hs_reply instance; hs_reply_shift(&list, &instance);) {
+        struct hs_reply id = reply_field(instance, "instance");
+        struct hs_reply service = reply_field(instance, "service");
+        reply_copy(&service, name, sizeof(name));
+        if (reply_field(instance, "service_tags").number > 0 ||
+            (id.n > 0 && !hs_reply_equals(&id, name)))
+            return true;
+    }
+    return false;
+}
+
+/* The JSON output has the tags whole. */
+static void add_details(struct table *t, struct hs_reply instance)
+{
+    enum { TAGS_SHOWN = 60 };
+    struct hs_reply id = reply_field(instance, "instance");
+    struct hs_reply tags = reply_field(instance, "service_tags"), tag;
+    char text[TAGS_SHOWN + 1] = "";
+    size_t n = 0;
+    while (n < sizeof(text) && hs_reply_shift(&tags, &tag))
+        n += (size_t)snprintf(text + n, sizeof(text) - n, "%s%.*s", n > 0 ? "," : "",
+                              REPLY_TEXT(tag));
+    hs_make_printable(text);
+    table_add(t, PLAIN, "%.*s", REPLY_TEXT(id));
+    table_add(t, PLAIN, "%s%s", text, n < sizeof(text) ? "" : "...");
+}
+
 void instance_json(struct hs_reply instance)
 {
     json_open(NULL, '{');
     member_json(instance, WORDS("service", "member", "id", "address", "state", "error"));
     json_number("port", reply_field(instance, "port").number);
+    definition_json(instance);
     json_close('}');
 }
 
@@ -50,9 +103,15 @@ enum exit_status run_services(const struct options *o)
     } else if (list.number == 0) {
         say_line(PLAIN, "No member announces %s", o->args_n > 0 ? o->args[0] : "a service");
     } else {
-        table_init(&t, WORDS("SERVICE", "ID", "MEMBER", "ADDRESS", "PORT", "STATE", "ERROR"));
-        while (hs_reply_shift(&list, &instance))
+        static const char *const columns[] = {"SERVICE", "ID",    "MEMBER",   "ADDRESS", "PORT",
+                                              "STATE",   "ERROR", "INSTANCE", "TAGS"};
+        bool has_details = needs_details(list);
+        table_init(&t, columns, sizeof(columns) / sizeof(columns[0]) - (has_details ? 0 : 2));
+        while (hs_reply_shift(&list, &instance)) {
             add_row(&t, instance);
+            if (has_details)
+                add_details(&t, instance);
+        }
         table_print(&t);
     }
     server_close(&s);

@@ -19,17 +19,52 @@ static void put_service(struct hs_dashboard_text *out, const char *name, uint16_
     json_put_text(out, "error", hs_services_error(result, buf));
 }
 
+/* Writes each pair of metadata as a key with the prefix. */
+static void put_meta(struct hs_dashboard_text *out, struct hs_fields f, const char *prefix)
+{
+    char key[HS_INSTANCE_ID_SIZE];
+    for (const char *pair; (pair = hs_fields_next(&f, "meta.")) != NULL;) {
+        size_t key_n = strcspn(pair, "=");
+        snprintf(key, sizeof(key), "%s%.*s", prefix, (int)key_n, pair);
+        for (char *p = key; prefix[0] != '\0' && (p = strchr(p, '-')) != NULL;)
+            *p = '_'; /* a label has no hyphens */
+        json_put_text(out, key, pair + key_n + 1);
+    }
+}
+
+static void put_definition(struct hs_dashboard_text *out, const struct hs_definition *d)
+{
+    struct hs_fields tags = d->fields;
+    json_put_text(out, "instance", d->id);
+    json_key(out, "service_tags");
+    json_open(out, '[');
+    for (const char *tag; (tag = hs_fields_next(&tags, "tag=")) != NULL;)
+        json_str(out, tag);
+    json_close(out, ']');
+    json_key(out, "meta");
+    json_open(out, '{');
+    put_meta(out, d->fields, "");
+    json_close(out, '}');
+}
+
+/* A plain instance has no further keys here, which keeps the view of a large fleet small. */
 void dashboard_put_node_services(struct hs_dashboard_text *out, const struct hs_topo *t,
                                  const struct hs_topo_node *n)
 {
-    const char *at = hs_topo_services(n);
-    if (at[0] == '\0')
+    uint32_t node = (uint32_t)(n - t->nodes);
+    const struct hs_listing *l = hs_topo_listing(t, node);
+    struct hs_service s;
+    if (hs_topo_services(n)[0] == '\0')
         return;
     json_key(out, "services");
     json_open(out, '[');
-    for (struct hs_service s; hs_services_next(&at, &s);) {
+    for (uint32_t i = 0; hs_catalog_instance_at(t, node, i, &s); i++) {
         json_open(out, '{');
         put_service(out, s.name, s.port, hs_catalog_state(t, n, &s), s.result);
+        if (l != NULL) {
+            put_definition(out, &l->definitions->v[i]);
+            json_put_text(out, "address", l->definitions->v[i].address);
+        }
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -43,8 +78,11 @@ static void put_instance(struct hs_dashboard_text *out, const struct hs_topo *t,
     json_put_text(out, "member", n->nodename);
     json_key(out, "id");
     json_id(out, &n->id);
-    json_put_text(out, "address", hs_catalog_address(t, in->node));
+    json_put_text(out, "address", hs_instance_address(t, in));
     json_put_tags(out, n);
+    struct hs_description about;
+    hs_catalog_describe(t, in->node, in->index, &about);
+    put_definition(out, &about.definition);
 }
 
 static char label_char(char c)
@@ -104,16 +142,31 @@ static void put_tag_labels(struct hs_dashboard_text *out, const char *tags)
     }
 }
 
+/* As in Prometheus's own discoveries, commas surround each tag, so that one pattern finds it. */
+static void put_definition_labels(struct hs_dashboard_text *out, const struct hs_definition *d)
+{
+    char joined[2 * HS_INSTANCE_LABELS_MAX + 2] = ",";
+    size_t n = 1;
+    struct hs_fields tags = d->fields;
+    for (const char *tag; (tag = hs_fields_next(&tags, "tag=")) != NULL;)
+        n += (size_t)snprintf(joined + n, sizeof(joined) - n, "%s,", tag);
+    if (strcmp(d->id, d->name) != 0)
+        json_put_text(out, LABEL "instance", d->id);
+    if (n > 1)
+        json_put_text(out, LABEL "service_tags", joined);
+    put_meta(out, d->fields, LABEL "meta_");
+}
+
 /* Prometheus drops __meta labels after relabelling, so a new state starts no new series. */
 static void put_target_group(struct hs_dashboard_text *out, const struct hs_topo *t,
                              const struct hs_catalog_service *s, const struct hs_instance *in)
 {
     const struct hs_topo_node *n = &t->nodes[in->node];
     char target[HS_ENDPOINT_TEXT_LEN];
-    hs_endpoint_text(hs_catalog_address(t, in->node), in->port, target);
+    hs_endpoint_text(hs_instance_address(t, in), in->port, target);
     json_key(out, "targets");
     json_open(out, '[');
-    if (hs_catalog_address(t, in->node)[0] != '\0')
+    if (hs_instance_address(t, in)[0] != '\0')
         json_str(out, target);
     json_close(out, ']');
     json_key(out, "labels");
@@ -124,6 +177,9 @@ static void put_target_group(struct hs_dashboard_text *out, const struct hs_topo
     json_key(out, LABEL "id");
     json_id(out, &n->id);
     put_tag_labels(out, hs_topo_tags(n));
+    struct hs_description about;
+    hs_catalog_describe(t, in->node, in->index, &about);
+    put_definition_labels(out, &about.definition);
     json_close(out, '}');
 }
 

@@ -4,67 +4,51 @@
 #include "hearsay/catalog.h"
 #include "hearsay/published.h"
 
-#include <poll.h>
-
 enum {
     TIMEOUT_MS = 2000,
     ADDRESS_RETRY_MS = 100, /* a joining node learns its address from the first peer */
-    ANNOUNCE_RETRY_MS = 5,
+    OWNER_RETRY_MS = 1,     /* while the owner has not accepted or published an announcement */
+    MEMORY_RETRY_MS = 100,
     SLEEP_MAX_MS = 60000,
-};
-
-struct check {
-    struct hs_conf_service service;
-    struct damping damping;
-    struct probe probe;
-    int64_t next_at, timeout_at; /* monotonic ms */
-};
-
-struct hs_checks {
-    struct hs_checks_conf conf;
-    struct hs_wake wake;
-    atomic_bool stop;
-    struct hs_lock *lock;
-    struct hs_conf_services wanted; /* under the lock */
-    struct check v[HS_SERVICES_MAX];
-    uint32_t n, interval_ms;
-    bool must_announce;
-    char lists[2][HS_SERVICES_SIZE]; /* the receiver may still read the last announced list */
-    uint32_t free_list;
 };
 
 struct hs_checks *hs_checks_create(const struct hs_checks_conf *conf)
 {
-    struct hs_checks *k = hs_alloc(sizeof(*k));
+    struct hs_checks *k = hs_reserve(sizeof(*k));
     if (k == NULL || hs_wake_init(&k->wake) != 0) {
         hs_free(k);
         return NULL;
     }
     k->conf = *conf;
-    k->lock = hs_lock_create();
-    if (k->lock != NULL)
+    k->registry.lock = hs_lock_create();
+    if (k->registry.lock != NULL)
         return k;
     hs_checks_destroy(k);
     return NULL;
+}
+
+static void drop_checks(struct hs_checks *k, struct check **v, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        if (v[i] != NULL)
+            probe_close(&v[i]->probe, &k->transfers);
+        hs_free(v[i]);
+    }
 }
 
 void hs_checks_destroy(struct hs_checks *k)
 {
     if (k == NULL)
         return;
-    for (uint32_t i = 0; i < k->n; i++)
-        probe_close(&k->v[i].probe);
-    hs_lock_destroy(k->lock);
+    drop_checks(k, k->v, k->n);
+    transfers_fini(&k->transfers);
+    hs_definitions_drop(k->announcements[0].definitions);
+    hs_definitions_drop(k->announcements[1].definitions);
+    hs_definitions_drop(k->all);
+    hs_definitions_drop(k->public);
+    hs_lock_destroy(k->registry.lock);
     hs_wake_fini(&k->wake);
     hs_free(k);
-}
-
-void hs_checks_configure(struct hs_checks *k, const struct hs_conf_services *services)
-{
-    hs_lock_take(k->lock);
-    k->wanted = *services;
-    hs_lock_release(k->lock);
-    hs_wake_force(&k->wake);
 }
 
 void hs_checks_stop(struct hs_checks *k)
@@ -73,38 +57,120 @@ void hs_checks_stop(struct hs_checks *k)
     hs_wake_force(&k->wake);
 }
 
-/* Takes over the state of the same service. An unchanged check also keeps its connection. */
-static struct check inherit(struct hs_checks *k, const struct hs_conf_service *s)
+static void log_change(const struct check *c)
 {
-    struct check c = {.service = *s, .damping.announced = HS_CHECK_PENDING};
-    for (struct check *old = k->v; old < k->v + k->n; old++) {
-        if (old->service.port != s->port || strcmp(old->service.name, s->name) != 0)
-            continue;
-        c.damping = old->damping;
-        if (old->service.check == s->check && strcmp(old->service.path, s->path) == 0) {
-            c.probe = old->probe;
-            c.timeout_at = old->timeout_at;
-            old->probe.state = PROBE_IDLE;
-        }
-    }
-    return c;
+    char buf[HS_CHECK_ERROR_SIZE];
+    if (c->damping.announced == HS_CHECK_PASSED)
+        hs_log(HS_LOG_NOTICE, "The service %s on port %u is passing.", c->instance->name,
+               c->instance->port);
+    else
+        hs_log(HS_LOG_WARNING, "The service %s at %s is failing: %s.", c->instance->name,
+               c->probe.target[0] != '\0' ? c->probe.target : c->id,
+               hs_services_error(c->damping.announced, buf));
 }
 
-static void adopt_services(struct hs_checks *k)
+/* ---- following the registry ---- */
+
+/* Removes the check with that ID and port from the running checks. NULL if there is none. */
+static struct check *take_over(struct hs_checks *k, const char *id, uint16_t port)
 {
-    struct check next[HS_SERVICES_MAX];
-    hs_wake_clear(&k->wake);
-    hs_lock_take(k->lock);
-    for (uint32_t i = 0; i < k->wanted.n; i++)
-        next[i] = inherit(k, &k->wanted.v[i]);
-    for (uint32_t i = 0; i < k->n; i++)
-        probe_close(&k->v[i].probe);
-    k->n = k->wanted.n;
-    k->interval_ms = k->wanted.interval_ms;
-    hs_lock_release(k->lock);
-    memcpy(k->v, next, k->n * sizeof(next[0]));
-    k->must_announce = true;
+    for (uint32_t i = 0; i < k->n; i++) {
+        struct check *c = k->v[i];
+        if (c != NULL && c->instance->port == port && strcmp(c->id, id) == 0) {
+            k->v[i] = NULL;
+            return c;
+        }
+    }
+    return NULL;
 }
+
+/* An unchanged check keeps its connection and its schedule. */
+static void redefine(struct hs_checks *k, struct check *c, const struct hs_definition *instance,
+                     struct hs_fields f, int64_t default_interval_ms)
+{
+    int64_t interval_ms = hs_fields_number(f, "interval=", default_interval_ms);
+    uint16_t result = (uint16_t)hs_fields_number(f, "result=", HS_CHECK_PENDING);
+    bool is_new = c->instance == NULL;
+    if (is_new || c->interval_ms != interval_ms || c->fields.end - c->fields.p != f.end - f.p ||
+        memcmp(c->fields.p, f.p, (size_t)(f.end - f.p)) != 0 ||
+        strcmp(c->instance->address, instance->address) != 0) {
+        probe_close(&c->probe, &k->transfers);
+        c->next_at = 0;
+    }
+    c->instance = instance;
+    c->fields = f;
+    c->id = hs_fields_get(f, "check=", "");
+    c->interval_ms = interval_ms;
+    c->ttl_ms = hs_fields_number(f, "ttl=", 0);
+    c->deregister_ms = hs_fields_number(f, "deregister-after=", 0);
+    if (!is_new && (c->ttl_ms == 0 || c->damping.announced == result))
+        return;
+    c->damping = (struct damping){.announced = result};
+    if (!is_new)
+        log_change(c);
+}
+
+/* Allocates a spare for each check first, so that a failure changes nothing. */
+static bool follow(struct hs_checks *k, const struct hs_definitions *all, int64_t interval_ms)
+{
+    struct check *spares[HS_CHECKS_MAX] = {NULL}, *next[HS_CHECKS_MAX];
+    uint32_t n = 0;
+    bool ok = true;
+    for (uint32_t i = 0; ok && i < all->checks_n; i++)
+        ok = (spares[i] = hs_alloc(sizeof(*spares[i]))) != NULL;
+    for (const struct hs_definition *d = all->v; ok && d < all->v + all->n; d++) {
+        for (struct hs_fields rest = d->fields, f; hs_fields_shift(&rest, "check=", &f); n++) {
+            next[n] = take_over(k, hs_fields_get(f, "check=", ""), d->port);
+            if (next[n] == NULL) {
+                next[n] = spares[n];
+                spares[n] = NULL;
+            }
+            HS_ASSERT(next[n] != NULL);
+            redefine(k, next[n], d, f, interval_ms);
+        }
+    }
+    drop_checks(k, spares, all->checks_n);
+    if (!ok)
+        return false;
+    drop_checks(k, k->v, k->n);
+    for (k->n = 0; k->n < n; k->n++)
+        k->v[k->n] = next[k->n];
+    return true;
+}
+
+/* False if out of memory. */
+static bool adopt(struct hs_checks *k)
+{
+    struct registry *r = &k->registry;
+    struct hs_definitions *all = NULL, *public = NULL;
+    hs_lock_take(r->lock);
+    uint64_t changes_n = r->changes_n;
+    uint32_t interval_ms = r->interval_ms;
+    if (changes_n != k->adopted) {
+        hs_fields_clear(&r->scratch);
+        hs_fields_append(&r->scratch, hs_fields_of(&r->configured));
+        hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
+        all = hs_definitions_create(hs_fields_of(&r->scratch));
+    }
+    if (all != NULL) {
+        hs_fields_clear(&r->scratch);
+        hs_definitions_put_public(&r->scratch, all->fields);
+        public = hs_definitions_create(hs_fields_of(&r->scratch));
+    }
+    hs_lock_release(r->lock);
+    bool is_adopted = public != NULL && follow(k, all, interval_ms);
+    hs_definitions_drop(is_adopted ? k->all : all);
+    hs_definitions_drop(is_adopted ? k->public : public);
+    if (is_adopted) {
+        k->all = all;
+        k->public = public;
+        k->adopted = changes_n;
+        k->must_announce = true;
+    }
+    return changes_n == k->adopted;
+}
+
+/* ---- running the checks ---- */
 
 /* A check uses the address that consumers get, so a service that listens elsewhere fails. If this
  * host does not own that address, as behind NAT, the check must not reach the host that does. */
@@ -123,81 +189,119 @@ static bool read_address(const struct hs_checks *k, char ip[HS_IP_LEN])
     return is_known;
 }
 
-static void log_change(const struct check *c)
-{
-    char buf[HS_CHECK_ERROR_SIZE];
-    if (c->damping.announced == HS_CHECK_PASSED)
-        hs_log(HS_LOG_NOTICE, "The service %s on port %u is passing.", c->service.name,
-               c->service.port);
-    else
-        hs_log(HS_LOG_WARNING, "The service %s at %s is failing: %s.", c->service.name,
-               c->probe.host, hs_services_error(c->damping.announced, buf));
-}
-
 static void advance(struct hs_checks *k, struct check *c, bool is_ready, int64_t now)
 {
+    const struct hs_definition *d = c->instance;
     char ip[HS_IP_LEN];
     uint16_t result = CHECK_RUNS;
     if (c->probe.state != PROBE_IDLE) {
-        result = is_ready ? probe_continue(&c->probe, &c->service) : CHECK_RUNS;
+        result = probe_continue(&c->probe, is_ready);
         result = result == CHECK_RUNS && now >= c->timeout_at ? HS_CHECK_TIMED_OUT : result;
+    } else if (now >= c->next_at && c->ttl_ms != 0) {
+        c->next_at = registry_expire(k, c->id, c->ttl_ms, now);
     } else if (now >= c->next_at && read_address(k, ip)) {
-        c->next_at = now + k->interval_ms;
-        c->timeout_at = now + TIMEOUT_MS;
-        result = probe_start(&c->probe, &c->service, ip);
+        c->next_at = now + c->interval_ms;
+        c->timeout_at = now + hs_fields_number(c->fields, "timeout=", TIMEOUT_MS);
+        result = probe_start(&c->probe, &k->transfers, c->fields,
+                             d->address[0] != '\0' ? d->address : ip, d->port);
     } else if (now >= c->next_at) {
         c->next_at = now + ADDRESS_RETRY_MS;
     }
     if (result == CHECK_RUNS)
         return;
-    probe_close(&c->probe);
+    probe_close(&c->probe, &k->transfers);
+    if (result == HS_CHECK_NO_RESOURCES && !c->is_starved)
+        hs_log(HS_LOG_WARNING,
+               "Cannot check the service %s: this node lacks file descriptors or memory. A passing "
+               "instance stays in rotation. Raise 'ulimit -n'.",
+               d->name);
+    c->is_starved = result == HS_CHECK_NO_RESOURCES;
     if (damping_step(&c->damping, result)) {
         log_change(c);
         k->must_announce = true;
     }
 }
 
+/* Removes an instance whose check has failed for too long, if its registration asks for that. */
+static void reap(struct hs_checks *k, struct check *c, int64_t now)
+{
+    uint16_t result = c->damping.announced;
+    bool fails = result != HS_CHECK_PASSED && !hs_services_is_warning(result) &&
+                 result != HS_CHECK_FLAPS && result != HS_CHECK_NO_RESOURCES;
+    c->failing_at = !fails || c->deregister_ms == 0 ? 0 : c->failing_at != 0 ? c->failing_at : now;
+    if (c->failing_at == 0 || now < c->failing_at + c->deregister_ms)
+        return;
+    c->failing_at = 0;
+    if (hs_checks_deregister(k, c->instance->id).why == NULL)
+        hs_log(HS_LOG_WARNING, "Deregistered the instance %s: its check %s has failed for %u s.",
+               c->instance->id, c->id, (unsigned)(c->deregister_ms / 1000));
+}
+
 static void announce(struct hs_checks *k)
 {
-    char *list = k->lists[k->free_list];
-    list[0] = '\0';
-    for (const struct check *c = k->v; c < k->v + k->n; c++) {
-        struct hs_service s = {.port = c->service.port, .result = c->damping.announced};
-        memcpy(s.name, c->service.name, sizeof(s.name));
-        hs_services_append(list, &s);
-    }
-    k->must_announce = !k->conf.announce(k->conf.ctx, list);
+    struct hs_checks_announcement *a = &k->announcements[k->free_ix];
+    uint16_t results[HS_CHECKS_MAX];
+    for (uint32_t i = 0; i < k->n; i++)
+        results[i] = k->v[i]->damping.announced;
+    hs_definitions_drop(a->definitions);
+    announcement_write(a, k->public, results);
+    if (a->definitions != NULL)
+        hs_definitions_keep(a->definitions);
+    k->must_announce = !k->conf.announce(k->conf.ctx, a);
     if (!k->must_announce)
-        k->free_list ^= 1;
+        k->free_ix ^= 1;
+}
+
+/* Whether the snapshot has all changes, or nobody waits for them. */
+static bool is_shown(struct hs_checks *k)
+{
+    if (k->conf.progress == NULL || atomic_load(&k->shown) == k->adopted)
+        return true;
+    const struct hs_published *p = hs_snapshot_begin(k->conf.snapshot, k->conf.reader);
+    const char *own = p->topo->nodes[0].services;
+    bool is = strcmp(own != NULL ? own : "", k->announcements[k->free_ix ^ 1].services) == 0;
+    hs_snapshot_end(k->conf.snapshot, k->conf.reader);
+    if (is) {
+        atomic_store(&k->shown, k->adopted);
+        hs_wake_force(k->conf.progress);
+    }
+    return is;
 }
 
 /* fds gets one entry per check, followed by the wake-up descriptor. */
-static void wait_for_work(const struct hs_checks *k, struct pollfd *fds)
+static void wait_for_work(struct hs_checks *k, struct pollfd *fds, int64_t ms)
 {
-    int64_t now = hs_clock().mono.ms, ms = k->must_announce ? ANNOUNCE_RETRY_MS : SLEEP_MAX_MS;
+    int64_t now = hs_clock().mono.ms;
+    if (k->file.retry_at != 0)
+        ms = hs_min(ms, k->file.retry_at - now);
     for (uint32_t i = 0; i < k->n; i++) {
-        const struct check *c = &k->v[i];
-        bool is_idle = c->probe.state == PROBE_IDLE;
-        int64_t due_ms = (is_idle ? c->next_at : c->timeout_at) - now;
-        fds[i] = (struct pollfd){.fd = is_idle ? -1 : c->probe.fd,
-                                 .events = c->probe.state == PROBE_READING ? POLLIN : POLLOUT};
-        ms = due_ms < ms ? due_ms : ms;
+        const struct check *c = k->v[i];
+        bool is_connecting = c->probe.state == PROBE_CONNECTING;
+        fds[i] = (struct pollfd){.fd = is_connecting ? c->probe.fd : -1, .events = POLLOUT};
+        ms = hs_min(ms, (c->probe.state == PROBE_IDLE ? c->next_at : c->timeout_at) - now);
+        if (c->failing_at != 0)
+            ms = hs_min(ms, c->failing_at + c->deregister_ms - now);
     }
     fds[k->n] = (struct pollfd){.fd = k->wake.fd, .events = POLLIN};
-    poll(fds, k->n + 1, ms > 0 ? (int)ms : 0);
+    transfers_poll(&k->transfers, fds, k->n + 1, (int)hs_max(ms, 0));
+    if (fds[k->n].revents != 0)
+        hs_wake_clear(&k->wake);
 }
 
 void hs_checks_run(struct hs_checks *k)
 {
-    struct pollfd fds[HS_SERVICES_MAX + 1] = {0};
+    struct pollfd fds[HS_CHECKS_MAX + 1];
     while (!atomic_load(&k->stop)) {
-        wait_for_work(k, fds);
-        int64_t now = hs_clock().mono.ms;
-        for (uint32_t i = 0; i < k->n; i++)
-            advance(k, &k->v[i], fds[i].revents != 0, now);
-        if (fds[k->n].revents != 0)
-            adopt_services(k);
+        int64_t ms = adopt(k) ? SLEEP_MAX_MS : MEMORY_RETRY_MS;
         if (k->must_announce)
             announce(k);
+        registry_file_advance(k, hs_clock().mono.ms);
+        wait_for_work(k, fds, k->must_announce || !is_shown(k) ? OWNER_RETRY_MS : ms);
+        int64_t now = hs_clock().mono.ms;
+        for (uint32_t i = 0; i < k->n; i++) {
+            advance(k, k->v[i], fds[i].revents != 0, now);
+            reap(k, k->v[i], now);
+        }
     }
+    registry_file_fini(k);
 }

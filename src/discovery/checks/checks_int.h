@@ -1,8 +1,10 @@
-/* checks_int.h - the parts of a check: the connection, the HTTP reply and the damping. */
+/* checks_int.h - the parts of a check: the registry, the connections and the damping. */
 #ifndef CHECKS_INT_H
 #define CHECKS_INT_H
 
 #include "hearsay/checks.h"
+
+#include <poll.h>
 
 #define CHECK_RUNS UINT16_MAX /* in place of a result: the check has not ended yet */
 
@@ -18,45 +20,121 @@ struct damping {
 /* Applies the result of one check. Returns whether `announced` has changed. */
 bool damping_step(struct damping *d, uint16_t result);
 
-/* ---- http_reply.c: pure ---- */
+/* ---- probe.c and transfer.c: one run of a check ---- */
 
-enum { REPLY_BYTES_MAX = 4 << 20 };
-
-enum reply_state {
-    REPLY_STATUS,
-    REPLY_HEADERS,
-    REPLY_SIZED_BODY,
-    REPLY_OPEN_BODY, /* ends when the server closes the connection */
-    REPLY_CHUNK_SIZE,
-    REPLY_CHUNK,
+/* The transfers of libcurl. Starts zeroed, and costs nothing before the first transfer. */
+struct transfers {
+    void *multi;
 };
 
-/* Starts zeroed. */
-struct http_reply {
-    enum reply_state state, body; /* body: the state that follows the headers */
-    uint16_t status;
-    size_t read_n, left_n; /* bytes in total; bytes to the end of the body or the chunk */
-    size_t line_n;
-    char line[64]; /* the start of the current line */
+enum probe_state {
+    PROBE_IDLE,
+    PROBE_CONNECTING,   /* a TCP check of a numeric address, on `fd` */
+    PROBE_TRANSFERRING, /* any other check, in libcurl. A probe must not move meanwhile */
 };
-
-/* Reads the next n bytes; 0 means the end of the stream. Returns the result, or CHECK_RUNS. */
-uint16_t http_reply_read(struct http_reply *r, const char *p, size_t n);
-
-/* ---- probe.c ---- */
-
-enum probe_state { PROBE_IDLE, PROBE_CONNECTING, PROBE_READING };
 
 struct probe {
     enum probe_state state;
     int fd;
-    char host[HS_ENDPOINT_TEXT_LEN];
-    struct http_reply reply;
+    uint16_t result; /* of a transfer, or CHECK_RUNS */
+    size_t read_n;
+    void *easy;
+    struct curl_slist *headers;
+    char target[HS_ENDPOINT_TEXT_LEN]; /* the host and the port, for the log */
 };
 
-/* Both return the result, or CHECK_RUNS. Call probe_continue() when the socket is ready. */
-uint16_t probe_start(struct probe *p, const struct hs_conf_service *s, const char *ip);
-uint16_t probe_continue(struct probe *p, const struct hs_conf_service *s);
-void probe_close(struct probe *p);
+/* Both return the result, or CHECK_RUNS. `host` and `port` are those of the instance. */
+uint16_t probe_start(struct probe *p, struct transfers *all, struct hs_fields check,
+                     const char *host, uint16_t port);
+uint16_t probe_continue(struct probe *p, bool is_ready);
+void probe_close(struct probe *p, struct transfers *all);
+
+/* With `connects_only`, the check passes once the URL's host has accepted a connection. */
+uint16_t transfer_start(struct probe *p, struct transfers *all, struct hs_fields check,
+                        const char *url, bool connects_only);
+void transfer_close(struct probe *p, struct transfers *all);
+/* Like poll(). Also advances the transfers, and sets the result of each probe that has ended. */
+void transfers_poll(struct transfers *all, struct pollfd *fds, uint32_t n, int timeout_ms);
+void transfers_fini(struct transfers *all);
+
+/* sockets.c */
+uint16_t sockets_result_of(int err); /* of the errno of a failed connection */
+bool sockets_is_loop(int fd);
+
+/* ---- registry.c: the instances that the node should have ---- */
+
+struct beat {
+    uint64_t check; /* a hash of the check's ID */
+    int64_t at;     /* mono ms of the last report, or of the registration */
+};
+
+/* The lock protects all fields. */
+struct registry {
+    struct hs_lock *lock;
+    uint64_t changes_n, last_to_save; /* last_to_save: the last change of `registered` */
+    uint32_t interval_ms;
+    struct beat beats[HS_CHECKS_MAX];
+    uint32_t beats_n;
+    struct hs_field_buffer configured, registered, scratch;
+};
+
+/* For a TTL check. Marks the check as expired if its time has come, and returns the mono ms at
+ * which to ask again. */
+int64_t registry_expire(struct hs_checks *k, const char *check_id, int64_t ttl_ms, int64_t now);
+/* Replaces the registered instances. Returns NULL, or why they are invalid. */
+const char *registry_restore(struct hs_checks *k, struct hs_fields registered);
+
+/* ---- registry_file.c ---- */
+
+struct registry_file {
+    char path[HS_PATH_MAX + 16]; /* "" if nothing is saved */
+    struct hs_save *save;
+    uint64_t saving;              /* the last change in that save */
+    int64_t retry_at;             /* mono ms, or 0 */
+    _Atomic uint64_t saved, lost; /* the last changes whose save has succeeded, and has failed */
+};
+
+/* Collects a finished save, and begins the next save. */
+void registry_file_advance(struct hs_checks *k, int64_t now);
+/* Gives unsaved changes a moment to reach the disk. */
+void registry_file_fini(struct hs_checks *k);
+
+/* ---- announcement.c: pure ---- */
+
+/* `public` has the public fields of all instances, and `results` one element for each check. The
+ * announcement borrows `public`, and only if a plain list cannot describe the instances. */
+void announcement_write(struct hs_checks_announcement *a, struct hs_definitions *public,
+                        const uint16_t *results);
+
+/* ---- checks.c ---- */
+
+struct check {
+    const struct hs_definition *instance;
+    struct hs_fields fields;
+    const char *id;
+    int64_t interval_ms, ttl_ms, deregister_ms; /* the last two are 0 for none */
+    struct damping damping;
+    struct probe probe;
+    bool is_starved;                         /* the last run lacked descriptors or memory */
+    int64_t next_at, timeout_at, failing_at; /* mono ms; failing_at is 0 unless the check fails */
+};
+
+struct hs_checks {
+    struct hs_checks_conf conf;
+    struct hs_wake wake;
+    atomic_bool stop;
+    _Atomic uint64_t shown; /* the last change that the snapshot has */
+    /* The thread's own. */
+    struct hs_definitions *all, *public;
+    uint64_t adopted; /* the last change that `all` has */
+    struct check *v[HS_CHECKS_MAX];
+    uint32_t n;
+    struct transfers transfers;
+    bool must_announce;
+    struct hs_checks_announcement announcements[2]; /* the receiver may still read the last one */
+    uint32_t free_ix;
+    struct registry_file file;
+    struct registry registry;
+};
 
 #endif

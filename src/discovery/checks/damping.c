@@ -22,6 +22,8 @@ static bool is_definite(uint16_t result)
 
 static bool changes_from_passing(struct damping *d, uint16_t result)
 {
+    if (result == HS_CHECK_NO_RESOURCES)
+        return false; /* this says nothing about the service */
     d->streak = result == HS_CHECK_PASSED ? 0 : d->streak + 1;
     if (!is_definite(result) && d->streak < DOUBTS_MAX)
         return false;
@@ -42,10 +44,13 @@ static bool changes_from_failing(struct damping *d, uint16_t result)
 bool damping_step(struct damping *d, uint16_t result)
 {
     HS_ASSERT(result <= HS_CHECK_STATUS_MAX);
+    uint16_t before = d->announced;
     d->age += d->age < STABLE_CHECKS;
     bool changes = d->announced == HS_CHECK_PASSED ? changes_from_passing(d, result)
                                                    : changes_from_failing(d, result);
     if (changes)
         *d = (struct damping){.announced = result, .flaps = d->flaps};
-    return changes;
+    else if (result == HS_CHECK_PASSED && d->streak == ERROR_CHECKS)
+        d->announced = HS_CHECK_FLAPS; /* the old error no longer explains the state */
+    return d->announced != before;
 }

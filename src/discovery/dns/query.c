@@ -46,7 +46,7 @@ static enum hs_dns_counter resolve(struct reply *r, const ldns_rr *question,
         return HS_DNS_REFUSED;
     if (view == NULL || !view->topo->has_list || hs_published_is_stale(view, hs_clock().mono))
         return HS_DNS_SERVFAIL;
-    bool exists = zone_find(view->topo, name, &entry);
+    bool exists = zone_find(view->topo, name, hs_conf_datacenter(&view->conf), &entry);
     r->domain_off =
         LDNS_HEADER_SIZE + ldns_rdf_size(ldns_rr_owner(question)) - ldns_rdf_size(r->dns->domain);
     LDNS_AA_SET(ldns_buffer_begin(r->out));

@@ -51,24 +51,101 @@ static void put_fields(struct reply *r, size_t owner_off, ldns_rr_type type, siz
     ldns_buffer_write_u16(r->out, (uint16_t)data_n);
 }
 
-/* Skips a member without an address. False if the reply is full. */
-static bool add_address(struct reply *r, ldns_pkt_section section, const struct hs_topo *t,
+/* Writes the instance's address, and returns its length: 0 for a host name or for no address. */
+static size_t address_of(const struct zone_entry *e, const struct hs_instance *in,
+                         uint8_t bytes[LDNS_IP6ADDRLEN])
+{
+    memcpy(bytes, &in->ipv4, sizeof(in->ipv4));
+    if (in->ipv4 != 0)
+        return LDNS_IP4ADDRLEN;
+    if (in == &e->literal)
+        memcpy(bytes, e->literal_ipv6, LDNS_IP6ADDRLEN);
+    else if (inet_pton(AF_INET6, hs_instance_address(e->topo, in), bytes) != 1)
+        return 0;
+    return LDNS_IP6ADDRLEN;
+}
+
+static bool has_host_name(const struct hs_instance *in)
+{
+    return in->has_address && in->ipv4 == 0 && !in->is_ipv6;
+}
+
+/* The labels that name an instance's address, without the domain or the root. */
+struct target {
+    uint8_t labels[LDNS_MAX_DOMAINLEN + 1];
+    size_t n;
+};
+
+static void add_label(struct target *t, const char *label, size_t n)
+{
+    t->labels[t->n] = (uint8_t)n;
+    memcpy(t->labels + t->n + 1, label, n);
+    t->n += 1 + n;
+}
+
+/* ID.node for a member's address, HEX.addr for an instance's own address, or its host name. */
+static void read_target(const struct zone_entry *e, const struct hs_instance *in, struct target *t)
+{
+    uint8_t bytes[LDNS_IP6ADDRLEN];
+    char hex[2 * LDNS_IP6ADDRLEN + 1];
+    t->n = 0;
+    if (!in->has_address) {
+        add_label(t, e->topo->nodes[in->node].id.hex, HS_CATALOG_ID_LEN);
+        add_label(t, "node", strlen("node"));
+    } else if (has_host_name(in)) {
+        const char *host = hs_instance_address(e->topo, in);
+        for (size_t n; *host != '\0'; host += n + (host[n] == '.'))
+            add_label(t, host, n = strcspn(host, "."));
+    } else {
+        size_t len = address_of(e, in, bytes);
+        for (size_t i = 0; i < len; i++)
+            snprintf(hex + 2 * i, sizeof(hex) - 2 * i, "%02x", bytes[i]);
+        add_label(t, hex, 2 * len);
+        add_label(t, "addr", strlen("addr"));
+    }
+}
+
+/* Skips an instance without a numeric address. False if the reply is full. */
+static bool add_address(struct reply *r, ldns_pkt_section section, const struct zone_entry *e,
                         const struct hs_instance *in)
 {
     uint8_t bytes[LDNS_IP6ADDRLEN];
-    bool is_v4 = in->ipv4 != 0, is_answer = section == LDNS_SECTION_ANSWER;
-    size_t len = is_v4 ? LDNS_IP4ADDRLEN : LDNS_IP6ADDRLEN;
-    memcpy(bytes, &in->ipv4, sizeof(in->ipv4));
-    if (!is_v4 && inet_pton(AF_INET6, hs_catalog_address(t, in->node), bytes) != 1)
+    struct target owner;
+    bool is_answer = section == LDNS_SECTION_ANSWER;
+    size_t len = address_of(e, in, bytes);
+    if (len == 0)
         return true;
-    if (!begin_record(r, section, (is_answer ? 0U : NODE_LEN) + POINTER_LEN + RECORD_LEN + len))
+    owner.n = 0;
+    if (!is_answer)
+        read_target(e, in, &owner);
+    if (!begin_record(r, section, owner.n + POINTER_LEN + RECORD_LEN + len))
         return false;
     if (!is_answer)
-        put_node_labels(r, t, in->node);
+        ldns_buffer_write(r->out, owner.labels, owner.n);
     put_fields(r, is_answer ? LDNS_HEADER_SIZE : r->domain_off,
-               is_v4 ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_AAAA, len);
+               len == LDNS_IP4ADDRLEN ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_AAAA, len);
     ldns_buffer_write(r->out, bytes, len);
     return true;
+}
+
+/* A name with an alias can have no other record, so this needs a host name in every target. */
+static void add_alias(struct reply *r, const struct zone_entry *e, uint32_t first)
+{
+    struct target host;
+    host.n = 0;
+    for (uint32_t k = 0, i = first; k < e->n; k++, i = i + 1 < e->n ? i + 1 : 0) {
+        if (!zone_is_target(e, i, true))
+            continue;
+        if (!has_host_name(&e->v[i]))
+            return;
+        if (host.n == 0)
+            read_target(e, &e->v[i], &host);
+    }
+    if (host.n == 0 || !begin_record(r, LDNS_SECTION_ANSWER, POINTER_LEN + RECORD_LEN + host.n + 1))
+        return;
+    put_fields(r, LDNS_HEADER_SIZE, LDNS_RR_TYPE_CNAME, host.n + 1);
+    ldns_buffer_write(r->out, host.labels, host.n);
+    ldns_buffer_write_u8(r->out, 0);
 }
 
 static bool has_address(const struct reply *r, const struct zone_entry *e, uint32_t i)
@@ -84,8 +161,18 @@ static void add_addresses(struct reply *r, const struct zone_entry *e)
     for (int i = 0; i < DRAWS_MAX && !has_address(r, e, first); i++)
         first = hs_prng_below(&r->dns->prng, e->n);
     for (uint32_t k = 0, i = first; k < e->n; k++, i = i + 1 < e->n ? i + 1 : 0)
-        if (has_address(r, e, i) && !add_address(r, LDNS_SECTION_ANSWER, e->topo, &e->v[i]))
+        if (has_address(r, e, i) && !add_address(r, LDNS_SECTION_ANSWER, e, &e->v[i]))
             return;
+    if (LDNS_ANCOUNT(ldns_buffer_begin(r->out)) == 0)
+        add_alias(r, e, first);
+}
+
+static bool has_same_target(const struct zone_entry *e, const struct hs_instance *a,
+                            const struct hs_instance *b)
+{
+    if (a->has_address && b->has_address)
+        return strcmp(hs_instance_address(e->topo, a), hs_instance_address(e->topo, b)) == 0;
+    return a->has_address == b->has_address && a->node == b->node;
 }
 
 /* HAProxy uses a truncated reply, and replaces its servers whenever that subset changes. The order
@@ -94,25 +181,32 @@ static void add_addresses(struct reply *r, const struct zone_entry *e)
 static void add_servers(struct reply *r, const struct zone_entry *e)
 {
     const ldns_rdf *domain = r->dns->domain;
-    size_t data_n = SRV_NUMBERS_LEN + NODE_LEN + ldns_rdf_size(domain);
+    struct target target;
     uint64_t first = hs_hash(&e->topo->nodes[0].id, HS_ID_LEN) % UINT16_MAX * e->n / UINT16_MAX;
     for (uint32_t k = 0, i = (uint32_t)first; k < e->n; k++, i = i + 1 < e->n ? i + 1 : 0) {
         if (!zone_is_target(e, i, false))
             continue;
+        bool is_outside = has_host_name(&e->v[i]);
+        read_target(e, &e->v[i], &target);
+        size_t data_n = SRV_NUMBERS_LEN + target.n + (is_outside ? 1 : ldns_rdf_size(domain));
         if (!begin_record(r, LDNS_SECTION_ANSWER, POINTER_LEN + RECORD_LEN + data_n))
             return;
         put_fields(r, LDNS_HEADER_SIZE, LDNS_RR_TYPE_SRV, data_n);
         ldns_buffer_write_u16(r->out, SRV_PRIORITY);
         ldns_buffer_write_u16(r->out, SRV_WEIGHT);
         ldns_buffer_write_u16(r->out, e->v[i].port);
-        put_node_labels(r, e->topo, e->v[i].node);
-        ldns_buffer_write(r->out, ldns_rdf_data(domain), ldns_rdf_size(domain));
+        ldns_buffer_write(r->out, target.labels, target.n);
+        if (is_outside)
+            ldns_buffer_write_u8(r->out, 0);
+        else
+            ldns_buffer_write(r->out, ldns_rdf_data(domain), ldns_rdf_size(domain));
     }
-    for (uint32_t i = 0, last = HS_TOPO_NONE; i < e->n; i++) {
-        if (e->v[i].node == last || !zone_is_target(e, i, false))
+    const struct hs_instance *last = NULL;
+    for (uint32_t i = 0; i < e->n; i++) {
+        if ((last != NULL && has_same_target(e, last, &e->v[i])) || !zone_is_target(e, i, false))
             continue;
-        last = e->v[i].node;
-        if (!add_address(r, LDNS_SECTION_ADDITIONAL, e->topo, &e->v[i]))
+        last = &e->v[i];
+        if (!add_address(r, LDNS_SECTION_ADDITIONAL, e, last))
             return;
     }
 }
@@ -132,7 +226,7 @@ static void add_name_server(struct reply *r, const struct hs_topo *t)
     put_name_server(r, t);
     struct hs_instance own = {.node = 0};
     (void)inet_pton(AF_INET, hs_catalog_address(t, 0), &own.ipv4);
-    add_address(r, LDNS_SECTION_ADDITIONAL, t, &own);
+    add_address(r, LDNS_SECTION_ADDITIONAL, &(struct zone_entry){.topo = t}, &own);
 }
 
 /* This record fits beside the longest question. */

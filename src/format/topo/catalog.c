@@ -72,12 +72,14 @@ struct hs_catalog *hs_catalog_clone(const struct hs_catalog *c)
 int catalog_order_instances(const struct hs_topo *t, const struct hs_instance *a,
                             const struct hs_instance *b)
 {
-    int order = strverscmp(hs_catalog_address(t, a->node), hs_catalog_address(t, b->node));
+    int order = strverscmp(hs_instance_address(t, a), hs_instance_address(t, b));
     if (order == 0)
         order = a->port - b->port;
     if (order == 0)
         order = memcmp(&t->nodes[a->node].id, &t->nodes[b->node].id, HS_ID_LEN);
-    return order != 0 ? order : a->node != b->node ? a->node - b->node : a->result - b->result;
+    return order != 0           ? order
+           : a->node != b->node ? a->node - b->node
+                                : (int)a->index - (int)b->index;
 }
 
 int catalog_compare_name(const struct hs_catalog_service *s, const char *name, size_t n)
@@ -126,7 +128,8 @@ const struct hs_catalog_service *hs_catalog_find(const struct hs_topo *t, const 
 
 enum hs_instance_state catalog_own_state(const struct hs_topo_node *n, uint16_t result)
 {
-    enum hs_instance_state state = n->is_drained               ? HS_INSTANCE_DRAINED
+    bool is_drained = n->is_drained || result == HS_CHECK_MAINTENANCE;
+    enum hs_instance_state state = is_drained                  ? HS_INSTANCE_DRAINED
                                    : result == HS_CHECK_PASSED ? HS_INSTANCE_PASSING
                                                                : HS_INSTANCE_FAILING;
     if (hs_catalog_is_in_service(n))
@@ -150,6 +153,38 @@ const char *hs_catalog_state_name(enum hs_instance_state state)
     static const char *const names[] = {"passing", "failing", "drained", "down"};
     HS_ASSERT(state <= HS_INSTANCE_DOWN);
     return names[state];
+}
+
+bool hs_catalog_instance_at(const struct hs_topo *t, uint32_t node, uint32_t index,
+                            struct hs_service *s)
+{
+    const struct hs_listing *l = hs_topo_listing(t, node);
+    if (l == NULL)
+        return hs_services_at(hs_topo_services(&t->nodes[node]), index, s);
+    if (index >= l->definitions->n)
+        return false;
+    const struct hs_definition *d = &l->definitions->v[index];
+    memcpy(s->name, d->key, sizeof(s->name));
+    s->port = d->port;
+    s->result = hs_definition_result(d, l->results);
+    return true;
+}
+
+bool hs_catalog_describe(const struct hs_topo *t, uint32_t node, uint32_t index,
+                         struct hs_description *out)
+{
+    const struct hs_listing *l = hs_topo_listing(t, node);
+    if (!hs_catalog_instance_at(t, node, index, &out->service))
+        return false;
+    if (l != NULL) {
+        out->definition = l->definitions->v[index];
+        out->results = l->results + out->definition.first_check;
+        return true;
+    }
+    const char *list = hs_topo_services(&t->nodes[node]);
+    hs_definition_read(hs_definition_of_plain(list, index, out->plain), &out->definition);
+    out->results = &out->service.result;
+    return true;
 }
 
 /* ---- the names of members ---- */
@@ -223,4 +258,34 @@ const struct hs_instance *hs_catalog_members(const struct hs_topo *t, const char
     *exists = *n > 0 || (next.n > name_n && compare_ends(next, wanted) == 0 &&
                          next.text[next.n - name_n - 1] == '.');
     return t->catalog->names.v + first;
+}
+
+bool hs_catalog_has_namesake(const struct hs_topo *t, uint32_t node)
+{
+    const char *name = t->nodes[node].nodename;
+    uint32_t n;
+    bool exists;
+    const struct hs_instance *v = hs_catalog_members(t, name, strlen(name), &n, &exists);
+    for (uint32_t i = 0; i < n; i++)
+        if (v[i].node != node && hs_catalog_is_in_service(&t->nodes[v[i].node]))
+            return true;
+    return false;
+}
+
+uint64_t hs_catalog_namesakes(const struct hs_topo *t)
+{
+    const struct hs_instances *all = &t->catalog->names;
+    uint64_t sum = 0;
+    for (uint32_t first = 0, end = 0; first < all->n; first = end) {
+        struct name name = name_of(t, &all->v[first]);
+        uint32_t in_service_n = 0;
+        for (; end < all->n && compare_names(name_of(t, &all->v[end]), name) == 0; end++)
+            in_service_n += hs_catalog_is_in_service(&t->nodes[all->v[end].node]);
+        for (uint32_t i = first; i < end; i++) {
+            const struct hs_topo_node *n = &t->nodes[all->v[i].node];
+            if (in_service_n > (hs_catalog_is_in_service(n) ? 1U : 0U))
+                sum += hs_wire_id_hash(0, n->id.hex);
+        }
+    }
+    return sum;
 }

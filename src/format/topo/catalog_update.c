@@ -52,30 +52,67 @@ static uint64_t hash_text(uint64_t hash, const char *text)
     return hs_wire_mix(hash, hs_hash(text, strlen(text)));
 }
 
+static void set_address(struct hs_instance *in, const char *address)
+{
+    in->is_ipv6 = strchr(address, ':') != NULL;
+    in->ipv4 = 0;
+    (void)inet_pton(AF_INET, address, &in->ipv4);
+}
+
 static struct hs_instance instance_at(const struct hs_topo *t, uint32_t node, uint16_t port)
 {
-    const char *address = hs_catalog_address(t, node);
-    struct hs_instance in = {
-        .node = (uint16_t)node, .port = port, .is_ipv6 = strchr(address, ':') != NULL};
-    (void)inet_pton(AF_INET, address, &in.ipv4);
+    struct hs_instance in = {.node = (uint16_t)node, .port = port};
+    set_address(&in, hs_catalog_address(t, node));
     return in;
+}
+
+/* Whether a line of a plain list says as much. */
+static bool is_plain(const struct hs_definition *d)
+{
+    enum { PLAIN_FIELDS = 4 }; /* service, id, port and check */
+    return strcmp(d->name, d->key) == 0 && strcmp(d->id, d->key) == 0 &&
+           strcmp(hs_fields_get(d->fields, "check=service:", ""), d->id) == 0 &&
+           hs_fields_count(d->fields, "") == PLAIN_FIELDS;
+}
+
+/* Adds what a definition says beyond the name and the port. A plain instance keeps its digest when
+ * another instance makes its member switch to definitions. */
+static void add_definition(struct edit *e, const struct hs_listing *l)
+{
+    const struct hs_definition *d = &l->definitions->v[e->in.index];
+    e->service = d->key;
+    if (is_plain(d))
+        return;
+    e->in.has_address = d->address[0] != '\0';
+    if (e->in.has_address)
+        set_address(&e->in, d->address);
+    e->digest = hs_wire_mix(e->digest, d->hash);
+    for (uint32_t i = 0; i < d->checks_n; i++)
+        e->digest = hs_wire_mix(e->digest, l->results[d->first_check + i]);
 }
 
 static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t node, bool is_added)
 {
     const struct hs_topo_node *n = &t->nodes[node];
+    const struct hs_listing *l = hs_topo_listing(t, node);
     const char *line = hs_topo_services(n), *at = line;
+    struct hs_service s;
     if (line[0] == '\0')
         return;
     uint64_t member = hash_text(hs_wire_id_hash(0, n->id.hex), hs_catalog_address(t, node));
-    member = hash_text(hash_text(member, n->nodename), hs_topo_tags(n));
-    for (struct hs_service s; hs_services_next(&at, &s); line = at) {
+    member = hash_text(hash_text(member, n->nodename), hs_topo_tags(n)) + n->is_drained;
+    for (uint32_t i = 0;
+         l != NULL ? hs_catalog_instance_at(t, node, i, &s) : hs_services_next(&at, &s);
+         i++, line = at) {
         struct hs_instance in = instance_at(t, node, s.port);
+        in.index = i % HS_INSTANCES_MAX;
         in.result = s.result;
         in.state = (uint8_t)catalog_own_state(n, s.result);
         uint64_t own = (uint64_t)in.state << 32 | (uint64_t)in.result << 16 | in.port;
-        add_edit(u, (struct edit){line, hs_wire_mix(member, own), in, (uint8_t)strlen(s.name),
-                                  is_added});
+        struct edit e = {line, hs_wire_mix(member, own), in, (uint8_t)strlen(s.name), is_added};
+        if (l != NULL)
+            add_definition(&e, l);
+        add_edit(u, e);
     }
 }
 
@@ -91,7 +128,7 @@ static void edit_names(struct update *u, const struct hs_topo *t, uint32_t node,
 static bool has_same_instances(const struct hs_topo_node *a, const struct hs_topo_node *b)
 {
     return strcmp(hs_topo_services(a), hs_topo_services(b)) == 0 &&
-           strcmp(hs_topo_tags(a), hs_topo_tags(b)) == 0 &&
+           strcmp(hs_topo_tags(a), hs_topo_tags(b)) == 0 && a->is_drained == b->is_drained &&
            catalog_own_state(a, HS_CHECK_PASSED) == catalog_own_state(b, HS_CHECK_PASSED);
 }
 
@@ -103,7 +140,8 @@ static void edit_member(struct update *u, uint32_t node)
                    memcmp(&before->nodes[node].id, &after->nodes[node].id, HS_ID_LEN) == 0 &&
                    strcmp(hs_catalog_address(before, node), hs_catalog_address(after, node)) == 0 &&
                    strcmp(before->nodes[node].nodename, after->nodes[node].nodename) == 0;
-    if (is_same && has_same_instances(&before->nodes[node], &after->nodes[node]))
+    if (is_same && hs_topo_listing(before, node) == hs_topo_listing(after, node) &&
+        has_same_instances(&before->nodes[node], &after->nodes[node]))
         return;
     if (was)
         edit_instances(u, before, node, false);

@@ -3,7 +3,12 @@
 
 #include "hearsay/base.h"
 
+#include <ctype.h>
+#include <inttypes.h>
 #include <string.h>
+
+/* In a summary, a result has two characters from '0' on, with five bits each. */
+enum { HASH_LEN = 16, RESULT_BITS = 5, RESULT_BASE = 1 << RESULT_BITS };
 
 bool hs_services_is_label(const char *p, size_t n)
 {
@@ -13,6 +18,15 @@ bool hs_services_is_label(const char *p, size_t n)
             return false;
     }
     return n > 0 && n < HS_SERVICE_NAME_SIZE;
+}
+
+bool hs_services_is_name(const char *name)
+{
+    size_t n = 0;
+    while (isalnum((unsigned char)name[n]) || name[n] == '-' || name[n] == '_' || name[n] == '.' ||
+           name[n] == ':')
+        n++;
+    return n > 0 && n < HS_SERVICE_NAME_SIZE && name[n] == '\0';
 }
 
 /* Also consumes the character `end`, which must follow the digits. */
@@ -44,11 +58,58 @@ bool hs_services_next(const char **at, struct hs_service *s)
     return true;
 }
 
+bool hs_services_at(const char *list, uint32_t index, struct hs_service *s)
+{
+    while (hs_services_next(&list, s))
+        if (index-- == 0)
+            return true;
+    return false;
+}
+
+bool hs_services_read_summary(const char *text, struct hs_services_summary *s)
+{
+    if (!hs_services_is_summary(text++) || strspn(text, "0123456789abcdef") < HASH_LEN)
+        return false;
+    s->hash = 0;
+    for (int i = 0; i < HASH_LEN; i++, text++)
+        s->hash = s->hash << 4 | (uint64_t)(*text <= '9' ? *text - '0' : *text - 'a' + 10);
+    for (s->n = 0; *text != '\0'; text += 2) {
+        unsigned high = (unsigned)(text[0] - '0'), low = (unsigned)(text[1] - '0');
+        if (s->n == HS_CHECKS_MAX || high >= RESULT_BASE || low >= RESULT_BASE)
+            return false;
+        s->results[s->n++] = (uint16_t)(high << RESULT_BITS | low);
+    }
+    return true;
+}
+
+void hs_services_put_summary(char text[HS_SERVICES_SIZE], const struct hs_services_summary *s)
+{
+    text += snprintf(text, HS_SERVICES_SIZE, "#%016" PRIx64, s->hash);
+    for (uint32_t i = 0; i < s->n; i++) {
+        *text++ = (char)('0' + (s->results[i] >> RESULT_BITS));
+        *text++ = (char)('0' + s->results[i] % RESULT_BASE);
+    }
+    *text = '\0';
+}
+
+const char *hs_services_from_wire(const char *p, size_t size)
+{
+    if (!hs_services_valid(p, size))
+        return NULL;
+    size_t list_size = strlen(p) + 1;
+    if (list_size == size || !hs_services_is_summary(p + list_size))
+        return p;
+    return hs_services_valid(p + list_size, size - list_size) ? p + list_size : NULL;
+}
+
 bool hs_services_valid(const char *text, size_t size)
 {
+    struct hs_services_summary summary;
     size_t n = 0;
     if (memchr(text, '\0', size < HS_SERVICES_SIZE ? size : HS_SERVICES_SIZE) == NULL)
         return false;
+    if (hs_services_is_summary(text))
+        return hs_services_read_summary(text, &summary);
     for (struct hs_service s; hs_services_next(&text, &s);)
         n++;
     return *text == '\0' && n <= HS_SERVICES_MAX;
@@ -72,6 +133,14 @@ const char *hs_services_error(uint16_t result, char buf[HS_CHECK_ERROR_SIZE])
         [HS_CHECK_CLOSED] = "connection closed before the reply ended",
         [HS_CHECK_NOT_HTTP] = "the reply is not HTTP",
         [HS_CHECK_TOO_LONG] = "the reply exceeds 4 MiB",
+        [HS_CHECK_NO_RESOURCES] = "the node lacks file descriptors or memory for the check",
+        [HS_CHECK_FLAPS] = "the check succeeds, but has been flapping",
+        [HS_CHECK_TLS] = "the TLS handshake or the certificate check failed",
+        [HS_CHECK_UNRESOLVED] = "the host name does not resolve",
+        [HS_CHECK_EXPIRED] = "TTL expired",
+        [HS_CHECK_WARNED] = "the application reports a warning",
+        [HS_CHECK_FAILED] = "the application reports a failure",
+        [HS_CHECK_MAINTENANCE] = "in maintenance",
     };
     if (result < sizeof(texts) / sizeof(texts[0]))
         return texts[result];

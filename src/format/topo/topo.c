@@ -45,9 +45,19 @@ struct hs_topo *hs_topo_create(uint32_t nodes_max, uint32_t open_max, uint32_t s
 
 void hs_topo_destroy(struct hs_topo *t)
 {
-    if (t != NULL)
-        hs_catalog_destroy(t->catalog);
+    if (t == NULL)
+        return;
+    hs_catalog_destroy(t->catalog);
+    for (uint32_t i = 0; t->listings != NULL && i < t->nodes_max; i++)
+        hs_listing_drop(t->listings[i]);
+    hs_free(t->listings);
     hs_free(t);
+}
+
+bool hs_topo_add_listings(struct hs_topo *t)
+{
+    t->listings = hs_alloc(t->nodes_max * sizeof(struct hs_listing *));
+    return t->listings != NULL;
 }
 
 const char *hs_topo_string(struct hs_topo *t, const char *text)

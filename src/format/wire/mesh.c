@@ -13,6 +13,7 @@ enum {
     I_ID = 4,
     I_NUMBER = 44,
     I_SMALL = 52,
+    DEFINITIONS_FIELDS = 53,
     MEMBER_PORT = 52,
     MEMBER_PPORT = 54,
     MEMBER_CPORT = 56,
@@ -38,6 +39,9 @@ static uint32_t fixed_len(uint16_t type)
     case HS_ITEM_TALLY:
     case HS_ITEM_VOTES:
         return TALLY_SET;
+    case HS_ITEM_DEFINITIONS_WANTED:
+    case HS_ITEM_DEFINITIONS:
+        return DEFINITIONS_FIELDS;
     case HS_ITEM_SUMMARY:
         return I_DATA + HS_MESH_BUCKETS * 4;
     default:
@@ -50,9 +54,15 @@ static bool is_tally(uint16_t type)
     return type == HS_ITEM_TALLY || type == HS_ITEM_VOTES;
 }
 
+static bool is_about_definitions(uint16_t type)
+{
+    return type == HS_ITEM_DEFINITIONS_WANTED || type == HS_ITEM_DEFINITIONS;
+}
+
 static bool has_id(uint16_t type)
 {
-    return (type >= HS_ITEM_MEMBER && type <= HS_ITEM_FORGET) || is_tally(type);
+    return (type >= HS_ITEM_MEMBER && type <= HS_ITEM_FORGET) || is_tally(type) ||
+           is_about_definitions(type);
 }
 
 static bool member_valid(const uint8_t *p, uint32_t len)
@@ -136,6 +146,9 @@ bool hs_wire_item_next(const struct hs_view *v, uint32_t *off, struct hs_item *i
         item->age_ms = hs_get16(p + STATUS_AGE);
         item->down_ms = len >= STATUS_DOWN + 4 ? hs_get32(p + STATUS_DOWN) : 0;
         item->other = wire_id_is_zero(p + STATUS_JUDGE) ? NULL : p + STATUS_JUDGE;
+    } else if (is_about_definitions(item->type)) {
+        item->data = p + DEFINITIONS_FIELDS;
+        item->data_len = len - DEFINITIONS_FIELDS;
     } else {
         item->age_ms = hs_get32(p + TALLY_AGE);
         item->data = p + TALLY_SET;
@@ -181,6 +194,10 @@ uint32_t hs_wire_put_item(uint8_t *dst, const struct hs_item *item)
     if (is_tally(item->type)) {
         hs_put32(dst + TALLY_AGE, item->age_ms);
         memcpy(dst + TALLY_SET, item->data, item->data_len);
+        len += item->data_len;
+    }
+    if (is_about_definitions(item->type) && item->data_len > 0) {
+        memcpy(dst + DEFINITIONS_FIELDS, item->data, item->data_len);
         len += item->data_len;
     }
     if (item->other != NULL)

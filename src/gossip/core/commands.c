@@ -294,6 +294,11 @@ static void run(struct hs_core *c, const struct hs_cmd *cmd)
     case HS_CMD_DRAIN:
         core_cmd_services(c, cmd);
         break;
+    case HS_CMD_DEFINITIONS_ASK:
+    case HS_CMD_DEFINITIONS_SEND:
+    case HS_CMD_DEFINITIONS_KNOWN:
+        core_cmd_definitions(c, cmd);
+        break;
     case HS_CMD_COUNT_REPORTS:
         reply_reports(c, cmd);
         break;

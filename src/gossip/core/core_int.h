@@ -21,6 +21,11 @@ enum admission core_name_admits(struct hs_core *c, struct link *link, const stru
 void core_conf_apply(struct hs_core *c);
 void core_command(struct hs_core *c, const struct hs_cmd *cmd);
 
+/* definitions.c */
+void core_cmd_definitions(struct hs_core *c, const struct hs_cmd *cmd);
+/* Whether the frame of a member was about definitions. */
+bool core_recv_definitions(struct hs_core *c, const struct hs_event *ev);
+
 /* memory.c */
 void core_carve(struct hs_core *c, const struct hs_core_opts *o);
 

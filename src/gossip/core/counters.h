@@ -86,6 +86,8 @@
     X(contacts_full) \
     X(fleet_unhealthy) \
     X(fleet_holds) \
+    X(definitions_asked) \
+    X(definitions_sent) \
     X(fleet_referrals)
 
 enum counter {

@@ -142,8 +142,11 @@ static void recv_overlay(struct hs_core *c, uint16_t ix, const struct hs_event *
 
     if (is_fleet(c) && v->type == HS_MSG_MESH && (ix == NIL16 || link->node != ix))
         ix = core_recv_introduction(c, ev);
-    if (ix == NIL16 || link->node != ix || has_flag(c, ix, HS_NODE_HANDSHAKE) ||
-        (v->type == HS_MSG_MESH ? !core_mesh_is_enabled(c) : c->mesh.tree == NULL)) {
+    bool is_member = ix != NIL16 && link->node == ix && !has_flag(c, ix, HS_NODE_HANDSHAKE);
+
+    if (is_member && core_recv_definitions(c, ev))
+        return;
+    if (!is_member || (v->type == HS_MSG_MESH ? !core_mesh_is_enabled(c) : c->mesh.tree == NULL)) {
         COUNT(c, unknown_sender);
         core_tree_ignored(c, v);
         if (v->type == HS_MSG_MESH && !link->outbound)

@@ -142,6 +142,7 @@ static void take_record(struct hs_core *c, struct source from, uint16_t ix, stru
     if (!core_entry_store(c, ix, item->data, item->data_len))
         return;
     e->has_texts = is_fleet(c);
+    c->mesh.sources[ix % SOURCES_MAX] = from.ix;
     core_entry_set(c, ix, item->number, HS_MESH_ALIVE);
     core_entry_set_overlay(c, ix, true);
     take_address(c, from, ix, item);

@@ -29,6 +29,8 @@ void core_cmd_services(struct hs_core *c, const struct hs_cmd *cmd)
     const struct member_services *own = core_services_of(c, SELF);
     bool drains = cmd->type == HS_CMD_DRAIN;
 
+    if (!drains && hs_services_is_summary(cmd->services))
+        core_services_set_fallback(c, cmd->fallback);
     if (drains && !core_reply_when_saved(c, cmd->token))
         core_reply(c, cmd->token, HS_CMD_ERR_SAVES_WAITING, 0);
     else if (drains ? core_services_set_own(c, own->text, cmd->hard)

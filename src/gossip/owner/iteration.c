@@ -64,6 +64,8 @@ static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs
         .cannot_deliver = in->view.type == HS_MSG_RUN && !owner_can_deliver(o, in->view.len),
     };
     owner_step_unrelayed(o, &ev);
+    if (o->definitions.has_message)
+        owner_definitions_receive(o, ev.link, &in->view);
     if (!owner_keep_frame(o, in))
         owner_give_back_frame(p, in->frame);
     owner_relay(o); /* last, because only a relay can be repeated if room runs out */
@@ -268,6 +270,7 @@ void owner_turn(struct hs_owner *o)
     tick(o);
     owner_pubsub_report(o);
     owner_save_if_due(o);
+    owner_definitions_advance(o);
     owner_publish_if_due(o);
     owner_answers_flush(o);
     owner_post_wakes(o);

@@ -26,6 +26,8 @@ bool owner_order_waits(struct hs_owner *o)
 void owner_order_take(struct hs_owner *o)
 {
     struct hs_event ev = {.type = HS_EV_COMMAND, .cmd = &o->order};
+    if (o->order.own_definitions != NULL)
+        owner_definitions_add(o, o->order.own_definitions);
     owner_step(o, &ev);
     atomic_store(&o->order_state, FREE);
 }

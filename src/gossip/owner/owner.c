@@ -17,6 +17,7 @@ static const char *const counter_names[HS_OWNER_COUNTERS] = {
     [HS_OWNER_CACHES_BUSY] = "boards_busy",
     [HS_OWNER_PUBLISHES_HELD] = "publishes_held",
     [HS_OWNER_PUBLISHES_LOST] = "publishes_lost",
+    [HS_OWNER_DEFINITIONS_REFUSED] = "definitions_refused",
 };
 
 const char *hs_owner_counter_name(uint32_t i)
@@ -73,6 +74,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->snapshot = conf->snapshot;
     o->wake = conf->wake;
     o->published = conf->published;
+    o->followed = conf->followed;
     o->shutdown = conf->shutdown;
     o->shutdown_ctx = conf->shutdown_ctx;
     o->runs.size = (size_t)conf->core.repair_mib * HS_FRAME_FLOOR;
@@ -110,6 +112,7 @@ void hs_owner_destroy(struct hs_owner *o)
         owner_port_fini(&o->ports[r]);
     owner_caches_fini(&o->caches);
     owner_views_fini(o);
+    owner_definitions_fini(&o->definitions);
     owner_chunks_fini(&o->chunks);
     hs_free(o->ports);
     hs_free(o->closed);

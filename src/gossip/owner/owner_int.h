@@ -5,6 +5,8 @@
 #ifndef HEARSAY_OWNER_INT_H
 #define HEARSAY_OWNER_INT_H
 
+#include "definitions.h"
+
 #include "hearsay/owner.h"
 
 enum {
@@ -163,7 +165,8 @@ struct hs_owner {
     struct hs_tls *tls;
     struct hs_store *store;
     struct hs_snapshot *snapshot;
-    struct hs_wake *wake, *published;
+    struct hs_wake *wake, *published, *followed;
+    struct owner_definitions definitions;
     struct hs_now now;  /* sampled once per batch */
     hs_mono ticked_at;  /* time of the core's last tick */
     int64_t now_ns;     /* now.mono in nanoseconds */

@@ -71,7 +71,8 @@ static bool is_followed(const struct hs_owner *o)
 {
     const struct hs_conf *c = &o->conf;
     bool is = c->guard != HS_GUARD_NO || hs_conf_is_outside(c) || c->metrics_port != 0 ||
-              c->dns_port != 0 || c->notification_script[0] != '\0';
+              c->dns_port != 0 || c->consul_port != 0 || c->notification_script[0] != '\0' ||
+              o->definitions.tree != NULL; /* only a snapshot notices missing definitions */
     for (uint32_t r = 0; r < o->ports_n && !is; r++)
         is = hs_net_has_subscribers(o->net, r);
     return is;
@@ -151,6 +152,8 @@ static void publish(struct hs_owner *o, int64_t from)
         hs_wake_post(o->published);
         o->shown_ns = from;
     }
+    if (o->followed != NULL && changed)
+        hs_wake_post(o->followed);
     hs_log_set_role((topo->nodes[0].flags & HS_NODE_SLAVE) != 0 ? 'S' : 'M');
 
     o->published_ns = hs_clock_ns();

@@ -125,12 +125,17 @@ static bool make_room(struct hs_owner *o, struct hs_published *p)
     return p->topo != NULL;
 }
 
+static bool needs_names(const struct hs_owner *o)
+{
+    return o->conf.dns_port != 0 || o->conf.consul_port != 0;
+}
+
 /* Makes t's catalog equal to that of the current snapshot. Reads t's old nodes. */
 static bool follow_catalog(const struct hs_owner *o, struct hs_topo *t)
 {
     const struct hs_topo *seen = o->seen;
     if (seen != NULL && t->serial != 0 && t->serial == seen->base_serial)
-        return hs_catalog_update(&t->catalog, t, seen, o->conf.dns_port != 0);
+        return hs_catalog_update(&t->catalog, t, seen, needs_names(o));
     hs_catalog_destroy(t->catalog);
     t->catalog = NULL;
     return seen == NULL || seen->catalog == NULL ||
@@ -176,7 +181,8 @@ static bool fill(struct hs_owner *o, struct hs_published *p)
         t->serial = o->serial;
         t->base_serial = o->seen != NULL ? o->seen->serial : 0;
         snprintf(t->lone_ip, HS_IP_LEN, "%s", hs_conf_lone_ip(&o->conf));
-        if (hs_catalog_update(&t->catalog, o->seen, t, o->conf.dns_port != 0))
+        if (owner_definitions_attach(o, t) &&
+            hs_catalog_update(&t->catalog, o->seen, t, needs_names(o)))
             return true;
     }
     hs_topo_destroy(p->topo); /* half of it may be new */

@@ -185,6 +185,8 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
         case HS_ACT_DELIVER:
             pubsub_delivered(s, i, ev->msg, (uint32_t)a->number);
             break;
+        case HS_ACT_DEFINITIONS: /* simulated members have plain lists */
+            break;
         case HS_ACT_STORE:
             memcpy(hs_core_runs(s->nodes[i].core) + a->off, ev->msg->frame, ev->msg->len);
             break;

@@ -5,22 +5,41 @@
 
 #include <inttypes.h>
 
-enum { INSTANCE_PAIRS = 8 };
+enum { INSTANCE_PAIRS = 11 };
+
+static void put_definition(struct hs_resp_sink *out, const struct hs_definition *d)
+{
+    struct hs_fields tags = d->fields, meta = d->fields;
+    report_text(out, "instance", d->id);
+    hs_resp_bulk_str(out, "service_tags");
+    hs_resp_array(out, hs_fields_count(tags, "tag="));
+    for (const char *tag; (tag = hs_fields_next(&tags, "tag=")) != NULL;)
+        hs_resp_bulk_str(out, tag);
+    hs_resp_bulk_str(out, "meta");
+    hs_resp_map(out, hs_fields_count(meta, "meta."));
+    for (const char *pair; (pair = hs_fields_next(&meta, "meta.")) != NULL;) {
+        hs_resp_bulk(out, pair, strcspn(pair, "="));
+        hs_resp_bulk_str(out, pair + strcspn(pair, "=") + 1);
+    }
+}
 
 static void put_instance(struct hs_resp_sink *out, const struct hs_topo *t,
                          const struct hs_catalog_service *s, const struct hs_instance *in)
 {
     const struct hs_topo_node *n = &t->nodes[in->node];
     char buf[HS_CHECK_ERROR_SIZE];
+    struct hs_description about;
+    hs_catalog_describe(t, in->node, in->index, &about);
     hs_resp_map(out, INSTANCE_PAIRS);
     report_text(out, "service", s->name);
     report_text(out, "member", n->nodename);
     report_id(out, "id", &n->id);
-    report_text(out, "address", hs_catalog_address(t, in->node));
+    report_text(out, "address", hs_instance_address(t, in));
     report_number(out, "port", in->port);
     report_text(out, "state", hs_catalog_state_name(hs_instance_state(s, in)));
     report_text(out, "error", hs_services_error(in->result, buf));
     report_tags(out, n);
+    put_definition(out, &about.definition);
 }
 
 /* The reply to UNLESS starts with the service's digest. Returns false if the caller has that list

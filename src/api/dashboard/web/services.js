@@ -5,9 +5,14 @@
 
 const INSTANCE_TONES = {passing: 'good', failing: 'bad', down: 'bad', drained: 'warn'};
 
+/* An instance's ID, own address, tags and metadata, one to a line; false for a plain instance. */
+const detailsOf = ({instance, address, service_tags: tags, meta}) => instance !== undefined &&
+  [`ID ${instance}`, ...address ? [`address ${address}`] : [], ...tags.map((tag) => `tag ${tag}`),
+    ...Object.entries(meta).map(([key, value]) => `${key}=${value}`)].join('\n');
+
 /* A member's instances, for its row and its panel. */
-const instancesOf = (node) => (node.services || []).map(({service, port, state, error}) =>
-  el('span', {class: `instance ${INSTANCE_TONES[state]}`}, `${service}:${port} `,
+const instancesOf = (node) => (node.services || []).map(({service, port, state, error, ...more}) =>
+  el('span', {class: `instance ${INSTANCE_TONES[state]}`, title: detailsOf(more)}, `${service}:${port} `,
     el('em', {}, state === 'failing' ? `failing: ${error}` : state)));
 
 /* Services without a passing instance come first, then those with some broken instances. */

@@ -166,6 +166,8 @@ static const struct metrics_row rows[] = {
                "Messages of clients that had to wait: for memory, a reactor or links."),
     COUNTER_OF(OWNER, "hearsay_owner_publishes_lost_total", "", "", "publishes_lost", 0,
                "Published messages dropped because a reactor's queue was full."),
+    COUNTER_OF(OWNER, "hearsay_owner_definitions_refused_total", "", "", "definitions_refused", 0,
+               "Definitions of service instances that were malformed, or exceeded the store."),
 
     /* Clients and the log. */
     FAMILY(COUNTER, "hearsay_http_refused_total", metrics_put_http_refused, "limit",

@@ -1,7 +1,8 @@
 /* member_services.c - this node's services, and its copies of the other members' services.
  *
  * Services travel behind the tags, in the same extension and under the same stamp: a byte of flags,
- * then the list of services.h. Version 1.3 stops reading at the end of the tags.
+ * then the list of services.h, and then any summary. Version 1.3 stops reading at the end of the
+ * tags, and version 1.4 at the end of the list.
  */
 #include "overlay/overlay.h"
 
@@ -14,12 +15,13 @@ const struct member_services *core_services_of(const struct hs_core *c, uint32_t
                                                                                 : &none;
 }
 
+/* Any summary counts, because only its definitions say which instances pass. */
 static bool has_passing(const char *list)
 {
     for (struct hs_service s; hs_services_next(&list, &s);)
         if (s.result == HS_CHECK_PASSED)
             return true;
-    return false;
+    return hs_services_is_summary(list);
 }
 
 /* Consumers may be sending traffic to an instance that is gone. */
@@ -61,6 +63,22 @@ bool core_services_set_own(struct hs_core *c, const char *text, bool is_drained)
     return true;
 }
 
+static uint32_t list_size(const char *list)
+{
+    uint32_t size = 1;
+
+    while (list[size - 1] != '\0')
+        size++;
+    return size;
+}
+
+/* The list follows from the summary, so it changes only together with the summary. */
+void core_services_set_fallback(struct hs_core *c, const char *list)
+{
+    HS_ASSERT(hs_services_valid(list, HS_SERVICES_SIZE));
+    memcpy(c->mesh.fallback, list, list_size(list));
+}
+
 /* Writes the extension with this node's tags and services, and returns its length. */
 uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst)
 {
@@ -70,16 +88,22 @@ uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst)
 
     memcpy(data, core_tags_of(c, SELF), n);
     data[n] = own->is_drained ? SERVICES_DRAINED : 0;
-    memcpy(data + n + 1, own->text, own->size);
-    return hs_wire_put_ext_tags(dst, data, n + (c->past[SELF].has_services ? 1U + own->size : 0));
+    uint32_t fallback_size = hs_services_is_summary(own->text) ? list_size(c->mesh.fallback) : 0;
+
+    HS_ASSERT(fallback_size + own->size <= HS_SERVICES_SIZE);
+    memcpy(data + n + 1, c->mesh.fallback, fallback_size);
+    memcpy(data + n + 1 + fallback_size, own->text, own->size);
+    return hs_wire_put_ext_tags(
+        dst, data, n + (c->past[SELF].has_services ? 1U + fallback_size + own->size : 0));
 }
 
 /* Reads the n bytes that follow a member's tags. A malformed list counts as an empty list. */
 void core_services_read(struct hs_core *c, uint16_t ix, const char *p, uint32_t n)
 {
-    bool is_valid = n > 1 && hs_services_valid(p + 1, n - 1);
+    const char *text = n > 1 ? hs_services_from_wire(p + 1, n - 1) : NULL;
+    bool is_valid = text != NULL;
 
     if (n > 1 && !is_valid)
         COUNT(c, tags_refused);
-    store(c, ix, is_valid ? p + 1 : "", is_valid && (p[0] & SERVICES_DRAINED) != 0);
+    store(c, ix, is_valid ? text : "", is_valid && (p[0] & SERVICES_DRAINED) != 0);
 }

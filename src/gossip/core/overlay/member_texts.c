@@ -32,8 +32,10 @@ struct member_texts core_texts_of_record(const struct hs_record_fields *f)
         size++;
     if (f->tags_len - size <= 1)
         return t;
-    t.is_malformed = !hs_services_valid(t.tags + size + 1, f->tags_len - size - 1);
-    t.services = t.is_malformed ? "" : t.tags + size + 1;
+    const char *services = hs_services_from_wire(t.tags + size + 1, f->tags_len - size - 1);
+
+    t.is_malformed = services == NULL;
+    t.services = t.is_malformed ? "" : services;
     t.is_drained = !t.is_malformed && (t.tags[size] & SERVICES_DRAINED) != 0;
     return t;
 }

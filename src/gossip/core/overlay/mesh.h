@@ -7,6 +7,7 @@
 #define HEARSAY_CORE_MESH_H
 
 #include <hearsay/core.h>
+#include <hearsay/services.h>
 #include <hearsay/wire.h>
 
 #include <stdbool.h>
@@ -17,6 +18,7 @@ enum {
     NEIGHBOURS_MAX = 1024, /* a seed has a neighbour per joining node; further nodes retry */
     BEAT_MS_MAX = 1500,
     PROBE_WAKEUPS = 4, /* a probe on a new connection waits for the CPU four times */
+    SOURCES_MAX = 256, /* a collision costs a request for definitions one attempt */
     VOTED_MAX = 1024,  /* remembered votes (rule 26) */
 };
 
@@ -143,8 +145,10 @@ struct mesh {
     uint8_t *tally_bits;
     uint64_t *voted; /* a ring of VOTED_MAX epochs */
     uint32_t *buckets;
-    uint8_t *own;      /* this node's own record */
-    struct tree *tree; /* tree/tree.h */
+    uint8_t *own;                  /* this node's own record */
+    struct tree *tree;             /* tree/tree.h */
+    uint16_t sources[SOURCES_MAX]; /* who has delivered a node's record, by its index modulo this */
+    char fallback[HS_SERVICES_SIZE]; /* the plain list that precedes this node's summary */
 };
 
 #endif

@@ -49,6 +49,7 @@ void core_services_replace(struct hs_core *c, const char *before, const char *af
 const struct member_services *core_services_of(const struct hs_core *c, uint32_t ix);
 /* Returns whether anything has changed. */
 bool core_services_set_own(struct hs_core *c, const char *text, bool is_drained);
+void core_services_set_fallback(struct hs_core *c, const char *list);
 uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst);
 void core_services_read(struct hs_core *c, uint16_t ix, const char *p, uint32_t n);
 

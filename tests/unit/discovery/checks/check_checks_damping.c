@@ -2,9 +2,10 @@
 #include "checks_int.h"
 #include "hs_test.h"
 
-/* '+' passed, 'r' refused, 't' timed out, '5' HTTP status 503. */
-static const char letters[] = "+rt5";
-static const uint16_t results[] = {HS_CHECK_PASSED, HS_CHECK_REFUSED, HS_CHECK_TIMED_OUT, 503};
+/* '+' passed, 'r' refused, 't' timed out, '5' HTTP status 503, 'n' no resources. */
+static const char letters[] = "+rt5n";
+static const uint16_t results[] = {HS_CHECK_PASSED, HS_CHECK_REFUSED, HS_CHECK_TIMED_OUT, 503,
+                                   HS_CHECK_NO_RESOURCES};
 
 static const struct {
     const char *checks, *announced;
@@ -12,6 +13,7 @@ static const struct {
     {"t+r+5+", "t+r+5+"},
     {"+t+t+tt+", "++++++t+"},
     {"+r+r+r+r++r++++", "+r+r+rrrr+rrrr+"},
+    {"n+nnnn+r", "n++++++r"},
     {"r5t5t5t5t5t5", "rrrrrrrrrrtt"},
 };
 
@@ -38,8 +40,10 @@ START_TEST(the_penalty_is_bounded_and_ends_after_a_stable_period)
     int needed = 0;
     for (int flap = 0; flap < 100; flap++) {
         play(&d, "r", "r");
-        for (needed = 1; !damping_step(&d, HS_CHECK_PASSED);)
-            needed++;
+        for (needed = 0; d.announced != HS_CHECK_PASSED; needed++) {
+            ck_assert_uint_eq(d.announced, needed < 10 ? HS_CHECK_REFUSED : HS_CHECK_FLAPS);
+            damping_step(&d, HS_CHECK_PASSED);
+        }
     }
     ck_assert_int_eq(needed, 32);
     for (int i = 0; i < 60; i++)

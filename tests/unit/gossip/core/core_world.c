@@ -178,6 +178,8 @@ static void act(struct world *w, int i, const struct hs_action *a)
         w->node[i].notes[a->note]++;
         w->last_number = a->number;
         break;
+    case HS_ACT_DEFINITIONS:
+        break;
     case HS_ACT_STORE:
         HS_ASSERT(false); /* no event has caller_stores */
         break;

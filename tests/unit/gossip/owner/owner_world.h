@@ -151,6 +151,14 @@ hs_mono hs_core_next_tick(const struct hs_core *c)
     return (hs_mono){atomic_load(&next_tick_ms)};
 }
 
+/* No member of this world has definitions. */
+uint64_t hs_core_definitions_of(struct hs_core *c, const struct hs_node_id *id)
+{
+    (void)c;
+    (void)id;
+    return 0;
+}
+
 uint64_t hs_core_version(const struct hs_core *c)
 {
     (void)c;

@@ -1,0 +1,32 @@
+/* consul.h - serves the discovery part of Consul's HTTP API (docs/reference/consul.md).
+ *
+ * The server reads the catalog of the newest snapshot, and submits registrations to checks.h.
+ *
+ * Threads: hs_consul_run() needs its own thread. Any thread may call hs_consul_stop().
+ * Bounds:  `connections_max` connections of 10 KiB each, and 64 MiB of replies that nobody awaits.
+ */
+#ifndef HEARSAY_CONSUL_H
+#define HEARSAY_CONSUL_H
+
+#include "hearsay/checks.h"
+#include "hearsay/sync.h"
+
+enum { HS_CONSUL_CONNECTIONS_MAX = 4096 };
+
+struct hs_consul;
+
+/* `snapshot` holds a struct hs_published whose catalog has names. NULL: no memory or descriptor. */
+struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader,
+                                   uint32_t connections_max);
+void hs_consul_destroy(struct hs_consul *s);
+/* Up to HS_DNS_BIND_MAX times, before the thread runs. Returns 0 or a negative errno. */
+int hs_consul_listen(struct hs_consul *s, const char *ip, uint16_t port);
+/* Post this for each changed snapshot, and use it as hs_checks_conf.progress. */
+struct hs_wake *hs_consul_wake(struct hs_consul *s);
+/* Before the thread runs. The server gives no list until the snapshot has the change `first`, and
+ * submits registrations to `checks` if consul-register is set. */
+void hs_consul_attach(struct hs_consul *s, struct hs_checks *checks, uint64_t first);
+void hs_consul_run(struct hs_consul *s);
+void hs_consul_stop(struct hs_consul *s);
+
+#endif

@@ -1,0 +1,223 @@
+/* consul_int.h - the parts of the Consul API. All state belongs to the server's thread.
+ *
+ *     server -> requests -> query -> topics -> lists -> objects      a read
+ *                        -> agent -> registration                    a write
+ *                        -> waiters                                  a wait
+ */
+#ifndef CONSUL_INT_H
+#define CONSUL_INT_H
+
+#include "hearsay/catalog.h"
+#include "hearsay/consul.h"
+#include "hearsay/published.h"
+
+#include <jansson.h>
+#include <microhttpd.h>
+
+enum {
+    INDEX_HASH_BITS = 21, /* with 32 bits of seconds, an index is exact in JavaScript */
+    INDEX_HASH_MASK = (1 << INDEX_HASH_BITS) - 1,
+    TOPIC_BUCKETS = 2048,
+    BODY_MAX = 128 << 10,
+    WHY_SIZE = 320,
+};
+
+/* An error status with its sentence, or a status of 0. */
+struct refusal {
+    unsigned status;
+    char why[WHY_SIZE];
+};
+
+/* reply.c. refuse() returns false. */
+bool refuse(struct refusal *r, unsigned status, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Takes over `body`, which comes from hs_alloc(). An index of 0 is left out. NULL: no memory. */
+struct MHD_Response *reply_create(char *body, size_t n, const char *type, uint64_t index);
+enum MHD_Result reply_text(struct MHD_Connection *c, unsigned status, const char *text,
+                           uint64_t index);
+
+/* ---- access.c ---- */
+
+bool access_allows(struct MHD_Connection *c, const struct hs_published *view, bool is_write,
+                   struct refusal *r);
+
+/* ---- query.c: what a read asks for ---- */
+
+enum endpoint {
+    /* These depend on one service. */
+    HEALTH_SERVICE,
+    HEALTH_CHECKS,
+    CATALOG_SERVICE,
+    /* These depend on the whole fleet. */
+    HEALTH_STATE,
+    HEALTH_NODE,
+    CATALOG_SERVICES,
+    CATALOG_NODES,
+    CATALOG_NODE,
+    /* These do not block. */
+    AGENT_SERVICES,
+    AGENT_SERVICE,
+    AGENT_CHECKS,
+    STATUS_LEADER,
+    STATUS_PEERS,
+    /* These need no member list. */
+    AGENT_SELF,
+    CATALOG_DATACENTERS,
+    FABIO_KEYS,
+};
+
+struct query {
+    enum endpoint endpoint;
+    /* All that selects the reply: "endpoint=", "name=", "passing=", and any number of "tag=" and
+     * "node-meta=". */
+    struct hs_fields key;
+    uint64_t index;
+    int64_t wait_ms;
+};
+
+/* Refuses the parameters that would select other data than this fleet's. */
+bool query_is_in_scope(struct MHD_Connection *c, const char *datacenter, struct refusal *r);
+/* The key lies in `scratch`. */
+bool query_read(struct MHD_Connection *c, const char *path, struct hs_field_buffer *scratch,
+                struct query *q, struct refusal *r);
+/* 1 or 0 for a Boolean parameter, or -1 if it is malformed. A parameter without a value is true. */
+int query_flag(struct MHD_Connection *c, const char *name);
+bool query_refuse_path(const char *path, struct refusal *r);
+
+/* ---- objects.c and lists.c: JSON. Each function returns NULL if out of memory. ---- */
+
+struct source {
+    const struct hs_topo *topo;
+    const struct hs_conf *conf;
+    uint64_t namesakes; /* hs_catalog_namesakes() */
+};
+
+enum { NODE_NAME_SIZE = 256 + 1 + HS_CATALOG_ID_LEN };
+const char *object_node_name(const struct source *from, uint32_t node, char buf[NODE_NAME_SIZE]);
+json_t *object_node(const struct source *from, uint32_t node);
+json_t *object_tags(const struct hs_definition *d);
+json_t *object_service(const struct hs_definition *d);
+json_t *object_catalog_entry(const struct source *from, uint32_t node,
+                             const struct hs_definition *d);
+json_t *object_self(const struct source *from);
+/* These append to an array, and return false if out of memory. */
+bool object_add_node_checks(json_t *checks, const struct source *from, uint32_t node,
+                            bool is_alive);
+bool object_add_checks(json_t *checks, const struct source *from, uint32_t node,
+                       const struct hs_description *about);
+
+/* The reply's body, from hs_alloc(). */
+char *lists_render(const struct source *from, const struct query *q, size_t *n);
+
+/* ---- topics.c: the current reply and index of each distinct query ---- */
+
+struct topic {
+    struct topic *next;
+    struct MHD_Response *response;
+    uint64_t basis; /* of the snapshot from which the reply was rendered */
+    uint64_t hash, index;
+    size_t body_n;
+    uint32_t waiters_n;
+    bool is_null; /* the body is JSON's null */
+    struct query query;
+    char key[];
+};
+
+struct topics {
+    struct topic *buckets[TOPIC_BUCKETS];
+    size_t bytes, bytes_kept;  /* bytes_kept: after the last eviction */
+    uint64_t state, namesakes; /* topics_state() of the last snapshot, and its namesakes */
+};
+
+/* Differs between two snapshots if any reply may differ. */
+uint64_t topics_state(const struct hs_topo *t);
+/* Finds or adds the topic, and may evict topics without waiters. NULL: no memory. */
+struct topic *topics_get(struct topics *all, const struct query *q);
+/* Brings the topic up to date. False if out of memory. */
+bool topics_refresh(struct topics *all, struct topic *t, const struct hs_published *view);
+void topics_evict(struct topics *all);
+
+/* ---- registration.c and agent.c: writes ---- */
+
+/* Turns the JSON of a registration into the fields of one instance. */
+bool registration_read(const char *body, size_t n, struct hs_field_buffer *out, struct refusal *r);
+/* The result for "passing", "warning" or "critical", or -1. */
+int registration_result(const char *status);
+/* The value of a key in any case and with any underscores. NULL if it is missing or null. */
+json_t *registration_get(json_t *object, const char *key);
+
+/* ---- the server ---- */
+
+enum request_state {
+    REQUEST_READING,
+    REQUEST_WAITING, /* suspended, and in hs_consul.waiters */
+    REQUEST_WOKEN,
+    REQUEST_ABANDONED, /* the client has gone, or the server stops */
+};
+
+struct request {
+    struct MHD_Connection *connection;
+    enum request_state state;
+    bool is_write;
+    uint32_t place;      /* in hs_consul.waiters */
+    int64_t until_ms;    /* mono */
+    struct topic *topic; /* what a read waits for, with the index that the client has */
+    uint64_t index;
+    uint64_t change; /* what a write waits for */
+    char *body;      /* of a write */
+    size_t body_n;
+};
+
+struct hs_consul {
+    struct hs_wake wake;
+    atomic_bool stop;
+    struct hs_snapshot *snapshot;
+    uint32_t reader;
+    struct hs_checks *checks; /* NULL: the node has no instances of its own */
+    uint64_t first_change;    /* 0 once the snapshot has that change */
+    struct MHD_Daemon *daemon;
+    int epoll_fd, listeners[HS_DNS_BIND_MAX];
+    uint32_t listeners_n, connections_n, connections_max;
+    int64_t accept_at_ms; /* mono: the end of a pause after a shortage, or 0 */
+    uint64_t refused_n;
+    int64_t log_at_ms;
+    size_t bodies_n; /* bytes in all unfinished writes */
+    struct hs_prng prng;
+    uint32_t waiters_n, writers_n;
+    uint64_t reviewed;               /* topics_state() at the last review of the waiters */
+    int64_t review_at_ms, due_at_ms; /* mono: the earliest next review; the earliest timeout */
+    struct request *waiters[HS_CONSUL_CONNECTIONS_MAX];
+    struct topics topics;
+    struct hs_field_buffer scratch;
+};
+
+/* Drop it with hs_published_drop(). */
+static inline const struct hs_published *consul_view(const struct hs_consul *s)
+{
+    const struct hs_published *view = hs_published_keep(hs_snapshot_begin(s->snapshot, s->reader));
+    hs_snapshot_end(s->snapshot, s->reader);
+    return view;
+}
+
+/* agent.c. Sets q->change. */
+bool agent_submit(struct hs_consul *s, struct request *q, const char *path, struct refusal *r);
+
+/* waiters.c */
+void waiters_add(struct hs_consul *s, struct request *q, int64_t wait_ms);
+void waiters_wake(struct hs_consul *s, struct request *q, enum request_state state);
+/* Wakes the requests that can be answered. */
+void waiters_review(struct hs_consul *s);
+/* The mono ms at which a review is due; INT64_MAX for never. */
+int64_t waiters_due_ms(const struct hs_consul *s);
+
+/* requests.c: callbacks of libmicrohttpd, with the server as their context. */
+enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const char *path,
+                                const char *method, const char *version, const char *part,
+                                size_t *part_n, void **request);
+void requests_end(void *server, struct MHD_Connection *c, void **request,
+                  enum MHD_RequestTerminationCode code);
+
+/* server.c. Serves what is ready, and then waits for at most max_ms. */
+void server_turn(struct hs_consul *s, int max_ms);
+
+#endif

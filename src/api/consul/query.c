@@ -1,0 +1,154 @@
+/* query.c - reads the path and the parameters of a read. */
+#include "consul_int.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <strings.h>
+
+enum { WAIT_MS = 5 * 60 * 1000, WAIT_MAX_MS = 10 * 60 * 1000 }; /* as in Consul */
+enum { BY_TAG = 1, BY_NODE_META = 2, BY_PASSING = 4 };
+
+static const struct route {
+    const char *path; /* with a final slash if a name follows */
+    enum endpoint endpoint;
+    unsigned filters;
+} routes[] = {
+    {"/v1/health/service/", HEALTH_SERVICE, BY_TAG | BY_NODE_META | BY_PASSING},
+    {"/v1/health/checks/", HEALTH_CHECKS, BY_NODE_META},
+    {"/v1/health/state/", HEALTH_STATE, BY_NODE_META},
+    {"/v1/health/node/", HEALTH_NODE, 0},
+    {"/v1/catalog/service/", CATALOG_SERVICE, BY_TAG | BY_NODE_META},
+    {"/v1/catalog/services", CATALOG_SERVICES, BY_NODE_META},
+    {"/v1/catalog/nodes", CATALOG_NODES, BY_NODE_META},
+    {"/v1/catalog/node/", CATALOG_NODE, 0},
+    {"/v1/catalog/datacenters", CATALOG_DATACENTERS, 0},
+    {"/v1/agent/self", AGENT_SELF, 0},
+    {"/v1/agent/services", AGENT_SERVICES, 0},
+    {"/v1/agent/service/", AGENT_SERVICE, 0},
+    {"/v1/agent/checks", AGENT_CHECKS, 0},
+    {"/v1/status/leader", STATUS_LEADER, 0},
+    {"/v1/status/peers", STATUS_PEERS, 0},
+    {"/v1/kv/fabio/", FABIO_KEYS, 0},
+};
+
+/* "" if the parameter is missing. */
+static const char *parameter(struct MHD_Connection *c, const char *name)
+{
+    const char *value = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, name);
+    return value != NULL ? value : "";
+}
+
+int query_flag(struct MHD_Connection *c, const char *name)
+{
+    const char *value = parameter(c, name);
+    if (MHD_lookup_connection_value_n(c, MHD_GET_ARGUMENT_KIND, name, strlen(name), NULL, NULL) ==
+            MHD_NO ||
+        strcmp(value, "0") == 0 || strcasecmp(value, "false") == 0 || strcasecmp(value, "f") == 0)
+        return 0;
+    bool is_true = value[0] == '\0' || strcmp(value, "1") == 0 || strcasecmp(value, "true") == 0 ||
+                   strcasecmp(value, "t") == 0;
+    return is_true ? 1 : -1;
+}
+
+bool query_is_in_scope(struct MHD_Connection *c, const char *datacenter, struct refusal *r)
+{
+    static const char *const unsupported[] = {"filter", "peer", "sameness-group", "hash"};
+    static const char *const scopes[][2] = {{"ns", "X-Consul-Namespace"},
+                                            {"partition", "X-Consul-Partition"}};
+    const char *dc = parameter(c, "dc");
+    if (dc[0] != '\0' && strcasecmp(dc, datacenter) != 0)
+        return refuse(r, MHD_HTTP_BAD_REQUEST, "dc '%.64s' is unknown: the only datacenter is '%s'",
+                      dc, datacenter);
+    for (size_t i = 0; i < sizeof(unsupported) / sizeof(unsupported[0]); i++)
+        if (parameter(c, unsupported[i])[0] != '\0')
+            return refuse(r, MHD_HTTP_BAD_REQUEST, "the parameter '%s' is not supported",
+                          unsupported[i]);
+    for (size_t i = 0; i < sizeof(scopes) / sizeof(scopes[0]); i++) {
+        const char *scope = parameter(c, scopes[i][0]);
+        if (scope[0] == '\0')
+            scope = MHD_lookup_connection_value(c, MHD_HEADER_KIND, scopes[i][1]);
+        if (scope != NULL && scope[0] != '\0' && strcmp(scope, "default") != 0)
+            return refuse(r, MHD_HTTP_BAD_REQUEST, "the parameter '%s' is not supported",
+                          scopes[i][0]);
+    }
+    return true;
+}
+
+bool query_refuse_path(const char *path, struct refusal *r)
+{
+    if (strncmp(path, "/v1/", strlen("/v1/")) != 0)
+        return refuse(r, MHD_HTTP_NOT_FOUND, "the paths of Consul's API start with /v1/");
+    return refuse(r, MHD_HTTP_NOT_IMPLEMENTED,
+                  "%.80s is not implemented: hearsayd serves only service discovery, without the "
+                  "key-value store, sessions, locks, Connect, ACLs, events and catalog writes",
+                  path);
+}
+
+struct filters {
+    struct hs_field_buffer *key;
+    unsigned allowed;
+};
+
+static enum MHD_Result put_filter(void *filters, enum MHD_ValueKind kind, const char *name,
+                                  const char *value)
+{
+    const struct filters *f = filters;
+    unsigned filter = strcmp(name, "tag") == 0         ? BY_TAG
+                      : strcmp(name, "node-meta") == 0 ? BY_NODE_META
+                                                       : 0;
+    (void)kind;
+    if ((f->allowed & filter) != 0 && value != NULL && value[0] != '\0')
+        hs_fields_put(f->key, "%s=%s", name, value);
+    return MHD_YES;
+}
+
+static bool read_blocking(struct MHD_Connection *c, struct query *q, struct refusal *r)
+{
+    const char *index = parameter(c, "index"), *wait = parameter(c, "wait");
+    int64_t us = 0;
+    errno = 0;
+    q->index = strtoull(index, NULL, 10);
+    if (index[strspn(index, "0123456789")] != '\0' || errno != 0)
+        return refuse(r, MHD_HTTP_BAD_REQUEST, "'index' must be a number");
+    if (wait[0] != '\0' && strcmp(wait, "0") != 0 && !hs_duration_parse(wait, 0, &us))
+        return refuse(r, MHD_HTTP_BAD_REQUEST, "'wait' must be a duration such as 30s");
+    q->wait_ms = us == 0 ? WAIT_MS : hs_min(us / HS_US_PER_MS, WAIT_MAX_MS);
+    return true;
+}
+
+static const struct route *find_route(const char *path)
+{
+    for (const struct route *r = routes; r < routes + sizeof(routes) / sizeof(routes[0]); r++) {
+        size_t n = strlen(r->path);
+        if (strncmp(path, r->path, n) == 0 && (r->path[n - 1] == '/' || path[n] == '\0'))
+            return r;
+    }
+    return NULL;
+}
+
+bool query_read(struct MHD_Connection *c, const char *path, struct hs_field_buffer *scratch,
+                struct query *q, struct refusal *r)
+{
+    const struct route *route = find_route(path);
+    if (route == NULL)
+        return query_refuse_path(path, r);
+    const char *name = path + strlen(route->path);
+    int passing = (route->filters & BY_PASSING) != 0 ? query_flag(c, "passing") : 0;
+    if (name[-1] == '/' && name[0] == '\0' && route->endpoint != FABIO_KEYS)
+        return refuse(r, MHD_HTTP_BAD_REQUEST, "a name must follow %s", route->path);
+    if (route->endpoint == HEALTH_STATE && strcmp(name, "any") != 0 &&
+        registration_result(name) < 0)
+        return refuse(r, MHD_HTTP_BAD_REQUEST,
+                      "the state must be any, passing, warning or critical");
+    if (passing < 0)
+        return refuse(r, MHD_HTTP_BAD_REQUEST, "'passing' must be true or false");
+    hs_fields_clear(scratch);
+    hs_fields_put(scratch, "endpoint=%u", (unsigned)route->endpoint);
+    hs_fields_put(scratch, "name=%s", name);
+    hs_fields_put(scratch, "passing=%d", passing);
+    MHD_get_connection_values(c, MHD_GET_ARGUMENT_KIND, put_filter,
+                              &(struct filters){scratch, route->filters});
+    HS_ASSERT(!scratch->is_full); /* a whole request is far smaller */
+    *q = (struct query){.endpoint = route->endpoint, .key = hs_fields_of(scratch)};
+    return read_blocking(c, q, r);
+}

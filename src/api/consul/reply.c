@@ -1,0 +1,52 @@
+/* reply.c - responses with Consul's headers. */
+#include "consul_int.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+
+bool refuse(struct refusal *r, unsigned status, const char *fmt, ...)
+{
+    va_list args;
+    va_start(args, fmt);
+    vsnprintf(r->why, sizeof(r->why), fmt, args);
+    va_end(args);
+    hs_make_printable(r->why);
+    r->status = status;
+    return false;
+}
+
+struct MHD_Response *reply_create(char *body, size_t n, const char *type, uint64_t index)
+{
+    char number[24];
+    struct MHD_Response *r = MHD_create_response_from_buffer_with_free_callback(n, body, hs_free);
+    if (r == NULL) {
+        hs_free(body);
+        return NULL;
+    }
+    snprintf(number, sizeof(number), "%" PRIu64, index);
+    bool ok =
+        MHD_add_response_header(r, "Content-Type", type) == MHD_YES &&
+        MHD_add_response_header(r, "X-Content-Type-Options", "nosniff") == MHD_YES &&
+        (index == 0 || (MHD_add_response_header(r, "X-Consul-Index", number) == MHD_YES &&
+                        MHD_add_response_header(r, "X-Consul-KnownLeader", "true") == MHD_YES &&
+                        MHD_add_response_header(r, "X-Consul-LastContact", "0") == MHD_YES));
+    if (ok)
+        return r;
+    MHD_destroy_response(r);
+    return NULL;
+}
+
+enum MHD_Result reply_text(struct MHD_Connection *c, unsigned status, const char *text,
+                           uint64_t index)
+{
+    char *body = hs_alloc_raw(strlen(text) + 1);
+    if (body != NULL)
+        memcpy(body, text, strlen(text) + 1);
+    struct MHD_Response *r =
+        body != NULL ? reply_create(body, strlen(text), "text/plain; charset=utf-8", index) : NULL;
+    if (r == NULL)
+        return MHD_NO;
+    enum MHD_Result queued = MHD_queue_response(c, status, r);
+    MHD_destroy_response(r);
+    return queued;
+}

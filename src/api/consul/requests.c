@@ -1,0 +1,176 @@
+/* requests.c - the life of one request.
+ *
+ * libmicrohttpd calls requests_answer() for the headers, for each part of the body, at the end of
+ * the body, and once more after the request has waited.
+ */
+#include "consul_int.h"
+
+#include <stdlib.h>
+
+enum {
+    BODIES_MAX = 4 << 20, /* bytes in all unfinished writes */
+    WRITE_WAIT_MS = 10000,
+    JITTER_PART = 16, /* as in Consul */
+};
+
+static enum MHD_Result send_refusal(const struct request *q, const struct refusal *r)
+{
+    return reply_text(q->connection, r->status, r->why, 0);
+}
+
+static void drop_body(struct hs_consul *s, struct request *q)
+{
+    s->bodies_n -= q->body != NULL ? BODY_MAX : 0;
+    hs_free(q->body);
+    q->body = NULL;
+}
+
+void requests_end(void *server, struct MHD_Connection *c, void **request,
+                  enum MHD_RequestTerminationCode code)
+{
+    struct request *q = *request;
+    (void)c;
+    (void)code;
+    if (q == NULL)
+        return;
+    HS_ASSERT(q->state != REQUEST_WAITING);
+    drop_body(server, q);
+    hs_free(q);
+    *request = NULL;
+}
+
+static bool refuse_size(struct refusal *r)
+{
+    return refuse(
+        r, MHD_HTTP_BAD_REQUEST,
+        "the body exceeds the limit of 128 KiB; an instance has at most 4 KiB of Tags and Meta");
+}
+
+/* Refuses what the headers already rule out, before any body is read. */
+static bool admit(const struct hs_consul *s, struct request *q, const char *path,
+                  const char *method, struct refusal *r)
+{
+    const char *length =
+        MHD_lookup_connection_value(q->connection, MHD_HEADER_KIND, "Content-Length");
+    bool is_read = strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0;
+    q->is_write = strcmp(method, "PUT") == 0;
+    if (!is_read && strncmp(path, "/v1/agent/", strlen("/v1/agent/")) != 0)
+        return query_refuse_path(path, r);
+    if (!is_read && !q->is_write)
+        return refuse(r, MHD_HTTP_METHOD_NOT_ALLOWED, "use GET to read, and PUT to register");
+    const struct hs_published *view = consul_view(s);
+    bool ok = access_allows(q->connection, view, q->is_write, r) &&
+              query_is_in_scope(q->connection, hs_conf_datacenter(&view->conf), r);
+    hs_published_drop(view);
+    return ok && (length == NULL || strtoull(length, NULL, 10) <= BODY_MAX || refuse_size(r));
+}
+
+/* No reply can be sent while a body arrives, so a body that cannot be kept is counted and dropped.
+ * False if it has gone on for too long even for that. */
+static bool take_part(struct hs_consul *s, struct request *q, const char *part, size_t n)
+{
+    if (q->is_write && q->body_n == 0 && s->bodies_n < BODIES_MAX &&
+        (q->body = hs_alloc_raw(BODY_MAX)) != NULL)
+        s->bodies_n += BODY_MAX;
+    if (q->body != NULL && q->body_n + n <= BODY_MAX)
+        memcpy(q->body + q->body_n, part, n);
+    q->body_n += n;
+    return q->body_n <= BODIES_MAX;
+}
+
+/* The reply waits until the local catalog and the disk have the change. */
+static enum MHD_Result answer_write(struct hs_consul *s, struct request *q, const char *path)
+{
+    struct refusal r = {0};
+    if (q->body_n > BODY_MAX)
+        refuse_size(&r);
+    else if (q->state == REQUEST_READING && q->body_n > 0 && q->body == NULL)
+        refuse(&r, MHD_HTTP_TOO_MANY_REQUESTS, "the limit of 32 unfinished bodies is reached");
+    else if (q->state == REQUEST_READING)
+        agent_submit(s, q, path, &r);
+    drop_body(s, q);
+    if (r.status != 0)
+        return send_refusal(q, &r);
+    enum hs_checks_progress progress = hs_checks_progress(s->checks, q->change);
+    if (progress == HS_CHANGE_DONE)
+        return reply_text(q->connection, MHD_HTTP_OK, "", 0);
+    if (progress == HS_CHANGE_UNSAVED || q->state == REQUEST_WOKEN)
+        return reply_text(q->connection, MHD_HTTP_INTERNAL_SERVER_ERROR,
+                          "the change is accepted, but is not saved yet, so a restart would undo "
+                          "it; see the log of hearsayd",
+                          0);
+    waiters_add(s, q, WRITE_WAIT_MS);
+    return MHD_YES;
+}
+
+static bool has_list(struct hs_consul *s, const struct hs_published *view)
+{
+    return view->topo->has_list && s->first_change == 0 &&
+           !hs_published_is_stale(view, hs_clock().mono);
+}
+
+static enum MHD_Result block(struct hs_consul *s, struct request *q, const struct query *query,
+                             struct topic *t)
+{
+    q->topic = t;
+    q->index = t != NULL ? t->index : 0;
+    waiters_add(
+        s, q, query->wait_ms + hs_prng_below(&s->prng, (uint32_t)query->wait_ms / JITTER_PART + 1));
+    return MHD_YES;
+}
+
+static enum MHD_Result answer_read(struct hs_consul *s, struct request *q,
+                                   const struct query *query, const struct hs_published *view)
+{
+    bool may_wait = q->state == REQUEST_READING && query->index != 0;
+    /* Fabio always watches these keys, and pauses only after an error. */
+    if (query->endpoint == FABIO_KEYS)
+        return may_wait ? block(s, q, query, NULL)
+                        : reply_text(q->connection, MHD_HTTP_NOT_FOUND, "", 1);
+    if (query->endpoint < AGENT_SELF && !has_list(s, view))
+        return reply_text(q->connection, MHD_HTTP_SERVICE_UNAVAILABLE, HS_CATALOG_NO_LIST, 0);
+    struct topic *t = topics_get(&s->topics, query);
+    if (t == NULL || !topics_refresh(&s->topics, t, view))
+        return reply_text(q->connection, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory", 0);
+    if (query->endpoint == AGENT_SERVICE && t->is_null)
+        return reply_text(q->connection, MHD_HTTP_NOT_FOUND,
+                          "this node has no instance with that ID", 0);
+    if (may_wait && query->endpoint < AGENT_SERVICES &&
+        ((query->index ^ t->index) & INDEX_HASH_MASK) == 0)
+        return block(s, q, query, t);
+    return MHD_queue_response(q->connection, MHD_HTTP_OK, t->response);
+}
+
+enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const char *path,
+                                const char *method, const char *version, const char *part,
+                                size_t *part_n, void **request)
+{
+    struct hs_consul *s = server;
+    struct request *q = *request;
+    struct refusal r = {0};
+    struct query query;
+    (void)version;
+    if (q == NULL) {
+        if ((*request = q = hs_alloc(sizeof(*q))) == NULL)
+            return MHD_NO;
+        q->connection = c;
+        return admit(s, q, path, method, &r) ? MHD_YES : send_refusal(q, &r);
+    }
+    if (*part_n > 0) {
+        size_t n = *part_n;
+        *part_n = 0;
+        return take_part(s, q, part, n) ? MHD_YES : MHD_NO;
+    }
+    if (q->state == REQUEST_WAITING || q->state == REQUEST_ABANDONED)
+        return q->state == REQUEST_WAITING ? MHD_YES : MHD_NO;
+    if (q->is_write)
+        return answer_write(s, q, path);
+    if (!query_read(c, path, &s->scratch, &query, &r))
+        return send_refusal(q, &r);
+    if (s->first_change != 0 && hs_checks_progress(s->checks, s->first_change) != HS_CHANGE_PENDING)
+        s->first_change = 0;
+    const struct hs_published *view = consul_view(s);
+    enum MHD_Result result = answer_read(s, q, &query, view);
+    hs_published_drop(view);
+    return result;
+}

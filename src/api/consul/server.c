@@ -1,0 +1,207 @@
+/* server.c - the listening sockets and the thread of the Consul API.
+ *
+ * The server accepts connections itself, so that it can listen on several addresses and can answer
+ * 429 at its limit. While nothing changes, the thread sleeps until the first request times out.
+ */
+#include "consul_int.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <netinet/in.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+enum {
+    CONNECTION_BYTES = 10 << 10, /* for the headers of a request and of its reply */
+    IDLE_S = 120,                /* longer than Go's and Java's clients keep an idle connection */
+    EVENTS_MAX = 64,
+    ACCEPTS_MAX = 64, /* per listener and turn */
+    SHORTAGE_PAUSE_MS = 100,
+    LOG_EVERY_MS = 10000,
+    SLEEP_MAX_MS = 3600000,
+};
+
+/* The data of an epoll event is NULL, a listener's address in hs_consul, or a waiting request. */
+static bool watch(const struct hs_consul *s, int op, int fd, uint32_t events, void *data)
+{
+    return epoll_ctl(s->epoll_fd, op, fd, &(struct epoll_event){events, {.ptr = data}}) == 0;
+}
+
+static void count_connection(void *server, struct MHD_Connection *c, void **socket_ctx,
+                             enum MHD_ConnectionNotificationCode code)
+{
+    struct hs_consul *s = server;
+    (void)c;
+    (void)socket_ctx;
+    s->connections_n += code == MHD_CONNECTION_NOTIFY_STARTED ? 1 : UINT32_MAX;
+}
+
+struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader,
+                                   uint32_t connections_max)
+{
+    struct hs_consul *s = hs_reserve(sizeof(*s));
+    HS_ASSERT(connections_max <= HS_CONSUL_CONNECTIONS_MAX);
+    if (s == NULL || hs_wake_init(&s->wake) != 0) {
+        hs_free(s);
+        return NULL;
+    }
+    s->snapshot = snapshot;
+    s->reader = reader;
+    s->connections_max = connections_max;
+    hs_prng_seed(&s->prng, (uint64_t)hs_clock_ns());
+    json_object_seed((uint32_t)hs_prng_next(&s->prng) | 1); /* or Jansson opens a file later */
+    s->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+    s->daemon = MHD_start_daemon(
+        MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
+        requests_answer, s, MHD_OPTION_NOTIFY_COMPLETED, requests_end, s,
+        MHD_OPTION_NOTIFY_CONNECTION, count_connection, s, MHD_OPTION_CONNECTION_LIMIT,
+        (unsigned)connections_max, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES,
+        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_S, MHD_OPTION_END);
+    if (s->daemon != NULL && watch(s, EPOLL_CTL_ADD, s->wake.fd, EPOLLIN, &s->wake) &&
+        watch(s, EPOLL_CTL_ADD, MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd,
+              EPOLLIN, NULL))
+        return s;
+    hs_consul_destroy(s);
+    return NULL;
+}
+
+void hs_consul_destroy(struct hs_consul *s)
+{
+    if (s == NULL)
+        return;
+    while (s->waiters_n > 0)
+        waiters_wake(s, s->waiters[0], REQUEST_ABANDONED);
+    if (s->daemon != NULL)
+        MHD_stop_daemon(s->daemon);
+    topics_evict(&s->topics);
+    for (uint32_t i = 0; i < s->listeners_n; i++)
+        close(s->listeners[i]);
+    if (s->epoll_fd >= 0)
+        close(s->epoll_fd);
+    hs_wake_fini(&s->wake);
+    hs_free(s);
+}
+
+int hs_consul_listen(struct hs_consul *s, const char *ip, uint16_t port)
+{
+    struct sockaddr_in6 address;
+    const int one = 1;
+    uint32_t len = hs_socket_address(ip, port, &address);
+    HS_ASSERT(s->listeners_n < HS_DNS_BIND_MAX);
+    if (len == 0)
+        return -EINVAL;
+    int fd = socket(address.sin6_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return -errno;
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
+    if (address.sin6_family == AF_INET6)
+        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof(one));
+    if (bind(fd, (struct sockaddr *)&address, len) != 0 || listen(fd, SOMAXCONN) != 0 ||
+        !watch(s, EPOLL_CTL_ADD, fd, EPOLLIN, &s->listeners[s->listeners_n])) {
+        int err = -errno;
+        close(fd);
+        return err;
+    }
+    s->listeners[s->listeners_n++] = fd;
+    return 0;
+}
+
+struct hs_wake *hs_consul_wake(struct hs_consul *s)
+{
+    return &s->wake;
+}
+
+void hs_consul_attach(struct hs_consul *s, struct hs_checks *checks, uint64_t first)
+{
+    s->checks = checks;
+    s->first_change = first;
+}
+
+static void turn_away(struct hs_consul *s, int fd)
+{
+    static const char reply[] = "HTTP/1.1 429 Too Many Requests\r\nConnection: close\r\n"
+                                "Content-Type: text/plain\r\nContent-Length: 50\r\n\r\n"
+                                "the limit of connections to consul-port is reached";
+    char request[CONNECTION_BYTES];
+    int64_t now = hs_clock().mono.ms;
+    (void)recv(fd, request, sizeof(request),
+               0); /* unread bytes would turn the close into a reset */
+    (void)send(fd, reply, sizeof(reply) - 1, MSG_NOSIGNAL);
+    close(fd);
+    s->refused_n++;
+    if (now < s->log_at_ms)
+        return;
+    s->log_at_ms = now + LOG_EVERY_MS;
+    hs_log(HS_LOG_WARNING,
+           "consul-port refused a connection: the limit of %u is reached (%" PRIu64 " so far).",
+           s->connections_max, s->refused_n);
+}
+
+static void set_accepting(struct hs_consul *s, bool accepts)
+{
+    s->accept_at_ms = accepts ? 0 : hs_clock().mono.ms + SHORTAGE_PAUSE_MS;
+    for (uint32_t i = 0; i < s->listeners_n; i++)
+        watch(s, EPOLL_CTL_MOD, s->listeners[i], accepts ? EPOLLIN : 0, &s->listeners[i]);
+}
+
+static void accept_clients(struct hs_consul *s, int listener)
+{
+    for (int i = 0; i < ACCEPTS_MAX; i++) {
+        struct sockaddr_in6 peer;
+        socklen_t len = sizeof(peer);
+        int fd = accept4(listener, (struct sockaddr *)&peer, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        if (fd < 0 && errno != EAGAIN && errno != ECONNABORTED)
+            set_accepting(s, false);
+        if (fd < 0)
+            return;
+        if (s->connections_n >= s->connections_max)
+            turn_away(s, fd);
+        else
+            MHD_add_connection(s->daemon, fd, (struct sockaddr *)&peer, len); /* or closes it */
+    }
+}
+
+static int sleep_ms(const struct hs_consul *s, int max_ms)
+{
+    MHD_UNSIGNED_LONG_LONG library_ms;
+    int64_t due_ms = hs_min(waiters_due_ms(s), s->accept_at_ms != 0 ? s->accept_at_ms : INT64_MAX);
+    int64_t ms = hs_min(due_ms - hs_clock().mono.ms, max_ms);
+    if (MHD_get_timeout(s->daemon, &library_ms) == MHD_YES)
+        ms = hs_min(ms, (int64_t)library_ms);
+    return (int)hs_max(ms, 0);
+}
+
+void server_turn(struct hs_consul *s, int max_ms)
+{
+    struct epoll_event events[EVENTS_MAX];
+    waiters_review(s);
+    MHD_run(s->daemon);
+    if (s->waiters_n > 0) /* without waiters, a new snapshot need not wake the thread */
+        hs_doze_begin(&s->wake.doze);
+    int n = epoll_wait(s->epoll_fd, events, EVENTS_MAX, sleep_ms(s, max_ms));
+    hs_doze_end(&s->wake.doze);
+    for (int i = 0; i < n; i++) {
+        void *data = events[i].data.ptr;
+        if (data == &s->wake)
+            hs_wake_clear(&s->wake);
+        else if ((uintptr_t)data - (uintptr_t)s->listeners < sizeof(s->listeners))
+            accept_clients(s, *(int *)data);
+        else if (data != NULL)
+            waiters_wake(s, data, REQUEST_ABANDONED);
+    }
+    if (s->accept_at_ms != 0 && hs_clock().mono.ms >= s->accept_at_ms)
+        set_accepting(s, true);
+}
+
+void hs_consul_run(struct hs_consul *s)
+{
+    while (!atomic_load(&s->stop))
+        server_turn(s, SLEEP_MAX_MS);
+}
+
+void hs_consul_stop(struct hs_consul *s)
+{
+    atomic_store(&s->stop, true);
+    hs_wake_force(&s->wake);
+}

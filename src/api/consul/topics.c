@@ -1,0 +1,115 @@
+/* topics.c - renders the reply to each distinct query once per change, and gives it an index.
+ *
+ *     index = stamp << INDEX_HASH_BITS | hash of the content
+ *
+ * The stamp rises with each change, and is at least the Unix time in seconds. The hash is equal on
+ * all members, and it alone decides whether a request waits. A client that changes members, or
+ * whose member restarts, therefore gets a reply at once only if its content is outdated.
+ */
+#include "consul_int.h"
+
+enum {
+    TOPIC_BYTES = 8 << 10, /* counted for each topic, which also bounds their number */
+    SPARE_BYTES_MAX = 64 << 20,
+};
+
+uint64_t topics_state(const struct hs_topo *t)
+{
+    uint64_t state = hs_wire_mix(t->version, t->catalog != NULL ? t->catalog->version : 0);
+    return hs_wire_mix(state, 2 * (uint64_t)t->held_n + t->has_list) | 1;
+}
+
+void topics_evict(struct topics *all)
+{
+    for (size_t i = 0; i < TOPIC_BUCKETS; i++) {
+        for (struct topic **at = &all->buckets[i], *t; (t = *at) != NULL;) {
+            if (t->waiters_n > 0) {
+                at = &t->next;
+                continue;
+            }
+            *at = t->next;
+            all->bytes -= TOPIC_BYTES + t->body_n;
+            if (t->response != NULL)
+                MHD_destroy_response(t->response);
+            hs_free(t);
+        }
+    }
+    all->bytes_kept = all->bytes;
+}
+
+struct topic *topics_get(struct topics *all, const struct query *q)
+{
+    size_t n = (size_t)(q->key.end - q->key.p);
+    struct topic **bucket = &all->buckets[hs_hash(q->key.p, n) % TOPIC_BUCKETS], *t;
+    if (all->bytes > all->bytes_kept + SPARE_BYTES_MAX)
+        topics_evict(all);
+    for (t = *bucket; t != NULL; t = t->next)
+        if (t->query.key.end - t->key == (ptrdiff_t)n && memcmp(t->key, q->key.p, n) == 0)
+            return t;
+    if ((t = hs_alloc(sizeof(*t) + n)) == NULL)
+        return NULL;
+    memcpy(t->key, q->key.p, n);
+    t->query = (struct query){.endpoint = q->endpoint, .key = {t->key, t->key + n}};
+    t->next = *bucket;
+    all->bytes += TOPIC_BYTES;
+    return *bucket = t;
+}
+
+/* All queries about one service share their hash, whatever their filters. */
+static uint64_t service_hash(const struct topics *all, const struct topic *t,
+                             const struct hs_topo *topo)
+{
+    const struct hs_catalog_service *s =
+        hs_catalog_find(topo, hs_fields_get(t->query.key, "name=", ""));
+    return hs_wire_mix(s != NULL ? s->digest : 0, all->namesakes + 1);
+}
+
+/* Traefik and Fabio wait on health/state for any change of an instance, such as a new port. */
+static uint64_t body_hash(const struct topic *t, const struct hs_topo *topo, const char *body,
+                          size_t n)
+{
+    uint64_t hash = hs_hash(body, n);
+    uint32_t services_n;
+    const struct hs_catalog_service *const *services = hs_catalog_select(topo, NULL, &services_n);
+    for (uint32_t i = 0; t->query.endpoint == HEALTH_STATE && i < services_n; i++)
+        hash += services[i]->digest;
+    return hs_wire_mix(hash, 1);
+}
+
+static uint64_t next_index(uint64_t index, uint64_t hash)
+{
+    int64_t stamp = hs_max((int64_t)(index >> INDEX_HASH_BITS) + 1, hs_clock().wall.ms / 1000);
+    return (uint64_t)stamp << INDEX_HASH_BITS | (hash & INDEX_HASH_MASK);
+}
+
+bool topics_refresh(struct topics *all, struct topic *t, const struct hs_published *view)
+{
+    const struct hs_topo *topo = view->topo;
+    bool is_service = t->query.endpoint <= CATALOG_SERVICE;
+    size_t n;
+    if (all->state != topics_state(topo))
+        all->namesakes = hs_catalog_namesakes(topo);
+    all->state = topics_state(topo);
+    uint64_t basis = is_service ? service_hash(all, t, topo) : all->state;
+    if (t->response != NULL && t->basis == basis)
+        return true;
+    char *body = lists_render(&(struct source){topo, &view->conf, all->namesakes}, &t->query, &n);
+    if (body == NULL)
+        return false;
+    uint64_t hash = is_service ? basis : body_hash(t, topo, body, n);
+    uint64_t index = t->response != NULL && hash == t->hash ? t->index : next_index(t->index, hash);
+    bool is_null = n == strlen("null") && memcmp(body, "null", n) == 0;
+    struct MHD_Response *response = reply_create(body, n, "application/json", index);
+    if (response == NULL)
+        return false;
+    if (t->response != NULL)
+        MHD_destroy_response(t->response);
+    all->bytes += n - t->body_n;
+    t->response = response;
+    t->basis = basis;
+    t->hash = hash;
+    t->index = index;
+    t->body_n = n;
+    t->is_null = is_null;
+    return true;
+}

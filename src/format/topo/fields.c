@@ -1,0 +1,94 @@
+/* fields.c - reads and writes sequences of KEY=VALUE fields. */
+#include "hearsay/definitions.h"
+
+#include "hearsay/base.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+const char *hs_fields_next(struct hs_fields *f, const char *prefix)
+{
+    size_t n = strlen(prefix);
+    while (f->p < f->end) {
+        const char *field = f->p;
+        f->p += strlen(field) + 1;
+        if (strncmp(field, prefix, n) == 0)
+            return field + n;
+    }
+    return NULL;
+}
+
+const char *hs_fields_get(struct hs_fields f, const char *prefix, const char *otherwise)
+{
+    const char *value = hs_fields_next(&f, prefix);
+    return value != NULL ? value : otherwise;
+}
+
+int64_t hs_fields_number(struct hs_fields f, const char *prefix, int64_t otherwise)
+{
+    const char *text = hs_fields_next(&f, prefix), *p = text;
+    int64_t value = 0;
+    if (text == NULL)
+        return otherwise;
+    for (; *p >= '0' && *p <= '9' && value <= INT32_MAX; p++)
+        value = value * 10 + (*p - '0');
+    return p == text || *p != '\0' || value > INT32_MAX ? -1 : value;
+}
+
+size_t hs_fields_count(struct hs_fields f, const char *prefix)
+{
+    size_t n = 0;
+    while (hs_fields_next(&f, prefix) != NULL)
+        n++;
+    return n;
+}
+
+bool hs_fields_shift(struct hs_fields *f, const char *prefix, struct hs_fields *section)
+{
+    const char *first = hs_fields_next(f, prefix);
+    if (first == NULL)
+        return false;
+    const char *next = hs_fields_next(f, prefix);
+    f->p = next != NULL ? next - strlen(prefix) : f->end;
+    *section = (struct hs_fields){first - strlen(prefix), f->p};
+    return true;
+}
+
+bool hs_fields_find(struct hs_fields f, const char *prefix, const char *key, const char *value,
+                    struct hs_fields *section)
+{
+    while (hs_fields_shift(&f, prefix, section))
+        if (strcmp(hs_fields_get(*section, key, ""), value) == 0)
+            return true;
+    return false;
+}
+
+void hs_fields_clear(struct hs_field_buffer *b)
+{
+    b->n = 0;
+    b->is_full = false;
+}
+
+void hs_fields_put(struct hs_field_buffer *b, const char *fmt, ...)
+{
+    size_t room = sizeof(b->p) - b->n;
+    va_list args;
+    va_start(args, fmt);
+    int n = vsnprintf(b->p + b->n, room, fmt, args);
+    va_end(args);
+    if (n >= 0 && (size_t)n < room)
+        b->n += (uint32_t)n + 1;
+    else
+        b->is_full = true;
+}
+
+void hs_fields_append(struct hs_field_buffer *b, struct hs_fields f)
+{
+    size_t n = (size_t)(f.end - f.p);
+    if (n > sizeof(b->p) - b->n) {
+        b->is_full = true;
+        return;
+    }
+    memcpy(b->p + b->n, f.p, n);
+    b->n += (uint32_t)n;
+}

@@ -1,0 +1,121 @@
+/* definitions.c - carries requests for definitions, and their replies, between members.
+ *
+ * The core neither stores nor reads definitions: the caller does (owner/definitions.c). The core
+ * chooses whom to ask. The first choice is the member that delivered the record, so the requests of
+ * all members form a tree. Version 1.4 ignores a request, so later attempts go to another neighbour
+ * and then to the member itself.
+ */
+#include "core_int.h"
+
+enum { LINK_MS = 2000 }; /* how long a link to the member is wanted for one request */
+
+uint64_t hs_core_definitions_of(struct hs_core *c, const struct hs_node_id *id)
+{
+    uint16_t ix = core_index_find(c, id->hex);
+    struct hs_services_summary summary;
+
+    return ix != NIL16 && hs_services_read_summary(core_texts_of(c, ix).services, &summary)
+               ? summary.hash
+               : 0;
+}
+
+static const struct hs_link *link_to(struct hs_core *c, uint16_t ix)
+{
+    const struct neighbour *n = c->mesh.is_sparse ? core_neighbour_of(c, ix) : NULL;
+
+    if (n != NULL)
+        return &n->link;
+    return c->cold[ix].link_state == LINK_UP && !core_fleet_covers(c, ix) ? &c->cold[ix].outbound
+                                                                          : NULL;
+}
+
+static const struct hs_link *random_neighbour(struct hs_core *c)
+{
+    const struct mesh *m = &c->mesh;
+    uint32_t first = m->neighbours_hi > 0 ? hs_prng_below(&c->prng, m->neighbours_hi) : 0;
+
+    for (uint32_t k = 0; k < m->neighbours_hi; k++) {
+        const struct neighbour *n = &m->neighbours[(first + k) % m->neighbours_hi];
+        if (n->node != SELF)
+            return &n->link;
+    }
+    return NULL;
+}
+
+static void dial_member(struct hs_core *c, uint16_t ix)
+{
+    if (!core_mesh_is_alive(c, ix) || has_flag(c, ix, HS_NODE_NOADDR))
+        return;
+    if (core_fleet_covers(c, ix)) {
+        fleet_want(c, ix, LINK_MS);
+    } else if (c->cold[ix].link_state == LINK_NONE) {
+        c->mesh.entries[ix].keep_until = c->now.mono.ms + LINK_MS;
+        core_dial(c, ix);
+    }
+}
+
+/* NULL if nobody can be asked now. */
+static const struct hs_link *choose_link(struct hs_core *c, uint16_t ix, uint32_t attempt)
+{
+    const struct hs_link *direct = link_to(c, ix), *source = NULL;
+
+    if (!c->mesh.is_sparse || (direct != NULL && attempt != 1))
+        return direct;
+    uint16_t from = c->mesh.sources[ix % SOURCES_MAX];
+
+    if (attempt == 0 && from != SELF && is_used(c, from) && core_neighbour_of(c, from) != NULL)
+        source = link_to(c, from);
+    if (attempt >= HS_DEFINITIONS_ATTEMPTS / 2)
+        dial_member(c, ix);
+    return source != NULL ? source : random_neighbour(c);
+}
+
+static void send_item(struct hs_core *c, struct hs_link l, const struct hs_item *item)
+{
+    if (core_link(c, l) == NULL ||
+        core_bytes_left(c) < HS_MESH_HDR_LEN + HS_ITEM_MAX + item->data_len + HS_HDR_LEN)
+        return;
+    uint8_t *frame = c->out->bytes + c->out->bytes_n;
+
+    core_mesh_send(c, l, 0, HS_MESH_HDR_LEN + hs_wire_put_item(frame + HS_MESH_HDR_LEN, item));
+}
+
+void core_cmd_definitions(struct hs_core *c, const struct hs_cmd *cmd)
+{
+    const struct hs_definitions_message *m = cmd->definitions;
+    uint16_t ix = core_index_find(c, cmd->id.hex);
+    struct hs_item item = {.id = (const uint8_t *)cmd->id.hex, .number = m->hash};
+
+    if (cmd->type == HS_CMD_DEFINITIONS_SEND) {
+        item.type = HS_ITEM_DEFINITIONS;
+        item.data = m->fields;
+        item.data_len = m->fields_n;
+        send_item(c, m->link, &item);
+        COUNT(c, definitions_sent);
+    } else if (cmd->type == HS_CMD_DEFINITIONS_KNOWN) {
+        if (cmd->hard)
+            core_all_nodes_changed(c);
+        else if (ix != NIL16)
+            core_node_changed(c, ix);
+    } else if (ix != NIL16 && ix != SELF) {
+        const struct hs_link *l = choose_link(c, ix, m->attempt);
+        item.type = HS_ITEM_DEFINITIONS_WANTED;
+        if (l != NULL)
+            send_item(c, *l, &item);
+        c->counters[COUNT_definitions_asked] += l != NULL;
+    }
+}
+
+/* Such an item has a frame to itself. The frame has no other effect, as it may reach a full mesh.
+ */
+bool core_recv_definitions(struct hs_core *c, const struct hs_event *ev)
+{
+    uint32_t off = HS_MESH_HDR_LEN;
+    struct hs_item item;
+
+    if (ev->msg->type != HS_MSG_MESH || !hs_wire_item_next(ev->msg, &off, &item) ||
+        (item.type != HS_ITEM_DEFINITIONS && item.type != HS_ITEM_DEFINITIONS_WANTED))
+        return false;
+    core_act(c, HS_ACT_DEFINITIONS);
+    return true;
+}

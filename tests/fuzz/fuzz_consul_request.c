@@ -1,0 +1,62 @@
+/* Any bytes, as the requests of one connection, leave no connection, waiter or body behind. The
+ * checks do not run, so a registration stays in the registry and nothing is contacted. */
+#include "consul_int.h"
+
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+enum { MEMBERS = 3, TURNS = 4, CLOSING_TURNS_MAX = 1000 };
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
+
+static struct hs_published view;
+
+static struct hs_consul *create_server(void)
+{
+    static const char fields[] = "service=Web\0id=a\0port=1\0tag=v1\0meta.k=v\0check=c";
+    struct hs_snapshot *snapshot = hs_snapshot_create(1, hs_published_destroy);
+    struct hs_topo *t = view.topo = hs_topo_create(MEMBERS, 0, 0);
+    HS_ASSERT(snapshot != NULL && t != NULL && hs_topo_add_listings(t));
+    for (uint32_t i = 0; i < MEMBERS; i++) {
+        struct hs_topo_node *n = &t->nodes[t->nodes_n++];
+        memset(n->id.hex, 'a' + (int)i, HS_ID_LEN);
+        snprintf(n->ip, sizeof(n->ip), "127.0.0.%u", i + 1);
+        n->nodename = i == 0 ? "" : "m";
+        n->tags = "rack=r1\n";
+        n->services = i == 0 ? "#000000000000000100" : "web 80 0\nweb 81 2\n";
+    }
+    struct hs_definitions *d =
+        hs_definitions_create((struct hs_fields){fields, fields + sizeof(fields)});
+    t->listings[0] = hs_listing_create(d, &(uint16_t){HS_CHECK_PASSED});
+    t->has_list = view.conf.consul_register = true;
+    view.keepers = 1;
+    HS_ASSERT(hs_catalog_update(&t->catalog, NULL, t, true));
+    HS_ASSERT(hs_snapshot_publish(snapshot, &view));
+    return hs_consul_create(snapshot, 0, 1);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
+{
+    static struct hs_consul *s;
+    struct sockaddr_in peer = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    struct hs_checks *checks = hs_checks_create(&(struct hs_checks_conf){.reader = 0});
+    int fds[2];
+    s = s != NULL ? s : create_server();
+    hs_consul_attach(s, checks, 0);
+    view.published_ms = hs_clock().mono.ms;
+    HS_ASSERT(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds) == 0);
+    HS_ASSERT(MHD_add_connection(s->daemon, fds[0], (struct sockaddr *)&peer, sizeof(peer)) ==
+              MHD_YES);
+    (void)send(fds[1], data, n, MSG_NOSIGNAL);
+    for (int i = 0; i < TURNS; i++)
+        server_turn(s, 0);
+    close(fds[1]);
+    for (int i = 0; i < CLOSING_TURNS_MAX && s->connections_n > 0; i++)
+        server_turn(s, 0);
+    HS_ASSERT(s->connections_n == 0 && s->waiters_n == 0 && s->bodies_n == 0);
+    topics_evict(&s->topics);
+    HS_ASSERT(s->topics.bytes == 0);
+    hs_checks_destroy(checks);
+    return 0;
+}
