@@ -91,6 +91,7 @@ ci_slow_steps() {
     ci_step interop "$dev" interop chosen
     ci_step clients "$dev" clients
     ci_step previous "$dev" previous
+    ci_step consul "$dev" consul
 }
 
 # Most tests wait, so the steps that compute run behind them, always in another build directory.

@@ -1,0 +1,38 @@
+"""Consul's own agents, beside the members of tests/discovery."""
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "discovery"))
+from consul_case import Api, ConsulCase  # noqa: E402
+from discovery_case import ROOT, get, host, hosts, main  # noqa: E402
+
+__all__ = ["ROOT", "Api", "RealCase", "get", "host", "hosts", "main"]
+
+
+class RealCase(ConsulCase):
+    def folder(self):
+        return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def consul(self, i, servers, **more):
+        """The process of an agent, whose attribute `api` is a client."""
+        folder = self.folder()
+        conf = dict(node_name=f"m{i}", datacenter="prod", bind_addr=host(i), client_addr=host(i),
+                    data_dir=str(folder / "data"), disable_update_check=True, retry_interval="1s",
+                    retry_join=hosts(*servers), server=i in servers,
+                    bootstrap_expect=len(servers) if i in servers else 0,
+                    limits={"http_max_conns_per_client": 8192})
+        (folder / "conf.json").write_text(json.dumps({**conf, **more}))
+        process = self.spawn("consul", "agent", "-config-file", folder / "conf.json",
+                             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        process.api = Api(host(i))
+
+        def is_listed():
+            try:
+                return process.api.get(f"catalog/node/m{i}") is not None
+            except (OSError, AssertionError):
+                return False
+        process.is_listed = is_listed
+        return process

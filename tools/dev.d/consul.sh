@@ -1,0 +1,44 @@
+# shellcheck shell=bash
+# consul: the Consul API against Consul itself, its real clients, and the previous release.
+
+CONSUL_DIR=build/consul
+
+consul_programs() {
+    local name
+    for name in "$@"; do
+        [ -x "$CONSUL_DIR/$name/bin/$name" ] || conda_install "$CONSUL_DIR/$name" "$name" ||
+            die "cannot install $name from conda-forge"
+        PATH=$ROOT/$CONSUL_DIR/$name/bin:$PATH
+    done
+}
+
+build_previous_hearsayd() {
+    local dir=$CONSUL_DIR/$PREVIOUS_RELEASE
+    [ ! -x "$dir/build/hearsayd" ] || return 0
+    mkdir -p "$dir"
+    git archive "$PREVIOUS_RELEASE" | tar -x -C "$dir" ||
+        die "this clone lacks the previous release, $PREVIOUS_RELEASE; run 'git fetch --unshallow'"
+    cmake -S "$dir" -B "$dir/build" -G Ninja -DBUILD_TESTING=OFF >/dev/null
+    cmake --build "$dir/build" --target hearsayd -- --quiet
+}
+
+verb_consul() {
+    local file
+    need_test
+    build_to_try
+    export HEARSAYD=$ROOT/build/hearsayd
+    consul_programs consul
+    if [ "${1:-}" = bench ]; then
+        /usr/bin/python3 tests/consul/benchmark.py "${@:2}"
+        return
+    fi
+    need prometheus python3-consul2
+    consul_programs traefik
+    npm_install $CONSUL_DIR/npm tests/consul/package.json
+    build_previous_hearsayd
+    export NODE_PATH=$ROOT/$CONSUL_DIR/npm/node_modules
+    export HS_PREVIOUS_HEARSAYD=$ROOT/$CONSUL_DIR/$PREVIOUS_RELEASE/build/hearsayd
+    for file in tests/consul/test_*.py; do
+        /usr/bin/python3 "$file" || die "$file has failed"
+    done
+}
