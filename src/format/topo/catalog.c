@@ -100,6 +100,11 @@ uint32_t catalog_bisect(const struct hs_catalog *c, uint32_t low, const char *na
     return low;
 }
 
+static int to_lower(char c)
+{
+    return tolower((unsigned char)c);
+}
+
 const struct hs_catalog_service *const *hs_catalog_select(const struct hs_topo *t, const char *name,
                                                           uint32_t *n)
 {
@@ -112,7 +117,7 @@ const struct hs_catalog_service *const *hs_catalog_select(const struct hs_topo *
     if (name != NULL) {
         size_t len = strnlen(name, sizeof(lower));
         for (size_t i = 0; len < sizeof(lower) && i < len; i++)
-            lower[i] = (char)tolower((unsigned char)name[i]);
+            lower[i] = (char)to_lower(name[i]);
         first = catalog_bisect(c, 0, lower, strlen(lower));
         *n = first < c->services_n && strcmp(c->services[first]->name, lower) == 0;
     }
@@ -206,8 +211,7 @@ static struct name name_of(const struct hs_topo *t, const struct hs_instance *in
 static int compare_ends(struct name a, struct name b)
 {
     for (size_t i = 1; i <= a.n && i <= b.n; i++) {
-        int x = tolower((unsigned char)a.text[a.n - i]),
-            y = tolower((unsigned char)b.text[b.n - i]);
+        int x = to_lower(a.text[a.n - i]), y = to_lower(b.text[b.n - i]);
         if (x != y)
             return (x == '.' ? 0 : x) - (y == '.' ? 0 : y);
     }
