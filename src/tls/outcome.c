@@ -35,7 +35,7 @@ uint32_t tls_session_key(const struct hs_tls_session *s)
     return s->key_outcome == TLS_KEY_USED ? s->key_id : 0;
 }
 
-static bool needs_key(const struct hs_tls_session *s)
+bool tls_needs_key(const struct hs_tls_session *s)
 {
     return SSL_CTX_get_app_data(SSL_get_SSL_CTX(s->ssl)) != NULL;
 }
@@ -105,7 +105,7 @@ void tls_explain(struct hs_tls_session *s)
     } else if (ERR_GET_LIB(e) == ERR_LIB_SSL && (ERR_GET_REASON(e) == SSL_R_WRONG_VERSION_NUMBER ||
                                                  ERR_GET_REASON(e) == SSL_R_HTTP_REQUEST)) {
         snprintf(s->why, sizeof(s->why), "%s: the peer does not speak TLS%s", reason,
-                 needs_key(s) ? "; give it the cluster-key-file" : "");
+                 tls_needs_key(s) ? "; give it the cluster-key-file" : "");
     } else {
         snprintf(s->why, sizeof(s->why), "%s", reason != NULL ? reason : "no reason given");
     }

@@ -186,7 +186,7 @@ enum hs_tls_result hs_tls_handshake(struct hs_tls_session *s, const uint8_t *in,
     int rc = SSL_do_handshake(s->ssl);
     *used = n - s->in_n;
     s->in_n = 0;
-    if (rc == 1 && needs_key(s) && SSL_session_reused(s->ssl) != 1) {
+    if (rc == 1 && tls_needs_key(s) && SSL_session_reused(s->ssl) != 1) {
         tls_key_describe(s->key_outcome, s->key_id, s->why);
         s->failed = true;
         return HS_TLS_FAILED;

@@ -23,6 +23,7 @@ struct hs_tls_session {
     char why[HS_TLS_WHY_LEN];
 };
 
+bool tls_needs_key(const struct hs_tls_session *s);
 /* Writes the reason for OpenSSL's last error to s->why. */
 void tls_explain(struct hs_tls_session *s);
 
