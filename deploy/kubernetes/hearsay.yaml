@@ -170,7 +170,7 @@ spec:
                     app.kubernetes.io/instance: hearsay
       containers:
         - name: hearsayd
-          image: "hearsay:1.4.0"
+          image: "hearsay:1.5.0"
           imagePullPolicy: IfNotPresent
           # A restarted pod has a new address and the same name. The node announces both.
           args:
@@ -232,7 +232,7 @@ spec:
         # Sends CLUSTER MEET for each pod address that the node does not know. This forms the
         # cluster, and repairs the cluster when all pods get new addresses at once.
         - name: peers
-          image: "hearsay:1.4.0"
+          image: "hearsay:1.5.0"
           imagePullPolicy: IfNotPresent
           command: [/usr/share/hearsay/meet-peers]
           args: ["hearsay-nodes", "16379"]

@@ -4,7 +4,7 @@ replicas: 6
 
 image:
   repository: hearsay
-  tag: 1.4.0
+  tag: 1.5.0
   pullPolicy: IfNotPresent
 
 port: 6379
