@@ -206,7 +206,9 @@ static void notice_pause(struct hs_core *c)
 {
     int64_t late_ms = c->now.mono.ms - c->pause.next_tick_at;
 
-    if (c->mesh.is_sparse && !is_fleet(c))
+    if (is_fleet(c))
+        core_fleet_lagged(c, late_ms);
+    else if (c->mesh.is_sparse)
         core_lag_observe(c, late_ms);
     if (is_pause(c, late_ms)) {
         c->pause.resumed_at = c->now.mono.ms;
@@ -225,6 +227,8 @@ static void notice_late_reads(struct hs_core *c, int64_t deaf_ms)
     int64_t ms = sooner(deaf_ms, c->now.mono.ms - c->pause.resumed_at);
     bool reads_late = is_pause(c, ms);
 
+    if (is_fleet(c))
+        core_fleet_lagged(c, ms);
     if (reads_late && !c->pause.reads_late)
         note_pause(c, ms);
     else if (reads_late || c->pause.reads_late)

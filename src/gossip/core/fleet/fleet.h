@@ -43,6 +43,7 @@ struct own_health {
     uint32_t score;
     uint32_t bad_beats_n; /* in a row, in which this node was unhealthy or split off */
     bool is_unhealthy;
+    int64_t lag_ms;             /* the longest recent delay of this process */
     int64_t troubled_until;     /* a verdict about this node is believed until then */
     uint64_t suspected_version; /* the last record of this node that was suspected, */
     int64_t suspected_at;       /* and when this node first heard of that */
@@ -127,6 +128,7 @@ struct fleet {
     bool is_ip_announced;          /* cluster-announce-ip overrides `ip` */
     enum hs_address_source source; /* of `ip` */
     char ip[HS_IP_LEN];            /* the address of this host that the node has chosen */
+    char proven_ip[HS_IP_LEN];     /* the last such address that a member's frames have reached */
 };
 
 #endif

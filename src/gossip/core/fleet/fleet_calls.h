@@ -151,12 +151,16 @@ void fleet_review_suspects(struct hs_core *c);
 /* own_address.c */
 void core_fleet_conf_address(struct hs_core *c);
 void core_fleet_set_address(struct hs_core *c, const char *ip, enum hs_address_source source);
+bool fleet_is_address_unproven(const struct hs_core *c);
+void fleet_prove_address(struct hs_core *c, const struct link *link);
 void fleet_learn_address(struct hs_core *c, const struct link *link);
 
 /* own_health.c */
 void fleet_troubled(struct hs_core *c);
 void fleet_health_beat(struct hs_core *c);
 void fleet_score(struct hs_core *c, enum score_change change);
+void core_fleet_lagged(struct hs_core *c, int64_t ms);
+int64_t fleet_lag_margin_ms(const struct hs_core *c);
 int64_t core_fleet_margin_ms(const struct hs_core *c);
 void core_fleet_accused(struct hs_core *c, const struct hs_item *status);
 int64_t fleet_record_at(const struct hs_core *c);

@@ -174,12 +174,14 @@ static int64_t overdue_at(const struct hs_core *c, uint16_t ix, const struct cen
 
     if (m->was_gone && (n->trusted_n == 1 || n->silent_n >= n->trusted_n))
         return sooner(m->due_at, probe_at(c, ix));
+    int64_t lag_ms = fleet_lag_margin_ms(c);
+
     if (n->silent_n == n->trusted_n && n->trusted_n > 1)
-        return m->due_at + timeout_ms;
+        return m->due_at + timeout_ms + lag_ms;
     if (n->silent_n >= n->trusted_n || !is_slotless(c) ||
         (fleet_is_doubted(c, ix) && c->fleet.health.is_unhealthy))
-        return m->due_at;
-    return m->suspect_at + UNCONFIRMED_TIMEOUTS * timeout_ms;
+        return m->due_at + lag_ms;
+    return m->suspect_at + UNCONFIRMED_TIMEOUTS * timeout_ms + lag_ms;
 }
 
 static void review_suspect(struct hs_core *c, uint16_t ix, const struct census *n)

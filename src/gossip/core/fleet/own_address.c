@@ -49,3 +49,35 @@ void fleet_learn_address(struct hs_core *c, const struct link *link)
     if (local[0] != '\0' && (f->source == HS_ADDRESS_NONE || is_better))
         core_fleet_set_address(c, local, HS_ADDRESS_LINKED);
 }
+
+static bool is_ipv6(const char *ip)
+{
+    while (*ip != '\0' && *ip != ':')
+        ip++;
+    return *ip == ':';
+}
+
+/* The route towards a seed may lead nowhere, or to a virtual address of this host. An address from
+ * the routing table therefore holds only until a link shows which address works. */
+bool fleet_is_address_unproven(const struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+
+    return f->source == HS_ADDRESS_ROUTED && strcmp(f->ip, f->proven_ip) != 0 &&
+           !hs_wire_ip_is_loopback(f->ip);
+}
+
+/* Call for each frame of a member. An inbound link may have come through a virtual address, so it
+ * proves only that an earlier address works again. */
+void fleet_prove_address(struct hs_core *c, const struct link *link)
+{
+    struct fleet *f = &c->fleet;
+    const char *local = c->local_ips[link->local];
+
+    if (!fleet_is_address_unproven(c) || local[0] == '\0' || hs_wire_ip_is_loopback(local))
+        return;
+    if (strcmp(local, f->proven_ip) == 0 || (link->outbound && is_ipv6(local) == is_ipv6(f->ip))) {
+        core_fleet_set_address(c, local, HS_ADDRESS_ROUTED);
+        memcpy(f->proven_ip, f->ip, HS_IP_LEN);
+    }
+}

@@ -8,6 +8,9 @@ enum {
     SCORE_MAX = 8,
     SCORE_UNHEALTHY = 5, /* three missed replies, or half of a node's links */
     SCORE_HEALTHY = 1,   /* far below, so that a lucky reply does not end the state */
+    LAG_FREE_MS = 50,    /* ordinary scheduling delays */
+    LAG_FACTOR = 12,     /* a dial, its handshake and the first reply wait this often for the CPU */
+    LAG_DECAY_PART = 6,  /* per beat */
     TROUBLE_BEATS = 2,
     TROUBLE_TIMEOUTS = 2, /* time to reconnect and hear the verdict */
     MEMORY_HOLDS = 10,    /* a failure is remembered for this many times fleet-hold-down */
@@ -36,6 +39,7 @@ void fleet_health_beat(struct hs_core *c)
 {
     struct own_health *h = &c->fleet.health;
 
+    h->lag_ms = h->lag_ms * (LAG_DECAY_PART - 1) / LAG_DECAY_PART;
     h->bad_beats_n = h->is_unhealthy || c->fleet.is_split ? h->bad_beats_n + 1 : 0;
     if (h->bad_beats_n >= TROUBLE_BEATS)
         fleet_troubled(c);
@@ -56,10 +60,24 @@ void fleet_score(struct hs_core *c, enum score_change change)
     core_changed(c);
 }
 
-/* The time that the score adds to every timeout: at most two beats. */
+/* Records that a timer has run late, or that input was read late. */
+void core_fleet_lagged(struct hs_core *c, int64_t ms)
+{
+    struct own_health *h = &c->fleet.health;
+
+    h->lag_ms = later(h->lag_ms, sooner(ms - LAG_FREE_MS, c->conf.node_timeout_ms / 2));
+}
+
+/* A node that waits for the CPU cannot tell whether a reply is late or unread. */
+int64_t fleet_lag_margin_ms(const struct hs_core *c)
+{
+    return LAG_FACTOR * c->fleet.health.lag_ms;
+}
+
+/* The time that this node's health adds to every timeout. The score adds at most two beats. */
 int64_t core_fleet_margin_ms(const struct hs_core *c)
 {
-    return 2 * core_mesh_beat_ms(c) * c->fleet.health.score / SCORE_MAX;
+    return 2 * core_mesh_beat_ms(c) * c->fleet.health.score / SCORE_MAX + fleet_lag_margin_ms(c);
 }
 
 /* A verdict about an earlier process is no failure. Nor is a verdict that arrives with its

@@ -81,6 +81,7 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
     uint8_t flags = (uint8_t)hs_get64(frame + HS_OFF_MESH_FLAGS);
 
     c->fleet.heard_at = c->now.mono.ms;
+    fleet_prove_address(c, &c->links[l.ix]);
     if (n != NULL) {
         n->flags = flags;
         core_fleet_list_compare(c, n, hs_get64(frame + HS_OFF_MESH_HASH));

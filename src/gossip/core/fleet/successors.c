@@ -46,7 +46,9 @@ static bool is_usable(const struct hs_core *c, uint32_t ring, uint16_t ix)
         return false;
     if (core_neighbour_of(c, ix) == NULL)
         return is_candidate(c, ix);
-    return ring != 0 || fleet_is_trusted(c, ix);
+    const struct watch *w = fleet_watch_of(c, ix);
+
+    return ring != 0 || fleet_is_trusted(c, ix) || (w != NULL && !w->has_missed);
 }
 
 static void replace(struct hs_core *c, uint32_t ring, bool has_failed)
