@@ -132,6 +132,14 @@ class Hosts(DiscoveryCase):
             return seen
         self.wait(lambda: views() == [[first(1, 2, 3)] * 2] * 3)
 
+    def test_the_route_to_a_dead_or_local_seed_gives_no_address(self):
+        for i in (1, 2, 3):
+            ip("address add 10.0.0.200/32 dev lo", f"address add 192.168.9.{i}/24 dev lo",
+               f"route add 10.9.0.0/24 dev eth0 src 192.168.9.{i}", inside=self.hosts[i].inside)
+        nodes = [self.start(i, seeds=f"{seed} 10.0.0.1")
+                 for i, seed in ((1, "10.0.0.200"), (2, "10.0.0.200"), (3, "10.9.0.1"))]
+        self.all_answer(nodes, first(1, 2, 3))
+
     def test_the_address_changes_only_when_it_leaves_the_host(self):
         nodes = self.fleet(1, 2, 3)
         inside = self.hosts[3].inside

@@ -24,6 +24,11 @@ void *hs_alloc(size_t n)
     return memset(p, 0, n);
 }
 
+void *hs_alloc_raw(size_t n)
+{
+    return hs_alloc(n);
+}
+
 void *hs_reserve(size_t n)
 {
     return hs_alloc(n);
