@@ -148,6 +148,8 @@ class Node:
     def pause(self):
         self.paused = True
         self.proc.send_signal(signal.SIGSTOP)
+        if self.proc.returncode is None:  # other threads run on until one has taken the signal
+            os.waitid(os.P_PID, self.proc.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def resume(self):
         self.paused = False
