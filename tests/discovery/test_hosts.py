@@ -140,6 +140,13 @@ class Hosts(DiscoveryCase):
                  for i, seed in ((1, "10.0.0.200"), (2, "10.0.0.200"), (3, "10.9.0.1"))]
         self.all_answer(nodes, first(1, 2, 3))
 
+    def test_members_take_ipv6_if_only_ipv6_connects(self):
+        for i in (1, 2, 3):
+            self.nft(i, "filter hook input priority 0",
+                     f"meta nfproto ipv4 tcp dport {BUS_PORT} drop")
+        for node in [self.start(i, seeds="fd00::1 10.0.0.1") for i in (1, 2, 3)]:
+            self.becomes(node.addresses, ["fd00::1", "fd00::2", "fd00::3"])
+
     def test_the_address_changes_only_when_it_leaves_the_host(self):
         nodes = self.fleet(1, 2, 3)
         inside = self.hosts[3].inside

@@ -128,6 +128,7 @@ struct fleet {
     bool is_ip_announced;          /* cluster-announce-ip overrides `ip` */
     enum hs_address_source source; /* of `ip` */
     char ip[HS_IP_LEN];            /* the address of this host that the node has chosen */
+    int64_t chosen_at;             /* when `ip` last changed */
     char proven_ip[HS_IP_LEN];     /* the last such address that a member's frames have reached */
 };
 

@@ -51,13 +51,14 @@ static bool is_busy(const struct hs_core *c)
 }
 
 /* Answers a PING or a MEET. A node that has just joined may not have the whole list yet, so it
- * does not tell the sender that it is unlisted. */
+ * does not tell the sender that it is unlisted, unless the sender is banned. */
 void fleet_answer_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
                         const struct message *m)
 {
     bool refers = (m->view->frame[HS_OFF_FLEET] & HS_FLEET_REFERRAL) != 0 && is_busy(c);
-    bool is_unlisted = sender == NIL16 && c->own.life == HS_LIFE_MEMBER &&
-                       c->now.mono.ms - c->fleet.joined_at >= c->conf.node_timeout_ms;
+    bool is_sure = c->own.life == HS_LIFE_MEMBER &&
+                   c->now.mono.ms - c->fleet.joined_at >= c->conf.node_timeout_ms;
+    bool is_unlisted = sender == NIL16 && (is_sure || core_blacklisted(c, m->sender));
 
     fleet_send_hello(c, l, HS_MSG_PONG, refers ? HS_FLEET_REFERRAL : 0,
                      is_unlisted ? HS_NAMED_UNLISTED : 0);

@@ -5,6 +5,8 @@
  */
 #include "fleet/fleet_calls.h"
 
+enum { FAMILY_TIMEOUTS = 2 }; /* time for a link in the chosen address family to come up */
+
 /* Call after c->conf was replaced. Without cluster-announce-ip, the chosen address is announced. */
 void core_fleet_conf_address(struct hs_core *c)
 {
@@ -29,6 +31,7 @@ void core_fleet_set_address(struct hs_core *c, const char *ip, enum hs_address_s
     if (strcmp(ip, f->ip) == 0)
         return;
     hs_wire_ip((const uint8_t *)ip, f->ip);
+    f->chosen_at = c->now.mono.ms;
     if (f->is_ip_announced)
         return;
     memcpy(c->conf.announce_ip, f->ip, HS_IP_LEN);
@@ -76,7 +79,12 @@ void fleet_prove_address(struct hs_core *c, const struct link *link)
 
     if (!fleet_is_address_unproven(c) || local[0] == '\0' || hs_wire_ip_is_loopback(local))
         return;
-    if (strcmp(local, f->proven_ip) == 0 || (link->outbound && is_ipv6(local) == is_ipv6(f->ip))) {
+    bool is_acceptable =
+        is_ipv6(local) == is_ipv6(f->ip) ||
+        c->now.mono.ms - f->chosen_at >=
+            FAMILY_TIMEOUTS * (int64_t)c->conf.node_timeout_ms + fleet_lag_margin_ms(c);
+
+    if (strcmp(local, f->proven_ip) == 0 || (link->outbound && is_acceptable)) {
         core_fleet_set_address(c, local, HS_ADDRESS_ROUTED);
         memcpy(f->proven_ip, f->ip, HS_IP_LEN);
     }
