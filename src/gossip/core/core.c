@@ -180,9 +180,14 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
 
 /* ---- the step ---- */
 
+static int64_t pause_ms(const struct hs_core *c)
+{
+    return later((int64_t)c->conf.node_timeout_ms / PAUSE_TIMEOUT_PART, PAUSE_MS_MIN);
+}
+
 static bool is_pause(const struct hs_core *c, int64_t ms)
 {
-    return ms > later((int64_t)c->conf.node_timeout_ms / PAUSE_TIMEOUT_PART, PAUSE_MS_MIN);
+    return ms > pause_ms(c);
 }
 
 /* Postpones PFAIL after a local stall, so that replies that arrived meanwhile are read first. */
@@ -228,7 +233,7 @@ static void notice_late_reads(struct hs_core *c, int64_t deaf_ms)
     bool reads_late = is_pause(c, ms);
 
     if (is_fleet(c))
-        core_fleet_lagged(c, ms);
+        core_fleet_lagged(c, ms - pause_ms(c) / 2); /* an idle reactor sleeps that long */
     if (reads_late && !c->pause.reads_late)
         note_pause(c, ms);
     else if (reads_late || c->pause.reads_late)

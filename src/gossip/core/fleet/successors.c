@@ -9,6 +9,7 @@ enum {
     WIDTH_MAX = 8,              /* members dialled at once after unreachable successors */
     GROWTH_PART = 8,            /* the table grows quickly if it gains 1/8 within a beat, */
     GROWTH_MIN = 8,             /* and more than this many members */
+    RUSH_MIN = 3,               /* more joins within a beat are a rush */
     REBALANCE_MS = 60000,       /* on average between two replacements of a working link */
     REBALANCE_GROWTH_PART = 16, /* no link is replaced if the fleet gained more meanwhile */
     HEAL_SAMPLES = 2,           /* so each down member gets two dials per beat from the fleet */
@@ -153,6 +154,9 @@ void fleet_successors_beat(struct hs_core *c)
     if (f->list.table_at != 0 &&
         c->members.n > f->size_at_beat + later(f->size_at_beat / GROWTH_PART, GROWTH_MIN))
         f->growing_until = c->now.mono.ms + core_mesh_beat_ms(c) + TICK_MS;
+    if (f->list.table_at != 0 && c->members.n > f->size_at_beat + RUSH_MIN)
+        core_fleet_lagged(c,
+                          core_mesh_beat_ms(c) * 2 / 5); /* the seeds lag, if this node does not */
     f->size_at_beat = c->members.n;
     if (c->now.mono.ms >= f->rebalance_at)
         rebalance(c);
