@@ -66,10 +66,11 @@ void core_node_flags(struct hs_core *c, uint16_t ix, uint16_t set, uint16_t clea
 /* Clears the previous node's history at this index, without dirtying an untouched page. */
 static void forget_past(struct hs_core *c, uint16_t ix)
 {
-    static const struct past none;
+    static const uint8_t zeros[sizeof(struct past)];
+    uint8_t *bytes = (uint8_t *)&c->past[ix];
 
-    if (memcmp(&c->past[ix], &none, sizeof(none)) != 0)
-        c->past[ix] = none;
+    if (memcmp(bytes, zeros, sizeof(zeros)) != 0)
+        memset(bytes, 0, sizeof(zeros));
 }
 
 /* Adds a node without links, slots or address. Returns NIL16 if the table is full. */
