@@ -240,6 +240,12 @@ static int check_fleet(const struct hs_conf *c, const struct complaint *to)
     if (hs_conf_is_fleet(c) && c->cluster_name[0] == '\0')
         return complain(to, "cluster-name",
                         "cluster-name is empty, but a fleet needs a name; remove cluster-name");
+    if (hs_conf_is_fleet(c) && c->announce_ip[0] != '\0' &&
+        c->announce_ip[strspn(c->announce_ip, "0.:")] == '\0')
+        return complain(to, "cluster-announce-ip",
+                        "cluster-announce-ip %s is a wildcard, which no member can connect to; "
+                        "remove it, and this member chooses its address",
+                        c->announce_ip);
     if (hs_conf_has_key(c) && c->verify_node_id)
         return complain(to, "tls-cluster-verify-node-id",
                         "tls-cluster-verify-node-id needs certificates, which cluster-key-file "

@@ -105,6 +105,11 @@ class Start(Files):
         node = self.member("", "--tag", "a=1", "b=2", "c=/x.conf")
         self.assertEqual(members(node)[0]["tags"], ["a", "1", "b", "2", "c", "/x.conf"])
 
+    def test_a_fleet_member_cannot_announce_a_wildcard(self):
+        for address, expected in ("0.0.0.0", 1), ("::", 1), ("10.0.0.1", 0):
+            code, said = self.check("--fleet", "prod", "--cluster-announce-ip", address)
+            self.assertEqual((code, "wildcard" in said), (expected, bool(expected)), said)
+
     def test_an_empty_key_path_or_fleet_name_is_refused_unless_a_rewrite_wrote_it(self):
         for name in "cluster-key-file", "fleet":
             self.file.write_text(f'{name} ""\n')
