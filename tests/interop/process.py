@@ -148,8 +148,10 @@ class Node:
     def pause(self):
         self.paused = True
         self.proc.send_signal(signal.SIGSTOP)
-        if self.proc.returncode is None:  # other threads run on until one has taken the signal
-            os.waitid(os.P_PID, self.proc.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+
+    def wait_until_paused(self):
+        """The other threads run on until one thread has taken the signal of pause()."""
+        os.waitid(os.P_PID, self.proc.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def resume(self):
         self.paused = False
