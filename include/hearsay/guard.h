@@ -75,7 +75,7 @@ enum hs_guard_damage_kind {
     HS_GUARD_DAMAGE_KINDS,
 };
 
-/* Damage, and the facts by which a later full sync can be told from a partial one. */
+/* A replica's damage, and the facts that distinguish a later full sync from a partial sync. */
 struct hs_guard_damage {
     enum hs_guard_damage_kind kind;
     bool is_linked; /* the replica's link has not been seen down since `link` was taken */

@@ -12,7 +12,7 @@
 
 enum {
     EVENTS_CONDITIONS_MAX = 256,   /* at one time; one more is not told, counted */
-    EVENTS_MOVES_MAX = 128,        /* +slots of one look; what is beyond is told as one sum */
+    EVENTS_MOVES_MAX = 128,        /* +slots events per snapshot; one event sums up the rest */
     EVENTS_LINES_BURST = 32,       /* log lines at once, since peers can provoke them */
     EVENTS_LINES_PER_S = 10,       /* and per second after that */
     EVENTS_PACE = 20,              /* a look costs a twentieth of the time at most */

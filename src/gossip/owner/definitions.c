@@ -200,7 +200,7 @@ static void ask(struct hs_owner *o, struct stored *e)
 }
 
 /* The definitions have arrived, or their member has replaced them. The next snapshot looks at the
- * members with that hash again, and wants the hash anew if some member still has it. */
+ * members with that hash again, and repeats the request if a member still needs that hash. */
 static void end_request(struct hs_owner *o, struct stored *e)
 {
     struct owner_definitions *s = &o->definitions;

@@ -145,9 +145,9 @@ struct mesh {
     uint8_t *tally_bits;
     uint64_t *voted; /* a ring of VOTED_MAX epochs */
     uint32_t *buckets;
-    uint8_t *own;                  /* this node's own record */
-    struct tree *tree;             /* tree/tree.h */
-    uint16_t sources[SOURCES_MAX]; /* who has delivered a node's record, by its index modulo this */
+    uint8_t *own;                    /* this node's own record */
+    struct tree *tree;               /* tree/tree.h */
+    uint16_t sources[SOURCES_MAX];   /* the sender of each record, by node index % SOURCES_MAX */
     char fallback[HS_SERVICES_SIZE]; /* the plain list that precedes this node's summary */
 };
 
