@@ -33,6 +33,24 @@ struct block {
 
 _Static_assert(sizeof(struct block) == LINE, "the block after it stays aligned");
 
+#if !defined(HS_SANITIZE) || defined(HS_SANITIZE_THREAD)
+
+static bool map(size_t n, struct block *b)
+{
+    void *p =
+        mmap(NULL, n, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+
+    if (p == MAP_FAILED)
+        return false;
+    /* With huge pages a touched byte would make 2 MiB resident. */
+    madvise(p, n, MADV_NOHUGEPAGE);
+    b->mapped = n;
+    b->start = p;
+    return true;
+}
+
+#endif
+
 #ifdef HS_SANITIZE
 
 /* The sanitizers bring their own heap, watch its bounds and look for leaks
@@ -40,6 +58,10 @@ _Static_assert(sizeof(struct block) == LINE, "the block after it stays aligned")
  * large, but aligned to 16 only. */
 static void *take(size_t n, size_t map_from, bool zeroes, struct block *b)
 {
+#ifdef HS_SANITIZE_THREAD /* its calloc() touches every page, and a fleet reserves 800 MB */
+    if (n >= MAP_FROM && map(n, b))
+        return b->start;
+#endif
     if (n < map_from)
         return posix_memalign(&b->start, LINE, n) == 0 ? memset(b->start, zeroes ? 0 : 0xa5, n)
                                                        : NULL;
@@ -51,7 +73,10 @@ static void *take(size_t n, size_t map_from, bool zeroes, struct block *b)
 
 static void give_back(const struct block *b)
 {
-    free(b->start);
+    if (b->mapped != 0)
+        munmap(b->start, b->mapped);
+    else
+        free(b->start);
 }
 
 void hs_forget(void *p, size_t n)
@@ -68,16 +93,9 @@ void hs_forget_freed(void)
 
 static void *take(size_t n, size_t map_from, bool zeroes, struct block *b)
 {
-    void *p = MAP_FAILED;
-    if (n >= map_from)
-        p = mmap(NULL, n, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1,
-                 0);
-    if (p == MAP_FAILED) /* the heap may have what others have freed */
-        return b->start = zeroes ? mi_zalloc_aligned(n, LINE) : mi_malloc_aligned(n, LINE);
-    /* With huge pages a touched byte would make 2 MiB resident. */
-    madvise(p, n, MADV_NOHUGEPAGE);
-    b->mapped = n;
-    return b->start = p;
+    if (n < map_from || !map(n, b)) /* the heap may have what others have freed */
+        b->start = zeroes ? mi_zalloc_aligned(n, LINE) : mi_malloc_aligned(n, LINE);
+    return b->start;
 }
 
 static void give_back(const struct block *b)

@@ -1,8 +1,9 @@
 """Fleets on hosts that have two IPv4 addresses and an IPv6 address each.
 
 Host i is a network namespace with 10.0.0.i, 10.0.0.(100 + i) and fd00::i. Members get the README's
-flags, so they choose their own addresses. Every test has its own hosts, and all tests run at once.
+flags, so they choose their own addresses. Every test has its own hosts, so tests run side by side.
 """
+import concurrent.futures
 import os
 import pathlib
 import socket
@@ -23,6 +24,7 @@ from network import Switch, ip  # noqa: E402
 
 PORT, BUS_PORT = 6379, 16379
 SEEDS = "10.0.0.1 10.0.0.2"
+SIDE_BY_SIDE = 5  # tests, with up to five members each
 
 
 def first(*numbers):
@@ -241,10 +243,12 @@ def main():
         print("skipped: this user may have no network namespace here", file=sys.stderr)
         sys.exit(SKIPPED)
     names = sys.argv[1:] or unittest.TestLoader().getTestCaseNames(Hosts)
-    runs = [subprocess.Popen([*command, "unshare", "--mount", sys.executable, __file__,
-                              f"Hosts.{name}"], env=dict(os.environ, HS_HOSTS="1"))
-            for name in names]
-    sys.exit(any([run.wait() != 0 for run in runs]))
+
+    def run(name):
+        return subprocess.call([*command, "unshare", "--mount", sys.executable, __file__,
+                                f"Hosts.{name}"], env=dict(os.environ, HS_HOSTS="1"))
+    with concurrent.futures.ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
+        sys.exit(any(list(pool.map(run, names))))
 
 
 if __name__ == "__main__":
