@@ -79,6 +79,7 @@ struct hs_sim_result {
     int64_t fault_ms;  /* the first kill or unplug of the story; -1 none */
     int64_t first_fail_ms, all_fail_ms; /* after fault_ms; -1 if never */
     int64_t last_won_ms, all_ok_ms;     /* last election won; all nodes ok; -1 if never */
+    int64_t last_news_ms;               /* a node last learned of a join, a leave or a failure */
     uint32_t false_fails;               /* FAIL verdicts about healthy nodes */
     uint32_t verdicts, suspicions, elections_won;
     enum hs_sim_limit known_limit; /* the protocol limit that explains a failed run */

@@ -17,6 +17,8 @@ void stats_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
     struct hs_sim_result *r = &s->r;
 
+    if (a->note == HS_NOTE_NODE_ADDED || a->note == HS_NOTE_MEMBER_LEFT || a->note == HS_NOTE_FAIL)
+        r->last_news_ms = s->now / MS;
     switch ((enum hs_note)a->note) {
     case HS_NOTE_PFAIL:
         r->suspicions++;

@@ -121,6 +121,12 @@ class Program(unittest.TestCase):
                 self.assertRegex(self.page.read_text(),
                                  rf"(?s)\Abefore\n.*\| {row}( \| [\d.]+){{3}} \|.*\nafter\n\Z")
 
+    def test_simulated_fleets_have_a_column_for_each_size(self):
+        self.page.write_text("<!-- simulated fleets -->old<!-- end simulated fleets -->\n")
+        subprocess.run([sys.executable, ROOT / "bench/scripts/simulated.py", "30", "60",
+                        "--minutes", "1", "--page", self.page], check=True, timeout=200)
+        self.assertRegex(self.page.read_text(), r"\| A zone has failed, s( \| [3-9]\.\d){2} \|")
+
     def test_scaling_has_a_row_for_each_number_of_reactors(self):
         text = subprocess.check_output([*self.command, "scaling", "20"], text=True, timeout=120)
         for reactors in (1, 2, 3):

@@ -51,16 +51,18 @@ void print_json(FILE *out, const struct tool *t, const struct hs_sim_result *r, 
             "{\"nodes\":%u,\"seed\":%llu,\"node_timeout_ms\":%u,\"cluster_ms\":%lld,\n"
             " \"joined_ms\":%lld,\"fault_ms\":%lld,\"first_fail_ms\":%lld,\"all_fail_ms\":%lld,\n"
             " \"last_won_ms\":%lld,\"all_ok_ms\":%lld,\"false_fails\":%u,\"suspicions\":%u,\n"
+            " \"last_news_ms\":%lld,\n"
             " \"verdicts\":%u,\"elections_won\":%u,\"messages\":%llu,\"bytes\":%llu,\n"
             " \"messages_per_node_s\":%.3f,\"bytes_per_node_s\":%.1f,\"events\":%llu,\n"
             " \"wall_s\":%.3f,\"hash\":\"%016llx\",\n",
             t->sim.nodes, (unsigned long long)t->sim.seed, t->sim.node_timeout_ms,
             (long long)r->at_ms, (long long)r->joined_ms, (long long)r->fault_ms,
             (long long)r->first_fail_ms, (long long)r->all_fail_ms, (long long)r->last_won_ms,
-            (long long)r->all_ok_ms, r->false_fails, r->suspicions, r->verdicts, r->elections_won,
-            (unsigned long long)r->messages, (unsigned long long)r->bytes,
-            per_node_second(t, r, r->messages), per_node_second(t, r, r->bytes),
-            (unsigned long long)r->events, wall_s, (unsigned long long)r->hash);
+            (long long)r->all_ok_ms, r->false_fails, r->suspicions, (long long)r->last_news_ms,
+            r->verdicts, r->elections_won, (unsigned long long)r->messages,
+            (unsigned long long)r->bytes, per_node_second(t, r, r->messages),
+            per_node_second(t, r, r->bytes), (unsigned long long)r->events, wall_s,
+            (unsigned long long)r->hash);
     fprintf(out,
             " \"links_per_node\":%.1f,\"links_max\":%u,\"links_peak\":%u,\"connections\":%llu,\n"
             " \"samples\":[",

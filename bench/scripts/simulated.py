@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""Simulates fleets of several sizes, and rewrites a table of docs/reference/performance.md.
+
+    simulated.py 100 1000 3000 --plot docs/reference/fleet-scale.png     the plot needs gnuplot
+
+Each fleet starts at once, rests, sees one member leave, replaces a tenth of its members each
+minute, and loses a zone with a third of its hosts. A run fails if a living member is marked FAIL,
+or if any list is wrong after a phase. Time and memory grow with the square of the size.
+"""
+import argparse
+import json
+import pathlib
+import resource
+import subprocess
+import sys
+import tempfile
+
+from bench_runs import BUILD, ROOT, Figures
+from bench_table import short, table
+from fleets import write_page
+
+REST_S, LEAVE_S, CHURN_S = 40, 60, 70  # when these phases begin
+SETTLE_S = 30
+BATCHES_PER_MINUTE = 20
+PANELS = {"s": "Time until every member knows", "kB/s": "Traffic per member"}
+
+
+def phases(nodes: int, churn_end_s: int) -> list[str]:
+    """The scenario of each phase. A phase ends one second after its expectations."""
+    def until(end_s: int) -> str:
+        return f"at {end_s - 1}s expect listed; expect no false failures"
+
+    batch = max(1, nodes // 10 // BATCHES_PER_MINUTE)
+    return [f"nodes {nodes}; fleet 1m; timeout 3s; {until(LEAVE_S)}",
+            f"at {LEAVE_S}s leave {nodes - 1}; {until(CHURN_S)}",
+            f"at {CHURN_S}s every {600000 * batch // nodes}ms until {churn_end_s - 1}s "
+            f"replace {batch} nodes; {until(churn_end_s + SETTLE_S)}",
+            f"at {churn_end_s + SETTLE_S}s unplug zone 1; {until(churn_end_s + 2 * SETTLE_S)}"]
+
+
+def simulate(nodes: int, minutes: int) -> Figures:
+    churn_end_s = CHURN_S + 60 * minutes
+    first, *rest = phases(nodes, churn_end_s)
+    with tempfile.TemporaryDirectory(prefix="hearsay-simulated-") as folder:
+        subprocess.run([BUILD / "hearsay-sim", "--quiet", "--in-turn", "--json", f"{folder}/run",
+                        "--story", first, *(word for text in rest for word in ("--then", text))],
+                       check=True)
+        start, leave, _, zone = (json.loads(path.read_text())
+                                 for path in sorted(pathlib.Path(folder).iterdir()))
+
+    def traffic(from_s: int, to_s: int) -> float:
+        sent: int = sum(row[2] for row in zone["samples"] if from_s < row[0] / 1000 <= to_s)
+        return sent / 1000 / nodes / (to_s - from_s)
+
+    return {"The fleet has formed, s": start["last_news_ms"] / 1000,
+            "A member has left, s": leave["last_news_ms"] / 1000 - LEAVE_S,
+            "A zone has failed, s": zone["last_news_ms"] / 1000 - churn_end_s - SETTLE_S,
+            "At rest, kB/s": traffic(REST_S, LEAVE_S),
+            "During replacements, kB/s": traffic(CHURN_S, churn_end_s),
+            # The peak of all runs so far, which is this run's because the sizes ascend.
+            "The simulator's memory, GB":
+                resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss * 1024 / 1e9}
+
+
+def plot(results: dict[int, Figures], path: pathlib.Path) -> None:
+    lines = ["set terminal pngcairo size 900,380 font ',10'", "set multiplot layout 1,2",
+             "set logscale xy", "set grid", "set key below vertical maxrows 3",
+             "set xlabel 'Simulated members'", f"set xtics ({', '.join(map(str, results))})",
+             f"set xrange [{min(results) * 0.8}:{max(results) * 1.25}]"]
+    for unit, heading in PANELS.items():
+        titles = [title for title in results[min(results)] if title.endswith(f", {unit}")]
+        curves = (f"'-' with linespoints pt 7 lw 2 title '{t.partition(',')[0]}'" for t in titles)
+        lines += [f"set title '{heading}, {unit}'", f"plot {', '.join(curves)}"]
+        for title in titles:
+            lines += [*(f"{nodes} {figures[title]}" for nodes, figures in results.items()), "e"]
+    path.write_bytes(subprocess.check_output(["gnuplot"], input="\n".join(lines).encode()))
+
+
+def main() -> None:
+    p = argparse.ArgumentParser(description=__doc__,
+                                formatter_class=argparse.RawDescriptionHelpFormatter)
+    p.add_argument("sizes", type=int, nargs="+", metavar="MEMBERS")
+    p.add_argument("--minutes", type=int, default=10, help="of replacements (10)")
+    p.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/performance.md")
+    p.add_argument("--plot", type=pathlib.Path, metavar="FILE.png")
+    options = p.parse_args()
+    if min(options.sizes) < 12 or options.minutes < 1:
+        p.error("use at least 12 members and one minute")
+    results = {}
+    for nodes in sorted(options.sizes):
+        results[nodes] = simulate(nodes, options.minutes)
+        print(f"{nodes} members: {results[nodes]}", flush=True)
+    write_page(options.page, "simulated fleets", table(
+        ["", *(f"{nodes:,} members" for nodes in results)],
+        ([title, *(short(figures[title]) for figures in results.values())]
+         for title in results[min(results)])))
+    if options.plot:
+        plot(results, options.plot)
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except (OSError, subprocess.SubprocessError) as error:
+        sys.exit(f"simulated.py: {error}")
