@@ -150,7 +150,7 @@ END_TEST
 /* 0: a burst only queues. 1: the reactor is too slow for the burst. */
 START_TEST(handshakes_that_cannot_start_in_time_are_shed)
 {
-    enum { BURST = 10, STARTS = 2, QUEUE_MS = 5000 };
+    enum { BURST = 10, STARTS = 1, QUEUE_MS = 5000 };
     int fds[BURST];
 
     net_ops.turn = fix_hold_up;

@@ -304,8 +304,8 @@ static void link_down(struct hs_core *c, struct hs_link l)
     uint16_t ix = is_stillborn ? link->node : SELF;
 
     core_link_down(c, l);
-    if (core_fleet_covers(c,
-                          ix)) /* backs off, or a peer that closes every link would cause a loop */
+    /* Back off, or a peer that closes every link would cause a loop. */
+    if (core_fleet_covers(c, ix))
         core_fleet_dial_failed(c, ix, false);
 }
 

@@ -59,7 +59,7 @@ enum {
     SLOW_FRAME_STALLS = 4,       /* time limit for receiving a frame, in stall timeouts */
     SHAKES_MAX = 256,            /* concurrent TLS handshakes, about 50 KiB each */
     SHAKES_PER_TURN = 8,         /* TLS handshake steps per iteration */
-    SHAKE_STARTS_PER_TURN = 2,   /* new inbound handshakes per iteration; each adds 3 steps */
+    SHAKE_STARTS_PER_TURN = 1,   /* new inbound handshakes per iteration; each delays heartbeats */
     SHAKE_QUEUE_MS = 5 * 1000,   /* longest wait to start a handshake, as the peer times out */
     SHAKE_BYTES_MAX = 64 * 1024, /* input per handshake; fits a long certificate chain */
     SHAKE_MS_MAX = 10 * 1000,    /* handshake timeout; long, so overloaded hosts can finish */

@@ -9,6 +9,7 @@ enum {
     ADMISSION_MS = 10000, /* from the peer's reply to its record; the peer may be overloaded */
     RETRY_MS = 15000,     /* longer than the pause between an isolated node's rounds */
     SLOTS_MET_MS = 60000, /* time to learn the slots of a cluster that this node has met */
+    ROUND_TRIPS = 3,      /* until the peer's reply: TCP, TLS and the PING */
 };
 
 enum outcome { FOUND_MEMBER, FOUND_SELF, FOUND_NOTHING, FOUND_BUSY };
@@ -92,6 +93,8 @@ void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused, 
 
     if (is_refused)
         stop_awaiting(c, a);
+    if (is_busy && a->kind == TARGET_SEED)
+        fleet_join_shed(c, c->now.mono.ms - a->started_at);
     end(c, a, is_busy ? FOUND_BUSY : FOUND_NOTHING);
 }
 
@@ -213,6 +216,8 @@ void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender
         return;
     memcpy(a->peer.hex, m->sender, HS_ID_LEN);
     c->cold[a->node].data_received[true] = c->now.mono.ms;
+    if (c->own.life == HS_LIFE_JOINING) /* a joiner has no other measure of the fleet's load */
+        core_fleet_lagged(c, (c->now.mono.ms - a->started_at) / ROUND_TRIPS);
     if (!core_is_contact(c, m->sender))
         stop_awaiting(c, a);
     if (memcmp(m->sender, c->hot[SELF].id.hex, HS_ID_LEN) == 0) {

@@ -25,8 +25,9 @@ struct member {
     uint16_t reporters[QUORUM];
     uint16_t hold_s; /* from the member's record */
     uint8_t reporters_n;
-    uint8_t state; /* enum member_state */
-    bool was_gone; /* the member's host has refused a connection during this suspicion */
+    uint8_t state;     /* enum member_state */
+    bool was_gone;     /* the member's host has refused a connection during this suspicion */
+    bool owes_reports; /* reports of other observers wait to be relayed */
 };
 
 /* A member with which this node has a link, or wants a link. */
@@ -73,6 +74,8 @@ struct join {
     uint32_t seed_ix, untried_n; /* the current round */
     uint32_t contact_ix;
     int64_t round_at, round_pause_ms, contacts_at, contacts_pause_ms;
+    int64_t queued_ms;    /* recent time spent in vain in the handshake queues of seeds */
+    int64_t seeds_at;     /* no seed is tried before this time */
     int64_t slots_met_at; /* when a stranger that knows slots was last met, or 0 */
     struct attempt attempts[ATTEMPTS_MAX];
 };
@@ -106,6 +109,7 @@ struct fleet {
     int64_t asked_all_at;  /* when every neighbour was last sent a heartbeat */
     int64_t many_since;    /* since when many members are silent */
     int64_t reports_at;    /* no silence is reported before this time */
+    int64_t relay_at;      /* when the waiting reports are relayed, or 0 */
     int64_t keeps_until;   /* silent members stay in service until this time */
     int64_t growing_until; /* the member table grows quickly, so links are not chosen yet */
     int64_t rebalance_at;

@@ -5,7 +5,7 @@
 #include "lifecycle.h"
 #include "overlay/overlay.h"
 
-enum score_change { SCORE_ANSWERED = -1, SCORE_REFUTED = 1, SCORE_MISSED = 2 };
+enum score_change { SCORE_ANSWERED = -1, SCORE_REFUTED = 1, SCORE_MISSED = 2, SCORE_FAILED = 8 };
 
 static inline bool is_fleet(const struct hs_core *c)
 {
@@ -123,6 +123,7 @@ void fleet_answer_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
 
 /* join.c */
 void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd);
+void fleet_join_shed(struct hs_core *c, int64_t waited_ms);
 void fleet_review_join(struct hs_core *c);
 
 /* list.c */

@@ -6,7 +6,7 @@
 
 enum {
     JOINERS_MAX = 16,         /* neighbours that are still fetching the table */
-    BUSY_NEIGHBOURS_MIN = 64, /* every change costs a frame per neighbour */
+    BUSY_NEIGHBOURS_MIN = 12, /* twice the usual number; each costs a frame per change */
 };
 
 /* Writes the gossip entries of a few random members, and returns their number. */

@@ -15,6 +15,7 @@ enum {
     SMALL_PAUSE_MS_PER_MEMBER = 500,
     LARGE_PAUSE_MS_PER_MEMBER = 200,
     CONNECT_PATIENCE_MS = 250, /* then the next seed is dialled too, as in Happy Eyeballs */
+    SHED_PAUSE_FACTOR = 3,     /* so a joiner spends at most a quarter of its time in queues */
     ISOLATED_CONTACTS = 3,     /* parallel attempts */
     CONTACT_PAUSE_MS_MAX = 10000,
     CONTACT_PAUSE_MS_PER_MEMBER = 1000, /* so the whole fleet makes about one attempt a second */
@@ -41,6 +42,19 @@ void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd)
     if (c->own.life == HS_LIFE_JOINING)
         j->round_at = j->round_pause_ms = 0;
     fleet_review_soon(c);
+}
+
+/* A seed has accepted a connection, and has not finished the handshake. A seed that closes the
+ * connection is overloaded, and so are probably the others. Each retry costs both ends CPU time, so
+ * the joiner pauses in proportion to the queue. A timeout shows only that this seed hangs. */
+void fleet_join_shed(struct hs_core *c, int64_t waited_ms)
+{
+    struct join *j = &c->fleet.join;
+
+    if (waited_ms >= TLS_HANDSHAKE_MS)
+        return;
+    j->queued_ms = j->queued_ms / 2 + waited_ms;
+    j->seeds_at = c->now.mono.ms + jitter(c, SHED_PAUSE_FACTOR * j->queued_ms + 1);
 }
 
 static int64_t member_pause_ms(const struct hs_core *c)
@@ -104,6 +118,8 @@ static void try_seeds(struct hs_core *c)
     if (is_member && c->fleet.list.table_at == 0)
         return; /* the table shows which seeds are members */
     j->referrals_n = is_member ? 0 : j->referrals_n;
+    if (j->referrals_n == 0 && !fleet_is_due(c, j->seeds_at))
+        return;
     if (j->round_at != NEVER && j->seeds_n > 0 && fleet_is_due(c, j->round_at)) {
         j->round_at = NEVER;
         j->has_other_seed = false;

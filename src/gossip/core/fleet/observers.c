@@ -13,6 +13,7 @@ enum {
     MANY_MIN = 3,
     UNCONFIRMED_TIMEOUTS = 6, /* a suspicion without a verdict lasts this long, as in Lifeguard */
     RECOVERY_TIMEOUTS = 2,    /* after a partition, links need this long to return */
+    RELAY_PAUSE_MS_MAX = 100, /* several times what a verdict needs to cross a local network */
 };
 
 /* Version 1.4 numbers its own rounds from 1, and later rounds are record versions. */
@@ -67,6 +68,15 @@ static bool has_reported(const struct member *m, uint16_t by)
     return false;
 }
 
+static void send_reports(struct hs_core *c, uint16_t ix)
+{
+    c->fleet.members[ix].owes_reports = false;
+    core_owe_all(c, ix, owes_tally(TALLY_REPORTS));
+    core_hurry_all(c);
+}
+
+/* Reports pause at each hop, and a verdict does not. The reports of three observers meet after a
+ * few hops, so the verdict overtakes them before they have reached most members. */
 static void add_report(struct hs_core *c, uint16_t ix, uint16_t by)
 {
     struct member *m = &c->fleet.members[ix];
@@ -77,10 +87,26 @@ static void add_report(struct hs_core *c, uint16_t ix, uint16_t by)
     COUNT(c, reports_added);
     if (m->reporters_n >= fleet_quorum(c, ix)) {
         core_mesh_raise(c, ix, HS_MESH_FAIL);
-        return;
+    } else if (by == SELF) {
+        send_reports(c, ix);
+    } else {
+        m->owes_reports = true;
+        if (c->fleet.relay_at == 0)
+            c->fleet.relay_at = c->now.mono.ms + 1 + hs_prng_below(&c->prng, RELAY_PAUSE_MS_MAX);
+        fleet_is_due(c, c->fleet.relay_at);
     }
-    core_owe_all(c, ix, owes_tally(TALLY_REPORTS));
-    core_hurry_all(c);
+}
+
+static void relay_reports(struct hs_core *c)
+{
+    struct fleet *f = &c->fleet;
+
+    if (f->relay_at == 0 || !fleet_is_due(c, f->relay_at))
+        return;
+    f->relay_at = 0;
+    for (uint32_t i = 0; i < f->suspects_n; i++)
+        if (f->members[f->suspects[i]].owes_reports)
+            send_reports(c, f->suspects[i]);
 }
 
 /* `from` may be NULL. `members` is the hash of the sender's member list. */
@@ -222,6 +248,7 @@ void fleet_review_suspects(struct hs_core *c)
         observe_predecessors(c);
     for (uint32_t i = f->suspects_n; i-- > 0;)
         review_suspect(c, f->suspects[i], &n);
+    relay_reports(c);
 }
 
 /* Lists the other members that report the suspect. A report does not record its age. */

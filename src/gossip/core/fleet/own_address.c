@@ -39,6 +39,7 @@ void core_fleet_set_address(struct hs_core *c, const char *ip, enum hs_address_s
                       c->conf.cport);
     core_note(c, HS_NOTE_OWN_ADDRESS, SELF, HS_NIL, 0);
     c->hdr_due = c->mesh.must_refute = true;
+    c->mesh.own_at = c->now.mono.ms; /* or a joiner would spread its old record first */
     core_want_save(c);
 }
 

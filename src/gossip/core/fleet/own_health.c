@@ -102,6 +102,7 @@ static void count_failure(struct hs_core *c, uint64_t version)
         h->steady_at = c->now.mono.ms + c->conf.hold_down_ms;
     }
     h->failed_at = c->now.mono.ms;
+    fleet_score(c, SCORE_FAILED); /* a record that a bad link delays would end the next verdict */
 }
 
 static bool is_accused(const struct hs_core *c)
@@ -122,15 +123,19 @@ void core_fleet_accused(struct hs_core *c, const struct hs_item *status)
     h->suspected_at = c->now.mono.ms;
 }
 
-/* If most neighbours are unhealthy too, the fault is not this node's. */
+/* If most neighbours are unhealthy too, the fault is not this node's. Faulty members find each
+ * other, so too few neighbours prove nothing. Nor can they outweigh a verdict of healthy observers.
+ */
 static bool is_at_fault(const struct hs_core *c)
 {
-    int balance = 0;
+    uint32_t all_n = 0, unhealthy_n = 0;
 
-    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++)
-        if (c->mesh.neighbours[i].node != SELF)
-            balance += (c->mesh.neighbours[i].flags & HS_MESH_UNHEALTHY) != 0 ? -1 : 1;
-    return balance > 0 || c->mesh.neighbours_hi == 0;
+    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
+        all_n += c->mesh.neighbours[i].node != SELF;
+        unhealthy_n += (c->mesh.neighbours[i].flags & HS_MESH_UNHEALTHY) != 0;
+    }
+    return 2 * unhealthy_n < all_n || unhealthy_n < sooner(RINGS, c->members.n / 2) ||
+           c->fleet.health.counted_version == c->mesh.entries[SELF].version;
 }
 
 static bool is_hold_news(const struct hs_core *c)

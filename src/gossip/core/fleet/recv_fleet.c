@@ -85,8 +85,10 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
     c->fleet.heard_at = c->now.mono.ms;
     fleet_prove_address(c, &c->links[l.ix]);
     if (n != NULL) {
+        uint64_t hash = hs_get64(frame + HS_OFF_MESH_HASH);
         n->flags = flags;
-        core_fleet_list_compare(c, n, hs_get64(frame + HS_OFF_MESH_HASH));
+        n->owes_summary = n->owes_summary && hash != c->mesh.hash;
+        core_fleet_list_compare(c, n, hash);
     }
     if (!core_fleet_covers(c, ix))
         return;

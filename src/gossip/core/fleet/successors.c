@@ -9,7 +9,8 @@ enum {
     WIDTH_MAX = 8,              /* members dialled at once after unreachable successors */
     GROWTH_PART = 8,            /* the table grows quickly if it gains 1/8 within a beat, */
     GROWTH_MIN = 8,             /* and more than this many members */
-    RUSH_MIN = 3,               /* more joins within a beat are a rush */
+    RUSH_PART = 256,            /* a rush adds more than 1/256 of the members within a beat, */
+    RUSH_MIN = 3,               /* and more than this many */
     REBALANCE_MS = 60000,       /* on average between two replacements of a working link */
     REBALANCE_GROWTH_PART = 16, /* no link is replaced if the fleet gained more meanwhile */
     HEAL_SAMPLES = 2,           /* so each down member gets two dials per beat from the fleet */
@@ -79,6 +80,17 @@ static bool is_table_ready(struct hs_core *c)
             fleet_is_due(c, later(f->list.table_at + core_mesh_beat_ms(c), f->growing_until)));
 }
 
+/* New links are opened one at a time, because handshakes that share a CPU all finish late. */
+static bool is_opening_link(const struct hs_core *c)
+{
+    for (uint32_t k = 0; k < RINGS; k++) {
+        uint16_t ix = c->fleet.rings[k].node;
+        if (ix != SELF && core_neighbour_of(c, ix) == NULL)
+            return true;
+    }
+    return false;
+}
+
 /* Returns whether every ring has its successor, with a link that works. */
 bool fleet_review_successors(struct hs_core *c)
 {
@@ -88,7 +100,7 @@ bool fleet_review_successors(struct hs_core *c)
         struct successor *s = &c->fleet.rings[k];
         bool has_failed = s->node != SELF && !is_usable(c, k, s->node);
 
-        if (has_failed || (s->is_due && is_table_ready(c)))
+        if (has_failed || (s->is_due && !is_opening_link(c) && is_table_ready(c)))
             replace(c, k, has_failed);
         bool is_linked = s->node != SELF && core_neighbour_of(c, s->node) != NULL;
 
@@ -143,20 +155,26 @@ static void rebalance(struct hs_core *c)
     f->rebalance_at = c->now.mono.ms + REBALANCE_MS / 2 + hs_prng_below(&c->prng, REBALANCE_MS);
     f->size_at_rebalance = c->members.n;
     f->rings[0].is_due = true; /* a member may no longer be shunned */
-    if (is_calm && !f->health.is_unhealthy)
+    if (is_calm && !f->health.is_unhealthy && f->health.lag_ms == 0)
         f->rings[1 + hs_prng_below(&c->prng, RINGS - 1)].is_due = true;
+}
+
+static bool has_grown(const struct hs_core *c, uint32_t part, uint32_t min)
+{
+    const struct fleet *f = &c->fleet;
+
+    return f->list.table_at != 0 &&
+           c->members.n > f->size_at_beat + later(f->size_at_beat / part, min);
 }
 
 void fleet_successors_beat(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
 
-    if (f->list.table_at != 0 &&
-        c->members.n > f->size_at_beat + later(f->size_at_beat / GROWTH_PART, GROWTH_MIN))
+    if (has_grown(c, GROWTH_PART, GROWTH_MIN))
         f->growing_until = c->now.mono.ms + core_mesh_beat_ms(c) + TICK_MS;
-    if (f->list.table_at != 0 && c->members.n > f->size_at_beat + RUSH_MIN)
-        core_fleet_lagged(c,
-                          core_mesh_beat_ms(c) * 2 / 5); /* the seeds lag, if this node does not */
+    if (has_grown(c, RUSH_PART, RUSH_MIN)) /* the seeds lag, even if this node does not */
+        core_fleet_lagged(c, core_mesh_beat_ms(c) * 2 / 5);
     f->size_at_beat = c->members.n;
     if (c->now.mono.ms >= f->rebalance_at)
         rebalance(c);

@@ -159,7 +159,8 @@ void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused)
 
     n->dial_fails = (uint8_t)sooner(n->dial_fails + 1, BACKOFF_STEPS_MAX);
     core_close_outbound(c, ix, 0);
-    n->reconnect_at = c->now.mono.ms + ((int64_t)TICK_MS / 2 << n->dial_fails);
+    n->reconnect_at =
+        c->now.mono.ms + ((int64_t)TICK_MS / 2 << n->dial_fails) + fleet_lag_margin_ms(c);
     core_cache_sync(c, ix);
     is_refused = is_refused && c->conf.restart_timeout_ms != 0 && core_neighbour_of(c, ix) == NULL;
     if (w != NULL)

@@ -26,7 +26,7 @@ int64_t core_mesh_batch_ms(const struct hs_core *c)
 {
     int64_t max_ms = BATCH_MS_MIN + c->members.n / BATCH_NODES_PER_MS;
 
-    return sooner(BATCH_MS_MIN + c->above->margin_ms(c) / 2, sooner(max_ms, core_mesh_beat_ms(c)));
+    return sooner(BATCH_MS_MIN + c->above->batch_delay_ms(c), sooner(max_ms, core_mesh_beat_ms(c)));
 }
 
 /* The end of the grace period after a local stall, for a member silent since `since`. Each stall

@@ -81,6 +81,13 @@ static void connect_to(struct world *w, int i, const struct hs_action *a)
         e->refused = !w->node[i].deaf && !w->node[a->port % 1000 % WORLD_MAX].deaf;
         return;
     }
+    if (w->node[j].sheds_after_ms != 0) {
+        post(w, i, DELAY_MS, HS_EV_SECURING)->dial = a->dial;
+        struct world_event *e = post(w, i, w->node[j].sheds_after_ms, HS_EV_DIAL_FAILED);
+        e->dial = a->dial;
+        e->is_busy = true;
+        return;
+    }
     struct hs_link mine = take_link(w, i, j), theirs = take_link(w, j, i);
     w->node[i].links[mine.ix].peer_link = theirs;
     w->node[j].links[theirs.ix].peer_link = mine;
@@ -223,6 +230,7 @@ static void deliver(struct world *w, struct world_event *e)
                           .link = e->link,
                           .dial = e->dial,
                           .refused = e->refused,
+                          .is_busy = e->is_busy,
                           .up = &e->up,
                           .saved_seq = e->saved_seq};
     struct hs_view v;

@@ -21,7 +21,7 @@ struct world_event {
     enum hs_event_type type;
     struct hs_link link;
     struct hs_dial dial;
-    bool refused;
+    bool refused, is_busy;
     struct hs_link_up up;
     uint64_t saved_seq;
     uint8_t *bytes; /* of a frame */
@@ -43,6 +43,7 @@ struct world_node {
     bool running;
     bool deaf; /* runs, but nothing reaches it and nothing leaves it */
     bool disk_stuck;
+    int64_t sheds_after_ms; /* if not 0, every TLS handshake with this node ends after this time */
     int64_t skew_ms;
     struct world_link links[WORLD_LINKS];
     uint32_t life; /* changes with every start */

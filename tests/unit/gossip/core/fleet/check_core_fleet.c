@@ -1,4 +1,4 @@
-/* check_core_fleet.c - the detector, the hold and the address in a fleet of real cores. */
+/* check_core_fleet.c - the detector, the hold, the address and the join, with real cores. */
 #include "core_world.h"
 
 enum { N = 7, VICTIM = N - 1, TIMEOUT_MS = 3000, HOLD_MS = 20000 };
@@ -138,6 +138,70 @@ START_TEST(an_address_spreads_without_a_disk_and_never_returns_to_loopback)
 }
 END_TEST
 
+static uint64_t total(int counter)
+{
+    uint64_t n = 0;
+
+    for (int i = 0; i < w.n; i++)
+        n += w.node[i].core->counters[counter];
+    return n;
+}
+
+/* Starts a node with nodes 0 and 1 as its seeds, in the order of the daemon's commands. */
+static const struct hs_core *start_joiner(void)
+{
+    static const struct hs_seed seeds[] = {{.ip = "127.0.0.1", .port = 7000, .cport = 17000},
+                                           {.ip = "127.0.0.1", .port = 7001, .cport = 17001}};
+    int i = world_add(&w);
+
+    world_command(
+        &w, i,
+        (struct hs_cmd){.type = HS_CMD_ADDRESS, .source = HS_ADDRESS_BOUND, .ip = "10.0.0.8"});
+    world_command(
+        &w, i, (struct hs_cmd){.type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = 2, .hard = true});
+    return w.node[i].core;
+}
+
+START_TEST(a_join_spreads_one_record_and_equal_tables_need_no_summary)
+{
+    uint64_t records_n = total(COUNT_mesh_records);
+
+    start_joiner();
+    world_run(&w, 100); /* the table has arrived */
+    uint64_t summaries_n = total(COUNT_mesh_summaries), dials_n = total(COUNT_dials);
+
+    world_run(&w, 2 * TIMEOUT_MS);
+    ck_assert_uint_gt(total(COUNT_dials), dials_n);
+    ck_assert_uint_eq(total(COUNT_mesh_records) - records_n, 2 * N);
+    ck_assert_uint_eq(total(COUNT_mesh_summaries), summaries_n);
+}
+END_TEST
+
+START_TEST(a_joiner_pauses_after_an_overloaded_seed_has_shed_it)
+{
+    w.node[0].sheds_after_ms = w.node[1].sheds_after_ms = 5000;
+    const struct hs_core *joiner = start_joiner();
+
+    world_run(&w, 25000);
+    ck_assert_uint_le(joiner->counters[COUNT_handshakes], 2);
+    w.node[0].sheds_after_ms = w.node[1].sheds_after_ms = 0;
+    world_run(&w, 45000);
+    ck_assert_int_eq(joiner->own.life, HS_LIFE_MEMBER);
+}
+END_TEST
+
+START_TEST(a_hanging_seed_causes_no_pause)
+{
+    w.node[0].sheds_after_ms = w.node[1].sheds_after_ms = TLS_HANDSHAKE_MS;
+    const struct hs_core *joiner = start_joiner();
+
+    world_run(&w, 1000);
+    w.node[0].sheds_after_ms = w.node[1].sheds_after_ms = 0;
+    world_run(&w, TLS_HANDSHAKE_MS);
+    ck_assert_int_eq(joiner->own.life, HS_LIFE_MEMBER);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("core_fleet");
@@ -150,6 +214,9 @@ int main(void)
     tcase_add_test(t, restarts_cause_no_hold);
     tcase_add_test(t, a_hold_of_zero_is_off);
     tcase_add_test(t, an_address_spreads_without_a_disk_and_never_returns_to_loopback);
+    tcase_add_test(t, a_join_spreads_one_record_and_equal_tables_need_no_summary);
+    tcase_add_test(t, a_joiner_pauses_after_an_overloaded_seed_has_shed_it);
+    tcase_add_test(t, a_hanging_seed_causes_no_pause);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
