@@ -68,7 +68,7 @@ void hs_guard_recall(struct hs_guard *g, const struct hs_guard_elections *e);
 /* What is known against a replica's copy. Every kind after DOUBTED is a proof. */
 enum hs_guard_damage_kind {
     HS_GUARD_INTACT,
-    HS_GUARD_DOUBTED,    /* it rejected a command, possibly before a full sync or without a key */
+    HS_GUARD_DOUBTED,    /* it rejected a command, possibly one without a key */
     HS_GUARD_EVICTED,    /* it evicted keys by itself */
     HS_GUARD_REJECTED,   /* it rejected a write */
     HS_GUARD_LACKS_KEYS, /* it had fewer keys than its master at the same offset */
@@ -203,6 +203,9 @@ struct hs_guard_settings {
     struct hs_guard_login logins[HS_GUARD_LOGINS_MAX];
 };
 
+/* Whether a replica with a disk error could write its nodes.conf when the guard asked it to. */
+enum hs_guard_disk { HS_GUARD_DISK_UNTESTED, HS_GUARD_DISK_WORKS, HS_GUARD_DISK_FAILS };
+
 /* A server's capacity to serve as a master, from the complete INFO. */
 struct hs_guard_health {
     bool is_known;
@@ -210,6 +213,7 @@ struct hs_guard_health {
     bool refuses_writes; /* MISCONF, CLIENT PAUSE, or a shutdown under way */
     bool is_volatile;    /* the server is known to have neither an AOF nor save points */
     bool has_aof, evicts;
+    enum hs_guard_disk disk;
     uint64_t policy;            /* hash of maxmemory-policy */
     int64_t memory, memory_max; /* bytes that count toward maxmemory; that limit, or 0 */
     int64_t host_memory;        /* total_system_memory; 0: not reported */
@@ -246,6 +250,7 @@ enum hs_guard_doubt_flag {
  * replica is compared on masters and on itself, and a master on replicas and on slots. */
 struct hs_guard_listing {
     uint64_t open_slots; /* hash of the migrating and importing slots; 0: none */
+    uint64_t owners;     /* hash of the owner of every slot; 0: unknown */
     bool is_exporting;   /* the server is the source of a migration */
     bool is_partial;     /* more differences exist than `doubts` holds */
     uint32_t slots_n;    /* slots that have an owner */

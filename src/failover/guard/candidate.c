@@ -68,19 +68,16 @@ static int flaws(const struct promotion *p)
            (guard_prove_identical(p) != HS_GUARD_FREE);
 }
 
-/* The servers' own ranking: offset, cluster-replica-priority, node ID. The offset of a predecessor
- * may include writes that never reached the shard, and that of a diverged replica lost writes. */
+/* The servers' own ranking: data, cluster-replica-priority, node ID. */
 static bool is_better(const struct promotion *p, const struct node *b)
 {
     const struct node *a = p->replica;
     struct promotion other = *p;
     other.replica = b;
-    if (is_predecessor(a) != is_predecessor(b))
-        return is_predecessor(b);
-    if (guard_has_diverged(p->master, a) != guard_has_diverged(p->master, b))
-        return guard_has_diverged(p->master, b);
-    if (a->report.info.offset != b->report.info.offset)
-        return a->report.info.offset > b->report.info.offset;
+    if (saves_epoch(a) != saves_epoch(b))
+        return saves_epoch(a);
+    if (guard_copy_rank(p->master, a) != guard_copy_rank(p->master, b))
+        return guard_copy_rank(p->master, a) > guard_copy_rank(p->master, b);
     if (flaws(p) != flaws(&other))
         return flaws(p) < flaws(&other);
     if (a->report.settings.priority != b->report.settings.priority)

@@ -96,8 +96,8 @@ static void compare(struct hs_guard *g, const struct node *master, struct node *
         *gap = (struct gap){0};
 }
 
-/* A counter proves damage only if it grew while the server was a replica. Earlier rejections may
- * have been repaired already, and earlier evictions may be those of a master. */
+/* Evictions before the first report may be those of a master. Earlier rejections count, because
+ * nothing proves that a full sync has followed them. */
 static void record_counters(struct hs_guard *g, struct node *n)
 {
     const struct hs_guard_info *i = &n->report.info;
@@ -108,7 +108,7 @@ static void record_counters(struct hs_guard *g, struct node *n)
         (struct counters){i->run, i->is_replica, h->rejected_n, h->rejected_writes_n, h->evicted_n};
     if (!i->is_replica)
         return;
-    if (old.is_replica && h->rejected_writes_n > old.rejected_writes_n)
+    if (h->rejected_writes_n > old.rejected_writes_n)
         guard_record_damage(g, n, HS_GUARD_REJECTED);
     else if (old.is_replica && h->evicted_n > old.evicted_n)
         guard_record_damage(g, n, HS_GUARD_EVICTED);

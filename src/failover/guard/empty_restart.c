@@ -57,6 +57,15 @@ static bool has_more_data(const struct node *master, const struct hs_guard_info 
     return r->keys > hs_max(m->keys, m->changes); /* `changes` includes keys that expired on load */
 }
 
+/* A snapshot restores its position. An AOF does not, but has every write of the last count. */
+int64_t guard_copy_offset(const struct node *master, const struct node *replica)
+{
+    const struct hs_guard_info *i = &replica->report.info;
+    if (!is_reloaded(replica) || i->history == master->master.last_history)
+        return i->offset;
+    return i->health.has_aof && i->keys >= replica->replica.keys ? replica->replica.keys_offset : 0;
+}
+
 /* A replica that lost its link earlier may have missed a FLUSHALL. A link that is still up ends
  * at the child of the old process. */
 static bool followed_to_the_end(const struct node *master, const struct node *replica)
@@ -65,6 +74,9 @@ static bool followed_to_the_end(const struct node *master, const struct node *re
     int64_t parted_at = replica->report.info_at - i->down_s * 1000;
     if (i->link_up)
         return has_other_history(&master->report.info, i);
+    if (is_reloaded(replica))
+        return master->master.last_due_offset > 1 &&
+               guard_copy_offset(master, replica) >= master->master.last_due_offset;
     return i->down_s >= 0 && parted_at >= master->master.exited_at - PARTED_MS &&
            parted_at <= master->master.started_at + GUARD_INVESTIGATE_MS;
 }
@@ -88,13 +100,15 @@ static bool has_loaded_its_log(const struct node *master)
 
 /* Whether a later copy of the same stream has no more data than the master. */
 static bool is_outdated(const struct hs_guard *g, const struct node *master,
-                        const struct hs_guard_info *copy)
+                        const struct node *copy)
 {
+    uint64_t history = is_reloaded(copy) ? master->master.last_history : copy->report.info.history;
     for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
         const struct node *other = &g->nodes[ix];
         const struct hs_guard_info *i = &other->report.info;
         if (other->report.data_at >= master->suspect.began_at && !other->replica.was_syncing &&
-            i->history == copy->history && i->offset > copy->offset && !has_more_data(master, i))
+            i->history == history && i->offset > guard_copy_offset(master, copy) &&
+            !has_more_data(master, i))
             return true;
     }
     return false;
@@ -128,12 +142,11 @@ static enum comparison compare(const struct hs_guard *g, const struct node *mast
         const struct node *r = &g->nodes[ix];
         if (guard_has_moved(g, r))
             continue;
-        if (r->report.data_at < round_at) {
+        if (r->report.data_at < round_at || (is_reloaded(r) && r->report.info.is_loading)) {
             is_missing = true;
             continue;
         }
-        if (!is_predecessor(r) &&
-            (has_loaded_its_log(master) || is_outdated(g, master, &r->report.info)))
+        if (!is_predecessor(r) && (has_loaded_its_log(master) || is_outdated(g, master, r)))
             continue;
         is_lost |= guard_has_lost_data(master, r);
         has_more |= has_more_data(master, &r->report.info);

@@ -143,6 +143,8 @@ void guard_investigate_by_agent(struct hs_guard *g, hs_ix ix);
 /* ---- empty_restart.c ---- */
 /* Enters SUSPECT_RESTARTED if the master has a new process that has not been judged. */
 void guard_suspect_restart(struct hs_guard *g, hs_ix ix);
+/* The position of the replica's data in the stream, or a lower bound if it has restarted. */
+int64_t guard_copy_offset(const struct node *master, const struct node *replica);
 /* Whether the replica holds data of the old process that the new one lacks. */
 bool guard_has_lost_data(const struct node *master, const struct node *replica);
 void guard_investigate_restart(struct hs_guard *g, hs_ix ix);

@@ -78,7 +78,7 @@ static bool has_copied_other_node(const struct node *master, const struct node *
 static bool has_no_copy(const struct node *master, const struct node *r)
 {
     const struct hs_guard_info *i = &r->report.info;
-    if (is_predecessor(r) && is_restarted(master))
+    if ((is_predecessor(r) || is_reloaded(r)) && is_restarted(master))
         return !guard_has_lost_data(master, r);
     if (master->suspect.is_displaced && has_copied_other_node(master, r))
         return true;
@@ -117,7 +117,7 @@ enum hs_guard_hold guard_prove_copy(const struct promotion *p)
         return is_restarted(master) ? HS_GUARD_NO_ANSWER : HS_GUARD_NO_RIGHTS;
     if (!has_fresh_report(master, r))
         return HS_GUARD_NO_ANSWER;
-    if (!i->is_replica)
+    if (!i->is_replica && !i->is_loading) /* a replica calls itself a master while it loads */
         return HS_GUARD_REPLACED;
     if (is_draining(p->g, master, r))
         return HS_GUARD_LATE;
@@ -229,7 +229,8 @@ static enum hs_guard_hold judge_outsiders(const struct promotion *p)
 }
 
 /* The master's count of acknowledgements may be newer than the view, or than a replica's report.
- * Every server that has followed its stream to the end accounts for one acknowledgement. */
+ * Every server that has followed its stream to the end accounts for one acknowledgement. An unknown
+ * replica may have confirmed every write that the master reported. */
 enum hs_guard_hold guard_prove_known_replicas(const struct promotion *p)
 {
     const struct hs_guard_info *m = &p->master->report.info;
@@ -242,7 +243,10 @@ enum hs_guard_hold guard_prove_known_replicas(const struct promotion *p)
                    i->offset > 0 && guard_has_true_offset(p->master, n) &&
                    !parted_early(p->master, n);
     }
-    return m->confirming_n > known_n ? HS_GUARD_UNKNOWN : HS_GUARD_FREE;
+    if (m->confirming_n <= known_n)
+        return HS_GUARD_FREE;
+    bool is_behind = !p->is_forecast && p->replica->report.info.offset < m->offset;
+    return is_behind ? HS_GUARD_UNACCOUNTED : HS_GUARD_UNKNOWN;
 }
 
 enum hs_guard_hold guard_prove_data(const struct promotion *p)

@@ -49,6 +49,7 @@ static const struct check {
     {guard_prove_same_data, true},  /* that copy has not diverged */
     {guard_prove_eligible, false},  /* the operator allows its promotion */
     {guard_prove_service, true},    /* it keeps its keys, and serves the master's clients */
+    {guard_prove_disk, false},      /* it survives its election */
     {guard_prove_election, false},  /* it would stand for election */
     {guard_prove_votes, false},     /* a majority of the masters can and will vote for it */
     {prove_no_operation, false},    /* it hides no moved keys */
@@ -90,8 +91,8 @@ bool guard_objects(const struct hs_guard *g, const struct node *master, const st
     if (replica == NULL || is_restarted(master) || master->report.settings_at == NEVER ||
         replica->report.settings_at == NEVER)
         return false;
+    enum hs_guard_hold outside = guard_prove_known_replicas(&p);
     return guard_prove_same_data(&p) != HS_GUARD_FREE || !guard_has_memory(&p) ||
-           !guard_keeps_time(&p) || !takes_writes(replica) ||
-           should_wait(&p, guard_prove_known_replicas(&p)) ||
-           should_wait(&p, guard_prove_identical(&p));
+           !guard_keeps_time(&p) || !takes_writes(replica) || outside == HS_GUARD_UNACCOUNTED ||
+           should_wait(&p, outside) || should_wait(&p, guard_prove_identical(&p));
 }

@@ -32,6 +32,7 @@ enum hs_guard_hold guard_prove_known_replicas(const struct promotion *p);
 enum hs_guard_hold guard_prove_best_copy(const struct promotion *p);
 enum hs_guard_hold guard_prove_eligible(const struct promotion *p);
 enum hs_guard_hold guard_prove_service(const struct promotion *p);
+enum hs_guard_hold guard_prove_disk(const struct promotion *p);
 enum hs_guard_hold guard_prove_election(const struct promotion *p);
 enum hs_guard_hold guard_prove_votes(const struct promotion *p);
 enum hs_guard_hold guard_prove_no_migration(const struct promotion *p);
@@ -44,6 +45,13 @@ bool guard_is_rescue(const struct promotion *p);
 const char *guard_difference(const struct promotion *p);
 /* The same, among the differences that put data at risk. */
 const char *guard_data_difference(const struct promotion *p);
+/* Higher for a copy that has more of the master's writes. */
+int64_t guard_copy_rank(const struct node *master, const struct node *replica);
+static inline bool saves_epoch(const struct node *replica)
+{
+    const struct hs_guard_health *h = &replica->report.info.health;
+    return !h->has_disk_error || h->disk == HS_GUARD_DISK_WORKS;
+}
 /* Whether the replica's offset shows everything that it has ever confirmed. */
 bool guard_has_true_offset(const struct node *master, const struct node *replica);
 

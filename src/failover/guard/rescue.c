@@ -11,6 +11,8 @@ enum {
     WRITABLE_MS = 1400,  /* a master takes writes 2 s after its start, which a probe may see late */
     SYNC_LEAD_MS = 1700, /* a full sync can start 1 s before its delay ends; the same probe */
     PATIENCE_MS = 10000, /* the voters learn a replica's role within half a node timeout */
+    REJECTION_BYTES = 1024,       /* this much of the stream usually holds more than one write */
+    ABSENT_MS = 2 * GUARD_LAG_MS, /* a replica that left earlier lacks the last writes */
 };
 
 /* How many writes the master's snapshot lacks. Offsets alone would count an idle master's PINGs. */
@@ -65,17 +67,51 @@ static bool can_wait(const struct hs_guard *g, const struct node *master)
            g->now - master->suspect.proven_at < ms;
 }
 
-/* The view may not list the copy under this master yet. A stalled replica's last report counts. */
-static bool has_lost_writes(const struct hs_guard *g, const struct node *master,
+/* A candidate that cannot save its epoch exits after it has used up the votes. A failed save may
+ * have another cause, so an untested replica remains the last resort. */
+enum hs_guard_hold guard_prove_disk(const struct promotion *p)
+{
+    bool is_last_resort =
+        p->replica->report.info.health.disk == HS_GUARD_DISK_UNTESTED && !can_wait(p->g, p->master);
+    return saves_epoch(p->replica) || is_last_resort ? HS_GUARD_FREE : HS_GUARD_READ_ONLY;
+}
+
+/* The offset of a predecessor may include writes that never reached the shard. Of all damage, only
+ * rejected commands can be counted. */
+int64_t guard_copy_rank(const struct node *master, const struct node *r)
+{
+    const struct hs_guard_health *h = &r->report.info.health;
+    int64_t offset = guard_copy_offset(master, r);
+    if (is_predecessor(r))
+        return INT64_MIN;
+    if (!guard_has_diverged(master, r))
+        return offset;
+    bool is_counted = r->replica.damage.kind == HS_GUARD_REJECTED && h->rejected_writes_n > 0 &&
+                      h->evicted_n == 0 && r->replica.gap.keys <= 0;
+    return offset -
+           (is_counted ? hs_min(h->rejected_writes_n, INT32_MAX) * REJECTION_BYTES : INT64_MAX / 2);
+}
+
+/* The view may not list the copy under this master yet. A stalled replica's last report counts.
+ * A replica that is restarting may return with any write. */
+static int64_t awaited_rank(const struct hs_guard *g, const struct node *master,
                             const struct node *r)
 {
     const struct hs_guard_info *i = &r->report.info;
-    bool follows = (r->is.master == (hs_ix)(master - g->nodes) && !guard_has_moved(g, r)) ||
-                   i->history == master->master.last_history;
-    if (r->contact == CONTACT_DOWN || !i->is_replica || !follows || is_predecessor(r) ||
-        !guard_has_true_offset(master, r) || guard_has_diverged(master, r))
-        return false;
-    return r->report.data_at < master->suspect.began_at || guard_has_lost_data(master, r);
+    bool follows = r->is.kind == HS_GUARD_REPLICA && r->is.master == (hs_ix)(master - g->nodes) &&
+                   !guard_has_moved(g, r);
+    if (!(follows || (i->is_replica && i->history == master->master.last_history)) ||
+        r->replica.was_syncing || i->health.disk == HS_GUARD_DISK_FAILS)
+        return INT64_MIN;
+    if (r->contact == CONTACT_DOWN || i->is_loading) {
+        bool may_return = r->replica.has_copy && !i->health.is_volatile &&
+                          master->master.exited_at - r->answered_at < ABSENT_MS;
+        return may_return ? INT64_MAX : INT64_MIN;
+    }
+    bool has_writes = r->report.data_at < master->suspect.began_at
+                          ? guard_has_true_offset(master, r)
+                          : guard_has_lost_data(master, r);
+    return has_writes ? guard_copy_rank(master, r) : INT64_MIN;
 }
 
 /* The latest copy that a rescue can still wait for, or NULL. */
@@ -85,19 +121,16 @@ static const struct node *best_copy(const struct hs_guard *g, const struct node 
     if (master->suspect.state != SUSPECT_EMPTY || !can_wait(g, master))
         return NULL;
     for (const struct node *r = g->nodes; r < g->nodes + g->nodes_n; r++)
-        if (has_lost_writes(g, master, r) &&
-            (best == NULL || r->report.info.offset > best->report.info.offset))
+        if (awaited_rank(g, master, r) > (best != NULL ? awaited_rank(g, master, best) : INT64_MIN))
             best = r;
     return best;
 }
 
 enum hs_guard_hold guard_prove_best_copy(const struct promotion *p)
 {
-    const struct node *best = best_copy(p->g, p->master), *r = p->replica;
-    if (best == NULL)
-        return HS_GUARD_FREE;
-    bool is_worse = is_predecessor(r) || guard_has_diverged(p->master, r) ||
-                    r->report.info.offset < best->report.info.offset;
+    const struct node *best = best_copy(p->g, p->master);
+    bool is_worse = best != NULL &&
+                    guard_copy_rank(p->master, p->replica) < awaited_rank(p->g, p->master, best);
     return is_worse ? HS_GUARD_AHEAD : HS_GUARD_FREE;
 }
 

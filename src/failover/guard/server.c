@@ -154,6 +154,7 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         n->master.last_offset = old.offset;
         n->master.last_keys = old.keys;
         n->master.last_writes = old.writes;
+        n->master.last_due_offset = n->master.due_offset;
         n->master.last_history = old.history;
         n->master.started_at = n->returned_at = g->now;
         r->data_at = n->barred_until = NEVER;

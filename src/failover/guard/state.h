@@ -149,6 +149,7 @@ struct master_role {
     int64_t exited_at, started_at;  /* last sign of the old process; first sign of the new */
     int64_t last_offset, last_keys; /* in the last reports of the old process */
     int64_t last_writes;            /* which that process had not saved */
+    int64_t last_due_offset;        /* which its replicas had to have reached */
     uint64_t last_history;          /* its replication ID */
     int64_t shed_at;                /* when the view last showed it with fewer slots */
     int64_t awaited_at;             /* when a doubt last delayed its failover */
@@ -346,6 +347,12 @@ static inline bool guard_is_answering_spare(const struct node *n)
 static inline bool is_predecessor(const struct node *replica)
 {
     return replica->replica.was_master && !replica->replica.has_copy;
+}
+
+/* A replica that has not been linked since its own start. Its data comes from its files. */
+static inline bool is_reloaded(const struct node *replica)
+{
+    return !replica->report.info.link_up && !replica->report.info.was_synced;
 }
 
 /* Such a master may still accept connections, or even answer. */

@@ -31,9 +31,8 @@ bool guard_is_stale(const struct hs_guard *g, const struct node *replica)
 
 static bool is_refused_by_servers(const struct hs_guard *g, const struct node *r)
 {
-    const struct hs_guard_info *i = &r->report.info;
     return r->replica.no_failover || guard_is_stale(g, r) ||
-           (!i->link_up && !i->was_synced && validity_factor(&r->report.settings) != 0);
+           (is_reloaded(r) && validity_factor(&r->report.settings) != 0);
 }
 
 /* A restart resets the offset, so the last offset on a working link shows which copy is later. A

@@ -170,8 +170,9 @@ static int64_t probe_interval_ms(const struct hs_guard *g, const struct node *n)
 /* An absent replica may have returned a moment ago, before the guard's next regular attempt. */
 static bool should_redial(const struct hs_guard *g, const struct suspect *s, struct node *replica)
 {
+    bool is_awaited = s->state == SUSPECT_EMPTY && replica->contact == CONTACT_DOWN;
     if (s->state == SUSPECT_UNRESPONSIVE || replica->contact == CONTACT_UP ||
-        replica->replica.redialed_at >= s->began_at)
+        replica->replica.redialed_at >= (is_awaited ? g->now - GUARD_SLOW_REPLY_MS : s->began_at))
         return false;
     replica->replica.redialed_at = g->now;
     return true;

@@ -35,6 +35,7 @@ enum asked {
     ASKED_CONFIG_LAST, /* completes a full set of settings */
     ASKED_NODES,
     ASKED_USERS,
+    ASKED_SAVE, /* CLUSTER SAVECONFIG */
     ASKED_HELLO,
     ASKED_GUARD,
     ASKED_LEASE,

@@ -71,6 +71,7 @@ struct lane {
     struct permission config, listing, users; /* CONFIG GET, CLUSTER NODES and ACL LIST */
     uint32_t values[SETTINGS_MAX];            /* hashes of its settings; under the lock */
     uint32_t min_replicas, max_lag_s;
+    enum hs_guard_disk disk;
     bool never_saves, ignores_rdb_error;
     bool is_read_only;      /* replica-read-only */
     uint64_t listed_in;     /* the last listing that had this node */

@@ -110,9 +110,10 @@ static void held(struct hs_guard_io *p, const struct hs_guard_action *a)
            r->outcome == HS_GUARD_WAIT ? " yet" : "", r->text, r->remedy[0] != '\0' ? ". " : "",
            r->remedy);
     if (a->replica != HS_NIL)
-        hs_log(HS_LOG_WARNING,
-               "Guard: the rescue of master %s waits for replica %s, which has the latest data",
-               m.address, best.address);
+        hs_log(
+            HS_LOG_WARNING,
+            "Guard: the rescue of master %s waits for replica %s, which may have the latest data",
+            m.address, best.address);
 }
 
 static void stranded(struct hs_guard_io *p, const struct hs_guard_action *a)

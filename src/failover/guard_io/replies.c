@@ -65,6 +65,7 @@ static void complete_health(struct lane *l, const struct conn *c, const struct i
     bool stops_writes = s->has_settings ? !l->never_saves && !l->ignores_rdb_error
                                         : strncmp(s->error, "MISCONF", 7) == 0;
     h->has_disk_error = x->has_rdb_error || x->has_aof_error || x->has_rewrite_error;
+    h->disk = l->disk;
     h->refuses_writes |= (x->has_rdb_error && stops_writes) || x->has_aof_error;
     h->refuses_clients = s->admission_error[0] != '\0' || s->refuses_connections ||
                          s->refuses_new_tls || s->failed_dials_n >= HS_GUARD_IO_FAILED_DIALS;
@@ -240,6 +241,11 @@ void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_sessi
         guard_io_emit(p, c->node,
                       r->type == HS_REPLY_ERROR && !hs_reply_is_denial(r) ? HS_GUARD_EV_UNFIT
                                                                           : HS_GUARD_EV_ALIVE);
+        break;
+    case ASKED_SAVE:
+        if (r->type == HS_REPLY_SIMPLE || hs_reply_starts(r, "ERR error saving"))
+            p->lanes[c->node].disk =
+                r->type == HS_REPLY_SIMPLE ? HS_GUARD_DISK_WORKS : HS_GUARD_DISK_FAILS;
         break;
     case ASKED_ERROR:
         keep_error(&p->lanes[c->node], r);

@@ -8,6 +8,11 @@
 /* The reply to INFO comes last: it passes everything before it to the guard. */
 static void ask_state(struct hs_guard_io *p, struct conn *c, bool with_data, bool with_settings)
 {
+    const struct hs_guard_info *i = &p->lanes[c->node].info;
+    if (!i->health.has_disk_error || !i->is_replica || i->link_up)
+        p->lanes[c->node].disk = HS_GUARD_DISK_UNTESTED;
+    else if (with_settings && p->settings.guard == HS_GUARD_YES) /* this fails without an exit */
+        guard_io_send(p, c, ASKED_SAVE, (const char *const[]){"CLUSTER", "SAVECONFIG"}, 2);
     if (with_settings) {
         guard_io_listing_request(p, c);
         guard_io_users_request(p, c);

@@ -180,17 +180,18 @@ START_TEST(an_identical_replica_is_preferred)
 }
 END_TEST
 
-/* A new guard cannot tell whether a full sync has followed the failed command. */
+/* After CONFIG RESETSTAT, a new guard sees no trace of the failed command. */
 START_TEST(guards_that_saw_a_divergence_outvote_a_new_guard)
 {
     start(1);
     w.servers[3].health.rejected_n = w.servers[3].health.rejected_writes_n = 1;
     world_run(&w, 3000);
+    w.servers[3].health = (struct hs_guard_health){0};
     hs_free(w.guards[0].g);
     w.guards[0].g = NULL; /* it has lost its files */
     world_start_guard(&w, 0);
     world_run(&w, 5000);
-    ck_assert_str_eq(forecast(0), "replica-differs");
+    ck_assert_str_eq(forecast(0), "none");
     world_kill(&w, 0);
     world_run(&w, 8000);
     ck_assert_int_eq(w.orders, 0);
@@ -284,6 +285,31 @@ START_TEST(a_saving_child_does_not_hide_the_crash)
 }
 END_TEST
 
+START_TEST(a_write_that_was_rejected_before_the_guards_started_counts)
+{
+    start(1);
+    w.servers[3].health.rejected_n = w.servers[3].health.rejected_writes_n = 1;
+    for (int i = 0; i < 3; i++)
+        world_start_guard(&w, i);
+    world_run(&w, 5000);
+    expect(HS_GUARD_DIVERGED);
+}
+END_TEST
+
+START_TEST(a_replica_must_have_what_an_unknown_replica_may_have_confirmed)
+{
+    start(1);
+    w.servers[0].outside_n = 1;
+    world_run(&w, 3000);
+    w.servers[3].offset -= 1500;
+    world_run(&w, 1000);
+    world_restart(&w, 0, 7000, true);
+    world_run(&w, 10000);
+    ck_assert_int_eq(w.orders, 0);
+    world_fini(&w);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("guard outcomes");
@@ -304,6 +330,8 @@ int main(void)
     tcase_add_loop_test(t, only_a_new_import_marker_may_hide_keys, 0, 2);
     tcase_add_loop_test(t, a_milder_reason_does_not_hide_a_hopeless_election, 0, PAIRS);
     tcase_add_test(t, a_saving_child_does_not_hide_the_crash);
+    tcase_add_test(t, a_write_that_was_rejected_before_the_guards_started_counts);
+    tcase_add_test(t, a_replica_must_have_what_an_unknown_replica_may_have_confirmed);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

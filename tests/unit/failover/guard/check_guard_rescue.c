@@ -84,6 +84,66 @@ START_TEST(a_higher_offset_does_not_outrank_undamaged_data)
 }
 END_TEST
 
+START_TEST(a_candidate_must_be_able_to_save_its_epoch)
+{
+    static const struct {
+        enum hs_guard_disk disk;
+        bool has_other;
+        int owner;
+    } rows[] = {{HS_GUARD_DISK_WORKS, true, 6},
+                {HS_GUARD_DISK_FAILS, true, 3},
+                {HS_GUARD_DISK_UNTESTED, true, 3},
+                {HS_GUARD_DISK_FAILS, false, 0},
+                {HS_GUARD_DISK_UNTESTED, false, 6}};
+    start_rescue();
+    w.servers[6].health.has_disk_error = true;
+    w.servers[6].health.disk = rows[_i].disk;
+    if (!rows[_i].has_other)
+        world_kill(&w, 3);
+    lose_data();
+    expect_owner(4200, rows[_i].owner);
+    world_fini(&w);
+}
+END_TEST
+
+START_TEST(a_restarted_replica_counts_with_the_data_that_it_reloads)
+{
+    static const struct {
+        int64_t down_ms, load_ms, lost_bytes, lost_keys;
+        bool has_aof;
+        int owner;
+    } rows[] = {{100, 0, 0, 0, false, 6},  {1500, 0, 0, 0, false, 6},   {100, 1500, 0, 0, false, 6},
+                {100, 0, 0, 0, true, 6},   {100, 0, 9000, 0, false, 3}, {100, 0, 0, 10, true, 3},
+                {9000, 0, 0, 0, false, 3}, {100, 4100, 0, 0, false, 3}};
+    start_rescue();
+    struct server *r = &w.servers[6];
+    r->offset += 5000;
+    r->health.has_aof = rows[_i].has_aof;
+    lose_data();
+    r->reloaded = r->offset + w.now - rows[_i].lost_bytes;
+    r->keys -= rows[_i].lost_keys;
+    r->is_loading = true;
+    world_restart(&w, 6, rows[_i].down_ms, true);
+    world_run(&w, rows[_i].load_ms);
+    r->is_loading = false;
+    expect_owner(4100 - rows[_i].load_ms, rows[_i].owner);
+    if (rows[_i].down_ms + rows[_i].load_ms > 1000)
+        ck_assert_uint_eq(w.awaited, 6);
+    world_fini(&w);
+}
+END_TEST
+
+START_TEST(one_rejected_command_does_not_outweigh_many_writes)
+{
+    start_rescue();
+    w.servers[6].health.rejected_writes_n = _i ? 100 : 1;
+    w.servers[6].offset += 20000;
+    lose_data();
+    expect_owner(1000, _i ? 3 : 6);
+    world_fini(&w);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("guard rescue");
@@ -93,6 +153,9 @@ int main(void)
     tcase_add_loop_test(t, a_replica_that_may_not_fail_over_is_promoted_only_for_its_better_data, 0,
                         3);
     tcase_add_test(t, a_higher_offset_does_not_outrank_undamaged_data);
+    tcase_add_loop_test(t, a_candidate_must_be_able_to_save_its_epoch, 0, 5);
+    tcase_add_loop_test(t, a_restarted_replica_counts_with_the_data_that_it_reloads, 0, 8);
+    tcase_add_loop_test(t, one_rejected_command_does_not_outweigh_many_writes, 0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -37,6 +37,8 @@ struct server {
     bool is_hearsayd; /* which keeps no data */
     bool copies;      /* it copies anew since then, as long as its master lives */
     bool hides_flush; /* it keeps its offset when a failed full sync has emptied it */
+    int64_t reloaded; /* a replica: the offset that it restored at its start, or 0 */
+    bool is_loading;  /* a replica: it calls itself a master meanwhile */
     bool is_flushed;  /* for a full sync that its master did not finish */
     bool is_strange;  /* it came from another shard, and has copied nothing here yet */
     int64_t closing;  /* so long its ports go on accepting when it dies */

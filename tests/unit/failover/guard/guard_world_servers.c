@@ -321,6 +321,17 @@ static struct hs_guard_info info_of(const struct world *w, const struct server *
     };
 }
 
+/* A snapshot restores the position in the stream, and an AOF does not. */
+static void report_reload(const struct server *s, struct hs_guard_info *i)
+{
+    i->is_replica = !s->is_loading;
+    i->is_loading = s->is_loading;
+    i->was_synced = false;
+    i->down_s = -1;
+    i->offset = s->health.has_aof || s->is_loading ? 1 : s->reloaded;
+    i->history = i->offset > 1 ? i->history : UINT64_MAX;
+}
+
 static bool is_closed(const struct world *w, const struct server *s)
 {
     return s->rejects || (!s->up && w->now - s->since >= s->closing);
@@ -381,6 +392,8 @@ void world_arrives(struct world *w, struct occurrence *o)
     } else if (o->action == HS_GUARD_ACT_INFO || o->action == HS_GUARD_ACT_DATA) {
         back.event.type = s->denies ? HS_GUARD_EV_DENIED : HS_GUARD_EV_INFO;
         back.info = info_of(w, s, o);
+        if (s->reloaded != 0 && back.info.is_replica && !back.info.link_up)
+            report_reload(s, &back.info);
     }
     world_push(w, back, world_delay(w));
 }
