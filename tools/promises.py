@@ -93,6 +93,7 @@ class GuardModel(Model):
 
     module = "guard"
     drivers = ("tests/unit/failover/guard/check_guard_days.c",
+               "tests/unit/failover/guard/guard_invariants.c",
                "tests/unit/failover/guard/guard_world*.c")
 
     def hunt(self, program, options, says):
@@ -113,6 +114,7 @@ class LeaseModel(Model):
 
     module = "lease"
     drivers = ("tests/unit/failover/guard/check_guard_leases_random.c",
+               "tests/unit/failover/guard/guard_invariants.c",
                "tests/unit/failover/guard/guard_hosts*.c")
 
 
