@@ -130,14 +130,15 @@ static void check_election(struct world *w, int replica)
         world_breach(w, "a replica that cannot stand again was told", replica);
 }
 
-/* Whether a replica that may fail over lacks data of this one. */
+/* Whether a replica that may fail over lacks data of this one. No write reaches a lost host. */
 static bool has_lesser_rival(const struct world *w, const struct server *r)
 {
-    for (const struct server *o = w->servers; o < w->servers + w->servers_n; o++)
+    for (const struct server *o = w->servers; o < w->servers + w->servers_n; o++) {
+        int64_t written = o->unplugged ? o->confirmed : world_written(w, o);
         if (o->master == r->master && !o->settings.no_failover &&
-            (!o->up || !o->synced ||
-             o->offset + world_written(w, o) < r->offset + world_written(w, r)))
+            (!o->up || !o->synced || o->offset + written < r->offset + world_written(w, r)))
             return true;
+    }
     return false;
 }
 
