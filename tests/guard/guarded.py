@@ -148,9 +148,14 @@ class Guarded(lib.Cluster):
 
     def wait_check(self, pattern: str, verdict: str = "") -> None:
         """Waits until each guard's check has a line with that verdict that matches."""
-        self.wait(lambda: all(any(re.search(pattern, line) for line in g.check(verdict))
-                              for g in self.guards if g.alive()),
-                  30, f"GUARD CHECK has a line '{verdict} ... {pattern}'")
+        try:
+            self.wait(lambda: all(any(re.search(pattern, line) for line in g.check(verdict))
+                                  for g in self.guards if g.alive()),
+                      30, f"GUARD CHECK has a line '{verdict} ... {pattern}'")
+        except AssertionError as error:
+            for guard in self.guards:
+                error.add_note(f"--- {guard.name}: {guard.peek('HEARSAY', 'GUARD', 'CHECK')}")
+            raise
 
     def settle(self, seconds: float) -> None:
         """Lets it be for a while: a guard's mistakes need time to show."""

@@ -101,6 +101,8 @@ class Proofs(Claims):
         master.call("CONFIG", "SET", "repl-diskless-sync", "no")
         spare.call("CLUSTER", "REPLICATE", master.id)
         cluster.wait(spare.in_sync, 10, "the new replica has synced")
+        if cluster.mode == "member":  # such guards log in to no master without slots
+            cluster.settle(3)  # one poll of the master, which counts its replicas
         replica.pause()
         master.call("CLIENT", "KILL", "TYPE", "replica")
         with master.client() as client:

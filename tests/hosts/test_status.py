@@ -96,9 +96,9 @@ class Status(guarded.Case):
         cluster.agent_of(master).proc.kill()
         for node in (*cluster.kill_all_on(replica.place), cluster.agent_of(master)):
             node.kill()
-        cluster.wait(lambda: any(master.endpoint in line and "ports are closed" in line
+        cluster.wait(lambda: any(master.endpoint in line and "has refused all clients" in line
                                  for line in guard.check("BAD")), "the check names the port")
-        browser.until(f"{TEXT}.includes('ports are closed')")
+        browser.until(f"{TEXT}.includes('has refused all clients')")
 
 
 if __name__ == "__main__":
