@@ -51,7 +51,8 @@ struct hs_checks_change {
 struct hs_checks_change hs_checks_configure(struct hs_checks *k,
                                             const struct hs_conf_services *services);
 /* Adds the one instance in `fields`, or replaces the registered instance with its ID. The instance
- * keeps its maintenance, and its checks keep their results. */
+ * keeps its maintenance, and its checks keep their results. Their TTLs and their times until
+ * deregistration start again. */
 struct hs_checks_change hs_checks_register(struct hs_checks *k, struct hs_fields fields);
 struct hs_checks_change hs_checks_deregister(struct hs_checks *k, const char *id);
 /* Takes a registered instance out of rotation, or puts it back if `reason` is NULL. */

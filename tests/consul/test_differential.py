@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
 """The same registrations and queries go to Consul and to hearsayd, and give the same fields."""
+import time
+
 from real_consul import RealCase, host, main
 
 NODE = "Node Address Datacenter Meta".split()
@@ -89,6 +91,20 @@ class Differential(RealCase):
                         self.wait(lambda both=both: (lambda a, b: a == b)(*both()), 10)
                     except AssertionError:
                         self.assertEqual(*both())
+
+    def test_a_second_registration_postpones_the_removal_of_a_critical_instance(self):
+        theirs, ours = self.consul(2, [2], check_reap_interval="1s"), self.agent(1)
+        self.ready(ours)
+        self.wait(theirs.is_listed)
+        check = {"TCP": f"{host(9)}:1", "Interval": "1s", "DeregisterCriticalServiceAfter": "1m"}
+        for names in ["restarted", "dead"], ["restarted"]:
+            for name in names:
+                theirs.api.register(Name=name, Check=check)
+                ours.api.register(Name=name, Check=check)
+            time.sleep(10)
+        for left in ["restarted"], []:
+            for api in theirs.api, ours.api:
+                self.becomes(lambda api=api: list(api.get("agent/services")), left)
 
 
 if __name__ == "__main__":

@@ -193,6 +193,16 @@ class Registration(ConsulCase):
         node.api.put("service/deregister/a%20b")
         self.assertEqual(list(node.api.get("agent/services")), ["db"])
 
+    def test_a_second_registration_restarts_the_ttl(self):
+        node = self.agent(1)
+        self.ready(node)
+        node.api.register(Name="web", Check=LONG)
+        time.sleep(0.5)
+        start = time.monotonic()
+        node.api.register(Name="web", Check={"TTL": "600ms"})
+        self.becomes(lambda: node.api.health("web"), {"web": [UP, DOWN]})
+        self.assertGreater(time.monotonic() - start, 0.5)
+
     def test_the_file_of_version_1_opens_and_a_damaged_file_is_named(self):
         node = self.agent(1)
         node.stop()

@@ -231,8 +231,7 @@ static void reap(struct hs_checks *k, struct check *c, int64_t now)
     c->failing_at = !fails || c->deregister_ms == 0 ? 0 : c->failing_at != 0 ? c->failing_at : now;
     if (c->failing_at == 0 || now < c->failing_at + c->deregister_ms)
         return;
-    c->failing_at = 0;
-    if (hs_checks_deregister(k, c->instance->id).why == NULL)
+    if (registry_reap(k, c->instance->id, c->id, &c->failing_at))
         hs_log(HS_LOG_WARNING, "Deregistered the instance %s: its check %s has failed for %u s.",
                c->instance->id, c->id, (unsigned)(c->deregister_ms / 1000));
 }

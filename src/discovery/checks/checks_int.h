@@ -64,8 +64,9 @@ bool sockets_is_loop(int fd);
 /* ---- registry.c: the instances that the node should have ---- */
 
 struct beat {
-    uint64_t check; /* a hash of the check's ID */
-    int64_t at;     /* mono ms of the last report, or of the registration */
+    uint64_t check;        /* a hash of the check's ID */
+    int64_t at;            /* mono ms of the last report, or of the registration */
+    int64_t registered_at; /* mono ms of the last registration; 0 for a restored check */
 };
 
 /* The lock protects all fields. */
@@ -81,6 +82,9 @@ struct registry {
 /* For a TTL check. Marks the check as expired if its time has come, and returns the mono ms at
  * which to ask again. */
 int64_t registry_expire(struct hs_checks *k, const char *check_id, int64_t ttl_ms, int64_t now);
+/* Removes the instance of a check that has failed since *failing_at. If the instance was registered
+ * again meanwhile, moves *failing_at to that time instead. Returns whether it removed anything. */
+bool registry_reap(struct hs_checks *k, const char *id, const char *check_id, int64_t *failing_at);
 /* Replaces the registered instances. Returns NULL, or why they are invalid. */
 const char *registry_restore(struct hs_checks *k, struct hs_fields registered);
 

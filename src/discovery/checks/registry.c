@@ -58,7 +58,7 @@ static void renew_beats(struct registry *r)
     for (const char *id; (id = hs_fields_next(&f, "check=")) != NULL;) {
         const struct beat *old = find_beat(r, id);
         beats[n++] =
-            old != NULL ? *old : (struct beat){hs_hash(id, strlen(id)), hs_clock().mono.ms};
+            old != NULL ? *old : (struct beat){hs_hash(id, strlen(id)), hs_clock().mono.ms, 0};
     }
     memcpy(r->beats, beats, n * sizeof(beats[0]));
     r->beats_n = n;
@@ -166,6 +166,11 @@ struct hs_checks_change hs_checks_register(struct hs_checks *k, struct hs_fields
         put_instance(&r->scratch, fields, old, hs_fields_get(old, "maintenance=", NULL));
         change = end_replacing(k, old);
     }
+    while (change.why == NULL && (id = hs_fields_next(&fields, "check=")) != NULL) {
+        struct beat *b = find_beat(r, id);
+        HS_ASSERT(b != NULL);
+        b->at = b->registered_at = hs_clock().mono.ms;
+    }
     hs_lock_release(r->lock);
     return change;
 }
@@ -198,6 +203,22 @@ struct hs_checks_change hs_checks_deregister(struct hs_checks *k, const char *id
 struct hs_checks_change hs_checks_maintain(struct hs_checks *k, const char *id, const char *reason)
 {
     return edit(k, id, false, reason);
+}
+
+bool registry_reap(struct hs_checks *k, const char *id, const char *check_id, int64_t *failing_at)
+{
+    struct registry *r = &k->registry;
+    struct hs_fields old;
+    hs_lock_take(r->lock);
+    const struct beat *b = find_beat(r, check_id);
+    *failing_at = b != NULL && b->registered_at > *failing_at ? b->registered_at : 0;
+    bool removes = b != NULL && *failing_at == 0 && find_instance(&r->registered, id, &old);
+    if (removes) {
+        begin_replacing(r, old);
+        end_replacing(k, old);
+    }
+    hs_lock_release(r->lock);
+    return removes;
 }
 
 /* A result has a fixed width, so it changes in place. */
