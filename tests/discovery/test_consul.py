@@ -143,6 +143,21 @@ class Blocking(ConsulCase):
         self.becomes(lambda: [c["CheckID"] for c in one.api.get("health/state/critical")],
                      ["_node_maintenance", "_service_maintenance:web"])
 
+    def test_the_index_of_all_services_follows_instances_but_not_results(self):
+        one, two = self.agent(1), self.agent(2)
+        self.ready(one, two)
+
+        def content(node):
+            return node.api.indexed("catalog/services")[0] % 2 ** 21
+        seen = []
+        for name, port in ("a", 1), ("b", 2), ("b", 3):
+            one.api.register(Name="web", ID=name, Port=port, Check=LONG)
+            self.assertNotIn(content(one), seen)
+            seen.append(content(one))
+        one.api.put("check/fail/service:a")
+        self.assertEqual(content(one), seen[-1])
+        self.becomes(lambda: content(two), seen[-1])
+
     def test_connections_are_limited_and_a_client_that_leaves_is_freed(self):
         resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]]
                            * 2)

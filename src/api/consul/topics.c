@@ -64,7 +64,22 @@ static uint64_t service_hash(const struct topics *all, const struct topic *t,
     return hs_wire_mix(s != NULL ? s->digest : 0, all->namesakes + 1);
 }
 
-/* Traefik and Fabio wait on health/state for any change of an instance, such as a new port. */
+/* Unlike the service's digest, this hash ignores the results of checks. */
+static uint64_t definitions_hash(const struct hs_topo *topo, const struct hs_instances *list)
+{
+    uint64_t hash = 0;
+    struct hs_description about;
+    for (const struct hs_instance *in = list->v; in < list->v + list->n; in++) {
+        hs_catalog_describe(topo, in->node, in->index, &about);
+        struct hs_fields f = about.definition.fields;
+        hash += hs_wire_mix(hs_hash(&topo->nodes[in->node].id, HS_ID_LEN),
+                            hs_hash(f.p, (size_t)(f.end - f.p)));
+    }
+    return hash;
+}
+
+/* Clients wait for changes that the body does not show, such as an instance's new port: Fabio on
+ * health/state, and Spring Cloud on catalog/services. */
 static uint64_t body_hash(const struct topic *t, const struct hs_topo *topo, const char *body,
                           size_t n)
 {
@@ -73,6 +88,8 @@ static uint64_t body_hash(const struct topic *t, const struct hs_topo *topo, con
     const struct hs_catalog_service *const *services = hs_catalog_select(topo, NULL, &services_n);
     for (uint32_t i = 0; t->query.endpoint == HEALTH_STATE && i < services_n; i++)
         hash += services[i]->digest;
+    for (uint32_t i = 0; t->query.endpoint == CATALOG_SERVICES && i < services_n; i++)
+        hash += definitions_hash(topo, &services[i]->instances);
     return hs_wire_mix(hash, 1);
 }
 
