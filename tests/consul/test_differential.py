@@ -17,6 +17,7 @@ REGISTRATIONS = [
     dict(Name="My_Db", Address="db.example", Tags=None, Check={}),
     dict(Name="probed", Port=1, Checks=[
         {"HTTP": PAGE + "/named", "Header": {"Host": ["web.example"]}, "Interval": "1s"},
+        {"HTTP": PAGE + "/untyped", "Method": "POST", "Interval": "1s"},
         {"HTTP": PAGE + "/sick", "Interval": "1s", "Timeout": "5s"},
         {"TCP": f"{host(9)}:8080", "Interval": "1s", "CheckID": "port", "Name": "The port"}])]
 STEPS = ["check/pass/service:a", "check/warn/service%3Ab?note=x", "check/fail/service:a",

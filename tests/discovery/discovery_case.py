@@ -100,6 +100,15 @@ class Page(http.server.BaseHTTPRequestHandler):
         except OSError:
             pass  # the check has given up
 
+    def do_POST(self):
+        """Redirects to a page for GET, if the request has a length and the type in its path."""
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        is_right = ("Content-Length" in self.headers
+                    and self.path == "/" + self.headers.get("Content-Type", "untyped"))
+        self.send_response(303 if is_right else 400)
+        self.send_header("Location", "/")
+        self.end_headers()
+
     def log_message(self, *_):
         pass
 

@@ -218,6 +218,15 @@ class Registration(ConsulCase):
         self.becomes(lambda: node.api.health("web"), {"web": [UP, DOWN]})
         self.assertGreater(time.monotonic() - start, 0.5)
 
+    def test_a_post_check_has_a_length_and_only_its_own_type_and_follows_a_redirect(self):
+        self.web(9)
+        node = self.agent(1)
+        page, post = f"http://{host(9)}:8080/", {"Method": "POST", "Interval": "1s"}
+        node.api.register(Name="web", Checks=[
+            {"HTTP": page + "untyped", **post}, {"HTTP": page + "untyped", "Body": "{}", **post},
+            {"HTTP": page + "a/b", "Body": "{}", "Header": {"Content-Type": ["a/b"]}, **post}])
+        self.becomes(lambda: node.api.health("web"), {"web": [UP] * 4})
+
     def test_the_file_of_version_1_opens_and_a_damaged_file_is_named(self):
         node = self.agent(1)
         node.stop()

@@ -31,26 +31,40 @@ static int refuse_loop(void *probe, char *peer_ip, char *own_ip, int peer_port, 
     return is_loop ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
 }
 
-/* False if out of memory. */
-static bool set_request(struct probe *p, struct hs_fields check)
+/* These three return false if out of memory. */
+static bool add_header(struct probe *p, const char *header)
+{
+    struct curl_slist *longer = curl_slist_append(p->headers, header);
+    p->headers = longer != NULL ? longer : p->headers;
+    return longer != NULL;
+}
+
+/* Servers may demand a Content-Length even for an empty body. libcurl turns only its own POST, and
+ * no custom method, into a GET when a redirect asks for that. */
+static bool set_method(CURL *easy, struct hs_fields check)
 {
     const char *method = hs_fields_get(check, "method=", "GET");
-    const char *body = hs_fields_get(check, "body=", NULL);
+    bool is_post = strcmp(method, "POST") == 0;
+    bool has_body = is_post || strcmp(method, "PUT") == 0 || strcmp(method, "PATCH") == 0;
+    const char *body = hs_fields_get(check, "body=", has_body ? "" : NULL);
+    curl_easy_setopt(easy, CURLOPT_NOBODY, (long)(strcmp(method, "HEAD") == 0));
+    return (is_post || curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, method) == CURLE_OK) &&
+           (body == NULL || curl_easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, body) == CURLE_OK);
+}
+
+static bool set_request(struct probe *p, struct hs_fields check)
+{
     bool follows = hs_fields_get(check, "redirects=", NULL) != NULL;
-    for (const char *header; (header = hs_fields_next(&check, "header=")) != NULL;) {
-        struct curl_slist *longer = curl_slist_append(p->headers, header);
-        if (longer == NULL)
-            return false;
-        p->headers = longer;
-    }
+    /* The empty header keeps libcurl from declaring a body as a form. */
+    bool ok = set_method(p->easy, check) && add_header(p, "Content-Type:");
+    for (const char *header; ok && (header = hs_fields_next(&check, "header=")) != NULL;)
+        ok = add_header(p, header);
     curl_easy_setopt(p->easy, CURLOPT_HTTPHEADER, p->headers);
     curl_easy_setopt(p->easy, CURLOPT_USERAGENT, "hearsay-check");
     curl_easy_setopt(p->easy, CURLOPT_PATH_AS_IS, 1L);
     curl_easy_setopt(p->easy, CURLOPT_FOLLOWLOCATION, (long)follows);
     curl_easy_setopt(p->easy, CURLOPT_MAXREDIRS, (long)REDIRECTS_MAX);
-    curl_easy_setopt(p->easy, CURLOPT_NOBODY, (long)(strcmp(method, "HEAD") == 0));
-    return curl_easy_setopt(p->easy, CURLOPT_CUSTOMREQUEST, method) == CURLE_OK &&
-           (body == NULL || curl_easy_setopt(p->easy, CURLOPT_COPYPOSTFIELDS, body) == CURLE_OK);
+    return ok;
 }
 
 /* Parsing the bundle of all authorities would stop the thread for tens of ms in every check. The
