@@ -266,6 +266,7 @@ class Registration(ConsulCase):
                 ({"Name": ""}, "Name"), ({"Port": 65536}, "Port"), ({"Port": "80"}, "Port"),
                 ({"ID": "i" * 256}, "ID"), ({"Address": "a b"}, "Address"), ({"Tags": [1]}, "Tags"),
                 ({"Tags": ["x" * 4097]}, "4 KiB"), ({"Meta": {"a.b": ""}}, "Meta"),
+                ({"Address": "0.0.0.0"}, "wildcard"), ({"Address": "::"}, "wildcard"),
                 ({"Kind": "connect-proxy"}, "Kind"), ({"Connect": {"Native": True}}, "Connect"),
                 ({"Check": {"Args": ["true"], **every}}, "Args"),
                 ({"Check": {"GRPC": "localhost:1", **every}}, "GRPC"),

@@ -261,7 +261,9 @@ static void put_service(const struct reader *r, json_t *service)
     hs_fields_put(r->out, "service=%s", name);
     hs_fields_put(r->out, "id=%s", id);
     hs_fields_put(r->out, "port=%lld", json_integer_value(get(r, service, "Port", JSON_INTEGER)));
-    copy_text(r, service, "Address", "address");
+    const char *address = copy_text(r, service, "Address", "address");
+    if (address[0] != '\0' && address[strspn(address, "0.:")] == '\0')
+        complain(r, "Address", "is a wildcard; leave it out to announce this member's address");
     put_labels(r, service);
     put_weights(r, service);
     put_checks(r, service, id);
