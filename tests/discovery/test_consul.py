@@ -67,6 +67,12 @@ class Instances(ConsulCase):
                           for key in ("service_tags", "meta_build_id")],
                          [",v1,x, `y`,", "7"])
 
+    def test_srv_records_have_the_registered_weight(self):
+        node = self.agent(1)
+        self.ready(node)
+        node.api.register(Name="db", Port=1, Address="db.example", Weights={"Passing": 700})
+        self.assertEqual(answers(node, "db.service.hearsay", "SRV"), ["1 700 1 db.example."])
+
     def spread_the_largest_definitions(self, cluster):
         reader, owner = self.agent(1, cluster=cluster), self.agent(2, cluster=cluster)
         self.ready(reader, owner)

@@ -175,6 +175,15 @@ static bool has_same_target(const struct zone_entry *e, const struct hs_instance
     return a->has_address == b->has_address && a->node == b->node;
 }
 
+static uint16_t weight_of(const struct zone_entry *e, const struct hs_instance *in)
+{
+    const struct hs_listing *l = hs_topo_listing(e->topo, in->node);
+    if (l == NULL)
+        return SRV_WEIGHT;
+    return (uint16_t)hs_fields_number(l->definitions->v[in->index].fields,
+                                      "weight-passing=", SRV_WEIGHT);
+}
+
 /* HAProxy uses a truncated reply, and replaces its servers whenever that subset changes. The order
  * is therefore stable on one node, and differs between nodes. RFC 2782 forbids a pointer in the
  * target's name. */
@@ -193,7 +202,7 @@ static void add_servers(struct reply *r, const struct zone_entry *e)
             return;
         put_fields(r, LDNS_HEADER_SIZE, LDNS_RR_TYPE_SRV, data_n);
         ldns_buffer_write_u16(r->out, SRV_PRIORITY);
-        ldns_buffer_write_u16(r->out, SRV_WEIGHT);
+        ldns_buffer_write_u16(r->out, weight_of(e, &e->v[i]));
         ldns_buffer_write_u16(r->out, e->v[i].port);
         ldns_buffer_write(r->out, target.labels, target.n);
         if (is_outside)
