@@ -33,7 +33,7 @@ label(ci
   "guard_(alive|check|compared|credentials|differences|hosts|limits|operation|outside|proxy)"
   "guard_(restart|seen|settings|tls_stall|views)"
   "ctl_(create|demo|guards)|dashboard_(fleet|many|page|status)|deploy_(peers|seccomp)"
-  "discovery_(consul|consumers|faults|hosts)"
+  "discovery_(consul.*|consumers|faults|hosts)"
   "bench_(broadcast|echo.*|flood|join|remote|report|steady|storm.*|topology)"
   "check_core_(election|mesh)|check_guard_(choice|days|leases_random)|sim_(seeds|streams)"
   "lint_test_.*|monitor_access|models|hosts_.*|episodes_played|docs_commands")

@@ -2,8 +2,10 @@
  *
  * The server reads the catalog of the newest snapshot, and submits registrations to checks.h.
  *
- * Threads: hs_consul_run() needs its own thread. Any thread may call hs_consul_stop().
- * Bounds:  `connections_max` connections of 10 KiB each, and 64 MiB of replies that nobody awaits.
+ * Threads: hs_consul_run() needs its own thread. Any thread may call hs_consul_stop() and
+ *          hs_consul_value().
+ * Bounds:  `connections_max` connections of 10 KiB each, 4 MiB of unfinished bodies, 64 MiB of
+ *          replies that nobody awaits, and 64 MiB of outdated replies to slow readers.
  */
 #ifndef HEARSAY_CONSUL_H
 #define HEARSAY_CONSUL_H
@@ -11,7 +13,19 @@
 #include "hearsay/checks.h"
 #include "hearsay/sync.h"
 
-enum { HS_CONSUL_CONNECTIONS_MAX = 4096 };
+enum {
+    HS_CONSUL_SPARE_CONNECTIONS = 32, /* no blocking query gets these, so heartbeats find room */
+    HS_CONSUL_CONNECTIONS_MAX = 4096 + HS_CONSUL_SPARE_CONNECTIONS,
+};
+
+/* Each counts the clients that one limit has refused or disconnected. */
+enum hs_consul_counter {
+    HS_CONSUL_CONNECTIONS,
+    HS_CONSUL_QUERIES,
+    HS_CONSUL_BODIES,
+    HS_CONSUL_REPLIES,
+    HS_CONSUL_COUNTERS
+};
 
 struct hs_consul;
 
@@ -28,5 +42,7 @@ struct hs_wake *hs_consul_wake(struct hs_consul *s);
 void hs_consul_attach(struct hs_consul *s, struct hs_checks *checks, uint64_t first);
 void hs_consul_run(struct hs_consul *s);
 void hs_consul_stop(struct hs_consul *s);
+uint64_t hs_consul_value(const struct hs_consul *s, enum hs_consul_counter i);
+const char *hs_consul_counter_name(enum hs_consul_counter i);
 
 #endif

@@ -13,6 +13,7 @@
 #include "hearsay/agent.h"
 #include "hearsay/base.h"
 #include "hearsay/commands.h"
+#include "hearsay/consul.h"
 #include "hearsay/dns.h"
 #include "hearsay/events.h"
 #include "hearsay/guard_io.h"
@@ -34,9 +35,10 @@ struct hs_http_conf {
     struct hs_commands *admin;
     struct hs_tls *tls; /* NULL without TLS */
     struct hs_events *watch;
-    struct hs_guard_io *guard_io; /* NULL unless this node is a guard */
-    struct hs_agent *agent;       /* NULL unless this node is an agent */
-    const struct hs_dns *dns;     /* NULL without dns-port */
+    struct hs_guard_io *guard_io;   /* NULL unless this node is a guard */
+    struct hs_agent *agent;         /* NULL unless this node is an agent */
+    const struct hs_dns *dns;       /* NULL without dns-port */
+    const struct hs_consul *consul; /* NULL without consul-port */
 };
 
 /* Binds and listens. On failure, returns NULL and sets *err to a negative errno. */

@@ -187,6 +187,7 @@ static int listen_metrics(struct daemon *d)
                                 .monitor = d->monitor,
                                 .guard_io = d->guard_io,
                                 .dns = d->dns,
+                                .consul = d->consul,
                                 .agent = d->agent};
     struct endpoint e = {NULL, c->metrics_port, "metrics port", "metrics-port"};
     int err = 0;

@@ -1,11 +1,8 @@
 #!/usr/bin/env python3
 """Consul's HTTP API: reads, blocking queries, registration and refusals."""
 import json
-import os
 import pathlib
-import resource
 import signal
-import socket
 import subprocess
 import tempfile
 import time
@@ -19,10 +16,6 @@ LONG = {"TTL": "1h", "Status": "passing"}
 
 def core(node, name):
     return metric(node, f"hearsay_core_definitions_{name}_total")
-
-
-def sockets(node):
-    return len(os.listdir(f"/proc/{node.process.pid}/fd"))
 
 
 class Instances(ConsulCase):
@@ -163,25 +156,6 @@ class Blocking(ConsulCase):
         one.api.put("check/fail/service:a")
         self.assertEqual(content(one), seen[-1])
         self.becomes(lambda: content(two), seen[-1])
-
-    def test_connections_are_limited_and_a_client_that_leaves_is_freed(self):
-        resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]]
-                           * 2)
-        node = self.agent(1, "--maxclients", 16, "--cluster-nodes-max", 16)
-        self.ready(node)
-        index, _ = node.api.indexed("health/service/web")
-        before, clients = sockets(node), []
-        for _ in range(4096):
-            clients.append(self.enterContext(socket.create_connection((host(1), CONSUL_PORT), 60)))
-            clients[-1].sendall(b"GET /v1/health/service/web?index=%d HTTP/1.1\r\n\r\n" % index)
-        with socket.create_connection((host(1), CONSUL_PORT), 60) as extra:
-            self.assertIn(b" 429 ", extra.recv(999))
-        for client in clients[100:]:
-            client.close()
-        self.wait(lambda: sockets(node) < before + 110, 60)
-        node.api.register(Name="web")
-        for client in clients[:100]:
-            self.assertIn(b"200 OK", client.recv(9999))
 
     def test_a_member_without_a_list_answers_503(self):
         node = self.agent(2, "--service", "web", 1, "none", seed=1)

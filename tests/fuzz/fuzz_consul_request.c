@@ -33,7 +33,7 @@ static struct hs_consul *create_server(void)
     view.keepers = 1;
     HS_ASSERT(hs_catalog_update(&t->catalog, NULL, t, true));
     HS_ASSERT(hs_snapshot_publish(snapshot, &view));
-    return hs_consul_create(snapshot, 0, 1);
+    return hs_consul_create(snapshot, 0, HS_CONSUL_SPARE_CONNECTIONS + 1);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
@@ -51,12 +51,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     (void)send(fds[1], data, n, MSG_NOSIGNAL);
     for (int i = 0; i < TURNS; i++)
         server_turn(s, 0);
-    close(fds[1]);
+    /* Either the server drops the client, in whatever state, or the client leaves. */
+    if (n % 2 == 0 || !clients_make_room(s))
+        shutdown(fds[1], SHUT_RDWR);
     for (int i = 0; i < CLOSING_TURNS_MAX && s->connections_n > 0; i++)
         server_turn(s, 0);
     HS_ASSERT(s->connections_n == 0 && s->waiters_n == 0 && s->bodies_n == 0);
+    HS_ASSERT(TAILQ_EMPTY(&s->clients) && TAILQ_EMPTY(&s->uploads));
+    close(fds[1]);
     topics_evict(&s->topics);
-    HS_ASSERT(s->topics.bytes == 0);
+    HS_ASSERT(s->topics.bytes == 0 && s->topics.bytes_outdated == 0);
     hs_checks_destroy(checks);
     return 0;
 }

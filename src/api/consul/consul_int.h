@@ -3,6 +3,7 @@
  *     server -> requests -> query -> topics -> lists -> objects      a read
  *                        -> agent -> registration                    a write
  *                        -> waiters                                  a wait
+ *            -> clients                                              a limit
  */
 #ifndef CONSUL_INT_H
 #define CONSUL_INT_H
@@ -13,11 +14,13 @@
 
 #include <jansson.h>
 #include <microhttpd.h>
+#include <sys/queue.h>
 
 enum {
     INDEX_HASH_BITS = 21, /* with 32 bits of seconds, an index is exact in JavaScript */
     INDEX_HASH_MASK = (1 << INDEX_HASH_BITS) - 1,
     TOPIC_BUCKETS = 2048,
+    CONNECTION_BYTES = 10 << 10, /* for the headers of a request and of its reply */
     BODY_MAX = 128 << 10,
     WHY_SIZE = 320,
 };
@@ -31,8 +34,10 @@ struct refusal {
 /* reply.c. refuse() returns false. */
 bool refuse(struct refusal *r, unsigned status, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-/* Takes over `body`, which comes from hs_alloc(). An index of 0 is left out. NULL: no memory. */
-struct MHD_Response *reply_create(char *body, size_t n, const char *type, uint64_t index);
+/* Calls release(owner) when the body is no longer needed, also after a failure. An index of 0 is
+ * left out. NULL: no memory. */
+struct MHD_Response *reply_create(char *body, size_t n, void (*release)(void *), void *owner,
+                                  const char *type, uint64_t index);
 enum MHD_Result reply_text(struct MHD_Connection *c, unsigned status, const char *text,
                            uint64_t index);
 
@@ -126,6 +131,7 @@ struct topic {
 struct topics {
     struct topic *buckets[TOPIC_BUCKETS];
     size_t bytes, bytes_kept;  /* bytes_kept: after the last eviction */
+    size_t bytes_outdated;     /* in replies that no topic has any more, but a client still reads */
     uint64_t state, namesakes; /* topics_state() of the last snapshot, and its namesakes */
 };
 
@@ -165,7 +171,21 @@ struct request {
     uint64_t index;
     uint64_t change; /* what a write waits for */
     char *body;      /* of a write */
-    size_t body_n;
+    size_t body_n, body_max;
+    TAILQ_ENTRY(request) link; /* in hs_consul.uploads, while it has a body */
+};
+
+enum client_state {
+    CLIENT_NEW,       /* has sent no whole header yet */
+    CLIENT_OPEN,      /* is idle, or sends a request */
+    CLIENT_RECEIVING, /* the reply of a topic */
+    CLIENT_EXEMPT,    /* waits or is being closed, and is not in hs_consul.clients */
+};
+
+struct client {
+    TAILQ_ENTRY(client) link;
+    enum client_state state;
+    int fd;
 };
 
 struct hs_consul {
@@ -178,8 +198,10 @@ struct hs_consul {
     struct MHD_Daemon *daemon;
     int epoll_fd, listeners[HS_DNS_BIND_MAX];
     uint32_t listeners_n, connections_n, connections_max;
-    int64_t accept_at_ms; /* mono: the end of a pause after a shortage, or 0 */
-    uint64_t refused_n;
+    int64_t accept_at_ms;          /* mono: the end of a pause after a shortage, or 0 */
+    TAILQ_HEAD(, client) clients;  /* the longest in its state comes first */
+    TAILQ_HEAD(, request) uploads; /* the oldest comes first */
+    _Atomic uint64_t counters[HS_CONSUL_COUNTERS];
     int64_t log_at_ms;
     size_t bodies_n; /* bytes in all unfinished writes */
     struct hs_prng prng;
@@ -201,6 +223,18 @@ static inline const struct hs_published *consul_view(const struct hs_consul *s)
 
 /* agent.c. Sets q->change. */
 bool agent_submit(struct hs_consul *s, struct request *q, const char *path, struct refusal *r);
+
+/* clients.c. clients_notify() is a callback of libmicrohttpd. */
+void clients_notify(void *server, struct MHD_Connection *c, void **client,
+                    enum MHD_ConnectionNotificationCode code);
+void clients_set_state(struct hs_consul *s, struct MHD_Connection *c, enum client_state state);
+/* Counts and logs that a client has met this limit. */
+void clients_count(struct hs_consul *s, enum hs_consul_counter limit);
+/* Each frees one connection by the next turn. clients_make_room() is false if all clients wait. */
+bool clients_make_room(struct hs_consul *s);
+void clients_drop_slowest_reader(struct hs_consul *s);
+/* Answers a new socket with 429, and closes it. */
+void clients_turn_away(struct hs_consul *s, int fd);
 
 /* waiters.c */
 void waiters_add(struct hs_consul *s, struct request *q, int64_t wait_ms);

@@ -15,12 +15,14 @@ bool refuse(struct refusal *r, unsigned status, const char *fmt, ...)
     return false;
 }
 
-struct MHD_Response *reply_create(char *body, size_t n, const char *type, uint64_t index)
+struct MHD_Response *reply_create(char *body, size_t n, void (*release)(void *), void *owner,
+                                  const char *type, uint64_t index)
 {
     char number[24];
-    struct MHD_Response *r = MHD_create_response_from_buffer_with_free_callback(n, body, hs_free);
+    struct MHD_Response *r =
+        MHD_create_response_from_buffer_with_free_callback_cls(n, body, release, owner);
     if (r == NULL) {
-        hs_free(body);
+        release(owner);
         return NULL;
     }
     snprintf(number, sizeof(number), "%" PRIu64, index);
@@ -42,8 +44,9 @@ enum MHD_Result reply_text(struct MHD_Connection *c, unsigned status, const char
     char *body = hs_alloc_raw(strlen(text) + 1);
     if (body != NULL)
         memcpy(body, text, strlen(text) + 1);
-    struct MHD_Response *r =
-        body != NULL ? reply_create(body, strlen(text), "text/plain; charset=utf-8", index) : NULL;
+    struct MHD_Response *r = body != NULL ? reply_create(body, strlen(text), hs_free, body,
+                                                         "text/plain; charset=utf-8", index)
+                                          : NULL;
     if (r == NULL)
         return MHD_NO;
     enum MHD_Result queued = MHD_queue_response(c, status, r);

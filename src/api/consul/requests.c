@@ -20,7 +20,10 @@ static enum MHD_Result send_refusal(const struct request *q, const struct refusa
 
 static void drop_body(struct hs_consul *s, struct request *q)
 {
-    s->bodies_n -= q->body != NULL ? BODY_MAX : 0;
+    if (q->body == NULL)
+        return;
+    TAILQ_REMOVE(&s->uploads, q, link);
+    s->bodies_n -= q->body_max;
     hs_free(q->body);
     q->body = NULL;
 }
@@ -29,11 +32,11 @@ void requests_end(void *server, struct MHD_Connection *c, void **request,
                   enum MHD_RequestTerminationCode code)
 {
     struct request *q = *request;
-    (void)c;
     (void)code;
     if (q == NULL)
         return;
     HS_ASSERT(q->state != REQUEST_WAITING);
+    clients_set_state(server, c, CLIENT_OPEN);
     drop_body(server, q);
     hs_free(q);
     *request = NULL;
@@ -62,17 +65,30 @@ static bool admit(const struct hs_consul *s, struct request *q, const char *path
     bool ok = access_allows(q->connection, view, q->is_write, r) &&
               query_is_in_scope(q->connection, hs_conf_datacenter(&view->conf), r);
     hs_published_drop(view);
-    return ok && (length == NULL || strtoull(length, NULL, 10) <= BODY_MAX || refuse_size(r));
+    q->body_max = length != NULL ? strtoull(length, NULL, 10) : BODY_MAX;
+    return ok && (q->body_max <= BODY_MAX || refuse_size(r));
+}
+
+/* The oldest unfinished bodies make room, so that stalled writes keep out no heartbeat. */
+static void begin_body(struct hs_consul *s, struct request *q)
+{
+    while (s->bodies_n + q->body_max > BODIES_MAX) {
+        drop_body(s, TAILQ_FIRST(&s->uploads));
+        clients_count(s, HS_CONSUL_BODIES);
+    }
+    if ((q->body = hs_alloc_raw(q->body_max)) == NULL)
+        return;
+    TAILQ_INSERT_TAIL(&s->uploads, q, link);
+    s->bodies_n += q->body_max;
 }
 
 /* No reply can be sent while a body arrives, so a body that cannot be kept is counted and dropped.
  * False if it has gone on for too long even for that. */
 static bool take_part(struct hs_consul *s, struct request *q, const char *part, size_t n)
 {
-    if (q->is_write && q->body_n == 0 && s->bodies_n < BODIES_MAX &&
-        (q->body = hs_alloc_raw(BODY_MAX)) != NULL)
-        s->bodies_n += BODY_MAX;
-    if (q->body != NULL && q->body_n + n <= BODY_MAX)
+    if (q->is_write && q->body_n == 0 && n <= q->body_max)
+        begin_body(s, q);
+    if (q->body != NULL && q->body_n + n <= q->body_max)
         memcpy(q->body + q->body_n, part, n);
     q->body_n += n;
     return q->body_n <= BODIES_MAX;
@@ -84,8 +100,11 @@ static enum MHD_Result answer_write(struct hs_consul *s, struct request *q, cons
     struct refusal r = {0};
     if (q->body_n > BODY_MAX)
         refuse_size(&r);
+    else if (q->body_n > q->body_max)
+        refuse(&r, MHD_HTTP_BAD_REQUEST, "the chunks of the body exceed its Content-Length");
     else if (q->state == REQUEST_READING && q->body_n > 0 && q->body == NULL)
-        refuse(&r, MHD_HTTP_TOO_MANY_REQUESTS, "the limit of 32 unfinished bodies is reached");
+        refuse(&r, MHD_HTTP_TOO_MANY_REQUESTS,
+               "the limit of 4 MiB of unfinished bodies is reached");
     else if (q->state == REQUEST_READING)
         agent_submit(s, q, path, &r);
     drop_body(s, q);
@@ -112,6 +131,11 @@ static bool has_list(struct hs_consul *s, const struct hs_published *view)
 static enum MHD_Result block(struct hs_consul *s, struct request *q, const struct query *query,
                              struct topic *t)
 {
+    if (s->waiters_n - s->writers_n >= s->connections_max - HS_CONSUL_SPARE_CONNECTIONS) {
+        clients_count(s, HS_CONSUL_QUERIES);
+        return reply_text(q->connection, MHD_HTTP_TOO_MANY_REQUESTS,
+                          "the limit of blocking queries on consul-port is reached", 0);
+    }
     q->topic = t;
     q->index = t != NULL ? t->index : 0;
     waiters_add(
@@ -138,6 +162,7 @@ static enum MHD_Result answer_read(struct hs_consul *s, struct request *q,
     if (may_wait && query->endpoint < AGENT_SERVICES &&
         ((query->index ^ t->index) & INDEX_HASH_MASK) == 0)
         return block(s, q, query, t);
+    clients_set_state(s, q->connection, CLIENT_RECEIVING);
     return MHD_queue_response(q->connection, MHD_HTTP_OK, t->response);
 }
 
@@ -154,6 +179,7 @@ enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const ch
         if ((*request = q = hs_alloc(sizeof(*q))) == NULL)
             return MHD_NO;
         q->connection = c;
+        clients_set_state(s, c, CLIENT_OPEN);
         return admit(s, q, path, method, &r) ? MHD_YES : send_refusal(q, &r);
     }
     if (*part_n > 0) {

@@ -1,24 +1,22 @@
 /* server.c - the listening sockets and the thread of the Consul API.
  *
- * The server accepts connections itself, so that it can listen on several addresses and can answer
- * 429 at its limit. While nothing changes, the thread sleeps until the first request times out.
+ * The server accepts connections itself, so that it can listen on several addresses and can make
+ * room at its limit. While nothing changes, the thread sleeps until the first request times out.
  */
 #include "consul_int.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <netinet/in.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 enum {
-    CONNECTION_BYTES = 10 << 10, /* for the headers of a request and of its reply */
-    IDLE_S = 120,                /* longer than Go's and Java's clients keep an idle connection */
+    IDLE_S = 120, /* longer than Go's and Java's clients keep an idle connection */
     EVENTS_MAX = 64,
     ACCEPTS_MAX = 64, /* per listener and turn */
     SHORTAGE_PAUSE_MS = 100,
-    LOG_EVERY_MS = 10000,
+    OUTDATED_BYTES_MAX = 64 << 20, /* beyond this, the slowest readers are dropped */
     SLEEP_MAX_MS = 3600000,
 };
 
@@ -28,19 +26,11 @@ static bool watch(const struct hs_consul *s, int op, int fd, uint32_t events, vo
     return epoll_ctl(s->epoll_fd, op, fd, &(struct epoll_event){events, {.ptr = data}}) == 0;
 }
 
-static void count_connection(void *server, struct MHD_Connection *c, void **socket_ctx,
-                             enum MHD_ConnectionNotificationCode code)
-{
-    struct hs_consul *s = server;
-    (void)c;
-    (void)socket_ctx;
-    s->connections_n += code == MHD_CONNECTION_NOTIFY_STARTED ? 1 : UINT32_MAX;
-}
-
 struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader,
                                    uint32_t connections_max)
 {
     struct hs_consul *s = hs_reserve(sizeof(*s));
+    HS_ASSERT(connections_max > HS_CONSUL_SPARE_CONNECTIONS);
     HS_ASSERT(connections_max <= HS_CONSUL_CONNECTIONS_MAX);
     if (s == NULL || hs_wake_init(&s->wake) != 0) {
         hs_free(s);
@@ -48,6 +38,8 @@ struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader
     }
     s->snapshot = snapshot;
     s->reader = reader;
+    TAILQ_INIT(&s->clients);
+    TAILQ_INIT(&s->uploads);
     s->connections_max = connections_max;
     hs_prng_seed(&s->prng, (uint64_t)hs_clock_ns());
     json_object_seed((uint32_t)hs_prng_next(&s->prng) | 1); /* or Jansson opens a file later */
@@ -55,7 +47,7 @@ struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader
     s->daemon = MHD_start_daemon(
         MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
         requests_answer, s, MHD_OPTION_NOTIFY_COMPLETED, requests_end, s,
-        MHD_OPTION_NOTIFY_CONNECTION, count_connection, s, MHD_OPTION_CONNECTION_LIMIT,
+        MHD_OPTION_NOTIFY_CONNECTION, clients_notify, s, MHD_OPTION_CONNECTION_LIMIT,
         (unsigned)connections_max, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_S, MHD_OPTION_END);
     if (s->daemon != NULL && watch(s, EPOLL_CTL_ADD, s->wake.fd, EPOLLIN, &s->wake) &&
@@ -118,26 +110,6 @@ void hs_consul_attach(struct hs_consul *s, struct hs_checks *checks, uint64_t fi
     s->first_change = first;
 }
 
-static void turn_away(struct hs_consul *s, int fd)
-{
-    static const char reply[] = "HTTP/1.1 429 Too Many Requests\r\nConnection: close\r\n"
-                                "Content-Type: text/plain\r\nContent-Length: 50\r\n\r\n"
-                                "the limit of connections to consul-port is reached";
-    char request[CONNECTION_BYTES];
-    int64_t now = hs_clock().mono.ms;
-    (void)recv(fd, request, sizeof(request),
-               0); /* unread bytes would turn the close into a reset */
-    (void)send(fd, reply, sizeof(reply) - 1, MSG_NOSIGNAL);
-    close(fd);
-    s->refused_n++;
-    if (now < s->log_at_ms)
-        return;
-    s->log_at_ms = now + LOG_EVERY_MS;
-    hs_log(HS_LOG_WARNING,
-           "consul-port refused a connection: the limit of %u is reached (%" PRIu64 " so far).",
-           s->connections_max, s->refused_n);
-}
-
 static void set_accepting(struct hs_consul *s, bool accepts)
 {
     s->accept_at_ms = accepts ? 0 : hs_clock().mono.ms + SHORTAGE_PAUSE_MS;
@@ -150,13 +122,16 @@ static void accept_clients(struct hs_consul *s, int listener)
     for (int i = 0; i < ACCEPTS_MAX; i++) {
         struct sockaddr_in6 peer;
         socklen_t len = sizeof(peer);
+        /* Only the first round knows that a client is there. That client gets the next turn. */
+        if (s->connections_n >= s->connections_max && (i > 0 || clients_make_room(s)))
+            return;
         int fd = accept4(listener, (struct sockaddr *)&peer, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd < 0 && errno != EAGAIN && errno != ECONNABORTED)
             set_accepting(s, false);
         if (fd < 0)
             return;
         if (s->connections_n >= s->connections_max)
-            turn_away(s, fd);
+            clients_turn_away(s, fd);
         else
             MHD_add_connection(s->daemon, fd, (struct sockaddr *)&peer, len); /* or closes it */
     }
@@ -177,6 +152,8 @@ void server_turn(struct hs_consul *s, int max_ms)
     struct epoll_event events[EVENTS_MAX];
     waiters_review(s);
     MHD_run(s->daemon);
+    if (s->topics.bytes_outdated > OUTDATED_BYTES_MAX)
+        clients_drop_slowest_reader(s);
     if (s->waiters_n > 0) /* without waiters, a new snapshot need not wake the thread */
         hs_doze_begin(&s->wake.doze);
     int n = epoll_wait(s->epoll_fd, events, EVENTS_MAX, sleep_ms(s, max_ms));

@@ -19,6 +19,45 @@ uint64_t topics_state(const struct hs_topo *t)
     return hs_wire_mix(state, 2 * (uint64_t)t->held_n + t->has_list) | 1;
 }
 
+/* A body, which lives until its topic and its last reader have let it go. */
+struct rendering {
+    struct topics *all;
+    char *body;
+    size_t n;
+};
+
+static void release(void *rendering)
+{
+    struct rendering *r = rendering;
+    r->all->bytes_outdated -= r->n;
+    hs_free(r->body);
+    hs_free(r);
+}
+
+/* Takes over the body. NULL: no memory. */
+static struct MHD_Response *create_response(struct topics *all, char *body, size_t n,
+                                            uint64_t index)
+{
+    struct rendering *r = hs_alloc(sizeof(*r));
+    if (r == NULL) {
+        hs_free(body);
+        return NULL;
+    }
+    *r = (struct rendering){.all = all, .body = body};
+    struct MHD_Response *response = reply_create(body, n, release, r, "application/json", index);
+    if (response != NULL)
+        r->n = n;
+    return response;
+}
+
+static void retire_response(struct topics *all, const struct topic *t)
+{
+    all->bytes -= t->body_n;
+    all->bytes_outdated += t->body_n;
+    if (t->response != NULL)
+        MHD_destroy_response(t->response);
+}
+
 void topics_evict(struct topics *all)
 {
     for (size_t i = 0; i < TOPIC_BUCKETS; i++) {
@@ -28,9 +67,8 @@ void topics_evict(struct topics *all)
                 continue;
             }
             *at = t->next;
-            all->bytes -= TOPIC_BYTES + t->body_n;
-            if (t->response != NULL)
-                MHD_destroy_response(t->response);
+            all->bytes -= TOPIC_BYTES;
+            retire_response(all, t);
             hs_free(t);
         }
     }
@@ -116,12 +154,11 @@ bool topics_refresh(struct topics *all, struct topic *t, const struct hs_publish
     uint64_t hash = is_service ? basis : body_hash(t, topo, body, n);
     uint64_t index = t->response != NULL && hash == t->hash ? t->index : next_index(t->index, hash);
     bool is_null = n == strlen("null") && memcmp(body, "null", n) == 0;
-    struct MHD_Response *response = reply_create(body, n, "application/json", index);
+    struct MHD_Response *response = create_response(all, body, n, index);
     if (response == NULL)
         return false;
-    if (t->response != NULL)
-        MHD_destroy_response(t->response);
-    all->bytes += n - t->body_n;
+    retire_response(all, t);
+    all->bytes += n;
     t->response = response;
     t->basis = basis;
     t->hash = hash;

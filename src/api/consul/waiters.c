@@ -27,6 +27,7 @@ void waiters_add(struct hs_consul *s, struct request *q, int64_t wait_ms)
     /* After a failure, only the timeout frees the request of a client that has gone. */
     (void)epoll_ctl(s->epoll_fd, EPOLL_CTL_ADD, socket_of(q),
                     &(struct epoll_event){.events = EPOLLRDHUP, .data.ptr = q});
+    clients_set_state(s, q->connection, CLIENT_EXEMPT);
     MHD_suspend_connection(q->connection);
 }
 
@@ -41,6 +42,7 @@ void waiters_wake(struct hs_consul *s, struct request *q, enum request_state sta
         q->topic->waiters_n--;
     q->topic = NULL;
     (void)epoll_ctl(s->epoll_fd, EPOLL_CTL_DEL, socket_of(q), NULL);
+    clients_set_state(s, q->connection, CLIENT_OPEN);
     MHD_resume_connection(q->connection);
 }
 

@@ -25,6 +25,7 @@ enum metrics_source {
     FROM_AGENT,   /* only an agent has it */
     FROM_MONITOR, /* only with `monitor` */
     FROM_DNS,
+    FROM_CONSUL,
     METRICS_SOURCES
 };
 

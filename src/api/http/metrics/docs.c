@@ -30,7 +30,7 @@ static void print_source(FILE *out, const struct metrics_row *row)
         [FROM_CLUSTER] = "",     [FROM_CLIENTS] = "",     [FROM_PROCESS] = "",
         [FROM_NET] = "net_",     [FROM_OWNER] = "owner_", [FROM_CORE] = "core_",
         [FROM_WATCH] = "watch_", [FROM_GUARD] = "guard_", [FROM_MONITOR] = "",
-        [FROM_AGENT] = "agent_", [FROM_DNS] = "",
+        [FROM_AGENT] = "agent_", [FROM_DNS] = "",         [FROM_CONSUL] = "",
     };
     if (row->histogram != NULL)
         fprintf(out, "histogram of %s", row->where);

@@ -1,4 +1,4 @@
-/* rows_discovery.c - metrics of the services and of the DNS server. */
+/* rows_discovery.c - metrics of the services, the DNS server and the Consul API. */
 #include "rows.h"
 
 enum { SERVICES_SHOWN_MAX = 512 }; /* with passing instances, and as many without */
@@ -20,6 +20,10 @@ static void put_passing(struct metrics_text *t, const struct metrics_row *row,
     COUNTER_OF(DNS, "hearsay_dns_replies_total", "", "code=\"" code "\"", code, 0, \
                "DNS replies by response code. formerr counts malformed queries.")
 
+#define LIMITED(limit) \
+    COUNTER_OF(CONSUL, "hearsay_consul_limited_total", "", "limit=\"" limit "\"", limit, 0, \
+               "Clients of consul-port that got status 429 or were disconnected, by limit.")
+
 static const struct metrics_row rows[] = {
     FAMILY(GAUGE, "hearsay_service_passing_instances", put_passing, "name",
            "Passing instances of each service in the cluster. At most 512 services with such "
@@ -38,6 +42,10 @@ static const struct metrics_row rows[] = {
     COUNTER_OF(
         DNS, "hearsay_dns_clients_evicted_total", "", "", "evicted", 0,
         "TCP clients of the DNS server that were idle for 10 s, or displaced by a new client."),
+    LIMITED("connections"),
+    LIMITED("queries"),
+    LIMITED("bodies"),
+    LIMITED("replies"),
 };
 
 const struct metrics_rows metrics_rows_discovery = ROWS(rows);

@@ -135,6 +135,10 @@ uint32_t metrics_names(const struct hs_http_conf *conf, enum metrics_source from
         for (; n < HS_AGENT_VALUES; n++)
             names[n] = hs_agent_value_name(n);
         return n;
+    case FROM_CONSUL:
+        for (; n < HS_CONSUL_COUNTERS; n++)
+            names[n] = hs_consul_counter_name((enum hs_consul_counter)n);
+        return n;
     case FROM_DNS:
         for (; n < HS_DNS_COUNTERS; n++)
             names[n] = hs_dns_counter_name((enum hs_dns_counter)n);
@@ -272,6 +276,8 @@ void metrics_gather(const struct hs_http_conf *conf, struct metrics_now *now)
         now->values[FROM_WATCH][i] = hs_events_counter(conf->watch, i);
     for (enum hs_dns_counter i = 0; conf->dns != NULL && i < HS_DNS_COUNTERS; i++)
         now->values[FROM_DNS][i] = hs_dns_value(conf->dns, i);
+    for (enum hs_consul_counter i = 0; conf->consul != NULL && i < HS_CONSUL_COUNTERS; i++)
+        now->values[FROM_CONSUL][i] = hs_consul_value(conf->consul, i);
     now->is_guard = conf->guard_io != NULL;
     memcpy(now->values[FROM_GUARD], now->health->guard.values, sizeof(now->health->guard.values));
     now->is_agent = conf->agent != NULL;
