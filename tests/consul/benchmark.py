@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """hearsayd beside Consul, in alternating rounds. Each side has three servers or seeds, and two
-further agents: one registers, and the other is queried. Prints one line of JSON per round."""
+further agents: one registers, and the other is queried. A second benchmark compares members without
+the API with those of the previous release. Prints one line of JSON per side and round."""
 import http.client
 import json
 import os
@@ -11,16 +12,25 @@ import socket
 import statistics
 import time
 
-from real_consul import RealCase, main
+from real_consul import RealCase, host, main
+from discovery_case import HEARSAYD, HTTP_PORT, PORT, WEB_PORT, metric
 
 ROUNDS = int(os.environ.get("HS_ROUNDS", "3"))
 INSTANCES, CHANGES, REPLIES, WAITERS, IDLE_S = 100, 15, 200, 4000, 3
+FLEET, SETTLE_S, STEADY_S = 5, 15, 40
 PATH = "health/service/web"
 
 
 def cpu_s(pid):
     tasks = pathlib.Path(f"/proc/{pid}/task").iterdir()
     return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e9
+
+
+def cpu_ms_per_s(pid):
+    time.sleep(IDLE_S)
+    start = cpu_s(pid)
+    time.sleep(IDLE_S)
+    return round(1000 * (cpu_s(pid) - start) / IDLE_S, 2)
 
 
 def private_kib(pid):
@@ -47,27 +57,27 @@ class Benchmark(RealCase):
         end = waiting.result()
         return end and round(1000 * (end - start), 1)
 
-    def reply_cpu_us(self, reader, pids):
+    def reply_cpu_us(self, reader, pids, paths):
         connection = http.client.HTTPConnection(reader.address, 8500, timeout=60)
         before = sum(map(cpu_s, pids))
-        for _ in range(REPLIES):
-            connection.request("GET", f"/v1/{PATH}")
+        for path in paths:
+            connection.request("GET", f"/v1/{path}")
             connection.getresponse().read()
         connection.close()
-        return round((sum(map(cpu_s, pids)) - before) / REPLIES * 1e6)
+        return round((sum(map(cpu_s, pids)) - before) / len(paths) * 1e6)
 
     def waiting_cost(self, reader, pid):
         index, before = reader.indexed("health/service/none")[0], private_kib(pid)
+        idle = cpu_ms_per_s(pid)
         clients = [socket.create_connection((reader.address, 8500), 60) for _ in range(WAITERS)]
         for client in clients:
             client.sendall(b"GET /v1/health/service/none?index=%d HTTP/1.1\r\n" % index
                            + b"Host: localhost\r\n\r\n")
-        time.sleep(IDLE_S)
-        start = cpu_s(pid)
-        time.sleep(IDLE_S)
-        cost = {"waiting_cpu_ms_per_s": round(1000 * (cpu_s(pid) - start) / IDLE_S, 2),
+        cost = {"idle_cpu_ms_per_s": idle, "waiting_cpu_ms_per_s": cpu_ms_per_s(pid),
                 "waiting_kib_each": round((private_kib(pid) - before) / WAITERS, 1)}
         for client in clients:
+            client.setblocking(False)
+            self.assertRaises(BlockingIOError, client.recv, 1)
             client.close()
         return cost
 
@@ -77,7 +87,12 @@ class Benchmark(RealCase):
             apis[3 - i % 2].register(Name="web", ID=f"i{i}", Port=1000 + i, Tags=["v1", "x" * 170],
                                      Check={"TTL": "1h", "Status": "passing"})
         self.becomes(lambda: len(reader.health("web", "?passing")), INSTANCES)
-        figures = {"server": name, "reply_cpu_us": self.reply_cpu_us(reader, pids)}
+        # hearsayd renders each spelling of a tag anew, as it does after a change.
+        distinct = [f"{PATH}?tag={('X' * i).ljust(170, 'x')}" for i in range(100)]
+        figures = {"server": name,
+                   "reply_cpu_us": self.reply_cpu_us(reader, pids, [PATH] * REPLIES),
+                   "first_reply_cpu_us": self.reply_cpu_us(reader, pids, distinct)}
+        self.assertEqual(len(reader.get(distinct[-1])), INSTANCES)
         times = [self.change_ms(writer, reader, f"i{2 * i}") for i in range(CHANGES)]
         figures.update(change_p50_ms=statistics.median(times), change_max_ms=max(times))
         figures.update(self.waiting_cost(reader, pids[4]))
@@ -106,6 +121,46 @@ class Benchmark(RealCase):
             self.measure("consul", [a.api for a in agents], [a.pid for a in agents])
             for agent in agents:
                 agent.kill()
+            self.doCleanups()
+
+    def fleet(self, first, program, check):
+        for i in range(first, first + FLEET):
+            self.web(i)
+            yield self.node("--fleet", "prod", "--join", f"{host(first)}:{PORT}",
+                            "--protected-mode", "no",
+                            "--metrics-port", HTTP_PORT, "--metrics-bind", host(i),
+                            *(["--service", "web", WEB_PORT, check] if check else []),
+                            address=host(i), port=PORT, program=(program,)).start()
+
+    def test_members_without_the_api(self):
+        """All fleets of a round run at the same time, so that they share the machine's noise."""
+        programs = {"previous": os.environ["HS_PREVIOUS_HEARSAYD"], "current": HEARSAYD}
+        kinds = [(version, check) for check in (None, "tcp", "/") for version in programs]
+
+        def means(fleets, read):
+            return [statistics.mean(map(read, nodes)) for nodes in fleets]
+
+        def sent(node):
+            return metric(node, "hearsay_net_sent_bytes_total")
+
+        def cpu_us(node):
+            return 1e6 * cpu_s(node.process.pid)
+        for _ in range(ROUNDS):
+            fleets = [list(self.fleet(1 + FLEET * k, programs[version], check))
+                      for k, (version, check) in enumerate(kinds)]
+            for nodes in fleets:
+                self.settle(nodes)
+            time.sleep(SETTLE_S)
+            sent_before, cpu_before = means(fleets, sent), means(fleets, cpu_us)
+            time.sleep(STEADY_S)
+            cpu_after, sent_after = means(fleets, cpu_us), means(fleets, sent)
+            kib = means(fleets, lambda node: private_kib(node.process.pid))
+            for k, (version, check) in enumerate(kinds):
+                print(json.dumps({
+                    "version": version, "check": check, "private_kib": round(kib[k]),
+                    "cpu_us_per_s": round((cpu_after[k] - cpu_before[k]) / STEADY_S),
+                    "sent_bytes_per_s": round((sent_after[k] - sent_before[k]) / STEADY_S)}),
+                    flush=True)
             self.doCleanups()
 
 

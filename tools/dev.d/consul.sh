@@ -28,6 +28,8 @@ verb_consul() {
     build_to_try
     export HEARSAYD=$ROOT/build/hearsayd
     consul_programs consul
+    build_previous_hearsayd
+    export HS_PREVIOUS_HEARSAYD=$ROOT/$CONSUL_DIR/$PREVIOUS_RELEASE/build/hearsayd
     if [ "${1:-}" = bench ]; then
         /usr/bin/python3 tests/consul/benchmark.py "${@:2}"
         return
@@ -35,9 +37,7 @@ verb_consul() {
     need prometheus python3-consul2
     consul_programs traefik
     npm_install $CONSUL_DIR/npm tests/consul/package.json
-    build_previous_hearsayd
     export NODE_PATH=$ROOT/$CONSUL_DIR/npm/node_modules
-    export HS_PREVIOUS_HEARSAYD=$ROOT/$CONSUL_DIR/$PREVIOUS_RELEASE/build/hearsayd
     for file in tests/consul/test_*.py; do
         /usr/bin/python3 "$file" || die "$file has failed"
     done
