@@ -142,6 +142,16 @@ class Blocking(ConsulCase):
         self.becomes(lambda: [c["CheckID"] for c in one.api.get("health/state/critical")],
                      ["_node_maintenance", "_service_maintenance:web"])
 
+    def test_the_index_of_a_service_rises_whatever_the_filters(self):
+        node = self.agent(1)
+        self.ready(node)
+        indexes = []
+        for i in range(10):
+            node.api.register(Name="web", Port=i)
+            indexes.append(node.api.indexed(f"health/service/web?tag={i}")[0])
+        self.assertEqual(indexes, sorted(set(indexes)))
+        self.assertEqual(node.api.indexed("catalog/service/WEB")[0], indexes[-1])
+
     def test_the_index_of_all_services_follows_instances_but_not_results(self):
         one, two = self.agent(1), self.agent(2)
         self.ready(one, two)

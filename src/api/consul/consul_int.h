@@ -128,7 +128,14 @@ struct topic {
     char key[];
 };
 
+/* The last index of all topics about one service, or of another topic. It outlives the topics, so
+ * that a new topic gets no lower index. Subjects that share an entry only raise its stamp. */
+struct last_index {
+    uint64_t hash, index;
+};
+
 struct topics {
+    struct last_index last[TOPIC_BUCKETS];
     struct topic *buckets[TOPIC_BUCKETS];
     size_t bytes, bytes_kept;  /* bytes_kept: after the last eviction */
     size_t bytes_outdated;     /* in replies that no topic has any more, but a client still reads */

@@ -8,6 +8,8 @@
  */
 #include "consul_int.h"
 
+#include <ctype.h>
+
 enum {
     TOPIC_BYTES = 8 << 10, /* counted for each topic, which also bounds their number */
     SPARE_BYTES_MAX = 64 << 20,
@@ -131,10 +133,25 @@ static uint64_t body_hash(const struct topic *t, const struct hs_topo *topo, con
     return hs_wire_mix(hash, 1);
 }
 
-static uint64_t next_index(uint64_t index, uint64_t hash)
+static uint64_t subject_of(const struct query *q)
 {
-    int64_t stamp = hs_max((int64_t)(index >> INDEX_HASH_BITS) + 1, hs_clock().wall.ms / 1000);
-    return (uint64_t)stamp << INDEX_HASH_BITS | (hash & INDEX_HASH_MASK);
+    uint64_t subject = 0;
+    if (q->endpoint > CATALOG_SERVICE)
+        return hs_hash(q->key.p, (size_t)(q->key.end - q->key.p));
+    for (const char *p = hs_fields_get(q->key, "name=", ""); *p != '\0'; p++)
+        subject = hs_wire_mix(subject, (uint64_t)tolower((unsigned char)*p));
+    return subject;
+}
+
+static uint64_t next_index(struct topics *all, const struct topic *t, uint64_t hash)
+{
+    struct last_index *last = &all->last[subject_of(&t->query) % TOPIC_BUCKETS];
+    int64_t stamp =
+        hs_max((int64_t)(last->index >> INDEX_HASH_BITS) + 1, hs_clock().wall.ms / 1000);
+    if (last->index == 0 || last->hash != hash)
+        *last = (struct last_index){hash,
+                                    (uint64_t)stamp << INDEX_HASH_BITS | (hash & INDEX_HASH_MASK)};
+    return last->index;
 }
 
 bool topics_refresh(struct topics *all, struct topic *t, const struct hs_published *view)
@@ -152,7 +169,7 @@ bool topics_refresh(struct topics *all, struct topic *t, const struct hs_publish
     if (body == NULL)
         return false;
     uint64_t hash = is_service ? basis : body_hash(t, topo, body, n);
-    uint64_t index = t->response != NULL && hash == t->hash ? t->index : next_index(t->index, hash);
+    uint64_t index = t->response != NULL && hash == t->hash ? t->index : next_index(all, t, hash);
     bool is_null = n == strlen("null") && memcmp(body, "null", n) == 0;
     struct MHD_Response *response = create_response(all, body, n, index);
     if (response == NULL)
