@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Claims: a master whose process has died is replaced at once, whatever killed it; nothing
 is lost that its replica had, and the other shards notice nothing."""
+import os
 import resource
 import signal
 import time
@@ -57,14 +58,17 @@ class Death(Claims):
         self.unharmed(writers, [master], lost=1)
 
     def test_a_master_killed_while_it_saves_is_replaced(self) -> None:
-        """Its child keeps the old connections open for up to two seconds."""
+        """Its child keeps the old connections open for two seconds."""
         cluster = Guarded(self).start()
         master, writers = cluster.masters[1], Writers(cluster)
         master.fill(cluster.key(1, "fill"))
-        master.call("CONFIG", "SET", "rdb-key-save-delay", 2000)
-        master.call("BGSAVE")
+        master.fork(key_us=20000)  # its sleeps grow under load, so the test ends the child
+        with open(f"/proc/{master.proc.pid}/task/{master.proc.pid}/children") as children:
+            child = int(children.read())
         time.sleep(0.2)
         since = master.die()
+        time.sleep(2)
+        os.kill(child, signal.SIGKILL)
         self.replaced(cluster, writers, master, since)
         time.sleep(1)
         self.unharmed(writers, [master], lost=1)
