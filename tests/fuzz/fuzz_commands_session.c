@@ -105,6 +105,13 @@ uint32_t hs_net_counters(const struct hs_net *n, const char *const **names, uint
     return 0;
 }
 
+/* The real function would link the owner, and with it the network functions replaced above. */
+const char *hs_owner_counter_name(uint32_t i)
+{
+    (void)i;
+    return "counter";
+}
+
 static void keep(void *p)
 {
     (void)p;
