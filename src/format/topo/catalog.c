@@ -1,6 +1,7 @@
 /* catalog.c - a catalog's memory, its orders, and look-ups by binary search. */
 #include "catalog_int.h"
 
+#include <arpa/inet.h>
 #include <ctype.h>
 #include <string.h>
 
@@ -72,6 +73,8 @@ struct hs_catalog *hs_catalog_clone(const struct hs_catalog *c)
 int catalog_order_instances(const struct hs_topo *t, const struct hs_instance *a,
                             const struct hs_instance *b)
 {
+    if (a->ipv4 != 0 && b->ipv4 != 0 && a->ipv4 != b->ipv4) /* the same order, without the nodes */
+        return ntohl(a->ipv4) < ntohl(b->ipv4) ? -1 : 1;
     int order = strverscmp(hs_instance_address(t, a), hs_instance_address(t, b));
     if (order == 0)
         order = a->port - b->port;
