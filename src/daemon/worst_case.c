@@ -12,7 +12,7 @@ enum {
     CLIENT_BYTES = 4 << 10, /* of an idle connection */
     TLS_BYTES = 50 << 10,   /* of a busy session */
     DNS_MIB = 6,            /* a pending reply for each TCP client, and the index */
-    CONSUL_MIB = 116,       /* 4,096 connections, the cached replies and unfinished bodies */
+    CONSUL_MIB = 180,       /* 4,096 connections, the cached replies and unfinished bodies */
     HTTP_MIB = 32,          /* 128 connections with the largest request */
 };
 
