@@ -157,6 +157,8 @@ verb_nightly() {
         --scenario tests/sim/long/pauses-and-losses-300-nodes.scn
     ci_step crowd build/hearsay-sim --quiet --seed "$day" \
         --scenario tests/sim/long/pauses-and-losses-2000-nodes.scn --for 65s
+    ci_step stalls build/hearsay-sim --quiet --seed "$day" \
+        --scenario tests/sim/long/fleet-1000-stalls.scn
     ci_step fleet bench/scripts/churn.py 300 --key --changes $((12 * percent)) --pause 1 \
         --args="--fleet-reap-after 30s"
     ci_step crowd-tls bench/scripts/crowd.py 300 --tls

@@ -6,10 +6,11 @@
 #include "fleet/fleet_calls.h"
 
 enum {
-    ADMISSION_MS = 10000, /* from the peer's reply to its record; the peer may be overloaded */
-    RETRY_MS = 15000,     /* longer than the pause between an isolated node's rounds */
-    SLOTS_MET_MS = 60000, /* time to learn the slots of a cluster that this node has met */
-    ROUND_TRIPS = 3,      /* until the peer's reply: TCP, TLS and the PING */
+    ADMISSION_MS = 10000,  /* from the peer's reply to its record; the peer may be overloaded */
+    RETRY_MS = 15000,      /* longer than the pause between an isolated node's rounds */
+    SLOTS_MET_MS = 60000,  /* time to learn the slots of a cluster that this node has met */
+    SHED_PAUSE_FACTOR = 3, /* so a joiner spends at most a quarter of its time in queues */
+    ROUND_TRIPS = 3,       /* until the peer's reply: TCP, TLS and the PING */
 };
 
 enum outcome { FOUND_MEMBER, FOUND_SELF, FOUND_NOTHING, FOUND_BUSY };
@@ -87,6 +88,19 @@ static void stop_awaiting(struct hs_core *c, const struct attempt *a)
             c->contacts.v[i].is_awaited = false;
 }
 
+/* A seed has accepted a connection, and has not finished the handshake. A seed that closes the
+ * connection is overloaded, and so are probably the others. Each retry costs both ends CPU time, so
+ * the joiner pauses in proportion to the queue. A timeout shows only that this seed hangs. */
+static void pause_seeds(struct hs_core *c, int64_t waited_ms)
+{
+    struct join *j = &c->fleet.join;
+
+    if (waited_ms >= TLS_HANDSHAKE_MS)
+        return;
+    j->queued_ms = j->queued_ms / 2 + waited_ms;
+    j->seeds_at = c->now.mono.ms + fleet_jitter(c, SHED_PAUSE_FACTOR * j->queued_ms + 1);
+}
+
 void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused, bool is_busy)
 {
     struct attempt *a = attempt_of(c, ix);
@@ -94,7 +108,7 @@ void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused, 
     if (is_refused)
         stop_awaiting(c, a);
     if (is_busy && a->kind == TARGET_SEED)
-        fleet_join_shed(c, c->now.mono.ms - a->started_at);
+        pause_seeds(c, c->now.mono.ms - a->started_at);
     end(c, a, is_busy ? FOUND_BUSY : FOUND_NOTHING);
 }
 

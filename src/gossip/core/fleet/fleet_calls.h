@@ -72,6 +72,11 @@ static inline bool fleet_is_due(struct hs_core *c, int64_t at)
     return c->now.mono.ms >= at;
 }
 
+static inline int64_t fleet_jitter(struct hs_core *c, int64_t ms)
+{
+    return ms / 2 + hs_prng_below(&c->prng, (uint32_t)ms);
+}
+
 static inline bool fleet_awaits_release(const struct hs_core *c)
 {
     return c->own.life == HS_LIFE_DRAINING || c->own.life == HS_LIFE_LEAVING;
@@ -123,7 +128,6 @@ void fleet_answer_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
 
 /* join.c */
 void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd);
-void fleet_join_shed(struct hs_core *c, int64_t waited_ms);
 void fleet_review_join(struct hs_core *c);
 
 /* list.c */

@@ -15,17 +15,11 @@ enum {
     SMALL_PAUSE_MS_PER_MEMBER = 500,
     LARGE_PAUSE_MS_PER_MEMBER = 200,
     CONNECT_PATIENCE_MS = 250, /* then the next seed is dialled too, as in Happy Eyeballs */
-    SHED_PAUSE_FACTOR = 3,     /* so a joiner spends at most a quarter of its time in queues */
     ISOLATED_CONTACTS = 3,     /* parallel attempts */
     CONTACT_PAUSE_MS_MAX = 10000,
     CONTACT_PAUSE_MS_PER_MEMBER = 1000, /* so the whole fleet makes about one attempt a second */
     CONTACT_MS = 72 * 60 * 60 * 1000,   /* a partition over a weekend heals without a seed */
 };
-
-static int64_t jitter(struct hs_core *c, int64_t ms)
-{
-    return ms / 2 + hs_prng_below(&c->prng, (uint32_t)ms);
-}
 
 void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd)
 {
@@ -42,19 +36,6 @@ void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd)
     if (c->own.life == HS_LIFE_JOINING)
         j->round_at = j->round_pause_ms = 0;
     fleet_review_soon(c);
-}
-
-/* A seed has accepted a connection, and has not finished the handshake. A seed that closes the
- * connection is overloaded, and so are probably the others. Each retry costs both ends CPU time, so
- * the joiner pauses in proportion to the queue. A timeout shows only that this seed hangs. */
-void fleet_join_shed(struct hs_core *c, int64_t waited_ms)
-{
-    struct join *j = &c->fleet.join;
-
-    if (waited_ms >= TLS_HANDSHAKE_MS)
-        return;
-    j->queued_ms = j->queued_ms / 2 + waited_ms;
-    j->seeds_at = c->now.mono.ms + jitter(c, SHED_PAUSE_FACTOR * j->queued_ms + 1);
 }
 
 static int64_t member_pause_ms(const struct hs_core *c)
@@ -139,7 +120,8 @@ static void try_seeds(struct hs_core *c)
         core_changed(c);
     }
     j->round_pause_ms = sooner(later(2 * j->round_pause_ms, FIRST_PAUSE_MS), ISOLATED_PAUSE_MS_MAX);
-    j->round_at = c->now.mono.ms + jitter(c, is_member ? member_pause_ms(c) : j->round_pause_ms);
+    j->round_at =
+        c->now.mono.ms + fleet_jitter(c, is_member ? member_pause_ms(c) : j->round_pause_ms);
     fleet_is_due(c, j->round_at);
 }
 
@@ -181,7 +163,7 @@ static void try_contacts(struct hs_core *c)
     else
         j->contacts_pause_ms =
             CONTACT_PAUSE_MS_PER_MEMBER * later(c->fleet.counts[MEMBER_ALIVE] + 1, 3);
-    j->contacts_at = c->now.mono.ms + jitter(c, j->contacts_pause_ms);
+    j->contacts_at = c->now.mono.ms + fleet_jitter(c, j->contacts_pause_ms);
 }
 
 void fleet_review_join(struct hs_core *c)

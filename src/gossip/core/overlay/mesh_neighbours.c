@@ -117,6 +117,8 @@ static void use_link(struct hs_core *c, struct neighbour *n, struct hs_link l)
 
     n->owes_summary = !is_busy || m->neighbours_hi == 1 || !core_mesh_is_alive(c, n->node);
     core_owe(c, n, SELF, OWES_RECORD);
+    if (core_expires(c, n->node)) /* a member that returns has to hear its verdict first */
+        core_owe(c, n, n->node, OWES_STATUS);
     core_hurry(c, n);
     core_tree_link(c, n);
 }
