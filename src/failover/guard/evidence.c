@@ -128,8 +128,8 @@ static void on_reply(struct hs_guard *g, hs_ix ix)
 
 static void on_idle_closed(struct hs_guard *g, hs_ix ix, bool is_orderly)
 {
-    struct node *n = guard_node(g, ix, HS_GUARD_MASTER);
-    if (n == NULL)
+    struct node *n = &g->nodes[ix];
+    if (n->is.kind != HS_GUARD_MASTER && n->is.kind != HS_GUARD_SPARE)
         return;
     /* Either the new process died too, or the old one's child has exited. Ask again. */
     if (is_restarted(n))
@@ -140,7 +140,7 @@ static void on_idle_closed(struct hs_guard *g, hs_ix ix, bool is_orderly)
     n->master.closed_at = g->last_close_at = g->next_ping_at = g->now;
     if (!is_stalled(g)) /* the process ran until now, even if it did not answer */
         n->alive_at = g->now;
-    if (is_proven_by_agent(n))
+    if (is_proven_by_agent(n) || n->is.kind == HS_GUARD_SPARE) /* its first slot may show later */
         return;
     guard_watch_streams(g, n);
     if (!is_disconnected(n))

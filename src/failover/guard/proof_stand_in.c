@@ -82,6 +82,25 @@ static bool has_missed_open_slot(const struct promotion *p)
            guard_expected_open_slots(p->g, p->master) == m->listing.open_slots;
 }
 
+/* Moved keys are at a master that imports their slot or owns it. This function shows that the
+ * replica knows every owner. A member guard does not read the masters without slots. */
+static bool knows_all_owners(const struct promotion *p)
+{
+    const struct suspect *s = &p->master->suspect;
+    const struct hs_guard_listing *m = &p->master->report.listing, *r = &p->replica->report.listing;
+    if (!p->g->is_monitoring || (s->state != SUSPECT_CRASHED && s->state != SUSPECT_EXITED) ||
+        r->owners == 0 || r->open_slots != 0 || (m->is_exporting && m->owners == r->owners))
+        return false;
+    for (const struct node *n = p->g->nodes; n < p->g->nodes + p->g->nodes_n; n++) {
+        bool may_own =
+            n->is.kind == HS_GUARD_MASTER || (n->is.kind == HS_GUARD_SPARE && !n->is_failed);
+        if (n != p->master && (may_own || n == p->replica) &&
+            (n->report.listing_at <= s->proven_at || n->report.listing.owners != r->owners))
+            return false;
+    }
+    return true;
+}
+
 /* A promoted replica that does not know of a migration hides the keys that have moved. An old
  * IMPORTING marker hides nothing, because clients reach a target only through its source. */
 enum hs_guard_hold guard_prove_no_migration(const struct promotion *p)
@@ -89,8 +108,10 @@ enum hs_guard_hold guard_prove_no_migration(const struct promotion *p)
     const struct report *m = &p->master->report;
     if (!has_missed_open_slot(p))
         return HS_GUARD_FREE;
-    bool may_hide = m->listing.is_exporting || guard_has_migration_peer(p->g, p->master) ||
-                    p->g->now - p->master->master.migrating_at < GUARD_MIGRATION_MS;
+    bool is_recent =
+        m->listing.is_exporting || p->g->now - p->master->master.migrating_at < GUARD_MIGRATION_MS;
+    bool may_hide =
+        guard_has_migration_peer(p->g, p->master) || (is_recent && !knows_all_owners(p));
     return may_hide ? HS_GUARD_MIGRATING : HS_GUARD_FREE;
 }
 

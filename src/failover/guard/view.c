@@ -31,8 +31,6 @@ static void change_kind(struct hs_guard *g, hs_ix ix, enum hs_guard_kind kind)
         guard_dismiss(g, ix);
         guard_block(g, n, guard_block_ms(g));
     }
-    if (n->is.kind == HS_GUARD_REPLICA && kind == HS_GUARD_MASTER)
-        guard_bar(g, n);
     if (kind == HS_GUARD_REPLICA)
         n->replica.demoted_at = n->is_role_observed ? g->now : NEVER;
     if (kind != HS_GUARD_OTHER)
@@ -43,14 +41,19 @@ static void change_kind(struct hs_guard *g, hs_ix ix, enum hs_guard_kind kind)
         guard_failover_forget(g, g->self);
         g->self = ix;
     }
-    n->report.info_at = n->report.listing_at = NEVER;
-    n->report.listing = (struct hs_guard_listing){0};
     n->changed_at = g->now;
     n->replica.has_copy = false;
     n->replica.ceiling = -1;
-    n->master = guard_new_master_role;
-    if (n->is.kind == HS_GUARD_REPLICA && kind == HS_GUARD_MASTER)
+    n->master.is_restart_pending = false;
+    if (n->is.kind != HS_GUARD_SPARE || kind != HS_GUARD_MASTER) { /* a first slot is no new role */
+        n->report.info_at = n->report.listing_at = NEVER;
+        n->report.listing = (struct hs_guard_listing){0};
+        n->master = guard_new_master_role;
+    }
+    if (n->is.kind == HS_GUARD_REPLICA && kind == HS_GUARD_MASTER) {
+        guard_bar(g, n);
         n->master.promoted_at = g->now;
+    }
     n->is.kind = kind;
 }
 

@@ -89,6 +89,9 @@ static void compare(struct hs_guard_io *p, hs_ix source, const struct hs_reply *
     for (struct hs_nodes_line line; hs_nodes_next(&nodes, &line);) {
         hs_ix ix = hs_guard_find(g, &line.id);
         out->slots_n += line.slots_n;
+        for (struct hs_nodes_slots s; hs_nodes_next_slots(&line, &s) && s.kind == HS_SLOTS_OWNED;)
+            out->owners += hs_hash((uint64_t[]){s.first, s.last, hs_hash(line.id.hex, HS_ID_LEN)},
+                                   3 * sizeof(uint64_t));
         if (ix == HS_NIL)
             continue;
         p->lanes[ix].listed_in = p->listings_n;

@@ -304,10 +304,12 @@ void guard_io_care(struct hs_guard_io *p)
             continue;
         }
         servers += guard_io_is_server(n->kind);
-        masters += n->kind == HS_GUARD_MASTER;
+        bool is_watched = n->kind == HS_GUARD_MASTER ||
+                          (n->kind == HS_GUARD_SPARE && l->may_log_in && !l->info.is_hearsayd);
+        masters += is_watched;
         denied += guard_io_is_server(n->kind) && (l->denied || l->no_right || l->old_user);
         care_ask(p, l, ix, &dials);
-        if (n->kind == HS_GUARD_MASTER && !l->is_foreign)
+        if (is_watched && !l->is_foreign)
             care_silent(p, l, ix);
         else if (l->silent != NULL || l->fresh != NULL) {
             guard_io_close(p, l->silent);

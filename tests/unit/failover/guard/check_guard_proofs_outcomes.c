@@ -310,6 +310,54 @@ START_TEST(a_replica_must_have_what_an_unknown_replica_may_have_confirmed)
 }
 END_TEST
 
+START_TEST(a_resharding_is_over_once_the_other_servers_agree)
+{
+    enum { ENDED, IMPORTS, REPLICA_LAGS, VOTER_LAGS, VOTER_DENIES, NOT_MOVED, MEMBERS, UNLISTED };
+    start(1);
+    w.monitors = _i != MEMBERS;
+    world_show(&w, 50);
+    for (int i = 0; i < w.servers_n; i++)
+        w.servers[i].owners = 1;
+    w.servers[0].is_migrating = w.servers[1].imports = true;
+    world_run(&w, 3000);
+    w.servers[0].is_migrating = false;
+    w.servers[1].imports = _i == IMPORTS;
+    w.servers[2].denies = _i == VOTER_DENIES;
+    for (int i = 0; i < w.servers_n && _i != NOT_MOVED; i++)
+        if (i != (_i == REPLICA_LAGS ? 3 : _i == VOTER_LAGS ? 2 : 0))
+            w.servers[i].owners = _i == UNLISTED ? 0 : 2;
+    world_kill(&w, 0);
+    world_run(&w, 600);
+    ck_assert_int_eq(w.orders, _i == ENDED);
+    expect(_i == ENDED ? HS_GUARD_FREE : HS_GUARD_MIGRATING);
+}
+END_TEST
+
+/* The master stays down (0), returns behind a firewall (1), or has an open slot (2). */
+START_TEST(a_crash_counts_before_the_view_shows_the_first_slot)
+{
+    start(1);
+    w.servers[0].has_slots = false;
+    world_show(&w, 50);
+    world_run(&w, 70000); /* beyond the block that follows a loss of slots */
+    w.servers[1].imports = _i == 2;
+    world_run(&w, 2500);
+    world_kill(&w, 0);
+    world_run(&w, 100);
+    if (_i == 1) {
+        world_start(&w, 0, true);
+        world_run(&w, 5000);
+        w.servers[0].rejects = true;
+    }
+    w.servers[0].has_slots = true;
+    world_show(&w, 50);
+    world_run(&w, 3000);
+    ck_assert_msg(w.orders == (_i == 0), "held: %s", hs_guard_hold_name(w.hold));
+    ck_assert_str_eq(w.broken, "");
+    world_fini(&w);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("guard outcomes");
@@ -332,6 +380,8 @@ int main(void)
     tcase_add_test(t, a_saving_child_does_not_hide_the_crash);
     tcase_add_test(t, a_write_that_was_rejected_before_the_guards_started_counts);
     tcase_add_test(t, a_replica_must_have_what_an_unknown_replica_may_have_confirmed);
+    tcase_add_loop_test(t, a_resharding_is_over_once_the_other_servers_agree, 0, 8);
+    tcase_add_loop_test(t, a_crash_counts_before_the_view_shows_the_first_slot, 0, 3);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -264,7 +264,8 @@ static struct hs_guard_listing listing_of(const struct world *w, const struct se
 {
     const struct server *m = s->master >= 0 ? &w->servers[s->master] : s;
     bool exports = m->is_migrating && (m == s || (w->valkey && !m->is_redis && !s->missed_setslot));
-    struct hs_guard_listing l = {.open_slots = s->imports ? 2 : exports, .is_exporting = exports};
+    struct hs_guard_listing l = {
+        .open_slots = s->imports ? 2 : exports, .owners = s->owners, .is_exporting = exports};
     if (s->imports)
         doubt(w, guard, &l, 0, HS_GUARD_DOUBT_MIGRATION);
     bool shows_cut = w->now < s->cut_until && w->now - s->cut_since >= WORLD_PING_MS;

@@ -71,6 +71,20 @@ START_TEST(a_resharding_that_is_always_ahead_of_the_targets_listing_is_no_dead_e
 }
 END_TEST
 
+START_TEST(listings_agree_only_if_every_slot_has_the_same_owner)
+{
+    static const char *const slots[][2] = {
+        {"0-4", "5-9 [4-<-" B "]"}, {"0-3", "4-9"}, {"5-9", "0-4"}, {"0-4", "5-8"}};
+    uint64_t owners[2];
+    two_masters();
+    for (int i = 0; i < 2; i++) {
+        list(TARGET, i ? slots[_i] : rows[0].target);
+        owners[i] = p->lanes[hs_guard_find(p->guard, &topo->nodes[TARGET].id)].info.listing.owners;
+    }
+    ck_assert_int_eq(owners[0] == owners[1], _i == 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("guard_io_redirects");
@@ -79,6 +93,7 @@ int main(void)
     tcase_add_loop_test(t, a_redirect_is_a_dead_end_while_the_target_keeps_rejecting_the_slot, 0,
                         (int)(sizeof(rows) / sizeof(rows[0])));
     tcase_add_test(t, a_resharding_that_is_always_ahead_of_the_targets_listing_is_no_dead_end);
+    tcase_add_loop_test(t, listings_agree_only_if_every_slot_has_the_same_owner, 0, 4);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
