@@ -523,7 +523,7 @@ bool hs_guard_answers(const struct hs_guard *g, hs_ix ix);
 int64_t hs_guard_refused_ms(const struct hs_guard *g, hs_ix ix);
 /* The agent that reported on that server last, however long ago; or HS_NIL. */
 hs_ix hs_guard_last_agent(const struct hs_guard *g, hs_ix ix);
-/* Whether that node is a guard, and when it answered last. */
-bool hs_guard_is_guard(const struct hs_guard *g, hs_ix ix, hs_mono *heard);
+/* Whether that node is a guard. */
+bool hs_guard_is_guard(const struct hs_guard *g, hs_ix ix);
 
 #endif

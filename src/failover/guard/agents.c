@@ -234,7 +234,7 @@ void hs_guard_cover(const struct hs_guard *g, hs_ix ix, struct hs_guard_cover *o
         out->agent = hs_guard_find(g, &n->agent.id);
         out->state = n->agent.state;
     }
-    bool is_closed_replica = n->is.kind == HS_GUARD_REPLICA && guard_is_fenced_off(g, n);
+    bool is_closed_replica = n->is.kind == HS_GUARD_REPLICA && guard_is_fenced_off(g, n, 0);
     if ((n->is.kind != HS_GUARD_MASTER && !is_closed_replica) || g->self == HS_NIL)
         return;
     if (!is_closed_replica)

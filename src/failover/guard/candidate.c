@@ -54,7 +54,7 @@ static enum hs_guard_hold judge_for_switchover(const struct promotion *p)
         return HS_GUARD_NO_MEMORY;
     if (!guard_keeps_time(p))
         return HS_GUARD_CLOCK;
-    if (!takes_writes(r) || guard_is_fenced_off(g, r))
+    if (!takes_writes(r) || guard_is_fenced_off(g, r, 0))
         return HS_GUARD_READ_ONLY;
     if (r->report.info.offset < g->switchover.offset || should_wait_for_other_host(g, p->master, r))
         return HS_GUARD_BEHIND;

@@ -16,11 +16,6 @@ enum {
     UNSEEN_MS = 60000, /* under heavy writes, no count can refute an outdated gap */
 };
 
-static bool are_comparable(const struct count *m, const struct count *r)
-{
-    return m->history != 0 && m->history == r->history;
-}
-
 static int64_t magnitude(int64_t n)
 {
     return hs_max(n, -n);
@@ -30,7 +25,8 @@ static int64_t magnitude(int64_t n)
 static int64_t unexplained(const struct count *m, const struct count *r, int64_t gap)
 {
     int64_t slack = magnitude(m->offset - r->offset) / GUARD_KEY_BYTES_MIN;
-    return are_comparable(m, r) ? hs_max(0, magnitude(m->keys - r->keys - gap) - slack) : 0;
+    bool is_same_stream = m->history != 0 && m->history == r->history;
+    return is_same_stream ? hs_max(0, magnitude(m->keys - r->keys - gap) - slack) : 0;
 }
 
 /* Whether the count with fewer keys is later, by enough bytes for a flush. */

@@ -38,6 +38,8 @@ static void on_sign_of_life(struct hs_guard *g, hs_ix ix)
 {
     struct node *n = &g->nodes[ix];
     n->master.unanswered_at = NEVER;
+    if (!is_suspect(n))
+        n->crashed_at = NEVER;
     if (!is_suspect(n) || is_restarted(n) || is_proven_by_agent(n))
         return;
     if (n->suspect.state != SUSPECT_UNRESPONSIVE)
@@ -119,11 +121,8 @@ static void on_reply(struct hs_guard *g, hs_ix ix)
         n->alive_at = g->now;
         n->master.is_idle_closed &= g->now - n->master.closed_at < IN_FLIGHT_MS;
     }
-    if (n->master.is_idle_closed)
-        return;
-    on_sign_of_life(g, ix);
-    if (!is_suspect(n))
-        n->crashed_at = NEVER;
+    if (!n->master.is_idle_closed)
+        on_sign_of_life(g, ix);
 }
 
 static void on_idle_closed(struct hs_guard *g, hs_ix ix, bool is_orderly)
@@ -148,15 +147,6 @@ static void on_idle_closed(struct hs_guard *g, hs_ix ix, bool is_orderly)
     n->suspect.round_at = n->suspect.next_probe_at = g->now;
 }
 
-static void on_idle_established(struct hs_guard *g, hs_ix ix)
-{
-    struct node *n = &g->nodes[ix];
-    n->master.is_idle_closed = false;
-    on_sign_of_life(g, ix);
-    if (!is_suspect(n))
-        n->crashed_at = NEVER;
-}
-
 static void on_command_closed(struct hs_guard *g, hs_ix ix)
 {
     struct peer *p = guard_peer(g, ix);
@@ -174,7 +164,8 @@ void guard_connection_event(struct hs_guard *g, const struct hs_guard_event *e)
     struct node *n = &g->nodes[e->node];
     switch (e->type) {
     case HS_GUARD_EV_STANDS:
-        on_idle_established(g, e->node);
+        n->master.is_idle_closed = false;
+        on_sign_of_life(g, e->node);
         break;
     case HS_GUARD_EV_ENDED:
         on_idle_closed(g, e->node, e->ok);

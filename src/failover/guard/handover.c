@@ -16,12 +16,8 @@ enum {
 bool handover_is_possible(const struct hs_guard *g, hs_ix master)
 {
     const struct node *m = &g->nodes[master];
-    struct hs_lease_armed lease;
     return m->is.kind == HS_GUARD_MASTER && m->contact == CONTACT_UP &&
-           m->agent.state.refuses_guards &&
-           hs_lease_grantor_armed(g->grantor, hs_lease_grantor_find(g->grantor, &m->is.id),
-                                  &lease) &&
-           g->now >= lease.expires_at && g->now < lease.fenced_until - PAUSE_MS;
+           m->agent.state.refuses_guards && guard_is_fenced_off(g, m, PAUSE_MS);
 }
 
 void handover_postpone(const struct hs_guard *g, struct revocation *v)

@@ -44,12 +44,9 @@ void hs_guard_know(struct hs_guard *g, const struct hs_node_id *id)
 
 void guard_peer_restore(struct hs_guard *g, hs_ix node)
 {
-    for (uint32_t i = 0; i < g->remembered_n; i++) {
-        if (memcmp(&g->remembered[i], &g->nodes[node].is.id, HS_ID_LEN) == 0) {
+    for (uint32_t i = 0; i < g->remembered_n; i++)
+        if (hs_guard_find(g, &g->remembered[i]) == node && guard_peer(g, node) == NULL)
             guard_peer_add(g, node);
-            return;
-        }
-    }
 }
 
 uint32_t guard_guards_up(const struct hs_guard *g)
@@ -111,12 +108,9 @@ void hs_guard_question(const struct hs_guard *g, hs_ix master, hs_ix replica,
     guard_pause_get(g, &out->pause);
 }
 
-bool hs_guard_is_guard(const struct hs_guard *g, hs_ix ix, hs_mono *heard)
+bool hs_guard_is_guard(const struct hs_guard *g, hs_ix ix)
 {
-    uint32_t i = peer_ix(g, ix);
-    if (i < g->peers_n)
-        heard->ms = hs_max(g->peers[i].heard_at, 0);
-    return i < g->peers_n;
+    return peer_ix(g, ix) < g->peers_n;
 }
 
 uint32_t hs_guard_peers(const struct hs_guard *g, struct hs_guard_peer out[HS_GUARDS_MAX])

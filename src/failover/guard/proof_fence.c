@@ -14,12 +14,12 @@ bool guard_doubts_fence(const struct hs_guard *g, const struct node *master)
 }
 
 /* Only its agent lifts the fence of a former master, and would then report a new term. */
-bool guard_is_fenced_off(const struct hs_guard *g, const struct node *replica)
+bool guard_is_fenced_off(const struct hs_guard *g, const struct node *n, int64_t for_ms)
 {
     struct hs_lease_armed lease;
-    return hs_lease_grantor_armed(g->grantor, hs_lease_grantor_find(g->grantor, &replica->is.id),
+    return hs_lease_grantor_armed(g->grantor, hs_lease_grantor_find(g->grantor, &n->is.id),
                                   &lease) &&
-           g->now >= lease.expires_at && g->now < lease.fenced_until;
+           g->now >= lease.expires_at && g->now + for_ms < lease.fenced_until;
 }
 
 /* A flush removes the fence, and an agent that is dead or stalled cannot restore it. A proxy also
@@ -28,7 +28,7 @@ enum hs_guard_hold guard_prove_fence(const struct promotion *p)
 {
     const struct hs_guard *g = p->g;
     uint32_t i = revocation_position(g, &p->master->is.id);
-    if (guard_is_fenced_off(g, p->replica) && !guard_is_rescue(p))
+    if (guard_is_fenced_off(g, p->replica, 0) && !guard_is_rescue(p))
         return HS_GUARD_READ_ONLY;
     if (p->is_forecast || p->master->suspect.state != SUSPECT_REVOKED || i == g->revocations_n)
         return HS_GUARD_FREE;

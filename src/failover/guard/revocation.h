@@ -18,8 +18,8 @@ static inline uint32_t revocation_position(const struct hs_guard *g,
 
 /* ---- proof_fence.c ---- */
 
-/* Whether a replica's ports are still closed from its time as a master. */
-bool guard_is_fenced_off(const struct hs_guard *g, const struct node *replica);
+/* Whether an expired lease keeps the server's ports closed for longer than that. */
+bool guard_is_fenced_off(const struct hs_guard *g, const struct node *n, int64_t for_ms);
 
 /* ---- handover.c ---- */
 

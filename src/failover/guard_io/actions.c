@@ -2,19 +2,11 @@
  */
 #include "guard_io_int.h"
 
+/* A process that got no core meanwhile, or whose log could not be written, may know of a
+ * master that is back. */
 static bool is_old(const struct hs_guard_io *p)
 {
     return hs_clock().mono.ms - p->decided > HS_GUARD_ORDER_MS;
-}
-
-/* A process that got no core meanwhile, or whose log could not be written, may know of a
- * master that is back. */
-static bool is_late(struct hs_guard_io *p, hs_ix replica)
-{
-    p->is_late = is_old(p);
-    if (p->is_late)
-        guard_io_emit(p, replica, HS_GUARD_EV_LATE);
-    return p->is_late;
 }
 
 /* The promoted replica is the first server to know its new epoch. */
@@ -38,17 +30,19 @@ void guard_io_act(struct hs_guard_io *p, const struct hs_guard_action *a)
             guard_io_inquire(p, a);
         break;
     case HS_GUARD_ACT_PING:
-        guard_io_ask_ping(p, a->node, ASKED_PING);
+        guard_io_ask_once(p, a->node, ASKED_PING);
         break;
     case HS_GUARD_ACT_ASK:
         guard_io_ask_guard(p, a);
         break;
     case HS_GUARD_ACT_ORDER:
-        if (!is_late(p, a->node))
-            guard_io_order(p, a->node);
-        break;
     case HS_GUARD_ACT_FAIL:
-        if (!is_late(p, a->node))
+        p->is_late = is_old(p);
+        if (p->is_late)
+            guard_io_emit(p, a->node, HS_GUARD_EV_LATE);
+        else if (a->type == HS_GUARD_ACT_ORDER)
+            guard_io_order(p, a->node);
+        else
             guard_io_fail(p, a->master);
         break;
     case HS_GUARD_ACT_SWITCH:
@@ -65,11 +59,7 @@ void guard_io_act(struct hs_guard_io *p, const struct hs_guard_action *a)
         break;
     case HS_GUARD_ACT_NOTE:
         refresh_after(p, a);
-        if (a->note == HS_GUARD_NOTE_SWITCHING)
-            guard_io_note_switching(p, a);
-        else if (a->note == HS_GUARD_NOTE_SWITCHED)
-            guard_io_note_switched(p, a);
-        else if (a->note != HS_GUARD_NOTE_TOLD || !p->is_late)
+        if (a->note != HS_GUARD_NOTE_TOLD || !p->is_late)
             guard_io_note(p, a);
     }
 }

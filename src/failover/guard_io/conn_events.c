@@ -23,11 +23,6 @@ static void accept_trial(struct hs_guard_io *p, struct conn *c)
     guard_io_close(p, c);
 }
 
-static void reap_by(struct hs_guard_io *p, int64_t at)
-{
-    p->reap_at = at < p->reap_at ? at : p->reap_at;
-}
-
 void guard_io_reap(struct hs_guard_io *p)
 {
     p->reap_at = INT64_MAX;
@@ -42,7 +37,7 @@ void guard_io_reap(struct hs_guard_io *p)
             if (p->now - c->since >= GUARD_IO_HOLD_MS)
                 accept_trial(p, c);
             else
-                reap_by(p, c->since + GUARD_IO_HOLD_MS);
+                p->reap_at = hs_min(p->reap_at, c->since + GUARD_IO_HOLD_MS);
         }
         if (c->closed)
             destroy(p, c);
@@ -79,7 +74,7 @@ static void is_up(struct hs_guard_io *p, struct conn *c)
         if (l->was_refused && l->ask == NULL) /* it has restarted, perhaps without its data */
             l->ask_at = p->now;
         l->was_refused = false;
-        reap_by(p, c->since + GUARD_IO_HOLD_MS);
+        p->reap_at = hs_min(p->reap_at, c->since + GUARD_IO_HOLD_MS);
     }
 }
 

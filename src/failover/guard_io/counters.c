@@ -87,9 +87,8 @@ void hs_guard_io_values(struct hs_guard_io *p, uint64_t values[HS_GUARD_IO_VALUE
     values[HS_GUARD_IO_VOTERS_UP] = s.voters_up;
     values[HS_GUARD_IO_PAUSED_S] = (uint64_t)(s.pause.left_ms + 999) / 1000;
     values[HS_GUARD_IO_ACTED] = s.acted;
-    values[HS_GUARD_IO_READY] =
-        values[HS_GUARD_IO_QUORUM] && s.voters >= 3 && s.voters_up > s.voters / 2 &&
-        s.pause.left_ms == 0 && !s.is_stalled && values[HS_GUARD_IO_DENIED] == 0 &&
-        s.acted < s.conf.failovers_max &&
-        atomic_load_explicit(&p->outside, memory_order_relaxed) == 0 && has_current_view(p);
+    values[HS_GUARD_IO_READY] = values[HS_GUARD_IO_QUORUM] && s.voters >= 3 &&
+                                s.voters_up > s.voters / 2 && s.pause.left_ms == 0 &&
+                                !s.is_stalled && !hs_guard_io_lacks_access(p) &&
+                                s.acted < s.conf.failovers_max && has_current_view(p);
 }

@@ -23,12 +23,10 @@ void hs_guard_io_end(struct hs_guard_io *p)
 
 bool hs_guard_io_is_no_guard(struct hs_guard_io *p, const struct hs_node_id *id)
 {
-    hs_mono heard;
     const struct hs_guard *g = hs_guard_io_begin(p);
     hs_ix ix = hs_guard_find(g, id);
     bool is_no_guard = ix != HS_NIL && p->servers[ix].is_no_guard &&
-                       hs_guard_node(g, ix)->kind == HS_GUARD_OTHER &&
-                       !hs_guard_is_guard(g, ix, &heard);
+                       hs_guard_node(g, ix)->kind == HS_GUARD_OTHER && !hs_guard_is_guard(g, ix);
     hs_guard_io_end(p);
     return is_no_guard;
 }
@@ -103,9 +101,8 @@ void guard_io_tried(struct hs_guard_io *p, hs_ix node, bool bus, enum hs_guard_t
  * after two node timeouts, in whole seconds, and reset by what kept us from renewing it. */
 static bool is_leftover(const struct hs_guard_io *p, const struct conn *c)
 {
-    int64_t most_ms = p->settings.node_timeout_ms;
     int64_t renewed_ms = 2 * guard_io_pace_ms(p->masters_n, GUARD_IO_RENEW_MS); /* at the latest */
-    return p->now - c->since >= (most_ms > renewed_ms ? most_ms : renewed_ms);
+    return p->now - c->since >= hs_max(p->settings.node_timeout_ms, renewed_ms);
 }
 
 /* A command connection may get other errors, which answer its first command. */

@@ -23,10 +23,10 @@ bool guard_io_open_channel(struct hs_guard_io *p, struct conn *c)
 }
 
 static void send_unsigned(struct hs_guard_io *p, struct conn *c,
-                          const struct hs_session_request *asked, const struct question_text *t)
+                          const struct hs_session_request *asked, struct hs_arg line)
 {
     struct hs_arg args[3 + QUESTION_ARGS] = {{"HEARSAY", 7}, {"GUARD", 5}, {"ASK", 3}};
-    memcpy(args + 3, t->args, sizeof(t->args));
+    guard_io_split(line.p, line.n, args + 3);
     guard_io_send_args(p, c, asked, args, 3 + QUESTION_ARGS);
 }
 
@@ -34,21 +34,18 @@ void guard_io_ask_guard(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
     struct conn *c = guard_io_command_conn(p, a->node);
     struct hs_guard_question q = {.verb = a->verb};
-    struct question_text text;
     char line[HS_CHANNEL_TEXT_LEN];
     if (c == NULL)
         return;
-    hs_guard_io_begin(p);
-    hs_guard_question(p->guard, a->master, a->replica, &q);
+    hs_guard_question(hs_guard_io_begin(p), a->master, a->replica, &q);
     hs_guard_io_end(p);
-    guard_io_put_question(&text, &q);
+    struct hs_arg text = {line, guard_io_put_question(line, &q)};
     struct hs_session_request asked = {
         .kind = ASKED_GUARD, .detail = (int)a->verb, .about = q.master};
     if (!has_key(p))
-        send_unsigned(p, c, &asked, &text);
+        send_unsigned(p, c, &asked, text);
     else if (guard_io_open_channel(p, c)) /* otherwise the guard repeats its question */
-        guard_io_send_request(p, c, &asked,
-                              (struct hs_arg){line, guard_io_join_question(&text, line)});
+        guard_io_send_request(p, c, &asked, text);
     guard_io_push(p, c);
 }
 

@@ -45,13 +45,12 @@ struct hs_guard_io *hs_guard_io_create(const struct hs_guard_io_conf *conf)
     p->lanes = hs_alloc(nodes_max * sizeof(*p->lanes));
     p->servers = hs_alloc(nodes_max * sizeof(*p->servers));
     p->events = hs_alloc(GUARD_IO_EVENTS_MAX * sizeof(*p->events));
-    void *memory = hs_alloc(hs_guard_size(nodes_max));
-    p->guard = memory;
+    p->guard = hs_alloc(hs_guard_size(nodes_max));
     struct epoll_event wake = {.events = EPOLLIN};
     if (p->epoll >= 0 && p->lock != NULL && p->lanes != NULL && p->events != NULL &&
-        p->servers != NULL && memory != NULL && hs_wake_init(&p->wake) == 0 &&
+        p->servers != NULL && p->guard != NULL && hs_wake_init(&p->wake) == 0 &&
         epoll_ctl(p->epoll, EPOLL_CTL_ADD, p->wake.fd, &wake) == 0) {
-        p->guard = hs_guard_init(memory, nodes_max, &(struct hs_guard_conf){0}, hs_clock().mono);
+        hs_guard_init(p->guard, nodes_max, &(struct hs_guard_conf){0}, hs_clock().mono);
         hs_channel_prepare();
         if (guard_io_leases_open(p)) {
             guard_io_state_load(p);
@@ -117,10 +116,7 @@ static int wait_ms(const struct hs_guard_io *p)
     hs_lock_take(p->lock);
     int64_t due = hs_guard_due(p->guard).ms;
     hs_lock_release(p->lock);
-    due = due < p->care_at ? due : p->care_at;
-    due = due < p->reap_at ? due : p->reap_at;
-    int64_t ms = due - hs_clock().mono.ms;
-    return ms > 0 ? (int)ms : 0;
+    return (int)hs_max(0, hs_min(due, hs_min(p->care_at, p->reap_at)) - hs_clock().mono.ms);
 }
 
 static void wait(struct hs_guard_io *p)

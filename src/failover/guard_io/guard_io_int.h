@@ -189,8 +189,7 @@ struct hs_guard_io {
 /* Between two turns of each of so many nodes. */
 static inline int64_t guard_io_pace_ms(uint32_t nodes, int64_t least_ms)
 {
-    int64_t ms = (int64_t)nodes * 1000 / GUARD_IO_PACE;
-    return ms > least_ms ? ms : least_ms;
+    return hs_max((int64_t)nodes * 1000 / GUARD_IO_PACE, least_ms);
 }
 
 static inline bool guard_io_is_server(enum hs_guard_kind kind)
@@ -294,8 +293,8 @@ void guard_io_listing_reply(struct hs_guard_io *p, struct conn *c, const struct 
 void guard_io_greet(struct hs_guard_io *p, struct conn *c);
 /* HS_GUARD_ACT_INFO or HS_GUARD_ACT_DATA. */
 void guard_io_inquire(struct hs_guard_io *p, const struct hs_guard_action *a);
-void guard_io_ask_right(struct hs_guard_io *p, hs_ix node);
-void guard_io_ask_ping(struct hs_guard_io *p, hs_ix node, enum asked what);
+/* The test of ASKED_RIGHT, or else a PING. Does nothing while the last one is unanswered. */
+void guard_io_ask_once(struct hs_guard_io *p, hs_ix node, enum asked what);
 /* What changes seldom: whether its user still is one, and whether it serves. */
 void guard_io_ask_again(struct hs_guard_io *p, hs_ix node);
 void guard_io_order(struct hs_guard_io *p, hs_ix replica);
@@ -342,7 +341,6 @@ void guard_io_trust_info(struct hs_guard_io *p, hs_ix source, const struct info_
 /* ---- switchover.c ---- */
 /* The replica does not take an operator's order, or was not given it. */
 void guard_io_refused(struct hs_guard_io *p, hs_ix replica, const char *why);
-void guard_io_note_switching(struct hs_guard_io *p, const struct hs_guard_action *a);
 void guard_io_note_switched(struct hs_guard_io *p, const struct hs_guard_action *a);
 
 /* ---- log_lines.c ---- */

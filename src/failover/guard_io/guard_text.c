@@ -28,10 +28,9 @@ static uint32_t find(const struct hs_arg *a, const char *const *table, uint32_t 
     return i;
 }
 
-/* Nobody, as '-'. */
-static struct hs_arg put_id(const struct hs_node_id *id)
+static const char *or_dash(const char *text)
 {
-    return id->hex[0] == '\0' ? (struct hs_arg){"-", 1} : (struct hs_arg){id->hex, HS_ID_LEN};
+    return text[0] != '\0' ? text : "-";
 }
 
 static bool get_id(const struct hs_arg *a, struct hs_node_id *id)
@@ -56,18 +55,12 @@ static bool get_pause(const struct hs_arg *args, struct hs_guard_pause *out)
     return true;
 }
 
-void guard_io_put_question(struct question_text *t, const struct hs_guard_question *q)
+size_t guard_io_put_question(char line[HS_CHANNEL_TEXT_LEN], const struct hs_guard_question *q)
 {
-    const char *reason = q->pause.reason[0] != '\0' ? q->pause.reason : "-";
-    snprintf(t->pause[0], sizeof(t->pause[0]), "%" PRIu64, q->pause.number);
-    snprintf(t->pause[1], sizeof(t->pause[1]), "%" PRId64, q->pause.left_ms);
-    t->args[0] = (struct hs_arg){verbs[q->verb], strlen(verbs[q->verb])};
-    t->args[1] = put_id(&q->asker);
-    t->args[2] = put_id(&q->master);
-    t->args[3] = put_id(&q->replica);
-    t->args[4] = (struct hs_arg){t->pause[0], strlen(t->pause[0])};
-    t->args[5] = (struct hs_arg){t->pause[1], strlen(t->pause[1])};
-    t->args[6] = (struct hs_arg){reason, strlen(reason)};
+    return (size_t)snprintf(
+        line, HS_CHANNEL_TEXT_LEN, "%s %.*s %.*s %.*s %" PRIu64 " %" PRId64 " %s", verbs[q->verb],
+        HS_ID_LEN, or_dash(q->asker.hex), HS_ID_LEN, or_dash(q->master.hex), HS_ID_LEN,
+        or_dash(q->replica.hex), q->pause.number, q->pause.left_ms, or_dash(q->pause.reason));
 }
 
 bool guard_io_get_question(const struct hs_arg *args, size_t args_n, struct hs_guard_question *q)
@@ -87,8 +80,8 @@ void guard_io_put_answer(char text[HS_CHANNEL_TEXT_LEN], const struct hs_guard_a
         snprintf(remark, sizeof(remark), "%s%" PRIu32, grace, a->restart_grace_ms);
     snprintf(text, HS_CHANNEL_TEXT_LEN, "%s %.*s %s %" PRIu32 " %" PRIu64 " %" PRId64 " %s\n%s%s",
              words[a->word], HS_ID_LEN, a->id.hex, a->acts ? "acts" : "observes", a->guards,
-             a->pause.number, a->pause.left_ms, a->pause.reason[0] != '\0' ? a->pause.reason : "-",
-             a->zone, a->is_hindered ? hindered : remark);
+             a->pause.number, a->pause.left_ms, or_dash(a->pause.reason), a->zone,
+             a->is_hindered ? hindered : remark);
 }
 
 /* A zone has no blanks; people are to read it in a log. */
@@ -103,18 +96,6 @@ static void get_second_line(const char *p, const char *end, struct hs_guard_answ
     if (left > n && memcmp(p, grace, n) == 0 &&
         hs_text_number((struct hs_arg){p + n, left - n}, UINT32_MAX, &ms))
         a->restart_grace_ms = (uint32_t)ms;
-}
-
-size_t guard_io_join_question(const struct question_text *t, char out[HS_CHANNEL_TEXT_LEN])
-{
-    size_t n = 0;
-    for (uint32_t i = 0; i < QUESTION_ARGS; i++) {
-        HS_ASSERT(n + t->args[i].n < HS_CHANNEL_TEXT_LEN);
-        memcpy(out + n, t->args[i].p, t->args[i].n);
-        n += t->args[i].n;
-        out[n++] = ' ';
-    }
-    return n - 1;
 }
 
 bool guard_io_split(const char *text, size_t n, struct hs_arg args[QUESTION_ARGS])

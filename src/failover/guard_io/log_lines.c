@@ -127,20 +127,6 @@ static void stranded(struct hs_guard_io *p, const struct hs_guard_action *a)
            m.address, r.address);
 }
 
-static void returned(struct hs_guard_io *p, const struct hs_guard_action *a)
-{
-    struct who m = guard_io_who(p, a->master);
-    if (a->note == HS_GUARD_NOTE_BACK) {
-        about(p, HS_EVENTS_GUARD_BACK, &m, "after_ms=%" PRId64, a->after_ms);
-        hs_log(HS_LOG_NOTICE, "Guard: master %s answered again after %" PRId64 " ms", m.address,
-               a->after_ms);
-    } else {
-        about(p, HS_EVENTS_GUARD_EMPTY, &m, "known_ms=%" PRId64, a->after_ms);
-        hs_log(HS_LOG_WARNING,
-               "Guard: master %s restarted without its data, which a replica still has", m.address);
-    }
-}
-
 static void dead(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
     struct who m = guard_io_who(p, a->master);
@@ -210,13 +196,20 @@ bool hs_guard_io_zones(struct hs_guard_io *p, char text[HS_GUARD_IO_ZONES_LEN])
 void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
     char text[HS_GUARD_IO_ZONES_LEN];
+    struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
     switch (a->note) {
     case HS_GUARD_NOTE_DEAD:
         dead(p, a);
         break;
     case HS_GUARD_NOTE_EMPTY:
+        about(p, HS_EVENTS_GUARD_EMPTY, &m, "known_ms=%" PRId64, a->after_ms);
+        hs_log(HS_LOG_WARNING,
+               "Guard: master %s restarted without its data, which a replica still has", m.address);
+        break;
     case HS_GUARD_NOTE_BACK:
-        returned(p, a);
+        about(p, HS_EVENTS_GUARD_BACK, &m, "after_ms=%" PRId64, a->after_ms);
+        hs_log(HS_LOG_NOTICE, "Guard: master %s answered again after %" PRId64 " ms", m.address,
+               a->after_ms);
         break;
     case HS_GUARD_NOTE_TOLD:
         told(p, a);
@@ -242,8 +235,14 @@ void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
         if (!hs_guard_io_zones(p, text)) /* they may have changed since */
             hs_log(HS_LOG_WARNING, "Guard: %s", text);
         break;
-    case HS_GUARD_NOTE_SWITCHING: /* see switchover.c */
+    case HS_GUARD_NOTE_SWITCHING:
+        hs_log(HS_LOG_NOTICE, "Guard: switchover %s: promoting replica %s of master %s",
+               a->is_unasked ? "because an expired lease cannot be revoked" : "requested",
+               r.address, m.address);
+        break;
     case HS_GUARD_NOTE_SWITCHED:
+        guard_io_note_switched(p, a);
+        break;
     case HS_GUARD_NOTES:
         break;
     }

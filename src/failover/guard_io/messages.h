@@ -33,16 +33,12 @@ void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
 
 /* ---- guard_text.c: questions and answers between guards ---- */
 enum { QUESTION_ARGS = 7 }; /* verb, asker, master, replica, and three of a pause */
-struct question_text {
-    char pause[2][24];
-    struct hs_arg args[QUESTION_ARGS]; /* they point into it, and into the question */
-};
-void guard_io_put_question(struct question_text *t, const struct hs_guard_question *q);
+/* Returns the length of the line. */
+size_t guard_io_put_question(char line[HS_CHANNEL_TEXT_LEN], const struct hs_guard_question *q);
 bool guard_io_get_question(const struct hs_arg *args, size_t args_n, struct hs_guard_question *q);
 void guard_io_put_answer(char text[HS_CHANNEL_TEXT_LEN], const struct hs_guard_answer *a);
 bool guard_io_get_answer(const char *text, size_t n, struct hs_guard_answer *a);
-/* A question as one line, and back. The last word may contain blanks. */
-size_t guard_io_join_question(const struct question_text *t, char out[HS_CHANNEL_TEXT_LEN]);
+/* The words of a line. The last word may contain blanks. */
 bool guard_io_split(const char *text, size_t n, struct hs_arg args[QUESTION_ARGS]);
 
 #endif

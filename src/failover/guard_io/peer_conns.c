@@ -143,9 +143,8 @@ static void open_ask(struct hs_guard_io *p, struct lane *l, hs_ix node)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
     bool tls;
-    hs_mono heard;
     bool is_wanted = guard_io_is_server(n->kind) || p->conf.monitored != NULL ||
-                     hs_guard_is_guard(p->guard, node, &heard);
+                     hs_guard_is_guard(p->guard, node);
     enum hs_guard_io_link link = obstacle(p, l, n);
     if (l->users_n != p->users_n || l->wrong_user)
         l->config = l->listing = l->users = (struct permission){0};
@@ -193,7 +192,7 @@ static void poll_server(struct hs_guard_io *p, struct lane *l, hs_ix node)
         hs_guard_node(p->guard, node)->kind == HS_GUARD_REPLICA) {
         l->rechecks_n = rechecks_n;
         l->recheck_at = p->now + RECHECK_MS;
-        guard_io_ask_right(p, node);
+        guard_io_ask_once(p, node, ASKED_RIGHT);
     }
     if (l->may_log_in && p->now >= l->settings_at) {
         int64_t pace_ms = guard_io_pace_ms(p->servers_n * SETTINGS_WEIGHT, SETTINGS_MS);
@@ -207,9 +206,9 @@ static void poll_server(struct hs_guard_io *p, struct lane *l, hs_ix node)
         l->poll_at = l->poll_at == 0 ? first(p, node, pace_ms) : p->now + pace_ms;
         guard_io_inquire(p, &(struct hs_guard_action){.type = HS_GUARD_ACT_INFO, .node = node});
         if (l->no_right)
-            guard_io_ask_right(p, node);
+            guard_io_ask_once(p, node, ASKED_RIGHT);
         if (l->status.health.has_disk_error)
-            guard_io_ask_ping(p, node, ASKED_ERROR);
+            guard_io_ask_once(p, node, ASKED_ERROR);
     }
     if (l->may_log_in && p->now >= l->again_at) {
         l->again_at = p->now + guard_io_pace_ms(p->servers_n, AGAIN_MS);

@@ -63,20 +63,24 @@ void guard_io_greet(struct hs_guard_io *p, struct conn *c)
     guard_io_send(p, c, ASKED_RIGHT, right_words, 3);
 }
 
-/* Who has not answered the last time is not asked again. */
-static void ask_once(struct hs_guard_io *p, hs_ix node, enum asked what, const char *const *words,
+/* False if the command was not queued. */
+static bool send_now(struct hs_guard_io *p, hs_ix node, enum asked what, const char *const *words,
                      size_t n)
 {
     struct conn *c = guard_io_command_conn(p, node);
-    if (c == NULL || hs_session_is_pending(&c->session, (int)what) ||
-        !guard_io_send(p, c, what, words, n))
-        return;
+    if (c == NULL || !guard_io_send(p, c, what, words, n))
+        return false;
     guard_io_push(p, c);
+    return true;
 }
 
-void guard_io_ask_right(struct hs_guard_io *p, hs_ix node)
+void guard_io_ask_once(struct hs_guard_io *p, hs_ix node, enum asked what)
 {
-    ask_once(p, node, ASKED_RIGHT, right_words, 3);
+    static const char *const ping[] = {"PING"};
+    const struct conn *c = guard_io_command_conn(p, node);
+    if (c != NULL && !hs_session_is_pending(&c->session, (int)what))
+        send_now(p, node, what, what == ASKED_RIGHT ? right_words : ping,
+                 what == ASKED_RIGHT ? 3 : 1);
 }
 
 void guard_io_inquire(struct hs_guard_io *p, const struct hs_guard_action *a)
@@ -85,7 +89,7 @@ void guard_io_inquire(struct hs_guard_io *p, const struct hs_guard_action *a)
     if (c == NULL)
         return;
     if (!p->lanes[a->node].may_log_in) {
-        ask_once(p, a->node, ASKED_ANONYMOUS, (const char *const[]){"PING"}, 1);
+        guard_io_ask_once(p, a->node, ASKED_ANONYMOUS);
         return;
     }
     bool with_data =
@@ -101,11 +105,6 @@ void guard_io_inquire(struct hs_guard_io *p, const struct hs_guard_action *a)
         guard_io_listing_request(p, c);
     ask_state(p, c, with_data, with_settings);
     guard_io_push(p, c);
-}
-
-void guard_io_ask_ping(struct hs_guard_io *p, hs_ix node, enum asked what)
-{
-    ask_once(p, node, what, (const char *const[]){"PING"}, 1);
 }
 
 /* Servers go on with who is connected when they get another password. */
@@ -125,12 +124,9 @@ void guard_io_ask_again(struct hs_guard_io *p, hs_ix node)
 void guard_io_order(struct hs_guard_io *p, hs_ix replica)
 {
     static const char *const words[] = {"CLUSTER", "FAILOVER", "FORCE"};
-    struct conn *c = guard_io_command_conn(p, replica);
-    p->is_late = c == NULL || !guard_io_send(p, c, ASKED_ORDER, words, 3);
+    p->is_late = !send_now(p, replica, ASKED_ORDER, words, 3);
     if (p->is_late)
         guard_io_emit(p, replica, HS_GUARD_EV_LATE);
-    else
-        guard_io_push(p, c);
 }
 
 /* ---- an operator's switchover ---- */
@@ -147,10 +143,7 @@ static const char order_script[] = "local t = redis.call('TIME') "
 static void tell(struct hs_guard_io *p, hs_ix replica, enum asked what, const char *const *words,
                  size_t n)
 {
-    struct conn *c = guard_io_command_conn(p, replica);
-    if (c != NULL && guard_io_send(p, c, what, words, n))
-        guard_io_push(p, c);
-    else
+    if (!send_now(p, replica, what, words, n))
         guard_io_refused(p, replica, "the connection to the replica was closed");
 }
 

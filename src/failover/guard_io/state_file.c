@@ -204,25 +204,18 @@ static bool collect(struct hs_guard_io *p)
     return true;
 }
 
-static size_t put_elections(struct hs_guard_io *p, char *text, size_t room)
+static size_t put_memory(struct hs_guard_io *p, char *text, size_t room)
 {
     struct hs_guard_elections e;
+    struct hs_guard_damaged d;
     hs_guard_elections(hs_guard_io_begin(p), &e);
+    hs_guard_damaged(p->guard, &d);
     hs_guard_io_end(p);
     size_t n = (size_t)snprintf(text, room, "elections %" PRId64 " %" PRIu64 "\n",
                                 hs_clock().wall.ms, e.epoch);
     for (uint32_t i = 0; i < e.n; i++)
         n += (size_t)snprintf(text + n, room - n, "election %.*s %" PRId64 " %" PRId64 "\n",
                               HS_ID_LEN, e.v[i].id.hex, e.v[i].blocked_ms, e.v[i].barred_ms);
-    return n;
-}
-
-static size_t put_damage(struct hs_guard_io *p, char *text, size_t room)
-{
-    struct hs_guard_damaged d;
-    size_t n = 0;
-    hs_guard_damaged(hs_guard_io_begin(p), &d);
-    hs_guard_io_end(p);
     for (const struct hs_guard_damaged_node *v = d.v; v < d.v + d.n; v++) {
         const struct hs_guard_link *l = &v->damage.link;
         n += (size_t)snprintf(text + n, room - n,
@@ -245,8 +238,7 @@ static void begin_save(struct hs_guard_io *p, const struct saved *content,
     for (uint32_t i = 0; i < content->guards_n; i++)
         n += (size_t)snprintf(text + n, sizeof(text) - n, "guard %.*s\n", HS_ID_LEN,
                               content->guards[i].hex);
-    n += put_elections(p, text + n, sizeof(text) - n);
-    n += put_damage(p, text + n, sizeof(text) - n);
+    n += put_memory(p, text + n, sizeof(text) - n);
     n += (size_t)snprintf(text + n, sizeof(text) - n, "end\n");
     p->saving = *content;
     int err = hs_save_begin(&p->save, p->conf.state_file, text, n, -1);

@@ -28,14 +28,6 @@ void guard_io_refused(struct hs_guard_io *p, hs_ix replica, const char *why)
     guard_io_emit(p, replica, HS_GUARD_EV_REFUSED);
 }
 
-void guard_io_note_switching(struct hs_guard_io *p, const struct hs_guard_action *a)
-{
-    struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
-    hs_log(HS_LOG_NOTICE, "Guard: switchover %s: promoting replica %s of master %s",
-           a->is_unasked ? "because an expired lease cannot be revoked" : "requested", r.address,
-           m.address);
-}
-
 void guard_io_note_switched(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
     char event[HS_EVENTS_TEXT_MAX], text[HS_GUARD_IO_SWITCHED_LEN];

@@ -108,12 +108,6 @@ void guard_io_trust_listing(struct hs_guard_io *p, hs_ix source, const struct hs
     }
 }
 
-static bool is_replica_of(const struct hs_guard_io *p, hs_ix node, hs_ix master)
-{
-    const struct hs_guard_node *n = hs_guard_node(p->guard, node);
-    return n->kind == HS_GUARD_REPLICA && n->master == master;
-}
-
 /* Behind NAT a master sees other addresses than its replicas announce. Such replicas are trusted
  * only if the master has a connection for each of them. */
 static void trust_replicas(struct hs_guard_io *p, hs_ix master, const struct info_extra *x)
@@ -122,10 +116,10 @@ static void trust_replicas(struct hs_guard_io *p, hs_ix master, const struct inf
     uint32_t unmatched_n = 0, matched_n = 0;
     for (hs_ix ix = 0; ix < hs_guard_nodes(p->guard); ix++) {
         uint32_t i = 0;
-        if (!is_replica_of(p, ix, master))
+        const struct hs_guard_node *n = hs_guard_node(p->guard, ix);
+        if (n->kind != HS_GUARD_REPLICA || n->master != master)
             continue;
-        while (i < x->replicas_n &&
-               !is_at(hs_guard_node(p->guard, ix), x->replicas[i].ip, x->replicas[i].port))
+        while (i < x->replicas_n && !is_at(n, x->replicas[i].ip, x->replicas[i].port))
             i++;
         if (i < x->replicas_n) {
             matched_n++;

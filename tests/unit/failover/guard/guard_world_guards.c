@@ -246,10 +246,9 @@ void world_reconnect(struct world *w, int guard)
 static uint32_t guards_known(const struct world *w, int guard)
 {
     uint32_t known = 0;
-    hs_mono heard;
     for (int i = 0; i < w->guards_n && w->guards[guard].g != NULL; i++) {
         hs_ix ix = place_of(w, guard, i, true);
-        if (ix != HS_NIL && hs_guard_is_guard(w->guards[guard].g, ix, &heard))
+        if (ix != HS_NIL && hs_guard_is_guard(w->guards[guard].g, ix))
             known |= 1u << i;
     }
     return known;

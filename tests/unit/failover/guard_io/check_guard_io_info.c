@@ -265,19 +265,20 @@ START_TEST(a_question_is_understood_as_it_was_meant)
                                                      "7",
                                                      "1500",
                                                      "new disks"};
-    struct question_text text, again;
-    guard_io_put_question(&text, &from);
-    ck_assert(guard_io_get_question(text.args, QUESTION_ARGS, &to));
-    guard_io_put_question(&again, &to);
+    char lines[2][HS_CHANNEL_TEXT_LEN];
+    struct hs_arg args[QUESTION_ARGS], again[QUESTION_ARGS];
+    ck_assert(guard_io_split(lines[0], guard_io_put_question(lines[0], &from), args));
+    ck_assert(guard_io_get_question(args, QUESTION_ARGS, &to));
+    ck_assert(guard_io_split(lines[1], guard_io_put_question(lines[1], &to), again));
     for (size_t i = 0; i < QUESTION_ARGS; i++) {
-        ck_assert_uint_eq(text.args[i].n, strlen(words[i]));
-        ck_assert_mem_eq(text.args[i].p, words[i], text.args[i].n);
-        ck_assert_uint_eq(again.args[i].n, text.args[i].n);
-        ck_assert_mem_eq(again.args[i].p, words[i], again.args[i].n);
+        ck_assert_uint_eq(args[i].n, strlen(words[i]));
+        ck_assert_mem_eq(args[i].p, words[i], args[i].n);
+        ck_assert_uint_eq(again[i].n, args[i].n);
+        ck_assert_mem_eq(again[i].p, words[i], again[i].n);
     }
-    ck_assert(!guard_io_get_question(text.args, QUESTION_ARGS - 1, &to));
-    text.args[1].n--;
-    ck_assert(!guard_io_get_question(text.args, QUESTION_ARGS, &to));
+    ck_assert(!guard_io_get_question(args, QUESTION_ARGS - 1, &to));
+    args[1].n--;
+    ck_assert(!guard_io_get_question(args, QUESTION_ARGS, &to));
 }
 END_TEST
 
