@@ -138,8 +138,8 @@ static bool needs_replicas(const struct server *s)
 static bool refuses_writes(const struct server *s)
 {
     const struct hs_guard_health *h = &s->is->health;
-    return !s->is_master &&
-           (h->refuses_writes || (h->memory_max > 0 && !h->evicts && h->memory > h->memory_max));
+    return !s->is_master && (h->refuses_writes || h->has_disk_error ||
+                             (h->memory_max > 0 && !h->evicts && h->memory > h->memory_max));
 }
 
 static bool tests_memory(const struct server *s)
@@ -251,7 +251,7 @@ static const struct finding {
      "A promoted replica refuses writes until that many replicas follow it. Give each master one "
      "replica more than min-replicas-to-write"},
     {HS_HEALTH_SERVER_SETTING, refuses_writes, "the last save failed, or maxmemory is exceeded",
-     "Such a replica would refuse writes, so guards do not promote it. Fix its "
+     "Such a replica would refuse writes or exit, so guards do not promote it. Fix its "
      "disk, or raise maxmemory"},
     {HS_HEALTH_SERVER_SETTING, tests_memory, "crash-memcheck-enabled is on",
      "After a segmentation fault the server tests its memory with its ports open, which delays "

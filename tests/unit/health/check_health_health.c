@@ -352,6 +352,17 @@ START_TEST(a_full_list_keeps_the_most_severe_problems)
 }
 END_TEST
 
+START_TEST(a_replica_whose_save_failed_is_named)
+{
+    bool is_named = false;
+    servers[3].io.health.has_disk_error = true;
+    ck_says("healthy; -");
+    for (uint32_t i = 0; i < report.problems_n; i++)
+        is_named |= strstr(report.problems[i].evidence, ":7003) the last save failed") != NULL;
+    ck_assert(is_named);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("health");
@@ -375,6 +386,7 @@ int main(void)
     tcase_add_test(t, each_role_judges_only_what_it_watches);
     tcase_add_test(t, every_problem_is_counted_and_the_first_of_each_code_are_described);
     tcase_add_test(t, a_full_list_keeps_the_most_severe_problems);
+    tcase_add_test(t, a_replica_whose_save_failed_is_named);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -70,7 +70,9 @@ static void put_ready_shards(struct text *t, const struct hs_commands_health *h)
 static void put_grace(struct text *t, uint32_t grace_ms)
 {
     if (grace_ms == 0)
-        pass(t, true, "guard-restart-grace is 0: guards do not wait for a master that restarts");
+        pass(t, true,
+             "guard-restart-grace is 0: a restart can cause a failover, which can "
+             "lose writes that no replica of the shard has confirmed");
     else
         commands_text_printf(t,
                              CHECK_OK "guard-restart-grace is %" PRIu32

@@ -88,7 +88,8 @@ START_TEST(of_a_cluster_on_one_host_nothing_is_said)
 {
     stand("111111");
     ck_assert(says("\r\nok   guards are not paused\r\n"));
-    ck_assert(says("\r\nok   guard-restart-grace is 0: guards do not wait for a master that"));
+    ck_assert(says("\r\nok   guard-restart-grace is 0: a restart can cause a failover"));
+    ck_assert(says("lose writes that no replica of the shard has confirmed"));
     ck_assert(!says("host"));
 }
 END_TEST

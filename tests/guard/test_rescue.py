@@ -1,0 +1,64 @@
+#!/usr/bin/env python3
+"""Claims: a rescue promotes the best copy that can win its election."""
+import guarded
+from claims import CALM_MS, Claims
+from guarded import Guarded
+
+
+class Rescue(Claims):
+    def start(self):
+        cluster = Guarded(self, replicas=2, timeout_ms=CALM_MS,
+                          conf={"save": "3600 1", "stop-writes-on-bgsave-error": "no"},
+                          guard_conf={"guard-restart-grace": 20000}).start()
+        master, better, stale = cluster.shard(0)
+        master.fill(cluster.key(0), 100)
+        cluster.wait(lambda: stale.call("DBSIZE") == 100, 10, "the second replica has the keys")
+        master.configure("repl-diskless-sync-delay", 10)
+        cluster.settle(5)  # two samples of the master's offset
+        return cluster, master, better, stale
+
+    def lose_data(self, cluster, master, better, stale):
+        """Leaves the first replica with 200 keys, and the second with 100."""
+        stale.pause()
+        master.call("CLIENT", "KILL", "TYPE", "replica")
+        master.fill(cluster.key(0, "late"), 100)
+        cluster.wait(lambda: better.call("DBSIZE") == 200, 10, "the first replica has all keys")
+        master.empty()
+        stale.resume()
+
+    def fail_save(self, cluster, replica):
+        (replica.dir / "dump.rdb").unlink(missing_ok=True)
+        (replica.dir / "dump.rdb").mkdir()
+        replica.call("BGSAVE")
+        cluster.wait_check(f"{replica.endpoint}.* the last save failed")
+
+    def rescued(self, cluster, master, winner, keys):
+        master.start()
+        cluster.wait(lambda: winner.me().slots, 15, "the replica is promoted")
+        self.assertEqual((winner.call("DBSIZE"), cluster.told()), (keys, 1))
+
+    def test_a_failed_save_costs_no_write_if_the_disk_works(self):
+        cluster, master, better, stale = self.start()
+        self.fail_save(cluster, better)
+        self.lose_data(cluster, master, better, stale)
+        self.rescued(cluster, master, better, 200)
+
+    def test_a_replica_that_cannot_save_its_epoch_is_passed_over(self):
+        cluster, master, better, stale = self.start()
+        self.fail_save(cluster, better)
+        self.lose_data(cluster, master, better, stale)
+        (better.dir / "nodes.conf").unlink()
+        (better.dir / "nodes.conf").mkdir()
+        self.rescued(cluster, master, stale, 100)
+        better.die()
+
+    def test_a_replica_that_has_restarted_keeps_its_lead(self):
+        cluster, master, better, stale = self.start()
+        self.lose_data(cluster, master, better, stale)
+        better.stop()
+        better.start()
+        self.rescued(cluster, master, better, 200)
+
+
+if __name__ == "__main__":
+    guarded.main()
