@@ -42,6 +42,7 @@ struct run {
     struct end links[LINKS];
     struct hs_dial dials[DIALS];
     uint32_t dials_n, shown; /* ids that have shown extensions */
+    uint32_t marked;         /* ids that have sent hearsayd's marks */
     uint64_t save_seq, saved_seq, ack_epoch, token;
     uint32_t replies, delivers;
     struct hs_node_id self;
@@ -400,6 +401,7 @@ static inline void receive(struct run *r)
     if (hs_wire_check(frame, len, &v) == HS_WIRE_OK) {
         if ((v.marks & HS_VIEW_LIGHT) == 0) {
             l->ids |= bit_of(frame + HS_OFF_SENDER);
+            r->marked |= hs_wire_marks(frame).is_hearsay ? l->ids : 0;
             if (v.type <= HS_MSG_MEET && (frame[HS_OFF_MFLAGS] & HS_MFLAG_EXT_DATA) != 0) {
                 l->shown = true;
                 r->shown |= l->ids;

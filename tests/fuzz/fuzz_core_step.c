@@ -52,7 +52,7 @@ static void check_ping(struct run *r, struct end *to, const struct hs_view *v)
         /* A cluster without slots marks an unheard member from nodes.conf, so that nobody adds it.
          */
         bool is_withheld =
-            (v->frame[HS_OFF_ABILITIES] & HS_ABLE_SLOTLESS) != 0 && hs_wire_ip_valid(ip);
+            (hs_wire_marks(v->frame).abilities & HS_ABLE_SLOTLESS) != 0 && hs_wire_ip_valid(ip);
         /* Without an address only one that is down is told of, and marked so. */
         HS_ASSERT((flags & HS_NODE_NOADDR) == 0 || is_withheld ||
                   (flags & (HS_NODE_PFAIL | HS_NODE_FAIL)) != 0);
@@ -61,7 +61,9 @@ static void check_ping(struct run *r, struct end *to, const struct hs_view *v)
     }
     HS_ASSERT(hs_wire_gossip_valid(v));
     HS_ASSERT((v->frame[HS_OFF_MFLAGS] & HS_MFLAG_EXT_DATA) != 0);
-    HS_ASSERT(r->damaged || v->ext_n == 0 || to->shown || (to->ids & r->shown) != 0 ||
+    /* Every hearsayd reads extensions, so they all share one broadcast PONG. */
+    uint32_t readers = r->shown | (v->type == HS_MSG_PONG && to->outbound ? r->marked : 0);
+    HS_ASSERT(r->damaged || v->ext_n == 0 || to->shown || (to->ids & readers) != 0 ||
               is_host_name_alone(v));
     r->members = hs_get64(v->frame + HS_OFF_MEMBERS);
     HS_ASSERT(r->members == 0 || r->conf.digest_nodes != 0);
