@@ -175,7 +175,7 @@ static int check_bus(struct target *t)
     if (memcmp(frame + HS_OFF_SENDER, t->self.id.hex, HS_ID_LEN) != 0)
         return refuse("bus port %u belongs to another node. Check --bus-port.", t->bus_port);
     t->cluster_name = hs_get32(frame + HS_OFF_CLUSTER_NAME);
-    if (t->o->is_overlay && frame[HS_OFF_MESH] == HS_MESH_NONE)
+    if (t->o->is_overlay && hs_wire_marks(frame).mesh == HS_MESH_NONE)
         return refuse("--peer-type hearsayd needs a hearsayd target with cluster-mesh auto");
     return 0;
 }
