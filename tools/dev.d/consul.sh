@@ -34,8 +34,8 @@ verb_consul() {
         /usr/bin/python3 tests/consul/benchmark.py "${@:2}"
         return
     fi
-    need prometheus python3-consul2
-    consul_programs traefik
+    need python3-consul2
+    consul_programs traefik prometheus # Debian's Prometheus has no Consul discovery
     npm_install $CONSUL_DIR/npm tests/consul/package.json
     export NODE_PATH=$ROOT/$CONSUL_DIR/npm/node_modules
     for file in tests/consul/test_*.py; do
