@@ -94,18 +94,17 @@ class Differential(RealCase):
                         self.assertEqual(*both())
 
     def test_a_second_registration_postpones_the_removal_of_a_critical_instance(self):
-        theirs, ours = self.consul(2, [2], check_reap_interval="1s"), self.agent(1)
+        theirs, ours = self.consul(2, [2]), self.agent(1)
         self.ready(ours)
         self.wait(theirs.is_listed)
         check = {"TCP": f"{host(9)}:1", "Interval": "1s", "DeregisterCriticalServiceAfter": "1m"}
-        for names in ["restarted", "dead"], ["restarted"]:
-            for name in names:
-                theirs.api.register(Name=name, Check=check)
-                ours.api.register(Name=name, Check=check)
-            time.sleep(10)
-        for left in ["restarted"], []:
-            for api in theirs.api, ours.api:
-                self.becomes(lambda api=api: list(api.get("agent/services")), left)
+        # Consul looks for such instances only every 30 s.
+        for name, pause_s in ("restarted", 0), ("dead", 0), ("restarted", 35):
+            time.sleep(pause_s)
+            theirs.api.register(Name=name, Check=check)
+            ours.api.register(Name=name, Check=check)
+        for api, left in (ours.api, ["restarted"]), (theirs.api, ["restarted"]), (ours.api, []):
+            self.becomes(lambda api=api: list(api.get("agent/services")), left)
 
 
 if __name__ == "__main__":
