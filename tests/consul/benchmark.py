@@ -89,13 +89,12 @@ class Benchmark(RealCase):
         self.becomes(lambda: len(reader.health("web", "?passing")), INSTANCES)
         # hearsayd renders each spelling of a tag anew, as it does after a change.
         distinct = [f"{PATH}?tag={('X' * i).ljust(170, 'x')}" for i in range(100)]
-        figures = {"server": name,
+        figures = {"server": name, **self.waiting_cost(reader, pids[4]),
                    "reply_cpu_us": self.reply_cpu_us(reader, pids, [PATH] * REPLIES),
                    "first_reply_cpu_us": self.reply_cpu_us(reader, pids, distinct)}
         self.assertEqual(len(reader.get(distinct[-1])), INSTANCES)
         times = [self.change_ms(writer, reader, f"i{2 * i}") for i in range(CHANGES)]
         figures.update(change_p50_ms=statistics.median(times), change_max_ms=max(times))
-        figures.update(self.waiting_cost(reader, pids[4]))
         for pid in pids[:3]:
             os.kill(pid, signal.SIGKILL)
         time.sleep(1)
@@ -127,7 +126,7 @@ class Benchmark(RealCase):
         for i in range(first, first + FLEET):
             self.web(i)
             yield self.node("--fleet", "prod", "--join", f"{host(first)}:{PORT}",
-                            "--protected-mode", "no",
+                            "--protected-mode", "no", "--bind-source-addr", host(i),
                             "--metrics-port", HTTP_PORT, "--metrics-bind", host(i),
                             *(["--service", "web", WEB_PORT, check] if check else []),
                             address=host(i), port=PORT, program=(program,)).start()
