@@ -9,12 +9,14 @@ metric_names() {
     grep -oE '^\| .(hearsay|redis)_[a-z_0-9]+' "$1"
 }
 
-# A failure means that a promise is broken, or that the changelog must name the change.
+# A failure means that a promise is broken, or that the changelog and tests/previous.patch must name
+# the change.
 verb_previous() {
     local dir=build/previous page=docs/reference/metrics.md names
     need_test
     need "${CONSUMER_PACKAGES[@]}"
     build_to_try
+    compile build hearsay-sim
     rm -rf $dir
     mkdir -p $dir
     git archive $PREVIOUS_RELEASE | tar -x -C $dir ||
@@ -22,12 +24,13 @@ verb_previous() {
     ! metric_names $dir/$page | grep -vxFf <(metric_names $page) ||
         die "the metrics above were released, and no longer exist"
     cp $page $dir/$page # the old tests require the page to list the new metrics too
+    patch -s -f -p1 -d $dir <tests/previous.patch
     cd $dir || return
     configure build
     cmake --build build --target clock_jump exec_probe save_fault slow_log hearsayd -- --quiet
     HEARSAYD=$ROOT/build/hearsayd "$ROOT"/tests/daemon/rolling_upgrade.py "$PWD/build/hearsayd" ||
         die "a fleet cannot be upgraded from the previous release"
-    cp "$ROOT"/build/{hearsayd,hearsayctl,hearsay-bench} build
+    cp "$ROOT"/build/{hearsayd,hearsayctl,hearsay-bench,hearsay-sim} build
     names=$(IFS='|' && echo "$*")
     run_tests build -L "$PREVIOUS_LABELS" -E "$PREVIOUS_LEFT_OUT" ${names:+-R "$names"}
 }
