@@ -117,6 +117,12 @@ class LeaseModel(Model):
                "tests/unit/failover/guard/guard_invariants.c",
                "tests/unit/failover/guard/guard_hosts*.c")
 
+    def hunt(self, program, options, _says):
+        """The unpatched program need only pass the seed that shows the bug."""
+        passed, said = run(self.command(program, options), self.root)
+        found = re.search(r"seed (\d+)", said)
+        return passed, said, [f"LEASE_SEED={found[1]}", "LEASE_RUNS=1"] if found else options
+
 
 class Daemon:
     """hearsayd as it was built. A patched object is linked before the libraries."""
@@ -186,7 +192,7 @@ def silent(root, heard):
     """What the checkers could have said, and did not."""
     for path in sorted(root.glob("src/sim/**/*.c")):
         for text in re.findall(r'violation\(s, [^"]*"([^"]+)"', path.read_text()):
-            words = ".*".join(map(re.escape, re.split(r"%[a-z]+", text)))
+            words = ".*".join(map(re.escape, re.split(r"%[.0-9]*[a-z]+", text)))
             if path.stem not in NO_CHECKERS and not any(re.search(words, said) for said in heard):
                 yield f"{path.name}: {text}"
 
